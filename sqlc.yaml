@@ -32,6 +32,7 @@ sql:
           - {column: ledger.*.home, go_type: ticketrush/stockd/stock.SegmentNo}
           - {column: ledger.*.from_seg, go_type: ticketrush/stockd/stock.SegmentNo}
           - {column: ledger.*.to_seg, go_type: ticketrush/stockd/stock.SegmentNo}
+          - {column: ledger.*.allocation, go_type: ticketrush/stockd/stock.Allocation}
           - {column: ledger.*.seat, go_type: ticketrush/stockd/stock.SeatID}
 rules:
   - name: no-delete

@@ -53,6 +53,7 @@ type Event struct {
 	RecognisedAt time.Time // zero until its revenue was recognised
 	Tiers        []Tier
 	Segments     []SegmentInfo
+	Allocations  []Allocation      // the named ones, in order of number
 	SectionName  map[string]string // for EventInsert: section id to name
 	// PartOf, for EventInsert, gives each segment its partition, which depends on the number that the event gets. nil:
 	// Segments have theirs.
@@ -287,6 +288,14 @@ func (l *DB) EventsBeside(ctx context.Context, known func(id uuid.UUID, ver int3
 		e := &events[index[s.Event]]
 		e.Segments = append(e.Segments, SegmentInfo{Segment: s.Segment, Part: stock.PartitionID(s.Part), Section: s.Section,
 			Name: s.Name, Area: s.Area, Score: s.Score, Home: s.Home, Capacity: s.Opened})
+	}
+	allocations, err := l.AllocationList(ctx, unknown)
+	if err != nil {
+		return nil, err
+	}
+	for _, a := range allocations {
+		e := &events[index[a.Event]]
+		e.Allocations = append(e.Allocations, Allocation{No: a.Allocation, Name: a.Name, Access: a.Access})
 	}
 	return events, nil
 }

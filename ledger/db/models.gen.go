@@ -12,6 +12,13 @@ import (
 	"ticketrush/stockd/stock"
 )
 
+type LedgerAllocation struct {
+	Event      stock.EventID
+	Allocation stock.Allocation
+	Name       string
+	Access     string
+}
+
 type LedgerHold struct {
 	ID           uuid.UUID
 	Event        stock.EventID

@@ -31,10 +31,18 @@ func (s *server) postHold(w http.ResponseWriter, r *http.Request) error {
 	if err := decodeBody(w, r, &body, false); err != nil {
 		return err
 	}
+	may, err := s.reach(r, ev)
+	if err == nil {
+		may, err = may.only(ev, body.Allocation, "/allocation", who.key)
+	}
+	if err != nil {
+		return err
+	}
 	want, err := body.resolve(ev)
 	if err != nil {
 		return err
 	}
+	want.within(may.allocations)
 	if err := s.buyer(r, &who, ev, &body, want.tickets()); err != nil {
 		return err
 	}

@@ -18,6 +18,7 @@ type holdBody struct {
 	Best       *bestBody  `json:"best_available,omitempty"`
 	OnConflict string     `json:"on_conflict,omitempty"`
 	TTL        *int64     `json:"ttl_s,omitempty"`
+	Allocation string     `json:"allocation,omitempty"`
 }
 
 type buyerBody struct {

@@ -2014,6 +2014,7 @@ components:
             orphans: {type: string, enum: [avoid, never, allow], default: avoid}
             accessible: {type: integer, description: How many of them for wheelchair users., minimum: 0, maximum: 64, default: 0}
         on_conflict: {type: string, enum: [fail, nearest], default: fail}
+        allocation: {type: string, description: 'Only from this allocation. Without it an API key buys what everybody may buy.', maxLength: 200}
         ttl_s: {type: integer, description: 'The event''s hold time at most. A longer one is shortened to it, and `warnings` say so.', minimum: 1, maximum: 86400}
 
     HoldChange:

@@ -47,6 +47,7 @@ type Event struct {
 	Segments          []Segment // by number: Segments[i].No == i+1
 	Chart             *chart.Chart
 	Compiled          *chart.Compiled
+	Allocations       []Allocation // the named ones: Allocations[i].No == i+1
 
 	labels map[string]stock.SeatID
 	ranked []stock.SegmentNo // best first

@@ -211,6 +211,7 @@ func (c *storedChart) event(row *ledger.Event) (*Event, error) {
 	e := (&Event{
 		ChartID: c.id, Categories: c.compiled.Categories, Chart: c.chart, Compiled: c.compiled, labels: c.labels,
 	}).changed(row)
+	e.Allocations = row.Allocations
 	for _, t := range row.Tiers {
 		e.Tiers = append(e.Tiers, Tier{Category: t.Category, Type: t.Type, Face: t.Face, Fee: t.Fee, Tax: t.Tax})
 		for len(e.Types) <= int(t.Type) {

@@ -127,6 +127,8 @@ type Ask struct {
 	Accessible int32 `json:"accessible,omitempty"`
 	// Nearest gives an equivalent hold when a named seat is gone, in the same answer.
 	Nearest bool `json:"nearest,omitempty"`
+	// Allocations is a mask of the allocations allowed; 0 means Public alone.
+	Allocations uint64 `json:"allocations,omitempty"`
 }
 
 // SeatAsk is one named seat and the ticket type it is wanted as.

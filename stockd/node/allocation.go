@@ -1,0 +1,35 @@
+package node
+
+import (
+	"ticketrush/ledger"
+	"ticketrush/stockd/stock"
+)
+
+// Allocation is a part of an event's stock, and who may buy it.
+type Allocation = ledger.Allocation
+
+// Who may buy from an allocation. API keys may buy from all but AccessNobody, when they name it.
+const (
+	AccessEverybody = "everybody"
+	AccessCode      = "code"
+	AccessKey       = "key"
+	AccessNobody    = "nobody"
+)
+
+// AllAllocations are the public allocation and the named ones. The index of each is its number.
+func (e *Event) AllAllocations() []Allocation {
+	return append([]Allocation{{No: stock.Public, Name: "public", Access: AccessEverybody}}, e.Allocations...)
+}
+
+// Open is the mask of the allocations that everybody may buy from.
+func (e *Event) Open() uint64 { return e.OpenTo(AccessEverybody) | stock.Public.Mask() }
+
+// OpenTo is the mask of the named allocations that have an access.
+func (e *Event) OpenTo(access string) (mask uint64) {
+	for _, a := range e.Allocations {
+		if a.Access == access {
+			mask |= a.No.Mask()
+		}
+	}
+	return mask
+}
