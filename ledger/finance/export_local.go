@@ -63,40 +63,49 @@ var (
 	wholeNumber = regexp.MustCompile(`^[1-9][0-9]{0,14}$`)
 )
 
-// localRows returns a writer of rows for a locale. The header has a byte order mark, because Excel needs it to read
-// UTF-8.
+// localRows returns a writer of rows for a locale.
 func localRows(s *sheet, l locale) (head []byte, row rowWriter) {
-	for i, title := range s.head() {
+	var cells []any
+	return l.head(s.head()), func(b []byte, _ *exportKind, from [][]byte) []byte {
+		cells = s.cells(cells[:0], from)
+		return l.appendRow(b, cells)
+	}
+}
+
+// head returns the first line. It has a byte order mark, because Excel needs it to read UTF-8.
+func (l locale) head(titles []string) []byte {
+	head := []byte("\ufeff")
+	for i, title := range titles {
 		if i > 0 {
 			head = append(head, l.comma...)
 		}
 		head = l.appendText(head, title)
 	}
-	var cells []any
-	return append([]byte("\ufeff"), append(head, '\r', '\n')...), func(b []byte, _ *exportKind, from [][]byte) []byte {
-		cells = s.cells(cells[:0], from)
-		for i, c := range cells {
-			if i > 0 {
-				b = append(b, l.comma...)
-			}
-			switch c := c.(type) {
-			case string:
-				if notText.MatchString(c) && !wholeNumber.MatchString(c) {
-					c = "'" + c
-				}
-				b = l.appendText(b, c)
-			case amount:
-				b = append(b, strings.Replace(string(c), ".", l.point, 1)...)
-			case number:
-				b = append(b, strings.Replace(string(c), ".", l.point, 1)...)
-			case moment:
-				b = time.Time(c).AppendFormat(b, l.date+" 15:04:05")
-			case date:
-				b = time.Time(c).AppendFormat(b, l.date)
-			}
+	return append(head, '\r', '\n')
+}
+
+func (l locale) appendRow(b []byte, cells []any) []byte {
+	for i, c := range cells {
+		if i > 0 {
+			b = append(b, l.comma...)
 		}
-		return append(b, '\r', '\n')
+		switch c := c.(type) {
+		case string:
+			if notText.MatchString(c) && !wholeNumber.MatchString(c) {
+				c = "'" + c
+			}
+			b = l.appendText(b, c)
+		case amount:
+			b = append(b, strings.Replace(string(c), ".", l.point, 1)...)
+		case number:
+			b = append(b, strings.Replace(string(c), ".", l.point, 1)...)
+		case moment:
+			b = time.Time(c).AppendFormat(b, l.date+" 15:04:05")
+		case date:
+			b = time.Time(c).AppendFormat(b, l.date)
+		}
 	}
+	return append(b, '\r', '\n')
 }
 
 // appendText appends a text, quoted if necessary.

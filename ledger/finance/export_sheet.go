@@ -87,8 +87,7 @@ func (s *sheet) cells(to []any, row [][]byte) []any {
 				to = append(to, text) // infinity
 				continue
 			}
-			at = at.In(s.zone)
-			to = append(to, moment(time.Date(at.Year(), at.Month(), at.Day(), at.Hour(), at.Minute(), at.Second(), 0, time.UTC)))
+			to = append(to, wallClock(at.In(s.zone)))
 		case asDay:
 			at, err := time.Parse(day, text)
 			if err != nil {
@@ -103,6 +102,10 @@ func (s *sheet) cells(to []any, row [][]byte) []any {
 		}
 	}
 	return to
+}
+
+func wallClock(at time.Time) moment {
+	return moment(time.Date(at.Year(), at.Month(), at.Day(), at.Hour(), at.Minute(), at.Second(), 0, time.UTC))
 }
 
 // majorUnits converts an amount. For an unknown currency it returns a text with the minor units.

@@ -27,6 +27,7 @@ const (
 // with them.
 type workbook struct {
 	sheet  *sheet
+	titles []string
 	kind   string
 	file   *excelize.File
 	out    io.Writer
@@ -41,7 +42,17 @@ type workbook struct {
 }
 
 func newWorkbook(s *sheet, kind string, out io.Writer) (*workbook, error) {
-	b := &workbook{sheet: s, kind: kind, file: excelize.NewFile(), out: out, most: sheetRows, amounts: map[int]int{}}
+	b, err := titledWorkbook(s.head(), kind, out)
+	if err == nil {
+		b.sheet = s
+	}
+	return b, err
+}
+
+// titledWorkbook returns a workbook that takes its rows by add.
+func titledWorkbook(titles []string, kind string, out io.Writer) (*workbook, error) {
+	b := &workbook{titles: titles, kind: kind, file: excelize.NewFile(), out: out, most: sheetRows,
+		amounts: map[int]int{}}
 	b.file.SetZipWriter(func(io.Writer) excelize.ZipWriter { return zip.NewWriter(out) }) // unbuffered
 	mills := formatMills
 	for to, style := range map[*int]*excelize.Style{
@@ -89,7 +100,7 @@ func (b *workbook) next(first []any) error {
 		return err
 	}
 	var titles []any
-	for i, title := range b.sheet.head() {
+	for i, title := range b.titles {
 		width := len(title)
 		if i < len(first) {
 			text, _ := first[i].(string)
@@ -108,8 +119,11 @@ func (b *workbook) next(first []any) error {
 	return b.stream.SetRow("A1", titles)
 }
 
-func (b *workbook) row(from [][]byte) error {
-	b.cells = b.sheet.cells(b.cells[:0], from)
+func (b *workbook) row(from [][]byte) error { return b.add(b.sheet.cells(b.cells[:0], from)) }
+
+// add writes a row, and overwrites its cells.
+func (b *workbook) add(cells []any) error {
+	b.cells = cells
 	if b.stream == nil || b.at == b.most {
 		if err := b.next(b.cells); err != nil {
 			return err

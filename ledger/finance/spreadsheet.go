@@ -1,0 +1,75 @@
+package finance
+
+import (
+	"bytes"
+	"fmt"
+	"strconv"
+	"time"
+)
+
+// Spreadsheet is a small table for people, written like the exports. Texts stay texts, whatever they begin with.
+type Spreadsheet struct {
+	Name   string // of the sheet
+	Titles []string
+	rows   [][]any
+}
+
+// Money is a cell with an amount. The file has it in major units.
+type Money struct {
+	Minor    int64
+	Currency string
+}
+
+// Add appends a row. A cell is a string, a whole number, Money, nil, or a time.Time, which the file shows as the clock
+// of its location does. The zero time is an empty cell.
+func (t *Spreadsheet) Add(cells ...any) {
+	row := make([]any, len(cells))
+	for i, cell := range cells {
+		switch c := cell.(type) {
+		case int, int32, int64:
+			row[i] = number(fmt.Sprint(c))
+		case Money:
+			row[i] = majorUnits(strconv.FormatInt(c.Minor, 10), c.Currency)
+		case time.Time:
+			if !c.IsZero() {
+				row[i] = wallClock(c)
+			}
+		default:
+			row[i] = c
+		}
+	}
+	t.rows = append(t.rows, row)
+}
+
+// CSV returns the table for a spreadsheet with a locale, as de-DE. Without one it has commas, decimal points and ISO
+// dates. The error of an unknown locale wraps ErrExport.
+func (t *Spreadsheet) CSV(localeName string) (file []byte, err error) {
+	l := locale{point: ".", comma: ",", date: day}
+	if localeName != "" {
+		if l, err = findLocale(localeName); err != nil {
+			return nil, err
+		}
+	}
+	file = l.head(t.Titles)
+	for _, row := range t.rows {
+		file = l.appendRow(file, row)
+	}
+	return file, nil
+}
+
+// Workbook returns the table as an xlsx file.
+func (t *Spreadsheet) Workbook() ([]byte, error) {
+	var file bytes.Buffer
+	b, err := titledWorkbook(t.Titles, t.Name, &file)
+	if err != nil {
+		return nil, err
+	}
+	defer b.close()
+	for _, row := range t.rows {
+		if err := b.add(append(b.cells[:0], row...)); err != nil {
+			return nil, err
+		}
+	}
+	err = b.end()
+	return file.Bytes(), err
+}
