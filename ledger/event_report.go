@@ -17,6 +17,12 @@ type SegmentSales = db.SegmentSalesRow
 // seats: the category of an area's places is the area's, whatever Category says.
 type TariffSales = db.TariffSalesRow
 
+// AllocationSales is the same of a part of an allocation, with its free places: those of a category, or of an area.
+type AllocationSales = db.AllocationSalesRow
+
+// QuarterSales is what was paid in a quarter of an hour, and is still sold.
+type QuarterSales = db.QuarterSalesRow
+
 // AuditEntry is what somebody did, as Audit wrote it down.
 type AuditEntry struct {
 	ID                     int64

@@ -39,6 +39,10 @@ type FactVerdict struct {
 // PaymentTake keeps facts and applies each once, by itself, all in one transaction: it is the commit point of sales. Of
 // what does not pay its order, the call that gives the money back is committed with it.
 func (l *DB) PaymentTake(ctx context.Context, facts []PaymentFact, now time.Time) ([]FactVerdict, error) {
+	return paymentTake(ctx, l.Queries, facts, now)
+}
+
+func paymentTake(ctx context.Context, q *db.Queries, facts []PaymentFact, now time.Time) ([]FactVerdict, error) {
 	p := db.PaymentTakeParams{Now: now}
 	for _, f := range facts {
 		sum := sha256.Sum256(f.Body)
@@ -56,7 +60,7 @@ func (l *DB) PaymentTake(ctx context.Context, facts []PaymentFact, now time.Time
 		p.Bodies = append(p.Bodies, append([]byte{}, f.Body...)) // never nil: an array has no NULLs here
 		p.Refunds = append(p.Refunds, f.Refund)
 	}
-	out, err := l.Queries.PaymentTake(ctx, p)
+	out, err := q.PaymentTake(ctx, p)
 	if err != nil {
 		return nil, err
 	}

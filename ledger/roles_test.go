@@ -60,7 +60,7 @@ var nobodyMay = []string{
 // readersMayNot do any of this: with it they could copy tickets, or know a draw before it takes place.
 var readersMayNot = []string{
 	"SELECT code FROM ledger.tickets", "SELECT * FROM ledger.tickets", "SELECT body FROM ledger.room_batches",
-	"SELECT body FROM ledger.room_snapshots", "SELECT * FROM ledger.ticket_holders",
+	"SELECT body FROM ledger.room_snapshots", "SELECT * FROM ledger.ticket_holders", "SELECT name FROM ledger.guests",
 }
 
 func TestRolesOfTheBooks(t *testing.T) {

@@ -267,3 +267,17 @@ SELECT x.id, x.event, x.from_seg, x.to_seg, x.n FROM ledger.grants x
 -- name: ReconcileGrantsRows :one
 SELECT ((SELECT count(*) FROM ledger.segments g WHERE @event::int = 0 OR g.event = @event)
       + (SELECT count(*) FROM ledger.grants x WHERE @event::int = 0 OR x.event = @event))::bigint;
+
+-- name: TillCount :one
+SELECT count(*)::bigint FROM ledger.desk_payments;
+
+-- Payments of the desk that are in no till, or with another amount, or whose postings are not the money that they keep.
+-- name: BreaksOfTills :many
+SELECT p.id, p.currency, p.amount, coalesce(d.amount, 0)::bigint AS till, (p.captured - p.refunded)::bigint AS kept,
+       t.posted::bigint AS posted
+  FROM ledger.payments p LEFT JOIN ledger.desk_payments d ON d.payment = p.id,
+       LATERAL (SELECT coalesce(sum(CASE '1100:desk' WHEN x.debit THEN x.amount WHEN x.credit THEN -x.amount END), 0)
+                       AS posted FROM ledger.transfers x WHERE x.order_id = p.order_id) t
+ WHERE p.provider = 'desk' AND (d.amount IS DISTINCT FROM p.amount OR t.posted <> p.captured - p.refunded)
+   AND (sqlc.arg(event)::int = 0 OR sqlc.arg(event)::int = (SELECT o.event FROM ledger.orders o WHERE o.id = p.order_id))
+ ORDER BY p.id LIMIT sqlc.arg(count);

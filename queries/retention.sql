@@ -86,3 +86,14 @@ DELETE FROM ledger.outbox x WHERE x.topic = 'sandbox-webhook' AND x.done_at IS N
 
 -- name: ReturnAddressesForget :execrows
 UPDATE ledger.sandbox_payments SET return_url = '' WHERE order_id = sqlc.arg(order_id) AND return_url <> '';
+
+-- name: GuestErase :execrows
+UPDATE ledger.guests SET name = '', email = '', note = '' WHERE order_id = sqlc.arg(order_id) AND name <> '';
+
+-- Guests of events that began before a time.
+-- name: GuestsExpire :execrows
+UPDATE ledger.guests g SET name = '', email = '', note = '' FROM (
+    SELECT x.order_id FROM ledger.guests x JOIN ledger.events e ON e.id = x.event
+     WHERE x.name <> '' AND e.starts_at < sqlc.arg(before)::timestamptz
+     LIMIT sqlc.arg(count) FOR UPDATE OF x SKIP LOCKED) d
+ WHERE g.order_id = d.order_id;

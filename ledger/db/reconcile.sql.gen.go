@@ -67,6 +67,57 @@ func (q *Queries) BatchPage(ctx context.Context, part int32, after int64, lastPa
 	return items, nil
 }
 
+const BreaksOfTills = `-- name: BreaksOfTills :many
+SELECT p.id, p.currency, p.amount, coalesce(d.amount, 0)::bigint AS till, (p.captured - p.refunded)::bigint AS kept,
+       t.posted::bigint AS posted
+  FROM ledger.payments p LEFT JOIN ledger.desk_payments d ON d.payment = p.id,
+       LATERAL (SELECT coalesce(sum(CASE '1100:desk' WHEN x.debit THEN x.amount WHEN x.credit THEN -x.amount END), 0)
+                       AS posted FROM ledger.transfers x WHERE x.order_id = p.order_id) t
+ WHERE p.provider = 'desk' AND (d.amount IS DISTINCT FROM p.amount OR t.posted <> p.captured - p.refunded)
+   AND ($1::int = 0 OR $1::int = (SELECT o.event FROM ledger.orders o WHERE o.id = p.order_id))
+ ORDER BY p.id LIMIT $2
+`
+
+type BreaksOfTillsRow struct {
+	ID       uuid.UUID
+	Currency string
+	Amount   int64
+	Till     int64
+	Kept     int64
+	Posted   int64
+}
+
+// Payments of the desk that are in no till, or with another amount, or whose postings are not the money that they keep.
+func (q *Queries) BreaksOfTills(ctx context.Context, event int32, count int32) ([]BreaksOfTillsRow, error) {
+	rows, err := q.db.QueryContext(ctx, BreaksOfTills, event, count)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	items := []BreaksOfTillsRow{}
+	for rows.Next() {
+		var i BreaksOfTillsRow
+		if err := rows.Scan(
+			&i.ID,
+			&i.Currency,
+			&i.Amount,
+			&i.Till,
+			&i.Kept,
+			&i.Posted,
+		); err != nil {
+			return nil, err
+		}
+		items = append(items, i)
+	}
+	if err := rows.Close(); err != nil {
+		return nil, err
+	}
+	if err := rows.Err(); err != nil {
+		return nil, err
+	}
+	return items, nil
+}
+
 const FlushConflictCount = `-- name: FlushConflictCount :one
 SELECT count(*) FROM ledger.flush_conflicts
 `
@@ -891,4 +942,15 @@ func (q *Queries) StockRows(ctx context.Context, event int32) (StockRowsRow, err
 		&i.Sales,
 	)
 	return i, err
+}
+
+const TillCount = `-- name: TillCount :one
+SELECT count(*)::bigint FROM ledger.desk_payments
+`
+
+func (q *Queries) TillCount(ctx context.Context) (int64, error) {
+	row := q.db.QueryRowContext(ctx, TillCount)
+	var column_1 int64
+	err := row.Scan(&column_1)
+	return column_1, err
 }

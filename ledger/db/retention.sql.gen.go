@@ -66,6 +66,35 @@ func (q *Queries) ClientAddressesEnd(ctx context.Context, before time.Time, coun
 	return result.RowsAffected()
 }
 
+const GuestErase = `-- name: GuestErase :execrows
+UPDATE ledger.guests SET name = '', email = '', note = '' WHERE order_id = $1 AND name <> ''
+`
+
+func (q *Queries) GuestErase(ctx context.Context, orderID uuid.UUID) (int64, error) {
+	result, err := q.db.ExecContext(ctx, GuestErase, orderID)
+	if err != nil {
+		return 0, err
+	}
+	return result.RowsAffected()
+}
+
+const GuestsExpire = `-- name: GuestsExpire :execrows
+UPDATE ledger.guests g SET name = '', email = '', note = '' FROM (
+    SELECT x.order_id FROM ledger.guests x JOIN ledger.events e ON e.id = x.event
+     WHERE x.name <> '' AND e.starts_at < $1::timestamptz
+     LIMIT $2 FOR UPDATE OF x SKIP LOCKED) d
+ WHERE g.order_id = d.order_id
+`
+
+// Guests of events that began before a time.
+func (q *Queries) GuestsExpire(ctx context.Context, before time.Time, count int32) (int64, error) {
+	result, err := q.db.ExecContext(ctx, GuestsExpire, before, count)
+	if err != nil {
+		return 0, err
+	}
+	return result.RowsAffected()
+}
+
 const IdempotencyEnd = `-- name: IdempotencyEnd :execrows
 DELETE FROM ledger.idempotency i USING (
     SELECT x.scope, x.key FROM ledger.idempotency x

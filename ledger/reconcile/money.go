@@ -16,6 +16,7 @@ var moneyChecks = []check{
 	{name: "totals", about: "an order's total is its lines, and what was paid and captured for it", run: checkTotals},
 	{name: "postings", about: "what was posted for an order is its total and what was captured", run: checkPostings},
 	{name: "refunds", about: "a refund's amount is its lines', and one that is not sent is on its way", run: checkRefunds},
+	{name: "tills", about: "money taken at the desk is in one person's till, and is posted", run: checkTills},
 	{name: "loose money", about: "money that pays nothing is on its way back", run: checkLooseMoney},
 	{name: "suspense", about: "what is owed for refunds is what is on its way, to the last unit",
 		run: checkSuspense, whole: true},
@@ -120,6 +121,20 @@ func checkRefunds(ctx context.Context, r *reconciler) error {
 			"it is %s with %s; its lines are %s, its order %s is %s, and a call must be under way for what is not sent", x.State,
 			major(x.Amount, x.Currency),
 			major(x.Lines, x.Currency), x.OrderID, ledger.OrderStateName(x.OrderState))
+	}
+	return err
+}
+
+func checkTills(ctx context.Context, r *reconciler) error {
+	n, err := r.q.TillCount(ctx)
+	if err != nil {
+		return err
+	}
+	r.rows(n)
+	rows, err := r.q.BreaksOfTills(ctx, r.event, r.limit())
+	for _, p := range rows {
+		r.broken("payments "+p.ID.String(), "it is %s, and the tills have %s of it; %s were kept, and %s are posted",
+			major(p.Amount, p.Currency), major(p.Till, p.Currency), major(p.Kept, p.Currency), major(p.Posted, p.Currency))
 	}
 	return err
 }

@@ -30,7 +30,7 @@ import (
 // cluster is the product as it is run: nodes of the program over a Postgres of their own, and an API key. Nothing in it
 // is a stand-in.
 type cluster struct {
-	t      *testing.T
+	t      testing.TB
 	dsn    string
 	keys   *pass.Keyring
 	nodes  []*url.URL
@@ -59,7 +59,7 @@ func (b *lockedBuffer) String() string {
 }
 
 // newCluster starts nodes; environ is added to the settings of each.
-func newCluster(t *testing.T, nodes int, environ ...string) *cluster {
+func newCluster(t testing.TB, nodes int, environ ...string) *cluster {
 	t.Helper()
 	ctx := context.Background()
 	server, err := pgdev.Start(ctx, pgdev.Options{Durable: true})
@@ -133,7 +133,7 @@ func (c *cluster) raw(node int, path string) int {
 	return answer.StatusCode
 }
 
-func keysFile(t *testing.T, dir, name string) string {
+func keysFile(t testing.TB, dir, name string) string {
 	t.Helper()
 	text, err := pass.NewKeysFile()
 	if err != nil {
@@ -148,7 +148,7 @@ func keysFile(t *testing.T, dir, name string) string {
 
 // freeAddrs are different addresses that were free a moment ago. The system gives none of them to those who ask for
 // any port.
-func freeAddrs(t *testing.T, n int) []string {
+func freeAddrs(t testing.TB, n int) []string {
 	t.Helper()
 	var list []string
 	for len(list) < n {

@@ -36,6 +36,9 @@ POST   /v1/events/{ev}/cancellation                401    401   401    yes yes  
 GET    /v1/events/{ev}/cancellation                401    401   401    yes yes       403        403     403  403  403     yes  403   401   401
 POST   /v1/events/{ev}/postponement                401    401   401    yes yes       403        403     403  403  403     yes  403   401   401
 GET    /v1/events/{ev}/report                      401    401   401    yes yes       403        403     403  403  yes     yes  403   401   401
+GET    /v1/till                                    401    401   401    yes yes       yes        403     403  403  yes     yes  yes   401   401
+GET    /v1/events/{ev}/guests                      401    401   401    yes yes       yes        yes     403  yes  403     yes  403   401   401
+POST   /v1/events/{ev}/guests                      401    401   401    yes yes       yes        403     403  403  403     yes  403   401   401
 GET    /v1/events/{ev}/changes                     401    401   401    yes yes       403        403     403  403  403     yes  403   401   401
 GET    /v1/events/{ev}/map                         yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
 GET    /v1/events/{ev}/availability                yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes

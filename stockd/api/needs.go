@@ -60,11 +60,34 @@ type Node interface {
 	AuditOf(ctx context.Context, event stock.EventID, after int64, most int) ([]ledger.AuditEntry, error)
 	SegmentSales(ctx context.Context, event stock.EventID) ([]ledger.SegmentSales, error)
 	TariffSales(ctx context.Context, event stock.EventID) ([]ledger.TariffSales, error)
+	DeskLedger
 	OutboxRetry(ctx context.Context, now time.Time, id int64) (int64, error)
+}
+
+// DeskLedger is what reports, tills and guest lists read.
+type DeskLedger interface {
+	AllocationSales(ctx context.Context, event stock.EventID) ([]ledger.AllocationSales, error)
+	QuarterSales(ctx context.Context, event stock.EventID) ([]ledger.QuarterSales, error)
+	BusinessDayAt(ctx context.Context, now time.Time) (time.Time, error)
+	BusinessDaySpan(ctx context.Context, day time.Time) (ledger.DaySpan, error)
+	TillEntries(ctx context.Context, begins, ends time.Time) ([]ledger.TillEntry, error)
+	Guests(ctx context.Context, event stock.EventID) ([]ledger.Guest, error)
+	FreePlaces(ctx context.Context, allocation int16, event stock.EventID) ([]ledger.FreePlaces, error)
+}
+
+// DeskOrders is what the box office does with orders.
+type DeskOrders interface {
+	PayAtDesk(ctx context.Context, o *ledger.Order, key uuid.UUID, how ledger.Taking,
+		dry bool) (p ledger.Payment, again bool, err error)
+	Invite(ctx context.Context, list *ledger.GuestList, open []order.OpenRequest, person string) error
+	Withdraw(ctx context.Context, id uuid.UUID, request stock.Request) error
+	IssueGuest(ctx context.Context, g *ledger.Guest, named bool) error
 }
 
 // Orders is the part of order.Service that the handlers use. Tests have a stub of it.
 type Orders interface {
+	DeskOrders
+
 	Open(ctx context.Context, r order.OpenRequest) (ledger.Order, stock.Answer, error)
 	Get(ctx context.Context, id uuid.UUID) (ledger.Order, error)
 	Known(ctx context.Context, orders, tickets []uuid.UUID) ([]ledger.OrderSummary, []ledger.TicketSummary, error)

@@ -196,6 +196,83 @@ paths:
         '422': {$ref: '#/components/responses/Unprocessable'}
         default: {$ref: '#/components/responses/Refused'}
 
+  /v1/till:
+    get:
+      operationId: getTill
+      tags: [operation]
+      summary: What the box office took and paid back on a business day.
+      description: A key with the role box_office alone sees the till of its own person. A key of an organiser sees their events.
+      security: [{apiKey: [box_office]}, {apiKey: [finance]}]
+      parameters:
+        - {name: day, in: query, description: 'The business day. Default: today.', schema: {type: string, format: date}}
+        - {name: person, in: query, description: 'Only this person, as their API keys name them.', schema: {type: string}}
+        - {name: event, in: query, description: 'Only this event, by slug or id.', schema: {type: string}}
+        - {name: by, in: query, description: 'A row for each person, method and currency, or for each sale and refund.', schema: {type: string, enum: [person, order], default: person}}
+        - $ref: '#/components/parameters/SheetFormat'
+        - $ref: '#/components/parameters/SheetLocale'
+      responses:
+        '200':
+          description: The till report.
+          content:
+            application/json: {schema: {$ref: '#/components/schemas/Till'}}
+            text/csv: {schema: {type: string}}
+            application/vnd.openxmlformats-officedocument.spreadsheetml.sheet: {schema: {type: string, format: binary}}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/events/{ev}/guests:
+    parameters: [{$ref: '#/components/parameters/EventPath'}]
+    get:
+      operationId: listGuests
+      tags: [operation]
+      summary: The guest list, in order of names.
+      description: Cancelling a guest's order takes them off the list. A key with the role gate alone always gets the list for the door.
+      security: [{apiKey: [support]}, {apiKey: [gate]}]
+      parameters:
+        - {name: view, in: query, description: 'door leaves out e-mail addresses and links.', schema: {type: string, enum: [all, door], default: all}}
+        - {name: site, in: query, description: 'The address of the shop, as https://tickets.example.org. Without it links are paths.', schema: {type: string}}
+        - $ref: '#/components/parameters/SheetFormat'
+        - $ref: '#/components/parameters/SheetLocale'
+      responses:
+        '200':
+          description: The guests.
+          content:
+            application/json: {schema: {$ref: '#/components/schemas/Guests'}}
+            text/csv: {schema: {type: string}}
+            application/vnd.openxmlformats-officedocument.spreadsheetml.sheet: {schema: {type: string, format: binary}}
+        default: {$ref: '#/components/responses/Refused'}
+    post:
+      operationId: inviteGuests
+      tags: [operation]
+      summary: Turn a table of names into free tickets, all or none.
+      description: |
+        The columns are the members of NewGuests; `first name` and `last name` may stand for `name`. Each line becomes an order of 0. A table has at most 2 MB, 2,000 lines
+        and 10,000 tickets. Errors point to `/line/N` of a table, or to `/guests/I` of JSON. The event need not be on sale.
+      security: [{apiKey: [box_office]}]
+      parameters:
+        - $ref: '#/components/parameters/IdempotencyKey'
+        - {name: allocation, in: query, description: 'Where the places come from. Default: public.', schema: {type: string}}
+        - {name: type, in: query, description: "The ticket type of lines that name none. Default: the event's first.", schema: {type: string}}
+        - {name: again, in: query, description: Also give tickets to people who are on the list already., schema: {type: boolean}}
+        - {name: reason, in: query, description: For the log of changes., schema: {type: string, maxLength: 500}}
+        - {name: dry_run, in: query, description: Checks the table against the free places and changes nothing., schema: {type: boolean}}
+        - {name: site, in: query, description: 'The address of the shop, as https://tickets.example.org. Without it links are paths.', schema: {type: string}}
+      requestBody:
+        required: true
+        content:
+          application/json: {schema: {$ref: '#/components/schemas/NewGuests'}}
+          text/csv: {schema: {type: string}}
+          application/vnd.openxmlformats-officedocument.spreadsheetml.sheet: {schema: {type: string, format: binary}}
+      responses:
+        '201':
+          description: The new guests, in the order of the table.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Guests'}}}
+        '200':
+          description: A dry run, or the answer to the same request before.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Guests'}}}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '422': {$ref: '#/components/responses/Unprocessable'}
+        default: {$ref: '#/components/responses/Refused'}
+
   /v1/events/{ev}/report:
     parameters: [{$ref: '#/components/parameters/EventPath'}]
     get:
@@ -205,11 +282,16 @@ paths:
       description: Read from the ledger, so it is exact, and costs it something; for what changes each second there is the availability stream.
       security: [{apiKey: [finance]}, {apiKey: [organiser]}]
       parameters:
-        - {name: by, in: query, description: 'What the rows are: the states of seats, price categories, ticket types, sections, or segments.', schema: {type: string, enum: [status, category, type, section, segment], default: status}}
+        - {name: by, in: query, description: 'What the rows are: the states of seats, price categories, ticket types, allocations, hours of payment, sections, or segments.', schema: {type: string, enum: [status, category, type, allocation, hour, section, segment], default: status}}
+        - $ref: '#/components/parameters/SheetFormat'
+        - $ref: '#/components/parameters/SheetLocale'
       responses:
         '200':
           description: The report. Rows come in the order of their keys as the event has them; a row without anything is left out.
-          content: {application/json: {schema: {$ref: '#/components/schemas/Report'}}}
+          content:
+            application/json: {schema: {$ref: '#/components/schemas/Report'}}
+            text/csv: {schema: {type: string}}
+            application/vnd.openxmlformats-officedocument.spreadsheetml.sheet: {schema: {type: string, format: binary}}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -626,8 +708,11 @@ paths:
         without `attempts_left` is `too-many-attempts`.
         While the provider takes no payments the answer is `overloaded`: the seats stay, and the same request with
         the same key goes on.
+        The provider `desk` is for API keys with the role box_office: it needs a `method`, and the order is paid with the answer.
       security: [{orderToken: []}, {apiKey: [box_office]}]
-      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      parameters:
+        - $ref: '#/components/parameters/IdempotencyKey'
+        - {name: dry_run, in: query, description: 'Of desk: checks the request and changes nothing.', schema: {type: boolean}}
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/NewPayment'}}}
@@ -1410,6 +1495,8 @@ components:
         its order does not open it any more. It ends when that of the order does.
 
   parameters:
+    SheetFormat: {name: format, in: query, description: 'csv and xlsx are files for spreadsheets, with amounts in major units.', schema: {type: string, enum: [json, csv, xlsx], default: json}}
+    SheetLocale: {name: locale, in: query, description: 'Of csv: the setting of the spreadsheet that opens it, as de-DE.', schema: {type: string}}
     IdempotencyKey:
       name: Idempotency-Key
       in: header
@@ -1724,13 +1811,97 @@ components:
       properties: {reason: {type: string, minLength: 1, maxLength: 200, description: For buyers and finance.}}
       example: {reason: The artist is ill}
 
+    Till:
+      type: object
+      additionalProperties: false
+      required: [day, from, until, reconciled, rows]
+      properties:
+        day: {type: string, format: date}
+        from: {type: string, format: date-time}
+        until: {type: string, format: date-time}
+        reconciled: {type: boolean, description: The ledger has posted each sale and refund with its amount. A refund takes a moment.}
+        rows:
+          type: array
+          items:
+            type: object
+            additionalProperties: false
+            required: [person, method, currency, tickets, returned, taken, refunded, net, posted, waived]
+            properties:
+              person: {type: string, description: Empty for the refunds of a cancelled event.}
+              method: {type: string, enum: [cash, card, invoice, free]}
+              currency: {type: string}
+              tickets: {type: integer}
+              returned: {type: integer, description: Tickets that were taken back.}
+              taken: {type: integer, format: int64, description: 'In minor units, like all amounts.'}
+              refunded: {type: integer, format: int64}
+              net: {type: integer, format: int64, description: Taken less refunded.}
+              posted: {type: integer, format: int64, description: 'The sum of their postings on the account 1100:desk.'}
+              waived: {type: integer, format: int64, description: What free tickets would have cost.}
+              at: {type: string, format: date-time, description: 'By order, like the following.'}
+              event: {type: string, description: The slug.}
+              order: {type: string}
+              number: {type: string, description: The order's short number.}
+              reference: {type: string}
+
+    NewGuests:
+      type: object
+      additionalProperties: false
+      required: [guests]
+      properties:
+        guests:
+          type: array
+          minItems: 1
+          maxItems: 2000
+          items:
+            type: object
+            additionalProperties: false
+            required: [name]
+            properties:
+              name: {type: string, maxLength: 200}
+              email: {type: string}
+              tickets: {type: integer, minimum: 1, maximum: 64, description: 'Default: 1, or the number of seats.'}
+              type: {type: string}
+              category: {type: string}
+              section: {type: string, description: 'A section or a standing area, by id or name.'}
+              seats: {type: array, items: {type: string}, description: 'Default: the best that are free.'}
+              note: {type: string, maxLength: 200, description: For the door.}
+      example: {guests: [{name: Ada Lovelace, email: ada@example.org, tickets: 2}]}
+
+    Guests:
+      type: object
+      additionalProperties: false
+      required: [event, tickets, guests]
+      properties:
+        event: {$ref: '#/components/schemas/EventID'}
+        dry_run: {type: boolean}
+        tickets: {type: integer}
+        warnings: {type: array, items: {type: string}}
+        guests:
+          type: array
+          items:
+            type: object
+            additionalProperties: false
+            required: [name, tickets, type, places, arrived]
+            properties:
+              name: {type: string, description: Empty once it is erased.}
+              email: {type: string}
+              note: {type: string}
+              tickets: {type: integer}
+              type: {type: string}
+              places: {type: array, items: {type: string}, description: 'Of a dry run: named seats, else sections.'}
+              arrived: {type: integer, description: How many of the tickets were checked in.}
+              waiting: {type: array, items: {type: string}, description: The ids of the other tickets. Send one as a scan to check a guest in by name.}
+              order: {type: string, description: Missing in a dry run.}
+              link: {type: string, description: Opens the order and its tickets. Send it to the guest.}
+              pdf: {type: string, description: 'The path of the tickets, for an API key.'}
+
     Report:
       type: object
       additionalProperties: false
       required: [event, by, currency, rows]
       properties:
         event: {$ref: '#/components/schemas/EventID'}
-        by: {type: string, enum: [status, category, type, section, segment]}
+        by: {type: string, enum: [status, category, type, allocation, hour, section, segment]}
         currency: {type: string}
         rows:
           type: array
@@ -1739,9 +1910,9 @@ components:
             additionalProperties: false
             required: [key, seats, held, paying, sold, amount]
             properties:
-              key: {type: string}
+              key: {type: string, description: 'By hour: its beginning at the venue, as 2027-05-01T20:00:00+02:00.'}
               name: {type: string, description: 'Of a segment.'}
-              seats: {type: integer, format: int64, description: 'By status: how many are so. By section and segment: the capacity. Else: those that are held, being paid or sold.'}
+              seats: {type: integer, format: int64, description: 'By status: how many are so. By allocation, section and segment: the capacity. Else: those that are held, being paid or sold.'}
               held: {type: integer, format: int64}
               paying: {type: integer, format: int64}
               sold: {type: integer, format: int64}
@@ -2233,6 +2404,9 @@ components:
       properties:
         provider: {type: string, pattern: '^[a-z][a-z0-9_-]{0,31}$'}
         return_url: {type: string, description: 'A path on the shop''s own site that the provider sends the buyer back to. For a buyer who did not pay, `payment=cancelled` is added to its query.', maxLength: 500, pattern: '^/([^/\\].*)?$'}
+        method: {type: string, enum: [cash, card, invoice, free], description: "Of desk. free sets the order's prices to 0."}
+        reference: {type: string, maxLength: 64, description: "Of desk: the number of the terminal's slip or of the invoice. It is kept for good, so write no names."}
+        reason: {type: string, maxLength: 500, description: 'Of desk: for the log of changes.'}
       example: {provider: sandbox, return_url: /tickets}
 
     Payment:

@@ -11,6 +11,9 @@ import (
 type paymentBody struct {
 	Provider  *string `json:"provider"`
 	ReturnURL *string `json:"return_url,omitempty"`
+	Method    string  `json:"method,omitempty"`
+	Reference text    `json:"reference,omitempty"`
+	Reason    text    `json:"reason,omitempty"`
 }
 
 var (
@@ -28,6 +31,7 @@ func (b *paymentBody) check() error {
 	if u := value(b.ReturnURL); b.ReturnURL != nil && (len(u) > 500 || !localPath.MatchString(u)) {
 		f.add("/return_url", "A path on the shop's own site, at most 500 bytes.")
 	}
+	b.checkDesk(&f)
 	if len(f) > 0 {
 		return invalid(f...)
 	}
@@ -53,6 +57,14 @@ func (s *server) postPayment(w http.ResponseWriter, r *http.Request) error {
 	}
 	if err := s.misdirected(r, stock.CoordinatorOf(o.ID)); err != nil {
 		return err
+	}
+	switch dry, err := dryRun(r); {
+	case err != nil:
+		return err
+	case *body.Provider == order.Desk:
+		return s.payAtDesk(w, r, o, key, &body, req.Key, dry)
+	case dry:
+		return invalid(fault{"dry_run", "Only the provider desk has a dry run."})
 	}
 	if s.Now().Sub(asked) > order.AskedMax {
 		return order.ErrBusy

@@ -9,6 +9,7 @@ import (
 
 	"ticketrush/ledger"
 	"ticketrush/ledger/money"
+	"ticketrush/stockd/order"
 	"ticketrush/stockd/ticket/paper"
 )
 
@@ -139,6 +140,9 @@ func (s *server) printReceipt(w http.ResponseWriter, r *http.Request, form strin
 func paidWith(o *ledger.Order, titles map[string]string) string {
 	for _, p := range o.Payments {
 		if p.State == "captured" || p.State == "refunded" {
+			if p.Provider == order.Desk {
+				return deskMethods[order.DeskMethod(&p)]
+			}
 			return "Paid with " + cmp.Or(titles[p.Provider], p.Provider)
 		}
 	}

@@ -140,6 +140,9 @@ func (s *server) refund(w http.ResponseWriter, r *http.Request, ev *event, key *
 		return refuse(kindForbidden, fmt.Sprintf("Tickets of this event were taken back until %s. Ask its organiser.",
 			stamp(ev.RefundsUntil)))
 	}
+	if err := s.requireTill(r.Context(), key, wish.Order); err != nil {
+		return err
+	}
 	given, err := s.passedOn(r, ev, wish)
 	if err != nil {
 		return err

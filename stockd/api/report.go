@@ -2,11 +2,14 @@ package api
 
 import (
 	"cmp"
+	"context"
 	"net/http"
 	"slices"
 	"strconv"
+	"time"
 
 	"ticketrush/ledger"
+	"ticketrush/ledger/finance"
 	"ticketrush/stockd/stock"
 )
 
@@ -54,43 +57,109 @@ func (s *server) getReport(w http.ResponseWriter, r *http.Request) error {
 	sums := report{rows: []reportRow{}, at: map[string]int{}}
 	switch by {
 	case "status", "section", "segment":
-		segments, err := s.Node.SegmentSales(r.Context(), ev.Number)
-		if err != nil {
-			return err
-		}
-		for _, g := range segments {
-			if seg := ev.node().Segment(g.Segment); seg != nil {
-				g.Capacity -= int64(seg.Unsold)
-			}
-			sums.segment(by, g)
-		}
+		err = s.reportSegments(r.Context(), ev, by, &sums)
 	case "category", "type":
-		tariffs, err := s.Node.TariffSales(r.Context(), ev.Number)
-		if err != nil {
-			return err
-		}
-		names, of := ev.Categories, func(t ledger.TariffSales) int16 {
-			if area := ev.segment(stock.SegmentNo(t.Area)); area != nil {
-				return area.Category()
-			}
-			return t.Category
-		}
-		if by == "type" {
-			names, of = ev.Types, func(t ledger.TariffSales) int16 { return t.Type }
-		}
-		for _, name := range names {
-			sums.add(reportRow{Key: name})
-		}
-		for _, t := range tariffs { // what is free has no type yet
-			sums.add(reportRow{Key: nameAt(names, of(t)), Seats: t.Held + t.Paying + t.Sold, Held: t.Held, Paying: t.Paying,
-				Sold: t.Sold, Amount: t.Amount})
-		}
+		err = s.reportTariffs(r.Context(), ev, by, &sums)
+	case "allocation":
+		err = s.reportAllocations(r.Context(), ev, &sums)
+	case "hour":
+		err = s.reportHours(r.Context(), ev, &sums)
 	default:
-		return refuse(kindMalformed, "A report is by status, category, type, section or segment.")
+		err = refuse(kindMalformed, "A report is by status, category, type, allocation, hour, section or segment.")
+	}
+	if err != nil {
+		return err
 	}
 	empty := func(r reportRow) bool { return r == reportRow{Key: r.Key, Name: r.Name} }
-	return answer(w, http.StatusOK, reportDoc{Event: prefixEvent + ev.ID.String(), By: by, Currency: ev.Currency,
-		Rows: slices.DeleteFunc(sums.rows, empty)})
+	doc := reportDoc{Event: prefixEvent + ev.ID.String(), By: by, Currency: ev.Currency,
+		Rows: slices.DeleteFunc(sums.rows, empty)}
+	return answerTable(w, r, doc, doc.sheet)
+}
+
+func (doc *reportDoc) sheet() *finance.Spreadsheet {
+	t := &finance.Spreadsheet{Name: "report-by-" + doc.By,
+		Titles: []string{doc.By, "places", "held", "paying", "sold", "amount", "currency"}}
+	for _, row := range doc.Rows {
+		var key any = row.Key
+		if doc.By == "hour" {
+			key, _ = time.Parse(time.RFC3339, row.Key) // as reportHours wrote it
+		}
+		t.Add(key, row.Seats, row.Held, row.Paying, row.Sold, finance.Money{Minor: row.Amount, Currency: doc.Currency},
+			doc.Currency)
+	}
+	return t
+}
+
+func (s *server) reportSegments(ctx context.Context, ev *event, by string, sums *report) error {
+	segments, err := s.Node.SegmentSales(ctx, ev.Number)
+	if err != nil {
+		return err
+	}
+	for _, g := range segments {
+		if seg := ev.node().Segment(g.Segment); seg != nil {
+			g.Capacity -= int64(seg.Unsold)
+		}
+		sums.segment(by, g)
+	}
+	return nil
+}
+
+func (s *server) reportTariffs(ctx context.Context, ev *event, by string, sums *report) error {
+	tariffs, err := s.Node.TariffSales(ctx, ev.Number)
+	if err != nil {
+		return err
+	}
+	names, of := ev.Categories, func(t ledger.TariffSales) int16 {
+		if area := ev.segment(stock.SegmentNo(t.Area)); area != nil {
+			return area.Category()
+		}
+		return t.Category
+	}
+	if by == "type" {
+		names, of = ev.Types, func(t ledger.TariffSales) int16 { return t.Type }
+	}
+	for _, name := range names {
+		sums.add(reportRow{Key: name})
+	}
+	for _, t := range tariffs { // what is free has no type yet
+		sums.add(reportRow{Key: nameAt(names, of(t)), Seats: t.Held + t.Paying + t.Sold, Held: t.Held, Paying: t.Paying,
+			Sold: t.Sold, Amount: t.Amount})
+	}
+	return nil
+}
+
+func (s *server) reportAllocations(ctx context.Context, ev *event, sums *report) error {
+	names := map[stock.Allocation]string{}
+	for _, a := range ev.node().AllAllocations() {
+		names[a.No] = a.Name
+		sums.add(reportRow{Key: a.Name})
+	}
+	parts, err := s.Node.AllocationSales(ctx, ev.Number)
+	for _, p := range parts {
+		if names[p.Allocation] == "" {
+			return errNotYetKnown
+		}
+		if area := ev.segment(stock.SegmentNo(p.Area)); area != nil {
+			p.Category = area.Category()
+		}
+		if !ev.sells(p.Category) {
+			p.Free = 0
+		}
+		sums.add(reportRow{Key: names[p.Allocation], Seats: p.Free + p.Held + p.Paying + p.Sold, Held: p.Held,
+			Paying: p.Paying, Sold: p.Sold, Amount: p.Amount})
+	}
+	return err
+}
+
+func (s *server) reportHours(ctx context.Context, ev *event, sums *report) error {
+	quarters, err := s.Node.QuarterSales(ctx, ev.Number)
+	zone := ev.Location()
+	for _, q := range quarters {
+		at := q.At.In(zone)
+		hour := at.Add(-time.Duration(at.Minute()) * time.Minute)
+		sums.add(reportRow{Key: hour.Format(time.RFC3339), Seats: q.Sold, Sold: q.Sold, Amount: q.Amount})
+	}
+	return err
 }
 
 func (t *report) segment(by string, g ledger.SegmentSales) {

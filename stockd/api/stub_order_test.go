@@ -16,6 +16,7 @@ import (
 
 // stubOrders opens and cancels orders on the engine; payments and tickets are tested against the real service.
 type stubOrders struct {
+	DeskOrders // nil: tested with a real ledger
 	stubTickets
 
 	node    *stubNode

@@ -21,6 +21,7 @@ import (
 // stubNode is the real engine, all segments in one place, with a map instead of the ledger: for tests of what the
 // handlers make of answers. What a commit means is tested against Postgres.
 type stubNode struct {
+	DeskLedger // nil: tested with a real ledger
 	stubLine
 
 	mu       sync.Mutex

@@ -18,6 +18,13 @@ type eventCommand struct {
 	Postpone eventPostpone `cmd:"" help:"The event takes place at another time; its tickets stay valid."`
 	Change   eventChange   `cmd:"" help:"Give an event a time zone, an end or an end of sale."`
 	Show     eventShow     `cmd:"" help:"Show an event, its prices and what is left of it."`
+
+	Sell   eventSell   `cmd:"" help:"Sell tickets at the counter: for cash, by card, on invoice or free."`
+	Refund eventRefund `cmd:"" help:"Take tickets of an order back, or a guest off the list."`
+	Till   eventTill   `cmd:"" help:"Show what the box office took and paid back on a day."`
+	Invite eventInvite `cmd:"" help:"Turn a table of names into free tickets."`
+	Guests eventGuests `cmd:"" help:"Show the guest list, with links to send or for the door."`
+	Report eventReport `cmd:"" help:"Show what was sold, by category, type, allocation or hour."`
 }
 
 type eventName struct {

@@ -128,8 +128,11 @@ func (s *Service) call(ctx context.Context, job ledger.OutboxJob) error {
 }
 
 func (s *Service) provider(name string) (Provider, error) {
-	if name == steps.Free {
+	switch name {
+	case steps.Free:
 		return free{}, nil
+	case Desk:
+		return desk{}, nil
 	}
 	if p, ok := s.providers[name]; ok {
 		return p, nil

@@ -41,6 +41,7 @@ func TestNodeSellsWithItsRolesOnly(t *testing.T) {
 	w.buyer(p, "success")
 	w.isIssued(o.ID)
 	ticketsWithRoles(t, w)
+	deskWithRoles(t, w)
 	declined, p := w.begun(1, time.Minute)
 	w.buyer(p, "decline")
 	w.becomes(declined.ID, order.PendingPayment)

@@ -86,18 +86,11 @@ func (s Steps) begin(ctx context.Context, o *Order, wish *Wish) (err error) {
 // create pins the seats and creates the payment. A refusal for good ends the attempt; after any other error the next
 // call, or the deadline, goes on.
 func (s Steps) create(ctx context.Context, o *Order, wish *Wish) (p Payment, err error) {
-	answer, err := s.each(ctx, stock.KindPin, o, true)
-	switch {
-	case err != nil:
+	if err := s.pin(ctx, o); err != nil {
 		return p, err
-	case answer.Code == stock.CodeBusy:
-		return p, ErrBusy
-	case !done(answer):
-		return p, errors.Join(&Refused{Answer: answer},
-			s.failAttempt(ctx, o, fmt.Sprintf("the seats could not be pinned (code %d)", answer.Code)))
 	}
 	p = Payment{
-		ID:      stock.NewCoordinatedID(stock.CoordinatorOf(o.ID), o.ID, attemptKey(o.Attempt), "payment/"+wish.Provider),
+		ID:      PaymentID(o.ID, o.Attempt, wish.Provider),
 		OrderID: o.ID, Attempt: o.Attempt, Provider: wish.Provider, Key: wish.Key, Amount: o.Total, Currency: o.Currency,
 		State: PaymentCreated,
 	}
@@ -113,6 +106,26 @@ func (s Steps) create(ctx context.Context, o *Order, wish *Wish) (p Payment, err
 		err = errors.Join(err, s.failAttempt(ctx, o, "refused by "+wish.Provider))
 	}
 	return Payment{}, err
+}
+
+// pin pins the seats to the order's attempt. A refusal ends the attempt.
+func (s Steps) pin(ctx context.Context, o *Order) error {
+	answer, err := s.each(ctx, stock.KindPin, o, true)
+	switch {
+	case err != nil:
+		return err
+	case answer.Code == stock.CodeBusy:
+		return ErrBusy
+	case !done(answer):
+		return errors.Join(&Refused{Answer: answer},
+			s.failAttempt(ctx, o, fmt.Sprintf("the seats could not be pinned (code %d)", answer.Code)))
+	}
+	return nil
+}
+
+// PaymentID is the id of an attempt's payment at a provider.
+func PaymentID(order uuid.UUID, attempt int32, provider string) uuid.UUID {
+	return stock.NewCoordinatedID(stock.CoordinatorOf(order), order, attemptKey(attempt), "payment/"+provider)
 }
 
 // attemptKey names an attempt in ids.

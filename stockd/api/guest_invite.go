@@ -1,0 +1,308 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/google/uuid"
+
+	"ticketrush/ledger"
+	"ticketrush/stockd/node"
+	"ticketrush/stockd/order"
+	"ticketrush/stockd/stock"
+)
+
+const (
+	inviteWithin = 50 * time.Second // less than order.GuestHold, and than the patience of the commands
+	inviteRounds = 8                // how often guests are placed anew whose places buyers have taken
+)
+
+// invitation is a request that turns a guest list into tickets.
+type invitation struct {
+	*guestFile
+	ev                *event
+	key               Key
+	allocation        node.Allocation
+	typ, site, reason string
+	again, dry        bool
+	list              ledger.GuestList
+	tickets           int
+}
+
+func (s *server) postGuests(w http.ResponseWriter, r *http.Request) error {
+	in, err := s.invitation(w, r)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), inviteWithin)
+	defer cancel()
+	r = r.WithContext(ctx)
+	present, err := s.Node.Guests(ctx, in.ev.Number)
+	if err != nil {
+		return err
+	}
+	if before := in.own(present); len(before) > 0 && !in.dry {
+		if before[0].Fingerprint != in.list.Fingerprint {
+			return refuse(kindKeyReused, "Use a fresh key for another list.")
+		}
+		replayed(w)
+		return s.answerInvited(ctx, w, in, http.StatusOK)
+	}
+	if !in.ev.CancelledAt.IsZero() || s.Now().After(in.ev.validUntil()) {
+		return refuse(kindNotOnSale, "The event is over, or was cancelled.").with("state", in.ev.saleState(s.Now()))
+	}
+	in.check()
+	in.findRepeats(present)
+	waiting, err := s.planGuests(ctx, in)
+	if err != nil {
+		return err
+	}
+	if in.dry {
+		return answer(w, http.StatusOK, in.preview())
+	}
+	if err = s.holdGuests(ctx, in, waiting); err == nil {
+		err = s.orderGuests(ctx, in)
+	}
+	if err != nil {
+		s.withdrawGuests(r, in)
+		return err
+	}
+	s.audit(r, in.key, "guests.add", prefixEvent+in.ev.ID.String(), withReason(
+		fmt.Sprintf("%d guests, %d tickets from %s", len(in.guests), in.tickets, in.allocation.Name), text(in.reason)))
+	return s.answerInvited(ctx, w, in, http.StatusCreated)
+}
+
+// invitation reads the request.
+func (s *server) invitation(w http.ResponseWriter, r *http.Request) (in *invitation, err error) {
+	in = &invitation{}
+	if in.ev, in.key, err = s.eventForKey(r, scopeBoxOffice); err != nil {
+		return nil, err
+	}
+	if err := in.readQuery(r); err != nil {
+		return nil, err
+	}
+	if in.guestFile, err = readGuests(w, r); err != nil {
+		return nil, err
+	}
+	req, err := request(r, hashed("scope/guests", in.key.ID[:], in.ev.ID[:]), "guests", in.allocation.Name+"/"+in.typ,
+		in.guests)
+	in.list = ledger.GuestList{ID: requestID(req), Event: in.ev.Number,
+		Fingerprint: s.pseudonym("guests", in.ev, req.Fingerprint.String())}
+	return in, err
+}
+
+func (in *invitation) readQuery(r *http.Request) (err error) {
+	query := r.URL.Query()
+	name := cmp.Or(query.Get("allocation"), "public")
+	if _, err := (reach{}).only(in.ev, name, "allocation", &in.key); err != nil {
+		return err
+	}
+	in.allocation, _ = in.ev.allocation(name)
+	in.typ, in.reason = cmp.Or(query.Get("type"), in.ev.Types[0]), query.Get("reason")
+	in.again = query.Get("again") == "true"
+	switch {
+	case indexFolded(in.ev.Types, in.typ) < 0:
+		return invalid(fault{"type", fmt.Sprintf("There is no ticket type %.80q; there are %q.", in.typ, in.ev.Types)})
+	case text(in.reason).letters() > reasonMax:
+		return invalid(fault{"reason", fmt.Sprintf("At most %d letters.", reasonMax)})
+	}
+	if in.site, err = siteOf(r); err != nil {
+		return err
+	}
+	in.dry, err = dryRun(r)
+	return err
+}
+
+// own returns the guests that this request has made.
+func (in *invitation) own(all []ledger.Guest) []ledger.Guest {
+	return slices.DeleteFunc(slices.Clone(all), func(g ledger.Guest) bool { return g.List != in.list.ID })
+}
+
+func guestKey(name, email string) string { return strings.ToLower(name + "\n" + email) }
+
+// check collects the faults that the lines have by themselves.
+func (in *invitation) check() {
+	lines := map[string]int{}
+	for _, g := range in.guests {
+		g.checkPerson(&in.faults)
+		g.resolve(in.ev, in.typ, &in.faults)
+		in.tickets += int(g.quantity)
+		who := guestKey(string(g.Name), g.Email)
+		if lines[who]++; lines[who] == 2 && len(in.warnings) < faultsMax {
+			in.warnings = append(in.warnings, fmt.Sprintf("%s is in several lines, and gets the tickets of each.", g.Name))
+		}
+	}
+	if in.tickets > guestTicketsMax {
+		in.faults.add("", "A list has at most %d tickets, and this one has %d. Divide it.", guestTicketsMax, in.tickets)
+	}
+}
+
+// findRepeats collects the guests who have tickets from an earlier list.
+func (in *invitation) findRepeats(present []ledger.Guest) {
+	listed := map[string]bool{}
+	for _, g := range present {
+		if len(g.Seats) > 0 && g.List != in.list.ID && !in.again {
+			listed[guestKey(g.Name, g.Email)] = true
+		}
+	}
+	for _, g := range in.guests {
+		if listed[guestKey(string(g.Name), g.Email)] {
+			g.fail(&in.faults, "This guest is on the list already. Delete the line, or allow more tickets with the "+
+				"option again.")
+		}
+	}
+}
+
+// refusal has all faults so far, in the order of their lines; nil without any.
+func (in *invitation) refusal() error {
+	if len(in.faults) == 0 {
+		return nil
+	}
+	slices.SortStableFunc(in.faults, func(a, b fault) int {
+		return cmp.Or(len(a.Pointer)-len(b.Pointer), strings.Compare(a.Pointer, b.Pointer))
+	})
+	return invalid(in.faults...)
+}
+
+// planGuests plans places for the guests who have no hold yet, and returns them, those with named seats first.
+func (s *server) planGuests(ctx context.Context, in *invitation) ([]*guest, error) {
+	waiting := slices.DeleteFunc(slices.Clone(in.guests), func(g *guest) bool { return g.hold != nil })
+	if len(waiting) == 0 {
+		return nil, in.refusal()
+	}
+	free, err := s.Node.FreePlaces(ctx, int16(in.allocation.No), in.ev.Number)
+	if err != nil {
+		return nil, err
+	}
+	plan := newSeating(in.ev, in.allocation.Name, free)
+	slices.SortStableFunc(waiting, byChoice)
+	for _, g := range waiting {
+		plan.place(g, &in.faults)
+	}
+	return waiting, in.refusal()
+}
+
+// fresh names a step that is never repeated: a retry of the list begins anew.
+func (in *invitation) fresh() stock.Request {
+	return stock.Request{Scope: in.list.ID, Key: uuid.New(), Fingerprint: in.list.ID}
+}
+
+// holdGuests holds the planned places, and plans again where a buyer was faster.
+func (s *server) holdGuests(ctx context.Context, in *invitation, waiting []*guest) (err error) {
+	for range inviteRounds {
+		named := 0
+		for named < len(waiting) && len(waiting[named].seats) > 0 {
+			named++
+		}
+		for _, group := range [][]*guest{waiting[:named], waiting[named:]} {
+			if err := order.EachGuest(ctx, len(group), func(i int) error { return s.holdGuest(ctx, in, group[i]) }); err != nil {
+				return err
+			}
+		}
+		if waiting, err = s.planGuests(ctx, in); err != nil || len(waiting) == 0 {
+			return err
+		}
+	}
+	for _, g := range waiting {
+		g.fail(&in.faults, "Buyers took the places for this guest first. Send the list again, or hold places back for it.")
+	}
+	return in.refusal()
+}
+
+func (s *server) holdGuest(ctx context.Context, in *invitation, g *guest) (err error) {
+	want := wish{ttl: min(order.GuestHold, in.ev.MaxTTL)}
+	want.divide(g.parts)
+	want.within(in.allocation.No.Mask())
+	var a stock.Answer
+	if len(want.parts) > 0 {
+		a, err = s.askWide(ctx, in.ev, want.parts, want, in.fresh(), asker{})
+	} else {
+		a, err = s.askSegment(ctx, in.ev, want.segments[0], want, in.fresh(), asker{})
+	}
+	if err == nil && (a.Code == stock.CodeOK || a.Code == stock.CodeReplay) {
+		g.hold = a.Hold
+	}
+	return err
+}
+
+func (g *guest) orderID() uuid.UUID {
+	return stock.NewCoordinatedID(stock.CoordinatorOf(g.hold.ID), g.hold.ID, g.hold.ID, "order")
+}
+
+// orderGuests commits the list.
+func (s *server) orderGuests(ctx context.Context, in *invitation) error {
+	list := &in.list
+	list.Check = func(present []ledger.Guest) error {
+		in.findRepeats(present)
+		return in.refusal()
+	}
+	open := make([]order.OpenRequest, len(in.guests))
+	for i, g := range in.guests {
+		list.Names, list.Notes = append(list.Names, string(g.Name)), append(list.Notes, string(g.Note))
+		list.Emails = append(list.Emails, g.Email)
+		open[i] = order.OpenRequest{ID: g.orderID(), Request: in.fresh(), Hold: *g.hold, Lines: in.ev.lines(g.hold.Seats),
+			Currency: in.ev.Currency, Name: string(g.Name), Email: g.Email}
+	}
+	return s.Orders.Invite(ctx, list, open, in.key.Person)
+}
+
+// withdrawGuests frees the places of a list that has failed. Holds and orders that it cannot reach expire.
+func (s *server) withdrawGuests(r *http.Request, in *invitation) {
+	ctx, cancel := detached(r.Context())
+	defer cancel()
+	_ = order.EachGuest(ctx, len(in.guests), func(i int) error {
+		if g := in.guests[i]; g.hold != nil && errors.Is(s.Orders.Withdraw(ctx, g.orderID(), in.fresh()), order.ErrNotFound) {
+			_, _ = s.release(r.WithContext(ctx), *g.hold, in.fresh())
+		}
+		return nil
+	})
+}
+
+// answerInvited issues the tickets of a committed list and answers with its guests. A retry goes on after an error.
+func (s *server) answerInvited(ctx context.Context, w http.ResponseWriter, in *invitation, status int) error {
+	rules, err := s.Orders.TicketRules(ctx, in.ev.Number)
+	if err != nil {
+		return err
+	}
+	all, err := s.Node.Guests(ctx, in.ev.Number)
+	if err != nil {
+		return err
+	}
+	own := in.own(all)
+	named := rules.Names != "none" && in.ev.Limits[stock.DimensionDocument] == 0
+	if err := order.EachGuest(ctx, len(own), func(i int) error { return s.Orders.IssueGuest(ctx, &own[i], named) }); err != nil {
+		return refuse(kindMoving, "The guests are on the list, and their tickets are being issued. Repeat the request "+
+			"with the same key.").after(awayRetry).because(err)
+	}
+	if all, err = s.Node.Guests(ctx, in.ev.Number); err != nil {
+		return err
+	}
+	doc := s.guestsDoc(in.ev, in.own(all), in.site, false)
+	doc.Warnings = in.warnings
+	if rules.Names == namesRequired && (!named || doc.Tickets > len(doc.Guests)) {
+		doc.Warnings = append(doc.Warnings, "Some tickets still need a name. Guests enter it on the page of their link.")
+	}
+	return answer(w, status, doc)
+}
+
+// preview is the answer of a dry run.
+func (in *invitation) preview() guestsDoc {
+	doc := guestsDoc{Event: prefixEvent + in.ev.ID.String(), DryRun: true, Tickets: in.tickets, Warnings: in.warnings}
+	for _, g := range in.guests {
+		places := in.ev.labels(g.seats)
+		for _, p := range g.parts {
+			if p.ask.Quantity > 0 {
+				places = append(places, in.ev.segment(p.segment).Section)
+			}
+		}
+		doc.Guests = append(doc.Guests, guestDoc{Name: string(g.Name), Email: g.Email, Note: string(g.Note),
+			Tickets: int(g.quantity), Type: in.ev.Types[g.typ], Places: places})
+	}
+	return doc
+}

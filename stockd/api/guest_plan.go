@@ -1,0 +1,118 @@
+package api
+
+import (
+	"cmp"
+	"math/bits"
+	"slices"
+
+	"ticketrush/ledger"
+	"ticketrush/stockd/node"
+	"ticketrush/stockd/stock"
+)
+
+// seating shares the free places of an allocation out among guests, by counts. So a list that does not fit takes
+// nothing from buyers. The owners of the segments choose the seats later.
+type seating struct {
+	ev         *event
+	allocation string
+	pools      []*pool                // the best first
+	free       map[stock.SeatID]*pool // nil for a wheelchair's or companion's place, which a line has to name
+}
+
+// pool counts the free places of one category in a segment, or those of an area.
+type pool struct {
+	segment  *node.Segment
+	category int16
+	left     int32
+}
+
+func newSeating(ev *event, allocation string, free []ledger.FreePlaces) *seating {
+	s := &seating{ev: ev, allocation: allocation, free: map[stock.SeatID]*pool{}}
+	known := map[pool]*pool{}
+	add := func(seg *node.Segment, category int16, n int32) *pool {
+		key := pool{segment: seg, category: category}
+		if known[key] == nil {
+			known[key] = new(key)
+			s.pools = append(s.pools, known[key])
+		}
+		known[key].left += n
+		return known[key]
+	}
+	for _, row := range free {
+		seg := ev.segment(row.Segment)
+		if seg.Area {
+			add(seg, seg.Category(), row.Places)
+		}
+		for _, seat := range row.Seats {
+			id := stock.SeatID(seat)
+			if s.free[id] = nil; ev.called(id).Space == "" {
+				s.free[id] = add(seg, ev.node().Category(id), 1)
+			}
+		}
+	}
+	slices.SortStableFunc(s.pools, func(a, b *pool) int {
+		return cmp.Or(falseFirst(a.segment.Area, b.segment.Area), cmp.Compare(b.segment.Score, a.segment.Score),
+			cmp.Compare(a.category, b.category))
+	})
+	return s
+}
+
+func falseFirst(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case b:
+		return -1
+	}
+	return 1
+}
+
+// byChoice sorts guests with less choice first, so that the others do not take their places.
+func byChoice(a, b *guest) int {
+	return cmp.Or(falseFirst(len(a.Seats) == 0, len(b.Seats) == 0), falseFirst(a.Section == "", b.Section == ""),
+		bits.OnesCount64(a.categories)-bits.OnesCount64(b.categories))
+}
+
+// place plans the parts of a guest's hold.
+func (s *seating) place(g *guest, f *faults) {
+	var planned parts
+	for _, id := range g.seats {
+		from, free := s.free[id]
+		if !free {
+			g.fail(f, "The seat %s is not free in the allocation %q, or the list has it twice.", s.ev.label(id), s.allocation)
+		}
+		if delete(s.free, id); from != nil {
+			from.left--
+		}
+		p := planned.add(id.Segment(), 1)
+		p.ask.Seats, p.ask.Orphans = append(p.ask.Seats, stock.SeatAsk{Seat: id, Type: g.typ}), stock.OrphansAllow
+	}
+	for need := g.quantity; len(g.Seats) == 0 && need > 0; {
+		from := s.best(g, need)
+		if from == nil {
+			g.fail(f, "The allocation %q has too few free places for this guest: %d of %d are missing. Move more places "+
+				"there, or shorten the list.", s.allocation, need, g.quantity)
+			break
+		}
+		n := min(need, from.left)
+		from.left, need = from.left-n, need-n
+		ask := &planned.add(from.segment.No, n).ask
+		ask.Quantity, ask.Together = ask.Quantity+n, stock.TogetherAny
+		ask.Types, ask.Categories = slices.Repeat([]int16{g.typ}, int(ask.Quantity)), ask.Categories|1<<from.category
+	}
+	g.parts = planned.list
+}
+
+// best returns the best pool with room for a party, or else the largest; nil when nothing that fits is left.
+func (s *seating) best(g *guest, party int32) (largest *pool) {
+	for _, p := range s.pools {
+		switch {
+		case p.left <= 0 || g.categories&(1<<p.category) == 0 || g.Section != "" && g.Section != p.segment.Section:
+		case p.left >= party:
+			return p
+		case largest == nil || p.left > largest.left:
+			largest = p
+		}
+	}
+	return largest
+}

@@ -1,0 +1,287 @@
+package api
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/mail"
+	"slices"
+	"strings"
+	"unicode"
+
+	"ticketrush/stockd/stock"
+	"ticketrush/stockd/table"
+)
+
+// Limits of one guest list.
+const (
+	guestBytesMax   = 2 << 20
+	guestLinesMax   = 2000
+	guestTicketsMax = 10_000
+)
+
+// guestBody is a line of a guest list as it was sent.
+type guestBody struct {
+	Name     text     `json:"name"`
+	Email    string   `json:"email,omitempty"`
+	Tickets  *int64   `json:"tickets,omitempty"`
+	Type     string   `json:"type,omitempty"`
+	Category string   `json:"category,omitempty"`
+	Section  string   `json:"section,omitempty"`
+	Seats    []string `json:"seats,omitempty"`
+	Note     text     `json:"note,omitempty"`
+}
+
+// guest is a line of a guest list on its way to tickets.
+type guest struct {
+	guestBody
+	line       int    // in the table; 0 in JSON
+	index      int    // among the guests
+	Row        string // of Seats, where the table has such a column
+	quantity   int32
+	typ        int16
+	categories uint64 // mask of those that fit
+	seats      []stock.SeatID
+	parts      []part          // planned
+	hold       *stock.HoldView // nil: not held yet
+}
+
+// fail reports a fault of the guest's line.
+func (g *guest) fail(f *faults, format string, args ...any) {
+	if g.line == 0 {
+		f.add(fmt.Sprintf("/guests/%d", g.index), format, args...)
+		return
+	}
+	f.add(fmt.Sprintf("/line/%d", g.line), format, args...)
+}
+
+// guestHeadings has the column names that organisers use in guest lists.
+var guestHeadings = map[string][]string{
+	"name":       {"full name", "guest", "guest name", "gast", "nom", "nombre", "nome", "naam", "namn", "navn"},
+	"first name": {"given name", "forename", "first", "vorname", "prénom", "voornaam", "förnamn", "imię"},
+	"last name": {"surname", "family name", "last", "nachname", "familienname", "apellido", "apellidos", "cognome",
+		"achternaam", "efternamn", "nazwisko"},
+	"email":    {"email address", "mail", "email adresse", "courriel", "correo"},
+	"tickets":  {"quantity", "qty", "number of tickets", "anzahl", "karten", "personen", "billets", "entradas", "aantal"},
+	"plus":     {"plus one", "plus ones", "companions", "begleitung", "begleitpersonen"},
+	"type":     {"ticket type", "typ", "ticketart", "tarif", "tipo"},
+	"category": {"price category", "kategorie", "preiskategorie", "catégorie", "categoría", "categoria"},
+	"section":  {"area", "block", "bereich", "sector", "zone"},
+	"row":      {"reihe", "rangée", "fila", "rij"},
+	"seats":    {"seat", "platz", "sitz", "sitzplatz", "siège", "asiento", "posto", "stoel"},
+	"note":     {"notes", "comment", "remark", "notiz", "bemerkung", "company", "organisation", "firma"},
+}
+
+// guestLayouts need a name or a last name.
+var guestLayouts = []table.Layout{guestLayout("name"), guestLayout("last name")}
+
+func guestLayout(required string) table.Layout {
+	l := table.Layout{Name: required}
+	for name, also := range guestHeadings {
+		l.Columns = append(l.Columns, table.Column{Name: name, Also: also, Optional: name != required})
+	}
+	return l
+}
+
+// guestFile is what was read of a body.
+type guestFile struct {
+	guests   []*guest
+	warnings []string
+	faults   faults
+}
+
+// readGuests reads a table or JSON. Faults of single lines are in the file, so that later checks can add theirs.
+func readGuests(w http.ResponseWriter, r *http.Request) (*guestFile, error) {
+	body, contentType, err := readBody(w, r, guestBytesMax, "application/json", "text/csv", workbookType)
+	if err != nil {
+		return nil, err
+	}
+	readWithin(w, 0)
+	file := &guestFile{}
+	if contentType == "application/json" {
+		err = file.fromJSON(body)
+	} else {
+		err = file.fromTable(body)
+	}
+	switch {
+	case err != nil:
+		return nil, err
+	case len(file.guests) > guestLinesMax:
+		return nil, invalid(fault{"", fmt.Sprintf("A list has at most %d guests. Divide it.", guestLinesMax)})
+	case len(file.guests) == 0 && len(file.faults) == 0:
+		return nil, invalid(fault{"", "The list has no guests."})
+	}
+	return file, nil
+}
+
+func (file *guestFile) fromJSON(body []byte) error {
+	var list struct {
+		Guests []guestBody `json:"guests"`
+	}
+	err := decodeJSON(body, &list)
+	for i, b := range list.Guests[:min(len(list.Guests), guestLinesMax+1)] {
+		file.guests = append(file.guests, &guest{guestBody: b, index: i})
+	}
+	return err
+}
+
+func (file *guestFile) fromTable(body []byte) error {
+	notes, err := table.Read(bytes.NewReader(body), guestLayouts, file.add)
+	for _, note := range notes {
+		file.warnings = append(file.warnings, note.String())
+	}
+	refused, ok := errors.AsType[*table.Error](err)
+	if !ok {
+		return err
+	}
+	for _, wrong := range refused.Faults {
+		pointer := ""
+		if wrong.Line > 0 {
+			pointer = fmt.Sprintf("/line/%d", wrong.Line)
+		}
+		if len(file.guests) <= guestLinesMax {
+			file.guests = slices.DeleteFunc(file.guests, func(g *guest) bool { return g.line == wrong.Line })
+		}
+		wrong.Line = 0
+		file.faults.add(pointer, "%s", wrong)
+	}
+	return nil
+}
+
+func (file *guestFile) add(row *table.Row) {
+	if len(file.guests) > guestLinesMax {
+		row.Fail("", "is one too many") // ends the reading
+		return
+	}
+	g := &guest{line: row.Line(), Row: row.Label("row"), guestBody: guestBody{
+		Name:  fullName(row.Text("first name"), row.Text("name"), row.Text("last name")),
+		Email: row.Text("email"), Type: row.Label("type"), Category: row.Label("category"), Section: row.Label("section"),
+		Seats: strings.FieldsFunc(row.Label("seats"), func(c rune) bool { return c == ',' || c == ';' || c == '\n' }),
+		Note:  text(row.Text("note")),
+	}}
+	if row.IsTotal() && g.Email == "" && len(strings.Fields(strings.TrimPrefix(string(g.Name), "Grand"))) < 2 {
+		file.warnings = append(file.warnings[:min(len(file.warnings), faultsMax)],
+			fmt.Sprintf("line %d: was left out: it is a total", g.line))
+		return
+	}
+	if unread := row.Unread(); len(file.guests) == 0 && len(unread) > 0 {
+		file.warnings = append(file.warnings, fmt.Sprintf("These columns were not read: %.40q.", unread))
+	}
+	if row.Text("tickets") != "" {
+		n, _ := row.Int("tickets")
+		g.Tickets = new(int64(n))
+	} else if row.Text("plus") != "" {
+		n, _ := row.Int("plus")
+		g.Tickets = new(int64(n) + 1)
+	}
+	file.guests = append(file.guests, g)
+}
+
+// fullName joins the columns of a name. Beside one of the others, name is the other half, or the whole.
+func fullName(first, name, last string) text {
+	if name != "" && (first != "" && (last != "" || strings.HasPrefix(name, first+" ")) ||
+		last != "" && strings.HasSuffix(name, " "+last)) {
+		return text(name)
+	}
+	return oneLine(text(first + " " + name + " " + last))
+}
+
+func oneLine(t text) text { return text(strings.Join(strings.Fields(t.String()), " ")) }
+
+// checkPerson tidies and checks who the guest is.
+func (g *guest) checkPerson(f *faults) {
+	g.Name, g.Note = oneLine(g.Name), oneLine(g.Note)
+	if !strings.ContainsFunc(string(g.Name), unicode.IsLetter) || g.Name.letters() > holderMax {
+		g.fail(f, "The guest needs a name of 1 to %d letters.", holderMax)
+	}
+	if g.Note.letters() > holderMax {
+		g.fail(f, "A note has at most %d letters.", holderMax)
+	}
+	if strings.ContainsFunc(string(g.Name+g.Note), unicode.IsControl) {
+		g.fail(f, "The name or the note has a control character. Type it again.")
+	}
+	if g.Email == "" {
+		return
+	}
+	if a, err := mail.ParseAddress(strings.TrimPrefix(g.Email, "mailto:")); err == nil && len(a.Address) <= 254 {
+		g.Email = a.Address
+	} else {
+		g.fail(f, "%.80q is not one e-mail address. Correct it, or leave it out.", g.Email)
+	}
+}
+
+// indexFolded is indexText that also finds a name in other capitals.
+func indexFolded(names []string, name string) int {
+	if i := indexText(names, name); i >= 0 {
+		return i
+	}
+	return slices.IndexFunc(names, func(n string) bool { return strings.EqualFold(text(n).String(), name) })
+}
+
+// resolve finds the guest's type, categories and section in the event.
+func (g *guest) resolve(ev *event, defaultType string, f *faults) {
+	g.typ = int16(indexFolded(ev.Types, cmp.Or(g.Type, defaultType)))
+	category := indexFolded(ev.Categories, g.Category)
+	section, found := ev.sectionID(g.Section)
+	tickets := valueOr(g.Tickets, int64(max(len(g.Seats), 1)))
+	for c := range ev.Categories {
+		if _, sold := ev.node().Price(int16(c), g.typ); sold && (g.Category == "" || c == category) {
+			g.categories |= 1 << c
+		}
+	}
+	switch {
+	case g.typ < 0:
+		g.fail(f, "There is no ticket type %.80q; there are %q.", g.Type, ev.Types)
+	case g.Category != "" && category < 0:
+		g.fail(f, "There is no category %.80q; there are %q.", g.Category, ev.Categories)
+	case !found:
+		g.fail(f, "There is no section or area %.80q.", g.Section)
+	case g.categories == 0:
+		g.fail(f, "The type %q has no price in this category.", ev.Types[g.typ])
+	case tickets < 1 || tickets > stock.QuantityMax:
+		g.fail(f, "A guest gets 1 to %d tickets, not %d.", stock.QuantityMax, tickets)
+	case len(g.Seats) > 0 && int64(len(g.Seats)) != tickets:
+		g.fail(f, "The guest has %d tickets and %d seats. Name a seat for each ticket, or none.", tickets, len(g.Seats))
+	case g.Row != "" && (len(g.Seats) == 0 || section == ""):
+		g.fail(f, "A row needs a section and seats beside it.")
+	default:
+		g.Section, g.quantity = section, int32(tickets)
+		g.resolveSeats(ev, f)
+	}
+}
+
+func (g *guest) resolveSeats(ev *event, f *faults) {
+	for _, label := range g.Seats {
+		if label = strings.TrimSpace(label); g.Row != "" {
+			label = g.Section + "-" + g.Row + "-" + label
+		}
+		id, ok := ev.node().SeatByLabel(label)
+		switch {
+		case !ok:
+			g.fail(f, "There is no seat %.80q. Write section, row and seat as N-1-3; a number of tickets belongs in the "+
+				"column tickets.", label)
+		case g.categories&(1<<ev.node().Category(id)) == 0:
+			g.fail(f, "The seat %s is of another category, or has no price for the type %q.", label, ev.Types[g.typ])
+		default:
+			g.seats = append(g.seats, id)
+		}
+	}
+}
+
+// sectionID finds a section or an area by its id, or else by its name. "" stays "".
+func (ev *event) sectionID(name string) (id string, found bool) {
+	if name == "" {
+		return "", true
+	}
+	for seg := range ev.segments() {
+		if sameText(seg.Section, name) {
+			return seg.Section, true
+		}
+		if id == "" && indexFolded([]string{seg.Section, seg.Name}, name) >= 0 {
+			id = seg.Section
+		}
+	}
+	return id, id != ""
+}

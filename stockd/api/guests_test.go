@@ -1,0 +1,162 @@
+package api
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/google/uuid"
+)
+
+func (c *counter) invite(query, table string, options ...option) result {
+	c.t.Helper()
+	return c.do(0, "POST", c.path+"/guests?"+query, table, append(options, c.clerk, header("Content-Type", "text/csv"))...)
+}
+
+func (c *counter) wantUntouched() {
+	c.t.Helper()
+	c.csv(c.path+"/guests?view=all", c.clerk)
+	if free := c.available(); free != 80 {
+		c.t.Errorf("%d places are free", free)
+	}
+}
+
+func guestsGetTickets(t *testing.T, c *counter) {
+	const list = "Presse\n\nVorname;Name;E-Mail;Anzahl;Block;Reihe;Platz;Notiz\nZoe;Z;zoe@example.org;;north;1;1, 2;=1+1\n" +
+		"Émile;E;;;;;S-1-2;\nAda;L;;2;Floor;;;\nSumme;;;5\n"
+	if doc := decoded[guestsDoc](t, c.invite("dry_run=true", list)); doc.Tickets != 5 || !doc.DryRun {
+		t.Errorf("%+v", doc)
+	}
+	c.wantUntouched()
+	same := key(uuid.NewString())
+	first := c.invite("reason=press+night&site=https://example.org", list, same).want(t, 201, "")
+	if again := c.invite("site=https://example.org", list, same).want(t, 200, ""); string(again.text) != string(first.text) {
+		t.Errorf("%s\n%s", first.text, again.text)
+	}
+	c.invite("", "name\nOther", same).want(t, 422, "key-reused")
+	c.invite("", "name\nADA L").want(t, 422, "invalid")
+	c.invite("again=true&dry_run=true", "name\nADA L").want(t, 200, "")
+
+	guests := decoded[guestsDoc](t, first).Guests
+	o := c.do(1, "POST", "/v1/order-links", `{"link":"`+strings.TrimPrefix(guests[0].Link, "https://example.org/o/#")+`"}`)
+	if o.string("state") != "issued" || o.body["total"] != 0.0 {
+		t.Errorf("%s", o.text)
+	}
+	c.do(1, "GET", guests[0].PDF, "", orderToken(o)).want(t, 200, "")
+	door := c.key("door", "", time.Time{}, scopeGate)
+	c.do(1, "POST", c.path+"/checkins", fmt.Sprintf(`{"gate":"list","scans":[{"ticket":%q,"at":%q}]}`, guests[0].Waiting[0],
+		stamp(time.Now())), door).want(t, 200, "")
+	c.do(1, "POST", "/v1/orders/"+guests[2].Order+"/cancel", "{}", c.clerk).want(t, 200, "")
+	c.csv(c.path+"/guests?view=all", door, "Émile E,1,0,S-1-2,adult,", `Zoe Z,2,1,"N-1-1, N-1-2",adult,'=1+1`)
+	if seen := string(c.do(0, "GET", c.path+"/guests", "", door).text); strings.ContainsAny(seen, "@#") {
+		t.Errorf("the door reads %s", seen)
+	}
+	log := string(c.do(0, "GET", c.path+"/changes", "", bearerKey(opsKey)).text)
+	if !strings.Contains(log, "press night") || strings.Contains(log, "Zoe") {
+		t.Errorf("changes: %s", log)
+	}
+}
+
+func guestFaults(t *testing.T, c *counter) {
+	refused := c.invite("", `name,email,tickets,type,category,section,seats
+Good,,,,,,N-1-1
+,a@example.org
+Mail,nobody
+Words,,two
+None,,0
+Type,,,senior
+Category,,,,Z
+Section,,,,,West
+Seat,,,,,,N-9-9
+Twice,,,,,,N-1-1
+Count,,2,,,,N-1-5
+Price,,,child,B
+Many,,11,,,S
+Good too`).want(t, 422, "invalid")
+	var lines string
+	for _, e := range refused.body["errors"].([]any) {
+		lines += strings.Replace(e.(map[string]any)["pointer"].(string), "/line/", " ", 1)
+	}
+	if lines != " 3 4 5 6 7 8 9 10 11 12 13 14" {
+		t.Errorf("%s", refused.text)
+	}
+	for _, table := range []string{"", "name\n", "Ada\nGrace", "%PDF-1", "PK\x03\x04", "name\nA\x00da",
+		"name\n" + strings.Repeat("Ada\n", 400_000)} {
+		c.invite("", table).want(t, 422, "invalid")
+	}
+	for _, query := range []string{"allocation=x", "type=x", "site=example.org", "dry_run=yes"} {
+		c.invite(query, "name\nAda").want(t, 422, "invalid")
+	}
+	c.wantUntouched()
+}
+
+// The ledger rejects the last statement of the commit.
+func guestsAreUndone(t *testing.T, c *counter) {
+	const list = "name,tickets\nAda,25\nGrace,40\nZoe,1"
+	c.execute("ALTER TABLE ledger.desk_payments ADD CONSTRAINT broken CHECK (false) NOT VALID")
+	same := key(uuid.NewString())
+	failed := c.invite("", list, same)
+	c.execute("ALTER TABLE ledger.desk_payments DROP CONSTRAINT broken")
+	failed.want(t, 500, "")
+	c.wantUntouched()
+	c.invite("", list, same).want(t, 201, "")
+}
+
+func guestListsRace(t *testing.T, c *counter) {
+	var clerks sync.WaitGroup
+	statuses := make([]int, 4)
+	for i := range statuses {
+		clerks.Go(func() { statuses[i] = c.invite("", "name,tickets\nAda,3\nGrace,4").status })
+	}
+	clerks.Wait()
+	if slices.Sort(statuses); !slices.Equal(statuses, []int{201, 422, 422, 422}) || c.available() != 73 {
+		t.Errorf("%v, and %d places are free", statuses, c.available())
+	}
+}
+
+// Lines without wishes leave the later lines their places.
+func guestsFillTheHouse(t *testing.T, c *counter) {
+	list := "name,tickets,section,seats\n" + strings.Repeat("Party,3\n", 23) + "South,10,S\nBest,,,N-1-20\n"
+	c.invite("", list+"One more").want(t, 422, "invalid")
+	c.wantUntouched()
+	if doc := decoded[guestsDoc](t, c.invite("", list)); doc.Tickets != 80 || c.available() != 0 {
+		t.Errorf("%+v", doc)
+	}
+}
+
+func guestsByName(t *testing.T, c *counter) {
+	c.do(0, "PUT", c.path+"/ticket-rules", `{"names":"required"}`, bearerKey(opsKey)).want(t, 200, "")
+	doc := decoded[guestsDoc](t, c.do(0, "POST", c.path+"/guests", `{"guests":[{"name":"Ada L","tickets":2}]}`, c.clerk))
+	tickets := c.do(0, "GET", "/v1/orders/"+doc.Guests[0].Order+"/tickets", "", c.clerk)
+	if strings.Count(string(tickets.text), "Ada L") != 1 || len(doc.Warnings) != 1 {
+		t.Errorf("%v: %s", doc.Warnings, tickets.text)
+	}
+}
+
+// BenchmarkGuests times a table of 1,000 guests until each has a ticket, in a hall of 20,000 seats on two nodes.
+func BenchmarkGuests(b *testing.B) {
+	const guests, limit = 1000, 10 * time.Second
+	c := newCluster(b, 2, "STOCKD_INTERNAL_KEY="+clusterKey)
+	hall, list := []byte("section,row,seat,category\n"), []byte("name,email\n")
+	for i := range 20_000 {
+		hall = fmt.Appendf(hall, "S%d,%d,%d,A\n", i/500, i%500/25+1, i%25+1)
+	}
+	for i := range guests {
+		list = fmt.Appendf(list, "Guest %d,guest%d@example.org\n", i, i)
+	}
+	c.event("gala", string(hall), "text/csv", `"adult"`, `{"category":"A","type":"adult","face":5000}`)
+	for b.Loop() {
+		doc := decoded[guestsDoc](b, c.do(0, "POST", "/v1/events/gala/guests?again=true", string(list), bearerKey(opsKey),
+			header("Content-Type", "text/csv")))
+		if len(doc.Guests) != guests || slices.ContainsFunc(doc.Guests, func(g guestDoc) bool { return len(g.Waiting) != 1 }) {
+			b.Fatal("not every guest has a ticket")
+		}
+	}
+	if mean := b.Elapsed() / time.Duration(b.N); mean > limit {
+		b.Errorf("a list takes %v, and may take %v", mean, limit)
+	}
+	c.reconcile()
+}

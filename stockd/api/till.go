@@ -1,0 +1,154 @@
+package api
+
+import (
+	"cmp"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"ticketrush/ledger"
+	"ticketrush/ledger/finance"
+)
+
+type tillDoc struct {
+	Day        string    `json:"day"`
+	From       string    `json:"from"`
+	Until      string    `json:"until"`
+	Reconciled bool      `json:"reconciled"`
+	Rows       []tillRow `json:"rows"`
+}
+
+// drawer is what a till report adds up by.
+type drawer struct {
+	Person   string `json:"person"`
+	Method   string `json:"method"`
+	Currency string `json:"currency"`
+}
+
+type tillRow struct {
+	drawer
+	Tickets  int64 `json:"tickets"`
+	Returned int64 `json:"returned"`
+	Taken    int64 `json:"taken"`
+	Refunded int64 `json:"refunded"`
+	Net      int64 `json:"net"`
+	Posted   int64 `json:"posted"`
+	Waived   int64 `json:"waived"`
+
+	At        time.Time `json:"at,omitzero"` // at the venue
+	Event     string    `json:"event,omitempty"`
+	Order     string    `json:"order,omitempty"`
+	Number    string    `json:"number,omitempty"`
+	Reference string    `json:"reference,omitempty"`
+}
+
+func (t *tillRow) add(e *ledger.TillEntry) {
+	t.Tickets, t.Returned = t.Tickets+max(e.Tickets, 0), t.Returned+max(-e.Tickets, 0)
+	t.Taken, t.Refunded = t.Taken+max(e.Amount, 0), t.Refunded+max(-e.Amount, 0)
+	t.Net, t.Posted, t.Waived = t.Net+e.Amount, t.Posted+e.Posted, t.Waived+e.Waived
+}
+
+// tillQuery is which till a request asks for.
+type tillQuery struct {
+	key     Key
+	day     time.Time
+	person  string // "": everybody
+	event   *event // nil: all of the key
+	byOrder bool
+}
+
+func (s *server) tillQuery(r *http.Request) (q tillQuery, err error) {
+	if q.key, err = s.scopedKey(r, scopeBoxOffice, scopeFinance); err != nil {
+		return q, err
+	}
+	query := r.URL.Query()
+	q.person = query.Get("person")
+	if !q.key.may(scopeOrganiser, scopeFinance) {
+		if q.person != "" && !sameText(q.person, q.key.Person) {
+			return q, refuse(kindForbidden, "This API key reads the till of "+q.key.Person+" only.")
+		}
+		q.person = q.key.Person
+	}
+	by := cmp.Or(query.Get("by"), "person")
+	if q.byOrder = by == "order"; !q.byOrder && by != "person" {
+		return q, refuse(kindMalformed, "A till report is by person or order.")
+	}
+	if name := query.Get("event"); name != "" {
+		var ok bool
+		if q.event, ok = s.eventByName(name); !ok || !q.key.covers(q.event) {
+			return q, refuse(kindNotFound, "This API key has no such event.")
+		}
+	}
+	if query.Get("day") == "" {
+		q.day, err = s.Node.BusinessDayAt(r.Context(), s.Now())
+	} else if q.day, err = time.Parse(time.DateOnly, query.Get("day")); err != nil || q.day.Year()/1000 != 2 {
+		err = refuse(kindMalformed, "Write the day as 2027-05-01.")
+	}
+	return q, err
+}
+
+func (q *tillQuery) wants(ev *event, e *ledger.TillEntry) bool {
+	return q.key.covers(ev) && (q.event == nil || q.event.Number == ev.Number) &&
+		(q.person == "" || sameText(q.person, e.Person))
+}
+
+func (s *server) getTill(w http.ResponseWriter, r *http.Request) error {
+	q, err := s.tillQuery(r)
+	if err != nil {
+		return err
+	}
+	span, err := s.Node.BusinessDaySpan(r.Context(), q.day)
+	if err != nil {
+		return err
+	}
+	entries, err := s.Node.TillEntries(r.Context(), span.Begins, span.Ends)
+	if err != nil {
+		return err
+	}
+	doc := tillDoc{Day: q.day.Format(time.DateOnly), From: stamp(span.Begins), Until: stamp(span.Ends), Reconciled: true,
+		Rows: []tillRow{}}
+	at := map[drawer]int{}
+	for _, e := range entries {
+		ev, ok := s.eventByNumber(e.Event)
+		if !ok {
+			return errNotYetKnown
+		}
+		if !q.wants(ev, &e) {
+			continue
+		}
+		row := tillRow{drawer: drawer{e.Person, e.Method, e.Currency}}
+		if q.byOrder {
+			row.At, row.Event, row.Reference = e.At.In(ev.Location()).Truncate(time.Second), ev.Slug, e.Reference
+			row.Order, row.Number = prefixOrder+e.OrderID.String(), orderNumber(e.OrderID)
+		}
+		if _, known := at[row.drawer]; !known || q.byOrder {
+			at[row.drawer], doc.Rows = len(doc.Rows), append(doc.Rows, row)
+		}
+		doc.Rows[at[row.drawer]].add(&e)
+		doc.Reconciled = doc.Reconciled && e.Posted == e.Amount
+	}
+	if !q.byOrder {
+		slices.SortFunc(doc.Rows, func(a, b tillRow) int {
+			return cmp.Or(strings.Compare(a.Person, b.Person), strings.Compare(a.Currency, b.Currency),
+				strings.Compare(a.Method, b.Method))
+		})
+	}
+	return answerTable(w, r, doc, func() *finance.Spreadsheet { return doc.sheet(q.byOrder) })
+}
+
+func (doc *tillDoc) sheet(byOrder bool) *finance.Spreadsheet {
+	t := &finance.Spreadsheet{Name: "till-" + doc.Day, Titles: []string{"person", "method", "currency", "tickets",
+		"returned", "taken", "refunded", "net", "posted", "waived"}}
+	if byOrder {
+		t.Titles = append(t.Titles, "at", "event", "order", "reference")
+	}
+	for _, row := range doc.Rows {
+		cells := []any{row.Person, row.Method, row.Currency, row.Tickets, row.Returned}
+		for _, minor := range []int64{row.Taken, row.Refunded, row.Net, row.Posted, row.Waived} {
+			cells = append(cells, finance.Money{Minor: minor, Currency: row.Currency})
+		}
+		t.Add(append(cells, row.At, row.Event, row.Order, row.Reference)[:len(t.Titles)]...)
+	}
+	return t
+}

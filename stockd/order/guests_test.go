@@ -1,0 +1,86 @@
+package order_test
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/uuid"
+
+	"ticketrush/ledger"
+	"ticketrush/stockd/order"
+	"ticketrush/stockd/stock"
+)
+
+// invite invites Noether, whose seat has a price, and Meitner, whose seat has none. refusal stops their commit.
+func (w *world) invite(refusal error) (open []order.OpenRequest, err error) {
+	list := &ledger.GuestList{ID: uuid.New(), Event: w.event.Number, Names: []string{"Noether", "Meitner"},
+		Emails: []string{"Noether@example.org", "Meitner@example.org"}, Notes: []string{"Noether's", "Meitner's"},
+		Check: func([]ledger.Guest) error { return refusal }}
+	for i, face := range []int64{5000, 0} {
+		hold, r := w.held(1, 1, time.Minute), request()
+		open = append(open, order.OpenRequest{ID: stock.NewCoordinatedID(stock.CoordinatorOf(hold.ID), r.Scope, r.Key, "order"),
+			Request: r, Hold: hold, Lines: []stock.OrderLine{{Seat: hold.Seats[0].Seat, Face: face}}, Currency: "EUR",
+			Email: list.Emails[i]})
+	}
+	return open, w.service.Invite(w.t.Context(), list, open, "Grace")
+}
+
+// Nobody withdraws or follows the orders, as after a crash just before or just after the commit.
+func TestGuestsAfterACrash(t *testing.T) {
+	t.Parallel()
+	for want, crash := range map[order.State]error{order.Expired: errors.New("crash"), order.Issued: nil} {
+		w := newWorld(t)
+		open, err := w.invite(crash)
+		if !errors.Is(err, crash) {
+			t.Fatal(err)
+		}
+		w.later(order.GuestHold + time.Second)
+		w.tidy(w.service)
+		for _, o := range open {
+			w.becomes(o.ID, want)
+		}
+		w.until("no seat is pinned", func() bool { return w.seats(stock.Paying) == 0 })
+		w.reconciles()
+	}
+}
+
+func TestEraseGuests(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	deskWithRoles(t, w)
+	before := fmt.Sprint(w.appendOnly())
+	orders, err := w.ledger.OrdersOfBuyer(t.Context(), pseudonyms.Buyer("noether@example.org", ""))
+	if err != nil || len(orders) != 1 {
+		t.Fatal(orders, err)
+	}
+	_, err = w.ledger.Erase(t.Context(), orders[0], "ops", true, w.now())
+	err = errors.Join(err, w.service.Retain(t.Context()))
+	if dump := w.dumped(); err != nil || strings.Contains(dump, "Noether") || !strings.Contains(dump, "Meitner") {
+		t.Errorf("the erasure did not take exactly one guest: %v", err)
+	}
+	w.later(100 * 24 * time.Hour)
+	if err := w.service.Retain(t.Context()); err != nil || strings.Contains(w.dumped(), "Meitner") {
+		t.Errorf("a guest is kept for too long: %v", err)
+	}
+	if after := fmt.Sprint(w.appendOnly()); after != before {
+		t.Errorf("append-only tables were\n%v, they are\n%v", before, after)
+	}
+}
+
+// deskWithRoles invites guests, sells for cash and reads the till.
+func deskWithRoles(t *testing.T, w *world) {
+	t.Helper()
+	open, err := w.invite(nil)
+	for _, o := range open {
+		err = errors.Join(err, w.service.Follow(t.Context(), o.ID))
+	}
+	o := w.opened(1, time.Minute)
+	_, _, paid := w.service.PayAtDesk(t.Context(), &o, uuid.New(), ledger.Taking{Person: "Grace", Method: "cash"}, false)
+	entries, read := w.ledger.TillEntries(t.Context(), w.now().Add(-time.Hour), w.now().Add(time.Hour))
+	if err = errors.Join(err, paid, read); err != nil || len(entries) != 3 {
+		t.Fatalf("the till has %v: %v", entries, err)
+	}
+}
