@@ -13,6 +13,8 @@ import (
 // Options says what is run.
 type Options struct {
 	Stockd string // the program of the nodes
+	Before string // another version of it, which takes turns too; "": none
+	Only   string // the event of the one contest that is run; "": all
 	Caddy  string // the program of the edge, for Growth
 	Redis  string // the program of its server
 	Rounds int    // turns of each system
@@ -28,6 +30,8 @@ var contests = []*contest{area, best, limited}
 type system interface {
 	name() string
 	url(c *contest, n int) string
+	// refill makes all seats free again. The area lasts for a whole run.
+	refill(ctx context.Context) error
 	pids() []int
 	Stop() error
 }
@@ -37,22 +41,31 @@ const rivalPool = 16
 
 // Run lets all systems take turns and writes a table for each contest.
 func Run(ctx context.Context, o Options, out io.Writer) (err error) {
+	if o.Only != "" && !slices.ContainsFunc(contests, func(c *contest) bool { return c.event == o.Only }) {
+		return fmt.Errorf("there is no contest %q; there are area, seats and limited", o.Only)
+	}
 	var all []system
 	defer func() {
 		for _, s := range all {
 			err = errors.Join(err, s.Stop())
 		}
 	}()
-	for _, start := range []func() (system, error){
-		func() (system, error) { return startOurs(ctx, o, 1, 21100) },
-		func() (system, error) { return startOurs(ctx, o, 3, 21200) },
+	starts := []func() (system, error){
+		func() (system, error) { return startOurs(ctx, o, o.Stockd, "ticketrush, 1 node", 1, 21100) },
+		func() (system, error) { return startOurs(ctx, o, o.Stockd, "ticketrush, 3 nodes", 3, 21200) },
 		func() (system, error) {
 			return startRival(ctx, redisName, Peer{Design: "redis", Listen: "127.0.0.1:21301", Connections: 4}, o.Redis)
 		},
 		func() (system, error) {
 			return startRival(ctx, rowsName, Peer{Design: "rows", Listen: "127.0.0.1:21302", Connections: rivalPool}, "")
 		},
-	} {
+	}
+	if o.Before != "" {
+		starts = append(starts,
+			func() (system, error) { return startOurs(ctx, o, o.Before, "before, 1 node", 1, 21400) },
+			func() (system, error) { return startOurs(ctx, o, o.Before, "before, 3 nodes", 3, 21500) })
+	}
+	for _, start := range starts {
 		s, err := start()
 		if err != nil {
 			return err
@@ -66,12 +79,9 @@ func Run(ctx context.Context, o Options, out io.Writer) (err error) {
 	if o.Rate > 0 {
 		loads = append(loads, load{connections: 64, rate: o.Rate})
 	}
-	rounds := o.Rounds
 	for _, c := range contests {
-		o.Rounds = rounds
-		loads := loads
-		if c.once {
-			loads, o.Rounds = []load{{connections: 64}}, 1
+		if o.Only != "" && o.Only != c.event {
+			continue
 		}
 		for _, l := range loads {
 			if err := compete(ctx, o, out, all, c, l); err != nil {
@@ -91,11 +101,16 @@ const (
 func compete(ctx context.Context, o Options, out io.Writer, all []system, c *contest, l load) error {
 	runs := map[string][]run{}
 	if c.ours {
-		all = all[:2]
+		all = slices.DeleteFunc(slices.Clone(all), func(s system) bool { _, ours := s.(*cluster); return !ours })
 	}
 	for round := range o.Rounds {
 		for i := range all {
 			s := all[(i+round)%len(all)]
+			if c == best {
+				if err := s.refill(ctx); err != nil {
+					return fmt.Errorf("free the seats of %s: %w", s.name(), err)
+				}
+			}
 			r, err := drive(ctx, s, c, l)
 			if err != nil {
 				return err
@@ -110,13 +125,13 @@ func compete(ctx context.Context, o Options, out io.Writer, all []system, c *con
 	if l.rate > 0 {
 		what = fmt.Sprintf("%d/s", l.rate)
 	}
-	fmt.Fprintf(out, "\n%s, %s\n%-30s %9s %15s %8s %8s %9s %10s %9s\n", c.name, what,
+	fmt.Fprintf(out, "\n%s, %s\n%-30s %9s %15s %8s %8s %9s %17s %17s\n", c.name, what,
 		"", "holds/s", "(spread)", "p50", "p99", "cpu s/k", "over Redis", "over rows")
 	rate := func(r run) float64 { return r.rate }
 	for _, s := range all {
 		mine := runs[s.name()]
 		least, most := slices.MinFunc(mine, byRate), slices.MaxFunc(mine, byRate)
-		fmt.Fprintf(out, "%-30s %9.0f %15s %8s %8s %9.3f %10s %9s\n", s.name(), median(mine, rate),
+		fmt.Fprintf(out, "%-30s %9.0f %15s %8s %8s %9.3f %17s %17s\n", s.name(), median(mine, rate),
 			fmt.Sprintf("%.0f-%.0f", least.rate, most.rate),
 			short(median(mine, func(r run) time.Duration { return r.p50 })),
 			short(median(mine, func(r run) time.Duration { return r.p99 })), median(mine, func(r run) float64 { return r.cpu }),
@@ -136,7 +151,7 @@ func median[T cmp.Ordered](runs []run, of func(run) T) T {
 	return all[len(all)/2]
 }
 
-// ratio is the median of the ratios within each round.
+// ratio is the median of the ratios within each round, and their spread.
 func ratio(mine, theirs []run) string {
 	if len(theirs) == 0 {
 		return "-"
@@ -146,7 +161,7 @@ func ratio(mine, theirs []run) string {
 		all = append(all, mine[i].rate/max(theirs[i].rate, 1))
 	}
 	slices.Sort(all)
-	return fmt.Sprintf("%.2f", all[len(all)/2])
+	return fmt.Sprintf("%.2f (%.2f-%.2f)", all[len(all)/2], all[0], all[len(all)-1])
 }
 
 func short(d time.Duration) string { return d.Round(100 * time.Microsecond).String() }

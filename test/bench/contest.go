@@ -12,7 +12,6 @@ type contest struct {
 	kind  string // what the peers call it
 	text  string // the body for all; %d is the number of the hold
 	ours  bool   // the peers cannot do it
-	once  bool   // the seats last for one turn of each system
 }
 
 // The hall of every system: an area with a million places, and a hundred thousand seats.
@@ -25,7 +24,7 @@ const (
 
 var (
 	area = &contest{name: "area, 1 ticket", event: "area", kind: "area", text: `{"items":[{"area":"floor","quantity":1}]}`}
-	best = &contest{name: "best 2 seats", event: "seats", kind: "best", text: `{"best_available":{"quantity":2}}`, once: true}
+	best = &contest{name: "best 2 seats", event: "seats", kind: "best", text: `{"best_available":{"quantity":2}}`}
 	// limited names a document for each ticket, of which each may have four.
 	limited = &contest{
 		name: "area, 4 per buyer", event: "limited", kind: "area", ours: true,

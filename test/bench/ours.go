@@ -14,12 +14,14 @@ import (
 // cluster is ticketrush, with its own Postgres, as the demo starts it.
 type cluster struct {
 	*demo.Demo
-	nodes int
+	label string
 	api   []string
+	ops   *shop.Client
+	turn  int // of best seats: each has an event of its own
 }
 
-func startOurs(ctx context.Context, o Options, nodes, port int) (*cluster, error) {
-	c := &cluster{nodes: nodes}
+func startOurs(ctx context.Context, o Options, program, label string, nodes, port int) (*cluster, error) {
+	c := &cluster{label: label}
 	wish := demo.Ports{Site: port}
 	for i := range nodes {
 		wish.API = append(wish.API, port+10+i)
@@ -28,8 +30,11 @@ func startOurs(ctx context.Context, o Options, nodes, port int) (*cluster, error
 	}
 	var err error
 	c.Demo, err = demo.Start(ctx, demo.Options{
-		Executable: o.Stockd, NoEdge: true, Nodes: nodes, Ports: wish, Out: o.Out, Event: area.event,
-		Setup: func(ctx context.Context, p demo.Place) error { return putOnSale(ctx, p) },
+		Executable: program, NoEdge: true, Nodes: nodes, Ports: wish, Out: o.Out, Event: area.event,
+		Setup: func(ctx context.Context, p demo.Place) error {
+			c.ops = shop.New(shop.Options{URL: p.API, Key: p.APIKey})
+			return errors.Join(c.putOnSale(ctx, area), c.putOnSale(ctx, limited))
+		},
 	})
 	if err != nil {
 		return nil, err
@@ -38,37 +43,45 @@ func startOurs(ctx context.Context, o Options, nodes, port int) (*cluster, error
 	return c, nil
 }
 
-// putOnSale opens the events of all contests, without waiting rooms.
-func putOnSale(ctx context.Context, p demo.Place) (err error) {
-	ops := shop.New(shop.Options{URL: p.API, Key: p.APIKey})
-	for _, c := range contests {
-		chart, failed := ops.ImportChart(ctx, c.hall(), url.Values{"format": {"csv"}, "name": {c.event}})
-		if failed != nil {
-			return fmt.Errorf("import the hall of %s: %w", c.event, failed)
-		}
-		event := map[string]any{
-			"slug": c.event, "name": c.event, "chart": chart.ID, "starts_at": time.Now().UTC().AddDate(0, 1, 0),
-			"currency": "EUR", "open": true,
-			"prices": []any{map[string]any{"category": "A", "type": "adult", "face": 5000}},
-		}
-		if c == limited {
-			event["limits"] = map[string]int{"document": 4}
-		}
-		_, failed = ops.CreateEvent(ctx, event)
-		err = errors.Join(err, failed)
+// putOnSale opens the event of a contest, without a waiting room.
+func (c *cluster) putOnSale(ctx context.Context, k *contest) error {
+	chart, err := c.ops.ImportChart(ctx, k.hall(), url.Values{"format": {"csv"}, "name": {k.event}})
+	if err != nil {
+		return fmt.Errorf("import the hall of %s: %w", k.event, err)
 	}
+	event := map[string]any{
+		"slug": c.slug(k), "name": k.event, "chart": chart.ID, "starts_at": time.Now().UTC().AddDate(0, 1, 0),
+		"currency": "EUR", "open": true,
+		"prices": []any{map[string]any{"category": "A", "type": "adult", "face": 5000}},
+	}
+	if k == limited {
+		event["limits"] = map[string]int{"document": 4}
+	}
+	_, err = c.ops.CreateEvent(ctx, event)
 	return err
 }
 
-func (c *cluster) name() string {
-	if c.nodes == 1 {
-		return "ticketrush, 1 node"
-	}
-	return fmt.Sprintf("ticketrush, %d nodes", c.nodes)
+// loadsWithin is how long all nodes take to learn of an event and to load it.
+const loadsWithin = 2 * time.Second
+
+func (c *cluster) refill(ctx context.Context) error {
+	c.turn++
+	err := c.putOnSale(ctx, best)
+	sleepUntil(ctx, time.Now().Add(loadsWithin))
+	return err
 }
 
+func (c *cluster) slug(k *contest) string {
+	if k == best {
+		return fmt.Sprint(k.event, "-", c.turn)
+	}
+	return k.event
+}
+
+func (c *cluster) name() string { return c.label }
+
 func (c *cluster) url(k *contest, n int) string {
-	return c.api[n%len(c.api)] + "/v1/events/" + k.event + "/holds"
+	return c.api[n%len(c.api)] + "/v1/events/" + c.slug(k) + "/holds"
 }
 
 func (c *cluster) pids() []int { return c.Processes() }

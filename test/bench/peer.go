@@ -98,6 +98,7 @@ func (p *peer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 type rival struct {
 	label    string
 	listen   string
+	redis    string // its socket; "": the seats are rows
 	postgres *pgdev.Server
 	children []*exec.Cmd
 }
@@ -111,6 +112,15 @@ func (r *rival) pids() []int {
 		pids = append(pids, c.Process.Pid)
 	}
 	return pids
+}
+
+func (r *rival) refill(ctx context.Context) error {
+	if r.redis != "" {
+		return fillRedis(ctx, r.redis)
+	}
+	return errors.Join(
+		r.postgres.Exec(ctx, "postgres", "UPDATE seats SET hold = NULL WHERE section > 0 AND hold IS NOT NULL"),
+		r.postgres.Exec(ctx, "postgres", "VACUUM seats"))
 }
 
 func startRival(ctx context.Context, label string, p Peer, redisServer string) (r *rival, err error) {
@@ -131,6 +141,7 @@ func startRival(ctx context.Context, label string, p Peer, redisServer string) (
 		if p.Redis, err = r.startRedis(ctx, redisServer); err != nil {
 			return r, err
 		}
+		r.redis = p.Redis
 	}
 	self, err := os.Executable()
 	if err != nil {

@@ -55,8 +55,14 @@ type redisRow struct {
 
 func newRedis(ctx context.Context, socket string, db *sql.DB) (*inRedis, error) {
 	r := &inRedis{redis.NewClient(&redis.Options{Network: "unix", Addr: socket, PoolSize: 256}), db}
-	_, err := r.client.Pipelined(ctx, func(p redis.Pipeliner) error {
-		p.Set(ctx, "area", areaPlaces, 0)
+	go r.copy(ctx)
+	return r, r.client.Set(ctx, "area", areaPlaces, 0).Err()
+}
+
+// fillRedis makes all seats free.
+func fillRedis(ctx context.Context, socket string) error {
+	client := redis.NewClient(&redis.Options{Network: "unix", Addr: socket})
+	_, err := client.Pipelined(ctx, func(p redis.Pipeliner) error {
 		for section := range sections {
 			seats := make([]redis.Z, rowsOf*seatsOfARow)
 			for i := range seats {
@@ -68,8 +74,7 @@ func newRedis(ctx context.Context, socket string, db *sql.DB) (*inRedis, error) 
 		}
 		return nil
 	})
-	go r.copy(ctx)
-	return r, err
+	return errors.Join(err, client.Close())
 }
 
 func (r *inRedis) hold(

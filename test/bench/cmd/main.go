@@ -29,6 +29,8 @@ func main() {
 func run(ctx context.Context) (err error) {
 	o := bench.Options{Out: os.Stderr}
 	flag.StringVar(&o.Stockd, "stockd", "bin/stockd", "the program of the nodes")
+	flag.StringVar(&o.Before, "before", "", "another version of that program, which takes turns too")
+	flag.StringVar(&o.Only, "only", "", "run one contest: area, seats or limited")
 	flag.StringVar(&o.Caddy, "caddy", "bin/caddy", "the program of the edge, for -growth")
 	growth := flag.Bool("growth", false, "compare a cluster of the usual size with one of ten times that, without peers")
 	flag.StringVar(&o.Redis, "redis-server", "redis-server", "the program of Redis")
@@ -52,7 +54,10 @@ func run(ctx context.Context) (err error) {
 		}
 		o.Connections = append(o.Connections, n)
 	}
-	for _, program := range []*string{&o.Stockd, &o.Caddy} { // they run in folders of their own
+	for _, program := range []*string{&o.Stockd, &o.Before, &o.Caddy} { // they run in folders of their own
+		if *program == "" {
+			continue
+		}
 		if *program, err = filepath.Abs(*program); err != nil {
 			return err
 		}
