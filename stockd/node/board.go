@@ -50,6 +50,7 @@ type board struct {
 	reports  int64                            // how often reports were merged
 	totals   map[stock.SegmentNo]stock.Counts // the result of counts since then; nil: not made
 	best     map[bestKey][]stock.SegmentNo    // the results of BestSegments since then
+	refusals map[refusal]time.Time            // when segments refused lately
 	deltas   []Delta                          // the last ones; the last has version
 	readers  map[chan Delta]struct{}
 	changed  chan struct{} // closed at the next change
@@ -75,8 +76,8 @@ func (b *boards) get(event stock.EventID) *board {
 	if found == nil {
 		found = &board{
 			event: event, incarnation: strconv.FormatInt(time.Now().UnixNano(), 36),
-			segments: map[stock.SegmentNo]*boardSegment{},
-			readers:  map[chan Delta]struct{}{}, changed: make(chan struct{}), filled: make(chan struct{}),
+			segments: map[stock.SegmentNo]*boardSegment{}, refusals: map[refusal]time.Time{},
+			readers: map[chan Delta]struct{}{}, changed: make(chan struct{}), filled: make(chan struct{}),
 		}
 		b.all[event] = found
 	}
@@ -90,6 +91,7 @@ func (b *board) merge(states []owner.SegmentState, now time.Time) int {
 	defer b.mu.Unlock()
 	b.reports++
 	b.totals, b.best = nil, nil
+	b.forgetRefusals(now)
 	delta := Delta{Counts: map[stock.SegmentNo]stock.Counts{}}
 	for _, s := range states {
 		old := b.segments[s.Segment]
@@ -288,6 +290,10 @@ type bestKey struct {
 	run        int32 // the least number of free seats side by side
 }
 
+func bestKeyOf(e *Event, ask stock.Ask) bestKey {
+	return bestKey{e, ask.Categories, max(ask.Quantity, 1), sideBySide(ask)}
+}
+
 // bestMax bounds the different asks that a board remembers.
 const bestMax = 64
 
@@ -303,6 +309,7 @@ func (b *board) once(key bestKey, find func() []stock.SegmentNo) []stock.Segment
 	list = find()
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	list = b.refusersLast(key, list)
 	if b.reports == reports && len(b.best) < bestMax {
 		if b.best == nil {
 			b.best = map[bestKey][]stock.SegmentNo{}

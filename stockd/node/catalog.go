@@ -211,7 +211,7 @@ func (n *Node) BestSegments(event stock.EventID, ask stock.Ask) []stock.SegmentN
 	if !ok {
 		return nil
 	}
-	key := bestKey{e, ask.Categories, max(ask.Quantity, 1), sideBySide(ask)}
+	key := bestKeyOf(e, ask)
 	if e.Over(n.Now()) { // no owner reports its counts
 		return n.bestSegments(key)
 	}
