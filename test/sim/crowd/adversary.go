@@ -21,6 +21,9 @@ const (
 	Campers     Adversary = "campers"   // take all slots first, and never leave
 )
 
+// nobody is the adversary of the sale that one with ghosts is compared with.
+const nobody Adversary = "nobody"
+
 // Adversaries has all of them.
 var Adversaries = []Adversary{Ghosts, Revenants, Farm, Campers}
 
@@ -112,7 +115,7 @@ func (w *World) match() *Match {
 		return nil
 	case Ghosts, Revenants:
 		cfg := w.cfg
-		cfg.Against, cfg.Each = "nobody", 0
+		cfg.Against, cfg.Each = nobody, 0
 		alone := newWorld(cfg)
 		alone.run()
 		theirs, ours := alone.arrivals(), w.arrivals()

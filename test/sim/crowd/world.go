@@ -119,7 +119,9 @@ func (w *World) run() {
 	if !w.cfg.Calm {
 		w.faults()
 	}
-	w.after(1000, w.look)
+	if w.cfg.Against != nobody { // the checks are most of the work
+		w.after(1000, w.look)
+	}
 	for ; w.now < moment(len(w.slots)); w.now++ {
 		for i := 0; i < len(w.slots[w.now]); i++ { // events may add others to the slot
 			switch e := w.slots[w.now][i]; {
