@@ -106,12 +106,7 @@ func compete(ctx context.Context, o Options, out io.Writer, all []system, c *con
 	for round := range o.Rounds {
 		for i := range all {
 			s := all[(i+round)%len(all)]
-			if c == best {
-				if err := s.refill(ctx); err != nil {
-					return fmt.Errorf("free the seats of %s: %w", s.name(), err)
-				}
-			}
-			r, err := drive(ctx, s, c, l)
+			r, err := turn(ctx, s, c, l)
 			if err != nil {
 				return err
 			}
@@ -125,19 +120,37 @@ func compete(ctx context.Context, o Options, out io.Writer, all []system, c *con
 	if l.rate > 0 {
 		what = fmt.Sprintf("%d/s", l.rate)
 	}
-	fmt.Fprintf(out, "\n%s, %s\n%-30s %9s %15s %8s %8s %9s %17s %17s\n", c.name, what,
-		"", "holds/s", "(spread)", "p50", "p99", "cpu s/k", "over Redis", "over rows")
+	fmt.Fprintf(out, "\n%s, %s\n%-30s %9s %15s %8s %8s %9s %17s %17s %8s\n", c.name, what,
+		"", "holds/s", "(spread)", "p50", "p99", "cpu s/k", "over Redis", "over rows", "in vain")
 	rate := func(r run) float64 { return r.rate }
 	for _, s := range all {
 		mine := runs[s.name()]
 		least, most := slices.MinFunc(mine, byRate), slices.MaxFunc(mine, byRate)
-		fmt.Fprintf(out, "%-30s %9.0f %15s %8s %8s %9.3f %17s %17s\n", s.name(), median(mine, rate),
+		fmt.Fprintf(out, "%-30s %9.0f %15s %8s %8s %9.3f %17s %17s %8.2f\n", s.name(), median(mine, rate),
 			fmt.Sprintf("%.0f-%.0f", least.rate, most.rate),
 			short(median(mine, func(r run) time.Duration { return r.p50 })),
 			short(median(mine, func(r run) time.Duration { return r.p99 })), median(mine, func(r run) float64 { return r.cpu }),
-			ratio(mine, runs[redisName]), ratio(mine, runs[rowsName]))
+			ratio(mine, runs[redisName]), ratio(mine, runs[rowsName]), median(mine, func(r run) float64 { return r.inVain }))
 	}
 	return nil
+}
+
+// turn drives one system once. Best seats get a fresh hall, and ours count how often they ask a segment in vain.
+func turn(ctx context.Context, s system, c *contest, l load) (run, error) {
+	if c == best {
+		if err := s.refill(ctx); err != nil {
+			return run{}, fmt.Errorf("free the seats of %s: %w", s.name(), err)
+		}
+	}
+	ours, ok := s.(*cluster)
+	if !ok {
+		return drive(ctx, s, c, l)
+	}
+	appliedBefore, refusedBefore, errBefore := ours.asked(ctx)
+	r, err := drive(ctx, s, c, l)
+	applied, refused, errAfter := ours.asked(ctx)
+	r.inVain = (refused - refusedBefore) / max(applied-appliedBefore, 1)
+	return r, errors.Join(errBefore, err, errAfter)
 }
 
 func byRate(a, b run) int { return cmp.Compare(a.rate, b.rate) }

@@ -20,6 +20,7 @@ type run struct {
 	rate     float64 // holds a second
 	p50, p99 time.Duration
 	cpu      float64 // seconds of server and database for 1,000 holds
+	inVain   float64 // refusals of segments for each hold
 	refused  int64
 	last     string // what a refusal said
 }

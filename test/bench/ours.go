@@ -4,7 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"net/http"
 	"net/url"
+	"regexp"
+	"strconv"
 	"time"
 
 	"ticketrush/client/shop"
@@ -14,14 +18,15 @@ import (
 // cluster is ticketrush, with its own Postgres, as the demo starts it.
 type cluster struct {
 	*demo.Demo
-	label string
-	api   []string
-	ops   *shop.Client
-	turn  int // of best seats: each has an event of its own
+	label  string
+	api    []string
+	ops    *shop.Client
+	charts map[*contest]string // ids
+	turn   int                 // of best seats: each has an event of its own
 }
 
 func startOurs(ctx context.Context, o Options, program, label string, nodes, port int) (*cluster, error) {
-	c := &cluster{label: label}
+	c := &cluster{label: label, charts: map[*contest]string{}}
 	wish := demo.Ports{Site: port}
 	for i := range nodes {
 		wish.API = append(wish.API, port+10+i)
@@ -45,19 +50,22 @@ func startOurs(ctx context.Context, o Options, program, label string, nodes, por
 
 // putOnSale opens the event of a contest, without a waiting room.
 func (c *cluster) putOnSale(ctx context.Context, k *contest) error {
-	chart, err := c.ops.ImportChart(ctx, k.hall(), url.Values{"format": {"csv"}, "name": {k.event}})
-	if err != nil {
-		return fmt.Errorf("import the hall of %s: %w", k.event, err)
+	if c.charts[k] == "" {
+		chart, err := c.ops.ImportChart(ctx, k.hall(), url.Values{"format": {"csv"}, "name": {k.event}})
+		if err != nil {
+			return fmt.Errorf("import the hall of %s: %w", k.event, err)
+		}
+		c.charts[k] = chart.ID
 	}
 	event := map[string]any{
-		"slug": c.slug(k), "name": k.event, "chart": chart.ID, "starts_at": time.Now().UTC().AddDate(0, 1, 0),
+		"slug": c.slug(k), "name": k.event, "chart": c.charts[k], "starts_at": time.Now().UTC().AddDate(0, 1, 0),
 		"currency": "EUR", "open": true,
 		"prices": []any{map[string]any{"category": "A", "type": "adult", "face": 5000}},
 	}
 	if k == limited {
 		event["limits"] = map[string]int{"document": 4}
 	}
-	_, err = c.ops.CreateEvent(ctx, event)
+	_, err := c.ops.CreateEvent(ctx, event)
 	return err
 }
 
@@ -82,6 +90,38 @@ func (c *cluster) name() string { return c.label }
 
 func (c *cluster) url(k *contest, n int) string {
 	return c.api[n%len(c.api)] + "/v1/events/" + c.slug(k) + "/holds"
+}
+
+// commands finds in the metrics how many commands ended in which way.
+var commands = regexp.MustCompile(`(?m)^stockd_command_seconds_count\{result="(\w+)"\} (\S+)$`)
+
+// asked returns how many commands the nodes' segments have applied so far, and how many they have refused.
+func (c *cluster) asked(ctx context.Context) (applied, refused float64, err error) {
+	sums := map[string]float64{}
+	for _, api := range c.api {
+		text, err := fetch(ctx, api+"/metrics")
+		if err != nil {
+			return 0, 0, err
+		}
+		for _, found := range commands.FindAllStringSubmatch(string(text), -1) {
+			n, _ := strconv.ParseFloat(found[2], 64) // the format has nothing else
+			sums[found[1]] += n
+		}
+	}
+	return sums["ok"], sums["refused"], nil
+}
+
+func fetch(ctx context.Context, address string) ([]byte, error) {
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
+	if err != nil {
+		return nil, err
+	}
+	answer, err := http.DefaultClient.Do(r)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = answer.Body.Close() }()
+	return io.ReadAll(answer.Body)
 }
 
 func (c *cluster) pids() []int { return c.Processes() }
