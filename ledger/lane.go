@@ -41,7 +41,7 @@ type Lane struct {
 // above twice the largest block that the process has freed, and 128 kB, less than a flush uses, without one.
 const laneSettings = `SET plan_cache_mode = force_generic_plan; SET jit = off; SET search_path = ledger;
 	SET enable_seqscan = off; SET enable_bitmapscan = off; SET enable_hashjoin = off; SET enable_mergejoin = off;
-	SELECT length(repeat('x', 8000000))`
+	SELECT octet_length(repeat('x', 8000000))`
 
 // OpenLane opens a lane.
 func (l *DB) OpenLane(ctx context.Context) (*Lane, error) {

@@ -165,8 +165,10 @@ func TestReconcileFindsTampering(t *testing.T) {
 			"flush_batches"},
 		"a partition removed":       {`DELETE FROM ledger.part WHERE part = 9`, "chain", "flush_batches"},
 		"a segment of no partition": {`UPDATE ledger.segments SET part = 5000 WHERE segment = 1`, "seats", "seats"},
-		"a sale of no segment":      {`INSERT INTO ledger.sales(event, seat, sold_ver, order_id, hold, price, part, sold_seq) VALUES (1, 99::bigint << 24, 1, gen_random_uuid(), gen_random_uuid(), 1, 7, 1)`, "sales", "sales"},
-		"a sale of a free seat":     {`INSERT INTO ledger.sales(event, seat, sold_ver, order_id, hold, price, part, sold_seq) VALUES (1, 16777250, 1, gen_random_uuid(), gen_random_uuid(), 1, 7, 1)`, "sales", "sales event 1 seat 16777250 version 1"},
+		"a seat of no segment": {`INSERT INTO ledger.seats(event, seat, segment, label, category, state, ver, hold)
+			VALUES (1, 99::bigint << 24, 99, 'x', 0, 1, 1, gen_random_uuid())`, "seats", "seats"},
+		"a sale of no segment":  {`INSERT INTO ledger.sales(event, seat, sold_ver, order_id, hold, price, part, sold_seq) VALUES (1, 99::bigint << 24, 1, gen_random_uuid(), gen_random_uuid(), 1, 7, 1)`, "sales", "sales"},
+		"a sale of a free seat": {`INSERT INTO ledger.sales(event, seat, sold_ver, order_id, hold, price, part, sold_seq) VALUES (1, 16777250, 1, gen_random_uuid(), gen_random_uuid(), 1, 7, 1)`, "sales", "sales event 1 seat 16777250 version 1"},
 		"a sale removed": {`DELETE FROM ledger.sales WHERE seat = 16777216`, "sales",
 			"seats event 1 seat 16777216"},
 		"a sale ended": {`UPDATE ledger.sales SET ended_seq = 99 WHERE seat = 16777216`, "sales",

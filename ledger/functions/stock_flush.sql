@@ -495,23 +495,26 @@ BEGIN
 
     -- Seats: each must be at the version and in the state that memory believes, and belong to the hold and its
     -- generation, and a pin to its order and attempt; a pin is replaced by a later attempt of the same order only.
-    UPDATE ledger.seats t SET
-           state = s.t, ver = s.ver, type = s.type,
-           hold = CASE WHEN s.t = ledger.seat_state('available') THEN NULL ELSE o_hold[s.op] END,
-           generation = o_generation[s.op],
-           order_id = CASE WHEN s.t >= ledger.seat_state('paying') THEN o_order[s.op] END,
-           attempt = CASE WHEN s.t >= ledger.seat_state('paying') THEN o_attempt[s.op] ELSE 0 END
-      FROM unnest(s_op, s_seat, s_ver, s_from, s_to, s_type) s(op, seat, ver, f, t, type)
-     WHERE v_out[s.op] = 0 AND t.event = o_event[s.op] AND t.seat = s.seat AND t.ver = s.ver - 1 AND t.state = s.f
-       AND CASE
-           WHEN o_kind[s.op] IN (ledger.kind('hold'), ledger.kind('leg')) THEN NOT o_area[s.op]
-           WHEN t.hold <> o_hold[s.op] OR t.generation <> o_generation[s.op] THEN false
-           WHEN o_kind[s.op] IN (ledger.kind('unpin'), ledger.kind('sell'), ledger.kind('refund'))
-               THEN t.order_id = o_order[s.op] AND t.attempt = o_attempt[s.op]
-           WHEN o_kind[s.op] = ledger.kind('pin') AND s.f = ledger.seat_state('paying')
-               THEN t.order_id = o_order[s.op] AND t.attempt < o_attempt[s.op]
-           ELSE true END;
-    GET DIAGNOSTICS v_count = ROW_COUNT;
+    v_count := 0;
+    IF n_hold < cardinality(o_kind) OR false = ANY (o_area) THEN -- new holds in areas have no rows yet
+        UPDATE ledger.seats t SET
+               state = s.t, ver = s.ver, type = s.type,
+               hold = CASE WHEN s.t = ledger.seat_state('available') THEN NULL ELSE o_hold[s.op] END,
+               generation = o_generation[s.op],
+               order_id = CASE WHEN s.t >= ledger.seat_state('paying') THEN o_order[s.op] END,
+               attempt = CASE WHEN s.t >= ledger.seat_state('paying') THEN o_attempt[s.op] ELSE 0 END
+          FROM unnest(s_op, s_seat, s_ver, s_from, s_to, s_type) s(op, seat, ver, f, t, type)
+         WHERE v_out[s.op] = 0 AND t.event = o_event[s.op] AND t.seat = s.seat AND t.ver = s.ver - 1 AND t.state = s.f
+           AND CASE
+               WHEN o_kind[s.op] IN (ledger.kind('hold'), ledger.kind('leg')) THEN NOT o_area[s.op]
+               WHEN t.hold <> o_hold[s.op] OR t.generation <> o_generation[s.op] THEN false
+               WHEN o_kind[s.op] IN (ledger.kind('unpin'), ledger.kind('sell'), ledger.kind('refund'))
+                   THEN t.order_id = o_order[s.op] AND t.attempt = o_attempt[s.op]
+               WHEN o_kind[s.op] = ledger.kind('pin') AND s.f = ledger.seat_state('paying')
+                   THEN t.order_id = o_order[s.op] AND t.attempt < o_attempt[s.op]
+               ELSE true END;
+        GET DIAGNOSTICS v_count = ROW_COUNT;
+    END IF;
     -- Units of an area are born when they are held; the primary key refuses a number that was used before.
     IF true = ANY (o_area) THEN
         INSERT INTO ledger.seats(event, seat, segment, label, category, state, ver, type, hold, generation)
