@@ -279,5 +279,6 @@ SELECT p.id, p.currency, p.amount, coalesce(d.amount, 0)::bigint AS till, (p.cap
        LATERAL (SELECT coalesce(sum(CASE '1100:desk' WHEN x.debit THEN x.amount WHEN x.credit THEN -x.amount END), 0)
                        AS posted FROM ledger.transfers x WHERE x.order_id = p.order_id) t
  WHERE p.provider = 'desk' AND (d.amount IS DISTINCT FROM p.amount OR t.posted <> p.captured - p.refunded)
-   AND (sqlc.arg(event)::int = 0 OR sqlc.arg(event)::int = (SELECT o.event FROM ledger.orders o WHERE o.id = p.order_id))
+   AND (sqlc.arg(event)::int = 0
+       OR sqlc.arg(event)::int = (SELECT o.event FROM ledger.orders o WHERE o.id = p.order_id))
  ORDER BY p.id LIMIT sqlc.arg(count);

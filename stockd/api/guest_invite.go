@@ -276,7 +276,8 @@ func (s *server) answerInvited(ctx context.Context, w http.ResponseWriter, in *i
 	}
 	own := in.own(all)
 	named := rules.Names != "none" && in.ev.Limits[stock.DimensionDocument] == 0
-	if err := order.EachGuest(ctx, len(own), func(i int) error { return s.Orders.IssueGuest(ctx, &own[i], named) }); err != nil {
+	err = order.EachGuest(ctx, len(own), func(i int) error { return s.Orders.IssueGuest(ctx, &own[i], named) })
+	if err != nil {
 		return refuse(kindMoving, "The guests are on the list, and their tickets are being issued. Repeat the request "+
 			"with the same key.").after(awayRetry).because(err)
 	}

@@ -151,7 +151,8 @@ func BenchmarkGuests(b *testing.B) {
 	for b.Loop() {
 		doc := decoded[guestsDoc](b, c.do(0, "POST", "/v1/events/gala/guests?again=true", string(list), bearerKey(opsKey),
 			header("Content-Type", "text/csv")))
-		if len(doc.Guests) != guests || slices.ContainsFunc(doc.Guests, func(g guestDoc) bool { return len(g.Waiting) != 1 }) {
+		if len(doc.Guests) != guests ||
+			slices.ContainsFunc(doc.Guests, func(g guestDoc) bool { return len(g.Waiting) != 1 }) {
 			b.Fatal("not every guest has a ticket")
 		}
 	}

@@ -159,7 +159,8 @@ func (s *server) refund(w http.ResponseWriter, r *http.Request, ev *event, key *
 		return err
 	}
 	if key != nil {
-		s.audit(r, *key, "order.refund", prefixOrder+o.ID.String(), prefixRefund+wish.ID.String())
+		s.audit(r, *key, "order.refund", prefixOrder+o.ID.String(),
+			withReason(prefixRefund+wish.ID.String(), text(wish.Reason)))
 	}
 	if again {
 		replayed(w)
