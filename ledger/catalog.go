@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"database/sql"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -51,6 +50,10 @@ type Event struct {
 	Organiser    string    // whom the revenue is for once the event took place; "": the house
 	CancelledAt  time.Time // zero unless it does not take place
 	RecognisedAt time.Time // zero until its revenue was recognised
+	About        About
+	TypeAccess   []string      // who sees and buys each ticket type; empty: everybody
+	Terms        int32         // how often its terms have changed
+	Former       []FormerTerms // as many; read with Tiers
 	Tiers        []Tier
 	Segments     []SegmentInfo
 	Allocations  []Allocation      // the named ones, in order of number
@@ -60,12 +63,13 @@ type Event struct {
 	PartOf func(event stock.EventID, segment stock.SegmentNo) stock.PartitionID
 }
 
-// Tier is the price of a category for a ticket type, in minor units of the event's currency.
+// Tier is the price of a category for a ticket type, in minor units of the event's currency. As JSON it is
+// a row of ledger.price_tiers.
 type Tier struct {
 	Category     int16
-	CategoryName string
+	CategoryName string `json:"category_name"`
 	Type         int16
-	TypeName     string
+	TypeName     string `json:"type_name"`
 	Face         int64
 	Fee          int64
 	Tax          int64
@@ -139,6 +143,8 @@ func (l *DB) EventInsert(ctx context.Context, e Event, seats []SeatInfo) (id sto
 			LimitDocument: e.Limits[stock.DimensionDocument], MoreLimits: e.Limits[ownLimits:],
 			RefundsUntil: nullTime(e.RefundsUntil), Organiser: e.Organiser,
 			TimeZone: e.TimeZone, EndsAt: nullTime(e.EndsAt), SalesUntil: nullTime(e.SalesUntil),
+			Description: e.About.Description, DoorsBeforeS: int32(e.About.DoorsBefore / time.Second),
+			TypeAccess: e.TypeAccess,
 		}); err != nil {
 			return err
 		}
@@ -184,8 +190,18 @@ func (l *DB) insertPlan(ctx context.Context, tx *db.Queries, id stock.EventID, e
 		}
 		segments.Categories = append(segments.Categories, s.Category)
 	}
+	if err := tx.SectionInsert(ctx, int32(id), sections, names); err != nil {
+		return err
+	}
+	if err := tx.SegmentInsert(ctx, segments); err != nil {
+		return err
+	}
+	return insertTiers(ctx, tx, id, e.Tiers)
+}
+
+func insertTiers(ctx context.Context, tx *db.Queries, id stock.EventID, list []Tier) error {
 	tiers := db.TierInsertParams{Event: int32(id)}
-	for _, t := range e.Tiers {
+	for _, t := range list {
 		tiers.Categories = append(tiers.Categories, t.Category)
 		tiers.Types = append(tiers.Types, t.Type)
 		tiers.CategoryNames = append(tiers.CategoryNames, t.CategoryName)
@@ -193,12 +209,6 @@ func (l *DB) insertPlan(ctx context.Context, tx *db.Queries, id stock.EventID, e
 		tiers.Faces = append(tiers.Faces, t.Face)
 		tiers.Fees = append(tiers.Fees, t.Fee)
 		tiers.Taxes = append(tiers.Taxes, t.Tax)
-	}
-	if err := tx.SectionInsert(ctx, int32(id), sections, names); err != nil {
-		return err
-	}
-	if err := tx.SegmentInsert(ctx, segments); err != nil {
-		return err
 	}
 	return tx.TierInsert(ctx, tiers)
 }
@@ -221,25 +231,6 @@ func (l *DB) insertSeats(ctx context.Context, tx *db.Queries, id stock.EventID, 
 		seats = seats[n:]
 	}
 	return nil
-}
-
-// EventUpdate writes an event's state, name, time zone, opening, end and end of sale if its version is still ver;
-// ErrStale if not.
-func (l *DB) EventUpdate(ctx context.Context, e Event, ver int32) (newVer int32, err error) {
-	err = l.inTx(ctx, func(tx *db.Queries) error {
-		newVer, err = tx.EventUpdate(ctx, db.EventUpdateParams{
-			ID: e.ID, Ver: ver, State: e.State, Name: e.Name, OpensAt: nullTime(e.OpensAt),
-			TimeZone: e.TimeZone, EndsAt: nullTime(e.EndsAt), SalesUntil: nullTime(e.SalesUntil),
-		})
-		if errors.Is(err, sql.ErrNoRows) {
-			return ErrStale
-		}
-		if err != nil {
-			return err
-		}
-		return tx.CatalogBump(ctx)
-	})
-	return newVer, err
 }
 
 // Events reads all events with their prices and segments.
@@ -269,6 +260,8 @@ func (l *DB) EventsBeside(ctx context.Context, known func(id uuid.UUID, ver int3
 			RefundsUntil: r.RefundsUntil.Time, Organiser: r.Organiser,
 			CancelledAt: r.CancelledAt.Time, RecognisedAt: r.RecognisedAt.Time,
 			TimeZone: r.TimeZone, EndsAt: r.EndsAt.Time, SalesUntil: r.SalesUntil.Time,
+			About:      About{r.Description, r.Picture, time.Duration(r.DoorsBeforeS) * time.Second},
+			TypeAccess: r.TypeAccess, Terms: r.Terms,
 		})
 	}
 	tiers, err := l.TierList(ctx, unknown)
@@ -279,6 +272,9 @@ func (l *DB) EventsBeside(ctx context.Context, known func(id uuid.UUID, ver int3
 		e := &events[index[t.Event]]
 		e.Tiers = append(e.Tiers, Tier{Category: t.Category, CategoryName: t.CategoryName, Type: t.Type,
 			TypeName: t.TypeName, Face: t.Face, Fee: t.Fee, Tax: t.Tax})
+	}
+	if err := l.addFormerTerms(ctx, unknown, func(id stock.EventID) *Event { return &events[index[id]] }); err != nil {
+		return nil, err
 	}
 	segments, err := l.SegmentList(ctx, unknown)
 	if err != nil {

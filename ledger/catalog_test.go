@@ -35,11 +35,11 @@ func TestCatalog(t *testing.T) {
 		t.Errorf("the event reads back as %+v", e)
 	}
 	e.State, e.OpensAt = "paused", b.now.Add(time.Hour).Truncate(time.Microsecond)
-	ver, err := b.db.EventUpdate(ctx, e, e.Ver)
+	ver, err := b.db.EventUpdate(ctx, e, ledger.EventChange{})
 	if err != nil || ver != e.Ver+1 {
 		t.Fatalf("update: version %d, %v", ver, err)
 	}
-	if _, err := b.db.EventUpdate(ctx, e, e.Ver); !errors.Is(err, ledger.ErrStale) {
+	if _, err := b.db.EventUpdate(ctx, e, ledger.EventChange{}); !errors.Is(err, ledger.ErrStale) {
 		t.Errorf("an update of a version that is gone gives %v, want ErrStale", err)
 	}
 	if events, _ = b.db.Events(ctx); events[1].State != "paused" || !events[1].OpensAt.Equal(e.OpensAt) {

@@ -36,7 +36,7 @@ func TestPostponedTimesMove(t *testing.T) {
 	}
 	e := read()
 	e.EndsAt, e.SalesUntil, e.TimeZone = summer.Add(4*time.Hour), summer.Add(-time.Hour), "Europe/Berlin"
-	if _, err := b.db.EventUpdate(t.Context(), e, e.Ver); err != nil {
+	if _, err := b.db.EventUpdate(t.Context(), e, ledger.EventChange{}); err != nil {
 		t.Fatal(err)
 	}
 	moved := postpone(ledger.EventTimes{StartsAt: winter}, false)

@@ -36,7 +36,10 @@ var names = map[string]map[string]int16{
 		"limit_reached": int16(stock.CodeLimitReached), "hold_expired": int16(stock.CodeHoldExpired),
 		"illegal": int16(stock.CodeIllegal)},
 	"dimension": {"tid": int16(stock.DimensionTid), "account": int16(stock.DimensionAccount),
-		"document": int16(stock.DimensionDocument)},
+		"document":   int16(stock.DimensionDocument),
+		"code":       int16(stock.DimensionCode),
+		"code_buyer": int16(stock.DimensionCodeBuyer),
+		"terms":      int16(stock.DimensionTerms)},
 }
 
 func orderStates() map[string]int16 {

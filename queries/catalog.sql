@@ -28,23 +28,19 @@ SELECT id, uid, name, digest, body, organisers FROM ledger.charts WHERE uid = @u
 -- name: EventInsert :one
 INSERT INTO ledger.events(uid, slug, name, chart, state, opens_at, starts_at, venue, currency, room, hold_ttl_s,
     max_hold_ttl_s, limit_tid, limit_account, limit_document, more_limits, refunds_until, organiser,
-                          time_zone, ends_at, sales_until)
+                          time_zone, ends_at, sales_until, description, doors_before_s, type_access)
 VALUES (@uid, @slug, @name, @chart, @state, sqlc.narg(opens_at), @starts_at, @venue, @currency, @room, @hold_ttl_s,
     @max_hold_ttl_s, @limit_tid, @limit_account, @limit_document, @more_limits::int[], sqlc.narg(refunds_until),
     nullif(@organiser::text, ''),
-        @time_zone, sqlc.narg(ends_at), sqlc.narg(sales_until))
+        @time_zone, sqlc.narg(ends_at), sqlc.narg(sales_until), @description, @doors_before_s,
+        coalesce(@type_access::text[], '{}'))
 RETURNING id;
-
--- name: EventUpdate :one
-UPDATE ledger.events SET state = @state, name = @name, opens_at = sqlc.narg(opens_at), time_zone = @time_zone,
-    ends_at = sqlc.narg(ends_at),
-       sales_until = sqlc.narg(sales_until), ver = ver + 1
- WHERE id = @id AND ver = @ver RETURNING ver;
 
 -- name: EventList :many
 SELECT id, uid, slug, name, chart, state, ver, opens_at, starts_at, venue, currency, room, hold_ttl_s, max_hold_ttl_s,
     limit_tid, limit_account, limit_document, more_limits, refunds_until,
-       coalesce(organiser, '')::text AS organiser, cancelled_at, recognised_at, time_zone, ends_at, sales_until
+       coalesce(organiser, '')::text AS organiser, cancelled_at, recognised_at, time_zone, ends_at, sales_until,
+       description, picture, doors_before_s, type_access, terms
            FROM ledger.events ORDER BY id;
 
 -- name: SectionInsert :exec

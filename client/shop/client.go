@@ -26,6 +26,8 @@ type Options struct {
 	Pass string
 	// Account is the site's token of an account that is logged in. Default: none.
 	Account string
+	// Code is a sale code. Default: none.
+	Code string
 	// Transport has the connections; clients may share it. Default: http.DefaultTransport.
 	Transport http.RoundTripper
 	// Timeout bounds each try of a call. Default: 30s.
@@ -137,6 +139,9 @@ func (c *Client) once(ctx context.Context, call Call, body []byte, key string) (
 	}
 	if call.Method != http.MethodGet {
 		r.Header.Set("Idempotency-Key", key)
+	}
+	if c.options.Code != "" {
+		r.Header.Set("X-Sale-Code", c.options.Code)
 	}
 	if c.options.Account != "" {
 		r.Header.Set("X-Account-Token", c.options.Account)

@@ -31,7 +31,22 @@ type Event struct {
 		Tid int `json:"tid"` // tickets for each visitor; 0: no limit
 	} `json:"limits"`
 
+	Venue       string       `json:"venue"`
+	Description string       `json:"description"`
+	Picture     string       `json:"picture"` // its path
+	DoorsAt     string       `json:"doors_at"`
+	Categories  []string     `json:"categories"`
+	Access      []TypeAccess `json:"access"` // for API keys: the types that are not open to everybody
+	// Changes are what ChangeEvent has changed.
+	Changes []struct{ Member, From, To string } `json:"changes"`
+
 	etag string
+}
+
+// TypeAccess says who buys a ticket type: everybody, code, key or nobody.
+type TypeAccess struct {
+	Type   string `json:"type"`
+	Access string `json:"access"`
 }
 
 // Price is what a ticket costs, in minor units.
@@ -115,9 +130,32 @@ func (c *Client) CreateEvent(ctx context.Context, event any) (Event, error) {
 
 // ChangeEvent changes members of an event, unless somebody else has changed it since it was read. It needs an API key.
 func (c *Client) ChangeEvent(ctx context.Context, e Event, change any) (Event, error) {
-	_, _, err := c.Do(ctx, Call{Method: http.MethodPatch, Path: EventPath(e.ID), Body: change, Into: &e,
+	return c.patchEvent(ctx, &e, "", change)
+}
+
+// CheckEventChange returns what ChangeEvent would, and changes nothing.
+func (c *Client) CheckEventChange(ctx context.Context, e Event, change any) (Event, error) {
+	return c.patchEvent(ctx, &e, "?dry_run=true", change)
+}
+
+func (c *Client) patchEvent(ctx context.Context, e *Event, query string, change any) (next Event, err error) {
+	_, header, err := c.Do(ctx, Call{Method: http.MethodPatch, Path: EventPath(e.ID) + query, Body: change, Into: &next,
 		Header: map[string]string{"If-Match": e.etag}})
-	return e, err
+	next.etag = header.Get("ETag")
+	return next, err
+}
+
+// Events reads the events that are on sale; with an API key all of its events.
+func (c *Client) Events(ctx context.Context) (all []Event, err error) {
+	for after := ""; ; {
+		page, err := get[struct {
+			Events []Event
+			Next   string
+		}](ctx, c, "/v1/events?after="+url.QueryEscape(after), nil)
+		if all, after = append(all, page.Events...), page.Next; err != nil || after == "" {
+			return all, err
+		}
+	}
 }
 
 // Map reads an event's seat map.

@@ -316,11 +316,12 @@ func (q *Queries) ChartShare(ctx context.Context, organiser string, uid uuid.UUI
 const EventInsert = `-- name: EventInsert :one
 INSERT INTO ledger.events(uid, slug, name, chart, state, opens_at, starts_at, venue, currency, room, hold_ttl_s,
     max_hold_ttl_s, limit_tid, limit_account, limit_document, more_limits, refunds_until, organiser,
-                          time_zone, ends_at, sales_until)
+                          time_zone, ends_at, sales_until, description, doors_before_s, type_access)
 VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11,
     $12, $13, $14, $15, $16::int[], $17,
     nullif($18::text, ''),
-        $19, $20, $21)
+        $19, $20, $21, $22, $23,
+        coalesce($24::text[], '{}'))
 RETURNING id
 `
 
@@ -346,6 +347,9 @@ type EventInsertParams struct {
 	TimeZone      string
 	EndsAt        sql.NullTime
 	SalesUntil    sql.NullTime
+	Description   string
+	DoorsBeforeS  int32
+	TypeAccess    []string
 }
 
 func (q *Queries) EventInsert(ctx context.Context, arg EventInsertParams) (stock.EventID, error) {
@@ -371,6 +375,9 @@ func (q *Queries) EventInsert(ctx context.Context, arg EventInsertParams) (stock
 		arg.TimeZone,
 		arg.EndsAt,
 		arg.SalesUntil,
+		arg.Description,
+		arg.DoorsBeforeS,
+		pq.Array(arg.TypeAccess),
 	)
 	var id stock.EventID
 	err := row.Scan(&id)
@@ -380,7 +387,8 @@ func (q *Queries) EventInsert(ctx context.Context, arg EventInsertParams) (stock
 const EventList = `-- name: EventList :many
 SELECT id, uid, slug, name, chart, state, ver, opens_at, starts_at, venue, currency, room, hold_ttl_s, max_hold_ttl_s,
     limit_tid, limit_account, limit_document, more_limits, refunds_until,
-       coalesce(organiser, '')::text AS organiser, cancelled_at, recognised_at, time_zone, ends_at, sales_until
+       coalesce(organiser, '')::text AS organiser, cancelled_at, recognised_at, time_zone, ends_at, sales_until,
+       description, picture, doors_before_s, type_access, terms
            FROM ledger.events ORDER BY id
 `
 
@@ -410,6 +418,11 @@ type EventListRow struct {
 	TimeZone      string
 	EndsAt        sql.NullTime
 	SalesUntil    sql.NullTime
+	Description   string
+	Picture       string
+	DoorsBeforeS  int32
+	TypeAccess    []string
+	Terms         int32
 }
 
 func (q *Queries) EventList(ctx context.Context) ([]EventListRow, error) {
@@ -447,6 +460,11 @@ func (q *Queries) EventList(ctx context.Context) ([]EventListRow, error) {
 			&i.TimeZone,
 			&i.EndsAt,
 			&i.SalesUntil,
+			&i.Description,
+			&i.Picture,
+			&i.DoorsBeforeS,
+			pq.Array(&i.TypeAccess),
+			&i.Terms,
 		); err != nil {
 			return nil, err
 		}
@@ -459,40 +477,6 @@ func (q *Queries) EventList(ctx context.Context) ([]EventListRow, error) {
 		return nil, err
 	}
 	return items, nil
-}
-
-const EventUpdate = `-- name: EventUpdate :one
-UPDATE ledger.events SET state = $1, name = $2, opens_at = $3, time_zone = $4,
-    ends_at = $5,
-       sales_until = $6, ver = ver + 1
- WHERE id = $7 AND ver = $8 RETURNING ver
-`
-
-type EventUpdateParams struct {
-	State      string
-	Name       string
-	OpensAt    sql.NullTime
-	TimeZone   string
-	EndsAt     sql.NullTime
-	SalesUntil sql.NullTime
-	ID         stock.EventID
-	Ver        int32
-}
-
-func (q *Queries) EventUpdate(ctx context.Context, arg EventUpdateParams) (int32, error) {
-	row := q.db.QueryRowContext(ctx, EventUpdate,
-		arg.State,
-		arg.Name,
-		arg.OpensAt,
-		arg.TimeZone,
-		arg.EndsAt,
-		arg.SalesUntil,
-		arg.ID,
-		arg.Ver,
-	)
-	var ver int32
-	err := row.Scan(&ver)
-	return ver, err
 }
 
 const LimitsKey = `-- name: LimitsKey :one

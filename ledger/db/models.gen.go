@@ -6,6 +6,7 @@ package db
 
 import (
 	"database/sql"
+	"encoding/json"
 	"time"
 
 	"github.com/google/uuid"
@@ -17,6 +18,13 @@ type LedgerAllocation struct {
 	Allocation stock.Allocation
 	Name       string
 	Access     string
+}
+
+type LedgerFormerTerm struct {
+	Event        stock.EventID
+	Terms        int32
+	Prices       json.RawMessage
+	RefundsUntil sql.NullTime
 }
 
 type LedgerHold struct {

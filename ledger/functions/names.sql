@@ -70,7 +70,8 @@ $$;
 
 -- What a purchase limit counts by.
 CREATE OR REPLACE FUNCTION ledger.dimension(name text) RETURNS smallint LANGUAGE sql IMMUTABLE PARALLEL SAFE AS $$
-    SELECT CASE name WHEN 'tid' THEN 1 WHEN 'account' THEN 2 WHEN 'document' THEN 3 END::smallint
+    SELECT CASE name WHEN 'tid' THEN 1 WHEN 'account' THEN 2 WHEN 'document' THEN 3 WHEN 'code' THEN 4
+        WHEN 'code_buyer' THEN 5 WHEN 'terms' THEN 6 END::smallint
 $$;
 
 -- How much an operation on some seats counts against a limit of a dimension: a document stands for one seat, anything

@@ -31,6 +31,8 @@ type Config struct {
 	RoomKeys *pass.Keyring
 	// Admits reports whether a pass that verifies still lets its bearer in, as the owner of the room knows. Nil: always.
 	Admits func(ctx context.Context, room string, token *pass.Token) bool
+	// IssueCode takes the serial number of an access code of a room. Nil: sale codes open no places before the line.
+	IssueCode func(ctx context.Context, room, reason string) (serial uint32, err error)
 	// Accounts believes the account tokens of the organiser's site. Nil means that no such token can be believed.
 	Accounts *account.Verifier
 	// AccountRequired says that events with a limit per account want a token, also of visitors with a pass. Without it
@@ -91,6 +93,7 @@ type server struct {
 	lookups   chan struct{} // a place in it is an API key that the ledger is asked for before the gate
 	streams   chan struct{} // a place in it is a stream that may run
 	maps      mapCache
+	pictures  pictureCache
 	snaps     snapshots
 	sold      soldOut
 	books     *books // nil: there are none
@@ -157,6 +160,14 @@ var routes = []route{
 	{http.MethodPost, "/v1/events", (*server).postEvent, withKey, operate},
 	{http.MethodGet, "/v1/events/{ev}", (*server).getEvent, nil, browse},
 	{http.MethodPatch, "/v1/events/{ev}", (*server).patchEvent, withKey, operate},
+	{http.MethodGet, "/v1/events", (*server).getEvents, nil, browse},
+	{http.MethodGet, "/v1/events/{ev}/picture", (*server).getPicture, nil, browse},
+	{http.MethodPost, "/v1/events/{ev}/codes", (*server).postCodes, withKey, operate},
+	{http.MethodGet, "/v1/events/{ev}/codes", (*server).getCodeBatches, withKey, operate},
+	{http.MethodGet, "/v1/events/{ev}/codes/{batch}", (*server).getCodes, withKey, operate},
+	{http.MethodDelete, "/v1/events/{ev}/codes/{batch}", (*server).deleteCodes, withKey, operate},
+	{http.MethodGet, "/v1/events/{ev}/code", (*server).getCode, nil, browse},
+	{http.MethodPost, "/v1/events/{ev}/code/place", (*server).postCodePlace, nil, hold},
 	{http.MethodPost, "/v1/events/{ev}/cancellation", (*server).postCancellation, withKey, operate},
 	{http.MethodGet, "/v1/events/{ev}/cancellation", (*server).getCancellation, withKey, operate},
 	{http.MethodPost, "/v1/events/{ev}/postponement", (*server).postPostponement, withKey, operate},

@@ -1,69 +1,23 @@
 package api
 
 import (
+	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
-	"time"
 
 	"ticketrush/ledger"
-	"ticketrush/stockd/node"
 )
 
-// eventChangeBody has the members of an event that can be changed. Members that are left out stay.
-type eventChangeBody struct {
-	State      *string    `json:"state,omitempty"`
-	TimeZone   *string    `json:"time_zone,omitempty"`
-	EndsAt     *time.Time `json:"ends_at,omitempty"`
-	SalesUntil *time.Time `json:"sales_until,omitempty"`
-}
+// differencesTold bounds the differences that one sentence names.
+const differencesTold = 40
 
-// change checks the body against the event. next is the event after the change.
-func (b *eventChangeBody) change(ev *event) (change node.EventChange, next event, err error) {
-	var f, before faults
-	change = node.EventChange{State: b.State, TimeZone: b.TimeZone, EndsAt: b.EndsAt, SalesUntil: b.SalesUntil}
-	if change == (node.EventChange{}) {
-		f.add("", "Send what is to change: state, time_zone, ends_at or sales_until.")
-	}
-	if b.State != nil && !slices.Contains([]string{stateOnSale, statePaused, stateClosed}, *b.State) {
-		f.add("/state", "on_sale, paused or closed.")
-	}
-	if b.TimeZone != nil && (*b.TimeZone == "" || !zoneKnown(*b.TimeZone)) {
-		f.add("/time_zone", noZone, *b.TimeZone)
-	}
-	old := *ev
-	old.SalesUntil = ev.node().SaleEnds()
-	if b.EndsAt != nil && b.SalesUntil == nil && old.SalesUntil.Equal(old.EndsAt) && !old.EndsAt.IsZero() {
-		change.SalesUntil = b.EndsAt // the event is sold to its end
-	}
-	next = old
-	next.State, next.TimeZone = valueOr(change.State, old.State), valueOr(change.TimeZone, old.TimeZone)
-	next.EndsAt, next.SalesUntil = valueOr(change.EndsAt, old.EndsAt), valueOr(change.SalesUntil, old.SalesUntil)
-	if len(f) == 0 {
-		old.checkTimes(&before)
-		next.checkTimes(&f)
-		f = slices.DeleteFunc(f, func(now fault) bool { // an event of an earlier version may have had it before
-			return slices.ContainsFunc(before, func(was fault) bool { return was.Pointer == now.Pointer })
-		})
-	}
-	if len(f) > 0 {
-		return change, next, invalid(f...)
-	}
-	return change, next, nil
-}
-
-func valueOr[T any](p *T, otherwise T) T {
-	if p == nil {
-		return otherwise
-	}
-	return *p
-}
-
-// sameChange reports whether the event has what a change wants it to have.
-func (ev *event) sameChange(next *event) bool {
-	return ev.State == next.State && ev.TimeZone == next.TimeZone && ev.EndsAt.Equal(next.EndsAt) &&
-		ev.node().SaleEnds().Equal(next.SalesUntil)
+// differenceDoc is a difference with the person who made it.
+type differenceDoc struct {
+	ledger.Difference
+	By string `json:"by"`
 }
 
 func (s *server) patchEvent(w http.ResponseWriter, r *http.Request) error {
@@ -72,55 +26,136 @@ func (s *server) patchEvent(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	var body eventChangeBody
-	if err := decodeBody(w, r, &body, false); err != nil {
+	if err := decodeLarge(w, r, &body); err != nil {
 		return err
 	}
-	change, next, err := body.change(ev)
-	if err != nil {
+	if ev, err = s.current(r.Context(), ev); err != nil {
 		return err
 	}
-	if _, err := idempotencyKey(r); err != nil {
-		return err
+	next, change, wrong := s.planChange(ev, &body)
+	req, err := request(r, hashed("scope/key", key.ID[:]), "event.change", ev.ID.String(), body)
+	var version int32
+	if err == nil {
+		version, err = ifMatch(r, ev)
 	}
-	version, err := ifMatch(r, ev)
-	if err != nil {
+	change.Request, change.Actor = hashed("change", req.Scope[:], req.Key[:], req.Fingerprint[:]), key.Person
+	switch {
+	case wrong != nil && (err != nil || version == ev.Version): // on another version the conflict explains more
+		return wrong
+	case err != nil:
 		return err
-	}
-	if !ev.CancelledAt.IsZero() {
+	case !ev.CancelledAt.IsZero():
 		return endProblem(ledger.ErrEventCancelled, valueOr(body.State, "change"))
-	}
-	if version+1 == ev.Version && ev.sameChange(&next) { // this very change was made before
-		w.Header().Set("ETag", ev.version())
+	case version+1 == ev.Version && wrong == nil && len(change.Differences) == 0: // this very change was made before
 		replayed(w)
-		return answer(w, http.StatusOK, s.eventDoc(ev))
+		return s.answerChange(w, ev, nil, nil)
+	case version != ev.Version:
+		return s.changedSince(w, r, ev, version, &change)
 	}
-	made, err := s.Node.UpdateEvent(r.Context(), ev.Number, version, change)
+	dry, err := dryRun(r)
+	if err != nil {
+		return err
+	}
+	warnings := s.changeWarnings(ev, next, &body)
+	if dry {
+		return s.answerChange(w, next, change.Differences, warnings)
+	}
+	made, err := s.Node.UpdateEvent(r.Context(), next.node(), change)
 	if errors.Is(err, ledger.ErrStale) {
-		return refuse(kindStaleVersion, "Read the event again and decide anew.").because(err)
+		return s.changedSince(w, r, ev, version, &change)
 	}
 	if err != nil {
 		return err
 	}
-	changed := (*event)(made)
-	s.audit(r, key, "event.change", prefixEvent+ev.ID.String(), body.detail())
-	w.Header().Set("ETag", changed.version())
-	return answer(w, http.StatusOK, s.eventDoc(changed))
+	s.audit(r, key, "event.change", prefixEvent+ev.ID.String(), withReason(changeDetail(change.Differences), body.Reason))
+	return s.answerChange(w, (*event)(made), change.Differences, warnings)
 }
 
-// detail is what the audit log says of the change.
-func (b *eventChangeBody) detail() string {
-	words := []string{}
-	if b.State != nil {
-		words = append(words, *b.State)
+// decodeLarge reads a JSON body that may have a picture or a list of codes. The caller has checked the API key.
+func decodeLarge(w http.ResponseWriter, r *http.Request, to any) error {
+	const most = 4 << 20
+	readWithin(w, chartBodyWithin)
+	body, _, err := readBody(w, r, most, "application/json")
+	if err != nil {
+		return err
 	}
-	if b.TimeZone != nil {
-		words = append(words, "time_zone "+*b.TimeZone)
+	return decodeJSON(body, to)
+}
+
+// current is the event as the ledger has it now.
+func (s *server) current(ctx context.Context, ev *event) (*event, error) {
+	e, err := s.Node.CurrentEvent(ctx, ev.Number)
+	return (*event)(e), err
+}
+
+func (s *server) answerChange(w http.ResponseWriter, ev *event, changes []ledger.Difference, warnings []string) error {
+	doc := s.eventDoc(ev)
+	doc.Changes, doc.Warnings = changes, warnings
+	w.Header().Set("ETag", ev.version())
+	return answer(w, http.StatusOK, doc)
+}
+
+// changedSince answers a change that was decided on an earlier version: as a replay if it is among the later changes,
+// else with those.
+func (s *server) changedSince(w http.ResponseWriter, r *http.Request, ev *event, version int32,
+	mine *ledger.EventChange) error {
+	changes, err := s.Node.EventChanges(r.Context(), ev.Number, version)
+	if err != nil {
+		return err
 	}
-	if b.EndsAt != nil {
-		words = append(words, "ends_at "+stamp(*b.EndsAt))
+	if ev, err = s.current(r.Context(), ev); err != nil {
+		return err
 	}
-	if b.SalesUntil != nil {
-		words = append(words, "sales_until "+stamp(*b.SalesUntil))
+	docs, words := []differenceDoc{}, []string{}
+	for _, c := range changes {
+		if c.Request == mine.Request {
+			replayed(w)
+			return s.answerChange(w, ev, c.Differences, nil)
+		}
+		for _, d := range c.Differences {
+			if docs = append(docs, differenceDoc{d, c.Actor}); len(words) < differencesTold {
+				words = append(words, fmt.Sprintf("%s changed %s from %.60q to %.60q.", c.Actor, d.Member, d.From, d.To))
+			}
+		}
+	}
+	if int(ev.Version-version) > len(changes) {
+		words = append(words, "Its date or its stock has changed: see its list of changes.")
+	}
+	return refuse(kindStaleVersion, strings.Join(append(words, "Read the event again and decide anew."), " ")).
+		with("version", ev.Version).with("changes", docs)
+}
+
+// changeDetail is what the audit log says of a change.
+func changeDetail(differences []ledger.Difference) string {
+	var words []string
+	for _, d := range differences {
+		switch {
+		case d.Member == "state":
+			words = append(words, d.To)
+		case d.To == "":
+			words = append(words, "no "+d.Member)
+		default:
+			words = append(words, fmt.Sprintf("%s %.200s", d.Member, d.To))
+		}
 	}
 	return strings.Join(words, ", ")
+}
+
+// sameAsCreated reports whether the event was created by the same request as want, before it was changed.
+func (s *server) sameAsCreated(ctx context.Context, ev *event, want *newEvent) (bool, error) {
+	if ev.same(want) {
+		return true, nil
+	}
+	changes, err := s.Node.EventChanges(ctx, ev.Number, 0)
+	if err != nil || len(changes) == 0 {
+		return false, err
+	}
+	first, sent := ev.members(), want.members()
+	for _, c := range slices.Backward(changes) {
+		for _, d := range c.Differences {
+			first[d.Member] = d.From
+		}
+	}
+	return len(differences(first, sent)) == 0 && ev.Slug == want.Slug && ev.ChartID == want.ChartID &&
+		ev.Room == want.Room && ev.Organiser == want.Organiser && stamp(ev.StartsAt) == stamp(want.StartsAt), nil
 }

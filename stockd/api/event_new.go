@@ -15,15 +15,6 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// priceBody is a price as it is sent; priceRow is one that is known.
-type priceBody struct {
-	Category text   `json:"category"`
-	Type     text   `json:"type"`
-	Face     amount `json:"face"`
-	Fee      amount `json:"fee"`
-	Tax      amount `json:"tax"`
-}
-
 type eventBody struct {
 	Slug      string      `json:"slug"`
 	Name      text        `json:"name"`
@@ -45,6 +36,10 @@ type eventBody struct {
 	Refunds   *time.Time  `json:"refunds_until,omitempty"`
 	Organiser string      `json:"organiser,omitempty"`
 	Open      bool        `json:"open,omitempty"`
+
+	Description text         `json:"description,omitempty"`
+	DoorsAt     time.Time    `json:"doors_at,omitzero"`
+	Access      []typeAccess `json:"access,omitempty"`
 }
 
 // Limits of an event's settings.
@@ -100,7 +95,7 @@ func (want *newEvent) wanted() node.NewEvent {
 		Currency: want.Currency, Room: want.Room, HoldTTL: want.HoldTTL, MaxTTL: want.MaxTTL, Limits: want.Limits,
 		RefundsUntil: want.RefundsUntil,
 		Organiser:    want.Organiser, AreaShare: want.share, Types: want.Types, Tiers: want.Tiers,
-		OnSale: want.State == stateOnSale,
+		OnSale: want.State == stateOnSale, About: want.About, TypeAccess: want.TypeAccess,
 	}
 }
 
@@ -149,46 +144,14 @@ func (s *server) newEvent(r *http.Request, key Key, b *eventBody) (want newEvent
 	if len(ev.Types) == 0 {
 		ev.Types = []string{"adult"}
 	}
-	if ev.Tiers = b.tiers(&ev.event, &f); len(f) > 0 {
+	ev.About.Description = b.Description.within("/description", 0, descriptionMax, &f)
+	ev.setDoors(b.DoorsAt, &f)
+	ev.setAccess(b.Access, &f)
+	ev.Tiers = ev.readPrices(b.Prices, &f)
+	if ev.checkPriced(&f); len(f) > 0 {
 		return want, invalid(f...)
 	}
 	return ev, nil
-}
-
-// tiers turns names into indexes, and amounts into minor units.
-func (b *eventBody) tiers(ev *event, f *faults) []node.Tier {
-	var tiers []node.Tier
-	for i, p := range b.Prices {
-		at := "/prices/" + strconv.Itoa(i)
-		category, typ := indexText(ev.Categories, string(p.Category)), indexText(ev.Types, string(p.Type))
-		if category < 0 {
-			f.add(at+"/category", "The chart has no category %q; it has %q.", p.Category, ev.Categories)
-		}
-		if typ < 0 {
-			f.add(at+"/type", "There is no ticket type %q in types.", p.Type)
-		}
-		tier := node.Tier{Category: int16(category), Type: int16(typ)}
-		for _, part := range []struct {
-			name string
-			from amount
-			to   *int64
-		}{{"face", p.Face, &tier.Face}, {"fee", p.Fee, &tier.Fee}, {"tax", p.Tax, &tier.Tax}} {
-			var wrong string
-			if *part.to, wrong = part.from.minor(ev.Currency); wrong != "" {
-				f.add(at+"/"+part.name, "%s", wrong)
-			}
-		}
-		if slices.ContainsFunc(tiers, func(t node.Tier) bool { return t.Category == tier.Category && t.Type == tier.Type }) {
-			f.add(at, "The price is there twice.")
-		}
-		tiers = append(tiers, tier)
-	}
-	for i, name := range ev.Types {
-		if !slices.ContainsFunc(tiers, func(t node.Tier) bool { return int(t.Type) == i }) {
-			f.add("/prices", "Ticket type %q has no price.", name)
-		}
-	}
-	return tiers
 }
 
 func (b *eventBody) check(f *faults) {
@@ -225,19 +188,14 @@ func (b *eventBody) check(f *faults) {
 }
 
 func (b *eventBody) checkTexts(f *faults) {
-	length := func(pointer string, t text, least int) {
-		if n := t.letters(); n < least || n > nameMax {
-			f.add(pointer, "%d to %d letters.", least, nameMax)
-		}
-	}
-	length("/name", b.Name, 1)
-	length("/venue", b.Venue, 0)
+	b.Name.within("/name", 1, nameMax, f)
+	b.Venue.within("/venue", 0, nameMax, f)
 	if len(b.Types) > typesMax {
 		f.add("/types", "At most %d.", typesMax)
 	}
 	names := composed(b.Types)
 	for i, t := range b.Types {
-		length("/types/"+strconv.Itoa(i), t, 1)
+		t.within("/types/"+strconv.Itoa(i), 1, nameMax, f)
 		if slices.Index(names, names[i]) != i {
 			f.add("/types/"+strconv.Itoa(i), "The type is there twice.")
 		}
@@ -269,27 +227,22 @@ func (s *server) contradictions(ev *event) (f faults) {
 		f.add("/currency", "%q is not a currency of ISO 4217 that people pay in.", ev.Currency)
 		return f
 	}
+	s.checkLeast(ev, "/prices", &f)
+	return f
+}
+
+// checkLeast finds prices that no provider takes.
+func (s *server) checkLeast(ev *event, pointer string, f *faults) {
 	least, provider := s.Orders.LeastPayment(ev.Currency)
 	for _, t := range ev.Tiers {
 		if total := t.Face + t.Fee + t.Tax; total > 0 && total < least {
-			f.add("/prices", "A ticket of category %q, type %q, costs %s %s, and %s takes no less than %s %s. "+
+			f.add(pointer, "A ticket of category %q, type %q, costs %s %s, and %s takes no less than %s %s. "+
 				"Raise the price, or set it to 0.",
 				nameAt(ev.Categories, t.Category), nameAt(ev.Types, t.Type),
 				money.Format(total, ev.Currency), ev.Currency, provider,
 				money.Format(least, ev.Currency), ev.Currency)
 		}
 	}
-	return f
-}
-
-// free are the prices that do not say what a ticket costs.
-func (b *eventBody) free() (f faults) {
-	for i, p := range b.Prices {
-		if p.Face == "" {
-			f.add("/prices/"+strconv.Itoa(i)+"/face", "Say what the ticket costs; 0 if it is free.")
-		}
-	}
-	return f
 }
 
 // warnOfCents finds prices that were written as a number of euros.
@@ -310,12 +263,16 @@ func (b *eventBody) warnOfCents(ev *event, warn func(string, ...any)) {
 		money.Format(dearest, ev.Currency), ev.Currency, meant, ev.Currency, dearest*one, meant)
 }
 
+const noAccountKeys = "limits.account needs account tokens, and the nodes have no keys to check them with " +
+	"(account_keys_file): nobody but API keys can buy."
+
 // warnings say what is possible, and probably not meant.
 func (s *server) warnings(ctx context.Context, ev *event, b *eventBody) (list []string) {
 	warn := func(format string, args ...any) { list = append(list, fmt.Sprintf(format, args...)) }
 	ev.warnOfTimes(s.Now(), warn)
 	b.warnOfOffsets(ev, warn)
 	b.warnOfCents(ev, warn)
+	ev.warnOfHidden(warn)
 	if ev.Room != "" {
 		if known, err := s.Node.RoomKnown(ctx, ev.Room); err == nil && !known {
 			warn("No edge has served the room %q yet. Check its name, or start its edge: without a pass of this "+
@@ -323,8 +280,7 @@ func (s *server) warnings(ctx context.Context, ev *event, b *eventBody) (list []
 		}
 	}
 	if ev.Room == "" && ev.Limits[stock.DimensionAccount] > 0 && s.Accounts == nil {
-		warn("limits.account needs account tokens, and the nodes have no keys to check them with " +
-			"(account_keys_file): nobody but API keys can buy.")
+		warn(noAccountKeys)
 	}
 	if b.MaxTTL != nil && seconds(b.MaxTTL, 0) < ev.HoldTTL {
 		warn("max_hold_ttl_s is shorter than hold_ttl_s: holds last %d seconds.", int64(ev.HoldTTL/time.Second))

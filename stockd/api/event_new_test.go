@@ -28,19 +28,25 @@ func (n *stubNode) CreateEvent(_ context.Context, want node.NewEvent) (*node.Eve
 	return made.node(), nil
 }
 
-func (n *stubNode) UpdateEvent(_ context.Context, id stock.EventID, version int32,
-	change node.EventChange) (*node.Event, error) {
+func (n *stubNode) UpdateEvent(_ context.Context, next *node.Event, _ ledger.EventChange) (*node.Event, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.events[id].Version != version {
+	if n.events[next.Number].Version != next.Version {
 		return nil, ledger.ErrStale
 	}
-	ev := *n.events[id]
-	ev.State, ev.TimeZone = valueOr(change.State, ev.State), valueOr(change.TimeZone, ev.TimeZone)
-	ev.Version = version + 1
-	ev.EndsAt, ev.SalesUntil = valueOr(change.EndsAt, ev.EndsAt), valueOr(change.SalesUntil, ev.SalesUntil)
-	n.events[id] = &ev
+	ev := event(*next)
+	ev.Version++
+	n.events[ev.Number] = &ev
 	return ev.node(), nil
+}
+
+func (n *stubNode) CurrentEvent(_ context.Context, id stock.EventID) (*node.Event, error) {
+	e, _ := n.Catalog().ByNumber(id)
+	return e, nil
+}
+
+func (n *stubNode) EventChanges(context.Context, stock.EventID, int32) ([]ledger.EventChange, error) {
+	return nil, nil
 }
 
 func (n *stubNode) RoomKnown(_ context.Context, room string) (bool, error) {

@@ -146,7 +146,7 @@ func (ev *event) kept(sent *event) (list []string) {
 			has = "at " + ev.clock(m.has)
 		}
 		list = append(list, "The event was there before, and its "+m.name+" stays "+has+". `stockd event change` "+
-			"changes ends_at and sales_until.")
+			"changes it.")
 	}
 	if sent.TimeZone != "" && sent.TimeZone != ev.TimeZone {
 		list = append(list, "The event was there before, and stays in the time zone "+ev.Location().String()+". "+

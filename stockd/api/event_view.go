@@ -133,7 +133,7 @@ func (ev *event) sells(category int16) bool {
 // typeIndex of a ticket type; the first one when no name is given.
 func (ev *event) typeIndex(name string) (int16, bool) {
 	if name == "" {
-		return 0, true
+		return ev.defaultType(), true
 	}
 	i := indexText(ev.Types, name)
 	return int16(i), i >= 0

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"net/http"
@@ -50,6 +49,12 @@ type eventDoc struct {
 	Capacity     int        `json:"capacity"`
 	Unsold       int        `json:"unsold,omitempty"`
 	Warnings     []string   `json:"warnings,omitempty"` // of a request that was probably not meant like this
+
+	Description string              `json:"description,omitempty"`
+	Picture     string              `json:"picture,omitempty"`
+	DoorsAt     string              `json:"doors_at,omitempty"`
+	Access      []typeAccess        `json:"access,omitempty"`
+	Changes     []ledger.Difference `json:"changes,omitempty"` // of a request that changed the event
 }
 
 // announced reports whether the event is there for everybody. A draft without an opening time is there for the API keys
@@ -81,16 +86,17 @@ func (s *server) eventDoc(ev *event) eventDoc {
 		ID: prefixEvent + ev.ID.String(), Slug: ev.Slug, Name: ev.Name, Chart: prefixChart + ev.ChartID.String(),
 		State:   ev.saleState(s.Now()),
 		Version: int(ev.Version), StartsAt: stamp(ev.StartsAt), TimeZone: ev.TimeZone, Venue: ev.Venue, Currency: ev.Currency,
-		Room: ev.Room, Types: ev.Types, Categories: ev.Categories,
+		Room: ev.Room, Types: ev.typeNames(), Categories: ev.Categories,
 		Prices: make([]priceRow, 0, len(ev.Tiers)), HoldTTL: int64(ev.HoldTTL / time.Second),
 		MaxTTL: int64(ev.MaxTTL / time.Second),
 		Limits: limitsOf(ev), Organiser: ev.Organiser,
+		Description: ev.About.Description, Picture: ev.picturePath(), Access: ev.accessDocs(),
 	}
 	doc.Capacity, doc.Unsold = ev.capacity()
 	for text, at := range map[*string]time.Time{
 		&doc.EndsAt: ev.EndsAt, &doc.SalesUntil: ev.node().SaleEnds(), &doc.RefundsUntil: ev.RefundsUntil,
 		&doc.CancelledAt:  ev.CancelledAt,
-		&doc.RecognisedAt: ev.RecognisedAt,
+		&doc.RecognisedAt: ev.RecognisedAt, &doc.DoorsAt: ev.doorsAt(),
 	} {
 		if !at.IsZero() {
 			*text = stamp(at)
@@ -112,9 +118,12 @@ func (s *server) getEvent(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	w.Header().Set("Cache-Control", "public, max-age=1")
+	ev, shared, err := s.shown(w, r, ev, "public, max-age=1")
+	if err != nil {
+		return err
+	}
 	// The end of sale changes the document, and not the version: changes are still decided on it.
-	if !ev.node().SalesOver(s.Now()) && notModified(w, r, ev.version()) {
+	if shared && !ev.node().SalesOver(s.Now()) && notModified(w, r, ev.version()) {
 		return nil
 	}
 	w.Header().Set("ETag", ev.version())
@@ -149,7 +158,7 @@ func (s *server) postEvent(w http.ResponseWriter, r *http.Request) error {
 	want.ID = versioned(hashed("event", req.Scope[:], req.Key[:]))
 	made, err := s.Node.CreateEvent(r.Context(), want.wanted())
 	if errors.Is(err, ledger.ErrExists) {
-		return s.eventAgain(w, &want, s.warnings(r.Context(), &want.event, &body))
+		return s.eventAgain(w, r, &want, s.warnings(r.Context(), &want.event, &body))
 	}
 	if err != nil {
 		return err
@@ -166,7 +175,7 @@ func (s *server) postEvent(w http.ResponseWriter, r *http.Request) error {
 // mayCreate refuses an event that contradicts itself, or has texts that cannot be stored, unless it is there already:
 // then this is a repetition.
 func (s *server) mayCreate(want *newEvent, body *eventBody, broken *brokenText) error {
-	f := append(body.free(), s.contradictions(&want.event)...)
+	f := append(faceless(body.Prices), s.contradictions(&want.event)...)
 	if broken == nil && len(f) == 0 {
 		return nil
 	}
@@ -181,7 +190,7 @@ func (s *server) mayCreate(want *newEvent, body *eventBody, broken *brokenText) 
 
 // eventAgain answers when the slug or the id is there already. The same event again is a replay; another one is
 // somebody else's slug, or a key that was used before.
-func (s *server) eventAgain(w http.ResponseWriter, want *newEvent, warnings []string) error {
+func (s *server) eventAgain(w http.ResponseWriter, r *http.Request, want *newEvent, warnings []string) error {
 	ev, mine := s.eventByName(prefixEvent + want.ID.String())
 	if !mine {
 		var ok bool
@@ -189,8 +198,10 @@ func (s *server) eventAgain(w http.ResponseWriter, want *newEvent, warnings []st
 			return errNotYetKnown
 		}
 	}
-	switch {
-	case ev.same(want):
+	switch same, err := s.sameAsCreated(r.Context(), ev, want); {
+	case err != nil:
+		return err
+	case same:
 		w.Header().Set("ETag", ev.version())
 		replayed(w)
 		doc := s.eventDoc(ev)
@@ -203,19 +214,15 @@ func (s *server) eventAgain(w http.ResponseWriter, want *newEvent, warnings []st
 	}
 }
 
-// same reports whether the event was created by the same request as o. Later changes of the event do not count.
+// same reports whether the event is what the request o asks for, its state and later times aside.
 func (ev *event) same(o *newEvent) bool {
 	at := func(t time.Time) int64 { return t.UnixMicro() } // as the ledger keeps it
-	tiers := func(list []node.Tier) []node.Tier {
-		return slices.SortedFunc(slices.Values(list), func(a, b node.Tier) int {
-			return cmp.Or(int(a.Category-b.Category), int(a.Type-b.Type))
-		})
-	}
+	tiers := func(list []node.Tier) []node.Tier { return slices.SortedFunc(slices.Values(list), compareTiers) }
 	return ev.Slug == o.Slug && sameText(ev.Name, o.Name) && sameText(ev.Venue, o.Venue) && ev.ChartID == o.ChartID &&
 		ev.Currency == o.Currency && ev.Room == o.Room &&
 		at(ev.StartsAt) == at(o.StartsAt) && at(ev.OpensAt) == at(o.OpensAt) && ev.Organiser == o.Organiser &&
 		ev.HoldTTL == o.HoldTTL && ev.MaxTTL == o.MaxTTL &&
-		o.limits.allow(ev) &&
+		o.limits.allow(ev) && slices.Equal(ev.TypeAccess, o.TypeAccess) &&
 		slices.EqualFunc(ev.Types, o.Types, sameText) && slices.Equal(tiers(ev.Tiers), tiers(o.Tiers))
 }
 

@@ -60,6 +60,10 @@ const rungTogether = 2
 
 // answerHold answers with a hold, new or replayed.
 func (s *server) answerHold(w http.ResponseWriter, r *http.Request, ev *event, done held) error {
+	ev, err := ev.under(done.answer.Hold.Terms)
+	if err != nil {
+		return err
+	}
 	doc := s.holdDoc(ev, done.answer.Hold)
 	together := s.sideBySide(ev, done.answer)
 	doc.Together, doc.Substituted, doc.Rung, doc.Sequence = &together, &done.answer.Substituted,
@@ -129,7 +133,7 @@ func gone(key *Key) *problem {
 // holdScope is the scope of the keys of those who have the hold's token: a pass may have expired since.
 func holdScope(id uuid.UUID) uuid.UUID { return hashed("scope/hold", id[:]) }
 
-// findHold finds the hold and its event.
+// findHold finds the hold, and its event with the hold's prices.
 func (s *server) findHold(r *http.Request) (stock.HoldView, *event, *Key, error) {
 	id, key, err := s.holder(r)
 	if err != nil {
@@ -156,6 +160,9 @@ func (s *server) findHold(r *http.Request) (stock.HoldView, *event, *Key, error)
 	}
 	if key != nil && !key.covers(ev) {
 		return stock.HoldView{}, nil, nil, gone(key)
+	}
+	if ev, err = ev.under(view.Terms); err != nil {
+		return stock.HoldView{}, nil, nil, err
 	}
 	return view, ev, key, nil
 }

@@ -24,6 +24,7 @@ type asker struct {
 	accountKey uuid.UUID
 	documents  []uuid.UUID
 	quotas     []stock.Quota
+	discount   stock.Discount // of their sale code
 }
 
 // asker requires the pass of the event's room, or an API key. Events without a room need neither: there the

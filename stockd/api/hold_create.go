@@ -31,19 +31,14 @@ func (s *server) postHold(w http.ResponseWriter, r *http.Request) error {
 	if err := decodeBody(w, r, &body, false); err != nil {
 		return err
 	}
-	may, err := s.reach(r, ev)
-	if err == nil {
-		may, err = may.only(ev, body.Allocation, "/allocation", who.key)
-	}
+	want, may, err := s.wishWithin(r, ev, &body, who.key)
 	if err != nil {
-		return err
+		return s.heldBefore(w, r, ev, who, body, err)
 	}
-	want, err := body.resolve(ev)
-	if err != nil {
-		return err
-	}
-	want.within(may.allocations)
 	if err := s.buyer(r, &who, ev, &body, want.tickets()); err != nil {
+		return err
+	}
+	if err := who.addCode(may.code); err != nil {
 		return err
 	}
 	req, err := request(r, who.scope, "hold", ev.ID.String(), body)
@@ -53,7 +48,7 @@ func (s *server) postHold(w http.ResponseWriter, r *http.Request) error {
 	if err := s.narrow(r, ev, &want); err != nil {
 		return err
 	}
-	done, err := s.placeHold(r.Context(), ev, want, req, who)
+	done, err := s.placeHold(r.Context(), may.opened(ev), want, req, who)
 	if err != nil {
 		return err
 	}
@@ -147,6 +142,7 @@ type held struct {
 // other counts than the first try, and must still return the hold of that one.
 func (s *server) placeHold(ctx context.Context, ev *event, want wish, req stock.Request, who asker) (held, error) {
 	var a stock.Answer
+	who.addTerms(ev, req)
 	err := ev.onSale(s.Now())
 	if err == nil {
 		err = s.takeTurn(ctx, ev, &want, &who)

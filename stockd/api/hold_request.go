@@ -111,7 +111,7 @@ func resolveItems(items []itemBody, ev *event, w *wish, f *faults) {
 		it, at := &items[i], "/items/"+strconv.Itoa(i)
 		typ, ok := ev.typeIndex(value(it.Type))
 		if !ok {
-			f.add(at+"/type", "There is no ticket type %q; there are %q.", value(it.Type), ev.Types)
+			f.add(at+"/type", "There is no ticket type %q; there are %q.", value(it.Type), ev.typeNames())
 		}
 		switch {
 		case (it.Seat == nil) == (it.Area == nil):
@@ -215,11 +215,14 @@ func (b *bestBody) resolveTypes(ev *event, quantity int32, w *wish, f *faults) {
 	for i, name := range b.Types {
 		typ, ok := ev.typeIndex(name)
 		if !ok || name == "" {
-			f.add("/best_available/types/"+strconv.Itoa(i), "There is no ticket type %q; there are %q.", name, ev.Types)
+			f.add("/best_available/types/"+strconv.Itoa(i), "There is no ticket type %q; there are %q.", name, ev.typeNames())
 		}
 		w.ask.Types = append(w.ask.Types, typ)
 	}
-	switch n := len(b.Types); {
+	if len(b.Types) == 0 && ev.defaultType() > 0 {
+		w.ask.Types = []int16{ev.defaultType()}
+	}
+	switch n := len(w.ask.Types); {
 	case n == 1 && quantity > 0 && quantity <= stock.QuantityMax:
 		w.ask.Types = slices.Repeat(w.ask.Types, int(quantity))
 	case n > 1 && n != int(quantity):

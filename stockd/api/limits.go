@@ -40,16 +40,18 @@ type limitsBody struct {
 
 // dimensions are the words for what a limit counts by.
 var dimensions = map[stock.Dimension]string{stock.DimensionTid: "tid", stock.DimensionAccount: "account",
-	stock.DimensionDocument: "document"}
+	stock.DimensionDocument: "document", stock.DimensionCode: "code", stock.DimensionCodeBuyer: "code_buyer"}
 
 // limitOwners begin the sentence that says how far a limit is used up.
 var limitOwners = map[stock.Dimension]string{stock.DimensionTid: "You have", stock.DimensionAccount: "Your account has",
-	stock.DimensionDocument: "One of the documents has"}
+	stock.DimensionDocument: "One of the documents has", stock.DimensionCode: "This code was used for",
+	stock.DimensionCodeBuyer: "With such codes you have"}
 
 // limitUnits say what a limit is for, where nothing of it is used up.
 var limitUnits = map[stock.Dimension]string{
 	stock.DimensionTid: "tickets per visitor", stock.DimensionAccount: "tickets per account",
-	stock.DimensionDocument: "tickets per document",
+	stock.DimensionDocument: "tickets per document", stock.DimensionCode: "tickets with this code",
+	stock.DimensionCodeBuyer: "tickets per buyer with such codes",
 }
 
 // limitsDoc are the limits of an event as the API tells them.

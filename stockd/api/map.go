@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"compress/gzip"
 	"encoding/json"
+	"fmt"
 	"io"
 	"net/http"
 	"slices"
@@ -98,10 +99,14 @@ type mapCache struct {
 }
 
 // of returns the map of an event. It is made under the lock, so that a crowd at the start of a sale makes it once.
-func (c *mapCache) of(ev *event) (*mapView, error) {
+func (c *mapCache) of(ev *event, shared bool) (*mapView, error) {
+	key := ev.ID
+	if !shared { // callers with the same prices have the same map
+		key = hashed("map", ev.ID[:], fmt.Append(nil, ev.Tiers))
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if v := c.views[ev.ID]; v != nil && v.version == ev.Version {
+	if v := c.views[key]; v != nil && v.version == ev.Version {
 		return v, nil
 	}
 	body, err := json.Marshal(newMapDoc(ev))
@@ -126,7 +131,7 @@ func (c *mapCache) of(ev *event) (*mapView, error) {
 		}
 		delete(c.views, id) // any one will do: it is made again when it is asked for
 	}
-	c.views[ev.ID] = v
+	c.views[key] = v
 	return v, nil
 }
 
@@ -140,11 +145,13 @@ func newMapDoc(ev *event) mapDoc {
 	for i, name := range ev.Categories {
 		doc.Categories = append(doc.Categories, mapCategory{i, name, ev.Chart.Categories[i].Color})
 	}
-	for i, name := range ev.Types {
+	types := ev.typeNames() // numbered anew: a gap would tell of a hidden one
+	for i, name := range types {
 		doc.Types = append(doc.Types, mapType{i, name})
 	}
 	for _, t := range ev.Tiers {
-		doc.Prices = append(doc.Prices, mapPrice{t.Category, t.Type, priceDoc{t.Face, t.Fee, t.Tax, ev.Currency}})
+		typ := int16(slices.Index(types, ev.Types[t.Type]))
+		doc.Prices = append(doc.Prices, mapPrice{t.Category, typ, priceDoc{t.Face, t.Fee, t.Tax, ev.Currency}})
 	}
 	for seg := range ev.segments() {
 		doc.add(ev, seg)
@@ -188,12 +195,15 @@ func (s *server) getMap(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	view, err := s.maps.of(ev)
+	ev, shared, err := s.shown(w, r, ev, "public, max-age=60")
 	if err != nil {
 		return err
 	}
-	w.Header().Set("Cache-Control", "public, max-age=60")
-	w.Header().Set("Vary", "Accept-Encoding")
+	view, err := s.maps.of(ev, shared)
+	if err != nil {
+		return err
+	}
+	w.Header().Add("Vary", "Accept-Encoding")
 	zipped, tag := acceptsGzip(r), view.tag
 	if zipped {
 		tag = "W/" + tag // the same map in other bytes

@@ -32,6 +32,14 @@ POST   /v1/charts                                  401    401   401    yes yes  
 POST   /v1/events                                  401    401   401    yes yes       403        403     403  403  403     yes  yes   401   401
 GET    /v1/events/{ev}                             yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
 PATCH  /v1/events/{ev}                             401    401   401    yes yes       403        403     403  403  403     yes  403   401   401
+GET    /v1/events                                  yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   401   401
+GET    /v1/events/{ev}/picture                     yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
+POST   /v1/events/{ev}/codes                       401    401   401    yes yes       403        403     403  403  403     yes  403   401   401
+GET    /v1/events/{ev}/codes                       401    401   401    yes yes       403        403     403  403  403     yes  403   401   401
+GET    /v1/events/{ev}/codes/{batch}               401    401   401    yes yes       403        403     403  403  403     yes  403   401   401
+DELETE /v1/events/{ev}/codes/{batch}               401    401   401    yes yes       403        403     403  403  403     yes  403   401   401
+GET    /v1/events/{ev}/code                        403    403   403    403 403       403        403     403  403  403     403  403   403   403
+POST   /v1/events/{ev}/code/place                  403    403   403    403 403       403        403     403  403  403     403  403   403   403
 POST   /v1/events/{ev}/cancellation                401    401   401    yes yes       403        403     403  403  403     yes  403   401   401
 GET    /v1/events/{ev}/cancellation                401    401   401    yes yes       403        403     403  403  403     yes  403   401   401
 POST   /v1/events/{ev}/postponement                401    401   401    yes yes       403        403     403  403  403     yes  403   401   401
@@ -228,6 +236,8 @@ func (c *cluster) belongings(organiser option) (names *strings.Replacer, tokens 
 	for _, slug := range []string{"artsnight", "off"} {
 		c.do(0, "POST", "/v1/events", eventOf(slug, plan), organiser).want(c.t, 201, "")
 	}
+	c.change("artsnight", `{"picture":"`+pixelURL+`"}`).want(c.t, 200, "")
+	c.codes("artsnight", "fans", 1, `"presale":true`)
 	c.do(0, "POST", "/v1/events/off/cancellation", `{"reason":"rain"}`, organiser).want(c.t, 202, "")
 	hold := func(seat string) result {
 		body := `{"items":[{"seat":"` + seat + `"}]}`
@@ -242,7 +252,7 @@ func (c *cluster) belongings(organiser option) (names *strings.Replacer, tokens 
 	names = strings.NewReplacer(
 		"GET /v1/events/{ev}/cancellation", "GET /v1/events/off/cancellation", "{ev}", "artsnight",
 		"/v1/holds/{id}", "/v1/holds/"+live.string("id"), "{id}", order.string("id"),
-		"{ticket}", ticket, "{file}", ticket+".svg", "{offer}", offer.string("id"),
+		"{batch}", "fans", "{ticket}", ticket, "{file}", ticket+".svg", "{offer}", offer.string("id"),
 		"{provider}", "sandbox", "/sandbox/pay/{payment}", payment[strings.Index(payment, "/sandbox/"):],
 		"{kind}", "orders", "{name}", "door", "/finance/detail", "/finance/detail?of="+order.string("id"))
 	return names, []option{holdToken(live), orderToken(order)}

@@ -18,6 +18,8 @@ import (
 
 // Node is the part of node.Node and of its ledger that the handlers use. Tests have a stub of it.
 type Node interface {
+	Terms
+
 	ID() string
 	Ready() []string
 
@@ -46,7 +48,9 @@ type Node interface {
 		organiser string) (info node.ChartInfo, created bool, err error)
 	Chart(ctx context.Context, id uuid.UUID) (node.ChartInfo, bool, error)
 	CreateEvent(ctx context.Context, in node.NewEvent) (*node.Event, error)
-	UpdateEvent(ctx context.Context, id stock.EventID, ver int32, change node.EventChange) (*node.Event, error)
+	CurrentEvent(ctx context.Context, id stock.EventID) (*node.Event, error)
+	UpdateEvent(ctx context.Context, next *node.Event, change ledger.EventChange) (*node.Event, error)
+	EventChanges(ctx context.Context, event stock.EventID, after int32) ([]ledger.EventChange, error)
 	CancelEvent(ctx context.Context, id stock.EventID, reason, actor string) (e *node.Event, again bool, err error)
 	PostponeEvent(ctx context.Context, id stock.EventID, to node.EventTimes) (e *node.Event, again bool, err error)
 	MassRefund(ctx context.Context, id stock.EventID) (ledger.MassRefund, error)
@@ -82,6 +86,21 @@ type DeskOrders interface {
 	Invite(ctx context.Context, list *ledger.GuestList, open []order.OpenRequest, person string) error
 	Withdraw(ctx context.Context, id uuid.UUID, request stock.Request) error
 	IssueGuest(ctx context.Context, g *ledger.Guest, named bool) error
+}
+
+// Terms is the part of the ledger with sale codes, pictures and the terms of holds.
+type Terms interface {
+	PictureGet(ctx context.Context, event stock.EventID, digest string) ([]byte, error)
+	HoldTerms(ctx context.Context, hold uuid.UUID) (stock.Terms, error)
+
+	CodesInsert(ctx context.Context, event stock.EventID, b ledger.CodeBatch, codes, plains []string) error
+	CodesTaken(ctx context.Context, event stock.EventID, plains []string) ([]ledger.TakenCode, error)
+	CodeBatches(ctx context.Context, event stock.EventID, name string) ([]ledger.CodeBatch, error)
+	CodeList(ctx context.Context, batch uuid.UUID) ([]ledger.ListedCode, error)
+	CodeFind(ctx context.Context, event stock.EventID, plain string) (*ledger.Code, error)
+	CodesRevoke(ctx context.Context, now time.Time, batch uuid.UUID, plain string) (int64, error)
+	CodeAccessSet(ctx context.Context, edition int32, access string, event stock.EventID, plain string) (string, error)
+	RoomByName(ctx context.Context, name string) (ledger.Room, error)
 }
 
 // Orders is the part of order.Service that the handlers use. Tests have a stub of it.

@@ -74,6 +74,27 @@ paths:
         default: {$ref: '#/components/responses/Refused'}
 
   /v1/events:
+    get:
+      operationId: listEvents
+      tags: [catalog]
+      summary: The events that are on sale; with an API key all of its events.
+      description: In order of their start. Everybody sees events that are on sale, paused, or announced with an opening time.
+      parameters:
+        - {name: after, in: query, description: '`next` of the last answer.', schema: {type: string}}
+      responses:
+        '200':
+          description: Up to 100 events.
+          headers: {Cache-Control: {$ref: '#/components/headers/CacheControl'}}
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: false
+                required: [events]
+                properties:
+                  events: {type: array, items: {$ref: '#/components/schemas/Event'}}
+                  next: {type: string, description: 'Missing: there are no more.'}
+        default: {$ref: '#/components/responses/Refused'}
     post:
       operationId: createEvent
       tags: [catalog]
@@ -103,7 +124,8 @@ paths:
       operationId: getEvent
       tags: [catalog]
       summary: An event.
-      parameters: [{$ref: '#/components/parameters/IfNoneMatch'}]
+      description: It has the ticket types and prices that the caller may see.
+      parameters: [{$ref: '#/components/parameters/IfNoneMatch'}, {$ref: '#/components/parameters/SaleCode'}]
       responses:
         '200':
           description: The event. A draft with an opening time is shown too, so that a countdown can be drawn; any other needs an API key.
@@ -115,14 +137,16 @@ paths:
     patch:
       operationId: changeEvent
       tags: [catalog]
-      summary: Open, pause or close an event; change its time zone, end or end of sale.
+      summary: Open, pause or close an event; change its texts, picture, times, prices, ticket types and limits.
       description: |
         What is missing stays as it is. Where sales end with the event, a new `ends_at` moves `sales_until` too.
         `closed` refuses new holds; live ones may finish. `If-Match` carries the ETag that the change was decided on: without it 428, with an old one 412 stale-version.
+        That problem lists what others have changed since, as `changes`. New holds get the new terms; holds, orders and tickets keep their prices and their right to a refund.
       security: [{apiKey: [organiser]}]
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
         - {name: If-Match, in: header, description: 'Required. Missing: 428, precondition-required.', schema: {type: string}, example: '"3"'}
+        - {name: dry_run, in: query, description: 'Check and answer, and change nothing.', schema: {type: boolean}}
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/EventChange'}}}
@@ -134,6 +158,151 @@ paths:
         '404': {$ref: '#/components/responses/NotFound'}
         '412': {$ref: '#/components/responses/StaleVersion'}
         '428': {$ref: '#/components/responses/PreconditionRequired'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/events/{ev}/picture:
+    parameters: [{$ref: '#/components/parameters/EventPath'}]
+    get:
+      operationId: getPicture
+      tags: [catalog]
+      summary: The picture of an event.
+      parameters:
+        - {name: v, in: query, description: 'As in `picture` of the event: caches then keep the answer.', schema: {type: string}}
+      responses:
+        '200':
+          description: The picture.
+          headers: {Cache-Control: {$ref: '#/components/headers/CacheControl'}}
+          content:
+            image/jpeg: {schema: {type: string, format: binary}}
+            image/png: {schema: {type: string, format: binary}}
+            image/webp: {schema: {type: string, format: binary}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/events/{ev}/codes:
+    parameters: [{$ref: '#/components/parameters/EventPath'}]
+    post:
+      operationId: createCodes
+      tags: [catalog]
+      summary: Make a batch of sale codes.
+      description: All or none. A dry run answers without the random codes.
+      security: [{apiKey: [organiser]}]
+      parameters:
+        - $ref: '#/components/parameters/IdempotencyKey'
+        - {name: dry_run, in: query, description: 'Check and answer, and change nothing.', schema: {type: boolean}}
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/NewCodes'}}}
+      responses:
+        '201':
+          description: The batch with its codes.
+          content: {application/json: {schema: {$ref: '#/components/schemas/CodeBatch'}}}
+        '200':
+          description: Made before by the same key.
+          headers: {Idempotency-Replayed: {$ref: '#/components/headers/IdempotencyReplayed'}}
+          content: {application/json: {schema: {$ref: '#/components/schemas/CodeBatch'}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '422': {$ref: '#/components/responses/Unprocessable'}
+        default: {$ref: '#/components/responses/Refused'}
+    get:
+      operationId: listCodeBatches
+      tags: [catalog]
+      summary: The batches of sale codes, and how much they were used.
+      security: [{apiKey: [organiser]}]
+      responses:
+        '200':
+          description: All batches, the oldest first, without their codes.
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: false
+                required: [batches]
+                properties: {batches: {type: array, items: {$ref: '#/components/schemas/CodeBatch'}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/events/{ev}/codes/{batch}:
+    parameters:
+      - $ref: '#/components/parameters/EventPath'
+      - {name: batch, in: path, required: true, description: The name of the batch., schema: {type: string}}
+    get:
+      operationId: getCodes
+      tags: [catalog]
+      summary: The codes of a batch, also as a table.
+      security: [{apiKey: [organiser]}]
+      parameters:
+        - {name: format, in: query, description: 'Tables have the columns code, uses, used, revoked_at.', schema: {type: string, enum: [json, csv, xlsx], default: json}}
+      responses:
+        '200':
+          description: The batch with its codes.
+          content:
+            application/json: {schema: {$ref: '#/components/schemas/CodeBatch'}}
+            text/csv: {schema: {type: string}}
+            application/vnd.openxmlformats-officedocument.spreadsheetml.sheet: {schema: {type: string, format: binary}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Refused'}
+    delete:
+      operationId: revokeCodes
+      tags: [catalog]
+      summary: Revoke a batch, or one of its codes.
+      description: It counts at once on all nodes. Holds, orders and tickets stay as they are.
+      security: [{apiKey: [organiser]}]
+      parameters:
+        - $ref: '#/components/parameters/IdempotencyKey'
+        - {name: code, in: query, description: Only this code., schema: {type: string}}
+        - {name: reason, in: query, description: For the list of changes., schema: {type: string, maxLength: 500}}
+        - {name: dry_run, in: query, description: 'Check and answer, and change nothing.', schema: {type: boolean}}
+      responses:
+        '200':
+          description: How many codes this request revoked.
+          content:
+            application/json:
+              schema: {type: object, additionalProperties: false, required: [revoked], properties: {revoked: {type: integer}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/events/{ev}/code:
+    parameters: [{$ref: '#/components/parameters/EventPath'}]
+    get:
+      operationId: getCode
+      tags: [catalog]
+      summary: What a buyer's sale code opens.
+      parameters: [{$ref: '#/components/parameters/SaleCode'}]
+      responses:
+        '200':
+          description: The code is good now.
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: false
+                required: [terms, currency]
+                properties:
+                  terms: {$ref: '#/components/schemas/CodeTerms'}
+                  currency: {$ref: '#/components/schemas/Currency'}
+                  left: {type: integer, description: 'Tickets that it is still good for. Missing: any number.'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/events/{ev}/code/place:
+    parameters: [{$ref: '#/components/parameters/EventPath'}]
+    post:
+      operationId: getCodePlace
+      tags: [catalog]
+      summary: The access code with which a sale code opens a place before the line.
+      description: Join the waiting room with it. A sale code has one access code in each edition of the room.
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}, {$ref: '#/components/parameters/SaleCode'}]
+      responses:
+        '200':
+          description: The access code.
+          content:
+            application/json:
+              schema: {type: object, additionalProperties: false, required: [room, access_code], properties: {room: {type: string}, access_code: {type: string}}}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
         default: {$ref: '#/components/responses/Refused'}
 
   /v1/events/{ev}/cancellation:
@@ -332,7 +501,7 @@ paths:
       tags: [availability]
       summary: The seat map.
       description: The compiled chart with prices. It changes with the event's version only; ask with If-None-Match. The order of `seats` in a segment is the order of the bits of availability.
-      parameters: [{$ref: '#/components/parameters/IfNoneMatch'}]
+      parameters: [{$ref: '#/components/parameters/IfNoneMatch'}, {$ref: '#/components/parameters/SaleCode'}]
       responses:
         '200':
           description: The map.
@@ -356,6 +525,7 @@ paths:
       parameters:
         - {name: seats, in: query, description: Add the seats., schema: {type: string, enum: ['0', '1'], default: '0'}}
         - {name: segment, in: query, description: Only this segment., schema: {type: integer, minimum: 1}}
+        - $ref: '#/components/parameters/SaleCode'
         - $ref: '#/components/parameters/IfNoneMatch'
       responses:
         '200':
@@ -379,6 +549,7 @@ paths:
         counts only, or the event's `state` when that has changed. Apply the members that are there. Reconnect with `Last-Event-ID`: what was missed follows, or a snapshot when it is too old. A comment is sent every 20 s.
       parameters:
         - {name: Last-Event-ID, in: header, description: The id of the last event that was received., schema: {type: string, maxLength: 100}}
+        - $ref: '#/components/parameters/SaleCode'
       responses:
         '200':
           description: The stream.
@@ -450,6 +621,7 @@ paths:
         - {name: segment, in: query, description: 'The segment to choose in, for best_available; otherwise a hint that is checked.', schema: {type: integer, minimum: 1}}
         - $ref: '#/components/parameters/Direct'
         - $ref: '#/components/parameters/AccountToken'
+        - $ref: '#/components/parameters/SaleCode'
       requestBody:
         required: true
         content:
@@ -1511,6 +1683,11 @@ components:
       in: header
       description: '`1`: the client picks owners by itself and wants 421 from a wrong node. Others are forwarded.'
       schema: {type: string, enum: ['1']}
+    SaleCode:
+      name: X-Sale-Code
+      in: header
+      description: A sale code of the event. One that is not good now is refused as code-refused. No cache keeps the answer.
+      schema: {type: string}
     AccountToken:
       name: X-Account-Token
       in: header
@@ -1721,6 +1898,9 @@ components:
         name: {$ref: '#/components/schemas/Name'}
         chart: {$ref: '#/components/schemas/ChartID'}
         venue: {type: string, maxLength: 200}
+        description: {type: string, description: Plain text., maxLength: 4000}
+        doors_at: {description: When the doors open., $ref: '#/components/schemas/Time'}
+        access: {$ref: '#/components/schemas/TypeAccess'}
         starts_at: {$ref: '#/components/schemas/Time'}
         ends_at: {description: 'When it ends. Tickets are valid until then. Missing: for 24 hours after the start.', $ref: '#/components/schemas/Time'}
         time_zone: {$ref: '#/components/schemas/TimeZone'}
@@ -1802,7 +1982,102 @@ components:
         time_zone: {$ref: '#/components/schemas/TimeZone'}
         ends_at: {description: Tickets are valid until then., $ref: '#/components/schemas/Time'}
         sales_until: {description: From then on new holds are refused., $ref: '#/components/schemas/Time'}
+        name: {$ref: '#/components/schemas/Name'}
+        venue: {type: string, maxLength: 200}
+        description: {type: string, description: Plain text., maxLength: 4000}
+        picture: {type: string, description: 'A JPEG, PNG or WebP file of at most 1 MB as a data URL: data:image/png;base64,…. Empty: none.'}
+        doors_at: {type: string, description: 'A time before the start; it moves with the start. Empty: none.'}
+        opens_at: {type: string, description: 'A time. Empty: at once.'}
+        refunds_until: {type: string, description: 'A time. Empty: never.'}
+        types: {type: array, description: Ticket types to add; each needs a price. Those that the event has stay., maxItems: 32, items: {$ref: '#/components/schemas/Name'}}
+        access: {$ref: '#/components/schemas/TypeAccess'}
+        prices: {type: array, description: 'Prices to set or add; the others stay. So does a fee or tax that is left out.', maxItems: 2048, items: {$ref: '#/components/schemas/NewPrice'}}
+        remove_prices:
+          type: array
+          description: Each category and each type keeps one price at least.
+          items: {type: object, additionalProperties: false, required: [category, type], properties: {category: {$ref: '#/components/schemas/Name'}, type: {$ref: '#/components/schemas/Name'}}}
+        limits: {$ref: '#/components/schemas/Limits'}
+        hold_ttl_s: {type: integer, minimum: 10, maximum: 7200}
+        max_hold_ttl_s: {type: integer, minimum: 10, maximum: 86400}
+        reason: {type: string, description: For the list of changes., maxLength: 500}
       example: {state: paused}
+
+    TypeAccess:
+      type: array
+      description: Who sees and buys a ticket type. A type begins as open to everybody.
+      items:
+        type: object
+        additionalProperties: false
+        required: [type, access]
+        properties:
+          type: {$ref: '#/components/schemas/Name'}
+          access: {type: string, enum: [everybody, code, key, nobody]}
+
+    Differences:
+      type: array
+      items:
+        type: object
+        additionalProperties: false
+        required: [member, from, to]
+        properties:
+          member: {type: string, example: prices/A/adult}
+          from: {type: string, description: 'For people. Empty: there was none.'}
+          to: {type: string}
+          by: {type: string, description: 'stale-version: who changed it.'}
+
+    CodeTerms:
+      type: object
+      description: What each code of a batch is good for.
+      additionalProperties: false
+      properties:
+        uses: {type: integer, description: 'Tickets for each code that are held, being paid and bought; 0 is no limit.', minimum: 0, maximum: 1000000, default: 1}
+        per_buyer: {type: integer, description: Tickets for each visitor and account with all codes of the batch; 0 is no limit., minimum: 0, maximum: 1000000}
+        valid_from: {$ref: '#/components/schemas/Time'}
+        valid_until: {$ref: '#/components/schemas/Time'}
+        allocations: {type: array, description: Allocations with the access code that it opens., items: {type: string}}
+        types: {type: array, description: Ticket types with the access code that it opens., items: {type: string}}
+        presale: {type: boolean, description: It buys before the event's opens_at.}
+        places: {type: integer, description: So many people get a place before the line with each code., minimum: 0, maximum: 255}
+        discount:
+          type: object
+          description: Either percent or amount, off the face value of each ticket.
+          additionalProperties: false
+          properties:
+            percent: {type: integer, minimum: 1, maximum: 100}
+            amount: {$ref: '#/components/schemas/NewAmount'}
+            types: {type: array, description: 'The ticket types that it lowers. Missing: all.', items: {type: string}}
+
+    NewCodes:
+      type: object
+      additionalProperties: false
+      required: [name, terms]
+      properties:
+        name: {type: string, pattern: '^[a-z0-9][a-z0-9-]{0,62}$'}
+        count: {type: integer, description: So many random codes., minimum: 1, maximum: 50000}
+        codes: {type: array, description: 'In place of count: your own, of 10 to 40 letters A to Z and digits.', maxItems: 50000, items: {type: string}}
+        terms: {$ref: '#/components/schemas/CodeTerms'}
+        reason: {type: string, description: For the list of changes., maxLength: 500}
+      example: {name: members, count: 500, terms: {uses: 2, types: [member], discount: {percent: 10}}}
+
+    CodeBatch:
+      type: object
+      additionalProperties: false
+      required: [name, terms, count, used, revoked, created_at]
+      properties:
+        name: {type: string}
+        terms: {$ref: '#/components/schemas/CodeTerms'}
+        count: {type: integer}
+        used: {type: integer, description: 'Tickets that are held, being paid and bought with its codes.'}
+        revoked: {type: integer, description: How many of its codes.}
+        created_at: {$ref: '#/components/schemas/Time'}
+        warnings: {type: array, items: {type: string}}
+        codes:
+          type: array
+          items:
+            type: object
+            additionalProperties: false
+            required: [code, used]
+            properties: {code: {type: string}, used: {type: integer}, revoked_at: {$ref: '#/components/schemas/Time'}}
 
     NewCancellation:
       type: object
@@ -1989,7 +2264,12 @@ components:
         limits: {$ref: '#/components/schemas/Limits'}
         refunds_until: {description: Until when buyers may ask for their money by themselves., $ref: '#/components/schemas/Time'}
         organiser: {type: string}
-        warnings: {type: array, description: 'Answers to a new event only: what is possible and probably not meant.', items: {type: string}}
+        description: {type: string}
+        picture: {type: string, description: The path of the picture.}
+        doors_at: {$ref: '#/components/schemas/Time'}
+        access: {description: 'For API keys: the types that are not open to everybody.', $ref: '#/components/schemas/TypeAccess'}
+        changes: {description: 'Answers to a change only: what it changed.', $ref: '#/components/schemas/Differences'}
+        warnings: {type: array, description: 'Answers to a new event or a change only: what is possible and probably not meant.', items: {type: string}}
         cancelled_at: {description: It does not take place., $ref: '#/components/schemas/Time'}
         recognised_at: {description: It took place; its revenue was recognised., $ref: '#/components/schemas/Time'}
         capacity: {type: integer}
@@ -2331,6 +2611,7 @@ components:
       additionalProperties: false
       required: [id, number, token, event, hold, state, version, attempt, total, currency, lines, payments]
       properties:
+        refunds_until: {description: Until when the buyer may ask for their money by themselves., $ref: '#/components/schemas/Time'}
         id: {$ref: '#/components/schemas/OrderID'}
         number: {$ref: '#/components/schemas/OrderNumber'}
         token: {type: string}
@@ -2621,6 +2902,7 @@ components:
         - /problems/key-missing
         - /problems/unauthorized
         - /problems/account-token
+        - /problems/code-refused
         - /problems/forbidden
         - /problems/admission-required
         - /problems/hold-not-yours
@@ -2682,15 +2964,16 @@ components:
         position: {type: integer, description: 'With a pass, when nothing can be had: the place among those who ask for returned tickets; 1 is the first.', minimum: 1}
         next_ask_s: {type: integer, description: 'Beside position: after how many seconds to send the hold again. Whoever does not for 30 seconds loses the place.', minimum: 1}
         largest_run: {type: integer, description: 'not-together: the largest party that would sit together.', minimum: 0}
-        dimension: {type: string, description: 'limit-reached: what the limit counts by.', enum: [tid, account, document]}
+        dimension: {type: string, description: 'limit-reached: what the limit counts by.', enum: [tid, account, document, code, code_buyer]}
         limit: {type: integer, description: limit-reached}
         used: {type: integer, description: 'limit-reached: what the buyer had; missing when it is more than 9998.', minimum: 0}
         reason:
           type: string
-          description: 'account-token: what is wrong with it; ticket-refused: why the ticket stays as it is.'
+          description: 'account-token, code-refused: what is wrong with it; ticket-refused: why the ticket stays as it is.'
           enum:
             [missing, not-configured, malformed, algorithm, unknown-key, signature, expired, not-yet-valid, no-expiry, issuer, audience, subject,
-             void, order, no-names, too-late, too-often, document-limit, offer-open, offer-accepted, offer-over, passed-on]
+             void, order, no-names, too-late, too-often, document-limit, offer-open, offer-accepted, offer-over, passed-on,
+             unknown, revoked, no-place]
         from: {type: string, description: 'illegal-transition: the state it is in.'}
         event: {type: string, description: 'illegal-transition: what was asked.'}
         allowed: {type: array, description: 'illegal-transition: what could be asked.', items: {type: string}}
@@ -2701,6 +2984,7 @@ components:
         state: {description: not-on-sale, $ref: '#/components/schemas/EventState'}
         join: {type: string, description: 'admission-required: where to get a place in the line.'}
         version: {type: integer, description: 'stale-version: the present one.'}
+        changes: {description: 'stale-version: what has changed since.', $ref: '#/components/schemas/Differences'}
         retry_after_ms: {type: integer, description: 'The types of 503, 429 and key-in-flight.', minimum: 0}
       allOf:
         - {if: {properties: {type: {const: /problems/seat-taken}}}, then: {required: [conflicts, alternatives]}}

@@ -39,6 +39,7 @@ type orderDoc struct {
 	PayingUntilIn *int64        `json:"paying_until_in_s,omitempty"`
 	Payments      []paymentDoc  `json:"payments"`
 	Refunds       []refundDoc   `json:"refunds,omitempty"`
+	RefundsUntil  string        `json:"refunds_until,omitempty"`
 	Offer         *seatOfferDoc `json:"offer,omitempty"`
 }
 
@@ -69,6 +70,13 @@ func (s *server) orderDoc(ctx context.Context, ev *event, o *ledger.Order) (orde
 	}
 	for i := range refunds {
 		doc.Refunds = append(doc.Refunds, refundOf(ev, o, &refunds[i]))
+	}
+	until, err := s.refundsUntil(ctx, ev, o)
+	if err != nil {
+		return doc, err
+	}
+	if !until.IsZero() {
+		doc.RefundsUntil = stamp(until)
 	}
 	if doc.Offer, err = s.seatOfferOf(ctx, ev, o); err != nil {
 		return doc, err
@@ -172,7 +180,7 @@ func (s *server) postOrder(w http.ResponseWriter, r *http.Request) error {
 	return answer(w, http.StatusCreated, doc)
 }
 
-// lines are the prices of seats, as they are now; the order fixes them.
+// lines are the prices of seats; the order fixes them.
 func (ev *event) lines(seats []stock.HeldSeat) []stock.OrderLine {
 	lines := make([]stock.OrderLine, 0, len(seats))
 	for _, seat := range seats {
@@ -269,7 +277,7 @@ func (s *server) postCancel(w http.ResponseWriter, r *http.Request) error {
 	// With stop_payment only an unpaid order is cancelled. The payment may have been faster than this request; then it
 	// must not give tickets back.
 	if state := o.State; !body.StopPayment && (state == order.Paid || state == order.Issued) {
-		return s.refund(w, r, ev, key, &ledger.RefundWish{ID: refundID(req), Fingerprint: req.Fingerprint, Order: o.ID,
+		return s.refund(w, r, ev, o, key, &ledger.RefundWish{ID: refundID(req), Fingerprint: req.Fingerprint, Order: o.ID,
 			Reason: "cancelled"}, http.StatusOK)
 	}
 	if err := s.misdirected(r, stock.CoordinatorOf(o.ID)); err != nil {

@@ -21,6 +21,7 @@ var (
 	kindKeyMissing      = kind{"key-missing", http.StatusBadRequest, "The request needs an Idempotency-Key"}
 	kindUnauthorized    = kind{"unauthorized", http.StatusUnauthorized, "Who asks is not known"}
 	kindAccountToken    = kind{"account-token", http.StatusUnauthorized, "The account's token is missing or not accepted"}
+	kindCodeRefused     = kind{"code-refused", http.StatusForbidden, "The sale code is missing or not accepted"}
 	kindForbidden       = kind{"forbidden", http.StatusForbidden, "This is not allowed"}
 	kindAdmission       = kind{"admission-required", http.StatusForbidden, "A pass of the waiting room is needed"}
 	kindNotYours        = kind{"hold-not-yours", http.StatusForbidden, "The token does not belong to this"}
@@ -63,8 +64,8 @@ var (
 
 // kinds is all of them.
 var kinds = []kind{
-	kindMalformed, kindInvalid, kindKeyMissing, kindUnauthorized, kindAccountToken, kindForbidden, kindAdmission,
-	kindNotYours, kindNotFound, kindMethod,
+	kindMalformed, kindInvalid, kindKeyMissing, kindUnauthorized, kindAccountToken, kindCodeRefused, kindForbidden,
+	kindAdmission, kindNotYours, kindNotFound, kindMethod,
 	kindNotAcceptable, kindSeatTaken, kindAllHeld, kindSoldOut, kindNotTogether, kindWouldOrphan, kindLimitReached,
 	kindIllegal, kindNotOnSale,
 	kindSlugTaken, kindNameTaken, kindPaymentMismatch, kindAttempts, kindTicketRefused, kindNameMissing, kindKeyInFlight,

@@ -5,18 +5,27 @@ import (
 	"net/http"
 	"strings"
 
+	"ticketrush/ledger"
 	"ticketrush/stockd/node"
 	"ticketrush/stockd/stock"
 )
 
 // reach is what a caller may buy of an event.
 type reach struct {
-	allocations uint64 // mask
+	allocations uint64       // mask
+	code        *ledger.Code // their sale code; nil: none
 }
 
 // reach finds out what the caller of a request may buy without naming an allocation.
-func (s *server) reach(_ *http.Request, ev *event) (reach, error) {
-	return reach{allocations: ev.node().Open()}, nil
+func (s *server) reach(r *http.Request, ev *event) (may reach, err error) {
+	may.allocations = ev.node().Open()
+	if r.Header.Get(saleCodeHeader) == "" {
+		return may, nil
+	}
+	if may.code, err = s.saleCode(r, ev); err == nil {
+		may.allocations |= may.code.Terms.Allocations & ev.node().OpenTo(node.AccessCode)
+	}
+	return may, err
 }
 
 // only narrows the reach to the allocation that a request names at pointer; "" leaves it. An API key that may sell

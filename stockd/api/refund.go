@@ -123,22 +123,24 @@ func (s *server) postRefund(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	return s.refund(w, r, ev, key, &ledger.RefundWish{ID: refundID(req), Fingerprint: req.Fingerprint, Order: o.ID,
+	return s.refund(w, r, ev, o, key, &ledger.RefundWish{ID: refundID(req), Fingerprint: req.Fingerprint, Order: o.ID,
 		Seats: seats, Reason: body.Reason.String()}, http.StatusCreated)
 }
 
 // refund decides a refund for ops, or for the buyer as long as the event lets them.
-func (s *server) refund(w http.ResponseWriter, r *http.Request, ev *event, key *Key, wish *ledger.RefundWish,
-	status int) error {
+func (s *server) refund(w http.ResponseWriter, r *http.Request, ev *event, of *ledger.Order, key *Key,
+	wish *ledger.RefundWish, status int) error {
 	wish.Void, wish.Actor, wish.Own = order.VoidRefunded, "buyer", key == nil
-	switch {
+	switch until, err := s.refundsUntil(r.Context(), ev, of); {
+	case err != nil:
+		return err
 	case key != nil:
 		wish.Actor = key.Name
-	case ev.RefundsUntil.IsZero():
+	case until.IsZero():
 		return refuse(kindForbidden, "Tickets of this event are not taken back. Ask its organiser.")
-	case !s.Now().Before(ev.RefundsUntil):
+	case !s.Now().Before(until):
 		return refuse(kindForbidden, fmt.Sprintf("Tickets of this event were taken back until %s. Ask its organiser.",
-			stamp(ev.RefundsUntil)))
+			stamp(until)))
 	}
 	if err := s.requireTill(r.Context(), key, wish.Order); err != nil {
 		return err

@@ -69,6 +69,7 @@ func limitReached(ev *event, a stock.Answer) *problem {
 	const counted = "Tickets that are held, being paid and bought count together."
 	p := refuse(kindLimitReached, counted).with("dimension", dimensions[dimension]).with("limit", limit)
 	if a.Used < 0 {
+		p.detail = fmt.Sprintf("This would be more than %d %s. %s", limit, limitUnits[dimension], counted)
 		return p
 	}
 	p.detail = fmt.Sprintf("%s %d of at most %d. %s", limitOwners[dimension], a.Used, limit, counted)

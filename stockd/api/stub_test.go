@@ -23,6 +23,7 @@ import (
 type stubNode struct {
 	DeskLedger // nil: tested with a real ledger
 	stubLine
+	Terms // nil: its tests have a real ledger
 
 	mu       sync.Mutex
 	now      func() time.Time

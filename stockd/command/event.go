@@ -16,7 +16,9 @@ type eventCommand struct {
 	Close    eventClose    `cmd:"" help:"Refuse new holds for good; live ones may finish."`
 	Cancel   eventCancel   `cmd:"" help:"The event does not take place: give everybody their money back, and show how far that is."`
 	Postpone eventPostpone `cmd:"" help:"The event takes place at another time; its tickets stay valid."`
-	Change   eventChange   `cmd:"" help:"Give an event a time zone, an end or an end of sale."`
+	Change   eventChange   `cmd:"" help:"Change texts, picture, times, prices, ticket types or limits."`
+	Codes    eventCodes    `cmd:"" help:"Make, list and revoke sale codes."`
+	List     eventList     `cmd:"" help:"List the events of the API key."`
 	Show     eventShow     `cmd:"" help:"Show an event, its prices and what is left of it."`
 
 	Sell   eventSell   `cmd:"" help:"Sell tickets at the counter: for cash, by card, on invoice or free."`

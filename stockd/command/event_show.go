@@ -11,7 +11,6 @@ import (
 
 	"ticketrush/client/shop"
 	"ticketrush/ledger/money"
-	"ticketrush/stockd/command/failure"
 )
 
 // clock is a time of the API as the clock at the venue shows it.
@@ -31,12 +30,15 @@ func clock(ev *shop.Event, stamp string) string {
 func describe(ev *shop.Event, to io.Writer) error {
 	out := tabwriter.NewWriter(to, 0, 0, 2, ' ', 0)
 	for _, t := range []struct{ what, at string }{
-		{"starts", ev.StartsAt}, {"ends", ev.EndsAt}, {"sales open", ev.OpensAt}, {"sales end",
+		{"doors", ev.DoorsAt}, {"starts", ev.StartsAt}, {"ends", ev.EndsAt}, {"sales open", ev.OpensAt}, {"sales end",
 			ev.SalesUntil}, {"refunds until", ev.RefundsUntil},
 	} {
 		if t.at != "" {
 			fmt.Fprintf(out, "%s\t%s\n", t.what, clock(ev, t.at))
 		}
+	}
+	for _, a := range ev.Access {
+		fmt.Fprintf(out, "type %s\topen to: %s\n", a.Type, a.Access)
 	}
 	if ev.Limits.Tid > 0 {
 		fmt.Fprintf(out, "per visitor\tat most %d tickets\n", ev.Limits.Tid)
@@ -93,34 +95,5 @@ func (e *eventShow) Run(ctx context.Context, con console) error {
 	if t.Stale {
 		fmt.Fprintln(con.out, "the counts are stale: a node could not be asked")
 	}
-	return describe(&ev, con.out)
-}
-
-type eventChange struct {
-	eventName
-	TimeZone   string  `placeholder:"ZONE" help:"The time zone of the venue, by its IANA name: Europe/Berlin."`
-	EndsAt     instant `placeholder:"TIME" help:"When it ends, as in 2027-05-01T23:00:00+02:00. Tickets are valid until then."`
-	SalesUntil instant `placeholder:"TIME" help:"From when on no new seats are held."`
-}
-
-// Run changes what was named.
-func (e *eventChange) Run(ctx context.Context, con console) error {
-	change := map[string]any{}
-	if e.TimeZone != "" {
-		change["time_zone"] = e.TimeZone
-	}
-	for name, at := range map[string]instant{"ends_at": e.EndsAt, "sales_until": e.SalesUntil} {
-		if !at.IsZero() {
-			change[name] = at
-		}
-	}
-	if len(change) == 0 {
-		return failure.ByMisuse(fmt.Errorf("nothing is to change: name --time-zone, --ends-at or --sales-until"))
-	}
-	ev, err := e.set(ctx, change)
-	if err != nil {
-		return err
-	}
-	fmt.Fprintf(con.out, "%s  %s: %s\n", ev.ID, ev.Slug, ev.State)
 	return describe(&ev, con.out)
 }

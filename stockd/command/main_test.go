@@ -31,14 +31,14 @@ func TestMain(m *testing.M) {
 }
 
 // stockd runs a command line and gives its exit code and what it said.
-func stockd(t *testing.T, args ...string) (code int, out, errs string) {
+func stockd(t testing.TB, args ...string) (code int, out, errs string) {
 	t.Helper()
 	var o, e bytes.Buffer
 	code = run(t.Context(), args, console{out: &o, err: &e})
 	return code, o.String(), e.String()
 }
 
-func write(t *testing.T, name, text string) string {
+func write(t testing.TB, name, text string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), name)
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {

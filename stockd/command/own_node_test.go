@@ -15,7 +15,7 @@ import (
 
 // ownNode is a node that a test configures, starts and stops as people do.
 type ownNode struct {
-	t      *testing.T
+	t      testing.TB
 	dir    string
 	config string    // its file
 	addr   [3]string // API, internal, gossip
@@ -26,7 +26,7 @@ type ownNode struct {
 }
 
 // newOwnNode has a ledger, keys and an API key, and does not run yet.
-func newOwnNode(t *testing.T) *ownNode {
+func newOwnNode(t testing.TB) *ownNode {
 	t.Helper()
 	server, err := pgdev.Start(t.Context(), pgdev.Options{Durable: true})
 	if err != nil {
@@ -59,7 +59,7 @@ internal_key_file = "`+n.file("internal")+`"
 }
 
 // freeAddresses are three that nobody listens at.
-func freeAddresses(t *testing.T) (free [3]string) {
+func freeAddresses(t testing.TB) (free [3]string) {
 	t.Helper()
 	for i := range free {
 		l, err := net.Listen("tcp", "127.0.0.1:0")

@@ -8,6 +8,7 @@ import (
 	"github.com/google/uuid"
 	"golang.org/x/text/unicode/norm"
 
+	"ticketrush/ledger"
 	"ticketrush/stockd/chart"
 	"ticketrush/stockd/owner"
 	"ticketrush/stockd/stock"
@@ -43,6 +44,9 @@ type Event struct {
 	CancelledAt       time.Time // zero unless it does not take place
 	RecognisedAt      time.Time // zero until its revenue was recognised
 	Categories, Types []string  // names by index
+	About             ledger.About
+	TypeAccess        []string      // who sees and buys each of Types; empty: everybody
+	Former            []FormerTerms // by stock.Terms.Version; the present ones have the next
 	Tiers             []Tier
 	Segments          []Segment // by number: Segments[i].No == i+1
 	Chart             *chart.Chart

@@ -204,6 +204,7 @@ func (e *Event) changed(row *ledger.Event) *Event {
 	now.TimeZone, now.Currency, now.Limits = row.TimeZone, row.Currency, row.Limits
 	now.HoldTTL, now.MaxTTL, now.RefundsUntil = row.HoldTTL, row.MaxHoldTTL, row.RefundsUntil
 	now.CancelledAt, now.RecognisedAt = row.CancelledAt, row.RecognisedAt
+	now.About, now.TypeAccess = row.About, row.TypeAccess
 	return &now
 }
 
@@ -212,13 +213,7 @@ func (c *storedChart) event(row *ledger.Event) (*Event, error) {
 		ChartID: c.id, Categories: c.compiled.Categories, Chart: c.chart, Compiled: c.compiled, labels: c.labels,
 	}).changed(row)
 	e.Allocations = row.Allocations
-	for _, t := range row.Tiers {
-		e.Tiers = append(e.Tiers, Tier{Category: t.Category, Type: t.Type, Face: t.Face, Fee: t.Fee, Tax: t.Tax})
-		for len(e.Types) <= int(t.Type) {
-			e.Types = append(e.Types, "")
-		}
-		e.Types[t.Type] = t.TypeName
-	}
+	e.addTerms(row)
 	if err := e.addSegments(row, c.compiled); err != nil {
 		return nil, fmt.Errorf("event %s: %w", row.Slug, err)
 	}

@@ -109,10 +109,12 @@ type NewEvent struct {
 	Organiser         string    // "": the house
 	// AreaShare is the most places of one segment of an area; a larger area is sold by several owners. Default
 	// AreaShareDefault; an area is kept whole by as many places as it has.
-	AreaShare int32
-	Types     []string
-	Tiers     []Tier
-	OnSale    bool // else it is a draft
+	AreaShare  int32
+	Types      []string
+	TypeAccess []string     // by type; empty: everybody
+	About      ledger.About // without a picture
+	Tiers      []Tier
+	OnSale     bool // else it is a draft
 }
 
 // AreaShareDefault is as many places as the largest segment of seats has: what one owner sells, and what is away while
@@ -166,14 +168,14 @@ func (in *NewEvent) row(c *storedChart) (row ledger.Event, seats []ledger.SeatIn
 		MaxHoldTTL: in.MaxTTL, Limits: in.Limits, RefundsUntil: in.RefundsUntil, Organiser: in.Organiser,
 		SectionName: map[string]string{},
 		TimeZone:    in.TimeZone, EndsAt: in.EndsAt, SalesUntil: in.SalesUntil,
-		PartOf: stock.PartitionOf,
+		PartOf: stock.PartitionOf, About: in.About, TypeAccess: in.TypeAccess,
 	}
 	if in.OnSale {
 		row.State = "on_sale"
 	}
 	row.HoldTTL = cmp.Or(row.HoldTTL, 10*time.Minute)
 	row.MaxHoldTTL = cmp.Or(row.MaxHoldTTL, 2*row.HoldTTL)
-	if row.Tiers, err = tiers(in, c.compiled); err != nil {
+	if row.Tiers, err = tiers(in.Tiers, c.compiled.Categories, in.Types); err != nil {
 		return row, nil, err
 	}
 	for _, s := range c.compiled.Sections {
@@ -213,20 +215,20 @@ func plan(c *chart.Compiled, share int32) (segments []ledger.SegmentInfo, seats 
 }
 
 // tiers checks the prices. The places of a category without a price are not sold.
-func tiers(in *NewEvent, c *chart.Compiled) ([]ledger.Tier, error) {
+func tiers(list []Tier, categories, types []string) ([]ledger.Tier, error) {
 	var problems []error
 	var out []ledger.Tier
-	for _, t := range in.Tiers {
-		if t.Category < 0 || int(t.Category) >= len(c.Categories) || t.Type < 0 || int(t.Type) >= len(in.Types) {
+	for _, t := range list {
+		if t.Category < 0 || int(t.Category) >= len(categories) || t.Type < 0 || int(t.Type) >= len(types) {
 			problems = append(problems, fmt.Errorf("a price names category %d and type %d, which are not there", t.Category,
 				t.Type))
 			continue
 		}
 		if t.Face < 0 || t.Fee < 0 || t.Tax < 0 {
-			problems = append(problems, fmt.Errorf("a price of category %s is negative", c.Categories[t.Category]))
+			problems = append(problems, fmt.Errorf("a price of category %s is negative", categories[t.Category]))
 		}
-		out = append(out, ledger.Tier{Category: t.Category, CategoryName: c.Categories[t.Category], Type: t.Type,
-			TypeName: in.Types[t.Type], Face: t.Face, Fee: t.Fee, Tax: t.Tax})
+		out = append(out, ledger.Tier{Category: t.Category, CategoryName: categories[t.Category], Type: t.Type,
+			TypeName: types[t.Type], Face: t.Face, Fee: t.Fee, Tax: t.Tax})
 	}
 	if len(out) == 0 {
 		problems = append(problems, errors.New("it has no prices"))
@@ -235,44 +237,6 @@ func tiers(in *NewEvent, c *chart.Compiled) ([]ledger.Tier, error) {
 		return nil, fmt.Errorf("%w: %w", ErrBadEvent, err)
 	}
 	return out, nil
-}
-
-// EventChange is what may be changed of an event; nil leaves it.
-type EventChange struct {
-	State   *string
-	Name    *string
-	OpensAt *time.Time
-	// A zero time takes the end, or the end of sale, away.
-	EndsAt, SalesUntil *time.Time
-	TimeZone           *string
-}
-
-// UpdateEvent changes an event when its version is still ver; ledger.ErrStale if not. ver 0 means whatever it is.
-func (n *Node) UpdateEvent(ctx context.Context, id stock.EventID, ver int32, change EventChange) (*Event, error) {
-	e, ok := n.eventByNumber(ctx, id)
-	if !ok {
-		return nil, fmt.Errorf("event %d: %w", id, ledger.ErrNotFound)
-	}
-	if ver == 0 {
-		ver = e.Version
-	}
-	row := ledger.Event{
-		ID: id, State: deref(change.State, e.State), Name: deref(change.Name, e.Name),
-		OpensAt: deref(change.OpensAt, e.OpensAt),
-		EndsAt:  deref(change.EndsAt, e.EndsAt), SalesUntil: deref(change.SalesUntil, e.SalesUntil),
-		TimeZone: deref(change.TimeZone, e.TimeZone),
-	}
-	if _, err := n.db.EventUpdate(ctx, row, ver); err != nil {
-		return nil, fmt.Errorf("change event %s: %w", e.Slug, err)
-	}
-	return n.published(ctx, id)
-}
-
-func deref[T any](p *T, otherwise T) T {
-	if p == nil {
-		return otherwise
-	}
-	return *p
 }
 
 // published takes a change over here and tells the others. Those that do not hear it poll.

@@ -272,7 +272,7 @@ func (n *Node) findInLedger(ctx context.Context, hold uuid.UUID) (stock.HoldView
 	view := stock.HoldView{
 		ID: row.ID, Event: row.Event, Segment: row.Segment, Generation: row.Generation,
 		State: seats[0].State, Deadline: row.Deadline, MaxExpires: row.MaxExpires,
-		Order: row.Order, Attempt: row.Attempt,
+		Order: row.Order, Attempt: row.Attempt, Terms: stock.TermsOf(row.Quotas),
 	}
 	for _, s := range seats {
 		view.State = max(view.State, s.State) // of several segments some may have followed already

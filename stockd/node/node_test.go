@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"ticketrush/ledger"
 	"ticketrush/pass"
 	"ticketrush/stockd/chart"
 	"ticketrush/stockd/stock"
@@ -238,15 +239,16 @@ func TestCatalogChangesReachAllNodes(t *testing.T) {
 	if price, ok := other.Price(0, 0); !ok || price.Face != 5000 {
 		t.Errorf("price: %+v", price)
 	}
-	paused := "paused"
-	if _, err := g.nodes[1].UpdateEvent(t.Context(), e.Number, e.Version, EventChange{State: &paused}); err != nil {
+	paused := *e
+	paused.State = "paused"
+	if _, err := g.nodes[1].UpdateEvent(t.Context(), &paused, ledger.EventChange{}); err != nil {
 		t.Fatal(err)
 	}
 	until(t, "the change at the other node", func() bool {
 		again, _ := g.nodes[0].Catalog().ByID(e.ID)
 		return again.State == "paused"
 	})
-	if _, err := g.nodes[0].UpdateEvent(t.Context(), e.Number, e.Version, EventChange{State: &paused}); err == nil {
+	if _, err := g.nodes[0].UpdateEvent(t.Context(), &paused, ledger.EventChange{}); err == nil {
 		t.Error("a stale version was taken")
 	}
 	same, created, err := g.nodes[1].CreateChart(t.Context(),

@@ -150,7 +150,8 @@ func legRefusal(code stock.Code) bool {
 
 func (w *Wide) take(a *stock.Answer) {
 	if w.at == 0 {
-		w.view = stock.HoldView{ID: w.Hold.ID, Event: w.Hold.Event, Generation: w.try, State: stock.Held}
+		w.view = stock.HoldView{ID: w.Hold.ID, Event: w.Hold.Event, Generation: w.try, State: stock.Held,
+			Terms: stock.TermsOf(w.Hold.Quotas)}
 	}
 	w.view.Seats = append(w.view.Seats, a.Hold.Seats...)
 	w.answer.Substituted = w.answer.Substituted || a.Substituted

@@ -44,7 +44,7 @@ func run(ctx context.Context, c config.Config, s config.Secrets, log *slog.Logge
 	public := NewServer(api.New(api.Config{
 		Node: apiNode{n, n.Ledger()}, Status: newStatus(n, rooms.rooms, registry).read,
 		Orders: orders.service, Tokens: orders.tokens, RoomKeys: s.Rooms, Admits: rooms.rooms.Admits,
-		Log: log, Registry: registry,
+		IssueCode: rooms.rooms.IssueCode, Log: log, Registry: registry,
 		Pages: orders.pages, ProviderTitles: c.Titles(), Admin: admin.Handler(), Finance: finance.New(n.Ledger()), Now: n.Now,
 		Accounts: s.Accounts, AccountRequired: c.AccountRequired, Pseudonyms: orders.limits,
 		KeepAccess:     time.Duration(c.KeepAccess),

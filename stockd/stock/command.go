@@ -74,6 +74,9 @@ const (
 	DimensionTid Dimension = 1 + iota
 	DimensionAccount
 	DimensionDocument
+	DimensionCode      // a sale code
+	DimensionCodeBuyer // a buyer within a batch of sale codes
+	DimensionTerms     // no limit: see Terms.Quota
 
 	dimensions
 )

@@ -154,6 +154,7 @@ type HoldView struct {
 	MaxExpires int64      `json:"max_expires"` // Unix ms
 	Order      uuid.UUID  `json:"order"`
 	Attempt    int32      `json:"attempt,omitempty"`
+	Terms      Terms      `json:"terms,omitzero"`
 }
 
 // HeldSeat is one seat of a hold.

@@ -136,7 +136,7 @@ type viewBox struct {
 func (s *Segment) view(h *hold) *HoldView {
 	box := &viewBox{view: HoldView{
 		ID: h.id, Event: s.event, Segment: s.no, Generation: h.generation, State: h.state,
-		Deadline: h.deadline, MaxExpires: h.maxExpires, Order: h.order, Attempt: h.attempt,
+		Deadline: h.deadline, MaxExpires: h.maxExpires, Order: h.order, Attempt: h.attempt, Terms: TermsOf(h.quotas),
 	}}
 	seats := box.seats[:0]
 	for _, seat := range h.seats {

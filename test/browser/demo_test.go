@@ -25,6 +25,8 @@ type place struct {
 	Admin    string `json:"admin"`
 	APIKey   string `json:"api_key"`
 	Postgres string `json:"postgres"`
+
+	CaddyAdmin string `json:"caddy_admin"`
 }
 
 // readyMax is how long a demo may take to be ready on a machine that does other things too.

@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"regexp"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/google/uuid"
@@ -215,6 +216,9 @@ func (p *plain) send(ctx context.Context, r *http.Request, path, key, token stri
 		if value := r.Header.Get(name); value != "" {
 			out.Header.Set(name, value)
 		}
+	}
+	if code := strings.Join(strings.Fields(r.PostFormValue("code")), ""); code != "" {
+		out.Header.Set("X-Sale-Code", code)
 	}
 	if token != "" {
 		out.Header.Set("X-Hold-Token", token)

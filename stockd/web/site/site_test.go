@@ -70,7 +70,7 @@ func TestPages(t *testing.T) {
 func TestEveryReferenceIsServed(t *testing.T) {
 	t.Parallel()
 	h := Handler(Config{Event: "aurora"})
-	reference := regexp.MustCompile(`(?:(?:src|href)="(/assets/[^"]+)"|from '\./([^']+)')`)
+	reference := regexp.MustCompile(`(?:(?:src|href)="(/assets/[^"]+)"|(?:from|import) '\./([^']+)')`)
 	todo, seen := []string{"/", "/buy/", "/tickets", "/o/", "/t/"}, map[string]bool{}
 	for len(todo) > 0 {
 		path := todo[0]

@@ -13,6 +13,9 @@ export class Problem extends Error {
   }
 }
 
+/** Headers of every call: the visitor's sale code. */
+export const always = {};
+
 const sleep = (ms) => new Promise((done) => { setTimeout(done, ms); });
 
 /**
@@ -57,7 +60,7 @@ export async function call(method, path, {body, key, headers, signal} = {}) {
     method, signal, credentials: 'same-origin',
     headers: {
       Accept: 'application/json', ...(write && {'Idempotency-Key': key || newKey()}),
-      ...(body !== undefined && {'Content-Type': 'application/json'}), ...headers,
+      ...(body !== undefined && {'Content-Type': 'application/json'}), ...always, ...headers,
     },
     body: body === undefined ? undefined : JSON.stringify(body),
   };

@@ -1,5 +1,5 @@
 // Live counts and seat states: from the event stream if that works, else by polling.
-import {get} from './api.js';
+import {always, get} from './api.js';
 
 export const FREE = 0;
 
@@ -79,7 +79,10 @@ export class Availability {
   }
 
   #follow() {
-    if (!('EventSource' in window)) return this.#poll();
+    if (!('EventSource' in window) || always['X-Sale-Code']) { // a stream cannot send the code
+      this.#mode('poll');
+      return this.#poll();
+    }
     const source = new EventSource(`/v1/events/${this.#event}/availability/stream`);
     this.#source = source;
     const take = (e) => {

@@ -1,5 +1,7 @@
 // The landing page: the event, the tickets left, the length of the line. The button works without this script.
+import {showAbout} from './about.js';
 import {get} from './api.js';
+import './code.js';
 import {showName} from './name.js';
 import {day, money, priceOf, saleOf, whenAndWhere} from './words.js';
 
@@ -11,6 +13,7 @@ const states = {draft: 'Soon', on_sale: 'Now', paused: 'Paused for a moment'};
 async function showEvent() {
   const {body} = await get(`/v1/events/${event}`);
   showName(body.name);
+  showAbout(body);
   if (body.venue) $('venue').textContent = body.venue;
   $('when').textContent = whenAndWhere({...body, venue: ''});
   const sale = saleOf(body);
@@ -24,7 +27,7 @@ async function showEvent() {
 /** The lowest price of each ticket type. */
 function fromText({types, prices, currency}) {
   const lowest = types.map((type) => [type, Math.min(...prices.filter((p) => p.type === type).map(priceOf))]).filter(([, price]) => price < Infinity);
-  return lowest.map(([type, price]) => `${lowest.length > 1 ? `${type} ` : ''}from ${money(price, currency)}`).join(', ');
+  return lowest.map(([type, price]) => `${lowest.length > 1 ? `${type} ` : ''}from ${money(price, currency)}`).join(', ') || 'Tickets need a code.';
 }
 
 async function showLeft() {

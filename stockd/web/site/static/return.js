@@ -10,7 +10,7 @@ const make = (tag, className, textContent = '') => Object.assign(document.create
  */
 export function returnForm(ticket, {event, order, changed}) {
   const line = order?.lines.find((l) => (l.seat ?? `${l.area} ${l.unit}`) === ticket.seat);
-  if (ticket.state !== 'valid' || !line || line.state || !event.refunds_until || Date.parse(event.refunds_until) <= Date.now()) return null;
+  if (ticket.state !== 'valid' || !line || line.state || !order.refunds_until || Date.parse(order.refunds_until) <= Date.now()) return null;
   const amount = money(priceOf(line.price), order.currency);
   const key = newKey();
   const says = make('p', 'hint');
@@ -28,6 +28,6 @@ export function returnForm(ticket, {event, order, changed}) {
   });
   const box = make('details', 'return');
   box.append(make('summary', '', 'Return for a refund'),
-    make('p', 'hint', `You can do this until ${day(event.refunds_until, event)}. The ticket stops working at once, and ${amount} goes back to the way you paid.`), yes, says);
+    make('p', 'hint', `You can do this until ${day(order.refunds_until, event)}. The ticket stops working at once, and ${amount} goes back to the way you paid.`), yes, says);
   return box;
 }

@@ -3,6 +3,7 @@ import {Again} from './again.js';
 import {get} from './api.js';
 import {Availability} from './availability.js';
 import {Choice} from './choice.js';
+import './code.js';
 import {Held} from './held.js';
 import {onOtherTab, take, resume} from './hold.js';
 import {House} from './house.js';

@@ -1,0 +1,36 @@
+-- Changes of an event on sale.
+
+-- name: TermsKeep :exec
+INSERT INTO ledger.former_terms(event, terms, prices, refunds_until)
+SELECT e.id, e.terms, (SELECT jsonb_agg(t ORDER BY t.category, t.type) FROM ledger.price_tiers t WHERE t.event = e.id),
+       e.refunds_until
+  FROM ledger.events e WHERE e.id = @id AND e.ver = @ver FOR NO KEY UPDATE;
+
+-- name: FormerTermsList :many
+SELECT event, terms, prices, refunds_until FROM ledger.former_terms WHERE event = ANY (@events::int[])
+ ORDER BY event, terms;
+
+-- name: EventUpdate :one
+UPDATE ledger.events e SET state = @state, name = @name, venue = @venue, description = @description, picture = @picture,
+       doors_before_s = @doors_before_s, opens_at = sqlc.narg(opens_at), time_zone = @time_zone,
+       ends_at = sqlc.narg(ends_at), sales_until = sqlc.narg(sales_until), refunds_until = sqlc.narg(refunds_until),
+       hold_ttl_s = @hold_ttl_s, max_hold_ttl_s = @max_hold_ttl_s, limit_tid = @limit_tid,
+       limit_account = @limit_account, limit_document = @limit_document, more_limits = @more_limits::int[],
+       type_access = coalesce(@type_access::text[], '{}'),
+       terms = (SELECT count(*) FROM ledger.former_terms f WHERE f.event = e.id), ver = e.ver + 1
+ WHERE e.id = @id AND e.ver = @ver RETURNING e.ver;
+
+-- name: PictureSet :exec
+INSERT INTO ledger.event_pictures(event, body) VALUES (@event, @body)
+    ON CONFLICT (event) DO UPDATE SET body = excluded.body;
+
+-- name: PictureGet :one
+SELECT p.body FROM ledger.event_pictures p JOIN ledger.events e ON e.id = p.event
+ WHERE p.event = @event AND e.picture = @digest;
+
+-- name: EventChangeInsert :exec
+INSERT INTO ledger.event_changes(event, ver, request, actor, differences)
+VALUES (@event, @ver, @request, @actor, @differences);
+
+-- name: EventChangeList :many
+SELECT request, actor, differences FROM ledger.event_changes WHERE event = @event AND ver > @after ORDER BY ver;

@@ -1,0 +1,165 @@
+package api
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+
+	"ticketrush/ledger"
+	"ticketrush/pass"
+)
+
+// batchCodesMax is the most codes of one batch.
+const batchCodesMax = 50_000
+
+type codesBody struct {
+	Name   string    `json:"name"`
+	Count  int32     `json:"count,omitempty"`
+	Codes  []string  `json:"codes,omitempty"`
+	Terms  codeTerms `json:"terms"`
+	Reason text      `json:"reason,omitempty"`
+}
+
+// newBatch is a batch that is to be made. plains are the plain forms of its codes.
+type newBatch struct {
+	ledger.CodeBatch
+	codes, plains []string
+}
+
+func (s *server) postCodes(w http.ResponseWriter, r *http.Request) error {
+	ev, key, err := s.eventForKey(r, scopeOrganiser)
+	if err != nil {
+		return err
+	}
+	var body codesBody
+	if err := decodeLarge(w, r, &body); err != nil {
+		return err
+	}
+	dry, err := dryRun(r)
+	if err != nil {
+		return err
+	}
+	req, err := request(r, hashed("scope/key", key.ID[:]), "codes.create", ev.ID.String(), body)
+	if err != nil {
+		return err
+	}
+	if !IsSlug(body.Name) {
+		return invalid(fault{"/name", "Name the batch: lower case letters, digits and dashes, at most 63."})
+	}
+	id := hashed("codes", req.Scope[:], req.Key[:], req.Fingerprint[:])
+	switch before, err := s.Node.CodeBatches(r.Context(), ev.Number, body.Name); {
+	case err != nil:
+		return err
+	case len(before) > 0 && before[0].ID == id:
+		replayed(w)
+		return s.answerCodes(w, r, ev, &before[0])
+	case len(before) > 0:
+		return refuse(kindNameTaken, fmt.Sprintf("The event has a batch %q. Choose another name.", body.Name))
+	}
+	batch, err := s.newBatch(r.Context(), ev, &body)
+	if err != nil {
+		return err
+	}
+	if batch.ID = id; !dry {
+		if err := s.storeBatch(r.Context(), ev, batch); err != nil {
+			return err
+		}
+		terms, _ := json.Marshal(ev.codeTerms(&batch.Terms)) // the body had them
+		s.audit(r, key, "codes.create", prefixEvent+ev.ID.String(),
+			withReason(fmt.Sprintf("%s: %d codes, %s", batch.Name, batch.Count, terms), body.Reason))
+	}
+	doc := ev.batchDoc(&batch.CodeBatch)
+	doc.Warnings = s.batchWarnings(r.Context(), ev, &body)
+	for _, code := range batch.codes {
+		doc.Codes = append(doc.Codes, saleCodeDoc{Code: code})
+	}
+	return answer(w, http.StatusCreated, doc)
+}
+
+// newBatch checks a body against the event and the codes that it has. Random codes are not drawn yet.
+func (s *server) newBatch(ctx context.Context, ev *event, b *codesBody) (*newBatch, error) {
+	if !ev.CancelledAt.IsZero() {
+		return nil, endProblem(ledger.ErrEventCancelled, "codes")
+	}
+	var f faults
+	batch := &newBatch{CodeBatch: ledger.CodeBatch{Name: b.Name, Terms: s.readCodeTerms(&b.Terms, ev, &f),
+		CreatedAt: s.Now(), Count: b.Count + int32(len(b.Codes))}}
+	b.Reason.within("/reason", 0, reasonMax, &f)
+	switch {
+	case (b.Count == 0) == (len(b.Codes) == 0):
+		f.add("/count", "Send either count, for random codes, or your own codes.")
+	case batch.Count < 1 || batch.Count > batchCodesMax:
+		f.add("/count", "A batch has 1 to %d codes. Make several for more.", batchCodesMax)
+	default:
+		batch.addOwn(b.Codes, &f)
+	}
+	if len(f) == 0 && len(b.Codes) > 0 {
+		taken, err := s.Node.CodesTaken(ctx, ev.Number, batch.plains)
+		if err != nil {
+			return nil, err
+		}
+		for _, c := range taken {
+			i := slices.Index(batch.plains, c.Plain)
+			f.add("/codes/"+strconv.Itoa(i), "The batch %q has the code %q already.", c.Name, batch.codes[i])
+		}
+	}
+	if len(f) > 0 {
+		return nil, invalid(f...)
+	}
+	return batch, nil
+}
+
+// addOwn takes the codes that the organiser has chosen.
+func (b *newBatch) addOwn(codes []string, f *faults) {
+	seen := make(map[string]string, len(codes))
+	for i, code := range codes {
+		plain, ok := plainCode(code)
+		if first, twice := seen[plain]; !ok {
+			f.add("/codes/"+strconv.Itoa(i), "%.60q is no code: use %d to %d of the letters A to Z and digits. Shorter "+
+				"ones could be guessed.", code, saleCodeMin, saleCodeMax)
+		} else if twice {
+			f.add("/codes/"+strconv.Itoa(i), "%q is the same code as %q: case, spaces and dashes do not count, O is 0, "+
+				"and I and L are 1.", code, first)
+		}
+		seen[plain] = code
+		groups := strings.FieldsFunc(code, func(c rune) bool { return c <= '-' || c > 'z' })
+		b.codes, b.plains = append(b.codes, strings.Join(groups, "-")), append(b.plains, plain)
+	}
+}
+
+func (s *server) storeBatch(ctx context.Context, ev *event, b *newBatch) error {
+	for len(b.codes) < int(b.Count) {
+		code := pass.NewSaleCode()
+		b.codes, b.plains = append(b.codes, code), append(b.plains, pass.PlainSaleCode(code))
+	}
+	err := s.Node.CodesInsert(ctx, ev.Number, b.CodeBatch, b.codes, b.plains)
+	if errors.Is(err, ledger.ErrExists) { // the repetition says which name or code
+		return refuse(kindKeyInFlight, "Another request has made codes at the same moment. Repeat the request with "+
+			"the same key.").after(jitter(busyRetry))
+	}
+	return err
+}
+
+func (s *server) batchWarnings(ctx context.Context, ev *event, b *codesBody) (list []string) {
+	if len(b.Codes) > 0 {
+		list = append(list, "Words and serial numbers can be guessed. Use random codes for anything of value.")
+	}
+	if len(b.Codes) == 1 && b.Terms.Uses == nil {
+		list = append(list, "The code is good for one ticket. Set uses for more; 0 is no limit.")
+	}
+	if b.Terms.Presale && ev.State == stateDraft {
+		list = append(list, "The event is a draft, so nobody can buy. Open it: others still wait for opens_at.")
+	}
+	if b.Terms.Places > 0 {
+		if known, err := s.Node.RoomKnown(ctx, ev.Room); err == nil && !known {
+			list = append(list, fmt.Sprintf("No edge has shared the room %q with the nodes yet. Until one does, the "+
+				"codes open no places.", ev.Room))
+		}
+	}
+	return list
+}

@@ -1,0 +1,23 @@
+package rooms
+
+import (
+	"context"
+	"time"
+
+	"ticketrush/client"
+)
+
+// issueWait is the timeout of a request for an access code.
+const issueWait = 3 * time.Second
+
+// IssueCode asks the owner of a room for the serial number of one more access code.
+func (r *Rooms) IssueCode(ctx context.Context, name, reason string) (serial uint32, err error) {
+	to, known := r.node.Owner(client.PartitionOfRoom(name))
+	if !known {
+		return 0, errNotReady
+	}
+	var out client.RoomCodes
+	err = r.node.AskAbout(ctx, to, client.RoomsPath+"/"+name+"/codes", client.RoomIssue{Count: 1, Reason: reason}, &out,
+		issueWait)
+	return out.First, err
+}

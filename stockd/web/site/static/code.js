@@ -1,0 +1,86 @@
+// The visitor's sale code. It comes from the field or from a link that ends with #code=…, and stays in this browser.
+// Importing this module checks the code first, so that all later calls have it.
+import {always, get, post} from './api.js';
+import {explain, money} from './words.js';
+
+const {event} = document.body.dataset;
+const $ = (id) => document.getElementById(id);
+const storeKey = `code_of_${event}`;
+const linked = () => new URLSearchParams(location.hash.slice(1)).get('code');
+
+/** Headers take ASCII only; mail programs make long dashes of short ones. */
+const header = (code) => ({'X-Sale-Code': code.normalize('NFKC').replace(/[\s\p{Dash}\p{Cf}]/gu, '').replace(/[^!-~]/g, '?')});
+const check = async (code) => (await get(`/v1/events/${event}/code`, {headers: header(code)})).body;
+
+/** Keeps a code, or forgets it. Without storage the address keeps it. */
+function keep(code) {
+  let hash = '';
+  try {
+    if (code) localStorage.setItem(storeKey, code);
+    else localStorage.removeItem(storeKey);
+  } catch { hash = code && `#code=${encodeURIComponent(code)}`; }
+  history.replaceState(null, '', location.pathname + location.search + hash);
+}
+
+function kept() {
+  try { return localStorage.getItem(storeKey); } catch { return null; }
+}
+
+function say(text) {
+  $('sale-code').open = true;
+  $('sale-code-says').textContent = text;
+}
+
+function opensText({terms, currency, left}) {
+  const list = (words) => new Intl.ListFormat('en').format(words);
+  const off = terms.discount;
+  const gives = [
+    off && `${off.percent ? `${off.percent}%` : money(off.amount, currency)} off${off.types ? ` ${list(off.types)} tickets` : ''}`,
+    terms.types && `${list(terms.types)} tickets`, terms.allocations && 'reserved places', terms.presale && 'the presale',
+    terms.places && 'a place before the line',
+  ].filter(Boolean);
+  const rest = left === 0 ? ' All its tickets are held or bought: remove it to buy others.' : left ? ` It’s good for ${left} ${left === 1 ? 'ticket' : 'tickets'}.` : '';
+  return `Your code gives you ${list(gives) || 'the same as everyone has now'}.${rest}`;
+}
+
+/** The waiting page takes the access code from its address. */
+async function skipLine(click) {
+  click.preventDefault();
+  try {
+    const {body} = await post(`/v1/events/${event}/code/place`);
+    location.assign(`/buy/#place=${body.access_code}`);
+  } catch (problem) {
+    say(explain(problem));
+    if (problem.kind === 'code-refused') $('buy').removeEventListener('click', skipLine);
+  }
+}
+
+async function use(code) {
+  $('sale-code-text').value = code;
+  $('sale-code-remove').hidden = false;
+  try {
+    const opens = await check(code);
+    Object.assign(always, header(code));
+    say(opensText(opens));
+    if (opens.terms.places) $('buy')?.addEventListener('click', skipLine);
+  } catch (problem) {
+    say(`${explain(problem)} You see what’s on sale without a code.`);
+  }
+}
+
+$('sale-code').hidden = false;
+$('sale-code').addEventListener('submit', async (e) => {
+  e.preventDefault();
+  const code = $('sale-code-text').value.trim();
+  try {
+    await check(code);
+    keep(code);
+    location.reload();
+  } catch (problem) { say(explain(problem)); }
+});
+$('sale-code-remove').addEventListener('click', () => { keep(''); location.reload(); });
+addEventListener('hashchange', () => { if (linked()) location.reload(); });
+
+const code = linked() || kept();
+if (linked()) keep(code);
+if (code) await use(code);

@@ -1,0 +1,68 @@
+//go:build browser
+
+package browser
+
+import (
+	"bytes"
+	"encoding/base64"
+	"image"
+	"image/png"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+)
+
+// TestSaleCodes follows a member from the link in a mail past the line to a discount, and a visitor who types a code.
+func TestSaleCodes(t *testing.T) {
+	demo := startDemo(t, "--nodes", "2")
+	chromium := startChromium(t)
+	var poster bytes.Buffer
+	if err := png.Encode(&poster, image.NewGray(image.Rect(0, 0, 800, 450))); err != nil {
+		t.Fatal(err)
+	}
+	demo.ops(t, "POST", "/v1/events/arena/postponement", `{"starts_at":"2035-07-02T18:00:00Z"}`)
+	demo.ops(t, "PATCH", "/v1/events/arena", `{"description":"Loud <b>and</b> long","doors_at":"2035-07-02T17:00:00Z",
+		"types":["member"],"access":[{"type":"member","access":"code"}],
+		"prices":[{"category":"A","type":"member","face":"20.00"}],
+		"picture":"data:image/png;base64,`+base64.StdEncoding.EncodeToString(poster.Bytes())+`"}`, "*")
+	demo.ops(t, "POST", "/v1/events/arena/codes", `{"name":"club","codes":["FANCLUB-2035"],
+		"terms":{"uses":3,"types":["member"],"places":1,"discount":{"percent":50}}}`)
+	room := &edge{t: t, admin: strings.TrimPrefix(demo.CaddyAdmin, "unix/")}
+	room.ops("pause")
+
+	ben := newFan(t, chromium, "Ben has no code", 0)
+	ben.do("open the site", chromedp.Navigate(demo.Site+"/"))
+	ben.says("#description", "Loud <b>and</b> long")
+	ben.says("#doors", "Doors open ")
+	ben.until("see the picture, and no member's price", `document.querySelector('#picture').naturalWidth === 800
+		&& !document.body.textContent.includes('member')`)
+	ben.checked("a front page with a picture")
+
+	ann := newFan(t, chromium, "Ann is a member", 390)
+	ann.do("follow the link", chromedp.Navigate(demo.Site+"/#code=fanclub-2035"))
+	ann.says("#sale-code-says", "50% off, member tickets, and a place before the line")
+	ann.says("#from", "member from €10.00")
+	ann.checked("a front page with a code")
+	ann.do("get in line", click("#buy"))
+	ann.until("have used the access code", `location.pathname === '/buy/' && !location.hash`)
+	if rank := ask[string](ann, `fetch('/.wr/v1/demo/place').then((a) => a.json()).then((p) => p.rank)`); rank != "1" {
+		t.Errorf("her rank is %s", rank)
+	}
+	room.ops("resume")
+	ann.do("come to the shop", seen("#best"))
+	ann.says("#party", "member")
+	ann.buys(demo, 2)
+
+	ben.comes(demo)
+	ben.do("type the code", click("#sale-code summary"), write("#sale-code-text", "fanclub 2035"), click("#sale-code-use"))
+	ben.says("#sale-code-says", "good for 1 ticket.")
+	ben.says("#party", "member")
+	ben.checked("the shop with a code")
+	ben.do("take two", click("#best .primary"))
+	ben.says("#notice", "This code was used for 2 of at most 3.")
+	ben.do("remove the code", click("#sale-code-remove"))
+	ben.until("see no member's price", `/^(?!.*member).+/.test(document.querySelector('#party')?.textContent ?? '')`)
+	ben.do("mistype", click("#sale-code summary"), write("#sale-code-text", "fanclub 2053"), click("#sale-code-use"))
+	ben.says("#sale-code-says", "not a code of this event")
+}
