@@ -494,6 +494,153 @@ paths:
         '404': {$ref: '#/components/responses/NotFound'}
         default: {$ref: '#/components/responses/Refused'}
 
+  /v1/events/{ev}/allocations:
+    parameters: [{$ref: '#/components/parameters/EventPath'}]
+    get:
+      operationId: listAllocations
+      tags: [catalog]
+      summary: The allocations of an event, with their counts.
+      description: Read from the ledger, so it is exact. `public` comes first. Places without a price are not counted.
+      security: [{apiKey: [box_office]}, {apiKey: [finance]}]
+      parameters:
+        - {name: seats, in: query, description: Add the seats., schema: {type: string, enum: ['0', '1'], default: '0'}}
+      responses:
+        '200':
+          description: The allocations.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Allocations'}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/events/{ev}/allocations/{name}:
+    parameters:
+      - $ref: '#/components/parameters/EventPath'
+      - {name: name, in: path, required: true, description: 'Up to 60 characters. Capitals make no difference.', schema: {type: string}}
+    put:
+      operationId: setAllocation
+      tags: [catalog]
+      summary: Make an allocation, or change who may buy from it.
+      description: A new one is empty. An event has 63 at most beside `public`, which is always open to everybody. The event gets a new version.
+      security: [{apiKey: [organiser]}]
+      parameters: [{name: dry_run, in: query, description: 'Check and answer, but change nothing.', schema: {type: boolean, default: false}}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [access]
+              properties:
+                access: {$ref: '#/components/schemas/AllocationAccess'}
+                reason: {type: string}
+      responses:
+        '200':
+          description: As it is from now on.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Allocation'}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '422': {$ref: '#/components/responses/Unprocessable'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/events/{ev}/moves:
+    parameters: [{$ref: '#/components/parameters/EventPath'}]
+    get:
+      operationId: listMoves
+      tags: [catalog]
+      summary: Moves and changes of capacity.
+      description: Those that are planned or running come first, then the newest; 500 at most.
+      security: [{apiKey: [organiser]}]
+      responses:
+        '200':
+          description: The moves.
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: false
+                required: [moves]
+                properties:
+                  moves: {type: array, items: {$ref: '#/components/schemas/Move'}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Refused'}
+    post:
+      operationId: moveStock
+      tags: [catalog]
+      summary: Move free seats and standing places to another allocation, now or later.
+      description: |
+        A named seat that is held or sold refuses the whole move (409 seat-taken, with `conflicts`), and so do too few free places (409 not-enough, with `free`).
+        Of rows, sections and categories the free seats move. A move with `at` takes what is free then. The cluster finishes a move that it has accepted, also after a crash.
+      security: [{apiKey: [organiser]}]
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}, {name: dry_run, in: query, description: 'Check and answer, but change nothing.', schema: {type: boolean, default: false}}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/NewMove'}
+            examples:
+              row: {value: {to: sponsor, rows: [N-1], reason: Contract of May}}
+              later: {value: {from: production, to: public, area: floor, quantity: 2000, at: '2031-05-01T12:00:00+02:00'}}
+      responses:
+        '201':
+          description: Done or planned. While an owner is away it is `running`, and goes on by itself.
+          headers: {Idempotency-Replayed: {$ref: '#/components/headers/IdempotencyReplayed'}}
+          content: {application/json: {schema: {$ref: '#/components/schemas/Move'}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '422': {$ref: '#/components/responses/Unprocessable'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/events/{ev}/moves/{id}:
+    parameters:
+      - $ref: '#/components/parameters/EventPath'
+      - {name: id, in: path, required: true, description: The id of the move., schema: {type: string}}
+    delete:
+      operationId: cancelMove
+      tags: [catalog]
+      summary: Cancel a planned move.
+      description: A move that has begun is 409 illegal-transition. Cancelling again changes nothing.
+      security: [{apiKey: [organiser]}]
+      parameters: [{name: reason, in: query, description: For the audit log., schema: {type: string}}, {name: dry_run, in: query, description: 'Check and answer, but change nothing.', schema: {type: boolean, default: false}}]
+      responses:
+        '200':
+          description: It is cancelled.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Move'}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '422': {$ref: '#/components/responses/Unprocessable'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/events/{ev}/areas/{area}:
+    parameters:
+      - $ref: '#/components/parameters/EventPath'
+      - {name: area, in: path, required: true, description: The id of the area., schema: {type: string}}
+    put:
+      operationId: setCapacity
+      tags: [catalog]
+      summary: Change the capacity of an area.
+      description: New places are public, and only free public places go. A capacity below the others is 409 not-enough, with `least`. The event gets a new version.
+      security: [{apiKey: [organiser]}]
+      parameters: [{name: dry_run, in: query, description: 'Check and answer, but change nothing.', schema: {type: boolean, default: false}}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [capacity]
+              properties:
+                capacity: {type: integer, minimum: 0, maximum: 1000000}
+                reason: {type: string}
+      responses:
+        '200':
+          description: The change, as a move. `moved` is the number of places that came or went.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Move'}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '422': {$ref: '#/components/responses/Unprocessable'}
+        default: {$ref: '#/components/responses/Refused'}
+
   /v1/events/{ev}/map:
     parameters: [{$ref: '#/components/parameters/EventPath'}]
     get:
@@ -519,11 +666,13 @@ paths:
       summary: What is free.
       description: |
         Counts per segment; with `seats=1` also two bits per seat (0 free, 1 held, 2 being paid, 3 sold), four seats to a byte, the first seat in the lowest bits, in the order of the map.
+        The counts are of the allocations that the caller may buy from. Other seats look sold.
 
         `Accept: application/vnd.ticketrush.avail` gives the same in binary, big endian: the four bytes `TRA1`; flags uint32 (bit 0: stale); as_of uint64, Unix ms; number of segments uint32;
         then per segment: segment, capacity, free, held, sold, seats (each uint32), and ceil(seats/4) bytes of two bits per seat. Areas have seats = 0.
       parameters:
         - {name: seats, in: query, description: Add the seats., schema: {type: string, enum: ['0', '1'], default: '0'}}
+        - {name: allocation, in: query, description: 'Only this allocation: one that is open to the caller, or any that an API key with the scope sell may buy from.', schema: {type: string, maxLength: 200}}
         - {name: segment, in: query, description: Only this segment., schema: {type: integer, minimum: 1}}
         - $ref: '#/components/parameters/SaleCode'
         - $ref: '#/components/parameters/IfNoneMatch'
@@ -548,6 +697,7 @@ paths:
         Server-sent events. `snapshot` and `seats` carry what `availability?seats=1` gives (a delta only the segments that changed, or `changes` with single seats); `counts` carries
         counts only, or the event's `state` when that has changed. Apply the members that are there. Reconnect with `Last-Event-ID`: what was missed follows, or a snapshot when it is too old. A comment is sent every 20 s.
       parameters:
+        - {name: allocation, in: query, description: 'Only this allocation: one that is open to the caller, or any that an API key with the scope sell may buy from.', schema: {type: string, maxLength: 200}}
         - {name: Last-Event-ID, in: header, description: The id of the last event that was received., schema: {type: string, maxLength: 100}}
         - $ref: '#/components/parameters/SaleCode'
       responses:
@@ -2274,6 +2424,69 @@ components:
         recognised_at: {description: It took place; its revenue was recognised., $ref: '#/components/schemas/Time'}
         capacity: {type: integer}
         unsold: {description: 'Further places, which are not sold: their category has no price.', type: integer}
+
+    AllocationAccess: {type: string, description: 'Who may buy. API keys may buy from all but `nobody`, when they name the allocation.', enum: [everybody, code, key, nobody]}
+
+    Allocation:
+      type: object
+      additionalProperties: false
+      required: [name, access, capacity, free, held, sold, areas]
+      properties:
+        name: {type: string}
+        access: {$ref: '#/components/schemas/AllocationAccess'}
+        capacity: {type: integer}
+        free: {type: integer}
+        held: {type: integer, description: With those that are being paid.}
+        sold: {type: integer}
+        seats: {type: array, description: 'With seats=1: its seats, free or not. Missing for `public`, which has all others.', items: {type: string}}
+        areas:
+          type: array
+          description: The areas in which it has places.
+          items:
+            type: object
+            additionalProperties: false
+            required: [area, capacity, free, held, sold]
+            properties: {area: {type: string}, capacity: {type: integer}, free: {type: integer}, held: {type: integer}, sold: {type: integer}}
+
+    Allocations:
+      type: object
+      additionalProperties: false
+      required: [allocations]
+      properties:
+        allocations: {type: array, items: {$ref: '#/components/schemas/Allocation'}}
+        seats: {type: object, description: 'With seats=1: the true states of all seats by segment, packed as in availability.', additionalProperties: {type: string}}
+
+    NewMove:
+      type: object
+      additionalProperties: false
+      required: [to]
+      description: '`seats`, `rows`, `sections` and `area` add up; without any of them the whole event is meant. `categories`, `from` and `quantity` narrow that.'
+      properties:
+        to: {type: string, description: The name of an allocation.}
+        from: {type: string, description: 'Default: `public`. Named seats, and rows and sections that go to `public`, come from any allocation. Anything else that goes to `public` needs it.'}
+        seats: {type: array, maxItems: 20000, items: {type: string}}
+        rows: {type: array, description: 'Section and row, as a seat''s label begins: N-12.', maxItems: 20000, items: {type: string}}
+        sections: {type: array, description: Ids of sections or areas., maxItems: 20000, items: {type: string}}
+        categories: {type: array, maxItems: 20000, items: {type: string}}
+        area: {type: string}
+        quantity: {type: integer, description: 'So many of them: the best seats first, standing places last. Default: all.', minimum: 1}
+        at: {$ref: '#/components/schemas/Time'}
+        reason: {type: string}
+
+    Move:
+      type: object
+      additionalProperties: false
+      required: [id, state, what, moved, at, person]
+      properties:
+        id: {type: string}
+        state: {type: string, enum: [planned, running, done, cancelled]}
+        what: {type: string, description: 'The move in words: "rows N-1 from public to sponsor".'}
+        to: {type: string, description: Missing for a change of capacity.}
+        moved: {type: integer, description: 'Places that have moved. In a dry run: those that would move now.'}
+        at: {$ref: '#/components/schemas/Time'}
+        person: {type: string}
+        reason: {type: string}
+        warnings: {type: array, description: 'What has stayed where it was, and why.', items: {type: string}}
 
     Map:
       type: object
