@@ -211,6 +211,10 @@ func TestStockCounts(t *testing.T) {
 		t.Errorf("stock: %s", a.text)
 	}
 	before := asked.Load()
+	if f.do("GET", path, "", "X-Sale-Code", "MEMBER"); asked.Load() == before {
+		t.Error("a buyer with a code gets everybody's counts")
+	}
+	before = asked.Load()
 	f.get("/v1/events/none/availability")
 	f.get("/v1/events/none/availability")
 	if n := asked.Load() - before; n != 2 {

@@ -13,7 +13,7 @@ import (
 )
 
 // kinds is one more than the highest kind of an operation.
-const kinds = stock.KindUnleg + 1
+const kinds = stock.KindAllot + 1
 
 // arguments lays a batch out as the arrays of ledger.flush. It checks what the arrays could hide: unnest pads a short
 // array with NULLs.
@@ -75,6 +75,18 @@ func arguments(f *owner.Batch) ([]any, error) {
 	return args, nil
 }
 
+// numbersOf are o_generation and o_attempt of an operation. The step of a move has neither, and sends its allocations
+// in their place: ledger.flush keeps the arguments that nodes of the version before call it with.
+func numbersOf(op *stock.Op) (generation, attempt int32) {
+	if op.Kind == stock.KindAllot {
+		return int32(op.Source), int32(op.Target)
+	}
+	return op.Generation, op.Attempt
+}
+
+// typeOf is s_type of a seat: its allocation in the high byte, its ticket type in the low one.
+func typeOf(m stock.Move) int16 { return int16(m.Allocation)<<8 | m.Type }
+
 // checkOrder refuses what the server would refuse with the whole batch.
 func checkOrder(o *stock.NewOrder) error {
 	switch {
@@ -122,7 +134,8 @@ func (a *opArrays) add(op *stock.Op, work, quotas int32) {
 	a.area.bool(op.Area)
 	a.quantity.int4(op.Quantity)
 	a.hold.uuid(op.Hold)
-	a.generation.int4(op.Generation)
+	generation, attempt := numbersOf(op)
+	a.generation.int4(generation)
 	a.scope.uuid(op.Request.Scope)
 	a.key.uuid(op.Request.Key)
 	a.fingerprint.uuid(op.Request.Fingerprint)
@@ -131,7 +144,7 @@ func (a *opArrays) add(op *stock.Op, work, quotas int32) {
 		order = op.NewOrder.ID
 	}
 	a.order.uuid(order)
-	a.attempt.int4(op.Attempt)
+	a.attempt.int4(attempt)
 	a.free.bool(op.Free)
 	a.deadline.time(op.Deadline)
 	a.max.time(op.MaxExpires)
@@ -171,7 +184,7 @@ func (a *seatArrays) add(op *stock.Op, index int32) {
 		a.ver.int4(m.Ver)
 		a.from.int2(int16(m.From))
 		a.to.int2(int16(m.To))
-		a.kind.int2(m.Type)
+		a.kind.int2(typeOf(m))
 	}
 }
 

@@ -85,6 +85,7 @@ type SegmentInfo struct {
 	Score    float64
 	Home     stock.SegmentNo // of an area: its first segment, which is Segment when it has one; 0 in EventInsert: Segment
 	Capacity int32           // as it was put on sale; what a segment of an area has now is its owner's business
+	Added    int32           // at the home of an area: by how much the area's capacity was changed since
 	Category int16           // of an area, for EventInsert
 }
 
@@ -283,7 +284,7 @@ func (l *DB) EventsBeside(ctx context.Context, known func(id uuid.UUID, ver int3
 	for _, s := range segments {
 		e := &events[index[s.Event]]
 		e.Segments = append(e.Segments, SegmentInfo{Segment: s.Segment, Part: stock.PartitionID(s.Part), Section: s.Section,
-			Name: s.Name, Area: s.Area, Score: s.Score, Home: s.Home, Capacity: s.Opened})
+			Name: s.Name, Area: s.Area, Score: s.Score, Home: s.Home, Capacity: s.Opened, Added: s.Added})
 	}
 	allocations, err := l.AllocationList(ctx, unknown)
 	if err != nil {

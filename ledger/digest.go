@@ -46,9 +46,10 @@ func appendOp(b []byte, op *stock.Op) []byte {
 	for _, id := range [][16]byte{op.Hold, op.Request.Scope, op.Request.Key, op.Request.Fingerprint, op.Order} {
 		b = append(b, id[:]...)
 	}
-	b = binary.BigEndian.AppendUint32(b, uint32(op.Generation))
+	generation, attempt := numbersOf(op)
+	b = binary.BigEndian.AppendUint32(b, uint32(generation))
 	b = binary.BigEndian.AppendUint32(b, uint32(op.Quantity))
-	b = binary.BigEndian.AppendUint32(b, uint32(op.Attempt))
+	b = binary.BigEndian.AppendUint32(b, uint32(attempt))
 	b = binary.BigEndian.AppendUint16(b, uint16(op.Refused))
 	b = binary.BigEndian.AppendUint64(b, uint64(micros(op.Deadline)))
 	b = binary.BigEndian.AppendUint64(b, uint64(micros(op.MaxExpires)))
@@ -64,7 +65,7 @@ func appendOp(b []byte, op *stock.Op) []byte {
 		b = binary.BigEndian.AppendUint64(b, uint64(m.Seat))
 		b = binary.BigEndian.AppendUint32(b, uint32(m.Ver))
 		b = append(b, byte(m.From), byte(m.To))
-		b = binary.BigEndian.AppendUint16(b, uint16(m.Type))
+		b = binary.BigEndian.AppendUint16(b, uint16(typeOf(m)))
 	}
 	if op.NewOrder == nil {
 		return append(b, 0)

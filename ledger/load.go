@@ -58,22 +58,13 @@ func (l *DB) Counters(ctx context.Context, event stock.EventID,
 func storedSegment(r db.SegmentsByIDRow) owner.StoredSegment {
 	return owner.StoredSegment{SegmentRef: owner.SegmentRef{Event: r.Event,
 		Segment: r.Segment, Part: stock.PartitionID(r.Part)}, Area: r.Area, Home: r.Home,
-		Capacity: r.Capacity, Held: r.Held, Paying: r.Paying, Sold: r.Sold, NextUnit: 1, Handed: r.Handed}
-}
-
-// SeatsOf reads the seats of a segment that were ever touched.
-func (l *DB) SeatsOf(ctx context.Context, event stock.EventID, segment stock.SegmentNo) ([]stock.SeatRow, error) {
-	rows, err := l.SeatsOfSegments(ctx, []int32{int32(event)}, []int64{int64(segment)})
-	seats := make([]stock.SeatRow, len(rows))
-	for i, r := range rows {
-		seats[i] = seatRow(r)
-	}
-	return seats, err
+		Capacity: r.Capacity, Held: r.Held, Paying: r.Paying, Sold: r.Sold, Handed: r.Handed,
+		AreaRow: stock.AreaRow{NextUnit: 1, Added: r.Added}}
 }
 
 func seatRow(r db.SeatsOfSegmentsRow) stock.SeatRow {
 	return stock.SeatRow{
-		Seat: r.Seat, State: stock.State(r.State), Ver: r.Ver, Type: r.Type,
+		Seat: r.Seat, State: stock.State(r.State), Ver: r.Ver, Type: r.Type, Allocation: r.Allocation,
 		Hold: r.Hold.UUID, Generation: r.Generation, Order: r.OrderID.UUID, Attempt: r.Attempt,
 	}
 }
@@ -118,6 +109,17 @@ func (l *DB) loadStock(ctx context.Context, segments []owner.StoredSegment) erro
 		if s.Area {
 			s.NextUnit = max(s.NextUnit, seat.Seat.Index()+1)
 		}
+	}
+	lots, err := l.AreaAllocations(ctx, events, numbers)
+	if err != nil {
+		return err
+	}
+	for _, r := range lots {
+		s := index[segmentKey{r.Event, r.Segment}]
+		if s.Places == nil {
+			s.Places = map[stock.Allocation]int32{}
+		}
+		s.Places[r.Allocation] = r.Capacity
 	}
 	holds, err := l.HoldsOfSegments(ctx, events, numbers, parts)
 	if err != nil {

@@ -23,7 +23,7 @@ var names = map[string]map[string]int16{
 		"unpin": int16(stock.KindUnpin), "release": int16(stock.KindRelease), "expire": int16(stock.KindExpire),
 		"sell": int16(stock.KindSell), "refund": int16(stock.KindRefund), "grant_out": int16(stock.KindGrantOut),
 		"grant_in": int16(stock.KindGrantIn), "order": int16(stock.KindOrder), "note": int16(stock.KindNote),
-		"leg": int16(stock.KindLeg), "unleg": int16(stock.KindUnleg)},
+		"leg": int16(stock.KindLeg), "unleg": int16(stock.KindUnleg), "allot": int16(stock.KindAllot)},
 	"outcome": {"applied": int16(stock.OutcomeApplied), "replay": int16(stock.OutcomeReplay),
 		"key_reused": int16(stock.OutcomeKeyReused), "hold_gone": int16(stock.OutcomeHoldGone),
 		"not_expired": int16(stock.OutcomeNotExpired), "order_no": int16(stock.OutcomeOrderNo),

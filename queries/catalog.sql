@@ -65,7 +65,7 @@ SELECT @event::int, unnest(@segments::int[]), unnest(@parts::int[]), unnest(@sec
        nullif(unnest(@categories::smallint[]), -1);
 
 -- name: SegmentList :many
-SELECT event, segment, part, section, name, area, score, home, opened FROM ledger.segments
+SELECT event, segment, part, section, name, area, score, home, opened, added FROM ledger.segments
  WHERE event = ANY (@events::int[]) ORDER BY event, segment;
 
 -- name: SeatInsert :exec

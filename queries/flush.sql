@@ -24,8 +24,8 @@ SELECT ledger.flush(
 INSERT INTO ledger.flush_conflicts(batch, reason, work) VALUES (sqlc.arg(batch), sqlc.arg(reason), sqlc.arg(work));
 
 -- name: SessionOpen :one
-INSERT INTO ledger.sess(node, api_addr, internal_addr, expires_at)
-VALUES (sqlc.arg(node), sqlc.arg(api_addr), sqlc.arg(internal_addr),
+INSERT INTO ledger.sess(node, api_addr, internal_addr, allots, expires_at)
+VALUES (sqlc.arg(node), sqlc.arg(api_addr), sqlc.arg(internal_addr), true,
     clock_timestamp() + sqlc.arg(ttl_ms)::bigint * interval '1 millisecond')
 RETURNING id;
 

@@ -218,7 +218,7 @@ SELECT count(*) FROM ledger.flush_conflicts;
 
 -- name: ReconcileTotals :one
 SELECT clock_timestamp()::timestamptz AS at,
-       coalesce(sum(g.opened), 0)::bigint AS capacity, coalesce(sum(g.held), 0)::bigint AS held,
+       coalesce(sum(g.opened + g.added), 0)::bigint AS capacity, coalesce(sum(g.held), 0)::bigint AS held,
            coalesce(sum(g.paying), 0)::bigint AS paying, coalesce(sum(g.sold), 0)::bigint AS sold
   FROM ledger.segments g WHERE @event::int = 0 OR g.event = @event;
 
@@ -234,9 +234,9 @@ WITH moved AS (
     SELECT x.event, x.to_seg, x.n FROM ledger.grants x
         WHERE x.taken_part IS NOT NULL AND (@event::int = 0 OR x.event = @event)),
 net AS (SELECT m.event, m.segment, sum(m.n) AS n FROM moved m GROUP BY m.event, m.segment)
-SELECT g.event, g.segment, g.opened, g.capacity, coalesce(n.n, 0)::bigint AS moved
+SELECT g.event, g.segment, (g.opened + g.added)::int AS opened, g.capacity, coalesce(n.n, 0)::bigint AS moved
   FROM ledger.segments g LEFT JOIN net n ON n.event = g.event AND n.segment = g.segment
- WHERE (@event::int = 0 OR g.event = @event) AND g.opened + coalesce(n.n, 0) <> g.capacity
+ WHERE (@event::int = 0 OR g.event = @event) AND g.opened + g.added + coalesce(n.n, 0) <> g.capacity
  ORDER BY g.event, g.segment LIMIT @max_rows;
 
 -- name: ReconcileAreas :many
@@ -244,11 +244,11 @@ WITH under AS (
     SELECT a.event, a.home, sum(x.n) AS n FROM ledger.grants x
         JOIN ledger.segments a ON a.event = x.event AND a.segment = x.to_seg
      WHERE x.taken_part IS NULL AND (@event::int = 0 OR x.event = @event) GROUP BY a.event, a.home)
-SELECT g.event, g.home, sum(g.opened)::bigint AS opened, sum(g.capacity)::bigint AS capacity,
+SELECT g.event, g.home, sum(g.opened + g.added)::bigint AS opened, sum(g.capacity)::bigint AS capacity,
     coalesce(max(u.n), 0)::bigint AS under_way
   FROM ledger.segments g LEFT JOIN under u ON u.event = g.event AND u.home = g.home
  WHERE @event::int = 0 OR g.event = @event
- GROUP BY g.event, g.home HAVING sum(g.capacity) + coalesce(max(u.n), 0) <> sum(g.opened)
+ GROUP BY g.event, g.home HAVING sum(g.capacity) + coalesce(max(u.n), 0) <> sum(g.opened + g.added)
  ORDER BY g.event, g.home LIMIT @max_rows;
 
 -- Each end of a grant was written by a batch that is there, in the partition of the segment at that end.

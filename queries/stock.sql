@@ -3,7 +3,7 @@
 -- The segments that are kept in memory: of events that are not over, and those of which something is held. handed says
 -- that the last owner gave the partition up in order.
 -- name: SegmentsOfParts :many
-SELECT g.event, g.segment, g.part, g.area, g.home, g.capacity, g.held, g.paying, g.sold,
+SELECT g.event, g.segment, g.part, g.area, g.home, g.capacity, g.held, g.paying, g.sold, g.added,
     (p.released = p.epoch - 1)::boolean AS handed
   FROM ledger.part p JOIN ledger.segments g ON g.part = p.part JOIN ledger.events e ON e.id = g.event
  WHERE p.part = ANY(@parts::int[]) AND (g.held + g.paying > 0
@@ -11,7 +11,7 @@ SELECT g.event, g.segment, g.part, g.area, g.home, g.capacity, g.held, g.paying,
  ORDER BY g.event, g.segment;
 
 -- name: SegmentsByID :many
-SELECT g.event, g.segment, g.part, g.area, g.home, g.capacity, g.held, g.paying, g.sold,
+SELECT g.event, g.segment, g.part, g.area, g.home, g.capacity, g.held, g.paying, g.sold, g.added,
     (p.released = p.epoch - 1)::boolean AS handed
   FROM ledger.segments g JOIN ledger.part p ON p.part = g.part
  WHERE g.event = @event AND g.segment = ANY(@segments::int[]) ORDER BY g.segment;
@@ -19,7 +19,7 @@ SELECT g.event, g.segment, g.part, g.area, g.home, g.capacity, g.held, g.paying,
 -- Seats that were ever touched; the others are as the chart says. A unit of an area that is free again is spent, and
 -- tells the counter.
 -- name: SeatsOfSegments :many
-SELECT s.event, s.seat, s.state, s.ver, s.type, s.hold, s.generation, s.order_id, s.attempt
+SELECT s.event, s.seat, s.state, s.ver, s.type, s.hold, s.generation, s.order_id, s.attempt, s.allocation
   FROM (SELECT unnest(@events::int[]) AS event, unnest(@segments::bigint[]) AS segment) w
   JOIN ledger.seats s ON s.event = w.event AND s.seat >= w.segment << 24 AND s.seat < (w.segment + 1) << 24
  WHERE s.ver > 0 ORDER BY s.event, s.seat;

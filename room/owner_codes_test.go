@@ -171,6 +171,9 @@ func TestNobodyIsCalledToASaleThatHasNothing(t *testing.T) {
 	if n := called(&Supply{Returning: 10}); n != 10*demandPerTicket {
 		t.Errorf("%d were called for 10 tickets that are about to come back", n)
 	}
+	if n := called(&Supply{WithCode: 20}); n < 20*demandPerTicket || n == 500 {
+		t.Errorf("%d were called for 20 tickets that a code opens", n)
+	}
 	if n := called(nil); n != 500 {
 		t.Errorf("%d were called though nothing is known of the stock", n)
 	}

@@ -7,8 +7,12 @@ package db
 
 import (
 	"context"
+	"encoding/json"
+	"time"
 
+	"github.com/google/uuid"
 	"github.com/lib/pq"
+	"ticketrush/stockd/stock"
 )
 
 const AllocationList = `-- name: AllocationList :many
@@ -32,6 +36,399 @@ func (q *Queries) AllocationList(ctx context.Context, events []int32) ([]LedgerA
 			&i.Allocation,
 			&i.Name,
 			&i.Access,
+		); err != nil {
+			return nil, err
+		}
+		items = append(items, i)
+	}
+	if err := rows.Close(); err != nil {
+		return nil, err
+	}
+	if err := rows.Err(); err != nil {
+		return nil, err
+	}
+	return items, nil
+}
+
+const AllocationUpsert = `-- name: AllocationUpsert :exec
+INSERT INTO ledger.allocations(event, allocation, name, access) VALUES ($1, $2, $3, $4)
+ON CONFLICT (event, allocation) DO UPDATE SET access = excluded.access
+`
+
+func (q *Queries) AllocationUpsert(ctx context.Context, event stock.EventID, allocation stock.Allocation, name string, access string) error {
+	_, err := q.db.ExecContext(ctx, AllocationUpsert,
+		event,
+		allocation,
+		name,
+		access,
+	)
+	return err
+}
+
+const AreaAllocations = `-- name: AreaAllocations :many
+SELECT a.event, a.segment, a.allocation, a.capacity
+  FROM (SELECT unnest($1::int[]) AS event, unnest($2::int[]) AS segment) w
+  JOIN ledger.area_allocations a ON a.event = w.event AND a.segment = w.segment ORDER BY 1, 2, 3
+`
+
+type AreaAllocationsRow struct {
+	Event      stock.EventID
+	Segment    stock.SegmentNo
+	Allocation stock.Allocation
+	Capacity   int32
+}
+
+func (q *Queries) AreaAllocations(ctx context.Context, events []int32, segments []int32) ([]AreaAllocationsRow, error) {
+	rows, err := q.db.QueryContext(ctx, AreaAllocations, pq.Array(events), pq.Array(segments))
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	items := []AreaAllocationsRow{}
+	for rows.Next() {
+		var i AreaAllocationsRow
+		if err := rows.Scan(
+			&i.Event,
+			&i.Segment,
+			&i.Allocation,
+			&i.Capacity,
+		); err != nil {
+			return nil, err
+		}
+		items = append(items, i)
+	}
+	if err := rows.Close(); err != nil {
+		return nil, err
+	}
+	if err := rows.Err(); err != nil {
+		return nil, err
+	}
+	return items, nil
+}
+
+const EventNextVersion = `-- name: EventNextVersion :exec
+UPDATE ledger.events SET ver = ver + 1 WHERE id = $1
+`
+
+// Nodes read allocations and capacities again when the version of their event changes.
+func (q *Queries) EventNextVersion(ctx context.Context, id stock.EventID) error {
+	_, err := q.db.ExecContext(ctx, EventNextVersion, id)
+	return err
+}
+
+const LateAllocations = `-- name: LateAllocations :one
+SELECT coalesce(bit_or(1::bigint << s.allocation), 0)::bigint
+  FROM ledger.orders o JOIN ledger.order_lines l ON l.order_id = o.id,
+       LATERAL (SELECT x.allocation FROM ledger.seats x WHERE x.event = o.event AND x.seat = l.seat OFFSET 0) s
+ WHERE o.id = $1 AND s.allocation > 0 AND NOT EXISTS (SELECT 1 FROM ledger.seat_movements m
+       WHERE m.event = o.event AND m.seat = l.seat AND m.kind = ledger.kind('allot') AND m.occurred_at > o.created_at)
+`
+
+// The allocations that an order's seats were in, as a mask, without seats that have moved since.
+func (q *Queries) LateAllocations(ctx context.Context, orderID uuid.UUID) (int64, error) {
+	row := q.db.QueryRowContext(ctx, LateAllocations, orderID)
+	var column_1 int64
+	err := row.Scan(&column_1)
+	return column_1, err
+}
+
+const MoveCancel = `-- name: MoveCancel :execrows
+UPDATE ledger.moves SET state = 'cancelled', ended_at = clock_timestamp() WHERE id = $1 AND state = 'planned'
+`
+
+func (q *Queries) MoveCancel(ctx context.Context, id uuid.UUID) (int64, error) {
+	result, err := q.db.ExecContext(ctx, MoveCancel, id)
+	if err != nil {
+		return 0, err
+	}
+	return result.RowsAffected()
+}
+
+const MoveDone = `-- name: MoveDone :one
+UPDATE ledger.moves SET state = 'done', ended_at = clock_timestamp() WHERE id = $1 AND state = 'running'
+RETURNING event, resize
+`
+
+type MoveDoneRow struct {
+	Event  stock.EventID
+	Resize bool
+}
+
+func (q *Queries) MoveDone(ctx context.Context, id uuid.UUID) (MoveDoneRow, error) {
+	row := q.db.QueryRowContext(ctx, MoveDone, id)
+	var i MoveDoneRow
+	err := row.Scan(&i.Event, &i.Resize)
+	return i, err
+}
+
+const MoveGet = `-- name: MoveGet :one
+SELECT m.id, m.state, m.request, m.person, m.due_at,
+       (SELECT coalesce(sum(x.n), 0) FROM ledger.move_steps x WHERE x.move = m.id)::int AS moved
+  FROM ledger.moves m WHERE m.id = $1 AND m.event = $2
+`
+
+type MoveGetRow struct {
+	ID      uuid.UUID
+	State   string
+	Request json.RawMessage
+	Person  string
+	DueAt   time.Time
+	Moved   int32
+}
+
+func (q *Queries) MoveGet(ctx context.Context, iD uuid.UUID, event stock.EventID) (MoveGetRow, error) {
+	row := q.db.QueryRowContext(ctx, MoveGet, iD, event)
+	var i MoveGetRow
+	err := row.Scan(
+		&i.ID,
+		&i.State,
+		&i.Request,
+		&i.Person,
+		&i.DueAt,
+		&i.Moved,
+	)
+	return i, err
+}
+
+const MoveInsert = `-- name: MoveInsert :exec
+INSERT INTO ledger.moves(id, event, state, target, quantity, resize, steps, request, person, due_at)
+VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)
+`
+
+type MoveInsertParams struct {
+	ID       uuid.UUID
+	Event    stock.EventID
+	State    string
+	Target   int16
+	Quantity int32
+	Resize   bool
+	Steps    json.RawMessage
+	Request  json.RawMessage
+	Person   string
+	DueAt    time.Time
+}
+
+func (q *Queries) MoveInsert(ctx context.Context, arg MoveInsertParams) error {
+	_, err := q.db.ExecContext(ctx, MoveInsert,
+		arg.ID,
+		arg.Event,
+		arg.State,
+		arg.Target,
+		arg.Quantity,
+		arg.Resize,
+		arg.Steps,
+		arg.Request,
+		arg.Person,
+		arg.DueAt,
+	)
+	return err
+}
+
+const MoveList = `-- name: MoveList :many
+SELECT m.id, m.state, m.request, m.person, m.due_at,
+       (SELECT coalesce(sum(x.n), 0) FROM ledger.move_steps x WHERE x.move = m.id)::int AS moved
+  FROM ledger.moves m WHERE m.event = $1
+ ORDER BY CASE WHEN m.ended_at IS NULL THEN m.due_at END, m.ended_at DESC, m.created_at LIMIT $2
+`
+
+type MoveListRow struct {
+	ID      uuid.UUID
+	State   string
+	Request json.RawMessage
+	Person  string
+	DueAt   time.Time
+	Moved   int32
+}
+
+func (q *Queries) MoveList(ctx context.Context, event stock.EventID, maxRows int32) ([]MoveListRow, error) {
+	rows, err := q.db.QueryContext(ctx, MoveList, event, maxRows)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	items := []MoveListRow{}
+	for rows.Next() {
+		var i MoveListRow
+		if err := rows.Scan(
+			&i.ID,
+			&i.State,
+			&i.Request,
+			&i.Person,
+			&i.DueAt,
+			&i.Moved,
+		); err != nil {
+			return nil, err
+		}
+		items = append(items, i)
+	}
+	if err := rows.Close(); err != nil {
+		return nil, err
+	}
+	if err := rows.Err(); err != nil {
+		return nil, err
+	}
+	return items, nil
+}
+
+const MoveStart = `-- name: MoveStart :one
+UPDATE ledger.moves SET state = 'running'
+ WHERE id = $1 AND (state = 'running' OR state = 'planned' AND due_at <= clock_timestamp())
+RETURNING event, quantity, steps
+`
+
+type MoveStartRow struct {
+	Event    stock.EventID
+	Quantity int32
+	Steps    json.RawMessage
+}
+
+func (q *Queries) MoveStart(ctx context.Context, id uuid.UUID) (MoveStartRow, error) {
+	row := q.db.QueryRowContext(ctx, MoveStart, id)
+	var i MoveStartRow
+	err := row.Scan(&i.Event, &i.Quantity, &i.Steps)
+	return i, err
+}
+
+const MoveSteps = `-- name: MoveSteps :many
+SELECT segment, n, seq FROM ledger.move_steps WHERE move = $1
+`
+
+type MoveStepsRow struct {
+	Segment stock.SegmentNo
+	N       int32
+	Seq     int64
+}
+
+func (q *Queries) MoveSteps(ctx context.Context, move uuid.UUID) ([]MoveStepsRow, error) {
+	rows, err := q.db.QueryContext(ctx, MoveSteps, move)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	items := []MoveStepsRow{}
+	for rows.Next() {
+		var i MoveStepsRow
+		if err := rows.Scan(&i.Segment, &i.N, &i.Seq); err != nil {
+			return nil, err
+		}
+		items = append(items, i)
+	}
+	if err := rows.Close(); err != nil {
+		return nil, err
+	}
+	if err := rows.Err(); err != nil {
+		return nil, err
+	}
+	return items, nil
+}
+
+const MovesDue = `-- name: MovesDue :many
+SELECT id, event FROM ledger.moves
+ WHERE state IN ('planned', 'running') AND due_at <= now()
+   AND (state = 'planned' OR created_at < now() - interval '2 seconds')
+ ORDER BY due_at, created_at LIMIT 1000
+`
+
+type MovesDueRow struct {
+	ID    uuid.UUID
+	Event stock.EventID
+}
+
+// Moves whose time has come, and those that whoever accepted them has not finished within two seconds.
+func (q *Queries) MovesDue(ctx context.Context) ([]MovesDueRow, error) {
+	rows, err := q.db.QueryContext(ctx, MovesDue)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	items := []MovesDueRow{}
+	for rows.Next() {
+		var i MovesDueRow
+		if err := rows.Scan(&i.ID, &i.Event); err != nil {
+			return nil, err
+		}
+		items = append(items, i)
+	}
+	if err := rows.Close(); err != nil {
+		return nil, err
+	}
+	if err := rows.Err(); err != nil {
+		return nil, err
+	}
+	return items, nil
+}
+
+const NodesWithoutAllocations = `-- name: NodesWithoutAllocations :many
+SELECT DISTINCT node FROM ledger.sess WHERE NOT dead AND expires_at > clock_timestamp() AND NOT allots ORDER BY node
+`
+
+func (q *Queries) NodesWithoutAllocations(ctx context.Context) ([]string, error) {
+	rows, err := q.db.QueryContext(ctx, NodesWithoutAllocations)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	items := []string{}
+	for rows.Next() {
+		var node string
+		if err := rows.Scan(&node); err != nil {
+			return nil, err
+		}
+		items = append(items, node)
+	}
+	if err := rows.Close(); err != nil {
+		return nil, err
+	}
+	if err := rows.Err(); err != nil {
+		return nil, err
+	}
+	return items, nil
+}
+
+const StockOfSegments = `-- name: StockOfSegments :many
+SELECT g.segment, g.area, g.capacity, g.held, g.paying, g.sold, a.lots::int[] AS lots,
+       (SELECT coalesce(string_agg(int2send((s.allocation << 8) + s.state), ''::bytea ORDER BY s.seat), ''::bytea)
+          FROM ledger.seats s
+         WHERE $1::boolean AND (NOT g.area OR cardinality(a.lots) > 0) AND s.event = g.event
+           AND s.seat >= g.segment::bigint << 24 AND s.seat < (g.segment + 1)::bigint << 24
+           AND (NOT g.area OR s.allocation > 0 AND s.state <> ledger.seat_state('available')))::bytea AS seats
+  FROM ledger.segments g,
+       LATERAL (SELECT ARRAY(SELECT unnest(ARRAY[x.allocation, x.capacity]) FROM ledger.area_allocations x
+                              WHERE x.event = g.event AND x.segment = g.segment) AS lots OFFSET 0) a
+ WHERE g.event = $2 AND g.segment = ANY ($3::int[])
+`
+
+type StockOfSegmentsRow struct {
+	Segment  stock.SegmentNo
+	Area     bool
+	Capacity int32
+	Held     int32
+	Paying   int32
+	Sold     int32
+	Lots     []int32
+	Seats    []byte
+}
+
+// Segments at one moment. seats has two bytes, allocation and state, for each seat in order; in an area, for each unit
+// of a named allocation that is not free. lots are pairs of such an allocation and its capacity.
+func (q *Queries) StockOfSegments(ctx context.Context, withSeats bool, event stock.EventID, segments []int32) ([]StockOfSegmentsRow, error) {
+	rows, err := q.db.QueryContext(ctx, StockOfSegments, withSeats, event, pq.Array(segments))
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	items := []StockOfSegmentsRow{}
+	for rows.Next() {
+		var i StockOfSegmentsRow
+		if err := rows.Scan(
+			&i.Segment,
+			&i.Area,
+			&i.Capacity,
+			&i.Held,
+			&i.Paying,
+			&i.Sold,
+			pq.Array(&i.Lots),
+			&i.Seats,
 		); err != nil {
 			return nil, err
 		}

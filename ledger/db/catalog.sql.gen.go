@@ -585,7 +585,7 @@ func (q *Queries) SegmentInsert(ctx context.Context, arg SegmentInsertParams) er
 }
 
 const SegmentList = `-- name: SegmentList :many
-SELECT event, segment, part, section, name, area, score, home, opened FROM ledger.segments
+SELECT event, segment, part, section, name, area, score, home, opened, added FROM ledger.segments
  WHERE event = ANY ($1::int[]) ORDER BY event, segment
 `
 
@@ -599,6 +599,7 @@ type SegmentListRow struct {
 	Score   float64
 	Home    stock.SegmentNo
 	Opened  int32
+	Added   int32
 }
 
 func (q *Queries) SegmentList(ctx context.Context, events []int32) ([]SegmentListRow, error) {
@@ -620,6 +621,7 @@ func (q *Queries) SegmentList(ctx context.Context, events []int32) ([]SegmentLis
 			&i.Score,
 			&i.Home,
 			&i.Opened,
+			&i.Added,
 		); err != nil {
 			return nil, err
 		}

@@ -734,7 +734,7 @@ func (q *Queries) DetailInvoices(ctx context.Context, orderID uuid.UUID) ([]Deta
 const DetailMovements = `-- name: DetailMovements :many
 SELECT m.occurred_at::text AS at, s.label AS seat, m.seat_ver::text AS version,
        (ARRAY['hold', 'extend', 'pin', 'unpin', 'release', 'expire', 'sell', 'refund', 'grant out', 'grant in', 'order',
-           'note', 'leg', 'unleg'])[m.kind] AS kind, m.part::text AS partition, m.seq::text AS batch
+           'note', 'leg', 'unleg', 'allot'])[m.kind] AS kind, m.part::text AS partition, m.seq::text AS batch
   FROM ledger.orders o JOIN ledger.order_lines l ON l.order_id = o.id
       JOIN ledger.seat_movements m ON m.event = o.event AND m.seat = l.seat AND (m.order_id = o.id OR m.hold = o.hold)
   JOIN ledger.seats s ON s.event = o.event AND s.seat = l.seat WHERE o.id = $1

@@ -388,8 +388,8 @@ func (q *Queries) SessionNumberJump(ctx context.Context, jump int64) (int64, err
 }
 
 const SessionOpen = `-- name: SessionOpen :one
-INSERT INTO ledger.sess(node, api_addr, internal_addr, expires_at)
-VALUES ($1, $2, $3,
+INSERT INTO ledger.sess(node, api_addr, internal_addr, allots, expires_at)
+VALUES ($1, $2, $3, true,
     clock_timestamp() + $4::bigint * interval '1 millisecond')
 RETURNING id
 `

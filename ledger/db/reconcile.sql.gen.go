@@ -163,11 +163,11 @@ WITH under AS (
     SELECT a.event, a.home, sum(x.n) AS n FROM ledger.grants x
         JOIN ledger.segments a ON a.event = x.event AND a.segment = x.to_seg
      WHERE x.taken_part IS NULL AND ($1::int = 0 OR x.event = $1) GROUP BY a.event, a.home)
-SELECT g.event, g.home, sum(g.opened)::bigint AS opened, sum(g.capacity)::bigint AS capacity,
+SELECT g.event, g.home, sum(g.opened + g.added)::bigint AS opened, sum(g.capacity)::bigint AS capacity,
     coalesce(max(u.n), 0)::bigint AS under_way
   FROM ledger.segments g LEFT JOIN under u ON u.event = g.event AND u.home = g.home
  WHERE $1::int = 0 OR g.event = $1
- GROUP BY g.event, g.home HAVING sum(g.capacity) + coalesce(max(u.n), 0) <> sum(g.opened)
+ GROUP BY g.event, g.home HAVING sum(g.capacity) + coalesce(max(u.n), 0) <> sum(g.opened + g.added)
  ORDER BY g.event, g.home LIMIT $2
 `
 
@@ -321,9 +321,9 @@ WITH moved AS (
     SELECT x.event, x.to_seg, x.n FROM ledger.grants x
         WHERE x.taken_part IS NOT NULL AND ($1::int = 0 OR x.event = $1)),
 net AS (SELECT m.event, m.segment, sum(m.n) AS n FROM moved m GROUP BY m.event, m.segment)
-SELECT g.event, g.segment, g.opened, g.capacity, coalesce(n.n, 0)::bigint AS moved
+SELECT g.event, g.segment, (g.opened + g.added)::int AS opened, g.capacity, coalesce(n.n, 0)::bigint AS moved
   FROM ledger.segments g LEFT JOIN net n ON n.event = g.event AND n.segment = g.segment
- WHERE ($1::int = 0 OR g.event = $1) AND g.opened + coalesce(n.n, 0) <> g.capacity
+ WHERE ($1::int = 0 OR g.event = $1) AND g.opened + g.added + coalesce(n.n, 0) <> g.capacity
  ORDER BY g.event, g.segment LIMIT $2
 `
 
@@ -767,7 +767,7 @@ func (q *Queries) ReconcileTenures(ctx context.Context, firstPart int32, lastPar
 
 const ReconcileTotals = `-- name: ReconcileTotals :one
 SELECT clock_timestamp()::timestamptz AS at,
-       coalesce(sum(g.opened), 0)::bigint AS capacity, coalesce(sum(g.held), 0)::bigint AS held,
+       coalesce(sum(g.opened + g.added), 0)::bigint AS capacity, coalesce(sum(g.held), 0)::bigint AS held,
            coalesce(sum(g.paying), 0)::bigint AS paying, coalesce(sum(g.sold), 0)::bigint AS sold
   FROM ledger.segments g WHERE $1::int = 0 OR g.event = $1
 `

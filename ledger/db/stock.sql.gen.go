@@ -341,7 +341,7 @@ func (q *Queries) SeatsOfHold(ctx context.Context, event stock.EventID, low stoc
 }
 
 const SeatsOfSegments = `-- name: SeatsOfSegments :many
-SELECT s.event, s.seat, s.state, s.ver, s.type, s.hold, s.generation, s.order_id, s.attempt
+SELECT s.event, s.seat, s.state, s.ver, s.type, s.hold, s.generation, s.order_id, s.attempt, s.allocation
   FROM (SELECT unnest($1::int[]) AS event, unnest($2::bigint[]) AS segment) w
   JOIN ledger.seats s ON s.event = w.event AND s.seat >= w.segment << 24 AND s.seat < (w.segment + 1) << 24
  WHERE s.ver > 0 ORDER BY s.event, s.seat
@@ -357,6 +357,7 @@ type SeatsOfSegmentsRow struct {
 	Generation int32
 	OrderID    uuid.NullUUID
 	Attempt    int32
+	Allocation stock.Allocation
 }
 
 // Seats that were ever touched; the others are as the chart says. A unit of an area that is free again is spent, and
@@ -380,6 +381,7 @@ func (q *Queries) SeatsOfSegments(ctx context.Context, events []int32, segments 
 			&i.Generation,
 			&i.OrderID,
 			&i.Attempt,
+			&i.Allocation,
 		); err != nil {
 			return nil, err
 		}
@@ -395,7 +397,7 @@ func (q *Queries) SeatsOfSegments(ctx context.Context, events []int32, segments 
 }
 
 const SegmentsByID = `-- name: SegmentsByID :many
-SELECT g.event, g.segment, g.part, g.area, g.home, g.capacity, g.held, g.paying, g.sold,
+SELECT g.event, g.segment, g.part, g.area, g.home, g.capacity, g.held, g.paying, g.sold, g.added,
     (p.released = p.epoch - 1)::boolean AS handed
   FROM ledger.segments g JOIN ledger.part p ON p.part = g.part
  WHERE g.event = $1 AND g.segment = ANY($2::int[]) ORDER BY g.segment
@@ -411,6 +413,7 @@ type SegmentsByIDRow struct {
 	Held     int32
 	Paying   int32
 	Sold     int32
+	Added    int32
 	Handed   bool
 }
 
@@ -433,6 +436,7 @@ func (q *Queries) SegmentsByID(ctx context.Context, event stock.EventID, segment
 			&i.Held,
 			&i.Paying,
 			&i.Sold,
+			&i.Added,
 			&i.Handed,
 		); err != nil {
 			return nil, err
@@ -450,7 +454,7 @@ func (q *Queries) SegmentsByID(ctx context.Context, event stock.EventID, segment
 
 const SegmentsOfParts = `-- name: SegmentsOfParts :many
 
-SELECT g.event, g.segment, g.part, g.area, g.home, g.capacity, g.held, g.paying, g.sold,
+SELECT g.event, g.segment, g.part, g.area, g.home, g.capacity, g.held, g.paying, g.sold, g.added,
     (p.released = p.epoch - 1)::boolean AS handed
   FROM ledger.part p JOIN ledger.segments g ON g.part = p.part JOIN ledger.events e ON e.id = g.event
  WHERE p.part = ANY($1::int[]) AND (g.held + g.paying > 0
@@ -468,6 +472,7 @@ type SegmentsOfPartsRow struct {
 	Held     int32
 	Paying   int32
 	Sold     int32
+	Added    int32
 	Handed   bool
 }
 
@@ -493,6 +498,7 @@ func (q *Queries) SegmentsOfParts(ctx context.Context, parts []int32) ([]Segment
 			&i.Held,
 			&i.Paying,
 			&i.Sold,
+			&i.Added,
 			&i.Handed,
 		); err != nil {
 			return nil, err

@@ -21,7 +21,8 @@ $$;
 CREATE OR REPLACE FUNCTION ledger.kind(name text) RETURNS smallint LANGUAGE sql IMMUTABLE PARALLEL SAFE AS $$
     SELECT CASE name WHEN 'hold' THEN 1 WHEN 'extend' THEN 2 WHEN 'pin' THEN 3 WHEN 'unpin' THEN 4 WHEN 'release' THEN 5
         WHEN 'expire' THEN 6 WHEN 'sell' THEN 7 WHEN 'refund' THEN 8 WHEN 'grant_out' THEN 9 WHEN 'grant_in' THEN 10
-        WHEN 'order' THEN 11 WHEN 'note' THEN 12 WHEN 'leg' THEN 13 WHEN 'unleg' THEN 14 END::smallint
+        WHEN 'order' THEN 11 WHEN 'note' THEN 12 WHEN 'leg' THEN 13 WHEN 'unleg' THEN 14
+        WHEN 'allot' THEN 15 END::smallint
 $$;
 
 -- What became of an operation. Over a limit for good: see ledger.over_limit.

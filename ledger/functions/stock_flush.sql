@@ -4,7 +4,7 @@
 --   w_  a partition's work, in ascending order of part; its operations are o_*[w_lo..w_hi]
 --   o_  an operation; its limits are q_*[o_q_lo..o_q_hi]
 --   q_  a limit of operation q_op; a document counts its q_seat, anything else all seats
---   s_  a seat that operation s_op moves
+--   s_  a seat that operation s_op moves; s_type is its ticket type + 256 × its allocation
 --   n_  an order that operation n_op opens;  l_  a line of that order
 --   g_  a grant that operation g_op gives or takes; g_other is the segment at its other end
 --   t_op  the operations on legs, the seats of holds over several segments: their generation is the try, and the
@@ -287,7 +287,7 @@ CREATE OR REPLACE FUNCTION ledger.flush_sold_out(v_out smallint[], o_kind smalli
 BEGIN
     FOR i IN 1..cardinality(o_kind) LOOP
         CONTINUE WHEN o_kind[i] <> ledger.kind('note') OR o_refused[i] <> ledger.refusal('sold_out') OR v_out[i] <> 0;
-        IF (SELECT sum(x.opened) <> sum(x.sold)
+        IF (SELECT sum(x.opened + x.added) <> sum(x.sold)
               FROM ledger.segments g JOIN ledger.segments x ON x.event = g.event AND x.home = g.home
              WHERE g.event = o_event[i] AND g.segment = o_segment[i]) THEN
             v_out[i] := ledger.outcome('not_sold');
@@ -350,6 +350,7 @@ DECLARE
     n_sell constant int := p_n[ledger.kind('sell')];
     n_refund constant int := p_n[ledger.kind('refund')];
     n_order constant int := p_n[ledger.kind('order')];
+    c_kept constant boolean := 256 <= ANY (s_type) AND true = ANY (o_area); -- units of named allocations may move
     v_status smallint[] := array_fill(1::smallint, ARRAY[cardinality(w_part)]);
     v_out smallint[] := array_fill(0::smallint, ARRAY[cardinality(o_kind)]);
     v_prev bytea[];       -- the hash of the batch before, of each work
@@ -477,11 +478,16 @@ BEGIN
                  OR o.kind = ledger.kind('unpin') AND o_free[o.i]) AND v_out[o.i] = 0));
     END IF;
 
-    -- Grants, then the counters of segments; a "sold out" is compared with them.
+    -- Grants and steps of moves, then the counters of segments; a "sold out" is compared with them.
     IF cardinality(g_op) > 0 THEN
         v_out := ledger.flush_grants(v_out, g_op, g_other, o_kind, o_hold, o_event, o_segment, o_quantity, o_w,
             w_part, w_seq);
     END IF;
+    IF p_n[ledger.kind('allot')] > 0 THEN
+        v_out := ledger.flush_allots(v_out, o_kind, o_hold, o_event, o_segment, o_area, o_quantity, o_generation,
+            o_attempt, o_w, w_part, w_seq);
+    END IF;
+    IF c_kept THEN PERFORM ledger.flush_kept(1, v_out, o_event, o_segment, o_area, s_op, s_from, s_type); END IF;
     UPDATE ledger.segments g SET held = g.held + d.held, paying = g.paying + d.paying, sold = g.sold + d.sold
       FROM (SELECT o_event[s.op] AS event, o_segment[s.op] AS segment,
                    sum((s.t = ledger.seat_state('held'))::int - (s.f = ledger.seat_state('held'))::int) AS held,
@@ -489,24 +495,27 @@ BEGIN
                    sum((s.t = ledger.seat_state('sold'))::int - (s.f = ledger.seat_state('sold'))::int) AS sold
               FROM unnest(s_op, s_from, s_to) s(op, f, t) WHERE v_out[s.op] = 0 GROUP BY 1, 2) d
      WHERE g.event = d.event AND g.segment = d.segment;
+    IF c_kept THEN PERFORM ledger.flush_kept(-1, v_out, o_event, o_segment, o_area, s_op, s_to, s_type); END IF;
     IF ledger.refusal('sold_out') = ANY (o_refused) THEN
         v_out := ledger.flush_sold_out(v_out, o_kind, o_refused, o_event, o_segment);
     END IF;
 
-    -- Seats: each must be at the version and in the state that memory believes, and belong to the hold and its
+    -- Seats: each must have the version, state and allocation that memory believes, and belong to the hold and its
     -- generation, and a pin to its order and attempt; a pin is replaced by a later attempt of the same order only.
     v_count := 0;
     IF n_hold < cardinality(o_kind) OR false = ANY (o_area) THEN -- new holds in areas have no rows yet
         UPDATE ledger.seats t SET
-               state = s.t, ver = s.ver, type = s.type,
+               state = s.t, ver = s.ver, type = s.type & 255,
+               allocation = CASE o_kind[s.op] WHEN ledger.kind('allot') THEN o_attempt[s.op] ELSE t.allocation END,
                hold = CASE WHEN s.t = ledger.seat_state('available') THEN NULL ELSE o_hold[s.op] END,
                generation = o_generation[s.op],
                order_id = CASE WHEN s.t >= ledger.seat_state('paying') THEN o_order[s.op] END,
                attempt = CASE WHEN s.t >= ledger.seat_state('paying') THEN o_attempt[s.op] ELSE 0 END
           FROM unnest(s_op, s_seat, s_ver, s_from, s_to, s_type) s(op, seat, ver, f, t, type)
          WHERE v_out[s.op] = 0 AND t.event = o_event[s.op] AND t.seat = s.seat AND t.ver = s.ver - 1 AND t.state = s.f
-           AND CASE
-               WHEN o_kind[s.op] IN (ledger.kind('hold'), ledger.kind('leg')) THEN NOT o_area[s.op]
+           AND t.allocation = s.type >> 8 AND CASE
+               WHEN o_kind[s.op] IN (ledger.kind('hold'), ledger.kind('leg'), ledger.kind('allot'))
+                   THEN NOT o_area[s.op]
                WHEN t.hold <> o_hold[s.op] OR t.generation <> o_generation[s.op] THEN false
                WHEN o_kind[s.op] IN (ledger.kind('unpin'), ledger.kind('sell'), ledger.kind('refund'))
                    THEN t.order_id = o_order[s.op] AND t.attempt = o_attempt[s.op]
@@ -517,9 +526,9 @@ BEGIN
     END IF;
     -- Units of an area are born when they are held; the primary key refuses a number that was used before.
     IF true = ANY (o_area) THEN
-        INSERT INTO ledger.seats(event, seat, segment, label, category, state, ver, type, hold, generation)
+        INSERT INTO ledger.seats(event, seat, segment, label, category, state, ver, type, allocation, hold, generation)
             SELECT g.event, s.seat, g.segment, g.name || '#' || (s.seat & 16777215), coalesce(g.category, 0),
-                ledger.seat_state('held'), s.ver, s.type, o_hold[s.op], o_generation[s.op]
+                ledger.seat_state('held'), s.ver, s.type & 255, s.type >> 8, o_hold[s.op], o_generation[s.op]
               FROM unnest(s_op, s_seat, s_ver, s_type) s(op, seat, ver, type)
               JOIN ledger.segments g ON g.event = o_event[s.op] AND g.segment = o_segment[s.op]
              WHERE v_out[s.op] = 0 AND o_kind[s.op] IN (ledger.kind('hold'), ledger.kind('leg')) AND o_area[s.op]

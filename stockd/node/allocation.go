@@ -33,3 +33,12 @@ func (e *Event) OpenTo(access string) (mask uint64) {
 	}
 	return mask
 }
+
+// SegmentNumbers are the numbers of all segments.
+func (e *Event) SegmentNumbers() []stock.SegmentNo {
+	numbers := make([]stock.SegmentNo, len(e.Segments))
+	for i := range e.Segments {
+		numbers[i] = e.Segments[i].No
+	}
+	return numbers
+}

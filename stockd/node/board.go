@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -22,10 +23,11 @@ type Delta struct {
 	Seats  []SeatChange
 }
 
-// SeatChange is a seat's new state.
+// SeatChange is a seat's new state or allocation.
 type SeatChange struct {
-	Seat  stock.SeatID
-	State stock.State
+	Seat       stock.SeatID
+	State      stock.State
+	Allocation stock.Allocation
 }
 
 const (
@@ -47,11 +49,11 @@ type board struct {
 	mu       sync.Mutex
 	version  int64
 	segments map[stock.SegmentNo]*boardSegment
-	reports  int64                            // how often reports were merged
-	totals   map[stock.SegmentNo]stock.Counts // the result of counts since then; nil: not made
-	best     map[bestKey][]stock.SegmentNo    // the results of BestSegments since then
-	refusals map[refusal]time.Time            // when segments refused lately
-	deltas   []Delta                          // the last ones; the last has version
+	reports  int64                                       // how often reports were merged
+	totals   map[uint64]map[stock.SegmentNo]stock.Counts // the results of counts since then, by allocations
+	best     map[bestKey][]stock.SegmentNo               // the results of BestSegments since then
+	refusals map[refusal]time.Time                       // when segments refused lately
+	deltas   []Delta                                     // the last ones; the last has version
 	readers  map[chan Delta]struct{}
 	changed  chan struct{} // closed at the next change
 	filled   chan struct{} // closed with the first report
@@ -103,8 +105,8 @@ func (b *board) merge(states []owner.SegmentState, now time.Time) int {
 		}
 		old.heard = now
 		b.asking.report(&s)
-		seats := changedSeats(s.Segment, old.state.Seats, s.Seats)
-		if old.version > 0 && len(seats) == 0 && old.state.Counts == s.Counts {
+		seats := changedSeats(&old.state, &s)
+		if old.version > 0 && len(seats) == 0 && old.state.Counts == s.Counts && slices.Equal(old.state.Lots, s.Lots) {
 			old.state = s
 			continue
 		}
@@ -150,23 +152,41 @@ func (b *board) wake() {
 
 func (b *board) id() string { return fmt.Sprintf("%s.%d", b.incarnation, b.version) }
 
-// changedSeats compares packed states. Without old ones nothing is known to have changed.
-func changedSeats(segment stock.SegmentNo, old, now []byte) []SeatChange {
-	if len(old) != len(now) {
+// changedSeats compares two reports. Without old seats nothing is known to have changed.
+func changedSeats(old, now *owner.SegmentState) []SeatChange {
+	if len(old.Seats) != len(now.Seats) {
 		return nil
 	}
 	var out []SeatChange
-	for i := range now {
-		if old[i] == now[i] {
+	moved := !slices.Equal(old.Allocations, now.Allocations)
+	for i := range now.Seats {
+		if old.Seats[i] == now.Seats[i] && !moved {
 			continue
 		}
-		for k := range 4 {
-			if was, is := old[i]>>(2*k)&3, now[i]>>(2*k)&3; was != is {
-				out = append(out, SeatChange{stock.NewSeatID(segment, int32(4*i+k)), stock.State(is)})
+		for k := 4 * i; k < 4*i+4; k++ {
+			was, from := old.Seat(k)
+			if is, to := now.Seat(k); was != is || from != to {
+				out = append(out, SeatChange{stock.NewSeatID(now.Segment, int32(k)), is, to})
 			}
 		}
 	}
 	return out
+}
+
+// await returns when the board has a report of a segment from a sequence number on, or ctx ends.
+func (b *board) await(ctx context.Context, no stock.SegmentNo, seq int64) {
+	for ctx.Err() == nil {
+		b.mu.Lock()
+		there, changed := b.segments[no] != nil && b.segments[no].state.Seq >= seq, b.changed
+		b.mu.Unlock()
+		if there {
+			return
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+		}
+	}
 }
 
 // after is the number in an id of this board; 0 when it is another's.
@@ -261,14 +281,20 @@ func (b *board) changedSince(since, asked string) (doc boardDoc, news bool, chan
 
 // counts are the totals, since when they are surely right, and whether that is too long ago. Callers must not change
 // them.
-func (b *board) counts(segments int, now time.Time) (map[stock.SegmentNo]stock.Counts, time.Time, bool) {
+func (b *board) counts(segments int, allocations uint64,
+	now time.Time) (map[stock.SegmentNo]stock.Counts, time.Time, bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.totals == nil {
-		b.totals = make(map[stock.SegmentNo]stock.Counts, len(b.segments))
+	totals := b.totals[allocations]
+	if totals == nil {
+		totals = make(map[stock.SegmentNo]stock.Counts, len(b.segments))
 		for no, s := range b.segments {
-			b.totals[no] = s.state.Counts
+			totals[no] = s.state.CountsIn(allocations)
 		}
+		if b.totals == nil {
+			b.totals = map[uint64]map[stock.SegmentNo]stock.Counts{}
+		}
+		b.totals[allocations] = totals
 	}
 	oldest := now
 	for _, s := range b.segments {
@@ -276,22 +302,23 @@ func (b *board) counts(segments int, now time.Time) (map[stock.SegmentNo]stock.C
 			oldest = s.heard
 		}
 	}
-	if len(b.totals) == segments && now.Sub(oldest) < heardWithin {
-		return b.totals, now, false // owners report changes at once, and everything now and then
+	if len(totals) == segments && now.Sub(oldest) < heardWithin {
+		return totals, now, false // owners report changes at once, and everything now and then
 	}
-	return b.totals, oldest, true
+	return totals, oldest, true
 }
 
 // bestKey is what the best segments depend on beside the board.
 type bestKey struct {
-	event      *Event
-	categories uint64
-	quantity   int32
-	run        int32 // the least number of free seats side by side
+	event       *Event
+	categories  uint64
+	quantity    int32
+	run         int32 // the least number of free seats side by side
+	allocations uint64
 }
 
 func bestKeyOf(e *Event, ask stock.Ask) bestKey {
-	return bestKey{e, ask.Categories, max(ask.Quantity, 1), sideBySide(ask)}
+	return bestKey{e, ask.Categories, max(ask.Quantity, 1), sideBySide(ask), ask.Allocations}
 }
 
 // bestMax bounds the different asks that a board remembers.
@@ -320,12 +347,12 @@ func (b *board) once(key bestKey, find func() []stock.SegmentNo) []stock.Segment
 }
 
 // tighterThan returns the segments with seats whose longest run of free ones is shorter.
-func (b *board) tighterThan(run int32) map[stock.SegmentNo]bool {
+func (b *board) tighterThan(run int32, allocations uint64) map[stock.SegmentNo]bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	tight := map[stock.SegmentNo]bool{}
 	for no, s := range b.segments {
-		if s.state.Run < run && len(s.state.Seats) > 0 {
+		if s.state.RunIn(allocations) < run && len(s.state.Seats) > 0 {
 			tight[no] = true
 		}
 	}
@@ -333,7 +360,7 @@ func (b *board) tighterThan(run int32) map[stock.SegmentNo]bool {
 }
 
 // seats are the states of a segment's seats.
-func (b *board) seats(no stock.SegmentNo, capacity int32) ([]stock.State, bool) {
+func (b *board) seats(no stock.SegmentNo, capacity int32, allocations uint64) ([]stock.State, bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	s := b.segments[no]
@@ -342,7 +369,7 @@ func (b *board) seats(no stock.SegmentNo, capacity int32) ([]stock.State, bool) 
 	}
 	states := make([]stock.State, capacity)
 	for i := range states {
-		states[i] = stock.State(s.state.Seats[i/4] >> (i % 4 * 2) & 3)
+		states[i] = s.state.SeatIn(i, allocations)
 	}
 	return states, true
 }

@@ -190,22 +190,30 @@ func (b *board) touch(now time.Time) {
 // Counts are an event's totals by segment, when they were right, and whether that is too long ago to rely on. Callers
 // must not change them.
 func (n *Node) Counts(event stock.EventID) (counts map[stock.SegmentNo]stock.Counts, asOf time.Time, stale bool) {
+	return n.CountsIn(event, stock.AllAllocations)
+}
+
+// CountsIn are the Counts of some allocations.
+func (n *Node) CountsIn(event stock.EventID,
+	allocations uint64) (counts map[stock.SegmentNo]stock.Counts, asOf time.Time, stale bool) {
 	e, ok := n.Catalog().ByNumber(event)
 	if !ok {
 		return nil, time.Time{}, true
 	}
 	if e.Over(n.Now()) {
-		return n.pastCounts(e)
+		read, asOf, stale := n.pastStock(e)
+		return read.CountsIn(allocations), asOf, stale
 	}
-	return n.board(event).counts(len(e.Segments), time.Now())
+	return n.board(event).counts(len(e.Segments), allocations, time.Now())
 }
 
 // ErrNoSeats says that the states of a segment's seats have not been heard yet.
 var ErrNoSeats = errors.New("the seats of the segment are not known yet")
 
-// SeatStates are the states of a segment's seats in index order; nothing for an area. The owner is asked when it is
-// this node.
-func (n *Node) SeatStates(ctx context.Context, event stock.EventID, segment stock.SegmentNo) ([]stock.State, error) {
+// SeatStates are the states of a segment's seats in index order; nothing for an area. Those of other allocations look
+// sold.
+func (n *Node) SeatStates(ctx context.Context, event stock.EventID, segment stock.SegmentNo,
+	allocations uint64) ([]stock.State, error) {
 	e, ok := n.Catalog().ByNumber(event)
 	if !ok || e.Segment(segment) == nil {
 		return nil, fmt.Errorf("event %d has no segment %d", event, segment)
@@ -215,9 +223,9 @@ func (n *Node) SeatStates(ctx context.Context, event stock.EventID, segment stoc
 		return nil, nil
 	}
 	if e.Over(n.Now()) {
-		return n.pastSeats(ctx, event, s)
+		return n.pastSeats(ctx, event, s, allocations)
 	}
-	states, ok := n.board(event).seats(segment, s.Capacity)
+	states, ok := n.board(event).seats(segment, s.Capacity, allocations)
 	if !ok {
 		return nil, ErrNoSeats
 	}

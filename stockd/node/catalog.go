@@ -72,7 +72,8 @@ type Segment struct {
 	Area       bool
 	Home       stock.SegmentNo   // of an area: its first segment; No itself otherwise
 	Shares     []stock.SegmentNo // at the home of an area with several segments: all of them, itself first
-	Capacity   int32             // as it was put on sale
+	Capacity   int32             // as it was put on sale, with Added
+	Added      int32             // at the home of an area: by how much the area's capacity was changed
 	Unsold     int32             // places of it whose category has no price: nobody can have them
 	Score      float64
 	Categories uint64               // mask
@@ -224,16 +225,19 @@ func (n *Node) BestSegments(event stock.EventID, ask stock.Ask) []stock.SegmentN
 
 func (n *Node) bestSegments(key bestKey) []stock.SegmentNo {
 	e := key.event
-	counts, _, _ := n.Counts(e.Number)
-	areas, tight := e.onlyAreas(key.categories), n.board(e.Number).tighterThan(key.run)
+	counts, _, _ := n.CountsIn(e.Number, key.allocations)
+	areas, tight := e.onlyAreas(key.categories), n.board(e.Number).tighterThan(key.run, key.allocations)
 	var sit, can, all []stock.SegmentNo
 	for _, no := range e.ranked {
 		s := e.Segment(no)
 		if key.categories != 0 && s.Categories&key.categories == 0 || s.Area && !areas || s.Home != no {
 			continue
 		}
-		all = append(all, no)
-		if c, known := e.Area(no, counts); !known || c.Free >= key.quantity {
+		c, known := e.Area(no, counts)
+		if !known || c.Capacity > 0 {
+			all = append(all, no)
+		}
+		if !known || c.Free >= key.quantity {
 			can = append(can, no)
 			if !tight[no] {
 				sit = append(sit, no)
@@ -262,7 +266,9 @@ func sideBySide(ask stock.Ask) int32 {
 
 // Offered are the counts of a segment without the places that are not sold.
 func (s *Segment) Offered(c stock.Counts) stock.Counts {
-	c.Capacity, c.Free = c.Capacity-s.Unsold, max(0, c.Free-s.Unsold)
+	if !c.Named { // such places do not move, so they are public
+		c.Capacity, c.Free = max(0, c.Capacity-s.Unsold), max(0, c.Free-s.Unsold)
+	}
 	return c
 }
 
@@ -270,7 +276,7 @@ func (s *Segment) Offered(c stock.Counts) stock.Counts {
 // between them counts as free. known says that every one of them was heard of.
 func (e *Event) Area(no stock.SegmentNo, counts map[stock.SegmentNo]stock.Counts) (sum stock.Counts, known bool) {
 	s := e.Segment(no)
-	if len(s.Shares) == 0 {
+	if len(s.Shares) == 0 || counts[no].Named { // named allocations are at the home
 		sum, known = counts[no]
 		return s.Offered(sum), known
 	}
@@ -279,10 +285,10 @@ func (e *Event) Area(no stock.SegmentNo, counts map[stock.SegmentNo]stock.Counts
 		if !ok {
 			return stock.Counts{}, false
 		}
-		sum.Capacity += e.Segment(share).Capacity - e.Segment(share).Unsold
+		sum.Capacity += e.Segment(share).Capacity - e.Segment(share).Unsold - c.Apart
 		sum.Held, sum.Paying, sum.Sold = sum.Held+c.Held, sum.Paying+c.Paying, sum.Sold+c.Sold
 	}
-	sum.Free = sum.Capacity - sum.Held - sum.Paying - sum.Sold
+	sum.Free = max(0, sum.Capacity-sum.Held-sum.Paying-sum.Sold) // the catalog may lag behind a new capacity
 	return sum, true
 }
 

@@ -247,7 +247,7 @@ func (e *Event) addSegments(row *ledger.Event, made *chart.Compiled) error {
 		left[home] -= s.Capacity
 		e.Segments = append(e.Segments, Segment{
 			No: no, Part: s.Part, Section: s.Section, Name: s.Name, Area: s.Area, Home: home,
-			Capacity: s.Capacity, Score: s.Score,
+			Capacity: s.Capacity + s.Added, Added: s.Added, Score: s.Score,
 			Categories: of.Categories, Seats: of.Seats, layout: of.Layout,
 		})
 		e.Segment(no).Unsold = e.unsold(e.Segment(no))

@@ -178,6 +178,7 @@ func (n *Node) Start(ctx context.Context) (err error) {
 	n.every(ownersEvery, func() { n.readOwners(n.ctx) })
 	n.every(sharesEvery, n.balanceAreas)
 	n.every(wideEvery, n.dropLost)
+	n.every(movesEvery, n.runDueMoves)
 	return nil
 }
 

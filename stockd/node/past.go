@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"ticketrush/ledger"
 	"ticketrush/stockd/owner"
 	"ticketrush/stockd/stock"
 )
@@ -17,7 +18,7 @@ type past struct {
 
 type pastCounts struct {
 	mu     sync.Mutex // held while the ledger is read, so that one request reads for all
-	counts map[stock.SegmentNo]stock.Counts
+	counts ledger.Stock
 	at     time.Time
 }
 
@@ -26,8 +27,8 @@ const (
 	pastWait = time.Second     // and for so long the ledger may take
 )
 
-// pastCounts reads what Counts returns for an event that is over.
-func (n *Node) pastCounts(e *Event) (counts map[stock.SegmentNo]stock.Counts, asOf time.Time, stale bool) {
+// pastStock reads what Counts returns for an event that is over.
+func (n *Node) pastStock(e *Event) (counts ledger.Stock, asOf time.Time, stale bool) {
 	n.past.mu.Lock()
 	if n.past.all == nil {
 		n.past.all = map[stock.EventID]*pastCounts{}
@@ -45,48 +46,38 @@ func (n *Node) pastCounts(e *Event) (counts map[stock.SegmentNo]stock.Counts, as
 	}
 	ctx, cancel := context.WithTimeout(n.ctx, pastWait)
 	defer cancel()
-	segments := make([]stock.SegmentNo, len(e.Segments))
-	for i := range e.Segments {
-		segments[i] = e.Segments[i].No
-	}
-	read, err := n.db.Counters(ctx, e.Number, segments)
+	read, err := n.db.StockOf(ctx, e.Number, e.SegmentNumbers(), len(e.Allocations) > 0)
 	if err != nil {
 		n.log.Warn("the counts of an event that is over could not be read", "event", e.Slug, "error", err)
 		return p.counts, p.at, true
 	}
-	p.at, p.counts = time.Now(), make(map[stock.SegmentNo]stock.Counts, len(read))
-	for _, s := range read {
-		p.counts[s.Segment] = stock.Counts{
-			Capacity: s.Capacity, Free: s.Capacity - s.Held - s.Paying - s.Sold, Held: s.Held, Paying: s.Paying, Sold: s.Sold,
-		}
-	}
+	p.at, p.counts = time.Now(), read
 	return p.counts, p.at, false
 }
 
 // pastSeats reads the states of a segment's seats from the ledger.
-func (n *Node) pastSeats(ctx context.Context, event stock.EventID, s *Segment) ([]stock.State, error) {
-	rows, err := n.db.SeatsOf(ctx, event, s.No)
+func (n *Node) pastSeats(ctx context.Context, event stock.EventID, s *Segment,
+	allocations uint64) ([]stock.State, error) {
+	read, err := n.db.StockOf(ctx, event, []stock.SegmentNo{s.No}, true)
 	if err != nil {
 		return nil, err
 	}
 	states := make([]stock.State, s.Capacity)
-	for _, r := range rows {
-		if i := r.Seat.Index(); int(i) < len(states) {
-			states[i] = r.State
-		}
+	for i := range states {
+		states[i] = read[s.No].SeatIn(i, allocations)
 	}
 	return states, nil
 }
 
 // recall gives the board of an event that is over what no owner has reported to it.
 func (n *Node) recall(e *Event) {
-	counts, _, stale := n.pastCounts(e)
+	counts, _, stale := n.pastStock(e)
 	if stale {
 		return
 	}
 	states := make([]owner.SegmentState, 0, len(counts))
-	for no, c := range counts {
-		states = append(states, owner.SegmentState{Event: e.Number, Segment: no, Part: e.Segment(no).Part, Counts: c})
+	for _, s := range counts {
+		states = append(states, *s)
 	}
 	n.boards.get(e.Number).merge(states, time.Now())
 }

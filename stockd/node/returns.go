@@ -34,6 +34,7 @@ type asking struct {
 	line *returns.Line // guarded by mu; nil until somebody found nothing
 	// spaces are the indexes of each segment's places for wheelchair users; guarded by mu.
 	spaces map[stock.SegmentNo][]int32
+	open   uint64 // the line is for these allocations, which everybody may buy from; guarded by mu
 }
 
 // report tells the line what is free in a segment.
@@ -43,9 +44,9 @@ func (a *asking) report(s *owner.SegmentState) {
 	if a.line == nil {
 		return
 	}
-	r := returns.Report{Segment: s.Segment, Free: s.Counts.Free, Run: s.Run}
+	r := returns.Report{Segment: s.Segment, Free: s.CountsIn(a.open).Free, Run: s.RunIn(a.open)}
 	for _, i := range a.spaces[s.Segment] {
-		if int(i/4) < len(s.Seats) && stock.State(s.Seats[i/4]>>(i%4*2)&3) == stock.Available {
+		if int(i/4) < len(s.Seats) && s.SeatIn(int(i), a.open) == stock.Available {
 			r.Spaces++
 		}
 	}
@@ -119,16 +120,28 @@ func (n *Node) hearTurn(ctx context.Context, event stock.EventID, w returns.Word
 func (n *Node) begin(b *board) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.asking.mu.Lock()
-	begun := b.asking.line != nil
-	b.asking.mu.Unlock()
-	if begun {
-		return true
-	}
 	e, ok := n.Catalog().ByNumber(b.event)
 	if !ok {
 		return false
 	}
+	a := &b.asking
+	a.mu.Lock()
+	if a.line == nil {
+		a.line, a.spaces = newLine(e)
+	}
+	was := a.open
+	a.open = e.Open()
+	a.mu.Unlock()
+	if was != e.Open() {
+		for _, s := range b.segments {
+			a.report(&s.state)
+		}
+	}
+	return true
+}
+
+// newLine makes an event's line, and finds the places for wheelchair users.
+func newLine(e *Event) (*returns.Line, map[stock.SegmentNo][]int32) {
 	places, spaces := make([]returns.Place, 0, len(e.Segments)), map[stock.SegmentNo][]int32{}
 	for i := range e.Segments {
 		s := &e.Segments[i]
@@ -141,13 +154,7 @@ func (n *Node) begin(b *board) bool {
 			No: s.No, Home: s.Home, Area: s.Area, Categories: s.Categories, Unsold: s.Unsold, Spaces: spaces[s.No] != nil,
 		})
 	}
-	b.asking.mu.Lock()
-	b.asking.line, b.asking.spaces = returns.NewLine(places), spaces
-	b.asking.mu.Unlock()
-	for _, s := range b.segments {
-		b.asking.report(&s.state)
-	}
-	return true
+	return returns.NewLine(places), spaces
 }
 
 // outcome says what became of a hold: whether it has ended, and whether it was paid then.

@@ -69,7 +69,7 @@ func (n *Node) balanceArea(e *Event, home *Segment) {
 	if len(mine) == 0 {
 		return
 	}
-	counts, _, stale := n.Counts(e.Number)
+	counts, _, stale := n.CountsIn(e.Number, stock.Public.Mask())
 	if stale {
 		return
 	}
@@ -190,7 +190,10 @@ func (n *Node) DoInArea(ctx context.Context, event stock.EventID, home stock.Seg
 	if !ok || e.Segment(home) == nil || len(e.Segment(home).Shares) == 0 {
 		return n.Do(ctx, command(home))
 	}
-	likely := n.likely(e, e.Segment(home), command(home).Ask.Quantity)
+	if cmd := command(home); !stock.Public.In(cmd.Ask.Allocations) {
+		return n.Do(ctx, cmd) // named allocations are at the home
+	}
+	likely := n.likely(e, e.Segment(home), command(home).Ask)
 	a, err := n.area(e, e.Segment(home)).Hold(ctx, likely, command)
 	if errors.Is(err, owner.ErrAreaMoves) {
 		err = &ErrMoving{RetryAfter: hopPauseMax}
@@ -205,22 +208,27 @@ func (n areas) Reachable(part stock.PartitionID) bool {
 
 // likely are the segments of an area that have enough by the last counts, a few at most: those of this node first, then
 // those with most.
-func (n *Node) likely(e *Event, home *Segment, quantity int32) []stock.SegmentNo {
+func (n *Node) likely(e *Event, home *Segment, ask stock.Ask) []stock.SegmentNo {
 	type option struct {
 		no    stock.SegmentNo
 		order int64 // free places, more for a segment of this node
 	}
 	options := make([]option, 0, len(home.Shares))
-	counts, _, _ := n.Counts(e.Number)
+	counts, _, _ := n.CountsIn(e.Number, ask.Allocations)
 	for _, no := range home.Shares {
 		c, known := counts[no]
 		part := e.Segment(no).Part
-		if known && c.Free < quantity || !(areas{n}).Reachable(part) {
+		if known && c.Free < ask.Quantity || !(areas{n}).Reachable(part) {
 			continue
 		}
 		o := option{no, int64(c.Free)}
 		if n.Local(part) {
 			o.order += math.MaxInt32
+		}
+		if no == home.No && ask.Allocations > stock.Public.Mask() {
+			if named, _, _ := n.CountsIn(e.Number, ask.Allocations&^stock.Public.Mask()); named[no].Free > 0 {
+				o.order = math.MaxInt64 // public places go last
+			}
 		}
 		options = append(options, o)
 	}

@@ -134,9 +134,12 @@ type SegmentState struct {
 	Part       stock.PartitionID
 	Epoch, Seq int64
 	Counts     stock.Counts
-	// the largest party that would sit side by side; 0 also from nodes that do not tell
+	// the largest party that would sit side by side on public seats; 0 also from nodes that do not tell
 	Run   int32 `json:",omitempty"`
 	Seats []byte
+	// what named allocations have of Counts, and the allocation of each seat; nothing when all is public
+	Lots        []stock.Lot `json:",omitempty"`
+	Allocations []uint8     `json:",omitempty"`
 }
 
 // Changed reports segments whose counts or seats have changed. Newer (Epoch, Seq) wins.

@@ -47,7 +47,7 @@ func (c *Core) reportChanged() {
 		}
 		t := part.tenure
 		for _, s := range t.segments {
-			if !s.changed || t.over {
+			if !s.changed || t.over || s.allots {
 				continue
 			}
 			s.changed = false
@@ -68,6 +68,7 @@ func (c *Core) state(t *tenure, s *segment) (state SegmentState, ok bool) {
 			Event: s.event, Segment: s.no, Part: t.part, Epoch: t.epoch, Seq: t.seq, Counts: s.engine.Counts(),
 			Run: s.engine.LargestRun(), Seats: stock.Pack(s.engine.States(nil)),
 		}
+		state.Lots, state.Allocations = s.engine.Lots()
 	})
 	return state, ok
 }

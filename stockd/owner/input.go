@@ -24,6 +24,7 @@ type Engine interface {
 	Counts() stock.Counts
 	States(to []stock.State) []stock.State
 	LargestRun() int32
+	Lots() (named []stock.Lot, of []uint8)
 	Pins(olderThan int64) []stock.Pin
 	Legs(now int64, limit int) []stock.Leg
 	Lives(now int64) []stock.Life

@@ -61,6 +61,7 @@ func (c *Core) fly(o *operation) {
 	t.busy[o.op.Hold] = struct{}{}
 	t.flying++
 	o.segment.flying++
+	o.segment.allots = o.segment.allots || o.op.Kind == stock.KindAllot
 	if key := keyOf(&o.op.Request); key != (requestKey{}) {
 		c.keys[key] = struct{}{}
 	}
@@ -79,6 +80,9 @@ func (c *Core) fly(o *operation) {
 func (c *Core) land(o *operation) {
 	o.tenure.flying--
 	o.segment.flying--
+	if o.op.Kind == stock.KindAllot { // somebody waits for the counts to show it
+		o.segment.allots, c.changedAt = false, c.now.Mono
+	}
 	delete(o.tenure.busy, o.op.Hold)
 	delete(c.keys, keyOf(&o.op.Request))
 }

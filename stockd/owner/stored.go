@@ -22,9 +22,9 @@ type StoredSegment struct {
 	Area                         bool
 	Home                         stock.SegmentNo // of an area: its first segment
 	Capacity, Held, Paying, Sold int32
-	NextUnit                     int32           // of an area: the first unit number that was never used
-	Handed                       bool            // the last owner gave it up in order
-	Seats                        []stock.SeatRow // those that were ever touched; the others are free, at version 0
+	stock.AreaRow
+	Handed bool            // the last owner gave it up in order
+	Seats  []stock.SeatRow // those that were ever touched; the others are free, at version 0
 	// Holds are the live ones, and those of sold seats: a refund gives back what they count against limits.
 	Holds []StoredHold
 }
@@ -68,7 +68,7 @@ func Engines(parts []PartEpoch, stored []StoredSegment, empty func(*StoredSegmen
 		var engine *stock.Segment
 		err := contained(func() (err error) {
 			if engine, err = empty(s); err == nil {
-				err = engine.Load(s.Seats, rearm(s), s.NextUnit)
+				err = engine.Load(s.Seats, rearm(s), s.AreaRow)
 			}
 			return err
 		})

@@ -33,7 +33,8 @@ type segment struct {
 	no      stock.SegmentNo
 	engine  Engine
 	changed bool
-	flying  int // operations applied and not settled
+	allots  bool // the step of a move is under way; a report has to wait, since it would have its number and not show it
+	flying  int  // operations applied and not settled
 }
 
 func newTenure(claim Claim, now time.Duration) *tenure {

@@ -17,3 +17,170 @@ func (a Allocation) Mask() uint64 { return 1 << a }
 
 // In reports whether a mask has the allocation. The mask 0 has Public alone.
 func (a Allocation) In(mask uint64) bool { return max(mask, 1)>>a&1 != 0 }
+
+// lots is how a segment's stock is divided between allocations. A segment in which nothing has moved has none.
+type lots struct {
+	counts []Counts // by allocation; those of Public are not kept, they are the rest
+
+	// Seats only.
+	of     []uint8    // per seat: its allocation
+	in     []uint64   // per block: the mask of the allocations of its seats
+	moving []uint64   // per block: seats that a move under way has taken; nobody gets them
+	seats  [][]uint64 // per allocation and block: its seats
+	blocks [][]uint64 // per allocation: the set of blocks that have it
+}
+
+// divide returns the segment's lots, with room for an allocation.
+func (s *Segment) divide(a Allocation) *lots {
+	if s.lots == nil {
+		s.lots = &lots{of: make([]uint8, len(s.owner)), in: make([]uint64, len(s.free)), moving: make([]uint64, len(s.free))}
+		s.divide(Public)
+		for b := range s.free {
+			s.lots.set(Public, b, s.layout.blocks[b].full)
+		}
+	}
+	l := s.lots
+	for len(l.counts) <= int(a) {
+		l.counts = append(l.counts, Counts{})
+		l.seats = append(l.seats, make([]uint64, len(s.free)))
+		l.blocks = append(l.blocks, make([]uint64, (len(s.free)+63)/64))
+	}
+	return l
+}
+
+// set says which seats of a block an allocation has.
+func (l *lots) set(a Allocation, b int, seats uint64) {
+	l.seats[a][b] = seats
+	l.in[b] &^= a.Mask()
+	l.blocks[a][b>>6] &^= 1 << (b & 63)
+	if seats != 0 {
+		l.in[b] |= a.Mask()
+		l.blocks[a][b>>6] |= 1 << (b & 63)
+	}
+}
+
+// assign gives a free seat to an allocation. The caller updates the index.
+func (s *Segment) assign(index int32, to Allocation) {
+	l, from := s.divide(to), s.allocationOf(index)
+	b, bit := s.layout.bit(index)
+	l.of[index] = uint8(to)
+	l.set(from, b, l.seats[from][b]&^(1<<bit))
+	l.set(to, b, l.seats[to][b]|1<<bit)
+	s.grow(from, -1)
+	s.grow(to, 1)
+}
+
+// grow gives an allocation n more free places, out of the public ones.
+func (s *Segment) grow(a Allocation, n int32) {
+	if a > Public {
+		c := &s.divide(a).counts[a]
+		c.Capacity, c.Free = c.Capacity+n, c.Free+n
+	}
+}
+
+// tally counts seats of a hold that change their state, for their allocations.
+func (s *Segment) tally(seats []heldSeat, from, to State) {
+	if s.lots == nil {
+		return
+	}
+	for _, seat := range seats {
+		if seat.allocation != Public {
+			c := &s.divide(seat.allocation).counts[seat.allocation]
+			c.Count(from, -1)
+			c.Count(to, 1)
+		}
+	}
+}
+
+func (s *Segment) allocationOf(index int32) Allocation {
+	if s.lots == nil {
+		return Public
+	}
+	return Allocation(s.lots.of[index])
+}
+
+// mixed reports whether two buyers who both reach some seats of a block may reach different ones.
+func (s *Segment) mixed(b int) bool {
+	return s.lots != nil && s.lots.in[b]&(s.lots.in[b]-1)|s.lots.moving[b] != 0
+}
+
+// offered is the free seats of a block that the search under way reaches.
+func (s *Segment) offered(b int) uint64 {
+	l := s.lots
+	if l == nil {
+		return s.free[b] & -(s.reach & 1)
+	}
+	var seats uint64
+	for in := l.in[b] & s.reach; in != 0; in &= in - 1 {
+		seats |= l.seats[lowest(in)][b]
+	}
+	return s.free[b] & seats &^ l.moving[b]
+}
+
+// offers reports whether the search under way may take a seat.
+func (s *Segment) offers(index int32) bool {
+	b, bit := s.layout.bit(index)
+	return s.offered(b)>>bit&1 != 0
+}
+
+// reachWord is 64 blocks, those of word i that have seats in reach.
+func (s *Segment) reachWord(i int) (word uint64) {
+	if s.lots == nil {
+		return -(s.reach & 1)
+	}
+	for in := s.reach & (1<<len(s.lots.blocks) - 1); in != 0; in &= in - 1 {
+		word |= s.lots.blocks[lowest(in)][i]
+	}
+	return word
+}
+
+// freeUnits is how many places of an area an allocation can give now.
+func (s *Segment) freeUnits(a Allocation) (n int32) {
+	if a == Public {
+		n = s.freeCount()
+	}
+	if s.lots != nil {
+		for other, c := range s.lots.counts {
+			if a == Public {
+				n -= c.Free
+			} else if a == Allocation(other) {
+				n = c.Free
+			}
+		}
+	}
+	if s.allot != nil && s.allot.Source == a {
+		n -= s.allot.Quantity
+	}
+	return n
+}
+
+// Lot is what a named allocation has of a segment.
+type Lot struct {
+	Allocation Allocation
+	Counts     Counts
+	Run        int32 // the largest party that would sit together
+}
+
+// Lots returns the named allocations that have something, and the allocation of each seat; nothing when all is public.
+func (s *Segment) Lots() (named []Lot, of []uint8) {
+	if s.lots == nil {
+		return nil, nil
+	}
+	for a, c := range s.lots.counts {
+		if c.Capacity > 0 {
+			named = append(named, Lot{Allocation(a), c, s.runIn(Allocation(a))})
+		}
+	}
+	if named == nil {
+		return nil, nil
+	}
+	return named, append(of, s.lots.of...)
+}
+
+func (s *Segment) runIn(a Allocation) int32 {
+	if s.layout == nil {
+		return s.freeUnits(a)
+	}
+	s.reach = a.Mask()
+	return s.largestRun(filter{})
+}

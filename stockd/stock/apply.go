@@ -52,6 +52,9 @@ func (s *Segment) Apply(cmd Command, now int64) Effect {
 	if cmd.Kind == KindGrantOut || cmd.Kind == KindGrantIn {
 		return s.applyGrant(&cmd)
 	}
+	if cmd.Kind == KindAllot {
+		return s.applyAllot(&cmd)
+	}
 	slot, found := s.byID[cmd.Hold]
 	if found && s.at(slot).busy != 0 {
 		return refuse(CodeBusy)
@@ -93,6 +96,7 @@ func (s *Segment) applyHold(cmd *Command, now int64) Effect {
 	}
 	var chosen choice
 	var answer Answer
+	s.reach = max(ask.Allocations, Public.Mask())
 	switch {
 	case s.layout == nil:
 		chosen, answer = s.chooseUnits(ask, now)
@@ -123,11 +127,13 @@ func (s *Segment) applyHold(cmd *Command, now int64) Effect {
 	s.chosen = chosen.seats[:0]
 	s.held += int32(len(h.seats))
 	if s.layout != nil {
-		for _, seat := range h.seats {
+		for i, seat := range h.seats {
 			s.take(slot, seat.index)
+			h.seats[i].allocation = s.allocationOf(seat.index)
 		}
 		s.reindex(h.seats)
 	}
+	s.tally(h.seats, Available, Held)
 	op := s.newOp(cmd, cmd.Kind)
 	if h.leg {
 		op.Quotas = documentsOf(h.quotas) // counted by now; the hold's row learns which seats they stand for
@@ -144,7 +150,7 @@ func (s *Segment) fill(op *Op, h *hold, seats []heldSeat, from, to State) {
 	op.Quantity = int32(len(seats))
 	for _, seat := range seats {
 		op.Moves = append(op.Moves, Move{Seat: NewSeatID(s.no, seat.index), Ver: s.version(seat) + 1,
-			From: from, To: to, Type: seat.typ})
+			From: from, To: to, Type: seat.typ, Allocation: seat.allocation})
 	}
 }
 
@@ -182,7 +188,7 @@ func (s *Segment) applyChange(cmd *Command, slot uint32, h *hold, now int64) Eff
 		return s.applyRefund(cmd, h)
 	case KindUnleg:
 		return s.applyUnleg(cmd, h)
-	case KindHold, KindGrantOut, KindGrantIn, KindNote, KindLeg:
+	case KindHold, KindGrantOut, KindGrantIn, KindNote, KindLeg, KindAllot:
 	}
 	return refuse(CodeInvalid)
 }

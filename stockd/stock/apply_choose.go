@@ -2,6 +2,7 @@ package stock
 
 import (
 	"cmp"
+	"math/bits"
 	"slices"
 )
 
@@ -31,7 +32,7 @@ func validAsk(ask *Ask) bool {
 		ask.Accessible >= 0 && ask.Accessible <= ask.Quantity
 }
 
-// chooseUnits takes the next units of an area.
+// chooseUnits takes the next units of an area. Public places go last: others can have nothing else.
 func (s *Segment) chooseUnits(ask *Ask, now int64) (choice, Answer) {
 	if len(ask.Seats) > 0 {
 		return choice{}, Answer{Code: CodeUnknownSeat}
@@ -43,10 +44,19 @@ func (s *Segment) chooseUnits(ask *Ask, now int64) (choice, Answer) {
 		return choice{}, s.nothingLeft(now)
 	}
 	c := choice{seats: s.chosen[:0]}
-	for i := range ask.Quantity {
-		c.seats = append(c.seats, heldSeat{index: s.nextUnit, typ: typeOf(ask, int(i)), ticket: int16(i)})
-		s.nextUnit++
+	for rest := s.reach; rest != 0; {
+		a := Allocation(bits.Len64(rest) - 1)
+		rest &^= a.Mask()
+		for range min(ask.Quantity-int32(len(c.seats)), s.freeUnits(a)) {
+			i := len(c.seats)
+			c.seats = append(c.seats, heldSeat{index: s.nextUnit + int32(i), typ: typeOf(ask, i), ticket: int16(i),
+				allocation: a})
+		}
 	}
+	if len(c.seats) < int(ask.Quantity) {
+		return choice{}, s.nothingLeft(now)
+	}
+	s.nextUnit += ask.Quantity
 	return c, Answer{}
 }
 
@@ -128,7 +138,7 @@ func (s *Segment) chooseNamed(ask *Ask) (choice, Answer) {
 			return choice{}, Answer{Code: CodeInvalid}
 		}
 		seats = append(seats, heldSeat{index: i, typ: a.Type, ticket: int16(ticket)})
-		if s.owner[i] != 0 {
+		if !s.offers(i) {
 			conflicts = append(conflicts, a.Seat)
 		}
 	}

@@ -37,6 +37,9 @@ func (s *Segment) Check() error {
 	if held != s.held || paying != s.paying || sold != s.sold || s.freeCount() < 0 {
 		return fmt.Errorf("%w: counts %+v, holds have %d held, %d paying, %d sold", ErrBroken, s.Counts(), held, paying, sold)
 	}
+	if err := s.checkLots(); err != nil {
+		return err
+	}
 	if s.layout == nil {
 		return errors.Join(s.checkGrants(), s.checkLists())
 	}
@@ -57,6 +60,30 @@ func (s *Segment) Check() error {
 		return err
 	}
 	return s.checkLists()
+}
+
+// checkLots compares the counts of named allocations with the holds. None of them has given more than it has.
+func (s *Segment) checkLots() error {
+	var kept, found [AllocationsMax]Counts
+	if s.lots != nil {
+		copy(kept[:], s.lots.counts)
+	}
+	for _, slot := range s.byID {
+		for _, seat := range s.at(slot).seats {
+			found[seat.allocation].Count(s.at(slot).state, 1)
+		}
+	}
+	for a := Public + 1; a < AllocationsMax; a++ {
+		c := found[a]
+		c.Capacity, c.Free = kept[a].Capacity, kept[a].Capacity-c.Held-c.Paying-c.Sold
+		if c != kept[a] || c.Free < 0 {
+			return fmt.Errorf("%w: allocation %d counts %+v, its holds make %+v", ErrBroken, a, kept[a], c)
+		}
+	}
+	if s.layout == nil && s.freeUnits(Public) < 0 {
+		return fmt.Errorf("%w: %d public places are free", ErrBroken, s.freeUnits(Public))
+	}
+	return nil
 }
 
 func (s *Segment) checkHold(slot uint32, h *hold) error {

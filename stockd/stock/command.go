@@ -22,6 +22,7 @@ const (
 	KindNote                     // a final "no", or a replay: moves no seat, takes a sequence number
 	KindLeg                      // available → held, for a hold over several segments that is being tried
 	KindUnleg                    // held or paying → available, because that hold was dropped or has ended
+	KindAllot                    // free stock changes its allocation, or an area its capacity; Hold names the move
 )
 
 // Command is one request to one segment. It says what is wanted; the segment decides which seats.
@@ -57,6 +58,8 @@ type Command struct {
 	Free bool `json:"free,omitempty"`
 	// NewOrder is what KindOrder inserts, opaque to the engine: it is carried to the ledger with the operation.
 	NewOrder *NewOrder `json:"new_order,omitempty"`
+	// Allot is what KindAllot moves.
+	Allot *Allot `json:"allot,omitempty"`
 }
 
 // Request identifies one client request for idempotency. Scope is a hash of the tid or API key, Key of the

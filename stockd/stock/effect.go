@@ -57,14 +57,17 @@ type Op struct {
 	NewOrder   *NewOrder
 	// Refused is the final refusal that a KindNote records, so that its replay answers the same.
 	Refused Code
+	// Source and Target are the allocations of a KindAllot. Seats have their source in Moves.
+	Source, Target Allocation
 }
 
 // Move is one seat of an operation. Ver is the seat's version after the move.
 type Move struct {
-	Seat     SeatID
-	Ver      int32
-	From, To State
-	Type     int16 // ticket type
+	Seat       SeatID
+	Ver        int32
+	From, To   State
+	Type       int16      // ticket type
+	Allocation Allocation // before the move
 }
 
 // Outcome is what the ledger said of one operation. The values are the ledger's.
@@ -132,7 +135,7 @@ type Answer struct {
 	// Moving says, for CodeAllHeld, that a grant is under way at this segment: places of the area are counted nowhere just
 	// now.
 	Moving bool `json:"moving,omitempty"`
-	// Granted is the capacity that a grant has moved.
+	// Granted is the capacity that a grant, or the step of a move, has moved.
 	Granted int32 `json:"granted,omitempty"`
 	// Limit, Used and Dimension tell a CodeLimitReached. Used is -1 when it is not known.
 	Limit     int32     `json:"limit,omitempty"`
@@ -167,4 +170,18 @@ type HeldSeat struct {
 // Counts are a segment's totals. Free + Held + Paying + Sold = Capacity, always.
 type Counts struct {
 	Capacity, Free, Held, Paying, Sold int32
+	// Counts of some allocations say what they leave out: Apart places of named ones, or with Named the public one.
+	Apart int32 `json:"-"`
+	Named bool  `json:"-"`
+}
+
+// Count adds n to the total of a state.
+func (c *Counts) Count(state State, n int32) {
+	*[...]*int32{&c.Free, &c.Held, &c.Paying, &c.Sold}[state] += n
+}
+
+// Add adds the totals of o, or with the sign -1 takes them off.
+func (c *Counts) Add(o Counts, sign int32) {
+	c.Capacity, c.Free = c.Capacity+sign*o.Capacity, c.Free+sign*o.Free
+	c.Held, c.Paying, c.Sold = c.Held+sign*o.Held, c.Paying+sign*o.Paying, c.Sold+sign*o.Sold
 }

@@ -6,7 +6,8 @@ import "math"
 const indexedRun = 8
 
 // index answers at once which blocks still have a run of k ordinary seats, which have one that leaves no single, and
-// how far the nearest of these is. It ignores accessible and companion seats.
+// how far the nearest of these is. It ignores accessible and companion seats. What is a single in a mixed block
+// depends on the buyer, so there each run counts as one that leaves none, and the search looks closer.
 type index struct {
 	has, legal [indexedRun + 1][]uint64 // per length, a bit per block; length 0 is not used
 	// bound is, per length and block, the distance of the nearest run that leaves no single, infinite when there is none;
@@ -34,14 +35,17 @@ func (s *Segment) updateIndex(x *index, b int) {
 	free := s.free[b] &^ s.layout.blocks[b].special
 	x.bound[0][b] = s.nearestStart(b, 1, free).cost
 	word, bit := b>>6, uint64(1)<<(b&63)
-	starts := free
+	starts, around := free, free
+	if s.mixed(b) {
+		around = 0
+	}
 	for k := 1; k <= indexedRun; k++ {
 		if starts &= free >> (k - 1); starts != 0 {
 			x.has[k][word] |= bit
 		} else {
 			x.has[k][word] &^= bit
 		}
-		if legal := legalOf(starts, free, k); legal != 0 {
+		if legal := legalOf(starts, around, k); legal != 0 {
 			x.legal[k][word] |= bit
 			x.bound[k][b] = s.nearestStart(b, k, legal).cost
 		} else {

@@ -11,11 +11,14 @@ import (
 // routine.
 var ErrRows = errors.New("rows of the ledger contradict each other")
 
-// Load replaces the state by what the ledger has, for a segment that has just been claimed. nextUnit is the next unit
-// of an area. After an error the segment must not be used.
-func (s *Segment) Load(rows []SeatRow, holds []HoldRow, nextUnit int32) error {
+// Load replaces the state by what the ledger has, for a segment that has just been claimed. After an error the
+// segment must not be used.
+func (s *Segment) Load(rows []SeatRow, holds []HoldRow, area AreaRow) error {
 	s.reset()
-	s.nextUnit = max(nextUnit, 1)
+	s.nextUnit, s.added = max(area.NextUnit, 1), area.Added
+	for a, n := range area.Places {
+		s.grow(a, n)
+	}
 	want := make(map[uuid.UUID]int32, len(holds))
 	for i := range holds {
 		if err := s.loadHold(&holds[i]); err != nil {
@@ -51,6 +54,9 @@ func (s *Segment) Load(rows []SeatRow, holds []HoldRow, nextUnit int32) error {
 		sortSeats(h.seats)
 		s.loadLists(slot, h)
 	}
+	if s.lots != nil {
+		s.reindexAll()
+	}
 	return s.Check()
 }
 
@@ -73,8 +79,14 @@ func (s *Segment) loadSeat(row *SeatRow) error {
 	if row.Ver < 0 || row.State < Available || row.State > Sold {
 		return fmt.Errorf("%w: seat %d has version %d and state %d", ErrRows, row.Seat, row.Ver, row.State)
 	}
+	if row.Allocation < Public || row.Allocation >= AllocationsMax {
+		return fmt.Errorf("%w: seat %d has allocation %d", ErrRows, row.Seat, row.Allocation)
+	}
 	if s.layout != nil {
 		s.ver[index] = row.Ver
+		if row.Allocation != Public {
+			s.assign(index, row.Allocation)
+		}
 	} else {
 		s.nextUnit = max(s.nextUnit, index+1)
 	}
@@ -106,7 +118,8 @@ func (s *Segment) loadSeat(row *SeatRow) error {
 		return fmt.Errorf("%w: the seats of hold %v differ in state, generation, order or attempt (seat %d)",
 			ErrRows, row.Hold, row.Seat)
 	}
-	h.seats = append(h.seats, heldSeat{index: index, ver: row.Ver, typ: row.Type})
+	h.seats = append(h.seats, heldSeat{index: index, ver: row.Ver, typ: row.Type, allocation: row.Allocation})
+	s.tally(h.seats[len(h.seats)-1:], Available, row.State)
 	s.count(row.State, 1)
 	if s.layout != nil {
 		s.take(slot, index)

@@ -12,6 +12,14 @@ type SeatRow struct {
 	Order      uuid.UUID
 	Attempt    int32
 	Type       int16
+	Allocation Allocation
+}
+
+// AreaRow is what the ledger has of a segment of an area, beside its units.
+type AreaRow struct {
+	NextUnit int32                // the first unit number that was never used
+	Added    int32                // by how much the area's capacity was changed
+	Places   map[Allocation]int32 // the capacities of named allocations
 }
 
 // HoldRow is a hold as the ledger has it. Deadline is what the loading node allows it from now on (Unix ms of its

@@ -40,9 +40,9 @@ func (s *Segment) open(b int, f filter) uint64 {
 func (s *Segment) around(b int, f filter) uint64 {
 	blk := &s.layout.blocks[b]
 	if f.companions {
-		return s.free[b] &^ blk.accessible
+		return s.offered(b) &^ blk.accessible
 	}
-	return s.free[b] &^ blk.special
+	return s.offered(b) &^ blk.special
 }
 
 // word is 64 blocks that may have what is looked for.
@@ -54,7 +54,10 @@ func (s *Segment) word(set []uint64, i int, f filter) uint64 {
 			w = 1<<rest - 1
 		}
 	}
-	if f.cats != 0 {
+	if w == 0 {
+		return 0
+	}
+	if w &= s.reachWord(i); f.cats != 0 {
 		w &= s.layout.categoryWord(i, f.cats)
 	}
 	return w
@@ -123,7 +126,7 @@ func (s *Segment) bestRun(k int, legal bool, f filter) (run, bool) {
 			b := i<<6 | bits.TrailingZeros64(w)
 			switch {
 			case bound[b] >= best.cost && !f.companions:
-			case exact:
+			case exact && !s.mixed(b):
 				best, found = run{block: b, cost: bound[b]}, true
 			default:
 				if r := s.nearestStart(b, k, s.starts(b, k, legal, f)); r.cost < best.cost {

@@ -49,7 +49,7 @@ func (s *Segment) freeAccessible(cats uint64) []int32 {
 	var free []int32
 	for _, b := range s.layout.accessible {
 		blk := &s.layout.blocks[b]
-		for w := s.free[b] & blk.accessible; w != 0; w &= w - 1 {
+		for w := s.offered(int(b)) & blk.accessible; w != 0; w &= w - 1 {
 			i := blk.first + int32(lowest(w))
 			if cats == 0 || cats>>s.layout.cat[i]&1 != 0 {
 				free = append(free, i)
@@ -72,7 +72,7 @@ func (s *Segment) pickAroundAnchor(anchor int32, accessible []int32, k int, ask 
 	s.picked = append(s.picked[:0], places[:ask.Accessible]...)
 	for _, seat := range places[:ask.Accessible] {
 		for _, link := range s.layout.companionsOf(seat) {
-			if len(s.picked) < k && s.owner[link.companion] == 0 && !slices.Contains(s.picked, link.companion) {
+			if len(s.picked) < k && s.offers(link.companion) && !slices.Contains(s.picked, link.companion) {
 				s.picked = append(s.picked, link.companion)
 			}
 		}

@@ -86,13 +86,13 @@ func closestBit(w uint64, at int) int {
 func (s *Segment) replaceEach(wanted []SeatAsk) int8 {
 	s.picked = s.picked[:0]
 	for _, w := range wanted {
-		if s.owner[w.Seat.Index()] == 0 {
+		if s.offers(w.Seat.Index()) {
 			s.picked = append(s.picked, w.Seat.Index())
 		}
 	}
 	for _, w := range wanted {
 		index := w.Seat.Index()
-		if s.owner[index] == 0 {
+		if s.offers(index) {
 			continue
 		}
 		like := s.nearestLike(index)
@@ -115,7 +115,7 @@ func (s *Segment) nearestLike(index int32) int32 {
 	cat, accessible := s.layout.cat[index], s.layout.blocks[home].accessible>>bit&1
 	for b := range s.free {
 		blk := &s.layout.blocks[b]
-		for w := s.free[b]; w != 0; w &= w - 1 {
+		for w := s.offered(b); w != 0; w &= w - 1 {
 			at := lowest(w)
 			i := blk.first + int32(at)
 			if s.layout.cat[i] != cat || blk.accessible>>at&1 != accessible || slices.Contains(s.picked, i) {

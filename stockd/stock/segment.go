@@ -23,6 +23,10 @@ type Segment struct {
 	paying   int32
 	sold     int32
 
+	lots  *lots  // nil: everything is public
+	allot *Op    // the step of a move that is under way
+	reach uint64 // the mask of the allocations that the search under way may take from
+
 	// Seats only.
 	free  []uint64 // per block
 	owner []uint32 // per seat: the hold's place in the slab, 0 when free
@@ -31,6 +35,7 @@ type Segment struct {
 
 	// Areas only: the next unit. Units are never used twice; those of a refused hold are left out.
 	nextUnit int32
+	added    int32 // by how much the area's capacity was changed
 	// the segment where the last places of the area are sold; no itself when the area has one segment
 	home   SegmentNo
 	grants map[uuid.UUID]transfer // under way
@@ -73,10 +78,11 @@ type hold struct {
 // heldSeat is a seat or unit of a hold. ver is used for units; the versions of seats are in Segment.ver. ticket says
 // for which of the tickets that were asked for it was chosen; nobody needs it once the hold is made.
 type heldSeat struct {
-	index  int32
-	ver    int32
-	typ    int16
-	ticket int16
+	index      int32
+	ver        int32
+	typ        int16
+	ticket     int16
+	allocation Allocation
 }
 
 // NewSegment makes a segment of seats, all available. A layout is shared and never changed.
@@ -103,6 +109,7 @@ func (s *Segment) reset() {
 	s.held, s.paying, s.sold, s.nextUnit, s.generation = 0, 0, 0, 1, 0
 	s.slab, s.places, s.freeHold, s.byID = nil, 1, 0, map[uuid.UUID]uint32{}
 	s.timers, s.overdue, s.pins, s.legs, s.grants = nil, 0, 0, 0, nil
+	s.lots, s.allot, s.reach = nil, nil, Public.Mask()
 	if s.layout == nil {
 		return
 	}
@@ -170,14 +177,9 @@ func (s *Segment) States(to []State) []State {
 	return to
 }
 
-// LargestRun is the largest party that would sit together now, without accessible and companion seats; for an area,
-// what is free.
-func (s *Segment) LargestRun() int32 {
-	if s.layout == nil {
-		return s.freeCount()
-	}
-	return s.largestRun(filter{})
-}
+// LargestRun is the largest party that would sit together on public seats now, without accessible and companion seats;
+// for an area, what is free.
+func (s *Segment) LargestRun() int32 { return s.runIn(Public) }
 
 // Pins returns the holds pinned at or before olderThan (Unix ms), oldest first. After Load all pins are old.
 func (s *Segment) Pins(olderThan int64) []Pin {

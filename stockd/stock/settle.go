@@ -14,6 +14,9 @@ func (s *Segment) Settle(op *Op, outcome Outcome, now int64) Answer {
 	if op.Kind == KindGrantOut || op.Kind == KindGrantIn {
 		return s.settleGrant(op, outcome)
 	}
+	if op.Kind == KindAllot {
+		return s.settleAllot(op, outcome)
+	}
 	slot, found := s.byID[op.Hold]
 	if op.Kind == KindNote {
 		return s.settleNote(op, outcome, slot, found, now)
@@ -66,7 +69,7 @@ func (s *Segment) Settle(op *Op, outcome Outcome, now int64) Answer {
 		s.unlink(slot, h)
 	case KindRelease, KindExpire, KindRefund, KindUnleg:
 		return s.freeSeats(slot, h, op)
-	case KindGrantOut, KindGrantIn, KindNote:
+	case KindGrantOut, KindGrantIn, KindNote, KindAllot:
 	}
 	answer.Hold = s.view(h)
 	return answer
@@ -94,6 +97,7 @@ func (s *Segment) move(h *hold, to State) {
 	n := int32(len(h.seats))
 	s.count(h.state, -n)
 	s.count(to, n)
+	s.tally(h.seats, h.state, to)
 	h.state = to
 }
 
@@ -102,7 +106,7 @@ func (s *Segment) move(h *hold, to State) {
 func (s *Segment) freeSeats(slot uint32, h *hold, op *Op) Answer {
 	s.count(h.state, -int32(len(op.Moves)))
 	if len(op.Moves) == len(h.seats) {
-		s.giveAll(h.seats)
+		s.giveAll(h.seats, h.state)
 		s.dropHold(slot)
 		return Answer{Code: CodeOK}
 	}
@@ -114,13 +118,14 @@ func (s *Segment) freeSeats(slot uint32, h *hold, op *Op) Answer {
 			kept = append(kept, seat)
 		}
 	}
-	s.giveAll(freed)
+	s.giveAll(freed, h.state)
 	h.seats = kept
 	return Answer{Code: CodeOK, Hold: s.view(h)}
 }
 
 // giveAll makes seats available.
-func (s *Segment) giveAll(seats []heldSeat) {
+func (s *Segment) giveAll(seats []heldSeat, from State) {
+	s.tally(seats, from, Available)
 	if s.layout == nil {
 		return
 	}
@@ -143,7 +148,7 @@ func (s *Segment) undo(op *Op, outcome Outcome, slot uint32, h *hold, now int64)
 		return answer
 	}
 	s.held -= int32(len(h.seats))
-	s.giveAll(h.seats)
+	s.giveAll(h.seats, Held)
 	s.dropHold(slot)
 	return answer
 }

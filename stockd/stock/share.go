@@ -12,8 +12,8 @@ type transfer struct {
 	n    int32
 }
 
-// applyGrant moves capacity to another segment of the area, or takes what another has given. What is given away is gone
-// at once, so that nobody is promised it; what is taken counts once the ledger has it.
+// applyGrant moves public capacity to another segment of the area, or takes what another has given. What is given away
+// is gone at once, so that nobody is promised it; what is taken counts once the ledger has it.
 func (s *Segment) applyGrant(cmd *Command) Effect {
 	if s.layout != nil || cmd.Other <= 0 || cmd.Other == s.no || cmd.Ask.Quantity < 0 {
 		return refuse(CodeInvalid)
@@ -24,9 +24,9 @@ func (s *Segment) applyGrant(cmd *Command) Effect {
 	n := cmd.Ask.Quantity
 	if cmd.Kind == KindGrantOut {
 		if n == 0 {
-			n = s.freeCount() / 2
+			n = s.freeUnits(Public) / 2
 		}
-		n = min(n, s.freeCount())
+		n = min(n, s.freeUnits(Public))
 		if n == 0 {
 			return Effect{Answer: Answer{Code: CodeAllHeld, Moving: len(s.grants) > 0}}
 		}

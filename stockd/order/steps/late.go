@@ -69,6 +69,11 @@ func (s Steps) Late(ctx context.Context, id uuid.UUID) error {
 		err = s.latePin(ctx, &o, l)
 	}
 	if errors.Is(err, errNoSeats) && l.State == LateIsLooking {
+		var named int64
+		if named, err = s.LateAllocations(ctx, o.ID); err != nil {
+			return err
+		}
+		had.allocations = uint64(named) | stock.Public.Mask()
 		if err = s.lateSame(ctx, &o, l, &had); errors.Is(err, errNoSeats) {
 			err = s.lateOther(ctx, &o, &had)
 		}
@@ -133,7 +138,7 @@ func (s Steps) latePin(ctx context.Context, o *Order, l *LatePayment) error {
 func (s Steps) lateSame(ctx context.Context, o *Order, l *LatePayment, had *Hold) (err error) {
 	var hold uuid.UUID
 	if segments := o.Segments(); len(segments) == 1 {
-		ask := stock.Ask{Seats: asksFor(o.Lines)}
+		ask := stock.Ask{Seats: asksFor(o.Lines), Allocations: had.allocations}
 		hold, _, err = s.lateHold(ctx, o, segments[0], "same", ask, limitsOf(had, o.Lines), s.LateHold)
 	} else {
 		hold, err = s.lateWide(ctx, o, segments, had)
@@ -229,7 +234,7 @@ func (s Steps) lateWide(ctx context.Context, o *Order, segments []stock.SegmentN
 	for _, no := range segments {
 		lines := slices.DeleteFunc(slices.Clone(o.Lines), func(l Line) bool { return l.Seat.Segment() != no })
 		legs = append(legs, stock.Command{Kind: stock.KindLeg, Event: o.Event, Segment: no, Hold: id,
-			Ask: stock.Ask{Seats: asksFor(lines)}, Quotas: limitsOf(had, lines)})
+			Ask: stock.Ask{Seats: asksFor(lines), Allocations: had.allocations}, Quotas: limitsOf(had, lines)})
 	}
 	answer, err := s.HoldWide(ctx, wide, legs, s.LateHold)
 	if err == nil && answer.Code == stock.CodeReplay {
@@ -248,7 +253,7 @@ func (s Steps) lateOther(ctx context.Context, o *Order, had *Hold) error {
 	if len(categories) == 0 {
 		return errNoSeats
 	}
-	ask := stock.Ask{Quantity: int32(len(o.Lines))}
+	ask := stock.Ask{Quantity: int32(len(o.Lines)), Allocations: had.allocations}
 	for _, c := range categories {
 		ask.Categories |= 1 << c
 	}

@@ -16,6 +16,8 @@ type Hold struct {
 	Held   bool          // its seats are held or pinned; else they are free again, or sold
 	Sold   int           // how many of its seats are sold
 	Quotas []stock.Quota // the limits that it counts against; a document names its seat
+
+	allocations uint64 // the mask of those that a late payment may take seats from
 }
 
 // Deed is something that was done: for metrics, and to wake the workers that go on with it.
@@ -107,6 +109,8 @@ type Ledger interface {
 	// LatePayment is the late payment of an order's attempt; nil when the attempt has none.
 	LatePayment(ctx context.Context, order uuid.UUID) (*LatePayment, error)
 	LateCategories(ctx context.Context, order uuid.UUID) ([]int16, error)
+	// LateAllocations is the mask of the named allocations that the order's seats were in, and still are.
+	LateAllocations(ctx context.Context, order uuid.UUID) (int64, error)
 	LateAdopt(ctx context.Context, order uuid.UUID, attempt int32, hold uuid.UUID, seats []stock.SeatID,
 		now time.Time) (bool, error)
 	LateOffer(ctx context.Context, order uuid.UUID, attempt int32, hold uuid.UUID, seats []stock.SeatID,

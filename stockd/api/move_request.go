@@ -1,0 +1,276 @@
+package api
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"ticketrush/ledger"
+	"ticketrush/stockd/node"
+	"ticketrush/stockd/owner"
+	"ticketrush/stockd/stock"
+)
+
+// moveBody is the body of POST moves.
+type moveBody struct {
+	To         string     `json:"to"`
+	From       *string    `json:"from,omitempty"`
+	Seats      []text     `json:"seats,omitempty"`
+	Rows       []text     `json:"rows,omitempty"`
+	Sections   []text     `json:"sections,omitempty"`
+	Categories []text     `json:"categories,omitempty"`
+	Area       *text      `json:"area,omitempty"`
+	Quantity   *int32     `json:"quantity,omitempty"`
+	At         *time.Time `json:"at,omitempty"`
+	Reason     text       `json:"reason,omitempty"`
+}
+
+// selection is a move as it was requested, in the engine's terms.
+type selection struct {
+	to         node.Allocation
+	from       uint64 // mask
+	fromName   string // "": any
+	quantity   int32  // 0: all
+	categories uint64 // mask; without those that have no price
+	whole      bool   // no place is named: the event is meant
+	seats      map[stock.SeatID]bool
+	// rows and sections say of each name whether the event has it, once steps has looked.
+	rows, sections map[string]bool
+}
+
+// resolve turns the body into the steps of a move, or says everything that is wrong with it.
+func (b *moveBody) resolve(ev *event, now time.Time) (*selection, []owner.MoveStep, error) {
+	f := reasonFaults(b.Reason)
+	sel := &selection{quantity: valueOr(b.Quantity, 0)}
+	if b.Quantity != nil && sel.quantity < 1 {
+		f.add("/quantity", "At least 1. Leave it out to move all that is free.")
+	}
+	switch {
+	case b.At == nil:
+	case b.At.Before(now):
+		f.add("/at", "%s has passed. Name a later time, or leave it out to move now.", ev.clock(*b.At))
+	case ev.node().Over(*b.At):
+		f.add("/at", "The event is over at %s. Name an earlier time.", ev.clock(*b.At))
+	}
+	b.resolvePlaces(ev, sel, &f)
+	b.resolveAllocations(ev, sel, &f)
+	steps := sel.steps(ev)
+	unknown := func(pointer string, names []text, known map[string]bool, say string) {
+		for i, name := range names {
+			if !known[name.String()] {
+				f.add(pointer+strconv.Itoa(i), say, name)
+			}
+		}
+	}
+	unknown("/rows/", b.Rows, sel.rows, "There is no row %q. Write section and row as a seat's label begins.")
+	unknown("/sections/", b.Sections, sel.sections, "There is no section %q.")
+	switch {
+	case len(f) > 0:
+	case len(steps) == 0:
+		f.add("", "No place with a price is among these.")
+	case sel.fromName == "" && (sel.whole || ev.segment(steps[len(steps)-1].Segment).Area):
+		f.add("/from", "Say which allocation the places come from.")
+	case sel.whole && b.From == nil && b.Categories == nil && b.Quantity == nil:
+		f.add("", "Say what is to move: seats, rows, sections, categories, an area or a quantity; from alone moves all.")
+	}
+	if len(f) > 0 {
+		return nil, nil, invalid(f...)
+	}
+	return sel, steps, nil
+}
+
+func (b *moveBody) resolveAllocations(ev *event, sel *selection, f *faults) {
+	var found bool
+	if sel.to, found = ev.allocation(b.To); !found {
+		f.add("/to", "%s Make it first.", ev.noAllocation(b.To))
+	}
+	onlySeats := !sel.whole && len(sel.rows)+len(sel.sections) == 0
+	if b.From == nil && (onlySeats || sel.to.No == stock.Public) {
+		sel.from = ^sel.to.No.Mask()
+		return
+	}
+	from, known := ev.allocation(valueOr(b.From, "public"))
+	if !known {
+		f.add("/from", "%s", ev.noAllocation(*b.From))
+	} else if found && from.No == sel.to.No {
+		f.add("/from", "It is the same allocation as to.")
+	}
+	sel.from, sel.fromName = from.No.Mask(), from.Name
+}
+
+func (b *moveBody) resolvePlaces(ev *event, sel *selection, f *faults) {
+	sel.whole = b.Seats == nil && b.Rows == nil && b.Sections == nil && b.Area == nil // an empty list means no place
+	sel.seats, sel.rows, sel.sections = map[stock.SeatID]bool{}, map[string]bool{}, map[string]bool{}
+	for i, label := range b.Seats {
+		id, ok := ev.node().SeatByLabel(string(label))
+		if !ok {
+			f.add("/seats/"+strconv.Itoa(i), "There is no seat %q.", label)
+		} else if !ev.sells(ev.node().Category(id)) {
+			f.add("/seats/"+strconv.Itoa(i), "Seat %s is not on sale: its category has no price.", label)
+		}
+		sel.seats[id] = true
+	}
+	for _, name := range b.Rows {
+		sel.rows[name.String()] = false
+	}
+	for _, name := range b.Sections {
+		sel.sections[name.String()] = false
+	}
+	if b.Area != nil {
+		if sel.sections[b.Area.String()] = false; ev.find(b.Area.String(), true) == nil {
+			f.add("/area", "There is no area %q.", *b.Area)
+		}
+	}
+	for i, name := range b.Categories {
+		if indexText(ev.Categories, string(name)) < 0 {
+			f.add("/categories/"+strconv.Itoa(i), "There is no category %q; there are %q.", name, ev.Categories)
+		}
+	}
+	wanted := composed(b.Categories)
+	for i, name := range ev.Categories {
+		if ev.sells(int16(i)) && (b.Categories == nil || indexText(wanted, name) >= 0) {
+			sel.categories |= 1 << i
+		}
+	}
+}
+
+// seen reports whether a name is one of some, and notes that the event has it.
+func seen(names map[string]bool, name string) bool {
+	name = text(name).String()
+	_, ok := names[name]
+	if ok {
+		names[name] = true
+	}
+	return ok
+}
+
+// steps are the segments that have something of the selection: the best first, and areas last.
+func (sel *selection) steps(ev *event) []owner.MoveStep {
+	var seated, areas []owner.MoveStep
+	best := func(a, b *node.Segment) int { return cmp.Compare(b.Score, a.Score) }
+	for _, seg := range slices.SortedStableFunc(ev.segments(), best) {
+		step := owner.MoveStep{Segment: seg.No, Shares: seg.Shares, Allot: stock.Allot{To: sel.to.No, From: sel.from}}
+		all := seen(sel.sections, seg.Section) || sel.whole
+		for i := range seg.Seats {
+			seat := &seg.Seats[i]
+			inRow := len(sel.rows) > 0 && seen(sel.rows, seat.Label[:seat.NameAt-1])
+			if (all || inRow || sel.seats[seat.ID]) && sel.categories>>seat.Category&1 != 0 {
+				step.Select(int32(i))
+			}
+		}
+		if step.Seats != nil {
+			seated = append(seated, step)
+		} else if seg.Area && all && seg.Categories&sel.categories != 0 {
+			areas = append(areas, step)
+		}
+	}
+	return append(seated, areas...)
+}
+
+// survey is what a selection finds in the stock.
+type survey struct {
+	steps []owner.MoveStep // those that have something free
+	// places that can move, that are held or sold, that are in a third allocation, and that are where they should go
+	free, taken, elsewhere, there int32
+	conflicts                     []stock.SeatID // named seats that cannot move
+}
+
+func (sel *selection) survey(ev *event, steps []owner.MoveStep, all ledger.Stock) (v survey) {
+	counts := all.CountsIn(sel.from)
+	for _, step := range steps {
+		seg, before := ev.segment(step.Segment), v.free
+		if seg.Area {
+			c, _ := ev.node().Area(seg.No, counts)
+			v.free, v.taken = v.free+c.Free, v.taken+c.Capacity-c.Free
+		}
+		for i := range seg.Seats {
+			if !step.Selects(int32(i)) {
+				continue
+			}
+			state, a := all[seg.No].Seat(i)
+			switch {
+			case a == sel.to.No:
+				v.there++
+				continue
+			case !a.In(sel.from):
+				v.elsewhere++
+			case state != stock.Available:
+				v.taken++
+			default:
+				v.free++
+				continue
+			}
+			if sel.seats[seg.Seats[i].ID] {
+				v.conflicts = append(v.conflicts, seg.Seats[i].ID)
+			}
+		}
+		if v.free > before {
+			v.steps = append(v.steps, step)
+		}
+	}
+	return v
+}
+
+// refusal says why the selection cannot move now; nil when it can.
+func (sel *selection) refusal(ev *event, v *survey) *problem {
+	switch {
+	case len(v.conflicts) > 0:
+		labels, why := ev.labels(v.conflicts), "Held or sold"
+		if v.elsewhere > 0 {
+			why = "Held, sold or not in " + sel.fromName
+		}
+		return refuse(kindSeatTaken, fmt.Sprintf("%s: %s. Only free seats move: leave these out.", why, firstOf(labels))).
+			with("conflicts", labels).with("alternatives", []string{})
+	case v.free < max(sel.quantity, 1):
+		return refuse(kindNotEnough, fmt.Sprintf("Free to move: %d. Held or sold: %d. Seats in %s already: %d. Seats in "+
+			"other allocations: %d.", v.free, v.taken, sel.to.Name, v.there, v.elsewhere)).with("free", v.free)
+	}
+	return nil
+}
+
+// warnings say what a move of everything leaves behind.
+func (sel *selection) warnings(v *survey) (list []string) {
+	if sel.quantity == 0 && v.taken > 0 {
+		list = append(list, fmt.Sprintf("Places that are held or sold stay where they are: %d.", v.taken))
+	}
+	if sel.quantity == 0 && v.elsewhere > 0 && !sel.whole {
+		list = append(list, fmt.Sprintf("Seats that are not in %s stay where they are: %d.", sel.fromName, v.elsewhere))
+	}
+	return list
+}
+
+// words say what is to move where.
+func (b *moveBody) words(sel *selection) string {
+	var parts []string
+	for i, names := range [][]text{b.Seats, b.Rows, b.Sections} {
+		if len(names) > 0 {
+			parts = append(parts, []string{"seats ", "rows ", "sections "}[i]+firstOf(composed(names)))
+		}
+	}
+	if b.Area != nil {
+		parts = append(parts, "area "+b.Area.String())
+	}
+	what := cmp.Or(strings.Join(parts, " and "), "all places")
+	if len(b.Categories) > 0 {
+		what += " in categories " + firstOf(composed(b.Categories))
+	}
+	if sel.quantity > 0 {
+		what = fmt.Sprintf("%d of %s", sel.quantity, what)
+	}
+	if sel.fromName != "" {
+		what += " from " + sel.fromName
+	}
+	return what + " to " + sel.to.Name
+}
+
+// firstOf lists the first of some names.
+func firstOf(names []string) string {
+	const most = 10
+	if len(names) <= most {
+		return strings.Join(names, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+}

@@ -1,0 +1,304 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/google/uuid"
+
+	"ticketrush/ledger"
+	"ticketrush/stockd/chart"
+	"ticketrush/stockd/owner"
+	"ticketrush/stockd/stock"
+)
+
+const (
+	movesAtOnce = 500
+	moveWait    = 8 * time.Second // then the answer says that the move is running
+)
+
+// moveRecord is what the ledger keeps of a request for a move.
+type moveRecord struct {
+	Fingerprint uuid.UUID `json:"fingerprint"`
+	What        string    `json:"what"`
+	To          string    `json:"to,omitempty"`
+	Reason      string    `json:"reason,omitempty"`
+	Expected    int32     `json:"expected"` // places; 0: whatever is free
+	Warnings    []string  `json:"warnings,omitempty"`
+}
+
+type moveDoc struct {
+	ID       string   `json:"id"`
+	State    string   `json:"state"`
+	What     string   `json:"what"`
+	To       string   `json:"to,omitempty"`
+	Moved    int32    `json:"moved"`
+	At       string   `json:"at"`
+	Person   string   `json:"person"`
+	Reason   string   `json:"reason,omitempty"`
+	Warnings []string `json:"warnings,omitempty"`
+}
+
+func recordOf(m *ledger.Move) (record moveRecord) {
+	_ = json.Unmarshal(m.Request, &record) // only startMove writes it
+	return record
+}
+
+func newMoveDoc(m *ledger.Move) moveDoc {
+	record := recordOf(m)
+	doc := moveDoc{ID: prefixMove + m.ID.String(), State: m.State, What: record.What, To: record.To, Moved: m.Moved,
+		At: stamp(m.DueAt), Person: m.Person, Reason: record.Reason, Warnings: record.Warnings}
+	if m.State == ledger.MoveDone && m.Moved < record.Expected {
+		doc.Warnings = append(doc.Warnings, fmt.Sprintf("Only %d of %d places have moved: too few were free by then.",
+			m.Moved, record.Expected))
+	}
+	return doc
+}
+
+// newMove is a move that has passed its checks.
+type newMove struct {
+	owner.Move
+	moveRecord
+	at   *time.Time // nil: now
+	free int32      // what would move now
+}
+
+func (s *server) postMove(w http.ResponseWriter, r *http.Request) error {
+	var body moveBody
+	ev, key, dry, err := s.stockChange(w, r, &body)
+	if err != nil {
+		return err
+	}
+	req, err := request(r, hashed("scope/move", key.ID[:], ev.ID[:]), "move", ev.ID.String(), body)
+	if err != nil {
+		return err
+	}
+	id := versioned(requestID(req))
+	var m ledger.Move
+	var now []string // warnings about a planned move, which are of this moment only
+	made, err := s.planMove(r.Context(), ev, &body)
+	if err == nil {
+		if made.ID, made.Fingerprint = id, req.Fingerprint; body.At != nil {
+			now, made.Warnings = made.Warnings, nil
+		}
+		m, err = s.startMove(r, ev, key, made, dry)
+	}
+	if err != nil { // a repetition finds its id taken, its seats moved or its time past
+		var lookErr error
+		switch m, lookErr = s.Node.MoveOf(r.Context(), ev.Number, id); {
+		case errors.Is(lookErr, ledger.ErrNotFound):
+			return err
+		case lookErr != nil:
+			return lookErr
+		case recordOf(&m).Fingerprint != req.Fingerprint:
+			return refuse(kindKeyReused, "Use a fresh key for another request.")
+		}
+		replayed(w)
+	}
+	doc := newMoveDoc(&m)
+	doc.Warnings = append(doc.Warnings, now...)
+	return answer(w, http.StatusCreated, doc)
+}
+
+// planMove compares a request with the stock. What refuses a move now only warns of a later one.
+func (s *server) planMove(ctx context.Context, ev *event, body *moveBody) (*newMove, error) {
+	sel, steps, err := body.resolve(ev, s.Now())
+	if err != nil {
+		return nil, err
+	}
+	all, err := s.stockFor(ctx, ev, steps)
+	if err != nil {
+		return nil, err
+	}
+	v := sel.survey(ev, steps, all)
+	m := &newMove{Move: owner.Move{Event: ev.Number, Quantity: sel.quantity, Steps: steps}, at: body.At,
+		free:       min(cmp.Or(sel.quantity, v.free), v.free),
+		moveRecord: moveRecord{What: body.words(sel), To: sel.to.Name, Reason: body.Reason.String(), Expected: sel.quantity}}
+	switch refused := sel.refusal(ev, &v); {
+	case refused != nil && body.At == nil:
+		return nil, refused
+	case refused != nil:
+		m.Warnings = []string{"The move would be refused now. " + refused.detail}
+	case body.At == nil:
+		m.Steps, m.Expected, m.Warnings = v.steps, m.free, sel.warnings(&v)
+	}
+	return m, nil
+}
+
+// stockFor reads the segments of some steps, after the moves that were accepted before.
+func (s *server) stockFor(ctx context.Context, ev *event, steps []owner.MoveStep) (ledger.Stock, error) {
+	if err := s.Node.FinishMoves(ctx, ev.Number); err != nil {
+		return nil, err
+	}
+	var segments []stock.SegmentNo
+	for _, step := range steps {
+		segments = append(append(segments, step.Segment), step.Shares...)
+	}
+	return s.Node.StockOf(ctx, ev.Number, segments, true)
+}
+
+// startMove writes a move down, and carries it out unless it is for later.
+func (s *server) startMove(r *http.Request, ev *event, key Key, made *newMove, dry bool) (m ledger.Move, err error) {
+	ctx := r.Context()
+	old, err := s.Node.NodesWithoutAllocations(ctx)
+	if err != nil {
+		return m, err
+	}
+	if len(old) > 0 {
+		return m, notNow("upgrading", "move", fmt.Sprintf("These nodes run a version that knows no allocations: %s. "+
+			"Upgrade them first.", strings.Join(old, ", ")))
+	}
+	m = ledger.Move{ID: made.ID, State: ledger.MoveRunning, Person: key.Person, DueAt: s.Now()}
+	action, detail := "stock.move", made.What
+	if made.at != nil {
+		m.State, m.DueAt, detail = ledger.MovePlanned, *made.at, detail+" at "+stamp(*made.at)
+	}
+	if made.Steps[0].Resize {
+		action = "area.capacity"
+	}
+	if m.Request, err = json.Marshal(made.moveRecord); err != nil || dry {
+		if m.Moved = made.free; made.at == nil {
+			m.State = ledger.MoveDone
+		}
+		return m, err
+	}
+	sure := r.WithContext(context.WithoutCancel(ctx)) // no move without its entry because the client has gone
+	if err := s.Node.MoveInsert(sure.Context(), m, made.Move); err != nil {
+		return m, err
+	}
+	s.audit(sure, key, action, prefixEvent+ev.ID.String(), withReason(detail, text(made.Reason)))
+	if made.at != nil {
+		return m, nil
+	}
+	within, cancel := context.WithTimeout(ctx, moveWait)
+	defer cancel()
+	if err := s.Node.RunMove(within, m.ID); err != nil {
+		s.Log.Info("a move goes on after its answer", "move", m.ID, "error", err)
+	}
+	return s.Node.MoveOf(ctx, ev.Number, m.ID)
+}
+
+// notNow refuses what the state of a move, or of the cluster, does not allow.
+func notNow(state, wanted, detail string) *problem {
+	return refuse(kindIllegal, detail).with("from", state).with("event", wanted).with("allowed", []string{})
+}
+
+func (s *server) getMoves(w http.ResponseWriter, r *http.Request) error {
+	ev, _, err := s.eventForKey(r, scopeOrganiser)
+	if err != nil {
+		return err
+	}
+	moves, err := s.Node.MovesOf(r.Context(), ev.Number, movesAtOnce)
+	if err != nil {
+		return err
+	}
+	docs := make([]moveDoc, len(moves))
+	for i := range moves {
+		docs[i] = newMoveDoc(&moves[i])
+	}
+	return answer(w, http.StatusOK, map[string]any{"moves": docs})
+}
+
+func (s *server) deleteMove(w http.ResponseWriter, r *http.Request) error {
+	ev, key, err := s.eventForKey(r, scopeOrganiser)
+	if err != nil {
+		return err
+	}
+	dry, err := dryRun(r)
+	if err != nil {
+		return err
+	}
+	reason := text(r.URL.Query().Get("reason"))
+	if reason.letters() > reasonMax || textFault(string(reason), []byte(reason)) != "" {
+		return invalid(fault{"reason", fmt.Sprintf("At most %d characters in UTF-8.", reasonMax)})
+	}
+	id, _ := parseID(r.PathValue("id"), prefixMove)
+	m, err := s.Node.MoveOf(r.Context(), ev.Number, id)
+	if errors.Is(err, ledger.ErrNotFound) {
+		return refuse(kindNotFound, "The event has no such move.")
+	}
+	if err == nil && m.State == ledger.MovePlanned && !dry {
+		var n int64
+		if n, err = s.Node.MoveCancel(r.Context(), id); n > 0 {
+			s.audit(r, key, "stock.move.cancel", prefixEvent+ev.ID.String(), withReason(recordOf(&m).What, reason))
+		} else if err == nil {
+			m, err = s.Node.MoveOf(r.Context(), ev.Number, id)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	if m.State != ledger.MovePlanned && m.State != ledger.MoveCancelled {
+		return notNow(m.State, "cancel", "The move has begun. Move the places back instead.")
+	}
+	m.State = ledger.MoveCancelled
+	return answer(w, http.StatusOK, newMoveDoc(&m))
+}
+
+type capacityBody struct {
+	Capacity *int32 `json:"capacity"`
+	Reason   text   `json:"reason,omitempty"`
+}
+
+func (s *server) putArea(w http.ResponseWriter, r *http.Request) error {
+	var body capacityBody
+	ev, key, dry, err := s.stockChange(w, r, &body)
+	if err != nil {
+		return err
+	}
+	area := ev.find(r.PathValue("area"), true)
+	if area == nil {
+		return refuse(kindNotFound, fmt.Sprintf("The event has no area %q.", r.PathValue("area")))
+	}
+	f, capacity := reasonFaults(body.Reason), valueOr(body.Capacity, -1)
+	if capacity < 0 || capacity > chart.CapacityMax {
+		f.add("/capacity", "0 to %d.", chart.CapacityMax)
+	}
+	if len(f) > 0 {
+		return invalid(f...)
+	}
+	had, _ := ev.size(area)
+	steps := []owner.MoveStep{{Segment: area.No, Shares: area.Shares,
+		Allot: stock.Allot{Resize: true, Added: area.Added + capacity - had}}}
+	if err := s.checkCapacity(r.Context(), ev, steps, capacity); err != nil {
+		return err
+	}
+	change := max(capacity-had, had-capacity)
+	m, err := s.startMove(r, ev, key, &newMove{Move: owner.Move{ID: uuid.New(), Event: ev.Number, Steps: steps},
+		free: change, moveRecord: moveRecord{Reason: body.Reason.String(), Expected: change,
+			What: fmt.Sprintf("capacity of area %s from %d to %d", area.Section, had, capacity)}}, dry)
+	if err == nil && m.State == ledger.MoveDone && m.Moved < change { // buyers may have been faster
+		err = s.checkCapacity(r.Context(), ev, steps, capacity)
+	}
+	if err != nil {
+		return err
+	}
+	return answer(w, http.StatusOK, newMoveDoc(&m))
+}
+
+// checkCapacity refuses a capacity for which too few public places of an area are free.
+func (s *server) checkCapacity(ctx context.Context, ev *event, steps []owner.MoveStep, capacity int32) error {
+	all, err := s.stockFor(ctx, ev, steps)
+	if err != nil {
+		return err
+	}
+	var taken, kept int32
+	for _, state := range all {
+		taken += state.Counts.Capacity - state.Counts.Free
+		kept += state.CountsIn(^stock.Public.Mask()).Free
+	}
+	if capacity >= taken+kept {
+		return nil
+	}
+	detail := fmt.Sprintf("The capacity cannot be below %d. Held or sold: %d.", taken+kept, taken)
+	if kept > 0 {
+		detail += fmt.Sprintf(" Free in other allocations: %d; move these to public first.", kept)
+	}
+	return refuse(kindNotEnough, detail).with("least", taken+kept)
+}

@@ -1,0 +1,94 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/google/uuid"
+
+	"ticketrush/ledger"
+	"ticketrush/stockd/owner"
+	"ticketrush/stockd/stock"
+)
+
+const (
+	movesEvery = 500 * time.Millisecond
+	moveTurn   = 10 * time.Second // for one move, before those of other events are looked at
+	moveShown  = time.Second      // the longest wait for the counts to show a move
+)
+
+// SetAllocation makes an allocation of an event, or changes its access, and tells all nodes.
+func (n *Node) SetAllocation(ctx context.Context, event stock.EventID, name, access string) (*Event, error) {
+	if err := n.db.AllocationSet(ctx, event, name, access); err != nil {
+		return nil, err
+	}
+	return n.published(ctx, event)
+}
+
+// RunMove carries out a move that is due, and returns when this node's counts show it. After an error the event's node
+// finishes the move.
+func (n *Node) RunMove(ctx context.Context, id uuid.UUID) error {
+	m, err := n.db.MoveBegin(ctx, id)
+	if errors.Is(err, ledger.ErrNotFound) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	for err = m.Run(ctx, areas{n}); errors.Is(err, owner.ErrMoveBusy) || errors.Is(err, owner.ErrAreaMoves); {
+		time.Sleep(hopPause)
+		err = m.Run(ctx, areas{n})
+	}
+	if err == nil {
+		err = n.db.MoveEnd(ctx, id)
+	}
+	if err == nil && m.Steps[0].Resize {
+		_, err = n.published(ctx, m.Event)
+	}
+	if err != nil {
+		return err
+	}
+	steps, err := n.db.MoveSteps(ctx, id)
+	ctx, cancel := context.WithTimeout(ctx, moveShown)
+	defer cancel()
+	for _, s := range steps {
+		if s.N > 0 {
+			n.board(m.Event).await(ctx, s.Segment, s.Seq)
+		}
+	}
+	return err
+}
+
+// Moved implements owner.MoveWorld.
+func (n areas) Moved(ctx context.Context, move uuid.UUID) (map[stock.SegmentNo]int32, error) {
+	steps, err := n.db.MoveSteps(ctx, move)
+	moved := make(map[stock.SegmentNo]int32, len(steps))
+	for _, s := range steps {
+		moved[s.Segment] = s.N
+	}
+	return moved, err
+}
+
+// runDueMoves carries out the moves that are due or were left, of the events whose counts this node gathers. Those of
+// one event go in order: a later one may need what an earlier one brings.
+func (n *Node) runDueMoves() {
+	ctx, cancel := context.WithTimeout(n.ctx, n.cfg.QueueWait)
+	defer cancel()
+	due, err := n.db.MovesDue(ctx)
+	if err != nil {
+		n.log.Debug("the moves that are due could not be read", "error", err)
+	}
+	waits := map[stock.EventID]bool{}
+	for _, m := range due {
+		if _, self := n.EventNode(m.Event); !self || waits[m.Event] {
+			continue
+		}
+		ctx, cancel := context.WithTimeout(n.ctx, moveTurn)
+		if err := n.RunMove(ctx, m.ID); err != nil && n.ctx.Err() == nil {
+			waits[m.Event] = true
+			n.log.Warn("a move is not finished: it is tried again", "move", m.ID, "event", m.Event, "error", err)
+		}
+		cancel()
+	}
+}
