@@ -282,3 +282,62 @@ SELECT p.id, p.currency, p.amount, coalesce(d.amount, 0)::bigint AS till, (p.cap
    AND (sqlc.arg(event)::int = 0
        OR sqlc.arg(event)::int = (SELECT o.event FROM ledger.orders o WHERE o.id = p.order_id))
  ORDER BY p.id LIMIT sqlc.arg(count);
+
+-- name: ReconcileMovesRows :one
+SELECT count(*) FROM ledger.move_steps x WHERE @event::int = 0 OR x.event = @event;
+
+-- A seat is in the allocation that its last move has taken it to. Only events that have allocations are read.
+-- name: ReconcileSeatAllocations :many
+WITH last AS (
+    SELECT DISTINCT ON (m.event, m.seat) m.event, m.seat, x.target
+      FROM ledger.move_steps x JOIN ledger.seat_movements m ON m.part = x.part AND m.seq = x.seq AND m.hold = x.move
+           AND m.event = x.event
+     WHERE @event::int = 0 OR x.event = @event ORDER BY m.event, m.seat, m.seat_ver DESC)
+SELECT s.event, s.seat, s.allocation, coalesce(l.target, 0)::smallint AS due
+  FROM ledger.seats s JOIN ledger.segments g ON g.event = s.event AND g.segment = s.segment AND NOT g.area
+  LEFT JOIN last l ON l.event = s.event AND l.seat = s.seat
+ WHERE s.event = ANY (ARRAY(SELECT DISTINCT a.event FROM ledger.allocations a WHERE @event::int = 0 OR a.event = @event))
+   AND s.allocation <> coalesce(l.target, 0)
+ ORDER BY 1, 2 LIMIT @max_rows;
+
+-- The counters of areas against the steps of moves and the units. Allocation -1 is outside: it has what was added, with
+-- the other sign. Allocation 0 stands for the counter of free places that are not public.
+-- name: ReconcileAreaAllocations :many
+WITH areas AS (
+    SELECT g.event, g.segment, g.added, g.kept FROM ledger.segments g
+     WHERE g.area AND (@event::int = 0 OR g.event = @event)),
+sums AS (
+    SELECT a.event, a.segment, a.allocation::int AS no, a.capacity, a.taken FROM ledger.area_allocations a
+    UNION ALL SELECT g.event, g.segment, -1, -g.added, 0 FROM areas g
+    UNION ALL SELECT g.event, g.segment, 0, g.kept, 0 FROM areas g
+    UNION ALL SELECT a.event, a.segment, 0, a.taken - a.capacity, 0 FROM ledger.area_allocations a
+    UNION ALL SELECT x.event, x.segment, x.target, -x.n, 0 FROM ledger.move_steps x WHERE x.target <> 0
+    UNION ALL SELECT x.event, x.segment, x.source, x.n, 0 FROM ledger.move_steps x WHERE x.source <> 0
+    UNION ALL SELECT s.event, s.segment, s.allocation, 0, -1 FROM ledger.seats s
+               WHERE s.event = ANY (ARRAY(SELECT DISTINCT a.event FROM ledger.allocations a
+                                           WHERE @event::int = 0 OR a.event = @event))
+                 AND s.allocation > 0 AND s.state <> ledger.seat_state('available'))
+SELECT g.event, g.segment, u.no, sum(u.capacity)::bigint AS capacity, sum(u.taken)::bigint AS taken
+  FROM sums u JOIN areas g ON g.event = u.event AND g.segment = u.segment
+ GROUP BY g.event, g.segment, u.no HAVING sum(u.capacity) <> 0 OR sum(u.taken) <> 0
+ ORDER BY 1, 2, 3 LIMIT @max_rows;
+
+-- Each step was asked for, has its batch and its movements, and a move that is done lacks none.
+-- name: ReconcileMoves :many
+WITH taken AS (
+    SELECT x.move, count(*) AS steps, sum(x.n) AS moved, count(*) FILTER (WHERE g.part <> x.part
+               OR greatest(x.target, 0) <> m.target
+               OR NOT EXISTS (SELECT 1 FROM ledger.flush_batches b WHERE b.part = x.part AND b.seq = x.seq)
+               OR NOT g.area AND x.n <> (SELECT count(*) FROM ledger.seat_movements j WHERE j.part = x.part
+                   AND j.seq = x.seq AND j.event = x.event AND j.hold = x.move AND j.seat >> 24 = x.segment)) AS wrong
+      FROM ledger.move_steps x JOIN ledger.moves m ON m.id = x.move
+      JOIN ledger.segments g ON g.event = x.event AND g.segment = x.segment
+     WHERE @event::int = 0 OR x.event = @event GROUP BY x.move)
+SELECT m.id, m.event, m.state, m.quantity, jsonb_array_length(m.steps)::int AS asked,
+       coalesce(t.steps, 0)::bigint AS steps, coalesce(t.moved, 0)::bigint AS moved, coalesce(t.wrong, 0)::bigint AS wrong
+  FROM ledger.moves m LEFT JOIN taken t ON t.move = m.id
+ WHERE (@event::int = 0 OR m.event = @event)
+   AND (t.wrong > 0 OR m.quantity > 0 AND t.moved > m.quantity OR m.state IN ('planned', 'cancelled') AND t.steps > 0
+        OR m.state = 'done' AND coalesce(t.steps, 0) < jsonb_array_length(m.steps)
+           AND (m.quantity = 0 OR coalesce(t.moved, 0) < m.quantity))
+ ORDER BY m.event, m.id LIMIT @max_rows;

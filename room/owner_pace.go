@@ -83,6 +83,7 @@ func (r *Room) rate() float64 {
 type Supply struct {
 	Left      int64 // that can be had now
 	Returning int64 // in holds that end soon: stock about to come back
+	WithCode  int64 // free for those who have a code: they are let in, and it is not shown
 	SoldOut   bool  // nothing is left, and nothing comes back by itself
 }
 
@@ -100,7 +101,8 @@ func (r *Room) wanted(at int64) float64 {
 	if r.supply == nil {
 		return float64(r.state.Limits.MaxActive)
 	}
-	use := demandPerTicket*float64(max(0, r.supply.Left+r.supply.Returning)) - float64(len(r.pending))
+	use := demandPerTicket*float64(max(0, r.supply.Left+r.supply.Returning+r.supply.WithCode)) -
+		float64(len(r.pending))
 	if float64(len(r.state.Inside)) <= use-float64(r.state.Limits.MaxActive) {
 		return use // however long they have been there
 	}

@@ -126,8 +126,9 @@ const returnsShare = 10
 // learn reads what is left from an availability answer.
 func (c *Counts) learn(event string, body []byte, at time.Time) {
 	var doc struct {
-		State  string `json:"state"`
-		Totals struct {
+		State    string `json:"state"`
+		WithCode int64  `json:"with_code"`
+		Totals   struct {
 			Capacity int64  `json:"capacity"`
 			Free     *int64 `json:"free"`
 			Held     int64  `json:"held"`
@@ -153,7 +154,7 @@ func (c *Counts) learn(event string, body []byte, at time.Time) {
 		t := doc.Totals
 		l := leftOf{at: at, supply: room.Supply{
 			Left: *t.Free, Returning: (t.Held + returnsShare - 1) / returnsShare,
-			SoldOut: t.Capacity > 0 && t.Sold == t.Capacity,
+			SoldOut: t.Capacity > 0 && t.Sold == t.Capacity && doc.WithCode == 0, WithCode: doc.WithCode,
 		}}
 		for _, s := range doc.Segments {
 			l.add(s.Section, s.Free)

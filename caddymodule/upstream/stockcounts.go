@@ -68,7 +68,7 @@ func (c *StockCounts) ServeHTTP(w http.ResponseWriter, r *http.Request, next cad
 	match, err := c.Paths.MatchWithError(r)
 	seats := r.URL.RawQuery == "seats=1"
 	if err != nil || !match || r.Method != http.MethodGet || r.URL.RawQuery != "" && !seats ||
-		strings.Contains(r.Header.Get("Accept"), "application/vnd.") {
+		strings.Contains(r.Header.Get("Accept"), "application/vnd.") || r.Header.Get("X-Sale-Code") != "" {
 		return next.ServeHTTP(w, r)
 	}
 	key := r.URL.Path + "?" + r.URL.RawQuery

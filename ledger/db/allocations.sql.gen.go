@@ -358,6 +358,34 @@ func (q *Queries) MovesDue(ctx context.Context) ([]MovesDueRow, error) {
 	return items, nil
 }
 
+const MovesDueOf = `-- name: MovesDueOf :many
+SELECT id FROM ledger.moves WHERE event = $1 AND (state = 'running' OR state = 'planned' AND due_at <= now())
+ ORDER BY due_at, created_at
+`
+
+func (q *Queries) MovesDueOf(ctx context.Context, event stock.EventID) ([]uuid.UUID, error) {
+	rows, err := q.db.QueryContext(ctx, MovesDueOf, event)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	items := []uuid.UUID{}
+	for rows.Next() {
+		var id uuid.UUID
+		if err := rows.Scan(&id); err != nil {
+			return nil, err
+		}
+		items = append(items, id)
+	}
+	if err := rows.Close(); err != nil {
+		return nil, err
+	}
+	if err := rows.Err(); err != nil {
+		return nil, err
+	}
+	return items, nil
+}
+
 const NodesWithoutAllocations = `-- name: NodesWithoutAllocations :many
 SELECT DISTINCT node FROM ledger.sess WHERE NOT dead AND expires_at > clock_timestamp() AND NOT allots ORDER BY node
 `

@@ -158,6 +158,66 @@ func (q *Queries) MovementPage(ctx context.Context, part int32, after int64, las
 	return movements, err
 }
 
+const ReconcileAreaAllocations = `-- name: ReconcileAreaAllocations :many
+WITH areas AS (
+    SELECT g.event, g.segment, g.added, g.kept FROM ledger.segments g
+     WHERE g.area AND ($2::int = 0 OR g.event = $2)),
+sums AS (
+    SELECT a.event, a.segment, a.allocation::int AS no, a.capacity, a.taken FROM ledger.area_allocations a
+    UNION ALL SELECT g.event, g.segment, -1, -g.added, 0 FROM areas g
+    UNION ALL SELECT g.event, g.segment, 0, g.kept, 0 FROM areas g
+    UNION ALL SELECT a.event, a.segment, 0, a.taken - a.capacity, 0 FROM ledger.area_allocations a
+    UNION ALL SELECT x.event, x.segment, x.target, -x.n, 0 FROM ledger.move_steps x WHERE x.target <> 0
+    UNION ALL SELECT x.event, x.segment, x.source, x.n, 0 FROM ledger.move_steps x WHERE x.source <> 0
+    UNION ALL SELECT s.event, s.segment, s.allocation, 0, -1 FROM ledger.seats s
+               WHERE s.event = ANY (ARRAY(SELECT DISTINCT a.event FROM ledger.allocations a
+                                           WHERE $2::int = 0 OR a.event = $2))
+                 AND s.allocation > 0 AND s.state <> ledger.seat_state('available'))
+SELECT g.event, g.segment, u.no, sum(u.capacity)::bigint AS capacity, sum(u.taken)::bigint AS taken
+  FROM sums u JOIN areas g ON g.event = u.event AND g.segment = u.segment
+ GROUP BY g.event, g.segment, u.no HAVING sum(u.capacity) <> 0 OR sum(u.taken) <> 0
+ ORDER BY 1, 2, 3 LIMIT $1
+`
+
+type ReconcileAreaAllocationsRow struct {
+	Event    int32
+	Segment  int32
+	No       int32
+	Capacity int64
+	Taken    int64
+}
+
+// The counters of areas against the steps of moves and the units. Allocation -1 is outside: it has what was added, with
+// the other sign. Allocation 0 stands for the counter of free places that are not public.
+func (q *Queries) ReconcileAreaAllocations(ctx context.Context, maxRows int32, event int32) ([]ReconcileAreaAllocationsRow, error) {
+	rows, err := q.db.QueryContext(ctx, ReconcileAreaAllocations, maxRows, event)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	items := []ReconcileAreaAllocationsRow{}
+	for rows.Next() {
+		var i ReconcileAreaAllocationsRow
+		if err := rows.Scan(
+			&i.Event,
+			&i.Segment,
+			&i.No,
+			&i.Capacity,
+			&i.Taken,
+		); err != nil {
+			return nil, err
+		}
+		items = append(items, i)
+	}
+	if err := rows.Close(); err != nil {
+		return nil, err
+	}
+	if err := rows.Err(); err != nil {
+		return nil, err
+	}
+	return items, nil
+}
+
 const ReconcileAreas = `-- name: ReconcileAreas :many
 WITH under AS (
     SELECT a.event, a.home, sum(x.n) AS n FROM ledger.grants x
@@ -453,6 +513,81 @@ func (q *Queries) ReconcileHoldsRows(ctx context.Context, event int32) (int64, e
 	return count, err
 }
 
+const ReconcileMoves = `-- name: ReconcileMoves :many
+WITH taken AS (
+    SELECT x.move, count(*) AS steps, sum(x.n) AS moved, count(*) FILTER (WHERE g.part <> x.part
+               OR greatest(x.target, 0) <> m.target
+               OR NOT EXISTS (SELECT 1 FROM ledger.flush_batches b WHERE b.part = x.part AND b.seq = x.seq)
+               OR NOT g.area AND x.n <> (SELECT count(*) FROM ledger.seat_movements j WHERE j.part = x.part
+                   AND j.seq = x.seq AND j.event = x.event AND j.hold = x.move AND j.seat >> 24 = x.segment)) AS wrong
+      FROM ledger.move_steps x JOIN ledger.moves m ON m.id = x.move
+      JOIN ledger.segments g ON g.event = x.event AND g.segment = x.segment
+     WHERE $1::int = 0 OR x.event = $1 GROUP BY x.move)
+SELECT m.id, m.event, m.state, m.quantity, jsonb_array_length(m.steps)::int AS asked,
+       coalesce(t.steps, 0)::bigint AS steps, coalesce(t.moved, 0)::bigint AS moved, coalesce(t.wrong, 0)::bigint AS wrong
+  FROM ledger.moves m LEFT JOIN taken t ON t.move = m.id
+ WHERE ($1::int = 0 OR m.event = $1)
+   AND (t.wrong > 0 OR m.quantity > 0 AND t.moved > m.quantity OR m.state IN ('planned', 'cancelled') AND t.steps > 0
+        OR m.state = 'done' AND coalesce(t.steps, 0) < jsonb_array_length(m.steps)
+           AND (m.quantity = 0 OR coalesce(t.moved, 0) < m.quantity))
+ ORDER BY m.event, m.id LIMIT $2
+`
+
+type ReconcileMovesRow struct {
+	ID       uuid.UUID
+	Event    stock.EventID
+	State    string
+	Quantity int32
+	Asked    int32
+	Steps    int64
+	Moved    int64
+	Wrong    int64
+}
+
+// Each step was asked for, has its batch and its movements, and a move that is done lacks none.
+func (q *Queries) ReconcileMoves(ctx context.Context, event int32, maxRows int32) ([]ReconcileMovesRow, error) {
+	rows, err := q.db.QueryContext(ctx, ReconcileMoves, event, maxRows)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	items := []ReconcileMovesRow{}
+	for rows.Next() {
+		var i ReconcileMovesRow
+		if err := rows.Scan(
+			&i.ID,
+			&i.Event,
+			&i.State,
+			&i.Quantity,
+			&i.Asked,
+			&i.Steps,
+			&i.Moved,
+			&i.Wrong,
+		); err != nil {
+			return nil, err
+		}
+		items = append(items, i)
+	}
+	if err := rows.Close(); err != nil {
+		return nil, err
+	}
+	if err := rows.Err(); err != nil {
+		return nil, err
+	}
+	return items, nil
+}
+
+const ReconcileMovesRows = `-- name: ReconcileMovesRows :one
+SELECT count(*) FROM ledger.move_steps x WHERE $1::int = 0 OR x.event = $1
+`
+
+func (q *Queries) ReconcileMovesRows(ctx context.Context, event int32) (int64, error) {
+	row := q.db.QueryRowContext(ctx, ReconcileMovesRows, event)
+	var count int64
+	err := row.Scan(&count)
+	return count, err
+}
+
 const ReconcileParts = `-- name: ReconcileParts :many
 SELECT p.part, p.applied_seq, p.head_hash FROM ledger.part p
  WHERE CASE WHEN $1::int <> 0 THEN EXISTS (SELECT 1 FROM ledger.segments g
@@ -583,6 +718,56 @@ func (q *Queries) ReconcileQuotaRows(ctx context.Context, event int32) (int64, e
 	var count int64
 	err := row.Scan(&count)
 	return count, err
+}
+
+const ReconcileSeatAllocations = `-- name: ReconcileSeatAllocations :many
+WITH last AS (
+    SELECT DISTINCT ON (m.event, m.seat) m.event, m.seat, x.target
+      FROM ledger.move_steps x JOIN ledger.seat_movements m ON m.part = x.part AND m.seq = x.seq AND m.hold = x.move
+           AND m.event = x.event
+     WHERE $1::int = 0 OR x.event = $1 ORDER BY m.event, m.seat, m.seat_ver DESC)
+SELECT s.event, s.seat, s.allocation, coalesce(l.target, 0)::smallint AS due
+  FROM ledger.seats s JOIN ledger.segments g ON g.event = s.event AND g.segment = s.segment AND NOT g.area
+  LEFT JOIN last l ON l.event = s.event AND l.seat = s.seat
+ WHERE s.event = ANY (ARRAY(SELECT DISTINCT a.event FROM ledger.allocations a WHERE $1::int = 0 OR a.event = $1))
+   AND s.allocation <> coalesce(l.target, 0)
+ ORDER BY 1, 2 LIMIT $2
+`
+
+type ReconcileSeatAllocationsRow struct {
+	Event      stock.EventID
+	Seat       stock.SeatID
+	Allocation stock.Allocation
+	Due        int16
+}
+
+// A seat is in the allocation that its last move has taken it to. Only events that have allocations are read.
+func (q *Queries) ReconcileSeatAllocations(ctx context.Context, event int32, maxRows int32) ([]ReconcileSeatAllocationsRow, error) {
+	rows, err := q.db.QueryContext(ctx, ReconcileSeatAllocations, event, maxRows)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	items := []ReconcileSeatAllocationsRow{}
+	for rows.Next() {
+		var i ReconcileSeatAllocationsRow
+		if err := rows.Scan(
+			&i.Event,
+			&i.Seat,
+			&i.Allocation,
+			&i.Due,
+		); err != nil {
+			return nil, err
+		}
+		items = append(items, i)
+	}
+	if err := rows.Close(); err != nil {
+		return nil, err
+	}
+	if err := rows.Err(); err != nil {
+		return nil, err
+	}
+	return items, nil
 }
 
 const ReconcileSegments = `-- name: ReconcileSegments :many

@@ -23,6 +23,8 @@ var stockChecks = []check{
 	{name: "limits", about: "each buyer's counter is what they hold, pay for and bought", run: checkQuota},
 	{name: "grants", about: "the capacities of an area's segments and the grants under way between them are what the " +
 		"area was put on sale with", run: checkGrants},
+	{name: "allocations", about: "seats and standing places are in the allocations that their moves say, and no move " +
+		"has ended half done", run: checkAllocations},
 }
 
 // stateNames has the names of a seat's states.

@@ -56,6 +56,8 @@ type availabilityDoc struct {
 	// Categories are what is free by price category, in the chart's order.
 	Categories []categoryFree    `json:"categories,omitempty"`
 	Seats      map[string]string `json:"seats,omitempty"`
+	// WithCode are the free places that a code opens: the waiting room of a lone edge lets people in for them too.
+	WithCode int32 `json:"with_code,omitempty"`
 }
 
 // snapshot is an event's availability at a moment.
@@ -67,15 +69,16 @@ type snapshot struct {
 	count map[stock.SegmentNo]int    // seats of a segment
 }
 
-// snapshots keeps the last snapshot of each event. Its size is bounded by the number of events.
+// snapshots keeps the last snapshot of each event and reach. Only organisers add to either.
 type snapshots struct {
 	mu  sync.Mutex
 	all map[snapshotKey]*snapshotCell // guarded by mu
 }
 
 type snapshotKey struct {
-	event stock.EventID
-	seats bool
+	event       stock.EventID
+	seats       bool
+	allocations uint64
 }
 
 type snapshotCell struct {
@@ -97,23 +100,23 @@ func (c *snapshots) cell(key snapshotKey) *snapshotCell {
 
 // snapshot returns the availability, at most availabilityFor old. Requests that arrive while it is taken wait for it
 // and share it.
-func (s *server) snapshot(ctx context.Context, ev *event, seats bool) (*snapshot, error) {
-	cell := s.snaps.cell(snapshotKey{ev.Number, seats})
+func (s *server) snapshot(ctx context.Context, ev *event, seats bool, allocations uint64) (*snapshot, error) {
+	cell := s.snaps.cell(snapshotKey{ev.Number, seats, allocations})
 	cell.mu.Lock()
 	defer cell.mu.Unlock()
 	if now := s.Now(); cell.last != nil && now.Sub(cell.last.at) < availabilityFor &&
 		cell.last.doc.State == ev.saleState(now) {
 		return cell.last, nil
 	}
-	snap, err := s.takeSnapshot(ctx, ev, seats)
+	snap, err := s.takeSnapshot(ctx, ev, seats, allocations)
 	if err == nil {
 		cell.last = snap
 	}
 	return snap, err
 }
 
-func (s *server) takeSnapshot(ctx context.Context, ev *event, seats bool) (*snapshot, error) {
-	counts, asOf, stale := s.counts(ev)
+func (s *server) takeSnapshot(ctx context.Context, ev *event, seats bool, allocations uint64) (*snapshot, error) {
+	counts, asOf, stale := s.counts(ev, allocations)
 	snap := &snapshot{at: s.Now(), asOf: asOf, count: map[stock.SegmentNo]int{}, doc: availabilityDoc{
 		Event: prefixEvent + ev.ID.String(), AsOf: stamp(asOf), Stale: stale, State: ev.saleState(s.Now()),
 		Segments: make([]segmentCounts, 0, len(ev.Segments)),
@@ -121,6 +124,7 @@ func (s *server) takeSnapshot(ctx context.Context, ev *event, seats bool) (*snap
 	if seats {
 		snap.seats, snap.doc.Seats = map[stock.SegmentNo][]byte{}, map[string]string{}
 	}
+	snap.doc.WithCode = ev.node().FreeWithCode(s.Node.CountsIn)
 	for _, name := range ev.Categories {
 		snap.doc.Categories = append(snap.doc.Categories, categoryFree{Category: name})
 	}
@@ -142,7 +146,7 @@ func (s *server) takeSnapshot(ctx context.Context, ev *event, seats bool) (*snap
 		if seg.Area || !seats && alike {
 			continue
 		}
-		states, err := s.Node.SeatStates(ctx, ev.Number, seg.No)
+		states, err := s.Node.SeatStates(ctx, ev.Number, seg.No, allocations)
 		if err != nil {
 			if ctx.Err() != nil {
 				return nil, err
@@ -237,8 +241,31 @@ func (snap *snapshot) binary() []byte {
 	return b
 }
 
+// shown is the mask of the allocations whose availability a request gets.
+func (s *server) shown(r *http.Request, ev *event) (uint64, error) {
+	may, err := s.reach(r, ev)
+	name := r.URL.Query().Get("allocation")
+	if err != nil || name == "" {
+		return may.allocations, err
+	}
+	var seller *Key
+	if _, sent := bearer(r); sent {
+		_, key, err := s.eventForKey(r, scopeSell)
+		if err != nil {
+			return 0, err
+		}
+		seller = &key
+	}
+	may, err = may.only(ev, name, "allocation", seller)
+	return may.allocations, err
+}
+
 func (s *server) getAvailability(w http.ResponseWriter, r *http.Request) error {
 	ev, err := s.event(r)
+	if err != nil {
+		return err
+	}
+	allocations, err := s.shown(r, ev)
 	if err != nil {
 		return err
 	}
@@ -259,12 +286,15 @@ func (s *server) getAvailability(w http.ResponseWriter, r *http.Request) error {
 		}
 	}
 	return s.atEventNode(w, r, ev, func() error {
-		snap, err := s.snapshot(r.Context(), ev, seats)
+		snap, err := s.snapshot(r.Context(), ev, seats, allocations)
 		if err != nil {
 			return err
 		}
 		if only != nil {
 			snap = snap.only(only.No)
+		}
+		if w.Header().Set("Cache-Control", "no-cache"); allocations != ev.node().Open() {
+			w.Header().Set("Cache-Control", "private, no-cache")
 		}
 		return snap.answer(w, r, binaryForm)
 	})
@@ -280,7 +310,6 @@ func (snap *snapshot) answer(w http.ResponseWriter, r *http.Request, binaryForm 
 		return err
 	}
 	w.Header().Set("Vary", "Accept")
-	w.Header().Set("Cache-Control", "no-cache")
 	if notModified(w, r, tag) {
 		return nil
 	}

@@ -89,9 +89,10 @@ func (ev *event) size(seg *node.Segment) (capacity, unsold int32) {
 	return capacity, unsold
 }
 
-// counts returns the counts of an event by segment, their time, and whether they are too old to rely on.
-func (s *server) counts(ev *event) (counts map[stock.SegmentNo]stock.Counts, asOf time.Time, stale bool) {
-	counts, asOf, stale = s.Node.Counts(ev.Number)
+// counts returns the counts of some allocations by segment, their time, and whether they are too old to rely on.
+func (s *server) counts(ev *event,
+	allocations uint64) (counts map[stock.SegmentNo]stock.Counts, asOf time.Time, stale bool) {
+	counts, asOf, stale = s.Node.CountsIn(ev.Number, allocations)
 	return ev.node().Areas(counts, counts), asOf, stale
 }
 

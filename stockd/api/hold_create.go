@@ -146,6 +146,19 @@ func (s *server) placeHold(ctx context.Context, ev *event, want wish, req stock.
 	err := ev.onSale(s.Now())
 	if err == nil {
 		err = s.takeTurn(ctx, ev, &want, &who)
+		if own := want; (err != nil || want.among != nil) && own.besideLine(ev) {
+			a, err := s.tryHold(ctx, ev, own, req, who)
+			if err != nil {
+				return held{}, err
+			}
+			if (a.Code == stock.CodeOK || a.Code == stock.CodeReplay) && a.Hold != nil {
+				s.gotTurn(ev, &who, a.Hold.ID)
+				return held{answer: a, replay: a.Code == stock.CodeReplay}, nil
+			}
+			if committed(a.Code) {
+				return held{}, s.endTurn(ctx, ev, &want, &who, a)
+			}
+		}
 	}
 	if err == nil {
 		a, err = s.tryHold(ctx, ev, want, req, who)
@@ -238,6 +251,8 @@ func (s *server) tryHold(ctx context.Context, ev *event, want wish, req stock.Re
 	a, err := s.tryEach(ctx, ev, s.candidates(ev, want), want, req, who)
 	if err == nil && want.segments == nil {
 		a = s.nothingLeft(ev, want, a)
+	} else if err == nil && a.Code == stock.CodeAllHeld && len(ev.Allocations) > 0 && s.soldFor(ev, &want) {
+		a = stock.Answer{Code: stock.CodeSoldOut}
 	}
 	if err == nil && !final(a.Code) && a.Code != stock.CodeSoldOut {
 		if parts := s.split(ev, want); len(parts) > 1 {
@@ -248,7 +263,7 @@ func (s *server) tryHold(ctx context.Context, ev *event, want wish, req stock.Re
 }
 
 // nothingLeft corrects the refusals of single segments for the whole event. A segment does not know the others. It also
-// counts places without a price as free, so an event with such places would never be sold out.
+// counts places without a price, and those of other allocations, as free: such an event would never be sold out.
 func (s *server) nothingLeft(ev *event, want wish, a stock.Answer) stock.Answer {
 	switch {
 	case a.Code != stock.CodeSoldOut && a.Code != stock.CodeAllHeld:
@@ -264,10 +279,10 @@ func (s *server) nothingLeft(ev *event, want wish, a stock.Answer) stock.Answer 
 // soldEverywhere is whether every segment that could serve the wish is sold to the last seat: it has said so after a
 // commit, or the merged counts, which are of commits only, do.
 func (s *server) soldEverywhere(ev *event, want wish) bool {
-	counts, _, stale := s.counts(ev)
+	counts, _, stale := s.counts(ev, want.ask.Allocations)
 	for seg := range ev.segments() {
 		if !want.fits(seg) || (want.ask.Categories != 0 && seg.Categories&want.ask.Categories == 0) ||
-			s.sold.confirmed(ev.Number, seg.No, s.Now()) {
+			s.sold.confirmed(ev, seg.No, s.Now()) {
 			continue
 		}
 		if c, known := counts[seg.No]; !known || stale || c.Sold != c.Capacity {
@@ -332,7 +347,7 @@ func (s *server) tryEach(ctx context.Context, ev *event, list []stock.SegmentNo,
 	}
 	asked := 0
 	for _, no := range list {
-		if s.sold.confirmed(ev.Number, no, s.Now()) {
+		if s.sold.confirmed(ev, no, s.Now()) {
 			continue
 		}
 		if asked++; asked > tries {
@@ -343,7 +358,7 @@ func (s *server) tryEach(ctx context.Context, ev *event, list []stock.SegmentNo,
 			return a, err
 		}
 		if a.Code == stock.CodeSoldOut {
-			s.sold.confirm(ev.Number, no, s.Now())
+			s.sold.confirm(ev, no, s.Now())
 		}
 		worst = moreUseful(worst, a)
 	}

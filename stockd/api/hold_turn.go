@@ -46,6 +46,17 @@ func (s *server) takeTurn(ctx context.Context, ev *event, want *wish, who *asker
 	return nil
 }
 
+// besideLine keeps a wish that has to wait to the allocations that the line does not wait for, and reports whether it
+// reaches any: a member need not wait for a member's seat.
+func (w *wish) besideLine(ev *event) bool {
+	own := w.ask.Allocations &^ ev.node().Open()
+	if own != 0 {
+		w.parts, w.among = slices.Clone(w.parts), nil
+		w.within(own)
+	}
+	return own != 0
+}
+
 // endTurn reports the outcome of a hold to the event's line. A visitor who found nothing joins the line, and the
 // refusal says their position.
 func (s *server) endTurn(ctx context.Context, ev *event, want *wish, who *asker, a stock.Answer) error {
@@ -155,7 +166,7 @@ func (s *server) taken(ctx context.Context, ev *event, want *wish) (list []stock
 		named = append(named[:len(named):len(named)], want.parts[i].ask.Seats...)
 	}
 	for _, a := range named {
-		states, err := s.Node.SeatStates(ctx, ev.Number, a.Seat.Segment())
+		states, err := s.Node.SeatStates(ctx, ev.Number, a.Seat.Segment(), want.ask.Allocations)
 		if i := int(a.Seat.Index()); err == nil && i < len(states) && states[i] != stock.Available {
 			list = append(list, a.Seat)
 		}
@@ -172,7 +183,7 @@ func (s *server) soldFor(ev *event, want *wish) bool {
 	if segments == nil {
 		return s.soldEverywhere(ev, *want)
 	}
-	counts, _, stale := s.counts(ev)
+	counts, _, stale := s.counts(ev, want.ask.Allocations)
 	return !stale && !slices.ContainsFunc(segments, func(no stock.SegmentNo) bool {
 		c, known := counts[no]
 		return !known || c.Sold != c.Capacity

@@ -61,7 +61,7 @@ func (s *server) split(ev *event, want wish) []part {
 	if want.segments != nil || want.ask.Together != stock.TogetherAny || want.ask.Quantity < 2 || want.ask.Accessible > 0 {
 		return nil
 	}
-	counts, _, _ := s.counts(ev)
+	counts, _, _ := s.counts(ev, want.ask.Allocations)
 	one := want
 	one.ask.Quantity = 1
 	one.ask.Types = nil

@@ -48,6 +48,12 @@ GET    /v1/till                                    401    401   401    yes yes  
 GET    /v1/events/{ev}/guests                      401    401   401    yes yes       yes        yes     403  yes  403     yes  403   401   401
 POST   /v1/events/{ev}/guests                      401    401   401    yes yes       yes        403     403  403  403     yes  403   401   401
 GET    /v1/events/{ev}/changes                     401    401   401    yes yes       403        403     403  403  403     yes  403   401   401
+GET    /v1/events/{ev}/allocations                 401    401   401    yes yes       yes        403     403  403  yes     yes  403   401   401
+PUT    /v1/events/{ev}/allocations/{name}          401    401   401    yes yes       403        403     403  403  403     yes  403   401   401
+GET    /v1/events/{ev}/moves                       401    401   401    yes yes       403        403     403  403  403     yes  403   401   401
+POST   /v1/events/{ev}/moves                       401    401   401    yes yes       403        403     403  403  403     yes  403   401   401
+DELETE /v1/events/{ev}/moves/{id}                  401    401   401    yes yes       403        403     403  403  403     yes  403   401   401
+PUT    /v1/events/{ev}/areas/{area}                401    401   401    yes yes       403        403     403  403  403     yes  403   401   401
 GET    /v1/events/{ev}/map                         yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
 GET    /v1/events/{ev}/availability                yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
 GET    /v1/events/{ev}/availability/stream         yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
@@ -249,7 +255,9 @@ func (c *cluster) belongings(organiser option) (names *strings.Replacer, tokens 
 	offer := c.do(0, "POST", "/v1/tickets/"+ticket+"/offers", ``, orderToken(order)).want(c.t, 201, "")
 	paid := c.do(0, "GET", "/v1/orders/"+order.string("id"), "", orderToken(order)).want(c.t, 200, "")
 	payment := paid.body["payments"].([]any)[0].(map[string]any)["pay_url"].(string)
+	move := c.do(0, "PUT", "/v1/events/artsnight/areas/floor", `{"capacity":50}`, organiser).want(c.t, 200, "")
 	names = strings.NewReplacer(
+		"/moves/{id}", "/moves/"+move.string("id"), "{area}", "floor",
 		"GET /v1/events/{ev}/cancellation", "GET /v1/events/off/cancellation", "{ev}", "artsnight",
 		"/v1/holds/{id}", "/v1/holds/"+live.string("id"), "{id}", order.string("id"),
 		"{batch}", "fans", "{ticket}", ticket, "{file}", ticket+".svg", "{offer}", offer.string("id"),

@@ -11,6 +11,7 @@ const (
 	prefixChart   = "cht_"
 	prefixEvent   = "evt_"
 	prefixHold    = "hold_"
+	prefixMove    = "mov_"
 	prefixOrder   = "ord_"
 	prefixPayment = "pay_"
 	prefixRefund  = "ref_"

@@ -10,6 +10,7 @@ import (
 	"ticketrush/stockd/chart"
 	"ticketrush/stockd/node"
 	"ticketrush/stockd/order"
+	"ticketrush/stockd/owner"
 	"ticketrush/stockd/returns"
 	"ticketrush/stockd/stock"
 
@@ -34,10 +35,13 @@ type Node interface {
 	Find(ctx context.Context, hold uuid.UUID) (stock.HoldView, bool, error)
 	Replayed(ctx context.Context, scope, key uuid.UUID) (ledger.Replay, error)
 
+	Allocations
 	Catalog() *node.Catalog
 	BestSegments(event stock.EventID, ask stock.Ask) []stock.SegmentNo
-	Counts(event stock.EventID) (counts map[stock.SegmentNo]stock.Counts, asOf time.Time, stale bool)
-	SeatStates(ctx context.Context, event stock.EventID, segment stock.SegmentNo) ([]stock.State, error)
+	CountsIn(event stock.EventID,
+		allocations uint64) (counts map[stock.SegmentNo]stock.Counts, asOf time.Time, stale bool)
+	SeatStates(ctx context.Context, event stock.EventID, segment stock.SegmentNo,
+		allocations uint64) ([]stock.State, error)
 	Subscribe(event stock.EventID, last string) (<-chan node.Delta, func())
 	EventNode(event stock.EventID) (owner node.Owner, self bool)
 	Awaited(event stock.EventID) uint64
@@ -101,6 +105,19 @@ type Terms interface {
 	CodesRevoke(ctx context.Context, now time.Time, batch uuid.UUID, plain string) (int64, error)
 	CodeAccessSet(ctx context.Context, edition int32, access string, event stock.EventID, plain string) (string, error)
 	RoomByName(ctx context.Context, name string) (ledger.Room, error)
+}
+
+// Allocations is the part of Node that reads and moves the stock of allocations.
+type Allocations interface {
+	StockOf(ctx context.Context, event stock.EventID, segments []stock.SegmentNo, seats bool) (ledger.Stock, error)
+	SetAllocation(ctx context.Context, event stock.EventID, name, access string) error
+	NodesWithoutAllocations(ctx context.Context) ([]string, error)
+	MoveInsert(ctx context.Context, m ledger.Move, work owner.Move) error
+	RunMove(ctx context.Context, id uuid.UUID) error
+	FinishMoves(ctx context.Context, event stock.EventID) error
+	MoveCancel(ctx context.Context, id uuid.UUID) (int64, error)
+	MoveOf(ctx context.Context, event stock.EventID, id uuid.UUID) (ledger.Move, error)
+	MovesOf(ctx context.Context, event stock.EventID, most int32) ([]ledger.Move, error)
 }
 
 // Orders is the part of order.Service that the handlers use. Tests have a stub of it.

@@ -1904,7 +1904,7 @@ components:
       content: {application/problem+json: {schema: {$ref: '#/components/schemas/Problem'}}}
     Conflict:
       description: |
-        seat-taken, all-held, sold-out, not-together, would-orphan, limit-reached, illegal-transition, not-on-sale, slug-taken, name-taken, ticket-refused, name-missing; key-in-flight (with Retry-After).
+        seat-taken, all-held, sold-out, not-enough, not-together, would-orphan, limit-reached, illegal-transition, not-on-sale, slug-taken, name-taken, ticket-refused, name-missing; key-in-flight (with Retry-After).
       headers: {Retry-After: {$ref: '#/components/headers/RetryAfter'}, X-Stockd-Retry-After-Ms: {$ref: '#/components/headers/RetryAfterMs'}}
       content:
         application/problem+json:
@@ -2464,10 +2464,10 @@ components:
       properties:
         to: {type: string, description: The name of an allocation.}
         from: {type: string, description: 'Default: `public`. Named seats, and rows and sections that go to `public`, come from any allocation. Anything else that goes to `public` needs it.'}
-        seats: {type: array, maxItems: 20000, items: {type: string}}
-        rows: {type: array, description: 'Section and row, as a seat''s label begins: N-12.', maxItems: 20000, items: {type: string}}
-        sections: {type: array, description: Ids of sections or areas., maxItems: 20000, items: {type: string}}
-        categories: {type: array, maxItems: 20000, items: {type: string}}
+        seats: {type: array, items: {type: string}}
+        rows: {type: array, description: 'Section and row, as a seat''s label begins: N-12.', items: {type: string}}
+        sections: {type: array, description: Ids of sections or areas., items: {type: string}}
+        categories: {type: array, items: {type: string}}
         area: {type: string}
         quantity: {type: integer, description: 'So many of them: the best seats first, standing places last. Default: all.', minimum: 1}
         at: {$ref: '#/components/schemas/Time'}
@@ -2586,6 +2586,7 @@ components:
       additionalProperties: false
       required: [event, as_of, stale, state, segments, totals]
       properties:
+        with_code: {type: integer, description: Free places that only a code opens. Waiting rooms let people in for them too.}
         event: {$ref: '#/components/schemas/EventID'}
         as_of: {$ref: '#/components/schemas/Time'}
         stale: {type: boolean}
@@ -3125,6 +3126,7 @@ components:
         - /problems/seat-taken
         - /problems/all-held
         - /problems/sold-out
+        - /problems/not-enough
         - /problems/not-together
         - /problems/would-orphan
         - /problems/limit-reached
@@ -3176,6 +3178,8 @@ components:
         free_estimate_s: {type: integer, description: 'all-held: when some may come back.', minimum: 0}
         position: {type: integer, description: 'With a pass, when nothing can be had: the place among those who ask for returned tickets; 1 is the first.', minimum: 1}
         next_ask_s: {type: integer, description: 'Beside position: after how many seconds to send the hold again. Whoever does not for 30 seconds loses the place.', minimum: 1}
+        free: {type: integer, description: Places that could move.}
+        least: {type: integer, description: The lowest capacity that the area can have now.}
         largest_run: {type: integer, description: 'not-together: the largest party that would sit together.', minimum: 0}
         dimension: {type: string, description: 'limit-reached: what the limit counts by.', enum: [tid, account, document, code, code_buyer]}
         limit: {type: integer, description: limit-reached}

@@ -31,6 +31,7 @@ var (
 	kindSeatTaken       = kind{"seat-taken", http.StatusConflict, "A seat is no longer free"}
 	kindAllHeld         = kind{"all-held", http.StatusConflict, "Everything is held at the moment"}
 	kindSoldOut         = kind{"sold-out", http.StatusConflict, "Sold out"}
+	kindNotEnough       = kind{"not-enough", http.StatusConflict, "Too few places are free"}
 	kindNotTogether     = kind{"not-together", http.StatusConflict, "No seats together for a party of this size"}
 	kindWouldOrphan     = kind{"would-orphan", http.StatusConflict, "The choice would leave a single seat"}
 	kindLimitReached    = kind{"limit-reached", http.StatusConflict, "The limit per buyer is reached"}
@@ -67,7 +68,7 @@ var kinds = []kind{
 	kindMalformed, kindInvalid, kindKeyMissing, kindUnauthorized, kindAccountToken, kindCodeRefused, kindForbidden,
 	kindAdmission, kindNotYours, kindNotFound, kindMethod,
 	kindNotAcceptable, kindSeatTaken, kindAllHeld, kindSoldOut, kindNotTogether, kindWouldOrphan, kindLimitReached,
-	kindIllegal, kindNotOnSale,
+	kindNotEnough, kindIllegal, kindNotOnSale,
 	kindSlugTaken, kindNameTaken, kindPaymentMismatch, kindAttempts, kindTicketRefused, kindNameMissing, kindKeyInFlight,
 	kindExpired,
 	kindAccessEnded, kindStaleVersion, kindTooLarge, kindMediaType, kindWrongNode,

@@ -7,7 +7,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// soldOutFor is how long a confirmed sold-out is believed. Only a refund can end it.
+// soldOutFor is how long a confirmed sold-out is believed. A refund can end it, or a new capacity.
 const soldOutFor = time.Second
 
 // soldOut remembers which segments have said, after a commit, that all is sold, so that the crowd that comes too late
@@ -15,7 +15,12 @@ const soldOutFor = time.Second
 // of segments.
 type soldOut struct {
 	mu sync.Mutex
-	at map[soldKey]time.Time // guarded by mu
+	at map[soldKey]soldSince // guarded by mu
+}
+
+type soldSince struct {
+	time.Time
+	version int32 // of the event
 }
 
 type soldKey struct {
@@ -23,18 +28,18 @@ type soldKey struct {
 	segment stock.SegmentNo
 }
 
-func (s *soldOut) confirm(event stock.EventID, segment stock.SegmentNo, now time.Time) {
+func (s *soldOut) confirm(ev *event, segment stock.SegmentNo, now time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.at == nil {
-		s.at = map[soldKey]time.Time{}
+		s.at = map[soldKey]soldSince{}
 	}
-	s.at[soldKey{event, segment}] = now
+	s.at[soldKey{ev.Number, segment}] = soldSince{now, ev.Version}
 }
 
-func (s *soldOut) confirmed(event stock.EventID, segment stock.SegmentNo, now time.Time) bool {
+func (s *soldOut) confirmed(ev *event, segment stock.SegmentNo, now time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	at, ok := s.at[soldKey{event, segment}]
-	return ok && now.Sub(at) < soldOutFor
+	at, ok := s.at[soldKey{ev.Number, segment}]
+	return ok && at.version == ev.Version && now.Sub(at.Time) < soldOutFor
 }

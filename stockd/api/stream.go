@@ -36,6 +36,10 @@ func (s *server) getStream(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	allocations, err := s.shown(r, ev)
+	if err != nil {
+		return err
+	}
 	return s.atEventNode(w, r, ev, func() error {
 		select {
 		case s.streams <- struct{}{}:
@@ -47,13 +51,13 @@ func (s *server) getStream(w http.ResponseWriter, r *http.Request) error {
 			<-s.streams
 			s.metrics.streams.Dec()
 		}()
-		return s.stream(w, r, ev)
+		return s.stream(w, r, ev, allocations)
 	})
 }
 
 // stream writes until the reader goes away, or is too slow; then the connection ends and the browser comes back with
 // the id of the last event.
-func (s *server) stream(w http.ResponseWriter, r *http.Request, ev *event) error {
+func (s *server) stream(w http.ResponseWriter, r *http.Request, ev *event, allocations uint64) error {
 	deltas, cancel := s.Node.Subscribe(ev.Number, r.Header.Get("Last-Event-ID"))
 	defer cancel()
 	h := w.Header()
@@ -61,7 +65,7 @@ func (s *server) stream(w http.ResponseWriter, r *http.Request, ev *event) error
 	h.Set("Cache-Control", "no-store")
 	h.Set("X-Accel-Buffering", "no")
 	w.WriteHeader(http.StatusOK)
-	out := streamWriter{w: w, control: http.NewResponseController(w)}
+	out := streamWriter{w: w, control: http.NewResponseController(w), allocations: allocations}
 	beat := time.NewTicker(heartbeat)
 	defer beat.Stop()
 	watch := time.NewTicker(stateEvery)
@@ -76,11 +80,18 @@ func (s *server) stream(w http.ResponseWriter, r *http.Request, ev *event) error
 			err = out.write(": alive\n\n")
 		case <-watch.C:
 			now, ok := s.eventByName(r.PathValue("ev"))
-			if !ok || now.saleState(s.Now()) == state {
+			if !ok {
 				continue
 			}
-			ev, state = now, now.saleState(s.Now())
-			err = out.event("counts", "", deltaDoc{State: state})
+			if now.Version != ev.Version && !now.sameStock(ev) {
+				if out.allocations, err = s.shown(r, now); err == nil {
+					err = s.writeSnapshot(r, &out, now, "")
+				}
+			}
+			if ev = now; err == nil && ev.saleState(s.Now()) != state {
+				state = ev.saleState(s.Now())
+				err = out.event("counts", "", deltaDoc{State: state})
+			}
 		case delta, open := <-deltas:
 			if !open {
 				return nil
@@ -93,13 +104,26 @@ func (s *server) stream(w http.ResponseWriter, r *http.Request, ev *event) error
 	}
 }
 
+// sameStock reports whether two versions of an event have the same places on sale, to the same people.
+func (ev *event) sameStock(o *event) bool {
+	return slices.Equal(ev.Allocations, o.Allocations) && slices.EqualFunc(ev.Segments, o.Segments,
+		func(a, b node.Segment) bool { return a.Capacity == b.Capacity && a.Unsold == b.Unsold })
+}
+
 func (s *server) writeDelta(r *http.Request, out *streamWriter, ev *event, d node.Delta) error {
 	if d.Reset {
 		return s.writeSnapshot(r, out, ev, d.ID)
 	}
 	doc, kind := deltaDoc{}, "counts"
-	all, _, _ := s.Node.Counts(ev.Number)
-	for no, c := range ev.node().Areas(d.Counts, all) {
+	all, _, _ := s.Node.CountsIn(ev.Number, out.allocations)
+	changed := d.Counts // of all allocations
+	if len(ev.Allocations) > 0 {
+		changed = make(map[stock.SegmentNo]stock.Counts, len(d.Counts))
+		for no := range d.Counts {
+			changed[no] = all[no]
+		}
+	}
+	for no, c := range ev.node().Areas(changed, all) {
 		if seg := ev.segment(no); seg != nil {
 			doc.Segments = append(doc.Segments, segmentCounts{no, seg.Section, seg.Area, countsOf(c)})
 		}
@@ -107,6 +131,9 @@ func (s *server) writeDelta(r *http.Request, out *streamWriter, ev *event, d nod
 	slices.SortFunc(doc.Segments, func(a, b segmentCounts) int { return int(a.Segment - b.Segment) })
 	for _, change := range d.Seats {
 		kind = "seats"
+		if !change.Allocation.In(out.allocations) {
+			change.State = stock.Sold
+		}
 		no := change.Seat.Segment()
 		at := slices.IndexFunc(doc.Changes, func(c seatChanges) bool { return c.Segment == no })
 		if at < 0 {
@@ -121,7 +148,7 @@ func (s *server) writeDelta(r *http.Request, out *streamWriter, ev *event, d nod
 // writeSnapshot sends everything. It is taken after the subscription began, so nothing falls between; what is sent
 // twice says the same.
 func (s *server) writeSnapshot(r *http.Request, out *streamWriter, ev *event, id string) error {
-	snap, err := s.takeSnapshot(r.Context(), ev, true)
+	snap, err := s.takeSnapshot(r.Context(), ev, true, out.allocations)
 	if err != nil {
 		return err
 	}
@@ -130,8 +157,9 @@ func (s *server) writeSnapshot(r *http.Request, out *streamWriter, ev *event, id
 
 // streamWriter writes server-sent events. How long a write may take is bounded by guard.
 type streamWriter struct {
-	w       http.ResponseWriter
-	control *http.ResponseController
+	w           http.ResponseWriter
+	control     *http.ResponseController
+	allocations uint64 // the mask of those that its reader sees
 }
 
 func (o *streamWriter) event(kind, id string, doc any) error {

@@ -23,7 +23,8 @@ import (
 type stubNode struct {
 	DeskLedger // nil: tested with a real ledger
 	stubLine
-	Terms // nil: its tests have a real ledger
+	Terms       // nil: its tests have a real ledger
+	Allocations // nil: moves are tested against Postgres
 
 	mu       sync.Mutex
 	now      func() time.Time
@@ -226,7 +227,7 @@ func (n *stubNode) BestSegments(event stock.EventID, ask stock.Ask) []stock.Segm
 	return list
 }
 
-func (n *stubNode) Counts(event stock.EventID) (map[stock.SegmentNo]stock.Counts, time.Time, bool) {
+func (n *stubNode) CountsIn(event stock.EventID, _ uint64) (map[stock.SegmentNo]stock.Counts, time.Time, bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	counts := map[stock.SegmentNo]stock.Counts{}
@@ -238,7 +239,8 @@ func (n *stubNode) Counts(event stock.EventID) (map[stock.SegmentNo]stock.Counts
 	return counts, n.now(), n.stale
 }
 
-func (n *stubNode) SeatStates(_ context.Context, event stock.EventID, segment stock.SegmentNo) ([]stock.State, error) {
+func (n *stubNode) SeatStates(_ context.Context, event stock.EventID, segment stock.SegmentNo,
+	_ uint64) ([]stock.State, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.segments[soldKey{event, segment}].States(nil), nil

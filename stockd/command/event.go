@@ -27,6 +27,8 @@ type eventCommand struct {
 	Invite eventInvite `cmd:"" help:"Turn a table of names into free tickets."`
 	Guests eventGuests `cmd:"" help:"Show the guest list, with links to send or for the door."`
 	Report eventReport `cmd:"" help:"Show what was sold, by category, type, allocation or hour."`
+
+	stockCommands
 }
 
 type eventName struct {

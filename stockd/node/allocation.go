@@ -1,6 +1,8 @@
 package node
 
 import (
+	"time"
+
 	"ticketrush/ledger"
 	"ticketrush/stockd/stock"
 )
@@ -41,4 +43,16 @@ func (e *Event) SegmentNumbers() []stock.SegmentNo {
 		numbers[i] = e.Segments[i].No
 	}
 	return numbers
+}
+
+// FreeWithCode is how many free places only a code opens. countsIn is Node.CountsIn.
+func (e *Event) FreeWithCode(
+	countsIn func(stock.EventID, uint64) (map[stock.SegmentNo]stock.Counts, time.Time, bool)) (free int32) {
+	if coded := e.OpenTo(AccessCode); coded != 0 {
+		counts, _, _ := countsIn(e.Number, coded)
+		for _, c := range counts {
+			free += c.Free
+		}
+	}
+	return free
 }

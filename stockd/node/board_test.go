@@ -21,7 +21,7 @@ func TestBoardsFollowReports(t *testing.T) {
 		seq := int64(i + 1)
 		report := owner.SegmentState{Event: 1, Segment: 1, Epoch: 1, Seq: seq, Counts: stock.Counts{Free: free}}
 		b.merge([]owner.SegmentState{report}, time.Now())
-		if counts, _, _ := b.counts(1, time.Now()); counts[1].Free != free {
+		if counts, _, _ := b.counts(1, 0, time.Now()); counts[1].Free != free {
 			t.Errorf("%d are free, want %d", counts[1].Free, free)
 		}
 		first := stock.SegmentNo(10 * seq)

@@ -19,11 +19,12 @@ const (
 )
 
 // SetAllocation makes an allocation of an event, or changes its access, and tells all nodes.
-func (n *Node) SetAllocation(ctx context.Context, event stock.EventID, name, access string) (*Event, error) {
+func (n *Node) SetAllocation(ctx context.Context, event stock.EventID, name, access string) error {
 	if err := n.db.AllocationSet(ctx, event, name, access); err != nil {
-		return nil, err
+		return err
 	}
-	return n.published(ctx, event)
+	_, err := n.published(ctx, event)
+	return err
 }
 
 // RunMove carries out a move that is due, and returns when this node's counts show it. After an error the event's node
@@ -56,6 +57,15 @@ func (n *Node) RunMove(ctx context.Context, id uuid.UUID) error {
 		if s.N > 0 {
 			n.board(m.Event).await(ctx, s.Segment, s.Seq)
 		}
+	}
+	return err
+}
+
+// FinishMoves carries out the moves of an event that are due or running, so that a new one does not overtake them.
+func (n *Node) FinishMoves(ctx context.Context, event stock.EventID) error {
+	due, err := n.db.MovesDueOf(ctx, event)
+	for i := 0; i < len(due) && err == nil; i++ {
+		err = n.RunMove(ctx, due[i])
 	}
 	return err
 }

@@ -209,7 +209,7 @@ func TestAvailabilityIsGatheredAndFollowed(t *testing.T) {
 	if missed := <-more; missed.Reset || missed.ID != d.ID {
 		t.Errorf("what was missed: %+v, want %s", missed, d.ID)
 	}
-	states, err := g.nodes[0].SeatStates(t.Context(), e.Number, 2)
+	states, err := g.nodes[0].SeatStates(t.Context(), e.Number, 2, 0)
 	if err != nil || states[hold.Hold.Seats[0].Seat.Index()] != stock.Held {
 		t.Errorf("states: %v %v", states, err)
 	}

@@ -26,7 +26,7 @@ func TestStockOfAPastEvent(t *testing.T) {
 	if counts, _, stale := w.node.Counts(w.event.Number); stale || counts[1].Sold+counts[2].Sold+counts[3].Sold != 3 {
 		t.Errorf("the counts of the event are %+v, stale: %v", counts, stale)
 	}
-	states, err := w.node.SeatStates(t.Context(), w.event.Number, 1)
+	states, err := w.node.SeatStates(t.Context(), w.event.Number, 1, 0)
 	if err != nil || len(states) != int(w.event.Segment(1).Capacity) {
 		t.Errorf("%d seats have a state, %v", len(states), err)
 	}

@@ -146,7 +146,7 @@ func (l *ledgerModel) load(parts []PartEpoch, only []SegmentRef) []LoadedPart {
 			}
 			s := stock.NewSegment(l.layout, ref.Event, ref.Segment)
 			seats, holds := l.rows(ref)
-			if err := s.Load(seats, holds, 0); err != nil {
+			if err := s.Load(seats, holds, stock.AreaRow{NextUnit: 0}); err != nil {
 				l.breaks("load of %v: %v", ref, err)
 			}
 			lp.Segments = append(lp.Segments, LoadedSegment{ref.Event, ref.Segment, s})

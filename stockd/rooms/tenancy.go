@@ -159,16 +159,17 @@ const soon = time.Minute
 // time.
 func (r *Rooms) tickets(name string) *room.Supply {
 	var s room.Supply
-	found, moving := false, int64(0)
+	found, moving, sold := false, int64(0), int64(0)
 	for _, e := range r.node.Catalog().Events() {
 		if e.Room != name || e.State == "draft" || e.State == "closed" || e.SalesOver(r.node.Now()) {
 			continue
 		}
-		counts, _, stale := r.node.Counts(e.Number)
+		counts, _, stale := r.node.CountsIn(e.Number, e.Open())
 		if stale {
 			return nil
 		}
 		found = true
+		s.WithCode += int64(e.FreeWithCode(r.node.CountsIn))
 		held := int64(0)
 		for no, c := range counts {
 			if segment := e.Segment(no); segment != nil {
@@ -176,6 +177,7 @@ func (r *Rooms) tickets(name string) *room.Supply {
 			}
 			s.Left += int64(c.Free)
 			held += int64(c.Held)
+			sold += int64(c.Sold)
 			moving += int64(c.Held + c.Paying)
 		}
 		s.Returning += int64(float64(held) * min(1, soon.Seconds()/e.HoldTTL.Seconds()))
@@ -183,7 +185,7 @@ func (r *Rooms) tickets(name string) *room.Supply {
 	if !found {
 		return nil
 	}
-	s.SoldOut = s.Left == 0 && moving == 0
+	s.SoldOut = s.Left+s.WithCode == 0 && moving == 0 && sold > 0 // else all is held back
 	return &s
 }
 

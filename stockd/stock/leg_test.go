@@ -255,7 +255,7 @@ func reloadLegs(t *rapid.T, s *Segment, layout *Layout, legs map[uuid.UUID]*legM
 		}
 	}
 	fresh := NewSegment(layout, 1, testSegment)
-	if err := fresh.Load(rows, holds, 0); err != nil {
+	if err := fresh.Load(rows, holds, AreaRow{NextUnit: 0}); err != nil {
 		t.Fatal(err)
 	}
 	if fresh.Counts() != s.Counts() || len(fresh.Legs(legLookMs, 100)) != live {

@@ -50,13 +50,13 @@ func TestLoadRefusesContradictions(t *testing.T) {
 		"a state that is none": {[]SeatRow{seat(0, Sold+1, a)}, []HoldRow{hold(a, 1)}, false},
 	} {
 		s := hall(t, "...")
-		err := s.Load(c.seats, c.holds, 1)
+		err := s.Load(c.seats, c.holds, AreaRow{NextUnit: 1})
 		if (err == nil) != c.ok || err != nil && !errors.Is(err, ErrRows) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
 	area := NewArea(testEvent, testSegment, 1)
-	if err := area.Load([]SeatRow{seat(1, Held, a), seat(2, Held, a)}, []HoldRow{hold(a, 2)}, 3); !errors.Is(err,
+	if err := area.Load([]SeatRow{seat(1, Held, a), seat(2, Held, a)}, []HoldRow{hold(a, 2)}, AreaRow{NextUnit: 3}); !errors.Is(err,
 		ErrBroken) {
 		t.Errorf("an area over its capacity: %v", err)
 	}
@@ -81,7 +81,7 @@ func FuzzLoad(f *testing.F) {
 				Generation: int32(holdBytes[2] % 2), Deadline: int64(holdBytes[2]) * 1000, Leg: holdBytes[0]&8 != 0})
 		}
 		for _, s := range []*Segment{hall(t, ".. ....", "......."), NewArea(testEvent, testSegment, 12)} {
-			if s.Load(seats, holds, 1) != nil {
+			if s.Load(seats, holds, AreaRow{NextUnit: 1}) != nil {
 				continue
 			}
 			s.Legs(100_000, 4)
@@ -111,7 +111,7 @@ func TestLoadKeepsTheOrderOfTheRows(t *testing.T) {
 	}
 	for range 10 {
 		s := NewArea(testEvent, testSegment, 50)
-		if err := s.Load(seats, holds, 30); err != nil {
+		if err := s.Load(seats, holds, AreaRow{NextUnit: 30}); err != nil {
 			t.Fatal(err)
 		}
 		for i, id := range s.Due(60_000, 64) {

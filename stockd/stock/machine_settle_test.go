@@ -145,7 +145,7 @@ func (mc *machine) Reload(t *rapid.T) {
 		}
 		mc.s = NewShare(testEvent, testSegment, mc.home, int32(mc.m.capacity))
 	}
-	if err := mc.s.Load(seats, holds, next); err != nil {
+	if err := mc.s.Load(seats, holds, AreaRow{NextUnit: next}); err != nil {
 		t.Fatal(err)
 	}
 	for id, h := range mc.m.holds {

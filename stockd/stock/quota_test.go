@@ -168,7 +168,7 @@ func loadedAgain(rt *rapid.T, s *Segment, rows []HoldRow) *Segment {
 				Order: view.Order, Attempt: view.Attempt})
 		}
 	}
-	if err := next.Load(seats, holds, 100); err != nil {
+	if err := next.Load(seats, holds, AreaRow{NextUnit: 100}); err != nil {
 		rt.Fatal(err)
 	}
 	return next

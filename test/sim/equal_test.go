@@ -356,7 +356,7 @@ func (p *pair) loadPart(ref owner.SegmentRef) {
 		for _, h := range s.Holds {
 			holds = append(holds, h.HoldRow)
 		}
-		p.must(engine.Load(s.Seats, holds, s.NextUnit))
+		p.must(engine.Load(s.Seats, holds, s.AreaRow))
 		p.engines[s.Segment] = engine
 	}
 	p.seen["loaded"]++

@@ -284,7 +284,7 @@ func (l *Ledger) sortedSegments() []*segmentRow {
 
 func (l *Ledger) loadSegment(s *segmentRow) owner.StoredSegment {
 	out := owner.StoredSegment{SegmentRef: s.ref, Area: s.area, Home: s.home, Capacity: s.capacity, Held: s.held,
-		Paying: s.paying, Sold: s.sold, NextUnit: 1}
+		Paying: s.paying, Sold: s.sold, AreaRow: stock.AreaRow{NextUnit: 1}}
 	if row := l.parts[s.ref.Part]; row != nil {
 		out.Handed = row.released == row.epoch-1
 	}

@@ -262,3 +262,12 @@ func (t *task) take(ctx context.Context, f Fact) (v Verdict, err error) {
 	}
 	return v, err
 }
+
+// LateAllocations are all that the order's seats are in.
+func (t *task) LateAllocations(_ context.Context, id uuid.UUID) (mask int64, err error) {
+	o := t.w.ledger.orders[id]
+	for _, line := range o.Lines {
+		mask |= 1 << t.w.ledger.segments[segmentKey{o.Event, line.Seat.Segment()}].seats[line.Seat.Index()].Allocation
+	}
+	return mask, nil
+}

@@ -1,0 +1,88 @@
+package shop
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"strconv"
+	"time"
+)
+
+// Allocation is a part of an event's stock.
+type Allocation struct {
+	Name, Access               string
+	Capacity, Free, Held, Sold int
+	Seats                      []string // when they were asked for; none for public
+	Areas                      []struct {
+		Area                       string
+		Capacity, Free, Held, Sold int
+	}
+}
+
+// MoveWish says what is to move; docs/allocations.md explains the members. Only nil leaves one out: an empty list
+// selects nothing, and never everything.
+type MoveWish struct {
+	To         string    `json:"to"`
+	From       *string   `json:"from,omitzero"`
+	Seats      []string  `json:"seats,omitzero"`
+	Rows       []string  `json:"rows,omitzero"`
+	Sections   []string  `json:"sections,omitzero"`
+	Categories []string  `json:"categories,omitzero"`
+	Area       *string   `json:"area,omitzero"`
+	Quantity   *int      `json:"quantity,omitzero"`
+	At         time.Time `json:"at,omitzero"`
+	Reason     string    `json:"reason,omitzero"`
+}
+
+// Move is a move between allocations, or a change of an area's capacity.
+type Move struct {
+	ID, State, What, At, Person, Reason string
+	Moved                               int
+	Warnings                            []string
+}
+
+// changeStock sends a write that may be a dry run. path ends with ? or &.
+func changeStock[T any](ctx context.Context, c *Client, method, path string, body any, dry bool) (into T, err error) {
+	_, _, err = c.Do(ctx, Call{Method: method, Path: path + "dry_run=" + strconv.FormatBool(dry), Body: body, Into: &into})
+	return into, err
+}
+
+// Allocations reads the allocations of an event, public first.
+func (c *Client) Allocations(ctx context.Context, event string, seats bool) ([]Allocation, error) {
+	path := EventPath(event) + "/allocations"
+	if seats {
+		path += "?seats=1"
+	}
+	doc, err := get[struct{ Allocations []Allocation }](ctx, c, path, nil)
+	return doc.Allocations, err
+}
+
+// SetAllocation makes an allocation, or changes who may buy from it.
+func (c *Client) SetAllocation(ctx context.Context, event, name, access, reason string, dry bool) (Allocation, error) {
+	return changeStock[Allocation](ctx, c, http.MethodPut, EventPath(event)+"/allocations/"+url.PathEscape(name)+"?",
+		map[string]string{"access": access, "reason": reason}, dry)
+}
+
+// Move takes free places to another allocation.
+func (c *Client) Move(ctx context.Context, event string, wish MoveWish, dry bool) (Move, error) {
+	return changeStock[Move](ctx, c, http.MethodPost, EventPath(event)+"/moves?", wish, dry)
+}
+
+// Moves reads the moves of an event: those to come, then the newest.
+func (c *Client) Moves(ctx context.Context, event string) ([]Move, error) {
+	doc, err := get[struct{ Moves []Move }](ctx, c, EventPath(event)+"/moves", nil)
+	return doc.Moves, err
+}
+
+// CancelMove cancels a planned move.
+func (c *Client) CancelMove(ctx context.Context, event, id, reason string, dry bool) (Move, error) {
+	return changeStock[Move](ctx, c, http.MethodDelete,
+		EventPath(event)+"/moves/"+url.PathEscape(id)+"?reason="+url.QueryEscape(reason)+"&", nil, dry)
+}
+
+// SetCapacity changes the capacity of an area.
+func (c *Client) SetCapacity(ctx context.Context, event, area string, capacity int, reason string,
+	dry bool) (Move, error) {
+	return changeStock[Move](ctx, c, http.MethodPut, EventPath(event)+"/areas/"+url.PathEscape(area)+"?",
+		map[string]any{"capacity": capacity, "reason": reason}, dry)
+}

@@ -1,0 +1,351 @@
+package api
+
+import (
+	"bufio"
+	"context"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/google/uuid"
+
+	"ticketrush/ledger"
+	"ticketrush/stockd/owner"
+	"ticketrush/stockd/stock"
+)
+
+// stockOf is an event of a cluster, as its organiser handles it. It has row N-1 with 20 seats, row S-1 with 10, a floor
+// with 50 places in five segments, and an empty allocation sponsor.
+type stockOf struct {
+	*testing.T
+	c    *cluster
+	slug string
+}
+
+func (s stockOf) ask(method, path, body string, options ...option) result {
+	s.Helper()
+	return s.c.do(0, method, "/v1/events/"+s.slug+path, body, append([]option{bearerKey(opsKey)}, options...)...)
+}
+
+func (s stockOf) move(body string, moved float64) result {
+	s.Helper()
+	r := s.ask("POST", "/moves", body).want(s, 201, "")
+	if r.body["moved"] != moved {
+		s.Fatalf("%s: %s, want %v moved", body, r.text, moved)
+	}
+	return r
+}
+
+// has compares the allocations with the ledger's: name, capacity, free, held and sold of each.
+func (s stockOf) has(want string) allocationsDoc {
+	s.Helper()
+	var doc allocationsDoc
+	if err := json.Unmarshal(s.ask("GET", "/allocations?seats=1", "").want(s, 200, "").text, &doc); err != nil {
+		s.Fatal(err)
+	}
+	got := ""
+	for _, a := range doc.Allocations {
+		got += fmt.Sprint(a.Name, a.countsDoc)
+	}
+	if got != want {
+		s.Fatalf("%s, want %s", got, want)
+	}
+	return doc
+}
+
+// shows waits until availability has some totals.
+func (s stockOf) shows(query string, want countsDoc) (doc availabilityDoc) {
+	s.Helper()
+	s.c.until(fmt.Sprint(s.slug, query, " shows ", want), func() bool {
+		return json.Unmarshal(s.ask("GET", "/availability"+query, "").text, &doc) == nil && doc.Totals == want
+	})
+	return doc
+}
+
+func (s stockOf) buy(body string) {
+	s.Helper()
+	h := s.ask("POST", "/holds", body).want(s, 201, "")
+	s.c.pay(0, s.c.do(0, "POST", "/v1/holds/"+h.string("id")+"/order", ``, holdToken(h)).want(s, 201, ""))
+}
+
+func (s stockOf) says(r result, words ...string) {
+	s.Helper()
+	for _, want := range words {
+		if !strings.Contains(string(r.text), want) {
+			s.Errorf("%q is missing: %s", want, r.text)
+		}
+	}
+}
+
+func TestAllocations(t *testing.T) {
+	c := newCluster(t, 2)
+	for _, test := range []struct {
+		slug string
+		run  func(stockOf)
+	}{
+		{"upgrade", stockOf.upgrade}, {"seats", stockOf.seats}, {"standing", stockOf.standing}, {"later", stockOf.later},
+		{"capacity", stockOf.capacity}, {"refusals", stockOf.refusals}, {"together", stockOf.together},
+		{"stream", stockOf.stream}, {"commands", stockOf.commands}, {"left", stockOf.left},
+	} {
+		t.Run(test.slug, func(t *testing.T) {
+			c.event(test.slug, string(chartText()), "application/json", `"adult","child"`, e2ePrices)
+			s := stockOf{t, c, test.slug}
+			s.ask("PUT", "/allocations/sponsor", `{"access":"key"}`).want(t, 200, "")
+			test.run(s)
+		})
+	}
+	if notes := c.reconcile().Notes; len(notes) > 0 {
+		t.Error(notes)
+	}
+}
+
+// Nodes of the version before and moves keep each other out.
+func (s stockOf) upgrade() {
+	const old = `INSERT INTO ledger.sess(node, api_addr, internal_addr, expires_at)
+		VALUES ('elder', '', '', now() + interval '1 hour') RETURNING id`
+	s.c.onLedger(func(db *ledger.DB) error {
+		var session int64
+		if err := db.SQL().QueryRowContext(s.Context(), old).Scan(&session); err != nil {
+			return err
+		}
+		s.says(s.ask("POST", "/moves", `{"to":"sponsor","quantity":1}`).want(s, 409, "illegal-transition"), "elder")
+		if err := db.SessionEnd(s.Context(), session); err != nil {
+			return err
+		}
+		s.move(`{"to":"sponsor","quantity":1}`, 1)
+		if _, err := db.SQL().ExecContext(s.Context(), old); err == nil || !strings.Contains(err.Error(), "upgrade it") {
+			s.Errorf("an old node opens a session: %v", err)
+		}
+		return nil
+	})
+}
+
+func (s stockOf) seats() {
+	s.buy(`{"items":[{"seat":"N-1-1"}]}`)
+	row := `{"to":"Sponsor","rows":["N-1"],"reason":"contract"}`
+	s.says(s.ask("POST", "/moves?dry_run=true", row).want(s, 201, ""), `"moved":19`)
+	s.says(s.ask("POST", "/moves", `{"to":"sponsor","seats":["S-1-1","N-1-1"]}`).want(s, 409, "seat-taken"), `["N-1-1"]`)
+	s.has("public{80 79 0 1}sponsor{0 0 0 0}")
+	once := key(uuid.NewString())
+	for range 2 {
+		s.says(s.ask("POST", "/moves", row, once).want(s, 201, ""), `"moved":19`, "stay where they are: 1")
+	}
+	s.ask("POST", "/moves", `{"to":"sponsor","rows":["S-1"]}`, once).want(s, 422, "key-reused")
+	s.says(s.ask("GET", "/changes", ""), "rows N-1 from public to sponsor; reason: contract", "sponsor: access key")
+	s.shows("?allocation=sponsor", countsDoc{19, 19, 0, 0})
+	if seats := s.shows("?seats=1", countsDoc{61, 60, 0, 1}).Seats["1"]; seats !=
+		base64.StdEncoding.EncodeToString(stock.Pack(slices.Repeat([]stock.State{stock.Sold}, 20))) {
+		s.Errorf("the map offers the sponsor's row: %s", seats)
+	}
+	fan := s.c.visitor(1)
+	s.ask("GET", "/availability?allocation=sponsor", "", fan).want(s, 422, "invalid")
+	s.ask("POST", "/holds", `{"items":[{"seat":"N-1-5"}],"allocation":"sponsor"}`, fan).want(s, 422, "invalid")
+	s.ask("POST", "/holds", `{"items":[{"seat":"N-1-5"}],"on_conflict":"nearest"}`, fan).want(s, 409, "seat-taken")
+	s.ask("POST", "/holds", `{"items":[{"seat":"N-1-5"},{"seat":"S-1-1"}]}`).want(s, 409, "seat-taken")
+	s.ask("POST", "/holds", `{"best_available":{"quantity":1,"categories":["A"]}}`).want(s, 409, "sold-out")
+	s.says(s.ask("POST", "/holds", `{"best_available":{"quantity":2}}`, fan).want(s, 201, ""), "S-1-")
+	s.buy(`{"best_available":{"quantity":3},"allocation":"sponsor"}`)
+	if doc := s.has("public{61 58 2 1}sponsor{19 16 0 3}"); len(doc.Allocations[1].Seats) != 19 {
+		s.Errorf("%v", doc.Allocations[1].Seats)
+	}
+	s.ask("PUT", "/allocations/sponsor", `{"access":"nobody"}`).want(s, 200, "")
+	s.ask("POST", "/holds", `{"best_available":{"quantity":1},"allocation":"sponsor"}`).want(s, 403, "forbidden")
+	s.move(`{"to":"public","sections":["N"],"quantity":6}`, 6)
+	s.move(`{"to":"sponsor","categories":["B"],"quantity":11}`, 11) // 8 seats, then 3 places
+	s.has("public{56 53 2 1}sponsor{24 21 0 3}")
+}
+
+func (s stockOf) standing() {
+	floor := func(n int, allocation string) string {
+		return fmt.Sprintf(`{"items":[{"area":"floor","quantity":%d}],"allocation":%q}`, n, allocation)
+	}
+	s.move(`{"to":"sponsor","area":"floor","quantity":45}`, 45)
+	s.ask("POST", "/holds", floor(6, "")).want(s, 409, "all-held")
+	s.buy(floor(5, ""))
+	s.shows("", countsDoc{35, 30, 0, 5})
+	s.c.until("sold out", func() bool { return s.ask("POST", "/holds", floor(1, "")).string("type") == "/problems/sold-out" })
+	h := s.ask("POST", "/holds", floor(40, "sponsor")).want(s, 201, "")
+	s.ask("POST", "/holds", floor(6, "sponsor")).want(s, 409, "all-held")
+	s.shows("?allocation=sponsor", countsDoc{45, 5, 40, 0})
+	s.move(`{"from":"sponsor","to":"public"}`, 5)
+	s.c.do(0, "DELETE", "/v1/holds/"+h.string("id"), "", holdToken(h))
+	s.has("public{40 35 0 5}sponsor{40 40 0 0}")
+	s.ask("PUT", "/allocations/sponsor", `{"access":"everybody"}`).want(s, 200, "")
+	s.ask("POST", "/holds", floor(42, "")).want(s, 201, "")
+	s.has("public{40 33 2 5}sponsor{40 0 40 0}")
+}
+
+func (s stockOf) later() {
+	tomorrow := fmt.Sprintf(`,"at":%q}`, stamp(time.Now().Add(24*time.Hour)))
+	s.move(`{"to":"sponsor","from":"public"`+tomorrow, 0)
+	second := s.move(`{"to":"public","from":"sponsor","area":"floor","quantity":60`+tomorrow, 0)
+	s.says(second, "planned", "would be refused now")
+	never := "/moves/" + s.move(`{"to":"public","rows":["N-1"]`+tomorrow, 0).string("id")
+	s.ask("DELETE", "/moves/"+second.string("id")+"?dry_run=true", "").want(s, 200, "")
+	for range 2 {
+		s.says(s.ask("DELETE", never+"?reason=typo", "").want(s, 200, ""), "cancelled")
+	}
+	s.has("public{80 80 0 0}sponsor{0 0 0 0}")
+	s.c.onLedger(func(db *ledger.DB) error {
+		_, err := db.SQL().ExecContext(s.Context(), `UPDATE ledger.moves SET due_at = due_at - interval '24 hours'`)
+		return err
+	})
+	s.c.until("both are done", func() bool { return strings.Count(string(s.ask("GET", "/moves", "").text), `"done"`) == 2 })
+	s.has("public{50 50 0 0}sponsor{30 30 0 0}")
+	s.says(s.ask("GET", "/moves", ""), "Only 50 of 60")
+	s.ask("DELETE", "/moves/"+second.string("id"), "").want(s, 409, "illegal-transition")
+}
+
+func (s stockOf) capacity() {
+	s.buy(`{"items":[{"area":"floor","quantity":4}]}`)
+	s.move(`{"to":"sponsor","area":"floor","quantity":3}`, 3)
+	s.says(s.ask("PUT", "/areas/floor", `{"capacity":6}`).want(s, 409, "not-enough"), `"least":7`)
+	s.move(`{"from":"sponsor","to":"public"}`, 3)
+	s.ask("PUT", "/areas/floor?dry_run=true", `{"capacity":9}`).want(s, 200, "")
+	s.says(s.ask("PUT", "/areas/floor", `{"capacity":4}`).want(s, 200, ""), "from 50 to 4", `"moved":46`)
+	s.ask("POST", "/holds", `{"items":[{"area":"floor"}]}`).want(s, 409, "sold-out")
+	for range 2 {
+		s.ask("PUT", "/areas/floor", `{"capacity":68,"reason":"barriers"}`).want(s, 200, "")
+	}
+	s.ask("POST", "/holds", `{"items":[{"area":"floor","quantity":64}]}`).want(s, 201, "")
+	s.ask("POST", "/holds", `{"items":[{"area":"floor"}]}`).want(s, 409, "all-held")
+	s.shows("", countsDoc{98, 30, 64, 4})
+	s.says(s.ask("GET", "/map", ""), `"capacity":68`)
+	s.says(s.ask("GET", "", ""), `"capacity":98`)
+}
+
+func (s stockOf) refusals() {
+	for body, why := range map[string]string{
+		`{"to":"sponsr","rows":["N-1"]}`:                            "Make it first",
+		`{"to":"sponsor"}`:                                          "Say what is to move",
+		`{"to":"sponsor","from":"public","seats":[]}`:               "No place",
+		`{"to":"sponsor","from":"public","categories":[]}`:          "No place",
+		`{"to":"sponsor","from":"sponsor"}`:                         "the same",
+		`{"to":"sponsor","from":"x"}`:                               "no allocation",
+		`{"to":"public","area":"floor"}`:                            "come from",
+		`{"to":"sponsor","rows":["N-1","1"]}`:                       "/rows/1",
+		`{"to":"sponsor","seats":["N-1-1","N-9-9"]}`:                "/seats/1",
+		`{"to":"sponsor","sections":["N","X"]}`:                     "/sections/1",
+		`{"to":"sponsor","categories":["A","Z"]}`:                   "/categories/1",
+		`{"to":"sponsor","area":"N"}`:                               "no area",
+		`{"to":"sponsor","area":"floor","quantity":0}`:              "At least 1",
+		`{"to":"sponsor","quantity":1,"at":"2020-01-01T00:00:00Z"}`: "has passed",
+		`{"to":"sponsor","quantity":1,"at":"2999-01-01T00:00:00Z"}`: "is over",
+	} {
+		s.says(s.ask("POST", "/moves", body).want(s, 422, "invalid"), why)
+	}
+	s.says(s.ask("POST", "/moves", `{"to":"sponsor","quantity":81}`).want(s, 409, "not-enough"), `"free":80`)
+	s.ask("DELETE", "/moves/nothing", "").want(s, 404, "not-found")
+	s.ask("PUT", "/areas/N", `{"capacity":1}`).want(s, 404, "not-found")
+	for _, body := range []string{`{}`, `{"capacity":-1}`, `{"capacity":1000001}`} {
+		s.ask("PUT", "/areas/floor", body).want(s, 422, "invalid")
+	}
+	for _, name := range []string{"Public", "%20", "a%00", "%ff", strings.Repeat("x", 61)} {
+		s.ask("PUT", "/allocations/"+name, `{"access":"key"}`).want(s, 422, "invalid")
+	}
+	s.ask("PUT", "/allocations/press?dry_run=true", `{"access":"key"}`).want(s, 200, "")
+	s.has("public{80 80 0 0}sponsor{0 0 0 0}")
+	for i := 2; i < stock.AllocationsMax; i++ {
+		s.ask("PUT", fmt.Sprint("/allocations/a", i), `{"access":"key"}`).want(s, 200, "")
+	}
+	s.ask("PUT", "/allocations/more", `{"access":"key"}`).want(s, 422, "invalid")
+	s.move(`{"to":"a63","seats":["N-1-1"],"area":"floor"}`, 51)
+	s.buy(`{"items":[{"seat":"N-1-1","type":"child"},{"area":"floor"}],"allocation":"a63"}`)
+}
+
+// Several people move at one moment: each place moves once.
+func (s stockOf) together() {
+	var all sync.WaitGroup
+	var moved [6]float64
+	for i := range moved {
+		all.Go(func() {
+			r := s.c.do(i, "POST", "/v1/events/together/moves", `{"to":"sponsor","quantity":15}`, bearerKey(opsKey))
+			if moved[i], _ = r.body["moved"].(float64); r.status != http.StatusCreated {
+				s.says(r, "not-enough")
+			}
+		})
+	}
+	all.Wait()
+	sum := 0
+	for _, n := range moved {
+		sum += int(n)
+	}
+	s.has(fmt.Sprintf("public{%d %[1]d 0 0}sponsor{%d %[2]d 0 0}", 80-sum, sum))
+}
+
+func (s stockOf) stream() {
+	s.move(`{"to":"sponsor","seats":["S-1-1"]}`, 1)
+	ctx, cancel := context.WithTimeout(s.Context(), time.Minute)
+	defer cancel()
+	r, _ := http.NewRequestWithContext(ctx, "GET", s.c.nodes[1].String()+"/v1/events/stream/availability/stream", nil)
+	answer, err := http.DefaultClient.Do(r)
+	if err != nil {
+		s.Fatal(err)
+	}
+	defer answer.Body.Close()
+	lines := bufio.NewScanner(answer.Body)
+	comes := func(text string) {
+		for lines.Scan() {
+			if strings.Contains(lines.Text(), text) {
+				return
+			}
+		}
+		s.Fatalf("the stream has no %s: %v", text, lines.Err())
+	}
+	comes(`"totals":{"capacity":79`)
+	s.move(`{"to":"sponsor","seats":["S-1-3"]}`, 1)
+	comes(`"seats":[[2,3]]`)
+	s.says(result{text: lines.Bytes()}, `"capacity":8,"free":8`)
+	s.ask("PUT", "/allocations/sponsor", `{"access":"everybody"}`).want(s, 200, "")
+	comes(`"totals":{"capacity":80`)
+}
+
+func (s stockOf) commands() {
+	run := func(line, want string) string {
+		words := strings.Fields(line)
+		cmd := exec.CommandContext(s.Context(), s.c.runs[0].cmd.Path,
+			append([]string{"event", words[0], s.slug}, words[1:]...)...)
+		cmd.Env = append(os.Environ(), "STOCKD_API_KEY="+opsKey, "STOCKD_URL="+s.c.nodes[0].String())
+		out, _ := cmd.CombinedOutput()
+		s.says(result{text: []byte(strings.Join(strings.Fields(string(out)), " "))}, want)
+		return string(out)
+	}
+	run("allocation press/TV --access key", "press/TV: access key, 0 places")
+	run("move --to press/TV --rows N-1 --dry-run", "20 would move")
+	run("move --to press/TV --from public --seats=", "There is no seat")
+	run("move --to press/TV --seats N-1-1,N-1-2 --seats S-1-1 --reason cameras", "3 moved")
+	id, _, _ := strings.Cut(run("move --to public --from press/TV --at 2027-12-24T12:00:00+01:00", "is planned"), " ")
+	run("cancel-move "+id, "cancelled: all places from press/TV to public")
+	run("capacity floor 70", "from 50 to 70")
+	run("moves", `3 Ada seats N-1-1, N-1-2, S-1-1 to press/TV "cameras"`)
+	run("allocations --seats", "floor 70 70 0 0 sponsor key 0 0 0 0 press/TV key 3 3 0 0 press/TV: N-1-1, N-1-2, S-1-1")
+}
+
+// A node has accepted a move and ended. The other one finishes it, and loads what was moved before.
+func (s stockOf) left() {
+	s.move(`{"to":"sponsor","seats":["S-1-1"],"area":"floor","quantity":21}`, 21)
+	s.buy(`{"items":[{"area":"floor"}],"allocation":"sponsor"}`)
+	s.c.onLedger(func(db *ledger.DB) error {
+		events, err := db.Events(s.Context())
+		if err != nil {
+			return err
+		}
+		eight := stock.Allot{To: 1, Seats: []byte{0xff}}
+		return db.MoveInsert(s.Context(), ledger.Move{ID: uuid.New(), State: ledger.MoveRunning, Request: []byte("{}"),
+			DueAt: time.Now()}, owner.Move{Event: events[len(events)-1].ID, Quantity: 10,
+			Steps: []owner.MoveStep{{Segment: 1, Allot: eight}, {Segment: 2, Allot: eight}}})
+	})
+	if err := s.c.runs[1].stop(); err != nil {
+		s.Fatal(err)
+	}
+	s.shows("?allocation=sponsor", countsDoc{31, 30, 0, 1})
+	s.has("public{49 49 0 0}sponsor{31 30 0 1}")
+}

@@ -1,0 +1,76 @@
+package api
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+
+	"github.com/google/uuid"
+
+	"ticketrush/ledger"
+	"ticketrush/stockd/chart"
+	"ticketrush/stockd/owner"
+	"ticketrush/stockd/stock"
+)
+
+type capacityBody struct {
+	Capacity *int32 `json:"capacity"`
+	Reason   text   `json:"reason,omitempty"`
+}
+
+func (s *server) putArea(w http.ResponseWriter, r *http.Request) error {
+	var body capacityBody
+	ev, key, dry, err := s.stockChange(w, r, &body)
+	if err != nil {
+		return err
+	}
+	area := ev.find(r.PathValue("area"), true)
+	if area == nil {
+		return refuse(kindNotFound, fmt.Sprintf("The event has no area %q.", r.PathValue("area")))
+	}
+	f, capacity := reasonFaults(body.Reason), valueOr(body.Capacity, -1)
+	if capacity < 0 || capacity > chart.CapacityMax {
+		f.add("/capacity", "0 to %d.", chart.CapacityMax)
+	}
+	if len(f) > 0 {
+		return invalid(f...)
+	}
+	had, _ := ev.size(area)
+	steps := []owner.MoveStep{{Segment: area.No, Shares: area.Shares,
+		Allot: stock.Allot{Resize: true, Added: area.Added + capacity - had}}}
+	if err := s.checkCapacity(r.Context(), ev, steps, capacity); err != nil {
+		return err
+	}
+	change := max(capacity-had, had-capacity)
+	m, err := s.startMove(r, ev, key, &newMove{Move: owner.Move{ID: uuid.New(), Event: ev.Number, Steps: steps},
+		free: change, moveRecord: moveRecord{Reason: body.Reason.String(), Expected: change,
+			What: fmt.Sprintf("capacity of area %s from %d to %d", area.Section, had, capacity)}}, dry)
+	if err == nil && m.State == ledger.MoveDone && m.Moved < change { // buyers may have been faster
+		err = s.checkCapacity(r.Context(), ev, steps, capacity)
+	}
+	if err != nil {
+		return err
+	}
+	return answer(w, http.StatusOK, newMoveDoc(&m))
+}
+
+// checkCapacity refuses a capacity for which too few public places of an area are free.
+func (s *server) checkCapacity(ctx context.Context, ev *event, steps []owner.MoveStep, capacity int32) error {
+	all, err := s.stockFor(ctx, ev, steps)
+	if err != nil {
+		return err
+	}
+	var taken, kept int32
+	for _, state := range all {
+		taken += state.Counts.Capacity - state.Counts.Free
+		kept += state.CountsIn(^stock.Public.Mask()).Free
+	}
+	if capacity >= taken+kept {
+		return nil
+	}
+	detail := fmt.Sprintf("The capacity cannot be below %d. Held or sold: %d.", taken+kept, taken)
+	if kept > 0 {
+		detail += fmt.Sprintf(" Free in other allocations: %d; move these to public first.", kept)
+	}
+	return refuse(kindNotEnough, detail).with("least", taken+kept)
+}
