@@ -3,6 +3,8 @@ package reconcile
 import (
 	"context"
 	"fmt"
+
+	"ticketrush/stockd/stock"
 )
 
 func checkAllocations(ctx context.Context, r *reconciler) error {
@@ -23,7 +25,7 @@ func checkAllocations(ctx context.Context, r *reconciler) error {
 		return err
 	}
 	for _, a := range areas {
-		switch row := segmentRow(a.Event, a.Segment); {
+		switch row := segmentRow(stock.EventID(a.Event), stock.SegmentNo(a.Segment)); {
 		case a.No < 0:
 			r.broken(row, "its capacity was changed by %+d without a move", -a.Capacity)
 		case a.No == 0:
