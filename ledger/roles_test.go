@@ -17,21 +17,21 @@ import (
 	"ticketrush/ledger/reconcile"
 )
 
-// as opens the ledger with a login that has one role and nothing else.
-func (c *closer) as(d *pgdev.Database, role string) *ledger.DB {
-	c.t.Helper()
+// loginAs opens the ledger with a login that has one role and nothing else.
+func loginAs(t testing.TB, d *pgdev.Database, role string) *ledger.DB {
+	t.Helper()
 	name := "login_" + strings.ReplaceAll(uuid.NewString(), "-", "")
 	for _, statement := range []string{"CREATE ROLE " + name + " LOGIN", "GRANT " + role + " TO " + name} {
-		if err := d.Server.Exec(c.t.Context(), "postgres", statement); err != nil {
-			c.t.Fatal(err)
+		if err := d.Server.Exec(t.Context(), "postgres", statement); err != nil {
+			t.Fatal(err)
 		}
 	}
-	db, err := ledger.Open(c.t.Context(), strings.Replace(d.DSN, "user=postgres", "user="+name, 1),
+	db, err := ledger.Open(t.Context(), strings.Replace(d.DSN, "user=postgres", "user="+name, 1),
 		ledger.Options{AllowNoFsync: true})
 	if err != nil {
-		c.t.Fatal(err)
+		t.Fatal(err)
 	}
-	c.t.Cleanup(func() {
+	t.Cleanup(func() {
 		_ = errors.Join(db.Close(), d.Server.Exec(context.Background(), "postgres", "DROP ROLE "+name))
 	})
 	return db
@@ -73,7 +73,7 @@ func TestRolesOfTheBooks(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	db := c.as(d, "ledger_finance")
+	db := loginAs(t, d, "ledger_finance")
 	if err := finance.New(db).SetDayEnd(t.Context(), finance.DayEnd{At: "00:00", Zone: "UTC", By: "finance"}); err != nil {
 		t.Errorf("finance sets when days end: %v", err)
 	}
@@ -109,7 +109,7 @@ func TestRolesOfTheBooks(t *testing.T) {
 		"INSERT INTO ledger.day_closings DEFAULT VALUES", "UPDATE ledger.orders SET state = 4",
 		"UPDATE ledger.seats SET state = 0")
 
-	db = c.as(d, "ledger_closer")
+	db = loginAs(t, d, "ledger_closer")
 	desk := finance.New(db)
 	today := c.clock.UTC().Truncate(24 * time.Hour)
 	done, report, err := desk.Close(t.Context(), finance.CloseOptions{Day: today, Key: c.key, By: "closer", Now: c.clock})
@@ -124,7 +124,7 @@ func TestRolesOfTheBooks(t *testing.T) {
 		"INSERT INTO ledger.business_days DEFAULT VALUES", "SELECT ledger.settlement_file('x', 'x', sha256(''), 1, 'x')",
 		"UPDATE ledger.orders SET state = 4", "UPDATE ledger.seats SET state = 0")
 
-	db = c.as(d, "ledger_audit")
+	db = loginAs(t, d, "ledger_audit")
 	desk = finance.New(db)
 	if r, err := reconcile.Run(t.Context(), db, reconcile.Options{}); err != nil || !r.OK {
 		t.Errorf("audit reconciles: %v, %v", r, err)
@@ -158,13 +158,13 @@ func TestRolesOfTheBooks(t *testing.T) {
 		"SELECT ledger.settlement_file('x', 'x', sha256(''), 1, 'x')",
 		"INSERT INTO ledger.transfers DEFAULT VALUES", "SELECT body FROM ledger.payment_event_bodies")
 
-	refused(t, c.as(d, "ledger_stockd"), "stockd", slices.Concat(nobodyMay[:len(nobodyMay)-1],
+	refused(t, loginAs(t, d, "ledger_stockd"), "stockd", slices.Concat(nobodyMay[:len(nobodyMay)-1],
 		[]string{"SELECT * FROM ledger.transfers", "SELECT * FROM ledger.payments",
 			"INSERT INTO ledger.transfers DEFAULT VALUES",
 			"UPDATE ledger.segments SET opened = 1", "UPDATE ledger.seats SET label = 'x'",
 			"INSERT INTO ledger.tickets DEFAULT VALUES", "DELETE FROM ledger.seats",
 			"UPDATE ledger.price_tiers SET face = 0"})...)
-	refused(t, c.as(d, "ledger_checkout"), "checkout", slices.Concat(nobodyMay,
+	refused(t, loginAs(t, d, "ledger_checkout"), "checkout", slices.Concat(nobodyMay,
 		[]string{"UPDATE ledger.seats SET state = 0", "UPDATE ledger.segments SET sold = 0",
 			"UPDATE ledger.part SET epoch = 0", "INSERT INTO ledger.sales DEFAULT VALUES",
 			"INSERT INTO ledger.seat_movements DEFAULT VALUES", "DELETE FROM ledger.orders",
@@ -176,7 +176,7 @@ func TestRolesOfTheBooks(t *testing.T) {
 			"SELECT ledger.payout_record(gen_random_uuid(), 'x', 'EUR', 1, 'x', 'x', now())",
 			"INSERT INTO ledger.payouts DEFAULT VALUES"})...)
 
-	node := c.as(d, "ledger_stockd, ledger_checkout")
+	node := loginAs(t, d, "ledger_stockd, ledger_checkout")
 	if _, err := node.EventPostpone(t.Context(), 1, ledger.EventTimes{StartsAt: c.clock.Add(1000 * time.Hour),
 		RefundsUntil: c.clock}); err != nil {
 		t.Errorf("a node postpones: %v", err)

@@ -117,7 +117,7 @@ func TestHoldBestAvailableReplayWinsOverOtherCounts(t *testing.T) {
 	if again.string("id") != first.string("id") {
 		t.Fatalf("%s", again.text)
 	}
-	if counts, _, _ := w.node.Counts(1); counts[1].Held != 2 || counts[2].Held != 0 {
+	if counts, _, _ := w.node.CountsIn(1, 0); counts[1].Held != 2 || counts[2].Held != 0 {
 		t.Fatalf("counts %+v", counts)
 	}
 }

@@ -130,7 +130,7 @@ func TestBadInput(t *testing.T) {
 			}
 		})
 	}
-	if counts, _, _ := w.node.Counts(1); counts[1].Held != 2 || counts[1].Free != 18 {
+	if counts, _, _ := w.node.CountsIn(1, 0); counts[1].Held != 2 || counts[1].Free != 18 {
 		t.Errorf("bad input has moved seats: %+v", counts)
 	}
 }

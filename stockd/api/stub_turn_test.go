@@ -25,7 +25,7 @@ func (n *stubNode) Awaited(stock.EventID) uint64 {
 }
 
 func (n *stubNode) Turn(ctx context.Context, event stock.EventID, word returns.Word) (returns.Turn, bool) {
-	counts, _, _ := n.Counts(event)
+	counts, _, _ := n.CountsIn(event, 0)
 	n.lineMu.Lock()
 	defer n.lineMu.Unlock()
 	if n.away {

@@ -34,6 +34,8 @@ type deployment struct {
 	before  [nodes]bool // which nodes run the version before
 	spaces  *spaces
 	rooms   *waitings // nil with nodes of the version before, whose rooms may be others
+
+	organiser *organiser // nil with them too: they know no allocations
 }
 
 // settings make the nodes of chaos quicker to move for balance than those of a sale, so that joins are seen within the
@@ -92,7 +94,10 @@ func start(ctx context.Context, o Options, needs need) (d *deployment, err error
 	}
 	d.crowd = newCrowd(wires, p, d.history, d.book, o.Buyers, o.OpsMax)
 	d.crowd.start(run)
-	return d, nil
+	if needs != needBefore {
+		err = d.organise(run)
+	}
+	return d, err
 }
 
 // prepare makes what a fault needs and the demo does not have.

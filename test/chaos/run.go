@@ -221,6 +221,9 @@ func (d *deployment) verify(ctx context.Context, out io.Writer, r *Report) error
 		return err
 	}
 	d.judgeMatinee(ctx, r)
+	if d.organiser != nil {
+		d.organiser.judge(ctx, r)
+	}
 	d.crowd.allReturned()
 	fmt.Fprintln(out, "· reading the ledger")
 	if err := d.find(ctx, db, r); err != nil {

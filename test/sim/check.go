@@ -19,6 +19,9 @@ type checker struct {
 	seqs   map[stock.PartitionID]int64
 	early  map[*process]map[segmentKey]owner.StoredSegment // of the mutant that loads in its claim
 
+	reach map[uuid.UUID]uint64 // the allocations that each hold has asked for
+	steps map[stepKey]bool     // that were taken
+
 	promises map[uuid.UUID]*promise   // by hold
 	onSeat   map[seatKey]*promise     // the last one
 	fates    map[requestKey]*fate     // what requests were answered
@@ -81,7 +84,7 @@ func newChecker(w *World) *checker {
 		counted: map[quotaKey][]uuid.UUID{},
 		sales:   map[uuid.UUID]bool{}, ended: map[uuid.UUID]bool{}, back: map[orderSeat]bool{}, waited: map[waited]uint64{},
 		batches: map[uuid.UUID]uint64{}, granted: map[*process]map[segmentKey][]grant{},
-		strict: !w.plan.clockJumps, lease: true,
+		strict: !w.plan.clockJumps, lease: true, reach: map[uuid.UUID]uint64{}, steps: map[stepKey]bool{},
 	}
 	for _, f := range w.plan.faults {
 		if f.name == "database clock" || f.name == "sessions run out" {
@@ -151,6 +154,9 @@ func (c *checker) sent(p *process, e owner.SendFlush) {
 
 // arrives and answers see the requests at a core.
 func (c *checker) arrives(p *process, id uint64, part stock.PartitionID, cmd *stock.Command) {
+	if cmd.Kind == stock.KindHold || cmd.Kind == stock.KindLeg {
+		c.reach[cmd.Hold] |= max(cmd.Ask.Allocations, stock.Public.Mask())
+	}
 	if c.w.tracing() {
 		c.w.say(p.name, "is asked (%d) for %s of hold %.8v on partition %d", id, kindName(cmd.Kind), cmd.Hold, part)
 	}
@@ -345,6 +351,7 @@ var kindNames = map[stock.Kind]string{
 	stock.KindRelease: "release", stock.KindExpire: "expire",
 	stock.KindSell: "sell", stock.KindRefund: "refund", stock.KindOrder: "order", stock.KindNote: "note",
 	stock.KindGrantOut: "grant", stock.KindGrantIn: "taking", stock.KindLeg: "leg", stock.KindUnleg: "end of the leg",
+	stock.KindAllot: "step of a move",
 }
 
 func kindName(k stock.Kind) string { return kindNames[k] }

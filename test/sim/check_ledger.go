@@ -53,6 +53,8 @@ func (c *checker) refused(op *stock.Op, outcome stock.Outcome) {
 	case stock.OutcomeReplay:
 		if op.Kind == stock.KindGrantOut {
 			c.w.some[SawGrantAgain]++
+		} else if op.Kind == stock.KindAllot {
+			c.w.some[SawStepAgain]++
 		}
 	case stock.OutcomeOrderLocked:
 		c.w.some[SawOrderLocked]++
@@ -83,8 +85,13 @@ func (c *checker) operation(op *stock.Op) {
 		}
 	}
 	o := c.w.ledger.orders[op.Order]
+	if op.Kind == stock.KindHold || op.Kind == stock.KindLeg {
+		c.inReach(op)
+	}
 	pr := c.promises[op.Hold]
 	switch op.Kind {
+	case stock.KindAllot:
+		c.step(op)
 	case stock.KindHold:
 		for _, q := range op.Quotas {
 			key := quotaKey{op.Event, q.Dimension, q.Key}
@@ -161,7 +168,8 @@ func (c *checker) soldOut(op *stock.Op) {
 func (c *checker) after(b *owner.Batch) {
 	for i := range b.Works {
 		for _, op := range b.Works[i].Ops {
-			if len(op.Moves) > 0 || op.Kind == stock.KindGrantOut || op.Kind == stock.KindGrantIn {
+			if len(op.Moves) > 0 || op.Kind == stock.KindGrantOut || op.Kind == stock.KindGrantIn ||
+				op.Kind == stock.KindAllot {
 				c.conserved(c.w.ledger.segments[segmentKey{op.Event, op.Segment}])
 			}
 			quotas := op.Quotas
@@ -180,6 +188,9 @@ func (c *checker) after(b *owner.Batch) {
 
 // conserved checks I1 and I8 for one segment of the ledger.
 func (c *checker) conserved(s *segmentRow) {
+	if c.w.plan.moves {
+		c.allotted(s)
+	}
 	var n [4]int32
 	for _, seat := range s.seats {
 		n[seat.State]++
@@ -201,7 +212,7 @@ func (c *checker) conserved(s *segmentRow) {
 func (c *checker) constant(event stock.EventID, home stock.SegmentNo) {
 	var opened, capacity, under int32
 	for _, s := range c.w.ledger.areaOf(event, home) {
-		opened, capacity = opened+s.opened, capacity+s.capacity
+		opened, capacity = opened+s.opened+s.added, capacity+s.capacity
 	}
 	for _, g := range c.w.ledger.GrantsUntaken() {
 		if g.Event == event && c.w.ledger.segments[segmentKey{event, g.To}].home == home {
@@ -347,6 +358,9 @@ func (c *checker) quiet() string {
 	if why := c.untied(); why != "" {
 		return why
 	}
+	if slices.ContainsFunc(l.moves, func(m *moveRow) bool { return !m.done }) {
+		return "a move is running"
+	}
 	if len(l.GrantsUntaken()) > 0 {
 		return "a grant is on its way"
 	}
@@ -410,6 +424,7 @@ func (c *checker) settled() {
 			if p.on[s.ref.Part] == 0 {
 				continue
 			}
+			c.sameLots(p, s)
 			engine := p.core.Engine(s.ref.Event, s.ref.Segment).(*stock.Segment)
 			if err := engine.Check(); err != nil {
 				c.w.fail("I8: segment %d in the memory of %s: %v", s.ref.Segment, p.name, err)

@@ -59,7 +59,7 @@ func (c *client) wish() {
 	cmd := stock.Command{Kind: stock.KindHold, Event: ref.Event, Segment: ref.Segment, Request: c.request(),
 		Ask: c.ask(ref.Segment), TTL: holdTTL, MaxTTL: holdMaxTTL}
 	cmd.Hold = stock.NewCoordinatedID(ref.Part, cmd.Request.Scope, cmd.Request.Key, "hold")
-	cmd.Quotas = c.quotas()
+	cmd.Quotas, cmd.Ask.Allocations = c.quotas(), c.w.reach()
 	cmd.Quotas = append(cmd.Quotas, c.documents(0, int(cmd.Ask.Quantity)+len(cmd.Ask.Seats))...)
 	c.send(cmd, func(t told, sent time.Duration) {
 		if t.Hold != nil && (t.Code == stock.CodeOK || t.Code == stock.CodeReplay) {

@@ -120,6 +120,12 @@ const (
 	SawLatePlaced
 	SawLateReturned
 	SawWoken
+	SawSeatsMoved
+	SawPlacesMoved
+	SawResized
+	SawStepAgain
+	SawMoveResumed
+	SawAllocatedHeld
 	sights
 )
 
@@ -161,6 +167,8 @@ var sightNames = [sights]string{
 	"order refunded with its event", "order paid late", "late order has its seats again",
 	"other seats offered", "other seats accepted", "late order paid", "late order sent its money back",
 	"segment of a past event loaded",
+	"seats moved", "standing places moved", "capacity changed", "step of a move asked for twice and taken once",
+	"move found half done", "hold from a named allocation",
 }
 
 func (s Sight) String() string { return sightNames[s] }

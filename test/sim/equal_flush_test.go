@@ -173,6 +173,9 @@ func (p *pair) request() stock.Request {
 
 // command draws what a client or the order service may ask of a segment.
 func (p *pair) command(ref owner.SegmentRef) stock.Command {
+	if p.mostly == mostlyMoves && ref.Segment <= 3 && rapid.IntRange(0, 3).Draw(p.T, "moves") == 0 {
+		return p.allot(ref)
+	}
 	cmd := stock.Command{Event: ref.Event, Segment: ref.Segment, TTL: hour, MaxTTL: 2 * hour}
 	if rapid.Bool().Draw(p.T, "keyed") {
 		cmd.Request = p.request()
@@ -261,6 +264,9 @@ func (p *pair) newHold(cmd stock.Command, ref owner.SegmentRef) stock.Command {
 	id := p.id()
 	cmd.Kind, cmd.Hold = stock.KindHold, stock.NewCoordinatedID(ref.Part, id, id, "hold")
 	cmd.Ask = stock.Ask{Quantity: rapid.Int32Range(1, 3).Draw(p.T, "party"), Together: stock.TogetherAny}
+	if p.mostly == mostlyMoves {
+		cmd.Ask.Allocations = rapid.Uint64Range(0, 1<<allocations-1).Draw(p.T, "reach")
+	}
 	if rapid.IntRange(0, 2).Draw(p.T, "overdue") == 0 {
 		cmd.TTL = 1 // over by the time that anybody looks
 	}

@@ -56,6 +56,7 @@ const (
 	allSorts    sort = iota
 	mostlyWide       // holds over several segments
 	mostlyAfter      // refunds, payments that come late, an event that is cancelled
+	mostlyMoves      // between allocations
 )
 
 // hour is far from any boundary: the two clocks are read one after the other.
@@ -146,6 +147,7 @@ func equal(t *testing.T, mostly sort, musts []string) {
 			p.step()
 		}
 		p.compareRows()
+		p.compareAllocations()
 	}
 	unseen := func(must string) bool { return seen[must] == 0 }
 	for rounds := 0; rounds == 0 || rounds < roundsMax && slices.ContainsFunc(musts, unseen); rounds++ {

@@ -54,6 +54,7 @@ type Ledger struct {
 	returns  uint64                       // refunds that nobody has asked for
 	grants   map[uuid.UUID]*grantRow
 	jobs     int
+	moves    []*moveRow
 
 	over     map[stock.EventID]bool    // events that are over
 	flushing map[stock.PartitionID]int // partitions whose row is locked by a flush on its way
@@ -95,7 +96,9 @@ type segmentRow struct {
 	ref                          owner.SegmentRef
 	area                         bool
 	home                         stock.SegmentNo
-	opened                       int32 // what it was put on sale with
+	opened                       int32                      // what it was put on sale with
+	added                        int32                      // by how much its area's capacity was changed
+	places                       map[stock.Allocation]int32 // of an area: what named allocations have
 	capacity, held, paying, sold int32
 	seats                        map[int32]*seatRow
 	live                         map[uuid.UUID]*holdRow
@@ -174,7 +177,7 @@ func NewLedger(clock func() int64) *Ledger {
 // area's first segment.
 func (l *Ledger) AddSegment(ref owner.SegmentRef, home stock.SegmentNo, area bool, places int32) {
 	s := &segmentRow{ref: ref, home: home, area: area, opened: places, capacity: places, seats: map[int32]*seatRow{},
-		live: map[uuid.UUID]*holdRow{}}
+		live: map[uuid.UUID]*holdRow{}, places: map[stock.Allocation]int32{}}
 	if !area {
 		for i := range places {
 			s.seats[i] = &seatRow{SeatRow: stock.SeatRow{Seat: stock.NewSeatID(ref.Segment, i)}}
@@ -284,7 +287,7 @@ func (l *Ledger) sortedSegments() []*segmentRow {
 
 func (l *Ledger) loadSegment(s *segmentRow) owner.StoredSegment {
 	out := owner.StoredSegment{SegmentRef: s.ref, Area: s.area, Home: s.home, Capacity: s.capacity, Held: s.held,
-		Paying: s.paying, Sold: s.sold, AreaRow: stock.AreaRow{NextUnit: 1}}
+		Paying: s.paying, Sold: s.sold, AreaRow: stock.AreaRow{NextUnit: 1, Added: s.added, Places: maps.Clone(s.places)}}
 	if row := l.parts[s.ref.Part]; row != nil {
 		out.Handed = row.released == row.epoch-1
 	}

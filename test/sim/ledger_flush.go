@@ -61,7 +61,7 @@ func (l *Ledger) flushFenced(b *owner.Batch, fits []bool) (FlushResult, error) {
 	f.out = make([]stock.Outcome, len(f.ops))
 	f.fence(fits)
 	for _, step := range []func() error{f.requests, f.liveHolds, f.rowsAllow, f.ordersAllow, f.limits, f.writeHolds,
-		f.moveGrants, f.writeSeats, f.endSold, f.soldOut, f.openOrders, f.chain} {
+		f.moveGrants, f.takeSteps, f.writeSeats, f.endSold, f.soldOut, f.openOrders, f.chain} {
 		if err := step(); err != nil {
 			return FlushResult{}, err
 		}
@@ -260,7 +260,7 @@ var legalMoves = map[stock.Kind][][2]stock.State{
 	stock.KindHold: {{0, 1}}, stock.KindExtend: {{1, 1}}, stock.KindPin: {{1, 2}, {2, 2}},
 	stock.KindUnpin:   {{2, 0}, {2, 1}},
 	stock.KindRelease: {{1, 0}}, stock.KindExpire: {{1, 0}}, stock.KindSell: {{2, 3}}, stock.KindRefund: {{3, 0}},
-	stock.KindLeg: {{0, 1}}, stock.KindUnleg: {{1, 0}, {2, 0}},
+	stock.KindLeg: {{0, 1}}, stock.KindUnleg: {{1, 0}, {2, 0}}, stock.KindAllot: {{0, 0}},
 }
 
 func (f *flush) writeSeat(op *flushOp, s *segmentRow, m stock.Move) error {
@@ -270,12 +270,14 @@ func (f *flush) writeSeat(op *flushOp, s *segmentRow, m stock.Move) error {
 		if seat != nil {
 			return broken("unit %d of segment %d is used twice", m.Seat.Index(), op.Segment)
 		}
-		seat = &seatRow{SeatRow: stock.SeatRow{Seat: m.Seat}}
+		seat = &seatRow{SeatRow: stock.SeatRow{Seat: m.Seat, Allocation: m.Allocation}}
 		s.seats[m.Seat.Index()] = seat
 	}
-	fits := seat != nil && seat.Ver == m.Ver-1 && seat.State == m.From
+	fits := seat != nil && seat.Ver == m.Ver-1 && seat.State == m.From && seat.Allocation == m.Allocation
 	switch {
 	case !fits || takes:
+	case op.Kind == stock.KindAllot:
+		seat.Allocation = op.Target
 	case seat.Hold != op.Hold || seat.Generation != op.Generation:
 		fits = false
 	case op.Kind == stock.KindUnpin || op.Kind == stock.KindSell || op.Kind == stock.KindRefund:

@@ -101,7 +101,7 @@ func (f *flush) soldOut() error {
 func soldTogether(all []*segmentRow) bool {
 	left := int32(0)
 	for _, s := range all {
-		left += s.opened - s.sold
+		left += s.opened + s.added - s.sold
 	}
 	return left == 0
 }

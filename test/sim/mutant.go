@@ -26,6 +26,7 @@ const (
 	GrantTakenTwice Mutant = "grant-taken-twice" // capacity is credited whenever it is asked for
 	// the home speaks for the area, and nobody looks at the others
 	SoldOutOfOneSegment Mutant = "sold-out-of-one-segment"
+	StepTakenTwice      Mutant = "step-taken-twice" // a segment moves stock whenever it is asked to
 )
 
 // Those of holds over several segments.
@@ -66,7 +67,7 @@ var Mutants = []Mutant{
 	PinWithoutAttempt, SellWithoutOrderCheck,
 	DecideWithoutPins, DecideOnOldSnapshot, FirstCounterUnchecked, CounterLeaked, RefusalsLost,
 	ResendBySeqOnly, GrantTakenTwice,
-	SoldOutOfOneSegment,
+	SoldOutOfOneSegment, StepTakenTwice,
 	LegAfterDrop, UnlegWithoutRow, LegExpires, CommitWithoutLegs, CommitAfterDrop, DroppedKeepsCount, OrderOnEndedHold,
 	DocumentsKept, DocumentsUnnamed,
 	RefundEndsOneLine, RefundedTooSoon, UnsellWithoutLine, MassSkipsWide, MassEndsEarly, LateStillVoided,

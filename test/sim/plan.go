@@ -23,6 +23,7 @@ type plan struct {
 
 	cancelled bool // the first event, towards the end
 	over      bool // events are over for a while, and go on
+	moves     bool // stock moves between allocations
 
 	slowNet, duplicates, impatient, eager                      bool
 	slowBank, lateBank, doubleBank, silentBank, refusesCapture bool
@@ -51,6 +52,7 @@ func newPlan(rng *rand.Rand, seed uint64) plan {
 	p.wide = sometimes(rng, 5)
 	p.cancelled = sometimes(rng, 2)
 	p.over = sometimes(rng, 4)
+	p.moves = seed%3 == 1
 	if p.area && p.shares > 1 {
 		p.places += p.shares * (1 + rng.Int32N(4))
 	}

@@ -56,6 +56,9 @@ func (w *World) course() {
 	if w.plan.over {
 		w.after(w.between(0, w.plan.chaos/2), w.endEvent)
 	}
+	if w.plan.moves {
+		w.after(100*time.Millisecond, w.organise)
+	}
 	if w.plan.cancelled {
 		w.after(w.between(w.plan.chaos/2, w.plan.chaos), w.cancelEvent)
 	}

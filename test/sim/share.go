@@ -22,7 +22,7 @@ const (
 func (p *process) tellCounts(e owner.Changed) {
 	for _, s := range e.Segments {
 		if p.w.refs(s.Event, s.Segment) != nil && !p.peerCut {
-			p.w.after(p.w.hop(), func() { p.w.counts[segmentKey{s.Event, s.Segment}] = s.Counts })
+			p.w.after(p.w.hop(), func() { p.w.counts[segmentKey{s.Event, s.Segment}] = s.CountsIn(stock.Public.Mask()) })
 		}
 	}
 }
@@ -58,7 +58,8 @@ func (p *process) balance(ref owner.SegmentRef, refs []owner.SegmentRef) {
 	for _, r := range refs {
 		c := p.w.counts[segmentKey{r.Event, r.Segment}]
 		known = append(known, stock.Share{No: r.Segment, Free: c.Free})
-		opened += p.w.ledger.segments[segmentKey{r.Event, r.Segment}].opened
+		row := p.w.ledger.segments[segmentKey{r.Event, r.Segment}]
+		opened += row.opened + row.added
 	}
 	if g, ok := stock.Balance(ref.Segment, known, opened); ok {
 		p.pause[key] = p.w.now + sharesPause

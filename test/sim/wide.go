@@ -21,7 +21,7 @@ func (c *client) wishWide() {
 	w := c.w
 	first := w.catalog[w.rng.IntN(len(w.catalog))]
 	wide := owner.Wide{Hold: stock.WideHold{Event: first.Event, Request: c.request(), Quotas: c.quotas()}}
-	counted := wide.Hold.Quotas
+	counted, reach := wide.Hold.Quotas, w.reach()
 	for _, ref := range w.catalog {
 		if len(wide.Legs) == 3 || ref.Event != first.Event || w.refs(ref.Event, ref.Segment) != nil ||
 			len(wide.Legs) > 0 && w.chance(3) {
@@ -36,6 +36,7 @@ func (c *client) wishWide() {
 			ask = stock.Ask{Seats: []stock.SeatAsk{{Seat: stock.NewSeatID(ref.Segment,
 				w.rng.Int32N(hallOf(ref.Segment).Capacity()))}}}
 		}
+		ask.Allocations = reach
 		documents := c.documents(int(wide.Hold.Quantity), int(n))
 		wide.Legs = append(wide.Legs, stock.Command{Kind: stock.KindLeg, Event: ref.Event, Segment: ref.Segment, Ask: ask,
 			Quotas: slices.Concat(counted, documents)})

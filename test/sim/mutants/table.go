@@ -140,6 +140,38 @@ var table = []mutant{
 		new: "Kind: stock.KindGrantIn, Event: g.Event, Segment: g.From,",
 	},
 	{
+		name: "buyer-reaches-everything", file: "stockd/stock/apply.go",
+		old: "s.reach = max(ask.Allocations, Public.Mask())", new: "s.reach = AllAllocations",
+	},
+	{
+		name: "moving-seats-are-offered", file: "stockd/stock/allocation.go",
+		old: "s.free[b] & seats &^ l.moving[b]", new: "s.free[b] & seats",
+	},
+	{
+		name: "moving-places-are-offered", file: "stockd/stock/allocation.go",
+		old: "n -= s.allot.Quantity", new: "n -= 0",
+	},
+	{
+		name: "held-back-places-are-granted", file: "stockd/stock/share.go",
+		old: "n = min(n, s.freeUnits(Public))", new: "n = min(n, s.freeCount())",
+	},
+	{
+		name: "new-owner-forgets-allocations", file: "stockd/stock/load.go",
+		old: "s.assign(index, row.Allocation)", new: "s.assign(index, Public)",
+	},
+	{
+		name: "new-owner-forgets-added-places", file: "stockd/stock/load.go",
+		old: "max(area.NextUnit, 1), area.Added", new: "max(area.NextUnit, 1), 0",
+	},
+	{
+		name: "move-skips-a-busy-segment", file: "stockd/owner/move.go",
+		old: "return 0, ErrMoveBusy", new: "return 0, nil",
+	},
+	{
+		name: "resumed-move-counts-anew", file: "stockd/owner/move.go",
+		old: "if m.Quantity > 0 {", new: "if m.Quantity > 0 && !taken {",
+	},
+	{
 		name: "captured-before-it-is-sold", file: "stockd/order/steps/pay.go",
 		old: "	answer, err := s.each(ctx, stock.KindSell, o, false)\n",
 		new: "	answer, err := stock.Answer{Code: stock.CodeOK}, ctx.Err()\n",

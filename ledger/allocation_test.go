@@ -1,0 +1,111 @@
+package ledger_test
+
+import (
+	"errors"
+	"slices"
+	"testing"
+
+	"github.com/google/uuid"
+
+	"ticketrush/ledger"
+	"ticketrush/ledger/reconcile"
+	"ticketrush/stockd/owner"
+	"ticketrush/stockd/stock"
+)
+
+// step accepts a move and returns its step: of seats, or without them of n places of the area.
+func (b *bench) step(from, to stock.Allocation, n int32, seats ...stock.SeatID) stock.Op {
+	b.t.Helper()
+	op := b.op(stock.KindAllot, uuid.New(), available, available, seats...)
+	if op.Source, op.Target, op.Quantity = from, to, n; len(seats) == 0 {
+		op.Segment, op.Area = areaSegment, true
+	}
+	steps := []owner.MoveStep{{Segment: op.Segment, Allot: stock.Allot{To: max(to, 0), Resize: min(from, to) < 0}}}
+	if err := b.db.MoveInsert(b.t.Context(), ledger.Move{ID: op.Hold, State: ledger.MoveRunning, Request: []byte("{}"),
+		DueAt: b.now}, owner.Move{Event: b.event, Quantity: n, Steps: steps}); err != nil {
+		b.t.Fatal(err)
+	}
+	return op
+}
+
+func (b *bench) holdFrom(a stock.Allocation, seats ...stock.SeatID) stock.Op {
+	_, op := b.hold(seats...)
+	for i := range op.Moves {
+		op.Moves[i].Allocation = a
+	}
+	return op
+}
+
+// heldBack has seat 0 in allocation 1, seat 1 held, and an area of 3: one public place, and two in allocation 1, of
+// which one is held. It has the rights of a node.
+func heldBack(t *testing.T) (node, admin *bench) {
+	t.Helper()
+	d := database(t)
+	admin = newBench(t, d.DSN)
+	b := *admin
+	b.db = loginAs(t, d, "ledger_stockd")
+	b.claim("n1")
+	if err := b.db.AllocationSet(t.Context(), b.event, "sponsor", "key"); err != nil {
+		t.Fatal(err)
+	}
+	once := b.step(0, 1, 2)
+	for _, op := range []stock.Op{b.step(0, 1, 1, seatID(0)), once, b.step(0, stock.Outside, areaPlaces-3)} {
+		b.want(b.flush(op), applied)
+		if err := b.db.MoveEnd(t.Context(), op.Hold); err != nil {
+			t.Fatal(err)
+		}
+	}
+	b.want(b.flush(once, b.holdFrom(1, unitID(1))), replay, applied)
+	b.want(b.flush(b.holdFrom(0, seatID(1))), applied)
+	return &b, admin
+}
+
+// Whatever an owner believes, the ledger gives nobody what is held back.
+func TestLastLineOfAllocations(t *testing.T) {
+	t.Parallel()
+	b, _ := heldBack(t)
+	unasked, tooMany := b.step(0, 1, 1), b.step(0, 1, 1, seatID(2), seatID(3))
+	unasked.Hold, tooMany.Quantity = uuid.New(), 2
+	for name, op := range map[string]stock.Op{
+		"a held-back seat as a public one":   b.holdFrom(0, seatID(0)),
+		"more public places than there are":  b.holdFrom(0, unitID(2), unitID(3)),
+		"more places than an allocation has": b.holdFrom(1, unitID(2), unitID(3)),
+		"a place of an allocation with none": b.holdFrom(2, unitID(2)),
+		"a move of a held seat":              b.step(0, 1, 1, seatID(1)),
+		"a move of a held place":             b.step(1, 0, 2),
+		"a capacity below what is held back": b.step(0, stock.Outside, 2),
+		"a step without a move":              unasked,
+		"a step beyond its move's quantity":  tooMany,
+	} {
+		var refused *ledger.ConstraintError
+		if _, err := b.lane.Flush(b.batch(op)); !errors.As(err, &refused) || refused.Code[:2] != "23" {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+func TestReconcileFindsWrongAllocations(t *testing.T) {
+	t.Parallel()
+	_, b := heldBack(t)
+	for _, change := range []string{
+		`seats SET allocation = allocation - $1 WHERE label = 'A-1-00'`,
+		`seats SET allocation = allocation + $1 WHERE label = 'A-1-09'`,
+		`seats SET allocation = allocation - $1 WHERE label = 'floor#1'`,
+		`area_allocations SET capacity = capacity + $1`,
+		`segments SET kept = kept - $1 WHERE area`,
+		`segments SET added = added + $1, capacity = capacity + $1 WHERE area`,
+		`moves SET target = target + $1`,
+		`moves SET quantity = quantity + $1, steps = CASE $1 WHEN 1 THEN steps || steps ELSE steps - 1 END`,
+	} {
+		for _, by := range []int{1, -1} {
+			b.exec("UPDATE ledger."+change, by)
+			r := b.reconcile(reconcile.Options{Event: b.event})
+			found := slices.ContainsFunc(r.Checks, func(c reconcile.Check) bool {
+				return c.Name == "allocations" && len(c.Breaks) > 0
+			})
+			if found != (by == 1) || r.OK == found {
+				t.Errorf("%s with %d: found %v, OK %v", change, by, found, r.OK)
+			}
+		}
+	}
+}

@@ -1,0 +1,127 @@
+package stock
+
+import (
+	"reflect"
+	"slices"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+)
+
+// allotTo begins to move the public seats that in names.
+func allotTo(s *Segment, to Allocation, in func(index int32) bool) *Op {
+	a := Allot{To: to}
+	for i := range s.capacity {
+		if in(i) {
+			a.Select(i)
+		}
+	}
+	return s.Apply(Command{Kind: KindAllot, Event: testEvent, Segment: testSegment, Hold: testID('m', 1), Allot: &a}, 0).Op
+}
+
+func holdFor(s *Segment, n int, ask Ask) Answer {
+	effect := s.Apply(Command{Kind: KindHold, Event: testEvent, Segment: testSegment, Hold: testID('h', n), TTL: testTTL,
+		Ask: ask}, 1_000_000)
+	if effect.Op == nil {
+		return effect.Answer
+	}
+	return s.Settle(effect.Op, OutcomeApplied, 1_000_000)
+}
+
+// A buyer gets exactly what they would get if the seats out of their reach, and those that are moving, were taken.
+func TestSeatsOutOfReachAreAsTaken(t *testing.T) {
+	t.Parallel()
+	const seats = 240
+	specs := stadium(seats)
+	for i := 0; i < seats; i += 23 {
+		specs[i].Flags, specs[i].Companions, specs[i+1].Flags = SeatAccessible, []int32{int32(i + 1)}, SeatCompanion
+	}
+	layout, err := NewLayout(specs)
+	if err != nil {
+		t.Fatal(err)
+	}
+	rapid.Check(t, func(t *rapid.T) {
+		var of []Allocation
+		for len(of) < seats {
+			a := Allocation(rapid.IntRange(0, 3).Draw(t, "allocation"))
+			of = append(of, slices.Repeat([]Allocation{a}, rapid.IntRange(1, 20).Draw(t, "run"))...)
+		}
+		divided, plain := NewSegment(layout, testEvent, testSegment), NewSegment(layout, testEvent, testSegment)
+		for a := Public + 1; a <= 3; a++ {
+			if op := allotTo(divided, a, func(i int32) bool { return of[i] == a }); a < 3 {
+				divided.Settle(op, OutcomeApplied, 0)
+			}
+		}
+		reach := rapid.Uint64Range(0, 15).Draw(t, "reach")
+		for i, a := range of[:seats] {
+			if a == 3 || !a.In(reach) {
+				holdFor(plain, 1000+i, Ask{Seats: []SeatAsk{{Seat: NewSeatID(testSegment, int32(i))}}})
+			}
+		}
+		told := func(a Answer) []any {
+			if a.Hold != nil {
+				return []any{a.Hold.Seats, a.Rung}
+			}
+			return []any{a.Conflicts, a.Alternatives}
+		}
+		for n := range 40 {
+			ask := Ask{Quantity: rapid.Int32Range(1, 9).Draw(t, "party"), Accessible: int32(n % 8 / 7),
+				Together: Together(rapid.IntRange(0, 2).Draw(t, "together")), Orphans: Orphans(n % 3)}
+			if n%5 == 0 {
+				seat := NewSeatID(testSegment, rapid.Int32Range(0, seats-1).Draw(t, "seat"))
+				ask = Ask{Seats: []SeatAsk{{Seat: seat}}, Nearest: n%2 == 0}
+			}
+			want := told(holdFor(plain, n, ask))
+			ask.Allocations = reach
+			if got := told(holdFor(divided, n, ask)); !reflect.DeepEqual(got, want) {
+				t.Fatalf("%+v gets %v, want %v", ask, got, want)
+			}
+		}
+		if err := divided.Check(); err != nil {
+			t.Fatal(err)
+		}
+	})
+}
+
+// BenchmarkTenAllocations sells 100,000 seats out, in turns without allocations and with ten. Public has half of the
+// seats; runs of 250 go round the others, across blocks. Every other buyer reaches one of these, alone or with public.
+// of-without is the ratio of the quickest times for a party, the refusals at the end of each allocation included.
+func BenchmarkTenAllocations(b *testing.B) {
+	layout := stadiumLayout(b, 100_000)
+	for name, also := range map[string]uint64{"alone": 0, "with public": Public.Mask()} {
+		b.Run(name, func(b *testing.B) {
+			var without, with []float64
+			for b.Loop() {
+				without = append(without, sellOut(NewSegment(layout, testEvent, testSegment), []uint64{1}))
+				s, reaches := NewSegment(layout, testEvent, testSegment), []uint64{}
+				for a := Public + 1; a < 10; a++ {
+					s.Settle(allotTo(s, a, func(i int32) bool { return i/250%18 == 2*int32(a)-1 }), OutcomeApplied, 0)
+					reaches = append(reaches, 1, a.Mask()|also)
+				}
+				with = append(with, sellOut(s, reaches))
+			}
+			b.ReportMetric(slices.Min(with), "ns/party")
+			b.ReportMetric(slices.Min(with)/slices.Min(without), "of-without")
+		})
+	}
+}
+
+// sellOut is BenchmarkBestAvailable for buyers who take turns, until each has found nothing.
+func sellOut(s *Segment, reaches []uint64) (nsPerParty float64) {
+	ask, seats := Ask{Together: TogetherAny}, make([]heldSeat, 0, QuantityMax)
+	begin, n := time.Now(), 0
+	for ; len(reaches) > 0; n++ {
+		at := n % len(reaches)
+		if s.reach = reaches[at]; s.choose(party(n), &ask, filter{}) == 0 && s.choose(1, &ask, filter{}) == 0 {
+			reaches = slices.Delete(reaches, at, at+1)
+		}
+		seats = seats[:0]
+		for _, index := range s.picked {
+			s.take(1, index)
+			seats = append(seats, heldSeat{index: index})
+		}
+		s.reindex(seats)
+	}
+	return float64(time.Since(begin)) / float64(n)
+}

@@ -1,0 +1,66 @@
+package sim
+
+import (
+	"slices"
+
+	"github.com/google/uuid"
+
+	"ticketrush/stockd/owner"
+	"ticketrush/stockd/stock"
+)
+
+// moveRow is a move that is running or done, with the steps that were taken.
+type moveRow struct {
+	owner.Move
+	done  bool
+	moved map[stock.SegmentNo]int32
+}
+
+// MoveInsert accepts a move.
+func (l *Ledger) MoveInsert(m owner.Move) {
+	l.moves = append(l.moves, &moveRow{Move: m, moved: map[stock.SegmentNo]int32{}})
+}
+
+func (l *Ledger) moveOf(id uuid.UUID) *moveRow {
+	return l.moves[slices.IndexFunc(l.moves, func(m *moveRow) bool { return m.ID == id })]
+}
+
+func (m *moveRow) sum() (n int32) {
+	for _, moved := range m.moved {
+		n += moved
+	}
+	return n
+}
+
+// takeSteps writes the steps of moves, each once. Their seats move with all others.
+func (f *flush) takeSteps() error {
+	for i := range f.ops {
+		op := &f.ops[i]
+		if !f.open(i) || op.Kind != stock.KindAllot {
+			continue
+		}
+		m, s := f.moveOf(op.Hold), f.segments[segmentKey{op.Event, op.Segment}]
+		if _, taken := m.moved[op.Segment]; taken && f.wrong != StepTakenTwice {
+			f.out[i] = stock.OutcomeReplay
+			continue
+		}
+		if m.moved[op.Segment] = op.Quantity; m.done || m.Quantity > 0 && m.sum() > m.Quantity {
+			return broken("move %v does not ask for this step of segment %d", m.ID, op.Segment)
+		}
+		if op.Area {
+			s.allot(op.Source, -op.Quantity)
+			s.allot(op.Target, op.Quantity)
+		}
+	}
+	return nil
+}
+
+// allot gives an allocation n more places of an area.
+func (s *segmentRow) allot(a stock.Allocation, n int32) {
+	switch {
+	case a == stock.Outside:
+		s.capacity, s.added = s.capacity-n, s.added-n
+	case a != stock.Public:
+		s.places[a] += n
+	}
+}
