@@ -226,7 +226,9 @@ const rights = `
 table                  stockd   checkout finance  closer   audit
 account_day_balances   ----     R---     R---     RI--     R---
 accounts               ----     RI--     R---     R---     R---
+allocations            RIu-     R---     R---     R---     R---
 api_keys               RIu-     ----     ----     ----     ----
+area_allocations       RIu-     R---     R---     R---     R---
 audit_log              RI--     RI--     R---     R---     R---
 business_day_ends      R---     R---     R---     R---     R---
 business_days          ----     R-u-     R---     R---     R---
@@ -249,6 +251,8 @@ late_payments          ----     RIU-     R---     R---     R---
 limits_key             RIU-     ----     ----     ----     R---
 mass_refunds           ----     RIU-     R---     R---     R---
 merkle_hashes          ----     R---     R---     RI--     R---
+move_steps             RI--     R---     R---     R---     R---
+moves                  RIu-     R---     R---     R---     R---
 order_events           RI--     RI--     R---     R---     R---
 order_lines            RI--     R-u-     R---     R---     R---
 order_states           R---     R---     R---     R---     R---

@@ -207,7 +207,7 @@ func (s stockOf) later() {
 func (s stockOf) capacity() {
 	s.buy(`{"items":[{"area":"floor","quantity":4}]}`)
 	s.move(`{"to":"sponsor","area":"floor","quantity":3}`, 3)
-	s.says(s.ask("PUT", "/areas/floor", `{"capacity":6}`).want(s, 409, "not-enough"), `"least":7`)
+	s.says(s.ask("PUT", "/areas/floor", `{"capacity":6}`).want(s, 409, "not-enough"), `"least_capacity":7`)
 	s.move(`{"from":"sponsor","to":"public"}`, 3)
 	s.ask("PUT", "/areas/floor?dry_run=true", `{"capacity":9}`).want(s, 200, "")
 	s.says(s.ask("PUT", "/areas/floor", `{"capacity":4}`).want(s, 200, ""), "from 50 to 4", `"moved":46`)

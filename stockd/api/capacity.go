@@ -72,5 +72,5 @@ func (s *server) checkCapacity(ctx context.Context, ev *event, steps []owner.Mov
 	if kept > 0 {
 		detail += fmt.Sprintf(" Free in other allocations: %d; move these to public first.", kept)
 	}
-	return refuse(kindNotEnough, detail).with("least", taken+kept)
+	return refuse(kindNotEnough, detail).with("least_capacity", taken+kept)
 }

@@ -618,7 +618,7 @@ paths:
       operationId: setCapacity
       tags: [catalog]
       summary: Change the capacity of an area.
-      description: New places are public, and only free public places go. A capacity below the others is 409 not-enough, with `least`. The event gets a new version.
+      description: New places are public, and only free public places go. A capacity below the others is 409 not-enough, with `least_capacity`. The event gets a new version.
       security: [{apiKey: [organiser]}]
       parameters: [{name: dry_run, in: query, description: 'Check and answer, but change nothing.', schema: {type: boolean, default: false}}]
       requestBody:
@@ -3179,7 +3179,7 @@ components:
         position: {type: integer, description: 'With a pass, when nothing can be had: the place among those who ask for returned tickets; 1 is the first.', minimum: 1}
         next_ask_s: {type: integer, description: 'Beside position: after how many seconds to send the hold again. Whoever does not for 30 seconds loses the place.', minimum: 1}
         free: {type: integer, description: Places that could move.}
-        least: {type: integer, description: The lowest capacity that the area can have now.}
+        least_capacity: {type: integer, description: The lowest capacity that the area can have now.}
         largest_run: {type: integer, description: 'not-together: the largest party that would sit together.', minimum: 0}
         dimension: {type: string, description: 'limit-reached: what the limit counts by.', enum: [tid, account, document, code, code_buyer]}
         limit: {type: integer, description: limit-reached}
