@@ -342,7 +342,8 @@ func (w *world) held(segment stock.SegmentNo, quantity int32, ttl time.Duration)
 	return *w.do(stock.Command{
 		Kind: stock.KindHold, Event: w.event.Number, Segment: segment,
 		Hold: stock.NewCoordinatedID(part, req.Scope, req.Key, "hold"), Request: req,
-		Ask: stock.Ask{Quantity: quantity}, TTL: ttl.Milliseconds(), MaxTTL: 2 * ttl.Milliseconds(),
+		Ask: stock.Ask{Quantity: quantity, Allocations: stock.AllAllocations},
+		TTL: ttl.Milliseconds(), MaxTTL: 2 * ttl.Milliseconds(),
 		Quotas: []stock.Quota{{Dimension: stock.DimensionTid, Key: uuid.New(), Limit: 10}},
 	}).Hold
 }

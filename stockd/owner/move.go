@@ -33,6 +33,10 @@ type MoveWorld interface {
 	Moved(ctx context.Context, move uuid.UUID) (map[stock.SegmentNo]int32, error)
 }
 
+// moveGathers is how often an area is gathered before a step takes less than it wants. One gathering misses places that
+// two other segments pass between them meanwhile.
+const moveGathers = 3
+
 // ErrMoveBusy means that somebody else was at work on a segment: run the move again.
 var ErrMoveBusy = errors.New("a segment is busy with a move")
 
@@ -69,7 +73,7 @@ func (m *Move) take(ctx context.Context, w MoveWorld, step MoveStep) (moved int3
 		return stock.Command{Kind: stock.KindAllot, Event: m.Event, Segment: step.Segment, Hold: m.ID, Allot: &allot}
 	}
 	answer, err := w.Do(ctx, command(len(step.Shares) > 0))
-	if err == nil && answer.Code == stock.CodeAllHeld {
+	for i := 0; i < moveGathers && err == nil && answer.Code == stock.CodeAllHeld; i++ {
 		answer, err = Area{w, m.Event, step.Shares}.HoldAtHome(ctx, command(true), answer)
 	}
 	if err == nil && answer.Code == stock.CodeAllHeld {

@@ -84,6 +84,21 @@ func TestSeatsOutOfReachAreAsTaken(t *testing.T) {
 	})
 }
 
+// The other segments of an area must not take back for balance what the home gathers for a move.
+func TestHomeKeepsWhatItGathersForAMove(t *testing.T) {
+	t.Parallel()
+	s := NewArea(testEvent, testSegment, 40)
+	cmd := Command{Kind: KindAllot, Event: testEvent, Segment: testSegment, Hold: testID('m', 1),
+		Allot: &Allot{To: 1, Quantity: 45, Gather: true}}
+	if a := s.Apply(cmd, 1000).Answer; a.Code != CodeAllHeld {
+		t.Fatalf("%+v", a)
+	}
+	cmd.Kind, cmd.Other = KindGrantOut, testSegment+1
+	if s.Apply(cmd, 1001).Op != nil || s.Apply(cmd, 1000+gatherMs).Op == nil {
+		t.Error("the home gives while it gathers, or never again")
+	}
+}
+
 // BenchmarkTenAllocations sells 100,000 seats out, in turns without allocations and with ten. Public has half of the
 // seats; runs of 250 go round the others, across blocks. Every other buyer reaches one of these, alone or with public.
 // of-without is the ratio of the quickest times for a party, the refusals at the end of each allocation included.

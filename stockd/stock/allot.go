@@ -8,6 +8,9 @@ import (
 // Outside is where the places of an area come from when its capacity grows, and where they go when it shrinks.
 const Outside Allocation = -1
 
+// gatherMs is how long a home that gathers for a move gives nothing back for balance, unless the step comes sooner.
+const gatherMs = 3000
+
 // Allot is the part of one segment in a move. Named allocations have their places of an area at its home.
 type Allot struct {
 	To Allocation `json:"to,omitempty"`
@@ -39,7 +42,7 @@ func (a *Allot) Selects(index int32) bool {
 
 // applyAllot takes free stock out of its allocation at once; the other one has it when the ledger has. A step that
 // finds nothing is written too, so that no repetition finds more.
-func (s *Segment) applyAllot(cmd *Command) Effect {
+func (s *Segment) applyAllot(cmd *Command, now int64) Effect {
 	a := cmd.Allot
 	switch {
 	case a == nil, a.To < Public, a.To >= AllocationsMax, a.Quantity < 0, !a.Resize && a.To.In(a.From),
@@ -53,9 +56,10 @@ func (s *Segment) applyAllot(cmd *Command) Effect {
 	if s.layout != nil {
 		s.allotSeats(op, a)
 	} else if enough := s.allotUnits(op, a); !enough && a.Gather {
+		s.gathers = now + gatherMs
 		return Effect{Answer: Answer{Code: CodeAllHeld, Moving: len(s.grants) > 0}}
 	}
-	s.allot = op
+	s.allot, s.gathers = op, 0
 	return Effect{Op: op}
 }
 

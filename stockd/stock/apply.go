@@ -50,10 +50,10 @@ func (s *Segment) Apply(cmd Command, now int64) Effect {
 		return refuse(CodeInvalid)
 	}
 	if cmd.Kind == KindGrantOut || cmd.Kind == KindGrantIn {
-		return s.applyGrant(&cmd)
+		return s.applyGrant(&cmd, now)
 	}
 	if cmd.Kind == KindAllot {
-		return s.applyAllot(&cmd)
+		return s.applyAllot(&cmd, now)
 	}
 	slot, found := s.byID[cmd.Hold]
 	if found && s.at(slot).busy != 0 {

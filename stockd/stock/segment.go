@@ -36,6 +36,7 @@ type Segment struct {
 	// Areas only: the next unit. Units are never used twice; those of a refused hold are left out.
 	nextUnit int32
 	added    int32 // by how much the area's capacity was changed
+	gathers  int64 // until when it gathers places for a move, Unix ms
 	// the segment where the last places of the area are sold; no itself when the area has one segment
 	home   SegmentNo
 	grants map[uuid.UUID]transfer // under way

@@ -14,7 +14,7 @@ type transfer struct {
 
 // applyGrant moves public capacity to another segment of the area, or takes what another has given. What is given away
 // is gone at once, so that nobody is promised it; what is taken counts once the ledger has it.
-func (s *Segment) applyGrant(cmd *Command) Effect {
+func (s *Segment) applyGrant(cmd *Command, now int64) Effect {
 	if s.layout != nil || cmd.Other <= 0 || cmd.Other == s.no || cmd.Ask.Quantity < 0 {
 		return refuse(CodeInvalid)
 	}
@@ -23,7 +23,7 @@ func (s *Segment) applyGrant(cmd *Command) Effect {
 	}
 	n := cmd.Ask.Quantity
 	if cmd.Kind == KindGrantOut {
-		if n == 0 {
+		if n == 0 && now >= s.gathers {
 			n = s.freeUnits(Public) / 2
 		}
 		n = min(n, s.freeUnits(Public))

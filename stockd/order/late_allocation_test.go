@@ -1,0 +1,44 @@
+package order_test
+
+import (
+	"bytes"
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/google/uuid"
+
+	"ticketrush/ledger"
+	"ticketrush/stockd/order"
+	"ticketrush/stockd/owner"
+	"ticketrush/stockd/stock"
+)
+
+// holdBack moves all public seats to an allocation.
+func (w *world) holdBack() {
+	w.t.Helper()
+	ctx, id := w.t.Context(), uuid.New()
+	all := owner.MoveStep{Segment: 1, Allot: stock.Allot{To: 1, Seats: bytes.Repeat([]byte{0xff}, 64)}}
+	if err := errors.Join(w.node.SetAllocation(ctx, w.event.Number, "members", "code"),
+		w.node.Ledger().MoveInsert(ctx, ledger.Move{ID: id, State: ledger.MoveRunning, Request: []byte("{}"),
+			DueAt: time.Now()}, owner.Move{Event: w.event.Number, Steps: []owner.MoveStep{all}}),
+		w.node.RunMove(ctx, id)); err != nil {
+		w.t.Fatal(err)
+	}
+}
+
+// A member who pays late gets the members' seats again. Others do not get seats that were held back meanwhile.
+func TestPaidLateInAnAllocation(t *testing.T) {
+	t.Parallel()
+	w := newWorldOf(t, 1)
+	public, first := w.expired(1)
+	w.holdBack()
+	w.late(public, first, order.PaymentAuthorized)
+	w.settled(public, order.Expired)
+
+	w = newWorldOf(t, 1)
+	w.holdBack()
+	member, second := w.expired(1)
+	w.late(member, second, order.PaymentAuthorized)
+	w.settled(member, order.Issued)
+}
