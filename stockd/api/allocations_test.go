@@ -93,7 +93,7 @@ func TestAllocations(t *testing.T) {
 	}{
 		{"upgrade", stockOf.upgrade}, {"seats", stockOf.seats}, {"standing", stockOf.standing}, {"later", stockOf.later},
 		{"capacity", stockOf.capacity}, {"refusals", stockOf.refusals}, {"together", stockOf.together},
-		{"stream", stockOf.stream}, {"commands", stockOf.commands}, {"left", stockOf.left},
+		{"members", stockOf.members}, {"stream", stockOf.stream}, {"commands", stockOf.commands}, {"left", stockOf.left},
 	} {
 		t.Run(test.slug, func(t *testing.T) {
 			c.event(test.slug, string(chartText()), "application/json", `"adult","child"`, e2ePrices)
@@ -181,6 +181,26 @@ func (s stockOf) standing() {
 	s.ask("PUT", "/allocations/sponsor", `{"access":"everybody"}`).want(s, 200, "")
 	s.ask("POST", "/holds", floor(42, "")).want(s, 201, "")
 	s.has("public{40 33 2 5}sponsor{40 0 40 0}")
+}
+
+// A code adds its allocation, for which its bearer does not wait behind those who wait for public seats.
+func (s stockOf) members() {
+	s.ask("PUT", "/allocations/sponsor", `{"access":"code"}`).want(s, 200, "")
+	code := saleCode(s.c.codes(s.slug, "club", 1, `"uses":0,"allocations":["sponsor"]`)[0])
+	s.move(`{"to":"sponsor","rows":["N-1"],"quantity":18}`, 18)
+	s.ask("POST", "/holds", pair, s.c.visitor(1)).want(s, 201, "")
+	if n := s.shows("", countsDoc{62, 60, 2, 0}).WithCode; n != 18 {
+		s.Errorf("a code opens %d places", n)
+	}
+	theirs := s.ask("GET", "/availability", "", without("Authorization"), code)
+	if s.says(theirs, `"totals":{"capacity":80`); !strings.Contains(theirs.header.Get("Cache-Control"), "private") {
+		s.Errorf("%v", theirs.header)
+	}
+	for node := range 2 { // one of them has the line
+		s.c.do(node, "POST", "/v1/events/members/holds", pair, s.c.visitor(2)).want(s, 409, "all-held")
+		s.c.do(node, "POST", "/v1/events/members/holds", pair, s.c.visitor(3+node), code).want(s, 201, "")
+	}
+	s.has("public{62 60 2 0}sponsor{18 14 4 0}")
 }
 
 func (s stockOf) later() {

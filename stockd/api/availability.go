@@ -241,8 +241,8 @@ func (snap *snapshot) binary() []byte {
 	return b
 }
 
-// shown is the mask of the allocations whose availability a request gets.
-func (s *server) shown(r *http.Request, ev *event) (uint64, error) {
+// counted is the mask of the allocations whose availability a request gets.
+func (s *server) counted(r *http.Request, ev *event) (uint64, error) {
 	may, err := s.reach(r, ev)
 	name := r.URL.Query().Get("allocation")
 	if err != nil || name == "" {
@@ -265,7 +265,7 @@ func (s *server) getAvailability(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	allocations, err := s.shown(r, ev)
+	allocations, err := s.counted(r, ev)
 	if err != nil {
 		return err
 	}

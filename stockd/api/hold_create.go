@@ -147,24 +147,19 @@ func (s *server) placeHold(ctx context.Context, ev *event, want wish, req stock.
 	if err == nil {
 		err = s.takeTurn(ctx, ev, &want, &who)
 		if own := want; (err != nil || want.among != nil) && own.besideLine(ev) {
-			a, err := s.tryHold(ctx, ev, own, req, who)
-			if err != nil {
-				return held{}, err
-			}
-			if (a.Code == stock.CodeOK || a.Code == stock.CodeReplay) && a.Hold != nil {
-				s.gotTurn(ev, &who, a.Hold.ID)
-				return held{answer: a, replay: a.Code == stock.CodeReplay}, nil
-			}
-			if committed(a.Code) {
-				return held{}, s.endTurn(ctx, ev, &want, &who, a)
+			var failed error
+			if a, failed = s.tryHold(ctx, ev, own, req, who); failed != nil {
+				return held{}, failed
 			}
 		}
 	}
-	if err == nil {
-		a, err = s.tryHold(ctx, ev, want, req, who)
-		if err != nil {
+	decided := a.Hold != nil || committed(a.Code)
+	if err == nil && !decided {
+		if a, err = s.tryHold(ctx, ev, want, req, who); err != nil {
 			return held{}, err
 		}
+	}
+	if err == nil || decided {
 		if (a.Code == stock.CodeOK || a.Code == stock.CodeReplay) && a.Hold != nil {
 			s.gotTurn(ev, &who, a.Hold.ID)
 			return held{answer: a, replay: a.Code == stock.CodeReplay}, nil

@@ -36,7 +36,7 @@ func (s *server) getStream(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	allocations, err := s.shown(r, ev)
+	allocations, err := s.counted(r, ev)
 	if err != nil {
 		return err
 	}
@@ -84,7 +84,7 @@ func (s *server) stream(w http.ResponseWriter, r *http.Request, ev *event, alloc
 				continue
 			}
 			if now.Version != ev.Version && !now.sameStock(ev) {
-				if out.allocations, err = s.shown(r, now); err == nil {
+				if out.allocations, err = s.counted(r, now); err == nil {
 					err = s.writeSnapshot(r, &out, now, "")
 				}
 			}

@@ -38,7 +38,8 @@ func TestAChangedEventIsTheOneThatIsReadAnew(t *testing.T) {
 	fields, n := reflect.ValueOf(&later).Elem(), 0
 	for i := range fields.NumField() {
 		switch field := fields.Field(i); fields.Type().Field(i).Name {
-		case "ID", "UID", "Chart", "Tiers", "Former", "Segments", "SectionName", "PartOf": // these never change
+		case "ID", "UID", "Chart", "Tiers", "Former", "Segments", "SectionName", "PartOf",
+			"Allocations": // these stay while the version does
 		default:
 			if at, ok := field.Addr().Interface().(*time.Time); ok {
 				*at = time.Unix(int64(i), 0)
@@ -59,7 +60,7 @@ func TestAChangedEventIsTheOneThatIsReadAnew(t *testing.T) {
 	for i := range before.NumField() {
 		switch name := before.Type().Field(i).Name; name {
 		case "Number", "ID", "ChartID", "Categories", "Types", "Tiers", "Former",
-			"Segments", "Chart", "Compiled", "labels", "ranked":
+			"Allocations", "Segments", "Chart", "Compiled", "labels", "ranked":
 		default:
 			if reflect.DeepEqual(before.Field(i).Interface(), after.Field(i).Interface()) {
 				t.Errorf("%s is not taken from the row", name)

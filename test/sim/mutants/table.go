@@ -67,7 +67,7 @@ var table = []mutant{
 	},
 	{
 		name: "undo-keeps-seats", file: "stockd/stock/settle.go", // a hold that the ledger refused keeps its seats
-		old: "	s.held -= int32(len(h.seats))\n	s.giveAll(h.seats)\n	s.dropHold(slot)\n	return answer",
+		old: "	s.held -= int32(len(h.seats))\n	s.giveAll(h.seats, Held)\n	s.dropHold(slot)\n	return answer",
 		new: "	s.dropHold(slot)\n	return answer",
 	},
 	{
