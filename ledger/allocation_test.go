@@ -13,8 +13,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// step accepts a move and returns its step: of seats, or without them of n places of the area.
-func (b *bench) step(from, to stock.Allocation, n int32, seats ...stock.SeatID) stock.Op {
+// allot accepts a move and returns its step: of seats, or without them of n places of the area.
+func (b *bench) allot(from, to stock.Allocation, n int32, seats ...stock.SeatID) stock.Op {
 	b.t.Helper()
 	op := b.op(stock.KindAllot, uuid.New(), available, available, seats...)
 	if op.Source, op.Target, op.Quantity = from, to, n; len(seats) == 0 {
@@ -48,8 +48,8 @@ func heldBack(t *testing.T) (node, admin *bench) {
 	if err := b.db.AllocationSet(t.Context(), b.event, "sponsor", "key"); err != nil {
 		t.Fatal(err)
 	}
-	once := b.step(0, 1, 2)
-	for _, op := range []stock.Op{b.step(0, 1, 1, seatID(0)), once, b.step(0, stock.Outside, areaPlaces-3)} {
+	once := b.allot(0, 1, 2)
+	for _, op := range []stock.Op{b.allot(0, 1, 1, seatID(0)), once, b.allot(0, stock.Outside, areaPlaces-3)} {
 		b.want(b.flush(op), applied)
 		if err := b.db.MoveEnd(t.Context(), op.Hold); err != nil {
 			t.Fatal(err)
@@ -64,16 +64,16 @@ func heldBack(t *testing.T) (node, admin *bench) {
 func TestLastLineOfAllocations(t *testing.T) {
 	t.Parallel()
 	b, _ := heldBack(t)
-	unasked, tooMany := b.step(0, 1, 1), b.step(0, 1, 1, seatID(2), seatID(3))
+	unasked, tooMany := b.allot(0, 1, 1), b.allot(0, 1, 1, seatID(2), seatID(3))
 	unasked.Hold, tooMany.Quantity = uuid.New(), 2
 	for name, op := range map[string]stock.Op{
 		"a held-back seat as a public one":   b.holdFrom(0, seatID(0)),
 		"more public places than there are":  b.holdFrom(0, unitID(2), unitID(3)),
 		"more places than an allocation has": b.holdFrom(1, unitID(2), unitID(3)),
 		"a place of an allocation with none": b.holdFrom(2, unitID(2)),
-		"a move of a held seat":              b.step(0, 1, 1, seatID(1)),
-		"a move of a held place":             b.step(1, 0, 2),
-		"a capacity below what is held back": b.step(0, stock.Outside, 2),
+		"a move of a held seat":              b.allot(0, 1, 1, seatID(1)),
+		"a move of a held place":             b.allot(1, 0, 2),
+		"a capacity below what is held back": b.allot(0, stock.Outside, 2),
 		"a step without a move":              unasked,
 		"a step beyond its move's quantity":  tooMany,
 	} {
