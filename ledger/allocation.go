@@ -57,7 +57,7 @@ func (s Stock) CountsIn(allocations uint64) map[stock.SegmentNo]stock.Counts {
 	return counts
 }
 
-// StockOf reads segments as their owners would report them, all at one moment. Without seats only their totals are right.
+// StockOf reads segments as their owners would report them, at one moment. Without seats it reads only totals.
 func (l *DB) StockOf(ctx context.Context, event stock.EventID, segments []stock.SegmentNo, seats bool) (Stock, error) {
 	rows, err := l.StockOfSegments(ctx, seats, event, numbers[int32](segments))
 	all := make(Stock, len(rows))

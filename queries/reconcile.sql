@@ -296,7 +296,8 @@ WITH last AS (
 SELECT s.event, s.seat, s.allocation, coalesce(l.target, 0)::smallint AS due
   FROM ledger.seats s JOIN ledger.segments g ON g.event = s.event AND g.segment = s.segment AND NOT g.area
   LEFT JOIN last l ON l.event = s.event AND l.seat = s.seat
- WHERE s.event = ANY (ARRAY(SELECT DISTINCT a.event FROM ledger.allocations a WHERE @event::int = 0 OR a.event = @event))
+ WHERE s.event = ANY (ARRAY(SELECT DISTINCT a.event FROM ledger.allocations a
+                             WHERE @event::int = 0 OR a.event = @event))
    AND s.allocation <> coalesce(l.target, 0)
  ORDER BY 1, 2 LIMIT @max_rows;
 
@@ -334,7 +335,8 @@ WITH taken AS (
       JOIN ledger.segments g ON g.event = x.event AND g.segment = x.segment
      WHERE @event::int = 0 OR x.event = @event GROUP BY x.move)
 SELECT m.id, m.event, m.state, m.quantity, jsonb_array_length(m.steps)::int AS asked,
-       coalesce(t.steps, 0)::bigint AS steps, coalesce(t.moved, 0)::bigint AS moved, coalesce(t.wrong, 0)::bigint AS wrong
+       coalesce(t.steps, 0)::bigint AS steps, coalesce(t.moved, 0)::bigint AS moved,
+       coalesce(t.wrong, 0)::bigint AS wrong
   FROM ledger.moves m LEFT JOIN taken t ON t.move = m.id
  WHERE (@event::int = 0 OR m.event = @event)
    AND (t.wrong > 0 OR m.quantity > 0 AND t.moved > m.quantity OR m.state IN ('planned', 'cancelled') AND t.steps > 0

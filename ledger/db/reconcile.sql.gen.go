@@ -524,7 +524,8 @@ WITH taken AS (
       JOIN ledger.segments g ON g.event = x.event AND g.segment = x.segment
      WHERE $1::int = 0 OR x.event = $1 GROUP BY x.move)
 SELECT m.id, m.event, m.state, m.quantity, jsonb_array_length(m.steps)::int AS asked,
-       coalesce(t.steps, 0)::bigint AS steps, coalesce(t.moved, 0)::bigint AS moved, coalesce(t.wrong, 0)::bigint AS wrong
+       coalesce(t.steps, 0)::bigint AS steps, coalesce(t.moved, 0)::bigint AS moved,
+       coalesce(t.wrong, 0)::bigint AS wrong
   FROM ledger.moves m LEFT JOIN taken t ON t.move = m.id
  WHERE ($1::int = 0 OR m.event = $1)
    AND (t.wrong > 0 OR m.quantity > 0 AND t.moved > m.quantity OR m.state IN ('planned', 'cancelled') AND t.steps > 0
@@ -729,7 +730,8 @@ WITH last AS (
 SELECT s.event, s.seat, s.allocation, coalesce(l.target, 0)::smallint AS due
   FROM ledger.seats s JOIN ledger.segments g ON g.event = s.event AND g.segment = s.segment AND NOT g.area
   LEFT JOIN last l ON l.event = s.event AND l.seat = s.seat
- WHERE s.event = ANY (ARRAY(SELECT DISTINCT a.event FROM ledger.allocations a WHERE $1::int = 0 OR a.event = $1))
+ WHERE s.event = ANY (ARRAY(SELECT DISTINCT a.event FROM ledger.allocations a
+                             WHERE $1::int = 0 OR a.event = $1))
    AND s.allocation <> coalesce(l.target, 0)
  ORDER BY 1, 2 LIMIT $2
 `

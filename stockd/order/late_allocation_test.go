@@ -34,7 +34,7 @@ func TestPaidLateInAnAllocation(t *testing.T) {
 	public, first := w.expired(1)
 	w.holdBack()
 	w.late(public, first, order.PaymentAuthorized)
-	w.settled(public, order.Expired)
+	w.settled(public, order.Refunded)
 
 	w = newWorldOf(t, 1)
 	w.holdBack()

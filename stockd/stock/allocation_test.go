@@ -2,9 +2,10 @@ package stock
 
 import (
 	"reflect"
+	"runtime"
 	"slices"
+	"syscall"
 	"testing"
-	"time"
 
 	"pgregory.net/rapid"
 )
@@ -101,7 +102,7 @@ func TestHomeKeepsWhatItGathersForAMove(t *testing.T) {
 
 // BenchmarkTenAllocations sells 100,000 seats out, in turns without allocations and with ten. Public has half of the
 // seats; runs of 250 go round the others, across blocks. Every other buyer reaches one of these, alone or with public.
-// of-without is the ratio of the quickest times for a party, the refusals at the end of each allocation included.
+// of-without is the ratio of the least processor times for a party.
 func BenchmarkTenAllocations(b *testing.B) {
 	layout := stadiumLayout(b, 100_000)
 	for name, also := range map[string]uint64{"alone": 0, "with public": Public.Mask()} {
@@ -125,7 +126,8 @@ func BenchmarkTenAllocations(b *testing.B) {
 // sellOut is BenchmarkBestAvailable for buyers who take turns, until each has found nothing.
 func sellOut(s *Segment, reaches []uint64) (nsPerParty float64) {
 	ask, seats := Ask{Together: TogetherAny}, make([]heldSeat, 0, QuantityMax)
-	begin, n := time.Now(), 0
+	runtime.GC()
+	begin, n := processorTime(), 0
 	for ; len(reaches) > 0; n++ {
 		at := n % len(reaches)
 		if s.reach = reaches[at]; s.choose(party(n), &ask, filter{}) == 0 && s.choose(1, &ask, filter{}) == 0 {
@@ -138,5 +140,12 @@ func sellOut(s *Segment, reaches []uint64) (nsPerParty float64) {
 		}
 		s.reindex(seats)
 	}
-	return float64(time.Since(begin)) / float64(n)
+	return float64(processorTime()-begin) / float64(n)
+}
+
+// processorTime is what this process has used, in nanoseconds.
+func processorTime() int64 {
+	var used syscall.Rusage
+	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &used) // fails for wrong arguments only
+	return used.Utime.Nano() + used.Stime.Nano()
 }

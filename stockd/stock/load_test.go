@@ -56,7 +56,8 @@ func TestLoadRefusesContradictions(t *testing.T) {
 		}
 	}
 	area := NewArea(testEvent, testSegment, 1)
-	if err := area.Load([]SeatRow{seat(1, Held, a), seat(2, Held, a)}, []HoldRow{hold(a, 2)}, AreaRow{NextUnit: 3}); !errors.Is(err,
+	if err := area.Load([]SeatRow{seat(1, Held, a), seat(2, Held, a)}, []HoldRow{hold(a, 2)},
+		AreaRow{NextUnit: 3}); !errors.Is(err,
 		ErrBroken) {
 		t.Errorf("an area over its capacity: %v", err)
 	}
