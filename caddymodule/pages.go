@@ -52,7 +52,9 @@ func (h *Handler) renderPage(w http.ResponseWriter, r *http.Request, v visit, vi
 	}
 	h.explain(&data, &v, back)
 	for _, change := range changes {
-		change(&data)
+		changed := data // so that only pages with changes have their data on the heap
+		change(&changed)
+		data = changed
 	}
 	if err := h.page.Render(b, data); err != nil {
 		h.log.Error("render the waiting-room page", zap.Error(err))
@@ -112,7 +114,7 @@ func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
 	back := r.URL.Query().Get("return")
 	back = cmp.Or(back, h.Return)
 	h.describe(w, view)
-	w.Header().Set("X-Robots-Tag", "noindex")
+	setHeaders(w.Header(), "X-Robots-Tag", "noindex")
 	h.renderPage(w, r, v, view, h.safeReturn(back))
 }
 

@@ -111,15 +111,14 @@ func (h *Handler) look(v visit) room.View {
 
 // describe sets the headers that tell a client how it stands.
 func (h *Handler) describe(w http.ResponseWriter, view room.View) {
-	hd := w.Header()
-	state := view.Standing
-	state = cmp.Or(state, "new")
-	hd.Set("Wr-State", string(state))
+	setHeaders(w.Header(),
+		"Wr-State", string(cmp.Or(view.Standing, "new")),
+		"Wr-Next-Poll", strconv.FormatInt(view.NextPoll.Milliseconds(), 10),
+		"Retry-After", strconv.FormatInt(wholeSeconds(jitter(view.NextPoll)), 10),
+	)
 	if view.Position > 0 {
-		hd.Set("Wr-Position", strconv.FormatInt(view.Position, 10))
+		setHeaders(w.Header(), "Wr-Position", strconv.FormatInt(view.Position, 10))
 	}
-	hd.Set("Wr-Next-Poll", strconv.FormatInt(view.NextPoll.Milliseconds(), 10))
-	setRetryAfter(hd, jitter(view.NextPoll))
 }
 
 // jitter spreads a delay by a quarter, so that a crowd does not ask in step.

@@ -116,6 +116,18 @@ func (l locale) wait(seconds int64) string {
 	return strings.NewReplacer("{a}", l.number(low), "{b}", l.number(high)).Replace(l["wait_band"])
 }
 
+// roughWait returns the shortest wait that reads like this one.
+func roughWait(seconds int64) int64 {
+	switch {
+	case seconds < 60:
+		return min(max(seconds, 0), 1)
+	case seconds >= 90*60:
+		return max(seconds/3600*3600, 90*60)
+	}
+	low, _ := waitBand(seconds)
+	return low * 60
+}
+
 // waitBand returns the minutes between which a wait lies: wider the longer it is.
 func waitBand(seconds int64) (low, high int64) {
 	minutes := seconds / 60

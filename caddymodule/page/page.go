@@ -80,8 +80,8 @@ type Page struct {
 	templates map[string]*template.Template // by language, with its texts already in place
 	locales   map[string]locale
 	assets    map[string]asset
-	version   string                  // of the assets, all together
-	rendered  *lru.Cache[view, sheet] // nil when page.html is an operator's own, which may show anything of a visitor
+	version   string                       // of the assets, all together
+	rendered  *lru.Cache[sheetKey, *sheet] // nil when page.html is an operator's own, which may show anything of a visitor
 }
 
 // New loads the embedded page; files in overrideDir, when that is not empty, replace the embedded ones of the same
@@ -98,7 +98,7 @@ func New(overrideDir string, verifyScript []byte) (*Page, error) {
 	}
 	p.version = versionOf(p.assets)
 	if !files.replaces("page.html") {
-		if p.rendered, err = lru.New[view, sheet](sheetsMax); err != nil {
+		if p.rendered, err = lru.New[sheetKey, *sheet](sheetsMax); err != nil {
 			return nil, err
 		}
 	}
@@ -163,8 +163,8 @@ type script struct {
 	TurnOver    bool   `json:"turn_over,omitempty"`
 }
 
-// Render writes the page for one visitor. The output is a whole document in UTF-8.
-func (p *Page) Render(w io.Writer, d Data) error {
+// execute runs the template for one visitor.
+func (p *Page) execute(w io.Writer, d Data) error {
 	if _, ok := p.locales[d.Lang]; !ok {
 		d.Lang = DefaultLocale
 	}
@@ -180,7 +180,7 @@ func (p *Page) Render(w io.Writer, d Data) error {
 	// the first answer.
 	v.Script = script{Room: d.Room, Title: d.RoomTitle, Base: d.Base, Return: v.Now, FirstPollMs: d.NextPollMs,
 		AgainS: v.NoJSRefreshSeconds, SignIn: d.SignIn, TurnOver: d.TurnOver}
-	return p.write(w, v)
+	return p.templates[v.Lang].Execute(w, v)
 }
 
 func (v *view) setTexts(l locale) {

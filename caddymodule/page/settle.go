@@ -32,8 +32,8 @@ func (v *view) setSettle() {
 	}
 }
 
-func (v *view) settleSeconds() int {
-	return int(max(v.SettleWaitS+settleStep-1, settleStep) / settleStep * settleStep)
+func (d *Data) settleSeconds() int {
+	return int(max(d.SettleWaitS+settleStep-1, settleStep) / settleStep * settleStep)
 }
 
 // setReason says why this place is not like others.

@@ -30,52 +30,67 @@ const (
 	referenceMark = "8640000000000078"
 )
 
-// shown drops what the shipped template shows only in words, so that equal pages have equal views.
-func (v view) shown() view {
-	v.Position, v.WaitSeconds, v.BeginsS, v.NextPollMs, v.StockLeft = 0, 0, 0, 0, nil
-	v.SettleWaitS, v.Captcha = 0, nil
-	v.Script.FirstPollMs = firstPollMark
-	v.Reference = ""
-	if v.Slow {
-		v.Reference = referenceMark
-	}
-	return v
+// sheetKey is equal for visitors who see the same page.
+type sheetKey struct {
+	Data        // with its numbers rounded as the shipped template shows them
+	stock int64 // -1: not known
+	short bool  // more people ahead than tickets left
 }
 
-// write returns the page from memory where it can.
-func (p *Page) write(w io.Writer, v view) error {
-	if p.rendered == nil || len(v.Resume) > sheetReturnMax {
-		return p.templates[v.Lang].Execute(w, v)
+func sheetKeyOf(d *Data) sheetKey {
+	k := sheetKey{Data: *d, stock: -1}
+	if d.Position > 0 {
+		k.Position = roughly(d.Position-1) + 1
 	}
-	key := v.shown()
+	if d.StockLeft != nil {
+		k.stock, k.short = roughly(max(*d.StockLeft, 0)), d.Position-1 > *d.StockLeft
+	}
+	k.WaitSeconds, k.BeginsS, k.SettleWaitS = roughWait(d.WaitSeconds), roughWait(d.BeginsS), int64(d.settleSeconds())
+	k.NextPollMs, k.Reference, k.StockLeft, k.Captcha = 0, "", nil, nil
+	return k
+}
+
+// newSheet renders a page around its marks. It returns nil when that fails, or somebody has a mark in their path.
+func (p *Page) newSheet(d Data) *sheet {
+	d.NextPollMs, d.Reference = firstPollMark, ""
+	mark, references := []byte(strconv.Itoa(firstPollMark)), 0
+	if d.Slow {
+		d.Reference, references = referenceMark, 1
+	}
+	var b bytes.Buffer
+	if err := p.execute(&b, d); err != nil {
+		return nil
+	}
+	if bytes.Count(b.Bytes(), mark) != 1 || bytes.Count(b.Bytes(), []byte(referenceMark)) != references {
+		return nil
+	}
+	before, rest, _ := bytes.Cut(b.Bytes(), mark)
+	after, last, _ := bytes.Cut(rest, []byte(referenceMark)) // nil where there is none
+	return &sheet{bytes.Clone(before), bytes.Clone(after), bytes.Clone(last)}
+}
+
+// Render writes the page for one visitor. The output is a whole document in UTF-8.
+func (p *Page) Render(w io.Writer, d Data) error {
+	if p.rendered == nil || len(d.Return) > sheetReturnMax {
+		return p.execute(w, d)
+	}
+	key := sheetKeyOf(&d)
 	s, ok := p.rendered.Get(key)
 	if !ok {
-		var b bytes.Buffer
-		if err := p.templates[v.Lang].Execute(&b, key); err != nil {
-			return err
+		if s = p.newSheet(d); s == nil {
+			return p.execute(w, d)
 		}
-		mark, references := []byte(strconv.Itoa(firstPollMark)), 0
-		if v.Slow {
-			references = 1
-		}
-		if bytes.Count(b.Bytes(), mark) != 1 || bytes.Count(b.Bytes(), []byte(referenceMark)) != references {
-			// somebody has a mark in their path
-			return p.templates[v.Lang].Execute(w, v)
-		}
-		before, rest, _ := bytes.Cut(b.Bytes(), mark)
-		after, last, _ := bytes.Cut(rest, []byte(referenceMark)) // nil where there is none
-		s = sheet{bytes.Clone(before), bytes.Clone(after), bytes.Clone(last)}
 		p.rendered.Add(key, s)
 	}
 	_, err := w.Write(s.before)
 	if err == nil {
-		_, err = w.Write(strconv.AppendInt(make([]byte, 0, 20), v.Script.FirstPollMs, 10))
+		_, err = w.Write(strconv.AppendInt(make([]byte, 0, 20), d.NextPollMs, 10))
 	}
 	if err == nil {
 		_, err = w.Write(s.after)
 	}
 	if err == nil && s.last != nil {
-		_, err = io.WriteString(w, template.HTMLEscapeString(v.Reference)+string(s.last))
+		_, err = io.WriteString(w, template.HTMLEscapeString(d.Reference)+string(s.last))
 	}
 	return err
 }

@@ -22,7 +22,7 @@ func fresh(t *testing.T, p *Page, d Data) string {
 func TestKeptPagesAreTheVisitorsOwn(t *testing.T) {
 	t.Parallel()
 	p := newPage(t)
-	one, many := int64(1), int64(5000)
+	one, many, edge := int64(1), int64(5000), int64(5010)
 	base := queued()
 	for _, lang := range []string{"en", "ar"} {
 		for _, state := range []string{"", "lobby", "lobby-new", "announced", "drawing", "queued", "next", "eligible",
@@ -35,7 +35,8 @@ func TestKeptPagesAreTheVisitorsOwn(t *testing.T) {
 				func(d *Data) { d.BeginsS, d.Position = 5000, 0 }, func(d *Data) { d.StockLeft = &one },
 				func(d *Data) { d.StockLeft = &many }, func(d *Data) { d.StockLeft = nil },
 				func(d *Data) { d.Bound = true }, func(d *Data) { d.InDraw, d.Position, d.BeginsS = true, 0, 60 },
-				func(d *Data) { d.Drawn = true },
+				func(d *Data) { d.Drawn = true }, func(d *Data) { d.StockLeft, d.Position = &edge, 5011 },
+				func(d *Data) { d.StockLeft, d.Position = &edge, 5012 },
 				func(d *Data) { d.Return = "/else" }, func(d *Data) { d.Return = "/buy?refresh=0" },
 				func(d *Data) { d.NoJSRefreshSeconds = 0 },
 				func(d *Data) { d.NoJSRefreshSeconds = 7 }, func(d *Data) { d.RoomTitle = "Another" },
@@ -100,6 +101,15 @@ func TestOwnTemplateIsRenderedForEachVisitor(t *testing.T) {
 		if err := p.Render(&b, Data{Position: 1000 + position, Lang: "en"}); err != nil ||
 			b.String() != strconv.FormatInt(1000+position, 10)+" 0" {
 			t.Errorf("%q, %v", b.String(), err)
+		}
+	}
+}
+
+func TestWaitsShareASheetExactlyWhenTheyReadAlike(t *testing.T) {
+	l := locale{"wait_unknown": "?", "wait_short": "soon", "wait_hours": "{n} h", "wait_band": "{a} to {b} min"}
+	for s := range int64(4 * 3600) {
+		if shared, alike := roughWait(s) == roughWait(s-1), l.wait(s) == l.wait(s-1); shared != alike {
+			t.Fatalf("%d s read %q, one less %q; they share a sheet: %v", s, l.wait(s), l.wait(s-1), shared)
 		}
 	}
 }
