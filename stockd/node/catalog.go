@@ -53,6 +53,7 @@ type Event struct {
 	Compiled          *chart.Compiled
 	Allocations       []Allocation // the named ones: Allocations[i].No == i+1
 
+	shelf  *shelf // has the chart once the event is over
 	labels map[string]stock.SeatID
 	ranked []stock.SegmentNo // best first
 }
@@ -91,25 +92,26 @@ func NewCatalog(version int64, events ...*Event) *Catalog {
 	return c
 }
 
-// Events are all events in order of number.
+// Events are all events in order of number. Those that are over may lack their chart and its seats; ByNumber, ByID and
+// BySlug return them whole.
 func (c *Catalog) Events() []*Event { return c.events }
 
 // ByNumber finds an event by the ledger's number.
 func (c *Catalog) ByNumber(id stock.EventID) (*Event, bool) {
 	e, ok := c.byNumber[id]
-	return e, ok
+	return e.whole(), ok
 }
 
 // ByID finds an event by its id.
 func (c *Catalog) ByID(id uuid.UUID) (*Event, bool) {
 	e, ok := c.byID[id]
-	return e, ok
+	return e.whole(), ok
 }
 
 // BySlug finds an event by its slug.
 func (c *Catalog) BySlug(slug string) (*Event, bool) {
 	e, ok := c.bySlug[slug]
-	return e, ok
+	return e.whole(), ok
 }
 
 // segments names the segments of the events that are not over.

@@ -41,7 +41,7 @@ func (c *charts) forget() {
 func (c *charts) dropUnused(events []*Event) {
 	used := map[uuid.UUID]bool{}
 	for _, e := range events {
-		used[e.ChartID] = true
+		used[e.ChartID] = used[e.ChartID] || !e.shelved()
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -58,6 +58,7 @@ type storedChart struct {
 	chart    *chart.Chart
 	compiled *chart.Compiled
 	labels   map[string]stock.SeatID
+	shelf    *shelf
 }
 
 // chart reads and compiles a chart once.
@@ -79,7 +80,7 @@ func (n *Node) chart(ctx context.Context, number int32) (*storedChart, error) {
 	if n.charts.all == nil {
 		n.charts.all = map[int32]*storedChart{}
 	}
-	c.asked = true
+	c.asked, c.shelf = true, newShelf(row.Body)
 	n.charts.all[number] = c
 	return c, nil
 }
@@ -132,13 +133,20 @@ func (n *Node) followCatalog() {
 			return
 		case <-over.C:
 			n.giveSegments()
-			n.charts.dropUnused(n.Catalog().Events())
+			n.dropCharts(n.Now())
 		case <-tick.C:
 			if err := n.refreshCatalog(n.ctx); err != nil && n.ctx.Err() == nil {
 				n.log.Warn("the catalog could not be read", "error", err)
 			}
 		}
 	}
+}
+
+// dropCharts frees the memory of charts that nobody sells.
+func (n *Node) dropCharts(now time.Time) {
+	before := n.Catalog()
+	n.catalog.CompareAndSwap(before, before.shelvePast(now)) // a newer catalog has its turn next time
+	n.charts.dropUnused(n.Catalog().Events())
 }
 
 // refreshCatalog reads the catalog when its version has changed. The version is read first, so that a change in between
@@ -211,6 +219,7 @@ func (e *Event) changed(row *ledger.Event) *Event {
 func (c *storedChart) event(row *ledger.Event) (*Event, error) {
 	e := (&Event{
 		ChartID: c.id, Categories: c.compiled.Categories, Chart: c.chart, Compiled: c.compiled, labels: c.labels,
+		shelf: c.shelf,
 	}).changed(row)
 	e.Allocations = row.Allocations
 	e.addTerms(row)
