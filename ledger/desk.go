@@ -78,10 +78,19 @@ func (l *DB) DeskSell(ctx context.Context, sale *DeskSale, now time.Time) error 
 	})
 }
 
-// PaymentsWithhold stores free payments as voided, until DeskSell makes them succeed. After a crash the workers finish
-// a free order that has no payment; with a voided one they let it expire.
-func (l *DB) PaymentsWithhold(ctx context.Context, payments []Payment) error {
-	return l.PaymentsInsert(ctx, paymentRows(payments, steps.PaymentVoided))
+// PaymentsWithhold begins the first attempt of orders, and stores their free payments as voided until DeskSell makes
+// them succeed. After a crash the workers finish a free order that has no payment; with a voided one they let it
+// expire. ErrNotPaid says that no attempt has begun.
+func (l *DB) PaymentsWithhold(ctx context.Context, payments []Payment, until, now time.Time) error {
+	rows := paymentRows(payments, steps.PaymentVoided)
+	return l.inTx(ctx, func(tx *db.Queries) error {
+		if begun, err := tx.PaymentsBegin(ctx, until, now, rows.Orders); err != nil {
+			return err
+		} else if int(begun) != len(payments) {
+			return ErrNotPaid
+		}
+		return tx.PaymentsInsert(ctx, rows)
+	})
 }
 
 func paymentRows(payments []Payment, state string) db.PaymentsInsertParams {

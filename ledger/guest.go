@@ -1,7 +1,9 @@
 package ledger
 
 import (
+	"cmp"
 	"context"
+	"errors"
 
 	"github.com/google/uuid"
 
@@ -22,6 +24,33 @@ type GuestList struct {
 	Names, Emails, Notes []string // by order
 	// Check sees the event's guests while no other list can commit. Its error rejects this list.
 	Check func(present []Guest) error
+}
+
+// ErrListBusy says that a process works on the same guest list, or this one on too many others.
+var ErrListBusy = errors.New("the guest list has to wait")
+
+const listsAtOnce = 2
+
+// GuestListClaim keeps retries of a request from competing with it for places. The claim is a lock of a connection of
+// its own, so it ends with release, or with the process.
+func (l *DB) GuestListClaim(ctx context.Context, list uuid.UUID) (release func(), err error) {
+	own, err := openPool(l.dsn, 1)
+	if err != nil {
+		return nil, err
+	}
+	release = func() {
+		_ = own.Close() // a broken connection has no lock either
+		l.lists.Add(-1)
+	}
+	claimed := false
+	if l.lists.Add(1) <= listsAtOnce {
+		claimed, err = db.New(own).GuestListClaim(ctx, list)
+	}
+	if !claimed {
+		release()
+		return nil, cmp.Or(explain(err), ErrListBusy)
+	}
+	return release, nil
 }
 
 func (g *GuestList) insert(ctx context.Context, tx *db.Queries, orders []uuid.UUID) error {

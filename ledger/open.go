@@ -32,6 +32,7 @@ type DB struct {
 	close    func() error
 	warnings []string
 	keysAt   atomic.Int64 // until when Retain has ended the keys of requests, Unix µs; 0: it has not yet
+	lists    atomic.Int32 // guest lists that are claimed
 }
 
 // minVersion is the oldest server that is supported, as server_version_num.

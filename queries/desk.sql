@@ -3,6 +3,11 @@
 -- name: OrdersLock :many
 SELECT state FROM ledger.orders WHERE id = ANY (@ids::uuid[]) ORDER BY id FOR NO KEY UPDATE;
 
+-- Begins the first attempt of each order, and counts those that have begun.
+-- name: PaymentsBegin :one
+SELECT count(*) FILTER (WHERE ledger.payment_begin(o.id, 1, @until::timestamptz, @now::timestamptz) = 1)::int
+  FROM (SELECT unnest(@ids::uuid[]) AS id ORDER BY 1) o;
+
 -- name: OrdersWaive :exec
 SELECT ledger.orders_waive(@ids::uuid[]);
 
@@ -50,6 +55,9 @@ SELECT e.at::timestamptz AS at, e.person::text AS person, e.method::text AS meth
 -- Guest lists of an event commit one after the other.
 -- name: GuestsLock :exec
 SELECT pg_advisory_xact_lock(hashtextextended('ticketrush/guests', @event::bigint));
+
+-- name: GuestListClaim :one
+SELECT pg_try_advisory_lock(hashtextextended(sqlc.arg(list)::uuid::text, 0))::boolean;
 
 -- name: GuestsInsert :exec
 INSERT INTO ledger.guests(order_id, position, name, email, note, event, list, fingerprint)

@@ -104,6 +104,17 @@ func (q *Queries) FreePlaces(ctx context.Context, allocation int16, event stock.
 	return items, nil
 }
 
+const GuestListClaim = `-- name: GuestListClaim :one
+SELECT pg_try_advisory_lock(hashtextextended($1::uuid::text, 0))::boolean
+`
+
+func (q *Queries) GuestListClaim(ctx context.Context, list uuid.UUID) (bool, error) {
+	row := q.db.QueryRowContext(ctx, GuestListClaim, list)
+	var column_1 bool
+	err := row.Scan(&column_1)
+	return column_1, err
+}
+
 const Guests = `-- name: Guests :many
 SELECT g.order_id, g.list, g.fingerprint, g.name, g.email, g.note,
        ARRAY(SELECT l.seat FROM ledger.order_lines l WHERE l.order_id = g.order_id AND l.refund IS NULL
@@ -243,6 +254,19 @@ SELECT ledger.orders_waive($1::uuid[])
 func (q *Queries) OrdersWaive(ctx context.Context, ids []uuid.UUID) error {
 	_, err := q.db.ExecContext(ctx, OrdersWaive, pq.Array(ids))
 	return err
+}
+
+const PaymentsBegin = `-- name: PaymentsBegin :one
+SELECT count(*) FILTER (WHERE ledger.payment_begin(o.id, 1, $1::timestamptz, $2::timestamptz) = 1)::int
+  FROM (SELECT unnest($3::uuid[]) AS id ORDER BY 1) o
+`
+
+// Begins the first attempt of each order, and counts those that have begun.
+func (q *Queries) PaymentsBegin(ctx context.Context, until time.Time, now time.Time, ids []uuid.UUID) (int32, error) {
+	row := q.db.QueryRowContext(ctx, PaymentsBegin, until, now, pq.Array(ids))
+	var column_1 int32
+	err := row.Scan(&column_1)
+	return column_1, err
 }
 
 const PaymentsInsert = `-- name: PaymentsInsert :exec

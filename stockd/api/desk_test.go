@@ -74,7 +74,7 @@ func TestBoxOffice(t *testing.T) {
 	for slug, test := range map[string]func(*testing.T, *counter){
 		"till": tillAddsUp, "refusals": deskRefuses, "twice": deskTakesOnce, "cancelled": deskOfCancelledEvent,
 		"guests": guestsGetTickets, "faults": guestFaults, "undone": guestsAreUndone, "race": guestListsRace,
-		"full": guestsFillTheHouse, "names": guestsByName,
+		"full": guestsFillTheHouse, "names": guestsByName, "retried": guestListIsRetried, "press": guestsOfAnAllocation,
 	} {
 		t.Run(slug, func(t *testing.T) { test(t, newCounter(t, c, slug)) })
 	}

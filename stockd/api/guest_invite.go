@@ -20,7 +20,8 @@ import (
 
 const (
 	inviteWithin = 50 * time.Second // less than order.GuestHold, and than the patience of the commands
-	inviteRounds = 8                // how often guests are placed anew whose places buyers have taken
+	inviteRetry  = 2 * time.Second
+	inviteRounds = 8 // how often guests are placed anew whose places buyers have taken
 )
 
 // invitation is a request that turns a guest list into tickets.
@@ -42,7 +43,20 @@ func (s *server) postGuests(w http.ResponseWriter, r *http.Request) error {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), inviteWithin)
 	defer cancel()
-	r = r.WithContext(ctx)
+	release, err := s.Node.GuestListClaim(ctx, in.list.ID)
+	if errors.Is(err, ledger.ErrListBusy) {
+		return refuse(kindKeyInFlight, "Tickets for guests are being made. Repeat the request with the same key.").
+			after(inviteRetry)
+	} else if err != nil {
+		return err
+	}
+	defer release()
+	return s.invite(w, r.WithContext(ctx), in)
+}
+
+// invite checks the list, holds its places and commits it, unless the same request has done so before.
+func (s *server) invite(w http.ResponseWriter, r *http.Request, in *invitation) error {
+	ctx := r.Context()
 	present, err := s.Node.Guests(ctx, in.ev.Number)
 	if err != nil {
 		return err

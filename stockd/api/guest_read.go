@@ -65,7 +65,7 @@ var guestHeadings = map[string][]string{
 		"achternaam", "efternamn", "nazwisko"},
 	"email":    {"email address", "mail", "email adresse", "courriel", "correo"},
 	"tickets":  {"quantity", "qty", "number of tickets", "anzahl", "karten", "personen", "billets", "entradas", "aantal"},
-	"plus":     {"plus one", "plus ones", "companions", "begleitung", "begleitpersonen"},
+	"plus":     {"+1", "plus one", "plus ones", "companions", "begleitung", "begleitpersonen"},
 	"type":     {"ticket type", "typ", "ticketart", "tarif", "tipo"},
 	"category": {"price category", "kategorie", "preiskategorie", "catégorie", "categoría", "categoria"},
 	"section":  {"area", "block", "bereich", "sector", "zone"},

@@ -117,6 +117,34 @@ func guestListsRace(t *testing.T, c *counter) {
 	}
 }
 
+// An edge sends a slow request again, to another node. The house has no room for two copies of the list.
+func guestListIsRetried(t *testing.T, c *counter) {
+	var tries sync.WaitGroup
+	statuses, same := make([]int, 2), key(uuid.NewString())
+	for i := range statuses {
+		tries.Go(func() {
+			statuses[i] = c.do(i, "POST", c.path+"/guests", "name,+1\n"+strings.Repeat("Ada,1\n", 40), c.clerk, same,
+				header("Content-Type", "text/csv")).status
+		})
+	}
+	tries.Wait()
+	if slices.Sort(statuses); !slices.Equal(statuses, []int{200, 201}) || c.available() != 0 {
+		t.Errorf("%v, and %d places are free", statuses, c.available())
+	}
+}
+
+func guestsOfAnAllocation(t *testing.T, c *counter) {
+	ops := bearerKey(opsKey)
+	decoded[any](t, c.do(0, "PUT", c.path+"/allocations/press", `{"access":"key"}`, ops))
+	for _, move := range []string{`"rows":["S-1"]`, `"area":"floor","quantity":20`} {
+		c.do(0, "POST", c.path+"/moves", `{"to":"press",`+move+`}`, ops).want(t, 201, "")
+	}
+	c.invite("", "name,seat\nAda,S-1-1").want(t, 422, "invalid")
+	c.invite("allocation=press", "name,tickets\nAda,31").want(t, 422, "invalid")
+	c.invite("allocation=press", "name,tickets,seat\nAda,27\nGrace,,S-1-1").want(t, 201, "")
+	c.csv(c.path+"/report?by=allocation", ops, "public,50,0,0,0,0.00,EUR", "press,30,0,0,28,0.00,EUR")
+}
+
 // Lines without wishes leave the later lines their places.
 func guestsFillTheHouse(t *testing.T, c *counter) {
 	list := "name,tickets,section,seats\n" + strings.Repeat("Party,3\n", 23) + "South,10,S\nBest,,,N-1-20\n"

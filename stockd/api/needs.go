@@ -80,6 +80,7 @@ type DeskLedger interface {
 	BusinessDaySpan(ctx context.Context, day time.Time) (ledger.DaySpan, error)
 	TillEntries(ctx context.Context, begins, ends time.Time) ([]ledger.TillEntry, error)
 	Guests(ctx context.Context, event stock.EventID) ([]ledger.Guest, error)
+	GuestListClaim(ctx context.Context, list uuid.UUID) (release func(), err error)
 	FreePlaces(ctx context.Context, allocation int16, event stock.EventID) ([]ledger.FreePlaces, error)
 }
 

@@ -17,7 +17,7 @@ import (
 const GuestHold = steps.DeskFor
 
 // guestsAtOnce is enough to fill the batches of the ledger, and leaves room for buyers.
-const guestsAtOnce = 32
+const guestsAtOnce = 128
 
 // EachGuest calls do for 0 to n-1, some at a time. After the first error it begins no more calls.
 func EachGuest(ctx context.Context, n int, do func(i int) error) error {
@@ -41,7 +41,7 @@ func (s *Service) Invite(ctx context.Context, list *ledger.GuestList, open []Ope
 	sale := &ledger.DeskSale{Taking: ledger.Taking{Person: person, Method: MethodFree}, Guests: list,
 		Payments: make([]ledger.Payment, n), Waived: make([]int64, n)}
 	if err := EachGuest(ctx, n, func(i int) error {
-		o, _, err := s.Open(ctx, open[i])
+		o, err := s.openGuest(ctx, &open[i])
 		if err == nil && o.ID == uuid.Nil {
 			return ErrBusy
 		}
@@ -50,17 +50,39 @@ func (s *Service) Invite(ctx context.Context, list *ledger.GuestList, open []Ope
 	}); err != nil {
 		return err
 	}
-	if err := s.ledger.PaymentsWithhold(ctx, sale.Payments); err != nil {
-		return err
+	now := s.config.Now()
+	err := s.ledger.PaymentsWithhold(ctx, sale.Payments, now.Add(steps.DeskFor), now)
+	if err == nil {
+		err = EachGuest(ctx, n, func(i int) error {
+			orders[i].Attempt = 1
+			return s.steps.Pin(ctx, &orders[i])
+		})
 	}
-	if err := EachGuest(ctx, n, func(i int) error { return s.steps.Reserve(ctx, &orders[i]) }); err != nil {
-		return err
+	if err == nil {
+		err = s.ledger.DeskSell(ctx, sale, s.config.Now())
 	}
-	err := s.ledger.DeskSell(ctx, sale, s.config.Now())
 	if errors.Is(err, ledger.ErrNotPaid) || errors.Is(err, ledger.ErrExists) {
 		return errors.Join(ErrBusy, err)
 	}
 	return err
+}
+
+// openGuest is Open that does not read an order of one segment back. After a refusal the order is zero.
+func (s *Service) openGuest(ctx context.Context, r *OpenRequest) (o ledger.Order, err error) {
+	if r.Hold.Wide() {
+		o, _, err = s.Open(ctx, *r)
+		return o, err
+	}
+	a, err := s.stock.Do(ctx, r.command(s.config.Pseudonyms.Buyer(r.Email, r.Name)))
+	if err != nil || a.Code != stock.CodeOK && a.Code != stock.CodeReplay {
+		return o, err
+	}
+	o = ledger.Order{ID: r.ID, Event: r.Hold.Event, Segment: r.Hold.Segment, Hold: r.Hold.ID, State: PendingPayment,
+		Currency: r.Currency}
+	for _, l := range r.Lines {
+		o.Total += l.Face + l.Fee + l.Tax
+	}
+	return o, nil
 }
 
 // Withdraw cancels an order of a failed Invite and frees its seats. A paid order stays: the list was committed after

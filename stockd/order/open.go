@@ -22,6 +22,14 @@ type OpenRequest struct {
 	ClientIP    string
 }
 
+// command opens the order of a hold in one segment.
+func (r *OpenRequest) command(buyer string) stock.Command {
+	return stock.Command{
+		Kind: stock.KindOrder, Event: r.Hold.Event, Segment: r.Hold.Segment, Hold: r.Hold.ID, Request: r.Request, Order: r.ID,
+		NewOrder: &stock.NewOrder{ID: r.ID, Buyer: buyer, Currency: r.Currency, ClientIP: r.ClientIP, Lines: r.Lines},
+	}
+}
+
 // Open opens the order, in the flush of the hold's owner. The answer's code is CodeOK, CodeReplay (the order is the one
 // that was opened before), or the refusal.
 func (s *Service) Open(ctx context.Context, r OpenRequest) (ledger.Order, stock.Answer, error) {
@@ -29,10 +37,7 @@ func (s *Service) Open(ctx context.Context, r OpenRequest) (ledger.Order, stock.
 	if r.Hold.Wide() {
 		return s.openWide(ctx, r, buyer)
 	}
-	answer, err := s.stock.Do(ctx, stock.Command{
-		Kind: stock.KindOrder, Event: r.Hold.Event, Segment: r.Hold.Segment, Hold: r.Hold.ID, Request: r.Request, Order: r.ID,
-		NewOrder: &stock.NewOrder{ID: r.ID, Buyer: buyer, Currency: r.Currency, ClientIP: r.ClientIP, Lines: r.Lines},
-	})
+	answer, err := s.stock.Do(ctx, r.command(buyer))
 	if err != nil {
 		return ledger.Order{}, answer, err
 	}

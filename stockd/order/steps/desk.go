@@ -35,12 +35,12 @@ func (s Steps) Reserve(ctx context.Context, o *Order) error {
 		return err
 	}
 	if o.State == PendingPayment {
-		s.PayFor = DeskFor
+		s.PayFor = min(s.PayFor, DeskFor)
 		if err := s.begin(ctx, o, &Wish{Provider: Desk, At: s.Now()}); err != nil {
 			return err
 		}
 	}
-	return s.pin(ctx, o)
+	return s.Pin(ctx, o)
 }
 
 // Unreserve ends the attempt of Reserve, unless it has paid the order.

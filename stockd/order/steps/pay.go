@@ -86,7 +86,7 @@ func (s Steps) begin(ctx context.Context, o *Order, wish *Wish) (err error) {
 // create pins the seats and creates the payment. A refusal for good ends the attempt; after any other error the next
 // call, or the deadline, goes on.
 func (s Steps) create(ctx context.Context, o *Order, wish *Wish) (p Payment, err error) {
-	if err := s.pin(ctx, o); err != nil {
+	if err := s.Pin(ctx, o); err != nil {
 		return p, err
 	}
 	p = Payment{
@@ -108,8 +108,8 @@ func (s Steps) create(ctx context.Context, o *Order, wish *Wish) (p Payment, err
 	return Payment{}, err
 }
 
-// pin pins the seats to the order's attempt. A refusal ends the attempt.
-func (s Steps) pin(ctx context.Context, o *Order) error {
+// Pin pins the seats to the order's attempt. A refusal ends the attempt.
+func (s Steps) Pin(ctx context.Context, o *Order) error {
 	answer, err := s.each(ctx, stock.KindPin, o, true)
 	switch {
 	case err != nil:
