@@ -237,12 +237,14 @@ charts                 RIu-     R---     R---     R---     R---
 checkins               ----     RI--     R---     R---     R---
 day_closing_parts      ----     R---     R---     RI--     R---
 day_closings           ----     R---     R---     RI--     R---
+desk_payments          ----     RI--     R---     R---     R---
 disputes               ----     RIU-     R---     R---     R---
 events                 RIu-     R-u-     R---     R---     R---
 flush_batches          RI--     R---     R---     R---     R---
 flush_conflicts        RI--     R---     R---     R---     R---
 function_sets          ----     ----     ----     ----     R---
 grants                 RIu-     R---     R---     R---     R---
+guests                 ----     RIu-     ----     ----     ----
 holds                  RIU-     R-u-     R---     R---     R---
 idempotency            RIUD     ----     R---     R---     R---
 invoice_series         ----     RIu-     R---     R---     R---
