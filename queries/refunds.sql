@@ -82,10 +82,13 @@ SELECT ledger.late_return(sqlc.arg(order_id)::uuid, sqlc.arg(attempt)::int, sqlc
     sqlc.arg(now)::timestamptz)::boolean;
 
 -- Categories in which a seat of each type that the order has costs at least what was paid for the dearest line of that
--- type, cheapest first.
+-- type, and what its seat costs now: a discount or a later price must not lead to worse seats. Cheapest first.
 -- name: LateCategories :many
 SELECT t.category FROM ledger.price_tiers t
-  JOIN (SELECT o.event, l.type, max(l.face + l.fee + l.tax) AS paid, count(*) OVER () AS types
+  JOIN (SELECT o.event, l.type, count(*) OVER () AS types, max(greatest(l.face + l.fee + l.tax,
+          (SELECT x.face + x.fee + x.tax FROM ledger.seats s
+             JOIN ledger.price_tiers x ON x.event = s.event AND x.category = s.category AND x.type = l.type
+            WHERE s.event = o.event AND s.seat = l.seat))) AS paid
       FROM ledger.orders o JOIN ledger.order_lines l ON l.order_id = o.id WHERE o.id = sqlc.arg(order_id)
       GROUP BY 1, 2) p
     ON p.event = t.event AND p.type = t.type AND t.face + t.fee + t.tax >= p.paid

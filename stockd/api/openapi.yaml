@@ -234,6 +234,7 @@ paths:
       security: [{apiKey: [organiser]}]
       parameters:
         - {name: format, in: query, description: 'Tables have the columns code, uses, used, revoked_at.', schema: {type: string, enum: [json, csv, xlsx], default: json}}
+        - $ref: '#/components/parameters/SheetLocale'
       responses:
         '200':
           description: The batch with its codes.

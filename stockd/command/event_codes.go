@@ -117,22 +117,20 @@ func readCodes(path string, con console) (codes []string, err error) {
 
 type codesList struct {
 	eventName
-	Batch  string `arg:"" optional:"" help:"The batch whose codes to print."`
-	Format string `enum:"csv,xlsx,json" default:"csv" help:"Of the codes: csv, xlsx or json."`
+	Batch string `arg:"" optional:"" help:"The batch whose codes to print."`
+	sheetFlags
 }
 
 // Run prints the batches, or the codes of one.
 func (c *codesList) Run(ctx context.Context, con console) error {
+	if c.Batch != "" {
+		return c.fetch(ctx, con, c.caller, shop.CodesPath(c.Event, c.Batch), map[string]string{})
+	}
+	if c.sheetFlags != (sheetFlags{}) {
+		return failure.ByMisuse(errors.New("--out and --json are for the codes of a batch: name the batch"))
+	}
 	api, err := c.client()
 	if err != nil {
-		return err
-	}
-	if c.Batch != "" {
-		var file []byte
-		path := shop.CodesPath(c.Event, c.Batch) + "?format=" + c.Format
-		if _, _, err = api.Do(ctx, shop.Call{Method: http.MethodGet, Path: path, Into: &file}); err == nil {
-			_, err = con.out.Write(file)
-		}
 		return err
 	}
 	batches, err := api.CodeBatches(ctx, c.Event)

@@ -63,7 +63,7 @@ func TestChangesAndCodesByCommand(t *testing.T) {
 		{0, "codes revoke gala club --dry-run", "2 revoked"},
 		{0, "codes revoke gala club --code P4TT8WWE21", "1 revoked"},
 		{0, "codes list gala", "club   2      1"},
-		{0, "codes list gala club", "k7qx-93mz-aa,1,0,"},
+		{0, "codes list gala club", "k7qx-93mz-aa  1     0"},
 	} {
 		if out, errs := event(step.exit, strings.Fields(step.line)...); !strings.Contains(out+errs, step.says) {
 			t.Errorf("%s: want %q in %s%s", step.line, step.says, out, errs)

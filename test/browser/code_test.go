@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
 )
 
 // TestSaleCodes follows a member from the link in a mail past the line to a discount, and a visitor who types a code.
@@ -44,8 +45,8 @@ func TestSaleCodes(t *testing.T) {
 	ann.says("#sale-code-says", "50% off, member tickets, and a place before the line")
 	ann.says("#from", "member from €10.00")
 	ann.checked("a front page with a code")
-	ann.do("get in line", click("#buy"))
-	ann.until("have used the access code", `location.pathname === '/buy/' && !location.hash`)
+	ann.do("get in line", click("#buy"), seen("#hand-in"), write("#hand-in", kb.Enter))
+	ann.until("have used the access code", `!document.querySelector('dialog[open]')`)
 	if rank := ask[string](ann, `fetch('/.wr/v1/demo/place').then((a) => a.json()).then((p) => p.rank)`); rank != "1" {
 		t.Errorf("her rank is %s", rank)
 	}
@@ -65,4 +66,8 @@ func TestSaleCodes(t *testing.T) {
 	ben.until("see no member's price", `/^(?!.*member).+/.test(document.querySelector('#party')?.textContent ?? '')`)
 	ben.do("mistype", click("#sale-code summary"), write("#sale-code-text", "fanclub 2053"), click("#sale-code-use"))
 	ben.says("#sale-code-says", "not a code of this event")
+
+	ben.do("do without scripts", withoutJavaScript(), chromedp.Navigate(demo.Site+"/buy/"),
+		write(`[name="code"]`, "fanclub 2035"+kb.Enter))
+	ben.says("main", "This code was used for 2 of at most 3.")
 }
