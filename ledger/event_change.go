@@ -51,7 +51,7 @@ func (l *DB) EventUpdate(ctx context.Context, e Event, change EventChange) (newV
 	}
 	err = l.inTx(ctx, func(tx *db.Queries) error {
 		if change.NewTerms {
-			if err := tx.TermsKeep(ctx, e.ID, e.Ver); err != nil {
+			if err := tx.TermsEnd(ctx, int32(e.ID), e.Ver); err != nil {
 				return err
 			}
 		}
@@ -60,9 +60,7 @@ func (l *DB) EventUpdate(ctx context.Context, e Event, change EventChange) (newV
 			return ErrStale
 		}
 		if err == nil && change.NewTerms {
-			if err = tx.TiersEnd(ctx, e.ID); err == nil {
-				err = insertTiers(ctx, tx, e.ID, e.Tiers)
-			}
+			err = insertTiers(ctx, tx, e.ID, e.Tiers)
 		}
 		if err == nil && change.Picture != nil {
 			err = tx.PictureSet(ctx, e.ID, change.Picture)

@@ -1,10 +1,7 @@
 -- Changes of an event on sale.
 
--- name: TermsKeep :exec
-INSERT INTO ledger.former_terms(event, terms, prices, refunds_until)
-SELECT e.id, e.terms, (SELECT jsonb_agg(t ORDER BY t.category, t.type) FROM ledger.price_tiers t WHERE t.event = e.id),
-       e.refunds_until
-  FROM ledger.events e WHERE e.id = @id AND e.ver = @ver FOR NO KEY UPDATE;
+-- name: TermsEnd :exec
+SELECT ledger.terms_end(@event::int, @ver::int);
 
 -- name: FormerTermsList :many
 SELECT event, terms, prices, refunds_until FROM ledger.former_terms WHERE event = ANY (@events::int[])
@@ -16,8 +13,7 @@ UPDATE ledger.events e SET state = @state, name = @name, venue = @venue, descrip
        ends_at = sqlc.narg(ends_at), sales_until = sqlc.narg(sales_until), refunds_until = sqlc.narg(refunds_until),
        hold_ttl_s = @hold_ttl_s, max_hold_ttl_s = @max_hold_ttl_s, limit_tid = @limit_tid,
        limit_account = @limit_account, limit_document = @limit_document, more_limits = @more_limits::int[],
-       type_access = coalesce(@type_access::text[], '{}'),
-       terms = (SELECT count(*) FROM ledger.former_terms f WHERE f.event = e.id), ver = e.ver + 1
+       type_access = coalesce(@type_access::text[], '{}'), ver = e.ver + 1
  WHERE e.id = @id AND e.ver = @ver RETURNING e.ver;
 
 -- name: PictureSet :exec

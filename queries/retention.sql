@@ -97,8 +97,3 @@ UPDATE ledger.guests g SET name = '', email = '', note = '' FROM (
      WHERE x.name <> '' AND e.starts_at < sqlc.arg(before)::timestamptz
      LIMIT sqlc.arg(count) FOR UPDATE OF x SKIP LOCKED) d
  WHERE g.order_id = d.order_id;
-
--- The prices of an event make way for new ones; ledger.former_terms has them.
--- name: TiersEnd :exec
--- @sqlc-vet-disable no-delete
-DELETE FROM ledger.price_tiers WHERE event = @event;

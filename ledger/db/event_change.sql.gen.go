@@ -70,8 +70,7 @@ UPDATE ledger.events e SET state = $1, name = $2, venue = $3, description = $4, 
        ends_at = $9, sales_until = $10, refunds_until = $11,
        hold_ttl_s = $12, max_hold_ttl_s = $13, limit_tid = $14,
        limit_account = $15, limit_document = $16, more_limits = $17::int[],
-       type_access = coalesce($18::text[], '{}'),
-       terms = (SELECT count(*) FROM ledger.former_terms f WHERE f.event = e.id), ver = e.ver + 1
+       type_access = coalesce($18::text[], '{}'), ver = e.ver + 1
  WHERE e.id = $19 AND e.ver = $20 RETURNING e.ver
 `
 
@@ -181,16 +180,13 @@ func (q *Queries) PictureSet(ctx context.Context, event stock.EventID, body []by
 	return err
 }
 
-const TermsKeep = `-- name: TermsKeep :exec
+const TermsEnd = `-- name: TermsEnd :exec
 
-INSERT INTO ledger.former_terms(event, terms, prices, refunds_until)
-SELECT e.id, e.terms, (SELECT jsonb_agg(t ORDER BY t.category, t.type) FROM ledger.price_tiers t WHERE t.event = e.id),
-       e.refunds_until
-  FROM ledger.events e WHERE e.id = $1 AND e.ver = $2 FOR NO KEY UPDATE
+SELECT ledger.terms_end($1::int, $2::int)
 `
 
 // Changes of an event on sale.
-func (q *Queries) TermsKeep(ctx context.Context, iD stock.EventID, ver int32) error {
-	_, err := q.db.ExecContext(ctx, TermsKeep, iD, ver)
+func (q *Queries) TermsEnd(ctx context.Context, event int32, ver int32) error {
+	_, err := q.db.ExecContext(ctx, TermsEnd, event, ver)
 	return err
 }

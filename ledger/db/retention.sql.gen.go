@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/google/uuid"
-	"ticketrush/stockd/stock"
 )
 
 const BodiesEnd = `-- name: BodiesEnd :execrows
@@ -327,15 +326,4 @@ func (q *Queries) TicketsOfOwner(ctx context.Context, owner string) ([]uuid.UUID
 		return nil, err
 	}
 	return items, nil
-}
-
-const TiersEnd = `-- name: TiersEnd :exec
-DELETE FROM ledger.price_tiers WHERE event = $1
-`
-
-// The prices of an event make way for new ones; ledger.former_terms has them.
-// @sqlc-vet-disable no-delete
-func (q *Queries) TiersEnd(ctx context.Context, event stock.EventID) error {
-	_, err := q.db.ExecContext(ctx, TiersEnd, event)
-	return err
 }

@@ -55,10 +55,10 @@ CREATE TABLE ledger.codes (
     UNIQUE (batch, no)
 );
 
-GRANT UPDATE (description, picture, doors_before_s, type_access, terms, refunds_until, more_limits) ON ledger.events
+GRANT UPDATE (description, picture, doors_before_s, type_access, refunds_until, more_limits) ON ledger.events
     TO ledger_stockd;
-GRANT DELETE ON ledger.price_tiers TO ledger_stockd;
-GRANT SELECT, INSERT ON ledger.event_pictures, ledger.former_terms, ledger.event_changes, ledger.code_batches,
+GRANT SELECT ON ledger.former_terms TO ledger_stockd;
+GRANT SELECT, INSERT ON ledger.event_pictures, ledger.event_changes, ledger.code_batches,
     ledger.codes TO ledger_stockd;
 GRANT UPDATE (body) ON ledger.event_pictures TO ledger_stockd;
 GRANT UPDATE (revoked_at, edition, access_code) ON ledger.codes TO ledger_stockd;

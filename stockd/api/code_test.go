@@ -64,6 +64,32 @@ func hidesTypes(t *testing.T, c *cluster) {
 	c.do(1, "GET", path, "").want(t, 200, "").shows(t, `"types":[]`)
 }
 
+func opensAllocations(t *testing.T, c *cluster) {
+	c.gala("club", "")
+	const path = "/v1/events/club"
+	ops := bearerKey(opsKey)
+	for name, section := range map[string]string{"members": "L", "friends": "R"} {
+		c.do(0, "PUT", path+"/allocations/"+name, `{"access":"code"}`, ops)
+		c.do(0, "POST", path+"/moves", fmt.Sprintf(`{"to":%q,"sections":[%q]}`, name, section), ops).want(t, 201, "")
+	}
+	code, none := saleCode(c.codes("club", "members", 1, `"uses":0,"allocations":["members"]`)[0]), without(saleCodeHeader)
+	for free, who := range map[float64]option{2010: code, 2000: none} {
+		c.until(fmt.Sprint(free, " are free"), func() bool {
+			return c.do(1, "GET", path+"/availability", "", who).body["totals"].(map[string]any)["free"] == free
+		})
+	}
+	if r := c.do(1, "GET", path+"/availability", "", code); strings.Contains(r.header.Get("Cache-Control"), "public") {
+		t.Errorf("%v", r.header)
+	}
+	take := func(body string, who option) result { return c.do(2, "POST", path+"/holds", body, c.visitor(1), who) }
+	take(adults("L-1-1"), none).want(t, 409, "seat-taken")
+	take(adults("R-1-1"), code).want(t, 409, "seat-taken")
+	take(`{"best_available":{"quantity":2}}`, code).want(t, 201, "").shows(t, `"section":"L"`)
+	c.do(0, "PUT", path+"/allocations/members", `{"access":"key"}`, ops).want(t, 200, "")
+	take(adults("L-1-1"), code).want(t, 409, "seat-taken")
+	c.do(1, "GET", path+"/code", "", code).shows(t, "!members")
+}
+
 func countsUses(t *testing.T, c *cluster) {
 	c.gala("uses", "")
 	codes := c.codes("uses", "five", 3, `"uses":5,"per_buyer":2,"discount":{"amount":"40.00"}`)

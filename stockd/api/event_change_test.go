@@ -74,7 +74,7 @@ func TestTerms(t *testing.T) {
 	}{
 		{"texts", changesTexts}, {"bad changes", refusesChanges}, {"conflict", tellsConflicts}, {"refunds", keepsRefunds},
 		{"hidden types", hidesTypes}, {"uses", countsUses}, {"dates", endsCodes}, {"bad codes", refusesCodes},
-		{"late payment", offersNoWorseSeats}, {"fail-over", keepsPrices},
+		{"allocations", opensAllocations}, {"late payment", offersNoWorseSeats}, {"fail-over", keepsPrices},
 	} {
 		t.Run(step.name, func(t *testing.T) { c.t = t; step.run(t, c) })
 	}
@@ -211,6 +211,8 @@ func keepsPrices(t *testing.T, c *cluster) {
 	c.checks = c.checks[:1]
 	for _, h := range holds {
 		c.do(0, "PATCH", "/v1/holds/"+h.hold.string("id"), `{"extend":true}`, holdToken(h.hold)).shows(t, h.price)
+	}
+	for _, h := range holds { // both sections have an owner again
 		h.again().want(t, 200, "").shows(t, h.price)
 		c.pay(0, c.orderOf(h.hold).shows(t, h.price))
 	}
