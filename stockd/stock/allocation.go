@@ -1,5 +1,7 @@
 package stock
 
+import "slices"
+
 // Allocation numbers a part of an event's stock. Each seat and each place of an area belongs to exactly one.
 type Allocation int16
 
@@ -27,13 +29,19 @@ type lots struct {
 	in     []uint64   // per block: the mask of the allocations of its seats
 	moving []uint64   // per block: seats that a move under way has taken; nobody gets them
 	seats  [][]uint64 // per allocation and block: its seats
-	blocks [][]uint64 // per allocation: the set of blocks that have it
+
+	// Sets of blocks, a bit for each.
+	mixed   []uint64   // those with several allocations, or with seats that are moving
+	reached []uint64   // those with seats that the search under way reaches
+	masks   []uint64   // of earlier searches
+	blocks  [][]uint64 // what each of them reached
 }
 
 // divide returns the segment's lots, with room for an allocation.
 func (s *Segment) divide(a Allocation) *lots {
 	if s.lots == nil {
-		s.lots = &lots{of: make([]uint8, len(s.owner)), in: make([]uint64, len(s.free)), moving: make([]uint64, len(s.free))}
+		s.lots = &lots{of: make([]uint8, len(s.owner)), in: make([]uint64, len(s.free)), moving: make([]uint64, len(s.free)),
+			mixed: make([]uint64, (len(s.free)+63)/64)}
 		s.divide(Public)
 		for b := range s.free {
 			s.lots.set(Public, b, s.layout.blocks[b].full)
@@ -43,7 +51,6 @@ func (s *Segment) divide(a Allocation) *lots {
 	for len(l.counts) <= int(a) {
 		l.counts = append(l.counts, Counts{})
 		l.seats = append(l.seats, make([]uint64, len(s.free)))
-		l.blocks = append(l.blocks, make([]uint64, (len(s.free)+63)/64))
 	}
 	return l
 }
@@ -52,14 +59,12 @@ func (s *Segment) divide(a Allocation) *lots {
 func (l *lots) set(a Allocation, b int, seats uint64) {
 	l.seats[a][b] = seats
 	l.in[b] &^= a.Mask()
-	l.blocks[a][b>>6] &^= 1 << (b & 63)
 	if seats != 0 {
 		l.in[b] |= a.Mask()
-		l.blocks[a][b>>6] |= 1 << (b & 63)
 	}
 }
 
-// assign gives a free seat to an allocation. The caller updates the index.
+// assign gives a free seat to an allocation. Call reindexLots after the last one.
 func (s *Segment) assign(index int32, to Allocation) {
 	l, from := s.divide(to), s.allocationOf(index)
 	b, bit := s.layout.bit(index)
@@ -101,16 +106,15 @@ func (s *Segment) allocationOf(index int32) Allocation {
 
 // mixed reports whether two buyers who both reach some seats of a block may reach different ones.
 func (s *Segment) mixed(b int) bool {
-	return s.lots != nil && s.lots.in[b]&(s.lots.in[b]-1)|s.lots.moving[b] != 0
+	return s.lots != nil && s.lots.mixed[b>>6]>>(b&63)&1 != 0
 }
 
 // offered is the free seats of a block that the search under way reaches.
 func (s *Segment) offered(b int) uint64 {
-	l := s.lots
-	if l == nil {
-		return s.free[b] & -(s.reach & 1)
+	if !s.mixed(b) {
+		return s.free[b] & -(s.reachWord(b>>6) >> (b & 63) & 1)
 	}
-	var seats uint64
+	l, seats := s.lots, uint64(0)
 	for in := l.in[b] & s.reach; in != 0; in &= in - 1 {
 		seats |= l.seats[lowest(in)][b]
 	}
@@ -123,15 +127,51 @@ func (s *Segment) offers(index int32) bool {
 	return s.offered(b)>>bit&1 != 0
 }
 
+// reachesMax bounds the masks whose blocks a segment remembers.
+const reachesMax = 32
+
+// reachFor begins a search in some allocations.
+func (s *Segment) reachFor(allocations uint64) {
+	if s.reach = max(allocations, Public.Mask()); s.lots == nil || s.layout == nil {
+		return
+	}
+	l := s.lots
+	if at := slices.Index(l.masks, s.reach); at >= 0 {
+		l.reached = l.blocks[at]
+		return
+	}
+	l.reached = make([]uint64, len(l.mixed))
+	for b, in := range l.in {
+		if in&s.reach != 0 {
+			l.reached[b>>6] |= 1 << (b & 63)
+		}
+	}
+	if len(l.masks) < reachesMax {
+		l.masks, l.blocks = append(l.masks, s.reach), append(l.blocks, l.reached)
+	}
+}
+
 // reachWord is 64 blocks, those of word i that have seats in reach.
-func (s *Segment) reachWord(i int) (word uint64) {
+func (s *Segment) reachWord(i int) uint64 {
 	if s.lots == nil {
 		return -(s.reach & 1)
 	}
-	for in := s.reach & (1<<len(s.lots.blocks) - 1); in != 0; in &= in - 1 {
-		word |= s.lots.blocks[lowest(in)][i]
+	return s.lots.reached[i]
+}
+
+// reindexLots brings all that searches rely on up to date with the allocations.
+func (s *Segment) reindexLots() {
+	l := s.lots
+	if l == nil {
+		return
 	}
-	return word
+	l.masks, l.blocks, l.mixed = nil, nil, make([]uint64, len(l.mixed))
+	for b, in := range l.in {
+		if in&(in-1) != 0 || l.moving[b] != 0 {
+			l.mixed[b>>6] |= 1 << (b & 63)
+		}
+		s.updateIndex(&s.index, b)
+	}
 }
 
 // freeUnits is how many places of an area an allocation can give now.
@@ -181,6 +221,6 @@ func (s *Segment) runIn(a Allocation) int32 {
 	if s.layout == nil {
 		return s.freeUnits(a)
 	}
-	s.reach = a.Mask()
+	s.reachFor(a.Mask())
 	return s.largestRun(filter{})
 }

@@ -102,36 +102,49 @@ func TestHomeKeepsWhatItGathersForAMove(t *testing.T) {
 
 // BenchmarkTenAllocations sells 100,000 seats out, in turns without allocations and with ten. Public has half of the
 // seats; runs of 250 go round the others, across blocks. Every other buyer reaches one of these, alone or with public.
-// of-without is the ratio of the least processor times for a party.
+// of-without is the ratio of the processor times for a party.
 func BenchmarkTenAllocations(b *testing.B) {
 	layout := stadiumLayout(b, 100_000)
 	for name, also := range map[string]uint64{"alone": 0, "with public": Public.Mask()} {
 		b.Run(name, func(b *testing.B) {
-			var without, with []float64
+			var without, with sellOut
 			for b.Loop() {
-				without = append(without, sellOut(NewSegment(layout, testEvent, testSegment), []uint64{1}))
-				s, reaches := NewSegment(layout, testEvent, testSegment), []uint64{}
+				without.Segment, without.reaches = NewSegment(layout, testEvent, testSegment), []uint64{1}
+				with.Segment = NewSegment(layout, testEvent, testSegment)
 				for a := Public + 1; a < 10; a++ {
-					s.Settle(allotTo(s, a, func(i int32) bool { return i/250%18 == 2*int32(a)-1 }), OutcomeApplied, 0)
-					reaches = append(reaches, 1, a.Mask()|also)
+					with.Settle(allotTo(with.Segment, a, func(i int32) bool { return i/250%18 == 2*int32(a)-1 }), OutcomeApplied, 0)
+					with.reaches = append(with.reaches, 1, a.Mask()|also)
 				}
-				with = append(with, sellOut(s, reaches))
+				runtime.GC()
+				for len(without.reaches)+len(with.reaches) > 0 {
+					without.turn()
+					with.turn()
+				}
 			}
-			b.ReportMetric(slices.Min(with), "ns/party")
-			b.ReportMetric(slices.Min(with)/slices.Min(without), "of-without")
+			b.ReportMetric(with.mean(), "ns/party")
+			b.ReportMetric(with.mean()/without.mean(), "of-without")
 		})
 	}
 }
 
-// sellOut is BenchmarkBestAvailable for buyers who take turns, until each has found nothing.
-func sellOut(s *Segment, reaches []uint64) (nsPerParty float64) {
-	ask, seats := Ask{Together: TogetherAny}, make([]heldSeat, 0, QuantityMax)
-	runtime.GC()
-	begin, n := processorTime(), 0
-	for ; len(reaches) > 0; n++ {
-		at := n % len(reaches)
-		if s.reach = reaches[at]; s.choose(party(n), &ask, filter{}) == 0 && s.choose(1, &ask, filter{}) == 0 {
-			reaches = slices.Delete(reaches, at, at+1)
+// sellOut is BenchmarkBestAvailable for several kinds of buyers, until each has found nothing.
+type sellOut struct {
+	*Segment
+	reaches []uint64
+	parties int
+	took    int64
+}
+
+func (s *sellOut) mean() float64 { return float64(s.took) / float64(s.parties) }
+
+// turn serves a thousand parties.
+func (s *sellOut) turn() {
+	ask, seats, begin := Ask{Together: TogetherAny}, make([]heldSeat, 0, QuantityMax), processorTime()
+	for end := s.parties + 1000; s.parties < end && len(s.reaches) > 0; s.parties++ {
+		at := s.parties % len(s.reaches)
+		s.reachFor(s.reaches[at])
+		if s.choose(party(s.parties), &ask, filter{}) == 0 && s.choose(1, &ask, filter{}) == 0 {
+			s.reaches = slices.Delete(s.reaches, at, at+1)
 		}
 		seats = seats[:0]
 		for _, index := range s.picked {
@@ -140,7 +153,7 @@ func sellOut(s *Segment, reaches []uint64) (nsPerParty float64) {
 		}
 		s.reindex(seats)
 	}
-	return float64(processorTime()-begin) / float64(n)
+	s.took += processorTime() - begin
 }
 
 // processorTime is what this process has used, in nanoseconds.

@@ -64,7 +64,8 @@ func (s *Segment) applyAllot(cmd *Command, now int64) Effect {
 }
 
 func (s *Segment) allotSeats(op *Op, a *Allot) {
-	s.reach, s.picked = max(a.From, 1), s.picked[:0]
+	s.reachFor(a.From)
+	s.picked = s.picked[:0]
 	for i := range int32(len(s.owner)) {
 		if a.Selects(i) && s.offers(i) {
 			s.picked = append(s.picked, i)
@@ -81,7 +82,7 @@ func (s *Segment) allotSeats(op *Op, a *Allot) {
 		op.Moves = append(op.Moves, Move{Seat: NewSeatID(s.no, i), Ver: s.ver[i] + 1, Allocation: s.allocationOf(i)})
 	}
 	op.Quantity = int32(len(op.Moves))
-	s.reindexAll()
+	s.reindexLots()
 }
 
 func (s *Segment) allotUnits(op *Op, a *Allot) (enough bool) {
@@ -106,7 +107,7 @@ func (s *Segment) settleAllot(op *Op, outcome Outcome) Answer {
 	if s.allot != op {
 		return Answer{Code: CodeBusy} // loaded anew since
 	}
-	defer s.reindexAll()
+	defer s.reindexLots()
 	if s.allot = nil; s.lots != nil {
 		clear(s.lots.moving)
 	}
@@ -126,10 +127,4 @@ func (s *Segment) settleAllot(op *Op, outcome Outcome) Answer {
 		s.assign(m.Seat.Index(), op.Target)
 	}
 	return Answer{Code: CodeOK, Granted: op.Quantity}
-}
-
-func (s *Segment) reindexAll() {
-	for b := range s.free {
-		s.updateIndex(&s.index, b)
-	}
 }

@@ -96,7 +96,7 @@ func (s *Segment) applyHold(cmd *Command, now int64) Effect {
 	}
 	var chosen choice
 	var answer Answer
-	s.reach = max(ask.Allocations, Public.Mask())
+	s.reachFor(ask.Allocations)
 	switch {
 	case s.layout == nil:
 		chosen, answer = s.chooseUnits(ask, now)

@@ -54,9 +54,7 @@ func (s *Segment) Load(rows []SeatRow, holds []HoldRow, area AreaRow) error {
 		sortSeats(h.seats)
 		s.loadLists(slot, h)
 	}
-	if s.lots != nil {
-		s.reindexAll()
-	}
+	s.reindexLots()
 	return s.Check()
 }
 

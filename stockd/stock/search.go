@@ -54,10 +54,7 @@ func (s *Segment) word(set []uint64, i int, f filter) uint64 {
 			w = 1<<rest - 1
 		}
 	}
-	if w == 0 {
-		return 0
-	}
-	if w &= s.reachWord(i); f.cats != 0 {
+	if w &= s.reachWord(i); w != 0 && f.cats != 0 {
 		w &= s.layout.categoryWord(i, f.cats)
 	}
 	return w

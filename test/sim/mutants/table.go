@@ -141,7 +141,7 @@ var table = []mutant{
 	},
 	{
 		name: "buyer-reaches-everything", file: "stockd/stock/apply.go",
-		old: "s.reach = max(ask.Allocations, Public.Mask())", new: "s.reach = AllAllocations",
+		old: "s.reachFor(ask.Allocations)", new: "s.reachFor(AllAllocations)",
 	},
 	{
 		name: "moving-seats-are-offered", file: "stockd/stock/allocation.go",
@@ -153,7 +153,8 @@ var table = []mutant{
 	},
 	{
 		name: "held-back-places-are-granted", file: "stockd/stock/share.go",
-		old: "n = min(n, s.freeUnits(Public))", new: "n = min(n, s.freeCount())",
+		old: "s.freeUnits(Public) / 2\n\t\t}\n\t\tn = min(n, s.freeUnits(Public))",
+		new: "s.freeCount()\n\t\t}\n\t\tn = min(n, s.freeCount())",
 	},
 	{
 		name: "new-owner-forgets-allocations", file: "stockd/stock/load.go",
