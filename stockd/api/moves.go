@@ -19,7 +19,7 @@ import (
 
 const (
 	movesAtOnce = 500
-	moveWait    = 8 * time.Second // then the answer says that the move is running
+	moveWait    = 4 * time.Second // then the answer says that the move is running; edges retry a write after 5 s
 )
 
 // moveRecord is what the ledger keeps of a request for a move.
