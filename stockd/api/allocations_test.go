@@ -167,6 +167,10 @@ func (s stockOf) standing() {
 	floor := func(n int, allocation string) string {
 		return fmt.Sprintf(`{"items":[{"area":"floor","quantity":%d}],"allocation":%q}`, n, allocation)
 	}
+	for range 10 { // while the segments of the floor even their places out
+		s.move(`{"to":"sponsor","area":"floor"}`, 50)
+		s.move(`{"from":"sponsor","to":"public"}`, 50)
+	}
 	s.move(`{"to":"sponsor","area":"floor","quantity":45}`, 45)
 	s.ask("POST", "/holds", floor(6, "")).want(s, 409, "all-held")
 	s.buy(floor(5, ""))

@@ -123,8 +123,8 @@ func (s *Segment) checkIndex() error {
 		}
 	}
 	for k := 1; k <= indexedRun; k++ {
-		for i := range fresh.has[k] {
-			if fresh.has[k][i] != s.index.has[k][i] || fresh.legal[k][i] != s.index.legal[k][i] {
+		for i := range fresh.has[k-1] {
+			if fresh.has[k-1][i] != s.index.has[k-1][i] || fresh.legal[k-1][i] != s.index.legal[k-1][i] {
 				return fmt.Errorf("%w: the index for runs of %d is stale in word %d", ErrBroken, k, i)
 			}
 		}

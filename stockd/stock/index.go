@@ -9,7 +9,7 @@ const indexedRun = 8
 // how far the nearest of these is. It ignores accessible and companion seats. What is a single in a mixed block
 // depends on the buyer, so there each run counts as one that leaves none, and the search looks closer.
 type index struct {
-	has, legal [indexedRun + 1][]uint64 // per length, a bit per block; length 0 is not used
+	has, legal [indexedRun][]uint64 // per length from 1, a bit per block
 	// bound is, per length and block, the distance of the nearest run that leaves no single, infinite when there is none;
 	// for length 0 the distance of the nearest free seat, which bounds everything else.
 	bound [indexedRun + 1][]float32
@@ -23,8 +23,8 @@ func newIndex(blocks int) index {
 	for k := 0; k <= indexedRun; k++ {
 		x.bound[k], bounds = bounds[:blocks:blocks], bounds[blocks:]
 		if k > 0 {
-			x.has[k], sets = sets[:words:words], sets[words:]
-			x.legal[k], sets = sets[:words:words], sets[words:]
+			x.has[k-1], sets = sets[:words:words], sets[words:]
+			x.legal[k-1], sets = sets[:words:words], sets[words:]
 		}
 	}
 	return x
@@ -41,15 +41,15 @@ func (s *Segment) updateIndex(x *index, b int) {
 	}
 	for k := 1; k <= indexedRun; k++ {
 		if starts &= free >> (k - 1); starts != 0 {
-			x.has[k][word] |= bit
+			x.has[k-1][word] |= bit
 		} else {
-			x.has[k][word] &^= bit
+			x.has[k-1][word] &^= bit
 		}
 		if legal := legalOf(starts, around, k); legal != 0 {
-			x.legal[k][word] |= bit
+			x.legal[k-1][word] |= bit
 			x.bound[k][b] = s.nearestStart(b, k, legal).cost
 		} else {
-			x.legal[k][word] &^= bit
+			x.legal[k-1][word] &^= bit
 			x.bound[k][b] = float32(math.Inf(1))
 		}
 	}
@@ -59,10 +59,10 @@ func (s *Segment) updateIndex(x *index, b int) {
 func (x *index) set(k int, legal bool) ([]uint64, []float32) {
 	switch {
 	case k > indexedRun:
-		return x.has[indexedRun], x.bound[0]
+		return x.has[indexedRun-1], x.bound[0]
 	case legal:
-		return x.legal[k], x.bound[k]
+		return x.legal[k-1], x.bound[k]
 	default:
-		return x.has[k], x.bound[0]
+		return x.has[k-1], x.bound[0]
 	}
 }
