@@ -44,7 +44,7 @@ type Config struct {
 	Log *slog.Logger
 }
 
-// BodyMax is the largest request body.
+// BodyMax is the largest request body. Files of organisers may be larger: they flow through, and are not retried.
 const BodyMax = 64 << 10
 
 // KeyHeader carries the internal key.

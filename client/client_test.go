@@ -229,6 +229,31 @@ func TestLargeBodyIsRefused(t *testing.T) {
 	}
 }
 
+func TestFilesOfOrganisersFlowThroughOnce(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 0, Config{}, func(w http.ResponseWriter, r *http.Request) {
+		n, _ := io.Copy(io.Discard, r.Body)
+		w.Header().Set("X-Stockd-Retry-After-Ms", "1")
+		w.WriteHeader(503)
+		fmt.Fprint(w, n)
+	})
+	file := strings.Repeat("x", 3_000_000)
+	for _, path := range []string{"/v1/charts", "/v1/events/gala/guests"} {
+		if _, got, _ := c.do(t, "POST", path, file, "Authorization", "Bearer k", "Idempotency-Key", "k"); got != "3000000" {
+			t.Errorf("%s: the node got %s", path, got)
+		}
+		if status, _, _ := c.do(t, "POST", path, file); status != 413 {
+			t.Errorf("%s without an API key: %d", path, status)
+		}
+	}
+	if status, _, _ := c.do(t, "POST", "/v1/events/gala/holds", file, "Authorization", "Bearer k"); status != 413 {
+		t.Errorf("a hold: %d", status)
+	}
+	if n := c.calls[0].Load(); n != 2 {
+		t.Errorf("%d calls for two files", n)
+	}
+}
+
 func TestStreamIsNotCut(t *testing.T) {
 	t.Parallel()
 	next := make(chan struct{})

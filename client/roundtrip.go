@@ -21,6 +21,7 @@ type call struct {
 	part       stock.PartitionID
 	hasPart    bool
 	repeatable bool
+	upload     bool          // the body is not kept: it flows from req, once
 	internal   bool          // to the internal listeners, with the key
 	patience   time.Duration // for the first byte of a try; 0: the configured one
 	remake     func() []byte // makes the body anew for each try; nil: it stays
@@ -31,6 +32,10 @@ type call struct {
 
 // RoundTrip carries a request to its owner. See the package comment for what it consumes and what it returns.
 func (c *Client) RoundTrip(req *http.Request) (*http.Response, error) {
+	if isUpload(req) {
+		defer req.Body.Close()
+		return c.carry(&call{req: req, upload: true, patience: uploadWait, deadline: time.Now().Add(uploadWait)})
+	}
 	k := &call{req: req, deadline: time.Now().Add(c.cfg.Budget)}
 	var err error
 	if k.body, err = readBody(req); errors.Is(err, errBodyTooLarge) {
@@ -43,6 +48,21 @@ func (c *Client) RoundTrip(req *http.Request) (*http.Response, error) {
 	k.repeatable = req.Method == http.MethodGet || req.Method == http.MethodHead || req.Method == http.MethodOptions ||
 		req.Header.Get("Idempotency-Key") != ""
 	return c.carry(k)
+}
+
+// uploadWait is how long an upload may take until its answer begins.
+const uploadWait = 3 * time.Minute
+
+// isUpload reports whether a request brings a large file for a chart or an event, and an API key. The node checks the
+// key before it reads the body, and it bounds the size.
+func isUpload(req *http.Request) bool {
+	if req.ContentLength <= BodyMax {
+		return false
+	}
+	scheme, _, _ := strings.Cut(req.Header.Get("Authorization"), " ")
+	path := req.URL.Path
+	return strings.EqualFold(scheme, "Bearer") &&
+		(path == "/v1/charts" || strings.HasPrefix(path, "/v1/events") && !strings.HasSuffix(path, "/holds"))
 }
 
 // carry tries until there is an answer, or the time is up.

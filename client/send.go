@@ -39,6 +39,9 @@ func (c *Client) send(k *call, addr string) (*http.Response, error) {
 	}
 	out.Body, out.ContentLength, out.TransferEncoding = bodyReader(k.body), int64(len(k.body)), nil
 	out.GetBody = func() (io.ReadCloser, error) { return bodyReader(k.body), nil }
+	if k.upload { // it stays open for the next node when this one cannot be dialled
+		out.Body, out.ContentLength, out.GetBody = io.NopCloser(k.req.Body), k.req.ContentLength, nil
+	}
 	timer := time.AfterFunc(c.wait(k, addr), func() { cancel(errSlow) })
 	unwatch := c.watch(k, addr, cancel)
 	resp, err := c.transport.RoundTrip(out)
