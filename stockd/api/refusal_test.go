@@ -285,7 +285,7 @@ func TestUnknownPathsAndMethods(t *testing.T) {
 	if r.header.Get("Allow") != "GET, HEAD, PATCH" {
 		t.Errorf("Allow: %q", r.header.Get("Allow"))
 	}
-	r = send(t, handler, "GET", "/v1/events", "").want(t, 405, "method-not-allowed")
+	r = send(t, handler, "GET", "/v1/charts", "").want(t, 405, "method-not-allowed")
 	if r.header.Get("Allow") != "POST" {
 		t.Errorf("Allow: %q", r.header.Get("Allow"))
 	}

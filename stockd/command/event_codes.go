@@ -112,6 +112,9 @@ func readCodes(path string, con console) (codes []string, err error) {
 	for _, note := range notes {
 		fmt.Fprintln(con.err, "warning:", note)
 	}
+	if err == nil && len(codes) == 0 {
+		err = errors.New("the table has no codes below its header")
+	}
 	return codes, err
 }
 

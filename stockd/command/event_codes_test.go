@@ -59,6 +59,7 @@ func TestChangesAndCodesByCommand(t *testing.T) {
 		{0, "codes create gala club --count 3 --type member --dry-run", "nothing was changed"},
 		{0, "codes create gala club --type member --discount 10% --file " + list, "k7qx-93mz-aa\nP4TT8WWE21\n"},
 		{1, "codes create gala more --code p4tt8wwe21 --discount 5", `The batch "club" has the code`},
+		{1, "codes create gala more --presale --file " + write(t, "none.csv", "Code\n"), "has no codes"},
 		{2, "codes create gala more --count 1 --discount 2.5%", "whole percentage"},
 		{0, "codes revoke gala club --dry-run", "2 revoked"},
 		{0, "codes revoke gala club --code P4TT8WWE21", "1 revoked"},
