@@ -72,6 +72,8 @@ type Call struct {
 	Header map[string]string
 	Body   any // sent as JSON, a []byte as it is; nil: none
 	Into   any // what the answer's JSON is read into, a *[]byte takes it as it is; nil: it is not read
+
+	keyless bool // it has no idempotency key
 }
 
 // answerMax bounds an answer: the map of a large arena has some megabytes.
@@ -137,7 +139,7 @@ func (c *Client) once(ctx context.Context, call Call, body []byte, key string) (
 	if body != nil {
 		r.Header.Set("Content-Type", "application/json")
 	}
-	if call.Method != http.MethodGet {
+	if call.Method != http.MethodGet && !call.keyless {
 		r.Header.Set("Idempotency-Key", key)
 	}
 	if c.options.Code != "" {

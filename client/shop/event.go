@@ -115,12 +115,29 @@ func (c *Client) Event(ctx context.Context, event string) (e Event, err error) {
 }
 
 // ImportChart uploads a seat map. The query says what the file does not: format, name, stage. It needs an API key.
-func (c *Client) ImportChart(ctx context.Context, file []byte, query url.Values) (Chart, error) {
-	header := map[string]string{}
+func (c *Client) ImportChart(ctx context.Context, file []byte, query url.Values) (made Chart, err error) {
+	_, _, err = c.Do(ctx, chartCall(file, query, &made))
+	return made, err
+}
+
+// CheckChart returns what ImportChart would, and stores nothing.
+func (c *Client) CheckChart(ctx context.Context, file []byte, query url.Values) (made Chart, err error) {
+	_, _, err = c.Check(ctx, chartCall(file, query, &made))
+	return made, err
+}
+
+func chartCall(file []byte, query url.Values, into *Chart) Call {
+	call := Call{Method: http.MethodPost, Path: "/v1/charts?" + query.Encode(), Body: file, Into: into}
 	if query.Get("format") == "csv" {
-		header["Content-Type"] = "text/csv"
+		call.Header = map[string]string{"Content-Type": "text/csv"}
 	}
-	return post[Chart](ctx, c, "/v1/charts?"+query.Encode(), header, file)
+	return call
+}
+
+// CheckEvent returns what CreateEvent would, and stores nothing.
+func (c *Client) CheckEvent(ctx context.Context, event any) (made Event, err error) {
+	_, _, err = c.Check(ctx, Call{Method: http.MethodPost, Path: "/v1/events", Body: event, Into: &made})
+	return made, err
 }
 
 // CreateEvent creates an event from the document that the contract calls NewEvent. It needs an API key.

@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"ticketrush/stockd/chart"
+	"ticketrush/stockd/node"
 )
 
 type chartDoc struct {
@@ -21,6 +22,8 @@ type chartDoc struct {
 	Segments   int      `json:"segments"`
 	Categories []string `json:"categories"`
 	Warnings   []string `json:"warnings"`
+
+	Chart *chart.Chart `json:"chart,omitempty"` // with preview
 }
 
 func (s *server) postChart(w http.ResponseWriter, r *http.Request) error {
@@ -28,7 +31,8 @@ func (s *server) postChart(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	if _, err := idempotencyKey(r); err != nil {
+	dry, err := dryOrKeyed(r)
+	if err != nil {
 		return err
 	}
 	readWithin(w, chartBodyWithin)
@@ -40,7 +44,12 @@ func (s *server) postChart(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	made, created, err := s.Node.CreateChart(r.Context(), options, body, key.Organiser)
+	made, created := node.ChartInfo{}, false
+	if dry {
+		made, _, err = node.ReadChart(options, body)
+	} else {
+		made, created, err = s.Node.CreateChart(r.Context(), options, body, key.Organiser)
+	}
 	if err != nil {
 		return err
 	}
@@ -53,6 +62,12 @@ func (s *server) postChart(w http.ResponseWriter, r *http.Request) error {
 	doc.Seats, _ = made.Chart.Counts()
 	for _, w := range made.Warnings {
 		doc.Warnings = append(doc.Warnings, w.String())
+	}
+	if r.URL.Query().Get("preview") == "true" {
+		doc.Chart = made.Chart
+	}
+	if dry {
+		return answer(w, http.StatusOK, doc)
 	}
 	if !created {
 		replayed(w)

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"errors"
 	"net/http"
 	"time"
@@ -18,6 +19,7 @@ type postponementBody struct {
 	EndsAt       *time.Time `json:"ends_at,omitempty"`
 	SalesUntil   *time.Time `json:"sales_until,omitempty"`
 	RefundsUntil *time.Time `json:"refunds_until,omitempty"`
+	Reason       text       `json:"reason,omitempty"`
 }
 
 // cancellationDoc is a cancelled event and how far its mass refund is.
@@ -63,8 +65,12 @@ func (s *server) postCancellation(w http.ResponseWriter, r *http.Request) error 
 	if n := body.Reason.letters(); n == 0 || n > refundReasonMax {
 		return invalid(fault{"/reason", "Say why, in 1 to 200 letters: buyers and finance read it."})
 	}
-	if _, err := idempotencyKey(r); err != nil {
+	dry, err := dryOrKeyed(r)
+	if err != nil {
 		return err
+	}
+	if dry {
+		return s.tryCancellation(w, r, ev, key, body.Reason.String())
 	}
 	cancelled, again, err := s.Node.CancelEvent(r.Context(), ev.Number, body.Reason.String(), key.Name)
 	if err != nil {
@@ -110,20 +116,29 @@ func (s *server) cancellation(r *http.Request, ev *event) (cancellationDoc, erro
 	return doc, err
 }
 
+// postponed is the event with new times. Its end and its end of sale move as far as the start, unless they are given.
+func (ev *event) postponed(to node.EventTimes) event {
+	moved := func(sent, old time.Time) time.Time {
+		if sent.IsZero() && !old.IsZero() {
+			return old.Add(to.StartsAt.Sub(ev.StartsAt))
+		}
+		return sent
+	}
+	next := *ev
+	next.StartsAt, next.RefundsUntil = to.StartsAt, cmp.Or(to.RefundsUntil, ev.RefundsUntil)
+	next.EndsAt, next.SalesUntil = moved(to.EndsAt, ev.EndsAt), moved(to.SalesUntil, ev.node().SaleEnds())
+	return next
+}
+
 // times are the event's new times. Those that are sent have to fit each other.
 func (b *postponementBody) times(ev *event) (to node.EventTimes, err error) {
 	to = node.EventTimes{StartsAt: *b.StartsAt, EndsAt: valueOr(b.EndsAt, time.Time{}),
 		SalesUntil:   valueOr(b.SalesUntil, time.Time{}),
 		RefundsUntil: valueOr(b.RefundsUntil, time.Time{})}
-	moved := func(sent *time.Time, old time.Time) time.Time {
-		if sent == nil && !old.IsZero() {
-			return old.Add(b.StartsAt.Sub(ev.StartsAt))
-		}
-		return valueOr(sent, time.Time{})
-	}
-	next := event{StartsAt: to.StartsAt, EndsAt: moved(b.EndsAt, ev.EndsAt),
-		SalesUntil: moved(b.SalesUntil, ev.node().SaleEnds()), TimeZone: ev.TimeZone}
+	moved := ev.postponed(to)
+	next := event{StartsAt: to.StartsAt, EndsAt: moved.EndsAt, SalesUntil: moved.SalesUntil, TimeZone: ev.TimeZone}
 	var f faults
+	b.Reason.within("/reason", 0, reasonMax, &f)
 	if next.checkTimes(&f); len(f) > 0 {
 		return to, invalid(f...)
 	}
@@ -146,8 +161,12 @@ func (s *server) postPostponement(w http.ResponseWriter, r *http.Request) error 
 	if err != nil {
 		return err
 	}
-	if _, err := idempotencyKey(r); err != nil {
+	dry, err := dryOrKeyed(r)
+	if err != nil {
 		return err
+	}
+	if dry {
+		return s.tryPostponement(w, ev, to)
 	}
 	made, again, err := s.Node.PostponeEvent(r.Context(), ev.Number, to)
 	if err != nil {
@@ -157,7 +176,7 @@ func (s *server) postPostponement(w http.ResponseWriter, r *http.Request) error 
 	if again {
 		replayed(w)
 	} else {
-		s.audit(r, key, "event.postpone", prefixEvent+ev.ID.String(), stamp(*body.StartsAt))
+		s.audit(r, key, "event.postpone", prefixEvent+ev.ID.String(), withReason(stamp(*body.StartsAt), body.Reason))
 	}
 	w.Header().Set("ETag", moved.version())
 	return answer(w, http.StatusOK, s.eventDoc(moved))

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"ticketrush/ledger/money"
+	"ticketrush/stockd/chart"
 	"ticketrush/stockd/node"
 	"ticketrush/stockd/stock"
 )
@@ -40,6 +41,7 @@ type eventBody struct {
 	Description text         `json:"description,omitempty"`
 	DoorsAt     time.Time    `json:"doors_at,omitzero"`
 	Access      []typeAccess `json:"access,omitempty"`
+	Categories  []text       `json:"categories,omitempty"` // of a dry run, in place of Chart
 }
 
 // Limits of an event's settings.
@@ -83,8 +85,9 @@ func IsSlug(text string) bool { return slugText.MatchString(text) }
 // newEvent is an event that is to be made.
 type newEvent struct {
 	event
-	share  int32      // the most places of one segment of an area; 0: the default
-	limits limitsBody // as they were asked for
+	share  int32        // the most places of one segment of an area; 0: the default
+	limits limitsBody   // as they were asked for
+	hall   *chart.Chart // nil in a dry run without a chart
 }
 
 // wanted is the event as the node makes it.
@@ -104,24 +107,29 @@ func (s *server) newEvent(r *http.Request, key Key, b *eventBody) (want newEvent
 	var f faults
 	b.check(&f)
 	id, ok := parseID(b.Chart, prefixChart)
-	if !ok {
+	if !ok && b.Categories == nil {
 		f.add("/chart", "Name a chart by its cht_ id.")
 	}
 	if len(f) > 0 {
 		return want, invalid(f...)
 	}
-	chart, found, err := s.Node.Chart(r.Context(), id)
-	if err != nil {
-		return want, err
+	var hall *chart.Chart
+	categories := composed(b.Categories)
+	if b.Categories == nil {
+		info, found, err := s.Node.Chart(r.Context(), id)
+		if err != nil {
+			return want, err
+		}
+		if !found || !key.uses(&info) {
+			return want, invalid(fault{"/chart", "There is no such chart."})
+		}
+		hall, categories = info.Chart, info.Compiled.Categories
 	}
-	if !found || !key.uses(&chart) {
-		return want, invalid(fault{"/chart", "There is no such chart."})
-	}
-	ev := newEvent{event: event{
+	ev := newEvent{hall: hall, event: event{
 		ChartID: id, Slug: b.Slug, Name: b.Name.String(), Venue: b.Venue.String(), State: stateDraft,
 		StartsAt: *b.StartsAt, SalesUntil: *b.StartsAt, TimeZone: b.TimeZone, Currency: b.Currency, Room: b.Room,
 		Organiser: b.Organiser, HoldTTL: seconds(b.HoldTTL, holdTTLDefault),
-		Types: composed(b.Types), Categories: chart.Compiled.Categories,
+		Types: composed(b.Types), Categories: categories,
 	}}
 	ev.MaxTTL = max(seconds(b.MaxTTL, maxTTLDefault), ev.HoldTTL)
 	for into, at := range map[*time.Time]*time.Time{

@@ -143,8 +143,11 @@ func (s *server) postEvent(w http.ResponseWriter, r *http.Request) error {
 	if err := body.belongTo(key); err != nil {
 		return err
 	}
-	req, err := request(r, hashed("scope/key", key.ID[:]), "event.create", "", body)
+	dry, err := dryOrKeyed(r)
 	if err != nil {
+		return err
+	}
+	if err := body.checkCategories(dry); err != nil {
 		return err
 	}
 	want, err := s.newEvent(r, key, &body)
@@ -152,6 +155,13 @@ func (s *server) postEvent(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	if err := s.mayCreate(&want, &body, broken); err != nil {
+		return err
+	}
+	if dry {
+		return s.tryEvent(w, r, &want, &body)
+	}
+	req, err := request(r, hashed("scope/key", key.ID[:]), "event.create", "", body)
+	if err != nil {
 		return err
 	}
 	// The key gives the id, so that a repetition finds the event that the first try made.

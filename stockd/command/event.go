@@ -4,12 +4,10 @@ import (
 	"context"
 	"fmt"
 	"time"
-
-	"ticketrush/client/shop"
 )
 
 type eventCommand struct {
-	Create   eventCreate   `cmd:"" help:"Create an event from a JSON file."`
+	Create   eventCreate   `cmd:"" help:"Create an event from a spreadsheet of seats and flags, or from a JSON file."`
 	Import   eventImport   `cmd:"" help:"Import a seat map: ticketrush-chart/1, a seating plan of pretix, or CSV."`
 	Open     eventOpen     `cmd:"" help:"Put an event on sale, or go on after a pause."`
 	Pause    eventPause    `cmd:"" help:"Refuse new holds for now."`
@@ -49,43 +47,52 @@ func (i *instant) UnmarshalText(text []byte) error {
 	return nil
 }
 
-type eventOpen struct{ eventName }
+type eventState struct {
+	eventName
+	Reason string `help:"Why; the event's list of changes keeps it."`
+	DryRun bool   `help:"Check and show what would happen, and change nothing."`
+}
+
+type eventOpen struct{ eventState }
 
 // Run puts the event on sale.
 func (e *eventOpen) Run(ctx context.Context, con console) error { return e.change(ctx, con, "on_sale") }
 
-type eventPause struct{ eventName }
+type eventPause struct{ eventState }
 
 // Run pauses the event.
 func (e *eventPause) Run(ctx context.Context, con console) error { return e.change(ctx, con, "paused") }
 
-type eventClose struct{ eventName }
+type eventClose struct{ eventState }
 
 // Run closes the event.
 func (e *eventClose) Run(ctx context.Context, con console) error { return e.change(ctx, con, "closed") }
 
 // change reads the event and changes the state of what it has read.
-func (e *eventName) change(ctx context.Context, con console, state string) error {
-	ev, err := e.set(ctx, map[string]string{"state": state})
+func (e *eventState) change(ctx context.Context, con console, state string) error {
+	api, err := e.client()
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(con.out, "%s is %s\n", ev.Slug, ev.State)
+	ev, err := api.Event(ctx, e.Event)
+	if err != nil {
+		return err
+	}
+	change, send, is := map[string]string{"state": state}, api.ChangeEvent, "is"
+	if e.Reason != "" || e.DryRun {
+		change["reason"] = e.Reason // a node without dry runs refuses this member
+	}
+	if e.DryRun {
+		send, is = api.CheckEventChange, "would be"
+	}
+	if ev, err = send(ctx, ev, change); err != nil {
+		return err
+	}
+	fmt.Fprintf(con.out, "%s %s %s\n", ev.Slug, is, ev.State)
 	if state != "closed" && ev.State == "closed" {
 		fmt.Fprintf(con.out, "its sale ended at %s; `stockd event change %s --sales-until TIME` prolongs it\n",
 			clock(&ev, ev.SalesUntil), ev.Slug)
 	}
+	con.remark(nil, e.DryRun)
 	return nil
-}
-
-// set changes members of the event.
-func (e *eventName) set(ctx context.Context, change any) (ev shop.Event, err error) {
-	api, err := e.client()
-	if err != nil {
-		return ev, err
-	}
-	if ev, err = api.Event(ctx, e.Event); err != nil {
-		return ev, err
-	}
-	return api.ChangeEvent(ctx, ev, change)
 }

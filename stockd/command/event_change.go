@@ -60,8 +60,8 @@ func (e *eventChange) Run(ctx context.Context, con console) error {
 	if err := e.addPrices(&ev, change); err != nil {
 		return failure.ByMisuse(err)
 	}
-	if e.Reason != "" {
-		change["reason"] = e.Reason
+	if e.Reason != "" || e.DryRun {
+		change["reason"] = e.Reason // a node without dry runs refuses this member
 	}
 	send := api.ChangeEvent
 	if e.DryRun {
@@ -128,21 +128,12 @@ func (e *eventChange) members() (map[string]any, error) {
 
 var priceFlag = regexp.MustCompile(`^(.+/.+)=([^=+]+)(?:\+([^=+]+))?(?:\+([^=+]+))?$`)
 
-func (e *eventChange) addPrices(ev *shop.Event, change map[string]any) (err error) {
+func (e *eventChange) addPrices(ev *shop.Event, change map[string]any) error {
 	var prices, removed []map[string]any
 	for _, text := range e.Price {
-		m := priceFlag.FindStringSubmatch(text)
-		if m == nil {
-			return fmt.Errorf("--price %q: write category, ticket type and amount, as A/adult=89.50", text)
-		}
-		price := namedPrice(ev, m[1])
-		for i, part := range []string{"face", "fee", "tax"} {
-			if m[i+2] == "" {
-				continue
-			}
-			if price[part], err = typedAmount(m[i+2], ev.Currency); err != nil {
-				return fmt.Errorf("--price %q: %w", text, err)
-			}
+		price, err := typedPrice(ev, text)
+		if err != nil {
+			return err
 		}
 		prices = append(prices, price)
 		change["prices"] = prices
@@ -152,6 +143,24 @@ func (e *eventChange) addPrices(ev *shop.Event, change map[string]any) (err erro
 		change["remove_prices"] = removed
 	}
 	return nil
+}
+
+// typedPrice reads a --price; its amounts are minor units.
+func typedPrice(ev *shop.Event, text string) (price map[string]any, err error) {
+	m := priceFlag.FindStringSubmatch(text)
+	if m == nil {
+		return nil, fmt.Errorf("--price %q: write category, ticket type and amount, as A/adult=89.50", text)
+	}
+	price = namedPrice(ev, m[1])
+	for i, part := range []string{"face", "fee", "tax"} {
+		if m[i+2] == "" {
+			continue
+		}
+		if price[part], err = typedAmount(m[i+2], ev.Currency); err != nil {
+			return nil, fmt.Errorf("--price %q: %w", text, err)
+		}
+	}
+	return price, nil
 }
 
 // namedPrice reads CATEGORY/TYPE; both may have slashes of their own.

@@ -7,6 +7,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -17,19 +21,35 @@ import (
 
 type eventCreate struct {
 	caller
-	File  string `arg:"" type:"existingfile" help:"The event as JSON, as POST /v1/events takes it; stockd openapi prints its schema NewEvent."`
-	Chart string `help:"Id of an imported chart; over the one in the file."`
-	Open  bool   `help:"Put it on sale at once."`
+	File   string `arg:"" type:"existingfile" help:"A seat map, as stockd event import takes it. Or the event as JSON; stockd openapi prints its schema NewEvent."`
+	Chart  string `help:"Id of an imported chart; over the one in the file."`
+	Open   bool   `help:"Put it on sale at once."`
+	DryRun bool   `help:"Check and show what would happen, and change nothing."`
+
+	Sheet eventFlags `embed:"" group:"With a seat map"`
 }
 
 // Help explains amounts and drafts.
 func (*eventCreate) Help() string {
-	return `Amounts are whole minor units, or major units in quotes with all decimals: 5000 and "50.00" are both 50.00 EUR.
+	return `From a spreadsheet of seats (stockd event import --help has its columns):
+
+  stockd event create hall.xlsx --name "Summer concert" --starts-at "2027-07-24 20:00" \
+    --time-zone Europe/Berlin --currency EUR --price Gold=50 --price Gold/child=25
+
+In JSON, amounts are minor units, or major units in quotes with all decimals: 5000 and "50.00" are both 50.00 EUR.
 Without --open the event is a draft: look at its prices and times, then put it on sale with stockd event open.`
 }
 
 // Run creates the event, and prints it as it will be sold.
 func (e *eventCreate) Run(ctx context.Context, con console) error {
+	if !reflect.ValueOf(e.Sheet).IsZero() ||
+		slices.Contains([]string{".csv", ".tsv", ".xlsx"}, strings.ToLower(filepath.Ext(e.File))) {
+		file, err := os.ReadFile(e.File)
+		if err != nil {
+			return failure.ByFile(err)
+		}
+		return e.fromSheet(ctx, con, file)
+	}
 	text, err := textfile.Read(e.File)
 	if err != nil {
 		return failure.ByFile(err)
@@ -42,15 +62,27 @@ func (e *eventCreate) Run(ctx context.Context, con console) error {
 	if err != nil {
 		return err
 	}
-	ev, err := api.CreateEvent(ctx, body)
+	send := api.CreateEvent
+	if e.DryRun {
+		send = api.CheckEvent
+	}
+	ev, err := send(ctx, body)
 	if err != nil {
 		return withLines(err, e.File, text)
 	}
-	for _, w := range ev.Warnings {
-		fmt.Fprintf(con.err, "warning: %s\n", w)
+	return e.print(con, &ev)
+}
+
+func (e *eventCreate) print(con console, ev *shop.Event) error {
+	places := fmt.Sprintf("%d places, ", ev.Capacity)
+	if !e.DryRun {
+		fmt.Fprintf(con.out, "%s  ", ev.ID)
+	} else if ev.Capacity == 0 { // its chart is not imported
+		places = ""
 	}
-	fmt.Fprintf(con.out, "%s  %s: %s, %d places, %s\n", ev.ID, ev.Slug, ev.Name, ev.Capacity, ev.State)
-	return describe(&ev, con.out)
+	fmt.Fprintf(con.out, "%s: %s, %s%s\n", ev.Slug, ev.Name, places, ev.State)
+	defer con.remark(ev.Warnings, e.DryRun)
+	return describe(ev, con.out)
 }
 
 // body puts the flags over the members of the file. The others stay as they are written: a number that is read as a

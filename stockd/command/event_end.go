@@ -16,6 +16,7 @@ type eventCancel struct {
 	Reason string        `required:"" help:"Why: buyers and finance read it."`
 	Wait   bool          `default:"true" negatable:"" help:"Show how far the refunds are until the last one is sent; --no-wait returns at once."`
 	Every  time.Duration `default:"1s" help:"How often to ask."`
+	DryRun bool          `help:"Check and show what would happen, and change nothing."`
 }
 
 // cancellationView is how far the refunds of a cancelled event are.
@@ -53,15 +54,26 @@ func (e *eventCancel) Run(ctx context.Context, con console) error {
 	var view cancellationView
 	ask := shop.Call{Method: http.MethodPost, Path: shop.EventPath(e.Event) + "/cancellation", Into: &view,
 		Body: map[string]string{"reason": e.Reason}}
-	status, _, err := api.Do(ctx, ask)
+	send := api.Do
+	if e.DryRun {
+		send = api.Check
+	}
+	status, _, err := send(ctx, ask)
 	if err != nil {
 		return err
 	}
-	if status == http.StatusOK {
+	switch {
+	case status == http.StatusOK:
 		fmt.Fprintf(con.out, "%s was cancelled before\n", e.Event)
-	} else {
+	case e.DryRun:
+		fmt.Fprintf(con.out, "%s would be cancelled, and %s %s would go back\n", e.Event,
+			money.Format(view.Amount, view.Currency), view.Currency)
+	default:
 		fmt.Fprintf(con.out, "%s is cancelled: holds and payments are refused, tickets void, and everybody gets their "+
 			"money back\n", e.Event)
+	}
+	if con.remark(nil, e.DryRun); e.DryRun {
+		return nil
 	}
 	tick := time.NewTicker(e.Every)
 	defer tick.Stop()
@@ -98,11 +110,16 @@ type eventPostpone struct {
 	EndsAt       instant `placeholder:"TIME" help:"When it ends then. Default: it moves as far as the start."`
 	SalesUntil   instant `placeholder:"TIME" help:"From when on no new seats are held then. Default: it moves as far as the start."`
 	RefundsUntil instant `placeholder:"TIME" help:"Until when buyers may give their tickets back by themselves."`
+	Reason       string  `help:"Why; the event's list of changes keeps it."`
+	DryRun       bool    `help:"Check and show what would happen, and change nothing."`
 }
 
 // Run moves the event to another date.
 func (e *eventPostpone) Run(ctx context.Context, con console) error {
-	wish := map[string]instant{"starts_at": e.StartsAt}
+	wish := map[string]any{"starts_at": e.StartsAt}
+	if e.Reason != "" {
+		wish["reason"] = e.Reason
+	}
 	for name, at := range map[string]instant{"ends_at": e.EndsAt, "sales_until": e.SalesUntil,
 		"refunds_until": e.RefundsUntil} {
 		if !at.IsZero() {
@@ -113,11 +130,16 @@ func (e *eventPostpone) Run(ctx context.Context, con console) error {
 	if err != nil {
 		return err
 	}
+	send, starts := api.Do, "starts"
+	if e.DryRun {
+		send, starts = api.Check, "would start"
+	}
 	var ev shop.Event
-	if _, _, err := api.Do(ctx, shop.Call{Method: http.MethodPost, Path: shop.EventPath(e.Event) + "/postponement",
+	if _, _, err := send(ctx, shop.Call{Method: http.MethodPost, Path: shop.EventPath(e.Event) + "/postponement",
 		Body: wish, Into: &ev}); err != nil {
 		return err
 	}
-	fmt.Fprintf(con.out, "%s starts %s\n", ev.Slug, ev.StartsAt)
+	fmt.Fprintf(con.out, "%s %s %s\n", ev.Slug, starts, ev.StartsAt)
+	defer con.remark(nil, e.DryRun)
 	return describe(&ev, con.out)
 }

@@ -18,6 +18,7 @@ type eventImport struct {
 	Format string `enum:"auto,ticketrush,pretix,csv" default:"auto" help:"auto (by the content), ticketrush, pretix, or csv: a seat list as CSV or xlsx."`
 	Name   string `help:"The chart's name, for formats that carry none."`
 	Stage  string `placeholder:"PLACE" help:"Where the stage is: top, bottom, left, right, or a point as 350,20."`
+	DryRun bool   `help:"Check and show what would happen, and change nothing."`
 }
 
 // Help describes the files.
@@ -60,15 +61,17 @@ func (e *eventImport) Run(ctx context.Context, con console) error {
 	if err != nil {
 		return err
 	}
-	imported, err := api.ImportChart(ctx, body, query)
+	send := api.ImportChart
+	if e.DryRun {
+		send = api.CheckChart
+	}
+	imported, err := send(ctx, body, query)
 	if err != nil {
 		return err
-	}
-	for _, w := range imported.Warnings {
-		fmt.Fprintf(con.err, "warning: %s\n", w)
 	}
 	fmt.Fprintf(con.out, "%s  %s: %d seats, %d areas, %d sections in %d segments; categories %s\n", imported.ID,
 		imported.Name, imported.Seats, imported.Areas, imported.Sections, imported.Segments,
 		strings.Join(imported.Categories, ", "))
+	con.remark(imported.Warnings, e.DryRun)
 	return nil
 }

@@ -17,6 +17,7 @@ import (
 type ownNode struct {
 	t      testing.TB
 	dir    string
+	dsn    string
 	config string    // its file
 	addr   [3]string // API, internal, gossip
 	ca     string    // the file of its authority; empty: it is called without TLS
@@ -36,7 +37,7 @@ func newOwnNode(t testing.TB) *ownNode {
 	if _, err := ledger.Migrate(t.Context(), server.DSN("postgres")); err != nil {
 		t.Fatal(err)
 	}
-	n := &ownNode{t: t, dir: t.TempDir(), addr: freeAddresses(t)}
+	n := &ownNode{t: t, dir: t.TempDir(), dsn: server.DSN("postgres"), addr: freeAddresses(t)}
 	for kind, name := range map[string]string{"new": "secrets", "internal": "internal"} {
 		if code, _, errs := stockd(t, "keys", kind, "--out", n.file(name)); code != 0 {
 			t.Fatal(errs)

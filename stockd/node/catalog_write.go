@@ -3,6 +3,7 @@ package node
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"math/bits"
@@ -36,21 +37,31 @@ type ChartInfo struct {
 	Organisers []string
 }
 
-// CreateChart stores a chart of an organiser, or with "" of the house. created is false when the organiser had it.
-func (n *Node) CreateChart(ctx context.Context, o chart.Options, body []byte,
-	organiser string) (info ChartInfo, created bool, err error) {
+// ReadChart checks a file. It returns the chart that CreateChart would store, and its text.
+func ReadChart(o chart.Options, body []byte) (ChartInfo, []byte, error) {
 	parsed, warnings, err := chart.Import(body, o)
 	if err != nil {
-		return ChartInfo{}, false, fmt.Errorf("%w: %w", ErrBadChart, err)
+		return ChartInfo{}, nil, fmt.Errorf("%w: %w", ErrBadChart, err)
 	}
 	text, err := parsed.Encode()
 	if err != nil {
-		return ChartInfo{}, false, fmt.Errorf("%w: %w", ErrBadChart, err)
+		return ChartInfo{}, nil, fmt.Errorf("%w: %w", ErrBadChart, err)
 	}
-	row := ledger.Chart{UID: uuid.NewSHA1(chartSpace, text), Name: parsed.Name, Body: text}
-	if _, err := compile(row); err != nil {
-		return ChartInfo{}, false, fmt.Errorf("%w: %w", ErrBadChart, err)
+	c, err := compile(ledger.Chart{UID: uuid.NewSHA1(chartSpace, text), Digest: sha256.Sum256(text), Body: text})
+	if err != nil {
+		return ChartInfo{}, nil, fmt.Errorf("%w: %w", ErrBadChart, err)
 	}
+	return ChartInfo{ID: c.id, Digest: c.digest, Chart: c.chart, Compiled: c.compiled, Warnings: warnings}, text, nil
+}
+
+// CreateChart stores a chart of an organiser, or with "" of the house. created is false when the organiser had it.
+func (n *Node) CreateChart(ctx context.Context, o chart.Options, body []byte,
+	organiser string) (info ChartInfo, created bool, err error) {
+	read, text, err := ReadChart(o, body)
+	if err != nil {
+		return ChartInfo{}, false, err
+	}
+	row := ledger.Chart{UID: read.ID, Name: read.Chart.Name, Body: text}
 	if organiser != "" {
 		row.Organisers = []string{organiser}
 	}
@@ -66,7 +77,7 @@ func (n *Node) CreateChart(ctx context.Context, o chart.Options, body []byte,
 	if err == nil && !ok {
 		err = errors.New("the chart that was just stored is not there")
 	}
-	info.Warnings = warnings
+	info.Warnings = read.Warnings
 	return info, created, err
 }
 
