@@ -71,7 +71,7 @@ func (d *Desk) tables() []overviewTable {
 	return []overviewTable{
 		{"days", "Business days", db.FinanceDays, most},
 		{"settlement", "Settlement breaks", db.FinanceSettlementBreaks, most},
-		{"orders", "Orders whose money does not fit", db.FinanceOrderBreaks, most},
+		{"orders", "Payment mismatches", db.FinanceOrderBreaks, most},
 		{"elsewhere", "Refunds made at the provider: what were they for?", db.FinanceRefundsElsewhere, most},
 		{"seats", "Seats that do not fit their order", db.FinanceSeatBreaks, most},
 		{"invoices", "Invoices that are missing or do not fit", db.FinanceInvoiceBreaks, most},

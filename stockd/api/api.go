@@ -45,6 +45,8 @@ type Config struct {
 	Registry   *prometheus.Registry
 	// Status is the answer of /admin/status: with an organiser, of their events only.
 	Status func(ctx context.Context, organiser string) (any, error)
+	// SteerRoom pauses or resumes a waiting room, or sets its limits.
+	SteerRoom func(ctx context.Context, room, action, reason string, rate float64, maxActive int) error
 	// Pages are those of payment providers, by path, such as /sandbox/.
 	Pages map[string]http.Handler
 	// ProviderTitles are what people call the payment providers, by name.
@@ -213,6 +215,8 @@ var routes = []route{
 	{http.MethodDelete, "/v1/tickets/{ticket}/offers/{offer}", (*server).deleteOffer, withTicket, buy},
 	{http.MethodPost, "/v1/ticket-offers", (*server).postOfferCode, nil, hold},
 	{http.MethodPost, "/v1/ticket-transfers", (*server).postTransfer, nil, hold},
+	{http.MethodPost, "/v1/rooms/{room}/changes", (*server).postRoomChange, withKey, operate},
+	{http.MethodGet, "/v1/me", (*server).getMe, withKey, operate},
 	{http.MethodGet, "/v1/keys", (*server).getKeys, withKey, operate},
 	{http.MethodPost, "/v1/keys", (*server).postKey, withKey, operate},
 	{http.MethodDelete, "/v1/keys/{name}", (*server).deleteKey, withKey, operate},

@@ -268,6 +268,10 @@ func (c *checker) scalar(token []byte, t reflect.Type, pointer string) {
 			c.fault(pointer, "true and false do not fit here.")
 		}
 	case t == amountType: // amount.minor checks it: that takes the currency
+	case t.Kind() == reflect.Float64:
+		if _, err := strconv.ParseFloat(string(token), 64); err != nil {
+			c.fault(pointer, "Such a large number does not fit here.")
+		}
 	case t.Kind() < reflect.Int || t.Kind() > reflect.Int64: // bodies have no unsigned members
 		c.fault(pointer, "A number does not fit here.")
 	default:

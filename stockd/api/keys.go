@@ -68,6 +68,28 @@ func (k Key) gives(scopes []string, organiser string) bool {
 		!slices.ContainsFunc(scopes, func(scope string) bool { return !k.may(scope) })
 }
 
+// roles are those of the key, and those that they include.
+func (k Key) roles() []string {
+	return slices.DeleteFunc(Roles(), func(role string) bool { return !k.may(role) })
+}
+
+type meDoc struct {
+	Name      string   `json:"name"`
+	Person    string   `json:"person"`
+	Roles     []string `json:"roles"`
+	Organiser string   `json:"organiser,omitempty"`
+}
+
+// getMe describes the key of the request.
+func (s *server) getMe(w http.ResponseWriter, r *http.Request) error {
+	key, err := s.scopedKey(r, Roles()...)
+	if err != nil {
+		return err
+	}
+	w.Header().Set("Cache-Control", "no-store")
+	return answer(w, http.StatusOK, meDoc{key.Name, key.Person, key.roles(), key.Organiser})
+}
+
 // getKeys lists the keys that are good for the events of the request's key.
 func (s *server) getKeys(w http.ResponseWriter, r *http.Request) error {
 	key, err := s.scopedKey(r, scopeOrganiser)
@@ -78,12 +100,7 @@ func (s *server) getKeys(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	doc := keysDoc{Keys: []keyDoc{}, Roles: []string{}, Organiser: key.Organiser}
-	for _, role := range Roles() {
-		if key.may(role) {
-			doc.Roles = append(doc.Roles, role)
-		}
-	}
+	doc := keysDoc{Keys: []keyDoc{}, Roles: key.roles(), Organiser: key.Organiser}
 	for i := range keys {
 		k := &keys[i]
 		if key.Organiser != "" && key.Organiser != k.Organiser {

@@ -24,6 +24,10 @@ func TestKeysByAPI(t *testing.T) {
 		t.Errorf("%s", made.text)
 	}
 	counter := bearerKey(made.string("key"))
+	if me := c.do(1, "GET", "/v1/me", "", counter).want(t, 200, ""); me.string("person") != "Bob" ||
+		fmt.Sprint(me.body["roles"]) != "[box_office support sell]" {
+		t.Errorf("%s", me.text)
+	}
 	if list := c.do(1, "GET", "/v1/keys", "", arts).want(t, 200, ""); strings.Contains(string(list.text), "trk_") ||
 		strings.Contains(string(list.text), `"ops"`) || !strings.Contains(string(list.text), "counter / 1") {
 		t.Errorf("%s", list.text)

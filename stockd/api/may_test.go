@@ -85,6 +85,8 @@ POST   /v1/tickets/{ticket}/offers                 403    403   yes    yes yes  
 DELETE /v1/tickets/{ticket}/offers/{offer}         403    403   yes    yes yes       yes        403     403  403  403     yes  403   401   401
 POST   /v1/ticket-offers                           yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
 POST   /v1/ticket-transfers                        yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
+POST   /v1/rooms/{room}/changes                    401    401   401    yes 403       403        403     403  403  403     403  403   401   401
+GET    /v1/me                                      401    401   401    yes yes       yes        yes     yes  yes  yes     yes  yes   401   401
 GET    /v1/keys                                    401    401   401    yes yes       403        403     403  403  403     yes  yes   401   401
 POST   /v1/keys                                    401    401   401    yes yes       403        403     403  403  403     yes  yes   401   401
 DELETE /v1/keys/{name}                             401    401   401    yes yes       403        403     403  403  403     yes  404   401   401
@@ -99,6 +101,8 @@ GET    /metrics                                    yes    yes   yes    yes yes  
 GET    /admin                                      yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
 GET    /admin/status                               401    401   401    yes 403       403        403     403  403  403     yes  yes   401   401
 GET    /admin/finance                              yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
+GET    /admin/events                               yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
+GET    /admin/counter                              yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
 GET    /admin/keys                                 yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
 GET    /admin/finance/overview                     401    401   401    yes 403       403        403     403  403  yes     yes  yes   401   401
 GET    /admin/finance/detail                       401    401   401    yes 403       403        403     403  403  yes     yes  404   401   401

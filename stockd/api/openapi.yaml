@@ -48,6 +48,8 @@ paths:
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
         - {name: format, in: query, description: What the body is., schema: {type: string, enum: [auto, ticketrush, pretix, csv], default: auto}}
+        - $ref: '#/components/parameters/KeylessDryRun'
+        - {name: preview, in: query, description: Add the chart as it was read., schema: {type: boolean}}
         - {name: stage, in: query, description: "Where the stage is: top, bottom, left, right, or a point as 350,20.", schema: {type: string, maxLength: 40}}
         - {name: name, in: query, description: "The chart's name, for formats that carry none.", schema: {type: string, maxLength: 200}}
       requestBody:
@@ -67,7 +69,7 @@ paths:
           headers: {Location: {$ref: '#/components/headers/Location'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/Chart'}}}
         '200':
-          description: The same chart was imported before.
+          description: The same chart was imported before, or a dry run.
           headers: {Idempotency-Replayed: {$ref: '#/components/headers/IdempotencyReplayed'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/Chart'}}}
         '422': {$ref: '#/components/responses/Unprocessable'}
@@ -101,7 +103,7 @@ paths:
       summary: Put an event into the catalog.
       description: With the API key of an organiser it becomes an event of theirs.
       security: [{apiKey: [organiser]}]
-      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}, {$ref: '#/components/parameters/KeylessDryRun'}]
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/NewEvent'}}}
@@ -111,7 +113,7 @@ paths:
           headers: {ETag: {$ref: '#/components/headers/ETag'}, Location: {$ref: '#/components/headers/Location'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/Event'}}}
         '200':
-          description: The same event was created before.
+          description: The same event was created before, or a dry run.
           headers: {ETag: {$ref: '#/components/headers/ETag'}, Idempotency-Replayed: {$ref: '#/components/headers/IdempotencyReplayed'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/Event'}}}
         '409': {$ref: '#/components/responses/Conflict'}
@@ -316,7 +318,7 @@ paths:
         It is closed for good and what is being paid is given back. All paid orders are refunded by the nodes, in batches; ask with GET how far they are. Whoever takes over
         goes on where another stopped. The tickets of an order are void as soon as its refund is decided.
       security: [{apiKey: [organiser]}]
-      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}, {$ref: '#/components/parameters/KeylessDryRun'}]
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/NewCancellation'}}}
@@ -352,7 +354,7 @@ paths:
       summary: The event takes place at another time.
       description: Tickets stay valid, with their codes; gates learn the new time. With `refunds_until` buyers may give their tickets back by themselves until then.
       security: [{apiKey: [organiser]}]
-      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}, {$ref: '#/components/parameters/KeylessDryRun'}]
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/Postponement'}}}
@@ -1394,6 +1396,57 @@ paths:
         '422': {$ref: '#/components/responses/Unprocessable'}
         default: {$ref: '#/components/responses/Refused'}
 
+  /v1/rooms/{room}/changes:
+    parameters: [{name: room, in: path, required: true, description: The name of a waiting room., schema: {type: string}}]
+    post:
+      operationId: changeRoom
+      tags: [operation]
+      summary: Pause or resume a waiting room, or set how many it lets in.
+      description: It needs a key without an organiser. Doing it twice does no harm; it needs no Idempotency-Key.
+      security: [{apiKey: [ops]}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [action, reason]
+              properties:
+                action: {type: string, enum: [pause, resume, rate]}
+                rate: {type: number, description: People a second., exclusiveMinimum: 0, maximum: 100000}
+                max_active: {type: integer, description: People inside at once., minimum: 1, maximum: 1000000}
+                reason: {type: string, description: The room's log publishes it., minLength: 1, maxLength: 300}
+            example: {action: rate, rate: 80, reason: The bank is slow}
+      responses:
+        '204': {description: The room's owner has stored the change.}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '422': {$ref: '#/components/responses/Unprocessable'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/me:
+    get:
+      operationId: getMe
+      tags: [operation]
+      summary: The person and the roles of the request's API key.
+      security: [{apiKey: []}]
+      responses:
+        '200':
+          description: The key.
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: false
+                required: [name, person, roles]
+                properties:
+                  name: {type: string}
+                  person: {type: string}
+                  roles: {type: array, description: Its roles and those that they include., items: {type: string}}
+                  organiser: {type: string}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        default: {$ref: '#/components/responses/Refused'}
+
   /v1/keys:
     get:
       operationId: listKeys
@@ -1644,6 +1697,28 @@ paths:
           content: {text/html: {schema: {type: string}}}
         default: {$ref: '#/components/responses/Refused'}
 
+  /admin/events:
+    get:
+      operationId: eventsPage
+      tags: [operation]
+      summary: The organiser's page. It asks for an API key with the scope organiser.
+      responses:
+        '200':
+          description: The page.
+          content: {text/html: {schema: {type: string}}}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /admin/counter:
+    get:
+      operationId: counterPage
+      tags: [operation]
+      summary: The page of the box office. It asks for an API key with the scope box_office.
+      responses:
+        '200':
+          description: The page.
+          content: {text/html: {schema: {type: string}}}
+        default: {$ref: '#/components/responses/Refused'}
+
   /admin/keys:
     get:
       operationId: keysPage
@@ -1820,6 +1895,11 @@ components:
   parameters:
     SheetFormat: {name: format, in: query, description: 'csv and xlsx are files for spreadsheets, with amounts in major units.', schema: {type: string, enum: [json, csv, xlsx], default: json}}
     SheetLocale: {name: locale, in: query, description: 'Of csv: the setting of the spreadsheet that opens it, as de-DE.', schema: {type: string}}
+    KeylessDryRun:
+      name: dry_run
+      in: query
+      description: Check and answer, and change nothing. It may go without an Idempotency-Key; a node of an earlier version then refuses it.
+      schema: {type: boolean}
     IdempotencyKey:
       name: Idempotency-Key
       in: header
@@ -2033,6 +2113,7 @@ components:
         id: {$ref: '#/components/schemas/ChartID'}
         name: {type: string}
         digest: {type: string, description: Hex SHA-256 of the chart.}
+        chart: {type: object, description: 'With preview: the chart in the format ticketrush-chart/1.'}
         seats: {type: integer}
         areas: {type: integer}
         sections: {type: integer}
@@ -2043,8 +2124,11 @@ components:
     NewEvent:
       type: object
       additionalProperties: false
-      required: [slug, name, chart, starts_at, currency, prices]
+      required: [slug, name, starts_at, currency, prices]
+      if: {not: {required: [categories]}}
+      then: {required: [chart]}
       properties:
+        categories: {type: array, description: 'For a dry run, in place of a chart that is not imported yet. The answer has no capacity.', maxItems: 64, items: {type: string}}
         slug: {type: string, pattern: '^[a-z0-9][a-z0-9-]{0,62}$'}
         name: {$ref: '#/components/schemas/Name'}
         chart: {$ref: '#/components/schemas/ChartID'}
@@ -2385,6 +2469,7 @@ components:
         ends_at: {type: string, format: date-time, description: 'Missing: it moves as far as the start.'}
         sales_until: {type: string, format: date-time, description: 'Missing: it moves as far as the start.'}
         refunds_until: {type: string, format: date-time, description: 'Until when buyers may give their tickets back; missing: as before.'}
+        reason: {type: string, description: For the list of changes., maxLength: 500}
       example: {starts_at: '2027-05-01T19:30:00Z', refunds_until: '2027-04-01T00:00:00Z'}
 
     Event:

@@ -41,8 +41,9 @@ func run(ctx context.Context, c config.Config, s config.Secrets, log *slog.Logge
 	if err != nil {
 		return errors.Join(err, stopNode(n, time.Duration(c.DrainTimeout)))
 	}
+	status := newStatus(n, rooms.rooms, registry)
 	public := NewServer(api.New(api.Config{
-		Node: apiNode{n, n.Ledger()}, Status: newStatus(n, rooms.rooms, registry).read,
+		Node: apiNode{n, n.Ledger()}, Status: status.read, SteerRoom: rooms.rooms.Steer,
 		Orders: orders.service, Tokens: orders.tokens, RoomKeys: s.Rooms, Admits: rooms.rooms.Admits,
 		IssueCode: rooms.rooms.IssueCode, Log: log, Registry: registry,
 		Pages: orders.pages, ProviderTitles: c.Titles(), Admin: admin.Handler(), Finance: finance.New(n.Ledger()), Now: n.Now,
@@ -71,6 +72,7 @@ func run(ctx context.Context, c config.Config, s config.Secrets, log *slog.Logge
 			}
 		})
 	}
+	serving.Go(func() { status.record(ctx) })
 	orders.service.Start()
 	<-ctx.Done()
 	var errs []error

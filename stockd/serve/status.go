@@ -22,6 +22,8 @@ type status struct {
 	node     *node.Node
 	rooms    *rooms.Rooms
 	registry *prometheus.Registry
+	history  history
+	takings  takings
 
 	mu   sync.Mutex // guards what follows
 	at   time.Time
@@ -33,10 +35,12 @@ type status struct {
 type flushes struct {
 	buckets    []*dto.Bucket
 	count, ops float64
+	refusals   map[string]int64 // by type of problem
+	declined   int64            // payments
 }
 
 func newStatus(n *node.Node, rooms *rooms.Rooms, registry *prometheus.Registry) *status {
-	return &status{node: n, rooms: rooms, registry: registry}
+	return &status{node: n, rooms: rooms, registry: registry, takings: takings{of: map[stock.EventID]taken{}}}
 }
 
 // read is the answer of /admin/status. An organiser is shown their events, and the rooms that no other events use.
@@ -46,13 +50,20 @@ func (s *status) read(ctx context.Context, organiser string) (any, error) {
 	out := admin.Status{
 		Now: now, Node: own.Node, Version: Version(), Rooms: []admin.Room{}, Nodes: []admin.Node{},
 		Events: []admin.Event{}, Alarms: []admin.Alarm{},
-		History: []admin.Sample{}, Calls: []admin.Call{},
+		History: s.history.read(organiser), HistoryEveryMs: sampleEvery.Milliseconds(), Calls: []admin.Call{},
 	}
 	events := s.node.Catalog().Events()
+	soon, cancel := context.WithTimeout(ctx, takingsWithin)
+	defer cancel()
 	for _, e := range events {
-		if organiser == "" || e.Organiser == organiser {
-			out.Events = append(out.Events, s.event(e))
+		if organiser != "" && e.Organiser != organiser {
+			continue
 		}
+		event := s.event(e)
+		if event.Over = e.Over(s.node.Now()); !event.Over {
+			event.Gross = s.gross(soon, e.Number, now)
+		}
+		out.Events = append(out.Events, event)
 	}
 	if all, err := s.rooms.List(ctx); err == nil { // else Postgres is away, and an alarm says so
 		for _, r := range all {
@@ -88,7 +99,7 @@ func (s *status) cluster(ctx context.Context, own *node.Status, out *admin.Statu
 		if member.ID == own.Node {
 			n.FlushP50Ms, n.FlushP99Ms, n.BatchMean, n.OpsPerSecond = rates.FlushP50Ms, rates.FlushP99Ms,
 				rates.BatchMean, rates.OpsPerSecond
-			n.Queue = own.Waiting
+			n.Queue, n.Refusals, n.Declined = own.Waiting, rates.Refusals, rates.Declined
 		}
 		out.Nodes = append(out.Nodes, n)
 	}
@@ -177,17 +188,24 @@ func (s *status) rates(now time.Time) admin.Node {
 	} else {
 		s.now = admin.Node{}
 	}
+	s.now.Refusals, s.now.Declined = next.refusals, next.declined
 	s.last, s.at = next, now
 	return s.now
 }
 
-// gather reads the flush histograms.
+// gather reads the flush histograms and the counts of refusals.
 func (s *status) gather() (f flushes) {
 	families, err := s.registry.Gather()
 	if err != nil {
 		return f // what a broken collector hides shows as no rate
 	}
 	for _, family := range families {
+		switch family.GetName() {
+		case "stockd_api_problems_total":
+			f.refusals = byLabel(family)
+		case "ticketrush_order_decisions_total":
+			f.declined = byLabel(family)["failed"]
+		}
 		if len(family.GetMetric()) != 1 || family.GetMetric()[0].GetHistogram() == nil {
 			continue
 		}
@@ -200,6 +218,15 @@ func (s *status) gather() (f flushes) {
 		}
 	}
 	return f
+}
+
+// byLabel reads counters that have one label.
+func byLabel(family *dto.MetricFamily) map[string]int64 {
+	counts := map[string]int64{}
+	for _, m := range family.GetMetric() {
+		counts[m.GetLabel()[0].GetValue()] = int64(m.GetCounter().GetValue())
+	}
+	return counts
 }
 
 // quantile is read off the buckets' growth, as the upper bound of the bucket that it falls into.

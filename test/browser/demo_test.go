@@ -26,7 +26,8 @@ type place struct {
 	APIKey   string `json:"api_key"`
 	Postgres string `json:"postgres"`
 
-	CaddyAdmin string `json:"caddy_admin"`
+	CaddyAdmin string   `json:"caddy_admin"`
+	API        []string `json:"api"`
 }
 
 // readyMax is how long a demo may take to be ready on a machine that does other things too.

@@ -14,14 +14,16 @@ import (
 var static embed.FS
 
 // csp is the policy of the page: everything from here, nothing inline.
-const csp = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; " +
-	"form-action 'self'; " +
-	"base-uri 'none'; frame-ancestors 'none'"
+const csp = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; " +
+	"connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 
 var contentTypes = map[string]string{".html": "text/html; charset=utf-8", ".css": "text/css; charset=utf-8",
 	".js": "text/javascript; charset=utf-8"}
 
-// Handler serves the page of ops at /admin, those of finance and of API keys below it, and their files under
+// pages are one document, so that one sign-in serves all of them; its script shows the page that the path names.
+var pages = []string{"/admin", "/admin/{$}", "/admin/events", "/admin/counter", "/admin/finance", "/admin/keys"}
+
+// Handler serves the page of ops at /admin, those of events, counter, finance and keys below it, and their files under
 // /admin/assets/, for GET and HEAD. Mount it at both /admin and /admin/; more special routes, GET /admin/status and
 // those below /admin/finance/, are the API's. It needs no key: the pages are the same for everybody and hold no data.
 func Handler() http.Handler {
@@ -35,14 +37,12 @@ func Handler() http.Handler {
 		if err != nil {
 			panic(err)
 		}
-		switch base := path.Base(name); {
-		case base == "admin.html":
-			mux.Handle("GET /admin", serve(name, body))
-			mux.Handle("GET /admin/{$}", serve(name, body))
-		case path.Ext(base) == ".html":
-			mux.Handle("GET /admin/"+strings.TrimSuffix(base, ".html"), serve(name, body))
-		default:
-			mux.Handle("GET /admin/assets/"+base, serve(name, body))
+		paths := []string{"/admin/assets/" + path.Base(name)}
+		if path.Ext(name) == ".html" {
+			paths = pages
+		}
+		for _, p := range paths {
+			mux.Handle("GET "+p, serve(name, body))
 		}
 	}
 	return mux

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"ticketrush/ledger/money"
 )
 
 func get(t *testing.T, path string, header ...string) (*http.Response, string) {
@@ -30,8 +32,8 @@ func get(t *testing.T, path string, header ...string) (*http.Response, string) {
 // TestEveryReferenceIsServed follows what the page and its modules name.
 func TestEveryReferenceIsServed(t *testing.T) {
 	t.Parallel()
-	reference := regexp.MustCompile(`(?:(?:src|href)="(/admin/[^"]+)"|from '\./([^']+)')`)
-	todo, seen := []string{"/admin", "/admin/"}, map[string]bool{}
+	reference := regexp.MustCompile(`(?:(?:src|href)="(/admin/assets/[^"]+)"|from '\./([^']+)')`)
+	todo, seen := []string{"/admin/"}, map[string]bool{}
 	for len(todo) > 0 {
 		path := todo[0]
 		todo = todo[1:]
@@ -51,21 +53,24 @@ func TestEveryReferenceIsServed(t *testing.T) {
 			todo = append(todo, m[1])
 		}
 	}
-	if len(seen) != 13 {
+	if files, err := static.ReadDir("static"); err != nil || len(seen) != len(files) {
 		t.Errorf("%d files are reached: %v", len(seen), seen)
 	}
 }
 
 func TestWorksUnderCSP(t *testing.T) {
 	t.Parallel()
-	for _, page := range []string{"/admin", "/admin/finance", "/admin/keys"} {
+	for _, page := range []string{"/admin", "/admin/finance", "/admin/keys", "/admin/events", "/admin/counter"} {
 		underCSP(t, page)
 	}
 }
 
 func underCSP(t *testing.T, page string) {
 	t.Helper()
-	_, body := get(t, page)
+	res, body := get(t, page)
+	if res.StatusCode != http.StatusOK {
+		t.Errorf("%s: status %d", page, res.StatusCode)
+	}
 	if found := regexp.MustCompile(`<style|\sstyle=|\son[a-z]+=|<script(?: type="module")?>|="(?:https?:)?//`).FindString(body); found != "" {
 		t.Errorf("the page holds %q, which the policy blocks", found)
 	}
@@ -73,8 +78,8 @@ func underCSP(t *testing.T, page string) {
 
 func TestKnownETagIsNotSentAgain(t *testing.T) {
 	t.Parallel()
-	res, _ := get(t, "/admin/assets/admin.js")
-	if again, _ := get(t, "/admin/assets/admin.js", "If-None-Match", res.Header.Get("ETag")); again.StatusCode != http.StatusNotModified {
+	res, _ := get(t, "/admin/assets/app.js")
+	if again, _ := get(t, "/admin/assets/app.js", "If-None-Match", res.Header.Get("ETag")); again.StatusCode != http.StatusNotModified {
 		t.Errorf("status %d", again.StatusCode)
 	}
 }
@@ -91,7 +96,7 @@ func TestPageReadsWhatStatusSays(t *testing.T) {
 		t.Fatal(err)
 	}
 	var scripts strings.Builder
-	for _, name := range []string{"static/admin.js", "static/parts.js"} {
+	for _, name := range []string{"static/live.js", "static/parts.js"} {
 		body, err := os.ReadFile(name)
 		if err != nil {
 			t.Fatal(err)
@@ -102,12 +107,27 @@ func TestPageReadsWhatStatusSays(t *testing.T) {
 		"now", "node", "version", "rooms", "nodes", "events", "alarms", "history", "waiting", "inside", "max_active", "rate", "admitted", "why", "alive", "partitions",
 		"flush_p50_ms", "flush_p99_ms", "batch_mean", "queue", "queue_max", "ops_per_second", "sections", "capacity", "free", "held", "paying", "sold", "stale",
 		"calls", "calls_dead", "topic", "about", "attempts", "dead_at", "error", "state", "owner", "slug", "level", "since", "do", "at", "addr", "area",
+		"gross", "over", "declined",
 	} {
 		if !strings.Contains(string(text), `"`+field+`":`) {
 			t.Errorf("Status has no %s", field)
 		}
 		if !regexp.MustCompile(`[.']` + field + `\b`).MatchString(scripts.String()) {
 			t.Errorf("the page does not read %s", field)
+		}
+	}
+}
+
+// TestDecimalsAreTheLedgers: with other decimals a typed price would be a hundred times too high or too low.
+func TestDecimalsAreTheLedgers(t *testing.T) {
+	t.Parallel()
+	_, script := get(t, "/admin/assets/format.js")
+	lists := regexp.MustCompile(`const whole = '(.*)';\nconst thousandths = '(.*)'`).FindStringSubmatch(script)
+	for n := range rune(26 * 26 * 26) {
+		code := string([]rune{'A' + n/26/26, 'A' + n/26%26, 'A' + n%26})
+		if want, err := money.Exponent(code); err == nil &&
+			(strings.Contains(lists[1], code) != (want == 0) || strings.Contains(lists[2], code) != (want == 3)) {
+			t.Errorf("%s has %d decimals", code, want)
 		}
 	}
 }

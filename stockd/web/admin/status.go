@@ -20,8 +20,7 @@ type Status struct {
 	Calls     []Call   `json:"calls"`
 	CallsDead int64    `json:"calls_dead"`
 	History   []Sample `json:"history"`
-	// HistoryEveryMs is the distance between samples; 0 means that there is no history, and the page collects its own
-	// while it is open.
+	// HistoryEveryMs is the distance between the latest samples; older ones are further apart.
 	HistoryEveryMs int64 `json:"history_every_ms,omitempty"`
 }
 
@@ -60,6 +59,10 @@ type Node struct {
 	QueueMax int `json:"queue_max"`
 	// OpsPerSecond are operations committed per second lately.
 	OpsPerSecond float64 `json:"ops_per_second"`
+	// Refusals counts the requests that the node has refused since its start, by type of problem.
+	Refusals map[string]int64 `json:"refusals,omitempty"`
+	// Declined counts the failed payments that providers have told the node of since its start.
+	Declined int64 `json:"declined"`
 }
 
 // Event is one performance with its stock. Version is the entity tag that PATCH /v1/events/{id} wants in If-Match,
@@ -78,6 +81,8 @@ type Event struct {
 	Sections []Section `json:"sections"`
 	// Stale is set when some counts are older than they should be, for example while a partition moves.
 	Stale bool `json:"stale"`
+	// Over is set for past events. They have no Gross, and do not count in the history.
+	Over bool `json:"over"`
 }
 
 // Section is one section or area: Capacity = Free + Held + Paying + Sold.

@@ -1,8 +1,8 @@
 // A line chart in SVG with axes, a cursor and a legend that shows the latest values, or those under the cursor.
+import {number} from './format.js';
 
 const NS = 'http://www.w3.org/2000/svg';
 const hover = new WeakMap(); // host → share of the width, while a pointer is over it
-export const number = (n, digits = 0, least = 0) => new Intl.NumberFormat(undefined, {minimumFractionDigits: least, maximumFractionDigits: digits}).format(n);
 
 function make(name, attributes, parent, text) {
   const e = document.createElementNS(NS, name);

@@ -1,40 +1,7 @@
-// The finance page: signs in with an API key, reads the books once, and again when asked; shows all about an order or payment; downloads exports.
+// The finance page: the books, all about an order or payment, and exports.
+import {get, download} from './api.js';
 import {lineChart} from './charts.js';
-
-const $ = (id) => document.getElementById(id);
-let key = null; // only here: what the browser stores, other pages of the same site can read
-// Tabs that were open before an upgrade may have one.
-for (const name of ['api_key', 'finance_key']) sessionStorage.removeItem(name);
-let overview = null;
-
-function element(name, properties = {}, ...children) {
-  const e = Object.assign(document.createElement(name), properties);
-  e.append(...children.filter((c) => c !== null && c !== undefined && c !== false));
-  return e;
-}
-
-function signedIn(yes, error = '') {
-  $('sign-in').hidden = yes;
-  for (const id of ['board', 'sign-out', 'again']) $(id).hidden = !yes;
-  $('sign-error').textContent = error;
-  if (!yes) $('key').focus();
-}
-
-function signOut(error = '') {
-  key = null;
-  overview = null;
-  $('when').textContent = '';
-  signedIn(false, error);
-}
-
-/** Gets a path with the key. What is refused is thrown with what the server says about it. */
-async function ask(path) {
-  const answer = await fetch(path, {cache: 'no-store', headers: {Authorization: `Bearer ${key}`, Accept: 'application/json'}});
-  if (answer.ok) return answer;
-  let detail = `The server answered ${answer.status}.`;
-  try { detail = (await answer.json()).detail ?? detail; } catch { /* not ours */ }
-  throw Object.assign(new Error(detail), {refused: answer.status === 401 || answer.status === 403});
-}
+import {$, element, guarded} from './dom.js';
 
 const breaks = ['settlement', 'orders', 'seats', 'invoices', 'elsewhere'];
 const numbers = /^-?\d+([.]\d+)?$/;
@@ -62,19 +29,19 @@ function table(t) {
     t.more && element('p', {textContent: 'There are more; stockd reconcile and the views of docs/finance.md list them.'}));
 }
 
-function draw() {
+function draw(overview) {
   $('when').textContent = `as of ${new Date(overview.at).toLocaleString()}`;
   const checks = overview.tables.filter((t) => breaks.includes(t.id));
   const broken = checks.reduce((n, t) => n + t.rows.length, 0);
   // An organiser sees their own figures: the checks are of all events together.
-  $('verdict').textContent = !checks.length ? '' : broken ? `${broken} ${broken === 1 ? 'row does' : 'rows do'} not fit: see below.` : `${checks.length} checks, nothing open. stockd reconcile checks everything.`;
-  $('verdict').className = broken ? 'error' : '';
+  $('verdict').textContent = !checks.length ? '' : broken ? `${broken} ${broken === 1 ? 'row does' : 'rows do'} not fit: see below.` : `${checks.length} checks, nothing open. For a full check run stockd reconcile.`;
+  $('verdict').className = broken ? 'error' : 'good';
   $('tables').replaceChildren(...overview.tables.filter((t) => t.rows.length || !breaks.includes(t.id)).map(table));
-  charts();
+  charts(overview);
 }
 
 /** A chart for each currency: what was sold and what went back, in each while, and what it came to. */
-function charts() {
+function charts(overview) {
   const width = overview.sales_width_s * 1000;
   const figures = [];
   for (const [currency, exponent] of Object.entries(overview.exponents)) {
@@ -110,48 +77,36 @@ async function show(of) {
   $('detail-tables').replaceChildren(element('p', {textContent: 'Reading'}));
   if (!$('detail').open) $('detail').showModal();
   try {
-    const {tables} = await (await ask(`/admin/finance/detail?of=${encodeURIComponent(of)}`)).json();
+    const {tables} = await get('/admin/finance/detail', {of});
     $('detail-tables').replaceChildren(...tables.map(table));
   } catch (e) {
     $('detail-tables').replaceChildren(element('p', {className: 'error', textContent: e.message}));
   }
 }
 
-async function read() {
-  $('again').disabled = true;
+async function save() {
+  const local = $('format').value === 'local';
+  const [kind, from, to] = ['kind', 'from', 'to'].map((id) => $(id).value);
+  const format = local ? 'csv' : $('format').value;
+  const error = $('export-error');
+  error.textContent = '';
   try {
-    overview = await (await ask('/admin/finance/overview')).json();
-    signedIn(true);
-    draw();
+    await download(`${[kind, from, to].filter(Boolean).join('-')}.${format}`, `/admin/finance/exports/${kind}`,
+      {format, from, to, locale: local && navigator.language});
   } catch (e) {
-    if (e.refused || !overview) signOut(e.message);
-    else $('verdict').textContent = e.message;
-  }
-  $('again').disabled = false;
-}
-
-async function download() {
-  const format = $('format').value === 'local' ? 'csv' : $('format').value;
-  const q = new URLSearchParams({format});
-  if ($('format').value === 'local') q.set('locale', navigator.language);
-  for (const id of ['from', 'to']) if ($(id).value) q.set(id, $(id).value);
-  $('export-error').textContent = '';
-  try {
-    const blob = await (await ask(`/admin/finance/exports/${$('kind').value}?${q}`)).blob();
-    const url = URL.createObjectURL(blob);
-    const a = element('a', {href: url, download: [$('kind').value, $('from').value, $('to').value].filter(Boolean).join('-') + `.${format}`});
-    a.click();
-    setTimeout(() => URL.revokeObjectURL(url), 60_000);
-  } catch (e) {
-    $('export-error').textContent = e.message;
+    error.textContent = e.message;
   }
 }
 
-$('sign-in').addEventListener('submit', (e) => { e.preventDefault(); key = $('key').value.trim(); $('key').value = ''; read(); });
-$('find').addEventListener('submit', (e) => { e.preventDefault(); show($('number').value); });
-$('export').addEventListener('submit', (e) => { e.preventDefault(); download(); });
-$('sign-out').addEventListener('click', () => signOut());
-$('again').addEventListener('click', read);
-let resized = 0;
-addEventListener('resize', () => { clearTimeout(resized); resized = setTimeout(() => overview && charts(), 150); });
-signedIn(false);
+export async function financePage({put, signal}) {
+  let overview = await get('/admin/finance/overview');
+  put($('finance-page').content.cloneNode(true));
+  draw(overview);
+  $('find').onsubmit = (e) => { e.preventDefault(); show($('number').value); };
+  $('export').onsubmit = (e) => { e.preventDefault(); save(); };
+  $('again').onclick = guarded(async () => {
+    overview = await get('/admin/finance/overview');
+    if (!signal.aborted) draw(overview);
+  });
+  addEventListener('resize', () => charts(overview), {signal});
+}

@@ -1,121 +1,47 @@
-// The page for API keys: lists, makes and revokes them by the public API.
-const $ = (id) => document.getElementById(id);
+// The page for API keys: lists, makes and revokes them.
+import {ask, get, post} from './api.js';
+import {element, fill, div, card, rowButton, say, table} from './dom.js';
+import {form, field, check, grid, group, dialog, copyDialog} from './form.js';
+import {when} from './format.js';
+
 const roles = {
-  ops: 'Everything', organiser: 'Runs events: stock, prices, codes, guests, reports, cancellation', box_office: 'Sells, prints, finds and refunds',
-  support: 'Finds orders, sends their links again, refunds', sell: 'A program that holds seats without the waiting room', gate: 'Checks tickets in', finance: 'Reads the books',
+  ops: 'Everything', organiser: 'Runs events: stock, prices, codes, guests, reports, cancellation',
+  box_office: 'Sells, prints, finds and refunds', support: 'Finds orders, sends their links again, refunds',
+  sell: 'A program that holds seats without the waiting room', gate: 'Checks tickets in', finance: 'Reads the books',
 };
-let key = null; // only here: what the browser stores, other pages of the same site can read
-let list = [];
 
-function element(name, properties = {}, ...children) {
-  const e = Object.assign(document.createElement(name), properties);
-  e.append(...children);
-  return e;
+const over = (k) => k.revoked_at || Date.parse(k.ends_at) <= Date.now();
+
+export async function keysPage({put, again}) {
+  const found = await get('/v1/keys');
+  const revoke = async (k) => {
+    const action = () => ask('DELETE', `/v1/keys/${encodeURIComponent(k.name)}`);
+    const lead = element('p', {}, `${k.person} cannot use it from the next request on. You cannot undo this.`);
+    if (!await dialog({title: `Revoke ${k.name}?`, submit: 'Revoke', action}, lead)) return;
+    await again();
+    say(`${k.name} is revoked.`);
+  };
+  const make = async (v, all) => {
+    const made = await post('/v1/keys', {
+      name: v.name, person: v.person, roles: all('roles'), organiser: v.organiser || undefined,
+      ends_at: v.ends_at ? new Date(Date.parse(v.ends_at) + 86_400_000) : undefined,
+    });
+    await copyDialog(`The key ${made.name}`, 'Copy the key now: it is not shown again.', made.key);
+    await again();
+  };
+  const list = element('div', {id: 'keys'});
+  const draw = (all) => fill(list, table('API keys', ['Name', 'Person', 'Roles', 'Organiser', 'Made', 'Ends', ''],
+    found.keys.filter((k) => all || !over(k)).map((k) => [
+      k.name, k.person, k.roles.join(', '), k.organiser ?? 'all', when(k.created_at), when(k.ends_at),
+      k.revoked_at ? `Revoked ${when(k.revoked_at)}` : k.yours ? 'Your key'
+        : k.revocable && rowButton('Revoke', k.name, () => revoke(k))])));
+  put(div('heading', element('h1', {}, 'API keys'),
+    check('Show those that have ended too', 'all', {onchange: (e) => draw(e.target.checked)})),
+  div('stack', draw(false), card('Make a key', form({id: 'make', submit: 'Make the key', action: make},
+    grid(field('What it is for', 'name', {required: true, maxLength: 100, help: 'For example counter-1'}),
+      field('Whose it is', 'person', {required: true, maxLength: 100, help: 'Journal and till show this name.'}),
+      !found.organiser && field('Organiser', 'organiser', {maxLength: 63, help: 'Empty: all events'}),
+      field('Last day, UTC', 'ends_at', {type: 'date', help: 'Empty: until it is revoked'})),
+    group('What its person does',
+      found.roles.map((value) => check([element('b', {}, value), ` ${roles[value]}`], 'roles', {value})))))));
 }
-
-function signedIn(yes, error = '') {
-  $('sign-in').hidden = yes;
-  for (const id of ['board', 'sign-out']) $(id).hidden = !yes;
-  $('sign-error').textContent = error;
-  if (yes) return;
-  [key, list] = [null, []];
-  $('keys').replaceChildren();
-  $('key').focus();
-}
-
-/** Sends a request with the key. What is refused is thrown with what the server says about it. */
-async function ask(method, path, body) {
-  const headers = {Authorization: `Bearer ${key}`, Accept: 'application/json'};
-  if (body) headers['Content-Type'] = 'application/json';
-  const answer = await fetch(path, {method, cache: 'no-store', headers, body: body && JSON.stringify(body)});
-  if (answer.ok) return answer.status === 204 ? null : answer.json();
-  let problem = {detail: `The server answered ${answer.status}.`};
-  try { problem = await answer.json(); } catch { /* not ours */ }
-  const detail = problem.errors?.map((e) => e.detail).join(' ') || problem.detail;
-  throw Object.assign(new Error(detail), {unknown: answer.status === 401});
-}
-
-const over = (k) => Boolean(k.revoked_at) || Boolean(k.ends_at && Date.parse(k.ends_at) <= Date.now());
-const day = (at) => (at ? new Date(at).toLocaleString([], {dateStyle: 'medium', timeStyle: 'short'}) : '–');
-
-function draw() {
-  const head = ['Name', 'Person', 'Roles', 'Organiser', 'Made', 'Ends', ''].map((textContent) => (textContent ? element('th', {scope: 'col', textContent}) : element('td')));
-  const rows = list.filter((k) => $('all').checked || !over(k)).map((k) => {
-    const state = k.revoked_at ? `Revoked ${day(k.revoked_at)}` : k.yours ? 'Your key' : '';
-    const last = element('td', {textContent: state});
-    if (k.revocable && !k.yours) {
-      const button = element('button', {type: 'button', className: 'quiet', textContent: 'Revoke', ariaLabel: `Revoke ${k.name}`});
-      button.addEventListener('click', () => revoke(k));
-      last.append(button);
-    }
-    return element('tr', {className: over(k) ? 'over' : ''}, element('th', {scope: 'row', textContent: k.name}), ...[k.person, k.roles.join(', '), k.organiser ?? 'all', day(k.created_at), day(k.ends_at)]
-      .map((textContent, i) => element('td', {textContent, className: i === 1 ? 'roles' : ''})), last);
-  });
-  $('keys').replaceChildren(element('thead', {}, element('tr', {}, ...head)), element('tbody', {}, ...rows));
-}
-
-async function read() {
-  try {
-    const found = await ask('GET', '/v1/keys');
-    list = found.keys;
-    if ($('board').hidden) {
-      $('organiser-field').hidden = Boolean(found.organiser);
-      $('roles').replaceChildren(...found.roles.map((value) => element('label', {}, element('input', {type: 'checkbox', name: 'role', value}), element('span', {}, element('b', {textContent: value}), ` ${roles[value]}`))));
-    }
-    signedIn(true);
-    draw();
-  } catch (e) {
-    if (e.unknown || $('board').hidden) signedIn(false, e.message);
-    else $('note').textContent = e.message;
-  }
-}
-
-async function revoke(k) {
-  $('confirm-h').textContent = `Revoke ${k.name}?`;
-  $('confirm-p').textContent = `${k.person} cannot use it any more, from the next request on. It does not come back.`;
-  $('confirm').returnValue = '';
-  $('confirm').showModal();
-  await new Promise((closed) => $('confirm').addEventListener('close', closed, {once: true}));
-  if ($('confirm').returnValue !== 'yes') return;
-  try {
-    await ask('DELETE', `/v1/keys/${encodeURIComponent(k.name)}`);
-    $('note').textContent = `${k.name} is revoked.`;
-  } catch (e) {
-    $('note').textContent = e.message;
-  }
-  await read();
-}
-
-async function make() {
-  const body = {name: $('name').value.trim(), person: $('person').value.trim(), roles: [...document.querySelectorAll('[name=role]:checked')].map((r) => r.value)};
-  if ($('organiser').value) body.organiser = $('organiser').value;
-  if ($('ends').value) body.ends_at = new Date(Date.parse($('ends').value) + 86_400_000).toISOString();
-  $('make-error').textContent = '';
-  try {
-    const made = await ask('POST', '/v1/keys', body);
-    $('made-h').textContent = `The key ${made.name}`;
-    $('made-key').textContent = made.key;
-    $('copied').textContent = '';
-    $('made').showModal();
-    $('make').reset();
-  } catch (e) {
-    $('make-error').textContent = e.message;
-  }
-  await read();
-}
-
-$('sign-in').addEventListener('submit', (e) => { e.preventDefault(); key = $('key').value.trim(); $('key').value = ''; read(); });
-$('make').addEventListener('submit', (e) => { e.preventDefault(); make(); });
-$('all').addEventListener('change', draw);
-$('sign-out').addEventListener('click', () => signedIn(false));
-$('made').addEventListener('close', () => { $('made-key').textContent = ''; });
-$('copy').addEventListener('click', async () => {
-  try {
-    await navigator.clipboard.writeText($('made-key').textContent);
-    $('copied').textContent = 'Copied.';
-  } catch {
-    getSelection().selectAllChildren($('made-key'));
-    $('copied').textContent = 'It is selected: copy it with your keyboard.';
-  }
-});
-signedIn(false);

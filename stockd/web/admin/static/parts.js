@@ -1,27 +1,20 @@
 // The parts of the board beside the charts: alarms, figures, rooms, nodes, and each event with its heat map and controls.
-import {number} from './charts.js';
+import {me} from './api.js';
+import {$, element, button, badge} from './dom.js';
+import {number, sum, money, duration} from './format.js';
+import {stateButtons} from './sale.js';
+import {roomButtons} from './steer.js';
 
-const $ = (id) => document.getElementById(id);
-
-function element(name, properties = {}, ...children) {
-  const e = Object.assign(document.createElement(name), properties);
-  e.append(...children.filter((c) => c !== null && c !== undefined && c !== false));
-  return e;
-}
-
-const sum = (list, field) => list.reduce((n, x) => n + (x[field] ?? 0), 0);
 const percent = (part, whole) => (whole ? `${number((100 * part) / whole, part / whole < 0.1 ? 1 : 0)} %` : '–');
-const stateWords = {draft: 'Draft', on_sale: 'On sale', paused: 'Paused', closed: 'Closed', lobby: 'Lobby', open: 'Open', ended: 'Ended'};
-const badge = (state) => { const e = element('span', {className: 'state', textContent: stateWords[state] ?? state}); e.dataset.state = state; return e; };
 
 export class Parts {
-  #change;
+  #changed;
   #retry;
-  #said = [];
   #events = new Map(); // id → {root, key}: kept, so that focus and pointer survive a redraw
+  #rooms = new Map(); // likewise, by name
 
-  constructor(change, retry) {
-    this.#change = change;
+  constructor(changed, retry) {
+    this.#changed = changed;
     this.#retry = retry;
   }
 
@@ -35,20 +28,12 @@ export class Parts {
     const rows = list.map((c) => element('tr', {},
       element('th', {scope: 'row', textContent: `${c.topic} ${c.id}`}), element('td', {textContent: c.about}), element('td', {textContent: number(c.attempts)}),
       element('td', {textContent: c.dead_at ? new Date(c.dead_at).toLocaleString() : '–'}), element('td', {textContent: c.error ?? ''}),
-      element('td', {}, element('button', {type: 'button', className: 'quiet', textContent: 'Try again', onclick: () => this.#retry(c)}))));
+      element('td', {}, button('Try again', () => this.#retry(c)))));
     $('calls').replaceChildren(element('thead', {}, element('tr', {}, ...head)), element('tbody', {}, ...rows,
       ...(dead > list.length ? [element('tr', {}, element('td', {colSpan: 6, textContent: `and ${number(dead - list.length)} more`}))] : [])));
   }
 
-  /** Shows a text among the alarms for ten seconds. */
-  say(text) {
-    const one = {level: 'warning', text, until: Date.now() + 10_000};
-    this.#said.push(one);
-  }
-
-  alarms(list) {
-    this.#said = this.#said.filter((s) => s.until > Date.now());
-    const all = [...this.#said, ...list];
+  alarms(all) {
     const key = JSON.stringify(all);
     if ($('alarms').dataset.key === key) return; // said once, not with every poll
     $('alarms').dataset.key = key;
@@ -61,14 +46,19 @@ export class Parts {
     const all = sum(sections, 'capacity');
     const rooms = s.rooms ?? [];
     const last = samples.at(-1);
-    const before = samples.findLast?.((x) => last && last.t - x.t >= 10_000) ?? samples[0];
+    const before = samples.findLast?.((x) => last && last.t - x.t >= 30_000) ?? samples[0];
     const pace = last && before && last.t > before.t ? (60_000 * (last.sold - before.sold)) / (last.t - before.t) : 0;
+    const minutes = (sum(sections, 'free') + sum(sections, 'held') + sum(sections, 'paying')) / pace;
+    const end = minutes > 0 && minutes < 720 && new Date(last.t + minutes * 60_000);
+    const takings = [...Map.groupBy(s.events, (e) => e.currency)].map(([c, list]) => money(sum(list, 'gross'), c));
     const rows = [
       ['Sold', sum(sections, 'sold'), percent(sum(sections, 'sold'), all), 'sold'],
       ['Held', sum(sections, 'held'), percent(sum(sections, 'held'), all), 'held'],
       ['Paying', sum(sections, 'paying'), percent(sum(sections, 'paying'), all), 'paying'],
       ['Free', sum(sections, 'free'), `of ${number(all)}`, 'free'],
-      ['Sold per minute', Math.max(0, Math.round(pace)), ''],
+      ['Sold per minute', Math.max(0, Math.round(pace)),
+        end && `sold out at about ${end.toLocaleTimeString([], {timeStyle: 'short'})}`],
+      ...takings.map((amount) => ['Takings', amount]),
       ...(rooms.length ? [['Waiting', sum(rooms, 'waiting'), ''], ['Inside', sum(rooms, 'inside'), `of ${number(sum(rooms, 'max_active'))}`]] : []),
     ];
     $('figures').replaceChildren(...rows.map(([label, value, note, colour]) => {
@@ -77,23 +67,41 @@ export class Parts {
         dt.dataset.c = colour;
         dt.style.setProperty('--c', `var(--${colour})`);
       }
-      return element('dl', {className: 'figure'}, dt, element('dd', {textContent: number(value)}, note && element('small', {textContent: note})));
+      return element('dl', {className: 'figure'}, dt, element('dd', {}, typeof value === 'string' ? value : number(value),
+        note && element('small', {textContent: note})));
     }));
-    for (const dl of $('figures').children) dl.style.margin = '0';
   }
 
   rooms(list) {
     $('rooms-section').hidden = list.length === 0;
     const cell = (label, value) => element('div', {}, element('dt', {textContent: label}), element('dd', {textContent: value}));
-    $('rooms').replaceChildren(...list.map((r) => element('article', {className: 'room'},
-      element('header', {}, element('h3', {textContent: r.name}), badge(r.state)),
-      element('dl', {}, cell('Waiting', number(r.waiting)), cell('Inside', r.max_active ? `${number(r.inside)} / ${number(r.max_active)}` : number(r.inside)),
-        cell('Let in per second', `${number(r.admitted ?? 0, 1)} / ${number(r.rate, 1)}`), ...(r.owner ? [cell('Decided at', r.owner)] : [])),
-      r.why && element('p', {className: 'why', textContent: r.why}))));
+    for (const r of list) {
+      if (!this.#rooms.has(r.name)) {
+        const [header, body] = [element('header'), element('div')];
+        this.#rooms.set(r.name, {header, body});
+        $('rooms').append(element('article', {className: 'room'}, header, body));
+      }
+      const kept = this.#rooms.get(r.name);
+      if (kept.room?.state !== r.state) {
+        kept.header.replaceChildren(element('h3', {}, r.name), badge(r.state));
+        if (!me.organiser) kept.header.append(roomButtons(r, () => kept.room, this.#changed));
+      }
+      kept.room = r;
+      const wait = !r.waiting ? 'none' : r.admitted > 0.01 ? `about ${duration(r.waiting / r.admitted)}` : 'not moving';
+      kept.body.replaceChildren(element('dl', {}, cell('Waiting', number(r.waiting)), cell('Wait at the back', wait),
+        cell('Inside', r.max_active ? `${number(r.inside)} / ${number(r.max_active)}` : number(r.inside)),
+        cell('Let in per second', `${number(r.admitted ?? 0, 1)} / ${number(r.rate, 1)}`),
+        r.owner && cell('Decided at', r.owner)), r.why ? element('p', {className: 'why'}, r.why) : '');
+    }
   }
 
   nodes(list) {
     $('nodes').closest('section').hidden = list.length === 0;
+    const own = list.find((n) => n.refusals || n.declined);
+    const refusals = Object.entries(own?.refusals ?? {}).sort((a, b) => b[1] - a[1])
+      .map(([type, n]) => `${number(n)} ${type.replaceAll('-', ' ')}`).join(', ');
+    $('refusals').textContent = !own ? ''
+      : `At ${own.id} since its start. Declined payments: ${number(own.declined)}. Refusals: ${refusals || 0}.`;
     const head = ['Node', 'Partitions', 'Flush half', 'Flush 99 %', 'Batch', 'Queue', 'Operations/s'];
     const most = Math.max(1, ...list.map((n) => n.partitions));
     const rows = list.map((n) => {
@@ -134,16 +142,8 @@ export class Parts {
   }
 
   #eventHeader(event) {
-    const button = (label, state, primary) => {
-      const b = element('button', {type: 'button', className: primary ? 'primary' : 'quiet', textContent: label});
-      b.addEventListener('click', () => this.#change(event, state));
-      return b;
-    };
-    const buttons = element('div', {className: 'buttons'});
-    if (event.state === 'on_sale') buttons.append(button('Pause', 'paused'));
-    if (event.state === 'draft' || event.state === 'paused') buttons.append(button(event.state === 'draft' ? 'Open' : 'Go on', 'on_sale', true));
-    if (event.state !== 'closed') buttons.append(button('Close', 'closed'));
-    return [element('h3', {textContent: event.name || event.slug}), badge(event.state), buttons];
+    const buttons = element('div', {className: 'buttons'}, stateButtons(event, this.#changed));
+    return [element('h3', {}, element('a', {href: `/admin/events?event=${event.slug}`}, event.name)), badge(event.state), buttons];
   }
 
   #eventBody(event) {
@@ -163,16 +163,15 @@ export class Parts {
     const facts = [`${percent(sum(sections, 'sold'), all)} sold`, `${number(sum(sections, 'free'))} free`,
       event.stale && 'some counts are being brought up to date'].filter(Boolean);
     return [bar, element('p', {className: 'when', textContent: facts.join(' · ')}), element('ul', {className: 'heat'}, ...sections.map(heatCell)),
-      element('p', {className: 'scale'}, 'Free seats left in each section; everything left', element('i'), 'nothing left')];
+      element('p', {className: 'scale'}, 'Free seats left in each section: none', element('i'), 'all')];
   }
 }
 
 // Five steps rather than a slide: between them the numbers could not be read on any colour of text.
-const steps = [0.08, 0.22, 0.38, 0.85, 1];
+const steps = [0, 0.22, 0.38, 0.85, 1];
 
 function heatCell(s) {
-  const gone = s.capacity ? 1 - s.free / s.capacity : 1;
-  const step = gone >= 1 ? 4 : Math.floor(gone * 5);
+  const step = s.capacity ? Math.min(4, Math.ceil((4 * s.free) / s.capacity)) : 0;
   const cell = element('li', {className: `cell${step > 2 ? ' deep' : ''}${s.area ? ' area' : ''}`, title: `${s.name}: ${s.free} free, ${s.held} held, ${s.paying} paying, ${s.sold} sold of ${s.capacity}`},
     element('b', {textContent: s.area ? s.name : s.id}), element('span', {textContent: number(s.free)}));
   cell.style.setProperty('--share', steps[step]);
