@@ -27,8 +27,10 @@ type run struct {
 }
 
 // open is the free seats of a block that the filter allows.
-func (s *Segment) open(b int, f filter) uint64 {
-	w := s.around(b, f)
+func (s *Segment) open(b int, f filter) uint64 { return s.inCategories(b, s.around(b, f), f) }
+
+// inCategories is those of some seats of a block whose category the filter allows.
+func (s *Segment) inCategories(b int, w uint64, f filter) uint64 {
 	if f.cats != 0 && s.layout.blocks[b].cats&^f.cats != 0 {
 		w &= s.layout.categoryMask(b, f.cats)
 	}
@@ -62,9 +64,13 @@ func (s *Segment) word(set []uint64, i int, f filter) uint64 {
 
 // starts is where runs of k may begin in a block.
 func (s *Segment) starts(b, k int, legal bool, f filter) uint64 {
-	starts := runsOf(s.open(b, f), k)
+	around := s.around(b, f)
+	if bits.OnesCount64(around) < k {
+		return 0
+	}
+	starts := runsOf(s.inCategories(b, around, f), k)
 	if legal && starts != 0 {
-		starts = legalOf(starts, s.around(b, f), k)
+		starts = legalOf(starts, around, k)
 	}
 	return starts
 }
