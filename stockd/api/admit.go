@@ -19,6 +19,7 @@ type gating struct {
 	open  bool // past the gate: what watches a node must see it most when it is full
 	read  bool // counts against the limit of reads
 	flows bool // its answer lasts as long as data flows: only single writes are bounded, by guard
+	dry   bool // its handler knows dry runs
 }
 
 var (
@@ -36,6 +37,9 @@ var (
 func (s *server) let(rt route, w *recorder, r *http.Request) error {
 	if rt.open {
 		return rt.serve(s, w, r)
+	}
+	if err := rt.checkDryRun(r); err != nil {
+		return err
 	}
 	if rt.class == shed.Hold || rt.class == shed.Buy {
 		if err := s.takeBody(w, r); err != nil {

@@ -16,6 +16,24 @@ func dryRun(r *http.Request) (bool, error) {
 	return false, invalid(fault{"dry_run", "true or false."})
 }
 
+// orDry marks a route whose handler knows dry runs.
+func (g gating) orDry() gating {
+	g.dry = true
+	return g
+}
+
+// checkDryRun refuses the dry run of a write that has none: its handler would carry it out.
+func (rt route) checkDryRun(r *http.Request) error {
+	if rt.dry || rt.method == http.MethodGet || r.URL.RawQuery == "" {
+		return nil
+	}
+	dry, err := dryRun(r)
+	if dry {
+		return invalid(fault{"dry_run", "This operation has no dry run. Nothing was changed."})
+	}
+	return err
+}
+
 // withReason is the detail of an entry of the audit log, with the reason that its request gave.
 func withReason(detail string, reason text) string {
 	if reason == "" {

@@ -19,6 +19,8 @@ func TestKeysByAPI(t *testing.T) {
 		return c.do(0, "POST", "/v1/keys", fmt.Sprintf(`{"name":%q,"person":"Bob","roles":[%s]%s}`, name, roles, more), as)
 	}
 
+	c.do(0, "POST", "/v1/keys?dry_run=true", `{"name":"counter / 1","person":"Bob","roles":["gate"]}`, arts).
+		want(t, 422, "invalid") // and the name stays free
 	made := make(arts, "counter / 1", `"box_office"`, "").want(t, 201, "")
 	if made.string("organiser") != "arts" || !strings.HasPrefix(made.string("key"), "trk_") {
 		t.Errorf("%s", made.text)

@@ -50,6 +50,21 @@ func TestContractHasNoDanglingReferences(t *testing.T) {
 var mounted = []string{"GET /sandbox/pay/{payment}", "POST /sandbox/pay/{payment}", "GET /admin", "GET /admin/finance",
 	"GET /admin/keys", "GET /admin/events", "GET /admin/counter"}
 
+func TestOnlyDocumentedDryRunsReachAHandler(t *testing.T) {
+	t.Parallel()
+	paths := model(t).Model.Paths.PathItems
+	for _, rt := range routes {
+		if rt.method == http.MethodGet {
+			continue
+		}
+		op := paths.GetOrZero(rt.path).GetOperations().GetOrZero(strings.ToLower(rt.method))
+		documented := slices.ContainsFunc(op.Parameters, func(p *v3.Parameter) bool { return p.Name == "dry_run" })
+		if err := rt.checkDryRun(httptest.NewRequest(rt.method, "/?dry_run=true", nil)); (err == nil) != documented {
+			t.Errorf("%s %s: a dry run is documented: %v, and gets %v", rt.method, rt.path, documented, err)
+		}
+	}
+}
+
 func TestContractAndRoutesAreTheSame(t *testing.T) {
 	t.Parallel()
 	var documented, served []string

@@ -10,7 +10,6 @@ export const may = (...roles) => roles.some((role) => me?.roles.includes(role));
 
 const tries = 4;
 const triesAtWork = 40; // about a minute, while the server works on the first try
-const tooLarge = 'Send less, or ask your operator for the address of a node: an edge takes 64 KiB at most.';
 const undecided = new Map(); // request → its Idempotency-Key, until an answer says whether it was carried out
 
 export async function signIn(text) {
@@ -29,7 +28,6 @@ export const pause = (ms) => new Promise((done) => { setTimeout(done, ms); });
 async function problemOf(answer) {
   if (!answer) return new Error('The server does not answer. Check your connection and try again.');
   const doc = await answer.json().catch(() => ({}));
-  if (answer.status === 413) doc.detail = `${doc.detail ?? ''} ${tooLarge}`;
   const text = doc.errors?.map((e) => e.detail).join(' ') || doc.detail || `The server answered ${answer.status}.`;
   return Object.assign(new Error(text), doc, {status: answer.status});
 }
