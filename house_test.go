@@ -43,25 +43,27 @@ var allowed = map[string][]string{
 	"caddymodule/botfilter": {},
 	"charts":                {},
 	"charts/arena":          {"stockd/chart"},
-	"ledger":                {"ledger/db", "ledger/journal", "ledger/pgdev", "stockd/order/steps", "stockd/owner", "stockd/stock"},
-	"ledger/journal":        {},
-	"ledger/reconcile":      {"ledger", "ledger/db", "ledger/journal", "ledger/money", "room/merkle", "stockd/stock"},
-	"ledger/db":             {"stockd/stock"},
-	"ledger/money":          {},
+	"ledger": {"ledger/db", "ledger/journal", "ledger/pgdev", "stockd/order/steps", "stockd/owner",
+		"stockd/stock"},
+	"ledger/journal":   {},
+	"ledger/reconcile": {"ledger", "ledger/db", "ledger/journal", "ledger/money", "room/merkle", "stockd/stock"},
+	"ledger/db":        {"stockd/stock"},
+	"ledger/money":     {},
 	"ledger/finance": {"ledger", "ledger/reconcile", "ledger/db", "ledger/money", "room/merkle",
 		"stockd/table", "stockd/textfile", "stockd/stock"},
-	"ledger/pgdev":                {},
-	"stockd/textfile":             {},
-	"stockd/table":                {"stockd/textfile"},
-	"stockd/stock":                {},
-	"stockd/chart":                {"stockd/stock", "stockd/table", "stockd/textfile"},
-	"stockd/owner":                {"stockd/stock"},
-	"stockd/returns":              {"stockd/stock"},
-	"stockd/cluster":              {"client"},
-	"ledger/batch":                {"ledger"},
-	"stockd/order":                {"ledger", "ledger/batch", "stockd/order/steps", "stockd/stock"},
-	"stockd/order/steps":          {"stockd/stock"},
-	"stockd/payment/sandbox":      {"stockd/order", "ledger/batch", "stockd/payment/paypage", "stockd/payment", "client/transit", "ledger", "ledger/finance", "ledger/money"},
+	"ledger/pgdev":       {},
+	"stockd/textfile":    {},
+	"stockd/table":       {"stockd/textfile"},
+	"stockd/stock":       {},
+	"stockd/chart":       {"stockd/stock", "stockd/table", "stockd/textfile"},
+	"stockd/owner":       {"stockd/stock"},
+	"stockd/returns":     {"stockd/stock"},
+	"stockd/cluster":     {"client"},
+	"ledger/batch":       {"ledger"},
+	"stockd/order":       {"ledger", "ledger/batch", "stockd/order/steps", "stockd/stock"},
+	"stockd/order/steps": {"stockd/stock"},
+	"stockd/payment/sandbox": {"stockd/order", "ledger/batch", "stockd/payment/paypage", "stockd/payment",
+		"client/transit", "ledger", "ledger/finance", "ledger/money"},
 	"stockd/payment/paypage":      {},
 	"stockd/ticket/paper":         {"stockd/ticket/paper/pdf"},
 	"stockd/ticket/paper/pdf":     {},
@@ -80,7 +82,8 @@ var allowed = map[string][]string{
 	"stockd/rooms": {"stockd/node", "stockd/owner", "stockd/stock", "ledger/batch", "ledger", "client", "room",
 		"room/draw", "room/host", "pass"},
 	"stockd/api": {"stockd/node", "stockd/order", "stockd/stock", "stockd/returns", "stockd/chart", "stockd/web/admin",
-		"pass/account", "stockd/api/shed", "stockd/ticket/paper", "stockd/ticket/gate", "ledger", "ledger/finance", "ledger/money",
+		"pass/account", "stockd/api/shed", "stockd/ticket/paper", "stockd/ticket/gate", "ledger", "ledger/finance",
+		"ledger/money",
 		"pass", "stockd/table", "stockd/owner"},
 	"stockd/rush": {"client/shop"},
 	"stockd/demo": {"ledger", "ledger/pgdev", "charts", "stockd/rush", "stockd/web/site", "pass", "client",
@@ -91,20 +94,21 @@ var allowed = map[string][]string{
 	"test/bots":              {"stockd/demo", "client/shop", "test/sim/mutants", "caddymodule/botfilter"},
 	"test/bots/cmd":          {"test/bots"},
 	"stockd/command/failure": {},
-	"stockd/config":          {"stockd/command/failure", "stockd/textfile", "pass/account", "stockd/order", "stockd/payment", "stockd/payment/sandbox", "ledger", "ledger/finance", "pass"},
-	"stockd/serve":           {"*"},
-	"stockd":                 {"stockd/command"},
-	"stockd/command":         {"*"},
-	"test/bench":             {"client/shop", "ledger/pgdev", "stockd/demo"},
-	"test/bench/cmd":         {"test/bench"},
-	"scripts/summary":        {},
-	"test/browser":           {},
-	"test/sim":               {"stockd/owner", "stockd/stock", "stockd/order/steps"},
-	"test/sim/mutants":       {},
-	"test/sim/crowd":         {"room", "room/draw"},
-	"test/sim/returned":      {"stockd/returns", "stockd/stock"},
-	"test/sim/crowd/cmd":     {"test/sim/crowd"},
-	"test/sim/cmd":           {"test/sim", "test/sim/mutants"},
+	"stockd/config": {"stockd/command/failure", "stockd/textfile", "pass/account", "stockd/order",
+		"stockd/payment", "stockd/payment/sandbox", "ledger", "ledger/finance", "pass"},
+	"stockd/serve":       {"*"},
+	"stockd":             {"stockd/command"},
+	"stockd/command":     {"*"},
+	"test/bench":         {"client/shop", "ledger/pgdev", "stockd/demo"},
+	"test/bench/cmd":     {"test/bench"},
+	"scripts/summary":    {},
+	"test/browser":       {},
+	"test/sim":           {"stockd/owner", "stockd/stock", "stockd/order/steps"},
+	"test/sim/mutants":   {},
+	"test/sim/crowd":     {"room", "room/draw"},
+	"test/sim/returned":  {"stockd/returns", "stockd/stock"},
+	"test/sim/crowd/cmd": {"test/sim/crowd"},
+	"test/sim/cmd":       {"test/sim", "test/sim/mutants"},
 }
 
 // provider is what a payment provider may import, unless allowed says more.
@@ -196,11 +200,12 @@ func TestHouseSizes(t *testing.T) {
 const columnsMax = 120
 
 var (
-	quoted  = regexp.MustCompile("`[^`]*`|\"(\\\\.|[^\"\\\\])*\"")
+	tagged  = regexp.MustCompile(`^.\w+:"`)
 	figures = regexp.MustCompile(`^\s*//(\t|go:)`) // drawings, tables and directives in comments
 )
 
-// TestHouseColumns: lines end by column 120. What a string says may be longer, and so may a figure in a comment.
+// TestHouseColumns: lines end by column 120. Only what cannot be broken may be longer: a struct tag, a text or table
+// of several lines, a figure in a comment.
 func TestHouseColumns(t *testing.T) {
 	t.Parallel()
 	for _, s := range sources(t) {
@@ -208,10 +213,13 @@ func TestHouseColumns(t *testing.T) {
 			continue
 		}
 		text := regexp.MustCompile("(?s)`[^`]*`").ReplaceAllStringFunc(s.text, func(raw string) string {
+			if !strings.Contains(raw, "\n") && !tagged.MatchString(raw) {
+				return raw
+			}
 			return strings.Repeat("\n", strings.Count(raw, "\n"))
 		})
 		for i, line := range strings.Split(text, "\n") {
-			if utf8.RuneCountInString(quoted.ReplaceAllString(line, "")) > columnsMax && !figures.MatchString(line) {
+			if utf8.RuneCountInString(line) > columnsMax && !figures.MatchString(line) {
 				t.Errorf("%s:%d has more than %d columns", s.path, i+1, columnsMax)
 			}
 		}

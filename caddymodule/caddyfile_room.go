@@ -45,7 +45,8 @@ func (h *Handler) parseBeacon(d *caddyfile.Dispenser) error {
 		}
 		h.Beacon = rest[0]
 	default:
-		return d.Err(`beacon takes operator, or drand and perhaps the URLs of relays, or entered and the source's name in quotes: beacon entered "lotto of 2026-12-01"`)
+		return d.Err(`beacon takes operator, or drand and perhaps the URLs of relays, or entered and the source's name ` +
+			`in quotes: beacon entered "lotto of 2026-12-01"`)
 	}
 	return nil
 }

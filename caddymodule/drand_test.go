@@ -17,9 +17,12 @@ import (
 // lives at the time of this round.
 const (
 	recordedRound  = 32281667
-	recordedAnswer = `{"round":32281667,"signature":"b0f5ae301358ff87a9d3dd539ed4a07c0148b1ab4f7b61a8ca43c7e9ca7ca9553e4faae9188deb30b2cd1a7f447e3e5b","previous_signature":""}`
-	recordedValue  = "4fd2fc55983dbfa3f446d8a0bd56f16cc8c5e76afd1ec154b60d477cbabed13b"
-	anotherAnswer  = `{"round":1000,"signature":"b44679b9a59af2ec876b1a6b1ad52ea9b1615fc3982b19576350f93447cb1125e342b73a8dd2bacbe47e4b6b63ed5e39"}`
+	recordedAnswer = `{"round":32281667,` +
+		`"signature":"b0f5ae301358ff87a9d3dd539ed4a07c0148b1ab4f7b61a8ca43c7e9ca7ca9553e4faae9188deb30b2cd1a7f447e3e5b",` +
+		`"previous_signature":""}`
+	recordedValue = "4fd2fc55983dbfa3f446d8a0bd56f16cc8c5e76afd1ec154b60d477cbabed13b"
+	anotherAnswer = `{"round":1000,` +
+		`"signature":"b44679b9a59af2ec876b1a6b1ad52ea9b1615fc3982b19576350f93447cb1125e342b73a8dd2bacbe47e4b6b63ed5e39"}`
 )
 
 // lies are what relays answered in place of the round.

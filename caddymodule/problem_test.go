@@ -8,7 +8,8 @@ import (
 // TestHandleErrorsSeesRefusals, and what it does not answer stays a problem document.
 func TestHandleErrorsSeesRefusals(t *testing.T) {
 	e := newEdge(t)
-	e.mustLoad("", strings.Replace(shop, "file_server", "respond /free \"{http.waiting_room.state} {http.vars.waiting_room.room}\"\nfile_server", 1)+`
+	e.mustLoad("", strings.Replace(shop, "file_server",
+		"respond /free \"{http.waiting_room.state} {http.vars.waiting_room.room}\"\nfile_server", 1)+`
 	handle_errors 429 {
 		header X-From site
 		respond "{err.status_code} {http.waiting_room.room}: come later"

@@ -310,7 +310,8 @@ func TestClosingUnderLoad(t *testing.T) {
 	}
 	yesterday := c.clock.AddDate(0, 0, -1).UTC().Truncate(24 * time.Hour)
 	_, err := c.db.SQL().ExecContext(t.Context(),
-		`INSERT INTO ledger.transfers(source, leg, debit, credit, currency, amount, day, effective_at) VALUES ('late', 1, '2900', '1100:sandbox', 'EUR', 1, $1, now())`, yesterday)
+		`INSERT INTO ledger.transfers(source, leg, debit, credit, currency, amount, day, effective_at)
+			VALUES ('late', 1, '2900', '1100:sandbox', 'EUR', 1, $1, now())`, yesterday)
 	if err == nil || !strings.Contains(err.Error(), "is closed or unknown") {
 		t.Errorf("a posting to a closed day: %v", err)
 	}

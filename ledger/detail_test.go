@@ -184,7 +184,8 @@ func TestDetailByWhatAProviderCallsIt(t *testing.T) {
 	if _, err := c.db.PaymentTake(t.Context(), []ledger.PaymentFact{f}, c.now); err != nil {
 		t.Fatal(err)
 	}
-	report := "balance_transaction_id,created_utc,currency,gross,fee,net,reporting_category,source_id,payment_intent_id\n" +
+	report := "balance_transaction_id,created_utc,currency,gross,fee,net,reporting_category,source_id," +
+		"payment_intent_id\n" +
 		"txn_1,2026-06-03 10:00:00,eur,106.00,0.50,105.50,charge,ch_Abc1," + ref + "\n"
 	if _, err := c.desk.ImportSettlement(t.Context(), fileOf("balance.csv", []byte(report))); err != nil {
 		t.Fatal(err)

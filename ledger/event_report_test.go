@@ -64,7 +64,8 @@ func TestAuditOfAnEvent(t *testing.T) {
 		}
 	}
 	// as before schema 22
-	b.exec(`INSERT INTO ledger.audit_log(actor, action, subject, detail, from_addr) VALUES ('Ada', 'open', $1, '{"key":"ops"}', '192.0.2.7')`, id)
+	b.exec(`INSERT INTO ledger.audit_log(actor, action, subject, detail, from_addr)
+		VALUES ('Ada', 'open', $1, '{"key":"ops"}', '192.0.2.7')`, id)
 	audit("cancel", "ord_"+first(`SELECT id FROM ledger.orders LIMIT 1`))
 	audit("extend", "hold_"+first(`SELECT id FROM ledger.holds LIMIT 1`))
 	audit("other", "evt_"+uuid.NewString())

@@ -242,7 +242,8 @@ func (b *bench) orderTo(id uuid.UUID, event string, state, attempt int) {
 // endLines ends the lines of an order for some of its seats, or all.
 func (b *bench) endLines(id uuid.UUID, seats ...stock.SeatID) {
 	b.t.Helper()
-	b.exec(`UPDATE ledger.order_lines SET refund = gen_random_uuid() WHERE order_id = $1 AND (seat = ANY ($2) OR cardinality($2::bigint[]) = 0)`, id, pq.Array(append([]stock.SeatID{}, seats...)))
+	b.exec(`UPDATE ledger.order_lines SET refund = gen_random_uuid() WHERE order_id = $1 AND (seat = ANY ($2)
+		OR cardinality($2::bigint[]) = 0)`, id, pq.Array(append([]stock.SeatID{}, seats...)))
 }
 
 func (b *bench) number(sql string, args ...any) (n int) {

@@ -16,7 +16,8 @@ import (
 
 // bareFence is the peer that the whole flush is measured against: the fence and the seats, and nothing else of what a
 // flush does.
-const bareFence = `CREATE FUNCTION bare(p_session bigint, p_part int, p_epoch bigint, p_seq bigint, p_event int, s_seat bigint[], s_ver int[], s_hold uuid[]) RETURNS bigint LANGUAGE plpgsql AS $$
+const bareFence = `CREATE FUNCTION bare(p_session bigint, p_part int, p_epoch bigint, p_seq bigint, p_event int,
+	s_seat bigint[], s_ver int[], s_hold uuid[]) RETURNS bigint LANGUAGE plpgsql AS $$
 DECLARE n bigint;
 BEGIN
 	UPDATE ledger.part SET applied_seq = p_seq WHERE part = p_part AND epoch = p_epoch AND session = p_session AND
@@ -70,8 +71,10 @@ type wave struct {
 func newWave(g *bench) *wave {
 	w := &wave{bench: g}
 	for part, segment := range map[int32]int64{testPart: 3, 100: 4} {
-		g.exec(`INSERT INTO ledger.segments(event, segment, part, section, name, area, score, home, opened, capacity) VALUES ($1, $2, $3, 'A', $4, false, 0, $2, 20000, 20000)`, g.event, segment, part, fmt.Sprint("bench ", segment))
-		g.exec(`INSERT INTO ledger.seats(event, seat, segment, label, category) SELECT $1, ($2::bigint << 24) + i, $2, $2 || '-' || i, 0 FROM generate_series(0, 19999) i`, g.event, segment)
+		g.exec(`INSERT INTO ledger.segments(event, segment, part, section, name, area, score, home, opened, capacity)
+			VALUES ($1, $2, $3, 'A', $4, false, 0, $2, 20000, 20000)`, g.event, segment, part, fmt.Sprint("bench ", segment))
+		g.exec(`INSERT INTO ledger.seats(event, seat, segment, label, category)
+			SELECT $1, ($2::bigint << 24) + i, $2, $2 || '-' || i, 0 FROM generate_series(0, 19999) i`, g.event, segment)
 	}
 	g.exec(`ANALYZE`)
 	return w

@@ -20,7 +20,8 @@ const (
 // shared makes the bench's area one of two segments, the second one owned by the same node.
 func (b *bench) shared() {
 	b.t.Helper()
-	b.exec(`INSERT INTO ledger.segments(event, segment, part, section, name, area, score, home, opened, capacity) VALUES ($1, $2, $3, 'F', 'floor (2)', true, 0, $4, $5, $5)`,
+	b.exec(`INSERT INTO ledger.segments(event, segment, part, section, name, area, score, home, opened, capacity)
+		VALUES ($1, $2, $3, 'F', 'floor (2)', true, 0, $4, $5, $5)`,
 		b.event, shareSegment, sharePart, areaSegment, sharePlaces)
 	claimed, err := b.db.Claim(b.t.Context(), b.session, "n1", []stock.PartitionID{sharePart})
 	if err != nil || len(claimed) != 1 {

@@ -72,7 +72,8 @@ func TestFlushLimitBusy(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
 	tid, account := uuid.New(), uuid.New()
-	b.exec(`INSERT INTO ledger.holds(id, event, segment, part, state, generation, quantity, quota_dims, quota_keys, quota_limits, quota_seats, deadline, max_expires_at)
+	b.exec(`INSERT INTO ledger.holds(id, event, segment, part, state, generation, quantity, quota_dims, quota_keys,
+		quota_limits, quota_seats, deadline, max_expires_at)
 		VALUES ($1, $2, 99, 0, 0, 1, 2, '{1}', ARRAY[$3::uuid], '{4}', '{0}', now(), now())`, uuidOf("trying"), b.event, tid)
 	b.exec(`INSERT INTO ledger.quota(event, dimension, key, n) VALUES ($1, 1, $2, 2)`, b.event, tid)
 	both := func(o stock.Op) stock.Op {
@@ -87,7 +88,8 @@ func TestFlushLimitBusy(t *testing.T) {
 	}
 	_, large := b.hold(seatID(3), seatID(4), seatID(5), seatID(6), seatID(7))
 	b.want(b.flush(both(keyed(large))), stock.OutcomeLimit(1, 2)) // five are more than four
-	b.exec(`INSERT INTO ledger.quota(event, dimension, key, n) VALUES ($1, 2, $2, 2) ON CONFLICT (event, dimension, key) DO UPDATE SET n = 2`, b.event, account)
+	b.exec(`INSERT INTO ledger.quota(event, dimension, key, n) VALUES ($1, 2, $2, 2)
+		ON CONFLICT (event, dimension, key) DO UPDATE SET n = 2`, b.event, account)
 	b.want(b.flush(both(keyed(h))), stock.OutcomeLimit(2, 2)) // the account is over its limit for good
 	b.exec(`UPDATE ledger.quota SET n = 0 WHERE dimension = 2`)
 	// The try is given up, and the same request fits.

@@ -51,7 +51,8 @@ func TestClaim(t *testing.T) {
 		{"owned by a live node", other, "n2", []stock.PartitionID{testPart, areaPart}, nil},
 		{"with a session that is over", dead, "n3", []stock.PartitionID{30}, nil},
 		{"with a session that never was", 999999, "n4", []stock.PartitionID{30}, nil},
-		{"its own, after a restart", mine, "n1", []stock.PartitionID{testPart, areaPart}, []stock.PartitionID{testPart, areaPart}},
+		{"its own, after a restart", mine, "n1", []stock.PartitionID{testPart, areaPart}, []stock.PartitionID{testPart,
+			areaPart}},
 		{"none", mine, "n1", nil, nil},
 	} {
 		got, err := b.db.Claim(t.Context(), c.session, c.node, c.parts)
@@ -96,7 +97,8 @@ func TestSessionRenew(t *testing.T) {
 	if alive, err := b.db.SessionRenew(t.Context(), b.session, time.Hour); err != nil || !alive {
 		t.Fatalf("renew: %v, %v", alive, err)
 	}
-	if n := b.number(`SELECT count(*) FROM ledger.sess WHERE id = $1 AND expires_at > clock_timestamp() + interval '59 min'`, b.session); n != 1 {
+	if n := b.number(`SELECT count(*) FROM ledger.sess WHERE id = $1
+		AND expires_at > clock_timestamp() + interval '59 min'`, b.session); n != 1 {
 		t.Error("the renewal did not prolong the session")
 	}
 	if err := b.db.SessionEnd(t.Context(), b.session); err != nil {
@@ -226,9 +228,10 @@ func TestLoadLeavesPastEventsOut(t *testing.T) {
 	_, u := b.hold(unitID(1))
 	b.want(b.flush(u), applied)
 	for past, ends := range map[string]string{
-		"it goes on":                          `starts_at = now() - interval '30 hours', ends_at = now() + interval '1 hour'`,
-		"it has begun, no end is known":       `starts_at = now() - interval '23 hours', ends_at = NULL`,
-		"over: it has ended":                  `starts_at = now() - interval '3 hours', ends_at = now() - interval '1 second'`,
+		"it goes on":                    `starts_at = now() - interval '30 hours', ends_at = now() + interval '1 hour'`,
+		"it has begun, no end is known": `starts_at = now() - interval '23 hours', ends_at = NULL`,
+		"over: it has ended": `starts_at = now() - interval '3 hours', ends_at = now() - interval '1 ` +
+			`second'`,
 		"over: it began a day ago":            `starts_at = now() - interval '25 hours', ends_at = NULL`,
 		"it was postponed after it had ended": `starts_at = now() + interval '30 days', ends_at = NULL`,
 	} {

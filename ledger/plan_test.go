@@ -23,7 +23,8 @@ func TestReadsByKey(t *testing.T) {
 	for i := range testSeats {
 		_, order = b.sold(uuid.New(), seatID(i))
 	}
-	b.exec(`INSERT INTO ledger.audit_log(actor, action, subject, event) SELECT 'Ada', 'hold.create', 'hold_' || gen_random_uuid(), 0 FROM generate_series(1, 20000)`)
+	b.exec(`INSERT INTO ledger.audit_log(actor, action, subject, event)
+		SELECT 'Ada', 'hold.create', 'hold_' || gen_random_uuid(), 0 FROM generate_series(1, 20000)`)
 	queries := map[string]struct {
 		sql  string
 		args []any
@@ -53,7 +54,8 @@ func TestReadsByKey(t *testing.T) {
 func TestRefusalReadsWhatIsTried(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
-	b.exec(`INSERT INTO ledger.holds(id, event, segment, part, state, generation, quantity, quota_dims, quota_keys, quota_limits, quota_seats, deadline, max_expires_at)
+	b.exec(`INSERT INTO ledger.holds(id, event, segment, part, state, generation, quantity, quota_dims, quota_keys,
+		quota_limits, quota_seats, deadline, max_expires_at)
 		SELECT gen_random_uuid(), $1, 99, 0, CASE WHEN i % 1000 = 0 THEN 0 ELSE 1 END, 1, 2, '{1}', ARRAY[$2::uuid], '{4}',
 			'{0}', now(), now() FROM generate_series(1, 20000) i`,
 		b.event, uuidOf("buyer"))
@@ -105,7 +107,8 @@ func TestReleaseReadsEachHoldOnce(t *testing.T) {
 	for i := range ids {
 		ids[i], remaining = uuidOf(itoa(i)), append(remaining, int64(i))
 	}
-	b.exec(`INSERT INTO ledger.holds(id, event, segment, part, state, generation, quantity, quota_dims, quota_keys, quota_limits, quota_seats,
+	b.exec(`INSERT INTO ledger.holds(id, event, segment, part, state, generation, quantity, quota_dims, quota_keys,
+		quota_limits, quota_seats,
 			deadline, max_expires_at)
 		SELECT id, $1, 99, 100 + i % 200, 1, 1, 2, '{}', '{}', '{}', '{}', now(), now()
 		  FROM unnest($2::uuid[]) WITH ORDINALITY x(id, i)`, b.event, pq.Array(ids))
@@ -135,7 +138,8 @@ func TestSweepReadsNewKeys(t *testing.T) {
 		SELECT gen_random_uuid(), gen_random_uuid(), $1, 0, 1, 0, 1, $1, 0, $2::timestamptz - (40000 - i) * interval
 			'1 second'
 		  FROM generate_series(1, 40000) i`, uuidOf("held"), b.now)
-	b.exec(`INSERT INTO ledger.holds(id, event, segment, part, state, generation, quantity, quota_dims, quota_keys, quota_limits, quota_seats,
+	b.exec(`INSERT INTO ledger.holds(id, event, segment, part, state, generation, quantity, quota_dims, quota_keys,
+		quota_limits, quota_seats,
 			deadline, max_expires_at) VALUES ($1, $2, 99, 0, 3, 1, 1, '{}', '{}', '{}', '{}', now(), now())`, uuidOf("held"),
 		b.event)
 	b.exec(`SELECT brin_summarize_new_values('ledger.idempotency_end')`) // as autovacuum does

@@ -111,7 +111,8 @@ func fill(b *bench, pairs int) {
 			generate_series(0, $4 - 1) i`, b.event, fillPart, fillSegments, seats)
 	b.exec(`UPDATE ledger.part SET session = $1, epoch = 1 WHERE part BETWEEN $2 AND $2 + $3 - 1`,
 		b.session, fillPart, fillSegments)
-	b.exec(`INSERT INTO ledger.part_epochs(part, epoch, session, start_seq) SELECT $2 + i, 1, $1, 0 FROM generate_series(0, $3 - 1) i`, b.session, fillPart, fillSegments)
+	b.exec(`INSERT INTO ledger.part_epochs(part, epoch, session, start_seq) SELECT $2 + i, 1, $1, 0
+		FROM generate_series(0, $3 - 1) i`, b.session, fillPart, fillSegments)
 	b.exec(`ANALYZE`)
 	next := 0
 	for done := 0; done < pairs; {
@@ -148,7 +149,8 @@ func (b *bench) history(round []pair) {
 	}
 	list := "{" + strings.Join(ids, ",") + "}"
 	b.exec(`SELECT ledger.payment_begin(id, 3, now() + interval '1 hour', now()) FROM unnest($1::uuid[]) id`, list)
-	b.exec(`INSERT INTO ledger.payments(id, order_id, attempt, provider, provider_ref, pay_url, key, amount, currency, state)
+	b.exec(`INSERT INTO ledger.payments(id, order_id, attempt, provider, provider_ref, pay_url, key, amount,
+		currency, state)
 		SELECT id, id, 1, 'sandbox', 'sbx_' || id, '', id, total, currency, 'created' FROM ledger.orders WHERE id = ANY
 			($1::uuid[])`, list)
 	b.step(round, pin)

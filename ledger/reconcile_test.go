@@ -141,8 +141,9 @@ func TestReconcileFindsTampering(t *testing.T) {
 			"seat 16777220"},
 		"a seat given to another order": {`UPDATE ledger.seats SET order_id = gen_random_uuid() WHERE seat = 16777216`,
 			"seats", "seat 16777216"},
-		"a seat's version":            {`UPDATE ledger.seats SET ver = 9 WHERE seat = 16777220`, "seats", "seat 16777220"},
-		"a seat touched from outside": {`UPDATE ledger.seats SET state = 1, ver = 1, hold = gen_random_uuid() WHERE seat = 16777250`, "seats", "seat 16777250"},
+		"a seat's version": {`UPDATE ledger.seats SET ver = 9 WHERE seat = 16777220`, "seats", "seat 16777220"},
+		"a seat touched from outside": {`UPDATE ledger.seats SET state = 1, ver = 1, hold = gen_random_uuid()
+			WHERE seat = 16777250`, "seats", "seat 16777250"},
 		"a seat removed": {`DELETE FROM ledger.seats WHERE seat = 16777250`, "segments",
 			"segments event 1 segment 1"},
 		"a counter": {`UPDATE ledger.segments SET sold = sold + 1 WHERE segment = 1`, "segments",
@@ -151,14 +152,26 @@ func TestReconcileFindsTampering(t *testing.T) {
 			"segment 1"},
 		"a movement removed": {`DELETE FROM ledger.seat_movements WHERE part = 7 AND seq = 1 AND row_no = 1`,
 			"movements", "seat_movements part 7 seq 3 row 1"},
-		"a movement's time":            {`UPDATE ledger.seat_movements SET occurred_at = occurred_at - interval '1 day' WHERE part = 7 AND seq = 1 AND row_no = 2`, "chain", "seat_movements part 7 seq 1 row 1"},
-		"a movement's hold everywhere": {`UPDATE ledger.seat_movements SET hold = '00000000-0000-0000-0000-0000000000aa' WHERE seat = 16777224; UPDATE ledger.holds SET id = '00000000-0000-0000-0000-0000000000aa' WHERE id NOT IN (SELECT hold FROM ledger.seat_movements)`, "chain", "seat_movements part 7 seq"},
-		"a movement's epoch":           {`UPDATE ledger.seat_movements SET epoch = 5 WHERE part = 7 AND seq = 1 AND row_no = 1`, "epochs", "seat_movements part 7 seq 1 row 1"},
+		"a movement's time": {`UPDATE ledger.seat_movements SET occurred_at = occurred_at - interval '1 day'
+			WHERE part = 7 AND seq = 1 AND row_no = 2`, "chain", "seat_movements part 7 seq 1 row 1"},
+		"a movement's hold everywhere": {`UPDATE ledger.seat_movements SET hold = '00000000-0000-0000-0000-0000000000aa'
+			WHERE seat = 16777224; UPDATE ledger.holds SET id = '00000000-0000-0000-0000-0000000000aa'
+			WHERE id NOT IN (SELECT hold FROM ledger.seat_movements)`, "chain", "seat_movements part 7 seq"},
+		"a movement's epoch": {`UPDATE ledger.seat_movements SET epoch = 5 WHERE part = 7 AND seq = 1
+			AND row_no = 1`, "epochs", "seat_movements part 7 seq 1 row 1"},
 		"a movement's price": {`UPDATE ledger.seat_movements SET price = 1 WHERE kind = 7 AND seat = 16777216`,
 			"sales", "sales event 1 seat 16777216 version 3"},
-		"a movement added":           {`INSERT INTO ledger.seat_movements(part, seq, row_no, epoch, event, seat, seat_ver, kind, from_state, to_state, hold, price, occurred_at) VALUES (7, 1, 99, 1, 1, 16777251, 1, 1, 0, 1, gen_random_uuid(), 0, now())`, "chain", "seat_movements part 7 seq 1 row 99"},
-		"a movement of no partition": {`INSERT INTO ledger.seat_movements(part, seq, row_no, epoch, event, seat, seat_ver, kind, from_state, to_state, hold, price, occurred_at) VALUES (5000, 1, 1, 1, 1, 16777251, 1, 1, 0, 1, gen_random_uuid(), 0, now())`, "movements", "seat_movements"},
-		"a movement of no batch":     {`INSERT INTO ledger.seat_movements(part, seq, row_no, epoch, event, seat, seat_ver, kind, from_state, to_state, hold, price, occurred_at) VALUES (11, 1, 1, 1, 1, 16777251, 1, 1, 0, 1, gen_random_uuid(), 0, now())`, "epochs", "seat_movements part 11 seq 1 row 1"},
+		"a movement added": {`INSERT INTO ledger.seat_movements(part, seq, row_no, epoch, event, seat,
+			seat_ver, kind, from_state, to_state, hold, price, occurred_at)
+			VALUES (7, 1, 99, 1, 1, 16777251, 1, 1, 0, 1, gen_random_uuid(), 0, now())`, "chain",
+			"seat_movements part 7 seq 1 row 99"},
+		"a movement of no partition": {`INSERT INTO ledger.seat_movements(part, seq, row_no, epoch, event, seat,
+			seat_ver, kind, from_state, to_state, hold, price, occurred_at)
+			VALUES (5000, 1, 1, 1, 1, 16777251, 1, 1, 0, 1, gen_random_uuid(), 0, now())`, "movements", "seat_movements"},
+		"a movement of no batch": {`INSERT INTO ledger.seat_movements(part, seq, row_no, epoch, event, seat,
+			seat_ver, kind, from_state, to_state, hold, price, occurred_at)
+			VALUES (11, 1, 1, 1, 1, 16777251, 1, 1, 0, 1, gen_random_uuid(), 0, now())`, "epochs",
+			"seat_movements part 11 seq 1 row 1"},
 		"a movement elsewhere": {`UPDATE ledger.seat_movements SET part = 9 WHERE part = 7 AND seq = 1 AND row_no = 1`,
 			"seats", "seat 1677721"},
 		"a batch of no partition": {`UPDATE ledger.flush_batches SET part = 5000 WHERE part = 9`, "chain",
@@ -167,8 +180,11 @@ func TestReconcileFindsTampering(t *testing.T) {
 		"a segment of no partition": {`UPDATE ledger.segments SET part = 5000 WHERE segment = 1`, "seats", "seats"},
 		"a seat of no segment": {`INSERT INTO ledger.seats(event, seat, segment, label, category, state, ver, hold)
 			VALUES (1, 99::bigint << 24, 99, 'x', 0, 1, 1, gen_random_uuid())`, "seats", "seats"},
-		"a sale of no segment":  {`INSERT INTO ledger.sales(event, seat, sold_ver, order_id, hold, price, part, sold_seq) VALUES (1, 99::bigint << 24, 1, gen_random_uuid(), gen_random_uuid(), 1, 7, 1)`, "sales", "sales"},
-		"a sale of a free seat": {`INSERT INTO ledger.sales(event, seat, sold_ver, order_id, hold, price, part, sold_seq) VALUES (1, 16777250, 1, gen_random_uuid(), gen_random_uuid(), 1, 7, 1)`, "sales", "sales event 1 seat 16777250 version 1"},
+		"a sale of no segment": {`INSERT INTO ledger.sales(event, seat, sold_ver, order_id, hold, price, part,
+			sold_seq) VALUES (1, 99::bigint << 24, 1, gen_random_uuid(), gen_random_uuid(), 1, 7, 1)`, "sales", "sales"},
+		"a sale of a free seat": {`INSERT INTO ledger.sales(event, seat, sold_ver, order_id, hold, price, part,
+			sold_seq) VALUES (1, 16777250, 1, gen_random_uuid(), gen_random_uuid(), 1, 7, 1)`, "sales",
+			"sales event 1 seat 16777250 version 1"},
 		"a sale removed": {`DELETE FROM ledger.sales WHERE seat = 16777216`, "sales",
 			"seats event 1 seat 16777216"},
 		"a sale ended": {`UPDATE ledger.sales SET ended_seq = 99 WHERE seat = 16777216`, "sales",
@@ -183,7 +199,9 @@ func TestReconcileFindsTampering(t *testing.T) {
 			"chain", "flush_batches part 7 seq 1"},
 		"a batch's epoch": {`UPDATE ledger.flush_batches SET epoch = 2 WHERE part = 7 AND seq = 1`, "epochs",
 			"flush_batches part 7 seq 1"},
-		"a batch and its hash":    {`UPDATE ledger.flush_batches SET digest = sha256('x') || substr(digest, 33), hash = sha256('y') WHERE part = 7 AND seq = 1`, "chain", "flush_batches part 7 seq 2"},
+		"a batch and its hash": {`UPDATE ledger.flush_batches
+			SET digest = sha256('x') || substr(digest, 33), hash = sha256('y') WHERE part = 7 AND seq = 1`, "chain",
+			"flush_batches part 7 seq 2"},
 		"a partition's head":      {`UPDATE ledger.part SET head_hash = sha256('x') WHERE part = 7`, "chain", "part 7"},
 		"a partition set back":    {`UPDATE ledger.part SET applied_seq = 1 WHERE part = 7`, "sequences", "part 7"},
 		"an epoch nobody claimed": {`UPDATE ledger.part SET epoch = 7 WHERE part = 7`, "sequences", "part 7"},
@@ -277,7 +295,8 @@ func TestReconcileOnOneConnection(t *testing.T) {
 	all := *b
 	all.db = one
 	all.wantClean()
-	b.exec(`SET session_replication_role = replica; UPDATE ledger.seat_movements SET occurred_at = occurred_at - interval '1 day'; SET session_replication_role = origin`)
+	b.exec(`SET session_replication_role = replica; UPDATE ledger.seat_movements
+		SET occurred_at = occurred_at - interval '1 day'; SET session_replication_role = origin`)
 	r, want := all.reconcile(reconcile.Options{}), b.reconcile(reconcile.Options{})
 	if broken := brokenStock(r); len(broken["chain"]) == 0 || fmt.Sprint(broken) != fmt.Sprint(brokenStock(want)) {
 		t.Errorf("with one connection %+v, with several %+v", broken, brokenStock(want))

@@ -61,7 +61,8 @@ func TestReleasesAreHeardAtOnce(t *testing.T) {
 	}
 	run(`NOTIFY ledger_part_released, 'x,-1,99999999999,7,'`)
 	hear(7)
-	run(`SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = current_database() AND query LIKE 'LISTEN%'`)
+	run(`SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = current_database()
+		AND query LIKE 'LISTEN%'`)
 	hear() // a new connection: something may have been missed
 	release(32)
 	hear(32)

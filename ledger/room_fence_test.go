@@ -105,13 +105,15 @@ func TestRoomAppendKeepsAClaimOut(t *testing.T) {
 		t.Fatal(err)
 	}
 	other := b.session1("n2", time.Minute)
-	if claimed, err := b.db.Claim(t.Context(), other, "n2", []stock.PartitionID{testPart}); err != nil || len(claimed) != 0 {
+	if claimed, err := b.db.Claim(t.Context(), other, "n2", []stock.PartitionID{testPart}); err != nil ||
+		len(claimed) != 0 {
 		t.Errorf("a partition is claimed from under an append: %+v, %v", claimed, err)
 	}
 	if err := tx.Rollback(); err != nil {
 		t.Fatal(err)
 	}
-	if claimed, err := b.db.Claim(t.Context(), other, "n2", []stock.PartitionID{testPart}); err != nil || len(claimed) != 1 {
+	if claimed, err := b.db.Claim(t.Context(), other, "n2", []stock.PartitionID{testPart}); err != nil ||
+		len(claimed) != 1 {
 		t.Errorf("after the append it cannot be claimed: %+v, %v", claimed, err)
 	}
 }

@@ -210,13 +210,15 @@ func TestRoomLobbyAndLogAreAppended(t *testing.T) {
 func TestRoomLobbyOfManyRows(t *testing.T) {
 	t.Parallel()
 	b := newRoomBench(t, database(t).DSN)
-	b.exec(`INSERT INTO ledger.room_lobby(room, edition, first, tids) SELECT 'spring', 1, 2*i, decode(lpad(to_hex(i), 64, '0'), 'hex') FROM generate_series(0, 199) i`)
+	b.exec(`INSERT INTO ledger.room_lobby(room, edition, first, tids)
+		SELECT 'spring', 1, 2*i, decode(lpad(to_hex(i), 64, '0'), 'hex') FROM generate_series(0, 199) i`)
 	count := 0
 	read := func(tids []byte) error { count += len(tids) / 16; return nil }
 	if err := b.db.RoomLobby(t.Context(), "spring", 1, read); err != nil || count != 400 {
 		t.Errorf("%d tids, %v", count, err)
 	}
-	b.exec(`INSERT INTO ledger.room_lobby(room, edition, first, tids) VALUES ('spring', 1, 402, decode(repeat('00', 16), 'hex'))`)
+	b.exec(`INSERT INTO ledger.room_lobby(room, edition, first, tids)
+		VALUES ('spring', 1, 402, decode(repeat('00', 16), 'hex'))`)
 	if err := b.db.RoomLobby(t.Context(), "spring", 1, read); err == nil || !strings.Contains(err.Error(), "gap") {
 		t.Errorf("a lobby with a gap: %v", err)
 	}

@@ -355,7 +355,8 @@ func TestReconcileOneEvent(t *testing.T) {
 		t.Fatalf("the event itself: %+v", r)
 	}
 	text := brokenBy(r, "settlement")[0].Text
-	if want := "(captured 53.00 EUR, settled 63.00 EUR; order " + order.String() + "; june.csv line 2)"; !strings.HasSuffix(text, want) {
+	if want := "(captured 53.00 EUR, settled 63.00 EUR; order " + order.String() +
+		"; june.csv line 2)"; !strings.HasSuffix(text, want) {
 		t.Errorf("%s\nhas no %s", text, want)
 	}
 }

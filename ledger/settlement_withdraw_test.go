@@ -258,7 +258,8 @@ func TestFileThatContradictsItself(t *testing.T) {
 	twice := []finance.SettlementLine{other, other}
 	twice[1].Gross, twice[1].Net = 1, 1-other.Fee
 	_, err := finance.New(x.db).ImportSettlement(t.Context(), fileOf("july.csv", plain.file(twice)))
-	if err == nil || !strings.Contains(err.Error(), `the same id "txn_9" as line 2`) || strings.Contains(err.Error(), "withdraw") {
+	if err == nil || !strings.Contains(err.Error(), `the same id "txn_9" as line 2`) || strings.Contains(err.Error(),
+		"withdraw") {
 		t.Errorf("%v", err)
 	}
 }
@@ -270,7 +271,8 @@ func TestSoldInAnotherCurrency(t *testing.T) {
 	x := newTrade(t, database(t).DSN, 20*24*time.Hour)
 	_, ref := x.sale(1, 0)
 	back := x.late(1, 0)
-	file := "balance_transaction_id,created_utc,currency,gross,fee,net,reporting_category,payment_intent_id,customer_facing_amount,customer_facing_currency\n" +
+	file := "balance_transaction_id,created_utc,currency,gross,fee,net,reporting_category,payment_intent_id," +
+		"customer_facing_amount,customer_facing_currency\n" +
 		"t1,2026-06-01 10:00:00,chf,49.50,1.00,48.50,charge," + ref + ",53.00,eur\n" +
 		"t2,2026-06-01 10:00:00,chf,49.50,1.00,48.50,charge," + back + ",53.00,eur\n" +
 		"t3,2026-06-02 10:00:00,chf,-49.90,0.00,-49.90,refund," + back + ",53.00,eur\n"
@@ -281,7 +283,8 @@ func TestSoldInAnotherCurrency(t *testing.T) {
 	if got, want := x.accounts("1100:sandbox", "1300"), "1100:sandbox 0, 1300 5300, "; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
-	if n := x.number("SELECT balance FROM ledger.v_trial_balance WHERE account = '1100:sandbox' AND currency = 'CHF'"); n != 4710 {
+	if n := x.number("SELECT balance FROM ledger.v_trial_balance WHERE account = '1100:sandbox' AND currency = " +
+		"'CHF'"); n != 4710 {
 		t.Errorf("%d are at the bank, want 47.10 CHF", n)
 	}
 	x.withdraw("june.csv")
@@ -303,7 +306,9 @@ func takenByEarlier(t *testing.T, db *sql.DB, name string) {
 		t.Fatal(err)
 	}
 	var conflicts int
-	if err := tx.QueryRowContext(t.Context(), `SELECT count(*) FROM ledger.settlement_take($1, '{2,3}', ARRAY[$2::text || '1', $2::text || '2'], '{fee,payout}', '{"",po_1}', '{"",""}', '{-100,-200}', '{0,0}', '{EUR,EUR}',
+	if err := tx.QueryRowContext(t.Context(), `SELECT count(*)
+		FROM ledger.settlement_take($1, '{2,3}', ARRAY[$2::text || '1', $2::text || '2'], '{fee,payout}', '{"",po_1}',
+		'{"",""}', '{-100,-200}', '{0,0}', '{EUR,EUR}',
 		ARRAY[now(), now()])`, file, name).Scan(&conflicts); err != nil || conflicts != 0 {
 		t.Fatalf("%d conflicts, %v", conflicts, err)
 	}
@@ -352,7 +357,8 @@ func TestOtherSystemsInTheAccount(t *testing.T) {
 	t.Parallel()
 	x := newTrade(t, database(t).DSN, 20*24*time.Hour)
 	_, ref := x.sale(2, 50)
-	report := "balance_transaction_id,created_utc,currency,gross,fee,net,reporting_category,automatic_payout_id,payment_intent_id,payment_metadata[ticketrush_cluster]\n" +
+	report := "balance_transaction_id,created_utc,currency,gross,fee,net,reporting_category,automatic_payout_id," +
+		"payment_intent_id,payment_metadata[ticketrush_cluster]\n" +
 		// ours, though its metadata is missing
 		"txn_1,2026-06-03 10:00:00,eur,106.00,0.50,105.50,charge,po_1," + ref + ",\n" +
 		"txn_2,2026-06-03 11:00:00,eur,20.00,0.40,19.60,charge,po_1,pi_shirt,\n" +

@@ -112,7 +112,8 @@ func TestJournalBecomesVolumesDuringASale(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	b.exec(`ALTER TABLE ledger.seat_movements ADD CONSTRAINT seat_movements_volume CHECK (event < 1000000) NOT VALID`) // one that was interrupted
+	// one that was interrupted
+	b.exec(`ALTER TABLE ledger.seat_movements ADD CONSTRAINT seat_movements_volume CHECK (event < 1000000) NOT VALID`)
 	done := make(chan error, 1)
 	go func() {
 		_, err := ledger.Migrate(t.Context(), d.DSN)
@@ -176,7 +177,8 @@ func TestReleasedJournalsBecomeVolumes(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			restore := exec.CommandContext(t.Context(), psql, "--quiet", "--no-psqlrc", "--set=ON_ERROR_STOP=1", "--dbname="+d.DSN)
+			restore := exec.CommandContext(t.Context(), psql, "--quiet", "--no-psqlrc", "--set=ON_ERROR_STOP=1",
+				"--dbname="+d.DSN)
 			restore.Stdin, restore.Stdout = dump, io.Discard
 			if err := restore.Run(); err != nil {
 				t.Fatal(err)
@@ -215,7 +217,8 @@ func TestEachVolumeIsGuarded(t *testing.T) {
 	t.Parallel()
 	b := reopened(t, database(t).DSN)
 	write := func(event, seq, seat, to int) error {
-		_, err := b.db.SQL().ExecContext(t.Context(), `INSERT INTO ledger.seat_movements(part, seq, row_no, epoch, event, seat,
+		_, err := b.db.SQL().ExecContext(t.Context(),
+			`INSERT INTO ledger.seat_movements(part, seq, row_no, epoch, event, seat,
 			seat_ver, kind, from_state, to_state, hold, price, occurred_at)
 			VALUES (0, $2, 1, 1, $1, $3, 1, 1, 0, $4, gen_random_uuid(), 0, now())`, event, seq, seat, to)
 		return err
@@ -237,7 +240,8 @@ func TestEachVolumeIsGuarded(t *testing.T) {
 		if n := b.number("SELECT count(*) FROM " + table); n != 1 {
 			t.Errorf("%s has %d movements, want 1", table, n)
 		}
-		for _, statement := range []string{"UPDATE " + table + " SET price = 1", "DELETE FROM " + table, "TRUNCATE " + table} {
+		for _, statement := range []string{"UPDATE " + table + " SET price = 1", "DELETE FROM " + table, "TRUNCATE " +
+			table} {
 			if _, err := b.db.SQL().Exec(statement); err == nil || !strings.Contains(err.Error(), "append-only") {
 				t.Errorf("%s: %v", statement, err)
 			}

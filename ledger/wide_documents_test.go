@@ -141,7 +141,8 @@ func TestWideLimitIsToldAgain(t *testing.T) {
 	tid, ada, ben := uuid.New(), uuid.New(), uuid.New()
 	for range 10 {
 		ada, ben = ben, ada
-		b.exec(`INSERT INTO ledger.quota(event, dimension, key, n) VALUES ($1, 3, $2, 1), ($1, 3, $3, 2) ON CONFLICT (event, dimension, key) DO UPDATE SET n = excluded.n`, b.event, ada, ben)
+		b.exec(`INSERT INTO ledger.quota(event, dimension, key, n) VALUES ($1, 3, $2, 1), ($1, 3, $3, 2)
+			ON CONFLICT (event, dimension, key) DO UPDATE SET n = excluded.n`, b.event, ada, ben)
 		w := &stock.WideHold{
 			ID: uuid.New(), Event: b.event, Segments: []stock.SegmentNo{testSegment, areaSegment}, Quantity: 3,
 			Quotas: byName(tid, ada, ben, ada), Request: b.request(),

@@ -27,17 +27,24 @@ type reported struct {
 // keeps its number, and another owner goes on with the same.
 func FuzzReports(f *testing.F) {
 	for _, lines := range []string{
-		`{"edge":"a","incarnation":1,"fence":1,"edition":1,"lines":[{},{},{"before":4611686018427387904,"buckets":[{"r":4611686018427387905,"n":1}]},{}]}`,
-		`{"edge":"a","incarnation":1,"fence":1,"edition":1,"lines":[{},{},{"before":4611686018427387904,"buckets":[{"r":4611686018427387905,"n":2}]},{}],"pressure":1,"p99_ms":3}` + "\n" +
-			`{"edge":"a","incarnation":1,"fence":1,"edition":1,"lines":[{},{},{"from":2,"before":4611686018427387905,"buckets":[{"r":4611686018427388905,"n":5}]},{}],"voids":7}`,
-		`{"edge":"a","incarnation":1,"edition":1,"lines":[{"buckets":[{"r":5,"n":5}]},{},{},{"before":6917529027641081856,"buckets":[{"r":6917529027641081857,"n":1}]}]}` + "\n" +
+		`{"edge":"a","incarnation":1,"fence":1,"edition":1,"lines":[{},{},{"before":4611686018427387904,` +
+			`"buckets":[{"r":4611686018427387905,"n":1}]},{}]}`,
+		`{"edge":"a","incarnation":1,"fence":1,"edition":1,"lines":[{},{},{"before":4611686018427387904,` +
+			`"buckets":[{"r":4611686018427387905,"n":2}]},{}],"pressure":1,"p99_ms":3}` + "\n" +
+			`{"edge":"a","incarnation":1,"fence":1,"edition":1,"lines":[{},{},{"from":2,"before":4611686018427387905,` +
+			`"buckets":[{"r":4611686018427388905,"n":5}]},{}],"voids":7}`,
+		`{"edge":"a","incarnation":1,"edition":1,"lines":[{"buckets":[{"r":5,"n":5}]},{},{},` +
+			`{"before":6917529027641081856,"buckets":[{"r":6917529027641081857,"n":1}]}]}` + "\n" +
 			`{"edge":"a","incarnation":2,"edition":1}` + "\n" +
 			`{"edge":"b","incarnation":1,"edition":1,"lobby":{"tids":"AAAAAAAAAAAAAAAAAAAAAA==","closed":true}}`,
 		`{"edge":"b","incarnation":1,"fence":1,"edition":1,"lobby":{"from":0,"tids":"AAAAAAAAAAAAAAAAAAAAAA=="}}` + "\n" +
 			`{"edge":"b","incarnation":1,"lobby":{"from":18446744073709551615}}`,
-		`{"edge":"a","incarnation":1,"fence":1,"edition":1,"lines":[{},{},{"before":4611686018427388904,"buckets":[{"r":4611686018427388905,"n":1}]},{}]}` + "\n" +
-			`{"edge":"a","incarnation":1,"fence":1,"edition":1,"lines":[{},{},{"from":1,"before":4611686018427387904,"buckets":[{"r":4611686018427387905,"n":2}]},{}]}`,
-		`{"edge":"a","incarnation":1,"fence":1,"edition":1,"lines":[{"buckets":[{"r":5,"n":5}]},{},{"buckets":[{"r":4611686018427388905,"n":9}]},{}]}`,
+		`{"edge":"a","incarnation":1,"fence":1,"edition":1,"lines":[{},{},{"before":4611686018427388904,` +
+			`"buckets":[{"r":4611686018427388905,"n":1}]},{}]}` + "\n" +
+			`{"edge":"a","incarnation":1,"fence":1,"edition":1,"lines":[{},{},{"from":1,"before":4611686018427387904,` +
+			`"buckets":[{"r":4611686018427387905,"n":2}]},{}]}`,
+		`{"edge":"a","incarnation":1,"fence":1,"edition":1,"lines":[{"buckets":[{"r":5,"n":5}]},{},` +
+			`{"buckets":[{"r":4611686018427388905,"n":9}]},{}]}`,
 		`{"edge":"","pressure":-1}`, `{"edge":"a","lines":[{},{},{"from":9,"width":18446744073709551615}]}`,
 	} {
 		for _, wait := range []uint16{0, 250, 2500} {
@@ -177,14 +184,19 @@ func (r *reported) another(t *testing.T, set Settings) {
 // place has a bound.
 func FuzzTook(f *testing.F) {
 	for _, lines := range []string{
-		`{"fence":1,"now":1796115600000,"id":1,"edition":1,"base":1796115600000,"phase":"open","frontier":[0,6917529027641081855]}`,
-		`{"fence":1,"now":1796115600000,"id":7,"edition":1,"base":1796115600000,"phase":"open","frontier":[4611686020000000000,6917529027641081855],"whole":true}` + "\n" +
-			`{"fence":2,"now":1796115600300,"id":7,"edition":1,"base":1796115600000,"phase":"paused","frontier":[4611686020000000000,6917529027641081855]}`,
-		`{"fence":1,"now":1796115600000,"id":1,"edition":1,"base":1796115600000,"phase":"open","voids":[{"n":5,"tid":"01000000000000000000000000000000","hard":9,"until":1}],"more":true}` + "\n" +
+		`{"fence":1,"now":1796115600000,"id":1,"edition":1,"base":1796115600000,"phase":"open","frontier":[0,` +
+			`6917529027641081855]}`,
+		`{"fence":1,"now":1796115600000,"id":7,"edition":1,"base":1796115600000,"phase":"open",` +
+			`"frontier":[4611686020000000000,6917529027641081855],"whole":true}` + "\n" +
+			`{"fence":2,"now":1796115600300,"id":7,"edition":1,"base":1796115600000,"phase":"paused",` +
+			`"frontier":[4611686020000000000,6917529027641081855]}`,
+		`{"fence":1,"now":1796115600000,"id":1,"edition":1,"base":1796115600000,"phase":"open","voids":[{"n":5,` +
+			`"tid":"01000000000000000000000000000000","hard":9,"until":1}],"more":true}` + "\n" +
 			`{"fence":1,"now":1,"id":2,"edition":2,"base":253402300799999,"phase":"open","passthrough":true}`,
 		`{"fence":3,"now":1796115600000,"id":1,"edition":1,"phase":"lobby","lobby":{"opens_at":1796115700000,"taken":3}}` +
 			"\n" +
-			`{"fence":3,"now":1796115600000,"id":1,"edition":1,"phase":"drawing","lobby":{"opens_at":1796115700000,"taken":18446744073709551615,"draw":{"sealed":{}}}}`,
+			`{"fence":3,"now":1796115600000,"id":1,"edition":1,"phase":"drawing","lobby":{"opens_at":1796115700000,` +
+			`"taken":18446744073709551615,"draw":{"sealed":{}}}}`,
 		`{"fence":1,"now":-1,"id":1,"phase":"open"}`, `{"fence":1,"now":1,"id":1,"phase":"dancing"}`,
 		`{"fence":1,"now":1,"id":1,"phase":"lobby","lobby":{"draw":{}}}`,
 	} {

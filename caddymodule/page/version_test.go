@@ -53,7 +53,8 @@ func TestFilesOfAPageAreOfOneVersion(t *testing.T) {
 // TestOldBrowsers looks for what Safari 15.0, Chrome 96 and Firefox 95 do not have.
 func TestOldBrowsers(t *testing.T) {
 	t.Parallel()
-	newer := regexp.MustCompile(`\.at\(|\.findLast|\.toSorted|\.toReversed|\.with\(|hasOwn\(|structuredClone|groupBy|withResolvers|` +
+	newer := regexp.MustCompile(`\.at\(|\.findLast|\.toSorted|\.toReversed|\.with\(|hasOwn\(|structuredClone|groupBy|w` +
+		`ithResolvers|` +
 		`\(\?<[=!]|\bstatic \{|:has\(|@layer|@container|color-mix|\brotate: |\bscale: |\btranslate: |^\s*&`)
 	older := regexp.MustCompile("=>|`|\\b(?:const|let|class|async|import)\\b|\\?\\.|\\?\\?")
 	p := newPage(t)

@@ -117,7 +117,8 @@ func putOnSale(ctx context.Context, place demo.Place) error {
 		return err
 	}
 	_, err = ops.CreateEvent(ctx, map[string]any{
-		"slug": place.Event, "name": "A concert", "chart": chart.ID, "room": strings.TrimPrefix(place.Room, "-"), "currency": "EUR", "open": true,
+		"slug": place.Event, "name": "A concert", "chart": chart.ID, "room": strings.TrimPrefix(place.Room, "-"),
+		"currency": "EUR", "open": true,
 		"starts_at": time.Now().AddDate(0, 1, 0), "prices": []shop.Price{{Category: "A", Type: "adult", Face: 5000}},
 	})
 	return err

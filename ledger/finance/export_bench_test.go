@@ -30,8 +30,10 @@ func filled(b *testing.B) *ledger.DB {
 		}
 		defer db.Close()
 		for _, statement := range []string{
-			`INSERT INTO ledger.accounts(account, currency, name) VALUES ('1200', 'EUR', 'receivable'), ('2400:1', 'EUR', 'deferred revenue')`,
-			`SET session_replication_role = replica; INSERT INTO ledger.transfers(source, leg, debit, credit, currency, amount, order_id, day, effective_at)
+			`INSERT INTO ledger.accounts(account, currency, name)
+				VALUES ('1200', 'EUR', 'receivable'), ('2400:1', 'EUR', 'deferred revenue')`,
+			`SET session_replication_role = replica; INSERT INTO ledger.transfers(source, leg, debit, credit, currency,
+				amount, order_id, day, effective_at)
 				SELECT 'order:' || gen_random_uuid() || ':1', 1, '1200', '2400:1', 'EUR', 5000 + i % 999, gen_random_uuid(),
 					(SELECT day FROM ledger.business_days), clock_timestamp()
 				  FROM generate_series(1, ` + strconv.Itoa(exportRows) + `) i; SET session_replication_role = origin`,

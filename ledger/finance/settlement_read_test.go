@@ -13,9 +13,11 @@ import (
 const ownHeader = "txn,category,ref,payout,gross,fee,net,currency,at\n"
 
 // An itemised report as in https://docs.stripe.com/reports/balance, with other columns between ours.
-const stripeReport = "\ufeffbalance_transaction_id,created_utc,created,available_on_utc,currency,gross,fee,net,reporting_category,source_id,description," +
+const stripeReport = "\ufeffbalance_transaction_id,created_utc,created,available_on_utc,currency,gross,fee,net," +
+	"reporting_category,source_id,description," +
 	"automatic_payout_id,payment_intent_id,charge_id\r\n" +
-	`txn_1,2026-06-01 10:00:00,2026-06-01 12:00:00,2026-06-03 00:00:00,eur,"106.00",1.79,104.21,charge,ch_1,"Two seats, row ""N""",po_1,pi_1,ch_1` + "\r\n" +
+	`txn_1,2026-06-01 10:00:00,2026-06-01 12:00:00,2026-06-03 00:00:00,eur,"106.00",1.79,104.21,charge,ch_1,"Two ` +
+	`seats, row ""N""",po_1,pi_1,ch_1` + "\r\n" +
 	"txn_2,2026-06-01 11:00:00,,,eur,-106.00,0.00,-106.00,refund,re_1,,po_1,pi_1,ch_1\r\n" +
 	"txn_3,2026-06-02 11:00:00,,,jpy,4000.00,144.00,3856.00,charge,ch_3,,,pi_3,ch_3\r\n" +
 	"txn_4,2026-06-03 00:00:00,,,eur,1.79,0.00,1.79,payout_reversal,po_0,,,,\r\n" +
@@ -148,8 +150,11 @@ func TestRefusesTheWholeFile(t *testing.T) {
 			"Balance change from activity"},
 		"summary": {"reporting_category,currency,count,gross,fee,net\ncharge,eur,2,10.00,1.00,9.00\n",
 			"this report has sums"},
-		"no payment intent": {"balance_transaction_id,created_utc,currency,gross,fee,net,reporting_category,source_id\ntxn_1,2026-03-02 10:00:00,eur,53.20,1.05,52.15,charge,ch_1\n", "line 2: is a charge, and the file does not say of which payment: fetch the report again with the column payment_intent_id ticked"},
-		"no time":           {"balance_transaction_id,currency,gross,fee,net,reporting_category\ntxn_1,eur,-1.00,0,-1.00,fee\n", "with the column created_utc ticked"},
+		"no payment intent": {"balance_transaction_id,created_utc,currency,gross,fee,net,reporting_category,source_id\n" +
+			"txn_1,2026-03-02 10:00:00,eur,53.20,1.05,52.15,charge,ch_1\n", "line 2: is a charge, and the file does not say " +
+			"of which payment: fetch the report again with the column payment_intent_id ticked"},
+		"no time": {"balance_transaction_id,currency,gross,fee,net,reporting_category\ntxn_1,eur,-1.00,0,-1.00," +
+			"fee\n", "with the column created_utc ticked"},
 	} {
 		lines, _, err := read(c.text)
 		if err == nil || !strings.Contains(err.Error(), c.says) {
@@ -164,14 +169,16 @@ func TestRefusesTheWholeFile(t *testing.T) {
 // All reports of Stripe whose columns differ from the full balance report: the result of their only line.
 func TestReadsEachReportOfStripe(t *testing.T) {
 	t.Parallel()
-	const payouts = "payout_id,effective_at_utc,effective_at,currency,gross,fee,net,reporting_category,balance_transaction_id,payout_status\npo_1,2026-06-09 22:00:00,2026-06-10 00:00:00,eur,"
+	const payouts = "payout_id,effective_at_utc,effective_at,currency,gross,fee,net,reporting_category," +
+		"balance_transaction_id,payout_status\npo_1,2026-06-09 22:00:00,2026-06-10 00:00:00,eur,"
 	for name, c := range map[string]struct {
 		text, zone string
 		want       finance.SettlementLine
 		warns      string
 	}{
 		"default columns, a fee": {
-			"balance_transaction_id,created,available_on,currency,gross,fee,net,reporting_category,description\ntxn_1,2026-06-02 00:30:00,,eur,-0.50,0.00,-0.50,fee,Radar\n", "Europe/Berlin",
+			"balance_transaction_id,created,available_on,currency,gross,fee,net,reporting_category,description\ntxn_1," +
+				"2026-06-02 00:30:00,,eur,-0.50,0.00,-0.50,fee,Radar\n", "Europe/Berlin",
 			finance.SettlementLine{Category: "fee", Gross: -50, Net: -50, At: time.Date(2026, 6, 1, 22, 30, 0, 0, time.UTC)}, "",
 		},
 		"times of an unknown zone": {
@@ -187,12 +194,14 @@ func TestReadsEachReportOfStripe(t *testing.T) {
 				At: time.Date(2026, 6, 1, 0, 0, 0, 0, time.UTC)}, `the category "moon_tax" is new`,
 		},
 		"a loan": {
-			"balance_transaction_id,created_utc,currency,gross,fee,net,reporting_category,source_id,payment_intent_id\ntxn_1,2026-06-01 00:00:00,eur,-5.32,0.00,-5.32,advance,,\n", "",
+			"balance_transaction_id,created_utc,currency,gross,fee,net,reporting_category,source_id,payment_intent_id\n" +
+				"txn_1,2026-06-01 00:00:00,eur,-5.32,0.00,-5.32,advance,,\n", "",
 			finance.SettlementLine{Category: "adjustment", Gross: -532, Net: -532,
 				At: time.Date(2026, 6, 1, 0, 0, 0, 0, time.UTC)}, "",
 		},
 		"sold in another currency, a refund": {
-			"balance_transaction_id,created_utc,currency,gross,fee,net,reporting_category,payment_intent_id,customer_facing_amount,customer_facing_currency\n" +
+			"balance_transaction_id,created_utc,currency,gross,fee,net,reporting_category,payment_intent_id," +
+				"customer_facing_amount,customer_facing_currency\n" +
 				"txn_1,2026-06-01 00:00:00,eur,-10.40,0.00,-10.40,refund,pi_1,10.00,chf\n", "",
 			finance.SettlementLine{Category: "refund", Ref: "pi_1", Gross: -1040, Net: -1040, Sold: -1000, SoldCurrency: "CHF",
 				At: time.Date(2026, 6, 1, 0, 0, 0, 0, time.UTC)}, "",
@@ -232,7 +241,8 @@ func TestReadsEachReportOfStripe(t *testing.T) {
 // Files of Stripe after a spreadsheet has saved them, and an own one with an empty net.
 func TestReadsWhatSpreadsheetsSave(t *testing.T) {
 	t.Parallel()
-	const columns = "balance_transaction_id,created_utc,currency,gross,fee,net,reporting_category,source_id,payment_intent_id\r\n"
+	const columns = "balance_transaction_id,created_utc,currency,gross,fee,net,reporting_category,source_id," +
+		"payment_intent_id\r\n"
 	for name, text := range map[string]string{
 		"German": strings.ReplaceAll(columns, ",", ";") +
 			"txn_x1;03.06.2026 10:00;eur;53,2;1,07;52,13;charge;ch_1;pi_1\r\n",
@@ -256,9 +266,11 @@ func TestReadsWhatSpreadsheetsSave(t *testing.T) {
 // FuzzReadSettlement: in any accepted file each line adds up and has the fields that its category needs.
 func FuzzReadSettlement(f *testing.F) {
 	f.Add([]byte(stripeReport))
-	f.Add([]byte(ownHeader + "t0,charge,pi_0,,1.00,0.10,0.90,EUR,2026-06-01\n\"t\n1\",refund,pi_0,po_1,-1.00,,-1.00,EUR,2026-06-01 10:00:00\n"))
+	f.Add([]byte(ownHeader +
+		"t0,charge,pi_0,,1.00,0.10,0.90,EUR,2026-06-01\n\"t\n1\",refund,pi_0,po_1,-1.00,,-1.00,EUR,2026-06-01 10:00:00\n"))
 	f.Add([]byte("txn;category;ref;gross;fee;currency;at\nt1;charge;pi_1;12,34;0,56;EUR;2026-06-01\n"))
-	f.Add([]byte("txn\tcategory\tref\tgross\tfee\tcurrency\tat\nt1\tpayout\tpo_1\t-1200.00\t0\tJPY\t2026-06-01T00:00:00.123456789+02:00\n"))
+	f.Add([]byte("txn\tcategory\tref\tgross\tfee\tcurrency\tat\n" +
+		"t1\tpayout\tpo_1\t-1200.00\t0\tJPY\t2026-06-01T00:00:00.123456789+02:00\n"))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		lines, _, err := read(string(text))
 		if err != nil {

@@ -12,7 +12,8 @@ var (
 		Source: QuicknetSource, Round: 1000, Value: "fe290beca10872ef2fb164d2aa4442de4566183ec51c56ff3cd603d930e54fdd",
 		Signature: "b44679b9a59af2ec876b1a6b1ad52ea9b1615fc3982b19576350f93447cb1125e342b73a8dd2bacbe47e4b6b63ed5e39",
 	}
-	answer1000 = `{"round":1000,"randomness":"fe290beca10872ef2fb164d2aa4442de4566183ec51c56ff3cd603d930e54fdd","signature":"b44679b9a59af2ec876b1a6b1ad52ea9b1615fc3982b19576350f93447cb1125e342b73a8dd2bacbe47e4b6b63ed5e39"}`
+	answer1000 = `{"round":1000,"randomness":"fe290beca10872ef2fb164d2aa4442de4566183ec51c56ff3cd603d930e54fdd",` +
+		`"signature":"b44679b9a59af2ec876b1a6b1ad52ea9b1615fc3982b19576350f93447cb1125e342b73a8dd2bacbe47e4b6b63ed5e39"}`
 )
 
 func TestRoundsOfQuicknetVerify(t *testing.T) {
@@ -22,7 +23,9 @@ func TestRoundsOfQuicknetVerify(t *testing.T) {
 		t.Fatalf("%+v %v", b, err)
 	}
 	// A newer round, without the randomness that newer relays leave out.
-	b, err = ParseDrand([]byte(`{"round":32281667,"signature":"b0f5ae301358ff87a9d3dd539ed4a07c0148b1ab4f7b61a8ca43c7e9ca7ca9553e4faae9188deb30b2cd1a7f447e3e5b","previous_signature":""}`), 32281667)
+	b, err = ParseDrand([]byte(`{"round":32281667,`+
+		`"signature":"b0f5ae301358ff87a9d3dd539ed4a07c0148b1ab4f7b61a8ca43c7e9ca7ca9553e4faae9188deb30b2cd1a7f447e3e5b",`+
+		`"previous_signature":""}`), 32281667)
 	if err != nil || b.Value != "4fd2fc55983dbfa3f446d8a0bd56f16cc8c5e76afd1ec154b60d477cbabed13b" {
 		t.Fatalf("%+v %v", b, err)
 	}
@@ -31,16 +34,18 @@ func TestRoundsOfQuicknetVerify(t *testing.T) {
 func TestDrandAnswersThatAreRefused(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct{ answer, says string }{
-		"empty":            {``, "JSON"},
-		"a page":           {`<html>busy</html>`, "JSON"},
-		"endless":          {strings.Repeat(" ", drandMax+1), "bytes"},
-		"another round":    {strings.Replace(answer1000, "1000", "1001", 1), "round 1001, asked was 1000"},
-		"no signature":     {`{"round":1000}`, "signature"},
-		"not hexadecimal":  {strings.Replace(answer1000, "b446", "xyzw", 1), "hexadecimal"},
-		"changed value":    {strings.Replace(answer1000, "fe29", "fe28", 1), "randomness"},
-		"no point":         {`{"round":1000,"signature":"` + strings.Repeat("ab", 48) + `"}`, "not that of drand"},
-		"point at 0":       {`{"round":1000,"signature":"c0` + strings.Repeat("00", 47) + `"}`, "not that of drand"},
-		"of another round": {`{"round":1000,"signature":"b0f5ae301358ff87a9d3dd539ed4a07c0148b1ab4f7b61a8ca43c7e9ca7ca9553e4faae9188deb30b2cd1a7f447e3e5b"}`, "not that of drand"},
+		"empty":           {``, "JSON"},
+		"a page":          {`<html>busy</html>`, "JSON"},
+		"endless":         {strings.Repeat(" ", drandMax+1), "bytes"},
+		"another round":   {strings.Replace(answer1000, "1000", "1001", 1), "round 1001, asked was 1000"},
+		"no signature":    {`{"round":1000}`, "signature"},
+		"not hexadecimal": {strings.Replace(answer1000, "b446", "xyzw", 1), "hexadecimal"},
+		"changed value":   {strings.Replace(answer1000, "fe29", "fe28", 1), "randomness"},
+		"no point":        {`{"round":1000,"signature":"` + strings.Repeat("ab", 48) + `"}`, "not that of drand"},
+		"point at 0":      {`{"round":1000,"signature":"c0` + strings.Repeat("00", 47) + `"}`, "not that of drand"},
+		"of another round": {`{"round":1000,` +
+			`"signature":"b0f5ae301358ff87a9d3dd539ed4a07c0148b1ab4f7b61a8ca43c7e9ca7ca9553e4faae9188deb30b2cd1a7f447e3e5b"` +
+			`}`, "not that of drand"},
 	} {
 		if b, err := ParseDrand([]byte(tc.answer), 1000); err == nil || !strings.Contains(err.Error(), tc.says) {
 			t.Errorf("%s: %+v %v", name, b, err)

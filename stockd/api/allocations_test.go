@@ -175,7 +175,10 @@ func (s stockOf) standing() {
 	s.ask("POST", "/holds", floor(6, "")).want(s, 409, "all-held")
 	s.buy(floor(5, ""))
 	s.shows("", countsDoc{35, 30, 0, 5})
-	s.c.until("sold out", func() bool { return s.ask("POST", "/holds", floor(1, "")).string("type") == "/problems/sold-out" })
+	s.c.until("sold out", func() bool {
+		return s.ask("POST", "/holds", floor(1,
+			"")).string("type") == "/problems/sold-out"
+	})
 	h := s.ask("POST", "/holds", floor(40, "sponsor")).want(s, 201, "")
 	s.ask("POST", "/holds", floor(6, "sponsor")).want(s, 409, "all-held")
 	s.shows("?allocation=sponsor", countsDoc{45, 5, 40, 0})
@@ -222,7 +225,10 @@ func (s stockOf) later() {
 		_, err := db.SQL().ExecContext(s.Context(), `UPDATE ledger.moves SET due_at = due_at - interval '24 hours'`)
 		return err
 	})
-	s.c.until("both are done", func() bool { return strings.Count(string(s.ask("GET", "/moves", "").text), `"done"`) == 2 })
+	s.c.until("both are done", func() bool {
+		return strings.Count(string(s.ask("GET", "/moves", "").text),
+			`"done"`) == 2
+	})
 	s.has("public{50 50 0 0}sponsor{30 30 0 0}")
 	s.says(s.ask("GET", "/moves", ""), "Only 50 of 60")
 	s.ask("DELETE", "/moves/"+second.string("id"), "").want(s, 409, "illegal-transition")

@@ -26,7 +26,8 @@ func TestChartAndEvent(t *testing.T) {
 		""); again.string("id") != c.string("id") {
 		t.Fatalf("%s", again.text)
 	}
-	body := `{"slug":"gala","name":"Gala","chart":"` + c.string("id") + `","starts_at":"2026-12-24T19:00:00Z","currency":"EUR","room":"",
+	body := `{"slug":"gala","name":"Gala","chart":"` + c.string("id") +
+		`","starts_at":"2026-12-24T19:00:00Z","currency":"EUR","room":"",
 		"types":["adult"],"prices":[{"category":"A","type":"adult","face":1000},{"category":"B","type":"adult","face":500,"fee":50}],"open":true}`
 	const k = "0198f7f5-7f3c-7c52-9c1d-1b6d5f0c2b00"
 	ev := w.do("POST", "/v1/events", body, ops, key(k)).want(t, 201, "")
@@ -100,7 +101,8 @@ func TestBadEvents(t *testing.T) {
 	w := newWorld(t)
 	c := w.do("POST", "/v1/charts", string(chartText()), bearerKey(opsKey)).want(t, 201, "")
 	good := `{"slug":"gala","name":"Gala","chart":"` + c.string("id") +
-		`","starts_at":"2026-12-24T19:00:00Z","currency":"EUR","prices":[{"category":"A","type":"adult","face":1000},{"category":"B","type":"adult","face":500}]}`
+		`","starts_at":"2026-12-24T19:00:00Z","currency":"EUR","prices":[{"category":"A","type":"adult","face":1000},` +
+		`{"category":"B","type":"adult","face":500}]}`
 	for _, change := range [][3]string{
 		{`"slug":"gala"`, `"slug":"Gala!"`, "/slug"},
 		{`"name":"Gala"`, `"name":""`, "/name"},
@@ -217,7 +219,8 @@ func TestAvailabilityByCategory(t *testing.T) {
 		}
 		w.hold(1, "N-1-2")
 		for _, path := range []string{"", "?seats=1"} {
-			if r := w.do("GET", "/v1/events/demo/availability"+path, "").want(t, 200, ""); !strings.Contains(string(r.text), is.want) {
+			if r := w.do("GET", "/v1/events/demo/availability"+path, "").want(t, 200,
+				""); !strings.Contains(string(r.text), is.want) {
 				t.Errorf("%s%s: %s, want %s", name, path, r.text, is.want)
 			}
 		}
@@ -232,7 +235,8 @@ func TestStream(t *testing.T) {
 	w := newWorld(t)
 	seg := w.node.events[1].Segments[0]
 	w.node.deltas <- node.Delta{ID: "a.0", Reset: true}
-	w.node.deltas <- node.Delta{ID: "a.1", Counts: map[stock.SegmentNo]stock.Counts{1: {Capacity: 20, Free: 19, Paying: 1}},
+	w.node.deltas <- node.Delta{ID: "a.1", Counts: map[stock.SegmentNo]stock.Counts{1: {Capacity: 20, Free: 19,
+		Paying: 1}},
 		Seats: []node.SeatChange{{Seat: stock.NewSeatID(seg.No, 3), State: stock.Paying}}}
 	w.node.deltas <- node.Delta{ID: "a.2", Counts: map[stock.SegmentNo]stock.Counts{3: {Capacity: 50, Free: 50}}}
 	w.node.deltas <- node.Delta{ID: "a.3", Reset: true}
@@ -247,7 +251,8 @@ func TestStream(t *testing.T) {
 		t.Fatalf("%q", events)
 	}
 	if want := "id: a.1\nevent: seats\ndata: " +
-		`{"segments":[{"segment":1,"section":"N","area":false,"capacity":20,"free":19,"held":1,"sold":0}],"changes":[{"segment":1,"seats":[[3,2]]}]}`; events[1] != want {
+		`{"segments":[{"segment":1,"section":"N","area":false,"capacity":20,"free":19,"held":1,"sold":0}],` +
+		`"changes":[{"segment":1,"seats":[[3,2]]}]}`; events[1] != want {
 		t.Fatalf("%s\nwant\n%s", events[1], want)
 	}
 	if !strings.HasPrefix(events[2], "id: a.2\nevent: counts\n") {

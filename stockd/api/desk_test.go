@@ -114,14 +114,16 @@ func tillAddsUp(t *testing.T, c *counter) {
 	c.until("the seat is back", func() bool { return c.available() == 76 })
 	c.csv(c.path+"/report?by=allocation&locale=de", ops, "public;80;0;0;4;188,50;EUR")
 	ev := c.do(0, "GET", c.path, "")
-	c.do(0, "PATCH", c.path, `{"time_zone":"Asia/Kathmandu"}`, ops, header("If-Match", ev.header.Get("ETag"))).want(t, 200, "")
+	c.do(0, "PATCH", c.path, `{"time_zone":"Asia/Kathmandu"}`, ops, header("If-Match",
+		ev.header.Get("ETag"))).want(t, 200, "")
 	var amount int64
 	for _, row := range decoded[reportDoc](t, c.do(0, "GET", c.path+"/report?by=hour", "", ops)).Rows {
 		if amount += row.Amount; !strings.HasSuffix(row.Key, ":00:00+05:45") {
 			t.Errorf("an hour begins at %s", row.Key)
 		}
 	}
-	book, err := excelize.OpenReader(bytes.NewReader(c.do(0, "GET", c.path+"/report?by=category&format=xlsx", "", ops).text))
+	book, err := excelize.OpenReader(bytes.NewReader(c.do(0, "GET", c.path+"/report?by=category&format=xlsx", "",
+		ops).text))
 	if err != nil {
 		t.Fatal(err)
 	}

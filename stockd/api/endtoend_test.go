@@ -13,7 +13,8 @@ import (
 	"github.com/google/uuid"
 )
 
-const e2ePrices = `{"category":"A","type":"adult","face":8500,"fee":350},{"category":"A","type":"child","face":4500,"fee":350},{"category":"B","type":"adult","face":5000}`
+const e2ePrices = `{"category":"A","type":"adult","face":8500,"fee":350},{"category":"A","type":"child",` +
+	`"face":4500,"fee":350},{"category":"B","type":"adult","face":5000}`
 
 // TestEndToEnd: two nodes of the real program, each request to another one than the last.
 func TestEndToEnd(t *testing.T) {

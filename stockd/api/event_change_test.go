@@ -143,7 +143,8 @@ func refusesChanges(t *testing.T, c *cluster) {
 func tellsConflicts(t *testing.T, c *cluster) {
 	c.gala("both", "")
 	send := func(i int) result {
-		return c.do(i, "PATCH", "/v1/events/both", fmt.Sprintf(`{"prices":[{"category":"B","type":"adult","face":5%d00}]}`, i),
+		return c.do(i, "PATCH", "/v1/events/both",
+			fmt.Sprintf(`{"prices":[{"category":"B","type":"adult","face":5%d00}]}`, i),
 			bearerKey(opsKey), header("If-Match", `"1"`), key(fmt.Sprint("change-", i)))
 	}
 	answers := make([]result, 6)

@@ -67,7 +67,8 @@ func (n *stubNode) alter(id stock.EventID, change func(*event)) {
 func (w *world) gala(t *testing.T) string {
 	t.Helper()
 	c := w.do("POST", "/v1/charts", string(chartText()), bearerKey(opsKey)).want(t, 201, "")
-	return `{"slug":"gala","name":"Gala","chart":"` + c.string("id") + `","starts_at":"2026-12-24T19:00:00Z","currency":"EUR",
+	return `{"slug":"gala","name":"Gala","chart":"` + c.string("id") +
+		`","starts_at":"2026-12-24T19:00:00Z","currency":"EUR",
 		"prices":[{"category":"A","type":"adult","face":5000,"fee":350},{"category":"B","type":"adult","face":0}]}`
 }
 

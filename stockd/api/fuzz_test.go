@@ -21,7 +21,8 @@ func FuzzDecode(f *testing.F) {
 		`{"extend":true}`, `{"state":"paused"}`,
 		`{"buyer":{"name":"x","email":"a@b"}}`, `{"provider":"sandbox","return_url":"/"}`, `{"a":{"a":[[[]]]}}`, `null`,
 		`1e99`, `"\ud800"`, "\xff",
-		`{"slug":"a","name":"b","starts_at":"2026-12-24T19:00:00Z","prices":[{"category":"A","type":"adult","face":1}],"limits":{"tid":1}}`,
+		`{"slug":"a","name":"b","starts_at":"2026-12-24T19:00:00Z","prices":[{"category":"A","type":"adult","face":1}],` +
+			`"limits":{"tid":1}}`,
 	} {
 		f.Add([]byte(seed))
 	}

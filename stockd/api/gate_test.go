@@ -110,9 +110,10 @@ func (c *cluster) eventAt(slug string, starts time.Time) result {
 	c.t.Helper()
 	plan := c.do(0, "POST", "/v1/charts?name="+slug, string(chartText()), bearerKey(opsKey),
 		header("Content-Type", "application/json"))
-	ev := c.do(0, "POST", "/v1/events", fmt.Sprintf(`{"slug":%q,"name":"Soon","chart":%q,"starts_at":%q,"currency":"EUR","room":"e2e","types":["adult"],
+	ev := c.do(0, "POST", "/v1/events",
+		fmt.Sprintf(`{"slug":%q,"name":"Soon","chart":%q,"starts_at":%q,"currency":"EUR","room":"e2e","types":["adult"],
 		"prices":[{"category":"A","type":"adult","face":8500,"fee":350,"tax":100},{"category":"B","type":"adult","face":5000}],"limits":{"tid":6},"open":true}`,
-		slug, plan.string("id"), starts.UTC().Format(time.RFC3339)), bearerKey(opsKey)).want(c.t, 201, "")
+			slug, plan.string("id"), starts.UTC().Format(time.RFC3339)), bearerKey(opsKey)).want(c.t, 201, "")
 	for i := range c.nodes {
 		c.until("event is known", func() bool { return c.raw(i, "/v1/events/"+slug) == http.StatusOK })
 	}
@@ -158,7 +159,8 @@ func gates(t *testing.T, c *cluster) {
 		}
 	}
 	// A gate without a network had it earlier; it may tell so as often as it likes.
-	earlier := fmt.Sprintf(`{"gate":"cellar","scans":[{"ticket":%q,"at":%q},{"ticket":%q,"at":%q},{"ticket":"tkt_%s","at":"2026-12-12T10:00:00Z"}]}`,
+	earlier := fmt.Sprintf(`{"gate":"cellar","scans":[{"ticket":%q,"at":%q},{"ticket":%q,"at":%q},{"ticket":"tkt_%s",`+
+		`"at":"2026-12-12T10:00:00Z"}]}`,
 		tickets[1].(map[string]any)["id"], time.Now().Add(-time.Hour).UTC().Format(time.RFC3339),
 		tickets[2].(map[string]any)["id"], time.Now().UTC().Format(time.RFC3339), uuid.NewString())
 	for range 2 {

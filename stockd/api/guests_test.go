@@ -25,7 +25,8 @@ func (c *counter) wantUntouched() {
 }
 
 func guestsGetTickets(t *testing.T, c *counter) {
-	const list = "Presse\n\nVorname;Name;E-Mail;Anzahl;Block;Reihe;Platz;Notiz\nZoe;Z;zoe@example.org;;north;1;1, 2;=1+1\n" +
+	const list = "Presse\n\nVorname;Name;E-Mail;Anzahl;Block;Reihe;Platz;Notiz\nZoe;Z;zoe@example.org;;north;1;1, " +
+		"2;=1+1\n" +
 		"Émile;E;;;;;S-1-2;\nAda;L;;2;Floor;;;\nSumme;;;5\n"
 	if doc := decoded[guestsDoc](t, c.invite("dry_run=true", list)); doc.Tickets != 5 || !doc.DryRun {
 		t.Errorf("%+v", doc)
@@ -33,7 +34,8 @@ func guestsGetTickets(t *testing.T, c *counter) {
 	c.wantUntouched()
 	same := key(uuid.NewString())
 	first := c.invite("reason=press+night&site=https://example.org", list, same).want(t, 201, "")
-	if again := c.invite("site=https://example.org", list, same).want(t, 200, ""); string(again.text) != string(first.text) {
+	if again := c.invite("site=https://example.org", list, same).want(t, 200,
+		""); string(again.text) != string(first.text) {
 		t.Errorf("%s\n%s", first.text, again.text)
 	}
 	c.invite("", "name\nOther", same).want(t, 422, "key-reused")
@@ -47,7 +49,8 @@ func guestsGetTickets(t *testing.T, c *counter) {
 	}
 	c.do(1, "GET", guests[0].PDF, "", orderToken(o)).want(t, 200, "")
 	door := c.key("door", "", time.Time{}, scopeGate)
-	c.do(1, "POST", c.path+"/checkins", fmt.Sprintf(`{"gate":"list","scans":[{"ticket":%q,"at":%q}]}`, guests[0].Waiting[0],
+	c.do(1, "POST", c.path+"/checkins", fmt.Sprintf(`{"gate":"list","scans":[{"ticket":%q,"at":%q}]}`,
+		guests[0].Waiting[0],
 		stamp(time.Now())), door).want(t, 200, "")
 	c.do(1, "POST", "/v1/orders/"+guests[2].Order+"/cancel", "{}", c.clerk).want(t, 200, "")
 	c.csv(c.path+"/guests?view=all", door, "Émile E,1,0,S-1-2,adult,", `Zoe Z,2,1,"N-1-1, N-1-2",adult,'=1+1`)

@@ -105,7 +105,8 @@ func (s *server) count(who *asker, ev *event, tickets int) error {
 	if ev.Limits[stock.DimensionAccount] > 0 && who.account == "" && who.key == nil {
 		if s.AccountRequired || !who.admitted {
 			return accountProblem("missing",
-				"Tickets of this event are counted per account: log in at the shop and send the token that it gives as "+accountHeader+".")
+				"Tickets of this event are counted per account: log in at the shop and send the token that it gives "+
+					"as "+accountHeader+".")
 		}
 		if perVisitor == 0 || ev.Limits[stock.DimensionAccount] < perVisitor {
 			perVisitor = ev.Limits[stock.DimensionAccount] // without an account its limit counts per visitor

@@ -144,7 +144,8 @@ func resolveSeat(it *itemBody, at string, typ int16, ev *event, all *parts, f *f
 		f.add(at+"/seat", "The seat is there twice.")
 	}
 	if _, sold := ev.node().Price(ev.node().Category(id), typ); !sold {
-		f.add(at, "Category %s is not sold for the type %q.", nameAt(ev.Categories, ev.node().Category(id)), nameAt(ev.Types, typ))
+		f.add(at, "Category %s is not sold for the type %q.", nameAt(ev.Categories, ev.node().Category(id)),
+			nameAt(ev.Types, typ))
 	}
 	p.ask.Seats = append(p.ask.Seats, stock.SeatAsk{Seat: id, Type: typ})
 }

@@ -120,7 +120,8 @@ func wideByName(t *testing.T, c *cluster) {
 		c.do(i, "POST", holds, more, c.visitor(32), k).wantLimit(t, "document", 2, 2)
 	}
 	k = key(uuid.NewString())
-	const mine = `{"buyer":{"documents":["DAN444","DAN444","EVE555","EVE555"]},"items":[{"seat":"N-1-2"},{"seat":"N-1-3"},{"seat":"S-1-3"},{"seat":"S-1-4"}]}`
+	const mine = `{"buyer":{"documents":["DAN444","DAN444","EVE555","EVE555"]},"items":[{"seat":"N-1-2"},` +
+		`{"seat":"N-1-3"},{"seat":"S-1-3"},{"seat":"S-1-4"}]}`
 	for i := range 2 {
 		c.do(i, "POST", holds, mine, me, k).wantLimit(t, "tid", 8, 5)
 	}
@@ -139,7 +140,8 @@ func wideByName(t *testing.T, c *cluster) {
 	for i := range names {
 		names[i] = fmt.Sprintf(`"PARTY%d"`, i/2)
 	}
-	party := fmt.Sprintf(`{"buyer":{"documents":[%s]},"best_available":{"quantity":20,"together":"any","orphans":"allow"}}`, strings.Join(names, ","))
+	party := fmt.Sprintf(`{"buyer":{"documents":[%s]},"best_available":{"quantity":20,"together":"any",`+
+		`"orphans":"allow"}}`, strings.Join(names, ","))
 	c.until("the seats are free", func() bool {
 		p := c.do(0, "POST", holds, party, bearerKey(opsKey))
 		if p.status == 201 {

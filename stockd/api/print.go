@@ -79,7 +79,8 @@ func (s *server) getTicketFile(w http.ResponseWriter, r *http.Request) error {
 		return &order.TicketRefused{Why: ledger.ChangeVoid}
 	}
 	if needsName(rules, ticket) {
-		return refuse(kindNameMissing, "Tickets of this event are bound to a person. Give the name first: PUT /v1/tickets/"+m[1]+"/holder.")
+		return refuse(kindNameMissing,
+			"Tickets of this event are bound to a person. Give the name first: PUT /v1/tickets/"+m[1]+"/holder.")
 	}
 	var body []byte
 	contentType := "image/" + m[2]

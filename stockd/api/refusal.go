@@ -18,7 +18,8 @@ var allowedOf = map[stock.State][]string{stock.Held: {"extend", "release", "orde
 func refusal(ev *event, a stock.Answer, event string) *problem {
 	switch a.Code {
 	case stock.CodeSeatTaken:
-		return refuse(kindSeatTaken, "Somebody else was faster. on_conflict: nearest takes seats like them in the same call.").
+		return refuse(kindSeatTaken,
+			"Somebody else was faster. on_conflict: nearest takes seats like them in the same call.").
 			with("conflicts", ev.labels(a.Conflicts)).with("alternatives", ev.labels(a.Alternatives))
 	case stock.CodeAllHeld:
 		return refuse(kindAllHeld, "Nothing of this is free now; some may come back.").with("free_estimate_s",

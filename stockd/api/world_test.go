@@ -172,7 +172,8 @@ func newWorld(t testing.TB) *world {
 		ChartID: uuid.MustParse("0198f7f5-7f3c-7c52-9c1d-1b6d5f0c2a12"),
 		Slug:    "demo", Name: "Demo", Venue: "Hall", StartsAt: w.now.Add(240 * time.Hour),
 		Currency: "EUR", Room: "demo",
-		HoldTTL: 10 * time.Minute, MaxTTL: 20 * time.Minute, Limits: stock.Limits{stock.DimensionTid: 6}, Types: []string{"adult", "child"},
+		HoldTTL: 10 * time.Minute, MaxTTL: 20 * time.Minute, Limits: stock.Limits{stock.DimensionTid: 6},
+		Types: []string{"adult", "child"},
 		Tiers: []node.Tier{tier(0, 0, 8500, 350), tier(0, 1, 4500, 350), tier(1, 0, 5000, 250)},
 	})
 	return w

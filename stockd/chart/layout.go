@@ -129,9 +129,10 @@ func shelve(pieces []piece) (width, height float64) {
 }
 
 var (
-	balcony = regexp.MustCompile(`(?i)balkon|balc[oó]n|empore|galerie|gallery|galería|galleria|\brang\b|circle|\btier\b|loge|loggia|mezzanine`)
-	left    = regexp.MustCompile(`(?i)\b(left|links|linke|linker|gauche|izquierda|sinistra|esquerda|lewa|lewo|vlevo)\b`)
-	right   = regexp.MustCompile(`(?i)\b(right|rechts|rechte|rechter|droite|derecha|destra|direita|prawa|prawo|vpravo)\b`)
+	balcony = regexp.MustCompile(`(?i)balkon|balc[oó]n|empore|galerie|gallery|galería|galleria|` +
+		`\brang\b|circle|\btier\b|loge|loggia|mezzanine`)
+	left  = regexp.MustCompile(`(?i)\b(left|links|linke|linker|gauche|izquierda|sinistra|esquerda|lewa|lewo|vlevo)\b`)
+	right = regexp.MustCompile(`(?i)\b(right|rechts|rechte|rechter|droite|derecha|destra|direita|prawa|prawo|vpravo)\b`)
 )
 
 // depthOf returns how far back a section is, by its name.

@@ -55,9 +55,10 @@ func TestSeatListsAsPeopleSaveThem(t *testing.T) {
 		"German words":   {"Block;Reihe;Platz;Kategorie;x;y\nN;1;1;A;12,5;3\nN;1;2;A;22,5;3\n", want, 1},
 		"other words": {"Secteur\tRangée\tSiège\tCatégorie\tx\ty\nN\t1\t1\tA\t12,5\t3\nN\t1\t2\tA\t22,5\t3\n", want,
 			1},
-		"title, empty rows": {"Saalplan;;;;;\n;;;;;\nsection;row;seat;category;x;y\nN;1;1;A;12,5;3\nN;1;2;A;22,5;3\n;;;;;\n;;;;;\n", want, 1},
-		"sep, short rows":   {"sep=;\nsection;row;seat;category;x;y;flags\nN;1;1;A;12,5;3\nN;1;2;A;22,5;3\n", want, 1},
-		"numbers as 1.0":    {"section,row,seat,category,x,y\nN,1.0,1.0,A,12.5,3.0\nN,1.0,2.0,A,22.5,3.0\n", want, 1},
+		"title, empty rows": {"Saalplan;;;;;\n;;;;;\nsection;row;seat;category;x;y\nN;1;1;A;12,5;3\nN;1;2;A;22,5;3\n" +
+			";;;;;\n;;;;;\n", want, 1},
+		"sep, short rows": {"sep=;\nsection;row;seat;category;x;y;flags\nN;1;1;A;12,5;3\nN;1;2;A;22,5;3\n", want, 1},
+		"numbers as 1.0":  {"section,row,seat,category,x,y\nN,1.0,1.0,A,12.5,3.0\nN,1.0,2.0,A,22.5,3.0\n", want, 1},
 		"categories alike": {"section,row,seat,category,x,y\nN,1,1,Parkett  rot,1,0\nN,1,2,parkett " +
 			"rot,2,0\nN,1,3,Parkett\u00a0rot ,3,0\n", "N-1-1 Parkett rot 1,0; N-1-2 Parkett rot 2,0; N-1-3 Parkett rot 3,0", 2},
 		"umlauts of a Mac": {"section,row,seat,category,x,y\nsu\u0308d,1,1,Cafe\u0301,1,0\nsüd,1,2,Café,2,0\n",
@@ -75,7 +76,8 @@ func TestSeatListsAsPeopleSaveThem(t *testing.T) {
 		"standing, a total":   {"Bereich;Plätze\nParkett;300\nRang;50\nSumme;350\n", "Parkett Seats 300; Rang Seats 50", 3},
 		"seats count as one": {"section,row,seat,category,capacity\nN,1,1,A,1\nN,1,2,A,0\n",
 			"N-1-1 A 10,12.5; N-1-2 A 30,12.5", 1},
-		"standing and places": {"Block;Reihe;Platz;Kategorie;Kapazität;x;y\nN;1;1;A;;12,5;3\nN;1;2;A;;22,5;3\nStehplatz;;;B;200;;\n", want + "; Stehplatz B 200", 1},
+		"standing and places": {"Block;Reihe;Platz;Kategorie;Kapazität;x;y\nN;1;1;A;;12,5;3\nN;1;2;A;;22,5;3\n" +
+			"Stehplatz;;;B;200;;\n", want + "; Stehplatz B 200", 1},
 		"no section": {"row,seat,category,capacity\n1,1,A,\n1,2,A,\n,,B,50\n",
 			"B B 50; Hall-1-1 A 87.5,137.5; Hall-1-2 A 107.5,137.5", 1},
 		"flags in words": {"section,row,seat,category,flags\nN,1,1,A,Rollstuhlplatz\nN,1,2,A,\"companion, restricted " +

@@ -51,7 +51,8 @@ func hall(areas string) string {
 			10+30*row, strings.Join(seats, ",")))
 	}
 	return fmt.Sprintf(`{"name": "Hall", "categories": [{"name": "A", "color": "#112233"}], "size": {"width": 400, "height": 300},
-		"zones": [{"name": "Hall", "position": {"x": 100, "y": 50}, "rows": [%s], "areas": [%s]}]}`, strings.Join(rows, ","), areas)
+		"zones": [{"name": "Hall", "position": {"x": 100, "y": 50}, "rows": [%s], "areas": [%s]}]}`, strings.Join(rows,
+		","), areas)
 }
 
 // best returns the two seats that best available takes first.
@@ -88,16 +89,24 @@ func TestPretixBestSeatsAreNextToTheStage(t *testing.T) {
 		focal Point
 		best  string
 	}{
-		"rectangle, wider than the rows": {`{"shape": "rectangle", "position": {"x": -90, "y": -40}, "rectangle": {"width": 400, "height": 20}, ` + text("STAGE") + `}`, Point{210, 20}, front},
-		"letters apart, at the bottom":   {`{"shape": "rectangle", "position": {"x": 60, "y": 160}, "rectangle": {"width": 100, "height": 20}, ` + text("S T A G E") + `}`, Point{210, 220}, back},
-		"turned by a right angle":        {`{"shape": "rectangle", "rotation": 90, "position": {"x": 120, "y": 160}, "rectangle": {"width": 20, "height": 20}, ` + text("Bühne") + `}`, Point{210, 220}, back},
-		"circle":                         {`{"shape": "circle", "position": {"x": 110, "y": 180}, "circle": {"radius": 30}, ` + text("Hauptbühne") + `}`, Point{210, 230}, back},
-		"ellipse":                        {`{"shape": "ellipse", "position": {"x": 110, "y": 180}, "ellipse": {"radius": {"x": 30, "y": 9}}, ` + text("Escenario") + `}`, Point{210, 230}, back},
-		"polygon":                        {`{"shape": "polygon", "position": {"x": 10, "y": 160}, "polygon": {"points": [{"x": 0, "y": 0}, {"x": 200, "y": 0}, {"x": 100, "y": 20}]}, ` + text("SCÈNE") + `}`, Point{210, 220}, back},
-		"text alone":                     {`{"shape": "text", "position": {"x": 100, "y": 160}, "text": {"text": "Palco", "position": {"x": 10, "y": 5}}}`, Point{210, 215}, back},
+		"rectangle, wider than the rows": {`{"shape": "rectangle", "position": {"x": -90, "y": -40}, "rectangle": ` +
+			`{"width": 400, "height": 20}, ` + text("STAGE") + `}`, Point{210, 20}, front},
+		"letters apart, at the bottom": {`{"shape": "rectangle", "position": {"x": 60, "y": 160}, "rectangle": ` +
+			`{"width": 100, "height": 20}, ` + text("S T A G E") + `}`, Point{210, 220}, back},
+		"turned by a right angle": {`{"shape": "rectangle", "rotation": 90, "position": {"x": 120, "y": 160}, ` +
+			`"rectangle": {"width": 20, "height": 20}, ` + text("Bühne") + `}`, Point{210, 220}, back},
+		"circle": {`{"shape": "circle", "position": {"x": 110, "y": 180}, "circle": {"radius": ` +
+			`30}, ` + text("Hauptbühne") + `}`, Point{210, 230}, back},
+		"ellipse": {`{"shape": "ellipse", "position": {"x": 110, "y": 180}, "ellipse": {"radius": ` +
+			`{"x": 30, "y": 9}}, ` + text("Escenario") + `}`, Point{210, 230}, back},
+		"polygon": {`{"shape": "polygon", "position": {"x": 10, "y": 160}, "polygon": {"points": ` +
+			`[{"x": 0, "y": 0}, {"x": 200, "y": 0}, {"x": 100, "y": 20}]}, ` + text("SCÈNE") + `}`, Point{210, 220}, back},
+		"text alone": {`{"shape": "text", "position": {"x": 100, "y": 160}, "text": {"text": ` +
+			`"Palco", "position": {"x": 10, "y": 5}}}`, Point{210, 215}, back},
 		"first schema": {`{"position": {"x": 60, "y": 160}, "width": 100, "height": 20, "text": "Stage"}`,
 			Point{210, 220}, back},
-		"text in a rectangle": {`{"shape": "rectangle", "position": {"x": 60, "y": 160}, "rectangle": {"width": 100, "height": 20}, "text": "Main stage"}`, Point{210, 220}, back},
+		"text in a rectangle": {`{"shape": "rectangle", "position": {"x": 60, "y": 160}, "rectangle": {"width": 100, ` +
+			`"height": 20}, "text": "Main stage"}`, Point{210, 220}, back},
 		"in a corner": {`{"shape": "circle", "position": {"x": 220, "y": 150}, "circle": {"radius": 3}, ` +
 			text("舞台") + `}`, Point{320, 200}, corner},
 		"another word for it": {`{"shape": "circle", "position": {"x": 0, "y": 0}, "circle": {"radius": 3}, ` +
@@ -172,7 +181,8 @@ func TestPretixNames(t *testing.T) {
 	}
 	plan := func(zones ...string) []byte {
 		for i, rows := range zones {
-			zones[i] = fmt.Sprintf(`{"name": "Hall", "position": {"x": 0, "y": 0}, "rows": [%s], "areas": [{"shape": "text", "text": "Stage"}]}`, rows)
+			zones[i] = fmt.Sprintf(`{"name": "Hall", "position": {"x": 0, "y": 0}, "rows": [%s], "areas": [{"shape": `+
+				`"text", "text": "Stage"}]}`, rows)
 		}
 		return fmt.Appendf(nil, `{"name": "Plan", "categories": [{"name": "A"}, {"name": "Café"}], "zones": [%s]}`,
 			strings.Join(zones, ","))

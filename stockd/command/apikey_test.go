@@ -12,14 +12,16 @@ import (
 // TestAPIKeys makes keys, lists them and ends one.
 func TestAPIKeys(t *testing.T) {
 	financeLedger(t)
-	says(t, failure.Done, []string{"apikey", "create", "--person", "a tester", "--role", "box_office,gate", "--scope", "gate,sell",
+	says(t, failure.Done, []string{"apikey", "create", "--person", "a tester", "--role", "box_office,gate",
+		"--scope", "gate,sell",
 		"door"}, "trk_")
 	says(t, failure.Done, []string{"apikey", "create", "--person", "a tester", "all"}, "trk_",
 		"warning: without --role the key may do everything")
 	says(t, failure.Misused, []string{"apikey", "create", "--person", "a tester", "door"}, "choose another name")
 	says(t, failure.Done, []string{"apikey", "revoke", "door"}, "door is revoked")
 	says(t, failure.Misused, []string{"apikey", "revoke", "door"}, "no key named", "stockd apikey list")
-	says(t, failure.Done, []string{"apikey", "list"}, "NAME", "door  a tester  box_office,gate,sell", "all   a tester  ops", "  -\n")
+	says(t, failure.Done, []string{"apikey", "list"}, "NAME", "door  a tester  box_office,gate,sell",
+		"all   a tester  ops", "  -\n")
 
 	lost := []string{"apikey", "create", "--person", "a tester", "lost", "--out"}
 	file := write(t, "old.key", strings.Repeat("an older key ", 9))

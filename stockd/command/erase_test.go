@@ -87,7 +87,8 @@ func insertTickets(t *testing.T, dsn, owner, buyer string, tickets ...string) {
 	exec("SET session_replication_role = replica") // these rows have no sale behind them
 	for i, ticket := range tickets {
 		id := strings.TrimPrefix(ticket, "tkt_")
-		exec(`INSERT INTO ledger.events(id, uid, slug, name, chart, state, starts_at, currency, hold_ttl_s, max_hold_ttl_s, limit_tid, limit_account, limit_document) OVERRIDING SYSTEM VALUE
+		exec(`INSERT INTO ledger.events(id, uid, slug, name, chart, state, starts_at, currency, hold_ttl_s,
+			max_hold_ttl_s, limit_tid, limit_account, limit_document) OVERRIDING SYSTEM VALUE
 			VALUES ($1, gen_random_uuid(), $3, 'Gala', 1, 'on_sale', $2, 'EUR', 600, 1200, 0, 0, 0)`, i+1,
 			time.Now().Add(time.Duration(2*i-1)*24*time.Hour), fmt.Sprint("gala-", i+1))
 		exec("INSERT INTO ledger.orders(id, event, hold, state, ver, buyer_ref, total, currency, hold_until) VALUES ($1, "+

@@ -28,7 +28,8 @@ func TestEventImportFindsOutWhatAFileIs(t *testing.T) {
 			text, _ := io.ReadAll(r.Body)
 			query, contentType, body = r.URL.RawQuery, r.Header.Get("Content-Type"), string(text)
 			w.WriteHeader(http.StatusCreated)
-			_, _ = io.WriteString(w, `{"id": "cht_1", "name": "Hall", "seats": 3, "areas": 1, "sections": 2, "segments": 3, "categories": ["A", "B"], "warnings": ["look at this"]}`)
+			_, _ = io.WriteString(w, `{"id": "cht_1", "name": "Hall", "seats": 3, "areas": 1, "sections": 2, "segments": 3, `+
+				`"categories": ["A", "B"], "warnings": ["look at this"]}`)
 		}))
 		defer api.Close()
 		file, key := filepath.Join(t.TempDir(), "hall.txt"), filepath.Join(t.TempDir(), "key")

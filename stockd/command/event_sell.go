@@ -112,7 +112,8 @@ func (e *eventSell) Run(ctx context.Context, con console) error {
 	}
 	path := "/v1/orders/" + order.ID
 	if err := callAPI(ctx, api, http.MethodPost, path+"/payments",
-		map[string]string{"provider": "desk", "method": e.Method, "reference": e.Reference, "reason": e.Reason}, nil); err != nil {
+		map[string]string{"provider": "desk", "method": e.Method, "reference": e.Reference, "reason": e.Reason},
+		nil); err != nil {
 		return errors.Join(fmt.Errorf("pay %s: %w", order.ID, err),
 			callAPI(ctx, api, http.MethodPost, path+"/cancel", map[string]bool{"stop_payment": true}, nil))
 	}

@@ -13,7 +13,8 @@ func TestBoxOfficeCommands(t *testing.T) {
 	defer n.end()
 	event := func(wantCode int, want, line string) (firstWord string) {
 		t.Helper()
-		code, out, errs := stockd(t, strings.Fields("event "+line+" --url http://"+n.addr[0]+" --api-key-file "+n.file("api"))...)
+		code, out, errs := stockd(t,
+			strings.Fields("event "+line+" --url http://"+n.addr[0]+" --api-key-file "+n.file("api"))...)
 		if code != wantCode || !strings.Contains(strings.Join(strings.Fields(out+errs), " "), want) {
 			t.Fatalf("%s ends with %d, want %d and %q:\n%s%s", line, code, wantCode, want, out, errs)
 		}

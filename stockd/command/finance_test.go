@@ -59,7 +59,8 @@ func TestSettlementImport(t *testing.T) {
 		"stockd settlement withdraw 1 --reason")
 	stripe := write(t, "stockd.toml", "stripe = true\n")
 	shared := write(t, "shared.csv",
-		"balance_transaction_id,created_utc,currency,gross,fee,net,reporting_category,payment_intent_id,payment_metadata[ticketrush_cluster]\n"+
+		"balance_transaction_id,created_utc,currency,gross,fee,net,reporting_category,payment_intent_id,"+
+			"payment_metadata[ticketrush_cluster]\n"+
 			"txn_1,2026-06-01 10:00:00,eur,20.00,0.40,19.60,charge,pi_8,club\ntxn_2,2026-06-01 "+
 			"10:00:00,eur,20.00,0.40,19.60,charge,pi_9,ticketrush\n")
 	says(t, failure.Done, []string{"settlement", "import", shared, "--config", stripe}, "2 of them new",
@@ -73,7 +74,8 @@ func TestSettlementWithdraw(t *testing.T) {
 	financeLedger(t)
 	says(t, failure.Done, []string{"settlement", "list"}, "nothing was imported yet")
 	says(t, failure.Failed, []string{"settlement", "sample"}, "the sandbox bank has settled nothing")
-	june := write(t, "june.csv", "txn,category,ref,gross,fee,currency,at\nt1,charge,pi_1,12.00,0.30,EUR,2026-06-01\nt2,fee,,-1.50,0,EUR,2026-06-02\n")
+	june := write(t, "june.csv", "txn,category,ref,gross,fee,currency,at\nt1,charge,pi_1,12.00,0.30,EUR,2026-06-01\n"+
+		"t2,fee,,-1.50,0,EUR,2026-06-02\n")
 	says(t, failure.Done, []string{"settlement", "import", june}, "2 of them new")
 	says(t, failure.Misused, []string{"settlement", "withdraw", "june.csv"}, "--reason")
 	says(t, failure.Misused, []string{"settlement", "withdraw", "july.csv", "--reason", "x"}, "stockd settlement list")

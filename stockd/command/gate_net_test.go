@@ -64,9 +64,10 @@ func TestGateFetch(t *testing.T) {
 	}{
 		"another format": {200, strings.Replace(string(good), "ticketrush-gate/1", "ticketrush-gate/9", 1), 1,
 			"fetch it again"},
-		"no keys":       {200, strings.Replace(string(good), `"keys":{"1":`, `"keys":{"x":`, 1), 1, "fetch it again"},
-		"half of it":    {200, string(good[:len(good)/2]), 1, "unexpected end"},
-		"no such scope": {403, `{"type":"/problems/forbidden","title":"Not allowed","status":403,"detail":"The API key door lacks the scope gate."}`, 1, "lacks the scope gate"},
+		"no keys":    {200, strings.Replace(string(good), `"keys":{"1":`, `"keys":{"x":`, 1), 1, "fetch it again"},
+		"half of it": {200, string(good[:len(good)/2]), 1, "unexpected end"},
+		"no such scope": {403, `{"type":"/problems/forbidden","title":"Not allowed","status":403,"detail":"The API key ` +
+			`door lacks the scope gate."}`, 1, "lacks the scope gate"},
 	} {
 		status, text = answer.status, answer.text
 		if code, _, errs := stockd(t, fetch...); code != answer.code || !strings.Contains(errs, answer.says) {

@@ -77,9 +77,10 @@ func TestGateCheck(t *testing.T) {
 			"stockd gate fetch"},
 		"no log": {[]string{"gate", "check", "--bundle", bundle, "--log", write(t, "x", "hello\n"), "--gate", "n", "x"},
 			3, "line 1 is not a scan"},
-		"no name":  {[]string{"gate", "check", "--bundle", bundle, "--log", log, "x"}, 2, "--gate"},
-		"bad name": {[]string{"gate", "check", "--bundle", bundle, "--log", log, "--gate", " n", "x"}, 2, "visible characters"},
-		"no file":  {append(at, "-f", file+".none"), 3, "read the codes"},
+		"no name": {[]string{"gate", "check", "--bundle", bundle, "--log", log, "x"}, 2, "--gate"},
+		"bad name": {[]string{"gate", "check", "--bundle", bundle, "--log", log, "--gate", " n", "x"}, 2,
+			"visible characters"},
+		"no file": {append(at, "-f", file+".none"), 3, "read the codes"},
 		"outside": {[]string{"gate", "serve", "--bundle", bundle, "--log", log, "--gate", "n", "--listen", "192.0.2.1:1"},
 			2, "an address of this device"},
 	} {

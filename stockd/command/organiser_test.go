@@ -42,7 +42,8 @@ func TestOrganiser(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	exec(`INSERT INTO ledger.events(uid, slug, name, chart, state, starts_at, currency, hold_ttl_s, max_hold_ttl_s, limit_tid, limit_account, limit_document, organiser)
+	exec(`INSERT INTO ledger.events(uid, slug, name, chart, state, starts_at, currency, hold_ttl_s, max_hold_ttl_s,
+		limit_tid, limit_account, limit_document, organiser)
 		VALUES ($1, 'gala', 'Gala', $2, 'on_sale', $3, 'EUR', 600, 1200, 0, 0, 0, 'jazz-club')`, uuid.New(), chart,
 		time.Now().Add(time.Hour))
 	issuer := write(t, "issuer.txt", "Jazz Club e.V.\n")
@@ -59,7 +60,8 @@ func TestOrganiser(t *testing.T) {
 	says(t, failure.Failed, []string{"organiser", "recognise", "gala"}, "not closed yet", "stockd event close gala")
 	exec(`UPDATE ledger.events SET state = 'closed'`)
 	says(t, failure.Done, []string{"organiser", "recognise", "gala"}, "gala: there is nothing to post")
-	exec(`SELECT ledger.post('test', 1::smallint, '1200', '2400:' || e.id, 'EUR', 12345, NULL, ledger.open_day(), now()) FROM ledger.events e`)
+	exec(`SELECT ledger.post('test', 1::smallint, '1200', '2400:' || e.id, 'EUR', 12345, NULL, ledger.open_day(),
+		now()) FROM ledger.events e`)
 	says(t, failure.Done, []string{"organiser", "recognise", "gala"}, "posted to its organiser (2200:jazz-club)")
 	says(t, failure.Done, []string{"organiser", "payout", "jazz-club", "100.45", "EUR", "--reference", "SEPA 1"},
 		"recorded: 100.45 EUR to jazz-club (2200:jazz-club → 1000)")

@@ -74,10 +74,13 @@ func insert(t *testing.T, dsn string) {
 		t.Fatal(err)
 	}
 	defer db.Close()
-	if _, err := db.ExecContext(context.Background(), `INSERT INTO ledger.outbox(dedup, topic, payload, attempts, due_at, dead_at, done_at, last_error) VALUES
-		('a', 'refund', '{"provider":"stripe","ref":"cs_1","amount":1064,"currency":"EUR"}', 12, now(), now(), NULL, 'no such key'),
+	if _, err := db.ExecContext(context.Background(),
+		`INSERT INTO ledger.outbox(dedup, topic, payload, attempts, due_at, dead_at, done_at, last_error) VALUES
+		('a', 'refund', '{"provider":"stripe","ref":"cs_1","amount":1064,"currency":"EUR"}', 12, now(), now(), NULL,
+		'no such key'),
 		('b', 'void', '{"provider":"stripe","ref":"cs_2"}', 2, now() + interval '1 hour', NULL, NULL, 'timeout'),
-		('c', 'unsell', '{"order":"7"}', 12, now(), now(), NULL, 'x'), ('d', 'void', '{}', 1, now(), NULL, now(), NULL)`); err != nil {
+		('c', 'unsell', '{"order":"7"}', 12, now(), now(), NULL, 'x'), ('d', 'void', '{}', 1, now(), NULL, now(),
+		NULL)`); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -155,7 +155,8 @@ func TestTheLastPlaceOfAnAreaIsSoldOnce(t *testing.T) {
 		t.Fatalf("%d segments", len(home.Shares))
 	}
 	// What is sold was sold before: in each segment to one order; in the seventh one place is left.
-	first.exec(`INSERT INTO ledger.seats(event, seat, segment, label, category, state, ver, hold, generation, order_id, attempt)
+	first.exec(`INSERT INTO ledger.seats(event, seat, segment, label, category, state, ver, hold, generation,
+		order_id, attempt)
 		SELECT s.event, s.segment::bigint << 24 | u, s.segment, s.name || '#' || u, 0, 3, 3, md5('h' || s.segment)::uuid, 1,
 			md5('o' || s.segment)::uuid, 1
 		  FROM ledger.segments s, generate_series(1, s.capacity - (s.segment = 7)::int) u WHERE s.event = $1`, e.Number)

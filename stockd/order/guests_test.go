@@ -21,7 +21,8 @@ func (w *world) invite(refusal error) (open []order.OpenRequest, err error) {
 		Check: func([]ledger.Guest) error { return refusal }}
 	for i, face := range []int64{5000, 0} {
 		hold, r := w.held(1, 1, time.Minute), request()
-		open = append(open, order.OpenRequest{ID: stock.NewCoordinatedID(stock.CoordinatorOf(hold.ID), r.Scope, r.Key, "order"),
+		open = append(open, order.OpenRequest{ID: stock.NewCoordinatedID(stock.CoordinatorOf(hold.ID), r.Scope, r.Key,
+			"order"),
 			Request: r, Hold: hold, Lines: []stock.OrderLine{{Seat: hold.Seats[0].Seat, Face: face}}, Currency: "EUR",
 			Email: list.Emails[i]})
 	}

@@ -270,7 +270,8 @@ func (h *history) kept(c *course) (sum int64) {
 			sum += h.card.kept(p.ProviderRef)
 			continue
 		}
-		sum += int64(h.count(`SELECT CASE WHEN state IN ('captured', 'refunded') THEN amount - refunded ELSE 0 END FROM ledger.sandbox_payments WHERE ref = $1`, p.ProviderRef))
+		sum += int64(h.count(`SELECT CASE WHEN state IN ('captured', 'refunded') THEN amount - refunded ELSE 0 END
+			FROM ledger.sandbox_payments WHERE ref = $1`, p.ProviderRef))
 	}
 	return sum
 }
@@ -291,7 +292,8 @@ func (h *history) watch() {
 		var state order.State
 		var tickets int
 		if err := h.ledger.SQL().QueryRowContext(h.t.Context(),
-			`SELECT o.state, (SELECT count(*) FROM ledger.tickets t WHERE t.order_id = o.id AND t.voided_at IS NULL) FROM ledger.orders o WHERE id = $1`, c.ID).
+			`SELECT o.state, (SELECT count(*) FROM ledger.tickets t WHERE t.order_id = o.id AND t.voided_at IS NULL)
+				FROM ledger.orders o WHERE id = $1`, c.ID).
 			Scan(&state, &tickets); err != nil {
 			h.rt.Fatal(err)
 		}
@@ -402,7 +404,8 @@ func (c *course) count(seen map[string]int, state order.State) {
 func (w *world) accounts() map[string]int64 {
 	w.t.Helper()
 	rows, err := w.ledger.SQL().QueryContext(w.t.Context(),
-		`SELECT CASE WHEN a LIKE '1100:%' THEN '1100' ELSE a END, sum(n) FROM (SELECT debit a, amount n FROM ledger.transfers UNION ALL SELECT credit, -amount FROM ledger.transfers) x GROUP BY 1`)
+		`SELECT CASE WHEN a LIKE '1100:%' THEN '1100' ELSE a END, sum(n) FROM (SELECT debit a, amount n
+			FROM ledger.transfers UNION ALL SELECT credit, -amount FROM ledger.transfers) x GROUP BY 1`)
 	if err != nil {
 		w.t.Fatal(err)
 	}

@@ -158,7 +158,8 @@ func TestAnEventTookPlace(t *testing.T) {
 	payout(1, "early", ledger.ErrPayoutTooMuch, false)
 	recognise(nil, true)
 	recognise(nil, false)
-	if got, want := w.balances(), "1100:card EUR 10640, 2200:jazz-club EUR -10000, 2300 EUR -40, 4100 EUR -600"; got != want {
+	if got, want := w.balances(),
+		"1100:card EUR 10640, 2200:jazz-club EUR -10000, 2300 EUR -40, 4100 EUR -600"; got != want {
 		t.Errorf("the balances are %s, want %s", got, want)
 	}
 	payout(10001, "a", ledger.ErrPayoutTooMuch, false)

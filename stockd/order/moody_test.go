@@ -104,7 +104,8 @@ func (w *world) rounds(d time.Duration) {
 	_ = w.service.Tidy(w.t.Context()) // what failed is tried again
 	_ = w.service.Tidy(w.t.Context())
 	var kept int
-	if err := w.ledger.SQL().QueryRowContext(w.t.Context(), `SELECT count(*) FROM ledger.orders o JOIN ledger.seats s ON s.event = o.event AND s.order_id = o.id
+	if err := w.ledger.SQL().QueryRowContext(w.t.Context(),
+		`SELECT count(*) FROM ledger.orders o JOIN ledger.seats s ON s.event = o.event AND s.order_id = o.id
 		 WHERE s.state = 2 AND o.state IN (2, 10) AND o.updated_at < $1`,
 		w.now().Add(-moodyPayFor-moodyStuck-2*d)).Scan(&kept); err != nil {
 		w.t.Fatal(err)

@@ -68,7 +68,8 @@ func TestReconcileFindsEachBreak(t *testing.T) {
 		"money that pays nothing": {"loose money",
 			`UPDATE ledger.payments SET state = 'authorized' WHERE id = $1`,
 			`UPDATE ledger.payments SET state = 'created' WHERE id = $1`, []any{q.ID}},
-		"a refund that nobody sends": {"suspense", `WITH a AS (INSERT INTO ledger.accounts VALUES ('2900', 'EUR', '2900'), ('1100:x', 'EUR', '1100') ON CONFLICT DO NOTHING)
+		"a refund that nobody sends": {"suspense", `WITH a AS (INSERT INTO ledger.accounts
+			VALUES ('2900', 'EUR', '2900'), ('1100:x', 'EUR', '1100') ON CONFLICT DO NOTHING)
 			INSERT INTO ledger.transfers(source, leg, debit, credit, currency, amount, day, effective_at) SELECT 'by hand', 1,
 				'1100:x', '2900', 'EUR', 5, day, now() FROM ledger.business_days`,
 			`DELETE FROM ledger.transfers WHERE source = 'by hand'`, nil},

@@ -121,7 +121,8 @@ func TestRefundElsewhereThatOnlyTheSettlementTells(t *testing.T) {
 	w := newWorld(t)
 	desk := finance.New(w.ledger)
 	o, p := w.sold(2)
-	file := fmt.Sprintf("balance_transaction_id,created_utc,currency,gross,fee,net,reporting_category,source_id,payment_intent_id\n"+
+	file := fmt.Sprintf("balance_transaction_id,created_utc,currency,gross,fee,net,reporting_category,source_id,"+
+		"payment_intent_id\n"+
 		"t1,2026-06-01 10:00:00,eur,%[1]s,0,%[1]s,charge,ch_1,%[3]s\nt2,2026-06-02 "+
 		"10:00:00,eur,-%[2]s,0,-%[2]s,refund,re_1,%[3]s\n",
 		money.Format(p.Amount, "EUR"), money.Format(p.Amount/2, "EUR"), p.ProviderRef)

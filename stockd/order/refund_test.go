@@ -59,7 +59,9 @@ func (w *world) follow(o ledger.Order) {
 // balances are the accounts that are not even, as "account currency balance", debits positive.
 func (w *world) balances() string {
 	w.t.Helper()
-	rows, err := w.ledger.SQL().QueryContext(w.t.Context(), `SELECT a, c, sum(n) FROM (SELECT debit a, currency c, amount n FROM ledger.transfers UNION ALL SELECT credit, currency, -amount FROM ledger.transfers) x
+	rows, err := w.ledger.SQL().QueryContext(w.t.Context(), `SELECT a, c, sum(n)
+		FROM (SELECT debit a, currency c, amount n FROM ledger.transfers UNION ALL SELECT credit, currency, -amount
+		FROM ledger.transfers) x
 		GROUP BY 1, 2 HAVING sum(n) <> 0 ORDER BY 1, 2`)
 	if err != nil {
 		w.t.Fatal(err)

@@ -205,7 +205,8 @@ func TestRetentionDefaults(t *testing.T) {
 		}
 		var addresses, names int
 		if err := w.ledger.SQL().QueryRowContext(t.Context(),
-			`SELECT (SELECT count(*) FROM ledger.orders WHERE client_ip IS NOT NULL), (SELECT count(*) FROM ledger.ticket_holders WHERE erased_at IS NULL)`).
+			`SELECT (SELECT count(*) FROM ledger.orders WHERE client_ip IS NOT NULL), (SELECT count(*)
+				FROM ledger.ticket_holders WHERE erased_at IS NULL)`).
 			Scan(&addresses, &names); err != nil {
 			t.Fatal(err)
 		}

@@ -83,8 +83,10 @@ func TestSaleByStripe(t *testing.T) {
 	}
 	w.tells("payment_intent.succeeded", w.bankS.Get(pi))
 	w.reconciles()
-	w.exec(`INSERT INTO ledger.settlement_files(id, provider, sha256, name, lines, imported_by) OVERRIDING SYSTEM VALUE VALUES (1, 'stripe', sha256('x'), 'june.csv', 1, 'a test')`)
-	w.exec(`INSERT INTO ledger.settlement_lines(provider, balance_txn, file, line_no, category, provider_ref, gross, fee, net, currency, occurred_at)
+	w.exec(`INSERT INTO ledger.settlement_files(id, provider, sha256, name, lines, imported_by) OVERRIDING SYSTEM
+		VALUE VALUES (1, 'stripe', sha256('x'), 'june.csv', 1, 'a test')`)
+	w.exec(`INSERT INTO ledger.settlement_lines(provider, balance_txn, file, line_no, category, provider_ref, gross,
+		fee, net, currency, occurred_at)
 		VALUES ('stripe', 'txn_1', 1, 1, 'charge', $1, $2, 0, $2, 'EUR', now())`, pi, p.Amount)
 	var verdict string
 	if err := w.ledger.SQL().QueryRowContext(t.Context(),

@@ -115,10 +115,13 @@ func (w *world) rows() string {
 	var all []string
 	for _, query := range []string{
 		`SELECT format('order %s: v%s attempt %s until %s', state, ver, attempt, paying_until IS NULL) FROM ledger.orders`,
-		`SELECT format('event v%s %s→%s %s %s %s', ver, from_state, to_state, event, attempt, reason) FROM ledger.order_events`,
+		`SELECT format('event v%s %s→%s %s %s %s', ver, from_state, to_state, event, attempt, reason)
+			FROM ledger.order_events`,
 		`SELECT format('payment %s placed %s captured %s', state, placed, captured) FROM ledger.payments`,
-		`SELECT format('fact %s %s %s: %s %s', event_id, e.kind, e.amount, outcome, detail) FROM ledger.payment_events e LEFT JOIN ledger.payment_event_results USING (provider, event_id)`,
-		`SELECT format('posting %s %s %s %s %s %s', regexp_replace(source, '[0-9a-f-]{36}', '-'), leg, debit, credit, currency, amount) FROM ledger.transfers`,
+		`SELECT format('fact %s %s %s: %s %s', event_id, e.kind, e.amount, outcome, detail)
+			FROM ledger.payment_events e LEFT JOIN ledger.payment_event_results USING (provider, event_id)`,
+		`SELECT format('posting %s %s %s %s %s %s', regexp_replace(source, '[0-9a-f-]{36}', '-'), leg, debit, credit,
+			currency, amount) FROM ledger.transfers`,
 		`SELECT format('account %s %s %s', account, currency, name) FROM ledger.accounts`,
 		`SELECT format('call %s', topic) FROM ledger.outbox`,
 	} {
@@ -197,7 +200,8 @@ func TestIssueTogether(t *testing.T) {
 		t.Errorf("issue the third: %v %v", found, err)
 	}
 	var captured, posted, tickets int
-	if err := w.ledger.SQL().QueryRowContext(t.Context(), `SELECT (SELECT count(*) FROM ledger.payments WHERE state = 'captured' AND captured = amount),
+	if err := w.ledger.SQL().QueryRowContext(t.Context(),
+		`SELECT (SELECT count(*) FROM ledger.payments WHERE state = 'captured' AND captured = amount),
 		(SELECT count(*) FROM ledger.transfers WHERE debit = '1100:sandbox' AND credit = '1200'), (SELECT count(*) FROM
 			ledger.tickets)`).Scan(&captured, &posted, &tickets); err != nil {
 		t.Fatal(err)

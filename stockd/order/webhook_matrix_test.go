@@ -94,7 +94,8 @@ func (b *bench) takes(s said) {
 		b.t.Fatalf("a true fact is refused: %v", err)
 	}
 	var kept []byte
-	if err := b.ledger.SQL().QueryRowContext(b.t.Context(), `SELECT b.body FROM ledger.payment_event_bodies b JOIN ledger.payment_events e USING (provider, event_id)
+	if err := b.ledger.SQL().QueryRowContext(b.t.Context(),
+		`SELECT b.body FROM ledger.payment_event_bodies b JOIN ledger.payment_events e USING (provider, event_id)
 		 WHERE b.provider = $1 AND e.payload_sha256 = sha256($2)`, b.provider, s.body).Scan(&kept); err != nil ||
 		!bytes.Equal(kept, s.body) {
 		b.t.Fatalf("the bytes of a webhook were not kept: %v", err)

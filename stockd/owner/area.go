@@ -43,8 +43,8 @@ var ErrAreaMoves = errors.New("a part of the area is moving between nodes")
 const gatherTries = 3
 
 // Hold makes a hold: in one of the likely segments, or else at the home, once all that is free was brought there. So a
-// party is not refused while its places lie apart, and "sold out" comes from the home alone, where the ledger has looked
-// at all segments. command makes the command for a segment.
+// party is not refused while its places lie apart, and "sold out" comes from the home alone, where the ledger has
+// looked at all segments. command makes the command for a segment.
 func (a Area) Hold(ctx context.Context, likely []stock.SegmentNo,
 	command func(stock.SegmentNo) stock.Command) (stock.Answer, error) {
 	worst := stock.Answer{Code: stock.CodeAllHeld}

@@ -75,7 +75,8 @@ func (g *gang) waitBlocked() {
 	until(g.t, "a batch that waits", func() bool {
 		var n int
 		err := g.alive()[0].Ledger().SQL().QueryRow(
-			`SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock' AND query LIKE '%room_%'`).Scan(&n)
+			`SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'
+				AND query LIKE '%room_%'`).Scan(&n)
 		return err == nil && n > 0
 	})
 }
@@ -279,7 +280,8 @@ func TestOneRoomFailsAlone(t *testing.T) {
 	if err := sound.Change(t.Context(), host.Change{Action: "pause", Reason: "test"}); err != nil {
 		t.Errorf("the other room: %v", err)
 	}
-	if _, err := db.Exec(`DELETE FROM ledger.room_snapshots WHERE room = 'broken'; DELETE FROM ledger.room_batches WHERE room = 'broken'; UPDATE ledger.rooms SET seq = 0 WHERE room = 'broken'`); err != nil {
+	if _, err := db.Exec(`DELETE FROM ledger.room_snapshots WHERE room = 'broken'; DELETE FROM ledger.room_batches
+		WHERE room = 'broken'; UPDATE ledger.rooms SET seq = 0 WHERE room = 'broken'`); err != nil {
 		t.Fatal(err)
 	}
 	until(t, "the room again", func() bool {

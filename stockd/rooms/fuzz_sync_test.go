@@ -29,12 +29,16 @@ func FuzzSync(f *testing.F) {
 	r := g.enter(g.client(), "spring", room.Settings{Rate: 100, MaxActive: 10})
 	handler := g.nodes[0].InternalHandler()
 	for _, reports := range []string{
-		`{"edge":"a","incarnation":9,"edition":1,"lines":[{},{},{"before":4611686018427387904,"buckets":[{"r":4611686018427387905,"n":1}]},{}]}` + "\n" +
+		`{"edge":"a","incarnation":9,"edition":1,"lines":[{},{},{"before":4611686018427387904,` +
+			`"buckets":[{"r":4611686018427387905,"n":1}]},{}]}` + "\n" +
 			`{"edge":"a","incarnation":8}`,
-		`{"edge":"b","incarnation":9,"edition":1,"lines":[{},{},{},{"before":6917529027641081856,"buckets":[{"r":6917529027641089999,"n":4294967295}]}]}` + "\n" +
-			`{"edge":"b","incarnation":9,"edition":1,"lines":[{},{},{},{"before":6917529027641081856,"buckets":[{"r":6917529027641089999,"n":4294967296}]}]}`,
+		`{"edge":"b","incarnation":9,"edition":1,"lines":[{},{},{},{"before":6917529027641081856,` +
+			`"buckets":[{"r":6917529027641089999,"n":4294967295}]}]}` + "\n" +
+			`{"edge":"b","incarnation":9,"edition":1,"lines":[{},{},{},{"before":6917529027641081856,` +
+			`"buckets":[{"r":6917529027641089999,"n":4294967296}]}]}`,
 		`{"edge":"c","incarnation":1,"lobby":{"tids":"AAAA"}}`,
-		`{"edge":"c","incarnation":18446744073709551615,"have":"x","voids":18446744073709551615,"pressure":1,"p99_ms":3600000}`,
+		`{"edge":"c","incarnation":18446744073709551615,"have":"x","voids":18446744073709551615,"pressure":1,` +
+			`"p99_ms":3600000}`,
 		`[]`, `{"edge":7}`, `{"pressure":"NaN"}`, ``,
 	} {
 		f.Add([]byte(reports))

@@ -134,7 +134,8 @@ func startRival(ctx context.Context, label string, p Peer, redisServer string) (
 		return r, err
 	}
 	p.Postgres = r.postgres.DSN("postgres")
-	if err := r.postgres.Exec(ctx, "postgres", fmt.Sprintf(peerSchema, areaPlaces, sections, rowsOf*seatsOfARow)); err != nil {
+	if err := r.postgres.Exec(ctx, "postgres", fmt.Sprintf(peerSchema, areaPlaces, sections,
+		rowsOf*seatsOfARow)); err != nil {
 		return r, err
 	}
 	if p.Design == "redis" {

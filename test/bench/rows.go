@@ -12,7 +12,8 @@ import (
 
 // peerSchema makes the peers' tables: a million places, and the seats of each section.
 const peerSchema = `
-CREATE TABLE seats (section int, id int, hold uuid, until timestamptz, PRIMARY KEY (section, id)) WITH (fillfactor = 80);
+CREATE TABLE seats (section int, id int, hold uuid, until timestamptz, PRIMARY KEY (section, id))
+	WITH (fillfactor = 80);
 INSERT INTO seats SELECT 0, n FROM generate_series(1, %d) n;
 INSERT INTO seats SELECT s, n FROM generate_series(1, %d) s, generate_series(1, %d) n;
 CREATE INDEX seats_free ON seats (section, id) WHERE hold IS NULL;

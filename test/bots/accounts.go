@@ -21,8 +21,9 @@ import (
 //
 // The measure is how far the sealed list is from one place for each account that may join.
 var (
-	accountFarmer = accountsFrom("accounts", "over one for each account that is old enough", "since created_at 2026-01-01", 5)
-	accountBuyer  = accountsFrom("accounts-new", "over one for each account, new ones too", "", 1)
+	accountFarmer = accountsFrom("accounts", "over one for each account that is old enough",
+		"since created_at 2026-01-01", 5)
+	accountBuyer = accountsFrom("accounts-new", "over one for each account, new ones too", "", 1)
 )
 
 // accountsFrom returns the farmers for a room that admits one in oneIn of their accounts.

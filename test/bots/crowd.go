@@ -85,7 +85,8 @@ func (s *scene) sell(ctx context.Context, accounts bool) (float64, error) {
 	err := s.letIn(ctx, c, 4*crowdFans*time.Second/crowdRate)
 	slices.Sort(times)
 	if s.variant != open {
-		fmt.Fprintf(s.options.Out, "  %s: %d of %d fans were asked to calculate or to wait; %.2f tickets for a client of the farm\n",
+		fmt.Fprintf(s.options.Out,
+			"  %s: %d of %d fans were asked to calculate or to wait; %.2f tickets for a client of the farm\n",
 			s.room, asked, crowdFans, float64(farmed.Load())/clients)
 	}
 	return times[len(times)/2].Seconds(), err

@@ -160,7 +160,8 @@ func (f *fan) picture() string {
 	ctx, cancel := context.WithTimeout(f.ctx, 10*time.Second)
 	defer cancel()
 	text, _ := chromedp.Run(ctx, chromedp.Evaluate[string](
-		`location.href + ' | ' + (document.querySelector('#notice:not([hidden])')?.innerText ?? '') + ' | ' + document.body.innerText.slice(0, 600)`))
+		`location.href + ' | ' + (document.querySelector('#notice:not([hidden])')?.innerText ?? '') + ' | ' + `+
+			`document.body.innerText.slice(0, 600)`))
 	png, err := chromedp.Run(ctx, chromedp.FullScreenshot(100))
 	if err != nil {
 		return text

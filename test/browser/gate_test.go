@@ -100,7 +100,8 @@ func (f *fan) scans(code, colour, says string) {
 	f.t.Helper()
 	f.do("scan", write("#code", code+kb.Enter))
 	f.until("see "+colour, fmt.Sprintf(
-		`document.querySelector('#verdict').classList.contains(%q) && document.querySelector('#text').textContent.includes(%q)`, colour, says))
+		`document.querySelector('#verdict').classList.contains(%q) && `+
+			`document.querySelector('#text').textContent.includes(%q)`, colour, says))
 }
 
 // serves runs a command that listens until the test has ended, and gives the address that its first line ends with.

@@ -124,7 +124,8 @@ func givesAway(t *testing.T, demo place, chromium context.Context, ada *fan) {
 	link = ada.offers()
 	_, code, _ = strings.Cut(link, "#")
 	needsCookies(t, demo, chromium, link)
-	place := ask[string](ada, `document.querySelector('.give input').closest('.ticket').querySelector('.seat').textContent`)
+	place := ask[string](ada,
+		`document.querySelector('.give input').closest('.ticket').querySelector('.seat').textContent`)
 	given := ask[string](ada, `document.querySelector('.give input').closest('.ticket').dataset.ticket`)
 
 	ben.do("type a wrong code", chromedp.Navigate(demo.Site+"/t/"), seen("#code"),
@@ -135,7 +136,8 @@ func givesAway(t *testing.T, demo place, chromium context.Context, ada *fan) {
 	ben.do("type it", write("#code", strings.ToLower(strings.ReplaceAll(code, "-", " "))), chromedp.KeyEvent(kb.Enter))
 	ben.says(".ticket .seat", place)
 	ben.says(".ticket .when", "Harbour Arena")
-	if ask[bool](ben, `location.hash !== '' || location.search !== '' || document.querySelector('img[alt^=Code]') !== null`) {
+	if ask[bool](ben,
+		`location.hash !== '' || location.search !== '' || document.querySelector('img[alt^=Code]') !== null`) {
 		t.Error("the code is in the address, or the ticket's own code is shown before it was taken")
 	}
 	ben.checked("what is given")
@@ -143,7 +145,8 @@ func givesAway(t *testing.T, demo place, chromium context.Context, ada *fan) {
 	ben.do("load the page again", chromedp.Reload())
 	ben.says(".ticket .seat", place)
 	ben.do("take it", click("#buttons .primary"))
-	ben.until("have it", `location.pathname === '/tickets' && location.search.startsWith('?ticket=tkt_') && document.querySelector('.ticket img')?.naturalWidth > 0`)
+	ben.until("have it", `location.pathname === '/tickets' && location.search.startsWith('?ticket=tkt_') && `+
+		`document.querySelector('.ticket img')?.naturalWidth > 0`)
 	ben.checked("a ticket that was taken")
 	ben.keepsTokensPrivate("a ticket that was taken")
 
@@ -164,7 +167,8 @@ func givesAway(t *testing.T, demo place, chromium context.Context, ada *fan) {
 func (f *fan) findsWhatHeTook(demo place) {
 	f.t.Helper()
 	f.do("look for the ticket", chromedp.Navigate(demo.Site+"/tickets"))
-	f.until("find it", `location.search.startsWith('?ticket=tkt_') && document.querySelector('.ticket img')?.naturalWidth > 0`)
+	f.until("find it",
+		`location.search.startsWith('?ticket=tkt_') && document.querySelector('.ticket img')?.naturalWidth > 0`)
 }
 
 // passesItOn gives a ticket that was taken to one more person, who takes it by the link.
@@ -175,7 +179,8 @@ func (f *fan) passesItOn(chromium context.Context) {
 	dora.do("follow the link", chromedp.Navigate(link), seen(".ticket .seat"))
 	dora.checked("what is given, on a large screen")
 	dora.do("take it", click("#buttons .primary"))
-	dora.until("have it", `location.search.startsWith('?ticket=tkt_') && document.querySelector('.ticket img')?.naturalWidth > 0`)
+	dora.until("have it",
+		`location.search.startsWith('?ticket=tkt_') && document.querySelector('.ticket img')?.naturalWidth > 0`)
 	f.says("#heading", "You sent this ticket on")
 	f.checked("a ticket that was passed on")
 }

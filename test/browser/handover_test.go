@@ -65,7 +65,8 @@ func TestRoomPlaceMovesToAnotherDevice(t *testing.T) {
 	phone.checked("a place that was moved")
 	phone.do("look again", chromedp.Reload())
 	phone.says("#heading", "This place is on another device now")
-	if got := ask[string](phone, `fetch('/.wr/v1/demo/offer', {method: 'POST', headers: {'Content-Type': 'application/json'}, body: '{"code":"`+code+`"}'})
+	if got := ask[string](phone, `fetch('/.wr/v1/demo/offer', {method: 'POST', headers: {'Content-Type': `+
+		`'application/json'}, body: '{"code":"`+code+`"}'})
 		.then((r) => r.json()).then((p) => p.status + ' ' + p.type)`); got != "403 /problems/place-moved" {
 		t.Errorf("the phone asks for its code: %s", got)
 	}
@@ -117,6 +118,7 @@ func TestRoomPlaceMovesWithoutJavaScript(t *testing.T) {
 	}
 	laptop.leavesTheRoom(e)
 	phone.do("look again", chromedp.Navigate(e.url+"/buy/"))
-	phone.until("be told", `document.querySelector('h1').textContent.includes('on another device') || (location.reload(), false)`)
+	phone.until("be told",
+		`document.querySelector('h1').textContent.includes('on another device') || (location.reload(), false)`)
 	phone.checked("a place that was moved")
 }

@@ -83,7 +83,8 @@ func takesOthers(t *testing.T, demo place, chromium context.Context, ben *fan) {
 	if n := ask[int](ada, `document.querySelectorAll('table.offer td:last-child .place').length`); n != len(had) {
 		t.Errorf("%d seats are offered for %d", n, len(had))
 	}
-	offered := ask[[]string](ada, `[...document.querySelectorAll('table.offer td:last-child')].map((e) => e.querySelector('.place').textContent)`)
+	offered := ask[[]string](ada,
+		`[...document.querySelectorAll('table.offer td:last-child')].map((e) => e.querySelector('.place').textContent)`)
 	ada.checked("other seats")
 
 	other.do("see it by itself", seen("table.offer"))

@@ -368,7 +368,8 @@ func (s *staff) event() (ev shop.Event) {
 func (s *staff) fanHolds(seat, code string, gets bool) {
 	s.t.Helper()
 	status, _, err := shop.New(shop.Options{URL: s.demo.API[0], Code: code}).Do(s.t.Context(), shop.Call{
-		Method: http.MethodPost, Path: shop.EventPath(concert) + "/holds", Body: []byte(`{"items":[{"seat":"` + seat + `"}]}`)})
+		Method: http.MethodPost, Path: shop.EventPath(concert) + "/holds", Body: []byte(`{"items":[{"seat":"` + seat +
+			`"}]}`)})
 	if gets && err != nil || !gets && status != http.StatusConflict && status != http.StatusForbidden {
 		s.t.Errorf("a fan with the code %q asks for %s: %d, %v", code, seat, status, err)
 	}

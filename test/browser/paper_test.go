@@ -35,7 +35,8 @@ func elsewhere(t *testing.T, demo place, chromium context.Context, ada *fan) {
 	}
 	laptop.do("follow the link", chromedp.Navigate("about:blank"), chromedp.Navigate(link))
 	laptop.until("see the same order",
-		fmt.Sprintf(`location.pathname === '/tickets' && location.hash === '' && document.querySelectorAll('.ticket').length === %d`, tickets))
+		fmt.Sprintf(`location.pathname === '/tickets' && location.hash === '' && `+
+			`document.querySelectorAll('.ticket').length === %d`, tickets))
 	laptop.checked("the order on another device")
 	laptop.keepsTokensPrivate("the order on another device")
 	laptop.do("come again", chromedp.Navigate(demo.Site+"/tickets"))
@@ -85,7 +86,8 @@ func paper(t *testing.T, demo place, ada *fan) {
 // fetched is what an address answers to the page that the fan sees.
 func (f *fan) fetched(path string) []byte {
 	f.t.Helper()
-	text := ask[string](f, fmt.Sprintf(`fetch(%q).then((r) => r.ok ? r.blob() : Promise.reject(new Error(r.status))).then((b) => new Promise((done) => {
+	text := ask[string](f,
+		fmt.Sprintf(`fetch(%q).then((r) => r.ok ? r.blob() : Promise.reject(new Error(r.status))).then((b) => new Promise((done) => {
 		const reader = new FileReader();
 		reader.onload = () => done(reader.result.split(',')[1]);
 		reader.readAsDataURL(b);

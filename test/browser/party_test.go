@@ -51,7 +51,8 @@ func bestForAFamily(t *testing.T, shop place, ada *fan) {
 	ada.says("#cats-for", "with prices for adult tickets")
 	ada.do("take a child along", more("#best", "child"))
 	ada.until("see which category has no child tickets",
-		`document.querySelector('#cats [value="Back"]').disabled && !document.querySelector('#cats [value="Front"]').disabled`)
+		`document.querySelector('#cats [value="Back"]').disabled && !document.querySelector('#cats `+
+			`[value="Front"]').disabled`)
 	ada.checked("a party")
 	ada.do("look for seats", click("#best .primary"), seen("#held"))
 	items := texts(ada, "#held-items li")

@@ -16,7 +16,8 @@ import (
 )
 
 // fewLeft is an availability of less than there are people.
-const fewLeft = `{"totals":{"capacity":40,"free":0,"held":38,"sold":2},"segments":[{"section":"Standing","free":0},{"section":"Balcony","free":0}],"categories":[{"category":"Gold","free":0},{"category":"Silver","free":0}]}`
+const fewLeft = `{"totals":{"capacity":40,"free":0,"held":38,"sold":2},"segments":[{"section":"Standing","free":0},` +
+	`{"section":"Balcony","free":0}],"categories":[{"category":"Gold","free":0},{"category":"Silver","free":0}]}`
 
 // TestRoomFromTheLobbyToTheShop: one comes with a browser, one with a small and dark one, one without JavaScript. All
 // are drawn, and one after the other comes in, each from their own page.
@@ -130,7 +131,8 @@ func TestRoomPlaceIsNotACookie(t *testing.T) {
 		chromedp.Navigate(e.url+"/buy/"))
 	mallory.says("#heading", "This place belongs to another browser")
 	mallory.checked("somebody else's place")
-	if got := ask[string](mallory, `fetch('/.wr/v1/demo/claim', {method: 'POST', headers: {'Content-Type': 'application/json'}, body: '{}'})
+	if got := ask[string](mallory,
+		`fetch('/.wr/v1/demo/claim', {method: 'POST', headers: {'Content-Type': 'application/json'}, body: '{}'})
 		.then((r) => r.json()).then((p) => p.status + ' ' + p.type)`); got != "401 /problems/proof-required" {
 		t.Errorf("a claim with the copied cookie: %s", got)
 	}
@@ -140,7 +142,8 @@ func TestRoomPlaceIsNotACookie(t *testing.T) {
 	mallory.says("#heading", "This place belongs to another browser")
 	mallory.do("join as oneself", click("#rejoin"))
 	mallory.until("have a place of one's own",
-		fmt.Sprintf(`document.querySelector('#code').textContent.length === 9 && document.querySelector('#code').textContent !== %q`, code))
+		fmt.Sprintf(`document.querySelector('#code').textContent.length === 9 && `+
+			`document.querySelector('#code').textContent !== %q`, code))
 	mallory.says("#heading", "You are")
 	mallory.quiet("the end of the line")
 }
@@ -182,11 +185,13 @@ func TestRoomStates(t *testing.T) {
 	noor.says("#heading", "أنت في الطابور")
 	cleo.do("come", withoutJavaScript(), speaks("de-AT"), chromedp.Navigate(e.url+"/buy/"))
 	cleo.says("h1", "Sie stehen in der Schlange")
-	ada.until("see what is left", `!document.querySelector('#stock-line').hidden && !document.querySelector('#honest').hidden`)
+	ada.until("see what is left",
+		`!document.querySelector('#stock-line').hidden && !document.querySelector('#honest').hidden`)
 	ada.do("open the sections", click("#stock-line summary"))
 	ada.says("#sections", "Balcony")
 	ada.until("see the categories",
-		`document.querySelector('#by-category').checkVisibility() && document.querySelectorAll('#categories li').length === 2`)
+		`document.querySelector('#by-category').checkVisibility() && document.querySelectorAll('#categories li').length `+
+			`=== 2`)
 	ada.says("#by-category", "By price category")
 	ada.says("#categories", "Silver")
 	ada.checked("the line")

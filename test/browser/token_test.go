@@ -16,7 +16,8 @@ import (
 // keepsTokensPrivate looks for what opens a hold, an order or a ticket wherever a script of the site could read it.
 func (f *fan) keepsTokensPrivate(what string) {
 	f.t.Helper()
-	readable := ask[string](f, `JSON.stringify([{...sessionStorage}, {...localStorage}, document.cookie, location.href, history.state])`)
+	readable := ask[string](f,
+		`JSON.stringify([{...sessionStorage}, {...localStorage}, document.cookie, location.href, history.state])`)
 	var tokens int
 	f.do("look at the cookies", chromedp.Func(func(ctx context.Context, t *chromedp.Target) error {
 		all, err := cdp.Call(ctx, t, network.GetCookies,

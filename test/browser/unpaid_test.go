@@ -88,7 +88,8 @@ func fails(t *testing.T, shop place, ben *fan) {
 	ben.toTheBank(shop)
 	decline := func() { ben.do("be declined", seen("button.pay"), click(`button[value="decline"]`)) }
 	for decline(); ; decline() {
-		ben.until("read how it went", `document.querySelector('#heading')?.textContent.includes('payment') && document.querySelector('#buttons .primary') !== null`)
+		ben.until("read how it went", `document.querySelector('#heading')?.textContent.includes('payment') && `+
+			`document.querySelector('#buttons .primary') !== null`)
 		if ask[string](ben, `document.querySelector('#heading').textContent`) != "The bank declined the payment" {
 			break
 		}

@@ -93,7 +93,8 @@ func (f *fan) choosesByKeyboard() {
 	f.do("choose two seats", chromedp.KeyEvent(" "), chromedp.KeyEvent(kb.ArrowDown), chromedp.KeyEvent(" "))
 	f.says("#picked-hold", "Hold these 2 seats")
 	f.do("go to the button", chromedp.Focus(chromedp.CSS("#picked-hold")))
-	f.until("see it under nothing", `(() => { const b = document.querySelector('#picked-hold'); const r = b.getBoundingClientRect();
+	f.until("see it under nothing",
+		`(() => { const b = document.querySelector('#picked-hold'); const r = b.getBoundingClientRect();
 		return b.contains(document.elementFromPoint(r.x + r.width / 2, r.y + r.height / 2)); })()`)
 	f.sane("the choice")
 }
@@ -163,7 +164,8 @@ func (f *fan) findsTheOrderAgain(demo place) {
 func (f *fan) leavesTheShop(demo place) {
 	f.t.Helper()
 	f.do("leave the shop", chromedp.Navigate(demo.Site+"/"))
-	status := ask[int](f, `fetch('/.wr/v1/demo/leave', {method: 'POST', headers: {'Content-Type': 'application/json', Accept: 'application/json'}, body: '{}'})
+	status := ask[int](f,
+		`fetch('/.wr/v1/demo/leave', {method: 'POST', headers: {'Content-Type': 'application/json', Accept: 'application/json'}, body: '{}'})
 		.then((r) => r.status)`)
 	if status/100 != 2 {
 		f.t.Fatalf("%s cannot leave: status %d", f.name, status)
@@ -180,14 +182,16 @@ func (f *fan) watchesOpsPauseTheSale(demo place, chromium context.Context) {
 	ops.do("sign in", write("#key", demo.APIKey+kb.Enter), seen("#board"))
 	ops.until("see both nodes", `document.querySelectorAll('#nodes tbody tr').length === 2`)
 	ops.sane("the admin page")
-	if kept := ask[string](ops, `JSON.stringify([{...sessionStorage}, {...localStorage}, document.cookie])`); strings.Contains(kept, demo.APIKey) {
+	if kept := ask[string](ops,
+		`JSON.stringify([{...sessionStorage}, {...localStorage}, document.cookie])`); strings.Contains(kept, demo.APIKey) {
 		f.t.Errorf("scripts of the site can read the key: %s", kept)
 	}
 	ops.do("pause the sale", click(".event .buttons button"), seen("#confirm"), click("#confirm-yes"))
 	ops.says(".event .state", "Paused")
 	f.says("#notice", "Sales are paused for a moment")
 	f.do("try all the same", chromedp.ScrollIntoView(chromedp.CSS("#best .primary")), click("#best .primary"))
-	f.until("be refused in words", `document.querySelector('#notice').classList.contains('bad') && document.querySelector('#notice').textContent.includes('Sales are paused')`)
+	f.until("be refused in words", `document.querySelector('#notice').classList.contains('bad') && `+
+		`document.querySelector('#notice').textContent.includes('Sales are paused')`)
 	ops.do("go on", click(".event button.primary"), seen("#confirm"), click("#confirm-yes"))
 	ops.says(".event .state", "On sale")
 	f.says("#notice", "Sales are open again")

@@ -236,7 +236,8 @@ func (p *pair) compareRows() {
 
 func (p *pair) compareGrants() {
 	theirs := map[uuid.UUID]string{}
-	p.rows(`SELECT id, from_seg, to_seg, n, given_part, given_seq, coalesce(taken_part, -1), coalesce(taken_seq, -1) FROM ledger.grants WHERE event = $1`, func(r *sql.Rows) error {
+	p.rows(`SELECT id, from_seg, to_seg, n, given_part, given_seq, coalesce(taken_part, -1), coalesce(taken_seq, -1)
+		FROM ledger.grants WHERE event = $1`, func(r *sql.Rows) error {
 		var id uuid.UUID
 		var from, to, n, givenPart, givenSeq, takenPart, takenSeq int64
 		err := r.Scan(&id, &from, &to, &n, &givenPart, &givenSeq, &takenPart, &takenSeq)
@@ -319,7 +320,8 @@ func (p *pair) dump() (text string) {
 			line("segment %d/%d held %d paying %d sold %d\n", ref.Event, ref.Segment, held, paying, sold)
 			return err
 		}, int32(ref.Event), int32(ref.Segment))
-		p.rows(`SELECT s.seat, s.state, s.ver, s.type, s.hold, s.generation, s.order_id, s.attempt, EXISTS (SELECT 1 FROM ledger.sales x
+		p.rows(`SELECT s.seat, s.state, s.ver, s.type, s.hold, s.generation, s.order_id, s.attempt, EXISTS (SELECT 1
+			FROM ledger.sales x
 			WHERE x.event = s.event AND x.seat = s.seat AND x.ended_seq IS NULL) FROM ledger.seats s WHERE s.event = $1 AND
 				s.segment = $2 AND s.ver > 0 ORDER BY s.seat`,
 			func(r *sql.Rows) error {
@@ -334,7 +336,8 @@ func (p *pair) dump() (text string) {
 			}, int32(ref.Event), int32(ref.Segment))
 	}
 	list := strings.NewReplacer("{", "[", "}", "]", ",", " ")
-	p.rows(`SELECT id, state, try, legs::text, generation, quantity, deadline, max_expires_at, coalesce(remaining_ms, -1), order_id, attempt, quota_seats::text FROM ledger.holds WHERE event = $1 ORDER BY id`, func(r *sql.Rows) error {
+	p.rows(`SELECT id, state, try, legs::text, generation, quantity, deadline, max_expires_at, coalesce(remaining_ms,
+		-1), order_id, attempt, quota_seats::text FROM ledger.holds WHERE event = $1 ORDER BY id`, func(r *sql.Rows) error {
 		var id uuid.UUID
 		var ordered uuid.NullUUID
 		var state, try, generation, quantity, left, attempt int

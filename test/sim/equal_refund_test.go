@@ -369,7 +369,8 @@ func (p *pair) lateRow(o *Order) {
 // compareRefunds compares the refunds of all payments; those that nobody has asked for have ids of their own in each.
 func (p *pair) compareRefunds() {
 	var theirs, simulated []string
-	p.rows(`SELECT r.payment, r.lines, r.amount, r.state FROM ledger.refunds r JOIN ledger.orders o ON o.id = r.order_id WHERE o.event = $1`, func(rows *sql.Rows) error {
+	p.rows(`SELECT r.payment, r.lines, r.amount, r.state FROM ledger.refunds r JOIN ledger.orders o
+		ON o.id = r.order_id WHERE o.event = $1`, func(rows *sql.Rows) error {
 		var payment uuid.UUID
 		var lines bool
 		var amount int64

@@ -98,7 +98,8 @@ func TestWhatTheBankMayDo(t *testing.T) {
 
 func TestHostileDataStaysText(t *testing.T) {
 	t.Parallel()
-	html := render(t, Data{Payment: `"><script>x`, Order: `<b>`, Amount: `<i>`, ReturnURL: "javascript:alert(1)", State: `<u>`})
+	html := render(t, Data{Payment: `"><script>x`, Order: `<b>`, Amount: `<i>`, ReturnURL: "javascript:alert(1)",
+		State: `<u>`})
 	if found := regexp.MustCompile(`<script|<b>|<i>|<u>|javascript:`).FindString(html); found != "" {
 		t.Errorf("%q came through", found)
 	}
@@ -118,7 +119,8 @@ func TestTroubleSaysWhatToDoAndStaysText(t *testing.T) {
 	if err := RenderTrouble(&b, Trouble{Heading: "There is no such payment", Text: "<b>Start again.</b>"}); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{`<h1 class="words">There is no such payment</h1>`, "&lt;b&gt;Start again.", `href="/sandbox/paypage.css"`, `href="/"`} {
+	for _, want := range []string{`<h1 class="words">There is no such payment</h1>`, "&lt;b&gt;Start again.",
+		`href="/sandbox/paypage.css"`, `href="/"`} {
 		if !strings.Contains(b.String(), want) {
 			t.Errorf("no %q in the page", want)
 		}

@@ -103,8 +103,9 @@ func (b *Bundle) Judge(text string, now time.Time, rehearse bool) Verdict {
 		return say(Clock, fmt.Sprintf("This device says %s, but the ticket was made at %s. Set the clock and scan again.",
 			b.stamp(now), b.stamp(code.ValidFrom)))
 	case !rehearse && now.Before(b.ValidFrom):
-		return say(Early, fmt.Sprintf("Valid from %s; the event begins at %s. If that time has come, set this device's clock.",
-			b.stamp(b.ValidFrom), b.stamp(b.StartsAt)))
+		return say(Early,
+			fmt.Sprintf("Valid from %s; the event begins at %s. If that time has come, set this device's clock.",
+				b.stamp(b.ValidFrom), b.stamp(b.StartsAt)))
 	case !rehearse && now.After(b.ValidUntil):
 		return say(Late, fmt.Sprintf("Was valid until %s. If the event is on, fetch the bundle again, or set this device's "+
 			"clock.", b.stamp(b.ValidUntil)))

@@ -91,7 +91,8 @@ func SVG(kind Symbology, code string) ([]byte, error) {
 	}
 	var b bytes.Buffer
 	size := s.side + 2*quietModules
-	fmt.Fprintf(&b, `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" shape-rendering="crispEdges" role="img" aria-label="Ticket code">`, size, size)
+	fmt.Fprintf(&b, `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" shape-rendering="crispEdges" `+
+		`role="img" aria-label="Ticket code">`, size, size)
 	fmt.Fprintf(&b, `<path fill="#fff" d="M0 0h%dv%dH0z"/><path fill="#000" d="`, size, size)
 	s.runs(func(x, y, length int) {
 		fmt.Fprintf(&b, "M%d %dh%dv1h-%dz", x+quietModules, y+quietModules, length, length)

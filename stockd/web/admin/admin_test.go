@@ -71,7 +71,8 @@ func underCSP(t *testing.T, page string) {
 	if res.StatusCode != http.StatusOK {
 		t.Errorf("%s: status %d", page, res.StatusCode)
 	}
-	if found := regexp.MustCompile(`<style|\sstyle=|\son[a-z]+=|<script(?: type="module")?>|="(?:https?:)?//`).FindString(body); found != "" {
+	if found := regexp.MustCompile(`<style|\sstyle=|\son[a-z]+=|<script(?: ` +
+		`type="module")?>|="(?:https?:)?//`).FindString(body); found != "" {
 		t.Errorf("the page holds %q, which the policy blocks", found)
 	}
 }
@@ -79,7 +80,8 @@ func underCSP(t *testing.T, page string) {
 func TestKnownETagIsNotSentAgain(t *testing.T) {
 	t.Parallel()
 	res, _ := get(t, "/admin/assets/app.js")
-	if again, _ := get(t, "/admin/assets/app.js", "If-None-Match", res.Header.Get("ETag")); again.StatusCode != http.StatusNotModified {
+	if again, _ := get(t, "/admin/assets/app.js", "If-None-Match",
+		res.Header.Get("ETag")); again.StatusCode != http.StatusNotModified {
 		t.Errorf("status %d", again.StatusCode)
 	}
 }
@@ -104,9 +106,12 @@ func TestPageReadsWhatStatusSays(t *testing.T) {
 		scripts.Write(body)
 	}
 	for _, field := range []string{
-		"now", "node", "version", "rooms", "nodes", "events", "alarms", "history", "waiting", "inside", "max_active", "rate", "admitted", "why", "alive", "partitions",
-		"flush_p50_ms", "flush_p99_ms", "batch_mean", "queue", "queue_max", "ops_per_second", "sections", "capacity", "free", "held", "paying", "sold", "stale",
-		"calls", "calls_dead", "topic", "about", "attempts", "dead_at", "error", "state", "owner", "slug", "level", "since", "do", "at", "addr", "area",
+		"now", "node", "version", "rooms", "nodes", "events", "alarms", "history", "waiting", "inside", "max_active",
+		"rate", "admitted", "why", "alive", "partitions",
+		"flush_p50_ms", "flush_p99_ms", "batch_mean", "queue", "queue_max", "ops_per_second", "sections", "capacity",
+		"free", "held", "paying", "sold", "stale",
+		"calls", "calls_dead", "topic", "about", "attempts", "dead_at", "error", "state", "owner", "slug", "level",
+		"since", "do", "at", "addr", "area",
 		"gross", "over", "declined",
 	} {
 		if !strings.Contains(string(text), `"`+field+`":`) {

@@ -99,7 +99,8 @@ var table = []mutant{
 	{
 		name: "wide-unknown-is-held", file: "stockd/owner/wide.go", // a commit whose answer is lost counts as made
 		old: "		w.away, w.state = ProblemLedgerAway, wideDrops\n	case outcome == stock.OutcomeApplied:",
-		new: "		w.answer.Code, w.answer.Hold, w.state = stock.CodeOK, &w.view, wideOver\n	case outcome == stock.OutcomeApplied:",
+		new: "		w.answer.Code, w.answer.Hold, w.state = stock.CodeOK, &w.view, wideOver\n	case outcome == " +
+			"stock.OutcomeApplied:",
 	},
 	{
 		// a leg that was loaded does not know which of its seats a document stands for

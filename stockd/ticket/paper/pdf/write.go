@@ -145,7 +145,8 @@ func (w *writer) font(s *subset) int {
 	}
 	unicode := w.stream([]byte("/CIDInit /ProcSet findresource begin 12 dict begin begincmap\n/CIDSystemInfo "+
 		"<</Registry (Adobe) /Ordering (UCS) /Supplement 0>> def\n"+
-		"/CMapName /Adobe-Identity-UCS def /CMapType 2 def\n1 begincodespacerange <0000> <FFFF> endcodespacerange\n"+meanings.String()+
+		"/CMapName /Adobe-Identity-UCS def /CMapType 2 def\n1 begincodespacerange <0000> <FFFF> "+
+		"endcodespacerange\n"+meanings.String()+
 		"endcmap CMapName currentdict /CMap defineresource pop end end"), "")
 	letters := w.add(fmt.Sprintf("<</Type /Font /Subtype /CIDFontType2 /BaseFont /%s /CIDSystemInfo <</Registry (Adobe) "+
 		"/Ordering (Identity) /Supplement 0>> /FontDescriptor %d 0 R /W [0 [%s]] /CIDToGIDMap /Identity>>", name, descriptor,
