@@ -53,7 +53,7 @@ func (w *World) recruit(p *person) {
 	if w.cfg.Against == NoAdversary {
 		return
 	}
-	p.until, p.class, p.code = noLimit, room.ClassArrival, 0
+	p.until = noLimit
 	switch w.cfg.Against {
 	case Farm:
 		p.foe = p.id%2 == 0

@@ -98,6 +98,8 @@ func (w *World) crowd() {
 			p.came = opens + moment(p.random()*150_000)
 		}
 		switch x := p.random(); {
+		case w.cfg.Against != NoAdversary:
+			// All are ordinary fans. Those of the slow lane come within one millisecond, and no edge could answer their ghosts.
 		case x < shareSlow:
 			p.class = room.ClassSlow
 			p.came = max(p.came, opens)
