@@ -30,7 +30,10 @@ const (
 	lastVolume   = 9
 )
 
-// beforeVolumes gives a test a ledger whose journal is still one table, with this program's functions.
+// volumesStep is the migration that makes them.
+const volumesStep = 24
+
+// beforeVolumes gives a test a ledger whose journal is still one table. All else is as this program needs it.
 func beforeVolumes(t *testing.T) *pgdev.Database {
 	t.Helper()
 	return pgdev.Test(t, "before_volumes", func(ctx context.Context, dsn string) error {
@@ -39,14 +42,16 @@ func beforeVolumes(t *testing.T) *pgdev.Database {
 			return err
 		}
 		defer db.Close()
-		provider, err := goose.NewProvider(goose.DialectPostgres, db, os.DirFS("migrations"))
+		provider, err := goose.NewProvider(goose.DialectPostgres, db, os.DirFS("migrations"),
+			goose.WithExcludeVersions([]int64{volumesStep}))
 		if err != nil {
 			return err
 		}
-		if _, err := provider.UpTo(ctx, 23); err != nil {
+		if _, err := provider.Up(ctx); err != nil {
 			return err
 		}
-		functions := "SET check_function_bodies = off;"
+		functions := `ALTER TABLE ledger.seat_movements VALIDATE CONSTRAINT seat_movements_legal;
+			SET check_function_bodies = off;`
 		files, _ := filepath.Glob("functions/*.sql") // the only error is a bad pattern
 		for _, file := range files {
 			text, err := os.ReadFile(file)
@@ -103,8 +108,9 @@ func TestJournalBecomesVolumesDuringASale(t *testing.T) {
 		}
 		return tx
 	}
+	migrate := func() error { return ledger.MigrateOnly(t.Context(), d.DSN, volumesStep) }
 	backup := locked("LOCK TABLE ledger.seat_movements IN ACCESS SHARE MODE")
-	if _, err := ledger.Migrate(t.Context(), d.DSN); err == nil || !strings.Contains(err.Error(), "run it again") {
+	if err := migrate(); err == nil || !strings.Contains(err.Error(), "run it again") {
 		t.Fatalf("while a backup reads the journal: %v", err)
 	}
 	b.sold(uuid.New(), seatID(1))
@@ -115,10 +121,7 @@ func TestJournalBecomesVolumesDuringASale(t *testing.T) {
 	// one that was interrupted
 	b.exec(`ALTER TABLE ledger.seat_movements ADD CONSTRAINT seat_movements_volume CHECK (event < 1000000) NOT VALID`)
 	done := make(chan error, 1)
-	go func() {
-		_, err := ledger.Migrate(t.Context(), d.DSN)
-		done <- err
-	}()
+	go func() { done <- migrate() }()
 	for migrating := true; migrating; {
 		id, h := b.hold(seatID(2))
 		b.want(b.flush(h), applied)

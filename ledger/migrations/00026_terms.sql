@@ -1,4 +1,6 @@
 -- +goose Up
+SET LOCAL lock_timeout = '500ms';
+
 -- What may change while an event is on sale, and sale codes.
 ALTER TABLE ledger.events
     ADD COLUMN description    text NOT NULL DEFAULT '',

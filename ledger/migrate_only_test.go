@@ -1,0 +1,20 @@
+package ledger
+
+import "context"
+
+// MigrateOnly takes one step of Migrate, also when later ones were taken.
+func MigrateOnly(ctx context.Context, dsn string, version int64) error {
+	db, err := openPool(dsn, 2)
+	if err != nil {
+		return err
+	}
+	defer db.Close()
+	provider, err := migrator(db)
+	if err != nil {
+		return err
+	}
+	if _, err := provider.ApplyVersion(ctx, version, true); err != nil {
+		return migrationError(err)
+	}
+	return nil
+}
