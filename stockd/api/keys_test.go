@@ -15,13 +15,13 @@ func TestKeysByAPI(t *testing.T) {
 	ops, arts := c.key("ops", "", never, scopeOps), c.key("arts", "arts", never, scopeOrganiser)
 	soon := time.Now().Add(time.Hour).UTC().Truncate(time.Second)
 	passing := c.key("passing", "", soon, scopeOrganiser)
-	make := func(as option, name, roles, more string) result {
+	create := func(as option, name, roles, more string) result {
 		return c.do(0, "POST", "/v1/keys", fmt.Sprintf(`{"name":%q,"person":"Bob","roles":[%s]%s}`, name, roles, more), as)
 	}
 
 	c.do(0, "POST", "/v1/keys?dry_run=true", `{"name":"counter / 1","person":"Bob","roles":["gate"]}`, arts).
 		want(t, 422, "invalid") // and the name stays free
-	made := make(arts, "counter / 1", `"box_office"`, "").want(t, 201, "")
+	made := create(arts, "counter / 1", `"box_office"`, "").want(t, 201, "")
 	if made.string("organiser") != "arts" || !strings.HasPrefix(made.string("key"), "trk_") {
 		t.Errorf("%s", made.text)
 	}
@@ -34,26 +34,26 @@ func TestKeysByAPI(t *testing.T) {
 		strings.Contains(string(list.text), `"ops"`) || !strings.Contains(string(list.text), "counter / 1") {
 		t.Errorf("%s", list.text)
 	}
-	make(arts, "counter / 1", `"box_office"`, "").want(t, 409, "name-taken")
+	create(arts, "counter / 1", `"box_office"`, "").want(t, 409, "name-taken")
 
 	// Nobody gives more than they have.
-	make(arts, "a", `"ops"`, "").want(t, 403, "forbidden")
-	make(arts, "a", `"finance"`, "").want(t, 403, "forbidden")
-	make(arts, "a", `"gate"`, `,"organiser":"other"`).want(t, 403, "forbidden")
-	make(counter, "a", `"box_office"`, "").want(t, 403, "forbidden")
-	make(passing, "a", `"gate"`, `,"ends_at":"2099-01-01T00:00:00Z"`).want(t, 403, "forbidden")
-	if a := make(passing, "a", `"gate"`, "").want(t, 201, ""); a.string("ends_at") != stamp(soon) {
+	create(arts, "a", `"ops"`, "").want(t, 403, "forbidden")
+	create(arts, "a", `"finance"`, "").want(t, 403, "forbidden")
+	create(arts, "a", `"gate"`, `,"organiser":"other"`).want(t, 403, "forbidden")
+	create(counter, "a", `"box_office"`, "").want(t, 403, "forbidden")
+	create(passing, "a", `"gate"`, `,"ends_at":"2099-01-01T00:00:00Z"`).want(t, 403, "forbidden")
+	if a := create(passing, "a", `"gate"`, "").want(t, 201, ""); a.string("ends_at") != stamp(soon) {
 		t.Errorf("%s", a.text)
 	}
 	for _, bad := range []string{`"boss"`, `"gate","gate"`, ""} {
-		make(ops, "b", bad, "").want(t, 422, "invalid")
+		create(ops, "b", bad, "").want(t, 422, "invalid")
 	}
-	make(ops, "b", `"gate"`, `,"organiser":"The Arts"`).want(t, 422, "invalid")
-	make(ops, "b", `"gate"`, `,"ends_at":"2020-01-01T00:00:00Z"`).want(t, 422, "invalid")
-	make(ops, "", `"gate"`, "").want(t, 422, "invalid")
+	create(ops, "b", `"gate"`, `,"organiser":"The Arts"`).want(t, 422, "invalid")
+	create(ops, "b", `"gate"`, `,"ends_at":"2020-01-01T00:00:00Z"`).want(t, 422, "invalid")
+	create(ops, "", `"gate"`, "").want(t, 422, "invalid")
 
 	// Nor does anybody revoke what they could not give.
-	chief := make(ops, "chief", `"ops"`, `,"organiser":"arts"`).want(t, 201, "")
+	chief := create(ops, "chief", `"ops"`, `,"organiser":"arts"`).want(t, 201, "")
 	c.do(0, "DELETE", "/v1/keys/chief", "", arts).want(t, 403, "forbidden")
 	c.do(0, "DELETE", "/v1/keys/ops", "", arts).want(t, 404, "not-found")
 	for node := range c.nodes {

@@ -51,9 +51,10 @@ func (c *checker) committed(p *process, b *owner.Batch, results FlushResult, own
 func (c *checker) refused(op *stock.Op, outcome stock.Outcome) {
 	switch outcome {
 	case stock.OutcomeReplay:
-		if op.Kind == stock.KindGrantOut {
+		switch op.Kind {
+		case stock.KindGrantOut:
 			c.w.some[SawGrantAgain]++
-		} else if op.Kind == stock.KindAllot {
+		case stock.KindAllot:
 			c.w.some[SawStepAgain]++
 		}
 	case stock.OutcomeOrderLocked:
