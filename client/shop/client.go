@@ -30,6 +30,9 @@ type Options struct {
 	Code string
 	// Transport has the connections; clients may share it. Default: http.DefaultTransport.
 	Transport http.RoundTripper
+	// Claims bounds by its capacity the claims of clients that share few connections. A claim waits at the edge for a free
+	// slot, and buyers need connections to free one. Default: no bound.
+	Claims chan struct{}
 	// Timeout bounds each try of a call. Default: 30s.
 	Timeout time.Duration
 	// Retry decides after each try whether the call is sent again, and after how long. Default: Retry; Once switches

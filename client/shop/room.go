@@ -81,6 +81,14 @@ func (c *Client) Place(ctx context.Context, room string) (Standing, error) {
 
 // Claim asks for a pass. Until the visitor is inside, the standing says when to ask again.
 func (c *Client) Claim(ctx context.Context, room string) (s Standing, inside bool, err error) {
+	if turns := c.options.Claims; turns != nil {
+		select {
+		case turns <- struct{}{}:
+			defer func() { <-turns }()
+		case <-ctx.Done():
+			return s, false, ctx.Err()
+		}
+	}
 	s, status, err := c.ask(ctx, room, "claim", struct{}{})
 	return s, status == http.StatusCreated, err
 }

@@ -49,11 +49,9 @@ func (f *fan) leave(ctx context.Context) {
 }
 
 // visitor returns a browser without cookies.
-func (w *world) visitor(from http.RoundTripper) *shop.Client {
-	if len(w.homes) == 1 {
-		from = fewClaims{from, w.claims}
-	}
+func (w *world) visitor(from *http.Transport) *shop.Client {
 	return shop.New(shop.Options{
 		URL: w.config.URL, Key: w.config.APIKey, Transport: from, Seen: w.tally.seen, Solves: w.config.Bots > 0,
+		Claims: w.claims,
 	})
 }

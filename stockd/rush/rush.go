@@ -33,7 +33,9 @@ func Run(ctx context.Context, c Config, show func(Progress)) (*Summary, error) {
 		active: c.Fans + c.Bots,
 	}
 	w.homes, w.farm = networks(c)
-	w.claims = make(chan struct{}, max(1, c.Connections/2))
+	if len(w.homes) == 1 {
+		w.claims = make(chan struct{}, max(1, c.Connections/2))
+	}
 	defer func() {
 		for _, n := range slices.Concat(w.homes, w.farm) {
 			n.CloseIdleConnections()

@@ -20,7 +20,7 @@ type world struct {
 	room   string            // "": none
 	homes  []*http.Transport // the fans' networks
 	farm   []*http.Transport // the bots'
-	claims chan struct{}     // see fewClaims
+	claims chan struct{}     // see shop.Options.Claims
 	tally  *tally
 	labels map[int][]string // the seats of each segment, in the order of the map
 	hot    [][]string       // seats that people fight for, by segment, best first
