@@ -48,6 +48,58 @@ func (f *fan) checked(what string) {
 	}
 }
 
+// look is a screen with its settings. Sizes are in CSS pixels.
+type look struct {
+	Name           string
+	Width, Height  int64
+	Scale          float64
+	Scheme, Forced string
+	Touch          bool
+}
+
+var looks = []look{
+	{Name: "light", Width: 1280, Height: 900, Scale: 1, Scheme: "light"},
+	{Name: "dark", Width: 390, Height: 844, Scale: 1, Scheme: "dark"},
+	{Name: "320 px", Width: 320, Height: 568, Scale: 1, Scheme: "light"},
+	{Name: "200 percent", Width: 640, Height: 400, Scale: 2, Scheme: "dark"},
+	{Name: "forced colours", Width: 1280, Height: 900, Scale: 1, Scheme: "light", Forced: "active"},
+}
+
+// uses changes the fan's screen.
+func (f *fan) uses(l look) {
+	f.t.Helper()
+	f.do("change the screen",
+		command(emulation.SetDeviceMetricsOverride,
+			emulation.SetDeviceMetricsOverrideParams{Width: l.Width, Height: l.Height, DeviceScaleFactor: l.Scale}),
+		command(emulation.SetTouchEmulationEnabled, emulation.SetTouchEmulationEnabledParams{Enabled: l.Touch}),
+		command(emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{
+			{Name: "prefers-color-scheme", Value: l.Scheme}, {Name: "forced-colors", Value: l.Forced},
+			{Name: "prefers-reduced-motion", Value: "reduce"},
+		}}))
+	if !f.scriptless {
+		f.settles()
+	}
+}
+
+// settles waits until the page has drawn its last change.
+func (f *fan) settles() {
+	f.t.Helper()
+	ask[any](f, `new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))`)
+}
+
+// audited runs checked in both themes, at 320 px, at 200 % and in forced colours, and then restores the fan's screen.
+func (f *fan) audited(what string) {
+	f.t.Helper()
+	own := ask[look](f, `({Width: innerWidth, Height: innerHeight, Scale: devicePixelRatio,
+		Touch: navigator.maxTouchPoints > 0,
+		Scheme: matchMedia('(prefers-color-scheme: dark)').matches ? 'dark' : 'light'})`)
+	for _, l := range looks {
+		f.uses(l)
+		f.checked(what + " " + l.Name)
+	}
+	f.uses(own)
+}
+
 func (f *fan) shot(what string) {
 	f.t.Helper()
 	dir := os.Getenv("SHOTS")
