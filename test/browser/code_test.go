@@ -61,13 +61,13 @@ func TestSaleCodes(t *testing.T) {
 	ben.says("#party", "member")
 	ben.checked("the shop with a code")
 	ben.do("take two", click("#best .primary"))
-	ben.says("#notice", "This code was used for 2 of at most 3.")
+	ben.says("#notice", "Tickets used with this code: 2 of 3.")
 	ben.do("remove the code", click("#sale-code-remove"))
 	ben.until("see no member's price", `/^(?!.*member).+/.test(document.querySelector('#party')?.textContent ?? '')`)
 	ben.do("mistype", click("#sale-code summary"), write("#sale-code-text", "fanclub 2053"), click("#sale-code-use"))
-	ben.says("#sale-code-says", "not a code of this event")
+	ben.says("#sale-code-says", "We don’t know this code")
 
 	ben.do("do without scripts", withoutJavaScript(), chromedp.Navigate(demo.Site+"/buy/"),
 		write(`[name="code"]`, "fanclub 2035"+kb.Enter))
-	ben.says("main", "This code was used for 2 of at most 3.")
+	ben.says("main", "Tickets used with this code: 2 of 3.")
 }

@@ -21,7 +21,7 @@ func TestBuysWithoutJavaScript(t *testing.T) {
 // buysWithoutJavaScript takes the best seats by forms, and sees the tickets.
 func (f *fan) buysWithoutJavaScript() {
 	f.t.Helper()
-	f.do("find seats", click(`form[action="/buy/seats"] .primary`), seen(".items"))
+	f.do("find seats", click(`form[action="/buy/seats"] .primary`), seen(".plain li"))
 	f.says("h1", "Held for you")
 	f.checked("seats are held without JavaScript")
 	f.do("go to the bank", write(`[name="name"]`, "Cleo"), write(`[name="email"]`, "cleo@example.org"),

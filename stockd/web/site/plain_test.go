@@ -16,7 +16,9 @@ func answers(t *testing.T, docs map[string]string, sent *[]string) string {
 	t.Helper()
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
-		*sent = append(*sent, r.URL.Path+" "+r.Header.Get("X-Wr-Pass")+" "+r.Header.Get("X-Hold-Token")+" "+string(body))
+		if r.Method == http.MethodPost {
+			*sent = append(*sent, r.URL.Path+" "+r.Header.Get("X-Wr-Pass")+" "+r.Header.Get("X-Hold-Token")+" "+string(body))
+		}
 		doc, ok := docs[r.URL.Path]
 		if !ok || strings.Contains(doc, "/problems/") {
 			w.WriteHeader(http.StatusConflict)
@@ -55,7 +57,7 @@ func TestBuyingWithoutJavaScript(t *testing.T) {
 	}
 	page := post(t, h, "/buy/seats", url.Values{"quantity": {"3"}})
 	for _, want := range []string{
-		"Held for you", "North, row 1, seat 7 · &lt;b&gt;adult", "53.20 EUR", "10 minutes", `value="sh1"`,
+		"Held for you", "North, row 1, seat 7 · &lt;b&gt;adult", "€53.20", "10 minutes", `value="sh1"`,
 	} {
 		if !strings.Contains(page, want) {
 			t.Errorf("%q is missing: %s", want, page)
@@ -64,7 +66,7 @@ func TestBuyingWithoutJavaScript(t *testing.T) {
 	fields := url.Values{
 		"hold": {"hold_" + someID}, "token": {"sh1"}, "key": {someID}, "name": {"Ada"}, "email": {"ada@example.org"},
 	}
-	if page = post(t, h, "/buy/order", fields); !strings.Contains(page, `href="https://bank.example/1">Pay 53.20 EUR`) {
+	if page = post(t, h, "/buy/order", fields); !strings.Contains(page, `href="https://bank.example/1">Pay €53.20`) {
 		t.Errorf("there is no way to the bank: %s", page)
 	}
 	if len(sent) != 3 || !strings.Contains(sent[0], `a-pass  {"best_available":{"quantity":3}}`) ||
@@ -72,13 +74,13 @@ func TestBuyingWithoutJavaScript(t *testing.T) {
 		t.Errorf("sent %q", sent)
 	}
 	fields.Set("hold", "../../admin")
-	if page = post(t, h, "/buy/order", fields); !strings.Contains(page, "no such hold") || len(sent) != 3 {
+	if page = post(t, h, "/buy/order", fields); !strings.Contains(page, "can’t find your seats") || len(sent) != 3 {
 		t.Errorf("%s", page)
 	}
 	for path, want := range map[string]string{
-		"/paid?order=ord_" + someID:                        `href="/v1/orders/ord_` + someID + `/tickets.html"`,
+		"/paid?order=ord_" + someID:                        `href="/v1/orders/ord_` + someID + `/tickets.html?lang=en"`,
 		"/paid?order=ord_" + someID + "&payment=cancelled": "You haven’t paid",
-		"/paid?order=x":                                    "no such order",
+		"/paid?order=x":                                    "can’t find this page",
 	} {
 		if page := text(t, get(t, h, path).Body); !strings.Contains(page, want) {
 			t.Errorf("%s: %q is missing: %s", path, want, page)
@@ -90,9 +92,9 @@ func TestBuyingWithoutJavaScript(t *testing.T) {
 func TestRefusalsWithoutJavaScript(t *testing.T) {
 	t.Parallel()
 	for doc, want := range map[string]string{
-		`{"type":"/problems/all-held","title":"Held","position":1,"next_ask_s":5}`:    "You’re next.",
-		`{"type":"/problems/all-held","title":"Held","position":13,"next_ask_s":5}`:   "12 who keep trying come before you.",
-		`{"type":"/problems/limit-reached","title":"The limit","detail":"At most 8"}`: "At most 8",
+		`{"type":"/problems/all-held","title":"Held","position":1,"next_ask_s":5}`:  "You’re next.",
+		`{"type":"/problems/all-held","title":"Held","position":13,"next_ask_s":5}`: "12 people are ahead of you.",
+		`{"type":"/problems/limit-reached","title":"The limit","limit":8}`:          "limit is 8",
 		`no JSON /problems/`: "Nothing is lost.",
 	} {
 		var sent []string

@@ -1,27 +1,18 @@
 package site
 
 import (
-	"bytes"
-	"compress/gzip"
-	"crypto/sha256"
+	"cmp"
 	"embed"
-	"encoding/base64"
-	"fmt"
-	"html/template"
-	"io/fs"
 	"net/http"
-	"path"
-	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"ticketrush/stockd/locale"
 )
 
 //go:embed static
 var static embed.FS
-
-// csp is the policy of all pages: only files of this origin, nothing inline. Scripts fetch the ticket codes and show
-// them as blob:.
-const csp = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data: blob:; connect-src " +
-	"'self'; form-action 'self'; " +
-	"base-uri 'none'; frame-ancestors 'none'"
 
 // Config sets up the storefront.
 type Config struct {
@@ -34,113 +25,97 @@ type Config struct {
 	// Account is a URL of the organiser's site, on the same origin, that returns the account token (a JWT) of the
 	// signed-in visitor. Empty: no accounts. SignIn is the sign-in page; the shop adds the way back as ?return=.
 	Account, SignIn string
-	// API is the API's base URL for this program, as http://127.0.0.1:7101. It is needed to sell to browsers without
-	// JavaScript; if it is empty, the page asks them to switch JavaScript on.
+	// API is the API's base URL for this program, as http://127.0.0.1:7101. With it the HTML names the event, and the
+	// shop sells to browsers without JavaScript; if it is empty, the page asks them to switch JavaScript on.
 	API string
 }
 
 // Quantity is the preset number of tickets in forms.
 func (Config) Quantity() int { return 2 }
 
-// pages maps each path to its template.
-var pages = map[string]string{
-	"/":            "index.html",
-	"/buy/":        "buy.html",
-	"/tickets":     "tickets.html",
-	"/buy/tickets": "tickets.html",
-	"/o/":          "o.html",
-	"/t/":          "t.html",
+// page is a template and the texts that its script needs.
+type page struct {
+	template string
+	texts    func() locale.Catalog
 }
 
-var contentTypes = map[string]string{
-	".html": "text/html; charset=utf-8",
-	".css":  "text/css; charset=utf-8",
-	".js":   "text/javascript; charset=utf-8",
-	".svg":  "image/svg+xml",
+var ticketTexts = loadTexts("tickets")
+
+// pages has the page of each route.
+var pages = map[string]page{
+	"/{$}":         {"index.html", loadTexts("landing", "code")},
+	"/buy/{$}":     {"buy.html", loadTexts("buy", "code")},
+	"/tickets":     {"tickets.html", ticketTexts},
+	"/buy/tickets": {"tickets.html", ticketTexts},
+	"/o/{$}":       {"o.html", ticketTexts},
+	"/t/{$}":       {"t.html", ticketTexts},
 }
 
-// file is a response body with its headers, made at the start.
-type file struct {
-	body, gz          []byte
-	contentType, etag string
+// view is the data of a template.
+type view struct {
+	Config
+	About    event
+	Language locale.Language
+	Texts    map[string]locale.Text
 }
 
-// Handler serves the storefront. It panics if an embedded template is broken; a test excludes that.
-func Handler(cfg Config) http.Handler {
-	if cfg.Title == "" {
-		cfg.Title = cfg.Event
+// snapshot has the pages for one state of the event, by template and language. Each is rendered at its first use.
+type snapshot struct {
+	view  view
+	pages map[string]map[locale.Language]func() *file
+}
+
+func newSnapshot(cfg Config, e event) *snapshot {
+	cfg.Title = cmp.Or(e.Name, cfg.Title, cfg.Event)
+	s := &snapshot{view{Config: cfg, About: e}, map[string]map[locale.Language]func() *file{}}
+	for _, p := range pages {
+		s.pages[p.template] = map[locale.Language]func() *file{}
+		for _, l := range locale.All {
+			s.pages[p.template][l] = sync.OnceValue(func() *file {
+				return newFile(p.template, must(render(p.template, l, view{cfg, e, l, p.texts()[l]})))
+			})
+		}
 	}
+	return s
+}
+
+type shop struct {
+	cfg    Config
+	client http.Client
+	latest atomic.Pointer[snapshot]
+
+	asking sync.Mutex
+	asked  time.Time // when the API was last asked for the event
+}
+
+// Handler serves the storefront. It panics if an embedded file is broken; a test excludes that.
+func Handler(cfg Config) http.Handler {
+	s := &shop{cfg: cfg}
+	s.latest.Store(newSnapshot(cfg, event{}))
 	mux := http.NewServeMux()
-	templates := template.Must(template.ParseFS(static, "static/*.html"))
-	for route, name := range pages {
-		var b bytes.Buffer
-		if err := templates.ExecuteTemplate(&b, name, cfg); err != nil {
-			panic(fmt.Errorf("render %s: %w", name, err))
-		}
-		if route == "/" {
-			route = "/{$}"
-		} else if strings.HasSuffix(route, "/") {
-			route += "{$}"
-		}
-		mux.Handle("GET "+route, newFile(name, b.Bytes()))
+	for route, p := range pages {
+		s.latest.Load().pages[p.template][locale.English]() // makes the bundles before the first visitor comes
+		mux.HandleFunc("GET "+route, func(w http.ResponseWriter, r *http.Request) {
+			s.current(r.Context()).pages[p.template][pickLanguage(w, r)]().serve(w, r, "no-cache")
+		})
 	}
 	if cfg.API != "" {
-		p := &plain{cfg: cfg, templates: templates}
-		mux.Handle("POST /buy/seats", form(p.hold))
-		mux.Handle("POST /buy/order", form(p.order))
-		mux.Handle("GET /paid", form(p.paid))
+		mux.Handle("POST /buy/seats", s.plain(s.hold))
+		mux.Handle("POST /buy/order", s.plain(s.order))
+		mux.Handle("GET /paid", s.plain(paid))
 	}
-	mux.Handle("GET /buy", http.RedirectHandler("/buy/", http.StatusPermanentRedirect))
-	names, err := fs.Glob(static, "static/*")
-	if err != nil {
-		panic(err)
-	}
-	for _, name := range names {
-		if path.Ext(name) == ".html" {
-			continue
-		}
-		body, err := static.ReadFile(name)
-		if err != nil {
-			panic(err)
-		}
-		mux.Handle("GET /assets/"+path.Base(name), newFile(name, body))
-	}
+	mux.HandleFunc("GET /buy", func(w http.ResponseWriter, r *http.Request) {
+		http.Redirect(w, r, r.URL.JoinPath("/").RequestURI(), http.StatusPermanentRedirect)
+	})
+	mux.HandleFunc("GET /assets/{name...}", serveAsset)
+	mux.Handle("GET /", s.plain(missing))
 	return mux
 }
 
-func newFile(name string, body []byte) *file {
-	sum := sha256.Sum256(body)
-	var b bytes.Buffer
-	w := gzip.NewWriter(&b)
-	// Writing to memory cannot fail.
-	_, _ = w.Write(body)
-	_ = w.Close()
-	return &file{body: body, gz: b.Bytes(), contentType: contentTypes[path.Ext(name)],
-		etag: `W/"` + base64.RawURLEncoding.EncodeToString(sum[:12]) + `"`}
-}
-
-// ServeHTTP answers from memory. Browsers revalidate each time and usually get a 304, so that they see upgrades at
-// once.
-func (f *file) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	h := w.Header()
-	h.Set("Content-Security-Policy", csp)
-	h.Set("X-Content-Type-Options", "nosniff")
-	h.Set("Referrer-Policy", "same-origin")
-	h.Set("Cache-Control", "no-cache")
-	h.Set("ETag", f.etag)
-	h.Set("Vary", "Accept-Encoding")
-	if strings.Contains(r.Header.Get("If-None-Match"), f.etag) {
-		w.WriteHeader(http.StatusNotModified)
-		return
+// must is for errors that only a broken embedded file can cause.
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
 	}
-	h.Set("Content-Type", f.contentType)
-	body := f.body
-	if strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") {
-		h.Set("Content-Encoding", "gzip")
-		body = f.gz
-	}
-	h.Set("Content-Length", fmt.Sprint(len(body)))
-	if r.Method != http.MethodHead {
-		_, _ = w.Write(body) // the client has gone
-	}
+	return value
 }

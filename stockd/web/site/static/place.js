@@ -1,29 +1,36 @@
 // Names of places, for the map, holds, orders and tickets.
+import {make} from './dom.js';
+import {t} from './text.js';
+import {typeName} from './words.js';
 
 /** The name of a seat or standing place, and where it is. */
 export function placeOf({seat, area, section = '', section_name: name = section, row, number}) {
-  if (!row) return number ? {place: name, where: `No. ${number}`} : {place: seat || name || area, where: ''};
-  return {place: `Row ${row}, seat ${number}`, where: `Section ${section}${name === section ? '' : `, ${name}`}`};
+  if (!row && number) return {place: name, where: t('place.number', {number})};
+  if (!row) return {place: seat || name || area, where: ''};
+  const where = t('place.section', {section: name === section ? section : `${section}, ${name}`});
+  return {place: t('place.seat', {row, number}), where};
 }
 
 /** A place in one line. */
 export function placeText(item) {
   const {place, where} = placeOf(item);
-  return item.row ? `${where}, ${place.replace('Row', 'row')}` : place;
+  return item.row ? t('place.whole', {where, row: item.row, number: item.number}) : place;
 }
 
-/** All places of a hold or an order in one line. */
-export const itemText = (item) => [placeText(item), spaces[item.space], item.type].filter(Boolean).join(' · ');
-
 /** Wheelchair spaces and the seats for companions. */
-export const spaces = {wheelchair: 'Wheelchair space', companion: 'Companion seat'};
+export const spaces = {wheelchair: t('place.wheelchair'), companion: t('place.companion')};
 
-const make = (name, className, textContent) => Object.assign(document.createElement(name), {className, textContent});
+/** A place of a hold or an order in one line, with its type. */
+export const itemText = (item) => dotted(placeText(item), spaces[item.space], typeName(item.type));
+
+/** Joins facts to a line and leaves out the empty ones. */
+export const dotted = (...facts) => facts.filter(Boolean).join(' · ');
 
 /** A place in a list; `more` is shown beside its section. */
 export function placeLines(item, more) {
   const {place, where} = placeOf(item);
-  return [make('span', 'place', place), ...(item.space ? [make('strong', 'space', spaces[item.space])] : []), make('small', '', [where, more].filter(Boolean).join(' · '))];
+  const space = item.space ? [make('strong', 'space', spaces[item.space])] : [];
+  return [make('span', 'place', place), ...space, make('small', '', dotted(where, more))];
 }
 
 /** The wheelchair symbol of the map, 24 wide. */

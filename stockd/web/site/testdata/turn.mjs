@@ -1,4 +1,6 @@
 // Plays a visit to the shop with a clock and a page of its own, and writes what the page said, with the second at which it did.
+import {readdirSync, readFileSync} from 'node:fs';
+
 const [script, answers] = [process.argv[2], JSON.parse(process.argv[3])];
 let now = 0;
 const timers = [];
@@ -17,12 +19,15 @@ class Element {
     said.push(`${now / 1000}: ${those[0].textContent}${those[1] ? ' [button]' : ''}`);
   }
 }
-const boxes = {turn: new Element(), notice: new Element()};
+const english = 'static/locales/en/';
+const texts = Object.assign({}, ...readdirSync(english).map((part) => JSON.parse(readFileSync(english + part))));
+globalThis.navigator ??= {languages: []};
+const boxes = {texts: {textContent: JSON.stringify(texts)}, turn: new Element(), notice: new Element()};
 Date.now = () => now;
 globalThis.setTimeout = (act, wait) => timers.push({at: now + wait, act}) && timers.at(-1);
 globalThis.clearTimeout = (timer) => { if (timer) timer.act = () => {}; };
 globalThis.addEventListener = () => {};
-globalThis.document = {hidden: false, getElementById: (id) => boxes[id], createElement: () => new Element()};
+globalThis.document = {hidden: false, documentElement: {lang: 'en'}, getElementById: (id) => boxes[id], createElement: () => new Element()};
 globalThis.fetch = async (_, {body}) => {
   asked.push(body);
   const answer = answers.shift() ?? {};

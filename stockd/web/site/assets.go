@@ -1,0 +1,78 @@
+package site
+
+import (
+	"fmt"
+	"io/fs"
+	"net/http"
+	"path"
+	"sync"
+
+	esbuild "github.com/evanw/esbuild/pkg/api"
+)
+
+// assets has the files below /assets/ by their path, each made at its first use. A script or style sheet is there
+// twice: as it was written, and below min/ as one minified file with all that it imports.
+var assets = func() map[string]func() *file {
+	all := map[string]func() *file{}
+	for _, source := range must(fs.Glob(static, "static/*.*")) {
+		name := path.Base(source)
+		switch path.Ext(name) {
+		case ".html":
+			continue
+		case ".js", ".css":
+			all["min/"+name] = sync.OnceValue(func() *file { return newFile(name, must(bundle(name))) })
+		}
+		all[name] = sync.OnceValue(func() *file { return newFile(name, must(static.ReadFile(source))) })
+	}
+	return all
+}()
+
+// assetURL returns the address for pages: that of the bundle if there is one, with the version of its content.
+func assetURL(name string) (string, error) {
+	for _, name := range []string{"min/" + name, name} {
+		if asset, ok := assets[name]; ok {
+			return "/assets/" + name + "?v=" + asset().version, nil
+		}
+	}
+	return "", fmt.Errorf("there is no file static/%s", name)
+}
+
+// serveAsset lets browsers keep a file only if they ask for the version that this program has.
+func serveAsset(w http.ResponseWriter, r *http.Request) {
+	asset, ok := assets[r.PathValue("name")]
+	switch {
+	case !ok:
+		http.NotFound(w, r)
+	case r.URL.Query().Get("v") == asset().version:
+		asset().serve(w, r, "public, max-age=31536000, immutable")
+	default:
+		asset().serve(w, r, "no-cache")
+	}
+}
+
+func bundle(name string) ([]byte, error) {
+	result := esbuild.Build(esbuild.BuildOptions{
+		EntryPoints: []string{name}, Bundle: true, Format: esbuild.FormatESModule, Charset: esbuild.CharsetUTF8,
+		MinifyWhitespace: true, MinifyIdentifiers: true, MinifySyntax: true, Target: esbuild.ES2022,
+		Plugins: []esbuild.Plugin{{Name: "embedded", Setup: readEmbedded}},
+	})
+	if len(result.Errors) > 0 {
+		return nil, fmt.Errorf("bundle %s: %s", name, esbuild.FormatMessages(result.Errors, esbuild.FormatMessagesOptions{}))
+	}
+	return result.OutputFiles[0].Contents, nil
+}
+
+// readEmbedded makes esbuild read the embedded files instead of the disk.
+func readEmbedded(build esbuild.PluginBuild) {
+	build.OnResolve(esbuild.OnResolveOptions{Filter: "."}, func(a esbuild.OnResolveArgs) (esbuild.OnResolveResult, error) {
+		if a.Kind == esbuild.ResolveCSSURLToken {
+			return esbuild.OnResolveResult{Path: a.Path, External: true}, nil
+		}
+		return esbuild.OnResolveResult{Path: path.Base(a.Path), Namespace: "static"}, nil
+	})
+	build.OnLoad(esbuild.OnLoadOptions{Filter: "."}, func(a esbuild.OnLoadArgs) (esbuild.OnLoadResult, error) {
+		body, err := static.ReadFile("static/" + a.Path)
+		text := string(body)
+		return esbuild.OnLoadResult{Contents: &text, Loader: esbuild.LoaderDefault}, err
+	})
+}

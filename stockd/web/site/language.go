@@ -1,0 +1,72 @@
+package site
+
+import (
+	"bytes"
+	"html/template"
+	"net/http"
+	"slices"
+	"sync"
+
+	"ticketrush/stockd/locale"
+)
+
+// The cookie that remembers a chosen language.
+const (
+	languageCookie = "lang"
+	languageMaxAge = 365 * 24 * 60 * 60
+)
+
+// languageNames are the entries of the switch.
+var languageNames = map[locale.Language]string{
+	"en": "English", "de": "Deutsch", "fr": "Français", "es": "Español", "it": "Italiano", "pt": "Português",
+	"nl": "Nederlands", "pl": "Polski", "ja": "日本語", "ar": "العربية",
+}
+
+// pickLanguage returns the language of ?lang=, else of the cookie, else of Accept-Language. It sets the headers that
+// say so, and remembers ?lang= in the cookie.
+func pickLanguage(w http.ResponseWriter, r *http.Request) locale.Language {
+	chosen, kept := r.URL.Query().Get("lang"), ""
+	if cookie, err := r.Cookie(languageCookie); err == nil {
+		kept = cookie.Value
+	}
+	l := locale.Match(chosen, kept, r.Header.Get("Accept-Language"))
+	if chosen != "" {
+		http.SetCookie(w, &http.Cookie{Name: languageCookie, Value: string(l), Path: "/", MaxAge: languageMaxAge,
+			HttpOnly: true, SameSite: http.SameSiteLaxMode, Secure: r.Header.Get("X-Forwarded-Proto") == "https"})
+	}
+	w.Header().Set("Content-Language", string(l))
+	w.Header().Add("Vary", "Accept-Language, Cookie")
+	return l
+}
+
+// loadTexts returns a function that reads static/locales/LANG/PART.json once, for "common" and these parts.
+func loadTexts(parts ...string) func() locale.Catalog {
+	return sync.OnceValue(func() locale.Catalog {
+		var patterns []string
+		for _, part := range slices.Concat(parts, []string{"common"}) {
+			patterns = append(patterns, "static/locales/LANG/"+part+".json")
+		}
+		return locale.MustLoad(static, patterns...)
+	})
+}
+
+// texts has all texts, for templates.
+var texts = loadTexts("landing", "code", "buy", "tickets", "plain")
+
+var templates = sync.OnceValue(func() map[locale.Language]*template.Template {
+	all := map[locale.Language]*template.Template{}
+	for _, l := range locale.All {
+		all[l] = must(template.New("").Funcs(template.FuncMap{
+			"t":         func(key string, pairs ...any) string { return texts().Text(l, key, pairs...) },
+			"asset":     assetURL,
+			"languages": func() map[locale.Language]string { return languageNames },
+		}).ParseFS(static, "static/*.html"))
+	}
+	return all
+})
+
+func render(name string, l locale.Language, data any) ([]byte, error) {
+	var b bytes.Buffer
+	err := templates()[l].ExecuteTemplate(&b, name, data)
+	return b.Bytes(), err
+}

@@ -1,0 +1,89 @@
+package site
+
+import (
+	"cmp"
+	"path"
+	"strings"
+
+	"ticketrush/stockd/locale"
+)
+
+// held is a hold in the API's format.
+type held struct {
+	ID      string `json:"id"`
+	Token   string `json:"token"`
+	Expires int    `json:"expires_in_s"`
+	Items   []item `json:"items"`
+}
+
+// Minutes returns the minutes that are left to pay, at least 1.
+func (h *held) Minutes() int { return max(1, h.Expires/60) }
+
+type item struct {
+	Section string `json:"section_name"`
+	Row     string `json:"row"`
+	Number  string `json:"number"`
+	Type    string `json:"type"`
+	Space   string `json:"space"`
+	Price   struct {
+		Face     int64  `json:"face"`
+		Fee      int64  `json:"fee"`
+		Tax      int64  `json:"tax"`
+		Currency string `json:"currency"`
+	} `json:"price"`
+}
+
+// Text names the place and the ticket type.
+func (i item) Text(l locale.Language) string {
+	place := i.Section
+	if i.Row != "" {
+		place = texts().Text(l, "place.whole", "where", i.Section, "row", i.Row, "number", i.Number)
+	}
+	if space := optionalText(l, "place."+i.Space); space != "" {
+		place += " · " + space
+	}
+	return place + " · " + cmp.Or(optionalText(l, "type."+i.Type), i.Type)
+}
+
+// Cost returns the price with fee and tax.
+func (i item) Cost(l locale.Language) string {
+	return l.Money(i.Price.Face+i.Price.Fee+i.Price.Tax, i.Price.Currency)
+}
+
+// refusal is a problem document of the API.
+type refusal struct {
+	Type      string `json:"type"`
+	Reason    string `json:"reason"`
+	Position  int    `json:"position"`
+	Limit     int    `json:"limit"`
+	Used      int    `json:"used"`
+	Dimension string `json:"dimension"`
+	Errors    []struct {
+		Pointer string `json:"pointer"`
+	} `json:"errors"`
+}
+
+// text finds the words for the problem by the same keys as explain in words.js.
+func (r *refusal) text(l locale.Language) string {
+	switch {
+	case r.Position == 1:
+		return texts().Text(l, "sale.next")
+	case r.Position > 1:
+		return texts().Text(l, "sale.ahead", "n", r.Position-1)
+	case strings.HasPrefix(r.Dimension, "code"):
+		return texts().Text(l, "limit.code", "used", r.Used, "limit", r.Limit)
+	}
+	key, reason := "problem."+path.Base(r.Type), r.Reason
+	if len(r.Errors) > 0 {
+		reason = path.Base(r.Errors[0].Pointer)
+	}
+	return cmp.Or(optionalText(l, key+"."+reason), optionalText(l, key, "limit", r.Limit), texts().Text(l, "site.refused"))
+}
+
+// optionalText returns "" for an unknown key.
+func optionalText(l locale.Language, key string, pairs ...any) string {
+	if texts()[l][key] == nil {
+		return ""
+	}
+	return texts().Text(l, key, pairs...)
+}
