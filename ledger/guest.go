@@ -11,7 +11,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Guest is a line of a guest list with the seats that its order still has. An erased guest has no name.
+// Guest is a line of a guest list with the seats that its order still has. An erased guest has no name. The
+// address is in Contact, encrypted; only rows of earlier versions have Email.
 type Guest = db.GuestsRow
 
 // FreePlaces are the free seats of a segment, or the number of free places if it is of an area.
@@ -19,9 +20,9 @@ type FreePlaces = db.FreePlacesRow
 
 // GuestList are guests who get their tickets together.
 type GuestList struct {
-	ID, Fingerprint      uuid.UUID // of the request
-	Event                stock.EventID
-	Names, Emails, Notes []string // by order
+	ID, Fingerprint uuid.UUID // of the request
+	Event           stock.EventID
+	Names, Notes    []string // by order
 	// Check sees the event's guests while no other list can commit. Its error rejects this list.
 	Check func(present []Guest) error
 }
@@ -64,6 +65,6 @@ func (g *GuestList) insert(ctx context.Context, tx *db.Queries, orders []uuid.UU
 	if err := g.Check(present); err != nil {
 		return err
 	}
-	return tx.GuestsInsert(ctx, db.GuestsInsertParams{Orders: orders, Names: g.Names, Emails: g.Emails, Notes: g.Notes,
+	return tx.GuestsInsert(ctx, db.GuestsInsertParams{Orders: orders, Names: g.Names, Notes: g.Notes,
 		Event: int32(g.Event), List: g.ID, Fingerprint: g.Fingerprint})
 }

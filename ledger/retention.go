@@ -17,7 +17,7 @@ import (
 // Retention says how long personal data are kept that nobody has asked to erase. What it names ends by itself.
 type Retention struct {
 	ClientIP time.Duration // of an order, since it was opened
-	Names    time.Duration // of ticket holders and guests, since their event began
+	Names    time.Duration // of ticket holders and guests, since their event began; of buyers, since it ended
 	Messages time.Duration // of the sandbox's bank, since they were told
 	Webhooks time.Duration // the bytes that providers sent, since they came
 }
@@ -58,6 +58,10 @@ func (l *DB) Retain(ctx context.Context, keep Retention, most int32, now time.Ti
 			return l.HoldersExpire(ctx, now.Add(-keep.Names), most, now)
 		}},
 		{"guests", func() (int64, error) { return l.GuestsExpire(ctx, now.Add(-keep.Names), most) }},
+		{"contacts", func() (int64, error) { return l.ContactsExpire(ctx, most, now.Add(-keep.Names)) }},
+		{"unpaid_contacts", func() (int64, error) {
+			return l.endUnpaidContacts(ctx, now.Add(-min(keep.Names, keepUnpaid)), most)
+		}},
 	} {
 		n, err := kind.end()
 		ended[kind.name] = n
@@ -115,6 +119,7 @@ func (l *DB) Erase(ctx context.Context, order uuid.UUID, who string, force bool,
 				return tx.HoldersErase(ctx, order, now)
 			}},
 			{"guests", func() (int64, error) { return tx.GuestErase(ctx, order) }},
+			{"contacts", func() (int64, error) { return tx.ContactErase(ctx, order) }},
 			{"payment_event_bodies", func() (int64, error) { return tx.BodiesErase(ctx, order) }},
 			{"outbox", func() (int64, error) { return tx.OutboxMessagesErase(ctx, order) }},
 			{"sandbox_payments", func() (int64, error) { return tx.ReturnAddressesForget(ctx, order) }},

@@ -237,6 +237,7 @@ charts                 RIu-     R---     R---     R---     R---
 checkins               ----     RI--     R---     R---     R---
 code_batches           RI--     R---     R---     R---     R---
 codes                  RIu-     ----     ----     ----     ----
+contacts               ----     RIu-     ----     ----     ----
 day_closing_parts      ----     R---     R---     RI--     R---
 day_closings           ----     R---     R---     RI--     R---
 desk_payments          ----     RI--     R---     R---     R---

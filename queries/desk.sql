@@ -62,11 +62,12 @@ SELECT pg_try_advisory_lock(hashtextextended(sqlc.arg(list)::uuid::text, 0))::bo
 -- name: GuestsInsert :exec
 INSERT INTO ledger.guests(order_id, position, name, email, note, event, list, fingerprint)
 SELECT unnest(@orders::uuid[]), generate_subscripts(@orders::uuid[], 1), unnest(@names::text[]),
-       unnest(@emails::text[]), unnest(@notes::text[]), @event::int, @list::uuid, @fingerprint::uuid;
+       '', unnest(@notes::text[]), @event::int, @list::uuid, @fingerprint::uuid;
 
 -- The guests of an event with the seats that they still have. waiting: their tickets that are not checked in.
 -- name: Guests :many
 SELECT g.order_id, g.list, g.fingerprint, g.name, g.email, g.note,
+       (SELECT b.sealed FROM ledger.contacts b WHERE b.order_id = g.order_id)::bytea AS contact,
        ARRAY(SELECT l.seat FROM ledger.order_lines l WHERE l.order_id = g.order_id AND l.refund IS NULL
               ORDER BY l.seat)::bigint[] AS seats,
        (SELECT min(l.type) FROM ledger.order_lines l WHERE l.order_id = g.order_id)::smallint AS type,

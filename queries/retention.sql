@@ -97,3 +97,28 @@ UPDATE ledger.guests g SET name = '', email = '', note = '' FROM (
      WHERE x.name <> '' AND e.starts_at < sqlc.arg(before)::timestamptz
      LIMIT sqlc.arg(count) FOR UPDATE OF x SKIP LOCKED) d
  WHERE g.order_id = d.order_id;
+
+-- name: ContactErase :execrows
+UPDATE ledger.contacts SET sealed = NULL, addressed = false, words = NULL, opened_at = NULL
+ WHERE order_id = sqlc.arg(order_id) AND sealed IS NOT NULL;
+
+-- Contacts of events that were over before a time.
+-- name: ContactsExpire :execrows
+UPDATE ledger.contacts SET sealed = NULL, addressed = false, words = NULL, opened_at = NULL
+ WHERE order_id = ANY (ARRAY(
+    SELECT d.order_id FROM ledger.events e,
+           LATERAL (SELECT x.order_id FROM ledger.contacts x WHERE x.event = e.id AND x.sealed IS NOT NULL
+                     LIMIT sqlc.arg(count) FOR UPDATE SKIP LOCKED) d
+     WHERE greatest(e.starts_at, e.ends_at) < sqlc.arg(before)::timestamptz LIMIT sqlc.arg(count)));
+
+-- Looks once at the contact of each order that was opened before a time, and ends it if nobody has paid.
+-- name: ContactsReview :many
+UPDATE ledger.contacts c SET opened_at = NULL, (sealed, addressed, words) = (
+    SELECT CASE WHEN o.paid THEN c.sealed END, o.paid AND c.addressed, CASE WHEN o.paid THEN c.words END
+      FROM (SELECT x.state NOT IN (ledger.order_state('pending_payment'), ledger.order_state('expired'),
+                                   ledger.order_state('cancelled')) AS paid
+              FROM ledger.orders x WHERE x.id = c.order_id) o)
+ WHERE c.order_id = ANY (ARRAY(
+    SELECT y.order_id FROM ledger.contacts y WHERE y.opened_at <= sqlc.arg(before)::timestamptz
+     ORDER BY y.opened_at LIMIT sqlc.arg(count) FOR UPDATE SKIP LOCKED))
+RETURNING (c.sealed IS NULL)::boolean AS ended;

@@ -95,6 +95,8 @@ type WishBest struct {
 type Buyer struct {
 	Name  string `json:"name,omitempty"`
 	Email string `json:"email,omitempty"`
+	// Language is that of the mails, such as "de".
+	Language string `json:"language,omitempty"`
 }
 
 // Hold takes places. It needs the pass of the event's waiting room, or an API key.

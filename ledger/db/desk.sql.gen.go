@@ -117,6 +117,7 @@ func (q *Queries) GuestListClaim(ctx context.Context, list uuid.UUID) (bool, err
 
 const Guests = `-- name: Guests :many
 SELECT g.order_id, g.list, g.fingerprint, g.name, g.email, g.note,
+       (SELECT b.sealed FROM ledger.contacts b WHERE b.order_id = g.order_id)::bytea AS contact,
        ARRAY(SELECT l.seat FROM ledger.order_lines l WHERE l.order_id = g.order_id AND l.refund IS NULL
               ORDER BY l.seat)::bigint[] AS seats,
        (SELECT min(l.type) FROM ledger.order_lines l WHERE l.order_id = g.order_id)::smallint AS type,
@@ -138,6 +139,7 @@ type GuestsRow struct {
 	Name        string
 	Email       string
 	Note        string
+	Contact     []byte
 	Seats       []int64
 	Type        int16
 	Arrived     int32
@@ -161,6 +163,7 @@ func (q *Queries) Guests(ctx context.Context, event stock.EventID) ([]GuestsRow,
 			&i.Name,
 			&i.Email,
 			&i.Note,
+			&i.Contact,
 			pq.Array(&i.Seats),
 			&i.Type,
 			&i.Arrived,
@@ -182,13 +185,12 @@ func (q *Queries) Guests(ctx context.Context, event stock.EventID) ([]GuestsRow,
 const GuestsInsert = `-- name: GuestsInsert :exec
 INSERT INTO ledger.guests(order_id, position, name, email, note, event, list, fingerprint)
 SELECT unnest($1::uuid[]), generate_subscripts($1::uuid[], 1), unnest($2::text[]),
-       unnest($3::text[]), unnest($4::text[]), $5::int, $6::uuid, $7::uuid
+       '', unnest($3::text[]), $4::int, $5::uuid, $6::uuid
 `
 
 type GuestsInsertParams struct {
 	Orders      []uuid.UUID
 	Names       []string
-	Emails      []string
 	Notes       []string
 	Event       int32
 	List        uuid.UUID
@@ -199,7 +201,6 @@ func (q *Queries) GuestsInsert(ctx context.Context, arg GuestsInsertParams) erro
 	_, err := q.db.ExecContext(ctx, GuestsInsert,
 		pq.Array(arg.Orders),
 		pq.Array(arg.Names),
-		pq.Array(arg.Emails),
 		pq.Array(arg.Notes),
 		arg.Event,
 		arg.List,

@@ -66,6 +66,73 @@ func (q *Queries) ClientAddressesEnd(ctx context.Context, before time.Time, coun
 	return result.RowsAffected()
 }
 
+const ContactErase = `-- name: ContactErase :execrows
+UPDATE ledger.contacts SET sealed = NULL, addressed = false, words = NULL, opened_at = NULL
+ WHERE order_id = $1 AND sealed IS NOT NULL
+`
+
+func (q *Queries) ContactErase(ctx context.Context, orderID uuid.UUID) (int64, error) {
+	result, err := q.db.ExecContext(ctx, ContactErase, orderID)
+	if err != nil {
+		return 0, err
+	}
+	return result.RowsAffected()
+}
+
+const ContactsExpire = `-- name: ContactsExpire :execrows
+UPDATE ledger.contacts SET sealed = NULL, addressed = false, words = NULL, opened_at = NULL
+ WHERE order_id = ANY (ARRAY(
+    SELECT d.order_id FROM ledger.events e,
+           LATERAL (SELECT x.order_id FROM ledger.contacts x WHERE x.event = e.id AND x.sealed IS NOT NULL
+                     LIMIT $1 FOR UPDATE SKIP LOCKED) d
+     WHERE greatest(e.starts_at, e.ends_at) < $2::timestamptz LIMIT $1))
+`
+
+// Contacts of events that were over before a time.
+func (q *Queries) ContactsExpire(ctx context.Context, count int32, before time.Time) (int64, error) {
+	result, err := q.db.ExecContext(ctx, ContactsExpire, count, before)
+	if err != nil {
+		return 0, err
+	}
+	return result.RowsAffected()
+}
+
+const ContactsReview = `-- name: ContactsReview :many
+UPDATE ledger.contacts c SET opened_at = NULL, (sealed, addressed, words) = (
+    SELECT CASE WHEN o.paid THEN c.sealed END, o.paid AND c.addressed, CASE WHEN o.paid THEN c.words END
+      FROM (SELECT x.state NOT IN (ledger.order_state('pending_payment'), ledger.order_state('expired'),
+                                   ledger.order_state('cancelled')) AS paid
+              FROM ledger.orders x WHERE x.id = c.order_id) o)
+ WHERE c.order_id = ANY (ARRAY(
+    SELECT y.order_id FROM ledger.contacts y WHERE y.opened_at <= $1::timestamptz
+     ORDER BY y.opened_at LIMIT $2 FOR UPDATE SKIP LOCKED))
+RETURNING (c.sealed IS NULL)::boolean AS ended
+`
+
+// Looks once at the contact of each order that was opened before a time, and ends it if nobody has paid.
+func (q *Queries) ContactsReview(ctx context.Context, before time.Time, count int32) ([]bool, error) {
+	rows, err := q.db.QueryContext(ctx, ContactsReview, before, count)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	items := []bool{}
+	for rows.Next() {
+		var ended bool
+		if err := rows.Scan(&ended); err != nil {
+			return nil, err
+		}
+		items = append(items, ended)
+	}
+	if err := rows.Close(); err != nil {
+		return nil, err
+	}
+	if err := rows.Err(); err != nil {
+		return nil, err
+	}
+	return items, nil
+}
+
 const GuestErase = `-- name: GuestErase :execrows
 UPDATE ledger.guests SET name = '', email = '', note = '' WHERE order_id = $1 AND name <> ''
 `

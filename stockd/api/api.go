@@ -17,6 +17,7 @@ import (
 	"ticketrush/pass"
 	"ticketrush/pass/account"
 	"ticketrush/stockd/api/shed"
+	"ticketrush/stockd/contact"
 	"ticketrush/stockd/order"
 )
 
@@ -24,6 +25,8 @@ import (
 type Config struct {
 	Node   Node
 	Orders Orders
+	// Contacts are the buyers of the orders.
+	Contacts *contact.Book
 	// Tokens makes and checks the bearer tokens of holds, orders and tickets.
 	Tokens *order.Tokens
 	// RoomKeys verify passes. Nil means that no pass can be verified: then holds of events with a room are for API keys

@@ -72,7 +72,7 @@ func (s *server) invite(w http.ResponseWriter, r *http.Request, in *invitation) 
 		return refuse(kindNotOnSale, "The event is over, or was cancelled.").with("state", in.ev.saleState(s.Now()))
 	}
 	in.check()
-	in.findRepeats(present)
+	in.findRepeats(s.Contacts.OpenGuests(present))
 	waiting, err := s.planGuests(ctx, in)
 	if err != nil {
 		return err
@@ -253,13 +253,12 @@ func (g *guest) orderID() uuid.UUID {
 func (s *server) orderGuests(ctx context.Context, in *invitation) error {
 	list := &in.list
 	list.Check = func(present []ledger.Guest) error {
-		in.findRepeats(present)
+		in.findRepeats(s.Contacts.OpenGuests(present))
 		return in.refusal()
 	}
 	open := make([]order.OpenRequest, len(in.guests))
 	for i, g := range in.guests {
 		list.Names, list.Notes = append(list.Names, string(g.Name)), append(list.Notes, string(g.Note))
-		list.Emails = append(list.Emails, g.Email)
 		open[i] = order.OpenRequest{ID: g.orderID(), Request: in.fresh(), Hold: *g.hold, Lines: in.ev.lines(g.hold.Seats),
 			Currency: in.ev.Currency, Name: string(g.Name), Email: g.Email}
 	}

@@ -49,7 +49,7 @@ func siteOf(r *http.Request) (string, error) {
 // guestsDoc lists the guests who have tickets. The list for the door has nothing that opens an order.
 func (s *server) guestsDoc(ev *event, guests []ledger.Guest, site string, door bool) guestsDoc {
 	doc := guestsDoc{Event: prefixEvent + ev.ID.String(), Guests: []guestDoc{}}
-	for _, g := range guests {
+	for _, g := range s.Contacts.OpenGuests(guests) {
 		if len(g.Seats) == 0 {
 			continue
 		}

@@ -118,7 +118,4 @@ func (s *server) knownEvent(number stock.EventID) (*event, knownEvent) {
 }
 
 // orderNumber is the short number of an order, by which buyers and support call it.
-func orderNumber(id uuid.UUID) string {
-	text := id.String()
-	return text[len(text)-12:]
-}
+func orderNumber(id uuid.UUID) string { return order.Number(id) }

@@ -2847,6 +2847,7 @@ components:
           properties:
             name: {type: string, maxLength: 200}
             email: {type: string, maxLength: 254}
+            language: {type: string, description: 'Of mails to the buyer, such as `de`. If it is missing or not spoken here, Accept-Language counts, and then English.'}
       example: {buyer: {name: Ada Lovelace, email: ada@example.org}}
 
     OrderState: {type: string, enum: [pending_payment, paying, paid, issued, expired, cancelled, refunding, refunded, disputed, stuck]}

@@ -6,6 +6,7 @@ import (
 	"net/mail"
 
 	"ticketrush/ledger"
+	"ticketrush/stockd/locale"
 	"ticketrush/stockd/order"
 	"ticketrush/stockd/stock"
 
@@ -107,8 +108,9 @@ func (s *server) answerOrder(w http.ResponseWriter, r *http.Request, ev *event, 
 
 type orderBody struct {
 	Buyer *struct {
-		Name  *text   `json:"name,omitempty"`
-		Email *string `json:"email,omitempty"`
+		Name     *text   `json:"name,omitempty"`
+		Email    *string `json:"email,omitempty"`
+		Language *string `json:"language,omitempty"`
 	} `json:"buyer,omitempty"`
 }
 
@@ -143,6 +145,10 @@ func (s *server) postOrder(w http.ResponseWriter, r *http.Request) error {
 	if err := body.check(); err != nil {
 		return err
 	}
+	var language string
+	if body.Buyer != nil { // no part of the fingerprint: a retry may come from a page in another language
+		language, body.Buyer.Language = value(body.Buyer.Language), nil
+	}
 	req, err := request(r, holdScope(view.ID), "order.open", view.ID.String(), body)
 	if err != nil {
 		return err
@@ -153,6 +159,7 @@ func (s *server) postOrder(w http.ResponseWriter, r *http.Request) error {
 	}
 	if body.Buyer != nil {
 		open.Name, open.Email = valueOr(body.Buyer.Name, "").String(), value(body.Buyer.Email)
+		open.Language = string(locale.Match(language, r.Header.Get("Accept-Language")))
 	}
 	o, a, err := s.Orders.Open(r.Context(), open)
 	if err != nil {

@@ -82,7 +82,7 @@ func (s *Service) openGuest(ctx context.Context, r *OpenRequest) (o ledger.Order
 	for _, l := range r.Lines {
 		o.Total += l.Face + l.Fee + l.Tax
 	}
-	return o, nil
+	return o, s.contacts.Put(ctx, o.ID, r.contact())
 }
 
 // Withdraw cancels an order of a failed Invite and frees its seats. A paid order stays: the list was committed after

@@ -17,14 +17,14 @@ import (
 // invite invites Noether, whose seat has a price, and Meitner, whose seat has none. refusal stops their commit.
 func (w *world) invite(refusal error) (open []order.OpenRequest, err error) {
 	list := &ledger.GuestList{ID: uuid.New(), Event: w.event.Number, Names: []string{"Noether", "Meitner"},
-		Emails: []string{"Noether@example.org", "Meitner@example.org"}, Notes: []string{"Noether's", "Meitner's"},
+		Notes: []string{"Noether's", "Meitner's"},
 		Check: func([]ledger.Guest) error { return refusal }}
 	for i, face := range []int64{5000, 0} {
 		hold, r := w.held(1, 1, time.Minute), request()
 		open = append(open, order.OpenRequest{ID: stock.NewCoordinatedID(stock.CoordinatorOf(hold.ID), r.Scope, r.Key,
 			"order"),
 			Request: r, Hold: hold, Lines: []stock.OrderLine{{Seat: hold.Seats[0].Seat, Face: face}}, Currency: "EUR",
-			Email: list.Emails[i]})
+			Email: list.Names[i] + "@example.org"})
 	}
 	return open, w.service.Invite(w.t.Context(), list, open, "Grace")
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/google/uuid"
 
 	"ticketrush/ledger"
+	"ticketrush/stockd/contact"
 	"ticketrush/stockd/order/steps"
 	"ticketrush/stockd/stock"
 )
@@ -18,9 +19,17 @@ type OpenRequest struct {
 	Hold        stock.HoldView
 	Lines       []stock.OrderLine
 	Currency    string
-	Email, Name string // of the buyer; the ledger gets a pseudonym of them
+	Email, Name string // of the buyer; the ledger gets a pseudonym, and an encrypted contact
+	Language    string
 	ClientIP    string
 }
+
+func (r *OpenRequest) contact() contact.Contact {
+	return contact.Contact{Email: r.Email, Name: r.Name, Language: r.Language}
+}
+
+// Number is the short number by which buyers and support call an order: the last 12 digits of its id.
+func Number(id uuid.UUID) string { return id.String()[24:] }
 
 // command opens the order of a hold in one segment.
 func (r *OpenRequest) command(buyer string) stock.Command {
@@ -31,8 +40,16 @@ func (r *OpenRequest) command(buyer string) stock.Command {
 }
 
 // Open opens the order, in the flush of the hold's owner. The answer's code is CodeOK, CodeReplay (the order is the one
-// that was opened before), or the refusal.
+// that was opened before), or the refusal. The contact has a commit of its own; if that fails, a retry stores it.
 func (s *Service) Open(ctx context.Context, r OpenRequest) (ledger.Order, stock.Answer, error) {
+	o, answer, err := s.open(ctx, r)
+	if err == nil && o.ID != uuid.Nil {
+		err = s.contacts.Put(ctx, o.ID, r.contact())
+	}
+	return o, answer, err
+}
+
+func (s *Service) open(ctx context.Context, r OpenRequest) (ledger.Order, stock.Answer, error) {
 	buyer := s.config.Pseudonyms.Buyer(r.Email, r.Name)
 	if r.Hold.Wide() {
 		return s.openWide(ctx, r, buyer)

@@ -183,7 +183,7 @@ func TestRetentionTimes(t *testing.T) {
 		}
 		ended, err = w.ledger.Retain(t.Context(), keep, 100, w.now().Add(11*day)) // the event begins tomorrow
 		for k, n := range ended {
-			if k != "idempotency" && (n > 0) != (k == kind) {
+			if k != "idempotency" && (n > 0) != (k == kind || k == "contacts" && kind == "ticket_holders") {
 				t.Errorf("the time of %s is over: %d of %s have ended", kind, n, k)
 			}
 		}

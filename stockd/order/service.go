@@ -14,6 +14,7 @@ import (
 
 	"ticketrush/ledger"
 	"ticketrush/ledger/batch"
+	"ticketrush/stockd/contact"
 	"ticketrush/stockd/order/steps"
 	"ticketrush/stockd/stock"
 )
@@ -29,8 +30,10 @@ type Config struct {
 	TicketKeys []ed25519.PrivateKey
 	// WithdrawnKeys have leaked: a ticket that one of them signed is good where the ledger has its code.
 	WithdrawnKeys []ed25519.PrivateKey
-	// Pseudonyms is the key of the pseudonyms of buyers and ticket owners. Required; the same on all nodes.
-	Pseudonyms PseudonymKey
+	// Pseudonyms is the key of the pseudonyms of buyers and ticket owners, and of contacts. Required.
+	Pseudonyms contact.Key
+	// OtherPseudonyms were that key, or are it on other nodes.
+	OtherPseudonyms []contact.Key
 	// PayFor is how long one attempt to pay may take; after it the provider is asked, and the order paid or expired.
 	// Default 10 minutes: longer keeps seats for people who have left, shorter cuts off slow banks.
 	PayFor time.Duration
@@ -120,6 +123,7 @@ type Service struct {
 	log       *slog.Logger
 	metrics   *metrics
 	steps     steps.Steps
+	contacts  *contact.Book
 
 	facts    *batch.Batcher[ledger.PaymentFact, ledger.FactVerdict]
 	paid     *batch.Batcher[uuid.UUID, *ledger.PaidOrder]
@@ -147,6 +151,7 @@ func New(config Config, l *ledger.DB, st Stock, providers map[string]Provider, l
 	}
 	s.steps = steps.Steps{World: world{l, s}, Rules: steps.Rules{Attempts: config.Attempts, PayFor: config.PayFor,
 		StuckFor: config.StuckFor, OfferFor: config.OfferFor, LateHold: lateHold}}
+	s.contacts = contact.NewBook(l, config.Pseudonyms, config.OtherPseudonyms...)
 	s.facts = batch.New(decideMax, s.decide)
 	s.paid = batch.New(readMax, s.readPaid)
 	s.issues = batch.New(issueMax, s.issueAll)
@@ -163,6 +168,7 @@ func (s *Service) Start() {
 	s.done.Go(func() { s.outbox(ctx) })
 	s.every(ctx, s.config.Every, "some orders could not be tidied up", s.tidy())
 	s.every(ctx, retainEvery, "what is past its time could not all be ended", s.Retain)
+	s.every(ctx, retainEvery, "addresses of guests could not all be encrypted", s.contacts.SealGuests)
 	if s.config.InvoiceEvery > 0 { // the documents that nobody has asked for
 		s.every(ctx, s.config.InvoiceEvery, "invoices and credit notes could not all be made",
 			func(ctx context.Context) error { _, err := s.MakeInvoices(ctx); return err })
@@ -200,7 +206,11 @@ func (s *Service) Stop() {
 	s.facts.Rest()
 	s.paid.Rest()
 	s.issues.Rest()
+	s.contacts.Rest()
 }
+
+// Contacts are the buyers of the orders.
+func (s *Service) Contacts() *contact.Book { return s.contacts }
 
 // TicketKeys are the public keys by which gates check this service's tickets.
 func (s *Service) TicketKeys() TicketKeys {

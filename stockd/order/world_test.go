@@ -23,6 +23,7 @@ import (
 	"ticketrush/ledger/pgdev"
 	"ticketrush/ledger/reconcile"
 	"ticketrush/stockd/chart"
+	"ticketrush/stockd/contact"
 	"ticketrush/stockd/node"
 	"ticketrush/stockd/order"
 	"ticketrush/stockd/payment/sandbox"
@@ -105,7 +106,7 @@ func newWorldAt(t testing.TB, segments int, dsn string) *world {
 }
 
 // pseudonyms is the key of the tests.
-var pseudonyms = order.PseudonymKey("pseudonyms of the tests")
+var pseudonyms = contact.Key("pseudonyms of the tests")
 
 // newService is a service as it is after a start, without its workers.
 func (w *world) newService() *order.Service { return w.newServiceWith(func(*order.Config) {}) }

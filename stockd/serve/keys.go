@@ -10,7 +10,7 @@ import (
 
 	"ticketrush/ledger"
 	"ticketrush/pass"
-	"ticketrush/stockd/order"
+	"ticketrush/stockd/contact"
 )
 
 // ticketsFor, tokensFor and buyersFor name what keys are derived for.
@@ -54,8 +54,8 @@ func limitsKey(ctx context.Context, l *ledger.DB, secrets *pass.Keyring, log *sl
 	return keys[i], nil
 }
 
-// BuyersKeys are the keys of the buyers' pseudonyms: the first makes new ones, the others made those of earlier orders.
-func BuyersKeys(secrets *pass.Keyring) (keys []order.PseudonymKey) {
+// BuyersKeys are the keys of the buyers' pseudonyms and contacts: the first makes new ones, others made earlier ones.
+func BuyersKeys(secrets *pass.Keyring) (keys []contact.Key) {
 	for _, key := range slices.Concat(secrets.DeriveAll(buyersFor, sha256.Size),
 		secrets.DeriveWithdrawn(buyersFor, sha256.Size)) {
 		keys = append(keys, key)

@@ -43,8 +43,9 @@ func newOrders(ctx context.Context, c config.Config, s config.Secrets, log *slog
 		}
 	}
 	good, withdrawn := TicketKeys(s.Tokens)
+	buyers := BuyersKeys(s.Tokens)
 	o.service, err = order.New(order.Config{
-		TicketKeys: good, WithdrawnKeys: withdrawn, Pseudonyms: BuyersKeys(s.Tokens)[0],
+		TicketKeys: good, WithdrawnKeys: withdrawn, Pseudonyms: buyers[0], OtherPseudonyms: buyers[1:],
 		PayFor: c.PayFor(), Mine: n.Local, Now: n.Now, Keep: c.Retention(), InvoiceEvery: time.Duration(c.InvoiceEvery),
 	}, n.Ledger(), n, s.Providers, log, registry)
 	return o, err

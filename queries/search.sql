@@ -1,0 +1,59 @@
+-- How support finds orders: each query reads one index, and each OFFSET 0 keeps it so. events are those that the
+-- search may see.
+
+-- name: SearchBuyer :many
+SELECT o.id FROM (SELECT x.id, x.event, x.created_at FROM ledger.orders x
+                   WHERE x.buyer_ref = ANY (@buyers::text[]) AND x.buyer_ref <> '' OFFSET 0) o
+ WHERE o.event = ANY (@events::int[]) ORDER BY o.created_at DESC LIMIT @most;
+
+-- name: SearchName :many
+SELECT c.order_id FROM (SELECT x.order_id, x.event FROM ledger.contacts x WHERE x.words @> @words::bigint[] OFFSET 0) c
+ WHERE c.event = ANY (@events::int[]) LIMIT @most;
+
+-- name: SearchNumber :many
+SELECT id FROM ledger.orders WHERE substr(uuid_send(id), 11) = @number::bytea;
+
+-- name: SearchID :many
+SELECT o.id FROM ledger.orders o WHERE o.id = @id::uuid
+UNION ALL SELECT t.order_id FROM ledger.tickets t WHERE t.id = @id::uuid
+UNION ALL SELECT p.order_id FROM ledger.payments p WHERE p.id = @id::uuid
+UNION ALL SELECT r.order_id FROM ledger.refunds r WHERE r.id = @id::uuid;
+
+-- name: SearchInvoice :many
+SELECT order_id FROM ledger.invoices WHERE series = @series AND number = @number;
+
+-- The indexes of references begin with the provider, so the query skips from one provider to the next.
+-- name: SearchPayment :many
+WITH RECURSIVE providers(provider) AS (
+    SELECT min(a.provider) FROM ledger.payments a
+     UNION ALL
+    SELECT (SELECT min(b.provider) FROM ledger.payments b WHERE b.provider > v.provider) FROM providers v
+     WHERE v.provider IS NOT NULL)
+SELECT p.order_id
+  FROM (SELECT (SELECT x.id FROM ledger.payments x WHERE x.provider = v.provider AND x.provider_ref = @ref::text) AS id
+          FROM providers v
+         UNION ALL
+        SELECT (SELECT n.payment FROM ledger.payment_names n WHERE n.provider = v.provider AND n.name = @ref::text)
+          FROM providers v
+         UNION ALL
+        SELECT d.payment FROM ledger.desk_payments d
+         WHERE lower(d.reference) = lower(@ref::text) AND d.reference <> '') f,
+       LATERAL (SELECT y.order_id FROM ledger.payments y WHERE y.id = f.id OFFSET 0) p
+ WHERE (SELECT o.event FROM ledger.orders o WHERE o.id = p.order_id) = ANY (@events::int[]) LIMIT @most;
+
+-- Each order that has or had one of the seats.
+-- name: SearchSeats :many
+SELECT s.order_id FROM (SELECT unnest(@events::int[]) AS event, unnest(@seats::bigint[]) AS seat) w,
+       LATERAL (SELECT x.order_id FROM ledger.sales x WHERE x.event = w.event AND x.seat = w.seat
+                 ORDER BY x.sold_ver DESC OFFSET 0) s
+ LIMIT @most;
+
+-- What a list shows of orders, the newest first. Seats that were refunded are left out.
+-- name: OrdersFound :many
+SELECT o.id, o.event, o.state, o.total, o.currency, o.created_at,
+       ARRAY(SELECT l.seat FROM ledger.order_lines l WHERE l.order_id = o.id AND l.refund IS NULL
+              ORDER BY l.seat)::bigint[] AS seats
+  FROM unnest(sqlc.arg(ids)::uuid[]) AS w(id),
+       LATERAL (SELECT x.id, x.event, x.state, x.total, x.currency, x.created_at FROM ledger.orders x
+                 WHERE x.id = w.id OFFSET 0) o
+ WHERE o.event = ANY (@events::int[]) ORDER BY o.created_at DESC, o.id LIMIT @most;

@@ -1,0 +1,146 @@
+package order_test
+
+import (
+	"encoding/hex"
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/uuid"
+
+	"ticketrush/stockd/contact"
+	"ticketrush/stockd/order"
+	"ticketrush/stockd/stock"
+)
+
+var emmy = contact.Contact{Email: "emmy@example.org", Name: "Emmy Noether", Language: "de"}
+
+// emmysOrder returns the id of an order, and sends its request each time that open is called.
+func (w *world) emmysOrder() (id uuid.UUID, open func() error) {
+	hold, r := w.held(1, 1, time.Minute), request()
+	id = stock.NewCoordinatedID(stock.CoordinatorOf(hold.ID), r.Scope, r.Key, "order")
+	return id, func() error {
+		_, _, err := w.service.Open(w.t.Context(), order.OpenRequest{ID: id, Request: r, Hold: hold, Currency: "EUR",
+			Lines: []stock.OrderLine{{Seat: hold.Seats[0].Seat}}, Email: emmy.Email, Name: emmy.Name, Language: "de"})
+		return err
+	}
+}
+
+func (w *world) succeeds(errs ...error) {
+	w.t.Helper()
+	if err := errors.Join(errs...); err != nil {
+		w.t.Fatal(err)
+	}
+}
+
+func (w *world) alters(statement string, args ...any) {
+	w.t.Helper()
+	_, err := w.ledger.SQL().ExecContext(w.t.Context(), statement, args...)
+	w.succeeds(err)
+}
+
+func (w *world) hasContact(id uuid.UUID, want contact.Contact) {
+	w.t.Helper()
+	if got, err := w.service.Contacts().Get(w.t.Context(), id); got != want || err != nil {
+		w.t.Errorf("the contact is %+v, want %+v: %v", got, want, err)
+	}
+}
+
+func (w *world) dumpLacks(texts ...string) {
+	w.t.Helper()
+	dump := w.dumped()
+	for _, text := range texts {
+		if strings.Contains(dump, text) || strings.Contains(dump, hex.EncodeToString([]byte(text))) {
+			w.t.Errorf("a dump of the ledger shows %q", text)
+		}
+	}
+}
+
+// A retry stores a contact that the first try could not, and undoes neither a correction nor an erasure.
+func TestContactAndRetries(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	id, open := w.emmysOrder()
+	w.alters("ALTER TABLE ledger.contacts ADD CONSTRAINT broken CHECK (false)")
+	if open() == nil {
+		t.Error("the order was answered without its contact")
+	}
+	w.alters("ALTER TABLE ledger.contacts DROP CONSTRAINT broken")
+	w.succeeds(open())
+	w.hasContact(id, emmy)
+	w.dumpLacks("example.org", "oether")
+
+	w.succeeds(w.service.Contacts().Correct(t.Context(), id, "noether@example.org"), open())
+	w.hasContact(id, contact.Contact{Email: "noether@example.org", Name: emmy.Name, Language: "de"})
+
+	_, err := w.ledger.Erase(t.Context(), id, "ops", true, w.now())
+	w.succeeds(err, open())
+	w.hasContact(id, contact.Contact{})
+	w.reconciles()
+}
+
+func TestContactKeys(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	id, open := w.emmysOrder()
+	w.succeeds(open())
+	rotated := contact.NewBook(w.ledger, contact.Key("next"), pseudonyms)
+	got, err := rotated.Get(t.Context(), id)
+	named, errName := rotated.ByName(t.Context(), "noether", []int32{int32(w.event.Number)}, 9)
+	addressed, errAddress := rotated.OrdersOf(t.Context(), "Emmy@Example.org", w.event.Number, 9)
+	if w.succeeds(err, errName, errAddress); got != emmy || len(named) != 1 || len(addressed) != 1 {
+		t.Errorf("after a rotation: %v, by name %v, by address %v", got, named, addressed)
+	}
+	if _, err := contact.NewBook(w.ledger, contact.Key("next")).Get(t.Context(), id); !errors.Is(err, contact.ErrNoKey) {
+		t.Errorf("without the key: %v", err)
+	}
+	other := w.opened(1, time.Minute)
+	w.alters("UPDATE ledger.contacts SET sealed = (SELECT sealed FROM ledger.contacts WHERE order_id = $1)", id)
+	if got, err := rotated.Get(t.Context(), other.ID); err == nil {
+		t.Errorf("a contact opens for another order: %v", got)
+	}
+}
+
+func TestContactRetention(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	paid := w.named()
+	unpaid, open := w.emmysOrder()
+	w.succeeds(open())
+	ada, nobody := contact.Contact{Email: "ada@example.org"}, contact.Contact{}
+	after := func(days time.Duration, ofPaid, ofUnpaid contact.Contact) {
+		t.Helper()
+		w.set(days*24*time.Hour+time.Hour, false)
+		w.succeeds(w.service.Retain(t.Context()))
+		w.hasContact(paid, ofPaid)
+		w.hasContact(unpaid, ofUnpaid)
+	}
+	after(6, ada, emmy)
+	after(7, ada, nobody)
+	w.alters("UPDATE ledger.events SET starts_at = now() + '2400 hours', ends_at = now() + '2640 hours'")
+	after(199, ada, nobody)
+	after(200, nobody, nobody)
+}
+
+func TestContactsOfGuests(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	_, err := w.invite(nil)
+	w.succeeds(err)
+	readable := func() {
+		t.Helper()
+		guests, err := w.ledger.Guests(t.Context(), w.event.Number)
+		if w.succeeds(err); w.service.Contacts().OpenGuests(guests)[1].Email != "Meitner@example.org" {
+			t.Errorf("the guests are %+v", guests)
+		}
+	}
+	readable()
+	w.dumpLacks("example.org")
+
+	w.alters("DELETE FROM ledger.contacts; UPDATE ledger.guests SET email = name || '@example.org'") // as stored before
+	readable()
+	w.succeeds(w.service.Contacts().SealGuests(t.Context()))
+	readable()
+	w.dumpLacks("example.org")
+}
