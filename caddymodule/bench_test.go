@@ -69,7 +69,10 @@ func rivals(b *testing.B) []rival {
 		site += fmt.Sprintf("\n}\n%s {\nrespond %q %d", r.bare, strings.Repeat("x", size), r.status)
 	}
 	e.mustLoad("", site)
-	return list
+	// Bare Caddy compresses nothing, so it sends the whole page to this browser too.
+	zipped := list[slices.IndexFunc(list, func(r rival) bool { return r.name == "page" })]
+	zipped.name, zipped.head = "page-gzip", zipped.head+"Accept-Encoding: gzip, deflate, br, zstd\r\n"
+	return append(list, zipped)
 }
 
 // BenchmarkEdge compares in one run: ours and bare Caddy take turns, a few milliseconds each, so that what else the

@@ -55,7 +55,7 @@ func (h *Handler) leadOut(w http.ResponseWriter, r *http.Request) {
 
 // setPageHeaders sets those of an answer with a page for one visitor.
 func setPageHeaders(h http.Header, policy string, length int) {
-	h.Add("Vary", "Accept, Sec-Fetch-Dest, Accept-Language")
+	h.Add("Vary", "Accept, Sec-Fetch-Dest, Accept-Language, Accept-Encoding")
 	setHeaders(h,
 		"Content-Type", "text/html; charset=utf-8",
 		"Content-Security-Policy", policy,

@@ -88,7 +88,7 @@ func (h *Handler) hideCookies(r *http.Request) []string {
 	if !slices.ContainsFunc(before, func(s string) bool { return strings.Contains(s, h.names.mark) }) {
 		return before
 	}
-	var kept strings.Builder
+	kept := make([]byte, 0, 1024) // on the stack
 	for _, line := range before {
 		for part := range strings.SplitSeq(line, ";") {
 			part = strings.TrimSpace(part)
@@ -97,18 +97,16 @@ func (h *Handler) hideCookies(r *http.Request) []string {
 			case "", h.names.securePlace, h.names.plainPlace, h.names.securePass, h.names.plainPass:
 				continue
 			}
-			if kept.Len() > 0 {
-				kept.WriteString("; ")
-			} else {
-				kept.Grow(len(line))
+			if len(kept) > 0 {
+				kept = append(kept, "; "...)
 			}
-			kept.WriteString(part)
+			kept = append(kept, part...)
 		}
 	}
-	if kept.Len() == 0 {
+	if len(kept) == 0 {
 		delete(r.Header, "Cookie")
 	} else {
-		r.Header["Cookie"] = []string{kept.String()}
+		r.Header["Cookie"] = []string{string(kept)}
 	}
 	return before
 }

@@ -56,7 +56,9 @@ func (h *Handler) renderPage(w http.ResponseWriter, r *http.Request, v visit, vi
 		change(&changed)
 		data = changed
 	}
-	if err := h.page.Render(b, data); err != nil {
+	if acceptsGzip(r) && h.page.Gzip(b, data) {
+		setHeaders(w.Header(), "Content-Encoding", "gzip")
+	} else if err := h.page.Render(b, data); err != nil {
 		h.log.Error("render the waiting-room page", zap.Error(err))
 		h.notReady(w)
 		return

@@ -259,6 +259,12 @@ func (h *Handler) noDraw(w http.ResponseWriter, err error) bool {
 	return true
 }
 
+// acceptsGzip reports whether the client takes gzip. Browsers name it first, so their header needs no parsing.
+func acceptsGzip(r *http.Request) bool {
+	return strings.HasPrefix(r.Header.Get("Accept-Encoding"), "gzip,") ||
+		slices.Contains(encode.AcceptedEncodings(r, nil), "gzip")
+}
+
 // setHeaders sets headers by pairs of name, in its canonical form, and value. It costs one allocation for all of them;
 // the values are this answer's own, since handlers around ours may change them in place.
 func setHeaders(h http.Header, pairs ...string) {
@@ -276,7 +282,7 @@ func serveBytes(w http.ResponseWriter, r *http.Request, body, gz []byte, etag st
 		w.WriteHeader(http.StatusNotModified)
 		return
 	}
-	if len(gz) > 0 && len(gz) < len(body) && slices.Contains(encode.AcceptedEncodings(r, nil), "gzip") {
+	if len(gz) > 0 && len(gz) < len(body) && acceptsGzip(r) {
 		h.Set("Content-Encoding", "gzip")
 		body = gz
 	}

@@ -21,7 +21,10 @@ const (
 )
 
 // sheet is a page around its first poll and its reference; last is nil where it shows none.
-type sheet struct{ before, after, last []byte }
+type sheet struct {
+	before, after, last []byte
+	deflated            deflated
+}
 
 const (
 	// firstPollMark stands where the first poll is put: no wait is that long.
@@ -66,7 +69,7 @@ func (p *Page) newSheet(d Data) *sheet {
 	}
 	before, rest, _ := bytes.Cut(b.Bytes(), mark)
 	after, last, _ := bytes.Cut(rest, []byte(referenceMark)) // nil where there is none
-	return &sheet{bytes.Clone(before), bytes.Clone(after), bytes.Clone(last)}
+	return &sheet{before: bytes.Clone(before), after: bytes.Clone(after), last: bytes.Clone(last)}
 }
 
 // Render writes the page for one visitor. The output is a whole document in UTF-8.
