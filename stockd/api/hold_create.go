@@ -307,21 +307,10 @@ func (s *server) candidates(ev *event, want wish) []stock.SegmentNo {
 	if want.segments != nil {
 		return want.segments
 	}
-	var list []stock.SegmentNo
-	for _, no := range s.Node.BestSegments(ev.Number, want.ask) {
-		if seg := ev.segment(no); seg != nil && want.fits(seg) && want.may(no) {
-			list = append(list, no)
-		}
-	}
-	if len(list) > tries {
-		// In a rush the counts are behind: the best ones may all be gone by now. Half of the questions go to any of the
-		// others.
-		for i := tries / 2; i < tries; i++ {
-			j := i + rand.IntN(len(list)-i)
-			list[i], list[j] = list[j], list[i]
-		}
-		return list[:tries]
-	}
+	list := shortlist(s.Node.BestSegments(ev.Number, want.ask), func(no stock.SegmentNo) bool {
+		seg := ev.segment(no)
+		return seg != nil && want.fits(seg) && want.may(no)
+	})
 	if len(list) > 0 {
 		return list
 	}
@@ -329,6 +318,29 @@ func (s *server) candidates(ev *event, want wish) []stock.SegmentNo {
 		if want.fits(seg) && want.may(seg.No) && seg.Categories&want.ask.Categories != 0 {
 			list = append(list, seg.No)
 		}
+	}
+	return list
+}
+
+// shortlist returns the segments of a ranking that fit, tries at most. In a rush the counts are behind, and the best
+// segments may all be gone. So if more fit, the second half of the list is drawn by lot from all the others.
+func shortlist(ranked []stock.SegmentNo, fits func(stock.SegmentNo) bool) []stock.SegmentNo {
+	list := make([]stock.SegmentNo, 0, tries+1)
+	for ; len(ranked) > 0 && len(list) <= tries; ranked = ranked[1:] {
+		if fits(ranked[0]) {
+			list = append(list, ranked[0])
+		}
+	}
+	if len(list) <= tries {
+		return list
+	}
+	others := slices.Concat(list[tries/2:], ranked)
+	for list = list[:tries/2]; len(list) < tries; others = others[1:] {
+		drawn := rand.IntN(len(others))
+		if fits(others[drawn]) {
+			list = append(list, others[drawn])
+		}
+		others[drawn] = others[0]
 	}
 	return list
 }

@@ -1,0 +1,38 @@
+package api
+
+import (
+	"slices"
+	"testing"
+
+	"ticketrush/stockd/stock"
+)
+
+func TestShortlist(t *testing.T) {
+	t.Parallel()
+	var ranked, even []stock.SegmentNo
+	for no := range stock.SegmentNo(5000) {
+		ranked, even = append(ranked, no), append(even, 2*no)
+	}
+	looks := 0
+	fits := func(no stock.SegmentNo) bool { looks++; return no%2 == 0 }
+	for _, n := range []int{0, 1, tries} {
+		if got := shortlist(ranked[:2*n], fits); !slices.Equal(got, even[:n]) {
+			t.Errorf("%d fit: %v", n, got)
+		}
+	}
+	for _, n := range []int{tries + 1, len(ranked) / 2} {
+		looks = 0
+		got := shortlist(ranked[:2*n], fits)
+		if looks > 20*tries {
+			t.Errorf("%d fit: it looked at %d segments", n, looks)
+		}
+		unfit := slices.ContainsFunc(got, func(no stock.SegmentNo) bool { return !fits(no) })
+		distinct := slices.Compact(slices.Sorted(slices.Values(got)))
+		if unfit || len(distinct) != tries || !slices.Equal(got[:tries/2], even[:tries/2]) {
+			t.Errorf("%d fit: %v", n, got)
+		}
+	}
+	if got := shortlist(ranked, fits); slices.Max(got) <= even[tries] || !slices.IsSorted(ranked) {
+		t.Errorf("no lot was drawn, or the shared ranking has changed: %v", got)
+	}
+}
