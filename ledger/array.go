@@ -31,7 +31,7 @@ const headerBytes = 5 * 4
 func (a *array) element(oid uint32, length int) {
 	if a.n == 0 {
 		a.oid = oid
-		a.b = make([]byte, headerBytes, headerBytes+8*(4+length))
+		a.b = make([]byte, headerBytes, headerBytes+32*(4+length))
 	}
 	a.n++
 	a.b = binary.BigEndian.AppendUint32(a.b, uint32(length))

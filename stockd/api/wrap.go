@@ -47,6 +47,7 @@ type recorder struct {
 	status int
 	begun  func()        // called when the answer begins; nil: nothing is
 	within time.Duration // how long each write may take; 0: the writer below knows
+	timed  time.Time     // when the deadline of writes was set
 }
 
 func (r *recorder) WriteHeader(status int) {
@@ -67,9 +68,9 @@ func (r *recorder) begin(status int) {
 			r.begun()
 		}
 	}
-	if r.within > 0 {
-		// Not every writer has deadlines (tests).
-		_ = http.NewResponseController(r.ResponseWriter).SetWriteDeadline(time.Now().Add(r.within))
+	if r.within > 0 && time.Since(r.timed) > time.Millisecond { // head and body of a small answer share a deadline
+		r.timed = time.Now()
+		_ = http.NewResponseController(r.ResponseWriter).SetWriteDeadline(r.timed.Add(r.within)) // tests have none
 	}
 }
 

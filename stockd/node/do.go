@@ -183,7 +183,9 @@ func (n *Node) there(ctx context.Context, target Owner, part stock.PartitionID, 
 	waited time.Duration) (stock.Answer, error) {
 	ctx, end := context.WithCancelCause(ctx)
 	defer end(nil)
-	go n.table.watch(ctx, part, target.NodeID, func() { end(errOvertaken) })
+	// Nearly all answers arrive before the watch begins, and so cost no goroutine.
+	watch := time.AfterFunc(hopPause, func() { n.table.watch(ctx, part, target.NodeID, func() { end(errOvertaken) }) })
+	defer watch.Stop()
 	in, timeout := commandDoc{Part: part, Command: cmd, WaitedMs: waited.Milliseconds()}, n.cfg.QueueWait+time.Second
 	out, err := n.hops.ask(ctx, target.node(), in, timeout)
 	if errors.Is(err, errNoHop) {

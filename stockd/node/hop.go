@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"runtime"
 	"sync"
 	"time"
 
@@ -293,6 +294,9 @@ func writeLines(to io.Writer, lines <-chan []byte, done <-chan struct{}) {
 		select {
 		case text := <-lines:
 			_, err := w.Write(text)
+			if len(lines) == 0 {
+				runtime.Gosched() // a commit wakes many senders, and the first of them wakes this goroutine ahead of the rest
+			}
 			if err == nil && len(lines) == 0 {
 				err = w.Flush()
 			}

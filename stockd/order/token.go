@@ -6,8 +6,10 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"hash"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/google/uuid"
@@ -29,8 +31,11 @@ const (
 // Tokens makes and checks the bearer tokens of holds and orders: `sh1.1.payload.mac`. A token proves that its bearer
 // made the thing; it says nothing about what became of it. It is safe for concurrent use.
 type Tokens struct {
-	keys [][]byte // the first makes new ones
+	keys []*tokenKey // the first makes new ones
 }
+
+// tokenKey keeps HMACs for reuse: setting one up costs more than signing a token.
+type tokenKey struct{ macs sync.Pool }
 
 // NewTokens uses keys of 32 bytes, the same on all nodes. The first makes tokens, those of all are accepted: an order's
 // token is shown again years later, and nodes change to another key one after the other.
@@ -38,12 +43,14 @@ func NewTokens(keys ...[]byte) (*Tokens, error) {
 	if len(keys) == 0 {
 		return nil, errors.New("there is no key for hold and order tokens")
 	}
+	t := &Tokens{}
 	for _, key := range keys {
 		if len(key) != sha256.Size {
 			return nil, fmt.Errorf("the key of hold and order tokens has %d bytes, it must have %d", len(key), sha256.Size)
 		}
+		t.keys = append(t.keys, &tokenKey{sync.Pool{New: func() any { return hmac.New(sha256.New, key) }}})
 	}
-	return &Tokens{keys: keys}, nil
+	return t, nil
 }
 
 // New is the token of a thing.
@@ -62,8 +69,7 @@ func (t *Tokens) Check(purpose, text string, id uuid.UUID) error {
 
 // Verify reads the id out of a token of the purpose; ErrToken if it is none of ours.
 func (t *Tokens) Verify(purpose, text string) (id uuid.UUID, err error) {
-	payload, ok := t.open(tokenStart, text, len(id), func(key,
-		payload []byte) []byte {
+	payload, ok := t.open(tokenStart, text, len(id), func(key *tokenKey, payload []byte) []byte {
 		return tokenMAC(key, purpose, payload)
 	})
 	if !ok {
@@ -77,7 +83,7 @@ func sealed(payload, mac []byte) string {
 }
 
 // open reads what sealed wrote after start, if one of the keys made its MAC.
-func (t *Tokens) open(start, text string, size int, mac func(key, payload []byte) []byte) (payload []byte, ok bool) {
+func (t *Tokens) open(start, text string, size int, mac func(*tokenKey, []byte) []byte) (payload []byte, ok bool) {
 	rest, ours := strings.CutPrefix(text, start)
 	first, second, _ := strings.Cut(rest, ".")
 	payload, err1 := decodeBase64URL(first)
@@ -85,11 +91,13 @@ func (t *Tokens) open(start, text string, size int, mac func(key, payload []byte
 	if !ours || err1 != nil || err2 != nil || len(payload) != size {
 		return nil, false
 	}
-	return payload, slices.ContainsFunc(t.keys, func(key []byte) bool { return hmac.Equal(seal, mac(key, payload)) })
+	return payload, slices.ContainsFunc(t.keys, func(key *tokenKey) bool { return hmac.Equal(seal, mac(key, payload)) })
 }
 
-func tokenMAC(key []byte, purpose string, id []byte) []byte {
-	h := hmac.New(sha256.New, key)
+func tokenMAC(key *tokenKey, purpose string, id []byte) []byte {
+	h := key.macs.Get().(hash.Hash)
+	defer key.macs.Put(h)
+	h.Reset()
 	h.Write([]byte("ticketrush/token/v1\x00" + purpose + "\x00\x01"))
 	h.Write(id)
 	return h.Sum(nil)[:16]
@@ -126,7 +134,7 @@ func (t *Tokens) OpenLink(text string, now time.Time) (id uuid.UUID, until time.
 
 // linkMAC is over the id and the end together: two halves of one MAC'd id, so that a link is never a token of the
 // order, nor the other way round.
-func linkMAC(key, payload []byte) []byte {
+func linkMAC(key *tokenKey, payload []byte) []byte {
 	return tokenMAC(key, linkPurpose+string(payload[16:]), payload[:16])
 }
 
