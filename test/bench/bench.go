@@ -120,17 +120,22 @@ func compete(ctx context.Context, o Options, out io.Writer, all []system, c *con
 	if l.rate > 0 {
 		what = fmt.Sprintf("%d/s", l.rate)
 	}
-	fmt.Fprintf(out, "\n%s, %s\n%-30s %9s %15s %8s %8s %9s %17s %17s %8s\n", c.name, what,
-		"", "holds/s", "(spread)", "p50", "p99", "cpu s/k", "over Redis", "over rows", "in vain")
+	fmt.Fprintf(out, "\n%s, %s\n%-30s %9s %15s %8s %8s %9s %17s %17s %17s %17s %8s\n", c.name, what,
+		"", "holds/s", "(spread)", "p50", "p99", "cpu s/k", "over Redis", "over rows", "p99 over Redis", "cpu over Redis",
+		"in vain")
+	p99 := func(r run) float64 { return r.p99.Seconds() }
+	cpu := func(r run) float64 { return r.cpu }
 	rate := func(r run) float64 { return r.rate }
 	for _, s := range all {
 		mine := runs[s.name()]
 		least, most := slices.MinFunc(mine, byRate), slices.MaxFunc(mine, byRate)
-		fmt.Fprintf(out, "%-30s %9.0f %15s %8s %8s %9.3f %17s %17s %8.2f\n", s.name(), median(mine, rate),
+		fmt.Fprintf(out, "%-30s %9.0f %15s %8s %8s %9.3f %17s %17s %17s %17s %8.2f\n", s.name(), median(mine, rate),
 			fmt.Sprintf("%.0f-%.0f", least.rate, most.rate),
 			short(median(mine, func(r run) time.Duration { return r.p50 })),
-			short(median(mine, func(r run) time.Duration { return r.p99 })), median(mine, func(r run) float64 { return r.cpu }),
-			ratio(mine, runs[redisName]), ratio(mine, runs[rowsName]), median(mine, func(r run) float64 { return r.inVain }))
+			short(median(mine, func(r run) time.Duration { return r.p99 })), median(mine, cpu),
+			ratio(mine, runs[redisName], rate), ratio(mine, runs[rowsName], rate),
+			ratio(mine, runs[redisName], p99), ratio(mine, runs[redisName], cpu),
+			median(mine, func(r run) float64 { return r.inVain }))
 	}
 	return nil
 }
@@ -164,14 +169,15 @@ func median[T cmp.Ordered](runs []run, of func(run) T) T {
 	return all[len(all)/2]
 }
 
-// ratio is the median of the ratios within each round, and their spread.
-func ratio(mine, theirs []run) string {
-	if len(theirs) == 0 {
+// ratio is the median of the ratios within each round, and their spread. There is none if either side fell so far
+// behind a fixed rate that a turn counted no hold.
+func ratio(mine, theirs []run, of func(run) float64) string {
+	if len(theirs) == 0 || slices.MinFunc(slices.Concat(mine, theirs), byRate).rate == 0 {
 		return "-"
 	}
 	var all []float64
 	for i := range mine {
-		all = append(all, mine[i].rate/max(theirs[i].rate, 1))
+		all = append(all, of(mine[i])/of(theirs[i]))
 	}
 	slices.Sort(all)
 	return fmt.Sprintf("%.2f (%.2f-%.2f)", all[len(all)/2], all[0], all[len(all)-1])
