@@ -168,3 +168,6 @@ func OrderStateName(s int16) string { return steps.State(s).String() }
 // OrderSummary is an order as a list shows it. Quantity is how many places it was made for; Offered: other seats wait
 // for the buyer's answer.
 type OrderSummary = db.OrdersKnownRow
+
+// FoundOrder is an order as a search shows it.
+type FoundOrder = db.OrdersFoundRow

@@ -8,6 +8,36 @@ import (
 	"ticketrush/stockd/contact"
 )
 
+type buyerDoc struct {
+	contact.Contact
+	Unreadable bool `json:"unreadable,omitempty"`
+}
+
+func (s *server) patchBuyer(w http.ResponseWriter, r *http.Request) error {
+	key, err := s.scopedKey(r, scopeSupport)
+	if err != nil {
+		return err
+	}
+	o, _, _, err := s.order(r, scopeSupport)
+	if err != nil {
+		return err
+	}
+	var body struct {
+		Email string `json:"email"`
+	}
+	if err := decodeBody(w, r, &body, false); err != nil {
+		return err
+	}
+	if err := s.correctAddress(r, key, o.ID, body.Email); err != nil {
+		return err
+	}
+	buyer, err := s.Contacts.Get(r.Context(), o.ID)
+	if err != nil {
+		return err
+	}
+	return answer(w, http.StatusOK, buyerDoc{Contact: buyer})
+}
+
 // correctAddress gives an order another address. The audit log has who did it, and neither address.
 func (s *server) correctAddress(r *http.Request, key Key, order uuid.UUID, email string) error {
 	email, ok := contact.Address(email)

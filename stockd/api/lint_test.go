@@ -48,7 +48,7 @@ func TestContractHasNoDanglingReferences(t *testing.T) {
 
 // mounted are operations of handlers that are not the API's own.
 var mounted = []string{"GET /sandbox/pay/{payment}", "POST /sandbox/pay/{payment}", "GET /admin", "GET /admin/finance",
-	"GET /admin/keys", "GET /admin/events", "GET /admin/counter"}
+	"GET /admin/keys", "GET /admin/events", "GET /admin/counter", "GET /admin/orders"}
 
 func TestOnlyDocumentedDryRunsReachAHandler(t *testing.T) {
 	t.Parallel()

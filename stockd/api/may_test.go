@@ -65,6 +65,8 @@ PATCH  /v1/holds/{id}                              403    403   yes    yes yes  
 DELETE /v1/holds/{id}                              403    403   yes    yes yes       yes        403     403  403  403     yes  404   401   401
 POST   /v1/holds/{id}/order                        403    403   yes    yes yes       yes        403     403  403  403     yes  404   401   401
 GET    /v1/orders                                  yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
+POST   /v1/order-searches                          401    401   401    yes yes       yes        yes     403  403  403     yes  yes   401   401
+PATCH  /v1/orders/{id}/buyer                       401    401   401    yes yes       yes        yes     403  403  403     yes  404   401   401
 GET    /v1/orders/{id}                             403    403   yes    yes yes       yes        yes     403  403  403     yes  404   401   401
 POST   /v1/orders/{id}/cancel                      403    403   yes    yes yes       yes        403     403  403  403     yes  404   401   401
 POST   /v1/orders/{id}/offer                       403    403   yes    yes yes       yes        403     403  403  403     yes  404   401   401
@@ -103,6 +105,7 @@ GET    /admin/status                               401    401   401    yes 403  
 GET    /admin/finance                              yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
 GET    /admin/events                               yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
 GET    /admin/counter                              yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
+GET    /admin/orders                               yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
 GET    /admin/keys                                 yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
 GET    /admin/finance/overview                     401    401   401    yes 403       403        403     403  403  yes     yes  yes   401   401
 GET    /admin/finance/detail                       401    401   401    yes 403       403        403     403  403  yes     yes  404   401   401

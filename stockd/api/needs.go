@@ -72,8 +72,20 @@ type Node interface {
 	OutboxRetry(ctx context.Context, now time.Time, id int64) (int64, error)
 }
 
-// DeskLedger is what reports, tills and guest lists read.
+// SearchLedger finds orders for support.
+type SearchLedger interface {
+	SearchID(ctx context.Context, id uuid.UUID) ([]uuid.UUID, error)
+	SearchNumber(ctx context.Context, number []byte) ([]uuid.UUID, error)
+	SearchInvoice(ctx context.Context, series string, number int64) ([]uuid.UUID, error)
+	SearchPayment(ctx context.Context, ref string, events []int32, most int32) ([]uuid.UUID, error)
+	SearchSeats(ctx context.Context, events []int32, seats []int64, most int32) ([]uuid.UUID, error)
+	OrdersFound(ctx context.Context, ids []uuid.UUID, events []int32, most int32) ([]ledger.FoundOrder, error)
+}
+
+// DeskLedger is what reports, tills, guest lists and support read.
 type DeskLedger interface {
+	SearchLedger
+
 	AllocationSales(ctx context.Context, event stock.EventID) ([]ledger.AllocationSales, error)
 	QuarterSales(ctx context.Context, event stock.EventID) ([]ledger.QuarterSales, error)
 	BusinessDayAt(ctx context.Context, now time.Time) (time.Time, error)

@@ -934,6 +934,62 @@ paths:
         '410': {$ref: '#/components/responses/Gone'}
         default: {$ref: '#/components/responses/Refused'}
 
+  /v1/order-searches:
+    post:
+      operationId: findOrders
+      tags: [orders]
+      summary: Find orders by address, name, number, seat or payment.
+      description: |
+        A POST, so that the text is in no URL; it needs no Idempotency-Key. An organiser's key finds orders of their events only.
+        The audit log gets the numbers of the orders that were found, never the text.
+      security: [{apiKey: [support]}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [text]
+              properties:
+                text: {type: string, minLength: 1, maxLength: 300}
+                event: {type: string, description: 'Slug or id. Without it all events are searched, and seats in those that are not over.'}
+            example: {text: 105 row 4 seat 1}
+      responses:
+        '200':
+          description: The orders, the newest first.
+          content: {application/json: {schema: {$ref: '#/components/schemas/FoundOrders'}}}
+        '400': {$ref: '#/components/responses/Malformed'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '422': {$ref: '#/components/responses/Unprocessable'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/orders/{id}/buyer:
+    parameters: [{$ref: '#/components/parameters/OrderPath'}]
+    patch:
+      operationId: correctAddress
+      tags: [orders]
+      summary: Correct the buyer's e-mail address.
+      description: It sends no mail, and needs no Idempotency-Key. Links that the former address got stay valid.
+      security: [{apiKey: [support]}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {type: object, additionalProperties: false, required: [email], properties: {email: {type: string}}}
+            example: {email: ada@example.org}
+      responses:
+        '200':
+          description: The buyer.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Contact'}}}
+        '400': {$ref: '#/components/responses/Malformed'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '422': {$ref: '#/components/responses/Unprocessable'}
+        default: {$ref: '#/components/responses/Refused'}
+
   /v1/orders/{id}/cancel:
     parameters: [{$ref: '#/components/parameters/OrderPath'}]
     post:
@@ -1713,6 +1769,17 @@ paths:
       operationId: counterPage
       tags: [operation]
       summary: The page of the box office. It asks for an API key with the scope box_office.
+      responses:
+        '200':
+          description: The page.
+          content: {text/html: {schema: {type: string}}}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /admin/orders:
+    get:
+      operationId: ordersPage
+      tags: [operation]
+      summary: The page of support. It asks for an API key with the scope support.
       responses:
         '200':
           description: The page.
@@ -2860,6 +2927,43 @@ components:
       example: {stop_payment: true}
 
     OrderNumber: {type: string, description: 'The short number of an order, which its buyer sees: the last 12 letters of its id.', pattern: '^[0-9a-f]{12}$'}
+
+    Contact:
+      type: object
+      description: The buyer of an order. Empty if nothing was stored, or it has been erased.
+      additionalProperties: false
+      properties:
+        email: {type: string}
+        name: {type: string}
+        language: {type: string}
+        unreadable: {type: boolean, description: The key that encrypted it is not in the secrets file.}
+
+    FoundOrders:
+      type: object
+      additionalProperties: false
+      required: [orders, more]
+      properties:
+        more: {type: boolean, description: 'More orders match, perhaps newer ones too.'}
+        orders:
+          type: array
+          maxItems: 50
+          items:
+            type: object
+            additionalProperties: false
+            required: [id, number, event, event_name, starts_at, state, total, currency, created_at, places, buyer, found_by]
+            properties:
+              id: {$ref: '#/components/schemas/OrderID'}
+              number: {$ref: '#/components/schemas/OrderNumber'}
+              found_by: {type: string, enum: [address, number, invoice, payment, seat, name]}
+              buyer: {$ref: '#/components/schemas/Contact'}
+              event: {$ref: '#/components/schemas/EventID'}
+              event_name: {$ref: '#/components/schemas/Name'}
+              starts_at: {$ref: '#/components/schemas/Time'}
+              state: {$ref: '#/components/schemas/OrderState'}
+              places: {type: array, description: Without those that were refunded., items: {type: string}}
+              total: {$ref: '#/components/schemas/Amount'}
+              currency: {$ref: '#/components/schemas/Currency'}
+              created_at: {$ref: '#/components/schemas/Time'}
 
     KnownOrders:
       type: object

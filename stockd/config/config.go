@@ -96,7 +96,8 @@ type Config struct {
 	// fraud, shorter is less to lose; so it is with the next three. All nodes should say the same: the shortest wins.
 	// Default: 30d.
 	KeepClientIP KeepFor `toml:"keep_client_ip"`
-	// KeepNames is how long the names on tickets, and the hashes of documents, are kept after their event has begun.
+	// KeepNames is how long the names on tickets, and the hashes of documents, are kept after their event has begun,
+	// and buyers' contacts after it has ended.
 	// Default: 90d.
 	KeepNames KeepFor `toml:"keep_names"`
 	// KeepWebhooks is how long the bytes of what payment providers sent are kept. Default: 90d, longer than a refund or a

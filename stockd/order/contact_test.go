@@ -18,13 +18,18 @@ var emmy = contact.Contact{Email: "emmy@example.org", Name: "Emmy Noether", Lang
 
 // emmysOrder returns the id of an order, and sends its request each time that open is called.
 func (w *world) emmysOrder() (id uuid.UUID, open func() error) {
-	hold, r := w.held(1, 1, time.Minute), request()
-	id = stock.NewCoordinatedID(stock.CoordinatorOf(hold.ID), r.Scope, r.Key, "order")
-	return id, func() error {
-		_, _, err := w.service.Open(w.t.Context(), order.OpenRequest{ID: id, Request: r, Hold: hold, Currency: "EUR",
-			Lines: []stock.OrderLine{{Seat: hold.Seats[0].Seat}}, Email: emmy.Email, Name: emmy.Name, Language: "de"})
+	r := openFor(w.held(1, 1, time.Minute), emmy)
+	return r.ID, func() error {
+		_, _, err := w.service.Open(w.t.Context(), r)
 		return err
 	}
+}
+
+func openFor(hold stock.HoldView, c contact.Contact) order.OpenRequest {
+	r := request()
+	return order.OpenRequest{ID: stock.NewCoordinatedID(stock.CoordinatorOf(hold.ID), r.Scope, r.Key, "order"), Request: r,
+		Hold: hold, Currency: "EUR", Lines: []stock.OrderLine{{Seat: hold.Seats[0].Seat}}, Email: c.Email, Name: c.Name,
+		Language: c.Language}
 }
 
 func (w *world) succeeds(errs ...error) {

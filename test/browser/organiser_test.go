@@ -34,7 +34,7 @@ func TestOrganisersDay(t *testing.T) {
 	demo := startDemo(t, "--nodes", "2")
 	chromium := startChromium(t)
 	ada := signsIn(newFan(t, chromium, "organiser", 0), demo, demo.Admin, keyOf(t, demo, "organiser"))
-	ada.has("#pages a", "Events", "Counter", "Keys")
+	ada.has("#pages a", "Events", "Orders", "Counter", "Keys")
 	ada.says("#board", "No events yet")
 	ada.createsTheEvent()
 	ada.holdsBack()
@@ -44,7 +44,7 @@ func TestOrganisersDay(t *testing.T) {
 	ada.invitesThePress()
 
 	ben := signsIn(newFan(t, chromium, "counter", 0), demo, demo.API[1]+"/admin", ada.makesAKey("counter", "Ben"))
-	ben.has("#pages a", "Events", "Counter")
+	ben.has("#pages a", "Events", "Orders", "Counter")
 	ben.sellsForCash()
 	ada.press("Revoke counter", "Revoke")
 	ada.says("#note", "counter is revoked")

@@ -21,9 +21,10 @@ var contentTypes = map[string]string{".html": "text/html; charset=utf-8", ".css"
 	".js": "text/javascript; charset=utf-8"}
 
 // pages are one document, so that one sign-in serves all of them; its script shows the page that the path names.
-var pages = []string{"/admin", "/admin/{$}", "/admin/events", "/admin/counter", "/admin/finance", "/admin/keys"}
+var pages = []string{"/admin", "/admin/{$}", "/admin/events", "/admin/counter", "/admin/finance", "/admin/keys",
+	"/admin/orders"}
 
-// Handler serves the page of ops at /admin, those of events, counter, finance and keys below it, and their files under
+// Handler serves the page of ops at /admin, those of the other roles below it, and their files under
 // /admin/assets/, for GET and HEAD. Mount it at both /admin and /admin/; more special routes, GET /admin/status and
 // those below /admin/finance/, are the API's. It needs no key: the pages are the same for everybody and hold no data.
 func Handler() http.Handler {

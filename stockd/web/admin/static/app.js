@@ -6,10 +6,12 @@ import {eventsPage} from './events.js';
 import {financePage} from './finance.js';
 import {keysPage} from './keys.js';
 import {livePage} from './live.js';
+import {ordersPage} from './orders.js';
 
 const pages = [
   {path: '/admin', title: 'Live', roles: ['ops'], open: livePage},
   {path: '/admin/events', title: 'Events', roles: ['support', 'gate', 'finance'], open: eventsPage},
+  {path: '/admin/orders', title: 'Orders', roles: ['support'], open: ordersPage},
   {path: '/admin/counter', title: 'Counter', roles: ['box_office'], open: counterPage},
   {path: '/admin/finance', title: 'Finance', roles: ['finance'], open: financePage},
   {path: '/admin/keys', title: 'Keys', roles: ['organiser'], open: keysPage},

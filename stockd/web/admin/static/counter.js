@@ -1,7 +1,7 @@
 // The counter of the box office: choose places, take the money, hand out the tickets.
 import {ask, get, post, allEvents, keepFresh, pathOf, pause} from './api.js';
 import {element, fill, div, button, card, hint, redraw, table, twoLines} from './dom.js';
-import {form, field, choice, check, grid, group, wrong} from './form.js';
+import {form, field, choice, check, grid, group, wrong, more} from './form.js';
 import {cost, count, howToWrite, minorOf, money, number, placeOf, when, zoneOf} from './format.js';
 import {colourOf} from './hall.js';
 import {SeatMap} from './seatmap.js';
@@ -107,12 +107,12 @@ class Counter {
     let order = null;
     const read = () => get(`/v1/orders/${order.id}`);
     const unpaid = (o) => ['pending_payment', 'paying'].includes(o.state);
-    const action = async ({method, given, reference, reason}) => {
+    const action = async ({method, given, reference, reason, name, email}) => {
       const change = method === 'cash' && given ? minorOf(given, currency) - total : 0;
       if (Number.isNaN(change)) throw wrong('given', howToWrite(currency));
       if (change < 0) throw wrong('given', `${money(-change, currency)} is missing.`);
       this.#putBack = null; // from here on it may be paid
-      order = await (order ? read() : post(`/v1/holds/${hold.id}/order`));
+      order = await (order ? read() : post(`/v1/holds/${hold.id}/order`, {buyer: {name, email}}));
       if (unpaid(order)) await post(`/v1/orders/${order.id}/payments`, {provider: 'desk', method, reference, reason});
       for (let n = 0; (order = await read()).state === 'paid' && n < 20; n += 1) await pause(150);
       await this.#done(order, change);
@@ -139,7 +139,9 @@ class Counter {
         `Kept until ${new Date(hold.expires_at).toLocaleTimeString([], {timeStyle: 'short'})}.`)),
       group('Paid by', div('methods', Object.entries(methods).map(([value, text]) => check(text, 'method',
         {type: 'radio', value, checked: value === 'cash', onchange: () => fill(extra, extras[value])})))),
-      fill(extra, extras.cash)));
+      fill(extra, extras.cash),
+      more('Buyer (optional)', field('Name', 'name', {maxLength: 200, help: 'Support finds the order by it.'}),
+        field('E-mail address', 'email', {inputMode: 'email', spellcheck: false}))));
   }
 
   async #done(order, change) {

@@ -1,5 +1,5 @@
 // Forms and dialogs. A field is named after its member in the API, so that the API's errors find it.
-import {element, fill, div, button, guarded} from './dom.js';
+import {element, fill, div, button, guarded, hint} from './dom.js';
 
 let ids = 0;
 
@@ -104,4 +104,16 @@ export function copyDialog(title, lead, text) {
   };
   return dialog({title, submit: 'Close', cancel: false}, element('p', {}, lead), output,
     element('p', {}, button('Copy', copy), result));
+}
+
+/** Asks for the shop's address, which links begin with, and calls use with it. The browser remembers it. */
+export function withSite(title, submit, use) {
+  const action = async (v) => {
+    const site = new URL(v.site).origin;
+    await use(site, v);
+    localStorage.setItem('shop', site);
+  };
+  return dialog({title, submit, action}, hint('A link opens the tickets of one order. Send it to their owner only.'),
+    field('Address of your shop', 'site', {type: 'url', required: true, value: localStorage.getItem('shop'),
+      help: 'For example https://tickets.example.org'}));
 }

@@ -3,23 +3,11 @@ import {get, post, may, download, keepFresh, pathOf} from './api.js';
 import {
   element, div, button, card, hint, redraw, rowButton, say, sheetButtons, table, twoLines, warnings,
 } from './dom.js';
-import {form, field, fileField, choice, check, grid, dialog, copyDialog, reasonField} from './form.js';
+import {form, field, fileField, choice, check, grid, dialog, copyDialog, reasonField, withSite} from './form.js';
 import {count, number, sum} from './format.js';
 
 const shownMax = 50;
 const plain = (text) => text.normalize('NFKD').replace(/\p{M}/gu, '').toLowerCase();
-
-/** Asks for the shop's address, which links begin with, and calls use with it. The browser remembers it. */
-function withSite(title, submit, use) {
-  const action = async (v) => {
-    const site = new URL(v.site).origin;
-    await use(site, v);
-    localStorage.setItem('shop', site);
-  };
-  return dialog({title, submit, action}, hint('A link opens the tickets of one guest. Send it to that guest only.'),
-    field('Address of your shop', 'site', {type: 'url', required: true, value: localStorage.getItem('shop'),
-      help: 'For example https://tickets.example.org'}));
-}
 
 async function inviting({event, again}) {
   const {allocations} = await get(pathOf(event, '/allocations'));
@@ -43,8 +31,9 @@ async function inviting({event, again}) {
     if (done) await again();
   };
   const one = async () => await dialog({title: 'Add a guest', submit: 'Issue the tickets',
-    action: (v) => issue({guests: [{name: v.name, tickets: Number(v.tickets), note: v.note}]}, v)},
+    action: (v) => issue({guests: [{name: v.name, email: v.email, tickets: Number(v.tickets), note: v.note}]}, v)},
   grid(field('Name', 'name', {required: true, maxLength: 200}),
+    field('E-mail address', 'email', {type: 'email', help: 'Optional'}),
     field('Tickets', 'tickets', {type: 'number', min: 1, max: 64, value: 1, required: true}), terms()),
   field('Note for the door', 'note', {maxLength: 200}), twice()) && again();
   return card(['Invite guests', button('Add one guest', one, {className: 'quiet small'})],

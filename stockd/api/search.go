@@ -1,0 +1,204 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"encoding/hex"
+	"errors"
+	"maps"
+	"net/http"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/google/uuid"
+
+	"ticketrush/stockd/contact"
+	"ticketrush/stockd/order"
+	"ticketrush/stockd/stock"
+)
+
+const (
+	foundMax      = 50
+	searchTextMax = 300
+)
+
+type searchBody struct {
+	Text  text   `json:"text"`
+	Event string `json:"event,omitempty"`
+}
+
+type foundOrderDoc struct {
+	ID     string `json:"id"`
+	Number string `json:"number"`
+	knownEvent
+	State     string   `json:"state"`
+	Total     int64    `json:"total"`
+	Currency  string   `json:"currency"`
+	CreatedAt string   `json:"created_at"`
+	Places    []string `json:"places"`
+	Buyer     buyerDoc `json:"buyer"`
+	FoundBy   string   `json:"found_by"`
+}
+
+type foundDoc struct {
+	Orders []foundOrderDoc `json:"orders"`
+	More   bool            `json:"more"`
+}
+
+// search is one text that support has typed. It is looked up as everything that it could be.
+type search struct {
+	*server
+	text   string
+	events []int32  // in which orders are found
+	halls  []*event // in which seats are found
+}
+
+// postSearch finds orders. It is a POST so that the text is in no URL.
+func (s *server) postSearch(w http.ResponseWriter, r *http.Request) error {
+	key, err := s.scopedKey(r, scopeSupport)
+	if err != nil {
+		return err
+	}
+	var body searchBody
+	if err := decodeBody(w, r, &body, false); err != nil {
+		return err
+	}
+	q, err := s.newSearch(key, body)
+	if err != nil {
+		return err
+	}
+	doc, err := q.run(r.Context())
+	if err != nil {
+		return err
+	}
+	// Each event's journal has which of its orders were shown. The text is personal, and the log cannot be erased.
+	shown := map[string][]string{}
+	for _, o := range doc.Orders {
+		shown[o.Event] = append(shown[o.Event], o.Number+" by "+o.FoundBy)
+	}
+	if len(shown) == 0 {
+		shown["orders"] = []string{"nothing found"}
+	}
+	for subject, orders := range shown {
+		s.audit(r, key, "order.search", subject, strings.Join(orders, ", "))
+	}
+	return answer(w, http.StatusOK, doc)
+}
+
+func (s *server) newSearch(key Key, body searchBody) (*search, error) {
+	q := &search{server: s, text: contact.Clean(string(body.Text))}
+	if q.text == "" || text(q.text).letters() > searchTextMax {
+		return nil, invalid(fault{"/text", "Write an e-mail address, a name, an order number, a seat or a payment, in " +
+			strconv.Itoa(searchTextMax) + " letters at most."})
+	}
+	if body.Event != "" {
+		ev, ok := s.eventByName(body.Event)
+		if !ok || !key.covers(ev) {
+			return nil, invalid(fault{"/event", "The API key has no such event. Name its slug or id, or leave it out."})
+		}
+		q.events, q.halls = []int32{int32(ev.Number)}, []*event{ev}
+		return q, nil
+	}
+	for _, e := range s.Node.Catalog().Events() {
+		if ev := (*event)(e); key.covers(ev) {
+			q.events = append(q.events, int32(ev.Number))
+			if !e.Over(s.Now()) { // charts of past events are not in memory
+				q.halls = append(q.halls, ev)
+			}
+		}
+	}
+	return q, nil
+}
+
+func (q *search) run(ctx context.Context) (doc foundDoc, err error) {
+	by := map[uuid.UUID]string{}
+	for _, way := range []struct {
+		name string
+		find func(context.Context) ([]uuid.UUID, error)
+	}{{"address", q.byAddress}, {"number", q.byNumber}, {"invoice", q.byInvoice}, {"payment", q.byPayment},
+		{"seat", q.bySeat}, {"name", q.byName}} {
+		ids, err := way.find(ctx)
+		if err != nil {
+			return doc, err
+		}
+		for _, id := range ids {
+			by[id] = cmp.Or(by[id], way.name)
+		}
+	}
+	rows, err := q.Node.OrdersFound(ctx, slices.Collect(maps.Keys(by)), q.events, foundMax+1)
+	if err != nil {
+		return doc, err
+	}
+	doc = foundDoc{Orders: []foundOrderDoc{}, More: len(rows) > foundMax}
+	for _, o := range rows[:min(len(rows), foundMax)] {
+		ev, about := q.knownEvent(o.Event)
+		one := foundOrderDoc{ID: prefixOrder + o.ID.String(), Number: orderNumber(o.ID), knownEvent: about,
+			State: order.State(o.State).String(), Total: o.Total, Currency: o.Currency, CreatedAt: stamp(o.CreatedAt),
+			Places: []string{}, FoundBy: by[o.ID]}
+		for _, seat := range o.Seats {
+			one.Places = append(one.Places, ev.label(stock.SeatID(seat)))
+		}
+		one.Buyer.Contact, err = q.Contacts.Get(ctx, o.ID)
+		if one.Buyer.Unreadable = errors.Is(err, contact.ErrNoKey); err != nil && !one.Buyer.Unreadable {
+			return doc, err
+		}
+		doc.Orders = append(doc.Orders, one)
+	}
+	return doc, nil
+}
+
+func (q *search) byAddress(ctx context.Context) ([]uuid.UUID, error) {
+	email, ok := contact.Address(strings.ReplaceAll(q.text, " ", ""))
+	if !ok {
+		return nil, nil
+	}
+	return q.Contacts.ByAddress(ctx, email, q.events, foundMax+1)
+}
+
+func (q *search) byName(ctx context.Context) ([]uuid.UUID, error) {
+	return q.Contacts.ByName(ctx, q.text, q.events, foundMax+1)
+}
+
+var (
+	numberTitle = regexp.MustCompile(`(?i)^(?:(?:order|ticket|payment|refund|invoice|credit note|number|no)\b[ .:]*|# ?)*`)
+	wholeID     = regexp.MustCompile(`(?i)[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
+	invoiceText = regexp.MustCompile(`^([a-z0-9-]*[a-z0-9])[ -]+([0-9oil]{1,18})$`)
+	// misread are letters that people take digits for.
+	misread = strings.NewReplacer("o", "0", "i", "1", "l", "1")
+)
+
+// number is the text without words such as "Order no." before it.
+func (q *search) number() string { return numberTitle.ReplaceAllString(q.text, "") }
+
+// byNumber reads a short number, or the id of an order, a ticket, a payment or a refund anywhere in the text.
+func (q *search) byNumber(ctx context.Context) ([]uuid.UUID, error) {
+	typed := cmp.Or(wholeID.FindString(q.text), q.number())
+	typed = typed[strings.LastIndex(typed, "_")+1:]
+	number, err := hex.DecodeString(misread.Replace(strings.Join(contact.Words(typed), "")))
+	switch {
+	case err == nil && len(number) == len(nilID):
+		return q.Node.SearchID(ctx, uuid.UUID(number))
+	case err == nil && len(number) > 0:
+		return q.Node.SearchNumber(ctx, number)
+	}
+	return nil, nil
+}
+
+func (q *search) byInvoice(ctx context.Context) ([]uuid.UUID, error) {
+	parts := invoiceText.FindStringSubmatch(strings.ToLower(q.number()))
+	if parts == nil {
+		return nil, nil
+	}
+	number, _ := strconv.ParseInt(misread.Replace(parts[2]), 10, 64) // at most 18 digits
+	return q.Node.SearchInvoice(ctx, parts[1], number)
+}
+
+func (q *search) byPayment(ctx context.Context) ([]uuid.UUID, error) {
+	found, err := q.Node.SearchPayment(ctx, q.text, q.events, foundMax+1)
+	if err != nil || len(found) > 0 || q.number() == q.text {
+		return found, err
+	}
+	return q.Node.SearchPayment(ctx, q.number(), q.events, foundMax+1)
+}

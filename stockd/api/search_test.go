@@ -1,0 +1,121 @@
+package api
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"ticketrush/ledger"
+	"ticketrush/stockd/node"
+	"ticketrush/stockd/stock"
+)
+
+func (c *counter) searched(typed, event string, as option) result {
+	body, _ := json.Marshal(searchBody{text(typed), event})
+	return c.do(1, "POST", "/v1/order-searches", string(body), as)
+}
+
+// finds wants each text to find exactly some orders: their numbers, the newest first.
+func (c *counter) finds(as option, want string, texts ...string) (doc foundDoc) {
+	c.t.Helper()
+	for _, typed := range texts {
+		var got []string
+		doc = decoded[foundDoc](c.t, c.searched(typed, "", as))
+		for _, o := range doc.Orders {
+			got = append(got, o.Number)
+		}
+		if strings.Join(got, " ") != want {
+			c.t.Errorf("%q finds %v, want [%s]", typed, got, want)
+		}
+	}
+	return doc
+}
+
+func (c *counter) orderFor(items, buyer string) (o result, number, path string) {
+	h := c.do(0, "POST", c.path+"/holds", `{"items":[`+items+`]}`, c.clerk).want(c.t, 201, "")
+	o = c.do(0, "POST", "/v1/holds/"+h.string("id")+"/order", `{"buyer":{`+buyer+`}}`, c.clerk,
+		header("Accept-Language", "fr-CH")).want(c.t, 201, "")
+	return o, o.string("number"), "/v1/orders/" + o.string("id")
+}
+
+func TestSupportFindsOrders(t *testing.T) {
+	c := newCounter(t, newCluster(t, 2, "STOCKD_INTERNAL_KEY="+clusterKey), "gala")
+	hotline := c.key("hotline", "", time.Time{}, scopeSupport)
+	stranger := c.key("stranger", "other", time.Time{}, scopeOps)
+	o, kurt, path := c.orderFor(`{"seat":"N-1-2"},{"area":"floor"}`,
+		`"name":"Kurt Gödel","email":"Kurt@example.org","language":"de-AT"`)
+	ticket := c.pay(0, o).body["tickets"].([]any)[0].(map[string]any)["id"].(string)
+	_, adele, desk := c.orderFor(`{"seat":"S-1-2"}`, `"name":"Adele Gödel"`)
+	c.do(0, "POST", desk+"/payments", `{"provider":"desk","method":"card","reference":"Slip 77"}`, c.clerk).want(t, 201, "")
+	paid := decoded[orderDoc](t, c.do(0, "GET", path, "", hotline))
+	invoice := decoded[struct{ Documents []documentDoc }](t, c.do(0, "GET", path+"/receipt", "", hotline)).Documents[0]
+	c.execute(`INSERT INTO ledger.payment_names SELECT provider, 'ch_3Nq', id FROM ledger.payments WHERE provider <> 'desk';
+		UPDATE ledger.payments SET provider_ref = 'pi_3Nq' WHERE provider <> 'desk'`)
+
+	texts := []string{"kurt@example.org", " KURT @ example.org\u200b\n", "Gödel, K. <kurt@example.org>",
+		"mailto:kurt@example.org", "kurt", "GOEDEL,  Kurt", "kurt go\u0308del", kurt, "Order no. #" + kurt,
+		strings.NewReplacer("0", "O", "1", "l").Replace(strings.ToUpper(kurt[:4] + " " + kurt[4:8] + "–" + kurt[8:])),
+		paid.ID, "https://example.org/tickets?order=" + paid.ID, strings.ToUpper(ticket), paid.Payments[0].ID,
+		"pi_3Nq", "Payment ch_3Nq", invoice.Number, strings.ReplaceAll(invoice.Number, "0", "O"),
+		"N-1-2", "n row 1 seat 2", "Seat 02, row 1, section North", "Block N Reihe 1 Platz 2", "n1/2", "Floor 1"}
+	if b := c.finds(hotline, kurt, texts...).Orders[0].Buyer; fmt.Sprint(b) != "{{Kurt@example.org Kurt Gödel de} false}" {
+		t.Errorf("the buyer is %v", b)
+	}
+	c.finds(stranger, "", texts...)
+	if b := c.finds(hotline, adele, "slip 77", "S-1-2").Orders[0].Buyer; b.Language != "fr" {
+		t.Errorf("the buyer is %v", b)
+	}
+	c.finds(hotline, adele+" "+kurt, "godel", "row 1 seat 2")
+	c.finds(hotline, "", "kurt adele", "N-1-1", "N 12", "row", "%", "#", "' OR 1=1", "floor 99999999999", kurt[2:])
+	c.searched(" \u200b", "", hotline).want(t, 422, "invalid")
+	c.searched(strings.Repeat("a", 301), "", hotline).want(t, 422, "invalid")
+	c.searched("kurt", "gala", stranger).want(t, 422, "invalid")
+
+	c.do(0, "PATCH", path+"/buyer", `{"email":"a@example.org, b@example.org"}`, hotline).want(t, 422, "invalid")
+	for range 2 {
+		c.do(0, "PATCH", path+"/buyer", `{"email":" goedel@example.org "}`, hotline).want(t, 200, "")
+	}
+	c.finds(hotline, kurt, "goedel@example.org", "kurt")
+	c.finds(hotline, "", "kurt@example.org")
+	journal := string(c.do(0, "GET", c.path+"/changes", "", bearerKey(opsKey)).text)
+	if !strings.Contains(journal, kurt+" by seat") || strings.Count(journal, "order.address") != 1 {
+		t.Errorf("the journal is %s", journal)
+	}
+	c.onLedger(func(db *ledger.DB) error {
+		var n int
+		err := db.SQL().QueryRowContext(t.Context(),
+			`SELECT count(*) FROM ledger.audit_log a WHERE a::text ~* 'kurt|example'`).Scan(&n)
+		if n > 0 {
+			t.Errorf("%d entries of the audit log name the buyer", n)
+		}
+		return err
+	})
+	c.execute("DELETE FROM ledger.contacts") // as the orders of earlier versions
+	c.finds(hotline, kurt, "goedel@example.org", kurt)
+	c.finds(hotline, adele, "Adele Gödel")
+
+	newCounter(t, c.cluster, "ball").invite("", "name\n"+strings.Repeat("Ada Lovelace\n", foundMax+1)).want(t, 201, "")
+	for event, want := range map[string]int{"": foundMax, "ball": foundMax, "gala": 0} {
+		if doc := decoded[foundDoc](t, c.searched("ada", event, hotline)); len(doc.Orders) != want || doc.More != (want > 0) {
+			t.Errorf("event %q has %d guests, and more: %v", event, len(doc.Orders), doc.More)
+		}
+	}
+}
+
+func TestTypedPlaces(t *testing.T) {
+	t.Parallel()
+	seg := &node.Segment{Section: "105", Name: "Côté jardin", Shares: []stock.SegmentNo{2, 7, 8}}
+	for _, typed := range []string{"105 row 4 seat 10", "1O5-4-1o", "cote jardin, rang 4, place 10", "１０５ row4 seat10"} {
+		if got := readPlace(typed).within(seg); !slices.Equal(got, []string{"4 10 "}) {
+			t.Errorf("%q is %q", typed, got)
+		}
+	}
+	for n := int32(1); n < 10; n++ {
+		if got := unit(seg, unitPlace(seg, n)); got != n {
+			t.Errorf("place %d of an area is %d", n, got)
+		}
+	}
+}

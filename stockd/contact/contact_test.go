@@ -1,0 +1,34 @@
+package contact
+
+import (
+	"slices"
+	"testing"
+)
+
+func TestNamesAsTyped(t *testing.T) {
+	for name, texts := range map[string][]string{
+		"Carl Friedrich Gauß":    {"GAUSS", "gauss, carl", "Ｃａｒｌ"},
+		"Maria Skłodowska-Curie": {"curie", "sklodowska curie", "Sklodowskacurie"},
+		"Jean d’Alembert":        {"d'alembert", "jean dalembert"},
+		"Ole Rømer":              {"roemer", "Römer", "romer"},
+		"Erdal İnönü":            {"inonu", "INÖNÜ"},
+		"湯川秀樹":                   {"湯川", "湯川　秀樹"},
+		"أَحْمَد زويل":           {"احمد"},
+		"Αρχιμήδης":              {"ΑΡΧΙΜΗΔΗΣ"},
+	} {
+		for _, typed := range texts {
+			words := nameWords(typed)
+			if len(words) == 0 || slices.ContainsFunc(words, func(w string) bool { return !slices.Contains(indexed(name), w) }) {
+				t.Errorf("%q does not find %q", words, indexed(name))
+			}
+		}
+	}
+}
+
+func TestAddressIsOne(t *testing.T) {
+	for _, typed := range []string{"", "ada", "a@x.org b@x.org", "<a@x.org>, <b@x.org>", "a@x.org\r\nBcc: b@x.org"} {
+		if got, ok := Address(typed); ok {
+			t.Errorf("%q is the address %q", typed, got)
+		}
+	}
+}
