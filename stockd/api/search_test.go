@@ -49,7 +49,8 @@ func TestSupportFindsOrders(t *testing.T) {
 		`"name":"Kurt Gödel","email":"Kurt@example.org","language":"de-AT"`)
 	ticket := c.pay(0, o).body["tickets"].([]any)[0].(map[string]any)["id"].(string)
 	_, adele, desk := c.orderFor(`{"seat":"S-1-2"}`, `"name":"Adele Gödel"`)
-	c.do(0, "POST", desk+"/payments", `{"provider":"desk","method":"card","reference":"Slip 77"}`, c.clerk).want(t, 201, "")
+	c.do(0, "POST", desk+"/payments", `{"provider":"desk","method":"card","reference":"Slip 77"}`, c.clerk).
+		want(t, 201, "")
 	paid := decoded[orderDoc](t, c.do(0, "GET", path, "", hotline))
 	invoice := decoded[struct{ Documents []documentDoc }](t, c.do(0, "GET", path+"/receipt", "", hotline)).Documents[0]
 	c.execute(`INSERT INTO ledger.payment_names SELECT provider, 'ch_3Nq', id FROM ledger.payments WHERE provider <> 'desk';
