@@ -43,7 +43,9 @@ export function lineChart(host, samples, lines, digits = 0) {
   for (const share of [0, 0.5, 1]) {
     const at = y(most * share);
     make('line', {class: 'grid', x1: left, x2: width - right, y1: at, y2: at}, svg);
-    make('text', {x: left - 8, y: at + 4, 'text-anchor': 'end'}, svg, number(most * share, most < 10 ? 1 : 0));
+    make('text', {x: left - 8, y: at + 4, 'text-anchor': 'end'}, svg,
+      (most * share).toLocaleString(undefined, {notation: most < 10_000 ? 'standard' : 'compact',
+        maximumFractionDigits: 2}));
   }
   make('text', {x: left, y: height - 3}, svg, ago(t1 - t0));
   make('text', {x: width - right, y: height - 3, 'text-anchor': 'end'}, svg, 'now');

@@ -14,7 +14,8 @@ function table(t) {
   const names = t.columns.map((c) => t.columns.indexOf(`${c} name`)); // a name stands below its number, not in a column of its own
   const shown = (_, i) => !names.includes(i);
   const cell = (name, text, i, below = '') => element(name, {className: right[i] ? 'amount' : ''},
-    t.amounts?.includes(i) ? grouped(text) : text, below && element('span', {className: 'named', textContent: below}));
+    t.amounts?.includes(i) || t.columns[i] === 'postings' ? grouped(text) : text,
+    below && element('span', {className: 'named', textContent: below}));
   const rows = t.rows.map((r, n) => element('tr', {}, ...r.map((text, i) => {
     if (i > 0 || !t.leads?.[n]) return cell('td', text, i, r[names[i]]);
     const lead = element('button', {type: 'button', className: 'lead', textContent: text});
@@ -34,7 +35,7 @@ function draw(overview) {
   const checks = overview.tables.filter((t) => breaks.includes(t.id));
   const broken = checks.reduce((n, t) => n + t.rows.length, 0);
   // An organiser sees their own figures: the checks are of all events together.
-  $('verdict').textContent = !checks.length ? '' : broken ? `${broken} ${broken === 1 ? 'row does' : 'rows do'} not fit: see below.` : `${checks.length} checks, nothing open. For a full check run stockd reconcile.`;
+  $('verdict').textContent = !checks.length ? '' : broken ? `${broken} ${broken === 1 ? 'mismatch' : 'mismatches'}: see below.` : `${checks.length} checks, nothing open. For a full check run stockd reconcile.`;
   $('verdict').className = broken ? 'error' : 'good';
   $('tables').replaceChildren(...overview.tables.filter((t) => t.rows.length || !breaks.includes(t.id)).map(table));
   charts(overview);

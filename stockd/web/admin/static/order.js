@@ -1,6 +1,6 @@
 // One order as support sees it: buyer, mail, seats and payments, and how to get the tickets to the buyer.
 import {ask, get, post, may, keepFresh} from './api.js';
-import {element, div, badge, button, card, hint, link, redraw, say, table, twoLines} from './dom.js';
+import {element, div, badge, button, card, hint, link, redraw, say, table, twoLines, warnings} from './dom.js';
 import {field, check, dialog, copyDialog, withSite} from './form.js';
 import {cost, money, placeOf, when, zoneOf} from './format.js';
 import {papers} from './till.js';
@@ -47,8 +47,9 @@ function buyerCard({order, event, found, refresh}) {
       : 'No name or address is stored for this order.'),
     facts({
       'Name': buyer.name, 'E-mail address': buyer.email, 'Language': buyer.language && languages.of(buyer.language),
-      'Tickets by mail': event.mail ? mailStates[order.mail?.state] ?? 'Not sent' : 'This shop sends no mail',
+      'Tickets by mail': event.mail ? mailStates[order.mail?.state] ?? 'No recent mail' : 'This shop sends no mail',
     }),
+    order.mail?.reason && warnings([order.mail.reason]),
     div('buttons', mails && buyer.email && act('Send the tickets again', send, 'primary'), act(title, correct),
       act('Make a link', share)));
 }
@@ -60,7 +61,8 @@ function cards(shown) {
     buyerCard(shown),
     card(['Seats', stateOf(order), may('box_office') && order.state === 'issued' && papers(order.id, order.number)],
       table('Seats', ['Place', '#Price'], order.lines.map((l) => [
-        twoLines([placeOf(l), ' ', l.state && badge(l.state)], [l.category, l.type, l.space].filter(Boolean).join(' · ')),
+        twoLines([placeOf(l), ' ', l.state && badge(l.state)],
+          [l.category, l.type, l.space].filter(Boolean).join(' · ')),
         amount(cost(l.price)),
       ]), {total: ['Total', amount(order.total)]})),
     card('Payments', table('Payments', ['What', 'State', 'Id', '#Amount'], [
@@ -84,7 +86,8 @@ export async function orderPage({put, query, signal}) {
       () => cards({order, event, found, refresh}));
   };
   await refresh();
-  put(div('heading', div('', element('h1', {}, `Order ${spoken(found.number)}`),
+  put(div('heading', div('',
+    element('h1', {}, 'Order ', element('span', {className: 'whole'}, spoken(found.number))),
     hint(`${event.name}, ${when(event.starts_at, zoneOf(event))} · ordered ${when(found.created_at)}`)),
   link('Back to the search', '/admin/orders')), host);
   keepFresh(signal, refresh);
