@@ -152,7 +152,7 @@ func (a *accounts) oldEnough(claims *account.Claims) error {
 	date, err := claims.Date(a.Since.Claim)
 	if err == nil && !date.Before(a.before) {
 		err = &account.Fault{Reason: "too-new", Detail: fmt.Sprintf(
-			"This account is too new: its %s is %s, and has to lie before %s.",
+			"This account is too new: its %s is %s, and must be before %s.",
 			a.Since.Claim, date.Format(time.DateOnly), a.Since.Before)}
 	}
 	return err

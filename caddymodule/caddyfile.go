@@ -106,6 +106,7 @@ func parseDirective(h httpcaddyfile.Helper) ([]httpcaddyfile.ConfigValue, error)
 //		status     200|202|429|503
 //		page       <directory>
 //		event      <event>
+//		about      <name> { … }
 //		return     <path>
 //		mode       enforce | shadow | passthrough
 //		bypass     <@matcher|path...> | { <matchers> }
@@ -141,7 +142,7 @@ func (h *Handler) UnmarshalCaddyfile(d *caddyfile.Dispenser) error {
 		"stay":  directive.Parsed("a duration such as 30m or 2h, or never", h.parseStay),
 		"grace": directive.Duration(&h.Grace), "place": directive.Duration(&h.Place),
 		"status": directive.Number(&h.Status, strconv.Atoi), "page": directive.Text(&h.PageDir),
-		"event": directive.Text(&h.Event), "return": directive.Text(&h.Return),
+		"event": directive.Text(&h.Event), "about": h.parseAbout, "return": directive.Text(&h.Return),
 		"mode": directive.Parsed("enforce, shadow or passthrough", func(text string) bool {
 			h.Mode = text
 			return isMode(text)

@@ -63,7 +63,7 @@ func TestAccessCodes(t *testing.T) {
 	}
 	late := e.fan().do("POST", "/.wr/v1/demo/handover", "return=/buy/&code="+codes[1],
 		"Content-Type", form, "Accept", html)
-	if !strings.Contains(late.text, "This code was used already") {
+	if !strings.Contains(late.text, "This code has already been used") {
 		t.Errorf("a code that is used up, by the form: %d %s", late.StatusCode, late.text)
 	}
 	refused := func(what, code string) {

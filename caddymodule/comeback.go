@@ -42,7 +42,7 @@ func (h *Handler) leadOut(w http.ResponseWriter, r *http.Request) {
 	var b bytes.Buffer
 	if err := h.page.RenderFrame(&b, page.Data{
 		Room: h.Room, RoomTitle: h.Title, Base: h.base, Return: localPath(r.URL.RequestURI()),
-		Lang: page.PickLocale(r.Header.Get("Accept-Language")),
+		Lang: languageOf(r), Event: h.shownEvent(),
 	}); err != nil {
 		h.log.Error("render the page for frames", zap.Error(err))
 		h.notReady(w)

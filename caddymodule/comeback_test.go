@@ -18,7 +18,7 @@ func TestAFormAfterItsPassHasEnded(t *testing.T) {
 		"old browser": {"Accept", html, "Referer", from},
 	} {
 		a := e.fan().do("POST", "/buy/pay", "seat=7", append(headers, "Content-Type", form)...)
-		if !strings.Contains(a.text, "send it once more") ||
+		if !strings.Contains(a.text, "Send it again") ||
 			!strings.Contains(a.text, `"return":"/buy/seats?row=7"`) || a.StatusCode >= 400 {
 			t.Errorf("%s: %d %s", name, a.StatusCode, a.text)
 		}

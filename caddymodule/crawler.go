@@ -25,7 +25,7 @@ func (h *Handler) putOff(w http.ResponseWriter, r *http.Request) {
 	h.decided(r, "refused")
 	w.Header().Set("Retry-After", crawlerRetry)
 	problem{
-		Type: "/problems/queued", Title: "People wait in line for this page", Status: http.StatusServiceUnavailable,
+		Type: "/problems/queued", Title: "People are waiting in line for this page", Status: http.StatusServiceUnavailable,
 		Detail: "Crawlers get no place. Come back later.",
 	}.refuse(w, r)
 }

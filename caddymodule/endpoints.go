@@ -132,7 +132,7 @@ func (h *Handler) input(w http.ResponseWriter, r *http.Request) (in input, ok bo
 	dec := json.NewDecoder(strings.NewReader(string(body)))
 	dec.DisallowUnknownFields()
 	if err := dec.Decode(&in); err != nil {
-		return refuse(http.StatusBadRequest, "The body is not the JSON that is asked for: "+strings.TrimPrefix(err.Error(),
+		return refuse(http.StatusBadRequest, "The body is not the expected JSON: "+strings.TrimPrefix(err.Error(),
 			"json: ")+".")
 	}
 	if in.Nonce != "" && !nonceText.MatchString(in.Nonce) {

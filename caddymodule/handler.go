@@ -59,6 +59,11 @@ func (h *Handler) Provision(ctx caddy.Context) error {
 	if h.page, err = page.New(h.PageDir, draw.VerifyScript); err != nil {
 		return fmt.Errorf("waiting_room %s: the page: %w", h.Room, err)
 	}
+	if h.About != nil {
+		if h.about, err = h.About.event(); err != nil {
+			return fmt.Errorf("waiting_room %s: %w", h.Room, err)
+		}
+	}
 	if h.PageDir != "" {
 		if why := page.Unused(h.PageDir); why != "" {
 			h.log.Warn("the page is shown as shipped: its directory is not used",
@@ -173,6 +178,8 @@ type Handler struct {
 	Protect caddyhttp.MatchPath `json:"protect,omitempty"`
 	// Title is what people read on the page. Default: the room's name.
 	Title string `json:"title,omitempty"`
+	// About names the event on the page. Default: the event that stockd sells through this room, if any.
+	About *About `json:"about,omitempty"`
 	// Opens is when people are let in (RFC 3339); before it they are in the lobby. Default: at once.
 	Opens *time.Time `json:"opens,omitempty"`
 	// Lobby is how long before Opens the lobby opens; nobody can join before it does. Needs Opens. Default: from the
@@ -271,7 +278,8 @@ type Handler struct {
 	log    *zap.Logger
 	cross  *http.CrossOriginProtection
 
-	captcha *captcha // nil: none
+	captcha *captcha    // nil: none
+	about   *page.Event // nil without About
 
 	// Made once, for what each request of somebody inside costs.
 	admitted    prometheus.Counter

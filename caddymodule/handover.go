@@ -220,29 +220,29 @@ var handoverProblems = []struct {
 }{
 	{[]error{room.ErrHandedOver}, problem{
 		Type: "/problems/place-moved", Title: "This place was moved to another device", Status: http.StatusForbidden,
-		Detail: "Go on there. To have it here again, get a code there and use it here.",
+		Detail: "Continue there. To move it back, get a code there and use it here.",
 	}, "p_moved"},
 	{[]error{pass.ErrHandoverCode, room.ErrNoOffer}, problem{
-		Type: "/problems/handover-code", Title: "No place waits for this code", Status: http.StatusForbidden,
-		Detail: "It is mistyped, was used, or has ended. Get a new one on the device that has the place: it is good once, " +
-			"for five minutes.",
+		Type: "/problems/handover-code", Title: "This code does not work", Status: http.StatusForbidden,
+		Detail: "It is mistyped, used or expired. Get a new one on the device that has the place: it works once, " +
+			"within five minutes.",
 	}, "hand_wrong"},
 	{[]error{pass.ErrAccessCode, room.ErrCodeUnknown, room.ErrCodeRevoked, room.ErrCodeUsed}, problem{
-		Type: "/problems/access-code", Title: "This access code opens no place", Status: http.StatusForbidden,
+		Type: "/problems/access-code", Title: "This access code does not work", Status: http.StatusForbidden,
 	}, "hand_used"},
 	{[]error{room.ErrTries, room.ErrOffersFull}, problem{
-		Type: "/problems/handover-busy", Title: "No place can be moved just now",
+		Type: "/problems/handover-busy", Title: "Places cannot be moved right now",
 		Status: http.StatusServiceUnavailable, NextPollMs: 5000,
-		Detail: "Too many wrong codes were tried, or too many places are being moved. Ask again in a moment; the place is " +
-			"kept.",
+		Detail: "Too many wrong codes were tried, or too many places are being moved. Try again in a moment. Your place " +
+			"is safe.",
 	}, "busy"},
 	{[]error{room.ErrInside, errInsideHere}, problem{
-		Type: "/problems/place-inside", Title: "Somebody is inside", Status: http.StatusConflict,
-		Detail: "A place is moved when no pass of it lives, and to a device that has no living pass.",
+		Type: "/problems/place-inside", Title: "This place is in use", Status: http.StatusConflict,
+		Detail: "A place can move only while neither device has a valid pass.",
 	}, "hand_inside"},
 	{[]error{room.ErrHandoverMax}, problem{
-		Type: "/problems/handover-limit", Title: "This place cannot be moved any more", Status: http.StatusConflict,
-		Detail: "It was moved as often as a place may be. It is good on the device that has it.",
+		Type: "/problems/handover-limit", Title: "This place cannot be moved again", Status: http.StatusConflict,
+		Detail: "It has reached the limit of moves. It still works on the device that has it.",
 	}, "hand_limit"},
 }
 

@@ -296,7 +296,7 @@ func TestAPlaceMovesWithoutJavaScript(t *testing.T) {
 	}
 	laptop.navigate("/buy/")
 	if a := post(laptop, "handover", "code=nonsense&return=%2Fbuy%2F"); !strings.Contains(a.text,
-		"No place waits for this code.") || strings.Contains(a.text, "http-equiv") {
+		"That code doesn’t work.") || strings.Contains(a.text, "http-equiv") {
 		t.Errorf("a wrong code: %d %s", a.StatusCode, a.text)
 	}
 	if a := post(laptop, "handover", "code="+code[1]+"&return=%2Fbuy%2F"); a.StatusCode != 303 ||

@@ -234,6 +234,6 @@ func (h *Handler) noPlace(w http.ResponseWriter) {
 	}
 	problem{
 		Type: "/problems/no-place", Title: "You have no place in this line", Status: http.StatusUnauthorized,
-		Detail: "Join first. A place of an earlier edition of the room is void.", Join: h.base + "/join",
+		Detail: "Join first. Places of an earlier edition are no longer valid.", Join: h.base + "/join",
 	}.write(w)
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -47,7 +48,7 @@ func (h *Handler) renderPage(w http.ResponseWriter, r *http.Request, v visit, vi
 		State: h.pageState(v, view), BeginsS: begins, InDraw: v.inDraw(), Bound: v.bound(),
 		Drawn:       v.place != "" && v.rank != 0 && room.RankClass(v.rank) == room.ClassLobby,
 		WaitSeconds: wholeSeconds(view.Wait), NextPollMs: firstPoll(v, view),
-		Lang:               page.PickLocale(r.Header.Get("Accept-Language")),
+		Lang: languageOf(r), Event: h.shownEvent(), PlaceSeconds: wholeSeconds(time.Duration(h.Place)),
 		NoJSRefreshSeconds: refresh, StockLeft: stock,
 	}
 	h.explain(&data, &v, back)
@@ -70,6 +71,17 @@ func (h *Handler) renderPage(w http.ResponseWriter, r *http.Request, v visit, vi
 	}
 }
 
+// languageOf returns the language that the visitor chose in the shop, or else the one that their browser asks for.
+func languageOf(r *http.Request) string {
+	var found [tokensMax]string
+	for _, chosen := range appendCookies(found[:0], r, "lang") {
+		if i := slices.Index(page.Locales, chosen); i >= 0 {
+			return page.Locales[i]
+		}
+	}
+	return page.PickLocale(r.Header.Get("Accept-Language"))
+}
+
 // pageState returns the state that the page shows.
 func (h *Handler) pageState(v visit, view room.View) string {
 	switch phase := h.keeper.Phase(); {
@@ -80,7 +92,9 @@ func (h *Handler) pageState(v visit, view room.View) string {
 	case view.Standing == room.StandingLobby && phase == room.PhaseDrawing:
 		return "drawing"
 	case view.Standing == room.StandingQueued && view.Position == 1 && view.Wait == 0:
-		return "next" // in a full house
+		if d := h.keeper.Document(); d != nil && d.Inside >= d.MaxActive {
+			return "next"
+		}
 	}
 	return string(view.Standing)
 }

@@ -136,7 +136,7 @@ func (h *Handler) refusal(w http.ResponseWriter, err error) {
 		p.write(w)
 		return
 	}
-	p := problem{Type: "/problems/admission-required", Title: "You have no living pass",
+	p := problem{Type: "/problems/admission-required", Title: "Your pass is missing or has expired",
 		Status: http.StatusUnauthorized, Join: h.base + "/join"}
 	switch {
 	case errors.Is(err, host.ErrNotReady), errors.Is(err, room.ErrAway),
@@ -144,22 +144,22 @@ func (h *Handler) refusal(w http.ResponseWriter, err error) {
 		h.notReady(w)
 		return
 	case errors.Is(err, room.ErrClosed):
-		p = problem{Type: "/problems/room-ended", Title: "The room gives no places now", Status: http.StatusForbidden,
+		p = problem{Type: "/problems/room-ended", Title: "The line is closed", Status: http.StatusForbidden,
 			Detail: "The sale has ended, or its lobby is not open yet."}
 	case errors.Is(err, errOtherBrowser):
 		p = otherBrowser(h.base)
 	case errors.Is(err, room.ErrFlooded):
-		p = problem{Type: "/problems/too-many-joins", Title: "Too many people join at once",
+		p = problem{Type: "/problems/too-many-joins", Title: "Too many people are joining at once",
 			Status: http.StatusServiceUnavailable,
-			Detail: "Ask again in a moment.", NextPollMs: 2000}
+			Detail: "Try again in a moment.", NextPollMs: 2000}
 	case errors.Is(err, room.ErrBanned):
 		p = problem{Type: "/problems/admission-revoked", Title: "The site ended your admission", Status: http.StatusForbidden,
-			Detail: "Ask the organiser, and name your reference: the first eight digits of your place's id."}
+			Detail: "Contact the organiser and quote your reference: the first eight digits of your place's id."}
 	case errors.Is(err, room.ErrOldPass):
 		p.Title = "This pass was renewed elsewhere: claim again"
 	case errors.Is(err, room.ErrStay):
-		p = problem{Type: "/problems/longest-stay", Title: "The longest stay is reached", Status: http.StatusConflict,
-			Detail: "The pass is good until its end. After that, claim again: " +
+		p = problem{Type: "/problems/longest-stay", Title: "You have used all your extra time", Status: http.StatusConflict,
+			Detail: "The pass is valid until it expires. After that, claim again: " +
 				"while others wait, your place is at the end of the line."}
 	case err != nil:
 		p.Detail = fmt.Sprint(err)
@@ -192,7 +192,7 @@ func otherBrowser(base string) problem {
 	return problem{
 		Type: "/problems/place-of-another-browser", Title: "This place belongs to another browser",
 		Status: http.StatusForbidden, Join: base + "/join",
-		Detail: "Its key never leaves the browser that joined. Go on there, or join anew with {\"anew\": true}, at the end " +
-			"of the line.",
+		Detail: "Its key never leaves the browser that joined. Continue there, or join again with {\"anew\": true}, at " +
+			"the end of the line.",
 	}
 }

@@ -102,7 +102,7 @@ func (h *Handler) foreign(w http.ResponseWriter, r *http.Request) bool {
 	problem{
 		Type: "/problems/wrong-host", Title: "The waiting room does not serve this host",
 		Status: http.StatusMisdirectedRequest,
-		Detail: "Its cookies are those of " + h.CookieDomain + ". Come by a host of that domain.",
+		Detail: "Its cookies belong to " + h.CookieDomain + ". Use a host of that domain.",
 	}.refuse(w, r)
 	return true
 }
@@ -118,7 +118,7 @@ func (h *Handler) notReady(w http.ResponseWriter) {
 	w.Header().Set("Wr-State", "paused")
 	problem{
 		Type: "/problems/room-not-ready", Title: "The waiting room is starting", Status: http.StatusServiceUnavailable,
-		Detail: "Nobody is let in for the moment. Your place is kept; ask again.", NextPollMs: 2000,
+		Detail: "Your place is safe. Try again in a moment.", NextPollMs: 2000,
 	}.write(w)
 }
 

@@ -35,7 +35,7 @@ func TestATurnEndsWhileOthersWait(t *testing.T) {
 		t.Errorf("the first claims again: %d %s", a.StatusCode, a.text)
 	}
 	for range 2 { // also in a second tab, and without JavaScript
-		if a := first.navigate("/buy/"); !strings.Contains(a.text, "Your time inside was over") {
+		if a := first.navigate("/buy/"); !strings.Contains(a.text, "Your time in the shop ran out") {
 			t.Errorf("the page does not say why the first waits: %s", a.text)
 		}
 	}

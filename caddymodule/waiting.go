@@ -81,7 +81,7 @@ func (h *Handler) queuedProblem(w http.ResponseWriter, r *http.Request, v visit,
 	}
 	switch view.Standing {
 	case room.StandingPaused:
-		p.Type, p.Title, p.Status = "/problems/room-paused", "The waiting room is paused; your place is kept",
+		p.Type, p.Title, p.Status = "/problems/room-paused", "The waiting room is paused; your place is safe",
 			http.StatusServiceUnavailable
 	case room.StandingEnded:
 		p.Type, p.Title, p.Status = "/problems/room-ended", "The sale has ended", http.StatusForbidden

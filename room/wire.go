@@ -43,6 +43,16 @@ type Answer struct {
 	Since  int64       `json:"since,omitempty"`
 	Lobby  LobbyAnswer `json:"lobby"`
 	Filter *Filter     `json:"filter,omitempty"` // as ops set it; nil: as the edge's configuration says
+	About  About       `json:"about,omitzero"`   // set by stockd, which knows the room's events
+}
+
+// About is the event that people wait for. Empty members are not known.
+type About struct {
+	Name   string `json:"name"`
+	Venue  string `json:"venue,omitempty"`
+	Zone   string `json:"zone,omitempty"`   // the venue's IANA time zone; empty: UTC
+	Starts int64  `json:"starts,omitempty"` // Unix milliseconds
+	Ends   int64  `json:"ends,omitempty"`
 }
 
 // Void is a visitor's passes that ended early.

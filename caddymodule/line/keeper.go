@@ -12,6 +12,7 @@ import (
 	"go.uber.org/zap"
 
 	"ticketrush/caddymodule/botfilter"
+	"ticketrush/caddymodule/page"
 	"ticketrush/caddymodule/upstream"
 	"ticketrush/pass"
 	"ticketrush/room"
@@ -39,6 +40,7 @@ type Keeper struct {
 	rehearsed atomic.Int64         // claims of a room in shadow mode that are under way
 	ahead     atomic.Int64         // what the owner's clock is ahead of ours, nanoseconds
 	lots      atomic.Pointer[lots] // ranks the places of the lobby; nil before the draw
+	event     atomic.Pointer[page.Event]
 
 	mu     sync.RWMutex
 	edge   *room.Edge
@@ -53,7 +55,8 @@ type Keeper struct {
 	stop   context.CancelFunc
 	done   chan struct{} // nil until started
 
-	turnsEnded uint64 // of the last document
+	turnsEnded uint64     // of the last document
+	about      room.About // of the last answer
 
 	crier   crier
 	wake    chan struct{}
@@ -323,6 +326,7 @@ func (k *Keeper) sync(ctx context.Context) {
 	k.ahead.Store(int64(time.UnixMilli(k.edge.Time(received)).Sub(received)))
 	k.through.Store(k.edge.Through())
 	k.rankLobby()
+	k.learnEvent(answer.About)
 	k.ended = round
 	close(k.synced)
 	k.synced = make(chan struct{})

@@ -101,7 +101,7 @@ func loadAssets(files source, locales map[string]locale) (map[string]asset, erro
 	for lang, l := range locales {
 		first, later := locale{}, locale{}
 		for key, text := range l {
-			if key == "frame" || key == "late" {
+			if key == "frame" || key == "late" || key == "options" || strings.HasPrefix(key, "valid_") {
 				continue // the page has them in its document, if at all
 			}
 			if isLater(key) {
@@ -209,8 +209,11 @@ func (s source) read(name string) ([]byte, error) {
 		name = path.Join("static", name)
 	}
 	body, err := embedded.ReadFile(name)
-	if path.Ext(name) == ".js" {
-		body = comments.ReplaceAll(body, nil)
+	switch path.Ext(name) {
+	case ".js":
+		body = indents.ReplaceAll(comments.ReplaceAll(body, nil), nil)
+	case ".css":
+		body = styleBlanks.ReplaceAll(body, []byte("$1"))
 	}
 	return body, err
 }
@@ -227,6 +230,12 @@ func decode(name string, body []byte) ([]byte, error) {
 	}
 	return body, nil
 }
+
+// Blanks that our own scripts and styles do not need.
+var (
+	indents     = regexp.MustCompile(`(?m)^\s+`)
+	styleBlanks = regexp.MustCompile(`;?\s*([{};:,])\s+`)
+)
 
 // comments are those of our own scripts, to the end of their lines: a tenth of what the page would cost over the wire.
 // None of their strings has two slashes after a space.

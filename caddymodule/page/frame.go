@@ -1,7 +1,6 @@
 package page
 
 import (
-	"cmp"
 	"fmt"
 	"html/template"
 	"io"
@@ -35,8 +34,7 @@ func (p *Page) RenderFrame(w io.Writer, d Data) error {
 	if p.locales[d.Lang] == nil {
 		d.Lang = DefaultLocale
 	}
-	d.RoomTitle = cmp.Or(d.RoomTitle, d.Room)
-	if err := frameTemplate.Execute(w, frame{p, d.Lang, d.Base, d.RoomTitle, d.Return}); err != nil {
+	if err := frameTemplate.Execute(w, frame{p, d.Lang, d.Base, d.Title(), d.Return}); err != nil {
 		return fmt.Errorf("fill frame.html: %w", err)
 	}
 	return nil

@@ -9,25 +9,20 @@ import (
 	"sync"
 
 	lru "github.com/hashicorp/golang-lru/v2"
-	"golang.org/x/text/language"
+
+	languages "ticketrush/stockd/locale"
 )
 
 // DefaultLocale is for visitors who accept no other language of the page.
 const DefaultLocale = "en"
 
 // Locales are the languages of the page, the default first.
-var Locales = []string{DefaultLocale, "de", "fr", "es", "it", "pt", "nl", "pl", "ja", "ar"}
-
-var matcher = func() language.Matcher {
-	tags := make([]language.Tag, len(Locales))
-	for i, name := range Locales {
-		tags[i] = language.MustParse(name)
+var Locales = func() (names []string) {
+	for _, l := range languages.All {
+		names = append(names, string(l))
 	}
-	return language.NewMatcher(tags)
+	return names
 }()
-
-// acceptMax bounds what is parsed of an Accept-Language header; browsers send far less.
-const acceptMax = 200
 
 // picked remembers what Accept-Language headers lead to: reading one costs as much as the rest of a page that is kept,
 // and a crowd sends few different ones. It is bounded, since they are the visitors' to choose.
@@ -41,27 +36,15 @@ var picked = sync.OnceValue(func() *lru.Cache[string, string] {
 
 // PickLocale chooses one of Locales by an Accept-Language header. A malformed or overlong header gives DefaultLocale.
 func PickLocale(header string) string {
-	if header == "" || len(header) > acceptMax {
+	if header == "" || len(header) > languages.WishMax {
 		return DefaultLocale
 	}
 	name, ok := picked().Get(header)
 	if !ok {
-		name = pickLocale(header)
+		name = string(languages.Match(header))
 		picked().Add(header, name)
 	}
 	return name
-}
-
-func pickLocale(header string) string {
-	tags, _, err := language.ParseAcceptLanguage(header)
-	if err != nil {
-		return DefaultLocale
-	}
-	_, i, confidence := matcher.Match(tags...)
-	if confidence == language.No {
-		return DefaultLocale
-	}
-	return Locales[i]
 }
 
 // locale maps the keys of locales/en.json to texts.
@@ -114,6 +97,14 @@ func (l locale) wait(seconds int64) string {
 	}
 	low, high := waitBand(seconds)
 	return strings.NewReplacer("{a}", l.number(low), "{b}", l.number(high)).Replace(l["wait_band"])
+}
+
+// valid says for how long a place is valid, rounded down.
+func (l locale) valid(seconds int64) string {
+	if seconds < 2*3600 {
+		return strings.ReplaceAll(l["valid_minutes"], "{n}", l.number(seconds/60))
+	}
+	return strings.ReplaceAll(l["valid_hours"], "{n}", l.number(seconds/3600))
 }
 
 // roughWait returns the shortest wait that reads like this one.

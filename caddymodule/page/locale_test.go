@@ -1,64 +1,35 @@
 package page
 
 import (
-	"encoding/json"
-	"regexp"
 	"slices"
 	"testing"
+
+	languages "ticketrush/stockd/locale"
 )
 
 // TestEveryLanguageSaysEverything compares the files themselves, since loading fills gaps.
 func TestEveryLanguageSaysEverything(t *testing.T) {
 	t.Parallel()
-	read := func(name string) map[string]string {
-		body, err := embedded.ReadFile("locales/" + name + ".json")
-		if err != nil {
-			t.Fatal(err)
-		}
-		var l map[string]string
-		if err := json.Unmarshal(body, &l); err != nil {
-			t.Fatalf("%s: %v", name, err)
-		}
-		return l
-	}
-	holes := regexp.MustCompile(`\{[a-z]+\}`)
-	want := read(DefaultLocale)
-	for _, name := range Locales {
-		got := read(name)
-		for key, text := range want {
-			if got[key] == "" {
-				t.Errorf("%s has no %s", name, key)
-			}
-			a, b := holes.FindAllString(text, -1), holes.FindAllString(got[key], -1)
-			slices.Sort(a)
-			slices.Sort(b)
-			if !slices.Equal(a, b) {
-				t.Errorf("%s: %s has the holes %v, not %v", name, key, b, a)
-			}
-		}
-		for key := range got {
-			if want[key] == "" {
-				t.Errorf("%s has the unknown key %s", name, key)
-			}
-		}
+	if err := languages.MustLoad(embedded, "locales/LANG.json").Check(); err != nil {
+		t.Error(err)
 	}
 }
 
 func TestPickLocale(t *testing.T) {
 	t.Parallel()
 	for header, want := range map[string]string{
-		"":                              "en",
-		"de":                            "de",
-		"de-AT,de;q=0.9,en;q=0.8":       "de",
-		"fr-CH, fr;q=0.9, en;q=0.8, *":  "fr",
-		"en;q=0.1, ja;q=0.9":            "ja",
-		"pt-BR":                         "pt",
-		"ar-EG":                         "ar",
-		"xx":                            "en",
-		"*":                             "en",
-		";;;q=":                         "en",
-		"sv, nl;q=0.5":                  "nl",
-		string(make([]byte, acceptMax)): "en",
+		"":                                      "en",
+		"de":                                    "de",
+		"de-AT,de;q=0.9,en;q=0.8":               "de",
+		"fr-CH, fr;q=0.9, en;q=0.8, *":          "fr",
+		"en;q=0.1, ja;q=0.9":                    "ja",
+		"pt-BR":                                 "pt",
+		"ar-EG":                                 "ar",
+		"xx":                                    "en",
+		"*":                                     "en",
+		";;;q=":                                 "en",
+		"sv, nl;q=0.5":                          "nl",
+		string(make([]byte, languages.WishMax)): "en",
 	} {
 		if got := PickLocale(header); got != want {
 			t.Errorf("PickLocale(%q) = %s, want %s", header, got, want)

@@ -72,6 +72,10 @@ type Data struct {
 	TurnOver bool
 	// Captcha is set wherever the room has a provider, so that CSP lets the page load its script.
 	Captcha *Captcha
+	// Event is what the visitor waits for; nil means not known.
+	Event *Event
+	// PlaceSeconds is for how long a place is valid at least; 0 means not known.
+	PlaceSeconds int64
 }
 
 // Page holds the parsed template, the locales and the compressed assets. It is read only after New and safe for
@@ -147,6 +151,7 @@ type view struct {
 	Heading, Lead, AheadLabel, Ahead, WaitLabel, Wait, Stock, Auto string
 	Words                                                          bool // Ahead is a time in words
 	Short                                                          bool // more people ahead than tickets left
+	Tab, Valid                                                     string
 	Now, Stop, Resume                                              string
 	Script                                                         script
 }
@@ -178,7 +183,7 @@ func (p *Page) execute(w io.Writer, d Data) error {
 	v.setTexts(l)
 	// The page joins by itself, so the script needs only the room and the way back. The document has what people see until
 	// the first answer.
-	v.Script = script{Room: d.Room, Title: d.RoomTitle, Base: d.Base, Return: v.Now, FirstPollMs: d.NextPollMs,
+	v.Script = script{Room: d.Room, Title: d.Title(), Base: d.Base, Return: v.Now, FirstPollMs: d.NextPollMs,
 		AgainS: v.NoJSRefreshSeconds, SignIn: d.SignIn, TurnOver: d.TurnOver}
 	return p.templates[v.Lang].Execute(w, v)
 }
@@ -207,6 +212,12 @@ func (v *view) setTexts(l locale) {
 		v.WaitLabel, v.Wait = l["wait"], l.wait(v.WaitSeconds)
 	case v.BeginsS > 0:
 		v.setOpening(l)
+	}
+	if v.Tab = v.Heading; state == "queued" && ahead > 0 {
+		v.Tab = strings.ReplaceAll(l["tab_ahead"], "{n}", l.number(roughly(ahead)))
+	}
+	if v.PlaceSeconds > 0 && v.Settle == "" {
+		v.Valid = l.valid(v.PlaceSeconds)
 	}
 	if v.StockLeft != nil {
 		v.Stock = l.number(roughly(max(*v.StockLeft, 0)))

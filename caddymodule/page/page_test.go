@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 func newPage(t testing.TB) *Page {
@@ -35,7 +36,7 @@ func queued() Data {
 	left := int64(300)
 	return Data{Room: "demo", RoomTitle: "Demo & Friends", Base: "/.wr/v1/demo", Return: "/buy/?a=1",
 		State: "queued", Position: 12346,
-		WaitSeconds: 700, Lang: "en", NoJSRefreshSeconds: 30, StockLeft: &left}
+		WaitSeconds: 700, Lang: "en", NoJSRefreshSeconds: 30, StockLeft: &left, PlaceSeconds: 5400}
 }
 
 func TestRenderShowsTheVisitorsPlace(t *testing.T) {
@@ -43,11 +44,11 @@ func TestRenderShowsTheVisitorsPlace(t *testing.T) {
 	p := newPage(t)
 	html := render(t, p, queued())
 	for _, want := range []string{
-		`<html lang="en" dir="ltr">`, "You are in line · Demo &amp; Friends", `id="ahead">12,300<`,
+		`<html lang="en" dir="ltr">`, "12,300 ahead · Demo &amp; Friends", `id="ahead">12,300<`,
 		`id="wait">10–15 min<`, `id="stock">300<`,
 		`content="30;url=/buy/?a=1"`, `href="/buy/?a=1&amp;refresh=0"`, `<p class="note honest" id="honest">`,
 		`src="/.wr/v1/demo/assets/` + p.Version() + `/page.js"`,
-		`"return":"/buy/?a=1"`,
+		`"return":"/buy/?a=1"`, "at least 90 min",
 	} {
 		if !strings.Contains(html, want) {
 			t.Errorf("no %q in the page", want)
@@ -135,7 +136,7 @@ func TestStaysSmallOnTheWire(t *testing.T) {
 	p := newPage(t)
 	for _, lang := range Locales {
 		d := queued()
-		d.Lang = lang
+		d.Lang, d.Event = lang, &Event{Name: "Northern Lights", Venue: "Harbour Arena", Starts: time.Unix(18e8, 0)}
 		doc := len(render(t, p, d)) // as it goes out: it is each visitor's own
 		total := doc
 		for _, name := range append(slices.Collect(maps.Keys(assetTypes)), textName(lang), laterName(lang)) {
@@ -236,7 +237,7 @@ func TestOverrideDirectory(t *testing.T) {
 		t.Error("the operator's text is not shown")
 	}
 	if body, _, _, _, _ := p.Asset("text.en.js"); !bytes.Contains(body, []byte(`"h_queued":"Nearly there"`)) ||
-		!bytes.Contains(body, []byte(`"h_next":"You are next"`)) {
+		!bytes.Contains(body, []byte(`"h_next":"You’re next"`)) {
 		t.Errorf("the texts of the scripts are %.200s", body)
 	}
 	write("locales/de.json", "{\"h_queued\":\"Gleich gl\xfccklich\"}")
@@ -266,14 +267,14 @@ func TestTheNextInLineOfAFullHouseIsToldSo(t *testing.T) {
 	t.Parallel()
 	p := newPage(t)
 	html := render(t, p, Data{Room: "demo", State: "next", Position: 1, Lang: "en"})
-	for _, want := range []string{`id="heading">You are next<`, `id="lead">We let you in as soon as somebody leaves.<`,
+	for _, want := range []string{`id="heading">You’re next<`, `id="lead">We’ll let you in as soon as someone leaves.<`,
 		`id="wait">not known yet`} {
 		if !strings.Contains(html, want) {
 			t.Errorf("no %q", want)
 		}
 	}
 	html = render(t, p, Data{Room: "demo", State: "queued", Position: 1, WaitSeconds: 1, Lang: "en"})
-	if strings.Contains(html, `id="heading">You are next`) || !strings.Contains(html, `id="wait">under a minute`) {
+	if strings.Contains(html, `id="heading">You’re next`) || !strings.Contains(html, `id="wait">under a minute`) {
 		t.Error("a known wait is not shown")
 	}
 }
@@ -293,20 +294,20 @@ func TestWhatComesFirstIsSaid(t *testing.T) {
 			[]string{`action="/r/leave"`, "The draw</dt>"}},
 		{"nobody yet", Data{State: "lobby-new", BeginsS: 90},
 			[]string{"Opens in", "1–2 min", `action="/r/join"`, "Coming early is no advantage"}, []string{`action="/r/leave"`}},
-		{"told", Data{State: "lobby", BeginsS: 90, InDraw: true}, []string{"Opens in", "You are in</dd>"},
+		{"told", Data{State: "lobby", BeginsS: 90, InDraw: true}, []string{"Opens in", "You’re in</dd>"},
 			[]string{"Confirming</dd>"}},
-		{"not told yet", Data{State: "lobby", BeginsS: 90}, []string{"Confirming</dd>"}, []string{"You are in</dd>"}},
+		{"not told yet", Data{State: "lobby", BeginsS: 90}, []string{"Confirming</dd>"}, []string{"You’re in</dd>"}},
 		{"drawing", Data{State: "drawing", BeginsS: 3, InDraw: true},
-			[]string{"The order is being drawn", "You are in</dd>"}, nil},
+			[]string{"Places are being drawn", "You’re in</dd>"}, nil},
 		{"drawn", Data{State: "queued", Position: 5, Drawn: true}, []string{`href="/r/receipt"`}, nil},
-		{"bound", Data{State: "eligible", Bound: true}, []string{"Switch JavaScript on"}, []string{`action="/r/claim"`}},
+		{"bound", Data{State: "eligible", Bound: true}, []string{"Turn on JavaScript"}, []string{`action="/r/claim"`}},
 		{"a code", Data{State: "code", Position: 5, Code: "ABCDE-FGHJK"}, []string{"Your code", `id="ahead">ABCDE-FGHJK<`},
 			[]string{`action="/r/offer"`, `action="/r/handover"`}},
 		{"moved", Data{State: "moved", Position: 5}, []string{"on another device now", `action="/r/handover"`},
 			[]string{`action="/r/offer"`, `action="/r/leave"`, "People ahead"}},
 		{"trouble", Data{State: "queued", Position: 5, Trouble: "hand_wrong"},
-			[]string{`id="trouble">No place waits`, `action="/r/offer"`}, nil},
-		{"unbound", Data{State: "eligible"}, []string{`action="/r/claim"`}, []string{"Switch JavaScript on"}},
+			[]string{`id="trouble">That code doesn’t work`, `action="/r/offer"`}, nil},
+		{"unbound", Data{State: "eligible"}, []string{`action="/r/claim"`}, []string{"Turn on JavaScript"}},
 	} {
 		c.data.Room, c.data.Base, c.data.Lang = "demo", "/r", "en"
 		html := render(t, p, c.data)

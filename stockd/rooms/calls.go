@@ -160,6 +160,9 @@ func (r *Rooms) serveSync(w http.ResponseWriter, a *ask) {
 		if out.Tag != "" {
 			out.Keys = r.marks
 		}
+		if about := a.room.about.Load(); about != nil {
+			out.About = *about
+		}
 		text, err = client.EncodeSynced(out)
 	}
 	if err != nil {

@@ -40,6 +40,7 @@ type tenancy struct {
 	host   atomic.Pointer[host.Host]   // nil: none runs now
 	ended  atomic.Pointer[string]      // why the last host ended by itself
 	supply atomic.Pointer[room.Supply] // tickets left of the room's events; nil: unknown
+	about  atomic.Pointer[room.About]  // nil until watch has run
 
 	mu    sync.Mutex // guards what follows
 	edges map[string]edge
@@ -137,6 +138,7 @@ func (t *tenancy) watch() {
 	defer tick.Stop()
 	for {
 		t.supply.Store(t.rooms.tickets(t.name))
+		t.about.Store(new(aboutRoom(t.name, t.rooms.node.Catalog().Events(), t.rooms.node.Now())))
 		if h := t.host.Load(); h != nil {
 			d, _ := h.Document()
 			t.mu.Lock()

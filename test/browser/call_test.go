@@ -24,7 +24,7 @@ func TestRoomPromisesNoCallThatCannotCome(t *testing.T) {
 		static permission = 'default';
 		constructor() { throw new TypeError('refused'); }
 	};`
-	ada.do("come", before(refuses), chromedp.Navigate(e.url+"/buy/"), seen("#ask"),
+	ada.do("come", before(refuses), chromedp.Navigate(e.url+"/buy/"), seen("#reference"),
 		click("#notify"), notSeen("#notify"))
 	ada.comesBack()
 	ada.do("not be offered it again", notSeen("#notify"))

@@ -113,7 +113,7 @@ func (f *fan) logsItsCalculation() {
 func TestRoomAsksACrowdedNetworkForPatience(t *testing.T) {
 	e := startBusyEdge(t, crowded)
 	chromium := startChromium(t)
-	const calculates, waits = "does a short calculation", "Your place will be ready in "
+	const calculates, waits = "doing a short calculation", "Your place will be ready in "
 
 	cleo, ben, eve := newFan(t, chromium, "Cleo", 0), newFan(t, chromium, "Ben", 0), newFan(t, chromium, "Eve", 320)
 	cleo.scriptless = true
@@ -162,14 +162,14 @@ func TestRoomAsksACrowdedNetworkForPatience(t *testing.T) {
 	ben.checked("a place that counts")
 	finn := newFan(t, chromium, "Finn", 320)
 	finn.do("come as the sixth", chromedp.Navigate(e.url+"/buy/"))
-	finn.says("#lead", "yours is in a slower line")
-	finn.checked("the slow lane")
+	finn.says("#lead", "you’re in a slower line")
+	finn.roomAudited("the slow lane")
 	reference := ask[string](finn, `document.querySelector('#code').textContent`)
 	finn.scriptless = true
 	finn.do("look without scripts", withoutJavaScript(), chromedp.Reload())
-	finn.says("#lead", "yours is in a slower line")
+	finn.says("#lead", "you’re in a slower line")
 	finn.says("footer noscript code", reference)
-	finn.checked("the slow lane")
+	finn.roomAudited("the slow lane")
 }
 
 // TestRoomSaysWhenATurnIsOver to somebody who comes back from inside, and does not call them before.
@@ -195,11 +195,11 @@ func TestRoomSaysWhenATurnIsOver(t *testing.T) {
 		if !f.scriptless {
 			f.until("have a reference", `document.querySelector('#code').textContent !== ''`)
 		}
-		f.says("#lead", "Your time inside was over")
+		f.says("#lead", "Your time in the shop ran out")
 		if said := ask[string](f, `document.querySelector('#alert').textContent`); said != "" {
 			t.Errorf("%s is called: %q", f.name, said)
 		}
-		f.checked("the line after a turn")
+		f.roomAudited("the line after a turn")
 		next.leave()
 	}
 }
@@ -223,7 +223,7 @@ func TestRoomOfAccounts(t *testing.T) {
 	for f, link := range map[*fan]string{ada: "#sign-in", cleo: "noscript a.primary"} {
 		f.says("h1", "Sign in to join")
 		f.says("#lead", "One place per account.")
-		f.checked("signing in")
+		f.roomAudited("signing in")
 		f.do("go to sign in", click(link))
 		f.until("be there", `location.pathname + location.search === '/login?return=%2Fbuy%2F'`)
 		token, err := jwt.NewWithClaims(jwt.SigningMethodEdDSA,
@@ -235,8 +235,8 @@ func TestRoomOfAccounts(t *testing.T) {
 			chromedp.Navigate(e.url+"/buy/"))
 	}
 	cleo.do("join", click(`form[action$="/join"] button`))
-	ada.says("#wait", "You are in")
-	cleo.says("#wait", "You are in")
+	ada.says("#wait", "You’re in")
+	cleo.says("#wait", "You’re in")
 	ada.quiet("the lobby")
 }
 
@@ -261,7 +261,7 @@ func TestRoomOffersACaptcha(t *testing.T) {
 	if n := len(ada.paused); n != 0 {
 		t.Errorf("%d requests went to others before anybody wanted a CAPTCHA", n)
 	}
-	ada.do("choose it", click("#ask ~ *, #actions > button:not([id])"))
+	ada.do("choose it", click("#actions > button:not([id])"))
 	asked := <-ada.paused
 	if !strings.HasPrefix(asked.Request.URL, "https://challenges.cloudflare.com/") {
 		t.Errorf("the script is %s", asked.Request.URL)

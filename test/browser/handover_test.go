@@ -30,20 +30,20 @@ func TestRoomPlaceMovesToAnotherDevice(t *testing.T) {
 	} else {
 		t.Logf("the room's page came in %.0f bytes, before anybody moves a place", n)
 	}
-	phone.do("ask for a code", click("#other"), seen(".hand-code"))
+	phone.do("ask for a code", option("#other"), seen(".hand-code"))
 	phone.says("#hand-h", "Your code")
 	code := ask[string](phone, `document.querySelector('.hand-code').textContent`)
 	link := ask[string](phone, `document.querySelector('#hand-box a').href`)
 	if len(code) != 11 || link != e.url+"/buy/?from=mail#place="+code {
 		t.Errorf("the code %q, the link %q", code, link)
 	}
-	phone.checked("a code")
+	phone.roomAudited("a code")
 
 	// By hand: first wrong, then closed by keyboard, which gives the focus back.
 	laptop.do("type a code", chromedp.Focus(chromedp.CSS("#have")), chromedp.KeyEvent(kb.Enter), seen("#hand-in"),
 		write("#hand-in", "00000 00000"), chromedp.KeyEvent(kb.Enter))
-	laptop.says("#hand-box [role=alert]", "No place waits for this code")
-	laptop.checked("a wrong code")
+	laptop.says("#hand-box [role=alert]", "That code doesn’t work")
+	laptop.roomAudited("a wrong code")
 	laptop.do("think again", chromedp.KeyEvent(kb.Escape))
 	laptop.until("see it closed", noBox)
 	laptop.until("have the focus back", `document.activeElement?.id === 'have'`)
@@ -54,15 +54,15 @@ func TestRoomPlaceMovesToAnotherDevice(t *testing.T) {
 	if ask[string](laptop, reference) == place {
 		t.Error("the place was taken over before anybody agreed")
 	}
-	laptop.checked("a code from a link")
+	laptop.roomAudited("a code from a link")
 	laptop.do("take over", click("#hand-box .primary"))
 	laptop.until("see it closed", noBox)
 	laptop.until("have the phone's place", reference+` === '`+place+`'`)
-	laptop.checked("the place on the laptop")
+	laptop.roomAudited("the place on the laptop")
 
 	phone.says("#heading", "This place is on another device now")
 	phone.until("see the code gone", noBox)
-	phone.checked("a place that was moved")
+	phone.roomAudited("a place that was moved")
 	phone.do("look again", chromedp.Reload())
 	phone.says("#heading", "This place is on another device now")
 	if got := ask[string](phone, `fetch('/.wr/v1/demo/offer', {method: 'POST', headers: {'Content-Type': `+
@@ -73,7 +73,7 @@ func TestRoomPlaceMovesToAnotherDevice(t *testing.T) {
 	phone.quiet("a place that was moved")
 
 	// And back, so that the phone is let in.
-	laptop.do("ask for a code", click("#other"), seen(".hand-code"))
+	laptop.do("ask for a code", option("#other"), seen(".hand-code"))
 	code = ask[string](laptop, `document.querySelector('.hand-code').textContent`)
 	phone.do("type it", click("#have"), seen("#hand-in"),
 		write("#hand-in", strings.ToLower(strings.ReplaceAll(code, "-", " "))), click("#hand-box .primary"))
@@ -95,20 +95,20 @@ func TestRoomPlaceMovesWithoutJavaScript(t *testing.T) {
 	for _, f := range []*fan{phone, laptop} {
 		f.scriptless = true
 		f.do("come", withoutJavaScript(), speaks("en"), chromedp.Navigate(e.url+"/buy/"))
-		f.says("h1", "You are")
+		f.says("h1", "You’re")
 	}
-	phone.checked("the line")
+	phone.roomAudited("the line")
 	phone.do("ask for a code", click(`form[action$="/offer"] button`), seen("#ahead"))
 	phone.says("h1", "Your code")
-	phone.checked("a code")
+	phone.roomAudited("a code")
 	code := ask[string](phone, `document.querySelector('#ahead').textContent`)
 	place := phone.cookie("wr_demo_place")
 	for _, typed := range []string{"WRONG", code} {
 		laptop.do("type "+typed, click(`noscript details summary`), seen(`input[name=code]`),
 			write(`input[name=code]`, typed), click(`form[action$="/handover"] button`))
 		if typed != code {
-			laptop.says("#trouble", "No place waits for this code")
-			laptop.checked("a wrong code")
+			laptop.says("#trouble", "That code doesn’t work")
+			laptop.roomAudited("a wrong code")
 		}
 	}
 	inside.leave()
@@ -120,5 +120,5 @@ func TestRoomPlaceMovesWithoutJavaScript(t *testing.T) {
 	phone.do("look again", chromedp.Navigate(e.url+"/buy/"))
 	phone.until("be told",
 		`document.querySelector('h1').textContent.includes('on another device') || (location.reload(), false)`)
-	phone.checked("a place that was moved")
+	phone.roomAudited("a place that was moved")
 }

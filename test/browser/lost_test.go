@@ -37,7 +37,7 @@ func TestRoomWithoutOneOfItsModules(t *testing.T) {
 		all = append(all, f)
 	}
 	for _, f := range all {
-		f.until("see how the page goes on", `document.body.innerText.includes('This page checks again every')`)
+		f.until("see how the page goes on", `document.body.innerText.includes('This page refreshes every')`)
 		f.until("have a button", `document.querySelector('a.primary').checkVisibility()`)
 	}
 	e.change("rate", `{"max_active":50,"reason":"a test"}`)
@@ -57,9 +57,9 @@ func TestRoomFindsItsModulesAgain(t *testing.T) {
 		f.checked("a lobby that lost a module")
 	}
 	ada.do("join", click(`form[action$="/join"] button`))
-	ada.says("#wait", "You are in")
+	ada.says("#wait", "You’re in")
 	ben.do("have a better connection", loses(), chromedp.Reload())
-	ben.says("#wait", "You are in")
+	ben.says("#wait", "You’re in")
 	ben.until("see the page as it should be",
 		`!document.querySelector('form[action$="/join"]') && !document.querySelector('#actions').hidden`)
 }
@@ -76,15 +76,15 @@ func TestRoomInAnOldBrowser(t *testing.T) {
 		delete Array.prototype.findLast; delete Object.hasOwn; delete window.structuredClone; delete AbortSignal.timeout;`
 	ada.do("come", before(old), chromedp.Navigate(e.url+"/buy/"))
 	ada.until("have a reference", `document.querySelector('#code').textContent.length === 9`)
-	ada.do("ask for a code", click("#other"), seen(".hand-code"))
+	ada.do("ask for a code", option("#other"), seen(".hand-code"))
 	ada.checked("a code in an old browser")
 	ada.do("close it", chromedp.KeyEvent(kb.Escape))
 	ada.until("see it closed", `!document.querySelector('#hand-box') && document.activeElement.id === 'other'`)
-	ada.do("think about leaving", click("#leave"), seen("#leave-dialog"), click(`#leave-dialog button[value="no"]`),
+	ada.do("think about leaving", option("#leave"), seen("#leave-dialog"), click(`#leave-dialog button[value="no"]`),
 		notSeen("#leave-dialog"))
-	ada.says("#heading", "You are next")
-	ada.do("leave", click("#leave"), seen("#leave-dialog"), click(`#leave-dialog button[value="yes"]`))
-	ada.says("#heading", "You have left the line")
+	ada.says("#heading", "You’re next")
+	ada.do("leave", option("#leave"), seen("#leave-dialog"), click(`#leave-dialog button[value="yes"]`))
+	ada.says("#heading", "You’ve left the line")
 	ada.quiet("an old browser")
 }
 
@@ -103,10 +103,10 @@ func TestRoomWithAnotherPageMeanwhile(t *testing.T) {
 	place := ask[string](ada, `document.querySelector('#code').textContent`)
 	e.takesPage("brand.css", ":root { --radius: 7px; }")
 	const fresh = `getComputedStyle(document.documentElement).getPropertyValue('--radius') === '7px'`
-	ada.do("want a code", click("#other"))
+	ada.do("want a code", option("#other"))
 	ada.until("have the new page", fresh)
 	ada.until("have the same place", `document.querySelector('#code').textContent === '`+place+`'`)
-	ada.do("get a code", click("#other"), seen(".hand-code"))
+	ada.do("get a code", option("#other"), seen(".hand-code"))
 	ben.do("follow a link", chromedp.Navigate(e.url+"/buy/#place=ABCDE-FGHJK"))
 	ben.until("have the new page", fresh)
 	ben.until("see the code", `document.querySelector('#hand-in')?.value === 'ABCDE-FGHJK' && location.hash === ''`)

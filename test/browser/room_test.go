@@ -30,16 +30,16 @@ func TestRoomFromTheLobbyToTheShop(t *testing.T) {
 	cleo.scriptless = true
 
 	ada.do("come early", chromedp.Navigate(e.url+"/buy/"))
-	ada.says("#wait", "You are in")
+	ada.says("#wait", "You’re in")
 	ben.do("come early", inTheDark(), chromedp.Navigate(e.url+"/buy/"))
-	ben.says("#wait", "You are in")
+	ben.says("#wait", "You’re in")
 	cleo.do("come early", withoutJavaScript(), chromedp.Navigate(e.url+"/buy/"))
 	cleo.says("h1", "Join the line")
 	cleo.checked("the lobby without JavaScript, before joining")
 	cleo.do("join", click(`form[action$="/join"] button`))
-	cleo.says("#wait", "You are in")
+	cleo.says("#wait", "You’re in")
 	cleo.checked("the lobby without JavaScript")
-	ada.says("#heading", "The doors open soon")
+	ada.says("#heading", "The sale opens soon")
 	ada.checked("the lobby")
 	ben.checked("the lobby")
 	if n := ada.loaded("/assets/") + ada.loaded("/buy/"); n == 0 || n > roomBytesMax {
@@ -92,7 +92,7 @@ func (f *fan) checksTheirNumber() (number int) {
 	f.says("#proof-text", "Checked in this browser")
 	f.says("#proof-text", "organiser’s secret")
 	f.says("#status", "Checked in this browser")
-	f.checked("the line after the draw")
+	f.roomAudited("the line after the draw")
 	return ask[int](f, `Number.parseInt(document.querySelector('#drawn').textContent)`)
 }
 
@@ -112,10 +112,10 @@ func TestRoomPlaceIsNotACookie(t *testing.T) {
 	chromium := startChromium(t)
 	ada := newFan(t, chromium, "Ada", 0)
 	ada.do("come", chromedp.Navigate(e.url+"/buy/?from=mail"))
-	ada.says("#heading", "You are next")
+	ada.says("#heading", "You’re next")
 	ada.until("have a reference", `document.querySelector('#code').textContent.length === 9`)
 	code := ask[string](ada, `document.querySelector('#code').textContent`)
-	ada.checked("the next in line")
+	ada.roomAudited("the next in line")
 
 	tab := ada.secondTab("Ada's second tab")
 	tab.do("come again", chromedp.Navigate(e.url+"/buy/?from=mail"))
@@ -130,7 +130,7 @@ func TestRoomPlaceIsNotACookie(t *testing.T) {
 		network.SetCookieParams{Name: "wr_demo_place", Value: cookie, URL: e.url}),
 		chromedp.Navigate(e.url+"/buy/"))
 	mallory.says("#heading", "This place belongs to another browser")
-	mallory.checked("somebody else's place")
+	mallory.roomAudited("somebody else's place")
 	if got := ask[string](mallory,
 		`fetch('/.wr/v1/demo/claim', {method: 'POST', headers: {'Content-Type': 'application/json'}, body: '{}'})
 		.then((r) => r.json()).then((p) => p.status + ' ' + p.type)`); got != "401 /problems/proof-required" {
@@ -144,7 +144,7 @@ func TestRoomPlaceIsNotACookie(t *testing.T) {
 	mallory.until("have a place of one's own",
 		fmt.Sprintf(`document.querySelector('#code').textContent.length === 9 && `+
 			`document.querySelector('#code').textContent !== %q`, code))
-	mallory.says("#heading", "You are")
+	mallory.says("#heading", "You’re")
 	mallory.quiet("the end of the line")
 }
 
@@ -180,7 +180,7 @@ func TestRoomStates(t *testing.T) {
 	ada, noor, cleo := newFan(t, chromium, "Ada", 0), newFan(t, chromium, "Noor", 320), newFan(t, chromium, "Cleo", 320)
 	cleo.scriptless = true
 	ada.do("come", chromedp.Navigate(e.url+"/buy/"))
-	ada.says("#heading", "You are in line")
+	ada.says("#heading", "You’re in line")
 	noor.do("come", speaks("ar-EG"), inTheDark(), chromedp.Navigate(e.url+"/buy/"))
 	noor.says("#heading", "أنت في الطابور")
 	cleo.do("come", withoutJavaScript(), speaks("de-AT"), chromedp.Navigate(e.url+"/buy/"))
@@ -194,48 +194,48 @@ func TestRoomStates(t *testing.T) {
 			`=== 2`)
 	ada.says("#by-category", "By price category")
 	ada.says("#categories", "Silver")
-	ada.checked("the line")
-	noor.checked("the line")
-	cleo.checked("the line")
+	ada.roomAudited("the line")
+	noor.roomAudited("the line")
+	cleo.roomAudited("the line")
 	cleo.do("stop the page from loading itself", click(`noscript a[href*="refresh=0"]`))
 	cleo.until("read that it stopped",
 		`location.search === '?refresh=0' && !document.querySelector('meta[http-equiv=refresh]')`)
-	cleo.checked("the line, standing still")
+	cleo.roomAudited("the line, standing still")
 	if dir := ask[string](noor, `getComputedStyle(document.querySelector('.ticket')).direction`); dir != "rtl" {
 		t.Errorf("Arabic runs %s", dir)
 	}
-	noor.do("ask for a code", click("#other"), seen(".hand-code"))
-	noor.checked("a code")
+	noor.do("ask for a code", option("#other"), seen(".hand-code"))
+	noor.roomAudited("a code")
 	noor.do("close it", chromedp.KeyEvent(kb.Escape))
 	noor.until("see it closed", `!document.querySelector('#hand-box')`)
-	ada.do("ask to be asked", click("#ask"))
+	ada.do("ask to be asked", option("#ask"))
 	ada.until("see it pressed", `document.querySelector('#ask').getAttribute('aria-pressed') === 'true'`)
 
 	e.ops("pause")
 	ada.comesBack()
 	noor.comesBack()
 	ada.says("#heading", "The line is paused")
-	ada.checked("a pause")
+	ada.roomAudited("a pause")
 	noor.says("#heading", "الطابور متوقف مؤقتًا")
 	e.ops("resume")
 	ada.comesBack()
-	ada.says("#heading", "You are in line")
-	ada.do("give up", click("#leave"), seen("#leave-dialog"))
-	ada.checked("the question whether to give up")
+	ada.says("#heading", "You’re in line")
+	ada.do("give up", option("#leave"), seen("#leave-dialog"))
+	ada.roomAudited("the question whether to give up")
 	ada.do("do it", click(`#leave-dialog button[value="yes"]`))
-	ada.says("#heading", "You have left the line")
-	ada.checked("after leaving")
+	ada.says("#heading", "You’ve left the line")
+	ada.roomAudited("after leaving")
 	ada.do("join again", click("#rejoin"))
-	ada.says("#heading", "You are in line")
+	ada.says("#heading", "You’re in line")
 	e.ops("end")
 	ada.comesBack()
 	noor.comesBack()
 	ada.says("#heading", "This sale has ended")
-	ada.checked("the end")
+	ada.roomAudited("the end")
 	noor.says("#heading", "انتهى هذا البيع")
 	cleo.do("look again", chromedp.Reload())
 	cleo.says("h1", "Dieser Verkauf ist beendet")
-	cleo.checked("the end")
+	cleo.roomAudited("the end")
 }
 
 // TestRoomThatIsSoldOut tells so, and keeps the place.
@@ -254,10 +254,10 @@ func TestRoomThatIsSoldOut(t *testing.T) {
 	ada.do("come", chromedp.Navigate(e.url+"/buy/"))
 	ada.until("have a reference", `document.querySelector('#code').textContent.length === 9`)
 	ada.says("#heading", "Sold out for now")
-	ada.checked("a sale that is sold out")
+	ada.roomAudited("a sale that is sold out")
 	cleo.do("come", withoutJavaScript(), chromedp.Navigate(e.url+"/buy/"))
 	cleo.says("h1", "Sold out for now")
-	cleo.checked("a sale that is sold out")
+	cleo.roomAudited("a sale that is sold out")
 }
 
 // comesBack is what a page hears of somebody who looks at its tab again.
@@ -275,15 +275,16 @@ func TestRoomAsksBeforeItLetsIn(t *testing.T) {
 	inside.enter()
 	ada := newFan(t, startChromium(t), "Ada", 320)
 	ada.do("come", chromedp.Navigate(e.url+"/buy/"))
-	ada.says("#heading", "You are next")
-	ada.do("ask to be asked", seen("#ask"), chromedp.Focus(chromedp.CSS("#ask")), chromedp.KeyEvent(" "))
+	ada.says("#heading", "You’re next")
+	ada.do("ask to be asked", seen("#reference"), chromedp.Focus(chromedp.CSS("#options summary")),
+		chromedp.KeyEvent(kb.Enter), seen("#ask"), chromedp.Focus(chromedp.CSS("#ask")), chromedp.KeyEvent(" "))
 	ada.until("see it pressed", `document.querySelector('#ask').getAttribute('aria-pressed') === 'true'`)
 	inside.leave()
-	ada.says("#heading", "It is your turn")
-	ada.says("#lead", "Enter when you are ready")
-	ada.says("#alert", "Enter when you are ready")
-	ada.until("see the title", `document.title.includes('It is your turn')`)
-	ada.checked("the turn")
+	ada.says("#heading", "It’s your turn")
+	ada.says("#lead", "Enter when you’re ready")
+	ada.says("#alert", "Enter when you’re ready")
+	ada.until("see the title", `document.title.includes('It’s your turn')`)
+	ada.roomAudited("the turn")
 	if ask[bool](ada, `document.activeElement?.id === 'enter'`) {
 		t.Error("the focus was moved")
 	}

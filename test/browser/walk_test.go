@@ -54,8 +54,8 @@ func TestWalk(t *testing.T) {
 func (f *fan) waits(demo place) {
 	f.t.Helper()
 	f.do("come to the shop", chromedp.Navigate(demo.Site+"/buy/"))
-	f.says("#heading", "You are next")
-	f.says("#lead", "as soon as somebody leaves")
+	f.says("#heading", "You’re next")
+	f.says("#lead", "as soon as someone leaves")
 	f.says("#wait", "not known yet") // the house is full, and nobody can say when somebody leaves
 	f.until("see that the page follows the line", `document.querySelector('#live-text').textContent === 'Live'`)
 	f.sane("the room")
@@ -67,7 +67,7 @@ func (f *fan) waits(demo place) {
 		strings.Contains(policy, "unsafe") {
 		f.t.Errorf("the room's policy is %q", policy)
 	}
-	f.do("think about giving up", click("#leave"), seen("#leave-dialog"))
+	f.do("think about giving up", option("#leave"), seen("#leave-dialog"))
 	f.sane("the question whether to give up")
 	f.do("stay", chromedp.KeyEvent(kb.Escape), notSeen("#leave-dialog"))
 }
@@ -75,13 +75,13 @@ func (f *fan) waits(demo place) {
 func (f *fan) waitsWithoutJavaScript(demo place) {
 	f.t.Helper()
 	f.do("come to the shop", withoutJavaScript(), chromedp.Navigate(demo.Site+"/buy/"))
-	f.says("h1", "You are")
+	f.says("h1", "You’re")
 	f.sane("the room without JavaScript")
 	f.do("stop the page from loading itself", click(`noscript a[href*="refresh=0"]`))
 	f.until("read that it stopped",
 		`location.search === '?refresh=0' && !document.querySelector('meta[http-equiv=refresh]')`)
 	f.do("look again by hand", click("noscript a.primary"))
-	f.says("h1", "You are")
+	f.says("h1", "You’re")
 	f.sane("the room without JavaScript, standing still")
 }
 

@@ -40,6 +40,12 @@ class Problem extends Error {
   }
 }
 
+/** The text for a request that failed. Only refusals that the page does not know are in English. */
+function explain(e) {
+  if (e.status !== 403) return e.status ? t.busy : t.offline;
+  return {'admission-revoked': t.revoked, 'room-ended': t.p_ended}[e.kind] || e.body.detail || e.message;
+}
+
 async function ask(method, path, body) {
   const stop = AbortSignal.timeout ? AbortSignal.timeout(20_000) : undefined;
   // The browser's own copy is always checked; a shared cache may answer with what it has: its copies are a second old.
@@ -121,7 +127,7 @@ function calculate(challenge) {
 async function puzzle(captcha, signal) {
   try {
     const {offer} = await import('./captcha.js');
-    offer(captcha, t.captcha, $('ask'), signal, (token) => give({captcha: token}));
+    offer(captcha, t.captcha, $('rejoin'), signal, (token) => give({captcha: token}));
   } catch { /* the place waits */ }
 }
 
@@ -367,7 +373,7 @@ async function rejoin() {
   over = false;
   challenge = '';
   if (anew) {
-    try { await join({anew: true}); } catch (e) { return trouble(e.body?.detail || t.busy); }
+    try { await join({anew: true}); } catch (e) { return trouble(explain(e)); }
   }
   schedule(-1);
 }
@@ -429,7 +435,7 @@ async function run() {
     errors += 1;
     if (e.status === 401) place = null;
     // A single failure is no news: people are told from the second on, or when the server said that it is busy.
-    if (errors > 1 || e.status) trouble(e.status === 403 ? e.body?.detail || e.message : e.status ? t.busy : t.offline);
+    if (errors > 1 || e.status) trouble(explain(e));
     next = Math.max(e.retryMs || 0, Math.min(120_000, 2000 * 2 ** Math.min(errors - 1, 6)));
   } finally {
     busy = false;

@@ -9,6 +9,7 @@ const lang = document.documentElement.lang;
 export const {default: t} = await import(`./text.${lang}.js`);
 const format = new Intl.NumberFormat(lang, {numberingSystem: 'latn'});
 export const number = (n) => format.format(n);
+const clockStyle = {timeStyle: 'short', numberingSystem: 'latn'};
 const startKey = `wr_${room.room}_start`;
 
 const lobbyClose = 5; // seconds before the opening, as the room has it
@@ -63,7 +64,7 @@ export function show(state, now) {
     spoken = 0;
   }
   write('heading', t[`h_${state}`]);
-  write('lead', note || (state === 'eligible' && now.asks ? t.p_ask : t[`p_${state}`]));
+  write('lead', note || leadOf(state, now));
   $('keep').hidden = place?.settled === false;
   showSignIn(now.signIn);
   $('cells').hidden = !counted && !opens;
@@ -82,6 +83,8 @@ export function show(state, now) {
   $('other').hidden = gone.includes(state) || !place;
   $('reference').hidden = !place?.tid;
   if (place) write('code', place.reference || (place.tid || '').slice(0, 8).toUpperCase().replace(/(.{4})/, '$1-'));
+  arrange(state, changed);
+  showClock(state === 'queued' && now.wait);
   showStock(counted, now);
   showDraw(counted || state === 'eligible' || state === 'ended', now);
   $('ticket').hidden = $('cells').hidden && $('draw').hidden;
@@ -89,12 +92,41 @@ export function show(state, now) {
   else if (opens) showOpening(state, now);
   if (state !== 'eligible') {
     alerts.calm();
-    document.title = counted ? `${number(line.roughly(now.ahead))} · ${room.title}` : `${t[`h_${state}`]} · ${room.title}`;
+    const ahead = state === 'queued' && now.ahead && t.tab_ahead.replace('{n}', number(line.roughly(now.ahead)));
+    document.title = `${ahead || t[`h_${state}`]} · ${room.title}`;
   }
   if (counted) speak(`${state === 'queued' ? '' : `${t[`h_${state}`]}. `}${news && note ? `${note} ` : ''}${lineText(now)}`);
   else if ((changed || news) && state !== 'eligible') {
     speak(`${t[`h_${state}`]}. ${note || (doc && place?.in_draw ? t.in_draw_long : t[`p_${state}`])}`);
   }
+}
+
+function leadOf(state, {asks, doc}) {
+  if (state === 'eligible' && asks) return t.p_ask;
+  // With few tickets left the room may hold people back although it has free slots.
+  if (state === 'next' && !line.isFull(doc)) return doc.stock?.left <= doc.inside ? t.p_queued : t.p_soon;
+  return t[`p_${state}`];
+}
+
+/** Makes the best way to be called the main button, unless there is another. A brand's page may have no options. */
+function arrange(state, changed) {
+  const options = $('options');
+  if (!options) return;
+  options.hidden = gone.includes(state);
+  if (changed && state === 'eligible') options.open = true; // for "I need more time"
+  if (!alerts.canNotify() && options.contains($('sound'))) $('notify').after($('sound'));
+  const another = $('actions').querySelector('.primary:not(.toggle):not([hidden])');
+  $(options.contains($('sound')) ? 'notify' : 'sound').classList.toggle('primary', !another);
+}
+
+/** Shows the turn as a time of day, rounded up, for waits from a minute to twelve hours. */
+function showClock(wait) {
+  if (!$('around')) return;
+  $('around').hidden = !(wait >= 60 && wait < 12 * 3600);
+  const step = wait < 600 ? 60_000 : 300_000;
+  const at = new Date(Math.ceil((Date.now() + 1000 * wait) / step) * step);
+  const region = navigator.language.match(`^${lang}-[A-Z]{2}\\b`)?.[0] ?? lang;
+  write('around', t.around.replace('{time}', at.toLocaleTimeString(region, clockStyle)));
 }
 
 /** Shows the link to sign in, where that helps. */

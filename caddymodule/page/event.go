@@ -1,0 +1,31 @@
+package page
+
+import (
+	"cmp"
+	"time"
+
+	languages "ticketrush/stockd/locale"
+)
+
+// Event is what visitors wait for. Cached pages are found by its address, so a change needs a new Event.
+type Event struct {
+	Name, Venue string
+	// Starts is in the venue's time zone. Zero times are not known.
+	Starts, Ends time.Time
+}
+
+// Title returns the event's name, or else the room's title.
+func (d Data) Title() string {
+	if d.Event != nil {
+		return d.Event.Name
+	}
+	return cmp.Or(d.RoomTitle, d.Room)
+}
+
+// When returns the event's date in the visitor's language, or nothing.
+func (d Data) When() string {
+	if d.Event == nil || d.Event.Starts.IsZero() {
+		return ""
+	}
+	return languages.Language(d.Lang).When(d.Event.Starts, d.Event.Ends)
+}

@@ -1,0 +1,47 @@
+package rooms
+
+import (
+	"time"
+
+	"ticketrush/room"
+	"ticketrush/stockd/node"
+)
+
+// aboutRoom describes what people wait for in a room: its event, or what its events have in common. Events whose sale
+// is over count only when the room has no others. Drafts and cancelled events never count.
+func aboutRoom(name string, events []*node.Event, now time.Time) room.About {
+	var selling, over []room.About
+	for _, e := range events {
+		if e.Room != name || e.State == "draft" || !e.CancelledAt.IsZero() {
+			continue
+		}
+		about := room.About{Name: e.Name, Venue: e.Venue, Zone: e.TimeZone,
+			Starts: max(0, e.StartsAt.UnixMilli()), Ends: max(0, e.EndsAt.UnixMilli())}
+		if e.State == "closed" || e.SalesOver(now) {
+			over = append(over, about)
+		} else {
+			selling = append(selling, about)
+		}
+	}
+	if len(selling) == 0 {
+		return common(over)
+	}
+	return common(selling)
+}
+
+func common(events []room.About) room.About {
+	if len(events) == 0 {
+		return room.About{}
+	}
+	all := events[0]
+	for _, e := range events[1:] {
+		if e.Name != all.Name {
+			return room.About{}
+		}
+		if e.Venue != all.Venue {
+			all.Venue = ""
+		}
+		all.Starts, all.Ends, all.Zone = 0, 0, ""
+	}
+	return all
+}

@@ -1,0 +1,31 @@
+package rooms
+
+import (
+	"testing"
+	"time"
+
+	"ticketrush/room"
+	"ticketrush/stockd/node"
+)
+
+func TestAboutRoom(t *testing.T) {
+	t.Parallel()
+	at := time.UnixMilli(5000)
+	event := func(name, venue, state string) *node.Event {
+		return &node.Event{Room: "a", Name: name, Venue: venue, State: state, StartsAt: at, TimeZone: "Asia/Tokyo"}
+	}
+	tour, cancelled := event("Tour", "Hall", "on_sale"), event("Tour", "Hall", "closed")
+	cancelled.CancelledAt = at
+	whole := room.About{Name: "Tour", Venue: "Hall", Starts: 5000, Zone: "Asia/Tokyo"}
+	check := func(what string, want room.About, events ...*node.Event) {
+		if got := aboutRoom("a", events, at); got != want {
+			t.Errorf("%s: %+v, want %+v", what, got, want)
+		}
+	}
+	check("one sells", whole, event("Old", "", "closed"), tour, &node.Event{Room: "b", Name: "Other"})
+	check("its sale is over", whole, event("Tour", "Hall", "closed"))
+	check("a draft, and a cancelled one", room.About{}, event("Tour", "Hall", "draft"), cancelled)
+	check("two nights", room.About{Name: "Tour", Venue: "Hall"}, tour, event("Tour", "Hall", "paused"))
+	check("two towns", room.About{Name: "Tour"}, tour, event("Tour", "Club", "on_sale"))
+	check("two acts", room.About{}, tour, event("Gala", "Hall", "on_sale"))
+}
