@@ -15,10 +15,8 @@ import (
 	"ticketrush/stockd/order"
 )
 
-// deskMethods are the ways to pay at the desk, with what a receipt says of them.
-var deskMethods = map[string]string{
-	"cash": "Paid in cash", "card": "Paid by card", "invoice": "Sold on account", order.MethodFree: "Free of charge",
-}
+// deskMethods are the ways to pay at the desk. Receipts have a text for each.
+var deskMethods = []string{"cash", "card", "invoice", order.MethodFree}
 
 const referenceMax = 64 // letters
 
@@ -29,7 +27,7 @@ func (b *paymentBody) checkDesk(f *faults) {
 		}
 		return
 	}
-	if deskMethods[b.Method] == "" {
+	if !slices.Contains(deskMethods, b.Method) {
 		f.add("/method", "cash, card, invoice or free.")
 	}
 	if b.Reference.letters() > referenceMax || strings.ContainsFunc(string(b.Reference), unicode.IsControl) {

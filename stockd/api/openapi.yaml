@@ -1141,7 +1141,7 @@ paths:
       summary: The valid tickets of an order as a page to print.
       description: One ticket a sheet, without scripts.
       security: [{orderToken: []}, {apiKey: [box_office]}]
-      parameters: [{$ref: '#/components/parameters/Symbology'}, {$ref: '#/components/parameters/TimeZoneQuery'}]
+      parameters: [{$ref: '#/components/parameters/Symbology'}, {$ref: '#/components/parameters/TimeZoneQuery'}, {$ref: '#/components/parameters/PrintLanguage'}]
       responses: &printed
         '200':
           description: To print.
@@ -1164,7 +1164,7 @@ paths:
         A4, one ticket a page. The letters are DejaVu Sans, in the file: Latin, Greek, Cyrillic, Armenian, Georgian. A name in a script that it cannot set is replaced by a line
         that points to the page to print, which shows every script.
       security: [{orderToken: []}, {apiKey: [box_office]}]
-      parameters: [{$ref: '#/components/parameters/Symbology'}, {$ref: '#/components/parameters/TimeZoneQuery'}]
+      parameters: [{$ref: '#/components/parameters/Symbology'}, {$ref: '#/components/parameters/TimeZoneQuery'}, {$ref: '#/components/parameters/PrintLanguage'}]
       responses: *printed
 
   /v1/orders/{id}/receipt:
@@ -1190,7 +1190,7 @@ paths:
       tags: [orders]
       summary: The receipt as a page to print.
       security: [{orderToken: []}, {apiKey: [support]}]
-      parameters: [{$ref: '#/components/parameters/TimeZoneQuery'}]
+      parameters: [{$ref: '#/components/parameters/TimeZoneQuery'}, {$ref: '#/components/parameters/PrintLanguage'}]
       responses: *printed
 
   /v1/orders/{id}/receipt.pdf:
@@ -1200,7 +1200,7 @@ paths:
       tags: [orders]
       summary: The receipt as PDF.
       security: [{orderToken: []}, {apiKey: [support]}]
-      parameters: [{$ref: '#/components/parameters/TimeZoneQuery'}]
+      parameters: [{$ref: '#/components/parameters/TimeZoneQuery'}, {$ref: '#/components/parameters/PrintLanguage'}]
       responses: *printed
 
   /v1/orders/{id}/links:
@@ -1270,7 +1270,7 @@ paths:
       tags: [tickets]
       summary: A ticket, its code as a picture, or the ticket to print.
       security: [{orderToken: []}, {ticketToken: []}, {apiKey: [box_office]}]
-      parameters: [{$ref: '#/components/parameters/Symbology'}, {$ref: '#/components/parameters/TimeZoneQuery'}]
+      parameters: [{$ref: '#/components/parameters/Symbology'}, {$ref: '#/components/parameters/TimeZoneQuery'}, {$ref: '#/components/parameters/PrintLanguage'}]
       responses:
         '200':
           description: The ticket, picture or document.
@@ -2005,6 +2005,8 @@ components:
 
     Symbology:
       {name: code, in: query, description: How codes are drawn., schema: {type: string, enum: [qr, aztec], default: qr}}
+    PrintLanguage:
+      {name: lang, in: query, description: 'The language of what is printed: en, de, fr, es, it, pt, nl, pl, ja or ar. Without one of these, `Accept-Language` decides, and then English.', schema: {type: string}, example: de}
     TimeZoneQuery:
       {name: tz, in: query, description: 'Another time zone than that of the venue, for the times that are printed: a name of the IANA database.', schema: {type: string, maxLength: 64}, example: Europe/Berlin}
 

@@ -97,7 +97,7 @@ func TestTickets(t *testing.T) {
 		w.do("GET", path+"?tz=Local", "", orderToken(o)).want(t, 422, "invalid")
 	}
 	page := w.do("GET", r.string("page")+"?tz=Asia/Tokyo", "", orderToken(o)).want(t, 200, "")
-	for _, want := range []string{"Row 1, seat 1", "Friday, 11 December 2026, 18:00 JST",
+	for _, want := range []string{"Row 1, seat 1", "Friday, 11 December 2026 at 18:00 JST",
 		"/tickets.pdf?tz=Asia%2FTokyo", "<svg "} {
 		if !strings.Contains(string(page.text), want) {
 			t.Errorf("the page lacks %q: %s", want, page.text)

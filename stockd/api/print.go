@@ -5,10 +5,10 @@ import (
 	"net/http"
 	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"ticketrush/ledger"
+	"ticketrush/stockd/locale"
 	"ticketrush/stockd/order"
 	"ticketrush/stockd/stock"
 	"ticketrush/stockd/ticket/paper"
@@ -23,12 +23,18 @@ var ticketFile = regexp.MustCompile(`^(tkt_[0-9a-f-]{36})(?:\.(svg|png|pdf|html)
 // printing is how a document is wanted.
 type printing struct {
 	code paper.Symbology
+	lang locale.Language
 	zone *time.Location // nil: the venue's
 	as   string         // the query, to be carried on
 }
 
+func (p printing) text(key string, pairs ...any) string {
+	return paper.Texts.Text(p.lang, key, pairs...)
+}
+
 func printingOf(r *http.Request) (printing, error) {
 	p, query := printing{code: paper.QR}, r.URL.Query()
+	p.lang = locale.Match(query.Get("lang"), r.Header.Get("Accept-Language"))
 	var f faults
 	if text := query.Get("code"); text != "" {
 		p.code = paper.Symbology(text)
@@ -133,10 +139,8 @@ func (s *server) printOrder(w http.ResponseWriter, r *http.Request, form string)
 
 func (s *server) printTickets(w http.ResponseWriter, form, at string, p printing, ev *event,
 	rules ledger.TicketRules, tickets []ledger.Ticket) error {
-	doc := paper.Tickets{Title: ev.Name, Kind: p.code, PDFAt: at + ".pdf" + p.as}
-	for i := range tickets {
-		doc.Tickets = append(doc.Tickets, printed(ev, rules, &tickets[i], p.zone))
-	}
+	doc := ev.ticketsPaper(rules, tickets, p)
+	doc.PDFAt = at + ".pdf" + p.as
 	if form == "pdf" {
 		body, err := doc.PDF(s.Now())
 		return document(w, "application/pdf", "tickets.pdf", body, err)
@@ -162,66 +166,53 @@ func document(w http.ResponseWriter, contentType, name string, body []byte, err 
 	return nil
 }
 
-// printed is what stands on a ticket.
-func printed(ev *event, rules ledger.TicketRules, t *ledger.Ticket, zone *time.Location) paper.Ticket {
-	section, seat, space := ev.place(t.Seat)
-	out := paper.Ticket{
-		ID: prefixTicket + t.ID.String(), Order: orderNumber(t.OrderID), Event: ev.Name, Venue: ev.Venue, When: ev.when(zone),
-		Section: section, Seat: seat, Space: space, Type: nameAt(ev.Types, t.Type), Holder: t.Holder, Code: t.Code,
+// ticketsPaper returns tickets of one event as a document.
+func (ev *event) ticketsPaper(rules ledger.TicketRules, tickets []ledger.Ticket, p printing) paper.Tickets {
+	doc := paper.Tickets{Language: p.lang, Title: ev.Name, Kind: p.code}
+	when, doors := ev.when(p), ev.doors(p)
+	for i := range tickets {
+		t := &tickets[i]
+		out := paper.Ticket{
+			ID: prefixTicket + t.ID.String(), Order: orderNumber(t.OrderID), Event: ev.Name, Venue: ev.Venue, When: when,
+			Doors: doors, Type: paper.TypeName(p.lang, nameAt(ev.Types, t.Type)), Holder: t.Holder, Code: t.Code,
+		}
+		out.Section, out.Seat, out.Space = ev.place(t.Seat).Words(p.lang)
+		switch {
+		case void(t):
+			out.Code, out.Note = "", p.text("void")
+		case needsName(rules, t):
+			out.Code, out.Note = "", p.text("needs_name")
+		}
+		doc.Tickets = append(doc.Tickets, out)
 	}
-	switch {
-	case void(t):
-		out.Code, out.Note = "", "This ticket is void. It lets nobody in."
-	case needsName(rules, t):
-		out.Code, out.Note = "", "Give the name of whoever comes with this ticket. It has no code before that."
-	}
-	return out
+	return doc
 }
 
-// when says in print when an event takes place, in a zone or, without one, in that of the venue.
-func (ev *event) when(zone *time.Location) string {
-	begin, end := ev.StartsAt.In(cmp.Or(zone, ev.Location())), ev.EndsAt.In(cmp.Or(zone, ev.Location()))
-	text := begin.Format("Monday, 2 January 2006, 15:04 ") + zoneName(begin)
-	if ev.EndsAt.Sub(ev.StartsAt) > 24*time.Hour {
-		text += ", until " + end.Format("Monday, 2 January, 15:04")
+// printedTime returns a time in the zone that p asks for, or else in the venue's.
+func (ev *event) printedTime(at time.Time, p printing) time.Time {
+	return at.In(cmp.Or(p.zone, ev.Location()))
+}
+
+// when says when an event takes place.
+func (ev *event) when(p printing) string {
+	return p.lang.When(ev.printedTime(ev.StartsAt, p), ev.EndsAt)
+}
+
+// doors says when the doors open, with the date if that is on an earlier day; nothing when it is not known.
+func (ev *event) doors(p printing) string {
+	if ev.About.DoorsBefore == 0 {
+		return ""
+	}
+	start := ev.printedTime(ev.StartsAt, p)
+	at := start.Add(-ev.About.DoorsBefore)
+	text := p.text("doors", "time", p.lang.Time(at))
+	if at.YearDay() != start.YearDay() {
+		text += " (" + p.lang.Date(at) + ")"
 	}
 	return text
 }
 
-// zoneName names the time zone of a time: CET, or UTC-03:00 where people have no letters for it.
-func zoneName(at time.Time) string {
-	if name, _ := at.Zone(); name != "" && !strings.ContainsAny(name[:1], "+-") {
-		return name
-	}
-	return at.Format("UTC-07:00")
-}
-
-// sectionCode finds sections with a code for a name, such as 104 or N.
-var sectionCode = regexp.MustCompile(`^[0-9A-Z-]{1,5}$`)
-
-// place says where to sit as people do: the section's name, row and seat, and what is special about it.
-func (ev *event) place(id stock.SeatID) (section, seat, space string) {
-	p, seg := ev.called(id), ev.segment(id.Segment())
-	section = p.SectionName
-	switch {
-	case seg == nil:
-		return "", "", ""
-	case seg.Area:
-		return section, "No. " + p.Number, ""
-	case sectionCode.MatchString(section):
-		section = "Section " + section
-	}
-	spaces := map[string]string{spaceWheelchair: "Wheelchair space", spaceCompanion: "Companion seat"}
-	return section, "Row " + p.Row + ", seat " + p.Number, spaces[p.Space]
-}
-
-// placeLine is a place in one line, such as "Balcony, row 2, seat 7, companion seat".
-func (ev *event) placeLine(id stock.SeatID) string {
-	line, seat, space := ev.place(id)
-	for _, more := range []string{seat, space} {
-		if more != "" {
-			line += ", " + strings.ToLower(more[:1]) + more[1:]
-		}
-	}
-	return line
+func (ev *event) place(id stock.SeatID) paper.Place {
+	p := ev.called(id)
+	return paper.Place{Section: p.SectionName, Row: p.Row, Number: p.Number, Space: p.Space}
 }

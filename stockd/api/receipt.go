@@ -5,10 +5,8 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
-	"time"
 
 	"ticketrush/ledger"
-	"ticketrush/ledger/money"
 	"ticketrush/stockd/order"
 	"ticketrush/stockd/ticket/paper"
 )
@@ -126,7 +124,7 @@ func (s *server) printReceipt(w http.ResponseWriter, r *http.Request, form strin
 	if err != nil {
 		return err
 	}
-	doc := o.paper(p.zone, s.ProviderTitles)
+	doc := o.paper(p, s.ProviderTitles)
 	doc.PDFAt = "/v1/orders/" + prefixOrder + o.ID.String() + "/receipt.pdf" + p.as
 	if form == "pdf" {
 		body, err := doc.PDF(s.Now())
@@ -137,45 +135,51 @@ func (s *server) printReceipt(w http.ResponseWriter, r *http.Request, form strin
 }
 
 // paidWith names the provider whose payment was taken; free orders have none.
-func paidWith(o *ledger.Order, titles map[string]string) string {
+func paidWith(o *ledger.Order, as printing, titles map[string]string) string {
 	for _, p := range o.Payments {
 		if p.State == "captured" || p.State == "refunded" {
 			if p.Provider == order.Desk {
-				return deskMethods[order.DeskMethod(&p)]
+				return as.text("paid." + order.DeskMethod(&p))
 			}
-			return "Paid with " + cmp.Or(titles[p.Provider], p.Provider)
+			if key := "paid.with." + p.Provider; paper.Texts[as.lang][key] != nil { // a title that is no brand name
+				return as.text(key)
+			}
+			return as.text("paid.with", "provider", cmp.Or(titles[p.Provider], p.Provider))
 		}
 	}
 	return ""
 }
 
 // paper is the receipt to print.
-func (o receipt) paper(zone *time.Location, titles map[string]string) *paper.Receipt {
+func (o receipt) paper(p printing, titles map[string]string) *paper.Receipt {
 	ev := o.ev
-	amount := func(minor int64) string { return money.Format(minor, o.Currency) + " " + o.Currency }
-	doc := &paper.Receipt{Order: orderNumber(o.ID), Event: ev.Name, Venue: ev.Venue, When: ev.when(zone),
-		State: o.State.String(), Total: amount(o.Total), Paid: paidWith(o.Order, titles)}
+	amount := func(minor int64) string { return p.lang.Money(minor, o.Currency) }
+	doc := &paper.Receipt{Order: orderNumber(o.ID), Event: ev.Name, Venue: ev.Venue, When: ev.when(p), Language: p.lang,
+		State: o.State.String(), Total: amount(o.Total), Paid: paidWith(o.Order, p, titles), Currency: o.Currency}
 	var net, tax, back int64
 	for _, l := range o.Lines {
 		net, tax = net+l.Face+l.Fee, tax+l.Tax
-		line := paper.ReceiptLine{Place: ev.placeLine(l.Seat), Type: nameAt(ev.Types, l.Type),
+		line := paper.ReceiptLine{Place: ev.place(l.Seat).Line(p.lang),
+			Type: paper.TypeName(p.lang, nameAt(ev.Types, l.Type)),
 			Face: amount(l.Face), Fee: amount(l.Fee), Tax: amount(l.Tax), Total: amount(l.Face + l.Fee + l.Tax)}
-		line.Note = strings.ReplaceAll(ended(l, o.refunds), "_", " ")
+		if state := ended(l, o.refunds); state != "" {
+			line.Note = p.text("line." + state)
+		}
 		doc.Lines = append(doc.Lines, line)
 	}
 	for i := range o.invoices {
 		n := &o.invoices[i]
 		doc.Seller = cmp.Or(doc.Seller, n.Issuer)
-		one := paper.Document{Title: "Invoice", Number: invoiceNumber(n),
-			At: n.At.In(cmp.Or(zone, ev.Location())).Format("2 January 2006"), Issuer: n.Issuer, Net: amount(n.Net),
+		one := paper.Document{Title: p.text("invoice"), Number: invoiceNumber(n),
+			At: p.lang.Date(ev.printedTime(n.At, p)), Issuer: n.Issuer, Net: amount(n.Net),
 			Tax: amount(n.Tax), Total: amount(n.Net + n.Tax)}
 		if n.Kind == kindCreditNote {
-			one.Title, back = "Credit note", back+n.Net+n.Tax
+			one.Title, back = p.text("credit_note"), back+n.Net+n.Tax
 			places := make([]string, 0, len(n.Seats))
 			for _, seat := range n.Seats {
-				places = append(places, ev.placeLine(seat))
+				places = append(places, ev.place(seat).Line(p.lang))
 			}
-			one.For = "For: " + strings.Join(places, "; ")
+			one.For = strings.Join(places, "\n")
 		}
 		doc.Documents = append(doc.Documents, one)
 	}

@@ -38,10 +38,22 @@ func TestReceipt(t *testing.T) {
 		t.Errorf("%s", r.text)
 	}
 	page := w.do("GET", path+".html?tz=Asia/Tokyo", "", orderToken(o)).want(t, 200, "")
-	for _, want := range []string{"Invoice HOUSE-000007", "Credit note HOUSE-000009", "88.50 EUR", "North, row 1, seat 1",
-		"VAT &lt;1&gt;", "For: North, row 1, seat 1", "1 December 2026", "Given back"} {
+	for _, want := range []string{"Invoice HOUSE-000007", "Credit note HOUSE-000009", "€88.50", "North, row 1, seat 1",
+		"VAT &lt;1&gt;", "\"lines\">North, row 1, seat 1", "1 December 2026", "Refunded", "Amounts in EUR"} {
 		if !strings.Contains(string(page.text), want) {
 			t.Errorf("the page lacks %q: %s", want, page.text)
+		}
+	}
+	for query, words := range map[string][]string{
+		"?lang=de-AT": {`lang="de"`, "Rechnung HOUSE-000007", "Rechnungskorrektur", "88,50\u00a0€", "1. Dezember 2026",
+			"North, Reihe 1, Platz 1 · Erwachsene", "(erstattet)", "receipt.pdf?lang=de-AT"},
+		"?lang=xx": {`lang="ar" dir="rtl"`, "إشعار دائن"},
+	} {
+		page := w.do("GET", path+".html"+query, "", orderToken(o), header("Accept-Language", "ar")).want(t, 200, "")
+		for _, want := range words {
+			if !strings.Contains(string(page.text), want) {
+				t.Errorf("%s: the page lacks %q", query, want)
+			}
 		}
 	}
 	if pdf := w.do("GET", path+".pdf", "", orderToken(o)).want(t, 200, ""); !strings.HasPrefix(string(pdf.text), "%PDF-") {

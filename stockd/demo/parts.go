@@ -17,7 +17,7 @@ import (
 	"ticketrush/pass"
 )
 
-// migrate makes the schema, and an API key for ops.
+// migrate makes the schema, a seller for receipts, and an API key for ops.
 func (d *Demo) migrate(ctx context.Context) error {
 	if _, err := ledger.Migrate(ctx, d.DSN()); err != nil {
 		return err
@@ -30,6 +30,9 @@ func (d *Demo) migrate(ctx context.Context) error {
 	var raw [24]byte
 	_, _ = rand.Read(raw[:]) // never fails
 	d.apiKey = "trk_" + base64.RawURLEncoding.EncodeToString(raw[:])
+	if err := db.InvoiceIssuerSet(ctx, "house", "Demo Arena Ltd\n1 Example Street\nVAT ID XX000000000"); err != nil {
+		return err
+	}
 	return db.APIKeyInsert(ctx, ledger.APIKey{ID: uuid.New(), Name: "demo", Person: "the demo",
 		Scopes: []string{"ops", "sell"}}, d.apiKey)
 }

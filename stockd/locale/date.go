@@ -49,7 +49,8 @@ func (l Language) Date(t time.Time) string {
 	return strings.Replace(t.Format(c.date), "{month}", strings.Fields(c.months)[t.Month()-1], 1)
 }
 
-func (l Language) clock(t time.Time) string {
+// Time formats the time of day of t in its time zone: "20:00".
+func (l Language) Time(t time.Time) string {
 	// Only Arabic has a 12-hour clock.
 	parts := strings.NewReplacer("{hour}", strconv.Itoa(t.Hour()), "AM", "ص", "PM", "م")
 	return parts.Replace(t.Format(calendars[l.OrEnglish()].clock))
@@ -58,7 +59,7 @@ func (l Language) clock(t time.Time) string {
 // DateTime formats t in its time zone, and names the zone: "Thursday, 18 February 2027 at 20:00 CET".
 func (l Language) DateTime(t time.Time) string {
 	c := calendars[l.OrEnglish()]
-	parts := strings.NewReplacer("{day}", strings.Fields(c.days)[t.Weekday()], "{date}", l.Date(t), "{time}", l.clock(t))
+	parts := strings.NewReplacer("{day}", strings.Fields(c.days)[t.Weekday()], "{date}", l.Date(t), "{time}", l.Time(t))
 	return parts.Replace(c.full) + " " + zoneName(t)
 }
 

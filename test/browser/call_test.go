@@ -32,7 +32,7 @@ func TestRoomPromisesNoCallThatCannotCome(t *testing.T) {
 	screen := emulation.SetDeviceMetricsOverrideParams{Width: 320, Height: 900, DeviceScaleFactor: 1, Mobile: true}
 	phone.do("come", command(emulation.SetTouchEmulationEnabled, touch),
 		command(emulation.SetDeviceMetricsOverride, screen),
-		speaks("de"), chromedp.Navigate(e.url+"/buy/"), seen("#sound"))
+		speaks("de"), chromedp.Navigate(e.url+"/buy/"), seen("#reference"))
 	if ask[bool](phone, `document.querySelector('#notify').checkVisibility()`) {
 		t.Error("a phone is offered notifications")
 	}

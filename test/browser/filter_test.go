@@ -199,7 +199,7 @@ func TestRoomSaysWhenATurnIsOver(t *testing.T) {
 		if said := ask[string](f, `document.querySelector('#alert').textContent`); said != "" {
 			t.Errorf("%s is called: %q", f.name, said)
 		}
-		f.roomAudited("the line after a turn")
+		f.checked("the line after a turn")
 		next.leave()
 	}
 }

@@ -55,16 +55,16 @@ func paper(t *testing.T, demo place, ada *fan) {
 	ticket := ask[string](ada, `document.querySelector('.ticket:not(.gone)').dataset.ticket`)
 	printed := []struct{ name, at, says string }{
 		{"tickets", "/v1/orders/" + order + "/tickets", "Northern Lights"},
-		{"ticket", "/v1/tickets/" + ticket, "Place"},
+		{"ticket", "/v1/tickets/" + ticket, "Row "},
 		{"receipt", "/v1/orders/" + order + "/receipt", "Harbour Arena Ltd"},
 	}
 	for _, p := range printed {
-		ada.do("look at the "+p.name, chromedp.Navigate(demo.Site+p.at+".html?tz=Europe/Berlin"))
+		for _, lang := range []string{"ar", "de", "en"} {
+			ada.do("look at the "+p.name, chromedp.Navigate(demo.Site+p.at+".html?tz=Europe/Berlin&lang="+lang),
+				seen("html[lang="+lang+"]"))
+			ada.audited("the printed " + p.name + " " + lang)
+		}
 		ada.says("main", p.says)
-		ada.checked("the printed " + p.name)
-		ada.do("look on a phone", chromedp.EmulateViewport(320, 800))
-		ada.checked("the printed " + p.name + " on a phone")
-		ada.do("put the phone away", chromedp.EmulateViewport(1280, 900))
 	}
 	ada.says("section h2", "Invoice HOUSE-")
 	ada.says("tfoot", "Total")
@@ -126,6 +126,6 @@ func givesBack(t *testing.T, demo place, chromium context.Context) {
 	hal.do("look at the receipt", chromedp.EmulateViewport(1280, 900),
 		chromedp.Navigate(demo.Site+"/v1/orders/"+order+"/receipt.html"))
 	hal.says("main", "Credit note HOUSE-")
-	hal.says("tfoot", "Given back")
+	hal.says("tfoot", "Refunded")
 	hal.checked("a receipt with a credit note")
 }

@@ -233,3 +233,5 @@ function showOpening(state, now) {
   tick();
   opening = setInterval(tick, 1000);
 }
+
+arrange(document.body.dataset.state);

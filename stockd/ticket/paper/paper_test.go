@@ -161,9 +161,9 @@ func TestPageCanBeRead(t *testing.T) {
 			t.Fatal(err)
 		}
 		text := string(page)
-		for _, want := range []string{"<html lang=\"en\">", "Žižkov &amp; Ἀθῆναι &lt;live&gt;", "Łukasz Đorđević", "山田太郎",
+		for _, want := range []string{`<html lang="en"`, "Žižkov &amp; Ἀθῆναι &lt;live&gt;", "Łukasz Đorđević", "山田太郎",
 			"@media print", "Give a name first.", `href="/v1/orders/ord_1/tickets.pdf"`,
-			`aria-label="Ticket for Row 12, seat 7"`} {
+			`aria-label="North · Row 12, seat 7"`} {
 			if !strings.Contains(text, want) {
 				t.Errorf("the page lacks %q", want)
 			}
@@ -182,7 +182,7 @@ func TestPageCanBeRead(t *testing.T) {
 		}
 	}
 	page, err := paper.Tickets{Title: "none", Kind: paper.QR}.HTML()
-	if err != nil || !strings.Contains(string(page), "There is no ticket to print.") {
+	if err != nil || !strings.Contains(string(page), "has no tickets to print.") {
 		t.Errorf("%v %s", err, page)
 	}
 }

@@ -49,7 +49,7 @@ func TestReceiptHasAllOfIt(t *testing.T) {
 		}
 	}
 	if document, err := r.PDF(made); err != nil || strings.Contains(strings.Join(pdftest.Pages(t, document), "\n"),
-		"back") {
+		"Refunded") {
 		t.Errorf("nothing was given back, and the PDF says so: %v", err)
 	}
 }

@@ -2,17 +2,17 @@ package paper
 
 import (
 	"bytes"
-	_ "embed"
 	"fmt"
-	"html/template"
+
+	"ticketrush/stockd/locale"
 )
 
 // Ticket is the content of a printed ticket. Empty fields are omitted.
 type Ticket struct {
 	// ID is the ticket's public id.
 	ID string
-	// Event, Venue and When are lines of text. The caller formats When in the venue's time zone.
-	Event, Venue, When string
+	// Event, Venue, When and Doors are lines of text. The caller formats times in the venue's time zone.
+	Event, Venue, When, Doors string
 	// Order is the number that people use for the order.
 	Order string
 	// Section, Seat and Space name the seat or the area: "Balcony", "Row 12, seat 7", "Wheelchair space". Type
@@ -26,16 +26,19 @@ type Ticket struct {
 	Code string
 }
 
-// numbers returns the numbers that people need when they ask for help.
-func (t *Ticket) numbers() string {
+// Numbers returns the numbers that people need when they ask for help.
+func (t *Ticket) Numbers(l locale.Language) string {
+	ticket := Texts.Text(l, "ticket") + " " + t.ID
 	if t.Order == "" {
-		return "Ticket " + t.ID
+		return ticket
 	}
-	return "Order " + t.Order + " · Ticket " + t.ID
+	return joined(Texts.Text(l, "order")+" "+t.Order, ticket)
 }
 
 // Tickets is a document of tickets.
 type Tickets struct {
+	// Language is that of the labels; the caller writes the tickets in the same one.
+	Language locale.Language
 	// Title names the document, for example after the event.
 	Title string
 	// Kind is the symbology of the codes.
@@ -50,26 +53,11 @@ type Tickets struct {
 const PageCSP = "default-src 'none'; style-src 'unsafe-inline'; img-src data:; base-uri 'none'; form-action 'none'; " +
 	"frame-ancestors 'none'"
 
-//go:embed style.css
-var style string
-
-//go:embed tickets.html
-var ticketsSource string
-
-var ticketsPage = template.Must(template.New("tickets").Funcs(template.FuncMap{
-	"style": func() template.CSS { return template.CSS(style) },
-	// SVG writes no text of the code, so its output is safe HTML.
-	"draw": func(kind Symbology, code string) (template.HTML, error) {
-		svg, err := SVG(kind, code)
-		return template.HTML(svg), err
-	},
-}).Parse(ticketsSource))
-
 // HTML returns the tickets as a page for screen and print, one ticket a sheet. It returns an ErrSymbol when a
 // code cannot be drawn.
 func (t Tickets) HTML() ([]byte, error) {
 	var b bytes.Buffer
-	if err := ticketsPage.Execute(&b, t); err != nil {
+	if err := pages.ExecuteTemplate(&b, "tickets.html", t); err != nil {
 		return nil, fmt.Errorf("print tickets: %w", err)
 	}
 	return b.Bytes(), nil

@@ -18,6 +18,10 @@ const (
 
 // Document builds a PDF. It is not safe for concurrent use.
 type Document struct {
+	// Language is a language tag, for screen readers; "en" at first. RightToLeft is the direction of sentences.
+	Language    string
+	RightToLeft bool
+
 	title   string
 	made    time.Time
 	setter  *typesetter
@@ -50,7 +54,8 @@ type kid struct {
 // New returns a document without pages. made is its date.
 func New(title string, made time.Time) *Document {
 	root := &element{tag: "Document"}
-	return &Document{title: title, made: made.UTC(), setter: typesetters.Get().(*typesetter), root: root, inside: root}
+	return &Document{Language: "en", title: title, made: made.UTC(), setter: typesetters.Get().(*typesetter),
+		root: root, inside: root}
 }
 
 func (d *Document) AddPage() { d.pages = append(d.pages, &page{}) }
@@ -112,12 +117,12 @@ func (d *Document) Frame(x, y, width, height float64) {
 	d.ornament("re 0.5 w 0.6 G S", x, PageHeight-y, width, -height)
 }
 
-// Draw puts a text on the current page, with its top left corner at x and y. Lines from right to left are
-// aligned at the right.
+// Draw puts a text on the current page, with its top left corner at x and y. It aligns lines at the right if
+// the text or the document runs from right to left.
 func (d *Document) Draw(t Text, x, y float64) {
 	for i, l := range t.lines {
 		left := x
-		if t.rightToLeft {
+		if t.rightToLeft || d.RightToLeft {
 			left += t.Width - l.width
 		}
 		d.drawLine(t, l, left, y+(float64(i)*leading+baseline)*t.style.Size*point)
@@ -130,7 +135,7 @@ func (d *Document) drawLine(t Text, l line, x, y float64) {
 		number, from := d.subsetOf(run.Face, t.style)
 		stroke := "0 Tr"
 		if t.style.Bold && !from.from.bold {
-			stroke = fmt.Sprintf("2 Tr %.2f w", t.style.Size/40)
+			stroke = fmt.Sprintf("2 Tr %.2f w 0 G", t.style.Size/40)
 		}
 		fmt.Fprintf(content, "BT /F%d %g Tf %s 1 0 0 1 %.2f %.2f Tm [", number, t.style.Size*float64(run.Size)/64/em, stroke,
 			x/point, (PageHeight-y)/point)

@@ -12,7 +12,7 @@ import (
 type Style struct {
 	Size float64
 	Bold bool
-	// Sentence sets text from left to right even if it begins with an Arabic or Hebrew name.
+	// Sentence sets text in the document's direction, even if it begins with a name in another one.
 	Sentence bool
 }
 
@@ -50,7 +50,9 @@ func (d *Document) Set(text string, style Style, width float64) Text {
 	if len(t.source) == 0 {
 		return t
 	}
-	t.rightToLeft = !style.Sentence && startsRightToLeft(t.source)
+	if t.rightToLeft = d.RightToLeft; !style.Sentence {
+		t.rightToLeft = startsRightToLeft(t.source)
+	}
 	spans := directions(t.source, t.rightToLeft)
 	var shaped []shaping.Output
 	for _, s := range spans {

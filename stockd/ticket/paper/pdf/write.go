@@ -90,7 +90,7 @@ func (d *Document) Bytes() []byte {
 	w.objects[structure-1] = fmt.Sprintf("<</Type /StructTreeRoot /K %d 0 R /ParentTree <</Nums [%s]>>>>", d.root.object,
 		&parents)
 	w.objects[catalog-1] = fmt.Sprintf("<</Type /Catalog /Pages %d 0 R /StructTreeRoot %d 0 R /MarkInfo <</Marked "+
-		"true>> /Lang (en) /ViewerPreferences <</DisplayDocTitle true>>>>", pages, structure)
+		"true>> /Lang (%s) /ViewerPreferences <</DisplayDocTitle true>>>>", pages, structure, d.Language)
 	made := d.made.Format("(D:20060102150405Z)")
 	info := w.add(fmt.Sprintf("<</Title %s /Creator (ticketrush) /Producer (ticketrush) /CreationDate %s /ModDate %[2]s>>",
 		title(d.title), made))

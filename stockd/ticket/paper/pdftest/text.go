@@ -15,12 +15,13 @@ import (
 )
 
 var (
-	object  = regexp.MustCompile(`(?s)(\d+) 0 obj\n(.*?)\nendobj`)
-	stream  = regexp.MustCompile(`(?s)\nstream\n(.*)\nendstream`)
-	font    = regexp.MustCompile(`/(F\d+) (\d+) 0 R`)
-	meaning = regexp.MustCompile(`beginbfchar <(\w+)> <(\w+)>`)
-	shown   = regexp.MustCompile(`BT /(F\d+) .* ([\d.-]+) Tm \[(.*)\] TJ`)
-	code    = regexp.MustCompile(`<(\w+)>`)
+	object   = regexp.MustCompile(`(?s)(\d+) 0 obj\n(.*?)\nendobj`)
+	stream   = regexp.MustCompile(`(?s)\nstream\n(.*)\nendstream`)
+	font     = regexp.MustCompile(`/(F\d+) (\d+) 0 R`)
+	meaning  = regexp.MustCompile(`beginbfchar <(\w+)> <(\w+)>`)
+	shown    = regexp.MustCompile(`BT /(F\d+) .* ([\d.-]+) Tm \[(.*)\] TJ`)
+	position = regexp.MustCompile(`(-?\d+\.\d+) [\d.-]+ Tm \[`)
+	code     = regexp.MustCompile(`<(\w+)>`)
 )
 
 // Pages returns the text of each page in visual order, from left to right. It fails the test when a glyph has
@@ -68,6 +69,21 @@ func Pages(t testing.TB, document []byte) []string {
 		pages = append(pages, text.String())
 	}
 	return pages
+}
+
+// Left returns the distance of a document's first text from the left edge of its page, in points.
+func Left(t testing.TB, document []byte) float64 {
+	t.Helper()
+	for _, o := range object.FindAllSubmatch(document, -1) {
+		if !stream.Match(o[2]) {
+			continue
+		}
+		if found := position.FindStringSubmatch(unpack(t, string(o[2]))); found != nil {
+			x, _ := strconv.ParseFloat(found[1], 64)
+			return x
+		}
+	}
+	return 0
 }
 
 // Lowest returns the distance of a document's lowest text from the lower edge of its page, in points.

@@ -1,0 +1,117 @@
+package paper_test
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/bojanz/currency"
+
+	"ticketrush/stockd/locale"
+	"ticketrush/stockd/ticket/paper"
+	"ticketrush/stockd/ticket/paper/pdf"
+	"ticketrush/stockd/ticket/paper/pdftest"
+)
+
+func TestEveryLanguageHasEveryText(t *testing.T) {
+	t.Parallel()
+	if err := paper.Texts.Check(); err != nil {
+		t.Error(err)
+	}
+	used := regexp.MustCompile(`(?:t \$l |word\(|Texts\.Text\([\w.]+, )"([\w.]*\w)"`)
+	names, _ := filepath.Glob("*.*")
+	for _, name := range names {
+		source, err := os.ReadFile(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, m := range used.FindAllStringSubmatch(string(source), -1) {
+			if paper.Texts[locale.English][m[1]] == nil {
+				t.Errorf("%s names the unknown text %s", name, m[1])
+			}
+		}
+	}
+}
+
+// plain returns a text without direction marks and with ordinary spaces, as a PDF has it.
+func plain(text string) string {
+	return strings.Join(strings.Fields(strings.ReplaceAll(text, "\u200f", "")), " ")
+}
+
+func TestFontsHaveAllLetters(t *testing.T) {
+	t.Parallel()
+	for _, l := range locale.All {
+		var texts []string
+		for key := range paper.Texts[l] {
+			texts = append(texts, paper.Texts.Text(l, key))
+		}
+		for month := range 12 {
+			texts = append(texts, l.DateTime(made.AddDate(0, month, -10)))
+		}
+		for _, code := range currency.GetCurrencyCodes() {
+			texts = append(texts, l.Money(123456789, code))
+		}
+		for _, text := range texts {
+			if got := pdf.Printable(text); got != plain(text) {
+				t.Errorf("%s: %q is printed as %q", l, text, got)
+			}
+		}
+	}
+}
+
+func papersIn(l locale.Language, amount string) (paper.Tickets, *paper.Receipt) {
+	const event, venue, order = "Northern Lights: The Farewell Tour", "Harbour Arena", "1b6d5f0c2a17"
+	place, kind := paper.Place{Section: "104", Row: "12", Number: "7", Space: "wheelchair"}, paper.TypeName(l, "Adult")
+	ticket := paper.Ticket{ID: "tkt_0198f7f5-7f3c-7c52-9c1d-1b6d5f0c2a17", Order: order, Event: event, Venue: venue,
+		When: l.DateTime(made), Doors: paper.Texts.Text(l, "doors", "time", l.Time(made)), Type: kind, Code: code}
+	ticket.Section, ticket.Seat, ticket.Space = place.Words(l)
+	return paper.Tickets{Language: l, Kind: paper.QR, Tickets: []paper.Ticket{ticket}},
+		&paper.Receipt{Language: l, Currency: "HUF", Order: order, Event: event, Venue: venue, When: ticket.When,
+			Seller: "Harbour Arena Ltd.\r\n\r\nQuay 1, Hamburg\r\nVAT DE123456789", Paid: paper.Texts.Text(l, "paid.card"),
+			Lines: []paper.ReceiptLine{{Place: place.Line(l), Type: kind, Face: amount, Fee: amount, Tax: amount,
+				Total: amount}}, Net: amount, Tax: amount, Total: amount,
+			Documents: []paper.Document{{Title: paper.Texts.Text(l, "credit_note"), Number: "HOUSE-000009",
+				At: l.Date(made), For: place.Line(l), Net: amount, Tax: amount, Total: amount}}}
+}
+
+// printedIn returns a PDF that names its language and begins at that language's side. SHOTS names a directory that
+// gets a copy.
+func printedIn(t *testing.T, l locale.Language, name string, write func(time.Time) ([]byte, error)) []byte {
+	t.Helper()
+	document, err := write(made)
+	if dir := os.Getenv("SHOTS"); err == nil && dir != "" {
+		err = os.WriteFile(filepath.Join(dir, name+"-"+string(l)+".pdf"), document, 0o600)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !bytes.Contains(document, []byte("/Lang ("+l+")")) {
+		t.Errorf("%s: the %s does not name its language", l, name)
+	}
+	if left := pdftest.Left(t, document); left > 200 != (l == "ar") {
+		t.Errorf("%s: the %s begins %.0f points from the left", l, name, left)
+	}
+	return document
+}
+
+func TestPDFsInEveryLanguage(t *testing.T) {
+	t.Parallel()
+	for _, l := range locale.All {
+		amount := l.Money(123456700, "HUF")
+		tickets, receipt := papersIn(l, amount)
+		if got := scan(t, paper.QR, drawnPDF(t, printedIn(t, l, "ticket", tickets.PDF))[0]); got != code {
+			t.Errorf("%s: the code says %q", l, got)
+		}
+		if l == "ar" {
+			amount = "HUF 1,234,567.00" // from left to right
+		}
+		text := pdftest.Pages(t, printedIn(t, l, "receipt", receipt.PDF))[0]
+		if strings.Count(text, plain(amount)) != 10 || strings.Contains(text, "[") {
+			t.Errorf("%s: an amount takes two lines, or an empty line counts as unprintable:\n%s", l, text)
+		}
+	}
+}
