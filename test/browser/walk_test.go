@@ -143,10 +143,10 @@ func (f *fan) pays() {
 	f.says("#receipt", "Total paid")
 	f.sane("the tickets")
 	f.do("go back to the bank", chromedp.Navigate(bank))
-	f.says(".done", "You have paid.")
+	f.says(".done", "You’ve paid.")
 	f.sane("a settled payment")
 	f.do("follow a broken link", chromedp.Navigate(bank+"0"))
-	f.says("h1", "There is no such payment")
+	f.says("h1", "We can’t find this payment")
 	f.sane("a payment that is not there")
 }
 

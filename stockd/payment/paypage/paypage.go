@@ -1,29 +1,29 @@
 package paypage
 
 import (
-	_ "embed"
+	"embed"
 	"html/template"
 	"io"
+	"slices"
+
+	"ticketrush/stockd/locale"
 )
 
-// CSP is the Content-Security-Policy for the page: no script at all, and its style from Data.StylesheetURL only.
+// CSP is the Content-Security-Policy for the page: no script at all, and styles of its own origin only.
 const CSP = "default-src 'none'; style-src 'self'; img-src data:; form-action 'self'; base-uri 'none'; " +
 	"frame-ancestors 'none'"
 
-// Stylesheet is the page's CSS. Serve it as text/css at the path in Data.StylesheetURL.
+// Stylesheet is the page's CSS. Serve it as text/css at /sandbox/paypage.css.
 //
 //go:embed paypage.css
 var Stylesheet []byte
 
-//go:embed paypage.html
-var source string
-
-//go:embed trouble.html
-var troubleSource string
+//go:embed paypage.html locales
+var files embed.FS
 
 var (
-	page    = template.Must(template.New("paypage.html").Parse(source))
-	trouble = template.Must(template.New("trouble.html").Parse(troubleSource))
+	page  = template.Must(template.ParseFS(files, "paypage.html"))
+	texts = locale.MustLoad(files, "locales/LANG.json")
 )
 
 // The actions that the page's forms send in the field "action".
@@ -61,14 +61,25 @@ func Bank(action string) bool {
 	return false
 }
 
+// The reasons why a payment cannot be shown or decided.
+const (
+	TroubleAway    = "away"
+	TroubleUnknown = "unknown"
+	TroubleRefused = "refused"
+)
+
 // Data is what the page shows.
 type Data struct {
+	Language locale.Language
+	// Trouble is one of the Trouble constants, shown in place of the payment; empty: none.
+	Trouble string
 	// Payment is the provider's id of the payment; the forms are posted to the page's own URL.
 	Payment string
-	// Order is the shop's id of the order.
+	// Order is the order's short number.
 	Order string
-	// Amount is the formatted amount without the currency, for example "194.50"; Currency is its code, for example "EUR".
-	Amount, Currency string
+	// Amount is in minor units of Currency, a code such as "EUR".
+	Amount   int64
+	Currency string
 	// ReturnURL is where the visitor goes back to. html/template refuses every scheme but http, https and a local path.
 	ReturnURL string
 	// CancelURL is where they go without paying; empty means ReturnURL.
@@ -77,77 +88,51 @@ type Data struct {
 	Last bool
 	// State is "" or "created" while the payment is open; anything else is shown as already decided, without buttons.
 	State string
-	// Refunded is the formatted amount that went back so far; empty: nothing.
-	Refunded string
+	// Refunded is the amount that went back so far.
+	Refunded int64
 	// Refunds says what becomes of the next refund: "send", "refuse" or "fail".
 	Refunds string
 	// Dispute is "", "opened", "won" (by the shop) or "lost".
 	Dispute string
-	// StylesheetURL is where Stylesheet is served; empty means "/sandbox/paypage.css".
-	StylesheetURL string
 }
 
 // Open reports whether the payment can still be decided.
 func (d Data) Open() bool { return d.State == "" || d.State == "created" }
 
-// Disputed says in words how a dispute stands; empty without one.
-func (d Data) Disputed() string {
-	switch d.Dispute {
-	case "opened":
-		return "You have disputed this payment: the bank has taken the money from the shop until it is decided."
-	case "won":
-		return "The bank decided your dispute for the shop, which has the money again."
-	case "lost":
-		return "The bank decided your dispute for you: the money is yours, and the tickets are void."
+// Text returns a text in the page's language.
+func (d Data) Text(key string, pairs ...any) string { return texts.Text(d.Language, key, pairs...) }
+
+// Money formats an amount of the payment's currency.
+func (d Data) Money(minor int64) string { return d.Language.Money(minor, d.Currency) }
+
+// Remedy says what to do about the trouble.
+func (d Data) Remedy() string { return d.Text(d.Trouble + ".remedy") }
+
+// Outcome says how a settled payment ended.
+func (d Data) Outcome() string {
+	switch {
+	case d.State == "failed" && d.Last:
+		return d.Text("failed_last")
+	case texts[locale.English]["state."+d.State] == nil:
+		return d.Text("settled", "state", d.State)
 	}
-	return ""
+	return d.Text("state." + d.State)
 }
 
-// Taken reports whether the money was taken and has not all gone back, so that it can be disputed.
-func (d Data) Taken() bool { return d.State == "captured" }
-
-// Declined reports whether the payment was declined, so that it may succeed after all.
-func (d Data) Declined() bool { return d.State == "failed" }
-
-// Outcome says in words how a settled payment ended.
-func (d Data) Outcome() string {
-	switch d.State {
-	case "pending":
-		return "You have paid, and the bank takes its time. The shop hears of it when the bank is done."
-	case "authorized", "captured":
-		return "You have paid. The shop has your tickets, or is about to."
-	case "failed":
-		if d.Last {
-			return "You have declined this payment, and it was the last try. You can book your seats again at the shop."
-		}
-		return "You have declined this payment. The shop lets you try again while it holds your seats."
-	case "voided":
-		return "This payment was called off by the shop, and nothing was taken from you."
-	case "refunded":
-		return "The shop has sent your money back."
+// Simulations returns the actions that are possible in the payment's state, other than ActionSuccess.
+func (d Data) Simulations() []string {
+	switch {
+	case d.Open():
+		return []string{ActionDecline, ActionSlow, ActionLate, ActionDouble, ActionTwice, ActionLost}
+	case d.State == "failed":
+		return []string{ActionAfterAll}
+	case d.State != "captured":
+		return nil
 	}
-	return "This payment is settled already: " + d.State + "."
+	disputes := map[string][]string{"": {ActionDispute}, "opened": {ActionDisputeLost, ActionDisputeWon}}
+	return slices.DeleteFunc(append(disputes[d.Dispute], ActionSendRefunds, ActionRefuseRefunds, ActionFailRefunds),
+		func(action string) bool { return action == d.Refunds+"-refunds" })
 }
 
 // Render writes the page, a whole document in UTF-8.
-func Render(w io.Writer, d Data) error {
-	if d.StylesheetURL == "" {
-		d.StylesheetURL = "/sandbox/paypage.css"
-	}
-	return page.Execute(w, d)
-}
-
-// Trouble is a page for somebody whose payment cannot be shown or decided: Heading says what is wrong, Text what to do.
-type Trouble struct {
-	Heading, Text string
-	// StylesheetURL is as in Data.
-	StylesheetURL string
-}
-
-// RenderTrouble writes that page, a whole document in UTF-8.
-func RenderTrouble(w io.Writer, t Trouble) error {
-	if t.StylesheetURL == "" {
-		t.StylesheetURL = "/sandbox/paypage.css"
-	}
-	return trouble.Execute(w, t)
-}
+func Render(w io.Writer, d Data) error { return page.Execute(w, d) }

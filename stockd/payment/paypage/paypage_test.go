@@ -18,7 +18,7 @@ func render(t *testing.T, d Data) string {
 
 func TestOpenPaymentHasEveryAction(t *testing.T) {
 	t.Parallel()
-	html := render(t, Data{Payment: "pay_1", Order: "ord_1", Amount: "194.50", Currency: "EUR",
+	html := render(t, Data{Payment: "pay_1", Order: "ord_1", Amount: 19450, Currency: "EUR",
 		ReturnURL: "/tickets?order=ord_1"})
 	for _, action := range []string{ActionSuccess, ActionDecline, ActionSlow, ActionLate,
 		ActionDouble, ActionTwice, ActionLost} {
@@ -26,7 +26,7 @@ func TestOpenPaymentHasEveryAction(t *testing.T) {
 			t.Errorf("no button for %s", action)
 		}
 	}
-	for _, want := range []string{"194.50", "EUR", "ord_1", "pay_1", `href="/tickets?order=ord_1"`,
+	for _, want := range []string{"€194.50", "ord_1", "pay_1", `href="/tickets?order=ord_1"`,
 		`href="/sandbox/paypage.css"`} {
 		if !strings.Contains(html, want) {
 			t.Errorf("no %q in the page", want)
@@ -52,8 +52,8 @@ func TestLastTryAndTheWayBack(t *testing.T) {
 func TestSettledPaymentCannotBePaidAgain(t *testing.T) {
 	t.Parallel()
 	for state, want := range map[string]string{
-		"pending": "the bank takes its time", "authorized": "You have paid.", "captured": "You have paid.",
-		"failed": "You have declined", "voided": "nothing was taken",
+		"pending": "still processing", "authorized": "You’ve paid.", "captured": "You’ve paid.",
+		"failed": "was declined", "voided": "haven’t been charged",
 		"refunded": "sent your money back", "odd": "already: odd.",
 	} {
 		html := render(t, Data{Payment: "pay_1", State: state, ReturnURL: "/tickets"})
@@ -73,17 +73,17 @@ func TestWhatTheBankMayDo(t *testing.T) {
 		says   string
 	}{
 		"taken": {Data{State: "captured", Refunds: "send"},
-			[]string{ActionDispute, ActionRefuseRefunds, ActionFailRefunds}, "You have paid."},
+			[]string{ActionDispute, ActionRefuseRefunds, ActionFailRefunds}, "You’ve paid."},
 		"disputed": {Data{State: "captured", Refunds: "send", Dispute: "opened"},
 			[]string{ActionDisputeLost, ActionDisputeWon, ActionRefuseRefunds, ActionFailRefunds}, "until it is decided"},
 		"won": {Data{State: "captured", Refunds: "refuse", Dispute: "won"},
 			[]string{ActionSendRefunds, ActionFailRefunds}, "for the shop"},
 		"lost": {Data{State: "captured", Refunds: "fail", Dispute: "lost"},
-			[]string{ActionSendRefunds, ActionRefuseRefunds}, "tickets are void"},
-		"in part": {Data{State: "captured", Refunds: "send", Refunded: "12.00", Currency: "EUR"},
-			[]string{ActionDispute, ActionRefuseRefunds, ActionFailRefunds}, "12.00 EUR of it went back"},
-		"declined": {Data{State: "failed", Refunds: "send"}, []string{ActionAfterAll}, "You have declined"},
-		"called":   {Data{State: "voided", Refunds: "send"}, nil, "nothing was taken"},
+			[]string{ActionSendRefunds, ActionRefuseRefunds}, "tickets stop working"},
+		"in part": {Data{State: "captured", Refunds: "send", Refunded: 1200, Currency: "EUR"},
+			[]string{ActionDispute, ActionRefuseRefunds, ActionFailRefunds}, "Refunded: €12.00"},
+		"declined": {Data{State: "failed", Refunds: "send"}, []string{ActionAfterAll}, "was declined"},
+		"called":   {Data{State: "voided", Refunds: "send"}, nil, "haven’t been charged"},
 	} {
 		html := render(t, c.data)
 		var offered []string
@@ -98,7 +98,7 @@ func TestWhatTheBankMayDo(t *testing.T) {
 
 func TestHostileDataStaysText(t *testing.T) {
 	t.Parallel()
-	html := render(t, Data{Payment: `"><script>x`, Order: `<b>`, Amount: `<i>`, ReturnURL: "javascript:alert(1)",
+	html := render(t, Data{Payment: `"><script>x`, Order: `<b>`, Currency: `<i>`, ReturnURL: "javascript:alert(1)",
 		State: `<u>`})
 	if found := regexp.MustCompile(`<script|<b>|<i>|<u>|javascript:`).FindString(html); found != "" {
 		t.Errorf("%q came through", found)
@@ -113,16 +113,29 @@ func TestWorksUnderCSP(t *testing.T) {
 	}
 }
 
-func TestTroubleSaysWhatToDoAndStaysText(t *testing.T) {
+func TestTroubleSaysWhatToDo(t *testing.T) {
 	t.Parallel()
-	var b strings.Builder
-	if err := RenderTrouble(&b, Trouble{Heading: "There is no such payment", Text: "<b>Start again.</b>"}); err != nil {
-		t.Fatal(err)
-	}
-	for _, want := range []string{`<h1 class="words">There is no such payment</h1>`, "&lt;b&gt;Start again.",
-		`href="/sandbox/paypage.css"`, `href="/"`} {
-		if !strings.Contains(b.String(), want) {
-			t.Errorf("no %q in the page", want)
+	for trouble, want := range map[string]string{
+		TroubleAway: "press the button again", TroubleUnknown: "Start the payment again", TroubleRefused: "one of the",
+	} {
+		if html := render(t, Data{Trouble: trouble}); !strings.Contains(html, want) || strings.Contains(html, "<form") {
+			t.Errorf("%s: %s", trouble, html)
 		}
+	}
+}
+
+func TestBankHasAllTexts(t *testing.T) {
+	t.Parallel()
+	if err := texts.Check(); err != nil {
+		t.Error(err)
+	}
+	for _, action := range Actions {
+		if action != ActionSuccess && texts["en"]["action."+action] == nil {
+			t.Errorf("%s has no text", action)
+		}
+	}
+	html := render(t, Data{Language: "de", Amount: 119450, Currency: "EUR"})
+	if !strings.Contains(html, "1.194,50\u00a0€ bezahlen") {
+		t.Error(html)
 	}
 }

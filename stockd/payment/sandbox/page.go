@@ -1,6 +1,7 @@
 package sandbox
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -10,7 +11,7 @@ import (
 	"time"
 
 	"ticketrush/ledger"
-	"ticketrush/ledger/money"
+	"ticketrush/stockd/locale"
 	"ticketrush/stockd/order"
 	"ticketrush/stockd/payment/paypage"
 )
@@ -32,7 +33,7 @@ func (s *Provider) Handler() http.Handler {
 func (s *Provider) show(w http.ResponseWriter, r *http.Request) {
 	p, err := s.ledger.SandboxGet(r.Context(), r.PathValue("ref"))
 	if err != nil {
-		fail(w, err, false)
+		fail(w, r, err, false)
 		return
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
@@ -43,10 +44,10 @@ func (s *Provider) show(w http.ResponseWriter, r *http.Request) {
 		cancelURL = order.Intent{ReturnURL: p.ReturnUrl}.CancelURL()
 	}
 	_ = paypage.Render(w, paypage.Data{ // the client is gone: nobody is left to tell
-		CancelURL: cancelURL,
-		Payment:   p.Ref, Order: "ord_" + p.OrderID.String(), Amount: money.Format(p.Amount, p.Currency),
+		Language: locale.Of(r), CancelURL: cancelURL,
+		Payment: p.Ref, Order: order.Number(p.OrderID), Amount: p.Amount,
 		Currency: p.Currency, ReturnURL: p.ReturnUrl, State: p.State, Dispute: p.Dispute, Refunds: p.Refunds,
-		Refunded: refundedText(p), Last: r.URL.Query().Has("last"),
+		Refunded: p.Refunded, Last: r.URL.Query().Has("last"),
 	})
 }
 
@@ -54,12 +55,12 @@ func (s *Provider) act(w http.ResponseWriter, r *http.Request) {
 	asJSON := strings.HasPrefix(r.Header.Get("Content-Type"), "application/json")
 	action, err := readAction(r, asJSON)
 	if err != nil {
-		fail(w, err, asJSON)
+		fail(w, r, err, asJSON)
 		return
 	}
 	p, err := s.apply(r.Context(), r.PathValue("ref"), action, time.Now())
 	if err != nil {
-		fail(w, err, asJSON)
+		fail(w, r, err, asJSON)
 		return
 	}
 	w.Header().Set("Cache-Control", "no-store")
@@ -73,14 +74,6 @@ func (s *Provider) act(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	http.Redirect(w, r, returnTo(p.ReturnUrl), http.StatusSeeOther)
-}
-
-// refundedText is what went back of a payment, empty when nothing did.
-func refundedText(p ledger.SandboxPayment) string {
-	if p.Refunded == 0 {
-		return ""
-	}
-	return money.Format(p.Refunded, p.Currency)
 }
 
 // returnTo is a path of our own site; anything else would be an open redirect.
@@ -105,30 +98,24 @@ func readAction(r *http.Request, asJSON bool) (string, error) {
 }
 
 // fail tells a person by a page and a program by a line of text what was wrong and what to do.
-func fail(w http.ResponseWriter, err error, asJSON bool) {
-	status, page := http.StatusServiceUnavailable, paypage.Trouble{
-		Heading: "The bank cannot reach its books",
-		Text:    "Nothing was decided. Go back in a moment and press the button again.",
-	}
+func fail(w http.ResponseWriter, r *http.Request, err error, asJSON bool) {
+	page := paypage.Data{Language: locale.Of(r), Trouble: paypage.TroubleAway}
+	status, detail := http.StatusServiceUnavailable, ""
 	switch {
 	case errors.Is(err, ledger.ErrNotFound):
-		status, page = http.StatusNotFound, paypage.Trouble{
-			Heading: "There is no such payment",
-			Text:    "The address is not complete, or belongs to another shop. Start the payment again from your order.",
-		}
+		status, page.Trouble = http.StatusNotFound, paypage.TroubleUnknown
 	case errors.Is(err, errAction):
-		status, page = http.StatusBadRequest, paypage.Trouble{Heading: "The bank did not understand",
-			Text: err.Error() + ". Go back and press one of the buttons."}
+		status, page.Trouble, detail = http.StatusBadRequest, paypage.TroubleRefused, err.Error()
 	default:
 		w.Header().Set("Retry-After", "1")
 	}
 	w.Header().Set("Cache-Control", "no-store")
 	if asJSON {
-		http.Error(w, page.Heading+": "+page.Text, status)
+		http.Error(w, page.Text(page.Trouble)+": "+cmp.Or(detail, page.Remedy()), status)
 		return
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.Header().Set("Content-Security-Policy", paypage.CSP)
 	w.WriteHeader(status)
-	_ = paypage.RenderTrouble(w, page) // the client is gone: nobody is left to tell
+	_ = paypage.Render(w, page) // the client is gone: nobody is left to tell
 }
