@@ -49,7 +49,8 @@ func (s *server) saleCode(r *http.Request, ev *event) (code *ledger.Code, err er
 	case code.Revoked:
 		return nil, codeRefused("revoked", "The organiser has withdrawn this code.")
 	case s.Now().Before(code.Terms.From):
-		return nil, codeRefused("not-yet-valid", "This code works from "+ev.clock(code.Terms.From)+".")
+		return nil, codeRefused("not-yet-valid", "This code works from "+ev.clock(code.Terms.From)+".").
+			with("valid_from", code.Terms.From.UTC()).with("time_zone", ev.Location().String())
 	case !code.Terms.Until.IsZero() && !s.Now().Before(code.Terms.Until):
 		return nil, codeRefused("expired", "This code worked until "+ev.clock(code.Terms.Until)+".")
 	}

@@ -3385,6 +3385,8 @@ components:
              void, order, no-names, too-late, too-often, document-limit, offer-open, offer-accepted, offer-over, passed-on,
              unknown, revoked, no-place]
         from: {type: string, description: 'illegal-transition: the state it is in.'}
+        valid_from: {description: 'code-refused: when the code begins to work.', $ref: '#/components/schemas/Time'}
+        time_zone: {description: 'With valid_from: that of the venue.', $ref: '#/components/schemas/TimeZone'}
         event: {type: string, description: 'illegal-transition: what was asked.'}
         allowed: {type: array, description: 'illegal-transition: what could be asked.', items: {type: string}}
         least: {type: integer, description: 'payment-mismatch: the smallest amount that the provider takes, in minor units.', minimum: 1}

@@ -66,7 +66,7 @@ func TestTicketGoesToAnAccount(t *testing.T) {
 	grace.do("follow the link", chromedp.Navigate(site.URL+"/t/#"+code))
 	grace.says("#lead", "belong to accounts")
 	grace.says(".ticket .seat", "Row 1, seat 1")
-	grace.checked("a ticket that wants an account")
+	grace.reviewed("a ticket that wants an account")
 	grace.do("sign in", click("#buttons .primary"))
 	grace.says("#buttons .primary", "Accept ticket")
 	grace.do("take it", click("#buttons .primary"))

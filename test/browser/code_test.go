@@ -38,13 +38,13 @@ func TestSaleCodes(t *testing.T) {
 	ben.says("#doors", "Doors open ")
 	ben.until("see the picture, and no member's price", `document.querySelector('#picture').naturalWidth === 800
 		&& !document.body.textContent.includes('member')`)
-	ben.checked("a front page with a picture")
+	ben.reviewed("a front page with a picture")
 
 	ann := newFan(t, chromium, "Ann is a member", 390)
 	ann.do("follow the link", chromedp.Navigate(demo.Site+"/#code=fanclub-2035"))
 	ann.says("#sale-code-says", "50% off, member tickets, and a place before the line")
 	ann.says("#from", "member from €10.00")
-	ann.checked("a front page with a code")
+	ann.reviewed("a front page with a code")
 	ann.do("get in line", click("#buy"), seen("#hand-in"), write("#hand-in", kb.Enter))
 	ann.until("have used the access code", `!document.querySelector('dialog[open]')`)
 	if rank := ask[string](ann, `fetch('/.wr/v1/demo/place').then((a) => a.json()).then((p) => p.rank)`); rank != "1" {

@@ -94,7 +94,7 @@ func (f *fan) buys(demo place, quantity int) string {
 func (f *fan) offers() string {
 	f.t.Helper()
 	f.do("think about giving one away", click(".give summary"), seen(".give .button"))
-	f.checked("about to give a ticket away")
+	f.reviewed("about to give a ticket away")
 	f.do("make the link", click(".give .button"), seen(".give input"))
 	f.until("stand on the link", `document.activeElement?.matches('.give input')`)
 	return ask[string](f, `document.querySelector('.give input').value`)
@@ -106,21 +106,18 @@ func givesAway(t *testing.T, demo place, chromium context.Context, ada *fan) {
 	if !ok || address != demo.Site+"/t/" || len(code) != 23 {
 		t.Fatalf("the link is %q", link)
 	}
-	ada.checked("a ticket that is offered")
-	ada.do("look on a phone", chromedp.EmulateViewport(320, 800))
-	ada.checked("a ticket that is offered, on a phone")
-	ada.do("put the phone away", chromedp.EmulateViewport(1280, 900))
+	ada.reviewed("a ticket that is offered")
 	ada.do("come again", chromedp.Reload(), seen(".give input"))
 	if again := ask[string](ada, `document.querySelector('.give input').value`); again != link {
 		t.Errorf("after a reload the link is %q, was %q", again, link)
 	}
-	ada.do("take it back", click(".give .buttons .quiet"))
+	ada.do("take it back", click(".give .minor"))
 	ada.until("have it back", `!document.querySelector('.give input') && document.activeElement?.matches('.give summary')`)
 
 	ben := newFan(t, chromium, "Ben takes", 320)
 	ben.do("follow a link that was taken back", chromedp.Navigate(link))
 	ben.says("#heading", "This offer has ended")
-	ben.checked("an offer that was taken back")
+	ben.reviewed("an offer that was taken back")
 	link = ada.offers()
 	_, code, _ = strings.Cut(link, "#")
 	needsCookies(t, demo, chromium, link)
@@ -131,7 +128,7 @@ func givesAway(t *testing.T, demo place, chromium context.Context, ada *fan) {
 	ben.do("type a wrong code", chromedp.Navigate(demo.Site+"/t/"), seen("#code"),
 		write("#code", "AAAAA-AAAAA-AAAAA-AAAAA"), chromedp.KeyEvent(kb.Enter))
 	ben.says("#heading", "We don’t know this code")
-	ben.checked("a wrong code")
+	ben.reviewed("a wrong code")
 	ask[any](ben, `document.querySelector('#code').select()`)
 	ben.do("type it", write("#code", strings.ToLower(strings.ReplaceAll(code, "-", " "))), chromedp.KeyEvent(kb.Enter))
 	ben.says(".ticket .seat", place)
@@ -140,25 +137,25 @@ func givesAway(t *testing.T, demo place, chromium context.Context, ada *fan) {
 		`location.hash !== '' || location.search !== '' || document.querySelector('img[alt^=Code]') !== null`) {
 		t.Error("the code is in the address, or the ticket's own code is shown before it was taken")
 	}
-	ben.checked("what is given")
+	ben.reviewed("what is given")
 	ben.keepsTokensPrivate("what is given")
 	ben.do("load the page again", chromedp.Reload())
 	ben.says(".ticket .seat", place)
 	ben.do("take it", click("#buttons .primary"))
 	ben.until("have it", `location.pathname === '/tickets' && location.search.startsWith('?ticket=tkt_') && `+
 		`document.querySelector('.ticket img')?.naturalWidth > 0`)
-	ben.checked("a ticket that was taken")
+	ben.reviewed("a ticket that was taken")
 	ben.keepsTokensPrivate("a ticket that was taken")
 
 	ada.says("#note", "Your friend has accepted the ticket for ")
 	ada.says("#note", strings.ToLower(place[:1])+place[1:])
 	ada.until("see it gone", fmt.Sprintf(
 		`document.querySelector('[data-ticket=%q] .void')?.textContent.includes('You sent this ticket to a friend')`, given))
-	ada.checked("a ticket that is gone")
+	ada.reviewed("a ticket that is gone")
 	cleo := newFan(t, chromium, "Cleo is late", 0)
 	cleo.do("follow the same link", chromedp.Navigate(link))
 	cleo.says("#heading", "This ticket has been accepted")
-	cleo.checked("an offer that was taken")
+	cleo.reviewed("an offer that was taken")
 	ben.findsWhatHeTook(demo)
 	ben.passesItOn(chromium)
 }
@@ -177,12 +174,12 @@ func (f *fan) passesItOn(chromium context.Context) {
 	link := f.offers()
 	dora := newFan(f.t, chromium, "Dora", 0)
 	dora.do("follow the link", chromedp.Navigate(link), seen(".ticket .seat"))
-	dora.checked("what is given, on a large screen")
+	dora.reviewed("what is given, on a large screen")
 	dora.do("take it", click("#buttons .primary"))
 	dora.until("have it",
 		`location.search.startsWith('?ticket=tkt_') && document.querySelector('.ticket img')?.naturalWidth > 0`)
 	f.says("#heading", "You sent this ticket on")
-	f.checked("a ticket that was passed on")
+	f.reviewed("a ticket that was passed on")
 }
 
 // givesAll sends the only ticket of an order to a friend: nothing is left to save or print.
@@ -194,7 +191,7 @@ func givesAll(t *testing.T, demo place, chromium context.Context) {
 	joe.do("accept the ticket", chromedp.Navigate(link), seen(".ticket .seat"),
 		click("#buttons .primary"), seen(".ticket img"))
 	ida.says("#heading", "All tickets sent")
-	if ways := texts(ida, "#buttons > *"); !slices.Equal(ways, []string{"Back to the event", "Receipt as PDF"}) {
+	if ways := texts(ida, "#buttons > *"); !slices.Equal(ways, []string{"Back to the event", "Receipt"}) {
 		t.Errorf("without a ticket Ida can %q", ways)
 	}
 }
@@ -204,12 +201,12 @@ func keeps(t *testing.T, demo place, chromium context.Context, ada *fan) {
 	demo.ops(t, "PUT", "/v1/events/arena/ticket-rules", `{"names":"none","transfers":0}`)
 	ada.do("come again", chromedp.Reload(), seen(".ticket img"))
 	ada.says(".more .hint", "can’t be sent to someone else")
-	ada.checked("tickets that cannot be given away")
+	ada.reviewed("tickets that cannot be given away")
 
 	// A name for each ticket, and the taker gives their own.
 	demo.ops(t, "PUT", "/v1/events/arena/ticket-rules", `{"names":"required","transfers":3}`)
 	ada.do("come again", chromedp.Reload(), seen(".holder"))
-	ada.checked("tickets that want names")
+	ada.reviewed("tickets that want names")
 	link := ada.offers()
 	eve := newFan(t, chromium, "Eve is named", 360)
 	eve.do("follow the link", chromedp.Navigate(link))
@@ -218,15 +215,15 @@ func keeps(t *testing.T, demo place, chromium context.Context, ada *fan) {
 	if ask[bool](eve, `document.querySelector('.ticket img') !== null`) {
 		t.Error("a ticket without a name has a code")
 	}
-	eve.checked("a ticket that wants a name")
+	eve.reviewed("a ticket that wants a name")
 	before := ask[string](eve, `location.search`)
-	eve.do("give the name", write(".holder input", "Eve Adams"), click(".holder .button"))
+	eve.do("give the name", write(".holder input", "Eve Adams"), click(".holder .primary"))
 	eve.until("have a code", `document.querySelector('.ticket img')?.naturalWidth > 0`)
 	eve.says(".holder-name", "Eve Adams")
 	if ask[string](eve, `location.search`) == before {
 		t.Error("the address has the ticket that is void")
 	}
-	eve.checked("a ticket with a name")
+	eve.reviewed("a ticket with a name")
 	eve.do("come again", chromedp.Navigate(demo.Site+"/tickets"))
 	eve.says(".holder-name", "Eve Adams")
 
@@ -238,9 +235,9 @@ func keeps(t *testing.T, demo place, chromium context.Context, ada *fan) {
 	demo.ops(t, "POST", "/v1/orders/"+order+"/refunds", `{}`)
 	gil := newFan(t, chromium, "Gil", 320)
 	gil.do("follow the link", chromedp.Navigate(link))
-	gil.says("#heading", "This ticket is void")
-	gil.checked("a ticket that was refunded meanwhile")
+	gil.says("#heading", "This ticket is no longer valid")
+	gil.reviewed("a ticket that was refunded meanwhile")
 	fay.says(".void", "This ticket was refunded")
 	fay.says("#heading", "Refunded")
-	fay.checked("an order that was refunded")
+	fay.reviewed("an order that was refunded")
 }

@@ -78,31 +78,31 @@ func takesOthers(t *testing.T, demo place, chromium context.Context, ben *fan) {
 		other.says("#heading", "Time ran out")
 	}, had...)
 	ada.says("#heading", "Your seats are gone. Take these instead?")
-	ada.says("#lead", "at the price that you paid, until ")
+	ada.says("#lead", "at the price you paid, until ")
 	ada.says("table.offer tbody tr:first-child td:first-child", "Row 4, seat 3")
 	if n := ask[int](ada, `document.querySelectorAll('table.offer td:last-child .place').length`); n != len(had) {
 		t.Errorf("%d seats are offered for %d", n, len(had))
 	}
 	offered := ask[[]string](ada,
 		`[...document.querySelectorAll('table.offer td:last-child')].map((e) => e.querySelector('.place').textContent)`)
-	ada.checked("other seats")
+	ada.reviewed("other seats")
 
 	other.do("see it by itself", seen("table.offer"))
-	other.checked("other seats on a phone")
+	other.reviewed("other seats on a phone")
 
 	ada.do("take them", click("#buttons .primary"))
 	ada.until("stand on what came of it", `document.activeElement?.id === 'heading'`)
 	ada.says("#heading", "Enjoy the show")
-	ada.says("#note", "You took the seats that we kept for you.")
+	ada.says("#note", "The new seats are yours.")
 	shown := ask[[]string](ada, `[...document.querySelectorAll('.ticket .seat')].map((e) => e.textContent)`)
 	if !slices.Equal(slices.Sorted(slices.Values(shown)), slices.Sorted(slices.Values(offered))) {
 		t.Errorf("offered were %v, the tickets are for %v", offered, shown)
 	}
 	ada.until("see no offer any more", `!document.querySelector('table.offer')?.checkVisibility()`)
-	ada.checked("tickets for other seats")
+	ada.reviewed("tickets for other seats")
 	other.says("#heading", "Enjoy the show")
-	other.says("#note", "were taken on another device")
-	other.checked("taken on another device")
+	other.says("#note", "accepted the new seats on another device")
+	other.reviewed("taken on another device")
 }
 
 // ahead has a page believe, as soon as it is told to, that the time of an offer is over. It lasts a quarter of an hour.
@@ -128,7 +128,7 @@ func wantsMoneyBack(t *testing.T, demo place, chromium context.Context, ben *fan
 		cleo.says("#heading", "Order cancelled")
 	}, had)
 	cleo.says("#heading", "Your seat is gone. Take this one instead?")
-	cleo.checked("another seat")
+	cleo.reviewed("another seat")
 
 	cleo.do("look for the order", chromedp.Navigate(demo.Site+"/tickets"))
 	cleo.until("find it without an address",
@@ -141,8 +141,8 @@ func wantsMoneyBack(t *testing.T, demo place, chromium context.Context, ben *fan
 	slow.do("look at the order", command(page.AddScriptToEvaluateOnNewDocument,
 		page.AddScriptToEvaluateOnNewDocumentParams{Source: ahead}), chromedp.Navigate(at), seen("table.offer"))
 	ask[any](slow, `void (window.ahead = true)`)
-	slow.says("#heading", "The time is over")
-	slow.checked("the time is over")
+	slow.says("#heading", "Time ran out")
+	slow.reviewed("the time is over")
 	if ask[bool](slow, `document.querySelector('#buttons').children.length > 0`) {
 		t.Error("an offer that is over can be answered")
 	}
@@ -151,10 +151,10 @@ func wantsMoneyBack(t *testing.T, demo place, chromium context.Context, ben *fan
 	cleo.until("stand on what came of it", `document.activeElement?.id === 'heading'`)
 	cleo.says("#note", "You asked for your money back.")
 	cleo.says("#heading", "Refunded")
-	cleo.checked("the money is back")
+	cleo.reviewed("the money is back")
 	other.says("#heading", "Refunded")
-	other.says("#note", "The money was asked back on another device.")
-	other.checked("answered on another device")
-	slow.says("#note", "The time to take other seats is over.")
-	slow.checked("not answered in time")
+	other.says("#note", "You asked for a refund on another device.")
+	other.reviewed("answered on another device")
+	slow.says("#note", "The offer of other seats has ended")
+	slow.reviewed("not answered in time")
 }

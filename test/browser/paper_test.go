@@ -19,25 +19,25 @@ import (
 // elsewhere opens an order on another device by its link, once whole and once cut off.
 func elsewhere(t *testing.T, demo place, chromium context.Context, ada *fan) {
 	ada.do("ask for a link", chromedp.Navigate(demo.Site+"/tickets"), seen(".ticket img"),
-		click("#buttons button:nth-child(4)"), seen("#order-link"))
+		click("#minor button:last-child"), seen("#order-link"))
 	link := ask[string](ada, `document.querySelector('#order-link').value`)
 	if address, secret, _ := strings.Cut(link, "#"); address != demo.Site+"/o/" || len(secret) < 40 {
 		t.Fatalf("the link is %q", link)
 	}
-	ada.checked("a link for another device")
+	ada.reviewed("a link for another device")
 	tickets := ask[int](ada, `document.querySelectorAll('.ticket').length`)
 	laptop := newFan(t, chromium, "Another device", 320)
 	for what, wrong := range map[string]string{"half of the link": link[:len(link)-9],
 		"no link at all": demo.Site + "/o/"} {
 		laptop.do("follow "+what, chromedp.Navigate("about:blank"), chromedp.Navigate(wrong))
-		laptop.says("#heading", "This is not the whole link")
-		laptop.checked(what)
+		laptop.says("#heading", "This link doesn’t work")
+		laptop.reviewed(what)
 	}
 	laptop.do("follow the link", chromedp.Navigate("about:blank"), chromedp.Navigate(link))
 	laptop.until("see the same order",
 		fmt.Sprintf(`location.pathname === '/tickets' && location.hash === '' && `+
 			`document.querySelectorAll('.ticket').length === %d`, tickets))
-	laptop.checked("the order on another device")
+	laptop.reviewed("the order on another device")
 	laptop.keepsTokensPrivate("the order on another device")
 	laptop.do("come again", chromedp.Navigate(demo.Site+"/tickets"))
 	laptop.until("find it", fmt.Sprintf(`document.querySelectorAll('.ticket').length === %d`, tickets))
@@ -111,18 +111,16 @@ func givesBack(t *testing.T, demo place, chromium context.Context) {
 	hal.until("see that tickets are taken back",
 		`document.querySelector('.return summary') !== null || (performance.now() > 2000 && location.reload(), false)`)
 	hal.do("think about it", click(".return summary"), seen(".return .button"))
-	hal.checked("about to give a ticket back")
+	hal.reviewed("about to give a ticket back")
 	price := ask[string](hal, `document.querySelector('.return .button').textContent.match(/[\d.]+/)[0]`)
 	hal.do("give it back, by keyboard", chromedp.Focus(chromedp.CSS(".return .button")), chromedp.KeyEvent(kb.Enter))
 	hal.until("see one void and one good",
 		`document.querySelectorAll('.ticket.gone').length === 1 && document.querySelectorAll('.ticket img').length === 1`)
 	hal.says(".gone .void", "This ticket was refunded")
-	hal.says("#receipt", "Given back")
+	hal.says("#receipt", "Refunded")
 	hal.says("#receipt", price)
 	hal.says("#heading", "Enjoy the show")
-	hal.checked("one of two tickets given back")
-	hal.do("look on a phone", chromedp.EmulateViewport(320, 800))
-	hal.checked("one of two tickets given back, on a phone")
+	hal.reviewed("one of two tickets given back")
 	hal.do("look at the receipt", chromedp.EmulateViewport(1280, 900),
 		chromedp.Navigate(demo.Site+"/v1/orders/"+order+"/receipt.html"))
 	hal.says("main", "Credit note HOUSE-")

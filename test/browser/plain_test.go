@@ -23,12 +23,12 @@ func (f *fan) buysWithoutJavaScript() {
 	f.t.Helper()
 	f.do("find seats", click(`form[action="/buy/seats"] .primary`), seen(".plain li"))
 	f.says("h1", "Held for you")
-	f.checked("seats are held without JavaScript")
+	f.reviewed("seats are held without JavaScript")
 	f.do("go to the bank", write(`[name="name"]`, "Cleo"), write(`[name="email"]`, "cleo@example.org"),
 		click("form .primary"),
 		seen("main a.primary"), click("main a.primary"), seen("button.pay"), click(`button[value="success"]`))
 	f.says("h1", "Thank you")
-	f.checked("paid without JavaScript")
+	f.reviewed("paid without JavaScript")
 	f.until("see two tickets", `(() => {
 		const link = document.querySelector('a.primary');
 		if (link) location.assign(link.href);

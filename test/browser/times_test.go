@@ -32,7 +32,7 @@ func TestTimes(t *testing.T) {
 	ann.says("#when", "July 4")
 	ann.says("#state", "Until ")
 	ann.says("#state", "GMT+")
-	ann.checked("a sale that ends soon")
+	ann.reviewed("a sale that ends soon")
 	ann.buys(shop, 1)
 	ann.says(".ticket .when", "at 8:00 PM GMT+2")
 	ann.says(".return .hint", "12:00 PM GMT+2")
@@ -48,5 +48,5 @@ func TestTimes(t *testing.T) {
 	ann.says("#from", "This sale has ended")
 	ann.until("find no button, and nothing left",
 		`!document.querySelector('#buy').checkVisibility() && !document.querySelector('#facts').checkVisibility()`)
-	ann.checked("a sale that is over")
+	ann.reviewed("a sale that is over")
 }

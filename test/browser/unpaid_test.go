@@ -51,12 +51,12 @@ func leavesTheBank(t *testing.T, shop place, ada *fan) {
 	ada.do("leave it", click(leave))
 	ada.says("#heading", "You haven’t paid yet")
 	ada.waysOut("Pay now")
-	ada.checked("back without paying")
+	ada.reviewed("back without paying")
 	ada.do("pay after all", click("#buttons .primary"), seen("button.pay"))
 	ada.do("look at the order by its address", chromedp.Navigate(shop.Site+"/tickets"))
-	ada.says("#heading", "Have you paid?")
-	ada.waysOut("Go to the payment")
-	ada.checked("an order at the bank")
+	ada.says("#heading", "We’re waiting for your bank")
+	ada.waysOut("Continue at your bank")
+	ada.reviewed("an order at the bank")
 	ada.do("want other seats", click("#buttons .quiet"), seen("#best"))
 	if !ask[bool](ada, `document.querySelector('#notice').hidden && document.querySelector('#held').hidden`) {
 		t.Errorf("the shop still has the order: %s", ada.picture())
@@ -66,7 +66,7 @@ func leavesTheBank(t *testing.T, shop place, ada *fan) {
 	ada.says("#heading", "You haven’t paid yet")
 	ada.do("let the seats go", click("#buttons .quiet:last-child"))
 	ada.says("#heading", "Order cancelled")
-	ada.checked("an order that was left")
+	ada.reviewed("an order that was left")
 }
 
 // goesBack presses the browser's Back at the bank, which brings the shop as it was left, and takes other seats there.
@@ -103,7 +103,7 @@ func fails(t *testing.T, shop place, ben *fan) {
 	ben.says("#heading", "The payment failed")
 	ben.says("#lead", "That was the last try")
 	ben.waysOut("Book these seats again")
-	ben.checked("no try is left")
+	ben.reviewed("no try is left")
 	places := texts(ben, "#receipt dd")
 	ben.do("book the seats again", click("#buttons .primary"), seen("#held"))
 	if held := texts(ben, "#held-items .place"); len(held) != 2 {
@@ -139,5 +139,5 @@ func findsByCookies(t *testing.T, shop place, cleo *fan) {
 			return range.getBoundingClientRect().left;
 		});
 		return year < tickets; })()`)
-	cleo.checked("orders and tickets of this browser")
+	cleo.reviewed("orders and tickets of this browser")
 }

@@ -13,14 +13,15 @@
 //	static/again.js         retries a hold while others hold all tickets
 //	static/checkout.js      order, payment, redirect
 //	static/order.js         an order after the payment: its states, its tickets, its link for another device
+//	static/unpaid.js        an order before its payment; deadline.js shows its time
 //	static/offer.js         other seats for an order whose payment came too late for its own
 //	static/ticket.js        one ticket; give.js, return.js and holder.js are its actions
 //	plain.go                sells by forms to browsers without JavaScript
 //	static/t.js             accepts a ticket that somebody gives away
+//	static/text.js          the texts of static/locales, in the language that language.go picks
+//	assets.go               bundles and minifies the modules when the program starts
 //	static/words.js         a text with a remedy for every problem type
 //
 // Everybody can open /, /tickets, /o/ and /t/; the waiting room protects /buy/. The tickets are outside of it, because
 // a payment may take longer than a buyer's pass lasts.
-//
-// The package imports nothing of this module.
 package site

@@ -7,6 +7,8 @@ import (
 	"io"
 	"net/http"
 	"time"
+
+	"ticketrush/stockd/locale"
 )
 
 const (
@@ -17,17 +19,31 @@ const (
 
 // event has what the HTML says about the event before any script runs.
 type event struct {
-	Name        string `json:"name"`
-	Venue       string `json:"venue"`
-	Description string `json:"description"`
-	State       string `json:"state"`
-	CancelledAt string `json:"cancelled_at"`
+	Name        string    `json:"name"`
+	Venue       string    `json:"venue"`
+	Description string    `json:"description"`
+	Picture     string    `json:"picture"`
+	StartsAt    time.Time `json:"starts_at"`
+	EndsAt      time.Time `json:"ends_at"`
+	TimeZone    string    `json:"time_zone"`
+	Mail        bool      `json:"mail"`
+	State       string    `json:"state"`
+	CancelledAt string    `json:"cancelled_at"`
 	// Document is the API's whole answer to a visitor without a code or key.
 	Document json.RawMessage `json:"-"`
 }
 
 // Over reports whether the sale has ended.
 func (e event) Over() bool { return e.State == "closed" || e.CancelledAt != "" }
+
+// When returns the event's date at its venue, or "" while the event is not known.
+func (e event) When(l locale.Language) string {
+	zone, err := time.LoadLocation(e.TimeZone)
+	if err != nil || e.StartsAt.IsZero() {
+		return ""
+	}
+	return l.When(e.StartsAt.In(zone), e.EndsAt)
+}
 
 // current returns the pages for the latest known event. One request in eventFresh asks the API; no other waits for it.
 // The pages stay as they are while the API does not answer.

@@ -10,11 +10,7 @@ import (
 	"ticketrush/stockd/locale"
 )
 
-// The cookie that remembers a chosen language.
-const (
-	languageCookie = "lang"
-	languageMaxAge = 365 * 24 * 60 * 60
-)
+const languageMaxAge = 365 * 24 * 60 * 60 // seconds
 
 // languageNames are the entries of the switch.
 var languageNames = map[locale.Language]string{
@@ -22,16 +18,11 @@ var languageNames = map[locale.Language]string{
 	"nl": "Nederlands", "pl": "Polski", "ja": "日本語", "ar": "العربية",
 }
 
-// pickLanguage returns the language of ?lang=, else of the cookie, else of Accept-Language. It sets the headers that
-// say so, and remembers ?lang= in the cookie.
+// pickLanguage returns the request's language, sets the headers that say so, and remembers ?lang= in a cookie.
 func pickLanguage(w http.ResponseWriter, r *http.Request) locale.Language {
-	chosen, kept := r.URL.Query().Get("lang"), ""
-	if cookie, err := r.Cookie(languageCookie); err == nil {
-		kept = cookie.Value
-	}
-	l := locale.Match(chosen, kept, r.Header.Get("Accept-Language"))
-	if chosen != "" {
-		http.SetCookie(w, &http.Cookie{Name: languageCookie, Value: string(l), Path: "/", MaxAge: languageMaxAge,
+	l := locale.Of(r)
+	if r.URL.Query().Has("lang") {
+		http.SetCookie(w, &http.Cookie{Name: locale.Cookie, Value: string(l), Path: "/", MaxAge: languageMaxAge,
 			HttpOnly: true, SameSite: http.SameSiteLaxMode, Secure: r.Header.Get("X-Forwarded-Proto") == "https"})
 	}
 	w.Header().Set("Content-Language", string(l))

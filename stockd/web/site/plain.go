@@ -76,7 +76,7 @@ func (s *shop) order(w http.ResponseWriter, r *http.Request, l locale.Language) 
 		return plainPage{Heading: "site.failed", Lead: "plain.no_hold", Quantity: 2}
 	}
 	name, email := r.PostFormValue("name"), r.PostFormValue("email")
-	buyer := map[string]any{"buyer": map[string]string{"name": name, "email": email}}
+	buyer := map[string]any{"buyer": map[string]string{"name": name, "email": email, "language": string(l)}}
 	no := s.call(w, r, "/v1/holds/"+hold.ID+"/order", r.PostFormValue("key"), hold.Token, buyer, &order)
 	if no != nil && len(no.Errors) > 0 {
 		return plainPage{Heading: "plain.held", Problem: no.text(l), Hold: hold, Name: name, Email: email,

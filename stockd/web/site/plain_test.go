@@ -70,6 +70,7 @@ func TestBuyingWithoutJavaScript(t *testing.T) {
 		t.Errorf("there is no way to the bank: %s", page)
 	}
 	if len(sent) != 3 || !strings.Contains(sent[0], `a-pass  {"best_available":{"quantity":3}}`) ||
+		!strings.Contains(sent[1], `"language":"en"`) ||
 		!strings.Contains(sent[1], "sh1 ") || !strings.Contains(sent[2], `"return_url":"/paid?order=ord_`+someID) {
 		t.Errorf("sent %q", sent)
 	}

@@ -1,5 +1,7 @@
 // Calls of the public API: turns problem documents into errors, retries when the API asks for it, and sends
 // idempotency keys.
+import {make} from './dom.js';
+import {t} from './text.js';
 
 /**
  * A problem document of the API as an error. `kind` is the last part of the problem's type, for example "seat-taken".
@@ -16,7 +18,15 @@ export class Problem extends Error {
 /** Headers of every call: the visitor's sale code. */
 export const always = {};
 
-const sleep = (ms) => new Promise((done) => { setTimeout(done, ms); });
+export const sleep = (ms) => new Promise((done) => { setTimeout(done, ms); });
+
+const offline = make('p', {className: 'notice offline', role: 'alert'}, t('site.reconnecting'));
+
+/** Waits for a time, or until the browser is online again. */
+const backOnline = (ms) => new Promise((done) => {
+  addEventListener('online', done, {once: true});
+  setTimeout(() => done(removeEventListener('online', done)), ms);
+});
 
 /**
  * A new idempotency key. Keep it as long as the visitor wants the same thing, so that a repeated call cannot do it
@@ -31,7 +41,7 @@ export const newKey = () => crypto.randomUUID?.() ?? '10000000-1000-4000-8000-10
  */
 export function needCookies() {
   if (navigator.cookieEnabled) return;
-  throw new Problem(0, {type: '/problems/no-cookies', title: 'This browser blocks cookies.'});
+  throw new Problem(0, {type: '/problems/no-cookies'});
 }
 
 // Tabs from before an upgrade may have tokens that scripts can read.
@@ -64,14 +74,23 @@ export async function call(method, path, {body, key, headers, signal} = {}) {
     },
     body: body === undefined ? undefined : JSON.stringify(body),
   };
+  try {
+    return await read(await fetchAgain(path, send));
+  } finally {
+    if (write) offline.remove();
+  }
+}
+
+async function fetchAgain(path, send) {
   for (let attempt = 0; ; attempt += 1) {
     let answer;
     try {
       answer = await fetch(path, send);
     } catch (e) {
-      if (signal?.aborted) throw e;
-      if (attempt >= 4) throw new Problem(0, {title: 'The connection was lost.'});
-      await sleep(300 * 2 ** attempt);
+      if (send.signal?.aborted) throw e;
+      if (attempt >= 4) throw new Problem(0);
+      if (send.method !== 'GET' && !offline.isConnected) document.body.append(offline); // somebody pressed a button
+      await backOnline(300 * 2 ** attempt);
       continue;
     }
     const wait = answer.ok || attempt >= 5 ? null : retryAfter(answer, attempt);
@@ -79,7 +98,7 @@ export async function call(method, path, {body, key, headers, signal} = {}) {
       await sleep(wait);
       continue;
     }
-    return read(answer);
+    return answer;
   }
 }
 

@@ -1,75 +1,50 @@
 // Giving a ticket away with a code for one other person. Until that person accepts it, the ticket stays here, and the
 // owner can cancel the offer.
-import {call, newKey} from './api.js';
+import {del, newKey, post} from './api.js';
+import {make} from './dom.js';
 import {copied, linkField} from './link.js';
-import {day, explain} from './words.js';
-
-const make = (tag, className, textContent = '') => Object.assign(document.createElement(tag), {className, textContent});
-
-/** A code in groups for reading it out. */
-export const spaced = (code) => code.replace(/(.{5})(?=.)/g, '$1-');
-
-/** The URL for accepting a ticket. The code is after the #, which browsers do not send. */
-const linkOf = (code) => new URL(`/t/#${spaced(code)}`, location.href).href;
-
-/** A button that runs an action once at a time and shows its errors. */
-function button(label, className, says, action) {
-  const b = Object.assign(make('button', `button ${className}`, label), {type: 'button'});
-  b.addEventListener('click', async () => {
-    b.disabled = true;
-    try { await action(); } catch (problem) { says.textContent = explain(problem); }
-    b.disabled = false;
-  });
-  return b;
-}
+import {button, statusLine, write} from './page.js';
+import {t} from './text.js';
+import {day} from './words.js';
 
 function whyNot(ticket, rules) {
-  if (rules.transfers === 0) return 'Tickets for this event can’t be sent to someone else.';
-  if (Date.parse(rules.changes_until) <= Date.now()) return 'It’s too late to send this ticket to someone else. Ask the organiser.';
-  return ticket.transfers_left < 1 ? 'This ticket has changed hands as often as the event allows.' : '';
+  if (rules.transfers === 0) return 'give.never';
+  if (Date.parse(rules.changes_until) <= Date.now()) return 'problem.ticket-refused.too-late';
+  return ticket.transfers_left < 1 && 'problem.ticket-refused.too-often';
 }
 
 /** The controls for giving a ticket away; nothing for a void ticket. */
 export function giveForm(ticket, {event, rules, changed}) {
   if (ticket.state !== 'valid') return null;
-  const says = make('p', 'hint');
-  says.setAttribute('role', 'status');
-  if (ticket.offer) return offered(ticket, event, says, changed);
+  if (ticket.offer) return offered(ticket, event, changed);
   const no = whyNot(ticket, rules);
-  if (no) return make('p', 'hint', no);
-  const key = newKey();
-  const box = make('details', 'give');
-  box.append(make('summary', '', 'Send to a friend'),
-    make('p', 'hint', 'Send a link to one person. Once they accept, your code stops working and they get their own. From then on only the organiser can refund the ticket.'),
-    button('Create link', 'quiet', says, async () => {
-      const {body} = await call('POST', `/v1/tickets/${ticket.id}/offers`, {body: {}, key});
-      changed({...ticket, offer: body});
-    }), says);
-  return box;
+  if (no) return make('p', 'hint', t(no));
+  const [key, says] = [newKey(), statusLine()];
+  const create = async () => {
+    const {body} = await post(`/v1/tickets/${ticket.id}/offers`, {}, {key});
+    changed({...ticket, offer: body});
+  };
+  return make('details', 'give', make('summary', '', t('give.title')), make('p', 'hint', t('give.how')),
+    button(t('give.create'), create, 'quiet', says), says);
 }
 
 /** An offered ticket: the link to share, and a button to cancel the offer. */
-function offered(ticket, event, says, changed) {
+function offered(ticket, event, changed) {
   const {offer} = ticket;
-  const link = linkOf(offer.code);
-  const box = make('div', 'give');
-  const buttons = make('div', 'buttons');
-  if (navigator.share) {
-    buttons.append(button('Share', 'primary', says, () => navigator.share({title: 'A ticket for you', url: link}).catch(() => {}))); // the visitor may cancel sharing
-  }
-  buttons.append(button('Copy link', navigator.share ? 'quiet' : 'primary', says, async () => {
-    says.textContent = await copied(link) ? 'Copied. Send it to one person.' : 'It couldn’t be copied here: select it and copy it yourself.';
-  }), button('Cancel transfer', 'quiet', says, async () => {
-    try {
-      await call('DELETE', `/v1/tickets/${ticket.id}/offers/${offer.id}`);
-    } catch (problem) {
+  const code = offer.code.replace(/(.{5})(?=.)/g, '$1-');
+  const url = new URL(`/t/#${code}`, location.href).href; // browsers do not send what follows the #
+  const says = statusLine();
+  const share = () => navigator.share({title: t('accept.title'), url}).catch(() => {}); // the visitor may cancel
+  const copy = async () => write(says, t(await copied(url) ? 'link.copied' : 'link.not_copied'));
+  const cancel = async () => {
+    await del(`/v1/tickets/${ticket.id}/offers/${offer.id}`).catch((problem) => {
       if (problem.body?.reason !== 'offer-accepted') throw problem; // the other person was faster
-      return changed();
-    }
-    changed({...ticket, offer: undefined});
-  }));
-  box.append(...linkField(`link-${ticket.id}`, 'Not accepted yet. Share this link', link),
-    make('p', 'hint code', `Or give them the code ${spaced(offer.code)}, for ${location.host}/t/`),
-    make('p', 'hint', `It works once, until ${day(offer.expires_at, event)}. The ticket stays yours until they accept.`), buttons, says);
-  return box;
+    });
+    changed();
+  };
+  return make('div', 'give', ...linkField(`link-${ticket.id}`, t('give.waiting'), url),
+    make('p', 'hint code', t('give.code', {code, address: `${location.host}/t/`})),
+    make('p', 'hint', t('give.until', {date: day(offer.expires_at, event)})),
+    make('div', 'buttons', navigator.share && button(t('give.share'), share, 'quiet', says),
+      button(t('link.copy'), copy, 'quiet', says), button(t('give.cancel'), cancel, 'minor', says)), says);
 }

@@ -1,40 +1,26 @@
 // The name on a ticket: requested if the event requires one, and changeable as often as the event allows.
 import {call, newKey} from './api.js';
-import {explain} from './words.js';
+import {make} from './dom.js';
+import {run, statusLine} from './page.js';
+import {t} from './text.js';
 
-function field(id, name, label, more) {
-  return [Object.assign(document.createElement('label'), {htmlFor: id, textContent: label}), Object.assign(document.createElement('input'), {id, name, required: true, maxLength: 200, ...more})];
-}
+const field = (name, label, more) => make('label', '', label,
+  make('input', {name, required: true, maxLength: 200, dir: 'auto', ...more}));
 
 /** A form for the name on a ticket, or nothing if it needs none. */
 export function holderForm(ticket, {event, rules, changed}) {
   const first = !ticket.holder;
   if (ticket.state !== 'valid' || rules.names === 'none' || (!first && ticket.name_changes_left < 1)) return null;
-  const form = Object.assign(document.createElement('form'), {className: 'holder'});
-  form.append(...field(`name-${ticket.id}`, 'name', 'Name of the person using this ticket', {autocomplete: 'name', value: ticket.holder ?? ''}));
-  // If tickets are limited by document, each name needs one. The server stores only its keyed hash.
-  if (event.limits?.document) form.append(...field(`document-${ticket.id}`, 'document', 'Number of their passport or identity card', {autocomplete: 'off'}));
-  const button = Object.assign(document.createElement('button'), {className: 'button quiet', textContent: first ? 'Save name' : 'Change name'});
-  const says = Object.assign(document.createElement('p'), {className: 'hint'});
-  says.setAttribute('role', 'status');
-  if (!first) says.textContent = `The ticket gets a new code, and the old one stops working. ${ticket.name_changes_left} change${ticket.name_changes_left === 1 ? '' : 's'} left.`;
-  const key = newKey();
-  form.append(button, says);
-  const box = document.createElement('details');
-  if (!first) {
-    box.className = 'rename';
-    box.append(Object.assign(document.createElement('summary'), {textContent: 'Change the name'}), form);
-  }
-  form.addEventListener('submit', async (e) => {
+  const [key, says, save] = [newKey(), statusLine(), make('button', 'button quiet', t('holder.save'))];
+  const form = make('form', 'holder',
+    field('name', t('holder.name'), {autocomplete: 'name', value: ticket.holder ?? ''}),
+    // If tickets are limited by document, each name needs one. The server stores only its keyed hash.
+    event.limits?.document && field('document', t('holder.document'), {autocomplete: 'off'}),
+    !first && make('p', 'hint', t('holder.left', {n: ticket.name_changes_left})), save, says);
+  form.addEventListener('submit', (e) => {
     e.preventDefault();
-    button.disabled = true;
-    try {
-      const {body} = await call('PUT', `/v1/tickets/${ticket.id}/holder`, {body: Object.fromEntries(new FormData(form)), key});
-      changed(body);
-    } catch (problem) {
-      says.textContent = problem.body?.errors?.[0]?.detail ?? problem.body?.detail ?? explain(problem);
-      button.disabled = false;
-    }
+    const body = Object.fromEntries(new FormData(form));
+    run(save, says, async () => changed((await call('PUT', `/v1/tickets/${ticket.id}/holder`, {body, key})).body));
   });
-  return first ? form : box;
+  return first ? form : make('details', 'rename', make('summary', '', t('holder.change')), form);
 }

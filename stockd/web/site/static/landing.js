@@ -1,50 +1,73 @@
 // The landing page: the event, the tickets left, the length of the line. The button works without this script.
-import {showAbout} from './about.js';
 import {get} from './api.js';
 import './code.js';
+import {$} from './dom.js';
 import {showName} from './name.js';
-import {day, money, priceOf, saleOf, whenAndWhere} from './words.js';
+import {locale, t} from './text.js';
+import {day, doorsOf, money, number, priceOf, saleOf, typeName, whenAndWhere} from './words.js';
 
-const {event, room} = document.body.dataset;
-const $ = (id) => document.getElementById(id);
-const number = (n) => new Intl.NumberFormat().format(n);
-const states = {draft: 'Soon', on_sale: 'Now', paused: 'Paused for a moment'};
+const {event: slug, room} = document.body.dataset;
+const states = {draft: 'landing.soon', on_sale: 'landing.now', paused: 'landing.paused'};
 
-async function showEvent() {
-  const {body} = await get(`/v1/events/${event}`);
-  showName(body.name);
-  showAbout(body);
-  if (body.venue) $('venue').textContent = body.venue;
-  $('when').textContent = whenAndWhere({...body, venue: ''});
-  const sale = saleOf(body);
-  const opens = body.opens_at && Date.parse(body.opens_at) > Date.now();
-  $('state').textContent = opens ? `From ${day(body.opens_at, body)}` : sale.ends ? `Until ${sale.ends}` : states[body.state] ?? '–';
-  $('buy').hidden = sale.over;
-  $('facts').hidden = sale.over;
-  $('from').textContent = !sale.over ? fromText(body) : body.cancelled_at ? 'This event was cancelled. Everyone who paid gets their money back.' : 'This sale has ended. Have a ticket? You’ll find it under “Find my tickets”.';
+/** Shows a text, or hides its element. An unchanged text keeps the visitor's selection. */
+function show(id, text) {
+  $(id).hidden = !text;
+  if (text && $(id).textContent !== text) $(id).textContent = text;
+}
+
+function showEvent(event) {
+  const sale = saleOf(event);
+  const refunds = Date.parse(event.refunds_until) > Date.now() && day(event.refunds_until, event);
+  showName(event.name);
+  show('venue', event.venue);
+  show('when', whenAndWhere({...event, venue: ''}));
+  show('doors', event.doors_at && t('landing.doors', {date: doorsOf(event)}));
+  show('from', sale.over ? t(event.cancelled_at ? 'sale.cancelled' : 'landing.ended') : fromText(event));
+  show('state', stateText(event, sale));
+  show('description', event.description);
+  show('delivery', t(event.mail ? 'landing.mailed' : 'landing.not_mailed'));
+  show('refunds', refunds ? t('landing.refunds', {date: refunds}) : t('landing.no_refunds'));
+  for (const id of ['buy', 'facts', 'sale-code', 'how']) $(id).hidden = sale.over;
+  $('mine').hidden = !sale.over;
+  $('lost').hidden = !event.mail;
+  $('picture').hidden = !event.picture;
+  if (event.picture && $('picture').getAttribute('src') !== event.picture) $('picture').src = event.picture;
+}
+
+function stateText(event, sale) {
+  if (Date.parse(event.opens_at) > Date.now()) return t('landing.opens', {date: day(event.opens_at, event)});
+  if (sale.open && sale.ends) return t('landing.until', {date: sale.ends});
+  return states[event.state] && t(states[event.state]);
 }
 
 /** The lowest price of each ticket type. */
 function fromText({types, prices, currency}) {
-  const lowest = types.map((type) => [type, Math.min(...prices.filter((p) => p.type === type).map(priceOf))]).filter(([, price]) => price < Infinity);
-  return lowest.map(([type, price]) => `${lowest.length > 1 ? `${type} ` : ''}from ${money(price, currency)}`).join(', ') || 'Tickets need a code.';
+  const sold = types.filter((type) => prices.some((p) => p.type === type));
+  const lowest = sold.map((type) => {
+    const price = money(Math.min(...prices.filter((p) => p.type === type).map(priceOf)), currency);
+    return t(sold.length > 1 ? 'landing.type_from' : 'landing.from', {type: typeName(type), price});
+  });
+  return new Intl.ListFormat(locale, {style: 'narrow'}).format(lowest) || t('problem.code-refused.missing');
 }
 
 async function showLeft() {
-  const {body} = await get(`/v1/events/${event}/availability`);
-  const free = body.totals?.free ?? (body.segments ?? []).reduce((n, s) => n + s.free, 0);
-  $('left').textContent = free ? number(free) : 'Sold out';
+  const {body: {totals: {free, held}}} = await get(`/v1/events/${slug}/availability`);
+  show('left', free ? number(free) : t(held ? 'landing.all_held' : 'landing.sold_out'));
 }
 
 async function showLine() {
-  if (!room) return;
   const answer = await fetch(`/.wr/v1/${room}/frontier`);
   if (!answer.ok) return;
-  const doc = await answer.json();
-  $('line-fact').hidden = false;
-  $('line').textContent = number(doc.waiting ?? 0);
+  const {waiting, lobby, state} = await answer.json();
+  const empty = {open: 'landing.no_wait', paused: 'landing.paused', lobby: 'landing.waiting'}[state];
+  const n = state === 'lobby' ? lobby : waiting;
+  show('line', t(n ? 'landing.waiting' : empty ?? 'landing.line_closed', {n}));
 }
 
-const refresh = () => Promise.allSettled([showEvent(), showLeft(), showLine()]);
+const refresh = () => Promise.allSettled([
+  get(`/v1/events/${slug}`).then(({body}) => showEvent(body)), showLeft(), room && showLine(),
+]);
+
+if ($('event')) showEvent(JSON.parse($('event').textContent));
 refresh();
 setInterval(() => { if (!document.hidden) refresh(); }, 15_000);

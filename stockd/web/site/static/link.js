@@ -1,4 +1,5 @@
 // A link to share: shown, and copied if possible.
+import {make} from './dom.js';
 
 /** Copies a text; returns whether that worked. Without https there is no clipboard. */
 export async function copied(text) {
@@ -10,7 +11,6 @@ export async function copied(text) {
 
 /** A label and a field with the link. Focus selects the whole link. */
 export function linkField(id, label, url) {
-  const field = Object.assign(document.createElement('input'), {id, readOnly: true, value: url, className: 'link'});
-  field.addEventListener('focus', () => field.select());
-  return [Object.assign(document.createElement('label'), {htmlFor: id, textContent: label}), field];
+  const field = make('input', {id, readOnly: true, value: url, dir: 'ltr', onfocus: () => field.select()});
+  return [make('label', {htmlFor: id}, label), field];
 }

@@ -1,26 +1,40 @@
 // The list of tickets on the page. Unchanged tickets keep their elements, because somebody may be typing in a form
 // there.
-import {$} from './page.js';
+import {$} from './dom.js';
+import {t} from './text.js';
 import {ticketElement} from './ticket.js';
 
 const shown = new Map(); // ticket → its shown content and its element
 
 /**
- * Shows tickets. `at` is the argument of ticketElement. Its `changed` is called with the changed ticket and its
- * replacement, if any.
+ * Shows tickets, the valid ones first. `at` is the argument of ticketElement. Its `changed` is called with the changed
+ * ticket and its replacement, if any.
  */
-export async function showTickets(list, at) {
-  const next = await Promise.all(list.map(async (ticket) => {
+export async function showTickets(all, at) {
+  const valid = all.filter((ticket) => ticket.state === 'valid');
+  const next = await Promise.all([...new Set([...valid, ...all])].map(async (ticket) => {
     const text = JSON.stringify({...ticket, offer: ticket.offer?.id});
     const before = shown.get(ticket.id);
-    if (before?.text === text) return {...before, id: ticket.id};
-    return {id: ticket.id, text, li: await ticketElement(ticket, {...at, changed: (instead) => at.changed(ticket, instead)})};
+    if (before?.text === text) return before;
+    const changed = (instead) => at.changed(ticket, instead);
+    return {id: ticket.id, text, li: await ticketElement(ticket, {...at, changed})};
   }));
-  const elements = next.map(({li}) => li);
-  for (const old of [...$('tickets').children]) if (!elements.includes(old)) old.remove();
-  elements.forEach((li, i) => { if ($('tickets').children[i] !== li) $('tickets').insertBefore(li, $('tickets').children[i] ?? null); });
+  const list = $('tickets');
+  for (const old of [...list.children].filter((e) => !next.some(({li}) => li === e))) {
+    old.remove();
+    $('large').close(); // its code may be void now
+  }
   shown.clear();
-  for (const one of next) shown.set(one.id, one);
+  const unnamed = valid.find((ticket) => ticket.needs_name); // its form has the main button
+  next.forEach((one, i) => {
+    if (list.children[i] !== one.li) list.insertBefore(one.li, list.children[i] ?? null);
+    const counts = valid.length > 1 && i < valid.length;
+    one.li.querySelector('.count').textContent = counts ? t('ticket.count', {i: i + 1, of: valid.length}) : '';
+    const look = one.id === unnamed?.id ? 'primary' : 'quiet';
+    one.li.querySelector('.holder .button')?.setAttribute('class', `button ${look}`);
+    shown.set(one.id, one);
+  });
+  list.tabIndex = next.length > 1 ? 0 : -1; // the keyboard can scroll it
 }
 
 /** Moves the focus to the result of an action, because the pressed button is gone. */

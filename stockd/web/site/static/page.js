@@ -1,52 +1,82 @@
 // Common parts of the pages for orders and tickets: the heading, the buttons, and a line for results.
 import {get, Problem} from './api.js';
+import {$, make} from './dom.js';
 import {showName} from './name.js';
+import {t} from './text.js';
 import {explain} from './words.js';
 
-export const $ = (id) => document.getElementById(id);
-
-/** The heading, the text below it, and the progress of the order from 0 to 3. */
-export function say(heading, lead, step = 0) {
-  if ($('heading').textContent !== heading) $('heading').textContent = heading;
-  if ($('lead').textContent !== lead) $('lead').textContent = lead;
-  $('steps').hidden = step === 0;
-  [...$('steps').children].forEach((s, i) => {
-    s.classList.toggle('done', i < step);
-    s.classList.toggle('now', i === step && step < 3);
-  });
+/** Changes a text only if it differs, so that screen readers do not repeat it. Marks it as an error if `bad`. */
+export function write(e, text, bad = false) {
+  if (e.textContent !== text) e.textContent = text;
+  for (const name of ['notice', 'bad']) e.classList.toggle(name, bad);
 }
 
+/** The heading and the text below it. `busy` shows that the page waits for something. */
+export function say(heading, lead, {busy = false, bad = false} = {}) {
+  write($('heading'), heading);
+  write($('lead'), lead, bad);
+  $('busy').hidden = !busy;
+}
+
+/** Says why the visitor cannot go on. */
+export const fail = (heading, lead) => say(heading, lead, {bad: true});
+
 /** A line below the buttons with the result of the last action. */
-export const note = (...parts) => { $('note').replaceChildren(...parts); $('note').hidden = !parts.length; };
+export function note(...parts) {
+  write($('note'), '');
+  $('note').append(...parts);
+  if (parts.length) $('note').scrollIntoView({block: 'nearest'});
+}
+
+/** Runs the action of a button, one at a time, and shows its error in `says`. The button keeps the focus. */
+export async function run(pressed, says, action) {
+  if (pressed.hasAttribute('aria-busy')) return;
+  pressed.setAttribute('aria-busy', 'true');
+  if (says.matches('.bad')) write(says, '');
+  try {
+    await action();
+  } catch (problem) {
+    write(says, explain(problem), true);
+    says.scrollIntoView({block: 'nearest'});
+  }
+  pressed.removeAttribute('aria-busy');
+}
+
+/** A button for an action, or a link for an address. `look` is "primary", "quiet" or "minor". */
+export function button(label, action, look, says = $('note')) {
+  const className = `button ${look}`;
+  if (typeof action === 'string') return make('a', {className, href: action}, label);
+  return make('button', {className, type: 'button', onclick: (e) => run(e.currentTarget, says, action)}, label);
+}
+
+/** An empty line for the result of an action. */
+export function statusLine() {
+  const line = make('p', 'hint');
+  line.setAttribute('role', 'status');
+  return line;
+}
 
 let present = '';
 
 /**
- * The actions as [label, address or action, quiet]. Unchanged buttons stay in place, because somebody may be about to
- * press one.
+ * The actions as [label, address or action]; empty ones are left out. The first is the screen's main button, unless a
+ * form has it. Unchanged buttons stay in place, because somebody may be about to press one.
  */
-export function buttons(list) {
-  const text = JSON.stringify(list.map(([label, action]) => [label, typeof action === 'string' ? action : '']));
+export function buttons(list, minor = []) {
+  const first = document.querySelector('form:not([hidden]) .primary') ? 'quiet' : 'primary';
+  const text = JSON.stringify([first, list, minor]);
   if (text === present) return;
   present = text;
-  $('buttons').replaceChildren(...list.map(([label, action, quiet]) => {
-    const e = document.createElement(typeof action === 'string' ? 'a' : 'button');
-    e.className = `button ${quiet ? 'quiet' : 'primary'}`;
-    e.textContent = label;
-    if (typeof action === 'string') e.href = action;
-    else e.addEventListener('click', async () => {
-      e.disabled = true;
-      try { await action(); } catch (problem) { note(explain(problem)); }
-      e.disabled = false;
-    });
-    return e;
-  }));
+  $('buttons').replaceChildren(...list.filter(Boolean).map((one, i) => button(...one, i ? 'quiet' : first)));
+  $('minor').replaceChildren(...minor.map((one) => button(...one, 'minor')));
 }
+
+export const toEvent = [t('site.to_event'), '/'];
 
 let wakeUp = null;
 let missed = false;
 
-/** Waits for a time (Infinity: for ever), an action on this page, or the visitor's return to it. */
+/** Waits for a time (Infinity: for ever), an action on this page, or the return of the visitor or the network. */
 export async function nap(ms) {
   if (!missed) {
     await new Promise((done) => {
@@ -79,9 +109,19 @@ export async function readAgain(read) {
 }
 
 document.addEventListener('visibilitychange', () => { if (!document.hidden) wake(); });
+addEventListener('online', wake);
 
-/** Loads an event and shows its name; does without it after an error. */
-export async function eventOf(id) {
+// Another language shows the same order or ticket.
+document.querySelector('.languages summary').addEventListener('click', () => {
+  const query = new URLSearchParams(location.search);
+  for (const link of document.querySelectorAll('.languages a')) {
+    query.set('lang', link.hreflang);
+    link.search = query;
+  }
+});
+
+/** Loads an event, by default the shop's own, and shows its name; does without it after an error. */
+export async function eventOf(id = document.body.dataset.event) {
   try {
     const {body} = await get(`/v1/events/${id}`);
     showName(body.name);

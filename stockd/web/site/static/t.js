@@ -3,36 +3,44 @@
 // HttpOnly cookie.
 import {accountHeader, signInAt} from './account.js';
 import {needCookies, post} from './api.js';
-import {$, buttons, eventOf, say} from './page.js';
+import {$, make} from './dom.js';
+import {ticketText} from './face.js';
+import {buttons, eventOf, fail, say, toEvent} from './page.js';
 import {takingKey} from './received.js';
-import {ticketText} from './ticket.js';
+import {sentences, t} from './text.js';
 import {day, explain} from './words.js';
 
-const plain = (code) => code.replace(/[\s-]/g, '').toUpperCase();
+// Messengers make long dashes of short ones, and Japanese keyboards type wide letters.
+const plain = (code) => code.normalize('NFKC').replace(/[\s\p{Dash}\p{Cf}ー]/gu, '').toUpperCase();
 
+const decline = [t('accept.decline'), '/'];
 const refusals = {
-  'offer-accepted': ['This ticket has been accepted', 'The link works once, and someone has used it. If that was you, open “Find my tickets” in the browser you accepted it in.'],
-  'offer-over': ['This offer has ended', 'It ran out, or your friend cancelled it. Ask them for a new one.'],
-  void: ['This ticket is void', 'It was refunded or replaced after it was sent to you. Ask your friend.'],
-  order: ['This ticket can’t be sent on', 'Its payment is disputed, or its order has ended. Ask your friend.'],
+  'offer-accepted': ['accept.used', 'accept.used_lead'],
+  'offer-over': ['accept.over', 'accept.over_lead'],
+  void: ['ticket.void', 'ticket.void_lead'],
+  order: ['site.failed', 'accept.blocked'],
 };
 
 /** Says why there is no ticket, and asks for another code. */
 function refuse(problem) {
   $('tickets').replaceChildren();
   const words = refusals[problem.body?.reason];
+  $('form').hidden = true;
   if (words) {
-    say(...words);
-    return buttons([['Find my tickets', '/tickets'], ['I have another code', ask, true], ['To the event', '/', true]]);
+    fail(...words.map((key) => t(key)));
+    buttons([[t('site.find'), '/tickets'], [t('find.code'), ask], toEvent]);
+  } else if (problem.status === 404 || problem.kind === 'invalid') {
+    ask();
+    fail(t('accept.unknown'), t('accept.unknown_lead'));
+  } else {
+    fail(t('site.failed'), explain(problem));
+    buttons([[t('order.retry'), () => look($('code').value)]]);
   }
-  if (problem.status === 404 || problem.kind === 'invalid') return ask('We don’t know this code', 'A letter may be wrong or missing. Compare it with what you were sent.');
-  say('That didn’t work', explain(problem));
-  return buttons([['Try again', () => look($('code').value)]]);
 }
 
 /** Asks for a code. */
-function ask(heading = 'Accept a ticket', lead = 'Got a code from a friend? Enter it here.') {
-  say(heading, lead);
+function ask() {
+  say(t('accept.title'), t('accept.ask'));
   $('form').hidden = false;
   buttons([]);
   $('code').focus();
@@ -53,20 +61,18 @@ async function look(text) {
   code ??= offered.offer.code;
   $('form').hidden = true;
   const event = await eventOf(offered.event);
-  const li = Object.assign(document.createElement('li'), {className: 'ticket'});
-  li.append(ticketText(offered, event));
-  $('tickets').replaceChildren(li);
-  const name = {required: ' You’ll then be asked whose name to put on it.', optional: ' You can put a name on it then.'}[offered.names] ?? '';
-  say('A ticket for you', `Someone has sent you a ticket. Accept it and it’s yours.${name} You can do so until ${day(offered.offer.expires_at, event)}.`);
+  $('tickets').replaceChildren(make('li', 'ticket', ticketText(offered, event)));
+  const lead = t('accept.lead', {date: day(offered.offer.expires_at, event)});
+  say(t('accept.title'), sentences(lead, offered.names === 'required' && t('accept.name')));
   const account = offered.needs_account ? await accountHeader() : {};
   if (offered.needs_account && !account['X-Account-Token']) return signIn();
-  return buttons([['Accept ticket', () => take(code)], ['No, thank you', '/', true]]);
+  return buttons([[t('accept.accept'), () => take(code)], decline]);
 }
 
 /** Moves a ticket from one account to another. */
 function signIn() {
-  say('A ticket for you', 'Tickets for this event belong to accounts. Sign in or create an account, and we’ll bring you back here to accept it.');
-  buttons([...(signInAt() ? [['Sign in', signInAt()]] : []), ['No, thank you', '/', true]]);
+  say(t('accept.title'), t('accept.account'));
+  buttons([signInAt() && [t('accept.sign_in'), signInAt()], decline]);
 }
 
 /** Accepts the ticket, always with the same key. `refused` means that somebody has accepted it, perhaps from here. */
@@ -86,7 +92,7 @@ $('form').addEventListener('submit', (e) => {
   look($('code').value);
 });
 
-eventOf(document.body.dataset.event); // until the ticket's event is known
+eventOf(); // until the ticket's event is known
 const given = location.hash.slice(1).replaceAll('%20', ' ');
 history.replaceState(null, '', location.pathname);
 addEventListener('hashchange', () => location.reload()); // another link in the same tab

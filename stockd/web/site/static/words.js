@@ -40,10 +40,16 @@ const dayFormat = {
 export const time = (date) => new Date(date).toLocaleTimeString(locale, timeFormat);
 
 /** A date in the venue's time zone, with the zone. `event` is the event's document. */
-export function day(iso, event) {
+export function day(iso, event, parts = dayFormat) {
   if (!iso) return '';
-  const format = (timeZone) => new Date(iso).toLocaleString(locale, {...dayFormat, timeZone});
+  const format = (timeZone) => new Date(iso).toLocaleString(locale, {...parts, timeZone});
   try { return format(event?.time_zone || 'UTC'); } catch { return format('UTC'); } // a browser may not know the zone
+}
+
+/** When the doors open: only the time of day, if that is shortly before the event. */
+export function doorsOf(event) {
+  const near = Date.parse(event.starts_at) - Date.parse(event.doors_at) < 12 * 3600_000;
+  return day(event.doors_at, event, near ? timeFormat : dayFormat);
 }
 
 /** The time and the venue of an event, with the end if it is on another day. */

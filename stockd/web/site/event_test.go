@@ -1,0 +1,56 @@
+package site
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestHTMLNamesTheEvent(t *testing.T) {
+	t.Parallel()
+	h := Handler(Config{Event: "aurora", API: answers(t, map[string]string{"/v1/events/aurora": `{"state":"closed",
+		"name":"Polar </script><b>","starts_at":"2027-02-18T19:00:00Z","time_zone":"Europe/Berlin"}`}, nil)})
+	for _, path := range append([]string{"/nope"}, pagePaths...) {
+		page := text(t, get(t, h, path).Body)
+		if strings.Count(page, "Polar &lt;/script&gt;&lt;b&gt;") < 2 || strings.Contains(page, "</script><b>") {
+			t.Errorf("%s: title and header lack the name, or it became markup", path)
+		}
+	}
+	page := text(t, get(t, h, "/?lang=de").Body)
+	for _, want := range []string{"18. Februar 2027 um 20:00", `href="/buy/" hidden`, ">Der Verkauf ist beendet."} {
+		if !strings.Contains(page, want) {
+			t.Errorf("the front page lacks %q", want)
+		}
+	}
+}
+
+func TestPagesFollowTheEvent(t *testing.T) {
+	t.Parallel()
+	s := &shop{cfg: Config{Event: "aurora"}}
+	s.latest.Store(newSnapshot(s.cfg, event{}))
+	for _, c := range []struct {
+		doc  string
+		age  time.Duration // of the last answer
+		want string
+	}{
+		{`{"type":"/problems/not-found"}`, eventFresh, "aurora"},
+		{`{"name":"First"}`, eventFresh, "First"},
+		{`{"name":"Second"}`, -time.Hour, "First"},
+		{`{"type":"/problems/overloaded"}`, eventFresh, "First"},
+		{`{"name":"Second"}`, eventFresh, "Second"},
+	} {
+		s.cfg.API, s.asked = answers(t, map[string]string{"/v1/events/aurora": c.doc}, nil), time.Now().Add(-c.age)
+		if got := s.current(t.Context()).view.Title; got != c.want {
+			t.Errorf("%+v: the title is %q", c, got)
+		}
+	}
+}
+
+func TestUnknownAddressLeadsOn(t *testing.T) {
+	t.Parallel()
+	res := get(t, Handler(Config{}), "/nope")
+	if page := text(t, res.Body); res.StatusCode != http.StatusNotFound || !strings.Contains(page, `href="/tickets"`) {
+		t.Errorf("%d: %s", res.StatusCode, page)
+	}
+}
