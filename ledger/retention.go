@@ -18,7 +18,7 @@ import (
 type Retention struct {
 	ClientIP time.Duration // of an order, since it was opened
 	Names    time.Duration // of ticket holders and guests, since their event began; of buyers, since it ended
-	Messages time.Duration // of the sandbox's bank, since they were told
+	Messages time.Duration // of the sandbox's bank, since they were told; and mails, since they were queued
 	Webhooks time.Duration // the bytes that providers sent, since they came
 }
 
@@ -51,6 +51,7 @@ func (l *DB) Retain(ctx context.Context, keep Retention, most int32, now time.Ti
 		{"outbox", func() (int64, error) {
 			return l.OutboxMessagesEnd(ctx, now.Add(-keep.Messages), most)
 		}},
+		{"mails", func() (int64, error) { return l.MailsEnd(ctx, now.Add(-max(keep.Messages, mailsLeast)), most) }},
 		{"client_ip", func() (int64, error) {
 			return l.ClientAddressesEnd(ctx, now.Add(-keep.ClientIP), most)
 		}},
@@ -71,6 +72,9 @@ func (l *DB) Retain(ctx context.Context, keep Retention, most int32, now time.Ti
 	}
 	return ended, failed
 }
+
+// mailsLeast is how long mails stay at least: longer than they are tried, and than limits count them.
+const mailsLeast = 7 * 24 * time.Hour
 
 // keysBack is how far back the first call of endKeys looks: for so long no node may have run.
 const keysBack = 7 * 24 * time.Hour
@@ -122,6 +126,7 @@ func (l *DB) Erase(ctx context.Context, order uuid.UUID, who string, force bool,
 			{"contacts", func() (int64, error) { return tx.ContactErase(ctx, order) }},
 			{"payment_event_bodies", func() (int64, error) { return tx.BodiesErase(ctx, order) }},
 			{"outbox", func() (int64, error) { return tx.OutboxMessagesErase(ctx, order) }},
+			{"mails", func() (int64, error) { return tx.MailsErase(ctx, order) }},
 			{"sandbox_payments", func() (int64, error) { return tx.ReturnAddressesForget(ctx, order) }},
 			{"tickets", func() (int64, error) { return tx.OwnersForget(ctx, order) }},
 			{"orders", func() (int64, error) { return tx.OrderForget(ctx, order) }},

@@ -257,6 +257,9 @@ invoice_series         ----     RIu-     R---     R---     R---
 invoices               ----     RI--     R---     R---     R---
 late_payments          ----     RIU-     R---     R---     R---
 limits_key             RIU-     ----     ----     ----     R---
+mail_notices           ----     RIu-     ----     ----     ----
+mail_switch            ----     R-u-     ----     ----     ----
+mails                  ----     RIUD     ----     ----     ----
 mass_refunds           ----     RIU-     R---     R---     R---
 merkle_hashes          ----     R---     R---     RI--     R---
 move_steps             RI--     R---     R---     R---     R---

@@ -1,5 +1,5 @@
 -- What ends by itself, and what is erased when somebody asks for it: the only file in which rows are deleted. It
--- deletes from payment_event_bodies, idempotency and outbox. None of these is hashed, chained or append-only, and no
+-- deletes from payment_event_bodies, idempotency, outbox and mails. None is hashed, chained or append-only, and no
 -- check of a reconciliation counts their old rows. Deletions by age take a bounded number of rows and leave alone what
 -- another node has taken.
 
@@ -122,3 +122,13 @@ UPDATE ledger.contacts c SET opened_at = NULL, (sealed, addressed, words) = (
     SELECT y.order_id FROM ledger.contacts y WHERE y.opened_at <= sqlc.arg(before)::timestamptz
      ORDER BY y.opened_at LIMIT sqlc.arg(count) FOR UPDATE SKIP LOCKED))
 RETURNING (c.sealed IS NULL)::boolean AS ended;
+
+-- name: MailsErase :execrows
+-- @sqlc-vet-disable no-delete
+DELETE FROM ledger.mails WHERE order_id = sqlc.arg(order_id);
+
+-- name: MailsEnd :execrows
+-- @sqlc-vet-disable no-delete
+DELETE FROM ledger.mails WHERE id = ANY (ARRAY(
+    SELECT x.id FROM ledger.mails x WHERE x.queued_at <= sqlc.arg(before)::timestamptz
+     ORDER BY x.queued_at LIMIT sqlc.arg(count) FOR UPDATE SKIP LOCKED));

@@ -22,7 +22,7 @@ DELETE FROM ledger.payment_event_bodies b USING (
 `
 
 // What ends by itself, and what is erased when somebody asks for it: the only file in which rows are deleted. It
-// deletes from payment_event_bodies, idempotency and outbox. None of these is hashed, chained or append-only, and no
+// deletes from payment_event_bodies, idempotency, outbox and mails. None is hashed, chained or append-only, and no
 // check of a reconciliation counts their old rows. Deletions by age take a bounded number of rows and leave alone what
 // another node has taken.
 // @sqlc-vet-disable no-delete
@@ -177,6 +177,34 @@ DELETE FROM ledger.idempotency i USING (
 // @sqlc-vet-disable no-delete
 func (q *Queries) IdempotencyEnd(ctx context.Context, since time.Time, now time.Time, count int32) (int64, error) {
 	result, err := q.db.ExecContext(ctx, IdempotencyEnd, since, now, count)
+	if err != nil {
+		return 0, err
+	}
+	return result.RowsAffected()
+}
+
+const MailsEnd = `-- name: MailsEnd :execrows
+DELETE FROM ledger.mails WHERE id = ANY (ARRAY(
+    SELECT x.id FROM ledger.mails x WHERE x.queued_at <= $1::timestamptz
+     ORDER BY x.queued_at LIMIT $2 FOR UPDATE SKIP LOCKED))
+`
+
+// @sqlc-vet-disable no-delete
+func (q *Queries) MailsEnd(ctx context.Context, before time.Time, count int32) (int64, error) {
+	result, err := q.db.ExecContext(ctx, MailsEnd, before, count)
+	if err != nil {
+		return 0, err
+	}
+	return result.RowsAffected()
+}
+
+const MailsErase = `-- name: MailsErase :execrows
+DELETE FROM ledger.mails WHERE order_id = $1
+`
+
+// @sqlc-vet-disable no-delete
+func (q *Queries) MailsErase(ctx context.Context, orderID uuid.UUID) (int64, error) {
+	result, err := q.db.ExecContext(ctx, MailsErase, orderID)
 	if err != nil {
 		return 0, err
 	}

@@ -15,6 +15,7 @@ BEGIN
     UPDATE ledger.catalog_version SET ver = ver + 1;
     INSERT INTO ledger.mass_refunds(id, event, reason, actor, begun_at)
         VALUES (p_mass, p_event, p_reason, p_actor, p_now);
+    INSERT INTO ledger.mail_notices(event, kind) SELECT p_event, 'cancelled' WHERE ledger.mail_on();
     RETURN 0;
 END $$;
 
@@ -51,6 +52,8 @@ BEGIN
         sales_until = p_sales_until, ver = ver + 1
      WHERE id = p_event;
     UPDATE ledger.catalog_version SET ver = ver + 1;
+    INSERT INTO ledger.mail_notices(event, kind)
+        SELECT p_event, 'postponed' WHERE p_starts_at <> e.starts_at AND ledger.mail_on();
     RETURN 0;
 END $$;
 

@@ -110,5 +110,6 @@ BEGIN
     UPDATE ledger.orders SET ver = ver + 1, state = ledger.order_state('issued'), paying_until = NULL,
         updated_at = p_now
         WHERE id = ANY (v_orders);
+    PERFORM ledger.mail_tickets(v_orders, '0');
     RETURN v_out;
 END $$;

@@ -40,6 +40,10 @@ BEGIN
         fingerprint, at)
         VALUES (p_new, p_ticket, t.order_id, t.seat, p_kind, p_offer, t.owner_ref,
             CASE WHEN p_kind = 'transferred' THEN p_owner ELSE t.owner_ref END, p_fingerprint, p_now);
+    IF p_kind <> 'transferred' AND NOT t.transferred THEN -- the mailed code is void. More names may follow.
+        PERFORM ledger.mail_supersede(t.order_id);
+        PERFORM ledger.mail_tickets(ARRAY[t.order_id], '1 minute');
+    END IF;
 END $$;
 
 -- Binds a ticket to somebody. p_new and p_code are the ticket that takes its place. p_force leaves out deadline and

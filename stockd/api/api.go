@@ -18,6 +18,7 @@ import (
 	"ticketrush/pass/account"
 	"ticketrush/stockd/api/shed"
 	"ticketrush/stockd/contact"
+	"ticketrush/stockd/mail"
 	"ticketrush/stockd/order"
 )
 
@@ -58,6 +59,8 @@ type Config struct {
 	Admin http.Handler
 	// Finance is what the finance page reads; nil: there is none, and its calls say so.
 	Finance *finance.Desk
+	// Mail is the outbox of mails; nil: this node sends none.
+	Mail *mail.Outbox
 	// KeepAccess is how long after an event the tokens of its orders and tickets open them; 0 means 400 days.
 	KeepAccess time.Duration
 	// ReadsPerSecond bounds the reads of one visitor, 0 means 20; bursts may be twice that. An address that says no more
@@ -93,6 +96,7 @@ type server struct {
 	began         time.Time     // the gate's clock counts from here
 	bodies        chan struct{} // a place in it is a large body that may be read
 	reads, writes *clientLimit  // nil: no limit
+	lost          *clientLimit  // of requests for lost tickets
 	// knownKeys are the hashes of API keys that were found lately.
 	knownKeys *lru.Cache[[sha256.Size]byte, struct{}]
 	lookups   chan struct{} // a place in it is an API key that the ledger is asked for before the gate
@@ -134,6 +138,7 @@ func newServer(cfg Config) *server {
 		streams: make(chan struct{}, cmp.Or(cfg.StreamsMax, 10_000)),
 		reads:   newClientLimit(cmp.Or(cfg.ReadsPerSecond, 20)),
 		writes:  newClientLimit(cmp.Or(cfg.WritesPerSecond, 20)),
+		lost:    newLostLimit(),
 		metrics: newMetrics(cfg.Registry),
 		proxy:   newProxy(cfg.Dial),
 	}
@@ -210,6 +215,9 @@ var routes = []route{
 	{http.MethodGet, "/v1/orders/{id}/receipt.html", (*server).getReceiptPage, withOrder, look},
 	{http.MethodGet, "/v1/orders/{id}/receipt.pdf", (*server).getReceiptPDF, withOrder, look},
 	{http.MethodPost, "/v1/orders/{id}/links", (*server).postLink, withOrder, buy},
+	{http.MethodGet, "/v1/orders/{id}/calendar.ics", (*server).getCalendar, withOrder, look},
+	{http.MethodPost, "/v1/orders/{id}/mails", (*server).postMail, withOrder, buy},
+	{http.MethodPost, "/v1/events/{ev}/lost-tickets", (*server).postLostTickets, nil, hold},
 	{http.MethodPost, "/v1/order-links", (*server).postOpenLink, withLink, buy},
 	{http.MethodGet, "/v1/tickets/{file}", (*server).getTicketFile, withTicket, look},
 	{http.MethodGet, "/v1/events/{ev}/ticket-rules", (*server).getTicketRules, nil, browse},

@@ -50,6 +50,7 @@ type eventDoc struct {
 	Unsold       int        `json:"unsold,omitempty"`
 	Warnings     []string   `json:"warnings,omitempty"` // of a request that was probably not meant like this
 
+	Mail        bool                `json:"mail,omitempty"`
 	Description string              `json:"description,omitempty"`
 	Picture     string              `json:"picture,omitempty"`
 	DoorsAt     string              `json:"doors_at,omitempty"`
@@ -89,7 +90,7 @@ func (s *server) eventDoc(ev *event) eventDoc {
 		Room: ev.Room, Types: ev.typeNames(), Categories: ev.Categories,
 		Prices: make([]priceRow, 0, len(ev.Tiers)), HoldTTL: int64(ev.HoldTTL / time.Second),
 		MaxTTL: int64(ev.MaxTTL / time.Second),
-		Limits: limitsOf(ev), Organiser: ev.Organiser,
+		Limits: limitsOf(ev), Organiser: ev.Organiser, Mail: s.Mail != nil,
 		Description: ev.About.Description, Picture: ev.picturePath(), Access: ev.accessDocs(),
 	}
 	doc.Capacity, doc.Unsold = ev.capacity()

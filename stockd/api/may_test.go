@@ -80,6 +80,9 @@ GET    /v1/orders/{id}/receipt.html                403    403   yes    yes yes  
 GET    /v1/orders/{id}/receipt.pdf                 403    403   yes    yes yes       yes        yes     403  403  403     yes  404   401   401
 POST   /v1/orders/{id}/links                       403    403   yes    yes yes       yes        yes     403  403  403     yes  404   401   401
 PUT    /v1/orders/{id}/tickets/{ticket}/holder     403    403   yes    yes yes       yes        403     403  403  403     yes  403   401   401
+GET    /v1/orders/{id}/calendar.ics                403    403   yes    yes yes       yes        yes     403  403  403     yes  404   401   401
+POST   /v1/orders/{id}/mails                       403    403   yes    yes yes       yes        yes     403  403  403     yes  404   401   401
+POST   /v1/events/{ev}/lost-tickets                yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
 POST   /v1/order-links                             yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
 GET    /v1/tickets/{file}                          403    403   yes    yes yes       yes        403     403  403  403     yes  403   401   401
 PUT    /v1/tickets/{ticket}/holder                 403    403   yes    yes yes       yes        403     403  403  403     yes  403   401   401

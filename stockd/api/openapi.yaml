@@ -1235,6 +1235,72 @@ paths:
         '422': {$ref: '#/components/responses/Unprocessable'}
         default: {$ref: '#/components/responses/Refused'}
 
+  /v1/orders/{id}/calendar.ics:
+    parameters: [{$ref: '#/components/parameters/OrderPath'}]
+    get:
+      operationId: getCalendar
+      tags: [orders]
+      summary: The calendar entry of an order.
+      description: RFC 5545. Its UID stays, and its SEQUENCE is the event's version. It holds no code and no link.
+      security: [{orderToken: []}, {apiKey: [support]}]
+      parameters: [{$ref: '#/components/parameters/PrintLanguage'}]
+      responses:
+        '200':
+          description: The entry.
+          content: {text/calendar: {schema: {type: string}}}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/orders/{id}/mails:
+    parameters: [{$ref: '#/components/parameters/OrderPath'}]
+    post:
+      operationId: mailOrder
+      tags: [orders]
+      summary: Mail the tickets again.
+      description: |
+        An API key may give `email`, which becomes the order's address, even if the mail is then refused. Past the limits of
+        docs/mail.md the answer is 429. `mail-refused` has the `reason` off, no-address or no-tickets.
+      security: [{orderToken: []}, {apiKey: [support]}]
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      requestBody:
+        content:
+          application/json:
+            schema: {type: object, additionalProperties: false, properties: {email: {type: string}}}
+            example: {}
+      responses:
+        '202':
+          description: The mail is in the outbox.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Mail'}}}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '422': {$ref: '#/components/responses/Unprocessable'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/events/{ev}/lost-tickets:
+    parameters: [{$ref: '#/components/parameters/EventPath'}]
+    post:
+      operationId: mailLostTickets
+      tags: [orders]
+      summary: Mail an address the tickets that it has for the event.
+      description: The node answers before it looks, so the answer never tells whether the address has orders.
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {type: object, additionalProperties: false, required: [email], properties: {email: {type: string}}}
+            example: {email: ada@example.org}
+      responses:
+        '202':
+          description: If the address has tickets, and is within its limits, it gets them.
+          content: {application/json: {schema: {type: object, additionalProperties: false}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '422': {$ref: '#/components/responses/Unprocessable'}
+        default: {$ref: '#/components/responses/Refused'}
+
   /v1/order-links:
     post:
       operationId: openOrderLink
@@ -1262,8 +1328,8 @@ paths:
       - name: file
         in: path
         required: true
-        description: The ticket's id; with `.svg` or `.png` its code as a picture, with `.html` or `.pdf` the ticket to print.
-        schema: {type: string, pattern: '^tkt_[0-9a-f-]{36}(\.(svg|png|pdf|html))?$'}
+        description: The ticket's id; with `.svg` or `.png` its code as a picture, with `.html` or `.pdf` the ticket to print, with `.ics` its calendar entry.
+        schema: {type: string, pattern: '^tkt_[0-9a-f-]{36}(\.(svg|png|pdf|html|ics))?$'}
         example: tkt_0198f7f5-7f3c-7c52-9c1d-1b6d5f0c2a11.svg
     get:
       operationId: getTicketFile
@@ -1280,6 +1346,7 @@ paths:
             image/svg+xml: {schema: {type: string}}
             image/png: {schema: {type: string, format: binary}}
             text/html: {schema: {type: string}}
+            text/calendar: {schema: {type: string}}
             application/pdf: {schema: {type: string, format: binary}}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -2054,7 +2121,7 @@ components:
       content: {application/problem+json: {schema: {$ref: '#/components/schemas/Problem'}}}
     Conflict:
       description: |
-        seat-taken, all-held, sold-out, not-enough, not-together, would-orphan, limit-reached, illegal-transition, not-on-sale, slug-taken, name-taken, ticket-refused, name-missing; key-in-flight (with Retry-After).
+        seat-taken, all-held, sold-out, not-enough, not-together, would-orphan, limit-reached, illegal-transition, not-on-sale, slug-taken, name-taken, ticket-refused, name-missing, mail-refused; key-in-flight (with Retry-After).
       headers: {Retry-After: {$ref: '#/components/headers/RetryAfter'}, X-Stockd-Retry-After-Ms: {$ref: '#/components/headers/RetryAfterMs'}}
       content:
         application/problem+json:
@@ -2546,6 +2613,7 @@ components:
       additionalProperties: false
       required: [id, slug, name, chart, state, version, starts_at, venue, currency, room, types, categories, prices, hold_ttl_s, max_hold_ttl_s, limits, capacity]
       properties:
+        mail: {type: boolean, description: True where tickets are sent by mail.}
         id: {$ref: '#/components/schemas/EventID'}
         slug: {type: string}
         name: {type: string}
@@ -3013,11 +3081,21 @@ components:
               void_reason: {type: string, enum: [refunded, transferred, charged_back, cancelled]}
               issued_at: {$ref: '#/components/schemas/Time'}
 
+    Mail:
+      description: The latest mail with the tickets. `getOrder` has it for an issued order with an address, where mail is on.
+      type: object
+      additionalProperties: false
+      required: [to]
+      properties:
+        state: {type: string, enum: [queued, sent, failed], description: '`sent`: the mail server has accepted it. Absent if the outbox has no mail for the order.'}
+        to: {type: string, description: 'The address with most of it hidden: a•••@example.org.'}
+        reason: {type: string, description: 'For API keys: why the last try failed.'}
     Order:
       type: object
       additionalProperties: false
       required: [id, number, token, event, hold, state, version, attempt, total, currency, lines, payments]
       properties:
+        mail: {$ref: '#/components/schemas/Mail'}
         refunds_until: {description: Until when the buyer may ask for their money by themselves., $ref: '#/components/schemas/Time'}
         id: {$ref: '#/components/schemas/OrderID'}
         number: {$ref: '#/components/schemas/OrderNumber'}
@@ -3331,6 +3409,7 @@ components:
         - /problems/too-many-attempts
         - /problems/ticket-refused
         - /problems/name-missing
+        - /problems/mail-refused
         - /problems/key-in-flight
         - /problems/hold-expired
         - /problems/access-ended
@@ -3379,11 +3458,11 @@ components:
         used: {type: integer, description: 'limit-reached: what the buyer had; missing when it is more than 9998.', minimum: 0}
         reason:
           type: string
-          description: 'account-token, code-refused: what is wrong with it; ticket-refused: why the ticket stays as it is.'
+          description: 'account-token, code-refused: what is wrong with it; ticket-refused: why the ticket stays as it is; mail-refused: what is missing.'
           enum:
             [missing, not-configured, malformed, algorithm, unknown-key, signature, expired, not-yet-valid, no-expiry, issuer, audience, subject,
              void, order, no-names, too-late, too-often, document-limit, offer-open, offer-accepted, offer-over, passed-on,
-             unknown, revoked, no-place]
+             unknown, revoked, no-place, 'off', no-address, no-tickets]
         from: {type: string, description: 'illegal-transition: the state it is in.'}
         valid_from: {description: 'code-refused: when the code begins to work.', $ref: '#/components/schemas/Time'}
         time_zone: {description: 'With valid_from: that of the venue.', $ref: '#/components/schemas/TimeZone'}

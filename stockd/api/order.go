@@ -42,6 +42,7 @@ type orderDoc struct {
 	Refunds       []refundDoc   `json:"refunds,omitempty"`
 	RefundsUntil  string        `json:"refunds_until,omitempty"`
 	Offer         *seatOfferDoc `json:"offer,omitempty"`
+	Mail          *mailDoc      `json:"mail,omitempty"`
 }
 
 func paymentOf(p *ledger.Payment) paymentDoc {
@@ -256,6 +257,9 @@ func (s *server) getOrder(w http.ResponseWriter, r *http.Request) error {
 	}
 	doc, err := s.orderDoc(r.Context(), ev, o)
 	if err != nil {
+		return err
+	}
+	if doc.Mail, err = s.mailOf(r.Context(), o, key); err != nil {
 		return err
 	}
 	if key == nil {

@@ -11,6 +11,7 @@ import (
 	"ticketrush/stockd/locale"
 	"ticketrush/stockd/order"
 	"ticketrush/stockd/stock"
+	"ticketrush/stockd/ticket/calendar"
 	"ticketrush/stockd/ticket/paper"
 )
 
@@ -18,7 +19,7 @@ import (
 var symbologies = []paper.Symbology{paper.QR, paper.Aztec}
 
 // ticketFile is the last part of the path of a ticket, its picture or its document.
-var ticketFile = regexp.MustCompile(`^(tkt_[0-9a-f-]{36})(?:\.(svg|png|pdf|html))?$`)
+var ticketFile = regexp.MustCompile(`^(tkt_[0-9a-f-]{36})(?:\.(svg|png|pdf|html|ics))?$`)
 
 // printing is how a document is wanted.
 type printing struct {
@@ -73,6 +74,10 @@ func (s *server) getTicketFile(w http.ResponseWriter, r *http.Request) error {
 	}
 	if m[2] == "" {
 		return s.answerTicket(w, r, ev, ticket, http.StatusOK)
+	}
+	if m[2] == "ics" {
+		entry := s.calendarOf(ev, ticket.OrderID, []ledger.Ticket{*ticket}, p.lang)
+		return document(w, calendar.ContentType, calendarFile, entry, nil)
 	}
 	rules, err := s.Orders.TicketRules(r.Context(), ev.Number)
 	if err != nil {

@@ -44,6 +44,7 @@ var (
 		"The order was tried to be paid as often as it may"}
 	kindTicketRefused = kind{"ticket-refused", http.StatusConflict, "The ticket stays as it is"}
 	kindNameMissing   = kind{"name-missing", http.StatusConflict, "The ticket needs a name first"}
+	kindMailRefused   = kind{"mail-refused", http.StatusConflict, "Nothing can be mailed"}
 	kindKeyInFlight   = kind{"key-in-flight", http.StatusConflict, "The first request with this key is still running"}
 	kindExpired       = kind{"hold-expired", http.StatusGone, "The hold has expired"}
 	kindAccessEnded   = kind{"access-ended", http.StatusGone, "The link to this has ended"}
@@ -70,7 +71,7 @@ var kinds = []kind{
 	kindNotAcceptable, kindSeatTaken, kindAllHeld, kindSoldOut, kindNotTogether, kindWouldOrphan, kindLimitReached,
 	kindNotEnough, kindIllegal, kindNotOnSale,
 	kindSlugTaken, kindNameTaken, kindPaymentMismatch, kindAttempts, kindTicketRefused, kindNameMissing, kindKeyInFlight,
-	kindExpired,
+	kindExpired, kindMailRefused,
 	kindAccessEnded, kindStaleVersion, kindTooLarge, kindMediaType, kindWrongNode,
 	kindKeyReused, kindPrecondition, kindRateLimited, kindInternal, kindMoving, kindLedgerAway,
 	kindOverloaded, kindLimitBusy,

@@ -30,6 +30,7 @@ type demoCommand struct {
 	SitePort     int    `default:"7401" help:"The shop's port behind Caddy (${default})."`
 	Rate         int    `default:"120" help:"How many people the waiting room lets in per second (${default})."`
 	MaxActive    int    `default:"600" help:"How many people may be inside at once (${default})."`
+	NoMail       bool   `help:"Without the mailbox: the shop sends no mail."`
 	NoEdge       bool   `hidden:"" help:"Without Caddy: the site and the rush speak to a node."`
 	crowdFlags
 }
@@ -111,7 +112,7 @@ func (c *demoCommand) options(con console) (demo.Options, error) {
 	}
 	return demo.Options{
 		RoomOptions: room, Executable: executable, NoEdge: c.NoEdge, Rate: c.Rate, MaxActive: c.MaxActive, Nodes: c.Nodes,
-		Out: con.err, Room: "demo", Event: "arena", Setup: putArenaOnSale,
+		Out: con.err, Room: "demo", Event: "arena", Setup: putArenaOnSale, Mail: !c.NoMail,
 		Caddy: first(c.Caddy, filepath.Join(here, "caddy"), "bin/caddy"),
 		Caddyfile: caddyfile(c.Caddyfile, "Caddyfile", filepath.Join(here, "Caddyfile"),
 			filepath.Join(here, "..", "Caddyfile")),

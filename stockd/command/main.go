@@ -41,6 +41,7 @@ type commands struct {
 	Business   businessCommand   `cmd:"" name:"business-day" help:"Say when business days end, and in which time zone."`
 	Prove      proveCommand      `cmd:"" help:"Prove that a posting was signed, check such a proof, or compare the ledger with what was published."`
 	Outbox     outboxCommand     `cmd:"" help:"Calls to payment providers that wait or were given up: list them, try them again."`
+	Mail       mailCommand       `cmd:"" help:"Tickets by mail: send a test, change the templates, see what waits."`
 	Organiser  organiserCommand  `cmd:"" help:"What belongs to organisers: recognise an event's revenue, record payouts."`
 	Restored   restoredCommand   `cmd:"" help:"Make a ledger fit for nodes that was restored to an earlier time, before they start."`
 	Erase      eraseCommand      `cmd:"" help:"Take a buyer's personal data out of the ledger."`

@@ -25,7 +25,7 @@ func (*serveCommand) Help() string {
 	return "Settings: " + strings.Join(config.Names(), ", ") +
 		".\n\nSecrets stand in the files that the settings name, or in STOCKD_ROOM_KEYS, STOCKD_SECRETS, " +
 		"STOCKD_ACCOUNT_KEYS, " + strings.Join(config.SecretVariables(), ", ") +
-		", STOCKD_INTERNAL_KEY and STOCKD_GOSSIP_KEY."
+		", STOCKD_MAIL_PASSWORD, STOCKD_INTERNAL_KEY and STOCKD_GOSSIP_KEY."
 }
 
 // Run runs a node until ctx ends: check, listen, start, serve, hand over.

@@ -14,13 +14,18 @@ import (
 	"ticketrush/stockd/payment/sandbox"
 )
 
+// faults are wrong settings.
+type faults []error
+
+func (f *faults) add(setting, format string, args ...any) {
+	*f = append(*f, fmt.Errorf("%s (%s): %s", setting, EnvName(setting), fmt.Sprintf(format, args...)))
+}
+
 // Validate joins everything that is wrong with a configuration, each with the setting to change. It changes nothing and
 // opens nothing. c is complete (WithDefaults); environ tells which secrets stand in the environment.
 func (c Config) Validate(environ []string) error {
-	var errs []error
-	bad := func(setting, format string, args ...any) {
-		errs = append(errs, fmt.Errorf("%s (%s): %s", setting, EnvName(setting), fmt.Sprintf(format, args...)))
-	}
+	var errs faults
+	bad := errs.add
 	if c.Node == "" || len(c.Node) > 64 || strings.ContainsAny(c.Node, " /\\\"'\n") {
 		bad("node", "%q is not a name: use 1 to 64 characters without spaces, quotes and slashes", c.Node)
 	}
@@ -51,6 +56,7 @@ func (c Config) Validate(environ []string) error {
 	}
 	c.checkSecrets(environ, bad)
 	c.checkLimits(bad)
+	c.checkMail(environ, bad)
 	for _, p := range c.all() {
 		p.Check(c.secretsOf(environ, nil), bad)
 	}

@@ -88,6 +88,8 @@ type Config struct {
 	// Providers are the settings of the payment providers.
 	Providers `toml:"-"`
 
+	Mail
+
 	// PaymentDeadline is how long a payment may take before its provider is asked how it ended. Default: 15m. With Stripe
 	// more than 23h counts as 23h, because its pay page cannot wait for longer.
 	PaymentDeadline Duration `toml:"payment_deadline"`
@@ -103,7 +105,8 @@ type Config struct {
 	// KeepWebhooks is how long the bytes of what payment providers sent are kept. Default: 90d, longer than a refund or a
 	// first look at a dispute takes.
 	KeepWebhooks KeepFor `toml:"keep_webhooks"`
-	// KeepMessages is how long the sandbox keeps the messages that it has sent. Default: 30d.
+	// KeepMessages is how long the sandbox keeps the messages that it has sent, and the outbox its record of a mail,
+	// which is a week at least. Default: 30d.
 	KeepMessages KeepFor `toml:"keep_messages"`
 
 	// KeepAccess is how long after an event buyers open its orders and tickets by their links, tokens and cookies. Then

@@ -9,6 +9,7 @@ import (
 	"ticketrush/pass"
 	"ticketrush/pass/account"
 	"ticketrush/stockd/command/failure"
+	"ticketrush/stockd/mail"
 	"ticketrush/stockd/order"
 	"ticketrush/stockd/textfile"
 )
@@ -21,6 +22,7 @@ type Secrets struct {
 	Accounts *account.Verifier // of the site's account tokens; nil: none
 	Internal string            // key of the internal listener
 	Gossip   []byte            // 32 bytes; nil: gossip is not encrypted
+	Mail     *mail.Sender      // with its password and templates; nil: no mail
 	// Providers are the payment providers that are on, by name.
 	Providers map[string]order.Provider
 }
@@ -46,6 +48,9 @@ func (c Config) Secrets(environ []string) (s Secrets, err error) {
 		}
 	}
 	if s.Providers, err = c.open(c.secretsOf(environ, s.Tokens)); err != nil {
+		return s, err
+	}
+	if s.Mail, err = c.MailSender(environ); err != nil {
 		return s, err
 	}
 	internal, err := secret("internal_key_file", c.InternalKeyFile, "STOCKD_INTERNAL_KEY", environ)

@@ -28,6 +28,7 @@ type Demo struct {
 	nodes    []*child
 	caddies  []*child
 	site     *http.Server
+	post     postOffice
 	died     chan error // one error of a child that nobody asked to end
 	watching sync.WaitGroup
 }
@@ -117,6 +118,11 @@ func (d *Demo) startServers(ctx context.Context) error {
 	if d.ports, err = d.options.Ports.pick(isFree); err != nil {
 		return fmt.Errorf("%w: %w", ErrMissing, err)
 	}
+	if d.options.Mail {
+		if err := d.startMailbox(ctx); err != nil {
+			return err
+		}
+	}
 	d.say("starting %d nodes", d.options.Nodes)
 	for i := range d.options.Nodes {
 		node, err := d.startNode(i)
@@ -198,6 +204,9 @@ func (d *Demo) Stop() error {
 	nodes := d.nodes
 	d.mu.Unlock()
 	errs = append(errs, stopAll(nodes))
+	if d.post.close != nil {
+		errs = append(errs, d.post.close())
+	}
 	d.watching.Wait()
 	if d.postgres != nil {
 		errs = append(errs, d.postgres.Stop())

@@ -19,6 +19,8 @@ type Options struct {
 	Caddyfile string
 	// NoEdge leaves Caddy out: for tests of the rest.
 	NoEdge bool
+	// Mail adds a mailbox on loopback, to which the nodes send their mails.
+	Mail bool
 	// Ports are wishes; zero means DefaultPorts of Nodes.
 	Ports Ports
 	// Nodes is the number of nodes. Default: 3.
@@ -67,6 +69,7 @@ type Ready struct {
 	Event      string   `json:"event"`
 	APIKey     string   `json:"api_key"`
 	Logs       string   `json:"logs"`
+	Mailbox    string   `json:"mailbox,omitempty"`
 }
 
 // ErrMissing wraps what the demo needs and does not find.
@@ -79,6 +82,7 @@ func (o Options) withDefaults() Options {
 	o.Ports.HTTPS = cmp.Or(o.Ports.HTTPS, wish.HTTPS)
 	o.Ports.Admin = cmp.Or(o.Ports.Admin, wish.Admin)
 	o.Ports.Site = cmp.Or(o.Ports.Site, wish.Site)
+	o.Ports.Mailbox = cmp.Or(o.Ports.Mailbox, wish.Mailbox)
 	for _, l := range []struct{ have, want *[]int }{{&o.Ports.API, &wish.API}, {&o.Ports.Gossip, &wish.Gossip},
 		{&o.Ports.Internal, &wish.Internal}} {
 		if len(*l.have) != o.Nodes {

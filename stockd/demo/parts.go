@@ -75,6 +75,7 @@ func (d *Demo) startNode(i int) (*child, error) {
 		"lanes":   "1", // three nodes, their ledger and the crowd share one machine: fewer and larger batches
 		"sandbox": "true", "reads_per_second": "1000.0", "writes_per_second": "1000.0", "payment_deadline": quote("5m"),
 	}
+	maps.Copy(settings, d.post.settings)
 	maps.Copy(settings, d.options.NodeSettings(i))
 	maps.DeleteFunc(settings, func(_, value string) bool { return value == "" })
 	text := "# Written by stockd demo.\n"

@@ -11,7 +11,7 @@ import (
 type Ports struct {
 	HTTP, HTTPS, Admin    int   // Caddy
 	API, Gossip, Internal []int // one per node
-	Site                  int
+	Site, Mailbox         int
 }
 
 // DefaultPorts are the ports that the demo has where nothing else runs.
@@ -22,7 +22,8 @@ func DefaultPorts(nodes int) Ports {
 		}
 		return list
 	}
-	return Ports{HTTP: 8080, HTTPS: 8443, Admin: 7501, API: run(7101), Gossip: run(7201), Internal: run(7301), Site: 7401}
+	return Ports{HTTP: 8080, HTTPS: 8443, Admin: 7501, API: run(7101), Gossip: run(7201), Internal: run(7301), Site: 7401,
+		Mailbox: 7601}
 }
 
 // portTries bounds the search for a free port.
@@ -52,7 +53,7 @@ func (p Ports) pick(free func(port int) bool) (Ports, error) {
 		return out
 	}
 	out := Ports{HTTP: next(p.HTTP), HTTPS: next(p.HTTPS), API: each(p.API), Gossip: each(p.Gossip),
-		Internal: each(p.Internal), Site: next(p.Site), Admin: next(p.Admin)}
+		Internal: each(p.Internal), Site: next(p.Site), Admin: next(p.Admin), Mailbox: next(p.Mailbox)}
 	return out, failed
 }
 

@@ -86,7 +86,7 @@ func answers(ctx context.Context, url string) error {
 func (d *Demo) Ready() Ready {
 	r := Ready{
 		Ready: true, Site: d.URL() + "/", Room: d.options.Room, Admin: "http://" + d.at(0, d.ports.API) + "/admin",
-		Postgres: d.DSN(), Event: d.options.Event,
+		Postgres: d.DSN(), Event: d.options.Event, Mailbox: d.post.url,
 		APIKey: d.apiKey, Logs: d.folder.path("log"), CaddyAdmin: "unix/" + d.folder.path("caddy", "admin.sock"),
 	}
 	for _, addr := range d.addresses(d.ports.API) {
@@ -104,6 +104,9 @@ func (d *Demo) Print(w io.Writer) error {
 	if !d.options.NoEdge {
 		row("with TLS", fmt.Sprintf("https://localhost:%d/", d.ports.HTTPS), "the certificate is Caddy's own")
 		row("room", d.URL()+"/.wr/v1/"+r.Room+"/frontier", "the document that everybody polls")
+	}
+	if r.Mailbox != "" {
+		row("mailbox", r.Mailbox, "the mails that buyers get")
 	}
 	row("admin", r.Admin, "asks for the API key")
 	for i, url := range r.API {

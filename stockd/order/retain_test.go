@@ -241,7 +241,7 @@ func (w *world) rowsOf(table string) (n int) {
 // Rows are deleted in one file only, and from these tables only: none of them is hashed.
 func TestOnlyRetentionDeletes(t *testing.T) {
 	t.Parallel()
-	may := []string{"idempotency", "outbox", "payment_event_bodies"}
+	may := []string{"idempotency", "mails", "outbox", "payment_event_bodies"}
 	deletes := regexp.MustCompile(`(?i)DELETE\s+FROM\s+ledger\.(\w+)`)
 	files, _ := filepath.Glob("../../queries/*.sql") // the only error is a bad pattern
 	for _, path := range files {

@@ -42,7 +42,7 @@ func run(ctx context.Context, c config.Config, s config.Secrets, log *slog.Logge
 		return errors.Join(err, stopNode(n, time.Duration(c.DrainTimeout)))
 	}
 	status := newStatus(n, rooms.rooms, registry)
-	public := NewServer(api.New(api.Config{
+	settings := api.Config{
 		Node: apiNode{n, n.Ledger()}, Status: status.read, SteerRoom: rooms.rooms.Steer,
 		Orders: orders.service, Tokens: orders.tokens, RoomKeys: s.Rooms, Admits: rooms.rooms.Admits,
 		IssueCode: rooms.rooms.IssueCode, Log: log, Registry: registry,
@@ -54,7 +54,16 @@ func run(ctx context.Context, c config.Config, s config.Secrets, log *slog.Logge
 		TrustedProxies: c.Proxies(), InternalKey: s.Internal,
 		Dial: n.Dialer(100 * time.Millisecond).DialContext,
 		Gate: rooms.gate, GateBegan: rooms.began,
-	}))
+	}
+	var serving sync.WaitGroup
+	if s.Mail != nil {
+		if settings.Mail, err = openOutbox(ctx, s.Mail, c.MailRate(), n.Ledger(), settings); err != nil {
+			return errors.Join(err, stopNode(n, time.Duration(c.DrainTimeout)))
+		}
+		status.mail = settings.Mail
+		serving.Go(func() { settings.Mail.Run(ctx) })
+	}
+	public := NewServer(api.New(settings))
 	internal := NewServer(n.InternalHandler()) // its long polls end with their client
 	transit.Mark(public, c.TLSRequired)
 	transit.Mark(internal, c.TLSRequired)
@@ -64,7 +73,6 @@ func run(ctx context.Context, c config.Config, s config.Secrets, log *slog.Logge
 	}
 	listeners[0] = conns.New(most, public, "public", registry).Listen(listeners[0])
 	listeners[1] = conns.New(internalConnections, internal, "internal", registry).Listen(listeners[1])
-	var serving sync.WaitGroup
 	for server, l := range map[*http.Server]net.Listener{public: listeners[0], internal: listeners[1]} {
 		server.ErrorLog = slog.NewLogLogger(log.Handler(), slog.LevelDebug) // clients that went away
 		serving.Go(func() {

@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
 
+	"ticketrush/stockd/mail"
 	"ticketrush/stockd/node"
 	"ticketrush/stockd/rooms"
 	"ticketrush/stockd/stock"
@@ -22,6 +23,7 @@ type status struct {
 	node     *node.Node
 	rooms    *rooms.Rooms
 	registry *prometheus.Registry
+	mail     *mail.Outbox // nil: no mail
 	history  history
 	takings  takings
 
@@ -109,6 +111,10 @@ func (s *status) cluster(ctx context.Context, own *node.Status, out *admin.Statu
 			Do: "Look at the node's log, and run stockd reconcile."})
 	}
 	s.calls(ctx, out)
+	if text, waited := s.mail.Alarm(); text != "" {
+		out.Alarms = append(out.Alarms, admin.Alarm{Level: "warning", Text: text, Since: now.Add(-waited),
+			Do: "Run stockd mail status for the reason, and stockd mail test to try the server."})
+	}
 	if !own.Promising {
 		out.Alarms = append(out.Alarms, admin.Alarm{Level: "warning",
 			Text: "This node does not promise anything: the ledger does not confirm its session.", Since: now,

@@ -23,6 +23,7 @@ type place struct {
 	Ready    bool   `json:"ready"`
 	Site     string `json:"site"`
 	Admin    string `json:"admin"`
+	Mailbox  string `json:"mailbox"`
 	APIKey   string `json:"api_key"`
 	Postgres string `json:"postgres"`
 

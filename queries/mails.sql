@@ -1,0 +1,48 @@
+-- The outbox of mails. Functions are in ledger/functions/mail.sql. All times are the database's.
+
+-- name: MailSwitchOn :exec
+UPDATE ledger.mail_switch SET on_until = now() + make_interval(secs => @seconds::float8) WHERE one;
+
+-- name: MailNoticeStep :one
+SELECT ledger.mail_notice_step(@most::int)::boolean;
+
+-- name: MailAgain :one
+SELECT ledger.mail_again(@id::uuid, @order_id::uuid, @asker::text, @order_max::int,
+    make_interval(secs => @within_seconds::float8), @mailbox_max::int)::int;
+
+-- Leases the most urgent mail that is due. outdated: its event has a later notice.
+-- name: MailLease :one
+UPDATE ledger.mails m SET tries = m.tries + 1, due_at = now() + make_interval(secs => @seconds::float8)
+ WHERE m.id = (SELECT x.id FROM ledger.mails x WHERE x.state = 'queued' AND x.due_at <= now()
+                ORDER BY x.rank, x.due_at LIMIT 1 FOR UPDATE SKIP LOCKED)
+RETURNING m.id, m.order_id, m.tries, m.reason, extract(epoch FROM now() - m.queued_at)::float8 AS age_seconds,
+    coalesce((SELECT n.kind FROM ledger.mail_notices n WHERE n.id = m.notice), 'tickets')::text AS kind,
+    coalesce((SELECT r.reason FROM ledger.mail_notices n JOIN ledger.mass_refunds r ON r.event = n.event
+               WHERE n.id = m.notice), '')::text AS why_cancelled,
+    EXISTS (SELECT 1 FROM ledger.mail_notices n JOIN ledger.mail_notices l ON l.event = n.event AND l.id > n.id
+             WHERE n.id = m.notice)::boolean AS outdated;
+
+-- False after an erasure, a newer mail, or a later lease.
+-- name: MailLeased :one
+SELECT coalesce((SELECT m.state = 'queued' AND m.tries = @tries FROM ledger.mails m WHERE m.id = @id), false)::boolean;
+
+-- Ends a lease. NOT IN keeps the planner off the index of all queued mails.
+-- name: MailSettle :exec
+UPDATE ledger.mails SET state = @state, reason = @reason, due_at = now() + make_interval(secs => @seconds::float8)
+ WHERE id = @id AND tries = @tries AND state NOT IN ('sent', 'failed', 'dropped');
+
+-- The latest mail with an order's tickets.
+-- name: MailOfOrder :one
+SELECT state, reason FROM ledger.mails WHERE order_id = @order_id AND notice IS NULL AND state <> 'dropped'
+ ORDER BY seq DESC LIMIT 1;
+
+-- name: MailBacklog :one
+SELECT count(*)::bigint AS queued, coalesce(extract(epoch FROM now() - min(queued_at)), 0)::float8 AS oldest_seconds
+  FROM ledger.mails WHERE state = 'queued';
+
+-- name: MailCounts :many
+SELECT state, reason, count(*)::bigint AS mails, min(order_id::text)::text AS example FROM ledger.mails
+ WHERE state <> 'dropped' GROUP BY 1, 2 ORDER BY 3 DESC, 1, 2 LIMIT 50;
+
+-- name: MailsRetry :execrows
+UPDATE ledger.mails SET state = 'queued', queued_at = now(), due_at = now() WHERE state = 'failed';

@@ -1,0 +1,42 @@
+package api
+
+import (
+	"net/http"
+	"strings"
+
+	"github.com/google/uuid"
+
+	"ticketrush/ledger"
+	"ticketrush/stockd/locale"
+	"ticketrush/stockd/ticket/calendar"
+)
+
+const calendarFile = "event.ics"
+
+func (s *server) getCalendar(w http.ResponseWriter, r *http.Request) error {
+	p, err := printingOf(r)
+	if err != nil {
+		return err
+	}
+	o, ev, _, err := s.order(r, scopeSupport)
+	if err != nil {
+		return err
+	}
+	tickets, err := s.Orders.Tickets(r.Context(), o.ID)
+	own, _ := kept(tickets)
+	return document(w, calendar.ContentType, calendarFile, s.calendarOf(ev, o.ID, own, p.lang), err)
+}
+
+// calendarOf is the calendar entry for some tickets of an order. All have the order's UID, so that a calendar has the
+// event once, and a notice updates it.
+func (s *server) calendarOf(ev *event, order uuid.UUID, tickets []ledger.Ticket, l locale.Language) []byte {
+	places := make([]string, 0, len(tickets))
+	for _, t := range tickets {
+		places = append(places, ev.place(t.Seat).Line(l))
+	}
+	entry := calendar.Entry{
+		UID: hashed("calendar", order[:]).String(), Sequence: int(ev.Version), Title: ev.Name, Venue: ev.Venue,
+		Description: strings.Join(places, "\n"), Starts: ev.StartsAt, Ends: ev.EndsAt, Cancelled: !ev.CancelledAt.IsZero(),
+	}
+	return entry.File(s.Now())
+}

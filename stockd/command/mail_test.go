@@ -1,0 +1,86 @@
+package command
+
+import (
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"ticketrush/ledger/pgdev"
+	"ticketrush/stockd/demo/mailbox"
+)
+
+// ends runs a command, and wants its exit code and some of its words.
+func ends(t *testing.T, code int, words string, args ...string) {
+	t.Helper()
+	if got, out, errs := stockd(t, args...); got != code || !strings.Contains(out+errs, words) {
+		t.Errorf("%v: exit code %d, want %d and %q: %s%s", args, got, code, words, out, errs)
+	}
+}
+
+func TestMailSettings(t *testing.T) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	var box mailbox.Box
+	go func() { _ = box.Server().Serve(l) }()
+	settings := fmt.Sprintf("mail_server = %q\nmail_from = 'Aréna <a@example.org>'\nmail_reply_to = 'help@example.org'\n"+
+		"mail_shop_url = 'https://shop.example/'\n", l.Addr())
+	send := []string{"mail", "test", "me@example.org", "--language", "fr", "--config", write(t, "s.toml", settings)}
+	ends(t, 1, "does not support STARTTLS", send...)
+	for _, c := range [][3]string{
+		{"SERVER", "", "mail_server"}, {"SERVER", "smtp://" + l.Addr().String(), "only host and port"},
+		{"TLS", "ssl", "implicit"}, {"FROM", "Arena", "mail_from"}, {"REPLY_TO", "a@b, c@d", "mail_reply_to"},
+		{"SHOP_URL", "shop.example", "mail_shop_url"}, {"SHOP_URL", "https://shop.example/buy", "without a path"},
+		{"USER", "me", "needs a password"}, {"PASSWORD", "x", "no user"}, {"PER_SECOND", "NaN", "not within"},
+		{"TEMPLATES", filepath.Dir(write(t, "mail.html", "{{")), "mail.html"},
+		{"CA_FILE", write(t, "ca.crt", "no certificate"), "mail_ca_file"},
+	} {
+		t.Run(c[0], func(t *testing.T) {
+			t.Setenv("STOCKD_MAIL_"+c[0], c[1])
+			ends(t, 2, c[2], send...)
+			ends(t, 2, c[2], "serve", "--check", "--config", nodeConfig(t, settings))
+		})
+	}
+	t.Setenv("STOCKD_MAIL_TLS", " None")
+	ends(t, 0, "has accepted", send...)
+	if m := box.Mails(""); len(m) != 1 || m[0].Header.Get("Reply-To") != "<help@example.org>" ||
+		!strings.Contains(m[0].Text, "https://shop.example/o/?lang=fr#") {
+		t.Errorf("%d mails, or not the one that was sent", len(m))
+	}
+}
+
+func TestMailTemplatesAndPreview(t *testing.T) {
+	dir, out := filepath.Join(t.TempDir(), "my mails"), t.TempDir()
+	ends(t, 3, "stockd mail templates", "mail", "preview", dir, "--out", out)
+	ends(t, 0, "mail_templates", "mail", "templates", dir)
+	if err := os.WriteFile(filepath.Join(dir, "pl.json"), []byte(`{"footer": "Cześć"}`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	ends(t, 2, "has files already", "mail", "templates", dir)
+	ends(t, 0, "tickets.en.html", "mail", "preview", dir, "--out", out)
+	if page, err := os.ReadFile(filepath.Join(out, "cancelled.pl.html")); !strings.Contains(string(page), "Cześć") {
+		t.Errorf("%v: %s", err, page)
+	}
+}
+
+func TestMailStatusAndRetry(t *testing.T) {
+	server, err := pgdev.Start(t.Context(), pgdev.Options{Durable: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer server.Stop()
+	t.Setenv("STOCKD_POSTGRES", server.DSN("postgres"))
+	ends(t, 0, "", "migrate")
+	if err := server.Exec(t.Context(), "postgres", `INSERT INTO ledger.mails(order_id, state, reason)
+		VALUES (gen_random_uuid(), 'failed', '550 5.1.1'), (gen_random_uuid(), 'sent', '')`); err != nil {
+		t.Fatal(err)
+	}
+	ends(t, 0, "550 5.1.1", "mail", "status")
+	ends(t, 0, "again: 1", "mail", "retry")
+	ends(t, 0, "queued", "mail", "status")
+}

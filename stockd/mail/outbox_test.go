@@ -1,0 +1,190 @@
+package mail
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/emersion/go-smtp"
+	"github.com/prometheus/client_golang/prometheus"
+
+	"ticketrush/ledger"
+	"ticketrush/ledger/pgdev"
+	"ticketrush/stockd/locale"
+)
+
+// office is an outbox over Postgres, with samples as letters. Package api tests it with real orders.
+type office struct {
+	*Outbox
+	t       *testing.T
+	db      *ledger.DB
+	log     strings.Builder
+	letters int
+}
+
+func newOffice(t *testing.T, r *relay, mails int) *office {
+	t.Helper()
+	d := pgdev.Test(t, "mail", func(ctx context.Context, dsn string) error {
+		_, err := ledger.Migrate(ctx, dsn)
+		return err
+	})
+	o := joinOffice(t, r, must(ledger.Open(t.Context(), d.DSN, ledger.Options{AllowNoFsync: true})))
+	t.Cleanup(func() { _ = o.db.Close() })
+	o.sql(fmt.Sprintf("INSERT INTO ledger.mails(order_id) SELECT gen_random_uuid() FROM generate_series(1, %d)", mails))
+	return o
+}
+
+func joinOffice(t *testing.T, r *relay, db *ledger.DB) *office {
+	o := &office{t: t, db: db}
+	o.Outbox = must(Open(t.Context(), Config{Sender: r.sender, Ledger: db, PerSecond: 1000,
+		Busy: func() bool { return false }, Log: slog.New(slog.NewTextHandler(&o.log, nil)),
+		Registry: prometheus.NewRegistry(),
+		Source: func(_ context.Context, m *ledger.Mail) (*Letter, error) {
+			o.letters++
+			return Sample(m.Kind, locale.English), nil
+		}}))
+	return o
+}
+
+// sql returns the number of rows.
+func (o *office) sql(statement string) int64 {
+	return must(must(o.db.SQL().ExecContext(o.t.Context(), statement)).RowsAffected())
+}
+
+func (o *office) lease() *ledger.Mail {
+	o.sql("UPDATE ledger.mails SET due_at = now()")
+	return new(must(o.db.MailLease(o.t.Context(), lease.Seconds())))
+}
+
+// try makes one try at once, and returns state and reason.
+func (o *office) try() string {
+	c, m := &connection{server: &o.config.Sender.Server}, o.lease()
+	defer c.close()
+	o.settle(o.t.Context(), m, o.deliver(o.t.Context(), c, m))
+	row, _ := o.db.MailOfOrder(o.t.Context(), m.OrderID)
+	return row.State + " " + row.Reason
+}
+
+func TestRefusals(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		step          string
+		code, subject int
+		want          string
+	}{
+		{"RCPT", 451, 2, "queued the mail server refused the recipient: 451 4.2.1"},
+		{"RCPT", 550, 1, "failed the mail server refused the recipient: 550 5.1.1"},
+		{"RCPT", 554, 7, "queued the mail server refused the recipient: 554 5.7.1"},
+		{"MAIL", 553, 1, "queued the mail server refused the sender: 553 5.1.1"},
+		{"DATA", 552, 3, "failed the mail server refused the message: 552 5.3.1"},
+		{"HELO", 554, 3, "queued connect to the mail server: "},
+	} {
+		o := newOffice(t, newRelay(t, NoTLS, func(step string) error {
+			if step != c.step {
+				return nil
+			}
+			return &smtp.SMTPError{Code: c.code, EnhancedCode: smtp.EnhancedCode{c.code / 100, c.subject, 1},
+				Message: "<buyer@example.org> \xff no"}
+		}), 1)
+		if got := o.try(); !strings.HasPrefix(got, c.want) || strings.Contains(got+o.log.String(), "buyer") {
+			t.Errorf("%s, want %s\n%s", got, c.want, &o.log)
+		}
+		if o.sql("SELECT FROM ledger.mails WHERE due_at >= queued_at + interval '15 s'") != 1 {
+			t.Errorf("%s: no backoff", c.want)
+		}
+	}
+}
+
+func TestServerThatIsDown(t *testing.T) {
+	t.Parallel()
+	down := newRelay(t, NoTLS, nil)
+	o := newOffice(t, down, 2)
+	o.try()
+	_ = down.server.Close()
+	alarm := func() string {
+		_ = o.measure(t.Context())
+		text, _ := o.Alarm()
+		return text
+	}
+	for range outagesMax {
+		if early, got := alarm(), o.try(); early != "" || !strings.HasPrefix(got, "queued connect") {
+			t.Fatal(early, got)
+		}
+	}
+	if alarm() != "The mail server takes no mail. Mails that wait: 1." || o.letters != 1 || o.pace() < time.Second {
+		t.Errorf("%q, %d letters, pace %v", alarm(), o.letters, o.pace())
+	}
+	o.sql("UPDATE ledger.mails SET queued_at = now() - interval '97 hours'")
+	o.config.Sender = newRelay(t, NoTLS, nil).sender
+	o.outages.Store(1)
+	if late, got := alarm(), o.try(); !strings.Contains(late, "late") || !strings.HasPrefix(got, "failed not sent") {
+		t.Fatal(late, got)
+	}
+	must(o.db.MailsRetry(t.Context()))
+	if got := o.try(); got != "sent " || alarm() != "" || o.pace() != time.Millisecond {
+		t.Errorf("%s, %q, pace %v", got, alarm(), o.pace())
+	}
+	if o.config.Busy = func() bool { return true }; o.pace() != time.Second {
+		t.Errorf("a node that sells waits %v", o.pace())
+	}
+}
+
+func TestTwoNodesSendEachMailOnce(t *testing.T) {
+	t.Parallel()
+	const mails = 200
+	r := newRelay(t, NoTLS, nil)
+	one := newOffice(t, r, mails)
+	ctx, stop := context.WithTimeout(t.Context(), time.Minute)
+	var nodes sync.WaitGroup
+	for _, o := range []*office{one, joinOffice(t, r, one.db)} {
+		nodes.Go(func() { o.Run(ctx) })
+	}
+	for going := true; going && must(one.db.MailBacklog(t.Context())).Queued > 0; {
+		going = pause(ctx, 20*time.Millisecond)
+	}
+	stop()
+	nodes.Wait()
+	once := one.sql("SELECT FROM ledger.mails WHERE state = 'sent' AND tries = 1")
+	if r.Received() != mails || once != mails || r.sessions.Load() > 2*connections {
+		t.Errorf("%d arrived, %d at the first try, over %d connections", r.Received(), once, r.sessions.Load())
+	}
+}
+
+func TestLostLeaseSendsNothing(t *testing.T) {
+	t.Parallel()
+	r := newRelay(t, NoTLS, nil)
+	o, c := newOffice(t, r, 1), &connection{server: &r.sender.Server}
+	defer c.close()
+	slow, next := o.lease(), o.lease()
+	if _, err := o.db.MailLease(t.Context(), 1); !errors.Is(err, ledger.ErrNotFound) {
+		t.Errorf("leased twice: %v", err)
+	}
+	o.settle(t.Context(), slow, o.deliver(t.Context(), c, slow))
+	if !must(o.db.MailLeased(t.Context(), next.Tries, next.ID)) {
+		t.Error("an earlier lease has settled the mail")
+	}
+	must(o.db.MailsErase(t.Context(), next.OrderID))
+	if o.deliver(t.Context(), c, next); r.Received() != 0 {
+		t.Errorf("%d mails", r.Received())
+	}
+}
+
+func TestOrderOfMailsAndRetention(t *testing.T) {
+	t.Parallel()
+	o := newOffice(t, newRelay(t, NoTLS, nil), 50)
+	o.sql("UPDATE ledger.mails SET asker = 'buyer', reason = 'asked', due_at = now() WHERE seq = 30")
+	if m := must(o.db.MailLease(t.Context(), 1)); m.Reason != "asked" {
+		t.Error("a buyer who asks waits behind the rush")
+	}
+	for _, c := range [][2]int{{5, 0}, {8, 50}} {
+		ended := must(o.db.Retain(t.Context(), ledger.Retention{Messages: time.Hour}, 500, time.Now().AddDate(0, 0, c[0])))
+		if ended["mails"] != int64(c[1]) {
+			t.Errorf("after %d days: %v", c[0], ended)
+		}
+	}
+}

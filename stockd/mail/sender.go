@@ -1,0 +1,112 @@
+package mail
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"encoding/base64"
+	"errors"
+	"net/mail"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/google/uuid"
+	gomail "github.com/wneessen/go-mail"
+	"golang.org/x/net/idna"
+)
+
+// Sender is what a deployment says about its mails.
+type Sender struct {
+	Server    Server
+	From      *mail.Address
+	ReplyTo   *mail.Address // nil: From
+	Shop      string        // where links lead, such as https://tickets.example.org
+	Templates *Templates
+}
+
+// ErrAddress says that a text is not one e-mail address.
+var ErrAddress = errors.New("this is not an e-mail address")
+
+// ParseAddress reads one address, with or without a name, and spells its domain in ASCII.
+func ParseAddress(text string) (*mail.Address, error) {
+	text = strings.TrimSpace(text)
+	a, err := mail.ParseAddress(text)
+	if err != nil || strings.ContainsFunc(text, unicode.IsControl) {
+		return nil, ErrAddress
+	}
+	at := strings.LastIndexByte(a.Address, '@') + 1
+	domain, err := idna.Lookup.ToASCII(a.Address[at:])
+	if a.Address = a.Address[:at] + domain; err != nil || len(a.Address) > 254 {
+		return nil, ErrAddress
+	}
+	return a, nil
+}
+
+// message makes a letter ready to send. The same id gives the same Message-ID.
+func (s *Sender) message(id uuid.UUID, l *Letter) (*gomail.Msg, error) {
+	to, err := ParseAddress(l.To)
+	if err != nil {
+		return nil, err
+	}
+	content, err := s.Templates.Render(l, s.From.Name, s.Shop)
+	if err != nil {
+		return nil, err
+	}
+	m := gomail.NewMsg(gomail.WithNoDefaultUserAgent())
+	m.FromMailAddress(s.From)
+	m.ToMailAddress(to)
+	m.ReplyToMailAddress(s.ReplyTo)
+	m.Subject(literal(content.Subject))
+	m.SetMessageIDWithValue(id.String() + s.From.Address[strings.LastIndexByte(s.From.Address, '@'):])
+	m.SetGenHeader("Auto-Submitted", "auto-generated")
+	m.SetGenHeader(gomail.HeaderContentLang, string(l.Language))
+	m.SetBodyString(gomail.TypeTextPlain, content.Text)
+	m.AddAlternativeString(gomail.TypeTextHTML, content.HTML)
+	for _, f := range l.Files {
+		m.AttachReadSeeker(f.Name, bytes.NewReader(f.Body), gomail.WithFileContentType(gomail.ContentType(f.Type)))
+	}
+	return m, nil
+}
+
+// literal encodes a header that only looks encoded. The library would pass it on, and mail programs would decode it.
+func literal(text string) string {
+	if !strings.Contains(text, "=?") {
+		return text
+	}
+	var words []string
+	for letters := range slices.Chunk([]rune(text), 9) {
+		words = append(words, "=?UTF-8?b?"+base64.StdEncoding.EncodeToString([]byte(string(letters)))+"?=")
+	}
+	return strings.Join(words, " ")
+}
+
+// Send sends one letter past the outbox. Its error has the server's own words, which may quote the address.
+func (s *Sender) Send(ctx context.Context, l *Letter) error {
+	ctx, cancel := context.WithTimeout(ctx, sendMax)
+	defer cancel()
+	message, err := s.message(uuid.New(), l)
+	if err != nil {
+		return err
+	}
+	c := &connection{server: &s.Server}
+	if err := c.open(ctx); err != nil {
+		return err
+	}
+	defer c.close()
+	return c.send(ctx, message)
+}
+
+// Remedy names the settings to look at after an error of Send.
+func Remedy(err error) string {
+	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+		return "use the name on its certificate in mail_server, or name its authority in mail_ca_file"
+	}
+	if _, ok := errors.AsType[*gomail.SendError](err); ok {
+		return "check the recipient, and that mail_user may send as mail_from"
+	}
+	if strings.Contains(err.Error(), "AUTH") {
+		return "check mail_user and its password"
+	}
+	return "check mail_server, and mail_tls: starttls for port 587, implicit for 465"
+}

@@ -1,0 +1,23 @@
+package serve
+
+import (
+	"context"
+	"time"
+
+	"ticketrush/ledger"
+	"ticketrush/stockd/api"
+	"ticketrush/stockd/mail"
+)
+
+// openOutbox makes the outbox of mails for an API. It yields to the requests that change something.
+func openOutbox(ctx context.Context, sender *mail.Sender, perSecond float64, l *ledger.DB,
+	a api.Config) (*mail.Outbox, error) {
+	return mail.Open(ctx, mail.Config{
+		Sender: sender, Ledger: l, Contacts: a.Contacts, Source: api.Letters(a), PerSecond: perSecond,
+		Log: a.Log, Registry: a.Registry,
+		Busy: func() bool {
+			gate := a.Gate.Numbers(time.Since(a.GateBegan))
+			return gate.Busy[1] > 0 || gate.Oldest > 0
+		},
+	})
+}
