@@ -216,7 +216,7 @@ func (v *view) setTexts(l locale) {
 	if v.Tab = v.Heading; state == "queued" && ahead > 0 {
 		v.Tab = strings.ReplaceAll(l["tab_ahead"], "{n}", l.number(roughly(ahead)))
 	}
-	if v.PlaceSeconds > 0 && v.Settle == "" {
+	if v.PlaceSeconds > 0 {
 		v.Valid = l.valid(v.PlaceSeconds)
 	}
 	if v.StockLeft != nil {

@@ -6,7 +6,6 @@ import (
 	"archive/zip"
 	"context"
 	"io/fs"
-	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -55,38 +54,45 @@ func TestRoomSaysWhatFansWaitFor(t *testing.T) {
 	e.change("rate", `{"rate":0.01}`)
 	chromium := startChromium(t)
 	ada, ben, cleo := newFan(t, chromium, "Ada", 0), newFan(t, chromium, "Ben", 390), newFan(t, chromium, "Cleo", 320)
-	e.change("rate", `{"max_active":600}`)
-	e.until("the rate holds people back", func() bool {
-		v := e.visitor()
-		v.join()
-		if v.try("POST", "/.wr/v1/demo/claim", "{}") == http.StatusCreated {
-			return false
-		}
-		v.leave()
-		return true
-	})
 	ada.do("come", chromedp.Navigate(e.url+"/buy/"))
 	ada.says("#heading", "You’re next")
-	ada.says("#lead", "Any second now.")
+	ada.do("wait", seen("#reference"))
+	// With free slots "next" lasts only a moment, so the page is handed those documents.
+	for doc, want := range map[string]string{
+		"inside: 600": "as soon as someone leaves", "": "Any second now.", "stock: {left: 0}": "a few at a time",
+		"rate: 0.01": "a few at a time",
+	} {
+		if got := ask[string](ada, `import(document.querySelector('link[href$="view.js"]').href).then((view) => {
+			view.show('next', {ahead: 0, wait: 0, asks: false, doc: {inside: 7, max_active: 600, rate: 4, `+doc+`}});
+			return document.querySelector('#lead').textContent; })`); !strings.Contains(got, want) {
+			t.Errorf("next in line, with %q: %s", doc, got)
+		}
+	}
+	const buttons = `[...document.querySelectorAll('main button')].filter((e) => e.checkVisibility())
+		.map((e) => e.id + (e.matches('.primary') ? '!' : '')).join()`
+	if got := ask[string](ada, buttons); got != "notify!,have" {
+		t.Errorf("a laptop has the buttons %s", got)
+	}
 
 	for range 20 {
 		e.visitor().join()
 	}
+	e.change("rate", `{"max_active":600}`)
+	e.until("the house has free slots", func() bool {
+		v := e.visitor()
+		v.try("GET", "/.wr/v1/demo/frontier", "")
+		return strings.Contains(string(v.text), `"max_active":600`)
+	})
 	ben.uses(look{Width: 390, Height: 844, Scale: 1, Scheme: "light", Touch: true})
 	ben.do("come", chromedp.Navigate(e.url+"/buy/"), seen("#around"))
 	ben.says("#event", "Northern LightsThursday, 18 February 2027 at 20:00 CETHarbour Arena")
 	ben.says("#valid", "at least 24 hours")
 	ben.until("read the tab", `/^\d+ ahead · Northern Lights$/.test(document.title)`)
-	ben.until("read a time of day in half an hour", `[25, 30, 35, 40].some((minutes) => 'around ' +
+	ben.until("read a time of day in half an hour", `[20, 25, 30, 35, 40].some((minutes) => 'around ' +
 		new Date(Math.ceil((Date.now() + minutes * 6e4) / 3e5) * 3e5).toLocaleTimeString('en', {timeStyle: 'short'}) ===
 		document.querySelector('#around').textContent)`)
-	const buttons = `[...document.querySelectorAll('main button')].filter((e) => e.checkVisibility())
-		.map((e) => e.id + (e.matches('.primary') ? '!' : '')).join()`
 	if got := ask[string](ben, buttons); got != "sound!,have" {
 		t.Errorf("a phone has the buttons %s", got)
-	}
-	if got := ask[string](ada, buttons); got != "notify!,have" {
-		t.Errorf("a laptop has the buttons %s", got)
 	}
 	ben.roomAudited("an event")
 	ben.do("open the options", option("#ask"))

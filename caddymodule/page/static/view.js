@@ -103,9 +103,9 @@ export function show(state, now) {
 
 function leadOf(state, {asks, doc}) {
   if (state === 'eligible' && asks) return t.p_ask;
-  // With few tickets left the room may hold people back although it has free slots.
-  if (state === 'next' && !line.isFull(doc)) return doc.stock?.left <= doc.inside ? t.p_queued : t.p_soon;
-  return t[`p_${state}`];
+  if (state !== 'next' || line.isFull(doc)) return t[`p_${state}`];
+  // Few tickets or a very low rate hold people back although slots are free.
+  return doc.stock?.left <= doc.inside || doc.rate < 0.1 ? t.p_queued : t.p_soon;
 }
 
 /** Makes the best way to be called the main button, unless there is another. A brand's page may have no options. */
