@@ -150,6 +150,21 @@ func TestSweepReadsNewKeys(t *testing.T) {
 	}
 }
 
+// TestMailsAreFoundByKey: sending a mail costs the same behind a long queue.
+func TestMailsAreFoundByKey(t *testing.T) {
+	t.Parallel()
+	b, id := newBench(t, database(t).DSN), uuid.New()
+	const supersede = "SELECT ledger.mail_supersede($1)"
+	b.exec(supersede, id) // reads the catalog
+	b.exec(`INSERT INTO ledger.mails(order_id) SELECT gen_random_uuid() FROM generate_series(1, 30000)`)
+	for query, args := range map[string][]any{db.MailLease: {60}, db.MailLeased: {1, id}, db.MailOfOrder: {id},
+		db.MailSettle: {"sent", "", 0, id, 1}, db.MailsErase: {id}, db.MailsEnd: {time.Unix(0, 0), 500}, supersede: {id}} {
+		if blocks := b.blocks(query, args...); blocks > 100 {
+			t.Errorf("%d blocks: %s", blocks, query)
+		}
+	}
+}
+
 // TestInvoicesAreFoundByKey: an order's documents are found, and one that is missing is made, without a look at all
 // others.
 func TestInvoicesAreFoundByKey(t *testing.T) {
