@@ -3,6 +3,7 @@ package mail
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"strings"
 	"sync"
@@ -159,11 +160,9 @@ func (o *Outbox) deliver(ctx context.Context, c *connection, m *ledger.Mail) ver
 	if err := c.open(ctx); err != nil {
 		return verdict{state: Queued, reason: "connect to the mail server: " + cause(err), outage: true}
 	}
-	o.writing.Lock()
-	letter, err := o.config.Source(ctx, m)
-	o.writing.Unlock()
+	letter, err := o.write(ctx, m)
 	if err != nil {
-		return verdict{state: Queued, reason: "read the order: " + cause(err)}
+		return verdict{state: Queued, reason: "write the mail: " + cause(err)}
 	} else if letter == nil {
 		return verdict{state: Dropped}
 	}
@@ -179,6 +178,18 @@ func (o *Outbox) deliver(ctx context.Context, c *connection, m *ledger.Mail) ver
 		return verdict{state: Dropped}
 	}
 	return verdictOf(c.send(ctx, message))
+}
+
+// write turns a panic into an error. PDFs have buyers' texts, and a mail that ended one node would go on to the next.
+func (o *Outbox) write(ctx context.Context, m *ledger.Mail) (_ *Letter, err error) {
+	o.writing.Lock()
+	defer o.writing.Unlock()
+	defer func() {
+		if p := recover(); p != nil {
+			err = fmt.Errorf("panic: %v", p)
+		}
+	}()
+	return o.config.Source(ctx, m)
 }
 
 // backoff is the time after a failed try: 15 s, doubled up to half an hour.

@@ -188,3 +188,14 @@ func TestOrderOfMailsAndRetention(t *testing.T) {
 		}
 	}
 }
+
+func TestPanicEndsOneMail(t *testing.T) {
+	t.Parallel()
+	o := newOffice(t, newRelay(t, NoTLS, nil), 1)
+	source := o.config.Source
+	o.config.Source = func(context.Context, *ledger.Mail) (*Letter, error) { panic("a bad glyph") }
+	first := o.try()
+	if o.config.Source = source; !strings.Contains(first, "a bad glyph") || o.try() != "sent " {
+		t.Error(first)
+	}
+}
