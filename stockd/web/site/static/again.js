@@ -1,10 +1,9 @@
 // Waits for returned tickets: sends the same hold again, as often as the API allows, until it succeeds or the visitor
 // stops. Tickets go by the order of the waiting room, so faster requests gain nothing.
 import {del} from './api.js';
+import {$} from './dom.js';
 import {take} from './hold.js';
 import {waitingText} from './words.js';
-
-const $ = (id) => document.getElementById(id);
 
 /** Problems that mean "not yet". All others need the visitor. */
 const notYet = ['all-held', 'not-together', 'overloaded', 'segment-moving', 'ledger-unavailable', 'limit-busy', 'rate-limited', 'offline'];

@@ -2,6 +2,7 @@
 import {always, get} from './api.js';
 
 export const FREE = 0;
+export const SOLD = 3;
 
 /** Two bits per seat, four seats per byte, the first seat in the lowest bits. */
 export function unpack(base64) {
@@ -39,6 +40,8 @@ export class Availability {
     await this.refresh();
     this.#follow();
     document.addEventListener('visibilitychange', () => (document.hidden ? this.#rest() : this.#wake()));
+    addEventListener('offline', () => this.#mode('stale'));
+    addEventListener('online', () => { if (!document.hidden) this.#wake(); });
   }
 
   async refresh() {
@@ -68,14 +71,6 @@ export class Availability {
     }
     if (touched.size) this.#changed(touched);
     if (data.stale !== undefined) this.#mode(data.stale ? 'stale' : this.#source ? 'stream' : 'poll');
-  }
-
-  /** Marks seats as taken before the next delta arrives. */
-  take(segment, index, state = 1) {
-    const states = this.states.get(segment);
-    if (!states) return;
-    states[index] = state;
-    this.#changed(new Set([segment]));
   }
 
   #follow() {
@@ -115,7 +110,7 @@ export class Availability {
         this.#failures += 1;
         this.#mode('stale');
       }
-      this.#poll();
+      if (!this.#source) this.#poll();
     }, 5000 * slower * (0.75 + Math.random() * 0.5) * (document.hidden ? 3 : 1));
   }
 
@@ -126,6 +121,7 @@ export class Availability {
   }
 
   #wake() {
+    this.#rest();
     this.refresh().catch(() => this.#mode('stale'));
     this.#failures = 0;
     this.#follow();

@@ -1,6 +1,7 @@
 // From a hold to a payment: the order fixes the prices, the payment fixes the seats, then the provider's page takes
 // over.
 import {get, newKey, post} from './api.js';
+import {language} from './text.js';
 
 const orderKeys = new Map(); // hold → idempotency key of its order, for repeated clicks
 
@@ -8,7 +9,8 @@ const orderKeys = new Map(); // hold → idempotency key of its order, for repea
 export async function openOrder(hold, buyer) {
   if (!orderKeys.has(hold.id)) orderKeys.set(hold.id, newKey());
   try {
-    const {body} = await post(`/v1/holds/${hold.id}/order`, {buyer}, {key: orderKeys.get(hold.id)});
+    const {body} = await post(`/v1/holds/${hold.id}/order`, {buyer: {...buyer, language}},
+      {key: orderKeys.get(hold.id)});
     return body;
   } catch (e) {
     // The same key with other buyer details needs a new one.

@@ -1,48 +1,63 @@
-// The visitor's choice: the best-available form, the standing area, and seats picked on the map.
+// The visitor's choice. It is one of three at a time: a standing area, seats picked on the map, or the best available.
+import {showBar} from './bar.js';
+import {Best} from './best.js';
+import {$, make} from './dom.js';
+import {swatch} from './draw.js';
+import {summary} from './groups.js';
+import {leftText} from './house.js';
 import {notice} from './notice.js';
 import {Party} from './party.js';
-import {placeLines, placeText, spaces} from './place.js';
-import {money} from './words.js';
+import {dotted, placeLines, placeText} from './place.js';
+import {t} from './text.js';
+import {explain, saleOf, typeName} from './words.js';
 
-const $ = (id) => document.getElementById(id);
-
-function element(name, properties = {}, ...children) {
-  const e = Object.assign(document.createElement(name), properties);
-  e.append(...children);
-  return e;
+function onSubmit(form, action) {
+  $(form).addEventListener('submit', (e) => { e.preventDefault(); action(); });
 }
 
 export class Choice {
+  area = null; // the chosen standing area
+  #standing; // the party for it
   #picked = new Map(); // label → {seat, type}
 
   constructor(shop) {
-    this.shop = shop;
-    this.house = shop.house;
-    this.#bestForm();
-    this.#pickedForm();
-    if (this.house.areas.length) this.openArea(this.house.areas[0], false);
+    const {house} = shop;
+    Object.assign(this, {shop, house, best: new Best(shop, () => this.draw())});
+    this.areas = house.areas.filter((area) => house.sold.has(area.category));
+    const seated = this.best.seated.length > 0;
+    $('find').hidden = !seated;
+    $('kinds').hidden = !seated || !this.areas.length;
+    $('kind-seats').addEventListener('click', () => this.openArea(null));
+    $('kind-standing').addEventListener('click', () => this.openArea(this.area ?? this.areas[0]));
+    $('areas').hidden = this.areas.length < 2;
+    $('area').append(...this.areas.map((a) => new Option(dotted(a.title, house.priceText(a.category)), a.id)));
+    $('area').addEventListener('change', () => this.openArea(this.areas[$('area').selectedIndex]));
+    onSubmit('best', () => (this.area ? this.openArea(null) : this.best.find()));
+    onSubmit('picked', () => this.#hold(this.#items.map(({seat, type}) => ({seat: seat.id, type: type.name}))));
+    onSubmit('standing', () => this.#hold(
+      this.#standing.wanted.map(([type, quantity]) => ({area: this.area.id, quantity, type: type.name}))));
+    this.openArea(seated ? null : this.areas[0]);
   }
+
+  get #items() { return [...this.#picked.values()]; }
 
   has = (label) => this.#picked.has(label);
 
   labels = () => [...this.#picked.keys()];
 
-  /** In how many sections or areas the seats are. */
-  spread = (part = 'section') => new Set([...this.#picked.values()].map(({seat}) => seat[part])).size;
-
-  describe(seat) {
-    return [`Row ${seat.row}`, `seat ${seat.number}`, this.house.category(seat.category).name, this.house.priceText(seat.category),
-      spaces[seat.space], seat.restricted && 'Restricted view'].filter(Boolean).join(', ');
-  }
+  /** In how many sections or segments the seats are. */
+  spread = (part = 'section') => new Set(this.#items.map(({seat}) => seat[part])).size;
 
   toggle(seat) {
-    const [type] = this.house.typesOf(seat.category);
-    if (this.#picked.has(seat.id)) this.#picked.delete(seat.id);
-    else if (!type) return notice('This seat is not on sale.');
-    else if (this.#picked.size >= this.shop.limit) return notice(`You can get up to ${this.shop.limit} tickets.`);
-    else this.#picked.set(seat.id, {seat, type});
+    const {shop} = this;
+    if (saleOf(shop.sale).over) return;
+    if (shop.held.active) return notice(t('buy.release_first'));
+    if (this.has(seat.id)) this.#picked.delete(seat.id);
+    else if (this.#picked.size >= shop.limit) return notice(t('buy.limit', {n: shop.limit}));
+    else this.#picked.set(seat.id, {seat, type: this.house.typesOf(seat.category)[0]});
+    this.area = null;
     notice('');
-    this.#draw();
+    this.#drawPicked();
   }
 
   /**
@@ -50,131 +65,99 @@ export class Choice {
    * removed labels.
    */
   drop(labels) {
-    const gone = this.labels().filter((label) => labels.includes(label) || this.#isLost(this.#picked.get(label).seat));
+    const gone = this.#items.filter((item) => labels.includes(item.seat.id) || this.#isLost(item)).map((i) => i.seat.id);
     gone.forEach((label) => this.#picked.delete(label));
-    this.#draw();
+    this.#drawPicked();
     return gone;
   }
 
-  #isLost = (seat) => Boolean(this.shop.map && !this.shop.map.isFree(seat) && !this.shop.held.has(seat.id));
+  #isLost = ({seat}) => !this.house.isFree(seat) && !this.shop.held.has(seat.id);
 
-  clear() {
-    this.#picked.clear();
-    this.#draw();
-  }
+  clear() { this.drop(this.labels()); }
 
   /** Tells the visitor at once when somebody else takes a chosen seat. */
-  availabilityChanged(segments) {
-    this.#standingLeft();
-    if (this.shop.taking) return;
-    if (![...this.#picked.values()].some(({seat}) => segments.has(seat.segment) && this.#isLost(seat))) return;
-    notice(`Someone just got ${this.drop([]).map((label) => placeText(this.house.seats.get(label))).join('; ')}.`);
+  availabilityChanged() {
+    if (this.shop.taking || !this.#items.some(this.#isLost)) return this.draw();
+    const gone = this.drop([]).map((label) => placeText(this.house.seats.get(label)));
+    notice(explain({kind: 'seat-taken', body: {gone}}));
   }
 
-  #typeSelect(item) {
-    const types = this.house.typesOf(item.seat.category);
-    const select = element('select', {ariaLabel: 'Ticket type', hidden: types.length < 2}, ...types.map((t) => new Option(t.name, t.index, false, t === item.type)));
-    select.addEventListener('change', () => {
-      item.type = types.find((t) => String(t.index) === select.value);
-      this.#draw();
-      document.querySelector(`#picked-items [data-of="${CSS.escape(item.seat.id)}"] select`)?.focus(); // the list is new
-    });
-    return select;
+  /** Follows the chips to standing or to seats if only one of them has the wanted prices. */
+  filterChanged() {
+    const areas = this.areas.filter((area) => this.shop.chips.wanted(area.category));
+    this.openArea(areas.includes(this.area) ? this.area : this.best.filtered.length ? null : areas[0]);
   }
 
-  #draw() {
-    const rows = [...this.#picked.values()].map((item) => {
-      const remove = element('button', {type: 'button', textContent: '×', ariaLabel: `Remove ${placeText(item.seat)}`});
-      remove.addEventListener('click', () => this.toggle(item.seat));
-      const swatch = element('span', {className: 'swatch'});
-      swatch.style.setProperty('--c', this.house.category(item.seat.category).color);
-      const li = element('li', {}, swatch, element('span', {className: 'what'}, ...placeLines(item.seat)), this.#typeSelect(item),
-        element('span', {className: 'cost', textContent: money(this.#cost(item), this.house.currency)}), remove);
-      li.dataset.of = item.seat.id;
-      return li;
-    });
-    $('picked-items').replaceChildren(...rows);
-    $('picked-note').hidden = this.spread() < 2;
-    $('picked-note').textContent = `In ${this.spread()} sections. You get all of them, or none.`;
-    $('picked').hidden = rows.length === 0;
-    $('tip').hidden = rows.length > 0;
-    const total = [...this.#picked.values()].reduce((sum, item) => sum + this.#cost(item), 0);
-    $('picked-total').textContent = money(total, this.house.currency);
-    $('picked-hold').textContent = `Hold ${rows.length === 1 ? 'this seat' : `these ${rows.length} seats`} · ${money(total, this.house.currency)}`;
-    this.shop.map?.refreshChoice();
-  }
-
-  #cost = ({seat, type}) => this.house.price(seat.category, type) ?? 0;
-
-  #pickedForm() {
-    $('picked').addEventListener('submit', (e) => {
-      e.preventDefault();
-      this.shop.hold({items: [...this.#picked.values()].map(({seat, type}) => ({seat: seat.id, type: type.name})), on_conflict: 'fail'});
-    });
-  }
-
-  #bestForm() {
+  /** Chooses a standing area, or seats for null. */
+  openArea(area) {
     const {house, shop} = this;
-    const seated = house.categories.filter((c) => house.sold.has(c.index) && house.sections.some((s) => s.seats.some((seat) => seat.category === c.index)));
-    const types = house.types.filter((type) => seated.some((c) => house.price(c.index, type) !== undefined));
-    $('best').hidden = !seated.length;
-    $('cats-for').textContent = types.length > 1 ? `Category, with prices for ${house.types[0].name} tickets` : 'Category';
-    const prices = seated.map((c) => element('span', {className: 'price', textContent: house.priceText(c.index)}));
-    const boxes = seated.map((c) => element('input', {type: 'checkbox', name: 'category', value: c.name, checked: true}));
-    const party = new Party($('party'), types, {
-      price: (type) => (types.length > 1 ? `from ${money(house.lowest(type, seated), house.currency)}` : ''), most: () => shop.limit,
-      changed: () => seated.forEach((c, i) => {
-        const missing = party.wanted.find(([type]) => house.price(c.index, type) === undefined)?.[0];
-        boxes[i].disabled = Boolean(missing);
-        prices[i].textContent = missing ? `no ${missing.name} tickets` : house.priceText(c.index);
-      }),
-    });
-    $('cats').replaceChildren(...seated.map((c, i) => {
-      const swatch = element('span', {className: 'swatch'});
-      swatch.style.setProperty('--c', c.color);
-      return element('label', {}, boxes[i], swatch, element('span', {textContent: c.name}), prices[i]);
-    }));
-    $('spaces').hidden = !house.hasSpaces;
-    $('best').addEventListener('submit', (e) => {
-      e.preventDefault();
-      const categories = boxes.filter((box) => box.checked && !box.disabled).map((box) => box.value);
-      if (!party.size) return notice('Choose at least one ticket.');
-      if (!categories.length) return notice(boxes.some((box) => !box.disabled) ? 'Choose at least one category.' : 'No category has all these kinds of tickets. Look for them one after the other.');
-      return shop.hold({best_available: {
-        quantity: party.size, types: party.wanted.flatMap(([type, n]) => Array(n).fill(type.name)), together: $('together').value, accessible: $('accessible').checked ? 1 : 0,
-        ...(categories.length < seated.length && {categories}),
-      }});
-    });
-  }
-
-  /** Fills the form for a standing area. */
-  openArea(area, scroll = true) {
-    const {house, shop} = this;
+    if (area && !this.areas.includes(area)) return;
+    if (area && area !== this.area) {
+      $('area').value = area.id;
+      $('standing-title').textContent = area.title;
+      this.#standing = new Party($('standing-party'), house.typesOf(area.category), {
+        price: (type) => house.money(house.price(area.category, type)), most: shop.limit, changed: () => this.draw(),
+      });
+    }
     this.area = area;
-    const form = $('standing');
-    const types = house.typesOf(area.c ?? 0);
-    const others = house.areas.length > 1 ? [element('select', {ariaLabel: 'Area'}, ...house.areas.map((a) => new Option(a.label, a.id, false, a === area)))] : [];
-    others[0]?.addEventListener('change', (e) => this.openArea(house.areas.find((a) => a.id === e.target.value), false));
-    const rows = element('div');
-    const party = new Party(rows, types, {price: (type) => `${money(house.price(area.c ?? 0, type), house.currency)} each`, most: () => shop.limit});
-    const button = element('button', {className: 'button primary wide', textContent: 'Hold standing tickets', hidden: !types.length});
-    form.replaceChildren(element('h2', {textContent: area.label}), element('p', {className: 'hint', id: 'standing-left'}), ...others, rows, button);
-    form.hidden = false;
-    form.onsubmit = (e) => {
-      e.preventDefault();
-      if (!party.size) return notice('Choose at least one ticket.');
-      return shop.hold({items: party.wanted.map(([type, quantity]) => ({area: area.id, quantity, type: type.name})), on_conflict: 'fail'});
-    };
-    this.#standingLeft();
-    if (scroll) {
-      form.scrollIntoView({block: 'center', behavior: 'smooth'});
-      button.focus({preventScroll: true});
+    this.draw();
+    shop.redraw();
+  }
+
+  /** Shows the forms and the bar for the choice. */
+  draw() {
+    if (this.shop.held.active) return;
+    const {area, best, house} = this;
+    const items = this.#items;
+    $('standing').hidden = !area;
+    $('best').hidden = Boolean(area) || !best.seated.length;
+    $('picked').hidden = Boolean(area) || !items.length;
+    $('kind-seats').ariaPressed = !area;
+    $('kind-standing').ariaPressed = Boolean(area);
+    best.draw();
+    if (area) {
+      $('standing-left').textContent = leftText(area.zones);
+      showBar('standing', dotted(t('buy.tickets', {n: this.#standing.size}), area.title),
+        house.money(this.#standing.cost(house, area.category)));
+    } else if (items.length) {
+      $('picked-hold').textContent = t('buy.hold_seats', {n: items.length});
+      showBar('picked', summary(items.map((item) => item.seat)),
+        house.money(items.reduce((sum, item) => sum + this.#cost(item), 0)));
+    } else {
+      showBar('best', t('buy.tickets', {n: best.party.size}), best.total || '–');
     }
   }
 
-  #standingLeft() {
-    if (!this.area || !$('standing-left')) return;
-    const free = this.area.segments.reduce((n, s) => n + (this.shop.availability.counts.get(s)?.free ?? 0), 0);
-    $('standing-left').textContent = free ? `${new Intl.NumberFormat().format(free)} standing tickets left` : 'No standing tickets left at the moment';
+  #hold = (items) => (items.length ? this.shop.hold({items, on_conflict: 'fail'}) : notice(t('buy.need_ticket')));
+
+  #cost = ({seat, type}) => this.house.price(seat.category, type);
+
+  #drawPicked() {
+    $('picked-items').replaceChildren(...this.#items.map((item) => this.#line(item)));
+    $('picked-note').hidden = this.spread() < 2;
+    this.draw();
+    this.shop.redraw();
+  }
+
+  #line(item) {
+    const {house} = this;
+    const {seat} = item;
+    const types = house.typesOf(seat.category);
+    const cost = make('span', 'cost', house.money(this.#cost(item)));
+    const select = make('select', {ariaLabel: dotted(t('buy.type'), placeText(seat)), hidden: types.length < 2},
+      ...types.map((type) => new Option(typeName(type.name), type.index, false, type === item.type)));
+    select.addEventListener('change', () => {
+      item.type = types[select.selectedIndex];
+      cost.textContent = house.money(this.#cost(item));
+      this.draw();
+    });
+    const remove = make('button', {type: 'button', ariaLabel: t('buy.remove', {place: placeText(seat)})}, '×');
+    remove.addEventListener('click', () => {
+      this.toggle(seat);
+      $('panel').focus({preventScroll: true});
+    });
+    const what = make('span', 'what', ...placeLines(seat, seat.restricted && t('buy.restricted')));
+    return make('li', {}, swatch(house.categories[seat.category]), what,
+      make('span', 'fare', select, cost), remove);
   }
 }

@@ -1,10 +1,11 @@
 // The visitor's sale code. It comes from the field or from a link that ends with #code=…, and stays in this browser.
 // Importing this module checks the code first, so that all later calls have it.
 import {always, get, post} from './api.js';
-import {explain, money} from './words.js';
+import {$} from './dom.js';
+import {locale, t} from './text.js';
+import {explain, list, money, typeName} from './words.js';
 
 const {event} = document.body.dataset;
-const $ = (id) => document.getElementById(id);
 const storeKey = `code_of_${event}`;
 const linked = () => new URLSearchParams(location.hash.slice(1)).get('code');
 
@@ -32,15 +33,17 @@ function say(text) {
 }
 
 function opensText({terms, currency, left}) {
-  const list = (words) => new Intl.ListFormat('en').format(words);
   const off = terms.discount;
+  const names = (types = []) => list(types.map(typeName));
+  const percent = (n) => (n / 100).toLocaleString(locale, {style: 'percent', maximumFractionDigits: 2});
+  const amount = off && (off.percent ? percent(off.percent) : money(off.amount, currency));
   const gives = [
-    off && `${off.percent ? `${off.percent}%` : money(off.amount, currency)} off${off.types ? ` ${list(off.types)} tickets` : ''}`,
-    terms.types && `${list(terms.types)} tickets`, terms.allocations && 'reserved places', terms.presale && 'the presale',
-    terms.places && 'a place before the line',
+    off && t(off.types ? 'code.off_types' : 'code.off', {amount, types: names(off.types)}),
+    terms.types && t('code.types', {types: names(terms.types)}), terms.allocations && t('code.reserved'),
+    terms.presale && t('code.presale'), terms.places && t('code.skip'),
   ].filter(Boolean);
-  const rest = left === 0 ? ' All its tickets are held or bought: remove it to buy others.' : left ? ` It’s good for ${left} ${left === 1 ? 'ticket' : 'tickets'}.` : '';
-  return `Your code gives you ${list(gives) || 'the same as everyone has now'}.${rest}`;
+  const rest = left === 0 ? t('code.used') : left ? t('code.left', {n: left}) : '';
+  return `${gives.length ? t('code.gives', {what: list(gives)}) : t('code.nothing')} ${rest}`;
 }
 
 /** The waiting page takes the access code from its address. */
@@ -64,7 +67,7 @@ async function use(code) {
     say(opensText(opens));
     if (opens.terms.places) $('buy')?.addEventListener('click', skipLine);
   } catch (problem) {
-    say(`${explain(problem)} You see what’s on sale without a code.`);
+    say(`${explain(problem)} ${t('code.without')}`);
   }
 }
 

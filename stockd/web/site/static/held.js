@@ -1,11 +1,19 @@
 // The hold on the screen: its seats, its clock, more time, payment, release.
+import {showBar} from './bar.js';
 import {openOrder, pay} from './checkout.js';
+import {$, make} from './dom.js';
+import {grouped, summary} from './groups.js';
 import * as holds from './hold.js';
 import {notice} from './notice.js';
-import {placeLines} from './place.js';
-import {clock, explain, money, priceOf} from './words.js';
+import {dotted, spaces} from './place.js';
+import {boxOf, centreOf} from './shape.js';
+import {t} from './text.js';
+import {clock, explain, priceOf, typeName} from './words.js';
 
-const $ = (id) => document.getElementById(id);
+// An extension counts from now, so it gains little before the last minutes.
+const extendsFrom = 180; // seconds left
+
+const canExtend = (hold) => hold.expires_in_s < hold.max_expires_in_s;
 
 export class Held {
   #hold = null;
@@ -23,6 +31,8 @@ export class Held {
     $('buyer').addEventListener('submit', (e) => { e.preventDefault(); this.#pay(new FormData(e.target)); });
   }
 
+  get active() { return Boolean(this.#hold); }
+
   has = (label) => this.labels().includes(label);
 
   labels = () => (this.#hold?.items ?? []).flatMap((i) => i.seat ?? []);
@@ -33,14 +43,17 @@ export class Held {
     this.#life = hold.expires_in_s || 600;
     $('choose').hidden = true;
     $('held').hidden = false;
-    const currency = hold.items?.[0]?.price?.currency ?? this.shop.house.currency;
-    $('held-items').replaceChildren(...(hold.items ?? []).map((i) => this.#item(i, currency)));
-    const sum = (part) => (hold.items ?? []).reduce((n, i) => n + part(i.price ?? {}) * (i.quantity ?? 1), 0);
-    $('held-total').textContent = money(sum(priceOf), currency);
-    const fee = sum((p) => p.fee || 0);
-    $('held-fee').textContent = fee ? `including ${money(fee, currency)} fees` : '';
-    this.#paying(false);
-    $('pay').textContent = sum(priceOf) ? `Pay ${money(sum(priceOf), currency)}` : 'Get free tickets';
+    this.#said = 0;
+    const {money} = this.shop.house;
+    const groups = grouped(hold.items, (i) => [i.type, i.space, priceOf(i.price), this.#restricted(i)]);
+    $('held-items').replaceChildren(...groups.map((group) => this.#line(group)));
+    const sum = (part) => hold.items.reduce((n, i) => n + part(i.price ?? {}) * (i.quantity ?? 1), 0);
+    const [total, fee] = [sum(priceOf), sum((p) => p.fee || 0)];
+    $('held-total').textContent = money(total);
+    $('held-fee').textContent = fee ? t('buy.total_fees', {fee: money(fee)}) : t('buy.total');
+    $('pay').disabled = false; // after the browser's Back from the bank the page is as it was
+    $('pay').textContent = total ? t('buy.pay', {total: money(total)}) : t('buy.get_free');
+    showBar('held', summary(hold.items), money(total));
     this.#note(hold, wish);
     this.#showOnMap(hold);
     clearInterval(this.#timer);
@@ -54,8 +67,8 @@ export class Held {
   #showOnMap(hold) {
     const seats = (hold.items ?? []).map((i) => this.shop.house.seats.get(i.seat)).filter(Boolean);
     const sections = new Set(seats.map((seat) => this.shop.house.bySegment.get(seat.segment)));
-    this.shop.map?.show(sections.size === 1 ? [...sections][0] : null);
-    this.shop.map?.refreshChoice();
+    this.shop.map.show(sections.size === 1 ? [...sections][0] : null, centreOf(boxOf(seats)));
+    this.shop.redraw();
   }
 
   /** Another tab has released or bought the seats. */
@@ -65,31 +78,36 @@ export class Held {
 
   #note(hold, wish) {
     const apart = wish?.best_available?.quantity > 1 && hold.together === false;
-    const text = hold.substituted ? 'Your seats were taken, so these are the nearest ones.' : apart ? 'These seats are not all side by side.' : '';
+    const text = hold.substituted ? t('buy.substituted') : apart ? t('buy.not_together') : '';
     $('held-note').hidden = !text;
     $('held-note').textContent = text;
   }
 
-  #item(item, currency) {
-    const li = document.createElement('li');
-    const what = Object.assign(document.createElement('span'), {className: 'what'});
-    what.append(...placeLines(item, item.type));
-    li.append(what, Object.assign(document.createElement('span'), {className: 'cost', textContent: item.price ? money(priceOf(item.price), currency) : ''}));
-    return li;
+  #restricted = (item) => this.shop.house.seats.get(item.seat)?.restricted;
+
+  #line({first, n, place, where}) {
+    const price = this.shop.house.money(priceOf(first.price));
+    return make('li', {},
+      make('span', 'what', make('span', 'place', place),
+        first.space ? make('strong', 'space', spaces[first.space]) : '',
+        make('small', {}, dotted(where, typeName(first.type), this.#restricted(first) && t('buy.restricted')))),
+      make('span', 'cost', n > 1 ? `${n} × ${price}` : price));
   }
 
   #tick() {
     const left = (this.#hold.ends - performance.now()) / 1000;
     $('time').textContent = clock(left);
     $('hand').style.strokeDashoffset = String(100 - 100 * Math.max(0, Math.min(1, left / this.#life)));
-    $('clock').classList.toggle('soon', left < 90);
+    $('clock').classList.toggle('soon', left < 60);
+    $('clock-label').textContent = t(left < 60 ? 'buy.last_minute' : 'buy.time_left');
+    $('extend').hidden = left > extendsFrom || !canExtend(this.#hold);
     // Screen readers announce it at two minutes and at one, not every second.
     const mark = left < 60 ? 1 : left < 120 ? 2 : 0;
     if (mark && mark !== this.#said) {
       this.#said = mark;
-      $('clock-status').textContent = mark === 2 ? 'Two minutes left.' : 'One minute left.';
+      $('clock-status').textContent = t(mark === 2 ? 'buy.two_minutes' : 'buy.last_minute');
     }
-    document.title = `${clock(left)} · ${this.shop.house.name ?? 'Tickets'}`;
+    document.title = dotted(clock(left), this.shop.house.name);
     if (left <= 0 && !this.#asking) this.#ask();
   }
 
@@ -128,8 +146,10 @@ export class Held {
     this.#hold = null;
     $('held').hidden = true;
     $('choose').hidden = false;
-    document.title = `Choose your seats · ${this.shop.house.name ?? 'Tickets'}`;
-    this.shop.map?.refreshChoice();
+    document.title = dotted(t('buy.title'), this.shop.house.name);
+    $('panel').focus({preventScroll: true});
+    this.shop.choice.draw();
+    this.shop.redraw();
     this.shop.availability.refresh().catch(() => {});
   }
 
@@ -139,7 +159,8 @@ export class Held {
       this.#hold = hold;
       this.#life = hold.expires_in_s || this.#life;
       this.#said = 0;
-      notice(hold.expires_in_s < hold.max_expires_in_s ? '' : 'You’ve used all the extra time for these seats.');
+      notice(canExtend(hold) ? '' : t('buy.no_more_time'));
+      $('held').focus({preventScroll: true}); // the button goes away
       this.#tick();
     } catch (e) {
       this.#fail(e);
@@ -157,14 +178,8 @@ export class Held {
     }
   }
 
-  /** Whether the visitor has pressed the button. After the browser's Back from the bank the page is as it was. */
-  #paying(yes) {
-    $('pay').disabled = yes;
-    $('pay').ariaBusy = yes ? 'true' : null;
-  }
-
   async #pay(form) {
-    this.#paying(true);
+    $('pay').disabled = true;
     try {
       // An open order has fixed prices. A second click only starts the payment that did not start.
       this.#order ??= await openOrder(this.#hold, {name: form.get('name'), email: form.get('email')});
@@ -172,7 +187,7 @@ export class Held {
       location.assign(payment.pay_url || `/tickets?order=${this.#order.id}`);
     } catch (e) {
       this.#fail(e);
-      this.#paying(false);
+      $('pay').disabled = false;
     }
   }
 

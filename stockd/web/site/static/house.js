@@ -1,37 +1,49 @@
-// The compiled map as data for the shop: sections with their seats, rows, outlines and prices. It draws nothing.
-import {money, priceOf} from './words.js';
-
-// Colour-blind people can distinguish these colours, in light and in dark.
-const palette = ['#7a5cff', '#0b94a3', '#d98200', '#d6409f', '#3f7fe0', '#7a8b1f'];
+// The compiled map as data for the shop: sections with their seats and rows, standing areas, prices, and what is left.
+// Sections and areas are the parts of the house; a zone is the places of one category in a part. It draws nothing.
+import {FREE, SOLD} from './availability.js';
+import {boxOf, centreOf, pathOf, shapeOf} from './shape.js';
+import {t} from './text.js';
+import {money, priceOf, typeName} from './words.js';
 
 const ACCESSIBLE = 1;
 const COMPANION = 2;
 const RESTRICTED = 4;
 
+/** Adds up zones. */
+export function supply(zones) {
+  const sum = (key) => zones.reduce((n, zone) => n + zone[key], 0);
+  return {free: sum('free'), held: sum('held'), capacity: sum('capacity')};
+}
+
+/** How many places of some zones are left. Held places may come back, so they are not sold out. */
+export function leftText(zones) {
+  const {free, held} = supply(zones);
+  return free ? t('buy.left', {n: free}) : t(held ? 'buy.all_held' : 'buy.sold_out');
+}
+
 export class House {
-  constructor(map) {
-    Object.assign(this, {focal: map.focal, name: map.name, types: map.types?.length ? map.types : [{index: 0, name: 'adult'}], prices: map.prices ?? []});
-    this.categories = (map.categories ?? []).map((c, i) => ({...c, color: c.color || palette[(c.index ?? i) % palette.length]}));
-    this.currency = map.currency ?? this.prices[0]?.currency ?? 'EUR';
-    this.seats = new Map();     // label → seat
-    this.sections = [];
-    this.areas = (map.areas ?? []).map((a) => ({...a, area: true, segments: a.segments ?? [a.segment], label: a.name || a.id}));
-    const bySection = new Map();
-    for (const s of map.segments ?? []) {
-      if (!bySection.has(s.section)) bySection.set(s.section, []);
-      bySection.get(s.section).push(s);
-    }
-    for (const section of map.sections ?? []) {
-      const parts = bySection.get(section.id) ?? [];
-      if (!section.area && parts.some((p) => p.seats?.length)) this.sections.push(this.#section(section, parts));
-    }
-    this.sold = new Set(this.categories.map((c) => c.index).filter((index) => this.typesOf(index).length)); // categories with a price
-    this.hasSpaces = [...this.seats.values()].some((seat) => seat.space === 'wheelchair');
-    this.bySegment = new Map();
-    for (const s of [...this.sections, ...this.areas]) for (const n of s.segments) this.bySegment.set(n, s);
+  bySegment = new Map();
+  hasSpaces = false;
+  #seats;
+
+  constructor(map, availability) {
+    const {name, types, prices, categories, currency, focal: [x, y]} = map;
+    Object.assign(this, {name, types, prices, categories, currency, availability, focal: {x, y}});
+    this.sold = new Set(prices.map((p) => p.category)); // categories with a price
+    const seatsOf = new Map(map.segments.map((s) => [s.segment, s.seats]));
+    this.sections = map.sections.filter((s) => !s.area).map((s) => this.#section(s, seatsOf, map.width / 100));
+    this.areas = map.sections.filter((s) => s.area).map((s) => areaOf(s, map.areas.find((a) => a.id === s.id)));
+    this.parts = [...this.areas, ...this.sections];
+    this.zones = this.parts.flatMap((part) => part.zones);
+    for (const part of this.parts) for (const n of part.segments) this.bySegment.set(n, part);
+    this.count(this.bySegment.keys());
   }
 
-  category = (index) => this.categories.find((c) => c.index === index) ?? this.categories[0] ?? {index: 0, name: '', color: palette[0]};
+  /** The seats by their labels. The first view does not need them. */
+  get seats() {
+    this.#seats ??= new Map(this.sections.flatMap((s) => s.seats.map((seat) => [seat.id, seat])));
+    return this.#seats;
+  }
 
   /** The full price of a ticket in minor units; undefined if the category does not sell that type. */
   price(category, type) {
@@ -43,72 +55,92 @@ export class House {
   typesOf = (category) => this.types.filter((type) => this.price(category, type) !== undefined);
 
   /** The lowest price of a type, in some categories or in all. */
-  lowest = (type, categories = this.categories) => Math.min(...categories.map((c) => this.price(c.index, type)).filter((price) => price !== undefined));
+  lowest = (type, categories = this.categories) => Math.min(
+    ...categories.map((c) => this.price(c.index, type) ?? Infinity));
+
+  money = (minor) => money(minor, this.currency);
+
+  /** The lowest and the highest of some amounts. */
+  range(amounts) {
+    const ends = amounts.length ? [Math.min(...amounts), Math.max(...amounts)] : [];
+    return [...new Set(ends)].map(this.money).join(' – ');
+  }
 
   /** The price of a category's first type. Names the type unless it is the event's first one. */
   priceText(category) {
     const [type] = this.typesOf(category);
-    if (!type) return 'not on sale';
-    return `${money(this.price(category, type), this.currency)}${type === this.types[0] ? '' : ` ${type.name}`}`;
+    if (!type) return t('buy.not_on_sale');
+    return `${this.money(this.price(category, type))}${type === this.types[0] ? '' : ` ${typeName(type.name)}`}`;
   }
 
-  #section(section, parts) {
-    const seats = [];
+  /** The prices of a part, and how much is left. */
+  offerText({zones}) {
+    const sold = zones.map((zone) => zone.category).filter((category) => this.sold.has(category));
+    if (!sold.length) return t('buy.not_on_sale');
+    const prices = this.range(sold.flatMap((category) => this.price(category, this.types[0]) ?? []));
+    return `${prices || this.priceText(sold[0])} · ${leftText(zones)}`;
+  }
+
+  /** Whether a seat is available. Seats of a category without a price are not for sale. */
+  isFree = (seat) => this.#state(seat) === FREE && this.sold.has(seat.category);
+
+  #state(seat) { return this.availability.states.get(seat.segment)?.[seat.index] ?? FREE; }
+
+  /** Counts the zones of these segments again, and returns their parts. */
+  count(segments) {
+    const parts = new Set([...segments].flatMap((n) => this.bySegment.get(n) ?? []));
     for (const part of parts) {
-      part.seats.forEach((seat, index) => {
-        const number = seat.n ?? seat.id.split('-').at(-1);
-        const flags = seat.f ?? 0;
-        const s = {
-          id: seat.id, x: seat.x, y: seat.y, category: seat.c ?? 0, segment: part.segment, index, section: section.id, section_name: section.name,
-          row: seat.id.slice(section.id.length + 1, -number.length - 1), number,
-          space: flags & ACCESSIBLE ? 'wheelchair' : flags & COMPANION ? 'companion' : undefined, restricted: Boolean(flags & RESTRICTED),
+      for (const zone of part.zones.filter((z) => this.sold.has(z.category))) {
+        Object.assign(zone, part.area ? supply(part.segments.flatMap((n) => this.availability.counts.get(n) ?? []))
+          : this.#countSeats(part.seats, zone.category));
+      }
+    }
+    return parts;
+  }
+
+  #countSeats(seats, category) {
+    const counts = {free: 0, held: 0, capacity: 0};
+    for (const seat of seats) {
+      if (seat.category !== category) continue;
+      const state = this.#state(seat);
+      counts.capacity += 1;
+      if (state === FREE) counts.free += 1;
+      else if (state !== SOLD) counts.held += 1;
+    }
+    return counts;
+  }
+
+  #section({id, name, segments}, seatsOf, usualPitch) {
+    const seats = [];
+    const byRow = new Map();
+    for (const segment of segments) {
+      seatsOf.get(segment).forEach(({id: label, x, y, c, f, n = label.slice(label.lastIndexOf('-') + 1)}, index) => {
+        const seat = {
+          id: label, x, y, category: c, segment, index, section: id, section_name: name || id, number: n,
+          row: label.slice(id.length + 1, -n.length - 1), restricted: Boolean(f & RESTRICTED),
+          space: f & ACCESSIBLE ? 'wheelchair' : f & COMPANION ? 'companion' : undefined,
         };
-        seats.push(s);
-        this.seats.set(s.id, s);
+        if (f & ACCESSIBLE) this.hasSpaces = true;
+        seats.push(seat);
+        if (!byRow.get(seat.row)?.push(seat)) byRow.set(seat.row, [seat]);
       });
     }
-    const rows = [...Map.groupBy?.(seats, (s) => s.row).values() ?? group(seats)];
-    const box = boxOf(seats);
-    const pitch = pitchOf(rows);
-    const name = section.name && section.name !== section.id ? section.name : '';
-    return {id: section.id, name, label: name ? `${section.id}, ${name}` : section.id, segments: parts.map((p) => p.segment), seats, rows, box, pitch, outline: outlineOf(rows), centre: centreOf(rows)};
+    const rows = [...byRow.values()];
+    const {paths, ...shape} = shapeOf(rows, usualPitch);
+    const title = t('place.section', {section: id}) + (name && name !== id ? ` · ${name}` : '');
+    return {id, name: name || id, title, segments, seats, rows, box: boxOf(seats), zones: zonesOf(paths), ...shape};
   }
 }
 
-function group(seats) {
-  const rows = new Map();
-  for (const s of seats) rows.set(s.row, [...(rows.get(s.row) ?? []), s]);
-  return rows.values();
-}
+const zonesOf = (paths) => [...paths].map(([category, path]) => ({category, path, free: 0, held: 0, capacity: 0}));
 
-export function boxOf(points) {
-  let [x0, y0, x1, y1] = [Infinity, Infinity, -Infinity, -Infinity];
-  for (const p of points) {
-    x0 = Math.min(x0, p.x); x1 = Math.max(x1, p.x);
-    y0 = Math.min(y0, p.y); y1 = Math.max(y1, p.y);
-  }
-  return {x: x0, y: y0, w: x1 - x0, h: y1 - y0};
-}
-
-/** The median distance of neighbours in a row. */
-function pitchOf(rows) {
-  const gaps = [];
-  for (const row of rows) for (let i = 1; i < row.length; i += 1) gaps.push(Math.hypot(row[i].x - row[i - 1].x, row[i].y - row[i - 1].y));
-  gaps.sort((a, b) => a - b);
-  return gaps[gaps.length >> 1] || 10;
-}
-
-/**
- * The outline along the first row, the ends of the rows and the last row. It follows curves; a convex hull would not.
- */
-function outlineOf(rows) {
-  const first = rows[0];
-  const last = rows.at(-1);
-  return [...first, ...rows.slice(1, -1).map((r) => r.at(-1)), ...(rows.length > 1 ? [...last].reverse() : []), ...rows.slice(1, -1).reverse().map((r) => r[0])];
-}
-
-/** A point inside the section, even if it is curved. */
-function centreOf(rows) {
-  const row = rows[rows.length >> 1];
-  return row[row.length >> 1];
+/** A standing area. Without a polygon it has no box, and is not on the map. */
+function areaOf({id, name, segments}, {c: category, polygon}) {
+  const points = polygon.map(([x, y]) => ({x, y}));
+  const box = boxOf(points);
+  return {
+    id, name: name || id, title: name || id, area: true, segments, category,
+    zones: zonesOf([[category, pathOf(points)]]),
+    ...(points.length && {box, room: box, centre: centreOf(box), rim: Math.min(box.w, box.h) / 20}),
+  };
 }

@@ -1,8 +1,9 @@
 // Wheelchair spaces and the seats for companions: nobody should get one by mistake.
+import {$, make} from './dom.js';
 import {placeText} from './place.js';
+import {t} from './text.js';
 
-const $ = (id) => document.getElementById(id);
-const why = {wheelchair: 'has room for a wheelchair, and no chair', companion: 'is for someone who comes with a wheelchair user'};
+const why = {wheelchair: 'buy.kept_wheelchair', companion: 'buy.kept_companion'};
 let needed = false;
 
 /** The visitor asked for a wheelchair space, so do not ask again. */
@@ -13,7 +14,7 @@ export function meant(places) {
   const kept = places.filter((place) => place?.space);
   if (needed || !kept.length) return true;
   const dialog = $('kept');
-  $('kept-places').replaceChildren(...kept.map((place) => Object.assign(document.createElement('li'), {textContent: `${placeText(place)} ${why[place.space]}.`})));
+  $('kept-places').replaceChildren(...kept.map((p) => make('li', {}, t(why[p.space], {place: placeText(p)}))));
   dialog.returnValue = '';
   dialog.showModal();
   return new Promise((done) => {

@@ -1,12 +1,13 @@
 // Renews the visitor's pass while they use the page, and warns before their turn ends.
 import {notice} from './notice.js';
+import {t} from './text.js';
 import {explain} from './words.js';
 
 const quiet = 4 * 60_000;
 const warning = 120; // seconds before the end of a turn
 
-/** Starts the renewals for a room; does nothing without one. */
-export function keepPass(room) {
+/** Starts the renewals for a room; does nothing without one. `onTurn` gets the seconds left of the turn. */
+export function keepPass(room, onTurn) {
   if (!room) return;
   let active = Date.now();
   for (const kind of ['pointerdown', 'keydown', 'wheel', 'touchstart']) addEventListener(kind, () => { active = Date.now(); }, {passive: true});
@@ -14,8 +15,10 @@ export function keepPass(room) {
   const ask = async (body) => {
     const answer = await fetch(`/.wr/v1/${room}/renew`, {method: 'POST', headers: {'Content-Type': 'application/json', Accept: 'application/json'}, body: JSON.stringify(body)});
     const pass = await answer.json();
-    if (answer.ok) turn.ends(pass.turn_s);
-    return answer.ok ? pass : {};
+    if (!answer.ok) return {};
+    turn.ends(pass.turn_s);
+    onTurn?.(pass.turn_s);
+    return pass;
   };
   const renew = async () => {
     let next = 120;
@@ -55,7 +58,7 @@ class Turn {
   #say(kind) {
     if (kind === this.#said) return;
     this.#said = kind;
-    const ways = ['turn-ends', 'offline'].includes(kind) ? [['I need 15 more minutes', () => this.#longer()]] : [];
+    const ways = ['turn-ends', 'offline'].includes(kind) ? [[t('buy.longer_turn'), () => this.#longer()]] : [];
     notice(kind && explain({kind}), {box: 'turn', ways});
   }
 

@@ -1,119 +1,175 @@
-// Pan and zoom of an SVG through its viewBox: drag, wheel, pinch, and animated moves.
+// Pan and zoom of the map: drag, wheel, pinch, and animated moves. While the map moves, the browser only shifts and
+// scales the picture that it has. The map is drawn again when it rests, or has moved far.
+import {centreOf, clamp, distance, grown, touches} from './shape.js';
 
 const still = matchMedia('(prefers-reduced-motion: reduce)');
+const margin = 10; // pixels around the whole house
+const slack = 72; // the same when zoomed in, for the names of rows
+const restsAfter = 120; // milliseconds
 
 export class View {
   dragged = false; // whether the last press was a drag; then ignore its click
+  #at; // the point of the map in the middle of the frame, and k, the pixels per unit
+  #drawn; // the same for the picture
   #pointers = new Map();
   #flight = 0;
-  #settle = 0;
+  #resting = 0;
+  #aim = null;
 
-  constructor(svg, whole) {
-    Object.assign(this, {svg, whole, box: {...whole}});
-    this.#apply();
-    svg.addEventListener('wheel', (e) => this.#wheel(e), {passive: false});
-    svg.addEventListener('pointerdown', (e) => this.#down(e));
+  /**
+   * Moves `sheet` within `frame`. `whole` is the box of the house, `closest` the largest scale. Callbacks: draw(), and
+   * before it rest(point), with the point of the map that a gesture aimed at, or null.
+   */
+  constructor(frame, sheet, whole, closest, on) {
+    Object.assign(this, {frame, sheet, whole, closest, on});
+    this.#measure();
+    new ResizeObserver(() => { this.#measure(); this.#rest(); }).observe(frame);
+    frame.addEventListener('wheel', (e) => this.#wheel(e), {passive: false});
+    frame.addEventListener('pointerdown', (e) => this.#down(e));
+    // Without this the browser takes two fingers that move up or down for scrolling.
+    frame.addEventListener('touchmove', (e) => {
+      if (e.touches.length > 1 && e.cancelable) e.preventDefault();
+    }, {passive: false});
     addEventListener('pointermove', (e) => this.#move(e));
-    addEventListener('pointerup', (e) => this.#up(e));
-    addEventListener('pointercancel', (e) => this.#up(e));
+    for (const end of ['pointerup', 'pointercancel']) addEventListener(end, (e) => this.#pointers.delete(e.pointerId));
   }
 
-  /** Moves to a box. */
-  go(to) {
+  get scale() { return this.#at.k; }
+
+  get zoomed() { return this.scale > this.least * 1.01; }
+
+  /** The part of the map that is in the frame. */
+  get box() { return {...this.#toMap({x: 0, y: 0}), w: this.width / this.scale, h: this.height / this.scale}; }
+
+  /** A point of the map in pixels of the frame. */
+  toFrame({x, y}) {
+    return {x: (x - this.#at.x) * this.scale + this.width / 2, y: (y - this.#at.y) * this.scale + this.height / 2};
+  }
+
+  /** The point of the map under a pointer. */
+  under = (e) => this.#toMap(this.#inFrame(e));
+
+  home() { this.#fly({...centreOf(this.whole), k: this.least}); }
+
+  /** Shows a box at a scale within limits. If it does not fit, shows its part around `point`. */
+  show(box, least, most, point = centreOf(box)) {
+    const k = clamp(this.#fit(box, slack * 0.8), least, most);
+    this.#fly(this.#within({...point, k}, box, slack));
+  }
+
+  /** Brings a point into the frame. */
+  reveal(point) {
+    if (!touches(point, grown(this.box, -slack / this.scale))) this.#fly({...point, k: this.scale});
+  }
+
+  /** Zooms around the middle. */
+  zoom(factor) { this.#fly({...this.#at, k: this.scale * factor}, this.#at); }
+
+  #fit(box, edge) { return Math.max(Math.min((this.width - 2 * edge) / box.w, (this.height - 2 * edge) / box.h), 1e-6); }
+
+  #measure() {
+    const zoomed = this.#at && this.zoomed;
+    [this.width, this.height] = [this.frame.clientWidth, this.frame.clientHeight];
+    this.least = this.#fit(this.whole, margin);
+    this.#at = this.#allowed(zoomed ? this.#at : {...centreOf(this.whole), k: 0});
+    this.#drawn ??= this.#at;
+  }
+
+  /** Keeps the frame within a box and `edge` pixels around it. A box that is smaller stays in the middle. */
+  #within({x, y, k}, box, edge) {
+    const centre = centreOf(box);
+    const play = (length, pixels) => Math.max((length - (pixels - 2 * edge) / k) / 2, 0);
+    const [dx, dy] = [play(box.w, this.width), play(box.h, this.height)];
+    return {x: clamp(x, centre.x - dx, centre.x + dx), y: clamp(y, centre.y - dy, centre.y + dy), k};
+  }
+
+  #allowed(at) {
+    const k = clamp(at.k, this.least, Math.max(this.closest, this.least * 2));
+    return this.#within({...at, k}, this.whole, Math.min(margin * (k / this.least) ** 2, slack));
+  }
+
+  #fly(target, aim = null) {
     cancelAnimationFrame(this.#flight);
-    if (still.matches || document.hidden) {
-      this.box = {...to};
-      return this.#apply();
-    }
-    const from = {...this.box};
-    const start = performance.now();
+    const [from, to, start] = [this.#at, this.#allowed(target), performance.now()];
     const step = (now) => {
-      // A frame's time can be before the start. Without the lower bound the box would turn inside out.
-      const t = Math.max(0, Math.min((now - start) / 320, 1));
-      const ease = 1 - (1 - t) ** 3;
-      for (const key of ['x', 'y', 'w', 'h']) this.box[key] = from[key] + (to[key] - from[key]) * ease;
-      this.#apply();
-      if (t < 1) this.#flight = requestAnimationFrame(step);
+      const time = still.matches || document.hidden ? 1 : clamp((now - start) / 340, 0, 1);
+      if (time === 1) {
+        [this.#at, this.#aim] = [to, aim];
+        return this.#rest();
+      }
+      const mix = (a, b) => b + (a - b) * (1 - time) ** 3;
+      this.#set({x: mix(from.x, to.x), y: mix(from.y, to.y), k: 1 / mix(1 / from.k, 1 / to.k)}, null);
+      this.#flight = requestAnimationFrame(step);
     };
-    this.#flight = requestAnimationFrame(step);
+    step(start);
   }
 
-  /** Zooms by a factor around a point of the screen, or the middle. */
-  zoom(factor, clientX, clientY) {
+  #set(at, aim) {
+    [this.#at, this.#aim] = [this.#allowed(at), aim];
+    const ratio = this.scale / this.#drawn.k;
+    const [x, y] = [(this.#drawn.x - this.#at.x) * this.scale, (this.#drawn.y - this.#at.y) * this.scale];
+    if (ratio > 1.8 || ratio < 0.6 || Math.hypot(x / this.width, y / this.height) > 0.5) this.draw();
+    else this.sheet.style.transform = `translate(${x}px, ${y}px) scale(${ratio})`;
+    clearTimeout(this.#resting);
+    this.#resting = setTimeout(() => this.#rest(), restsAfter);
+  }
+
+  /** Draws the map where it is now. */
+  draw() {
+    this.#drawn = this.#at;
+    this.sheet.style.transform = '';
+    this.on.draw();
+  }
+
+  #rest() {
+    clearTimeout(this.#resting);
+    this.frame.classList.toggle('zoomed', this.zoomed);
+    this.on.rest(this.#aim);
+    this.#aim = null;
+    this.draw();
+  }
+
+  #inFrame(e) {
+    const rect = this.frame.getBoundingClientRect();
+    return {x: e.clientX - rect.x, y: e.clientY - rect.y};
+  }
+
+  #toMap({x, y}) {
+    return {x: this.#at.x + (x - this.width / 2) / this.scale, y: this.#at.y + (y - this.height / 2) / this.scale};
+  }
+
+  /** Moves what is at one point of the frame to another, and zooms around it. */
+  #pull(from, to, factor) {
     cancelAnimationFrame(this.#flight);
-    const rect = this.svg.getBoundingClientRect();
-    const at = this.#toMap(clientX ?? rect.x + rect.width / 2, clientY ?? rect.y + rect.height / 2);
-    const w = Math.min(Math.max(this.box.w * factor, this.whole.w / 60), this.whole.w * 1.3);
-    const f = w / this.box.w;
-    this.box = {x: at.x - (at.x - this.box.x) * f, y: at.y - (at.y - this.box.y) * f, w, h: this.box.h * f};
-    this.#apply();
-  }
-
-  /** A length of the map in pixels of the screen. */
-  pixels = (length) => length * this.#scale();
-
-  /** Zooms in on a point of the screen until a length of the map has so many pixels. */
-  near(clientX, clientY, length, pixels) {
-    const f = this.pixels(length) / pixels;
-    const at = this.#toMap(clientX, clientY);
-    this.go({x: at.x - (at.x - this.box.x) * f, y: at.y - (at.y - this.box.y) * f, w: this.box.w * f, h: this.box.h * f});
-  }
-
-  #apply() {
-    const {x, y, w, h} = this.box;
-    this.svg.setAttribute('viewBox', `${x} ${y} ${w} ${h}`);
-    this.svg.classList.toggle('near', w < this.whole.w * 0.4);
-    this.svg.classList.add('moving');
-    clearTimeout(this.#settle);
-    this.#settle = setTimeout(() => this.svg.classList.remove('moving'), 140);
-  }
-
-  #scale() {
-    const rect = this.svg.getBoundingClientRect();
-    return Math.min(rect.width / this.box.w, rect.height / this.box.h) || 1;
-  }
-
-  #toMap(clientX, clientY) {
-    const rect = this.svg.getBoundingClientRect();
-    const s = this.#scale();
-    return {
-      x: this.box.x + this.box.w / 2 + (clientX - rect.x - rect.width / 2) / s,
-      y: this.box.y + this.box.h / 2 + (clientY - rect.y - rect.height / 2) / s,
-    };
+    const held = this.#toMap(from);
+    const {k} = this.#allowed({...held, k: this.scale * factor});
+    const at = {x: held.x - (to.x - this.width / 2) / k, y: held.y - (to.y - this.height / 2) / k, k};
+    this.#set(at, factor === 1 ? at : held);
   }
 
   #wheel(e) {
+    if (e.deltaY >= 0 && !this.zoomed && !e.ctrlKey) return; // the page scrolls
     e.preventDefault();
-    this.zoom(Math.exp(Math.max(-60, Math.min(60, e.deltaY)) * 0.004), e.clientX, e.clientY);
+    const point = this.#inFrame(e);
+    this.#pull(point, point, Math.exp(-clamp(e.deltaY * (e.ctrlKey ? 3 : 1), -60, 60) * 0.004));
   }
 
   #down(e) {
-    cancelAnimationFrame(this.#flight);
-    this.#pointers.set(e.pointerId, {x: e.clientX, y: e.clientY});
+    if (e.button) return;
+    this.#pointers.set(e.pointerId, this.#inFrame(e));
     if (this.#pointers.size === 1) this.dragged = false;
   }
 
   #move(e) {
     const last = this.#pointers.get(e.pointerId);
     if (!last) return;
-    const now = {x: e.clientX, y: e.clientY};
-    if (!this.dragged && Math.hypot(now.x - last.x, now.y - last.y) < 5) return;
+    const now = this.#inFrame(e);
+    if (!this.dragged && distance(last, now) < 8) return;
     this.dragged = true;
-    if (this.#pointers.size === 2) {
-      const other = [...this.#pointers].find(([id]) => id !== e.pointerId)[1];
-      const before = Math.hypot(last.x - other.x, last.y - other.y);
-      const after = Math.hypot(now.x - other.x, now.y - other.y);
-      if (after > 0) this.zoom(before / after, (now.x + other.x) / 2, (now.y + other.y) / 2);
-    } else {
-      const s = this.#scale();
-      this.box.x -= (now.x - last.x) / s;
-      this.box.y -= (now.y - last.y) / s;
-      this.#apply();
-    }
+    const other = [...this.#pointers.values()].find((point) => point !== last);
+    const amid = ({x, y}) => ({x: (x + other.x) / 2, y: (y + other.y) / 2});
+    if (other) this.#pull(amid(last), amid(now), (distance(now, other) || 1) / (distance(last, other) || 1));
+    else if (this.zoomed) this.#pull(last, now, 1);
     this.#pointers.set(e.pointerId, now);
-  }
-
-  #up(e) {
-    this.#pointers.delete(e.pointerId);
   }
 }

@@ -1,0 +1,63 @@
+// The lettering of the map, in pixels of the frame: it has the same size at any zoom, or is left out.
+import {figure} from './draw.js';
+import {leftText} from './house.js';
+import {angle, centreOf, grown, touches} from './shape.js';
+import {t} from './text.js';
+
+const readable = 9; // pixels
+
+/** The width of a text in em, estimated: measuring would cost a layout. */
+const widthOf = (text) => [...text.replace(/\p{Cf}/gu, '')].reduce((em, letter) => em + (letter > '\u2e7f' ? 1 : 0.62), 0);
+
+const placed = ({x, y}, turn = 0) => `translate(${x} ${y}) rotate(${turn * 180 / Math.PI})`;
+
+/** The name of a section or area, and what is left if there is room. Null if no readable name fits. */
+export function partLabel(part, view) {
+  const [w, h] = [part.room.w * view.scale, part.room.h * view.scale];
+  const fit = (text, along, across) => Math.min(along * 0.9 / widthOf(text), across * 0.85, 8 + Math.max(w, h) / 14, 18);
+  const named = fit(part.name, w, h) >= (part.area ? readable : 15) && (part.area || !/\d/.test(part.name));
+  const name = named ? part.name : part.id;
+  const upright = fit(name, w, h) >= readable;
+  const size = upright ? fit(name, w, h) : fit(name, h, w);
+  if (size < readable) return null;
+  const left = w > 110 && h > 56 && leftText(part.zones);
+  return figure('g', {class: 'name', transform: placed(view.toFrame(part.centre), upright ? 0 : -Math.PI / 2)},
+    figure('text', {'font-size': size, y: left ? -8 : 0}, name),
+    left ? figure('text', {class: 'left', y: 11}, left) : '');
+}
+
+export function stageLabel(stage, view) {
+  const name = t('buy.stage');
+  const size = Math.min(stage.w * view.scale * 0.9 / widthOf(name), 7 + stage.h * view.scale / 6, 18);
+  const transform = placed(view.toFrame(centreOf(stage)));
+  return size < readable ? '' : figure('text', {class: 'stagename', 'font-size': size, transform}, name);
+}
+
+/** Names each row that is in sight: at its ends, or at the frame's edge if both are outside. */
+export function rowLabels({rows, pitch}, view) {
+  const {box, scale} = view;
+  if (pitch * scale < 13) return [];
+  const inner = grown(box, -4 / scale);
+  return rows.flatMap((row) => {
+    const text = t('buy.row', {row: row[0].row});
+    const width = widthOf(text) * 11 + 6;
+    const beside = (seat, next) => {
+      const turn = next ? angle(next, seat) : Math.PI;
+      const out = (pixels) => {
+        const by = pitch / 2 + pixels / scale;
+        return {x: seat.x + Math.cos(turn) * by, y: seat.y + Math.sin(turn) * by};
+      };
+      return touches(seat, inner) && touches(out(width), inner) && {at: out(width / 2 + 1), turn};
+    };
+    const ends = [beside(row[0], row[1]), row.length > 1 && beside(row.at(-1), row.at(-2))].filter(Boolean);
+    const spots = ends.length ? ends : row.slice(1).map((next, i) => beside(row[i], next)).filter(Boolean).slice(0, 1);
+    const height = Math.max(pitch * scale * 0.92, 14);
+    return spots.map(({at, turn}) => figure('g',
+      {class: 'rowname', transform: placed(view.toFrame(at), Math.cos(turn + 0.2) < 0 ? turn + Math.PI : turn)},
+      figure('rect', {x: -width / 2, y: -height / 2, width, height, rx: 6}), figure('text', {}, text)));
+  });
+}
+
+/** A pin with the number of the visitor's seats in a section. */
+export const pin = (seats, view) => figure('g', {class: 'pin', transform: placed(view.toFrame(seats[0]))},
+  figure('circle', {r: 9}), figure('text', {}, seats.length));
