@@ -80,7 +80,7 @@ func TestTicketGoesToAnAccount(t *testing.T) {
 }
 
 // shopOf runs stockd site, and passes requests on to it.
-func shopOf(t *testing.T, flags ...string) http.Handler {
+func shopOf(t testing.TB, flags ...string) http.Handler {
 	t.Helper()
 	target, err := url.Parse(place{}.serves(t, append([]string{"site", "--addr", "127.0.0.1:0"}, flags...)...))
 	if err != nil {

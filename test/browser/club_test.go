@@ -47,7 +47,7 @@ func club() []byte {
 
 // clubNight is an evening in the club on sale, with a shop of its own; `more` adds to the event or changes it. It gives
 // the shop's place.
-func clubNight(t *testing.T, demo place, slug string, more map[string]any) place {
+func clubNight(t testing.TB, demo place, slug string, more map[string]any) place {
 	t.Helper()
 	var chart struct{ ID string }
 	if err := json.Unmarshal([]byte(demo.ops(t, "POST", "/v1/charts", string(club()))), &chart); err != nil {

@@ -35,7 +35,7 @@ type place struct {
 const readyMax = 2 * time.Minute
 
 // startDemo runs the demo that was built, on ports of its own, and ends it with the test.
-func startDemo(t *testing.T, flags ...string) place {
+func startDemo(t testing.TB, flags ...string) place {
 	t.Helper()
 	stockd, err := filepath.Abs(filepath.Join("..", "..", "bin", "stockd"))
 	if err != nil {
@@ -96,7 +96,7 @@ func startDemo(t *testing.T, flags ...string) place {
 
 // freePort is where the demo begins to look: well below what the system gives out by itself, so that no connection sits
 // on its ports.
-func freePort(t *testing.T) int {
+func freePort(t testing.TB) int {
 	t.Helper()
 	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	if err != nil {
@@ -107,7 +107,7 @@ func freePort(t *testing.T) int {
 }
 
 // header asks for a page as a browser without any state does, and gives the answer's headers.
-func header(t *testing.T, url string) http.Header {
+func header(t testing.TB, url string) http.Header {
 	t.Helper()
 	r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url, nil)
 	if err != nil {

@@ -28,7 +28,7 @@ import (
 const stepMax = 60 * time.Second
 
 // startChromium runs one Chromium for all fans of a test.
-func startChromium(t *testing.T, more ...chromedp.ExecAllocatorOption) context.Context {
+func startChromium(t testing.TB, more ...chromedp.ExecAllocatorOption) context.Context {
 	t.Helper()
 	options := append(slices.Clone(chromedp.DefaultExecAllocatorOptions[:]),
 		chromedp.Flag("force-prefers-reduced-motion", true),
@@ -52,7 +52,7 @@ func startChromium(t *testing.T, more ...chromedp.ExecAllocatorOption) context.C
 
 // fan is one person: a tab, in a browser with cookies of its own.
 type fan struct {
-	t    *testing.T
+	t    testing.TB
 	name string
 	ctx  context.Context
 	// scriptless says that the fan switched scripts off, so that whoever switches them on for a look switches them off
@@ -68,7 +68,7 @@ type fan struct {
 }
 
 // newFan opens a browser of its own; width 0 means 1280.
-func newFan(t *testing.T, chromium context.Context, name string, width int64) *fan {
+func newFan(t testing.TB, chromium context.Context, name string, width int64) *fan {
 	t.Helper()
 	return open(t, chromium, name, width, chromedp.WithNewBrowserContext())
 }
@@ -79,7 +79,7 @@ func (f *fan) secondTab(name string) *fan {
 	return open(f.t, f.ctx, name, 0)
 }
 
-func open(t *testing.T, parent context.Context, name string, width int64, options ...chromedp.ContextOption) *fan {
+func open(t testing.TB, parent context.Context, name string, width int64, options ...chromedp.ContextOption) *fan {
 	t.Helper()
 	f := &fan{t: t, name: name, bytes: map[network.RequestID]float64{}, urls: map[network.RequestID]string{},
 		paused: make(chan *fetch.EventRequestPaused, 10)}

@@ -105,7 +105,7 @@ func (f *fan) scans(code, colour, says string) {
 }
 
 // serves runs a command that listens until the test has ended, and gives the address that its first line ends with.
-func (p place) serves(t *testing.T, args ...string) string {
+func (p place) serves(t testing.TB, args ...string) string {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	cmd := p.command(ctx, t, args...)

@@ -42,7 +42,7 @@ func (f *fan) of(t *testing.T) *fan {
 }
 
 // ops calls the API as those who run the sale do; ifMatch are ETags of what is changed.
-func (p place) ops(t *testing.T, method, path, body string, ifMatch ...string) string {
+func (p place) ops(t testing.TB, method, path, body string, ifMatch ...string) string {
 	t.Helper()
 	r, err := http.NewRequestWithContext(t.Context(), method, p.Site+path, strings.NewReader(body))
 	if err != nil {

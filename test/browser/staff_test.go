@@ -47,7 +47,7 @@ func signsIn(f *fan, demo place, address, key string) *staff {
 	return s
 }
 
-func callAPI(t *testing.T, demo place, key string, call shop.Call) {
+func callAPI(t testing.TB, demo place, key string, call shop.Call) {
 	t.Helper()
 	if _, _, err := shop.New(shop.Options{URL: demo.API[0], Key: key}).Do(t.Context(), call); err != nil {
 		t.Fatal(err)
