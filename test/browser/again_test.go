@@ -17,13 +17,13 @@ func TestKeepsTrying(t *testing.T) {
 	ann := newFan(t, startChromium(t), "Ann", 390)
 	spaces := demo.takesSpaces(t)
 	ann.do("come to the shop", chromedp.Navigate(demo.Site+"/buy/"), seen("#best"))
-	ann.do("ask for a wheelchair space", click("#accessible"), click("#best .primary"), seen("#notice"))
+	ann.do("ask for a wheelchair space", click("#accessible"), click("#find"), seen("#notice"))
 	ann.says("#notice", "Other people are holding all matching seats. We can keep trying for you.")
-	ann.checked("nothing is free")
+	ann.audited("nothing is free")
 	ann.do("let the shop try", click("#notice .button"), seen("#again"), notSeen("#notice"))
 	ann.says("#again-text", "You’re next.")
 	ann.until("stand on the button that ends it", `document.activeElement?.id === 'again-stop'`)
-	ann.checked("the shop tries")
+	ann.audited("the shop tries")
 	ann.do("watch for changes", chromedp.Func(func(ctx context.Context, _ *chromedp.Target) error {
 		_, err := chromedp.Run(ctx, chromedp.Evaluate[bool](`(() => { window.said = 0;
 			new MutationObserver(() => { window.said += 1; })
@@ -37,7 +37,7 @@ func TestKeepsTrying(t *testing.T) {
 		t.Errorf("a screen reader said the same %d times more", n)
 	}
 	ann.do("have enough", click("#again-stop"), notSeen("#again"))
-	ann.do("try once more", click("#best .primary"), seen("#notice"), click("#notice .button"), seen("#again"))
+	ann.do("try once more", click("#find"), seen("#notice"), click("#notice .button"), seen("#again"))
 	demo.ops(t, http.MethodDelete, "/v1/holds/"+spaces[0], "")
 	ann.do("get one", seen("#held"), notSeen("#again"))
 	ann.says("#held-items", "Wheelchair space")

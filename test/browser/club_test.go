@@ -45,19 +45,26 @@ func club() []byte {
 	return chart
 }
 
+// uploads stores a chart and returns its id.
+func (p place) uploads(t testing.TB, chart []byte) string {
+	t.Helper()
+	var stored struct{ ID string }
+	if err := json.Unmarshal([]byte(p.ops(t, "POST", "/v1/charts", string(chart))), &stored); err != nil {
+		t.Fatal(err)
+	}
+	return stored.ID
+}
+
 // clubNight is an evening in the club on sale, with a shop of its own; `more` adds to the event or changes it. It gives
 // the shop's place.
 func clubNight(t testing.TB, demo place, slug string, more map[string]any) place {
 	t.Helper()
-	var chart struct{ ID string }
-	if err := json.Unmarshal([]byte(demo.ops(t, "POST", "/v1/charts", string(club()))), &chart); err != nil {
-		t.Fatal(err)
-	}
 	price := func(category, kind string, face int) map[string]any {
 		return map[string]any{"category": category, "type": kind, "face": face}
 	}
 	event := map[string]any{
-		"slug": slug, "name": "Club night", "chart": chart.ID, "venue": "The Club", "currency": "EUR", "open": true,
+		"slug": slug, "name": "Club night", "venue": "The Club", "currency": "EUR", "open": true,
+		"chart":     demo.uploads(t, club()),
 		"starts_at": time.Now().UTC().AddDate(0, 1, 0).Format(time.RFC3339),
 		"types":     []string{"adult", "child", "reduced"}, "hold_ttl_s": 600,
 		"prices": []any{price("Front", "adult", 5000), price("Front", "child", 2000), price("Front", "reduced", 4000),
@@ -79,7 +86,7 @@ func clubNight(t testing.TB, demo place, slug string, more map[string]any) place
 		mux.Handle(path, httputil.NewSingleHostReverseProxy(api))
 	}
 	site := httptest.NewServer(mux)
-	t.Cleanup(site.Close)
+	t.Cleanup(func() { _ = site.Config.Close() }) // site.Close would wait for the stream of an open tab
 	demo.Site = site.URL
 	return demo
 }

@@ -42,7 +42,7 @@ func TestSaleCodes(t *testing.T) {
 
 	ann := newFan(t, chromium, "Ann is a member", 390)
 	ann.do("follow the link", chromedp.Navigate(demo.Site+"/#code=fanclub-2035"))
-	ann.says("#sale-code-says", "50% off, member tickets, and a place before the line")
+	ann.says("#sale-code-says", "50% off, member tickets, and priority in the line")
 	ann.says("#from", "member from €10.00")
 	ann.reviewed("a front page with a code")
 	ann.do("get in line", click("#buy"), seen("#hand-in"), write("#hand-in", kb.Enter))
@@ -57,10 +57,10 @@ func TestSaleCodes(t *testing.T) {
 
 	ben.comes(demo)
 	ben.do("type the code", click("#sale-code summary"), write("#sale-code-text", "fanclub 2035"), click("#sale-code-use"))
-	ben.says("#sale-code-says", "good for 1 ticket.")
+	ben.says("#sale-code-says", "valid for 1 ticket.")
 	ben.says("#party", "member")
-	ben.checked("the shop with a code")
-	ben.do("take two", click("#best .primary"))
+	ben.audited("the shop with a code")
+	ben.do("take two", click("#find"))
 	ben.says("#notice", "Tickets used with this code: 2 of 3.")
 	ben.do("remove the code", click("#sale-code-remove"))
 	ben.until("see no member's price", `/^(?!.*member).+/.test(document.querySelector('#party')?.textContent ?? '')`)

@@ -19,7 +19,7 @@ import (
 )
 
 // command prepares the program that was built, with what it needs to reach the demo.
-func (p place) command(ctx context.Context, t *testing.T, args ...string) *exec.Cmd {
+func (p place) command(ctx context.Context, t testing.TB, args ...string) *exec.Cmd {
 	t.Helper()
 	program, err := filepath.Abs(filepath.Join("..", "..", "bin", "stockd"))
 	if err != nil {

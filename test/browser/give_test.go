@@ -80,7 +80,7 @@ func (f *fan) buys(demo place, quantity int) string {
 		f.do("change how many", click(fmt.Sprintf(`[data-step="%d"]`, step)))
 		n += step
 	}
-	f.do("take the best", click("#best .primary"), seen("#held"))
+	f.do("take the best", click("#find"), seen("#held"))
 	f.keepsTokensPrivate("a hold")
 	f.do("pay", write(`[name="name"]`, "Ada Lovelace"), write(`[name="email"]`, "ada@example.org"), click("#pay"),
 		seen("button.pay"), click(`button[value="success"]`))

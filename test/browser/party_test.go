@@ -46,25 +46,24 @@ func bestForAFamily(t *testing.T, shop place, ada *fan) {
 	ada.says("#from", "adult from €15.00, child from €5.00, reduced from €25.00")
 	ada.checked("what the club costs")
 	ada.do("come to the shop", chromedp.Navigate(shop.Site+"/buy/"), seen("#best"))
-	ada.says("#legend", "Front €50.00")
+	ada.says("#cats", "€50.00 Front")
 	ada.says("#legend", "Prices for adult tickets · child from €5.00 · reduced from €25.00")
-	ada.says("#cats-for", "with prices for adult tickets")
 	ada.do("take a child along", more("#best", "child"))
-	ada.until("see which category has no child tickets",
-		`document.querySelector('#cats [value="Back"]').disabled && !document.querySelector('#cats `+
-			`[value="Front"]').disabled`)
+	ada.says("#cats-for", "There are no child tickets in Back.")
+	ada.says("#summary", "3 tickets €120.00")
 	ada.checked("a party")
-	ada.do("look for seats", click("#best .primary"), seen("#held"))
+	ada.do("look for seats", click("#find"), seen("#held"))
 	items := texts(ada, "#held-items li")
-	if len(items) != 3 || ask[string](ada, `document.querySelector('#held-total').textContent`) != "€120.00" {
+	if len(items) != 2 || ask[string](ada, `document.querySelector('#held-total').textContent`) != "€120.00" {
 		t.Errorf("the party has %q", items)
 	}
-	for i, want := range []string{"adult €50.00", "adult €50.00", "child €20.00"} {
-		if got := items[i]; got != fmt.Sprintf("Row A, seat %d Section L-1, Left-hand <b>box</b> · %s", 4+i, want) {
+	for i, want := range [][]any{{"seats 4–5", "adult 2 × €50.00"}, {"seat 6", "child €20.00"}} {
+		if got := items[i]; got != fmt.Sprintf("Row A, %s Section L-1, Left-hand <b>box</b> · %s", want...) {
 			t.Errorf("ticket %d is %q", i, got)
 		}
 	}
 	ada.checked("seats for a party")
+	ada.ages(450)
 	ada.do("ask for more time", click("#extend"))
 	ada.until("have it", `performance.getEntriesByType('resource').some((e) => e.name.includes('/v1/holds/hold_'))`)
 	if !ask[bool](ada, `document.querySelector('#notice').hidden`) {
@@ -74,19 +73,19 @@ func bestForAFamily(t *testing.T, shop place, ada *fan) {
 }
 
 func standsWithAChild(t *testing.T, shop place, ben *fan) {
-	ben.do("come to the shop", chromedp.Navigate(shop.Site+"/buy/"), seen("#standing"))
-	if kinds := texts(ben, "#standing .row"); len(kinds) != 2 {
+	ben.do("come to the shop", chromedp.Navigate(shop.Site+"/buy/"), click("#kind-standing"), seen("#standing"))
+	if kinds := texts(ben, "#standing-party .row"); len(kinds) != 2 {
 		t.Errorf("the floor is sold to %q", kinds)
 	}
 	ben.do("stand with one child", less("#standing", "adult"), more("#standing", "child"),
-		click("#standing .primary"), seen("#held"))
+		click("#standing-hold"), seen("#held"))
 	if items := texts(ben, "#held-items li"); len(items) != 2 ||
 		ask[string](ben, `document.querySelector('#held-total').textContent`) != "€20.00" {
 		t.Errorf("they have %q", items)
 	}
 	ben.says("#held-items", "Dance floor")
 	ben.checked("standing with a child")
-	ben.do("let them go", click("#release"), seen("#best"))
+	ben.do("let them go", click("#release"), seen("#standing"))
 }
 
 func picksForAFamily(t *testing.T, shop place, cleo *fan) {
@@ -97,7 +96,7 @@ func picksForAFamily(t *testing.T, shop place, cleo *fan) {
 		t.Errorf("the seat is sold to %q", kinds)
 	}
 	cleo.do("pay less", chromedp.Focus(chromedp.CSS("#picked select")), chromedp.KeyEvent("r"))
-	cleo.says("#picked-hold", "€25.00")
+	cleo.says("#bar-total", "€25.00")
 	cleo.until("still be where they were", `document.activeElement?.matches('#picked select')`)
 	cleo.do("hold it", chromedp.Focus(chromedp.CSS("#picked-hold")), chromedp.KeyEvent(kb.Enter), seen("#held"))
 	cleo.says("#held-items", "reduced")
@@ -121,7 +120,7 @@ func keepsSpaces(t *testing.T, shop place, dora *fan) {
 	dora.checked("a wheelchair space is chosen")
 	dora.do("hold it", click("#picked-hold"), seen("#kept"))
 	dora.says("#kept-places", "Section R, row B-2, seat 1 has room for a wheelchair, and no chair.")
-	dora.checked("the question about a wheelchair space")
+	dora.audited("the question about a wheelchair space")
 	dora.do("leave it to others", click(`#kept [value="no"]`), notSeen("#kept"))
 	if ask[bool](dora, `document.querySelector('#picked').hidden || !document.querySelector('#held').hidden`) {
 		t.Error("the space was held, or is not in the choice any more")
@@ -140,7 +139,7 @@ func keepsSpaces(t *testing.T, shop place, dora *fan) {
 func getsASpace(t *testing.T, shop place, eve *fan) {
 	want := []string{"Wheelchair space", "Companion seat"}
 	eve.do("come to the shop", chromedp.Navigate(shop.Site+"/buy/"), seen("#best"))
-	eve.do("ask for a wheelchair space", click("#accessible"), click("#best .primary"), seen("#held"))
+	eve.do("ask for a wheelchair space", click("#accessible"), click("#find"), seen("#held"))
 	if got := texts(eve, "#held-items .space"); fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("held are %q", got)
 	}

@@ -25,8 +25,9 @@ func (f *fan) choosesInTwoSections(demo place) {
 			chromedp.KeyEvent(kb.Enter))
 		tab.do("choose "+seat, chromedp.Focus(chromedp.CSS(fmt.Sprintf(`[data-seat=%q]`, seat))), chromedp.KeyEvent(" "))
 	}
-	tab.says("#picked-note", "In 2 sections")
-	tab.until("see both on the map", `document.querySelectorAll('.section .ring.on').length === 2`)
+	tab.says("#picked-note", "in different sections")
+	tab.do("look at the whole map", seen("#picked-note"), click("#back"))
+	tab.until("see both on the map", `document.querySelectorAll('#map .pin').length === 2`)
 	tab.sane("a choice in two sections")
 
 	status := ask[int](tab,
@@ -37,12 +38,14 @@ func (f *fan) choosesInTwoSections(demo place) {
 	}
 	tab.do("hold them", click("#picked-hold"))
 	tab.says("#notice", "Someone just got Section 205, Upper bowl 5, row 2, seat 3.")
+	tab.says("#notice button", "Hold instead: Row ")
+	tab.says("#notice button", " · €71.68")
 	tab.says("#picked-hold", "Hold this seat")
 	tab.do("take what is like it", click("#notice .buttons button"), seen("#held"))
 	tab.until("have a seat in each section", fmt.Sprintf(`(() => { const held = document.querySelector('#held-items');
 		return held.children.length === 2 && held.textContent.includes('Section %s') && held.textContent.includes('Section %s'); })()`, mine[:3], taken[:3]))
 	tab.until("see both on the map",
-		`document.querySelectorAll('.section .ring.on').length === 2 && `+
+		`document.querySelectorAll('#map .pin').length === 2 && `+
 			`document.querySelectorAll('.section.open').length === 0`)
 	tab.sane("a hold in two sections")
 	tab.do("let them go", click("#release"), seen("#best"))

@@ -42,8 +42,9 @@ func TestTimes(t *testing.T) {
 	ann.says("#notice", "Tickets are on sale until ")
 	demo.ops(t, "PATCH", "/v1/events/night", `{"state":"closed"}`, `"1"`)
 	ann.says("#notice", "This sale has ended")
-	ann.until("find nothing to buy", `!document.querySelector('#choose').checkVisibility()`)
-	ann.checked("the shop after the sale")
+	ann.until("find nothing to buy",
+		`!document.querySelector('#choose').checkVisibility() && !document.querySelector('#bar').checkVisibility()`)
+	ann.audited("the shop after the sale")
 	ann.do("open the site again", chromedp.Navigate(shop.Site+"/"))
 	ann.says("#from", "This sale has ended")
 	ann.until("find no button, and nothing left",

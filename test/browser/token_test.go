@@ -45,7 +45,7 @@ func needsCookies(t *testing.T, demo place, chromium context.Context, link strin
 	fan.do("come to the shop", chromedp.Navigate(demo.Site+"/buy/"), seen("#best"))
 	fan.do("block cookies", command(emulation.SetDocumentCookieDisabled,
 		emulation.SetDocumentCookieDisabledParams{Disabled: true}))
-	fan.do("take the best", click("#best .primary"))
+	fan.do("take the best", click("#find"))
 	fan.says("#notice", "Your browser blocks cookies")
 	fan.checked("a shop without cookies")
 	fan.do("follow a link to a ticket", chromedp.Navigate(link), seen(".ticket .seat"), click("#buttons .primary"))

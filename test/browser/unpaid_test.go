@@ -31,7 +31,7 @@ func TestUnpaid(t *testing.T) {
 // toTheBank takes the best seats and begins to pay for them.
 func (f *fan) toTheBank(shop place) {
 	f.t.Helper()
-	f.do("take seats", chromedp.Navigate(shop.Site+"/buy/"), seen("#best"), click("#best .primary"), seen("#held"))
+	f.do("take seats", chromedp.Navigate(shop.Site+"/buy/"), seen("#best"), click("#find"), seen("#held"))
 	f.do("go to the bank", write(`[name="name"]`, "Ada"), write(`[name="email"]`, "ada@example.org"),
 		click("#pay"), seen("button.pay"))
 }
@@ -75,7 +75,7 @@ func goesBack(t *testing.T, shop place, dora *fan) {
 	ask[any](dora, `void history.back()`)
 	dora.says("#notice", "You have an unfinished order.")
 	// Chromium's own clicks do not reach a page that it brings back.
-	ask[any](dora, `void document.querySelector('#best .primary').click()`)
+	ask[any](dora, `void document.querySelector('#find').click()`)
 	dora.until("hold other seats", `!document.querySelector('#held').hidden`)
 	if ask[bool](dora, `document.querySelector('#pay').disabled`) {
 		t.Errorf("the other seats cannot be paid for: %s", dora.picture())
@@ -106,7 +106,7 @@ func fails(t *testing.T, shop place, ben *fan) {
 	ben.reviewed("no try is left")
 	places := texts(ben, "#receipt dd")
 	ben.do("book the seats again", click("#buttons .primary"), seen("#held"))
-	if held := texts(ben, "#held-items .place"); len(held) != 2 {
+	if held := texts(ben, "#held-items .cost"); len(held) != 1 || held[0] != "2 × €50.00" {
 		t.Errorf("held are %q, the order was for %q", held, places)
 	}
 	ben.do("pay", write(`[name="name"]`, "Ben"), write(`[name="email"]`, "ben@example.org"), click("#pay"),

@@ -91,7 +91,7 @@ func (f *fan) choosesByKeyboard() {
 	f.do("open a section", chromedp.Focus(chromedp.CSS(`[data-section="105"]`)), chromedp.KeyEvent(kb.Enter))
 	f.until("stand on a seat", `document.activeElement?.dataset?.seat?.startsWith('105-')`)
 	f.do("choose two seats", chromedp.KeyEvent(" "), chromedp.KeyEvent(kb.ArrowDown), chromedp.KeyEvent(" "))
-	f.says("#picked-hold", "Hold these 2 seats")
+	f.says("#picked-hold", "Hold 2 seats")
 	f.do("go to the button", chromedp.Focus(chromedp.CSS("#picked-hold")))
 	f.until("see it under nothing",
 		`(() => { const b = document.querySelector('#picked-hold'); const r = b.getBoundingClientRect();
@@ -114,11 +114,12 @@ func (f *fan) sharesTheHoldWithASecondTab(demo place) {
 	f.t.Helper()
 	tab := f.secondTab("Ada's second tab")
 	tab.do("open the shop again", chromedp.Navigate(demo.Site+"/buy/"), seen("#held"))
-	tab.do("ask for more time", click("#extend"))
+	tab.ages(450)
+	tab.do("ask for more time", click("#extend"), notSeen("#extend"))
 	tab.until("have more time", `document.querySelector('#notice').hidden`)
 	tab.do("let the seats go", click("#release"), seen("#best"))
 	f.do("see it in the first tab", seen("#best"))
-	f.do("take the best that there is", click("#best .primary"), seen("#held"))
+	f.do("take the best that there is", click("#find"), seen("#held"))
 	tab.do("see it in the second tab", seen("#held"))
 	tab.quiet("the shop in a second tab")
 }
@@ -189,7 +190,7 @@ func (f *fan) watchesOpsPauseTheSale(demo place, chromium context.Context) {
 	ops.do("pause the sale", click(".event .buttons button"), seen("#confirm"), click("#confirm-yes"))
 	ops.says(".event .state", "Paused")
 	f.says("#notice", "Sales are paused for a moment")
-	f.do("try all the same", chromedp.ScrollIntoView(chromedp.CSS("#best .primary")), click("#best .primary"))
+	f.do("try all the same", chromedp.ScrollIntoView(chromedp.CSS("#find")), click("#find"))
 	f.until("be refused in words", `document.querySelector('#notice').classList.contains('bad') && `+
 		`document.querySelector('#notice').textContent.includes('Sales are paused')`)
 	ops.do("go on", click(".event button.primary"), seen("#confirm"), click("#confirm-yes"))

@@ -1,7 +1,7 @@
 // The lettering of the map, in pixels of the frame: it has the same size at any zoom, or is left out.
 import {figure} from './draw.js';
 import {leftText} from './house.js';
-import {angle, centreOf, grown, touches} from './shape.js';
+import {angle, centreOf, touches} from './shape.js';
 import {t} from './text.js';
 
 const readable = 9; // pixels
@@ -37,24 +37,27 @@ export function stageLabel(stage, view) {
 export function rowLabels({rows, pitch}, view) {
   const {box, scale} = view;
   if (pitch * scale < 13) return [];
-  const inner = grown(box, -4 / scale);
-  return rows.flatMap((row) => {
+  return rows.flatMap((seats) => {
+    const row = seats[0].x + seats[0].y > seats.at(-1).x + seats.at(-1).y ? [...seats].reverse() : seats;
     const text = t('buy.row', {row: row[0].row});
-    const width = widthOf(text) * 11 + 6;
-    const beside = (seat, next) => {
+    const width = widthOf(text) * 11;
+    // The label beside a seat, if `needs` pixels of it are in sight. It covers `tail` more pixels of the row.
+    const beside = (seat, next, needs, tail) => {
       const turn = next ? angle(next, seat) : Math.PI;
       const out = (pixels) => {
         const by = pitch / 2 + pixels / scale;
         return {x: seat.x + Math.cos(turn) * by, y: seat.y + Math.sin(turn) * by};
       };
-      return touches(seat, inner) && touches(out(width), inner) && {at: out(width / 2 + 1), turn};
+      if (!touches(seat, box) || !touches(out(needs), box)) return null;
+      const height = pitch * scale;
+      return figure('g', {class: 'rowname', transform: placed(view.toFrame(out(width / 2 + 1)), turn)},
+        tail ? figure('rect', {x: -width / 2 - 1, y: -height / 2, width: width + tail, height}) : '',
+        figure('text', {transform: `rotate(${Math.cos(turn + 0.2) < 0 ? 180 : 0})`}, text));
     };
-    const ends = [beside(row[0], row[1]), row.length > 1 && beside(row.at(-1), row.at(-2))].filter(Boolean);
-    const spots = ends.length ? ends : row.slice(1).map((next, i) => beside(row[i], next)).filter(Boolean).slice(0, 1);
-    const height = Math.max(pitch * scale * 0.92, 14);
-    return spots.map(({at, turn}) => figure('g',
-      {class: 'rowname', transform: placed(view.toFrame(at), Math.cos(turn + 0.2) < 0 ? turn + Math.PI : turn)},
-      figure('rect', {x: -width / 2, y: -height / 2, width, height, rx: 6}), figure('text', {}, text)));
+    const needs = Math.min(width, 45);
+    const ends = [beside(row[0], row[1], needs), row[1] && beside(row.at(-1), row.at(-2), needs)].filter(Boolean);
+    for (let i = 1; i < row.length - 1 && !ends[0]; i += 1) ends[0] = beside(row[i], row[i + 1], width, 2 * pitch * scale);
+    return ends.filter(Boolean);
   });
 }
 

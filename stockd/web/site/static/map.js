@@ -85,10 +85,9 @@ export class SeatMap {
   }
 
   /** The last free place keeps enough colour to stand out from a zone that is sold out. */
-  #tint(e, {category, free, capacity}) {
-    const strength = free && this.on.wanted(category) ? 0.3 + 0.7 * free / capacity : 0;
-    return tint(e, this.house.categories[category], strength.toFixed(2));
-  }
+  #strength = ({category, free, capacity}) => (free && this.on.wanted(category) ? 0.3 + 0.7 * free / capacity : 0);
+
+  #tint = (e, zone) => tint(e, this.house.categories[zone.category], this.#strength(zone).toFixed(2));
 
   #paint(part) {
     const group = this.#groups.get(part);
@@ -130,7 +129,10 @@ export class SeatMap {
     const around = grown(view.box, view.box.w / 2);
     const names = [...this.#groups.keys()].flatMap((part) => {
       const label = part !== open && touches(part.centre, around) && partLabel(part, view);
-      return label ? this.#tint(label, part.zones.find((zone) => zone.category === part.category)) : [];
+      if (!label) return [];
+      const strengths = part.zones.map(this.#strength);
+      label.classList.toggle('split', Math.max(...strengths) - Math.min(...strengths) > 0.25);
+      return this.#tint(label, part.zones.find((zone) => zone.category === part.category));
     });
     const pins = [...this.#mine].flatMap(([section, seats]) => (section === open ? [] : pin(seats, view)));
     this.#labels.replaceChildren(stageLabel(this.stage, view), ...names, ...open ? rowLabels(open, view) : [], ...pins);
@@ -143,8 +145,7 @@ export class SeatMap {
     const [stage, {box}] = [centreOf(this.stage), this.view];
     const turn = angle(centreOf(box), stage);
     this.#compass.hidden = touches(stage, box);
-    this.#compass.classList.toggle('right', Math.cos(turn) > 0);
-    this.#compass.classList.toggle('below', Math.sin(turn) > 0.3);
+    this.#compass.dataset.side = ['left', 'top', 'right', 'bottom', 'left'][Math.round(turn * 2 / Math.PI) + 2];
     this.#arrow.style.rotate = `${turn}rad`;
   }
 

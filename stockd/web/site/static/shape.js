@@ -40,21 +40,30 @@ export function shapeOf(rows, usual) {
   const pitch = Math.min(step, gap ?? step);
   const rim = clamp((gap ?? 0) * 1.04, pitch * 1.2, pitch * 2);
   const paths = new Map();
-  for (const strip of stripsOf(rows, step * 4.5)) {
+  for (const strip of stripsOf(rows, step)) {
     const {category} = strip[0][0];
-    const outline = [...strip[0], ...strip.map((run) => run.at(-1)),
-      ...[...strip.map((run) => run[0]), ...strip.at(-1)].reverse()];
+    const side = (end) => straightened(strip.map((run) => run.at(end)), step * 2.2);
+    const outline = [...strip[0], ...side(-1), ...[...side(0), ...strip.at(-1)].reverse()];
     paths.set(category, (paths.get(category) ?? '') + pathOf(outline));
   }
   const row = middle(rows);
   const half = (r) => between(middle(r), r[(r.length - 1) >> 1]);
   const turn = angle(row[0], row.at(-1));
   const [cos, sin] = [Math.abs(Math.cos(turn)), Math.abs(Math.sin(turn))];
-  const [length, depth] = [row.length * step, (rows.length - 1) * (gap ?? 0) + rim];
+  const [length, depth] = [Math.max(row.length * step, distance(row[0], row.at(-1))), (rows.length - 1) * (gap ?? 0) + rim];
   return {
     pitch, rim, paths, category: middle(row).category, centre: between(half(row), half(rows[(rows.length - 1) >> 1])),
     room: {w: Math.min(length / cos, depth / sin), h: Math.min(length / sin, depth / cos)},
   };
+}
+
+/** Leaves out the points that are less than `within` off the line (Ramer–Douglas–Peucker). */
+function straightened(points, within) {
+  const [first, last] = [points[0], points.at(-1)];
+  const off = points.map((p) => Math.abs(Math.sin(angle(first, p) - angle(first, last))) * distance(first, p));
+  const at = off.indexOf(Math.max(...off));
+  if (off[at] <= within) return [first, last];
+  return [...straightened(points.slice(0, at + 1), within), ...straightened(points.slice(at), within)];
 }
 
 /** Cuts a row where the category changes or a gap is wider than `reach`. */
@@ -68,11 +77,12 @@ function runsOf(row, reach) {
 }
 
 /** Stacks the runs of one category that lie behind each other, all in one direction. */
-function stripsOf(rows, reach) {
+function stripsOf(rows, step) {
+  const reach = step * 4.5;
   const strips = [];
   let ahead = [];
   for (const row of rows) {
-    ahead = runsOf(row, reach).map((run) => {
+    ahead = runsOf(row, step * 9).map((run) => { // aisles and entrances make no holes
       const at = ahead.findIndex((s) => s[0][0].category === run[0].category && gapTo(run, s.at(-1)) <= reach);
       if (at < 0) return strips[strips.push([run]) - 1];
       const [strip] = ahead.splice(at, 1);

@@ -4,7 +4,7 @@ import {centreOf, clamp, distance, grown, touches} from './shape.js';
 
 const still = matchMedia('(prefers-reduced-motion: reduce)');
 const margin = 10; // pixels around the whole house
-const slack = 72; // the same when zoomed in, for the names of rows
+const slack = 80; // the same when zoomed in, for the names of rows
 const restsAfter = 120; // milliseconds
 
 export class View {
@@ -53,7 +53,7 @@ export class View {
 
   /** Shows a box at a scale within limits. If it does not fit, shows its part around `point`. */
   show(box, least, most, point = centreOf(box)) {
-    const k = clamp(this.#fit(box, slack * 0.8), least, most);
+    const k = clamp(this.#fit(box, slack * 0.85), least, most);
     this.#fly(this.#within({...point, k}, box, slack));
   }
 

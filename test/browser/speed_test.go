@@ -1,0 +1,177 @@
+//go:build browser
+
+package browser
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/chromedp/cdproto/cdp"
+	"github.com/chromedp/cdproto/emulation"
+	"github.com/chromedp/cdproto/network"
+	"github.com/chromedp/cdproto/tracing"
+	"github.com/chromedp/chromedp"
+)
+
+// Bounds on a slow phone.
+const (
+	usableMax = 2500 // ms
+	shiftMax  = 0.05
+	frameMax  = 10 // ms
+)
+
+// slowsDown makes the CPU four times slower, and the network 1.6 Mbit/s with 150 ms for each request.
+func (f *fan) slowsDown() {
+	f.t.Helper()
+	f.do("slow down", command(emulation.SetCPUThrottlingRate, emulation.SetCPUThrottlingRateParams{Rate: 4}))
+	f.connects(network.Conditions{Latency: 150, DownloadThroughput: 1.6e6 / 8, UploadThroughput: 750e3 / 8})
+}
+
+// stopwatch notes the time of the frame after the one that shows a usable page, and adds up all layout shifts.
+const stopwatch = `{ window.first = {Usable: 0, Shift: 0};
+	new PerformanceObserver((list) => list.getEntries().forEach((e) => { first.Shift += e.value; }))
+		.observe({type: 'layout-shift', buffered: true});
+	const look = () => requestAnimationFrame((%s) ? () => { first.Usable = performance.now(); } : look);
+	look(); }`
+
+const (
+	frontUsable = `/\d/.test(document.querySelector('#from')?.textContent) && document.querySelector('#buy')`
+	mapUsable   = `document.querySelector('#map .name') && !document.querySelector('#bar').hidden`
+)
+
+// firstView loads a page with an empty cache, in a tab that has the stopwatch.
+func (f *fan) firstView(url string) (usable, shift float64) {
+	f.t.Helper()
+	f.do("come for the first time", chromedp.Navigate("about:blank"),
+		command(network.ClearBrowserCache, cdp.Empty{}), chromedp.Navigate(url))
+	f.until("use the page, and get what comes late", `first.Usable > 0 && performance.now() > first.Usable + 1000`)
+	return ask[float64](f, `first.Usable`), ask[float64](f, `first.Shift`)
+}
+
+func percentile(values []float64, percent int) float64 {
+	return slices.Sorted(slices.Values(values))[(len(values)-1)*percent/100]
+}
+
+// BenchmarkFirstView loads the demo's pages through the edge, five times each. The visitor has passed the waiting room.
+func BenchmarkFirstView(b *testing.B) {
+	demo := startDemo(b, "--nodes", "1")
+	chromium := startChromium(b)
+	for _, page := range []struct{ name, path, usable string }{{"front", "/", frontUsable}, {"map", "/buy/", mapUsable}} {
+		b.Run(page.name, func(b *testing.B) {
+			f := newPhoneFan(b, chromium, "a slow phone")
+			f.opensMap(demo)
+			f.do("take a stopwatch", before(fmt.Sprintf(stopwatch, page.usable)))
+			f.slowsDown()
+			var times, shifts []float64
+			for range 5 * b.N {
+				usable, shift := f.firstView(demo.Site + page.path)
+				times, shifts = append(times, usable), append(shifts, shift)
+			}
+			usable, shift := percentile(times, 50), slices.Max(shifts)
+			b.ReportMetric(0, "ns/op")
+			b.ReportMetric(usable, "ms-usable")
+			b.ReportMetric(shift, "layout-shift")
+			if usable > usableMax || shift > shiftMax {
+				b.Errorf("usable after %.0f ms (at most %d), layout shift %.3f (at most %g)", usable, usableMax, shift, shiftMax)
+			}
+		})
+	}
+}
+
+// BenchmarkMapFrames moves a map of 80,000 seats with fingers, between the whole house and numbered seats.
+func BenchmarkMapFrames(b *testing.B) {
+	shop := nightIn(b, startDemo(b, "--nodes", "1", "--no-edge"), "stadium", stadium(4, 40, 25))
+	chromium := startChromium(b)
+	for _, gesture := range []string{"pan", "zoom"} {
+		b.Run(gesture, func(b *testing.B) {
+			f := newPhoneFan(b, chromium, "a slow phone")
+			f.opensMap(shop)
+			f.shot("80,000 seats")
+			middle := f.middleOf("#map")
+			f.taps(`[data-section="210"]`)
+			f.do("see seats", seen(".seat"))
+			f.slowsDown()
+			frames := workOfFrames(f.traces(func() {
+				for range 3 * b.N {
+					if gesture == "pan" {
+						f.strokes(40, [2]spot{middle.plus(170, 50), middle.plus(-170, -50)})
+						f.strokes(40, [2]spot{middle.plus(170, -50), middle.plus(-170, 50)})
+						continue
+					}
+					f.pinches(40, middle, 180, 4)
+					f.pinches(40, f.middleOf(`[data-section="210"]`), 4, 150)
+				}
+			}))
+			if len(frames) < 100 {
+				b.Fatalf("the trace has %d frames in which a finger moved", len(frames))
+			}
+			b.ReportMetric(0, "ns/op")
+			b.ReportMetric(percentile(frames, 50), "ms/frame")
+			b.ReportMetric(percentile(frames, 95), "ms/frame-p95")
+			b.ReportMetric(percentile(frames, 100), "ms/frame-max")
+			if median := percentile(frames, 50); median > frameMax {
+				b.Errorf("script, style and layout take %.1f ms a frame, at most %d", median, frameMax)
+			}
+		})
+	}
+}
+
+// traceEvent has its times in microseconds.
+type traceEvent struct {
+	Name    string
+	TS, Dur float64
+	Args    struct{ Data struct{ Type string } }
+}
+
+// traces records the browser's timeline during an action, in the order of time.
+func (f *fan) traces(action func()) (events []traceEvent) {
+	f.t.Helper()
+	ctx, complete := context.WithCancel(f.ctx)
+	defer complete()
+	err := chromedp.Listen(ctx, func(event any) {
+		switch e := event.(type) {
+		case *tracing.EventDataCollected:
+			for _, raw := range e.Value {
+				if event := (traceEvent{}); json.Unmarshal(raw, &event) == nil {
+					events = append(events, event)
+				}
+			}
+		case *tracing.EventTracingComplete:
+			complete()
+		}
+	})
+	if err != nil {
+		f.t.Fatal(err)
+	}
+	f.do("start a trace", command(tracing.Start,
+		tracing.StartParams{TraceConfig: &tracing.TraceConfig{IncludedCategories: []string{"devtools.timeline"}}}))
+	action()
+	f.do("end the trace", command(tracing.End, cdp.Empty{}))
+	<-ctx.Done()
+	slices.SortFunc(events, func(a, b traceEvent) int { return cmp.Compare(a.TS, b.TS) })
+	return events
+}
+
+// workOfFrames returns the milliseconds of script, style and layout for each frame in which a finger moved. The work of
+// other frames counts for the next such frame, so that idle frames cannot lower the median.
+func workOfFrames(events []traceEvent) (frames []float64) {
+	var work, counted float64
+	moved := false
+	for _, e := range events {
+		switch e.Name {
+		case "EventDispatch", "FunctionCall", "TimerFire", "FireAnimationFrame", "RunMicrotasks", "UpdateLayoutTree", "Layout":
+			work += max(e.TS+e.Dur-max(e.TS, counted), 0) // nested events count once
+			counted = max(counted, e.TS+e.Dur)
+			moved = moved || e.Args.Data.Type == "pointermove"
+		case "Commit":
+			if moved {
+				frames, work, moved = append(frames, work/1000), 0, false
+			}
+		}
+	}
+	return frames
+}
