@@ -30,15 +30,23 @@ func TestBar(t *testing.T) {
 	})
 	t.Run("back online", func(t *testing.T) {
 		cleo := newFan(t, chromium, "Cleo in a tunnel", 390)
-		// The browser has given up the stream, and the next poll never comes.
+		// The browser has given up the stream, and the next poll, known by its jitter, never comes.
 		cleo.do("have no stream", before(`delete window.EventSource; { const later = setTimeout;
-			window.setTimeout = (act, ms) => ms > 3000 || later(act, ms); }`))
+			window.setTimeout = (act, ms, ...more) => later(act, ms > 3000 && ms % 1 ? 1e9 : ms, ...more); }`))
 		cleo.opensMap(shop)
 		cleo.connects(network.Conditions{Offline: true})
 		cleo.says("#live", "Reconnecting")
 		cleo.audited("offline")
 		cleo.connects(network.Conditions{})
 		cleo.says("#live", "Live")
+	})
+	t.Run("only the map", func(t *testing.T) {
+		eve := newFan(t, chromium, "Eve without counts", 390)
+		eve.do("lose all other answers", before(`delete window.EventSource; { const real = fetch;
+			window.fetch = (url, options) => real(/availability|club$/.test(url) ? '/v1/lost' : url, options); }`))
+		eve.opensMap(shop)
+		eve.finds("nothing sold out", `!one('#cats').textContent.includes('Sold out')`)
+		eve.do("hold seats all the same", click("#find"), seen("#held"))
 	})
 	t.Run("no map", func(t *testing.T) {
 		dora := newFan(t, chromium, "Dora without a map", 390)

@@ -164,7 +164,7 @@ func watchesPrices(f *fan, shop place) {
 	f.finds("the other prices in grey", `chroma(`+front+`) < 0.01 && chroma(`+back+`) > 0.05`)
 	f.do("take the best at that price", click("#find"))
 	f.says("#held-items", "2 × €30.00")
-	f.do("start again", click("#release"), seen("#best"), click(`.chip[value="Back"]`))
+	f.do("start again", click("#release"), seen("#best"), click("#back"), click(`.chip[value="Back"]`))
 	for n := 1; n <= 9; n++ {
 		shop.ops(f.t, "POST", "/v1/events/club/holds", fmt.Sprintf(`{"items":[{"seat":"L-1-A-%d"}]}`, n))
 	}

@@ -62,5 +62,6 @@ func nightIn(t testing.TB, demo place, slug string, venue chart.Chart) place {
 	for i, category := range venue.Categories {
 		prices = append(prices, map[string]any{"category": category.Name, "type": "adult", "face": 10_000 - 500*i})
 	}
-	return clubNight(t, demo, slug, map[string]any{"chart": demo.uploads(t, body), "prices": prices})
+	return clubNight(t, demo, slug, map[string]any{"chart": demo.uploads(t, body), "prices": prices,
+		"types": []string{"adult"}})
 }

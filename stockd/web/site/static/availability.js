@@ -37,7 +37,7 @@ export class Availability {
 
   /** Loads everything once, then follows the changes. */
   async start() {
-    await this.refresh();
+    await this.refresh().catch(() => this.#mode('stale'));
     this.#follow();
     document.addEventListener('visibilitychange', () => (document.hidden ? this.#rest() : this.#wake()));
     addEventListener('offline', () => this.#mode('stale'));

@@ -50,7 +50,7 @@ export class Choice {
 
   toggle(seat) {
     const {shop} = this;
-    if (saleOf(shop.sale).over) return;
+    if (saleOf(shop.sale ?? {}).over) return;
     if (shop.held.active) return notice(t('buy.release_first'));
     if (this.has(seat.id)) this.#picked.delete(seat.id);
     else if (this.#picked.size >= shop.limit) return notice(t('buy.limit', {n: shop.limit}));
@@ -93,6 +93,7 @@ export class Choice {
     const {house, shop} = this;
     if (area && !this.areas.includes(area)) return;
     if (area && area !== this.area) {
+      if (shop.map?.open) shop.map.show(null);
       $('area').value = area.id;
       $('standing-title').textContent = area.title;
       this.#standing = new Party($('standing-party'), house.typesOf(area.category), {

@@ -91,11 +91,16 @@ export class House {
     const parts = new Set([...segments].flatMap((n) => this.bySegment.get(n) ?? []));
     for (const part of parts) {
       for (const zone of part.zones.filter((z) => this.sold.has(z.category))) {
-        Object.assign(zone, part.area ? supply(part.segments.flatMap((n) => this.availability.counts.get(n) ?? []))
-          : this.#countSeats(part.seats, zone.category));
+        Object.assign(zone, part.area ? this.#countArea(part) : this.#countSeats(part.seats, zone.category));
       }
     }
     return parts;
+  }
+
+  /** Like seats, an area counts as free until the API says otherwise. */
+  #countArea({segments, capacity}) {
+    const counts = segments.flatMap((n) => this.availability.counts.get(n) ?? []);
+    return counts.length ? supply(counts) : {free: capacity, capacity};
   }
 
   #countSeats(seats, category) {
@@ -135,11 +140,11 @@ export class House {
 const zonesOf = (paths) => [...paths].map(([category, path]) => ({category, path, free: 0, held: 0, capacity: 0}));
 
 /** A standing area. Without a polygon it has no box, and is not on the map. */
-function areaOf({id, name, segments}, {c: category, polygon}) {
+function areaOf({id, name, segments}, {c: category, capacity, polygon}) {
   const points = polygon.map(([x, y]) => ({x, y}));
   const box = boxOf(points);
   return {
-    id, name: name || id, title: name || id, area: true, segments, category,
+    id, name: name || id, title: name || id, area: true, segments, category, capacity,
     zones: zonesOf([[category, pathOf(points)]]),
     ...(points.length && {box, room: box, centre: centreOf(box), rim: Math.min(box.w, box.h) / 20}),
   };

@@ -40,7 +40,7 @@ export function rowLabels({rows, pitch}, view) {
   return rows.flatMap((seats) => {
     const row = seats[0].x + seats[0].y > seats.at(-1).x + seats.at(-1).y ? [...seats].reverse() : seats;
     const text = t('buy.row', {row: row[0].row});
-    const width = widthOf(text) * 11;
+    const width = widthOf(text) * 11 + 4;
     // The label beside a seat, if `needs` pixels of it are in sight. It covers `tail` more pixels of the row.
     const beside = (seat, next, needs, tail) => {
       const turn = next ? angle(next, seat) : Math.PI;

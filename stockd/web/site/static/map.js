@@ -29,7 +29,10 @@ export class SeatMap {
   #compass = make('div', {className: 'compass', hidden: true, ariaHidden: true}, t('buy.stage'), this.#arrow);
   #touch = coarse.matches;
 
-  /** on: {toggle(seat), area(area), moved(), chosen(label) → bool, mine() → labels, wanted(category) → bool} */
+  /**
+   * `on` has the actions toggle(seat), area(area) and moved(), and the questions chosen(label), mine() for the chosen
+   * labels, standing() for the chosen area, and wanted(category).
+   */
   constructor(host, house, on) {
     Object.assign(this, {house, on});
     const parts = house.parts.filter((part) => part.box);
@@ -54,6 +57,7 @@ export class SeatMap {
       host.addEventListener(kind, () => { this.#tag.hidden = true; }, {passive: true});
     }
     parts.forEach((part) => this.#paint(part));
+    if (parts.length === 1 && parts[0].pitch * this.view.scale >= opens) this.#setOpen(parts[0]);
   }
 
   /** Shows the seats of a section, around a point if they do not all fit. Null shows the whole map. */
@@ -94,6 +98,7 @@ export class SeatMap {
     const n = this.#mine.get(part)?.length;
     part.zones.forEach((zone, i) => this.#tint(group.children[i], zone));
     group.setAttribute('aria-label', dotted(part.title, this.house.offerText(part), n && t('buy.yours', {n})));
+    if (part.area) group.setAttribute('aria-pressed', part === this.on.standing());
     if (part === this.open) this.#seats.paint();
   }
 

@@ -130,11 +130,12 @@ function showEvent(body) {
 async function start() {
   keepPass(room, showTurn);
   shop.availability = new Availability(event, availabilityChanged, setMode, (state) => sale({state}));
+  // The visitor can buy as soon as the map is there, even if the other two calls fail.
   const [map, about] = await Promise.all([
-    get(`/v1/events/${event}/map`), get(`/v1/events/${event}`), shop.availability.start()]);
+    get(`/v1/events/${event}/map`), get(`/v1/events/${event}`).catch(() => null), shop.availability.start()]);
   const house = new House(map.body, shop.availability);
   shop.house = house;
-  showEvent(about.body);
+  if (about) showEvent(about.body);
   shop.chips = new Chips(house, () => shop.choice.filterChanged());
   shop.held = new Held(shop);
   shop.choice = new Choice(shop);
@@ -149,6 +150,7 @@ async function start() {
     moved: () => showTitle(shop),
     chosen: (label) => shop.choice.has(label) || shop.held.has(label),
     mine: () => [...shop.choice.labels(), ...shop.held.labels()],
+    standing: () => shop.choice.area,
     wanted: shop.chips.wanted,
   });
   connectTools(shop);
