@@ -113,7 +113,8 @@ func pointsAtSeats(f *fan, demo place) {
 	f.finds("a thin ring around the seat", `inside('.seat:focus text', '.focus') &&
 		style('.focus').vectorEffect === 'non-scaling-stroke' && style('.focus').fill === 'none' &&
 		style('.seat:focus .chair').stroke === style('.seat:not(:focus) .chair').stroke`)
-	f.finds("the seat's name and price", `inside('.tag', '#map') && /Row 1, seat 1.*€140.93/.test(one('.tag').textContent)`)
+	f.finds("the seat's name and price",
+		`inside('.tag', '#map') && /Row 1, seat 1.*€140.93/.test(one('.tag').textContent)`)
 	f.finds("no seat under a row's name", `!one('.rowname rect')`)
 	f.do("click a seat", click(`[data-seat="105-4-5"]`), seen("#picked"))
 	f.finds("no label over its neighbours", `one('.tag').hidden`)

@@ -163,7 +163,8 @@ func workOfFrames(events []traceEvent) (frames []float64) {
 	moved := false
 	for _, e := range events {
 		switch e.Name {
-		case "EventDispatch", "FunctionCall", "TimerFire", "FireAnimationFrame", "RunMicrotasks", "UpdateLayoutTree", "Layout":
+		case "EventDispatch", "FunctionCall", "TimerFire", "FireAnimationFrame", "RunMicrotasks",
+			"UpdateLayoutTree", "Layout":
 			work += max(e.TS+e.Dur-max(e.TS, counted), 0) // nested events count once
 			counted = max(counted, e.TS+e.Dur)
 			moved = moved || e.Args.Data.Type == "pointermove"

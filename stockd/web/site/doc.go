@@ -5,7 +5,8 @@
 //
 //	static/api.js           one call: idempotency keys, problems, retries
 //	static/availability.js  counts and seat states, live by the stream or by polling
-//	static/map.js           the seat map: sections, then the seats of one section
+//	static/map.js           the seat map; house.js has its data, view.js moves it, seats.js draws the open section
+//	static/choice.js        best seats, picked seats or standing; chips.js filters them, bar.js sums them up
 //	static/party.js         how many adults, children and others
 //	static/place.js         names of seats and places
 //	static/kept.js          confirms wheelchair spaces that the visitor did not ask for

@@ -20,7 +20,9 @@ let turnTimer = 0;
 /** Counts down the visitor's turn in the shop; undefined if it has no end. */
 export function showTurn(seconds) {
   const ends = performance.now() + seconds * 1000;
-  const tick = () => { $('turn-time').textContent = t('buy.turn_left', {time: clock((ends - performance.now()) / 1000)}); };
+  const tick = () => {
+    $('turn-time').textContent = t('buy.turn_left', {time: clock((ends - performance.now()) / 1000)});
+  };
   clearInterval(turnTimer);
   $('turn-time').hidden = seconds === undefined;
   if (seconds === undefined) return;

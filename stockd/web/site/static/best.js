@@ -2,7 +2,7 @@
 import {$} from './dom.js';
 import {notice} from './notice.js';
 import {Party} from './party.js';
-import {t} from './text.js';
+import {sentences, t} from './text.js';
 import {list, typeName} from './words.js';
 
 export class Best {
@@ -39,7 +39,8 @@ export class Best {
       return without.length ? t('buy.lacks', {type: typeName(type.name), names: names(without)}) : [];
     });
     const some = filtered.length && filtered.length < this.seated.length;
-    $('cats-for').textContent = [t(some ? 'buy.best_in' : 'buy.best_hint', {names: names(filtered)}), ...lacks].join(' ');
+    const where = some ? t('buy.best_in', {names: names(filtered)}) : t('buy.best_hint');
+    $('cats-for').textContent = sentences(where, ...lacks);
   }
 
   find() {

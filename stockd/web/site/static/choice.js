@@ -65,7 +65,7 @@ export class Choice {
    * removed labels.
    */
   drop(labels) {
-    const gone = this.#items.filter((item) => labels.includes(item.seat.id) || this.#isLost(item)).map((i) => i.seat.id);
+    const gone = this.labels().filter((label) => labels.includes(label) || this.#isLost(this.#picked.get(label)));
     gone.forEach((label) => this.#picked.delete(label));
     this.#drawPicked();
     return gone;

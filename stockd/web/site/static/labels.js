@@ -7,14 +7,16 @@ import {t} from './text.js';
 const readable = 9; // pixels
 
 /** The width of a text in em, estimated: measuring would cost a layout. */
-const widthOf = (text) => [...text.replace(/\p{Cf}/gu, '')].reduce((em, letter) => em + (letter > '\u2e7f' ? 1 : 0.62), 0);
+const widthOf = (text) => [...text.replace(/\p{Cf}/gu, '')]
+  .reduce((em, letter) => em + (letter > '\u2e7f' ? 1 : 0.62), 0);
 
 const placed = ({x, y}, turn = 0) => `translate(${x} ${y}) rotate(${turn * 180 / Math.PI})`;
 
 /** The name of a section or area, and what is left if there is room. Null if no readable name fits. */
 export function partLabel(part, view) {
   const [w, h] = [part.room.w * view.scale, part.room.h * view.scale];
-  const fit = (text, along, across) => Math.min(along * 0.9 / widthOf(text), across * 0.85, 8 + Math.max(w, h) / 14, 18);
+  const most = Math.min(8 + Math.max(w, h) / 14, 18);
+  const fit = (text, along, across) => Math.min(along * 0.9 / widthOf(text), across * 0.85, most);
   const named = fit(part.name, w, h) >= (part.area ? readable : 15) && (part.area || !/\d/.test(part.name));
   const name = named ? part.name : part.id;
   const upright = fit(name, w, h) >= readable;
@@ -36,7 +38,8 @@ export function stageLabel(stage, view) {
 /** Names each row that is in sight: at its ends, or at the frame's edge if both are outside. */
 export function rowLabels({rows, pitch}, view) {
   const {box, scale} = view;
-  if (pitch * scale < 13) return [];
+  const height = pitch * scale;
+  if (height < 13) return [];
   return rows.flatMap((seats) => {
     const row = seats[0].x + seats[0].y > seats.at(-1).x + seats.at(-1).y ? [...seats].reverse() : seats;
     const text = t('buy.row', {row: row[0].row});
@@ -49,14 +52,13 @@ export function rowLabels({rows, pitch}, view) {
         return {x: seat.x + Math.cos(turn) * by, y: seat.y + Math.sin(turn) * by};
       };
       if (!touches(seat, box) || !touches(out(needs), box)) return null;
-      const height = pitch * scale;
       return figure('g', {class: 'rowname', transform: placed(view.toFrame(out(width / 2 + 1)), turn)},
         tail ? figure('rect', {x: -width / 2 - 1, y: -height / 2, width: width + tail, height}) : '',
         figure('text', {transform: `rotate(${Math.cos(turn + 0.2) < 0 ? 180 : 0})`}, text));
     };
     const needs = Math.min(width, 45);
     const ends = [beside(row[0], row[1], needs), row[1] && beside(row.at(-1), row.at(-2), needs)].filter(Boolean);
-    for (let i = 1; i < row.length - 1 && !ends[0]; i += 1) ends[0] = beside(row[i], row[i + 1], width, 2 * pitch * scale);
+    for (let i = 1; i < row.length - 1 && !ends[0]; i += 1) ends[0] = beside(row[i], row[i + 1], width, 2 * height);
     return ends.filter(Boolean);
   });
 }

@@ -119,8 +119,8 @@ export class SeatMap {
   #rest(aim) {
     const {view, house} = this;
     if (aim) {
-      const near = house.sections.filter((s) => view.zoomed && s.pitch * view.scale >= opens && touches(s.box, view.box));
-      const seat = near.length && nearest(near.map((s) => nearest(s.seats, aim)), aim);
+      const near = house.sections.filter((s) => s.pitch * view.scale >= opens && touches(s.box, view.box));
+      const seat = view.zoomed && near.length && nearest(near.map((s) => nearest(s.seats, aim)), aim);
       this.#setOpen(seat ? house.bySegment.get(seat.segment) : null);
     }
     this.#seats?.draw(view);

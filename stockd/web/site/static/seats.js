@@ -84,8 +84,9 @@ export class Seats {
 
   #node(seat) {
     if (!this.#nodes.has(seat)) {
+      const {length} = seat.number;
       const marks = seat.space === 'wheelchair' ? spaceMark() : [figure('circle', {class: 'chair', r: 10.5}),
-        figure('text', {'font-size': Math.min(12, 31 / seat.number.length)}, seat.number.length > 3 ? '' : seat.number)];
+        figure('text', {'font-size': Math.min(12, 31 / length)}, length > 3 ? '' : seat.number)];
       const node = figure('g', {
         role: 'checkbox', tabindex: seat === this.#stop ? 0 : -1, 'data-seat': seat.id,
         transform: `translate(${seat.x} ${seat.y}) scale(${this.section.pitch / unit})`,

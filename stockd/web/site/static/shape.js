@@ -50,7 +50,8 @@ export function shapeOf(rows, usual) {
   const half = (r) => between(middle(r), r[(r.length - 1) >> 1]);
   const turn = angle(row[0], row.at(-1));
   const [cos, sin] = [Math.abs(Math.cos(turn)), Math.abs(Math.sin(turn))];
-  const [length, depth] = [Math.max(row.length * step, distance(row[0], row.at(-1))), (rows.length - 1) * (gap ?? 0) + rim];
+  const length = Math.max(row.length * step, distance(row[0], row.at(-1)));
+  const depth = (rows.length - 1) * (gap ?? 0) + rim;
   return {
     pitch, rim, paths, category: middle(row).category, centre: between(half(row), half(rows[(rows.length - 1) >> 1])),
     room: {w: Math.min(length / cos, depth / sin), h: Math.min(length / sin, depth / cos)},

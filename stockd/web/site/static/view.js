@@ -65,7 +65,9 @@ export class View {
   /** Zooms around the middle. */
   zoom(factor) { this.#fly({...this.#at, k: this.scale * factor}, this.#at); }
 
-  #fit(box, edge) { return Math.max(Math.min((this.width - 2 * edge) / box.w, (this.height - 2 * edge) / box.h), 1e-6); }
+  #fit(box, edge) {
+    return Math.max(Math.min((this.width - 2 * edge) / box.w, (this.height - 2 * edge) / box.h), 1e-6);
+  }
 
   #measure() {
     const zoomed = this.#at && this.zoomed;
