@@ -13,7 +13,7 @@ const arabicName = "حفلة 2027"
 
 // TestUnpaid leaves the bank without paying, and has the bank decline until the order has no try left.
 func TestUnpaid(t *testing.T) {
-	demo := startDemo(t, "--nodes", "1", "--no-edge")
+	demo := startDemo(t, "--nodes", "1", "--no-edge", "--no-mail")
 	chromium := startChromium(t)
 	shop := clubNight(t, demo, "club", map[string]any{"name": arabicName})
 	t.Run("leaves the bank", func(t *testing.T) {
