@@ -29,7 +29,7 @@ type commands struct {
 	Keys       keysCommand       `cmd:"" help:"Make keys."`
 	Apikey     apikeyCommand     `cmd:"" name:"apikey" help:"API keys of organisers and ops."`
 	Event      eventCommand      `cmd:"" help:"Events: import a seat map, create, open, pause, close, cancel, postpone, change, show."`
-	Order      orderCommand      `cmd:"" help:"Help a buyer: find the order, correct its address, make a link."`
+	Order      orderCommand      `cmd:"" help:"Help a buyer: find the order, correct its address, send it again."`
 	Gate       gateCommand       `cmd:"" help:"Check tickets at a door, without a network too."`
 	Invoice    invoiceCommand    `cmd:"" help:"Invoices and credit notes: make what is missing, and say who issues them."`
 	Status     statusCommand     `cmd:"" help:"Nodes, waiting rooms, events and alarms at a glance."`

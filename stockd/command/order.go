@@ -18,6 +18,7 @@ import (
 type orderCommand struct {
 	Find    orderFind    `cmd:"" help:"Find orders by address, name, number, seat or payment."`
 	Correct orderCorrect `cmd:"" help:"Give an order another e-mail address."`
+	Mail    orderMail    `cmd:"" help:"Send the tickets of an order again."`
 	Link    orderLink    `cmd:"" help:"Make a link that opens an order for seven days."`
 }
 
@@ -121,6 +122,18 @@ func (o *orderCorrect) Run(ctx context.Context, con console) error {
 	err := o.ask(ctx, http.MethodPatch, "/buyer", map[string]string{"email": o.Email}, &buyer)
 	if err == nil {
 		fmt.Fprintf(con.out, "the address is %s\n", buyer.Email)
+	}
+	return err
+}
+
+type orderMail struct{ orderName }
+
+// Run queues the mail.
+func (o *orderMail) Run(ctx context.Context, con console) error {
+	var mail struct{ To string }
+	err := o.ask(ctx, http.MethodPost, "/mails", map[string]string{}, &mail)
+	if err == nil {
+		fmt.Fprintf(con.out, "the tickets are on their way to %s\n", mail.To)
 	}
 	return err
 }

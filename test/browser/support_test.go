@@ -3,7 +3,9 @@
 package browser
 
 import (
+	"fmt"
 	"net/http"
+	"os/exec"
 	"strings"
 	"testing"
 
@@ -36,6 +38,7 @@ func TestSupportHelpsABuyer(t *testing.T) {
 	s.press(number)
 	s.row("Payments", "Payment desk|Paid")
 	seat := ask[string](s.fan, `document.querySelector('#order tbody th').firstChild.data`)
+	s.says(".facts", "Tickets by mailSent")
 	s.audited("an order")
 
 	s.press("Correct the address")
@@ -46,6 +49,23 @@ func TestSupportHelpsABuyer(t *testing.T) {
 	s.fills("E-mail address", "kurt@example.org")
 	s.press("Save")
 	s.says(".facts", "kurt@example.org")
+	kurt := newFan(t, chromium, "Kurt", 0)
+	gets := func(mails int) {
+		t.Helper()
+		kurt.do("open the mailbox", chromedp.Navigate(demo.Mailbox+"mails.json?to=kurt@example.org"))
+		kurt.until("get the tickets", fmt.Sprintf(`document.readyState === 'complete' &&
+			(JSON.parse(document.querySelector('pre').textContent)?.length === %d || Boolean(location.reload()))`, mails))
+		s.says(".facts", "Tickets by mailSent")
+	}
+	gets(1)
+	s.press("Send the tickets again")
+	gets(2)
+	again := exec.CommandContext(t.Context(), "../../bin/stockd", "order", "mail", number, "--url", demo.Site)
+	again.Env = []string{"STOCKD_API_KEY=" + hotline.Key}
+	if out, err := again.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	gets(3)
 
 	s.press("Make a link")
 	s.fills("Address of your shop", demo.Site)

@@ -15,7 +15,7 @@ const deeds = {
   'payment.desk': 'Sold at the counter', 'order.refund': 'Refunded', 'order.cancel': 'Cancelled an order',
   'order.link': 'Made a link to an order', 'order.open': 'Began an order', 'hold.create': 'Took places for a sale',
   'hold.release': 'Put places back', 'payment.start': 'Began a payment',
-  'order.search': 'Looked up orders', 'order.address': 'Corrected an address',
+  'order.search': 'Looked up orders', 'order.address': 'Corrected an address', 'order.mail': 'Sent tickets again',
 };
 const routine = /^(hold\.|order\.open|payment\.start)/;
 const rowsAtOnce = 100;
