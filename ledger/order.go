@@ -41,6 +41,9 @@ func (l *DB) OrderGet(ctx context.Context, id uuid.UUID) (Order, error) {
 			Label: x.Label, Category: x.Category,
 		})
 	}
+	if o.Attempt == 0 { // a payment belongs to an attempt
+		return o, nil
+	}
 	payments, err := l.PaymentsOfOrder(ctx, id)
 	if err != nil {
 		return Order{}, err
