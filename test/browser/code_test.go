@@ -35,7 +35,7 @@ func TestSaleCodes(t *testing.T) {
 	ben := newFan(t, chromium, "Ben has no code", 0)
 	ben.do("open the site", chromedp.Navigate(demo.Site+"/"))
 	ben.says("#description", "Loud <b>and</b> long")
-	ben.says("#doors", "Doors open ")
+	ben.says("#doors", "Doors open 7:00")
 	ben.until("see the picture, and no member's price", `document.querySelector('#picture').naturalWidth === 800
 		&& !document.body.textContent.includes('member')`)
 	ben.reviewed("a front page with a picture")
