@@ -45,15 +45,16 @@ func (e event) When(l locale.Language) string {
 	return l.When(e.StartsAt.In(zone), e.EndsAt)
 }
 
-// current returns the pages for the latest known event. One request in eventFresh asks the API; no other waits for it.
-// The pages stay as they are while the API does not answer.
+// current returns the pages for the latest known event. One request at a time asks the API if the event is unknown or
+// older than eventFresh; no other waits for it. The pages stay as they are while the API does not answer.
 func (s *shop) current(ctx context.Context) *snapshot {
 	if s.cfg.API == "" || !s.asking.TryLock() {
 		return s.latest.Load()
 	}
 	defer s.asking.Unlock()
-	if time.Since(s.asked) >= eventFresh {
-		if e, ok := s.readEvent(ctx); ok && !bytes.Equal(e.Document, s.latest.Load().view.About.Document) {
+	known := s.latest.Load().view.About.Document
+	if known == nil || time.Since(s.asked) >= eventFresh {
+		if e, ok := s.readEvent(ctx); ok && !bytes.Equal(e.Document, known) {
 			s.latest.Store(newSnapshot(s.cfg, e))
 		}
 		s.asked = time.Now()

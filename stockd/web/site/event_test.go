@@ -35,7 +35,7 @@ func TestPagesFollowTheEvent(t *testing.T) {
 		want string
 	}{
 		{`{"type":"/problems/not-found"}`, eventFresh, "aurora"},
-		{`{"name":"First"}`, eventFresh, "First"},
+		{`{"name":"First"}`, -time.Hour, "First"},
 		{`{"name":"Second"}`, -time.Hour, "First"},
 		{`{"type":"/problems/overloaded"}`, eventFresh, "First"},
 		{`{"name":"Second"}`, eventFresh, "Second"},
