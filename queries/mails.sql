@@ -10,7 +10,8 @@ SELECT ledger.mail_notice_step(@most::int)::boolean;
 SELECT ledger.mail_again(@id::uuid, @order_id::uuid, @asker::text, @order_max::int,
     make_interval(secs => @within_seconds::float8), @mailbox_max::int)::int;
 
--- Leases the most urgent mail that is due. outdated: its event has a later notice.
+-- Leases the most urgent mail that is due. outdated: its event has a later notice. rush: fifty orders have queued
+-- their tickets within ten seconds.
 -- name: MailLease :one
 UPDATE ledger.mails m SET tries = m.tries + 1, due_at = now() + make_interval(secs => @seconds::float8)
  WHERE m.id = (SELECT x.id FROM ledger.mails x WHERE x.state = 'queued' AND x.due_at <= now()
@@ -20,7 +21,10 @@ RETURNING m.id, m.order_id, m.tries, m.reason, extract(epoch FROM now() - m.queu
     coalesce((SELECT r.reason FROM ledger.mail_notices n JOIN ledger.mass_refunds r ON r.event = n.event
                WHERE n.id = m.notice), '')::text AS why_cancelled,
     EXISTS (SELECT 1 FROM ledger.mail_notices n JOIN ledger.mail_notices l ON l.event = n.event AND l.id > n.id
-             WHERE n.id = m.notice)::boolean AS outdated;
+             WHERE n.id = m.notice)::boolean AS outdated,
+    (m.asker IS NOT NULL)::boolean AS asked,
+    (SELECT count(*) >= 50 FROM (SELECT y.queued_at, y.rank FROM ledger.mails y ORDER BY y.queued_at DESC LIMIT 100) z
+      WHERE z.queued_at > now() - interval '10 seconds' AND z.rank = 1)::boolean AS rush;
 
 -- False after an erasure, a newer mail, or a later lease.
 -- name: MailLeased :one

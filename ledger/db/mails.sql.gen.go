@@ -105,7 +105,10 @@ RETURNING m.id, m.order_id, m.tries, m.reason, extract(epoch FROM now() - m.queu
     coalesce((SELECT r.reason FROM ledger.mail_notices n JOIN ledger.mass_refunds r ON r.event = n.event
                WHERE n.id = m.notice), '')::text AS why_cancelled,
     EXISTS (SELECT 1 FROM ledger.mail_notices n JOIN ledger.mail_notices l ON l.event = n.event AND l.id > n.id
-             WHERE n.id = m.notice)::boolean AS outdated
+             WHERE n.id = m.notice)::boolean AS outdated,
+    (m.asker IS NOT NULL)::boolean AS asked,
+    (SELECT count(*) >= 50 FROM (SELECT y.queued_at, y.rank FROM ledger.mails y ORDER BY y.queued_at DESC LIMIT 100) z
+      WHERE z.queued_at > now() - interval '10 seconds' AND z.rank = 1)::boolean AS rush
 `
 
 type MailLeaseRow struct {
@@ -117,9 +120,12 @@ type MailLeaseRow struct {
 	Kind         string
 	WhyCancelled string
 	Outdated     bool
+	Asked        bool
+	Rush         bool
 }
 
-// Leases the most urgent mail that is due. outdated: its event has a later notice.
+// Leases the most urgent mail that is due. outdated: its event has a later notice. rush: fifty orders have queued
+// their tickets within ten seconds.
 func (q *Queries) MailLease(ctx context.Context, seconds float64) (MailLeaseRow, error) {
 	row := q.db.QueryRowContext(ctx, MailLease, seconds)
 	var i MailLeaseRow
@@ -132,6 +138,8 @@ func (q *Queries) MailLease(ctx context.Context, seconds float64) (MailLeaseRow,
 		&i.Kind,
 		&i.WhyCancelled,
 		&i.Outdated,
+		&i.Asked,
+		&i.Rush,
 	)
 	return i, err
 }

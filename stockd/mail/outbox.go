@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"runtime"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -32,6 +33,8 @@ const (
 	noticeBatch = 500         // orders a second
 	rest        = time.Second // when no mail is due, and between mails while the node sells
 	stopMax     = 3 * time.Second
+	// rushRest is the time between mails in a rush, with one processor: a PDF costs more than its order did.
+	rushRest = 20 * time.Second
 )
 
 // Source returns the letter of a mail, as its order is now; nil when there is nothing to send.
@@ -120,7 +123,7 @@ func (o *Outbox) dispatch(ctx context.Context) {
 			wait = rest
 			continue
 		}
-		wait = o.pace()
+		wait = o.pace(&m)
 		go func() {
 			o.settle(sending, &m, o.deliver(sending, c, &m))
 			free <- c
@@ -132,9 +135,12 @@ func (o *Outbox) dispatch(ctx context.Context) {
 }
 
 // pace is the time from one mail to the next.
-func (o *Outbox) pace() time.Duration {
+func (o *Outbox) pace(m *ledger.Mail) time.Duration {
 	wait := time.Duration(float64(time.Second) / o.config.PerSecond)
-	if o.config.Busy() {
+	if m.Rush && !m.Asked {
+		wait = max(wait, rushRest/time.Duration(runtime.GOMAXPROCS(0)))
+	}
+	if m.Rush || o.config.Busy() {
 		wait = max(wait, rest)
 	}
 	return max(wait, time.Duration(min(o.outages.Load(), 30))*time.Second)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -103,7 +104,7 @@ func TestRefusals(t *testing.T) {
 func TestServerThatIsDown(t *testing.T) {
 	t.Parallel()
 	down := newRelay(t, NoTLS, nil)
-	o := newOffice(t, down, 2)
+	o, calm := newOffice(t, down, 2), &ledger.Mail{}
 	o.try()
 	_ = down.server.Close()
 	alarm := func() string {
@@ -116,8 +117,8 @@ func TestServerThatIsDown(t *testing.T) {
 			t.Fatal(early, got)
 		}
 	}
-	if alarm() != "The mail server takes no mail. Mails that wait: 1." || o.letters != 1 || o.pace() < time.Second {
-		t.Errorf("%q, %d letters, pace %v", alarm(), o.letters, o.pace())
+	if alarm() != "The mail server takes no mail. Mails that wait: 1." || o.letters != 1 || o.pace(calm) < time.Second {
+		t.Errorf("%q, %d letters, pace %v", alarm(), o.letters, o.pace(calm))
 	}
 	o.sql("UPDATE ledger.mails SET queued_at = now() - interval '97 hours'")
 	o.config.Sender = newRelay(t, NoTLS, nil).sender
@@ -126,11 +127,11 @@ func TestServerThatIsDown(t *testing.T) {
 		t.Fatal(late, got)
 	}
 	must(o.db.MailsRetry(t.Context()))
-	if got := o.try(); got != "sent " || alarm() != "" || o.pace() != time.Millisecond {
-		t.Errorf("%s, %q, pace %v", got, alarm(), o.pace())
+	if got := o.try(); got != "sent " || alarm() != "" || o.pace(calm) != time.Millisecond {
+		t.Errorf("%s, %q, pace %v", got, alarm(), o.pace(calm))
 	}
-	if o.config.Busy = func() bool { return true }; o.pace() != time.Second {
-		t.Errorf("a node that sells waits %v", o.pace())
+	if o.config.Busy = func() bool { return true }; o.pace(calm) != time.Second {
+		t.Errorf("a node that sells waits %v", o.pace(calm))
 	}
 }
 
@@ -139,6 +140,7 @@ func TestTwoNodesSendEachMailOnce(t *testing.T) {
 	const mails = 200
 	r := newRelay(t, NoTLS, nil)
 	one := newOffice(t, r, mails)
+	one.sql("UPDATE ledger.mails SET queued_at = now() - interval '1 minute'") // the rush is over
 	ctx, stop := context.WithTimeout(t.Context(), time.Minute)
 	var nodes sync.WaitGroup
 	for _, o := range []*office{one, joinOffice(t, r, one.db)} {
@@ -152,6 +154,25 @@ func TestTwoNodesSendEachMailOnce(t *testing.T) {
 	once := one.sql("SELECT FROM ledger.mails WHERE state = 'sent' AND tries = 1")
 	if r.Received() != mails || once != mails || r.sessions.Load() > 2*connections {
 		t.Errorf("%d arrived, %d at the first try, over %d connections", r.Received(), once, r.sessions.Load())
+	}
+}
+
+func TestMailsWaitForARush(t *testing.T) {
+	t.Parallel()
+	o := newOffice(t, newRelay(t, NoTLS, nil), 51)
+	for _, c := range []struct {
+		set  string
+		want time.Duration
+	}{
+		{"queued_at = now() - interval '11 s'", time.Millisecond},
+		{"queued_at = now() + interval '1 hour'", max(time.Second, 20*time.Second/time.Duration(runtime.GOMAXPROCS(0)))},
+		{"asker = 'buyer' WHERE seq = 1", time.Second},
+		{"asker = NULL, notice = 1", time.Millisecond},
+	} {
+		o.sql("UPDATE ledger.mails SET " + c.set)
+		if got := o.pace(o.lease()); got != c.want {
+			t.Errorf("%s: %v, want %v", c.set, got, c.want)
+		}
 	}
 }
 
