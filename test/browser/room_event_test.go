@@ -186,6 +186,7 @@ func TestRoomBeforeTheSale(t *testing.T) {
 		ada := newFan(t, chromium, "Ada", 0)
 		ada.do("come early", chromedp.Navigate(e.url+"/buy/"), seen("#live"))
 		ada.says("title", heading+" · Northern Lights")
+		ada.says("#ahead", "2 days ")
 		ada.roomAudited(heading)
 	}
 }

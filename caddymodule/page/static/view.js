@@ -210,7 +210,6 @@ show.proof = (outcome) => {
 function showOpening(state, now) {
   const {doc, place, clock} = now;
   const at = Date.parse(state === 'announced' ? doc.lobby_at : doc.opens_at);
-  $('ahead').classList.remove('words');
   $('wait').classList.toggle('yes', Boolean(place?.in_draw));
   write('ahead-label', state === 'announced' ? t.lobby_in : t.opens_in);
   const outside = state === 'announced' || state === 'signin';
@@ -227,7 +226,9 @@ function showOpening(state, now) {
     const [d, h, m] = [Math.floor(s / 86400), Math.floor(s / 3600) % 24, Math.floor(s / 60) % 60];
     if (state === 'lobby' && s <= lobbyClose) return show('drawing', now); // nobody needs to ask for that
     const two = (n) => String(n).padStart(2, '0');
-    write('ahead', (d ? `${d} · ` : '') + (d || h ? `${two(h)}:` : '') + `${two(m)}:${two(s % 60)}`);
+    const days = d.toLocaleString(lang, {style: 'unit', unit: 'day', unitDisplay: 'long', numberingSystem: 'latn'});
+    $('ahead').classList.toggle('words', s >= 3600);
+    write('ahead', (d ? `${days} ` : '') + (d || h ? `${two(h)}:` : '') + `${two(m)}:${two(s % 60)}`);
   };
   if (!at) return;
   tick();
