@@ -96,13 +96,28 @@ func isLater(key string) bool {
 	return strings.HasPrefix(key, "hand_") || key == "h_code" || key == "p_code"
 }
 
+// documentOnly finds the keys of texts that no shipped script shows. An operator's scripts get them all the same.
+var documentOnly = regexp.MustCompile(`^((auto|by|how|leave|valid)_.*|frame|late|options|honest|needs_js|progress|` +
+	`stock_left|lobby_count|reference|leave|check|enter|sound|notify|have|proof|verify|drawn|dir|group)$`)
+
+// ownScripts reports whether the operator's directory may bring scripts.
+func (s source) ownScripts() bool {
+	for name := range assetTypes {
+		if path.Ext(name) == ".js" && s.replaces(name) {
+			return true
+		}
+	}
+	return s.replaces("page.html")
+}
+
 func loadAssets(files source, locales map[string]locale) (map[string]asset, error) {
 	out := make(map[string]asset, len(assetTypes)+len(locales))
+	shipped := !files.ownScripts()
 	for lang, l := range locales {
 		first, later := locale{}, locale{}
 		for key, text := range l {
-			if key == "frame" || key == "late" || key == "options" || strings.HasPrefix(key, "valid_") {
-				continue // the page has them in its document, if at all
+			if shipped && documentOnly.MatchString(key) {
+				continue
 			}
 			if isLater(key) {
 				later[key] = text

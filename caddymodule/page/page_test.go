@@ -169,6 +169,9 @@ func TestCommentsStayHere(t *testing.T) {
 			if string(body) != own {
 				t.Errorf("an operator's script is %q", body)
 			}
+			if !bytes.Contains(p.assets[textName("en")].body, []byte(`"how_p"`)) {
+				t.Error("an operator's script does not get all texts")
+			}
 		case verifyName:
 			if string(body) != "// checked by others\n" {
 				t.Errorf("the script that people read to check a draw is %q", body)
@@ -177,6 +180,19 @@ func TestCommentsStayHere(t *testing.T) {
 			if filepath.Ext(name) == ".js" && (regexp.MustCompile(`(?m)^\s*/\*|\s//\s`).Match(body) ||
 				!regexp.MustCompile(`import |export |function`).Match(body)) {
 				t.Errorf("%s has comments, or no code: %.200s", name, body)
+			}
+		}
+	}
+}
+
+func TestScriptsGetTheirTexts(t *testing.T) {
+	t.Parallel()
+	p := newPage(t)
+	texts := string(p.assets[textName("en")].body) + string(p.assets[laterName("en")].body)
+	for name := range assetTypes {
+		for _, m := range regexp.MustCompile(`\bt\.(\w+)`).FindAllStringSubmatch(string(p.assets[name].body), -1) {
+			if !strings.Contains(texts, `"`+m[1]+`":`) {
+				t.Errorf("%s does not get the text %s", name, m[1])
 			}
 		}
 	}

@@ -61,6 +61,8 @@ func (f *fan) waits(demo place) {
 	f.sane("the room")
 	if n := f.loaded("/.wr/") + f.loaded("/buy/"); n == 0 || n > roomBytesMax {
 		f.t.Errorf("the room's page came in %.0f bytes, at most %d", n, roomBytesMax)
+	} else {
+		f.t.Logf("the room's page came in %.0f bytes", n)
 	}
 	policy := header(f.t, demo.Site+"/buy/").Get("Content-Security-Policy")
 	if !strings.HasPrefix(policy, "default-src 'none'; script-src 'self'; style-src 'self';") ||
