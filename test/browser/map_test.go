@@ -64,6 +64,7 @@ func TestMap(t *testing.T) {
 		ann.says("#bar-what", "2 tickets")
 		ann.taps("#find")
 		ann.says("#held-items", "2 × €140.93")
+		ann.says("#email-for", "We’ll email your tickets")
 	})
 	t.Run("fingers", func(t *testing.T) { movesTheMap(newPhoneFan(t, chromium, "Ben on a phone"), demo) })
 	t.Run("section", func(t *testing.T) { readsASection(newPhoneFan(t, chromium, "Cleo on a phone"), demo) })
@@ -118,6 +119,10 @@ func pointsAtSeats(f *fan, demo place) {
 	f.finds("no seat under a row's name", `!one('.rowname rect')`)
 	f.do("click a seat", click(`[data-seat="105-4-5"]`), seen("#picked"))
 	f.finds("no label over its neighbours", `one('.tag').hidden`)
+	f.uses(looks[3])
+	ask[any](f, `void scrollTo(0, 0)`)
+	f.do("walk on at 200 %", chromedp.KeyEvent(kb.ArrowDown))
+	f.finds("the map clear of the bar", `!overlap('#map', '#bar') && inSight('.seat:focus')`)
 	f.uses(looks[len(looks)-1])
 	f.finds("the seat's colour on its chip in forced colours",
 		`style('.chip .swatch').backgroundColor === style('.seat.free .chair').fill`)
@@ -125,7 +130,7 @@ func pointsAtSeats(f *fan, demo place) {
 
 // TestPrices follows chips and colours while a club sells, and looks at other kinds of venue.
 func TestPrices(t *testing.T) {
-	demo := startDemo(t, "--nodes", "1", "--no-edge")
+	demo := startDemo(t, "--nodes", "1", "--no-edge", "--no-mail")
 	chromium := startChromium(t)
 	t.Run("club", func(t *testing.T) {
 		watchesPrices(newFan(t, chromium, "Ann in the club", 0), clubNight(t, demo, "club", nil))
@@ -140,6 +145,7 @@ func TestPrices(t *testing.T) {
 		ben.audited("standing only")
 		ben.taps("#standing-hold")
 		ben.says("#held-items", "2 × €95.00")
+		ben.says("#email-for", "Tickets aren’t emailed")
 	})
 	t.Run("twelve prices, huge sections", func(t *testing.T) {
 		cleo := newPhoneFan(t, chromium, "Cleo in the stadium")

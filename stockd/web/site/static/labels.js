@@ -36,10 +36,10 @@ export function stageLabel(stage, view) {
 }
 
 /** Names each row that is in sight: at its ends, or at the frame's edge if both are outside. */
-export function rowLabels({rows, pitch}, view) {
+export function rowLabels({rows, pitch, rim}, view) {
   const {box, scale} = view;
-  const height = pitch * scale;
-  if (height < 13) return [];
+  const height = Math.min(rim, pitch * 1.4) * scale;
+  if (pitch * scale < 13) return [];
   return rows.flatMap((seats) => {
     const row = seats[0].x + seats[0].y > seats.at(-1).x + seats.at(-1).y ? [...seats].reverse() : seats;
     const text = t('buy.row', {row: row[0].row});

@@ -15,6 +15,7 @@ const finger = 24; // a finger can tell seats apart
 const roomy = 44;
 
 const coarse = matchMedia('(pointer: coarse)');
+const narrow = matchMedia('(max-width: 56rem)'); // the map scrolls with the page, and may be under the bar
 
 export class SeatMap {
   open = null; // the section that shows its seats
@@ -196,6 +197,7 @@ export class SeatMap {
     const {seat, part} = this.#hit(e);
     if (seat) this.#seats.focused(seat);
     if (!e.target.matches(':focus-visible')) return;
+    if (narrow.matches) this.view.frame.scrollIntoView({block: 'nearest'});
     this.view.reveal(seat || part.centre);
     this.#tell(e);
   }

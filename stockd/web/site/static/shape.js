@@ -13,7 +13,7 @@ export const touches = ({x, y, w = 0, h = 0}, b) => x + w >= b.x && x <= b.x + b
 
 export const nearest = (points, to) => points.reduce((a, b) => (distance(b, to) < distance(a, to) ? b : a));
 
-const median = (numbers) => middle(numbers.filter(Boolean).sort((a, b) => a - b));
+const sorted = (lengths) => lengths.filter(Boolean).sort((a, b) => a - b);
 const between = (a, b) => ({x: (a.x + b.x) / 2, y: (a.y + b.y) / 2});
 const gapTo = (row, other) => distance(middle(row), nearest(other, middle(row)));
 
@@ -35,9 +35,10 @@ export const pathOf = (points) => `M${points.map((p) => `${p.x} ${p.y}`).join('L
  * stroke that closes the gap between rows, `paths` the outline of each category, `room` the space around `centre`.
  */
 export function shapeOf(rows, usual) {
-  const gap = median(rows.slice(1).map((row, i) => gapTo(row, rows[i])));
-  const step = median(rows.flatMap((row) => row.slice(1, 4).map((seat, i) => distance(seat, row[i])))) ?? gap ?? usual;
-  const pitch = Math.min(step, gap ?? step);
+  const gap = middle(sorted(rows.slice(1).map((row, i) => gapTo(row, rows[i]))));
+  const steps = sorted(rows.flatMap((row) => row.slice(1, 4).map((seat, i) => distance(seat, row[i]))));
+  const step = middle(steps) ?? gap ?? usual;
+  const pitch = Math.min(steps[steps.length >> 3] ?? step, gap ?? step); // in a fan the front rows are tighter
   const rim = clamp((gap ?? 0) * 1.04, pitch * 1.2, pitch * 2);
   const paths = new Map();
   for (const strip of stripsOf(rows, step)) {
