@@ -73,6 +73,8 @@ func TestMap(t *testing.T) {
 
 func movesTheMap(f *fan, demo place) {
 	f.opensMap(demo)
+	f.finds("the map loaded once, beside the script", `performance.getEntriesByType('resource')
+		.filter((e) => e.name.endsWith('/map')).map((e) => e.initiatorType).join() === 'link'`)
 	f.finds("only letters that can be read", readable)
 	f.finds("both prices of a section", `new Set(all('[data-section="205"] .shape').map((s) => style(s).fill)).size === 2`)
 	f.audited("the arena")

@@ -96,14 +96,14 @@ func BenchmarkMapFrames(b *testing.B) {
 			f.do("see seats", seen(".seat"))
 			f.slowsDown()
 			frames := workOfFrames(f.traces(func() {
-				for range 3 * b.N {
+				for range 4 * b.N {
 					if gesture == "pan" {
-						f.strokes(40, [2]spot{middle.plus(170, 50), middle.plus(-170, -50)})
-						f.strokes(40, [2]spot{middle.plus(170, -50), middle.plus(-170, 50)})
+						f.strokes(20, [2]spot{middle.plus(170, 50), middle.plus(-170, -50)})
+						f.strokes(20, [2]spot{middle.plus(170, -50), middle.plus(-170, 50)})
 						continue
 					}
-					f.pinches(40, middle, 180, 4)
-					f.pinches(40, f.middleOf(`[data-section="210"]`), 4, 150)
+					f.pinches(20, middle, 180, 4)
+					f.pinches(20, f.middleOf(`[data-section="210"]`), 4, 150)
 				}
 			}))
 			if len(frames) < 100 {
@@ -147,8 +147,9 @@ func (f *fan) traces(action func()) (events []traceEvent) {
 	if err != nil {
 		f.t.Fatal(err)
 	}
+	categories := []string{"devtools.timeline", "disabled-by-default-devtools.timeline"} // the second has Commit
 	f.do("start a trace", command(tracing.Start,
-		tracing.StartParams{TraceConfig: &tracing.TraceConfig{IncludedCategories: []string{"devtools.timeline"}}}))
+		tracing.StartParams{TraceConfig: &tracing.TraceConfig{IncludedCategories: categories}}))
 	action()
 	f.do("end the trace", command(tracing.End, cdp.Empty{}))
 	<-ctx.Done()

@@ -1,6 +1,6 @@
 // The shop's page: connects the map, the forms and the hold.
 import {Again} from './again.js';
-import {get} from './api.js';
+import {always, get} from './api.js';
 import {Availability} from './availability.js';
 import {showTurn} from './bar.js';
 import {Chips} from './chips.js';
@@ -130,9 +130,10 @@ function showEvent(body) {
 async function start() {
   keepPass(room, showTurn);
   shop.availability = new Availability(event, availabilityChanged, setMode, (state) => sale({state}));
+  const own = always['X-Sale-Code'] ? '?with-code' : ''; // the map that the HTML preloads lacks the code's prices
   // The visitor can buy as soon as the map is there, even if the other two calls fail.
   const [map, about] = await Promise.all([
-    get(`/v1/events/${event}/map`), get(`/v1/events/${event}`).catch(() => null), shop.availability.start()]);
+    get(`/v1/events/${event}/map${own}`), get(`/v1/events/${event}`).catch(() => null), shop.availability.start()]);
   const house = new House(map.body, shop.availability);
   shop.house = house;
   if (about) showEvent(about.body);
