@@ -83,7 +83,7 @@ func (s *shop) order(w http.ResponseWriter, r *http.Request, l locale.Language) 
 			Key: uuid.NewString()}
 	}
 	if no == nil {
-		back := map[string]string{"provider": "sandbox", "return_url": "/paid?order=" + order.ID}
+		back := map[string]string{"provider": s.cfg.Provider, "return_url": "/paid?order=" + order.ID}
 		no = s.call(w, r, "/v1/orders/"+order.ID+"/payments", uuid.NewString(), order.Token, back, &payment)
 	}
 	if no != nil {

@@ -51,7 +51,12 @@ func TestBuyingWithoutJavaScript(t *testing.T) {
 		"/v1/holds/hold_" + someID + "/order":    `{"id":"ord_` + someID + `","token":"so1","total":5320,"currency":"EUR"}`,
 		"/v1/orders/ord_" + someID + "/payments": `{"pay_url":"https://bank.example/1"}`,
 	}, &sent)
-	h := Handler(Config{Event: "aurora", API: api})
+	h := Handler(Config{Event: "aurora", API: api, Provider: "stripe"})
+	for _, path := range []string{"/buy/", "/tickets"} {
+		if !strings.Contains(text(t, get(t, h, path).Body), `data-provider="stripe"`) {
+			t.Errorf("the scripts of %s do not learn the provider", path)
+		}
+	}
 	if page := text(t, get(t, h, "/buy/").Body); !strings.Contains(page, `action="/buy/seats"`) {
 		t.Error("there is no form to begin with")
 	}
@@ -70,7 +75,7 @@ func TestBuyingWithoutJavaScript(t *testing.T) {
 		t.Errorf("there is no way to the bank: %s", page)
 	}
 	if len(sent) != 3 || !strings.Contains(sent[0], `a-pass  {"best_available":{"quantity":3}}`) ||
-		!strings.Contains(sent[1], `"language":"en"`) ||
+		!strings.Contains(sent[1], `"language":"en"`) || !strings.Contains(sent[2], `"provider":"stripe"`) ||
 		!strings.Contains(sent[1], "sh1 ") || !strings.Contains(sent[2], `"return_url":"/paid?order=ord_`+someID) {
 		t.Errorf("sent %q", sent)
 	}

@@ -28,6 +28,8 @@ type Config struct {
 	// API is the API's base URL for this program, as http://127.0.0.1:7101. With it the HTML names the event, and the
 	// shop sells to browsers without JavaScript; if it is empty, the page asks them to switch JavaScript on.
 	API string
+	// Provider is the payment provider, by the name that the nodes have for it. Default: sandbox.
+	Provider string
 }
 
 // Quantity is the preset number of tickets in forms.
@@ -90,6 +92,7 @@ type shop struct {
 
 // Handler serves the storefront. It panics if an embedded file is broken; a test excludes that.
 func Handler(cfg Config) http.Handler {
+	cfg.Provider = cmp.Or(cfg.Provider, "sandbox")
 	s := &shop{cfg: cfg}
 	s.latest.Store(newSnapshot(cfg, event{}))
 	mux := http.NewServeMux()

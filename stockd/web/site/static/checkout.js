@@ -24,7 +24,8 @@ export async function openOrder(hold, buyer) {
  * the API.
  */
 export async function pay(orderId) {
-  const {body} = await post(`/v1/orders/${orderId}/payments`, {provider: 'sandbox', return_url: `/tickets?order=${orderId}&payment=made`}, {key: newKey()});
+  const wish = {provider: document.body.dataset.provider, return_url: `/tickets?order=${orderId}&payment=made`};
+  const {body} = await post(`/v1/orders/${orderId}/payments`, wish, {key: newKey()});
   return body;
 }
 
