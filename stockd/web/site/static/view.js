@@ -31,7 +31,7 @@ export class View {
       if (e.touches.length > 1 && e.cancelable) e.preventDefault();
     }, {passive: false});
     addEventListener('pointermove', (e) => this.#move(e));
-    for (const end of ['pointerup', 'pointercancel']) addEventListener(end, (e) => this.#pointers.delete(e.pointerId));
+    for (const end of ['pointerup', 'pointercancel']) addEventListener(end, (e) => this.#up(e));
   }
 
   get scale() { return this.#at.k; }
@@ -113,7 +113,7 @@ export class View {
     if (ratio > 1.8 || ratio < 0.6 || Math.hypot(x / this.width, y / this.height) > 0.5) this.draw();
     else this.sheet.style.transform = `translate(${x}px, ${y}px) scale(${ratio})`;
     clearTimeout(this.#resting);
-    this.#resting = setTimeout(() => this.#rest(), restsAfter);
+    if (!this.#pointers.size) this.#resting = setTimeout(() => this.#rest(), restsAfter);
   }
 
   /** Draws the map where it is now. */
@@ -158,8 +158,14 @@ export class View {
 
   #down(e) {
     if (e.button) return;
+    if (e.isPrimary) this.#pointers.clear();
     this.#pointers.set(e.pointerId, this.#inFrame(e));
     if (this.#pointers.size === 1) this.dragged = false;
+  }
+
+  /** The map rests only after the last finger has left: on a slow device, each late frame would look like a pause. */
+  #up(e) {
+    if (this.#pointers.delete(e.pointerId) && !this.#pointers.size && this.#aim) this.#rest();
   }
 
   #move(e) {
