@@ -158,8 +158,8 @@ func TestRoomAsksACrowdedNetworkForPatience(t *testing.T) {
 	if took := time.Since(came); took < 40*time.Second {
 		t.Errorf("Cleo's place counts after %v", took)
 	}
-	cleo.checked("a place that counts")
-	ben.checked("a place that counts")
+	cleo.audited("a place that counts")
+	ben.audited("a place that counts")
 	finn := newFan(t, chromium, "Finn", 320)
 	finn.do("come as the sixth", chromedp.Navigate(e.url+"/buy/"))
 	finn.says("#lead", "you’re in a slower line")

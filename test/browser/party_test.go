@@ -44,14 +44,14 @@ func texts(f *fan, selector string) []string {
 func bestForAFamily(t *testing.T, shop place, ada *fan) {
 	ada.do("open the site", chromedp.Navigate(shop.Site+"/"))
 	ada.says("#from", "adult from €15.00, child from €5.00, reduced from €25.00")
-	ada.checked("what the club costs")
+	ada.audited("what the club costs")
 	ada.do("come to the shop", chromedp.Navigate(shop.Site+"/buy/"), seen("#best"))
 	ada.says("#cats", "€50.00 Front")
 	ada.says("#legend", "Prices for adult tickets · child from €5.00 · reduced from €25.00")
 	ada.do("take a child along", more("#best", "child"))
 	ada.says("#cats-for", "There are no child tickets in Back.")
 	ada.says("#summary", "3 tickets €120.00")
-	ada.checked("a party")
+	ada.audited("a party")
 	ada.do("look for seats", click("#find"), seen("#held"))
 	items := texts(ada, "#held-items li")
 	if len(items) != 2 || ask[string](ada, `document.querySelector('#held-total').textContent`) != "€120.00" {
@@ -62,7 +62,7 @@ func bestForAFamily(t *testing.T, shop place, ada *fan) {
 			t.Errorf("ticket %d is %q", i, got)
 		}
 	}
-	ada.checked("seats for a party")
+	ada.audited("seats for a party")
 	ada.ages(450)
 	ada.do("ask for more time", click("#extend"))
 	ada.until("have it", `performance.getEntriesByType('resource').some((e) => e.name.includes('/v1/holds/hold_'))`)
@@ -84,7 +84,7 @@ func standsWithAChild(t *testing.T, shop place, ben *fan) {
 		t.Errorf("they have %q", items)
 	}
 	ben.says("#held-items", "Dance floor")
-	ben.checked("standing with a child")
+	ben.audited("standing with a child")
 	ben.do("let them go", click("#release"), seen("#standing"))
 }
 
@@ -117,7 +117,7 @@ func keepsSpaces(t *testing.T, shop place, dora *fan) {
 		`document.querySelectorAll('.seat .sign').length === 2 && document.querySelector('#legend .sign') !== null`)
 	take("R-B-2-1")
 	dora.says("#picked-items", "Wheelchair space")
-	dora.checked("a wheelchair space is chosen")
+	dora.audited("a wheelchair space is chosen")
 	dora.do("hold it", click("#picked-hold"), seen("#kept"))
 	dora.says("#kept-places", "Section R, row B-2, seat 1 has room for a wheelchair, and no chair.")
 	dora.audited("the question about a wheelchair space")
@@ -143,12 +143,12 @@ func getsASpace(t *testing.T, shop place, eve *fan) {
 	if got := texts(eve, "#held-items .space"); fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("held are %q", got)
 	}
-	eve.checked("a wheelchair space is held")
+	eve.audited("a wheelchair space is held")
 	eve.do("pay", write(`[name="name"]`, "Eve"), write(`[name="email"]`, "eve@example.org"), click("#pay"),
 		seen("button.pay"), click(`button[value="success"]`), seen(".ticket img"))
 	if got := texts(eve, ".ticket .space"); fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("the tickets are for %q", got)
 	}
 	eve.says("#receipt", "Section R, row B-2, seat 3 · Wheelchair space · adult")
-	eve.checked("a ticket for a wheelchair space")
+	eve.audited("a ticket for a wheelchair space")
 }

@@ -36,7 +36,7 @@ func TestTimes(t *testing.T) {
 	ann.buys(shop, 1)
 	ann.says(".ticket .when", "at 8:00 PM GMT+2")
 	ann.says(".return .hint", "12:00 PM GMT+2")
-	ann.checked("a ticket for another time zone")
+	ann.audited("a ticket for another time zone")
 
 	ann.do("look at the sale", chromedp.Navigate(shop.Site+"/buy/"), seen("#best"))
 	ann.says("#notice", "Tickets are on sale until ")

@@ -47,8 +47,8 @@ func needsCookies(t *testing.T, demo place, chromium context.Context, link strin
 		emulation.SetDocumentCookieDisabledParams{Disabled: true}))
 	fan.do("take the best", click("#find"))
 	fan.says("#notice", "Your browser blocks cookies")
-	fan.checked("a shop without cookies")
+	fan.audited("a shop without cookies")
 	fan.do("follow a link to a ticket", chromedp.Navigate(link), seen(".ticket .seat"), click("#buttons .primary"))
 	fan.says("#lead", "Your browser blocks cookies")
-	fan.checked("a ticket without cookies")
+	fan.audited("a ticket without cookies")
 }
