@@ -7,7 +7,7 @@ cd "$(dirname "$0")/.."
 printf '%s, %s cores, %s; %s; commit %s\n' "$(sed -n 's/^model name.*: //p' /proc/cpuinfo | head -1)" "$(nproc)" \
 	"$(uname -sr)" "$(go version | cut -d' ' -f3)" "$(git rev-parse --short HEAD)"
 
-for package in ${*:-pass room room/draw stockd/stock ledger ledger/finance stockd/node stockd/order stockd/rooms stockd/ticket/paper caddymodule test/browser}; do
+for package in ${*:-pass room room/draw stockd/stock ledger ledger/finance stockd/node stockd/api stockd/command stockd/order stockd/rooms stockd/ticket/paper caddymodule test/browser}; do
 	if [ "$package" = test/browser ]; then # these drive the built demo in Chromium
 		make --silent postgres build
 		CHROMIUM=$(scripts/need-chromium.sh)

@@ -18,6 +18,8 @@ type Options struct {
 	Caddy  string // the program of the edge, for Growth
 	Redis  string // the program of its server
 	Rounds int    // turns of each system
+	// Turn is the counted time of a turn, up to TurnMax. Many short turns even out a host whose speed changes.
+	Turn time.Duration
 	// Connections are the sizes of the closed loops. Rate is the holds a second of a last one with open arrivals.
 	Connections []int
 	Rate        int
@@ -43,6 +45,9 @@ const rivalPool = 16
 func Run(ctx context.Context, o Options, out io.Writer) (err error) {
 	if o.Only != "" && !slices.ContainsFunc(contests, func(c *contest) bool { return c.event == o.Only }) {
 		return fmt.Errorf("there is no contest %q; there are area, seats and limited", o.Only)
+	}
+	if o.Rounds < 1 || o.Turn <= 0 || o.Turn > TurnMax {
+		return fmt.Errorf("%d turns of %v: want at least one, of up to %v", o.Rounds, o.Turn, TurnMax)
 	}
 	var all []system
 	defer func() {
@@ -74,10 +79,10 @@ func Run(ctx context.Context, o Options, out io.Writer) (err error) {
 	}
 	var loads []load
 	for _, n := range o.Connections {
-		loads = append(loads, load{connections: n})
+		loads = append(loads, load{connections: n, turn: o.Turn})
 	}
 	if o.Rate > 0 {
-		loads = append(loads, load{connections: 64, rate: o.Rate})
+		loads = append(loads, load{connections: 64, rate: o.Rate, turn: o.Turn})
 	}
 	for _, c := range contests {
 		if o.Only != "" && o.Only != c.event {
@@ -104,6 +109,11 @@ func compete(ctx context.Context, o Options, out io.Writer, all []system, c *con
 		all = slices.DeleteFunc(slices.Clone(all), func(s system) bool { _, ours := s.(*cluster); return !ours })
 	}
 	for round := range o.Rounds {
+		if c == best && round%int(TurnMax/l.turn) == 0 {
+			if err := refill(ctx, all); err != nil {
+				return err
+			}
+		}
 		for i := range all {
 			s := all[(i+round)%len(all)]
 			r, err := turn(ctx, s, c, l)
@@ -140,13 +150,22 @@ func compete(ctx context.Context, o Options, out io.Writer, all []system, c *con
 	return nil
 }
 
-// turn drives one system once. Best seats get a fresh hall, and ours count how often they ask a segment in vain.
-func turn(ctx context.Context, s system, c *contest, l load) (run, error) {
-	if c == best {
+// loadsWithin is how long all nodes take to learn of an event and to load it.
+const loadsWithin = 2 * time.Second
+
+// refill gives each system a fresh hall.
+func refill(ctx context.Context, all []system) error {
+	for _, s := range all {
 		if err := s.refill(ctx); err != nil {
-			return run{}, fmt.Errorf("free the seats of %s: %w", s.name(), err)
+			return fmt.Errorf("free the seats of %s: %w", s.name(), err)
 		}
 	}
+	sleepUntil(ctx, time.Now().Add(loadsWithin))
+	return nil
+}
+
+// turn drives one system once. Ours count how often they ask a segment in vain.
+func turn(ctx context.Context, s system, c *contest, l load) (run, error) {
 	ours, ok := s.(*cluster)
 	if !ok {
 		return drive(ctx, s, c, l)

@@ -29,12 +29,11 @@ type run struct {
 type load struct {
 	connections int
 	rate        int // holds a second; 0: as many as the connections get
+	turn        time.Duration
 }
 
-const (
-	warmUp  = 700 * time.Millisecond
-	turnFor = 2500 * time.Millisecond
-)
+// TurnMax is how long the seats of a hall last, with the warm-up.
+const TurnMax = 2500 * time.Millisecond
 
 // drive sends holds for one turn. Latencies at a fixed rate count from when a hold was due.
 func drive(ctx context.Context, s system, c *contest, l load) (r run, err error) {
@@ -42,7 +41,8 @@ func drive(ctx context.Context, s system, c *contest, l load) (r run, err error)
 		MaxIdleConnsPerHost: l.connections, MaxConnsPerHost: l.connections, DisableCompression: true,
 	}}
 	defer client.CloseIdleConnections()
-	ctx, cancel := context.WithTimeout(ctx, warmUp+turnFor)
+	warmUp := l.turn * 3 / 10
+	ctx, cancel := context.WithTimeout(ctx, warmUp+l.turn)
 	defer cancel()
 	begin := time.Now()
 	counted := begin.Add(warmUp)
@@ -81,7 +81,7 @@ func drive(ctx context.Context, s system, c *contest, l load) (r run, err error)
 	}
 	sleepUntil(ctx, counted)
 	before := processorTime(s.pids())
-	sleepUntil(ctx, begin.Add(warmUp+turnFor))
+	sleepUntil(ctx, begin.Add(warmUp+l.turn))
 	spent := processorTime(s.pids()) - before
 	workers.Wait()
 	r.refused = refused.Load()
@@ -92,7 +92,7 @@ func drive(ctx context.Context, s system, c *contest, l load) (r run, err error)
 		return r, fmt.Errorf("%s held nothing: %s", s.name(), r.last)
 	}
 	slices.Sort(all)
-	r.rate = float64(len(all)) / turnFor.Seconds()
+	r.rate = float64(len(all)) / l.turn.Seconds()
 	r.p50, r.p99 = all[len(all)/2], all[len(all)*99/100]
 	r.cpu = spent.Seconds() * 1000 / float64(len(all))
 	return r, nil

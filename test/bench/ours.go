@@ -69,14 +69,9 @@ func (c *cluster) putOnSale(ctx context.Context, k *contest) error {
 	return err
 }
 
-// loadsWithin is how long all nodes take to learn of an event and to load it.
-const loadsWithin = 2 * time.Second
-
 func (c *cluster) refill(ctx context.Context) error {
 	c.turn++
-	err := c.putOnSale(ctx, best)
-	sleepUntil(ctx, time.Now().Add(loadsWithin))
-	return err
+	return c.putOnSale(ctx, best)
 }
 
 func (c *cluster) slug(k *contest) string {

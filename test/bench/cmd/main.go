@@ -29,12 +29,13 @@ func main() {
 func run(ctx context.Context) (err error) {
 	o := bench.Options{Out: os.Stderr}
 	flag.StringVar(&o.Stockd, "stockd", "bin/stockd", "the program of the nodes")
-	flag.StringVar(&o.Before, "before", "", "another version of that program, which takes turns too")
+	flag.StringVar(&o.Before, "before", "", "another version of that program, which takes turns too, with our SQL")
 	flag.StringVar(&o.Only, "only", "", "run one contest: area, seats or limited")
 	flag.StringVar(&o.Caddy, "caddy", "bin/caddy", "the program of the edge, for -growth")
 	growth := flag.Bool("growth", false, "compare a cluster of the usual size with one of ten times that, without peers")
 	flag.StringVar(&o.Redis, "redis-server", "redis-server", "the program of Redis")
-	flag.IntVar(&o.Rounds, "rounds", 3, "turns of each system")
+	flag.IntVar(&o.Rounds, "rounds", 15, "turns of each system")
+	flag.DurationVar(&o.Turn, "turn", bench.TurnMax/5, "length of a turn; many short ones even out a noisy host")
 	flag.IntVar(&o.Rate, "rate", 3000, "holds a second of the last load; 0: none")
 	connections := flag.String("connections", "16,64,256", "sizes of the loads that wait for each answer")
 	p := bench.Peer{}
