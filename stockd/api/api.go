@@ -202,7 +202,7 @@ var routes = []route{
 	{http.MethodPost, "/v1/holds/{id}/order", (*server).postOrder, withHold, buy},
 	{http.MethodGet, "/v1/orders", (*server).getKnown, nil, look},
 	{http.MethodPost, "/v1/order-searches", (*server).postSearch, withKey, operate},
-	{http.MethodPatch, "/v1/orders/{id}/buyer", (*server).patchBuyer, withKey, operate},
+	{http.MethodPatch, "/v1/orders/{id}/buyer", (*server).patchBuyer, withKey, buy},
 	{http.MethodGet, "/v1/orders/{id}", (*server).getOrder, withOrder, look},
 	{http.MethodPost, "/v1/orders/{id}/cancel", (*server).postCancel, withOrder, buy},
 	{http.MethodPost, "/v1/orders/{id}/offer", (*server).postSeatOffer, withOrder, buy},

@@ -64,7 +64,7 @@ func TestHolder(t *testing.T) {
 	}
 	w.do("GET", ticket["svg"].(string), "", orderToken(o)).want(t, 409, "name-missing")
 	if page := w.do("GET", ticket["page"].(string), "", orderToken(o)).want(t, 200,
-		""); strings.Contains(string(page.text), "<svg") || !strings.Contains(string(page.text), "Give the name") {
+		""); strings.Contains(string(page.text), "<svg") || !strings.Contains(string(page.text), "Add the holder’s name") {
 		t.Errorf("%s", page.text)
 	}
 	path := "/v1/orders/" + o.string("id") + "/tickets/" + id + "/holder"

@@ -200,7 +200,7 @@ func TestPayPageOfATakenPayment(t *testing.T) {
 	}
 	rec = httptest.NewRecorder()
 	w.bank.Handler().ServeHTTP(rec, httptest.NewRequest(http.MethodGet, p.PayUrl, nil))
-	for _, want := range []string{"12.34 EUR of it went back", "You have disputed this payment", `value="dispute-lost"`} {
+	for _, want := range []string{"Refunded: €12.34", "You’ve disputed this payment", `value="dispute-lost"`} {
 		if !strings.Contains(rec.Body.String(), want) {
 			t.Errorf("the page does not say %q", want)
 		}
