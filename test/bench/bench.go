@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"slices"
 	"time"
 )
@@ -104,6 +105,10 @@ const (
 
 // compete gives each system a turn in each round, in another order each time.
 func compete(ctx context.Context, o Options, out io.Writer, all []system, c *contest, l load) error {
+	l.client = &http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{
+		MaxIdleConnsPerHost: l.connections, MaxConnsPerHost: l.connections, DisableCompression: true,
+	}}
+	defer l.client.CloseIdleConnections()
 	runs := map[string][]run{}
 	if c.ours {
 		all = slices.DeleteFunc(slices.Clone(all), func(s system) bool { _, ours := s.(*cluster); return !ours })
@@ -188,15 +193,16 @@ func median[T cmp.Ordered](runs []run, of func(run) T) T {
 	return all[len(all)/2]
 }
 
-// ratio is the median of the ratios within each round, and their spread. There is none if either side fell so far
-// behind a fixed rate that a turn counted no hold.
+// ratio is the median of the ratios within each round, and their spread. A round in which either side stalled has none.
 func ratio(mine, theirs []run, of func(run) float64) string {
-	if len(theirs) == 0 || slices.MinFunc(slices.Concat(mine, theirs), byRate).rate == 0 {
-		return "-"
-	}
 	var all []float64
-	for i := range mine {
-		all = append(all, of(mine[i])/of(theirs[i]))
+	for i := range theirs {
+		if mine[i].rate > 0 && theirs[i].rate > 0 {
+			all = append(all, of(mine[i])/of(theirs[i]))
+		}
+	}
+	if len(all) == 0 {
+		return "-"
 	}
 	slices.Sort(all)
 	return fmt.Sprintf("%.2f (%.2f-%.2f)", all[len(all)/2], all[0], all[len(all)-1])

@@ -30,19 +30,17 @@ type load struct {
 	connections int
 	rate        int // holds a second; 0: as many as the connections get
 	turn        time.Duration
+	client      *http.Client // keeps its connections from turn to turn
 }
 
 // TurnMax is how long the seats of a hall last, with the warm-up.
 const TurnMax = 2500 * time.Millisecond
 
-// drive sends holds for one turn. Latencies at a fixed rate count from when a hold was due.
-func drive(ctx context.Context, s system, c *contest, l load) (r run, err error) {
-	client := &http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{
-		MaxIdleConnsPerHost: l.connections, MaxConnsPerHost: l.connections, DisableCompression: true,
-	}}
-	defer client.CloseIdleConnections()
+// drive sends holds for one turn, and counts those that are answered within it. Latencies at a fixed rate count from
+// when a hold was due.
+func drive(whole context.Context, s system, c *contest, l load) (r run, err error) {
 	warmUp := l.turn * 3 / 10
-	ctx, cancel := context.WithTimeout(ctx, warmUp+l.turn)
+	ctx, cancel := context.WithTimeout(whole, warmUp+l.turn)
 	defer cancel()
 	begin := time.Now()
 	counted := begin.Add(warmUp)
@@ -62,7 +60,7 @@ func drive(ctx context.Context, s system, c *contest, l load) (r run, err error)
 						break
 					}
 				}
-				text, err := hold(ctx, client, s.url(c, int(n)), c.body(begin.UnixMicro()+n)) // a buyer of this turn's
+				text, err := hold(whole, l.client, s.url(c, int(n)), c.body(begin.UnixMicro()+n)) // a buyer of this turn's
 				switch {
 				case ctx.Err() != nil:
 				case err != nil || text != "":
@@ -70,7 +68,7 @@ func drive(ctx context.Context, s system, c *contest, l load) (r run, err error)
 					lock.Lock()
 					r.last = fmt.Sprint(text, err)
 					lock.Unlock()
-				case due.After(counted):
+				case time.Now().After(counted):
 					mine = append(mine, time.Since(due))
 				}
 			}
@@ -86,7 +84,7 @@ func drive(ctx context.Context, s system, c *contest, l load) (r run, err error)
 	workers.Wait()
 	r.refused = refused.Load()
 	if len(all) == 0 {
-		if l.rate > 0 { // it is still busy with holds that were due before the turn was counted
+		if r.refused == 0 && whole.Err() == nil { // it has stalled for the whole turn
 			return r, nil
 		}
 		return r, fmt.Errorf("%s held nothing: %s", s.name(), r.last)
