@@ -103,14 +103,7 @@ func newTill(b *testing.B, seats int32) *till {
 		b.Fatal(err)
 	}
 	t.onIssued = t.done
-	if pid, err := os.ReadFile(filepath.Join(server.Dir(), "data", "postmaster.pid")); err == nil {
-		t.server, _, _ = strings.Cut(string(pid), "\n")
-	}
-	if pid, err := os.ReadFile(filepath.Join(server.Dir(), "data", "postmaster.pid")); err == nil {
-		t.server, _, _ = strings.Cut(string(pid), "\n")
-	}
-	t.ledger.SQL().Exec(`CREATE EXTENSION IF NOT EXISTS pg_stat_statements`)
-	t.ledger.SQL().Exec(`SELECT pg_stat_statements_reset()`)
+	t.server = strconv.Itoa(server.Pid())
 	return t
 }
 
