@@ -46,6 +46,8 @@ type Core struct {
 
 	houseAt   time.Duration
 	changedAt time.Duration
+	sweptIn   int64 // the second of the last sweep, in Unix time
+	tidy      bool  // that sweep left nothing to do, and no segment was loaded since
 }
 
 // partition is what this node knows of one partition.
@@ -144,6 +146,7 @@ func (c *Core) take(in Input) {
 	case ClaimFailed:
 		c.claimFailed(in)
 	case Loaded:
+		c.tidy = false
 		c.loaded(in)
 	case LoadFailed:
 		c.loadFailed(in)
@@ -174,8 +177,7 @@ func (c *Core) house() {
 	c.houseAt = c.now.Mono + houseEvery
 	c.keepSession()
 	c.timeouts()
-	c.expire()
-	c.followLegs()
+	c.sweep()
 	c.balance()
 	c.pumpAll()
 	if c.now.Mono >= c.changedAt {

@@ -8,25 +8,50 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// expire ends the holds whose deadline has passed, a bounded number at a time. It only tidies up: a deadline is
-// compared whenever an operation is applied.
-func (c *Core) expire() {
+// sweep ends the holds whose deadline has passed, and asks for the rows of legs that were not looked at for a while. It
+// only tidies up: a deadline is compared whenever an operation is applied.
+//
+// Timers run out on whole seconds, so one sweep a second finds them. The next round of housekeeping sweeps again only
+// if this one found work, of which it takes a bounded amount, or had to skip a segment.
+func (c *Core) sweep() {
+	second := c.now.Wall / 1000
+	if c.tidy && second == c.sweptIn {
+		return
+	}
+	c.tidy, c.sweptIn = true, second
+	var legs []Leg
 	for p := range c.parts {
 		t := c.parts[p].tenure
-		if t == nil || len(t.segments) == 0 || !c.ready(stock.PartitionID(p)) {
+		if t == nil {
 			continue
 		}
 		for _, s := range t.segments {
-			if t.over || len(c.lane(t.part).pending) >= 2*c.cfg.BatchMax {
+			if t.over || !c.ready(t.part) {
+				c.tidy = false
 				break
 			}
-			c.guard(t, func() { c.expireSegment(t, s) })
+			c.guard(t, func() {
+				c.expire(t, s)
+				for _, leg := range s.engine.Legs(c.now.Wall, legsMax-len(legs)) {
+					legs = append(legs, Leg{s.event, s.no, leg})
+				}
+			})
 		}
+	}
+	if len(legs) > 0 {
+		c.tidy = c.tidy && len(legs) < legsMax
+		c.emit(FollowLegs{Legs: legs})
 	}
 }
 
-func (c *Core) expireSegment(t *tenure, s *segment) {
+// expire ends some of a segment's holds that are due, unless its lane has enough to do.
+func (c *Core) expire(t *tenure, s *segment) {
+	if len(c.lane(t.part).pending) >= 2*c.cfg.BatchMax {
+		c.tidy = false
+		return
+	}
 	for _, hold := range s.engine.Due(c.now.Wall, expireMax) {
+		c.tidy = false
 		if _, busy := t.busy[hold]; busy {
 			continue
 		}

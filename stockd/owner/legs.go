@@ -2,30 +2,6 @@ package owner
 
 import "ticketrush/stockd/stock"
 
-// followLegs asks for the rows of legs that were not looked at for a while.
-func (c *Core) followLegs() {
-	var legs []Leg
-	for p := range c.parts {
-		t := c.parts[p].tenure
-		if t == nil || len(t.segments) == 0 || !c.ready(stock.PartitionID(p)) {
-			continue
-		}
-		for _, s := range t.segments {
-			if t.over || len(legs) >= legsMax {
-				break
-			}
-			c.guard(t, func() {
-				for _, leg := range s.engine.Legs(c.now.Wall, legsMax-len(legs)) {
-					legs = append(legs, Leg{s.event, s.no, leg})
-				}
-			})
-		}
-	}
-	if len(legs) > 0 {
-		c.emit(FollowLegs{Legs: legs})
-	}
-}
-
 // legsFollowed frees the legs whose holds do not keep them. The ledger compares that again in the flush that frees
 // them.
 func (c *Core) legsFollowed(in LegsFollowed) {

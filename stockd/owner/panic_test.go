@@ -137,6 +137,8 @@ func (w *world) provoke(n *simNode, hold stock.Command, bug string) {
 		n.core.StalePins(wallStart+w.now.Milliseconds(), 10)
 	case "counts":
 		n.core.Segment(1, 1)
+	case "due":
+		w.run(w.now + time.Second) // until the next sweep
 	}
 }
 
