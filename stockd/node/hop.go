@@ -3,10 +3,11 @@ package node
 import (
 	"bufio"
 	"context"
-	"encoding/json"
+	"encoding/gob"
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"net/http"
 	"runtime"
 	"sync"
@@ -16,14 +17,16 @@ import (
 	"ticketrush/stockd/owner"
 )
 
-// hopProtocol is what both sides speak after an HTTP upgrade: documents of JSON, one a line. Each side writes without
-// waiting for the other, so many commands share a call of the kernel. A request of HTTP for each would cost the two
-// nodes more than the command itself.
-const hopProtocol = "stockd-commands"
+// hopProtocol is what both sides speak after an HTTP upgrade: a stream of gob values in each direction. Each side
+// writes without waiting for the other, so many commands share a call of the kernel. A request of HTTP for each would
+// cost the two nodes more than the command itself. Gob matches fields by their names in Go: renaming one changes the
+// protocol.
+const hopProtocol = "stockd-commands/2"
 
 const (
-	// hopLineMax bounds a line. A command for a party of 64 with all its limits takes some 20 kB.
-	hopLineMax = 1 << 20
+	// hopValueMax bounds what is read for one value. A command for a party of 64 with all its limits takes some 10 kB.
+	hopValueMax = 1 << 20
+	hopBuffer   = 16 << 10
 	// hopRefused is how long a node that does not know the protocol gets requests, until it is asked again.
 	hopRefused = 10 * time.Second
 )
@@ -35,17 +38,11 @@ var (
 	errHopEnded = errors.New("the connection to the owner has ended")
 )
 
-// What nodes say to each other on a hop. An answer has the number of its command.
-type (
-	hopCommand struct {
-		No uint64 `json:"no"`
-		commandDoc
-	}
-	hopAnswer struct {
-		No uint64 `json:"no"`
-		commandAnswer
-	}
-)
+// numbered is what nodes say to each other on a hop. An answer has the number of its command.
+type numbered[T commandDoc | commandAnswer] struct {
+	No  uint64
+	Doc T
+}
 
 // hops has a connection for commands to each other node. It is safe for concurrent use.
 type hops struct {
@@ -64,7 +61,7 @@ func newHops(p *peers) *hops {
 type hop struct {
 	opened chan struct{} // closed when err is set
 	err    error         // why there is no connection
-	out    chan []byte
+	out    chan *numbered[commandDoc]
 	ended  chan struct{}
 	end    func()
 
@@ -92,12 +89,8 @@ func (s *hops) ask(ctx context.Context, to client.Node, in commandDoc, timeout t
 	}
 	no, answer := h.expect()
 	defer h.forget(no)
-	text, err := json.Marshal(hopCommand{No: no, commandDoc: in})
-	if err != nil {
-		return commandAnswer{}, err
-	}
 	select {
-	case h.out <- append(text, '\n'):
+	case h.out <- &numbered[commandDoc]{no, in}:
 	case <-h.ended:
 		return commandAnswer{}, errHopEnded
 	case <-ctx.Done():
@@ -126,7 +119,7 @@ func (s *hops) get(to client.Node) *hop {
 	if time.Now().Before(s.without[to.Internal]) {
 		return nil
 	}
-	h := &hop{opened: make(chan struct{}), out: make(chan []byte, 64), ended: make(chan struct{}),
+	h := &hop{opened: make(chan struct{}), out: make(chan *numbered[commandDoc], 64), ended: make(chan struct{}),
 		waiting: map[uint64]chan commandAnswer{}}
 	h.end = sync.OnceFunc(func() { close(h.ended) })
 	s.to[to.Internal] = h
@@ -151,17 +144,13 @@ func (s *hops) carry(to client.Node, h *hop) {
 	}
 	defer conn.Close()
 	go func() {
-		writeLines(conn, h.out, h.ended)
+		writeValues(conn, h.out, h.ended)
 		conn.Close()
 	}()
-	for lines := newLines(conn); lines.Scan(); {
-		var a hopAnswer
-		if json.Unmarshal(lines.Bytes(), &a) != nil {
-			return
-		}
+	for a := range readValues[commandAnswer](conn) {
 		h.mu.Lock()
 		if answer := h.waiting[a.No]; answer != nil {
-			answer <- a.commandAnswer
+			answer <- a.Doc
 			delete(h.waiting, a.No)
 		}
 		h.mu.Unlock()
@@ -226,7 +215,7 @@ func (p *peers) upgrade(to client.Node) (io.ReadWriteCloser, error) {
 		return conn, nil
 	}
 	resp.Body.Close()
-	if resp.StatusCode == http.StatusMethodNotAllowed {
+	if resp.StatusCode == http.StatusMethodNotAllowed || resp.StatusCode == http.StatusUpgradeRequired {
 		return nil, errNoHop
 	}
 	return nil, fmt.Errorf("open a connection for commands to %s: %s", to.ID, resp.Status)
@@ -235,7 +224,8 @@ func (p *peers) upgrade(to client.Node) (io.ReadWriteCloser, error) {
 // serveHop takes commands from another node until either side closes the connection.
 func (n *Node) serveHop(w http.ResponseWriter, r *http.Request) {
 	if r.Header.Get("Upgrade") != hopProtocol {
-		http.Error(w, "this takes an upgrade to "+hopProtocol, http.StatusUpgradeRequired)
+		w.Header().Set("Allow", http.MethodPost) // a node of another version then sends its commands by request
+		http.Error(w, "this takes an upgrade to "+hopProtocol, http.StatusMethodNotAllowed)
 		return
 	}
 	conn, buffered, err := http.NewResponseController(w).Hijack()
@@ -253,51 +243,52 @@ func (n *Node) serveHop(w http.ResponseWriter, r *http.Request) {
 		hopProtocol+"\r\n\r\n"); err != nil {
 		return
 	}
-	out := make(chan []byte, 64)
+	out := make(chan *numbered[commandAnswer], 64)
 	go func() {
-		writeLines(conn, out, ctx.Done())
+		writeValues(conn, out, ctx.Done())
 		cancel()
 	}()
-	for lines := newLines(buffered); lines.Scan(); {
-		var in hopCommand
-		if json.Unmarshal(lines.Bytes(), &in) != nil {
-			return
-		}
+	for in := range readValues[commandDoc](buffered) {
 		go func() {
-			answer, err := n.command(ctx, in.commandDoc)
+			answer, err := n.command(ctx, in.Doc)
 			if err != nil {
 				answer = commandAnswer{Problem: owner.ProblemMoving, RetryMs: hopPause.Milliseconds()}
 			}
-			text, err := json.Marshal(hopAnswer{No: in.No, commandAnswer: answer})
-			if err != nil {
-				cancel()
-				return
-			}
 			select {
-			case out <- append(text, '\n'):
+			case out <- &numbered[commandAnswer]{in.No, answer}:
 			case <-ctx.Done():
 			}
 		}()
 	}
 }
 
-func newLines(r io.Reader) *bufio.Scanner {
-	s := bufio.NewScanner(r)
-	s.Buffer(make([]byte, 0, 16<<10), hopLineMax)
-	return s
+// readValues returns what a connection brings, until it ends or brings something else.
+func readValues[T commandDoc | commandAnswer](from io.Reader) iter.Seq[*numbered[T]] {
+	return func(yield func(*numbered[T]) bool) {
+		limited := &io.LimitedReader{R: from}
+		values := gob.NewDecoder(bufio.NewReaderSize(limited, hopBuffer))
+		for {
+			limited.N = hopValueMax
+			value := new(numbered[T]) // a new one each time: gob sends no zeros
+			if values.Decode(value) != nil || !yield(value) {
+				return
+			}
+		}
+	}
 }
 
-// writeLines writes what comes until done. Lines that come during a write go out together with the next one.
-func writeLines(to io.Writer, lines <-chan []byte, done <-chan struct{}) {
-	w := bufio.NewWriterSize(to, 16<<10)
+// writeValues writes what comes until done. Values that come during a write go out together with the next one.
+func writeValues[T any](to io.Writer, values <-chan T, done <-chan struct{}) {
+	w := bufio.NewWriterSize(to, hopBuffer)
+	encoder := gob.NewEncoder(w)
 	for {
 		select {
-		case text := <-lines:
-			_, err := w.Write(text)
-			if len(lines) == 0 {
+		case value := <-values:
+			err := encoder.Encode(value)
+			if len(values) == 0 {
 				runtime.Gosched() // a commit wakes many senders, and the first of them wakes this goroutine ahead of the rest
 			}
-			if err == nil && len(lines) == 0 {
+			if err == nil && len(values) == 0 {
 				err = w.Flush()
 			}
 			if err != nil {

@@ -1,14 +1,17 @@
 package node
 
 import (
-	"bufio"
+	"bytes"
 	"context"
+	"encoding/gob"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"reflect"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -29,7 +32,7 @@ func otherNode(t *testing.T, h http.Handler) (*hops, client.Node) {
 }
 
 // carries takes the upgrade, and gives each connection with its number to serve.
-func carries(serve func(nth int, conn net.Conn, commands *bufio.Scanner)) http.Handler {
+func carries(serve func(nth int, far farEnd)) http.Handler {
 	var mu sync.Mutex
 	count := 0
 	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -43,37 +46,42 @@ func carries(serve func(nth int, conn net.Conn, commands *bufio.Scanner)) http.H
 		nth := count
 		mu.Unlock()
 		fmt.Fprintf(conn, "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: %s\r\n\r\n", hopProtocol)
-		serve(nth, conn, newLines(buffered))
+		serve(nth, farEnd{gob.NewDecoder(buffered), gob.NewEncoder(conn)})
 	})
 }
 
-// say answers command no with seq.
-func say(conn net.Conn, no uint64, seq int64) {
-	text, err := json.Marshal(hopAnswer{No: no, commandAnswer: commandAnswer{Answer: stock.Answer{Seq: seq}}})
-	if err != nil {
-		panic(err)
-	}
-	fmt.Fprintf(conn, "%s\n", text)
+// farEnd is the other node's end of a hop.
+type farEnd struct {
+	commands *gob.Decoder
+	answers  *gob.Encoder
 }
 
-func read(commands *bufio.Scanner) (c hopCommand, ok bool) {
-	return c, commands.Scan() && json.Unmarshal(commands.Bytes(), &c) == nil
+// say answers command no with seq.
+func (f farEnd) say(no uint64, seq int64) {
+	if err := f.answers.Encode(numbered[commandAnswer]{no, commandAnswer{Answer: stock.Answer{Seq: seq}}}); err != nil {
+		panic(err)
+	}
+}
+
+func (f farEnd) read() (c numbered[commandDoc], ok bool) {
+	err := f.commands.Decode(&c)
+	return c, err == nil
 }
 
 func TestAnswersFindTheirCommandsInAnyOrder(t *testing.T) {
 	t.Parallel()
 	const many = 50
-	s, other := otherNode(t, carries(func(_ int, conn net.Conn, commands *bufio.Scanner) {
-		var all []hopCommand
+	s, other := otherNode(t, carries(func(_ int, far farEnd) {
+		var all []numbered[commandDoc]
 		for range many {
-			c, _ := read(commands)
+			c, _ := far.read()
 			all = append(all, c)
 		}
 		for i := range all {
 			c := all[len(all)-1-i]
-			say(conn, c.No, int64(c.Part))
+			far.say(c.No, int64(c.Doc.Part))
 		}
-		commands.Scan()
+		far.read()
 	}))
 	var asking sync.WaitGroup
 	for i := range many {
@@ -89,32 +97,98 @@ func TestAnswersFindTheirCommandsInAnyOrder(t *testing.T) {
 
 func TestANodeThatKnowsNoHopsIsAskedOnce(t *testing.T) {
 	t.Parallel()
-	asked := 0
-	mux := http.NewServeMux()
-	mux.HandleFunc("POST /internal/v1/commands", func(http.ResponseWriter, *http.Request) {})
-	s, other := otherNode(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		asked++
-		mux.ServeHTTP(w, r)
-	}))
-	for range 3 {
-		if _, err := s.ask(t.Context(), other, commandDoc{}, patience); !errors.Is(err, errNoHop) {
-			t.Errorf("%v, want errNoHop", err)
+	for _, status := range []int{http.StatusMethodNotAllowed, http.StatusUpgradeRequired} { // none, or another protocol
+		asked := 0
+		s, other := otherNode(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			asked++
+			w.WriteHeader(status)
+		}))
+		for range 3 {
+			if _, err := s.ask(t.Context(), other, commandDoc{}, patience); !errors.Is(err, errNoHop) {
+				t.Errorf("%d: %v, want errNoHop", status, err)
+			}
+		}
+		if asked != 1 {
+			t.Errorf("%d: it was asked %d times", status, asked)
 		}
 	}
-	if asked != 1 {
-		t.Errorf("it was asked %d times", asked)
+}
+
+// Nodes of each version fall back to requests after a 405.
+func TestAnotherProtocolIsSentToRequests(t *testing.T) {
+	t.Parallel()
+	r, w := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/", nil), httptest.NewRecorder()
+	r.Header.Set("Upgrade", "stockd-commands")
+	if new(Node).serveHop(w, r); w.Code != http.StatusMethodNotAllowed {
+		t.Errorf("status %d", w.Code)
+	}
+}
+
+// testdata/wire has the documents of a hop in both forms, with every field set. A field that gob drops, or that has
+// another name in Go by now, shows as a difference.
+func TestAHopCarriesWhatARequestCarries(t *testing.T) {
+	t.Parallel()
+	carriesAll[commandDoc](t, "testdata/wire/command")
+	carriesAll[commandAnswer](t, "testdata/wire/answer")
+}
+
+func carriesAll[T commandDoc | commandAnswer](t *testing.T, path string) {
+	t.Helper()
+	full, n := numbered[T]{No: 7}, 0
+	fill(reflect.ValueOf(&full.Doc).Elem(), &n)
+	if got := slices.Collect(readValues[T](stream(t, full, numbered[T]{No: 8}))); len(got) != 2 ||
+		!reflect.DeepEqual(*got[0], full) || !reflect.DeepEqual(*got[1], numbered[T]{No: 8}) {
+		t.Errorf("%s: a full and an empty one arrive as %+v", path, got)
+	}
+	if *updateWire {
+		if err := os.WriteFile(path+".gob", stream(t, full).Bytes(), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	hop, hopErr := os.ReadFile(path + ".gob")
+	request, err := os.ReadFile(path + ".json")
+	var want T
+	if err := errors.Join(hopErr, err, json.Unmarshal(request, &want)); err != nil {
+		t.Fatal(err)
+	}
+	if got := slices.Collect(readValues[T](bytes.NewReader(hop))); len(got) != 1 ||
+		!reflect.DeepEqual(*got[0], numbered[T]{7, want}) {
+		t.Errorf("%s: the version before is read as %+v, want %+v", path, got, want)
+	}
+}
+
+func stream[T any](t *testing.T, values ...T) *bytes.Buffer {
+	t.Helper()
+	var b bytes.Buffer
+	encoder := gob.NewEncoder(&b)
+	for _, v := range values {
+		if err := encoder.Encode(v); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return &b
+}
+
+func TestAHopBoundsEachValueAndNotTheirSum(t *testing.T) {
+	t.Parallel()
+	of := func(size int) numbered[commandDoc] {
+		return numbered[commandDoc]{Doc: commandDoc{Command: stock.Command{Allot: &stock.Allot{Seats: make([]byte, size)}}}}
+	}
+	half := of(hopValueMax / 2)
+	if got := slices.Collect(readValues[commandDoc](stream(t, half, half, half, of(2*hopValueMax), half))); len(got) != 3 {
+		t.Errorf("%d values were read, want the three before the large one", len(got))
 	}
 }
 
 func TestABrokenHopIsFollowedByAnother(t *testing.T) {
 	t.Parallel()
-	s, other := otherNode(t, carries(func(nth int, conn net.Conn, commands *bufio.Scanner) {
+	s, other := otherNode(t, carries(func(nth int, far farEnd) {
 		for {
-			c, ok := read(commands)
+			c, ok := far.read()
 			if !ok || nth == 1 {
 				return // breaks with a command under way
 			}
-			say(conn, c.No, 7)
+			far.say(c.No, 7)
 		}
 	}))
 	if _, err := s.ask(t.Context(), other, commandDoc{}, patience); !errors.Is(err, errHopEnded) {
@@ -131,23 +205,23 @@ func TestABrokenHopIsFollowedByAnother(t *testing.T) {
 func TestASilentHopIsRetired(t *testing.T) {
 	t.Parallel()
 	both, answered := make(chan struct{}), make(chan struct{})
-	s, other := otherNode(t, carries(func(nth int, conn net.Conn, commands *bufio.Scanner) {
-		first, _ := read(commands)
+	s, other := otherNode(t, carries(func(nth int, far farEnd) {
+		first, _ := far.read()
 		if nth == 2 {
-			say(conn, first.No, 2)
+			far.say(first.No, 2)
 			close(answered)
-			commands.Scan()
+			far.read()
 			return
 		}
-		second, _ := read(commands)
+		second, _ := far.read()
 		close(both)
 		<-answered
-		for _, c := range []hopCommand{first, second} {
-			if c.Part == 1 {
-				say(conn, c.No, 1)
+		for _, c := range []numbered[commandDoc]{first, second} {
+			if c.Doc.Part == 1 {
+				far.say(c.No, 1)
 			}
 		}
-		if commands.Scan() {
+		if _, ok := far.read(); ok {
 			t.Error("the connection was used on")
 		}
 	}))
