@@ -223,7 +223,8 @@ type Handler struct {
 	// Grace is how long the slot of a pass that ended, or was left, stays taken: for requests that are still under way.
 	// Default: 5s.
 	Grace caddy.Duration `json:"grace,omitempty"`
-	// Place is the life of a place in the line, when the room has no end. Default: 24h.
+	// Place is the life of a place in the line, when the room has no end. Time before Opens does not count.
+	// Default: 24h.
 	Place caddy.Duration `json:"place,omitempty"`
 	// Status is what a queued navigation is answered with: 200, 202, 429 or 503. Default: 202.
 	Status int `json:"status,omitempty"`

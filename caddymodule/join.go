@@ -154,10 +154,14 @@ func (h *Handler) signPlace(v *visit) (err error) {
 	return err
 }
 
-// placeLife reaches to the end of the sale.
+// placeLife does not count the time before the sale opens, and reaches to its end.
 func (h *Handler) placeLife(now time.Time) time.Duration {
 	life := time.Duration(h.Place)
-	if ends := h.keeper.Ends(); !ends.IsZero() {
+	opens, ends := h.keeper.Sale()
+	if opens.After(now) {
+		life += opens.Sub(now)
+	}
+	if !ends.IsZero() {
 		life = max(life, ends.Sub(now)+time.Hour)
 	}
 	return life

@@ -1,6 +1,8 @@
 package caddymodule
 
 import (
+	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -48,4 +50,32 @@ func TestAPlaceSaysThatItIsInTheDraw(t *testing.T) {
 	e.until("the owner has it", func() bool {
 		return g.get("/.wr/v1/demo/frontier").json(t)["lobby"].(float64) > float64(before)
 	})
+}
+
+// TestAPlaceOutlastsALongLobby joins three days before the sale: a place of 24 hours counts from the opening.
+func TestAPlaceOutlastsALongLobby(t *testing.T) {
+	const lobby = 72 * time.Hour
+	e := newEdge(t)
+	e.mustLoad("", opening(shop, lobby))
+	cookies := e.fan().join().Cookies()
+	at := slices.IndexFunc(cookies, func(c *http.Cookie) bool { return c.Name == "wr_demo_place" })
+	if at < 0 {
+		t.Fatalf("no place among %v", cookies)
+	}
+	place := cookies[at]
+	if life := time.Duration(place.MaxAge) * time.Second; life.Round(time.Hour) != lobby+24*time.Hour {
+		t.Errorf("the browser keeps the place for %v", life)
+	}
+	value, _, err := line.Rooms.LoadOrNew("demo", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _, _ = line.Rooms.Delete("demo") }()
+	k := value.(*line.Keeper)
+	for after, valid := range map[time.Duration]bool{23 * time.Hour: true, 25 * time.Hour: false} {
+		err := k.Keys().Verify(place.Value, pass.Lobby, k.Number, time.Now().Add(lobby+after), new(pass.Token))
+		if (err == nil) != valid {
+			t.Errorf("%v after the opening: %v, want valid = %t", after, err, valid)
+		}
+	}
 }

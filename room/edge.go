@@ -239,6 +239,9 @@ func (e *Edge) Through() bool { return e.met && e.owner.Through }
 // Filter returns what ops have set for the edges' filter; nil: the edge's own configuration holds.
 func (e *Edge) Filter() *Filter { return e.owner.Filter }
 
+// Opens returns when the sale opens, by the owner's clock; the zero time when it has no lobby, or that is not known.
+func (e *Edge) Opens() time.Time { return moment(e.owner.Lobby.OpensAt) }
+
 // Ends returns when the sale ends by itself, by the owner's clock; the zero time when it does not, or that is not
 // known.
 func (e *Edge) Ends() time.Time { return moment(e.owner.Lobby.EndsAt) }

@@ -131,11 +131,11 @@ func (k *Keeper) Draw() (draw *room.DrawView, edition uint16) {
 	return k.edge.Draw(), k.edge.Edition()
 }
 
-// Ends returns when the sale ends by itself, by the owner's clock; the zero time when it does not.
-func (k *Keeper) Ends() time.Time {
+// Sale returns when the sale opens and ends by itself, by the owner's clock; the zero time where it does not.
+func (k *Keeper) Sale() (opens, ends time.Time) {
 	k.mu.RLock()
 	defer k.mu.RUnlock()
-	return k.edge.Ends()
+	return k.edge.Opens(), k.edge.Ends()
 }
 
 // Document returns the room's last frontier document; nil before there is one.
