@@ -319,6 +319,20 @@ BEGIN
     END LOOP;
 END $$;
 
+-- Statuses or outcomes as int2s, big endian. A recorded outcome, -1 - outcome, is written as the outcome. This starts no
+-- query, which would cost more than the loop.
+CREATE OR REPLACE FUNCTION ledger.int2s(p_codes smallint[]) RETURNS bytea LANGUAGE plpgsql IMMUTABLE AS $$
+DECLARE
+    v_bytes bytea := '';
+    v_code smallint;
+BEGIN
+    IF 0 = ALL (p_codes) THEN RETURN decode(repeat('0000', cardinality(p_codes)), 'hex'); END IF;
+    FOREACH v_code IN ARRAY p_codes LOOP
+        v_bytes := v_bytes || int2send(greatest(v_code, ~v_code));
+    END LOOP;
+    RETURN v_bytes;
+END $$;
+
 -- ledger.flush: the only way in which stock is written. One call is one transaction and one round trip; each step is a
 -- statement of its own under READ COMMITTED, so that a step after a wait sees what the other side committed.
 --
@@ -354,6 +368,7 @@ DECLARE
     v_status smallint[] := array_fill(1::smallint, ARRAY[cardinality(w_part)]);
     v_out smallint[] := array_fill(0::smallint, ARRAY[cardinality(o_kind)]);
     v_prev bytea[];       -- the hash of the batch before, of each work
+    v_bytes bytea;        -- v_out, as it is stored and returned
     v_ids int[];
     v_keys text[];
     v_sums int[];
@@ -616,6 +631,7 @@ BEGIN
     END IF;
 
     -- One row for each partition, chained; then the part row, written once.
+    v_bytes := ledger.int2s(v_out);
     WITH b AS (
         INSERT INTO ledger.flush_batches(part, seq, epoch, batch, digest, outcomes, prev_hash, hash, source_addr)
             SELECT w.part, w.seq, w.epoch, p_batch, w.digest, x.o, w.prev,
@@ -623,13 +639,10 @@ BEGIN
                        || uuid_send(p_batch) || w.prev || w.digest || x.o), inet_client_addr()
               FROM unnest(w_part, w_seq, w_epoch, w_lo, w_hi, w_digest, v_prev, v_status) w(part, seq, epoch, lo, hi,
                   digest, prev, status),
-                   LATERAL (SELECT coalesce(string_agg(int2send(v_out[g]), ''::bytea ORDER BY g), ''::bytea) AS o
-                       FROM generate_series(w.lo, w.hi) g) x
+                   LATERAL (SELECT substr(v_bytes, 2 * w.lo - 1, 2 * (w.hi - w.lo + 1)) AS o) x
              WHERE w.status = 1
             RETURNING part, seq, hash)
     UPDATE ledger.part p SET applied_seq = b.seq, head_hash = b.hash FROM b WHERE p.part = b.part;
 
-    RETURN (SELECT string_agg(int2send(s), ''::bytea ORDER BY g) FROM unnest(v_status) WITH ORDINALITY a(s, g))
-        || coalesce((SELECT string_agg(int2send(CASE WHEN s < 0 THEN (-1 - s)::smallint ELSE s END), ''::bytea
-            ORDER BY g) FROM unnest(v_out) WITH ORDINALITY a(s, g)), ''::bytea);
+    RETURN ledger.int2s(v_status) || v_bytes;
 END $$;
