@@ -10,6 +10,9 @@ SELECT ledger.mail_notice_step(@most::int)::boolean;
 SELECT ledger.mail_again(@id::uuid, @order_id::uuid, @asker::text, @order_max::int,
     make_interval(secs => @within_seconds::float8), @mailbox_max::int)::int;
 
+-- name: MailKnown :one
+SELECT EXISTS (SELECT 1 FROM ledger.mails WHERE id = @id)::boolean;
+
 -- Leases the most urgent mail that is due. outdated: its event has a later notice. rush: fifty orders have queued
 -- their tickets within ten seconds.
 -- name: MailLease :one

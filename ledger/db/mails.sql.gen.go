@@ -96,6 +96,17 @@ func (q *Queries) MailCounts(ctx context.Context) ([]MailCountsRow, error) {
 	return items, nil
 }
 
+const MailKnown = `-- name: MailKnown :one
+SELECT EXISTS (SELECT 1 FROM ledger.mails WHERE id = $1)::boolean
+`
+
+func (q *Queries) MailKnown(ctx context.Context, id uuid.UUID) (bool, error) {
+	row := q.db.QueryRowContext(ctx, MailKnown, id)
+	var column_1 bool
+	err := row.Scan(&column_1)
+	return column_1, err
+}
+
 const MailLease = `-- name: MailLease :one
 UPDATE ledger.mails m SET tries = m.tries + 1, due_at = now() + make_interval(secs => $1::float8)
  WHERE m.id = (SELECT x.id FROM ledger.mails x WHERE x.state = 'queued' AND x.due_at <= now()

@@ -352,7 +352,7 @@ func (s stockOf) commands() {
 	run("move --to press/TV --rows N-1 --dry-run", "20 would move")
 	run("move --to press/TV --from public --seats=", "There is no seat")
 	run("move --to press/TV --seats N-1-1,N-1-2 --seats S-1-1 --reason cameras", "3 moved")
-	id, _, _ := strings.Cut(run("move --to public --from press/TV --at 2027-12-24T12:00:00+01:00", "is planned"), " ")
+	id, _, _ := strings.Cut(run("move --to public --from press/TV --at 2037-12-24T12:00:00+01:00", "is planned"), " ")
 	run("cancel-move "+id, "cancelled: all places from press/TV to public")
 	run("capacity floor 70", "from 50 to 70")
 	run("moves", `3 Ada seats N-1-1, N-1-2, S-1-1 to press/TV "cameras"`)

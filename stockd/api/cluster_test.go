@@ -248,7 +248,7 @@ func (c *cluster) eventWith(slug, chart, contentType, types, prices, limits stri
 	c.t.Helper()
 	ops := bearerKey(opsKey)
 	plan := c.do(0, "POST", "/v1/charts?name="+slug, chart, ops, header("Content-Type", contentType)).want(c.t, 201, "")
-	body := fmt.Sprintf(`{"slug":%q,"name":"Night","chart":%q,"starts_at":"2027-12-24T19:00:00Z","currency":"EUR","room":"e2e","types":[%s],
+	body := fmt.Sprintf(`{"slug":%q,"name":"Night","chart":%q,"starts_at":"2037-12-24T19:00:00Z","currency":"EUR","room":"e2e","types":[%s],
 		"prices":[%s],"limits":%s,"area_share":12,"open":true}`, slug, plan.string("id"), types, prices, limits)
 	ev := c.do(0, "POST", "/v1/events", body, ops).want(c.t, 201, "")
 	again := c.do(0, "POST", "/v1/events", body, ops).want(c.t, 200, "")

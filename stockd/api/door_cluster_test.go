@@ -106,7 +106,7 @@ func (d *door) throughEdge(slug, text, tid string) int {
 func passesThatEnded(t *testing.T, c *cluster) {
 	const slug, name = "doors", "doors"
 	plan := c.do(0, "POST", "/v1/charts?name=doors", string(chartText()), bearerKey(opsKey)).want(t, 201, "")
-	event := fmt.Sprintf(`{"slug":%q,"name":"Night","chart":%q,"starts_at":"2027-12-24T19:00:00Z","currency":"EUR",
+	event := fmt.Sprintf(`{"slug":%q,"name":"Night","chart":%q,"starts_at":"2037-12-24T19:00:00Z","currency":"EUR",
 		"room":%q,"types":["adult","child"],"prices":[%s],"open":true}`, slug, plan.string("id"), name, e2ePrices)
 	c.do(0, "POST", "/v1/events", event, bearerKey(opsKey)).want(t, 201, "")
 	d := newDoor(t, c, name)

@@ -13,6 +13,7 @@ import (
 	"github.com/google/uuid"
 
 	"ticketrush/ledger"
+	"ticketrush/stockd/locale"
 	"ticketrush/stockd/node"
 	"ticketrush/stockd/order"
 	"ticketrush/stockd/stock"
@@ -34,6 +35,7 @@ type invitation struct {
 	again, dry        bool
 	list              ledger.GuestList
 	tickets           int
+	language          string // of the mails
 }
 
 func (s *server) postGuests(w http.ResponseWriter, r *http.Request) error {
@@ -94,7 +96,7 @@ func (s *server) invite(w http.ResponseWriter, r *http.Request, in *invitation) 
 
 // invitation reads the request.
 func (s *server) invitation(w http.ResponseWriter, r *http.Request) (in *invitation, err error) {
-	in = &invitation{}
+	in = &invitation{language: string(locale.Match(r.Header.Get("Accept-Language")))}
 	if in.ev, in.key, err = s.eventForKey(r, scopeBoxOffice); err != nil {
 		return nil, err
 	}
@@ -260,7 +262,7 @@ func (s *server) orderGuests(ctx context.Context, in *invitation) error {
 	for i, g := range in.guests {
 		list.Names, list.Notes = append(list.Names, string(g.Name)), append(list.Notes, string(g.Note))
 		open[i] = order.OpenRequest{ID: g.orderID(), Request: in.fresh(), Hold: *g.hold, Lines: in.ev.lines(g.hold.Seats),
-			Currency: in.ev.Currency, Name: string(g.Name), Email: g.Email}
+			Currency: in.ev.Currency, Name: string(g.Name), Email: g.Email, Language: in.language}
 	}
 	return s.Orders.Invite(ctx, list, open, in.key.Person)
 }

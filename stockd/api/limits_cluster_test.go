@@ -107,7 +107,7 @@ func (c *cluster) limitedEvent(limits string) {
 	plan := c.do(0, "POST", "/v1/charts?name=field", floorChart, bearerKey(opsKey),
 		header("Content-Type", "application/json")).want(c.t, 201, "")
 	c.do(0, "POST", "/v1/events",
-		fmt.Sprintf(`{"slug":"limits","name":"Night","chart":%q,"starts_at":"2027-12-24T19:00:00Z","currency":"EUR","room":"e2e",
+		fmt.Sprintf(`{"slug":"limits","name":"Night","chart":%q,"starts_at":"2037-12-24T19:00:00Z","currency":"EUR","room":"e2e",
 		"types":["adult"],"prices":[{"category":"A","type":"adult","face":8500}],"limits":%s,"area_share":500,"open":true}`, plan.string("id"), limits), bearerKey(opsKey)).want(c.t, 201, "")
 	for i := range c.nodes {
 		c.until("event is known", func() bool { return c.raw(i, "/v1/events/limits") == http.StatusOK })

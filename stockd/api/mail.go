@@ -37,6 +37,8 @@ func (s *server) postMail(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	id, err := idempotencyKey(r)
+	// The address is part of the request: a key that is reused for another one must not leave that without mail.
+	id = hashed("mail", s.Pseudonyms, id[:], []byte(value(body.Email)))
 	switch {
 	case err != nil:
 	case s.Mail == nil:
@@ -44,7 +46,10 @@ func (s *server) postMail(w http.ResponseWriter, r *http.Request) error {
 	case body.Email != nil && key == nil:
 		err = refuse(kindForbidden, "Only support can change the address of an order.")
 	case body.Email != nil:
-		err = s.correctAddress(r, *key, o.ID, *body.Email)
+		var repeated bool // then a later correction may stand
+		if repeated, err = s.Mail.Queued(r.Context(), id, o.ID); err == nil && !repeated {
+			err = s.correctAddress(r, *key, o.ID, *body.Email)
+		}
 	}
 	if err != nil {
 		return err
@@ -53,8 +58,6 @@ func (s *server) postMail(w http.ResponseWriter, r *http.Request) error {
 	if key != nil {
 		by = mail.Staff
 	}
-	// The address is part of the request: a key that is reused for another one must not leave that without mail.
-	id = hashed("mail", s.Pseudonyms, id[:], []byte(value(body.Email)))
 	switch a, err := s.Mail.Again(r.Context(), id, o.ID, by); {
 	case err != nil:
 		return err

@@ -172,16 +172,16 @@ func (p post) order() {
 	o := p.open("ada", "de", "N-1-1", "N-1-2")
 	p.ask(o, "POST", "/mails", `{}`).want(p.t, 409, "mail-refused").shows(p.t, "no-tickets")
 	ticket := decoded[ticketsDoc](p.t, p.pay(0, o)).Tickets[0].ID
-	m := p.got("ada", 1).shows(p.t, "Ihre Tickets: Night", "24. Dezember 2027", "177,00", "PDF of 2", o.string("number"))
+	m := p.got("ada", 1).shows(p.t, "Ihre Tickets: Night", "24. Dezember 2037", "177,00", "PDF of 2", o.string("number"))
 	p.ask(o, "GET", "", "").shows(p.t, `"mail":{"state":"sent","to":"a•••@example.org"}`)
 	link := m.part(`https://shop.example/o/\?lang=de#(\S+)`)
 	p.do(0, "POST", "/v1/order-links", `{"link":"`+link+`"}`).want(p.t, 200, "").shows(p.t, o.string("id"))
-	if _, _, err := p.tokens().OpenLink(link, time.Date(2027, 12, 25, 0, 0, 0, 0, time.UTC)); err != nil {
+	if _, _, err := p.tokens().OpenLink(link, time.Date(2037, 12, 25, 0, 0, 0, 0, time.UTC)); err != nil {
 		p.t.Errorf("the link on the night of the event: %v", err)
 	}
 	for _, path := range []string{"/v1/orders/" + o.string("id") + "/calendar.ics", "/v1/tickets/" + ticket + ".ics"} {
 		p.do(0, "GET", path+"?lang=de", "", orderToken(o)).want(p.t, 200, "").shows(p.t, m.part(`(UID:\S+)`),
-			"DTSTART:20271224T190000Z", "Reihe 1").omits(p.t, "sl1.")
+			"DTSTART:20371224T190000Z", "Reihe 1").omits(p.t, "sl1.")
 	}
 }
 
@@ -213,13 +213,13 @@ func (p post) names() {
 func (p post) desk() {
 	p.ask(p.open("cash", "en", "N-1-1"), "POST", "/payments", byDesk("cash"), p.staff).want(p.t, 201, "")
 	p.organise("POST", "guests", "name,email,tickets\nGuest,guest@example.org,2\nOther,,1\n", 201,
-		header("Content-Type", "text/csv"))
+		header("Content-Type", "text/csv"), header("Accept-Language", "de"))
 	p.until("all are issued", func() bool { return p.count("ledger.orders WHERE state = 3") == 0 })
 	p.got("cash", 1).shows(p.t, "PDF of 1")
-	p.got("guest", 1).shows(p.t, "PDF of 2").omits(p.t, "€")
+	p.got("guest", 1).shows(p.t, "PDF of 2", "Ihre Tickets").omits(p.t, "€")
 	p.organise("POST", "cancellation", `{"reason":"Rain"}`, 202)
 	p.got("cash", 2).shows(p.t, "box office").omits(p.t, "money back")
-	p.got("guest", 2).omits(p.t, "box office", "money back")
+	p.got("guest", 2).shows(p.t, "Rain").omits(p.t, "Kasse", "Geld")
 }
 
 func (p post) again() {
@@ -234,8 +234,11 @@ func (p post) again() {
 	p.ask(o, "POST", "/mails", `{}`).want(p.t, 429, "rate-limited")
 	p.ask(o, "POST", "/mails", `{"email":"right@example.org"}`).want(p.t, 403, "forbidden")
 	p.ask(o, "POST", "/mails", `{"email":"a@example.org\r\nBcc: b@example.org"}`, p.staff).want(p.t, 422, "invalid")
-	p.ask(o, "POST", "/mails", `{"email":"right@example.org"}`, p.staff).want(p.t, 202, "").shows(p.t, "r•••")
+	first := key(uuid.NewString())
+	p.ask(o, "POST", "/mails", `{"email":"right@example.org"}`, p.staff, first).want(p.t, 202, "").shows(p.t, "r•••")
 	p.got("right", 1)
+	p.ask(o, "PATCH", "/buyer", `{"email":"better@example.org"}`, p.staff).want(p.t, 200, "")
+	p.ask(o, "POST", "/mails", `{"email":"right@example.org"}`, p.staff, first).want(p.t, 202, "").shows(p.t, "b•••")
 	p.got("typo", 4)
 	// More orders bring an address no more than its ten a day.
 	for i := range 11 {

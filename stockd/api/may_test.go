@@ -278,7 +278,7 @@ func (c *cluster) belongings(organiser option) (names *strings.Replacer, tokens 
 
 // eventOf is the body of an event over a chart.
 func eventOf(slug string, plan result) string {
-	return fmt.Sprintf(`{"slug":%q,"name":"Night","chart":%q,"starts_at":"2027-12-24T19:00:00Z","currency":"EUR",
+	return fmt.Sprintf(`{"slug":%q,"name":"Night","chart":%q,"starts_at":"2037-12-24T19:00:00Z","currency":"EUR",
 		"room":"e2e","types":["adult","child"],"prices":[%s],"open":true}`, slug, plan.string("id"), e2ePrices)
 }
 

@@ -44,10 +44,17 @@ func (a Answer) Wait() time.Duration { return time.Duration(max(a, 0)) * time.Se
 
 // Again queues an order's tickets ahead of other mails. The same request twice is one mail.
 func (o *Outbox) Again(ctx context.Context, request, order uuid.UUID, by Asker) (Answer, error) {
-	code, err := o.config.Ledger.MailAgain(ctx, ledger.MailWish{ID: uuid.NewSHA1(order, request[:]), OrderID: order,
+	code, err := o.config.Ledger.MailAgain(ctx, ledger.MailWish{ID: mailID(request, order), OrderID: order,
 		Asker: by.name, OrderMax: by.orderMax, WithinSeconds: by.within.Seconds(), MailboxMax: by.mailboxMax})
 	return Answer(code), err
 }
+
+// Queued reports whether Again has accepted this request before.
+func (o *Outbox) Queued(ctx context.Context, request, order uuid.UUID) (bool, error) {
+	return o.config.Ledger.MailKnown(ctx, mailID(request, order))
+}
+
+func mailID(request, order uuid.UUID) uuid.UUID { return uuid.NewSHA1(order, request[:]) }
 
 const (
 	lostMax    = 1024 // requests that wait

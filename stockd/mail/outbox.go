@@ -32,6 +32,7 @@ const (
 	life        = 4 * 24 * time.Hour
 	noticeBatch = 500         // orders a second
 	rest        = time.Second // when no mail is due, and between mails while the node sells
+	dropRest    = 2 * time.Millisecond
 	stopMax     = 3 * time.Second
 	// rushRest is the time between mails in a rush, with one processor: a PDF costs more than its order did.
 	rushRest = 20 * time.Second
@@ -58,6 +59,7 @@ type Outbox struct {
 	lost    chan lostTickets
 	writing sync.Mutex   // letters are written one at a time, so PDFs take one processor at most
 	outages atomic.Int32 // tries in a row that the server did not serve
+	refused atomic.Int32 // mails in a row that it refused
 	*watch
 }
 
@@ -136,6 +138,9 @@ func (o *Outbox) dispatch(ctx context.Context) {
 
 // pace is the time from one mail to the next.
 func (o *Outbox) pace(m *ledger.Mail) time.Duration {
+	if m.Outdated { // the server never sees it, and the notice that replaces it waits behind it
+		return dropRest
+	}
 	wait := time.Duration(float64(time.Second) / o.config.PerSecond)
 	if m.Rush && !m.Asked {
 		wait = max(wait, rushRest/time.Duration(runtime.GOMAXPROCS(0)))
@@ -148,9 +153,10 @@ func (o *Outbox) pace(m *ledger.Mail) time.Duration {
 
 // verdict is how a try has ended.
 type verdict struct {
-	state  string
-	reason string // without an address
-	outage bool   // other mails would fare no better
+	state   string
+	reason  string // without an address
+	outage  bool   // other mails would fare no better
+	refused bool   // by the server
 }
 
 // deliver connects before it writes the letter: a server that is away costs no PDF.
@@ -167,7 +173,9 @@ func (o *Outbox) deliver(ctx context.Context, c *connection, m *ledger.Mail) ver
 		return verdict{state: Queued, reason: "connect to the mail server: " + cause(err), outage: true}
 	}
 	letter, err := o.write(ctx, m)
-	if err != nil {
+	if errors.Is(err, contact.ErrNoKey) {
+		return verdict{state: Failed, reason: "the key of the address is no longer in the secrets file"}
+	} else if err != nil {
 		return verdict{state: Queued, reason: "write the mail: " + cause(err)}
 	} else if letter == nil {
 		return verdict{state: Dropped}
@@ -206,8 +214,11 @@ func (o *Outbox) settle(ctx context.Context, m *ledger.Mail, v verdict) {
 	o.tries.WithLabelValues(m.Kind, v.state).Inc()
 	if v.outage {
 		o.outages.Add(1)
+	} else if v.refused {
+		o.refused.Add(1)
 	} else if v.state == Sent {
 		o.outages.Store(0)
+		o.refused.Store(0)
 	}
 	if v.reason != "" {
 		o.config.Log.Warn("a mail was not sent", "order", "ord_"+m.OrderID.String(), "kind", m.Kind, "try", m.Tries,

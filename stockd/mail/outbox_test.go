@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net"
+	"net/textproto"
 	"runtime"
 	"strings"
 	"sync"
@@ -16,6 +18,7 @@ import (
 
 	"ticketrush/ledger"
 	"ticketrush/ledger/pgdev"
+	"ticketrush/stockd/contact"
 	"ticketrush/stockd/locale"
 )
 
@@ -218,5 +221,68 @@ func TestPanicEndsOneMail(t *testing.T) {
 	first := o.try()
 	if o.config.Source = source; !strings.Contains(first, "a bad glyph") || o.try() != "sent " {
 		t.Error(first)
+	}
+}
+
+// Exim announces no enhanced codes, and operators write them into its messages all the same.
+func TestPolicyOfAServerThatAnnouncesNoCodes(t *testing.T) {
+	t.Parallel()
+	l := must(net.Listen("tcp", "127.0.0.1:0"))
+	defer l.Close()
+	go func() {
+		c := textproto.NewConn(must(l.Accept()))
+		defer c.Close()
+		for answer := "220 ready"; c.PrintfLine("%s", answer) == nil; {
+			line, err := c.ReadLine()
+			if answer = "250 ok"; err != nil {
+				return
+			} else if strings.HasPrefix(line, "RCPT") {
+				answer = "554 5.7.1 Relay denied"
+			}
+		}
+	}()
+	r := newRelay(t, NoTLS, nil)
+	r.sender.Server.Addr = l.Addr().String()
+	if got := newOffice(t, r, 1).try(); got != "queued the mail server refused the recipient: 554 5.7.1" {
+		t.Error(got)
+	}
+}
+
+func TestRefusalsInARowAreAnAlarm(t *testing.T) {
+	t.Parallel()
+	o := newOffice(t, newRelay(t, NoTLS, func(step string) error {
+		if step == "DATA" {
+			return &smtp.SMTPError{Code: 550, EnhancedCode: smtp.EnhancedCode{5, 4, 5}, Message: "over quota"}
+		}
+		return nil
+	}), refusedMax)
+	for i := range refusedMax {
+		o.try()
+		if text, _ := o.Alarm(); (text != "") != (i == refusedMax-1) {
+			t.Fatalf("after %d refusals: %q", i+1, text)
+		}
+	}
+	o.config.Sender = newRelay(t, NoTLS, nil).sender
+	must(o.db.MailsRetry(t.Context()))
+	o.try()
+	if text, _ := o.Alarm(); text != "" {
+		t.Errorf("after a mail was sent: %q", text)
+	}
+}
+
+func TestAReplacedNoticeDoesNotDelayTheNext(t *testing.T) {
+	t.Parallel()
+	o := &Outbox{config: Config{PerSecond: 0.01, Busy: func() bool { return true }}}
+	if wait := o.pace(&ledger.Mail{Outdated: true}); wait != dropRest {
+		t.Errorf("it takes %v", wait)
+	}
+}
+
+func TestAMailWhoseKeyIsGoneFailsAtOnce(t *testing.T) {
+	t.Parallel()
+	o := newOffice(t, newRelay(t, NoTLS, nil), 1)
+	o.config.Source = func(context.Context, *ledger.Mail) (*Letter, error) { return nil, contact.ErrNoKey }
+	if got := o.try(); !strings.HasPrefix(got, "failed the key") {
+		t.Error(got)
 	}
 }

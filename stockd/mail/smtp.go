@@ -108,6 +108,9 @@ func (c *connection) close() {
 	_, c.socket = c.socket.Close(), nil
 }
 
+// enhancedCode finds the code of RFC 3463 in a refusal. The library reads it only from servers that announce it.
+var enhancedCode = regexp.MustCompile(`\b[45]\d\d[ -]"?([45]\.\d{1,3}\.\d{1,3})\b`)
+
 // verdictOf judges the result of send. It keeps only the codes of a refusal, because servers quote addresses.
 func verdictOf(err error) verdict {
 	if err == nil {
@@ -117,8 +120,11 @@ func verdictOf(err error) verdict {
 	if !ok || refusal.ErrorCode() == 0 {
 		return verdict{state: Queued, reason: "the mail server hung up, or did not answer in time", outage: true}
 	}
-	code, detail := refusal.ErrorCode(), refusal.EnhancedStatusCode()
-	v, what := verdict{state: Queued, outage: code == 421}, "message"
+	code, detail := refusal.ErrorCode(), ""
+	if found := enhancedCode.FindStringSubmatch(refusal.Error()); found != nil {
+		detail = found[1]
+	}
+	v, what := verdict{state: Queued, outage: code == 421, refused: true}, "message"
 	switch {
 	case refusal.Reason == gomail.ErrSMTPMailFrom, code == 530: // 530 asks for a login
 		what, v.outage = "sender", true

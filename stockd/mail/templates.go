@@ -7,6 +7,8 @@ import (
 	html "html/template"
 	"io"
 	"io/fs"
+	"regexp"
+	"slices"
 	"strings"
 	text "text/template"
 
@@ -82,13 +84,33 @@ func (t *Templates) fill(name string, v *view) (_ string, err error) {
 	return out.String(), err
 }
 
-// try fills a layout with a full and a bare letter of each kind and language.
+// organisersMax bounds the organisers for which a layout is tried.
+const organisersMax = 200
+
+// quotedText finds the texts that a layout may compare .Organiser with.
+var quotedText = regexp.MustCompile(`"([^"\n]*)"|` + "`([^`\n]*)`")
+
+// try fills a layout with a bare and a full letter of each kind and language, and in English for each organiser that
+// it may name.
 func (t *Templates) try(name string) error {
+	var organisers []string
+	for _, action := range regexp.MustCompile(`(?s){{.*?}}`).FindAllString(t.layouts[name], -1) {
+		for _, found := range quotedText.FindAllStringSubmatch(action, -1) {
+			if text := found[1] + found[2]; t.texts[locale.English][text] == nil && !slices.Contains(organisers, text) {
+				organisers = append(organisers, text)
+			}
+		}
+	}
 	for _, kind := range Kinds {
 		for _, language := range locale.All {
 			full := *Sample(kind, language)
 			full.Unnamed, full.Given, full.Desk, full.Organiser = 1, 1, true, "sample"
-			for _, l := range []Letter{full, {Kind: kind, Language: language, Secret: full.Secret}} {
+			letters := []Letter{full, {Kind: kind, Language: language, Secret: full.Secret}}
+			for i := 0; language == locale.English && i < min(len(organisers), organisersMax); i++ {
+				full.Organiser = organisers[i]
+				letters = append(letters, full)
+			}
+			for _, l := range letters {
 				out, err := t.fill(name, t.view(l, l.Organiser, "https://example.org"))
 				if err != nil {
 					return err

@@ -63,6 +63,7 @@ func TestBrokenFilesAreRefused(t *testing.T) {
 	for _, c := range [][3]string{
 		{"mail.html", "{{.Link}}\n{{if}}", "mail.html:2"},
 		{"mail.html", `{{.Link}}{{if eq .Kind "cancelled"}}{{.Evnt}}{{end}}`, "Evnt"},
+		{"mail.html", `{{.Link}}{{if eq .Organiser "acme"}}{{.Evnt}}{{end}}`, "Evnt"},
 		{"mail.html", `{{.Link}}{{index .Seats 0}}`, "out of range"},
 		{"mail.txt", `{{.Link}}{{t "hello"}}`, `no text "hello"`},
 		{"mail.txt", "", "lacks {{.Link}}"},

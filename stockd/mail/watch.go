@@ -15,6 +15,8 @@ const (
 	lateAfter    = time.Hour
 	// outagesMax is how many tries in a row may find no server before that is an alarm.
 	outagesMax = 3
+	// refusedMax is how many mails in a row the server may refuse before that is more than typing mistakes.
+	refusedMax = 10
 )
 
 // watch is what ops see of the outbox.
@@ -50,10 +52,14 @@ func (o *Outbox) measure(ctx context.Context) error {
 
 // Alarm says what is wrong, or "", and how long the oldest mail has waited. A nil Outbox has no alarm.
 func (o *Outbox) Alarm() (text string, waited time.Duration) {
-	if o == nil || o.queued.Load() == 0 {
+	if o == nil {
 		return "", 0
 	}
 	switch waited = time.Duration(o.oldest.Load()) * time.Second; {
+	case o.refused.Load() >= refusedMax:
+		return "The mail server refuses one mail after the other. See `stockd mail status`.", waited
+	case o.queued.Load() == 0:
+		return "", 0
 	case o.outages.Load() >= outagesMax:
 		text = "The mail server takes no mail."
 	case waited > lateAfter:
