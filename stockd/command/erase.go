@@ -15,6 +15,7 @@ import (
 	"ticketrush/ledger"
 	"ticketrush/stockd/command/failure"
 	"ticketrush/stockd/config"
+	"ticketrush/stockd/contact"
 	"ticketrush/stockd/serve"
 )
 
@@ -160,7 +161,7 @@ func parseIDs(what, prefix string, texts []string) (ids []uuid.UUID, err error) 
 // pseudonyms are what the ledger may have instead of the buyer, or of the account: one for each key that the secrets
 // file has had, and each way to write a name. Empty for what was not named.
 func (e *eraseCommand) pseudonyms() (buyers, owners []string, err error) {
-	if e.Buyer == "" && e.Account == "" || strings.HasPrefix(e.Buyer, "b_") || strings.HasPrefix(e.Account, "a_") {
+	if e.Buyer == "" && e.Account == "" || contact.IsPseudonym(e.Buyer) || contact.IsPseudonym(e.Account) {
 		if e.Buyer != "" {
 			buyers = []string{e.Buyer}
 		}
@@ -190,7 +191,7 @@ func (e *eraseCommand) pseudonyms() (buyers, owners []string, err error) {
 		case e.Account != "":
 			owners = append(owners, key.Owner(e.Account))
 		case strings.Contains(e.Buyer, "@"):
-			buyers = append(buyers, key.Buyer(e.Buyer, ""))
+			buyers = append(buyers, key.Buyers(e.Buyer, "")...)
 		default: // names are stored composed; orders of earlier versions have them as they were typed
 			for _, name := range []string{e.Buyer, norm.NFC.String(e.Buyer), norm.NFD.String(e.Buyer)} {
 				buyers = append(buyers, key.Buyer("", name))

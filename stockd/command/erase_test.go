@@ -33,8 +33,9 @@ func TestEraseAtTheCommandLine(t *testing.T) {
 	}
 	const over, coming, unknown = "tkt_01890a5d-ac96-7774-bcce-b302099a8001", "tkt_01890a5d-ac96-7774-bcce-b302099a8002",
 		"tkt_01890a5d-ac96-7774-bcce-b302099a8003"
+	// The account begins as its pseudonym does.
 	const composed, decomposed = "Jos\u00e9", "Jose\u0301"
-	insertTickets(t, os.Getenv("STOCKD_POSTGRES"), serve.BuyersKeys(ring)[0].Owner("u_812"),
+	insertTickets(t, os.Getenv("STOCKD_POSTGRES"), serve.BuyersKeys(ring)[0].Owner("a_812"),
 		serve.BuyersKeys(ring)[0].Buyer("", composed), over, coming)
 	// The key changes: people are found all the same.
 	fresh, err := pass.NewKeysFile()
@@ -58,7 +59,7 @@ func TestEraseAtTheCommandLine(t *testing.T) {
 		"--account: the ledger has no ticket that was given to this account")
 	says(t, failure.Misused, []string{"erase", "--buyer", "ada@example.org"},
 		"--buyer: the ledger has no order of this buyer")
-	says(t, failure.Done, []string{"erase", "--account", "u_812", "--force"},
+	says(t, failure.Done, []string{"erase", "--account", "a_812", "--force"},
 		coming+": erased 1 of ticket_holders, 1 of tickets\n")
 	says(t, failure.Done, []string{"erase", "--buyer", decomposed, "--force"},
 		"ord_"+strings.TrimPrefix(coming, "tkt_")+": erased ")

@@ -98,7 +98,7 @@ func (b *Book) ByAddress(ctx context.Context, email string, events []int32, most
 
 func (b *Book) pseudonyms(email, name string) (all []string) {
 	for _, key := range b.keys {
-		all = append(all, key.Buyer(email, name))
+		all = append(all, key.Buyers(email, name)...)
 	}
 	return all
 }

@@ -32,3 +32,19 @@ func TestAddressIsOne(t *testing.T) {
 		}
 	}
 }
+
+func TestBothSpellingsOfADomainFindTheBuyer(t *testing.T) {
+	t.Parallel()
+	key := Key("a key")
+	spellings := []string{"ada@bücher.example", "Ada@xn--bcher-kva.example", " ADA@BÜCHER.example "}
+	for _, stored := range spellings {
+		for _, typed := range spellings {
+			if !slices.Contains(key.Buyers(typed, ""), key.Buyer(stored, "")) {
+				t.Errorf("%s does not find %s", typed, stored)
+			}
+		}
+	}
+	if all := key.Buyers("ada@example.org", ""); len(all) != 1 {
+		t.Errorf("a plain address has %d pseudonyms", len(all))
+	}
+}

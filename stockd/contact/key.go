@@ -10,9 +10,12 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"encoding/json"
+	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/google/uuid"
+	"golang.org/x/net/idna"
 )
 
 // Key makes what the ledger has instead of buyers and of the accounts that own tickets. The same person has the same
@@ -27,6 +30,26 @@ func (k Key) Buyer(email, name string) string {
 	}
 	return k.pseudonym("b_", "", who)
 }
+
+// Buyers are the pseudonyms to look for: Buyer for each spelling of an international domain. Browsers send
+// ada@bücher.example as ada@xn--bcher-kva.example.
+func (k Key) Buyers(email, name string) []string {
+	all := []string{k.Buyer(email, name)}
+	if at := strings.LastIndexByte(email, '@') + 1; at > 0 {
+		for _, spell := range []func(string) (string, error){idna.Lookup.ToASCII, idna.Lookup.ToUnicode} {
+			domain, err := spell(strings.TrimSpace(email[at:]))
+			if other := k.Buyer(email[:at]+domain, ""); err == nil && !slices.Contains(all, other) {
+				all = append(all, other)
+			}
+		}
+	}
+	return all
+}
+
+var pseudonymForm = regexp.MustCompile(`^[ab]_[0-9a-f]{32}$`)
+
+// IsPseudonym reports whether a text has the form of what Buyer and Owner return.
+func IsPseudonym(text string) bool { return pseudonymForm.MatchString(text) }
 
 // Owner is the pseudonym of an account; "" without one.
 func (k Key) Owner(account string) string { return k.pseudonym("a_", "account\x00", account) }
