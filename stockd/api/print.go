@@ -218,6 +218,6 @@ func (ev *event) doors(p printing) string {
 }
 
 func (ev *event) place(id stock.SeatID) paper.Place {
-	p := ev.called(id)
-	return paper.Place{Section: p.SectionName, Row: p.Row, Number: p.Number, Space: p.Space}
+	p := ev.item(id, 0, priceDoc{})
+	return paper.Place{Code: p.Section, Section: p.SectionName, Row: p.Row, Number: p.Number, Space: p.Space}
 }

@@ -39,7 +39,7 @@ func TestReceipt(t *testing.T) {
 	}
 	page := w.do("GET", path+".html?tz=Asia/Tokyo", "", orderToken(o)).want(t, 200, "")
 	for _, want := range []string{"Invoice HOUSE-000007", "Credit note HOUSE-000009", "€88.50", "North, row 1, seat 1",
-		"VAT &lt;1&gt;", "\"lines\">North, row 1, seat 1", "1 December 2026", "Refunded", "Amounts in EUR"} {
+		"VAT &lt;1&gt;", "\"lines\">Section N, North, row 1, seat 1", "1 December 2026", "Refunded", "Amounts in EUR"} {
 		if !strings.Contains(string(page.text), want) {
 			t.Errorf("the page lacks %q: %s", want, page.text)
 		}

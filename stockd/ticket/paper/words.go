@@ -38,8 +38,9 @@ func TypeName(l locale.Language, name string) string {
 	return Texts.Text(l, key)
 }
 
-// Place is a seat, or without a Row a numbered place of an area. Space is "wheelchair", "companion" or empty.
-type Place struct{ Section, Row, Number, Space string }
+// Place is a seat, or without a Row a numbered place of an area. Code is the id of its section, which the map shows,
+// and Section the name. Space is "wheelchair", "companion" or empty.
+type Place struct{ Code, Section, Row, Number, Space string }
 
 // sectionCode finds sections with a code for a name, such as 104 or N.
 var sectionCode = regexp.MustCompile(`^[0-9A-Z-]{1,5}$`)
@@ -54,6 +55,8 @@ func (p Place) Words(l locale.Language) (section, seat, space string) {
 		return section, Texts.Text(l, "place.number", "number", p.Number), ""
 	case sectionCode.MatchString(section):
 		section = Texts.Text(l, "place.section", "section", section)
+	case sectionCode.MatchString(p.Code) && !slices.Contains(strings.Fields(section), p.Code):
+		section = Texts.Text(l, "place.section", "section", p.Code+", "+section)
 	}
 	if p.Space != "" {
 		space = Texts.Text(l, "place."+p.Space)

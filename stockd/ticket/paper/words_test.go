@@ -115,3 +115,16 @@ func TestPDFsInEveryLanguage(t *testing.T) {
 		}
 	}
 }
+
+// Signs in the hall and the shop's map have the code of a section.
+func TestASectionIsNamedAsOnTheMap(t *testing.T) {
+	t.Parallel()
+	for _, c := range [][3]string{
+		{"106", "Lower bowl 6", "Section 106, Lower bowl 6"}, {"106", "106", "Section 106"},
+		{"106", "Block 106", "Block 106"}, {"balcony-left", "Balcony left", "Balcony left"},
+	} {
+		if got, _, _ := (paper.Place{Code: c[0], Section: c[1], Row: "1", Number: "2"}).Words(locale.English); got != c[2] {
+			t.Errorf("%q, want %q", got, c[2])
+		}
+	}
+}
