@@ -75,7 +75,7 @@ var allowed = map[string][]string{
 	"stockd/payment/stripe/fake":  {},
 	"stockd/ticket/gate":          {"stockd/order", "stockd/textfile", "stockd/ticket/gate/camera"},
 	"stockd/ticket/gate/camera":   {},
-	"stockd/web/site":             {"stockd/locale"},
+	"stockd/web/site":             {"stockd/locale", "stockd/ticket/paper"},
 	"stockd/api/shed":             {},
 	"stockd/api/conns":            {},
 	"client/transit":              {"stockd/textfile"},

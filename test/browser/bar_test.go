@@ -28,6 +28,30 @@ func TestBar(t *testing.T) {
 		ben.says("#clock", "Last minute")
 		ben.finds("no promise of more time", `!shown('#extend').length`)
 	})
+	t.Run("the last extension", func(t *testing.T) {
+		fay := newFan(t, chromium, "Fay wants more time", 390)
+		fay.opensMap(clubNight(t, demo, "tight", map[string]any{"max_hold_ttl_s": 602}))
+		fay.do("hold seats", click("#find"), seen("#held"))
+		fay.until("see two seconds pass", `/^9:[0-5][0-7]$/.test(document.querySelector('#time').textContent)`)
+		fay.ages(430)
+		fay.do("ask for more time", click("#extend"))
+		fay.says("#notice", "You’ve used all the extra time")
+	})
+	t.Run("time runs out", func(t *testing.T) {
+		gil := newFan(t, chromium, "Gil is too slow", 390)
+		gil.opensMap(clubNight(t, demo, "short", map[string]any{"hold_ttl_s": 5}))
+		gil.do("hold seats", click("#find"))
+		gil.says("#notice", "Time ran out and your seats were released")
+		gil.reviewed("time ran out")
+	})
+	t.Run("a release that fails", func(t *testing.T) {
+		hal := newFan(t, chromium, "Hal keeps his seats", 390)
+		hal.opensMap(shop)
+		hal.do("hold seats", click("#find"), seen("#held"))
+		ask[any](hal, `window.fetch = async () => new Response('{}', {status: 400}); null`)
+		presses(hal, "#release")
+		hal.do("read that it failed, and come back", seen("#notice"), chromedp.Reload(), seen("#held"))
+	})
 	t.Run("back online", func(t *testing.T) {
 		cleo := newFan(t, chromium, "Cleo in a tunnel", 390)
 		// The browser has given up the stream, and the next poll, known by its jitter, never comes.

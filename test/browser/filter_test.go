@@ -126,9 +126,9 @@ func TestRoomAsksACrowdedNetworkForPatience(t *testing.T) {
 	eve.do("come with a browser that never finishes", before(`window.Worker = class { postMessage() {} terminate() {} }`),
 		before(listens), inTheDark(), chromedp.Navigate(e.url+"/buy/"))
 	ben.says("#lead", waits)
-	ben.checked("waiting for a place")
+	ben.roomAudited("waiting for a place")
 	eve.says("#lead", calculates)
-	eve.checked("calculating for a place")
+	eve.roomAudited("calculating for a place")
 
 	for _, c := range []struct {
 		name string
@@ -199,7 +199,7 @@ func TestRoomSaysWhenATurnIsOver(t *testing.T) {
 		if said := ask[string](f, `document.querySelector('#alert').textContent`); said != "" {
 			t.Errorf("%s is called: %q", f.name, said)
 		}
-		f.checked("the line after a turn")
+		f.roomAudited("the line after a turn")
 		next.leave()
 	}
 }
@@ -257,7 +257,7 @@ func TestRoomOffersACaptcha(t *testing.T) {
 	ada.do("come", command(fetch.Enable, fetch.EnableParams{Patterns: []*fetch.RequestPattern{&wanted}}),
 		before(`Object.defineProperty(crypto, 'subtle', {value: undefined})`), chromedp.Navigate(e.url+"/buy/"))
 	ada.says("#actions", "Solve a CAPTCHA instead")
-	ada.checked("a CAPTCHA as a choice")
+	ada.roomAudited("a CAPTCHA as a choice")
 	if n := len(ada.paused); n != 0 {
 		t.Errorf("%d requests went to others before anybody wanted a CAPTCHA", n)
 	}
@@ -278,7 +278,7 @@ func TestRoomOffersACaptcha(t *testing.T) {
 		ResponseCode:    http.StatusOK,
 		ResponseHeaders: []*fetch.HeaderEntry{{Name: "Content-Type", Value: "text/javascript"}}, Body: []byte(widget)}),
 		seen("#human"))
-	ada.checked("a CAPTCHA")
+	ada.roomAudited("a CAPTCHA")
 	ada.do("solve it", click("#human"))
 	ada.counts()
 	ada.until("see no CAPTCHA any more", `!document.querySelector('#human')`)

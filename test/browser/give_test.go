@@ -178,7 +178,7 @@ func (f *fan) passesItOn(chromium context.Context) {
 	dora.do("take it", click("#buttons .primary"))
 	dora.until("have it",
 		`location.search.startsWith('?ticket=tkt_') && document.querySelector('.ticket img')?.naturalWidth > 0`)
-	f.says("#heading", "You sent this ticket on")
+	f.says("#heading", "You sent this ticket to a friend")
 	f.reviewed("a ticket that was passed on")
 }
 

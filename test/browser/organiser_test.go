@@ -93,7 +93,7 @@ func (s *staff) createsTheEvent() {
 	s.fills("Start", "2033-07-24T20:00", "End", "2033-07-24T19:00")
 	s.press("Create the draft")
 	s.says(".faults", "End: The event has to end after its start")
-	s.looks("new event")
+	s.audited("new event")
 	s.fills("End", "2033-07-24T23:00")
 	s.press("Create the draft")
 	s.says(".title", "Draft")
@@ -109,7 +109,7 @@ func (s *staff) holdsBack() {
 	s.says("#selection", "24 seatsStalls, row 1 (24)")
 	s.press("Hold back")
 	s.fills("Name of the allocation", "sponsor", "Reason", "Contract of <b>May</b>")
-	s.looks("hold back")
+	s.audited("hold back")
 	s.press("Hold back")
 	s.says("#note", "24 places moved to sponsor")
 
@@ -152,7 +152,7 @@ func (s *staff) plansReleases() {
 		s.t.Errorf("noon in Berlin is planned for %v", at)
 	}
 	s.drags("Stalls, row 1, seat 1 ", "Stalls, row 1, seat 4 ")
-	s.looks("seats")
+	s.audited("seats")
 	s.press("Release", "Release")
 	s.row("Allocations", "sponsor|Box office only|20|0|0|20")
 	s.fanHolds("Stalls-1-1", "", true)
@@ -179,17 +179,17 @@ func (s *staff) changesTheTerms() {
 	s.row("Their changes", "Town hall|Old town hall")
 	s.row("Your changes", "Name|Sumer concert|Summer concert <live>")
 	s.row("Your changes", "Doors|–|Jul 24, 2033, 7:00 PM")
-	s.looks("review")
+	s.audited("review")
 	s.press("Save")
 	s.says("#board h1", "Summer concert <live>")
 	s.until("see the picture", `document.querySelector('.picture img')?.naturalWidth === 1600`)
-	s.looks("details")
+	s.audited("details")
 
 	s.press("Prices", "Add a ticket type")
 	s.fills("Name", "child")
 	s.press("Add")
 	s.fills("Price, Gold, adult", "55", "Price, Gold, child", "25", "Price, Standing, child", "10")
-	s.looks("prices")
+	s.audited("prices")
 	s.press("Review changes")
 	s.fills("Reason", "High demand")
 	s.press("Save")
@@ -215,7 +215,7 @@ func (s *staff) sellsToMembers() {
 	s.press("Revoke")
 	s.row("Batches of codes", "100 1 revoked|1")
 	s.fanHolds("Stalls-2-2", codes[1], false)
-	s.looks("codes")
+	s.audited("codes")
 }
 
 func (s *staff) invitesThePress() {
@@ -244,7 +244,7 @@ func (s *staff) invitesThePress() {
 	s.savedWith("Guest 141.pdf", "%PDF")
 	s.press("CSV " + concert + "-door")
 	s.savedWith(concert+"-door.csv", "Guest 149")
-	s.looks("guests")
+	s.audited("guests")
 	s.press("Links to send")
 	s.fills("Address of your shop", s.demo.Site)
 	s.press("Download")
@@ -266,7 +266,7 @@ func (s *staff) makesAKey(name, person string) string {
 	s.checked("a new key")
 	s.press("Close")
 	s.row("API keys", name+"|"+person+"|box_office|arts")
-	s.looks("keys")
+	s.audited("keys")
 	return key
 }
 
@@ -297,9 +297,9 @@ func (s *staff) sellsForCash() {
 	s.press("Next customer")
 	s.fills("Allocation", "sponsor")
 	s.drags("Stalls, row 1, seat 5 ", "Stalls, row 1, seat 6 ")
-	s.looks("choose")
+	s.audited("choose")
 	s.press("Go to payment", "Card")
-	s.looks("pay")
+	s.audited("pay")
 	s.press("Complete the sale")
 	s.row("Till", "Ben|Card|2|0|€110.00")
 	s.says("#till", "agrees with the ledger")
@@ -320,24 +320,24 @@ func (s *staff) sellsForCash() {
 func (s *staff) readsTheDay() {
 	s.press("Events")
 	s.says(".tile", "3,680 places")
-	s.looks("events")
+	s.audited("events")
 	s.press("Summer concert <live>", "Reports")
 	s.row("Report", "Gold|2|0|2|€110.00") // two fans still hold a seat; the clerk has put two back
 	s.press("Allocation")
 	s.row("Report", "press|300|0|0|300|€0.00")
-	s.looks("report")
+	s.audited("report")
 	s.press("CSV")
 	s.savedWith(concert+"-by-allocation.csv", "110.00")
 	s.press("Hour")
 	s.do("see the hours", seen(".columns"))
-	s.looks("hours")
+	s.audited("hours")
 	s.press("Journal")
 	s.row("Journal", "|Contract of <b>May</b>")
 	s.row("Journal", "|High demand")
 	s.row("Journal", "Ben counter|Sold at the counter")
 	s.row("Journal", "Made codes members: 100 codes, Opens members · 10 % off")
 	s.row("Journal", "Planned a move")
-	s.looks("journal")
+	s.audited("journal")
 }
 
 func (s *staff) callsItOff() {

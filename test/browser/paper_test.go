@@ -125,5 +125,5 @@ func givesBack(t *testing.T, demo place, chromium context.Context) {
 		chromedp.Navigate(demo.Site+"/v1/orders/"+order+"/receipt.html"))
 	hal.says("main", "Credit note HOUSE-")
 	hal.says("tfoot", "Refunded")
-	hal.checked("a receipt with a credit note")
+	hal.audited("a receipt with a credit note")
 }

@@ -15,7 +15,27 @@ func TestBuysWithoutJavaScript(t *testing.T) {
 	cleo.scriptless = true
 	cleo.do("come without scripts", withoutJavaScript(), chromedp.Navigate(demo.Site+"/buy/"))
 	cleo.isLetInWithoutJavaScript()
+	cleo.changesHerMindWithoutJavaScript()
 	cleo.buysWithoutJavaScript()
+}
+
+// changesHerMindWithoutJavaScript holds a seat for a child, has her card declined, leaves the bank, and releases it.
+func (f *fan) changesHerMindWithoutJavaScript() {
+	f.t.Helper()
+	f.reviewed("the form without JavaScript")
+	f.do("take a child along", write(`[value="child"] + label input`, "1"), click(`form[action="/buy/seats"] .primary`))
+	f.says(".plain ul", "child")
+	f.do("be declined", write(`[name="name"]`, "Cleo"), write(`[name="email"]`, "cleo@example.org"),
+		click("form .primary"), seen("main a.primary"), click("main a.primary"), seen("button.pay"),
+		click(`button[value="decline"]`))
+	f.says("h1", "The bank declined the payment")
+	f.reviewed("declined without JavaScript")
+	f.do("try again, and leave the bank", click(`button[value="pay"]`), seen("main a.primary"), click("main a.primary"),
+		seen("button.pay"), click(".back a"))
+	f.says("h1", "You haven’t paid yet")
+	f.reviewed("unpaid without JavaScript")
+	f.do("release the seats", click(`button[value="release"]`))
+	f.says("h1", "Order cancelled")
 }
 
 // buysWithoutJavaScript takes the best seats by forms, and sees the tickets.

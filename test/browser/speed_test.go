@@ -40,6 +40,7 @@ const stopwatch = `{ window.first = {Usable: 0, Shift: 0};
 
 const (
 	frontUsable = `/\d/.test(document.querySelector('#from')?.textContent) && document.querySelector('#buy')`
+	roomUsable  = `document.querySelector('#actions')?.hidden === false`
 	mapUsable   = `document.querySelector('#map .name') && !document.querySelector('#bar').hidden`
 )
 
@@ -56,14 +57,23 @@ func percentile(values []float64, percent int) float64 {
 	return slices.Sorted(slices.Values(values))[(len(values)-1)*percent/100]
 }
 
-// BenchmarkFirstView loads the demo's pages through the edge, five times each. The visitor has passed the waiting room.
+// BenchmarkFirstView loads the demo's pages through the edge, five times each: the shop after the waiting room, and
+// last that room, with a line.
 func BenchmarkFirstView(b *testing.B) {
 	demo := startDemo(b, "--nodes", "1")
 	chromium := startChromium(b)
-	for _, page := range []struct{ name, path, usable string }{{"front", "/", frontUsable}, {"map", "/buy/", mapUsable}} {
+	for _, page := range []struct{ name, path, usable string }{
+		{"front", "/", frontUsable}, {"map", "/buy/", mapUsable}, {"room", "/buy/", roomUsable},
+	} {
 		b.Run(page.name, func(b *testing.B) {
 			f := newPhoneFan(b, chromium, "a slow phone")
-			f.opensMap(demo)
+			if page.usable == roomUsable {
+				demo.ops(b, "POST", "/v1/rooms/demo/changes", `{"action":"rate","max_active":1,"reason":"a benchmark"}`)
+				newFan(b, chromium, "somebody inside", 0).do("take the slot", chromedp.Navigate(demo.Site+"/buy/"))
+				f.do("join the line", chromedp.Navigate(demo.Site+"/buy/"), seen("#ahead"))
+			} else {
+				f.opensMap(demo)
+			}
 			f.do("take a stopwatch", before(fmt.Sprintf(stopwatch, page.usable)))
 			f.slowsDown()
 			var times, shifts []float64

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
 
 	"ticketrush/client/shop"
@@ -145,14 +144,4 @@ func (s *staff) drags(from, to string) {
 	s.do("drag over seats", chromedp.MouseEvent("mousePressed", at[0].X, at[0].Y, chromedp.ButtonLeft),
 		chromedp.MouseEvent("mouseMoved", at[1].X, at[1].Y, chromedp.ButtonLeft),
 		chromedp.MouseEvent("mouseReleased", at[1].X, at[1].Y, chromedp.ButtonLeft))
-}
-
-// looks checks the page on a large screen, and in the dark on a small phone.
-func (s *staff) looks(what string) {
-	s.t.Helper()
-	s.checked(what)
-	s.do("take a phone", chromedp.EmulateViewport(320, 700), inTheDark())
-	s.checked(what + " phone")
-	s.do("put it away", chromedp.EmulateViewport(1280, 900),
-		command(emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{}))
 }

@@ -35,5 +35,5 @@ func TestATurnEndsInTheShop(t *testing.T) {
 	ann.says("#turn", "You have 15 more minutes")
 	ann.until("see no button, and what they hold",
 		`!document.querySelector('#turn button') && document.querySelector('#held').checkVisibility()`)
-	ann.checked("more time")
+	ann.audited("more time")
 }

@@ -26,6 +26,7 @@ type event struct {
 	StartsAt    time.Time `json:"starts_at"`
 	EndsAt      time.Time `json:"ends_at"`
 	TimeZone    string    `json:"time_zone"`
+	Types       []string  `json:"types"`
 	Mail        bool      `json:"mail"`
 	State       string    `json:"state"`
 	CancelledAt string    `json:"cancelled_at"`

@@ -2,7 +2,6 @@ package site
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
 	"io"
@@ -23,17 +22,18 @@ type plainPage struct {
 	view
 	Heading, Lead string // keys of texts
 	Problem       string
-	Quantity      int    // the number in the form to choose seats
+	Choose        bool   // shows the form to choose seats
+	asked         wish   // in that form; none: its preset
 	Hold          *held  // for the form with the buyer's name
 	Name, Email   string // the buyer's input, after a mistake in it
 	Key           string // idempotency key of the order
 	Pay, Total    string // for the link to the payment
 	Order         string // for the links to the tickets
-	Missing       bool   // the status is 404
+	Unpaid        *unpaid
+	Missing       bool // the status is 404
 }
 
 const (
-	plainMost   = 8 // tickets to choose from
 	plainBody   = 16 << 10
 	plainWithin = 40 * time.Second
 )
@@ -45,14 +45,13 @@ var (
 
 // hold holds the best seats. If there are none, the page says how to go on.
 func (s *shop) hold(w http.ResponseWriter, r *http.Request, l locale.Language) plainPage {
-	n, err := strconv.Atoi(r.PostFormValue("quantity"))
-	if err != nil || n < 1 || n > plainMost {
-		n = 2
+	asked := wishOf(r)
+	if asked.size() == 0 {
+		return plainPage{Heading: "buy.need_ticket", Choose: true, asked: asked}
 	}
-	wish := map[string]any{"best_available": map[string]any{"quantity": n}}
-	page := plainPage{Heading: "plain.held", Quantity: n, Hold: &held{}, Key: uuid.NewString()}
-	if no := s.call(w, r, "/v1/events/"+s.cfg.Event+"/holds", uuid.NewString(), "", wish, page.Hold); no != nil {
-		page.Hold, page.Heading, page.Problem = nil, "site.failed", no.text(l)
+	page := plainPage{Heading: "plain.held", Hold: &held{}, Key: uuid.NewString()}
+	if no := s.call(w, r, "/v1/events/"+s.cfg.Event+"/holds", uuid.NewString(), "", asked.body(), page.Hold); no != nil {
+		page = plainPage{Heading: "site.failed", Problem: no.text(l), Choose: true, asked: asked}
 		if no.Position > 0 {
 			page.Heading, page.Lead = "plain.all_held", "plain.keep_trying"
 		}
@@ -62,18 +61,10 @@ func (s *shop) hold(w http.ResponseWriter, r *http.Request, l locale.Language) p
 
 // order opens the order and starts the payment.
 func (s *shop) order(w http.ResponseWriter, r *http.Request, l locale.Language) plainPage {
-	var order struct {
-		ID       string `json:"id"`
-		Token    string `json:"token"`
-		Total    int64  `json:"total"`
-		Currency string `json:"currency"`
-	}
-	var payment struct {
-		URL string `json:"pay_url"`
-	}
+	var order unpaid
 	hold := &held{ID: r.PostFormValue("hold"), Token: r.PostFormValue("token")}
 	if !holdID.MatchString(hold.ID) {
-		return plainPage{Heading: "site.failed", Lead: "plain.no_hold", Quantity: 2}
+		return plainPage{Heading: "site.failed", Lead: "plain.no_hold", Choose: true}
 	}
 	name, email := r.PostFormValue("name"), r.PostFormValue("email")
 	buyer := map[string]any{"buyer": map[string]string{"name": name, "email": email, "language": string(l)}}
@@ -82,27 +73,10 @@ func (s *shop) order(w http.ResponseWriter, r *http.Request, l locale.Language) 
 		return plainPage{Heading: "plain.held", Problem: no.text(l), Hold: hold, Name: name, Email: email,
 			Key: uuid.NewString()}
 	}
-	if no == nil {
-		back := map[string]string{"provider": s.cfg.Provider, "return_url": "/paid?order=" + order.ID}
-		no = s.call(w, r, "/v1/orders/"+order.ID+"/payments", uuid.NewString(), order.Token, back, &payment)
-	}
 	if no != nil {
-		return plainPage{Heading: "site.failed", Problem: no.text(l), Quantity: 2}
+		return plainPage{Heading: "site.failed", Problem: no.text(l), Choose: true}
 	}
-	return plainPage{Heading: "plain.almost", Pay: cmp.Or(payment.URL, "/paid?order="+order.ID),
-		Total: l.Money(order.Total, order.Currency)}
-}
-
-// paid is the page to which the payment provider sends buyers back.
-func paid(w http.ResponseWriter, r *http.Request, l locale.Language) plainPage {
-	id := r.URL.Query().Get("order")
-	switch {
-	case !orderID.MatchString(id):
-		return missing(w, r, l)
-	case r.URL.Query().Get("payment") == "cancelled":
-		return plainPage{Heading: "plain.unpaid", Lead: "plain.go_back"}
-	}
-	return plainPage{Heading: "plain.thanks", Lead: "plain.ready", Order: id}
+	return s.pay(w, r, l, order)
 }
 
 // missing is the page for unknown addresses.
@@ -110,8 +84,8 @@ func missing(http.ResponseWriter, *http.Request, locale.Language) plainPage {
 	return plainPage{Heading: "plain.missing", Lead: "plain.missing_lead", Missing: true}
 }
 
-// call makes an API call for a visitor and passes the API's cookies on. It retries with the same key as long as the
-// API asks for it, within plainWithin.
+// call makes an API call for a visitor, a GET if there is no key, and passes the API's cookies on. It retries with the
+// same key as long as the API asks for it, within plainWithin.
 func (s *shop) call(w http.ResponseWriter, r *http.Request, path, key, token string, body, into any) *refusal {
 	ctx, cancel := context.WithTimeout(r.Context(), plainWithin)
 	defer cancel()
@@ -126,9 +100,7 @@ func (s *shop) call(w http.ResponseWriter, r *http.Request, path, key, token str
 			return away
 		}
 		if status/100 == 2 {
-			for _, cookie := range header.Values("Set-Cookie") {
-				w.Header().Add("Set-Cookie", cookie)
-			}
+			passCookies(w, header)
 			if json.Unmarshal(text, into) != nil {
 				return away
 			}
@@ -150,16 +122,31 @@ func (s *shop) call(w http.ResponseWriter, r *http.Request, path, key, token str
 	}
 }
 
+// passCookies gives the API's cookies to the visitor. That of an order is set for /paid too, which reads the order.
+func passCookies(w http.ResponseWriter, from http.Header) {
+	for _, line := range from.Values("Set-Cookie") {
+		w.Header().Add("Set-Cookie", line)
+		if c, err := http.ParseSetCookie(line); err == nil && strings.HasPrefix(c.Name, "order_") {
+			c.Path, c.MaxAge = "/paid", min(c.MaxAge, int(paidWithin/time.Second))
+			http.SetCookie(w, c)
+		}
+	}
+}
+
 // send makes one API call for a visitor.
 func (s *shop) send(ctx context.Context, r *http.Request, path, key, token string, body []byte) (
 	status int, header http.Header, text []byte, err error,
 ) {
-	out, err := http.NewRequestWithContext(ctx, http.MethodPost, s.cfg.API+path, bytes.NewReader(body))
+	method := http.MethodPost
+	if key == "" {
+		method, body = http.MethodGet, nil
+	}
+	out, err := http.NewRequestWithContext(ctx, method, s.cfg.API+path, bytes.NewReader(body))
 	if err != nil {
 		return 0, nil, nil, err
 	}
 	out.Header = http.Header{"Content-Type": {"application/json"}, "Idempotency-Key": {key}}
-	for _, name := range []string{"X-Wr-Pass", "X-Forwarded-For", "X-Forwarded-Proto"} {
+	for _, name := range []string{"Cookie", "X-Wr-Pass", "X-Forwarded-For", "X-Forwarded-Proto"} {
 		if value := r.Header.Get(name); value != "" {
 			out.Header.Set(name, value)
 		}

@@ -83,13 +83,64 @@ func TestBuyingWithoutJavaScript(t *testing.T) {
 	if page = post(t, h, "/buy/order", fields); !strings.Contains(page, "can’t find your seats") || len(sent) != 3 {
 		t.Errorf("%s", page)
 	}
-	for path, want := range map[string]string{
-		"/paid?order=ord_" + someID:                        `href="/v1/orders/ord_` + someID + `/tickets.html?lang=en"`,
-		"/paid?order=ord_" + someID + "&payment=cancelled": "You haven’t paid",
-		"/paid?order=x":                                    "can’t find this page",
+}
+
+func TestTheFormAsksForEachTicketType(t *testing.T) {
+	t.Parallel()
+	var sent []string
+	h := Handler(Config{Event: "aurora", API: answers(t, map[string]string{
+		"/v1/events/aurora":       `{"name":"Aurora","types":["adult","child","<b>"]}`,
+		"/v1/events/aurora/holds": `{"type":"/problems/sold-out"}`}, &sent)})
+	if page := text(t, get(t, h, "/buy/?lang=de").Body); strings.Count(page, `name="quantity"`) != 3 ||
+		!strings.Contains(page, ": Kind</span>") || !strings.Contains(page, ": &lt;b&gt;</span>") {
+		t.Errorf("%s", page)
+	}
+	form := url.Values{"type": {"adult", "child", "<b>"}, "quantity": {"1", "2", ""}, "accessible": {"on"}}
+	page := post(t, h, "/buy/seats", form)
+	const want = `{"best_available":{"accessible":1,"quantity":3,"types":["adult","child","child"]}}`
+	if len(sent) != 1 || !strings.HasSuffix(sent[0], want) || !strings.Contains(page, `"accessible" checked`) {
+		t.Errorf("sent %q, and the form came back as %s", sent, page)
+	}
+	form["quantity"] = []string{"0", "-1", "x"}
+	if page = post(t, h, "/buy/seats", form); len(sent) != 1 || !strings.Contains(page, "at least one ticket") {
+		t.Errorf("sent %q: %s", sent, page)
+	}
+}
+
+// The provider sends buyers back to the same address, whether they have paid or not.
+func TestTheWayBackFromTheBankTellsTheTruth(t *testing.T) {
+	t.Parallel()
+	const (
+		order   = "/v1/orders/ord_" + someID
+		atBank  = `"state":"paying","attempt":1,"payments":[{"attempt":1,"state":"created","pay_url":"/bank"}]`
+		refused = `"state":"pending_payment","attempt":1,"payments":[{"attempt":1,"state":"failed"}]`
+	)
+	for _, c := range []struct{ doc, query, heading, offers, omits string }{
+		{`"state":"issued"`, "", "Thank you", order + `/tickets.html?lang=en"`, "Pay now"},
+		{refused, "", "The bank declined the payment", "Pay now", "tickets.html"},
+		{refused + `,"attempts_left":0`, "", "The payment failed", "Release these seats", "Pay now"},
+		{atBank, "&payment=cancelled", "You haven’t paid yet", `primary" href="/bank"`, "tickets.html"},
+		{`"state":"stuck"`, "", "Confirming your payment", "Check again", "Release these seats"},
+		{`"state":"expired"`, "", "Time ran out", `action="/buy/seats"`, "tickets.html"},
+		{`"type":"/problems/hold-not-yours","status":403`, "", "We can’t show this order here", "Try the browser", "Pay"},
 	} {
-		if page := text(t, get(t, h, path).Body); !strings.Contains(page, want) {
-			t.Errorf("%s: %q is missing: %s", path, want, page)
+		h := Handler(Config{API: answers(t, map[string]string{order: `{"id":"ord_` + someID + `",` + c.doc + `}`}, nil)})
+		page := text(t, get(t, h, "/paid?order=ord_"+someID+c.query).Body)
+		if !strings.Contains(page, "<h1>"+c.heading) || !strings.Contains(page, c.offers) || strings.Contains(page, c.omits) {
+			t.Errorf("%+v: %s", c, page)
+		}
+		if res := get(t, h, "/paid?order=x"); res.StatusCode != http.StatusNotFound {
+			t.Errorf("no order: status %d", res.StatusCode)
+		}
+	}
+}
+
+func TestOnlyTheSandboxSaysThatNoMoneyMoves(t *testing.T) {
+	t.Parallel()
+	for provider, want := range map[string]bool{"": true, "stripe": false} {
+		page := text(t, get(t, Handler(Config{Provider: provider}), "/").Body)
+		if got := strings.Contains(page, "<p>This is the demo shop"); got != want {
+			t.Errorf("provider %q: %t", provider, got)
 		}
 	}
 }
@@ -113,7 +164,8 @@ func TestRefusalsWithoutJavaScript(t *testing.T) {
 	}
 	gone := httptest.NewServer(http.NotFoundHandler())
 	gone.Close()
-	if page := post(t, Handler(Config{API: gone.URL}), "/buy/seats", nil); !strings.Contains(page, "Nothing is lost.") {
+	page := post(t, Handler(Config{API: gone.URL}), "/buy/seats", url.Values{"quantity": {"2"}})
+	if !strings.Contains(page, "Nothing is lost.") {
 		t.Errorf("%s", page)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"ticketrush/stockd/locale"
+	"ticketrush/stockd/ticket/paper"
 )
 
 // held is a hold in the API's format.
@@ -20,6 +21,7 @@ type held struct {
 func (h *held) Minutes() int { return max(1, h.Expires/60) }
 
 type item struct {
+	Code    string `json:"section"`
 	Section string `json:"section_name"`
 	Row     string `json:"row"`
 	Number  string `json:"number"`
@@ -35,14 +37,13 @@ type item struct {
 
 // Text names the place and the ticket type.
 func (i item) Text(l locale.Language) string {
-	place := i.Section
-	if i.Row != "" {
-		place = texts().Text(l, "place.whole", "where", i.Section, "row", i.Row, "number", i.Number)
-	}
-	if space := optionalText(l, "place."+i.Space); space != "" {
-		place += " · " + space
-	}
-	return place + " · " + cmp.Or(optionalText(l, "type."+i.Type), i.Type)
+	place := paper.Place{Code: i.Code, Section: i.Section, Row: i.Row, Number: i.Number, Space: i.Space}
+	return place.Line(l) + " · " + typeName(l, i.Type)
+}
+
+// typeName translates the common ticket types.
+func typeName(l locale.Language, name string) string {
+	return cmp.Or(optionalText(l, "type."+name), name)
 }
 
 // Cost returns the price with fee and tax.
@@ -53,6 +54,7 @@ func (i item) Cost(l locale.Language) string {
 // refusal is a problem document of the API.
 type refusal struct {
 	Type      string `json:"type"`
+	Status    int    `json:"status"`
 	Reason    string `json:"reason"`
 	Position  int    `json:"position"`
 	Limit     int    `json:"limit"`

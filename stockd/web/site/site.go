@@ -32,9 +32,6 @@ type Config struct {
 	Provider string
 }
 
-// Quantity is the preset number of tickets in forms.
-func (Config) Quantity() int { return 2 }
-
 // page is a template and the texts that its script needs.
 type page struct {
 	template string
@@ -105,7 +102,8 @@ func Handler(cfg Config) http.Handler {
 	if cfg.API != "" {
 		mux.Handle("POST /buy/seats", s.plain(s.hold))
 		mux.Handle("POST /buy/order", s.plain(s.order))
-		mux.Handle("GET /paid", s.plain(paid))
+		mux.Handle("GET /paid", s.plain(s.paid))
+		mux.Handle("POST /paid", s.plain(s.goOn))
 	}
 	mux.HandleFunc("GET /buy", func(w http.ResponseWriter, r *http.Request) {
 		http.Redirect(w, r, r.URL.JoinPath("/").RequestURI(), http.StatusPermanentRedirect)

@@ -115,7 +115,7 @@ export class Held {
   async #ask() {
     this.#asking = true;
     try {
-      const hold = await holds.resume(this.shop.event);
+      const hold = await holds.resume(this.shop.event, this.#hold.id);
       if (!this.#hold) return;
       if (!hold) return this.#over('hold-expired');
       if (hold.state !== 'held') return this.#ordered(hold.order);
@@ -170,7 +170,7 @@ export class Held {
   /** Releases the seats. */
   async release() {
     try {
-      await holds.release(this.shop.event, this.#hold);
+      await holds.release(this.#hold);
       this.#over(null);
       notice('');
     } catch (e) {

@@ -12,6 +12,10 @@ function remember(event, id) {
   } catch { /* then a reload forgets the hold, and its deadline frees it */ }
 }
 
+function remembered(event) {
+  try { return localStorage.getItem(storeKey(event)); } catch { return null; }
+}
+
 /** Calls back when another tab makes or releases a hold, with whether there is one. */
 export function onOtherTab(event, changed) {
   addEventListener('storage', (e) => { if (e.key === storeKey(event) || e.key === null) changed(Boolean(e.newValue)); });
@@ -32,11 +36,10 @@ export async function take(event, wish) {
 
 /**
  * The hold of this browser as the server has it, or null. Throws if the server does not answer, and keeps the hold
- * then.
+ * then. `shown` is the id of the hold on the page, for browsers that store nothing.
  */
-export async function resume(event) {
-  let id = null;
-  try { id = localStorage.getItem(storeKey(event)); } catch { return null; }
+export async function resume(event, shown) {
+  const id = remembered(event) ?? shown;
   if (!id) return null;
   try {
     const {body} = await get(`/v1/holds/${id}`);
@@ -54,8 +57,8 @@ export async function extend(hold) {
   return withDeadline({...hold, ...body});
 }
 
-export async function release(event, hold) {
-  remember(event, null);
+/** Releases the hold. If the server does not answer, the browser keeps it. */
+export async function release(hold) {
   await del(`/v1/holds/${hold.id}`).catch((e) => { if (![404, 410].includes(e.status)) throw e; });
 }
 
