@@ -319,8 +319,8 @@ BEGIN
     END LOOP;
 END $$;
 
--- Statuses or outcomes as int2s, big endian. A recorded outcome, -1 - outcome, is written as the outcome. This starts no
--- query, which would cost more than the loop.
+-- Statuses or outcomes as int2s, big endian. A recorded outcome, -1 - outcome, is written as the outcome. This starts
+-- no query, which would cost more than the loop.
 CREATE OR REPLACE FUNCTION ledger.int2s(p_codes smallint[]) RETURNS bytea LANGUAGE plpgsql IMMUTABLE AS $$
 DECLARE
     v_bytes bytea := '';
