@@ -190,10 +190,11 @@ func (n *Node) DoInArea(ctx context.Context, event stock.EventID, home stock.Seg
 	if !ok || e.Segment(home) == nil || len(e.Segment(home).Shares) == 0 {
 		return n.Do(ctx, command(home))
 	}
-	if cmd := command(home); !stock.Public.In(cmd.Ask.Allocations) {
+	cmd := command(home)
+	if !stock.Public.In(cmd.Ask.Allocations) {
 		return n.Do(ctx, cmd) // named allocations are at the home
 	}
-	likely := n.likely(e, e.Segment(home), command(home).Ask)
+	likely := n.likely(e, e.Segment(home), cmd.Ask)
 	a, err := n.area(e, e.Segment(home)).Hold(ctx, likely, command)
 	if errors.Is(err, owner.ErrAreaMoves) {
 		err = &ErrMoving{RetryAfter: hopPauseMax}

@@ -57,7 +57,7 @@ func Run(ctx context.Context, o Options, out io.Writer) (err error) {
 		}
 	}()
 	starts := []func() (system, error){
-		func() (system, error) { return startOurs(ctx, o, o.Stockd, "ticketrush, 1 node", 1, 21100) },
+		func() (system, error) { return startOurs(ctx, o, o.Stockd, oneName, 1, 21100) },
 		func() (system, error) { return startOurs(ctx, o, o.Stockd, "ticketrush, 3 nodes", 3, 21200) },
 		func() (system, error) {
 			return startRival(ctx, redisName, Peer{Design: "redis", Listen: "127.0.0.1:21301", Connections: 4}, o.Redis)
@@ -99,6 +99,7 @@ func Run(ctx context.Context, o Options, out io.Writer) (err error) {
 }
 
 const (
+	oneName   = "ticketrush, 1 node"
 	redisName = "Go + Redis, copy in Postgres"
 	rowsName  = "Go + Postgres rows"
 )
@@ -135,20 +136,20 @@ func compete(ctx context.Context, o Options, out io.Writer, all []system, c *con
 	if l.rate > 0 {
 		what = fmt.Sprintf("%d/s", l.rate)
 	}
-	fmt.Fprintf(out, "\n%s, %s\n%-30s %9s %15s %8s %8s %9s %17s %17s %17s %17s %8s\n", c.name, what,
-		"", "holds/s", "(spread)", "p50", "p99", "cpu s/k", "over Redis", "over rows", "p99 over Redis", "cpu over Redis",
-		"in vain")
+	fmt.Fprintf(out, "\n%s, %s\n%-30s %9s %15s %8s %8s %9s %17s %17s %17s %17s %17s %8s\n", c.name, what,
+		"", "holds/s", "(spread)", "p50", "p99", "cpu s/k", "over Redis", "over rows", "over 1 node", "p99 over Redis",
+		"cpu over Redis", "in vain")
 	p99 := func(r run) float64 { return r.p99.Seconds() }
 	cpu := func(r run) float64 { return r.cpu }
 	rate := func(r run) float64 { return r.rate }
 	for _, s := range all {
 		mine := runs[s.name()]
 		least, most := slices.MinFunc(mine, byRate), slices.MaxFunc(mine, byRate)
-		fmt.Fprintf(out, "%-30s %9.0f %15s %8s %8s %9.3f %17s %17s %17s %17s %8.2f\n", s.name(), median(mine, rate),
+		fmt.Fprintf(out, "%-30s %9.0f %15s %8s %8s %9.3f %17s %17s %17s %17s %17s %8.2f\n", s.name(), median(mine, rate),
 			fmt.Sprintf("%.0f-%.0f", least.rate, most.rate),
 			short(median(mine, func(r run) time.Duration { return r.p50 })),
 			short(median(mine, func(r run) time.Duration { return r.p99 })), median(mine, cpu),
-			ratio(mine, runs[redisName], rate), ratio(mine, runs[rowsName], rate),
+			ratio(mine, runs[redisName], rate), ratio(mine, runs[rowsName], rate), ratio(mine, runs[oneName], rate),
 			ratio(mine, runs[redisName], p99), ratio(mine, runs[redisName], cpu),
 			median(mine, func(r run) float64 { return r.inVain }))
 	}

@@ -39,7 +39,7 @@ func TestBar(t *testing.T) {
 	})
 	t.Run("time runs out", func(t *testing.T) {
 		gil := newFan(t, chromium, "Gil is too slow", 390)
-		gil.opensMap(clubNight(t, demo, "short", map[string]any{"hold_ttl_s": 5}))
+		gil.opensMap(clubNight(t, demo, "short", map[string]any{"hold_ttl_s": 10}))
 		gil.do("hold seats", click("#find"))
 		gil.says("#notice", "Time ran out and your seats were released")
 		gil.reviewed("time ran out")

@@ -22,7 +22,7 @@ func TestBuysWithoutJavaScript(t *testing.T) {
 // changesHerMindWithoutJavaScript holds a seat for a child, has her card declined, leaves the bank, and releases it.
 func (f *fan) changesHerMindWithoutJavaScript() {
 	f.t.Helper()
-	f.reviewed("the form without JavaScript")
+	f.shot("the form without JavaScript") // axe needs scripts, which hide it here; it sees it after the release
 	f.do("take a child along", write(`[value="child"] + label input`, "1"), click(`form[action="/buy/seats"] .primary`))
 	f.says(".plain ul", "child")
 	f.do("be declined", write(`[name="name"]`, "Cleo"), write(`[name="email"]`, "cleo@example.org"),
@@ -36,6 +36,7 @@ func (f *fan) changesHerMindWithoutJavaScript() {
 	f.reviewed("unpaid without JavaScript")
 	f.do("release the seats", click(`button[value="release"]`))
 	f.says("h1", "Order cancelled")
+	f.reviewed("released without JavaScript")
 }
 
 // buysWithoutJavaScript takes the best seats by forms, and sees the tickets.

@@ -86,8 +86,8 @@ var table = []mutant{
 		new: "cmd.Kind != KindPin && cmd.Attempt > h.attempt:",
 	},
 	{
-		name: "leg-kept-without-its-hold", file: "stockd/owner/legs.go", // nobody asks what became of a leg's hold
-		old: "	if len(legs) > 0 {\n		c.emit(FollowLegs{Legs: legs})\n	}",
+		name: "leg-kept-without-its-hold", file: "stockd/owner/house.go", // nobody asks what became of a leg's hold
+		old: "		c.emit(FollowLegs{Legs: legs})\n",
 		new: "",
 	},
 	{
