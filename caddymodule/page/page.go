@@ -8,6 +8,7 @@ import (
 	"html/template"
 	"io"
 	"net/url"
+	"slices"
 	"strings"
 
 	lru "github.com/hashicorp/golang-lru/v2"
@@ -151,6 +152,7 @@ type view struct {
 	Heading, Lead, AheadLabel, Ahead, WaitLabel, Wait, Stock, Auto string
 	Words                                                          bool // Ahead is a time in words
 	Short                                                          bool // more people ahead than tickets left
+	InLine                                                         bool // with a number: the page has room for what its script will show
 	Tab, Valid                                                     string
 	Now, Stop, Resume                                              string
 	Script                                                         script
@@ -219,6 +221,7 @@ func (v *view) setTexts(l locale) {
 	if v.PlaceSeconds > 0 {
 		v.Valid = l.valid(v.PlaceSeconds)
 	}
+	v.InLine = slices.Contains([]string{"queued", "next", "paused", "soldout"}, state)
 	if v.StockLeft != nil {
 		v.Stock = l.number(roughly(max(*v.StockLeft, 0)))
 		v.Short = (state == "queued" || state == "next") && v.Position > 0 && ahead > *v.StockLeft

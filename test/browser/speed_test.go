@@ -49,7 +49,9 @@ func (f *fan) firstView(url string) (usable, shift float64) {
 	f.t.Helper()
 	f.do("come for the first time", chromedp.Navigate("about:blank"),
 		command(network.ClearBrowserCache, cdp.Empty{}), chromedp.Navigate(url))
-	f.until("use the page, and get what comes late", `first.Usable > 0 && performance.now() > first.Usable + 1000`)
+	f.until("use the page, and get what comes late",
+		`first.Usable > 0 && performance.now() > first.Usable + 1000 && !document.querySelector('#live[hidden]')`)
+	f.settles()
 	return ask[float64](f, `first.Usable`), ask[float64](f, `first.Shift`)
 }
 
@@ -70,7 +72,6 @@ func BenchmarkFirstView(b *testing.B) {
 			if page.usable == roomUsable {
 				demo.ops(b, "POST", "/v1/rooms/demo/changes", `{"action":"rate","max_active":1,"reason":"a benchmark"}`)
 				newFan(b, chromium, "somebody inside", 0).do("take the slot", chromedp.Navigate(demo.Site+"/buy/"))
-				f.do("join the line", chromedp.Navigate(demo.Site+"/buy/"), seen("#ahead"))
 			} else {
 				f.opensMap(demo)
 			}
@@ -78,6 +79,9 @@ func BenchmarkFirstView(b *testing.B) {
 			f.slowsDown()
 			var times, shifts []float64
 			for range 5 * b.N {
+				if page.usable == roomUsable {
+					f.do("be somebody new", command(network.ClearBrowserCookies, cdp.Empty{}))
+				}
 				usable, shift := f.firstView(demo.Site + page.path)
 				times, shifts = append(times, usable), append(shifts, shift)
 			}

@@ -64,6 +64,7 @@ export function show(state, now) {
     spoken = 0;
   }
   write('heading', t[`h_${state}`]);
+  $('lead').style.minHeight = counted ? `${$('lead').offsetHeight}px` : ''; // the number stays where it is
   write('lead', note || leadOf(state, now));
   $('keep').hidden = place?.settled === false;
   showSignIn(now.signIn);
