@@ -236,13 +236,21 @@ func (l *DB) insertSeats(ctx context.Context, tx *db.Queries, id stock.EventID, 
 
 // Events reads all events with their prices and segments.
 func (l *DB) Events(ctx context.Context) ([]Event, error) {
-	return l.EventsBeside(ctx, func(uuid.UUID, int32) bool { return false })
+	stamps, err := l.EventStamps(ctx)
+	if err != nil {
+		return nil, err
+	}
+	ids := make([]int32, len(stamps))
+	for i, s := range stamps {
+		ids[i] = int32(s.ID)
+	}
+	return l.EventsBeside(ctx, ids, func(uuid.UUID, int32) bool { return false })
 }
 
-// EventsBeside reads all events. Those that known reports come without prices and segments, which change only with the
-// event's version.
-func (l *DB) EventsBeside(ctx context.Context, known func(id uuid.UUID, ver int32) bool) ([]Event, error) {
-	rows, err := l.EventList(ctx)
+// EventsBeside reads the events of ids. Those that known reports come without prices and segments, which change only
+// with the event's version.
+func (l *DB) EventsBeside(ctx context.Context, ids []int32, known func(id uuid.UUID, ver int32) bool) ([]Event, error) {
+	rows, err := l.EventList(ctx, ids)
 	if err != nil {
 		return nil, err
 	}

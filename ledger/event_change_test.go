@@ -19,7 +19,7 @@ func TestAnEventIsReadWithThePricesOfItsVersion(t *testing.T) {
 	newCloserAt(t, d.DSN)
 	db := loginAs(t, d, "ledger_stockd")
 	read := func(between func()) ledger.Event {
-		events, err := db.EventsBeside(ctx, func(uuid.UUID, int32) bool { between(); return false })
+		events, err := db.EventsBeside(ctx, []int32{1}, func(uuid.UUID, int32) bool { between(); return false })
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -36,12 +36,16 @@ VALUES (@uid, @slug, @name, @chart, @state, sqlc.narg(opens_at), @starts_at, @ve
         coalesce(@type_access::text[], '{}'))
 RETURNING id;
 
+-- The stamp of a row is the transaction that wrote it last.
+-- name: EventStamps :many
+SELECT e.id, e.xmin::text::bigint AS stamp FROM ledger.events e ORDER BY e.id;
+
 -- name: EventList :many
 SELECT id, uid, slug, name, chart, state, ver, opens_at, starts_at, venue, currency, room, hold_ttl_s, max_hold_ttl_s,
     limit_tid, limit_account, limit_document, more_limits, refunds_until,
        coalesce(organiser, '')::text AS organiser, cancelled_at, recognised_at, time_zone, ends_at, sales_until,
        description, picture, doors_before_s, type_access, terms
-           FROM ledger.events ORDER BY id;
+  FROM ledger.events WHERE id = ANY (@ids::int[]) ORDER BY id;
 
 -- name: SectionInsert :exec
 INSERT INTO ledger.sections(event, section, name) SELECT @event::int, unnest(@sections::text[]), unnest(@names::text[]);

@@ -389,7 +389,7 @@ SELECT id, uid, slug, name, chart, state, ver, opens_at, starts_at, venue, curre
     limit_tid, limit_account, limit_document, more_limits, refunds_until,
        coalesce(organiser, '')::text AS organiser, cancelled_at, recognised_at, time_zone, ends_at, sales_until,
        description, picture, doors_before_s, type_access, terms
-           FROM ledger.events ORDER BY id
+  FROM ledger.events WHERE id = ANY ($1::int[]) ORDER BY id
 `
 
 type EventListRow struct {
@@ -425,8 +425,8 @@ type EventListRow struct {
 	Terms         int32
 }
 
-func (q *Queries) EventList(ctx context.Context) ([]EventListRow, error) {
-	rows, err := q.db.QueryContext(ctx, EventList)
+func (q *Queries) EventList(ctx context.Context, ids []int32) ([]EventListRow, error) {
+	rows, err := q.db.QueryContext(ctx, EventList, pq.Array(ids))
 	if err != nil {
 		return nil, err
 	}
@@ -466,6 +466,39 @@ func (q *Queries) EventList(ctx context.Context) ([]EventListRow, error) {
 			pq.Array(&i.TypeAccess),
 			&i.Terms,
 		); err != nil {
+			return nil, err
+		}
+		items = append(items, i)
+	}
+	if err := rows.Close(); err != nil {
+		return nil, err
+	}
+	if err := rows.Err(); err != nil {
+		return nil, err
+	}
+	return items, nil
+}
+
+const EventStamps = `-- name: EventStamps :many
+SELECT e.id, e.xmin::text::bigint AS stamp FROM ledger.events e ORDER BY e.id
+`
+
+type EventStampsRow struct {
+	ID    stock.EventID
+	Stamp int64
+}
+
+// The stamp of a row is the transaction that wrote it last.
+func (q *Queries) EventStamps(ctx context.Context) ([]EventStampsRow, error) {
+	rows, err := q.db.QueryContext(ctx, EventStamps)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	items := []EventStampsRow{}
+	for rows.Next() {
+		var i EventStampsRow
+		if err := rows.Scan(&i.ID, &i.Stamp); err != nil {
 			return nil, err
 		}
 		items = append(items, i)

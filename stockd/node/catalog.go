@@ -56,6 +56,7 @@ type Event struct {
 	shelf  *shelf // has the chart once the event is over
 	labels map[string]stock.SeatID
 	ranked []stock.SegmentNo // best first
+	stamp  int64             // of its row, when that was read
 }
 
 // Tier is the price of a category for a ticket type, in minor units.

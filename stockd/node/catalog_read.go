@@ -163,25 +163,9 @@ func (n *Node) refreshCatalog(ctx context.Context) error {
 	if version == n.Catalog().Version && version != 0 {
 		return nil
 	}
-	before := n.Catalog()
-	known := func(id uuid.UUID, ver int32) bool { return before.byID[id] != nil && before.byID[id].Version == ver }
-	rows, err := n.db.EventsBeside(ctx, known)
+	events, problems, err := n.readEvents(ctx, n.Catalog())
 	if err != nil {
 		return err
-	}
-	var events []*Event
-	var problems []error
-	for i := range rows {
-		if known(rows[i].UID, rows[i].Ver) {
-			events = append(events, before.byID[rows[i].UID].changed(&rows[i]))
-			continue
-		}
-		e, err := n.event(ctx, &rows[i])
-		if err != nil { // the others are on sale all the same
-			problems = append(problems, err)
-			continue
-		}
-		events = append(events, e)
 	}
 	if len(problems) > 0 {
 		version = 0 // read again
@@ -189,6 +173,42 @@ func (n *Node) refreshCatalog(ctx context.Context) error {
 	n.catalog.Store(NewCatalog(version, events...))
 	n.giveSegments()
 	return errors.Join(problems...)
+}
+
+// readEvents returns all events in order of number, and reads only those whose rows were written since before. problems
+// has the events that are left out: the others are on sale all the same.
+func (n *Node) readEvents(ctx context.Context, before *Catalog) (events []*Event, problems []error, err error) {
+	all, err := n.db.EventStamps(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	var ids []int32
+	stamps := map[stock.EventID]int64{}
+	for _, s := range all {
+		if e := before.byNumber[s.ID]; e != nil && e.stamp == s.Stamp {
+			events = append(events, e)
+		} else {
+			ids, stamps[s.ID] = append(ids, int32(s.ID)), s.Stamp
+		}
+	}
+	known := func(id uuid.UUID, ver int32) bool { return before.byID[id] != nil && before.byID[id].Version == ver }
+	rows, err := n.db.EventsBeside(ctx, ids, known)
+	if err != nil {
+		return nil, nil, err
+	}
+	for i := range rows {
+		var e *Event
+		if row := &rows[i]; known(row.UID, row.Ver) {
+			e = before.byID[row.UID].changed(row)
+		} else if e, err = n.event(ctx, row); err != nil {
+			problems = append(problems, err)
+			continue
+		}
+		e.stamp = stamps[e.Number] // if the row is newer, it is read once more
+		events = append(events, e)
+	}
+	slices.SortFunc(events, func(a, b *Event) int { return cmp.Compare(a.Number, b.Number) })
+	return events, problems, nil
 }
 
 // giveSegments tells the core which segments are to be in memory.

@@ -68,3 +68,19 @@ func TestAChangedEventIsTheOneThatIsReadAnew(t *testing.T) {
 		}
 	}
 }
+
+// With a thousand events on sale, each new one would else cost the reading of all.
+func TestOnlyChangedEventsAreReadAgain(t *testing.T) {
+	t.Parallel()
+	g := newCalmGang(t, database(t), 1)
+	first, second, n := g.putOnSale("first", 1, 1, 5), g.putOnSale("second", 1, 1, 5), g.alive()[0]
+	if _, err := n.db.SQL().ExecContext(t.Context(), // as recognising revenue does, without a new version
+		`UPDATE ledger.events SET recognised_at = now() WHERE slug = 'first'`); err != nil {
+		t.Fatal(err)
+	}
+	g.putOnSale("third", 1, 1, 5)
+	events := n.Catalog().Events()
+	if len(events) != 3 || events[0].ID != first.ID || events[0].RecognisedAt.IsZero() || events[1] != second {
+		t.Errorf("want the first one changed, and the second one as it was read: %+v", events)
+	}
+}

@@ -194,11 +194,12 @@ func median[T cmp.Ordered](runs []run, of func(run) T) T {
 	return all[len(all)/2]
 }
 
-// ratio is the median of the ratios within each round, and their spread. A round in which either side stalled has none.
+// ratio is the median of the ratios within each round, and their spread. A round in which either side stalled has none,
+// nor one in which a process that ended took its time with it.
 func ratio(mine, theirs []run, of func(run) float64) string {
 	var all []float64
 	for i := range theirs {
-		if mine[i].rate > 0 && theirs[i].rate > 0 {
+		if mine[i].rate > 0 && theirs[i].rate > 0 && of(mine[i]) > 0 && of(theirs[i]) > 0 {
 			all = append(all, of(mine[i])/of(theirs[i]))
 		}
 	}
