@@ -152,7 +152,7 @@ type view struct {
 	Heading, Lead, AheadLabel, Ahead, WaitLabel, Wait, Stock, Auto string
 	Words                                                          bool // Ahead is a time in words
 	Short                                                          bool // more people ahead than tickets left
-	InLine                                                         bool // with a number: the page has room for what its script will show
+	InLine                                                         bool // the visitor has a number in the line
 	Tab, Valid                                                     string
 	Now, Stop, Resume                                              string
 	Script                                                         script

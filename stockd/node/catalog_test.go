@@ -60,7 +60,7 @@ func TestAChangedEventIsTheOneThatIsReadAnew(t *testing.T) {
 	for i := range before.NumField() {
 		switch name := before.Type().Field(i).Name; name {
 		case "Number", "ID", "ChartID", "Categories", "Types", "Tiers", "Former",
-			"Allocations", "Segments", "Chart", "Compiled", "labels", "ranked", "shelf":
+			"Allocations", "Segments", "Chart", "Compiled", "labels", "ranked", "shelf", "stamp":
 		default:
 			if reflect.DeepEqual(before.Field(i).Interface(), after.Field(i).Interface()) {
 				t.Errorf("%s is not taken from the row", name)
