@@ -108,6 +108,7 @@ var allowed = map[string][]string{
 	"stockd":             {"stockd/command"},
 	"stockd/command":     {"*"},
 	"test/bench":         {"client/shop", "ledger/pgdev", "stockd/demo"},
+	"test/freeport":      {},
 	"test/bench/cmd":     {"test/bench"},
 	"scripts/summary":    {},
 	"test/browser":       {},

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -127,34 +128,28 @@ func TestDrawByDrand(t *testing.T) {
 		}
 		fmt.Fprint(w, lies[int(n-1)%len(lies)])
 	})
+	var allTold atomic.Bool // ops have read of each fault
 	honest := newRelay(t, func(_ int64, w http.ResponseWriter, _ *http.Request) {
-		if liar.asked.Load() <= int64(len(lies)) {
+		if !allTold.Load() {
 			http.Error(w, "not yet", http.StatusNotFound)
 			return
 		}
 		fmt.Fprint(w, recordedAnswer)
 	})
 	fans := lobbyAtRound(t, e, liar.URL+" "+liar.URL+"/ "+honest.URL)
-	said, shown := map[string]bool{}, false
-	e.until("every lie was told", func() bool {
+	untold := []string{"comes out at", "deadline exceeded", "not the JSON", "round 1000, asked was",
+		"not that of drand", "randomness", "404 Not Found"}
+	shown := false
+	e.until("ops are told of every fault", func() bool {
 		text := e.waits()
-		said[text] = true
-		if fans[0].claim().StatusCode == http.StatusCreated && liar.asked.Load() <= int64(len(lies)) {
+		untold = slices.DeleteFunc(untold, func(want string) bool { return strings.Contains(text, want) })
+		if fans[0].claim().StatusCode == http.StatusCreated {
 			t.Fatal("a pass before the draw")
 		}
 		shown = shown || strings.Contains(e.ops("GET", "/metrics", "").text, `ticketrush_room_draw_waits{room="demo"} 1`)
-		return liar.asked.Load() > int64(len(lies)) || text == "" && len(said) > 2
+		return len(untold) == 0
 	})
-	for _, want := range []string{"comes out at", "deadline exceeded", "not the JSON", "round 1000, asked was",
-		"not that of drand", "randomness", "404 Not Found"} {
-		found := false
-		for text := range said {
-			found = found || strings.Contains(text, want)
-		}
-		if !found {
-			t.Errorf("ops were not told %q, but %v", want, said)
-		}
-	}
+	allTold.Store(true)
 	if !shown {
 		t.Error("no metric says that the draw waits")
 	}

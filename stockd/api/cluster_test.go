@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"math/rand/v2"
-	"net"
 	"net/http"
 	"net/http/httputil"
 	"net/url"
@@ -25,6 +23,7 @@ import (
 	"ticketrush/ledger/pgdev"
 	"ticketrush/ledger/reconcile"
 	"ticketrush/pass"
+	"ticketrush/test/freeport"
 )
 
 // cluster is the product as it is run: nodes of the program over a Postgres of their own, and an API key. Nothing in it
@@ -92,7 +91,7 @@ func newCluster(t testing.TB, nodes int, environ ...string) *cluster {
 	}
 	gossip := ""
 	for i := range nodes {
-		addr := freeAddrs(t, 3)
+		addr := freeport.Addrs(3)
 		c.peers = append(c.peers, addr[1])
 		c.runs = append(c.runs, c.start(program,
 			append([]string{"STOCKD_NODE=" + fmt.Sprintf("n%d", i), "STOCKD_API_ADDR=" + addr[0],
@@ -144,22 +143,6 @@ func keysFile(t testing.TB, dir, name string) string {
 		t.Fatal(err)
 	}
 	return path
-}
-
-// freeAddrs are different addresses that were free a moment ago. The system gives none of them to those who ask for
-// any port.
-func freeAddrs(t testing.TB, n int) []string {
-	t.Helper()
-	var list []string
-	for len(list) < n {
-		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", 10_000+rand.IntN(22_000)))
-		if err != nil {
-			continue
-		}
-		defer l.Close()
-		list = append(list, l.Addr().String())
-	}
-	return list
 }
 
 // run is a node's process.

@@ -83,8 +83,9 @@ func TestPaperSaysWhereToSit(t *testing.T) {
 		Tiers: []node.Tier{{}}})
 	order := uuid.MustParse("0198f7f5-7f3c-7c52-9c1d-1b6d5f0c2a17")
 	for i, want := range []string{
-		"Left box, row 2-3, seat W-1 · Wheelchair space", "Left box, row 2-3, seat 2 · Companion seat",
-		"Left box, row 2-3, seat 3", "Dance floor · No. 1",
+		"Section L-1, Left box, row 2-3, seat W-1 · Wheelchair space",
+		"Section L-1, Left box, row 2-3, seat 2 · Companion seat",
+		"Section L-1, Left box, row 2-3, seat 3", "Dance floor · No. 1",
 	} {
 		seat := stock.NewSeatID(1, int32(i))
 		if i == 3 {

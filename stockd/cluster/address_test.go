@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/hashicorp/memberlist"
+
+	"ticketrush/test/freeport"
 )
 
 // A node listens on the configured addresses only, and gives the others an address that they can use.
@@ -38,7 +40,7 @@ func TestAddresses(t *testing.T) {
 
 func TestLocalhostIsNotOpenToTheNetwork(t *testing.T) {
 	t.Parallel()
-	_, port, err := net.SplitHostPort(freeAddr(t))
+	_, port, err := net.SplitHostPort(freeport.Addr())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -51,7 +53,7 @@ func TestLocalhostIsNotOpenToTheNetwork(t *testing.T) {
 		t.Fatalf("the gossip listens beyond 127.0.0.1: %v", err)
 	}
 	other.Close()
-	b := start(t, "b", freeAddr(t), []string{"localhost:" + port}, func(c *Config) { c.Key = nil })
+	b := start(t, "b", freeport.Addr(), []string{"localhost:" + port}, func(c *Config) { c.Key = nil })
 	await(t, a, "a=a:1 b=b:1")
 	await(t, b, "a=a:1 b=b:1")
 }

@@ -4,23 +4,13 @@ import (
 	"bytes"
 	"fmt"
 	"log/slog"
-	"net"
 	"strings"
 	"testing"
 	"time"
 
 	"ticketrush/client"
+	"ticketrush/test/freeport"
 )
-
-func freeAddr(t *testing.T) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
-}
 
 var key = bytes.Repeat([]byte{7}, KeySize)
 
@@ -61,7 +51,7 @@ func await(t *testing.T, c *Cluster, want string) {
 
 func TestNodesFindEachOtherLeaveAndComeBack(t *testing.T) {
 	t.Parallel()
-	seeds := []string{freeAddr(t), freeAddr(t), freeAddr(t)}
+	seeds := []string{freeport.Addr(), freeport.Addr(), freeport.Addr()}
 	var nodes []*Cluster
 	for i, addr := range seeds {
 		nodes = append(nodes, start(t, fmt.Sprintf("n%d", i), addr, seeds, nil))
@@ -89,7 +79,7 @@ func TestNodesFindEachOtherLeaveAndComeBack(t *testing.T) {
 // A node that announces its end is removed before the gossip reports it. Its next run counts as a new one.
 func TestWhoSaysGoodbyeIsGone(t *testing.T) {
 	t.Parallel()
-	seeds := []string{freeAddr(t), freeAddr(t)}
+	seeds := []string{freeport.Addr(), freeport.Addr()}
 	first, second := start(t, "a", seeds[0], seeds, nil), start(t, "b", seeds[1], seeds, nil)
 	await(t, first, "a=a:1 b=b:1")
 	first.Gone("b", second.Started()-1) // an earlier run
@@ -108,7 +98,7 @@ func TestWhoSaysGoodbyeIsGone(t *testing.T) {
 
 func TestSeedsAreJoinedAgain(t *testing.T) {
 	t.Parallel()
-	seeds := []string{freeAddr(t), freeAddr(t)}
+	seeds := []string{freeport.Addr(), freeport.Addr()}
 	first := start(t, "a", seeds[0], seeds, nil)
 	await(t, first, "a=a:1")
 	second := start(t, "b", seeds[1], nil, nil) // it has no seeds
@@ -117,10 +107,10 @@ func TestSeedsAreJoinedAgain(t *testing.T) {
 
 func TestOtherKeysAndLabelsStayOut(t *testing.T) {
 	t.Parallel()
-	seeds := []string{freeAddr(t)}
+	seeds := []string{freeport.Addr()}
 	first := start(t, "a", seeds[0], nil, nil)
-	key := start(t, "b", freeAddr(t), seeds, func(c *Config) { c.Key = bytes.Repeat([]byte{8}, KeySize) })
-	label := start(t, "c", freeAddr(t), seeds, func(c *Config) { c.Label = "another" })
+	key := start(t, "b", freeport.Addr(), seeds, func(c *Config) { c.Key = bytes.Repeat([]byte{8}, KeySize) })
+	label := start(t, "c", freeport.Addr(), seeds, func(c *Config) { c.Label = "another" })
 	await(t, key, "b=b:1")
 	await(t, label, "c=c:1")
 	await(t, first, "a=a:1")
@@ -128,7 +118,7 @@ func TestOtherKeysAndLabelsStayOut(t *testing.T) {
 
 func TestBadConfig(t *testing.T) {
 	t.Parallel()
-	good := func() Config { return Config{Self: client.Node{ID: "a"}, Bind: freeAddr(t), Key: key} }
+	good := func() Config { return Config{Self: client.Node{ID: "a"}, Bind: freeport.Addr(), Key: key} }
 	for want, change := range map[string]func(*Config){
 		"needs a key":          func(c *Config) { c.Bind, c.Key = "0.0.0.0:7946", nil },
 		"has 16 bytes":         func(c *Config) { c.Key = c.Key[:16] },
@@ -148,7 +138,7 @@ func TestBadConfig(t *testing.T) {
 			t.Errorf("%s: %v", want, err)
 		}
 	}
-	taken := start(t, "a", freeAddr(t), nil, nil)
+	taken := start(t, "a", freeport.Addr(), nil, nil)
 	if _, err := Start(Config{Self: client.Node{ID: "b"}, Bind: taken.cfg.Bind, Key: key}); err == nil ||
 		!strings.Contains(err.Error(), taken.cfg.Bind) {
 		t.Errorf("a taken port: %v", err)

@@ -22,6 +22,7 @@ import (
 	"ticketrush/pass"
 	"ticketrush/stockd/config"
 	"ticketrush/stockd/serve"
+	"ticketrush/test/freeport"
 )
 
 // inProcess is a whole node in this process, as serve runs it, over a Postgres of its own.
@@ -62,7 +63,7 @@ func startInProcess(t *testing.T) *inProcess {
 	if err != nil {
 		t.Fatal(err)
 	}
-	addr := freeAddrs(t, 3)
+	addr := freeport.Addrs(3)
 	c := config.Config{APIAddr: addr[0], InternalAddr: addr[1], GossipAddr: addr[2], Postgres: dsn, ReadsPerSecond: -1,
 		WritesPerSecond: -1, WorkMax: 16, SessionTTL: config.Duration(10 * time.Second)}.WithDefaults("n1")
 	ctx, stop := context.WithCancel(context.Background())
@@ -80,19 +81,6 @@ func startInProcess(t *testing.T) *inProcess {
 		http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 100}}}
 	wait(t, "the node is ready", func() bool { return p.status("GET", "/readyz", "") == http.StatusOK })
 	return p
-}
-
-func freeAddrs(t *testing.T, n int) (list []string) {
-	t.Helper()
-	for range n {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer l.Close()
-		list = append(list, l.Addr().String())
-	}
-	return list
 }
 
 // wait waits for something to become true; its limit only tells what hangs.

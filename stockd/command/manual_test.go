@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"ticketrush/ledger/pgdev"
+	"ticketrush/test/freeport"
 )
 
 // manual is docs/operate.md as somebody follows it in a folder.
@@ -72,7 +73,7 @@ func TestManual(t *testing.T) {
 	if err := os.Symlink(program, filepath.Join(m.dir, "bin/stockd")); err != nil { // TestMain knows the name
 		t.Fatal(err)
 	}
-	n := &ownNode{t: t, dir: m.dir, config: filepath.Join(m.dir, "stockd.toml"), addr: freeAddresses(t)}
+	n := &ownNode{t: t, dir: m.dir, config: filepath.Join(m.dir, "stockd.toml"), addr: [3]string(freeport.Addrs(3))}
 	m.changes = strings.NewReplacer("host=10.0.0.10 dbname=ticketrush sslmode=require",
 		fmt.Sprintf("host=%s dbname=ticketrush sslmode=disable", server.Dir()), "/etc/ticketrush", m.dir,
 		"10.0.0.11:7101", n.addr[0], "10.0.0.11:7301", n.addr[1], "10.0.0.11:7201", n.addr[2], "10.0.0.1", "127.0.0.1",

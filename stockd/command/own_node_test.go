@@ -11,6 +11,7 @@ import (
 
 	"ticketrush/ledger"
 	"ticketrush/ledger/pgdev"
+	"ticketrush/test/freeport"
 )
 
 // ownNode is a node that a test configures, starts and stops as people do.
@@ -37,7 +38,7 @@ func newOwnNode(t testing.TB) *ownNode {
 	if _, err := ledger.Migrate(t.Context(), server.DSN("postgres")); err != nil {
 		t.Fatal(err)
 	}
-	n := &ownNode{t: t, dir: t.TempDir(), dsn: server.DSN("postgres"), addr: freeAddresses(t)}
+	n := &ownNode{t: t, dir: t.TempDir(), dsn: server.DSN("postgres"), addr: [3]string(freeport.Addrs(3))}
 	for kind, name := range map[string]string{"new": "secrets", "internal": "internal"} {
 		if code, _, errs := stockd(t, "keys", kind, "--out", n.file(name)); code != 0 {
 			t.Fatal(errs)
@@ -57,20 +58,6 @@ internal_key_file = "`+n.file("internal")+`"
 		t.Fatal(errs)
 	}
 	return n
-}
-
-// freeAddresses are three that nobody listens at.
-func freeAddresses(t testing.TB) (free [3]string) {
-	t.Helper()
-	for i := range free {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		free[i] = l.Addr().String()
-		defer l.Close()
-	}
-	return free
 }
 
 func (n *ownNode) file(name string) string { return filepath.Join(n.dir, name) }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"math/rand/v2"
 	"net"
 	"net/http"
 	"os"
@@ -22,6 +21,7 @@ import (
 	"ticketrush/ledger/reconcile"
 	"ticketrush/stockd/chart"
 	"ticketrush/stockd/stock"
+	"ticketrush/test/freeport"
 )
 
 // hall is a chart of sections with seats, and one area.
@@ -77,18 +77,6 @@ type member struct {
 	dead   bool
 }
 
-// freeAddr is an address that was free a moment ago, and none that the system gives to whoever asks for any port.
-func freeAddr(t testing.TB) string {
-	t.Helper()
-	for {
-		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", 10_000+rand.IntN(22_000)))
-		if err == nil {
-			defer l.Close()
-			return l.Addr().String()
-		}
-	}
-}
-
 func database(t testing.TB) string {
 	t.Helper()
 	return pgdev.Test(t, "node", func(ctx context.Context, dsn string) error {
@@ -119,7 +107,7 @@ func begin(g *gang, nodes int) *gang {
 	t := g.t
 	t.Helper()
 	for range nodes {
-		g.seeds = append(g.seeds, freeAddr(t))
+		g.seeds = append(g.seeds, freeport.Addr())
 	}
 	for i := range nodes {
 		g.start(fmt.Sprintf("n%d", i), g.seeds[i])

@@ -22,6 +22,7 @@ import (
 	"ticketrush/stockd/node"
 	"ticketrush/stockd/rooms"
 	"ticketrush/stockd/stock"
+	"ticketrush/test/freeport"
 )
 
 const (
@@ -46,16 +47,6 @@ type member struct {
 	internal string
 	server   *http.Server
 	dead     bool
-}
-
-func freeAddr(t testing.TB) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
 }
 
 func database(t testing.TB) string {
@@ -84,7 +75,7 @@ func newGang(t testing.TB, dsn string, nodes int) *gang {
 		t.Fatal(err)
 	}
 	for range nodes {
-		g.seeds = append(g.seeds, freeAddr(t))
+		g.seeds = append(g.seeds, freeport.Addr())
 	}
 	for i := range nodes {
 		g.start(i)

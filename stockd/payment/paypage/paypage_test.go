@@ -54,7 +54,7 @@ func TestSettledPaymentCannotBePaidAgain(t *testing.T) {
 	for state, want := range map[string]string{
 		"pending": "still processing", "authorized": "You’ve paid.", "captured": "You’ve paid.",
 		"failed": "was declined", "voided": "haven’t been charged",
-		"refunded": "sent your money back", "odd": "already: odd.",
+		"refunded": "sent your money back", "odd": "already settled: odd.",
 	} {
 		html := render(t, Data{Payment: "pay_1", State: state, ReturnURL: "/tickets"})
 		if strings.Contains(html, `value="success"`) || strings.Contains(html, `value="decline"`) ||
