@@ -30,6 +30,11 @@ func (w *world) expired(segments int) (ledger.Order, ledger.Payment) {
 		_ = w.service.Tidy(w.t.Context())
 		return w.count(`SELECT count(*) FROM ledger.seats WHERE order_id = $1`, o.ID) == 0
 	})
+	// The owner hears of a commit after others can see it. Until then it would offer other seats.
+	w.until("their owner knows", func() bool {
+		_, found, err := w.node.Find(w.t.Context(), o.Hold)
+		return err == nil && !found
+	})
 	w.card.pays(p.ProviderRef, order.PaymentAuthorized, p.Amount)
 	return o, p
 }
