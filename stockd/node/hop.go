@@ -24,7 +24,7 @@ import (
 const hopProtocol = "stockd-commands/2"
 
 const (
-	// hopValueMax bounds what is read for one value. A command for a party of 64 with all its limits takes some 10 kB.
+	// hopValueMax bounds what is read for one value: many times a command for a party of 64 with all its limits.
 	hopValueMax = 1 << 20
 	hopBuffer   = 16 << 10
 	// hopRefused is how long a node that does not know the protocol gets requests, until it is asked again.
