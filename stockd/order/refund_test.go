@@ -1,9 +1,11 @@
 package order_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -170,6 +172,54 @@ func TestRefundOfAPart(t *testing.T) {
 		t.Errorf("%d was sent back; what is left is %s", w.card.sentBack(), w.balances())
 	}
 	w.reconciles()
+}
+
+// overtaken is a stock in which something else happens just before the first seats are freed.
+type overtaken struct {
+	patient
+	once   sync.Once
+	before func(stock.Command)
+}
+
+// Do implements order.Stock.
+func (o *overtaken) Do(ctx context.Context, cmd stock.Command) (stock.Answer, error) {
+	if cmd.Kind == stock.KindRefund {
+		o.once.Do(func() { o.before(cmd) })
+	}
+	return o.patient.Do(ctx, cmd)
+}
+
+// Each refund of an order has all of its refunded seats freed, so two get in each other's way. Neither fails for it.
+func TestRefundsThatMeet(t *testing.T) {
+	t.Parallel()
+	for name, meanwhile := range map[string]func(*world, ledger.Order, stock.Command) error{
+		"the other has freed a seat": func(w *world, _ ledger.Order, cmd stock.Command) error {
+			cmd.Ask.Seats = cmd.Ask.Seats[:1]
+			_, err := patient{w.node}.Do(w.t.Context(), cmd)
+			return err
+		},
+		"the other is decided": func(w *world, o ledger.Order, _ stock.Command) error {
+			_, err := w.service.Refund(w.t.Context(), wish(o, o.Lines[2].Seat))
+			return err
+		},
+	} {
+		w := newWorld(t)
+		o, _ := w.sold(3)
+		w.service.Stop()
+		w.refund(wish(o, o.Lines[0].Seat, o.Lines[1].Seat))
+		st := &overtaken{patient: patient{w.node}, before: func(cmd stock.Command) {
+			if err := meanwhile(w, o, cmd); err != nil {
+				t.Errorf("%s: %v", name, err)
+			}
+		}}
+		if err := w.newServiceOn(st, func(*order.Config) {}).Tidy(t.Context()); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+		if sold, valid := w.seats(stock.Sold), w.valid(o); sold != valid {
+			t.Errorf("%s: %d seats are sold for %d tickets", name, sold, valid)
+		}
+		w.reconciles()
+	}
 }
 
 // A refund of a part may come between the sale and the tickets: each part then knows its own.

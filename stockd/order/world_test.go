@@ -113,11 +113,16 @@ func (w *world) newService() *order.Service { return w.newServiceWith(func(*orde
 
 // newServiceWith is one with something else in its configuration.
 func (w *world) newServiceWith(change func(*order.Config)) *order.Service {
+	return w.newServiceOn(patient{w.node}, change)
+}
+
+// newServiceOn is one with another way to the stock.
+func (w *world) newServiceOn(st order.Stock, change func(*order.Config)) *order.Service {
 	w.t.Helper()
 	config := order.Config{TicketKeys: []ed25519.PrivateKey{w.key}, Pseudonyms: pseudonyms, PayFor: time.Minute,
 		Now: w.now, Every: time.Hour, Issued: w.isIssued}
 	change(&config)
-	s, err := order.New(config, w.ledger, patient{w.node},
+	s, err := order.New(config, w.ledger, st,
 		map[string]order.Provider{sandbox.Name: w.bank, cardName: w.card, stripe.Name: w.stripe},
 		slog.New(slog.DiscardHandler), nil)
 	if err != nil {
@@ -265,13 +270,42 @@ func (w *world) until(what string, ok func() bool) {
 	deadline := time.After(patience)
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
+	retry := time.NewTicker(time.Second)
+	defer retry.Stop()
 	for !ok() {
 		select {
 		case <-tick.C:
+		case <-retry.C:
+			w.retryStock()
 		case <-deadline:
-			w.t.Fatalf("waited in vain until %s", what)
+			w.t.Fatalf("waited in vain until %s; calls that are not done: %s", what, w.undone())
 		}
 	}
+}
+
+// retryStock has seats freed again when that has failed, as it does when a slow commit keeps their hold busy. A service
+// does so at its steady pace, which these tests have turned off to see that workers are woken.
+func (w *world) retryStock() {
+	if w.service == nil {
+		return
+	}
+	var failed bool
+	if err := w.ledger.SQL().QueryRowContext(w.t.Context(), `SELECT EXISTS (SELECT FROM ledger.outbox
+		WHERE topic = 'unsell' AND done_at IS NULL AND last_error IS NOT NULL)`).Scan(&failed); err == nil && failed {
+		w.service.CallSoon()
+	}
+}
+
+// undone tells of the calls in the outbox: one that has failed is the usual reason for a wait in vain.
+func (w *world) undone() (calls string) {
+	if w.ledger == nil {
+		return "none"
+	}
+	if err := w.ledger.SQL().QueryRowContext(w.t.Context(), `SELECT coalesce(string_agg(topic || ': ' ||
+		coalesce(last_error, 'no error'), '; '), 'none') FROM ledger.outbox WHERE done_at IS NULL`).Scan(&calls); err != nil {
+		return err.Error()
+	}
+	return calls
 }
 
 // untilCallsAreDone waits until the ledger has no call to a bank to make. A bank has a refund before the ledger knows.

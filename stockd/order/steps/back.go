@@ -145,7 +145,8 @@ func (s Steps) voidRefund(ctx context.Context, from Provider, b *Back) (bool, er
 }
 
 // unsell frees the seats that an order still has although their lines, or the order, have ended: those that are sold
-// first, because what is left of the hold gives back what the sold seats do not.
+// first, because what is left of the hold gives back what the sold seats do not. Another refund of the order may add
+// seats meanwhile, or free one, which gets a whole command refused: it goes on for as long as what is left changes.
 func (s Steps) unsell(ctx context.Context, id uuid.UUID) error {
 	o, err := s.Get(ctx, id)
 	if err != nil {
@@ -156,7 +157,7 @@ func (s Steps) unsell(ctx context.Context, id uuid.UUID) error {
 		return err
 	}
 	pinned := slices.ContainsFunc(seats, func(r stock.SeatRow) bool { return r.State != stock.Sold })
-	sold := slices.DeleteFunc(seats, func(r stock.SeatRow) bool { return r.State != stock.Sold })
+	sold := slices.DeleteFunc(slices.Clone(seats), func(r stock.SeatRow) bool { return r.State != stock.Sold })
 	var answer stock.Answer
 	for len(sold) > 0 {
 		cmd := o.command(stock.KindRefund, sold[0].Seat.Segment())
@@ -173,10 +174,14 @@ func (s Steps) unsell(ctx context.Context, id uuid.UUID) error {
 			return err
 		}
 	}
-	if seats, err = s.SeatsToUnsell(ctx, id); err != nil || len(seats) > 0 {
-		return errors.Join(err, fmt.Errorf("%d seats of order %s are still its (code %d)", len(seats), id, answer.Code))
+	left, err := s.SeatsToUnsell(ctx, id)
+	switch {
+	case err != nil || len(left) == 0:
+		return err
+	case !slices.Equal(left, seats):
+		return s.unsell(ctx, id)
 	}
-	return nil
+	return fmt.Errorf("%d seats of order %s are still its (code %d)", len(left), id, answer.Code)
 }
 
 // RefundTooSoon is what the ledger says of a refund for a part of an order whose tickets are not issued yet.
