@@ -121,14 +121,14 @@ func drawnByRound(t *testing.T, e *edge, fans []*fan) {
 // one has it.
 func TestDrawByDrand(t *testing.T) {
 	e := newEdge(t)
+	var allTold atomic.Bool // ops have read of each fault; one shows for a second, so all come round again
 	liar := newRelay(t, func(n int64, w http.ResponseWriter, r *http.Request) {
-		if n == 0 {
+		if turn := int(n) % (1 + len(lies)); turn > 0 {
+			fmt.Fprint(w, lies[turn-1])
+		} else if !allTold.Load() {
 			<-r.Context().Done() // says nothing
-			return
 		}
-		fmt.Fprint(w, lies[int(n-1)%len(lies)])
 	})
-	var allTold atomic.Bool // ops have read of each fault
 	honest := newRelay(t, func(_ int64, w http.ResponseWriter, _ *http.Request) {
 		if !allTold.Load() {
 			http.Error(w, "not yet", http.StatusNotFound)

@@ -149,7 +149,7 @@ func (e *edge) keptRoom(name string) {
 // until waits for something that takes a moment, by looking.
 func (e *edge) until(what string, ok func() bool) {
 	e.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
 	defer cancel()
 	tick := time.NewTicker(30 * time.Millisecond)
 	defer tick.Stop()

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"github.com/google/uuid"
 
 	"ticketrush/stockd/stock"
+	"ticketrush/test/freeport"
 )
 
 // cluster is some nodes, of which the first also serves the routes.
@@ -31,7 +31,7 @@ func newCluster(t *testing.T, owner int, cfg Config, handlers ...http.HandlerFun
 	t.Helper()
 	c := &cluster{calls: make([]atomic.Int64, len(handlers))}
 	for i, h := range handlers {
-		addr := deadAddr(t)
+		addr := freeport.Addr()
 		if h != nil {
 			srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				c.calls[i].Add(1)
@@ -54,7 +54,7 @@ func newCluster(t *testing.T, owner int, cfg Config, handlers ...http.HandlerFun
 		_ = json.NewEncoder(w).Encode(c.doc)
 	}))
 	t.Cleanup(internal.Close)
-	cfg.Seeds, cfg.InternalKey = []string{deadAddr(t), internal.Listener.Addr().String()}, "secret"
+	cfg.Seeds, cfg.InternalKey = []string{freeport.Addr(), internal.Listener.Addr().String()}, "secret"
 	client, err := New(cfg)
 	if err != nil {
 		t.Fatal(err)
@@ -62,17 +62,6 @@ func newCluster(t *testing.T, owner int, cfg Config, handlers ...http.HandlerFun
 	t.Cleanup(client.Close)
 	c.client = client
 	return c
-}
-
-// deadAddr is an address where nobody listens.
-func deadAddr(t *testing.T) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
 }
 
 func answers(status int, text string) http.HandlerFunc {
@@ -446,7 +435,7 @@ func TestANodeThatWasCountedOutIsAskedBriefly(t *testing.T) {
 
 func TestTakeAccounts(t *testing.T) {
 	t.Parallel()
-	c, err := New(Config{Seeds: []string{deadAddr(t)}})
+	c, err := New(Config{Seeds: []string{freeport.Addr()}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,18 +12,14 @@ import (
 	"ticketrush/ledger"
 	"ticketrush/ledger/reconcile"
 	"ticketrush/stockd/stock"
+	"ticketrush/test/freeport"
 )
 
 // Each way in which a ledger cannot be opened has one message, which says what to do, and leaves no connection behind.
 func TestOpenRefuses(t *testing.T) {
 	t.Parallel()
 	fresh := database(t)
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	address := listener.Addr().(*net.TCPAddr)
-	listener.Close() // a port that nobody listens on
+	_, port, _ := net.SplitHostPort(freeport.Addr()) // nobody listens there
 	if err := fresh.Server.Exec(t.Context(), "postgres", "CREATE DATABASE no_schema"); err != nil {
 		t.Fatal(err)
 	}
@@ -37,7 +33,7 @@ func TestOpenRefuses(t *testing.T) {
 		"unknown setting": {"host=x sslmode=perhaps", ledger.Options{},
 			"the Postgres connection string is not valid", false},
 		"no sslmode": {"host=127.0.0.1 user=x dbname=y", ledger.Options{}, "does not say sslmode", false},
-		"nobody there": {"host=127.0.0.1 port=" + itoa(address.Port) + " user=x dbname=y sslmode=disable",
+		"nobody there": {"host=127.0.0.1 port=" + port + " user=x dbname=y sslmode=disable",
 			ledger.Options{}, "reach Postgres", true},
 		"no socket": {"host=" + filepath.Join(t.TempDir(), "none") + " user=x dbname=y sslmode=disable",
 			ledger.Options{}, "reach Postgres", true},

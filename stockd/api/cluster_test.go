@@ -195,8 +195,9 @@ func (c *cluster) until(what string, ok func() bool) {
 func (c *cluster) do(node int, method, path, body string, options ...option) result {
 	c.t.Helper()
 	options = append([]option{key(uuid.NewString())}, options...)
-	for {
+	for again := false; ; again = true {
 		r := send(c.t, c.checks[node%len(c.checks)], method, path, body, options...)
+		r.ownReplay = again && r.status == http.StatusOK && r.header.Get("Idempotency-Replayed") == "true"
 		wait := r.header.Get("X-Stockd-Retry-After-Ms")
 		if wait == "" || r.status != http.StatusServiceUnavailable && r.status != http.StatusConflict {
 			return r

@@ -51,6 +51,7 @@ func TestSupportFindsOrders(t *testing.T) {
 	_, adele, desk := c.orderFor(`{"seat":"S-1-2"}`, `"name":"Adele Gödel"`)
 	c.do(0, "POST", desk+"/payments", `{"provider":"desk","method":"card","reference":"Slip 77"}`, c.clerk).
 		want(t, 201, "")
+	c.until("it is issued", func() bool { return c.do(0, "GET", desk+"/tickets", "", c.clerk).status == 200 })
 	paid := decoded[orderDoc](t, c.do(0, "GET", path, "", hotline))
 	invoice := decoded[struct{ Documents []documentDoc }](t, c.do(0, "GET", path+"/receipt", "", hotline)).Documents[0]
 	c.execute(`INSERT INTO ledger.payment_names SELECT provider, 'ch_3Nq', id FROM ledger.payments WHERE provider <> 'desk';

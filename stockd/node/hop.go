@@ -198,7 +198,7 @@ func (s *hops) close() {
 
 // upgrade opens a connection for commands.
 func (p *peers) upgrade(to client.Node) (io.ReadWriteCloser, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), p.upgradeWithin)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+to.Internal+"/internal/v1/commands", nil)
 	if err != nil {

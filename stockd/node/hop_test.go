@@ -26,7 +26,9 @@ func otherNode(t *testing.T, h http.Handler) (*hops, client.Node) {
 	t.Helper()
 	server := httptest.NewServer(h)
 	t.Cleanup(server.Close)
-	s := newHops(newPeers("key", &transit.Dialer{Within: patience, Speaks: func(string) bool { return false }}))
+	p := newPeers("key", &transit.Dialer{Within: patience, Speaks: func(string) bool { return false }})
+	p.upgradeWithin = patience
+	s := newHops(p)
 	t.Cleanup(s.close)
 	return s, client.Node{ID: "other", Internal: strings.TrimPrefix(server.URL, "http://")}
 }

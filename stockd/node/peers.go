@@ -55,6 +55,8 @@ func (o Owner) node() client.Node {
 type peers struct {
 	key  string
 	http *http.Client
+
+	upgradeWithin time.Duration // for opening a connection for commands
 }
 
 const peerBodyMax = 8 << 20
@@ -67,7 +69,7 @@ func (n *Node) Dialer(within time.Duration) *transit.Dialer {
 }
 
 func newPeers(key string, dialer *transit.Dialer) *peers {
-	return &peers{key: key, http: &http.Client{Transport: &http.Transport{
+	return &peers{key: key, upgradeWithin: time.Second, http: &http.Client{Transport: &http.Transport{
 		DialContext:         dialer.DialContext,
 		MaxIdleConnsPerHost: 256,
 		IdleConnTimeout:     time.Minute,

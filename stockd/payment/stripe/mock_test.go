@@ -16,6 +16,7 @@ import (
 	"github.com/google/uuid"
 
 	"ticketrush/stockd/payment/stripe"
+	"ticketrush/test/freeport"
 )
 
 // startMock runs stripe-mock, which checks requests against Stripe's own description of its API and answers with its
@@ -31,12 +32,7 @@ func startMock(t *testing.T) string {
 	if err != nil {
 		t.Fatalf("build stripe-mock: %v\n%s", err, errs.String())
 	}
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	addr := l.Addr().String()
-	l.Close()
+	addr := freeport.Addr()
 	mock := exec.CommandContext(t.Context(), strings.TrimSpace(string(path)), "-http-addr", addr)
 	if err := mock.Start(); err != nil {
 		t.Fatal(err)
