@@ -137,7 +137,7 @@ func choosesInAllLanguages(f *fan, shop place) {
 	}
 	f.finds("the page mirrored, but not the map", `document.dir === 'rtl' && box('#back').x > box('#zoom-in').x &&
 		box('[data-seat="R-B-2-1"]').x < box('[data-seat="R-B-2-9"]').x`)
-	f.checked("the map in Arabic")
+	f.audited("the map in Arabic")
 	ask[any](f, `{ const real = fetch; window.fetch = (url, options) => {
 		if (url.endsWith('/order')) sessionStorage.order = options.body;
 		return real(url, options); }; null }`)

@@ -38,7 +38,7 @@ func TestRoomPromisesNoCallThatCannotCome(t *testing.T) {
 	}
 	phone.do("want to hear it", click("#sound"))
 	phone.says("#keep", "lassen Sie die Seite offen und den Bildschirm an")
-	phone.checked("a phone that is to call")
+	phone.audited("a phone that is to call")
 	phone.do("not want to", click("#sound"))
 	phone.until("read no more of it", `!document.querySelector('#keep').textContent.includes('Bildschirm')`)
 	phone.quiet("a phone")

@@ -69,18 +69,15 @@ func atTheGate(t *testing.T, demo place, chromium context.Context) {
 	mary := newFan(t, chromium, "Mary at the gate", 360)
 	mary.do("open the gate", chromedp.Navigate(demo.serves(t, "gate", "serve", "--listen", "127.0.0.1:0", "--bundle",
 		bundle, "--log", log, "--gate", "north", "--rehearse")), seen("#code"))
-	mary.checked("a gate that is ready")
+	mary.audited("a gate that is ready")
 	mary.scans(codes[0], "green", "Let them in")
-	mary.checked("a good ticket")
+	mary.audited("a good ticket")
 	mary.scans(codes[0], "amber", "At gate north")
 	year := time.Now().UTC().Format("2006-")
 	mary.says("#text", year) // and when
-	mary.checked("a ticket that was scanned before")
-	mary.do("take the large screen", chromedp.EmulateViewport(1280, 900))
-	mary.checked("a ticket that was scanned before, on a large screen")
-	mary.do("take the phone", chromedp.EmulateViewport(360, 800))
+	mary.audited("a ticket that was scanned before")
 	mary.scans("hello", "red", "not the whole code")
-	mary.checked("what is no ticket")
+	mary.audited("what is no ticket")
 	// Told to the ledger, which fails because of the second scan, and says so.
 	told, err := demo.command(t.Context(), t, "gate", "upload", "arena", "--log", log).CombinedOutput()
 	if err == nil || !strings.Contains(string(told), "told 2 scans") ||
@@ -91,7 +88,7 @@ func atTheGate(t *testing.T, demo place, chromium context.Context) {
 	demo.ops(t, "POST", "/v1/orders/"+order+"/refunds", `{}`)
 	demo.stockd(t, fetch...)
 	mary.scans(codes[1], "red", "It was refunded")
-	mary.checked("a void ticket")
+	mary.audited("a void ticket")
 	mary.says("#count", "1")
 }
 

@@ -21,7 +21,7 @@ var (
 // findsNoEnglish reads the page's title, texts and labels, also the hidden ones.
 func (f *fan) findsNoEnglish(lang, what string) {
 	f.t.Helper()
-	f.checked(what)
+	f.audited(what)
 	page := ask[struct{ Lang, Dir, Text string }](f, `(() => {
 		const all = [...document.querySelectorAll('title, body :not(noscript, script, [hreflang], .languages summary)')];
 		const texts = all.flatMap((e) => [...[...e.childNodes].map((node) => node.data),
@@ -51,7 +51,7 @@ func TestShopSpeaks(t *testing.T) {
 		t.Run(c.lang, func(t *testing.T) {
 			f := newFan(t, chromium, c.lang, 320)
 			f.do("open the switch", chromedp.Navigate(shop.Site+"/"), click(".languages summary"))
-			f.checked("the switch")
+			f.audited("the switch")
 			f.do("choose", click(`[hreflang="`+c.lang+`"]`))
 			f.says("#when", c.date)
 			f.says("#from", c.price)

@@ -29,7 +29,7 @@ func TestRoomWithoutOneOfItsModules(t *testing.T) {
 	chromium := startChromium(t)
 	still := newFan(t, chromium, "without page.js, standing still", 320) // so that no reload ends the look at it
 	still.do("come", loses("page.js"), chromedp.Navigate(e.url+"/buy/?refresh=0"), seen("a.primary"))
-	still.checked("a page that lost a module")
+	still.audited("a page that lost a module")
 	var all []*fan
 	for _, module := range []string{"page.js", "view.js", "line.js", "alerts.js", "proof.js", "key.js", "text.en.js"} {
 		f := newFan(t, chromium, "without "+module, 320)
@@ -54,7 +54,7 @@ func TestRoomFindsItsModulesAgain(t *testing.T) {
 	ada, ben := newFan(t, chromium, "Ada", 0), newFan(t, chromium, "Ben", 320)
 	for _, f := range []*fan{ada, ben} {
 		f.do("come", loses("line.js"), chromedp.Navigate(e.url+"/buy/"), seen(`form[action$="/join"] button`))
-		f.checked("a lobby that lost a module")
+		f.audited("a lobby that lost a module")
 	}
 	ada.do("join", click(`form[action$="/join"] button`))
 	ada.says("#wait", "You’re in")
@@ -77,7 +77,7 @@ func TestRoomInAnOldBrowser(t *testing.T) {
 	ada.do("come", before(old), chromedp.Navigate(e.url+"/buy/"))
 	ada.until("have a reference", `document.querySelector('#code').textContent.length === 9`)
 	ada.do("ask for a code", option("#other"), seen(".hand-code"))
-	ada.checked("a code in an old browser")
+	ada.audited("a code in an old browser")
 	ada.do("close it", chromedp.KeyEvent(kb.Escape))
 	ada.until("see it closed", `!document.querySelector('#hand-box') && document.activeElement.id === 'other'`)
 	ada.do("think about leaving", option("#leave"), seen("#leave-dialog"), click(`#leave-dialog button[value="no"]`),

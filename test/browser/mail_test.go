@@ -13,7 +13,7 @@ func TestMailOpensTheOrderElsewhere(t *testing.T) {
 	demo, chromium := startDemo(t), startChromium(t)
 	laptop := newFan(t, chromium, "laptop", 0)
 	laptop.do("open the mailbox", chromedp.Navigate(demo.Mailbox), seen(".empty"))
-	laptop.checked("an empty mailbox")
+	laptop.audited("an empty mailbox")
 	newFan(t, chromium, "Ada", 390).buys(demo, 2)
 	laptop.until("get the mail", `document.querySelectorAll('.file').length === 2 ||
 		document.readyState === 'complete' && Boolean(location.reload())`)

@@ -153,14 +153,14 @@ func TestPrices(t *testing.T) {
 		cleo := newPhoneFan(t, chromium, "Cleo in the stadium")
 		cleo.opensMap(nightIn(t, demo, "bowl", stadium(4, 3, 100)))
 		cleo.finds("all prices", `all('.chip').length === 12 && `+wholeHouse+" && "+readable)
-		cleo.checked("twelve prices")
+		cleo.audited("twelve prices")
 		presses(cleo, `[data-section="100"]`)
 		cleo.finds("elements only near the frame", `all('.seat').length < 1000 && inside('.seat:focus', '#map')`)
 		for range 25 {
 			cleo.do("walk on", chromedp.KeyEvent(kb.ArrowDown))
 		}
 		cleo.finds("the map following", `inside('.seat:focus', '#map') && one('.seat:focus').textContent > 20`)
-		cleo.checked("a huge section")
+		cleo.audited("a huge section")
 	})
 }
 

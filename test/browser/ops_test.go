@@ -60,6 +60,47 @@ func TestOpsSteerTheRoom(t *testing.T) {
 	ops.row("Allocations", "later|Box office only|20,676|0")
 	ops.audited("arena")
 	ops.press("Zoom in", "Zoom in", "Zoom in", "Zoom in")
-	ops.do("look in the dark", inTheDark())
-	ops.checked("arena zoomed")
+	ops.audited("arena zoomed")
+}
+
+// TestBoardsOfALongSale: the browser changes the nodes' answers to those of a sale that has run for a while.
+func TestBoardsOfALongSale(t *testing.T) {
+	demo := startDemo(t, "--nodes", "1")
+	chromium := startChromium(t)
+	newFan(t, chromium, "Ada", 390).buys(demo, 2)
+	f := newFan(t, chromium, "ops", 0)
+	// 100 are sold in a minute, and 3,000 are left.
+	f.do("change answers", changesAnswers("/admin/status", `
+		const section = (id, free) => ({id, name: id, capacity: 2000, free, held: 0, paying: 0, sold: 2000 - free});
+		doc.events = [{...doc.events[0], sections: [section('gone', 0), section('half', 1000), section('all', 2000)]}];
+		doc.history = [{at: '2035-07-06T10:09:00Z', sold: 2900}, {at: '2035-07-06T10:10:00Z', sold: 3000}]`),
+		changesAnswers("/admin/finance/overview", `
+		const sale = (at) => ({at, currency: 'EUR', sold_minor: 1000, refunded_minor: 0});
+		Object.assign(doc, {at: '2035-07-06T10:10:00Z', sales_width_s: 10,
+			sales: [sale('2035-07-06T10:00:00Z'), sale('2035-07-06T10:10:00Z')]});
+		const table = doc.tables.find((t) => t.amounts && t.rows.length);
+		table.rows[0][table.amounts[0]] = '-1578664.22'`))
+	ops := signsIn(f, demo, demo.Admin, demo.APIKey)
+	ops.says("#figures", "Sold per minute100sold out at about "+
+		ask[string](f, `new Date('2035-07-06T10:40:00Z').toLocaleTimeString([], {timeStyle: 'short'})`))
+	ops.until("see green where seats are free, and none where they are gone", `(() => {
+		const paint = new OffscreenCanvas(1, 1).getContext('2d');
+		const [gone, half, all] = [...document.querySelectorAll('.cell')].map((cell) => {
+			paint.fillStyle = getComputedStyle(cell).backgroundColor;
+			paint.fillRect(0, 0, 1, 1);
+			const [red, green] = paint.getImageData(0, 0, 1, 1).data;
+			return green - red;
+		});
+		return gone < 10 && gone < half && half < all; })()`)
+	ops.until("see rooms and nodes above the sections", `['#rooms', '#nodes'].every((part) =>
+		document.querySelector(part).getBoundingClientRect().bottom <= document.querySelector('.heat').getBoundingClientRect().top)`)
+	ops.audited("a long sale")
+
+	ops.press("Finance")
+	ops.says("#tables", "-1,578,664.22")
+	ops.until("see no sales between the two", `(() => {
+		const line = document.querySelector('#charts figure:last-child .line');
+		const {y, height} = line.getBBox();
+		return [0.4, 0.5, 0.6].every((share) => line.getPointAtLength(share * line.getTotalLength()).y >= y + height - 0.1);
+	})()`)
 }

@@ -205,7 +205,7 @@ func (s *staff) sellsToMembers() {
 	s.press("Make the codes")
 	s.says("dialog", "100 codes in members")
 	codes := texts(s.fan, "dialog code")
-	s.checked("new codes")
+	s.audited("new codes")
 	s.fanHolds("Stalls-2-1", "", false)
 	s.fanHolds("Stalls-2-1", codes[0], true)
 	s.press("Close", "CSV codes-members")
@@ -263,7 +263,7 @@ func (s *staff) makesAKey(name, person string) string {
 	s.press("Make the key")
 	s.says("#copy-text", "trk_")
 	key := texts(s.fan, "#copy-text")[0]
-	s.checked("a new key")
+	s.audited("a new key")
 	s.press("Close")
 	s.row("API keys", name+"|"+person+"|box_office|arts")
 	s.audited("keys")
@@ -305,7 +305,7 @@ func (s *staff) sellsForCash() {
 	s.says("#till", "agrees with the ledger")
 	s.press("Refund "+number, "Floor, child: €10.00", "Refund")
 	s.row("Till", "Ben|Cash|3|1|€49.00|€10.00|€39.00")
-	s.checked("sold")
+	s.audited("sold")
 
 	s.press("Next customer")
 	s.fills("adult", "1")

@@ -9,6 +9,20 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
+// changesAnswers lets statements change doc, the JSON that the next pages fetch from a path with this ending.
+func changesAnswers(ending, statements string) step {
+	return before(fmt.Sprintf(`{
+		const real = fetch;
+		window.fetch = async (url, options) => {
+			const answer = await real(url, options);
+			if (!new URL(url, location).pathname.endsWith(%q) || !answer.ok) return answer;
+			const doc = await answer.json();
+			%s;
+			return Response.json(doc, answer);
+		};
+	}`, ending, statements))
+}
+
 // TestRareStates opens the pages that a bank or a clock would take long to bring about. The browser changes the API's
 // real answer for them.
 func TestRareStates(t *testing.T) {

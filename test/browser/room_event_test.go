@@ -188,5 +188,19 @@ func TestRoomBeforeTheSale(t *testing.T) {
 		ada.says("title", heading+" · Northern Lights")
 		ada.says("#ahead", "2 days ")
 		ada.roomAudited(heading)
+		cleo := newFan(t, chromium, "Cleo", 0)
+		cleo.scriptless = true
+		cleo.do("come early", withoutJavaScript(), chromedp.Navigate(e.url+"/buy/?refresh=0"))
+		cleo.roomAudited(heading + " without JavaScript")
+		if lobby != "" {
+			continue
+		}
+		cleo.do("join", click(`form[action$="/join"] button`))
+		cleo.says("#wait", "You’re in")
+		cleo.roomAudited("the lobby without JavaScript")
+		// The draw takes five seconds, so the browser changes the room's answer.
+		ada.do("see the draw", changesAnswers("/frontier", `doc.state = 'drawing'`), chromedp.Reload())
+		ada.says("#heading", "being drawn")
+		ada.roomAudited("the draw")
 	}
 }

@@ -30,7 +30,7 @@ func TestSupportHelpsABuyer(t *testing.T) {
 	s.fills("API key", hotline.Key)
 	s.press("Sign in")
 	s.searches("kurt@example.org", "No order found")
-	s.checked("nothing found")
+	s.audited("nothing found")
 	s.searches("goedel, kurt", "1 order found by name")
 	s.row("Orders", "Kurt <b>Gödel</b> krut@example.org")
 	s.audited("orders found")
