@@ -100,7 +100,8 @@ func TestBoardsOfALongSale(t *testing.T) {
 	ops.says("#tables", "-1,578,664.22")
 	ops.until("see no sales between the two", `(() => {
 		const line = document.querySelector('#charts figure:last-child .line');
-		const {y, height} = line.getBBox();
-		return [0.4, 0.5, 0.6].every((share) => line.getPointAtLength(share * line.getTotalLength()).y >= y + height - 0.1);
+		const zero = line.ownerSVGElement.querySelector('.grid').y1.baseVal.value;
+		const at = (share) => line.getPointAtLength(share * line.getTotalLength()).y;
+		return [0.4, 0.5, 0.6].every((share) => Math.abs(at(share) - zero) < 0.1) && at(1) < zero - 50;
 	})()`)
 }
