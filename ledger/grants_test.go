@@ -1,6 +1,8 @@
 package ledger_test
 
 import (
+	"errors"
+	"maps"
 	"strings"
 	"testing"
 
@@ -151,4 +153,50 @@ func TestSoldOutIsOfTheWholeArea(t *testing.T) {
 	seats := soldOut
 	seats.Segment, seats.Area = testSegment, false
 	b.want(b.flush(seats), notSold)
+}
+
+// Places that one segment has given and the other has not taken yet are still the area's, and free.
+func TestPlacesUnderWayAreCounted(t *testing.T) {
+	t.Parallel()
+	b := newBench(t, database(t).DSN)
+	b.shared()
+	before, id := b.freeByReader(), uuid.New()
+	b.want(b.flush(b.grant(grantOut, id, areaSegment, shareSegment, 30)), applied)
+	if now := b.freeByReader(); !maps.Equal(now, before) {
+		t.Errorf("while 30 are under way: %v, before: %v", now, before)
+	}
+	b.want(b.flushAt(sharePart, b.grant(grantIn, id, shareSegment, areaSegment, 30)), applied)
+	if now := b.freeByReader(); !maps.Equal(now, before) {
+		t.Errorf("when they have arrived: %v, before: %v", now, before)
+	}
+}
+
+// freeByReader adds up the free places of an event of which nothing is held, by each query that tells them.
+func (b *bench) freeByReader() map[string]int64 {
+	b.t.Helper()
+	ctx, free := b.t.Context(), map[string]int64{}
+	segments, err1 := b.db.SegmentSales(ctx, b.event)
+	for _, g := range segments {
+		free["SegmentSales"] += g.Capacity
+	}
+	allocations, err2 := b.db.AllocationSales(ctx, b.event)
+	for _, a := range allocations {
+		free["AllocationSales"] += a.Free
+	}
+	places, err3 := b.db.FreePlaces(ctx, 0, b.event)
+	for _, p := range places {
+		free["FreePlaces"] += int64(p.Places)
+	}
+	all, err4 := b.db.StockOf(ctx, b.event, []stock.SegmentNo{areaSegment, shareSegment}, false)
+	for _, s := range all {
+		free["StockOf"] += int64(s.Counts.Free)
+	}
+	totals, err5 := b.db.EventTotals(ctx, []int32{int32(b.event)})
+	for _, e := range totals {
+		free["EventTotals"] += e.Free
+	}
+	if err := errors.Join(err1, err2, err3, err4, err5); err != nil || len(free) != 5 {
+		b.t.Fatal(free, err)
+	}
+	return free
 }

@@ -20,7 +20,8 @@ SELECT a.event, a.segment, a.allocation, a.capacity
 -- Segments at one moment. seats has two bytes, allocation and state, for each seat in order; in an area, for each unit
 -- of a named allocation that is not free. lots are pairs of such an allocation and its capacity.
 -- name: StockOfSegments :many
-SELECT g.segment, g.area, g.capacity, g.held, g.paying, g.sold, a.lots::int[] AS lots,
+SELECT g.segment, g.area, (g.capacity + ledger.arriving(g.area, g.event, g.segment))::int AS capacity,
+       g.held, g.paying, g.sold, a.lots::int[] AS lots,
        (SELECT coalesce(string_agg(int2send((s.allocation << 8) + s.state), ''::bytea ORDER BY s.seat), ''::bytea)
           FROM ledger.seats s
          WHERE @with_seats::boolean AND (NOT g.area OR cardinality(a.lots) > 0) AND s.event = g.event

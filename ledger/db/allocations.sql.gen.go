@@ -414,7 +414,8 @@ func (q *Queries) NodesWithoutAllocations(ctx context.Context) ([]string, error)
 }
 
 const StockOfSegments = `-- name: StockOfSegments :many
-SELECT g.segment, g.area, g.capacity, g.held, g.paying, g.sold, a.lots::int[] AS lots,
+SELECT g.segment, g.area, (g.capacity + ledger.arriving(g.area, g.event, g.segment))::int AS capacity,
+       g.held, g.paying, g.sold, a.lots::int[] AS lots,
        (SELECT coalesce(string_agg(int2send((s.allocation << 8) + s.state), ''::bytea ORDER BY s.seat), ''::bytea)
           FROM ledger.seats s
          WHERE $1::boolean AND (NOT g.area OR cardinality(a.lots) > 0) AND s.event = g.event

@@ -670,8 +670,8 @@ func (q *Queries) SegmentList(ctx context.Context, events []int32) ([]SegmentLis
 }
 
 const SegmentSales = `-- name: SegmentSales :many
-SELECT g.segment, g.section, g.name, g.capacity::bigint AS capacity, g.held::bigint AS held,
-    g.paying::bigint AS paying, g.sold::bigint AS sold, x.amount::bigint AS amount
+SELECT g.segment, g.section, g.name, (g.capacity + ledger.arriving(g.area, g.event, g.segment))::bigint AS capacity,
+    g.held::bigint AS held, g.paying::bigint AS paying, g.sold::bigint AS sold, x.amount::bigint AS amount
   FROM ledger.segments g, LATERAL (SELECT coalesce(sum(s.price), 0) AS amount FROM ledger.sales s
          WHERE s.event = g.event AND s.seat >= g.segment::bigint << 24 AND s.seat < (g.segment + 1)::bigint << 24
              AND s.ended_seq IS NULL OFFSET 0) x

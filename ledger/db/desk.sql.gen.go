@@ -67,7 +67,8 @@ SELECT g.segment,
                 AND s.seat < (g.segment + 1)::bigint << 24 AND s.state = ledger.seat_state('available')
                 AND s.allocation = $1::smallint)::bigint[] AS seats,
        (CASE WHEN NOT g.area THEN 0
-             WHEN $1::smallint = 0 THEN g.capacity - g.held - g.paying - g.sold - g.kept
+             WHEN $1::smallint = 0
+                 THEN g.capacity + ledger.arriving(g.area, g.event, g.segment) - g.held - g.paying - g.sold - g.kept
              ELSE coalesce((SELECT a.capacity - a.taken FROM ledger.area_allocations a WHERE a.event = g.event
                                AND a.segment = g.segment AND a.allocation = $1::smallint), 0)
         END)::int AS places

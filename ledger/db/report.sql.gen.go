@@ -24,7 +24,8 @@ SELECT s.allocation, 0::int AS area, s.category,
            AND x.ended_seq IS NULL)) FILTER (WHERE s.state = ledger.seat_state('sold')), 0)::bigint AS amount
   FROM ledger.seats s WHERE s.event = $1 GROUP BY 1, 3
  UNION ALL
-SELECT 0::smallint, g.segment, 0::smallint, g.capacity - g.held - g.paying - g.sold - g.kept, 0, 0, 0, 0
+SELECT 0::smallint, g.segment, 0::smallint,
+       g.capacity + ledger.arriving(g.area, g.event, g.segment) - g.held - g.paying - g.sold - g.kept, 0, 0, 0, 0
   FROM ledger.segments g WHERE g.event = $1 AND g.area
  UNION ALL
 SELECT a.allocation, a.segment, 0::smallint, a.capacity - a.taken, 0, 0, 0, 0

@@ -13,7 +13,7 @@ import (
 )
 
 const EventTotals = `-- name: EventTotals :many
-SELECT event, sum(capacity - held - paying - sold)::bigint AS free, sum(held)::bigint AS held,
+SELECT event, sum(opened + added - held - paying - sold)::bigint AS free, sum(held)::bigint AS held,
     sum(paying)::bigint AS paying, sum(sold)::bigint AS sold
   FROM ledger.segments WHERE event = ANY($1::int[]) GROUP BY event
 `
@@ -26,7 +26,8 @@ type EventTotalsRow struct {
 	Sold   int64
 }
 
-// The stock of some events, for the history of the admin page.
+// The stock of some events, for the history of the admin page. Capacities would lack what is under way between
+// the segments of an area.
 func (q *Queries) EventTotals(ctx context.Context, events []int32) ([]EventTotalsRow, error) {
 	rows, err := q.db.QueryContext(ctx, EventTotals, pq.Array(events))
 	if err != nil {
