@@ -45,6 +45,10 @@ func (p *pair) compareAllocations() {
 	for _, s := range p.sim.sortedSegments() {
 		p.seen[fmt.Sprint("added ", s.added != 0)]++
 		for a, want := range lotsOf(s) {
+			if a == 0 {
+				n := p.arriving(s.ref.Segment)
+				want.Capacity, want.Free = want.Capacity+n, want.Free+n
+			}
 			got := all[s.ref.Segment].CountsIn(stock.Allocation(a).Mask())
 			got.Apart, got.Named = 0, false
 			if p.same("allocation", got, want); a > 0 && want.Held > 0 {
@@ -52,4 +56,14 @@ func (p *pair) compareAllocations() {
 			}
 		}
 	}
+}
+
+// arriving is what the simulated ledger has under way to a segment. Readers count it there.
+func (p *pair) arriving(to stock.SegmentNo) (n int32) {
+	for _, g := range p.sim.GrantsUntaken() {
+		if g.Event == p.event && g.To == to {
+			n += g.Quantity
+		}
+	}
+	return n
 }
