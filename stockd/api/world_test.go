@@ -202,7 +202,7 @@ type result struct {
 	text   []byte
 	body   map[string]any
 
-	ownReplay bool // a try that was told to come again had made it
+	ownReplay bool // the answer replays an earlier try of the same call, which got a 503 or 409
 }
 
 // option changes a request before it is sent.

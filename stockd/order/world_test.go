@@ -283,8 +283,8 @@ func (w *world) until(what string, ok func() bool) {
 	}
 }
 
-// retryStock has seats freed again when that has failed, as it does when a slow commit keeps their hold busy. A service
-// does so at its steady pace, which these tests have turned off to see that workers are woken.
+// retryStock wakes the outbox if a call to free seats has failed: a slow commit can keep their hold busy. In production
+// a ticker retries the call. These tests turn the ticker off, to see that the service wakes its workers.
 func (w *world) retryStock() {
 	if w.service == nil {
 		return

@@ -92,8 +92,9 @@ func TestBoardsOfALongSale(t *testing.T) {
 			return green - red;
 		});
 		return gone < 10 && gone < half && half < all; })()`)
-	ops.until("see rooms and nodes above the sections", `['#rooms', '#nodes'].every((part) =>
-		document.querySelector(part).getBoundingClientRect().bottom <= document.querySelector('.heat').getBoundingClientRect().top)`)
+	ops.until("see rooms and nodes above the sections", `(() => {
+		const box = (part) => document.querySelector(part).getBoundingClientRect();
+		return ['#rooms', '#nodes'].every((part) => box(part).bottom <= box('.heat').top); })()`)
 	ops.audited("a long sale")
 
 	ops.press("Finance")

@@ -145,8 +145,10 @@ func (s Steps) voidRefund(ctx context.Context, from Provider, b *Back) (bool, er
 }
 
 // unsell frees the seats that an order still has although their lines, or the order, have ended: those that are sold
-// first, because what is left of the hold gives back what the sold seats do not. Another refund of the order may add
-// seats meanwhile, or free one, which gets a whole command refused: it goes on for as long as what is left changes.
+// first, because what is left of the hold gives back what the sold seats do not.
+//
+// A concurrent refund of the order may add seats, or free one first. The owner refuses a command that names a free
+// seat. So unsell repeats for as long as the remaining seats change.
 func (s Steps) unsell(ctx context.Context, id uuid.UUID) error {
 	o, err := s.Get(ctx, id)
 	if err != nil {
