@@ -20,7 +20,7 @@ const (
 	functionLinesMax = 70
 )
 
-// allowed is the table of docs/design.md: what each package may import of ours. A package that is not named may not
+// allowed is the table of docs/internals/design.md: what each package may import of ours. A package that is not named may not
 // exist.
 var allowed = map[string][]string{
 	"pass":         {"stockd/textfile"},
@@ -287,7 +287,7 @@ func TestHouseImports(t *testing.T) {
 			name := strings.Trim(spec.Path.Value, `"`)
 			if ours, ok := strings.CutPrefix(name, "ticketrush/"); ok && !s.isTest && ours != s.dir &&
 				!slices.Contains(may, ours) && !slices.Contains(may, "*") && (s.path != registry || !registered[ours]) {
-				t.Errorf("%s imports %s: dependencies run downward, see docs/design.md", s.path, ours)
+				t.Errorf("%s imports %s: dependencies run downward, see docs/internals/design.md", s.path, ours)
 			} else if ok && !s.isTest && registered[ours] && s.path != registry {
 				t.Errorf("%s imports %s: a payment provider is registered in %s, and nowhere else", s.path, ours, registry)
 			}

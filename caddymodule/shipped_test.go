@@ -85,13 +85,13 @@ func (e *edge) loadDemo(text []byte) {
 	}
 }
 
-// TestManualCaddyfile starts the edge that docs/operate.md sets up, with addresses and files of the test.
+// TestManualCaddyfile starts the edge that docs/operate/install.md sets up, with addresses and files of the test.
 func TestManualCaddyfile(t *testing.T) {
 	e := newEdge(t)
 	c := newNodes(t, 1)
 	c.start(0)
 	c.global(e, "manual") // writes the files of keys
-	_, text, _ := strings.Cut(read(t, "../docs/operate.md"), "```caddyfile\n")
+	_, text, _ := strings.Cut(read(t, "../docs/operate/install.md"), "```caddyfile\n")
 	text, _, _ = strings.Cut(text, "```\n")
 	if formatted := string(caddyfile.Format([]byte(text))); formatted != text {
 		t.Errorf("it should be\n%s", formatted)

@@ -23,7 +23,7 @@ type Halt struct {
 
 // HaltRemedy is the operator's instruction for ending a halt.
 const HaltRemedy = `Make sure that only one Postgres primary runs, then run stockd restored --lost --why "…" ` +
-	"(docs/high-availability.md)."
+	"(docs/operate/high-availability.md)."
 
 func haltOf(row *db.IdentityGetRow) *Halt {
 	if !row.HaltedAt.Valid {

@@ -255,7 +255,7 @@ func TestEachVolumeIsGuarded(t *testing.T) {
 				t.Errorf("%s: %v", statement, err)
 			}
 		}
-		for _, index := range []string{"_pkey", "_event_seat_seat_ver_key"} { // docs/operate.md moves them by these names
+		for _, index := range []string{"_pkey", "_event_seat_seat_ver_key"} { // docs/operate/install.md moves them by these names
 			b.exec("ALTER INDEX " + table + index + " SET TABLESPACE pg_default")
 		}
 		if n := b.number(`SELECT count(*) FROM pg_roles r, unnest('{SELECT,INSERT,UPDATE,DELETE,TRUNCATE}'::text[]) x

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs the benchmarks three times each and prints the machine, the versions and the figures. Each benchmark carries its own
-# limit or its peer, measured in the same run. Current figures stand in docs/measured.md.
+# limit or its peer, measured in the same run. Current figures stand in docs/internals/measured.md.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 

@@ -19,7 +19,7 @@ type Allocation struct {
 	}
 }
 
-// MoveWish says what is to move; docs/allocations.md explains the members. Only nil leaves one out: an empty list
+// MoveWish says what is to move; docs/storefront/allocations.md explains the members. Only nil leaves one out: an empty list
 // selects nothing, and never everything.
 type MoveWish struct {
 	To         string    `json:"to"`

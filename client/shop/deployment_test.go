@@ -124,10 +124,10 @@ func putOnSale(ctx context.Context, place demo.Place) error {
 	return err
 }
 
-// TestDocHasTheExample compares docs/api.md with the example, which runs.
+// TestDocHasTheExample compares docs/own-shop/api.md with the example, which runs.
 func TestDocHasTheExample(t *testing.T) {
 	t.Parallel()
-	doc, err := os.ReadFile("../../docs/api.md")
+	doc, err := os.ReadFile("../../docs/own-shop/api.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -138,6 +138,6 @@ func TestDocHasTheExample(t *testing.T) {
 	_, code, _ := strings.Cut(string(source), "\n// buy ")
 	code, _, _ = strings.Cut("// buy "+code, "\n}\n")
 	if !strings.Contains(string(doc), "```go\n"+code+"\n}\n```\n") {
-		t.Errorf("the section \"From Go\" of docs/api.md lacks this function of example_test.go:\n%s\n}", code)
+		t.Errorf("the section \"From Go\" of docs/own-shop/api.md lacks this function of example_test.go:\n%s\n}", code)
 	}
 }

@@ -25,7 +25,7 @@ type SettlementFormat struct {
 	Wrong string
 }
 
-// ownFormat is the format in docs/finance.md, for any provider.
+// ownFormat is the format in docs/finance/daily-close.md, for any provider.
 var ownFormat = SettlementFormat{
 	Name: "ticketrush",
 	Columns: []string{"txn=txn", "category=category", "ref=ref", "gross=gross", "fee=fee", "currency=currency", "at=at",
@@ -54,5 +54,5 @@ func anyFormat(formats []SettlementFormat) string {
 			may += "is " + f.Title + ", or "
 		}
 	}
-	return may + "has the columns txn, category, ref, gross, fee, currency and at: see docs/finance.md"
+	return may + "has the columns txn, category, ref, gross, fee, currency and at: see docs/finance/daily-close.md"
 }

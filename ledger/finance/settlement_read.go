@@ -191,7 +191,7 @@ func (r *settlementReader) about(row *table.Row, l *SettlementLine) bool {
 	default:
 		if !r.has(row, "ref") {
 			return r.fail(row, "", "is a %s, and the file does not say of which payment: fetch the report again with the "+
-				"column %s ticked (docs/finance.md)", l.Category, r.headings["ref"])
+				"column %s ticked (docs/finance/daily-close.md)", l.Category, r.headings["ref"])
 		}
 		if l.Ref == "" {
 			l.Ref = l.Source
@@ -297,7 +297,7 @@ func (r *settlementReader) time(row *table.Row, l *SettlementLine) bool {
 	name, zone := "at", time.UTC
 	if !r.has(row, name) {
 		if name = "local"; !r.has(row, name) {
-			return r.fail(row, "", "has no time: fetch the report again with the column %s ticked (docs/finance.md)",
+			return r.fail(row, "", "has no time: fetch the report again with the column %s ticked (docs/finance/daily-close.md)",
 				r.headings["at"])
 		}
 		if zone = r.Zone; zone == nil {

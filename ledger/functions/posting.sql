@@ -72,7 +72,7 @@ CREATE OR REPLACE FUNCTION ledger.transfer_leaf(t ledger.transfers) RETURNS byte
         || int8send(coalesce(t.reverses, 0))
 $$;
 
--- What an account is, for people: the table of accounts in docs/finance.md, with the name of the event, organiser or
+-- What an account is, for people: the table of accounts in docs/finance/daily-close.md, with the name of the event, organiser or
 -- provider that it belongs to.
 CREATE OR REPLACE FUNCTION ledger.account_name(p_account text) RETURNS text LANGUAGE sql STABLE AS $$
     SELECT CASE split_part(p_account, ':', 1)

@@ -216,7 +216,7 @@ func (s *Server) Copy(ctx context.Context, to string, restore bool) error {
 	return s.toRestore(to)
 }
 
-// Backup copies the cluster of a running server with pg_basebackup, as docs/backup.md has it, to a folder that is not
+// Backup copies the cluster of a running server with pg_basebackup, as docs/operate/backup.md has it, to a folder that is not
 // there yet: the copy that Options.RestoreFrom brings forward.
 func (s *Server) Backup(ctx context.Context, to string) error {
 	if err := os.Mkdir(to, 0o711); err != nil {

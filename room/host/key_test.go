@@ -9,7 +9,7 @@ import (
 	"ticketrush/room/host"
 )
 
-// TestNeighbouringKeysFilesAgree changes a key as docs/keys.md says. At each step some nodes and edges still have
+// TestNeighbouringKeysFilesAgree changes a key as docs/operate/keys.md says. At each step some nodes and edges still have
 // the file of the step before: an edge believes a node all the same, whichever of them has the new file first.
 func TestNeighbouringKeysFilesAgree(t *testing.T) {
 	t.Parallel()

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// docStream is the stream that an example of docs/api.md has opened.
+// docStream is the stream that an example of docs/own-shop/api.md has opened.
 type docStream struct{ lines *bufio.Scanner }
 
 // stream opens the stream of an example, at the node itself: it goes on while later examples run.
@@ -33,7 +33,7 @@ func (c *cluster) stream(t *testing.T, e example, values map[string]string) *doc
 	}
 	t.Cleanup(func() { answer.Body.Close() })
 	if answer.StatusCode != e.status {
-		t.Fatalf("docs/api.md line %d: status %d", e.line, answer.StatusCode)
+		t.Fatalf("docs/own-shop/api.md line %d: status %d", e.line, answer.StatusCode)
 	}
 	lines := bufio.NewScanner(answer.Body)
 	lines.Buffer(nil, 1<<20)

@@ -15,9 +15,9 @@ import (
 	"github.com/google/uuid"
 )
 
-const docPath = "../../docs/api.md"
+const docPath = "../../docs/own-shop/api.md"
 
-// operations is the table of all operations, as docs/api.md has it between two marks.
+// operations is the table of all operations, as docs/own-shop/api.md has it between two marks.
 func operations(t *testing.T) string {
 	t.Helper()
 	var b strings.Builder
@@ -31,7 +31,7 @@ func operations(t *testing.T) string {
 	return b.String()
 }
 
-// docs/api.md names each operation of the contract. UPDATE=1 writes the table.
+// docs/own-shop/api.md names each operation of the contract. UPDATE=1 writes the table.
 func TestAPIDocNamesEachOperation(t *testing.T) {
 	const begin, end = "<!-- operations -->\n", "<!-- end of operations -->\n"
 	text, err := os.ReadFile(docPath)
@@ -56,14 +56,14 @@ func TestAPIDocNamesEachOperation(t *testing.T) {
 	}
 	for line := range strings.Lines(want) {
 		if !strings.Contains(table, line) {
-			t.Errorf("docs/api.md lacks the line\n%s", line)
+			t.Errorf("docs/own-shop/api.md lacks the line\n%s", line)
 		}
 	}
-	t.Error("the table of operations in docs/api.md is not the contract's: UPDATE=1 go test ./stockd/api -run " +
+	t.Error("the table of operations in docs/own-shop/api.md is not the contract's: UPDATE=1 go test ./stockd/api -run " +
 		"TestAPIDocNames writes it")
 }
 
-// example is a request of docs/api.md with the answer that is shown for it.
+// example is a request of docs/own-shop/api.md with the answer that is shown for it.
 type example struct {
 	line   int
 	method string
@@ -91,7 +91,7 @@ func examples(t *testing.T, text string) (list []example) {
 			list = append(list, example{line: line, status: http.StatusOK, events: block})
 			continue
 		case kind != "http" && !asked:
-			t.Fatalf("docs/api.md has an answer without a request: %s", block)
+			t.Fatalf("docs/own-shop/api.md has an answer without a request: %s", block)
 		case kind != "http":
 			e := &list[len(list)-1]
 			switch e.status, _ = strconv.Atoi(status); kind {
@@ -118,7 +118,7 @@ func examples(t *testing.T, text string) (list []example) {
 	return list
 }
 
-// Each example of docs/api.md is sent to a real node, in order, and the answer has the shape that is shown: the status,
+// Each example of docs/own-shop/api.md is sent to a real node, in order, and the answer has the shape that is shown: the status,
 // each field that is shown, of the same JSON type, and of what is a state or a problem the same word. What is {{shown
 // so}} in an answer is put into later requests.
 func TestAPIDocExamplesRun(t *testing.T) {
@@ -128,7 +128,7 @@ func TestAPIDocExamplesRun(t *testing.T) {
 	}
 	list := examples(t, string(text))
 	if len(list) < 10 {
-		t.Fatalf("docs/api.md has %d examples", len(list))
+		t.Fatalf("docs/own-shop/api.md has %d examples", len(list))
 	}
 	c := newCluster(t, 1)
 	values := map[string]string{"api_key": opsKey}
@@ -143,7 +143,7 @@ func TestAPIDocExamplesRun(t *testing.T) {
 				stream = c.stream(t, e, values)
 			}
 			if err := stream.expect(e.events, values); err != nil {
-				t.Errorf("docs/api.md line %d: %v", e.line, err)
+				t.Errorf("docs/own-shop/api.md line %d: %v", e.line, err)
 			}
 			continue
 		}
@@ -154,7 +154,7 @@ func TestAPIDocExamplesRun(t *testing.T) {
 			return problem == nil || e.method != http.MethodGet || tries > 100 // what a worker brings about may take a moment
 		})
 		if problem != nil {
-			t.Errorf("docs/api.md line %d, %s %s: %v", e.line, e.method, e.path, problem)
+			t.Errorf("docs/own-shop/api.md line %d, %s %s: %v", e.line, e.method, e.path, problem)
 		}
 	}
 }

@@ -324,10 +324,10 @@ func TestCategoryWithoutAPrice(t *testing.T) {
 	}
 }
 
-// The event file that docs/operate.md shows can be created as it is.
+// The event file that docs/operate/install.md shows can be created as it is.
 func TestEventOfTheManual(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("../../docs/operate.md")
+	text, err := os.ReadFile("../../docs/operate/install.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -341,10 +341,10 @@ func TestEventOfTheManual(t *testing.T) {
 	}
 }
 
-// The hall and the event that docs/halls.md shows can be brought as they are.
+// The hall and the event that docs/storefront/halls.md shows can be brought as they are.
 func TestHallOfTheManual(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("../../docs/halls.md")
+	text, err := os.ReadFile("../../docs/storefront/halls.md")
 	if err != nil {
 		t.Fatal(err)
 	}

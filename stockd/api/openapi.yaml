@@ -1306,7 +1306,7 @@ paths:
       summary: Mail the tickets again.
       description: |
         An API key may give `email`, which becomes the order's address, even if the mail is then refused. Past the limits of
-        docs/mail.md the answer is 429. `mail-refused` has the `reason` off, no-address or no-tickets.
+        docs/storefront/mail.md the answer is 429. `mail-refused` has the `reason` off, no-address or no-tickets.
       security: [{orderToken: []}, {apiKey: [support]}]
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestBoxOfficeCommands follows docs/box-office.md.
+// TestBoxOfficeCommands follows docs/storefront/box-office.md.
 func TestBoxOfficeCommands(t *testing.T) {
 	n := newOwnNode(t)
 	n.start()

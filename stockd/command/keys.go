@@ -20,7 +20,7 @@ import (
 
 type keysCommand struct {
 	New      keysNew      `cmd:"" help:"A keys file: for the passes of waiting rooms (room_keys_file), or for tokens and tickets (secrets_file)."`
-	Rotate   keysRotate   `cmd:"" help:"Take a keys file one step on: first it gets a next key, then that becomes the current one. docs/keys.md has all steps."`
+	Rotate   keysRotate   `cmd:"" help:"Take a keys file one step on: first it gets a next key, then that becomes the current one. docs/operate/keys.md has all steps."`
 	Withdraw keysWithdraw `cmd:"" help:"Mark a key of a keys file as leaked. Tickets that it signed are good only where a list has their codes."`
 	Internal keysInternal `cmd:"" help:"The key of the internal listener (internal_key_file)."`
 	Edge     keysEdge     `cmd:"" help:"The key of the edges, made from the internal key: it opens the routes and the waiting rooms only."`

@@ -41,7 +41,7 @@ func (m *mailTestCommand) Run(ctx context.Context, con console) error {
 	if err != nil {
 		return err
 	} else if sender == nil {
-		return failure.ByMisuse(errors.New("mail is off; name a configuration with mail_server by --config (docs/mail.md)"))
+		return failure.ByMisuse(errors.New("mail is off; name a configuration with mail_server by --config (docs/storefront/mail.md)"))
 	}
 	letter := mail.Sample(m.Kind, locale.Match(m.Language))
 	letter.To = m.To

@@ -12,7 +12,7 @@ import (
 	"ticketrush/test/freeport"
 )
 
-// manual is docs/operate.md as somebody follows it in a folder.
+// manual is docs/operate/install.md as somebody follows it in a folder.
 type manual struct {
 	t       *testing.T
 	text    string
@@ -30,7 +30,7 @@ func (m *manual) block(words string) string {
 			}
 		}
 	}
-	m.t.Fatalf("docs/operate.md has no block of code with %q", words)
+	m.t.Fatalf("docs/operate/install.md has no block of code with %q", words)
 	return ""
 }
 
@@ -46,14 +46,14 @@ func (m *manual) shell(commands string) string {
 	return string(out)
 }
 
-// TestManual sets up a ledger and a node by the commands and files of docs/operate.md, and puts its event on sale.
+// TestManual sets up a ledger and a node by the commands and files of docs/operate/install.md, and puts its event on sale.
 func TestManual(t *testing.T) {
 	server, err := pgdev.Start(t.Context(), pgdev.Options{Durable: true})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = server.Stop() })
-	text, err := os.ReadFile("../../docs/operate.md")
+	text, err := os.ReadFile("../../docs/operate/install.md")
 	if err != nil {
 		t.Fatal(err)
 	}

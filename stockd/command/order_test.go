@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestSupportCommands follows docs/support.md, with an order whose key was withdrawn.
+// TestSupportCommands follows docs/storefront/support.md, with an order whose key was withdrawn.
 func TestSupportCommands(t *testing.T) {
 	n := newOwnNode(t)
 	n.start()

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestRoomCommands follows docs/access.md.
+// TestRoomCommands follows docs/operate/access.md.
 func TestRoomCommands(t *testing.T) {
 	n := newOwnNode(t)
 	n.start()

@@ -51,7 +51,7 @@ func check(t *testing.T, err error) {
 func newRecoverySite(t *testing.T) *recoverySite {
 	t.Helper()
 	ctx := t.Context()
-	text, err := os.ReadFile("../../docs/high-availability.md")
+	text, err := os.ReadFile("../../docs/operate/high-availability.md")
 	check(t, err)
 	_, runbook, _ := strings.Cut(string(text), "\n## Recover from a halt\n")
 	runbook, _, _ = strings.Cut(runbook, "\n## ")

@@ -28,7 +28,7 @@ type settlementCommand struct {
 
 type settlementImport struct {
 	ledgerAt
-	File     string `arg:"" type:"path" help:"The file, CSV or xlsx: an itemised report of Stripe's, or the columns of docs/finance.md."`
+	File     string `arg:"" type:"path" help:"The file, CSV or xlsx: an itemised report of Stripe's, or the columns of docs/finance/daily-close.md."`
 	Provider string `enum:"${providers}," default:"" help:"Whose file it is: ${providers}. Default: whose report it is, as of Stripe's, else sandbox where no other provider is in use."`
 	TimeZone string `placeholder:"ZONE" help:"The zone that was chosen for a report of Stripe's whose times are not in UTC, as in Europe/Berlin."`
 }

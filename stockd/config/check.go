@@ -127,7 +127,7 @@ func (c Config) Warnings() (list []string) {
 	if c.TLSCertFile == "" && (!isLoopback(c.APIAddr) || !isLoopback(c.InternalAddr)) {
 		list = append(list, "other machines reach this node in the clear: who listens on that network can read keys, names "+
 			"and orders. "+
-			"Give the node a certificate with tls_cert_file (docs/keys.md, \"Between machines\")")
+			"Give the node a certificate with tls_cert_file (docs/operate/keys.md, \"Between machines\")")
 	}
 	return list
 }

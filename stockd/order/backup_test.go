@@ -22,7 +22,7 @@ import (
 )
 
 // A ledger is dumped while it is sold from, with the real pg_dump, and restored into another database as
-// docs/backup.md says: it adds up, the tickets are there, and a node sells from it again.
+// docs/operate/backup.md says: it adds up, the tickets are there, and a node sells from it again.
 func TestBackupAndRestore(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

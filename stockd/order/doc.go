@@ -16,7 +16,7 @@
 // after all leaves: the payment is voided at its provider, which is a pay_fail, and then the order is cancelled.
 //
 // From paid or issued, money may go back: refunding until it is sent, for all lines or some; disputed while the buyer's
-// bank asks for it. docs/orders.md has every state, what may follow, and the postings.
+// bank asks for it. docs/own-shop/orders.md has every state, what may follow, and the postings.
 //
 // What a provider tells is a fact: it is kept, applied once, and has its result, all in one transaction with the
 // order's move, the postings and the call that gives money back. Those calls are made from the outbox: by any node,

@@ -162,7 +162,7 @@ func TestRetention(t *testing.T) {
 	w.reconciles()
 }
 
-// Each kind has a time of its own, and ends by it alone; without a word it is what docs/privacy.md says.
+// Each kind has a time of its own, and ends by it alone; without a word it is what docs/operate/privacy.md says.
 func TestRetentionTimes(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -193,7 +193,7 @@ func TestRetentionTimes(t *testing.T) {
 	}
 }
 
-// A service whose configuration says nothing keeps what it keeps as long as docs/privacy.md says.
+// A service whose configuration says nothing keeps what it keeps as long as docs/operate/privacy.md says.
 func TestRetentionDefaults(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

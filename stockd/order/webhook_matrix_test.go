@@ -136,7 +136,7 @@ func (b *bench) whole(o ledger.Order, p ledger.Payment) {
 
 const authorized, failed = order.PaymentAuthorized, order.PaymentFailed
 
-// matrix is each way in which a message can be wrong, by the name of its row in docs/payments.md.
+// matrix is each way in which a message can be wrong, by the name of its row in docs/own-shop/payments.md.
 var matrix = map[string]func(b *bench){
 	"duplicated": func(b *bench) {
 		o, p := b.begins()
@@ -243,13 +243,13 @@ func (b *bench) nothingPaid(p ledger.Payment) {
 
 func TestWebhookMatrix(t *testing.T) {
 	t.Parallel()
-	docs, err := os.ReadFile("../../docs/payments.md")
+	docs, err := os.ReadFile("../../docs/own-shop/payments.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for name, run := range matrix {
 		if !bytes.Contains(docs, []byte("\n| "+name+" |")) {
-			t.Errorf("docs/payments.md has no row for %q", name)
+			t.Errorf("docs/own-shop/payments.md has no row for %q", name)
 		}
 		for _, provider := range []string{sandbox.Name, stripe.Name} {
 			t.Run(provider+" "+name, func(t *testing.T) {

@@ -29,7 +29,7 @@ type Settings interface {
 	Open(n Node, s Secrets) (order.Provider, error)
 	// PayForMax is the longest time for one payment; 0: any.
 	PayForMax() time.Duration
-	// Settlement are the files in which the provider settles, beside the one of docs/finance.md, which is for all.
+	// Settlement are the files in which the provider settles, beside the one of docs/finance/daily-close.md, which is for all.
 	Settlement() []finance.SettlementFormat
 }
 

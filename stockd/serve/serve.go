@@ -108,7 +108,7 @@ func CheckDatabaseUser(ctx context.Context, l *ledger.DB) error {
 	if err != nil || user.Allowed {
 		return err
 	}
-	return failure.ByMisuse(fmt.Errorf("%w: %s needs the roles ledger_stockd and ledger_checkout (docs/operate.md)",
+	return failure.ByMisuse(fmt.Errorf("%w: %s needs the roles ledger_stockd and ledger_checkout (docs/operate/install.md)",
 		errDatabaseUser, user.Name))
 }
 
@@ -174,7 +174,7 @@ func startFailed(err error, gossip string) error {
 	case errors.Is(err, ledger.ErrKeysMismatch):
 		return failure.ByMisuse(fmt.Errorf("secrets_file (STOCKD_SECRETS_FILE): %w: the file shares no key with that of "+
 			"the nodes that ran before; copy the file from one of them. If every copy is lost, start once with "+
-			"--secrets-lost, which invalidates all tickets and order links (docs/keys.md)", err))
+			"--secrets-lost, which invalidates all tickets and order links (docs/operate/keys.md)", err))
 	case errors.Is(err, errNameInUse), errors.Is(err, errDatabaseUser):
 		return failure.ByMisuse(err)
 	case errors.Is(err, ledger.ErrUnavailable):

@@ -9,7 +9,7 @@ type Limits struct {
 	Text     int64 // bytes of the table's cells; a shared string counts once per use, an empty cell as one byte
 }
 
-// Limits of every workbook. docs/files.md lists them.
+// Limits of every workbook. docs/reference/files.md lists them.
 const (
 	WorkbookBytesMax = 32 << 20
 	WorkbookRowsMax  = 200_000

@@ -18,7 +18,7 @@ import (
 	"ticketrush/test/freeport"
 )
 
-// forwardAuthProxy is a proxy with a recipe in docs/proxies.md.
+// forwardAuthProxy is a proxy with a recipe in docs/waiting-room/proxies.md.
 type forwardAuthProxy struct {
 	name     string
 	language string // of the recipe's code block

@@ -24,13 +24,13 @@ import (
 // docExample returns the first code block in the given language on a page of the manual.
 func docExample(t *testing.T, page, language string) string {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join("..", "..", "docs", page))
+	text, err := os.ReadFile(filepath.Join("..", "..", "docs", "waiting-room", page))
 	if err != nil {
 		t.Fatal(err)
 	}
 	block := regexp.MustCompile("(?s)\n( *)```" + language + "(\n.*?\n) *```").FindStringSubmatch(string(text))
 	if block == nil {
-		t.Fatalf("docs/%s has no %s block", page, language)
+		t.Fatalf("docs/waiting-room/%s has no %s block", page, language)
 	}
 	return strings.ReplaceAll(block[2], "\n"+block[1], "\n")[1:]
 }
@@ -137,7 +137,7 @@ func runCaddy(t *testing.T, caddyfile, addr, room string) (output func() string)
 func startGuideEdge(t *testing.T, siteAddr string, maxActive int, pass time.Duration) string {
 	t.Helper()
 	addr := freeport.Addr()
-	runCaddy(t, substitute(t, docExample(t, "protect-a-site.md", "caddyfile"),
+	runCaddy(t, substitute(t, docExample(t, "quick-start.md", "caddyfile"),
 		"tickets.example.com", "http://"+addr, "127.0.0.1:9000", siteAddr,
 		"max_active 3000", fmt.Sprint("max_active ", maxActive), "pass 5m", "pass "+pass.String(),
 	), addr, "spring-tour")

@@ -194,7 +194,7 @@ func TestSiteHidesHandoverOfUnsettledPlace(t *testing.T) {
 	f.until("be offered the move", offered)
 }
 
-// joinFromAnotherOrigin joins and claims as docs/browsers.md describes. It returns the status of the rejection, whether
+// joinFromAnotherOrigin joins and claims as docs/waiting-room/browsers.md describes. It returns the status of the rejection, whether
 // its Retry-After is readable, and the status of the retry.
 const joinFromAnotherOrigin = `(async (api) => {
 	const call = (path, init) => fetch(api + path, {credentials: 'include', ...init});

@@ -10,7 +10,7 @@ import (
 	"ticketrush/client/shop"
 )
 
-// changeKeys makes the next keys known and then current, as docs/keys.md says: nodes restart one by one, and the
+// changeKeys makes the next keys known and then current, as docs/operate/keys.md says: nodes restart one by one, and the
 // edge reloads. It does so twice: the nodes get the new files first, then the edge does.
 func changeKeys(ctx context.Context, d *deployment) (time.Duration, error) {
 	held, err := d.holdOn(ctx)

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// runRunbook recovers a halted ledger with the commands of docs/high-availability.md, and returns when the event was
+// runRunbook recovers a halted ledger with the commands of docs/operate/high-availability.md, and returns when the event was
 // reopened. It adopts only half of the lost tickets before that, so the quarantine alone must protect the others.
 func (d *deployment) runRunbook(ctx context.Context, rivals *rivals) (reopened time.Time, err error) {
 	if err := d.commands(ctx, "restored --lost --why chaos --wait 90s", "recovery list"); err != nil {

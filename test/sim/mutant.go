@@ -5,7 +5,7 @@ package sim
 // has those of the product's code.
 type Mutant string
 
-// The mutants of the ledger and of what drives the cores. The protocol that each of them breaks is in docs/design.md.
+// The mutants of the ledger and of what drives the cores. The protocol that each of them breaks is in docs/internals/design.md.
 const (
 	NoMutant               Mutant = ""
 	NoFence                Mutant = "no-fence"                  // a flush is applied whoever owns the partition

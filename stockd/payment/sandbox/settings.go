@@ -29,7 +29,7 @@ func (s *Settings) On() bool { return s.Use }
 // PayForMax is any time.
 func (*Settings) PayForMax() time.Duration { return 0 }
 
-// Settlement is none: the sandbox settles in the columns of docs/finance.md.
+// Settlement is none: the sandbox settles in the columns of docs/finance/daily-close.md.
 func (*Settings) Settlement() []finance.SettlementFormat { return nil }
 
 // Defaults sends webhooks to this node.

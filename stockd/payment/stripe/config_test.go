@@ -91,9 +91,9 @@ func TestVersion(t *testing.T) {
 	t.Parallel()
 	d := newDesk(t)
 	d.create(intent(500, "EUR"))
-	manual, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "payments.md"))
+	manual, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "own-shop", "payments.md"))
 	if err != nil || d.bank.AskedVersion() != fake.Version || !strings.Contains(string(manual), fake.Version) {
-		t.Errorf("requests ask for %q, and docs/payments.md (%v) has to name it", d.bank.AskedVersion(), err)
+		t.Errorf("requests ask for %q, and docs/own-shop/payments.md (%v) has to name it", d.bank.AskedVersion(), err)
 	}
 }
 

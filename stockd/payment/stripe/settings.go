@@ -11,7 +11,7 @@ import (
 
 // Settings are Stripe's part of a node's configuration.
 type Settings struct {
-	// Use turns the payment provider Stripe on (docs/payments.md). It needs the three settings after it. Default: off.
+	// Use turns the payment provider Stripe on (docs/own-shop/payments.md). It needs the three settings after it. Default: off.
 	Use bool `toml:"stripe"`
 	// KeyFile has the secret key of the Stripe account, sk_… or a restricted one, rk_…; or STOCKD_STRIPE_KEY.
 	KeyFile string `toml:"stripe_key_file"`

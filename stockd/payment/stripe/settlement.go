@@ -4,7 +4,7 @@ import "ticketrush/ledger/finance"
 
 // rightReport says which reports to fetch.
 const rightReport = ": fetch Stripe's reports “Balance change from activity” and “Payouts” as itemised CSV files: " +
-	"docs/finance.md names the columns to tick"
+	"docs/finance/daily-close.md names the columns to tick"
 
 // reports are Stripe's itemised reports, as its dashboard and its API deliver them, and others that people fetch by
 // mistake. The columns are those of https://docs.stripe.com/reports/report-types/balance and …/payout-reconciliation.
