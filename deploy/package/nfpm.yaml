@@ -1,4 +1,4 @@
-# The Debian package, made by scripts/package.sh in a folder that holds what the archive holds.
+# The Debian package. scripts/package.sh builds it in a directory with the contents of the archive.
 name: ticketrush
 arch: ${ARCH}
 version: ${DEB_VERSION}
@@ -6,13 +6,13 @@ version_schema: none
 section: web
 maintainer: The ticketrush project <root@localhost>
 description: |
-  Waiting room and ticket sale for a flood of people
-  stockd sells a scarce thing and never sells a seat twice; caddy is a Caddy
-  with a waiting room that holds a flood back from any site.
+  Virtual waiting room and inventory service for ticket sales
+  stockd sells tickets and other limited stock without overselling. caddy is
+  Caddy with a waiting room that limits the traffic to any site.
 recommends: [ca-certificates]
 suggests: [postgresql]
 depends: [passwd]
-# Both have /usr/bin/caddy and caddy.service. Its configuration in /etc/caddy stays.
+# Debian's caddy also installs /usr/bin/caddy and caddy.service. Its configuration in /etc/caddy is kept.
 conflicts: [caddy]
 replaces: [caddy]
 contents:
