@@ -45,6 +45,7 @@ var allowed = map[string][]string{
 	"charts":                {},
 	"charts/arena":          {"stockd/chart"},
 	"internal/admission":    {"stockd/stock"},
+	"internal/placement":    {"stockd/returns", "stockd/stock"},
 	"internal/jsonscan":     {},
 	"internal/witness":      {},
 	"internal/keywatch":     {"pass/account"},
@@ -94,7 +95,8 @@ var allowed = map[string][]string{
 		"internal/admission"},
 	"stockd/rooms": {"stockd/node", "stockd/owner", "stockd/stock", "ledger/batch", "ledger", "client", "room",
 		"room/draw", "room/host", "pass"},
-	"stockd/api": {"stockd/node", "stockd/order", "stockd/stock", "stockd/returns", "stockd/chart", "stockd/web/admin",
+	"stockd/api": {"internal/placement",
+		"stockd/node", "stockd/order", "stockd/stock", "stockd/returns", "stockd/chart", "stockd/web/admin",
 		"stockd/contact",
 		"pass/account", "stockd/api/shed", "stockd/ticket/paper", "stockd/ticket/gate", "ledger", "ledger/finance",
 		"ledger/money", "stockd/mail", "stockd/ticket/calendar",
@@ -141,7 +143,7 @@ const registry = "stockd/config/providers.go"
 // them as they are.
 var pure = []string{"pass", "pass/account", "room", "room/merkle", "room/draw", "room/openlog", "caddymodule/botfilter",
 	"ledger/journal", "stockd/stock", "stockd/chart", "stockd/owner", "stockd/order/steps", "stockd/returns",
-	"stockd/api/shed", "stockd/table", "stockd/textfile", "internal/jsonscan", "internal/witness"}
+	"stockd/api/shed", "stockd/table", "stockd/textfile", "internal/jsonscan", "internal/witness", "internal/placement"}
 
 // forbidden is what a pure package may not import; prefixes. net/netip is allowed: it only has values.
 var forbidden = []string{"net", "database/sql", "os/exec", "github.com/caddyserver",

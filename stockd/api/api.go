@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"log/slog"
+	"math/rand/v2"
 	"net"
 	"net/http"
 	netmail "net/mail"
@@ -14,6 +15,7 @@ import (
 	lru "github.com/hashicorp/golang-lru/v2"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"ticketrush/internal/placement"
 	"ticketrush/ledger/finance"
 	"ticketrush/pass"
 	"ticketrush/pass/account"
@@ -114,7 +116,7 @@ type server struct {
 	maps      mapCache
 	pictures  pictureCache
 	snaps     snapshots
-	sold      soldOut
+	placer    *placement.Placer
 	books     *books // nil: there are none
 	metrics   *metrics
 	proxy     *proxy
@@ -153,6 +155,7 @@ func newServer(cfg Config) *server {
 		metrics: newMetrics(cfg.Registry),
 		proxy:   newProxy(cfg.Dial),
 	}
+	s.placer = placement.New(placementBackend{s}, cfg.Now, rand.IntN)
 	s.readAudits = newReadAuditLimit()
 	s.knownKeys, _ = lru.New[[sha256.Size]byte, struct{}](knownKeysMax) // fails for a size below 1 only
 	if cfg.Finance != nil {

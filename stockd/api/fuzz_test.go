@@ -48,13 +48,13 @@ func FuzzDecode(f *testing.F) {
 		if err != nil {
 			return
 		}
-		segments := want.segments
+		segments := want.Segments
 		if segments == nil {
 			segments = []stock.SegmentNo{1}
 		}
 		a, err := w.node.Do(t.Context(), stock.Command{
-			Kind: stock.KindHold, Event: 1, Segment: segments[0], Hold: uuid.New(), Ask: want.ask,
-			TTL: int64(want.ttl / time.Millisecond), MaxTTL: 1000,
+			Kind: stock.KindHold, Event: 1, Segment: segments[0], Hold: uuid.New(), Ask: want.Ask,
+			TTL: int64(want.TTL / time.Millisecond), MaxTTL: 1000,
 		})
 		if err != nil || a.Code == stock.CodeInvalid || a.Code == stock.CodeUnknownSeat {
 			t.Fatalf("%s: %+v %v", body, a, err)

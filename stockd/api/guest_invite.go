@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"ticketrush/internal/placement"
 	"ticketrush/ledger"
 	"ticketrush/stockd/locale"
 	"ticketrush/stockd/node"
@@ -234,15 +235,10 @@ func (s *server) holdGuests(ctx context.Context, in *invitation, waiting []*gues
 }
 
 func (s *server) holdGuest(ctx context.Context, in *invitation, g *guest) (err error) {
-	want := wish{ttl: min(order.GuestHold, in.ev.MaxTTL)}
-	want.divide(g.parts)
-	want.within(in.allocation.No.Mask())
-	var a stock.Answer
-	if len(want.parts) > 0 {
-		a, err = s.askWide(ctx, in.ev, want.parts, want, in.fresh(), asker{})
-	} else {
-		a, err = s.askSegment(ctx, in.ev, want.segments[0], want, in.fresh(), asker{})
-	}
+	want := placement.Request{TTL: min(order.GuestHold, in.ev.MaxTTL)}
+	want.SetParts(g.parts)
+	want.SetAllocations(in.allocation.No.Mask())
+	a, err := s.placer.PlaceExact(ctx, placementEvent(in.ev), want, placement.Caller{Idempotency: in.fresh()})
 	if err == nil && (a.Code == stock.CodeOK || a.Code == stock.CodeReplay) {
 		g.hold = a.Hold
 	}
@@ -321,8 +317,8 @@ func (in *invitation) preview() guestsDoc {
 	for _, g := range in.guests {
 		places := in.ev.labels(g.seats)
 		for _, p := range g.parts {
-			if p.ask.Quantity > 0 {
-				places = append(places, in.ev.segment(p.segment).Section)
+			if p.Ask.Quantity > 0 {
+				places = append(places, in.ev.segment(p.Segment).Section)
 			}
 		}
 		doc.Guests = append(doc.Guests, guestDoc{Name: string(g.Name), Email: g.Email, Note: string(g.Note),

@@ -5,6 +5,7 @@ import (
 	"math/bits"
 	"slices"
 
+	"ticketrush/internal/placement"
 	"ticketrush/ledger"
 	"ticketrush/stockd/node"
 	"ticketrush/stockd/stock"
@@ -75,7 +76,7 @@ func byChoice(a, b *guest) int {
 
 // place plans the parts of a guest's hold.
 func (s *seating) place(g *guest, f *faults) {
-	var planned parts
+	var planned placement.PartList
 	for _, id := range g.seats {
 		from, free := s.free[id]
 		if !free {
@@ -84,8 +85,8 @@ func (s *seating) place(g *guest, f *faults) {
 		if delete(s.free, id); from != nil {
 			from.left--
 		}
-		p := planned.add(id.Segment(), 1)
-		p.ask.Seats, p.ask.Orphans = append(p.ask.Seats, stock.SeatAsk{Seat: id, Type: g.typ}), stock.OrphansAllow
+		p := planned.Add(id.Segment(), 1)
+		p.Ask.Seats, p.Ask.Orphans = append(p.Ask.Seats, stock.SeatAsk{Seat: id, Type: g.typ}), stock.OrphansAllow
 	}
 	for need := g.quantity; len(g.Seats) == 0 && need > 0; {
 		from := s.best(g, need)
@@ -96,11 +97,11 @@ func (s *seating) place(g *guest, f *faults) {
 		}
 		n := min(need, from.left)
 		from.left, need = from.left-n, need-n
-		ask := &planned.add(from.segment.No, n).ask
+		ask := &planned.Add(from.segment.No, n).Ask
 		ask.Quantity, ask.Together = ask.Quantity+n, stock.TogetherAny
 		ask.Types, ask.Categories = slices.Repeat([]int16{g.typ}, int(ask.Quantity)), ask.Categories|1<<from.category
 	}
-	g.parts = planned.list
+	g.parts = planned.Parts
 }
 
 // best returns the best pool with room for a party, or else the largest; nil when nothing that fits is left.

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/text/width"
 
+	"ticketrush/internal/placement"
 	"ticketrush/stockd/node"
 	"ticketrush/stockd/stock"
 	"ticketrush/stockd/table"
@@ -45,8 +46,8 @@ type guest struct {
 	typ        int16
 	categories uint64 // mask of those that fit
 	seats      []stock.SeatID
-	parts      []part          // planned
-	hold       *stock.HoldView // nil: not held yet
+	parts      []placement.Part // planned
+	hold       *stock.HoldView  // nil: not held yet
 }
 
 // fail reports a fault of the guest's line.

@@ -280,8 +280,8 @@ func (s *server) releasedBefore(w http.ResponseWriter, r *http.Request, req stoc
 		return err
 	case before.Fingerprint != req.Fingerprint:
 		return refusal(nil, stock.Answer{Code: stock.CodeKeyReused}, "release")
-	case refusedBefore(before) != stock.CodeOK:
-		return refusal(nil, stock.Answer{Code: refusedBefore(before)}, "release")
+	case placementRecord(before).Rejection() != stock.CodeOK:
+		return refusal(nil, stock.Answer{Code: placementRecord(before).Rejection()}, "release")
 	}
 	replayed(w)
 	s.clearToken(w, r, r.PathValue("id"))

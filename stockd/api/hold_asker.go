@@ -19,7 +19,6 @@ type asker struct {
 	tid      [16]byte // of the visitor
 	edition  uint16   // of the waiting room, and their place in it
 	rank     uint64
-	inLine   bool // the event's line of those who wait for returned tickets knows of them
 	// account is what the organiser's site calls the buyer, accountKey and documents are pseudonyms: of it, and of each
 	// ticket's document.
 	account    string
@@ -190,23 +189,4 @@ func (s *server) count(who *asker, ev *event, tickets int) error {
 			Limit: ev.Limits[stock.DimensionDocument]})
 	}
 	return nil
-}
-
-// quotasOf are the limits of some of the request's tickets: those of the buyer, and the documents of these tickets.
-func (who *asker) quotasOf(tickets []int) (quotas []stock.Quota) {
-	var documents []stock.Quota
-	for _, q := range who.quotas {
-		if q.Dimension == stock.DimensionDocument {
-			documents = append(documents, q)
-		} else {
-			quotas = append(quotas, q)
-		}
-	}
-	if len(documents) == 0 {
-		return quotas
-	}
-	for _, i := range tickets {
-		quotas = append(quotas, documents[i])
-	}
-	return quotas
 }

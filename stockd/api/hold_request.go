@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"ticketrush/internal/placement"
 	"ticketrush/stockd/node"
 	"ticketrush/stockd/stock"
 )
@@ -43,19 +44,6 @@ type bestBody struct {
 	Accessible *int32   `json:"accessible,omitempty"`
 }
 
-// wish is a hold as it was requested, in the engine's terms.
-type wish struct {
-	ask stock.Ask
-	// segments that may serve it: the one of the named seats, those of the area; nil: those that the node thinks best.
-	segments []stock.SegmentNo
-	// parts are set instead of ask and segments for a hold over several segments, all or none, in order of segment.
-	parts []part
-	// sections narrow a best-available wish; nil: all.
-	sections []string
-	among    []stock.SegmentNo // those that may be tried while others wait; nil: all
-	ttl      time.Duration
-}
-
 // faults collects what is wrong.
 type faults []fault
 
@@ -73,20 +61,20 @@ var (
 )
 
 // resolve turns the body into a wish, or says everything that is wrong with it.
-func (b *holdBody) resolve(ev *event) (wish, error) {
+func (b *holdBody) resolve(ev *event) (placement.Request, error) {
 	var f faults
-	w := wish{ttl: ev.HoldTTL}
+	w := placement.Request{TTL: ev.HoldTTL}
 	if b.TTL != nil {
 		if *b.TTL < 1 || *b.TTL > 86400 {
 			f.add("/ttl_s", "1 to 86400 seconds are possible.")
 		} else {
-			w.ttl = min(ev.HoldTTL, time.Duration(*b.TTL)*time.Second)
+			w.TTL = min(ev.HoldTTL, time.Duration(*b.TTL)*time.Second)
 		}
 	}
 	if b.OnConflict != "" && b.OnConflict != "fail" && b.OnConflict != "nearest" {
 		f.add("/on_conflict", "fail or nearest.")
 	}
-	w.ask.Nearest = b.OnConflict == "nearest"
+	w.Ask.Nearest = b.OnConflict == "nearest"
 	switch {
 	case (b.Items == nil) == (b.Best == nil):
 		f.add("", "Send either items or best_available.")
@@ -98,14 +86,14 @@ func (b *holdBody) resolve(ev *event) (wish, error) {
 		resolveItems(b.Items, ev, &w, &f)
 	}
 	if len(f) > 0 {
-		return wish{}, invalid(f...)
+		return placement.Request{}, invalid(f...)
 	}
 	return w, nil
 }
 
 // resolveItems finds the seats or the area.
-func resolveItems(items []itemBody, ev *event, w *wish, f *faults) {
-	var p parts
+func resolveItems(items []itemBody, ev *event, w *placement.Request, f *faults) {
+	var p placement.PartList
 	units := int32(0)
 	for i := range items {
 		it, at := &items[i], "/items/"+strconv.Itoa(i)
@@ -122,15 +110,15 @@ func resolveItems(items []itemBody, ev *event, w *wish, f *faults) {
 			resolveUnits(it, at, typ, ev, &p, &units, f)
 		}
 	}
-	if p.total > stock.QuantityMax {
+	if p.Tickets > stock.QuantityMax {
 		f.add("/items", "At most %d seats and places are possible in one hold.", stock.QuantityMax)
 	}
 	if len(*f) == 0 {
-		w.divide(p.list)
+		w.SetParts(p.Parts)
 	}
 }
 
-func resolveSeat(it *itemBody, at string, typ int16, ev *event, all *parts, f *faults) {
+func resolveSeat(it *itemBody, at string, typ int16, ev *event, all *placement.PartList, f *faults) {
 	if it.Quantity != nil {
 		f.add(at+"/quantity", "A seat is for one.")
 	}
@@ -139,19 +127,20 @@ func resolveSeat(it *itemBody, at string, typ int16, ev *event, all *parts, f *f
 		f.add(at+"/seat", "There is no seat %q.", *it.Seat)
 		return
 	}
-	p := all.add(id.Segment(), 1)
-	if slices.ContainsFunc(p.ask.Seats, func(s stock.SeatAsk) bool { return s.Seat == id }) {
+	p := all.Add(id.Segment(), 1)
+	if slices.ContainsFunc(p.Ask.Seats, func(s stock.SeatAsk) bool { return s.Seat == id }) {
 		f.add(at+"/seat", "The seat is there twice.")
 	}
 	if _, sold := ev.node().Price(ev.node().Category(id), typ); !sold {
 		f.add(at, "Category %s is not sold for the type %q.", nameAt(ev.Categories, ev.node().Category(id)),
 			nameAt(ev.Types, typ))
 	}
-	p.ask.Seats = append(p.ask.Seats, stock.SeatAsk{Seat: id, Type: typ})
+	p.Ask.Seats = append(p.Ask.Seats, stock.SeatAsk{Seat: id, Type: typ})
 }
 
 // resolveUnits adds places of an area to the wish.
-func resolveUnits(it *itemBody, at string, typ int16, ev *event, all *parts, units *int32, f *faults) {
+func resolveUnits(it *itemBody, at string, typ int16, ev *event, all *placement.PartList, units *int32,
+	f *faults) {
 	area := ev.find(*it.Area, true)
 	if area == nil {
 		f.add(at+"/area", "There is no area %q.", *it.Area)
@@ -170,13 +159,13 @@ func resolveUnits(it *itemBody, at string, typ int16, ev *event, all *parts, uni
 	if _, sold := ev.node().Price(category, typ); !sold {
 		f.add(at, "Category %s is not sold for the type %q.", nameAt(ev.Categories, category), nameAt(ev.Types, typ))
 	}
-	p := all.add(area.No, quantity)
-	p.ask.Quantity += quantity
-	p.ask.Types = append(p.ask.Types, slices.Repeat([]int16{typ}, int(quantity))...)
+	p := all.Add(area.No, quantity)
+	p.Ask.Quantity += quantity
+	p.Ask.Types = append(p.Ask.Types, slices.Repeat([]int16{typ}, int(quantity))...)
 }
 
 // resolve fills in a best-available wish.
-func (b *bestBody) resolve(ev *event, w *wish, f *faults) {
+func (b *bestBody) resolve(ev *event, w *placement.Request, f *faults) {
 	const at = "/best_available"
 	quantity := int32(0)
 	if b.Quantity != nil {
@@ -186,19 +175,19 @@ func (b *bestBody) resolve(ev *event, w *wish, f *faults) {
 		f.add(at+"/quantity", "1 to %d are possible.", stock.QuantityMax)
 	}
 	var ok bool
-	if w.ask.Together, ok = togetherWords[b.Together]; !ok {
+	if w.Ask.Together, ok = togetherWords[b.Together]; !ok {
 		f.add(at+"/together", "required, preferred or any.")
 	}
-	if w.ask.Orphans, ok = orphanWords[b.Orphans]; !ok {
+	if w.Ask.Orphans, ok = orphanWords[b.Orphans]; !ok {
 		f.add(at+"/orphans", "avoid, never or allow.")
 	}
 	if b.Accessible != nil {
-		w.ask.Accessible = *b.Accessible
+		w.Ask.Accessible = *b.Accessible
 		if *b.Accessible < 0 || *b.Accessible > quantity {
 			f.add(at+"/accessible", "0 to quantity.")
 		}
 	}
-	w.ask.Quantity = quantity
+	w.Ask.Quantity = quantity
 	for i, name := range b.Sections {
 		if ev.find(name, false) == nil {
 			f.add(at+"/sections/"+strconv.Itoa(i), "There is no section %q with seats.", name)
@@ -207,25 +196,25 @@ func (b *bestBody) resolve(ev *event, w *wish, f *faults) {
 	if !slices.ContainsFunc(ev.Segments, func(s node.Segment) bool { return !s.Area }) {
 		f.add(at, "This event has no seats. Send items, with an area and a quantity.")
 	}
-	w.sections = b.Sections
+	w.Sections = b.Sections
 	b.resolveTypes(ev, quantity, w, f)
-	w.ask.Categories = b.categories(ev, w.ask.Types, f)
+	w.Ask.Categories = b.categories(ev, w.Ask.Types, f)
 }
 
-func (b *bestBody) resolveTypes(ev *event, quantity int32, w *wish, f *faults) {
+func (b *bestBody) resolveTypes(ev *event, quantity int32, w *placement.Request, f *faults) {
 	for i, name := range b.Types {
 		typ, ok := ev.typeIndex(name)
 		if !ok || name == "" {
 			f.add("/best_available/types/"+strconv.Itoa(i), "There is no ticket type %q; there are %q.", name, ev.typeNames())
 		}
-		w.ask.Types = append(w.ask.Types, typ)
+		w.Ask.Types = append(w.Ask.Types, typ)
 	}
 	if len(b.Types) == 0 && ev.defaultType() > 0 {
-		w.ask.Types = []int16{ev.defaultType()}
+		w.Ask.Types = []int16{ev.defaultType()}
 	}
-	switch n := len(w.ask.Types); {
+	switch n := len(w.Ask.Types); {
 	case n == 1 && quantity > 0 && quantity <= stock.QuantityMax:
-		w.ask.Types = slices.Repeat(w.ask.Types, int(quantity))
+		w.Ask.Types = slices.Repeat(w.Ask.Types, int(quantity))
 	case n > 1 && n != int(quantity):
 		f.add("/best_available/types", "Send one type for each of %d tickets, or one for all.", quantity)
 	}

@@ -3,7 +3,6 @@ package api
 import (
 	"cmp"
 	"context"
-	"errors"
 	"net/http"
 	"slices"
 	"time"
@@ -107,14 +106,7 @@ func (s *server) heldBefore(w http.ResponseWriter, r *http.Request, ev *event, w
 	if err != nil {
 		return refused
 	}
-	before, err := s.Node.Replayed(r.Context(), req.Scope, req.Key)
-	if errors.Is(err, ledger.ErrNotFound) {
-		return refused
-	}
-	if err != nil {
-		return err
-	}
-	done, err := s.replayHold(r.Context(), ev, before, req, who)
+	done, err := s.replayHold(r.Context(), ev, who.placementCaller(req), refused)
 	if err != nil {
 		return err
 	}

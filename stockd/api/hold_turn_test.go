@@ -88,21 +88,6 @@ func TestWhoNeedsNoTurn(t *testing.T) {
 	w.do("POST", holdsOfDemo, pair, w.admitted(4)).wantPlace(t, 2, 5) // the repetition does not wait
 }
 
-// While nobody waits a hold costs a look at memory.
-func TestHoldsWithoutAskersAllocateNothing(t *testing.T) {
-	w := newWorld(t)
-	ev := w.node.events[1]
-	want, who := wish{}, asker{admitted: true}
-	want.ask.Categories = 1
-	if n := testing.AllocsPerRun(100, func() {
-		if err := w.server.takeTurn(t.Context(), ev, &want, &who); err != nil {
-			t.Fatal(err)
-		}
-	}); n != 0 {
-		t.Errorf("%v allocations", n)
-	}
-}
-
 // twoSinglesLeft returns a world in which nine pairs of category A are held, and its first and last seat are free.
 func twoSinglesLeft(t *testing.T) (w *world, holds []result) {
 	t.Helper()

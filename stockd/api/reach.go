@@ -7,7 +7,6 @@ import (
 
 	"ticketrush/ledger"
 	"ticketrush/stockd/node"
-	"ticketrush/stockd/stock"
 )
 
 // reach is what a caller may buy of an event.
@@ -64,15 +63,4 @@ func (ev *event) noAllocation(name string) string {
 		names = append(names, a.Name)
 	}
 	return fmt.Sprintf("There is no allocation %q; there are %q.", name, names)
-}
-
-// within keeps a wish to some allocations.
-func (w *wish) within(allocations uint64) {
-	if allocations == stock.Public.Mask() {
-		allocations = 0 // the same, and nothing on the wire
-	}
-	w.ask.Allocations = allocations
-	for i := range w.parts {
-		w.parts[i].ask.Allocations = allocations
-	}
 }

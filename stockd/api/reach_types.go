@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"time"
 
+	"ticketrush/internal/placement"
 	"ticketrush/stockd/node"
 )
 
@@ -59,19 +60,20 @@ func (s *server) shown(w http.ResponseWriter, r *http.Request, ev *event, cache 
 }
 
 // wishWithin turns the body of a hold into a wish for what its sender may buy.
-func (s *server) wishWithin(r *http.Request, ev *event, body *holdBody, key *Key) (wish, reach, error) {
+func (s *server) wishWithin(r *http.Request, ev *event, body *holdBody,
+	key *Key) (placement.Request, reach, error) {
 	may, err := s.reach(r, ev)
 	if err == nil {
 		may, err = may.only(ev, body.Allocation, "/allocation", key)
 	}
 	if err != nil {
-		return wish{}, may, err
+		return placement.Request{}, may, err
 	}
 	offer := may.offer(ev, key)
 	if offer.defaultType() < 0 {
-		return wish{}, may, codeRefused("missing", "No ticket type is open to you. Tickets need a code that opens one.")
+		return placement.Request{}, may, codeRefused("missing", "No ticket type is open to you. Tickets need a code that opens one.")
 	}
 	want, err := body.resolve(offer)
-	want.within(may.allocations)
+	want.SetAllocations(may.allocations)
 	return want, may, err
 }

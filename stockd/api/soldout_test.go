@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"ticketrush/internal/placement"
 	"ticketrush/stockd/stock"
 
 	"github.com/google/uuid"
@@ -74,14 +75,14 @@ func TestSoldOutIsSaidOnlyWhenEverySegmentIs(t *testing.T) {
 	w.sell(south)
 	ask("", "sold-out")
 	// Old counts are no proof, and the word of a segment is one for as long as it is believed.
-	w.now = w.now.Add(soldOutFor)
+	w.now = w.now.Add(placement.SoldOutTTL)
 	w.node.stale = true
 	ask("", "all-held")
 	w.node.order = []stock.SegmentNo{2}
 	ask("", "sold-out")
-	w.now = w.now.Add(soldOutFor - time.Nanosecond)
+	w.now = w.now.Add(placement.SoldOutTTL - time.Nanosecond)
 	ask("", "sold-out")
-	w.now = w.now.Add(soldOutFor)
+	w.now = w.now.Add(placement.SoldOutTTL)
 	ask("", "all-held")
 }
 

@@ -29,7 +29,7 @@ type stubNode struct {
 	mu       sync.Mutex
 	now      func() time.Time
 	events   map[stock.EventID]*event
-	segments map[soldKey]*stock.Segment
+	segments map[segmentKey]*stock.Segment
 	replays  map[[2]uuid.UUID]ledger.Replay
 	used     map[uuid.UUID]int32          // quota key → seats
 	wides    map[uuid.UUID]stock.HoldView // holds over several segments
@@ -55,7 +55,7 @@ type stubNode struct {
 
 func newStubNode(now func() time.Time) *stubNode {
 	return &stubNode{
-		now: now, events: map[stock.EventID]*event{}, segments: map[soldKey]*stock.Segment{},
+		now: now, events: map[stock.EventID]*event{}, segments: map[segmentKey]*stock.Segment{},
 		replays: map[[2]uuid.UUID]ledger.Replay{},
 		used:    map[uuid.UUID]int32{}, wides: map[uuid.UUID]stock.HoldView{}, standFor: map[stock.SeatID]uuid.UUID{},
 		charts: map[uuid.UUID]node.ChartInfo{}, deltas: make(chan node.Delta, 8),
@@ -72,9 +72,9 @@ func (n *stubNode) put(number stock.EventID, c *chart.Chart, in node.NewEvent) *
 	for i := range made.Segments {
 		seg := &made.Segments[i]
 		if seg.Area {
-			n.segments[soldKey{number, seg.No}] = stock.NewArea(number, seg.No, seg.Capacity)
+			n.segments[segmentKey{number, seg.No}] = stock.NewArea(number, seg.No, seg.Capacity)
 		} else {
-			n.segments[soldKey{number, seg.No}] = stock.NewSegment(made.Compiled.Segments[i].Layout, number, seg.No)
+			n.segments[segmentKey{number, seg.No}] = stock.NewSegment(made.Compiled.Segments[i].Layout, number, seg.No)
 		}
 	}
 	n.events[number] = (*event)(made)
@@ -96,7 +96,7 @@ func (n *stubNode) Do(_ context.Context, cmd stock.Command) (stock.Answer, error
 	if n.fail != nil {
 		return stock.Answer{}, n.fail
 	}
-	seg, now := n.segments[soldKey{cmd.Event, cmd.Segment}], n.now().UnixMilli()
+	seg, now := n.segments[segmentKey{cmd.Event, cmd.Segment}], n.now().UnixMilli()
 	for _, id := range seg.Due(now, 100) {
 		n.settle(seg, seg.Apply(stock.Command{Kind: stock.KindExpire, Event: cmd.Event, Segment: cmd.Segment, Hold: id}, now),
 			now)
@@ -219,7 +219,7 @@ func (n *stubNode) BestSegments(event stock.EventID, ask stock.Ask) []stock.Segm
 	}
 	var list []stock.SegmentNo
 	for _, seg := range n.events[event].Segments {
-		if !seg.Area && n.segments[soldKey{event, seg.No}].Counts().Free >= ask.Quantity &&
+		if !seg.Area && n.segments[segmentKey{event, seg.No}].Counts().Free >= ask.Quantity &&
 			seg.Categories&ask.Categories != 0 {
 			list = append(list, seg.No)
 		}
@@ -243,7 +243,7 @@ func (n *stubNode) SeatStates(_ context.Context, event stock.EventID, segment st
 	_ uint64) ([]stock.State, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.segments[soldKey{event, segment}].States(nil), nil
+	return n.segments[segmentKey{event, segment}].States(nil), nil
 }
 
 func (n *stubNode) Subscribe(stock.EventID, string) (<-chan node.Delta, func()) {
@@ -319,3 +319,8 @@ func (n *stubNode) OutboxRetry(_ context.Context, _ time.Time, id int64) (due in
 
 func (n *stubNode) Ready() []string { return n.reasons }
 func (n *stubNode) ID() string      { return "stub" }
+
+type segmentKey struct {
+	event   stock.EventID
+	segment stock.SegmentNo
+}

@@ -19,7 +19,7 @@ type stubLine struct {
 func (n *stubNode) largestRun(event stock.EventID, no stock.SegmentNo) int32 {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.segments[soldKey{event, no}].LargestRun()
+	return n.segments[segmentKey{event, no}].LargestRun()
 }
 
 func (n *stubNode) Awaited(stock.EventID) uint64 {

@@ -27,7 +27,7 @@ func (n *stubNode) HoldWide(_ context.Context, hold stock.WideHold, legs []stock
 		MaxExpires: now + max(ttl, maxTTL).Milliseconds()}
 	for i, cmd := range legs {
 		cmd.Try = 1
-		seg := n.segments[soldKey{cmd.Event, cmd.Segment}]
+		seg := n.segments[segmentKey{cmd.Event, cmd.Segment}]
 		effect := seg.Apply(cmd, now)
 		a := n.settle(seg, effect, now)
 		if effect.Op != nil {
@@ -50,7 +50,7 @@ func (n *stubNode) HoldWide(_ context.Context, hold stock.WideHold, legs []stock
 func (n *stubNode) free(legs []stock.Command, now int64) {
 	for _, cmd := range legs {
 		cmd.Kind = stock.KindUnleg
-		seg := n.segments[soldKey{cmd.Event, cmd.Segment}]
+		seg := n.segments[segmentKey{cmd.Event, cmd.Segment}]
 		n.settle(seg, seg.Apply(cmd, now), now)
 	}
 }

@@ -1,0 +1,50 @@
+package placement
+
+import (
+	"iter"
+	"time"
+
+	"ticketrush/stockd/stock"
+)
+
+// Event holds the properties of an event that affect placement.
+type Event struct {
+	Number          stock.EventID
+	Version         int32         // a new version invalidates cached sold-out results
+	MaxTTL          time.Duration // maximum lifetime of a hold, including extensions
+	HasAllocations  bool          // the event has named allocations
+	OpenAllocations uint64        // mask of the allocations that are on sale to the public
+	Layout
+}
+
+// Layout describes the segments and seats of an event.
+type Layout interface {
+	// NumSegments returns the number of segments. They are numbered from 1.
+	NumSegments() int
+	// Primary returns segment no or, if that is part of an area, the area's primary segment.
+	Primary(no stock.SegmentNo) (seg Segment, ok bool)
+	// InSections reports whether segment no belongs to one of the named sections.
+	InSections(no stock.SegmentNo, sections []string) bool
+	// Seat returns the category of a seat and whether it is a wheelchair space.
+	Seat(id stock.SeatID) (category int16, wheelchair bool)
+}
+
+// Segment describes a segment of numbered seats, or the primary segment of an area.
+type Segment struct {
+	No         stock.SegmentNo
+	Area       bool
+	Sharded    bool   // the area has several segments
+	Categories uint64 // mask
+}
+
+// primaries iterates in order over the seated segments and the primary segment of each area.
+func (ev *Event) primaries() iter.Seq[Segment] {
+	return func(yield func(Segment) bool) {
+		for i := range ev.NumSegments() {
+			no := stock.SegmentNo(i + 1)
+			if seg, ok := ev.Primary(no); ok && seg.No == no && !yield(seg) {
+				return
+			}
+		}
+	}
+}
