@@ -7,26 +7,25 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// askAfter sends a command whose client has waited already.
-func (w *world) askAfter(n *simNode, cmd stock.Command, waited time.Duration) {
+// submitAfter sends a command whose client has already waited for the given time.
+func (w *world) submitAfter(n *simNode, cmd stock.Command, waited time.Duration) {
 	w.lastID++
 	w.requests[w.lastID] = &simRequest{cmd: cmd, node: n}
-	w.give(n, Request{ID: w.lastID, Part: stock.PartitionOf(cmd.Event, cmd.Segment), Command: cmd, Waited: waited})
+	w.deliver(n, Request{ID: w.lastID, Part: stock.PartitionOf(cmd.Event, cmd.Segment), Command: cmd, Waited: waited})
 }
 
-// TestTheWaitBeforeCounts: a request has QueueWait from its arrival at the cluster, not from its arrival here, whatever
-// came before it.
-func TestTheWaitBeforeCounts(t *testing.T) {
+// QueueWait is measured from a request's arrival at the cluster, not at this node, regardless of queue order.
+func TestEarlierWaitCountsTowardsTimeout(t *testing.T) {
 	t.Parallel()
 	w := started(t, 1)
 	w.ledgerDown = true
 	w.run(w.now + 4*time.Second)
 	n := w.nodes[0]
-	w.askAfter(n, w.newHold(1, 1), 0)
-	w.askAfter(n, w.newHold(1, 1), 1500*time.Millisecond)
-	w.askAfter(n, w.newHold(1, 1), 2*time.Second)
+	w.submitAfter(n, w.newHold(1, 1), 0)
+	w.submitAfter(n, w.newHold(1, 1), 1500*time.Millisecond)
+	w.submitAfter(n, w.newHold(1, 1), 2*time.Second)
 	if w.replies[ProblemOverloaded] != 1 {
-		t.Errorf("who has waited for two seconds already: %v", w.replies)
+		t.Errorf("request that had already waited 2 s: %v", w.replies)
 	}
 	if oldest := n.core.OldestWait(); oldest != 0 {
 		t.Errorf("the oldest has waited %v", oldest)
@@ -44,5 +43,5 @@ func TestTheWaitBeforeCounts(t *testing.T) {
 	}
 	w.ledgerDown = false
 	w.run(w.now + 5*time.Second)
-	check(t, w.settled())
+	check(t, w.checkQuiescent())
 }

@@ -10,41 +10,41 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Area is an area with several segments, as any node sells it: it finds a segment with enough places, moves capacity
-// between segments, and gathers what is free at the home.
+// Area sells a general admission area that is sharded across several segments. It finds a segment with enough free
+// units, transfers capacity between segments, and consolidates free units in the primary segment. Any node can use it.
 type Area struct {
 	World AreaWorld
 	Event stock.EventID
-	// Segments are all of the area, the home first.
+	// Segments lists all segments of the area, primary first.
 	Segments []stock.SegmentNo
 }
 
-// AreaWorld is the cluster, as an Area asks it.
+// AreaWorld provides the cluster operations that an Area needs.
 type AreaWorld interface {
-	// Do runs a command at its owner.
+	// Do executes a command on the node that owns its segment.
 	Do(ctx context.Context, cmd stock.Command) (stock.Answer, error)
-	// GrantsUntaken reads the grants that nobody has taken.
+	// GrantsUntaken returns the capacity transfers that were sent but not yet received.
 	GrantsUntaken(ctx context.Context) ([]stock.Untaken, error)
-	// NewGrant returns the id of a new grant.
+	// NewGrant returns a new capacity transfer ID.
 	NewGrant() uuid.UUID
-	// Reachable reports whether a partition has an owner that is alive, as far as this node has heard.
+	// Reachable reports whether the partition is known to have a live owner.
 	Reachable(part stock.PartitionID) bool
-	// Together makes n calls at once, and returns when all have returned.
+	// Together runs n calls concurrently and waits for all of them.
 	Together(ctx context.Context, n int, call func(ctx context.Context, i int))
-	// Gather calls Area.Bring. Whoever asks while one gathering is under way waits for the next one, so that it began
-	// after what they have seen, and shares it with all who came since.
+	// Gather calls Area.Bring, coalescing concurrent callers. Callers that arrive during one run share the next, so the
+	// result is never older than the call.
 	Gather(ctx context.Context, a Area) (whole bool)
 }
 
-// ErrAreaMoves means that a part of an area could not be asked, so nobody can say that nothing is free.
-var ErrAreaMoves = errors.New("a part of the area is moving between nodes")
+// ErrAreaMoves is returned when part of an area is unreachable or in transfer, so its availability is unknown.
+var ErrAreaMoves = errors.New("part of the area is moving between nodes")
 
-// gatherTries is how often an area is gathered for one wish, while something was not brought.
-const gatherTries = 3
+// consolidateTries is the maximum number of consolidation attempts per request.
+const consolidateTries = 3
 
-// Hold makes a hold: in one of the likely segments, or else at the home, once all that is free was brought there. So a
-// party is not refused while its places lie apart, and "sold out" comes from the home alone, where the ledger has
-// looked at all segments. command makes the command for a segment.
+// Hold tries to create a hold in each of the likely segments, then falls back to HoldAtHome. A request therefore does
+// not fail just because the free units are spread over several segments, and only the primary segment reports "sold
+// out". command builds the command for a segment.
 func (a Area) Hold(ctx context.Context, likely []stock.SegmentNo,
 	command func(stock.SegmentNo) stock.Command) (stock.Answer, error) {
 	worst := stock.Answer{Code: stock.CodeAllHeld}
@@ -58,9 +58,10 @@ func (a Area) Hold(ctx context.Context, likely []stock.SegmentNo,
 	return a.HoldAtHome(ctx, command(a.Segments[0]), worst)
 }
 
-// HoldAtHome asks the home for what no segment has alone. worst is the refusal so far.
+// HoldAtHome consolidates the area's free units in its primary segment and executes cmd there. worst is the rejection
+// from earlier attempts. It returns ErrAreaMoves if consolidation repeatedly stays incomplete.
 func (a Area) HoldAtHome(ctx context.Context, cmd stock.Command, worst stock.Answer) (stock.Answer, error) {
-	for range gatherTries {
+	for range consolidateTries {
 		whole := a.World.Gather(ctx, a)
 		answer, err := a.World.Do(ctx, cmd)
 		if err != nil || answer.Code != stock.CodeAllHeld {
@@ -73,7 +74,7 @@ func (a Area) HoldAtHome(ctx context.Context, cmd stock.Command, worst stock.Ans
 	return stock.Answer{}, ErrAreaMoves
 }
 
-// sooner is the refusal whose end is nearer.
+// sooner returns the rejection with the earlier non-zero FreeEstimate.
 func sooner(a, b stock.Answer) stock.Answer {
 	if a.FreeEstimate == 0 || b.FreeEstimate > 0 && b.FreeEstimate < a.FreeEstimate {
 		return b
@@ -81,9 +82,9 @@ func sooner(a, b stock.Answer) stock.Answer {
 	return a
 }
 
-// Grant moves capacity: one owner gives it, another takes it. When that breaks off in between, whoever looks for what
-// was left takes it; so nothing of it has to be tried again. done is whether the giver had nothing, or what it gave has
-// arrived.
+// Grant transfers capacity in two commits, first at the sender and then at the receiver. An interrupted transfer needs
+// no retry, because any node can complete it with Take. Grant reports whether the capacity arrived or the sender had
+// none.
 func (a Area) Grant(ctx context.Context, g stock.Grant) (done bool) {
 	id := a.World.NewGrant()
 	answer, err := a.World.Do(ctx, stock.Command{Kind: stock.KindGrantOut, Event: a.Event, Segment: g.From, Hold: id,
@@ -95,34 +96,34 @@ func (a Area) Grant(ctx context.Context, g stock.Grant) (done bool) {
 	return Take(ctx, a.World, stock.Untaken{ID: id, Event: a.Event, Grant: g})
 }
 
-// Take credits a grant at the segment that it is for, and says whether it is there.
+// Take credits a pending capacity transfer to its receiver and reports whether the transfer is now complete.
 func Take(ctx context.Context, w AreaWorld, g stock.Untaken) bool {
 	answer, err := w.Do(ctx, stock.Command{Kind: stock.KindGrantIn, Event: g.Event, Segment: g.To, Hold: g.ID,
 		Other: g.From, Ask: stock.Ask{Quantity: g.Quantity}})
 	return err == nil && answer.Code != stock.CodeBusy
 }
 
-// Bring is one gathering: it brings what is free in the other segments, or on its way from them, to the home. It is not
-// whole when a segment could not be asked, nor when something was on its way between two others: that may have arrived
-// behind our question.
+// Bring consolidates the free units of all other segments, and pending transfers, in the primary segment. It returns
+// false if it may have missed units, because a segment was unreachable or a transfer between two other segments was in
+// flight.
 func (a Area) Bring(ctx context.Context) (whole bool) {
-	_, still := a.underWay(ctx)
+	_, still := a.pendingGrants(ctx)
 	others := a.Segments[1:]
 	done := make([]bool, len(others))
 	a.World.Together(ctx, len(others), func(ctx context.Context, i int) {
-		// what an unreachable one has free is not lost: it comes home when it has an owner again
+		// Skip unreachable segments; their units are transferred once they have an owner again.
 		done[i] = a.World.Reachable(stock.PartitionOf(a.Event, others[i])) &&
 			a.Grant(ctx, stock.Grant{From: others[i], To: a.Segments[0], Quantity: stock.All})
 	})
-	ours, after := a.underWay(ctx)
-	arrived := make([]bool, len(ours)) // another node's, still on their way
+	ours, after := a.pendingGrants(ctx)
+	arrived := make([]bool, len(ours)) // pending transfers that other nodes started
 	a.World.Together(ctx, len(ours), func(ctx context.Context, i int) { arrived[i] = Take(ctx, a.World, ours[i]) })
 	return still && after && !slices.Contains(done, false) && !slices.Contains(arrived, false)
 }
 
-// underWay reads the grants for the home that are given and not taken; still is whether there are none for the other
-// segments.
-func (a Area) underWay(ctx context.Context) (ours []stock.Untaken, still bool) {
+// pendingGrants returns the pending transfers to the primary segment. still is true if the query succeeded and no
+// transfer to another segment is pending.
+func (a Area) pendingGrants(ctx context.Context) (ours []stock.Untaken, still bool) {
 	left, err := a.World.GrantsUntaken(ctx)
 	still = err == nil
 	for _, g := range left {

@@ -7,30 +7,29 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Found by the simulator: a request in flight when its tenure ended was fenced, and granted after requests that had
-// come later and were applied under the next tenure meanwhile.
-func TestWhoWasInFlightComesFirst(t *testing.T) {
+// A request that is fenced while in flight must be retried before later requests are applied under the next tenure.
+func TestFencedRequestKeepsArrivalOrder(t *testing.T) {
 	t.Parallel()
 	w := started(t, 1)
 	n := w.nodes[0]
-	w.slow = time.Second / 2 // the answer takes up to a second: less than people wait
+	w.slow = time.Second / 2 // responses take up to 1 s, less than QueueWait
 	early := w.newHold(1, 1)
-	w.ask(n, early)
-	for n.core.lane(stock.PartitionOf(1, 1)).flight == nil {
+	w.submit(n, early)
+	for n.core.lane(stock.PartitionOf(1, 1)).inFlight == nil {
 		w.run(w.now + time.Millisecond)
 	}
 	w.slow = time.Millisecond
-	w.give(n, Renewed{Session: n.core.session.id, Sent: w.now, Alive: false})
+	w.deliver(n, Renewed{Session: n.core.session.id, Sent: w.now, Alive: false})
 	w.run(w.now + 100*time.Millisecond)
-	if !n.core.promising() || n.on[stock.PartitionOf(1, 1)] != 2 {
+	if !n.core.leaseValid() || n.on[stock.PartitionOf(1, 1)] != 2 {
 		t.Fatalf("the partition is not served again: %+v", n.core.Status())
 	}
 	late := w.newHold(1, 1)
-	w.ask(n, late)
+	w.submit(n, late)
 	w.run(w.now + 3*time.Second)
-	check(t, w.settled())
+	check(t, w.checkQuiescent())
 	if w.fencedSeen == 0 {
-		t.Fatal("nothing was fenced: the test shows nothing")
+		t.Fatal("test setup failed: no batch was fenced")
 	}
 	first, second := w.ledger.holds[early.Hold], w.ledger.holds[late.Hold]
 	if first == nil || second == nil || first.generation > second.generation {

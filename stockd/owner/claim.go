@@ -6,46 +6,46 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// claimWanted asks for the partitions that this node wants and does not have, one Claim at a time: first for those with
-// stock or a waiting room, which somebody may be waiting for, and for the others when those are served. Those that
-// somebody else keeps for long, because they are hot or have only just come there, are not waited for.
+// claimWanted claims the partitions that this node should own but does not, with one claim in flight at a time.
+// Partitions with stock or a waiting room go first. Empty ones follow when those are served, or after 10*ClaimEvery if
+// another node keeps them, for example because they are hot.
 func (c *Core) claimWanted() {
-	if c.claiming || c.closing || !c.promising() || c.now.Mono < c.claimAt {
+	if c.claiming || c.closing || !c.leaseValid() || c.now.Mono < c.claimAt {
 		return
 	}
 	var busy, empty []stock.PartitionID
-	loads, lacks := false, false // something busy is being loaded, or is somebody else's
+	loads, lacks := false, false // an in-use partition is loading; one is still unclaimed
 	next := c.now.Mono + c.claimGap
 	for p := range c.parts {
 		part, id := &c.parts[p], stock.PartitionID(p)
-		loads = loads || part.state == loading && part.busy()
+		loads = loads || part.state == loading && part.inUse()
 		if part.state != idle || !part.ours && !c.wanted(id) {
 			continue
 		}
-		lacks = lacks || part.busy()
+		lacks = lacks || part.inUse()
 		switch {
 		case part.retryAt > c.now.Mono:
 			next = min(next, part.retryAt)
-		case part.busy():
+		case part.inUse():
 			busy = append(busy, id)
 		default:
 			empty = append(empty, id)
 		}
 	}
 	if !lacks {
-		c.lacksAt = 0
-	} else if c.lacksAt == 0 {
-		c.lacksAt = c.now.Mono
+		c.blockedSince = 0
+	} else if c.blockedSince == 0 {
+		c.blockedSince = c.now.Mono
 	}
 	parts := busy
-	switch patient := c.lacksAt + 10*c.cfg.ClaimEvery; {
+	switch patient := c.blockedSince + 10*c.cfg.ClaimEvery; {
 	case len(empty) == 0 || loads:
 	case lacks && c.now.Mono < patient:
 		next = min(next, patient)
 	case len(busy) == 0:
 		parts = empty
 	default:
-		next = c.now.Mono // as soon as this claim is answered
+		next = c.now.Mono // claim the empty ones as soon as this claim completes
 	}
 	c.claimAt = next
 	if len(parts) > 0 {
@@ -57,9 +57,9 @@ func (c *Core) claimWanted() {
 	}
 }
 
-func (c *Core) claimed(in Claimed) {
+func (c *Core) handleClaimed(in Claimed) {
 	c.claiming = false
-	if in.Session != c.session.id || c.closing { // the end of the session frees them
+	if in.Session != c.session.id || c.closing { // ending the session releases these claims
 		c.unclaim(in.Asked)
 		return
 	}
@@ -71,7 +71,7 @@ func (c *Core) claimed(in Claimed) {
 		part := &c.parts[claim.Part]
 		part.ours = true
 		if part.state != claiming {
-			continue // dropped since; the own-node rule gives it back when it is wanted
+			continue // dropped meanwhile; a node can always reclaim its own partition
 		}
 		part.state, part.tenure = loading, newTenure(claim, c.now.Mono)
 		load = append(load, PartEpoch{claim.Part, claim.Epoch})
@@ -79,7 +79,7 @@ func (c *Core) claimed(in Claimed) {
 	if len(load) < len(in.Asked) {
 		c.claimGap = min(c.claimGap*5/4, 10*c.cfg.ClaimEvery)
 	}
-	for _, p := range in.Asked { // what somebody still has does not keep this node from what is free
+	for _, p := range in.Asked { // back off per partition, so that free ones are not delayed
 		if part := &c.parts[p]; part.state == claiming && !part.freed {
 			part.retryAt = max(part.retryAt, c.now.Mono+c.claimGap)
 		}
@@ -91,7 +91,7 @@ func (c *Core) claimed(in Claimed) {
 	}
 }
 
-func (c *Core) claimFailed(in ClaimFailed) {
+func (c *Core) handleClaimFailed(in ClaimFailed) {
 	c.claiming = false
 	for _, p := range in.Asked {
 		c.parts[p].ours = c.parts[p].ours || c.parts[p].state == claiming
@@ -100,34 +100,34 @@ func (c *Core) claimFailed(in ClaimFailed) {
 	c.claimAt = c.now.Mono + c.cfg.ClaimEvery
 }
 
-// unclaim gives up waiting for a claim.
+// unclaim returns partitions from claiming to idle, and rejects the queued requests of those no longer wanted.
 func (c *Core) unclaim(parts []stock.PartitionID) {
 	for _, p := range parts {
 		if c.parts[p].state == claiming {
 			c.parts[p].state = idle
 			if !c.wanted(p) {
-				c.turnAway(p, ProblemMoving)
+				c.rejectQueued(p, ProblemMoving)
 			}
 		}
 	}
 }
 
-// nudged looks at once for partitions that have just been released; everybody hears of them, one wants them.
-func (c *Core) nudged(in Nudged) {
+// handleNudged cancels the claim backoff for released partitions that this node should own.
+func (c *Core) handleNudged(in Nudged) {
 	for _, p := range in.Parts {
 		if int(p) >= len(c.parts) || !c.wanted(p) {
 			continue
 		}
 		if part := &c.parts[p]; part.state == idle || part.state == claiming {
 			part.retryAt, part.freed = min(part.retryAt, c.now.Mono), part.state == claiming
-			c.claimGap, c.claimAt, c.lacksAt = c.cfg.ClaimEvery, c.now.Mono, 0
+			c.claimGap, c.claimAt, c.blockedSince = c.cfg.ClaimEvery, c.now.Mono, 0
 		}
 	}
 }
 
-// overtaken drops what somebody else has claimed since. It is claimed again after a while only, so that two processes
-// of one node do not spend their time on taking everything from each other.
-func (c *Core) overtaken(in Overtaken) {
+// handleOvertaken drops partitions that were claimed under a newer epoch. It delays reclaiming them, so that two
+// processes with the same node ID do not keep taking them from each other.
+func (c *Core) handleOvertaken(in Overtaken) {
 	for _, pe := range in.Parts {
 		if int(pe.Part) < len(c.parts) {
 			if t := c.parts[pe.Part].tenure; t != nil && t.epoch < pe.Epoch {
@@ -137,9 +137,9 @@ func (c *Core) overtaken(in Overtaken) {
 	}
 }
 
-// named takes note of what is this node's by the rows alone. It is claimed, and served or handed off in order; after a
-// while only, because the rows may be older than a hand-off.
-func (c *Core) named(in Named) {
+// handleNamed schedules a claim for idle partitions that the ledger assigns to this session, so that they are served or
+// handed over. The claim is delayed because the rows may predate a handover.
+func (c *Core) handleNamed(in Named) {
 	if in.Session != c.session.id {
 		return
 	}
@@ -152,7 +152,7 @@ func (c *Core) named(in Named) {
 	}
 }
 
-func (c *Core) loaded(in Loaded) {
+func (c *Core) handleLoaded(in Loaded) {
 	var on []PartEpoch
 	var lack []stock.PartitionID
 	for _, l := range in.Parts {
@@ -162,11 +162,11 @@ func (c *Core) loaded(in Loaded) {
 			continue
 		}
 		if l.Err != nil {
-			c.strike(t, "load", l.Err.Error())
+			c.dropAndReload(t, "load", l.Err.Error())
 			continue
 		}
 		if in.Added {
-			c.woken(t, in.No, l.Segments)
+			c.finishSegmentLoad(t, in.No, l.Segments)
 			continue
 		}
 		if part.state == loading {
@@ -177,24 +177,24 @@ func (c *Core) loaded(in Loaded) {
 		}
 	}
 	if len(on) > 0 {
-		c.claimAt = c.now.Mono // what is empty may have waited for this
+		c.claimAt = c.now.Mono // empty partitions may have been waiting for this load
 		c.emit(Serving{Parts: on, On: true, Session: c.session.id})
 	}
 	if !in.Added {
 		c.loadMissing(lack)
 	}
 	for _, l := range in.Parts {
-		c.pump(l.Part)
+		c.applyQueued(l.Part)
 	}
 }
 
-func (c *Core) loadFailed(in LoadFailed) {
+func (c *Core) handleLoadFailed(in LoadFailed) {
 	for _, pe := range in.Parts {
 		t := c.parts[pe.Part].tenure
 		switch {
 		case t == nil || t.epoch != pe.Epoch:
-		case in.Added: // asked for again with the next catalog, or command
-			c.woken(t, in.No, nil)
+		case in.Added: // retried on the next catalog update or command
+			c.finishSegmentLoad(t, in.No, nil)
 		default:
 			c.drop(pe.Part, c.now.Mono+c.cfg.ClaimEvery)
 		}

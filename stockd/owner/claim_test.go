@@ -8,7 +8,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// claims collects what a core asks for; the test answers.
+// claims records a core's claims, so that the test can respond to them.
 type claims struct {
 	core  *Core
 	mono  time.Duration
@@ -41,23 +41,23 @@ func (c *claims) step(in Input) {
 	}
 }
 
-// inVain answers the last claim: somebody else has all of it.
-func (c *claims) inVain() {
+// denyLast responds to the last claim without granting any partition.
+func (c *claims) denyLast() {
 	c.step(Claimed{Session: 1, Asked: c.asked[len(c.asked)-1]})
 	c.step(Tick{})
 }
 
-// A partition with stock that somebody else keeps, because it is hot or has only just come there, must not keep this
-// node from the partitions that are free: the next event's stock, or a waiting room, may be in one of them.
-func TestWhatIsTakenDoesNotKeepFromWhatIsFree(t *testing.T) {
+// A partition with stock that another node keeps must not block claims for free partitions, which may receive the next
+// event or waiting room.
+func TestClaimSkipsBusyPartition(t *testing.T) {
 	t.Parallel()
 	c := newClaims(t, 7, 9)
 	if len(c.asked) != 1 || !slices.Equal(c.asked[0], []stock.PartitionID{7, 9}) {
 		t.Fatalf("asked first for %v", c.asked)
 	}
-	c.inVain()
+	c.denyLast()
 	if len(c.asked) != 1 {
-		t.Fatalf("what is free is claimed at once, before what has stock may come: %d claims", len(c.asked))
+		t.Fatalf("empty partitions were claimed without waiting for those with stock: %d claims", len(c.asked))
 	}
 	for range 20 {
 		c.mono += 100 * time.Millisecond
@@ -65,12 +65,12 @@ func TestWhatIsTakenDoesNotKeepFromWhatIsFree(t *testing.T) {
 		if len(c.asked[len(c.asked)-1]) > 2 {
 			break
 		}
-		c.inVain()
+		c.denyLast()
 	}
 	if len(c.asked[len(c.asked)-1]) != stock.Partitions-2 || c.mono < 2*time.Second {
-		t.Fatalf("%d claims after one in vain, the last for %d partitions", len(c.asked), len(c.asked[len(c.asked)-1]))
+		t.Fatalf("%d claims after a denied one, the last for %d partitions", len(c.asked), len(c.asked[len(c.asked)-1]))
 	}
-	c.inVain()
+	c.denyLast()
 	c.mono += time.Second
 	c.step(Tick{})
 	if last := c.asked[len(c.asked)-1]; !slices.Equal(last, []stock.PartitionID{7, 9}) {
@@ -78,12 +78,12 @@ func TestWhatIsTakenDoesNotKeepFromWhatIsFree(t *testing.T) {
 	}
 }
 
-// The news that a partition is free may overtake the answer of a claim that came too early.
+// A release notification can arrive before the response to an earlier, unsuccessful claim.
 func TestReleaseDuringAClaimIsNotForgotten(t *testing.T) {
 	t.Parallel()
 	c := newClaims(t, 7, 9)
 	c.step(Nudged{[]stock.PartitionID{9, stock.Partitions}})
-	c.inVain()
+	c.denyLast()
 	if last := c.asked[len(c.asked)-1]; !slices.Equal(last, []stock.PartitionID{9}) {
 		t.Errorf("after the release asked for %d partitions: %v", len(last), last[:min(5, len(last))])
 	}

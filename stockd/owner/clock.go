@@ -5,32 +5,31 @@ import (
 	"time"
 )
 
-// Clock tells the ledger's time. Deadlines are written by one node, read by others and judged by the database, so all
-// of them go by the database's clock; between two readings the process's monotonic clock counts on, which nobody steps.
-// From the first reading on it never goes back. It is safe for concurrent use.
+// Clock estimates the ledger's time. Deadlines are shared between nodes and enforced by the database, so they all use
+// the database's clock. Between readings, Clock advances with the process's monotonic clock; after the first reading it
+// never goes backwards. It is safe for concurrent use.
 type Clock struct {
 	mu   sync.Mutex
-	base time.Time     // the ledger's time at 0 of the monotonic clock
-	off  time.Duration // how wrong base may have been when it was read
-	read time.Duration // when base was read, 0 before the first reading
+	base time.Time     // ledger time at monotonic time 0
+	off  time.Duration // error bound of base when it was measured
+	read time.Duration // monotonic time of that measurement; 0 before the first
 	last time.Time
 }
 
-// clockDrift bounds how far a monotonic clock and the ledger's part in a second. It is the margin that the session's
-// deadline has too.
+// clockDrift is the assumed maximum drift per second between the monotonic clock and the ledger's (0.5%). The session
+// deadline uses the same margin.
 const clockDrift = time.Second / 200
 
-// NewClock makes a clock that believes the machine's until its first reading: start is the machine's time at 0 of the
-// monotonic clock.
+// NewClock returns a Clock that uses local time until its first reading. start is the local time at monotonic time 0.
 func NewClock(start time.Time) *Clock { return &Clock{base: start} }
 
-// At is the ledger's time at a moment of the monotonic clock.
+// At returns the estimated ledger time at monotonic time mono.
 func (c *Clock) At(mono time.Duration) time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	now := c.base.Add(mono)
 	if c.read == 0 {
-		return now // the machine's word, which binds nobody
+		return now // local time; must not become a lower bound for later results
 	}
 	if now.After(c.last) {
 		c.last = now
@@ -38,9 +37,8 @@ func (c *Clock) At(mono time.Duration) time.Time {
 	return c.last
 }
 
-// Reading takes in what the ledger's clock said between two moments of the monotonic one. It is kept when it is closer
-// than what the last one has become by drift, or when the two cannot both be right. It returns by how much the time was
-// moved.
+// Reading records a ledger timestamp taken between the monotonic times sent and received, and returns the resulting
+// adjustment. It ignores a reading that is consistent with the current estimate but less precise.
 func (c *Clock) Reading(sent, received time.Duration, ledger time.Time) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -55,7 +53,8 @@ func (c *Clock) Reading(sent, received time.Duration, ledger time.Time) time.Dur
 	return moved
 }
 
-// Error is how wrong the time may be at a moment, after the first reading, unless the ledger's clock was set since.
+// Error returns the error bound of At(mono). It is valid after the first reading, unless the ledger's clock has been
+// stepped since.
 func (c *Clock) Error(mono time.Duration) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -7,13 +7,12 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestClockStaysWithinItsReadings draws readings with round trips of all lengths: the clock is never further from the
-// ledger's than half the shortest recent round trip and the drift since, whatever this machine's own clock says, and it
-// never goes back.
-func TestClockStaysWithinItsReadings(t *testing.T) {
+// TestClockErrorIsBounded uses readings with random round-trip times. Regardless of local time, the clock must never go
+// backwards, and its error must stay within half the best recent round trip plus drift.
+func TestClockErrorIsBounded(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
-		zero := time.Unix(1_700_000_000, 0) // the ledger's time at 0
+		zero := time.Unix(1_700_000_000, 0) // ledger time at monotonic time 0
 		c := Clock{base: zero.Add(time.Duration(rapid.Int64Range(-1e12, 1e12).Draw(t, "this machine is wrong by")))}
 		var mono time.Duration
 		var last time.Time
@@ -35,7 +34,7 @@ func TestClockStaysWithinItsReadings(t *testing.T) {
 	})
 }
 
-// TestClockFollowsAStep: a close reading is kept against worse ones, until the ledger's clock was set.
+// TestClockFollowsAStep checks that less precise readings are ignored unless the ledger's clock was stepped.
 func TestClockFollowsAStep(t *testing.T) {
 	t.Parallel()
 	zero := time.Unix(1_700_000_000, 0)

@@ -6,68 +6,71 @@ import (
 	"time"
 )
 
-// Config sets up a Core. The zero value of each setting means its default.
+// Config configures a Core. Zero values select the defaults.
 type Config struct {
-	// Node is this node's id. Required; the same after a restart, so that the node takes its own partitions back at once.
+	// Node is this node's ID. It is required, and should be stable across restarts so that the node can reclaim its
+	// partitions immediately.
 	Node string
-	// SessionTTL is the life of a session without renewal. Default 3 s: what a crash costs. Longer tolerates longer stalls
-	// of the ledger.
+	// SessionTTL is how long a session stays valid without renewal. A longer TTL tolerates longer ledger stalls but delays
+	// failover after a crash. Default 3 s.
 	SessionTTL time.Duration
-	// RenewEvery is the time from one renewal to the next. Default SessionTTL/3, so that two may fail.
+	// RenewEvery is the interval between session renewals. Default SessionTTL/3.
 	RenewEvery time.Duration
-	// Guard is how long before the end of a session promising stops, on top of 0.5 % for drift. Default SessionTTL/10.
+	// Guard is how long before its session expires the node stops accepting operations, in addition to 0.5% for clock
+	// drift. Default SessionTTL/10.
 	Guard time.Duration
-	// Lanes is the number of flush lanes. Default 2; a partition's lane is its number modulo Lanes.
+	// Lanes is the number of flush connections. Partition p uses lane p % Lanes. Default 2.
 	Lanes int
-	// Linger is how long the first operation of a batch waits for more. Default: for what comes at the same time and no
-	// longer. While a batch is in flight the next one gathers anyway; an operating system's timer makes a millisecond or
-	// two out of any shorter wait.
+	// Linger is how long a batch waits for more operations. The default, 1 ns, batches only simultaneous ones: the next
+	// batch fills anyway while one is in flight, and OS timers stretch short waits to 1-2 ms.
 	Linger time.Duration
-	// BatchMax is the most operations of a batch. Default 128.
+	// BatchMax is the maximum number of operations per batch. Default 128.
 	BatchMax int
-	// QueueMax is the most requests that wait for one partition while it moves or the ledger is away. Default 256.
+	// QueueMax is the maximum number of requests queued per partition during a handover or ledger outage. Default 256.
 	QueueMax int
-	// QueueTotal is the most requests that a node keeps in all, waiting or under way. Default 8192.
+	// QueueTotal is the maximum number of queued and in-flight requests on the node. Default 8192.
 	QueueTotal int
-	// QueueWait is how long a request may wait for its answer. Default 2 s.
+	// QueueWait is the request timeout. Default 2 s.
 	QueueWait time.Duration
-	// ClaimEvery is the time between claims for partitions that somebody else still has. Default 100 ms, growing to ten
-	// times that.
+	// ClaimEvery is the initial retry interval for claiming a partition that another node owns. It backs off to ten times
+	// this value. Default 100 ms.
 	ClaimEvery time.Duration
-	// BalanceAfter is how long the view must be stable before a partition with stock moves for balance. Default 10 s.
+	// BalanceAfter is how long the cluster membership must be stable before partitions with stock are rebalanced. Default
+	// 10 s.
 	BalanceAfter time.Duration
-	// EmptyAfter is the same for partitions without stock, which move unnoticed and without limit. Default 300 ms.
+	// EmptyAfter is the same delay for empty partitions, whose handovers are not rate limited. Default 300 ms.
 	EmptyAfter time.Duration
-	// BalanceMax is how many partitions with stock are in hand-off at once. Default 8.
+	// BalanceMax is the maximum number of concurrent rebalancing handovers of partitions with stock. Default 8.
 	BalanceMax int
-	// MoveCooldown is how long a partition with stock stays where it came to. Default 60 s.
+	// MoveCooldown is how long a newly claimed partition with stock is exempt from rebalancing. Default 60 s.
 	MoveCooldown time.Duration
-	// HotRate is from how many operations per second on a partition is in a rush. Default 50.
+	// HotRate is the number of operations per second at which a partition counts as hot. Default 50.
 	HotRate int
-	// HotStay is for how long from the beginning of a rush its partition does not move for balance. Default 5 min.
+	// HotStay is how long after becoming hot a partition is exempt from rebalancing. Default 5 min.
 	HotStay time.Duration
-	// ChangedEvery is the time between reports of changed counts. Default 200 ms.
+	// ChangedEvery is the interval between Changed effects. Default 200 ms.
 	ChangedEvery time.Duration
 }
 
 const (
-	movesPerSecond = 64  // of partitions with stock, in the whole cluster
-	loadChunk      = 256 // partitions of one Load
-	releaseChunk   = 512 // partitions of one Release
-	// live holds of one Release, but that a partition stays whole: the next owners load the first while others are written
-	releaseLives   = 4096
-	houseEvery     = 50 * time.Millisecond
-	expireMax      = 64  // expiries of one segment at a time
-	legsMax        = 256 // legs that are asked about at a time
-	holdQueueMax   = 16  // commands that wait for one hold
-	lanePendingMax = 2048
-	suspectsMax    = 1024
-	resendFirst    = 20 * time.Millisecond
-	resendMax      = 100 * time.Millisecond
-	strikeFirst    = 200 * time.Millisecond
-	strikeMax      = 10 * time.Second
-	retryMoving    = 20 * time.Millisecond
-	retryAway      = 500 * time.Millisecond
+	movesPerSecond = 64  // cluster-wide rate limit for rebalancing partitions with stock
+	loadChunk      = 256 // maximum partitions per Load
+	releaseChunk   = 512 // maximum partitions per Release
+	// releaseLives is a soft limit on the holds per Release; a partition is never split. It lets the next owners load the
+	// first partitions while later ones are being released.
+	releaseLives     = 4096
+	housekeepEvery   = 50 * time.Millisecond
+	expireMax        = 64  // maximum expiries per segment and sweep
+	legsMax          = 256 // maximum legs checked per sweep
+	holdQueueMax     = 16  // maximum commands queued per hold
+	lanePendingMax   = 2048
+	suspectsMax      = 1024
+	resendFirst      = 20 * time.Millisecond
+	resendMax        = 100 * time.Millisecond
+	reloadBackoffMin = 200 * time.Millisecond
+	reloadBackoffMax = 10 * time.Second
+	retryMoving      = 20 * time.Millisecond
+	retryUnavailable = 500 * time.Millisecond
 )
 
 func (c Config) withDefaults() (Config, error) {
@@ -83,7 +86,7 @@ func (c Config) withDefaults() (Config, error) {
 		{"session TTL", &c.SessionTTL, 3 * time.Second}, {"linger", &c.Linger, time.Nanosecond},
 		{"queue wait", &c.QueueWait, 2 * time.Second}, {"claim interval", &c.ClaimEvery, 100 * time.Millisecond},
 		{"balance delay", &c.BalanceAfter, 10 * time.Second}, {"empty delay", &c.EmptyAfter, 300 * time.Millisecond},
-		{"move cooldown", &c.MoveCooldown, time.Minute}, {"stay of what is hot", &c.HotStay, 5 * time.Minute},
+		{"move cooldown", &c.MoveCooldown, time.Minute}, {"hot partition delay", &c.HotStay, 5 * time.Minute},
 		{"changed interval", &c.ChangedEvery, 200 * time.Millisecond},
 	} {
 		if *d.at < 0 {
@@ -99,7 +102,7 @@ func (c Config) withDefaults() (Config, error) {
 		def  int
 	}{{"lanes", &c.Lanes, 2}, {"batch size", &c.BatchMax, 128}, {"queue size", &c.QueueMax, 256},
 		{"total queue size", &c.QueueTotal, 8192}, {"balance moves", &c.BalanceMax, 8},
-		{"operations of a hot partition", &c.HotRate, 50}} {
+		{"operations per second of a hot partition", &c.HotRate, 50}} {
 		if *n.at < 0 {
 			problems = append(problems, fmt.Errorf("the number of %s is negative: %d", n.name, *n.at))
 		}

@@ -8,16 +8,16 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Core is the state of one node's ownership. Not safe for concurrent use.
+// Core is the state machine for one node's partition ownership. It is not safe for concurrent use.
 type Core struct {
 	cfg Config
-	now Now // of the step under way
+	now Now // time of the current step
 	out []Effect
 
 	session session
 	members []string
-	table   []string // the proposed owner of each partition
-	mine    []bool   // of the table
+	table   []string // proposed owner of each partition
+	mine    []bool   // per partition, whether table names this node
 	viewAt  time.Duration
 	frozen  bool
 	closing bool
@@ -26,48 +26,48 @@ type Core struct {
 	parts    [stock.Partitions]partition
 	lanes    []lane
 	catalog  map[stock.PartitionID][]SegmentRef
-	claiming bool // a Claim is under way
+	claiming bool // a claim is in flight
 	claimAt  time.Duration
 	claimGap time.Duration
-	// since when stock that is wanted is somebody else's, and nothing says that it comes; 0: it is not
-	lacksAt time.Duration
+	// blockedSince is when this node began waiting for an in-use partition that it wants but cannot claim, or 0.
+	blockedSince time.Duration
 
-	arrivals []*request // unanswered requests in order of arrival
-	open     int        // how many of them are unanswered
-	arrived  uint64
-	waiting  map[stock.PartitionID]struct{} // partitions with a queue
-	suspects map[suspect]struct{}
-	keys     map[requestKey]struct{} // of the operations under way
-	batches  uint64
-	wakes    uint64 // numbers LoadSegments
-	draining int    // partitions in that state
-	handing  int    // partitions with stock in hand-off
-	moved    time.Duration
+	arrivals   []*request // requests in arrival order; answered ones are removed lazily
+	open       int        // number of unanswered requests
+	arrived    uint64
+	waiting    map[stock.PartitionID]struct{} // partitions with queued requests
+	suspects   map[suspect]struct{}
+	keys       map[requestKey]struct{} // idempotency keys of in-flight operations
+	batches    uint64
+	lastLoadNo uint64 // number of the latest LoadSegments
+	draining   int    // number of draining partitions
+	handovers  int    // number of in-use partitions being handed over
+	moved      time.Duration
 
-	houseAt   time.Duration
-	changedAt time.Duration
-	sweptIn   int64 // the second of the last sweep, in Unix time
-	tidy      bool  // that sweep left nothing to do, and no segment was loaded since
+	housekeepAt time.Duration
+	changedAt   time.Duration
+	sweptIn     int64 // Unix second of the last sweep
+	sweepDone   bool  // the last sweep left no work, and no segment was loaded since
 }
 
-// partition is what this node knows of one partition.
+// partition is this node's local state for one partition.
 type partition struct {
-	state   partState
-	tenure  *tenure // loading, serving, draining, releasing
-	queue   []*request
-	retryAt time.Duration // not claimed before
-	strikes int           // bugs in a row
-	past    *tenure       // the last one that ended with a batch in flight: what that asked for came before what waits now
-	// ours: the row may name this node's session. One that was dropped and is no longer wanted is claimed all the same and
-	// then handed off in order; otherwise it would stay dark, because nobody else may claim it while the session lives.
+	state    partState
+	tenure   *tenure // nil in the states idle and claiming
+	queue    []*request
+	retryAt  time.Duration // earliest time of the next claim
+	failures int           // consecutive failures, for the reload backoff
+	previous *tenure       // ended tenure with a batch still in flight; its requests take precedence
+	// ours is set if the ledger may list this node's session as the owner. Such a partition is reclaimed and handed over
+	// even if it is no longer wanted, because no other node can claim it while the session is valid.
 	ours    bool
-	stocked bool // the catalog has segments of it
-	room    bool // a waiting room lives on it
-	freed   bool // it was released while a claim for it was under way, perhaps too late for that
+	stocked bool // the catalog lists segments in it
+	room    bool // it hosts a waiting room
+	freed   bool // it was released during an in-flight claim, which may have missed it
 }
 
-// busy is whether somebody may be waiting for the partition.
-func (p *partition) busy() bool { return p.stocked || p.room }
+// inUse reports whether the partition has stock or a waiting room.
+func (p *partition) inUse() bool { return p.stocked || p.room }
 
 type partState int8
 
@@ -80,7 +80,7 @@ const (
 	releasing
 )
 
-// New makes a core that owns nothing yet.
+// New returns a Core that owns no partitions. It returns an error if cfg is invalid.
 func New(cfg Config) (*Core, error) {
 	cfg, err := cfg.withDefaults()
 	if err != nil {
@@ -96,99 +96,99 @@ func New(cfg Config) (*Core, error) {
 	return c, nil
 }
 
-// Step takes one input and returns what has to be done about it. Time must not go back.
+// Step processes one input and returns the effects that the caller must execute. It panics if now.Mono decreases.
 func (c *Core) Step(now Now, in Input) []Effect {
 	if now.Mono < c.now.Mono {
-		panic(fmt.Sprintf("owner: time went back from %v to %v", c.now.Mono, now.Mono))
+		panic(fmt.Sprintf("owner: time went backwards from %v to %v", c.now.Mono, now.Mono))
 	}
 	c.now = now
-	c.take(in)
-	if now.Mono >= c.houseAt {
-		c.house()
+	c.dispatch(in)
+	if now.Mono >= c.housekeepAt {
+		c.housekeep()
 	}
 	c.claimWanted()
 	c.releaseDrained()
 	c.sendFlushes()
-	c.finish()
-	out := c.out // with what a question that panicked since the last step has left
+	c.stopIfDrained()
+	out := c.out // includes effects of engine panics in queries since the last step
 	c.out = nil
 	return out
 }
 
-func (c *Core) take(in Input) {
+func (c *Core) dispatch(in Input) {
 	switch in := in.(type) {
 	case Tick:
 	case Request:
-		c.request(in)
+		c.handleRequest(in)
 	case Flushed:
-		c.flushed(in)
+		c.handleFlushed(in)
 	case FlushUnknown:
-		c.flushUnknown(in)
+		c.handleFlushUnknown(in)
 	case FlushRefused:
-		c.flushRefused(in)
+		c.handleFlushRefused(in)
 	case View:
-		c.view(in)
+		c.updateView(in)
 	case Segments:
-		c.segments(in)
+		c.updateCatalog(in)
 	case Rooms:
-		c.rooms(in)
+		c.updateRooms(in)
 	case SessionOpened:
-		c.sessionOpened(in)
+		c.handleSessionOpened(in)
 	case SessionFailed:
 		c.session.opening = false
-		c.session.retryAt = c.now.Mono + retryAway/2
+		c.session.retryAt = c.now.Mono + retryUnavailable/2
 	case Renewed:
-		c.renewed(in)
+		c.handleRenewed(in)
 	case RenewFailed:
-		c.renewFailed(in)
+		c.handleRenewFailed(in)
 	case Claimed:
-		c.claimed(in)
+		c.handleClaimed(in)
 	case ClaimFailed:
-		c.claimFailed(in)
+		c.handleClaimFailed(in)
 	case Loaded:
-		c.tidy = false
-		c.loaded(in)
+		c.sweepDone = false
+		c.handleLoaded(in)
 	case LoadFailed:
-		c.loadFailed(in)
+		c.handleLoadFailed(in)
 	case Released:
-		c.released(in)
+		c.handleReleased(in)
 	case Nudged:
-		c.nudged(in)
+		c.handleNudged(in)
 	case Overtaken:
-		c.overtaken(in)
+		c.handleOvertaken(in)
 	case Named:
-		c.named(in)
+		c.handleNamed(in)
 	case LegsFollowed:
-		c.legsFollowed(in)
+		c.handleLegsFollowed(in)
 	case Freeze:
 		c.frozen = in.On
 	case Drain:
 		c.drain()
 	case Reset:
 		c.alarm(0, "reset", in.Cause)
-		c.sessionOver()
+		c.resetSession()
 	default:
 		panic(fmt.Sprintf("owner: unknown input %T", in))
 	}
 }
 
-// house is the work that can wait for houseEvery.
-func (c *Core) house() {
-	c.houseAt = c.now.Mono + houseEvery
-	c.keepSession()
-	c.timeouts()
+// housekeep runs the periodic tasks, once per housekeepEvery.
+func (c *Core) housekeep() {
+	c.housekeepAt = c.now.Mono + housekeepEvery
+	c.maintainSession()
+	c.expireRequests()
 	c.sweep()
 	c.balance()
-	c.pumpAll()
+	c.applyAllQueued()
 	if c.now.Mono >= c.changedAt {
 		c.changedAt = c.now.Mono + c.cfg.ChangedEvery
 		c.reportChanged()
 	}
 }
 
-// NextWake is when the next Tick is due.
+// NextWake returns the monotonic time at which the next Tick is due.
 func (c *Core) NextWake() time.Duration {
-	at := c.houseAt
+	at := c.housekeepAt
 	for i := range c.lanes {
 		if due, ok := c.lanes[i].due(c.cfg.BatchMax); ok {
 			at = min(at, due)
@@ -203,8 +203,8 @@ func (c *Core) alarm(part stock.PartitionID, kind, text string) {
 	c.emit(Alarm{Part: part, Kind: kind, Text: text})
 }
 
-// view takes over who is alive. The node itself always counts, unless it is leaving.
-func (c *Core) view(in View) {
+// updateView applies a membership change. This node always counts as a member unless it is shutting down.
+func (c *Core) updateView(in View) {
 	members := slices.Clone(in.Members)
 	if c.closing {
 		members = slices.DeleteFunc(members, func(m string) bool { return m == c.cfg.Node })
@@ -218,11 +218,11 @@ func (c *Core) view(in View) {
 	}
 	c.propose(members)
 	c.viewAt = c.now.Mono
-	c.claimGap, c.claimAt, c.lacksAt = c.cfg.ClaimEvery, c.now.Mono, 0
+	c.claimGap, c.claimAt, c.blockedSince = c.cfg.ClaimEvery, c.now.Mono, 0
 	c.markAllChanged()
 }
 
-// propose takes over who should own what among members.
+// propose recomputes the proposed owner of each partition for members.
 func (c *Core) propose(members []string) {
 	c.members, c.table = members, Propose(members)
 	c.mine = make([]bool, len(c.table))
@@ -231,7 +231,7 @@ func (c *Core) propose(members []string) {
 	}
 }
 
-// wanted is whether this node should own the partition.
+// wanted reports whether this node should own partition p.
 func (c *Core) wanted(p stock.PartitionID) bool { return !c.closing && c.table != nil && c.mine[p] }
 
 func (c *Core) lane(p stock.PartitionID) *lane { return &c.lanes[int(p)%len(c.lanes)] }

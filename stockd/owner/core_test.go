@@ -20,16 +20,16 @@ func check(t interface {
 	}
 }
 
-// started is a world whose nodes have settled.
+// started returns a world in which partition ownership has converged.
 func started(t *testing.T, nodes int) *world {
 	t.Helper()
 	w := newWorld(1, nodes)
 	w.views()
 	for _, n := range w.nodes {
-		w.give(n, Segments{w.ledger.segments})
+		w.deliver(n, Segments{w.ledger.segments})
 	}
 	w.run(3 * time.Second)
-	check(t, w.settled())
+	check(t, w.checkQuiescent())
 	return w
 }
 
@@ -52,42 +52,42 @@ func TestThreeNodesShareThePartitions(t *testing.T) {
 	}
 }
 
-func TestAnswerOnlyAfterTheFlush(t *testing.T) {
+func TestReplyWaitsForCommit(t *testing.T) {
 	t.Parallel()
 	w := started(t, 1)
 	w.slow = 50 * time.Millisecond
-	w.ask(w.nodes[0], w.newHold(1, 2))
+	w.submit(w.nodes[0], w.newHold(1, 2))
 	for w.codes[stock.CodeOK] == 0 {
-		w.run(w.now + time.Millisecond) // reply checks that the ledger has it
+		w.run(w.now + time.Millisecond) // world.reply verifies the commit
 		if w.now > 6*time.Second {
 			t.Fatal("no answer")
 		}
 	}
-	check(t, w.settled())
+	check(t, w.checkQuiescent())
 }
 
-func TestCommandsOfOneHoldWaitInLine(t *testing.T) {
+func TestCommandsForOneHoldAreSerialized(t *testing.T) {
 	t.Parallel()
 	w := started(t, 1)
 	hold := w.newHold(1, 2)
-	w.ask(w.nodes[0], hold)
-	w.ask(w.nodes[0], w.change(stock.KindExtend, hold))
-	w.ask(w.nodes[0], hold) // a retry of the first
-	w.ask(w.nodes[0], w.change(stock.KindRelease, hold))
-	w.ask(w.nodes[0], w.change(stock.KindExtend, hold))
+	w.submit(w.nodes[0], hold)
+	w.submit(w.nodes[0], w.change(stock.KindExtend, hold))
+	w.submit(w.nodes[0], hold) // retry of the first request
+	w.submit(w.nodes[0], w.change(stock.KindRelease, hold))
+	w.submit(w.nodes[0], w.change(stock.KindExtend, hold))
 	w.run(w.now + time.Second)
 	if w.codes[stock.CodeOK] != 3 || w.codes[stock.CodeReplay] != 1 || w.codes[stock.CodeNoHold] != 1 {
 		t.Errorf("answers by code: %v, problems %v", w.codes, w.replies)
 	}
-	check(t, w.settled())
+	check(t, w.checkQuiescent())
 }
 
-func TestUnknownIsResentUntilKnown(t *testing.T) {
+func TestBatchWithUnknownOutcomeIsResent(t *testing.T) {
 	t.Parallel()
 	w := started(t, 1)
 	w.loseFlush = 0.8
 	for range 30 {
-		w.ask(w.nodes[0], w.newHold(1+stock.SegmentNo(w.order%6), 1))
+		w.submit(w.nodes[0], w.newHold(1+stock.SegmentNo(w.order%6), 1))
 		w.run(w.now + 20*time.Millisecond)
 	}
 	w.loseFlush = 0
@@ -95,16 +95,16 @@ func TestUnknownIsResentUntilKnown(t *testing.T) {
 	if w.resent == 0 {
 		t.Error("nothing was resent")
 	}
-	check(t, w.settled())
+	check(t, w.checkQuiescent())
 }
 
-func TestFencedAnswersNothing(t *testing.T) {
+func TestFencedBatchIsNotAcknowledged(t *testing.T) {
 	t.Parallel()
 	w := started(t, 2)
 	n := w.owner(1)
 	part := stock.PartitionOf(1, 1)
-	// Somebody else takes the row while a batch is on its way.
-	w.ask(n, w.newHold(1, 2))
+	// Another node takes the partition while a batch is in flight.
+	w.submit(n, w.newHold(1, 2))
 	row := &w.ledger.parts[part]
 	row.session = w.ledger.open("thief", 700*time.Millisecond)
 	row.epoch++
@@ -112,19 +112,19 @@ func TestFencedAnswersNothing(t *testing.T) {
 	if w.fencedSeen == 0 || w.codes[stock.CodeOK] != 0 {
 		t.Fatalf("fenced %d, answers %v", w.fencedSeen, w.codes)
 	}
-	w.run(w.now + 4*time.Second) // the thief's session ends, the request has waited for it
+	w.run(w.now + 4*time.Second) // the other node's session expires
 	if w.codes[stock.CodeOK] != 1 {
 		t.Errorf("answers %v, problems %v", w.codes, w.replies)
 	}
-	check(t, w.settled())
+	check(t, w.checkQuiescent())
 }
 
-func TestLedgerAwayThenBack(t *testing.T) {
+func TestRecoveryAfterLedgerOutage(t *testing.T) {
 	t.Parallel()
 	w := started(t, 2)
 	w.ledgerDown = true
 	for range 20 {
-		w.ask(w.owner(1), w.newHold(1, 1))
+		w.submit(w.owner(1), w.newHold(1, 1))
 		w.run(w.now + 250*time.Millisecond)
 	}
 	if w.codes[stock.CodeOK] != 0 || w.replies[ProblemLedgerAway] == 0 {
@@ -132,12 +132,12 @@ func TestLedgerAwayThenBack(t *testing.T) {
 	}
 	w.ledgerDown = false
 	w.run(w.now + 2*time.Second)
-	w.ask(w.owner(1), w.newHold(1, 1))
+	w.submit(w.owner(1), w.newHold(1, 1))
 	w.run(w.now + time.Second)
 	if w.codes[stock.CodeOK] == 0 {
 		t.Errorf("after: answers %v, problems %v", w.codes, w.replies)
 	}
-	check(t, w.settled())
+	check(t, w.checkQuiescent())
 }
 
 func TestQueueIsBounded(t *testing.T) {
@@ -146,27 +146,26 @@ func TestQueueIsBounded(t *testing.T) {
 	w.ledgerDown = true
 	w.run(w.now + 4*time.Second)
 	for range 300 {
-		w.ask(w.nodes[0], w.newHold(1, 1))
+		w.submit(w.nodes[0], w.newHold(1, 1))
 	}
 	if n := w.replies[ProblemLedgerAway]; n != 300-256 {
 		t.Errorf("%d requests were refused at once, want %d", n, 300-256)
 	}
 	w.ledgerDown = false
 	w.run(w.now + 5*time.Second)
-	check(t, w.settled())
+	check(t, w.checkQuiescent())
 }
 
-// A hand-off writes what is left of the holds that end at another time than the ledger knows, and nothing of the
-// others.
-func TestHandOffKeepsHoldsAndTheirLives(t *testing.T) {
+// A handover records the remaining TTL only for holds whose deadline differs from the ledger's.
+func TestHandoverPreservesHoldTTLs(t *testing.T) {
 	t.Parallel()
 	w := started(t, 2)
 	n := w.owner(1)
 	hold := w.newHold(1, 2)
 	hold.TTL, hold.MaxTTL = 60_000, 60_000
-	w.ask(n, hold)
+	w.submit(n, hold)
 	w.run(w.now + time.Second)
-	w.give(n, Drain{})
+	w.deliver(n, Drain{})
 	w.run(w.now + 500*time.Millisecond)
 	if !n.done {
 		t.Fatalf("not stopped: %+v", n.core.Status())
@@ -175,22 +174,22 @@ func TestHandOffKeepsHoldsAndTheirLives(t *testing.T) {
 	w.run(w.now + time.Second)
 	h := w.ledger.holds[hold.Hold]
 	if h.remaining != -1 {
-		t.Errorf("%d ms were written for a hold that ends as its row says", h.remaining)
+		t.Errorf("remaining TTL of %d ms recorded for a hold with an unchanged deadline", h.remaining)
 	}
 	other := w.owner(1)
 	if _, stale, ok := other.core.Hold(hold.Hold); other == n || !ok || stale {
 		t.Errorf("the hold is not at its new owner: %v %v", ok, stale)
 	}
-	check(t, w.settled())
-	w.give(other, Drain{}) // which has given the hold another deadline
+	check(t, w.checkQuiescent())
+	w.deliver(other, Drain{}) // this owner has rearmed the hold
 	w.run(w.now + 100*time.Millisecond)
 	if h.remaining < 0 || h.remaining > 2000 {
 		t.Errorf("the hold was handed over with %d ms", h.remaining)
 	}
 }
 
-// Somebody waits for the partitions that have stock, and nobody for the thousands that have none.
-func TestHandOffReleasesStockFirst(t *testing.T) {
+// Clients wait for partitions with stock, so these must not queue behind thousands of empty ones.
+func TestHandoverReleasesStockFirst(t *testing.T) {
 	t.Parallel()
 	w := started(t, 2)
 	n := w.owner(1)
@@ -232,13 +231,13 @@ func TestHandOffReleasesStockFirst(t *testing.T) {
 	}
 }
 
-func TestCrashIsTakenOverWithinTheSession(t *testing.T) {
+func TestFailoverWithinSessionTTL(t *testing.T) {
 	t.Parallel()
 	w := started(t, 3)
 	n := w.owner(1)
 	hold := w.newHold(1, 3)
 	hold.TTL, hold.MaxTTL = 60_000, 60_000
-	w.ask(n, hold)
+	w.submit(n, hold)
 	w.run(w.now + time.Second)
 	n.dead = true
 	w.views()
@@ -246,10 +245,10 @@ func TestCrashIsTakenOverWithinTheSession(t *testing.T) {
 	if _, _, ok := w.owner(1).core.Hold(hold.Hold); !ok {
 		t.Error("the hold did not survive")
 	}
-	check(t, w.settled())
+	check(t, w.checkQuiescent())
 }
 
-func TestRestartTakesItsOwnBackAtOnce(t *testing.T) {
+func TestRestartReclaimsPartitionsImmediately(t *testing.T) {
 	t.Parallel()
 	w := started(t, 1)
 	w.nodes[0].dead = true
@@ -259,10 +258,10 @@ func TestRestartTakesItsOwnBackAtOnce(t *testing.T) {
 	if s := again.core.Status(); s.Serving != stock.Partitions {
 		t.Errorf("%d partitions after 200 ms", s.Serving)
 	}
-	check(t, w.settled())
+	check(t, w.checkQuiescent())
 }
 
-func TestRefusedBatchIsTriedAloneAndTheOthersGoOn(t *testing.T) {
+func TestRolledBackOperationsAreRetriedSeparately(t *testing.T) {
 	t.Parallel()
 	w := started(t, 1)
 	n := w.nodes[0]
@@ -272,9 +271,9 @@ func TestRefusedBatchIsTriedAloneAndTheOthersGoOn(t *testing.T) {
 			return slices.ContainsFunc(work.Ops, func(op *stock.Op) bool { return op.Hold == poison.Hold })
 		})
 	}
-	w.ask(n, w.newHold(1, 1))
-	w.ask(n, poison)
-	w.ask(n, w.newHold(1, 2))
+	w.submit(n, w.newHold(1, 1))
+	w.submit(n, poison)
+	w.submit(n, w.newHold(1, 2))
 	w.run(w.now + 1400*time.Millisecond)
 	if w.codes[stock.CodeOK] != 2 || w.replies[ProblemFailed] != 1 {
 		t.Errorf("answers %v, problems %v, %v", w.codes, w.replies, w.problems)
@@ -283,7 +282,7 @@ func TestRefusedBatchIsTriedAloneAndTheOthersGoOn(t *testing.T) {
 		t.Errorf("alarms: %v", w.problems)
 	}
 	w.problems = nil
-	check(t, w.settled())
+	check(t, w.checkQuiescent())
 }
 
 func TestNewSegmentsAreLoadedIntoOwnedPartitions(t *testing.T) {
@@ -291,38 +290,38 @@ func TestNewSegmentsAreLoadedIntoOwnedPartitions(t *testing.T) {
 	w := started(t, 1)
 	ref := SegmentRef{Event: 2, Segment: 9, Part: stock.PartitionOf(2, 9)}
 	w.ledger.segments = append(w.ledger.segments, ref)
-	w.give(w.nodes[0], Segments{w.ledger.segments})
+	w.deliver(w.nodes[0], Segments{w.ledger.segments})
 	w.run(w.now + time.Second)
 	if _, ok := w.nodes[0].core.Segment(2, 9); !ok {
 		t.Error("the new segment is not served")
 	}
 }
 
-// TestAnyFaults runs three nodes under random faults, heals them, and looks whether every promise was kept.
-func TestAnyFaults(t *testing.T) {
+// TestRandomFaultInjection runs three nodes under random faults and checks after recovery that all invariants hold.
+func TestRandomFaultInjection(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		w := newWorld(rapid.Uint64().Draw(t, "seed"), 3)
 		w.views()
 		for _, n := range w.nodes {
-			w.give(n, Segments{w.ledger.segments})
+			w.deliver(n, Segments{w.ledger.segments})
 		}
 		w.run(500 * time.Millisecond)
 		var holds []stock.Command
 		for range rapid.IntRange(20, 200).Draw(t, "steps") {
-			w.disturb()
+			w.injectFault()
 			holds = w.load(holds)
 			w.run(w.now + time.Duration(w.rng.IntN(60))*time.Millisecond)
-			check(t, w.verdict())
+			check(t, w.checkInvariants())
 		}
 		w.heal()
 		w.run(w.now + 12*time.Second)
-		check(t, w.settled())
+		check(t, w.checkQuiescent())
 	})
 }
 
-// disturb begins or ends a fault now and then.
-func (w *world) disturb() {
+// injectFault occasionally starts or ends a random fault.
+func (w *world) injectFault() {
 	n := w.nodes[w.rng.IntN(len(w.nodes))]
 	switch w.rng.IntN(40) {
 	case 0:
@@ -337,14 +336,14 @@ func (w *world) disturb() {
 		if n.paused {
 			w.resume(n)
 		}
-	case 7: // a false view
-		w.give(n, View{[]string{n.id}})
+	case 7: // incorrect membership view
+		w.deliver(n, View{[]string{n.id}})
 	case 8:
 		w.views()
 	case 9:
 		w.reboot(n)
 	case 10:
-		w.give(n, Drain{})
+		w.deliver(n, Drain{})
 	case 11:
 		if n.done {
 			w.reboot(n)
@@ -353,7 +352,7 @@ func (w *world) disturb() {
 		w.slow = time.Duration(1+w.rng.IntN(200)) * time.Millisecond
 	case 13:
 		w.slow = 2 * time.Millisecond
-	case 14: // the clock of the ledger's sessions runs out early
+	case 14: // sessions expire early in the ledger
 		for id := int64(1); id <= w.ledger.last; id++ {
 			if w.rng.IntN(2) == 0 {
 				w.ledger.sessions[id].expires = min(w.ledger.sessions[id].expires, w.now)
@@ -362,7 +361,7 @@ func (w *world) disturb() {
 	}
 }
 
-// reboot kills a node, when it is there, and starts it again under its id.
+// reboot kills a node if it is running and restarts it with the same ID.
 func (w *world) reboot(n *simNode) {
 	if !n.dead {
 		n.dead = true
@@ -371,7 +370,7 @@ func (w *world) reboot(n *simNode) {
 	}
 }
 
-// load asks for something at any node; the wrong ones have to say so.
+// load sends random commands to random nodes, including non-owners, which must reject them.
 func (w *world) load(holds []stock.Command) []stock.Command {
 	for range w.rng.IntN(6) {
 		n := w.nodes[w.rng.IntN(len(w.nodes))]
@@ -380,26 +379,26 @@ func (w *world) load(holds []stock.Command) []stock.Command {
 			n = w.owner(old.Segment)
 			switch w.rng.IntN(4) {
 			case 0:
-				w.alive(n, old)
+				w.submitIfAlive(n, old)
 			case 1:
-				w.alive(n, w.change(stock.KindExtend, old))
+				w.submitIfAlive(n, w.change(stock.KindExtend, old))
 			default:
-				w.alive(n, w.change(stock.KindRelease, old))
+				w.submitIfAlive(n, w.change(stock.KindRelease, old))
 			}
 			continue
 		}
 		cmd := w.newHold(1+stock.SegmentNo(w.rng.IntN(6)), 1+w.rng.Int32N(4))
 		holds = append(holds, cmd)
-		w.alive(n, cmd)
-		w.alive(w.owner(cmd.Segment), cmd)
+		w.submitIfAlive(n, cmd)
+		w.submitIfAlive(w.owner(cmd.Segment), cmd)
 	}
 	return holds
 }
 
-// alive asks a node that can answer.
-func (w *world) alive(n *simNode, cmd stock.Command) {
+// submitIfAlive sends cmd only if the node is able to reply.
+func (w *world) submitIfAlive(n *simNode, cmd stock.Command) {
 	if !n.dead && !n.done {
-		w.ask(n, cmd)
+		w.submit(n, cmd)
 	}
 }
 
@@ -420,6 +419,6 @@ func (w *world) heal() {
 	w.run(w.now + time.Second)
 	w.views()
 	for _, n := range w.nodes {
-		w.give(n, Segments{w.ledger.segments})
+		w.deliver(n, Segments{w.ledger.segments})
 	}
 }

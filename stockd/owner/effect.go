@@ -8,51 +8,52 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Effect is something that the driver of a Core has to do.
+// Effect is an action that the caller of Core.Step must perform.
 type Effect interface{ effect() }
 
-// OpenSession asks the ledger for a session. Sent goes back with the answer.
+// OpenSession requests a new session from the ledger. The result, SessionOpened, must echo Sent.
 type OpenSession struct{ Sent time.Duration }
 
-// Renew prolongs the session. Sent was read before the request leaves: what is promised counts from there.
+// Renew extends the session. The new lease is measured from Sent, a time before the request is sent.
 type Renew struct {
 	Session int64
 	Sent    time.Duration
 }
 
-// EndSession gives the session up; no answer is needed.
+// EndSession closes a session. It has no result.
 type EndSession struct{ Session int64 }
 
-// ClaimParts asks the ledger for partitions.
+// ClaimParts requests ownership of partitions from the ledger. The result is Claimed or ClaimFailed.
 type ClaimParts struct {
 	Session int64
 	Parts   []stock.PartitionID
 }
 
-// PartEpoch is a partition under one owner.
+// PartEpoch identifies one ownership period of a partition.
 type PartEpoch struct {
 	Part  stock.PartitionID
 	Epoch int64
 }
 
-// Load reads claimed partitions, in a new statement.
+// Load reads the stock of claimed partitions. It must run as a separate statement after the claim, to get a fresh
+// snapshot.
 type Load struct{ Parts []PartEpoch }
 
-// LoadSegments reads further segments of partitions that are served already. No goes back with the answer.
+// LoadSegments reads additional segments of partitions that are already served. The result must echo No.
 type LoadSegments struct {
 	No       uint64
 	Parts    []PartEpoch
 	Segments []SegmentRef
 }
 
-// Work is what one partition wants written under one sequence number.
+// Work contains the operations that one partition commits under one sequence number.
 type Work struct {
 	Part       stock.PartitionID
 	Epoch, Seq int64
 	Ops        []*stock.Op
 }
 
-// Batch is one flush. It never changes once it was sent.
+// Batch is the content of one flush. It is immutable once sent.
 type Batch struct {
 	ID      uuid.UUID
 	Session int64
@@ -60,99 +61,99 @@ type Batch struct {
 	Works   []Work
 }
 
-// SendFlush writes a batch on a lane; Resend counts how often it was sent before.
+// SendFlush commits a batch on a lane (flush connection). Resend is the number of earlier attempts.
 type SendFlush struct {
 	Lane   int
 	Batch  *Batch
 	Resend int
 }
 
-// PartRelease is a partition that is handed off, with what its holds have left.
+// PartRelease is a partition to hand over, with the remaining TTLs of its holds.
 type PartRelease struct {
 	Part  stock.PartitionID
 	Epoch int64
 	Lives []stock.Life
 }
 
-// Release hands partitions off in one statement.
+// Release gives up ownership of partitions in one statement. The result is Released.
 type Release struct {
 	Session int64
 	Parts   []PartRelease
 }
 
-// Leg names a leg and where it is.
+// Leg identifies a sub-hold of a multi-segment hold and the segment that contains it.
 type Leg struct {
 	Event   stock.EventID
 	Segment stock.SegmentNo
 	stock.Leg
 }
 
-// FollowLegs asks the ledger for the rows of the holds that legs belong to. Whose time is over by the ledger's clock is
-// ended before: one that is being tried is dropped, one that is held expires. LegsFollowed answers; when the ledger
-// could not be asked nothing does.
+// FollowLegs reads the ledger rows of the holds that the legs belong to. The ledger first ends any that have timed out:
+// it drops unconfirmed holds and expires confirmed ones. The result is LegsFollowed; a failure is not reported.
 type FollowLegs struct{ Legs []Leg }
 
-// Problem is why a request got no answer from the engine. None of them is final: the same request may be tried again,
-// with the same key.
+// Problem is the reason why a request has no result from the engine. Every problem is transient: the request can be
+// retried with the same idempotency key.
 type Problem int8
 
 const (
 	ProblemNone       Problem = iota
-	ProblemNotOwner           // this node does not have the partition and does not expect it
-	ProblemMoving             // the partition is on its way
-	ProblemLedgerAway         // the ledger does not answer; whether the request was written may be unknown
-	ProblemOverloaded         // too many requests wait
-	ProblemFailed             // a bug was contained: the partition was loaded anew
+	ProblemNotOwner           // this node neither owns the partition nor expects to
+	ProblemMoving             // the partition is changing owners or loading
+	ProblemLedgerAway         // the ledger is unavailable; the request may have been committed
+	ProblemOverloaded         // the request was shed because of overload
+	ProblemFailed             // an internal error forced a reload of the partition
 )
 
-// Reply answers a Request.
+// Reply is the response to a Request.
 type Reply struct {
 	ID         uint64
 	Answer     stock.Answer
 	Problem    Problem
-	RetryAfter time.Duration // with a Problem
+	RetryAfter time.Duration // set only with a Problem
 }
 
-// Serving says that the node has begun (On) or ceased to serve partitions.
+// Serving reports that the node has started (On) or stopped serving partitions.
 type Serving struct {
 	Parts   []PartEpoch
 	On      bool
-	Session int64 // under which it has begun
+	Session int64 // set only if On is true
 }
 
-// Nudge tells a node that it can claim partitions now.
+// Nudge notifies another node that partitions are free for it to claim.
 type Nudge struct {
 	Node  string
 	Parts []stock.PartitionID
 }
 
-// SegmentState is a segment as its owner sees it. Seats has two bits for each seat in index order, from the lowest bit
-// on; nil for an area.
+// SegmentState is the owner's snapshot of a segment. Seats contains the seat states encoded by stock.Pack, and is nil
+// for an area.
 type SegmentState struct {
 	Event      stock.EventID
 	Segment    stock.SegmentNo
 	Part       stock.PartitionID
 	Epoch, Seq int64
 	Counts     stock.Counts
-	// the largest party that would sit side by side on public seats; 0 also from nodes that do not tell
+	// Run is the length of the longest run of free public seats. It is also 0 from nodes that do not report it.
 	Run   int32 `json:",omitempty"`
 	Seats []byte
-	// what named allocations have of Counts, and the allocation of each seat; nothing when all is public
+	// Lots contains the named allocations' shares of Counts, and Allocations the allocation of each seat. Both are empty
+	// if all stock is public.
 	Lots        []stock.Lot `json:",omitempty"`
 	Allocations []uint8     `json:",omitempty"`
 }
 
-// Changed reports segments whose counts or seats have changed. Newer (Epoch, Seq) wins.
+// Changed reports segments whose counts or seats have changed. Receivers keep the state with the highest (Epoch, Seq).
 type Changed struct{ Segments []SegmentState }
 
-// Alarm is something that people should look at.
+// Alarm reports a failure that needs an operator's attention.
 type Alarm struct {
 	Part stock.PartitionID
-	Kind string // constraint, panic, load, reset
+	Kind string // "constraint", "panic", "load" or "reset"
 	Text string
 }
 
-// Stopped says that everything was handed off.
+// Stopped reports that a Drain is complete.
 type Stopped struct{}
 
 func (OpenSession) effect()  {}

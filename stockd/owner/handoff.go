@@ -12,11 +12,11 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// balance starts to hand off what others should own. Partitions without stock or a waiting room move soon and all at
-// once; the others wait for a view that has been stable, a few at a time, so that a node that comes and goes moves
-// nothing.
+// balance starts handing over the partitions that other nodes should own. Empty partitions move all at once after
+// EmptyAfter. Those with stock or a waiting room are rate limited and wait for BalanceAfter, so that a flapping node
+// does not move them.
 func (c *Core) balance() {
-	if c.closing || c.table == nil || !c.promising() {
+	if c.closing || c.table == nil || !c.leaseValid() {
 		return
 	}
 	stable := c.now.Mono - c.viewAt
@@ -33,17 +33,17 @@ func (c *Core) balance() {
 			c.startDrain(stock.PartitionID(p))
 			continue
 		}
-		if c.frozen || stable < c.cfg.BalanceAfter || c.handing >= c.cfg.BalanceMax || c.now.Mono < c.moved+spacing ||
+		if c.frozen || stable < c.cfg.BalanceAfter || c.handovers >= c.cfg.BalanceMax || c.now.Mono < c.moved+spacing ||
 			c.now.Mono < part.tenure.since+c.cfg.MoveCooldown ||
-			part.tenure.heat.stays(c.now.Mono, c.cfg.HotRate, c.cfg.HotStay) {
+			part.tenure.rate.exempt(c.now.Mono, c.cfg.HotRate, c.cfg.HotStay) {
 			continue
 		}
-		c.moved = max(c.moved+spacing, c.now.Mono-houseEvery)
+		c.moved = max(c.moved+spacing, c.now.Mono-housekeepEvery)
 		c.startDrain(stock.PartitionID(p))
 	}
 }
 
-// startDrain lets what is under way finish and takes nothing new on: that waits for the next owner.
+// startDrain begins a handover. Applied operations run to completion; all other requests are queued.
 func (c *Core) startDrain(p stock.PartitionID) {
 	part := &c.parts[p]
 	t := part.tenure
@@ -51,21 +51,21 @@ func (c *Core) startDrain(p stock.PartitionID) {
 	c.draining++
 	if len(t.segments) > 0 || part.room {
 		t.counted = true
-		c.handing++
+		c.handovers++
 	}
-	for _, hold := range slices.SortedFunc(maps.Keys(t.lines),
+	for _, hold := range slices.SortedFunc(maps.Keys(t.holdQueues),
 		func(a, b uuid.UUID) int { return bytes.Compare(a[:], b[:]) }) {
-		for _, r := range t.lines[hold] {
+		for _, r := range t.holdQueues[hold] {
 			c.enqueue(r)
 		}
 	}
-	clear(t.lines)
-	for _, r := range t.sleepers() {
+	clear(t.holdQueues)
+	for _, r := range t.takeLoadWaiters() {
 		c.enqueue(r)
 	}
 }
 
-// drain hands everything off, for good.
+// drain begins the shutdown by handing over all partitions.
 func (c *Core) drain() {
 	if c.closing {
 		return
@@ -77,18 +77,17 @@ func (c *Core) drain() {
 		case serving:
 			c.startDrain(stock.PartitionID(p))
 		case loading:
-			// Nothing was promised under this claim; the end of the session frees it.
+			// Nothing was served under this claim, and ending the session releases it.
 			c.drop(stock.PartitionID(p), c.now.Mono)
 		case idle:
-			c.turnAway(stock.PartitionID(p), ProblemMoving)
+			c.rejectQueued(stock.PartitionID(p), ProblemMoving)
 		case claiming, draining, releasing:
 		}
 	}
 }
 
-// releaseDrained releases the partitions that have nothing under way any more. Of a node that leaves, those without
-// stock or a waiting room go last: somebody may wait for the others, and the ledger and the next owners have their
-// hands full.
+// releaseDrained releases the draining partitions that have no unsettled operations. During shutdown it holds back
+// empty partitions, so that they do not compete with in-use ones for the ledger and the next owners.
 func (c *Core) releaseDrained() {
 	if c.draining == 0 {
 		return
@@ -96,15 +95,15 @@ func (c *Core) releaseDrained() {
 	var stocked, rooms, empty []PartRelease
 	for p := range c.parts {
 		part := &c.parts[p]
-		if part.state != draining || part.tenure.flying > 0 {
+		if part.state != draining || part.tenure.unsettled > 0 {
 			continue
 		}
 		t := part.tenure
-		if c.closing && c.handing > 0 && !t.counted {
+		if c.closing && c.handovers > 0 && !t.counted {
 			continue
 		}
 		release := PartRelease{Part: t.part, Epoch: t.epoch}
-		if !c.guard(t, func() {
+		if !c.callEngine(t, func() {
 			for _, s := range t.segments {
 				release.Lives = append(release.Lives, s.engine.Lives(c.now.Wall)...)
 			}
@@ -122,7 +121,7 @@ func (c *Core) releaseDrained() {
 			empty = append(empty, release)
 		}
 	}
-	for _, parts := range [][]PartRelease{stocked, rooms, empty} { // first those that somebody may wait for
+	for _, parts := range [][]PartRelease{stocked, rooms, empty} { // most urgent first
 		for len(parts) > 0 {
 			n, lives := 0, 0
 			for n < min(len(parts), releaseChunk) && lives < releaseLives {
@@ -135,9 +134,9 @@ func (c *Core) releaseDrained() {
 	}
 }
 
-// released ends the tenures. When the answer was lost the partition is dropped all the same and claimed again: its row
-// is free or still this node's.
-func (c *Core) released(in Released) {
+// handleReleased ends the tenures of released partitions and notifies their next owners. After a failed release, the
+// partition may still belong to this node, so it is dropped and claimed again.
+func (c *Core) handleReleased(in Released) {
 	free := map[string][]stock.PartitionID{}
 	for _, pe := range in.Parts {
 		part := &c.parts[pe.Part]
@@ -146,7 +145,7 @@ func (c *Core) released(in Released) {
 		}
 		part.ours = in.Failed
 		c.drop(pe.Part, c.now.Mono)
-		c.turnAway(pe.Part, ProblemMoving)
+		c.rejectQueued(pe.Part, ProblemMoving)
 		if c.table != nil && c.table[pe.Part] != c.cfg.Node && !in.Failed {
 			free[c.table[pe.Part]] = append(free[c.table[pe.Part]], pe.Part)
 		}
@@ -156,8 +155,8 @@ func (c *Core) released(in Released) {
 	}
 }
 
-// finish ends the session once everything is handed off and every batch is resolved.
-func (c *Core) finish() {
+// stopIfDrained ends the session once shutdown has handed over all partitions and resolved all batches.
+func (c *Core) stopIfDrained() {
 	if !c.closing || c.stopped || c.claiming {
 		return
 	}
@@ -167,7 +166,7 @@ func (c *Core) finish() {
 		}
 	}
 	for i := range c.lanes {
-		if c.lanes[i].flight != nil || len(c.lanes[i].pending) > 0 {
+		if c.lanes[i].inFlight != nil || len(c.lanes[i].pending) > 0 {
 			return
 		}
 	}

@@ -9,12 +9,12 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// loadBound is how much more than the mean a node may be given.
+// loadBound is the maximum ratio of one node's partition count to the mean.
 const loadBound = 1.10
 
-// Propose says for each partition which member should own it: rendezvous hashing (highest random weight), each
-// partition in turn going to its best member that has fewer than loadBound times the mean. The result depends on the
-// set of members only. It is nil without members.
+// Propose returns the member that should own each partition, or nil if there are no members. It uses rendezvous hashing
+// with bounded load: each partition goes to its highest-scoring member that is below loadBound times the mean. The
+// order of members does not affect the result.
 func Propose(members []string) []string {
 	members = slices.Clone(members)
 	slices.Sort(members)
@@ -22,7 +22,7 @@ func Propose(members []string) []string {
 	if len(members) == 0 {
 		return nil
 	}
-	most := int(math.Ceil(loadBound * stock.Partitions / float64(len(members))))
+	limit := int(math.Ceil(loadBound * stock.Partitions / float64(len(members))))
 	load := make([]int, len(members))
 	names := make([]uint64, len(members))
 	for i, m := range members {
@@ -33,7 +33,7 @@ func Propose(members []string) []string {
 		best := -1
 		var bestScore uint64
 		for i, name := range names {
-			if load[i] >= most {
+			if load[i] >= limit {
 				continue
 			}
 			if s := score(name, uint64(p)); best < 0 || s > bestScore {
@@ -46,8 +46,8 @@ func Propose(members []string) []string {
 	return table
 }
 
-// Best is the member with the highest random weight for a key. It serves what needs one node without ownership, as an
-// event's counts.
+// Best selects a member for key by rendezvous hashing. It is for tasks that need one node but no fenced ownership, such
+// as aggregating an event's counts.
 func Best(members []string, key uint64) string {
 	var best string
 	var bestScore uint64
@@ -59,8 +59,7 @@ func Best(members []string, key uint64) string {
 	return best
 }
 
-// score mixes the hash of a member's name with a key: the key times an odd number, then the finaliser of MurmurHash3,
-// in which each bit of the input changes half of the output's.
+// score returns the rendezvous weight of a member's name hash for key. It mixes the two with the MurmurHash3 finalizer.
 func score(name, key uint64) uint64 {
 	x := name ^ key*0x9e3779b97f4a7c15
 	x = (x ^ x>>33) * 0xff51afd7ed558ccd

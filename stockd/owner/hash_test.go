@@ -49,7 +49,7 @@ func TestProposeIsBalancedAndMovesLittle(t *testing.T) {
 	}
 }
 
-func TestProposeDependsOnTheSetOnly(t *testing.T) {
+func TestProposeIgnoresMemberOrder(t *testing.T) {
 	t.Parallel()
 	a, b := Propose([]string{"a", "b", "c"}), Propose([]string{"c", "a", "b", "a"})
 	for p := range a {

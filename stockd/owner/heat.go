@@ -2,44 +2,44 @@ package owner
 
 import "time"
 
-// heat tells whether a partition is in the first minutes of a rush. A move costs everybody who asks for it meanwhile a
-// part of a second, so it then stays where it is, as far as balance goes; a sale that goes on for longer does not keep
-// the cluster lopsided.
-type heat struct {
-	window time.Duration // when the window began that is being counted
-	count  int           // operations of it
-	since  time.Duration // when the rush began
-	last   time.Duration // the end of its last hot window
-	rush   bool
+// rateTracker detects traffic bursts on a partition. A handover stalls requests for a fraction of a second, so
+// rebalancing skips a partition early in a burst. The exemption is limited, so that a long sale does not leave the
+// cluster unbalanced.
+type rateTracker struct {
+	window   time.Duration // start of the current window
+	count    int           // operations in the current window
+	since    time.Duration // start of the burst
+	last     time.Duration // end of the last hot window
+	bursting bool
 }
 
 const (
-	heatWindow = time.Second      // HotRate is per second
-	heatCools  = 30 * time.Second // a rush that has been quiet for so long is over: the next one is a new one
+	rateWindow = time.Second      // matches the unit of Config.HotRate
+	burstGap   = 30 * time.Second // quiet period that ends a burst
 )
 
-// note counts an operation of somebody who asked for it.
-func (h *heat) note(now time.Duration, rate int) {
+// record counts one client operation.
+func (h *rateTracker) record(now time.Duration, rate int) {
 	h.roll(now, rate)
 	h.count++
 }
 
-// roll judges the window when it is over. Nothing is counted after its end, however late that is noticed.
-func (h *heat) roll(now time.Duration, rate int) {
-	if now-h.window < heatWindow {
+// roll closes the current window if it has elapsed, and starts or extends a burst if its count reached rate.
+func (h *rateTracker) roll(now time.Duration, rate int) {
+	if now-h.window < rateWindow {
 		return
 	}
 	if h.count >= rate {
-		if !h.rush || h.window-h.last > heatCools {
-			h.rush, h.since = true, h.window
+		if !h.bursting || h.window-h.last > burstGap {
+			h.bursting, h.since = true, h.window
 		}
-		h.last = h.window + heatWindow
+		h.last = h.window + rateWindow
 	}
 	h.window, h.count = now, 0
 }
 
-// stays is whether a rush began within the last of the minutes in which a partition does not move.
-func (h *heat) stays(now time.Duration, rate int, stay time.Duration) bool {
+// exempt reports whether the partition is in a burst that began less than stay ago.
+func (h *rateTracker) exempt(now time.Duration, rate int, stay time.Duration) bool {
 	h.roll(now, rate)
-	return h.rush && now-h.last <= heatCools && now-h.since < stay
+	return h.bursting && now-h.last <= burstGap && now-h.since < stay
 }

@@ -7,12 +7,12 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-func TestHeat(t *testing.T) {
+func TestRateTracker(t *testing.T) {
 	t.Parallel()
 	const rate, stay = 10, time.Minute
 	for _, c := range []struct {
 		name   string
-		perSec []int // operations of each second from 0 on
+		perSec []int // operations in each second, from time 0
 		want   map[time.Duration]bool
 	}{
 		{"nobody comes", make([]int, 5), map[time.Duration]bool{5 * time.Second: false}},
@@ -27,15 +27,15 @@ func TestHeat(t *testing.T) {
 		}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			var h heat
+			var h rateTracker
 			for at := range 120 {
 				now := time.Duration(at) * time.Second
-				if want, asked := c.want[now]; asked && h.stays(now, rate, stay) != want {
+				if want, asked := c.want[now]; asked && h.exempt(now, rate, stay) != want {
 					t.Errorf("after %v: stays is %v: %+v", now, !want, h)
 				}
 				if at < len(c.perSec) {
 					for i := range c.perSec[at] {
-						h.note(now+time.Duration(i)*time.Millisecond, rate)
+						h.record(now+time.Duration(i)*time.Millisecond, rate)
 					}
 				}
 			}
@@ -51,22 +51,21 @@ func seconds(n, perSec int) []int {
 	return list
 }
 
-// A node that comes in the middle of a rush takes what is quiet, and what is hot when the rush has lasted for its
-// minutes.
-func TestAHotPartitionStaysForTheFirstMinutes(t *testing.T) {
+// A node that joins during a burst gets quiet partitions first, and hot ones only after HotStay.
+func TestHotPartitionDelaysRebalancing(t *testing.T) {
 	t.Parallel()
 	w := newWorld(1, 0)
 	w.cfg.HotRate, w.cfg.HotStay = 20, 10*time.Second
 	first := w.boot("n0")
 	w.views()
-	w.give(first, Segments{w.ledger.segments})
+	w.deliver(first, Segments{w.ledger.segments})
 	w.run(3 * time.Second)
-	check(t, w.settled())
+	check(t, w.checkQuiescent())
 
 	crowd := func(until time.Duration) {
 		for w.now < until {
 			for no := range stock.SegmentNo(6) {
-				w.ask(w.owner(no+1), w.newHold(no+1, 1))
+				w.submit(w.owner(no+1), w.newHold(no+1, 1))
 			}
 			w.run(w.now + 20*time.Millisecond)
 		}
@@ -74,16 +73,16 @@ func TestAHotPartitionStaysForTheFirstMinutes(t *testing.T) {
 	crowd(6 * time.Second)
 	second := w.boot("n1")
 	w.views()
-	w.give(second, Segments{w.ledger.segments})
+	w.deliver(second, Segments{w.ledger.segments})
 	crowd(9 * time.Second)
 	if s := first.core.Status(); s.Hot != 6 || s.Segments != 6 {
 		t.Fatalf("in the rush the first node has %d segments, %d hot", s.Segments, s.Hot)
 	}
 	if s := second.core.Status(); s.Serving < 1000 {
-		t.Errorf("the second node has not taken what is quiet: %+v", s)
+		t.Errorf("the second node did not take the quiet partitions: %+v", s)
 	}
 	crowd(20 * time.Second)
 	if s := second.core.Status(); s.Segments == 0 {
-		t.Errorf("the rush has lasted, and nothing has moved: %+v", s)
+		t.Errorf("no partition moved after HotStay: %+v", s)
 	}
 }

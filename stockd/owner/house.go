@@ -8,17 +8,17 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// sweep ends the holds whose deadline has passed, and asks for the rows of legs that were not looked at for a while. It
-// only tidies up: a deadline is compared whenever an operation is applied.
+// sweep expires overdue holds and requests ledger checks for legs that are due. It is only cleanup: the engine enforces
+// deadlines when it applies a command.
 //
-// Timers run out on whole seconds, so one sweep a second finds them. The next round of housekeeping sweeps again only
-// if this one found work, of which it takes a bounded amount, or had to skip a segment.
+// Timers fire on whole seconds, so sweep normally runs once per second. It runs again sooner if the last sweep found
+// work, of which it does a bounded amount, or skipped a segment.
 func (c *Core) sweep() {
 	second := c.now.Wall / 1000
-	if c.tidy && second == c.sweptIn {
+	if c.sweepDone && second == c.sweptIn {
 		return
 	}
-	c.tidy, c.sweptIn = true, second
+	c.sweepDone, c.sweptIn = true, second
 	var legs []Leg
 	for p := range c.parts {
 		t := c.parts[p].tenure
@@ -26,11 +26,11 @@ func (c *Core) sweep() {
 			continue
 		}
 		for _, s := range t.segments {
-			if t.over || !c.ready(t.part) {
-				c.tidy = false
+			if t.ended || !c.ready(t.part) {
+				c.sweepDone = false
 				break
 			}
-			c.guard(t, func() {
+			c.callEngine(t, func() {
 				c.expire(t, s)
 				for _, leg := range s.engine.Legs(c.now.Wall, legsMax-len(legs)) {
 					legs = append(legs, Leg{s.event, s.no, leg})
@@ -39,30 +39,30 @@ func (c *Core) sweep() {
 		}
 	}
 	if len(legs) > 0 {
-		c.tidy = c.tidy && len(legs) < legsMax
+		c.sweepDone = c.sweepDone && len(legs) < legsMax
 		c.emit(FollowLegs{Legs: legs})
 	}
 }
 
-// expire ends some of a segment's holds that are due, unless its lane has enough to do.
+// expire starts expiring up to expireMax of a segment's overdue holds, unless the lane has a backlog.
 func (c *Core) expire(t *tenure, s *segment) {
 	if len(c.lane(t.part).pending) >= 2*c.cfg.BatchMax {
-		c.tidy = false
+		c.sweepDone = false
 		return
 	}
 	for _, hold := range s.engine.Due(c.now.Wall, expireMax) {
-		c.tidy = false
+		c.sweepDone = false
 		if _, busy := t.busy[hold]; busy {
 			continue
 		}
 		effect := s.engine.Apply(stock.Command{Kind: stock.KindExpire, Event: s.event, Segment: s.no, Hold: hold}, c.now.Wall)
 		if effect.Op != nil {
-			c.fly(&operation{op: effect.Op, tenure: t, segment: s})
+			c.enqueueOp(&operation{op: effect.Op, tenure: t, segment: s})
 		}
 	}
 }
 
-// reportChanged tells what has changed in the segments that are served.
+// reportChanged emits the state of each served segment that changed since the last report.
 func (c *Core) reportChanged() {
 	var changed []SegmentState
 	for p := range c.parts {
@@ -72,11 +72,11 @@ func (c *Core) reportChanged() {
 		}
 		t := part.tenure
 		for _, s := range t.segments {
-			if !s.changed || t.over || s.allots {
+			if !s.changed || t.ended || s.allots {
 				continue
 			}
 			s.changed = false
-			if state, ok := c.state(t, s); ok {
+			if state, ok := c.segmentState(t, s); ok {
 				changed = append(changed, state)
 			}
 		}
@@ -86,9 +86,9 @@ func (c *Core) reportChanged() {
 	}
 }
 
-// state reads a segment; not ok when its engine panicked, and its partition is loaded anew.
-func (c *Core) state(t *tenure, s *segment) (state SegmentState, ok bool) {
-	ok = c.guard(t, func() {
+// segmentState returns a snapshot of s. It returns false if the engine panicked.
+func (c *Core) segmentState(t *tenure, s *segment) (state SegmentState, ok bool) {
+	ok = c.callEngine(t, func() {
 		state = SegmentState{
 			Event: s.event, Segment: s.no, Part: t.part, Epoch: t.epoch, Seq: t.seq, Counts: s.engine.Counts(),
 			Run: s.engine.LargestRun(), Seats: stock.Pack(s.engine.States(nil)),
@@ -98,7 +98,8 @@ func (c *Core) state(t *tenure, s *segment) (state SegmentState, ok bool) {
 	return state, ok
 }
 
-// markAllChanged reports everything again, because who gathers the counts may be another node now.
+// markAllChanged includes every segment in the next report, for example because a different node now aggregates the
+// counts.
 func (c *Core) markAllChanged() {
 	for p := range c.parts {
 		if t := c.parts[p].tenure; t != nil {
@@ -109,24 +110,25 @@ func (c *Core) markAllChanged() {
 	}
 }
 
-// ReportAll makes the next report complete.
+// ReportAll makes the next Changed effect include every served segment.
 func (c *Core) ReportAll() { c.markAllChanged() }
 
-// Hold is a committed hold as memory has it. Stale says that another owner may know better. Not found is not final.
+// Hold returns a committed hold from memory. stale is true if this node may no longer be the owner. A miss is not
+// authoritative; only the ledger can confirm it.
 func (c *Core) Hold(id uuid.UUID) (view stock.HoldView, stale, ok bool) {
 	t := c.parts[stock.CoordinatorOf(id)].tenure
 	if t == nil {
 		return stock.HoldView{}, true, false
 	}
-	c.guard(t, func() {
+	c.callEngine(t, func() {
 		var s *segment
-		s, view = t.holder(id)
+		s, view = t.findHold(id)
 		ok = s != nil
 	})
-	return view, !c.promising() || t.over, ok
+	return view, !c.leaseValid() || t.ended, ok
 }
 
-// Segment is the state of a segment in memory.
+// Segment returns a snapshot of a segment, and false if the segment is not in memory.
 func (c *Core) Segment(event stock.EventID, no stock.SegmentNo) (SegmentState, bool) {
 	t := c.parts[stock.PartitionOf(event, no)].tenure
 	if t == nil {
@@ -136,10 +138,10 @@ func (c *Core) Segment(event stock.EventID, no stock.SegmentNo) (SegmentState, b
 	if s == nil {
 		return SegmentState{}, false
 	}
-	return c.state(t, s)
+	return c.segmentState(t, s)
 }
 
-// Engine is the engine of a segment, nil when the segment is not in memory. Simulations compare it with the ledger.
+// Engine returns a segment's engine, or nil if the segment is not in memory. The simulator compares it with the ledger.
 func (c *Core) Engine(event stock.EventID, no stock.SegmentNo) Engine {
 	if t := c.parts[stock.PartitionOf(event, no)].tenure; t != nil {
 		if s := t.segment(event, no); s != nil {
@@ -149,15 +151,15 @@ func (c *Core) Engine(event stock.EventID, no stock.SegmentNo) Engine {
 	return nil
 }
 
-// StalePin is a pin that waits for its order longer than it should.
+// StalePin is a pin whose payment has taken longer than expected.
 type StalePin struct {
 	Event   stock.EventID
 	Segment stock.SegmentNo
 	stock.Pin
 }
 
-// StalePins are the pins made at or before olderThan (Unix ms), up to limit of them. After a take-over all pins are
-// old.
+// StalePins returns up to limit pins created at or before olderThan (Unix ms). Pins inherited from a previous owner
+// always qualify.
 func (c *Core) StalePins(olderThan int64, limit int) []StalePin {
 	var pins []StalePin
 	for p := range c.parts {
@@ -166,11 +168,11 @@ func (c *Core) StalePins(olderThan int64, limit int) []StalePin {
 		}
 		t := c.parts[p].tenure
 		for _, s := range t.segments {
-			if t.over {
+			if t.ended {
 				break
 			}
 			var found []stock.Pin
-			c.guard(t, func() { found = s.engine.Pins(olderThan) })
+			c.callEngine(t, func() { found = s.engine.Pins(olderThan) })
 			for _, pin := range found {
 				if len(pins) == limit {
 					return pins
@@ -182,7 +184,7 @@ func (c *Core) StalePins(olderThan int64, limit int) []StalePin {
 	return pins
 }
 
-// LaneStatus is what a lane is doing.
+// LaneStatus is a snapshot of one lane (flush connection).
 type LaneStatus struct {
 	Pending  int  `json:"pending"`
 	InFlight int  `json:"in_flight"`
@@ -190,33 +192,34 @@ type LaneStatus struct {
 	Resends  int  `json:"resends"`
 }
 
-// Status is a core at a glance.
+// Status summarizes the state of a Core for monitoring.
 type Status struct {
 	Node      string        `json:"node"`
 	Session   int64         `json:"session"`
 	Promising bool          `json:"promising"`
-	Promise   time.Duration `json:"promise_ns"` // how long from now
+	Promise   time.Duration `json:"promise_ns"` // time left on the lease
 	Members   []string      `json:"members"`
 	Wanted    int           `json:"wanted"`
 	Serving   int           `json:"serving"`
-	Moving    int           `json:"moving"` // claiming, loading, draining, releasing
+	Moving    int           `json:"moving"` // partitions that are claiming, loading, draining or releasing
 	Segments  int           `json:"segments"`
-	Waiting   int           `json:"waiting"` // requests without an answer yet
+	Waiting   int           `json:"waiting"` // unanswered requests
 	Lanes     []LaneStatus  `json:"lanes"`
 	Frozen    bool          `json:"frozen"`
-	Hot       int           `json:"hot"` // partitions in the first minutes of a rush, which do not move for balance
+	Hot       int           `json:"hot"` // partitions exempt from rebalancing because of a traffic burst
 	Draining  bool          `json:"draining"`
 }
 
-// Balanced is whether the node has what it should have and nothing else.
+// Balanced reports whether the node has a valid lease, serves as many partitions as it should, and has none in
+// transition.
 func (s Status) Balanced() bool {
 	return s.Promising && s.Moving == 0 && s.Serving == s.Wanted && !s.Draining
 }
 
-// Status sums the core up.
+// Status returns a summary of the core's current state.
 func (c *Core) Status() Status {
 	s := Status{
-		Node: c.cfg.Node, Session: c.session.id, Promising: c.promising(), Promise: max(c.session.deadline-c.now.Mono, 0),
+		Node: c.cfg.Node, Session: c.session.id, Promising: c.leaseValid(), Promise: max(c.session.deadline-c.now.Mono, 0),
 		Members: append([]string(nil), c.members...), Waiting: c.open, Frozen: c.frozen, Draining: c.closing,
 	}
 	for p := range c.parts {
@@ -228,7 +231,7 @@ func (c *Core) Status() Status {
 		case serving:
 			s.Serving++
 			s.Segments += len(part.tenure.segments)
-			if part.tenure.heat.stays(c.now.Mono, c.cfg.HotRate, c.cfg.HotStay) {
+			if part.tenure.rate.exempt(c.now.Mono, c.cfg.HotRate, c.cfg.HotStay) {
 				s.Hot++
 			}
 		case claiming, loading, draining, releasing:
@@ -239,9 +242,9 @@ func (c *Core) Status() Status {
 	for i := range c.lanes {
 		l := &c.lanes[i]
 		status := LaneStatus{Pending: len(l.pending), Unknown: l.unknown}
-		if l.flight != nil {
-			status.Resends = l.flight.sends - 1
-			for _, w := range l.flight.works {
+		if l.inFlight != nil {
+			status.Resends = l.inFlight.sends - 1
+			for _, w := range l.inFlight.works {
 				status.InFlight += len(w)
 			}
 		}

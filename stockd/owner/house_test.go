@@ -9,43 +9,43 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// trickle is an engine that counts its sweeps, and gives each of them one hold at most.
-type trickle struct {
+// throttledEngine counts calls to Due and returns at most one hold from each.
+type throttledEngine struct {
 	Engine
 	sweeps int
 }
 
-func (e *trickle) Due(now int64, _ int) []uuid.UUID {
+func (e *throttledEngine) Due(now int64, _ int) []uuid.UUID {
 	e.sweeps++
 	return e.Engine.Due(now, 1)
 }
 
-func trickling(w *world) *trickle {
+func throttleEngine(w *world) *throttledEngine {
 	s := w.nodes[0].core.parts[stock.PartitionOf(1, 1)].tenure.segments[0]
-	e := &trickle{Engine: s.engine}
+	e := &throttledEngine{Engine: s.engine}
 	s.engine = e
 	return e
 }
 
-// A node with a thousand events would else spend its time on segments in which nothing happens.
-func TestAQuietSegmentIsSweptOnceASecond(t *testing.T) {
+// More frequent sweeps of idle segments would waste CPU on a node with thousands of events.
+func TestIdleSegmentIsSweptOncePerSecond(t *testing.T) {
 	t.Parallel()
 	w := started(t, 1)
 	w.run(w.now + time.Second/2)
-	e := trickling(w)
+	e := throttleEngine(w)
 	w.run(w.now + 10*time.Second)
 	if e.sweeps != 10 {
 		t.Errorf("%d sweeps in ten seconds", e.sweeps)
 	}
 }
 
-func TestAWaveOfExpiriesDoesNotWaitForTheNextSecond(t *testing.T) {
+func TestExpiryBacklogIsSweptWithoutDelay(t *testing.T) {
 	t.Parallel()
 	w := started(t, 1)
-	e := trickling(w)
+	e := throttleEngine(w)
 	const wave = 10
 	for range wave {
-		w.ask(w.nodes[0], w.newHold(1, 1)) // for 1.5 s: the timers run out two seconds from now
+		w.submit(w.nodes[0], w.newHold(1, 1)) // TTL 1.5 s, so the timers fire in two seconds
 	}
 	w.run(w.now + 1900*time.Millisecond)
 	if held := e.Counts().Held; held != wave {

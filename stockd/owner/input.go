@@ -8,14 +8,14 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Now is the time of an input: Mono is monotonic, from any fixed start, and decides when to stop promising and when to
-// try again; Wall is Unix milliseconds, for the deadlines of holds.
+// Now is the time of an input. Mono is monotonic time from an arbitrary origin, used for leases and retries. Wall is
+// Unix milliseconds, used for hold deadlines.
 type Now struct {
 	Mono time.Duration
 	Wall int64
 }
 
-// Engine is the part of stock.Segment that a Core drives.
+// Engine is the subset of the methods of stock.Segment that a Core uses.
 type Engine interface {
 	Apply(cmd stock.Command, now int64) stock.Effect
 	Settle(op *stock.Op, outcome stock.Outcome, now int64) stock.Answer
@@ -30,75 +30,74 @@ type Engine interface {
 	Lives(now int64) []stock.Life
 }
 
-// Input is something that happened: a request, a tick, or the result of an effect.
+// Input is an event for Core.Step: a request, a tick, a notification or the result of an effect.
 type Input interface{ input() }
 
-// Tick lets time pass. Send one at NextWake.
+// Tick advances the time. The caller must send one at Core.NextWake.
 type Tick struct{}
 
-// View is who is alive, by node id.
+// View lists the IDs of the live cluster members.
 type View struct{ Members []string }
 
-// SegmentRef names a segment and its partition.
+// SegmentRef identifies a segment and its partition.
 type SegmentRef struct {
 	Event   stock.EventID
 	Segment stock.SegmentNo
 	Part    stock.PartitionID
 }
 
-// Segments is every segment that owners keep in memory: those of events that are not over. What owned partitions lack
-// of them is loaded. Other segments leave the memory once nothing of them is held, and are loaded when a command names
-// them.
+// Segments lists the segments to keep in memory: those of all events that have not ended. The core loads any that are
+// missing from its partitions. It evicts other segments once they have no active holds, and reloads them on demand.
 type Segments struct{ All []SegmentRef }
 
-// Rooms names the partitions on which waiting rooms live. They are claimed, moved and handed off as those with stock
-// are: nobody is let in while a room has no owner.
+// Rooms lists the partitions that host waiting rooms. They get the same priority in claims and handovers as partitions
+// with stock, because a room without an owner admits no visitors.
 type Rooms struct{ Parts []stock.PartitionID }
 
-// SessionOpened and SessionFailed answer OpenSession.
+// SessionOpened is the successful result of OpenSession.
 type SessionOpened struct {
 	ID   int64
 	Sent time.Duration
 }
 
-// SessionFailed says that the ledger could not be asked for a session.
+// SessionFailed reports that OpenSession failed.
 type SessionFailed struct{}
 
-// Renewed answers Renew. Alive is the ledger's word.
+// Renewed is the result of Renew. Alive is false if the session has ended in the ledger.
 type Renewed struct {
 	Session int64
 	Sent    time.Duration
 	Alive   bool
 }
 
-// RenewFailed says that the ledger could not be asked.
+// RenewFailed reports that the Renew call failed.
 type RenewFailed struct{ Session int64 }
 
-// Claim is a partition that was claimed.
+// Claim is a successfully claimed partition.
 type Claim struct {
 	Part       stock.PartitionID
-	Epoch, Seq int64 // Seq is the last one that was applied
+	Epoch, Seq int64 // Seq is the last committed sequence number
 }
 
-// Claimed answers Claim effects: Got is a part of Asked.
+// Claimed is the result of ClaimParts. Got lists the partitions of Asked that were granted.
 type Claimed struct {
 	Session int64
 	Asked   []stock.PartitionID
 	Got     []Claim
 }
 
-// ClaimFailed says that the ledger could not be asked, or that its answer was lost: claiming again is harmless.
+// ClaimFailed reports that ClaimParts failed or its response was lost. Retrying the claim is safe.
 type ClaimFailed struct{ Asked []stock.PartitionID }
 
-// LoadedSegment is a segment with its state from the ledger.
+// LoadedSegment is a segment whose engine was loaded from the ledger.
 type LoadedSegment struct {
 	Event   stock.EventID
 	Segment stock.SegmentNo
 	Engine  Engine
 }
 
-// LoadedPart is what was loaded of a partition. With Err the ledger contradicts itself there: the partition is tried
-// again later.
+// LoadedPart contains the loaded segments of a partition. Err is set if one could not be loaded, for example because of
+// inconsistent rows; the core then retries with backoff.
 type LoadedPart struct {
 	Part     stock.PartitionID
 	Epoch    int64
@@ -106,97 +105,94 @@ type LoadedPart struct {
 	Err      error
 }
 
-// Loaded answers Load, and LoadSegments with Added and its No.
+// Loaded is the result of Load or LoadSegments. For LoadSegments, Added is true and No echoes its number.
 type Loaded struct {
 	Parts []LoadedPart
 	Added bool
 	No    uint64
 }
 
-// LoadFailed says that the ledger could not be asked.
+// LoadFailed reports that the query for a Load or LoadSegments failed.
 type LoadFailed struct {
 	Parts []PartEpoch
 	Added bool
 	No    uint64
 }
 
-// WorkResult is what became of one Work of a batch.
+// WorkResult is the ledger's result for one Work of a batch.
 type WorkResult struct {
-	// Fenced: another owner has the partition. Nothing of the work was or ever will be written.
+	// Fenced reports that the partition has a newer owner. The work was not committed and never will be.
 	Fenced   bool
-	Resent   bool // the work had been applied before; Outcomes are the recorded ones
+	Resent   bool // the work was already committed; Outcomes are the stored ones
 	Outcomes []stock.Outcome
 }
 
-// Flushed answers SendFlush: one result for each work.
+// Flushed is the result of SendFlush, with one WorkResult per Work.
 type Flushed struct {
 	Lane    int
 	Batch   uuid.UUID
 	Results []WorkResult
 }
 
-// FlushUnknown says that nobody knows whether the batch was written.
+// FlushUnknown reports that the batch may or may not have been committed, for example after a lost connection.
 type FlushUnknown struct {
 	Lane  int
 	Batch uuid.UUID
 }
 
-// FlushRefused says that a constraint of the ledger fired: the batch was rolled back as a whole. That is a bug
-// somewhere, and an alarm.
+// FlushRefused reports that the batch violated a database constraint and was rolled back. This indicates a bug and
+// raises an alarm.
 type FlushRefused struct {
 	Lane  int
 	Batch uuid.UUID
 	Cause string
 }
 
-// Released answers Release. With Failed the ledger could not be asked or its answer was lost.
+// Released is the result of Release. Failed is true if the call failed or its response was lost.
 type Released struct {
 	Parts  []PartEpoch
 	Failed bool
 }
 
-// Nudged says that the partitions have probably just become free.
+// Nudged is a hint that the partitions have just been released.
 type Nudged struct{ Parts []stock.PartitionID }
 
-// Overtaken says that somebody has claimed partitions under these epochs. Who still believes to serve one of them under
-// an older epoch was overtaken by another process of the same node: the next flush would tell, but without one the
-// partition would stay dark for as long as the session lives. It is advice, and may be wrong: the partition is claimed
-// anew.
+// Overtaken is a hint that partitions were claimed under the given epochs. A core that serves one under an older epoch
+// was superseded by another process with the same node ID. A flush would detect that, but an idle partition would
+// otherwise stay unavailable until the session ends. A wrong hint only causes a new claim.
 type Overtaken struct{ Parts []PartEpoch }
 
-// Named says that the ledger's rows named a session for these partitions, a moment ago. One that the core does not know
-// to be its own was given by a claim whose answer is lost and that was committed after a later claim had been answered:
-// nobody else may claim it while the session lives.
+// Named lists the partitions that the ledger recently assigned to Session. It reveals claims that committed late, after
+// their response was lost. No other node can claim such a partition while the session is valid.
 type Named struct {
 	Session int64
 	Parts   []stock.PartitionID
 }
 
-// LegsFollowed answers FollowLegs: the legs that were asked about, and what the rows of their holds say. Legs that are
-// in no answer are asked about again later.
+// LegsFollowed is the result of FollowLegs: the requested legs and the ledger rows of their holds. Legs without a row
+// are checked again later.
 type LegsFollowed struct {
 	Legs []Leg
 	Rows []stock.WideRow
 }
 
-// Request asks for one command. Reply answers it under the same id, exactly once.
+// Request submits one command. The core emits exactly one Reply with the same ID.
 type Request struct {
 	ID      uint64
 	Part    stock.PartitionID
 	Command stock.Command
-	// Waited is for how long its client has been waiting already, here or at another node: QueueWait counts from then.
-	// What has waited for longer is refused at once.
+	// Waited is how long the client has already waited, on this or another node. It counts towards Config.QueueWait; a
+	// request that has used that up is rejected immediately.
 	Waited time.Duration
 }
 
-// Freeze stops moves for balance, or allows them again.
+// Freeze pauses (On) or resumes the rebalancing of partitions with stock or a waiting room.
 type Freeze struct{ On bool }
 
-// Drain hands everything off and ends the session; Stopped follows.
+// Drain starts a graceful shutdown. The core hands over all partitions, ends its session and emits Stopped.
 type Drain struct{}
 
-// Reset drops everything that was loaded, because the ledger is not the one that it was loaded from (a restored or
-// promoted server).
+// Reset discards all loaded state because the database was replaced, for example by a restore or a failover.
 type Reset struct{ Cause string }
 
 func (Tick) input()          {}

@@ -12,82 +12,82 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// operation is an engine's operation on its way to the ledger.
+// operation tracks an engine operation from Apply until it is settled.
 type operation struct {
-	request *request // nil for the owner's own
-	op      *stock.Op
-	tenure  *tenure
-	segment *segment
-	alone   bool
+	request  *request // nil for internal operations, such as expiry
+	op       *stock.Op
+	tenure   *tenure
+	segment  *segment
+	isolated bool
 }
 
-// lane is an ordered stream of batches, one in flight.
+// lane is a flush connection: an ordered stream of batches with at most one in flight.
 type lane struct {
-	no      int
-	pending []*operation
-	waits   bool // lingerUntil is set
-	linger  time.Duration
-	flight  *flight
-	unknown bool // the flight's outcome is unknown
-	again   time.Duration
+	no        int
+	pending   []*operation
+	lingering bool // linger is set
+	linger    time.Duration
+	inFlight  *sentBatch
+	unknown   bool // the outcome of inFlight is unknown
+	resendAt  time.Duration
 }
 
-// flight is the batch in flight, with the operations of each of its works.
-type flight struct {
+// sentBatch is an in-flight batch, with the operations of each of its works.
+type sentBatch struct {
 	batch *Batch
 	works [][]*operation
 	sends int
 }
 
-// due is when the lane has something to send.
+// due returns the time of the lane's next send, and false if it has nothing to send yet.
 func (l *lane) due(batchMax int) (time.Duration, bool) {
 	switch {
 	case l.unknown:
-		return l.again, true
-	case l.flight != nil || len(l.pending) == 0:
+		return l.resendAt, true
+	case l.inFlight != nil || len(l.pending) == 0:
 		return 0, false
-	case len(l.pending) >= batchMax || l.pending[0].alone:
+	case len(l.pending) >= batchMax || l.pending[0].isolated:
 		return 0, true
 	}
 	return l.linger, true
 }
 
-// fly puts an operation into its lane's next batch.
-func (c *Core) fly(o *operation) {
+// enqueueOp adds an operation to its lane and marks its hold and idempotency key as busy.
+func (c *Core) enqueueOp(o *operation) {
 	t, l := o.tenure, c.lane(o.tenure.part)
 	if _, busy := t.busy[o.op.Hold]; busy {
-		panic(fmt.Sprintf("owner: two operations of hold %v at once", o.op.Hold))
+		panic(fmt.Sprintf("owner: concurrent operations on hold %v", o.op.Hold))
 	}
 	t.busy[o.op.Hold] = struct{}{}
-	t.flying++
-	o.segment.flying++
+	t.unsettled++
+	o.segment.unsettled++
 	o.segment.allots = o.segment.allots || o.op.Kind == stock.KindAllot
 	if key := keyOf(&o.op.Request); key != (requestKey{}) {
 		c.keys[key] = struct{}{}
 	}
 	o.segment.changed = true
 	if o.request != nil {
-		t.heat.note(c.now.Mono, c.cfg.HotRate)
+		t.rate.record(c.now.Mono, c.cfg.HotRate)
 	}
-	_, o.alone = c.suspects[suspect{t.part, o.op.Hold}]
+	_, o.isolated = c.suspects[suspect{t.part, o.op.Hold}]
 	l.pending = append(l.pending, o)
-	if !l.waits {
-		l.waits, l.linger = true, c.now.Mono+c.cfg.Linger
+	if !l.lingering {
+		l.lingering, l.linger = true, c.now.Mono+c.cfg.Linger
 	}
 }
 
-// land takes an operation out of what is under way: it is settled, or will never be written.
-func (c *Core) land(o *operation) {
-	o.tenure.flying--
-	o.segment.flying--
-	if o.op.Kind == stock.KindAllot { // somebody waits for the counts to show it
+// finishOp clears the busy marks of an operation that was committed or abandoned.
+func (c *Core) finishOp(o *operation) {
+	o.tenure.unsettled--
+	o.segment.unsettled--
+	if o.op.Kind == stock.KindAllot { // report the new counts promptly; the move's caller waits for them
 		o.segment.allots, c.changedAt = false, c.now.Mono
 	}
 	delete(o.tenure.busy, o.op.Hold)
 	delete(c.keys, keyOf(&o.op.Request))
 }
 
-// sendFlushes sends what is due.
+// sendFlushes emits a SendFlush for each lane with a batch that is due to be sent or resent.
 func (c *Core) sendFlushes() {
 	for i := range c.lanes {
 		l := &c.lanes[i]
@@ -96,36 +96,36 @@ func (c *Core) sendFlushes() {
 			continue
 		}
 		if l.unknown {
-			l.again = math.MaxInt64 // until the driver answers
-			c.emit(SendFlush{Lane: l.no, Batch: l.flight.batch, Resend: l.flight.sends})
-			l.flight.sends++
+			l.resendAt = math.MaxInt64 // no further resend until this one has a result
+			c.emit(SendFlush{Lane: l.no, Batch: l.inFlight.batch, Resend: l.inFlight.sends})
+			l.inFlight.sends++
 			continue
 		}
-		c.board(l)
-		c.emit(SendFlush{Lane: l.no, Batch: l.flight.batch})
+		c.buildBatch(l)
+		c.emit(SendFlush{Lane: l.no, Batch: l.inFlight.batch})
 	}
 }
 
-// board makes the next batch: works in order of partition, operations of a partition in the order in which they were
-// applied.
-func (c *Core) board(l *lane) {
+// buildBatch moves the lane's next pending operations into a new in-flight batch. Works are sorted by partition, and
+// each keeps its operations in the order applied.
+func (c *Core) buildBatch(l *lane) {
 	n := min(len(l.pending), c.cfg.BatchMax)
 	for i, o := range l.pending[:n] {
-		if o.alone {
+		if o.isolated {
 			n = max(i, 1)
 			break
 		}
 	}
 	ops := l.pending[:n:n]
 	l.pending = slices.Clone(l.pending[n:])
-	l.waits = len(l.pending) > 0
+	l.lingering = len(l.pending) > 0
 	l.linger = c.now.Mono
 	ordered := slices.Clone(ops)
 	slices.SortStableFunc(ordered, func(a, b *operation) int { return int(a.tenure.part) - int(b.tenure.part) })
-	f := &flight{batch: &Batch{ID: c.batchID(), Session: c.session.id, Now: c.now.Wall}, sends: 1}
+	f := &sentBatch{batch: &Batch{ID: c.batchID(), Session: c.session.id, Now: c.now.Wall}, sends: 1}
 	for i, o := range ordered {
 		if t := o.tenure; i == 0 || ordered[i-1].tenure != t {
-			if t.over || c.parts[t.part].tenure != t {
+			if t.ended || c.parts[t.part].tenure != t {
 				panic("owner: an operation outlived its tenure")
 			}
 			t.seq++
@@ -136,11 +136,10 @@ func (c *Core) board(l *lane) {
 		f.batch.Works[last].Ops = append(f.batch.Works[last].Ops, o.op)
 		f.works[last] = append(f.works[last], o)
 	}
-	l.flight = f
+	l.inFlight = f
 }
 
-// batchID is unique without chance: sessions are numbered by the ledger, batches by their session's node. UUID version
-// 8.
+// batchID derives a unique UUIDv8 from the session ID and a batch counter.
 func (c *Core) batchID() uuid.UUID {
 	c.batches++
 	var id uuid.UUID
@@ -151,13 +150,13 @@ func (c *Core) batchID() uuid.UUID {
 	return id
 }
 
-// landed takes the flight off its lane when the answer is for it.
-func (c *Core) landed(lane int, batch uuid.UUID) (*lane, bool) {
+// laneOfBatch returns the given lane if batch is in flight on it. It returns false for a stale result.
+func (c *Core) laneOfBatch(lane int, batch uuid.UUID) (*lane, bool) {
 	if lane < 0 || lane >= len(c.lanes) {
 		return nil, false
 	}
 	l := &c.lanes[lane]
-	if l.flight == nil || l.flight.batch.ID != batch {
+	if l.inFlight == nil || l.inFlight.batch.ID != batch {
 		return nil, false
 	}
 	return l, true

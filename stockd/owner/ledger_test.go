@@ -12,7 +12,7 @@ import (
 
 const wallStart = int64(1_800_000_000_000)
 
-// ledgerModel is the ledger as far as ownership needs it, in memory: fence, idempotency, holds, seats.
+// ledgerModel is an in-memory fake of the ledger, with fencing, idempotency, holds and seats.
 type ledgerModel struct {
 	now      time.Duration
 	sessions map[int64]*sessionRow
@@ -24,7 +24,7 @@ type ledgerModel struct {
 	seats    map[stock.SeatID]*seatRow
 	segments []SegmentRef
 	layout   *stock.Layout
-	// applied counts operations by what they are, to find one that was written twice.
+	// applied counts commits per operation, to detect duplicates.
 	applied map[string]int
 	broken  []string
 }
@@ -81,7 +81,7 @@ func newLedgerModel(segments []SegmentRef) *ledgerModel {
 
 func (l *ledgerModel) wall() int64 { return wallStart + l.now.Milliseconds() }
 
-func (l *ledgerModel) breaks(format string, args ...any) {
+func (l *ledgerModel) recordViolation(format string, args ...any) {
 	l.broken = append(l.broken, fmt.Sprintf(format, args...))
 }
 
@@ -135,7 +135,7 @@ func (l *ledgerModel) release(in Release) {
 	}
 }
 
-// load is a new snapshot.
+// load builds engines from the current rows.
 func (l *ledgerModel) load(parts []PartEpoch, only []SegmentRef) []LoadedPart {
 	var loaded []LoadedPart
 	for _, pe := range parts {
@@ -147,7 +147,7 @@ func (l *ledgerModel) load(parts []PartEpoch, only []SegmentRef) []LoadedPart {
 			s := stock.NewSegment(l.layout, ref.Event, ref.Segment)
 			seats, holds := l.rows(ref)
 			if err := s.Load(seats, holds, stock.AreaRow{NextUnit: 0}); err != nil {
-				l.breaks("load of %v: %v", ref, err)
+				l.recordViolation("load of %v: %v", ref, err)
 			}
 			lp.Segments = append(lp.Segments, LoadedSegment{ref.Event, ref.Segment, s})
 		}
@@ -189,7 +189,7 @@ func (l *ledgerModel) flush(b *Batch) []WorkResult {
 		holds := map[uuid.UUID]bool{}
 		for _, op := range w.Ops {
 			if holds[op.Hold] {
-				l.breaks("two operations of hold %v in one batch", op.Hold)
+				l.recordViolation("two operations of hold %v in one batch", op.Hold)
 			}
 			holds[op.Hold] = true
 			results[i].Outcomes = append(results[i].Outcomes, l.write(w.Part, op))
@@ -237,7 +237,7 @@ func (l *ledgerModel) write(part stock.PartitionID, op *stock.Op) stock.Outcome 
 			l.seats[m.Seat] = row
 		}
 		if row.state != m.From || row.ver != m.Ver-1 {
-			l.breaks("seat %d is in state %d version %d, the move is %+v", m.Seat, row.state, row.ver, m)
+			l.recordViolation("seat %d is in state %d version %d, the move is %+v", m.Seat, row.state, row.ver, m)
 		}
 		*row = seatRow{state: m.To, ver: m.Ver}
 		if m.To != stock.Available {
@@ -249,7 +249,7 @@ func (l *ledgerModel) write(part stock.PartitionID, op *stock.Op) stock.Outcome 
 	}
 	name := fmt.Sprint(op.Kind, op.Hold, op.Request.Key)
 	if l.applied[name]++; l.applied[name] > 1 && op.Kind != stock.KindNote {
-		l.breaks("%s was written twice", name)
+		l.recordViolation("%s was written twice", name)
 	}
 	return stock.OutcomeApplied
 }

@@ -2,9 +2,8 @@ package owner
 
 import "ticketrush/stockd/stock"
 
-// legsFollowed frees the legs whose holds do not keep them. The ledger compares that again in the flush that frees
-// them.
-func (c *Core) legsFollowed(in LegsFollowed) {
+// handleLegsFollowed frees the legs that their holds no longer need. The ledger rechecks that condition in the flush.
+func (c *Core) handleLegsFollowed(in LegsFollowed) {
 	rows := make(map[[16]byte]stock.WideRow, len(in.Rows))
 	for _, r := range in.Rows {
 		rows[r.Hold] = r
@@ -20,11 +19,11 @@ func (c *Core) legsFollowed(in LegsFollowed) {
 		if _, busy := t.busy[leg.Hold]; busy || s == nil {
 			continue
 		}
-		c.guard(t, func() {
+		c.callEngine(t, func() {
 			effect := s.engine.Apply(stock.Command{Kind: stock.KindUnleg, Event: leg.Event, Segment: leg.Segment,
 				Hold: leg.Hold}, c.now.Wall)
 			if effect.Op != nil {
-				c.fly(&operation{op: effect.Op, tenure: t, segment: s})
+				c.enqueueOp(&operation{op: effect.Op, tenure: t, segment: s})
 			}
 		})
 	}

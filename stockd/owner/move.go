@@ -10,38 +10,38 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Move takes free stock to another allocation, or changes the capacity of an area. Its row in the ledger decides, and
-// segments follow, each in one step that the ledger takes once. So any node may run it, and several at a time.
+// Move is an allocation move: it reassigns free stock to another allocation, or resizes an area. The ledger stores the
+// move and applies each segment's step at most once, so any number of nodes can run it concurrently.
 type Move struct {
 	ID       uuid.UUID
 	Event    stock.EventID
-	Quantity int32 // the most that all steps move together; 0: all
+	Quantity int32 // maximum total over all steps; 0 means all
 	Steps    []MoveStep
 }
 
-// MoveStep is what a move asks of one segment. The ledger stores it as JSON.
+// MoveStep is one segment's part of a Move. The ledger stores it as JSON.
 type MoveStep struct {
 	Segment stock.SegmentNo   `json:"segment"`
-	Shares  []stock.SegmentNo `json:"shares,omitempty"` // of an area with several segments: all, the home first
+	Shares  []stock.SegmentNo `json:"shares,omitempty"` // all segments of a sharded area, primary first
 	stock.Allot
 }
 
-// MoveWorld is the cluster, as a Move asks it.
+// MoveWorld provides the cluster operations that a Move needs.
 type MoveWorld interface {
 	AreaWorld
-	// Moved reads how many places each segment has moved that has taken its step.
+	// Moved returns the quantity moved by each segment that has completed its step.
 	Moved(ctx context.Context, move uuid.UUID) (map[stock.SegmentNo]int32, error)
 }
 
-// moveGathers is how often an area is gathered before a step takes less than it wants. One gathering misses places that
-// two other segments pass between them meanwhile.
-const moveGathers = 3
+// moveConsolidations is the number of times an area is consolidated before a step settles for fewer units. A single
+// consolidation can miss units in transfer between two other segments.
+const moveConsolidations = 3
 
-// ErrMoveBusy means that somebody else was at work on a segment: run the move again.
+// ErrMoveBusy is returned when a segment is executing a concurrent step. The caller should run the move again.
 var ErrMoveBusy = errors.New("a segment is busy with a move")
 
-// Run takes the steps that are missing. It takes them in order, so that all who run the move agree on what is left for
-// each, and so that no flush is long. After an error it has to be run again.
+// Run executes the outstanding steps. It runs them sequentially, so that concurrent runs agree on the remaining
+// quantity and flushes stay short. After an error, call Run again to resume.
 func (m *Move) Run(ctx context.Context, w MoveWorld) error {
 	moved, err := w.Moved(ctx, m.ID)
 	if err != nil {
@@ -52,7 +52,7 @@ func (m *Move) Run(ctx context.Context, w MoveWorld) error {
 		n, taken := moved[step.Segment]
 		if !taken {
 			step.Quantity = left
-			if n, err = m.take(ctx, w, step); err != nil {
+			if n, err = m.runStep(ctx, w, step); err != nil {
 				return err
 			}
 		}
@@ -65,15 +65,16 @@ func (m *Move) Run(ctx context.Context, w MoveWorld) error {
 	return nil
 }
 
-// take asks one segment. The home of an area gathers the free places first when it has too few.
-func (m *Move) take(ctx context.Context, w MoveWorld, step MoveStep) (moved int32, err error) {
+// runStep executes one step and returns the quantity moved. It consolidates a sharded area if the primary segment has
+// too few free units.
+func (m *Move) runStep(ctx context.Context, w MoveWorld, step MoveStep) (moved int32, err error) {
 	command := func(gather bool) stock.Command {
 		allot := step.Allot
 		allot.Gather = gather
 		return stock.Command{Kind: stock.KindAllot, Event: m.Event, Segment: step.Segment, Hold: m.ID, Allot: &allot}
 	}
 	answer, err := w.Do(ctx, command(len(step.Shares) > 0))
-	for i := 0; i < moveGathers && err == nil && answer.Code == stock.CodeAllHeld; i++ {
+	for i := 0; i < moveConsolidations && err == nil && answer.Code == stock.CodeAllHeld; i++ {
 		answer, err = Area{w, m.Event, step.Shares}.HoldAtHome(ctx, command(true), answer)
 	}
 	if err == nil && answer.Code == stock.CodeAllHeld {
@@ -87,5 +88,5 @@ func (m *Move) take(ctx context.Context, w MoveWorld, step MoveStep) (moved int3
 	case answer.Code == stock.CodeBusy, answer.Code == stock.CodeReplay:
 		return 0, ErrMoveBusy
 	}
-	return 0, fmt.Errorf("segment %d refuses its step of move %s with code %d", step.Segment, m.ID, answer.Code)
+	return 0, fmt.Errorf("segment %d rejected its step of move %s with code %d", step.Segment, m.ID, answer.Code)
 }

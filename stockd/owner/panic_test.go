@@ -11,66 +11,65 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// brittle is an engine with a bug: it panics once, in the method that bug names. Once, because what is loaded after it
-// is a new engine.
-type brittle struct {
+// panickingEngine panics once, in the method named by bug. This simulates a bug that a reload clears.
+type panickingEngine struct {
 	Engine
 	bug string
 	hit int
 }
 
-func (b *brittle) at(method string) {
+func (b *panickingEngine) at(method string) {
 	if b.bug == method {
 		b.hit++
 		panic("a bug in " + method)
 	}
 }
 
-func (b *brittle) Apply(cmd stock.Command, now int64) stock.Effect {
+func (b *panickingEngine) Apply(cmd stock.Command, now int64) stock.Effect {
 	if cmd.Ask.Quantity == 3 || cmd.Kind == stock.KindExpire {
 		b.at("apply")
 	}
 	return b.Engine.Apply(cmd, now)
 }
 
-func (b *brittle) Settle(op *stock.Op, outcome stock.Outcome, now int64) stock.Answer {
+func (b *panickingEngine) Settle(op *stock.Op, outcome stock.Outcome, now int64) stock.Answer {
 	b.at("settle")
 	return b.Engine.Settle(op, outcome, now)
 }
 
-func (b *brittle) Due(now int64, limit int) []uuid.UUID {
+func (b *panickingEngine) Due(now int64, limit int) []uuid.UUID {
 	b.at("due")
 	return b.Engine.Due(now, limit)
 }
 
-func (b *brittle) Hold(id uuid.UUID) (stock.HoldView, bool) {
+func (b *panickingEngine) Hold(id uuid.UUID) (stock.HoldView, bool) {
 	b.at("hold")
 	return b.Engine.Hold(id)
 }
 
-func (b *brittle) Counts() stock.Counts {
+func (b *panickingEngine) Counts() stock.Counts {
 	b.at("counts")
 	return b.Engine.Counts()
 }
 
-func (b *brittle) States(to []stock.State) []stock.State {
+func (b *panickingEngine) States(to []stock.State) []stock.State {
 	b.at("states")
 	return b.Engine.States(to)
 }
 
-func (b *brittle) Pins(olderThan int64) []stock.Pin {
+func (b *panickingEngine) Pins(olderThan int64) []stock.Pin {
 	b.at("pins")
 	return b.Engine.Pins(olderThan)
 }
 
-func (b *brittle) Lives(now int64) []stock.Life {
+func (b *panickingEngine) Lives(now int64) []stock.Life {
 	b.at("lives")
 	return b.Engine.Lives(now)
 }
 
-// TestPanicCostsOnePartition: wherever an engine panics, its partition is loaded anew and sells again, the others keep
-// their tenures, and each request that was under way gets one answer.
-func TestPanicCostsOnePartition(t *testing.T) {
+// TestPanicReloadsOnlyItsPartition makes each engine method panic. The partition must recover, other partitions must
+// keep their tenures, and each request must get exactly one reply.
+func TestPanicReloadsOnlyItsPartition(t *testing.T) {
 	t.Parallel()
 	for _, bug := range []string{"apply", "settle", "due", "hold", "counts", "states", "pins"} {
 		t.Run(bug, func(t *testing.T) {
@@ -82,23 +81,23 @@ func TestPanicCostsOnePartition(t *testing.T) {
 				tenures[p] = c.parts[p].tenure
 			}
 			epoch := n.on[sick]
-			engine := &brittle{Engine: tenures[sick].segments[0].engine, bug: bug}
+			engine := &panickingEngine{Engine: tenures[sick].segments[0].engine, bug: bug}
 			tenures[sick].segments[0].engine = engine
 			first := w.newHold(1, 1)
-			w.ask(n, first)
-			for s := range stock.SegmentNo(6) { // in flight, pending and in line while it breaks
-				w.ask(n, w.newHold(s+1, 1))
+			w.submit(n, first)
+			for s := range stock.SegmentNo(6) { // have requests in flight, pending and queued during the panic
+				w.submit(n, w.newHold(s+1, 1))
 			}
-			w.ask(n, w.change(stock.KindExtend, first))
-			w.ask(n, w.newHold(1, 3))
-			w.provoke(n, first, bug)
+			w.submit(n, w.change(stock.KindExtend, first))
+			w.submit(n, w.newHold(1, 3))
+			w.triggerCall(n, first, bug)
 			w.run(w.now + 1200*time.Millisecond)
 			if engine.hit == 0 {
-				t.Fatal("the engine did not break")
+				t.Fatal("the engine did not panic")
 			}
 			for p := range c.parts {
 				if part := stock.PartitionID(p); part != sick && c.parts[p].tenure != tenures[p] {
-					t.Errorf("partition %d was loaded anew too", part)
+					t.Errorf("unaffected partition %d was reloaded", part)
 				}
 			}
 			if n.on[sick] <= epoch {
@@ -110,12 +109,12 @@ func TestPanicCostsOnePartition(t *testing.T) {
 			}
 			w.problems = nil
 			again := w.newHold(1, 2)
-			w.ask(n, again)
+			w.submit(n, again)
 			w.run(w.now + 500*time.Millisecond)
 			if _, _, ok := c.Hold(again.Hold); !ok {
 				t.Error("the partition does not sell again")
 			}
-			check(t, w.settled())
+			check(t, w.checkQuiescent())
 		})
 	}
 }
@@ -124,15 +123,15 @@ func alarmOf(part stock.PartitionID, bug string) string {
 	return "alarm panic on " + strconv.Itoa(int(part)) + ": a bug in " + bug
 }
 
-// provoke makes the node reach the methods that it does not reach by itself within a moment.
-func (w *world) provoke(n *simNode, hold stock.Command, bug string) {
+// triggerCall makes the node call the engine method named by bug, if it would not do so soon anyway.
+func (w *world) triggerCall(n *simNode, hold stock.Command, bug string) {
 	switch bug {
 	case "hold":
-		cmd := w.change(stock.KindExtend, hold) // names only its hold: the owner looks for the segment
+		cmd := w.change(stock.KindExtend, hold) // names no segment, so the owner calls Engine.Hold
 		cmd.Event, cmd.Segment = 0, 0
 		w.lastID++
 		w.requests[w.lastID] = &simRequest{cmd: cmd, node: n}
-		w.give(n, Request{ID: w.lastID, Part: stock.PartitionOf(1, 1), Command: cmd})
+		w.deliver(n, Request{ID: w.lastID, Part: stock.PartitionOf(1, 1), Command: cmd})
 	case "pins":
 		n.core.StalePins(wallStart+w.now.Milliseconds(), 10)
 	case "counts":
@@ -142,16 +141,15 @@ func (w *world) provoke(n *simNode, hold stock.Command, bug string) {
 	}
 }
 
-// TestPanicOutsideOfAStepIsToldByTheNext: who asks the core a question must not swallow what the panic of an engine
-// leads to.
-func TestPanicOutsideOfAStepIsToldByTheNext(t *testing.T) {
+// The effects of an engine panic in a query such as Core.Hold must be returned by the next Step.
+func TestPanicInQueryIsReportedByNextStep(t *testing.T) {
 	t.Parallel()
 	w := started(t, 1)
 	c, sick := w.nodes[0].core, stock.PartitionOf(1, 1)
 	s := c.parts[sick].tenure.segments[0]
-	s.engine = &brittle{Engine: s.engine, bug: "counts"}
+	s.engine = &panickingEngine{Engine: s.engine, bug: "counts"}
 	if _, ok := c.Segment(1, 1); ok {
-		t.Error("the state of a broken segment is told")
+		t.Error("Segment returned a state despite the panic")
 	}
 	effects := c.Step(Now{w.now, wallStart + w.now.Milliseconds()}, Tick{})
 	var alarm, off bool
@@ -168,27 +166,26 @@ func TestPanicOutsideOfAStepIsToldByTheNext(t *testing.T) {
 	}
 }
 
-// TestPanicInAHandOff: a partition whose holds cannot be counted is not handed off in order, and still comes to the
-// next owner at once.
-func TestPanicInAHandOff(t *testing.T) {
+// If the engine panics during a handover, the next owner must still get the partition promptly.
+func TestPanicDuringHandover(t *testing.T) {
 	t.Parallel()
 	w := started(t, 2)
 	n, sick := w.owner(1), stock.PartitionOf(1, 1)
 	s := n.core.parts[sick].tenure.segments[0]
-	engine := &brittle{Engine: s.engine, bug: "lives"}
+	engine := &panickingEngine{Engine: s.engine, bug: "lives"}
 	s.engine = engine
 	hold := w.newHold(1, 2)
-	w.ask(n, hold)
+	w.submit(n, hold)
 	w.run(w.now + 100*time.Millisecond)
 	for _, m := range w.nodes {
 		if m != n {
-			w.give(m, View{[]string{m.id}}) // the goodbye comes first
+			w.deliver(m, View{[]string{m.id}}) // membership changes first
 		}
 	}
-	w.give(n, Drain{})
+	w.deliver(n, Drain{})
 	w.run(w.now + time.Second)
 	if engine.hit != 1 || !n.done {
-		t.Errorf("the engine broke %d times, handed off: %v", engine.hit, n.done)
+		t.Errorf("the engine panicked %d times, handed over: %v", engine.hit, n.done)
 	}
 	if other := w.owner(1); other == n || other.on[sick] == 0 {
 		t.Errorf("partition %d has no owner", sick)
@@ -200,5 +197,5 @@ func TestPanicInAHandOff(t *testing.T) {
 	}
 	w.problems = nil
 	w.nodes = slices.DeleteFunc(w.nodes, func(m *simNode) bool { return m.done })
-	check(t, w.verdict())
+	check(t, w.checkInvariants())
 }

@@ -10,7 +10,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// request is a command somebody waits for.
+// request tracks a client's command until it is answered.
 type request struct {
 	id       uint64
 	arrival  uint64
@@ -18,25 +18,25 @@ type request struct {
 	cmd      stock.Command
 	deadline time.Duration
 	answered bool
-	retried  bool // its batch was rolled back once
+	retried  bool // already retried after a batch rollback
 }
 
-// suspect is a hold whose operation was in a batch that was rolled back: its operations go alone until one is
-// committed.
+// suspect identifies a hold whose operation was in a rolled-back batch. Its operations are flushed in batches of their
+// own until one commits.
 type suspect struct {
 	part stock.PartitionID
 	hold uuid.UUID
 }
 
-// requestKey is what the ledger remembers a request by.
+// requestKey is an idempotency key with its scope.
 type requestKey struct{ scope, key uuid.UUID }
 
 func keyOf(r *stock.Request) requestKey { return requestKey{r.Scope, r.Key} }
 
 func byArrival(a, b *request) int { return cmp.Compare(a.arrival, b.arrival) }
 
-// request takes one command in.
-func (c *Core) request(in Request) {
+// handleRequest validates a new request, sheds it if the node is overloaded, and otherwise admits it.
+func (c *Core) handleRequest(in Request) {
 	r := &request{id: in.ID, part: in.Part, cmd: in.Command, deadline: c.now.Mono + c.cfg.QueueWait - in.Waited}
 	c.arrived++
 	r.arrival = c.arrived
@@ -45,7 +45,7 @@ func (c *Core) request(in Request) {
 		c.emit(Reply{ID: in.ID, Answer: stock.Answer{Code: stock.CodeInvalid}})
 		return
 	case c.open >= c.cfg.QueueTotal, r.deadline <= c.now.Mono:
-		c.emit(Reply{ID: in.ID, Problem: ProblemOverloaded, RetryAfter: retryAway})
+		c.emit(Reply{ID: in.ID, Problem: ProblemOverloaded, RetryAfter: retryUnavailable})
 		return
 	}
 	c.open++
@@ -53,12 +53,13 @@ func (c *Core) request(in Request) {
 	c.admit(r)
 }
 
-// admit applies a request, or lets it wait for its partition.
+// admit applies a request, queues it if its partition is not ready, or rejects it if another node should own the
+// partition.
 func (c *Core) admit(r *request) {
 	part := &c.parts[r.part]
 	switch {
 	case part.state == idle && !c.wanted(r.part):
-		c.refuse(r, ProblemNotOwner)
+		c.reject(r, ProblemNotOwner)
 	case !c.ready(r.part) || len(part.queue) > 0:
 		c.enqueue(r)
 	default:
@@ -66,24 +67,24 @@ func (c *Core) admit(r *request) {
 	}
 }
 
-// ready is whether commands of the partition can be applied now. While a batch of its last tenure is in flight they
-// wait: should that be fenced, its requests come first, because they arrived first.
+// ready reports whether commands for partition p can be applied now. It is false while a batch of the previous tenure
+// is in flight, because that batch's requests must be retried first if it is fenced.
 func (c *Core) ready(p stock.PartitionID) bool {
 	part, l := &c.parts[p], c.lane(p)
-	if part.past != nil && part.past.flying == 0 {
-		part.past = nil
+	if part.previous != nil && part.previous.unsettled == 0 {
+		part.previous = nil
 	}
-	return part.state == serving && part.past == nil && c.promising() && !l.unknown && len(l.pending) < lanePendingMax
+	return part.state == serving && part.previous == nil && c.leaseValid() && !l.unknown && len(l.pending) < lanePendingMax
 }
 
-// enqueue lets a request wait for its partition, in order of arrival.
+// enqueue inserts r into its partition's queue in arrival order, or rejects it if the queue is full.
 func (c *Core) enqueue(r *request) {
 	if r.answered {
 		return
 	}
 	part := &c.parts[r.part]
 	if len(part.queue) >= c.cfg.QueueMax {
-		c.refuse(r, c.why(r.part))
+		c.reject(r, c.waitReason(r.part))
 		return
 	}
 	at, _ := slices.BinarySearchFunc(part.queue, r, byArrival)
@@ -91,8 +92,8 @@ func (c *Core) enqueue(r *request) {
 	c.waiting[r.part] = struct{}{}
 }
 
-// pump applies what waits for a partition, as far as it goes.
-func (c *Core) pump(p stock.PartitionID) {
+// applyQueued applies the queued requests of p for as long as the partition is ready.
+func (c *Core) applyQueued(p stock.PartitionID) {
 	part := &c.parts[p]
 	for len(part.queue) > 0 && c.ready(p) {
 		r := part.queue[0]
@@ -107,13 +108,13 @@ func (c *Core) pump(p stock.PartitionID) {
 	}
 }
 
-func (c *Core) pumpAll() {
+func (c *Core) applyAllQueued() {
 	for _, p := range c.queued() {
-		c.pump(p)
+		c.applyQueued(p)
 	}
 }
 
-// queued are the partitions with a queue, in order: a core does the same for the same inputs.
+// queued returns the partitions with queued requests, sorted to keep the core deterministic.
 func (c *Core) queued() []stock.PartitionID {
 	parts := make([]stock.PartitionID, 0, len(c.waiting))
 	for p := range c.waiting {
@@ -123,52 +124,52 @@ func (c *Core) queued() []stock.PartitionID {
 	return parts
 }
 
-// apply decides a command. It leads to an operation, to an answer from memory, or into the line behind another
-// operation of its hold.
+// apply passes a request to its engine, then enqueues the resulting operation or replies immediately. The request waits
+// if its hold is busy or its segment is not loaded.
 func (c *Core) apply(t *tenure, r *request) {
 	if _, busy := t.busy[r.cmd.Hold]; busy {
-		if len(t.lines[r.cmd.Hold]) >= holdQueueMax {
+		if len(t.holdQueues[r.cmd.Hold]) >= holdQueueMax {
 			c.answer(r, stock.Answer{Code: stock.CodeBusy})
 			return
 		}
-		t.lines[r.cmd.Hold] = append(t.lines[r.cmd.Hold], r)
+		t.holdQueues[r.cmd.Hold] = append(t.holdQueues[r.cmd.Hold], r)
 		return
 	}
 	var s *segment
-	if !c.guard(t, func() { s = c.locate(t, &r.cmd) }) {
-		c.refuse(r, ProblemFailed)
+	if !c.callEngine(t, func() { s = c.locate(t, &r.cmd) }) {
+		c.reject(r, ProblemFailed)
 		return
 	}
 	if s == nil {
 		if r.cmd.Segment == 0 && r.cmd.Kind != stock.KindHold {
-			c.answer(r, stock.Answer{Code: stock.CodeNoHold}) // Seq 0: not final, the driver asks the ledger
+			c.answer(r, stock.Answer{Code: stock.CodeNoHold}) // not final (Seq is 0): the caller checks the ledger
 			return
 		}
-		c.wake(t, r)
+		c.loadOnDemand(t, r)
 		return
 	}
 	if _, busy := c.keys[keyOf(&r.cmd.Request)]; busy {
-		c.answer(r, stock.Answer{Code: stock.CodeKeyInFlight}) // for another hold: those of the same one wait in line
+		c.answer(r, stock.Answer{Code: stock.CodeKeyInFlight}) // the key is in use for a different hold
 		return
 	}
 	var effect stock.Effect
-	if !c.guard(t, func() { effect = s.engine.Apply(r.cmd, c.now.Wall) }) {
-		c.refuse(r, ProblemFailed)
+	if !c.callEngine(t, func() { effect = s.engine.Apply(r.cmd, c.now.Wall) }) {
+		c.reject(r, ProblemFailed)
 		return
 	}
 	if effect.Op == nil {
 		c.answer(r, effect.Answer)
 		return
 	}
-	c.fly(&operation{request: r, op: effect.Op, tenure: t, segment: s})
+	c.enqueueOp(&operation{request: r, op: effect.Op, tenure: t, segment: s})
 }
 
-// locate finds the command's segment; one that names only its hold is completed.
+// locate returns the segment for cmd, or nil. If cmd names only a hold, locate fills in its event and segment.
 func (c *Core) locate(t *tenure, cmd *stock.Command) *segment {
 	if cmd.Segment != 0 || cmd.Kind == stock.KindHold {
 		return t.segment(cmd.Event, cmd.Segment)
 	}
-	s, _ := t.holder(cmd.Hold)
+	s, _ := t.findHold(cmd.Hold)
 	if s == nil {
 		return nil
 	}
@@ -176,19 +177,19 @@ func (c *Core) locate(t *tenure, cmd *stock.Command) *segment {
 	return s
 }
 
-// next applies the commands that waited for an operation on a hold, up to the next operation.
-func (c *Core) next(t *tenure, hold uuid.UUID) {
-	for !t.over {
-		line := t.lines[hold]
-		if len(line) == 0 {
-			delete(t.lines, hold)
+// applyHoldQueue applies the commands queued for a hold until one of them starts an operation.
+func (c *Core) applyHoldQueue(t *tenure, hold uuid.UUID) {
+	for !t.ended {
+		queue := t.holdQueues[hold]
+		if len(queue) == 0 {
+			delete(t.holdQueues, hold)
 			return
 		}
 		if _, busy := t.busy[hold]; busy {
 			return
 		}
-		t.lines[hold] = line[1:]
-		if r := line[0]; !r.answered {
+		t.holdQueues[hold] = queue[1:]
+		if r := queue[0]; !r.answered {
 			c.apply(t, r)
 		}
 	}
@@ -202,37 +203,37 @@ func (c *Core) answer(r *request, a stock.Answer) {
 	}
 }
 
-func (c *Core) refuse(r *request, problem Problem) {
+func (c *Core) reject(r *request, problem Problem) {
 	if r.answered {
 		return
 	}
 	r.answered = true
 	c.open--
-	after := retryAway
+	after := retryUnavailable
 	if problem == ProblemMoving || problem == ProblemNotOwner {
 		after = retryMoving
 	}
 	c.emit(Reply{ID: r.id, Problem: problem, RetryAfter: after})
 }
 
-// why is what keeps requests of a partition waiting.
-func (c *Core) why(p stock.PartitionID) Problem {
-	if c.promising() && !c.lane(p).unknown && c.parts[p].state != serving {
+// waitReason returns the Problem to report for a request that can wait no longer for partition p.
+func (c *Core) waitReason(p stock.PartitionID) Problem {
+	if c.leaseValid() && !c.lane(p).unknown && c.parts[p].state != serving {
 		return ProblemMoving
 	}
 	return ProblemLedgerAway
 }
 
-// turnAway answers everybody who waits for a partition that this node will not have.
-func (c *Core) turnAway(p stock.PartitionID, problem Problem) {
+// rejectQueued rejects all requests queued for partition p.
+func (c *Core) rejectQueued(p stock.PartitionID, problem Problem) {
 	for _, r := range c.parts[p].queue {
-		c.refuse(r, problem)
+		c.reject(r, problem)
 	}
 	c.parts[p].queue = nil
 	delete(c.waiting, p)
 }
 
-// OldestWait is for how long the request that came first has been waiting for its answer, 0 when none waits.
+// OldestWait returns how long the oldest unanswered request has been waiting, or 0 if there is none.
 func (c *Core) OldestWait() time.Duration {
 	for _, r := range c.arrivals {
 		if !r.answered {
@@ -242,12 +243,13 @@ func (c *Core) OldestWait() time.Duration {
 	return 0
 }
 
-// timeouts answers who has waited too long. An operation that was applied goes on; a retry with the same key finds it.
-func (c *Core) timeouts() {
+// expireRequests rejects requests that have timed out. An operation that was already applied is not cancelled; a retry
+// with the same idempotency key gets its result.
+func (c *Core) expireRequests() {
 	refused := false
 	for _, r := range c.arrivals {
 		if !r.answered && r.deadline <= c.now.Mono {
-			c.refuse(r, c.why(r.part))
+			c.reject(r, c.waitReason(r.part))
 			refused = true
 		}
 	}

@@ -23,8 +23,8 @@ func (c *Core) SalesOf(part stock.PartitionID) (sales []stock.Sale) {
 	}
 	t := c.parts[part].tenure
 	for _, s := range t.segments {
-		if lister, ok := s.engine.(salesLister); ok && !t.over {
-			c.guard(t, func() { sales = lister.AppendSales(sales) })
+		if lister, ok := s.engine.(salesLister); ok && !t.ended {
+			c.callEngine(t, func() { sales = lister.AppendSales(sales) })
 		}
 	}
 	return sales

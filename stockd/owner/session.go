@@ -6,9 +6,10 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// session is the node's lease. It bounds what the node promises; it proves nothing.
+// session is the node's lease. It limits how long the node accepts operations, but safety depends only on the ledger's
+// fencing.
 type session struct {
-	id       int64 // 0: none
+	id       int64 // 0 if there is no session
 	deadline time.Duration
 	opening  bool
 	renewing bool
@@ -16,14 +17,13 @@ type session struct {
 	retryAt  time.Duration
 }
 
-// promising is whether new operations may be taken on.
-func (c *Core) promising() bool { return c.session.id != 0 && c.now.Mono < c.session.deadline }
+// leaseValid reports whether the node has an unexpired session and may accept new operations.
+func (c *Core) leaseValid() bool { return c.session.id != 0 && c.now.Mono < c.session.deadline }
 
-// Promising is whether the ledger has confirmed this node lately.
-func (c *Core) Promising() bool { return c.promising() }
+// Promising reports whether the node's lease is valid, so that it may accept new operations.
+func (c *Core) Promising() bool { return c.leaseValid() }
 
-// PromiseUntil is the moment, on the clock of Now.Mono, from which on the node promises nothing unless the ledger
-// confirms it again; 0: it promises nothing.
+// PromiseUntil returns the monotonic time at which the lease expires unless it is renewed, or 0 if there is no session.
 func (c *Core) PromiseUntil() time.Duration {
 	if c.session.id == 0 {
 		return 0
@@ -31,13 +31,14 @@ func (c *Core) PromiseUntil() time.Duration {
 	return c.session.deadline
 }
 
-// until is how long a session promises that was asked for at sent: 0.5 % for drift between the clocks, and the guard.
-func (c *Core) until(sent time.Duration) time.Duration {
+// leaseDeadline returns the local expiry of a lease requested at sent: the TTL minus 0.5% for clock drift and minus
+// Config.Guard.
+func (c *Core) leaseDeadline(sent time.Duration) time.Duration {
 	return sent + c.cfg.SessionTTL*995/1000 - c.cfg.Guard
 }
 
-// keepSession opens or renews.
-func (c *Core) keepSession() {
+// maintainSession opens a session if there is none, or renews it when due.
+func (c *Core) maintainSession() {
 	s := &c.session
 	switch {
 	case c.stopped, c.table == nil && !c.closing:
@@ -50,43 +51,43 @@ func (c *Core) keepSession() {
 	}
 }
 
-func (c *Core) sessionOpened(in SessionOpened) {
+func (c *Core) handleSessionOpened(in SessionOpened) {
 	if !c.session.opening || c.stopped || c.closing {
 		c.session.opening = false
 		c.emit(EndSession{Session: in.ID})
 		return
 	}
-	c.session = session{id: in.ID, deadline: c.until(in.Sent), renewAt: in.Sent + c.cfg.RenewEvery}
+	c.session = session{id: in.ID, deadline: c.leaseDeadline(in.Sent), renewAt: in.Sent + c.cfg.RenewEvery}
 	c.claimAt = c.now.Mono
 }
 
-func (c *Core) renewed(in Renewed) {
+func (c *Core) handleRenewed(in Renewed) {
 	s := &c.session
 	if in.Session != s.id {
 		return
 	}
 	s.renewing = false
 	if !in.Alive {
-		c.sessionOver()
+		c.resetSession()
 		return
 	}
-	late := !c.promising()
-	s.deadline = max(s.deadline, c.until(in.Sent))
+	late := !c.leaseValid()
+	s.deadline = max(s.deadline, c.leaseDeadline(in.Sent))
 	s.renewAt = in.Sent + c.cfg.RenewEvery
 	if late {
-		c.pumpAll()
+		c.applyAllQueued()
 	}
 }
 
-func (c *Core) renewFailed(in RenewFailed) {
+func (c *Core) handleRenewFailed(in RenewFailed) {
 	if in.Session == c.session.id {
 		c.session.renewing = false
 		c.session.renewAt = c.now.Mono + c.cfg.RenewEvery/4
 	}
 }
 
-// sessionOver drops everything: the partitions are claimed anew under a new session, the own ones at once.
-func (c *Core) sessionOver() {
+// resetSession ends the session and drops all partitions. They are claimed again under a new session.
+func (c *Core) resetSession() {
 	old := c.session.id
 	c.session = session{}
 	for p := range c.parts {
@@ -98,5 +99,5 @@ func (c *Core) sessionOver() {
 	if old != 0 {
 		c.emit(EndSession{Session: old})
 	}
-	c.keepSession()
+	c.maintainSession()
 }

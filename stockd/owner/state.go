@@ -2,7 +2,7 @@ package owner
 
 import "ticketrush/stockd/stock"
 
-// CountsIn are the counts of some allocations of the segment.
+// CountsIn returns the segment's counts for the given mask of allocations.
 func (s *SegmentState) CountsIn(allocations uint64) stock.Counts {
 	public := stock.Public.In(allocations)
 	c := s.Counts
@@ -21,7 +21,8 @@ func (s *SegmentState) CountsIn(allocations uint64) stock.Counts {
 	return c
 }
 
-// RunIn is at least the largest party that would sit side by side in some allocations; for one of them it is exact.
+// RunIn returns an upper bound on the longest run of free seats in the given mask of allocations. It is exact for a
+// single allocation.
 func (s *SegmentState) RunIn(allocations uint64) (run int32) {
 	if stock.Public.In(allocations) {
 		run = s.Run
@@ -30,7 +31,7 @@ func (s *SegmentState) RunIn(allocations uint64) (run int32) {
 		if !lot.Allocation.In(allocations) || lot.Run == 0 {
 			continue
 		}
-		if run > 0 { // their seats may lie beside each other
+		if run > 0 { // runs from different allocations may be adjacent
 			return s.CountsIn(allocations).Free
 		}
 		run = lot.Run
@@ -47,7 +48,7 @@ func (s *SegmentState) Seat(index int) (stock.State, stock.Allocation) {
 	return state, stock.Allocation(s.Allocations[index])
 }
 
-// SeatIn is the state of a seat for a buyer who reaches some allocations: the other seats look sold.
+// SeatIn returns a seat's state for a buyer with the given mask of allocations. Seats in other allocations appear sold.
 func (s *SegmentState) SeatIn(index int, allocations uint64) stock.State {
 	if state, a := s.Seat(index); a.In(allocations) {
 		return state

@@ -7,33 +7,35 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// StoredHold is a hold as its row in the ledger says.
+// StoredHold is a hold as read from the ledger.
 type StoredHold struct {
-	stock.HoldRow // Deadline is the row's
+	stock.HoldRow // with the stored Deadline
 	State         stock.HoldState
-	// RemainingMs is what was left of the hold's life at a planned hand-off. It is negative when there was none, or when
-	// the hold was to end as the row says.
+	// RemainingMs is the hold's remaining TTL at the last planned handover. It is negative if there was no handover or the
+	// stored deadline was accurate.
 	RemainingMs int64
 }
 
-// StoredSegment is the stock of one segment as the ledger has it.
+// StoredSegment is a segment's stock as read from the ledger.
 type StoredSegment struct {
 	SegmentRef
 	Area                         bool
-	Home                         stock.SegmentNo // of an area: its first segment
+	Home                         stock.SegmentNo // primary segment, for an area
 	Capacity, Held, Paying, Sold int32
 	stock.AreaRow
-	Handed bool            // the last owner gave it up in order
-	Seats  []stock.SeatRow // those that were ever touched; the others are free, at version 0
-	// Holds are the live ones, and those of sold seats: a refund gives back what they count against limits.
+	Handed bool            // the previous owner completed a planned handover
+	Seats  []stock.SeatRow // omits untouched seats, which are free and at version 0
+	// Holds contains the active holds, and the sold ones because a refund must return their quotas.
 	Holds []StoredHold
 	// Quarantined are the seats that the segment keeps off sale after the ledger has lost commits.
 	Quarantined []stock.Quarantined
 }
 
-// Rearm returns the hold with the deadline that it has from now on. After a hand-off that is what was left, or what its
-// row says; after a crash its full life (ttl) anew, because the row's existence is the truth and its time only advice.
-// It is never past the hold's maximum and one session, two after a hand-off, and never shorter than the row says.
+// Rearm returns the hold with the deadline that applies under a new owner. After a planned handover, that is the
+// recorded remaining TTL or else the stored deadline. After a crash, the hold gets its full ttl again.
+//
+// The result is never earlier than the stored deadline. An extension is capped at MaxExpires plus one session TTL, or
+// two if a remaining TTL was recorded.
 func (h *StoredHold) Rearm(handed bool, ttl, session time.Duration, now int64) stock.HoldRow {
 	row := h.HoldRow
 	if row.Leg || handed && h.RemainingMs < 0 {
@@ -41,8 +43,8 @@ func (h *StoredHold) Rearm(handed bool, ttl, session time.Duration, now int64) s
 	}
 	deadline, latest := now+ttl.Milliseconds(), h.MaxExpires+session.Milliseconds()
 	if h.RemainingMs >= 0 {
-		// The buyer was told what was left, so not less than that; but it stays in the row until the hold changes, and a
-		// later owner may find it long after.
+		// Honour the remaining time that the buyer was shown. The cap is still needed, because RemainingMs stays in the row
+		// until the hold changes, and a much later owner may read it.
 		deadline, latest = now+h.RemainingMs, latest+session.Milliseconds()
 	}
 	row.Deadline = max(row.Deadline, min(deadline, latest))
@@ -50,9 +52,8 @@ func (h *StoredHold) Rearm(handed bool, ttl, session time.Duration, now int64) s
 	return row
 }
 
-// Engines loads the stock of partitions into engines. empty makes the engine of a segment, without its stock; rearm
-// returns the holds of a segment as they go on. A segment that cannot be loaded costs its partition, and not the node,
-// also when loading it panics.
+// Engines builds the engines for the stored segments of parts. empty creates a segment's engine, and rearm returns its
+// holds with their new deadlines. If loading a segment fails or panics, Engines sets Err for that partition only.
 func Engines(parts []PartEpoch, stored []StoredSegment, empty func(*StoredSegment) (*stock.Segment, error),
 	rearm func(*StoredSegment) []stock.HoldRow) []LoadedPart {
 	out := make([]LoadedPart, len(parts))
@@ -68,7 +69,7 @@ func Engines(parts []PartEpoch, stored []StoredSegment, empty func(*StoredSegmen
 			continue
 		}
 		var engine *stock.Segment
-		err := contained(func() (err error) {
+		err := recoverToError(func() (err error) {
 			if engine, err = empty(s); err == nil {
 				err = engine.Load(s.Seats, rearm(s), s.AreaRow)
 			}
@@ -86,11 +87,11 @@ func Engines(parts []PartEpoch, stored []StoredSegment, empty func(*StoredSegmen
 	return out
 }
 
-// contained makes an error of a panic.
-func contained(load func() error) (err error) {
+// recoverToError calls load and converts a panic to an error.
+func recoverToError(load func() error) (err error) {
 	defer func() {
 		if cause := recover(); cause != nil {
-			err = fmt.Errorf("a bug: %v", cause)
+			err = fmt.Errorf("panic: %v", cause)
 		}
 	}()
 	return load()

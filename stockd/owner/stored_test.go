@@ -7,7 +7,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// A segment whose loading panics costs its partition, and no other.
+// A panic while loading a segment must fail only that segment's partition.
 func TestEnginesContainPanics(t *testing.T) {
 	t.Parallel()
 	parts := []PartEpoch{{Part: 1, Epoch: 3}, {Part: 2, Epoch: 5}}
@@ -15,12 +15,12 @@ func TestEnginesContainPanics(t *testing.T) {
 		{SegmentRef: SegmentRef{Event: 1, Segment: 2, Part: 2}}}
 	loaded := Engines(parts, stored, func(s *StoredSegment) (*stock.Segment, error) {
 		if s.Part == 1 {
-			return nil, nil // its Load panics
+			return nil, nil // Load panics on a nil segment
 		}
 		return stock.NewArea(s.Event, s.Segment, 10), nil
 	}, func(*StoredSegment) []stock.HoldRow { return nil })
-	if err := loaded[0].Err; err == nil || !strings.Contains(err.Error(), "a bug") || len(loaded[0].Segments) != 0 {
-		t.Errorf("the sick partition is %+v", loaded[0])
+	if err := loaded[0].Err; err == nil || !strings.Contains(err.Error(), "panic") || len(loaded[0].Segments) != 0 {
+		t.Errorf("the failing partition is %+v", loaded[0])
 	}
 	if loaded[1].Err != nil || len(loaded[1].Segments) != 1 || loaded[1].Epoch != 5 {
 		t.Errorf("the other partition is %+v", loaded[1])

@@ -11,36 +11,36 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// tenure is one ownership of a partition: from a claim to its end. Operations keep their tenure, so that a batch that
-// is answered late settles the state that it was decided on and never the successor's.
+// tenure is the state of a partition during one period of ownership, from claim to release or drop. Operations refer to
+// their tenure, so that a late flush result settles the state that produced it, never a successor's.
 type tenure struct {
-	part     stock.PartitionID
-	epoch    int64
-	seq      int64 // the last one used
-	since    time.Duration
-	segments []*segment // in order of event and number
-	busy     map[uuid.UUID]struct{}
-	lines    map[uuid.UUID][]*request // commands that wait for an operation on the same hold
-	flying   int                      // operations applied and not settled
-	waking   map[SegmentRef]*wake     // segments that are being loaded
-	heat     heat
-	counted  bool // in Core.handing
-	over     bool
+	part       stock.PartitionID
+	epoch      int64
+	seq        int64 // last sequence number used
+	since      time.Duration
+	segments   []*segment // sorted by event and segment number
+	busy       map[uuid.UUID]struct{}
+	holdQueues map[uuid.UUID][]*request    // commands waiting for their hold's in-flight operation
+	unsettled  int                         // operations applied but not yet settled
+	loads      map[SegmentRef]*segmentLoad // segment loads in flight
+	rate       rateTracker
+	counted    bool // included in Core.handovers
+	ended      bool
 }
 
 type segment struct {
-	event   stock.EventID
-	no      stock.SegmentNo
-	engine  Engine
-	changed bool
-	allots  bool // the step of a move is under way; a report has to wait, since it would have its number and not show it
-	flying  int  // operations applied and not settled
+	event     stock.EventID
+	no        stock.SegmentNo
+	engine    Engine
+	changed   bool
+	allots    bool // an allocation move is in flight; a report now would carry its Seq but not its result
+	unsettled int  // operations applied but not yet settled
 }
 
 func newTenure(claim Claim, now time.Duration) *tenure {
 	return &tenure{
 		part: claim.Part, epoch: claim.Epoch, seq: claim.Seq, since: now,
-		busy: map[uuid.UUID]struct{}{}, lines: map[uuid.UUID][]*request{}, waking: map[SegmentRef]*wake{},
+		busy: map[uuid.UUID]struct{}{}, holdQueues: map[uuid.UUID][]*request{}, loads: map[SegmentRef]*segmentLoad{},
 	}
 }
 
@@ -54,8 +54,8 @@ func (t *tenure) segment(event stock.EventID, no stock.SegmentNo) *segment {
 	return t.segments[at]
 }
 
-// holder is the segment that has a hold.
-func (t *tenure) holder(id uuid.UUID) (*segment, stock.HoldView) {
+// findHold returns the committed hold with the given ID and its segment. The segment is nil if there is no such hold.
+func (t *tenure) findHold(id uuid.UUID) (*segment, stock.HoldView) {
 	for _, s := range t.segments {
 		if view, ok := s.engine.Hold(id); ok {
 			return s, view
@@ -64,7 +64,7 @@ func (t *tenure) holder(id uuid.UUID) (*segment, stock.HoldView) {
 	return nil, stock.HoldView{}
 }
 
-// add takes loaded segments in; one that is there already stays as it is.
+// add inserts loaded segments, ignoring those that are already present.
 func (t *tenure) add(loaded []LoadedSegment) {
 	for _, l := range loaded {
 		if t.segment(l.Event, l.Segment) != nil {
@@ -78,8 +78,8 @@ func (t *tenure) add(loaded []LoadedSegment) {
 	}
 }
 
-// drop ends a tenure without a hand-off. What was not sent yet waits for the next tenure; what is in flight is resolved
-// by its batch.
+// drop ends the current tenure of p, if any, and allows a new claim at retryAt. Unsent requests are queued for the next
+// tenure; in-flight ones are resolved when their batch returns.
 func (c *Core) drop(p stock.PartitionID, retryAt time.Duration) {
 	part := &c.parts[p]
 	if t := part.tenure; t != nil {
@@ -88,78 +88,78 @@ func (c *Core) drop(p stock.PartitionID, retryAt time.Duration) {
 			c.emit(Serving{Parts: []PartEpoch{{p, t.epoch}}})
 		}
 		if t.counted {
-			c.handing--
+			c.handovers--
 		}
 		if part.state == draining {
 			c.draining--
 		}
-		for _, r := range c.unsent(t) {
+		for _, r := range c.takeUnsent(t) {
 			c.enqueue(r)
 		}
-		if t.flying > 0 {
-			part.past = t
+		if t.unsettled > 0 {
+			part.previous = t
 		}
 	}
 	part.state, part.tenure, part.retryAt = idle, nil, retryAt
 	c.claimAt = min(c.claimAt, max(retryAt, c.now.Mono))
 	if !c.wanted(p) {
-		c.turnAway(p, ProblemMoving)
+		c.rejectQueued(p, ProblemMoving)
 	}
 }
 
 func (c *Core) endTenure(t *tenure) {
-	if t.over {
+	if t.ended {
 		panic("owner: a tenure ended twice")
 	}
-	t.over = true
+	t.ended = true
 }
 
-// unsent takes the requests of a tenure that are not in a sent batch, in order of arrival.
-func (c *Core) unsent(t *tenure) []*request {
+// takeUnsent removes and returns the requests of t that are not in an in-flight batch, in arrival order.
+func (c *Core) takeUnsent(t *tenure) []*request {
 	l := c.lane(t.part)
 	var requests []*request
 	l.pending = slices.DeleteFunc(l.pending, func(o *operation) bool {
 		if o.tenure != t {
 			return false
 		}
-		c.land(o)
+		c.finishOp(o)
 		if o.request != nil {
 			requests = append(requests, o.request)
 		}
 		return true
 	})
 	if len(l.pending) == 0 {
-		l.waits = false
+		l.lingering = false
 	}
-	for _, line := range t.lines {
-		requests = append(requests, line...)
+	for _, queue := range t.holdQueues {
+		requests = append(requests, queue...)
 	}
-	clear(t.lines)
-	requests = append(requests, t.sleepers()...)
+	clear(t.holdQueues)
+	requests = append(requests, t.takeLoadWaiters()...)
 	slices.SortFunc(requests, byArrival)
 	return requests
 }
 
-// strike drops a partition because of a bug: it is loaded anew, later and later while the bug goes on.
-func (c *Core) strike(t *tenure, kind, text string) {
+// dropAndReload raises an alarm and drops the partition, so that it is claimed and loaded again with exponential
+// backoff.
+func (c *Core) dropAndReload(t *tenure, kind, text string) {
 	c.alarm(t.part, kind, text)
 	part := &c.parts[t.part]
 	if part.tenure != t {
 		return
 	}
-	wait := min(strikeFirst<<min(part.strikes, 10), strikeMax)
-	part.strikes++
+	wait := min(reloadBackoffMin<<min(part.failures, 10), reloadBackoffMax)
+	part.failures++
 	c.drop(t.part, c.now.Mono+wait)
 }
 
-// guard runs code of an engine; nothing calls an engine without it. A panic costs that partition's memory, which the
-// ledger has anyway, and nothing else: the partition is claimed and loaded again, its requests wait for that or are
-// told to try again.
-func (c *Core) guard(t *tenure, f func()) (ok bool) {
+// callEngine runs f and reports whether it returned without panicking. Every engine call must go through it. A panic
+// discards only that partition's in-memory state, which is then reloaded from the ledger.
+func (c *Core) callEngine(t *tenure, f func()) (ok bool) {
 	defer func() {
 		if cause := recover(); cause != nil {
 			ok = false
-			c.strike(t, "panic", fmt.Sprint(cause))
+			c.dropAndReload(t, "panic", fmt.Sprint(cause))
 		}
 	}()
 	f()

@@ -7,47 +7,48 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// wake is a segment that is being loaded, with the commands that wait for it. There is one load of a segment at a time,
-// and only its own answer counts: an earlier one may be older than what was committed since.
-type wake struct {
+// segmentLoad is an in-flight load of one segment, with the requests waiting for it. Only the result numbered no is
+// accepted, because an earlier load may predate later commits.
+type segmentLoad struct {
 	no       uint64
 	requests []*request
 }
 
-// wake loads the segment that a command names and the tenure lacks: its event is over, or newer than this node's
-// catalog.
-func (c *Core) wake(t *tenure, r *request) {
+// loadOnDemand loads the segment that r needs and queues r until it arrives. A segment can be missing because its event
+// has ended or is newer than this node's catalog.
+func (c *Core) loadOnDemand(t *tenure, r *request) {
 	ref := SegmentRef{r.cmd.Event, r.cmd.Segment, t.part}
-	w := t.waking[ref]
+	w := t.loads[ref]
 	if w == nil {
-		c.wakes++
-		w = &wake{no: c.wakes}
-		t.waking[ref] = w
+		c.lastLoadNo++
+		w = &segmentLoad{no: c.lastLoadNo}
+		t.loads[ref] = w
 		c.emit(LoadSegments{No: w.no, Parts: []PartEpoch{{t.part, t.epoch}}, Segments: []SegmentRef{ref}})
 	}
 	if len(w.requests) >= c.cfg.QueueMax {
-		c.refuse(r, c.why(t.part))
+		c.reject(r, c.waitReason(t.part))
 		return
 	}
 	w.requests = append(w.requests, r)
 }
 
-// woken takes the answer to a LoadSegments. Commands of segments that it does not have are to be sent again.
-func (c *Core) woken(t *tenure, no uint64, loaded []LoadedSegment) {
+// finishSegmentLoad applies the result of LoadSegments number no. It requeues the waiting requests, or rejects them as
+// retryable if their segment was not loaded.
+func (c *Core) finishSegmentLoad(t *tenure, no uint64, loaded []LoadedSegment) {
 	for _, l := range loaded {
-		if w := t.waking[SegmentRef{l.Event, l.Segment, t.part}]; w != nil && w.no == no {
+		if w := t.loads[SegmentRef{l.Event, l.Segment, t.part}]; w != nil && w.no == no {
 			t.add([]LoadedSegment{l})
 		}
 	}
-	for _, ref := range t.wakingInOrder() {
-		w := t.waking[ref]
+	for _, ref := range t.sortedLoads() {
+		w := t.loads[ref]
 		if w.no != no {
 			continue
 		}
-		delete(t.waking, ref)
+		delete(t.loads, ref)
 		for _, r := range w.requests {
 			if t.segment(ref.Event, ref.Segment) == nil {
-				c.refuse(r, ProblemMoving)
+				c.reject(r, ProblemMoving)
 			} else {
 				c.enqueue(r)
 			}
@@ -55,9 +56,9 @@ func (c *Core) woken(t *tenure, no uint64, loaded []LoadedSegment) {
 	}
 }
 
-func (t *tenure) wakingInOrder() []SegmentRef {
-	refs := make([]SegmentRef, 0, len(t.waking))
-	for ref := range t.waking {
+func (t *tenure) sortedLoads() []SegmentRef {
+	refs := make([]SegmentRef, 0, len(t.loads))
+	for ref := range t.loads {
 		refs = append(refs, ref)
 	}
 	slices.SortFunc(refs, func(a, b SegmentRef) int {
@@ -66,17 +67,17 @@ func (t *tenure) wakingInOrder() []SegmentRef {
 	return refs
 }
 
-// sleepers takes the commands that wait for segments.
-func (t *tenure) sleepers() (requests []*request) {
-	for _, ref := range t.wakingInOrder() {
-		requests = append(requests, t.waking[ref].requests...)
+// takeLoadWaiters abandons all segment loads and returns the requests that were waiting for them.
+func (t *tenure) takeLoadWaiters() (requests []*request) {
+	for _, ref := range t.sortedLoads() {
+		requests = append(requests, t.loads[ref].requests...)
 	}
-	clear(t.waking)
+	clear(t.loads)
 	return requests
 }
 
-// segments takes over which segments are to be in memory.
-func (c *Core) segments(in Segments) {
+// updateCatalog replaces the set of segments to keep in memory, then loads and evicts segments to match.
+func (c *Core) updateCatalog(in Segments) {
 	clear(c.catalog)
 	for p := range c.parts {
 		c.parts[p].stocked = false
@@ -90,11 +91,11 @@ func (c *Core) segments(in Segments) {
 		c.parts[ref.Part].stocked = true
 	}
 	c.loadMissing(parts)
-	c.putAway()
+	c.evictSegments()
 }
 
-// rooms takes over where waiting rooms live.
-func (c *Core) rooms(in Rooms) {
+// updateRooms records which partitions host waiting rooms.
+func (c *Core) updateRooms(in Rooms) {
 	for p := range c.parts {
 		c.parts[p].room = false
 	}
@@ -103,10 +104,10 @@ func (c *Core) rooms(in Rooms) {
 	}
 }
 
-// loadMissing loads the segments that served partitions lack.
+// loadMissing requests the catalog segments that are missing from the served partitions among parts.
 func (c *Core) loadMissing(parts []stock.PartitionID) {
 	slices.Sort(parts)
-	load := LoadSegments{No: c.wakes + 1}
+	load := LoadSegments{No: c.lastLoadNo + 1}
 	for _, p := range parts {
 		t := c.parts[p].tenure
 		if t == nil || c.parts[p].state != serving {
@@ -114,8 +115,8 @@ func (c *Core) loadMissing(parts []stock.PartitionID) {
 		}
 		found := false
 		for _, ref := range c.catalog[p] {
-			if t.segment(ref.Event, ref.Segment) == nil && t.waking[ref] == nil {
-				t.waking[ref] = &wake{no: load.No}
+			if t.segment(ref.Event, ref.Segment) == nil && t.loads[ref] == nil {
+				t.loads[ref] = &segmentLoad{no: load.No}
 				load.Segments = append(load.Segments, ref)
 				found = true
 			}
@@ -125,14 +126,14 @@ func (c *Core) loadMissing(parts []stock.PartitionID) {
 		}
 	}
 	if len(load.Parts) > 0 {
-		c.wakes = load.No
+		c.lastLoadNo = load.No
 		c.emit(load)
 	}
 }
 
-// putAway forgets the segments that are not to be in memory and of which nothing is held, pinned, under way or
-// unreported: the ledger has all of them.
-func (c *Core) putAway() {
+// evictSegments removes segments that are not in the catalog and have no active holds, unsettled operations or
+// unreported changes.
+func (c *Core) evictSegments() {
 	for p := range c.parts {
 		t := c.parts[p].tenure
 		if t == nil || c.parts[p].state != serving {
@@ -140,11 +141,11 @@ func (c *Core) putAway() {
 		}
 		t.segments = slices.DeleteFunc(t.segments, func(s *segment) bool {
 			wanted := slices.Contains(c.catalog[t.part], SegmentRef{s.event, s.no, t.part})
-			if wanted || t.over || s.flying > 0 || s.changed {
+			if wanted || t.ended || s.unsettled > 0 || s.changed {
 				return false
 			}
 			quiet := false
-			c.guard(t, func() {
+			c.callEngine(t, func() {
 				n := s.engine.Counts()
 				quiet = n.Held == 0 && n.Paying == 0
 			})

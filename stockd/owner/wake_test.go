@@ -7,56 +7,56 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// A segment of an event that is over leaves the memory once nothing of it is held, and comes back for whoever names it.
-func TestPastSegmentsLeaveTheMemoryAndComeBack(t *testing.T) {
+// A segment of a past event is evicted once it has no active holds, and is reloaded on demand.
+func TestPastSegmentsAreEvictedAndReloaded(t *testing.T) {
 	t.Parallel()
 	w := started(t, 1)
 	n := w.owner(1)
 	hold := w.newHold(1, 2)
-	w.ask(n, hold)
+	w.submit(n, hold)
 	w.run(w.now + 300*time.Millisecond)
-	w.give(n, Segments{})
+	w.deliver(n, Segments{})
 	if n.core.Engine(1, 1) == nil {
-		t.Fatal("a segment with a live hold has left the memory")
+		t.Fatal("a segment with an active hold was evicted")
 	}
 	if n.core.Engine(1, 2) != nil {
-		t.Fatal("a segment of which nothing is held is still in memory")
+		t.Fatal("a segment without holds was not evicted")
 	}
-	w.ask(n, w.change(stock.KindRelease, hold))
+	w.submit(n, w.change(stock.KindRelease, hold))
 	w.run(w.now + 500*time.Millisecond)
-	w.give(n, Segments{})
+	w.deliver(n, Segments{})
 	if n.core.Engine(1, 1) != nil {
-		t.Fatal("the segment is still in memory, and nothing of it is held any more")
+		t.Fatal("the segment was not evicted after its last hold ended")
 	}
-	for range 3 { // they wait for one load
-		w.ask(n, w.newHold(1, 1))
+	for range 3 { // all share one load
+		w.submit(n, w.newHold(1, 1))
 	}
 	w.run(w.now + 300*time.Millisecond)
 	if e := n.core.Engine(1, 1); e == nil || e.Counts().Held != 3 {
 		t.Errorf("three holds were asked for in a segment that was not in memory: %+v", n.core.Status())
 	}
-	check(t, w.settled())
+	check(t, w.checkQuiescent())
 }
 
-// What was read before a segment came into memory, and left it again, is older than the ledger.
-func TestOnlyTheLastLoadOfASegmentCounts(t *testing.T) {
+// The result of an earlier load is stale if the segment has since been loaded and evicted.
+func TestStaleSegmentLoadIsIgnored(t *testing.T) {
 	t.Parallel()
 	w := started(t, 1)
 	n := w.owner(1)
 	part := stock.PartitionOf(1, 1)
 	at := PartEpoch{part, n.on[part]}
 	w.run(w.now + 300*time.Millisecond)
-	w.give(n, Segments{})
+	w.deliver(n, Segments{})
 	old := w.ledger.load([]PartEpoch{at}, []SegmentRef{{1, 1, part}})
-	w.ask(n, w.newHold(1, 1))
-	w.give(n, Loaded{Parts: old, Added: true})
+	w.submit(n, w.newHold(1, 1))
+	w.deliver(n, Loaded{Parts: old, Added: true})
 	if n.core.Engine(1, 1) != nil {
-		t.Error("the answer to an earlier load was taken")
+		t.Error("a stale load result was accepted")
 	}
 	w.run(w.now + 300*time.Millisecond)
-	w.give(n, Loaded{Parts: old, Added: true})
+	w.deliver(n, Loaded{Parts: old, Added: true})
 	if e := n.core.Engine(1, 1); e == nil || e.Counts().Held != 1 {
 		t.Errorf("the hold is not in memory: %+v", n.core.Status())
 	}
-	check(t, w.settled())
+	check(t, w.checkQuiescent())
 }

@@ -6,27 +6,28 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Wide tries one hold over several segments: all or none. It is sans-IO, as a Core, and any node may drive one; it is
-// not needed any more once it is lost: whoever owns a leg drops a hold whose time to be tried is over, and a repetition
-// of the request begins anew.
+// Wide is the state machine that creates a multi-segment hold atomically, by reserving one sub-hold (leg) per segment
+// and then committing the hold's ledger row. Like Core, it does no I/O. Any node can run it, and it needs no recovery:
+// the owners of the legs drop an attempt that times out, and a retry starts a new one.
 //
-//	WideBegin ──► leg by leg, in order of segment ──► WideCommit ──► told
-//	                 └─ refused, or not known ─► WideDrop ─► legs are freed, told the refusal
+//	Begin ──► reserve each leg, in segment order ──► Commit ──► Told (success)
+//	              └─ rejected or unknown ──► Drop ──► Told (failure; free the legs)
 //
-// Drive it: do what Next says and Step with what came of it, until Next says WideTold.
+// To run it, perform the step that Next returns and pass the result to Begun, Took, Committed or Dropped. Repeat until
+// the step has Told set.
 type Wide struct {
 	Hold stock.WideHold
-	// Legs are the commands for its legs, in order of segment.
+	// Legs contains the command for each leg, sorted by segment.
 	Legs []stock.Command
 
-	state  wideState
-	try    int32
-	at     int // the leg that is asked for
-	retry  int
-	freed  bool // the leg of an earlier try was freed
-	view   stock.HoldView
-	answer stock.Answer
-	away   Problem
+	state   wideState
+	try     int32
+	at      int // index of the current leg
+	retry   int
+	freed   bool // a leg left by an earlier attempt has been freed
+	view    stock.HoldView
+	answer  stock.Answer
+	problem Problem
 }
 
 type wideState int8
@@ -39,23 +40,24 @@ const (
 	wideOver
 )
 
-// WideTry is how long a hold may be tried before anybody may drop it. By the ledger's clock.
+// WideTry is the timeout for one attempt, by the ledger's clock. After it, any node may drop the hold.
 const WideTry = 3 * time.Second
 
-// legRetries is how often a leg is asked for while something else of its hold is under way in its segment.
+// A leg that fails with CodeBusy is retried up to legRetries times.
 const (
 	legRetries = 4
-	legPause   = 10 * time.Millisecond // more each time
+	legPause   = 10 * time.Millisecond // linear backoff step
 )
 
-// WideStep is what has to be done next for a Wide. One of its fields is set.
+// WideStep is the next action for a Wide. Exactly one of Begin, Leg, Commit, Drop and Told is set.
 type WideStep struct {
-	Begin bool           // wide_begin, with Hold
-	Leg   *stock.Command // run at its owner, after Wait
-	// Commit: wide_commit, with Hold, Try and the seats of View, whose times are to be set.
+	Begin bool           // call wide_begin with Wide.Hold
+	Leg   *stock.Command // execute on the segment's owner after Wait
+	// Commit requests a call to wide_commit with Wide.Hold, Try and the seats of View. The caller sets View's deadlines.
 	Commit bool
-	Drop   bool // wide_drop, with Try
-	// Answer or Problem is what may be told; Free are the commands that free what was taken, whose answers nobody needs
+	Drop   bool // call wide_drop with Try
+	// Told marks the final step, whose result is Answer or Problem. The caller should execute the cleanup commands in Free
+	// and can ignore their results.
 	Told bool
 
 	Try     int32
@@ -66,14 +68,14 @@ type WideStep struct {
 	Problem Problem
 }
 
-// Next is what has to be done now.
+// Next returns the step to perform in the current state.
 func (w *Wide) Next() WideStep {
 	switch w.state {
 	case wideBegins:
 		return WideStep{Begin: true}
 	case wideTakes:
 		cmd := w.Legs[w.at]
-		if w.try > 1 && !w.freed { // an earlier try may have left its leg
+		if w.try > 1 && !w.freed { // first free any leg left by an earlier attempt
 			cmd = stock.Command{Kind: stock.KindUnleg, Event: cmd.Event, Segment: cmd.Segment, Hold: cmd.Hold}
 		}
 		cmd.Try = w.try
@@ -83,15 +85,16 @@ func (w *Wide) Next() WideStep {
 	case wideDrops:
 		return WideStep{Drop: true, Try: w.try}
 	}
-	step := WideStep{Told: true, Try: w.try, Answer: w.answer, Problem: w.away}
-	if w.answer.Code != stock.CodeOK || w.away != ProblemNone {
-		step.Free = w.free()
+	step := WideStep{Told: true, Try: w.try, Answer: w.answer, Problem: w.problem}
+	if w.answer.Code != stock.CodeOK || w.problem != ProblemNone {
+		step.Free = w.releaseCommands()
 	}
 	return step
 }
 
-// free are the commands that free the legs that were asked for. Whether they may be is the ledger's to say.
-func (w *Wide) free() []stock.Command {
+// releaseCommands returns the commands that free all legs requested so far. The ledger rejects them if the hold still
+// needs the legs.
+func (w *Wide) releaseCommands() []stock.Command {
 	var all []stock.Command
 	for i := range w.Legs[:min(w.at+1, len(w.Legs))] {
 		if w.try > 0 {
@@ -102,35 +105,35 @@ func (w *Wide) free() []stock.Command {
 	return all
 }
 
-// Begun takes the answer of wide_begin: the try, or a negative outcome. Known is false when there was none.
+// Begun records the result of wide_begin: an attempt number, or a negated outcome. known is false if the call failed.
 func (w *Wide) Begun(code int32, known bool) {
 	switch {
 	case !known:
 		w.fail(ProblemLedgerAway)
 	case code > 0:
 		w.try, w.state = code, wideTakes
-	case code == 0: // another call is trying it
+	case code == 0: // a concurrent request is creating the same hold
 		w.answer, w.state = stock.Answer{Code: stock.CodeKeyInFlight}, wideOver
 	default:
-		w.tell(stock.Outcome(-code))
+		w.finishWith(stock.Outcome(-code))
 	}
 }
 
-// Took takes the answer of a leg's owner.
+// Took records the result of a Leg step.
 func (w *Wide) Took(a stock.Answer, problem Problem) {
 	switch {
 	case w.try > 1 && !w.freed:
-		w.freed = true // whatever it said: the leg is asked for
+		w.freed = true // the cleanup's result is irrelevant; request the leg next
 	case problem != ProblemNone:
-		w.away, w.state = problem, wideDrops
+		w.problem, w.state = problem, wideDrops
 	case a.Code == stock.CodeBusy && w.retry < legRetries:
 		w.retry++
 		w.freed = false
 	case (a.Code == stock.CodeOK || a.Code == stock.CodeReplay) && a.Hold != nil && a.Hold.Generation == w.try:
-		w.take(&a)
+		w.addLeg(&a)
 	default:
 		w.answer = stock.Answer{Code: stock.CodeBusy}
-		if legRefusal(a.Code) {
+		if isHoldRejection(a.Code) {
 			w.answer = a
 			w.answer.Hold, w.answer.Seq = nil, 0
 		}
@@ -138,8 +141,8 @@ func (w *Wide) Took(a stock.Answer, problem Problem) {
 	}
 }
 
-// legRefusal is whether what a leg was refused for is what its hold is refused for.
-func legRefusal(code stock.Code) bool {
+// isHoldRejection reports whether a leg's rejection code is also the result for the whole hold.
+func isHoldRejection(code stock.Code) bool {
 	switch code {
 	case stock.CodeSeatTaken, stock.CodeAllHeld, stock.CodeSoldOut, stock.CodeNotTogether, stock.CodeWouldOrphan,
 		stock.CodeUnknownSeat, stock.CodeInvalid:
@@ -148,7 +151,7 @@ func legRefusal(code stock.Code) bool {
 	return false
 }
 
-func (w *Wide) take(a *stock.Answer) {
+func (w *Wide) addLeg(a *stock.Answer) {
 	if w.at == 0 {
 		w.view = stock.HoldView{ID: w.Hold.ID, Event: w.Hold.Event, Generation: w.try, State: stock.Held,
 			Terms: stock.TermsOf(w.Hold.Quotas)}
@@ -162,12 +165,12 @@ func (w *Wide) take(a *stock.Answer) {
 	}
 }
 
-// Committed takes the answer of wide_commit. When there was none the hold may be held: a repetition of the request
-// finds out, and nothing is dropped, for wide_drop would do nothing to a hold that is held.
+// Committed records the result of wide_commit. If known is false, the hold may have been committed. The following drop
+// is then a no-op, and a retry of the request finds the hold.
 func (w *Wide) Committed(outcome stock.Outcome, known bool) {
 	switch {
 	case !known:
-		w.away, w.state = ProblemLedgerAway, wideDrops
+		w.problem, w.state = ProblemLedgerAway, wideDrops
 	case outcome == stock.OutcomeApplied:
 		w.answer.Code, w.answer.Hold = stock.CodeOK, &w.view
 		w.state = wideOver
@@ -177,14 +180,14 @@ func (w *Wide) Committed(outcome stock.Outcome, known bool) {
 	}
 }
 
-// Dropped says that wide_drop was called, with or without success.
+// Dropped records that wide_drop was called, whether or not it succeeded.
 func (w *Wide) Dropped() { w.state = wideOver }
 
-func (w *Wide) tell(outcome stock.Outcome) {
+func (w *Wide) finishWith(outcome stock.Outcome) {
 	w.answer, w.state = stock.Answer{Code: outcome.WideCode()}, wideOver
 	if dimension, _ := outcome.Limit(); dimension != 0 {
 		w.answer = outcome.LimitAnswer(w.Hold.Quotas)
 	}
 }
 
-func (w *Wide) fail(problem Problem) { w.away, w.state = problem, wideOver }
+func (w *Wide) fail(problem Problem) { w.problem, w.state = problem, wideOver }

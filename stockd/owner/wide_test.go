@@ -10,9 +10,9 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// TestWideIsAllOrNone drives a Wide with whatever answers: it says yes only after a commit of all legs, drops whatever
-// it has begun and not got, and frees each leg that it may have taken.
-func TestWideIsAllOrNone(t *testing.T) {
+// TestMultiSegmentHoldIsAtomic runs a Wide with random results. It must succeed only after committing all legs, drop
+// every failed attempt, and free every leg that it may have reserved.
+func TestMultiSegmentHoldIsAtomic(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(2, 4).Draw(t, "legs")
@@ -25,7 +25,7 @@ func TestWideIsAllOrNone(t *testing.T) {
 		var asked, taken []stock.SegmentNo
 		for steps := 0; ; steps++ {
 			if steps > 100 {
-				t.Fatal("it comes to no end")
+				t.Fatal("the state machine does not terminate")
 			}
 			step := w.Next()
 			switch {
@@ -36,7 +36,7 @@ func TestWideIsAllOrNone(t *testing.T) {
 				w.Begun(try, known)
 			case step.Leg != nil && step.Leg.Kind == stock.KindUnleg:
 				if try < 2 {
-					t.Fatal("a first try frees what it cannot have left")
+					t.Fatal("the first attempt frees a leg before reserving it")
 				}
 				w.Took(stock.Answer{Code: stock.CodeNoHold}, ProblemNone)
 			case step.Leg != nil:
@@ -76,7 +76,7 @@ func TestWideIsAllOrNone(t *testing.T) {
 				}
 				if yes := step.Answer.Code == stock.CodeOK && step.Problem == ProblemNone; yes != committed || yes &&
 					(step.Answer.Hold == nil || len(step.Free) > 0) {
-					t.Fatalf("told %+v, committed %v", step, committed)
+					t.Fatalf("result %+v, committed %v", step, committed)
 				}
 				if began && dropped == committed {
 					t.Fatalf("began, committed %v, dropped %v", committed, dropped)

@@ -12,7 +12,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// world runs some cores against one ledger, with one clock and one source of chance: the same seed is the same run.
+// world simulates several cores and one ledger on a virtual clock. Runs with the same seed are identical.
 type world struct {
 	rng    *rand.Rand
 	now    time.Duration
@@ -23,12 +23,12 @@ type world struct {
 	cfg    Config
 
 	ledgerDown bool
-	loseFlush  float64 // chance that the outcome of a flush is lost
+	loseFlush  float64 // probability that a flush result is lost
 	slow       time.Duration
-	sent       map[uuid.UUID]string // batches as they were first sent
+	sent       map[uuid.UUID]string // content of each batch when first sent
 	resent     int
 	fencedSeen int
-	refuses    func(*Batch) bool // a constraint fires
+	refuses    func(*Batch) bool // selects batches that violate a constraint
 
 	requests map[uint64]*simRequest
 	lastID   uint64
@@ -109,8 +109,8 @@ func (w *world) after(d time.Duration, do func()) {
 	heap.Push(&w.events, event{w.now + d, w.order, do})
 }
 
-// some is a delay between nothing and about twice slow.
-func (w *world) some() time.Duration { return time.Duration(w.rng.Int64N(int64(2*w.slow))) + 1 }
+// randomDelay returns a random delay of up to twice w.slow.
+func (w *world) randomDelay() time.Duration { return time.Duration(w.rng.Int64N(int64(2*w.slow))) + 1 }
 
 func (w *world) run(until time.Duration) {
 	for len(w.events) > 0 && w.events[0].at <= until {
@@ -123,12 +123,12 @@ func (w *world) run(until time.Duration) {
 	w.ledger.now = until
 }
 
-// give is an input on its way to a node; a paused node finds it when it goes on.
-func (w *world) give(n *simNode, in Input) {
+// deliver sends an input to a node. A paused node receives it when it resumes.
+func (w *world) deliver(n *simNode, in Input) {
 	switch {
 	case n.dead:
 	case n.paused:
-		n.later = append(n.later, func() { w.give(n, in) })
+		n.later = append(n.later, func() { w.deliver(n, in) })
 	default:
 		effects := n.core.Step(Now{w.now, wallStart + w.now.Milliseconds()}, in)
 		for _, e := range effects {
@@ -150,7 +150,7 @@ func (w *world) tick(n *simNode) {
 	if n.dead || n.done {
 		return
 	}
-	w.give(n, Tick{})
+	w.deliver(n, Tick{})
 	w.after(max(n.core.NextWake()-w.now, 100*time.Microsecond), func() { w.tick(n) })
 }
 
@@ -162,20 +162,19 @@ func (w *world) views() {
 		}
 	}
 	for _, n := range w.nodes {
-		w.give(n, View{members})
+		w.deliver(n, View{members})
 	}
 }
 
-// call reaches the ledger after a while, and its answer the node after another. When the ledger is away failed comes
-// instead.
+// call simulates a ledger call with random latency in both directions. If the ledger is down, the node receives failed.
 func (w *world) call(n *simNode, do func() Input, failed Input) {
-	w.after(w.some(), func() {
+	w.after(w.randomDelay(), func() {
 		in := failed
 		if !w.ledgerDown {
 			in = do()
 		}
 		if in != nil {
-			w.after(w.some(), func() { w.give(n, in) })
+			w.after(w.randomDelay(), func() { w.deliver(n, in) })
 		}
 	})
 }
@@ -218,7 +217,7 @@ func (w *world) effect(n *simNode, e Effect) {
 	case Nudge:
 		for _, m := range w.nodes {
 			if m.id == e.Node {
-				w.after(w.some(), func() { w.give(m, Nudged{e.Parts}) })
+				w.after(w.randomDelay(), func() { w.deliver(m, Nudged{e.Parts}) })
 			}
 		}
 	case Alarm:
@@ -253,12 +252,12 @@ func (w *world) sendFlush(n *simNode, e SendFlush) {
 		w.problems = append(w.problems, "the works of a batch are not in order")
 	}
 	unknown := FlushUnknown{e.Lane, e.Batch.ID}
-	w.after(w.some(), func() {
+	w.after(w.randomDelay(), func() {
 		var in Input = unknown
 		switch lose := w.rng.Float64(); {
 		case w.refuses != nil && w.refuses(e.Batch):
 			in = FlushRefused{e.Lane, e.Batch.ID, "refused"}
-		case w.ledgerDown, lose < w.loseFlush/2: // not written, and nobody knows
+		case w.ledgerDown, lose < w.loseFlush/2: // not committed, result lost
 		default:
 			results := w.ledger.flush(e.Batch)
 			for _, r := range results {
@@ -266,11 +265,11 @@ func (w *world) sendFlush(n *simNode, e SendFlush) {
 					w.fencedSeen++
 				}
 			}
-			if lose >= w.loseFlush { // else written, and nobody knows
+			if lose >= w.loseFlush { // otherwise committed, result lost
 				in = Flushed{e.Lane, e.Batch.ID, results}
 			}
 		}
-		w.after(w.some(), func() { w.give(n, in) })
+		w.after(w.randomDelay(), func() { w.deliver(n, in) })
 	})
 }
 
@@ -285,19 +284,19 @@ func (w *world) reply(e Reply) {
 	}
 	w.codes[e.Answer.Code]++
 	if e.Answer.Code == stock.CodeOK && w.ledger.applied[fmt.Sprint(r.cmd.Kind, r.cmd.Hold, r.cmd.Request.Key)] != 1 {
-		w.problems = append(w.problems, fmt.Sprintf("request %d was promised and is not in the ledger: %+v", e.ID, r.cmd))
+		w.problems = append(w.problems, fmt.Sprintf("request %d was acknowledged but is not in the ledger: %+v", e.ID, r.cmd))
 	}
 	if final := e.Answer.Code == stock.CodeNoHold || e.Answer.Code == stock.CodeHoldExpired; final && e.Answer.Seq == 0 {
-		w.problems = append(w.problems, fmt.Sprintf("request %d got a final no from memory", e.ID))
+		w.problems = append(w.problems, fmt.Sprintf("request %d got a final rejection without a commit", e.ID))
 	}
 }
 
-// ask sends a command to a node.
-func (w *world) ask(n *simNode, cmd stock.Command) {
+// submit sends a command to a node.
+func (w *world) submit(n *simNode, cmd stock.Command) {
 	w.lastID++
 	id := w.lastID
 	w.requests[id] = &simRequest{cmd: cmd, node: n}
-	w.give(n, Request{ID: id, Part: stock.PartitionOf(cmd.Event, cmd.Segment), Command: cmd})
+	w.deliver(n, Request{ID: id, Part: stock.PartitionOf(cmd.Event, cmd.Segment), Command: cmd})
 }
 
 func number(kind byte, n uint64) uuid.UUID {
@@ -309,7 +308,7 @@ func number(kind byte, n uint64) uuid.UUID {
 	return id
 }
 
-// newHold is a command for a hold that nobody asked for before.
+// newHold returns a command that creates a hold with a new ID.
 func (w *world) newHold(segment stock.SegmentNo, quantity int32) stock.Command {
 	w.order++
 	n := uint64(w.order)
@@ -321,7 +320,7 @@ func (w *world) newHold(segment stock.SegmentNo, quantity int32) stock.Command {
 	}
 }
 
-// change is a command for a hold, under a key of its own.
+// change returns a command for an existing hold, with a new idempotency key.
 func (w *world) change(kind stock.Kind, hold stock.Command) stock.Command {
 	w.order++
 	n := uint64(w.order)
@@ -331,14 +330,14 @@ func (w *world) change(kind stock.Kind, hold stock.Command) stock.Command {
 	}
 }
 
-// verdict checks what must hold at any time.
-func (w *world) verdict() []string {
+// checkInvariants returns the violations of invariants that must always hold.
+func (w *world) checkInvariants() []string {
 	return append(slices.Clone(w.problems), w.ledger.broken...)
 }
 
-// settled checks what must hold when nothing is under way and all is well.
-func (w *world) settled() []string {
-	out := w.verdict()
+// checkQuiescent returns the violations of conditions that must hold in an idle, healthy cluster.
+func (w *world) checkQuiescent() []string {
+	out := w.checkInvariants()
 	owners := map[stock.PartitionID]string{}
 	for _, n := range w.nodes {
 		if n.dead || n.done {
@@ -370,7 +369,7 @@ func (w *world) settled() []string {
 		out = append(out, fmt.Sprintf("%d partitions have an owner", len(owners)))
 	}
 	for id, r := range w.requests {
-		if r.replies != 1 && !r.node.dead { // a node that died takes its questions with it
+		if r.replies != 1 && !r.node.dead { // a dead node never replies
 			out = append(out, fmt.Sprintf("request %d has %d replies", id, r.replies))
 		}
 	}

@@ -2,47 +2,47 @@ package stock
 
 import "slices"
 
-// Allocation numbers a part of an event's stock. Each seat and each place of an area belongs to exactly one.
+// Allocation identifies a pool of an event's stock. Every seat and every unit of an area belongs to exactly one.
 type Allocation int16
 
 const (
-	// Public is the allocation that has all stock at first.
+	// Public is the default allocation. It initially contains all stock.
 	Public Allocation = 0
-	// AllocationsMax is the number of allocations that a mask can tell apart, Public among them.
+	// AllocationsMax is the maximum number of allocations, including Public: one per bit of a mask.
 	AllocationsMax = 64
-	// AllAllocations is the mask of all of them.
+	// AllAllocations is the mask that matches every allocation.
 	AllAllocations = ^uint64(0)
 )
 
-// Mask is the mask that has this allocation alone.
+// Mask returns the mask that contains only a.
 func (a Allocation) Mask() uint64 { return 1 << a }
 
-// In reports whether a mask has the allocation. The mask 0 has Public alone.
+// In reports whether mask contains a. The zero mask contains only Public.
 func (a Allocation) In(mask uint64) bool { return max(mask, 1)>>a&1 != 0 }
 
-// lots is how a segment's stock is divided between allocations. A segment in which nothing has moved has none.
-type lots struct {
-	counts []Counts // by allocation; those of Public are not kept, they are the rest
+// allocationState records how a segment's stock is divided among allocations. It is created on first use.
+type allocationState struct {
+	counts []Counts // by allocation; Public is not tracked, since it is the remainder
 
-	// Seats only.
-	of     []uint8    // per seat: its allocation
-	in     []uint64   // per block: the mask of the allocations of its seats
-	moving []uint64   // per block: seats that a move under way has taken; nobody gets them
-	seats  [][]uint64 // per allocation and block: its seats
+	// The remaining fields are used only by seated segments.
+	of     []uint8    // allocation of each seat
+	in     []uint64   // per block, the mask of its seats' allocations
+	moving []uint64   // per block, the seats reserved by an in-flight allocation move
+	seats  [][]uint64 // seat bitmaps, by allocation and block
 
-	// Sets of blocks, a bit for each.
-	mixed   []uint64   // those with several allocations, or with seats that are moving
-	reached []uint64   // those with seats that the search under way reaches
-	masks   []uint64   // of earlier searches
-	blocks  [][]uint64 // what each of them reached
+	// Block sets, with one bit per block.
+	mixed   []uint64   // blocks with several allocations or with moving seats
+	reached []uint64   // blocks with seats that are eligible in the current search
+	masks   []uint64   // cache keys: allocation masks of earlier searches
+	blocks  [][]uint64 // cache values: the eligible blocks for each of masks
 }
 
-// divide returns the segment's lots, with room for an allocation.
-func (s *Segment) divide(a Allocation) *lots {
+// ensureAllocation returns the segment's allocation state, creating or extending it to include a.
+func (s *Segment) ensureAllocation(a Allocation) *allocationState {
 	if s.lots == nil {
-		s.lots = &lots{of: make([]uint8, len(s.owner)), in: make([]uint64, len(s.free)), moving: make([]uint64, len(s.free)),
-			mixed: make([]uint64, (len(s.free)+63)/64)}
-		s.divide(Public)
+		s.lots = &allocationState{of: make([]uint8, len(s.owner)), in: make([]uint64, len(s.free)),
+			moving: make([]uint64, len(s.free)), mixed: make([]uint64, (len(s.free)+63)/64)}
+		s.ensureAllocation(Public)
 		for b := range s.free {
 			s.lots.set(Public, b, s.layout.blocks[b].full)
 		}
@@ -55,8 +55,8 @@ func (s *Segment) divide(a Allocation) *lots {
 	return l
 }
 
-// set says which seats of a block an allocation has.
-func (l *lots) set(a Allocation, b int, seats uint64) {
+// set replaces the bitmap of the seats in block b that belong to a.
+func (l *allocationState) set(a Allocation, b int, seats uint64) {
 	l.seats[a][b] = seats
 	l.in[b] &^= a.Mask()
 	if seats != 0 {
@@ -64,33 +64,33 @@ func (l *lots) set(a Allocation, b int, seats uint64) {
 	}
 }
 
-// assign gives a free seat to an allocation. Call reindexLots after the last one.
+// assign moves a free seat to an allocation. The caller must call reindexAllocations after the last assignment.
 func (s *Segment) assign(index int32, to Allocation) {
-	l, from := s.divide(to), s.allocationOf(index)
+	l, from := s.ensureAllocation(to), s.allocationOf(index)
 	b, bit := s.layout.bit(index)
 	l.of[index] = uint8(to)
 	l.set(from, b, l.seats[from][b]&^(1<<bit))
 	l.set(to, b, l.seats[to][b]|1<<bit)
-	s.grow(from, -1)
-	s.grow(to, 1)
+	s.growAllocation(from, -1)
+	s.growAllocation(to, 1)
 }
 
-// grow gives an allocation n more free places, out of the public ones.
-func (s *Segment) grow(a Allocation, n int32) {
+// growAllocation adds n to the capacity and free count of a, at the expense of Public.
+func (s *Segment) growAllocation(a Allocation, n int32) {
 	if a > Public {
-		c := &s.divide(a).counts[a]
+		c := &s.ensureAllocation(a).counts[a]
 		c.Capacity, c.Free = c.Capacity+n, c.Free+n
 	}
 }
 
-// tally counts seats of a hold that change their state, for their allocations.
-func (s *Segment) tally(seats []heldSeat, from, to State) {
+// countAllocated updates the per-allocation counts for seats that change state.
+func (s *Segment) countAllocated(seats []heldSeat, from, to State) {
 	if s.lots == nil {
 		return
 	}
 	for _, seat := range seats {
 		if seat.allocation != Public {
-			c := &s.divide(seat.allocation).counts[seat.allocation]
+			c := &s.ensureAllocation(seat.allocation).counts[seat.allocation]
 			c.Count(from, -1)
 			c.Count(to, 1)
 		}
@@ -104,63 +104,64 @@ func (s *Segment) allocationOf(index int32) Allocation {
 	return Allocation(s.lots.of[index])
 }
 
-// mixed reports whether two buyers who both reach some seats of a block may reach different ones.
+// mixed reports whether block b spans several allocations or has moving seats, so that eligibility must be checked seat
+// by seat.
 func (s *Segment) mixed(b int) bool {
 	return s.lots != nil && s.lots.mixed[b>>6]>>(b&63)&1 != 0
 }
 
-// offered is the free seats of a block that the search under way reaches.
+// offered returns the bitmap of the free seats in block b that are eligible in the current search.
 func (s *Segment) offered(b int) uint64 {
 	if !s.mixed(b) {
-		return s.free[b] & -(s.reachWord(b>>6) >> (b & 63) & 1)
+		return s.free[b] & -(s.eligibleBlocks(b>>6) >> (b & 63) & 1)
 	}
 	l, seats := s.lots, uint64(0)
-	for in := l.in[b] & s.reach; in != 0; in &= in - 1 {
+	for in := l.in[b] & s.searchMask; in != 0; in &= in - 1 {
 		seats |= l.seats[lowest(in)][b]
 	}
 	return s.free[b] & seats &^ l.moving[b]
 }
 
-// offers reports whether the search under way may take a seat.
+// offers reports whether a seat is free and eligible in the current search.
 func (s *Segment) offers(index int32) bool {
 	b, bit := s.layout.bit(index)
 	return s.offered(b)>>bit&1 != 0
 }
 
-// reachesMax bounds the masks whose blocks a segment remembers.
-const reachesMax = 32
+// maskCacheMax is the maximum number of allocation masks for which a segment caches the eligible blocks.
+const maskCacheMax = 32
 
-// reachFor begins a search in some allocations.
-func (s *Segment) reachFor(allocations uint64) {
-	if s.reach = max(allocations, Public.Mask()); s.lots == nil || s.layout == nil {
+// beginSearch restricts subsequent searches to the given mask of allocations.
+func (s *Segment) beginSearch(allocations uint64) {
+	if s.searchMask = max(allocations, Public.Mask()); s.lots == nil || s.layout == nil {
 		return
 	}
 	l := s.lots
-	if at := slices.Index(l.masks, s.reach); at >= 0 {
+	if at := slices.Index(l.masks, s.searchMask); at >= 0 {
 		l.reached = l.blocks[at]
 		return
 	}
 	l.reached = make([]uint64, len(l.mixed))
 	for b, in := range l.in {
-		if in&s.reach != 0 {
+		if in&s.searchMask != 0 {
 			l.reached[b>>6] |= 1 << (b & 63)
 		}
 	}
-	if len(l.masks) < reachesMax {
-		l.masks, l.blocks = append(l.masks, s.reach), append(l.blocks, l.reached)
+	if len(l.masks) < maskCacheMax {
+		l.masks, l.blocks = append(l.masks, s.searchMask), append(l.blocks, l.reached)
 	}
 }
 
-// reachWord is 64 blocks, those of word i that have seats in reach.
-func (s *Segment) reachWord(i int) uint64 {
+// eligibleBlocks returns word i of the set of blocks that have seats in the searched allocations.
+func (s *Segment) eligibleBlocks(i int) uint64 {
 	if s.lots == nil {
-		return -(s.reach & 1)
+		return -(s.searchMask & 1)
 	}
 	return s.lots.reached[i]
 }
 
-// reindexLots brings all that searches rely on up to date with the allocations.
-func (s *Segment) reindexLots() {
+// reindexAllocations rebuilds the search index and clears the mask cache after allocations have changed.
+func (s *Segment) reindexAllocations() {
 	l := s.lots
 	if l == nil {
 		return
@@ -174,7 +175,7 @@ func (s *Segment) reindexLots() {
 	}
 }
 
-// freeUnits is how many places of an area an allocation can give now.
+// freeUnits returns the number of free area units in a, excluding those reserved by an in-flight allocation move.
 func (s *Segment) freeUnits(a Allocation) (n int32) {
 	if a == Public {
 		n = s.freeCount()
@@ -194,21 +195,21 @@ func (s *Segment) freeUnits(a Allocation) (n int32) {
 	return n
 }
 
-// Lot is what a named allocation has of a segment.
+// Lot summarizes the stock of one named (non-public) allocation in a segment.
 type Lot struct {
 	Allocation Allocation
 	Counts     Counts
-	Run        int32 // the largest party that would sit together
+	Run        int32 // size of the largest party that can be seated together
 }
 
-// Lots returns the named allocations that have something, and the allocation of each seat; nothing when all is public.
+// Lots returns the non-empty named allocations and the allocation of each seat. Both are nil if all stock is public.
 func (s *Segment) Lots() (named []Lot, of []uint8) {
 	if s.lots == nil {
 		return nil, nil
 	}
 	for a, c := range s.lots.counts {
 		if c.Capacity > 0 {
-			named = append(named, Lot{Allocation(a), c, s.runIn(Allocation(a))})
+			named = append(named, Lot{Allocation(a), c, s.largestRunIn(Allocation(a))})
 		}
 	}
 	if named == nil {
@@ -217,10 +218,10 @@ func (s *Segment) Lots() (named []Lot, of []uint8) {
 	return named, append(of, s.lots.of...)
 }
 
-func (s *Segment) runIn(a Allocation) int32 {
+func (s *Segment) largestRunIn(a Allocation) int32 {
 	if s.layout == nil {
 		return s.freeUnits(a)
 	}
-	s.reachFor(a.Mask())
+	s.beginSearch(a.Mask())
 	return s.largestRun(filter{})
 }

@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// allotTo begins to move the public seats that in names.
+// allotTo starts moving the public seats selected by in to another allocation.
 func allotTo(s *Segment, to Allocation, in func(index int32) bool) *Op {
 	a := Allot{To: to}
 	for i := range s.capacity {
@@ -30,8 +30,8 @@ func holdFor(s *Segment, n int, ask Ask) Answer {
 	return s.Settle(effect.Op, OutcomeApplied, 1_000_000)
 }
 
-// A buyer gets exactly what they would get if the seats out of their reach, and those that are moving, were taken.
-func TestSeatsOutOfReachAreAsTaken(t *testing.T) {
+// A search must select the same seats as it would if all ineligible and moving seats were taken.
+func TestIneligibleSeatsAreTreatedAsTaken(t *testing.T) {
 	t.Parallel()
 	const seats = 240
 	specs := stadium(seats)
@@ -85,8 +85,8 @@ func TestSeatsOutOfReachAreAsTaken(t *testing.T) {
 	})
 }
 
-// The other segments of an area must not take back for balance what the home gathers for a move.
-func TestHomeKeepsWhatItGathersForAMove(t *testing.T) {
+// Rebalancing must not take back units that the primary segment consolidates for an allocation move.
+func TestPrimarySegmentKeepsConsolidatedUnits(t *testing.T) {
 	t.Parallel()
 	s := NewArea(testEvent, testSegment, 40)
 	cmd := Command{Kind: KindAllot, Event: testEvent, Segment: testSegment, Hold: testID('m', 1),
@@ -95,14 +95,14 @@ func TestHomeKeepsWhatItGathersForAMove(t *testing.T) {
 		t.Fatalf("%+v", a)
 	}
 	cmd.Kind, cmd.Other = KindGrantOut, testSegment+1
-	if s.Apply(cmd, 1001).Op != nil || s.Apply(cmd, 1000+gatherMs).Op == nil {
-		t.Error("the home gives while it gathers, or never again")
+	if s.Apply(cmd, 1001).Op != nil || s.Apply(cmd, 1000+consolidateMs).Op == nil {
+		t.Error("the primary segment transferred units during consolidation, or did not resume afterwards")
 	}
 }
 
-// BenchmarkTenAllocations sells 100,000 seats out, in turns without allocations and with ten. Public has half of the
-// seats; runs of 250 go round the others, across blocks. Every other buyer reaches one of these, alone or with public.
-// of-without is the ratio of the processor times for a party.
+// BenchmarkTenAllocations sells out 100,000 seats, alternating between no allocations and ten. Half of the seats are
+// public; the rest are assigned round-robin in runs of 250 that cross blocks. Every second buyer uses a named
+// allocation, with or without Public. The metric of-without is the ratio of CPU time per party.
 func BenchmarkTenAllocations(b *testing.B) {
 	layout := stadiumLayout(b, 100_000)
 	for name, also := range map[string]uint64{"alone": 0, "with public": Public.Mask()} {
@@ -117,8 +117,8 @@ func BenchmarkTenAllocations(b *testing.B) {
 				}
 				runtime.GC()
 				for len(without.reaches)+len(with.reaches) > 0 {
-					without.turn()
-					with.turn()
+					without.serveBatch()
+					with.serveBatch()
 				}
 			}
 			b.ReportMetric(with.mean(), "ns/party")
@@ -127,7 +127,7 @@ func BenchmarkTenAllocations(b *testing.B) {
 	}
 }
 
-// sellOut is BenchmarkBestAvailable for several kinds of buyers, until each has found nothing.
+// sellOut runs best-available searches for several kinds of buyer until none finds seats.
 type sellOut struct {
 	*Segment
 	reaches []uint64
@@ -137,18 +137,18 @@ type sellOut struct {
 
 func (s *sellOut) mean() float64 { return float64(s.took) / float64(s.parties) }
 
-// turn serves a thousand parties.
-func (s *sellOut) turn() {
+// serveBatch serves a thousand parties.
+func (s *sellOut) serveBatch() {
 	ask, seats, begin := Ask{Together: TogetherAny}, make([]heldSeat, 0, QuantityMax), processorTime()
 	for end := s.parties + 1000; s.parties < end && len(s.reaches) > 0; s.parties++ {
 		at := s.parties % len(s.reaches)
-		s.reachFor(s.reaches[at])
+		s.beginSearch(s.reaches[at])
 		if s.choose(party(s.parties), &ask, filter{}) == 0 && s.choose(1, &ask, filter{}) == 0 {
 			s.reaches = slices.Delete(s.reaches, at, at+1)
 		}
 		seats = seats[:0]
 		for _, index := range s.picked {
-			s.take(1, index)
+			s.takeSeat(1, index)
 			seats = append(seats, heldSeat{index: index})
 		}
 		s.reindex(seats)
@@ -156,9 +156,9 @@ func (s *sellOut) turn() {
 	s.took += processorTime() - begin
 }
 
-// processorTime is what this process has used, in nanoseconds.
+// processorTime returns the CPU time used by this process, in nanoseconds.
 func processorTime() int64 {
 	var used syscall.Rusage
-	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &used) // fails for wrong arguments only
+	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &used) // fails only on invalid arguments
 	return used.Utime.Nano() + used.Stime.Nano()
 }

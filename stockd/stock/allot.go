@@ -5,29 +5,32 @@ import (
 	"slices"
 )
 
-// Outside is where the places of an area come from when its capacity grows, and where they go when it shrinks.
+// Outside is the pseudo-allocation that is the source of units when an area grows and their target when it shrinks.
 const Outside Allocation = -1
 
-// gatherMs is how long a home that gathers for a move gives nothing back for balance, unless the step comes sooner.
-const gatherMs = 3000
+// consolidateMs is the longest time for which a primary segment suspends rebalancing transfers while it consolidates
+// capacity for an allocation move.
+const consolidateMs = 3000
 
-// Allot is the part of one segment in a move. Named allocations have their places of an area at its home.
+// Allot describes one segment's step in an allocation move. In an area, only the primary segment has units in named
+// allocations.
 type Allot struct {
 	To Allocation `json:"to,omitempty"`
-	// From is the mask of the allocations that give; in an area it has one.
+	// From is the mask of source allocations. For an area it must contain only one.
 	From uint64 `json:"from,omitempty"`
-	// Seats has a bit for each seat that may move, by index, from the lowest bit on.
+	// Seats is a bitmap of the candidate seats by index, least significant bit first.
 	Seats []byte `json:"seats,omitempty"`
-	// Quantity is the most that moves, the best seats first; 0 means all.
+	// Quantity is the maximum number to move, best seats first. Zero means all.
 	Quantity int32 `json:"quantity,omitempty"`
-	// Resize changes the capacity of an area instead, to Added more than it was put on sale with; wholly or not at all.
+	// Resize makes the step set an area's capacity to its original capacity plus Added. A resize is all or nothing.
 	Resize bool  `json:"resize,omitempty"`
 	Added  int32 `json:"added,omitempty"`
-	// Gather has the home of an area answer CodeAllHeld unless it has enough: the other segments may have more.
+	// Gather makes an area's primary segment return CodeAllHeld if it has too few free units, so that the caller can
+	// consolidate capacity from the other segments.
 	Gather bool `json:"gather,omitempty"`
 }
 
-// Select adds a seat to those that may move.
+// Select adds the seat with the given index to the candidates.
 func (a *Allot) Select(index int32) {
 	for len(a.Seats) <= int(index/8) {
 		a.Seats = append(a.Seats, 0)
@@ -35,54 +38,54 @@ func (a *Allot) Select(index int32) {
 	a.Seats[index/8] |= 1 << (index % 8)
 }
 
-// Selects reports whether a seat may move.
+// Selects reports whether the seat with the given index is a candidate.
 func (a *Allot) Selects(index int32) bool {
 	return int(index/8) < len(a.Seats) && a.Seats[index/8]>>(index%8)&1 != 0
 }
 
-// applyAllot takes free stock out of its allocation at once; the other one has it when the ledger has. A step that
-// finds nothing is written too, so that no repetition finds more.
+// applyAllot reserves free stock for an allocation move. The source loses it immediately; the target gains it on
+// commit. A step that moves nothing is committed too, which keeps retries idempotent.
 func (s *Segment) applyAllot(cmd *Command, now int64) Effect {
 	a := cmd.Allot
 	switch {
 	case a == nil, a.To < Public, a.To >= AllocationsMax, a.Quantity < 0, !a.Resize && a.To.In(a.From),
 		s.layout == nil && s.no != s.home, s.layout != nil && a.Resize:
-		return refuse(CodeInvalid)
+		return reject(CodeInvalid)
 	case s.allot != nil:
-		return refuse(CodeBusy)
+		return reject(CodeBusy)
 	}
 	op := s.newOp(cmd, KindAllot)
 	op.Target = a.To
 	if s.layout != nil {
 		s.allotSeats(op, a)
 	} else if enough := s.allotUnits(op, a); !enough && a.Gather {
-		s.gathers = now + gatherMs
+		s.consolidateUntil = now + consolidateMs
 		return Effect{Answer: Answer{Code: CodeAllHeld, Moving: len(s.grants) > 0}}
 	}
-	s.allot, s.gathers = op, 0
+	s.allot, s.consolidateUntil = op, 0
 	return Effect{Op: op}
 }
 
 func (s *Segment) allotSeats(op *Op, a *Allot) {
-	s.reachFor(a.From)
+	s.beginSearch(a.From)
 	s.picked = s.picked[:0]
 	for i := range int32(len(s.owner)) {
 		if a.Selects(i) && s.offers(i) {
 			s.picked = append(s.picked, i)
 		}
 	}
-	if a.Quantity > 0 && int(a.Quantity) < len(s.picked) { // block by block, so that parties can sit together
+	if a.Quantity > 0 && int(a.Quantity) < len(s.picked) { // take whole blocks first, to keep seats adjacent
 		slices.SortStableFunc(s.picked, func(x, y int32) int { return cmp.Compare(s.layout.blockOf[x], s.layout.blockOf[y]) })
 		s.picked = s.picked[:a.Quantity]
 		slices.Sort(s.picked)
 	}
 	for _, i := range s.picked {
 		b, bit := s.layout.bit(i)
-		s.divide(a.To).moving[b] |= 1 << bit
+		s.ensureAllocation(a.To).moving[b] |= 1 << bit
 		op.Moves = append(op.Moves, Move{Seat: NewSeatID(s.no, i), Ver: s.ver[i] + 1, Allocation: s.allocationOf(i)})
 	}
 	op.Quantity = int32(len(op.Moves))
-	s.reindexLots()
+	s.reindexAllocations()
 }
 
 func (s *Segment) allotUnits(op *Op, a *Allot) (enough bool) {
@@ -102,25 +105,25 @@ func (s *Segment) allotUnits(op *Op, a *Allot) (enough bool) {
 	return true
 }
 
-// settleAllot gives the stock to its new allocation, or back.
+// settleAllot completes an allocation move, or returns the stock to its source if the ledger rejected the step.
 func (s *Segment) settleAllot(op *Op, outcome Outcome) Answer {
 	if s.allot != op {
-		return Answer{Code: CodeBusy} // loaded anew since
+		return Answer{Code: CodeBusy} // the segment was reloaded after Apply
 	}
-	defer s.reindexLots()
+	defer s.reindexAllocations()
 	if s.allot = nil; s.lots != nil {
 		clear(s.lots.moving)
 	}
 	switch n := op.Quantity; {
 	case outcome != OutcomeApplied:
-		return refusal(op, outcome)
+		return rejectionFor(op, outcome)
 	case op.Source == Outside:
 		s.capacity, s.added = s.capacity+n, s.added+n
 	case op.Target == Outside:
 		s.capacity, s.added = s.capacity-n, s.added-n
 	case op.Area:
-		s.grow(op.Source, -n)
-		s.grow(op.Target, n)
+		s.growAllocation(op.Source, -n)
+		s.growAllocation(op.Target, n)
 	}
 	for _, m := range op.Moves {
 		s.ver[m.Seat.Index()] = m.Ver

@@ -7,10 +7,10 @@ import (
 	"github.com/google/uuid"
 )
 
-// lifeMax bounds the life of a hold, in milliseconds, far above what anybody configures: a year.
-const lifeMax = 366 * 24 * 3600 * 1000
+// ttlMax is a sanity limit on a hold's TTL: one year, in milliseconds.
+const ttlMax = 366 * 24 * 3600 * 1000
 
-// opBox is one allocation for an operation and its moves.
+// opBox lets an Op and up to four transitions share one heap allocation.
 type opBox struct {
 	op    Op
 	moves [4]Move
@@ -24,11 +24,13 @@ func (s *Segment) newOp(cmd *Command, kind Kind) *Op {
 	return &box.op
 }
 
-// refuse is an answer from memory: nothing of it may be final.
-func refuse(code Code) Effect { return Effect{Answer: Answer{Code: code}} }
+// reject returns an effect that fails the command without a commit. It must not be used for results that depend on this
+// node still being the owner.
+func reject(code Code) Effect { return Effect{Answer: Answer{Code: code}} }
 
-// note is a final answer: it must be committed first, so that an owner that has been overtaken cannot give it.
-func (s *Segment) note(cmd *Command, code Code) Effect {
+// recordResult returns a KindNote operation for a final result that changes no seats. Committing the result first
+// prevents a stale owner from reporting it.
+func (s *Segment) recordResult(cmd *Command, code Code) Effect {
 	op := s.newOp(cmd, KindNote)
 	op.Refused = code
 	if slot, ok := s.byID[cmd.Hold]; ok {
@@ -36,18 +38,19 @@ func (s *Segment) note(cmd *Command, code Code) Effect {
 		op.Generation, op.Order, op.Attempt = h.generation, h.order, h.attempt
 	}
 	if code == CodeSoldOut {
-		// Not remembered under the key: a return may make the same request possible.
+		// Do not store the result under the idempotency key: a retry may succeed after a refund.
 		op.Request = Request{}
 	}
 	return Effect{Op: op}
 }
 
-// Apply decides one command. now is Unix milliseconds. What it returns stays tentative until Settle; a command for a
-// hold that has an operation under way is answered CodeBusy. The command's quotas are kept: the caller must not change
-// them afterwards.
+// Apply executes cmd at time now, in Unix milliseconds. A returned operation is tentative until it is passed to Settle;
+// until then, other commands for the same hold fail with CodeBusy.
+//
+// Apply retains cmd.Quotas, so the caller must not modify the slice afterwards.
 func (s *Segment) Apply(cmd Command, now int64) Effect {
 	if cmd.Event != s.event || cmd.Segment != s.no || cmd.Hold == (uuid.UUID{}) {
-		return refuse(CodeInvalid)
+		return reject(CodeInvalid)
 	}
 	if cmd.Kind == KindGrantOut || cmd.Kind == KindGrantIn {
 		return s.applyGrant(&cmd, now)
@@ -57,46 +60,46 @@ func (s *Segment) Apply(cmd Command, now int64) Effect {
 	}
 	slot, found := s.byID[cmd.Hold]
 	if found && s.at(slot).busy != 0 {
-		return refuse(CodeBusy)
+		return reject(CodeBusy)
 	}
 	switch {
 	case cmd.Kind == KindLeg && found:
-		return s.applyLegAgain(&cmd, s.at(slot))
+		return s.applyLegRetry(&cmd, s.at(slot))
 	case cmd.Kind == KindHold && found:
-		return s.applyAgain(&cmd, s.at(slot))
+		return s.applyHoldRetry(&cmd, s.at(slot))
 	case cmd.Kind == KindHold, cmd.Kind == KindLeg:
 		return s.applyHold(&cmd, now)
 	}
 	if !found {
 		if cmd.Kind == KindExpire || cmd.Kind == KindUnleg {
-			return refuse(CodeNoHold) // the owner's own command: nobody waits for it
+			return reject(CodeNoHold) // internal command: no client needs a final result
 		}
-		return s.note(&cmd, CodeNoHold)
+		return s.recordResult(&cmd, CodeNoHold)
 	}
 	return s.applyChange(&cmd, slot, s.at(slot), now)
 }
 
-// applyAgain answers a repeated request for a hold that is there. When the hold was loaded its fingerprint is not
-// known; then the ledger, which keeps it, refuses another payload.
-func (s *Segment) applyAgain(cmd *Command, h *hold) Effect {
+// applyHoldRetry handles a retried request for an existing hold. A hold loaded from the ledger has no fingerprint in
+// memory; in that case the ledger detects a changed payload.
+func (s *Segment) applyHoldRetry(cmd *Command, h *hold) Effect {
 	if h.fingerprint != (uuid.UUID{}) && h.fingerprint != cmd.Request.Fingerprint {
-		return refuse(CodeKeyReused)
+		return reject(CodeKeyReused)
 	}
-	return s.note(cmd, CodeReplay)
+	return s.recordResult(cmd, CodeReplay)
 }
 
-// applyHold chooses seats for a new hold and takes them.
+// applyHold selects seats or units for a new hold or leg and reserves them tentatively.
 func (s *Segment) applyHold(cmd *Command, now int64) Effect {
 	ask := &cmd.Ask
-	if !validAsk(ask) || !validQuotas(cmd.Quotas, ask) || cmd.MaxTTL < 0 || cmd.MaxTTL > lifeMax {
-		return refuse(CodeInvalid)
+	if !validAsk(ask) || !validQuotas(cmd.Quotas, ask) || cmd.MaxTTL < 0 || cmd.MaxTTL > ttlMax {
+		return reject(CodeInvalid)
 	}
-	if leg := cmd.Kind == KindLeg; leg && cmd.Try < 1 || !leg && (cmd.TTL <= 0 || cmd.TTL > lifeMax) {
-		return refuse(CodeInvalid)
+	if leg := cmd.Kind == KindLeg; leg && cmd.Try < 1 || !leg && (cmd.TTL <= 0 || cmd.TTL > ttlMax) {
+		return reject(CodeInvalid)
 	}
 	var chosen choice
 	var answer Answer
-	s.reachFor(ask.Allocations)
+	s.beginSearch(ask.Allocations)
 	switch {
 	case s.layout == nil:
 		chosen, answer = s.chooseUnits(ask, now)
@@ -106,13 +109,13 @@ func (s *Segment) applyHold(cmd *Command, now int64) Effect {
 		chosen, answer = s.chooseBest(ask, now)
 	}
 	if answer.Code == CodeSoldOut {
-		return s.note(cmd, CodeSoldOut)
+		return s.recordResult(cmd, CodeSoldOut)
 	}
 	if answer.Code != CodeOK {
 		return Effect{Answer: answer}
 	}
 	slot, h := s.newHold(cmd.Hold)
-	h.fingerprint, h.quotas = cmd.Request.Fingerprint, s.quotasOf(cmd.Quotas, chosen.seats)
+	h.fingerprint, h.quotas = cmd.Request.Fingerprint, s.bindDocuments(cmd.Quotas, chosen.seats)
 	if h.leg = cmd.Kind == KindLeg; h.leg {
 		h.generation = cmd.Try
 	} else {
@@ -128,24 +131,24 @@ func (s *Segment) applyHold(cmd *Command, now int64) Effect {
 	s.held += int32(len(h.seats))
 	if s.layout != nil {
 		for i, seat := range h.seats {
-			s.take(slot, seat.index)
+			s.takeSeat(slot, seat.index)
 			h.seats[i].allocation = s.allocationOf(seat.index)
 		}
 		s.reindex(h.seats)
 	}
-	s.tally(h.seats, Available, Held)
+	s.countAllocated(h.seats, Available, Held)
 	op := s.newOp(cmd, cmd.Kind)
 	if h.leg {
-		op.Quotas = documentsOf(h.quotas) // counted by now; the hold's row learns which seats they stand for
+		op.Quotas = documentsOf(h.quotas) // already counted; this only records each document's seat
 	} else {
 		op.Quotas, op.Deadline, op.MaxExpires = h.quotas, h.deadline, h.maxExpires
 	}
-	s.fill(op, h, h.seats, Available, Held)
+	s.addTransitions(op, h, h.seats, Available, Held)
 	return Effect{Op: op}
 }
 
-// fill writes which seats an operation moves.
-func (s *Segment) fill(op *Op, h *hold, seats []heldSeat, from, to State) {
+// addTransitions appends a state transition to op for each of the given seats.
+func (s *Segment) addTransitions(op *Op, h *hold, seats []heldSeat, from, to State) {
 	op.Generation, op.Leg = h.generation, h.leg
 	op.Quantity = int32(len(seats))
 	for _, seat := range seats {
@@ -154,7 +157,7 @@ func (s *Segment) fill(op *Op, h *hold, seats []heldSeat, from, to State) {
 	}
 }
 
-// version is how often a seat or unit has moved.
+// version returns the number of committed transitions of a seat or unit.
 func (s *Segment) version(seat heldSeat) int32 {
 	if s.layout == nil {
 		return seat.ver
@@ -162,11 +165,11 @@ func (s *Segment) version(seat heldSeat) int32 {
 	return s.ver[seat.index]
 }
 
-// applyChange decides a command for a hold that is there and idle.
+// applyChange executes a command on an existing hold that has no operation in flight.
 func (s *Segment) applyChange(cmd *Command, slot uint32, h *hold, now int64) Effect {
 	if wide := cmd.Kind == KindExtend || cmd.Kind == KindOrder || cmd.Kind == KindRelease ||
 		cmd.Kind == KindExpire; h.leg && wide || !h.leg && cmd.Kind == KindUnleg {
-		return refuse(CodeInvalid) // of a hold over several segments its row decides these
+		return reject(CodeInvalid) // for a multi-segment hold, these act on its ledger row
 	}
 	switch cmd.Kind {
 	case KindExtend:
@@ -177,9 +180,9 @@ func (s *Segment) applyChange(cmd *Command, slot uint32, h *hold, now int64) Eff
 		return s.applyRelease(cmd, h)
 	case KindExpire:
 		if h.state != Held || h.deadline > now {
-			return refuse(CodeIllegal)
+			return reject(CodeIllegal)
 		}
-		op := s.start(cmd, h, Available)
+		op := s.startTransition(cmd, h, Available)
 		op.Order = h.order
 		return Effect{Op: op}
 	case KindPin, KindUnpin, KindSell:
@@ -190,29 +193,29 @@ func (s *Segment) applyChange(cmd *Command, slot uint32, h *hold, now int64) Eff
 		return s.applyUnleg(cmd, h)
 	case KindHold, KindGrantOut, KindGrantIn, KindNote, KindLeg, KindAllot:
 	}
-	return refuse(CodeInvalid)
+	return reject(CodeInvalid)
 }
 
-// start begins an operation that moves all seats of the hold.
-func (s *Segment) start(cmd *Command, h *hold, to State) *Op {
+// startTransition marks h as busy and returns an operation that changes all its seats to the given state.
+func (s *Segment) startTransition(cmd *Command, h *hold, to State) *Op {
 	op := s.newOp(cmd, cmd.Kind)
 	op.Order, op.Attempt = h.order, h.attempt
 	if to == Available {
 		op.Quotas = s.quotasFor(h, h.seats)
 	}
-	s.fill(op, h, h.seats, h.state, to)
+	s.addTransitions(op, h, h.seats, h.state, to)
 	h.busy = cmd.Kind
 	return op
 }
 
 func (s *Segment) applyExtend(cmd *Command, h *hold, now int64) Effect {
 	switch {
-	case cmd.TTL <= 0 || cmd.TTL > lifeMax:
-		return refuse(CodeInvalid)
+	case cmd.TTL <= 0 || cmd.TTL > ttlMax:
+		return reject(CodeInvalid)
 	case h.state != Held:
-		return s.note(cmd, CodeIllegal)
+		return s.recordResult(cmd, CodeIllegal)
 	case h.deadline <= now:
-		return s.note(cmd, CodeHoldExpired)
+		return s.recordResult(cmd, CodeHoldExpired)
 	}
 	op := s.newOp(cmd, KindExtend)
 	op.Generation, op.Quantity, op.Order = h.generation, int32(len(h.seats)), h.order
@@ -225,13 +228,13 @@ func (s *Segment) applyExtend(cmd *Command, h *hold, now int64) Effect {
 func (s *Segment) applyOrder(cmd *Command, h *hold, now int64) Effect {
 	switch {
 	case cmd.NewOrder == nil || !s.sameSeats(cmd.NewOrder.Lines, h):
-		return refuse(CodeInvalid)
+		return reject(CodeInvalid)
 	case h.order == cmd.NewOrder.ID:
-		return s.note(cmd, CodeReplay)
+		return s.recordResult(cmd, CodeReplay)
 	case h.order != (uuid.UUID{}) || h.state != Held:
-		return s.note(cmd, CodeIllegal)
+		return s.recordResult(cmd, CodeIllegal)
 	case h.deadline <= now:
-		return s.note(cmd, CodeHoldExpired)
+		return s.recordResult(cmd, CodeHoldExpired)
 	}
 	op := s.newOp(cmd, KindOrder)
 	op.Generation, op.Quantity, op.Deadline, op.MaxExpires = h.generation, int32(len(h.seats)), h.deadline, h.maxExpires
@@ -240,7 +243,7 @@ func (s *Segment) applyOrder(cmd *Command, h *hold, now int64) Effect {
 	return Effect{Op: op}
 }
 
-// sameSeats is whether the lines of an order are the hold's seats, each once.
+// sameSeats reports whether lines lists each seat of h exactly once, and no others.
 func (s *Segment) sameSeats(lines []OrderLine, h *hold) bool {
 	if len(lines) != len(h.seats) {
 		return false
@@ -256,35 +259,35 @@ func (s *Segment) sameSeats(lines []OrderLine, h *hold) bool {
 	return slices.EqualFunc(indexes, h.seats, func(i int32, seat heldSeat) bool { return i == seat.index })
 }
 
-// applyRelease gives the seats back on request. An ordered hold is released only together with its order, which the
-// command then names.
+// applyRelease releases a hold on request. If the hold has an order, the command must name it, because both end
+// together.
 func (s *Segment) applyRelease(cmd *Command, h *hold) Effect {
 	switch {
 	case h.state != Held || cmd.Order == (uuid.UUID{}) && h.order != (uuid.UUID{}):
-		return s.note(cmd, CodeIllegal)
+		return s.recordResult(cmd, CodeIllegal)
 	case cmd.Order != h.order:
-		return s.note(cmd, CodeHoldNotYours)
+		return s.recordResult(cmd, CodeHoldNotYours)
 	}
-	return Effect{Op: s.start(cmd, h, Available)}
+	return Effect{Op: s.startTransition(cmd, h, Available)}
 }
 
-// applyPayment decides pin, unpin and sell. None of them compares the deadline: from pin on only the order ends the
-// hold, and the order left pending_payment before the pin was asked for.
+// applyPayment executes a pin, unpin or sell command. It does not check the deadline: the order leaves pending_payment
+// before the pin is requested, and from then on only the order can end the hold.
 func (s *Segment) applyPayment(cmd *Command, h *hold, now int64) Effect {
 	if cmd.Order == (uuid.UUID{}) {
-		return refuse(CodeInvalid)
+		return reject(CodeInvalid)
 	}
-	// A leg does not know the order of its hold before it is pinned, nor does a hold that an order took over: the ledger
-	// compares the two.
+	// Until it is pinned, a leg does not store its order, and neither does a hold that an order took over. The ledger
+	// verifies the order in those cases.
 	if cmd.Order != h.order && (cmd.Kind != KindPin || h.state != Held || !h.leg && h.order != (uuid.UUID{})) {
-		return s.note(cmd, CodeHoldNotYours)
+		return s.recordResult(cmd, CodeHoldNotYours)
 	}
 	from, to := Paying, Sold
 	switch cmd.Kind {
 	case KindPin:
 		from, to = Held, Paying
 		if h.state == Paying && cmd.Attempt > h.attempt {
-			from = Paying // a later attempt's pin replaces an earlier one
+			from = Paying // a newer payment attempt replaces the pin
 		}
 	case KindUnpin:
 		to = Held
@@ -295,51 +298,51 @@ func (s *Segment) applyPayment(cmd *Command, h *hold, now int64) Effect {
 	}
 	switch {
 	case h.state == to && h.attempt == cmd.Attempt:
-		return s.note(cmd, CodeReplay)
+		return s.recordResult(cmd, CodeReplay)
 	case h.state != from, cmd.Kind == KindPin && cmd.Attempt < h.attempt, cmd.Kind != KindPin && cmd.Attempt != h.attempt:
-		return s.note(cmd, CodeIllegal)
+		return s.recordResult(cmd, CodeIllegal)
 	}
 	if h.leg && cmd.Free {
-		return refuse(CodeInvalid) // a leg is freed with its hold
+		return reject(CodeInvalid) // a leg can be freed only together with its hold
 	}
-	op := s.start(cmd, h, to)
+	op := s.startTransition(cmd, h, to)
 	op.Order, op.Attempt, op.Free = cmd.Order, cmd.Attempt, cmd.Free
 	op.Deadline = h.deadline
 	return Effect{Op: op}
 }
 
-// applyRefund frees sold seats: those that the command names, or all.
+// applyRefund frees the sold seats listed in the command, or all seats of the hold if none are listed.
 func (s *Segment) applyRefund(cmd *Command, h *hold) Effect {
 	if cmd.Order != h.order {
-		return s.note(cmd, CodeHoldNotYours)
+		return s.recordResult(cmd, CodeHoldNotYours)
 	}
 	if h.state != Sold {
-		return s.note(cmd, CodeIllegal)
+		return s.recordResult(cmd, CodeIllegal)
 	}
 	if len(cmd.Ask.Seats) == 0 {
-		return Effect{Op: s.start(cmd, h, Available)}
+		return Effect{Op: s.startTransition(cmd, h, Available)}
 	}
 	var seats []heldSeat
 	for _, ask := range cmd.Ask.Seats {
 		at, ok := slices.BinarySearchFunc(h.seats, ask.Seat.Index(),
 			func(seat heldSeat, i int32) int { return int(seat.index - i) })
 		if !ok || ask.Seat.Segment() != s.no {
-			return s.note(cmd, CodeHoldNotYours)
+			return s.recordResult(cmd, CodeHoldNotYours)
 		}
 		seats = append(seats, h.seats[at])
 	}
 	slices.SortFunc(seats, func(a, b heldSeat) int { return int(a.index - b.index) })
 	if len(slices.CompactFunc(slices.Clone(seats), func(a, b heldSeat) bool { return a.index == b.index })) != len(seats) {
-		return refuse(CodeInvalid)
+		return reject(CodeInvalid)
 	}
 	op := s.newOp(cmd, KindRefund)
 	op.Order, op.Attempt, op.Quotas = h.order, h.attempt, s.quotasFor(h, seats)
-	s.fill(op, h, seats, Sold, Available)
+	s.addTransitions(op, h, seats, Sold, Available)
 	h.busy = KindRefund
 	return Effect{Op: op}
 }
 
-// freeEstimate is how long until the first held seats may come back.
+// freeEstimate returns the time until the next hold expires, or 0 if no hold has a timer.
 func (s *Segment) freeEstimate(now int64) time.Duration {
 	deadline, ok := s.nextDeadline()
 	if !ok {

@@ -6,14 +6,14 @@ import (
 	"slices"
 )
 
-// choice is the seats of a new hold, in order of index.
+// choice contains the seats selected for a new hold, sorted by index.
 type choice struct {
 	seats       []heldSeat
 	rung        int8
 	substituted bool
 }
 
-// validAsk is whether the request makes sense for any segment.
+// validAsk reports whether ask is well-formed, independently of any segment.
 func validAsk(ask *Ask) bool {
 	if ask.Together < TogetherPreferred || ask.Together > TogetherAny || ask.Orphans < OrphansAvoid ||
 		ask.Orphans > OrphansAllow {
@@ -32,7 +32,8 @@ func validAsk(ask *Ask) bool {
 		ask.Accessible >= 0 && ask.Accessible <= ask.Quantity
 }
 
-// chooseUnits takes the next units of an area. Public places go last: others can have nothing else.
+// chooseUnits selects new units of an area. It uses named allocations before Public, to leave public units for buyers
+// who have no alternative.
 func (s *Segment) chooseUnits(ask *Ask, now int64) (choice, Answer) {
 	if len(ask.Seats) > 0 {
 		return choice{}, Answer{Code: CodeUnknownSeat}
@@ -41,10 +42,10 @@ func (s *Segment) chooseUnits(ask *Ask, now int64) (choice, Answer) {
 		return choice{}, Answer{Code: CodeInvalid}
 	}
 	if ask.Quantity > s.freeCount() || s.nextUnit+ask.Quantity-1 > MaxIndex {
-		return choice{}, s.nothingLeft(now)
+		return choice{}, s.noStockAnswer(now)
 	}
 	c := choice{seats: s.chosen[:0]}
-	for rest := s.reach; rest != 0; {
+	for rest := s.searchMask; rest != 0; {
 		a := Allocation(bits.Len64(rest) - 1)
 		rest &^= a.Mask()
 		for range min(ask.Quantity-int32(len(c.seats)), s.freeUnits(a)) {
@@ -54,13 +55,13 @@ func (s *Segment) chooseUnits(ask *Ask, now int64) (choice, Answer) {
 		}
 	}
 	if len(c.seats) < int(ask.Quantity) {
-		return choice{}, s.nothingLeft(now)
+		return choice{}, s.noStockAnswer(now)
 	}
 	s.nextUnit += ask.Quantity
 	return c, Answer{}
 }
 
-// typeOf is the ticket type of the i-th person.
+// typeOf returns the ticket type of the i-th ticket in ask.
 func typeOf(ask *Ask, i int) int16 {
 	if len(ask.Types) == 0 {
 		return 0
@@ -68,16 +69,17 @@ func typeOf(ask *Ask, i int) int16 {
 	return ask.Types[i]
 }
 
-// nothingLeft tells sold out from all held. Only what is sold for good is sold out. Of an area with several segments
-// the home alone may say it, and the ledger, which sees the others and the grants under way, has the last word.
-func (s *Segment) nothingLeft(now int64) Answer {
+// noStockAnswer returns CodeSoldOut if the whole segment is sold, and CodeAllHeld otherwise. In a sharded area only the
+// primary segment returns CodeSoldOut, and the ledger verifies it against the other segments and pending transfers.
+func (s *Segment) noStockAnswer(now int64) Answer {
 	if s.sold == s.capacity && (s.layout != nil || s.no == s.home) {
 		return Answer{Code: CodeSoldOut}
 	}
 	return Answer{Code: CodeAllHeld, FreeEstimate: s.freeEstimate(now), Moving: len(s.grants) > 0}
 }
 
-// chooseBest walks the ladder. Companion seats are kept for those who need them, until somebody takes any seats at all.
+// chooseBest runs the best-available search. A party without accessible seats gets companion seats only as a last
+// resort, with TogetherAny.
 func (s *Segment) chooseBest(ask *Ask, now int64) (choice, Answer) {
 	k := int(ask.Quantity)
 	rung := int8(0)
@@ -93,7 +95,7 @@ func (s *Segment) chooseBest(ask *Ask, now int64) (choice, Answer) {
 		}
 	}
 	if rung == 0 {
-		refusal := s.noFit(k, ask, f, now)
+		refusal := s.noFitAnswer(k, ask, f, now)
 		refusal.MayReturn = s.holdsSeatIn(ask.Categories)
 		return choice{}, refusal
 	}
@@ -105,34 +107,34 @@ func (s *Segment) chooseBest(ask *Ask, now int64) (choice, Answer) {
 	return c, Answer{}
 }
 
-// holdsSeatIn reports whether a seat that the current search reaches is held or being paid. categories is a mask; 0
-// matches all.
+// holdsSeatIn reports whether any held or pinned seat is in the searched allocations and in the categories mask. The
+// zero mask matches all categories.
 func (s *Segment) holdsSeatIn(categories uint64) bool {
 	if s.held+s.paying == 0 {
 		return false
 	}
 	for i, slot := range s.owner {
 		if slot != 0 && (categories == 0 || categories>>s.layout.cat[i]&1 != 0) && s.at(slot).state != Sold &&
-			s.allocationOf(int32(i)).In(s.reach) {
+			s.allocationOf(int32(i)).In(s.searchMask) {
 			return true
 		}
 	}
 	return false
 }
 
-// noFit says why nothing was found.
-func (s *Segment) noFit(k int, ask *Ask, f filter, now int64) Answer {
+// noFitAnswer returns the reason why a best-available search for k seats failed.
+func (s *Segment) noFitAnswer(k int, ask *Ask, f filter, now int64) Answer {
 	if int(s.freeCount()) < k {
-		return s.nothingLeft(now)
+		return s.noStockAnswer(now)
 	}
 	if ask.Accessible > 0 {
 		if len(s.freeAccessible(ask.Categories)) < int(ask.Accessible) {
-			return s.nothingLeft(now)
+			return s.noStockAnswer(now)
 		}
 		return Answer{Code: CodeNotTogether, LargestRun: s.largestRun(filter{cats: ask.Categories, companions: true})}
 	}
 	if s.openCount(f) < k {
-		return s.nothingLeft(now)
+		return s.noStockAnswer(now)
 	}
 	if ask.Orphans == OrphansNever {
 		if _, ok := s.bestRun(k, false, f); ok {
@@ -142,7 +144,8 @@ func (s *Segment) noFit(k int, ask *Ask, f filter, now int64) Answer {
 	return Answer{Code: CodeNotTogether, LargestRun: s.largestRun(f)}
 }
 
-// chooseNamed takes the seats that were named, or, when some are gone and the buyer allows it, seats like them.
+// chooseNamed selects the seats listed in ask. If some are taken, it substitutes equivalent seats when ask.Nearest is
+// set, and otherwise suggests them as alternatives.
 func (s *Segment) chooseNamed(ask *Ask) (choice, Answer) {
 	var conflicts []SeatID
 	seats := s.chosen[:0]
@@ -182,8 +185,8 @@ func (s *Segment) chooseNamed(ask *Ask) (choice, Answer) {
 	return choice{}, answer
 }
 
-// substitute gives the choice in s.picked the tickets of the named seats: a named seat that is in it keeps its own, the
-// others go by category.
+// substitute assigns the requested tickets to the seats in s.picked. A seat that was requested keeps its ticket; the
+// others are matched by category.
 func (s *Segment) substitute(ask *Ask, rung int8) choice {
 	c := choice{seats: s.chosen[:0], rung: rung, substituted: true}
 	slices.Sort(s.picked)

@@ -7,7 +7,7 @@ import (
 	"github.com/google/uuid"
 )
 
-// FuzzApply sends commands as they come over the wire: no command may panic or break the stock.
+// FuzzApply checks that no command from the network can cause a panic or violate an invariant.
 func FuzzApply(f *testing.F) {
 	for _, cmd := range []Command{
 		{Kind: KindHold, Ask: Ask{Quantity: 3, Together: TogetherAny, Accessible: 1}},
@@ -46,8 +46,8 @@ func FuzzApply(f *testing.F) {
 	})
 }
 
-// TestASaleEndToEnd walks one hold through everything, with the counts after each step.
-func TestASaleEndToEnd(t *testing.T) {
+// TestSaleEndToEnd takes one hold through its life cycle and checks the counts after each step.
+func TestSaleEndToEnd(t *testing.T) {
 	t.Parallel()
 	s := hall(t, "....", "....")
 	hold, order := testID('h', 1), testID('o', 1)
@@ -85,7 +85,7 @@ func TestASaleEndToEnd(t *testing.T) {
 	step(Command{Kind: KindRefund, Order: order}, CodeNoHold, Counts{Free: 8})
 }
 
-// TestSoldOutIsNotAllHeld: only what is sold for good is sold out, and that is said after a commit only.
+// TestSoldOutIsNotAllHeld checks that CodeSoldOut requires all stock to be sold and is returned only after a commit.
 func TestSoldOutIsNotAllHeld(t *testing.T) {
 	t.Parallel()
 	for name, s := range map[string]*Segment{"seats": hall(t, "..."), "area": NewArea(testEvent, testSegment, 3)} {
@@ -116,8 +116,8 @@ func TestSoldOutIsNotAllHeld(t *testing.T) {
 	}
 }
 
-// TestAReleasedSeatIsNotOfferedBeforeItsCommit: a release that may yet be undone gives nothing to others.
-func TestAReleasedSeatIsNotOfferedBeforeItsCommit(t *testing.T) {
+// An uncommitted release can still be rolled back, so its seats must not be offered yet.
+func TestReleasedSeatIsNotOfferedBeforeCommit(t *testing.T) {
 	t.Parallel()
 	s := hall(t, ".")
 	do(t, s, Command{Kind: KindHold, Hold: testID('h', 1), Ask: Ask{Quantity: 1}})
@@ -137,7 +137,7 @@ func TestAReleasedSeatIsNotOfferedBeforeItsCommit(t *testing.T) {
 	}
 }
 
-// TestTimersOverYears puts deadlines near, far and beyond one turn of the wheel.
+// TestTimersOverYears checks near and distant deadlines, including some beyond one revolution of the wheel.
 func TestTimersOverYears(t *testing.T) {
 	t.Parallel()
 	s := NewArea(testEvent, testSegment, 1000)
@@ -161,7 +161,7 @@ func TestTimersOverYears(t *testing.T) {
 			s.Settle(s.Apply(cmd, now).Op, OutcomeApplied, now)
 		}
 		if now > start+1_000_100_000 {
-			t.Fatalf("never found: %v", deadlines)
+			t.Fatalf("holds never returned by Due: %v", deadlines)
 		}
 	}
 	if err := s.Check(); err != nil || s.Counts().Free != 1000 {

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// stadium is a hall of n seats: curved rows of blocks of 8 to 20 seats in four sections, focal point at the middle of
-// the front.
+// stadium returns n seats in four sections of curved rows, with blocks of 8 to 20 seats and the focal point at the
+// front centre.
 func stadium(n int) []SeatSpec {
 	specs := make([]SeatSpec, 0, n)
 	block := int32(0)
@@ -38,13 +38,13 @@ func stadiumLayout(tb testing.TB, n int) *Layout {
 	return layout
 }
 
-// party is the size of the i-th party: 1 to 6, twos and fours most often.
+// party returns the size of the i-th party: 1 to 6, most often 2 or 4.
 func party(i int) int {
 	return [...]int{2, 4, 2, 1, 3, 2, 4, 6, 2, 5, 2, 4, 1, 2, 3, 4}[i%16]
 }
 
-// BenchmarkBestAvailable is the mean of search, take and index over the sell-out of 100,000 seats, the last parties
-// scattered.
+// BenchmarkBestAvailable measures the mean time to find, take and reindex seats while selling out 100,000 of them. The
+// last parties get scattered seats.
 func BenchmarkBestAvailable(b *testing.B) {
 	layout := stadiumLayout(b, 100_000)
 	ask := Ask{Together: TogetherAny}
@@ -66,7 +66,7 @@ func BenchmarkBestAvailable(b *testing.B) {
 		}
 		seats = seats[:0]
 		for _, index := range s.picked {
-			s.take(1, index)
+			s.takeSeat(1, index)
 			seats = append(seats, heldSeat{index: index})
 		}
 		s.reindex(seats)
@@ -74,7 +74,7 @@ func BenchmarkBestAvailable(b *testing.B) {
 	}
 }
 
-// BenchmarkApplySettleHold is a whole hold over the same sell-out: decision, operation, settlement, answer.
+// BenchmarkApplySettleHold measures Apply plus Settle per hold over the same sell-out.
 func BenchmarkApplySettleHold(b *testing.B) {
 	layout := stadiumLayout(b, 100_000)
 	var s *Segment
@@ -101,7 +101,7 @@ func BenchmarkApplySettleHold(b *testing.B) {
 	}
 }
 
-// BenchmarkHoldRelease holds and releases in segments of the usual size, half of it held by others.
+// BenchmarkHoldRelease measures a hold and its release in half-full segments of typical size.
 func BenchmarkHoldRelease(b *testing.B) {
 	s := NewSegment(stadiumLayout(b, 512), testEvent, testSegment)
 	do := func(kind Kind, id, k int, now int64) {
@@ -124,11 +124,11 @@ func BenchmarkHoldRelease(b *testing.B) {
 	}
 }
 
-// TestMemoryPerSeat keeps a segment without holds below 30 bytes per seat, its layout included, for one large hall and
-// for segments of the usual size.
+// TestMemoryPerSeat checks that a segment without holds uses less than 30 bytes per seat, including its layout, both
+// for one large segment and for typical ones.
 func TestMemoryPerSeat(t *testing.T) {
 	for name, n := range map[string]int{"hall": 100_000, "segment": 500} {
-		// The median leaves out what the runtime allocates for itself during one measurement.
+		// The median filters out the runtime's own allocations.
 		perSeat := slices.Sorted(slices.Values([]float64{bytesPerSeat(n), bytesPerSeat(n), bytesPerSeat(n)}))[1]
 		t.Logf("%s: %.2f bytes per seat", name, perSeat)
 		if perSeat > 30 {
@@ -137,7 +137,7 @@ func TestMemoryPerSeat(t *testing.T) {
 	}
 }
 
-// bytesPerSeat measures the heap of 100,000 seats in segments of n.
+// bytesPerSeat returns the heap usage per seat for 100,000 seats in segments of n.
 func bytesPerSeat(n int) float64 {
 	specs := stadium(n)
 	many := 100_000 / n

@@ -5,11 +5,11 @@ import (
 	"fmt"
 )
 
-// ErrBroken is the cause of every error of Check.
-var ErrBroken = errors.New("conservation is broken")
+// ErrBroken is wrapped by every error that Check returns.
+var ErrBroken = errors.New("stock invariant violated")
 
-// Check verifies that nothing was lost or made: free + held + paying + sold = capacity, each seat belongs to one hold
-// or to the pool, and every index agrees with the seats. It costs a look at everything.
+// Check verifies the segment's invariants: free + held + paying + sold equals the capacity, each seat is free or
+// belongs to exactly one hold, and all indexes match the seats. It scans the whole segment.
 func (s *Segment) Check() error {
 	var held, paying, sold int32
 	seats := 0
@@ -17,7 +17,7 @@ func (s *Segment) Check() error {
 		h := s.at(slot)
 		n := int32(len(h.seats))
 		if h.id != id || n == 0 {
-			return fmt.Errorf("%w: hold %v with %d seats is filed under %v", ErrBroken, h.id, n, id)
+			return fmt.Errorf("%w: hold %v with %d seats is stored under ID %v", ErrBroken, h.id, n, id)
 		}
 		switch h.state {
 		case Held:
@@ -37,7 +37,7 @@ func (s *Segment) Check() error {
 	if held != s.held || paying != s.paying || sold != s.sold || s.freeCount() < 0 {
 		return fmt.Errorf("%w: counts %+v, holds have %d held, %d paying, %d sold", ErrBroken, s.Counts(), held, paying, sold)
 	}
-	if err := s.checkLots(); err != nil {
+	if err := s.checkAllocations(); err != nil {
 		return err
 	}
 	if s.layout == nil {
@@ -62,8 +62,8 @@ func (s *Segment) Check() error {
 	return s.checkLists()
 }
 
-// checkLots compares the counts of named allocations with the holds. None of them has given more than it has.
-func (s *Segment) checkLots() error {
+// checkAllocations verifies that the counts of named allocations match the holds and that none is oversold.
+func (s *Segment) checkAllocations() error {
 	var kept, found [AllocationsMax]Counts
 	if s.lots != nil {
 		copy(kept[:], s.lots.counts)
@@ -77,11 +77,11 @@ func (s *Segment) checkLots() error {
 		c := found[a]
 		c.Capacity, c.Free = kept[a].Capacity, kept[a].Capacity-c.Held-c.Paying-c.Sold
 		if c != kept[a] || c.Free < 0 {
-			return fmt.Errorf("%w: allocation %d counts %+v, its holds make %+v", ErrBroken, a, kept[a], c)
+			return fmt.Errorf("%w: allocation %d has counts %+v, but its holds total %+v", ErrBroken, a, kept[a], c)
 		}
 	}
 	if s.layout == nil && s.freeUnits(Public) < 0 {
-		return fmt.Errorf("%w: %d public places are free", ErrBroken, s.freeUnits(Public))
+		return fmt.Errorf("%w: free public unit count is %d", ErrBroken, s.freeUnits(Public))
 	}
 	return nil
 }
@@ -92,10 +92,10 @@ func (s *Segment) checkHold(slot uint32, h *hold) error {
 			return fmt.Errorf("%w: seats of hold %v are out of order", ErrBroken, h.id)
 		}
 		if s.layout != nil && s.owner[seat.index] != slot {
-			return fmt.Errorf("%w: seat %d of hold %v belongs to another", ErrBroken, seat.index, h.id)
+			return fmt.Errorf("%w: seat %d of hold %v belongs to another hold", ErrBroken, seat.index, h.id)
 		}
 		if s.layout == nil && seat.index >= s.nextUnit {
-			return fmt.Errorf("%w: unit %d of hold %v was not given yet", ErrBroken, seat.index, h.id)
+			return fmt.Errorf("%w: unit %d of hold %v was never issued", ErrBroken, seat.index, h.id)
 		}
 	}
 	timed := h.list == listWheel || h.list == listOverdue
@@ -113,7 +113,7 @@ func (s *Segment) checkIndex() error {
 	fresh := newIndex(len(s.free))
 	for b := range s.free {
 		if s.free[b]&^s.layout.blocks[b].full != 0 {
-			return fmt.Errorf("%w: block %d has free seats that it has not", ErrBroken, b)
+			return fmt.Errorf("%w: block %d has free bits beyond its last seat", ErrBroken, b)
 		}
 		s.updateIndex(&fresh, b)
 		for k := range fresh.bound {
@@ -132,14 +132,14 @@ func (s *Segment) checkIndex() error {
 	return nil
 }
 
-// checkLists walks the rings: each linked hold is in the one that it names.
+// checkLists verifies that the circular lists are intact and that each hold is in the list that it records.
 func (s *Segment) checkLists() error {
 	linked := 0
 	walk := func(head uint32, list uint8) error {
 		for at, steps := head, 0; at != 0; steps++ {
 			h := s.at(at)
-			if h.list != list || s.at(h.next).prev != at || steps > int(s.places) {
-				return fmt.Errorf("%w: list %d is torn at hold %v", ErrBroken, list, h.id)
+			if h.list != list || s.at(h.next).prev != at || steps > int(s.slabLen) {
+				return fmt.Errorf("%w: list %d is corrupt at hold %v", ErrBroken, list, h.id)
 			}
 			linked++
 			if at = h.next; at == head {

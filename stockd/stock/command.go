@@ -4,73 +4,72 @@ import (
 	"github.com/google/uuid"
 )
 
-// Kind names what an operation does. Its values are the journal's: they are written to the ledger and never renumbered.
+// Kind is the type of a command or operation. The values are stored in the journal and must never be renumbered.
 type Kind int16
 
 const (
 	KindHold     Kind = 1 + iota // available → held
-	KindExtend                   // held, later deadline
-	KindPin                      // held → paying, for (order, attempt)
-	KindUnpin                    // paying → held, or free when Free is set
-	KindRelease                  // held → available, asked for
-	KindExpire                   // held → available, the deadline has passed
+	KindExtend                   // postpones the deadline of a hold
+	KindPin                      // held → paying, for one payment attempt of an order
+	KindUnpin                    // paying → held, or → available if Free is set
+	KindRelease                  // held → available, on request
+	KindExpire                   // held → available, after the deadline
 	KindSell                     // paying → sold
 	KindRefund                   // sold → available
-	KindGrantOut                 // capacity given to another segment of the area; Hold names the grant
-	KindGrantIn                  // capacity taken from another segment of the area; Hold names the grant
-	KindOrder                    // an order is opened on a hold: moves no seat
-	KindNote                     // a final "no", or a replay: moves no seat, takes a sequence number
-	KindLeg                      // available → held, for a hold over several segments that is being tried
-	KindUnleg                    // held or paying → available, because that hold was dropped or has ended
-	KindAllot                    // free stock changes its allocation, or an area its capacity; Hold names the move
+	KindGrantOut                 // sends capacity to another segment of the area; Hold is the transfer ID
+	KindGrantIn                  // receives capacity from another segment of the area; Hold is the transfer ID
+	KindOrder                    // creates an order for a hold; changes no seats
+	KindNote                     // records a final rejection or a replay; uses a sequence number but changes no seats
+	KindLeg                      // available → held, for one leg of a multi-segment hold
+	KindUnleg                    // held or paying → available, after the leg's hold was dropped or has ended
+	KindAllot                    // reallocates free stock or resizes an area; Hold is the move ID
 )
 
-// Command is one request to one segment. It says what is wanted; the segment decides which seats.
-// Times are Unix milliseconds of the node that applies the command.
+// Command is a request to one segment. Kind determines which of the optional fields apply.
 type Command struct {
 	Kind    Kind      `json:"kind"`
 	Event   EventID   `json:"event"`
 	Segment SegmentNo `json:"segment"`
-	// Hold names the hold: for KindHold the id that the new hold will get. For a grant it is the grant's id.
+	// Hold is the ID of the hold to create or change, or of the capacity transfer or allocation move.
 	Hold uuid.UUID `json:"hold"`
-	// Other is the other segment of a grant: who gets it for KindGrantOut, who gave it for KindGrantIn. Ask.Quantity is
-	// then the most that is to be given, 0 for half of what is free, or what was given.
+	// Other is the peer in a capacity transfer. For KindGrantOut it is the receiver, and Ask.Quantity is the maximum to
+	// send (0 means half of the free units). For KindGrantIn it is the sender, and Ask.Quantity is the amount sent.
 	Other SegmentNo `json:"other,omitempty"`
-	// Request is who asks and under which idempotency key; zero for the owner's own commands (expire, follow).
+	// Request identifies the caller and the idempotency key. It is zero for internal commands, such as expiry.
 	Request Request `json:"request"`
-	// Ask is what a KindHold or KindLeg wants.
+	// Ask specifies the seats or units for KindHold and KindLeg.
 	Ask Ask `json:"ask"`
-	// TTL is the life of a hold in milliseconds, for KindHold and KindExtend.
+	// TTL is the time until the hold expires, in milliseconds, for KindHold and KindExtend.
 	TTL int64 `json:"ttl_ms,omitempty"`
-	// MaxTTL bounds the life of a hold with all its extensions, in milliseconds, for KindHold.
+	// MaxTTL limits the hold's total lifetime including extensions, in milliseconds, for KindHold.
 	MaxTTL int64 `json:"max_ttl_ms,omitempty"`
-	// Quotas are the limits that a new hold counts against: each once, and the documents of a real-name sale one for each
-	// ticket, in the order of Ask. A leg does not count: its hold's row has, and only a refund of its seats gives back. It
-	// has the documents of its own tickets.
+	// Quotas lists the purchase limits that a new hold counts against, each once. A real-name sale adds one document quota
+	// per ticket, in the order of Ask. A leg lists only the documents of its own tickets. Its quotas are charged through
+	// the hold's ledger row, and the leg returns them only on a refund.
 	Quotas []Quota `json:"quotas,omitempty"`
-	// Order and Attempt name the order for pin, unpin, sell, refund; Order alone for KindOrder and for a release that ends
-	// an order.
+	// Order and Attempt identify the payment attempt for pin, unpin, sell and refund. KindOrder, and a release that ends
+	// an order, use only Order.
 	Order   uuid.UUID `json:"order"`
 	Attempt int32     `json:"attempt,omitempty"`
-	// Try is which try of the hold a KindLeg belongs to, from 1.
+	// Try is the attempt number of the multi-segment hold for KindLeg, starting at 1.
 	Try int32 `json:"try,omitempty"`
-	// Free makes KindUnpin give the seats back to the pool and not to the hold.
+	// Free makes KindUnpin release the seats instead of returning them to the held state.
 	Free bool `json:"free,omitempty"`
-	// NewOrder is what KindOrder inserts, opaque to the engine: it is carried to the ledger with the operation.
+	// NewOrder is the order to insert for KindOrder. The engine checks its seats and passes it on to the ledger.
 	NewOrder *NewOrder `json:"new_order,omitempty"`
-	// Allot is what KindAllot moves.
+	// Allot describes the step for KindAllot.
 	Allot *Allot `json:"allot,omitempty"`
 }
 
-// Request identifies one client request for idempotency. Scope is a hash of the tid or API key, Key of the
-// Idempotency-Key, Fingerprint of the payload.
+// Request identifies a client request for idempotency. Scope is a hash of the visitor's tid or the API key, Key is a
+// hash of the Idempotency-Key header, and Fingerprint is a hash of the payload.
 type Request struct {
 	Scope       uuid.UUID `json:"scope"`
 	Key         uuid.UUID `json:"key"`
 	Fingerprint uuid.UUID `json:"fingerprint"`
 }
 
-// Dimension is what a purchase limit counts by.
+// Dimension is the attribute by which a purchase limit groups holds, such as the account.
 type Dimension int16
 
 const (
@@ -79,37 +78,37 @@ const (
 	DimensionDocument
 	DimensionCode      // a sale code
 	DimensionCodeBuyer // a buyer within a batch of sale codes
-	DimensionTerms     // no limit: see Terms.Quota
+	DimensionTerms     // carries a hold's prices, not a limit; see Terms.Quota
 
 	dimensions
 )
 
-// Limits are how many seats one buyer may have of an event, by Dimension; 0 is no limit.
+// Limits is the maximum number of seats per buyer in an event, indexed by Dimension. Zero means unlimited.
 type Limits [dimensions]int32
 
-// Quota is one limit: at most Limit seats in hold, payment and sale per Key in an event. The whole hold counts for it;
-// a document counts for one of its seats.
+// Quota is a purchase limit: at most Limit seats of an event may be held, pinned or sold under Key. A document quota
+// counts one seat; any other quota counts all seats of the hold.
 type Quota struct {
 	Dimension Dimension `json:"dimension"`
 	Key       uuid.UUID `json:"key"` // hash of the tid, account or document
 	Limit     int32     `json:"limit"`
-	// Seat is the seat that a document stands for. It is 0 for the other dimensions, and in a command: the segment that
-	// chooses the seats fills it in. Of a hold over several segments it is 0 until the leg is taken.
+	// Seat is the seat that a document quota is bound to, and 0 for other dimensions. It must be 0 in a command: the
+	// segment sets it when it selects the seats, which for a multi-segment hold happens leg by leg.
 	Seat SeatID `json:"seat,omitempty"`
 }
 
-// Together says how a party wants to sit. A segment answers for itself only: with TogetherPreferred it would rather
-// refuse than scatter people, because another segment may have seats together. Who asks several segments asks them all
-// so, and then again with TogetherAny.
+// Together specifies how closely a party must be seated. With TogetherPreferred a segment rejects the request rather
+// than scatter the party, because another segment may have adjacent seats. Callers should therefore try every segment
+// with TogetherPreferred before they fall back to TogetherAny.
 type Together int8
 
 const (
-	TogetherPreferred Together = iota // adjacent, or in two rows, or near and nobody alone
-	TogetherRequired                  // adjacent
-	TogetherAny                       // as preferred, and if need be anywhere; companion seats too
+	TogetherPreferred Together = iota // adjacent, in two rows, or in nearby groups of at least two
+	TogetherRequired                  // adjacent only
+	TogetherAny                       // like TogetherPreferred, then any seats, including companion seats
 )
 
-// Orphans says what may happen to single seats that are left over beside a choice.
+// Orphans specifies whether a selection may leave an orphan: a free seat with no free neighbour.
 type Orphans int8
 
 const (
@@ -118,32 +117,33 @@ const (
 	OrphansAllow
 )
 
-// Ask is what a hold wants: named Seats, or Quantity seats (or units of an area) that the segment chooses.
+// Ask specifies the contents of a hold: either specific Seats, or a Quantity of best-available seats or area units.
 type Ask struct {
 	Seats []SeatAsk `json:"seats,omitempty"`
-	// Quantity is the size of the party when the segment chooses; 0 with Seats.
+	// Quantity is the number of seats or units for the segment to select. It must be 0 if Seats is set.
 	Quantity int32 `json:"quantity,omitempty"`
-	// Types are the ticket types, one for each of Quantity; empty means type 0 for all.
+	// Types lists the type of each of the Quantity tickets. If it is empty, all have type 0.
 	Types []int16 `json:"types,omitempty"`
-	// Categories is a mask of the categories allowed; 0 means any.
+	// Categories is the mask of acceptable categories. Zero means any.
 	Categories uint64   `json:"categories,omitempty"`
 	Together   Together `json:"together,omitempty"`
 	Orphans    Orphans  `json:"orphans,omitempty"`
-	// Accessible is how many of the seats must be accessible ones; their companions come with them where they are free.
+	// Accessible is the number of seats that must be accessible. Their free companion seats are preferred for the rest of
+	// the party.
 	Accessible int32 `json:"accessible,omitempty"`
-	// Nearest gives an equivalent hold when a named seat is gone, in the same answer.
+	// Nearest substitutes equivalent seats, instead of failing, if a requested seat is taken.
 	Nearest bool `json:"nearest,omitempty"`
-	// Allocations is a mask of the allocations allowed; 0 means Public alone.
+	// Allocations is the mask of allocations that the buyer may use. Zero means only Public.
 	Allocations uint64 `json:"allocations,omitempty"`
 }
 
-// SeatAsk is one named seat and the ticket type it is wanted as.
+// SeatAsk requests a specific seat with a ticket type.
 type SeatAsk struct {
 	Seat SeatID `json:"seat"`
 	Type int16  `json:"type"`
 }
 
-// NewOrder is the order that KindOrder opens. Amounts are integer minor units of Currency.
+// NewOrder is the order that KindOrder creates. Amounts are in minor units of Currency.
 type NewOrder struct {
 	ID       uuid.UUID   `json:"id"`
 	Buyer    string      `json:"buyer"` // pseudonym
@@ -152,7 +152,7 @@ type NewOrder struct {
 	Lines    []OrderLine `json:"lines"`
 }
 
-// OrderLine is the price of one seat, fixed when the order is opened.
+// OrderLine is the price of one seat, fixed when the order is created.
 type OrderLine struct {
 	Seat SeatID `json:"seat"`
 	Type int16  `json:"type"`

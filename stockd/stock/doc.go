@@ -1,28 +1,40 @@
-// Package stock is the engine that decides who gets which seat: one Segment of an event's inventory in memory, as a
-// pure function Apply(state, command, now) → effect.
+// Package stock is the inventory engine. It selects and reserves seats and general admission units in one [Segment] of
+// an event, in memory. Package owner runs the engine and commits its operations to the ledger.
 //
-// It reads no clock, draws no random numbers, takes no locks and reaches nothing outside: the same code runs in the
-// server, in recovery, in tests and in the simulator. One goroutine at a time may use a Segment.
+// The engine is a deterministic state machine without I/O, clocks, randomness or locks, so the server, the tests and
+// the simulator run the same code. A Segment is not safe for concurrent use.
 //
-// A decision is tentative until Settle tells what the ledger said of it:
+// # Apply and Settle
 //
-//	command ── Apply ──► Effect{Op}     ── flush ──► outcome ── Settle ──► Answer
-//	               └───► Effect{Answer}    (from memory: busy, taken, try again)
+// [Segment.Apply] turns a command into a tentative operation. The caller commits the operation and passes the outcome
+// to [Segment.Settle], which finalizes it or rolls it back:
 //
-// What Apply changes at once is only what it takes away from others: the seats of a new hold. Everything else (release,
-// expire, pin, sell…) takes effect in Settle, so that seats are never offered, and no state is shown, before the ledger
-// has it. One hold has at most one operation under way.
+//	command ── Apply ──► Effect{Op} ── flush ──► Outcome ── Settle ──► Answer
+//	               └───► Effect{Answer} (rejected without a commit: busy, seat taken, invalid)
 //
-// Seats are held in blocks, the seats from aisle to aisle, at most 64, one uint64 of free bits each. Adjacency comes
-// from the map, never from labels.
+// # States
 //
-// The state of a seat is the state of its hold:
+// All seats of a hold share its state:
 //
 //	available ── hold ──► held ── pin ──► paying ── sell ──► sold
 //	    ▲ release, expire  │ ▲── unpin ──────┘ │               │
 //	    └──────────────────┴───────────────────┴── refund ─────┘
 //
-// A hold over several segments has a leg in each: it goes the same way, but for its end, which is its row's (leg.go).
+// A multi-segment hold has one sub-hold, called a leg, in each segment. Legs have the same states, but the hold's
+// ledger row determines when they are freed.
 //
-// The package imports no network, no database and no clock.
+// # Invariants
+//
+//   - Free + held + paying + sold equals the capacity, and a seat belongs to at most one hold. [Segment.Check] verifies
+//     this.
+//   - Apply only reduces availability, for example by reserving the seats of a new hold. All other changes take effect
+//     in Settle, so a seat is never offered again before its release is committed.
+//   - A hold has at most one operation in flight.
+//   - Final results, including "sold out", are committed before they are returned, so a stale owner cannot report them.
+//
+// # Seat selection
+//
+// A block is the run of up to 64 seats between two aisles, stored as a uint64 bitmap of free seats. Adjacency comes
+// from the [Layout], never from seat labels. The best-available search prefers adjacent seats near the focal point that
+// leave no orphan (a free seat with no free neighbour); see [RungTogether] for the fallbacks.
 package stock

@@ -6,7 +6,7 @@ import (
 	"github.com/google/uuid"
 )
 
-// State is the state of a seat. The values are the ledger's.
+// State is the state of a seat or unit. The values are stored in the ledger.
 type State int16
 
 const (
@@ -16,7 +16,7 @@ const (
 	Sold
 )
 
-// Pack writes two bits for each state, the first in the lowest bits.
+// Pack encodes states with two bits each, least significant bits first.
 func Pack(states []State) []byte {
 	if len(states) == 0 {
 		return nil
@@ -28,71 +28,72 @@ func Pack(states []State) []byte {
 	return b
 }
 
-// Effect is what Segment.Apply decided. When Op is set, nothing may be answered before it is committed and settled.
-// When Op is nil the answer is a refusal from memory (busy, try again) and may be given at once.
+// Effect is the result of Segment.Apply. If Op is set, the caller must commit and settle it before responding.
+// Otherwise Answer is a rejection that needs no commit and can be returned immediately.
 type Effect struct {
 	Op     *Op
 	Answer Answer
 }
 
-// Op is one operation to be committed: what the ledger is asked to write. It stays tentative until Settle.
+// Op is an operation to commit to the ledger. It is tentative until it is passed to Segment.Settle.
 type Op struct {
 	Kind       Kind
 	Event      EventID
 	Segment    SegmentNo
-	Area       bool // the moves are units of an area: a hold inserts their rows
+	Area       bool // Moves refers to area units, whose rows a hold inserts
 	Hold       uuid.UUID
-	Other      SegmentNo // of a grant: the segment at its other end; Quantity is what it moves
+	Other      SegmentNo // peer segment of a capacity transfer of Quantity units
 	Generation int32
-	Leg        bool // the seats are a leg: Generation is the try
+	Leg        bool // the seats form a leg, and Generation is its attempt number
 	Quantity   int32
 	Request    Request
 	Quotas     []Quota
 	Order      uuid.UUID
 	Attempt    int32
 	Free       bool
-	Deadline   int64 // Unix ms; hold and extend
-	MaxExpires int64 // Unix ms; hold
+	Deadline   int64 // Unix ms; for KindHold and KindExtend
+	MaxExpires int64 // Unix ms; for KindHold
 	Moves      []Move
 	NewOrder   *NewOrder
-	// Refused is the final refusal that a KindNote records, so that its replay answers the same.
+	// Refused is the result that a KindNote records, so that a retry gets the same one.
 	Refused Code
-	// Source and Target are the allocations of a KindAllot. Seats have their source in Moves.
+	// Source and Target are the allocations of a KindAllot. For seats, the source is in Moves instead.
 	Source, Target Allocation
 }
 
-// Move is one seat of an operation. Ver is the seat's version after the move.
+// Move is the state transition of one seat or unit in an operation. Ver is its version after the transition.
 type Move struct {
 	Seat       SeatID
 	Ver        int32
 	From, To   State
 	Type       int16      // ticket type
-	Allocation Allocation // before the move
+	Allocation Allocation // before the operation
 }
 
-// Outcome is what the ledger said of one operation. The values are the ledger's.
+// Outcome is the ledger's result for one operation. The values must match those in the ledger's SQL functions.
 type Outcome int16
 
 const (
 	OutcomeApplied     Outcome = 0
-	OutcomeReplay      Outcome = 10 // the same request was applied before
-	OutcomeKeyReused   Outcome = 11 // the key was used with another payload
+	OutcomeReplay      Outcome = 10 // the request was already applied
+	OutcomeKeyReused   Outcome = 11 // the idempotency key was used with a different payload
 	OutcomeHoldGone    Outcome = 20 // compare-and-set on the hold row failed
-	OutcomeNotExpired  Outcome = 21 // the row's deadline has not passed by the ledger's clock
-	OutcomeOrderNo     Outcome = 30 // the order's state does not allow it
-	OutcomeOrderLocked Outcome = 31 // the order row is locked: ask again
-	OutcomeOrderOpen   Outcome = 32 // the hold has an open order already
-	// over a limit, but for holds that are still being tried: ask again. For good it is OutcomeLimit
+	OutcomeNotExpired  Outcome = 21 // the deadline has not passed by the ledger's clock
+	OutcomeOrderNo     Outcome = 30 // the order's state does not allow the operation
+	OutcomeOrderLocked Outcome = 31 // the order row is locked; retryable
+	OutcomeOrderOpen   Outcome = 32 // the hold already has an open order
+	// OutcomeLimitBusy means that a limit is exceeded only because of unconfirmed multi-segment holds, so a retry may
+	// succeed. See OutcomeLimit for the final rejection.
 	OutcomeLimitBusy Outcome = 41
-	OutcomeGrantGone Outcome = 50 // there is no such grant, or it was taken before
-	OutcomeNotSold   Outcome = 51 // not everything is sold in all the segments that sell the same places
-	OutcomeNotTrying Outcome = 60 // the hold over several segments is not being tried with this try
-	OutcomeLegStays  Outcome = 61 // the hold over several segments keeps its leg
-	OutcomeLacking   Outcome = 62 // the seats are not those of the hold over several segments
-	OutcomeFenced    Outcome = 99 // another owner has the partition
+	OutcomeGrantGone Outcome = 50 // the capacity transfer does not exist or was already received
+	OutcomeNotSold   Outcome = 51 // another segment of the area still has unsold units
+	OutcomeNotTrying Outcome = 60 // this attempt of the multi-segment hold is not in progress
+	OutcomeLegStays  Outcome = 61 // the multi-segment hold still needs the leg
+	OutcomeLacking   Outcome = 62 // the seats do not match those of the multi-segment hold
+	OutcomeFenced    Outcome = 99 // the partition has a newer owner
 )
 
-// Code is the class of an answer; the API maps it to a problem type.
+// Code classifies the result of a command. The API maps it to a problem type.
 type Code int16
 
 const (
@@ -104,54 +105,54 @@ const (
 	CodeNotTogether
 	CodeWouldOrphan
 	CodeLimitReached
-	CodeLimitBusy // the same buyer has unconfirmed holds: try again
+	CodeLimitBusy // the buyer has unconfirmed holds; retryable
 	CodeHoldExpired
 	CodeHoldNotYours
 	CodeNoHold
-	CodeIllegal // illegal transition
+	CodeIllegal // illegal state transition
 	CodeKeyReused
 	CodeKeyInFlight
 	CodeUnknownSeat
-	CodeBusy // an operation on the same hold is under way: try again
+	CodeBusy // the hold has an operation in flight; retryable
 	CodeInvalid
 )
 
-// Answer is what a client may be told once the effect's operation is settled.
+// Answer is the result of a command, ready to be returned to the client.
 type Answer struct {
 	Code Code `json:"code"`
-	// Hold is the hold after the operation, where there is one.
+	// Hold is the state of the hold after the operation, or nil if there is none.
 	Hold *HoldView `json:"hold,omitempty"`
-	// Rung of the best-available ladder that was used, 1 (adjacent, leaves no single seat) upwards; 0 for named seats.
+	// Rung is the best-available strategy that succeeded, from RungTogether on. It is 0 for specifically requested seats.
 	Rung int8 `json:"rung,omitempty"`
-	// Substituted says that on_conflict nearest replaced a named seat.
+	// Substituted reports whether a requested seat was replaced because of Ask.Nearest.
 	Substituted bool `json:"substituted,omitempty"`
-	// Conflicts are the named seats that could not be had; Alternatives are free seats like them.
+	// Conflicts lists the requested seats that are unavailable. Alternatives lists equivalent free seats.
 	Conflicts    []SeatID `json:"conflicts,omitempty"`
 	Alternatives []SeatID `json:"alternatives,omitempty"`
-	// LargestRun is the largest party that would sit together, for CodeNotTogether.
+	// LargestRun is the size of the largest party that can be seated together, for CodeNotTogether.
 	LargestRun int32 `json:"largest_run,omitempty"`
-	// FreeEstimate is when some held seats may come back, for CodeAllHeld.
+	// FreeEstimate is the time until the next hold expires, for CodeAllHeld.
 	FreeEstimate time.Duration `json:"free_estimate,omitempty"`
-	// MayReturn reports, for a best-available request that found nothing, that matching seats are held or being paid.
+	// MayReturn reports, after a failed best-available search, whether any matching seats are held or pinned.
 	MayReturn bool `json:"may_return,omitempty"`
-	// Moving says, for CodeAllHeld, that a grant is under way at this segment: places of the area are counted nowhere just
-	// now.
+	// Moving reports, for CodeAllHeld, whether the segment has a capacity transfer in flight. The area may then have free
+	// units that no segment counts.
 	Moving bool `json:"moving,omitempty"`
-	// Granted is the capacity that a grant, or the step of a move, has moved.
+	// Granted is the number of seats or units moved by a capacity transfer or by a step of an allocation move.
 	Granted int32 `json:"granted,omitempty"`
-	// Limit, Used and Dimension tell a CodeLimitReached. Used is -1 when it is not known.
+	// Limit, Used and Dimension describe the exceeded limit, for CodeLimitReached. Used is -1 if unknown.
 	Limit     int32     `json:"limit,omitempty"`
 	Used      int32     `json:"used,omitempty"`
 	Dimension Dimension `json:"dimension,omitempty"`
-	// Seq is where the operation stands in its partition, 0 from memory.
+	// Seq is the partition's sequence number under which the operation was committed, or 0 if there was no commit.
 	Seq int64 `json:"seq,omitempty"`
 }
 
-// HoldView is a hold as its owner sees it.
+// HoldView is a snapshot of a hold.
 type HoldView struct {
 	ID         uuid.UUID  `json:"id"`
 	Event      EventID    `json:"event"`
-	Segment    SegmentNo  `json:"segment"` // 0: the hold is over several
+	Segment    SegmentNo  `json:"segment"` // 0 for a multi-segment hold
 	Generation int32      `json:"generation"`
 	State      State      `json:"state"` // Held, Paying or Sold
 	Seats      []HeldSeat `json:"seats"`
@@ -169,20 +170,21 @@ type HeldSeat struct {
 	Type     int16  `json:"type"`
 }
 
-// Counts are a segment's totals. Free + Held + Paying + Sold = Capacity, always.
+// Counts contains a segment's totals. Free + Held + Paying + Sold always equals Capacity.
 type Counts struct {
 	Capacity, Free, Held, Paying, Sold int32
-	// Counts of some allocations say what they leave out: Apart places of named ones, or with Named the public one.
+	// Apart and Named are set in counts that cover only some allocations. Apart is the capacity of the excluded named
+	// allocations. Named reports that Public is excluded.
 	Apart int32 `json:"-"`
 	Named bool  `json:"-"`
 }
 
-// Count adds n to the total of a state.
+// Count adds n to the total for state.
 func (c *Counts) Count(state State, n int32) {
 	*[...]*int32{&c.Free, &c.Held, &c.Paying, &c.Sold}[state] += n
 }
 
-// Add adds the totals of o, or with the sign -1 takes them off.
+// Add adds the totals of o to c if sign is 1, and subtracts them if sign is -1.
 func (c *Counts) Add(o Counts, sign int32) {
 	c.Capacity, c.Free = c.Capacity+sign*o.Capacity, c.Free+sign*o.Free
 	c.Held, c.Paying, c.Sold = c.Held+sign*o.Held, c.Paying+sign*o.Paying, c.Sold+sign*o.Sold

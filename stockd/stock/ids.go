@@ -6,37 +6,39 @@ import (
 	"github.com/cespare/xxhash/v2"
 )
 
-// Partitions is the fixed number of units of ownership. It is part of every stored id: changing it is a migration.
+// Partitions is the number of partitions, the units of ownership. Stored IDs depend on it, so changing it requires a
+// migration.
 const Partitions = 4096
 
-// EventID is the ledger's number of an event.
+// EventID identifies an event in the ledger.
 type EventID int32
 
-// SegmentNo numbers the segments of an event from 1.
+// SegmentNo identifies a segment within an event, starting at 1.
 type SegmentNo int32
 
-// PartitionID is in [0, Partitions).
+// PartitionID identifies a partition. It is in the range [0, Partitions).
 type PartitionID uint16
 
-// SeatID is unique in an event: the segment's number shifted by 24, and the seat's index (or an area's unit) in the
-// segment.
+// SeatID identifies a seat or area unit within an event. The low 24 bits are its index, and the higher bits are its
+// segment number.
 type SeatID int64
 
-// MaxIndex bounds the index of a seat, or the counter of an area's units, in a segment.
+// MaxIndex is the largest seat index or unit number in a segment.
 const MaxIndex = 1<<24 - 1
 
-// NewSeatID joins a segment and an index.
+// NewSeatID returns the ID of the seat or unit with the given index in segment.
 func NewSeatID(segment SegmentNo, index int32) SeatID {
 	return SeatID(int64(segment)<<24 | int64(index))
 }
 
-// Segment is the segment that the seat belongs to.
+// Segment returns the number of the seat's segment.
 func (s SeatID) Segment() SegmentNo { return SegmentNo(s >> 24) }
 
-// Index is the seat's index in its segment, or the number of an area's unit.
+// Index returns the seat index or unit number within the segment.
 func (s SeatID) Index() int32 { return int32(s & MaxIndex) }
 
-// PartitionOf is the partition that owns a segment: xxh64 of event and segment, big endian, modulo Partitions.
+// PartitionOf returns the partition of a segment: the xxh64 hash of the big-endian event and segment numbers, modulo
+// Partitions.
 func PartitionOf(event EventID, segment SegmentNo) PartitionID {
 	var b [8]byte
 	binary.BigEndian.PutUint32(b[:4], uint32(event))

@@ -29,7 +29,7 @@ func TestCoordinatedID(t *testing.T) {
 			t.Errorf("two requests have the id %v", id)
 		}
 	}
-	// What is stored depends on these bits: they never change.
+	// Stored IDs depend on these values, so they must never change.
 	if want := "bcd63ce1-5bd4-8c01-a96c-75131c3e4a43"; NewCoordinatedID(0xbcd, scope, key,
 		"hold").String()[:3] != want[:3] {
 		t.Error("the partition is not in the first three digits")

@@ -6,13 +6,12 @@ import (
 	"github.com/google/uuid"
 )
 
-// idDomain keeps these hashes apart from any other use of SHA-256 over the same bytes.
+// idDomain is the domain separation prefix for ID hashes.
 const idDomain = "ticketrush/id/v1"
 
-// NewCoordinatedID makes the id of a hold or an order: a UUIDv8 (RFC 9562) whose first 12 bits are the partition that
-// coordinates it, the rest a hash of who asked (scope), under which idempotency key, and for what (purpose, as "hold"
-// or "order"). The same request always gets the same id, so that a retry finds what its first try made, and any node
-// finds the owner from the id alone.
+// NewCoordinatedID derives the ID of a hold or order. The ID is a UUIDv8 (RFC 9562) whose first 12 bits are the
+// coordinating partition, so any node can route by ID alone. The rest is a hash of the caller's scope, the idempotency
+// key and a purpose such as "hold" or "order", so a retry gets the same ID as the original request.
 func NewCoordinatedID(part PartitionID, scope, key uuid.UUID, purpose string) uuid.UUID {
 	b := make([]byte, 0, len(idDomain)+2*len(scope)+len(purpose))
 	b = append(b, idDomain...)
@@ -30,7 +29,7 @@ func NewCoordinatedID(part PartitionID, scope, key uuid.UUID, purpose string) uu
 	return id
 }
 
-// CoordinatorOf reads the partition out of an id made by NewCoordinatedID.
+// CoordinatorOf returns the partition encoded in an ID from NewCoordinatedID.
 func CoordinatorOf(id uuid.UUID) PartitionID {
 	return PartitionID(id[0])<<4 | PartitionID(id[1]>>4)
 }

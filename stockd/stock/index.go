@@ -2,16 +2,18 @@ package stock
 
 import "math"
 
-// indexedRun is the longest run that has sets of its own; longer ones use the sets of this length and look closer.
+// indexedRun is the longest run length that is indexed. Searches for longer runs use this length as a prefilter.
 const indexedRun = 8
 
-// index answers at once which blocks still have a run of k ordinary seats, which have one that leaves no single, and
-// how far the nearest of these is. It ignores accessible and companion seats. What is a single in a mixed block
-// depends on the buyer, so there each run counts as one that leaves none, and the search looks closer.
+// index speeds up the best-available search. For each run length it records which blocks have a free run, which have
+// one that leaves no orphan, and the distance of the best such run. Accessible and companion seats are excluded.
+//
+// In a mixed block, orphans depend on the buyer's allocations. The index treats all its runs as orphan-free, and the
+// search rechecks them.
 type index struct {
-	has, legal [indexedRun][]uint64 // per length from 1, a bit per block
-	// bound is, per length and block, the distance of the nearest run that leaves no single, infinite when there is none;
-	// for length 0 the distance of the nearest free seat, which bounds everything else.
+	has, legal [indexedRun][]uint64 // block sets by run length - 1: any run; an orphan-free run
+	// bound[k][b] is the distance of the nearest orphan-free run of length k in block b, or +Inf if there is none.
+	// bound[0][b] is the distance of the nearest free seat, a lower bound for all runs.
 	bound [indexedRun + 1][]float32
 }
 
@@ -30,7 +32,7 @@ func newIndex(blocks int) index {
 	return x
 }
 
-// updateIndex recomputes what an index knows of one block.
+// updateIndex recomputes the entries of x for block b.
 func (s *Segment) updateIndex(x *index, b int) {
 	free := s.free[b] &^ s.layout.blocks[b].special
 	x.bound[0][b] = s.nearestStart(b, 1, free).cost
@@ -45,7 +47,7 @@ func (s *Segment) updateIndex(x *index, b int) {
 		} else {
 			x.has[k-1][word] &^= bit
 		}
-		if legal := legalOf(starts, around, k); legal != 0 {
+		if legal := orphanFreeStarts(starts, around, k); legal != 0 {
 			x.legal[k-1][word] |= bit
 			x.bound[k][b] = s.nearestStart(b, k, legal).cost
 		} else {
@@ -55,7 +57,8 @@ func (s *Segment) updateIndex(x *index, b int) {
 	}
 }
 
-// set is the blocks that may have a run of k, with a lower bound of its distance for each.
+// set returns the blocks that may contain a run of k seats, and a lower bound on the run's distance for each block. If
+// legal is set, only orphan-free runs are needed.
 func (x *index) set(k int, legal bool) ([]uint64, []float32) {
 	switch {
 	case k > indexedRun:

@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-// hall makes a segment of a drawing, one line per row, the focal point before the middle of the first: '.' a free seat
-// of category 0, 'b' of category 1, 'w' an accessible one, 'c' a companion seat (of the accessible one before it), 'x'
-// a taken one, 'X' one of category 1, ' ' an aisle.
+// hall builds a segment from an ASCII drawing with one string per row. The focal point is in front of the middle of the
+// first row. Free seats are '.' (category 0), 'b' (category 1), 'w' (accessible) and 'c' (companion of the preceding
+// 'w'). Taken seats are 'x' (category 0) and 'X' (category 1). A space is an aisle.
 func hall(t *testing.T, rows ...string) *Segment {
 	t.Helper()
 	var specs []SeatSpec
@@ -67,7 +67,7 @@ func do(t *testing.T, s *Segment, cmd Command) Answer {
 	return answer
 }
 
-// drawn is the drawing with the hold's seats as 'O'.
+// drawn returns the drawing with the hold's seats marked 'O'.
 func drawn(rows []string, hold *HoldView) []string {
 	mine := map[int32]bool{}
 	if hold != nil {
@@ -92,7 +92,7 @@ func drawn(rows []string, hold *HoldView) []string {
 	return out
 }
 
-func TestLadder(t *testing.T) {
+func TestBestAvailableStrategies(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		rows []string

@@ -5,33 +5,34 @@ import (
 	"sort"
 )
 
-// SeatFlags are what matters about a seat beside its place.
+// SeatFlags is a bit set of the seat attributes that affect seat selection.
 type SeatFlags uint8
 
 const (
-	// SeatAccessible is a place for a wheelchair, or one that is reached without steps. Sold by name or on request only.
+	// SeatAccessible marks a wheelchair space or step-free seat. It is sold only when explicitly requested.
 	SeatAccessible SeatFlags = 1 << iota
-	// SeatCompanion goes with an accessible seat; others get it when they take any seats and nothing else is left.
+	// SeatCompanion marks the companion of an accessible seat. Best-available search gives it to other parties only as a
+	// last resort, with TogetherAny.
 	SeatCompanion
 )
 
 const (
-	// BlockSeatsMax is the most seats from one aisle to the next.
+	// BlockSeatsMax is the maximum number of seats between two aisles.
 	BlockSeatsMax = 64
-	// BlocksMax is the most blocks of a layout.
+	// BlocksMax is the exclusive upper limit on the number of blocks in a layout.
 	BlocksMax = 1<<16 - 1
-	// CategoriesMax is the number of categories that a mask can tell apart.
+	// CategoriesMax is the maximum number of price categories: one per bit of a mask.
 	CategoriesMax = 64
 
 	nearBlocks = 6
 	noBlock    = BlocksMax
 )
 
-// SeatSpec describes one seat to NewLayout. Seats come in the order of their index; those of a block and those of a row
-// follow each other.
+// SeatSpec describes one seat for NewLayout. Seats must be listed in index order, with the seats of each block and of
+// each row contiguous.
 type SeatSpec struct {
-	Row        int32   // rows in order, so that neighbours differ by one
-	Block      int32   // any number that is the same for the seats from aisle to aisle and no others
+	Row        int32   // adjacent rows have consecutive numbers
+	Block      int32   // arbitrary ID shared by the seats between two aisles
 	X, Y       float32 // in the chart's units
 	Distance   float32 // to the focal point, in the chart's units
 	Category   uint8   // below CategoriesMax
@@ -39,41 +40,41 @@ type SeatSpec struct {
 	Companions []int32 // indexes of the companion seats of an accessible seat
 }
 
-// Layout is the geometry of a segment's seats, shared by all events of a chart. It never changes.
+// Layout is the immutable geometry of a segment's seats. All events that use the same chart share it.
 type Layout struct {
-	blocks     []block // by distance to the focal point
+	blocks     []block // sorted by distance to the focal point
 	dist       []float32
 	cat        []uint8
 	blockOf    []uint16
-	near       []uint16   // nearBlocks for each block, nearest first, noBlock where there are no more
-	catBlocks  [][]uint64 // per category the set of blocks that have it
+	near       []uint16   // nearBlocks neighbours per block, nearest first, padded with noBlock
+	catBlocks  [][]uint64 // per category, the set of blocks that contain it
 	accessible []uint16   // blocks with accessible seats
 	companions []companionLink
 }
 
-// block is the seats from aisle to aisle. Bit i of its masks is the seat with index first+i.
+// block describes the seats between two aisles. Bit i of its seat masks represents the seat with index first+i.
 type block struct {
 	full       uint64
-	special    uint64 // accessible and companion seats: never offered unasked
+	special    uint64 // accessible and companion seats, excluded from ordinary searches
 	accessible uint64
-	cats       uint64  // set of the categories of its seats
-	min        float32 // the smallest distance of its seats
+	cats       uint64  // mask of its seats' categories
+	min        float32 // distance of its nearest seat to the focal point
 	first      int32
-	behind     uint16 // the block of the next row that overlaps most, or noBlock
-	shift      int8   // bit i here has bit i-shift behind it
+	behind     uint16 // the block in the next row with the most overlap, or noBlock
+	shift      int8   // seat i is in front of seat i-shift of the block behind
 	n          uint8
-	nearest    int8 // the bit of the nearest seat when distances grow from it to both sides, else -1
+	nearest    int8 // position of the nearest seat if distances are unimodal, else -1
 }
 
 type companionLink struct{ seat, companion int32 }
 
-// Capacity is the number of seats.
+// Capacity returns the number of seats.
 func (l *Layout) Capacity() int32 { return int32(len(l.dist)) }
 
-// Category is the category of the seat with that index.
+// Category returns the category of the seat with the given index.
 func (l *Layout) Category(index int32) int16 { return int16(l.cat[index]) }
 
-// Categories is the mask of the categories that occur.
+// Categories returns the mask of all categories in the layout.
 func (l *Layout) Categories() uint64 {
 	var mask uint64
 	for i := range l.blocks {
@@ -82,13 +83,13 @@ func (l *Layout) Categories() uint64 {
 	return mask
 }
 
-// bit is the place of a seat in its block.
+// bit returns a seat's block and its bit position in that block.
 func (l *Layout) bit(index int32) (b int, bit uint) {
 	b = int(l.blockOf[index])
 	return b, uint(index - l.blocks[b].first)
 }
 
-// categoryMask is the seats of a block in one of the categories.
+// categoryMask returns the bitmap of the seats in block b whose category is in cats.
 func (l *Layout) categoryMask(b int, cats uint64) uint64 {
 	blk := &l.blocks[b]
 	var mask uint64
@@ -98,7 +99,7 @@ func (l *Layout) categoryMask(b int, cats uint64) uint64 {
 	return mask
 }
 
-// categoryWord is 64 blocks, those of word i that have one of the categories.
+// categoryWord returns word i of the set of blocks that contain a category in cats.
 func (l *Layout) categoryWord(i int, cats uint64) uint64 {
 	var word uint64
 	for c, set := range l.catBlocks {
@@ -109,7 +110,7 @@ func (l *Layout) categoryWord(i int, cats uint64) uint64 {
 	return word
 }
 
-// nearest is the blocks around b, nearest first.
+// nearest returns the neighbouring blocks of b, nearest first.
 func (l *Layout) nearest(b int) []uint16 {
 	near := l.near[b*nearBlocks : (b+1)*nearBlocks]
 	if end := slices.Index(near, noBlock); end >= 0 {
@@ -118,7 +119,7 @@ func (l *Layout) nearest(b int) []uint16 {
 	return near
 }
 
-// companionsOf is the companion seats of an accessible seat.
+// companionsOf returns the links from an accessible seat to its companion seats.
 func (l *Layout) companionsOf(index int32) []companionLink {
 	from := sort.Search(len(l.companions), func(i int) bool { return l.companions[i].seat >= index })
 	to := from

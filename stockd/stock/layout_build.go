@@ -8,18 +8,18 @@ import (
 	"slices"
 )
 
-// ErrLayout is the cause of every refusal of NewLayout.
-var ErrLayout = errors.New("seats do not make a layout")
+// ErrLayout is wrapped by every error that NewLayout returns.
+var ErrLayout = errors.New("invalid seat layout")
 
-// draft is a block while the layout is built.
-type draft struct {
+// blockDraft is a block plus the temporary data that NewLayout needs.
+type blockDraft struct {
 	block
 	row   int32
 	x, y  float64 // centre
 	seats []SeatSpec
 }
 
-// NewLayout builds the geometry. The same seats always give the same layout.
+// NewLayout validates seats and builds their layout. The result is deterministic.
 func NewLayout(seats []SeatSpec) (*Layout, error) {
 	if len(seats) == 0 || len(seats) > MaxIndex {
 		return nil, fmt.Errorf("%w: %d seats, 1 to %d are possible", ErrLayout, len(seats), MaxIndex)
@@ -28,7 +28,7 @@ func NewLayout(seats []SeatSpec) (*Layout, error) {
 	if err != nil {
 		return nil, err
 	}
-	slices.SortStableFunc(drafts, func(a, b draft) int {
+	slices.SortStableFunc(drafts, func(a, b blockDraft) int {
 		return cmp.Or(cmp.Compare(a.min, b.min), cmp.Compare(a.first, b.first))
 	})
 	l := &Layout{
@@ -72,9 +72,9 @@ func (l *Layout) addBlock(b int, blk *block) {
 	}
 }
 
-// draftBlocks cuts the seats into blocks and checks them.
-func draftBlocks(seats []SeatSpec) ([]draft, error) {
-	var drafts []draft
+// draftBlocks groups seats into blocks and validates each block.
+func draftBlocks(seats []SeatSpec) ([]blockDraft, error) {
+	var drafts []blockDraft
 	seen := map[int32]bool{}
 	for from := 0; from < len(seats); {
 		to := from + 1
@@ -102,9 +102,9 @@ func draftBlocks(seats []SeatSpec) ([]draft, error) {
 	return drafts, nil
 }
 
-func draftBlock(seats []SeatSpec, first int32) (draft, error) {
-	d := draft{seats: seats, row: seats[0].Row, block: block{first: first, n: uint8(len(seats)), min: float32(math.Inf(1)),
-		behind: noBlock}}
+func draftBlock(seats []SeatSpec, first int32) (blockDraft, error) {
+	d := blockDraft{seats: seats, row: seats[0].Row, block: block{first: first, n: uint8(len(seats)),
+		min: float32(math.Inf(1)), behind: noBlock}}
 	d.full = ^uint64(0) >> (64 - len(seats))
 	for i, s := range seats {
 		switch {
@@ -131,12 +131,13 @@ func draftBlock(seats []SeatSpec, first int32) (draft, error) {
 		d.x += float64(s.X) / float64(len(seats))
 		d.y += float64(s.Y) / float64(len(seats))
 	}
-	d.nearest = valley(seats)
+	d.nearest = unimodalMin(seats)
 	return d, nil
 }
 
-// valley is the place of the smallest distance when no distance falls on the way from it to either end, else -1.
-func valley(seats []SeatSpec) int8 {
+// unimodalMin returns the position of the seat nearest to the focal point, provided that distances never decrease from
+// there towards either end. Otherwise it returns -1.
+func unimodalMin(seats []SeatSpec) int8 {
 	low := 0
 	for i, s := range seats {
 		if s.Distance < seats[low].Distance {
@@ -154,10 +155,9 @@ func valley(seats []SeatSpec) int8 {
 
 func finite(f float32) bool { return !math.IsNaN(float64(f)) && !math.IsInf(float64(f), 0) }
 
-// linkRows finds for each block the block of the next row that faces most of it, and how the two are aligned: the shift
-// that most seats agree on, each with the seat that is nearest to it there. So rows may be curved and of unequal
-// length.
-func linkRows(drafts []draft) {
+// linkRows sets the behind and shift fields of each block. Every seat votes for the block and offset of its nearest
+// seat in the next row, and the most votes win. This works for curved rows and rows of unequal length.
+func linkRows(drafts []blockDraft) {
 	rows := map[int32][]int{}
 	for b := range drafts {
 		rows[drafts[b].row] = append(rows[drafts[b].row], b)
@@ -181,17 +181,17 @@ func linkRows(drafts []draft) {
 			}
 			votes[at]++
 		}
-		most := 0
+		topVotes := 0
 		for at, n := range votes {
-			if n > most || n == most && (at[0] < int(d.behind) || at[0] == int(d.behind) && at[1] < int(d.shift)) {
-				most, d.behind, d.shift = n, uint16(at[0]), int8(at[1])
+			if n > topVotes || n == topVotes && (at[0] < int(d.behind) || at[0] == int(d.behind) && at[1] < int(d.shift)) {
+				topVotes, d.behind, d.shift = n, uint16(at[0]), int8(at[1])
 			}
 		}
 	}
 }
 
-// nearestBlocks lists for each block those whose centres are nearest.
-func nearestBlocks(drafts []draft) []uint16 {
+// nearestBlocks returns the nearBlocks closest neighbours of each block, measured between centres.
+func nearestBlocks(drafts []blockDraft) []uint16 {
 	near := make([]uint16, len(drafts)*nearBlocks)
 	for i := range near {
 		near[i] = noBlock

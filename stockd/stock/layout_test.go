@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestNewLayoutRefuses(t *testing.T) {
+func TestNewLayoutRejectsInvalidSeats(t *testing.T) {
 	t.Parallel()
 	long := make([]SeatSpec, BlockSeatsMax+1)
 	for name, specs := range map[string][]SeatSpec{
@@ -27,8 +27,8 @@ func TestNewLayoutRefuses(t *testing.T) {
 	}
 }
 
-// TestRowsAreAligned checks that people in two rows sit behind each other where rows have different lengths and are
-// shifted.
+// TestRowsAreAligned checks that a party split over two rows is seated one behind the other, even if the rows are
+// offset and differ in length.
 func TestRowsAreAligned(t *testing.T) {
 	t.Parallel()
 	var specs []SeatSpec
@@ -54,8 +54,8 @@ func TestRowsAreAligned(t *testing.T) {
 	}
 }
 
-// TestSearchAgreesWithoutValley checks that blocks whose distances do not grow to both sides are searched seat by seat.
-func TestSearchAgreesWithoutValley(t *testing.T) {
+// TestSearchWithNonUnimodalDistances checks the seat-by-seat search in blocks whose distances are not unimodal.
+func TestSearchWithNonUnimodalDistances(t *testing.T) {
 	t.Parallel()
 	distances := []float32{5, 1, 7, 7, 2, 9, 0.5, 8}
 	var specs []SeatSpec
@@ -67,7 +67,7 @@ func TestSearchAgreesWithoutValley(t *testing.T) {
 		t.Fatal(err)
 	}
 	if layout.blocks[0].nearest != -1 {
-		t.Fatal("the block has two valleys")
+		t.Fatal("distances are not unimodal, want nearest == -1")
 	}
 	s := NewSegment(layout, testEvent, testSegment)
 	if r, ok := s.bestRun(2, false, filter{}); !ok || r.start != 6 {

@@ -1,46 +1,47 @@
 package stock
 
-// A leg is what a hold over several segments has in one of them. The hold's row in the ledger decides; a leg knows its
-// try and nothing else of it: no deadline, no order before it is pinned. It follows: it is taken while the row is being
-// tried with its try, and freed when the row was dropped, is tried anew, or has ended. Each of that is compared in the
-// flush that does it.
+// A leg is the sub-hold that a multi-segment hold has in one segment. The hold's ledger row is authoritative: a leg
+// stores its attempt number, but no deadline and, until it is pinned, no order. A leg can be created only while its
+// attempt is in progress, and freed only after the hold was dropped, was retried or has ended. The ledger checks these
+// conditions in the flush.
 
-// legLookMs is how long after it was last looked at the row of a leg is looked at again.
-const legLookMs = 2000
+// legCheckMs is the interval at which a leg is checked against its hold's ledger row.
+const legCheckMs = 2000
 
-// applyLegAgain answers a repeated wish for a leg that is there. One of an earlier try has to be freed first.
-func (s *Segment) applyLegAgain(cmd *Command, h *hold) Effect {
+// applyLegRetry handles a request for a leg that already exists. A leg from another attempt yields CodeBusy until it is
+// freed.
+func (s *Segment) applyLegRetry(cmd *Command, h *hold) Effect {
 	switch {
 	case !h.leg:
-		return refuse(CodeInvalid)
+		return reject(CodeInvalid)
 	case h.generation != cmd.Try:
-		return refuse(CodeBusy)
+		return reject(CodeBusy)
 	}
-	return s.note(cmd, CodeReplay)
+	return s.recordResult(cmd, CodeReplay)
 }
 
-// applyUnleg frees a leg, if its row lets it. What is sold only a refund frees.
+// applyUnleg starts freeing a held or pinned leg. The ledger rejects the operation if the hold still needs the leg.
 func (s *Segment) applyUnleg(cmd *Command, h *hold) Effect {
 	if h.state != Held && h.state != Paying {
-		return refuse(CodeInvalid)
+		return reject(CodeInvalid)
 	}
 	op := s.newOp(cmd, KindUnleg)
-	s.fill(op, h, h.seats, h.state, Available)
+	s.addTransitions(op, h, h.seats, h.state, Available)
 	h.busy = KindUnleg
 	return Effect{Op: op}
 }
 
-// Legs returns up to limit legs whose hold's row was not looked at for a while, and counts them as looked at. After
-// Load all are due.
+// Legs returns up to limit legs that are due to be checked against the ledger, and restarts their check interval. After
+// Load, all legs are due.
 func (s *Segment) Legs(now int64, limit int) []Leg {
 	var due []Leg
 	for s.legs != 0 && len(due) < limit {
 		h := s.at(s.legs)
-		if h.since+legLookMs > now {
+		if h.since+legCheckMs > now {
 			break
 		}
 		h.since = now
-		s.legs = h.next // the ring's last now
+		s.legs = h.next // rotate h to the back of the list
 		due = append(due, Leg{Hold: h.id, Try: h.generation})
 	}
 	return due

@@ -8,19 +8,19 @@ import (
 	"pgregory.net/rapid"
 )
 
-// legModel is what a leg should be like: what the ledger has of it.
+// legModel is the expected, committed state of a leg.
 type legModel struct {
 	try   int32
 	state State
 	order uuid.UUID
 	at    int32 // attempt
 	seats []SeatID
-	names map[SeatID]uuid.UUID // the documents of its seats
+	names map[SeatID]uuid.UUID // document bound to each seat
 }
 
-// TestLegsFollowTheLedger: whatever is asked of legs, in whatever order, and whatever the ledger says, memory is as the
-// ledger, nothing is lost or made, no leg runs out by itself, and each that lives is looked at again and again.
-func TestLegsFollowTheLedger(t *testing.T) {
+// TestLegsMatchLedger applies random commands and outcomes to legs. It checks that memory matches the ledger, that
+// stock is conserved, and that legs never expire on their own but are checked periodically.
+func TestLegsMatchLedger(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		layout, err := NewLayout(drawSpecs(t))
@@ -65,18 +65,18 @@ func TestLegsFollowTheLedger(t *testing.T) {
 			} else if effect.Op != nil {
 				s.Settle(effect.Op, OutcomeApplied, now)
 			}
-			now += rapid.Int64Range(0, legLookMs).Draw(t, "time")
+			now += rapid.Int64Range(0, legCheckMs).Draw(t, "time")
 			if due := s.Due(now, 100); len(due) > 0 {
-				t.Fatalf("legs %v have run out by themselves", due)
+				t.Fatalf("legs %v expired on their own", due)
 			}
 			checkLegs(t, s, legs)
 		}
-		lookedAt(t, s, legs, now)
+		checkLegsDue(t, s, legs, now)
 		reloadLegs(t, s, layout, legs, ver)
 	})
 }
 
-// checkLegOp: a leg's operation names it, its try, and its seats as the ledger has them.
+// checkLegOp verifies the hold, attempt number and seats of a leg's operation against the model.
 func checkLegOp(t *rapid.T, o *Op, m *legModel, ver map[SeatID]int32) {
 	if !o.Leg || len(o.Moves) == 0 || (o.Kind == KindLeg) != (m == nil) {
 		t.Fatalf("%+v of %+v", o, m)
@@ -94,8 +94,7 @@ func checkLegOp(t *rapid.T, o *Op, m *legModel, ver map[SeatID]int32) {
 	}
 }
 
-// checkLegQuotas: a leg that is taken says which of its seats the documents stand for, and a refund gives back what its
-// seats took, and nothing else does.
+// checkLegQuotas verifies that a new leg binds its documents to seats, and that only a refund returns quotas.
 func checkLegQuotas(t *rapid.T, o *Op, m *legModel, cmd *Command) {
 	names := map[SeatID]uuid.UUID{}
 	visitors := 0
@@ -106,7 +105,7 @@ func checkLegQuotas(t *rapid.T, o *Op, m *legModel, cmd *Command) {
 		}
 		if _, twice := names[q.Seat]; twice || !slices.ContainsFunc(o.Moves,
 			func(move Move) bool { return move.Seat == q.Seat }) {
-			t.Fatalf("a document stands for seat %d of %+v", q.Seat, o)
+			t.Fatalf("a document is bound to seat %d of %+v", q.Seat, o)
 		}
 		names[q.Seat] = q.Key
 	}
@@ -161,7 +160,7 @@ func applyLeg(legs map[uuid.UUID]*legModel, ver map[SeatID]int32, o *Op) {
 		}
 	}
 	if state == Available && len(m.seats) > 0 {
-		return // a part of it came back
+		return // partial refund
 	}
 	m.state = state
 	if m.state >= Paying {
@@ -177,7 +176,7 @@ func checkLegs(t *rapid.T, s *Segment, legs map[uuid.UUID]*legModel) {
 		t.Fatal(err)
 	}
 	if lives := s.Lives(0); len(lives) > 0 {
-		t.Fatalf("legs have lives: %v", lives)
+		t.Fatalf("Lives returned legs: %v", lives)
 	}
 	var n [4]int32
 	for id, m := range legs {
@@ -191,10 +190,10 @@ func checkLegs(t *rapid.T, s *Segment, legs map[uuid.UUID]*legModel) {
 	}
 }
 
-// lookedAt: each leg that may have to go is told once, and again later.
-func lookedAt(t *rapid.T, s *Segment, legs map[uuid.UUID]*legModel, now int64) {
+// checkLegsDue verifies that Legs returns each unsold leg once per check interval.
+func checkLegsDue(t *rapid.T, s *Segment, legs map[uuid.UUID]*legModel, now int64) {
 	for range 2 {
-		now += legLookMs
+		now += legCheckMs
 		var want, got []string
 		for id, m := range legs {
 			if m.state != Sold {
@@ -216,12 +215,12 @@ func lookedAt(t *rapid.T, s *Segment, legs map[uuid.UUID]*legModel, now int64) {
 		slices.Sort(want)
 		slices.Sort(got)
 		if !slices.Equal(want, got) || len(s.Legs(now, 10)) > 0 {
-			t.Fatalf("looked at %v, want %v", got, want)
+			t.Fatalf("due legs = %v, want %v", got, want)
 		}
 	}
 }
 
-// reloadLegs: a segment that is loaded from the rows is the same, and its legs are looked at first of all.
+// reloadLegs verifies that a segment loaded from the model's rows is identical and that its legs are due immediately.
 func reloadLegs(t *rapid.T, s *Segment, layout *Layout, legs map[uuid.UUID]*legModel, ver map[SeatID]int32) {
 	var rows []SeatRow
 	var holds []HoldRow
@@ -233,7 +232,7 @@ func reloadLegs(t *rapid.T, s *Segment, layout *Layout, legs map[uuid.UUID]*legM
 		for seat, key := range m.names {
 			row.Quotas = append(row.Quotas, Quota{Dimension: DimensionDocument, Key: key, Seat: seat})
 		}
-		// What the hold has elsewhere, or what a later try has not taken yet.
+		// A document that is bound in another segment, or not bound yet.
 		row.Quotas = append(row.Quotas, Quota{Dimension: DimensionDocument, Key: testID('d', 1),
 			Seat: NewSeatID(testSegment+1, 0)}, Quota{Dimension: DimensionDocument, Key: testID('d', 2)})
 		holds = append(holds, row)
@@ -258,7 +257,7 @@ func reloadLegs(t *rapid.T, s *Segment, layout *Layout, legs map[uuid.UUID]*legM
 	if err := fresh.Load(rows, holds, AreaRow{NextUnit: 0}); err != nil {
 		t.Fatal(err)
 	}
-	if fresh.Counts() != s.Counts() || len(fresh.Legs(legLookMs, 100)) != live {
+	if fresh.Counts() != s.Counts() || len(fresh.Legs(legCheckMs, 100)) != live {
 		t.Fatalf("loaded %+v, had %+v", fresh.Counts(), s.Counts())
 	}
 	for id, m := range legs {

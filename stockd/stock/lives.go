@@ -7,14 +7,14 @@ import (
 	"github.com/google/uuid"
 )
 
-// Life is what a hold has left, for the node that takes its segment over.
+// Life is the remaining TTL of a hold, passed to the next owner in a handover.
 type Life struct {
 	Hold        uuid.UUID
 	RemainingMs int64
 }
 
-// Lives are the committed holds that end at another time than their rows say, in order of id. One that is overdue has 0
-// left. There are none but after a crash, or after a hand-off that had some.
+// Lives returns the remaining TTL of each committed hold whose deadline differs from the ledger's, sorted by ID. An
+// overdue hold has 0 remaining. Such holds exist only after a crash, or after a handover that included some.
 func (s *Segment) Lives(now int64) []Life {
 	var lives []Life
 	for id, slot := range s.byID {

@@ -7,17 +7,17 @@ import (
 	"github.com/google/uuid"
 )
 
-// ErrRows is the cause of every refusal of Load: rows that contradict each other or the layout. It is an alarm, never
-// routine.
-var ErrRows = errors.New("rows of the ledger contradict each other")
+// ErrRows is wrapped by the errors that Load returns for rows that contradict each other or the layout. It indicates a
+// bug or corruption and should raise an alarm.
+var ErrRows = errors.New("inconsistent ledger rows")
 
-// Load replaces the state by what the ledger has, for a segment that has just been claimed. After an error the
-// segment must not be used.
+// Load replaces the state of a newly claimed segment with rows from the ledger. If it returns an error, the segment
+// must not be used.
 func (s *Segment) Load(rows []SeatRow, holds []HoldRow, area AreaRow) error {
 	s.reset()
 	s.nextUnit, s.added = max(area.NextUnit, 1), area.Added
 	for a, n := range area.Places {
-		s.grow(a, n)
+		s.growAllocation(a, n)
 	}
 	want := make(map[uuid.UUID]int32, len(holds))
 	for i := range holds {
@@ -39,22 +39,22 @@ func (s *Segment) Load(rows []SeatRow, holds []HoldRow, area AreaRow) error {
 			return err
 		}
 	}
-	// in order of the rows: the same rows give the same segment, its timers included
-	for slot := uint32(1); slot < s.places; slot++ {
+	// Iterate in row order, not map order, so that the timer lists are deterministic.
+	for slot := uint32(1); slot < s.slabLen; slot++ {
 		h := s.at(slot)
 		id := h.id
 		quantity, ok := want[id]
 		switch n := int32(len(h.seats)); {
 		case !ok && h.state != Sold && !h.leg:
 			return fmt.Errorf("%w: seats of hold %v, which has no row", ErrRows, id)
-		// a part of a sold hold may have been refunded
+		// A sold hold may have fewer seats after a partial refund.
 		case n == 0, ok && h.state != Sold && n != quantity, ok && n > quantity:
 			return fmt.Errorf("%w: hold %v has %d seats, its row says %d", ErrRows, id, n, quantity)
 		}
 		sortSeats(h.seats)
 		s.loadLists(slot, h)
 	}
-	s.reindexLots()
+	s.reindexAllocations()
 	return s.Check()
 }
 
@@ -117,23 +117,23 @@ func (s *Segment) loadSeat(row *SeatRow) error {
 			ErrRows, row.Hold, row.Seat)
 	}
 	h.seats = append(h.seats, heldSeat{index: index, ver: row.Ver, typ: row.Type, allocation: row.Allocation})
-	s.tally(h.seats[len(h.seats)-1:], Available, row.State)
-	s.count(row.State, 1)
+	s.countAllocated(h.seats[len(h.seats)-1:], Available, row.State)
+	s.addCount(row.State, 1)
 	if s.layout != nil {
-		s.take(slot, index)
+		s.takeSeat(slot, index)
 		s.reindex(h.seats[len(h.seats)-1:])
 	}
 	return nil
 }
 
-// loadLists puts a loaded hold where time or the order service finds it.
+// loadLists adds a loaded hold to the expiry wheel, the pin list or the leg list.
 func (s *Segment) loadLists(slot uint32, h *hold) {
 	switch {
-	case h.leg && h.state != Sold: // it may have been left behind: its row is looked at soon
+	case h.leg && h.state != Sold: // may be abandoned, so it is due for a check immediately
 		h.list = listLegs
 		s.link(slot, h)
 	case h.state == Held:
-		s.arm(slot, h, h.deadline)
+		s.setTimer(slot, h, h.deadline)
 	case h.state == Paying:
 		h.list = listPins
 		s.link(slot, h)

@@ -7,7 +7,7 @@ import (
 	"github.com/google/uuid"
 )
 
-func TestLoadRefusesContradictions(t *testing.T) {
+func TestLoadRejectsInconsistentRows(t *testing.T) {
 	t.Parallel()
 	a, b, order := testID('h', 1), testID('h', 2), testID('o', 1)
 	seat := func(i int32, state State, hold uuid.UUID) SeatRow {
@@ -63,7 +63,7 @@ func TestLoadRefusesContradictions(t *testing.T) {
 	}
 }
 
-// FuzzLoad makes rows out of bytes: whatever they are, Load refuses them or gives a segment that is whole.
+// FuzzLoad checks that Load either rejects arbitrary rows or produces a consistent segment.
 func FuzzLoad(f *testing.F) {
 	f.Add([]byte{0, 1, 1, 1, 1, 1, 1, 1}, []byte{1, 2, 1})
 	f.Add([]byte{0, 3, 2, 1, 9, 0, 0, 1}, []byte{})
@@ -99,8 +99,8 @@ func FuzzLoad(f *testing.F) {
 	})
 }
 
-// Found by the simulator, two runs of one seed of which differed: holds that were loaded expired in the order of a map.
-func TestLoadKeepsTheOrderOfTheRows(t *testing.T) {
+// Loaded holds must expire in row order. Map order would make simulator runs irreproducible.
+func TestLoadPreservesRowOrder(t *testing.T) {
 	t.Parallel()
 	var seats []SeatRow
 	var holds []HoldRow

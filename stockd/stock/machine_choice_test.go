@@ -6,7 +6,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// holdNamed asks for a few seats by name, some of which may be gone.
+// holdNamed requests a few specific seats, some of which may be taken.
 func (mc *machine) holdNamed(t *rapid.T, cmd Command) {
 	ask := &cmd.Ask
 	n := len(mc.m.specs)
@@ -31,7 +31,7 @@ func (mc *machine) holdNamed(t *rapid.T, cmd Command) {
 		t.Fatalf("taken=%v orphan=%v answered %d", taken, orphan, effect.Answer.Code)
 	case taken:
 		if !ask.Nearest {
-			t.Fatal("named seats that are gone were replaced unasked")
+			t.Fatal("taken seats were substituted without Nearest")
 		}
 		var ids []SeatID
 		for _, m := range effect.Op.Moves {
@@ -49,7 +49,7 @@ func (mc *machine) holdNamed(t *rapid.T, cmd Command) {
 	mc.admit(t, &cmd, effect)
 }
 
-// checkAlternatives verifies that seats given in place of others are as many, free, and of the same categories.
+// checkAlternatives verifies that replacement seats are free and match the request in number and category.
 func (mc *machine) checkAlternatives(t *rapid.T, ask *Ask, given []SeatID) {
 	if len(given) == 0 {
 		return
@@ -74,8 +74,8 @@ func (mc *machine) checkAlternatives(t *rapid.T, ask *Ask, given []SeatID) {
 	}
 }
 
-// checkBest verifies a best-available answer against brute force: the rung is the first that is possible, adjacent runs
-// are the nearest, lower rungs keep their promise, and a refusal is true.
+// checkBest verifies a best-available result by brute force: the best possible rung was used, an adjacent run is the
+// nearest one, other selections meet their rung's conditions, and a rejection is justified.
 func (mc *machine) checkBest(t *rapid.T, cmd *Command, effect Effect) {
 	ask, k := &cmd.Ask, int(cmd.Ask.Quantity)
 	if ask.Accessible > 0 {
@@ -114,16 +114,15 @@ func (mc *machine) checkBest(t *rapid.T, cmd *Command, effect Effect) {
 	case h.rung > RungOrphan && ask.Together == TogetherRequired:
 		t.Fatalf("rung %d for a party that must sit together", h.rung)
 	case h.rung == RungScattered && ask.Together != TogetherAny:
-		t.Fatal("a party was scattered unasked")
+		t.Fatal("a party was scattered without TogetherAny")
 	case ask.Orphans == OrphansNever && mc.m.leavesSingle(taken, false) && mc.m.leavesSingle(taken, true):
-		t.Fatalf("a single is left beside %v", h.seats)
-	case (h.rung == RungTwoRows || h.rung == RungNear) && mc.alone(taken):
-		t.Fatalf("somebody sits alone: %v", h.seats)
+		t.Fatalf("selection %v leaves an orphan", h.seats)
+	case (h.rung == RungTwoRows || h.rung == RungNear) && mc.hasLoneSeat(taken):
+		t.Fatalf("selection has an isolated seat: %v", h.seats)
 	}
 }
 
-// needsCompanions is whether the search had to look at companion seats too, which it does only when the ladder fails
-// without them.
+// needsCompanions reports whether the search had to fall back to companion seats.
 func (mc *machine) needsCompanions(ask *Ask, rung int8) bool {
 	k := int(ask.Quantity)
 	_, legal := mc.m.bestRun(k, true, ask.Categories, false)
@@ -140,8 +139,8 @@ func (mc *machine) adjacent(seats []heldSeat) bool {
 	return true
 }
 
-// alone is whether one of the party has nobody of the party beside.
-func (mc *machine) alone(taken map[int]bool) bool {
+// hasLoneSeat reports whether any seat in taken has no neighbour in taken.
+func (mc *machine) hasLoneSeat(taken map[int]bool) bool {
 	for i := range taken {
 		block := mc.m.specs[i].Block
 		beside := func(j int) bool { return taken[j] && mc.m.specs[j].Block == block }
@@ -190,7 +189,7 @@ func (mc *machine) checkAccessible(t *rapid.T, cmd *Command, effect Effect) {
 	}
 	if effect.Op == nil || effect.Op.Kind == KindNote {
 		if effect.Answer.Code == CodeNotTogether && free < int(cmd.Ask.Accessible) {
-			t.Fatal("the accessible seats are gone, not apart")
+			t.Fatal("too few accessible seats are free, but the code is CodeNotTogether")
 		}
 		return
 	}

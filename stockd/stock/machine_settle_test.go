@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Settle tells one pending operation what the ledger said of it.
+// Settle settles one pending operation with a generated outcome.
 func (mc *machine) Settle(t *rapid.T) {
 	if len(mc.pending) == 0 {
 		t.Skip("nothing pending")
@@ -53,7 +53,7 @@ func (mc *machine) Settle(t *rapid.T) {
 	mc.commit(o, h)
 }
 
-// end frees seats in the model. Units of a refused hold stay used: the engine never gives them again.
+// end frees seats in the model. The unit numbers of a rejected hold stay used, as in the engine.
 func (mc *machine) end(id uuid.UUID, moves []Move) {
 	h := mc.m.holds[id]
 	for _, m := range moves {
@@ -91,16 +91,16 @@ func (mc *machine) commit(o *Op, h *modelHold) {
 	}
 }
 
-// Time passes, sometimes for long.
+// Time advances the clock, occasionally by a large amount.
 func (mc *machine) Time(t *rapid.T) {
 	mc.now += int64(rapid.OneOf(rapid.IntRange(1, 3000), rapid.IntRange(1, 90_000), rapid.Just(9_000_000)).Draw(t, "ms"))
 }
 
-// Due expires what has run out; what it names must be so, and repeated calls find everything.
+// Due verifies that Segment.Due returns only expired holds, and that repeated calls return all of them.
 func (mc *machine) Due(t *rapid.T) {
 	want := map[uuid.UUID]bool{}
 	for id, h := range mc.m.holds {
-		// The wheel has slots of a second.
+		// The wheel has a resolution of one second.
 		if h.state == Held && !h.busy && !h.tentative && fireAt(h.deadline) <= mc.now/1000 {
 			want[id] = true
 		}
@@ -115,7 +115,7 @@ func (mc *machine) Due(t *rapid.T) {
 		}
 	}
 	for id := range want {
-		if !found[id] && mc.s.at(mc.s.byID[id]).fire <= mc.now/1000 { // else a refused expiry waits for its next try
+		if !found[id] && mc.s.at(mc.s.byID[id]).timerSecond <= mc.now/1000 { // a rejected expiry fires later
 			t.Fatalf("hold %v is due and was not found", id)
 		}
 	}
@@ -127,7 +127,7 @@ func (mc *machine) Due(t *rapid.T) {
 	}
 }
 
-// Reload loses everything that is not committed and loads the rest from rows.
+// Reload discards uncommitted state and loads the segment from the model's rows.
 func (mc *machine) Reload(t *rapid.T) {
 	if rapid.IntRange(0, 5).Draw(t, "really") > 0 {
 		t.Skip("not now")
@@ -138,7 +138,7 @@ func (mc *machine) Reload(t *rapid.T) {
 	if mc.layout != nil {
 		mc.s = NewSegment(mc.layout, testEvent, testSegment)
 	} else {
-		for _, o := range stale { // the ledger did not hear of it
+		for _, o := range stale { // never committed
 			if o.Kind == KindGrantOut {
 				mc.m.capacity += int(o.Quantity)
 			}
@@ -159,7 +159,7 @@ func (mc *machine) Reload(t *rapid.T) {
 		}
 		h.busy, h.loaded = false, true
 	}
-	if mc.layout == nil { // units that were never written may be given again
+	if mc.layout == nil { // uncommitted unit numbers may be reused
 		maps.DeleteFunc(mc.m.seats, func(_ int32, seat *modelSeat) bool { return seat.ver == 0 })
 	}
 	for _, o := range stale {
@@ -169,7 +169,7 @@ func (mc *machine) Reload(t *rapid.T) {
 	}
 }
 
-// Check compares everything that can be seen.
+// Check compares the segment's observable state with the model.
 func (mc *machine) Check(t *rapid.T) {
 	if err := mc.s.Check(); err != nil {
 		t.Fatal(err)
@@ -210,7 +210,7 @@ func (mc *machine) Check(t *rapid.T) {
 	}
 }
 
-func TestSegmentBehavesAsTheModel(t *testing.T) {
+func TestSegmentMatchesModel(t *testing.T) {
 	t.Parallel()
 	seen := map[string]int{}
 	run := func() {
@@ -225,7 +225,7 @@ func TestSegmentBehavesAsTheModel(t *testing.T) {
 			})
 		})
 	}
-	// What never happened was not tested. The rarest of it may take a few runs.
+	// Require coverage of every case. The rarest ones may need several runs.
 	musts := []string{
 		"rung 0", "rung 1", "rung 2", "rung 3", "rung 4", "rung 5", "refused 2", "refused 3", "refused 5", "refused 6",
 		"settled 1 0", "settled 2 0", "settled 3 0", "settled 4 0", "settled 5 0", "settled 6 0", "settled 7 0",

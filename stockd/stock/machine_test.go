@@ -22,7 +22,7 @@ type machine struct {
 	s       *Segment
 	layout  *Layout
 	m       *model
-	home    SegmentNo // of an area
+	home    SegmentNo // primary segment, for an area
 	now     int64
 	ids     int
 	pending []*Op
@@ -37,7 +37,7 @@ func testID(kind byte, n int) uuid.UUID {
 	return id
 }
 
-// drawSpecs draws a small hall: rows of blocks of seats, some categories, some accessible seats with companions.
+// drawSpecs generates a small random venue with several categories and some accessible and companion seats.
 func drawSpecs(t *rapid.T) []SeatSpec {
 	var specs []SeatSpec
 	rows := rapid.IntRange(1, 4).Draw(t, "rows")
@@ -50,7 +50,7 @@ func drawSpecs(t *rapid.T) []SeatSpec {
 			n := rapid.OneOf(rapid.IntRange(1, 9), rapid.IntRange(1, 9), rapid.Just(64)).Draw(t, "seats")
 			for i := range n {
 				spec := SeatSpec{Row: int32(r), Block: block, X: float32(x), Y: float32(r), Category: uint8((r + i/5) % cats)}
-				spec.Distance = float32(x*x+(r+1)*(r+1)) + float32(len(specs))/4096 // no two alike
+				spec.Distance = float32(x*x+(r+1)*(r+1)) + float32(len(specs))/4096 // keeps distances unique
 				if special && i == 0 && n > 3 {
 					spec.Flags = SeatAccessible
 					spec.Companions = []int32{int32(len(specs)) + 1}
@@ -108,7 +108,7 @@ func (mc *machine) pick(t *rapid.T) uuid.UUID {
 	return rapid.SampledFrom(live).Draw(t, "hold")
 }
 
-// Hold asks for seats, by name or by quantity.
+// Hold requests specific seats or a quantity.
 func (mc *machine) Hold(t *rapid.T) {
 	cmd := mc.command(KindHold, testID('h', mc.ids))
 	ask := &cmd.Ask
@@ -151,7 +151,7 @@ func (mc *machine) holdUnits(t *rapid.T, cmd Command) {
 	mc.admit(t, &cmd, effect)
 }
 
-// admit takes a hold's operation into the model, after checking that it takes only what is free.
+// admit verifies that a new hold takes only free seats, then adds it to the model.
 func (mc *machine) admit(t *rapid.T, cmd *Command, effect Effect) {
 	o := effect.Op
 	if o == nil {
@@ -202,7 +202,7 @@ func (mc *machine) admit(t *rapid.T, cmd *Command, effect Effect) {
 	mc.seen[fmt.Sprint("rung ", mc.s.at(mc.s.byID[cmd.Hold]).rung)]++
 }
 
-// Again repeats a hold request, with its payload or with another.
+// Again retries a hold request with the same or a different payload.
 func (mc *machine) Again(t *rapid.T) {
 	if len(mc.known) == 0 {
 		t.Skip("no holds")
@@ -220,7 +220,7 @@ func (mc *machine) Again(t *rapid.T) {
 		want = note(CodeReplay)
 	}
 	if h.loaded {
-		want = note(CodeReplay) // the ledger decides
+		want = note(CodeReplay) // the ledger compares the payloads
 	}
 	if h.busy {
 		want = memory(CodeBusy)
@@ -228,10 +228,10 @@ func (mc *machine) Again(t *rapid.T) {
 	mc.require(t, mc.s.Apply(cmd, mc.now), want)
 }
 
-func (mc *machine) require(t *rapid.T, effect Effect, want verdict) {
+func (mc *machine) require(t *rapid.T, effect Effect, want expectation) {
 	got := memory(effect.Answer.Code)
 	if effect.Op != nil {
-		got = verdict{effect.Op.Kind, effect.Op.Refused}
+		got = expectation{effect.Op.Kind, effect.Op.Refused}
 		mc.pending = append(mc.pending, effect.Op)
 	}
 	mc.seen[fmt.Sprint("verdict ", want)]++
@@ -240,7 +240,7 @@ func (mc *machine) require(t *rapid.T, effect Effect, want verdict) {
 	}
 }
 
-// next is the step that brings a hold nearer to a sale, or beyond it.
+// next returns the command kind that advances h in its life cycle.
 func next(h *modelHold) Kind {
 	switch {
 	case h.state == Held && h.order == uuid.Nil:
@@ -256,7 +256,7 @@ func next(h *modelHold) Kind {
 	}
 }
 
-// Change sends any other command to any hold.
+// Change applies a random command to a random hold.
 func (mc *machine) Change(t *rapid.T) {
 	kind := rapid.SampledFrom([]Kind{KindExtend, KindPin, KindUnpin, KindRelease, KindExpire, KindSell, KindSell,
 		KindRefund, KindOrder, KindOrder}).Draw(t, "kind")
@@ -304,7 +304,7 @@ func (mc *machine) Change(t *rapid.T) {
 	}
 }
 
-// checkOp verifies what a change asks of the ledger.
+// checkOp verifies the operation that a command produced.
 func (mc *machine) checkOp(t *rapid.T, o *Op, cmd *Command, h *modelHold) {
 	to := map[Kind]State{KindPin: Paying, KindSell: Sold, KindRelease: Available, KindExpire: Available,
 		KindRefund: Available, KindUnpin: Held}[o.Kind]

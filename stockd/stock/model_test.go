@@ -6,8 +6,8 @@ import (
 	"github.com/google/uuid"
 )
 
-// model is the stock of a segment the slow and obvious way: a list of seats, a map of holds, and no index of any kind.
-// It keeps committed and tentative state apart, and reads the seats' specification, never the layout made of it.
+// model is a naive reference implementation of a segment, without indexes. It separates committed from tentative state,
+// and uses the seat specs directly so that it is independent of Layout.
 type model struct {
 	specs    []SeatSpec // nil for an area
 	capacity int
@@ -59,20 +59,20 @@ func (m *model) counts() Counts {
 	return c
 }
 
-// verdict is what a command should come to: an operation of some kind, or an answer from memory.
-type verdict struct {
-	kind Kind // 0: from memory
-	code Code // of the answer, or what a note refuses
+// expectation is the expected effect of a command: an operation of some kind, or an immediate rejection.
+type expectation struct {
+	kind Kind // 0 for an immediate rejection
+	code Code // code of the rejection or the note
 }
 
-func op(kind Kind) verdict       { return verdict{kind: kind} }
-func note(code Code) verdict     { return verdict{KindNote, code} }
-func memory(code Code) verdict   { return verdict{0, code} }
-func (v verdict) moves() bool    { return v.kind != 0 && v.kind != KindNote }
-func (m *model) free(i int) bool { return m.seats[int32(i)].state == Available }
+func op(kind Kind) expectation     { return expectation{kind: kind} }
+func note(code Code) expectation   { return expectation{KindNote, code} }
+func memory(code Code) expectation { return expectation{0, code} }
+func (v expectation) moves() bool  { return v.kind != 0 && v.kind != KindNote }
+func (m *model) free(i int) bool   { return m.seats[int32(i)].state == Available }
 
-// expect is the table of transitions for commands on holds.
-func (m *model) expect(cmd *Command, now int64) verdict {
+// expect returns the expected effect of a command on a hold.
+func (m *model) expect(cmd *Command, now int64) expectation {
 	h := m.holds[cmd.Hold]
 	if h == nil {
 		if cmd.Kind == KindExpire {
@@ -115,7 +115,7 @@ func (m *model) expect(cmd *Command, now int64) verdict {
 		}
 	case KindPin:
 		switch {
-		// a hold without an order may be one's that took it over: the ledger knows
+		// An order may have taken the hold over; only the ledger can check that.
 		case !mine && (h.state != Held || h.order != uuid.Nil):
 			return note(CodeHoldNotYours)
 		case h.state == Paying && cmd.Attempt == h.attempt:
@@ -150,27 +150,27 @@ func (m *model) expect(cmd *Command, now int64) verdict {
 	return op(cmd.Kind)
 }
 
-// kinds of seats that a best-available search for ordinary people may look at.
+// ordinary reports whether seat i is eligible for a search that requests no accessible seats.
 func (m *model) ordinary(i int, cats uint64, companions bool) bool {
 	s := m.specs[i]
 	return (cats == 0 || cats>>s.Category&1 != 0) && s.Flags&SeatAccessible == 0 &&
 		(companions || s.Flags&SeatCompanion == 0)
 }
 
-// open is whether the search may take the seat now.
+// open reports whether seat i is free and eligible.
 func (m *model) open(i int, cats uint64, companions bool) bool {
 	return i >= 0 && i < len(m.specs) && m.free(i) && m.ordinary(i, cats, companions)
 }
 
-// lonely is whether seat i, in the block, is free with nobody's free seat beside it once the seats in taken are gone.
-func (m *model) lonely(i int, block int32, companions bool, taken map[int]bool) bool {
+// isOrphan reports whether seat i would be a free seat with no free neighbour in block once taken is removed.
+func (m *model) isOrphan(i int, block int32, companions bool, taken map[int]bool) bool {
 	is := func(j int) bool {
 		return j >= 0 && j < len(m.specs) && m.specs[j].Block == block && !taken[j] && m.open(j, 0, companions)
 	}
 	return is(i) && !is(i-1) && !is(i+1)
 }
 
-// bestRun is the smallest cost of an adjacent run of k, and whether there is one.
+// bestRun returns the lowest cost of any run of k seats, and false if there is none.
 func (m *model) bestRun(k int, legal bool, cats uint64, companions bool) (float32, bool) {
 	best, found := float32(math.Inf(1)), false
 	for from := 0; from+k <= len(m.specs); from++ {
@@ -189,7 +189,7 @@ func (m *model) bestRun(k int, legal bool, cats uint64, companions bool) (float3
 	return best, found
 }
 
-// leavesSingle is whether taking the seats makes a lonely seat that was not lonely.
+// leavesSingle reports whether taking the seats would create a new orphan.
 func (m *model) leavesSingle(taken map[int]bool, companions bool) bool {
 	for i := range taken {
 		for _, j := range []int{i - 1, i + 1} {
@@ -197,7 +197,7 @@ func (m *model) leavesSingle(taken map[int]bool, companions bool) bool {
 				continue
 			}
 			block := m.specs[i].Block
-			if m.specs[j].Block == block && m.lonely(j, block, companions, taken) && !m.lonely(j, block, companions, nil) {
+			if m.specs[j].Block == block && m.isOrphan(j, block, companions, taken) && !m.isOrphan(j, block, companions, nil) {
 				return true
 			}
 		}
@@ -205,7 +205,7 @@ func (m *model) leavesSingle(taken map[int]bool, companions bool) bool {
 	return false
 }
 
-// openCount is how many seats the search may take.
+// openCount returns the number of free, eligible seats.
 func (m *model) openCount(cats uint64, companions bool) int {
 	n := 0
 	for i := range m.specs {
@@ -216,7 +216,7 @@ func (m *model) openCount(cats uint64, companions bool) int {
 	return n
 }
 
-// rows is the committed state as a ledger would give it to Load.
+// rows returns the committed state as ledger rows for Load.
 func (m *model) rows(no SegmentNo) ([]SeatRow, []HoldRow, int32) {
 	var seats []SeatRow
 	var holds []HoldRow
@@ -228,7 +228,7 @@ func (m *model) rows(no SegmentNo) ([]SeatRow, []HoldRow, int32) {
 		}
 		if h := m.holds[seat.hold]; h != nil && h.tentative {
 			if seat.ver == 0 {
-				continue // the ledger never heard of it
+				continue // never committed
 			}
 			row.State = Available
 		} else if seat.state != Available {

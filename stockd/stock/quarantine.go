@@ -17,8 +17,8 @@ type Quarantined struct {
 // tentative, so its seats count as held, it never expires, and no command changes it.
 var quarantineHold = uuid.Max
 
-// Quarantine takes seats off sale until the next Load. A seat that is in use is taken when it becomes free, unless it
-// is sold to the order that the quarantine names.
+// Quarantine takes seats off sale until the next Load. A seat that is in use is withheld once it becomes free, unless
+// it is sold to the order recorded in its entry.
 func (s *Segment) Quarantine(seats []Quarantined) {
 	s.quarantined = slices.Clone(seats)
 	s.withholdQuarantined()
@@ -38,7 +38,7 @@ func (s *Segment) withholdQuarantined() {
 	}
 }
 
-// holderOf returns the hold that contains the seat, or nil. For a unit, only its own hold counts.
+// holderOf returns the hold that contains q's seat, or nil. For an area unit it checks only q.Hold.
 func (s *Segment) holderOf(q Quarantined) *hold {
 	if s.layout != nil {
 		if slot := s.owner[q.Seat.Index()]; slot != 0 {
@@ -53,7 +53,7 @@ func (s *Segment) holderOf(q Quarantined) *hold {
 	return s.at(slot)
 }
 
-// withhold takes a free seat, or any free unit of an area. It returns false if the area's segment is full.
+// withhold adds q's seat, or any free unit of an area, to the quarantine hold. It returns false if no unit is free.
 func (s *Segment) withhold(q Quarantined) bool {
 	seat := heldSeat{index: q.Seat.Index()}
 	if s.layout != nil {
@@ -77,9 +77,9 @@ func (s *Segment) withhold(q Quarantined) bool {
 	h.seats = append(h.seats, seat)
 	taken := h.seats[len(h.seats)-1:]
 	s.held++
-	s.tally(taken, Available, Held)
+	s.countAllocated(taken, Available, Held)
 	if s.layout != nil {
-		s.take(slot, seat.index)
+		s.takeSeat(slot, seat.index)
 		s.reindex(taken)
 	}
 	return true

@@ -2,8 +2,7 @@ package stock
 
 import "slices"
 
-// validQuotas is whether the documents of a command, when there are any, are one for each ticket, and no limit names a
-// seat yet.
+// validQuotas reports whether quotas has either no documents or one per ticket, and none is bound to a seat yet.
 func validQuotas(quotas []Quota, ask *Ask) bool {
 	documents := 0
 	for _, q := range quotas {
@@ -17,8 +16,8 @@ func validQuotas(quotas []Quota, ask *Ask) bool {
 	return documents == 0 || documents == len(ask.Seats)+int(ask.Quantity)
 }
 
-// quotasOf gives the documents of a command the seats that were chosen for their tickets.
-func (s *Segment) quotasOf(quotas []Quota, chosen []heldSeat) []Quota {
+// bindDocuments returns quotas with each document bound to the seat chosen for its ticket. It does not modify quotas.
+func (s *Segment) bindDocuments(quotas []Quota, chosen []heldSeat) []Quota {
 	if !slices.ContainsFunc(quotas, isDocument) {
 		return quotas
 	}
@@ -37,8 +36,7 @@ func (s *Segment) quotasOf(quotas []Quota, chosen []heldSeat) []Quota {
 	return out
 }
 
-// quotasFor are the limits that some seats of a hold count against: those of the whole hold, and the documents of these
-// seats.
+// quotasFor returns the quotas that the given seats of h count against: their own documents and all hold-wide quotas.
 func (s *Segment) quotasFor(h *hold, seats []heldSeat) []Quota {
 	if !slices.ContainsFunc(h.quotas, isDocument) {
 		return h.quotas
@@ -55,7 +53,7 @@ func (s *Segment) quotasFor(h *hold, seats []heldSeat) []Quota {
 
 func isDocument(q Quota) bool { return q.Dimension == DimensionDocument }
 
-// documentsOf are those of the limits that are documents.
+// documentsOf returns the document quotas among quotas.
 func documentsOf(quotas []Quota) (documents []Quota) {
 	for _, q := range quotas {
 		if isDocument(q) {
@@ -65,8 +63,7 @@ func documentsOf(quotas []Quota) (documents []Quota) {
 	return documents
 }
 
-// Count is how much an operation of quantity seats counts for the limit: a document stands for one seat, anything else
-// for all of them.
+// Count returns the amount that an operation on quantity seats charges to q: 1 for a document, otherwise quantity.
 func (q Quota) Count(quantity int32) int32 {
 	if isDocument(q) {
 		return 1
@@ -74,18 +71,19 @@ func (q Quota) Count(quantity int32) int32 {
 	return quantity
 }
 
-// The outcome of a hold that is over a limit says which and by how much, so that a repetition, which finds the recorded
-// outcome, gets the same answer. It is an int2 in the ledger, so the first dimensions have a wide span of it, and all
-// later ones a small one. ledger.over_limit in SQL is the same.
+// A limit outcome encodes the dimension and the number of seats used, so that a retry can rebuild the same response
+// from the stored outcome. To fit the ledger's int2, the first dimensions get a large range and the others a small one.
+// The encoding must match the SQL function ledger.over_limit.
 const (
 	outcomeLimit     Outcome = 100
 	outcomeLimitSpan Outcome = 10000
-	wideDimensions           = DimensionDocument // the last one with outcomeLimitSpan
+	wideDimensions           = DimensionDocument // last dimension that uses outcomeLimitSpan
 	outcomeLimitRest         = outcomeLimit + Outcome(wideDimensions)*outcomeLimitSpan
 	smallLimitSpan   Outcome = 100
 )
 
-// OutcomeLimit is the outcome of a hold that is over the limit of a dimension of which the buyer had used seats.
+// OutcomeLimit returns the outcome for a hold that exceeds the limit in dimension, where the buyer already has used
+// seats.
 func OutcomeLimit(dimension Dimension, used int32) Outcome {
 	used = min(max(used, 0), usedMax(dimension))
 	if dimension <= wideDimensions {
@@ -94,7 +92,7 @@ func OutcomeLimit(dimension Dimension, used int32) Outcome {
 	return outcomeLimitRest + Outcome(dimension-wideDimensions-1)*smallLimitSpan + Outcome(used)
 }
 
-// usedMax is the largest number of seats that an outcome can tell; more is told as so many.
+// usedMax returns the largest seat count that an outcome can encode for dimension. Larger counts are clamped to it.
 func usedMax(dimension Dimension) int32 {
 	if dimension <= wideDimensions {
 		return int32(outcomeLimitSpan) - 1
@@ -102,8 +100,8 @@ func usedMax(dimension Dimension) int32 {
 	return int32(smallLimitSpan) - 1
 }
 
-// Limit is the dimension whose limit was reached, and how many seats the buyer had, or -1 when they are more than an
-// outcome can tell; 0 when the outcome is another.
+// Limit decodes an outcome from OutcomeLimit. used is -1 if the count was too large to encode. For any other outcome,
+// Limit returns zeros.
 func (o Outcome) Limit() (dimension Dimension, used int32) {
 	switch {
 	case o < outcomeLimit:
@@ -120,7 +118,7 @@ func (o Outcome) Limit() (dimension Dimension, used int32) {
 	return dimension, used
 }
 
-// LimitAnswer is what a client is told about an outcome of a limit. quotas are those of the hold.
+// LimitAnswer converts a limit outcome to a CodeLimitReached result, taking the limit from the hold's quotas.
 func (o Outcome) LimitAnswer(quotas []Quota) Answer {
 	a := Answer{Code: CodeLimitReached}
 	a.Dimension, a.Used = o.Limit()

@@ -16,7 +16,7 @@ func docs(numbers ...int) (quotas []Quota) {
 	return quotas
 }
 
-// seatsOf are the seats that documents stand for, in the order of the tickets.
+// seatsOf returns the indexes of the seats bound to the effect's documents, in ticket order.
 func seatsOf(t *testing.T, e Effect) (indexes []int32) {
 	t.Helper()
 	if e.Op == nil {
@@ -33,8 +33,8 @@ func seatsOf(t *testing.T, e Effect) (indexes []int32) {
 	return indexes
 }
 
-// A document goes with the seat of its ticket, however the seats are chosen.
-func TestDocumentsFollowTheTickets(t *testing.T) {
+// Each document must be bound to its ticket's seat, whichever way the seats are selected.
+func TestDocumentsAreBoundToTicketSeats(t *testing.T) {
 	t.Parallel()
 	named := func(indexes ...int32) (ask Ask) {
 		for _, i := range indexes {
@@ -74,8 +74,8 @@ func TestDocumentsFollowTheTickets(t *testing.T) {
 	}
 }
 
-// What counts at the end is what is sold, whatever was held, refused, loaded anew and given back in parts on the way.
-func TestDocumentsGiveBackWhatTheyTook(t *testing.T) {
+// After any sequence of holds, rejections, reloads and partial refunds, the quota counts must match the sold seats.
+func TestDocumentQuotasMatchSoldSeats(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		s := NewArea(testEvent, testSegment, 40)
@@ -133,7 +133,7 @@ func TestDocumentsGiveBackWhatTheyTook(t *testing.T) {
 					flush(Command{Kind: KindRefund, Hold: id, Order: order, Ask: Ask{Seats: []SeatAsk{{Seat: line.Seat}}}}, -1)
 				}
 				if rapid.IntRange(0, 3).Draw(rt, "taken over") == 0 {
-					s = loadedAgain(rt, s, rows)
+					s = reloadSegment(rt, s, rows)
 				}
 			}
 		}
@@ -151,8 +151,8 @@ func TestDocumentsGiveBackWhatTheyTook(t *testing.T) {
 	})
 }
 
-// loadedAgain is what another node makes of the ledger's rows.
-func loadedAgain(rt *rapid.T, s *Segment, rows []HoldRow) *Segment {
+// reloadSegment returns a new segment loaded from the ledger rows, as after a change of owner.
+func reloadSegment(rt *rapid.T, s *Segment, rows []HoldRow) *Segment {
 	next := NewArea(testEvent, testSegment, 40)
 	var seats []SeatRow
 	var holds []HoldRow

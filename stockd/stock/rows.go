@@ -2,7 +2,7 @@ package stock
 
 import "github.com/google/uuid"
 
-// SeatRow is a seat, or a unit of an area, as the ledger has it. Rows of seats that never moved may be left out.
+// SeatRow is the ledger's record of a seat or area unit. Load does not need rows for seats that have never changed.
 type SeatRow struct {
 	Seat       SeatID
 	State      State
@@ -15,15 +15,15 @@ type SeatRow struct {
 	Allocation Allocation
 }
 
-// AreaRow is what the ledger has of a segment of an area, beside its units.
+// AreaRow is the ledger's record of an area segment, excluding its units.
 type AreaRow struct {
-	NextUnit int32                // the first unit number that was never used
-	Added    int32                // by how much the area's capacity was changed
-	Places   map[Allocation]int32 // the capacities of named allocations
+	NextUnit int32                // lowest unit number not yet issued
+	Added    int32                // net change in capacity from resizing
+	Places   map[Allocation]int32 // capacity of each named allocation
 }
 
-// HoldRow is a hold as the ledger has it. Deadline is what the loading node allows it from now on (Unix ms of its
-// clock). A sold hold may come with its row, for the quotas that a refund gives back, or without one.
+// HoldRow is the ledger's record of a hold. Deadline, in Unix milliseconds, may have been adjusted by the loading node.
+// The row of a sold hold is optional; it supplies the quotas that a refund returns.
 type HoldRow struct {
 	ID         uuid.UUID
 	Generation int32
@@ -33,20 +33,20 @@ type HoldRow struct {
 	Order      uuid.UUID
 	Attempt    int32
 	Quotas     []Quota
-	// Leg says that the row is of a hold over several segments: only its seats here are the segment's, and neither
-	// Quantity nor Deadline count. Of its documents only those that stand for seats here matter.
+	// Leg marks a multi-segment hold. Quantity and Deadline are then ignored, as are documents bound to seats in other
+	// segments.
 	Leg bool
-	// Rearmed says that Deadline is not the one that the ledger has.
+	// Rearmed reports whether Deadline differs from the one stored in the ledger.
 	Rearmed bool
 }
 
-// Leg is a leg whose hold's row has to be looked at.
+// Leg identifies a sub-hold: the part of a multi-segment hold that is in one segment. Try is its attempt number.
 type Leg struct {
 	Hold uuid.UUID
 	Try  int32
 }
 
-// Pin is a hold fixed for a payment.
+// Pin identifies a hold that is reserved for a payment attempt.
 type Pin struct {
 	Hold    uuid.UUID
 	Order   uuid.UUID

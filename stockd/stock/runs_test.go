@@ -2,7 +2,7 @@ package stock
 
 import "testing"
 
-// FuzzRuns compares the bit tricks with loops.
+// FuzzRuns compares the bitmap functions with naive loops.
 func FuzzRuns(f *testing.F) {
 	f.Add(uint64(0b1110110111), 2)
 	f.Add(^uint64(0), 64)
@@ -36,7 +36,7 @@ func FuzzRuns(f *testing.F) {
 		if got := runsOf(w, k); got != runs {
 			t.Errorf("runs of %d in %b: %b, want %b", k, w, got, runs)
 		}
-		if got := legalOf(runs, w, k); got != legal {
+		if got := orphanFreeStarts(runs, w, k); got != legal {
 			t.Errorf("legal runs of %d in %b: %b, want %b", k, w, got, legal)
 		}
 		if got := longestOf(w); got != longest {

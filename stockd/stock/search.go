@@ -5,31 +5,33 @@ import (
 	"math/bits"
 )
 
-// The rungs of the best-available ladder, told in the answer.
+// The best-available search tries these strategies (rungs) in order, and reports the successful one in Answer.Rung.
 const (
-	RungTogether  int8 = 1 + iota // adjacent, leaves no single seat
-	RungOrphan                    // adjacent, leaves a single seat
+	RungTogether  int8 = 1 + iota // adjacent, leaving no orphan
+	RungOrphan                    // adjacent, leaving an orphan
 	RungTwoRows                   // two rows, one behind the other
-	RungNear                      // near each other, nobody alone
+	RungNear                      // nearby groups of at least two
 	RungScattered                 // anywhere in the segment; only for TogetherAny
 )
 
-// filter says which free seats a search may use.
+// filter restricts the free seats that a search may select.
 type filter struct {
 	cats       uint64 // mask of categories; 0 means any
-	companions bool   // companion seats too; then the index does not help
+	companions bool   // include companion seats, which bypasses the index
 }
 
-// run is a run of seats in a block.
+// run locates a sequence of adjacent seats in a block.
 type run struct {
 	block, start int
-	cost         float32 // the distance of its middle seat
+	cost         float32 // distance from its middle seat to the focal point
 }
 
-// open is the free seats of a block that the filter allows.
-func (s *Segment) open(b int, f filter) uint64 { return s.inCategories(b, s.around(b, f), f) }
+// openSeats returns the bitmap of the free seats in block b that match f.
+func (s *Segment) openSeats(b int, f filter) uint64 {
+	return s.inCategories(b, s.generalSeats(b, f), f)
+}
 
-// inCategories is those of some seats of a block whose category the filter allows.
+// inCategories returns the seats in w, a bitmap for block b, whose category matches f.
 func (s *Segment) inCategories(b int, w uint64, f filter) uint64 {
 	if f.cats != 0 && s.layout.blocks[b].cats&^f.cats != 0 {
 		w &= s.layout.categoryMask(b, f.cats)
@@ -37,9 +39,9 @@ func (s *Segment) inCategories(b int, w uint64, f filter) uint64 {
 	return w
 }
 
-// around is the free seats of a block that could be left alone: of any category, and not the ones that are kept apart
-// anyway.
-func (s *Segment) around(b int, f filter) uint64 {
+// generalSeats returns the offered seats in block b, of any category, without accessible seats and (unless f includes
+// them) companion seats. Only these seats can become orphans.
+func (s *Segment) generalSeats(b int, f filter) uint64 {
 	blk := &s.layout.blocks[b]
 	if f.companions {
 		return s.offered(b) &^ blk.accessible
@@ -47,8 +49,9 @@ func (s *Segment) around(b int, f filter) uint64 {
 	return s.offered(b) &^ blk.special
 }
 
-// word is 64 blocks that may have what is looked for.
-func (s *Segment) word(set []uint64, i int, f filter) uint64 {
+// candidateBlocks returns word i of set, restricted to the searched allocations and f's categories. It ignores set if f
+// includes companion seats.
+func (s *Segment) candidateBlocks(set []uint64, i int, f filter) uint64 {
 	w := set[i]
 	if f.companions {
 		w = ^uint64(0)
@@ -56,27 +59,28 @@ func (s *Segment) word(set []uint64, i int, f filter) uint64 {
 			w = 1<<rest - 1
 		}
 	}
-	if w &= s.reachWord(i); w != 0 && f.cats != 0 {
+	if w &= s.eligibleBlocks(i); w != 0 && f.cats != 0 {
 		w &= s.layout.categoryWord(i, f.cats)
 	}
 	return w
 }
 
-// starts is where runs of k may begin in a block.
-func (s *Segment) starts(b, k int, legal bool, f filter) uint64 {
-	around := s.around(b, f)
+// runStarts returns the start positions of the runs of k seats in block b that match f. If legal is set, it omits runs
+// that leave an orphan.
+func (s *Segment) runStarts(b, k int, legal bool, f filter) uint64 {
+	around := s.generalSeats(b, f)
 	if bits.OnesCount64(around) < k {
 		return 0
 	}
 	starts := runsOf(s.inCategories(b, around, f), k)
 	if legal && starts != 0 {
-		starts = legalOf(starts, around, k)
+		starts = orphanFreeStarts(starts, around, k)
 	}
 	return starts
 }
 
-// nearestStart is the start whose run of k has its middle nearest to the focal point; its cost is infinite when there
-// are no starts.
+// nearestStart returns the run of k seats, among starts, whose middle seat is nearest to the focal point. The cost is
+// +Inf if starts is empty.
 func (s *Segment) nearestStart(b, k int, starts uint64) run {
 	if starts == 0 {
 		return run{block: b, cost: float32(math.Inf(1))}
@@ -94,7 +98,7 @@ func (s *Segment) nearestStart(b, k int, starts uint64) run {
 		}
 		return best
 	}
-	// Distances grow to both sides: only the last start before the best one and the first one after it matter.
+	// Distances are unimodal, so only the closest start on each side of the minimum can win.
 	below := starts & (1<<max(int(blk.nearest)-half+1, 0) - 1)
 	above := starts &^ below
 	if below == 0 {
@@ -110,15 +114,15 @@ func (s *Segment) nearestStart(b, k int, starts uint64) run {
 	return run{b, at, middle[at]}
 }
 
-// bestRun is the run of k nearest to the focal point; of equals the first. Blocks come in order of their nearest seat,
-// so the search ends early, and the index's bounds rule most of the others out at a glance.
+// bestRun returns the run of k seats nearest to the focal point; the first one wins a tie. Blocks are sorted by
+// distance, so the search can stop early, and the index's lower bounds prune most blocks before that.
 func (s *Segment) bestRun(k int, legal bool, f filter) (run, bool) {
 	best := run{cost: float32(math.Inf(1))}
 	found := false
 	set, bound := s.index.set(k, legal)
 	exact := legal && k <= indexedRun && f == filter{}
 	for i := range set {
-		w := s.word(set, i, f)
+		w := s.candidateBlocks(set, i, f)
 		if w == 0 {
 			continue
 		}
@@ -132,19 +136,19 @@ func (s *Segment) bestRun(k int, legal bool, f filter) (run, bool) {
 			case exact && !s.mixed(b):
 				best, found = run{block: b, cost: bound[b]}, true
 			default:
-				if r := s.nearestStart(b, k, s.starts(b, k, legal, f)); r.cost < best.cost {
+				if r := s.nearestStart(b, k, s.runStarts(b, k, legal, f)); r.cost < best.cost {
 					best, found = r, true
 				}
 			}
 		}
 	}
 	if exact && found {
-		best = s.nearestStart(best.block, k, s.starts(best.block, k, true, f))
+		best = s.nearestStart(best.block, k, s.runStarts(best.block, k, true, f))
 	}
 	return best, found
 }
 
-// pickRun adds the seats of a run to the choice.
+// pickRun appends the k seats from position start of block b to s.picked.
 func (s *Segment) pickRun(b, start, k int) {
 	first := s.layout.blocks[b].first + int32(start)
 	for i := range int32(k) {
@@ -152,7 +156,8 @@ func (s *Segment) pickRun(b, start, k int) {
 	}
 }
 
-// choose walks down the ladder and leaves the seats in s.picked, with the rung; rung 0 when nothing fits.
+// choose tries each best-available strategy in order and stores the selected seats in s.picked. It returns the rung
+// that succeeded, or 0 if none did.
 func (s *Segment) choose(k int, ask *Ask, f filter) int8 {
 	s.picked = s.picked[:0]
 	if ask.Orphans != OrphansAllow {
@@ -164,7 +169,7 @@ func (s *Segment) choose(k int, ask *Ask, f filter) int8 {
 	if ask.Orphans != OrphansNever {
 		if r, ok := s.bestRun(k, false, f); ok {
 			s.pickRun(r.block, r.start, k)
-			if legalOf(1<<r.start, s.around(r.block, f), k) != 0 {
+			if orphanFreeStarts(1<<r.start, s.generalSeats(r.block, f), k) != 0 {
 				return RungTogether
 			}
 			return RungOrphan
@@ -177,19 +182,19 @@ func (s *Segment) choose(k int, ask *Ask, f filter) int8 {
 		if s.pickTwoRows(k, true, f) || ask.Orphans != OrphansNever && s.pickTwoRows(k, false, f) {
 			return RungTwoRows
 		}
-		if s.pickNear(k, f) && s.allowed(ask, f) {
+		if s.pickNear(k, f) && s.meetsOrphanRule(ask, f) {
 			return RungNear
 		}
 	}
-	if ask.Together == TogetherAny && s.pickScattered(k, f) && s.allowed(ask, f) {
+	if ask.Together == TogetherAny && s.pickScattered(k, f) && s.meetsOrphanRule(ask, f) {
 		return RungScattered
 	}
 	s.picked = s.picked[:0]
 	return 0
 }
 
-// ShortestRun returns how many adjacent free seats a segment needs at least to serve a best-available request, or 0 if
-// it may be served without any.
+// ShortestRun returns the minimum number of adjacent free seats that a segment needs to satisfy a best-available
+// request, or 0 if adjacency is not required.
 func (a *Ask) ShortestRun() int32 {
 	switch {
 	case a.Together == TogetherAny || a.Accessible > 0 || a.Quantity < 2:
@@ -200,16 +205,16 @@ func (a *Ask) ShortestRun() int32 {
 	return a.Quantity
 }
 
-// allowed is whether the choice in s.picked keeps the rule about singles.
-func (s *Segment) allowed(ask *Ask, f filter) bool {
+// meetsOrphanRule reports whether s.picked satisfies ask.Orphans.
+func (s *Segment) meetsOrphanRule(ask *Ask, f filter) bool {
 	return ask.Orphans != OrphansNever || !s.leavesSingle(s.picked, f)
 }
 
-// leavesSingle is whether taking these seats makes a single free seat that was none before.
+// leavesSingle reports whether taking seats would create a new orphan.
 func (s *Segment) leavesSingle(seats []int32, f filter) bool {
 	for _, index := range seats {
 		b, _ := s.layout.bit(index)
-		before := s.around(b, f)
+		before := s.generalSeats(b, f)
 		after := before
 		for _, other := range seats {
 			if c, bit := s.layout.bit(other); c == b {
@@ -223,20 +228,20 @@ func (s *Segment) leavesSingle(seats []int32, f filter) bool {
 	return false
 }
 
-// openCount is how many free seats the filter allows.
+// openCount returns the number of free seats that match f.
 func (s *Segment) openCount(f filter) int {
 	n := 0
 	for b := range s.free {
-		n += bits.OnesCount64(s.open(b, f))
+		n += bits.OnesCount64(s.openSeats(b, f))
 	}
 	return n
 }
 
-// largestRun is the longest run that the filter allows.
+// largestRun returns the length of the longest run of free seats that match f.
 func (s *Segment) largestRun(f filter) int32 {
 	n := 0
 	for b := range s.free {
-		n = max(n, longestOf(s.open(b, f)))
+		n = max(n, longestOf(s.openSeats(b, f)))
 	}
 	return int32(n)
 }

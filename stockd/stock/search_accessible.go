@@ -5,12 +5,11 @@ import (
 	"slices"
 )
 
-// anchorsAccessible bounds how many places for a wheelchair are tried as the middle of a party.
+// anchorsAccessible is the maximum number of accessible seats that are tried as the centre of a party.
 const anchorsAccessible = 32
 
-// pickAccessible chooses places for a party of k of which ask.Accessible need accessible seats: these as near to each
-// other as can be, the others on their companion seats first, then on what is nearest. It returns the rung, 0 when
-// nothing fits.
+// pickAccessible selects k seats, of which ask.Accessible are accessible seats as close together as possible. The rest
+// of the party gets their companion seats first, then the nearest other seats. It returns the rung, or 0 on failure.
 func (s *Segment) pickAccessible(k int, ask *Ask) int8 {
 	free := s.freeAccessible(ask.Categories)
 	if len(free) < int(ask.Accessible) {
@@ -33,7 +32,8 @@ func (s *Segment) pickAccessible(k int, ask *Ask) int8 {
 		case gap >= farGap:
 			rung = RungScattered
 		}
-		if rung > RungOrphan && ask.Together == TogetherRequired || rung != RungTogether && !s.allowed(ask, filter{}) {
+		if rung > RungOrphan && ask.Together == TogetherRequired ||
+			rung != RungTogether && !s.meetsOrphanRule(ask, filter{}) {
 			continue
 		}
 		if best == nil || rung < bestRung || rung == bestRung && gap < bestGap {
@@ -44,7 +44,7 @@ func (s *Segment) pickAccessible(k int, ask *Ask) int8 {
 	return bestRung
 }
 
-// freeAccessible is the free accessible seats of the categories, nearest to the focal point first.
+// freeAccessible returns the free accessible seats in the categories cats, nearest to the focal point first.
 func (s *Segment) freeAccessible(cats uint64) []int32 {
 	var free []int32
 	for _, b := range s.layout.accessible {
@@ -62,7 +62,8 @@ func (s *Segment) freeAccessible(cats uint64) []int32 {
 	return free
 }
 
-// pickAroundAnchor fills s.picked around one accessible seat and returns the sum of the gaps.
+// pickAroundAnchor fills s.picked with seats close to the accessible seat anchor and returns the sum of their gaps to
+// it.
 func (s *Segment) pickAroundAnchor(anchor int32, accessible []int32, k int, ask *Ask) int {
 	byGap := func(a, b int32) int {
 		return cmp.Or(cmp.Compare(s.gap(anchor, a), s.gap(anchor, b)), cmp.Compare(a, b))
@@ -90,12 +91,13 @@ func (s *Segment) pickAroundAnchor(anchor int32, accessible []int32, k int, ask 
 	return sum
 }
 
-// openAround is the open seats of a seat's block and of those around it, or of all blocks.
+// openAround returns the free seats that match f in the given seat's block and its neighbours, or in every block if all
+// is set.
 func (s *Segment) openAround(index int32, f filter, all bool) []int32 {
 	home, _ := s.layout.bit(index)
 	var open []int32
 	add := func(b int) {
-		for w := s.open(b, f); w != 0; w &= w - 1 {
+		for w := s.openSeats(b, f); w != 0; w &= w - 1 {
 			open = append(open, s.layout.blocks[b].first+int32(lowest(w)))
 		}
 	}

@@ -5,11 +5,11 @@ import (
 	"slices"
 )
 
-// farGap is the gap of seats that are not near each other at all.
+// farGap is the minimum gap between seats that are in neither the same nor neighbouring blocks.
 const farGap = 1 << 20
 
-// gap is how far seat b is from seat a as people sit: in the same block by seats, in a block nearby by its rank, else
-// by distance.
+// gap scores how far apart seats a and b are. It counts seats within a block, uses the neighbour rank for nearby
+// blocks, and otherwise compares distances to the focal point.
 func (s *Segment) gap(a, b int32) int {
 	blockA, _ := s.layout.bit(a)
 	blockB, _ := s.layout.bit(b)
@@ -25,8 +25,8 @@ func (s *Segment) gap(a, b int32) int {
 	return farGap + int(max(d, -d))
 }
 
-// pickEquivalent chooses seats in place of named ones of which some are gone: as many, of the same categories, as near
-// as can be. It returns the rung, 0 when there is nothing equivalent.
+// pickEquivalent selects a replacement for the wanted seats: the same number, in the same categories, as close as
+// possible. It returns the rung, or 0 on failure.
 func (s *Segment) pickEquivalent(wanted []SeatAsk, ask *Ask) int8 {
 	var cats uint64
 	accessible := int32(0)
@@ -40,7 +40,7 @@ func (s *Segment) pickEquivalent(wanted []SeatAsk, ask *Ask) int8 {
 	}
 	f := filter{cats: cats}
 	k := len(wanted)
-	if s.pickBeside(wanted[0].Seat.Index(), k, f, ask.Orphans) {
+	if s.pickRunNear(wanted[0].Seat.Index(), k, f, ask.Orphans) {
 		if s.leavesSingle(s.picked, f) {
 			return RungOrphan
 		}
@@ -49,20 +49,21 @@ func (s *Segment) pickEquivalent(wanted []SeatAsk, ask *Ask) int8 {
 	return s.choose(k, ask, f)
 }
 
-// pickBeside looks for a run of k in the block of a seat and in those around it.
-func (s *Segment) pickBeside(index int32, k int, f filter, orphans Orphans) bool {
+// pickRunNear selects a run of k seats in the given seat's block or a neighbouring one, and reports whether it found
+// one.
+func (s *Segment) pickRunNear(index int32, k int, f filter, orphans Orphans) bool {
 	s.picked = s.picked[:0]
 	home, bit := s.layout.bit(index)
 	for _, legal := range []bool{true, false} {
 		if legal && orphans == OrphansAllow || !legal && orphans == OrphansNever {
 			continue
 		}
-		if starts := s.starts(home, k, legal, f); starts != 0 {
+		if starts := s.runStarts(home, k, legal, f); starts != 0 {
 			s.pickRun(home, closestBit(starts, int(bit)), k)
 			return true
 		}
 		for _, b := range s.layout.nearest(home) {
-			if starts := s.starts(int(b), k, legal, f); starts != 0 {
+			if starts := s.runStarts(int(b), k, legal, f); starts != 0 {
 				s.pickRun(int(b), s.nearestStart(int(b), k, starts).start, k)
 				return true
 			}
@@ -71,7 +72,7 @@ func (s *Segment) pickBeside(index int32, k int, f filter, orphans Orphans) bool
 	return false
 }
 
-// closestBit is the set bit nearest to at; the lower one of two.
+// closestBit returns the position of the set bit nearest to at, preferring the lower one on a tie.
 func closestBit(w uint64, at int) int {
 	best := lowest(w)
 	for ; w != 0; w &= w - 1 {
@@ -82,7 +83,8 @@ func closestBit(w uint64, at int) int {
 	return best
 }
 
-// replaceEach keeps the named seats that are free and puts, for each other one, the nearest free seat that is like it.
+// replaceEach keeps the wanted seats that are free and replaces each other one with the nearest equivalent seat. It
+// returns the rung, or 0 on failure.
 func (s *Segment) replaceEach(wanted []SeatAsk) int8 {
 	s.picked = s.picked[:0]
 	for _, w := range wanted {
@@ -108,7 +110,7 @@ func (s *Segment) replaceEach(wanted []SeatAsk) int8 {
 	return RungScattered
 }
 
-// nearestLike is the free seat nearest to one, of its category and kind, that is not picked yet; -1 when there is none.
+// nearestLike returns the nearest free, unpicked seat with the same category and accessibility as the given one, or -1.
 func (s *Segment) nearestLike(index int32) int32 {
 	like, gap := int32(-1), 0
 	home, bit := s.layout.bit(index)
@@ -129,7 +131,7 @@ func (s *Segment) nearestLike(index int32) int32 {
 	return like
 }
 
-// contiguous is whether the seats are one run of a block.
+// contiguous reports whether seats form a single run in one block.
 func (s *Segment) contiguous(seats []int32) bool {
 	low, high := slices.Min(seats), slices.Max(seats)
 	return int(high-low) == len(seats)-1 && s.layout.blockOf[low] == s.layout.blockOf[high]

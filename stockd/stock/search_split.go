@@ -6,18 +6,19 @@ import (
 )
 
 const (
-	splitMin    = 4   // the smallest party that is split into pieces of at least two
-	anchorsFit  = 16  // so many possible places are compared by pickNear
-	anchorsSeen = 256 // and so many are looked at for them
+	splitMin    = 4   // smallest party that can be split into groups of at least two
+	anchorsFit  = 16  // maximum number of successful placements that pickNear compares
+	anchorsSeen = 256 // maximum number of blocks that pickNear tries
 )
 
-// pickTwoRows seats the larger half of the party in one row and the rest in the same columns of the row behind.
+// pickTwoRows selects seats for the larger half of the party in one row and for the rest directly behind. It reports
+// whether it succeeded.
 func (s *Segment) pickTwoRows(k int, legal bool, f filter) bool {
 	front, rear := (k+1)/2, k/2
 	best, bestRear := run{cost: float32(math.Inf(1))}, run{}
 	set, _ := s.index.set(front, legal)
 	for i := range set {
-		for w := s.word(set, i, f); w != 0; w &= w - 1 {
+		for w := s.candidateBlocks(set, i, f); w != 0; w &= w - 1 {
 			b := i<<6 | bits.TrailingZeros64(w)
 			blk := &s.layout.blocks[b]
 			if blk.min >= best.cost {
@@ -26,8 +27,8 @@ func (s *Segment) pickTwoRows(k int, legal bool, f filter) bool {
 			if blk.behind == noBlock {
 				continue
 			}
-			starts := s.starts(b, front, legal, f)
-			behind := shifted(s.starts(int(blk.behind), rear, legal, f), blk.shift)
+			starts := s.runStarts(b, front, legal, f)
+			behind := shifted(s.runStarts(int(blk.behind), rear, legal, f), blk.shift)
 			level := starts & behind
 			starts &= behind | behind>>(front-rear)
 			if starts == 0 {
@@ -51,14 +52,14 @@ func (s *Segment) pickTwoRows(k int, legal bool, f filter) bool {
 	return true
 }
 
-// pickNear splits the party into pieces of at least two in blocks that are near each other, and takes the tightest of
-// the first places that fit. It looks at a bounded number of places, so it may miss one that fits.
+// pickNear splits the party into groups of at least two in neighbouring blocks and selects the most compact placement
+// it finds. The search is bounded, so it can miss a valid placement.
 func (s *Segment) pickNear(k int, f filter) bool {
 	var best []int32
 	bestSpread, fit, seen := math.MaxInt, 0, 0
 	set, _ := s.index.set(2, false)
 	for i := range set {
-		for w := s.word(set, i, f); w != 0 && fit < anchorsFit && seen < anchorsSeen; w &= w - 1 {
+		for w := s.candidateBlocks(set, i, f); w != 0 && fit < anchorsFit && seen < anchorsSeen; w &= w - 1 {
 			seen++
 			if spread, ok := s.pickAround(i<<6|bits.TrailingZeros64(w), k, f); ok {
 				fit++
@@ -72,7 +73,8 @@ func (s *Segment) pickNear(k int, f filter) bool {
 	return best != nil
 }
 
-// pickAround fills the party from one block and those around it; spread grows with how far out it had to go.
+// pickAround selects k seats from the block anchor and its neighbours. spread is larger the more distant the blocks
+// used.
 func (s *Segment) pickAround(anchor, k int, f filter) (spread int, ok bool) {
 	s.picked = s.picked[:0]
 	rest := s.pickPieces(anchor, k, f)
@@ -90,10 +92,10 @@ func (s *Segment) pickAround(anchor, k int, f filter) (spread int, ok bool) {
 	return spread, rest == 0
 }
 
-// pickPieces takes runs of at least two out of a block and leaves no rest of one person. It returns how many are still
-// without a seat.
+// pickPieces selects runs of at least two seats in block b for up to rest guests, never leaving exactly one unseated.
+// It returns the number still unseated.
 func (s *Segment) pickPieces(b, rest int, f filter) int {
-	for open := s.open(b, f); rest > 0; {
+	for open := s.openSeats(b, f); rest > 0; {
 		k := min(longestOf(open), rest)
 		if rest-k == 1 {
 			k--
@@ -109,18 +111,19 @@ func (s *Segment) pickPieces(b, rest int, f filter) int {
 	return rest
 }
 
-// pickScattered takes the k open seats nearest to the focal point, wherever they are.
+// pickScattered selects the k matching seats nearest to the focal point, adjacent or not, and reports whether it found
+// enough.
 func (s *Segment) pickScattered(k int, f filter) bool {
 	s.picked = s.picked[:0]
 	set, _ := s.index.set(1, false)
 	for i := range set {
-		for w := s.word(set, i, f); w != 0; w &= w - 1 {
+		for w := s.candidateBlocks(set, i, f); w != 0; w &= w - 1 {
 			b := i<<6 | bits.TrailingZeros64(w)
 			blk := &s.layout.blocks[b]
 			if len(s.picked) == k && blk.min >= s.layout.dist[s.picked[k-1]] {
 				return true
 			}
-			for open := s.open(b, f); open != 0; open &= open - 1 {
+			for open := s.openSeats(b, f); open != 0; open &= open - 1 {
 				s.keepNearest(blk.first+int32(bits.TrailingZeros64(open)), k)
 			}
 		}
@@ -128,7 +131,7 @@ func (s *Segment) pickScattered(k int, f filter) bool {
 	return len(s.picked) == k
 }
 
-// keepNearest inserts a seat into s.picked, which is in order of distance and at most k long.
+// keepNearest inserts a seat into s.picked, keeping only the k nearest seats, sorted by distance.
 func (s *Segment) keepNearest(index int32, k int) {
 	dist := s.layout.dist
 	at := len(s.picked)

@@ -6,80 +6,80 @@ import (
 	"github.com/google/uuid"
 )
 
-// QuantityMax is the most seats or units of one hold.
+// QuantityMax is the maximum number of seats or units in one hold.
 const QuantityMax = 64
 
-// slabChunk is how many holds are allocated together.
+// slabChunk is the number of holds in each chunk of the slab.
 const slabChunk = 32
 
-// Segment is the stock of one segment of an event. Not safe for concurrent use.
+// Segment is the in-memory state of one shard of an event's inventory. It is not safe for concurrent use.
 type Segment struct {
 	event  EventID
 	no     SegmentNo
 	layout *Layout // nil for an area
 
-	capacity int32 // what tentative grants give away is taken off
-	held     int32 // tentative holds included
+	capacity int32 // excludes outgoing transfers, even uncommitted ones
+	held     int32 // includes tentative holds
 	paying   int32
 	sold     int32
 
-	lots  *lots  // nil: everything is public
-	allot *Op    // the step of a move that is under way
-	reach uint64 // the mask of the allocations that the search under way may take from
+	lots       *allocationState // nil if all stock is public
+	allot      *Op              // in-flight step of an allocation move
+	searchMask uint64           // allocations that the current search may use
 
-	// Seats only.
-	free  []uint64 // per block
-	owner []uint32 // per seat: the hold's place in the slab, 0 when free
-	ver   []int32  // per seat: how often it has moved, as the ledger has it
+	// Used only by seated segments.
+	free  []uint64 // bitmap of free seats per block
+	owner []uint32 // per seat, the slab slot of its hold, or 0 if free
+	ver   []int32  // per seat, the committed version
 	index index
 
-	// Areas only: the next unit. Units are never used twice; those of a refused hold are left out.
-	nextUnit int32
-	added    int32 // by how much the area's capacity was changed
-	gathers  int64 // until when it gathers places for a move, Unix ms
-	// the segment where the last places of the area are sold; no itself when the area has one segment
+	// nextUnit is the next unit number of an area. Numbers are never reused, even after a rejected hold.
+	nextUnit         int32
+	added            int32 // net change in the area's capacity from resizing
+	consolidateUntil int64 // end of the consolidation for an allocation move, Unix ms
+	// home is the area's primary segment, which sells its last units. It equals no in an unsharded area.
 	home   SegmentNo
-	grants map[uuid.UUID]transfer // under way
+	grants map[uuid.UUID]transfer // capacity transfers in flight
 
-	slab       []*[slabChunk]hold   // place 0 is not used
-	places     uint32               // how many were made, with place 0
-	freeHold   uint32               // first free place, chained through next
-	byID       map[uuid.UUID]uint32 // made with the first hold
-	generation int32                // the last one given
+	slab       []*[slabChunk]hold   // storage for holds; slot 0 is unused
+	slabLen    uint32               // number of slots created, including slot 0
+	freeHold   uint32               // head of the free list, linked through hold.next
+	byID       map[uuid.UUID]uint32 // allocated lazily
+	generation int32                // generation of the newest hold
 
-	timers  *wheel // made with the first hold
-	overdue uint32 // ring of holds whose timer has run out
-	pins    uint32 // ring of pinned holds, oldest first
-	legs    uint32 // ring of legs, the one whose row was looked at longest ago first
+	timers  *wheel // allocated lazily
+	overdue uint32 // circular list of holds whose timer has fired
+	pins    uint32 // circular list of pinned holds, oldest first
+	legs    uint32 // circular list of legs, least recently checked first
 
-	quarantined []Quarantined // seats that are still to be moved into quarantineHold
+	quarantined []Quarantined // seats not yet moved into quarantineHold
 
-	picked []int32    // scratch of the search
-	chosen []heldSeat // scratch of the choice
+	picked []int32    // scratch buffer for searches
+	chosen []heldSeat // scratch buffer for choice.seats
 }
 
-// hold is a hold of at least one seat. Its state is the state of its seats.
+// hold is a reservation of one or more seats or units, which all share its state.
 type hold struct {
 	id, order, fingerprint uuid.UUID
-	seats                  []heldSeat // by index
+	seats                  []heldSeat // sorted by index
 	quotas                 []Quota
 	deadline, maxExpires   int64
-	fire                   int64 // the second of the timer
-	since                  int64 // pinned at; of a leg: when its row was last looked at, Unix ms
-	generation, attempt    int32 // of a leg the generation is the try
+	timerSecond            int64 // Unix second at which the expiry timer fires
+	since                  int64 // time of the pin, or of a leg's last check, Unix ms
+	generation, attempt    int32 // for a leg, generation is the attempt number
 	next, prev             uint32
 	list                   uint8
 	state                  State
 	tentative              bool // not committed yet
-	leg                    bool // the seats here of a hold over several segments
-	rearmed                bool // the ledger has another deadline
-	busy                   Kind // the operation under way, 0 for none
+	leg                    bool // part of a multi-segment hold
+	rearmed                bool // deadline differs from the ledger's
+	busy                   Kind // kind of the operation in flight, or 0
 	rung                   int8
 	substituted            bool
 }
 
-// heldSeat is a seat or unit of a hold. ver is used for units; the versions of seats are in Segment.ver. ticket says
-// for which of the tickets that were asked for it was chosen; nobody needs it once the hold is made.
+// heldSeat is a seat or unit of a hold. ver is used only for units; seat versions are in Segment.ver. ticket is the
+// position of the seat's ticket in the request, and is needed only while the hold is created.
 type heldSeat struct {
 	index      int32
 	ver        int32
@@ -88,31 +88,32 @@ type heldSeat struct {
 	allocation Allocation
 }
 
-// NewSegment makes a segment of seats, all available. A layout is shared and never changed.
+// NewSegment returns a seated segment with all seats available. It does not modify layout, which may be shared.
 func NewSegment(layout *Layout, event EventID, no SegmentNo) *Segment {
 	s := &Segment{event: event, no: no, layout: layout, capacity: layout.Capacity()}
 	s.reset()
 	return s
 }
 
-// NewArea makes a segment of capacity units without seats: an area that has this segment alone.
+// NewArea returns the only segment of an unsharded general admission area with the given capacity.
 func NewArea(event EventID, no SegmentNo, capacity int32) *Segment {
 	return NewShare(event, no, no, capacity)
 }
 
-// NewShare makes a segment of an area that has several: capacity is its share now. home is the area's first segment.
+// NewShare returns one segment of a sharded area. capacity is its current share, and home is the area's primary (first)
+// segment.
 func NewShare(event EventID, no, home SegmentNo, capacity int32) *Segment {
 	s := &Segment{event: event, no: no, home: home, capacity: capacity}
 	s.reset()
 	return s
 }
 
-// reset makes everything available.
+// reset discards all holds and allocations, making all stock available.
 func (s *Segment) reset() {
 	s.held, s.paying, s.sold, s.nextUnit, s.generation = 0, 0, 0, 1, 0
-	s.slab, s.places, s.freeHold, s.byID = nil, 1, 0, nil
+	s.slab, s.slabLen, s.freeHold, s.byID = nil, 1, 0, nil
 	s.timers, s.overdue, s.pins, s.legs, s.grants = nil, 0, 0, 0, nil
-	s.lots, s.allot, s.reach, s.quarantined = nil, nil, Public.Mask(), nil
+	s.lots, s.allot, s.searchMask, s.quarantined = nil, nil, Public.Mask(), nil
 	if s.layout == nil {
 		return
 	}
@@ -127,8 +128,7 @@ func (s *Segment) reset() {
 	}
 }
 
-// Hold is a committed hold; a tentative one is not shown, because nobody may rely on it, nor a leg, which is a part of
-// one.
+// Hold returns the committed hold with the given ID. It reports false for tentative holds and for legs.
 func (s *Segment) Hold(id uuid.UUID) (HoldView, bool) {
 	slot, ok := s.byID[id]
 	if !ok || s.at(slot).tentative || s.at(slot).leg {
@@ -137,7 +137,7 @@ func (s *Segment) Hold(id uuid.UUID) (HoldView, bool) {
 	return *s.view(s.at(slot)), true
 }
 
-// viewBox is one allocation for a view and its seats.
+// viewBox lets a HoldView and up to four seats share one heap allocation.
 type viewBox struct {
 	view  HoldView
 	seats [4]HeldSeat
@@ -160,14 +160,14 @@ func (s *Segment) view(h *hold) *HoldView {
 	return &box.view
 }
 
-// Counts are the totals, tentative holds counted as held.
+// Counts returns the segment's totals. Tentative holds count as held.
 func (s *Segment) Counts() Counts {
 	return Counts{Capacity: s.capacity, Free: s.freeCount(), Held: s.held, Paying: s.paying, Sold: s.sold}
 }
 
 func (s *Segment) freeCount() int32 { return s.capacity - s.held - s.paying - s.sold }
 
-// States appends the state of each seat in index order; nothing for an area.
+// States appends the state of each seat to the slice, in index order. It appends nothing for an area.
 func (s *Segment) States(to []State) []State {
 	to = slices.Grow(to, len(s.owner))
 	for _, slot := range s.owner {
@@ -180,11 +180,12 @@ func (s *Segment) States(to []State) []State {
 	return to
 }
 
-// LargestRun is the largest party that would sit together on public seats now, without accessible and companion seats;
-// for an area, what is free.
-func (s *Segment) LargestRun() int32 { return s.runIn(Public) }
+// LargestRun returns the length of the longest run of free public seats, excluding accessible and companion seats. For
+// an area it returns the number of free public units.
+func (s *Segment) LargestRun() int32 { return s.largestRunIn(Public) }
 
-// Pins returns the holds pinned at or before olderThan (Unix ms), oldest first. After Load all pins are old.
+// Pins returns the idle holds pinned at or before olderThan (Unix ms), oldest first. Pins restored by Load always
+// qualify.
 func (s *Segment) Pins(olderThan int64) []Pin {
 	var pins []Pin
 	for at := s.pins; at != 0; {
@@ -202,11 +203,10 @@ func (s *Segment) Pins(olderThan int64) []Pin {
 	return pins
 }
 
-// Due returns up to limit holds whose deadline has passed and that have no operation under way. What it costs is
-// bounded by limit, so that a wave of expiries cannot stall sales; what is left over comes with the next call, and is
-// refused by its deadline meanwhile.
+// Due returns up to limit expired holds that have no operation in flight. Its cost is bounded by limit, so that mass
+// expiry cannot stall sales. Later calls return the remainder; meanwhile Apply still enforces their deadlines.
 func (s *Segment) Due(now int64, limit int) []uuid.UUID {
-	s.turn(now, 2*limit)
+	s.advanceWheel(now, 2*limit)
 	if s.overdue == 0 {
 		return nil
 	}
@@ -223,17 +223,17 @@ func (s *Segment) Due(now int64, limit int) []uuid.UUID {
 	return due
 }
 
-// at is a place of the slab; holds do not move, so the pointer stays good until the hold is dropped.
+// at returns the hold in a slab slot. The pointer is valid until the hold is dropped.
 func (s *Segment) at(slot uint32) *hold { return &s.slab[slot/slabChunk][slot%slabChunk] }
 
-// newHold takes a place of the slab.
+// newHold allocates a slab slot for an empty hold and registers it under id.
 func (s *Segment) newHold(id uuid.UUID) (uint32, *hold) {
 	slot := s.freeHold
 	if slot != 0 {
 		s.freeHold = s.at(slot).next
 	} else {
-		slot = s.places
-		s.places++
+		slot = s.slabLen
+		s.slabLen++
 		if int(slot/slabChunk) >= len(s.slab) {
 			s.slab = append(s.slab, new([slabChunk]hold))
 		}
@@ -248,7 +248,7 @@ func (s *Segment) newHold(id uuid.UUID) (uint32, *hold) {
 	return slot, h
 }
 
-// dropHold gives the place back; its seats are somebody else's business.
+// dropHold removes a hold and recycles its slot. The caller must free its seats.
 func (s *Segment) dropHold(slot uint32) {
 	h := s.at(slot)
 	s.unlink(slot, h)
@@ -257,21 +257,21 @@ func (s *Segment) dropHold(slot uint32) {
 	s.freeHold = slot
 }
 
-// take marks a seat as the hold's.
-func (s *Segment) take(slot uint32, index int32) {
+// takeSeat assigns a seat to the hold in slot. It does not update the search index.
+func (s *Segment) takeSeat(slot uint32, index int32) {
 	s.owner[index] = slot
 	b, bit := s.layout.bit(index)
 	s.free[b] &^= 1 << bit
 }
 
-// give makes a seat available.
-func (s *Segment) give(index int32) {
+// freeSeat marks a seat as available. It does not update the search index.
+func (s *Segment) freeSeat(index int32) {
 	s.owner[index] = 0
 	b, bit := s.layout.bit(index)
 	s.free[b] |= 1 << bit
 }
 
-// reindex brings the index up to date with the blocks of these seats, which are in order of index.
+// reindex updates the search index for the blocks that contain seats, which must be sorted by index.
 func (s *Segment) reindex(seats []heldSeat) {
 	last := -1
 	for _, seat := range seats {
@@ -282,8 +282,8 @@ func (s *Segment) reindex(seats []heldSeat) {
 	}
 }
 
-// count moves n seats between the totals.
-func (s *Segment) count(state State, n int32) {
+// addCount adds n to the segment's total for state. The free count is derived, so Available is ignored.
+func (s *Segment) addCount(state State, n int32) {
 	switch state {
 	case Held:
 		s.held += n

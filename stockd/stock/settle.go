@@ -2,14 +2,14 @@ package stock
 
 import "slices"
 
-// retryAfter is when an expiry that the ledger refused is tried again, in milliseconds.
-const retryAfter = 1000
+// expiryRetryMs is the delay before an expiry that the ledger rejected is retried.
+const expiryRetryMs = 1000
 
-// Settle makes an operation final, or undoes it exactly, by what the ledger said, and returns what the client may be
-// told. Operations are settled in the order in which they were applied.
+// Settle finalizes or rolls back op according to the ledger's outcome, and returns the result for the client.
+// Operations must be settled in the order in which they were applied.
 //
-// CodeReplay without a hold means that the ledger knows the request and this segment does not (its hold has ended, or
-// the request was of another kind): the ledger's record of the request says what to answer.
+// CodeReplay with a nil Hold means that only the ledger has a record of the request, because its hold has ended or it
+// was of another kind. The caller must then build the response from that record.
 func (s *Segment) Settle(op *Op, outcome Outcome, now int64) Answer {
 	answer := s.settle(op, outcome, now)
 	if len(s.quarantined) > 0 {
@@ -30,13 +30,13 @@ func (s *Segment) settle(op *Op, outcome Outcome, now int64) Answer {
 		return s.settleNote(op, outcome, slot, found, now)
 	}
 	if !found || s.at(slot).busy != op.Kind || s.at(slot).generation != op.Generation {
-		// The segment was loaded anew since: what it has now is the truth.
+		// The segment was reloaded after Apply, so op no longer applies to its state.
 		return Answer{Code: CodeBusy}
 	}
 	h := s.at(slot)
 	h.busy = 0
 	if outcome != OutcomeApplied {
-		return s.undo(op, outcome, slot, h, now)
+		return s.rollback(op, outcome, slot, h, now)
 	}
 	s.commitVersions(op, h)
 	answer := Answer{Code: CodeOK}
@@ -48,15 +48,15 @@ func (s *Segment) settle(op *Op, outcome Outcome, now int64) Answer {
 		answer.Rung, answer.Substituted = h.rung, h.substituted
 	case KindHold:
 		h.tentative = false
-		s.arm(slot, h, h.deadline)
+		s.setTimer(slot, h, h.deadline)
 		answer.Rung, answer.Substituted = h.rung, h.substituted
 	case KindExtend:
 		h.deadline, h.rearmed = op.Deadline, false
-		s.arm(slot, h, h.deadline)
+		s.setTimer(slot, h, h.deadline)
 	case KindOrder:
 		h.order = op.Order
 	case KindPin:
-		s.move(h, Paying)
+		s.setState(h, Paying)
 		h.order, h.attempt = op.Order, op.Attempt
 		if !h.leg {
 			h.since = now
@@ -68,12 +68,12 @@ func (s *Segment) settle(op *Op, outcome Outcome, now int64) Answer {
 		if op.Free {
 			return s.freeSeats(slot, h, op)
 		}
-		s.move(h, Held)
+		s.setState(h, Held)
 		if !h.leg {
-			s.arm(slot, h, h.deadline)
+			s.setTimer(slot, h, h.deadline)
 		}
 	case KindSell:
-		s.move(h, Sold)
+		s.setState(h, Sold)
 		s.unlink(slot, h)
 	case KindRelease, KindExpire, KindRefund, KindUnleg:
 		return s.freeSeats(slot, h, op)
@@ -83,7 +83,7 @@ func (s *Segment) settle(op *Op, outcome Outcome, now int64) Answer {
 	return answer
 }
 
-// commitVersions takes over the versions of the seats that an operation moved.
+// commitVersions stores the new versions of the seats that op changed.
 func (s *Segment) commitVersions(op *Op, h *hold) {
 	if s.layout != nil {
 		for _, m := range op.Moves {
@@ -92,7 +92,7 @@ func (s *Segment) commitVersions(op *Op, h *hold) {
 		return
 	}
 	at := 0
-	for _, m := range op.Moves { // both are in order of index
+	for _, m := range op.Moves { // op.Moves and h.seats are both sorted by index
 		for h.seats[at].index != m.Seat.Index() {
 			at++
 		}
@@ -100,21 +100,21 @@ func (s *Segment) commitVersions(op *Op, h *hold) {
 	}
 }
 
-// move turns all seats of a hold to another state.
-func (s *Segment) move(h *hold, to State) {
+// setState changes the state of h and updates the counts.
+func (s *Segment) setState(h *hold, to State) {
 	n := int32(len(h.seats))
-	s.count(h.state, -n)
-	s.count(to, n)
-	s.tally(h.seats, h.state, to)
+	s.addCount(h.state, -n)
+	s.addCount(to, n)
+	s.countAllocated(h.seats, h.state, to)
 	h.state = to
 }
 
-// freeSeats gives the moved seats back to the pool and ends the hold when none is left.
-// The answer shows the hold with what it keeps, none when it has ended.
+// freeSeats frees the seats in op and drops the hold if none remain. After a partial refund, the result contains the
+// remaining hold.
 func (s *Segment) freeSeats(slot uint32, h *hold, op *Op) Answer {
-	s.count(h.state, -int32(len(op.Moves)))
+	s.addCount(h.state, -int32(len(op.Moves)))
 	if len(op.Moves) == len(h.seats) {
-		s.giveAll(h.seats, h.state)
+		s.returnToPool(h.seats, h.state)
 		s.dropHold(slot)
 		return Answer{Code: CodeOK}
 	}
@@ -126,29 +126,29 @@ func (s *Segment) freeSeats(slot uint32, h *hold, op *Op) Answer {
 			kept = append(kept, seat)
 		}
 	}
-	s.giveAll(freed, h.state)
+	s.returnToPool(freed, h.state)
 	h.seats = kept
 	return Answer{Code: CodeOK, Hold: s.view(h)}
 }
 
-// giveAll makes seats available.
-func (s *Segment) giveAll(seats []heldSeat, from State) {
-	s.tally(seats, from, Available)
+// returnToPool makes seats available and updates the allocation counts and the search index.
+func (s *Segment) returnToPool(seats []heldSeat, from State) {
+	s.countAllocated(seats, from, Available)
 	if s.layout == nil {
 		return
 	}
 	for _, seat := range seats {
-		s.give(seat.index)
+		s.freeSeat(seat.index)
 	}
 	s.reindex(seats)
 }
 
-// undo restores what Apply changed and says why.
-func (s *Segment) undo(op *Op, outcome Outcome, slot uint32, h *hold, now int64) Answer {
-	answer := refusal(op, outcome)
+// rollback reverts the effects of Apply for an operation that the ledger did not apply, and returns the rejection.
+func (s *Segment) rollback(op *Op, outcome Outcome, slot uint32, h *hold, now int64) Answer {
+	answer := rejectionFor(op, outcome)
 	if op.Kind != KindHold && op.Kind != KindLeg {
 		if op.Kind == KindExpire {
-			s.arm(slot, h, now+retryAfter)
+			s.setTimer(slot, h, now+expiryRetryMs)
 		}
 		if outcome == OutcomeReplay {
 			answer.Hold = s.view(h)
@@ -156,12 +156,12 @@ func (s *Segment) undo(op *Op, outcome Outcome, slot uint32, h *hold, now int64)
 		return answer
 	}
 	s.held -= int32(len(h.seats))
-	s.giveAll(h.seats, Held)
+	s.returnToPool(h.seats, Held)
 	s.dropHold(slot)
 	return answer
 }
 
-// settleNote answers what was decided without moving a seat.
+// settleNote returns the result of a KindNote operation.
 func (s *Segment) settleNote(op *Op, outcome Outcome, slot uint32, found bool, now int64) Answer {
 	var answer Answer
 	switch outcome {
@@ -172,7 +172,7 @@ func (s *Segment) settleNote(op *Op, outcome Outcome, slot uint32, found bool, n
 	case OutcomeReplay:
 		answer.Code = CodeReplay
 	default:
-		return refusal(op, outcome)
+		return rejectionFor(op, outcome)
 	}
 	if found && !s.at(slot).tentative {
 		h := s.at(slot)
@@ -184,8 +184,8 @@ func (s *Segment) settleNote(op *Op, outcome Outcome, slot uint32, found bool, n
 	return answer
 }
 
-// refusal is what the ledger's outcome means to the client.
-func refusal(op *Op, outcome Outcome) Answer {
+// rejectionFor converts an outcome other than OutcomeApplied to a result for the client.
+func rejectionFor(op *Op, outcome Outcome) Answer {
 	if dimension, _ := outcome.Limit(); dimension != 0 {
 		return outcome.LimitAnswer(op.Quotas)
 	}
@@ -200,7 +200,7 @@ func refusal(op *Op, outcome Outcome) Answer {
 		return Answer{Code: CodeIllegal}
 	case OutcomeLimitBusy:
 		return Answer{Code: CodeLimitBusy}
-	default: // not expired, order locked, fenced, or a value from a newer ledger: ask again
+	default: // retryable: not expired, order locked, fenced, or an outcome from a newer schema
 		return Answer{Code: CodeBusy}
 	}
 }

@@ -6,24 +6,24 @@ import (
 	"github.com/google/uuid"
 )
 
-// transfer is a grant whose operation is under way.
+// transfer is an in-flight capacity transfer.
 type transfer struct {
 	kind Kind
 	n    int32
 }
 
-// applyGrant moves public capacity to another segment of the area, or takes what another has given. What is given away
-// is gone at once, so that nobody is promised it; what is taken counts once the ledger has it.
+// applyGrant sends public capacity to another segment of the area, or receives it. To prevent overselling, outgoing
+// capacity is deducted immediately, while incoming capacity is added only on commit.
 func (s *Segment) applyGrant(cmd *Command, now int64) Effect {
 	if s.layout != nil || cmd.Other <= 0 || cmd.Other == s.no || cmd.Ask.Quantity < 0 {
-		return refuse(CodeInvalid)
+		return reject(CodeInvalid)
 	}
 	if _, busy := s.grants[cmd.Hold]; busy {
-		return refuse(CodeBusy)
+		return reject(CodeBusy)
 	}
 	n := cmd.Ask.Quantity
 	if cmd.Kind == KindGrantOut {
-		if n == 0 && now >= s.gathers {
+		if n == 0 && now >= s.consolidateUntil {
 			n = s.freeUnits(Public) / 2
 		}
 		n = min(n, s.freeUnits(Public))
@@ -32,7 +32,7 @@ func (s *Segment) applyGrant(cmd *Command, now int64) Effect {
 		}
 		s.capacity -= n
 	} else if n == 0 {
-		return refuse(CodeInvalid)
+		return reject(CodeInvalid)
 	}
 	if s.grants == nil {
 		s.grants = map[uuid.UUID]transfer{}
@@ -43,7 +43,7 @@ func (s *Segment) applyGrant(cmd *Command, now int64) Effect {
 	return Effect{Op: op}
 }
 
-// settleGrant makes a grant final, or takes back what Apply gave away.
+// settleGrant credits a committed incoming transfer, or restores the capacity of a rejected outgoing one.
 func (s *Segment) settleGrant(op *Op, outcome Outcome) Answer {
 	g, found := s.grants[op.Hold]
 	if !found || g.kind != op.Kind || g.n != op.Quantity {
@@ -54,12 +54,12 @@ func (s *Segment) settleGrant(op *Op, outcome Outcome) Answer {
 		s.capacity += g.n
 	}
 	if outcome != OutcomeApplied {
-		return refusal(op, outcome)
+		return rejectionFor(op, outcome)
 	}
 	return Answer{Code: CodeOK, Granted: g.n}
 }
 
-// checkGrants verifies what is under way.
+// checkGrants verifies that each in-flight transfer has a valid kind and a positive quantity.
 func (s *Segment) checkGrants() error {
 	for id, g := range s.grants {
 		if g.n <= 0 || g.kind != KindGrantOut && g.kind != KindGrantIn {
@@ -69,17 +69,18 @@ func (s *Segment) checkGrants() error {
 	return nil
 }
 
-// SharesMax is the most segments of one area. The tail of an area is gathered from all of them, one question for each,
-// and no cluster gains by more: sixteen owners sell more than a ledger commits.
+// SharesMax is the maximum number of segments per area. Consolidation costs one call per segment, and more would not
+// add throughput: sixteen owners already outpace the ledger.
 const SharesMax = 16
 
-// SplitArea is the capacities of the segments of an area, the home first: as even as can be, each with at most most
-// places while there are no more than SharesMax. most 0 or less: the area stays whole.
-func SplitArea(capacity, most int32) []int32 {
-	if most <= 0 || capacity <= most {
+// SplitArea divides an area's capacity evenly into segments of at most limit units and returns their capacities,
+// primary segment first. Segments exceed limit if more than SharesMax would be needed. If limit <= 0, the area is not
+// split.
+func SplitArea(capacity, limit int32) []int32 {
+	if limit <= 0 || capacity <= limit {
 		return []int32{capacity}
 	}
-	k := min((capacity-1)/most+1, SharesMax)
+	k := min((capacity-1)/limit+1, SharesMax)
 	parts := make([]int32, k)
 	for i := range parts {
 		parts[i] = capacity / k
@@ -90,39 +91,41 @@ func SplitArea(capacity, most int32) []int32 {
 	return parts
 }
 
-// Share is what one segment of an area has free, as others have heard. It is a hint: the segment decides what it can
-// give.
+// Share is the last reported free count of one segment of an area. It may be stale, so it is only a hint.
 type Share struct {
 	No   SegmentNo
 	Free int32
 }
 
-// Grant is a wish to move capacity. Quantity is the most to give; 0: half of what is free.
+// Grant is a request to transfer capacity between two segments of an area. Quantity is the maximum to transfer; 0 means
+// half of the sender's free units.
 type Grant struct {
 	From, To SegmentNo
 	Quantity int32
 }
 
-// Untaken is a grant on its way: given, and not taken yet.
+// Untaken is a capacity transfer that was sent but not yet received.
 type Untaken struct {
 	ID    uuid.UUID
 	Event EventID
 	Grant
 }
 
-// All is the quantity of a grant that gives everything that is free.
+// All is the Grant.Quantity that transfers all free units.
 const All = MaxIndex
 
-// Tail is how few free places make the rest of an area small, so that all of them go to the home: what the largest
-// party needs in each segment, and no more than an eighth of an area that is small itself.
+// Tail returns the free count at or below which an area is consolidated in its primary segment. It is one maximum-size
+// hold per segment, capped at an eighth of the area's capacity, opened.
 func Tail(segments int, opened int32) int32 {
 	return max(1, min(int32(segments)*QuantityMax, opened/8))
 }
 
-// Balance says which grant a segment should see to now, by what is known of all segments of its area, the home first;
-// opened is the area's capacity. In the tail it gives what it has free to the home. Before, it takes half of the
-// richest when it has less than a quarter of what would be even: after that it has more than that, so that nothing is
-// moved to and fro. In between nothing is done.
+// Balance returns the capacity transfer, if any, that segment self should start. shares lists all segments of the area,
+// primary first, and opened is the area's capacity.
+//
+// Once the total free count is at most Tail, self sends all its free units to the primary segment. Above twice Tail, a
+// segment with less than a quarter of the average requests half of the free units of the segment that has the most. The
+// gap between the thresholds prevents oscillation.
 func Balance(self SegmentNo, shares []Share, opened int32) (Grant, bool) {
 	var total, mine int32
 	var rich Share

@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Grant gives capacity away, or takes some, in the machine of one segment.
+// Grant sends or receives a capacity transfer in the single-segment state machine.
 func (mc *machine) Grant(t *rapid.T) {
 	cmd := mc.command(KindGrantOut, testID('g', mc.ids))
 	cmd.Other = testSegment + 1
@@ -42,7 +42,7 @@ func (mc *machine) Grant(t *rapid.T) {
 		t.Fatalf("op %+v, want one of %d", o, n)
 	}
 	if again := mc.s.Apply(cmd, mc.now); again.Answer.Code != CodeBusy {
-		t.Fatalf("a grant under way is asked for again: %+v", again)
+		t.Fatalf("retry of an in-flight transfer: %+v", again)
 	}
 	if cmd.Kind == KindGrantOut {
 		mc.m.capacity -= int(n)
@@ -59,34 +59,36 @@ func (mc *machine) settleGrant(t *rapid.T, o *Op, outcome Outcome, answer Answer
 	}
 }
 
-// area is several segments of one area, with a ledger that has their capacities and the grants under way.
+// area is a state machine test for a sharded area, with a model of the ledger's capacities and pending transfers.
 type area struct {
-	opened   int32
-	parts    []*Segment
-	capacity []int32 // as the ledger has it
-	untaken  map[uuid.UUID]Grant
-	taken    map[uuid.UUID]bool
-	flying   [][]*Op // of each segment, in the order in which they were applied
-	holds    map[uuid.UUID]int
-	ids      int
-	seen     map[string]int
-	lies     []string // about what is on its way
+	opened     int32
+	parts      []*Segment
+	capacity   []int32 // committed capacity per segment
+	untaken    map[uuid.UUID]Grant
+	taken      map[uuid.UUID]bool
+	inFlight   [][]*Op // per segment, in the order applied
+	holds      map[uuid.UUID]int
+	ids        int
+	seen       map[string]int
+	violations []string // incorrect reports of in-flight transfers
 }
 
 func (a *area) id(kind byte) uuid.UUID { a.ids++; return testID(kind, a.ids) }
 
 func (a *area) draw(t *rapid.T) int { return rapid.IntRange(0, len(a.parts)-1).Draw(t, "segment") }
 
+func isTransfer(o *Op) bool { return o.Kind == KindGrantOut || o.Kind == KindGrantIn }
+
 func (a *area) apply(i int, cmd Command) Answer {
 	cmd.Event, cmd.Segment = testEvent, SegmentNo(i+1)
 	effect := a.parts[i].Apply(cmd, 0)
 	if effect.Op != nil {
-		a.flying[i] = append(a.flying[i], effect.Op)
+		a.inFlight[i] = append(a.inFlight[i], effect.Op)
 	}
 	if effect.Op == nil && effect.Answer.Code == CodeAllHeld {
-		under := slices.ContainsFunc(a.flying[i], func(o *Op) bool { return o.Kind == KindGrantOut || o.Kind == KindGrantIn })
+		under := slices.ContainsFunc(a.inFlight[i], isTransfer)
 		if effect.Answer.Moving != under {
-			a.lies = append(a.lies, fmt.Sprintf("segment %d: moving %v, a grant is under way: %v", i+1,
+			a.violations = append(a.violations, fmt.Sprintf("segment %d: moving %v, a grant is under way: %v", i+1,
 				effect.Answer.Moving, under))
 		}
 		a.seen[fmt.Sprint("all held, moving ", under)]++
@@ -110,7 +112,7 @@ func (a *area) release(t *rapid.T) {
 	a.apply(a.holds[id], Command{Kind: KindRelease, Hold: id})
 }
 
-// balance does what Balance says, by counts that may be those of another moment.
+// balance starts the transfer that Balance proposes, based on possibly stale counts.
 func (a *area) balance(t *rapid.T) {
 	i := a.draw(t)
 	var shares []Share
@@ -122,7 +124,7 @@ func (a *area) balance(t *rapid.T) {
 	}
 }
 
-// take takes any grant, perhaps one that was taken before.
+// take receives a random transfer, which may be a duplicate.
 func (a *area) take(t *rapid.T) {
 	ids := slices.SortedFunc(maps.Keys(a.untaken), func(x, y uuid.UUID) int { return slices.Compare(x[:], y[:]) })
 	if len(ids) == 0 {
@@ -133,14 +135,14 @@ func (a *area) take(t *rapid.T) {
 	a.apply(int(g.To)-1, Command{Kind: KindGrantIn, Hold: id, Other: g.From, Ask: Ask{Quantity: g.Quantity}})
 }
 
-// settle commits, or refuses, the oldest operation of a segment.
+// settle commits or rejects a segment's oldest operation.
 func (a *area) settle(t *rapid.T) {
 	i := a.draw(t)
-	if len(a.flying[i]) == 0 {
+	if len(a.inFlight[i]) == 0 {
 		t.Skip("nothing under way")
 	}
-	o := a.flying[i][0]
-	a.flying[i] = a.flying[i][1:]
+	o := a.inFlight[i][0]
+	a.inFlight[i] = a.inFlight[i][1:]
 	outcome := OutcomeApplied
 	switch {
 	case rapid.IntRange(0, 5).Draw(t, "lost") == 0:
@@ -158,20 +160,20 @@ func (a *area) settle(t *rapid.T) {
 	a.parts[i].Settle(o, outcome, 0)
 }
 
-// lose is the end of an owner: what is under way is not written, and the segment is loaded anew, without holds.
-func (a *area) lose(t *rapid.T) {
+// crashOwner discards a segment's in-flight operations and reloads it without holds.
+func (a *area) crashOwner(t *rapid.T) {
 	if rapid.IntRange(0, 7).Draw(t, "really") > 0 {
 		t.Skip("not now")
 	}
 	i := a.draw(t)
-	a.flying[i] = nil
+	a.inFlight[i] = nil
 	a.parts[i] = NewShare(testEvent, SegmentNo(i+1), 1, a.capacity[i])
 	maps.DeleteFunc(a.holds, func(_ uuid.UUID, at int) bool { return at == i })
 }
 
 func (a *area) check(t *rapid.T) {
-	if len(a.lies) > 0 {
-		t.Fatal(a.lies)
+	if len(a.violations) > 0 {
+		t.Fatal(a.violations)
 	}
 	var sum, under int32
 	for i, s := range a.parts {
@@ -180,7 +182,7 @@ func (a *area) check(t *rapid.T) {
 		}
 		sum += a.capacity[i]
 		given := int32(0)
-		for _, o := range a.flying[i] {
+		for _, o := range a.inFlight[i] {
 			if o.Kind == KindGrantOut {
 				given += o.Quantity
 			}
@@ -199,9 +201,9 @@ func (a *area) check(t *rapid.T) {
 	}
 }
 
-// TestCapacityIsConservedOverSegments: whatever is given, taken, taken twice, refused and lost, the capacities and the
-// grants that were not taken make the area's capacity, no segment promises what it has given away, and one that has
-// nothing says when something is on its way from it, or to it.
+// TestCapacityIsConservedOverSegments runs random transfers with duplicates, rejections and crashes. It checks that
+// segment capacities plus pending transfers equal the area's capacity, that no segment sells capacity it has sent, and
+// that an empty segment reports its in-flight transfers.
 func TestCapacityIsConservedOverSegments(t *testing.T) {
 	t.Parallel()
 	seen := map[string]int{}
@@ -213,11 +215,11 @@ func TestCapacityIsConservedOverSegments(t *testing.T) {
 		for i, n := range a.capacity {
 			a.parts = append(a.parts, NewShare(testEvent, SegmentNo(i+1), 1, n))
 		}
-		a.flying = make([][]*Op, len(a.parts))
+		a.inFlight = make([][]*Op, len(a.parts))
 		t.Repeat(map[string]func(*rapid.T){
 			"": a.check, "hold": a.hold, "hold more": a.hold, "release": a.release, "balance": a.balance,
 			"balance more": a.balance, "take": a.take,
-			"settle": a.settle, "settle more": a.settle, "settle yet more": a.settle, "lose": a.lose,
+			"settle": a.settle, "settle more": a.settle, "settle yet more": a.settle, "lose": a.crashOwner,
 		})
 	})
 	for _, must := range []string{"1 0", "9 0", "9 99", "10 0", "10 50", "10 99"} {
@@ -274,11 +276,12 @@ func TestBalance(t *testing.T) {
 	}
 }
 
-// TestOnlyTheHomeSaysSoldOut: a segment that has sold its own share knows nothing of the others.
-func TestOnlyTheHomeSaysSoldOut(t *testing.T) {
+// A secondary segment cannot report "sold out", because other segments may still have units.
+func TestOnlyPrimarySegmentReportsSoldOut(t *testing.T) {
 	t.Parallel()
-	for home, want := range map[SegmentNo]verdict{testSegment: note(CodeSoldOut), testSegment - 1: memory(CodeAllHeld)} {
-		s := NewShare(testEvent, testSegment, home, 0) // it has given everything away
+	wants := map[SegmentNo]expectation{testSegment: note(CodeSoldOut), testSegment - 1: memory(CodeAllHeld)}
+	for home, want := range wants {
+		s := NewShare(testEvent, testSegment, home, 0) // all its capacity was transferred
 		effect := s.Apply(Command{Kind: KindHold, Event: testEvent, Segment: testSegment, Hold: testID('h', 1),
 			Ask: Ask{Quantity: 1}, TTL: 1}, 0)
 		if got := effect.Answer.Code; (effect.Op == nil) != (want.kind == 0) || effect.Op == nil && got != want.code {
@@ -286,7 +289,7 @@ func TestOnlyTheHomeSaysSoldOut(t *testing.T) {
 		}
 		if effect.Op != nil {
 			if answer := s.Settle(effect.Op, OutcomeNotSold, 0); answer.Code != CodeAllHeld {
-				t.Errorf("the ledger says that there are places, the segment says %+v", answer)
+				t.Errorf("the ledger reported unsold units, but the result is %+v", answer)
 			}
 		}
 	}

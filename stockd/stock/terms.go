@@ -6,24 +6,24 @@ import (
 	"math/bits"
 )
 
-// Unlimited is the limit of a quota that only counts.
+// Unlimited is the Limit of a quota that counts seats without restricting them.
 const Unlimited = math.MaxInt32
 
-// Terms say what the seats of a hold cost. The zero value is the event's first prices.
+// Terms determines the prices of a hold's seats. The zero value selects the event's initial prices.
 type Terms struct {
-	Version  uint16   `json:"version,omitempty"` // how often the event's terms had changed
+	Version  uint16   `json:"version,omitempty"` // version of the event's prices
 	Discount Discount `json:"discount,omitzero"`
 }
 
-// Discount lowers the face value of tickets by a share or by an amount.
+// Discount reduces the face value of tickets by a percentage or a fixed amount.
 type Discount struct {
 	Percent uint8  `json:"percent,omitempty"`
 	Amount  int64  `json:"amount,omitempty"` // minor units, below 2^40
-	Types   uint32 `json:"types,omitempty"`  // mask of the ticket types; 0: all
+	Types   uint32 `json:"types,omitempty"`  // mask of eligible ticket types; 0 means all
 }
 
-// Quota writes the terms as a quota without a limit. In this form they commit with their hold, and reach each later
-// owner. The request spreads the keys, so that flushes do not wait for one counter.
+// Quota encodes t as an unlimited quota, so that it is committed with its hold and loaded by later owners. Part of the
+// key is derived from r, to avoid lock contention on a single counter row.
 func (t Terms) Quota(r Request) Quota {
 	q := Quota{Dimension: DimensionTerms, Limit: Unlimited}
 	binary.BigEndian.PutUint64(q.Key[:], uint64(t.Version)<<48|uint64(t.Discount.Percent)<<40|uint64(t.Discount.Amount))
@@ -34,7 +34,7 @@ func (t Terms) Quota(r Request) Quota {
 	return q
 }
 
-// TermsOf reads the terms among the quotas of a hold.
+// TermsOf decodes the terms from a hold's quotas. It returns the zero value if there are none.
 func TermsOf(quotas []Quota) Terms {
 	for i := range quotas {
 		if q := &quotas[i]; q.Dimension == DimensionTerms {
@@ -46,8 +46,8 @@ func TermsOf(quotas []Quota) Terms {
 	return Terms{}
 }
 
-// Lower returns the price of a ticket after the discount. The fee stays, and the tax falls with face value and fee
-// together; both round down. A ticket whose whole face value is taken off is free.
+// Lower returns the discounted price of a ticket. The fee is unchanged, and the tax is scaled in proportion to face
+// value plus fee. Amounts are rounded down. If no face value remains, the fee and tax are waived too.
 func (d Discount) Lower(typ int16, face, fee, tax int64) (newFace, newFee, newTax int64) {
 	if face == 0 || d.Types != 0 && d.Types>>typ&1 == 0 {
 		return face, fee, tax

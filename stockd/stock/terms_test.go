@@ -7,7 +7,7 @@ import (
 	"github.com/google/uuid"
 )
 
-func TestTermsSurviveAsAQuota(t *testing.T) {
+func TestTermsRoundTripThroughQuota(t *testing.T) {
 	for _, terms := range []Terms{{}, {Version: 1}, {math.MaxUint16, Discount{100, 1<<40 - 1, math.MaxUint32}},
 		{7, Discount{Amount: 500, Types: 2}}} {
 		quotas := []Quota{{Dimension: DimensionTid, Key: uuid.New()}, terms.Quota(Request{Key: uuid.New()})}

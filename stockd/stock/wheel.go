@@ -1,17 +1,17 @@
 package stock
 
 const (
-	wheelSlots = 8192 // seconds; later deadlines stay in their slot for another round
+	wheelSlots = 8192 // one per second; later deadlines wrap around
 	pageSlots  = 128
 	wheelPages = wheelSlots / pageSlots
 )
 
-// wheel holds the timers of the holds: one slot per second, in pages that exist only while they have entries.
-// It only finds holds to tidy up; whether a hold has expired is decided by its deadline.
+// wheel is a timing wheel for hold expiry, with one slot per second. Slots are grouped in pages that are allocated only
+// while they have entries. The wheel only schedules cleanup; a hold's deadline determines whether it has expired.
 type wheel struct {
 	pages  [wheelPages]*wheelPage
 	spare  *wheelPage
-	cursor int64 // seconds before it are done
+	cursor int64 // first Unix second not yet processed
 	count  int
 }
 
@@ -20,7 +20,7 @@ type wheelPage struct {
 	n    int32
 }
 
-// Which list a hold is in.
+// Values of hold.list.
 const (
 	listNone uint8 = iota
 	listWheel
@@ -29,7 +29,7 @@ const (
 	listLegs
 )
 
-// fireAt is the second at the end of which the deadline has surely passed.
+// fireAt rounds a deadline in Unix milliseconds up to Unix seconds.
 func fireAt(deadline int64) int64 { return (deadline + 999) / 1000 }
 
 func slotOf(second int64) (page, slot int) {
@@ -37,11 +37,11 @@ func slotOf(second int64) (page, slot int) {
 	return at / pageSlots, at % pageSlots
 }
 
-// head is the list that the hold is in.
-func (s *Segment) head(h *hold) *uint32 {
+// listHead returns a pointer to the head of the list selected by h.list.
+func (s *Segment) listHead(h *hold) *uint32 {
 	switch h.list {
 	case listWheel:
-		page, slot := slotOf(h.fire)
+		page, slot := slotOf(h.timerSecond)
 		return &s.timers.pages[page].head[slot]
 	case listOverdue:
 		return &s.overdue
@@ -52,10 +52,10 @@ func (s *Segment) head(h *hold) *uint32 {
 	}
 }
 
-// link appends the hold to the list that h.list names. Lists are rings through the slab; slot numbers start at 1, 0 is
-// none.
+// link appends h to the list selected by h.list. Lists are circular and doubly linked by slab slot; a head of 0 means
+// empty.
 func (s *Segment) link(slot uint32, h *hold) {
-	head := s.head(h)
+	head := s.listHead(h)
 	if *head == 0 {
 		h.next, h.prev = slot, slot
 		*head = slot
@@ -67,12 +67,12 @@ func (s *Segment) link(slot uint32, h *hold) {
 	first.prev, last.next = slot, slot
 }
 
-// unlink takes the hold out of its list, if it is in one.
+// unlink removes h from its list, if any.
 func (s *Segment) unlink(slot uint32, h *hold) {
 	if h.list == listNone {
 		return
 	}
-	head := s.head(h)
+	head := s.listHead(h)
 	if h.next == slot {
 		*head = 0
 	} else {
@@ -82,7 +82,7 @@ func (s *Segment) unlink(slot uint32, h *hold) {
 		}
 	}
 	if h.list == listWheel {
-		s.timers.drop(h.fire)
+		s.timers.drop(h.timerSecond)
 	}
 	h.list, h.next, h.prev = listNone, 0, 0
 }
@@ -98,18 +98,18 @@ func (w *wheel) drop(second int64) {
 	}
 }
 
-// arm sets the hold's timer to a deadline.
-func (s *Segment) arm(slot uint32, h *hold, deadline int64) {
+// setTimer removes h from its current list and schedules its expiry for deadline.
+func (s *Segment) setTimer(slot uint32, h *hold, deadline int64) {
 	s.unlink(slot, h)
 	if s.timers == nil {
 		s.timers = new(wheel)
 	}
 	w := s.timers
-	h.fire, h.list = fireAt(deadline), listWheel
-	if w.count == 0 || h.fire < w.cursor {
-		w.cursor = h.fire
+	h.timerSecond, h.list = fireAt(deadline), listWheel
+	if w.count == 0 || h.timerSecond < w.cursor {
+		w.cursor = h.timerSecond
 	}
-	at, _ := slotOf(h.fire)
+	at, _ := slotOf(h.timerSecond)
 	if w.pages[at] == nil {
 		if w.spare == nil {
 			w.spare = new(wheelPage)
@@ -121,8 +121,8 @@ func (s *Segment) arm(slot uint32, h *hold, deadline int64) {
 	s.link(slot, h)
 }
 
-// turn moves timers that have run out to the overdue list, at most budget of them.
-func (s *Segment) turn(now int64, budget int) {
+// advanceWheel moves up to budget holds whose timers have fired to the overdue list.
+func (s *Segment) advanceWheel(now int64, budget int) {
 	w := s.timers
 	if w == nil {
 		return
@@ -136,23 +136,23 @@ func (s *Segment) turn(now int64, budget int) {
 			w.cursor += int64(pageSlots - slot)
 			continue
 		}
-		if !s.turnSlot(p.head[slot], second, &budget) {
+		if !s.collectSlot(p.head[slot], second, &budget) {
 			return
 		}
 		w.cursor++
 	}
 }
 
-// turnSlot moves what has run out of one slot; false when the budget is spent. Timers of a later round stay where they
-// are.
-func (s *Segment) turnSlot(at uint32, second int64, budget *int) bool {
+// collectSlot moves the fired timers of one wheel slot to the overdue list, skipping those of later revolutions. It
+// returns false if the budget ran out first.
+func (s *Segment) collectSlot(at uint32, second int64, budget *int) bool {
 	if at == 0 {
 		return true
 	}
 	for last := s.at(at).prev; ; {
 		h := s.at(at)
 		next := h.next
-		if h.fire <= second {
+		if h.timerSecond <= second {
 			if *budget == 0 {
 				return false
 			}
@@ -168,7 +168,7 @@ func (s *Segment) turnSlot(at uint32, second int64, budget *int) bool {
 	}
 }
 
-// nextDeadline is the first deadline that a timer waits for.
+// nextDeadline returns the deadline of the next hold in the overdue list or the wheel, and false if both are empty.
 func (s *Segment) nextDeadline() (int64, bool) {
 	if s.overdue != 0 {
 		return s.at(s.overdue).deadline, true

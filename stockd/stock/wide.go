@@ -6,17 +6,17 @@ import (
 	"github.com/google/uuid"
 )
 
-// WideHold is a hold over several segments that is to be tried: what its row says.
+// WideHold describes a multi-segment ("wide") hold to be created, as stored in its ledger row.
 type WideHold struct {
 	ID       uuid.UUID
 	Event    EventID
-	Segments []SegmentNo // in order
-	Quantity int32       // of all legs together
-	Quotas   []Quota     // its documents are one for each ticket, leg by leg
+	Segments []SegmentNo // sorted
+	Quantity int32       // total over all legs
+	Quotas   []Quota     // includes one document per ticket, in leg order
 	Request  Request
 }
 
-// Segments are the segments of a hold's seats, in order.
+// Segments returns the distinct segments of the hold's seats, sorted.
 func (v *HoldView) Segments() []SegmentNo {
 	var all []SegmentNo
 	for _, s := range v.Seats {
@@ -26,32 +26,32 @@ func (v *HoldView) Segments() []SegmentNo {
 	return slices.Compact(all)
 }
 
-// Wide says that the hold is over several segments.
+// Wide reports whether the hold spans several segments.
 func (v *HoldView) Wide() bool { return v.Segment == 0 }
 
-// HoldState is the state of a hold's row. The values are the ledger's.
+// HoldState is the state of a hold's ledger row. The values are stored in the ledger.
 type HoldState int16
 
 const (
-	HoldTrying  HoldState = iota // over several segments: its legs are being taken
-	HoldHeld                     // its seats are held, or pinned
-	HoldDropped                  // over several segments: it was not to be had
-	HoldEnded                    // its seats are free again, or sold
+	HoldTrying  HoldState = iota // multi-segment only: the legs are being reserved
+	HoldHeld                     // the seats are held or pinned
+	HoldDropped                  // multi-segment only: the attempt was aborted
+	HoldEnded                    // the seats were released or sold
 )
 
-// WideRow is what the row of a hold over several segments says.
+// WideRow is the state and attempt number in the ledger row of a multi-segment hold.
 type WideRow struct {
 	Hold  uuid.UUID
 	State HoldState
 	Try   int32
 }
 
-// Keeps is whether the hold keeps a leg that was taken for a try.
+// Keeps reports whether the hold still needs a leg that was reserved in attempt try.
 func (r WideRow) Keeps(try int32) bool {
 	return r.Try <= try && (r.State == HoldTrying || r.State == HoldHeld)
 }
 
-// WideCode is what an outcome of a call about the row of a hold over several segments means to the client.
+// WideCode converts the outcome of a ledger call on a multi-segment hold to a result code.
 func (o Outcome) WideCode() Code {
 	switch o {
 	case OutcomeApplied:

@@ -70,38 +70,38 @@ var table = []mutant{
 	},
 	{
 		name: "unknown-is-failed", file: "stockd/owner/settle.go", // a commit whose answer is lost counts as not made
-		old: "	l.unknown = true\n	l.again = c.now.Mono + min(",
-		new: `	f := l.flight
-	l.flight = nil
+		old: "	l.unknown = true\n	l.resendAt = c.now.Mono + min(",
+		new: `	f := l.inFlight
+	l.inFlight = nil
 	for _, ops := range f.works {
 		for _, o := range ops {
 			o.segment.engine.Settle(o.op, stock.OutcomeFenced, c.now.Wall)
 		}
-		c.again(ops)
+		c.requeueOps(ops)
 	}
 	return
 	l.unknown = true
-	l.again = c.now.Mono + min(`,
+	l.resendAt = c.now.Mono + min(`,
 	},
 	{
 		name: "memory-ack", file: "stockd/owner/request.go", // yes is said before the commit
-		old: "	c.fly(&operation{request: r, op: effect.Op, tenure: t, segment: s})",
-		new: `	c.fly(&operation{request: r, op: effect.Op, tenure: t, segment: s})
+		old: "	c.enqueueOp(&operation{request: r, op: effect.Op, tenure: t, segment: s})",
+		new: `	c.enqueueOp(&operation{request: r, op: effect.Op, tenure: t, segment: s})
 	c.answer(r, stock.Answer{Code: stock.CodeOK, Seq: t.seq + 1})`,
 	},
 	{
 		name: "deadline-at-reply", file: "stockd/owner/session.go", // a lease counts from when its renewal was heard of
-		old: "	s.deadline = max(s.deadline, c.until(in.Sent))",
-		new: "	s.deadline = max(s.deadline, c.until(c.now.Mono))",
+		old: "	s.deadline = max(s.deadline, c.leaseDeadline(in.Sent))",
+		new: "	s.deadline = max(s.deadline, c.leaseDeadline(c.now.Mono))",
 	},
 	{
 		name: "final-from-memory", file: "stockd/stock/apply.go", // a final no is said without a commit
 		old: "	op := s.newOp(cmd, KindNote)",
-		new: "	if code != CodeReplay && code != CodeSoldOut {\n		return refuse(code)\n	}\n	op := s.newOp(cmd, KindNote)",
+		new: "	if code != CodeReplay && code != CodeSoldOut {\n		return reject(code)\n	}\n	op := s.newOp(cmd, KindNote)",
 	},
 	{
 		name: "sold-out-from-memory", file: "stockd/stock/apply.go",
-		old: "	if answer.Code == CodeSoldOut {\n		return s.note(cmd, CodeSoldOut)\n	}",
+		old: "	if answer.Code == CodeSoldOut {\n		return s.recordResult(cmd, CodeSoldOut)\n	}",
 		new: "",
 	},
 	{
@@ -111,12 +111,12 @@ var table = []mutant{
 	},
 	{
 		name: "fenced-keeps-serving", file: "stockd/owner/settle.go", // who is fenced goes on with the memory it has
-		old: "		c.drop(t.part, c.now.Mono)\n	}\n	c.again(ops)",
-		new: "		t.seq += 0\n	}\n	c.again(ops)",
+		old: "		c.drop(t.part, c.now.Mono)\n	}\n	c.requeueOps(ops)",
+		new: "		t.seq += 0\n	}\n	c.requeueOps(ops)",
 	},
 	{
 		name: "undo-keeps-seats", file: "stockd/stock/settle.go", // a hold that the ledger refused keeps its seats
-		old: "	s.held -= int32(len(h.seats))\n	s.giveAll(h.seats, Held)\n	s.dropHold(slot)\n	return answer",
+		old: "	s.held -= int32(len(h.seats))\n	s.returnToPool(h.seats, Held)\n	s.dropHold(slot)\n	return answer",
 		new: "	s.dropHold(slot)\n	return answer",
 	},
 	{
@@ -147,7 +147,7 @@ var table = []mutant{
 	},
 	{
 		name: "wide-unknown-is-held", file: "stockd/owner/wide.go", // a commit whose answer is lost counts as made
-		old: "		w.away, w.state = ProblemLedgerAway, wideDrops\n	case outcome == stock.OutcomeApplied:",
+		old: "		w.problem, w.state = ProblemLedgerAway, wideDrops\n	case outcome == stock.OutcomeApplied:",
 		new: "		w.answer.Code, w.answer.Hold, w.state = stock.CodeOK, &w.view, wideOver\n	case outcome == " +
 			"stock.OutcomeApplied:",
 	},
@@ -175,8 +175,8 @@ var table = []mutant{
 	{
 		// of an order of which a part is refunded all seats are asked back
 		name: "part-comes-back-whole", file: "stockd/stock/apply.go",
-		old: "	if len(cmd.Ask.Seats) == 0 {\n		return Effect{Op: s.start(cmd, h, Available)}\n	}",
-		new: "	if len(cmd.Ask.Seats) >= 0 {\n		return Effect{Op: s.start(cmd, h, Available)}\n	}",
+		old: "	if len(cmd.Ask.Seats) == 0 {\n		return Effect{Op: s.startTransition(cmd, h, Available)}\n	}",
+		new: "	if len(cmd.Ask.Seats) >= 0 {\n		return Effect{Op: s.startTransition(cmd, h, Available)}\n	}",
 	},
 	{
 		// seats that come back give back the documents of the others as well
@@ -191,7 +191,7 @@ var table = []mutant{
 	},
 	{
 		name: "buyer-reaches-everything", file: "stockd/stock/apply.go",
-		old: "s.reachFor(ask.Allocations)", new: "s.reachFor(AllAllocations)",
+		old: "s.beginSearch(ask.Allocations)", new: "s.beginSearch(AllAllocations)",
 	},
 	{
 		name: "moving-seats-are-offered", file: "stockd/stock/allocation.go",
