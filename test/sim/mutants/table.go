@@ -120,12 +120,12 @@ var table = []mutant{
 		new: "	s.dropHold(slot)\n	return answer",
 	},
 	{
-		name: "refused-grant-is-lost", file: "stockd/stock/share.go", // what the ledger did not let go is gone all the same
+		name: "refused-grant-is-lost", file: "stockd/stock/transfer.go", // a rejected transfer is not rolled back
 		old: "	if (outcome == OutcomeApplied) == (op.Kind == KindGrantIn) {",
 		new: "	if outcome == OutcomeApplied && op.Kind == KindGrantIn {",
 	},
 	{
-		name: "given-and-kept", file: "stockd/stock/share.go", // what is given away is sold here as well
+		name: "given-and-kept", file: "stockd/stock/transfer.go", // what is given away is sold here as well
 		old: "		s.capacity -= n\n",
 		new: "",
 	},
@@ -135,7 +135,7 @@ var table = []mutant{
 		new: "cmd.Kind != KindPin && cmd.Attempt > h.attempt:",
 	},
 	{
-		name: "leg-kept-without-its-hold", file: "stockd/owner/house.go", // nobody asks what became of a leg's hold
+		name: "leg-kept-without-its-hold", file: "stockd/owner/housekeep.go", // nobody asks what became of a leg's hold
 		old: "		c.emit(FollowLegs{Legs: legs})\n",
 		new: "",
 	},
@@ -202,7 +202,7 @@ var table = []mutant{
 		old: "n -= s.allot.Quantity", new: "n -= 0",
 	},
 	{
-		name: "held-back-places-are-granted", file: "stockd/stock/share.go",
+		name: "held-back-places-are-granted", file: "stockd/stock/transfer.go",
 		old: "s.freeUnits(Public) / 2\n\t\t}\n\t\tn = min(n, s.freeUnits(Public))",
 		new: "s.freeCount()\n\t\t}\n\t\tn = min(n, s.freeCount())",
 	},
