@@ -1,9 +1,9 @@
-// Package charts holds the seat maps that come with the program.
+// Package charts embeds the seat maps that ship with stockd.
 package charts
 
-import _ "embed" // the charts
+import _ "embed" // for go:embed
 
-// Arena is the demo's arena in the format ticketrush-chart/1. `make generate` writes it, by charts/arena.
+// Arena is the demo's arena in the format ticketrush-chart/1. `make generate` builds it with charts/arena.
 //
 //go:embed arena.json
 var Arena []byte

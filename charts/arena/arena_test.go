@@ -9,7 +9,7 @@ import (
 	"ticketrush/stockd/chart"
 )
 
-func TestArenaIsWhatTheGeneratorWrites(t *testing.T) {
+func TestEmbeddedArenaIsUpToDate(t *testing.T) {
 	t.Parallel()
 	want, err := generate()
 	if err != nil {

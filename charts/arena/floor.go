@@ -9,21 +9,21 @@ import (
 )
 
 const (
-	stageFront = -22.0 // the edge of the stage that the audience sees
+	stageFront = -22.0 // y coordinate of the stage's front edge
 	pitFront   = stageFront + 2
 	pitDepth   = 14.0
 	floorRows  = 15
 	floorDepth = 1.0
-	floorSeats = 14 // of a block
+	floorSeats = 14 // per block
 )
 
-// edge is a rectangle with round corners: the border of the floor, from which the rows of the bowl are parallel curves.
-// Places on it are metres along it, clockwise from the middle of the side behind the stage.
-type edge struct{ halfX, halfY, corner float64 } // halves of the straight sides, radius of the corners
+// edge is the border of the floor, a rounded rectangle. The bowl's rows are curves parallel to it. Positions on it are
+// in metres, clockwise from the centre of the side behind the stage.
+type edge struct{ halfX, halfY, corner float64 } // half-lengths of the straight sides; corner radius
 
 var floorEdge = edge{halfX: 11, halfY: 24, corner: 11}
 
-// pieces are the edge's straight sides and corners in order; turn is 0 for a straight one.
+// pieces returns the edge's straight sides and corners in clockwise order.
 func (e edge) pieces() []piece {
 	quarter := math.Pi / 2
 	return []piece{
@@ -39,17 +39,17 @@ func (e edge) pieces() []piece {
 	}
 }
 
-// piece is a straight side from (x, y) in direction heading, or a corner around (x, y) that begins at the angle
-// heading.
+// piece is a straight side or a corner. A side (turn == 0) starts at (x, y) in the direction heading. A corner is an
+// arc around (x, y) that starts at the angle heading.
 type piece struct{ x, y, heading, length, turn float64 }
 
-// size is how long the piece is at an offset from the edge.
+// size returns the length of the piece's parallel curve at offset from the edge.
 func (p piece) size(e edge, offset float64) float64 {
 	return p.length + p.turn*(e.corner+offset)
 }
 
-// around is the length of the whole edge.
-func (e edge) around() float64 {
+// perimeter returns the total length of the edge.
+func (e edge) perimeter() float64 {
 	sum := 0.0
 	for _, p := range e.pieces() {
 		sum += p.size(e, 0)
@@ -57,7 +57,7 @@ func (e edge) around() float64 {
 	return sum
 }
 
-// length is how long the curve at an offset is between two places of the edge.
+// length returns the length of the parallel curve at offset between two edge positions.
 func (e edge) length(from, to, offset float64) float64 {
 	sum, start := 0.0, 0.0
 	for _, p := range e.pieces() {
@@ -70,8 +70,8 @@ func (e edge) length(from, to, offset float64) float64 {
 	return sum
 }
 
-// after is the place on the edge that is some metres after another one, measured on the curve at an offset.
-func (e edge) after(from, offset, metres float64) float64 {
+// advance returns the edge position that lies the given metres beyond from, measured on the parallel curve at offset.
+func (e edge) advance(from, offset, metres float64) float64 {
 	start := 0.0
 	for _, p := range e.pieces() {
 		size := p.size(e, 0)
@@ -87,8 +87,9 @@ func (e edge) after(from, offset, metres float64) float64 {
 	return start
 }
 
-// along is the point of the curve at an offset that is some metres after the place from; it is before the place to.
-func (e edge) along(from, to, offset, metres float64) (x, y float64) {
+// pointAt returns the point on the parallel curve at offset that lies the given metres beyond the edge position from.
+// The point must be before the position to.
+func (e edge) pointAt(from, to, offset, metres float64) (x, y float64) {
 	start := 0.0
 	for _, p := range e.pieces() {
 		size := p.size(e, 0)
@@ -105,7 +106,7 @@ func (e edge) along(from, to, offset, metres float64) (x, y float64) {
 	return 0, 0
 }
 
-// at is the point at a share of the piece.
+// at returns the point at the fraction share of the piece's length, at offset from the edge.
 func (p piece) at(e edge, offset, share float64) (x, y float64) {
 	if p.turn > 0 {
 		angle := p.heading + share*p.turn
@@ -115,8 +116,8 @@ func (p piece) at(e edge, offset, share float64) (x, y float64) {
 	return p.x + share*p.length*cos + offset*sin, p.y + share*p.length*sin - offset*cos
 }
 
-// floor is the seats before the stage: two blocks wide, three deep, each with a stair in its middle.
-func (h house) floor() []chart.Section {
+// floor builds the four seated floor sections, two wide and two deep, each with a central aisle.
+func (h venue) floor() []chart.Section {
 	var sections []chart.Section
 	width := (2*floorSeats-1)*pitch + stair
 	for i := range 4 {
@@ -137,7 +138,7 @@ func (h house) floor() []chart.Section {
 				row.Blocks = append(row.Blocks, block)
 			}
 			if j == floorRows-1 {
-				wheelchairs(&s, &row)
+				addWheelchairSpaces(&s, &row)
 			}
 			s.Rows = append(s.Rows, row)
 		}
@@ -146,12 +147,12 @@ func (h house) floor() []chart.Section {
 	return sections
 }
 
-// pit is the standing area before the stage, round towards the seats.
-func (h house) pit() chart.Area {
+// pit builds the standing area in front of the stage. Its rear edge is rounded.
+func (h venue) pit() chart.Area {
 	a := chart.Area{ID: "PIT", Name: "Standing", Category: "B", Capacity: 1500}
 	const halfWidth = 17.0
 	add := func(x, y float64) {
-		x, y = h.place(x, y)
+		x, y = h.toMap(x, y)
 		a.Polygon = append(a.Polygon, [2]float64{x, y})
 	}
 	add(-halfWidth, pitFront)

@@ -3,7 +3,7 @@
 //
 //	go run ./charts/arena > charts/arena.json
 //
-// It writes the same bytes each time.
+// The output is deterministic.
 package main
 
 import (

@@ -5,14 +5,14 @@ import (
 	"slices"
 )
 
-// nowhere returns the corners of an empty box: min and max with a point make it larger.
-func nowhere() (low, high Point) {
+// emptyBounds returns an inverted bounding box, ready to be extended with min and max.
+func emptyBounds() (low, high Point) {
 	return Point{math.Inf(1), math.Inf(1)}, Point{math.Inf(-1), math.Inf(-1)}
 }
 
-// corners returns the corners of the box around all seats and areas.
-func (c *Chart) corners() (low, high Point) {
-	low, high = nowhere()
+// bounds returns the bounding box of all seats and areas.
+func (c *Chart) bounds() (low, high Point) {
+	low, high = emptyBounds()
 	c.eachSeat(func(_ *Section, _ *Row, seat *Seat) {
 		at := Point{seat.X, seat.Y}
 		low, high = low.min(at), high.max(at)
@@ -26,59 +26,59 @@ func (c *Chart) corners() (low, high Point) {
 	return low, high
 }
 
-// frame sets what other formats may lack: the places, the size and the focal point. The focal point is the
-// stage that the importer named, else the file's, else the middle of the upper edge.
-func (c *Chart) frame(said Stage, found *Point, r *report) {
-	low, high := c.corners()
+// fillGeometry supplies what an imported file may lack: coordinates, the chart size and the focal point. The focal
+// point comes from stage if it is set, then from found, and defaults to the middle of the upper edge.
+func (c *Chart) fillGeometry(stage Stage, found *Point, r *report) {
+	low, high := c.bounds()
 	if seats, areas := c.Counts(); low.X > high.X && areas > 0 || low == high && seats > 1 {
-		r.note(nil, "the file does not say where the places are. They were laid out, facing a stage at the top")
+		r.note(nil, "the file has no coordinates. The seats and areas were laid out, facing a stage at the top")
 		c.layOut(r)
-		if said != (Stage{}) {
+		if stage != (Stage{}) {
 			r.warn(nil, "the stage that you named was not used: it is at the top")
 		}
 		return
 	}
-	c.layOutAreas(said)
-	if low, high = c.corners(); low.X > high.X {
-		return // no seats: finish says so
+	c.layOutAreas(stage)
+	if low, high = c.bounds(); low.X > high.X {
+		return // no seats; finish reports the error
 	}
 	if c.Width <= 0 || c.Height <= 0 {
 		c.Width, c.Height = max(high.X-min(low.X, 0), 1), max(high.Y-min(low.Y, 0), 1)
 	}
 	switch {
-	case said != Stage{}:
-		c.Focal = said.in(low, high)
+	case stage != Stage{}:
+		c.Focal = stage.focalPoint(low, high)
 	case found != nil:
 		c.Focal = *found
 	default:
-		c.Focal = said.in(low, high)
+		c.Focal = stage.focalPoint(low, high)
 		r.warn(nil, "the file does not show where the stage is. The upper edge was taken for it, "+
 			"at %g,%g: the best seats are those next to it. If the stage is elsewhere, import the file again and say so: "+
 			`stage "bottom", "left", "right" or "x,y"`, c.Focal.X, c.Focal.Y)
 	}
 }
 
-// arrange sorts the seats of each row by their place and links companions. It returns the rows that it reordered.
-func (c *Chart) arrange() (reordered rowList) {
+// sortSeats sorts the seats of each row by position and links companion seats. It returns the rows whose order changed.
+func (c *Chart) sortSeats() (reordered rowList) {
 	for i := range c.Sections {
 		s := &c.Sections[i]
 		for j := range s.Rows {
 			row := &s.Rows[j]
 			sorted := slices.Clone(row.Seats)
-			slices.SortStableFunc(sorted, along(row.Seats))
-			// A strongly curved row may be better in the order of the file.
-			if pathOf(sorted) < pathOf(row.Seats) {
+			slices.SortStableFunc(sorted, compareAlongRow(row.Seats))
+			// Keep the file's order unless sorting shortens the path; it may not in a strongly curved row.
+			if pathLength(sorted) < pathLength(row.Seats) {
 				row.Seats = sorted
 				reordered.add(s, row)
 			}
-			companions(s, row)
+			linkRowCompanions(s, row)
 		}
 	}
 	return reordered
 }
 
-// along returns a comparison of seats by their place on the longer axis of the row.
-func along(seats []Seat) func(a, b Seat) int {
+// compareAlongRow returns a function that compares seats by their position on the row's longer axis.
+func compareAlongRow(seats []Seat) func(a, b Seat) int {
 	byX := func(a, b Seat) int { return compare(a.X, b.X, a.Y, b.Y) }
 	byY := func(a, b Seat) int { return compare(a.Y, b.Y, a.X, b.X) }
 	if len(seats) == 0 {
@@ -107,8 +107,8 @@ func compare(a, b, tieA, tieB float64) int {
 	}
 }
 
-// pathOf returns the length of the path through all seats in order.
-func pathOf(seats []Seat) float64 {
+// pathLength returns the length of the path through all seats in order.
+func pathLength(seats []Seat) float64 {
 	sum := 0.0
 	for i := 1; i < len(seats); i++ {
 		sum += math.Hypot(seats[i].X-seats[i-1].X, seats[i].Y-seats[i-1].Y)
@@ -116,8 +116,8 @@ func pathOf(seats []Seat) float64 {
 	return sum
 }
 
-// companions links each companion seat to an accessible seat at most two places away.
-func companions(s *Section, row *Row) {
+// linkRowCompanions links each companion seat to an accessible seat at most two positions away in its row.
+func linkRowCompanions(s *Section, row *Row) {
 	for i := range row.Seats {
 		if flagsOf(&row.Seats[i])&FlagCompanion == 0 {
 			continue

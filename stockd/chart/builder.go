@@ -5,40 +5,41 @@ import (
 	"unicode/utf8"
 )
 
-// palette has the colors of categories without one.
+// palette contains the default category colors.
 var palette = []string{"#4c6ef5", "#12b886", "#fab005", "#e64980", "#7950f2", "#15aabf", "#fd7e14", "#868e96"}
 
-// gather collects seats of other formats into sections and rows by name.
-type gather struct {
+// builder assembles a Chart from imported seats, grouping them into sections and rows by name.
+type builder struct {
 	chart      *Chart
 	report     *report
 	sections   map[string]int
 	rows       map[[2]string]int
 	categories spellings
-	listed     bool           // the file has a list of its categories
-	own        string         // the category of seats that have none
-	copies     map[string]int // how many sections got a number because their name was taken
+	listed     bool           // the file declares its categories
+	own        string         // fallback category for seats without one
+	copies     map[string]int // number of renamed duplicates per section name
 }
 
-func newGather(name string, r *report) *gather {
-	return &gather{chart: &Chart{Format: Format, Name: name}, report: r,
+func newBuilder(name string, r *report) *builder {
+	return &builder{chart: &Chart{Format: Format, Name: name}, report: r,
 		sections: map[string]int{}, rows: map[[2]string]int{},
 		categories: spellings{}, copies: map[string]int{}}
 }
 
-// spellings maps names to the chart's spelling. Its keys are "=" and a spelling, or "~" and a nameKey.
+// spellings maps name variants to the spelling used in the chart. A key is "=" plus an exact spelling, or "~" plus a
+// nameKey.
 type spellings map[string]string
 
-// find returns the known spelling of a name, "" for a new one. Names with the same nameKey are the same, with one
-// warning for each spelling.
-func (s spellings) find(name string, place *at, r *report) string {
+// find returns the chart's spelling of name, or "" if name is new. Names with the same nameKey are merged, with one
+// warning per variant.
+func (s spellings) find(name string, loc *location, r *report) string {
 	if known := s["="+name]; known != "" {
 		return known
 	}
 	known := s["~"+nameKey(name)]
 	if known != "" {
 		s["="+name] = known
-		r.warn(place, "%q was taken for %q", name, known)
+		r.warn(loc, "%q was interpreted as %q", name, known)
 	}
 	return known
 }
@@ -53,8 +54,8 @@ func (s spellings) add(name string) {
 	}
 }
 
-// declare adds a category of the file's list; text may be its color.
-func (g *gather) declare(name, text string) {
+// declare adds a category unless it exists. text is its color; an invalid one is replaced from the palette.
+func (g *builder) declare(name, text string) {
 	if g.categories["="+name] != "" {
 		return
 	}
@@ -65,20 +66,20 @@ func (g *gather) declare(name, text string) {
 	g.chart.Categories = append(g.chart.Categories, Category{name, text})
 }
 
-// category finds a seat's category, or adds it.
-func (g *gather) category(name string, place *at) string {
-	if known := g.categories.find(name, place, g.report); known != "" {
+// category returns the chart's spelling of a category, adding the category if it is new.
+func (g *builder) category(name string, loc *location) string {
+	if known := g.categories.find(name, loc, g.report); known != "" {
 		return known
 	}
 	if g.listed && name != g.own {
-		g.report.warn(place, "the category %q is not in the file's list of categories; it was added", name)
+		g.report.warn(loc, "the category %q is not in the file's list of categories; it was added", name)
 	}
 	g.declare(name, "")
 	return name
 }
 
-// ownCategory returns the category of seats that have none. Its name differs from all others.
-func (g *gather) ownCategory() string {
+// ownCategory returns the fallback category for seats without one, choosing an unused name on the first call.
+func (g *builder) ownCategory() string {
 	if g.own == "" {
 		g.own = "Seats"
 		for n := 2; g.categories["~"+nameKey(g.own)] != ""; n++ {
@@ -88,7 +89,7 @@ func (g *gather) ownCategory() string {
 	return g.own
 }
 
-// numbered returns a name with a number after it, cut to NameMax.
+// numbered appends n to name, truncating name so that the result fits NameMax.
 func numbered(name string, n int) string {
 	end := " " + strconv.Itoa(n)
 	for utf8.RuneCountInString(name)+len(end) > NameMax {
@@ -98,20 +99,20 @@ func numbered(name string, n int) string {
 	return name + end
 }
 
-// newSection adds a section. If the name is taken, it gets a number.
-func (g *gather) newSection(name string, place *at) string {
+// newSection adds a section and returns its ID: name, with a numeric suffix if that is already used.
+func (g *builder) newSection(name string, loc *location) string {
 	id := name
 	for _, taken := g.sections[id]; taken; _, taken = g.sections[id] {
 		g.copies[name]++
 		id = numbered(name, g.copies[name]+1)
 	}
 	g.sections[id] = len(g.chart.Sections)
-	g.chart.Sections = append(g.chart.Sections, Section{ID: id, Name: id, from: place})
+	g.chart.Sections = append(g.chart.Sections, Section{ID: id, Name: id, from: loc})
 	return id
 }
 
 // add appends a seat to its row. The section must exist.
-func (g *gather) add(section, row string, from *at, seat Seat) {
+func (g *builder) add(section, row string, from *location, seat Seat) {
 	s := &g.chart.Sections[g.sections[section]]
 	j, ok := g.rows[[2]string{section, row}]
 	if !ok {

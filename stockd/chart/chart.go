@@ -9,7 +9,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Format names the native format, in its member "format".
+// Format is the value of the "format" field in the native format.
 const Format = "ticketrush-chart/1"
 
 // Schema is the JSON Schema (2020-12) of the native format. Parse also checks rules that a schema cannot
@@ -24,14 +24,14 @@ const (
 	SeatsMax      = 500_000
 	SectionsMax   = 5_000
 	AreasMax      = 500
-	CapacityMax   = 1_000_000 // of one area
+	CapacityMax   = 1_000_000 // per area
 	CategoriesMax = stock.CategoriesMax
 	NameMax       = 64 // characters of any name
 	PolygonMax    = 1_000
 	coordinateMax = 1e6
 )
 
-// Chart is a seat map. Coordinates have any unit; x grows to the right, y downward.
+// Chart is a seat map. Coordinates are in arbitrary units; x increases to the right and y downwards.
 type Chart struct {
 	Format     string     `json:"format"`
 	Name       string     `json:"name"`
@@ -43,7 +43,7 @@ type Chart struct {
 	Areas      []Area     `json:"areas,omitempty"`
 }
 
-// Point is a place on the map.
+// Point is a position on the map.
 type Point struct {
 	X float64 `json:"x"`
 	Y float64 `json:"y"`
@@ -59,33 +59,33 @@ type Category struct {
 	Color string `json:"color"` // #rrggbb
 }
 
-// Section is a part of the venue with rows. Category is the default of its seats.
+// Section is a seated part of the venue. Category is the default category for its seats.
 type Section struct {
 	ID       string `json:"id"`
 	Name     string `json:"name"`
 	Category string `json:"category,omitempty"`
 	Rows     []Row  `json:"rows"`
 
-	from *at // its place in the file that is being read; also in Row, Seat and Area
+	from *location // location in the source file, set only during import (as in Row, Seat and Area)
 }
 
-// Row is seats in a line, straight or curved. Neighbours in the list of rows are neighbours in the venue. A row
-// has either blocks or seats; readers find the aisles between seats and make blocks.
+// Row is a straight or curved row of seats. Consecutive rows of a section must be adjacent in the venue. A row has
+// either Blocks or Seats; Parse and Import split Seats into blocks at the aisles that they detect.
 type Row struct {
 	Name     string  `json:"name"`
 	Category string  `json:"category,omitempty"`
 	Blocks   []Block `json:"blocks,omitempty"`
 	Seats    []Seat  `json:"seats,omitempty"`
 
-	from *at
+	from *location
 }
 
-// Block is the seats from one aisle to the next, in order.
+// Block contains the seats between two aisles, in order.
 type Block struct {
 	Seats []Seat `json:"seats"`
 }
 
-// Seat is one seat. Companions are the labels of the companion seats of an accessible one.
+// Seat is a numbered seat. For an accessible seat, Companions lists the labels of its companion seats.
 type Seat struct {
 	Name       string   `json:"name"`
 	X          float64  `json:"x"`
@@ -94,10 +94,10 @@ type Seat struct {
 	Flags      []string `json:"flags,omitempty"`
 	Companions []string `json:"companions,omitempty"`
 
-	from *at
+	from *location
 }
 
-// Area is a capacity without seats, for example for standing.
+// Area is a general admission area, with a capacity instead of numbered seats.
 type Area struct {
 	ID       string       `json:"id"`
 	Name     string       `json:"name"`
@@ -105,27 +105,27 @@ type Area struct {
 	Capacity int          `json:"capacity"`
 	Polygon  [][2]float64 `json:"polygon"`
 
-	from *at
+	from *location
 }
 
-// Flags are the flags of a seat as bits of the compiled map.
+// Flags is the bit set of a seat's attributes in a compiled chart.
 type Flags uint8
 
-// Package stock defines the two lowest.
+// Seat flags. The two lowest bits match stock.SeatFlags.
 const (
 	FlagAccessible     = Flags(stock.SeatAccessible)
 	FlagCompanion      = Flags(stock.SeatCompanion)
 	FlagRestrictedView = Flags(1 << 2)
 )
 
-// flagNames maps the names in charts to flags.
+// flagNames maps the flag names used in chart files to their bits.
 var flagNames = map[string]Flags{
 	"accessible":      FlagAccessible,
 	"companion":       FlagCompanion,
 	"restricted_view": FlagRestrictedView,
 }
 
-// Label returns the name of a seat that is unique in the chart.
+// Label returns a seat's label, "section-row-seat", which must be unique within a chart.
 func Label(section, row, seat string) string { return section + "-" + row + "-" + seat }
 
 // Counts returns the number of seats and the total capacity of the areas.
@@ -145,14 +145,14 @@ func (c *Chart) Counts() (seats, areas int) {
 	return seats, areas
 }
 
-// Encode writes the chart in the native format, without white space.
+// Encode returns the chart in the native format as compact JSON.
 func (c *Chart) Encode() ([]byte, error) {
 	c.Format = Format
 	return json.Marshal(c)
 }
 
-// Decode reads a chart that Encode wrote. It skips the checks of Parse and takes less than half of its time: a
-// node reads all its charts at each start, before it sells anything.
+// Decode parses the output of Encode. It skips the validation of Parse and is more than twice as fast, which matters
+// because a node decodes all its charts at startup.
 func Decode(body []byte) (*Chart, error) {
 	c := &Chart{}
 	if err := json.Unmarshal(body, c); err != nil {

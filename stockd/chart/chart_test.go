@@ -46,14 +46,14 @@ func TestParse(t *testing.T) {
 	}
 }
 
-// TestParseTellsWhere breaks the small chart in one place at a time.
-func TestParseTellsWhere(t *testing.T) {
+// TestParseReportsErrorLocation introduces one error at a time and checks the reported pointer and message.
+func TestParseReportsErrorLocation(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ old, new, pointer, detail string }{
 		"not JSON":         {`"areas":[`, `"areas":[,`, "", "not JSON, near line 6"},
 		"something behind": {`[1,1]]}]}`, `[1,1]]}]} x`, "", "not JSON"},
 		"format":           {`chart/1`, `chart/9`, "/format", "must be"},
-		"unknown member":   {`"width":100`, `"width":100,"depth":3`, "/depth", "not known"},
+		"unknown member":   {`"width":100`, `"width":100,"depth":3`, "/depth", "unknown field"},
 		"no width":         {`"width":100,`, ``, "/width", "missing"},
 		"width is text":    {`"width":100`, `"width":"100"`, "/width", "must be a number"},
 		"flat":             {`"height":80`, `"height":0`, "/width", "above 0"},
@@ -63,7 +63,7 @@ func TestParseTellsWhere(t *testing.T) {
 		"unknown category": {`"category":"B","seats"`, `"category":"Z","seats"`,
 			"/sections/0/rows/1/seats/0/category", `"Z"`},
 		"label twice": {`{"name":"5","x":7`, `{"name":"4","x":7`, "/sections/0/rows/1/seats/4",
-			`"N-2-4" is there twice, first at /sections/0/rows/1/seats/3:`},
+			`"N-2-4" is a duplicate, first at /sections/0/rows/1/seats/3:`},
 		"name is empty":   {`"id":"N"`, `"id":""`, "/sections/0/id", "empty"},
 		"name with space": {`"id":"N"`, `"id":"N "`, "/sections/0/id", "space"},
 		"control":         {`"id":"N"`, `"id":"N\u0007x"`, "/sections/0/id", "control"},
@@ -105,7 +105,7 @@ func TestSeatsAtOnePoint(t *testing.T) {
 	body := `{"format":"ticketrush-chart/1","name":"Hall","width":9,"height":9,"focal":{"x":0,"y":0},"categories":[{"name":"A","color":"#112233"}],
 		"sections":[{"id":"N","name":"N","category":"A","rows":[{"name":"1","seats":[{"name":"1","x":0,"y":0},{"name":"2","x":0,"y":0}]}]}]}`
 	_, warnings, err := Parse([]byte(body))
-	if err != nil || len(warnings) != 1 || !strings.Contains(warnings[0].Detail, "all seats stand at 0,0") {
+	if err != nil || len(warnings) != 1 || !strings.Contains(warnings[0].Detail, "all seats are at 0,0") {
 		t.Errorf("%v %v", err, warnings)
 	}
 	if _, warnings, err := Parse([]byte(strings.Replace(body, `{"name":"2","x":0`, `{"name":"2","x":1`, 1))); err != nil ||
@@ -114,7 +114,7 @@ func TestSeatsAtOnePoint(t *testing.T) {
 	}
 }
 
-func TestManyProblemsAreCutShort(t *testing.T) {
+func TestProblemListIsTruncated(t *testing.T) {
 	t.Parallel()
 	body := strings.Replace(small, `"seats":[{"name":"1","x":1,"y":2}`,
 		`"seats":[`+strings.Repeat(`{},`, 1000)+`{"name":"1","x":1,"y":2}`, 1)
@@ -160,7 +160,7 @@ func compileSchema(t *testing.T) *jsonschema.Schema {
 	return schema
 }
 
-func TestEncodeParsesToTheSame(t *testing.T) {
+func TestEncodeParseRoundTrip(t *testing.T) {
 	t.Parallel()
 	c, _, err := Parse([]byte(small))
 	if err != nil {
@@ -176,7 +176,7 @@ func TestEncodeParsesToTheSame(t *testing.T) {
 	}
 }
 
-func TestDecodeRefusesWhatEncodeDidNotWrite(t *testing.T) {
+func TestDecodeRejectsInvalidInput(t *testing.T) {
 	t.Parallel()
 	for want, body := range map[string]string{
 		"cannot be read":   `{"format": "ticketrush-chart/1", "name": 7}`,

@@ -7,10 +7,11 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// SegmentSeats is the most seats of a segment: Compile splits larger sections by rows. It never splits a row.
+// SegmentSeats is the maximum number of seats per segment. Compile splits larger sections between rows, so only a
+// single long row can exceed it.
 const SegmentSeats = 512
 
-// Compiled is a chart as the engine sells it. The same chart compiles to the same result on every node.
+// Compiled is a chart divided into segments for the stock engine. A chart compiles to the same result on every node.
 type Compiled struct {
 	Sections   []CompiledSection
 	Segments   []CompiledSegment // by number: Segments[i].No == i+1
@@ -24,7 +25,7 @@ type CompiledSection struct {
 	Segments []stock.SegmentNo
 }
 
-// CompiledSegment is one unit of inventory.
+// CompiledSegment is one shard of the inventory: an area, or consecutive rows of a section.
 type CompiledSegment struct {
 	No       stock.SegmentNo
 	Section  string // id of the section or area
@@ -34,12 +35,12 @@ type CompiledSegment struct {
 	// Score orders the segments for best available, highest first: by category, then by distance to the focal
 	// point.
 	Score      float64
-	Categories uint64        // mask of the categories in it
+	Categories uint64        // mask of its seats' categories
 	Layout     *stock.Layout // nil for an area
 	Seats      []CompiledSeat
 }
 
-// CompiledSeat is one seat and its place on the map.
+// CompiledSeat is a seat with its ID, label and map position.
 type CompiledSeat struct {
 	ID       stock.SeatID
 	Label    string
@@ -49,7 +50,7 @@ type CompiledSeat struct {
 	Flags    Flags
 }
 
-// compiler holds the common data of all segments.
+// compiler holds the state of one Compile call.
 type compiler struct {
 	chart      *Chart
 	out        *Compiled
@@ -57,8 +58,8 @@ type compiler struct {
 	farthest   float64
 }
 
-// Compile divides the chart into segments, numbered in the order of the chart: sections first, then areas. It
-// fails only on charts that did not come from this package's readers.
+// Compile divides the chart into segments, numbered in chart order with sections before areas. It cannot fail for a
+// chart returned by Parse or Import.
 func (c *Chart) Compile() (*Compiled, error) {
 	x := &compiler{chart: c, out: &Compiled{}, categories: map[string]int16{}}
 	for i, category := range c.Categories {
@@ -67,13 +68,13 @@ func (c *Chart) Compile() (*Compiled, error) {
 	}
 	c.eachSeat(func(_ *Section, _ *Row, seat *Seat) { x.farthest = max(x.farthest, c.distance(seat.X, seat.Y)) })
 	for i := range c.Areas {
-		x.farthest = max(x.farthest, c.distance(middle(c.Areas[i].Polygon)))
+		x.farthest = max(x.farthest, c.distance(centroid(c.Areas[i].Polygon)))
 	}
 	for i := range c.Sections {
 		s := &c.Sections[i]
 		section := CompiledSection{ID: s.ID, Name: s.Name}
 		for from := 0; from < len(s.Rows); {
-			to := partOf(s, from)
+			to := segmentEnd(s, from)
 			segment, err := x.segment(s, from, to)
 			if err != nil {
 				return nil, fmt.Errorf("section %q: %w", s.ID, err)
@@ -89,7 +90,7 @@ func (c *Chart) Compile() (*Compiled, error) {
 		category := x.categories[a.Category]
 		x.out.Segments = append(x.out.Segments, CompiledSegment{
 			No: no, Section: a.ID, Name: a.Name, Area: true, Capacity: int32(a.Capacity), Categories: 1 << category,
-			Score: x.score(float64(category), c.distance(middle(a.Polygon))),
+			Score: x.score(float64(category), c.distance(centroid(a.Polygon))),
 		})
 		x.out.Sections = append(x.out.Sections, CompiledSection{ID: a.ID, Name: a.Name, Area: true,
 			Segments: []stock.SegmentNo{no}})
@@ -99,8 +100,8 @@ func (c *Chart) Compile() (*Compiled, error) {
 
 func (c *Chart) distance(x, y float64) float64 { return math.Hypot(x-c.Focal.X, y-c.Focal.Y) }
 
-// middle returns the mean of a polygon's corners.
-func middle(polygon [][2]float64) (x, y float64) {
+// centroid returns the mean of a polygon's vertices.
+func centroid(polygon [][2]float64) (x, y float64) {
 	for _, p := range polygon {
 		x += p[0] / float64(len(polygon))
 		y += p[1] / float64(len(polygon))
@@ -108,7 +109,7 @@ func middle(polygon [][2]float64) (x, y float64) {
 	return x, y
 }
 
-// score ranks any category above any distance.
+// score returns a segment's rank for best-available search. The category dominates, and distance breaks ties.
 func (x *compiler) score(category, distance float64) float64 {
 	near := 1.0
 	if x.farthest > 0 {
@@ -125,8 +126,9 @@ func (row *Row) count() int {
 	return n
 }
 
-// partOf returns the end of the segment that begins with row from. It divides the rest of the section evenly.
-func partOf(s *Section, from int) int {
+// segmentEnd returns the exclusive end row of the segment that starts at row from. It divides the remaining seats of
+// the section evenly.
+func segmentEnd(s *Section, from int) int {
 	left := 0
 	for i := from; i < len(s.Rows); i++ {
 		left += s.Rows[i].count()
@@ -198,7 +200,7 @@ func (x *compiler) segment(s *Section, from, to int) (stock.SegmentNo, error) {
 	return no, nil
 }
 
-// linkCompanions sets the companions of accessible seats. It drops links to other segments.
+// linkCompanions resolves the companion labels of accessible seats to indexes, ignoring companions in other segments.
 func linkCompanions(s *Section, from, to int, specs []stock.SeatSpec, seats []CompiledSeat) {
 	index := make(map[string]int32, len(seats))
 	for i := range seats {

@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// drawChart draws a chart with sections of all sizes.
+// drawChart generates a random chart with sections of varying size.
 func drawChart(t *rapid.T) *Chart {
 	c := &Chart{Format: Format, Name: "Drawn", Width: 1000, Height: 1000, Focal: Point{500, 0},
 		Categories: []Category{{"A", "#000000"}, {"B", "#ffffff"}}}

@@ -8,8 +8,7 @@ import (
 	"testing"
 )
 
-// mustCompile checks a chart that a reader accepted: it compiles, twice to the same result, and has each seat
-// once.
+// mustCompile verifies that an accepted chart compiles deterministically and contains each seat once.
 func mustCompile(t *testing.T, c *Chart, err error) {
 	if err != nil {
 		var refused *Error

@@ -7,25 +7,25 @@ import (
 	"ticketrush/stockd/textfile"
 )
 
-// Formats of files for Options.
+// Values for Options.Format.
 const (
 	FormatOwn    = "ticketrush"
 	FormatPretix = "pretix"
 	FormatList   = "csv" // a seat list: CSV or a workbook
 )
 
-// supportedFormats ends the error for JSON of an unknown format.
+// supportedFormats is the hint appended to errors about an unknown JSON format.
 const supportedFormats = "the supported formats are " + Format + " (JSON), a seating plan of pretix (JSON), and a " +
 	"seat list (CSV or xlsx). From another system, export a table with the columns section, row, seat and category"
 
-// Options are the importer's choices.
+// Options configures Import.
 type Options struct {
-	Format string // "": Detect decides
-	Name   string // of the chart; "": the one in the file
+	Format string // if empty, Detect determines it
+	Name   string // if set, overrides the chart name in the file
 	Stage  Stage
 }
 
-// Import reads a chart in one of the formats.
+// Import parses and validates a chart in any supported format.
 func Import(body []byte, o Options) (*Chart, []Warning, error) {
 	if o.Format == "" {
 		o.Format = Detect(body)
@@ -40,7 +40,7 @@ func Import(body []byte, o Options) (*Chart, []Warning, error) {
 		c, warnings, err = fromList(body, o.Stage)
 	case FormatOwn:
 		if c, warnings, err = Parse(body); err == nil && o.Stage != (Stage{}) {
-			c.Focal = o.Stage.in(c.corners())
+			c.Focal = o.Stage.focalPoint(c.bounds())
 		}
 	default:
 		err = &Error{Problems: []Problem{{"format", "must be ticketrush, pretix or csv"}}}
@@ -54,17 +54,17 @@ func Import(body []byte, o Options) (*Chart, []Warning, error) {
 	return c, warnings, nil
 }
 
-// Detect returns the format of a file by its content. All that is not JSON is a seat list.
+// Detect guesses a file's format from its content. Anything that does not look like JSON is treated as a seat list.
 func Detect(body []byte) string {
 	text, err := textfile.Decode(body)
 	if err != nil {
-		text = body // the format's reader reports the fault
+		text = body // the format's parser reports the error
 	}
 	plan, own := bytes.Contains(text, []byte(`"zones"`)), bytes.Contains(text, []byte(`"`+Format+`"`))
 	text = bytes.TrimLeft(text, " \t\r\n")
 	switch {
 	case bytes.HasPrefix(text, []byte("[")) && json.Valid(text):
-		return FormatOwn // its reader lists the supported formats
+		return FormatOwn // Parse rejects it and lists the supported formats
 	case plan && !own:
 		return FormatPretix
 	case own || bytes.HasPrefix(text, []byte("{")):

@@ -8,11 +8,11 @@ import (
 	"ticketrush/internal/jsonscan"
 )
 
-// jsonLimits leave room for SeatsMax seats with a position or flags each.
+// jsonLimits bounds the JSON input. It allows SeatsMax seats that each have a position or flags.
 var jsonLimits = jsonscan.Limits{Depth: 32, Containers: 3 * SeatsMax, Fields: 1000, Token: 4 << 20}
 
-// A rawObject or rawList is valid JSON that is decoded only when it is read, one level at a time. So unknown fields
-// and rejected lists take no memory.
+// rawObject and rawList hold valid JSON that is decoded lazily, one level at a time, so that unknown fields and
+// rejected lists use no extra memory.
 type (
 	rawObject []byte
 	rawList   []byte
@@ -32,7 +32,7 @@ func jsonValue(text []byte) any {
 	case 'n':
 		return nil
 	}
-	number, _ := strconv.ParseFloat(string(text), 64) // out of range: infinite, which the readers reject
+	number, _ := strconv.ParseFloat(string(text), 64) // overflows to infinity, which callers reject
 	return number
 }
 
@@ -41,15 +41,15 @@ func jsonString(text []byte) string {
 		return string(text[1 : len(text)-1])
 	}
 	var s string
-	_ = json.Unmarshal(text, &s) // it is valid
+	_ = json.Unmarshal(text, &s) // already validated
 	return s
 }
 
-// asObject returns the fields of a value, if it is an object.
+// asObject returns the fields of value, and false if it is not an object.
 func asObject(value any) (map[string]any, bool) {
 	raw, ok := value.(rawObject)
 	if !ok {
-		decoded, ok := value.(map[string]any) // the root
+		decoded, ok := value.(map[string]any) // the root is already decoded
 		return decoded, ok
 	}
 	fields := map[string]any{}
@@ -64,19 +64,20 @@ func asObject(value any) (map[string]any, bool) {
 	return fields, true
 }
 
-// asList returns the length of a value, if it is a list, and its items unless there are more than most.
-func asList(value any, most int) (items []any, length int, ok bool) {
+// asList returns the items and length of value, and false if it is not a list. items is nil if the length exceeds
+// limit.
+func asList(value any, limit int) (items []any, length int, ok bool) {
 	raw, ok := value.(rawList)
 	if !ok {
 		return nil, 0, false
 	}
 	items = []any{}
 	for child := range jsonscan.Children(raw) {
-		if length++; length <= most {
+		if length++; length <= limit {
 			items = append(items, jsonValue(child))
 		}
 	}
-	if length > most {
+	if length > limit {
 		return nil, length, true
 	}
 	return items, length, true

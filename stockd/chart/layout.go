@@ -11,16 +11,16 @@ import (
 	"ticketrush/stockd/table"
 )
 
-// Distances of a generated layout, relative to each other.
+// Dimensions for generated layouts, in chart units.
 const (
 	seatPitch   = 20
 	rowPitch    = 25
 	sectionGap  = 60
-	standingFor = 250 // area for one person in a standing area
+	standingFor = 250 // floor space per person in a standing area
 )
 
-// layOut places the seats and areas of a list without coordinates. The stage is at the top. Rows follow it in
-// natural order. Sections stand beside or behind each other: standing areas first, balconies last.
+// layOut generates coordinates for a chart that has none. The stage is at the top, followed by standing areas, seated
+// sections and then balconies. Rows are in natural order.
 func (c *Chart) layOut(r *report) {
 	pieces := c.areaPieces()
 	var order ordering
@@ -29,19 +29,19 @@ func (c *Chart) layOut(r *report) {
 		pieces = append(pieces, sectionPiece(s, order.section(s)))
 	}
 	order.report(r)
-	width, height := shelve(pieces)
+	width, height := packShelves(pieces)
 	c.Focal = Point{width / 2, -sectionGap}
 	c.Width, c.Height = width, height
 }
 
-// layOutAreas places standing areas between the stage and seats that have coordinates.
+// layOutAreas positions standing areas between the stage and the seats, in a chart whose seats have coordinates.
 func (c *Chart) layOutAreas(stage Stage) {
 	pieces := c.areaPieces()
 	if len(pieces) == 0 {
 		return
 	}
-	low, high := c.corners()
-	width, height := shelve(pieces)
+	low, high := c.bounds()
+	width, height := packShelves(pieces)
 	by := Point{(low.X + high.X - width) / 2, low.Y - height - sectionGap}
 	if stage.side == "bottom" {
 		by.Y = high.Y + sectionGap
@@ -54,7 +54,7 @@ func (c *Chart) layOutAreas(stage Stage) {
 	}
 }
 
-// piece is a section or an area to place. put moves its upper left corner to a point.
+// piece is a section or area to be positioned. put sets its upper left corner.
 type piece struct {
 	width, height float64
 	depth         int // from front to back: standing, seats, balconies
@@ -77,18 +77,19 @@ func (c *Chart) areaPieces() []piece {
 	return pieces
 }
 
-// sectionPiece lays out the rows of a section. aisles has, for each row, the index of the seat after an aisle, or 0.
+// sectionPiece returns the piece for a section. aisles contains, for each row, the index of the seat after its aisle,
+// or 0 for none.
 func sectionPiece(s *Section, aisles []int) piece {
-	most := 0
+	widest := 0
 	for i := range s.Rows {
-		most = max(most, len(s.Rows[i].Seats)+min(aisles[i], 1))
+		widest = max(widest, len(s.Rows[i].Seats)+min(aisles[i], 1))
 	}
-	p := piece{width: seatPitch * float64(most), height: rowPitch * float64(len(s.Rows))}
+	p := piece{width: seatPitch * float64(widest), height: rowPitch * float64(len(s.Rows))}
 	p.depth, p.side = depthOf(s.Name, 1), sideOf(s.Name)
 	p.put = func(corner Point) {
 		for i := range s.Rows {
 			seats := s.Rows[i].Seats
-			left := corner.X + seatPitch*float64(most-len(seats)-min(aisles[i], 1)+1)/2 // rows are centred
+			left := corner.X + seatPitch*float64(widest-len(seats)-min(aisles[i], 1)+1)/2 // rows are centred
 			for j := range seats {
 				if j > 0 && j == aisles[i] {
 					left += seatPitch
@@ -100,15 +101,15 @@ func sectionPiece(s *Section, aisles []int) piece {
 	return p
 }
 
-// shelve arranges the pieces in centred lines, from the stage backwards, so that the venue is somewhat wider
-// than deep. It returns the size of the venue.
-func shelve(pieces []piece) (width, height float64) {
-	room := 0.0
+// packShelves positions the pieces in centred rows from the stage backwards, aiming for a venue that is somewhat wider
+// than deep. It returns the venue's size.
+func packShelves(pieces []piece) (width, height float64) {
+	totalArea := 0.0
 	for _, p := range pieces {
-		room += (p.width + sectionGap) * (p.height + sectionGap)
+		totalArea += (p.width + sectionGap) * (p.height + sectionGap)
 		width = max(width, p.width)
 	}
-	most := max(width, math.Sqrt(1.5*room))
+	maxWidth := max(width, math.Sqrt(1.5*totalArea))
 	slices.SortStableFunc(pieces, func(a, b piece) int { return a.depth - b.depth })
 	type line struct {
 		pieces        []piece
@@ -116,7 +117,7 @@ func shelve(pieces []piece) (width, height float64) {
 	}
 	var lines []line
 	for i, p := range pieces {
-		if i == 0 || p.depth != pieces[i-1].depth || lines[len(lines)-1].width+sectionGap+p.width > most {
+		if i == 0 || p.depth != pieces[i-1].depth || lines[len(lines)-1].width+sectionGap+p.width > maxWidth {
 			lines = append(lines, line{width: -sectionGap})
 		}
 		l := &lines[len(lines)-1]
@@ -142,7 +143,7 @@ var (
 	right = regexp.MustCompile(`(?i)\b(right|rechts|rechte|rechter|droite|derecha|destra|direita|prawa|prawo|vpravo)\b`)
 )
 
-// depthOf returns how far back a section is, by its name.
+// depthOf returns the depth rank of a section: 2 if its name suggests a balcony, otherwise ordinary.
 func depthOf(name string, ordinary int) int {
 	if balcony.MatchString(name) {
 		return 2
@@ -150,7 +151,7 @@ func depthOf(name string, ordinary int) int {
 	return ordinary
 }
 
-// sideOf returns the side in a section's name, as the audience sees it: -1 left, 1 right, 0 none.
+// sideOf returns -1 if a section's name contains a word for left, 1 for right, and otherwise 0.
 func sideOf(name string) int {
 	switch {
 	case left.MatchString(name):
@@ -162,11 +163,11 @@ func sideOf(name string) int {
 	}
 }
 
-// natural compares names in natural order: 2 before 10, 12 before 12a, B before AA.
-func natural(a, b string) int {
+// compareNatural compares names in natural order: 2 before 10, 12 before 12a, B before AA.
+func compareNatural(a, b string) int {
 	a, b = folded(table.Digits(a)), folded(table.Digits(b))
 	for a != "" && b != "" {
-		wordA, wordB := lead(a), lead(b)
+		wordA, wordB := leadingToken(a), leadingToken(b)
 		n, errN := strconv.Atoi(wordA)
 		m, errM := strconv.Atoi(wordB)
 		short := len(wordA) <= 3 && len(wordB) <= 3
@@ -191,8 +192,8 @@ func natural(a, b string) int {
 	return len(a) - len(b)
 }
 
-// lead returns the number or the word at the beginning of a text.
-func lead(text string) string {
+// leadingToken returns the leading run of digits or of non-digits in text.
+func leadingToken(text string) string {
 	digit := func(r rune) bool { return r >= '0' && r <= '9' }
 	first := digit(rune(text[0]))
 	if end := strings.IndexFunc(text, func(r rune) bool { return digit(r) != first }); end >= 0 {

@@ -14,7 +14,7 @@ import (
 	"ticketrush/stockd/table"
 )
 
-// headings has the column names that venues use in seat lists.
+// headings maps each column of a seat list to its accepted alternative headings.
 var headings = map[string][]string{
 	"row": {
 		"reihe", "row number", "row name", "reihennummer", "tisch", "table", "rangée", "fila", "riga", "rij",
@@ -47,8 +47,8 @@ var headings = map[string][]string{
 	"flags": {"flag", "merkmale", "merkmal", "hinweis", "attributes"},
 }
 
-// listLayouts are the kinds of lists: a line for each seat, standing areas only, the number of seats of each row
-// (which the reader rejects), or a line for each seat with a heading such as "Number" for the seat.
+// listLayouts lists the recognized table layouts: one line per seat; standing areas only; a seat count per row, which
+// is recognized only to be rejected; and one line per seat with a generic heading such as "Number".
 var listLayouts = []table.Layout{
 	{Name: "seats", Columns: append(columns(false, "row", "seat"),
 		columns(true, "section", "category", "x", "y", "flags", "capacity")...)},
@@ -68,10 +68,9 @@ func columns(optional bool, names ...string) []table.Column {
 	return list
 }
 
-// fromList reads a table with a line for each seat, or for each standing area with its capacity: CSV or a
-// workbook, see package table. Sections, rows and categories keep the order of their first line. It sorts the
-// seats of a row by their coordinates, lays out lists without any, and links companion seats to accessible ones
-// beside them.
+// fromList imports a CSV file or workbook with one line per seat or standing area. Sections, rows and categories are
+// created in order of first appearance. It sorts each row's seats by their coordinates, or generates a layout if there
+// are none, and links companion seats to nearby accessible seats.
 func fromList(body []byte, stage Stage) (*Chart, []Warning, error) {
 	r := &report{}
 	if len(body) > BodyMax {
@@ -87,19 +86,19 @@ func fromList(body []byte, stage Stage) (*Chart, []Warning, error) {
 	}
 	r = l.report
 	if l.own != "" {
-		r.note(nil, "the list has no categories; all its places got one, %q", l.own)
+		r.note(nil, "the list has no categories; all seats and areas were assigned to %q", l.own)
 	}
-	l.chart.frame(stage, nil, r)
-	reordered := l.chart.arrange()
+	l.chart.fillGeometry(stage, nil, r)
+	reordered := l.chart.sortSeats()
 	reordered.report(r, "the order of the seats in %s was changed to follow their x and y")
 	return finish(l.chart, r)
 }
 
-// readList reads the lines of a seat list, with the corrections that an earlier pass has found.
-func readList(body []byte, apply respelling) (*list, error) {
-	l := &list{
-		gather: newGather("Imported chart", &report{}), names: spellings{}, first: map[string]cell{},
-		told: map[string]bool{}, apply: apply, similar: map[[2]string]string{},
+// readList makes one pass over a seat list, applying the corrections found by an earlier pass.
+func readList(body []byte, apply respelling) (*listReader, error) {
+	l := &listReader{
+		builder: newBuilder("Imported chart", &report{}), names: spellings{}, first: map[string]cell{},
+		reported: map[string]bool{}, apply: apply, similar: map[[2]string]string{},
 	}
 	notes, err := table.Limits{Unpacked: 256 << 20, Text: 64 << 20}.Read(bytes.NewReader(body), listLayouts, l.line)
 	for _, note := range notes {
@@ -108,7 +107,7 @@ func readList(body []byte, apply respelling) (*list, error) {
 	return l, err
 }
 
-// listError turns the faults of a table into problems of a chart.
+// listError converts a *table.Error to an *Error. It returns other errors unchanged.
 func listError(err error) error {
 	var refused *table.Error
 	if !errors.As(err, &refused) {
@@ -117,33 +116,33 @@ func listError(err error) error {
 	out := &Error{}
 	for i, fault := range refused.Faults {
 		if fault.Column == "" && i > 0 && fault.Why == refused.Faults[i-1].Why {
-			continue // each line beyond a limit has the same fault
+			continue // every line beyond a limit repeats the same error
 		}
-		place := lineAt(fault.Line)
+		loc := lineAt(fault.Line)
 		fault.Line = 0
-		out.Problems = append(out.Problems, Problem{place.String(), fault.String()})
+		out.Problems = append(out.Problems, Problem{loc.String(), fault.String()})
 	}
 	return out
 }
 
-// lineAt returns the place of a table's line; nil for 0.
-func lineAt(line int) *at {
+// lineAt returns the location of a table line, or nil for line 0.
+func lineAt(line int) *location {
 	if line == 0 {
 		return nil
 	}
-	return (*at)(nil).member("line").item(line)
+	return (*location)(nil).member("line").item(line)
 }
 
-// list is the state of reading a seat list.
-type list struct {
-	*gather
-	names spellings // of sections
-	seats int
-	first map[string]cell // first cells of the columns that must be filled in everywhere or nowhere
-	told  map[string]bool // errors and warnings that are reported only once
+// listReader holds the state of one pass over a seat list.
+type listReader struct {
+	*builder
+	names    spellings // section names
+	seats    int
+	first    map[string]cell // first cell of each column that must be filled on all lines or none
+	reported map[string]bool // keys of the messages that are reported only once
 
 	apply   respelling           // corrections from the first pass
-	respell respelling           // corrections that this pass has found
+	respell respelling           // corrections found in this pass
 	similar map[[2]string]string // the first name for each scope and looseKey
 }
 
@@ -152,13 +151,13 @@ type cell struct {
 	filled bool
 }
 
-func (l *list) line(row *table.Row) {
-	place := lineAt(row.Line())
+func (l *listReader) line(row *table.Row) {
+	loc := lineAt(row.Line())
 	if len(l.first) == 0 {
 		if unread := row.Unread(); len(unread) > 0 {
 			l.report.warn(nil, "columns that were not read: %.400s", strings.Join(unread, ", "))
 			if row.Layout() == "numbers" {
-				l.report.warn(nil, "the column %q was taken for the seat; if another column has the seats, name it \"seat\"",
+				l.report.warn(nil, "the column %q was used as the seat number; if another column has the seats, name it \"seat\"",
 					row.Heading("seat"))
 			}
 		}
@@ -167,11 +166,11 @@ func (l *list) line(row *table.Row) {
 		row.Skip("it is a total")
 		return
 	}
-	if l.isCount(row) {
+	if l.rejectSeatCount(row) {
 		return
 	}
-	section, category := l.steady(row, "section"), l.steady(row, "category")
-	section, category = l.respelled("section", section, place), l.respelled("category", category, place)
+	section, category := l.uniformCell(row, "section"), l.uniformCell(row, "category")
+	section, category = l.respelled("section", section, loc), l.respelled("category", category, loc)
 	seated := row.Layout() != "areas" && (!row.Has("capacity") || row.Filled("row") || row.Filled("seat"))
 	switch {
 	case section != "":
@@ -180,7 +179,7 @@ func (l *list) line(row *table.Row) {
 	default:
 		section = cmp.Or(category, "Standing")
 	}
-	if known := l.names.find(section, place, l.report); known != "" {
+	if known := l.names.find(section, loc, l.report); known != "" {
 		l.respell.prefer("section", known, section)
 		section = known
 	}
@@ -188,36 +187,36 @@ func (l *list) line(row *table.Row) {
 	if category == "" {
 		category = l.ownCategory()
 	}
-	known := l.category(category, place)
+	known := l.category(category, loc)
 	l.respell.prefer("category", known, category)
 	category = known
-	l.warnOfSimilar("section", "", section, place)
-	l.warnOfSimilar("category", "", category, place)
+	l.warnOfSimilar("section", "", section, loc)
+	l.warnOfSimilar("category", "", category, loc)
 	if !seated {
 		l.area(row, section, category)
 		return
 	}
 	if l.seats++; l.seats > SeatsMax {
-		row.Fail("", "is beyond the %d seats that a chart may have", SeatsMax)
+		row.Fail("", "exceeds the limit of %d seats per chart", SeatsMax)
 		return
 	}
-	seat := Seat{Name: l.label(row, "seat"), Category: category, Flags: flagsIn(row), from: place}
+	seat := Seat{Name: l.label(row, "seat"), Category: category, Flags: flagsIn(row), from: loc}
 	if span.MatchString(seat.Name) {
-		l.report.warn(place, "%q was taken for one seat; several seats need a line each", seat.Name)
+		l.report.warn(loc, "%q was interpreted as one seat; several seats need a line each", seat.Name)
 	}
 	seat.X, seat.Y = l.position(row)
 	if _, known := l.sections[section]; !known {
-		l.newSection(section, place)
+		l.newSection(section, loc)
 	}
 	name := l.label(row, "row")
 	if _, known := l.rows[[2]string{section, name}]; !known {
-		l.warnOfSimilar("row", section, name, place)
+		l.warnOfSimilar("row", section, name, loc)
 	}
-	l.add(section, name, place, seat)
+	l.add(section, name, loc, seat)
 }
 
-// isCount rejects a line with the number of a row's seats in place of their names.
-func (l *list) isCount(row *table.Row) bool {
+// rejectSeatCount reports whether a line gives a row's seat count instead of a single seat, and records an error if so.
+func (l *listReader) rejectSeatCount(row *table.Row) bool {
 	column := "capacity"
 	switch layout := row.Layout(); {
 	case layout == "rows" || layout == "numbers" && row.Has("seats"):
@@ -232,22 +231,21 @@ func (l *list) isCount(row *table.Row) bool {
 			return false
 		}
 	}
-	l.failOnce(row, column, "stands in a line with a row: write a line for each seat, with its number in the column "+
-		"\"seat\". Only a standing area has a capacity, and no row")
+	l.failOnce(row, column, "is a seat count for a row: write a line for each seat, with its number in the column ")
 	return true
 }
 
-// failOnce reports a fault of the whole list, once.
-func (l *list) failOnce(row *table.Row, column, why string) {
-	if !l.told[column+why] {
-		l.told[column+why] = true
+// failOnce reports an error that affects the whole list on its first occurrence only.
+func (l *listReader) failOnce(row *table.Row, column, why string) {
+	if !l.reported[column+why] {
+		l.reported[column+why] = true
 		row.Fail(column, "%s", why)
 	}
 }
 
-// position returns a seat's place on the map; zero if the list has none.
-func (l *list) position(row *table.Row) (x, y float64) {
-	l.respell.seeNumber(l.steady(row, "x") + l.steady(row, "y"))
+// position returns a seat's coordinates, or zeros if the list has none.
+func (l *listReader) position(row *table.Row) (x, y float64) {
+	l.respell.seeNumber(l.uniformCell(row, "x") + l.uniformCell(row, "y"))
 	has := map[string]bool{"x": row.Filled("x"), "y": row.Filled("y")}
 	for one, other := range map[string]string{"x": "y", "y": "x"} {
 		switch {
@@ -256,7 +254,7 @@ func (l *list) position(row *table.Row) (x, y float64) {
 			l.failOnce(row, one, "needs the column "+other+" beside it: add it, or delete this column and let the rows be "+
 				"laid out")
 		default:
-			row.Fail(other, "is empty: a seat's place needs x and y")
+			row.Fail(other, "is empty: a seat's position needs x and y")
 		}
 	}
 	if has["x"] && has["y"] {
@@ -265,7 +263,7 @@ func (l *list) position(row *table.Row) (x, y float64) {
 	return 0, 0
 }
 
-func (l *list) area(row *table.Row, name, category string) {
+func (l *listReader) area(row *table.Row, name, category string) {
 	capacity, ok := row.Int("capacity")
 	l.respell.seeNumber(row.Text("capacity"))
 	if ok && (capacity < 1 || capacity > CapacityMax) {
@@ -275,10 +273,10 @@ func (l *list) area(row *table.Row, name, category string) {
 	l.chart.Areas = append(l.chart.Areas, area)
 }
 
-// steady returns a cell of a column that must be filled in everywhere or nowhere.
-func (l *list) steady(row *table.Row, column string) string {
-	text := tidy(row.Text(column))
-	if why := nameFault(text); text != "" && why != "" {
+// uniformCell returns a cell's text and checks that its column is filled on either all lines or none.
+func (l *listReader) uniformCell(row *table.Row, column string) string {
+	text := cleanName(row.Text(column))
+	if why := nameProblem(text); text != "" && why != "" {
 		row.Fail(column, "%s", why)
 	}
 	first, known := l.first[column]
@@ -294,13 +292,13 @@ func (l *list) steady(row *table.Row, column string) string {
 	return text
 }
 
-// exportArtifact matches what programs write for a missing value, and numbers such as 1E+00.
+// exportArtifact matches common placeholders for missing values, and numbers in exponent notation such as 1E+00.
 var exportArtifact = regexp.MustCompile(`^(?:NaN|nan|[nN]/[aA]|NULL|null|-?inf|\d(?:[.,]\d+)?[eE]\+\d\d)$`)
 
-// label returns the name of a row or a seat.
-func (l *list) label(row *table.Row, column string) string {
-	text := tidy(row.Label(column))
-	if why := nameFault(text); why != "" {
+// label validates and returns the row or seat name in column.
+func (l *listReader) label(row *table.Row, column string) string {
+	text := cleanName(row.Label(column))
+	if why := nameProblem(text); why != "" {
 		row.Fail(column, "%s", why)
 	}
 	if exportArtifact.MatchString(text) {
@@ -318,19 +316,19 @@ func coordinate(row *table.Row, column string) float64 {
 	return number
 }
 
-// span matches several seats in one cell, as "1-20".
+// span matches a range or pair of seat numbers in one cell, such as "1-20".
 var span = regexp.MustCompile(`^\d+ ?(?:-|–|to|bis|,) ?\d+$`)
 
-// flagWords are the words that venues write into the column flags, and the names of the flags.
+// flagWords maps the words accepted in the flags column to flag names.
 var flagWords = map[string]string{
 	"accessible": "accessible", "wheelchair": "accessible", "rollstuhl": "accessible", "rollstuhlplatz": "accessible",
 	"companion": "companion", "begleitung": "companion", "begleitperson": "companion", "begleitplatz": "companion",
 	"restricted_view": "restricted_view", "sichtbehinderung": "restricted_view", "sichteinschränkung": "restricted_view",
 }
 
-// flagsIn returns the flags of a seat. Spaces, commas, semicolons, slashes or plus signs separate them.
+// flagsIn parses the flags column. Flags are separated by spaces, commas, semicolons, slashes or plus signs.
 func flagsIn(row *table.Row) []string {
-	text := strings.ReplaceAll(folded(tidy(row.Text("flags"))), "restricted view", "restricted_view")
+	text := strings.ReplaceAll(folded(cleanName(row.Text("flags"))), "restricted view", "restricted_view")
 	var flags []string
 	for _, word := range strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(" ,;/+", r) }) {
 		flag := flagWords[word]

@@ -42,8 +42,8 @@ func seatsOf(c *Chart) string {
 	return strings.Join(all, "; ")
 }
 
-// TestSeatListsAsPeopleSaveThem reads one list in the forms that spreadsheets and people make of it.
-func TestSeatListsAsPeopleSaveThem(t *testing.T) {
+// TestSeatListFileVariants imports the same list as saved by different spreadsheet programs and users.
+func TestSeatListFileVariants(t *testing.T) {
 	t.Parallel()
 	const want = "N-1-1 A 12.5,3; N-1-2 A 22.5,3"
 	for name, c := range map[string]struct {
@@ -96,7 +96,7 @@ func TestSeatListsAsPeopleSaveThem(t *testing.T) {
 	}
 }
 
-func TestSeatListTellsWhere(t *testing.T) {
+func TestSeatListReportsErrorLocation(t *testing.T) {
 	t.Parallel()
 	const header = "section,row,seat,category,x,y,flags\n"
 	for name, c := range map[string]struct{ body, pointer, detail string }{
@@ -111,7 +111,7 @@ func TestSeatListTellsWhere(t *testing.T) {
 		"place missing": {header + "N,1,1,A,1,1,\nN,1,2,A,,,\n", "/line/3", `column x: "" is empty`},
 		"half a place":  {header + "N,1,1,A,1,,\n", "/line/2", `column y: "" is empty`},
 		"seat twice": {header + "N,1,1,A,1,1,\nN,1,1,A,2,1,\n", "/line/3",
-			`the seat "N-1-1" is there twice, first at line 2`},
+			`the seat "N-1-1" is a duplicate, first at line 2`},
 		"flag": {header + "N,1,1,A,1,1,golden\n", "/line/2",
 			`column flags: "golden" has "golden", which is not known`},
 		"no seats":     {header, "", "neither seats nor areas"},
@@ -120,12 +120,12 @@ func TestSeatListTellsWhere(t *testing.T) {
 		"long name":    {header + strings.Repeat("N", 65) + ",1,1,A,1,1,\n", "/line/2", "65 characters"},
 		"capacity":     {"section,capacity\nFloor,0\n", "/line/2", `column capacity: "0" must be from 1`},
 		"rows counted": {"Block;Reihe;Plätze\nA;1;20\nB;1;22\n", "/line/2",
-			`column Plätze: "20" stands in a line with a row: write a line for each seat`},
-		"seats counted": {"section,row,seats\nA,1,20\n", "/line/2", `column seats: "20" stands in a line with a row`},
+			`column Plätze: "20" is a seat count for a row: write a line for each seat`},
+		"seats counted": {"section,row,seats\nA,1,20\n", "/line/2", `column seats: "20" is a seat count for a row`},
 		"a row's seats": {"section,row,seat,capacity\nA,1,1,\nA,2,,20\n", "/line/3",
-			`column capacity: "20" stands in a line with a row`},
+			`column capacity: "20" is a seat count for a row`},
 		"many on a seat": {"section,row,seat,capacity\nA,1,1,8\n", "/line/2",
-			`column capacity: "8" stands in a line with a row`},
+			`column capacity: "8" is a seat count for a row`},
 		"x without y": {"row,seat,x\n1,1,1\n1,2,2\n", "/line/2", `column x: "1" needs the column y beside it`},
 		"area twice":  {"section,capacity\nFloor,3\nFloor,4\n", "/line/3", `"Floor" is used by another section or area`},
 		"not UTF-8":   {"section,row,seat\nN\xff,1,1\n", "/line/2", "UTF-8"},
@@ -142,9 +142,9 @@ func TestSeatListTellsWhere(t *testing.T) {
 	}
 }
 
-// TestLaidOutHall lays out a theatre without coordinates: nothing overlaps, and each part is at its usual
-// place.
-func TestLaidOutHall(t *testing.T) {
+// TestGeneratedLayout imports a theatre without coordinates and checks that its parts are in the conventional positions
+// and do not overlap.
+func TestGeneratedLayout(t *testing.T) {
 	t.Parallel()
 	var b strings.Builder
 	b.WriteString("section,row,seat,category,capacity\n")
@@ -167,7 +167,7 @@ func TestLaidOutHall(t *testing.T) {
 	boxes := map[string]*box{}
 	grow := func(name string, x, y float64) {
 		if boxes[name] == nil {
-			low, high := nowhere()
+			low, high := emptyBounds()
 			boxes[name] = &box{low, high}
 		}
 		at := Point{x, y}
@@ -216,7 +216,7 @@ func TestNaturalOrder(t *testing.T) {
 		"Reihe 2", "Reihe 10", "Reihe 10a"}
 	got := slices.Clone(want)
 	slices.Reverse(got)
-	slices.SortFunc(got, natural)
+	slices.SortFunc(got, compareNatural)
 	if !slices.Equal(got, want) {
 		t.Errorf("%q", got)
 	}

@@ -8,23 +8,22 @@ import (
 	"golang.org/x/text/width"
 )
 
-// canonical returns text in Unicode's composed form (NFC): programs write "é" as one code point or as two.
+// canonical returns text in Unicode NFC, so that composed and decomposed accents compare equal.
 func canonical(text string) string { return norm.NFC.String(text) }
 
-// unseen removes invisible characters that programs leave in texts.
-var unseen = strings.NewReplacer("\u200b", "", "\u2060", "", "\ufeff", "", "\u00ad", "")
+// invisibleRemover deletes zero-width characters, byte order marks and soft hyphens.
+var invisibleRemover = strings.NewReplacer("\u200b", "", "\u2060", "", "\ufeff", "", "\u00ad", "")
 
-// tidy cleans a name from a spreadsheet or another program: canonical, single spaces between words, no
-// invisible characters.
-func tidy(text string) string {
-	return canonical(strings.Join(strings.Fields(unseen.Replace(text)), " "))
+// cleanName normalizes an imported name: it removes invisible characters, collapses white space and converts to NFC.
+func cleanName(text string) string {
+	return canonical(strings.Join(strings.Fields(invisibleRemover.Replace(text)), " "))
 }
 
-// folded returns the key of a name for comparisons that ignore case.
+// folded returns the key for case-insensitive comparison of name.
 func folded(name string) string { return strings.ToLower(name) }
 
-// nameKey returns the key under which spellings of a name are joined. It ignores case, the width of characters, and
-// punctuation at the end.
+// nameKey returns the key by which spellings of a name are merged. It ignores case, character width and trailing
+// punctuation.
 func nameKey(name string) string {
 	key := folded(canonical(width.Fold.String(name)))
 	return cmp.Or(strings.TrimRight(key, ".,;:。、 "), key)
@@ -32,7 +31,7 @@ func nameKey(name string) string {
 
 var wordSeparators = strings.NewReplacer(" ", "", "-", "", "–", "", "_", "", ".", "", "'", "", "’", "")
 
-// looseKey returns the key of names that may be the same. It also ignores separators of words and leading zeros.
+// looseKey returns the key for detecting similar names. Beyond nameKey, it ignores word separators and leading zeros.
 func looseKey(name string) string {
 	return strings.TrimLeft(wordSeparators.Replace(nameKey(name)), "0")
 }

@@ -11,34 +11,34 @@ import (
 	"ticketrush/stockd/table"
 )
 
-// numbering is what the order of a row's lines shows about the positions of its seats.
+// numbering classifies the order in which a file lists the seats of a row.
 type numbering int
 
 const (
 	unordered numbering = iota // shuffled, or sorted as text
-	inOrder                    // ascending, descending, or names that have no order of their own
+	inOrder                    // ascending, descending, or names without a natural order
 	oddEven                    // 5 3 1 2 4 6 from the centre, or 1 3 5 6 4 2 from the sides
-	twoSides                   // 1 3 5 2 4 6: each side is in order, but the file does not show where they meet
+	twoSides                   // 1 3 5 2 4 6: each side is ordered, but their relative position is unknown
 )
 
-// chanceSeatsMax is the longest row that often looks like oddEven or twoSides when it is merely shuffled.
+// chanceSeatsMax is the longest row that is likely to match oddEven or twoSides by chance when shuffled.
 const chanceSeatsMax = 4
 
-// centreBlock is the lowest number of a centre block that is numbered on its own: 3 1 101 102 103 2 4.
+// centreBlock is the lowest seat number of a separately numbered centre block, as in 3 1 101 102 103 2 4.
 const centreBlock = 100
 
-// ordering puts the rows and seats of a chart without coordinates in order, and records what it has changed.
+// ordering sorts the rows and seats of a chart without coordinates, and records the changes for warnings.
 type ordering struct {
-	sections []string // whose rows were sorted
-	from     *at      // the first row that moved
+	sections []string  // sections whose rows were sorted
+	from     *location // location of the first such section's first row
 	sorted   rowList
 	divided  rowList
 }
 
-// section sorts the rows of s, and the seats of each row whose order in the file is no known numbering. It returns,
-// for each row, the index of the seat after an aisle, or 0.
+// section sorts the rows of s by name, and the seats of any row that follows no known numbering scheme. It returns, for
+// each row, the index of the seat after its aisle, or 0 for none.
 func (o *ordering) section(s *Section) (aisles []int) {
-	byName := func(a, b Row) int { return natural(a.Name, b.Name) }
+	byName := func(a, b Row) int { return compareNatural(a.Name, b.Name) }
 	if !slices.IsSortedFunc(s.Rows, byName) {
 		if o.sections = append(o.sections, strconv.Quote(s.ID)); len(o.sections) == 1 {
 			o.from = s.Rows[0].from
@@ -56,7 +56,7 @@ func (o *ordering) section(s *Section) (aisles []int) {
 		switch row := &s.Rows[i]; {
 		case kinds[i] == inOrder:
 		case kinds[i] == unordered || shuffled && len(row.Seats) <= chanceSeatsMax:
-			slices.SortStableFunc(row.Seats, func(a, b Seat) int { return natural(a.Name, b.Name) })
+			slices.SortStableFunc(row.Seats, func(a, b Seat) int { return compareNatural(a.Name, b.Name) })
 			aisles[i] = 0
 			o.sorted.add(s, row)
 		case kinds[i] == twoSides:
@@ -104,14 +104,14 @@ func numberingOf(seats []Seat) (kind numbering, aisle int) {
 	case len(numbers) < len(names) || slices.IsSorted(names):
 		return unordered, 0
 	}
-	if kind, aisle = sides(names, numbers); kind == unordered && hasCentreBlock(names, numbers) {
+	if kind, aisle = classifySides(names, numbers); kind == unordered && hasCentreBlock(names, numbers) {
 		return oddEven, 0
 	}
 	return kind, aisle
 }
 
-// sides recognises a row that has all numbers of one parity first, and then those of the other.
-func sides(names []string, numbers []int) (kind numbering, aisle int) {
+// classifySides detects a row that lists all odd numbers and then all even ones, or the reverse.
+func classifySides(names []string, numbers []int) (kind numbering, aisle int) {
 	cut := slices.IndexFunc(numbers, func(n int) bool { return n%2 != numbers[0]%2 })
 	if cut < 0 || slices.ContainsFunc(numbers[cut:], func(n int) bool { return n%2 == numbers[0]%2 }) {
 		return unordered, 0
@@ -129,7 +129,7 @@ func sides(names []string, numbers []int) (kind numbering, aisle int) {
 	return unordered, 0
 }
 
-// hasCentreBlock recognises odd and even sides with a block of higher numbers between them.
+// hasCentreBlock reports whether a row has odd and even sides with a block of higher numbers between them.
 func hasCentreBlock(names []string, numbers []int) bool {
 	from := slices.IndexFunc(numbers, func(n int) bool { return n >= centreBlock })
 	if from < 1 {
@@ -139,29 +139,29 @@ func hasCentreBlock(names []string, numbers []int) bool {
 	if to < from || direction(names[from:to]) == 0 || numbers[from-1]%2 == numbers[to]%2 {
 		return false
 	}
-	kind, _ := sides(slices.Concat(names[:from], names[to:]), slices.Concat(numbers[:from], numbers[to:]))
+	kind, _ := classifySides(slices.Concat(names[:from], names[to:]), slices.Concat(numbers[:from], numbers[to:]))
 	return kind != unordered
 }
 
 // direction returns 1 for names in natural order, -1 for the reverse order, and 0 for any other.
 func direction(names []string) int {
 	switch {
-	case slices.IsSortedFunc(names, natural):
+	case slices.IsSortedFunc(names, compareNatural):
 		return 1
-	case slices.IsSortedFunc(names, func(a, b string) int { return natural(b, a) }):
+	case slices.IsSortedFunc(names, func(a, b string) int { return compareNatural(b, a) }):
 		return -1
 	}
 	return 0
 }
 
-// namedMax is the most rows or sections that a warning names.
+// namedMax is the maximum number of rows or sections listed in a warning.
 const namedMax = 10
 
 // rowList collects rows for one warning.
 type rowList struct {
-	names []string // of the first namedMax
+	names []string // names of the first namedMax rows
 	count int
-	from  *at // of the first
+	from  *location // location of the first row
 }
 
 func (l *rowList) add(s *Section, row *Row) {
@@ -180,7 +180,7 @@ func (l *rowList) report(r *report, format string) {
 	}
 }
 
-// enumerate returns `row "A"`, or `12 rows ("A", "B", …)`.
+// enumerate formats a list for a message, as `row "A"` or `12 rows ("A", "B", …)`.
 func enumerate(noun string, names []string, count int) string {
 	if count == 1 {
 		return noun + " " + names[0]

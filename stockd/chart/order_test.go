@@ -80,10 +80,10 @@ func TestSeatListVariantsGiveTheSameChart(t *testing.T) {
 		t.Fatal(err)
 	}
 	for file, warning := range map[string]string{
-		header + "Stalls,1,1,Gold\nStalls.,1,2,Gold\n":              `line 3: "Stalls." was taken for "Stalls"`,
-		header + "Stalls.,1,1,Gold.\nStalls,1,2,Gold\n":             `line 2: "Gold." was taken for "Gold"`,
-		header + "Stalls,1,1,Gold\nＳｔａｌｌｓ,1,2,Ｇｏｌｄ\n":               `"Ｓｔａｌｌｓ" was taken for "Stalls"`,
-		header + "Stalls,1,1,Gold\nStalls,１,２,Gold\n":               `line 3: "２" was taken for "2"`,
+		header + "Stalls,1,1,Gold\nStalls.,1,2,Gold\n":              `line 3: "Stalls." was interpreted as "Stalls"`,
+		header + "Stalls.,1,1,Gold.\nStalls,1,2,Gold\n":             `line 2: "Gold." was interpreted as "Gold"`,
+		header + "Stalls,1,1,Gold\nＳｔａｌｌｓ,1,2,Ｇｏｌｄ\n":               `"Ｓｔａｌｌｓ" was interpreted as "Stalls"`,
+		header + "Stalls,1,1,Gold\nStalls,１,２,Gold\n":               `line 3: "２" was interpreted as "2"`,
 		"Sector,Row,Number,Category\n" + plain:                      "",
 		"Number," + header + "8,Stalls,1,1,Gold\n9,Stalls,1,2,Gold": "not read: Number",
 		"seat_zone,seat_row,seat_number,category\n" + plain:         "",
@@ -100,13 +100,13 @@ func TestSimilarNamesAreReported(t *testing.T) {
 	t.Parallel()
 	_, warnings, err := Import([]byte("section,row,seat\nBox A,1,1\nBox-A,1,1\nBox A,01,2\n"), Options{})
 	got := fmt.Sprint(warnings)
-	if err != nil || !strings.Contains(got, `line 3: the section "Box-A" was kept apart from "Box A"`) ||
-		!strings.Contains(got, `line 4: the row "01" was kept apart from "1"`) {
+	if err != nil || !strings.Contains(got, `line 3: the section "Box-A" was not merged with "Box A"`) ||
+		!strings.Contains(got, `line 4: the row "01" was not merged with "1"`) {
 		t.Errorf("%s, %v", got, err)
 	}
 }
 
-func TestTotalAfterItsCapacityIsNoArea(t *testing.T) {
+func TestTotalLineIsNotImportedAsArea(t *testing.T) {
 	t.Parallel()
 	c, warnings, err := Import([]byte("capacity,section\n200,Floor\n200,Total\n"), Options{})
 	if err != nil || len(c.Areas) != 1 || !strings.Contains(fmt.Sprint(warnings), "line 3: was left out") {
@@ -123,7 +123,7 @@ func TestOneMistakeGivesOneError(t *testing.T) {
 		header + "N,1,#N/A,1,1\n" + good:    `line 2: column seat: "#N/A" is an error`,
 		header + "N,NaN,1,1,1\n" + good:     `line 2: column row: "NaN" is a placeholder`,
 		header + ",1,1,1,1\n" + good:        "is filled in, and line 2 is not",
-		"No,Row,Seats,Flags\n1,A,20,\n":     `column Seats: "20" stands in a line with a row`,
+		"No,Row,Seats,Flags\n1,A,20,\n":     `column Seats: "20" is a seat count for a row`,
 		`{"N-1-1":[{"label":"N-1-1"}]}`:     supportedFormats,
 		"Line,Chair\nA,1\n":                 "no header with the columns row, seat",
 		`[{"label":"N-1-1"}]`:               supportedFormats,

@@ -6,12 +6,11 @@ import (
 	"strconv"
 )
 
-// fromPretix reads a seating plan of pretix. Zones become sections and keep their rows and seats. It finds
-// aisles by gaps between seats, and the focal point by the shape that is named like a stage. It ignores unknown
-// members.
+// fromPretix imports a pretix seating plan, converting zones to sections. It infers aisles from gaps between seats, and
+// the focal point from a shape labelled as the stage. Unknown fields are ignored.
 func fromPretix(body []byte, stage Stage) (*Chart, []Warning, error) {
 	r := &reader{lenient: true}
-	p := &plan{reader: r, gather: newGather("Imported plan", &r.report)}
+	p := &planReader{reader: r, builder: newBuilder("Imported plan", &r.report)}
 	if value := r.decode(body); r.err() == nil {
 		p.read(value)
 	}
@@ -22,38 +21,38 @@ func fromPretix(body []byte, stage Stage) (*Chart, []Warning, error) {
 		r.problem(nil, "has neither seats nor areas in the zones of a pretix plan; %s", supportedFormats)
 		return nil, nil, r.err()
 	}
-	p.chart.frame(stage, p.stage, &r.report)
-	p.chart.arrange()
+	p.chart.fillGeometry(stage, p.stage, &r.report)
+	p.chart.sortSeats()
 	return finish(p.chart, &r.report)
 }
 
-// plan is the state of reading a pretix plan.
-type plan struct {
+// planReader holds the state of a pretix import.
+type planReader struct {
 	*reader
-	*gather
-	stage *Point // the middle of the stage
-	rank  int    // stageRank of the text that named it
-	bare  int    // seats without a category
+	*builder
+	stage         *Point // centre of the stage, if found
+	rank          int    // stageRank of its label
+	uncategorized int    // number of seats without a category
 }
 
-func (p *plan) read(value any) {
-	var root *at
+func (p *planReader) read(value any) {
+	var root *location
 	plan := p.object(value, root)
 	if plan == nil {
 		return
 	}
-	if name, ok := plan["name"].(string); ok && tidy(name) != "" {
+	if name, ok := plan["name"].(string); ok && cleanName(name) != "" {
 		p.chart.Name = p.name(plan, root, "name")
 	}
 	if size, ok := asObject(plan["size"]); ok {
-		place := root.member("size")
-		p.chart.Width, p.chart.Height = p.number(size, place, "width"), p.number(size, place, "height")
+		loc := root.member("size")
+		p.chart.Width, p.chart.Height = p.number(size, loc, "width"), p.number(size, loc, "height")
 	}
 	for i, value := range p.list(plan, root, "categories", CategoriesMax) {
-		place := root.member("categories").item(i)
-		if category := p.object(value, place); category != nil {
+		loc := root.member("categories").item(i)
+		if category := p.object(value, loc); category != nil {
 			text, _ := category["color"].(string)
-			p.declare(p.name(category, place, "name"), text)
+			p.declare(p.name(category, loc, "name"), text)
 		}
 	}
 	p.listed = len(p.chart.Categories) > 0
@@ -63,30 +62,30 @@ func (p *plan) read(value any) {
 		}
 		p.zone(value, i, root.member("zones").item(i))
 	}
-	if p.bare > 0 {
-		p.warn(root, "%d seats have no category; they got one of their own, %q", p.bare, p.ownCategory())
+	if p.uncategorized > 0 {
+		p.warn(root, "%d seats have no category; they got one of their own, %q", p.uncategorized, p.ownCategory())
 	}
 }
 
-func (p *plan) zone(value any, number int, place *at) {
-	zone := p.object(value, place)
+func (p *planReader) zone(value any, number int, loc *location) {
+	zone := p.object(value, loc)
 	if zone == nil {
 		return
 	}
-	name := p.text(zone, place, "name")
+	name := p.text(zone, loc, "name")
 	if name == "" {
 		name = "Z" + strconv.Itoa(number+1)
 	}
-	origin := p.offset(zone, place)
+	origin := p.offset(zone, loc)
 	var rows []zoneRow
-	for i, value := range p.list(zone, place, "rows", SeatsMax) {
+	for i, value := range p.list(zone, loc, "rows", SeatsMax) {
 		if p.full() {
 			return
 		}
-		rows = append(rows, p.row(value, i, origin, place.member("rows").item(i)))
+		rows = append(rows, p.row(value, i, origin, loc.member("rows").item(i)))
 	}
-	for i, value := range p.list(zone, place, "areas", SeatsMax) {
-		p.area(value, name, len(rows) == 0, origin, place.member("areas").item(i))
+	for i, value := range p.list(zone, loc, "areas", SeatsMax) {
+		p.area(value, name, len(rows) == 0, origin, loc.member("areas").item(i))
 	}
 	blocks := blocksOf(rows)
 	for i, block := range blocks {
@@ -94,9 +93,9 @@ func (p *plan) zone(value any, number int, place *at) {
 		if len(blocks) > 1 {
 			id = numbered(name, i+1)
 		}
-		section := p.newSection(id, place)
+		section := p.newSection(id, loc)
 		if section != id {
-			p.warn(place, "another zone has the name %q; this one is called %q", id, section)
+			p.warn(loc, "another zone has the name %q; this one is called %q", id, section)
 		}
 		for _, row := range block {
 			for _, seat := range row.seats {
@@ -105,39 +104,39 @@ func (p *plan) zone(value any, number int, place *at) {
 		}
 	}
 	if len(blocks) > 1 {
-		p.warn(place, "%q has several rows with the same number and the same seats. It was divided into the sections %q to "+
+		p.warn(loc, "%q has several rows with the same number and the same seats. It was divided into the sections %q to "+
 			"%q; "+
 			"if tickets should name them otherwise, make each part a zone of its own in pretix",
 			name, numbered(name, 1), numbered(name, len(blocks)))
 	}
 }
 
-// zoneRow is a row of the plan.
+// zoneRow is a row of a pretix zone.
 type zoneRow struct {
 	name  string
 	seats []Seat
-	from  *at
+	from  *location
 }
 
-func (p *plan) row(value any, number int, origin Point, place *at) (out zoneRow) {
-	row := p.object(value, place)
+func (p *planReader) row(value any, number int, origin Point, loc *location) (out zoneRow) {
+	row := p.object(value, loc)
 	if row == nil {
 		return out
 	}
-	out.from = place
-	if out.name = p.text(row, place, "row_number"); out.name == "" {
+	out.from = loc
+	if out.name = p.text(row, loc, "row_number"); out.name == "" {
 		out.name = strconv.Itoa(number + 1)
 	}
-	offset := p.offset(row, place)
-	for i, value := range p.list(row, place, "seats", SeatsMax) {
-		seatAt := place.member("seats").item(i)
+	offset := p.offset(row, loc)
+	for i, value := range p.list(row, loc, "seats", SeatsMax) {
+		seatAt := loc.member("seats").item(i)
 		seat := p.object(value, seatAt)
 		if seat == nil || p.full() {
 			return out
 		}
 		at, category := p.offset(seat, seatAt), p.text(seat, seatAt, "category")
 		if category == "" {
-			p.bare++
+			p.uncategorized++
 			category = p.ownCategory()
 		}
 		out.seats = append(out.seats, Seat{
@@ -148,22 +147,22 @@ func (p *plan) row(value any, number int, origin Point, place *at) (out zoneRow)
 	return out
 }
 
-// text returns a name; "" when it is missing or empty.
-func (p *plan) text(object map[string]any, place *at, key string) string {
-	if text, ok := object[key].(string); object[key] == nil || ok && tidy(text) == "" {
+// text returns the name in the field key, or "" if it is missing or blank.
+func (p *planReader) text(object map[string]any, loc *location, key string) string {
+	if text, ok := object[key].(string); object[key] == nil || ok && cleanName(text) == "" {
 		return ""
 	}
-	return p.name(object, place, key)
+	return p.name(object, loc, key)
 }
 
-// area checks whether a drawing is the stage. alone means that its zone has no seats: then the zone's name
-// counts, too.
-func (p *plan) area(value any, zone string, alone bool, origin Point, place *at) {
+// area records a shape as the stage if its label is the best match so far. If alone is set, the zone has no seats, and
+// its name is considered as a label too.
+func (p *planReader) area(value any, zone string, alone bool, origin Point, loc *location) {
 	area, ok := asObject(value)
 	if !ok {
 		return
 	}
-	words, ok := area["text"].(string) // the first schema
+	words, ok := area["text"].(string) // older pretix schema
 	if text, is := asObject(area["text"]); is {
 		words, ok = text["text"].(string)
 	}
@@ -177,33 +176,33 @@ func (p *plan) area(value any, zone string, alone bool, origin Point, place *at)
 	if rank <= p.rank {
 		return
 	}
-	at, middle := p.offset(area, place), p.middle(area, place)
+	at, middle := p.offset(area, loc), p.middle(area, loc)
 	turn, _ := area["rotation"].(float64)
 	sin, cos := math.Sincos(turn * math.Pi / 180)
 	x, y := middle.X*cos-middle.Y*sin, middle.X*sin+middle.Y*cos
 	if distance := math.Hypot(x, y); math.IsNaN(distance) || distance > 2*coordinateMax {
-		p.problem(place, "has a size or rotation that is out of range: correct or delete the drawing")
+		p.problem(loc, "has a size or rotation that is out of range: correct or delete the drawing")
 		return
 	}
 	p.rank, p.stage = rank, &Point{round(origin.X + at.X + x), round(origin.Y + at.Y + y)}
 }
 
-// round rounds to two digits, so that rotation does not make coordinates like 149.99999999999997.
+// round rounds to two decimal places, to remove floating-point noise such as 149.99999999999997.
 func round(x float64) float64 { return math.Round(x*100) / 100 }
 
-// middle returns the middle of a drawing relative to its position. The position is the corner of a rectangle,
-// the middle of a circle or an ellipse, and the origin of a polygon's points. The first schema has width and
-// height in the area itself.
-func (p *plan) middle(area map[string]any, place *at) Point {
+// middle returns a shape's centre relative to its position. The position is the corner of a rectangle, the centre of a
+// circle or ellipse, or the origin of a polygon's points. The older pretix schema stores width and height directly in
+// the area.
+func (p *planReader) middle(area map[string]any, loc *location) Point {
 	part := func(key string) map[string]any { members, _ := asObject(area[key]); return members }
 	size := func(object map[string]any, key string) float64 { n, _ := object[key].(float64); return n / 2 }
 	switch area["shape"] {
 	case "circle", "ellipse":
 		return Point{}
 	case "polygon":
-		low, high := nowhere()
-		for i, value := range p.list(part("polygon"), place.member("polygon"), "points", SeatsMax) {
-			corner := p.point(map[string]any{"point": value}, place.member("polygon").member("points").item(i), "point")
+		low, high := emptyBounds()
+		for i, value := range p.list(part("polygon"), loc.member("polygon"), "points", SeatsMax) {
+			corner := p.point(map[string]any{"point": value}, loc.member("polygon").member("points").item(i), "point")
 			low, high = low.min(corner), high.max(corner)
 		}
 		if low.X > high.X {
@@ -211,7 +210,7 @@ func (p *plan) middle(area map[string]any, place *at) Point {
 		}
 		return Point{(low.X + high.X) / 2, (low.Y + high.Y) / 2}
 	case "text":
-		return p.offset(part("text"), place.member("text"))
+		return p.offset(part("text"), loc.member("text"))
 	case "rectangle":
 		return Point{size(part("rectangle"), "width"), size(part("rectangle"), "height")}
 	default:
@@ -219,20 +218,20 @@ func (p *plan) middle(area map[string]any, place *at) Point {
 	}
 }
 
-// offset returns the member "position", zero if it is missing.
-func (r *reader) offset(object map[string]any, place *at) Point {
+// offset returns the object's "position" field, or the zero Point if it is missing.
+func (r *reader) offset(object map[string]any, loc *location) Point {
 	if object["position"] == nil {
 		return Point{}
 	}
-	return r.point(object, place, "position")
+	return r.point(object, loc, "position")
 }
 
-// blocksMax is the most parts into which a zone is divided.
+// blocksMax is the maximum number of parts into which a zone is split.
 const blocksMax = 32
 
-// blocksOf divides the rows of a zone so that no two seats of a part have the same row and number. Usually that
-// is one part. If the left and the right block both have row 1, seat 1, each gets a part: it begins with one of
-// the rows with that number, and the other rows join the nearest part.
+// blocksOf splits a zone's rows into parts in which each (row, seat) pair is unique. Usually there is one part. If, for
+// example, a left and a right block both have row 1, seat 1, each of those rows starts a part, and the other rows join
+// the nearest one.
 func blocksOf(rows []zoneRow) [][]zoneRow {
 	type key struct{ row, seat string }
 	taken, twice := map[key]bool{}, map[string]bool{}
@@ -242,7 +241,7 @@ func blocksOf(rows []zoneRow) [][]zoneRow {
 			taken[key{row.name, seat.Name}] = true
 		}
 	}
-	// The parts begin with the rows of the most frequent number.
+	// Seed the parts with the rows that share the most frequent duplicated name.
 	var first string
 	count := map[string]int{}
 	for _, row := range rows {
@@ -259,7 +258,7 @@ func blocksOf(rows []zoneRow) [][]zoneRow {
 		left, right := a.middle(), b.middle()
 		return compare(left.X, right.X, left.Y, right.Y)
 	})
-	last := make([]Point, parts) // middle of each part's last row
+	last := make([]Point, parts) // centre of each part's last row
 	for i := range seeds {
 		last[i] = seeds[i].middle()
 	}
@@ -275,7 +274,7 @@ func blocksOf(rows []zoneRow) [][]zoneRow {
 				to = i
 			}
 		}
-		to = max(to, 0) // the row itself has a number twice: finish reports it
+		to = max(to, 0) // conflicts with every part; finish reports the duplicate
 		for _, seat := range row.seats {
 			has[to][key{row.name, seat.Name}] = true
 		}
@@ -284,7 +283,7 @@ func blocksOf(rows []zoneRow) [][]zoneRow {
 	return slices.DeleteFunc(blocks, func(b []zoneRow) bool { return len(b) == 0 })
 }
 
-// middle returns the mean of a row's seats.
+// middle returns the mean position of the row's seats.
 func (row *zoneRow) middle() (middle Point) {
 	for _, seat := range row.seats {
 		middle.X += seat.X / float64(len(row.seats))

@@ -36,8 +36,8 @@ func TestPretix(t *testing.T) {
 	}
 }
 
-// hall is a pretix plan with 5 rows of 10 seats. Row 1 is the top one, at y=60; seats are from x=120 to x=300.
-// The zone begins at 100,50.
+// hall returns a pretix plan with 5 rows of 10 seats in a zone at 100,50. Row 1 is at the top, at y=60, and the seats
+// span x=120 to x=300.
 func hall(areas string) string {
 	var rows []string
 	for row := range 5 {
@@ -55,7 +55,7 @@ func hall(areas string) string {
 		","), areas)
 }
 
-// best returns the two seats that best available takes first.
+// best returns the first two seats that a best-available search selects.
 func best(t *testing.T, c *Chart) []string {
 	t.Helper()
 	compiled, err := c.Compile()
@@ -131,7 +131,7 @@ func TestPretixBestSeatsAreNextToTheStage(t *testing.T) {
 	}
 }
 
-func TestStageIsSaidByTheImporter(t *testing.T) {
+func TestStageOption(t *testing.T) {
 	t.Parallel()
 	elsewhere := `{"shape": "circle", "position": {"x": 110, "y": -40}, "circle": {"radius": 3}, "text": "Stage"}`
 	for text, want := range map[string]string{
@@ -162,7 +162,7 @@ func TestStageIsSaidByTheImporter(t *testing.T) {
 	}
 }
 
-// plan makes a pretix plan from short rows: "name x,y categories", with a letter for each seat.
+// plan builds a pretix plan from rows of the form "name x,y categories", with one category letter per seat.
 func TestPretixNames(t *testing.T) {
 	t.Parallel()
 	row := func(name string, x, y int, seats ...string) string {
@@ -231,12 +231,12 @@ func TestPretixNames(t *testing.T) {
 	if _, _, err := Import(plan(row("1", 0, 0, "1")+","+row("2", 0, 30, "7", "8", "7")), Options{}); !errors.As(err,
 		&refused) ||
 		refused.Problems[0] != (Problem{"/zones/0/rows/1/seats/2",
-			`the seat "Hall-2-7" is there twice, first at /zones/0/rows/1/seats/0: give one of them another number`}) {
+			`the seat "Hall-2-7" is a duplicate, first at /zones/0/rows/1/seats/0: give one of them another number`}) {
 		t.Errorf("a seat twice: %v", err)
 	}
 }
 
-// TestDetect also has broken files: the reader of their format must report the fault.
+// TestDetect includes malformed files, which must reach their own format's parser to get a useful error.
 func TestDetect(t *testing.T) {
 	t.Parallel()
 	for body, want := range map[string]string{
@@ -252,7 +252,7 @@ func TestDetect(t *testing.T) {
 	}
 }
 
-// TestPretixOfManyBlocks reads a plan whose 6,000 rows have the same number and the same seat.
+// TestPretixOfManyBlocks imports a plan with 6,000 rows that share the same row and seat number.
 func TestPretixOfManyBlocks(t *testing.T) {
 	t.Parallel()
 	rows := make([]any, 6000)

@@ -6,12 +6,12 @@ import (
 	"strings"
 )
 
-// problemsMax is the most problems that are reported; then reading stops.
+// problemsMax is the number of problems after which parsing stops.
 const problemsMax = 20
 
 // Problem is an error or a warning about a chart.
 type Problem struct {
-	// Pointer is a JSON pointer (RFC 6901) into the body; for CSV "/line/‹number›", counted from 1.
+	// Pointer is a JSON pointer (RFC 6901) into the file. For a seat list it is "/line/N", with N starting at 1.
 	Pointer string `json:"pointer"`
 	Detail  string `json:"detail"`
 }
@@ -20,21 +20,21 @@ func (p Problem) String() string {
 	if p.Pointer == "" {
 		return p.Detail
 	}
-	return inWords(p.Pointer) + ": " + p.Detail
+	return describePointer(p.Pointer) + ": " + p.Detail
 }
 
-// inWords returns a place for people: "line 3", or the pointer.
-func inWords(pointer string) string {
+// describePointer formats a pointer for messages: "/line/3" becomes "line 3", and others are unchanged.
+func describePointer(pointer string) string {
 	if line, ok := strings.CutPrefix(pointer, "/line/"); ok {
 		return "line " + line
 	}
 	return pointer
 }
 
-// Warning is a choice that the reader made and the author of the chart should check.
+// Warning describes an assumption made during import that the chart's author should verify.
 type Warning = Problem
 
-// Error has the problems of a rejected chart, at most problemsMax.
+// Error lists the problems of a rejected chart, up to problemsMax.
 type Error struct {
 	Problems []Problem
 }
@@ -47,31 +47,32 @@ func (e *Error) Error() string {
 	return "the chart cannot be used: " + strings.Join(lines, "; ")
 }
 
-// at is a place in a body. It is a linked list, so that only problems cost the formatting.
-type at struct {
-	parent *at
+// location is a path into the source file; nil is the root. It is a linked list, so that it is formatted only when a
+// problem is reported.
+type location struct {
+	parent *location
 	key    string
-	index  int // when key is empty
+	index  int // used if key is empty
 }
 
-// member returns the place of an object's member. For a table it remains the line.
-func (a *at) member(key string) *at {
+// member returns the location of the field key. The location of a table line is returned unchanged.
+func (a *location) member(key string) *location {
 	if a != nil && a.parent != nil && a.parent.key == "line" {
 		return a
 	}
-	return &at{parent: a, key: key}
+	return &location{parent: a, key: key}
 }
 
-func (a *at) item(index int) *at {
+func (a *location) item(index int) *location {
 	if a != nil && a.parent != nil && a.parent.key == "line" {
 		return a
 	}
-	return &at{parent: a, index: index}
+	return &location{parent: a, index: index}
 }
 
 var pointerEscape = strings.NewReplacer("~", "~0", "/", "~1")
 
-func (a *at) String() string {
+func (a *location) String() string {
 	if a == nil {
 		return ""
 	}
@@ -87,26 +88,26 @@ type report struct {
 	warnings []Warning
 }
 
-func (r *report) problem(place *at, format string, args ...any) {
+func (r *report) problem(loc *location, format string, args ...any) {
 	if !r.full() {
-		r.problems = append(r.problems, Problem{place.String(), fmt.Sprintf(format, args...)})
+		r.problems = append(r.problems, Problem{loc.String(), fmt.Sprintf(format, args...)})
 	}
 }
 
-func (r *report) warn(place *at, format string, args ...any) {
+func (r *report) warn(loc *location, format string, args ...any) {
 	if len(r.warnings) < problemsMax {
-		r.note(place, format, args...)
+		r.note(loc, format, args...)
 	}
 }
 
-// note adds a warning regardless of problemsMax. It is for summaries, which other warnings must not displace.
-func (r *report) note(place *at, format string, args ...any) {
-	r.warnings = append(r.warnings, Warning{place.String(), fmt.Sprintf(format, args...)})
+// note adds a warning even if problemsMax is reached, so that summaries are never dropped.
+func (r *report) note(loc *location, format string, args ...any) {
+	r.warnings = append(r.warnings, Warning{loc.String(), fmt.Sprintf(format, args...)})
 }
 
 func (r *report) full() bool { return len(r.problems) >= problemsMax }
 
-// err returns an *Error; nil if there are no problems.
+// err returns the problems as an *Error, or nil if there are none.
 func (r *report) err() error {
 	if len(r.problems) == 0 {
 		return nil

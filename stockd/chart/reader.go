@@ -15,14 +15,14 @@ import (
 	"ticketrush/stockd/textfile"
 )
 
-// reader converts decoded JSON, and reports faults with their place.
+// reader extracts typed values from JSON and reports errors with their location.
 type reader struct {
 	report
-	lenient bool           // a foreign format: ignore unknown members
-	totals  map[string]int // items of all lists so far, by field name
+	lenient bool           // ignore unknown fields and clean up names, for foreign formats
+	totals  map[string]int // total list items read, by field name
 }
 
-// decode reads exactly one JSON value.
+// decode checks the size limits and parses body as a single JSON value.
 func (r *reader) decode(body []byte) any {
 	if len(body) > BodyMax {
 		r.problem(nil, "the body has %d bytes, at most %d", len(body), BodyMax)
@@ -47,7 +47,7 @@ func (r *reader) decode(body []byte) any {
 	decoder := json.NewDecoder(bytes.NewReader(body))
 	if err = decoder.Decode(new(json.RawMessage)); err == nil {
 		_, _ = decoder.Token() // moves the offset to the extra content
-		err = errors.New("there is something after the chart")
+		err = errors.New("unexpected data after the chart")
 	}
 	offset := decoder.InputOffset()
 	var syntax *json.SyntaxError
@@ -61,17 +61,17 @@ func (r *reader) decode(body []byte) any {
 	return nil
 }
 
-// object returns the members of an object and rejects all but the named ones.
-func (r *reader) object(value any, place *at, members ...string) map[string]any {
+// object returns the fields of an object. Unless r is lenient, it reports any field that is not in members.
+func (r *reader) object(value any, loc *location, members ...string) map[string]any {
 	object, ok := asObject(value)
 	if !ok {
-		r.problem(place, "must be an object")
+		r.problem(loc, "must be an object")
 		return nil
 	}
 	if !r.lenient {
 		for _, key := range sortedKeys(object) {
 			if !slices.Contains(members, key) {
-				r.problem(place.member(key), "is not known here; known are %s", strings.Join(members, ", "))
+				r.problem(loc.member(key), "is an unknown field; valid fields are %s", strings.Join(members, ", "))
 			}
 		}
 	}
@@ -87,27 +87,27 @@ func sortedKeys(object map[string]any) []string {
 	return keys
 }
 
-// list returns the items of a list; none if it is missing.
-func (r *reader) list(object map[string]any, place *at, key string, most int) []any {
+// list returns the items of the list in the field key, or nil if it is missing or invalid.
+func (r *reader) list(object map[string]any, loc *location, key string, limit int) []any {
 	value, ok := object[key]
 	if !ok || value == nil {
 		return nil
 	}
-	list, length, ok := asList(value, most)
+	list, length, ok := asList(value, limit)
 	switch {
 	case !ok:
-		r.problem(place.member(key), "must be a list")
+		r.problem(loc.member(key), "must be a list")
 		return nil
-	case length > most:
-		r.problem(place.member(key), "has %d items, at most %d", length, most)
+	case length > limit:
+		r.problem(loc.member(key), "has %d items, at most %d", length, limit)
 		return nil
 	}
-	if key == "seats" || key == "rows" || key == "blocks" { // each row and block has a seat
+	if key == "seats" || key == "rows" || key == "blocks" { // rows and blocks cannot outnumber seats
 		if r.totals == nil {
 			r.totals = map[string]int{}
 		}
 		if r.totals[key] += length; r.totals[key] > SeatsMax {
-			r.problem(place.member(key), "raises the number of %s to %d, at most %d: divide the chart", key, r.totals[key],
+			r.problem(loc.member(key), "raises the number of %s to %d, at most %d: divide the chart", key, r.totals[key],
 				SeatsMax)
 			return nil
 		}
@@ -115,42 +115,42 @@ func (r *reader) list(object map[string]any, place *at, key string, most int) []
 	return list
 }
 
-// name returns a text for people in canonical form: 1 to NameMax characters, no control characters, no space at
-// its ends.
-func (r *reader) name(object map[string]any, place *at, key string) string {
+// name returns the normalized name in the field key. It must have 1 to NameMax characters, no control characters, and
+// no leading or trailing space.
+func (r *reader) name(object map[string]any, loc *location, key string) string {
 	value, ok := object[key]
 	if !ok {
-		r.problem(place.member(key), "is missing")
+		r.problem(loc.member(key), "is missing")
 		return ""
 	}
 	text, ok := value.(string)
 	if !ok {
-		r.problem(place.member(key), "must be a text")
+		r.problem(loc.member(key), "must be a string")
 		return ""
 	}
 	if text = canonical(text); r.lenient {
-		text = tidy(text)
+		text = cleanName(text)
 	}
-	r.checkName(text, place.member(key))
+	r.checkName(text, loc.member(key))
 	return text
 }
 
-// optionalName returns a name; "" if it is missing.
-func (r *reader) optionalName(object map[string]any, place *at, key string) string {
+// optionalName is like name, but returns "" if the field is missing.
+func (r *reader) optionalName(object map[string]any, loc *location, key string) string {
 	if _, ok := object[key]; !ok {
 		return ""
 	}
-	return r.name(object, place, key)
+	return r.name(object, loc, key)
 }
 
-func (r *report) checkName(text string, place *at) {
-	if why := nameFault(text); why != "" {
-		r.problem(place, "%s", why)
+func (r *report) checkName(text string, loc *location) {
+	if why := nameProblem(text); why != "" {
+		r.problem(loc, "%s", why)
 	}
 }
 
-// nameFault returns what is wrong with a name; "" if nothing is.
-func nameFault(text string) string {
+// nameProblem returns the reason why a name is invalid, or "" if it is valid.
+func nameProblem(text string) string {
 	switch n := utf8.RuneCountInString(text); {
 	case n == 0:
 		return "is empty"
@@ -165,51 +165,51 @@ func nameFault(text string) string {
 	}
 }
 
-// number returns a coordinate.
-func (r *reader) number(object map[string]any, place *at, key string) float64 {
+// number returns the coordinate in the required field key.
+func (r *reader) number(object map[string]any, loc *location, key string) float64 {
 	value, ok := object[key]
 	if !ok {
-		r.problem(place.member(key), "is missing")
+		r.problem(loc.member(key), "is missing")
 		return 0
 	}
-	return r.coordinate(value, place.member(key))
+	return r.coordinate(value, loc.member(key))
 }
 
-func (r *reader) coordinate(value any, place *at) float64 {
+func (r *reader) coordinate(value any, loc *location) float64 {
 	number, ok := value.(float64)
 	if !ok {
-		r.problem(place, "must be a number")
+		r.problem(loc, "must be a number")
 		return 0
 	}
 	if math.Abs(number) > coordinateMax || math.IsNaN(number) {
-		r.problem(place, "is %g, beyond %g", number, coordinateMax)
+		r.problem(loc, "is %g, beyond %g", number, coordinateMax)
 		return 0
 	}
 	return number
 }
 
-// point returns an object with x and y.
-func (r *reader) point(object map[string]any, place *at, key string) Point {
+// point returns the {x, y} object in the required field key.
+func (r *reader) point(object map[string]any, loc *location, key string) Point {
 	value, ok := object[key]
 	if !ok {
-		r.problem(place.member(key), "is missing")
+		r.problem(loc.member(key), "is missing")
 		return Point{}
 	}
-	place = place.member(key)
-	members := r.object(value, place, "x", "y")
+	loc = loc.member(key)
+	members := r.object(value, loc, "x", "y")
 	if members == nil {
 		return Point{}
 	}
-	return Point{r.number(members, place, "x"), r.number(members, place, "y")}
+	return Point{r.number(members, loc, "x"), r.number(members, loc, "y")}
 }
 
-// names returns a list of texts.
-func (r *reader) names(object map[string]any, place *at, key string, most int) []string {
+// names returns the list of strings in the field key, normalized to NFC.
+func (r *reader) names(object map[string]any, loc *location, key string, limit int) []string {
 	var names []string
-	for i, value := range r.list(object, place, key, most) {
+	for i, value := range r.list(object, loc, key, limit) {
 		text, ok := value.(string)
 		if !ok {
-			r.problem(place.member(key).item(i), "must be a text")
+			r.problem(loc.member(key).item(i), "must be a string")
 			continue
 		}
 		names = append(names, canonical(text))

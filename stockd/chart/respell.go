@@ -6,19 +6,19 @@ import (
 	"ticketrush/stockd/table"
 )
 
-// respelling has the corrections to the names of a seat list that are known only after its last line. A list whose
-// names are consistent needs none, and keeps them as written.
+// respelling contains name corrections that can be determined only after reading a whole seat list, and that require a
+// second pass. A list with consistent names needs none.
 type respelling struct {
-	names map[[2]string]string // by column and spelling: the plain spelling that occurs later in the list
+	names map[[2]string]string // (column, spelling) → preferred spelling from a later line
 
-	ascii, other  map[string]bool // by column of labels: the kinds of digits in it
+	ascii, other  map[string]bool // per column, whether labels use ASCII or other digits
 	otherInNumber bool            // a coordinate or a capacity has non-ASCII digits
 }
 
 func (s *respelling) needed() bool { return len(s.names) > 0 || s.convertsDigits() }
 
-// convertsDigits reports whether non-ASCII digits in names come from the keyboard rather than from the signs in the
-// venue: a column mixes them with ASCII digits, or numbers have them too.
+// convertsDigits reports whether non-ASCII digits in names should be converted to ASCII. They are assumed to be
+// accidental if a column mixes both kinds or if numeric cells use them too.
 func (s *respelling) convertsDigits() bool {
 	return s.otherInNumber || s.ascii["row"] && s.other["row"] || s.ascii["seat"] && s.other["seat"]
 }
@@ -35,7 +35,7 @@ func (s *respelling) seeLabel(column, text string) {
 	s.other[column] = s.other[column] || table.Digits(text) != text
 }
 
-// prefer records that a name such as "Stalls." should give way to the plain "Stalls" of a later line.
+// prefer records that a variant such as "Stalls." should be replaced by the plain "Stalls" from a later line.
 func (s *respelling) prefer(column, first, later string) {
 	if first == later || nameKey(first) == folded(first) || nameKey(later) != folded(later) {
 		return
@@ -48,22 +48,22 @@ func (s *respelling) prefer(column, first, later string) {
 	}
 }
 
-// respelled applies the corrections of the first pass to a name.
-func (l *list) respelled(column, name string, place *at) string {
+// respelled returns name with the corrections from the first pass applied.
+func (l *listReader) respelled(column, name string, loc *location) string {
 	if plain := l.apply.names[[2]string{column, name}]; plain != "" {
-		l.warnOnce(column+"="+name, place, "%q was taken for %q", name, plain)
+		l.warnOnce(column+"="+name, loc, "%q was interpreted as %q", name, plain)
 		name = plain
 	}
 	if plain := table.Digits(name); plain != name && l.apply.convertsDigits() {
-		l.warnOnce("digits", place, "%q was taken for %q; the digits of all names were converted alike", name, plain)
+		l.warnOnce("digits", loc, "%q was interpreted as %q; the digits of all names were converted alike", name, plain)
 		name = plain
 	}
 	return name
 }
 
-// warnOfSimilar reports a name that stays distinct, but differs from an earlier one only as looseKey allows. section
-// is the section of a row.
-func (l *list) warnOfSimilar(column, section, name string, place *at) {
+// warnOfSimilar warns if name has the same looseKey as a different, earlier name. Row names are compared only within
+// section.
+func (l *listReader) warnOfSimilar(column, section, name string, loc *location) {
 	exact := [2]string{column + "=" + section, name}
 	if l.similar[exact] != "" {
 		return
@@ -71,15 +71,15 @@ func (l *list) warnOfSimilar(column, section, name string, place *at) {
 	l.similar[exact] = name
 	key := [2]string{column + "~" + section, looseKey(name)}
 	if first := l.similar[key]; first != "" {
-		l.report.warn(place, "the %s %q was kept apart from %q; if they are the same, spell them alike", column, name, first)
+		l.report.warn(loc, "the %s %q was not merged with %q; if they are the same, spell them alike", column, name, first)
 		return
 	}
 	l.similar[key] = name
 }
 
-func (l *list) warnOnce(key string, place *at, format string, args ...any) {
-	if !l.told[key] {
-		l.told[key] = true
-		l.report.warn(place, format, args...)
+func (l *listReader) warnOnce(key string, loc *location, format string, args ...any) {
+	if !l.reported[key] {
+		l.reported[key] = true
+		l.report.warn(loc, format, args...)
 	}
 }

@@ -12,17 +12,16 @@ import (
 	"github.com/google/uuid"
 )
 
-// crowd asks the segments of the arena for seats, as an event's node does: best score first, then with growing
-// tolerance.
-type crowd struct {
+// seatAllocator requests seats from the arena's segments as a node does: in score order, then with looser constraints.
+type seatAllocator struct {
 	t        *testing.T
 	compiled *Compiled
-	order    []int // segments, best first
+	order    []int // segment indexes, best score first
 	segments []*stock.Segment
 	holds    int
 }
 
-func newCrowd(t *testing.T) *crowd {
+func newSeatAllocator(t *testing.T) *seatAllocator {
 	chart, _, err := Parse(charts.Arena)
 	if err != nil {
 		t.Fatal(err)
@@ -31,7 +30,7 @@ func newCrowd(t *testing.T) *crowd {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := &crowd{t: t, compiled: compiled}
+	c := &seatAllocator{t: t, compiled: compiled}
 	for i, segment := range compiled.Segments {
 		c.order = append(c.order, i)
 		if segment.Area {
@@ -47,8 +46,8 @@ func newCrowd(t *testing.T) *crowd {
 	return c
 }
 
-// hold tries one segment after the other. It returns the rung of the first success, or -1.
-func (c *crowd) hold(ask stock.Ask, areas bool) int8 {
+// hold tries each segment in order and returns the rung of the first success, or -1.
+func (c *seatAllocator) hold(ask stock.Ask, areas bool) int8 {
 	c.holds++
 	var id uuid.UUID
 	binary.BigEndian.PutUint64(id[:], uint64(c.holds))
@@ -67,10 +66,10 @@ func (c *crowd) hold(ask stock.Ask, areas bool) int8 {
 	return -1
 }
 
-// TestArenaSellsOut sells the arena to the last seat, and almost everybody sits together.
+// TestArenaSellsOut checks that every seat can be sold and that almost all parties are seated together.
 func TestArenaSellsOut(t *testing.T) {
 	t.Parallel()
-	c := newCrowd(t)
+	c := newSeatAllocator(t)
 	sizes := []int32{2, 4, 2, 1, 3, 2, 4, 6, 2, 5}
 	rungs := map[int8]int{}
 	for i := 0; ; i++ {

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// Stage is where the importer says that the stage is: a side of the venue, or a point. Zero value: not said.
+// Stage is the stage position given for an import: a side of the venue or a point. The zero value means unspecified.
 type Stage struct {
 	side string
 	at   Point
@@ -19,8 +19,8 @@ type Stage struct {
 
 var stagePoint = regexp.MustCompile(`^\s*(-?\d+(?:\.\d+)?)\s*[,;]\s*(-?\d+(?:\.\d+)?)\s*$`)
 
-// ParseStage reads "top", "bottom", "left", "right", or a point of the map as "350,20". Empty text gives the
-// zero value.
+// ParseStage parses "top", "bottom", "left", "right" or a point such as "350,20", and reports whether text is valid. An
+// empty string yields the zero Stage.
 func ParseStage(text string) (Stage, bool) {
 	switch side := strings.ToLower(strings.TrimSpace(text)); side {
 	case "", "top", "bottom", "left", "right":
@@ -36,8 +36,8 @@ func ParseStage(text string) (Stage, bool) {
 	return Stage{side: "point", at: Point{x, y}}, errX == nil && errY == nil && near
 }
 
-// in returns the stage's point for a venue between two corners. A stage at a side is a little before the seats.
-func (s Stage) in(low, high Point) Point {
+// focalPoint returns the stage's position for a venue with the given bounds. A stage on a side lies just outside them.
+func (s Stage) focalPoint(low, high Point) Point {
 	gap := max(high.X-low.X, high.Y-low.Y) / 16
 	switch s.side {
 	case "point":
@@ -53,8 +53,8 @@ func (s Stage) in(low, high Point) Point {
 	}
 }
 
-// stageWords name a stage or a screen, in lower case and without accents. notStage has words that contain one
-// and mean something else, as "backstage".
+// stageWords lists words for a stage or screen, in lower case and without accents. notStage lists words that rule a
+// label out, such as "backstage".
 var (
 	stageWords = []string{
 		"stage", "buhne", "buehne", "escenario", "escena", "scene", "palco", "palcoscenico", "scena", "podium", "podio",
@@ -65,14 +65,14 @@ var (
 	notStage = []string{"backstage", "door", "eingang", "ausgang", "entrance", "hinterbuhne", "seitenbuhne", "unterbuhne"}
 )
 
-// stageRank returns how surely a drawing with this text is the stage, from 0 (no) to 3 (certain). "S T A G E"
-// is "stage".
+// stageRank scores how likely a label is to denote the stage, from 0 (no match) to 3 (exact match). Spaced letters such
+// as "S T A G E" match too.
 func stageRank(text string) int {
 	between := func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsMark(r) }
 	words := strings.FieldsFunc(strings.ToLower(norm.NFD.String(text)), between)
 	for i, word := range words {
 		words[i] = canonical(strings.Map(func(r rune) rune {
-			if r >= 0x300 && r < 0x370 { // the accents of Latin, Greek and Cyrillic letters
+			if r >= 0x300 && r < 0x370 { // combining diacritical marks
 				return -1
 			}
 			return r
@@ -88,7 +88,8 @@ func stageRank(text string) int {
 		return 0
 	case slices.ContainsFunc(words, is):
 		return 2
-	case slices.ContainsFunc([]string{"stage", "buhne", "buehne", "escenario", "palcoscenico"}, has): // as in Hauptbühne
+	// compounds such as Hauptbühne
+	case slices.ContainsFunc([]string{"stage", "buhne", "buehne", "escenario", "palcoscenico"}, has):
 		return 1
 	default:
 		return 0

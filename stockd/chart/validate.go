@@ -8,25 +8,25 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// aisleGap is the distance of two seats that makes an aisle, as a multiple of the row's median.
+// aisleGap is the seat spacing, as a multiple of the row's median, above which a gap counts as an aisle.
 const aisleGap = 1.6
 
 var color = regexp.MustCompile(`^#[0-9a-fA-F]{6}$`)
 
-// labelled is a seat by its label.
-type labelled struct {
+// labelEntry describes the seat that has a given label.
+type labelEntry struct {
 	section string
 	flags   Flags
-	from    *at
+	from    *location
 }
 
-// finish makes the missing blocks, checks the whole chart, and returns the results of a reader.
+// finish splits rows into blocks, validates the chart, and returns it with its warnings.
 func finish(c *Chart, r *report) (*Chart, []Warning, error) {
 	check(c, r)
 	if err := r.err(); err != nil {
 		return nil, nil, err
 	}
-	for i := range c.Sections { // release the places
+	for i := range c.Sections { // let the source locations be garbage collected
 		s := &c.Sections[i]
 		s.from = nil
 		for j := range s.Rows {
@@ -41,7 +41,7 @@ func finish(c *Chart, r *report) (*Chart, []Warning, error) {
 }
 
 func check(c *Chart, r *report) {
-	var root *at
+	var root *location
 	seats, capacity := c.Counts()
 	switch {
 	case seats+capacity == 0:
@@ -54,14 +54,14 @@ func check(c *Chart, r *report) {
 	case c.Width <= 0 || c.Height <= 0:
 		r.problem(root.member("width"), "and height must be above 0")
 	}
-	if low, high := c.corners(); low == high && seats > 1 {
-		r.warn(root, "all seats stand at %g,%g: the map cannot show them apart, and none is nearer to the stage", low.X,
+	if low, high := c.bounds(); low == high && seats > 1 {
+		r.warn(root, "all seats are at %g,%g: they overlap on the map, and none is nearer to the stage", low.X,
 			low.Y)
 	}
 	categories := checkCategories(c, r)
 	ids := map[string]bool{}
-	labels := map[string]labelled{}
-	var aisles guessed
+	labels := map[string]labelEntry{}
+	var aisles inferredAisles
 	for i := range c.Sections {
 		if r.full() {
 			return
@@ -98,7 +98,7 @@ func check(c *Chart, r *report) {
 }
 
 func checkCategories(c *Chart, r *report) map[string]bool {
-	var root *at
+	var root *location
 	names := map[string]bool{}
 	if len(c.Categories) == 0 {
 		r.problem(root.member("categories"), "is empty")
@@ -107,20 +107,20 @@ func checkCategories(c *Chart, r *report) map[string]bool {
 		r.problem(root.member("categories"), "has %d items, at most %d", len(c.Categories), CategoriesMax)
 	}
 	for i, category := range c.Categories {
-		place := root.member("categories").item(i)
+		loc := root.member("categories").item(i)
 		if names[category.Name] {
-			r.problem(place.member("name"), "%q occurs twice", category.Name)
+			r.problem(loc.member("name"), "%q occurs twice", category.Name)
 		}
 		names[category.Name] = true
 		if !color.MatchString(category.Color) {
-			r.problem(place.member("color"), "must be a color as #1a2b3c")
+			r.problem(loc.member("color"), "must be a color as #1a2b3c")
 		}
 	}
 	return names
 }
 
-// checkSection checks the seats of a section: unique labels, known categories and flags, length of blocks.
-func checkSection(s *Section, categories map[string]bool, labels map[string]labelled, r *report) {
+// checkSection verifies that a section has unique seat labels, known categories and flags, and valid block sizes.
+func checkSection(s *Section, categories map[string]bool, labels map[string]labelEntry, r *report) {
 	for i := range s.Rows {
 		row := &s.Rows[i]
 		if len(row.Blocks) == 0 {
@@ -141,17 +141,17 @@ func checkSection(s *Section, categories map[string]bool, labels map[string]labe
 				seat := &block.Seats[k]
 				label := Label(s.ID, row.Name, seat.Name)
 				if other, twice := labels[label]; twice {
-					r.problem(seat.from, "the seat %q is there twice, first at %s: give one of them another number", label,
-						inWords(other.from.String()))
+					r.problem(seat.from, "the seat %q is a duplicate, first at %s: give one of them another number", label,
+						describePointer(other.from.String()))
 				}
-				labels[label] = labelled{s.ID, flagsOf(seat), seat.from}
+				labels[label] = labelEntry{s.ID, flagsOf(seat), seat.from}
 				if category := categoryOf(s, row, seat); !categories[category] {
 					r.problem(seat.from.member("category"), "%q is not one of the chart's categories", category)
 				}
 				for n, flag := range seat.Flags {
 					if flagNames[flag] == 0 {
 						r.problem(seat.from.member("flags").item(n),
-							"%q is not known; known are accessible, companion, restricted_view", flag)
+							"%q is not known; valid flags are accessible, companion, restricted_view", flag)
 					}
 				}
 			}
@@ -159,7 +159,7 @@ func checkSection(s *Section, categories map[string]bool, labels map[string]labe
 	}
 }
 
-// categoryOf returns the category of a seat: its own, else its row's, else its section's.
+// categoryOf returns a seat's category, falling back to that of its row and then its section.
 func categoryOf(s *Section, row *Row, seat *Seat) string {
 	switch {
 	case seat.Category != "":
@@ -180,7 +180,7 @@ func flagsOf(seat *Seat) Flags {
 }
 
 // checkCompanions checks that companions exist and are in the section of their accessible seat.
-func checkCompanions(c *Chart, labels map[string]labelled, r *report) {
+func checkCompanions(c *Chart, labels map[string]labelEntry, r *report) {
 	c.eachSeat(func(s *Section, _ *Row, seat *Seat) {
 		if len(seat.Companions) > 0 && flagsOf(seat)&FlagAccessible == 0 {
 			r.problem(seat.from.member("companions"), "only an accessible seat has companions")
@@ -195,7 +195,7 @@ func checkCompanions(c *Chart, labels map[string]labelled, r *report) {
 	})
 }
 
-// eachSeat visits all seats in order.
+// eachSeat calls visit for every seat, in chart order.
 func (c *Chart) eachSeat(visit func(*Section, *Row, *Seat)) {
 	for i := range c.Sections {
 		s := &c.Sections[i]
@@ -213,23 +213,23 @@ func (c *Chart) eachSeat(visit func(*Section, *Row, *Seat)) {
 	}
 }
 
-// guessed counts the rows in which aisles were found.
-type guessed struct {
+// inferredAisles counts the rows in which aisles were inferred, and records the first for the warning.
+type inferredAisles struct {
 	rows  int
 	first string
-	from  *at
+	from  *location
 }
 
-// makeBlocks divides rows without blocks at their aisles: gaps of more than aisleGap times the row's median
-// pitch. In rows with blocks it only warns of such gaps.
-func makeBlocks(s *Section, g *guessed, r *report) {
+// makeBlocks splits rows that have no blocks at their inferred aisles. For rows that already have blocks, it only warns
+// about gaps that look like aisles.
+func makeBlocks(s *Section, g *inferredAisles, r *report) {
 	for i := range s.Rows {
 		row, rowAt := &s.Rows[i], s.Rows[i].from
 		if len(row.Seats) == 0 {
 			for j := range row.Blocks {
 				if cuts := aisles(row.Blocks[j].Seats); len(cuts) > 0 {
 					name := row.Blocks[j].Seats[cuts[0]].Name
-					r.warn(rowAt.member("blocks").item(j), "has a gap beside seat %q that looks like an aisle", name)
+					r.warn(rowAt.member("blocks").item(j), "has a gap next to seat %q that looks like an aisle", name)
 				}
 			}
 			continue
@@ -258,7 +258,7 @@ func makeBlocks(s *Section, g *guessed, r *report) {
 	}
 }
 
-// aisles returns the indexes of seats with an aisle before them.
+// aisles returns the indexes of the seats that follow a gap of more than aisleGap times the median spacing.
 func aisles(seats []Seat) []int {
 	if len(seats) < 3 {
 		return nil
