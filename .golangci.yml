@@ -45,7 +45,7 @@ linters:
     rules:
       - path: ledger/statements\.go
         linters: [sqlclosecheck] # its statements live as long as the pool
-      - path: stockd/api/guest_(status|table)\.go
+      - path: stockd/internal/rest/boxoffice/guest_(status|table)\.go
         linters: [misspell] # headings and values in ten languages
       - path: _test\.go
         linters: [noctx, bodyclose, errcheck, usestdlibvars] # tests end with their process; there a number reads better

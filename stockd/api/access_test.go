@@ -6,10 +6,11 @@ import (
 	"testing"
 	"time"
 
-	"ticketrush/ledger"
-	"ticketrush/stockd/order"
-
 	"github.com/google/uuid"
+
+	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/order"
 )
 
 // cookieFor is how long a browser keeps the cookie that an answer sets.
@@ -34,19 +35,19 @@ func TestAccessEndsAfterTheEvent(t *testing.T) {
 	w := newWorld(t)
 	o, ticket := w.ticketed(1, "N-1-1")
 	path, ev := "/v1/orders/"+o.string("id"), w.node.events[1]
-	cookie := header("Cookie", cookieName(o.string("id"))+"="+o.string("token"))
+	cookie := header("Cookie", rest.CookieName(o.string("id"))+"="+o.string("token"))
 
 	over := ev.StartsAt.Add(24 * time.Hour) // no end is known
 	if got, want := cookieFor(t, w.do("GET", path, "", cookie).want(t, 200, "")),
-		over.Add(accessDefault).Sub(w.now); got != want {
+		over.Add(rest.DefaultKeepAccess).Sub(w.now); got != want {
 		t.Errorf("the cookie is kept for %v, want %v", got, want)
 	}
-	w.now = over.Add(accessDefault - time.Second)
+	w.now = over.Add(rest.DefaultKeepAccess - time.Second)
 	r := w.do("POST", path+"/links", `{}`, orderToken(o)).want(t, 201, "")
 	if r.body["expires_in_s"] != 1.0 {
 		t.Errorf("a buyer's link opens the order for longer than the buyer can: %s", r.text)
 	}
-	w.now = over.Add(accessDefault)
+	w.now = over.Add(rest.DefaultKeepAccess)
 	w.do("GET", path, "", bearerKey(opsKey)).want(t, 200, "")
 	for _, at := range []string{path, path + "/tickets", path + "/receipt.pdf", "/v1/tickets/" + ticket["id"].(string)} {
 		for _, by := range []option{cookie, orderToken(o)} {
@@ -56,7 +57,7 @@ func TestAccessEndsAfterTheEvent(t *testing.T) {
 			}
 		}
 	}
-	hold, _ := parseID(o.string("hold"), prefixHold)
+	hold, _ := rest.ParseID(o.string("hold"), rest.PrefixHold)
 	w.do("GET", "/v1/holds/"+o.string("hold"), "", header("X-Hold-Token", w.bearer(order.PurposeHold, hold))).want(t, 410,
 		"access-ended")
 	if r := w.do("GET", "/v1/orders", "", cookie).want(t, 200, ""); string(r.text) != `{"orders":[],"tickets":[]}` {
@@ -66,7 +67,8 @@ func TestAccessEndsAfterTheEvent(t *testing.T) {
 	moved := *ev
 	moved.EndsAt = w.now.Add(time.Hour) // it was postponed after all, or goes on
 	w.node.events[1] = &moved
-	if got, want := cookieFor(t, w.do("GET", path, "", cookie).want(t, 200, "")), time.Hour+accessDefault; got != want {
+	if got, want := cookieFor(t, w.do("GET", path, "", cookie).want(t, 200, "")),
+		time.Hour+rest.DefaultKeepAccess; got != want {
 		t.Errorf("the event has moved, and the cookie is kept for %v, want %v", got, want)
 	}
 }
@@ -77,7 +79,7 @@ func TestLinkAfterTheEnd(t *testing.T) {
 	w := newWorld(t)
 	o, _ := w.ticketed(1, "N-1-1")
 	path := "/v1/orders/" + o.string("id")
-	w.now = w.now.Add(3 * accessDefault)
+	w.now = w.now.Add(3 * rest.DefaultKeepAccess)
 	link := linkOf(w.do("POST", path+"/links", `{"ttl_s":86400}`, bearerKey(opsKey)).want(t, 201, ""))
 	opened := w.do("POST", "/v1/order-links", `{"link":"`+link+`"}`).want(t, 200, "")
 	if got := cookieFor(t, opened); got != 24*time.Hour {
@@ -92,7 +94,7 @@ func TestLinkAfterTheEnd(t *testing.T) {
 	if r := w.do("GET", "/v1/orders", "", cookie).want(t, 200, ""); !strings.Contains(string(r.text), o.string("id")) {
 		t.Errorf("the list lacks the order: %s", r.text)
 	}
-	w.do("GET", "/v1/orders/"+prefixOrder+uuid.NewString(), "", orderToken(opened)).want(t, 403, "hold-not-yours")
+	w.do("GET", "/v1/orders/"+rest.PrefixOrder+uuid.NewString(), "", orderToken(opened)).want(t, 403, "hold-not-yours")
 	w.now = w.now.Add(12 * time.Hour)
 	if r := w.do("POST", path+"/links", `{}`, cookie).want(t, 201, ""); r.body["expires_in_s"] != 12*3600.0 {
 		t.Errorf("whoever has the link makes it last: %s", r.text)
@@ -106,12 +108,12 @@ func TestTicketTokenEnds(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, _ := w.ticketed(1, "N-1-1")
-	id, _ := parseID(o.string("id"), prefixOrder)
+	id, _ := rest.ParseID(o.string("id"), rest.PrefixOrder)
 	ticket := &ledger.Ticket{ID: uuid.New(), OrderID: id, Event: 1, Seat: 1 << 24, Transferred: true}
 	w.orders.given = ticket
-	path := "/v1/tickets/" + prefixTicket + ticket.ID.String()
+	path := "/v1/tickets/" + rest.PrefixTicket + ticket.ID.String()
 	token := header("X-Ticket-Token", w.bearer(order.PurposeTicket, ticket.ID))
-	want := w.node.events[1].StartsAt.Add(24*time.Hour + accessDefault).Sub(w.now)
+	want := w.node.events[1].StartsAt.Add(24*time.Hour + rest.DefaultKeepAccess).Sub(w.now)
 	if got := cookieFor(t, w.do("GET", path, "", token).want(t, 200, "")); got != want {
 		t.Errorf("the cookie is kept for %v, want %v", got, want)
 	}

@@ -14,10 +14,11 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/google/uuid"
+
 	"ticketrush/pass"
 	"ticketrush/stockd/api/shed"
-
-	"github.com/google/uuid"
+	"ticketrush/stockd/internal/rest"
 )
 
 // narrow gives the API a gate with so many places.
@@ -172,7 +173,7 @@ func TestWhatWatchesTheNodeIsNeverShed(t *testing.T) {
 // TestEveryRouteHasItsClass: payments and what belongs to them are never in the class of newcomers.
 func TestEveryRouteHasItsClass(t *testing.T) {
 	t.Parallel()
-	for _, rt := range routes {
+	for _, rt := range newServer(Config{}).routes() {
 		own := strings.HasPrefix(rt.path, "/v1/holds/") || strings.HasPrefix(rt.path, "/v1/orders/") ||
 			strings.HasPrefix(rt.path, "/v1/tickets/") || strings.HasPrefix(rt.path, "/v1/webhooks/")
 		switch {
@@ -233,15 +234,15 @@ func TestABodyThatDripsInTakesNoPlace(t *testing.T) {
 func TestLargeBodiesAreBounded(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	large := `{"items":[{"seat":"` + strings.Repeat("x", smallBody) + `"}]}`
+	large := `{"items":[{"seat":"` + strings.Repeat("x", rest.SmallBodySize) + `"}]}`
 	w.do("POST", "/v1/events/demo/holds", large, w.admitted(1)).want(t, 422, "invalid")
-	for range largeBodies {
-		w.server.bodies <- struct{}{}
+	for range rest.MaxLargeBodies {
+		w.server.LargeBodies <- struct{}{}
 	}
 	w.do("POST", "/v1/events/demo/holds", large, w.admitted(1)).want(t, 503, "overloaded")
 	w.hold(1, "N-1-1") // a small one needs none
 	conn := w.wire(t)
-	fmt.Fprintf(conn, "POST /v1/events/demo/holds HTTP/1.1\r\nHost: x\r\nContent-Length: %d\r\n\r\n", bodyMax+1)
+	fmt.Fprintf(conn, "POST /v1/events/demo/holds HTTP/1.1\r\nHost: x\r\nContent-Length: %d\r\n\r\n", rest.BodyMax+1)
 	r, err := http.ReadResponse(bufio.NewReader(conn), nil)
 	if err != nil {
 		t.Fatal(err)

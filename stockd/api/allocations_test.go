@@ -18,6 +18,9 @@ import (
 	"github.com/google/uuid"
 
 	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/events"
+	"ticketrush/stockd/internal/rest/holds"
 	"ticketrush/stockd/owner"
 	"ticketrush/stockd/stock"
 )
@@ -45,15 +48,15 @@ func (s stockOf) move(body string, moved float64) result {
 }
 
 // has compares the allocations with the ledger's: name, capacity, free, held and sold of each.
-func (s stockOf) has(want string) allocationsDoc {
+func (s stockOf) has(want string) events.AllocationsDoc {
 	s.Helper()
-	var doc allocationsDoc
+	var doc events.AllocationsDoc
 	if err := json.Unmarshal(s.ask("GET", "/allocations?seats=1", "").want(s, 200, "").text, &doc); err != nil {
 		s.Fatal(err)
 	}
 	got := ""
 	for _, a := range doc.Allocations {
-		got += fmt.Sprint(a.Name, a.countsDoc)
+		got += fmt.Sprint(a.Name, a.CountsDoc)
 	}
 	if got != want {
 		s.Fatalf("%s, want %s", got, want)
@@ -62,7 +65,7 @@ func (s stockOf) has(want string) allocationsDoc {
 }
 
 // shows waits until availability has some totals.
-func (s stockOf) shows(query string, want countsDoc) (doc availabilityDoc) {
+func (s stockOf) shows(query string, want rest.CountsDoc) (doc holds.AvailabilityDoc) {
 	s.Helper()
 	s.c.until(fmt.Sprint(s.slug, query, " shows ", want), func() bool {
 		return json.Unmarshal(s.ask("GET", "/availability"+query, "").text, &doc) == nil && doc.Totals == want
@@ -140,8 +143,8 @@ func (s stockOf) seats() {
 	}
 	s.ask("POST", "/moves", `{"to":"sponsor","rows":["S-1"]}`, once).want(s, 422, "key-reused")
 	s.says(s.ask("GET", "/changes", ""), "rows N-1 from public to sponsor; reason: contract", "sponsor: access key")
-	s.shows("?allocation=sponsor", countsDoc{19, 19, 0, 0})
-	if seats := s.shows("?seats=1", countsDoc{61, 60, 0, 1}).Seats["1"]; seats !=
+	s.shows("?allocation=sponsor", rest.CountsDoc{Capacity: 19, Free: 19, Held: 0, Sold: 0})
+	if seats := s.shows("?seats=1", rest.CountsDoc{Capacity: 61, Free: 60, Held: 0, Sold: 1}).Seats["1"]; seats !=
 		base64.StdEncoding.EncodeToString(stock.Pack(slices.Repeat([]stock.State{stock.Sold}, 20))) {
 		s.Errorf("the map offers the sponsor's row: %s", seats)
 	}
@@ -174,14 +177,14 @@ func (s stockOf) standing() {
 	s.move(`{"to":"sponsor","area":"floor","quantity":45}`, 45)
 	s.ask("POST", "/holds", floor(6, "")).want(s, 409, "all-held")
 	s.buy(floor(5, ""))
-	s.shows("", countsDoc{35, 30, 0, 5})
+	s.shows("", rest.CountsDoc{Capacity: 35, Free: 30, Held: 0, Sold: 5})
 	s.c.until("sold out", func() bool {
 		return s.ask("POST", "/holds", floor(1,
 			"")).string("type") == "/problems/sold-out"
 	})
 	h := s.ask("POST", "/holds", floor(40, "sponsor")).want(s, 201, "")
 	s.ask("POST", "/holds", floor(6, "sponsor")).want(s, 409, "all-held")
-	s.shows("?allocation=sponsor", countsDoc{45, 5, 40, 0})
+	s.shows("?allocation=sponsor", rest.CountsDoc{Capacity: 45, Free: 5, Held: 40, Sold: 0})
 	s.move(`{"from":"sponsor","to":"public"}`, 5)
 	s.c.do(0, "DELETE", "/v1/holds/"+h.string("id"), "", holdToken(h))
 	s.has("public{40 35 0 5}sponsor{40 40 0 0}")
@@ -196,7 +199,7 @@ func (s stockOf) members() {
 	code := saleCode(s.c.codes(s.slug, "club", 1, `"uses":0,"allocations":["sponsor"]`)[0])
 	s.move(`{"to":"sponsor","rows":["N-1"],"quantity":18}`, 18)
 	s.ask("POST", "/holds", pair, s.c.visitor(1)).want(s, 201, "")
-	if n := s.shows("", countsDoc{62, 60, 2, 0}).WithCode; n != 18 {
+	if n := s.shows("", rest.CountsDoc{Capacity: 62, Free: 60, Held: 2, Sold: 0}).WithCode; n != 18 {
 		s.Errorf("a code opens %d places", n)
 	}
 	theirs := s.ask("GET", "/availability", "", without("Authorization"), code)
@@ -211,7 +214,7 @@ func (s stockOf) members() {
 }
 
 func (s stockOf) later() {
-	tomorrow := fmt.Sprintf(`,"at":%q}`, stamp(time.Now().Add(24*time.Hour)))
+	tomorrow := fmt.Sprintf(`,"at":%q}`, rest.FormatTime(time.Now().Add(24*time.Hour)))
 	s.move(`{"to":"sponsor","from":"public"`+tomorrow, 0)
 	second := s.move(`{"to":"public","from":"sponsor","area":"floor","quantity":60`+tomorrow, 0)
 	s.says(second, "planned", "would be refused now")
@@ -247,7 +250,7 @@ func (s stockOf) capacity() {
 	}
 	s.ask("POST", "/holds", `{"items":[{"area":"floor","quantity":64}]}`).want(s, 201, "")
 	s.ask("POST", "/holds", `{"items":[{"area":"floor"}]}`).want(s, 409, "all-held")
-	s.shows("", countsDoc{98, 30, 64, 4})
+	s.shows("", rest.CountsDoc{Capacity: 98, Free: 30, Held: 64, Sold: 4})
 	s.says(s.ask("GET", "/map", ""), `"capacity":68`)
 	s.says(s.ask("GET", "", ""), `"capacity":98`)
 }
@@ -376,6 +379,6 @@ func (s stockOf) left() {
 	if err := s.c.runs[1].stop(); err != nil {
 		s.Fatal(err)
 	}
-	s.shows("?allocation=sponsor", countsDoc{31, 30, 0, 1})
+	s.shows("?allocation=sponsor", rest.CountsDoc{Capacity: 31, Free: 30, Held: 0, Sold: 1})
 	s.has("public{49 49 0 0}sponsor{31 30 0 1}")
 }

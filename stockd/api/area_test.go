@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"ticketrush/stockd/internal/rest"
 	"ticketrush/stockd/node"
 	"ticketrush/stockd/stock"
 )
@@ -78,26 +79,26 @@ func areaIsOne(t *testing.T, c *cluster) {
 
 func TestPlacesOfAnAreaAreNumberedOnce(t *testing.T) {
 	t.Parallel()
-	whole := event{Segments: []node.Segment{{No: 1, Home: 1, Section: "F", Area: true}}}
-	if got := whole.label(stock.NewSeatID(1, 17)); got != "F 17" {
+	whole := rest.Event{Segments: []node.Segment{{No: 1, Home: 1, Section: "F", Area: true}}}
+	if got := whole.SeatLabel(stock.NewSeatID(1, 17)); got != "F 17" {
 		t.Errorf("a place of an area with one segment is %q", got)
 	}
-	ev := event{Categories: []string{"A", "B"}, Segments: []node.Segment{{No: 1, Home: 1},
+	ev := rest.Event{Categories: []string{"A", "B"}, Segments: []node.Segment{{No: 1, Home: 1},
 		{No: 2, Home: 2, Section: "F", Area: true, Categories: 2, Shares: []stock.SegmentNo{2, 3, 4}},
 		{No: 3, Home: 2, Section: "F", Area: true, Categories: 2}, {No: 4, Home: 2, Section: "F", Area: true, Categories: 2}}}
 	seen := map[string]bool{}
 	for _, no := range ev.Segments[1].Shares {
 		for unit := range int32(20) {
 			id := stock.NewSeatID(no, unit+1)
-			item := ev.item(id, 0, priceDoc{})
-			if label := ev.label(id); seen[label] || label != fmt.Sprintf("F %d", item.Unit) || item.Unit < 1 ||
+			item := ev.Item(id, 0, rest.PriceDoc{})
+			if label := ev.SeatLabel(id); seen[label] || label != fmt.Sprintf("F %d", item.Unit) || item.Unit < 1 ||
 				item.Unit > 60 || item.Category != "B" {
 				t.Errorf("unit %d of segment %d is %q, %+v", unit+1, no, label, item)
 			}
-			seen[ev.label(id)] = true
+			seen[ev.SeatLabel(id)] = true
 		}
 	}
-	if ev.segment(7) != nil || ev.segment(4) != &ev.Segments[1] {
+	if ev.PrimarySegment(7) != nil || ev.PrimarySegment(4) != &ev.Segments[1] {
 		t.Error("the segments of an area are not found by its home")
 	}
 }

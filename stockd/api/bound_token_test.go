@@ -11,6 +11,10 @@ import (
 	"github.com/google/uuid"
 
 	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/boxoffice"
+	"ticketrush/stockd/internal/rest/events"
+	"ticketrush/stockd/internal/rest/tickets"
 )
 
 // paidOrder is a paid order with one ticket.
@@ -24,12 +28,12 @@ func (c *cluster) sell(t *testing.T, event, seat string, by option) paidOrder {
 	t.Helper()
 	hold := c.do(0, "POST", "/v1/events/"+event+"/holds", `{"items":[{"seat":"`+seat+`"}]}`, by).want(t, 201, "")
 	order := c.do(0, "POST", "/v1/holds/"+hold.string("id")+"/order", "", holdToken(hold), by).want(t, 201, "")
-	tickets := decoded[ticketsDoc](t, c.pay(0, order)).Tickets
+	tickets := decoded[tickets.TicketsDoc](t, c.pay(0, order)).Tickets
 	return paidOrder{order, "/v1/orders/" + order.string("id"), "/v1/tickets/" + tickets[0].ID}
 }
 
-func (c *cluster) journal(t *testing.T, event string) []changeDoc {
-	return decoded[changesDoc](t, c.do(0, "GET", "/v1/events/"+event+"/changes", "", bearerKey(opsKey))).Changes
+func (c *cluster) journal(t *testing.T, event string) []events.ChangeDoc {
+	return decoded[events.ChangesDoc](t, c.do(0, "GET", "/v1/events/"+event+"/changes", "", bearerKey(opsKey))).Changes
 }
 
 func (c *cluster) revoke(t *testing.T, name string) {
@@ -53,7 +57,7 @@ func revokesBoundTokens(t *testing.T, c *cluster) {
 	for i, end := range []string{"revoked_at", "ends_at"} {
 		p := c.sell(t, "bound", fmt.Sprint("N-1-", 1+2*i), c.visitor(100))
 		name := "support-" + end
-		support := c.key(name, "", time.Now().Add(time.Hour), scopeSupport)
+		support := c.key(name, "", time.Now().Add(time.Hour), rest.ScopeSupport)
 		read := c.do(0, "GET", p.path, "", support).want(t, 200, "")
 		link := func(by option) string { return c.do(0, "POST", p.path+"/links", "", by).want(t, 201, "").string("url") }
 		links := []string{link(support), link(orderToken(read)), "#" + read.string("token")}
@@ -91,7 +95,8 @@ func revokesBoundTokens(t *testing.T, c *cluster) {
 
 func keepsTokenOfOpener(t *testing.T, c *cluster) {
 	c.attach("opener", "e2e", "", bearerKey(opsKey)).want(t, 201, "")
-	shop, clerk := c.key("shop", "", time.Time{}, scopeBoxOffice), c.key("clerk", "", time.Time{}, scopeBoxOffice)
+	shop, clerk := c.key("shop", "", time.Time{}, rest.ScopeBoxOffice),
+		c.key("clerk", "", time.Time{}, rest.ScopeBoxOffice)
 	p := c.sell(t, "opener", "N-1-1", shop)
 	if got := c.do(1, "GET", p.path, "", shop).string("token"); got != p.order.string("token") {
 		t.Errorf("the key that opened the order receives %s", got)
@@ -121,7 +126,7 @@ func keepsTokenOfOpener(t *testing.T, c *cluster) {
 
 func bindsOffers(t *testing.T, c *cluster) {
 	c.attach("offers", "e2e", "", bearerKey(opsKey)).want(t, 201, "")
-	staff := c.key("offers", "", time.Time{}, scopeBoxOffice)
+	staff := c.key("offers", "", time.Time{}, rest.ScopeBoxOffice)
 	offer := func(ticket string, by ...option) string {
 		return c.do(0, "POST", ticket+"/offers", "", by...).want(t, 201, "").string("code")
 	}
@@ -167,7 +172,8 @@ func bindsOffers(t *testing.T, c *cluster) {
 // keepsBuyersOfShop checks that a shop's buyers keep their access when the shop replaces its keys.
 func keepsBuyersOfShop(t *testing.T, c *cluster) {
 	c.attach("rotation", "e2e", "", bearerKey(opsKey)).want(t, 201, "")
-	seller, backend := c.key("seller", "", time.Time{}, scopeSell), c.key("backend", "", time.Time{}, scopeBoxOffice)
+	seller, backend := c.key("seller", "", time.Time{}, rest.ScopeSell),
+		c.key("backend", "", time.Time{}, rest.ScopeBoxOffice)
 	sold := c.sell(t, "rotation", "N-1-1", seller)
 
 	// The backend did not open the order, but sends the buyer's token with its key.
@@ -195,7 +201,7 @@ func keepsBuyersOfShop(t *testing.T, c *cluster) {
 func keepsCookieOfSupportLink(t *testing.T, c *cluster) {
 	c.attach("helped", "e2e", "", bearerKey(opsKey)).want(t, 201, "")
 	p := c.sell(t, "helped", "N-1-1", c.visitor(104))
-	link := c.do(0, "POST", p.path+"/links", "", c.key("helpdesk", "", time.Time{}, scopeSupport)).want(t, 201, "")
+	link := c.do(0, "POST", p.path+"/links", "", c.key("helpdesk", "", time.Time{}, rest.ScopeSupport)).want(t, 201, "")
 	cookie, err := http.ParseSetCookie(c.openLink(link.string("url")).want(t, 200, "").header.Get("Set-Cookie"))
 	if err != nil {
 		t.Fatal(err)
@@ -209,7 +215,7 @@ func auditsTicketAccess(t *testing.T, c *cluster) {
 	ops := bearerKey(opsKey)
 	c.attach("audit", "e2e", `,"refunds_until":"2037-12-01T00:00:00Z"`, ops).want(t, 201, "")
 	c.do(0, "PUT", "/v1/events/audit/ticket-rules", `{"names":"optional"}`, ops).want(t, 200, "")
-	staff := c.key("audited", "", time.Time{}, scopeBoxOffice)
+	staff := c.key("audited", "", time.Time{}, rest.ScopeBoxOffice)
 	all := []string{"ticket.read", "ticket.print", "ticket.print", "ticket.read", "ticket.print", "ticket.offer",
 		"ticket.offer.cancel", "ticket.name", "order.link", "order.refund"}
 	for i, caller := range []string{"buyer", "key", "token"} {
@@ -238,26 +244,27 @@ func auditsTicketAccess(t *testing.T, c *cluster) {
 	}
 }
 
-func (c *cluster) inviteGuest(t *testing.T, event string, by option) guestDoc {
-	return decoded[guestsDoc](t, c.do(0, "POST", "/v1/events/"+event+"/guests", "name\nZoe", by,
+func (c *cluster) inviteGuest(t *testing.T, event string, by option) boxoffice.GuestDoc {
+	return decoded[boxoffice.GuestsDoc](t, c.do(0, "POST", "/v1/events/"+event+"/guests", "name\nZoe", by,
 		header("Content-Type", "text/csv"))).Guests[0]
 }
 
 func bindsGuestLinks(t *testing.T, c *cluster) {
 	c.attach("guests", "", "", bearerKey(opsKey)).want(t, 201, "")
-	host, reader := c.key("host", "", time.Time{}, scopeBoxOffice), c.key("reader", "", time.Time{}, scopeSupport)
+	host, reader := c.key("host", "", time.Time{}, rest.ScopeBoxOffice),
+		c.key("reader", "", time.Time{}, rest.ScopeSupport)
 	invited := c.inviteGuest(t, "guests", host)
 	link := func(query string, by option) string {
-		return decoded[guestsDoc](t, c.do(1, "GET", "/v1/events/guests/guests"+query, "", by)).Guests[0].Link
+		return decoded[boxoffice.GuestsDoc](t, c.do(1, "GET", "/v1/events/guests/guests"+query, "", by)).Guests[0].Link
 	}
 	reads := func() int {
-		return len(slices.DeleteFunc(c.journal(t, "guests"), func(e changeDoc) bool {
+		return len(slices.DeleteFunc(c.journal(t, "guests"), func(e events.ChangeDoc) bool {
 			return e.Action != "guests.read" || e.Key != "reader"
 		}))
 	}
 	link("?view=door", reader)
 	hosts, readers := link("", host), link("", reader)
-	colleagues := link("", c.key("colleague", "", time.Time{}, scopeBoxOffice))
+	colleagues := link("", c.key("colleague", "", time.Time{}, rest.ScopeBoxOffice))
 	if n := reads(); n != 1 {
 		t.Errorf("%d journal entries for one read with links", n)
 	}
@@ -321,7 +328,7 @@ func opensDraftForHolders(t *testing.T, c *cluster) {
 	wantOpen(ticketToken(ticket), true)
 	wantOpen(cookieOf(ticket), true)
 
-	bound := orderToken(c.do(0, "GET", "/v1/orders/"+guest.Order, "", c.key("drafts", "", time.Time{}, scopeSupport)))
+	bound := orderToken(c.do(0, "GET", "/v1/orders/"+guest.Order, "", c.key("drafts", "", time.Time{}, rest.ScopeSupport)))
 	wantOpen(bound, true)
 	c.revoke(t, "drafts")
 	wantOpen(bound, false)

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"ticketrush/stockd/internal/rest/holds"
 	"ticketrush/stockd/node"
 	"ticketrush/stockd/stock"
 )
@@ -189,7 +190,7 @@ func TestAvailability(t *testing.T) {
 	if r.body["totals"].(map[string]any)["capacity"] != 10.0 || r.body["seats"] != nil {
 		t.Fatalf("%s", r.text)
 	}
-	r = w.do("GET", "/v1/events/demo/availability", "", header("Accept", availabilityType)).want(t, 200, "")
+	r = w.do("GET", "/v1/events/demo/availability", "", header("Accept", holds.AvailabilityType)).want(t, 200, "")
 	b := r.text
 	if string(b[:4]) != "TRA1" || binary.BigEndian.Uint32(b[16:]) != 3 || binary.BigEndian.Uint32(b[20:]) != 1 ||
 		binary.BigEndian.Uint32(b[28:]) != 19 {
@@ -262,7 +263,7 @@ func TestStream(t *testing.T) {
 func TestStreamsAreBounded(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.server.streams = make(chan struct{})
+	w.server.holds.Streams = make(chan struct{})
 	w.do("GET", "/v1/events/demo/availability/stream", "").want(t, 503, "overloaded")
 }
 

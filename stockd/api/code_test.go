@@ -9,9 +9,10 @@ import (
 	"github.com/google/uuid"
 
 	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest"
 )
 
-func saleCode(text string) option { return header(saleCodeHeader, text) }
+func saleCode(text string) option { return header(rest.SaleCodeHeader, text) }
 
 // codes makes a batch of random codes.
 func (c *cluster) codes(event, name string, count int, terms string) (codes []string) {
@@ -51,7 +52,7 @@ func hidesTypes(t *testing.T, c *cluster) {
 			c.do(1, "POST", path+"/holds", body, who, c.visitor(2)).want(t, 201, "").shows(t, `"type":"adult"`)
 		}
 	}
-	blind(without(saleCodeHeader))
+	blind(without(rest.SaleCodeHeader))
 	blind(other)
 	blind(bearerKey("trk_wrong"))
 	c.do(1, "GET", "/v1/events", "").shows(t, string(c.do(1, "GET", path, "").text))
@@ -72,7 +73,8 @@ func opensAllocations(t *testing.T, c *cluster) {
 		c.do(0, "PUT", path+"/allocations/"+name, `{"access":"code"}`, ops)
 		c.do(0, "POST", path+"/moves", fmt.Sprintf(`{"to":%q,"sections":[%q]}`, name, section), ops).want(t, 201, "")
 	}
-	code, none := saleCode(c.codes("club", "members", 1, `"uses":0,"allocations":["members"]`)[0]), without(saleCodeHeader)
+	code, none := saleCode(c.codes("club", "members", 1, `"uses":0,"allocations":["members"]`)[0]),
+		without(rest.SaleCodeHeader)
 	for free, who := range map[float64]option{2010: code, 2000: none} {
 		c.until(fmt.Sprint(free, " are free"), func() bool {
 			return c.do(1, "GET", path+"/availability", "", who).body["totals"].(map[string]any)["free"] == free

@@ -6,6 +6,8 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/google/uuid"
+
 	"ticketrush/ledger"
 	"ticketrush/stockd/chart"
 	"ticketrush/stockd/node"
@@ -13,8 +15,6 @@ import (
 	"ticketrush/stockd/owner"
 	"ticketrush/stockd/returns"
 	"ticketrush/stockd/stock"
-
-	"github.com/google/uuid"
 )
 
 // Node is the part of node.Node and of its ledger that the handlers use. Tests have a stub of it.
@@ -175,4 +175,20 @@ type Orders interface {
 		request uuid.UUID) (ledger.CheckinVerdict, error)
 	CheckInLate(ctx context.Context, event stock.EventID, scans []ledger.Scan,
 		apiKey uuid.UUID) ([]ledger.CheckinVerdict, error)
+}
+
+// A buyer's token cannot be revoked, so only the buyer and the API key that opened the order receive it. Every other
+// key receives bound tokens, which are valid only while that key is. Whatever is obtained with a bound token is bound
+// to the same key: links, cookies and open ticket offers. A completed transfer is final, because its recipient has no
+// other way to the ticket.
+
+// AccessLedger stores the owners of rooms, and the API keys behind orders, guest lists and ticket offers.
+type AccessLedger interface {
+	RoomsAccess(ctx context.Context) ([]ledger.RoomAccess, error)
+	RoomAccess(ctx context.Context, room string) (ledger.RoomAccess, error)
+	ChangeRoomAccess(ctx context.Context, room string, organiser *string, openTo, withdrawFrom []string) error
+
+	APIKeyByID(ctx context.Context, id uuid.UUID) (ledger.APIKey, error)
+	KeyOrigin(ctx context.Context, id uuid.UUID) (uuid.UUID, error)
+	KeyOriginInsert(ctx context.Context, id, apiKey uuid.UUID) error
 }

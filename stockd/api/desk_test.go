@@ -14,6 +14,8 @@ import (
 
 	"ticketrush/ledger"
 	"ticketrush/ledger/reconcile"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/boxoffice"
 )
 
 // counter is a box office with an event of its own.
@@ -94,18 +96,19 @@ func tillAddsUp(t *testing.T, c *counter) {
 	c.do(1, "POST", free+"/payments", byDesk("free"), c.clerk).want(t, 201, "")
 	c.do(1, "POST", cash+"/refunds", `{"items":[{"seat":"N-1-2"}]}`, ops).want(t, 201, "")
 	till := "/v1/till?event=" + c.slug
-	c.until("the refund is posted", func() bool { return decoded[tillDoc](t, c.do(0, "GET", till, "", ops)).Reconciled })
+	c.until("the refund is posted",
+		func() bool { return decoded[boxoffice.TillDoc](t, c.do(0, "GET", till, "", ops)).Reconciled })
 	rows := []string{"Ada,card,EUR,1,0,50.00,0.00,50.00,50.00,0.00", "Ada,cash,EUR,0,1,0.00,48.50,-48.50,-48.50,0.00",
 		"Grace,cash,EUR,3,0,187.00,0.00,187.00,187.00,0.00", "Grace,free,EUR,1,0,0.00,0.00,0.00,0.00,50.00"}
 	c.csv(till, ops, rows...)
 	c.csv(till, c.clerk, rows[2:]...)
 	c.csv(till+"&day=2020-01-01", ops)
-	c.csv("/v1/till?by=order", c.key("stranger", "other", time.Time{}, scopeOrganiser))
+	c.csv("/v1/till?by=order", c.key("stranger", "other", time.Time{}, rest.ScopeOrganiser))
 	c.do(0, "GET", till+"&person=Ada", "", c.clerk).want(t, 403, "forbidden")
 	for _, query := range []string{"day=1.5.2027", "day=0000-01-01", "by=x", "format=pdf", "format=csv&locale=xx"} {
 		c.do(0, "GET", till+"&"+query, "", ops).want(t, 400, "malformed")
 	}
-	if doc := decoded[tillDoc](t, c.do(0, "GET", till+"&by=order", "", ops)); len(doc.Rows) != 4 {
+	if doc := decoded[boxoffice.TillDoc](t, c.do(0, "GET", till+"&by=order", "", ops)); len(doc.Rows) != 4 {
 		t.Errorf("by order: %+v", doc)
 	}
 	if page := c.do(0, "GET", cash+"/receipt.html", "", ops); !bytes.Contains(page.text, []byte("Paid in cash")) {
@@ -118,7 +121,7 @@ func tillAddsUp(t *testing.T, c *counter) {
 	c.do(0, "PATCH", c.path, `{"time_zone":"Asia/Kathmandu"}`, ops, header("If-Match",
 		ev.header.Get("ETag"))).want(t, 200, "")
 	var amount int64
-	for _, row := range decoded[reportDoc](t, c.do(0, "GET", c.path+"/report?by=hour", "", ops)).Rows {
+	for _, row := range decoded[boxoffice.ReportDoc](t, c.do(0, "GET", c.path+"/report?by=hour", "", ops)).Rows {
 		if amount += row.Amount; !strings.HasSuffix(row.Key, ":00:00+05:45") {
 			t.Errorf("an hour begins at %s", row.Key)
 		}
@@ -135,14 +138,14 @@ func tillAddsUp(t *testing.T, c *counter) {
 }
 
 func (c *counter) available() int64 {
-	row := decoded[reportDoc](c.t, c.do(0, "GET", c.path+"/report", "", bearerKey(opsKey))).Rows[0]
+	row := decoded[boxoffice.ReportDoc](c.t, c.do(0, "GET", c.path+"/report", "", bearerKey(opsKey))).Rows[0]
 	return row.Seats - row.Held - row.Paying - row.Sold
 }
 
 func deskRefuses(t *testing.T, c *counter) {
 	o, path := c.order(`{"seat":"N-1-1"}`)
 	c.do(0, "POST", path+"/payments", byDesk("cash"), orderToken(o)).want(t, 403, "forbidden")
-	c.do(0, "POST", path+"/payments", byDesk("free"), orderToken(o), c.key("seller", "", time.Time{}, scopeSell)).
+	c.do(0, "POST", path+"/payments", byDesk("free"), orderToken(o), c.key("seller", "", time.Time{}, rest.ScopeSell)).
 		want(t, 403, "forbidden")
 	for _, body := range []string{byDesk("gold"), `{"provider":"desk"}`, `{"provider":"sandbox","method":"free"}`} {
 		c.do(0, "POST", path+"/payments", body, c.clerk).want(t, 422, "invalid")
@@ -151,7 +154,7 @@ func deskRefuses(t *testing.T, c *counter) {
 	c.do(0, "POST", path+"/payments", byDesk("cash"), c.clerk, same).want(t, 201, "")
 	c.do(1, "POST", path+"/payments", byDesk("cash"), c.clerk, same).want(t, 200, "")
 	c.do(1, "POST", path+"/payments", byDesk("card"), c.clerk, same).want(t, 422, "key-reused")
-	c.do(1, "POST", path+"/refunds", "", c.key("hotline", "", time.Time{}, scopeSupport)).want(t, 403, "forbidden")
+	c.do(1, "POST", path+"/refunds", "", c.key("hotline", "", time.Time{}, rest.ScopeSupport)).want(t, 403, "forbidden")
 
 	o, path = c.order(`{"seat":"N-1-2"}`)
 	c.do(0, "POST", path+"/payments", `{"provider":"sandbox"}`, orderToken(o)).want(t, 201, "")
@@ -185,7 +188,7 @@ func forgedTill(t *testing.T, c *counter) {
 	c.do(0, "POST", path+"/payments", byDesk("cash"), c.clerk).want(t, 201, "")
 	c.execute(`ALTER TABLE ledger.desk_payments DISABLE TRIGGER append_only;
 		UPDATE ledger.desk_payments SET amount = amount - 1 WHERE amount > 0`)
-	if decoded[tillDoc](t, c.do(0, "GET", "/v1/till", "", c.clerk)).Reconciled {
+	if decoded[boxoffice.TillDoc](t, c.do(0, "GET", "/v1/till", "", c.clerk)).Reconciled {
 		t.Error("the till reconciles")
 	}
 	c.onLedger(func(db *ledger.DB) error {

@@ -1,10 +1,10 @@
-// Package api is the public HTTP API of a stockd node. openapi.yaml, embedded, is written first; the handlers follow
-// it, and every request and answer of the tests is checked against it.
+// Package api is the public HTTP API of a stockd node. The embedded openapi.yaml is its contract; the tests validate
+// every request and response against it.
 //
-// A request goes through: recover and request id, body limit, the gate (package shed), route, who asks (pass, API key,
-// hold or order token), strict decoding, idempotency key, one command to the node, mapping of the engine's answer to a
-// status and a document. No handler decides about stock or money: stock decides seats, order decides orders.
+// This package holds the configuration, the route table and the middleware. A request passes through panic recovery,
+// the router, authentication, rate limits and load shedding (package shed) before it reaches its handler.
 //
-// Handlers use the types of these packages and of the ledger. The structs whose names end in Doc and Body are what
-// clients see. An error that a handler returns becomes a problem document in asProblem.
+// The handlers are in the packages below stockd/internal/rest, one per resource: events, holds, orders, tickets,
+// boxoffice, finance and admin. Package rest has the code that they share, and package problem converts the errors that
+// they return to problem documents. No handler decides about stock or money: packages placement, stock and order do.
 package api

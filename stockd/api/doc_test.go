@@ -118,9 +118,9 @@ func examples(t *testing.T, text string) (list []example) {
 	return list
 }
 
-// Each example of docs/own-shop/api.md is sent to a real node, in order, and the answer has the shape that is shown: the status,
-// each field that is shown, of the same JSON type, and of what is a state or a problem the same word. What is {{shown
-// so}} in an answer is put into later requests.
+// Each example of docs/own-shop/api.md is sent to a real node, in order, and the answer has the shape that is shown:
+// the status, each field that is shown, of the same JSON type, and of what is a state or a problem the same word. What
+// is {{shown so}} in an answer is put into later requests.
 func TestAPIDocExamplesRun(t *testing.T) {
 	text, err := os.ReadFile(docPath)
 	if err != nil {

@@ -8,12 +8,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/uuid"
+
 	"ticketrush/client"
 	"ticketrush/pass"
 	"ticketrush/room"
 	"ticketrush/room/host"
-
-	"github.com/google/uuid"
 )
 
 const clusterKey = "0123456789abcdef"

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"ticketrush/ledger/finance"
+	restfinance "ticketrush/stockd/internal/rest/finance"
 )
 
 // longExport writes pieces until it has written them all, or the client is gone.
@@ -45,13 +46,15 @@ func (p pipes) Accept() (net.Conn, error) {
 	}
 	return c, nil
 }
-func (p pipes) Close() error   { return nil }
+
+func (p pipes) Close() error { return nil }
+
 func (p pipes) Addr() net.Addr { return &net.UnixAddr{Name: "pipe"} }
 
 // download asks for an export over a connection in memory and returns the answer's beginning.
 func (w *world) download(t *testing.T, l longExport) *http.Response {
 	t.Helper()
-	w.server.books = &books{export: l.export}
+	w.server.finance.Reports = &restfinance.Reports{Export: l.export}
 	listener := make(pipes, 1)
 	server := &http.Server{Handler: w.server.handler()}
 	served := make(chan error, 1)

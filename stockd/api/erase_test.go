@@ -9,6 +9,7 @@ import (
 	"github.com/google/uuid"
 
 	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest"
 )
 
 // buyerMarker is part of every text that the buyer of these tests supplies.
@@ -62,7 +63,7 @@ func (c *cluster) buyWithMarker(slug string, visitor int) uuid.UUID {
 			c.t.Errorf("%s does not show the reason: %s", view, r.text)
 		}
 	}
-	return uuid.MustParse(strings.TrimPrefix(o.string("id"), prefixOrder))
+	return uuid.MustParse(strings.TrimPrefix(o.string("id"), rest.PrefixOrder))
 }
 
 func TestErasureAndRetentionRemoveAllBuyerText(t *testing.T) {

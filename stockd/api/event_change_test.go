@@ -12,6 +12,8 @@ import (
 
 	"github.com/google/uuid"
 
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/events"
 	"ticketrush/stockd/stock"
 )
 
@@ -106,7 +108,7 @@ func changesTexts(t *testing.T, c *cluster) {
 		shows(t, `"doors_at":"2035-12-26T18:00:00Z"`)
 	c.change("texts", `{"picture":"","doors_at":""}`).want(t, 200, "").shows(t, `!"picture":`, `!"doors_at":`)
 	c.do(1, "GET", ev.string("picture"), "").want(t, 404, "not-found")
-	c.do(0, "GET", "/v1/events", "", c.key("stranger", "other", time.Time{}, scopeOps)).shows(t, `{"events":[]}`)
+	c.do(0, "GET", "/v1/events", "", c.key("stranger", "other", time.Time{}, rest.ScopeOps)).shows(t, `{"events":[]}`)
 }
 
 func refusesChanges(t *testing.T, c *cluster) {
@@ -119,7 +121,7 @@ func refusesChanges(t *testing.T, c *cluster) {
 		{`"description":"` + strings.Repeat("ä", 4001) + `"`, "0 to 4000 letters"},
 		{`"picture":"poster.jpg"`, "as a data URL"},
 		{file(`<svg onload="x()"/>`), "no JPEG, PNG or WebP"},
-		{file(strings.Repeat("x", pictureMax+1)), "has 1025 kB"},
+		{file(strings.Repeat("x", events.PictureMax+1)), "has 1025 kB"},
 		{`"doors_at":"2035-12-24T20:00:00Z"`, "before the start"},
 		{`"opens_at":"tomorrow"`, "offset from UTC"},
 		{`"starts_at":"2035-12-24T20:00:00Z"`, "postponement"},
@@ -224,16 +226,16 @@ func TestListOfEvents(t *testing.T) {
 	first := *w.node.Catalog().Events()[0]
 	clear(w.node.events)
 	for i := range 160 {
-		ev := event(first)
+		ev := rest.Event(first)
 		ev.Number, ev.ID, ev.Slug = stock.EventID(i+1), uuid.New(), fmt.Sprint("e", i)
 		ev.StartsAt, ev.OpensAt = w.server.Now().Add(time.Duration(200-i/2)*time.Hour), time.Time{}
-		ev.State = []string{stateOnSale, statePaused, stateClosed, stateDraft}[i%4]
+		ev.State = []string{rest.StateOnSale, rest.StatePaused, rest.StateClosed, rest.StateDraft}[i%4]
 		w.node.events[ev.Number] = &ev
 	}
 	for want, who := range map[int][]option{80: nil, 160: {bearerKey(opsKey)}} {
 		var starts []string
 		for path := "/v1/events"; path != "/v1/events?after="; {
-			var page eventsDoc
+			var page events.EventsDoc
 			if err := json.Unmarshal(w.do("GET", path, "", who...).want(t, 200, "").text, &page); err != nil {
 				t.Fatal(err)
 			}

@@ -7,6 +7,9 @@ import (
 	"time"
 
 	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/boxoffice"
+	"ticketrush/stockd/internal/rest/tickets"
 )
 
 // dayEvent is an event of its own in a shared cluster.
@@ -22,7 +25,7 @@ type dayEvent struct {
 type dayOrder struct {
 	path    string
 	token   option
-	tickets []ticketDoc
+	tickets []tickets.TicketDoc
 }
 
 func TestEventDay(t *testing.T) {
@@ -58,7 +61,7 @@ type offsets map[string]time.Duration
 func fromNow(times offsets) string {
 	body := ""
 	for field, offset := range times {
-		body += fmt.Sprintf(",%q:%q", field, stamp(time.Now().Add(offset).Truncate(time.Second)))
+		body += fmt.Sprintf(",%q:%q", field, rest.FormatTime(time.Now().Add(offset).Truncate(time.Second)))
 	}
 	return "{" + body[1:] + "}"
 }
@@ -78,7 +81,7 @@ func (v *dayEvent) buy(items string) dayOrder {
 		return hold.string("type") != "/problems/seat-taken"
 	})
 	o := v.orderOf(hold.want(v.t, 201, ""))
-	return dayOrder{"/v1/orders/" + o.string("id"), orderToken(o), decoded[ticketsDoc](v.t, v.pay(0, o)).Tickets}
+	return dayOrder{"/v1/orders/" + o.string("id"), orderToken(o), decoded[tickets.TicketsDoc](v.t, v.pay(0, o)).Tickets}
 }
 
 func (v *dayEvent) scan(code string) result {
@@ -99,9 +102,9 @@ func (v *dayEvent) offer(ticket string, as option) string {
 		v.do(0, "POST", "/v1/tickets/"+ticket+"/offers", "", as).want(v.t, 201, "").string("code"))
 }
 
-func (v *dayEvent) transfer(ticket string, as option) ticketDoc {
+func (v *dayEvent) transfer(ticket string, as option) tickets.TicketDoc {
 	v.t.Helper()
-	return decoded[ticketDoc](v.t, v.do(0, "POST", "/v1/ticket-transfers", v.offer(ticket, as)))
+	return decoded[tickets.TicketDoc](v.t, v.do(0, "POST", "/v1/ticket-transfers", v.offer(ticket, as)))
 }
 
 func (v *dayEvent) rejectsCheckedIn(method, path, body string, options ...option) result {
@@ -163,7 +166,7 @@ func resaleAfterEntry(t *testing.T, v *dayEvent) {
 
 func guestStaysArrived(t *testing.T, v *dayEvent) {
 	v.openDoors()
-	waiting := decoded[guestsDoc](t, v.do(0, "POST", v.path+"/guests", "name,tickets\nAda,2\n", v.staff,
+	waiting := decoded[boxoffice.GuestsDoc](t, v.do(0, "POST", v.path+"/guests", "name,tickets\nAda,2\n", v.staff,
 		header("Content-Type", "text/csv"))).Guests[0].Waiting
 	v.upload(waiting[0])
 	v.rejectsCheckedIn("POST", "/v1/tickets/"+waiting[0]+"/offers", "", v.staff)
@@ -257,26 +260,26 @@ func (v *dayEvent) sellAtDesk(body string, clerk option) result {
 	hold := v.do(0, "POST", v.path+"/holds", body, clerk).want(v.t, 201, "")
 	path := "/v1/orders/" + v.do(0, "POST", "/v1/holds/"+hold.string("id")+"/order", "", clerk).string("id")
 	v.do(0, "POST", path+"/payments", byDesk("cash"), clerk).want(v.t, 201, "")
-	var tickets result
+	var issued result
 	v.until("tickets", func() bool {
-		tickets = v.do(0, "GET", path+"/tickets", "", clerk)
-		return tickets.status != 202
+		issued = v.do(0, "GET", path+"/tickets", "", clerk)
+		return issued.status != 202
 	})
-	v.scan(decoded[ticketsDoc](v.t, tickets).Tickets[0].Code).shows(v.t, `"green"`)
+	v.scan(decoded[tickets.TicketsDoc](v.t, issued).Tickets[0].Code).shows(v.t, `"green"`)
 	return v.do(0, "GET", path, "", clerk)
 }
 
 func boxOfficeSellsUntilEnd(t *testing.T, v *dayEvent) {
 	v.create(offsets{"starts_at": -2 * fullDay, "ends_at": fullDay, "refunds_until": time.Hour})
-	clerk := v.key("clerk", "", time.Time{}, scopeBoxOffice)
+	clerk := v.key("clerk", "", time.Time{}, rest.ScopeBoxOffice)
 	ev := v.do(0, "GET", v.path, "").shows(t, `"state":"closed"`, `"box_office_state":"on_sale"`)
 	ev.shows(t, `"box_office_until":"`+ev.string("ends_at"))
 	v.hold(v.visitor(1)).want(t, 409, "not-on-sale")
 	visitor := &http.Request{Header: http.Header{}}
 	v.visitor(1)(visitor)
-	v.hold(clerk, header("X-Wr-Pass", passText(visitor))).want(t, 409, "not-on-sale").
+	v.hold(clerk, header("X-Wr-Pass", rest.RawPass(visitor))).want(t, 409, "not-on-sale").
 		shows(t, `"sales_until":"`+ev.string("sales_until"), "!box_office")
-	v.hold(v.key("site", "", time.Time{}, scopeSell)).want(t, 409, "not-on-sale").shows(t, "role box_office")
+	v.hold(v.key("site", "", time.Time{}, rest.ScopeSell)).want(t, 409, "not-on-sale").shows(t, "role box_office")
 	v.sellAtDesk(`{"items":[{"seat":"N-1-1"},{"seat":"S-1-1"},{"area":"floor"}]}`, clerk).shows(t, "!refunds_until")
 	v.onLedger(func(db *ledger.DB) error {
 		row, err := db.EventBySlug(t.Context(), v.slug)
@@ -308,7 +311,7 @@ func boxOfficeWithoutEnd(t *testing.T, v *dayEvent) {
 
 func boxOfficeObeysState(t *testing.T, v *dayEvent) {
 	v.create(offsets{"starts_at": -time.Hour, "ends_at": time.Hour})
-	for _, state := range []string{statePaused, stateClosed} {
+	for _, state := range []string{rest.StatePaused, rest.StateClosed} {
 		v.change(v.slug, `{"state":"`+state+`"}`).shows(t, `"box_office_state":"`+state)
 		v.hold(v.staff).want(t, 409, "not-on-sale").shows(t, `"state":"`+state, "stockd event open stopped")
 	}

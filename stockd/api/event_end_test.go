@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest"
 	"ticketrush/stockd/node"
 	"ticketrush/stockd/stock"
 )
@@ -18,13 +19,13 @@ func (n *stubNode) CancelEvent(_ context.Context, id stock.EventID, reason, acto
 		return nil, false, ledger.ErrEventHeld
 	}
 	if !ev.CancelledAt.IsZero() {
-		return ev.node(), true, nil
+		return ev.NodeEvent(), true, nil
 	}
-	ev.State, ev.CancelledAt, ev.Version = stateClosed, n.now(), ev.Version+1
+	ev.State, ev.CancelledAt, ev.Version = rest.StateClosed, n.now(), ev.Version+1
 	n.events[id] = &ev
 	n.mass = ledger.MassRefund{Reason: reason, Actor: actor, BegunAt: n.now(), Open: 3, Refunds: 2, Sent: 1, Amount: 200,
 		AmountSent: 100, Currency: ev.Currency}
-	return ev.node(), false, nil
+	return ev.NodeEvent(), false, nil
 }
 
 func (n *stubNode) PostponeEvent(_ context.Context, id stock.EventID, to node.EventTimes) (*node.Event, bool, error) {
@@ -37,7 +38,7 @@ func (n *stubNode) PostponeEvent(_ context.Context, id stock.EventID, to node.Ev
 	again := ev.StartsAt.Equal(to.StartsAt)
 	ev.StartsAt, ev.RefundsUntil, ev.EndsAt, ev.SalesUntil = to.StartsAt, to.RefundsUntil, to.EndsAt, to.SalesUntil
 	n.events[id] = &ev
-	return ev.node(), again, nil
+	return ev.NodeEvent(), again, nil
 }
 
 func (n *stubNode) MassRefund(context.Context, stock.EventID) (ledger.MassRefund, error) {
@@ -77,7 +78,7 @@ func TestCancelAnEvent(t *testing.T) {
 	}
 	w.do("PATCH", "/v1/events/demo", `{"state":"on_sale"}`, ops,
 		header("If-Match", "*")).want(t, 409, "illegal-transition")
-	w.do("POST", "/v1/events/demo/postponement", `{"starts_at":"`+stamp(w.now.Add(time.Hour))+`"}`,
+	w.do("POST", "/v1/events/demo/postponement", `{"starts_at":"`+rest.FormatTime(w.now.Add(time.Hour))+`"}`,
 		ops).want(t, 409, "illegal-transition")
 }
 
@@ -85,10 +86,10 @@ func TestPostponeAnEvent(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	ops, path := bearerKey(opsKey), "/v1/events/demo/postponement"
-	for _, body := range []string{`{}`, `{"starts_at":"` + stamp(w.now.Add(-time.Second)) + `"}`} {
+	for _, body := range []string{`{}`, `{"starts_at":"` + rest.FormatTime(w.now.Add(-time.Second)) + `"}`} {
 		w.do("POST", path, body, ops).want(t, 422, "invalid")
 	}
-	to := stamp(w.now.Add(1000 * time.Hour).Truncate(time.Second))
+	to := rest.FormatTime(w.now.Add(1000 * time.Hour).Truncate(time.Second))
 	r := w.do("POST", path, `{"starts_at":"`+to+`","refunds_until":"`+to+`"}`, ops).want(t, 200, "")
 	if r.string("starts_at") != to || r.string("refunds_until") != to {
 		t.Errorf("%s", r.text)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest"
 	"ticketrush/stockd/node"
 	"ticketrush/stockd/stock"
 )
@@ -23,9 +24,9 @@ func (n *stubNode) CreateEvent(_ context.Context, want node.NewEvent) (*node.Eve
 	}
 	made := n.put(stock.EventID(len(n.events)+1), n.charts[want.ChartID].Chart, want)
 	if !want.OnSale {
-		made.State = stateDraft
+		made.State = rest.StateDraft
 	}
-	return made.node(), nil
+	return made.NodeEvent(), nil
 }
 
 func (n *stubNode) UpdateEvent(_ context.Context, next *node.Event, _ ledger.EventChange) (*node.Event, error) {
@@ -34,10 +35,10 @@ func (n *stubNode) UpdateEvent(_ context.Context, next *node.Event, _ ledger.Eve
 	if n.events[next.Number].Version != next.Version {
 		return nil, ledger.ErrStale
 	}
-	ev := event(*next)
+	ev := rest.Event(*next)
 	ev.Version++
 	n.events[ev.Number] = &ev
-	return ev.node(), nil
+	return ev.NodeEvent(), nil
 }
 
 func (n *stubNode) CurrentEvent(_ context.Context, id stock.EventID) (*node.Event, error) {
@@ -54,7 +55,7 @@ func (n *stubNode) RoomKnown(_ context.Context, room string) (bool, error) {
 }
 
 // alter changes an event in the catalog.
-func (n *stubNode) alter(id stock.EventID, change func(*event)) {
+func (n *stubNode) alter(id stock.EventID, change func(*rest.Event)) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	ev := *n.events[id]
@@ -152,7 +153,7 @@ func TestContradictionsOfANewEvent(t *testing.T) {
 			continue
 		}
 		w.do("POST", "/v1/events", good, bearerKey(opsKey)).want(t, 201, "")
-		w.node.alter(2, func(ev *event) { // as the earlier version had taken it
+		w.node.alter(2, func(ev *rest.Event) { // as the earlier version had taken it
 			switch {
 			case strings.HasPrefix(c.pointer, "/opens"):
 				ev.OpensAt = time.Date(2026, 12, 25, 19, 0, 0, 0, time.UTC)
@@ -276,7 +277,7 @@ func TestChangeTimesOfAnEvent(t *testing.T) {
 func TestEndOfSale(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.node.alter(1, func(ev *event) { ev.SalesUntil, ev.TimeZone = w.now.Add(5*time.Minute), "Europe/Berlin" })
+	w.node.alter(1, func(ev *rest.Event) { ev.SalesUntil, ev.TimeZone = w.now.Add(5*time.Minute), "Europe/Berlin" })
 	const k = "0198f7f5-7f3c-7c52-9c1d-1b6d5f0c2aff"
 	h := w.do("POST", "/v1/events/demo/holds", `{"items":[{"seat":"N-1-1"}]}`, w.admitted(1), key(k)).want(t, 201, "")
 	tag := w.do("GET", "/v1/events/demo", "").want(t, 200, "").header.Get("ETag")
@@ -303,7 +304,7 @@ func TestEndOfSale(t *testing.T) {
 func TestCategoryWithoutAPrice(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.node.alter(1, func(ev *event) {
+	w.node.alter(1, func(ev *rest.Event) {
 		ev.Tiers = ev.Tiers[:2]
 		ev.Segments[1].Unsold, ev.Segments[2].Unsold = 10, 50
 	})
@@ -416,7 +417,7 @@ func TestLimitsOfANewEvent(t *testing.T) {
 			w.do("POST", "/v1/events", other, bearerKey(opsKey)).want(t, 409, "slug-taken")
 			continue
 		}
-		w.node.alter(2, func(ev *event) { ev.Limits[stock.DimensionTid] = 0 }) // as an earlier version stored it
+		w.node.alter(2, func(ev *rest.Event) { ev.Limits[stock.DimensionTid] = 0 }) // as an earlier version stored it
 		has(w.do("POST", "/v1/events", body, bearerKey(opsKey)).want(t, 200, ""), 0, c.account, c.document)
 	}
 }

@@ -9,23 +9,24 @@ import (
 	"time"
 
 	"ticketrush/ledger/finance"
+	restfinance "ticketrush/stockd/internal/rest/finance"
 )
 
 const financeKey = "finance-key"
 
 // bookkeeper is what the finance calls read.
-var bookkeeper = &books{
-	look: func(context.Context, time.Time) (*finance.Overview, error) {
+var bookkeeper = &restfinance.Reports{
+	ReadOverview: func(context.Context, time.Time) (*finance.Overview, error) {
 		return &finance.Overview{Tables: []finance.Table{}, Sales: []finance.Sale{}, WidthS: 1,
 			Exponents: map[string]int{}}, nil
 	},
-	detail: func(_ context.Context, of string) ([]finance.Table, error) {
+	ReadDetail: func(_ context.Context, of string) ([]finance.Table, error) {
 		if of != "payment sandbox pi_1" {
 			return nil, finance.ErrNoDetail
 		}
 		return []finance.Table{}, nil
 	},
-	export: func(_ context.Context, of finance.ExportOptions, w io.Writer) (int64, error) {
+	Export: func(_ context.Context, of finance.ExportOptions, w io.Writer) (int64, error) {
 		if of.To.Before(of.From) {
 			return 0, fmt.Errorf("%w: the last day is before the first", finance.ErrExport)
 		}

@@ -6,9 +6,14 @@ import (
 	"testing"
 	"time"
 
-	"ticketrush/stockd/stock"
-
 	"github.com/google/uuid"
+
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/events"
+	"ticketrush/stockd/internal/rest/holds"
+	"ticketrush/stockd/internal/rest/orders"
+	"ticketrush/stockd/internal/rest/problem"
+	"ticketrush/stockd/stock"
 )
 
 // FuzzDecode: whatever is sent, the decoders either refuse with a problem or give what encoding/json reads, and a wish
@@ -29,10 +34,10 @@ func FuzzDecode(f *testing.F) {
 	w := newWorld(f)
 	ev := w.node.events[1]
 	f.Fuzz(func(t *testing.T, body []byte) {
-		for _, to := range []any{&holdBody{}, &holdChangeBody{}, &orderBody{}, &paymentBody{},
-			&eventBody{}, &eventChangeBody{}} {
-			err := decodeJSON(body, to)
-			var p *problem
+		for _, to := range []any{&holds.HoldBody{}, &holds.HoldChangeBody{}, &orders.OrderBody{}, &orders.PaymentBody{},
+			&events.EventBody{}, &events.EventChangeBody{}} {
+			err := rest.DecodeJSON(body, to)
+			var p *problem.Problem
 			if err != nil && !errors.As(err, &p) {
 				t.Fatalf("%T: %v is no problem", to, err)
 			}
@@ -40,11 +45,11 @@ func FuzzDecode(f *testing.F) {
 				t.Fatalf("%T: accepted what is not JSON", to)
 			}
 		}
-		var b holdBody
-		if decodeJSON(body, &b) != nil {
+		var b holds.HoldBody
+		if rest.DecodeJSON(body, &b) != nil {
 			return
 		}
-		want, err := b.resolve(ev)
+		want, err := b.Resolve(ev)
 		if err != nil {
 			return
 		}
@@ -58,16 +63,6 @@ func FuzzDecode(f *testing.F) {
 		})
 		if err != nil || a.Code == stock.CodeInvalid || a.Code == stock.CodeUnknownSeat {
 			t.Fatalf("%s: %+v %v", body, a, err)
-		}
-	})
-}
-
-func FuzzIdempotencyKeyAndIDs(f *testing.F) {
-	f.Add("hold_0198f7f5-7f3c-7c52-9c1d-1b6d5f0c2a11")
-	f.Add("0198f7f5-7f3c-7c52-9c1d-1b6d5f0c2a11")
-	f.Fuzz(func(t *testing.T, text string) {
-		if id, ok := parseID(text, prefixHold); ok && prefixHold+id.String() != text {
-			t.Fatalf("%q and %s are one hold", text, id)
 		}
 	})
 }

@@ -11,11 +11,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/uuid"
+
 	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/tickets"
 	"ticketrush/stockd/order"
 	"ticketrush/stockd/ticket/gate"
-
-	"github.com/google/uuid"
 )
 
 const gateKey = "gate-key"
@@ -31,7 +33,7 @@ func TestGateBundle(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.orders.keys = order.TicketKeys{Good: []ed25519.PublicKey{public}}
-	w.orders.rules.Names = namesRequired
+	w.orders.rules.Names = rest.NamesRequired
 	ev := w.node.events[1]
 	code := order.TicketCode{Event: ev.ID, Ticket: uuid.New(), Seat: 1 << 24, ValidFrom: w.now,
 		Holder: order.HolderHash([]byte("0123456789abcdef"), "Ada", nil)}
@@ -39,7 +41,7 @@ func TestGateBundle(t *testing.T) {
 	w.orders.gate = []ledger.GateTicket{{ID: code.Ticket, Seat: 1 << 24, Code: text, Holder: "Ada",
 		Salt: []byte("0123456789abcdef")}}
 	// More than one page is revoked, all at one moment.
-	for range revokedPage + 3 {
+	for range tickets.RevokedPage + 3 {
 		w.orders.revoked = append(w.orders.revoked, ledger.RevokedTicket{ID: uuid.New(), VoidedAt: w.now.Add(-time.Hour),
 			Reason: "refunded"})
 	}
@@ -49,7 +51,7 @@ func TestGateBundle(t *testing.T) {
 	if err := json.Unmarshal(r.text, &b); err != nil || b.Check() != nil {
 		t.Fatalf("%v %v", err, b.Check())
 	}
-	if len(b.Revoked) != revokedPage+3 || b.Seats["16777216"] != "N-1-1" ||
+	if len(b.Revoked) != tickets.RevokedPage+3 || b.Seats["16777216"] != "N-1-1" ||
 		!b.ValidUntil.Equal(ev.StartsAt.Add(24*time.Hour)) || strings.Contains(string(r.text), "Ada") {
 		t.Errorf("%d revoked, %v, %v", len(b.Revoked), b.Seats, b.ValidUntil)
 	}
@@ -65,11 +67,11 @@ func TestGateBundle(t *testing.T) {
 	w.orders.revoked = append(w.orders.revoked, late)
 	more := w.do("GET", "/v1/events/demo/revocations?since="+b.Since, "", bearerKey(gateKey)).want(t, 200, "")
 	if list := more.body["revocations"].([]any); len(list) != 1 ||
-		list[0].(map[string]any)["ticket"] != prefixTicket+late.ID.String() || more.body["more"] != false {
+		list[0].(map[string]any)["ticket"] != rest.PrefixTicket+late.ID.String() || more.body["more"] != false {
 		t.Errorf("%s", more.text)
 	}
 	if first := w.do("GET", "/v1/events/demo/revocations", "", bearerKey(gateKey)).want(t, 200,
-		""); first.body["more"] != true || len(first.body["revocations"].([]any)) != revokedPage {
+		""); first.body["more"] != true || len(first.body["revocations"].([]any)) != tickets.RevokedPage {
 		t.Error("the first page")
 	}
 	w.do("GET", "/v1/events/demo/revocations?since=abc", "", bearerKey(gateKey)).want(t, 422, "invalid")
@@ -79,7 +81,7 @@ func TestCheckins(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	const path = "/v1/events/demo/checkins"
-	id := prefixTicket + uuid.NewString()
+	id := rest.PrefixTicket + uuid.NewString()
 	scan := fmt.Sprintf(`{"ticket":%q,"at":"2026-12-01T08:00:00Z"}`, id)
 	w.do("POST", path, `{"gate":"n","code":"x"}`).want(t, 401, "unauthorized")
 	w.do("POST", path, `{"gate":"n","code":"x"}`, bearerKey(sellKey)).want(t, 403, "forbidden")
@@ -186,7 +188,7 @@ func gates(t *testing.T, c *cluster) {
 	fresh := c.do(0, "PUT", "/v1/tickets/"+tickets[3].(map[string]any)["id"].(string)+"/holder", `{"name":"Ada Lovelace"}`,
 		orderToken(o)).want(t, 200, "")
 	c.do(1, "POST", at, fmt.Sprintf(`{"gate":"cellar","scans":[{"ticket":%q,"at":%q}]}`, tickets[3].(map[string]any)["id"],
-		stamp(time.Now().Add(-time.Minute))), ops).want(t, 200, "")
+		rest.FormatTime(time.Now().Add(-time.Minute))), ops).want(t, 200, "")
 	if r := c.do(0, "POST", at, fmt.Sprintf(`{"gate":"g1","code":%q}`, code(3)), ops).want(t, 200,
 		""); !strings.Contains(string(r.text), `"result":"revoked"`) {
 		t.Errorf("%s", r.text)

@@ -9,6 +9,9 @@ import (
 	"time"
 
 	"github.com/google/uuid"
+
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/boxoffice"
 )
 
 func (c *counter) invite(query, table string, options ...option) result {
@@ -28,7 +31,7 @@ func guestsGetTickets(t *testing.T, c *counter) {
 	const list = "Presse\n\nVorname;Name;E-Mail;Anzahl;Block;Reihe;Platz;Notiz\nZoe;Z;zoe@example.org;;north;1;1, " +
 		"2;=1+1\n" +
 		"Émile;E;;;;;S-1-2;\nAda;L;;2;Floor;;;\nSumme;;;5\n"
-	if doc := decoded[guestsDoc](t, c.invite("dry_run=true", list)); doc.Tickets != 5 || !doc.DryRun {
+	if doc := decoded[boxoffice.GuestsDoc](t, c.invite("dry_run=true", list)); doc.Tickets != 5 || !doc.DryRun {
 		t.Errorf("%+v", doc)
 	}
 	c.wantUntouched()
@@ -42,16 +45,16 @@ func guestsGetTickets(t *testing.T, c *counter) {
 	c.invite("", "name\nADA L").want(t, 422, "invalid")
 	c.invite("again=true&dry_run=true", "name\nADA L").want(t, 200, "")
 
-	guests := decoded[guestsDoc](t, first).Guests
+	guests := decoded[boxoffice.GuestsDoc](t, first).Guests
 	o := c.do(1, "POST", "/v1/order-links", `{"link":"`+strings.TrimPrefix(guests[0].Link, "https://example.org/o/#")+`"}`)
 	if o.string("state") != "issued" || o.body["total"] != 0.0 {
 		t.Errorf("%s", o.text)
 	}
 	c.do(1, "GET", guests[0].PDF, "", orderToken(o)).want(t, 200, "")
-	door := c.key("door", "", time.Time{}, scopeGate)
+	door := c.key("door", "", time.Time{}, rest.ScopeGate)
 	c.do(1, "POST", c.path+"/checkins", fmt.Sprintf(`{"gate":"list","scans":[{"ticket":%q,"at":%q}]}`,
 		guests[0].Waiting[0],
-		stamp(time.Now())), door).want(t, 200, "")
+		rest.FormatTime(time.Now())), door).want(t, 200, "")
 	c.do(1, "POST", "/v1/orders/"+guests[2].Order+"/cancel", "{}", c.clerk).want(t, 200, "")
 	c.csv(c.path+"/guests?view=all", door, "Émile E,1,0,S-1-2,adult,", `Zoe Z,2,1,"N-1-1, N-1-2",adult,'=1+1`)
 	if seen := string(c.do(0, "GET", c.path+"/guests", "", door).text); strings.ContainsAny(seen, "@#") {
@@ -153,14 +156,15 @@ func guestsFillTheHouse(t *testing.T, c *counter) {
 	list := "name,tickets,section,seats\n" + strings.Repeat("Party,3\n", 23) + "South,10,S\nBest,,,N-1-20\n"
 	c.invite("", list+"One more").want(t, 422, "invalid")
 	c.wantUntouched()
-	if doc := decoded[guestsDoc](t, c.invite("", list)); doc.Tickets != 80 || c.available() != 0 {
+	if doc := decoded[boxoffice.GuestsDoc](t, c.invite("", list)); doc.Tickets != 80 || c.available() != 0 {
 		t.Errorf("%+v", doc)
 	}
 }
 
 func guestsByName(t *testing.T, c *counter) {
 	c.do(0, "PUT", c.path+"/ticket-rules", `{"names":"required"}`, bearerKey(opsKey)).want(t, 200, "")
-	doc := decoded[guestsDoc](t, c.do(0, "POST", c.path+"/guests", `{"guests":[{"name":"Ada L","tickets":2}]}`, c.clerk))
+	doc := decoded[boxoffice.GuestsDoc](t, c.do(0, "POST", c.path+"/guests", `{"guests":[{"name":"Ada L","tickets":2}]}`,
+		c.clerk))
 	tickets := c.do(0, "GET", "/v1/orders/"+doc.Guests[0].Order+"/tickets", "", c.clerk)
 	if strings.Count(string(tickets.text), "Ada L") != 1 || len(doc.Warnings) != 1 {
 		t.Errorf("%v: %s", doc.Warnings, tickets.text)
@@ -180,10 +184,11 @@ func BenchmarkGuests(b *testing.B) {
 	}
 	c.event("gala", string(hall), "text/csv", `"adult"`, `{"category":"A","type":"adult","face":5000}`)
 	for b.Loop() {
-		doc := decoded[guestsDoc](b, c.do(0, "POST", "/v1/events/gala/guests?again=true", string(list), bearerKey(opsKey),
+		doc := decoded[boxoffice.GuestsDoc](b, c.do(0, "POST", "/v1/events/gala/guests?again=true", string(list),
+			bearerKey(opsKey),
 			header("Content-Type", "text/csv")))
 		if len(doc.Guests) != guests ||
-			slices.ContainsFunc(doc.Guests, func(g guestDoc) bool { return len(g.Waiting) != 1 }) {
+			slices.ContainsFunc(doc.Guests, func(g boxoffice.GuestDoc) bool { return len(g.Waiting) != 1 }) {
 			b.Fatal("not every guest has a ticket")
 		}
 	}
@@ -191,4 +196,17 @@ func BenchmarkGuests(b *testing.B) {
 		b.Errorf("a list takes %v, and may take %v", mean, limit)
 	}
 	c.reconcile()
+}
+
+func guestsWhoDeclinedGetNoTickets(t *testing.T, c *counter) {
+	c.invite("", "name,status\nAnn,yes\nBob,maybe").want(t, 422, "invalid")
+	if none := c.invite("", "name,status\nBob,declined").want(t, 422, "invalid"); !strings.Contains(string(none.text),
+		"line 2") {
+		t.Errorf("%s", none.text)
+	}
+	c.wantUntouched()
+	doc := decoded[boxoffice.GuestsDoc](t, c.invite("", "name,status,seat\nAnn,yes,Ｎ－１－２\nBob,declined,N-1-1"))
+	if doc.Tickets != 1 || doc.Guests[0].Places[0] != "N-1-2" || len(doc.Warnings) != 1 {
+		t.Errorf("%+v", doc)
+	}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/order"
 )
 
@@ -81,19 +82,21 @@ func TestHaltStopsSalesButNotGates(t *testing.T) {
 // unawareNode is a node that has not noticed yet that the ledger is halted.
 type unawareNode struct{ *stubNode }
 
-func (unawareNode) LedgerHalt() *ledger.Halt             { return nil }
+func (unawareNode) LedgerHalt() *ledger.Halt { return nil }
+
 func (unawareNode) Halted(context.Context) (bool, error) { return true, nil }
 
 func TestBusyProblemsOfAHaltAreReplaced(t *testing.T) {
 	t.Parallel()
-	s := &server{Config: Config{Node: unawareNode{}}}
-	for from, want := range map[kind]kind{kindLimitBusy: kindHalted, kindKeyInFlight: kindHalted,
-		kindNotFound: kindNotFound} {
-		if got := s.explainBusy(t.Context(), refuse(from, "")).kind; got != want {
-			t.Errorf("%s became %s, want %s", from.name, got.name, want.name)
+	s := newServer(Config{Node: unawareNode{}})
+	for from, want := range map[problem.Type]problem.Type{problem.LimitBusy: problem.LedgerHalted,
+		problem.KeyInFlight: problem.LedgerHalted,
+		problem.NotFound:    problem.NotFound} {
+		if got := s.ExplainBusy(t.Context(), problem.New(from, "")).Type; got != want {
+			t.Errorf("%s became %s, want %s", from.Name, got.Name, want.Name)
 		}
 	}
-	if got := asProblem(errors.Join(order.ErrBusy, ledger.ErrHalted)).kind; got != kindHalted {
-		t.Errorf("a joined error became %s", got.name)
+	if got := problem.From(errors.Join(order.ErrBusy, ledger.ErrHalted)).Type; got != problem.LedgerHalted {
+		t.Errorf("a joined error became %s", got.Name)
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"net/http"
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"ticketrush/stockd/internal/rest"
 )
 
 type healthDoc struct {
@@ -13,16 +15,17 @@ type healthDoc struct {
 }
 
 func (s *server) getHealth(w http.ResponseWriter, _ *http.Request) error {
-	return answer(w, http.StatusOK, healthDoc{Status: "ok", Node: s.Node.ID()})
+	return rest.WriteJSON(w, http.StatusOK, healthDoc{Status: "ok", Node: s.Node.ID()})
 }
 
 func (s *server) getReady(w http.ResponseWriter, _ *http.Request) error {
 	reasons := s.Node.Ready()
 	if len(reasons) == 0 {
-		return answer(w, http.StatusOK, healthDoc{Status: "ok", Node: s.Node.ID()})
+		return rest.WriteJSON(w, http.StatusOK, healthDoc{Status: "ok", Node: s.Node.ID()})
 	}
 	w.Header().Set("Retry-After", "1")
-	return answer(w, http.StatusServiceUnavailable, healthDoc{Status: "not_ready", Node: s.Node.ID(), Reasons: reasons})
+	return rest.WriteJSON(w, http.StatusServiceUnavailable,
+		healthDoc{Status: "not_ready", Node: s.Node.ID(), Reasons: reasons})
 }
 
 func (s *server) getMetrics(w http.ResponseWriter, r *http.Request) error {
@@ -32,7 +35,7 @@ func (s *server) getMetrics(w http.ResponseWriter, r *http.Request) error {
 
 func (s *server) getContract(w http.ResponseWriter, r *http.Request) error {
 	w.Header().Set("Cache-Control", "public, max-age=60")
-	if notModified(w, r, contractTag) {
+	if rest.NotModified(w, r, contractTag) {
 		return nil
 	}
 	w.Header().Set("Content-Type", "application/yaml")
@@ -40,10 +43,10 @@ func (s *server) getContract(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-var contractTag = entityTag(Contract)
+var contractTag = rest.EntityTag(Contract)
 
 func (s *server) getAdminStatus(w http.ResponseWriter, r *http.Request) error {
-	key, err := s.scopedKey(r, scopeOps)
+	key, err := s.RequireKey(r, rest.ScopeOps)
 	if err != nil {
 		return err
 	}
@@ -51,5 +54,5 @@ func (s *server) getAdminStatus(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	return answer(w, http.StatusOK, status)
+	return rest.WriteJSON(w, http.StatusOK, status)
 }

@@ -12,6 +12,7 @@ import (
 
 	"ticketrush/client/shop"
 	"ticketrush/pass"
+	"ticketrush/stockd/internal/rest"
 )
 
 // onBehalfOf sends the API key of a shop with a visitor's pass.
@@ -34,7 +35,7 @@ func TestKeyWithPassCountsAgainstVisitorLimits(t *testing.T) {
 	w.do("POST", holdsOfDemo, best(2, `{"account":"u_1"}`), w.onBehalfOf(1)).want(t, 201, "")
 	w.do("POST", holdsOfDemo, best(1, `{"account":"u_2"}`), w.onBehalfOf(1)).wantLimit(t, "tid", 2, 2)
 	w.do("POST", holdsOfDemo, best(1, ""), w.onBehalfOf(1)).wantLimit(t, "tid", 2, 2)
-	w.server.AccountRequired = true
+	w.server.holds.AccountRequired = true
 	w.do("POST", holdsOfDemo, best(1, ""), w.onBehalfOf(2)).want(t, 401, "account-token")
 	w.do("POST", holdsOfDemo, best(3, ""), bearerKey(sellKey)).want(t, 201, "")
 }
@@ -113,13 +114,13 @@ func TestLimitPerPassAgainstLedger(t *testing.T) {
 	hold := func(account string, quantity int) result {
 		return c.do(0, "POST", "/v1/events/pass/holds", fmt.Sprintf(`{"buyer":{"account":%q},"items":[{"seat":"S-1-%d"},
 			{"area":"floor","quantity":%d}]}`, account, quantity, quantity-1), bearerKey(opsKey),
-			header("X-Wr-Pass", passText(visitor)))
+			header("X-Wr-Pass", rest.RawPass(visitor)))
 	}
 	hold("u_1", 3).want(t, 201, "")
 	hold("u_1", 2).wantLimit(t, "account", 4, 3)
 	hold("u_2", 2).wantLimit(t, "tid", 4, 3)
 
-	client := shop.New(shop.Options{URL: c.nodes[0].String(), Key: opsKey, Pass: passText(visitor)})
+	client := shop.New(shop.Options{URL: c.nodes[0].String(), Key: opsKey, Pass: rest.RawPass(visitor)})
 	one := shop.Wish{Items: []shop.WishItem{{Area: "floor", Quantity: 1}}}
 	if h, err := client.Hold(t.Context(), "pass", one); err != nil || len(h.Warnings) != 1 {
 		t.Errorf("the last ticket: %+v, %v; want a hold with a warning about the account", h, err)

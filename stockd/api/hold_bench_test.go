@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"ticketrush/stockd/internal/rest"
 	"ticketrush/stockd/node"
 	"ticketrush/stockd/stock"
 )
@@ -35,16 +36,19 @@ type nowhere struct {
 	status int
 }
 
-func (w *nowhere) Header() http.Header         { return w.header }
-func (w *nowhere) WriteHeader(status int)      { w.status = status }
+func (w *nowhere) Header() http.Header { return w.header }
+
+func (w *nowhere) WriteHeader(status int) { w.status = status }
+
 func (w *nowhere) Write(b []byte) (int, error) { return len(b), nil }
 
 // newHolds returns a function that sends a hold with a fresh key, past HTTP itself.
 func newHolds(t testing.TB, body string) (send func()) {
 	w := newWorld(t)
 	w.node.events[1].Room = ""
-	w.server.Node = &atOnce{w.node, w.node.Catalog()}
-	w.server.writes = newClientLimit(1e9)
+	fast := &atOnce{w.node, w.node.Catalog()}
+	w.server.Shared.Node, w.server.holds.Node = fast, fast
+	w.server.writes = rest.NewRateLimiter(1e9)
 	handler := w.server.handler()
 	return func() {
 		r, _ := http.NewRequest(http.MethodPost, "/v1/events/demo/holds", strings.NewReader(body))

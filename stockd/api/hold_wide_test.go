@@ -170,11 +170,11 @@ func TestWideDocuments(t *testing.T) {
 	ev := w.node.events[1]
 	names := map[uuid.UUID]string{}
 	for _, d := range []string{"S0001", "F0001", "F0002", "N0001", "F0003", "S0002"} {
-		names[w.server.pseudonym("document", ev, d)] = d
+		names[w.server.Pseudonym("document", ev, d)] = d
 	}
 	labels, floor := map[string]string{}, map[string]bool{}
 	for seat, key := range w.node.standFor {
-		if label := ev.labels([]stock.SeatID{seat})[0]; strings.HasPrefix(names[key], "F") {
+		if label := ev.SeatLabels([]stock.SeatID{seat})[0]; strings.HasPrefix(names[key], "F") {
 			floor[label] = true
 		} else {
 			labels[label] = names[key]
@@ -215,8 +215,8 @@ func TestSplitDocuments(t *testing.T) {
 		t.Fatalf("documents stand for %v", seats)
 	}
 	for i, seat := range seats {
-		if w.node.standFor[seat] != w.server.pseudonym("document", ev, fmt.Sprintf("DOC%04d", i)) {
-			t.Errorf("seat %v is not for the document of ticket %d", ev.labels([]stock.SeatID{seat}), i)
+		if w.node.standFor[seat] != w.server.Pseudonym("document", ev, fmt.Sprintf("DOC%04d", i)) {
+			t.Errorf("seat %v is not for the document of ticket %d", ev.SeatLabels([]stock.SeatID{seat}), i)
 		}
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"ticketrush/stockd/internal/rest"
 )
 
 // TestKeysByAPI makes keys by the API, has them do what they may, and revokes them: at both nodes from the next request
@@ -12,9 +14,9 @@ import (
 func TestKeysByAPI(t *testing.T) {
 	c := newCluster(t, 2)
 	never := time.Time{}
-	ops, arts := c.key("ops", "", never, scopeOps), c.key("arts", "arts", never, scopeOrganiser)
+	ops, arts := c.key("ops", "", never, rest.ScopeOps), c.key("arts", "arts", never, rest.ScopeOrganiser)
 	soon := time.Now().Add(time.Hour).UTC().Truncate(time.Second)
-	passing := c.key("passing", "", soon, scopeOrganiser)
+	passing := c.key("passing", "", soon, rest.ScopeOrganiser)
 	create := func(as option, name, roles, more string) result {
 		return c.do(0, "POST", "/v1/keys", fmt.Sprintf(`{"name":%q,"person":"Bob","roles":[%s]%s}`, name, roles, more), as)
 	}
@@ -42,7 +44,7 @@ func TestKeysByAPI(t *testing.T) {
 	create(arts, "a", `"gate"`, `,"organiser":"other"`).want(t, 403, "forbidden")
 	create(counter, "a", `"box_office"`, "").want(t, 403, "forbidden")
 	create(passing, "a", `"gate"`, `,"ends_at":"2099-01-01T00:00:00Z"`).want(t, 403, "forbidden")
-	if a := create(passing, "a", `"gate"`, "").want(t, 201, ""); a.string("ends_at") != stamp(soon) {
+	if a := create(passing, "a", `"gate"`, "").want(t, 201, ""); a.string("ends_at") != rest.FormatTime(soon) {
 		t.Errorf("%s", a.text)
 	}
 	for _, bad := range []string{`"boss"`, `"gate","gate"`, ""} {

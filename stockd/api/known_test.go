@@ -8,10 +8,11 @@ import (
 	"testing"
 	"time"
 
-	"ticketrush/ledger"
-	"ticketrush/stockd/order"
-
 	"github.com/google/uuid"
+
+	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/order"
 )
 
 func (o *stubOrders) Known(_ context.Context, orders,
@@ -38,7 +39,7 @@ func TestKnownOrders(t *testing.T) {
 	w := newWorld(t)
 	h := w.hold(1, "N-1-1", "N-1-2")
 	o := w.do("POST", "/v1/holds/"+h.string("id")+"/order", "", holdToken(h)).want(t, 201, "")
-	id := strings.TrimPrefix(o.string("id"), prefixOrder)
+	id := strings.TrimPrefix(o.string("id"), rest.PrefixOrder)
 	given := &ledger.Ticket{ID: uuid.New(), Event: 1, Seat: w.orders.orders[uuid.MustParse(id)].Lines[0].Seat,
 		Transferred: true}
 	w.orders.given = given
@@ -46,7 +47,7 @@ func TestKnownOrders(t *testing.T) {
 		"order_" + id + "=" + o.string("token"),
 		"order_" + uuid.NewString() + "=" + o.string("token"), // of another order
 		"order_=x", "theme=dark",
-		prefixTicket + given.ID.String() + "=" + w.bearer(order.PurposeTicket, given.ID),
+		rest.PrefixTicket + given.ID.String() + "=" + w.bearer(order.PurposeTicket, given.ID),
 	}
 	r := w.do("GET", "/v1/orders", "", header("Cookie", strings.Join(cookies, "; "))).want(t, 200, "")
 	orders, tickets := r.body["orders"].([]any), r.body["tickets"].([]any)
@@ -71,12 +72,12 @@ func TestKnownOrdersAreBounded(t *testing.T) {
 	w := newWorld(t)
 	var cookies []string
 	var last uuid.UUID
-	for range knownMax + 20 {
+	for range rest.KnownMax + 20 {
 		last = uuid.New()
 		cookies = append(cookies, fmt.Sprintf("order_%s=%s", last, w.bearer(order.PurposeOrder, last)))
 	}
 	w.do("GET", "/v1/orders", "", header("Cookie", strings.Join(cookies, "; "))).want(t, 200, "")
-	if len(w.orders.asked) != knownMax || w.orders.asked[0] != last {
+	if len(w.orders.asked) != rest.KnownMax || w.orders.asked[0] != last {
 		t.Errorf("%d orders were read, the first is %v, the last cookie is of %v",
 			len(w.orders.asked), w.orders.asked[0], last)
 	}

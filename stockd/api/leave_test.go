@@ -7,12 +7,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/uuid"
+
 	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest"
 	"ticketrush/stockd/order"
 	"ticketrush/stockd/order/steps"
 	"ticketrush/stockd/stock"
-
-	"github.com/google/uuid"
 )
 
 func (o *stubOrders) Leave(ctx context.Context, id uuid.UUID, req stock.Request) (ledger.Order, error) {
@@ -25,7 +26,7 @@ func (o *stubOrders) Leave(ctx context.Context, id uuid.UUID, req stock.Request)
 // state puts an order into a state.
 func (w *world) state(o result, state order.State) {
 	w.t.Helper()
-	id, _ := parseID(o.string("id"), prefixOrder)
+	id, _ := rest.ParseID(o.string("id"), rest.PrefixOrder)
 	w.orders.change(id, func(o *ledger.Order) { o.State = state })
 }
 
@@ -106,7 +107,7 @@ func TestRefundOfTicketsThatWerePassedOn(t *testing.T) {
 	w := newWorld(t)
 	w.refundsUntil(time.Minute)
 	o := w.issued(1, "N-1-1", "N-1-2")
-	id, _ := parseID(o.string("id"), prefixOrder)
+	id, _ := rest.ParseID(o.string("id"), rest.PrefixOrder)
 	given := &ledger.Ticket{ID: uuid.New(), OrderID: id, Event: 1, Seat: w.orders.orders[id].Lines[1].Seat,
 		Transferred: true}
 	w.orders.given = given
@@ -118,8 +119,8 @@ func TestRefundOfTicketsThatWerePassedOn(t *testing.T) {
 		t.Errorf("%s, asked for %+v", r.text, w.orders.back)
 	}
 	w.orders.fail = nil
-	cookie := header("Cookie", cookieName(o.string("id"))+"="+o.string(
-		"token")+"; "+prefixTicket+given.ID.String()+"="+token)
+	cookie := header("Cookie", rest.CookieName(o.string("id"))+"="+o.string(
+		"token")+"; "+rest.PrefixTicket+given.ID.String()+"="+token)
 	for name, options := range map[string][]option{"header": {orderToken(o), header("X-Ticket-Token", token)},
 		"cookie": {cookie}} {
 		w.do("POST", path+"/refunds", "", options...).want(t, 201, "")
@@ -129,7 +130,7 @@ func TestRefundOfTicketsThatWerePassedOn(t *testing.T) {
 		w.state(o, order.Issued)
 		if tickets := w.do("GET", path+"/tickets", "", options...).want(t, 200,
 			"").body["tickets"].([]any); len(tickets) != 2 ||
-			tickets[1].(map[string]any)["id"] != prefixTicket+given.ID.String() {
+			tickets[1].(map[string]any)["id"] != rest.PrefixTicket+given.ID.String() {
 			t.Errorf("%s: %v", name, tickets)
 		}
 	}

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/boxoffice"
 )
 
 // amounts are the sums of some valid tickets.
@@ -25,8 +27,8 @@ func (m *salesModel) sum(which func(*modelTicket) bool) (a amounts) {
 	return a
 }
 
-func (m *salesModel) report(by string) []reportRow {
-	return decoded[reportDoc](m.t, m.do(0, "GET", m.path+"/report?by="+by, "", m.ops)).Rows
+func (m *salesModel) report(by string) []boxoffice.ReportRow {
+	return decoded[boxoffice.ReportDoc](m.t, m.do(0, "GET", m.path+"/report?by="+by, "", m.ops)).Rows
 }
 
 // awaitStock waits until the ledger has sold exactly the model's tickets; seats return shortly after their refund.
@@ -74,7 +76,7 @@ func (m *salesModel) exportSums(kind, orderColumn, column string) map[string]int
 		if err != nil {
 			m.t.Fatal(err)
 		}
-		sums[prefixOrder+row[slices.Index(rows[0], orderColumn)]] += n
+		sums[rest.PrefixOrder+row[slices.Index(rows[0], orderColumn)]] += n
 	}
 	return sums
 }

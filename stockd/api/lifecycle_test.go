@@ -9,6 +9,10 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/orders"
+	"ticketrush/stockd/internal/rest/tickets"
 )
 
 // TestRandomSalesAgree runs seeded mixes of all features that move stock or money against a real node, and compares
@@ -78,8 +82,8 @@ type modelOrder struct {
 
 type modelTicket struct {
 	order     *modelOrder
-	line      itemDoc
-	ticket    ticketDoc
+	line      rest.ItemDoc
+	ticket    tickets.TicketDoc
 	transfers int
 	checkedIn bool
 }
@@ -94,7 +98,7 @@ func newSalesModel(t *testing.T, c *cluster, seed int) *salesModel {
 		ops: bearerKey(opsKey), faces: map[string]int64{}, onlineOpen: true, entered: map[string]bool{}}
 	m.path = "/v1/events/" + m.slug
 	c.gala(m.slug, "")
-	m.clerk = c.key(m.slug, "", time.Time{}, scopeBoxOffice)
+	m.clerk = c.key(m.slug, "", time.Time{}, rest.ScopeBoxOffice)
 	m.code = c.codes(m.slug, "third", 1, fmt.Sprintf(`"uses":0,"discount":{"percent":%d}`, modelDiscount))[0]
 	m.setPrice("A")
 	m.setPrice("B")
@@ -102,7 +106,9 @@ func newSalesModel(t *testing.T, c *cluster, seed int) *salesModel {
 	return m
 }
 
-func inHours(hours int) string { return stamp(time.Now().Add(time.Duration(hours) * time.Hour)) }
+func inHours(hours int) string {
+	return rest.FormatTime(time.Now().Add(time.Duration(hours) * time.Hour))
+}
 
 // hoursIf returns a time that has not come yet if future is set, and otherwise one that has passed.
 func hoursIf(future bool) string {
@@ -188,14 +194,14 @@ func (m *salesModel) buyAtBoxOffice() string {
 
 func (o *modelOrder) path() string { return "/v1/orders/" + o.string("id") }
 
-func (m *salesModel) read(o *modelOrder) orderDoc {
-	return decoded[orderDoc](m.t, m.do(0, "GET", o.path(), "", orderToken(o.result)))
+func (m *salesModel) read(o *modelOrder) orders.OrderDoc {
+	return decoded[orders.OrderDoc](m.t, m.do(0, "GET", o.path(), "", orderToken(o.result)))
 }
 
 // record checks the prices of a paid order, and adds its tickets to the model.
 func (m *salesModel) record(o *modelOrder) {
 	m.until("the tickets are issued", func() bool { return m.read(o).State == "issued" })
-	tickets := decoded[ticketsDoc](m.t, m.do(0, "GET", o.path()+"/tickets", "", orderToken(o.result))).Tickets
+	tickets := decoded[tickets.TicketsDoc](m.t, m.do(0, "GET", o.path()+"/tickets", "", orderToken(o.result))).Tickets
 	for i, line := range m.read(o).Lines {
 		face := m.faces[line.Category]
 		if o.withCode {
@@ -234,13 +240,13 @@ func (m *salesModel) transfer() string {
 	}
 	body := fmt.Sprintf(`{"code":%q}`, offer.want(m.t, 201, "").string("code"))
 	previous := t.ticket
-	t.ticket = decoded[ticketDoc](m.t, m.do(0, "POST", "/v1/ticket-transfers", body))
+	t.ticket = decoded[tickets.TicketDoc](m.t, m.do(0, "POST", "/v1/ticket-transfers", body))
 	t.transfers++
 	m.scan(previous, "red")
 	return "transfer"
 }
 
-func (m *salesModel) scan(ticket ticketDoc, colour string) {
+func (m *salesModel) scan(ticket tickets.TicketDoc, colour string) {
 	m.t.Helper()
 	m.do(0, "POST", m.path+"/checkins", fmt.Sprintf(`{"gate":"north","code":%q}`, ticket.Code), m.ops).
 		want(m.t, 200, "").shows(m.t, `"colour":"`+colour+`"`)
@@ -273,7 +279,7 @@ func (m *salesModel) void(o *modelOrder, which func(*modelTicket) bool) {
 	m.until("the order has settled", func() bool {
 		doc := m.read(o)
 		return doc.State != "refunding" && doc.State != "disputed" &&
-			!slices.ContainsFunc(doc.Refunds, func(r refundDoc) bool { return r.State != "sent" })
+			!slices.ContainsFunc(doc.Refunds, func(r orders.RefundDoc) bool { return r.State != "sent" })
 	})
 	m.tickets = slices.DeleteFunc(m.tickets, func(t *modelTicket) bool {
 		if which(t) {

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"ticketrush/ledger"
-
 	"github.com/google/uuid"
+
+	"ticketrush/ledger"
 )
 
 // crowd is how many holds of one buyer are asked for at once.
@@ -61,9 +61,12 @@ func TestLimitsOverThreeNodes(t *testing.T) {
 	c.reconcile()
 }
 
-func same(n int) func(int) int         { return func(int) int { return n } }
-func apart(n int) func(int) int        { return func(i int) int { return n + i } }
+func same(n int) func(int) int { return func(int) int { return n } }
+
+func apart(n int) func(int) int { return func(i int) int { return n + i } }
+
 func always(s string) func(int) string { return func(int) string { return s } }
+
 func named(p string) func(int) string {
 	return func(i int) string { return fmt.Sprintf("%s%04d", p, i) }
 }

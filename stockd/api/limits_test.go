@@ -7,13 +7,13 @@ import (
 	"strings"
 	"testing"
 	"time"
-	"unicode/utf8"
-
-	"ticketrush/pass/account"
-	"ticketrush/stockd/stock"
 
 	"github.com/golang-jwt/jwt/v5"
 	"github.com/google/uuid"
+
+	"ticketrush/pass/account"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/stock"
 )
 
 // siteSecret is what the organiser's site of the tests signs with.
@@ -35,7 +35,7 @@ func accountToken(t testing.TB, name string, now time.Time, life time.Duration) 
 	if err != nil {
 		t.Fatal(err)
 	}
-	return header(accountHeader, text)
+	return header(rest.AccountHeader, text)
 }
 
 // limited is a world whose event has limits, and which believes the site's tokens.
@@ -108,9 +108,9 @@ func TestLimitPerAccountWithoutOne(t *testing.T) {
 	w.do("POST", holdsOfDemo, best(2, ""), w.admitted(1)).wantLimit(t, "tid", 2, 1)
 	w.do("POST", holdsOfDemo, best(2, ""), w.admitted(2)).want(t, 201, "")
 	w.do("POST", holdsOfDemo, best(5, ""), bearerKey(sellKey)).want(t, 201, "") // a box office need not name anybody
-	w.server.AccountRequired = true
+	w.server.holds.AccountRequired = true
 	r = w.do("POST", holdsOfDemo, best(1, ""), w.admitted(3)).want(t, 401, "account-token")
-	if r.body["reason"] != "missing" || !strings.Contains(r.string("detail"), accountHeader) ||
+	if r.body["reason"] != "missing" || !strings.Contains(r.string("detail"), rest.AccountHeader) ||
 		r.header.Get("WWW-Authenticate") == "" {
 		t.Errorf("%s", r.text)
 	}
@@ -138,7 +138,7 @@ func TestAccountLimitAlsoCountsPerPass(t *testing.T) {
 	}
 	w.release(first)
 	w.do("POST", holdsOfDemo, best(3, ""), w.admitted(1)).want(t, 201, "")
-	w.server.AccountRequired = true
+	w.server.holds.AccountRequired = true
 	w.do("POST", holdsOfDemo, best(2, ""), w.admitted(1), w.logged("u_2")).wantLimit(t, "tid", 4, 3)
 	w.do("POST", holdsOfDemo, best(4, ""), w.admitted(2), w.logged("u_2")).want(t, 201, "")
 
@@ -148,24 +148,11 @@ func TestAccountLimitAlsoCountsPerPass(t *testing.T) {
 	w.do("POST", holdsOfDemo, best(1, ""), w.admitted(1), w.logged("u_3")).wantLimit(t, "tid", 6, 6)
 }
 
-func TestDocumentLookalikesAreNormalized(t *testing.T) {
-	t.Parallel()
-	for _, text := range []string{"PA0189", "\u0420\u04100189", "\u0440\u04300189", "\u03a1\u03910189", "PA٠١٨٩",
-		"PA۰۱۸۹", "PA०१८९", "PA\U00011066\U00011067\U0001106e\U0001106f"} {
-		if got := normalizedDocument(text); got != "PA0189" {
-			t.Errorf("%q is normalized to %q", text, got)
-		}
-	}
-	if got := normalizedDocument("Жб-0189"); got != "ЖБ0189" {
-		t.Errorf("letters without a look-alike are normalized to %q", got)
-	}
-}
-
 func TestAccountTokenThatIsNotBelieved(t *testing.T) {
 	t.Parallel()
 	w := limited(t, 6, 4, 0)
 	twice := func(o option) option {
-		return func(r *http.Request) { o(r); r.Header.Add(accountHeader, "x") }
+		return func(r *http.Request) { o(r); r.Header.Add(rest.AccountHeader, "x") }
 	}
 	for name, c := range map[string]struct {
 		token  option
@@ -176,11 +163,11 @@ func TestAccountTokenThatIsNotBelieved(t *testing.T) {
 	}{
 		"expired": {accountToken(t, "u_1", w.now.Add(-time.Hour), time.Minute), best(1, ""), 401,
 			"account-token", "expired"},
-		"no JWT":         {header(accountHeader, "hello"), best(1, ""), 401, "account-token", "malformed"},
-		"empty":          {header(accountHeader, ""), best(1, ""), 401, "account-token", "malformed"},
+		"no JWT":         {header(rest.AccountHeader, "hello"), best(1, ""), 401, "account-token", "malformed"},
+		"empty":          {header(rest.AccountHeader, ""), best(1, ""), 401, "account-token", "malformed"},
 		"twice":          {twice(w.logged("u_1")), best(1, ""), 401, "account-token", "malformed"},
 		"another buyer":  {w.logged("u_1"), best(1, `{"account":"u_2"}`), 403, "forbidden", ""},
-		"no token":       {without(accountHeader), best(1, `{"account":"u_2"}`), 403, "forbidden", ""},
+		"no token":       {without(rest.AccountHeader), best(1, `{"account":"u_2"}`), 403, "forbidden", ""},
 		"an empty buyer": {w.logged("u_1"), best(1, `{"account":""}`), 422, "invalid", ""},
 	} {
 		r := w.do("POST", holdsOfDemo, c.body, w.admitted(1), c.token)
@@ -222,7 +209,7 @@ func TestLimitPerDocument(t *testing.T) {
 		"too many": best(1, `{"documents":["x1234567","p987"]}`),
 		"no text":  best(1, `{"documents":[" - "]}`),
 		"short":    best(1, `{"documents":["a-1-2"]}`),
-		"long":     best(1, `{"documents":["`+strings.Repeat("9", documentMax+1)+`"]}`),
+		"long":     best(1, `{"documents":["`+strings.Repeat("9", rest.DocumentMax+1)+`"]}`),
 		"many":     best(1, `{"documents":[`+strings.Repeat(`"x1234567",`, stock.QuantityMax)+`"x1234567"]}`),
 	} {
 		r := w.do("POST", holdsOfDemo, body, w.admitted(4))
@@ -242,19 +229,20 @@ func TestLimitPerDocument(t *testing.T) {
 func TestPseudonyms(t *testing.T) {
 	t.Parallel()
 	a, b := newServer(Config{Pseudonyms: []byte("one")}), newServer(Config{Pseudonyms: []byte("two")})
-	x, y := &event{ID: uuid.New()}, &event{ID: uuid.New()}
+	x, y := &rest.Event{ID: uuid.New()}, &rest.Event{ID: uuid.New()}
 	seen := map[uuid.UUID]bool{}
 	for _, id := range []uuid.UUID{
-		a.pseudonym("document", x, "X1234567"), b.pseudonym("document", x, "X1234567"),
-		a.pseudonym("document", y, "X1234567"),
-		a.pseudonym("account", x, "X1234567"), a.pseudonym("document", x, "X1234568"), hashed("document", []byte("X1234567")),
+		a.Pseudonym("document", x, "X1234567"), b.Pseudonym("document", x, "X1234567"),
+		a.Pseudonym("document", y, "X1234567"),
+		a.Pseudonym("account", x, "X1234567"), a.Pseudonym("document", x, "X1234568"),
+		rest.HashID("document", []byte("X1234567")),
 	} {
 		if seen[id] {
 			t.Errorf("%v is there twice", id)
 		}
 		seen[id] = true
 	}
-	if !seen[a.pseudonym("document", x, "X1234567")] {
+	if !seen[a.Pseudonym("document", x, "X1234567")] {
 		t.Error("it is not the same for the same person")
 	}
 }
@@ -272,18 +260,4 @@ func TestLimitBusy(t *testing.T) {
 	}
 	w.do("DELETE", "/v1/holds/"+h.string("id"), "", holdToken(h)).want(t, 204, "")
 	w.do("POST", holdsOfDemo, best(1, ""), w.admitted(1), k).want(t, 201, "")
-}
-
-// FuzzDocument: a document that is written down once more in its plain form is the same.
-func FuzzDocument(f *testing.F) {
-	for _, seed := range []string{"X-123 4567", "p987", "Ｘ１２３", "ß", "ŉabc", "١٢٣٤", "\xff", "",
-		"\u0345", "ﬁnal", "K1234"} {
-		f.Add(seed)
-	}
-	f.Fuzz(func(t *testing.T, text string) {
-		plain := normalizedDocument(text)
-		if again := normalizedDocument(plain); again != plain || !utf8.ValidString(plain) {
-			t.Fatalf("%q is %q, and that is %q", text, plain, again)
-		}
-	})
 }

@@ -9,6 +9,8 @@ import (
 
 	"github.com/pb33f/libopenapi"
 	v3 "github.com/pb33f/libopenapi/datamodel/high/v3"
+
+	"ticketrush/stockd/internal/rest/problem"
 )
 
 func model(t *testing.T) *libopenapi.DocumentModel[v3.Document] {
@@ -53,7 +55,7 @@ var mounted = []string{"GET /sandbox/pay/{payment}", "POST /sandbox/pay/{payment
 func TestOnlyDocumentedDryRunsReachAHandler(t *testing.T) {
 	t.Parallel()
 	paths := model(t).Model.Paths.PathItems
-	for _, rt := range routes {
+	for _, rt := range newServer(Config{}).routes() {
 		if rt.method == http.MethodGet {
 			continue
 		}
@@ -73,7 +75,7 @@ func TestContractAndRoutesAreTheSame(t *testing.T) {
 			documented = append(documented, strings.ToUpper(method)+" "+path)
 		}
 	}
-	for _, rt := range routes {
+	for _, rt := range newServer(Config{}).routes() {
 		served = append(served, rt.method+" "+rt.path)
 	}
 	served = append(served, mounted...)
@@ -91,8 +93,8 @@ func TestContractAndProblemsAreTheSame(t *testing.T) {
 	for _, node := range schema.Schema().Enum {
 		documented = append(documented, node.Value)
 	}
-	for _, k := range kinds {
-		known = append(known, "/problems/"+k.name)
+	for _, k := range problem.Types() {
+		known = append(known, "/problems/"+k.Name)
 	}
 	slices.Sort(documented)
 	slices.Sort(known)
@@ -108,7 +110,8 @@ type complaints struct {
 }
 
 func (c *complaints) Errorf(string, ...any) { c.list++ }
-func (c *complaints) Helper()               {}
+
+func (c *complaints) Helper() {}
 
 // The other tests are worth nothing when the contract lets everything pass.
 func TestContractIsEnforced(t *testing.T) {

@@ -297,5 +297,6 @@ func (l *pipeListener) Accept() (net.Conn, error) {
 	}
 }
 
-func (l *pipeListener) Close() error   { l.once.Do(func() { close(l.done) }); return nil }
+func (l *pipeListener) Close() error { l.once.Do(func() { close(l.done) }); return nil }
+
 func (l *pipeListener) Addr() net.Addr { return &net.UnixAddr{Name: strings.Repeat("x", 4)} }

@@ -12,12 +12,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/uuid"
+	"github.com/lib/pq"
+
 	"ticketrush/client"
 	"ticketrush/ledger"
 	"ticketrush/stockd/stock"
-
-	"github.com/google/uuid"
-	"github.com/lib/pq"
 )
 
 // pastEvent copies an event to one that took place two months ago and was sold out.

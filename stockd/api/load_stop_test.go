@@ -12,10 +12,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/uuid"
+
 	"ticketrush/client"
 	"ticketrush/ledger"
-
-	"github.com/google/uuid"
 )
 
 // buyer asks the cluster for places of an area, one after the other, by the client that edges use.

@@ -16,6 +16,8 @@ import (
 	"ticketrush/ledger"
 	"ticketrush/pass"
 	"ticketrush/stockd/demo/mailbox"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/tickets"
 	"ticketrush/stockd/order"
 	"ticketrush/stockd/ticket/paper/pdftest"
 )
@@ -103,14 +105,14 @@ func (p post) open(who, language string, seats ...string) result {
 }
 
 // buy returns an order whose mail has gone, and the paths of its tickets.
-func (p post) buy(who string, seats ...string) (o result, tickets []string) {
+func (p post) buy(who string, seats ...string) (o result, paths []string) {
 	p.t.Helper()
 	o = p.open(who, "en", seats...)
-	for _, ticket := range decoded[ticketsDoc](p.t, p.pay(0, o)).Tickets {
-		tickets = append(tickets, "/v1/tickets/"+ticket.ID)
+	for _, ticket := range decoded[tickets.TicketsDoc](p.t, p.pay(0, o)).Tickets {
+		paths = append(paths, "/v1/tickets/"+ticket.ID)
 	}
 	p.drain()
-	return o, tickets
+	return o, paths
 }
 
 // ask sends a request of an order's buyer.
@@ -171,7 +173,7 @@ func (r result) part(pattern string) string {
 func (p post) order() {
 	o := p.open("ada", "de", "N-1-1", "N-1-2")
 	p.ask(o, "POST", "/mails", `{}`).want(p.t, 409, "mail-refused").shows(p.t, "no-tickets")
-	ticket := decoded[ticketsDoc](p.t, p.pay(0, o)).Tickets[0].ID
+	ticket := decoded[tickets.TicketsDoc](p.t, p.pay(0, o)).Tickets[0].ID
 	m := p.got("ada", 1).shows(p.t, "Ihre Tickets: Night", "24. Dezember 2037", "177,00", "PDF of 2", o.string("number"))
 	p.ask(o, "GET", "", "").shows(p.t, `"mail":{"state":"sent","to":"a•••@example.org"}`)
 	link := m.part(`https://shop.example/o/\?lang=de#(\S+)`)
@@ -309,7 +311,7 @@ func (p post) notices() {
 
 func (p post) erased() {
 	o, _ := p.buy("gone", "N-1-1")
-	id, _ := parseID(o.string("id"), prefixOrder)
+	id, _ := rest.ParseID(o.string("id"), rest.PrefixOrder)
 	p.execute(fmt.Sprintf("SELECT ledger.mail_tickets('{%s}', '1 hour')", id))
 	p.onLedger(func(db *ledger.DB) error {
 		erased, err := db.Erase(p.t.Context(), id, "test", true, time.Now())

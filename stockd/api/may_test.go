@@ -8,9 +8,11 @@ import (
 	"testing"
 	"time"
 
-	"ticketrush/ledger"
-
 	"github.com/google/uuid"
+
+	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/admin"
 )
 
 // whoMay says for each operation of the contract who may do it with what belongs to the organiser arts. The callers:
@@ -168,18 +170,18 @@ func TestWhoMayDoWhat(t *testing.T) {
 	never := time.Time{}
 	as := map[string][]option{
 		"nobody": nil, "pass": {c.visitor(1)},
-		"arts": {c.key("arts", "arts", never, scopeOps)}, "other": {c.key("other", "other", never, scopeOps)},
-		"ended":     {c.key("ended", "", time.Now().Add(-time.Hour), scopeOps)},
-		"withdrawn": {c.key("withdrawn", "", never, scopeOps)},
+		"arts": {c.key("arts", "arts", never, rest.ScopeOps)}, "other": {c.key("other", "other", never, rest.ScopeOps)},
+		"ended":     {c.key("ended", "", time.Now().Add(-time.Hour), rest.ScopeOps)},
+		"withdrawn": {c.key("withdrawn", "", never, rest.ScopeOps)},
 	}
-	for _, role := range Roles() {
+	for _, role := range admin.Roles() {
 		as[role] = []option{c.key(role, "", never, role)}
 	}
 	c.onLedger(func(db *ledger.DB) error {
 		_, err := db.APIKeyRevoke(t.Context(), time.Now(), "withdrawn")
 		return err
 	})
-	c.key("door", "arts", never, scopeGate)
+	c.key("door", "arts", never, rest.ScopeGate)
 	names, tokens := c.belongings(as["arts"][0])
 	as["tokens"] = tokens
 

@@ -13,6 +13,10 @@ import (
 	"github.com/google/uuid"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
+
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/holds"
+	"ticketrush/stockd/internal/rest/problem"
 )
 
 // metrics are labelled by what is in our own table of routes only.
@@ -20,7 +24,6 @@ type metrics struct {
 	seconds  *prometheus.HistogramVec
 	waited   *prometheus.HistogramVec
 	problems *prometheus.CounterVec
-	streams  prometheus.Gauge
 }
 
 func newMetrics(reg prometheus.Registerer) *metrics {
@@ -36,8 +39,6 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 		}, []string{"class"}),
 		problems: auto.NewCounterVec(prometheus.CounterOpts{Name: "stockd_api_problems_total",
 			Help: "Refusals by type of problem."}, []string{"type"}),
-		streams: auto.NewGauge(prometheus.GaugeOpts{Name: "stockd_api_streams",
-			Help: "Availability streams that are open."}),
 	}
 }
 
@@ -88,7 +89,7 @@ func (s *server) wrap(rt route) http.Handler {
 			err = checkQuery(r)
 		}
 		if err == nil {
-			err = s.let(rt, rec, r)
+			err = s.admitAndServe(rt, rec, r)
 		}
 		if err != nil {
 			s.refused(rec, r, err)
@@ -106,8 +107,8 @@ func checkQuery(r *http.Request) error {
 	}
 	for name, values := range r.URL.Query() {
 		for _, value := range values {
-			if wrong := textFault(value, []byte(value)); wrong != "" {
-				return invalid(fault{name, wrong})
+			if wrong := rest.CheckText(value, []byte(value)); wrong != "" {
+				return problem.InvalidField(name, wrong)
 			}
 		}
 	}
@@ -117,31 +118,20 @@ func checkQuery(r *http.Request) error {
 // refused turns an error into a problem document. When the answer has begun there is nothing left to say: the
 // connection is cut, so that nobody takes a part for the whole.
 func (s *server) refused(w *recorder, r *http.Request, err error) {
-	p := s.explainBusy(r.Context(), asProblem(err))
-	if p.kind == kindInternal {
+	p := s.ExplainBusy(r.Context(), problem.From(err))
+	if p.Type == problem.Internal {
 		id := "urn:uuid:" + uuid.NewString()
-		p = p.with("instance", id)
+		p = p.With("instance", id)
 		s.Log.Error("request failed", "instance", id, "method", r.Method, "path", r.URL.Path, "error", err)
-	} else if p.cause != nil {
-		s.Log.Debug("request refused", "type", p.kind.name, "path", r.URL.Path, "error", err)
+	} else if p.Cause != nil {
+		s.Log.Debug("request refused", "type", p.Type.Name, "path", r.URL.Path, "error", err)
 	}
-	s.metrics.problems.WithLabelValues(p.kind.name).Inc()
+	s.metrics.problems.WithLabelValues(p.Type.Name).Inc()
 	if w.status != 0 {
 		panic(http.ErrAbortHandler)
 	}
-	p.write(w)
+	p.Write(w)
 }
-
-// When to ask again.
-const (
-	movingRetry   = 20 * time.Millisecond
-	busyRetry     = 50 * time.Millisecond
-	overloadRetry = 500 * time.Millisecond
-	// the request has waited in the owner's queue already; when the ledger is back it should be asked at once
-	awayRetry    = 200 * time.Millisecond
-	streamRetry  = 2 * time.Second
-	paymentRetry = 2 * time.Second
-)
 
 // guard is around everything: a panic is answered and logged with an id, whatever answers gets the headers that all
 // answers have, and neither a body that drips in nor a reader who does not read keeps a connection busy for longer than
@@ -151,10 +141,10 @@ func (s *server) guard(next http.Handler) http.Handler {
 		w.Header().Set("X-Content-Type-Options", "nosniff")
 		rec := &recorder{ResponseWriter: w, within: answerWriteMax}
 		if strings.HasSuffix(r.URL.Path, "/stream") {
-			rec.within = streamWriteMax
+			rec.within = holds.StreamWriteMax
 		}
 		if r.ContentLength != 0 {
-			readWithin(w, bodyWithin)
+			rest.SetReadTimeout(w, rest.BodyTimeout)
 		}
 		defer func() {
 			reason := recover()
@@ -168,27 +158,35 @@ func (s *server) guard(next http.Handler) http.Handler {
 			s.Log.LogAttrs(r.Context(), slog.LevelError, "handler panicked", slog.String("instance", id),
 				slog.String("method", r.Method),
 				slog.String("path", r.URL.Path), slog.Any("reason", reason), slog.String("stack", string(debug.Stack())))
-			s.metrics.problems.WithLabelValues(kindInternal.name).Inc()
+			s.metrics.problems.WithLabelValues(problem.Internal.Name).Inc()
 			if rec.status != 0 {
 				panic(http.ErrAbortHandler)
 			}
-			refuse(kindInternal, "Tell the instance to those who run this.").with("instance", id).write(rec)
+			problem.New(problem.Internal, "Tell the instance to those who run this.").With("instance", id).Write(rec)
 		}()
 		next.ServeHTTP(rec, r)
 	})
 }
 
-func methodNotAllowed(methods []string) func(*server, http.ResponseWriter, *http.Request) error {
+func methodNotAllowed(methods []string) func(http.ResponseWriter, *http.Request) error {
 	if slices.Contains(methods, http.MethodGet) {
 		methods = append(slices.Clone(methods), http.MethodHead)
 	}
 	slices.Sort(methods)
 	list := strings.Join(methods, ", ")
-	return func(*server, http.ResponseWriter, *http.Request) error {
-		return refuse(kindMethod, "Possible here: "+list+".").set("Allow", list)
+	return func(http.ResponseWriter, *http.Request) error {
+		return problem.New(problem.MethodNotAllowed, "Possible here: "+list+".").WithHeader("Allow", list)
 	}
 }
 
-func (s *server) notFound(http.ResponseWriter, *http.Request) error {
-	return refuse(kindNotFound, "The paths of the API are in /v1/openapi.yaml.")
+// answerWriteMax bounds each write of a response.
+const answerWriteMax = 30 * time.Second
+
+// detach does so for a handler of somebody else.
+func detach(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		ctx, cancel := rest.DetachContext(r.Context())
+		defer cancel()
+		next.ServeHTTP(w, r.WithContext(ctx))
+	})
 }

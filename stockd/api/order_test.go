@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"ticketrush/stockd/internal/rest"
 	"ticketrush/stockd/node"
 	"ticketrush/stockd/order"
 )
@@ -76,7 +77,7 @@ func TestTickets(t *testing.T) {
 	h, other := w.hold(1, "N-1-1"), w.hold(2, "N-1-5")
 	o := w.do("POST", "/v1/holds/"+h.string("id")+"/order", "", holdToken(h)).want(t, 201, "")
 	p := w.do("POST", "/v1/holds/"+other.string("id")+"/order", "", holdToken(other)).want(t, 201, "")
-	id, _ := parseID(o.string("id"), prefixOrder)
+	id, _ := rest.ParseID(o.string("id"), rest.PrefixOrder)
 	w.orders.issue(id)
 	r := w.do("GET", "/v1/orders/"+o.string("id")+"/tickets", "", orderToken(o)).want(t, 200, "")
 	ticket := r.body["tickets"].([]any)[0].(map[string]any)

@@ -5,12 +5,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/uuid"
+
 	"ticketrush/ledger"
 	"ticketrush/stockd/chart"
+	"ticketrush/stockd/internal/rest"
 	"ticketrush/stockd/node"
 	"ticketrush/stockd/stock"
-
-	"github.com/google/uuid"
 )
 
 const accessibleChart = `{"format":"ticketrush-chart/1","name":"Club","width":100,"height":100,"focal":{"x":50,"y":0},
@@ -66,7 +67,7 @@ func TestPlacesHaveTheNamesThatPeopleUse(t *testing.T) {
 	order := w.do("POST", "/v1/holds/"+seats.string("id")+"/order", `{}`,
 		header("X-Hold-Token", seats.string("token"))).want(t, 201, "")
 	check("order", order.body["lines"], want[:3]...)
-	id, _ := parseID(order.string("id"), prefixOrder)
+	id, _ := rest.ParseID(order.string("id"), rest.PrefixOrder)
 	issued := w.orders.issue(id)
 	at := "/v1/orders/" + order.string("id")
 	check("tickets", w.do("GET", at+"/tickets", "", orderToken(order)).want(t, 200, "").body["tickets"], want[:3]...)

@@ -1,15 +1,12 @@
 package api
 
 import (
-	"context"
 	"fmt"
 	"strings"
 	"testing"
 	"time"
 
-	"ticketrush/ledger"
-	"ticketrush/stockd/node"
-	"ticketrush/stockd/stock"
+	"ticketrush/stockd/internal/rest/events"
 )
 
 // TestPriceRules covers the rules that apply where prices meet codes, allocations, guests and late payments.
@@ -98,7 +95,7 @@ func offersNoWorseCategory(t *testing.T, c *cluster) {
 	c.gala("late", "")
 	code := saleCode(c.codes("late", "cheap", 1, `"uses":0,"discount":{"percent":80}`)[0])
 	take := func(seat string, who ...option) result {
-		body := fmt.Sprintf(`{"ttl_s":%d,"items":[{"type":"adult","seat":%q}]}`, ttlMin+3, seat)
+		body := fmt.Sprintf(`{"ttl_s":%d,"items":[{"type":"adult","seat":%q}]}`, events.TtlMin+3, seat)
 		return c.do(0, "POST", "/v1/events/late/holds", body, who...).want(t, 201, "")
 	}
 	read := func(order result) result {
@@ -133,61 +130,4 @@ func offersNoWorseCategory(t *testing.T, c *cluster) {
 		return order.body["offer"] != nil || order.string("state") == "refunded"
 	})
 	read(orders[1]).shows(t, `!"category":"B"`)
-}
-
-// storedBatches supplies code batches to a server whose provider has a minimum payment, which the sandbox lacks.
-type storedBatches struct {
-	Terms
-	batches []ledger.CodeBatch
-}
-
-func (s storedBatches) CodeBatches(context.Context, stock.EventID, string) ([]ledger.CodeBatch, error) {
-	return s.batches, nil
-}
-
-func TestDiscountStaysAboveMinimumPayment(t *testing.T) {
-	w := newWorld(t)
-	w.orders.least = 50
-	priced := func(face int64) *event {
-		ev := *w.node.events[1]
-		ev.Tiers = []node.Tier{{Face: face}}
-		return &ev
-	}
-	for face, rejected := range map[int64]bool{1000: false, 1049: true, 1050: false} {
-		var f faults
-		w.server.readCodeTerms(&codeTerms{Discount: &codeDiscount{Amount: "1000"}}, priced(face), &f)
-		if (len(f) > 0) != rejected {
-			t.Errorf("new batch at a price of %d: %v", face, f)
-		}
-	}
-	terms := ledger.CodeTerms{Discount: stock.Discount{Amount: 1000}}
-	expired := terms
-	expired.Until = w.server.Now()
-	for _, tc := range []struct {
-		batch    ledger.CodeBatch
-		face     int64
-		rejected bool
-	}{
-		{ledger.CodeBatch{Terms: terms, Count: 2, Revoked: 1}, 1049, true},
-		{ledger.CodeBatch{Terms: terms, Count: 2, Revoked: 1}, 1050, false},
-		{ledger.CodeBatch{Terms: terms, Count: 2, Revoked: 2}, 1049, false},
-		{ledger.CodeBatch{Terms: expired, Count: 2}, 1049, false},
-	} {
-		w.node.Terms = storedBatches{batches: []ledger.CodeBatch{tc.batch}}
-		if err := w.server.checkDiscounts(t.Context(), priced(2000), priced(tc.face)); (err != nil) != tc.rejected {
-			t.Errorf("price change to %d with %+v: %v", tc.face, tc.batch, err)
-		}
-	}
-}
-
-func TestPricesChangeAtMost1000Times(t *testing.T) {
-	w := newWorld(t)
-	ev := *w.node.events[1]
-	body := eventChangeBody{Prices: []priceBody{{Category: text(ev.Categories[0]), Type: text(ev.Types[0]), Face: "4321"}}}
-	for changes, rejected := range map[int]bool{999: false, 1000: true} {
-		ev.Former = make([]node.FormerTerms, changes)
-		if _, _, err := w.server.planChange(&ev, &body); (err != nil) != rejected {
-			t.Errorf("after %d changes: %v", changes, err)
-		}
-	}
 }

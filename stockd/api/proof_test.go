@@ -7,11 +7,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/uuid"
+
 	"ticketrush/stockd/api/shed"
+	"ticketrush/stockd/internal/rest"
 	"ticketrush/stockd/node"
 	"ticketrush/stockd/order"
-
-	"github.com/google/uuid"
 )
 
 // wrongTokens are what somebody may send who has bought nothing.
@@ -45,7 +46,7 @@ func TestStrangersTakeNoPlace(t *testing.T) {
 	before := fmt.Sprint(w.numbers())
 	asked := 0
 	for asked < 1000 {
-		for _, rt := range routes {
+		for _, rt := range newServer(Config{}).routes() {
 			newcomer := rt.class == shed.Hold && rt.proof == nil // has a code that only the ledger knows
 			if rt.class != shed.Buy && rt.class != shed.Hold || newcomer {
 				continue
@@ -68,7 +69,7 @@ func TestStrangersTakeNoPlace(t *testing.T) {
 func TestWritesAreLimitedPerClient(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.server.writes = newClientLimit(1)
+	w.server.writes = rest.NewRateLimiter(1)
 	hold := func(seat int, options ...option) result {
 		return w.do("POST", "/v1/events/demo/holds", fmt.Sprintf(`{"items":[{"seat":"N-1-%d"}]}`, seat), options...)
 	}
@@ -104,7 +105,7 @@ func TestWritesAreLimitedPerClient(t *testing.T) {
 func TestPartnersAreNotLimited(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.server.writes = newClientLimit(1)
+	w.server.writes = rest.NewRateLimiter(1)
 	for i := range 3 * writersBehindAddress {
 		r := w.do("POST", "/v1/events/demo/holds", `{"best_available":{"quantity":1}}`, bearerKey(sellKey))
 		if r.status == http.StatusTooManyRequests {
@@ -117,7 +118,7 @@ func TestPartnersAreNotLimited(t *testing.T) {
 func TestRepetitionsOfAnEdgeDoNotCount(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.server.writes = newClientLimit(1)
+	w.server.writes = rest.NewRateLimiter(1)
 	w.node.fail = fmt.Errorf("node: %w", &node.ErrMoving{})
 	for range 20 {
 		w.do("POST", "/v1/events/demo/holds", holdBodyOK, w.admitted(1)).want(t, 503, "segment-moving")
@@ -130,7 +131,7 @@ func TestRepetitionsOfAnEdgeDoNotCount(t *testing.T) {
 func TestALineCountsOnce(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.server.writes = newClientLimit(1)
+	w.server.writes = rest.NewRateLimiter(1)
 	hold := func(addr string) result {
 		from := func(r *http.Request) { r.RemoteAddr = "[" + addr + "]:5000" }
 		return w.do("POST", "/v1/events/demo/holds", holdBodyOK, from)

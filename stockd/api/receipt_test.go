@@ -5,10 +5,11 @@ import (
 	"testing"
 	"time"
 
-	"ticketrush/ledger"
-	"ticketrush/stockd/stock"
-
 	"github.com/google/uuid"
+
+	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/stock"
 )
 
 func TestReceipt(t *testing.T) {
@@ -24,7 +25,7 @@ func TestReceipt(t *testing.T) {
 		{Series: "house", Number: 9, Kind: "credit_note", Refund: uuid.New(), Currency: "EUR", Net: 8850, At: w.now,
 			Seats: []stock.SeatID{1 << 24}},
 	}
-	id, _ := parseID(o.string("id"), prefixOrder)
+	id, _ := rest.ParseID(o.string("id"), rest.PrefixOrder)
 	if _, err := w.orders.Refund(t.Context(), &ledger.RefundWish{ID: uuid.New(), Order: id}); err != nil {
 		t.Fatal(err)
 	}

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest/events"
+	"ticketrush/stockd/internal/rest/orders"
 )
 
 func TestCancellationCompletesAfterRejectedRefundIsPaid(t *testing.T) {
@@ -14,11 +16,11 @@ func TestCancellationCompletesAfterRejectedRefundIsPaid(t *testing.T) {
 	c.pay(0, o)
 	c.execute(`UPDATE ledger.sandbox_payments SET refunds = 'refuse'`)
 	c.do(0, "POST", c.path+"/cancellation", `{"reason":"ill"}`, ops).want(t, 202, "")
-	progress := func() cancellationDoc {
-		return decoded[cancellationDoc](t, c.do(0, "GET", c.path+"/cancellation", "", ops))
+	progress := func() events.CancellationDoc {
+		return decoded[events.CancellationDoc](t, c.do(0, "GET", c.path+"/cancellation", "", ops))
 	}
 	c.until("the refund is rejected", func() bool { return progress().Rejected == 1 })
-	refund := decoded[orderDoc](t, c.do(0, "GET", path, "", ops)).Refunds[0]
+	refund := decoded[orders.OrderDoc](t, c.do(0, "GET", path, "", ops)).Refunds[0]
 	if !refund.Rejected || refund.State != "failed" || progress().FinishedAt != "" {
 		t.Errorf("the refund is %+v, the cancellation %+v", refund, progress())
 	}
@@ -32,7 +34,7 @@ func TestCancellationCompletesAfterRejectedRefundIsPaid(t *testing.T) {
 	payment, body := path+"/refunds/"+refund.ID+"/payment", `{"reference":"SEPA 1"}`
 	c.do(0, "POST", path+"/refunds/ref_1/payment", body, ops).want(t, 404, "not-found")
 	c.do(0, "POST", payment, `{"reference":" "}`, ops).want(t, 422, "invalid")
-	paid := decoded[orderDoc](t, c.do(0, "POST", payment, body, ops).want(t, 201, ""))
+	paid := decoded[orders.OrderDoc](t, c.do(0, "POST", payment, body, ops).want(t, 201, ""))
 	if got := paid.Refunds[0]; paid.State != "refunded" || got.State != "sent" || got.Rejected ||
 		got.PaidDirectly != got.Amount || got.PaidReference != "SEPA 1" {
 		t.Errorf("the order is %s with the refund %+v", paid.State, got)

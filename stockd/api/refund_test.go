@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest"
 	"ticketrush/stockd/order"
 	"ticketrush/stockd/stock"
 )
@@ -15,7 +16,7 @@ func (w *world) issued(visitor byte, seats ...string) result {
 	w.t.Helper()
 	h := w.hold(visitor, seats...)
 	o := w.do("POST", "/v1/holds/"+h.string("id")+"/order", "", holdToken(h)).want(w.t, 201, "")
-	id, _ := parseID(o.string("id"), prefixOrder)
+	id, _ := rest.ParseID(o.string("id"), rest.PrefixOrder)
 	w.orders.issue(id)
 	return o
 }
@@ -79,7 +80,7 @@ func TestRefundByTheBuyer(t *testing.T) {
 	w.do("POST", "/v1/orders/"+p.string("id")+"/refunds", "", orderToken(p)).want(t, 201, "")
 }
 
-// refundsUntil lets buyers give tickets back for a while from now on.
+// RefundsUntil lets buyers give tickets back for a while from now on.
 func (w *world) refundsUntil(d time.Duration) {
 	w.node.mu.Lock()
 	defer w.node.mu.Unlock()
@@ -95,7 +96,7 @@ func TestSeatOffer(t *testing.T) {
 	w := newWorld(t)
 	o := w.issued(1, "N-1-1")
 	path := "/v1/orders/" + o.string("id")
-	id, _ := parseID(o.string("id"), prefixOrder)
+	id, _ := rest.ParseID(o.string("id"), rest.PrefixOrder)
 	w.do("POST", path+"/offer", `{"accept":true}`, orderToken(o)).want(t, 409, "illegal-transition")
 	w.state(o, order.Paying)
 	w.orders.other = &ledger.Late{Seats: []stock.SeatID{w.orders.orders[id].Lines[0].Seat + 3},

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"ticketrush/pass"
+	"ticketrush/stockd/internal/rest"
 	"ticketrush/stockd/node"
 )
 
@@ -159,10 +160,10 @@ func TestNotOnSale(t *testing.T) {
 		opens       time.Duration
 		opensIn     any
 	}{
-		{"early", stateOnSale, time.Hour, 3600.0},
-		{"draft with a time", stateDraft, time.Hour, 3600.0},
-		{"paused", statePaused, 0, nil},
-		{"closed", stateClosed, 0, nil},
+		{"early", rest.StateOnSale, time.Hour, 3600.0},
+		{"draft with a time", rest.StateDraft, time.Hour, 3600.0},
+		{"paused", rest.StatePaused, 0, nil},
+		{"closed", rest.StateClosed, 0, nil},
 	} {
 		w := newWorld(t)
 		ev := *w.node.events[1]
@@ -183,7 +184,7 @@ func TestNotOnSale(t *testing.T) {
 func TestDraftsAreNotPublic(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.node.alter(1, func(ev *event) { ev.State = stateDraft })
+	w.node.alter(1, func(ev *rest.Event) { ev.State = rest.StateDraft })
 	for _, path := range []string{"", "/map", "/availability"} {
 		w.do("GET", "/v1/events/demo"+path, "").want(t, 404, "not-found")
 		w.do("GET", "/v1/events/demo"+path, "", bearerKey(opsKey)).want(t, 200, "")
@@ -297,7 +298,7 @@ func TestUnknownPathsAndMethods(t *testing.T) {
 func TestReadsAreLimitedPerClient(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.server.reads = newClientLimit(1)
+	w.server.reads = rest.NewRateLimiter(1)
 	one := w.told(strings.Repeat("a", 32))
 	w.do("GET", "/v1/events/demo", "", one).want(t, 200, "")
 	w.do("GET", "/v1/events/demo", "", one).want(t, 200, "")
@@ -329,26 +330,26 @@ func TestOnlyTrustedProxiesAreBelieved(t *testing.T) {
 	r.Header.Set("X-Forwarded-For", "198.51.100.1")
 	r.Header.Set("X-Wr-Tid", strings.Repeat("a", 32))
 	r.Header.Set("X-Forwarded-Proto", "https")
-	if ip := w.server.clientIP(r); ip != "203.0.113.9" {
+	if ip := w.server.ClientIP(r); ip != "203.0.113.9" {
 		t.Error(ip)
 	}
 	if client, _ := w.server.client(r, 1); client != "ip 203.0.113.9" {
 		t.Error(client)
 	}
-	if w.server.secure(r) {
+	if w.server.IsSecure(r) {
 		t.Error("secure")
 	}
 	r.RemoteAddr = "127.0.0.1:1"
-	if ip := w.server.clientIP(r); ip != "198.51.100.1" {
+	if ip := w.server.ClientIP(r); ip != "198.51.100.1" {
 		t.Error(ip)
 	}
 	r.RemoteAddr = "203.0.113.9:1"
 	pass.Vouch("the internal key", r.Header, w.now)
-	if ip := w.server.clientIP(r); ip != "198.51.100.1" || !w.server.secure(r) {
-		t.Errorf("from an edge: %s, secure %v", ip, w.server.secure(r))
+	if ip := w.server.ClientIP(r); ip != "198.51.100.1" || !w.server.IsSecure(r) {
+		t.Errorf("from an edge: %s, secure %v", ip, w.server.IsSecure(r))
 	}
-	if pass.Vouch(pass.EdgeKey("the internal key"), r.Header, w.now); w.server.clientIP(r) != "198.51.100.1" {
-		t.Errorf("from an edge with a key of its own: %s", w.server.clientIP(r))
+	if pass.Vouch(pass.EdgeKey("the internal key"), r.Header, w.now); w.server.ClientIP(r) != "198.51.100.1" {
+		t.Errorf("from an edge with a key of its own: %s", w.server.ClientIP(r))
 	}
 	for what, change := range map[string]func(h http.Header){
 		"changed":     func(h http.Header) { h.Set("X-Forwarded-For", "198.51.100.2") },
@@ -357,7 +358,7 @@ func TestOnlyTrustedProxiesAreBelieved(t *testing.T) {
 	} {
 		forged := r.Clone(t.Context())
 		change(forged.Header)
-		if ip := w.server.clientIP(forged); ip != "203.0.113.9" {
+		if ip := w.server.ClientIP(forged); ip != "203.0.113.9" {
 			t.Errorf("%s: %s is believed", what, ip)
 		}
 	}
@@ -367,7 +368,7 @@ func TestOnlyTrustedProxiesAreBelieved(t *testing.T) {
 func TestBestAvailableWithoutSeats(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.node.alter(1, func(ev *event) {
+	w.node.alter(1, func(ev *rest.Event) {
 		ev.Segments = slices.DeleteFunc(slices.Clone(ev.Segments), func(s node.Segment) bool { return !s.Area })
 	})
 	r := w.do("POST", "/v1/events/demo/holds", `{"best_available":{"quantity":1}}`, w.admitted(1)).want(t, 422, "invalid")

@@ -8,6 +8,9 @@ import (
 	"testing"
 
 	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/boxoffice"
+	"ticketrush/stockd/internal/rest/events"
 	"ticketrush/stockd/stock"
 )
 
@@ -34,7 +37,7 @@ func (n *stubNode) AuditOf(_ context.Context, number stock.EventID, after int64,
 	most int) (found []ledger.AuditEntry, err error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	name := prefixEvent + n.events[number].ID.String()
+	name := rest.PrefixEvent + n.events[number].ID.String()
 	for _, e := range n.audits {
 		if e.ID > after && e.Subject == name && len(found) < most {
 			found = append(found, e)
@@ -57,7 +60,7 @@ func TestReport(t *testing.T) {
 		"type":     fmt.Sprintf("[{%s  9 1 0 8 790} {%s  1 0 0 1 50}]", ev.Types[0], ev.Types[1]),
 	} {
 		r := w.do("GET", "/v1/events/demo/report?by="+by, "", key).want(t, 200, "")
-		var doc reportDoc
+		var doc boxoffice.ReportDoc
 		if err := json.Unmarshal(r.text, &doc); err != nil {
 			t.Fatal(err)
 		}
@@ -82,11 +85,11 @@ func TestChanges(t *testing.T) {
 	for _, state := range []string{"paused", "on_sale"} {
 		w.do("PATCH", "/v1/events/demo", `{"state":"`+state+`"}`, ops, header("If-Match", "*")).want(t, 200, "")
 	}
-	var doc changesDoc
+	var doc events.ChangesDoc
 	read := func(query string) {
 		t.Helper()
 		r := w.do("GET", "/v1/events/demo/changes"+query, "", ops).want(t, 200, "")
-		doc = changesDoc{}
+		doc = events.ChangesDoc{}
 		if err := json.Unmarshal(r.text, &doc); err != nil {
 			t.Fatal(err)
 		}
@@ -106,12 +109,12 @@ func TestChanges(t *testing.T) {
 		t.Errorf("after the last: %+v", doc)
 	}
 	ev := w.node.events[1]
-	for range changesAtOnce {
+	for range events.ChangesAtOnce {
 		if err := w.node.Audit(t.Context(), "p", "a", "evt_"+ev.ID.String(), nil, netip.Addr{}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if read(""); len(doc.Changes) != changesAtOnce || !doc.More {
+	if read(""); len(doc.Changes) != events.ChangesAtOnce || !doc.More {
 		t.Errorf("%d changes, more is %t", len(doc.Changes), doc.More)
 	}
 	w.do("GET", "/v1/events/demo/changes?after=-1", "", ops).want(t, 400, "malformed")

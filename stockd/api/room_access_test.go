@@ -10,6 +10,9 @@ import (
 	"time"
 
 	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/events"
+	"ticketrush/stockd/internal/rest/orders"
 )
 
 // TestAccess checks the isolation of organisers and the tokens of staff on two nodes.
@@ -35,9 +38,9 @@ func TestAccess(t *testing.T) {
 	}
 }
 
-func (c *cluster) organiser(name string) option { return c.key(name, name, time.Time{}, scopeOps) }
+func (c *cluster) organiser(name string) option { return c.key(name, name, time.Time{}, rest.ScopeOps) }
 
-// eventBody returns an event in a room, with further fields and a chart of the operator.
+// EventBody returns an event in a room, with further fields and a chart of the operator.
 func (c *cluster) eventBody(slug, room, more string) string {
 	chart := strings.Replace(string(chartText()), "Little theatre", "Shared hall", 1)
 	body := eventOf(slug, c.do(0, "POST", "/v1/charts", chart, bearerKey(opsKey)))
@@ -72,7 +75,7 @@ func rejectsForeignRoom(t *testing.T, c *cluster) {
 		return c.do(0, "POST", "/v1/events/side/codes", `{"name":"`+name+`","count":1,"terms":{"places":255}}`, by)
 	}
 	redeem := func(batch result) result {
-		code := decoded[batchDoc](t, batch).Codes[0].Code
+		code := decoded[events.BatchDoc](t, batch).Codes[0].Code
 		return c.do(1, "POST", "/v1/events/side/code/place", "", saleCode(code))
 	}
 	wantControl := func(status int, shown string) {
@@ -131,7 +134,8 @@ func limitsAccessCodeUses(t *testing.T, c *cluster) {
 		batch := c.do(0, "POST", "/v1/events/club/codes",
 			fmt.Sprintf(`{"name":"for-%d","count":1,"terms":{"places":%[1]d}}`, places), ops).want(t, 201, "")
 		redeem := func(node int) string {
-			return c.do(node, "POST", "/v1/events/club/code/place", "", saleCode(decoded[batchDoc](t, batch).Codes[0].Code)).
+			return c.do(node, "POST", "/v1/events/club/code/place", "",
+				saleCode(decoded[events.BatchDoc](t, batch).Codes[0].Code)).
 				want(t, 200, "").string("access_code")
 		}
 		access := redeem(0)
@@ -222,7 +226,7 @@ func isolatesSharedObjects(t *testing.T, c *cluster) {
 	move := c.do(0, "PUT", "/v1/events/theirs/areas/floor", `{"capacity":60}`, victim).want(t, 200, "")
 	theirs, mine := c.sell(t, "theirs", "N-1-1", victim), c.sell(t, "mine", "N-1-1", intruder)
 	offer := c.do(0, "POST", theirs.ticket+"/offers", "", victim).want(t, 201, "")
-	invoice := decoded[receiptDoc](t, c.do(0, "GET", theirs.path+"/receipt", "", victim)).Documents[0].Number
+	invoice := decoded[orders.ReceiptDoc](t, c.do(0, "GET", theirs.path+"/receipt", "", victim)).Documents[0].Number
 	ticket, order := strings.TrimPrefix(theirs.ticket, "/v1/tickets/"), theirs.order.string("id")
 	ticketCode := c.do(0, "GET", theirs.ticket, "", victim).string("code")
 	search := func(text string) string { return `{"text":"` + text + `"}` }
@@ -263,7 +267,8 @@ func isolatesSharedObjects(t *testing.T, c *cluster) {
 		{"ticket of an order", "PUT " + mine.path + "/tickets/" + ticket + "/holder", `{"name":"X"}`, 403, ""},
 		{"offer", "DELETE " + mine.ticket + "/offers/" + offer.string("id"), "", 404, ""},
 		{"ticket of a scan", "POST /v1/events/mine/checkins",
-			fmt.Sprintf(`{"gate":"a","scans":[{"ticket":%q,"at":%q}]}`, ticket, stamp(time.Now())), 200, `!"result":"ok"`},
+			fmt.Sprintf(`{"gate":"a","scans":[{"ticket":%q,"at":%q}]}`, ticket, rest.FormatTime(time.Now())), 200,
+			`!"result":"ok"`},
 		{"code of a scan", "POST /v1/events/mine/checkins", `{"gate":"a","code":"` + ticketCode + `"}`, 200,
 			`!"result":"ok"`},
 	} {
@@ -274,7 +279,7 @@ func isolatesSharedObjects(t *testing.T, c *cluster) {
 	}
 	c.do(0, "GET", "/v1/events/mine/code", "", saleCode(code)).want(t, 403, "code-refused")
 	c.do(0, "POST", "/v1/ticket-offers", `{"code":"`+offer.string("code")+`"}`).want(t, 200, "")
-	if slices.ContainsFunc(c.journal(t, "theirs"), func(e changeDoc) bool { return e.Key == "intruder" }) {
+	if slices.ContainsFunc(c.journal(t, "theirs"), func(e events.ChangeDoc) bool { return e.Key == "intruder" }) {
 		t.Error("the intruder has written to the victim's journal")
 	}
 }

@@ -4,12 +4,14 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"ticketrush/stockd/internal/rest"
 )
 
 // TestRoomChangeRefusals: test/browser steers a room that an edge serves, at each node.
 func TestRoomChangeRefusals(t *testing.T) {
 	c := newCluster(t, 1)
-	ops := c.key("ops", "", time.Time{}, scopeOps)
+	ops := c.key("ops", "", time.Time{}, rest.ScopeOps)
 	for _, body := range []string{
 		`{"action":"end","reason":"x"}`, `{"action":"rate","reason":"x"}`, `{"action":"pause","rate":5,"reason":"x"}`,
 		`{"action":"rate","rate":0,"reason":"x"}`, `{"action":"rate","rate":100001,"reason":"x"}`,

@@ -3,27 +3,27 @@ package api
 import (
 	"encoding/json"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"ticketrush/ledger"
-	"ticketrush/stockd/node"
-	"ticketrush/stockd/stock"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/boxoffice"
+	"ticketrush/stockd/internal/rest/orders"
 )
 
 func (c *counter) searched(typed, event string, as option) result {
-	body, _ := json.Marshal(searchBody{text(typed), event})
+	body, _ := json.Marshal(boxoffice.SearchBody{Text: rest.Text(typed), Event: event})
 	return c.do(1, "POST", "/v1/order-searches", string(body), as)
 }
 
 // finds wants each text to find exactly some orders: their numbers, the newest first.
-func (c *counter) finds(as option, want string, texts ...string) (doc foundDoc) {
+func (c *counter) finds(as option, want string, texts ...string) (doc boxoffice.FoundDoc) {
 	c.t.Helper()
 	for _, typed := range texts {
 		var got []string
-		doc = decoded[foundDoc](c.t, c.searched(typed, "", as))
+		doc = decoded[boxoffice.FoundDoc](c.t, c.searched(typed, "", as))
 		for _, o := range doc.Orders {
 			got = append(got, o.Number)
 		}
@@ -43,8 +43,8 @@ func (c *counter) orderFor(items, buyer string) (o result, number, path string) 
 
 func TestSupportFindsOrders(t *testing.T) {
 	c := newCounter(t, newCluster(t, 2, "STOCKD_INTERNAL_KEY="+clusterKey), "gala")
-	hotline := c.key("hotline", "", time.Time{}, scopeSupport)
-	stranger := c.key("stranger", "other", time.Time{}, scopeOps)
+	hotline := c.key("hotline", "", time.Time{}, rest.ScopeSupport)
+	stranger := c.key("stranger", "other", time.Time{}, rest.ScopeOps)
 	o, kurt, path := c.orderFor(`{"seat":"N-1-2"},{"area":"floor"}`,
 		`"name":"Kurt Gödel","email":"Kurt@example.org","language":"de-AT"`)
 	ticket := c.pay(0, o).body["tickets"].([]any)[0].(map[string]any)["id"].(string)
@@ -52,8 +52,9 @@ func TestSupportFindsOrders(t *testing.T) {
 	c.do(0, "POST", desk+"/payments", `{"provider":"desk","method":"card","reference":"Slip 77"}`, c.clerk).
 		want(t, 201, "")
 	c.until("it is issued", func() bool { return c.do(0, "GET", desk+"/tickets", "", c.clerk).status == 200 })
-	paid := decoded[orderDoc](t, c.do(0, "GET", path, "", hotline))
-	invoice := decoded[struct{ Documents []documentDoc }](t, c.do(0, "GET", path+"/receipt", "", hotline)).Documents[0]
+	paid := decoded[orders.OrderDoc](t, c.do(0, "GET", path, "", hotline))
+	invoice := decoded[struct{ Documents []orders.DocumentDoc }](t,
+		c.do(0, "GET", path+"/receipt", "", hotline)).Documents[0]
 	c.execute(`INSERT INTO ledger.payment_names SELECT provider, 'ch_3Nq', id FROM ledger.payments WHERE provider <> 'desk';
 		UPDATE ledger.payments SET provider_ref = 'pi_3Nq' WHERE provider <> 'desk'`)
 
@@ -99,25 +100,12 @@ func TestSupportFindsOrders(t *testing.T) {
 	c.finds(hotline, kurt, "goedel@example.org", kurt)
 	c.finds(hotline, adele, "Adele Gödel")
 
-	newCounter(t, c.cluster, "ball").invite("", "name\n"+strings.Repeat("Ada Lovelace\n", foundMax+1)).want(t, 201, "")
-	for event, want := range map[string]int{"": foundMax, "ball": foundMax, "gala": 0} {
-		if doc := decoded[foundDoc](t, c.searched("ada", event, hotline)); len(doc.Orders) != want || doc.More != (want > 0) {
+	newCounter(t, c.cluster, "ball").invite("", "name\n"+strings.Repeat("Ada Lovelace\n", boxoffice.FoundMax+1)).want(t,
+		201, "")
+	for event, want := range map[string]int{"": boxoffice.FoundMax, "ball": boxoffice.FoundMax, "gala": 0} {
+		if doc := decoded[boxoffice.FoundDoc](t, c.searched("ada", event, hotline)); len(doc.Orders) != want ||
+			doc.More != (want > 0) {
 			t.Errorf("event %q has %d guests, and more: %v", event, len(doc.Orders), doc.More)
-		}
-	}
-}
-
-func TestTypedPlaces(t *testing.T) {
-	t.Parallel()
-	seg := &node.Segment{Section: "105", Name: "Côté jardin", Shares: []stock.SegmentNo{2, 7, 8}}
-	for _, typed := range []string{"105 row 4 seat 10", "1O5-4-1o", "cote jardin, rang 4, place 10", "１０５ row4 seat10"} {
-		if got := readPlace(typed).within(seg); !slices.Equal(got, []string{"4 10 "}) {
-			t.Errorf("%q is %q", typed, got)
-		}
-	}
-	for n := int32(1); n < 10; n++ {
-		if got := unit(seg, unitPlace(seg, n)); got != n {
-			t.Errorf("place %d of an area is %d", n, got)
 		}
 	}
 }

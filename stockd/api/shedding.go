@@ -7,10 +7,12 @@ import (
 	"strings"
 	"time"
 
-	"ticketrush/stockd/api/shed"
-	"ticketrush/stockd/node"
-
 	"github.com/prometheus/client_golang/prometheus"
+
+	"ticketrush/stockd/api/shed"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
+	"ticketrush/stockd/node"
 )
 
 // gating is how the requests of a route are let in.
@@ -32,17 +34,17 @@ var (
 	export  = gating{class: shed.Operate, flows: true}
 )
 
-// let runs a request of a route when the gate lets it in. Its place is free again as soon as its answer begins: how
-// fast a client reads is not the others' business, and streams last for hours.
-func (s *server) let(rt route, w *recorder, r *http.Request) error {
+// admitAndServe runs a request of a route when the gate lets it in. Its place is free again as soon as its answer
+// begins: how fast a client reads is not the others' business, and streams last for hours.
+func (s *server) admitAndServe(rt route, w *recorder, r *http.Request) error {
 	if rt.open {
-		return rt.serve(s, w, r)
+		return rt.serve(w, r)
 	}
 	if err := rt.checkDryRun(r); err != nil {
 		return err
 	}
 	if rt.class == shed.Hold || rt.class == shed.Buy {
-		if err := s.takeBody(w, r); err != nil {
+		if err := s.BufferBody(w, r); err != nil {
 			return err
 		}
 	}
@@ -66,11 +68,11 @@ func (s *server) serveInTurn(rt route, w *recorder, r *http.Request, arrived tim
 	defer leave()
 	w.begun = leave
 	if rt.flows || strings.HasSuffix(rt.path, "/stream") {
-		return rt.serve(s, w, r)
+		return rt.serve(w, r)
 	}
-	ctx, cancel := detached(r.Context())
+	ctx, cancel := rest.DetachContext(r.Context())
 	defer cancel()
-	return rt.serve(s, w, r.WithContext(node.Arrived(ctx, arrived)))
+	return rt.serve(w, r.WithContext(node.Arrived(ctx, arrived)))
 }
 
 // elapsed is the gate's clock.
@@ -115,14 +117,14 @@ const overloadRetryMax = 5 * time.Second
 
 // tooMuch is the refusal. The smaller the share of its class that is let in, the longer Retry-After: clients of a class
 // with a share of a tenth would otherwise send ten requests each.
-func (s *server) tooMuch(class shed.Class, why shed.Reason) *problem {
+func (s *server) tooMuch(class shed.Class, why shed.Reason) *problem.Problem {
 	share := s.Gate.Numbers(s.elapsed()).Share[class]
-	wait := min(time.Duration(math.Round(float64(overloadRetry)/max(share, 0.01))), overloadRetryMax)
+	wait := min(time.Duration(math.Round(float64(problem.OverloadRetry)/max(share, 0.01))), overloadRetryMax)
 	detail := "More is asked for than can be served just now. Repeat the request with the same key."
 	if why == shed.Age {
 		detail = "It has waited too long for its turn. Repeat the request with the same key."
 	}
-	return refuse(kindOverloaded, detail).after(jitter(wait))
+	return problem.New(problem.Overloaded, detail).WithRetryAfter(problem.Jitter(wait))
 }
 
 // gateMetrics reads the gate's numbers when they are asked for.
@@ -165,4 +167,22 @@ func (m gateMetrics) Collect(to chan<- prometheus.Metric) {
 	gauge(shedBusy, float64(n.Busy[0]), "reads")
 	gauge(shedBusy, float64(n.Busy[1]), "work")
 	gauge(shedAge, n.Oldest.Seconds())
+}
+
+// orDry marks a route whose handler knows dry runs.
+func (g gating) orDry() gating {
+	g.dry = true
+	return g
+}
+
+// checkDryRun refuses the dry run of a write that has none: its handler would carry it out.
+func (rt route) checkDryRun(r *http.Request) error {
+	if rt.dry || rt.method == http.MethodGet || r.URL.RawQuery == "" {
+		return nil
+	}
+	dry, err := rest.IsDryRun(r)
+	if dry {
+		return problem.InvalidField("dry_run", "This operation has no dry run. Nothing was changed.")
+	}
+	return err
 }

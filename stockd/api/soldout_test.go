@@ -5,10 +5,11 @@ import (
 	"testing"
 	"time"
 
-	"ticketrush/internal/placement"
-	"ticketrush/stockd/stock"
-
 	"github.com/google/uuid"
+
+	"ticketrush/internal/placement"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/stock"
 )
 
 // holdAll holds every seat of a section.
@@ -29,8 +30,8 @@ func (w *world) sell(holds []result) {
 	for _, h := range holds {
 		o := w.do("POST", "/v1/holds/"+h.string("id")+"/order", `{"buyer":{"email":"ada@example.org"}}`,
 			holdToken(h)).want(w.t, 201, "")
-		order, _ := parseID(o.string("id"), prefixOrder)
-		id, _ := parseID(h.string("id"), prefixHold)
+		order, _ := rest.ParseID(o.string("id"), rest.PrefixOrder)
+		id, _ := rest.ParseID(h.string("id"), rest.PrefixHold)
 		view, _, err := w.node.Find(w.t.Context(), id)
 		if err != nil {
 			w.t.Fatal(err)
@@ -92,7 +93,7 @@ func TestSoldOutBesidePlacesThatAreNotSold(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	const ask = `{"best_available":{"quantity":6,"sections":["N"]}}`
-	w.node.alter(1, func(ev *event) { ev.Segments[0].Unsold = 5 })
+	w.node.alter(1, func(ev *rest.Event) { ev.Segments[0].Unsold = 5 })
 	if r := w.do("GET", "/v1/events/demo", "").want(t, 200, ""); r.body["capacity"] != 75.0 || r.body["unsold"] != 5.0 {
 		t.Errorf("%s", r.text)
 	}

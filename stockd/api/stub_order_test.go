@@ -6,12 +6,13 @@ import (
 	"sync"
 	"time"
 
+	"github.com/google/uuid"
+
 	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest"
 	"ticketrush/stockd/order"
 	"ticketrush/stockd/order/steps"
 	"ticketrush/stockd/stock"
-
-	"github.com/google/uuid"
 )
 
 // stubOrders opens and cancels orders on the engine; payments and tickets are tested against the real service.
@@ -32,7 +33,7 @@ type stubOrders struct {
 
 func newStubOrders(n *stubNode) *stubOrders {
 	return &stubOrders{node: n, orders: map[uuid.UUID]ledger.Order{},
-		stubTickets: stubTickets{rules: ledger.TicketRules{Names: namesNone, NameChanges: 3, Transfers: 3}}}
+		stubTickets: stubTickets{rules: ledger.TicketRules{Names: rest.NamesNone, NameChanges: 3, Transfers: 3}}}
 }
 
 func (o *stubOrders) Open(ctx context.Context, req order.OpenRequest) (ledger.Order, stock.Answer, error) {
@@ -186,7 +187,7 @@ func (o *stubOrders) Tickets(ctx context.Context, id uuid.UUID) (tickets []ledge
 }
 
 func ticketID(order uuid.UUID, i int) uuid.UUID {
-	return versioned(hashed("ticket", order[:], []byte{byte(i)}))
+	return rest.AsUUIDv8(rest.HashID("ticket", order[:], []byte{byte(i)}))
 }
 
 func (o *stubOrders) Ticket(ctx context.Context, id uuid.UUID) (ledger.Ticket, error) {

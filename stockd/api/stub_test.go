@@ -10,12 +10,13 @@ import (
 	"sync"
 	"time"
 
+	"github.com/google/uuid"
+
 	"ticketrush/ledger"
 	"ticketrush/stockd/chart"
+	"ticketrush/stockd/internal/rest"
 	"ticketrush/stockd/node"
 	"ticketrush/stockd/stock"
-
-	"github.com/google/uuid"
 )
 
 // stubNode is the real engine, all segments in one place, with a map instead of the ledger: for tests of what the
@@ -28,7 +29,7 @@ type stubNode struct {
 
 	mu       sync.Mutex
 	now      func() time.Time
-	events   map[stock.EventID]*event
+	events   map[stock.EventID]*rest.Event
 	segments map[segmentKey]*stock.Segment
 	replays  map[[2]uuid.UUID]ledger.Replay
 	used     map[uuid.UUID]int32          // quota key → seats
@@ -55,7 +56,7 @@ type stubNode struct {
 
 func newStubNode(now func() time.Time) *stubNode {
 	return &stubNode{
-		now: now, events: map[stock.EventID]*event{}, segments: map[segmentKey]*stock.Segment{},
+		now: now, events: map[stock.EventID]*rest.Event{}, segments: map[segmentKey]*stock.Segment{},
 		replays: map[[2]uuid.UUID]ledger.Replay{},
 		used:    map[uuid.UUID]int32{}, wides: map[uuid.UUID]stock.HoldView{}, standFor: map[stock.SeatID]uuid.UUID{},
 		charts: map[uuid.UUID]node.ChartInfo{}, deltas: make(chan node.Delta, 8),
@@ -63,7 +64,7 @@ func newStubNode(now func() time.Time) *stubNode {
 }
 
 // put puts an event over a chart on sale.
-func (n *stubNode) put(number stock.EventID, c *chart.Chart, in node.NewEvent) *event {
+func (n *stubNode) put(number stock.EventID, c *chart.Chart, in node.NewEvent) *rest.Event {
 	in.OnSale = true
 	made, err := in.Plan(number, c)
 	if err != nil {
@@ -77,7 +78,7 @@ func (n *stubNode) put(number stock.EventID, c *chart.Chart, in node.NewEvent) *
 			n.segments[segmentKey{number, seg.No}] = stock.NewSegment(made.Compiled.Segments[i].Layout, number, seg.No)
 		}
 	}
-	n.events[number] = (*event)(made)
+	n.events[number] = (*rest.Event)(made)
 	return n.events[number]
 }
 
@@ -206,7 +207,7 @@ func (n *stubNode) Catalog() *node.Catalog {
 	defer n.mu.Unlock()
 	var events []*node.Event
 	for _, ev := range n.events {
-		events = append(events, ev.node())
+		events = append(events, ev.NodeEvent())
 	}
 	return node.NewCatalog(1, events...)
 }
@@ -263,7 +264,7 @@ func (n *stubNode) CreateChart(_ context.Context, o chart.Options, body []byte,
 		return info, false, err
 	}
 	sum := sha256.Sum256(body)
-	id := versioned(hashed("chart", sum[:]))
+	id := rest.AsUUIDv8(rest.HashID("chart", sum[:]))
 	if before, ok := n.charts[id]; ok {
 		return before, false, nil
 	}
@@ -280,10 +281,10 @@ func (n *stubNode) Chart(_ context.Context, id uuid.UUID) (node.ChartInfo, bool,
 
 func (n *stubNode) APIKeyFind(_ context.Context, text string) (ledger.APIKey, error) {
 	keys := map[string]ledger.APIKey{
-		opsKey:     {ID: uuid.UUID{1}, Name: "ops", Person: "Ada", Scopes: []string{scopeOps}},
-		sellKey:    {ID: uuid.UUID{2}, Name: "box", Person: "Bob", Scopes: []string{scopeSell}},
-		gateKey:    {ID: uuid.UUID{3}, Name: "door", Person: "Mary", Scopes: []string{scopeGate}},
-		financeKey: {ID: uuid.UUID{4}, Name: "desk", Person: "Luca", Scopes: []string{scopeFinance}},
+		opsKey:     {ID: uuid.UUID{1}, Name: "ops", Person: "Ada", Scopes: []string{rest.ScopeOps}},
+		sellKey:    {ID: uuid.UUID{2}, Name: "box", Person: "Bob", Scopes: []string{rest.ScopeSell}},
+		gateKey:    {ID: uuid.UUID{3}, Name: "door", Person: "Mary", Scopes: []string{rest.ScopeGate}},
+		financeKey: {ID: uuid.UUID{4}, Name: "desk", Person: "Luca", Scopes: []string{rest.ScopeFinance}},
 	}
 	key, ok := keys[text]
 	if !ok {
@@ -318,7 +319,8 @@ func (n *stubNode) OutboxRetry(_ context.Context, _ time.Time, id int64) (due in
 }
 
 func (n *stubNode) Ready() []string { return n.reasons }
-func (n *stubNode) ID() string      { return "stub" }
+
+func (n *stubNode) ID() string { return "stub" }
 
 type segmentKey struct {
 	event   stock.EventID

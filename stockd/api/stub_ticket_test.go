@@ -5,11 +5,11 @@ import (
 	"context"
 	"time"
 
+	"github.com/google/uuid"
+
 	"ticketrush/ledger"
 	"ticketrush/stockd/order"
 	"ticketrush/stockd/stock"
-
-	"github.com/google/uuid"
 )
 
 // stubTickets answers for tickets what a test tells it to. What changes mean is tested against Postgres, in

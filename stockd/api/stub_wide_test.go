@@ -4,10 +4,10 @@ import (
 	"context"
 	"time"
 
+	"github.com/google/uuid"
+
 	"ticketrush/ledger"
 	"ticketrush/stockd/stock"
-
-	"github.com/google/uuid"
 )
 
 // HoldWide takes all legs at once, or none: here nothing can come between.

@@ -5,11 +5,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/uuid"
+
 	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/order"
 	"ticketrush/stockd/stock"
-
-	"github.com/google/uuid"
 )
 
 // ticketed is an order with one ticket.
@@ -17,7 +19,7 @@ func (w *world) ticketed(visitor byte, seat string) (order result, ticket map[st
 	w.t.Helper()
 	h := w.hold(visitor, seat)
 	o := w.do("POST", "/v1/holds/"+h.string("id")+"/order", "", holdToken(h)).want(w.t, 201, "")
-	id, _ := parseID(o.string("id"), prefixOrder)
+	id, _ := rest.ParseID(o.string("id"), rest.PrefixOrder)
 	w.orders.issue(id)
 	r := w.do("GET", "/v1/orders/"+o.string("id")+"/tickets", "", orderToken(o)).want(w.t, 200, "")
 	return o, r.body["tickets"].([]any)[0].(map[string]any)
@@ -54,9 +56,9 @@ func TestHolder(t *testing.T) {
 	w := newWorld(t)
 	o, ticket := w.ticketed(1, "N-1-1")
 	other, _ := w.ticketed(2, "N-1-5")
-	w.orders.rules.Names = namesRequired
+	w.orders.rules.Names = rest.NamesRequired
 	id := ticket["id"].(string)
-	uid, _ := parseID(id, prefixTicket)
+	uid, _ := rest.ParseID(id, rest.PrefixTicket)
 	list := w.do("GET", "/v1/orders/"+o.string("id")+"/tickets", "", orderToken(o)).want(t, 200, "")
 	if one := list.body["tickets"].([]any)[0].(map[string]any); one["needs_name"] != true || one["code"] != "" ||
 		one["name_changes_left"] != 3.0 {
@@ -90,10 +92,10 @@ func TestHolder(t *testing.T) {
 		again.Fingerprint != wish.Fingerprint {
 		t.Errorf("the same document in another spelling: %+v %+v", again, wish)
 	}
-	for why, says := range ticketStays {
+	for why, says := range problem.TicketRejections {
 		w.orders.refuse = &order.TicketRefused{Why: why}
 		if r := w.do("PUT", path, `{"name":"Ada"}`, orderToken(o)).want(t, 409,
-			"ticket-refused"); r.string("reason") != says.reason || r.string("detail") == "" {
+			"ticket-refused"); r.string("reason") != says.Reason || r.string("detail") == "" {
 			t.Errorf("%s", r.text)
 		}
 	}
@@ -126,7 +128,7 @@ func TestTransfer(t *testing.T) {
 	w.orders.again = false
 	w.do("POST", "/v1/ticket-transfers", `{}`).want(t, 422, "invalid")
 	w.do("POST", "/v1/ticket-transfers", `{"code":"`+strings.Repeat("A", 65)+`"}`).want(t, 422, "invalid")
-	of, _ := parseID(o.string("id"), prefixOrder)
+	of, _ := rest.ParseID(o.string("id"), rest.PrefixOrder)
 	theirs := ledger.Ticket{ID: uuid.New(), OrderID: of, Event: 1, Code: "new", Transferred: true}
 	w.orders.answer = theirs
 	r := w.do("POST", "/v1/ticket-transfers", `{"code":"ABCDE"}`).want(t, 201, "")
@@ -136,7 +138,7 @@ func TestTransfer(t *testing.T) {
 		t.Errorf("%s %v", r.text, r.header)
 	}
 	// What the code is for, before it is used: no token, no account, and its answer has no code.
-	id, _ := parseID(ticket["id"].(string), prefixTicket)
+	id, _ := rest.ParseID(ticket["id"].(string), rest.PrefixTicket)
 	mine, _ := w.orders.Ticket(t.Context(), id)
 	w.orders.offer.Event, w.orders.offer.Seat = 1, mine.Seat
 	w.do("POST", "/v1/ticket-offers", `{}`).want(t, 422, "invalid")
@@ -185,19 +187,19 @@ func TestTransferToAnAccount(t *testing.T) {
 	t.Parallel()
 	w := limited(t, 0, 0, 0)
 	o, ticket := w.ticketed(1, "N-1-1")
-	id, _ := parseID(ticket["id"].(string), prefixTicket)
+	id, _ := rest.ParseID(ticket["id"].(string), rest.PrefixTicket)
 	mine, _ := w.orders.Ticket(t.Context(), id)
 	w.orders.offer = offerOf(ledger.TicketOffer{Event: 1, Seat: mine.Seat})
 	if r := w.do("POST", "/v1/ticket-offers", `{"code":"ABCDE"}`).want(t, 200, ""); r.body["needs_account"] != true {
 		t.Errorf("%s", r.text)
 	}
-	of, _ := parseID(o.string("id"), prefixOrder)
+	of, _ := rest.ParseID(o.string("id"), rest.PrefixOrder)
 	w.orders.answer = ledger.Ticket{ID: uuid.New(), OrderID: of, Event: 1, Transferred: true}
 	if r := w.do("POST", "/v1/ticket-transfers", `{"code":"ABCDE"}`).want(t, 401,
 		"account-token"); r.string("reason") != "missing" || w.orders.account != "" {
 		t.Errorf("%s", r.text)
 	}
-	w.do("POST", "/v1/ticket-transfers", `{"code":"ABCDE"}`, header(accountHeader, "x")).want(t, 401, "account-token")
+	w.do("POST", "/v1/ticket-transfers", `{"code":"ABCDE"}`, header(rest.AccountHeader, "x")).want(t, 401, "account-token")
 	w.do("POST", "/v1/ticket-transfers", `{"code":"ABCDE"}`, w.logged("grace")).want(t, 201, "")
 	if w.orders.account != "grace" {
 		t.Errorf("the ticket went to %q", w.orders.account)

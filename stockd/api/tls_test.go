@@ -14,11 +14,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/uuid"
+
 	"ticketrush/client"
 	"ticketrush/client/transit"
 	"ticketrush/pass"
-
-	"github.com/google/uuid"
 )
 
 // certificates makes an authority, and a certificate for nodes of this machine.
@@ -173,7 +173,7 @@ func TestSecureIsTheVisitorsConnection(t *testing.T) {
 		if c.edge {
 			pass.Vouch("the internal key", r.Header, w.now)
 		}
-		if got := w.server.secure(r); got != c.want {
+		if got := w.server.IsSecure(r); got != c.want {
 			t.Errorf("%+v: %v", c, got)
 		}
 	}

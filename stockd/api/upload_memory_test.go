@@ -20,6 +20,8 @@ import (
 	"syscall"
 	"testing"
 
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/table"
 )
 
@@ -189,7 +191,7 @@ func uploadCases() []uploadCase {
 // upload reads a file as one kind of upload, and returns the response or the errors.
 func (w *world) upload(kind string, file []byte) string {
 	r := httptest.NewRequestWithContext(w.t.Context(), "POST", "/v1/charts?dry_run=true", bytes.NewReader(file))
-	r.Header.Set("Content-Type", workbookType)
+	r.Header.Set("Content-Type", rest.WorkbookType)
 	if file[0] == '{' {
 		r.Header.Set("Content-Type", "application/json")
 	}
@@ -200,11 +202,11 @@ func (w *world) upload(kind string, file []byte) string {
 		w.server.mux.ServeHTTP(response, r)
 		return response.Body.String()
 	case "guests":
-		list, err := w.server.readGuests(response, r)
+		list, err := w.server.boxoffice.ReadGuests(response, r)
 		if err != nil {
-			return fmt.Sprintf("%+v", *asProblem(err))
+			return fmt.Sprintf("%+v", *problem.From(err))
 		}
-		return fmt.Sprint(list.faults)
+		return fmt.Sprint(list.Errors)
 	}
 	rows := 0
 	_, err := table.Read(bytes.NewReader(file), []table.Layout{{Columns: []table.Column{{Name: "id"}}}},

@@ -13,16 +13,16 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/uuid"
+	"github.com/pb33f/libopenapi"
+	validator "github.com/pb33f/libopenapi-validator"
+	"github.com/pb33f/libopenapi-validator/config"
+
 	"ticketrush/pass"
 	"ticketrush/stockd/chart"
 	"ticketrush/stockd/node"
 	"ticketrush/stockd/order"
 	"ticketrush/stockd/stock"
-
-	"github.com/google/uuid"
-	"github.com/pb33f/libopenapi"
-	validator "github.com/pb33f/libopenapi-validator"
-	"github.com/pb33f/libopenapi-validator/config"
 )
 
 // contract is the validator of openapi.yaml, made once. Who may do what is tested by itself: the names of cookies
@@ -161,7 +161,7 @@ func newWorld(t testing.TB) *world {
 		Pseudonyms: make([]byte, 32), InternalKey: "the internal key",
 		Status: func(context.Context, string) (any, error) { return map[string]any{"node": "stub"}, nil },
 	})
-	w.server.books = bookkeeper
+	w.server.finance.Reports = bookkeeper
 	w.handler = checked(t, w.server.handler())
 	c, _, err := chart.Parse(chartText())
 	if err != nil {
@@ -209,9 +209,12 @@ type result struct {
 type option func(*http.Request)
 
 func header(name, value string) option { return func(r *http.Request) { r.Header.Set(name, value) } }
-func without(name string) option       { return func(r *http.Request) { r.Header.Del(name) } }
-func key(value string) option          { return header("Idempotency-Key", value) }
-func bearerKey(value string) option    { return header("Authorization", "Bearer "+value) }
+
+func without(name string) option { return func(r *http.Request) { r.Header.Del(name) } }
+
+func key(value string) option { return header("Idempotency-Key", value) }
+
+func bearerKey(value string) option { return header("Authorization", "Bearer "+value) }
 
 func (w *world) admitted(visitor byte) option {
 	return header("Authorization", "WaitingRoom "+w.pass("demo", visitor, 10*time.Minute))
@@ -285,5 +288,6 @@ func (w *world) hold(visitor byte, seats ...string) result {
 	return w.do("POST", "/v1/events/demo/holds", string(body), w.admitted(visitor)).want(w.t, 201, "")
 }
 
-func holdToken(r result) option  { return header("X-Hold-Token", r.string("token")) }
+func holdToken(r result) option { return header("X-Hold-Token", r.string("token")) }
+
 func orderToken(r result) option { return header("X-Order-Token", r.string("token")) }

@@ -1,4 +1,4 @@
-package api
+package rest
 
 import (
 	"context"
@@ -8,55 +8,57 @@ import (
 
 	"github.com/google/uuid"
 
+	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/order"
 )
 
-// accessDefault is how long after an event its buyers reach their orders. It covers a year's books, and browsers keep
-// no cookie for longer.
-const accessDefault = 400 * 24 * time.Hour
+// DefaultKeepAccess is how long after an event its buyers reach their orders. It covers a year's books, and browsers
+// keep no cookie for longer.
+const DefaultKeepAccess = 400 * 24 * time.Hour
 
-// accessEnds is when the tokens of an event's orders and tickets end. It moves with the event: the tokens have no end
-// of their own.
-func (s *server) accessEnds(ev *event) time.Time { return ev.validUntil().Add(s.KeepAccess) }
+// AccessExpiry returns the time at which the tokens of an event's orders and tickets expire. It moves with the event,
+// because the tokens carry no expiry of their own.
+func (s *Shared) AccessExpiry(ev *Event) time.Time { return ev.TicketsExpireAt().Add(s.KeepAccess) }
 
-// checkOrderToken accepts the token of an order, and a link to it: after accessEnds only a new link opens the order.
-// It does not read the ledger, so the caller must pass a bound token to requireValid.
-func (s *server) checkOrderToken(text string, id uuid.UUID) error {
+// checkOrderToken accepts the token of an order, and a link to it: after AccessExpiry only a new link opens the order.
+// It does not read the ledger, so the caller must pass a bound token to CheckCredential.
+func (s *Shared) checkOrderToken(text string, id uuid.UUID) error {
 	err := s.Tokens.Check(order.PurposeOrder, text, id)
-	if err == nil || s.isBound(order.PurposeOrder, text, id) {
+	if err == nil || s.IsBoundToken(order.PurposeOrder, text, id) {
 		return nil
 	}
 	of, _, linkErr := s.Tokens.OpenLink(text, s.Now())
 	switch {
 	case errors.Is(linkErr, order.ErrLinkOver):
-		return refuse(kindAccessEnded, "The link to this order has ended. "+askForLink).because(linkErr)
+		return problem.New(problem.AccessEnded, "The link to this order has ended. "+NewLinkAdvice).WithCause(linkErr)
 	case linkErr == nil && of == id:
 		return nil
 	}
-	return refuse(kindNotYours, "The token is not of this order.").because(err)
+	return problem.New(problem.NotYours, "The token is not of this order.").WithCause(err)
 }
 
-// opens reports whether text is a valid token of an order or ticket.
-func (s *server) opens(ctx context.Context, purpose, text string, id uuid.UUID) (bool, error) {
-	if !s.isBound(purpose, text, id) {
+// IsValidToken reports whether text is a valid token of an order or ticket.
+func (s *Shared) IsValidToken(ctx context.Context, purpose, text string, id uuid.UUID) (bool, error) {
+	if !s.IsBoundToken(purpose, text, id) {
 		if purpose == order.PurposeOrder {
 			return s.checkOrderToken(text, id) == nil, nil
 		}
 		return s.Tokens.Check(purpose, text, id) == nil, nil
 	}
-	err := s.requireValid(ctx, s.credential(nil, purpose, text, id))
-	if _, rejected := errors.AsType[*problem](err); rejected {
+	err := s.CheckCredential(ctx, s.newCredential(nil, purpose, text, id))
+	if _, rejected := errors.AsType[*problem.Problem](err); rejected {
 		return false, nil
 	}
 	return err == nil, err
 }
 
-const askForLink = "Ask whoever sold the tickets for a new link to the order."
+// NewLinkAdvice ends the message about an expired order token or link.
+const NewLinkAdvice = "Ask whoever sold the tickets for a new link to the order."
 
-// access returns the token that opens an order from now on, and until when. sent is the token, or the link, of the
-// request.
-func (s *server) access(ev *event, id uuid.UUID, sent string) (token string, until time.Time) {
-	ends := s.accessEnds(ev)
+// RenewOrderToken returns the token that opens an order from now on, and until when. sent is the token, or the link, of
+// the request.
+func (s *Shared) RenewOrderToken(ev *Event, id uuid.UUID, sent string) (token string, until time.Time) {
+	ends := s.AccessExpiry(ev)
 	if b, ok := s.Tokens.OpenBound(order.PurposeOrder, sent); ok && b.ID == id {
 		if b.Until.Before(ends) { // like any link, it is exchanged for a token that lasts until after the event
 			b.Until = ends
@@ -71,29 +73,20 @@ func (s *server) access(ev *event, id uuid.UUID, sent string) (token string, unt
 	return s.Tokens.New(order.PurposeOrder, id), ends
 }
 
-// requireAccess refuses a token that has ended with its event.
-func (s *server) requireAccess(r *http.Request, ev *event, order uuid.UUID) error {
-	if s.Now().Before(s.accessEnds(ev)) {
+// RequireAccess refuses a token that has ended with its event.
+func (s *Shared) RequireAccess(r *http.Request, ev *Event, order uuid.UUID) error {
+	if s.Now().Before(s.AccessExpiry(ev)) {
 		return nil
 	}
-	_, until := s.access(ev, order, orderTokenOf(r, order))
-	return s.stillOpen(ev, until)
+	_, until := s.RenewOrderToken(ev, order, OrderToken(r, order))
+	return s.CheckAccessExpiry(ev, until)
 }
 
-func (s *server) stillOpen(ev *event, until time.Time) error {
+// CheckAccessExpiry returns a problem if until, the end of access to an order, has passed.
+func (s *Shared) CheckAccessExpiry(ev *Event, until time.Time) error {
 	if s.Now().Before(until) {
 		return nil
 	}
-	return refuse(kindAccessEnded, "Orders of this event could be opened until "+ev.clock(until)+". "+askForLink)
-}
-
-// orderToken returns the token for a response about an order, and its expiry. key is nil if a token opened the order.
-func (s *server) orderToken(r *http.Request, key *Key, ev *event, id uuid.UUID) (string, time.Time, error) {
-	if key == nil {
-		token, until := s.access(ev, id, orderTokenOf(r, id))
-		return token, until, nil
-	}
-	c, err := s.actingFor(r.Context(), s.orderCredential(r, key, id), id)
-	token, until := s.issueToken(c, order.PurposeOrder, id, s.accessEnds(ev))
-	return token, until, err
+	return problem.New(problem.AccessEnded, "Orders of this event could be opened until "+ev.FormatLocal(until)+". "+
+		NewLinkAdvice)
 }

@@ -1,4 +1,4 @@
-package api
+package rest
 
 import (
 	"encoding/json"
@@ -9,26 +9,26 @@ import (
 	"ticketrush/ledger/money"
 )
 
-// amount is money in a body, as its JSON has it: a number of whole minor units, or a string in major units with all
+// Amount is money in a body, as its JSON has it: a number of whole minor units, or a string in major units with all
 // decimals of the currency, such as "50.00". Anything that could mean two amounts is refused.
-type amount string
+type Amount string
 
 // UnmarshalJSON keeps the value as it is written: its currency is another member.
-func (a *amount) UnmarshalJSON(raw []byte) error {
-	*a = amount(raw)
+func (a *Amount) UnmarshalJSON(raw []byte) error {
+	*a = Amount(raw)
 	return nil
 }
 
 // MarshalJSON gives the value as it was written.
-func (a amount) MarshalJSON() ([]byte, error) {
+func (a Amount) MarshalJSON() ([]byte, error) {
 	if a == "" {
 		return []byte("0"), nil
 	}
 	return []byte(a), nil
 }
 
-// minor is the amount in minor units of the currency; wrong says how to write it, when it is not one exact amount.
-func (a amount) minor(currency string) (n int64, wrong string) {
+// MinorUnits is the amount in minor units of the currency; wrong says how to write it, when it is not one exact amount.
+func (a Amount) MinorUnits(currency string) (n int64, wrong string) {
 	var quoted string
 	switch {
 	case a == "":

@@ -1,4 +1,4 @@
-package api
+package rest
 
 import (
 	"crypto/sha256"
@@ -11,32 +11,33 @@ import (
 	"strings"
 
 	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/node"
 )
 
 // Scopes of API keys.
 const (
-	scopeOps       = "ops"        // everything
-	scopeOrganiser = "organiser"  // events with their stock, codes, guests and reports
-	scopeBoxOffice = "box_office" // sells, takes money at the desk, prints
-	scopeSupport   = "support"    // finds orders, sends their links again, refunds
-	scopeSell      = "sell"       // holds without a room
-	scopeGate      = "gate"       // check-in, and what gates take along
-	scopeFinance   = "finance"    // reads the books, and nothing else
+	ScopeOps       = "ops"        // everything
+	ScopeOrganiser = "organiser"  // events with their stock, codes, guests and reports
+	ScopeBoxOffice = "box_office" // sells, takes money at the desk, prints
+	ScopeSupport   = "support"    // finds orders, sends their links again, refunds
+	ScopeSell      = "sell"       // holds without a room
+	ScopeGate      = "gate"       // check-in, and what gates take along
+	ScopeFinance   = "finance"    // reads the books, and nothing else
 )
 
 // implied are the scopes that a scope includes.
 var implied = map[string][]string{
-	scopeOps:       {scopeOrganiser, scopeBoxOffice, scopeSupport, scopeSell, scopeGate, scopeFinance},
-	scopeOrganiser: {scopeBoxOffice, scopeSupport, scopeSell, scopeGate},
-	scopeBoxOffice: {scopeSupport, scopeSell},
+	ScopeOps:       {ScopeOrganiser, ScopeBoxOffice, ScopeSupport, ScopeSell, ScopeGate, ScopeFinance},
+	ScopeOrganiser: {ScopeBoxOffice, ScopeSupport, ScopeSell, ScopeGate},
+	ScopeBoxOffice: {ScopeSupport, ScopeSell},
 }
 
 // Key is an API key.
 type Key ledger.APIKey
 
-// may is whether the key has one of the scopes, or one that implies it.
-func (k Key) may(scopes ...string) bool {
+// HasScope reports whether the key has one of the scopes, or a scope that implies one.
+func (k Key) HasScope(scopes ...string) bool {
 	return slices.ContainsFunc(k.Scopes, func(has string) bool {
 		return slices.ContainsFunc(scopes, func(want string) bool {
 			return has == want || slices.Contains(implied[has], want)
@@ -44,50 +45,52 @@ func (k Key) may(scopes ...string) bool {
 	})
 }
 
-// require refuses a key that has none of the scopes.
-func (k Key) require(scopes ...string) error {
-	if k.may(scopes...) {
+// RequireScope returns a problem unless the key has one of the scopes.
+func (k Key) RequireScope(scopes ...string) error {
+	if k.HasScope(scopes...) {
 		return nil
 	}
-	return refuse(kindForbidden, "The API key "+k.Name+" lacks the scope "+strings.Join(scopes, " or ")+".")
+	return problem.New(problem.Forbidden, "The API key "+k.Name+" lacks the scope "+strings.Join(scopes, " or ")+".")
 }
 
-// covers reports whether the key is good for an event, and for all that belongs to the event.
-func (k Key) covers(ev *event) bool { return k.Organiser == "" || k.Organiser == ev.Organiser }
+// CoversEvent reports whether the key is good for an event, and for all that belongs to the event.
+func (k Key) CoversEvent(ev *Event) bool { return k.Organiser == "" || k.Organiser == ev.Organiser }
 
-// uses reports whether events of the key may have a chart.
-func (k Key) uses(c *node.ChartInfo) bool {
+// CanUseChart reports whether events of the key may have a chart.
+func (k Key) CanUseChart(c *node.ChartInfo) bool {
 	return k.Organiser == "" || c.Organisers == nil || slices.Contains(c.Organisers, k.Organiser)
 }
 
-// foreign refuses a key at the event of another organiser.
-func (k Key) foreign() *problem {
-	return refuse(kindForbidden, fmt.Sprintf("The API key %s is for events of %s, and this is none of them.", k.Name,
+// WrongOrganiser returns the problem for a key that is used on another organiser's event.
+func (k Key) WrongOrganiser() *problem.Problem {
+	return problem.New(problem.Forbidden, fmt.Sprintf("The API key %s is for events of %s, and this is none of them.",
+		k.Name,
 		k.Organiser))
 }
 
-// bearer is the API key of a request.
-func bearer(r *http.Request) (string, bool) {
+// BearerToken returns the API key in the Authorization header, and reports whether the header has the Bearer scheme.
+func BearerToken(r *http.Request) (string, bool) {
 	scheme, text, _ := strings.Cut(r.Header.Get("Authorization"), " ")
 	return strings.TrimSpace(text), strings.EqualFold(scheme, "Bearer")
 }
 
-func unauthorized(detail string) *problem {
-	return refuse(kindUnauthorized, detail).set("WWW-Authenticate", "Bearer")
+func unauthorized(detail string) *problem.Problem {
+	return problem.New(problem.Unauthorized, detail).WithHeader("WWW-Authenticate", "Bearer")
 }
 
-func errNoKey() error { return unauthorized("Send an API key: Authorization: Bearer <key>.") }
+// MissingKey returns the problem for a request without an API key.
+func MissingKey() error { return unauthorized("Send an API key: Authorization: Bearer <key>.") }
 
-// apiKey finds the key of a request; ok is false when the request has none.
-func (s *server) apiKey(r *http.Request) (key Key, ok bool, err error) {
-	text, ok := bearer(r)
+// LookupKey returns the API key of a request. ok is false if the request has none.
+func (s *Shared) LookupKey(r *http.Request) (key Key, ok bool, err error) {
+	text, ok := BearerToken(r)
 	if !ok {
 		return Key{}, false, nil
 	}
 	sum := sha256.Sum256([]byte(text))
 	found, err := s.Node.APIKeyFind(r.Context(), text)
 	if errors.Is(err, ledger.ErrNotFound) {
-		s.knownKeys.Remove(sum)
+		s.KnownKeys.Remove(sum)
 		return Key{}, true, unauthorized("The API key is not known, or was withdrawn.")
 	}
 	if err != nil {
@@ -95,63 +98,64 @@ func (s *server) apiKey(r *http.Request) (key Key, ok bool, err error) {
 	}
 	key = Key(found)
 	if !key.EndsAt.IsZero() && !s.Now().Before(key.EndsAt) {
-		s.knownKeys.Remove(sum)
+		s.KnownKeys.Remove(sum)
 		return Key{}, true, unauthorized(fmt.Sprintf("The API key %s ended at %s. Whoever runs the nodes can make "+
 			"a new one.", key.Name, key.EndsAt.UTC().Format("2006-01-02 15:04 MST")))
 	}
-	s.knownKeys.Add(sum, struct{}{})
+	s.KnownKeys.Add(sum, struct{}{})
 	return key, true, nil
 }
 
-// scopedKey requires an API key with one of the scopes. It may be an organiser's: the caller restricts it to their
+// RequireKey requires an API key with one of the scopes. It may be an organiser's: the caller restricts it to their
 // events.
-func (s *server) scopedKey(r *http.Request, scopes ...string) (Key, error) {
-	key, ok, err := s.apiKey(r)
+func (s *Shared) RequireKey(r *http.Request, scopes ...string) (Key, error) {
+	key, ok, err := s.LookupKey(r)
 	if err != nil {
 		return Key{}, err
 	}
 	if !ok {
-		return Key{}, errNoKey()
+		return Key{}, MissingKey()
 	}
-	return key, key.require(scopes...)
+	return key, key.RequireScope(scopes...)
 }
 
-// houseKey requires an API key with a scope that is good for the events of all organisers.
-func (s *server) houseKey(r *http.Request, scope string) (Key, error) {
-	key, err := s.scopedKey(r, scope)
+// RequireOperatorKey requires an API key with a scope that is good for the events of all organisers.
+func (s *Shared) RequireOperatorKey(r *http.Request, scope string) (Key, error) {
+	key, err := s.RequireKey(r, scope)
 	if err == nil && key.Organiser != "" {
-		return Key{}, refuse(kindForbidden, fmt.Sprintf("This concerns the events of all organisers, and the API key "+
-			"%s is for those of %s only. Ask whoever runs the nodes.", key.Name, key.Organiser))
+		return Key{},
+			problem.New(problem.Forbidden, fmt.Sprintf("This concerns the events of all organisers, and the API key "+
+				"%s is for those of %s only. Ask whoever runs the nodes.", key.Name, key.Organiser))
 	}
 	return key, err
 }
 
-// eventForKey finds the event of a path for an API key with one of the scopes.
-func (s *server) eventForKey(r *http.Request, scopes ...string) (*event, Key, error) {
-	key, err := s.scopedKey(r, scopes...)
+// EventForKey finds the event of a path for an API key with one of the scopes.
+func (s *Shared) EventForKey(r *http.Request, scopes ...string) (*Event, Key, error) {
+	key, err := s.RequireKey(r, scopes...)
 	if err != nil {
 		return nil, key, err
 	}
-	ev, ok := s.eventByName(r.PathValue("ev"))
+	ev, ok := s.EventByName(r.PathValue("ev"))
 	switch {
-	case !ok, !ev.announced() && !key.covers(ev):
-		return nil, key, noEvent(r)
-	case !key.covers(ev):
-		return nil, key, key.foreign()
+	case !ok, !ev.Announced() && !key.CoversEvent(ev):
+		return nil, key, EventNotFound(r)
+	case !key.CoversEvent(ev):
+		return nil, key, key.WrongOrganiser()
 	}
 	return ev, key, nil
 }
 
-// auditDetail is the detail of an entry of the audit log.
-type auditDetail struct {
+// AuditDetail is the detail of an entry of the audit log.
+type AuditDetail struct {
 	Key    string `json:"key"`
 	Detail string `json:"detail"`
 }
 
-// audit writes down what was done with an API key. When that fails, it is logged and the request goes on.
-func (s *server) audit(r *http.Request, key Key, action, target, detail string) {
-	from, _ := netip.ParseAddr(s.clientIP(r)) // an unknown address is left out
-	text, err := json.Marshal(auditDetail{Key: key.Name, Detail: detail})
+// Audit records an action of an API key in the audit log. A failure is logged and does not fail the request.
+func (s *Shared) Audit(r *http.Request, key Key, action, target, detail string) {
+	from, _ := netip.ParseAddr(s.ClientIP(r)) // an unknown address is left out
+	text, err := json.Marshal(AuditDetail{Key: key.Name, Detail: detail})
 	if err == nil {
 		err = s.Node.Audit(r.Context(), key.Person, action, target, text, from)
 	}

@@ -1,4 +1,4 @@
-package api
+package rest
 
 import (
 	"crypto/sha256"
@@ -13,10 +13,11 @@ import (
 	"github.com/google/uuid"
 
 	"ticketrush/pass"
+	"ticketrush/stockd/internal/rest/problem"
 )
 
-// hashed makes a UUID of data that must not be stored, or that is no UUID. The domain keeps kinds apart.
-func hashed(domain string, parts ...[]byte) uuid.UUID {
+// HashID derives a UUID from data that must not be stored or is not a UUID. domain separates the uses.
+func HashID(domain string, parts ...[]byte) uuid.UUID {
 	h := sha256.New()
 	h.Write([]byte("ticketrush/api/v1/" + domain))
 	for _, part := range parts {
@@ -28,8 +29,8 @@ func hashed(domain string, parts ...[]byte) uuid.UUID {
 	return id
 }
 
-// passText is the pass of a request, as the edge or the client sent it.
-func passText(r *http.Request) string {
+// RawPass returns the unverified pass of a request.
+func RawPass(r *http.Request) string {
 	if text := r.Header.Get("X-Wr-Pass"); text != "" {
 		return text
 	}
@@ -41,13 +42,13 @@ func passText(r *http.Request) string {
 	return ""
 }
 
-func needPass(room, detail string) *problem {
-	return refuse(kindAdmission, detail).with("join", "/.wr/v1/"+room+"/join")
+func needPass(room, detail string) *problem.Problem {
+	return problem.New(problem.AdmissionRequired, detail).With("join", "/.wr/v1/"+room+"/join")
 }
 
-// passOf reads the pass for a room. Whether the pass still lets its bearer in is for admits to say.
-func (s *server) passOf(r *http.Request, room string) (token pass.Token, err error) {
-	text := passText(r)
+// VerifyPass verifies the signature and expiry of the request's pass for a room. It does not check for revocation.
+func (s *Shared) VerifyPass(r *http.Request, room string) (token pass.Token, err error) {
+	text := RawPass(r)
 	if text == "" {
 		return token, needPass(room, "Send the pass of the room "+room+": Authorization: WaitingRoom <pass>.")
 	}
@@ -68,9 +69,9 @@ func (s *server) passOf(r *http.Request, room string) (token pass.Token, err err
 	}
 }
 
-// livePass verifies the pass for a room, and rejects one that was released or revoked.
-func (s *server) livePass(r *http.Request, room string) (pass.Token, error) {
-	token, err := s.passOf(r, room)
+// RequireLivePass verifies the pass for a room, and rejects one that was released or revoked.
+func (s *Shared) RequireLivePass(r *http.Request, room string) (pass.Token, error) {
+	token, err := s.VerifyPass(r, room)
 	if err == nil && !s.admits(r, room, &token) {
 		err = needPass(room, "The pass has ended: it was given back or revoked, or the line began anew.")
 	}
@@ -79,16 +80,16 @@ func (s *server) livePass(r *http.Request, room string) (pass.Token, error) {
 
 // admits is whether a pass that verifies still lets its bearer in. An edge that signed the pass's visitor has looked
 // just now; else the owner of the room is asked.
-func (s *server) admits(r *http.Request, room string, token *pass.Token) bool {
+func (s *Shared) admits(r *http.Request, room string, token *pass.Token) bool {
 	if r.Header.Get("X-Wr-Tid") == hex.EncodeToString(token.Tid[:]) && pass.Vouched(s.InternalKey, r.Header, s.Now()) {
 		return true
 	}
 	return s.Admits == nil || s.Admits(r.Context(), room, token)
 }
 
-// trusted reports whether the request's headers about the visitor are believed: it comes from one of our proxies, or an
-// edge has signed them.
-func (s *server) trusted(r *http.Request) (netip.Addr, bool) {
+// TrustedPeer reports whether the request's headers about the visitor are believed: it comes from one of our proxies,
+// or an edge has signed them.
+func (s *Shared) TrustedPeer(r *http.Request) (netip.Addr, bool) {
 	host, _, err := net.SplitHostPort(r.RemoteAddr)
 	if err != nil {
 		return netip.Addr{}, false
@@ -100,10 +101,10 @@ func (s *server) trusted(r *http.Request) (netip.Addr, bool) {
 		pass.Vouched(s.InternalKey, r.Header, s.Now())
 }
 
-// clientIP is the address of the visitor: the last one that a trusted proxy added, else the peer's; empty when there is
+// ClientIP is the address of the visitor: the last one that a trusted proxy added, else the peer's; empty when there is
 // none.
-func (s *server) clientIP(r *http.Request) string {
-	addr, trusted := s.trusted(r)
+func (s *Shared) ClientIP(r *http.Request) string {
+	addr, trusted := s.TrustedPeer(r)
 	if trusted {
 		list := strings.Split(r.Header.Get("X-Forwarded-For"), ",")
 		if last, err := netip.ParseAddr(strings.TrimSpace(list[len(list)-1])); err == nil {
@@ -116,10 +117,10 @@ func (s *server) clientIP(r *http.Request) string {
 	return addr.String()
 }
 
-// secure is whether the visitor's connection is encrypted, so that cookies can say so. An edge's own connection to this
-// node may be encrypted when the visitor's to the edge is not.
-func (s *server) secure(r *http.Request) bool {
-	if _, trusted := s.trusted(r); trusted && r.Header.Get("X-Forwarded-Proto") != "" {
+// IsSecure is whether the visitor's connection is encrypted, so that cookies can say so. An edge's own connection to
+// this node may be encrypted when the visitor's to the edge is not.
+func (s *Shared) IsSecure(r *http.Request) bool {
+	if _, trusted := s.TrustedPeer(r); trusted && r.Header.Get("X-Forwarded-Proto") != "" {
 		return r.Header.Get("X-Forwarded-Proto") == "https"
 	}
 	return r.TLS != nil

@@ -1,4 +1,4 @@
-package api
+package rest
 
 import (
 	"context"
@@ -9,100 +9,87 @@ import (
 	"github.com/google/uuid"
 
 	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/order"
 )
 
-// A buyer's token cannot be revoked, so only the buyer and the API key that opened the order receive it. Every other
-// key receives bound tokens, which are valid only while that key is. Whatever is obtained with a bound token is bound
-// to the same key: links, cookies and open ticket offers. A completed transfer is final, because its recipient has no
-// other way to the ticket.
-
-// AccessLedger stores the owners of rooms, and the API keys behind orders, guest lists and ticket offers.
-type AccessLedger interface {
-	RoomsAccess(ctx context.Context) ([]ledger.RoomAccess, error)
-	RoomAccess(ctx context.Context, room string) (ledger.RoomAccess, error)
-	ChangeRoomAccess(ctx context.Context, room string, organiser *string, openTo, withdrawFrom []string) error
-
-	APIKeyByID(ctx context.Context, id uuid.UUID) (ledger.APIKey, error)
-	KeyOrigin(ctx context.Context, id uuid.UUID) (uuid.UUID, error)
-	KeyOriginInsert(ctx context.Context, id, apiKey uuid.UUID) error
-}
-
-// credential is what opened a hold, an order or a ticket: an API key, a bound token, or neither for a buyer's token.
-type credential struct {
-	key   *Key
+// Credential is what opened a hold, an order or a ticket: an API key, a bound token, or neither for a buyer's token.
+type Credential struct {
+	Key   *Key
 	bound *order.BoundToken
-	buyer bool // the key acts for the buyer, for example because it came with the buyer's own token
+	Buyer bool // the key acts for the buyer, for example because it came with the buyer's own token
 }
 
-func (s *server) credential(key *Key, purpose, token string, id uuid.UUID) credential {
+func (s *Shared) newCredential(key *Key, purpose, token string, id uuid.UUID) Credential {
 	if key != nil {
-		return credential{key: key, buyer: s.Tokens.Check(purpose, token, id) == nil}
+		return Credential{Key: key, Buyer: s.Tokens.Check(purpose, token, id) == nil}
 	}
 	if b, ok := s.Tokens.OpenBound(purpose, token); ok {
-		return credential{bound: &b}
+		return Credential{bound: &b}
 	}
-	return credential{}
+	return Credential{}
 }
 
-// holdCredential describes a request that the method holder has accepted.
-func (s *server) holdCredential(r *http.Request, key *Key) credential {
-	id, _ := parseID(r.PathValue("id"), prefixHold)
-	return s.credential(key, order.PurposeHold, tokenOf(r, "X-Hold-Token", r.PathValue("id")), id)
+// HoldCredential describes a request that the method holder has accepted.
+func (s *Shared) HoldCredential(r *http.Request, key *Key) Credential {
+	id, _ := ParseID(r.PathValue("id"), PrefixHold)
+	return s.newCredential(key, order.PurposeHold, tokenOf(r, "X-Hold-Token", r.PathValue("id")), id)
 }
 
-// orderCredential describes a request that the method order has accepted.
-func (s *server) orderCredential(r *http.Request, key *Key, id uuid.UUID) credential {
-	return s.credential(key, order.PurposeOrder, orderTokenOf(r, id), id)
+// OrderCredential describes a request that the method order has accepted.
+func (s *Shared) OrderCredential(r *http.Request, key *Key, id uuid.UUID) Credential {
+	return s.newCredential(key, order.PurposeOrder, OrderToken(r, id), id)
 }
 
-// ticketCredential describes a request that the method ticket has accepted.
-func (s *server) ticketCredential(r *http.Request, key *Key, t *ledger.Ticket) credential {
+// TicketCredential describes a request that the method ticket has accepted.
+func (s *Shared) TicketCredential(r *http.Request, key *Key, t *ledger.Ticket) Credential {
 	if t.Transferred {
-		return s.credential(key, order.PurposeTicket, ticketTokenOf(r, t.ID), t.ID)
+		return s.newCredential(key, order.PurposeTicket, TicketToken(r, t.ID), t.ID)
 	}
-	return s.orderCredential(r, key, t.OrderID)
+	return s.OrderCredential(r, key, t.OrderID)
 }
 
-// keyID returns the API key behind the credential, or nilID for a buyer.
-func (c credential) keyID() uuid.UUID {
+// KeyID returns the API key behind the credential, or NilID for a buyer.
+func (c Credential) KeyID() uuid.UUID {
 	switch {
-	case c.key != nil:
-		return c.key.ID
+	case c.Key != nil:
+		return c.Key.ID
 	case c.bound != nil:
 		return c.bound.Key
 	}
-	return nilID
+	return NilID
 }
 
-// binds reports whether the tokens, links and offers that a credential obtains end with its API key.
-func (s *server) binds(c credential) bool { return c.keyID() != nilID && !c.buyer && s.Access != nil }
+// BindsToKey reports whether the tokens, links and offers that a credential obtains end with its API key.
+func (s *Shared) BindsToKey(c Credential) bool {
+	return c.KeyID() != NilID && !c.Buyer && s.Access != nil
+}
 
-// issueToken returns a token for the holder of a credential, and its expiry. It outlasts neither a bound token nor a
+// IssueToken returns a token for the holder of a credential, and its expiry. It outlasts neither a bound token nor a
 // key.
-func (s *server) issueToken(c credential, purpose string, id uuid.UUID, until time.Time) (string, time.Time) {
+func (s *Shared) IssueToken(c Credential, purpose string, id uuid.UUID, until time.Time) (string, time.Time) {
 	switch {
-	case !s.binds(c):
+	case !s.BindsToKey(c):
 		return s.Tokens.New(purpose, id), until
 	case c.bound != nil && c.bound.Until.Before(until):
 		until = c.bound.Until
-	case c.key != nil && !c.key.EndsAt.IsZero() && c.key.EndsAt.Before(until):
-		until = c.key.EndsAt
+	case c.Key != nil && !c.Key.EndsAt.IsZero() && c.Key.EndsAt.Before(until):
+		until = c.Key.EndsAt
 	}
-	return s.Tokens.Bind(purpose, order.BoundToken{ID: id, Key: c.keyID(), Until: until}), until
+	return s.Tokens.Bind(purpose, order.BoundToken{ID: id, Key: c.KeyID(), Until: until}), until
 }
 
-// issueLink returns the secret of a link to an order, and its expiry.
-func (s *server) issueLink(c credential, id uuid.UUID, until time.Time) (string, time.Time) {
-	if !s.binds(c) {
+// IssueLink returns the secret of a link to an order, and its expiry.
+func (s *Shared) IssueLink(c Credential, id uuid.UUID, until time.Time) (string, time.Time) {
+	if !s.BindsToKey(c) {
 		return s.Tokens.Link(id, until), until
 	}
-	return s.issueToken(c, order.PurposeOrder, id, until)
+	return s.IssueToken(c, order.PurposeOrder, id, until)
 }
 
 // validKey returns an API key, or nil if it was revoked or has expired. It always reads the ledger, so a revocation
 // takes effect on all nodes at once.
-func (s *server) validKey(ctx context.Context, id uuid.UUID) (*Key, error) {
+func (s *Shared) validKey(ctx context.Context, id uuid.UUID) (*Key, error) {
 	if s.Access == nil {
 		return nil, nil
 	}
@@ -118,8 +105,8 @@ func (s *server) validKey(ctx context.Context, id uuid.UUID) (*Key, error) {
 	return (*Key)(&key), nil
 }
 
-// requireValid returns an error if the credential is a bound token that is no longer valid.
-func (s *server) requireValid(ctx context.Context, c credential) error {
+// CheckCredential returns an error if the credential is a bound token that is no longer valid.
+func (s *Shared) CheckCredential(ctx context.Context, c Credential) error {
 	if c.bound == nil {
 		return nil
 	}
@@ -127,55 +114,58 @@ func (s *server) requireValid(ctx context.Context, c credential) error {
 	case err != nil:
 		return err
 	case key == nil:
-		return refuse(kindNotYours, "The token was issued to an API key that was revoked or has expired. "+askForLink)
+		return problem.New(problem.NotYours, "The token was issued to an API key that was revoked or has expired. "+
+			NewLinkAdvice)
 	case !s.Now().Before(c.bound.Until):
-		return refuse(kindAccessEnded, "The token has expired. "+askForLink)
+		return problem.New(problem.AccessEnded, "The token has expired. "+NewLinkAdvice)
 	}
 	return nil
 }
 
-// isBound reports whether text is a bound token of a hold, order or ticket. It checks the signature only.
-func (s *server) isBound(purpose, text string, id uuid.UUID) bool {
+// IsBoundToken reports whether text is a bound token of a hold, order or ticket. It checks the signature only.
+func (s *Shared) IsBoundToken(purpose, text string, id uuid.UUID) bool {
 	b, ok := s.Tokens.OpenBound(purpose, text)
 	return ok && b.ID == id
 }
 
-// origin returns the API key that created an order, a guest list or a ticket offer, or nilID if none did.
-func (s *server) origin(ctx context.Context, id uuid.UUID) (uuid.UUID, error) {
+// OriginKey returns the API key that created an order, a guest list or a ticket offer, or NilID if none did.
+func (s *Shared) OriginKey(ctx context.Context, id uuid.UUID) (uuid.UUID, error) {
 	if s.Access == nil {
-		return nilID, nil
+		return NilID, nil
 	}
 	key, err := s.Access.KeyOrigin(ctx, id)
 	if errors.Is(err, ledger.ErrNotFound) {
-		return nilID, nil
+		return NilID, nil
 	}
 	return key, err
 }
 
-func (s *server) recordOrigin(ctx context.Context, id, key uuid.UUID) error {
-	if s.Access == nil || key == nilID {
+// RecordOrigin stores the API key that created an order, a guest list or a ticket offer.
+func (s *Shared) RecordOrigin(ctx context.Context, id, key uuid.UUID) error {
+	if s.Access == nil || key == NilID {
 		return nil
 	}
 	return s.Access.KeyOriginInsert(ctx, id, key)
 }
 
-// actingFor returns a buyer's credential if c acts for the buyer or its API key opened the order, and c otherwise.
-func (s *server) actingFor(ctx context.Context, c credential, id uuid.UUID) (credential, error) {
-	if !s.binds(c) {
-		return credential{}, nil
+// EffectiveCredential returns a buyer's credential if c acts for the buyer or its API key opened the order, and c
+// otherwise.
+func (s *Shared) EffectiveCredential(ctx context.Context, c Credential, id uuid.UUID) (Credential, error) {
+	if !s.BindsToKey(c) {
+		return Credential{}, nil
 	}
-	origin, err := s.origin(ctx, id)
-	if origin == c.keyID() {
-		return credential{}, err
+	origin, err := s.OriginKey(ctx, id)
+	if origin == c.KeyID() {
+		return Credential{}, err
 	}
 	return c, err
 }
 
-// auditStaff writes an audit entry if an API key is behind the credential.
-func (s *server) auditStaff(r *http.Request, c credential, action, subject, detail string) {
+// AuditStaff writes an audit entry if an API key is behind the credential.
+func (s *Shared) AuditStaff(r *http.Request, c Credential, action, subject, detail string) {
 	switch {
-	case c.key != nil:
-		s.audit(r, *c.key, action, subject, detail)
+	case c.Key != nil:
+		s.Audit(r, *c.Key, action, subject, detail)
 	case c.bound != nil:
 		key, err := s.Access.APIKeyByID(r.Context(), c.bound.Key)
 		if err != nil {
@@ -185,23 +175,21 @@ func (s *server) auditStaff(r *http.Request, c credential, action, subject, deta
 		if detail != "" {
 			detail += ", "
 		}
-		s.audit(r, Key(key), action, subject, detail+"with a token or link issued to this key")
+		s.Audit(r, Key(key), action, subject, detail+"with a token or link issued to this key")
 	}
 }
 
 // newReadAuditLimit bounds identical audit entries of reads, because pages poll and the log is append-only.
-func newReadAuditLimit() *clientLimit {
-	l := newClientLimit(1.0 / 600)
-	l.burst = 20
-	return l
+func newReadAuditLimit() *RateLimiter {
+	return NewBurstLimiter(1.0/600, 20)
 }
 
-// auditRead is auditStaff for a read of tickets or links.
-func (s *server) auditRead(r *http.Request, c credential, action, subject, detail string) {
-	if c.keyID() == nilID {
+// AuditRead is AuditStaff for a read of tickets or links.
+func (s *Shared) AuditRead(r *http.Request, c Credential, action, subject, detail string) {
+	if c.KeyID() == NilID {
 		return
 	}
-	if _, ok := s.readAudits.take(c.keyID().String()+action+subject+detail+s.clientIP(r), 1, s.Now()); ok {
-		s.auditStaff(r, c, action, subject, detail)
+	if _, ok := s.readAudits.Allow(c.KeyID().String()+action+subject+detail+s.ClientIP(r), 1, s.Now()); ok {
+		s.AuditStaff(r, c, action, subject, detail)
 	}
 }

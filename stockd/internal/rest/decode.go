@@ -1,4 +1,4 @@
-package api
+package rest
 
 import (
 	"bytes"
@@ -18,31 +18,32 @@ import (
 
 	"ticketrush/internal/venuetime"
 	"ticketrush/stockd/chart"
+	"ticketrush/stockd/internal/rest/problem"
 )
 
 // Limits of bodies.
 const (
-	bodyMax      = 64 << 10
-	chartBodyMax = chart.BodyMax
+	BodyMax      = 64 << 10
+	ChartBodyMax = chart.BodyMax
 	depthMax     = 16
-	faultsMax    = 20
 )
 
-// readBody reads at most limit bytes of a body of one of the types; JSON is the first of them. One that takeBody has
+// ReadBody reads at most limit bytes of a body of one of the types; JSON is the first of them. One that BufferBody has
 // read may be read again.
-func readBody(w http.ResponseWriter, r *http.Request, limit int64,
+func ReadBody(w http.ResponseWriter, r *http.Request, limit int64,
 	types ...string) (body []byte, contentType string, err error) {
-	if taken, ok := r.Body.(*takenBody); ok {
+	if taken, ok := r.Body.(*bufferedBody); ok {
 		body = taken.text
 	} else if body, err = io.ReadAll(http.MaxBytesReader(w, r.Body, limit)); err != nil {
 		var tooLarge *http.MaxBytesError
 		if errors.As(err, &tooLarge) {
-			return nil, "", refuse(kindTooLarge, fmt.Sprintf("At most %d bytes are read here.", limit))
+			return nil, "", problem.New(problem.TooLarge, fmt.Sprintf("At most %d bytes are read here.", limit))
 		}
-		return nil, "", refuse(kindMalformed, "The body ended before its end.").because(err)
+		return nil, "", problem.New(problem.Malformed, "The body ended before its end.").WithCause(err)
 	}
 	if bytes.HasPrefix(body, []byte("\x1f\x8b")) && r.Header.Get("Content-Encoding") != "" {
-		return nil, "", refuse(kindMediaType, "Compressed bodies are not read. Send the body without Content-Encoding.")
+		return nil, "", problem.New(problem.UnsupportedMediaType,
+			"Compressed bodies are not read. Send the body without Content-Encoding.")
 	}
 	text := r.Header.Get("Content-Type")
 	if text == "" && len(body) == 0 || slices.Contains(types, text) {
@@ -57,14 +58,15 @@ func readBody(w http.ResponseWriter, r *http.Request, limit int64,
 			}
 		}
 	}
-	return nil, "", refuse(kindMediaType, "Send "+strings.Join(types, " or ")+" in UTF-8.").set("Accept",
-		strings.Join(types, ", "))
+	return nil, "", problem.New(problem.UnsupportedMediaType, "Send "+strings.Join(types, " or ")+" in UTF-8.").
+		WithHeader("Accept",
+			strings.Join(types, ", "))
 }
 
-// decodeBody reads a JSON body into to, a pointer to a struct. Only an optional body may be left out; then to stays as
+// DecodeBody reads a JSON body into to, a pointer to a struct. Only an optional body may be left out; then to stays as
 // it is.
-func decodeBody(w http.ResponseWriter, r *http.Request, to any, optional bool) error {
-	body, _, err := readBody(w, r, bodyMax, "application/json")
+func DecodeBody(w http.ResponseWriter, r *http.Request, to any, optional bool) error {
+	body, _, err := ReadBody(w, r, BodyMax, "application/json")
 	if err != nil {
 		return err
 	}
@@ -72,19 +74,19 @@ func decodeBody(w http.ResponseWriter, r *http.Request, to any, optional bool) e
 		if optional {
 			return nil
 		}
-		return refuse(kindMalformed, "The body is empty.")
+		return problem.New(problem.Malformed, "The body is empty.")
 	}
-	return decodeJSON(body, to)
+	return DecodeJSON(body, to)
 }
 
-// decodeJSON is stricter than encoding/json: names are exact, known and not repeated, and nothing follows the value.
-// Its errors name each fault by a JSON pointer. With a *brokenText error the body was read all the same; with others to
-// has any value.
-func decodeJSON(body []byte, to any) error {
+// DecodeJSON is stricter than encoding/json: names are exact, known and not repeated, and nothing follows the value.
+// Its errors name each fault by a JSON pointer. With a *InvalidTextError error the body was read all the same; with
+// others to has any value.
+func DecodeJSON(body []byte, to any) error {
 	if err := checkShape(body); err != nil {
 		return err
 	}
-	if v, ok := to.(venueBody); ok {
+	if v, ok := to.(VenueBody); ok {
 		return v.decode(body)
 	}
 	err := json.Unmarshal(body, to)
@@ -96,28 +98,28 @@ func decodeJSON(body []byte, to any) error {
 		return err
 	}
 	if len(c.faults) > 0 {
-		return invalid(c.faults...)
+		return problem.Validation(c.faults...)
 	}
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		return invalid(fault{"/" + strings.ReplaceAll(wrong.Field, ".", "/"),
-			"This does not fit here: " + wrong.Value + "."})
+		return problem.InvalidField("/"+strings.ReplaceAll(wrong.Field, ".", "/"),
+			"This does not fit here: "+wrong.Value+".")
 	}
 	if err != nil {
-		return invalid(fault{"", err.Error()})
+		return problem.InvalidField("", err.Error())
 	}
 	if len(c.texts) > 0 {
-		return &brokenText{invalid(c.texts...)}
+		return &InvalidTextError{problem.Validation(c.texts...)}
 	}
 	return nil
 }
 
 // notJSON says where a body is not JSON.
-func notJSON(body []byte) *problem {
+func notJSON(body []byte) *problem.Problem {
 	d := json.NewDecoder(bytes.NewReader(body))
 	for depth := 0; ; {
 		token, err := d.Token()
 		if err != nil {
-			return refuse(kindMalformed, fmt.Sprintf("This is not JSON, near byte %d.", d.InputOffset())).because(err)
+			return problem.New(problem.Malformed, fmt.Sprintf("This is not JSON, near byte %d.", d.InputOffset())).WithCause(err)
 		}
 		switch token {
 		case json.Delim('{'), json.Delim('['):
@@ -126,7 +128,7 @@ func notJSON(body []byte) *problem {
 			depth--
 		}
 		if depth == 0 {
-			return refuse(kindMalformed, "Something follows the JSON value.")
+			return problem.New(problem.Malformed, "Something follows the JSON value.")
 		}
 		if depth > depthMax+1 {
 			return tooDeep()
@@ -134,20 +136,20 @@ func notJSON(body []byte) *problem {
 	}
 }
 
-func tooDeep() *problem {
-	return refuse(kindMalformed, fmt.Sprintf("The JSON is nested deeper than %d.", depthMax))
+func tooDeep() *problem.Problem {
+	return problem.New(problem.Malformed, fmt.Sprintf("The JSON is nested deeper than %d.", depthMax))
 }
 
 // checker compares JSON, which has to be valid, with a type.
 type checker struct {
 	rest   []byte // of the JSON, after the last token
-	faults faults
-	texts  faults // strings that cannot be stored
+	faults problem.FieldErrors
+	texts  problem.FieldErrors // strings that cannot be stored
 
 	local []localTime // times without an offset from UTC
 }
 
-func (c *checker) fault(pointer, detail string) { c.faults.add(pointer, "%s", detail) }
+func (c *checker) fault(pointer, detail string) { c.faults.Add(pointer, "%s", detail) }
 
 // token returns the next string with its quotes, number, word or bracket. It skips what separates tokens.
 func (c *checker) token() []byte {
@@ -200,8 +202,8 @@ func (c *checker) value(token []byte, t reflect.Type, pointer string, depth int)
 		}
 	case '"':
 		text := unquoted(token)
-		if wrong := textFault(text, token); wrong != "" {
-			c.texts.add(pointer, "%s", wrong)
+		if wrong := CheckText(text, token); wrong != "" {
+			c.texts.Add(pointer, "%s", wrong)
 		}
 		if (t == timeType || t == timeOrNoneType) && venuetime.IsLocal(text) {
 			c.local = append(c.local, localTime{text: text, pointer: pointer, size: len(token), rest: len(c.rest)})
@@ -296,7 +298,7 @@ func (c *checker) scalar(token []byte, t reflect.Type, pointer string) {
 	}
 }
 
-var amountType = reflect.TypeFor[amount]()
+var amountType = reflect.TypeFor[Amount]()
 
 var pointerEscape = strings.NewReplacer("~", "~0", "/", "~1")
 

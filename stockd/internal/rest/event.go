@@ -1,73 +1,77 @@
-package api
+package rest
 
 import (
 	"cmp"
 	"fmt"
 	"iter"
+	"net/http"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
-
-	"ticketrush/stockd/node"
-	"ticketrush/stockd/stock"
 
 	"github.com/google/uuid"
+
+	"ticketrush/stockd/internal/rest/problem"
+	"ticketrush/stockd/node"
+	"ticketrush/stockd/stock"
 )
 
-var nilID uuid.UUID
+// NilID is the zero UUID.
+var NilID uuid.UUID
 
 // The states of an event.
 const (
-	stateDraft  = "draft"
-	stateOnSale = "on_sale"
-	statePaused = "paused"
-	stateClosed = "closed"
+	StateDraft  = "draft"
+	StateOnSale = "on_sale"
+	StatePaused = "paused"
+	StateClosed = "closed"
 )
 
-// event is an event of the catalog, with what the API says about it. To clients an area is one segment, its home,
+// Event is an event of the catalog, with what the API says about it. To clients an area is one segment, its home,
 // however many owners sell it.
-type event node.Event
+type Event node.Event
 
-func (ev *event) node() *node.Event { return (*node.Event)(ev) }
+// NodeEvent returns ev as the catalog's type.
+func (ev *Event) NodeEvent() *node.Event { return (*node.Event)(ev) }
 
-// eventByNumber finds an event by the ledger's number.
-func (s *server) eventByNumber(number stock.EventID) (*event, bool) {
+// EventByNumber finds an event by the ledger's number.
+func (s *Shared) EventByNumber(number stock.EventID) (*Event, bool) {
 	e, ok := s.Node.Catalog().ByNumber(number)
-	return (*event)(e), ok
+	return (*Event)(e), ok
 }
 
 // EventID reads an evt_ id.
 func EventID(name string) (uuid.UUID, bool) {
-	text, ok := strings.CutPrefix(name, prefixEvent)
+	text, ok := strings.CutPrefix(name, PrefixEvent)
 	id, err := uuid.Parse(text)
 	return id, ok && err == nil
 }
 
-// errNotYetKnown says that this node has not read the catalog since an event was made.
-var errNotYetKnown = fmt.Errorf("the catalog of this node lacks the event: %w", &node.ErrMoving{})
+// ErrCatalogStale reports that an event is newer than this node's catalog.
+var ErrCatalogStale = fmt.Errorf("the catalog of this node lacks the event: %w", &node.ErrMoving{})
 
-// eventByName finds an event by its evt_ id or its slug.
-func (s *server) eventByName(name string) (*event, bool) {
+// EventByName finds an event by its evt_ id or its slug.
+func (s *Shared) EventByName(name string) (*Event, bool) {
 	c := s.Node.Catalog()
 	if id, ok := EventID(name); ok {
 		e, ok := c.ByID(id)
-		return (*event)(e), ok
+		return (*Event)(e), ok
 	}
 	e, ok := c.BySlug(name)
-	return (*event)(e), ok
+	return (*Event)(e), ok
 }
 
-// segment finds a segment by number, for any segment of an area its home; nil when there is none.
-func (ev *event) segment(no stock.SegmentNo) *node.Segment {
-	if seg := ev.node().Segment(no); seg != nil {
-		return ev.node().Segment(seg.Home)
+// PrimarySegment returns the segment with a number or, for an area, its primary segment. It returns nil if there is
+// none.
+func (ev *Event) PrimarySegment(no stock.SegmentNo) *node.Segment {
+	if seg := ev.NodeEvent().Segment(no); seg != nil {
+		return ev.NodeEvent().Segment(seg.Home)
 	}
 	return nil
 }
 
-// segments are those that clients see.
-func (ev *event) segments() iter.Seq[*node.Segment] {
+// PrimarySegments iterates over the segments that clients see: an area appears once, as its primary segment.
+func (ev *Event) PrimarySegments() iter.Seq[*node.Segment] {
 	return func(yield func(*node.Segment) bool) {
 		for i := range ev.Segments {
 			if seg := &ev.Segments[i]; seg.Home == seg.No && !yield(seg) {
@@ -77,40 +81,33 @@ func (ev *event) segments() iter.Seq[*node.Segment] {
 	}
 }
 
-// size is how many places a segment has, and how many of them nobody can have, because their category has no price.
-func (ev *event) size(seg *node.Segment) (capacity, unsold int32) {
+// SegmentSize returns a segment's capacity, and the part of it that is not for sale because its category has no price.
+func (ev *Event) SegmentSize(seg *node.Segment) (capacity, unsold int32) {
 	if len(seg.Shares) == 0 {
 		return seg.Capacity, seg.Unsold
 	}
 	for _, no := range seg.Shares {
-		share := ev.node().Segment(no)
+		share := ev.NodeEvent().Segment(no)
 		capacity, unsold = capacity+share.Capacity, unsold+share.Unsold
 	}
 	return capacity, unsold
 }
 
-// counts returns the counts of some allocations by segment, their time, and whether they are too old to rely on.
-func (s *server) counts(ev *event,
-	allocations uint64) (counts map[stock.SegmentNo]stock.Counts, asOf time.Time, stale bool) {
-	counts, asOf, stale = s.Node.CountsIn(ev.Number, allocations)
-	return ev.node().Areas(counts, counts), asOf, stale
-}
-
-// label is the name of a seat; for a place of an area, area and number.
-func (ev *event) label(id stock.SeatID) string {
-	seg := ev.segment(id.Segment())
+// SeatLabel returns the name of a seat, or the area and number of a unit.
+func (ev *Event) SeatLabel(id stock.SeatID) string {
+	seg := ev.PrimarySegment(id.Segment())
 	if seg == nil {
 		return ""
 	}
 	if seg.Area {
-		return seg.Section + " " + strconv.Itoa(int(unit(seg, id)))
+		return seg.Section + " " + strconv.Itoa(int(Unit(seg, id)))
 	}
-	return ev.node().Label(id)
+	return ev.NodeEvent().Label(id)
 }
 
-// unit is the number of a place of an area. Its segments count each by itself, so they take turns: no number is given
+// Unit is the number of a place of an area. Its segments count each by itself, so they take turns: no number is given
 // twice.
-func unit(seg *node.Segment, id stock.SeatID) int32 {
+func Unit(seg *node.Segment, id stock.SeatID) int32 {
 	k := int32(len(seg.Shares))
 	if k == 0 {
 		return id.Index()
@@ -118,76 +115,68 @@ func unit(seg *node.Segment, id stock.SeatID) int32 {
 	return (id.Index()-1)*k + int32(slices.Index(seg.Shares, id.Segment())) + 1
 }
 
-func (ev *event) labels(ids []stock.SeatID) []string {
+// SeatLabels returns the labels of the given seats.
+func (ev *Event) SeatLabels(ids []stock.SeatID) []string {
 	labels := make([]string, 0, len(ids))
 	for _, id := range ids {
-		labels = append(labels, ev.label(id))
+		labels = append(labels, ev.SeatLabel(id))
 	}
 	return labels
 }
 
-// sells reports whether a category has a price. The places of the others are not sold.
-func (ev *event) sells(category int16) bool {
+// SellsCategory reports whether a category has a price. The places of the others are not sold.
+func (ev *Event) SellsCategory(category int16) bool {
 	return slices.ContainsFunc(ev.Tiers, func(t node.Tier) bool { return t.Category == category })
 }
 
-// typeIndex of a ticket type; the first one when no name is given.
-func (ev *event) typeIndex(name string) (int16, bool) {
+// TypeIndex of a ticket type; the first one when no name is given.
+func (ev *Event) TypeIndex(name string) (int16, bool) {
 	if name == "" {
-		return ev.defaultType(), true
+		return ev.DefaultType(), true
 	}
-	i := indexText(ev.Types, name)
+	i := IndexText(ev.Types, name)
 	return int16(i), i >= 0
 }
 
-func nameAt(names []string, i int16) string {
+// NameAt returns names[i], or i in decimal if it is out of range.
+func NameAt(names []string, i int16) string {
 	if i >= 0 && int(i) < len(names) {
 		return names[i]
 	}
 	return strconv.Itoa(int(i))
 }
 
-// capacity are the places that are sold, and those of categories without a price, which are not.
-func (ev *event) capacity() (sold, unsold int) {
-	for _, s := range ev.Segments {
-		sold, unsold = sold+int(s.Capacity-s.Unsold), unsold+int(s.Unsold)
-	}
-	return sold, unsold
-}
-
-// version is the entity tag of the event.
-func (ev *event) version() string { return `"` + strconv.Itoa(int(ev.Version)) + `"` }
-
-type priceDoc struct {
+// PriceDoc is the JSON form of a price, in minor units.
+type PriceDoc struct {
 	Face     int64  `json:"face"`
 	Fee      int64  `json:"fee"`
 	Tax      int64  `json:"tax"`
 	Currency string `json:"currency"`
 }
 
-// placeDoc is a place as people call it.
-type placeDoc struct {
+// SeatNamesDoc is the JSON form of the names of a seat or unit.
+type SeatNamesDoc struct {
 	SectionName string `json:"section_name,omitempty"`
 	Row         string `json:"row,omitempty"`
 	Number      string `json:"number,omitempty"`
 	Space       string `json:"space,omitempty"` // of seats for wheelchair users and who is with them
 }
 
-// Values of placeDoc.Space.
+// Values of SeatNamesDoc.Space.
 const (
 	spaceWheelchair = "wheelchair"
 	spaceCompanion  = "companion"
 )
 
-// called returns a place's names; for a place of an area only section and number.
-func (ev *event) called(id stock.SeatID) placeDoc {
-	seg := ev.segment(id.Segment())
+// SeatNames returns the section, row and number of a seat. A unit has only a section and a number.
+func (ev *Event) SeatNames(id stock.SeatID) SeatNamesDoc {
+	seg := ev.PrimarySegment(id.Segment())
 	if seg == nil {
-		return placeDoc{}
+		return SeatNamesDoc{}
 	}
-	doc := placeDoc{SectionName: cmp.Or(seg.Name, seg.Section)}
+	doc := SeatNamesDoc{SectionName: cmp.Or(seg.Name, seg.Section)}
 	if seg.Area {
-		doc.Number = strconv.Itoa(int(unit(seg, id)))
+		doc.Number = strconv.Itoa(int(Unit(seg, id)))
 		return doc
 	}
 	if int(id.Index()) >= len(seg.Seats) {
@@ -204,30 +193,66 @@ func (ev *event) called(id stock.SeatID) placeDoc {
 	return doc
 }
 
-type itemDoc struct {
+// ItemDoc is the JSON form of a seat or unit with its ticket type and price.
+type ItemDoc struct {
 	Seat    string `json:"seat,omitempty"`
 	Area    string `json:"area,omitempty"`
 	Unit    int32  `json:"unit,omitempty"`
 	Section string `json:"section"`
-	placeDoc
+	SeatNamesDoc
 	Category string   `json:"category"`
 	Type     string   `json:"type"`
-	Price    priceDoc `json:"price"`
+	Price    PriceDoc `json:"price"`
 	State    string   `json:"state,omitempty"` // of an order's line that has ended
 }
 
-// item is one seat or unit as clients see it.
-func (ev *event) item(id stock.SeatID, typ int16, price priceDoc) itemDoc {
-	doc := itemDoc{Category: nameAt(ev.Categories, ev.node().Category(id)), Type: nameAt(ev.Types, typ), Price: price}
-	seg := ev.segment(id.Segment())
+// Item returns the JSON form of a seat or unit.
+func (ev *Event) Item(id stock.SeatID, typ int16, price PriceDoc) ItemDoc {
+	doc := ItemDoc{Category: NameAt(ev.Categories, ev.NodeEvent().Category(id)), Type: NameAt(ev.Types, typ), Price: price}
+	seg := ev.PrimarySegment(id.Segment())
 	if seg == nil {
 		return doc
 	}
-	doc.Section, doc.placeDoc = seg.Section, ev.called(id)
+	doc.Section, doc.SeatNamesDoc = seg.Section, ev.SeatNames(id)
 	if seg.Area {
-		doc.Area, doc.Unit = seg.Section, unit(seg, id)
+		doc.Area, doc.Unit = seg.Section, Unit(seg, id)
 	} else {
-		doc.Seat = ev.label(id)
+		doc.Seat = ev.SeatLabel(id)
 	}
 	return doc
+}
+
+// Announced reports whether the event is there for everybody. A draft without an opening time is there for the API keys
+// of its organiser and of the house.
+func (ev *Event) Announced() bool { return ev.State != StateDraft || !ev.OpensAt.IsZero() }
+
+// EventNotFound returns the problem for an unknown event in the request's path.
+func EventNotFound(r *http.Request) *problem.Problem {
+	return problem.New(problem.NotFound, fmt.Sprintf("There is no event %q.", r.PathValue("ev")))
+}
+
+// Event returns the event in the request's path. It looks up an API key only for drafts.
+func (s *Shared) Event(r *http.Request) (*Event, error) {
+	ev, ok := s.EventByName(r.PathValue("ev"))
+	if ok && !ev.Announced() {
+		key, known, err := s.LookupKey(r)
+		if err != nil {
+			return nil, err
+		}
+		ok = known && key.CoversEvent(ev)
+	}
+	if !ok {
+		return nil, EventNotFound(r)
+	}
+	return ev, nil
+}
+
+// FindSection returns the first segment of a section, or an area, by its id; nil when there is none.
+func (ev *Event) FindSection(section string, area bool) *node.Segment {
+	for seg := range ev.PrimarySegments() {
+		if seg.Area == area && SameText(seg.Section, section) {
+			return seg
+		}
+	}
+	return nil
 }

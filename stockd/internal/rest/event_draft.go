@@ -1,4 +1,4 @@
-package api
+package rest
 
 import (
 	"errors"
@@ -11,24 +11,24 @@ import (
 	"ticketrush/stockd/order"
 )
 
-// eventForHolder finds the event of a path. Unlike the method event, it also finds a draft for the holder of one of its
+// EventForHolder finds the event of a path. Unlike the method event, it also finds a draft for the holder of one of its
 // orders, tickets or ticket offers: guests can have tickets before the event is announced.
-func (s *server) eventForHolder(r *http.Request) (*event, error) {
-	if ev, ok := s.eventByName(r.PathValue("ev")); ok && !ev.announced() {
+func (s *Shared) EventForHolder(r *http.Request) (*Event, error) {
+	if ev, ok := s.EventByName(r.PathValue("ev")); ok && !ev.Announced() {
 		if holds, err := s.holdsTicket(r, ev); holds || err != nil {
 			return ev, err
 		}
 	}
-	return s.event(r)
+	return s.Event(r)
 }
 
 // holdsTicket reports whether the request has a valid token of an order or ticket of the event, or an offer's cookie.
-func (s *server) holdsTicket(r *http.Request, ev *event) (bool, error) {
-	orders, err := s.openedBy(r, order.PurposeOrder, sentTokens(r, "X-Order-Token", "order_"))
+func (s *Shared) holdsTicket(r *http.Request, ev *Event) (bool, error) {
+	orders, err := s.openedBy(r, order.PurposeOrder, SentTokens(r, "X-Order-Token", "order_"))
 	if err != nil {
 		return false, err
 	}
-	tickets, err := s.openedBy(r, order.PurposeTicket, sentTokens(r, "X-Ticket-Token", prefixTicket))
+	tickets, err := s.openedBy(r, order.PurposeTicket, SentTokens(r, "X-Ticket-Token", PrefixTicket))
 	if err != nil {
 		return false, err
 	}
@@ -39,32 +39,32 @@ func (s *server) holdsTicket(r *http.Request, ev *event) (bool, error) {
 		}
 		if slices.ContainsFunc(orders, func(o ledger.OrderSummary) bool { return o.Event == ev.Number }) ||
 			slices.ContainsFunc(tickets, func(t ledger.TicketSummary) bool { return t.Event == ev.Number }) {
-			return s.Now().Before(s.accessEnds(ev)), nil
+			return s.Now().Before(s.AccessExpiry(ev)), nil
 		}
 	}
 	return s.holdsOffer(r, ev)
 }
 
-func (s *server) holdsOffer(r *http.Request, ev *event) (bool, error) {
-	cookies := r.CookiesNamed(offerCookie)
+func (s *Shared) holdsOffer(r *http.Request, ev *Event) (bool, error) {
+	cookies := r.CookiesNamed(OfferCookie)
 	if len(cookies) == 0 {
 		return false, nil
 	}
-	offer, _, err := s.findOffer(r.Context(), cookies[0].Value)
+	offer, _, err := s.FindOffer(r.Context(), cookies[0].Value)
 	if _, over := errors.AsType[*order.TicketRefused](err); over || errors.Is(err, order.ErrNotFound) {
 		return false, nil
 	}
 	return err == nil && offer.Event == ev.Number, err
 }
 
-// openedBy returns the orders or tickets that valid tokens open. It reads the last knownMax tokens.
-func (s *server) openedBy(r *http.Request, purpose string, tokens []string) (ids []uuid.UUID, err error) {
-	for _, text := range tokens[max(0, len(tokens)-knownMax):] {
-		id, ok := s.subjectOf(purpose, text)
+// openedBy returns the orders or tickets that valid tokens open. It reads the last KnownMax tokens.
+func (s *Shared) openedBy(r *http.Request, purpose string, tokens []string) (ids []uuid.UUID, err error) {
+	for _, text := range tokens[max(0, len(tokens)-KnownMax):] {
+		id, ok := s.TokenSubject(purpose, text)
 		if !ok {
 			continue
 		}
-		if ok, err = s.opens(r.Context(), purpose, text, id); err != nil {
+		if ok, err = s.IsValidToken(r.Context(), purpose, text, id); err != nil {
 			return nil, err
 		} else if ok {
 			ids = append(ids, id)
@@ -73,9 +73,9 @@ func (s *server) openedBy(r *http.Request, purpose string, tokens []string) (ids
 	return ids, nil
 }
 
-// cacheControl is the Cache-Control header of a document that describes the event. No cache may store a draft.
-func (ev *event) cacheControl() string {
-	if ev.announced() {
+// CacheControl is the Cache-Control header of a document that describes the event. No cache may store a draft.
+func (ev *Event) CacheControl() string {
+	if ev.Announced() {
 		return "public, max-age=1"
 	}
 	return "no-store"

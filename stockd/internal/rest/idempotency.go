@@ -1,4 +1,4 @@
-package api
+package rest
 
 import (
 	"crypto/sha256"
@@ -7,9 +7,10 @@ import (
 	"net/http"
 	"strings"
 
-	"ticketrush/stockd/stock"
-
 	"github.com/google/uuid"
+
+	"ticketrush/stockd/internal/rest/problem"
+	"ticketrush/stockd/stock"
 )
 
 // keyLengths of an Idempotency-Key.
@@ -18,18 +19,18 @@ const (
 	keyLengthMax = 200
 )
 
-// idempotencyKey reads the key. A UUID stays itself, so that people find it in the ledger; anything else is hashed to
+// IdempotencyKey reads the key. A UUID stays itself, so that people find it in the ledger; anything else is hashed to
 // one. Quotes around it are allowed, as the draft of the header has them.
-func idempotencyKey(r *http.Request) (uuid.UUID, error) {
+func IdempotencyKey(r *http.Request) (uuid.UUID, error) {
 	values := r.Header.Values("Idempotency-Key")
 	if len(values) == 0 {
-		return uuid.UUID{}, refuse(kindKeyMissing,
+		return uuid.UUID{}, problem.New(problem.KeyMissing,
 			"Send Idempotency-Key: a fresh random UUID for each thing that is wanted, and the same one for each repetition.")
 	}
 	text := values[0]
 	if len(values) > 1 || len(text) < keyLengthMin || len(text) > keyLengthMax ||
 		strings.ContainsFunc(text, func(c rune) bool { return c < '!' || c > '~' }) {
-		return uuid.UUID{}, refuse(kindKeyMissing,
+		return uuid.UUID{}, problem.New(problem.KeyMissing,
 			fmt.Sprintf("Idempotency-Key has to be one value of %d to %d visible ASCII characters; a UUID is best.",
 				keyLengthMin, keyLengthMax))
 	}
@@ -39,7 +40,7 @@ func idempotencyKey(r *http.Request) (uuid.UUID, error) {
 	if id, err := uuid.Parse(text); err == nil && len(text) == 36 && id != (uuid.UUID{}) {
 		return id, nil
 	}
-	return hashed("key", []byte(text)), nil
+	return HashID("key", []byte(text)), nil
 }
 
 // fingerprint is a hash of a request: the operation, its target, and the decoded body, so that spaces and the order of
@@ -49,12 +50,12 @@ func fingerprint(operation, target string, body any) (uuid.UUID, error) {
 	if err != nil {
 		return uuid.UUID{}, err
 	}
-	return hashed("fingerprint", []byte(operation), []byte(target), text), nil
+	return HashID("fingerprint", []byte(operation), []byte(target), text), nil
 }
 
-// request names a write for the ledger.
-func request(r *http.Request, scope uuid.UUID, operation, target string, body any) (stock.Request, error) {
-	key, err := idempotencyKey(r)
+// IdempotentRequest returns the scope, key and fingerprint that identify a write in the ledger.
+func IdempotentRequest(r *http.Request, scope uuid.UUID, operation, target string, body any) (stock.Request, error) {
+	key, err := IdempotencyKey(r)
 	if err != nil {
 		return stock.Request{}, err
 	}
@@ -62,8 +63,8 @@ func request(r *http.Request, scope uuid.UUID, operation, target string, body an
 	return stock.Request{Scope: scope, Key: key, Fingerprint: sum}, err
 }
 
-// requestID is one id for a request: of its scope and its key.
-func requestID(r stock.Request) uuid.UUID {
+// RequestID is one id for a request: of its scope and its key.
+func RequestID(r stock.Request) uuid.UUID {
 	h := sha256.New()
 	h.Write(r.Scope[:])
 	h.Write(r.Key[:])

@@ -1,4 +1,4 @@
-package api
+package rest
 
 import (
 	"strings"
@@ -8,19 +8,19 @@ import (
 
 // Prefixes of ids.
 const (
-	prefixChart   = "cht_"
-	prefixEvent   = "evt_"
-	prefixHold    = "hold_"
-	prefixMove    = "mov_"
-	prefixOrder   = "ord_"
-	prefixPayment = "pay_"
-	prefixRefund  = "ref_"
-	prefixTicket  = "tkt_"
-	prefixOffer   = "off_"
+	PrefixChart   = "cht_"
+	PrefixEvent   = "evt_"
+	PrefixHold    = "hold_"
+	PrefixMove    = "mov_"
+	PrefixOrder   = "ord_"
+	PrefixPayment = "pay_"
+	PrefixRefund  = "ref_"
+	PrefixTicket  = "tkt_"
+	PrefixOffer   = "off_"
 )
 
-// parseID reads an id in its one form: prefix, lower case, dashes.
-func parseID(text, prefix string) (uuid.UUID, bool) {
+// ParseID reads an id in its one form: prefix, lower case, dashes.
+func ParseID(text, prefix string) (uuid.UUID, bool) {
 	rest, ok := strings.CutPrefix(text, prefix)
 	if !ok || len(rest) != 36 {
 		return uuid.UUID{}, false
@@ -29,8 +29,8 @@ func parseID(text, prefix string) (uuid.UUID, bool) {
 	return id, err == nil && id.String() == rest
 }
 
-// versioned makes a hash a UUID of version 8 (RFC 9562).
-func versioned(id uuid.UUID) uuid.UUID {
+// AsUUIDv8 makes a hash a UUID of version 8 (RFC 9562).
+func AsUUIDv8(id uuid.UUID) uuid.UUID {
 	id[6] = 0x80 | id[6]&0x0f
 	id[8] = 0x80 | id[8]&0x3f
 	return id

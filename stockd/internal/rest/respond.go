@@ -1,4 +1,4 @@
-package api
+package rest
 
 import (
 	"crypto/sha256"
@@ -9,19 +9,23 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"ticketrush/stockd/internal/rest/problem"
 )
 
 var timeType = reflect.TypeFor[time.Time]()
 
-// stamp is a time as the API writes it: RFC 3339 in UTC, to the millisecond.
-func stamp(t time.Time) string { return t.UTC().Truncate(time.Millisecond).Format(time.RFC3339Nano) }
+// FormatTime formats t as RFC 3339 in UTC, truncated to milliseconds.
+func FormatTime(t time.Time) string {
+	return t.UTC().Truncate(time.Millisecond).Format(time.RFC3339Nano)
+}
 
-// secondsUntil is for the members named …_in_s: whole seconds, rounded down so that nobody is promised more than there
+// SecondsUntil is for the members named …_in_s: whole seconds, rounded down so that nobody is promised more than there
 // is, never negative.
-func secondsUntil(t, now time.Time) int64 { return max(0, int64(t.Sub(now)/time.Second)) }
+func SecondsUntil(t, now time.Time) int64 { return max(0, int64(t.Sub(now)/time.Second)) }
 
-// answer writes a JSON document. Answers to a person are not for caches unless the handler has said otherwise.
-func answer(w http.ResponseWriter, status int, body any) error {
+// WriteJSON sends body as a JSON response. It forbids caching unless the handler has set Cache-Control.
+func WriteJSON(w http.ResponseWriter, status int, body any) error {
 	text, err := json.Marshal(body)
 	if err != nil {
 		return err
@@ -37,17 +41,17 @@ func answer(w http.ResponseWriter, status int, body any) error {
 	return nil
 }
 
-// replayed marks an answer that was made by an earlier request with the same key.
-func replayed(w http.ResponseWriter) { w.Header().Set("Idempotency-Replayed", "true") }
+// MarkReplayed marks the response as the replay of an earlier request with the same idempotency key.
+func MarkReplayed(w http.ResponseWriter) { w.Header().Set("Idempotency-Replayed", "true") }
 
-// entityTag is a strong tag of some bytes.
-func entityTag(body []byte) string {
+// EntityTag is a strong tag of some bytes.
+func EntityTag(body []byte) string {
 	sum := sha256.Sum256(body)
 	return `"` + base64.RawURLEncoding.EncodeToString(sum[:12]) + `"`
 }
 
-// notModified sets the tag and, when the client has it already, answers 304. Comparison is weak (RFC 9110, 13.1.2).
-func notModified(w http.ResponseWriter, r *http.Request, tag string) bool {
+// NotModified sets the tag and, when the client has it already, answers 304. Comparison is weak (RFC 9110, 13.1.2).
+func NotModified(w http.ResponseWriter, r *http.Request, tag string) bool {
 	w.Header().Set("ETag", tag)
 	if !tagMatches(r.Header.Get("If-None-Match"), strings.TrimPrefix(tag, "W/")) {
 		return false
@@ -64,4 +68,9 @@ func tagMatches(list, tag string) bool {
 		}
 	}
 	return false
+}
+
+// UnknownPath returns the problem for a path that is not part of the API.
+func UnknownPath(http.ResponseWriter, *http.Request) error {
+	return problem.New(problem.NotFound, "The paths of the API are in /v1/openapi.yaml.")
 }

@@ -1,67 +1,72 @@
-package api
+package rest
 
 import (
 	"cmp"
 	"fmt"
 	"time"
 
+	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/stock"
 )
 
-// holdStates are the words for the state of a hold.
-var holdStates = map[stock.State]string{stock.Held: "held", stock.Paying: "paying", stock.Sold: "sold"}
+// HoldStateNames maps the states of a hold to their names in the API.
+var HoldStateNames = map[stock.State]string{stock.Held: "held", stock.Paying: "paying", stock.Sold: "sold"}
 
 // allowedOf are the requests that are possible for a hold in a state.
 var allowedOf = map[stock.State][]string{stock.Held: {"extend", "release", "order"}}
 
-// refusal is the problem document of an answer of the engine. event names the request, for illegal-transition.
-func refusal(ev *event, a stock.Answer, event string) *problem {
+// StockProblem converts a rejection by the stock engine to a problem. event names the request in an illegal-transition
+// problem.
+func StockProblem(ev *Event, a stock.Answer, event string) *problem.Problem {
 	switch a.Code {
 	case stock.CodeSeatTaken:
-		return refuse(kindSeatTaken,
+		return problem.New(problem.SeatTaken,
 			"Somebody else was faster. on_conflict: nearest takes seats like them in the same call.").
-			with("conflicts", ev.labels(a.Conflicts)).with("alternatives", ev.labels(a.Alternatives))
+			With("conflicts", ev.SeatLabels(a.Conflicts)).With("alternatives", ev.SeatLabels(a.Alternatives))
 	case stock.CodeAllHeld:
-		return refuse(kindAllHeld, "Nothing of this is free now; some may come back.").with("free_estimate_s",
+		return problem.New(problem.AllHeld, "Nothing of this is free now; some may come back.").With("free_estimate_s",
 			int64((a.FreeEstimate+time.Second-1)/time.Second))
 	case stock.CodeSoldOut:
-		return refuse(kindSoldOut, "Nothing of this is left.")
+		return problem.New(problem.SoldOut, "Nothing of this is left.")
 	case stock.CodeNotTogether:
-		return refuse(kindNotTogether, "A smaller party fits, or together: any.").with("largest_run", a.LargestRun)
+		return problem.New(problem.NotTogether, "A smaller party fits, or together: any.").With("largest_run", a.LargestRun)
 	case stock.CodeWouldOrphan:
 		suggestions := [][]string{}
 		if len(a.Alternatives) > 0 {
-			suggestions = append(suggestions, ev.labels(a.Alternatives))
+			suggestions = append(suggestions, ev.SeatLabels(a.Alternatives))
 		}
-		return refuse(kindWouldOrphan, "Choose seats that leave no single one, or orphans: allow.").with("suggestions",
-			suggestions)
+		return problem.New(problem.WouldOrphan, "Choose seats that leave no single one, or orphans: allow.").
+			With("suggestions",
+				suggestions)
 	case stock.CodeLimitReached:
 		return limitReached(ev, a)
 	case stock.CodeLimitBusy:
-		return refuse(kindLimitBusy, "Other holds of the same buyer are being tried and may yet be given up. Repeat the "+
-			"request with the same key.").after(jitter(busyRetry))
+		return problem.New(problem.LimitBusy,
+			"Other holds of the same buyer are being tried and may yet be given up. Repeat the "+
+				"request with the same key.").WithRetryAfter(problem.Jitter(problem.BusyRetry))
 	case stock.CodeHoldExpired:
-		return refuse(kindExpired, "Its deadline has passed; the seats are free for others.")
+		return problem.New(problem.HoldExpired, "Its deadline has passed; the seats are free for others.")
 	case stock.CodeHoldNotYours:
-		return refuse(kindNotYours, "The hold is another order's.")
+		return problem.New(problem.NotYours, "The hold is another order's.")
 	case stock.CodeNoHold:
-		return refuse(kindExpired, "The hold is over.")
+		return problem.New(problem.HoldExpired, "The hold is over.")
 	case stock.CodeIllegal:
 		return illegal(a, event)
 	case stock.CodeKeyReused:
-		return refuse(kindKeyReused, "Use a fresh key for another request.")
+		return problem.New(problem.KeyReused, "Use a fresh key for another request.")
 	case stock.CodeKeyInFlight, stock.CodeBusy:
-		return refuse(kindKeyInFlight, "Repeat the request with the same key.").after(jitter(busyRetry))
+		return problem.New(problem.KeyInFlight, "Repeat the request with the same key.").
+			WithRetryAfter(problem.Jitter(problem.BusyRetry))
 	case stock.CodeUnknownSeat:
-		return invalid(fault{"/items", "There is no such seat."})
+		return problem.InvalidField("/items", "There is no such seat.")
 	case stock.CodeInvalid:
-		return invalid(fault{"", "The owner of the seats cannot make sense of this."})
+		return problem.InvalidField("", "The owner of the seats cannot make sense of this.")
 	case stock.CodeOK, stock.CodeReplay:
 	}
-	return refuse(kindInternal, "")
+	return problem.New(problem.Internal, "")
 }
 
-func limitReached(ev *event, a stock.Answer) *problem {
+func limitReached(ev *Event, a stock.Answer) *problem.Problem {
 	dimension := cmp.Or(a.Dimension, stock.DimensionTid)
 	limit := a.Limit
 	if limit == 0 && ev != nil {
@@ -74,24 +79,24 @@ func limitReached(ev *event, a stock.Answer) *problem {
 		limit == ev.Limits[stock.DimensionAccount] {
 		counted += " The limit per account also counts per visitor, with any account or none."
 	}
-	p := refuse(kindLimitReached, counted).with("dimension", dimensions[dimension]).with("limit", limit)
+	p := problem.New(problem.LimitReached, counted).With("dimension", DimensionNames[dimension]).With("limit", limit)
 	if a.Used < 0 {
-		p.detail = fmt.Sprintf("This would be more than %d %s. %s", limit, limitUnits[dimension], counted)
+		p.Detail = fmt.Sprintf("This would be more than %d %s. %s", limit, limitUnits[dimension], counted)
 		return p
 	}
-	p.detail = fmt.Sprintf("%s %d of at most %d. %s", limitOwners[dimension], a.Used, limit, counted)
+	p.Detail = fmt.Sprintf("%s %d of at most %d. %s", limitOwners[dimension], a.Used, limit, counted)
 	if a.Used == 0 {
-		p.detail = fmt.Sprintf("At most %d %s are possible. %s", limit, limitUnits[dimension], counted)
+		p.Detail = fmt.Sprintf("At most %d %s are possible. %s", limit, limitUnits[dimension], counted)
 	}
-	return p.with("used", a.Used)
+	return p.With("used", a.Used)
 }
 
-func illegal(a stock.Answer, event string) *problem {
+func illegal(a stock.Answer, event string) *problem.Problem {
 	from, allowed := "held", []string{}
 	if a.Hold != nil {
-		from = holdStates[a.Hold.State]
+		from = HoldStateNames[a.Hold.State]
 		allowed = append(allowed, allowedOf[a.Hold.State]...)
-		if a.Hold.State == stock.Held && a.Hold.Order != nilID {
+		if a.Hold.State == stock.Held && a.Hold.Order != NilID {
 			from, allowed = "ordered", []string{"extend"}
 		}
 	}
@@ -99,5 +104,5 @@ func illegal(a stock.Answer, event string) *problem {
 	if from == "ordered" && event == "release" {
 		detail = "There is an order; cancel the order."
 	}
-	return refuse(kindIllegal, detail).with("from", from).with("event", event).with("allowed", allowed)
+	return problem.New(problem.IllegalTransition, detail).With("from", from).With("event", event).With("allowed", allowed)
 }

@@ -1,4 +1,4 @@
-package api
+package rest
 
 import (
 	"bytes"
@@ -6,20 +6,22 @@ import (
 	"unicode/utf8"
 
 	"golang.org/x/text/unicode/norm"
+
+	"ticketrush/stockd/internal/rest/problem"
 )
 
-// text is written by a person, in a body. As JSON it stays as it was sent, so that a repeated request keeps its
+// Text is written by a person, in a body. As JSON it stays as it was sent, so that a repeated request keeps its
 // fingerprint. The ledger gets its composed form.
-type text string
+type Text string
 
 // String is the composed form (NFC), in which texts are stored.
-func (t text) String() string { return norm.NFC.String(string(t)) }
+func (t Text) String() string { return norm.NFC.String(string(t)) }
 
-// letters counts what the limits of the contract count.
-func (t text) letters() int { return utf8.RuneCountInString(t.String()) }
+// Length returns the length in characters, as the limits of the contract count them.
+func (t Text) Length() int { return utf8.RuneCountInString(t.String()) }
 
-// composed is the composed form of each text.
-func composed(texts []text) []string {
+// ComposeAll returns the NFC form of each text.
+func ComposeAll(texts []Text) []string {
 	var out []string
 	for _, t := range texts {
 		out = append(out, t.String())
@@ -27,32 +29,32 @@ func composed(texts []text) []string {
 	return out
 }
 
-// sameText reports whether two texts differ in nothing but the form of their letters. Old charts and events have
+// SameText reports whether two texts differ in nothing but the form of their letters. Old charts and events have
 // other forms than NFC.
-func sameText(a, b string) bool { return a == b || norm.NFC.String(a) == norm.NFC.String(b) }
+func SameText(a, b string) bool { return a == b || norm.NFC.String(a) == norm.NFC.String(b) }
 
-// indexText finds a text in a list, as it is written or else in another form of its letters; -1: it is not there.
-func indexText(list []string, name string) int {
+// IndexText finds a text in a list, as it is written or else in another form of its letters; -1: it is not there.
+func IndexText(list []string, name string) int {
 	other := -1
 	for i, s := range list {
 		if s == name {
 			return i
 		}
-		if other < 0 && sameText(s, name) {
+		if other < 0 && SameText(s, name) {
 			other = i
 		}
 	}
 	return other
 }
 
-// brokenText is an otherwise valid body with texts that cannot be stored. The body was read, with U+FFFD in their
+// InvalidTextError is an otherwise valid body with texts that cannot be stored. The body was read, with U+FFFD in their
 // place.
-type brokenText struct{ *problem }
+type InvalidTextError struct{ *problem.Problem }
 
-func (b *brokenText) Unwrap() error { return b.problem }
+func (b *InvalidTextError) Unwrap() error { return b.Problem }
 
-// textFault says why a string of a JSON body cannot be stored; empty when it can. raw is the string as it was sent.
-func textFault(s string, raw []byte) string {
+// CheckText says why a string of a JSON body cannot be stored; empty when it can. raw is the string as it was sent.
+func CheckText(s string, raw []byte) string {
 	switch {
 	case strings.Contains(s, "\x00"):
 		return "The text has a NUL character (\\u0000), which cannot be stored. Leave it out."

@@ -1,12 +1,15 @@
-package api
+package rest
 
 import (
+	"errors"
 	"net/http"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/google/uuid"
+
+	"ticketrush/stockd/order"
 )
 
 // tokenOf is the token of a hold or an order: from its header, or else from the cookie that is named as its id.
@@ -14,25 +17,25 @@ func tokenOf(r *http.Request, header, id string) string {
 	if text := r.Header.Get(header); text != "" {
 		return text
 	}
-	cookie, err := r.Cookie(cookieName(id))
+	cookie, err := r.Cookie(CookieName(id))
 	if err != nil {
 		return ""
 	}
 	return cookie.Value
 }
 
-// orderTokenOf is the token of an order.
-func orderTokenOf(r *http.Request, order uuid.UUID) string {
-	return tokenOf(r, "X-Order-Token", prefixOrder+order.String())
+// OrderToken returns the request's token for an order.
+func OrderToken(r *http.Request, order uuid.UUID) string {
+	return tokenOf(r, "X-Order-Token", PrefixOrder+order.String())
 }
 
-// ticketTokenOf returns the token of a transferred ticket.
-func ticketTokenOf(r *http.Request, ticket uuid.UUID) string {
-	return tokenOf(r, "X-Ticket-Token", prefixTicket+ticket.String())
+// TicketToken returns the token of a transferred ticket.
+func TicketToken(r *http.Request, ticket uuid.UUID) string {
+	return tokenOf(r, "X-Ticket-Token", PrefixTicket+ticket.String())
 }
 
-// sentTokens returns the values of a header, and of the cookies whose names have a prefix.
-func sentTokens(r *http.Request, header, prefix string) []string {
+// SentTokens returns the values of a header, and of the cookies whose names have a prefix.
+func SentTokens(r *http.Request, header, prefix string) []string {
 	texts := slices.Clone(r.Header.Values(header))
 	for _, cookie := range r.Cookies() {
 		if strings.HasPrefix(cookie.Name, prefix) {
@@ -42,28 +45,41 @@ func sentTokens(r *http.Request, header, prefix string) []string {
 	return texts
 }
 
-// cookieName is hold_<uuid>, order_<uuid> or tkt_<uuid>.
-func cookieName(id string) string {
-	if rest, ok := strings.CutPrefix(id, prefixOrder); ok {
+// CookieName is hold_<uuid>, order_<uuid> or tkt_<uuid>.
+func CookieName(id string) string {
+	if rest, ok := strings.CutPrefix(id, PrefixOrder); ok {
 		return "order_" + rest
 	}
 	return id
 }
 
-// setToken gives a browser the token, out of reach for scripts. Lax, because the way back from the bank is a navigation
-// from another site.
-func (s *server) setToken(w http.ResponseWriter, r *http.Request, id, token string, until time.Time) {
+// SetTokenCookie gives a browser the token, out of reach for scripts. Lax, because the way back from the bank is a
+// navigation from another site.
+func (s *Shared) SetTokenCookie(w http.ResponseWriter, r *http.Request, id, token string, until time.Time) {
 	http.SetCookie(w, &http.Cookie{
-		Name: cookieName(id), Value: token, Path: "/v1/", HttpOnly: true, Secure: s.secure(r), SameSite: http.SameSiteLaxMode,
-		MaxAge: max(60, int(secondsUntil(until, s.Now()))),
+		Name: CookieName(id), Value: token, Path: "/v1/", HttpOnly: true, Secure: s.IsSecure(r),
+		SameSite: http.SameSiteLaxMode,
+		MaxAge:   max(60, int(SecondsUntil(until, s.Now()))),
 	})
 }
 
-// clearToken takes the cookie back; only one that the request has sent.
-func (s *server) clearToken(w http.ResponseWriter, r *http.Request, id string) {
-	if _, err := r.Cookie(cookieName(id)); err != nil {
+// ClearTokenCookie deletes a token's cookie if the request has sent it.
+func (s *Shared) ClearTokenCookie(w http.ResponseWriter, r *http.Request, id string) {
+	if _, err := r.Cookie(CookieName(id)); err != nil {
 		return
 	}
-	http.SetCookie(w, &http.Cookie{Name: cookieName(id), Path: "/v1/", HttpOnly: true, Secure: s.secure(r),
+	http.SetCookie(w, &http.Cookie{Name: CookieName(id), Path: "/v1/", HttpOnly: true, Secure: s.IsSecure(r),
 		SameSite: http.SameSiteLaxMode, MaxAge: -1})
+}
+
+// TokenSubject returns the order or ticket of a token or link, even of one that is no longer valid.
+func (s *Shared) TokenSubject(purpose, text string) (uuid.UUID, bool) {
+	if id, err := s.Tokens.Verify(purpose, text); err == nil {
+		return id, true
+	}
+	if b, ok := s.Tokens.OpenBound(purpose, text); ok || purpose != order.PurposeOrder {
+		return b.ID, ok
+	}
+	id, _, err := s.Tokens.OpenLink(text, s.Now())
+	return id, err == nil || errors.Is(err, order.ErrLinkOver)
 }

@@ -1,4 +1,4 @@
-package api
+package rest
 
 import (
 	"context"
@@ -10,86 +10,90 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"ticketrush/internal/jsonscan"
+	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/table"
 )
 
 // Limits of the uploads of one node: charts, guest lists, code lists and event changes.
 const (
-	uploadBytesMax  = 4 * chartBodyMax // of all bodies in memory
-	uploadsParsed   = 2                // at the same time
-	uploadQueueTime = 5 * time.Second  // that a request waits for either limit
+	UploadBytesMax  = 4 * ChartBodyMax // of all bodies in memory
+	UploadsParsed   = 2                // at the same time
+	UploadQueueTime = 5 * time.Second  // that a request waits for either limit
 )
 
 var (
-	tableTypes  = []string{"application/json", "text/csv", workbookType}
-	guestLimits = table.Limits{Unpacked: 32 << 20, Text: 4 << 20}
+	TableTypes  = []string{"application/json", "text/csv", WorkbookType}
+	GuestLimits = table.Limits{Unpacked: 32 << 20, Text: 4 << 20}
 	jsonLimits  = jsonscan.Limits{Depth: depthMax + 2, Containers: 50_000, Fields: 1000, Values: 200_000}
 )
 
-// uploads bounds the memory of concurrent uploads. Receiving and parsing have separate limits, so that a slow client
+// Uploads bounds the memory of concurrent uploads. Receiving and parsing have separate limits, so that a slow client
 // does not occupy a parser.
-type uploads struct {
-	bytes, parsers *semaphore.Weighted
-	queueTime      time.Duration
+type Uploads struct {
+	Bytes, Parsers *semaphore.Weighted
+	QueueTime      time.Duration
 }
 
-func newUploads() *uploads {
-	return &uploads{semaphore.NewWeighted(uploadBytesMax), semaphore.NewWeighted(uploadsParsed), uploadQueueTime}
+func newUploads() *Uploads {
+	return &Uploads{semaphore.NewWeighted(UploadBytesMax), semaphore.NewWeighted(UploadsParsed), UploadQueueTime}
 }
 
-// parse reads a body as readBody does, and calls decode with it once a parser is free. The caller has checked the API
+// Parse reads a body as ReadBody does, and calls decode with it once a parser is free. The caller has checked the API
 // key.
-func (u *uploads) parse(w http.ResponseWriter, r *http.Request, limit int64, types []string,
+func (u *Uploads) Parse(w http.ResponseWriter, r *http.Request, limit int64, types []string,
 	decode func(body []byte, contentType string) error) error {
 	size := limit
 	if r.ContentLength >= 0 {
 		size = min(r.ContentLength, limit)
 	}
-	if size > smallBody {
-		if err := u.acquire(r.Context(), u.bytes, size); err != nil {
+	if size > SmallBodySize {
+		if err := u.acquire(r.Context(), u.Bytes, size); err != nil {
 			return err
 		}
-		defer u.bytes.Release(size)
+		defer u.Bytes.Release(size)
 	}
-	readWithin(w, chartBodyWithin)
-	body, contentType, err := readBody(w, r, limit, types...)
+	SetReadTimeout(w, chartBodyWithin)
+	body, contentType, err := ReadBody(w, r, limit, types...)
 	if err != nil {
 		return err
 	}
-	readWithin(w, 0)
-	if contentType == "application/json" && len(body) <= smallBody {
+	SetReadTimeout(w, 0)
+	if contentType == "application/json" && len(body) <= SmallBodySize {
 		return decode(body, contentType) // pausing a sale must not wait for a chart import
 	}
-	if err := u.acquire(r.Context(), u.parsers, 1); err != nil {
+	if err := u.acquire(r.Context(), u.Parsers, 1); err != nil {
 		return err
 	}
-	defer u.parsers.Release(1)
+	defer u.Parsers.Release(1)
 	return decode(body, contentType)
 }
 
-func (u *uploads) acquire(ctx context.Context, limit *semaphore.Weighted, n int64) error {
+func (u *Uploads) acquire(ctx context.Context, limit *semaphore.Weighted, n int64) error {
 	if limit.TryAcquire(n) {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, u.queueTime)
+	ctx, cancel := context.WithTimeout(ctx, u.QueueTime)
 	defer cancel()
 	if limit.Acquire(ctx, n) != nil {
-		return refuse(kindOverloaded, "The node is reading too many uploads. Retry the request with the same key.").
-			after(jitter(overloadRetry))
+		return problem.New(problem.Overloaded, "The node is reading too many uploads. Retry the request with the same key.").
+			WithRetryAfter(problem.Jitter(problem.OverloadRetry))
 	}
 	return nil
 }
 
 // checkShape rejects JSON that would take much more memory or time to decode than its size suggests.
 func checkShape(body []byte) error {
-	if len(body) <= smallBody {
+	if len(body) <= SmallBodySize {
 		return nil
 	}
 	switch err := jsonLimits.Check(body); {
 	case errors.Is(err, jsonscan.ErrDepth):
 		return tooDeep()
 	case err != nil:
-		return invalid(fault{"", fmt.Sprintf("The body exceeds a limit: %v.", err)})
+		return problem.InvalidField("", fmt.Sprintf("The body exceeds a limit: %v.", err))
 	}
 	return nil
 }
+
+// WorkbookType is the media type of xlsx.
+const WorkbookType = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"

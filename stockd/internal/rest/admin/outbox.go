@@ -1,8 +1,11 @@
-package api
+package admin
 
 import (
 	"net/http"
 	"strconv"
+
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 )
 
 type retryBody struct {
@@ -14,21 +17,22 @@ type retryDoc struct {
 	Due int64 `json:"due"`
 }
 
-// postOutboxRetry makes calls that were given up due again. Doing it twice does no harm, so it needs no
+// RetryOutbox handles POST /admin/outbox/retry.
+// It makes calls that were given up due again. Doing it twice does no harm, so it needs no
 // Idempotency-Key.
-func (s *server) postOutboxRetry(w http.ResponseWriter, r *http.Request) error {
-	key, err := s.houseKey(r, scopeOps)
+func (s *Server) RetryOutbox(w http.ResponseWriter, r *http.Request) error {
+	key, err := s.RequireOperatorKey(r, rest.ScopeOps)
 	if err != nil {
 		return err
 	}
 	var body retryBody
-	if err := decodeBody(w, r, &body, false); err != nil {
+	if err := rest.DecodeBody(w, r, &body, false); err != nil {
 		return err
 	}
 	if (body.ID == nil) != body.All || body.ID != nil && *body.ID <= 0 {
-		var f faults
-		f.add("/id", "The number of one call, at least 1; or all: true instead.")
-		return invalid(f...)
+		var f problem.FieldErrors
+		f.Add("/id", "The number of one call, at least 1; or all: true instead.")
+		return problem.Validation(f...)
 	}
 	id, name := int64(0), "all"
 	if body.ID != nil {
@@ -39,8 +43,8 @@ func (s *server) postOutboxRetry(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	if n == 0 && id != 0 {
-		return refuse(kindNotFound, "No call with this number waits: it is done, or never was.")
+		return problem.New(problem.NotFound, "No call with this number waits: it is done, or never was.")
 	}
-	s.audit(r, key, "outbox.retry", name, strconv.FormatInt(n, 10)+" calls")
-	return answer(w, http.StatusOK, retryDoc{Due: n})
+	s.Audit(r, key, "outbox.retry", name, strconv.FormatInt(n, 10)+" calls")
+	return rest.WriteJSON(w, http.StatusOK, retryDoc{Due: n})
 }

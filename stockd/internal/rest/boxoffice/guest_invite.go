@@ -1,4 +1,4 @@
-package api
+package boxoffice
 
 import (
 	"cmp"
@@ -14,6 +14,9 @@ import (
 
 	"ticketrush/internal/placement"
 	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/holds"
+	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/locale"
 	"ticketrush/stockd/node"
 	"ticketrush/stockd/order"
@@ -29,8 +32,8 @@ const (
 // invitation is a request that turns a guest list into tickets.
 type invitation struct {
 	*guestFile
-	ev                *event
-	key               Key
+	ev                *rest.Event
+	key               rest.Key
 	allocation        node.Allocation
 	typ, site, reason string
 	again, dry        bool
@@ -39,7 +42,8 @@ type invitation struct {
 	language          string // of the mails
 }
 
-func (s *server) postGuests(w http.ResponseWriter, r *http.Request) error {
+// InviteGuests handles POST /v1/events/{ev}/guests.
+func (s *Server) InviteGuests(w http.ResponseWriter, r *http.Request) error {
 	in, err := s.invitation(w, r)
 	if err != nil {
 		return err
@@ -48,8 +52,8 @@ func (s *server) postGuests(w http.ResponseWriter, r *http.Request) error {
 	defer cancel()
 	release, err := s.Node.GuestListClaim(ctx, in.list.ID)
 	if errors.Is(err, ledger.ErrListBusy) {
-		return refuse(kindKeyInFlight, "Tickets for guests are being made. Repeat the request with the same key.").
-			after(inviteRetry)
+		return problem.New(problem.KeyInFlight, "Tickets for guests are being made. Repeat the request with the same key.").
+			WithRetryAfter(inviteRetry)
 	} else if err != nil {
 		return err
 	}
@@ -58,7 +62,7 @@ func (s *server) postGuests(w http.ResponseWriter, r *http.Request) error {
 }
 
 // invite checks the list, holds its places and commits it, unless the same request has done so before.
-func (s *server) invite(w http.ResponseWriter, r *http.Request, in *invitation) error {
+func (s *Server) invite(w http.ResponseWriter, r *http.Request, in *invitation) error {
 	ctx := r.Context()
 	present, err := s.Node.Guests(ctx, in.ev.Number)
 	if err != nil {
@@ -66,14 +70,14 @@ func (s *server) invite(w http.ResponseWriter, r *http.Request, in *invitation) 
 	}
 	if before := in.own(present); len(before) > 0 && !in.dry {
 		if before[0].Fingerprint != in.list.Fingerprint {
-			return refuse(kindKeyReused, "Use a fresh key for another list.")
+			return problem.New(problem.KeyReused, "Use a fresh key for another list.")
 		}
-		replayed(w)
+		rest.MarkReplayed(w)
 		return s.answerInvited(ctx, w, in, http.StatusOK)
 	}
-	if !in.ev.CancelledAt.IsZero() || s.Now().After(in.ev.validUntil()) {
-		return refuse(kindNotOnSale, "The event is over, or was cancelled. If it lasts longer, change its ends_at.").
-			with("state", in.ev.saleState(s.Now()))
+	if !in.ev.CancelledAt.IsZero() || s.Now().After(in.ev.TicketsExpireAt()) {
+		return problem.New(problem.NotOnSale, "The event is over, or was cancelled. If it lasts longer, change its ends_at.").
+			With("state", in.ev.SaleState(s.Now()))
 	}
 	in.check()
 	in.findRepeats(s.Contacts.OpenGuests(present))
@@ -82,7 +86,7 @@ func (s *server) invite(w http.ResponseWriter, r *http.Request, in *invitation) 
 		return err
 	}
 	if in.dry {
-		return answer(w, http.StatusOK, in.preview())
+		return rest.WriteJSON(w, http.StatusOK, in.preview())
 	}
 	if err = s.holdGuests(ctx, in, waiting); err == nil {
 		err = s.orderGuests(ctx, in)
@@ -91,50 +95,51 @@ func (s *server) invite(w http.ResponseWriter, r *http.Request, in *invitation) 
 		s.withdrawGuests(r, in)
 		return err
 	}
-	s.audit(r, in.key, "guests.add", prefixEvent+in.ev.ID.String(), withReason(
-		fmt.Sprintf("%d guests, %d tickets from %s", len(in.guests), in.tickets, in.allocation.Name), text(in.reason)))
+	s.Audit(r, in.key, "guests.add", rest.PrefixEvent+in.ev.ID.String(), rest.WithReason(
+		fmt.Sprintf("%d guests, %d tickets from %s", len(in.guests), in.tickets, in.allocation.Name), rest.Text(in.reason)))
 	return s.answerInvited(ctx, w, in, http.StatusCreated)
 }
 
 // invitation reads the request.
-func (s *server) invitation(w http.ResponseWriter, r *http.Request) (in *invitation, err error) {
+func (s *Server) invitation(w http.ResponseWriter, r *http.Request) (in *invitation, err error) {
 	in = &invitation{language: string(locale.Match(r.Header.Get("Accept-Language")))}
-	if in.ev, in.key, err = s.eventForKey(r, scopeBoxOffice); err != nil {
+	if in.ev, in.key, err = s.EventForKey(r, rest.ScopeBoxOffice); err != nil {
 		return nil, err
 	}
 	if err := in.readQuery(r); err != nil {
 		return nil, err
 	}
-	if in.guestFile, err = s.readGuests(w, r); err != nil {
+	if in.guestFile, err = s.ReadGuests(w, r); err != nil {
 		return nil, err
 	}
-	req, err := request(r, hashed("scope/guests", in.key.ID[:], in.ev.ID[:]), "guests", in.allocation.Name+"/"+in.typ,
+	req, err := rest.IdempotentRequest(r, rest.HashID("scope/guests", in.key.ID[:], in.ev.ID[:]), "guests",
+		in.allocation.Name+"/"+in.typ,
 		in.guests)
-	in.list = ledger.GuestList{ID: requestID(req), Event: in.ev.Number,
-		Fingerprint: s.pseudonym("guests", in.ev, req.Fingerprint.String())}
+	in.list = ledger.GuestList{ID: rest.RequestID(req), Event: in.ev.Number,
+		Fingerprint: s.Pseudonym("guests", in.ev, req.Fingerprint.String())}
 	return in, err
 }
 
 func (in *invitation) readQuery(r *http.Request) (err error) {
 	query := r.URL.Query()
 	name := cmp.Or(query.Get("allocation"), "public")
-	if _, err := (reach{}).only(in.ev, name, "allocation", &in.key); err != nil {
+	if _, err := (rest.Entitlement{}).Restrict(in.ev, name, "allocation", &in.key); err != nil {
 		return err
 	}
-	in.allocation, _ = in.ev.allocation(name)
-	onSale := in.ev.withoutTypes(in.ev.typesOf(node.AccessNobody))
-	in.typ, in.reason = cmp.Or(query.Get("type"), in.ev.Types[max(0, onSale.defaultType())]), query.Get("reason")
+	in.allocation, _ = in.ev.FindAllocation(name)
+	onSale := in.ev.WithoutTypes(in.ev.TypesWithAccess(node.AccessNobody))
+	in.typ, in.reason = cmp.Or(query.Get("type"), in.ev.Types[max(0, onSale.DefaultType())]), query.Get("reason")
 	in.again = query.Get("again") == "true"
 	switch {
 	case indexFolded(in.ev.Types, in.typ) < 0:
-		return invalid(fault{"type", fmt.Sprintf("There is no ticket type %.80q; there are %q.", in.typ, in.ev.Types)})
-	case text(in.reason).letters() > reasonMax:
-		return invalid(fault{"reason", fmt.Sprintf("At most %d letters.", reasonMax)})
+		return problem.InvalidField("type", fmt.Sprintf("There is no ticket type %.80q; there are %q.", in.typ, in.ev.Types))
+	case rest.Text(in.reason).Length() > rest.ReasonMax:
+		return problem.InvalidField("reason", fmt.Sprintf("At most %d letters.", rest.ReasonMax))
 	}
 	if in.site, err = siteOf(r); err != nil {
 		return err
 	}
-	in.dry, err = dryRun(r)
+	in.dry, err = rest.IsDryRun(r)
 	return err
 }
 
@@ -149,16 +154,16 @@ func guestKey(name, email string) string { return strings.ToLower(name + "\n" + 
 func (in *invitation) check() {
 	lines := map[string]int{}
 	for _, g := range in.guests {
-		g.checkPerson(&in.faults)
-		g.resolve(in.ev, in.typ, &in.faults)
+		g.checkPerson(&in.Errors)
+		g.resolve(in.ev, in.typ, &in.Errors)
 		in.tickets += int(g.quantity)
 		who := guestKey(string(g.Name), g.Email)
-		if lines[who]++; lines[who] == 2 && len(in.warnings) < faultsMax {
+		if lines[who]++; lines[who] == 2 && len(in.warnings) < problem.MaxFieldErrors {
 			in.warnings = append(in.warnings, fmt.Sprintf("%s is in several lines, and gets the tickets of each.", g.Name))
 		}
 	}
 	if in.tickets > guestTicketsMax {
-		in.faults.add("", "A list has at most %d tickets, and this one has %d. Divide it.", guestTicketsMax, in.tickets)
+		in.Errors.Add("", "A list has at most %d tickets, and this one has %d. Divide it.", guestTicketsMax, in.tickets)
 	}
 }
 
@@ -172,7 +177,7 @@ func (in *invitation) findRepeats(present []ledger.Guest) {
 	}
 	for _, g := range in.guests {
 		if listed[guestKey(string(g.Name), g.Email)] {
-			g.fail(&in.faults, "This guest is on the list already. Delete the line, or allow more tickets with the "+
+			g.fail(&in.Errors, "This guest is on the list already. Delete the line, or allow more tickets with the "+
 				"option again.")
 		}
 	}
@@ -180,17 +185,17 @@ func (in *invitation) findRepeats(present []ledger.Guest) {
 
 // refusal has all faults so far, in the order of their lines; nil without any.
 func (in *invitation) refusal() error {
-	if len(in.faults) == 0 {
+	if len(in.Errors) == 0 {
 		return nil
 	}
-	slices.SortStableFunc(in.faults, func(a, b fault) int {
+	slices.SortStableFunc(in.Errors, func(a, b problem.FieldError) int {
 		return cmp.Or(len(a.Pointer)-len(b.Pointer), strings.Compare(a.Pointer, b.Pointer))
 	})
-	return invalid(in.faults...)
+	return problem.Validation(in.Errors...)
 }
 
 // planGuests plans places for the guests who have no hold yet, and returns them, those with named seats first.
-func (s *server) planGuests(ctx context.Context, in *invitation) ([]*guest, error) {
+func (s *Server) planGuests(ctx context.Context, in *invitation) ([]*guest, error) {
 	waiting := slices.DeleteFunc(slices.Clone(in.guests), func(g *guest) bool { return g.hold != nil })
 	if len(waiting) == 0 {
 		return nil, in.refusal()
@@ -202,7 +207,7 @@ func (s *server) planGuests(ctx context.Context, in *invitation) ([]*guest, erro
 	plan := newSeating(in.ev, in.allocation.Name, free)
 	slices.SortStableFunc(waiting, byChoice)
 	for _, g := range waiting {
-		plan.place(g, &in.faults)
+		plan.place(g, &in.Errors)
 	}
 	return waiting, in.refusal()
 }
@@ -213,7 +218,7 @@ func (in *invitation) fresh() stock.Request {
 }
 
 // holdGuests holds the planned places, and plans again where a buyer was faster.
-func (s *server) holdGuests(ctx context.Context, in *invitation, waiting []*guest) (err error) {
+func (s *Server) holdGuests(ctx context.Context, in *invitation, waiting []*guest) (err error) {
 	for range inviteRounds {
 		named := 0
 		for named < len(waiting) && len(waiting[named].seats) > 0 {
@@ -229,21 +234,21 @@ func (s *server) holdGuests(ctx context.Context, in *invitation, waiting []*gues
 		}
 	}
 	for _, g := range waiting {
-		g.fail(&in.faults, "Buyers took the places for this guest first. Send the list again, or hold places back for it.")
+		g.fail(&in.Errors, "Buyers took the places for this guest first. Send the list again, or hold places back for it.")
 	}
 	return in.refusal()
 }
 
-func (s *server) holdGuest(ctx context.Context, in *invitation, g *guest) (err error) {
+func (s *Server) holdGuest(ctx context.Context, in *invitation, g *guest) (err error) {
 	want := placement.Request{TTL: min(order.GuestHold, in.ev.MaxTTL)}
 	want.SetParts(g.parts)
 	want.SetAllocations(in.allocation.No.Mask())
-	a, err := s.placer.PlaceExact(ctx, placementEvent(in.ev), want, placement.Caller{Idempotency: in.fresh()})
+	a, err := s.Placer.PlaceExact(ctx, holds.PlacementEvent(in.ev), want, placement.Caller{Idempotency: in.fresh()})
 	if err == nil && (a.Code == stock.CodeOK || a.Code == stock.CodeReplay) {
 		g.hold = a.Hold
 	}
 	if err == nil && a.Code == stock.CodeLimitBusy { // guests have no limits, so this is a halt or a recovery
-		return refusal(in.ev, a, "hold")
+		return rest.StockProblem(in.ev, a, "hold")
 	}
 	return err
 }
@@ -253,7 +258,7 @@ func (g *guest) orderID() uuid.UUID {
 }
 
 // orderGuests commits the list.
-func (s *server) orderGuests(ctx context.Context, in *invitation) error {
+func (s *Server) orderGuests(ctx context.Context, in *invitation) error {
 	list := &in.list
 	list.Check = func(present []ledger.Guest) error {
 		in.findRepeats(s.Contacts.OpenGuests(present))
@@ -262,26 +267,27 @@ func (s *server) orderGuests(ctx context.Context, in *invitation) error {
 	open := make([]order.OpenRequest, len(in.guests))
 	for i, g := range in.guests {
 		list.Names, list.Notes = append(list.Names, string(g.Name)), append(list.Notes, string(g.Note))
-		open[i] = order.OpenRequest{ID: g.orderID(), Request: in.fresh(), Hold: *g.hold, Lines: in.ev.lines(g.hold.Seats),
+		open[i] = order.OpenRequest{ID: g.orderID(), Request: in.fresh(), Hold: *g.hold,
+			Lines:    in.ev.OrderLines(g.hold.Seats),
 			Currency: in.ev.Currency, Name: string(g.Name), Email: g.Email, Language: in.language}
 	}
 	return s.Orders.Invite(ctx, list, open, in.key.Person)
 }
 
 // withdrawGuests frees the places of a list that has failed. Holds and orders that it cannot reach expire.
-func (s *server) withdrawGuests(r *http.Request, in *invitation) {
-	ctx, cancel := detached(r.Context())
+func (s *Server) withdrawGuests(r *http.Request, in *invitation) {
+	ctx, cancel := rest.DetachContext(r.Context())
 	defer cancel()
 	_ = order.EachGuest(ctx, len(in.guests), func(i int) error {
 		if g := in.guests[i]; g.hold != nil && errors.Is(s.Orders.Withdraw(ctx, g.orderID(), in.fresh()), order.ErrNotFound) {
-			_, _ = s.release(r.WithContext(ctx), *g.hold, in.fresh())
+			_, _ = s.Release(r.WithContext(ctx), *g.hold, in.fresh())
 		}
 		return nil
 	})
 }
 
 // answerInvited issues the tickets of a committed list and answers with its guests. A retry goes on after an error.
-func (s *server) answerInvited(ctx context.Context, w http.ResponseWriter, in *invitation, status int) error {
+func (s *Server) answerInvited(ctx context.Context, w http.ResponseWriter, in *invitation, status int) error {
 	rules, err := s.Orders.TicketRules(ctx, in.ev.Number)
 	if err != nil {
 		return err
@@ -294,34 +300,35 @@ func (s *server) answerInvited(ctx context.Context, w http.ResponseWriter, in *i
 	named := rules.Names != "none" && in.ev.Limits[stock.DimensionDocument] == 0
 	err = order.EachGuest(ctx, len(own), func(i int) error { return s.Orders.IssueGuest(ctx, &own[i], named) })
 	if err != nil {
-		return refuse(kindMoving, "The guests are on the list, and their tickets are being issued. Repeat the request "+
-			"with the same key.").after(awayRetry).because(err)
+		return problem.New(problem.SegmentMoving,
+			"The guests are on the list, and their tickets are being issued. Repeat the request "+
+				"with the same key.").WithRetryAfter(problem.UnavailableRetry).WithCause(err)
 	}
 	if all, err = s.Node.Guests(ctx, in.ev.Number); err != nil {
 		return err
 	}
-	if err := s.recordOrigin(ctx, in.list.ID, in.key.ID); err != nil {
+	if err := s.RecordOrigin(ctx, in.list.ID, in.key.ID); err != nil {
 		return err
 	}
-	doc := s.guestsDoc(in.ev, in.own(all), in.site, false, credential{})
+	doc := s.guestsDoc(in.ev, in.own(all), in.site, false, rest.Credential{})
 	doc.Warnings = in.warnings
-	if rules.Names == namesRequired && (!named || doc.Tickets > len(doc.Guests)) {
+	if rules.Names == rest.NamesRequired && (!named || doc.Tickets > len(doc.Guests)) {
 		doc.Warnings = append(doc.Warnings, "Some tickets still need a name. Guests enter it on the page of their link.")
 	}
-	return answer(w, status, doc)
+	return rest.WriteJSON(w, status, doc)
 }
 
 // preview is the answer of a dry run.
-func (in *invitation) preview() guestsDoc {
-	doc := guestsDoc{Event: prefixEvent + in.ev.ID.String(), DryRun: true, Tickets: in.tickets, Warnings: in.warnings}
+func (in *invitation) preview() GuestsDoc {
+	doc := GuestsDoc{Event: rest.PrefixEvent + in.ev.ID.String(), DryRun: true, Tickets: in.tickets, Warnings: in.warnings}
 	for _, g := range in.guests {
-		places := in.ev.labels(g.seats)
+		places := in.ev.SeatLabels(g.seats)
 		for _, p := range g.parts {
 			if p.Ask.Quantity > 0 {
-				places = append(places, in.ev.segment(p.Segment).Section)
+				places = append(places, in.ev.PrimarySegment(p.Segment).Section)
 			}
 		}
-		doc.Guests = append(doc.Guests, guestDoc{Name: string(g.Name), Email: g.Email, Note: string(g.Note),
+		doc.Guests = append(doc.Guests, GuestDoc{Name: string(g.Name), Email: g.Email, Note: string(g.Note),
 			Tickets: int(g.quantity), Type: in.ev.Types[g.typ], Places: places})
 	}
 	return doc

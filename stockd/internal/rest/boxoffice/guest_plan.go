@@ -1,4 +1,4 @@
-package api
+package boxoffice
 
 import (
 	"cmp"
@@ -7,6 +7,8 @@ import (
 
 	"ticketrush/internal/placement"
 	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/node"
 	"ticketrush/stockd/stock"
 )
@@ -14,7 +16,7 @@ import (
 // seating shares the free places of an allocation out among guests, by counts. So a list that does not fit takes
 // nothing from buyers. The owners of the segments choose the seats later.
 type seating struct {
-	ev         *event
+	ev         *rest.Event
 	allocation string
 	pools      []*pool                // the best first
 	free       map[stock.SeatID]*pool // nil for a wheelchair's or companion's place, which a line has to name
@@ -27,7 +29,7 @@ type pool struct {
 	left     int32
 }
 
-func newSeating(ev *event, allocation string, free []ledger.FreePlaces) *seating {
+func newSeating(ev *rest.Event, allocation string, free []ledger.FreePlaces) *seating {
 	s := &seating{ev: ev, allocation: allocation, free: map[stock.SeatID]*pool{}}
 	known := map[pool]*pool{}
 	add := func(seg *node.Segment, category int16, n int32) *pool {
@@ -40,14 +42,14 @@ func newSeating(ev *event, allocation string, free []ledger.FreePlaces) *seating
 		return known[key]
 	}
 	for _, row := range free {
-		seg := ev.segment(row.Segment)
+		seg := ev.PrimarySegment(row.Segment)
 		if seg.Area {
 			add(seg, seg.Category(), row.Places)
 		}
 		for _, seat := range row.Seats {
 			id := stock.SeatID(seat)
-			if s.free[id] = nil; ev.called(id).Space == "" {
-				s.free[id] = add(seg, ev.node().Category(id), 1)
+			if s.free[id] = nil; ev.SeatNames(id).Space == "" {
+				s.free[id] = add(seg, ev.NodeEvent().Category(id), 1)
 			}
 		}
 	}
@@ -75,12 +77,13 @@ func byChoice(a, b *guest) int {
 }
 
 // place plans the parts of a guest's hold.
-func (s *seating) place(g *guest, f *faults) {
+func (s *seating) place(g *guest, f *problem.FieldErrors) {
 	var planned placement.PartList
 	for _, id := range g.seats {
 		from, free := s.free[id]
 		if !free {
-			g.fail(f, "The seat %s is not free in the allocation %q, or the list has it twice.", s.ev.label(id), s.allocation)
+			g.fail(f, "The seat %s is not free in the allocation %q, or the list has it twice.", s.ev.SeatLabel(id),
+				s.allocation)
 		}
 		if delete(s.free, id); from != nil {
 			from.left--

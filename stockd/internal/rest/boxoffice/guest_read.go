@@ -1,4 +1,4 @@
-package api
+package boxoffice
 
 import (
 	"cmp"
@@ -12,6 +12,8 @@ import (
 	"golang.org/x/text/width"
 
 	"ticketrush/internal/placement"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/node"
 	"ticketrush/stockd/stock"
 	"ticketrush/stockd/table"
@@ -26,14 +28,14 @@ const (
 
 // guestBody is a line of a guest list as it was sent.
 type guestBody struct {
-	Name     text     `json:"name"`
-	Email    string   `json:"email,omitempty"`
-	Tickets  *int64   `json:"tickets,omitempty"`
-	Type     string   `json:"type,omitempty"`
-	Category string   `json:"category,omitempty"`
-	Section  string   `json:"section,omitempty"`
-	Seats    []string `json:"seats,omitempty"`
-	Note     text     `json:"note,omitempty"`
+	Name     rest.Text `json:"name"`
+	Email    string    `json:"email,omitempty"`
+	Tickets  *int64    `json:"tickets,omitempty"`
+	Type     string    `json:"type,omitempty"`
+	Category string    `json:"category,omitempty"`
+	Section  string    `json:"section,omitempty"`
+	Seats    []string  `json:"seats,omitempty"`
+	Note     rest.Text `json:"note,omitempty"`
 }
 
 // guest is a line of a guest list on its way to tickets.
@@ -51,25 +53,25 @@ type guest struct {
 }
 
 // fail reports a fault of the guest's line.
-func (g *guest) fail(f *faults, format string, args ...any) {
+func (g *guest) fail(f *problem.FieldErrors, format string, args ...any) {
 	if g.line == 0 {
-		f.add(fmt.Sprintf("/guests/%d", g.index), format, args...)
+		f.Add(fmt.Sprintf("/guests/%d", g.index), format, args...)
 		return
 	}
-	f.add(fmt.Sprintf("/line/%d", g.line), format, args...)
+	f.Add(fmt.Sprintf("/line/%d", g.line), format, args...)
 }
 
 // guestFile is what was read of a body.
 type guestFile struct {
 	guests   []*guest
 	warnings []string
-	faults   faults
+	Errors   problem.FieldErrors
 }
 
-// readGuests reads a table or JSON. Faults of single lines are in the file, so that later checks can add theirs.
-func (s *server) readGuests(w http.ResponseWriter, r *http.Request) (*guestFile, error) {
+// ReadGuests reads a table or JSON. Faults of single lines are in the file, so that later checks can add theirs.
+func (s *Server) ReadGuests(w http.ResponseWriter, r *http.Request) (*guestFile, error) {
 	file := &guestFile{}
-	err := s.uploads.parse(w, r, guestBytesMax, tableTypes, func(body []byte, contentType string) error {
+	err := s.Uploads.Parse(w, r, guestBytesMax, rest.TableTypes, func(body []byte, contentType string) error {
 		if contentType == "application/json" {
 			return file.fromJSON(body)
 		}
@@ -79,9 +81,9 @@ func (s *server) readGuests(w http.ResponseWriter, r *http.Request) (*guestFile,
 	case err != nil:
 		return nil, err
 	case len(file.guests) > guestLinesMax:
-		return nil, invalid(fault{"", fmt.Sprintf("A list has at most %d guests. Divide it.", guestLinesMax)})
-	case len(file.guests) == 0 && len(file.faults) == 0:
-		return nil, invalid(fault{"", strings.Join(append([]string{"The list has no guests."}, file.warnings...), " ")})
+		return nil, problem.InvalidField("", fmt.Sprintf("A list has at most %d guests. Divide it.", guestLinesMax))
+	case len(file.guests) == 0 && len(file.Errors) == 0:
+		return nil, problem.InvalidField("", strings.Join(append([]string{"The list has no guests."}, file.warnings...), " "))
 	}
 	return file, nil
 }
@@ -90,23 +92,23 @@ func (file *guestFile) fromJSON(body []byte) error {
 	var list struct {
 		Guests []guestBody `json:"guests"`
 	}
-	err := decodeJSON(body, &list)
+	err := rest.DecodeJSON(body, &list)
 	for i, b := range list.Guests[:min(len(list.Guests), guestLinesMax+1)] {
 		file.guests = append(file.guests, &guest{guestBody: b, index: i})
 	}
 	return err
 }
 
-func oneLine(t text) text { return text(strings.Join(strings.Fields(t.String()), " ")) }
+func oneLine(t rest.Text) rest.Text { return rest.Text(strings.Join(strings.Fields(t.String()), " ")) }
 
 // checkPerson tidies and checks who the guest is.
-func (g *guest) checkPerson(f *faults) {
+func (g *guest) checkPerson(f *problem.FieldErrors) {
 	g.Name, g.Note = oneLine(g.Name), oneLine(g.Note)
-	if !strings.ContainsFunc(string(g.Name), unicode.IsLetter) || g.Name.letters() > holderMax {
-		g.fail(f, "The guest needs a name of 1 to %d letters.", holderMax)
+	if !strings.ContainsFunc(string(g.Name), unicode.IsLetter) || g.Name.Length() > rest.HolderNameMax {
+		g.fail(f, "The guest needs a name of 1 to %d letters.", rest.HolderNameMax)
 	}
-	if g.Note.letters() > holderMax {
-		g.fail(f, "A note has at most %d letters.", holderMax)
+	if g.Note.Length() > rest.HolderNameMax {
+		g.fail(f, "A note has at most %d letters.", rest.HolderNameMax)
 	}
 	if strings.ContainsFunc(string(g.Name+g.Note), unicode.IsControl) {
 		g.fail(f, "The name or the note has a control character. Type it again.")
@@ -121,32 +123,32 @@ func (g *guest) checkPerson(f *faults) {
 	}
 }
 
-// indexFolded is indexText that also finds a name in another case or character width.
+// indexFolded is IndexText that also finds a name in another case or character width.
 func indexFolded(names []string, name string) int {
-	if i := indexText(names, name); i >= 0 {
+	if i := rest.IndexText(names, name); i >= 0 {
 		return i
 	}
 	name = width.Fold.String(name)
 	return slices.IndexFunc(names, func(n string) bool {
-		return strings.EqualFold(width.Fold.String(text(n).String()), name)
+		return strings.EqualFold(width.Fold.String(rest.Text(n).String()), name)
 	})
 }
 
 // resolve finds the guest's type, categories and section in the event.
-func (g *guest) resolve(ev *event, defaultType string, f *faults) {
+func (g *guest) resolve(ev *rest.Event, defaultType string, f *problem.FieldErrors) {
 	g.typ = int16(indexFolded(ev.Types, cmp.Or(g.Type, defaultType)))
 	category := indexFolded(ev.Categories, g.Category)
-	section, found := ev.sectionID(g.Section)
-	tickets := valueOr(g.Tickets, int64(max(len(g.Seats), 1)))
+	section, found := sectionID(ev, g.Section)
+	tickets := rest.ValueOr(g.Tickets, int64(max(len(g.Seats), 1)))
 	for c := range ev.Categories {
-		if _, sold := ev.node().Price(int16(c), g.typ); sold && (g.Category == "" || c == category) {
+		if _, sold := ev.NodeEvent().Price(int16(c), g.typ); sold && (g.Category == "" || c == category) {
 			g.categories |= 1 << c
 		}
 	}
 	switch {
 	case g.typ < 0:
 		g.fail(f, "There is no ticket type %.80q; there are %q.", g.Type, ev.Types)
-	case ev.accessOf(int(g.typ)) == node.AccessNobody:
+	case ev.AccessOfType(int(g.typ)) == node.AccessNobody:
 		g.fail(f, "The ticket type %q is off sale. Choose another, or change its access to key.", ev.Types[g.typ])
 	case g.Category != "" && category < 0:
 		g.fail(f, "There is no category %.80q; there are %q.", g.Category, ev.Categories)
@@ -166,22 +168,22 @@ func (g *guest) resolve(ev *event, defaultType string, f *faults) {
 	}
 }
 
-func (g *guest) resolveSeats(ev *event, f *faults) {
+func (g *guest) resolveSeats(ev *rest.Event, f *problem.FieldErrors) {
 	for _, label := range g.Seats {
 		section := ""
 		if label = strings.TrimSpace(label); g.Row != "" {
 			section, label = g.Section+"-", g.Row+"-"+label
 		}
-		id, ok := ev.node().SeatByLabel(section + label)
+		id, ok := ev.NodeEvent().SeatByLabel(section + label)
 		if !ok {
-			id, ok = ev.node().SeatByLabel(section + width.Fold.String(table.Digits(label)))
+			id, ok = ev.NodeEvent().SeatByLabel(section + width.Fold.String(table.Digits(label)))
 		}
 		label = section + label
 		switch {
 		case !ok:
 			g.fail(f, "There is no seat %.80q. Write section, row and seat as N-1-3; a number of tickets belongs in the "+
 				"column tickets.", label)
-		case g.categories&(1<<ev.node().Category(id)) == 0:
+		case g.categories&(1<<ev.NodeEvent().Category(id)) == 0:
 			g.fail(f, "The seat %s is of another category, or has no price for the type %q.", label, ev.Types[g.typ])
 		default:
 			g.seats = append(g.seats, id)
@@ -190,12 +192,12 @@ func (g *guest) resolveSeats(ev *event, f *faults) {
 }
 
 // sectionID finds a section or an area by its id, or else by its name. "" stays "".
-func (ev *event) sectionID(name string) (id string, found bool) {
+func sectionID(ev *rest.Event, name string) (id string, found bool) {
 	if name == "" {
 		return "", true
 	}
-	for seg := range ev.segments() {
-		if sameText(seg.Section, name) {
+	for seg := range ev.PrimarySegments() {
+		if rest.SameText(seg.Section, name) {
 			return seg.Section, true
 		}
 		if id == "" && indexFolded([]string{seg.Section, seg.Name}, name) >= 0 {

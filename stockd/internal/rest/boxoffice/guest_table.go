@@ -1,4 +1,4 @@
-package api
+package boxoffice
 
 import (
 	"bytes"
@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/table"
 )
 
@@ -105,7 +107,7 @@ func (c *otherColumn) add(line int, cell string) {
 	c.filled++
 	if emailLike.MatchString(cell) {
 		c.addresses++
-	} else if c.filled-c.addresses > faultsMax {
+	} else if c.filled-c.addresses > problem.MaxFieldErrors {
 		return
 	}
 	c.cells[line] = cell
@@ -113,9 +115,9 @@ func (c *otherColumn) add(line int, cell string) {
 
 func (file *guestFile) fromTable(body []byte) error {
 	t := &guestTable{guestFile: file}
-	notes, err := guestLimits.Read(bytes.NewReader(body), guestLayouts, t.add)
+	notes, err := rest.GuestLimits.Read(bytes.NewReader(body), guestLayouts, t.add)
 	if t.lines > guestLinesMax {
-		return invalid(fault{"", fmt.Sprintf("A list has at most %d guests. Divide it.", guestLinesMax)})
+		return problem.InvalidField("", fmt.Sprintf("A list has at most %d guests. Divide it.", guestLinesMax))
 	}
 	for _, note := range notes {
 		t.warn("%s", note)
@@ -132,7 +134,7 @@ func (file *guestFile) fromTable(body []byte) error {
 		}
 		file.guests = slices.DeleteFunc(file.guests, func(g *guest) bool { return g.line == wrong.Line })
 		wrong.Line = 0
-		file.faults.add(pointer, "%s", wrong)
+		file.Errors.Add(pointer, "%s", wrong)
 	}
 	return nil
 }
@@ -171,7 +173,7 @@ func (t *guestTable) add(row *table.Row) {
 	}
 	t.guests = append(t.guests, &guest{line: row.Line(), Row: row.Label("row"), guestBody: guestBody{
 		Name: t.name(row), Email: row.Text("email"), Tickets: t.tickets(row), Type: row.Label("type"),
-		Category: row.Label("category"), Section: row.Label("section"), Note: text(row.Text("note")),
+		Category: row.Label("category"), Section: row.Label("section"), Note: rest.Text(row.Text("note")),
 		Seats: strings.FieldsFunc(row.Label("seats"), func(c rune) bool { return strings.ContainsRune(",;\n，；、", c) }),
 	}})
 }
@@ -181,7 +183,7 @@ var halfNameHeadings = []string{"name", "nom", "nombre", "nome", "naam", "namn",
 
 // name returns the guest's name. First and last name take precedence over a column that disagrees with them, which
 // usually names a companion.
-func (t *guestTable) name(row *table.Row) text {
+func (t *guestTable) name(row *table.Row) rest.Text {
 	first, whole, last := row.Text("first name"), row.Text("name"), row.Text("last name")
 	split := row.Has("first name") && row.Has("last name")
 	heading := phraseKey(t.nameHeading)
@@ -199,7 +201,7 @@ func (t *guestTable) name(row *table.Row) text {
 		if first != "" && last != "" && (ambiguous || heading == "guestname") { // it may be "Guest of Ann Example"
 			return fullName(first, "", last)
 		}
-		return text(whole)
+		return rest.Text(whole)
 	case split:
 		t.overruled = append(t.overruled, row.Line())
 		whole = ""
@@ -219,12 +221,12 @@ func containsName(whole, first, last string) bool {
 }
 
 // fullName joins the columns of a name. Beside one of the others, name is the other half, or the whole.
-func fullName(first, name, last string) text {
+func fullName(first, name, last string) rest.Text {
 	if name != "" && (first != "" && strings.HasPrefix(name, first+" ") ||
 		last != "" && strings.HasSuffix(name, " "+last)) {
-		return text(name)
+		return rest.Text(name)
 	}
-	return oneLine(text(first + " " + name + " " + last))
+	return oneLine(rest.Text(first + " " + name + " " + last))
 }
 
 // tickets returns the number of tickets of a line; nil if it has none. The column tickets includes companions.
@@ -262,7 +264,7 @@ func (t *guestTable) finish() {
 		t.warn("The column %.40q does not agree with the first and last name in %s, and was not used. Companions get "+
 			"tickets by a number in the column +1.", t.nameHeading, table.Lines(t.overruled))
 		for _, line := range t.nameOnly {
-			t.faults.add(fmt.Sprintf("/line/%d", line), "The first and last name are empty, and the column %.40q does not "+
+			t.Errors.Add(fmt.Sprintf("/line/%d", line), "The first and last name are empty, and the column %.40q does not "+
 				"hold the guest's name in other lines. Fill them in.", t.nameHeading)
 		}
 	}
@@ -319,7 +321,7 @@ func (t *guestTable) findAddresses() {
 		t.warn("The column %.40q was read as the guests' e-mail addresses. If they are not, delete it.", own[0].heading)
 		return
 	}
-	for _, c := range found[:min(len(found), faultsMax)] {
+	for _, c := range found[:min(len(found), problem.MaxFieldErrors)] {
 		t.warn("The column %.40q has e-mail addresses and was not read, so no guest gets a mail. If they are the guests' "+
 			"own, name the column email.", c.heading)
 	}

@@ -1,4 +1,4 @@
-package api
+package boxoffice
 
 import (
 	"fmt"
@@ -69,8 +69,8 @@ func TestGuestTable(t *testing.T) {
 			guests = append(guests, line)
 		}
 		got, message := strings.Join(guests, "; "), strings.Join(file.warnings, " ")
-		if len(file.faults) > 0 {
-			got, message = "rejected", fmt.Sprint(file.faults)
+		if len(file.Errors) > 0 {
+			got, message = "rejected", fmt.Sprint(file.Errors)
 		}
 		if got != c.guests || !strings.Contains(message, c.message) || c.message == "" && message != "" {
 			t.Errorf("%s: got %s (%s), want %s (%s)", name, got, message, c.guests, c.message)
@@ -86,18 +86,5 @@ func TestStatusPhrasesHaveOneMeaning(t *testing.T) {
 				t.Errorf("%q has the status %d, want %d", phrase, got, status)
 			}
 		}
-	}
-}
-
-func guestsWhoDeclinedGetNoTickets(t *testing.T, c *counter) {
-	c.invite("", "name,status\nAnn,yes\nBob,maybe").want(t, 422, "invalid")
-	if none := c.invite("", "name,status\nBob,declined").want(t, 422, "invalid"); !strings.Contains(string(none.text),
-		"line 2") {
-		t.Errorf("%s", none.text)
-	}
-	c.wantUntouched()
-	doc := decoded[guestsDoc](t, c.invite("", "name,status,seat\nAnn,yes,Ｎ－１－２\nBob,declined,N-1-1"))
-	if doc.Tickets != 1 || doc.Guests[0].Places[0] != "N-1-2" || len(doc.Warnings) != 1 {
-		t.Errorf("%+v", doc)
 	}
 }

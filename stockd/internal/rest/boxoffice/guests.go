@@ -1,4 +1,4 @@
-package api
+package boxoffice
 
 import (
 	"fmt"
@@ -12,18 +12,22 @@ import (
 
 	"ticketrush/ledger"
 	"ticketrush/ledger/finance"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/stock"
 )
 
-type guestsDoc struct {
+// GuestsDoc is the response with a guest list.
+type GuestsDoc struct {
 	Event    string     `json:"event"`
 	DryRun   bool       `json:"dry_run,omitempty"`
 	Tickets  int        `json:"tickets"`
 	Warnings []string   `json:"warnings,omitempty"`
-	Guests   []guestDoc `json:"guests"`
+	Guests   []GuestDoc `json:"guests"`
 }
 
-type guestDoc struct {
+// GuestDoc is one guest of a guest list.
+type GuestDoc struct {
 	Name    string   `json:"name"`
 	Email   string   `json:"email,omitempty"`
 	Note    string   `json:"note,omitempty"`
@@ -42,30 +46,31 @@ func siteOf(r *http.Request) (string, error) {
 	site := strings.TrimSuffix(r.URL.Query().Get("site"), "/")
 	if u, err := url.Parse(site); site != "" && (err != nil || u.Host == "" || len(site) > 300 ||
 		site != "https://"+u.Host && site != "http://"+u.Host) {
-		return "", invalid(fault{"site", "Write the shop's address as https://tickets.example.org."})
+		return "", problem.InvalidField("site", "Write the shop's address as https://tickets.example.org.")
 	}
 	return site, nil
 }
 
-// guestsDoc lists the guests who have tickets. The list for the door has nothing that opens an order. The links are
+// GuestsDoc lists the guests who have tickets. The list for the door has nothing that opens an order. The links are
 // issued to the credential by.
-func (s *server) guestsDoc(ev *event, guests []ledger.Guest, site string, door bool, by credential) guestsDoc {
-	doc := guestsDoc{Event: prefixEvent + ev.ID.String(), Guests: []guestDoc{}}
+func (s *Server) guestsDoc(ev *rest.Event, guests []ledger.Guest, site string, door bool,
+	by rest.Credential) GuestsDoc {
+	doc := GuestsDoc{Event: rest.PrefixEvent + ev.ID.String(), Guests: []GuestDoc{}}
 	for _, g := range s.Contacts.OpenGuests(guests) {
 		if len(g.Seats) == 0 {
 			continue
 		}
-		one := guestDoc{Name: g.Name, Note: g.Note, Tickets: len(g.Seats), Type: nameAt(ev.Types, g.Type),
-			Arrived: g.Arrived, Order: prefixOrder + g.OrderID.String()}
+		one := GuestDoc{Name: g.Name, Note: g.Note, Tickets: len(g.Seats), Type: rest.NameAt(ev.Types, g.Type),
+			Arrived: g.Arrived, Order: rest.PrefixOrder + g.OrderID.String()}
 		for _, seat := range g.Seats {
-			one.Places = append(one.Places, ev.label(stock.SeatID(seat)))
+			one.Places = append(one.Places, ev.SeatLabel(stock.SeatID(seat)))
 		}
 		for _, ticket := range g.Waiting {
-			one.Waiting = append(one.Waiting, prefixTicket+ticket.String())
+			one.Waiting = append(one.Waiting, rest.PrefixTicket+ticket.String())
 		}
 		if !door {
 			one.Email, one.PDF = g.Email, "/v1/orders/"+one.Order+"/tickets.pdf"
-			link, _ := s.issueLink(by, g.OrderID, s.accessEnds(ev))
+			link, _ := s.IssueLink(by, g.OrderID, s.AccessExpiry(ev))
 			one.Link = site + "/o/#" + link
 		}
 		doc.Guests, doc.Tickets = append(doc.Guests, one), doc.Tickets+one.Tickets
@@ -73,14 +78,15 @@ func (s *server) guestsDoc(ev *event, guests []ledger.Guest, site string, door b
 	return doc
 }
 
-func (s *server) getGuests(w http.ResponseWriter, r *http.Request) error {
-	ev, key, err := s.eventForKey(r, scopeSupport, scopeGate)
+// ListGuests handles GET /v1/events/{ev}/guests.
+func (s *Server) ListGuests(w http.ResponseWriter, r *http.Request) error {
+	ev, key, err := s.EventForKey(r, rest.ScopeSupport, rest.ScopeGate)
 	if err != nil {
 		return err
 	}
 	view := r.URL.Query().Get("view")
 	if view != "" && view != "all" && view != "door" {
-		return refuse(kindMalformed, "The view is all or door.")
+		return problem.New(problem.Malformed, "The view is all or door.")
 	}
 	site, err := siteOf(r)
 	if err != nil {
@@ -92,14 +98,14 @@ func (s *server) getGuests(w http.ResponseWriter, r *http.Request) error {
 	}
 	alphabet := collate.New(language.Und, collate.Numeric)
 	slices.SortStableFunc(guests, func(a, b ledger.Guest) int { return alphabet.CompareString(a.Name, b.Name) })
-	door := view == "door" || !key.may(scopeSupport)
+	door := view == "door" || !key.HasScope(rest.ScopeSupport)
 	// A key that may invite guests also sends them their links, which must outlast it.
-	by := credential{key: &key, buyer: key.may(scopeBoxOffice)}
+	by := rest.Credential{Key: &key, Buyer: key.HasScope(rest.ScopeBoxOffice)}
 	doc := s.guestsDoc(ev, guests, site, door, by)
 	if !door && len(doc.Guests) > 0 {
-		s.auditRead(r, by, "guests.read", doc.Event, fmt.Sprintf("%d guests with links", len(doc.Guests)))
+		s.AuditRead(r, by, "guests.read", doc.Event, fmt.Sprintf("%d guests with links", len(doc.Guests)))
 	}
-	return answerTable(w, r, doc, func() *finance.Spreadsheet {
+	return rest.WriteTable(w, r, doc, func() *finance.Spreadsheet {
 		t := &finance.Spreadsheet{Name: "guests", Titles: []string{"name", "tickets", "arrived", "places", "type", "note"}}
 		if !door {
 			t.Titles = append(t.Titles, "email", "order", "link")

@@ -1,4 +1,4 @@
-package api
+package boxoffice
 
 import (
 	"cmp"
@@ -10,17 +10,21 @@ import (
 
 	"ticketrush/ledger"
 	"ticketrush/ledger/finance"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/stock"
 )
 
-type reportDoc struct {
+// ReportDoc is the response with a sales report.
+type ReportDoc struct {
 	Event    string      `json:"event"`
 	By       string      `json:"by"`
 	Currency string      `json:"currency"`
-	Rows     []reportRow `json:"rows"`
+	Rows     []ReportRow `json:"rows"`
 }
 
-type reportRow struct {
+// ReportRow is one row of a sales report.
+type ReportRow struct {
 	Key    string `json:"key"`
 	Name   string `json:"name,omitempty"`
 	Seats  int64  `json:"seats"`
@@ -32,11 +36,11 @@ type reportRow struct {
 
 // report adds up by key, in the order in which keys come.
 type report struct {
-	rows []reportRow
+	rows []ReportRow
 	at   map[string]int
 }
 
-func (t *report) add(more reportRow) {
+func (t *report) add(more ReportRow) {
 	i, known := t.at[more.Key]
 	if !known {
 		t.at[more.Key] = len(t.rows)
@@ -48,13 +52,14 @@ func (t *report) add(more reportRow) {
 	r.Sold, r.Amount = r.Sold+more.Sold, r.Amount+more.Amount
 }
 
-func (s *server) getReport(w http.ResponseWriter, r *http.Request) error {
-	ev, _, err := s.eventForKey(r, scopeFinance, scopeOrganiser)
+// ReportEvent handles GET /v1/events/{ev}/report.
+func (s *Server) ReportEvent(w http.ResponseWriter, r *http.Request) error {
+	ev, _, err := s.EventForKey(r, rest.ScopeFinance, rest.ScopeOrganiser)
 	if err != nil {
 		return err
 	}
 	by := cmp.Or(r.URL.Query().Get("by"), "status")
-	sums := report{rows: []reportRow{}, at: map[string]int{}}
+	sums := report{rows: []ReportRow{}, at: map[string]int{}}
 	switch by {
 	case "status", "section", "segment":
 		err = s.reportSegments(r.Context(), ev, by, &sums)
@@ -65,18 +70,18 @@ func (s *server) getReport(w http.ResponseWriter, r *http.Request) error {
 	case "hour":
 		err = s.reportHours(r.Context(), ev, &sums)
 	default:
-		err = refuse(kindMalformed, "A report is by status, category, type, allocation, hour, section or segment.")
+		err = problem.New(problem.Malformed, "A report is by status, category, type, allocation, hour, section or segment.")
 	}
 	if err != nil {
 		return err
 	}
-	empty := func(r reportRow) bool { return r == reportRow{Key: r.Key, Name: r.Name} }
-	doc := reportDoc{Event: prefixEvent + ev.ID.String(), By: by, Currency: ev.Currency,
+	empty := func(r ReportRow) bool { return r == ReportRow{Key: r.Key, Name: r.Name} }
+	doc := ReportDoc{Event: rest.PrefixEvent + ev.ID.String(), By: by, Currency: ev.Currency,
 		Rows: slices.DeleteFunc(sums.rows, empty)}
-	return answerTable(w, r, doc, doc.sheet)
+	return rest.WriteTable(w, r, doc, doc.sheet)
 }
 
-func (doc *reportDoc) sheet() *finance.Spreadsheet {
+func (doc *ReportDoc) sheet() *finance.Spreadsheet {
 	t := &finance.Spreadsheet{Name: "report-by-" + doc.By,
 		Titles: []string{doc.By, "places", "held", "paying", "sold", "amount", "currency"}}
 	for _, row := range doc.Rows {
@@ -90,13 +95,13 @@ func (doc *reportDoc) sheet() *finance.Spreadsheet {
 	return t
 }
 
-func (s *server) reportSegments(ctx context.Context, ev *event, by string, sums *report) error {
+func (s *Server) reportSegments(ctx context.Context, ev *rest.Event, by string, sums *report) error {
 	segments, err := s.Node.SegmentSales(ctx, ev.Number)
 	if err != nil {
 		return err
 	}
 	for _, g := range segments {
-		if seg := ev.node().Segment(g.Segment); seg != nil {
+		if seg := ev.NodeEvent().Segment(g.Segment); seg != nil {
 			g.Capacity -= int64(seg.Unsold)
 		}
 		sums.segment(by, g)
@@ -104,13 +109,13 @@ func (s *server) reportSegments(ctx context.Context, ev *event, by string, sums 
 	return nil
 }
 
-func (s *server) reportTariffs(ctx context.Context, ev *event, by string, sums *report) error {
+func (s *Server) reportTariffs(ctx context.Context, ev *rest.Event, by string, sums *report) error {
 	tariffs, err := s.Node.TariffSales(ctx, ev.Number)
 	if err != nil {
 		return err
 	}
 	names, of := ev.Categories, func(t ledger.TariffSales) int16 {
-		if area := ev.segment(stock.SegmentNo(t.Area)); area != nil {
+		if area := ev.PrimarySegment(stock.SegmentNo(t.Area)); area != nil {
 			return area.Category()
 		}
 		return t.Category
@@ -119,61 +124,61 @@ func (s *server) reportTariffs(ctx context.Context, ev *event, by string, sums *
 		names, of = ev.Types, func(t ledger.TariffSales) int16 { return t.Type }
 	}
 	for _, name := range names {
-		sums.add(reportRow{Key: name})
+		sums.add(ReportRow{Key: name})
 	}
 	for _, t := range tariffs { // what is free has no type yet
-		sums.add(reportRow{Key: nameAt(names, of(t)), Seats: t.Held + t.Paying + t.Sold, Held: t.Held, Paying: t.Paying,
+		sums.add(ReportRow{Key: rest.NameAt(names, of(t)), Seats: t.Held + t.Paying + t.Sold, Held: t.Held, Paying: t.Paying,
 			Sold: t.Sold, Amount: t.Amount})
 	}
 	return nil
 }
 
-func (s *server) reportAllocations(ctx context.Context, ev *event, sums *report) error {
+func (s *Server) reportAllocations(ctx context.Context, ev *rest.Event, sums *report) error {
 	names := map[stock.Allocation]string{}
-	for _, a := range ev.node().AllAllocations() {
+	for _, a := range ev.NodeEvent().AllAllocations() {
 		names[a.No] = a.Name
-		sums.add(reportRow{Key: a.Name})
+		sums.add(ReportRow{Key: a.Name})
 	}
 	parts, err := s.Node.AllocationSales(ctx, ev.Number)
 	for _, p := range parts {
 		if names[p.Allocation] == "" {
-			return errNotYetKnown
+			return rest.ErrCatalogStale
 		}
-		if area := ev.segment(stock.SegmentNo(p.Area)); area != nil {
+		if area := ev.PrimarySegment(stock.SegmentNo(p.Area)); area != nil {
 			p.Category = area.Category()
 		}
-		if !ev.sells(p.Category) {
+		if !ev.SellsCategory(p.Category) {
 			p.Free = 0
 		}
-		sums.add(reportRow{Key: names[p.Allocation], Seats: p.Free + p.Held + p.Paying + p.Sold, Held: p.Held,
+		sums.add(ReportRow{Key: names[p.Allocation], Seats: p.Free + p.Held + p.Paying + p.Sold, Held: p.Held,
 			Paying: p.Paying, Sold: p.Sold, Amount: p.Amount})
 	}
 	return err
 }
 
-func (s *server) reportHours(ctx context.Context, ev *event, sums *report) error {
+func (s *Server) reportHours(ctx context.Context, ev *rest.Event, sums *report) error {
 	quarters, err := s.Node.QuarterSales(ctx, ev.Number)
 	zone := ev.Location()
 	for _, q := range quarters {
 		at := q.At.In(zone)
 		hour := at.Add(-time.Duration(at.Minute()) * time.Minute)
-		sums.add(reportRow{Key: hour.Format(time.RFC3339), Seats: q.Sold, Sold: q.Sold, Amount: q.Amount})
+		sums.add(ReportRow{Key: hour.Format(time.RFC3339), Seats: q.Sold, Sold: q.Sold, Amount: q.Amount})
 	}
 	return err
 }
 
 func (t *report) segment(by string, g ledger.SegmentSales) {
-	all := reportRow{Seats: g.Capacity, Held: g.Held, Paying: g.Paying, Sold: g.Sold, Amount: g.Amount}
+	all := ReportRow{Seats: g.Capacity, Held: g.Held, Paying: g.Paying, Sold: g.Sold, Amount: g.Amount}
 	switch by {
 	case "section":
 		all.Key = g.Section
 	case "segment":
 		all.Key, all.Name = strconv.Itoa(int(g.Segment)), g.Name
 	default:
-		t.add(reportRow{Key: "available", Seats: g.Capacity - g.Held - g.Paying - g.Sold})
-		t.add(reportRow{Key: "held", Seats: g.Held, Held: g.Held})
-		t.add(reportRow{Key: "paying", Seats: g.Paying, Paying: g.Paying})
-		t.add(reportRow{Key: "sold", Seats: g.Sold, Sold: g.Sold, Amount: g.Amount})
+		t.add(ReportRow{Key: "available", Seats: g.Capacity - g.Held - g.Paying - g.Sold})
+		t.add(ReportRow{Key: "held", Seats: g.Held, Held: g.Held})
+		t.add(ReportRow{Key: "paying", Seats: g.Paying, Paying: g.Paying})
+		t.add(ReportRow{Key: "sold", Seats: g.Sold, Sold: g.Sold, Amount: g.Amount})
 		return
 	}
 	t.add(all)

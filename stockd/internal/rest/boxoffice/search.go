@@ -1,4 +1,4 @@
-package api
+package boxoffice
 
 import (
 	"cmp"
@@ -15,54 +15,59 @@ import (
 	"github.com/google/uuid"
 
 	"ticketrush/stockd/contact"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/order"
 	"ticketrush/stockd/stock"
 )
 
 const (
-	foundMax      = 50
+	FoundMax      = 50
 	searchTextMax = 300
 )
 
-type searchBody struct {
-	Text  text   `json:"text"`
-	Event string `json:"event,omitempty"`
+// SearchBody is the body of an order search.
+type SearchBody struct {
+	Text  rest.Text `json:"text"`
+	Event string    `json:"event,omitempty"`
 }
 
 type foundOrderDoc struct {
 	ID     string `json:"id"`
 	Number string `json:"number"`
-	knownEvent
-	State     string   `json:"state"`
-	Total     int64    `json:"total"`
-	Currency  string   `json:"currency"`
-	CreatedAt string   `json:"created_at"`
-	Places    []string `json:"places"`
-	Buyer     buyerDoc `json:"buyer"`
-	FoundBy   string   `json:"found_by"`
+	rest.EventSummary
+	State     string        `json:"state"`
+	Total     int64         `json:"total"`
+	Currency  string        `json:"currency"`
+	CreatedAt string        `json:"created_at"`
+	Places    []string      `json:"places"`
+	Buyer     rest.BuyerDoc `json:"buyer"`
+	FoundBy   string        `json:"found_by"`
 }
 
-type foundDoc struct {
+// FoundDoc is the response to an order search.
+type FoundDoc struct {
 	Orders []foundOrderDoc `json:"orders"`
 	More   bool            `json:"more"`
 }
 
 // search is one text that support has typed. It is looked up as everything that it could be.
 type search struct {
-	*server
+	*Server
 	text   string
-	events []int32  // in which orders are found
-	halls  []*event // in which seats are found
+	events []int32       // in which orders are found
+	halls  []*rest.Event // in which seats are found
 }
 
-// postSearch finds orders. It is a POST so that the text is in no URL.
-func (s *server) postSearch(w http.ResponseWriter, r *http.Request) error {
-	key, err := s.scopedKey(r, scopeSupport)
+// FindOrders handles POST /v1/order-searches.
+// It finds orders. It is a POST so that the text is in no URL.
+func (s *Server) FindOrders(w http.ResponseWriter, r *http.Request) error {
+	key, err := s.RequireKey(r, rest.ScopeSupport)
 	if err != nil {
 		return err
 	}
-	var body searchBody
-	if err := decodeBody(w, r, &body, false); err != nil {
+	var body SearchBody
+	if err := rest.DecodeBody(w, r, &body, false); err != nil {
 		return err
 	}
 	q, err := s.newSearch(key, body)
@@ -82,27 +87,28 @@ func (s *server) postSearch(w http.ResponseWriter, r *http.Request) error {
 		shown["orders"] = []string{"nothing found"}
 	}
 	for subject, orders := range shown {
-		s.audit(r, key, "order.search", subject, strings.Join(orders, ", "))
+		s.Audit(r, key, "order.search", subject, strings.Join(orders, ", "))
 	}
-	return answer(w, http.StatusOK, doc)
+	return rest.WriteJSON(w, http.StatusOK, doc)
 }
 
-func (s *server) newSearch(key Key, body searchBody) (*search, error) {
-	q := &search{server: s, text: contact.Clean(string(body.Text))}
-	if q.text == "" || text(q.text).letters() > searchTextMax {
-		return nil, invalid(fault{"/text", "Write an e-mail address, a name, an order number, a seat or a payment, in " +
-			strconv.Itoa(searchTextMax) + " letters at most."})
+func (s *Server) newSearch(key rest.Key, body SearchBody) (*search, error) {
+	q := &search{Server: s, text: contact.Clean(string(body.Text))}
+	if q.text == "" || rest.Text(q.text).Length() > searchTextMax {
+		return nil, problem.InvalidField("/text",
+			"Write an e-mail address, a name, an order number, a seat or a payment, in "+
+				strconv.Itoa(searchTextMax)+" letters at most.")
 	}
 	if body.Event != "" {
-		ev, ok := s.eventByName(body.Event)
-		if !ok || !key.covers(ev) {
-			return nil, invalid(fault{"/event", "The API key has no such event. Name its slug or id, or leave it out."})
+		ev, ok := s.EventByName(body.Event)
+		if !ok || !key.CoversEvent(ev) {
+			return nil, problem.InvalidField("/event", "The API key has no such event. Name its slug or id, or leave it out.")
 		}
-		q.events, q.halls = []int32{int32(ev.Number)}, []*event{ev}
+		q.events, q.halls = []int32{int32(ev.Number)}, []*rest.Event{ev}
 		return q, nil
 	}
 	for _, e := range s.Node.Catalog().Events() {
-		if ev := (*event)(e); key.covers(ev) {
+		if ev := (*rest.Event)(e); key.CoversEvent(ev) {
 			q.events = append(q.events, int32(ev.Number))
 			if !e.Over(s.Now()) { // charts of past events are not in memory
 				q.halls = append(q.halls, ev)
@@ -112,7 +118,7 @@ func (s *server) newSearch(key Key, body searchBody) (*search, error) {
 	return q, nil
 }
 
-func (q *search) run(ctx context.Context) (doc foundDoc, err error) {
+func (q *search) run(ctx context.Context) (doc FoundDoc, err error) {
 	by := map[uuid.UUID]string{}
 	for _, way := range []struct {
 		name string
@@ -127,18 +133,18 @@ func (q *search) run(ctx context.Context) (doc foundDoc, err error) {
 			by[id] = cmp.Or(by[id], way.name)
 		}
 	}
-	rows, err := q.Node.OrdersFound(ctx, slices.Collect(maps.Keys(by)), q.events, foundMax+1)
+	rows, err := q.Node.OrdersFound(ctx, slices.Collect(maps.Keys(by)), q.events, FoundMax+1)
 	if err != nil {
 		return doc, err
 	}
-	doc = foundDoc{Orders: []foundOrderDoc{}, More: len(rows) > foundMax}
-	for _, o := range rows[:min(len(rows), foundMax)] {
-		ev, about := q.knownEvent(o.Event)
-		one := foundOrderDoc{ID: prefixOrder + o.ID.String(), Number: orderNumber(o.ID), knownEvent: about,
-			State: order.State(o.State).String(), Total: o.Total, Currency: o.Currency, CreatedAt: stamp(o.CreatedAt),
+	doc = FoundDoc{Orders: []foundOrderDoc{}, More: len(rows) > FoundMax}
+	for _, o := range rows[:min(len(rows), FoundMax)] {
+		ev, about := q.SummarizeEvent(o.Event)
+		one := foundOrderDoc{ID: rest.PrefixOrder + o.ID.String(), Number: rest.OrderNumber(o.ID), EventSummary: about,
+			State: order.State(o.State).String(), Total: o.Total, Currency: o.Currency, CreatedAt: rest.FormatTime(o.CreatedAt),
 			Places: []string{}, FoundBy: by[o.ID]}
 		for _, seat := range o.Seats {
-			one.Places = append(one.Places, ev.label(stock.SeatID(seat)))
+			one.Places = append(one.Places, ev.SeatLabel(stock.SeatID(seat)))
 		}
 		one.Buyer.Contact, err = q.Contacts.Get(ctx, o.ID)
 		if one.Buyer.Unreadable = errors.Is(err, contact.ErrNoKey); err != nil && !one.Buyer.Unreadable {
@@ -154,11 +160,11 @@ func (q *search) byAddress(ctx context.Context) ([]uuid.UUID, error) {
 	if !ok {
 		return nil, nil
 	}
-	return q.Contacts.ByAddress(ctx, email, q.events, foundMax+1)
+	return q.Contacts.ByAddress(ctx, email, q.events, FoundMax+1)
 }
 
 func (q *search) byName(ctx context.Context) ([]uuid.UUID, error) {
-	return q.Contacts.ByName(ctx, q.text, q.events, foundMax+1)
+	return q.Contacts.ByName(ctx, q.text, q.events, FoundMax+1)
 }
 
 var (
@@ -178,7 +184,7 @@ func (q *search) byNumber(ctx context.Context) ([]uuid.UUID, error) {
 	typed = typed[strings.LastIndex(typed, "_")+1:]
 	number, err := hex.DecodeString(misread.Replace(strings.Join(contact.Words(typed), "")))
 	switch {
-	case err == nil && len(number) == len(nilID):
+	case err == nil && len(number) == len(rest.NilID):
 		return q.Node.SearchID(ctx, uuid.UUID(number))
 	case err == nil && len(number) > 0:
 		return q.Node.SearchNumber(ctx, number)
@@ -196,9 +202,9 @@ func (q *search) byInvoice(ctx context.Context) ([]uuid.UUID, error) {
 }
 
 func (q *search) byPayment(ctx context.Context) ([]uuid.UUID, error) {
-	found, err := q.Node.SearchPayment(ctx, q.text, q.events, foundMax+1)
+	found, err := q.Node.SearchPayment(ctx, q.text, q.events, FoundMax+1)
 	if err != nil || len(found) > 0 || q.number() == q.text {
 		return found, err
 	}
-	return q.Node.SearchPayment(ctx, q.number(), q.events, foundMax+1)
+	return q.Node.SearchPayment(ctx, q.number(), q.events, FoundMax+1)
 }

@@ -1,4 +1,4 @@
-package api
+package boxoffice
 
 import (
 	"cmp"
@@ -11,6 +11,7 @@ import (
 	"github.com/google/uuid"
 
 	"ticketrush/stockd/contact"
+	"ticketrush/stockd/internal/rest"
 	"ticketrush/stockd/node"
 	"ticketrush/stockd/stock"
 )
@@ -93,15 +94,15 @@ func (p *typedPlace) within(seg *node.Segment) (rests []string) {
 }
 
 // seats returns the places of an event that the text may mean.
-func (p *typedPlace) seats(ev *event) (seats []stock.SeatID) {
-	for seg := range ev.segments() {
+func (p *typedPlace) seats(ev *rest.Event) (seats []stock.SeatID) {
+	for seg := range ev.PrimarySegments() {
 		for _, rest := range p.within(seg) {
 			if n, _ := strconv.Atoi(strings.TrimSpace(rest)); seg.Area && n > 0 && n <= stock.MaxIndex {
 				seats = append(seats, unitPlace(seg, int32(n)))
 			}
 			for i := range seg.Seats {
 				id := stock.NewSeatID(seg.No, int32(i))
-				called := ev.called(id)
+				called := ev.SeatNames(id)
 				if number, ok := strings.CutPrefix(rest, p.key(called.Row)); ok && number == p.key(called.Number) {
 					seats = append(seats, id)
 				}
@@ -128,5 +129,5 @@ func (q *search) bySeat(ctx context.Context) ([]uuid.UUID, error) {
 			events, seats = append(events, int32(ev.Number)), append(seats, int64(seat))
 		}
 	}
-	return q.Node.SearchSeats(ctx, events, seats, foundMax+1)
+	return q.Node.SearchSeats(ctx, events, seats, FoundMax+1)
 }

@@ -1,4 +1,4 @@
-package api
+package boxoffice
 
 import (
 	"cmp"
@@ -9,9 +9,12 @@ import (
 
 	"ticketrush/ledger"
 	"ticketrush/ledger/finance"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 )
 
-type tillDoc struct {
+// TillDoc is the response with a business day's box office takings.
+type TillDoc struct {
 	Day        string    `json:"day"`
 	From       string    `json:"from"`
 	Until      string    `json:"until"`
@@ -51,49 +54,50 @@ func (t *tillRow) add(e *ledger.TillEntry) {
 
 // tillQuery is which till a request asks for.
 type tillQuery struct {
-	key     Key
+	key     rest.Key
 	day     time.Time
-	person  string // "": everybody
-	event   *event // nil: all of the key
+	person  string      // "": everybody
+	event   *rest.Event // nil: all of the key
 	byOrder bool
 }
 
-func (s *server) tillQuery(r *http.Request) (q tillQuery, err error) {
-	if q.key, err = s.scopedKey(r, scopeBoxOffice, scopeFinance); err != nil {
+func (s *Server) tillQuery(r *http.Request) (q tillQuery, err error) {
+	if q.key, err = s.RequireKey(r, rest.ScopeBoxOffice, rest.ScopeFinance); err != nil {
 		return q, err
 	}
 	query := r.URL.Query()
 	q.person = query.Get("person")
-	if !q.key.may(scopeOrganiser, scopeFinance) {
-		if q.person != "" && !sameText(q.person, q.key.Person) {
-			return q, refuse(kindForbidden, "This API key reads the till of "+q.key.Person+" only.")
+	if !q.key.HasScope(rest.ScopeOrganiser, rest.ScopeFinance) {
+		if q.person != "" && !rest.SameText(q.person, q.key.Person) {
+			return q, problem.New(problem.Forbidden, "This API key reads the till of "+q.key.Person+" only.")
 		}
 		q.person = q.key.Person
 	}
 	by := cmp.Or(query.Get("by"), "person")
 	if q.byOrder = by == "order"; !q.byOrder && by != "person" {
-		return q, refuse(kindMalformed, "A till report is by person or order.")
+		return q, problem.New(problem.Malformed, "A till report is by person or order.")
 	}
 	if name := query.Get("event"); name != "" {
 		var ok bool
-		if q.event, ok = s.eventByName(name); !ok || !q.key.covers(q.event) {
-			return q, refuse(kindNotFound, "This API key has no such event.")
+		if q.event, ok = s.EventByName(name); !ok || !q.key.CoversEvent(q.event) {
+			return q, problem.New(problem.NotFound, "This API key has no such event.")
 		}
 	}
 	if query.Get("day") == "" {
 		q.day, err = s.Node.BusinessDayAt(r.Context(), s.Now())
 	} else if q.day, err = time.Parse(time.DateOnly, query.Get("day")); err != nil || q.day.Year()/1000 != 2 {
-		err = refuse(kindMalformed, "Write the day as 2027-05-01.")
+		err = problem.New(problem.Malformed, "Write the day as 2027-05-01.")
 	}
 	return q, err
 }
 
-func (q *tillQuery) wants(ev *event, e *ledger.TillEntry) bool {
-	return q.key.covers(ev) && (q.event == nil || q.event.Number == ev.Number) &&
-		(q.person == "" || sameText(q.person, e.Person))
+func (q *tillQuery) wants(ev *rest.Event, e *ledger.TillEntry) bool {
+	return q.key.CoversEvent(ev) && (q.event == nil || q.event.Number == ev.Number) &&
+		(q.person == "" || rest.SameText(q.person, e.Person))
 }
 
-func (s *server) getTill(w http.ResponseWriter, r *http.Request) error {
+// GetTill handles GET /v1/till.
+func (s *Server) GetTill(w http.ResponseWriter, r *http.Request) error {
 	q, err := s.tillQuery(r)
 	if err != nil {
 		return err
@@ -106,13 +110,14 @@ func (s *server) getTill(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	doc := tillDoc{Day: q.day.Format(time.DateOnly), From: stamp(span.Begins), Until: stamp(span.Ends), Reconciled: true,
-		Rows: []tillRow{}}
+	doc := TillDoc{Day: q.day.Format(time.DateOnly), From: rest.FormatTime(span.Begins), Until: rest.FormatTime(span.Ends),
+		Reconciled: true,
+		Rows:       []tillRow{}}
 	at := map[drawer]int{}
 	for _, e := range entries {
-		ev, ok := s.eventByNumber(e.Event)
+		ev, ok := s.EventByNumber(e.Event)
 		if !ok {
-			return errNotYetKnown
+			return rest.ErrCatalogStale
 		}
 		if !q.wants(ev, &e) {
 			continue
@@ -120,7 +125,7 @@ func (s *server) getTill(w http.ResponseWriter, r *http.Request) error {
 		row := tillRow{drawer: drawer{e.Person, e.Method, e.Currency}}
 		if q.byOrder {
 			row.At, row.Event, row.Reference = e.At.In(ev.Location()).Truncate(time.Second), ev.Slug, e.Reference
-			row.Order, row.Number = prefixOrder+e.OrderID.String(), orderNumber(e.OrderID)
+			row.Order, row.Number = rest.PrefixOrder+e.OrderID.String(), rest.OrderNumber(e.OrderID)
 		}
 		if _, known := at[row.drawer]; !known || q.byOrder {
 			at[row.drawer], doc.Rows = len(doc.Rows), append(doc.Rows, row)
@@ -134,10 +139,10 @@ func (s *server) getTill(w http.ResponseWriter, r *http.Request) error {
 				strings.Compare(a.Method, b.Method))
 		})
 	}
-	return answerTable(w, r, doc, func() *finance.Spreadsheet { return doc.sheet(q.byOrder) })
+	return rest.WriteTable(w, r, doc, func() *finance.Spreadsheet { return doc.sheet(q.byOrder) })
 }
 
-func (doc *tillDoc) sheet(byOrder bool) *finance.Spreadsheet {
+func (doc *TillDoc) sheet(byOrder bool) *finance.Spreadsheet {
 	t := &finance.Spreadsheet{Name: "till-" + doc.Day, Titles: []string{"person", "method", "currency", "tickets",
 		"returned", "taken", "refunded", "net", "posted", "waived"}}
 	if byOrder {

@@ -1,4 +1,4 @@
-package api
+package events
 
 import (
 	"encoding/base64"
@@ -12,6 +12,8 @@ import (
 	"unicode/utf8"
 
 	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/node"
 	"ticketrush/stockd/stock"
 )
@@ -21,41 +23,42 @@ const allocationNameMax = 60
 
 type areaCounts struct {
 	Area string `json:"area"`
-	countsDoc
+	rest.CountsDoc
 }
 
 type allocationDoc struct {
 	Name   string `json:"name"`
 	Access string `json:"access"`
-	countsDoc
+	rest.CountsDoc
 	Seats []string     `json:"seats,omitzero"`
 	Areas []areaCounts `json:"areas"`
 }
 
-type allocationsDoc struct {
+// AllocationsDoc is the response with an event's allocations.
+type AllocationsDoc struct {
 	Allocations []allocationDoc   `json:"allocations"`
 	Seats       map[string]string `json:"seats,omitzero"`
 }
 
-func (ev *event) allocationDoc(a node.Allocation, all ledger.Stock) allocationDoc {
+func newAllocationDoc(ev *rest.Event, a node.Allocation, all ledger.Stock) allocationDoc {
 	doc := allocationDoc{Name: a.Name, Access: a.Access, Areas: []areaCounts{}}
 	counts := all.CountsIn(a.No.Mask())
-	for seg := range ev.segments() {
-		c, _ := ev.node().Area(seg.No, counts)
-		if doc.add(countsOf(c)); seg.Area && c.Capacity > 0 {
-			doc.Areas = append(doc.Areas, areaCounts{seg.Section, countsOf(c)})
+	for seg := range ev.PrimarySegments() {
+		c, _ := ev.NodeEvent().Area(seg.No, counts)
+		if doc.Add(rest.NewCountsDoc(c)); seg.Area && c.Capacity > 0 {
+			doc.Areas = append(doc.Areas, areaCounts{seg.Section, rest.NewCountsDoc(c)})
 		}
 	}
 	return doc
 }
 
 // addSeats names the seats of each allocation but the public one, and adds the states of all.
-func (doc *allocationsDoc) addSeats(ev *event, all ledger.Stock) {
+func (doc *AllocationsDoc) addSeats(ev *rest.Event, all ledger.Stock) {
 	doc.Seats = map[string]string{}
 	for i := 1; i < len(doc.Allocations); i++ {
 		doc.Allocations[i].Seats = []string{}
 	}
-	for seg := range ev.segments() {
+	for seg := range ev.PrimarySegments() {
 		if seg.Area {
 			continue
 		}
@@ -68,110 +71,115 @@ func (doc *allocationsDoc) addSeats(ev *event, all ledger.Stock) {
 	}
 }
 
-func (s *server) getAllocations(w http.ResponseWriter, r *http.Request) error {
-	ev, _, err := s.eventForKey(r, scopeBoxOffice, scopeFinance)
+// ListAllocations handles GET /v1/events/{ev}/allocations.
+func (s *Server) ListAllocations(w http.ResponseWriter, r *http.Request) error {
+	ev, _, err := s.EventForKey(r, rest.ScopeBoxOffice, rest.ScopeFinance)
 	if err != nil {
 		return err
 	}
 	seats := r.URL.Query().Get("seats")
 	if seats != "" && seats != "0" && seats != "1" {
-		return invalid(fault{"seats", "0 or 1."})
+		return problem.InvalidField("seats", "0 or 1.")
 	}
-	all, err := s.Node.StockOf(r.Context(), ev.Number, ev.node().SegmentNumbers(), seats == "1" || len(ev.Allocations) > 0)
+	all, err := s.Node.StockOf(r.Context(), ev.Number, ev.NodeEvent().SegmentNumbers(), seats == "1" ||
+		len(ev.Allocations) > 0)
 	if err != nil {
 		return err
 	}
-	var doc allocationsDoc
-	for _, a := range ev.node().AllAllocations() {
-		doc.Allocations = append(doc.Allocations, ev.allocationDoc(a, all))
+	var doc AllocationsDoc
+	for _, a := range ev.NodeEvent().AllAllocations() {
+		doc.Allocations = append(doc.Allocations, newAllocationDoc(ev, a, all))
 	}
 	if seats == "1" {
 		doc.addSeats(ev, all)
 	}
-	return answer(w, http.StatusOK, doc)
+	return rest.WriteJSON(w, http.StatusOK, doc)
 }
 
 type allocationBody struct {
-	Access string `json:"access"`
-	Reason text   `json:"reason,omitempty"`
+	Access string    `json:"access"`
+	Reason rest.Text `json:"reason,omitempty"`
 }
 
-var errAllocationsFull = fault{"name", fmt.Sprintf("An event has %d allocations at most beside public. Use one of "+
-	"those that it has.", stock.AllocationsMax-1)}
+var errAllocationsFull = problem.FieldError{Pointer: "name",
+	Detail: fmt.Sprintf("An event has %d allocations at most beside public. Use one of "+
+		"those that it has.", stock.AllocationsMax-1)}
 
 // resolve returns the allocation as it is; a new one has no access yet.
-func (b *allocationBody) resolve(ev *event, name text) (node.Allocation, error) {
+func (b *allocationBody) resolve(ev *rest.Event, name rest.Text) (node.Allocation, error) {
 	f := reasonFaults(b.Reason)
-	a, found := ev.allocation(name.String())
+	a, found := ev.FindAllocation(name.String())
 	if !found {
 		a = node.Allocation{No: stock.Allocation(len(ev.Allocations) + 1), Name: name.String()}
 	}
-	if name == "" || name.letters() > allocationNameMax || !utf8.ValidString(a.Name) ||
+	if name == "" || name.Length() > allocationNameMax || !utf8.ValidString(a.Name) ||
 		strings.ContainsFunc(a.Name, unicode.IsControl) {
-		f.add("name", "1 to %d characters in UTF-8, on one line.", allocationNameMax)
+		f.Add("name", "1 to %d characters in UTF-8, on one line.", allocationNameMax)
 	}
 	switch {
 	case !slices.Contains([]string{node.AccessEverybody, node.AccessCode, node.AccessKey, node.AccessNobody}, b.Access):
-		f.add("/access", "everybody, code, key or nobody.")
+		f.Add("/access", "everybody, code, key or nobody.")
 	case a.No == stock.Public && b.Access != a.Access:
-		f.add("/access", "public is always open to everybody. Move its places to another allocation.")
+		f.Add("/access", "public is always open to everybody. Move its places to another allocation.")
 	case a.No >= stock.AllocationsMax:
 		f = append(f, errAllocationsFull)
 	}
 	if len(f) > 0 {
-		return a, invalid(f...)
+		return a, problem.Validation(f...)
 	}
 	return a, nil
 }
 
-func (s *server) putAllocation(w http.ResponseWriter, r *http.Request) error {
+// SetAllocation handles PUT /v1/events/{ev}/allocations/{name}.
+func (s *Server) SetAllocation(w http.ResponseWriter, r *http.Request) error {
 	var body allocationBody
 	ev, key, dry, err := s.stockChange(w, r, &body)
 	if err != nil {
 		return err
 	}
-	a, err := body.resolve(ev, text(strings.TrimSpace(r.PathValue("name"))))
+	a, err := body.resolve(ev, rest.Text(strings.TrimSpace(r.PathValue("name"))))
 	if err != nil {
 		return err
 	}
 	var all ledger.Stock
 	if a.Access != "" {
-		if all, err = s.Node.StockOf(r.Context(), ev.Number, ev.node().SegmentNumbers(), true); err != nil {
+		if all, err = s.Node.StockOf(r.Context(), ev.Number, ev.NodeEvent().SegmentNumbers(), true); err != nil {
 			return err
 		}
 	}
 	if !dry && a.Access != body.Access {
 		err := s.Node.SetAllocation(r.Context(), ev.Number, a.Name, body.Access)
 		if errors.Is(err, ledger.ErrAllocationsFull) {
-			return invalid(errAllocationsFull)
+			return problem.Validation(errAllocationsFull)
 		}
 		if err != nil {
 			return err
 		}
-		s.audit(r, key, "allocation.set", prefixEvent+ev.ID.String(), withReason(a.Name+": access "+body.Access, body.Reason))
+		s.Audit(r, key, "allocation.set", rest.PrefixEvent+ev.ID.String(),
+			rest.WithReason(a.Name+": access "+body.Access, body.Reason))
 	}
 	a.Access = body.Access
-	return answer(w, http.StatusOK, ev.allocationDoc(a, all))
+	return rest.WriteJSON(w, http.StatusOK, newAllocationDoc(ev, a, all))
 }
 
 // stockChange reads an organiser's request that changes the stock of an event.
-func (s *server) stockChange(w http.ResponseWriter, r *http.Request,
-	body any) (ev *event, key Key, dry bool, err error) {
-	if ev, key, err = s.eventForKey(r, scopeOrganiser); err != nil {
+func (s *Server) stockChange(w http.ResponseWriter, r *http.Request,
+	body any) (ev *rest.Event, key rest.Key, dry bool, err error) {
+	if ev, key, err = s.EventForKey(r, rest.ScopeOrganiser); err != nil {
 		return nil, key, false, err
 	}
-	if dry, err = dryRun(r); err != nil {
+	if dry, err = rest.IsDryRun(r); err != nil {
 		return nil, key, false, err
 	}
 	if !ev.CancelledAt.IsZero() {
 		return nil, key, false, endProblem(ledger.ErrEventCancelled, "change")
 	}
-	return ev, key, dry, decodeBody(w, r, venueBody{body, ev.TimeZone}, false)
+	return ev, key, dry, rest.DecodeBody(w, r, rest.VenueBody{To: body, Zone: ev.TimeZone}, false)
 }
 
-func reasonFaults(reason text) (f faults) {
-	if reason.letters() > reasonMax {
-		f.add("/reason", "At most %d characters.", reasonMax)
+func reasonFaults(reason rest.Text) (f problem.FieldErrors) {
+	if reason.Length() > rest.ReasonMax {
+		f.Add("/reason", "At most %d characters.", rest.ReasonMax)
 	}
 	return f
 }

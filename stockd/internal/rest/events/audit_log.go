@@ -1,15 +1,19 @@
-package api
+package events
 
 import (
 	"encoding/json"
 	"net/http"
 	"strconv"
+
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 )
 
-// changesAtOnce is how many entries of the audit log are in one answer.
-const changesAtOnce = 200
+// ChangesAtOnce is how many entries of the audit log are in one answer.
+const ChangesAtOnce = 200
 
-type changeDoc struct {
+// ChangeDoc is one entry of the audit log.
+type ChangeDoc struct {
 	ID      int64  `json:"id"`
 	At      string `json:"at"`
 	Actor   string `json:"actor"`
@@ -20,34 +24,36 @@ type changeDoc struct {
 	Address string `json:"address,omitempty"`
 }
 
-type changesDoc struct {
-	Changes []changeDoc `json:"changes"`
+// ChangesDoc is one page of an event's audit log.
+type ChangesDoc struct {
+	Changes []ChangeDoc `json:"changes"`
 	Next    int64       `json:"next"`
 	More    bool        `json:"more"`
 }
 
-func (s *server) getChanges(w http.ResponseWriter, r *http.Request) error {
-	ev, _, err := s.eventForKey(r, scopeOrganiser)
+// ListChanges handles GET /v1/events/{ev}/changes.
+func (s *Server) ListChanges(w http.ResponseWriter, r *http.Request) error {
+	ev, _, err := s.EventForKey(r, rest.ScopeOrganiser)
 	if err != nil {
 		return err
 	}
 	var after int64
 	if text := r.URL.Query().Get("after"); text != "" {
 		if after, err = strconv.ParseInt(text, 10, 64); err != nil || after < 0 {
-			return refuse(kindMalformed, "The parameter after is no number of an entry: send next of the last answer.")
+			return problem.New(problem.Malformed, "The parameter after is no number of an entry: send next of the last answer.")
 		}
 	}
-	changes, err := s.Node.AuditOf(r.Context(), ev.Number, after, changesAtOnce+1)
+	changes, err := s.Node.AuditOf(r.Context(), ev.Number, after, ChangesAtOnce+1)
 	if err != nil {
 		return err
 	}
-	doc := changesDoc{Changes: []changeDoc{}, Next: after, More: len(changes) > changesAtOnce}
-	for _, c := range changes[:min(len(changes), changesAtOnce)] {
+	doc := ChangesDoc{Changes: []ChangeDoc{}, Next: after, More: len(changes) > ChangesAtOnce}
+	for _, c := range changes[:min(len(changes), ChangesAtOnce)] {
 		doc.Next = c.ID
-		var said auditDetail
+		var said rest.AuditDetail
 		_ = json.Unmarshal(c.Detail, &said) // other programs wrote something else, and name no key
-		doc.Changes = append(doc.Changes, changeDoc{ID: c.ID, At: stamp(c.At), Actor: c.Actor, Key: said.Key,
+		doc.Changes = append(doc.Changes, ChangeDoc{ID: c.ID, At: rest.FormatTime(c.At), Actor: c.Actor, Key: said.Key,
 			Action: c.Action, Subject: c.Subject, Detail: said.Detail, Address: c.From})
 	}
-	return answer(w, http.StatusOK, doc)
+	return rest.WriteJSON(w, http.StatusOK, doc)
 }

@@ -1,4 +1,4 @@
-package api
+package events
 
 import (
 	"context"
@@ -9,33 +9,36 @@ import (
 
 	"ticketrush/ledger"
 	"ticketrush/stockd/chart"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/owner"
 	"ticketrush/stockd/stock"
 )
 
 type capacityBody struct {
-	Capacity *int32 `json:"capacity"`
-	Reason   text   `json:"reason,omitempty"`
+	Capacity *int32    `json:"capacity"`
+	Reason   rest.Text `json:"reason,omitempty"`
 }
 
-func (s *server) putArea(w http.ResponseWriter, r *http.Request) error {
+// SetCapacity handles PUT /v1/events/{ev}/areas/{area}.
+func (s *Server) SetCapacity(w http.ResponseWriter, r *http.Request) error {
 	var body capacityBody
 	ev, key, dry, err := s.stockChange(w, r, &body)
 	if err != nil {
 		return err
 	}
-	area := ev.find(r.PathValue("area"), true)
+	area := ev.FindSection(r.PathValue("area"), true)
 	if area == nil {
-		return refuse(kindNotFound, fmt.Sprintf("The event has no area %q.", r.PathValue("area")))
+		return problem.New(problem.NotFound, fmt.Sprintf("The event has no area %q.", r.PathValue("area")))
 	}
-	f, capacity := reasonFaults(body.Reason), valueOr(body.Capacity, -1)
+	f, capacity := reasonFaults(body.Reason), rest.ValueOr(body.Capacity, -1)
 	if capacity < 0 || capacity > chart.CapacityMax {
-		f.add("/capacity", "0 to %d.", chart.CapacityMax)
+		f.Add("/capacity", "0 to %d.", chart.CapacityMax)
 	}
 	if len(f) > 0 {
-		return invalid(f...)
+		return problem.Validation(f...)
 	}
-	had, _ := ev.size(area)
+	had, _ := ev.SegmentSize(area)
 	steps := []owner.MoveStep{{Segment: area.No, Shares: area.Shares,
 		Allot: stock.Allot{Resize: true, Added: area.Added + capacity - had}}}
 	if err := s.checkCapacity(r.Context(), ev, steps, capacity); err != nil {
@@ -51,11 +54,11 @@ func (s *server) putArea(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	return answer(w, http.StatusOK, newMoveDoc(&m))
+	return rest.WriteJSON(w, http.StatusOK, newMoveDoc(&m))
 }
 
 // checkCapacity refuses a capacity for which too few public places of an area are free.
-func (s *server) checkCapacity(ctx context.Context, ev *event, steps []owner.MoveStep, capacity int32) error {
+func (s *Server) checkCapacity(ctx context.Context, ev *rest.Event, steps []owner.MoveStep, capacity int32) error {
 	all, err := s.stockFor(ctx, ev, steps)
 	if err != nil {
 		return err
@@ -72,5 +75,5 @@ func (s *server) checkCapacity(ctx context.Context, ev *event, steps []owner.Mov
 	if kept > 0 {
 		detail += fmt.Sprintf(" Free in other allocations: %d; move these to public first.", kept)
 	}
-	return refuse(kindNotEnough, detail).with("least_capacity", taken+kept)
+	return problem.New(problem.NotEnough, detail).With("least_capacity", taken+kept)
 }

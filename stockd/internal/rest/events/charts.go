@@ -1,4 +1,4 @@
-package api
+package events
 
 import (
 	"encoding/hex"
@@ -9,6 +9,8 @@ import (
 	"unicode/utf8"
 
 	"ticketrush/stockd/chart"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/node"
 )
 
@@ -26,8 +28,9 @@ type chartDoc struct {
 	Chart *chart.Chart `json:"chart,omitempty"` // with preview
 }
 
-func (s *server) postChart(w http.ResponseWriter, r *http.Request) error {
-	key, err := s.scopedKey(r, scopeOrganiser)
+// ImportChart handles POST /v1/charts.
+func (s *Server) ImportChart(w http.ResponseWriter, r *http.Request) error {
+	key, err := s.RequireKey(r, rest.ScopeOrganiser)
 	if err != nil {
 		return err
 	}
@@ -36,7 +39,7 @@ func (s *server) postChart(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	made, created := node.ChartInfo{}, false
-	err = s.uploads.parse(w, r, chartBodyMax, tableTypes, func(body []byte, contentType string) error {
+	err = s.Uploads.Parse(w, r, rest.ChartBodyMax, rest.TableTypes, func(body []byte, contentType string) error {
 		options, err := chartOptions(r.URL.Query(), contentType)
 		switch {
 		case err != nil:
@@ -50,7 +53,7 @@ func (s *server) postChart(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	id := prefixChart + made.ID.String()
+	id := rest.PrefixChart + made.ID.String()
 	doc := chartDoc{
 		ID: id, Name: made.Chart.Name, Digest: hex.EncodeToString(made.Digest[:]), Areas: len(made.Chart.Areas),
 		Sections: len(made.Chart.Sections), Segments: len(made.Compiled.Segments),
@@ -64,26 +67,23 @@ func (s *server) postChart(w http.ResponseWriter, r *http.Request) error {
 		doc.Chart = made.Chart
 	}
 	if dry {
-		return answer(w, http.StatusOK, doc)
+		return rest.WriteJSON(w, http.StatusOK, doc)
 	}
 	if !created {
-		replayed(w)
-		return answer(w, http.StatusOK, doc)
+		rest.MarkReplayed(w)
+		return rest.WriteJSON(w, http.StatusOK, doc)
 	}
-	s.audit(r, key, "chart.import", id, doc.Name)
+	s.Audit(r, key, "chart.import", id, doc.Name)
 	w.Header().Set("Location", "/v1/charts")
-	return answer(w, http.StatusCreated, doc)
+	return rest.WriteJSON(w, http.StatusCreated, doc)
 }
-
-// workbookType is the media type of xlsx.
-const workbookType = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"
 
 // chartOptions reads what the request says about a chart beside its body.
 func chartOptions(query url.Values, contentType string) (chart.Options, error) {
-	var f faults
+	var f problem.FieldErrors
 	stage, ok := chart.ParseStage(query.Get("stage"))
 	if !ok {
-		f.add("stage", "top, bottom, left, right, or a point of the map as 350,20.")
+		f.Add("stage", "top, bottom, left, right, or a point of the map as 350,20.")
 	}
 	want := chart.Options{Format: query.Get("format"), Name: query.Get("name"), Stage: stage}
 	if contentType != "application/json" {
@@ -94,14 +94,14 @@ func chartOptions(query url.Values, contentType string) (chart.Options, error) {
 		want.Format = ""
 	case "", chart.FormatOwn, chart.FormatPretix, chart.FormatList:
 	default:
-		f.add("format", "auto, ticketrush, pretix or csv.")
+		f.Add("format", "auto, ticketrush, pretix or csv.")
 	}
-	if utf8.RuneCountInString(want.Name) > nameMax || !utf8.ValidString(want.Name) ||
+	if utf8.RuneCountInString(want.Name) > rest.NameMax || !utf8.ValidString(want.Name) ||
 		strings.ContainsFunc(want.Name, unicode.IsControl) {
-		f.add("name", "At most %d letters in UTF-8, without control characters.", nameMax)
+		f.Add("name", "At most %d letters in UTF-8, without control characters.", rest.NameMax)
 	}
 	if len(f) > 0 {
-		return want, invalid(f...)
+		return want, problem.Validation(f...)
 	}
 	return want, nil
 }

@@ -1,4 +1,4 @@
-package api
+package events
 
 import (
 	"cmp"
@@ -8,9 +8,12 @@ import (
 
 	"ticketrush/ledger"
 	"ticketrush/ledger/finance"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 )
 
-type batchDoc struct {
+// BatchDoc is the JSON form of a batch of sale codes.
+type BatchDoc struct {
 	Name      string        `json:"name"`
 	Terms     codeTerms     `json:"terms"`
 	Count     int32         `json:"count"`
@@ -27,13 +30,14 @@ type saleCodeDoc struct {
 	RevokedAt string `json:"revoked_at,omitempty"`
 }
 
-func (ev *event) batchDoc(b *ledger.CodeBatch) batchDoc {
-	return batchDoc{Name: b.Name, Terms: ev.codeTerms(&b.Terms), Count: b.Count, Used: b.Used, Revoked: b.Revoked,
-		CreatedAt: stamp(b.CreatedAt)}
+func newBatchDoc(ev *rest.Event, b *ledger.CodeBatch) BatchDoc {
+	return BatchDoc{Name: b.Name, Terms: newCodeTerms(ev, &b.Terms), Count: b.Count, Used: b.Used, Revoked: b.Revoked,
+		CreatedAt: rest.FormatTime(b.CreatedAt)}
 }
 
-func (s *server) getCodeBatches(w http.ResponseWriter, r *http.Request) error {
-	ev, _, err := s.eventForKey(r, scopeOrganiser)
+// ListCodeBatches handles GET /v1/events/{ev}/codes.
+func (s *Server) ListCodeBatches(w http.ResponseWriter, r *http.Request) error {
+	ev, _, err := s.EventForKey(r, rest.ScopeOrganiser)
 	if err != nil {
 		return err
 	}
@@ -41,23 +45,23 @@ func (s *server) getCodeBatches(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	docs := make([]batchDoc, len(batches))
+	docs := make([]BatchDoc, len(batches))
 	for i := range batches {
-		docs[i] = ev.batchDoc(&batches[i])
+		docs[i] = newBatchDoc(ev, &batches[i])
 	}
-	return answer(w, http.StatusOK, map[string][]batchDoc{"batches": docs})
+	return rest.WriteJSON(w, http.StatusOK, map[string][]BatchDoc{"batches": docs})
 }
 
 // batchForKey finds the batch of a path for its organiser.
-func (s *server) batchForKey(r *http.Request) (*ledger.CodeBatch, *event, Key, error) {
-	ev, key, err := s.eventForKey(r, scopeOrganiser)
+func (s *Server) batchForKey(r *http.Request) (*ledger.CodeBatch, *rest.Event, rest.Key, error) {
+	ev, key, err := s.EventForKey(r, rest.ScopeOrganiser)
 	name := r.PathValue("batch")
 	var found []ledger.CodeBatch
-	if err == nil && IsSlug(name) {
+	if err == nil && rest.IsSlug(name) {
 		found, err = s.Node.CodeBatches(r.Context(), ev.Number, name)
 	}
 	if err == nil && len(found) == 0 {
-		err = refuse(kindNotFound, fmt.Sprintf("The event has no batch of codes %q.", name))
+		err = problem.New(problem.NotFound, fmt.Sprintf("The event has no batch of codes %q.", name))
 	}
 	if err != nil {
 		return nil, nil, key, err
@@ -65,7 +69,8 @@ func (s *server) batchForKey(r *http.Request) (*ledger.CodeBatch, *event, Key, e
 	return &found[0], ev, key, nil
 }
 
-func (s *server) getCodes(w http.ResponseWriter, r *http.Request) error {
+// GetCodes handles GET /v1/events/{ev}/codes/{batch}.
+func (s *Server) GetCodes(w http.ResponseWriter, r *http.Request) error {
 	batch, ev, _, err := s.batchForKey(r)
 	if err != nil {
 		return err
@@ -73,20 +78,20 @@ func (s *server) getCodes(w http.ResponseWriter, r *http.Request) error {
 	return s.answerCodes(w, r, ev, batch)
 }
 
-func (s *server) answerCodes(w http.ResponseWriter, r *http.Request, ev *event, b *ledger.CodeBatch) error {
+func (s *Server) answerCodes(w http.ResponseWriter, r *http.Request, ev *rest.Event, b *ledger.CodeBatch) error {
 	codes, err := s.Node.CodeList(r.Context(), b.ID)
 	if err != nil {
 		return err
 	}
-	doc := ev.batchDoc(b)
+	doc := newBatchDoc(ev, b)
 	for _, c := range codes {
 		one := saleCodeDoc{Code: c.Code, Used: c.Used}
 		if c.RevokedAt.Valid {
-			one.RevokedAt = stamp(c.RevokedAt.Time)
+			one.RevokedAt = rest.FormatTime(c.RevokedAt.Time)
 		}
 		doc.Codes = append(doc.Codes, one)
 	}
-	return answerTable(w, r, doc, func() *finance.Spreadsheet {
+	return rest.WriteTable(w, r, doc, func() *finance.Spreadsheet {
 		t := &finance.Spreadsheet{Name: "codes-" + b.Name, Titles: []string{"code", "uses", "used", "revoked_at"}}
 		for _, c := range doc.Codes {
 			t.Add(c.Code, int64(b.Terms.Uses), int64(c.Used), c.RevokedAt)
@@ -95,22 +100,23 @@ func (s *server) answerCodes(w http.ResponseWriter, r *http.Request, ev *event, 
 	})
 }
 
-func (s *server) deleteCodes(w http.ResponseWriter, r *http.Request) error {
+// RevokeCodes handles DELETE /v1/events/{ev}/codes/{batch}.
+func (s *Server) RevokeCodes(w http.ResponseWriter, r *http.Request) error {
 	batch, ev, key, err := s.batchForKey(r)
 	if err != nil {
 		return err
 	}
-	dry, err := dryRun(r)
+	dry, err := rest.IsDryRun(r)
 	if err != nil {
 		return err
 	}
-	if _, err := idempotencyKey(r); err != nil {
+	if _, err := rest.IdempotencyKey(r); err != nil {
 		return err
 	}
-	var f faults
-	reason := text(r.URL.Query().Get("reason"))
-	if reason.within("reason", 0, reasonMax, &f); len(f) > 0 {
-		return invalid(f...)
+	var f problem.FieldErrors
+	reason := rest.Text(r.URL.Query().Get("reason"))
+	if reason.CheckLength("reason", 0, rest.ReasonMax, &f); len(f) > 0 {
+		return problem.Validation(f...)
 	}
 	plain, n, err := s.toRevoke(r, ev, batch)
 	if err != nil {
@@ -120,23 +126,23 @@ func (s *server) deleteCodes(w http.ResponseWriter, r *http.Request) error {
 		if n, err = s.Node.CodesRevoke(r.Context(), s.Now(), batch.ID, plain); err != nil {
 			return err
 		}
-		s.audit(r, key, "codes.revoke", prefixEvent+ev.ID.String(),
-			withReason(fmt.Sprintf("%s: %s", batch.Name, cmp.Or(plain, "all codes")), reason))
+		s.Audit(r, key, "codes.revoke", rest.PrefixEvent+ev.ID.String(),
+			rest.WithReason(fmt.Sprintf("%s: %s", batch.Name, cmp.Or(plain, "all codes")), reason))
 	}
-	return answer(w, http.StatusOK, map[string]int64{"revoked": n})
+	return rest.WriteJSON(w, http.StatusOK, map[string]int64{"revoked": n})
 }
 
 // toRevoke returns the plain form of the code that a request names, empty for the whole batch, and how many good codes
 // that is.
-func (s *server) toRevoke(r *http.Request, ev *event, batch *ledger.CodeBatch) (plain string, n int64, err error) {
+func (s *Server) toRevoke(r *http.Request, ev *rest.Event, batch *ledger.CodeBatch) (plain string, n int64, err error) {
 	if !r.URL.Query().Has("code") {
 		return "", int64(batch.Count - batch.Revoked), nil
 	}
-	plain, _ = plainCode(r.URL.Query().Get("code"))
+	plain, _ = rest.NormalizeSaleCode(r.URL.Query().Get("code"))
 	code, err := s.Node.CodeFind(r.Context(), ev.Number, plain)
 	switch {
 	case errors.Is(err, ledger.ErrNotFound), err == nil && code.Batch != batch.ID:
-		return "", 0, refuse(kindNotFound, fmt.Sprintf("The batch %q has no such code.", batch.Name))
+		return "", 0, problem.New(problem.NotFound, fmt.Sprintf("The batch %q has no such code.", batch.Name))
 	case err != nil, code.Revoked:
 		return plain, 0, err
 	}

@@ -1,4 +1,4 @@
-package api
+package events
 
 import (
 	"context"
@@ -12,6 +12,8 @@ import (
 
 	"ticketrush/ledger"
 	"ticketrush/pass"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 )
 
 // batchCodesMax is the most codes of one batch.
@@ -22,7 +24,7 @@ type codesBody struct {
 	Count  int32     `json:"count,omitempty"`
 	Codes  []string  `json:"codes,omitempty"`
 	Terms  codeTerms `json:"terms"`
-	Reason text      `json:"reason,omitempty"`
+	Reason rest.Text `json:"reason,omitempty"`
 }
 
 // newBatch is a batch that is to be made. plains are the plain forms of its codes.
@@ -31,35 +33,36 @@ type newBatch struct {
 	codes, plains []string
 }
 
-func (s *server) postCodes(w http.ResponseWriter, r *http.Request) error {
-	ev, key, err := s.eventForKey(r, scopeOrganiser)
+// CreateCodes handles POST /v1/events/{ev}/codes.
+func (s *Server) CreateCodes(w http.ResponseWriter, r *http.Request) error {
+	ev, key, err := s.EventForKey(r, rest.ScopeOrganiser)
 	if err != nil {
 		return err
 	}
 	var body codesBody
-	if err := s.decodeLarge(w, r, venueBody{&body, ev.TimeZone}); err != nil {
+	if err := s.decodeLarge(w, r, rest.VenueBody{To: &body, Zone: ev.TimeZone}); err != nil {
 		return err
 	}
-	dry, err := dryRun(r)
+	dry, err := rest.IsDryRun(r)
 	if err != nil {
 		return err
 	}
-	req, err := request(r, hashed("scope/key", key.ID[:]), "codes.create", ev.ID.String(), body)
+	req, err := rest.IdempotentRequest(r, rest.HashID("scope/key", key.ID[:]), "codes.create", ev.ID.String(), body)
 	if err != nil {
 		return err
 	}
-	if !IsSlug(body.Name) {
-		return invalid(fault{"/name", "Name the batch: lower case letters, digits and dashes, at most 63."})
+	if !rest.IsSlug(body.Name) {
+		return problem.InvalidField("/name", "Name the batch: lower case letters, digits and dashes, at most 63.")
 	}
-	id := hashed("codes", req.Scope[:], req.Key[:], req.Fingerprint[:])
+	id := rest.HashID("codes", req.Scope[:], req.Key[:], req.Fingerprint[:])
 	switch before, err := s.Node.CodeBatches(r.Context(), ev.Number, body.Name); {
 	case err != nil:
 		return err
 	case len(before) > 0 && before[0].ID == id:
-		replayed(w)
+		rest.MarkReplayed(w)
 		return s.answerCodes(w, r, ev, &before[0])
 	case len(before) > 0:
-		return refuse(kindNameTaken, fmt.Sprintf("The event has a batch %q. Choose another name.", body.Name))
+		return problem.New(problem.NameTaken, fmt.Sprintf("The event has a batch %q. Choose another name.", body.Name))
 	}
 	batch, err := s.newBatch(r.Context(), ev, &body)
 	if err != nil {
@@ -75,32 +78,32 @@ func (s *server) postCodes(w http.ResponseWriter, r *http.Request) error {
 		if err := s.storeBatch(r.Context(), ev, batch); err != nil {
 			return err
 		}
-		terms, _ := json.Marshal(ev.codeTerms(&batch.Terms)) // the body had them
-		s.audit(r, key, "codes.create", prefixEvent+ev.ID.String(),
-			withReason(fmt.Sprintf("%s: %d codes, %s", batch.Name, batch.Count, terms), body.Reason))
+		terms, _ := json.Marshal(newCodeTerms(ev, &batch.Terms)) // the body had them
+		s.Audit(r, key, "codes.create", rest.PrefixEvent+ev.ID.String(),
+			rest.WithReason(fmt.Sprintf("%s: %d codes, %s", batch.Name, batch.Count, terms), body.Reason))
 	}
-	doc := ev.batchDoc(&batch.CodeBatch)
+	doc := newBatchDoc(ev, &batch.CodeBatch)
 	doc.Warnings = s.batchWarnings(r.Context(), ev, &body)
 	for _, code := range batch.codes {
 		doc.Codes = append(doc.Codes, saleCodeDoc{Code: code})
 	}
-	return answer(w, http.StatusCreated, doc)
+	return rest.WriteJSON(w, http.StatusCreated, doc)
 }
 
 // newBatch checks a body against the event and the codes that it has. Random codes are not drawn yet.
-func (s *server) newBatch(ctx context.Context, ev *event, b *codesBody) (*newBatch, error) {
+func (s *Server) newBatch(ctx context.Context, ev *rest.Event, b *codesBody) (*newBatch, error) {
 	if !ev.CancelledAt.IsZero() {
 		return nil, endProblem(ledger.ErrEventCancelled, "codes")
 	}
-	var f faults
+	var f problem.FieldErrors
 	batch := &newBatch{CodeBatch: ledger.CodeBatch{Name: b.Name, Terms: s.readCodeTerms(&b.Terms, ev, &f),
 		CreatedAt: s.Now(), Count: b.Count + int32(len(b.Codes))}}
-	b.Reason.within("/reason", 0, reasonMax, &f)
+	b.Reason.CheckLength("/reason", 0, rest.ReasonMax, &f)
 	switch {
 	case (b.Count == 0) == (len(b.Codes) == 0):
-		f.add("/count", "Send either count, for random codes, or your own codes.")
+		f.Add("/count", "Send either count, for random codes, or your own codes.")
 	case batch.Count < 1 || batch.Count > batchCodesMax:
-		f.add("/count", "A batch has 1 to %d codes. Make several for more.", batchCodesMax)
+		f.Add("/count", "A batch has 1 to %d codes. Make several for more.", batchCodesMax)
 	default:
 		batch.addOwn(b.Codes, &f)
 	}
@@ -111,25 +114,25 @@ func (s *server) newBatch(ctx context.Context, ev *event, b *codesBody) (*newBat
 		}
 		for _, c := range taken {
 			i := slices.Index(batch.plains, c.Plain)
-			f.add("/codes/"+strconv.Itoa(i), "The batch %q has the code %q already.", c.Name, batch.codes[i])
+			f.Add("/codes/"+strconv.Itoa(i), "The batch %q has the code %q already.", c.Name, batch.codes[i])
 		}
 	}
 	if len(f) > 0 {
-		return nil, invalid(f...)
+		return nil, problem.Validation(f...)
 	}
 	return batch, nil
 }
 
 // addOwn takes the codes that the organiser has chosen.
-func (b *newBatch) addOwn(codes []string, f *faults) {
+func (b *newBatch) addOwn(codes []string, f *problem.FieldErrors) {
 	seen := make(map[string]string, len(codes))
 	for i, code := range codes {
-		plain, ok := plainCode(code)
+		plain, ok := rest.NormalizeSaleCode(code)
 		if first, twice := seen[plain]; !ok {
-			f.add("/codes/"+strconv.Itoa(i), "%.60q is no code: use %d to %d of the letters A to Z and digits. Shorter "+
-				"ones could be guessed.", code, saleCodeMin, saleCodeMax)
+			f.Add("/codes/"+strconv.Itoa(i), "%.60q is no code: use %d to %d of the letters A to Z and digits. Shorter "+
+				"ones could be guessed.", code, rest.SaleCodeMin, rest.SaleCodeMax)
 		} else if twice {
-			f.add("/codes/"+strconv.Itoa(i), "%q is the same code as %q: case, spaces and dashes do not count, O is 0, "+
+			f.Add("/codes/"+strconv.Itoa(i), "%q is the same code as %q: case, spaces and dashes do not count, O is 0, "+
 				"and I and L are 1.", code, first)
 		}
 		seen[plain] = code
@@ -138,27 +141,27 @@ func (b *newBatch) addOwn(codes []string, f *faults) {
 	}
 }
 
-func (s *server) storeBatch(ctx context.Context, ev *event, b *newBatch) error {
+func (s *Server) storeBatch(ctx context.Context, ev *rest.Event, b *newBatch) error {
 	for len(b.codes) < int(b.Count) {
 		code := pass.NewSaleCode()
 		b.codes, b.plains = append(b.codes, code), append(b.plains, pass.PlainSaleCode(code))
 	}
 	err := s.Node.CodesInsert(ctx, ev.Number, b.CodeBatch, b.codes, b.plains)
 	if errors.Is(err, ledger.ErrExists) { // the repetition says which name or code
-		return refuse(kindKeyInFlight, "Another request has made codes at the same moment. Repeat the request with "+
-			"the same key.").after(jitter(busyRetry))
+		return problem.New(problem.KeyInFlight, "Another request has made codes at the same moment. Repeat the request with "+
+			"the same key.").WithRetryAfter(problem.Jitter(problem.BusyRetry))
 	}
 	return err
 }
 
-func (s *server) batchWarnings(ctx context.Context, ev *event, b *codesBody) (list []string) {
+func (s *Server) batchWarnings(ctx context.Context, ev *rest.Event, b *codesBody) (list []string) {
 	if len(b.Codes) > 0 {
 		list = append(list, "Words and serial numbers can be guessed. Use random codes for anything of value.")
 	}
 	if len(b.Codes) == 1 && b.Terms.Uses == nil {
 		list = append(list, "The code is good for one ticket. Set uses for more; 0 is no limit.")
 	}
-	if b.Terms.Presale && ev.State == stateDraft {
+	if b.Terms.Presale && ev.State == rest.StateDraft {
 		list = append(list, "The event is a draft, so nobody can buy. Open it: others still wait for opens_at.")
 	}
 	if b.Terms.Places > 0 {

@@ -1,4 +1,4 @@
-package api
+package events
 
 import (
 	"context"
@@ -8,11 +8,13 @@ import (
 	"time"
 
 	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/node"
 	"ticketrush/stockd/stock"
 )
 
-// codeTerms are what a sale code is good for, in requests and answers.
+// newCodeTerms are what a sale code is good for, in requests and answers.
 type codeTerms struct {
 	Uses        *int32        `json:"uses,omitempty"`
 	PerBuyer    int32         `json:"per_buyer,omitempty"`
@@ -26,37 +28,37 @@ type codeTerms struct {
 }
 
 type codeDiscount struct {
-	Percent int32    `json:"percent,omitempty"`
-	Amount  amount   `json:"amount,omitempty"`
-	Types   []string `json:"types,omitempty"`
+	Percent int32       `json:"percent,omitempty"`
+	Amount  rest.Amount `json:"amount,omitempty"`
+	Types   []string    `json:"types,omitempty"`
 }
 
-// codeTerms names what stored terms have as numbers.
-func (ev *event) codeTerms(t *ledger.CodeTerms) codeTerms {
+// newCodeTerms names what stored terms have as numbers.
+func newCodeTerms(ev *rest.Event, t *ledger.CodeTerms) codeTerms {
 	doc := codeTerms{Uses: &t.Uses, PerBuyer: t.PerBuyer, From: t.From, Until: t.Until, Presale: t.Presale,
-		Places: int32(t.Places), Types: ev.withoutTypes(^t.Types).typeNames()}
-	for _, a := range ev.node().AllAllocations() {
+		Places: int32(t.Places), Types: ev.WithoutTypes(^t.Types).TypeNames()}
+	for _, a := range ev.NodeEvent().AllAllocations() {
 		if t.Allocations&a.No.Mask() != 0 {
 			doc.Allocations = append(doc.Allocations, a.Name)
 		}
 	}
 	d := t.Discount
-	if types := ev.withoutTypes(^d.Types).typeNames(); d != (stock.Discount{}) && (d.Types == 0 || len(types) > 0) {
+	if types := ev.WithoutTypes(^d.Types).TypeNames(); d != (stock.Discount{}) && (d.Types == 0 || len(types) > 0) {
 		doc.Discount = &codeDiscount{Percent: int32(d.Percent), Types: types}
 		if d.Amount > 0 {
-			doc.Discount.Amount = amount(strconv.FormatInt(d.Amount, 10))
+			doc.Discount.Amount = rest.Amount(strconv.FormatInt(d.Amount, 10))
 		}
 	}
 	return doc
 }
 
 // readCodeTerms checks the terms of a new batch against the event.
-func (s *server) readCodeTerms(b *codeTerms, ev *event, f *faults) ledger.CodeTerms {
-	t := ledger.CodeTerms{Uses: valueOr(b.Uses, 1), PerBuyer: b.PerBuyer, From: b.From.UTC(), Until: b.Until.UTC(),
+func (s *Server) readCodeTerms(b *codeTerms, ev *rest.Event, f *problem.FieldErrors) ledger.CodeTerms {
+	t := ledger.CodeTerms{Uses: rest.ValueOr(b.Uses, 1), PerBuyer: b.PerBuyer, From: b.From.UTC(), Until: b.Until.UTC(),
 		Presale: b.Presale, Places: uint8(b.Places), Allocations: b.allocations(ev, f),
-		Types: ev.typeMask(b.Types, "/terms/types", f)}
-	if wrong := ev.withoutTypes(^t.Types | ev.typesOf(node.AccessCode)).typeNames(); len(wrong) > 0 {
-		f.add("/terms/types", "Codes open ticket types whose access is code. Change the access of %q first.", wrong)
+		Types: typeMask(ev, b.Types, "/terms/types", f)}
+	if wrong := ev.WithoutTypes(^t.Types | ev.TypesWithAccess(node.AccessCode)).TypeNames(); len(wrong) > 0 {
+		f.Add("/terms/types", "Codes open ticket types whose access is code. Change the access of %q first.", wrong)
 	}
 	if b.Discount != nil {
 		t.Discount = b.Discount.read(ev, f)
@@ -65,19 +67,19 @@ func (s *server) readCodeTerms(b *codeTerms, ev *event, f *faults) ledger.CodeTe
 	s.checkCodeLimits(b, ev, f)
 	b.checkTimes(ev, s.Now(), f)
 	if len(b.Allocations)+len(b.Types) == 0 && !b.Presale && b.Places == 0 && b.Discount == nil {
-		f.add("/terms", "Say what the codes are good for: allocations, types, discount, presale or places.")
+		f.Add("/terms", "Say what the codes are good for: allocations, types, discount, presale or places.")
 	}
 	return t
 }
 
 // belowMinimum returns an error for each ticket that a code would make cheaper than the providers' minimum payment.
-func (s *server) belowMinimum(ev *event, t *ledger.CodeTerms, pointer string) (f faults) {
-	s.checkLeast(ev.withoutTypes(ev.hiddenTypes()&^t.Types).lowered(t.Discount), pointer, &f)
+func (s *Server) belowMinimum(ev *rest.Event, t *ledger.CodeTerms, pointer string) (f problem.FieldErrors) {
+	s.checkLeast(ev.WithoutTypes(ev.HiddenTypes()&^t.Types).WithDiscount(t.Discount), pointer, &f)
 	return f
 }
 
 // checkDiscounts rejects a change of prices or access after which a valid code would make an order that cannot be paid.
-func (s *server) checkDiscounts(ctx context.Context, ev, next *event) error {
+func (s *Server) checkDiscounts(ctx context.Context, ev, next *rest.Event) error {
 	minimum, _ := s.Orders.LeastPayment(ev.Currency)
 	if minimum == 0 || slices.Equal(ev.Tiers, next.Tiers) && slices.Equal(ev.TypeAccess, next.TypeAccess) {
 		return nil
@@ -86,7 +88,7 @@ func (s *server) checkDiscounts(ctx context.Context, ev, next *event) error {
 	if err != nil {
 		return err
 	}
-	var f faults
+	var f problem.FieldErrors
 	for _, b := range batches {
 		if b.Revoked == b.Count || !b.Terms.Until.IsZero() && !s.Now().Before(b.Terms.Until) {
 			continue
@@ -94,58 +96,58 @@ func (s *server) checkDiscounts(ctx context.Context, ev, next *event) error {
 		before := s.belowMinimum(ev, &b.Terms, "/prices")
 		for _, wrong := range s.belowMinimum(next, &b.Terms, "/prices") {
 			if !slices.Contains(before, wrong) {
-				f.add(wrong.Pointer, "With the codes of the batch %q: %s Or revoke the batch.", b.Name, wrong.Detail)
+				f.Add(wrong.Pointer, "With the codes of the batch %q: %s Or revoke the batch.", b.Name, wrong.Detail)
 			}
 		}
 	}
 	if len(f) > 0 {
-		return invalid(f...)
+		return problem.Validation(f...)
 	}
 	return nil
 }
 
-func (s *server) checkCodeLimits(b *codeTerms, ev *event, f *faults) {
-	if uses := valueOr(b.Uses, 1); uses < 0 || uses > limitMax {
-		f.add("/terms/uses", "0 to %d; 0 is no limit.", limitMax)
+func (s *Server) checkCodeLimits(b *codeTerms, ev *rest.Event, f *problem.FieldErrors) {
+	if uses := rest.ValueOr(b.Uses, 1); uses < 0 || uses > limitMax {
+		f.Add("/terms/uses", "0 to %d; 0 is no limit.", limitMax)
 	}
 	if b.PerBuyer < 0 || b.PerBuyer > limitMax {
-		f.add("/terms/per_buyer", "0 to %d; 0 is no limit.", limitMax)
+		f.Add("/terms/per_buyer", "0 to %d; 0 is no limit.", limitMax)
 	}
 	if b.PerBuyer > 0 && ev.Room == "" && s.Accounts == nil {
-		f.add("/terms/per_buyer", "Without a room or accounts nothing tells buyers apart. Give each buyer a code.")
+		f.Add("/terms/per_buyer", "Without a room or accounts nothing tells buyers apart. Give each buyer a code.")
 	}
 	if b.Places < 0 || b.Places > math.MaxUint8 {
-		f.add("/terms/places", "0 to %d.", math.MaxUint8)
+		f.Add("/terms/places", "0 to %d.", math.MaxUint8)
 	}
 	if b.Places > 0 && ev.Room == "" {
-		f.add("/terms/places", "The event has no waiting room, so there is no line. Leave it out.")
+		f.Add("/terms/places", "The event has no waiting room, so there is no line. Leave it out.")
 	}
 }
 
-func (b *codeTerms) checkTimes(ev *event, now time.Time, f *faults) {
+func (b *codeTerms) checkTimes(ev *rest.Event, now time.Time, f *problem.FieldErrors) {
 	switch {
 	case b.Until.IsZero():
 	case !b.Until.After(now):
-		f.add("/terms/valid_until", "%s is in the past. Check the year.", ev.clock(b.Until))
+		f.Add("/terms/valid_until", "%s is in the past. Check the year.", ev.FormatLocal(b.Until))
 	case !b.Until.After(b.From):
-		f.add("/terms/valid_until", "Choose a time after valid_from, %s.", ev.clock(b.From))
+		f.Add("/terms/valid_until", "Choose a time after valid_from, %s.", ev.FormatLocal(b.From))
 	case !b.Until.After(ev.OpensAt) && !b.Presale:
-		f.add("/terms/valid_until", "The codes would end before the sale opens, %s. Choose a later time, or set presale.",
-			ev.clock(ev.OpensAt))
+		f.Add("/terms/valid_until", "The codes would end before the sale opens, %s. Choose a later time, or set presale.",
+			ev.FormatLocal(ev.OpensAt))
 	}
-	if ev.node().SalesOver(b.From) {
-		f.add("/terms/valid_from", "Choose a time before the sale ends, %s.", ev.clock(ev.node().SaleEnds()))
+	if ev.NodeEvent().SalesOver(b.From) {
+		f.Add("/terms/valid_from", "Choose a time before the sale ends, %s.", ev.FormatLocal(ev.NodeEvent().SaleEnds()))
 	}
 }
 
-func (b *codeTerms) allocations(ev *event, f *faults) (mask uint64) {
+func (b *codeTerms) allocations(ev *rest.Event, f *problem.FieldErrors) (mask uint64) {
 	for i, name := range b.Allocations {
 		pointer := "/terms/allocations/" + strconv.Itoa(i)
-		switch a, found := ev.allocation(name); {
+		switch a, found := ev.FindAllocation(name); {
 		case !found:
-			f.add(pointer, "%s", ev.noAllocation(name))
+			f.Add(pointer, "%s", ev.UnknownAllocation(name))
 		case a.Access != node.AccessCode:
-			f.add(pointer, "Codes open allocations whose access is code. Change the access of %q first.", name)
+			f.Add(pointer, "Codes open allocations whose access is code. Change the access of %q first.", name)
 		default:
 			mask |= a.No.Mask()
 		}
@@ -153,29 +155,29 @@ func (b *codeTerms) allocations(ev *event, f *faults) (mask uint64) {
 	return mask
 }
 
-func (ev *event) typeMask(names []string, pointer string, f *faults) (mask uint32) {
+func typeMask(ev *rest.Event, names []string, pointer string, f *problem.FieldErrors) (mask uint32) {
 	for i, name := range names {
-		if typ := indexText(ev.Types, name); typ >= 0 {
+		if typ := rest.IndexText(ev.Types, name); typ >= 0 {
 			mask |= 1 << typ
 		} else {
-			f.add(pointer+"/"+strconv.Itoa(i), "There is no ticket type %q; there are %q.", name, ev.Types)
+			f.Add(pointer+"/"+strconv.Itoa(i), "There is no ticket type %q; there are %q.", name, ev.Types)
 		}
 	}
 	return mask
 }
 
-func (b *codeDiscount) read(ev *event, f *faults) stock.Discount {
+func (b *codeDiscount) read(ev *rest.Event, f *problem.FieldErrors) stock.Discount {
 	const at = "/terms/discount"
-	off, wrong := b.Amount.minor(ev.Currency)
+	off, wrong := b.Amount.MinorUnits(ev.Currency)
 	switch {
 	case wrong != "":
-		f.add(at+"/amount", "%s", wrong)
+		f.Add(at+"/amount", "%s", wrong)
 	case (b.Percent == 0) == (off == 0):
-		f.add(at, "Send either percent or amount, above 0.")
+		f.Add(at, "Send either percent or amount, above 0.")
 	case b.Percent < 0 || b.Percent > 100:
-		f.add(at+"/percent", "1 to 100.")
+		f.Add(at+"/percent", "1 to 100.")
 	default:
-		return stock.Discount{Percent: uint8(b.Percent), Amount: off, Types: ev.typeMask(b.Types, at+"/types", f)}
+		return stock.Discount{Percent: uint8(b.Percent), Amount: off, Types: typeMask(ev, b.Types, at+"/types", f)}
 	}
 	return stock.Discount{}
 }

@@ -1,4 +1,4 @@
-package api
+package events
 
 import (
 	"context"
@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 )
 
 // differencesTold bounds the differences that one sentence names.
@@ -20,39 +22,40 @@ type differenceDoc struct {
 	By string `json:"by"`
 }
 
-func (s *server) patchEvent(w http.ResponseWriter, r *http.Request) error {
-	ev, key, err := s.eventForKey(r, scopeOrganiser)
+// ChangeEvent handles PATCH /v1/events/{ev}.
+func (s *Server) ChangeEvent(w http.ResponseWriter, r *http.Request) error {
+	ev, key, err := s.EventForKey(r, rest.ScopeOrganiser)
 	if err != nil {
 		return err
 	}
-	var body eventChangeBody
-	if err := s.decodeLarge(w, r, venueBody{&body, ev.TimeZone}); err != nil {
+	var body EventChangeBody
+	if err := s.decodeLarge(w, r, rest.VenueBody{To: &body, Zone: ev.TimeZone}); err != nil {
 		return err
 	}
 	if ev, err = s.current(r.Context(), ev); err != nil {
 		return err
 	}
 	next, change, wrong := s.planChange(ev, &body)
-	req, err := request(r, hashed("scope/key", key.ID[:]), "event.change", ev.ID.String(), body)
+	req, err := rest.IdempotentRequest(r, rest.HashID("scope/key", key.ID[:]), "event.change", ev.ID.String(), body)
 	var version int32
 	if err == nil {
 		version, err = ifMatch(r, ev)
 	}
-	change.Request, change.Actor = hashed("change", req.Scope[:], req.Key[:], req.Fingerprint[:]), key.Person
+	change.Request, change.Actor = rest.HashID("change", req.Scope[:], req.Key[:], req.Fingerprint[:]), key.Person
 	switch {
 	case wrong != nil && (err != nil || version == ev.Version): // on another version the conflict explains more
 		return wrong
 	case err != nil:
 		return err
 	case !ev.CancelledAt.IsZero():
-		return endProblem(ledger.ErrEventCancelled, valueOr(body.State, "change"))
+		return endProblem(ledger.ErrEventCancelled, rest.ValueOr(body.State, "change"))
 	case version+1 == ev.Version && wrong == nil && len(change.Differences) == 0: // this very change was made before
-		replayed(w)
+		rest.MarkReplayed(w)
 		return s.answerChange(w, ev, nil, nil)
 	case version != ev.Version:
 		return s.changedSince(w, r, ev, version, &change)
 	}
-	dry, err := dryRun(r)
+	dry, err := rest.IsDryRun(r)
 	if err != nil {
 		return err
 	}
@@ -63,41 +66,43 @@ func (s *server) patchEvent(w http.ResponseWriter, r *http.Request) error {
 	if dry {
 		return s.answerChange(w, next, change.Differences, warnings)
 	}
-	made, err := s.Node.UpdateEvent(r.Context(), next.node(), change)
+	made, err := s.Node.UpdateEvent(r.Context(), next.NodeEvent(), change)
 	if errors.Is(err, ledger.ErrStale) {
 		return s.changedSince(w, r, ev, version, &change)
 	}
 	if err != nil {
 		return err
 	}
-	s.audit(r, key, "event.change", prefixEvent+ev.ID.String(), withReason(changeDetail(change.Differences), body.Reason))
-	return s.answerChange(w, (*event)(made), change.Differences, warnings)
+	s.Audit(r, key, "event.change", rest.PrefixEvent+ev.ID.String(),
+		rest.WithReason(changeDetail(change.Differences), body.Reason))
+	return s.answerChange(w, (*rest.Event)(made), change.Differences, warnings)
 }
 
 // decodeLarge reads a JSON body that may have a picture or a list of codes. The caller has checked the API key.
-func (s *server) decodeLarge(w http.ResponseWriter, r *http.Request, to any) error {
+func (s *Server) decodeLarge(w http.ResponseWriter, r *http.Request, to any) error {
 	const most = 4 << 20
-	return s.uploads.parse(w, r, most, []string{"application/json"}, func(body []byte, _ string) error {
-		return decodeJSON(body, to)
+	return s.Uploads.Parse(w, r, most, []string{"application/json"}, func(body []byte, _ string) error {
+		return rest.DecodeJSON(body, to)
 	})
 }
 
 // current is the event as the ledger has it now.
-func (s *server) current(ctx context.Context, ev *event) (*event, error) {
+func (s *Server) current(ctx context.Context, ev *rest.Event) (*rest.Event, error) {
 	e, err := s.Node.CurrentEvent(ctx, ev.Number)
-	return (*event)(e), err
+	return (*rest.Event)(e), err
 }
 
-func (s *server) answerChange(w http.ResponseWriter, ev *event, changes []ledger.Difference, warnings []string) error {
+func (s *Server) answerChange(w http.ResponseWriter, ev *rest.Event, changes []ledger.Difference,
+	warnings []string) error {
 	doc := s.eventDoc(ev)
 	doc.Changes, doc.Warnings = changes, warnings
-	w.Header().Set("ETag", ev.version())
-	return answer(w, http.StatusOK, doc)
+	w.Header().Set("ETag", versionTag(ev))
+	return rest.WriteJSON(w, http.StatusOK, doc)
 }
 
 // changedSince answers a change that was decided on an earlier version: as a replay if it is among the later changes,
 // else with those.
-func (s *server) changedSince(w http.ResponseWriter, r *http.Request, ev *event, version int32,
+func (s *Server) changedSince(w http.ResponseWriter, r *http.Request, ev *rest.Event, version int32,
 	mine *ledger.EventChange) error {
 	changes, err := s.Node.EventChanges(r.Context(), ev.Number, version)
 	if err != nil {
@@ -109,7 +114,7 @@ func (s *server) changedSince(w http.ResponseWriter, r *http.Request, ev *event,
 	docs, words := []differenceDoc{}, []string{}
 	for _, c := range changes {
 		if c.Request == mine.Request {
-			replayed(w)
+			rest.MarkReplayed(w)
 			return s.answerChange(w, ev, c.Differences, nil)
 		}
 		for _, d := range c.Differences {
@@ -121,8 +126,8 @@ func (s *server) changedSince(w http.ResponseWriter, r *http.Request, ev *event,
 	if int(ev.Version-version) > len(changes) {
 		words = append(words, "Its date or its stock has changed: see its list of changes.")
 	}
-	return refuse(kindStaleVersion, strings.Join(append(words, "Read the event again and decide anew."), " ")).
-		with("version", ev.Version).with("changes", docs)
+	return problem.New(problem.StaleVersion, strings.Join(append(words, "Read the event again and decide anew."), " ")).
+		With("version", ev.Version).With("changes", docs)
 }
 
 // changeDetail is what the audit log says of a change.
@@ -142,25 +147,26 @@ func changeDetail(differences []ledger.Difference) string {
 }
 
 // sameAsCreated reports whether the event was created by the same request as want, before it was changed.
-func (s *server) sameAsCreated(ctx context.Context, ev *event, want *newEvent) (bool, error) {
-	if ev.same(want) {
+func (s *Server) sameAsCreated(ctx context.Context, ev *rest.Event, want *newEvent) (bool, error) {
+	if sameEvent(ev, want) {
 		return true, nil
 	}
 	changes, err := s.Node.EventChanges(ctx, ev.Number, 0)
 	if err != nil || len(changes) == 0 {
 		return false, err
 	}
-	first, sent := ev.members(), want.members()
+	first, sent := auditFields(ev), auditFields(&want.Event)
 	for _, c := range slices.Backward(changes) {
 		for _, d := range c.Differences {
 			first[d.Member] = d.From
 		}
 	}
 	for d, n := range want.limits.all() {
-		if name := "limits/" + dimensions[d]; n == nil { // as in limitsBody.allow: the default may have been another
+		if name := "limits/" + rest.DimensionNames[d]; n == nil { // as in limitsBody.allow: the default may have been another
 			sent[name] = first[name]
 		}
 	}
 	return len(differences(first, sent)) == 0 && ev.Slug == want.Slug && ev.ChartID == want.ChartID &&
-		ev.Room == want.Room && ev.Organiser == want.Organiser && stamp(ev.StartsAt) == stamp(want.StartsAt), nil
+		ev.Room == want.Room && ev.Organiser == want.Organiser &&
+		rest.FormatTime(ev.StartsAt) == rest.FormatTime(want.StartsAt), nil
 }

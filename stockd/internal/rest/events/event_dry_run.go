@@ -1,61 +1,64 @@
-package api
+package events
 
 import (
 	"cmp"
 	"net/http"
 
 	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/stock"
 )
 
 // dryOrKeyed reports whether a write is a dry run, and requires an Idempotency-Key if it is not. A node of an earlier
 // version ignores dry_run but requires the key, so a dry run without one is safe during an upgrade.
 func dryOrKeyed(r *http.Request) (dry bool, err error) {
-	if dry, err = dryRun(r); err == nil && !dry {
-		_, err = idempotencyKey(r)
+	if dry, err = rest.IsDryRun(r); err == nil && !dry {
+		_, err = rest.IdempotencyKey(r)
 	}
 	return dry, err
 }
 
 // checkCategories allows a dry run to name categories in place of a chart that is not imported yet.
-func (b *eventBody) checkCategories(dry bool) error {
+func (b *EventBody) checkCategories(dry bool) error {
 	if b.Categories != nil && (!dry || b.Chart != "" || len(b.Categories) > stock.CategoriesMax) {
-		return invalid(fault{"/categories", "For a dry run only, in place of chart: those of a chart's dry run."})
+		return problem.InvalidField("/categories", "For a dry run only, in place of chart: those of a chart's dry run.")
 	}
 	return nil
 }
 
 // tryEvent answers the dry run of a new event.
-func (s *server) tryEvent(w http.ResponseWriter, r *http.Request, want *newEvent, body *eventBody,
+func (s *Server) tryEvent(w http.ResponseWriter, r *http.Request, want *newEvent, body *EventBody,
 	room *ledger.RoomAccess) error {
-	warnings := s.warnings(r.Context(), &want.event, body)
-	if there, ok := s.eventByName(want.Slug); ok {
+	warnings := s.warnings(r.Context(), &want.Event, body)
+	if there, ok := s.EventByName(want.Slug); ok {
 		want.ChartID = cmp.Or(want.ChartID, there.ChartID)
 		return s.eventAgain(w, r, want, warnings)
 	}
 	if want.byOrganiser && room != nil && !room.Allows(want.Organiser) {
 		return errForeignRoom(want.Room, want.Organiser)
 	}
-	ev := &want.event
+	ev := &want.Event
 	if ev.Version = 1; want.hall != nil {
 		wanted := want.wanted()
 		planned, err := wanted.Plan(0, want.hall)
 		if err != nil {
 			return err
 		}
-		ev = (*event)(planned)
+		ev = (*rest.Event)(planned)
 	}
 	doc := s.eventDoc(ev)
 	doc.Warnings = append(warnings, s.roomWarnings(want, room)...)
-	w.Header().Set("ETag", ev.version())
-	return answer(w, http.StatusOK, doc)
+	w.Header().Set("ETag", versionTag(ev))
+	return rest.WriteJSON(w, http.StatusOK, doc)
 }
 
 // tryCancellation answers the dry run of a cancellation. Its amount is what the sold tickets cost.
-func (s *server) tryCancellation(w http.ResponseWriter, r *http.Request, ev *event, key Key, reason string) error {
+func (s *Server) tryCancellation(w http.ResponseWriter, r *http.Request, ev *rest.Event, key rest.Key,
+	reason string) error {
 	if !ev.CancelledAt.IsZero() {
-		replayed(w)
-		return s.getCancellation(w, r)
+		rest.MarkReplayed(w)
+		return s.GetCancellation(w, r)
 	}
 	if !ev.RecognisedAt.IsZero() {
 		return endProblem(ledger.ErrEventHeld, "cancel")
@@ -64,10 +67,11 @@ func (s *server) tryCancellation(w http.ResponseWriter, r *http.Request, ev *eve
 	if err != nil {
 		return err
 	}
-	doc := cancellationDoc{Event: prefixEvent + ev.ID.String(), Reason: reason, Actor: key.Name, BegunAt: stamp(s.Now()),
+	doc := CancellationDoc{Event: rest.PrefixEvent + ev.ID.String(), Reason: reason, Actor: key.Name,
+		BegunAt:  rest.FormatTime(s.Now()),
 		Currency: ev.Currency}
 	for _, g := range segments {
 		doc.Amount += g.Amount
 	}
-	return answer(w, http.StatusAccepted, doc)
+	return rest.WriteJSON(w, http.StatusAccepted, doc)
 }

@@ -1,4 +1,4 @@
-package api
+package events
 
 import (
 	"cmp"
@@ -7,11 +7,13 @@ import (
 	"time"
 
 	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/node"
 )
 
 type cancellationBody struct {
-	Reason text `json:"reason"`
+	Reason rest.Text `json:"reason"`
 }
 
 type postponementBody struct {
@@ -19,11 +21,11 @@ type postponementBody struct {
 	EndsAt       *time.Time `json:"ends_at,omitempty"`
 	SalesUntil   *time.Time `json:"sales_until,omitempty"`
 	RefundsUntil *time.Time `json:"refunds_until,omitempty"`
-	Reason       text       `json:"reason,omitempty"`
+	Reason       rest.Text  `json:"reason,omitempty"`
 }
 
-// cancellationDoc is a cancelled event and how far its mass refund is.
-type cancellationDoc struct {
+// CancellationDoc is a cancelled event and how far its mass refund is.
+type CancellationDoc struct {
 	Event      string `json:"event"`
 	Reason     string `json:"reason"`
 	Actor      string `json:"actor"`
@@ -50,21 +52,22 @@ func endProblem(err error, asked string) error {
 	default:
 		return err
 	}
-	return refuse(kindIllegal, "The event is "+from+".").with("from", from).with("event",
-		asked).with("allowed", []string{}).because(err)
+	return problem.New(problem.IllegalTransition, "The event is "+from+".").With("from", from).With("event",
+		asked).With("allowed", []string{}).WithCause(err)
 }
 
-func (s *server) postCancellation(w http.ResponseWriter, r *http.Request) error {
-	ev, key, err := s.eventForKey(r, scopeOrganiser)
+// CancelEvent handles POST /v1/events/{ev}/cancellation.
+func (s *Server) CancelEvent(w http.ResponseWriter, r *http.Request) error {
+	ev, key, err := s.EventForKey(r, rest.ScopeOrganiser)
 	if err != nil {
 		return err
 	}
 	var body cancellationBody
-	if err := decodeBody(w, r, &body, false); err != nil {
+	if err := rest.DecodeBody(w, r, &body, false); err != nil {
 		return err
 	}
-	if n := body.Reason.letters(); n == 0 || n > refundReasonMax {
-		return invalid(fault{"/reason", "Say why, in 1 to 200 letters: buyers and finance read it."})
+	if n := body.Reason.Length(); n == 0 || n > rest.RefundReasonMax {
+		return problem.InvalidField("/reason", "Say why, in 1 to 200 letters: buyers and finance read it.")
 	}
 	dry, err := dryOrKeyed(r)
 	if err != nil {
@@ -77,20 +80,21 @@ func (s *server) postCancellation(w http.ResponseWriter, r *http.Request) error 
 	if err != nil {
 		return endProblem(err, "cancel")
 	}
-	doc, err := s.cancellation(r, (*event)(cancelled))
+	doc, err := s.cancellation(r, (*rest.Event)(cancelled))
 	if err != nil {
 		return err
 	}
 	if again {
-		replayed(w)
-		return answer(w, http.StatusOK, doc)
+		rest.MarkReplayed(w)
+		return rest.WriteJSON(w, http.StatusOK, doc)
 	}
-	s.audit(r, key, "event.cancel", prefixEvent+ev.ID.String(), body.Reason.String())
-	return answer(w, http.StatusAccepted, doc)
+	s.Audit(r, key, "event.cancel", rest.PrefixEvent+ev.ID.String(), body.Reason.String())
+	return rest.WriteJSON(w, http.StatusAccepted, doc)
 }
 
-func (s *server) getCancellation(w http.ResponseWriter, r *http.Request) error {
-	ev, _, err := s.eventForKey(r, scopeOrganiser)
+// GetCancellation handles GET /v1/events/{ev}/cancellation.
+func (s *Server) GetCancellation(w http.ResponseWriter, r *http.Request) error {
+	ev, _, err := s.EventForKey(r, rest.ScopeOrganiser)
 	if err != nil {
 		return err
 	}
@@ -98,27 +102,29 @@ func (s *server) getCancellation(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	return answer(w, http.StatusOK, doc)
+	return rest.WriteJSON(w, http.StatusOK, doc)
 }
 
-func (s *server) cancellation(r *http.Request, ev *event) (cancellationDoc, error) {
+func (s *Server) cancellation(r *http.Request, ev *rest.Event) (CancellationDoc, error) {
 	m, err := s.Node.MassRefund(r.Context(), ev.Number)
 	if errors.Is(err, ledger.ErrNotFound) {
-		return cancellationDoc{}, refuse(kindNotFound, "The event is not cancelled.").because(err)
+		return CancellationDoc{}, problem.New(problem.NotFound, "The event is not cancelled.").WithCause(err)
 	}
-	doc := cancellationDoc{
-		Event: prefixEvent + ev.ID.String(), Reason: m.Reason, Actor: m.Actor, BegunAt: stamp(m.BegunAt), Open: m.Open,
+	doc := CancellationDoc{
+		Event: rest.PrefixEvent + ev.ID.String(), Reason: m.Reason, Actor: m.Actor, BegunAt: rest.FormatTime(m.BegunAt),
+		Open:    m.Open,
 		Refunds: m.Refunds, Sent: m.Sent, Rejected: m.Rejected,
 		Failed: m.Failed, Amount: m.Amount, AmountSent: m.AmountSent, Currency: m.Currency,
 	}
 	if m.FinishedAt.Valid {
-		doc.FinishedAt = stamp(m.FinishedAt.Time)
+		doc.FinishedAt = rest.FormatTime(m.FinishedAt.Time)
 	}
 	return doc, err
 }
 
-// postponed is the event with new times. Its end and its end of sale move as far as the start, unless they are given.
-func (ev *event) postponed(to node.EventTimes) event {
+// wasPostponed is the event with new times. Its end and its end of sale move as far as the start, unless they are
+// given.
+func wasPostponed(ev *rest.Event, to node.EventTimes) rest.Event {
 	moved := func(sent, old time.Time) time.Time {
 		if sent.IsZero() && !old.IsZero() {
 			return old.Add(to.StartsAt.Sub(ev.StartsAt))
@@ -132,17 +138,18 @@ func (ev *event) postponed(to node.EventTimes) event {
 }
 
 // planPostponement validates a postponement like any other change. next is the event after it.
-func (s *server) planPostponement(ev *event, b *postponementBody) (to node.EventTimes, next event, err error) {
+func (s *Server) planPostponement(ev *rest.Event,
+	b *postponementBody) (to node.EventTimes, next rest.Event, err error) {
 	switch {
 	case !ev.CancelledAt.IsZero():
 		return to, next, endProblem(ledger.ErrEventCancelled, "postpone")
 	case !ev.RecognisedAt.IsZero():
 		return to, next, endProblem(ledger.ErrEventHeld, "postpone")
 	}
-	to = node.EventTimes{StartsAt: *b.StartsAt, EndsAt: valueOr(b.EndsAt, time.Time{}),
-		SalesUntil:   valueOr(b.SalesUntil, time.Time{}),
-		RefundsUntil: valueOr(b.RefundsUntil, time.Time{})}
-	next = ev.postponed(to)
+	to = node.EventTimes{StartsAt: *b.StartsAt, EndsAt: rest.ValueOr(b.EndsAt, time.Time{}),
+		SalesUntil:   rest.ValueOr(b.SalesUntil, time.Time{}),
+		RefundsUntil: rest.ValueOr(b.RefundsUntil, time.Time{})}
+	next = wasPostponed(ev, to)
 	f := s.checkChange(ev, &next)
 	for i := range f {
 		switch {
@@ -152,23 +159,24 @@ func (s *server) planPostponement(ev *event, b *postponementBody) (to node.Event
 			f[i].Detail += " A postponement does not move refunds_until: send it too."
 		}
 	}
-	if b.Reason.within("/reason", 0, reasonMax, &f); len(f) > 0 {
-		return to, next, invalid(f...)
+	if b.Reason.CheckLength("/reason", 0, rest.ReasonMax, &f); len(f) > 0 {
+		return to, next, problem.Validation(f...)
 	}
 	return to, next, nil
 }
 
-func (s *server) postPostponement(w http.ResponseWriter, r *http.Request) error {
-	ev, key, err := s.eventForKey(r, scopeOrganiser)
+// PostponeEvent handles POST /v1/events/{ev}/postponement.
+func (s *Server) PostponeEvent(w http.ResponseWriter, r *http.Request) error {
+	ev, key, err := s.EventForKey(r, rest.ScopeOrganiser)
 	if err != nil {
 		return err
 	}
 	var body postponementBody
-	if err := decodeBody(w, r, venueBody{&body, ev.TimeZone}, false); err != nil {
+	if err := rest.DecodeBody(w, r, rest.VenueBody{To: &body, Zone: ev.TimeZone}, false); err != nil {
 		return err
 	}
 	if body.StartsAt == nil || !body.StartsAt.After(s.Now()) {
-		return invalid(fault{"/starts_at", "Say when it takes place instead: a time to come."})
+		return problem.InvalidField("/starts_at", "Say when it takes place instead: a time to come.")
 	}
 	if ev, err = s.current(r.Context(), ev); err != nil {
 		return err
@@ -181,7 +189,7 @@ func (s *server) postPostponement(w http.ResponseWriter, r *http.Request) error 
 	if err != nil {
 		return err
 	}
-	warnings := s.changeWarnings(ev, &next, &eventChangeBody{StartsAt: body.StartsAt})
+	warnings := s.changeWarnings(ev, &next, &EventChangeBody{StartsAt: body.StartsAt})
 	if dry {
 		return s.answerChange(w, &next, nil, warnings)
 	}
@@ -190,9 +198,10 @@ func (s *server) postPostponement(w http.ResponseWriter, r *http.Request) error 
 		return endProblem(err, "postpone")
 	}
 	if again {
-		replayed(w)
+		rest.MarkReplayed(w)
 	} else {
-		s.audit(r, key, "event.postpone", prefixEvent+ev.ID.String(), withReason(stamp(*body.StartsAt), body.Reason))
+		s.Audit(r, key, "event.postpone", rest.PrefixEvent+ev.ID.String(),
+			rest.WithReason(rest.FormatTime(*body.StartsAt), body.Reason))
 	}
-	return s.answerChange(w, (*event)(made), nil, warnings)
+	return s.answerChange(w, (*rest.Event)(made), nil, warnings)
 }

@@ -1,54 +1,59 @@
-package api
+package events
 
 import (
 	"cmp"
 	"net/http"
 	"slices"
 	"time"
+
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 )
 
 // eventsAtOnce is how many events are in one answer.
 const eventsAtOnce = 100
 
-type eventsDoc struct {
+// EventsDoc is one page of the event list.
+type EventsDoc struct {
 	Events []eventDoc `json:"events"`
 	Next   string     `json:"next,omitempty"`
 }
 
-// listed reports whether everybody finds the event in the list: it is on sale, or will be.
-func (ev *event) listed(now time.Time) bool {
-	return ev.announced() && ev.saleState(now) != stateClosed && !ev.node().Over(now)
+// isListed reports whether everybody finds the event in the list: it is on sale, or will be.
+func isListed(ev *rest.Event, now time.Time) bool {
+	return ev.Announced() && ev.SaleState(now) != rest.StateClosed && !ev.NodeEvent().Over(now)
 }
 
-func byStart(a, b *event) int {
+func byStart(a, b *rest.Event) int {
 	return cmp.Or(a.StartsAt.Compare(b.StartsAt), cmp.Compare(a.Number, b.Number))
 }
 
-func (s *server) getEvents(w http.ResponseWriter, r *http.Request) error {
-	key, keyed, err := s.apiKey(r)
+// ListEvents handles GET /v1/events.
+func (s *Server) ListEvents(w http.ResponseWriter, r *http.Request) error {
+	key, keyed, err := s.LookupKey(r)
 	if err != nil {
 		return err
 	}
-	var after *event
+	var after *rest.Event
 	if text := r.URL.Query().Get("after"); text != "" {
-		_, isID := EventID(text) // a slug would tell which drafts there are
-		if after, _ = s.eventByName(text); after == nil || !isID {
-			return invalid(fault{"after", "Send next of the last answer."})
+		_, isID := rest.EventID(text) // a slug would tell which drafts there are
+		if after, _ = s.EventByName(text); after == nil || !isID {
+			return problem.InvalidField("after", "Send next of the last answer.")
 		}
 	}
-	var list []*event
+	var list []*rest.Event
 	now := s.Now()
 	for _, e := range s.Node.Catalog().Events() {
-		ev := (*event)(e)
-		if (keyed && key.covers(ev) || !keyed && ev.listed(now)) && (after == nil || byStart(after, ev) < 0) {
+		ev := (*rest.Event)(e)
+		if (keyed && key.CoversEvent(ev) || !keyed && isListed(ev, now)) && (after == nil || byStart(after, ev) < 0) {
 			list = append(list, ev)
 		}
 	}
 	slices.SortFunc(list, byStart)
-	doc := eventsDoc{Events: []eventDoc{}}
+	doc := EventsDoc{Events: []eventDoc{}}
 	for _, ev := range list[:min(len(list), eventsAtOnce)] {
 		if !keyed {
-			ev = ev.withoutTypes(ev.hiddenTypes())
+			ev = ev.WithoutTypes(ev.HiddenTypes())
 		}
 		doc.Events = append(doc.Events, s.eventDoc(ev))
 	}
@@ -58,5 +63,5 @@ func (s *server) getEvents(w http.ResponseWriter, r *http.Request) error {
 	if w.Header().Set("Vary", "Authorization"); !keyed {
 		w.Header().Set("Cache-Control", "public, max-age=1")
 	}
-	return answer(w, http.StatusOK, doc)
+	return rest.WriteJSON(w, http.StatusOK, doc)
 }

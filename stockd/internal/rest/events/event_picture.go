@@ -1,4 +1,4 @@
-package api
+package events
 
 import (
 	"bytes"
@@ -17,10 +17,12 @@ import (
 	"golang.org/x/image/webp"
 
 	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 )
 
 const (
-	pictureMax  = 1 << 20 // bytes
+	PictureMax  = 1 << 20 // bytes
 	picturesMax = 32      // in a node's memory
 
 	// A node never decodes a picture, but each buyer's browser does, at four bytes per pixel.
@@ -30,7 +32,7 @@ const (
 
 // readPicture reads a data URL; the empty text is no picture. The bytes decide the type, and none of the types can
 // have scripts.
-func readPicture(url string, f *faults) (body []byte, digest string) {
+func readPicture(url string, f *problem.FieldErrors) (body []byte, digest string) {
 	if url == "" {
 		return []byte{}, ""
 	}
@@ -38,20 +40,20 @@ func readPicture(url string, f *faults) (body []byte, digest string) {
 	body, err := base64.StdEncoding.DecodeString(data)
 	switch {
 	case !found || err != nil || !strings.HasPrefix(url, "data:"):
-		f.add("/picture", "Send the file itself, as a data URL: data:image/jpeg;base64,….")
-	case len(body) > pictureMax:
-		f.add("/picture", "The picture has %d kB, and %d kB are possible. Save it as a JPEG of about 1600 pixels' width.",
-			(len(body)+1023)>>10, pictureMax>>10)
+		f.Add("/picture", "Send the file itself, as a data URL: data:image/jpeg;base64,….")
+	case len(body) > PictureMax:
+		f.Add("/picture", "The picture has %d kB, and %d kB are possible. Save it as a JPEG of about 1600 pixels' width.",
+			(len(body)+1023)>>10, PictureMax>>10)
 	case !slices.Contains([]string{"image/jpeg", "image/png", "image/webp"}, http.DetectContentType(body)):
-		f.add("/picture", "This file is no JPEG, PNG or WebP. Save the picture as one of these.")
+		f.Add("/picture", "This file is no JPEG, PNG or WebP. Save the picture as one of these.")
 	default:
 		width, height := imageSize(body)
 		if max(width, height) > pictureSideMax || width*height > picturePixelsMax {
-			f.add("/picture", "The image has %d × %d pixels; the limits are %d per side and %d million in total. "+
+			f.Add("/picture", "The image has %d × %d pixels; the limits are %d per side and %d million in total. "+
 				"Save it about 1600 pixels wide.", width, height, pictureSideMax, picturePixelsMax/1_000_000)
 		}
 	}
-	return body, strings.Trim(entityTag(body), `"`)
+	return body, strings.Trim(rest.EntityTag(body), `"`)
 }
 
 // imageSize returns the dimensions that the header of a JPEG, PNG or WebP declares, or zeros if it has none. It reads
@@ -73,11 +75,11 @@ func imageSize(file []byte) (width, height int64) {
 }
 
 // picturePath is where the event's picture is; empty without one.
-func (ev *event) picturePath() string {
+func picturePath(ev *rest.Event) string {
 	if ev.About.Picture == "" {
 		return ""
 	}
-	return "/v1/events/" + prefixEvent + ev.ID.String() + "/picture?v=" + ev.About.Picture
+	return "/v1/events/" + rest.PrefixEvent + ev.ID.String() + "/picture?v=" + ev.About.Picture
 }
 
 // pictureCache keeps pictures by their digest.
@@ -87,7 +89,7 @@ type pictureCache struct {
 }
 
 // picture reads the ledger under the lock, so that a crowd reads it once.
-func (s *server) picture(ctx context.Context, ev *event) ([]byte, error) {
+func (s *Server) picture(ctx context.Context, ev *rest.Event) ([]byte, error) {
 	c := &s.pictures
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -96,7 +98,7 @@ func (s *server) picture(ctx context.Context, ev *event) ([]byte, error) {
 	}
 	body, err := s.Node.PictureGet(ctx, ev.Number, ev.About.Picture)
 	if errors.Is(err, ledger.ErrNotFound) {
-		return nil, errNotYetKnown // it was replaced just now
+		return nil, rest.ErrCatalogStale // it was replaced just now
 	}
 	if err != nil {
 		return nil, err
@@ -108,13 +110,14 @@ func (s *server) picture(ctx context.Context, ev *event) ([]byte, error) {
 	return body, nil
 }
 
-func (s *server) getPicture(w http.ResponseWriter, r *http.Request) error {
-	ev, err := s.eventForHolder(r)
+// GetPicture handles GET /v1/events/{ev}/picture.
+func (s *Server) GetPicture(w http.ResponseWriter, r *http.Request) error {
+	ev, err := s.EventForHolder(r)
 	if err != nil {
 		return err
 	}
 	if ev.About.Picture == "" {
-		return refuse(kindNotFound, "The event has no picture.")
+		return problem.New(problem.NotFound, "The event has no picture.")
 	}
 	body, err := s.picture(r.Context(), ev)
 	if err != nil {
@@ -122,7 +125,7 @@ func (s *server) getPicture(w http.ResponseWriter, r *http.Request) error {
 	}
 	h := w.Header()
 	h.Set("Cache-Control", "no-store")
-	if ev.announced() && r.URL.Query().Get("v") == ev.About.Picture {
+	if ev.Announced() && r.URL.Query().Get("v") == ev.About.Picture {
 		h.Set("Cache-Control", "public, max-age=86400, immutable")
 	}
 	h.Set("Content-Type", http.DetectContentType(body))

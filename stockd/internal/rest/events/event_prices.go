@@ -1,38 +1,40 @@
-package api
+package events
 
 import (
 	"cmp"
 	"slices"
 	"strconv"
 
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/node"
 )
 
 // priceBody is a price as it is sent; priceRow is one that is known.
 type priceBody struct {
-	Category text   `json:"category"`
-	Type     text   `json:"type"`
-	Face     amount `json:"face"`
-	Fee      amount `json:"fee"`
-	Tax      amount `json:"tax"`
+	Category rest.Text   `json:"category"`
+	Type     rest.Text   `json:"type"`
+	Face     rest.Amount `json:"face"`
+	Fee      rest.Amount `json:"fee"`
+	Tax      rest.Amount `json:"tax"`
 }
 
 // priceName says which price is meant.
 type priceName struct {
-	Category text `json:"category"`
-	Type     text `json:"type"`
+	Category rest.Text `json:"category"`
+	Type     rest.Text `json:"type"`
 }
 
 // find returns the price as the event has it, or else with amounts of 0.
-func (p priceName) find(ev *event, at string, f *faults) node.Tier {
-	category, typ := indexText(ev.Categories, string(p.Category)), indexText(ev.Types, string(p.Type))
+func (p priceName) find(ev *rest.Event, at string, f *problem.FieldErrors) node.Tier {
+	category, typ := rest.IndexText(ev.Categories, string(p.Category)), rest.IndexText(ev.Types, string(p.Type))
 	if category < 0 {
-		f.add(at+"/category", "The chart has no category %q; it has %q.", p.Category, ev.Categories)
+		f.Add(at+"/category", "The chart has no category %q; it has %q.", p.Category, ev.Categories)
 	}
 	if typ < 0 {
-		f.add(at+"/type", "There is no ticket type %q in types.", p.Type)
+		f.Add(at+"/type", "There is no ticket type %q in types.", p.Type)
 	}
-	tier, _ := ev.node().Price(int16(category), int16(typ))
+	tier, _ := ev.NodeEvent().Price(int16(category), int16(typ))
 	tier.Category, tier.Type = int16(category), int16(typ)
 	return tier
 }
@@ -44,23 +46,23 @@ func hasTier(list []node.Tier, tier node.Tier) bool {
 }
 
 // readPrices turns names into indexes, and amounts into minor units. An amount that is left out is the event's.
-func (ev *event) readPrices(prices []priceBody, f *faults) (tiers []node.Tier) {
+func readPrices(ev *rest.Event, prices []priceBody, f *problem.FieldErrors) (tiers []node.Tier) {
 	for i, p := range prices {
 		at := "/prices/" + strconv.Itoa(i)
 		tier := priceName{p.Category, p.Type}.find(ev, at, f)
 		for _, part := range []struct {
 			name string
-			from amount
+			from rest.Amount
 			to   *int64
 		}{{"face", p.Face, &tier.Face}, {"fee", p.Fee, &tier.Fee}, {"tax", p.Tax, &tier.Tax}} {
-			if n, wrong := part.from.minor(ev.Currency); wrong != "" {
-				f.add(at+"/"+part.name, "%s", wrong)
+			if n, wrong := part.from.MinorUnits(ev.Currency); wrong != "" {
+				f.Add(at+"/"+part.name, "%s", wrong)
 			} else if part.from != "" {
 				*part.to = n
 			}
 		}
 		if hasTier(tiers, tier) {
-			f.add(at, "The price is there twice.")
+			f.Add(at, "The price is there twice.")
 		}
 		tiers = append(tiers, tier)
 	}
@@ -68,49 +70,49 @@ func (ev *event) readPrices(prices []priceBody, f *faults) (tiers []node.Tier) {
 }
 
 // checkPriced finds ticket types without a price.
-func (ev *event) checkPriced(f *faults) {
+func checkPriced(ev *rest.Event, f *problem.FieldErrors) {
 	for i, name := range ev.Types {
 		if !slices.ContainsFunc(ev.Tiers, func(t node.Tier) bool { return int(t.Type) == i }) {
-			f.add("/prices", "Ticket type %q has no price.", name)
+			f.Add("/prices", "Ticket type %q has no price.", name)
 		}
 	}
 }
 
 // faceless are the prices that do not say what a ticket costs.
-func faceless(prices []priceBody) (f faults) {
+func faceless(prices []priceBody) (f problem.FieldErrors) {
 	for i, p := range prices {
 		if p.Face == "" {
-			f.add("/prices/"+strconv.Itoa(i)+"/face", "Say what the ticket costs; 0 if it is free.")
+			f.Add("/prices/"+strconv.Itoa(i)+"/face", "Say what the ticket costs; 0 if it is free.")
 		}
 	}
 	return f
 }
 
 // changePrices adds ticket types, and sets and removes prices. Types keep their indexes: tickets have them.
-func (b *eventChangeBody) changePrices(ev *event, f *faults) {
+func (b *EventChangeBody) changePrices(ev *rest.Event, f *problem.FieldErrors) {
 	if b.Types == nil && b.Prices == nil && b.RemovePrices == nil {
 		return
 	}
 	if len(b.Prices)+len(b.RemovePrices) > pricesMax {
-		f.add("/prices", "At most %d prices.", pricesMax)
+		f.Add("/prices", "At most %d prices.", pricesMax)
 		return
 	}
 	for i, t := range b.Types {
-		if name := t.within("/types/"+strconv.Itoa(i), 1, nameMax, f); indexText(ev.Types, name) < 0 {
+		if name := t.CheckLength("/types/"+strconv.Itoa(i), 1, rest.NameMax, f); rest.IndexText(ev.Types, name) < 0 {
 			ev.Types = append(slices.Clip(ev.Types), name)
 		}
 		if len(ev.Types) > typesMax {
-			f.add("/types", "An event has at most %d.", typesMax)
+			f.Add("/types", "An event has at most %d.", typesMax)
 			return
 		}
 	}
 	*f = append(*f, faceless(b.Prices)...)
-	tiers := ev.readPrices(b.Prices, f)
+	tiers := readPrices(ev, b.Prices, f)
 	var removed []node.Tier
 	for i, p := range b.RemovePrices {
 		at := "/remove_prices/" + strconv.Itoa(i)
 		if removed = append(removed, p.find(ev, at, f)); hasTier(tiers, removed[i]) {
-			f.add(at, "The price is in prices too.")
+			f.Add(at, "The price is in prices too.")
 		}
 	}
 	before := *ev
@@ -121,10 +123,10 @@ func (b *eventChangeBody) changePrices(ev *event, f *faults) {
 	}
 	slices.SortFunc(tiers, compareTiers)
 	ev.Tiers = tiers
-	ev.checkPriced(f)
+	checkPriced(ev, f)
 	for i, name := range ev.Categories {
-		if before.sells(int16(i)) && !ev.sells(int16(i)) {
-			f.add("/remove_prices", "Category %q has to keep a price. To take its seats off sale, move them to an "+
+		if before.SellsCategory(int16(i)) && !ev.SellsCategory(int16(i)) {
+			f.Add("/remove_prices", "Category %q has to keep a price. To take its seats off sale, move them to an "+
 				"allocation.", name)
 		}
 	}

@@ -1,4 +1,4 @@
-package api
+package events
 
 import (
 	"errors"
@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/node"
 )
 
@@ -57,93 +59,73 @@ type eventDoc struct {
 	Description string              `json:"description,omitempty"`
 	Picture     string              `json:"picture,omitempty"`
 	DoorsAt     string              `json:"doors_at,omitempty"`
-	Access      []typeAccess        `json:"access,omitempty"`
+	Access      []rest.TypeAccess   `json:"access,omitempty"`
 	Changes     []ledger.Difference `json:"changes,omitempty"` // of a request that changed the event
 }
 
-// announced reports whether the event is there for everybody. A draft without an opening time is there for the API keys
-// of its organiser and of the house.
-func (ev *event) announced() bool { return ev.State != stateDraft || !ev.OpensAt.IsZero() }
-
-func noEvent(r *http.Request) *problem {
-	return refuse(kindNotFound, fmt.Sprintf("There is no event %q.", r.PathValue("ev")))
-}
-
-// event finds the event of a path. It looks up an API key for drafts only.
-func (s *server) event(r *http.Request) (*event, error) {
-	ev, ok := s.eventByName(r.PathValue("ev"))
-	if ok && !ev.announced() {
-		key, known, err := s.apiKey(r)
-		if err != nil {
-			return nil, err
-		}
-		ok = known && key.covers(ev)
-	}
-	if !ok {
-		return nil, noEvent(r)
-	}
-	return ev, nil
-}
-
-func (s *server) eventDoc(ev *event) eventDoc {
+func (s *Server) eventDoc(ev *rest.Event) eventDoc {
 	doc := eventDoc{
-		ID: prefixEvent + ev.ID.String(), Slug: ev.Slug, Name: ev.Name, Chart: prefixChart + ev.ChartID.String(),
-		State:   ev.saleState(s.Now()),
-		Version: int(ev.Version), StartsAt: stamp(ev.StartsAt), TimeZone: ev.TimeZone, Venue: ev.Venue, Currency: ev.Currency,
-		Room: ev.Room, Types: ev.typeNames(), Categories: ev.Categories,
+		ID: rest.PrefixEvent + ev.ID.String(), Slug: ev.Slug, Name: ev.Name, Chart: rest.PrefixChart + ev.ChartID.String(),
+		State:   ev.SaleState(s.Now()),
+		Version: int(ev.Version), StartsAt: rest.FormatTime(ev.StartsAt), TimeZone: ev.TimeZone, Venue: ev.Venue,
+		Currency: ev.Currency,
+		Room:     ev.Room, Types: ev.TypeNames(), Categories: ev.Categories,
 		Prices: make([]priceRow, 0, len(ev.Tiers)), HoldTTL: int64(ev.HoldTTL / time.Second),
 		MaxTTL: int64(ev.MaxTTL / time.Second),
 		Limits: limitsOf(ev), Organiser: ev.Organiser, Mail: s.Mail != nil,
-		Description: ev.About.Description, Picture: ev.picturePath(), Access: ev.accessDocs(),
+		Description: ev.About.Description, Picture: picturePath(ev), Access: accessDocs(ev),
 	}
-	doc.Capacity, doc.Unsold = ev.capacity()
-	desk := ev.atBoxOffice()
-	doc.BoxOfficeState = desk.saleState(s.Now())
+	doc.Capacity, doc.Unsold = totalCapacity(ev)
+	desk := ev.ForBoxOffice()
+	doc.BoxOfficeState = desk.SaleState(s.Now())
 	for text, at := range map[*string]time.Time{
-		&doc.EndsAt: ev.EndsAt, &doc.SalesUntil: ev.node().SaleEnds(),
-		&doc.RefundsUntil: ev.capRefunds(ev.RefundsUntil), &doc.CancelledAt: ev.CancelledAt,
-		&doc.RecognisedAt: ev.RecognisedAt, &doc.DoorsAt: ev.doorsAt(), &doc.BoxOfficeUntil: desk.node().SaleEnds(),
+		&doc.EndsAt: ev.EndsAt, &doc.SalesUntil: ev.NodeEvent().SaleEnds(),
+		&doc.RefundsUntil: ev.CapRefunds(ev.RefundsUntil), &doc.CancelledAt: ev.CancelledAt,
+		&doc.RecognisedAt: ev.RecognisedAt, &doc.DoorsAt: doorsAt(ev), &doc.BoxOfficeUntil: desk.NodeEvent().SaleEnds(),
 	} {
 		if !at.IsZero() {
-			*text = stamp(at)
+			*text = rest.FormatTime(at)
 		}
 	}
 	if !ev.OpensAt.IsZero() {
-		in := secondsUntil(ev.OpensAt, s.Now())
-		doc.OpensAt, doc.OpensIn = stamp(ev.OpensAt), &in
+		in := rest.SecondsUntil(ev.OpensAt, s.Now())
+		doc.OpensAt, doc.OpensIn = rest.FormatTime(ev.OpensAt), &in
 	}
 	for _, t := range ev.Tiers {
-		doc.Prices = append(doc.Prices, priceRow{nameAt(ev.Categories, t.Category), nameAt(ev.Types, t.Type), t.Face, t.Fee,
+		doc.Prices = append(doc.Prices, priceRow{rest.NameAt(ev.Categories, t.Category), rest.NameAt(ev.Types, t.Type),
+			t.Face, t.Fee,
 			t.Tax})
 	}
 	return doc
 }
 
-func (s *server) getEvent(w http.ResponseWriter, r *http.Request) error {
-	ev, err := s.eventForHolder(r)
+// GetEvent handles GET /v1/events/{ev}.
+func (s *Server) GetEvent(w http.ResponseWriter, r *http.Request) error {
+	ev, err := s.EventForHolder(r)
 	if err != nil {
 		return err
 	}
-	ev, shared, err := s.shown(w, r, ev, ev.cacheControl())
+	ev, shared, err := s.shown(w, r, ev, ev.CacheControl())
 	if err != nil {
 		return err
 	}
 	// The end of sale changes the document, and not the version: changes are still decided on it.
-	if shared && !ev.node().SalesOver(s.Now()) && notModified(w, r, ev.version()) {
+	if shared && !ev.NodeEvent().SalesOver(s.Now()) && rest.NotModified(w, r, versionTag(ev)) {
 		return nil
 	}
-	w.Header().Set("ETag", ev.version())
-	return answer(w, http.StatusOK, s.eventDoc(ev))
+	w.Header().Set("ETag", versionTag(ev))
+	return rest.WriteJSON(w, http.StatusOK, s.eventDoc(ev))
 }
 
-func (s *server) postEvent(w http.ResponseWriter, r *http.Request) error {
-	key, err := s.scopedKey(r, scopeOrganiser)
+// CreateEvent handles POST /v1/events.
+func (s *Server) CreateEvent(w http.ResponseWriter, r *http.Request) error {
+	key, err := s.RequireKey(r, rest.ScopeOrganiser)
 	if err != nil {
 		return err
 	}
-	var body eventBody
-	var broken *brokenText
-	if err := decodeBody(w, r, venueBody{to: &body}, false); err != nil && !errors.As(err, &broken) {
+	var body EventBody
+	var broken *rest.InvalidTextError
+	if err := rest.DecodeBody(w, r, rest.VenueBody{To: &body}, false); err != nil && !errors.As(err, &broken) {
 		return err
 	}
 	if err := body.belongTo(key); err != nil {
@@ -163,22 +145,22 @@ func (s *server) postEvent(w http.ResponseWriter, r *http.Request) error {
 	if err := s.mayCreate(&want, &body, broken); err != nil {
 		return err
 	}
-	room, err := s.roomAccess(r.Context(), want.Room)
+	room, err := s.RoomAccess(r.Context(), want.Room)
 	if err != nil {
 		return err
 	}
 	if dry {
 		return s.tryEvent(w, r, &want, &body, room)
 	}
-	req, err := request(r, hashed("scope/key", key.ID[:]), "event.create", "", body)
+	req, err := rest.IdempotentRequest(r, rest.HashID("scope/key", key.ID[:]), "event.create", "", body)
 	if err != nil {
 		return err
 	}
 	// The key gives the id, so that a repetition finds the event that the first try made.
-	want.ID = versioned(hashed("event", req.Scope[:], req.Key[:]))
+	want.ID = rest.AsUUIDv8(rest.HashID("event", req.Scope[:], req.Key[:]))
 	made, err := s.Node.CreateEvent(r.Context(), want.wanted())
 	if errors.Is(err, ledger.ErrExists) {
-		return s.eventAgain(w, r, &want, s.warnings(r.Context(), &want.event, &body))
+		return s.eventAgain(w, r, &want, s.warnings(r.Context(), &want.Event, &body))
 	}
 	if errors.Is(err, ledger.ErrForeignRoom) {
 		return errForeignRoom(want.Room, want.Organiser)
@@ -186,85 +168,98 @@ func (s *server) postEvent(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	ev := (*event)(made)
-	s.audit(r, key, "event.create", prefixEvent+ev.ID.String(), ev.Slug)
+	ev := (*rest.Event)(made)
+	s.Audit(r, key, "event.create", rest.PrefixEvent+ev.ID.String(), ev.Slug)
 	s.auditRoomClaim(r, key, room, ev)
-	w.Header().Set("ETag", ev.version())
-	w.Header().Set("Location", "/v1/events/"+prefixEvent+ev.ID.String())
+	w.Header().Set("ETag", versionTag(ev))
+	w.Header().Set("Location", "/v1/events/"+rest.PrefixEvent+ev.ID.String())
 	doc := s.eventDoc(ev)
-	doc.Warnings = append(s.warnings(r.Context(), &want.event, &body), s.roomWarnings(&want, room)...)
-	return answer(w, http.StatusCreated, doc)
+	doc.Warnings = append(s.warnings(r.Context(), &want.Event, &body), s.roomWarnings(&want, room)...)
+	return rest.WriteJSON(w, http.StatusCreated, doc)
 }
 
 // mayCreate refuses an event that contradicts itself, or has texts that cannot be stored, unless it is there already:
 // then this is a repetition.
-func (s *server) mayCreate(want *newEvent, body *eventBody, broken *brokenText) error {
-	f := append(faceless(body.Prices), s.contradictions(&want.event)...)
+func (s *Server) mayCreate(want *newEvent, body *EventBody, broken *rest.InvalidTextError) error {
+	f := append(faceless(body.Prices), s.contradictions(&want.Event)...)
 	if broken == nil && len(f) == 0 {
 		return nil
 	}
-	if ev, ok := s.eventByName(want.Slug); ok && ev.same(want) {
+	if ev, ok := s.EventByName(want.Slug); ok && sameEvent(ev, want) {
 		return nil
 	}
 	if broken != nil {
 		return broken
 	}
-	return invalid(f...)
+	return problem.Validation(f...)
 }
 
 // eventAgain answers when the slug or the id is there already. The same event again is a replay; another one is
 // somebody else's slug, or a key that was used before.
-func (s *server) eventAgain(w http.ResponseWriter, r *http.Request, want *newEvent, warnings []string) error {
-	ev, mine := s.eventByName(prefixEvent + want.ID.String())
+func (s *Server) eventAgain(w http.ResponseWriter, r *http.Request, want *newEvent, warnings []string) error {
+	ev, mine := s.EventByName(rest.PrefixEvent + want.ID.String())
 	if !mine {
 		var ok bool
-		if ev, ok = s.eventByName(want.Slug); !ok {
-			return errNotYetKnown
+		if ev, ok = s.EventByName(want.Slug); !ok {
+			return rest.ErrCatalogStale
 		}
 	}
 	switch same, err := s.sameAsCreated(r.Context(), ev, want); {
 	case err != nil:
 		return err
 	case same:
-		w.Header().Set("ETag", ev.version())
-		replayed(w)
+		w.Header().Set("ETag", versionTag(ev))
+		rest.MarkReplayed(w)
 		doc := s.eventDoc(ev)
-		doc.Warnings = append(warnings, ev.kept(&want.event)...)
-		return answer(w, http.StatusOK, doc)
+		doc.Warnings = append(warnings, keptTimes(ev, &want.Event)...)
+		return rest.WriteJSON(w, http.StatusOK, doc)
 	case mine:
-		return refuse(kindKeyReused, "Use a fresh key for another event.")
+		return problem.New(problem.KeyReused, "Use a fresh key for another event.")
 	default:
-		return refuse(kindSlugTaken, fmt.Sprintf("The slug %q is another event's.", want.Slug))
+		return problem.New(problem.SlugTaken, fmt.Sprintf("The slug %q is another event's.", want.Slug))
 	}
 }
 
-// same reports whether the event is what the request o asks for, its state and later times aside.
-func (ev *event) same(o *newEvent) bool {
+// sameEvent reports whether the event is what the request o asks for, its state and later times aside.
+func sameEvent(ev *rest.Event, o *newEvent) bool {
 	at := func(t time.Time) int64 { return t.UnixMicro() } // as the ledger keeps it
 	tiers := func(list []node.Tier) []node.Tier { return slices.SortedFunc(slices.Values(list), compareTiers) }
-	return ev.Slug == o.Slug && sameText(ev.Name, o.Name) && sameText(ev.Venue, o.Venue) && ev.ChartID == o.ChartID &&
+	return ev.Slug == o.Slug && rest.SameText(ev.Name, o.Name) && rest.SameText(ev.Venue, o.Venue) &&
+		ev.ChartID == o.ChartID &&
 		ev.Currency == o.Currency && ev.Room == o.Room &&
 		at(ev.StartsAt) == at(o.StartsAt) && at(ev.OpensAt) == at(o.OpensAt) && ev.Organiser == o.Organiser &&
 		ev.HoldTTL == o.HoldTTL && ev.MaxTTL == o.MaxTTL &&
 		o.limits.allow(ev) && slices.Equal(ev.TypeAccess, o.TypeAccess) &&
-		slices.EqualFunc(ev.Types, o.Types, sameText) && slices.Equal(tiers(ev.Tiers), tiers(o.Tiers))
+		slices.EqualFunc(ev.Types, o.Types, rest.SameText) && slices.Equal(tiers(ev.Tiers), tiers(o.Tiers))
 }
 
 // ifMatch reads the version that a change was decided on. It may be newer than what this node has read of the catalog.
-func ifMatch(r *http.Request, ev *event) (int32, error) {
+func ifMatch(r *http.Request, ev *rest.Event) (int32, error) {
 	text := r.Header.Get("If-Match")
 	if text == "" {
-		return 0, refuse(kindPrecondition, "Send If-Match with the ETag of the event that the change was decided on.")
+		return 0, problem.New(problem.PreconditionRequired,
+			"Send If-Match with the ETag of the event that the change was decided on.")
 	}
 	if text == "*" {
 		return ev.Version, nil
 	}
 	if len(text) < 3 || text[0] != '"' || text[len(text)-1] != '"' {
-		return 0, refuse(kindMalformed, "If-Match has to be an ETag in quotes, for example "+ev.version()+".")
+		return 0, problem.New(problem.Malformed, "If-Match has to be an ETag in quotes, for example "+versionTag(ev)+".")
 	}
 	version, err := strconv.ParseInt(text[1:len(text)-1], 10, 32)
 	if err != nil {
-		return 0, refuse(kindStaleVersion, "No version of the event has this ETag.").with("version", ev.Version)
+		return 0, problem.New(problem.StaleVersion, "No version of the event has this ETag.").With("version", ev.Version)
 	}
 	return int32(version), nil
 }
+
+// totalCapacity are the places that are sold, and those of categories without a price, which are not.
+func totalCapacity(ev *rest.Event) (sold, unsold int) {
+	for _, s := range ev.Segments {
+		sold, unsold = sold+int(s.Capacity-s.Unsold), unsold+int(s.Unsold)
+	}
+	return sold, unsold
+}
+
+// versionTag is the entity tag of the event.
+func versionTag(ev *rest.Event) string { return `"` + strconv.Itoa(int(ev.Version)) + `"` }

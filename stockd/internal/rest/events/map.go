@@ -1,4 +1,4 @@
-package api
+package events
 
 import (
 	"bytes"
@@ -12,10 +12,11 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/google/uuid"
+
+	"ticketrush/stockd/internal/rest"
 	"ticketrush/stockd/node"
 	"ticketrush/stockd/stock"
-
-	"github.com/google/uuid"
 )
 
 type mapDoc struct {
@@ -47,7 +48,7 @@ type mapType struct {
 type mapPrice struct {
 	Category int16 `json:"category"`
 	Type     int16 `json:"type"`
-	priceDoc
+	rest.PriceDoc
 }
 
 type mapSection struct {
@@ -99,10 +100,10 @@ type mapCache struct {
 }
 
 // of returns the map of an event. It is made under the lock, so that a crowd at the start of a sale makes it once.
-func (c *mapCache) of(ev *event, shared bool) (*mapView, error) {
+func (c *mapCache) of(ev *rest.Event, shared bool) (*mapView, error) {
 	key := ev.ID
 	if !shared { // callers with the same prices have the same map
-		key = hashed("map", ev.ID[:], fmt.Append(nil, ev.Tiers))
+		key = rest.HashID("map", ev.ID[:], fmt.Append(nil, ev.Tiers))
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -121,7 +122,7 @@ func (c *mapCache) of(ev *event, shared bool) (*mapView, error) {
 	if err := writer.Close(); err != nil {
 		return nil, err
 	}
-	v := &mapView{version: ev.Version, zipped: zipped.Bytes(), tag: entityTag(body)}
+	v := &mapView{version: ev.Version, zipped: zipped.Bytes(), tag: rest.EntityTag(body)}
 	if c.views == nil {
 		c.views = map[uuid.UUID]*mapView{}
 	}
@@ -135,9 +136,9 @@ func (c *mapCache) of(ev *event, shared bool) (*mapView, error) {
 	return v, nil
 }
 
-func newMapDoc(ev *event) mapDoc {
+func newMapDoc(ev *rest.Event) mapDoc {
 	doc := mapDoc{
-		Event: prefixEvent + ev.ID.String(), Name: ev.Name, Width: ev.Chart.Width, Height: ev.Chart.Height,
+		Event: rest.PrefixEvent + ev.ID.String(), Name: ev.Name, Width: ev.Chart.Width, Height: ev.Chart.Height,
 		Focal: [2]float64{ev.Chart.Focal.X, ev.Chart.Focal.Y}, Currency: ev.Currency,
 		Categories: []mapCategory{}, Types: []mapType{}, Prices: []mapPrice{}, Sections: []mapSection{},
 		Segments: []mapSegment{}, Areas: []mapArea{},
@@ -145,22 +146,23 @@ func newMapDoc(ev *event) mapDoc {
 	for i, name := range ev.Categories {
 		doc.Categories = append(doc.Categories, mapCategory{i, name, ev.Chart.Categories[i].Color})
 	}
-	types := ev.typeNames() // numbered anew: a gap would tell of a hidden one
+	types := ev.TypeNames() // numbered anew: a gap would tell of a hidden one
 	for i, name := range types {
 		doc.Types = append(doc.Types, mapType{i, name})
 	}
 	for _, t := range ev.Tiers {
 		typ := int16(slices.Index(types, ev.Types[t.Type]))
-		doc.Prices = append(doc.Prices, mapPrice{t.Category, typ, priceDoc{t.Face, t.Fee, t.Tax, ev.Currency}})
+		doc.Prices = append(doc.Prices,
+			mapPrice{t.Category, typ, rest.PriceDoc{Face: t.Face, Fee: t.Fee, Tax: t.Tax, Currency: ev.Currency}})
 	}
-	for seg := range ev.segments() {
+	for seg := range ev.PrimarySegments() {
 		doc.add(ev, seg)
 	}
 	return doc
 }
 
 // add puts a segment into its section or area.
-func (doc *mapDoc) add(ev *event, seg *node.Segment) {
+func (doc *mapDoc) add(ev *rest.Event, seg *node.Segment) {
 	at := slices.IndexFunc(doc.Sections, func(s mapSection) bool { return s.ID == seg.Section && s.Area == seg.Area })
 	if at < 0 {
 		at = len(doc.Sections)
@@ -170,7 +172,7 @@ func (doc *mapDoc) add(ev *event, seg *node.Segment) {
 	if seg.Area {
 		area := mapArea{ID: seg.Section, Name: seg.Name, Segment: seg.No, Segments: []stock.SegmentNo{seg.No},
 			Category: seg.Category(), Polygon: [][2]float64{}}
-		area.Capacity, _ = ev.size(seg)
+		area.Capacity, _ = ev.SegmentSize(seg)
 		for _, a := range ev.Chart.Areas {
 			if a.ID == seg.Section && a.Polygon != nil {
 				area.Polygon = a.Polygon
@@ -190,8 +192,9 @@ func (doc *mapDoc) add(ev *event, seg *node.Segment) {
 	doc.Segments = append(doc.Segments, mapSegment{seg.No, seg.Section, seats})
 }
 
-func (s *server) getMap(w http.ResponseWriter, r *http.Request) error {
-	ev, err := s.event(r)
+// GetMap handles GET /v1/events/{ev}/map.
+func (s *Server) GetMap(w http.ResponseWriter, r *http.Request) error {
+	ev, err := s.Event(r)
 	if err != nil {
 		return err
 	}
@@ -208,7 +211,7 @@ func (s *server) getMap(w http.ResponseWriter, r *http.Request) error {
 	if zipped {
 		tag = "W/" + tag // the same map in other bytes
 	}
-	if notModified(w, r, tag) {
+	if rest.NotModified(w, r, tag) {
 		return nil
 	}
 	w.Header().Set("Content-Type", "application/json")

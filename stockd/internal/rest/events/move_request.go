@@ -1,4 +1,4 @@
-package api
+package events
 
 import (
 	"cmp"
@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/node"
 	"ticketrush/stockd/owner"
 	"ticketrush/stockd/stock"
@@ -16,16 +18,16 @@ import (
 
 // moveBody is the body of POST moves.
 type moveBody struct {
-	To         string     `json:"to"`
-	From       *string    `json:"from,omitempty"`
-	Seats      []text     `json:"seats,omitempty"`
-	Rows       []text     `json:"rows,omitempty"`
-	Sections   []text     `json:"sections,omitempty"`
-	Categories []text     `json:"categories,omitempty"`
-	Area       *text      `json:"area,omitempty"`
-	Quantity   *int32     `json:"quantity,omitempty"`
-	At         *time.Time `json:"at,omitempty"`
-	Reason     text       `json:"reason,omitempty"`
+	To         string      `json:"to"`
+	From       *string     `json:"from,omitempty"`
+	Seats      []rest.Text `json:"seats,omitempty"`
+	Rows       []rest.Text `json:"rows,omitempty"`
+	Sections   []rest.Text `json:"sections,omitempty"`
+	Categories []rest.Text `json:"categories,omitempty"`
+	Area       *rest.Text  `json:"area,omitempty"`
+	Quantity   *int32      `json:"quantity,omitempty"`
+	At         *time.Time  `json:"at,omitempty"`
+	Reason     rest.Text   `json:"reason,omitempty"`
 }
 
 // selection is a move as it was requested, in the engine's terms.
@@ -43,26 +45,26 @@ type selection struct {
 }
 
 // resolve turns the body into the steps of a move, or says everything that is wrong with it.
-func (b *moveBody) resolve(ev *event, now time.Time) (*selection, []owner.MoveStep, error) {
+func (b *moveBody) resolve(ev *rest.Event, now time.Time) (*selection, []owner.MoveStep, error) {
 	f := reasonFaults(b.Reason)
-	sel := &selection{quantity: valueOr(b.Quantity, 0)}
+	sel := &selection{quantity: rest.ValueOr(b.Quantity, 0)}
 	if b.Quantity != nil && sel.quantity < 1 {
-		f.add("/quantity", "At least 1. Leave it out to move all that is free.")
+		f.Add("/quantity", "At least 1. Leave it out to move all that is free.")
 	}
 	switch {
 	case b.At == nil:
 	case b.At.Before(now):
-		f.add("/at", "%s has passed. Name a later time, or leave it out to move now.", ev.clock(*b.At))
-	case ev.node().Over(*b.At):
-		f.add("/at", "The event is over at %s. Name an earlier time.", ev.clock(*b.At))
+		f.Add("/at", "%s has passed. Name a later time, or leave it out to move now.", ev.FormatLocal(*b.At))
+	case ev.NodeEvent().Over(*b.At):
+		f.Add("/at", "The event is over at %s. Name an earlier time.", ev.FormatLocal(*b.At))
 	}
 	b.resolvePlaces(ev, sel, &f)
 	b.resolveAllocations(ev, sel, &f)
 	steps := sel.steps(ev)
-	unknown := func(pointer string, names []text, known map[string]bool, say string) {
+	unknown := func(pointer string, names []rest.Text, known map[string]bool, say string) {
 		for i, name := range names {
 			if !known[name.String()] {
-				f.add(pointer+strconv.Itoa(i), say, name)
+				f.Add(pointer+strconv.Itoa(i), say, name)
 			}
 		}
 	}
@@ -71,46 +73,46 @@ func (b *moveBody) resolve(ev *event, now time.Time) (*selection, []owner.MoveSt
 	switch {
 	case len(f) > 0:
 	case len(steps) == 0:
-		f.add("", "No place with a price is among these.")
-	case sel.fromName == "" && (sel.whole || ev.segment(steps[len(steps)-1].Segment).Area):
-		f.add("/from", "Say which allocation the places come from.")
+		f.Add("", "No place with a price is among these.")
+	case sel.fromName == "" && (sel.whole || ev.PrimarySegment(steps[len(steps)-1].Segment).Area):
+		f.Add("/from", "Say which allocation the places come from.")
 	case sel.whole && b.From == nil && b.Categories == nil && b.Quantity == nil:
-		f.add("", "Say what is to move: seats, rows, sections, categories, an area or a quantity; from alone moves all.")
+		f.Add("", "Say what is to move: seats, rows, sections, categories, an area or a quantity; from alone moves all.")
 	}
 	if len(f) > 0 {
-		return nil, nil, invalid(f...)
+		return nil, nil, problem.Validation(f...)
 	}
 	return sel, steps, nil
 }
 
-func (b *moveBody) resolveAllocations(ev *event, sel *selection, f *faults) {
+func (b *moveBody) resolveAllocations(ev *rest.Event, sel *selection, f *problem.FieldErrors) {
 	var found bool
-	if sel.to, found = ev.allocation(b.To); !found {
-		f.add("/to", "%s Make it first.", ev.noAllocation(b.To))
+	if sel.to, found = ev.FindAllocation(b.To); !found {
+		f.Add("/to", "%s Make it first.", ev.UnknownAllocation(b.To))
 	}
 	onlySeats := !sel.whole && len(sel.rows)+len(sel.sections) == 0
 	if b.From == nil && (onlySeats || sel.to.No == stock.Public) {
 		sel.from = ^sel.to.No.Mask()
 		return
 	}
-	from, known := ev.allocation(valueOr(b.From, "public"))
+	from, known := ev.FindAllocation(rest.ValueOr(b.From, "public"))
 	if !known {
-		f.add("/from", "%s", ev.noAllocation(*b.From))
+		f.Add("/from", "%s", ev.UnknownAllocation(*b.From))
 	} else if found && from.No == sel.to.No {
-		f.add("/from", "It is the same allocation as to.")
+		f.Add("/from", "It is the same allocation as to.")
 	}
 	sel.from, sel.fromName = from.No.Mask(), from.Name
 }
 
-func (b *moveBody) resolvePlaces(ev *event, sel *selection, f *faults) {
+func (b *moveBody) resolvePlaces(ev *rest.Event, sel *selection, f *problem.FieldErrors) {
 	sel.whole = b.Seats == nil && b.Rows == nil && b.Sections == nil && b.Area == nil // an empty list means no place
 	sel.seats, sel.rows, sel.sections = map[stock.SeatID]bool{}, map[string]bool{}, map[string]bool{}
 	for i, label := range b.Seats {
-		id, ok := ev.node().SeatByLabel(string(label))
+		id, ok := ev.NodeEvent().SeatByLabel(string(label))
 		if !ok {
-			f.add("/seats/"+strconv.Itoa(i), "There is no seat %q.", label)
-		} else if !ev.sells(ev.node().Category(id)) {
-			f.add("/seats/"+strconv.Itoa(i), "Seat %s is not on sale: its category has no price.", label)
+			f.Add("/seats/"+strconv.Itoa(i), "There is no seat %q.", label)
+		} else if !ev.SellsCategory(ev.NodeEvent().Category(id)) {
+			f.Add("/seats/"+strconv.Itoa(i), "Seat %s is not on sale: its category has no price.", label)
 		}
 		sel.seats[id] = true
 	}
@@ -121,20 +123,20 @@ func (b *moveBody) resolvePlaces(ev *event, sel *selection, f *faults) {
 		sel.sections[name.String()] = false
 	}
 	if b.Area != nil {
-		if sel.sections[b.Area.String()] = false; ev.find(b.Area.String(), true) == nil {
-			f.add("/area", "There is no area %q.", *b.Area)
+		if sel.sections[b.Area.String()] = false; ev.FindSection(b.Area.String(), true) == nil {
+			f.Add("/area", "There is no area %q.", *b.Area)
 		}
 	}
 	for i, name := range b.Categories {
-		if indexText(ev.Categories, string(name)) < 0 {
-			f.add("/categories/"+strconv.Itoa(i), "There is no category %q; there are %q.", name, ev.Categories)
+		if rest.IndexText(ev.Categories, string(name)) < 0 {
+			f.Add("/categories/"+strconv.Itoa(i), "There is no category %q; there are %q.", name, ev.Categories)
 		}
 	}
-	wanted := composed(b.Categories)
+	wanted := rest.ComposeAll(b.Categories)
 	for i, name := range ev.Categories {
 		switch {
-		case b.Categories != nil && indexText(wanted, name) < 0:
-		case ev.sells(int16(i)):
+		case b.Categories != nil && rest.IndexText(wanted, name) < 0:
+		case ev.SellsCategory(int16(i)):
 			sel.categories |= 1 << i
 		default:
 			sel.unpriced |= 1 << i
@@ -144,7 +146,7 @@ func (b *moveBody) resolvePlaces(ev *event, sel *selection, f *faults) {
 
 // seen reports whether a name is one of some, and notes that the event has it.
 func seen(names map[string]bool, name string) bool {
-	name = text(name).String()
+	name = rest.Text(name).String()
 	_, ok := names[name]
 	if ok {
 		names[name] = true
@@ -153,11 +155,11 @@ func seen(names map[string]bool, name string) bool {
 }
 
 // steps are the segments that have something of the selection: the best first, and areas last.
-func (sel *selection) steps(ev *event) []owner.MoveStep {
+func (sel *selection) steps(ev *rest.Event) []owner.MoveStep {
 	var seated, areas []owner.MoveStep
 	var named uint64 // mask of the categories of the named places
 	best := func(a, b *node.Segment) int { return cmp.Compare(b.Score, a.Score) }
-	for _, seg := range slices.SortedStableFunc(ev.segments(), best) {
+	for _, seg := range slices.SortedStableFunc(ev.PrimarySegments(), best) {
 		step := owner.MoveStep{Segment: seg.No, Shares: seg.Shares, Allot: stock.Allot{To: sel.to.No, From: sel.from}}
 		all := seen(sel.sections, seg.Section) || sel.whole
 		for i := range seg.Seats {
@@ -191,12 +193,12 @@ type survey struct {
 	conflicts                     []stock.SeatID // named seats that cannot move
 }
 
-func (sel *selection) survey(ev *event, steps []owner.MoveStep, all ledger.Stock) (v survey) {
+func (sel *selection) survey(ev *rest.Event, steps []owner.MoveStep, all ledger.Stock) (v survey) {
 	counts := all.CountsIn(sel.from)
 	for _, step := range steps {
-		seg, before := ev.segment(step.Segment), v.free
+		seg, before := ev.PrimarySegment(step.Segment), v.free
 		if seg.Area {
-			c, _ := ev.node().Area(seg.No, counts)
+			c, _ := ev.NodeEvent().Area(seg.No, counts)
 			v.free, v.taken = v.free+c.Free, v.taken+c.Capacity-c.Free
 		}
 		for i := range seg.Seats {
@@ -228,24 +230,26 @@ func (sel *selection) survey(ev *event, steps []owner.MoveStep, all ledger.Stock
 }
 
 // refusal says why the selection cannot move now; nil when it can.
-func (sel *selection) refusal(ev *event, v *survey) *problem {
+func (sel *selection) refusal(ev *rest.Event, v *survey) *problem.Problem {
 	switch {
 	case len(v.conflicts) > 0:
-		labels, why := ev.labels(v.conflicts), "Held or sold"
+		labels, why := ev.SeatLabels(v.conflicts), "Held or sold"
 		if v.elsewhere > 0 {
 			why = "Held, sold or not in " + sel.fromName
 		}
-		return refuse(kindSeatTaken, fmt.Sprintf("%s: %s. Only free seats move: leave these out.", why, firstOf(labels))).
-			with("conflicts", labels).with("alternatives", []string{})
+		return problem.New(problem.SeatTaken, fmt.Sprintf("%s: %s. Only free seats move: leave these out.", why,
+			firstOf(labels))).
+			With("conflicts", labels).With("alternatives", []string{})
 	case v.free < max(sel.quantity, 1):
-		return refuse(kindNotEnough, fmt.Sprintf("Free to move: %d. Held or sold: %d. Seats in %s already: %d. Seats in "+
-			"other allocations: %d.", v.free, v.taken, sel.to.Name, v.there, v.elsewhere)).with("free", v.free)
+		return problem.New(problem.NotEnough,
+			fmt.Sprintf("Free to move: %d. Held or sold: %d. Seats in %s already: %d. Seats in "+
+				"other allocations: %d.", v.free, v.taken, sel.to.Name, v.there, v.elsewhere)).With("free", v.free)
 	}
 	return nil
 }
 
 // warnings say what a move of everything leaves behind.
-func (sel *selection) warnings(ev *event, v *survey) (list []string) {
+func (sel *selection) warnings(ev *rest.Event, v *survey) (list []string) {
 	for i, name := range ev.Categories {
 		if sel.quantity == 0 && sel.unpriced>>i&1 != 0 {
 			list = append(list, fmt.Sprintf("Category %q has no price, so its places do not move. They are public as soon "+
@@ -264,9 +268,9 @@ func (sel *selection) warnings(ev *event, v *survey) (list []string) {
 // words say what is to move where.
 func (b *moveBody) words(sel *selection) string {
 	var parts []string
-	for i, names := range [][]text{b.Seats, b.Rows, b.Sections} {
+	for i, names := range [][]rest.Text{b.Seats, b.Rows, b.Sections} {
 		if len(names) > 0 {
-			parts = append(parts, []string{"seats ", "rows ", "sections "}[i]+firstOf(composed(names)))
+			parts = append(parts, []string{"seats ", "rows ", "sections "}[i]+firstOf(rest.ComposeAll(names)))
 		}
 	}
 	if b.Area != nil {
@@ -274,7 +278,7 @@ func (b *moveBody) words(sel *selection) string {
 	}
 	what := cmp.Or(strings.Join(parts, " and "), "all places")
 	if len(b.Categories) > 0 {
-		what += " in categories " + firstOf(composed(b.Categories))
+		what += " in categories " + firstOf(rest.ComposeAll(b.Categories))
 	}
 	if sel.quantity > 0 {
 		what = fmt.Sprintf("%d of %s", sel.quantity, what)

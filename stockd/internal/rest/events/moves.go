@@ -1,4 +1,4 @@
-package api
+package events
 
 import (
 	"cmp"
@@ -13,6 +13,8 @@ import (
 	"github.com/google/uuid"
 
 	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/owner"
 	"ticketrush/stockd/stock"
 )
@@ -51,8 +53,8 @@ func recordOf(m *ledger.Move) (record moveRecord) {
 
 func newMoveDoc(m *ledger.Move) moveDoc {
 	record := recordOf(m)
-	doc := moveDoc{ID: prefixMove + m.ID.String(), State: m.State, What: record.What, To: record.To, Moved: m.Moved,
-		At: stamp(m.DueAt), Person: m.Person, Reason: record.Reason, Warnings: record.Warnings}
+	doc := moveDoc{ID: rest.PrefixMove + m.ID.String(), State: m.State, What: record.What, To: record.To, Moved: m.Moved,
+		At: rest.FormatTime(m.DueAt), Person: m.Person, Reason: record.Reason, Warnings: record.Warnings}
 	if m.State == ledger.MoveDone && m.Moved < record.Expected {
 		doc.Warnings = append(doc.Warnings, fmt.Sprintf("Only %d of %d places have moved: too few were free by then.",
 			m.Moved, record.Expected))
@@ -68,17 +70,18 @@ type newMove struct {
 	free int32      // what would move now
 }
 
-func (s *server) postMove(w http.ResponseWriter, r *http.Request) error {
+// MoveStock handles POST /v1/events/{ev}/moves.
+func (s *Server) MoveStock(w http.ResponseWriter, r *http.Request) error {
 	var body moveBody
 	ev, key, dry, err := s.stockChange(w, r, &body)
 	if err != nil {
 		return err
 	}
-	req, err := request(r, hashed("scope/move", key.ID[:], ev.ID[:]), "move", ev.ID.String(), body)
+	req, err := rest.IdempotentRequest(r, rest.HashID("scope/move", key.ID[:], ev.ID[:]), "move", ev.ID.String(), body)
 	if err != nil {
 		return err
 	}
-	id := versioned(requestID(req))
+	id := rest.AsUUIDv8(rest.RequestID(req))
 	var m ledger.Move
 	var now []string // warnings about a planned move, which are of this moment only
 	made, err := s.planMove(r.Context(), ev, &body)
@@ -96,17 +99,17 @@ func (s *server) postMove(w http.ResponseWriter, r *http.Request) error {
 		case lookErr != nil:
 			return lookErr
 		case recordOf(&m).Fingerprint != req.Fingerprint:
-			return refuse(kindKeyReused, "Use a fresh key for another request.")
+			return problem.New(problem.KeyReused, "Use a fresh key for another request.")
 		}
-		replayed(w)
+		rest.MarkReplayed(w)
 	}
 	doc := newMoveDoc(&m)
 	doc.Warnings = append(doc.Warnings, now...)
-	return answer(w, http.StatusCreated, doc)
+	return rest.WriteJSON(w, http.StatusCreated, doc)
 }
 
 // planMove compares a request with the stock. What refuses a move now only warns of a later one.
-func (s *server) planMove(ctx context.Context, ev *event, body *moveBody) (*newMove, error) {
+func (s *Server) planMove(ctx context.Context, ev *rest.Event, body *moveBody) (*newMove, error) {
 	sel, steps, err := body.resolve(ev, s.Now())
 	if err != nil {
 		return nil, err
@@ -123,7 +126,7 @@ func (s *server) planMove(ctx context.Context, ev *event, body *moveBody) (*newM
 	case refused != nil && body.At == nil:
 		return nil, refused
 	case refused != nil:
-		m.Warnings = []string{"The move would be refused now. " + refused.detail}
+		m.Warnings = []string{"The move would be refused now. " + refused.Detail}
 	case body.At == nil:
 		m.Steps, m.Expected, m.Warnings = v.steps, m.free, sel.warnings(ev, &v)
 	}
@@ -131,7 +134,7 @@ func (s *server) planMove(ctx context.Context, ev *event, body *moveBody) (*newM
 }
 
 // stockFor reads the segments of some steps, after the moves that were accepted before.
-func (s *server) stockFor(ctx context.Context, ev *event, steps []owner.MoveStep) (ledger.Stock, error) {
+func (s *Server) stockFor(ctx context.Context, ev *rest.Event, steps []owner.MoveStep) (ledger.Stock, error) {
 	if err := s.Node.FinishMoves(ctx, ev.Number); err != nil {
 		return nil, err
 	}
@@ -143,7 +146,8 @@ func (s *server) stockFor(ctx context.Context, ev *event, steps []owner.MoveStep
 }
 
 // startMove writes a move down, and carries it out unless it is for later.
-func (s *server) startMove(r *http.Request, ev *event, key Key, made *newMove, dry bool) (m ledger.Move, err error) {
+func (s *Server) startMove(r *http.Request, ev *rest.Event, key rest.Key, made *newMove,
+	dry bool) (m ledger.Move, err error) {
 	ctx := r.Context()
 	old, err := s.Node.NodesWithoutAllocations(ctx)
 	if err != nil {
@@ -156,7 +160,7 @@ func (s *server) startMove(r *http.Request, ev *event, key Key, made *newMove, d
 	m = ledger.Move{ID: made.ID, State: ledger.MoveRunning, Person: key.Person, DueAt: s.Now()}
 	action, detail := "stock.move", made.What
 	if made.at != nil {
-		m.State, m.DueAt, detail = ledger.MovePlanned, *made.at, detail+" at "+stamp(*made.at)
+		m.State, m.DueAt, detail = ledger.MovePlanned, *made.at, detail+" at "+rest.FormatTime(*made.at)
 	}
 	if made.Steps[0].Resize {
 		action = "area.capacity"
@@ -171,7 +175,7 @@ func (s *server) startMove(r *http.Request, ev *event, key Key, made *newMove, d
 	if err := s.Node.MoveInsert(sure.Context(), m, made.Move); err != nil {
 		return m, err
 	}
-	s.audit(sure, key, action, prefixEvent+ev.ID.String(), withReason(detail, text(made.Reason)))
+	s.Audit(sure, key, action, rest.PrefixEvent+ev.ID.String(), rest.WithReason(detail, rest.Text(made.Reason)))
 	if made.at != nil {
 		return m, nil
 	}
@@ -184,12 +188,14 @@ func (s *server) startMove(r *http.Request, ev *event, key Key, made *newMove, d
 }
 
 // notNow refuses what the state of a move, or of the cluster, does not allow.
-func notNow(state, wanted, detail string) *problem {
-	return refuse(kindIllegal, detail).with("from", state).with("event", wanted).with("allowed", []string{})
+func notNow(state, wanted, detail string) *problem.Problem {
+	return problem.New(problem.IllegalTransition, detail).With("from", state).With("event", wanted).
+		With("allowed", []string{})
 }
 
-func (s *server) getMoves(w http.ResponseWriter, r *http.Request) error {
-	ev, _, err := s.eventForKey(r, scopeOrganiser)
+// ListMoves handles GET /v1/events/{ev}/moves.
+func (s *Server) ListMoves(w http.ResponseWriter, r *http.Request) error {
+	ev, _, err := s.EventForKey(r, rest.ScopeOrganiser)
 	if err != nil {
 		return err
 	}
@@ -201,31 +207,32 @@ func (s *server) getMoves(w http.ResponseWriter, r *http.Request) error {
 	for i := range moves {
 		docs[i] = newMoveDoc(&moves[i])
 	}
-	return answer(w, http.StatusOK, map[string]any{"moves": docs})
+	return rest.WriteJSON(w, http.StatusOK, map[string]any{"moves": docs})
 }
 
-func (s *server) deleteMove(w http.ResponseWriter, r *http.Request) error {
-	ev, key, err := s.eventForKey(r, scopeOrganiser)
+// CancelMove handles DELETE /v1/events/{ev}/moves/{id}.
+func (s *Server) CancelMove(w http.ResponseWriter, r *http.Request) error {
+	ev, key, err := s.EventForKey(r, rest.ScopeOrganiser)
 	if err != nil {
 		return err
 	}
-	dry, err := dryRun(r)
+	dry, err := rest.IsDryRun(r)
 	if err != nil {
 		return err
 	}
-	reason := text(r.URL.Query().Get("reason"))
-	if reason.letters() > reasonMax || textFault(string(reason), []byte(reason)) != "" {
-		return invalid(fault{"reason", fmt.Sprintf("At most %d characters in UTF-8.", reasonMax)})
+	reason := rest.Text(r.URL.Query().Get("reason"))
+	if reason.Length() > rest.ReasonMax || rest.CheckText(string(reason), []byte(reason)) != "" {
+		return problem.InvalidField("reason", fmt.Sprintf("At most %d characters in UTF-8.", rest.ReasonMax))
 	}
-	id, _ := parseID(r.PathValue("id"), prefixMove)
+	id, _ := rest.ParseID(r.PathValue("id"), rest.PrefixMove)
 	m, err := s.Node.MoveOf(r.Context(), ev.Number, id)
 	if errors.Is(err, ledger.ErrNotFound) {
-		return refuse(kindNotFound, "The event has no such move.")
+		return problem.New(problem.NotFound, "The event has no such move.")
 	}
 	if err == nil && m.State == ledger.MovePlanned && !dry {
 		var n int64
 		if n, err = s.Node.MoveCancel(r.Context(), id); n > 0 {
-			s.audit(r, key, "stock.move.cancel", prefixEvent+ev.ID.String(), withReason(recordOf(&m).What, reason))
+			s.Audit(r, key, "stock.move.cancel", rest.PrefixEvent+ev.ID.String(), rest.WithReason(recordOf(&m).What, reason))
 		} else if err == nil {
 			m, err = s.Node.MoveOf(r.Context(), ev.Number, id)
 		}
@@ -237,5 +244,5 @@ func (s *server) deleteMove(w http.ResponseWriter, r *http.Request) error {
 		return notNow(m.State, "cancel", "The move has begun. Move the places back instead.")
 	}
 	m.State = ledger.MoveCancelled
-	return answer(w, http.StatusOK, newMoveDoc(&m))
+	return rest.WriteJSON(w, http.StatusOK, newMoveDoc(&m))
 }

@@ -1,14 +1,15 @@
-package api
+package events
 
 import (
 	"slices"
 	"time"
 
+	"ticketrush/stockd/internal/rest"
 	"ticketrush/stockd/node"
 )
 
 // warnOfRefundWindow warns if tickets can be bought so early that their payment is no longer refundable at the start.
-func (ev *event) warnOfRefundWindow(now time.Time, window time.Duration, warn func(string, ...any)) {
+func warnOfRefundWindow(ev *rest.Event, now time.Time, window time.Duration, warn func(string, ...any)) {
 	if ev.OpensAt.After(now) {
 		now = ev.OpensAt
 	}

@@ -1,22 +1,23 @@
-package api
+package events
 
 import (
 	"strings"
 	"testing"
 	"time"
 
+	"ticketrush/stockd/internal/rest"
 	"ticketrush/stockd/node"
 )
 
 func TestChangedDatesWarnOfTheRefundWindow(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
-	s := &server{}
+	s := newTestServer(0)
 	s.Now, s.RefundWindow = func() time.Time { return now }, 180*24*time.Hour
-	var ev event
+	var ev rest.Event
 	ev.StartsAt, ev.Tiers = now.AddDate(1, 0, 0), []node.Tier{{Face: 100}}
-	for body, want := range map[*eventChangeBody]bool{
-		{StartsAt: &ev.StartsAt}: true, {OpensAt: new(timeOrNone)}: true, {Name: new(text("Gala"))}: false,
+	for body, want := range map[*EventChangeBody]bool{
+		{StartsAt: &ev.StartsAt}: true, {OpensAt: new(rest.OptionalTime)}: true, {Name: new(rest.Text("Gala"))}: false,
 	} {
 		if got := strings.Join(s.changeWarnings(&ev, &ev, body), " "); strings.Contains(got, "180 days") != want {
 			t.Errorf("%+v: warnings %q", body, got)
@@ -33,10 +34,10 @@ func TestRefundWindowWarning(t *testing.T) {
 		want                  bool
 	}{{0, 181 * day, 180 * day, true}, {0, 179 * day, 180 * day, false}, {30 * day, 200 * day, 180 * day, false},
 		{0, 400 * day, 0, false}} {
-		var ev event
+		var ev rest.Event
 		ev.OpensAt, ev.StartsAt, ev.Tiers = now.Add(c.opens), now.Add(c.starts), []node.Tier{{Face: 100}}
 		warned := false
-		if ev.warnOfRefundWindow(now, c.window, func(string, ...any) { warned = true }); warned != c.want {
+		if warnOfRefundWindow(&ev, now, c.window, func(string, ...any) { warned = true }); warned != c.want {
 			t.Errorf("%+v: warned %v", c, warned)
 		}
 	}

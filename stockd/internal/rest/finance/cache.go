@@ -1,4 +1,4 @@
-package api
+package finance
 
 import (
 	"context"
@@ -12,19 +12,19 @@ import (
 // overviewFor is how long an overview is shown again: making one reads the whole ledger, and several people may look.
 const overviewFor = 10 * time.Second
 
-// books are what an organiser, or the house, may read about money.
-type books struct {
-	desk   *finance.Desk
-	look   func(context.Context, time.Time) (*finance.Overview, error)                     // desk.Overview
-	detail func(ctx context.Context, of string) ([]finance.Table, error)                   // desk.Detail
-	export func(context.Context, finance.ExportOptions, io.Writer) (rows int64, err error) // desk.Export
+// Reports provides the financial data of the operator or of one organiser, and caches the overview.
+type Reports struct {
+	desk         *finance.Desk
+	ReadOverview func(context.Context, time.Time) (*finance.Overview, error)                     // desk.Overview
+	ReadDetail   func(ctx context.Context, of string) ([]finance.Table, error)                   // desk.Detail
+	Export       func(context.Context, finance.ExportOptions, io.Writer) (rows int64, err error) // desk.Export
 
 	mu      sync.Mutex // guards what follows
 	at      time.Time
 	last    *finance.Overview
 	reading *reading // nil: nobody reads the ledger just now
 
-	organisers map[string]*books
+	organisers map[string]*Reports
 }
 
 // reading is one look at the whole ledger. All requests that arrive meanwhile share it.
@@ -38,26 +38,27 @@ type reading struct {
 // the next one finds its result.
 const readingMax = 10 * time.Minute
 
-func newBooks(desk *finance.Desk) *books {
-	return &books{desk: desk, look: desk.Overview, detail: desk.Detail, export: desk.Export,
-		organisers: map[string]*books{}}
+// NewReports returns the reports that are read from desk.
+func NewReports(desk *finance.Desk) *Reports {
+	return &Reports{desk: desk, ReadOverview: desk.Overview, ReadDetail: desk.Detail, Export: desk.Export,
+		organisers: map[string]*Reports{}}
 }
 
 // of returns the books of one organiser; with "" those of all.
-func (b *books) of(organiser string) *books {
+func (b *Reports) of(organiser string) *Reports {
 	if organiser == "" {
 		return b
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.organisers[organiser] == nil {
-		b.organisers[organiser] = newBooks(b.desk.Of(organiser))
+		b.organisers[organiser] = NewReports(b.desk.Of(organiser))
 	}
 	return b.organisers[organiser]
 }
 
 // overview is what the finance page shows.
-func (b *books) overview(ctx context.Context) (*finance.Overview, error) {
+func (b *Reports) overview(ctx context.Context) (*finance.Overview, error) {
 	r, last := b.read(ctx)
 	if r == nil {
 		return last, nil
@@ -71,7 +72,7 @@ func (b *books) overview(ctx context.Context) (*finance.Overview, error) {
 }
 
 // read returns the last overview, or else the reading that is under way. It begins one where there is none.
-func (b *books) read(ctx context.Context) (*reading, *finance.Overview) {
+func (b *Reports) read(ctx context.Context) (*reading, *finance.Overview) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.last != nil && time.Since(b.at) < overviewFor {
@@ -83,7 +84,7 @@ func (b *books) read(ctx context.Context) (*reading, *finance.Overview) {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), readingMax)
 		go func() {
 			defer cancel()
-			r.overview, r.err = b.look(ctx, time.Now())
+			r.overview, r.err = b.ReadOverview(ctx, time.Now())
 			b.mu.Lock()
 			defer b.mu.Unlock()
 			if b.reading = nil; r.err == nil {

@@ -1,4 +1,4 @@
-package api
+package finance
 
 import (
 	"context"
@@ -16,7 +16,7 @@ func TestReadersShareOneLook(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		looks := 0
-		b := &books{look: func(ctx context.Context, at time.Time) (*finance.Overview, error) {
+		b := &Reports{ReadOverview: func(ctx context.Context, at time.Time) (*finance.Overview, error) {
 			looks++
 			select {
 			case <-time.After(time.Minute):

@@ -1,4 +1,4 @@
-package api
+package holds
 
 import (
 	"context"
@@ -12,33 +12,23 @@ import (
 	"sync"
 	"time"
 
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/node"
 	"ticketrush/stockd/stock"
 )
 
-// availabilityType is the binary form of availability.
-const availabilityType = "application/vnd.ticketrush.avail"
+// AvailabilityType is the binary form of availability.
+const AvailabilityType = "application/vnd.ticketrush.avail"
 
 // availabilityFor is how long an answer is kept: a crowd that polls costs the owners five questions a second.
 const availabilityFor = 200 * time.Millisecond
-
-type countsDoc struct {
-	Capacity int32 `json:"capacity"`
-	Free     int32 `json:"free"`
-	Held     int32 `json:"held"`
-	Sold     int32 `json:"sold"`
-}
-
-// countsOf counts seats that are being paid as held: they are not to be had, and may come back.
-func countsOf(c stock.Counts) countsDoc {
-	return countsDoc{c.Capacity, c.Free, c.Held + c.Paying, c.Sold}
-}
 
 type segmentCounts struct {
 	Segment stock.SegmentNo `json:"segment"`
 	Section string          `json:"section"`
 	Area    bool            `json:"area"`
-	countsDoc
+	rest.CountsDoc
 }
 
 type categoryFree struct {
@@ -46,13 +36,14 @@ type categoryFree struct {
 	Free     int32  `json:"free"`
 }
 
-type availabilityDoc struct {
+// AvailabilityDoc is the JSON form of an event's availability.
+type AvailabilityDoc struct {
 	Event    string          `json:"event"`
 	AsOf     string          `json:"as_of"`
 	Stale    bool            `json:"stale"`
 	State    string          `json:"state"`
 	Segments []segmentCounts `json:"segments"`
-	Totals   countsDoc       `json:"totals"`
+	Totals   rest.CountsDoc  `json:"totals"`
 	// Categories are what is free by price category, in the chart's order.
 	Categories []categoryFree    `json:"categories,omitempty"`
 	Seats      map[string]string `json:"seats,omitempty"`
@@ -65,7 +56,7 @@ type availabilityDoc struct {
 // snapshot is an event's availability at a moment.
 type snapshot struct {
 	at    time.Time // when it was taken, by this node's clock
-	doc   availabilityDoc
+	doc   AvailabilityDoc
 	asOf  time.Time
 	seats map[stock.SegmentNo][]byte // two bits per seat; nil when only counts were asked for
 	count map[stock.SegmentNo]int    // seats of a segment
@@ -102,12 +93,12 @@ func (c *snapshots) cell(key snapshotKey) *snapshotCell {
 
 // snapshot returns the availability, at most availabilityFor old. Requests that arrive while it is taken wait for it
 // and share it.
-func (s *server) snapshot(ctx context.Context, ev *event, seats bool, allocations uint64) (*snapshot, error) {
+func (s *Server) snapshot(ctx context.Context, ev *rest.Event, seats bool, allocations uint64) (*snapshot, error) {
 	cell := s.snaps.cell(snapshotKey{ev.Number, seats, allocations})
 	cell.mu.Lock()
 	defer cell.mu.Unlock()
 	if now := s.Now(); cell.last != nil && now.Sub(cell.last.at) < availabilityFor &&
-		cell.last.doc.State == ev.saleState(now) {
+		cell.last.doc.State == ev.SaleState(now) {
 		return cell.last, nil
 	}
 	snap, err := s.takeSnapshot(ctx, ev, seats, allocations)
@@ -117,29 +108,29 @@ func (s *server) snapshot(ctx context.Context, ev *event, seats bool, allocation
 	return snap, err
 }
 
-func (s *server) takeSnapshot(ctx context.Context, ev *event, seats bool, allocations uint64) (*snapshot, error) {
+func (s *Server) takeSnapshot(ctx context.Context, ev *rest.Event, seats bool, allocations uint64) (*snapshot, error) {
 	counts, asOf, stale := s.counts(ev, allocations)
-	snap := &snapshot{at: s.Now(), asOf: asOf, count: map[stock.SegmentNo]int{}, doc: availabilityDoc{
-		Event: prefixEvent + ev.ID.String(), AsOf: stamp(asOf), Stale: stale, State: ev.saleState(s.Now()),
+	snap := &snapshot{at: s.Now(), asOf: asOf, count: map[stock.SegmentNo]int{}, doc: AvailabilityDoc{
+		Event: rest.PrefixEvent + ev.ID.String(), AsOf: rest.FormatTime(asOf), Stale: stale, State: ev.SaleState(s.Now()),
 		Segments: make([]segmentCounts, 0, len(ev.Segments)), HeldByCategory: map[string]int32{},
 	}}
 	if seats {
 		snap.seats, snap.doc.Seats = map[stock.SegmentNo][]byte{}, map[string]string{}
 	}
-	snap.doc.WithCode = ev.node().FreeWithCode(s.Node.CountsIn)
+	snap.doc.WithCode = ev.NodeEvent().FreeWithCode(s.Node.CountsIn)
 	for _, name := range ev.Categories {
 		snap.doc.Categories = append(snap.doc.Categories, categoryFree{Category: name})
 	}
-	for seg := range ev.segments() {
+	for seg := range ev.PrimarySegments() {
 		c, known := counts[seg.No]
 		if !known { // nobody has said anything of it yet
-			capacity, unsold := ev.size(seg)
+			capacity, unsold := ev.SegmentSize(seg)
 			c = stock.Counts{Capacity: capacity - unsold, Free: capacity - unsold}
 			snap.doc.Stale = true
 		}
-		one := countsOf(c)
+		one := rest.NewCountsDoc(c)
 		snap.doc.Segments = append(snap.doc.Segments, segmentCounts{seg.No, seg.Section, seg.Area, one})
-		snap.doc.Totals.add(one)
+		snap.doc.Totals.Add(one)
 		snap.count[seg.No] = len(seg.Seats)
 		alike := bits.OnesCount64(seg.Categories) == 1
 		if alike {
@@ -156,7 +147,7 @@ func (s *server) takeSnapshot(ctx context.Context, ev *event, seats bool, alloca
 			snap.doc.Stale = true // a reader is better off with the other segments than with nothing
 			states = make([]stock.State, len(seg.Seats))
 		}
-		ev.takeOut(seg, states)
+		markUnpriced(ev, seg, states)
 		if err == nil && !alike {
 			for i, state := range states {
 				if state == stock.Available {
@@ -176,20 +167,20 @@ func (s *server) takeSnapshot(ctx context.Context, ev *event, seats bool, alloca
 	return snap, nil
 }
 
-// takeOut marks the seats that are not sold as gone, so that no map offers them.
-func (ev *event) takeOut(seg *node.Segment, states []stock.State) {
+// markUnpriced marks the seats that are not sold as gone, so that no map offers them.
+func markUnpriced(ev *rest.Event, seg *node.Segment, states []stock.State) {
 	if seg.Unsold == 0 {
 		return
 	}
 	for i := range states {
-		if !ev.sells(seg.Seats[i].Category) {
+		if !ev.SellsCategory(seg.Seats[i].Category) {
 			states[i] = stock.Sold
 		}
 	}
 }
 
 // count adds free and held tickets to a category.
-func (d *availabilityDoc) count(category int16, free, held int32) {
+func (d *AvailabilityDoc) count(category int16, free, held int32) {
 	if int(category) >= len(d.Categories) {
 		return
 	}
@@ -199,17 +190,13 @@ func (d *availabilityDoc) count(category int16, free, held int32) {
 	}
 }
 
-func (c *countsDoc) add(o countsDoc) {
-	c.Capacity, c.Free, c.Held, c.Sold = c.Capacity+o.Capacity, c.Free+o.Free, c.Held+o.Held, c.Sold+o.Sold
-}
-
 // only narrows a snapshot to one segment.
 func (snap *snapshot) only(no stock.SegmentNo) *snapshot {
 	one := *snap
 	one.doc.Segments, one.doc.Categories, one.doc.HeldByCategory = nil, nil, nil
 	for _, seg := range snap.doc.Segments {
 		if seg.Segment == no {
-			one.doc.Segments, one.doc.Totals = []segmentCounts{seg}, seg.countsDoc
+			one.doc.Segments, one.doc.Totals = []segmentCounts{seg}, seg.CountsDoc
 		}
 	}
 	if snap.doc.Seats != nil {
@@ -226,7 +213,7 @@ func (snap *snapshot) tag(form string) (string, error) {
 	doc := snap.doc
 	doc.AsOf = form
 	body, err := json.Marshal(doc)
-	return entityTag(body), err
+	return rest.EntityTag(body), err
 }
 
 // binary is the form that openapi.yaml describes.
@@ -250,26 +237,27 @@ func (snap *snapshot) binary() []byte {
 }
 
 // counted is the mask of the allocations whose availability a request gets.
-func (s *server) counted(r *http.Request, ev *event) (uint64, error) {
-	may, err := s.reach(r, ev)
+func (s *Server) counted(r *http.Request, ev *rest.Event) (uint64, error) {
+	may, err := s.Entitlement(r, ev)
 	name := r.URL.Query().Get("allocation")
 	if err != nil || name == "" {
-		return may.allocations, err
+		return may.Allocations, err
 	}
-	var seller *Key
-	if _, sent := bearer(r); sent {
-		_, key, err := s.eventForKey(r, scopeSell)
+	var seller *rest.Key
+	if _, sent := rest.BearerToken(r); sent {
+		_, key, err := s.EventForKey(r, rest.ScopeSell)
 		if err != nil {
 			return 0, err
 		}
 		seller = &key
 	}
-	may, err = may.only(ev, name, "allocation", seller)
-	return may.allocations, err
+	may, err = may.Restrict(ev, name, "allocation", seller)
+	return may.Allocations, err
 }
 
-func (s *server) getAvailability(w http.ResponseWriter, r *http.Request) error {
-	ev, err := s.event(r)
+// GetAvailability handles GET /v1/events/{ev}/availability.
+func (s *Server) GetAvailability(w http.ResponseWriter, r *http.Request) error {
+	ev, err := s.Event(r)
 	if err != nil {
 		return err
 	}
@@ -284,13 +272,13 @@ func (s *server) getAvailability(w http.ResponseWriter, r *http.Request) error {
 	query := r.URL.Query()
 	seats := query.Get("seats") == "1" || binaryForm
 	if text := query.Get("seats"); text != "" && text != "0" && text != "1" {
-		return invalid(fault{"seats", "0 or 1."})
+		return problem.InvalidField("seats", "0 or 1.")
 	}
 	var only *node.Segment
 	if text := query.Get("segment"); text != "" {
 		no, err := strconv.ParseInt(text, 10, 32)
-		if only = ev.segment(stock.SegmentNo(no)); err != nil || only == nil {
-			return invalid(fault{"segment", "There is no such segment."})
+		if only = ev.PrimarySegment(stock.SegmentNo(no)); err != nil || only == nil {
+			return problem.InvalidField("segment", "There is no such segment.")
 		}
 	}
 	return s.atEventNode(w, r, ev, func() error {
@@ -301,7 +289,7 @@ func (s *server) getAvailability(w http.ResponseWriter, r *http.Request) error {
 		if only != nil {
 			snap = snap.only(only.No)
 		}
-		if w.Header().Set("Cache-Control", "no-cache"); allocations != ev.node().Open() {
+		if w.Header().Set("Cache-Control", "no-cache"); allocations != ev.NodeEvent().Open() {
 			w.Header().Set("Cache-Control", "private, no-cache")
 		}
 		return snap.answer(w, r, binaryForm)
@@ -318,13 +306,13 @@ func (snap *snapshot) answer(w http.ResponseWriter, r *http.Request, binaryForm 
 		return err
 	}
 	w.Header().Set("Vary", "Accept")
-	if notModified(w, r, tag) {
+	if rest.NotModified(w, r, tag) {
 		return nil
 	}
 	if !binaryForm {
-		return answer(w, http.StatusOK, snap.doc)
+		return rest.WriteJSON(w, http.StatusOK, snap.doc)
 	}
-	w.Header().Set("Content-Type", availabilityType)
+	w.Header().Set("Content-Type", AvailabilityType)
 	w.Write(snap.binary())
 	return nil
 }
@@ -332,12 +320,19 @@ func (snap *snapshot) answer(w http.ResponseWriter, r *http.Request, binaryForm 
 // wantsBinary reads Accept: the binary form when it is named, JSON when that is acceptable.
 func wantsBinary(r *http.Request) (bool, error) {
 	accept := r.Header.Get("Accept")
-	if strings.Contains(accept, availabilityType) {
+	if strings.Contains(accept, AvailabilityType) {
 		return true, nil
 	}
 	if accept == "" || strings.Contains(accept, "*/*") || strings.Contains(accept, "application/json") ||
 		strings.Contains(accept, "application/*") {
 		return false, nil
 	}
-	return false, refuse(kindNotAcceptable, "application/json or "+availabilityType+".")
+	return false, problem.New(problem.NotAcceptable, "application/json or "+AvailabilityType+".")
+}
+
+// counts returns the counts of some allocations by segment, their time, and whether they are too old to rely on.
+func (s *Server) counts(ev *rest.Event,
+	allocations uint64) (counts map[stock.SegmentNo]stock.Counts, asOf time.Time, stale bool) {
+	counts, asOf, stale = s.Node.CountsIn(ev.Number, allocations)
+	return ev.NodeEvent().Areas(counts, counts), asOf, stale
 }

@@ -1,4 +1,4 @@
-package api
+package holds
 
 import (
 	"context"
@@ -9,12 +9,13 @@ import (
 
 	"ticketrush/internal/placement"
 	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest"
 	"ticketrush/stockd/returns"
 	"ticketrush/stockd/stock"
 )
 
 // placementBackend implements placement.Backend with the server's node.
-type placementBackend struct{ s *server }
+type placementBackend struct{ s *Server }
 
 func (b placementBackend) Do(ctx context.Context, cmd stock.Command) (stock.Answer, error) {
 	return b.s.Node.Do(ctx, cmd)
@@ -70,19 +71,19 @@ func placementRecord(r ledger.Replay) placement.Record {
 	return placement.Record{Fingerprint: r.Fingerprint, Hold: r.Hold, Outcome: r.Outcome, Refused: r.Refused}
 }
 
-// placementEvent returns the view of ev that package placement needs. It does not allocate.
-func placementEvent(ev *event) placement.Event {
+// PlacementEvent returns the view of ev that package placement needs. It does not allocate.
+func PlacementEvent(ev *rest.Event) placement.Event {
 	return placement.Event{Number: ev.Number, Version: ev.Version, MaxTTL: ev.MaxTTL,
-		HasAllocations: len(ev.Allocations) > 0, OpenAllocations: ev.node().Open(), Layout: eventLayout{ev}}
+		HasAllocations: len(ev.Allocations) > 0, OpenAllocations: ev.NodeEvent().Open(), Layout: eventLayout{ev}}
 }
 
 // eventLayout implements placement.Layout.
-type eventLayout struct{ ev *event }
+type eventLayout struct{ ev *rest.Event }
 
 func (l eventLayout) NumSegments() int { return len(l.ev.Segments) }
 
 func (l eventLayout) Primary(no stock.SegmentNo) (placement.Segment, bool) {
-	seg := l.ev.segment(no)
+	seg := l.ev.PrimarySegment(no)
 	if seg == nil {
 		return placement.Segment{}, false
 	}
@@ -90,17 +91,17 @@ func (l eventLayout) Primary(no stock.SegmentNo) (placement.Segment, bool) {
 }
 
 func (l eventLayout) InSections(no stock.SegmentNo, sections []string) bool {
-	return indexText(sections, l.ev.segment(no).Section) >= 0
+	return rest.IndexText(sections, l.ev.PrimarySegment(no).Section) >= 0
 }
 
 func (l eventLayout) Seat(id stock.SeatID) (category int16, wheelchair bool) {
-	e := l.ev.node()
+	e := l.ev.NodeEvent()
 	seat, ok := e.Seat(id)
 	return e.Category(id), ok && stock.SeatFlags(seat.Flags)&stock.SeatAccessible != 0
 }
 
 // placementCaller returns the caller of req as package placement represents it.
-func (who *asker) placementCaller(req stock.Request) placement.Caller {
+func (who *caller) placementCaller(req stock.Request) placement.Caller {
 	return placement.Caller{Idempotency: req, Quotas: who.quotas, Admitted: who.admitted, Tid: who.tid,
 		Edition: who.edition, Rank: who.rank}
 }

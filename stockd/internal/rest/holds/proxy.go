@@ -1,4 +1,4 @@
-package api
+package holds
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"ticketrush/pass"
+	"ticketrush/stockd/internal/rest"
 )
 
 // proxy hands reads on to the node that merges an event's availability.
@@ -27,7 +28,7 @@ func newProxy(dial func(ctx context.Context, network, addr string) (net.Conn, er
 
 // atEventNode answers a read where the event's changes come together. When that node cannot be reached, what is known
 // here has to do.
-func (s *server) atEventNode(w http.ResponseWriter, r *http.Request, ev *event, here func() error) error {
+func (s *Server) atEventNode(w http.ResponseWriter, r *http.Request, ev *rest.Event, here func() error) error {
 	owner, self := s.Node.EventNode(ev.Number)
 	if self || owner.APIAddr == "" || r.Header.Get("X-Stockd-Hop") != "" {
 		return here()
@@ -40,7 +41,7 @@ func (s *server) atEventNode(w http.ResponseWriter, r *http.Request, ev *event, 
 			p.SetURL(&url.URL{Scheme: "http", Host: owner.APIAddr})
 			p.Out.Host = p.In.Host
 			p.Out.Header.Set("X-Stockd-Hop", "1")
-			s.introduce(p)
+			s.setForwardedHeaders(p)
 		},
 		ErrorHandler: func(_ http.ResponseWriter, _ *http.Request, err error) {
 			failed = true
@@ -54,14 +55,14 @@ func (s *server) atEventNode(w http.ResponseWriter, r *http.Request, ev *event, 
 	return nil
 }
 
-// introduce passes the address and the id of the visitor on to the other node.
-func (s *server) introduce(p *httputil.ProxyRequest) {
-	p.Out.Header.Set("X-Forwarded-For", s.clientIP(p.In))
+// setForwardedHeaders passes the address and the id of the visitor on to the other node.
+func (s *Server) setForwardedHeaders(p *httputil.ProxyRequest) {
+	p.Out.Header.Set("X-Forwarded-For", s.ClientIP(p.In))
 	p.Out.Header.Set("X-Forwarded-Proto", "http")
-	if s.secure(p.In) {
+	if s.IsSecure(p.In) {
 		p.Out.Header.Set("X-Forwarded-Proto", "https")
 	}
-	if _, trusted := s.trusted(p.In); !trusted {
+	if _, trusted := s.TrustedPeer(p.In); !trusted {
 		p.Out.Header.Del("X-Wr-Tid")
 	}
 	pass.Vouch(s.InternalKey, p.Out.Header, s.Now())

@@ -1,19 +1,21 @@
-package api
+package holds
 
 import (
-	"fmt"
 	"math"
+	"net/http"
 	"slices"
 	"strconv"
 	"time"
 
 	"ticketrush/internal/placement"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/node"
 	"ticketrush/stockd/stock"
 )
 
-// holdBody is the body of POST holds.
-type holdBody struct {
+// HoldBody is the body of POST holds.
+type HoldBody struct {
 	Buyer      *buyerBody `json:"buyer,omitempty"`
 	Items      []itemBody `json:"items,omitempty"`
 	Best       *bestBody  `json:"best_available,omitempty"`
@@ -44,15 +46,6 @@ type bestBody struct {
 	Accessible *int32   `json:"accessible,omitempty"`
 }
 
-// faults collects what is wrong.
-type faults []fault
-
-func (f *faults) add(pointer, format string, args ...any) {
-	if len(*f) < faultsMax {
-		*f = append(*f, fault{pointer, fmt.Sprintf(format, args...)})
-	}
-}
-
 var (
 	togetherWords = map[string]stock.Together{"": stock.TogetherPreferred, "preferred": stock.TogetherPreferred,
 		"required": stock.TogetherRequired, "any": stock.TogetherAny}
@@ -60,50 +53,50 @@ var (
 		"never": stock.OrphansNever, "allow": stock.OrphansAllow}
 )
 
-// resolve turns the body into a wish, or says everything that is wrong with it.
-func (b *holdBody) resolve(ev *event) (placement.Request, error) {
-	var f faults
+// Resolve turns the body into a wish, or says everything that is wrong with it.
+func (b *HoldBody) Resolve(ev *rest.Event) (placement.Request, error) {
+	var f problem.FieldErrors
 	w := placement.Request{TTL: ev.HoldTTL}
 	if b.TTL != nil {
 		if *b.TTL < 1 || *b.TTL > 86400 {
-			f.add("/ttl_s", "1 to 86400 seconds are possible.")
+			f.Add("/ttl_s", "1 to 86400 seconds are possible.")
 		} else {
 			w.TTL = min(ev.HoldTTL, time.Duration(*b.TTL)*time.Second)
 		}
 	}
 	if b.OnConflict != "" && b.OnConflict != "fail" && b.OnConflict != "nearest" {
-		f.add("/on_conflict", "fail or nearest.")
+		f.Add("/on_conflict", "fail or nearest.")
 	}
 	w.Ask.Nearest = b.OnConflict == "nearest"
 	switch {
 	case (b.Items == nil) == (b.Best == nil):
-		f.add("", "Send either items or best_available.")
+		f.Add("", "Send either items or best_available.")
 	case b.Best != nil:
 		b.Best.resolve(ev, &w, &f)
 	case len(b.Items) == 0 || len(b.Items) > stock.QuantityMax:
-		f.add("/items", "1 to %d items are possible.", stock.QuantityMax)
+		f.Add("/items", "1 to %d items are possible.", stock.QuantityMax)
 	default:
 		resolveItems(b.Items, ev, &w, &f)
 	}
 	if len(f) > 0 {
-		return placement.Request{}, invalid(f...)
+		return placement.Request{}, problem.Validation(f...)
 	}
 	return w, nil
 }
 
 // resolveItems finds the seats or the area.
-func resolveItems(items []itemBody, ev *event, w *placement.Request, f *faults) {
+func resolveItems(items []itemBody, ev *rest.Event, w *placement.Request, f *problem.FieldErrors) {
 	var p placement.PartList
 	units := int32(0)
 	for i := range items {
 		it, at := &items[i], "/items/"+strconv.Itoa(i)
-		typ, ok := ev.typeIndex(value(it.Type))
+		typ, ok := ev.TypeIndex(rest.StringValue(it.Type))
 		if !ok {
-			f.add(at+"/type", "There is no ticket type %q; there are %q.", value(it.Type), ev.typeNames())
+			f.Add(at+"/type", "There is no ticket type %q; there are %q.", rest.StringValue(it.Type), ev.TypeNames())
 		}
 		switch {
 		case (it.Seat == nil) == (it.Area == nil):
-			f.add(at, "Send either seat or area.")
+			f.Add(at, "Send either seat or area.")
 		case it.Seat != nil:
 			resolveSeat(it, at, typ, ev, &p, f)
 		default:
@@ -111,39 +104,39 @@ func resolveItems(items []itemBody, ev *event, w *placement.Request, f *faults) 
 		}
 	}
 	if p.Tickets > stock.QuantityMax {
-		f.add("/items", "At most %d seats and places are possible in one hold.", stock.QuantityMax)
+		f.Add("/items", "At most %d seats and places are possible in one hold.", stock.QuantityMax)
 	}
 	if len(*f) == 0 {
 		w.SetParts(p.Parts)
 	}
 }
 
-func resolveSeat(it *itemBody, at string, typ int16, ev *event, all *placement.PartList, f *faults) {
+func resolveSeat(it *itemBody, at string, typ int16, ev *rest.Event, all *placement.PartList, f *problem.FieldErrors) {
 	if it.Quantity != nil {
-		f.add(at+"/quantity", "A seat is for one.")
+		f.Add(at+"/quantity", "A seat is for one.")
 	}
-	id, ok := ev.node().SeatByLabel(*it.Seat)
+	id, ok := ev.NodeEvent().SeatByLabel(*it.Seat)
 	if !ok {
-		f.add(at+"/seat", "There is no seat %q.", *it.Seat)
+		f.Add(at+"/seat", "There is no seat %q.", *it.Seat)
 		return
 	}
 	p := all.Add(id.Segment(), 1)
 	if slices.ContainsFunc(p.Ask.Seats, func(s stock.SeatAsk) bool { return s.Seat == id }) {
-		f.add(at+"/seat", "The seat is there twice.")
+		f.Add(at+"/seat", "The seat is there twice.")
 	}
-	if _, sold := ev.node().Price(ev.node().Category(id), typ); !sold {
-		f.add(at, "Category %s is not sold for the type %q.", nameAt(ev.Categories, ev.node().Category(id)),
-			nameAt(ev.Types, typ))
+	if _, sold := ev.NodeEvent().Price(ev.NodeEvent().Category(id), typ); !sold {
+		f.Add(at, "Category %s is not sold for the type %q.", rest.NameAt(ev.Categories, ev.NodeEvent().Category(id)),
+			rest.NameAt(ev.Types, typ))
 	}
 	p.Ask.Seats = append(p.Ask.Seats, stock.SeatAsk{Seat: id, Type: typ})
 }
 
 // resolveUnits adds places of an area to the wish.
-func resolveUnits(it *itemBody, at string, typ int16, ev *event, all *placement.PartList, units *int32,
-	f *faults) {
-	area := ev.find(*it.Area, true)
+func resolveUnits(it *itemBody, at string, typ int16, ev *rest.Event, all *placement.PartList, units *int32,
+	f *problem.FieldErrors) {
+	area := ev.FindSection(*it.Area, true)
 	if area == nil {
-		f.add(at+"/area", "There is no area %q.", *it.Area)
+		f.Add(at+"/area", "There is no area %q.", *it.Area)
 		return
 	}
 	quantity := int32(1)
@@ -151,13 +144,14 @@ func resolveUnits(it *itemBody, at string, typ int16, ev *event, all *placement.
 		quantity = *it.Quantity
 	}
 	if quantity < 1 || quantity > stock.QuantityMax-*units {
-		f.add(at+"/quantity", "1 to %d in one hold.", stock.QuantityMax)
+		f.Add(at+"/quantity", "1 to %d in one hold.", stock.QuantityMax)
 		return
 	}
 	*units += quantity
 	category := area.Category()
-	if _, sold := ev.node().Price(category, typ); !sold {
-		f.add(at, "Category %s is not sold for the type %q.", nameAt(ev.Categories, category), nameAt(ev.Types, typ))
+	if _, sold := ev.NodeEvent().Price(category, typ); !sold {
+		f.Add(at, "Category %s is not sold for the type %q.", rest.NameAt(ev.Categories, category),
+			rest.NameAt(ev.Types, typ))
 	}
 	p := all.Add(area.No, quantity)
 	p.Ask.Quantity += quantity
@@ -165,72 +159,72 @@ func resolveUnits(it *itemBody, at string, typ int16, ev *event, all *placement.
 }
 
 // resolve fills in a best-available wish.
-func (b *bestBody) resolve(ev *event, w *placement.Request, f *faults) {
+func (b *bestBody) resolve(ev *rest.Event, w *placement.Request, f *problem.FieldErrors) {
 	const at = "/best_available"
 	quantity := int32(0)
 	if b.Quantity != nil {
 		quantity = *b.Quantity
 	}
 	if quantity < 1 || quantity > stock.QuantityMax {
-		f.add(at+"/quantity", "1 to %d are possible.", stock.QuantityMax)
+		f.Add(at+"/quantity", "1 to %d are possible.", stock.QuantityMax)
 	}
 	var ok bool
 	if w.Ask.Together, ok = togetherWords[b.Together]; !ok {
-		f.add(at+"/together", "required, preferred or any.")
+		f.Add(at+"/together", "required, preferred or any.")
 	}
 	if w.Ask.Orphans, ok = orphanWords[b.Orphans]; !ok {
-		f.add(at+"/orphans", "avoid, never or allow.")
+		f.Add(at+"/orphans", "avoid, never or allow.")
 	}
 	if b.Accessible != nil {
 		w.Ask.Accessible = *b.Accessible
 		if *b.Accessible < 0 || *b.Accessible > quantity {
-			f.add(at+"/accessible", "0 to quantity.")
+			f.Add(at+"/accessible", "0 to quantity.")
 		}
 	}
 	w.Ask.Quantity = quantity
 	for i, name := range b.Sections {
-		if ev.find(name, false) == nil {
-			f.add(at+"/sections/"+strconv.Itoa(i), "There is no section %q with seats.", name)
+		if ev.FindSection(name, false) == nil {
+			f.Add(at+"/sections/"+strconv.Itoa(i), "There is no section %q with seats.", name)
 		}
 	}
 	if !slices.ContainsFunc(ev.Segments, func(s node.Segment) bool { return !s.Area }) {
-		f.add(at, "This event has no seats. Send items, with an area and a quantity.")
+		f.Add(at, "This event has no seats. Send items, with an area and a quantity.")
 	}
 	w.Sections = b.Sections
 	b.resolveTypes(ev, quantity, w, f)
 	w.Ask.Categories = b.categories(ev, w.Ask.Types, f)
 }
 
-func (b *bestBody) resolveTypes(ev *event, quantity int32, w *placement.Request, f *faults) {
+func (b *bestBody) resolveTypes(ev *rest.Event, quantity int32, w *placement.Request, f *problem.FieldErrors) {
 	for i, name := range b.Types {
-		typ, ok := ev.typeIndex(name)
+		typ, ok := ev.TypeIndex(name)
 		if !ok || name == "" {
-			f.add("/best_available/types/"+strconv.Itoa(i), "There is no ticket type %q; there are %q.", name, ev.typeNames())
+			f.Add("/best_available/types/"+strconv.Itoa(i), "There is no ticket type %q; there are %q.", name, ev.TypeNames())
 		}
 		w.Ask.Types = append(w.Ask.Types, typ)
 	}
-	if len(b.Types) == 0 && ev.defaultType() > 0 {
-		w.Ask.Types = []int16{ev.defaultType()}
+	if len(b.Types) == 0 && ev.DefaultType() > 0 {
+		w.Ask.Types = []int16{ev.DefaultType()}
 	}
 	switch n := len(w.Ask.Types); {
 	case n == 1 && quantity > 0 && quantity <= stock.QuantityMax:
 		w.Ask.Types = slices.Repeat(w.Ask.Types, int(quantity))
 	case n > 1 && n != int(quantity):
-		f.add("/best_available/types", "Send one type for each of %d tickets, or one for all.", quantity)
+		f.Add("/best_available/types", "Send one type for each of %d tickets, or one for all.", quantity)
 	}
 }
 
 // categories is the mask of the wanted categories that have a price for all wanted types. So nothing is ever held that
 // cannot be sold.
-func (b *bestBody) categories(ev *event, types []int16, f *faults) uint64 {
+func (b *bestBody) categories(ev *rest.Event, types []int16, f *problem.FieldErrors) uint64 {
 	wanted := uint64(math.MaxUint64)
 	if len(b.Categories) > 0 {
 		wanted = 0
 	}
 	for i, name := range b.Categories {
-		at := indexText(ev.Categories, name)
+		at := rest.IndexText(ev.Categories, name)
 		if at < 0 {
-			f.add("/best_available/categories/"+strconv.Itoa(i), "There is no category %q; there are %q.", name, ev.Categories)
+			f.Add("/best_available/categories/"+strconv.Itoa(i), "There is no category %q; there are %q.", name, ev.Categories)
 			continue
 		}
 		wanted |= 1 << at
@@ -240,30 +234,33 @@ func (b *bestBody) categories(ev *event, types []int16, f *faults) uint64 {
 	}
 	mask := uint64(0)
 	for i := range ev.Categories {
-		sold := !slices.ContainsFunc(types, func(t int16) bool { _, ok := ev.node().Price(int16(i), t); return !ok })
+		sold := !slices.ContainsFunc(types, func(t int16) bool { _, ok := ev.NodeEvent().Price(int16(i), t); return !ok })
 		if sold {
 			mask |= 1 << i
 		}
 	}
 	if mask &= wanted; mask == 0 && len(*f) == 0 {
-		f.add("/best_available", "No category has a price for these types.")
+		f.Add("/best_available", "No category has a price for these types.")
 	}
 	return mask
 }
 
-// find returns the first segment of a section, or an area, by its id; nil when there is none.
-func (ev *event) find(section string, area bool) *node.Segment {
-	for seg := range ev.segments() {
-		if seg.Area == area && sameText(seg.Section, section) {
-			return seg
-		}
+// wishWithin turns the body of a hold into a wish for what its sender may buy.
+func (s *Server) wishWithin(r *http.Request, ev *rest.Event, body *HoldBody,
+	key *rest.Key) (placement.Request, rest.Entitlement, error) {
+	may, err := s.Entitlement(r, ev)
+	if err == nil {
+		may, err = may.Restrict(ev, body.Allocation, "/allocation", key)
 	}
-	return nil
-}
-
-func value(s *string) string {
-	if s == nil {
-		return ""
+	if err != nil {
+		return placement.Request{}, may, err
 	}
-	return *s
+	offer := may.FilterTypes(ev, key)
+	if offer.DefaultType() < 0 {
+		return placement.Request{}, may,
+			rest.CodeRejected("missing", "No ticket type is open to you. Tickets need a code that opens one.")
+	}
+	want, err := body.Resolve(offer)
+	want.SetAllocations(may.Allocations)
+	return want, may, err
 }

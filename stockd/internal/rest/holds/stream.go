@@ -1,4 +1,4 @@
-package api
+package holds
 
 import (
 	"encoding/json"
@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/node"
 	"ticketrush/stockd/stock"
 )
@@ -13,8 +15,8 @@ import (
 // heartbeat is how often a silent stream says that it lives: proxies cut what is silent for a minute.
 const heartbeat = 20 * time.Second
 
-// streamWriteMax is how long a write to a slow reader may take before the stream is cut.
-const streamWriteMax = 10 * time.Second
+// StreamWriteMax is how long a write to a slow reader may take before the stream is cut.
+const StreamWriteMax = 10 * time.Second
 
 // stateEvery is how soon a stream tells that sales were paused, opened or closed. It costs one look into memory.
 const stateEvery = time.Second
@@ -31,8 +33,9 @@ type deltaDoc struct {
 	Changes  []seatChanges   `json:"changes,omitempty"`
 }
 
-func (s *server) getStream(w http.ResponseWriter, r *http.Request) error {
-	ev, err := s.event(r)
+// StreamAvailability handles GET /v1/events/{ev}/availability/stream.
+func (s *Server) StreamAvailability(w http.ResponseWriter, r *http.Request) error {
+	ev, err := s.Event(r)
 	if err != nil {
 		return err
 	}
@@ -42,14 +45,15 @@ func (s *server) getStream(w http.ResponseWriter, r *http.Request) error {
 	}
 	return s.atEventNode(w, r, ev, func() error {
 		select {
-		case s.streams <- struct{}{}:
+		case s.Streams <- struct{}{}:
 		default:
-			return refuse(kindOverloaded, "Too many streams here: ask for availability now and then.").after(jitter(streamRetry))
+			return problem.New(problem.Overloaded, "Too many streams here: ask for availability now and then.").
+				WithRetryAfter(problem.Jitter(problem.StreamRetry))
 		}
-		s.metrics.streams.Inc()
+		s.openStreams.Inc()
 		defer func() {
-			<-s.streams
-			s.metrics.streams.Dec()
+			<-s.Streams
+			s.openStreams.Dec()
 		}()
 		return s.stream(w, r, ev, allocations)
 	})
@@ -57,7 +61,7 @@ func (s *server) getStream(w http.ResponseWriter, r *http.Request) error {
 
 // stream writes until the reader goes away, or is too slow; then the connection ends and the browser comes back with
 // the id of the last event.
-func (s *server) stream(w http.ResponseWriter, r *http.Request, ev *event, allocations uint64) error {
+func (s *Server) stream(w http.ResponseWriter, r *http.Request, ev *rest.Event, allocations uint64) error {
 	deltas, cancel := s.Node.Subscribe(ev.Number, r.Header.Get("Last-Event-ID"))
 	defer cancel()
 	h := w.Header()
@@ -70,7 +74,7 @@ func (s *server) stream(w http.ResponseWriter, r *http.Request, ev *event, alloc
 	defer beat.Stop()
 	watch := time.NewTicker(stateEvery)
 	defer watch.Stop()
-	state := ev.saleState(s.Now())
+	state := ev.SaleState(s.Now())
 	for {
 		var err error
 		select {
@@ -79,17 +83,17 @@ func (s *server) stream(w http.ResponseWriter, r *http.Request, ev *event, alloc
 		case <-beat.C:
 			err = out.write(": alive\n\n")
 		case <-watch.C:
-			now, ok := s.eventByName(r.PathValue("ev"))
+			now, ok := s.EventByName(r.PathValue("ev"))
 			if !ok {
 				continue
 			}
-			if now.Version != ev.Version && !now.sameStock(ev) {
+			if now.Version != ev.Version && !sameStock(now, ev) {
 				if out.allocations, err = s.counted(r, now); err == nil {
 					err = s.writeSnapshot(r, &out, now, "")
 				}
 			}
-			if ev = now; err == nil && ev.saleState(s.Now()) != state {
-				state = ev.saleState(s.Now())
+			if ev = now; err == nil && ev.SaleState(s.Now()) != state {
+				state = ev.SaleState(s.Now())
 				err = out.event("counts", "", deltaDoc{State: state})
 			}
 		case delta, open := <-deltas:
@@ -105,12 +109,12 @@ func (s *server) stream(w http.ResponseWriter, r *http.Request, ev *event, alloc
 }
 
 // sameStock reports whether two versions of an event have the same places on sale, to the same people.
-func (ev *event) sameStock(o *event) bool {
+func sameStock(ev *rest.Event, o *rest.Event) bool {
 	return slices.Equal(ev.Allocations, o.Allocations) && slices.EqualFunc(ev.Segments, o.Segments,
 		func(a, b node.Segment) bool { return a.Capacity == b.Capacity && a.Unsold == b.Unsold })
 }
 
-func (s *server) writeDelta(r *http.Request, out *streamWriter, ev *event, d node.Delta) error {
+func (s *Server) writeDelta(r *http.Request, out *streamWriter, ev *rest.Event, d node.Delta) error {
 	if d.Reset {
 		return s.writeSnapshot(r, out, ev, d.ID)
 	}
@@ -123,9 +127,9 @@ func (s *server) writeDelta(r *http.Request, out *streamWriter, ev *event, d nod
 			changed[no] = all[no]
 		}
 	}
-	for no, c := range ev.node().Areas(changed, all) {
-		if seg := ev.segment(no); seg != nil {
-			doc.Segments = append(doc.Segments, segmentCounts{no, seg.Section, seg.Area, countsOf(c)})
+	for no, c := range ev.NodeEvent().Areas(changed, all) {
+		if seg := ev.PrimarySegment(no); seg != nil {
+			doc.Segments = append(doc.Segments, segmentCounts{no, seg.Section, seg.Area, rest.NewCountsDoc(c)})
 		}
 	}
 	slices.SortFunc(doc.Segments, func(a, b segmentCounts) int { return int(a.Segment - b.Segment) })
@@ -147,7 +151,7 @@ func (s *server) writeDelta(r *http.Request, out *streamWriter, ev *event, d nod
 
 // writeSnapshot sends everything. It is taken after the subscription began, so nothing falls between; what is sent
 // twice says the same.
-func (s *server) writeSnapshot(r *http.Request, out *streamWriter, ev *event, id string) error {
+func (s *Server) writeSnapshot(r *http.Request, out *streamWriter, ev *rest.Event, id string) error {
 	snap, err := s.takeSnapshot(r.Context(), ev, true, out.allocations)
 	if err != nil {
 		return err

@@ -1,4 +1,4 @@
-package api
+package orders
 
 import (
 	"net/http"
@@ -6,26 +6,24 @@ import (
 	"github.com/google/uuid"
 
 	"ticketrush/stockd/contact"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 )
 
-type buyerDoc struct {
-	contact.Contact
-	Unreadable bool `json:"unreadable,omitempty"`
-}
-
-func (s *server) patchBuyer(w http.ResponseWriter, r *http.Request) error {
-	key, err := s.scopedKey(r, scopeSupport)
+// CorrectAddress handles PATCH /v1/orders/{id}/buyer.
+func (s *Server) CorrectAddress(w http.ResponseWriter, r *http.Request) error {
+	key, err := s.RequireKey(r, rest.ScopeSupport)
 	if err != nil {
 		return err
 	}
-	o, _, _, err := s.order(r, scopeSupport)
+	o, _, _, err := s.Order(r, rest.ScopeSupport)
 	if err != nil {
 		return err
 	}
 	var body struct {
 		Email string `json:"email"`
 	}
-	if err := decodeBody(w, r, &body, false); err != nil {
+	if err := rest.DecodeBody(w, r, &body, false); err != nil {
 		return err
 	}
 	if err := s.correctAddress(r, key, o.ID, body.Email); err != nil {
@@ -35,23 +33,23 @@ func (s *server) patchBuyer(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	return answer(w, http.StatusOK, buyerDoc{Contact: buyer})
+	return rest.WriteJSON(w, http.StatusOK, rest.BuyerDoc{Contact: buyer})
 }
 
 // correctAddress gives an order another address. The audit log has who did it, and neither address.
-func (s *server) correctAddress(r *http.Request, key Key, order uuid.UUID, email string) error {
+func (s *Server) correctAddress(r *http.Request, key rest.Key, order uuid.UUID, email string) error {
 	email, ok := contact.Address(email)
 	if !ok {
-		return invalid(fault{"/email", "Write one e-mail address, such as ada@example.org."})
+		return problem.InvalidField("/email", "Write one e-mail address, such as ada@example.org.")
 	}
 	if now, err := s.Contacts.Get(r.Context(), order); err == nil && now.Email == email {
 		return nil
 	}
-	ctx, cancel := detached(r.Context()) // a client that leaves must not cut off the audit entry
+	ctx, cancel := rest.DetachContext(r.Context()) // a client that leaves must not cut off the audit entry
 	defer cancel()
 	if err := s.Contacts.Correct(ctx, order, email); err != nil {
 		return err
 	}
-	s.audit(r.WithContext(ctx), key, "order.address", prefixOrder+order.String(), "")
+	s.Audit(r.WithContext(ctx), key, "order.address", rest.PrefixOrder+order.String(), "")
 	return nil
 }

@@ -1,4 +1,4 @@
-package api
+package orders
 
 import (
 	"context"
@@ -12,6 +12,8 @@ import (
 
 	"ticketrush/ledger"
 	"ticketrush/ledger/money"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/order"
 )
 
@@ -20,45 +22,45 @@ var deskMethods = []string{"cash", "card", "invoice", order.MethodFree}
 
 const referenceMax = 64 // letters
 
-func (b *paymentBody) checkDesk(f *faults) {
-	if value(b.Provider) != order.Desk {
+func (b *PaymentBody) checkDesk(f *problem.FieldErrors) {
+	if rest.StringValue(b.Provider) != order.Desk {
 		if b.Method != "" || b.Reference != "" || b.Reason != "" {
-			f.add("/provider", "Only the provider desk takes method, reference and reason.")
+			f.Add("/provider", "Only the provider desk takes method, reference and reason.")
 		}
 		return
 	}
 	if !slices.Contains(deskMethods, b.Method) {
-		f.add("/method", "cash, card, invoice or free.")
+		f.Add("/method", "cash, card, invoice or free.")
 	}
-	if b.Reference.letters() > referenceMax || strings.ContainsFunc(string(b.Reference), unicode.IsControl) {
-		f.add("/reference", "At most %d letters, in one line.", referenceMax)
+	if b.Reference.Length() > referenceMax || strings.ContainsFunc(string(b.Reference), unicode.IsControl) {
+		f.Add("/reference", "At most %d letters, in one line.", referenceMax)
 	}
-	if b.Reason.letters() > reasonMax {
-		f.add("/reason", "At most %d letters.", reasonMax)
+	if b.Reason.Length() > rest.ReasonMax {
+		f.Add("/reason", "At most %d letters.", rest.ReasonMax)
 	}
 }
 
 // payAtDesk pays an order with what the person of a key has taken. key is nil for a buyer.
-func (s *server) payAtDesk(w http.ResponseWriter, r *http.Request, o *ledger.Order, key *Key, body *paymentBody,
+func (s *Server) payAtDesk(w http.ResponseWriter, r *http.Request, o *ledger.Order, key *rest.Key, body *PaymentBody,
 	request uuid.UUID, dry bool) error {
 	if key == nil {
-		return refuse(kindForbidden, "Only an API key with the role box_office takes payments at the desk.")
+		return problem.New(problem.Forbidden, "Only an API key with the role box_office takes payments at the desk.")
 	}
 	pay, again, err := s.Orders.PayAtDesk(r.Context(), o, request,
 		ledger.Taking{Person: key.Person, Method: body.Method, Reference: body.Reference.String()}, dry)
 	switch {
 	case errors.Is(err, order.ErrKeyReused):
-		return refuse(kindKeyReused, "This key has made another payment of the order.")
+		return problem.New(problem.KeyReused, "This key has made another payment of the order.")
 	case err != nil:
 		return err
 	case again:
-		replayed(w)
+		rest.MarkReplayed(w)
 	case !dry:
-		s.audit(r, *key, "payment.desk", prefixOrder+o.ID.String(), withReason(
+		s.Audit(r, *key, "payment.desk", rest.PrefixOrder+o.ID.String(), rest.WithReason(
 			order.DeskMethod(&pay)+", "+money.Format(o.Total, o.Currency)+" "+o.Currency, body.Reason))
-		return answer(w, http.StatusCreated, paymentOf(&pay))
+		return rest.WriteJSON(w, http.StatusCreated, paymentOf(&pay))
 	}
-	return answer(w, http.StatusOK, paymentOf(&pay))
+	return rest.WriteJSON(w, http.StatusOK, paymentOf(&pay))
 }
 
 func paidAtDesk(o *ledger.Order) bool {
@@ -66,13 +68,14 @@ func paidAtDesk(o *ledger.Order) bool {
 }
 
 // requireTill refuses to refund money of the desk unless the caller has a till to pay it from.
-func (s *server) requireTill(ctx context.Context, key *Key, id uuid.UUID) error {
-	if key != nil && key.may(scopeBoxOffice) {
+func (s *Server) requireTill(ctx context.Context, key *rest.Key, id uuid.UUID) error {
+	if key != nil && key.HasScope(rest.ScopeBoxOffice) {
 		return nil
 	}
 	o, err := s.Orders.Get(ctx, id)
 	if paidAtDesk(&o) {
-		return refuse(kindForbidden, "The order was paid at the box office, and only the box office can pay it back.")
+		return problem.New(problem.Forbidden,
+			"The order was paid at the box office, and only the box office can pay it back.")
 	}
 	return err
 }

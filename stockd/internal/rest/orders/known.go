@@ -1,30 +1,19 @@
-package api
+package orders
 
 import (
 	"net/http"
 	"strings"
 
-	"ticketrush/stockd/order"
-	"ticketrush/stockd/stock"
-
 	"github.com/google/uuid"
+
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/order"
 )
-
-// knownMax bounds how many orders, and how many tickets, one list reads. Browsers send the cookies that are set last at
-// the end.
-const knownMax = 100
-
-// knownEvent is what a list says of an event; empty where this node does not know it yet.
-type knownEvent struct {
-	Event     string `json:"event,omitempty"`
-	EventName string `json:"event_name,omitempty"`
-	StartsAt  string `json:"starts_at,omitempty"`
-}
 
 type knownOrderDoc struct {
 	ID     string `json:"id"`
 	Number string `json:"number"`
-	knownEvent
+	rest.EventSummary
 	State     string `json:"state"`
 	Offered   bool   `json:"offered"`
 	Quantity  int32  `json:"quantity"`
@@ -35,10 +24,10 @@ type knownOrderDoc struct {
 
 type knownTicketDoc struct {
 	ID string `json:"id"`
-	knownEvent
+	rest.EventSummary
 	Place   string `json:"place,omitempty"`
 	Section string `json:"section,omitempty"`
-	placeDoc
+	rest.SeatNamesDoc
 	Type       string `json:"type,omitempty"`
 	State      string `json:"state"`
 	VoidReason string `json:"void_reason,omitempty"`
@@ -50,13 +39,14 @@ type knownDoc struct {
 	Tickets []knownTicketDoc `json:"tickets"`
 }
 
-// getKnown lists what the cookies of the request open: orders, and tickets that changed hands.
-func (s *server) getKnown(w http.ResponseWriter, r *http.Request) error {
+// ListOrders handles GET /v1/orders.
+// It lists what the cookies of the request open: orders, and tickets that changed hands.
+func (s *Server) ListOrders(w http.ResponseWriter, r *http.Request) error {
 	orders, err := s.openedByCookies(r, order.PurposeOrder, "order_")
 	if err != nil {
 		return err
 	}
-	tickets, err := s.openedByCookies(r, order.PurposeTicket, prefixTicket)
+	tickets, err := s.openedByCookies(r, order.PurposeTicket, rest.PrefixTicket)
 	if err != nil {
 		return err
 	}
@@ -68,48 +58,50 @@ func (s *server) getKnown(w http.ResponseWriter, r *http.Request) error {
 		Tickets: make([]knownTicketDoc, 0, len(foundTickets))}
 	for i := range foundOrders {
 		o := &foundOrders[i]
-		ev, about := s.knownEvent(o.Event)
-		if ev != nil && s.requireAccess(r, ev, o.ID) != nil {
+		ev, about := s.SummarizeEvent(o.Event)
+		if ev != nil && s.RequireAccess(r, ev, o.ID) != nil {
 			continue
 		}
 		doc.Orders = append(doc.Orders, knownOrderDoc{
-			ID: prefixOrder + o.ID.String(), Number: orderNumber(o.ID), knownEvent: about, State: order.State(o.State).String(),
-			Offered: o.Offered, Quantity: o.Quantity, Total: o.Total, Currency: o.Currency, CreatedAt: stamp(o.CreatedAt),
+			ID: rest.PrefixOrder + o.ID.String(), Number: rest.OrderNumber(o.ID), EventSummary: about,
+			State:   order.State(o.State).String(),
+			Offered: o.Offered, Quantity: o.Quantity, Total: o.Total, Currency: o.Currency,
+			CreatedAt: rest.FormatTime(o.CreatedAt),
 		})
 	}
 	for i := range foundTickets {
 		t := &foundTickets[i]
-		ev, about := s.knownEvent(t.Event)
-		if ev != nil && s.stillOpen(ev, s.accessEnds(ev)) != nil {
+		ev, about := s.SummarizeEvent(t.Event)
+		if ev != nil && s.CheckAccessExpiry(ev, s.AccessExpiry(ev)) != nil {
 			continue
 		}
-		one := knownTicketDoc{ID: prefixTicket + t.ID.String(), knownEvent: about, State: ticketValid,
-			VoidReason: t.VoidReason, IssuedAt: stamp(t.IssuedAt)}
+		one := knownTicketDoc{ID: rest.PrefixTicket + t.ID.String(), EventSummary: about, State: rest.TicketValid,
+			VoidReason: t.VoidReason, IssuedAt: rest.FormatTime(t.IssuedAt)}
 		if ev != nil {
 			seat := t.Seat
-			one.Place, one.placeDoc, one.Type = ev.label(seat), ev.called(seat), nameAt(ev.Types, t.Type)
-			if seg := ev.segment(seat.Segment()); seg != nil {
+			one.Place, one.SeatNamesDoc, one.Type = ev.SeatLabel(seat), ev.SeatNames(seat), rest.NameAt(ev.Types, t.Type)
+			if seg := ev.PrimarySegment(seat.Segment()); seg != nil {
 				one.Section = seg.Section
 			}
 		}
 		if t.VoidReason != "" {
-			one.State = ticketVoid
+			one.State = rest.TicketVoid
 		}
 		doc.Tickets = append(doc.Tickets, one)
 	}
-	return answer(w, http.StatusOK, doc)
+	return rest.WriteJSON(w, http.StatusOK, doc)
 }
 
-// openedByCookies returns the ids whose cookies have valid tokens, the last knownMax at most.
-func (s *server) openedByCookies(r *http.Request, purpose, prefix string) (ids []uuid.UUID, _ error) {
+// openedByCookies returns the ids whose cookies have valid tokens, the last KnownMax at most.
+func (s *Server) openedByCookies(r *http.Request, purpose, prefix string) (ids []uuid.UUID, _ error) {
 	cookies := r.Cookies()
-	for i := len(cookies) - 1; i >= 0 && len(ids) < knownMax; i-- {
+	for i := len(cookies) - 1; i >= 0 && len(ids) < rest.KnownMax; i-- {
 		name, ok := strings.CutPrefix(cookies[i].Name, prefix)
 		id, err := uuid.Parse(name)
 		if !ok || err != nil {
 			continue
 		}
-		if ok, err = s.opens(r.Context(), purpose, cookies[i].Value, id); err != nil {
+		if ok, err = s.IsValidToken(r.Context(), purpose, cookies[i].Value, id); err != nil {
 			return nil, err
 		} else if ok {
 			ids = append(ids, id)
@@ -117,14 +109,3 @@ func (s *server) openedByCookies(r *http.Request, purpose, prefix string) (ids [
 	}
 	return ids, nil
 }
-
-func (s *server) knownEvent(number stock.EventID) (*event, knownEvent) {
-	ev, ok := s.eventByNumber(number)
-	if !ok {
-		return nil, knownEvent{}
-	}
-	return ev, knownEvent{Event: prefixEvent + ev.ID.String(), EventName: ev.Name, StartsAt: stamp(ev.StartsAt)}
-}
-
-// orderNumber is the short number of an order, by which buyers and support call it.
-func orderNumber(id uuid.UUID) string { return order.Number(id) }

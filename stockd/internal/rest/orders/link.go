@@ -1,4 +1,4 @@
-package api
+package orders
 
 import (
 	"errors"
@@ -7,6 +7,8 @@ import (
 
 	"github.com/google/uuid"
 
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/order"
 )
 
@@ -23,50 +25,52 @@ type linkDoc struct {
 	ExpiresIn int64  `json:"expires_in_s"`
 }
 
-// postLink makes the link that opens an order on another device. It is computed, so that the same request gets one as
+// LinkOrder handles POST /v1/orders/{id}/links.
+// It makes the link that opens an order on another device. It is computed, so that the same request gets one as
 // good.
-func (s *server) postLink(w http.ResponseWriter, r *http.Request) error {
-	o, ev, key, err := s.order(r, scopeSupport)
+func (s *Server) LinkOrder(w http.ResponseWriter, r *http.Request) error {
+	o, ev, key, err := s.Order(r, rest.ScopeSupport)
 	if err != nil {
 		return err
 	}
-	var body offerBody
-	if err := decodeBody(w, r, &body, true); err != nil {
+	var body rest.TTLBody
+	if err := rest.DecodeBody(w, r, &body, true); err != nil {
 		return err
 	}
-	if _, err := idempotencyKey(r); err != nil {
+	if _, err := rest.IdempotencyKey(r); err != nil {
 		return err
 	}
 	ttl := int64(linkTTLDefault)
 	if body.TTL != nil {
 		if ttl = *body.TTL; ttl < linkTTLMin || ttl > linkTTLMax {
-			var f faults
-			f.add("/ttl_s", "%d to %d seconds.", linkTTLMin, linkTTLMax)
-			return invalid(f...)
+			var f problem.FieldErrors
+			f.Add("/ttl_s", "%d to %d seconds.", linkTTLMin, linkTTLMax)
+			return problem.Validation(f...)
 		}
 	}
 	now := s.Now()
 	until := now.Add(time.Duration(ttl) * time.Second)
-	if _, ends := s.access(ev, o.ID, orderTokenOf(r, o.ID)); key == nil && until.After(ends) {
+	if _, ends := s.RenewOrderToken(ev, o.ID, rest.OrderToken(r, o.ID)); key == nil && until.After(ends) {
 		until = ends // a buyer's link opens the order for no longer than the buyer can
 	}
-	by := s.orderCredential(r, key, o.ID)
-	s.auditStaff(r, by, "order.link", prefixOrder+o.ID.String(), "")
-	if by, err = s.actingFor(r.Context(), by, o.ID); err != nil {
+	by := s.OrderCredential(r, key, o.ID)
+	s.AuditStaff(r, by, "order.link", rest.PrefixOrder+o.ID.String(), "")
+	if by, err = s.EffectiveCredential(r.Context(), by, o.ID); err != nil {
 		return err
 	}
-	link, until := s.issueLink(by, o.ID, until)
+	link, until := s.IssueLink(by, o.ID, until)
 	// Behind the #: browsers do not send that part, so no server and no proxy has it in its log.
-	return answer(w, http.StatusCreated, linkDoc{URL: "/o/#" + link,
-		ExpiresAt: stamp(until), ExpiresIn: secondsUntil(until, now)})
+	return rest.WriteJSON(w, http.StatusCreated, linkDoc{URL: "/o/#" + link,
+		ExpiresAt: rest.FormatTime(until), ExpiresIn: rest.SecondsUntil(until, now)})
 }
 
-type openLinkBody struct {
+// OpenLinkBody is the body of a request that opens an order link.
+type OpenLinkBody struct {
 	Link *string `json:"link"`
 }
 
-// openLink returns the order of a link. It does not read the ledger, so it does not check the key of a bound link.
-func (s *server) openLink(link string) (uuid.UUID, error) {
+// VerifyLink returns the order of a link. It does not read the ledger, so it does not check the key of a bound link.
+func (s *Server) VerifyLink(link string) (uuid.UUID, error) {
 	id, _, err := s.Tokens.OpenLink(link, s.Now())
 	if b, ok := s.Tokens.OpenBound(order.PurposeOrder, link); ok {
 		if id, err = b.ID, nil; !s.Now().Before(b.Until) {
@@ -75,51 +79,55 @@ func (s *server) openLink(link string) (uuid.UUID, error) {
 	}
 	switch {
 	case errors.Is(err, order.ErrLinkOver):
-		return id, refuse(kindExpired, "The link has expired. Make a new one on the device where the order is open, or "+
-			"ask whoever sold the tickets.").because(err)
+		return id, problem.New(problem.HoldExpired,
+			"The link has expired. Make a new one on the device where the order is open, or "+
+				"ask whoever sold the tickets.").WithCause(err)
 	case err != nil:
-		return id, refuse(kindNotYours, "This is not a link of an order, or only a part of one. Copy the whole of "+
-			"it.").because(err)
+		return id, problem.New(problem.NotYours, "This is not a link of an order, or only a part of one. Copy the whole of "+
+			"it.").WithCause(err)
 	}
 	return id, nil
 }
 
-// postOpenLink opens an order by its link: the browser gets the order's cookie.
-func (s *server) postOpenLink(w http.ResponseWriter, r *http.Request) error {
-	var body openLinkBody
-	if err := decodeBody(w, r, &body, false); err != nil {
+// OpenOrderLink handles POST /v1/order-links.
+// It opens an order by its link: the browser gets the order's cookie.
+func (s *Server) OpenOrderLink(w http.ResponseWriter, r *http.Request) error {
+	var body OpenLinkBody
+	if err := rest.DecodeBody(w, r, &body, false); err != nil {
 		return err
 	}
-	if _, err := idempotencyKey(r); err != nil {
+	if _, err := rest.IdempotencyKey(r); err != nil {
 		return err
 	}
-	id, err := s.openLink(value(body.Link))
+	id, err := s.VerifyLink(rest.StringValue(body.Link))
 	if err != nil {
 		return err
 	}
-	link := value(body.Link)
-	if valid, err := s.opens(r.Context(), order.PurposeOrder, link, id); err != nil {
+	link := rest.StringValue(body.Link)
+	if valid, err := s.IsValidToken(r.Context(), order.PurposeOrder, link, id); err != nil {
 		return err
 	} else if !valid {
-		return refuse(kindExpired, "The link was issued to an API key that was revoked or has expired. "+askForLink)
+		return problem.New(problem.HoldExpired, "The link was issued to an API key that was revoked or has expired. "+
+			rest.NewLinkAdvice)
 	}
 	o, err := s.Orders.Get(r.Context(), id)
 	if err != nil {
 		return err
 	}
-	ev, ok := s.eventByNumber(o.Event)
+	ev, ok := s.EventByNumber(o.Event)
 	if !ok {
-		return errNotYetKnown
+		return rest.ErrCatalogStale
 	}
 	doc, err := s.orderDoc(r.Context(), ev, &o)
 	if err != nil {
 		return err
 	}
-	if own := orderTokenOf(r, id); s.Tokens.Check(order.PurposeOrder, own, id) == nil && s.Now().Before(s.accessEnds(ev)) {
+	if own := rest.OrderToken(r, id); s.Tokens.Check(order.PurposeOrder, own, id) == nil &&
+		s.Now().Before(s.AccessExpiry(ev)) {
 		link = own // the buyer's cookie outlasts a bound link
 	}
 	var until time.Time
-	doc.Token, until = s.access(ev, id, link)
-	s.setToken(w, r, doc.ID, doc.Token, until)
-	return answer(w, http.StatusOK, doc)
+	doc.Token, until = s.RenewOrderToken(ev, id, link)
+	s.SetTokenCookie(w, r, doc.ID, doc.Token, until)
+	return rest.WriteJSON(w, http.StatusOK, doc)
 }

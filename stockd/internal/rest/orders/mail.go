@@ -1,4 +1,4 @@
-package api
+package orders
 
 import (
 	"context"
@@ -7,6 +7,8 @@ import (
 
 	"ticketrush/ledger"
 	"ticketrush/stockd/contact"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/mail"
 	"ticketrush/stockd/order"
 )
@@ -19,32 +21,33 @@ type mailBody struct {
 
 // errNoMail says why nothing can be mailed.
 func errNoMail(why string) error {
-	return refuse(kindMailRefused, map[string]string{
+	return problem.New(problem.MailRefused, map[string]string{
 		"off":        "This shop sends no mail. Save the tickets from the order's page.",
 		"no-address": "The order has no e-mail address. Support can add one.",
 		"no-tickets": "The order has no valid tickets.",
-	}[why]).with("reason", why)
+	}[why]).With("reason", why)
 }
 
-// postMail sends an order's tickets again.
-func (s *server) postMail(w http.ResponseWriter, r *http.Request) error {
-	o, _, key, err := s.order(r, scopeSupport)
+// MailOrder handles POST /v1/orders/{id}/mails.
+// It sends an order's tickets again.
+func (s *Server) MailOrder(w http.ResponseWriter, r *http.Request) error {
+	o, _, key, err := s.Order(r, rest.ScopeSupport)
 	if err != nil {
 		return err
 	}
 	var body mailBody
-	if err := decodeBody(w, r, &body, true); err != nil {
+	if err := rest.DecodeBody(w, r, &body, true); err != nil {
 		return err
 	}
-	id, err := idempotencyKey(r)
+	id, err := rest.IdempotencyKey(r)
 	// The address is part of the request: a key that is reused for another one must not leave that without mail.
-	id = hashed("mail", s.Pseudonyms, id[:], []byte(value(body.Email)))
+	id = rest.HashID("mail", s.Pseudonyms, id[:], []byte(rest.StringValue(body.Email)))
 	switch {
 	case err != nil:
 	case s.Mail == nil:
 		err = errNoMail("off")
 	case body.Email != nil && key == nil:
-		err = refuse(kindForbidden, "Only support can change the address of an order.")
+		err = problem.New(problem.Forbidden, "Only support can change the address of an order.")
 	case body.Email != nil:
 		var repeated bool // then a later correction may stand
 		if repeated, err = s.Mail.Queued(r.Context(), id, o.ID); err == nil && !repeated {
@@ -66,12 +69,13 @@ func (s *server) postMail(w http.ResponseWriter, r *http.Request) error {
 	case a == mail.NoTickets:
 		return errNoMail("no-tickets")
 	case a.Wait() > 0:
-		return refuse(kindRateLimited, "The tickets were mailed several times already. Look in the spam folder, or try "+
-			"again later.").after(a.Wait())
+		return problem.New(problem.RateLimited,
+			"The tickets were mailed several times already. Look in the spam folder, or try "+
+				"again later.").WithRetryAfter(a.Wait())
 	case a == mail.Repeated:
-		replayed(w)
+		rest.MarkReplayed(w)
 	default:
-		s.auditStaff(r, s.orderCredential(r, key, o.ID), "order.mail", prefixOrder+o.ID.String(), "")
+		s.AuditStaff(r, s.OrderCredential(r, key, o.ID), "order.mail", rest.PrefixOrder+o.ID.String(), "")
 	}
 	status, err := s.mailOf(r.Context(), o, key)
 	if err != nil {
@@ -79,11 +83,11 @@ func (s *server) postMail(w http.ResponseWriter, r *http.Request) error {
 	} else if status == nil {
 		return errNoMail("no-address")
 	}
-	return answer(w, http.StatusAccepted, status)
+	return rest.WriteJSON(w, http.StatusAccepted, status)
 }
 
 // mailOf is the state of an order's mail. Only staff read why it waits.
-func (s *server) mailOf(ctx context.Context, o *ledger.Order, key *Key) (status *mail.Status, err error) {
+func (s *Server) mailOf(ctx context.Context, o *ledger.Order, key *rest.Key) (status *mail.Status, err error) {
 	if s.Mail != nil && (o.State == order.Issued || o.State == order.Refunding || o.State == order.Disputed) {
 		status, err = s.Mail.Status(ctx, o.ID)
 	}
@@ -94,38 +98,38 @@ func (s *server) mailOf(ctx context.Context, o *ledger.Order, key *Key) (status 
 }
 
 // newLostLimit bounds how often a network address asks for lost tickets. A venue's wireless network is one address.
-func newLostLimit() *clientLimit {
-	l := newClientLimit(0.5)
-	l.burst = 30
-	return l
+func newLostLimit() *rest.RateLimiter {
+	return rest.NewBurstLimiter(0.5, 30)
 }
 
-// postLostTickets gives the same answer for addresses with and without orders.
-func (s *server) postLostTickets(w http.ResponseWriter, r *http.Request) error {
-	ev, err := s.eventForHolder(r)
+// MailLostTickets handles POST /v1/events/{ev}/lost-tickets.
+// It gives the same answer for addresses with and without orders.
+func (s *Server) MailLostTickets(w http.ResponseWriter, r *http.Request) error {
+	ev, err := s.EventForHolder(r)
 	if err != nil {
 		return err
 	}
 	var body mailBody
-	if err := decodeBody(w, r, &body, false); err != nil {
+	if err := rest.DecodeBody(w, r, &body, false); err != nil {
 		return err
 	}
-	id, err := idempotencyKey(r)
-	switch email, ok := contact.Address(value(body.Email)); {
+	id, err := rest.IdempotencyKey(r)
+	switch email, ok := contact.Address(rest.StringValue(body.Email)); {
 	case err != nil:
 		return err
 	case !ok:
-		return invalid(fault{"/email", "Write the address that you ordered with, such as ada@example.org."})
+		return problem.InvalidField("/email", "Write the address that you ordered with, such as ada@example.org.")
 	case s.Mail == nil:
 		return errNoMail("off")
 	default:
-		client, weight := s.address(r, 1)
-		if wait, ok := s.lost.take(client, weight, s.Now()); !ok {
-			return refuse(kindRateLimited, "Wait a moment, and try again.").after(wait)
+		client, weight := s.AddressKey(r, 1)
+		if wait, ok := s.lost.Allow(client, weight, s.Now()); !ok {
+			return problem.New(problem.RateLimited, "Wait a moment, and try again.").WithRetryAfter(wait)
 		}
 		if !s.Mail.Lost(id, ev.Number, email) {
-			return refuse(kindOverloaded, "Many people are asking for their tickets. Try again.").after(5 * time.Second)
+			return problem.New(problem.Overloaded, "Many people are asking for their tickets. Try again.").
+				WithRetryAfter(5 * time.Second)
 		}
 	}
-	return answer(w, http.StatusAccepted, struct{}{})
+	return rest.WriteJSON(w, http.StatusAccepted, struct{}{})
 }

@@ -1,4 +1,4 @@
-package api
+package orders
 
 import (
 	"context"
@@ -6,12 +6,14 @@ import (
 	"net/mail"
 	"time"
 
+	"github.com/google/uuid"
+
 	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/locale"
 	"ticketrush/stockd/order"
 	"ticketrush/stockd/stock"
-
-	"github.com/google/uuid"
 )
 
 type paymentDoc struct {
@@ -22,50 +24,51 @@ type paymentDoc struct {
 	PayURL   string `json:"pay_url,omitempty"`
 }
 
-type orderDoc struct {
-	ID            string        `json:"id"`
-	Number        string        `json:"number"`
-	Token         string        `json:"token"`
-	Event         string        `json:"event"`
-	Hold          string        `json:"hold"`
-	State         string        `json:"state"`
-	Version       int32         `json:"version"`
-	Attempt       int32         `json:"attempt"`
-	AttemptsLeft  *int32        `json:"attempts_left,omitempty"` // while it may still be paid
-	Total         int64         `json:"total"`
-	Currency      string        `json:"currency"`
-	Lines         []itemDoc     `json:"lines"`
-	HoldUntil     string        `json:"hold_until,omitempty"`
-	HoldUntilIn   *int64        `json:"hold_until_in_s,omitempty"`
-	PayingUntil   string        `json:"paying_until,omitempty"`
-	PayingUntilIn *int64        `json:"paying_until_in_s,omitempty"`
-	Payments      []paymentDoc  `json:"payments"`
-	Refunds       []refundDoc   `json:"refunds,omitempty"`
-	RefundsUntil  string        `json:"refunds_until,omitempty"`
-	Offer         *seatOfferDoc `json:"offer,omitempty"`
-	Mail          *mailDoc      `json:"mail,omitempty"`
+// OrderDoc is the JSON form of an order.
+type OrderDoc struct {
+	ID            string         `json:"id"`
+	Number        string         `json:"number"`
+	Token         string         `json:"token"`
+	Event         string         `json:"event"`
+	Hold          string         `json:"hold"`
+	State         string         `json:"state"`
+	Version       int32          `json:"version"`
+	Attempt       int32          `json:"attempt"`
+	AttemptsLeft  *int32         `json:"attempts_left,omitempty"` // while it may still be paid
+	Total         int64          `json:"total"`
+	Currency      string         `json:"currency"`
+	Lines         []rest.ItemDoc `json:"lines"`
+	HoldUntil     string         `json:"hold_until,omitempty"`
+	HoldUntilIn   *int64         `json:"hold_until_in_s,omitempty"`
+	PayingUntil   string         `json:"paying_until,omitempty"`
+	PayingUntilIn *int64         `json:"paying_until_in_s,omitempty"`
+	Payments      []paymentDoc   `json:"payments"`
+	Refunds       []RefundDoc    `json:"refunds,omitempty"`
+	RefundsUntil  string         `json:"refunds_until,omitempty"`
+	Offer         *seatOfferDoc  `json:"offer,omitempty"`
+	Mail          *mailDoc       `json:"mail,omitempty"`
 }
 
 func paymentOf(p *ledger.Payment) paymentDoc {
-	return paymentDoc{prefixPayment + p.ID.String(), p.Provider, p.State, p.Attempt, p.PayUrl}
+	return paymentDoc{rest.PrefixPayment + p.ID.String(), p.Provider, p.State, p.Attempt, p.PayUrl}
 }
 
-// orderDoc is an order as its buyer sees it, with its refunds and the other seats that are offered. The caller adds
+// OrderDoc is an order as its buyer sees it, with its refunds and the other seats that are offered. The caller adds
 // the token.
-func (s *server) orderDoc(ctx context.Context, ev *event, o *ledger.Order) (orderDoc, error) {
+func (s *Server) orderDoc(ctx context.Context, ev *rest.Event, o *ledger.Order) (OrderDoc, error) {
 	now, state := s.Now(), o.State
-	doc := orderDoc{
-		ID: prefixOrder + o.ID.String(), Number: orderNumber(o.ID),
-		Event: prefixEvent + ev.ID.String(), Hold: prefixHold + o.Hold.String(),
+	doc := OrderDoc{
+		ID: rest.PrefixOrder + o.ID.String(), Number: rest.OrderNumber(o.ID),
+		Event: rest.PrefixEvent + ev.ID.String(), Hold: rest.PrefixHold + o.Hold.String(),
 		State: state.String(), Version: o.Ver, Attempt: o.Attempt, Total: o.Total, Currency: o.Currency,
-		Lines: make([]itemDoc, 0, len(o.Lines)), Payments: make([]paymentDoc, 0, len(o.Payments)),
+		Lines: make([]rest.ItemDoc, 0, len(o.Lines)), Payments: make([]paymentDoc, 0, len(o.Payments)),
 	}
 	refunds, err := s.refundsOf(ctx, o)
 	if err != nil {
 		return doc, err
 	}
 	for _, l := range o.Lines {
-		item := ev.item(l.Seat, l.Type, priceDoc{l.Face, l.Fee, l.Tax, o.Currency})
+		item := ev.Item(l.Seat, l.Type, rest.PriceDoc{Face: l.Face, Fee: l.Fee, Tax: l.Tax, Currency: o.Currency})
 		item.State = ended(l, refunds)
 		doc.Lines = append(doc.Lines, item)
 	}
@@ -75,12 +78,12 @@ func (s *server) orderDoc(ctx context.Context, ev *event, o *ledger.Order) (orde
 	for i := range refunds {
 		doc.Refunds = append(doc.Refunds, refundOf(ev, o, &refunds[i]))
 	}
-	until, err := s.refundsUntil(ctx, ev, o)
+	until, err := s.RefundsUntil(ctx, ev, o)
 	if err != nil {
 		return doc, err
 	}
 	if !until.IsZero() && !paidAtDesk(o) {
-		doc.RefundsUntil = stamp(until)
+		doc.RefundsUntil = rest.FormatTime(until)
 	}
 	if doc.Offer, err = s.seatOfferOf(ctx, ev, o); err != nil {
 		return doc, err
@@ -90,18 +93,18 @@ func (s *server) orderDoc(ctx context.Context, ev *event, o *ledger.Order) (orde
 		doc.AttemptsLeft = &left
 	}
 	if state == order.PendingPayment && !o.HoldUntil.IsZero() {
-		in := secondsUntil(o.HoldUntil, now)
-		doc.HoldUntil, doc.HoldUntilIn = stamp(o.HoldUntil), &in
+		in := rest.SecondsUntil(o.HoldUntil, now)
+		doc.HoldUntil, doc.HoldUntilIn = rest.FormatTime(o.HoldUntil), &in
 	}
 	if state == order.Paying && !o.PayingUntil.IsZero() {
-		in := secondsUntil(o.PayingUntil, now)
-		doc.PayingUntil, doc.PayingUntilIn = stamp(o.PayingUntil), &in
+		in := rest.SecondsUntil(o.PayingUntil, now)
+		doc.PayingUntil, doc.PayingUntilIn = rest.FormatTime(o.PayingUntil), &in
 	}
 	return doc, nil
 }
 
 // answerOrder answers with an order.
-func (s *server) answerOrder(w http.ResponseWriter, r *http.Request, key *Key, ev *event, o *ledger.Order,
+func (s *Server) answerOrder(w http.ResponseWriter, r *http.Request, key *rest.Key, ev *rest.Event, o *ledger.Order,
 	status int) error {
 	doc, err := s.orderDoc(r.Context(), ev, o)
 	if err != nil {
@@ -110,43 +113,45 @@ func (s *server) answerOrder(w http.ResponseWriter, r *http.Request, key *Key, e
 	if doc.Token, _, err = s.orderToken(r, key, ev, o.ID); err != nil {
 		return err
 	}
-	return answer(w, status, doc)
+	return rest.WriteJSON(w, status, doc)
 }
 
-type orderBody struct {
+// OrderBody is the body of a request that opens an order.
+type OrderBody struct {
 	Buyer *struct {
-		Name     *text   `json:"name,omitempty"`
-		Email    *string `json:"email,omitempty"`
-		Language *string `json:"language,omitempty"`
+		Name     *rest.Text `json:"name,omitempty"`
+		Email    *string    `json:"email,omitempty"`
+		Language *string    `json:"language,omitempty"`
 	} `json:"buyer,omitempty"`
 }
 
-func (b *orderBody) check() error {
+func (b *OrderBody) check() error {
 	if b.Buyer == nil {
 		return nil
 	}
-	var f faults
-	if valueOr(b.Buyer.Name, "").letters() > nameMax {
-		f.add("/buyer/name", "At most %d letters.", nameMax)
+	var f problem.FieldErrors
+	if rest.ValueOr(b.Buyer.Name, "").Length() > rest.NameMax {
+		f.Add("/buyer/name", "At most %d letters.", rest.NameMax)
 	}
-	if email := value(b.Buyer.Email); email != "" {
+	if email := rest.StringValue(b.Buyer.Email); email != "" {
 		if a, err := mail.ParseAddress(email); err != nil || a.Address != email || len(email) > 254 {
-			f.add("/buyer/email", "This is not an e-mail address.")
+			f.Add("/buyer/email", "This is not an e-mail address.")
 		}
 	}
 	if len(f) > 0 {
-		return invalid(f...)
+		return problem.Validation(f...)
 	}
 	return nil
 }
 
-func (s *server) postOrder(w http.ResponseWriter, r *http.Request) error {
-	view, ev, key, err := s.findHold(r)
+// OpenOrder handles POST /v1/holds/{id}/order.
+func (s *Server) OpenOrder(w http.ResponseWriter, r *http.Request) error {
+	view, ev, key, err := s.FindHold(r)
 	if err != nil {
 		return err
 	}
-	var body orderBody
-	if err := decodeBody(w, r, &body, true); err != nil {
+	var body OrderBody
+	if err := rest.DecodeBody(w, r, &body, true); err != nil {
 		return err
 	}
 	if err := body.check(); err != nil {
@@ -154,23 +159,23 @@ func (s *server) postOrder(w http.ResponseWriter, r *http.Request) error {
 	}
 	var language string
 	if body.Buyer != nil { // no part of the fingerprint: a retry may come from a page in another language
-		language, body.Buyer.Language = value(body.Buyer.Language), nil
+		language, body.Buyer.Language = rest.StringValue(body.Buyer.Language), nil
 	}
-	req, err := request(r, holdScope(view.ID), "order.open", view.ID.String(), body)
+	req, err := rest.IdempotentRequest(r, rest.HoldScope(view.ID), "order.open", view.ID.String(), body)
 	if err != nil {
 		return err
 	}
 	open := order.OpenRequest{
 		ID:      stock.NewCoordinatedID(stock.CoordinatorOf(view.ID), req.Scope, req.Key, "order"),
-		Request: req, Hold: view, Lines: ev.lines(view.Seats), Currency: ev.Currency, ClientIP: s.clientIP(r),
+		Request: req, Hold: view, Lines: ev.OrderLines(view.Seats), Currency: ev.Currency, ClientIP: s.ClientIP(r),
 	}
 	if body.Buyer != nil {
-		open.Name, open.Email = valueOr(body.Buyer.Name, "").String(), value(body.Buyer.Email)
+		open.Name, open.Email = rest.ValueOr(body.Buyer.Name, "").String(), rest.StringValue(body.Buyer.Email)
 		open.Language = string(locale.Match(language, r.Header.Get("Accept-Language")))
 	}
-	by := s.holdCredential(r, key)
+	by := s.HoldCredential(r, key)
 	// The origin comes first, so that the retry of an interrupted request finds it.
-	if err := s.recordOrigin(r.Context(), open.ID, by.keyID()); err != nil {
+	if err := s.RecordOrigin(r.Context(), open.ID, by.KeyID()); err != nil {
 		return err
 	}
 	o, a, err := s.Orders.Open(r.Context(), open)
@@ -181,94 +186,30 @@ func (s *server) postOrder(w http.ResponseWriter, r *http.Request) error {
 		if a.Hold == nil {
 			a.Hold = &view
 		}
-		return refusal(ev, a, "order")
+		return rest.StockProblem(ev, a, "order")
 	}
-	s.auditStaff(r, by, "order.open", prefixOrder+o.ID.String(), "")
+	s.AuditStaff(r, by, "order.open", rest.PrefixOrder+o.ID.String(), "")
 	doc, err := s.orderDoc(r.Context(), ev, &o)
 	if err != nil {
 		return err
 	}
-	if by, err = s.actingFor(r.Context(), by, o.ID); err != nil {
+	if by, err = s.EffectiveCredential(r.Context(), by, o.ID); err != nil {
 		return err
 	}
 	var until time.Time
-	doc.Token, until = s.issueToken(by, order.PurposeOrder, o.ID, s.accessEnds(ev))
-	s.setToken(w, r, doc.ID, doc.Token, until)
+	doc.Token, until = s.IssueToken(by, order.PurposeOrder, o.ID, s.AccessExpiry(ev))
+	s.SetTokenCookie(w, r, doc.ID, doc.Token, until)
 	w.Header().Set("Location", "/v1/orders/"+doc.ID)
 	if a.Code == stock.CodeReplay {
-		replayed(w)
-		return answer(w, http.StatusOK, doc)
+		rest.MarkReplayed(w)
+		return rest.WriteJSON(w, http.StatusOK, doc)
 	}
-	return answer(w, http.StatusCreated, doc)
+	return rest.WriteJSON(w, http.StatusCreated, doc)
 }
 
-// lines are the prices of seats; the order fixes them.
-func (ev *event) lines(seats []stock.HeldSeat) []stock.OrderLine {
-	lines := make([]stock.OrderLine, 0, len(seats))
-	for _, seat := range seats {
-		tier, _ := ev.node().Price(ev.node().Category(seat.Seat), seat.Type)
-		lines = append(lines, stock.OrderLine{Seat: seat.Seat, Type: seat.Type, Face: tier.Face,
-			Fee: tier.Fee, Tax: tier.Tax})
-	}
-	return lines
-}
-
-// order finds the order of a path. It requires the order's token, or an API key with a scope.
-func (s *server) order(r *http.Request, scope string) (*ledger.Order, *event, *Key, error) {
-	id, err := orderID(r)
-	if err != nil {
-		return nil, nil, nil, err
-	}
-	key, err := s.mayOrder(r, id, scope)
-	if err != nil {
-		return nil, nil, nil, err
-	}
-	if err := s.requireValid(r.Context(), s.orderCredential(r, key, id)); err != nil {
-		return nil, nil, nil, err
-	}
-	o, err := s.Orders.Get(r.Context(), id)
-	if err != nil {
-		return nil, nil, nil, err
-	}
-	ev, ok := s.eventByNumber(o.Event)
-	if !ok {
-		return nil, nil, nil, errNotYetKnown
-	}
-	switch {
-	case key == nil:
-		err = s.requireAccess(r, ev, id)
-	case !key.covers(ev):
-		err = order.ErrNotFound
-	}
-	return &o, ev, key, err
-}
-
-func orderID(r *http.Request) (uuid.UUID, error) {
-	id, ok := parseID(r.PathValue("id"), prefixOrder)
-	if !ok {
-		return id, refuse(kindNotFound, "This is not the id of an order.")
-	}
-	return id, nil
-}
-
-// mayOrder checks the token of an order, or the API key.
-func (s *server) mayOrder(r *http.Request, id uuid.UUID, scope string) (*Key, error) {
-	if key, ok, err := s.apiKey(r); ok || err != nil {
-		if err != nil || key.may(scope) {
-			return &key, err
-		}
-	}
-	token := orderTokenOf(r, id)
-	if token == "" {
-		return nil, refuse(kindNotYours, "Send the token that came with the order: X-Order-Token.")
-	}
-	return nil, s.checkOrderToken(token, id)
-}
-
-func orderScope(id uuid.UUID) uuid.UUID { return hashed("scope/order", id[:]) }
-
-func (s *server) getOrder(w http.ResponseWriter, r *http.Request) error {
-	o, ev, key, err := s.order(r, scopeSupport)
+// GetOrder handles GET /v1/orders/{id}.
+func (s *Server) GetOrder(w http.ResponseWriter, r *http.Request) error {
+	o, ev, key, err := s.Order(r, rest.ScopeSupport)
 	if err != nil {
 		return err
 	}
@@ -283,26 +224,28 @@ func (s *server) getOrder(w http.ResponseWriter, r *http.Request) error {
 	if doc.Token, until, err = s.orderToken(r, key, ev, o.ID); err != nil {
 		return err
 	}
-	if key == nil && len(r.CookiesNamed(cookieName(doc.ID))) > 0 { // the event may have moved since the cookie was set
-		s.setToken(w, r, doc.ID, doc.Token, until)
+	// the event may have moved since the cookie was set
+	if key == nil && len(r.CookiesNamed(rest.CookieName(doc.ID))) > 0 {
+		s.SetTokenCookie(w, r, doc.ID, doc.Token, until)
 	}
-	return answer(w, http.StatusOK, doc)
+	return rest.WriteJSON(w, http.StatusOK, doc)
 }
 
 type cancelBody struct {
 	StopPayment bool `json:"stop_payment,omitempty"`
 }
 
-func (s *server) postCancel(w http.ResponseWriter, r *http.Request) error {
-	o, ev, key, err := s.order(r, scopeBoxOffice)
+// CancelOrder handles POST /v1/orders/{id}/cancel.
+func (s *Server) CancelOrder(w http.ResponseWriter, r *http.Request) error {
+	o, ev, key, err := s.Order(r, rest.ScopeBoxOffice)
 	if err != nil {
 		return err
 	}
 	var body cancelBody
-	if err := decodeBody(w, r, &body, true); err != nil {
+	if err := rest.DecodeBody(w, r, &body, true); err != nil {
 		return err
 	}
-	req, err := request(r, orderScope(o.ID), "order.cancel", o.ID.String(), nil)
+	req, err := rest.IdempotentRequest(r, rest.OrderScope(o.ID), "order.cancel", o.ID.String(), nil)
 	if err != nil {
 		return err
 	}
@@ -312,7 +255,7 @@ func (s *server) postCancel(w http.ResponseWriter, r *http.Request) error {
 		return s.refund(w, r, ev, o, key, &ledger.RefundWish{ID: refundID(req), Fingerprint: req.Fingerprint, Order: o.ID,
 			Reason: "cancelled"}, http.StatusOK)
 	}
-	if err := s.misdirected(r, stock.CoordinatorOf(o.ID)); err != nil {
+	if err := s.CheckOwner(r, stock.CoordinatorOf(o.ID)); err != nil {
 		return err
 	}
 	cancel := s.Orders.Cancel
@@ -324,12 +267,23 @@ func (s *server) postCancel(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	if after.Ver == o.Ver {
-		replayed(w)
+		rest.MarkReplayed(w)
 	}
-	s.auditStaff(r, s.orderCredential(r, key, o.ID), "order.cancel", prefixOrder+o.ID.String(), "")
+	s.AuditStaff(r, s.OrderCredential(r, key, o.ID), "order.cancel", rest.PrefixOrder+o.ID.String(), "")
 	status := http.StatusOK
 	if after.State == order.Stuck {
 		status = http.StatusAccepted
 	}
 	return s.answerOrder(w, r, key, ev, &after, status)
+}
+
+// orderToken returns the token for a response about an order, and its expiry. key is nil if a token opened the order.
+func (s *Server) orderToken(r *http.Request, key *rest.Key, ev *rest.Event, id uuid.UUID) (string, time.Time, error) {
+	if key == nil {
+		token, until := s.RenewOrderToken(ev, id, rest.OrderToken(r, id))
+		return token, until, nil
+	}
+	c, err := s.EffectiveCredential(r.Context(), s.OrderCredential(r, key, id), id)
+	token, until := s.IssueToken(c, order.PurposeOrder, id, s.AccessExpiry(ev))
+	return token, until, err
 }

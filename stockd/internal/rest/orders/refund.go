@@ -1,4 +1,4 @@
-package api
+package orders
 
 import (
 	"context"
@@ -11,11 +11,14 @@ import (
 	"github.com/google/uuid"
 
 	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/order"
 	"ticketrush/stockd/stock"
 )
 
-type refundDoc struct {
+// RefundDoc is the JSON form of a refund.
+type RefundDoc struct {
 	ID       string   `json:"id"`
 	State    string   `json:"state"`
 	Amount   int64    `json:"amount"`
@@ -31,21 +34,22 @@ type refundDoc struct {
 }
 
 // refundsOf reads the refunds of an order. Most orders have none: those that cannot have any are not looked up.
-func (s *server) refundsOf(ctx context.Context, o *ledger.Order) ([]ledger.Refund, error) {
-	live := !slices.ContainsFunc(o.Lines, func(l ledger.Line) bool { return l.Refund != nilID })
+func (s *Server) refundsOf(ctx context.Context, o *ledger.Order) ([]ledger.Refund, error) {
+	live := !slices.ContainsFunc(o.Lines, func(l ledger.Line) bool { return l.Refund != rest.NilID })
 	if live && o.State != order.Expired && o.State != order.Cancelled {
 		return nil, nil
 	}
 	return s.Orders.Refunds(ctx, o.ID)
 }
 
-func refundOf(ev *event, o *ledger.Order, r *ledger.Refund) refundDoc {
-	doc := refundDoc{ID: prefixRefund + r.ID.String(), State: r.State, Amount: r.Amount, Currency: r.Currency,
-		Reason: r.Reason, At: stamp(r.CreatedAt), Items: []string{}, Rejected: r.Rejected, PaidDirectly: r.PaidDirectly,
+func refundOf(ev *rest.Event, o *ledger.Order, r *ledger.Refund) RefundDoc {
+	doc := RefundDoc{ID: rest.PrefixRefund + r.ID.String(), State: r.State, Amount: r.Amount, Currency: r.Currency,
+		Reason: r.Reason, At: rest.FormatTime(r.CreatedAt), Items: []string{}, Rejected: r.Rejected,
+		PaidDirectly:  r.PaidDirectly,
 		PaidReference: r.PaidReference, ChargedBack: r.ChargedBack}
 	for _, l := range o.Lines {
 		if l.Refund == r.ID {
-			doc.Items = append(doc.Items, ev.label(l.Seat))
+			doc.Items = append(doc.Items, ev.SeatLabel(l.Seat))
 		}
 	}
 	return doc
@@ -54,7 +58,7 @@ func refundOf(ev *event, o *ledger.Order, r *ledger.Refund) refundDoc {
 // ended says how a line of an order has ended: refunded, or else charged_back; "" while it is live.
 func ended(l ledger.Line, refunds []ledger.Refund) string {
 	switch {
-	case l.Refund == nilID:
+	case l.Refund == rest.NilID:
 		return ""
 	case slices.ContainsFunc(refunds, func(r ledger.Refund) bool { return r.ID == l.Refund }):
 		return "refunded"
@@ -70,63 +74,58 @@ type refundItem struct {
 
 type refundBody struct {
 	Items  []refundItem `json:"items,omitempty"`
-	Reason text         `json:"reason,omitempty"`
+	Reason rest.Text    `json:"reason,omitempty"`
 }
 
-// Limits of a refund's wish.
-const (
-	refundItemsMax  = 1000
-	refundReasonMax = 200 // letters
-)
-
 // seats finds the lines that are meant.
-func (b *refundBody) seats(ev *event, o *ledger.Order) ([]stock.SeatID, error) {
-	var f faults
-	if len(b.Items) > refundItemsMax {
-		f.add("/items", "At most %d.", refundItemsMax)
+func (b *refundBody) seats(ev *rest.Event, o *ledger.Order) ([]stock.SeatID, error) {
+	var f problem.FieldErrors
+	if len(b.Items) > rest.RefundItemsMax {
+		f.Add("/items", "At most %d.", rest.RefundItemsMax)
 	}
-	if b.Reason.letters() > refundReasonMax {
-		f.add("/reason", "At most %d letters.", refundReasonMax)
+	if b.Reason.Length() > rest.RefundReasonMax {
+		f.Add("/reason", "At most %d letters.", rest.RefundReasonMax)
 	}
 	byName := map[refundItem]stock.SeatID{}
 	for _, l := range o.Lines {
-		item := ev.item(l.Seat, l.Type, priceDoc{})
+		item := ev.Item(l.Seat, l.Type, rest.PriceDoc{})
 		byName[refundItem{item.Seat, item.Area, item.Unit}] = l.Seat
 	}
 	var seats []stock.SeatID
 	for i, item := range b.Items {
 		seat, ok := byName[item]
 		if !ok {
-			f.add("/items/"+strconv.Itoa(i), "The order has no such line. Name a line by its seat, or by its area and unit.")
+			f.Add("/items/"+strconv.Itoa(i), "The order has no such line. Name a line by its seat, or by its area and unit.")
 		}
 		delete(byName, item) // named twice it is a fault as well
 		seats = append(seats, seat)
 	}
 	if len(f) > 0 {
-		return nil, invalid(f...)
+		return nil, problem.Validation(f...)
 	}
 	return seats, nil
 }
 
 // refundID makes the same wish, sent twice, the same refund.
 func refundID(req stock.Request) uuid.UUID {
-	return versioned(hashed("refund", req.Scope[:], req.Key[:]))
+	return rest.AsUUIDv8(rest.HashID("refund", req.Scope[:], req.Key[:]))
 }
 
-func (s *server) postRefund(w http.ResponseWriter, r *http.Request) error {
-	o, ev, key, err := s.order(r, scopeSupport)
+// RefundOrder handles POST /v1/orders/{id}/refunds.
+func (s *Server) RefundOrder(w http.ResponseWriter, r *http.Request) error {
+	o, ev, key, err := s.Order(r, rest.ScopeSupport)
 	if err != nil {
 		return err
 	}
 	var body refundBody
-	if err := decodeBody(w, r, &body, true); err != nil {
+	if err := rest.DecodeBody(w, r, &body, true); err != nil {
 		return err
 	}
 	seats, err := body.seats(ev, o)
 	if err != nil {
 		return err
 	}
-	req, err := request(r, orderScope(o.ID), "order.refund", o.ID.String(), body)
+	req, err := rest.IdempotentRequest(r, rest.OrderScope(o.ID), "order.refund", o.ID.String(), body)
 	if err != nil {
 		return err
 	}
@@ -135,19 +134,20 @@ func (s *server) postRefund(w http.ResponseWriter, r *http.Request) error {
 }
 
 // refund decides a refund for ops, or for the buyer as long as the event lets them.
-func (s *server) refund(w http.ResponseWriter, r *http.Request, ev *event, of *ledger.Order, key *Key,
+func (s *Server) refund(w http.ResponseWriter, r *http.Request, ev *rest.Event, of *ledger.Order, key *rest.Key,
 	wish *ledger.RefundWish, status int) error {
 	wish.Void, wish.Actor, wish.Own = order.VoidRefunded, "buyer", key == nil
-	switch until, err := s.refundsUntil(r.Context(), ev, of); {
+	switch until, err := s.RefundsUntil(r.Context(), ev, of); {
 	case err != nil:
 		return err
 	case key != nil:
 		wish.Actor = key.Name
 	case until.IsZero():
-		return refuse(kindForbidden, "Tickets of this event are not taken back. Ask its organiser.")
+		return problem.New(problem.Forbidden, "Tickets of this event are not taken back. Ask its organiser.")
 	case !s.Now().Before(until):
-		return refuse(kindForbidden, fmt.Sprintf("Tickets of this event were taken back until %s. Ask its organiser.",
-			stamp(until)))
+		return problem.New(problem.Forbidden,
+			fmt.Sprintf("Tickets of this event were taken back until %s. Ask its organiser.",
+				rest.FormatTime(until)))
 	}
 	if err := s.requireTill(r.Context(), key, wish.Order); err != nil {
 		return err
@@ -158,10 +158,10 @@ func (s *server) refund(w http.ResponseWriter, r *http.Request, ev *event, of *l
 	}
 	again, err := s.Orders.Refund(r.Context(), wish)
 	if errors.Is(err, order.ErrPassedOn) {
-		return asProblem(err).with("conflicts", given)
+		return problem.From(err).With("conflicts", given)
 	}
 	if entered := new(order.CheckedInError); errors.As(err, &entered) {
-		return checkedInProblem(ev, entered.Seats).because(err)
+		return checkedInProblem(ev, entered.Seats).WithCause(err)
 	}
 	if err != nil {
 		return err
@@ -171,38 +171,38 @@ func (s *server) refund(w http.ResponseWriter, r *http.Request, ev *event, of *l
 		return err
 	}
 	// The reason may be the buyer's text, so it is stored only with the refund, where it can be erased.
-	s.auditStaff(r, s.orderCredential(r, key, o.ID), "order.refund", prefixOrder+o.ID.String(),
-		prefixRefund+wish.ID.String())
+	s.AuditStaff(r, s.OrderCredential(r, key, o.ID), "order.refund", rest.PrefixOrder+o.ID.String(),
+		rest.PrefixRefund+wish.ID.String())
 	if again {
-		replayed(w)
+		rest.MarkReplayed(w)
 		status = http.StatusOK
 	}
 	return s.answerOrder(w, r, key, ev, &o, status)
 }
 
-func checkedInProblem(ev *event, seats []stock.SeatID) *problem {
+func checkedInProblem(ev *rest.Event, seats []stock.SeatID) *problem.Problem {
 	labels := make([]string, len(seats))
 	for i, seat := range seats {
-		labels[i] = ev.label(seat)
+		labels[i] = ev.SeatLabel(seat)
 	}
-	return refuse(kindTicketRefused, "Only the organiser can refund a ticket that is checked in. Name the other "+
-		"tickets in items to refund them.").with("reason", reasonCheckedIn).with("conflicts", labels)
+	return problem.New(problem.TicketRefused, "Only the organiser can refund a ticket that is checked in. Name the other "+
+		"tickets in items to refund them.").With("reason", problem.ReasonCheckedIn).With("conflicts", labels)
 }
 
 // passedOn completes a buyer's wish with the tickets that changed hands and whose tokens the request carries: those are
 // the buyer's again. It returns the places whose tickets somebody else has, of those that are wished for.
-func (s *server) passedOn(r *http.Request, ev *event, wish *ledger.RefundWish) (given []string, err error) {
+func (s *Server) passedOn(r *http.Request, ev *rest.Event, wish *ledger.RefundWish) (given []string, err error) {
 	if !wish.Own {
 		return nil, nil
 	}
 	tickets, err := s.Orders.Tickets(r.Context(), wish.Order)
 	for i := range tickets {
 		switch t := &tickets[i]; {
-		case !t.Transferred || void(t):
-		case s.hasTicket(r, t.ID):
+		case !t.Transferred || rest.IsVoid(t):
+		case s.HasTicketToken(r, t.ID):
 			wish.Tickets = append(wish.Tickets, t.ID)
 		case len(wish.Seats) == 0 || slices.Contains(wish.Seats, t.Seat):
-			given = append(given, ev.label(t.Seat))
+			given = append(given, ev.SeatLabel(t.Seat))
 		}
 	}
 	return given, err

@@ -1,28 +1,30 @@
-package api
+package orders
 
 import (
 	"context"
 	"net/http"
 
 	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 )
 
 // seatOfferDoc are other seats for a buyer who paid when the order had ended.
 type seatOfferDoc struct {
-	Items   []itemDoc `json:"items"`
-	Until   string    `json:"until"`
-	UntilIn int64     `json:"until_in_s"`
+	Items   []rest.ItemDoc `json:"items"`
+	Until   string         `json:"until"`
+	UntilIn int64          `json:"until_in_s"`
 }
 
-func (s *server) seatOfferOf(ctx context.Context, ev *event, o *ledger.Order) (*seatOfferDoc, error) {
+func (s *Server) seatOfferOf(ctx context.Context, ev *rest.Event, o *ledger.Order) (*seatOfferDoc, error) {
 	offer, err := s.Orders.Offer(ctx, o)
 	if err != nil || offer == nil {
 		return nil, err
 	}
-	doc := &seatOfferDoc{Until: stamp(offer.Until), UntilIn: secondsUntil(offer.Until, s.Now())}
+	doc := &seatOfferDoc{Until: rest.FormatTime(offer.Until), UntilIn: rest.SecondsUntil(offer.Until, s.Now())}
 	for i, l := range o.Lines[:min(len(o.Lines), len(offer.Seats))] {
-		doc.Items = append(doc.Items, ev.item(offer.Seats[i], l.Type,
-			priceDoc{l.Face, l.Fee, l.Tax, o.Currency}))
+		doc.Items = append(doc.Items, ev.Item(offer.Seats[i], l.Type,
+			rest.PriceDoc{Face: l.Face, Fee: l.Fee, Tax: l.Tax, Currency: o.Currency}))
 	}
 	return doc, nil
 }
@@ -31,20 +33,21 @@ type seatAnswer struct {
 	Accept *bool `json:"accept"`
 }
 
-// postSeatOffer is the buyer's yes or no. A yes after a yes is a replay, whatever its key.
-func (s *server) postSeatOffer(w http.ResponseWriter, r *http.Request) error {
-	o, ev, key, err := s.order(r, scopeBoxOffice)
+// AnswerSeatOffer handles POST /v1/orders/{id}/offer.
+// It is the buyer's yes or no. A yes after a yes is a replay, whatever its key.
+func (s *Server) AnswerSeatOffer(w http.ResponseWriter, r *http.Request) error {
+	o, ev, key, err := s.Order(r, rest.ScopeBoxOffice)
 	if err != nil {
 		return err
 	}
 	var body seatAnswer
-	if err := decodeBody(w, r, &body, false); err != nil {
+	if err := rest.DecodeBody(w, r, &body, false); err != nil {
 		return err
 	}
 	if body.Accept == nil {
-		return invalid(fault{"/accept", "Say true or false."})
+		return problem.InvalidField("/accept", "Say true or false.")
 	}
-	if _, err := idempotencyKey(r); err != nil {
+	if _, err := rest.IdempotencyKey(r); err != nil {
 		return err
 	}
 	again, err := s.Orders.AnswerOffer(r.Context(), o.ID, *body.Accept)
@@ -55,10 +58,10 @@ func (s *server) postSeatOffer(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	s.auditStaff(r, s.orderCredential(r, key, o.ID), "order.offer", prefixOrder+o.ID.String(),
+	s.AuditStaff(r, s.OrderCredential(r, key, o.ID), "order.offer", rest.PrefixOrder+o.ID.String(),
 		map[bool]string{true: "accepted", false: "declined"}[*body.Accept])
 	if again {
-		replayed(w)
+		rest.MarkReplayed(w)
 	}
 	return s.answerOrder(w, r, key, ev, &after, http.StatusOK)
 }

@@ -1,4 +1,4 @@
-package api
+package problem
 
 import (
 	"context"
@@ -12,19 +12,18 @@ import (
 	"ticketrush/stockd/order"
 )
 
-// asProblem is the problem document of an error: every package that handlers call has its errors here. An unknown error
-// is ours, and its text stays here.
-func asProblem(err error) *problem {
-	var p *problem
+// From converts err to a problem. An unknown error becomes an Internal problem, and its message is not sent.
+func From(err error) *Problem {
+	var p *Problem
 	if errors.As(err, &p) {
 		return p
 	}
 	if errors.Is(err, ledger.ErrHalted) { // first, because it may be joined with errors that ask for a prompt retry
-		return haltProblem().because(err)
+		return SalesHalted().WithCause(err)
 	}
-	for _, of := range []func(error) *problem{orderProblem, paymentProblem, ticketProblem, chartProblem} {
+	for _, of := range []func(error) *Problem{orderProblem, paymentProblem, ticketProblem, chartProblem} {
 		if p := of(err); p != nil {
-			return p.because(err)
+			return p.WithCause(err)
 		}
 	}
 	var moving *node.ErrMoving
@@ -32,26 +31,27 @@ func asProblem(err error) *problem {
 	switch {
 	case errors.As(err, &moving), errors.Is(err, node.ErrFailed),
 		errors.Is(err, node.ErrStopped), errors.Is(err, order.ErrBusy):
-		p = refuse(kindMoving, again).after(movingRetry)
+		p = New(SegmentMoving, again).WithRetryAfter(movingRetry)
 	case errors.Is(err, node.ErrLedgerAway), errors.Is(err, ledger.ErrUnavailable), errors.Is(err, driver.ErrBadConn):
-		p = refuse(kindLedgerAway, "Nothing was promised and nothing is lost. "+again).after(jitter(awayRetry))
+		p = New(LedgerUnavailable, "Nothing was promised and nothing is lost. "+again).
+			WithRetryAfter(Jitter(UnavailableRetry))
 	case errors.Is(err, node.ErrOverloaded), errors.Is(err, context.DeadlineExceeded):
-		p = refuse(kindOverloaded, again).after(jitter(overloadRetry))
+		p = New(Overloaded, again).WithRetryAfter(Jitter(OverloadRetry))
 	case errors.Is(err, context.Canceled):
-		p = refuse(kindOverloaded, "The request was given up.").after(movingRetry)
+		p = New(Overloaded, "The request was given up.").WithRetryAfter(movingRetry)
 	default:
-		p = refuse(kindInternal, "Tell the instance to those who run this.")
+		p = New(Internal, "Tell the instance to those who run this.")
 	}
-	return p.because(err)
+	return p.WithCause(err)
 }
 
 // orderProblem is why an order stays as it is; nil for other errors.
-func orderProblem(err error) *problem {
+func orderProblem(err error) *Problem {
 	var illegal *order.IllegalTransition
 	var refused *order.Refused
-	stays := func(detail, from, event string, allowed ...string) *problem {
-		return refuse(kindIllegal, detail).with("from", from).with("event", event).
-			with("allowed", append([]string{}, allowed...))
+	stays := func(detail, from, event string, allowed ...string) *Problem {
+		return New(IllegalTransition, detail).With("from", from).With("event", event).
+			With("allowed", append([]string{}, allowed...))
 	}
 	switch {
 	case errors.As(err, &illegal):
@@ -59,16 +59,16 @@ func orderProblem(err error) *problem {
 	case errors.As(err, &refused): // the seats could not be pinned: the hold has ended, and the order with it
 		return stays("The order is expired.", order.Expired.String(), order.EventPayStart)
 	case errors.Is(err, order.ErrNotFound):
-		return refuse(kindNotFound, "There is no such order.")
+		return New(NotFound, "There is no such order.")
 	case errors.Is(err, order.ErrNoOffer):
 		return stays("Nothing is offered, or not any more. Read the order again.", "none", "offer")
 	case errors.Is(err, order.ErrNoLine):
-		return invalid(fault{"/items", "One of them is not the order's, or not any more."})
+		return InvalidField("/items", "One of them is not the order's, or not any more.")
 	case errors.Is(err, order.ErrKeyReused):
-		return refuse(kindKeyReused, "Use a fresh key for another refund.")
+		return New(KeyReused, "Use a fresh key for another refund.")
 	case errors.Is(err, order.ErrPassedOn):
-		return refuse(kindTicketRefused, "The ticket was passed on, and is its holder's. Once they have given it back "+
-			"to you, you can ask for the money.").with("reason", "passed-on")
+		return New(TicketRefused, "The ticket was passed on, and is its holder's. Once they have given it back "+
+			"to you, you can ask for the money.").With("reason", "passed-on")
 	case errors.Is(err, order.ErrEventCancelled):
 		return stays("The event does not take place, so nobody can pay for it.", order.PendingPayment.String(),
 			order.EventPayStart, order.EventDeadline, order.EventCancel)
@@ -77,37 +77,37 @@ func orderProblem(err error) *problem {
 }
 
 // paymentProblem is why a payment does not begin, or why a provider's message is not taken; nil for other errors.
-func paymentProblem(err error) *problem {
+func paymentProblem(err error) *Problem {
 	var little *order.TooLittle
 	switch {
 	case errors.As(err, &little):
 		amount := func(n int64) string { return money.Format(n, little.Currency) + " " + little.Currency }
-		return refuse(kindPaymentMismatch, little.Provider+" takes payments of "+amount(little.Least)+
+		return New(PaymentMismatch, little.Provider+" takes payments of "+amount(little.Least)+
 			" or more, and this order is "+amount(little.Total)+". Choose another way to pay, or order more tickets at "+
-			"once.").with("least", little.Least)
+			"once.").With("least", little.Least)
 	case errors.Is(err, order.ErrNoProvider):
-		return invalid(fault{"/provider", "There is no such payment provider here."})
+		return InvalidField("/provider", "There is no such payment provider here.")
 	case errors.Is(err, order.ErrSignature):
-		return refuse(kindUnauthorized, "The signature does not match.")
+		return New(Unauthorized, "The signature does not match.")
 	case errors.Is(err, order.ErrMessage):
-		return refuse(kindMalformed, "The event cannot be read.")
+		return New(Malformed, "The event cannot be read.")
 	case errors.Is(err, order.ErrDeclined):
-		return refuse(kindPaymentMismatch, "The payment does not fit the order.")
+		return New(PaymentMismatch, "The payment does not fit the order.")
 	case errors.Is(err, order.ErrAttempts):
-		return refuse(kindAttempts, "No payment of this order has succeeded, and it may not be tried again. Cancel it and "+
+		return New(TooManyAttempts, "No payment of this order has succeeded, and it may not be tried again. Cancel it and "+
 			"take the seats anew, or choose others.")
 	case errors.Is(err, order.ErrNoPayments):
-		return refuse(kindOverloaded, "The payment service takes no payments just now. The seats stay yours: "+
-			"try again in a moment, with the same key.").after(jitter(paymentRetry))
+		return New(Overloaded, "The payment service takes no payments just now. The seats stay yours: "+
+			"try again in a moment, with the same key.").WithRetryAfter(Jitter(paymentRetry))
 	}
 	return nil
 }
 
-const reasonCheckedIn = "checked-in"
+// ReasonCheckedIn is the reason of a TicketRefused problem for a ticket that was used at the gate.
+const ReasonCheckedIn = "checked-in"
 
-// ticketStays are the reasons why a ticket stays as it is: the member reason of the problem ticket-refused, and its
-// text.
-var ticketStays = map[ledger.TicketChange]struct{ reason, detail string }{
+// TicketRejections maps the outcome of a rejected ticket change to the reason and detail of its TicketRefused problem.
+var TicketRejections = map[ledger.TicketChange]struct{ Reason, Detail string }{
 	ledger.ChangeVoid: {"void", "The ticket is void: it was given away, replaced or refunded. Look at the order's " +
 		"tickets for the one in its place."},
 	ledger.ChangeOrder:   {"order", "The order is under dispute, or has ended; its tickets stay as they are."},
@@ -117,7 +117,7 @@ var ticketStays = map[ledger.TicketChange]struct{ reason, detail string }{
 	ledger.ChangeTooOften: {"too-often", "The ticket was changed as often as the event allows. Ask the organiser."},
 	ledger.ChangeDocument: {"document-limit", "There are as many tickets of this event for this document as it may " +
 		"have."},
-	ledger.ChangeCheckedIn: {reasonCheckedIn, "The ticket is checked in, so it cannot be transferred or renamed. " +
+	ledger.ChangeCheckedIn: {ReasonCheckedIn, "The ticket is checked in, so it cannot be transferred or renamed. " +
 		"Another person needs a ticket of their own."},
 	ledger.ChangeOfferOpen:     {"offer-open", "The ticket is offered already. Take that offer back first."},
 	ledger.ChangeOfferAccepted: {"offer-accepted", "The offer was accepted; its code works once."},
@@ -126,41 +126,42 @@ var ticketStays = map[ledger.TicketChange]struct{ reason, detail string }{
 }
 
 // ticketProblem is why a ticket stays as it is; nil for other errors.
-func ticketProblem(err error) *problem {
+func ticketProblem(err error) *Problem {
 	var refused *order.TicketRefused
 	if !errors.As(err, &refused) {
 		return nil
 	}
 	if refused.Why == ledger.ChangeOtherWish {
-		return refuse(kindKeyReused, "Use a fresh key for another wish.")
+		return New(KeyReused, "Use a fresh key for another wish.")
 	}
-	why, known := ticketStays[refused.Why]
+	why, known := TicketRejections[refused.Why]
 	if !known {
 		return nil
 	}
-	return refuse(kindTicketRefused, why.detail).with("reason", why.reason)
+	return New(TicketRefused, why.Detail).With("reason", why.Reason)
 }
 
-// missing names the thing in an error that says that there is none.
-func missing(err error, what string) error {
+// NameNotFound converts order.ErrNotFound to a NotFound problem that names the resource. It returns other errors
+// unchanged.
+func NameNotFound(err error, what string) error {
 	if errors.Is(err, order.ErrNotFound) {
-		return refuse(kindNotFound, "There is no such "+what+".").because(err)
+		return New(NotFound, "There is no such "+what+".").WithCause(err)
 	}
 	return err
 }
 
 // chartProblem is everything that is wrong with a chart; nil for other errors.
-func chartProblem(err error) *problem {
+func chartProblem(err error) *Problem {
 	var broken *chart.Error
 	switch {
 	case errors.As(err, &broken):
-		f := faults{}
+		f := FieldErrors{}
 		for _, p := range broken.Problems {
-			f.add(p.Pointer, "%s", p.Detail)
+			f.Add(p.Pointer, "%s", p.Detail)
 		}
-		return invalid(f...)
+		return Validation(f...)
 	case errors.Is(err, node.ErrBadChart):
-		return invalid(fault{"", err.Error()})
+		return InvalidField("", err.Error())
 	}
 	return nil
 }

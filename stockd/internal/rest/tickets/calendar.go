@@ -1,4 +1,4 @@
-package api
+package tickets
 
 import (
 	"cmp"
@@ -8,6 +8,7 @@ import (
 	"github.com/google/uuid"
 
 	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest"
 	"ticketrush/stockd/locale"
 	"ticketrush/stockd/mail"
 	"ticketrush/stockd/ticket/calendar"
@@ -15,30 +16,31 @@ import (
 
 const calendarFile = "event.ics"
 
-func (s *server) getCalendar(w http.ResponseWriter, r *http.Request) error {
-	p, err := printingOf(r)
+// GetCalendar handles GET /v1/orders/{id}/calendar.ics.
+func (s *Server) GetCalendar(w http.ResponseWriter, r *http.Request) error {
+	p, err := rest.ParsePrintOptions(r)
 	if err != nil {
 		return err
 	}
-	o, ev, _, err := s.order(r, scopeSupport)
+	o, ev, _, err := s.Order(r, rest.ScopeSupport)
 	if err != nil {
 		return err
 	}
 	tickets, err := s.Orders.Tickets(r.Context(), o.ID)
 	own, _ := kept(tickets)
-	entry := s.calendarOf(ev, o.ID, own, p.lang)
-	return document(w, entry.Type, entry.Name, entry.Body, err)
+	entry := s.calendarOf(ev, o.ID, own, p.Lang)
+	return rest.WriteDocument(w, entry.Type, entry.Name, entry.Body, err)
 }
 
 // calendarOf is the calendar entry for some tickets of an order. All have the order's UID, so that a calendar has the
 // event once, and a notice updates it.
-func (s *server) calendarOf(ev *event, order uuid.UUID, tickets []ledger.Ticket, l locale.Language) mail.File {
+func (s *Server) calendarOf(ev *rest.Event, order uuid.UUID, tickets []ledger.Ticket, l locale.Language) mail.File {
 	places := make([]string, 0, len(tickets))
 	for _, t := range tickets {
-		places = append(places, ev.place(t.Seat).Line(l))
+		places = append(places, ev.PrintedSeat(t.Seat).Line(l))
 	}
 	entry := calendar.Entry{
-		UID: hashed("calendar", order[:]).String(), Sequence: int(ev.Version), Title: ev.Name, Venue: ev.Venue,
+		UID: rest.HashID("calendar", order[:]).String(), Sequence: int(ev.Version), Title: ev.Name, Venue: ev.Venue,
 		Description: strings.Join(places, "\n"), Starts: ev.StartsAt, Ends: ev.EndsAt, Cancelled: !ev.CancelledAt.IsZero(),
 	}
 	entry.Organizer, entry.OrganizerName = s.MailFrom.Address, cmp.Or(s.MailFrom.Name, ev.Organiser)

@@ -1,4 +1,4 @@
-package api
+package tickets
 
 import (
 	"context"
@@ -13,15 +13,17 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/google/uuid"
+
 	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/order"
 	"ticketrush/stockd/ticket/gate"
-
-	"github.com/google/uuid"
 )
 
 const (
-	revokedPage = 5000 // tickets in one answer
+	RevokedPage = 5000 // tickets in one answer
 	// revokedOverlap: a ticket's time is decided before its commit, so the end of the list is read again by that much.
 	revokedOverlap = time.Minute
 	lateScansMax   = 500
@@ -29,7 +31,7 @@ const (
 )
 
 // bundle is what a gate needs to check tickets without a network, apart from the tickets.
-func (s *server) bundle(r *http.Request, ev *event) (*gate.Bundle, error) {
+func (s *Server) bundle(r *http.Request, ev *rest.Event) (*gate.Bundle, error) {
 	rules, err := s.Orders.TicketRules(r.Context(), ev.Number)
 	if err != nil {
 		return nil, err
@@ -37,7 +39,7 @@ func (s *server) bundle(r *http.Request, ev *event) (*gate.Bundle, error) {
 	b := &gate.Bundle{
 		Format: gate.Format, Event: ev.ID, Slug: ev.Slug, Name: ev.Name, Venue: ev.Venue, TimeZone: ev.TimeZone,
 		StartsAt:  ev.StartsAt.UTC(),
-		ValidFrom: ev.StartsAt.Add(-order.DoorsBefore).UTC(), ValidUntil: ev.validUntil().UTC(),
+		ValidFrom: ev.StartsAt.Add(-order.DoorsBefore).UTC(), ValidUntil: ev.TicketsExpireAt().UTC(),
 		AsOf: s.Now().UTC().Truncate(time.Millisecond), Names: rules.Names, Types: ev.Types,
 		Seats: map[string]string{}, Holders: map[uuid.UUID][]byte{}, Revoked: map[uuid.UUID]string{},
 		Codes: map[uuid.UUID][]byte{},
@@ -46,9 +48,9 @@ func (s *server) bundle(r *http.Request, ev *event) (*gate.Bundle, error) {
 	return b, nil
 }
 
-// take puts a ticket into a bundle.
-func (ev *event) take(b *gate.Bundle, t *ledger.GateTicket) {
-	b.Seats[strconv.FormatInt(int64(t.Seat), 10)] = ev.label(t.Seat)
+// takeSeats puts a ticket into a bundle.
+func takeSeats(ev *rest.Event, b *gate.Bundle, t *ledger.GateTicket) {
+	b.Seats[strconv.FormatInt(int64(t.Seat), 10)] = ev.SeatLabel(t.Seat)
 	if t.Holder != "" {
 		b.Holders[t.ID] = gate.Seal(t.Code, t.Salt, t.Holder, t.Document)
 	}
@@ -57,8 +59,9 @@ func (ev *event) take(b *gate.Bundle, t *ledger.GateTicket) {
 	}
 }
 
-func (s *server) getGateBundle(w http.ResponseWriter, r *http.Request) error {
-	ev, _, err := s.eventForKey(r, scopeGate)
+// GetGateBundle handles GET /v1/events/{ev}/gate-bundle.
+func (s *Server) GetGateBundle(w http.ResponseWriter, r *http.Request) error {
+	ev, _, err := s.EventForKey(r, rest.ScopeGate)
 	if err != nil {
 		return err
 	}
@@ -84,7 +87,7 @@ func (s *server) getGateBundle(w http.ResponseWriter, r *http.Request) error {
 	}
 	ids := make([]uuid.UUID, len(tickets))
 	for i := range tickets {
-		ev.take(b, &tickets[i])
+		takeSeats(ev, b, &tickets[i])
 		ids[i] = tickets[i].ID
 	}
 	var lastLoss time.Time
@@ -94,7 +97,7 @@ func (s *server) getGateBundle(w http.ResponseWriter, r *http.Request) error {
 		}
 	}
 	b.SetTickets(ids, lastLoss)
-	return answer(w, http.StatusOK, b)
+	return rest.WriteJSON(w, http.StatusOK, b)
 }
 
 // lossReporter is the optional part of Orders that reports until when the ledger may have lost tickets.
@@ -122,21 +125,21 @@ func parseRevokedPlace(text string) (p revokedPlace, err error) {
 	}
 	b, err := base64.RawURLEncoding.DecodeString(text)
 	if err != nil || len(b) != 8+len(p.id) {
-		return p, invalid(fault{"since", "Take it from the last answer, or leave it out to begin at the beginning."})
+		return p, problem.InvalidField("since", "Take it from the last answer, or leave it out to begin at the beginning.")
 	}
 	p.at, p.id = time.UnixMicro(int64(binary.BigEndian.Uint64(b))), uuid.UUID(b[8:])
 	return p, nil
 }
 
 // revoked reads a page of the list, and the place where the next one begins.
-func (s *server) revoked(r *http.Request, ev *event,
+func (s *Server) revoked(r *http.Request, ev *rest.Event,
 	from revokedPlace) (list []ledger.RevokedTicket, next revokedPlace, more bool, err error) {
 	now := s.Now()
-	list, err = s.Orders.TicketsRevoked(r.Context(), ev.Number, from.at, from.id, revokedPage)
+	list, err = s.Orders.TicketsRevoked(r.Context(), ev.Number, from.at, from.id, RevokedPage)
 	if err != nil {
 		return nil, from, false, err
 	}
-	if len(list) == revokedPage {
+	if len(list) == RevokedPage {
 		last := list[len(list)-1]
 		return list, revokedPlace{last.VoidedAt, last.ID}, true, nil
 	}
@@ -153,8 +156,9 @@ type revocationDoc struct {
 	VoidedAt string `json:"voided_at"`
 }
 
-func (s *server) getRevocations(w http.ResponseWriter, r *http.Request) error {
-	ev, _, err := s.eventForKey(r, scopeGate)
+// ListRevocations handles GET /v1/events/{ev}/revocations.
+func (s *Server) ListRevocations(w http.ResponseWriter, r *http.Request) error {
+	ev, _, err := s.EventForKey(r, rest.ScopeGate)
 	if err != nil {
 		return err
 	}
@@ -168,9 +172,9 @@ func (s *server) getRevocations(w http.ResponseWriter, r *http.Request) error {
 	}
 	docs := make([]revocationDoc, 0, len(list))
 	for _, t := range list {
-		docs = append(docs, revocationDoc{prefixTicket + t.ID.String(), t.Reason, stamp(t.VoidedAt)})
+		docs = append(docs, revocationDoc{rest.PrefixTicket + t.ID.String(), t.Reason, rest.FormatTime(t.VoidedAt)})
 	}
-	return answer(w, http.StatusOK, map[string]any{"revocations": docs, "next": next.String(), "more": more})
+	return rest.WriteJSON(w, http.StatusOK, map[string]any{"revocations": docs, "next": next.String(), "more": more})
 }
 
 type scanBody struct {
@@ -203,8 +207,8 @@ type verdictDoc struct {
 
 func verdictOf(v gate.Verdict) verdictDoc {
 	doc := verdictDoc{Result: v.Result, Colour: v.Colour, Text: v.Text, Seat: v.Seat, Type: v.Type, Holder: v.Holder}
-	if v.Ticket != nilID {
-		doc.Ticket = prefixTicket + v.Ticket.String()
+	if v.Ticket != rest.NilID {
+		doc.Ticket = rest.PrefixTicket + v.Ticket.String()
 	}
 	if v.First != nil {
 		doc.First = &scanDoc{v.First.Gate, v.First.At.UTC().Format(time.RFC3339Nano)}
@@ -212,21 +216,22 @@ func verdictOf(v gate.Verdict) verdictDoc {
 	return doc
 }
 
-// postCheckins takes one code that is scanned now, or scans that a gate made without a network.
-func (s *server) postCheckins(w http.ResponseWriter, r *http.Request) error {
-	ev, key, err := s.eventForKey(r, scopeGate)
+// CheckIn handles POST /v1/events/{ev}/checkins.
+// It takes one code that is scanned now, or scans that a gate made without a network.
+func (s *Server) CheckIn(w http.ResponseWriter, r *http.Request) error {
+	ev, key, err := s.EventForKey(r, rest.ScopeGate)
 	if err != nil {
 		return err
 	}
 	var body checkinsBody
-	if err := decodeBody(w, r, &body, false); err != nil {
+	if err := rest.DecodeBody(w, r, &body, false); err != nil {
 		return err
 	}
 	scans, err := body.check()
 	if err != nil {
 		return err
 	}
-	req, err := request(r, hashed("scope/key", key.ID[:]), "checkin", ev.ID.String(), body)
+	req, err := rest.IdempotentRequest(r, rest.HashID("scope/key", key.ID[:]), "checkin", ev.ID.String(), body)
 	if err != nil {
 		return err
 	}
@@ -240,24 +245,24 @@ func (s *server) postCheckins(w http.ResponseWriter, r *http.Request) error {
 			docs = append(docs, verdictOf(told(gate.Verdict{Result: gate.OK, Colour: gate.OK.Colour(), Text: "Written down.",
 				Ticket: scans[i].Ticket}, v, ev)))
 		}
-		return answer(w, http.StatusOK, map[string]any{"results": docs})
+		return rest.WriteJSON(w, http.StatusOK, map[string]any{"results": docs})
 	}
-	v, err := s.judge(r, ev, body.Code)
+	v, err := s.verifyTicketCode(r, ev, body.Code)
 	if err != nil {
 		return err
 	}
 	if v.Result == gate.OK {
-		found, err := s.Orders.CheckIn(r.Context(), ev.Number, v.Ticket, body.Gate, key.ID, requestID(req))
+		found, err := s.Orders.CheckIn(r.Context(), ev.Number, v.Ticket, body.Gate, key.ID, rest.RequestID(req))
 		if err != nil {
 			return err
 		}
 		v = told(v, found, ev)
 	}
-	return answer(w, http.StatusOK, map[string]any{"results": []verdictDoc{verdictOf(v)}})
+	return rest.WriteJSON(w, http.StatusOK, map[string]any{"results": []verdictDoc{verdictOf(v)}})
 }
 
 // told adds to a verdict what the ledger knows of the ticket.
-func told(v gate.Verdict, found ledger.CheckinVerdict, ev *event) gate.Verdict {
+func told(v gate.Verdict, found ledger.CheckinVerdict, ev *rest.Event) gate.Verdict {
 	switch {
 	case !found.Known:
 		v.Result, v.Text = gate.Revoked, "The ledger does not know this ticket for this event. "+
@@ -272,8 +277,8 @@ func told(v gate.Verdict, found ledger.CheckinVerdict, ev *event) gate.Verdict {
 	return v
 }
 
-// judge checks a code as a gate would that has just fetched its bundle.
-func (s *server) judge(r *http.Request, ev *event, code string) (gate.Verdict, error) {
+// verifyTicketCode checks a code as a gate would that has just fetched its bundle.
+func (s *Server) verifyTicketCode(r *http.Request, ev *rest.Event, code string) (gate.Verdict, error) {
 	b, err := s.bundle(r, ev)
 	if err != nil {
 		return gate.Verdict{}, err
@@ -285,10 +290,10 @@ func (s *server) judge(r *http.Request, ev *event, code string) (gate.Verdict, e
 		case errors.Is(err, order.ErrNotFound): // the check-in says so
 		case err != nil:
 			return gate.Verdict{}, err
-		case void(&t):
+		case rest.IsVoid(&t):
 			b.Revoked[t.ID] = t.VoidReason
 		default:
-			ev.take(b, &ledger.GateTicket{ID: t.ID, Seat: t.Seat, Code: t.Code, Holder: t.Holder, Document: t.Document,
+			takeSeats(ev, b, &ledger.GateTicket{ID: t.ID, Seat: t.Seat, Code: t.Code, Holder: t.Holder, Document: t.Document,
 				Salt: t.Salt})
 		}
 	}
@@ -296,42 +301,42 @@ func (s *server) judge(r *http.Request, ev *event, code string) (gate.Verdict, e
 }
 
 func (b *checkinsBody) check() (scans []ledger.Scan, err error) {
-	var f faults
+	var f problem.FieldErrors
 	name := func(pointer, text string) {
 		if text == "" || utf8.RuneCountInString(text) > gateNameMax || strings.TrimSpace(text) != text ||
 			strings.ContainsFunc(text, func(c rune) bool { return !unicode.IsPrint(c) }) {
-			f.add(pointer, "The gate's name: 1 to %d visible letters.", gateNameMax)
+			f.Add(pointer, "The gate's name: 1 to %d visible letters.", gateNameMax)
 		}
 	}
 	switch {
 	case (b.Code == "") == (len(b.Scans) == 0):
-		f.add("", "Either a code that is scanned now, or scans that were made without a network.")
+		f.Add("", "Either a code that is scanned now, or scans that were made without a network.")
 	case b.Code != "":
 		name("/gate", b.Gate)
 		if utf8.RuneCountInString(b.Code) > 1000 {
-			f.add("/code", "At most 1000 letters.")
+			f.Add("/code", "At most 1000 letters.")
 		}
 	case len(b.Scans) > lateScansMax:
-		f.add("/scans", "At most %d at once.", lateScansMax)
+		f.Add("/scans", "At most %d at once.", lateScansMax)
 	}
 	for i, one := range b.Scans[:min(len(b.Scans), lateScansMax)] {
 		at := fmt.Sprintf("/scans/%d", i)
-		id, ok := parseID(one.Ticket, prefixTicket)
+		id, ok := rest.ParseID(one.Ticket, rest.PrefixTicket)
 		if !ok {
-			f.add(at+"/ticket", "This is not the id of a ticket.")
+			f.Add(at+"/ticket", "This is not the id of a ticket.")
 		}
 		if one.Gate == "" {
 			one.Gate = b.Gate
 		}
 		name(at+"/gate", one.Gate)
 		if one.At == nil || one.At.Year() < 2000 || one.At.Year() > 2100 {
-			f.add(at+"/at", "When it was scanned, in this century.")
+			f.Add(at+"/at", "When it was scanned, in this century.")
 			continue
 		}
 		scans = append(scans, ledger.Scan{Ticket: id, Gate: one.Gate, At: one.At.UTC().Truncate(time.Microsecond)})
 	}
 	if len(f) > 0 {
-		return nil, invalid(f...)
+		return nil, problem.Validation(f...)
 	}
 	return scans, nil
 }

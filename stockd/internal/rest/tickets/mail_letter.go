@@ -1,24 +1,19 @@
-package api
+package tickets
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
 	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest"
 	"ticketrush/stockd/locale"
 	"ticketrush/stockd/mail"
 	"ticketrush/stockd/order"
 	"ticketrush/stockd/ticket/paper"
 )
 
-// Letters returns the source of mails: they have the tickets, the calendar entry and the link that the API would give.
-func Letters(cfg Config) mail.Source {
-	cfg.KeepAccess = cmp.Or(cfg.KeepAccess, accessDefault)
-	return (&server{Config: cfg}).letter
-}
-
-func (s *server) letter(ctx context.Context, m *ledger.Mail) (*mail.Letter, error) {
+// Letter composes a queued mail. It returns nil if there is nothing to send. It is a mail.Source.
+func (s *Server) Letter(ctx context.Context, m *ledger.Mail) (*mail.Letter, error) {
 	buyer, err := s.Contacts.Get(ctx, m.OrderID)
 	if err != nil || buyer.Email == "" {
 		return nil, err
@@ -31,32 +26,32 @@ func (s *server) letter(ctx context.Context, m *ledger.Mail) (*mail.Letter, erro
 	if err != nil {
 		return nil, err
 	}
-	ev := (*event)(current)
+	ev := (*rest.Event)(current)
 	tickets, err := s.Orders.Tickets(ctx, o.ID)
 	own, given := kept(tickets)
 	gone := len(tickets) > 0 && len(own)+given == 0 || !ev.CancelledAt.IsZero()
 	if err != nil || gone && m.Kind != mail.Cancelled {
 		return nil, err
 	}
-	p := printing{code: paper.QR, lang: locale.Match(buyer.Language)}
+	p := rest.PrintOptions{Code: paper.QR, Lang: locale.Match(buyer.Language)}
 	l := &mail.Letter{
-		Kind: m.Kind, Language: p.lang, To: buyer.Email, Name: buyer.Name, Number: orderNumber(o.ID),
-		Secret: s.Tokens.Link(o.ID, s.accessEnds(ev)), Given: given, Reason: m.WhyCancelled,
-		Event: ev.Name, Organiser: ev.Organiser, Venue: ev.Venue, When: ev.when(p), Doors: ev.doors(p),
+		Kind: m.Kind, Language: p.Lang, To: buyer.Email, Name: buyer.Name, Number: rest.OrderNumber(o.ID),
+		Secret: s.Tokens.Link(o.ID, s.AccessExpiry(ev)), Given: given, Reason: m.WhyCancelled,
+		Event: ev.Name, Organiser: ev.Organiser, Venue: ev.Venue, When: ev.PrintedDate(p), Doors: doorsText(ev, p),
 		Desk: slices.ContainsFunc(o.Payments, func(y ledger.Payment) bool { return y.Placed && y.Provider == order.Desk }),
 	}
 	if o.Total > 0 {
-		l.Total = p.lang.Money(o.Total, o.Currency)
+		l.Total = p.Lang.Money(o.Total, o.Currency)
 	}
 	for _, t := range own {
-		l.Seats = append(l.Seats, mail.Seat{Place: ev.place(t.Seat).Line(p.lang), Holder: t.Holder})
+		l.Seats = append(l.Seats, mail.Seat{Place: ev.PrintedSeat(t.Seat).Line(p.Lang), Holder: t.Holder})
 	}
-	until, err := s.refundsUntil(ctx, ev, &o)
+	until, err := s.RefundsUntil(ctx, ev, &o)
 	returnable := slices.ContainsFunc(own, func(t ledger.Ticket) bool { return !t.CheckedIn })
 	if until.After(s.Now()) && o.Total > 0 && !l.Desk && returnable {
-		l.RefundsUntil = p.lang.DateTime(until.In(ev.Location()))
+		l.RefundsUntil = p.Lang.DateTime(until.In(ev.Location()))
 	}
-	entry := s.calendarOf(ev, o.ID, own, p.lang)
+	entry := s.calendarOf(ev, o.ID, own, p.Lang)
 	if err == nil && m.Kind == mail.Tickets {
 		err = s.attachTickets(ctx, l, ev, own, p)
 	}
@@ -69,7 +64,7 @@ func (s *server) letter(ctx context.Context, m *ledger.Mail) (*mail.Letter, erro
 func kept(tickets []ledger.Ticket) (own []ledger.Ticket, given int) {
 	for _, t := range tickets {
 		switch {
-		case void(&t) && t.VoidReason != "cancelled":
+		case rest.IsVoid(&t) && t.VoidReason != "cancelled":
 		case t.Transferred:
 			given++
 		default:
@@ -80,13 +75,14 @@ func kept(tickets []ledger.Ticket) (own []ledger.Ticket, given int) {
 }
 
 // attachTickets attaches those tickets that have a code.
-func (s *server) attachTickets(ctx context.Context, l *mail.Letter, ev *event, own []ledger.Ticket, p printing) error {
+func (s *Server) attachTickets(ctx context.Context, l *mail.Letter, ev *rest.Event, own []ledger.Ticket,
+	p rest.PrintOptions) error {
 	rules, err := s.Orders.TicketRules(ctx, ev.Number)
 	own = slices.DeleteFunc(own, func(t ledger.Ticket) bool { return needsName(rules, &t) })
 	if l.Unnamed = len(l.Seats) - len(own); err != nil || len(own) == 0 {
 		return err
 	}
-	body, err := ev.ticketsPaper(rules, own, p).PDF(s.Now())
+	body, err := Printout(ev, rules, own, p).PDF(s.Now())
 	l.Files = append(l.Files, mail.File{Name: "tickets-" + l.Number + ".pdf", Type: "application/pdf", Body: body})
 	return err
 }

@@ -1,69 +1,28 @@
-package api
+package tickets
 
 import (
-	"cmp"
 	"net/http"
 	"regexp"
 	"slices"
-	"time"
 
 	"ticketrush/ledger"
-	"ticketrush/stockd/locale"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/order"
-	"ticketrush/stockd/stock"
 	"ticketrush/stockd/ticket/paper"
 )
 
-// kinds of codes that a client may ask for.
-var symbologies = []paper.Symbology{paper.QR, paper.Aztec}
+// FilePattern is the last part of the path of a ticket, its picture or its document.
+var FilePattern = regexp.MustCompile(`^(tkt_[0-9a-f-]{36})(?:\.(svg|png|pdf|html|ics))?$`)
 
-// ticketFile is the last part of the path of a ticket, its picture or its document.
-var ticketFile = regexp.MustCompile(`^(tkt_[0-9a-f-]{36})(?:\.(svg|png|pdf|html|ics))?$`)
-
-// printing is how a document is wanted.
-type printing struct {
-	code paper.Symbology
-	lang locale.Language
-	zone *time.Location // nil: the venue's
-	as   string         // the query, to be carried on
-}
-
-func (p printing) text(key string, pairs ...any) string {
-	return paper.Texts.Text(p.lang, key, pairs...)
-}
-
-func printingOf(r *http.Request) (printing, error) {
-	p, query := printing{code: paper.QR}, r.URL.Query()
-	p.lang = locale.Match(query.Get("lang"), r.Header.Get("Accept-Language"))
-	var f faults
-	if text := query.Get("code"); text != "" {
-		p.code = paper.Symbology(text)
-	}
-	if !slices.Contains(symbologies, p.code) {
-		f.add("code", "A code is drawn as qr or aztec.")
-	}
-	if name := query.Get("tz"); name != "" {
-		zone, err := time.LoadLocation(name)
-		if err != nil || !zoneKnown(name) {
-			f.add("tz", "This time zone is not known. Give a name of the IANA database, such as Europe/Berlin.")
-		}
-		p.zone = zone
-	}
-	if r.URL.RawQuery != "" {
-		p.as = "?" + query.Encode()
-	}
-	if len(f) > 0 {
-		return p, invalid(f...)
-	}
-	return p, nil
-}
-
-func (s *server) getTicketFile(w http.ResponseWriter, r *http.Request) error {
-	m := ticketFile.FindStringSubmatch(r.PathValue("file"))
+// GetTicketFile handles GET /v1/tickets/{file}.
+func (s *Server) GetTicketFile(w http.ResponseWriter, r *http.Request) error {
+	m := FilePattern.FindStringSubmatch(r.PathValue("file"))
 	if m == nil {
-		return refuse(kindNotFound, "A ticket's picture is its id with .svg or .png, the ticket to print with .html or .pdf.")
+		return problem.New(problem.NotFound,
+			"A ticket's picture is its id with .svg or .png, the ticket to print with .html or .pdf.")
 	}
-	p, err := printingOf(r)
+	p, err := rest.ParsePrintOptions(r)
 	if err != nil {
 		return err
 	}
@@ -71,28 +30,28 @@ func (s *server) getTicketFile(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	by := s.ticketCredential(r, key, ticket)
+	by := s.TicketCredential(r, key, ticket)
 	if m[2] == "" {
-		s.auditRead(r, by, "ticket.read", m[1], "")
+		s.AuditRead(r, by, "ticket.read", m[1], "")
 		return s.answerTicket(w, r, by, ev, ticket, http.StatusOK)
 	}
 	if m[2] == "ics" {
-		entry := s.calendarOf(ev, ticket.OrderID, []ledger.Ticket{*ticket}, p.lang)
-		return document(w, entry.Type, entry.Name, entry.Body, nil)
+		entry := s.calendarOf(ev, ticket.OrderID, []ledger.Ticket{*ticket}, p.Lang)
+		return rest.WriteDocument(w, entry.Type, entry.Name, entry.Body, nil)
 	}
 	rules, err := s.Orders.TicketRules(r.Context(), ev.Number)
 	if err != nil {
 		return err
 	}
-	s.auditRead(r, by, "ticket.print", m[1], m[2])
+	s.AuditRead(r, by, "ticket.print", m[1], m[2])
 	if m[2] == "pdf" || m[2] == "html" {
 		return s.printTickets(w, m[2], "/v1/tickets/"+m[1], p, ev, rules, []ledger.Ticket{*ticket})
 	}
-	if void(ticket) {
+	if rest.IsVoid(ticket) {
 		return &order.TicketRefused{Why: ledger.ChangeVoid}
 	}
 	if needsName(rules, ticket) {
-		return refuse(kindNameMissing,
+		return problem.New(problem.NameMissing,
 			"Tickets of this event are bound to a person. Give the name first: PUT /v1/tickets/"+m[1]+"/holder.")
 	}
 	var body []byte
@@ -100,9 +59,9 @@ func (s *server) getTicketFile(w http.ResponseWriter, r *http.Request) error {
 	switch m[2] {
 	case "svg":
 		contentType = "image/svg+xml"
-		body, err = paper.SVG(p.code, ticket.Code)
+		body, err = paper.SVG(p.Code, ticket.Code)
 	default:
-		body, err = paper.PNG(p.code, ticket.Code)
+		body, err = paper.PNG(p.Code, ticket.Code)
 	}
 	if err != nil {
 		return err
@@ -115,20 +74,22 @@ func (s *server) getTicketFile(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-func (s *server) getTicketsPage(w http.ResponseWriter, r *http.Request) error {
+// PrintTickets handles GET /v1/orders/{id}/tickets.html.
+func (s *Server) PrintTickets(w http.ResponseWriter, r *http.Request) error {
 	return s.printOrder(w, r, "html")
 }
 
-func (s *server) getTicketsPDF(w http.ResponseWriter, r *http.Request) error {
+// GetTicketsPDF handles GET /v1/orders/{id}/tickets.pdf.
+func (s *Server) GetTicketsPDF(w http.ResponseWriter, r *http.Request) error {
 	return s.printOrder(w, r, "pdf")
 }
 
-func (s *server) printOrder(w http.ResponseWriter, r *http.Request, form string) error {
-	o, ev, key, err := s.order(r, scopeBoxOffice)
+func (s *Server) printOrder(w http.ResponseWriter, r *http.Request, form string) error {
+	o, ev, key, err := s.Order(r, rest.ScopeBoxOffice)
 	if err != nil {
 		return err
 	}
-	p, err := printingOf(r)
+	p, err := rest.ParsePrintOptions(r)
 	if err != nil {
 		return err
 	}
@@ -140,87 +101,56 @@ func (s *server) printOrder(w http.ResponseWriter, r *http.Request, form string)
 	if err != nil {
 		return err
 	}
-	tickets = slices.DeleteFunc(tickets, func(t ledger.Ticket) bool { return void(&t) })
-	s.auditRead(r, s.orderCredential(r, key, o.ID), "ticket.print", prefixOrder+o.ID.String(), form)
-	return s.printTickets(w, form, "/v1/orders/"+prefixOrder+o.ID.String()+"/tickets", p, ev, rules, tickets)
+	tickets = slices.DeleteFunc(tickets, func(t ledger.Ticket) bool { return rest.IsVoid(&t) })
+	s.AuditRead(r, s.OrderCredential(r, key, o.ID), "ticket.print", rest.PrefixOrder+o.ID.String(), form)
+	return s.printTickets(w, form, "/v1/orders/"+rest.PrefixOrder+o.ID.String()+"/tickets", p, ev, rules, tickets)
 }
 
-func (s *server) printTickets(w http.ResponseWriter, form, at string, p printing, ev *event,
+func (s *Server) printTickets(w http.ResponseWriter, form, at string, p rest.PrintOptions, ev *rest.Event,
 	rules ledger.TicketRules, tickets []ledger.Ticket) error {
-	doc := ev.ticketsPaper(rules, tickets, p)
-	doc.PDFAt = at + ".pdf" + p.as
+	doc := Printout(ev, rules, tickets, p)
+	doc.PDFAt = at + ".pdf" + p.Format
 	if form == "pdf" {
 		body, err := doc.PDF(s.Now())
-		return document(w, "application/pdf", "tickets.pdf", body, err)
+		return rest.WriteDocument(w, "application/pdf", "tickets.pdf", body, err)
 	}
 	body, err := doc.HTML()
-	return document(w, "text/html; charset=utf-8", "", body, err)
+	return rest.WriteDocument(w, "text/html; charset=utf-8", "", body, err)
 }
 
-// document answers with something to print. It has codes and names in it: no cache may keep it.
-func document(w http.ResponseWriter, contentType, name string, body []byte, err error) error {
-	if err != nil {
-		return err
-	}
-	h := w.Header()
-	h.Set("Cache-Control", "private, no-store")
-	h.Set("Content-Type", contentType)
-	h.Set("Content-Security-Policy", paper.PageCSP)
-	h.Set("Referrer-Policy", "no-referrer")
-	if name != "" {
-		h.Set("Content-Disposition", `inline; filename="`+name+`"`)
-	}
-	w.Write(body)
-	return nil
-}
-
-// ticketsPaper returns tickets of one event as a document.
-func (ev *event) ticketsPaper(rules ledger.TicketRules, tickets []ledger.Ticket, p printing) paper.Tickets {
-	doc := paper.Tickets{Language: p.lang, Title: ev.Name, Kind: p.code}
-	when, doors := ev.when(p), ev.doors(p)
+// Printout returns the printable document for tickets of ev.
+func Printout(ev *rest.Event, rules ledger.TicketRules, tickets []ledger.Ticket, p rest.PrintOptions) paper.Tickets {
+	doc := paper.Tickets{Language: p.Lang, Title: ev.Name, Kind: p.Code}
+	when, doors := ev.PrintedDate(p), doorsText(ev, p)
 	for i := range tickets {
 		t := &tickets[i]
 		out := paper.Ticket{
-			ID: prefixTicket + t.ID.String(), Order: orderNumber(t.OrderID), Event: ev.Name, Venue: ev.Venue, When: when,
-			Doors: doors, Type: paper.TypeName(p.lang, nameAt(ev.Types, t.Type)), Holder: t.Holder, Code: t.Code,
+			ID: rest.PrefixTicket + t.ID.String(), Order: rest.OrderNumber(t.OrderID), Event: ev.Name, Venue: ev.Venue,
+			When:  when,
+			Doors: doors, Type: paper.TypeName(p.Lang, rest.NameAt(ev.Types, t.Type)), Holder: t.Holder, Code: t.Code,
 		}
-		out.Section, out.Seat, out.Space = ev.place(t.Seat).Words(p.lang)
+		out.Section, out.Seat, out.Space = ev.PrintedSeat(t.Seat).Words(p.Lang)
 		switch {
-		case void(t):
-			out.Code, out.Note = "", p.text("void")
+		case rest.IsVoid(t):
+			out.Code, out.Note = "", p.Text("void")
 		case needsName(rules, t):
-			out.Code, out.Note = "", p.text("needs_name")
+			out.Code, out.Note = "", p.Text("needs_name")
 		}
 		doc.Tickets = append(doc.Tickets, out)
 	}
 	return doc
 }
 
-// printedTime returns a time in the zone that p asks for, or else in the venue's.
-func (ev *event) printedTime(at time.Time, p printing) time.Time {
-	return at.In(cmp.Or(p.zone, ev.Location()))
-}
-
-// when says when an event takes place.
-func (ev *event) when(p printing) string {
-	return p.lang.When(ev.printedTime(ev.StartsAt, p), ev.EndsAt)
-}
-
-// doors says when the doors open, with the date if that is on an earlier day; nothing when it is not known.
-func (ev *event) doors(p printing) string {
+// doorsText says when the doors open, with the date if that is on an earlier day; nothing when it is not known.
+func doorsText(ev *rest.Event, p rest.PrintOptions) string {
 	if ev.About.DoorsBefore == 0 {
 		return ""
 	}
-	start := ev.printedTime(ev.StartsAt, p)
+	start := ev.PrintedTime(ev.StartsAt, p)
 	at := start.Add(-ev.About.DoorsBefore)
-	text := p.text("doors", "time", p.lang.Time(at))
+	text := p.Text("doors", "time", p.Lang.Time(at))
 	if at.YearDay() != start.YearDay() {
-		text += " (" + p.lang.Date(at) + ")"
+		text += " (" + p.Lang.Date(at) + ")"
 	}
 	return text
-}
-
-func (ev *event) place(id stock.SeatID) paper.Place {
-	p := ev.item(id, 0, priceDoc{})
-	return paper.Place{Code: p.Section, Section: p.SectionName, Row: p.Row, Number: p.Number, Space: p.Space}
 }

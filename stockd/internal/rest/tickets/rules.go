@@ -1,4 +1,4 @@
-package api
+package tickets
 
 import (
 	"net/http"
@@ -6,13 +6,8 @@ import (
 	"time"
 
 	"ticketrush/ledger"
-)
-
-// Whether tickets carry names.
-const (
-	namesNone     = "none"
-	namesOptional = "optional"
-	namesRequired = "required"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 )
 
 // Limits of the rules.
@@ -37,46 +32,47 @@ type rulesBody struct {
 }
 
 // changesEnd is when names and owners of an event's tickets cannot be changed any more.
-func changesEnd(ev *event, rules ledger.TicketRules) time.Time {
+func changesEnd(ev *rest.Event, rules ledger.TicketRules) time.Time {
 	return ev.StartsAt.Add(-rules.ChangesEnd)
 }
 
-func rulesOf(ev *event, r ledger.TicketRules) rulesDoc {
+func rulesOf(ev *rest.Event, r ledger.TicketRules) rulesDoc {
 	return rulesDoc{Names: r.Names, NameChanges: r.NameChanges, Transfers: r.Transfers,
-		ChangesEnd: int64(r.ChangesEnd / time.Second), ChangesUntil: stamp(changesEnd(ev, r))}
+		ChangesEnd: int64(r.ChangesEnd / time.Second), ChangesUntil: rest.FormatTime(changesEnd(ev, r))}
 }
 
 // rules checks a body and puts it over the rules that hold now.
 func (b *rulesBody) rules(now ledger.TicketRules) (ledger.TicketRules, error) {
-	var f faults
-	now.Names = value(b.Names)
-	if !slices.Contains([]string{namesNone, namesOptional, namesRequired}, now.Names) {
-		f.add("/names", "none, optional or required.")
+	var f problem.FieldErrors
+	now.Names = rest.StringValue(b.Names)
+	if !slices.Contains([]string{rest.NamesNone, rest.NamesOptional, rest.NamesRequired}, now.Names) {
+		f.Add("/names", "none, optional or required.")
 	}
 	count := func(pointer string, from *int32, to *int32) {
 		if from == nil {
 			return
 		}
 		if *to = *from; *to < 0 || *to > changesMax {
-			f.add(pointer, "0 to %d.", changesMax)
+			f.Add(pointer, "0 to %d.", changesMax)
 		}
 	}
 	count("/name_changes", b.NameChanges, &now.NameChanges)
 	count("/transfers", b.Transfers, &now.Transfers)
 	if b.ChangesEnd != nil {
 		if *b.ChangesEnd < 0 || *b.ChangesEnd > changesEndMax {
-			f.add("/changes_end_s", "0 to %d seconds before the event begins.", changesEndMax)
+			f.Add("/changes_end_s", "0 to %d seconds before the event begins.", changesEndMax)
 		}
 		now.ChangesEnd = time.Duration(*b.ChangesEnd) * time.Second
 	}
 	if len(f) > 0 {
-		return now, invalid(f...)
+		return now, problem.Validation(f...)
 	}
 	return now, nil
 }
 
-func (s *server) getTicketRules(w http.ResponseWriter, r *http.Request) error {
-	ev, err := s.eventForHolder(r)
+// GetTicketRules handles GET /v1/events/{ev}/ticket-rules.
+func (s *Server) GetTicketRules(w http.ResponseWriter, r *http.Request) error {
+	ev, err := s.EventForHolder(r)
 	if err != nil {
 		return err
 	}
@@ -84,21 +80,22 @@ func (s *server) getTicketRules(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	w.Header().Set("Cache-Control", ev.cacheControl())
-	return answer(w, http.StatusOK, rulesOf(ev, rules))
+	w.Header().Set("Cache-Control", ev.CacheControl())
+	return rest.WriteJSON(w, http.StatusOK, rulesOf(ev, rules))
 }
 
-// putTicketRules needs no memory of its key: the same rules again are the same rules.
-func (s *server) putTicketRules(w http.ResponseWriter, r *http.Request) error {
-	ev, key, err := s.eventForKey(r, scopeOrganiser)
+// SetTicketRules handles PUT /v1/events/{ev}/ticket-rules.
+// It needs no memory of its key: the same rules again are the same rules.
+func (s *Server) SetTicketRules(w http.ResponseWriter, r *http.Request) error {
+	ev, key, err := s.EventForKey(r, rest.ScopeOrganiser)
 	if err != nil {
 		return err
 	}
 	var body rulesBody
-	if err := decodeBody(w, r, &body, false); err != nil {
+	if err := rest.DecodeBody(w, r, &body, false); err != nil {
 		return err
 	}
-	if _, err := idempotencyKey(r); err != nil {
+	if _, err := rest.IdempotencyKey(r); err != nil {
 		return err
 	}
 	before, err := s.Orders.TicketRules(r.Context(), ev.Number)
@@ -112,6 +109,6 @@ func (s *server) putTicketRules(w http.ResponseWriter, r *http.Request) error {
 	if err := s.Orders.SetTicketRules(r.Context(), ev.Number, rules); err != nil {
 		return err
 	}
-	s.audit(r, key, "event.ticket_rules", prefixEvent+ev.ID.String(), rules.Names)
-	return answer(w, http.StatusOK, rulesOf(ev, rules))
+	s.Audit(r, key, "event.ticket_rules", rest.PrefixEvent+ev.ID.String(), rules.Names)
+	return rest.WriteJSON(w, http.StatusOK, rulesOf(ev, rules))
 }

@@ -1,13 +1,14 @@
-package api
+package tickets
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"net/http"
 	"time"
 
 	"ticketrush/ledger"
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/order"
 )
 
@@ -26,111 +27,90 @@ type offerDoc struct {
 	ExpiresIn int64  `json:"expires_in_s"`
 }
 
-func (s *server) offerDoc(o *ledger.TicketOffer, code string) *offerDoc {
-	return &offerDoc{ID: prefixOffer + o.ID.String(), Code: code, State: o.State, ExpiresAt: stamp(o.ExpiresAt),
-		ExpiresIn: secondsUntil(o.ExpiresAt, s.Now())}
+func (s *Server) offerDoc(o *ledger.TicketOffer, code string) *offerDoc {
+	return &offerDoc{ID: rest.PrefixOffer + o.ID.String(), Code: code, State: o.State,
+		ExpiresAt: rest.FormatTime(o.ExpiresAt),
+		ExpiresIn: rest.SecondsUntil(o.ExpiresAt, s.Now())}
 }
 
-type offerBody struct {
-	TTL *int64 `json:"ttl_s,omitempty"`
-}
-
-// postOffer offers a ticket. The code in the answer accepts it.
-func (s *server) postOffer(w http.ResponseWriter, r *http.Request) error {
+// OfferTicket handles POST /v1/tickets/{ticket}/offers.
+// It offers a ticket. The code in the answer accepts it.
+func (s *Server) OfferTicket(w http.ResponseWriter, r *http.Request) error {
 	t, _, key, err := s.ticket(r, r.PathValue("ticket"))
 	if err != nil {
 		return err
 	}
-	var body offerBody
-	if err := decodeBody(w, r, &body, true); err != nil {
+	var body rest.TTLBody
+	if err := rest.DecodeBody(w, r, &body, true); err != nil {
 		return err
 	}
 	ttl := int64(offerTTLDefault)
 	if body.TTL != nil {
 		if ttl = *body.TTL; ttl < offerTTLMin || ttl > offerTTLMax {
-			var f faults
-			f.add("/ttl_s", "%d to %d seconds.", offerTTLMin, offerTTLMax)
-			return invalid(f...)
+			var f problem.FieldErrors
+			f.Add("/ttl_s", "%d to %d seconds.", offerTTLMin, offerTTLMax)
+			return problem.Validation(f...)
 		}
 	}
-	by := s.ticketCredential(r, key, t)
+	by := s.TicketCredential(r, key, t)
 	giver, err := s.offeringFor(r.Context(), by, t)
 	if err != nil {
 		return err
 	}
-	scope, staff := orderScope(t.OrderID), giver.keyID()
-	if staff != nilID { // staff cannot replay the buyer's request to learn its code
-		scope = hashed("scope/offer", scope[:], staff[:])
+	scope, staff := rest.OrderScope(t.OrderID), giver.KeyID()
+	if staff != rest.NilID { // staff cannot replay the buyer's request to learn its code
+		scope = rest.HashID("scope/offer", scope[:], staff[:])
 	}
-	req, err := request(r, scope, "ticket.offer", t.ID.String(), body)
+	req, err := rest.IdempotentRequest(r, scope, "ticket.offer", t.ID.String(), body)
 	if err != nil {
 		return err
 	}
-	offer, again, err := s.Orders.OfferTicket(r.Context(), t.ID, requestID(req),
+	offer, again, err := s.Orders.OfferTicket(r.Context(), t.ID, rest.RequestID(req),
 		s.Now().Add(time.Duration(ttl)*time.Second))
 	if err != nil {
-		return missing(err, "ticket")
+		return problem.NameNotFound(err, "ticket")
 	}
-	s.auditStaff(r, by, "ticket.offer", prefixTicket+t.ID.String(), "")
-	if err := s.recordOrigin(r.Context(), offer.ID, staff); err != nil {
+	s.AuditStaff(r, by, "ticket.offer", rest.PrefixTicket+t.ID.String(), "")
+	if err := s.RecordOrigin(r.Context(), offer.ID, staff); err != nil {
 		return err
 	}
 	if again {
-		replayed(w)
-		return answer(w, http.StatusOK, s.offerDoc(&offer.TicketOffer, offer.Code))
+		rest.MarkReplayed(w)
+		return rest.WriteJSON(w, http.StatusOK, s.offerDoc(&offer.TicketOffer, offer.Code))
 	}
-	return answer(w, http.StatusCreated, s.offerDoc(&offer.TicketOffer, offer.Code))
+	return rest.WriteJSON(w, http.StatusCreated, s.offerDoc(&offer.TicketOffer, offer.Code))
 }
 
 // offeringFor returns the credential that a ticket's offer is bound to. The key that opened the order acts for the
 // buyer, but not for the recipient of a transfer.
-func (s *server) offeringFor(ctx context.Context, by credential, t *ledger.Ticket) (credential, error) {
-	if t.Transferred && s.binds(by) {
+func (s *Server) offeringFor(ctx context.Context, by rest.Credential, t *ledger.Ticket) (rest.Credential, error) {
+	if t.Transferred && s.BindsToKey(by) {
 		return by, nil
 	}
-	return s.actingFor(ctx, by, t.OrderID)
+	return s.EffectiveCredential(ctx, by, t.OrderID)
 }
 
-// findOffer returns the offer of a code, and the API key that it is bound to, if any. An open offer ends with its key.
-// Like Orders.ShowOffer, it returns an offer that cannot be accepted together with an order.TicketRefused.
-func (s *server) findOffer(ctx context.Context, code string) (ledger.TicketOffer, *Key, error) {
-	offer, refused := s.Orders.ShowOffer(ctx, code)
-	if _, found := errors.AsType[*order.TicketRefused](refused); refused != nil && !found {
-		return offer, nil, refused
-	}
-	origin, err := s.origin(ctx, offer.ID)
-	if err != nil || origin == nilID {
-		return offer, nil, cmp.Or(err, refused)
-	}
-	key, err := s.validKey(ctx, origin)
-	if err == nil && key == nil && offer.State != "accepted" {
-		err = errOfferKeyInvalid
-	}
-	return offer, key, cmp.Or(err, refused)
-}
-
-var errOfferKeyInvalid error = &order.TicketRefused{Why: ledger.ChangeOfferOver}
-
-func (s *server) deleteOffer(w http.ResponseWriter, r *http.Request) error {
+// CancelOffer handles DELETE /v1/tickets/{ticket}/offers/{offer}.
+func (s *Server) CancelOffer(w http.ResponseWriter, r *http.Request) error {
 	t, _, key, err := s.ticket(r, r.PathValue("ticket"))
 	if err != nil {
 		return err
 	}
-	id, ok := parseID(r.PathValue("offer"), prefixOffer)
+	id, ok := rest.ParseID(r.PathValue("offer"), rest.PrefixOffer)
 	if !ok {
-		return refuse(kindNotFound, "This is not the id of an offer.")
+		return problem.New(problem.NotFound, "This is not the id of an offer.")
 	}
-	if _, err := idempotencyKey(r); err != nil {
+	if _, err := rest.IdempotencyKey(r); err != nil {
 		return err
 	}
 	again, err := s.Orders.CancelOffer(r.Context(), t.ID, id)
 	if err != nil {
-		return missing(err, "offer")
+		return problem.NameNotFound(err, "offer")
 	}
 	if again {
-		replayed(w)
+		rest.MarkReplayed(w)
 	}
-	s.auditStaff(r, s.ticketCredential(r, key, t), "ticket.offer.cancel", prefixTicket+t.ID.String(), "")
+	s.AuditStaff(r, s.TicketCredential(r, key, t), "ticket.offer.cancel", rest.PrefixTicket+t.ID.String(), "")
 	w.WriteHeader(http.StatusNoContent)
 	return nil
 }
@@ -139,29 +119,20 @@ type transferBody struct {
 	Code *string `json:"code"`
 }
 
-const (
-	// offerCodeMax bounds a code as people type it, with spaces and dashes.
-	offerCodeMax = 64
-	// offerCookie keeps the code that a browser was shown last, for offerCookieFor: until its page is loaded again, or
-	// somebody comes back from signing in.
-	offerCookie    = "offer"
-	offerCookieFor = time.Hour
-)
-
 // readOfferCode reads the code of the body, or else the one that the browser keeps.
 func readOfferCode(w http.ResponseWriter, r *http.Request) (code string, kept bool, err error) {
 	var body transferBody
-	if err := decodeBody(w, r, &body, false); err != nil {
+	if err := rest.DecodeBody(w, r, &body, false); err != nil {
 		return "", false, err
 	}
-	code = value(body.Code)
-	if cookie, err := r.Cookie(offerCookie); err == nil && body.Code == nil {
+	code = rest.StringValue(body.Code)
+	if cookie, err := r.Cookie(rest.OfferCookie); err == nil && body.Code == nil {
 		code, kept = cookie.Value, true
 	}
-	if code == "" || len(code) > offerCodeMax {
-		var f faults
-		f.add("/code", "The code that the ticket's owner was given, at most %d letters.", offerCodeMax)
-		return "", false, invalid(f...)
+	if code == "" || len(code) > rest.OfferCodeMax {
+		var f problem.FieldErrors
+		f.Add("/code", "The code that the ticket's owner was given, at most %d letters.", rest.OfferCodeMax)
+		return "", false, problem.Validation(f...)
 	}
 	return code, kept, nil
 }
@@ -171,84 +142,87 @@ type offeredDoc struct {
 	Event   string    `json:"event"`
 	Seat    string    `json:"seat"`
 	Section string    `json:"section"`
-	placeDoc
+	rest.SeatNamesDoc
 	Type         string `json:"type"`
 	Names        string `json:"names"`
 	NeedsAccount bool   `json:"needs_account"`
 }
 
-// postOfferCode returns the offer of a code. It is a POST because servers log the addresses of GETs.
-func (s *server) postOfferCode(w http.ResponseWriter, r *http.Request) error {
+// ShowOffer handles POST /v1/ticket-offers.
+// It returns the offer of a code. It is a POST because servers log the addresses of GETs.
+func (s *Server) ShowOffer(w http.ResponseWriter, r *http.Request) error {
 	code, kept, err := readOfferCode(w, r)
 	if err != nil {
 		return err
 	}
-	offer, _, err := s.findOffer(r.Context(), code)
+	offer, _, err := s.FindOffer(r.Context(), code)
 	if err != nil {
-		return missing(err, "offer; check the code")
+		return problem.NameNotFound(err, "offer; check the code")
 	}
 	seat := offer.Seat
-	ev, ok := s.eventByNumber(offer.Event)
+	ev, ok := s.EventByNumber(offer.Event)
 	if !ok {
-		return errNotYetKnown
+		return rest.ErrCatalogStale
 	}
 	rules, err := s.Orders.TicketRules(r.Context(), ev.Number)
 	if err != nil {
 		return err
 	}
-	doc := offeredDoc{Offer: s.offerDoc(&offer, ""), Event: prefixEvent + ev.ID.String(), Seat: ev.label(seat),
-		Type: nameAt(ev.Types, offer.Type), Names: rules.Names,
+	doc := offeredDoc{Offer: s.offerDoc(&offer, ""), Event: rest.PrefixEvent + ev.ID.String(), Seat: ev.SeatLabel(seat),
+		Type: rest.NameAt(ev.Types, offer.Type), Names: rules.Names,
 		NeedsAccount: s.Accounts != nil}
-	if seg := ev.segment(seat.Segment()); seg != nil {
-		doc.Section, doc.placeDoc = seg.Section, ev.called(seat)
+	if seg := ev.PrimarySegment(seat.Segment()); seg != nil {
+		doc.Section, doc.SeatNamesDoc = seg.Section, ev.SeatNames(seat)
 	}
 	if kept {
 		doc.Offer.Code = code // what the page then accepts is what it shows, whatever other tabs have looked at
 	}
-	s.setToken(w, r, offerCookie, code, s.Now().Add(offerCookieFor))
-	return answer(w, http.StatusOK, doc)
+	s.SetTokenCookie(w, r, rest.OfferCookie, code, s.Now().Add(rest.OfferCookieFor))
+	return rest.WriteJSON(w, http.StatusOK, doc)
 }
 
-// postTransfer accepts an offer. Where the organiser's site has accounts, the recipient has to be one.
-func (s *server) postTransfer(w http.ResponseWriter, r *http.Request) error {
+// AcceptTicket handles POST /v1/ticket-transfers.
+// It accepts an offer. Where the organiser's site has accounts, the recipient has to be one.
+func (s *Server) AcceptTicket(w http.ResponseWriter, r *http.Request) error {
 	code, _, err := readOfferCode(w, r)
 	if err != nil {
 		return err
 	}
-	account, err := s.account(r)
+	account, err := s.AccountName(r)
 	if err != nil {
 		return err
 	}
 	if account == "" && s.Accounts != nil {
-		return accountProblem("missing",
-			"A ticket goes from one account to another: send the account of the site as "+accountHeader+".")
+		return rest.AccountProblem("missing",
+			"A ticket goes from one account to another: send the account of the site as "+rest.AccountHeader+".")
 	}
 	// Another account is another requester, under whatever key.
-	scope := hashed("scope/transfer", []byte(code), []byte(account))
-	req, err := request(r, scope, "ticket.accept", "", nil)
+	scope := rest.HashID("scope/transfer", []byte(code), []byte(account))
+	req, err := rest.IdempotentRequest(r, scope, "ticket.accept", "", nil)
 	if err != nil {
 		return err
 	}
 	// AcceptOffer decides about an offer that has ended, because this request may be the retry of its acceptance.
-	_, key, err := s.findOffer(r.Context(), code)
-	if _, ended := errors.AsType[*order.TicketRefused](err); err != nil && !ended || errors.Is(err, errOfferKeyInvalid) {
-		return missing(err, "offer; check the code")
+	_, key, err := s.FindOffer(r.Context(), code)
+	if _, ended := errors.AsType[*order.TicketRefused](err); err != nil && !ended ||
+		errors.Is(err, rest.ErrOfferKeyInvalid) {
+		return problem.NameNotFound(err, "offer; check the code")
 	}
-	t, again, err := s.Orders.AcceptOffer(r.Context(), code, account, requestID(req))
+	t, again, err := s.Orders.AcceptOffer(r.Context(), code, account, rest.RequestID(req))
 	if err != nil {
-		return missing(err, "offer; check the code")
+		return problem.NameNotFound(err, "offer; check the code")
 	}
-	ev, ok := s.eventByNumber(t.Event)
+	ev, ok := s.EventByNumber(t.Event)
 	if !ok {
-		return errNotYetKnown
+		return rest.ErrCatalogStale
 	}
-	s.clearToken(w, r, offerCookie)
-	w.Header().Set("Location", "/v1/tickets/"+prefixTicket+t.ID.String())
+	s.ClearTokenCookie(w, r, rest.OfferCookie)
+	w.Header().Set("Location", "/v1/tickets/"+rest.PrefixTicket+t.ID.String())
 	if again {
-		replayed(w)
-		return s.answerTicket(w, r, credential{}, ev, &t, http.StatusOK)
+		rest.MarkReplayed(w)
+		return s.answerTicket(w, r, rest.Credential{}, ev, &t, http.StatusOK)
 	}
-	s.auditStaff(r, credential{key: key}, "ticket.transfer", prefixTicket+t.ID.String(),
+	s.AuditStaff(r, rest.Credential{Key: key}, "ticket.transfer", rest.PrefixTicket+t.ID.String(),
 		"an offer of this key was accepted")
-	return s.answerTicket(w, r, credential{}, ev, &t, http.StatusCreated)
+	return s.answerTicket(w, r, rest.Credential{}, ev, &t, http.StatusCreated)
 }

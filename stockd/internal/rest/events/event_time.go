@@ -1,0 +1,111 @@
+package events
+
+import (
+	"time"
+
+	"ticketrush/stockd/internal/rest"
+	"ticketrush/stockd/internal/rest/problem"
+)
+
+// noZone says how to write a time zone.
+const noZone = "There is no time zone %q. Write its IANA name, for example Europe/Berlin."
+
+// checkTimes finds times in the wrong order.
+func checkTimes(ev *rest.Event, f *problem.FieldErrors) {
+	if !ev.EndsAt.IsZero() && !ev.EndsAt.After(ev.StartsAt) {
+		f.Add("/ends_at", "The event has to end after its start, %s.", ev.FormatLocal(ev.StartsAt))
+		return
+	}
+	if !ev.SalesUntil.IsZero() {
+		if !ev.OpensAt.Before(ev.SalesUntil) {
+			f.Add("/opens_at", "Sales have to open before they end, %s.", ev.FormatLocal(ev.SalesUntil))
+		}
+		if end := ev.TicketsExpireAt(); ev.SalesUntil.After(end) {
+			f.Add("/sales_until", "Sales have to end while tickets are valid, by %s. A longer event needs a later "+
+				"ends_at.", ev.FormatLocal(end))
+		}
+	}
+	if ev.RefundsUntil.IsZero() {
+		return
+	}
+	if end := ev.CapRefunds(ev.RefundsUntil); ev.RefundsUntil.After(end) {
+		f.Add("/refunds_until", "Buyers cannot give tickets back after the event: choose a time up to %s.",
+			ev.FormatLocal(end))
+	}
+	if !ev.OpensAt.IsZero() && !ev.RefundsUntil.After(ev.OpensAt) {
+		f.Add("/refunds_until", "Choose a time after sales open, %s: nobody has a ticket to give back before.",
+			ev.FormatLocal(ev.OpensAt))
+	}
+}
+
+// warnOfTimes finds times that are probably mistyped.
+func warnOfTimes(ev *rest.Event, now time.Time, warn func(string, ...any)) {
+	switch {
+	case !ev.StartsAt.After(now):
+		warn("The event is in the past: it began at %s. Check the year.", ev.FormatLocal(ev.StartsAt))
+		return
+	case ev.StartsAt.After(now.AddDate(yearsAhead, 0, 0)):
+		warn("The event is more than %d years ahead: it begins at %s. Check the year.", yearsAhead,
+			ev.FormatLocal(ev.StartsAt))
+	}
+	if ev.NodeEvent().SalesOver(now) {
+		warn("sales_until is in the past: nobody can buy since %s, except at the box office.", ev.FormatLocal(ev.SalesUntil))
+	}
+	if !ev.RefundsUntil.IsZero() && !ev.RefundsUntil.After(now) {
+		warn("refunds_until is in the past: buyers could give tickets back until %s.", ev.FormatLocal(ev.RefundsUntil))
+	}
+}
+
+// warnOfOffsets finds times whose offset from UTC is not the one of the venue on that day, as after the clocks change.
+// Times in UTC are certain.
+func (b *EventBody) warnOfOffsets(ev *rest.Event, warn func(string, ...any)) {
+	for _, t := range []struct {
+		name string
+		at   *time.Time
+	}{{"starts_at", b.StartsAt}, {"ends_at", b.EndsAt}, {"opens_at", b.OpensAt}, {"sales_until", b.Until},
+		{"refunds_until", b.Refunds}} {
+		if t.at == nil {
+			continue
+		}
+		_, written := t.at.Zone()
+		_, there := t.at.In(ev.Location()).Zone()
+		switch {
+		case written == 0 || written == there:
+		case ev.TimeZone == "":
+			warn("The event has no time_zone, so its tickets say %s. Name the zone of the venue, for example "+
+				"Europe/Berlin.", ev.FormatLocal(ev.StartsAt))
+			return
+		default:
+			warn("%s is written as %s: that is %s at the venue. Check its offset from UTC.", t.name,
+				t.at.Format(time.RFC3339), ev.FormatLocal(*t.at))
+		}
+	}
+}
+
+// keptTimes says which times an event has kept that was sent again with others. They may be changed after it was made,
+// so they do not make it another event.
+func keptTimes(ev *rest.Event, sent *rest.Event) (list []string) {
+	for _, m := range []struct {
+		name      string
+		has, sent time.Time
+	}{
+		{"ends_at", ev.EndsAt, sent.EndsAt},
+		{"sales_until", ev.NodeEvent().SaleEnds(), sent.SalesUntil},
+		{"refunds_until", ev.RefundsUntil, sent.RefundsUntil},
+	} {
+		if m.sent.IsZero() || m.sent.Equal(m.has) || m.name == "sales_until" && m.sent.Equal(sent.StartsAt) {
+			continue
+		}
+		has := "without one"
+		if !m.has.IsZero() {
+			has = "at " + ev.FormatLocal(m.has)
+		}
+		list = append(list, "The event was there before, and its "+m.name+" stays "+has+". `stockd event change` "+
+			"changes it.")
+	}
+	if sent.TimeZone != "" && sent.TimeZone != ev.TimeZone {
+		list = append(list, "The event was there before, and stays in the time zone "+ev.Location().String()+". "+
+			"`stockd event change` changes it.")
+	}
+	return list
+}

@@ -1,0 +1,113 @@
+package rest
+
+import (
+	"net/http"
+	"strconv"
+
+	"github.com/google/uuid"
+
+	"ticketrush/stockd/internal/rest/problem"
+	"ticketrush/stockd/node"
+	"ticketrush/stockd/order"
+	"ticketrush/stockd/stock"
+)
+
+// AuthorizeHold reads the hold's id and checks that the bearer made the hold, or works at the box office.
+func (s *Shared) AuthorizeHold(r *http.Request) (uuid.UUID, *Key, error) {
+	text := r.PathValue("id")
+	id, ok := ParseID(text, PrefixHold)
+	if !ok {
+		return NilID, nil, problem.New(problem.NotFound, "This is not the id of a hold.")
+	}
+	if key, ok, err := s.LookupKey(r); ok || err != nil {
+		if err == nil && !key.HasScope(ScopeBoxOffice) && r.Header.Get("X-Hold-Token") == "" {
+			err = problem.New(problem.Forbidden, "The API key "+key.Name+" lacks the scope "+ScopeBoxOffice+
+				"; send the hold's token.")
+		}
+		if err != nil || key.HasScope(ScopeBoxOffice) {
+			return id, &key, err
+		}
+	}
+	token := tokenOf(r, "X-Hold-Token", text)
+	if token == "" {
+		return NilID, nil, problem.New(problem.NotYours, "Send the token that came with the hold: X-Hold-Token.")
+	}
+	if err := s.Tokens.Check(order.PurposeHold, token, id); err != nil && !s.IsBoundToken(order.PurposeHold, token, id) {
+		return NilID, nil, problem.New(problem.NotYours, "The token is not of this hold.").WithCause(err)
+	}
+	return id, nil, nil
+}
+
+// HoldGone is the answer when there is no such hold: its maker knows that there was one.
+func HoldGone(key *Key) *problem.Problem {
+	if key != nil {
+		return problem.New(problem.NotFound, "There is no such hold, or it is over.")
+	}
+	return problem.New(problem.HoldExpired, "The hold is over: its deadline has passed, or it was released.")
+}
+
+// HoldScope is the scope of the keys of those who have the hold's token: a pass may have expired since.
+func HoldScope(id uuid.UUID) uuid.UUID { return HashID("scope/hold", id[:]) }
+
+// FindHold finds the hold, and its event with the hold's prices.
+func (s *Shared) FindHold(r *http.Request) (stock.HoldView, *Event, *Key, error) {
+	id, key, err := s.AuthorizeHold(r)
+	if err != nil {
+		return stock.HoldView{}, nil, nil, err
+	}
+	if err := s.CheckCredential(r.Context(), s.HoldCredential(r, key)); err != nil {
+		return stock.HoldView{}, nil, nil, err
+	}
+	if err := s.CheckOwner(r, stock.CoordinatorOf(id)); err != nil {
+		return stock.HoldView{}, nil, nil, err
+	}
+	view, found, err := s.Node.Find(r.Context(), id)
+	if err != nil {
+		return stock.HoldView{}, nil, nil, err
+	}
+	if !found {
+		return stock.HoldView{ID: id}, nil, key, HoldGone(key)
+	}
+	ev, ok := s.EventByNumber(view.Event)
+	if !ok {
+		return stock.HoldView{}, nil, nil, ErrCatalogStale
+	}
+	if key == nil {
+		if err := s.CheckAccessExpiry(ev, s.AccessExpiry(ev)); err != nil {
+			return stock.HoldView{}, nil, nil, err
+		}
+	}
+	if key != nil && !key.CoversEvent(ev) {
+		return stock.HoldView{}, nil, nil, HoldGone(key)
+	}
+	if ev, err = ev.WithTerms(view.Terms); err != nil {
+		return stock.HoldView{}, nil, nil, err
+	}
+	return view, ev, key, nil
+}
+
+// Release releases a hold, including all sub-holds of a multi-segment hold.
+func (s *Shared) Release(r *http.Request, view stock.HoldView, req stock.Request) (stock.Answer, error) {
+	if view.Wide() {
+		return s.Node.EndWide(r.Context(), view, req)
+	}
+	return s.Node.Do(r.Context(), stock.Command{Kind: stock.KindRelease, Event: view.Event, Segment: view.Segment,
+		Hold: view.ID, Request: req})
+}
+
+// CheckOwner returns a wrong-node problem if a direct client should have called another node.
+func (s *Shared) CheckOwner(r *http.Request, part stock.PartitionID) error {
+	if r.Header.Get("X-Stockd-Direct") != "1" || r.Header.Get("X-Stockd-Hop") != "" {
+		return nil
+	}
+	owner, known := s.Node.Owner(part)
+	if !known {
+		return &node.ErrMoving{}
+	}
+	if owner.NodeID == s.Node.ID() {
+		return nil
+	}
+	return problem.New(problem.WrongNode, "Ask the owner.").WithHeader("X-Stockd-Owner", owner.APIAddr).
+		WithHeader("X-Stockd-Epoch",
+			strconv.FormatInt(owner.Epoch, 10))
+}

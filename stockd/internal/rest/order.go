@@ -1,0 +1,115 @@
+package rest
+
+import (
+	"net/http"
+
+	"github.com/google/uuid"
+
+	"ticketrush/ledger"
+	"ticketrush/stockd/contact"
+	"ticketrush/stockd/internal/rest/problem"
+	"ticketrush/stockd/order"
+	"ticketrush/stockd/stock"
+)
+
+// BuyerDoc is the JSON form of a buyer's contact details.
+type BuyerDoc struct {
+	contact.Contact
+	Unreadable bool `json:"unreadable,omitempty"`
+}
+
+// KnownMax bounds how many orders, and how many tickets, one list reads. Browsers send the cookies that are set last at
+// the end.
+const KnownMax = 100
+
+// EventSummary identifies an event in a list. It is empty if this node does not know the event yet.
+type EventSummary struct {
+	Event     string `json:"event,omitempty"`
+	EventName string `json:"event_name,omitempty"`
+	StartsAt  string `json:"starts_at,omitempty"`
+}
+
+// SummarizeEvent returns an event and its summary, or nil and an empty summary if this node does not know it yet.
+func (s *Shared) SummarizeEvent(number stock.EventID) (*Event, EventSummary) {
+	ev, ok := s.EventByNumber(number)
+	if !ok {
+		return nil, EventSummary{}
+	}
+	return ev, EventSummary{Event: PrefixEvent + ev.ID.String(), EventName: ev.Name, StartsAt: FormatTime(ev.StartsAt)}
+}
+
+// OrderNumber is the short number of an order, by which buyers and support call it.
+func OrderNumber(id uuid.UUID) string { return order.Number(id) }
+
+// OrderLines returns the order lines, with current prices, for held seats.
+func (ev *Event) OrderLines(seats []stock.HeldSeat) []stock.OrderLine {
+	lines := make([]stock.OrderLine, 0, len(seats))
+	for _, seat := range seats {
+		tier, _ := ev.NodeEvent().Price(ev.NodeEvent().Category(seat.Seat), seat.Type)
+		lines = append(lines, stock.OrderLine{Seat: seat.Seat, Type: seat.Type, Face: tier.Face,
+			Fee: tier.Fee, Tax: tier.Tax})
+	}
+	return lines
+}
+
+// Order finds the order of a path. It requires the order's token, or an API key with a scope.
+func (s *Shared) Order(r *http.Request, scope string) (*ledger.Order, *Event, *Key, error) {
+	id, err := PathOrderID(r)
+	if err != nil {
+		return nil, nil, nil, err
+	}
+	key, err := s.AuthorizeOrder(r, id, scope)
+	if err != nil {
+		return nil, nil, nil, err
+	}
+	if err := s.CheckCredential(r.Context(), s.OrderCredential(r, key, id)); err != nil {
+		return nil, nil, nil, err
+	}
+	o, err := s.Orders.Get(r.Context(), id)
+	if err != nil {
+		return nil, nil, nil, err
+	}
+	ev, ok := s.EventByNumber(o.Event)
+	if !ok {
+		return nil, nil, nil, ErrCatalogStale
+	}
+	switch {
+	case key == nil:
+		err = s.RequireAccess(r, ev, id)
+	case !key.CoversEvent(ev):
+		err = order.ErrNotFound
+	}
+	return &o, ev, key, err
+}
+
+// PathOrderID parses the order ID in the request's path.
+func PathOrderID(r *http.Request) (uuid.UUID, error) {
+	id, ok := ParseID(r.PathValue("id"), PrefixOrder)
+	if !ok {
+		return id, problem.New(problem.NotFound, "This is not the id of an order.")
+	}
+	return id, nil
+}
+
+// AuthorizeOrder checks the token of an order, or the API key.
+func (s *Shared) AuthorizeOrder(r *http.Request, id uuid.UUID, scope string) (*Key, error) {
+	if key, ok, err := s.LookupKey(r); ok || err != nil {
+		if err != nil || key.HasScope(scope) {
+			return &key, err
+		}
+	}
+	token := OrderToken(r, id)
+	if token == "" {
+		return nil, problem.New(problem.NotYours, "Send the token that came with the order: X-Order-Token.")
+	}
+	return nil, s.checkOrderToken(token, id)
+}
+
+// OrderScope returns the idempotency scope of requests about an order.
+func OrderScope(id uuid.UUID) uuid.UUID { return HashID("scope/order", id[:]) }
+
+// Limits of a refund's wish.
+const (
+	RefundItemsMax  = 1000
+	RefundReasonMax = 200 // letters
+)

@@ -1,0 +1,24 @@
+package rest
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"ticketrush/ledger"
+)
+
+// RoomOwnerName returns the name of a room's owner for messages.
+func RoomOwnerName(a *ledger.RoomAccess) string { return cmp.Or(a.Organiser, "the operator") }
+
+// RoomAccess returns a room's owner, or nil if the name is unused.
+func (s *Shared) RoomAccess(ctx context.Context, room string) (*ledger.RoomAccess, error) {
+	if s.Access == nil || room == "" {
+		return nil, nil
+	}
+	access, err := s.Access.RoomAccess(ctx, room)
+	if errors.Is(err, ledger.ErrNotFound) {
+		return nil, nil
+	}
+	return &access, err
+}

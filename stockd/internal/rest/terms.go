@@ -1,0 +1,56 @@
+package rest
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"ticketrush/ledger"
+	"ticketrush/stockd/node"
+	"ticketrush/stockd/stock"
+)
+
+// WithTerms returns the event with the prices of a hold's terms.
+func (ev *Event) WithTerms(terms stock.Terms) (*Event, error) {
+	switch version := int(terms.Version); {
+	case version > len(ev.Former):
+		return nil, ErrCatalogStale
+	case version < len(ev.Former):
+		ev = new(*ev)
+		ev.Tiers = ev.Former[version].Tiers
+	}
+	return ev.WithDiscount(terms.Discount), nil
+}
+
+// WithDiscount returns the event with its prices after a discount.
+func (ev *Event) WithDiscount(d stock.Discount) *Event {
+	if d == (stock.Discount{}) {
+		return ev
+	}
+	ev = new(*ev)
+	ev.Tiers = slices.Clone(ev.Tiers)
+	for i := range ev.Tiers {
+		t := &ev.Tiers[i]
+		t.Face, t.Fee, t.Tax = d.Lower(t.Type, t.Face, t.Fee, t.Tax)
+	}
+	return ev
+}
+
+// RefundsUntil returns the deadline for the buyer's own refund of an order; zero: there is none. It is the latest of
+// the hold's terms and all later ones, but not after the event's current end.
+func (s *Shared) RefundsUntil(ctx context.Context, ev *Event, o *ledger.Order) (time.Time, error) {
+	until := ev.RefundsUntil
+	longer := func(f node.FormerTerms) bool { return f.RefundsUntil.After(until) }
+	if slices.ContainsFunc(ev.Former, longer) {
+		terms, err := s.Node.HoldTerms(ctx, o.Hold)
+		if err != nil {
+			return time.Time{}, err
+		}
+		for _, f := range ev.Former[min(int(terms.Version), len(ev.Former)):] {
+			if longer(f) {
+				until = f.RefundsUntil
+			}
+		}
+	}
+	return ev.CapRefunds(until), nil
+}

@@ -1,0 +1,27 @@
+// Package tickets serves the API's routes for tickets: printing, holder names, transfers, calendar entries and
+// check-in. It also composes the mails that carry tickets.
+package tickets
+
+import (
+	netmail "net/mail"
+
+	"ticketrush/stockd/contact"
+	"ticketrush/stockd/internal/rest"
+)
+
+// Config holds the dependencies of a Server. The fields of api.Config with the same names document them.
+type Config struct {
+	Node     Node
+	Orders   Orders
+	Contacts *contact.Book
+	MailFrom netmail.Address
+}
+
+// Server handles requests about tickets.
+type Server struct {
+	*rest.Shared
+	Config
+}
+
+// New returns a Server.
+func New(shared *rest.Shared, cfg Config) *Server { return &Server{Shared: shared, Config: cfg} }
