@@ -2,6 +2,7 @@ package api
 
 import (
 	"net/http"
+	"slices"
 
 	"ticketrush/stockd/internal/rest"
 )
@@ -16,6 +17,11 @@ type route struct {
 
 // routes returns the route table. The handlers in Pages and Admin are mounted separately.
 func (s *server) routes() []route {
+	return slices.Concat(s.eventRoutes(), s.holdRoutes(), s.orderRoutes(), s.ticketRoutes(), s.staffRoutes(),
+		s.operatorRoutes())
+}
+
+func (s *server) eventRoutes() []route {
 	return []route{
 		{http.MethodPost, "/v1/charts", s.events.ImportChart, withKey, operate.orDry()},
 		{http.MethodPost, "/v1/events", s.events.CreateEvent, withKey, operate.orDry()},
@@ -32,10 +38,6 @@ func (s *server) routes() []route {
 		{http.MethodPost, "/v1/events/{ev}/cancellation", s.events.CancelEvent, withKey, operate.orDry()},
 		{http.MethodGet, "/v1/events/{ev}/cancellation", s.events.GetCancellation, withKey, operate},
 		{http.MethodPost, "/v1/events/{ev}/postponement", s.events.PostponeEvent, withKey, operate.orDry()},
-		{http.MethodGet, "/v1/events/{ev}/report", s.boxoffice.ReportEvent, withKey, operate},
-		{http.MethodGet, "/v1/till", s.boxoffice.GetTill, withKey, operate},
-		{http.MethodGet, "/v1/events/{ev}/guests", s.boxoffice.ListGuests, withKey, operate},
-		{http.MethodPost, "/v1/events/{ev}/guests", s.boxoffice.InviteGuests, withKey, export.orDry()},
 		{http.MethodGet, "/v1/events/{ev}/changes", s.events.ListChanges, withKey, operate},
 		{http.MethodGet, "/v1/events/{ev}/allocations", s.events.ListAllocations, withKey, operate},
 		{http.MethodPut, "/v1/events/{ev}/allocations/{name}", s.events.SetAllocation, withKey, operate.orDry()},
@@ -44,15 +46,24 @@ func (s *server) routes() []route {
 		{http.MethodDelete, "/v1/events/{ev}/moves/{id}", s.events.CancelMove, withKey, operate.orDry()},
 		{http.MethodPut, "/v1/events/{ev}/areas/{area}", s.events.SetCapacity, withKey, operate.orDry()},
 		{http.MethodGet, "/v1/events/{ev}/map", s.events.GetMap, nil, browse},
+	}
+}
+
+func (s *server) holdRoutes() []route {
+	return []route{
 		{http.MethodGet, "/v1/events/{ev}/availability", s.holds.GetAvailability, nil, browse},
 		{http.MethodGet, "/v1/events/{ev}/availability/stream", s.holds.StreamAvailability, nil, browse},
 		{http.MethodPost, "/v1/events/{ev}/holds", s.holds.CreateHold, withPass, hold},
 		{http.MethodGet, "/v1/holds/{id}", s.holds.GetHold, withHold, look},
 		{http.MethodPatch, "/v1/holds/{id}", s.holds.ChangeHold, withHold, buy},
 		{http.MethodDelete, "/v1/holds/{id}", s.holds.ReleaseHold, withHold, buy},
+	}
+}
+
+func (s *server) orderRoutes() []route {
+	return []route{
 		{http.MethodPost, "/v1/holds/{id}/order", s.orders.OpenOrder, withHold, buy},
 		{http.MethodGet, "/v1/orders", s.orders.ListOrders, nil, look},
-		{http.MethodPost, "/v1/order-searches", s.boxoffice.FindOrders, withKey, operate},
 		{http.MethodPatch, "/v1/orders/{id}/buyer", s.orders.CorrectAddress, withKey, buy},
 		{http.MethodGet, "/v1/orders/{id}", s.orders.GetOrder, withOrder, look},
 		{http.MethodPost, "/v1/orders/{id}/cancel", s.orders.CancelOrder, withOrder, buy},
@@ -60,17 +71,23 @@ func (s *server) routes() []route {
 		{http.MethodPost, "/v1/orders/{id}/refunds", s.orders.RefundOrder, withOrder, buy},
 		{http.MethodPost, "/v1/orders/{id}/refunds/{refund}/payment", s.orders.RecordRefundPayment, withKey, buy},
 		{http.MethodPost, "/v1/orders/{id}/payments", s.orders.StartPayment, withOrder, buy.orDry()},
-		{http.MethodGet, "/v1/orders/{id}/tickets", s.tickets.ListTickets, withOrder, look},
-		{http.MethodGet, "/v1/orders/{id}/tickets.html", s.tickets.PrintTickets, withOrder, look},
-		{http.MethodGet, "/v1/orders/{id}/tickets.pdf", s.tickets.GetTicketsPDF, withOrder, look},
 		{http.MethodGet, "/v1/orders/{id}/receipt", s.orders.GetReceipt, withOrder, look},
 		{http.MethodGet, "/v1/orders/{id}/receipt.html", s.orders.PrintReceipt, withOrder, look},
 		{http.MethodGet, "/v1/orders/{id}/receipt.pdf", s.orders.GetReceiptPDF, withOrder, look},
 		{http.MethodPost, "/v1/orders/{id}/links", s.orders.LinkOrder, withOrder, buy},
-		{http.MethodGet, "/v1/orders/{id}/calendar.ics", s.tickets.GetCalendar, withOrder, look},
 		{http.MethodPost, "/v1/orders/{id}/mails", s.orders.MailOrder, withOrder, buy},
 		{http.MethodPost, "/v1/events/{ev}/lost-tickets", s.orders.MailLostTickets, nil, hold},
 		{http.MethodPost, "/v1/order-links", s.orders.OpenOrderLink, withLink, buy},
+		{http.MethodPost, "/v1/webhooks/{provider}", s.orders.ReceiveWebhook, withSignature, buy},
+	}
+}
+
+func (s *server) ticketRoutes() []route {
+	return []route{
+		{http.MethodGet, "/v1/orders/{id}/tickets", s.tickets.ListTickets, withOrder, look},
+		{http.MethodGet, "/v1/orders/{id}/tickets.html", s.tickets.PrintTickets, withOrder, look},
+		{http.MethodGet, "/v1/orders/{id}/tickets.pdf", s.tickets.GetTicketsPDF, withOrder, look},
+		{http.MethodGet, "/v1/orders/{id}/calendar.ics", s.tickets.GetCalendar, withOrder, look},
 		{http.MethodGet, "/v1/tickets/{file}", s.tickets.GetTicketFile, withTicket, look},
 		{http.MethodGet, "/v1/events/{ev}/ticket-rules", s.tickets.GetTicketRules, nil, browse},
 		{http.MethodPut, "/v1/events/{ev}/ticket-rules", s.tickets.SetTicketRules, withKey, operate},
@@ -80,6 +97,27 @@ func (s *server) routes() []route {
 		{http.MethodDelete, "/v1/tickets/{ticket}/offers/{offer}", s.tickets.CancelOffer, withTicket, buy},
 		{http.MethodPost, "/v1/ticket-offers", s.tickets.ShowOffer, nil, hold},
 		{http.MethodPost, "/v1/ticket-transfers", s.tickets.AcceptTicket, nil, hold},
+		{http.MethodGet, "/v1/events/{ev}/gate-bundle", s.tickets.GetGateBundle, withKey, operate},
+		{http.MethodGet, "/v1/events/{ev}/revocations", s.tickets.ListRevocations, withKey, operate},
+		{http.MethodPost, "/v1/events/{ev}/checkins", s.tickets.CheckIn, withKey, buy},
+	}
+}
+
+func (s *server) staffRoutes() []route {
+	return []route{
+		{http.MethodGet, "/v1/events/{ev}/report", s.boxoffice.ReportEvent, withKey, operate},
+		{http.MethodGet, "/v1/till", s.boxoffice.GetTill, withKey, operate},
+		{http.MethodGet, "/v1/events/{ev}/guests", s.boxoffice.ListGuests, withKey, operate},
+		{http.MethodPost, "/v1/events/{ev}/guests", s.boxoffice.InviteGuests, withKey, export.orDry()},
+		{http.MethodPost, "/v1/order-searches", s.boxoffice.FindOrders, withKey, operate},
+		{http.MethodGet, "/admin/finance/overview", s.finance.GetOverview, withKey, operate},
+		{http.MethodGet, "/admin/finance/detail", s.finance.GetDetail, withKey, operate},
+		{http.MethodGet, "/admin/finance/exports/{kind}", s.finance.Export, withKey, export},
+	}
+}
+
+func (s *server) operatorRoutes() []route {
+	return []route{
 		{http.MethodGet, "/v1/rooms", s.admin.ListRooms, withKey, operate},
 		{http.MethodPatch, "/v1/rooms/{room}", s.admin.ChangeRoomAccess, withKey, operate},
 		{http.MethodPost, "/v1/rooms/{room}/changes", s.admin.ChangeRoom, withKey, operate},
@@ -87,18 +125,11 @@ func (s *server) routes() []route {
 		{http.MethodGet, "/v1/keys", s.admin.ListKeys, withKey, operate},
 		{http.MethodPost, "/v1/keys", s.admin.CreateKey, withKey, operate},
 		{http.MethodDelete, "/v1/keys/{name}", s.admin.RevokeKey, withKey, operate},
-		{http.MethodGet, "/v1/events/{ev}/gate-bundle", s.tickets.GetGateBundle, withKey, operate},
-		{http.MethodGet, "/v1/events/{ev}/revocations", s.tickets.ListRevocations, withKey, operate},
-		{http.MethodPost, "/v1/events/{ev}/checkins", s.tickets.CheckIn, withKey, buy},
-		{http.MethodPost, "/v1/webhooks/{provider}", s.orders.ReceiveWebhook, withSignature, buy},
 		{http.MethodGet, "/v1/openapi.yaml", s.getContract, nil, browse},
 		{http.MethodGet, "/healthz", s.getHealth, nil, openly},
 		{http.MethodGet, "/readyz", s.getReady, nil, openly},
 		{http.MethodGet, "/metrics", s.getMetrics, nil, openly},
 		{http.MethodGet, "/admin/status", s.getAdminStatus, withKey, operate},
-		{http.MethodGet, "/admin/finance/overview", s.finance.GetOverview, withKey, operate},
-		{http.MethodGet, "/admin/finance/detail", s.finance.GetDetail, withKey, operate},
-		{http.MethodGet, "/admin/finance/exports/{kind}", s.finance.Export, withKey, export},
 		{http.MethodPost, "/admin/outbox/retry", s.admin.RetryOutbox, withKey, operate},
 	}
 }
