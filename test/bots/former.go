@@ -13,7 +13,8 @@ import (
 // comes, returned tickets go to the fastest request, and a payment may outlast its hold by its whole deadline.
 var former = []mutants.Change{
 	{File: "room/owner_frontier.go", Old: "showMin      = 0.0005", New: "showMin      = 0.05"},
-	{File: "stockd/api/hold_create.go", Old: "err = s.takeTurn(ctx, ev, &want, &who)", New: "err = nil"},
+	{File: "internal/placement/placer.go", Old: "rejection, mustWait := at.checkWaitlist(ctx, &req)",
+		New: "rejection, mustWait := Result{}, false"},
 	{File: "stockd/order/service.go", Old: "payGrace = 4*time.Minute + 30*time.Second", New: "payGrace = time.Hour"},
 }
 
