@@ -144,7 +144,7 @@ func TestALineOfTheLogNamesItsRoomOnce(t *testing.T) {
 	e.mustLoad("log all {\n output file DIR/all.log\n}", shop)
 	e.fan().enter()
 	log := read(t, filepath.Join(e.dir, "all.log"))
-	if !strings.Contains(log, "the room is owned here") {
+	if !strings.Contains(log, "took ownership of the room") {
 		t.Errorf("the log does not tell of the room: %s", log)
 	}
 	if twice := regexp.MustCompile(`.*"room":.*"room":.*`).FindString(log); twice != "" {

@@ -165,7 +165,7 @@ func TestDrawByDrandWithoutARelay(t *testing.T) {
 	})
 	fans := lobbyAtRound(t, e, gone.URL)
 	e.until("ops are told", func() bool {
-		return strings.Contains(e.waits(), "502 Bad Gateway; ops may name other relays, or enter")
+		return strings.Contains(e.waits(), "502 Bad Gateway; configure other relays, or enter")
 	})
 	// The list is known now: a draw without the round that the seal has named is refused to everybody, also to who has the
 	// configuration.

@@ -11,54 +11,56 @@ import (
 	"strings"
 )
 
-// An access code is 10 bytes in 16 letters and digits: serial number (3), uses (1), and 6 of an HMAC-SHA-256. So an
-// edge rejects made-up codes by itself. Only real ones reach the room's owner, who counts their uses.
+// An access code encodes 10 bytes as 16 base32 characters: serial number (3), use limit (1) and truncated HMAC-SHA-256
+// (6). An edge can therefore reject forged codes itself. Only authentic ones reach the room's owner, which counts their
+// uses.
 const (
-	codeHead  = 4
-	codeBytes = codeHead + 6
+	codeHeaderBytes = 4
+	codeBytes       = codeHeaderBytes + 6
 )
 
-// crockford is the alphabet of what people type: no I, L, O, U.
+// crockford is Crockford's base32 alphabet, which omits I, L, O and U.
 const crockford = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
 
-var codeText = base32.NewEncoding(crockford).WithPadding(base32.NoPadding)
+var codeEncoding = base32.NewEncoding(crockford).WithPadding(base32.NoPadding)
 
-// typed forgives what people mistype: case, spaces, hyphens, and letters that look like digits.
-func typed(text string) string {
+// normalizeCode converts a typed code to upper case, removes spaces and hyphens, and maps O, I and L to the digits they
+// resemble.
+func normalizeCode(text string) string {
 	return lookalikes.Replace(strings.ToUpper(strings.TrimSpace(text)))
 }
 
 var lookalikes = strings.NewReplacer("-", "", " ", "", "O", "0", "I", "1", "L", "1")
 
-// ErrAccessCode refuses a text that is no access code of the room and edition.
+// ErrAccessCode is returned for a string that is not a valid access code for the room and edition.
 var ErrAccessCode = errors.New("it is not a code of this room, or it is mistyped")
 
-// AccessCodes makes and reads the access codes of one edition of a room.
+// AccessCodes generates and verifies the access codes of one edition of a room.
 type AccessCodes struct {
-	keys [][]byte // the first makes codes, those of all are good
+	keys [][]byte // the first signs; all verify
 }
 
 // AccessCodes returns the codes of one edition of a room.
 func (k *Keyring) AccessCodes(room string, edition uint16) AccessCodes {
 	use := fmt.Sprintf("code/%s/%d", room, edition)
-	// Earlier versions used the key that was current then.
+	// Also accept all other keys, because earlier versions signed with the current one.
 	return AccessCodes{append([][]byte{k.Lasting(use, 32)}, k.DeriveAll(use, 32)...)}
 }
 
-// Write returns the text of a code, in groups of four. A serial number has 24 bits.
+// Write returns the code for a 24-bit serial number and a use limit, in groups of four characters.
 func (c AccessCodes) Write(serial uint32, uses uint8) string {
 	code := binary.BigEndian.AppendUint32(nil, serial<<8|uint32(uses))
-	text := codeText.EncodeToString(append(code, codeMAC(c.keys[0], code)...))
+	text := codeEncoding.EncodeToString(append(code, codeMAC(c.keys[0], code)...))
 	return text[:4] + "-" + text[4:8] + "-" + text[8:12] + "-" + text[12:]
 }
 
-// Read checks a typed code. Only the room's owner knows how often it was used.
+// Read verifies a typed code and returns its serial number and use limit. The room's owner enforces the limit.
 func (c AccessCodes) Read(text string) (serial uint32, uses int, err error) {
-	code, err := codeText.DecodeString(typed(text))
+	code, err := codeEncoding.DecodeString(normalizeCode(text))
 	if err != nil || len(code) != codeBytes {
 		return 0, 0, ErrAccessCode
 	}
-	fits := func(key []byte) bool { return hmac.Equal(code[codeHead:], codeMAC(key, code[:codeHead])) }
+	fits := func(key []byte) bool { return hmac.Equal(code[codeHeaderBytes:], codeMAC(key, code[:codeHeaderBytes])) }
 	if !slices.ContainsFunc(c.keys, fits) {
 		return 0, 0, ErrAccessCode
 	}
@@ -69,5 +71,5 @@ func (c AccessCodes) Read(text string) (serial uint32, uses int, err error) {
 func codeMAC(key, head []byte) []byte {
 	mac := hmac.New(sha256.New, key)
 	mac.Write(head)
-	return mac.Sum(nil)[:codeBytes-codeHead]
+	return mac.Sum(nil)[:codeBytes-codeHeaderBytes]
 }

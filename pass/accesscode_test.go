@@ -2,7 +2,7 @@ package pass
 
 import "testing"
 
-// FuzzCode: no text but what was written verifies.
+// FuzzCode checks that only codes from Write verify.
 func FuzzCode(f *testing.F) {
 	keys := testKeys(f)
 	f.Add(keys.AccessCodes("fuzz", 1).Write(77, 3), uint16(1))
@@ -11,7 +11,8 @@ func FuzzCode(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if again := keys.AccessCodes("fuzz", edition).Write(serial, uint8(uses)); typed(again) != typed(text) {
+		again := keys.AccessCodes("fuzz", edition).Write(serial, uint8(uses))
+		if normalizeCode(again) != normalizeCode(text) {
 			t.Fatalf("%q verifies as %q", text, again)
 		}
 	})

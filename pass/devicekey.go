@@ -10,49 +10,49 @@ import (
 )
 
 const (
-	// devicePointBytes is an uncompressed point of P-256, as WebCrypto exports it "raw": 4, x, y.
+	// devicePointBytes is the size of an uncompressed P-256 point in WebCrypto's "raw" format: 0x04, x, y.
 	devicePointBytes = 65
-	// signatureBytes is r and s, 32 bytes each, as WebCrypto signs; not ASN.1.
+	// signatureBytes is the size of a WebCrypto ECDSA signature: r and s, 32 bytes each, without ASN.1.
 	signatureBytes = 64
 )
 
-// DeviceKey is the public key of a browser, whose private half never leaves it; the zero value is none.
+// DeviceKey is a browser's public key. The private key never leaves the browser. The zero value represents no key.
 type DeviceKey struct {
 	public *ecdsa.PublicKey
 	print  [sha256.Size]byte
 }
 
-// ReadDeviceKey reads a public key: base64url, without padding, of its 65 bytes.
+// ReadDeviceKey parses a P-256 public key from the unpadded base64url of its 65-byte uncompressed point.
 func ReadDeviceKey(text string) (k DeviceKey, err error) {
-	raw, ok := exactly(devicePointBytes, text)
+	raw, ok := decodeExact(devicePointBytes, text)
 	if !ok {
-		return k, errors.New("key is the base64url of the 65 bytes of a P-256 point, 4, x, y")
+		return k, errors.New("key must be the base64url of a 65-byte uncompressed P-256 point")
 	}
 	if k.public, err = ecdsa.ParseUncompressedPublicKey(elliptic.P256(), raw); err != nil {
-		return DeviceKey{}, errors.New("key is no point of P-256")
+		return DeviceKey{}, errors.New("key is not a point on P-256")
 	}
 	k.print = sha256.Sum256(raw)
 	if k.Short() == [8]byte{} {
-		return DeviceKey{}, errors.New("key has a thumbprint that stands for none: make another")
+		return DeviceKey{}, errors.New("key has the reserved all-zero thumbprint; generate another")
 	}
 	return k, nil
 }
 
-// Known reports whether there is a key.
+// Known reports whether k holds a key.
 func (k *DeviceKey) Known() bool { return k.public != nil }
 
-// Print is the thumbprint: the SHA-256 of the 65 bytes of the key's point.
+// Print returns the key's thumbprint, the SHA-256 of its 65-byte point.
 func (k *DeviceKey) Print() [sha256.Size]byte { return k.print }
 
-// Short is what a token has of the thumbprint (Token.BrowserKey): its first 8 bytes; zero is none.
+// Short returns the first 8 bytes of the thumbprint, as stored in Token.BrowserKey. They are zero if k holds no key.
 func (k *DeviceKey) Short() (b [8]byte) {
 	copy(b[:], k.print[:])
 	return b
 }
 
-// Signed reports whether signature, as WebCrypto gives it, is that of a text by this key.
+// Signed reports whether signature, in base64url of the WebCrypto format, is a valid signature of text by k.
 func (k *DeviceKey) Signed(text, signature string) bool {
-	raw, ok := exactly(signatureBytes, signature)
+	raw, ok := decodeExact(signatureBytes, signature)
 	if !ok || k.public == nil {
 		return false
 	}
@@ -61,9 +61,9 @@ func (k *DeviceKey) Signed(text, signature string) bool {
 	return ecdsa.Verify(k.public, sum[:], r, s)
 }
 
-// exactly reads the base64url of n bytes. Package base64 passes over line breaks wherever they are: a text of another
-// length is another text.
-func exactly(n int, text string) ([]byte, bool) {
+// decodeExact decodes the base64url of exactly n bytes. It checks the length first, because encoding/base64 ignores
+// line breaks.
+func decodeExact(n int, text string) ([]byte, bool) {
 	if len(text) != base64.RawURLEncoding.EncodedLen(n) {
 		return nil, false
 	}

@@ -9,8 +9,7 @@ import (
 	"testing"
 )
 
-// FuzzDeviceKey: no text is taken for a key but that of a point on the curve, and none for a signature but what the key
-// made.
+// FuzzDeviceKey checks that only points on the curve parse as keys, and that arbitrary signatures do not verify.
 func FuzzDeviceKey(f *testing.F) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -26,7 +25,7 @@ func FuzzDeviceKey(f *testing.F) {
 		k, err := ReadDeviceKey(text)
 		if err != nil {
 			if k.Known() {
-				t.Fatal("a key beside an error")
+				t.Fatal("got both a key and an error")
 			}
 			return
 		}

@@ -1,18 +1,32 @@
-// Package pass is the signed place token and the signed admission pass: their 78 bytes, the keys that sign them, and
-// the rotation of those keys.
+// Package pass signs and verifies the waiting room's tokens, such as queue places and admission passes, and manages
+// their keys.
 //
-// A token is a fixed binary layout: version first, a truncated HMAC-SHA-256 last, base64url around it (104 characters).
-// There is no choice of algorithm in it and nothing of variable length, so there is nothing to negotiate and nothing to
-// parse wrongly.
+// A token is 78 bytes in a fixed layout, encoded as 104 characters of base64url. It starts with a version and ends with
+// a truncated HMAC-SHA-256. It has no algorithm field and no variable-length parts.
 //
-//	 0 version 1   1 type 1   2 key id 1   3 flags 1   4 room 4   8 edition 2   10 renewal 2   12 tid 16   28 rank 8
-//	36 issued 5   41 expires 5 (ms since 2024-01-01 UTC)   46 browser key 8   54 network 4   58 risk 1   59 zero 3   62 tag 16
+//	offset  bytes  field
+//	     0      1  version
+//	     1      1  type
+//	     2      1  key ID
+//	     3      1  flags
+//	     4      4  room
+//	     8      2  edition
+//	    10      2  renewal
+//	    12     16  tid (visitor ID)
+//	    28      8  rank
+//	    36      5  issued, in ms since 2024-01-01 UTC
+//	    41      5  expires, likewise
+//	    46      8  browser key
+//	    54      4  network
+//	    58      1  risk
+//	    59      3  zero
+//	    62     16  MAC
 //
-// What holds:
-//   - The MAC key is derived per type, room and edition, so bytes of one can never verify as another, even if the check
-//     of the field were forgotten.
-//   - The MAC is checked over all 62 bytes before any field reaches the caller.
-//   - A keyring has one current key, that signs, and any number of next and previous ones, that only verify.
+// Invariants:
+//   - The MAC key is derived per type, room and edition, so a token cannot verify as another kind even if a field
+//     check is missed.
+//   - The MAC over all 62 bytes is verified before any field is returned.
+//   - A keyring has one current key, which signs. Its next and previous keys only verify.
 //
-// The package is pure: no network, no clock; the time is passed in.
+// The package uses no network or clock; callers pass in the time.
 package pass

@@ -10,20 +10,20 @@ import (
 	"strings"
 )
 
-// A handover code is 45 random bits and 5 of an HMAC-SHA-256, in ten letters and digits: so 31 of 32 mistyped ones are
-// refused before anybody is asked, and are no guess.
+// A handover code encodes 45 random bits and a 5-bit HMAC-SHA-256 checksum as ten base32 characters. The edge thus
+// rejects 31 of 32 typos itself, and they do not count against the owner's limit on wrong codes.
 const (
 	handoverLetters = 10
 	handoverCheck   = 5 // bits
 )
 
-// ErrHandoverCode refuses a text that is no handover code of the room and edition.
+// ErrHandoverCode is returned for a string that is not a valid handover code for the room and edition.
 var ErrHandoverCode = errors.New("it is mistyped, or not a code of this room")
 
-// HandoverCode moves a place to another device. It is a number of 50 bits.
+// HandoverCode is a 50-bit code that moves a place to another device.
 type HandoverCode uint64
 
-// HandoverCodes makes and reads the handover codes of one edition of a room.
+// HandoverCodes generates and checks the handover codes of one edition of a room.
 type HandoverCodes struct{ key []byte }
 
 // HandoverCodes returns the codes of one edition of a room.
@@ -38,21 +38,22 @@ func (h HandoverCodes) mac(what string, n uint64) []byte {
 	return mac.Sum(nil)
 }
 
-// New makes a code at random.
+// New returns a random code.
 func (h HandoverCodes) New() HandoverCode {
 	var b [8]byte
 	_, _ = rand.Read(b[:]) // never fails
 	return h.code(binary.BigEndian.Uint64(b[:]) >> (64 - 5*handoverLetters + handoverCheck))
 }
 
-// code is the code with these random bits.
+// code appends the checksum to the random bits.
 func (h HandoverCodes) code(random uint64) HandoverCode {
 	return HandoverCode(random<<handoverCheck | uint64(h.mac("check", random)[0])>>(8-handoverCheck))
 }
 
-// Read checks a typed code. Only the room's owner knows whether a place waits for it.
+// Read parses a typed code and verifies its checksum. Only the room's owner can tell whether the code has an open
+// offer.
 func (h HandoverCodes) Read(text string) (c HandoverCode, err error) {
-	text = typed(text)
+	text = normalizeCode(text)
 	if len(text) != handoverLetters {
 		return 0, ErrHandoverCode
 	}
@@ -69,10 +70,10 @@ func (h HandoverCodes) Read(text string) (c HandoverCode, err error) {
 	return c, nil
 }
 
-// Digest is what the room's owner knows of a code: 16 bytes or more, never the code.
+// Digest returns a keyed hash of c, at least 16 bytes long. The room's owner receives the digest instead of the code.
 func (h HandoverCodes) Digest(c HandoverCode) []byte { return h.mac("code", uint64(c)) }
 
-// String returns two groups of five.
+// String formats c as two groups of five characters.
 func (c HandoverCode) String() string {
 	var text [handoverLetters]byte
 	for i := range text {

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestMistypedCodesAreNoGuess: of those with one wrong letter hardly any reaches the owner.
-func TestMistypedCodesAreNoGuess(t *testing.T) {
+// TestChecksumRejectsMostTypos checks that few codes with one wrong character would reach the owner.
+func TestChecksumRejectsMostTypos(t *testing.T) {
 	t.Parallel()
 	codes := testKeys(t).HandoverCodes("demo", 1)
 	tried, read := 0, 0
@@ -25,11 +25,11 @@ func TestMistypedCodesAreNoGuess(t *testing.T) {
 		}
 	}
 	if share := float64(read) / float64(tried); share > 2.0/32 {
-		t.Errorf("%d of %d mistyped codes are taken for codes, want about 1 in 32", read, tried)
+		t.Errorf("%d of %d mistyped codes were accepted, want about 1 in 32", read, tried)
 	}
 }
 
-// FuzzHandoverCode: no text but what was written is read, and as itself.
+// FuzzHandoverCode checks that Read accepts only valid codes, and that they round-trip.
 func FuzzHandoverCode(f *testing.F) {
 	keys := testKeys(f)
 	f.Add(keys.HandoverCodes("fuzz", 1).New().String(), uint16(1))
@@ -42,9 +42,9 @@ func FuzzHandoverCode(f *testing.F) {
 		}
 		next, other := keys.HandoverCodes("fuzz", edition+1), keys.HandoverCodes("fuzz2", edition)
 		if digest := codes.Digest(c); bytes.Equal(digest, next.Digest(c)) || bytes.Equal(digest, other.Digest(c)) {
-			t.Fatal("a code means the same elsewhere")
+			t.Fatal("the code is not specific to its room and edition")
 		}
-		if c, err := codes.Read(text); err == nil && typed(c.String()) != typed(text) {
+		if c, err := codes.Read(text); err == nil && normalizeCode(c.String()) != normalizeCode(text) {
 			t.Fatalf("%q is read as %q", text, c)
 		}
 	})

@@ -24,23 +24,27 @@ const (
 	rootLen     = 32
 )
 
-// ErrKeys is wrapped by every error about a keys file.
+// ErrKeys is wrapped by every error for an invalid or unreadable keys file.
 var ErrKeys = errors.New("keys file")
 
-// Keyring holds the root keys of tokens by id. It is read only after it was made and safe for concurrent use.
+// Keyring holds the root keys from which token keys are derived. It is immutable and safe for concurrent use.
 type Keyring struct {
 	roots     map[byte][]byte
 	withdrawn map[byte][]byte
 	current   byte
-	lowest    byte // id of a root
-	macs      macs
+	lowest    byte // lowest ID in roots
+	macs      macPools
 }
 
-// ParseKeyring reads the text of a keys file: one key per line, `next|current|previous|withdrawn <id 1..255> <base64 of
-// 32 bytes>`; '#' starts a comment. There is exactly one current key. It alone signs; next and previous keys verify as
-// well. To rotate: add the new key as next everywhere, then make it current and the old one previous, and drop that
-// when the longest life of a token has passed. A withdrawn key has leaked: nothing is believed because it fits that key
-// alone.
+// ParseKeyring parses a keys file. '#' starts a comment, and each key is one line:
+//
+//	next|current|previous|withdrawn <id 1..255> <base64 of 32 bytes>
+//
+// Exactly one key is current, and only it signs. Next and previous keys also verify. A withdrawn key is considered
+// leaked, and is never sufficient for verification.
+//
+// To rotate keys, add the new key as next everywhere. Then make it current and the old key previous. Remove the old key
+// after the longest token TTL has passed.
 func ParseKeyring(text []byte) (*Keyring, error) {
 	if len(text) > keysFileMax {
 		return nil, fmt.Errorf("%w is larger than %d bytes", ErrKeys, keysFileMax)
@@ -75,13 +79,13 @@ func (k *Keyring) add(fields []string) error {
 	if len(k.roots)+len(k.withdrawn) == keysMax {
 		return fmt.Errorf("more than %d keys", keysMax)
 	}
-	// The text of the key is in no error: these reach logs.
+	// Errors are logged, so they must not contain the key.
 	root, err := base64.StdEncoding.DecodeString(fields[2])
 	if err != nil || len(root) != rootLen {
 		return fmt.Errorf("key %d is not the base64 of %d bytes", id, rootLen)
 	}
 	if k.roots[byte(id)] != nil || k.withdrawn[byte(id)] != nil {
-		return fmt.Errorf("key %d is there twice", id)
+		return fmt.Errorf("duplicate key %d", id)
 	}
 	switch fields[0] {
 	case "current":
@@ -113,30 +117,30 @@ func LoadKeyring(path string) (*Keyring, error) {
 	return k, nil
 }
 
-// NewKeysFile returns the text of a keys file with one fresh key. Keep it readable for its owner only.
+// NewKeysFile returns the contents of a keys file with one random key. Store it with owner-only permissions.
 func NewKeysFile() ([]byte, error) {
 	root := make([]byte, rootLen)
 	if _, err := rand.Read(root); err != nil {
-		return nil, fmt.Errorf("make a key: %w", err)
+		return nil, fmt.Errorf("generate a key: %w", err)
 	}
 	return fmt.Appendf(nil, "# ticketrush keys: next|current|previous|withdrawn <id> <base64 of %d bytes>\ncurrent 1 %s\n",
 		rootLen, base64.StdEncoding.EncodeToString(root)), nil
 }
 
-// Derive returns n bytes for another use than tokens, from the current root; info names the use. It panics when n is
-// over 8,160, the limit of HKDF. The result changes when the current key does.
+// Derive derives n bytes from the current key for the non-token purpose named by info. The result changes when the
+// current key does. Derive panics if n exceeds 8,160, the limit of HKDF.
 func (k *Keyring) Derive(info string, n int) []byte {
 	return derive(k.roots[k.current], "ticketrush/derive/"+info, n)
 }
 
-// Lasting returns n bytes for another use than tokens that stay the same while the current key changes: they follow
-// from the key with the lowest id, and change when that one leaves the file.
+// Lasting is like Derive, but uses the key with the lowest ID. Its result is stable across rotations until that key is
+// removed or withdrawn.
 func (k *Keyring) Lasting(info string, n int) []byte {
 	return derive(k.roots[k.lowest], "ticketrush/derive/"+info, n)
 }
 
-// DeriveAll returns Derive's bytes for each key as the current one: the current first, then the others by id. One of
-// them fits what was signed before the current key changed.
+// DeriveAll is like Derive, but returns a result for each verifying key: the current one first, then the others by ID.
+// Use it to verify data that was signed before a rotation.
 func (k *Keyring) DeriveAll(info string, n int) [][]byte {
 	all := [][]byte{k.Derive(info, n)}
 	for _, id := range slices.Sorted(maps.Keys(k.roots)) {
@@ -147,7 +151,8 @@ func (k *Keyring) DeriveAll(info string, n int) [][]byte {
 	return all
 }
 
-// DeriveWithdrawn does the same for withdrawn keys. They may have leaked, so what fits one of them needs another proof.
+// DeriveWithdrawn is like DeriveAll for the withdrawn keys. They may have leaked, so a match needs additional
+// authentication.
 func (k *Keyring) DeriveWithdrawn(info string, n int) (all [][]byte) {
 	for _, id := range slices.Sorted(maps.Keys(k.withdrawn)) {
 		all = append(all, derive(k.withdrawn[id], "ticketrush/derive/"+info, n))
@@ -155,7 +160,7 @@ func (k *Keyring) DeriveWithdrawn(info string, n int) (all [][]byte) {
 	return all
 }
 
-// Marks are short texts that follow from each key that verifies, and tell nothing about it.
+// Marks returns a short, non-secret fingerprint of each verifying key.
 func (k *Keyring) Marks() []string {
 	var marks []string
 	for _, mark := range k.DeriveAll("mark", 9) {
@@ -164,7 +169,7 @@ func (k *Keyring) Marks() []string {
 	return marks
 }
 
-// Shares reports whether the Marks of another file show a key that verifies here as well.
+// Shares reports whether k has a verifying key in common with the keyring whose Marks are given.
 func (k *Keyring) Shares(marks []string) bool {
 	return slices.ContainsFunc(k.Marks(), func(mark string) bool { return slices.Contains(marks, mark) })
 }

@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 )
 
-// scope is what a MAC key is derived for.
+// scope holds the inputs from which a MAC key is derived.
 type scope struct {
 	key     byte
 	kind    Type
@@ -18,15 +18,15 @@ type scope struct {
 	edition uint16
 }
 
-// header is the part of a token that chooses the key. It is not authenticated yet: it may only lead to a refusal or to
-// a key.
+// header is the prefix of a token that selects its key. It is unauthenticated, so it may be used only to reject the
+// token or to select a key.
 type header struct {
 	version byte
 	scope   scope
 }
 
-// peek decodes the first 12 bytes (16 characters) of a token's text.
-func peek(text string) (h header, ok bool) {
+// peekHeader decodes the first 12 bytes (16 characters) of a token.
+func peekHeader(text string) (h header, ok bool) {
 	var in [16]byte
 	var b [12]byte
 	copy(in[:], text)
@@ -40,7 +40,7 @@ func peek(text string) (h header, ok bool) {
 type mac struct {
 	scope scope
 	hash  hash.Hash
-	pool  *sync.Pool // nil while the scope is not in the table
+	pool  *sync.Pool // nil until the scope is cached
 	raw   [Size]byte
 	text  [TextLen]byte
 	sum   [sha256.Size]byte
@@ -63,17 +63,17 @@ func (m *mac) tag() []byte {
 	return m.hash.Sum(m.sum[:0])[:tagLen]
 }
 
-// scopesMax bounds the table of pools. Only scopes of genuine tokens enter it, so nobody can fill it with made-up
-// editions.
+// scopesMax is the maximum number of cached scopes. Only authentic tokens add one, so forged editions cannot fill the
+// cache.
 const scopesMax = 256
 
-// macs keeps pools of keyed hashes by scope. The table is copied on write and read without a lock.
-type macs struct {
+// macPools caches a pool of keyed hashes per scope. The table is copy-on-write, so reads take no lock.
+type macPools struct {
 	mu    sync.Mutex
 	table atomic.Pointer[map[scope]*sync.Pool]
 }
 
-func (p *macs) get(k *Keyring, s scope) *mac {
+func (p *macPools) get(k *Keyring, s scope) *mac {
 	if table := p.table.Load(); table != nil {
 		if pool := (*table)[s]; pool != nil {
 			if m, ok := pool.Get().(*mac); ok {
@@ -87,14 +87,14 @@ func (p *macs) get(k *Keyring, s scope) *mac {
 	return newMac(k, s)
 }
 
-func (p *macs) put(m *mac) {
+func (p *macPools) put(m *mac) {
 	if m.pool != nil {
 		m.pool.Put(m)
 	}
 }
 
-// keep enters the scope of m, which has just been proved genuine, into the table.
-func (p *macs) keep(m *mac) {
+// keep adds the scope of m to the cache. Call it only after signing or successful verification.
+func (p *macPools) keep(m *mac) {
 	if m.pool != nil {
 		return
 	}

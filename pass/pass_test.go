@@ -71,7 +71,7 @@ func TestRoundTrip(t *testing.T) {
 	})
 }
 
-func TestRefusals(t *testing.T) {
+func TestVerifyErrors(t *testing.T) {
 	t.Parallel()
 	k := testKeys(t)
 	tok := sample()
@@ -105,7 +105,7 @@ func TestRefusals(t *testing.T) {
 			t.Errorf("%s: %v, want %v", c.name, err, c.err)
 		}
 		if err != nil && out != (Token{}) {
-			t.Errorf("%s: a refused token left %+v behind", c.name, out)
+			t.Errorf("%s: a rejected token modified out: %+v", c.name, out)
 		}
 	}
 	if _, err := k.Sign(&Token{Type: Pass, Expires: time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC), Issued: now}); !errors.Is(
@@ -114,9 +114,9 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// TestSeparation changes the field in the bytes as well as in the question, so that only the separation of keys can
-// refuse.
-func TestSeparation(t *testing.T) {
+// TestKeysAreSeparatedByScope changes a field both in the token and in the arguments of Verify, so that only key
+// separation can reject it.
+func TestKeysAreSeparatedByScope(t *testing.T) {
 	t.Parallel()
 	k := testKeys(t)
 	base := sample()
@@ -129,13 +129,13 @@ func TestSeparation(t *testing.T) {
 	} {
 		b := bytes.Clone(raw)
 		change(b)
-		h, _ := peek(base64.RawURLEncoding.EncodeToString(b))
+		h, _ := peekHeader(base64.RawURLEncoding.EncodeToString(b))
 		var out Token
 		if err := k.Verify(base64.RawURLEncoding.EncodeToString(b), h.scope.kind, h.scope.room, now, &out); !errors.Is(err,
 			ErrForged) {
 			t.Errorf("%s: %v", name, err)
 		}
-		// Even the tag alone differs for equal bodies.
+		// Equal bodies must get different MACs in different scopes.
 		one, two := newMac(k, scope{1, Pass, base.Room, base.Edition}), newMac(k, h.scope)
 		copy(one.raw[:], raw)
 		copy(two.raw[:], raw)
@@ -181,7 +181,7 @@ func TestRotation(t *testing.T) {
 	}
 }
 
-// TestDerivedKeys: what is derived changes with the current key, and what was derived before is found again.
+// TestDerivedKeys checks that derived keys change with the current key, and that earlier ones stay available.
 func TestDerivedKeys(t *testing.T) {
 	t.Parallel()
 	line := func(state string, id byte) string {
@@ -210,11 +210,11 @@ func TestDerivedKeys(t *testing.T) {
 	only, changed := ring(line("current", 1)), ring(line("previous", 1), line("current", 2))
 	if lasts := changed.Lasting("use", 16); !bytes.Equal(lasts, only.Derive("use", 16)) ||
 		!bytes.Equal(lasts, only.Lasting("use", 16)) {
-		t.Errorf("%x is what lasts after the key has changed", lasts)
+		t.Errorf("Lasting = %x after the rotation", lasts)
 	}
 }
 
-func TestKeysFileRefusals(t *testing.T) {
+func TestInvalidKeysFiles(t *testing.T) {
 	t.Parallel()
 	good := base64.StdEncoding.EncodeToString(make([]byte, 32))
 	for text, want := range map[string]string{
@@ -228,7 +228,7 @@ func TestKeysFileRefusals(t *testing.T) {
 		"current 1 !!":        "32 bytes",
 		"old 1 " + good:       "next, current, previous or withdrawn",
 		"\ncurrent 1 " + good + "\ncurrent 2 " + good: "line 3: keys 1 and 2 are both current",
-		"current 1 " + good + "\nnext 1 " + good:      "twice",
+		"current 1 " + good + "\nnext 1 " + good:      "duplicate key",
 		strings.Repeat("#", keysFileMax+1):            "larger",
 	} {
 		_, err := ParseKeyring([]byte(text))
@@ -252,8 +252,8 @@ func TestKeysFileRefusals(t *testing.T) {
 	}
 }
 
-// TestTableIsBounded signs for more editions than the table holds, and verifies made-up ones, which must not enter it.
-func TestTableIsBounded(t *testing.T) {
+// TestMACCacheIsBounded signs for more editions than the cache holds, and checks that forged tokens add no entries.
+func TestMACCacheIsBounded(t *testing.T) {
 	t.Parallel()
 	k := testKeys(t)
 	for i := range 2 * scopesMax {

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestRotate takes a file with a comment through a whole change of its key, and through a leak.
+// TestRotate runs a full rotation and a withdrawal on a keys file with comments.
 func TestRotate(t *testing.T) {
 	t.Parallel()
 	key := base64.StdEncoding.EncodeToString(make([]byte, rootLen))

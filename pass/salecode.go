@@ -10,14 +10,14 @@ import (
 func NewSaleCode() string {
 	var random [codeBytes]byte
 	_, _ = rand.Read(random[:]) // it never fails
-	text := codeText.EncodeToString(random[:])
+	text := codeEncoding.EncodeToString(random[:])
 	return text[:4] + "-" + text[4:8] + "-" + text[8:12] + "-" + text[12:]
 }
 
-// PlainSaleCode returns the form in which sale codes are compared: without case, spaces, dashes, and letters that look
-// like digits. It is empty for a text with other characters than A to Z and digits.
+// PlainSaleCode normalizes a sale code for comparison. It converts to upper case, removes spaces and dashes, and maps
+// O, I and L to digits. It returns "" if any other character than A to Z and digits remains.
 func PlainSaleCode(text string) string {
-	plain := typed(strings.Map(func(c rune) rune {
+	plain := normalizeCode(strings.Map(func(c rune) rune {
 		if unicode.In(c, unicode.White_Space, unicode.Dash, unicode.Cf) {
 			return -1
 		}

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Why a token was refused. Only ErrExpired speaks of a token that is genuine.
+// Errors returned by Verify. Only ErrExpired implies that the token is authentic.
 var (
 	ErrMalformed  = errors.New("token is malformed")
 	ErrUnknownKey = errors.New("token names a key that is not in the keyring")
@@ -17,7 +17,7 @@ var (
 	ErrExpired    = errors.New("token has expired")
 )
 
-// Sign returns the text of t, TextLen characters, signed by the current key, and sets t.KeyID.
+// Sign signs t with the current key, sets t.KeyID, and returns the encoded token of TextLen characters.
 func (k *Keyring) Sign(t *Token) (string, error) {
 	t.KeyID = k.current
 	m := k.macs.get(k, scope{t.KeyID, t.Type, t.Room, t.Edition})
@@ -31,13 +31,14 @@ func (k *Keyring) Sign(t *Token) (string, error) {
 	return string(m.text[:]), nil
 }
 
-// Verify checks text and fills out, which is left alone when there is an error. want and room are the caller's, never
-// the token's. The edition is part of what is signed; whether it is the room's present one is for the caller to check.
+// Verify authenticates a token, checks its type, room and expiry, and decodes it into out. On error, out is unchanged.
+// want and room must come from the caller's configuration, never from the token. The caller must check that out.Edition
+// is the room's current edition.
 func (k *Keyring) Verify(text string, want Type, room uint32, now time.Time, out *Token) error {
 	if len(text) != TextLen {
 		return ErrMalformed
 	}
-	h, ok := peek(text)
+	h, ok := peekHeader(text)
 	switch {
 	case !ok || h.version != version:
 		return ErrMalformed

@@ -7,35 +7,35 @@ import (
 	"time"
 )
 
-// Type says what a token is good for.
+// Type is the purpose of a token.
 type Type byte
 
-// The types of tokens. Each has keys of its own.
+// The token types. Each uses separately derived keys.
 const (
 	Lobby     Type = 'L' // in the lobby: no rank yet
-	Queued    Type = 'Q' // a place in the line
+	Queued    Type = 'Q' // a place in the queue
 	Pass      Type = 'P' // admitted
-	Challenge Type = 'C' // a task to solve
+	Challenge Type = 'C' // a proof-of-work challenge
 	Released  Type = 'R' // the visitor has finished, and may reload the last page without a slot
 )
 
-// Flags are facts about a token that the edge wants to see again.
+// Flags is a bit set of token properties.
 type Flags byte
 
 // The flags of a token.
 const (
-	Unbound  Flags = 1 << iota // no browser key stands behind it
-	NoJS                       // the place was made by a plain navigation
-	Priority                   // class 0
-	SlowLane                   // class 3
+	Unbound  Flags = 1 << iota // not bound to a browser key
+	NoJS                       // issued to a plain navigation, without JavaScript
+	Priority                   // priority class, from an access code
+	SlowLane                   // in the slow lane
 	Test                       // made by a load test
-	InDraw                     // the room's owner has stored that this place of the lobby will be drawn
-	Open                       // the place does not count yet; of a pass: it is provisional
-	TurnOver                   // the place has a new rank, because its time inside was over while others waited
+	InDraw                     // the owner has stored this lobby place for the draw
+	Open                       // an unsettled place, or a provisional pass
+	TurnOver                   // the place was requeued at the end of its turn
 )
 
-// Sizes of a token. TextLen is the length of base64url(Size bytes); it divides evenly, so each token has exactly one
-// text.
+// Token sizes. Size is in bytes, and TextLen in base64url characters. Size is a multiple of 3, so each token has
+// exactly one encoding.
 const (
 	bodyLen = 62
 	tagLen  = 16
@@ -45,34 +45,34 @@ const (
 
 const version = 1
 
-// timeBase is the zero of a token's clock; 40 bits of milliseconds reach into 2058.
+// timeBase is the epoch of token timestamps. Their 40 bits of milliseconds last until 2058.
 var timeBase = time.Date(2024, 1, 1, 0, 0, 0, 0, time.UTC)
 
 const timeMax = 1<<40 - 1
 
-// Token is what a token says. Times have a resolution of one millisecond.
+// Token holds the fields of a signed token. Times have a resolution of one millisecond.
 type Token struct {
 	Type    Type
 	KeyID   byte // set by Sign
 	Flags   Flags
 	Room    uint32 // RoomNumber of the room's name
 	Edition uint16
-	Renewal uint16 // how often a pass was renewed, or a place was handed over to another device
+	Renewal uint16 // renewal count of a pass, or handover count of a place
 	Tid     [16]byte
 	Rank    uint64 // smaller is earlier; 0 in the lobby
 	Issued  time.Time
 	Expires time.Time
 	// BrowserKey is the truncated thumbprint of the browser's key, zero when unbound.
 	BrowserKey [8]byte
-	// Network is a keyed hash of the visitor's network: a soft signal only.
+	// Network is a keyed hash of the visitor's network. It is only a heuristic signal.
 	Network [4]byte
 	Risk    byte
 }
 
-// ErrRange is given by Sign for a token whose times do not fit.
+// ErrRange is returned by Sign if a token's times are outside the encodable range, 2024 to 2058.
 var ErrRange = errors.New("token times are out of range")
 
-// RoomNumber is the number that stands for a room's name in tokens: the first 4 bytes of its SHA-256.
+// RoomNumber returns the number that identifies a room in tokens: the first 4 bytes of the SHA-256 of its name.
 func RoomNumber(name string) uint32 {
 	sum := sha256.Sum256([]byte(name))
 	return binary.BigEndian.Uint32(sum[:4])
@@ -98,7 +98,7 @@ func (t *Token) encode(b *[Size]byte) error {
 	return nil
 }
 
-// decode reads the fields of a body whose tag has been checked.
+// decode sets the fields of t from b, whose MAC must have been verified.
 func (t *Token) decode(b *[Size]byte) {
 	t.Type, t.KeyID, t.Flags = Type(b[1]), b[2], Flags(b[3])
 	t.Room = binary.BigEndian.Uint32(b[4:])

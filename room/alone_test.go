@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// alone is a room and its only edge, in one process: what is done at the edge is synced through JSON at once.
-type alone struct {
+// testRoom is a Room with a single Edge. Syncs between them round-trip through JSON.
+type testRoom struct {
 	*Room
 	edge *Edge
 	t    fataler
@@ -20,18 +20,18 @@ type fataler interface {
 	Fatalf(string, ...any)
 }
 
-func newAlone(t testing.TB, set Settings) *alone {
+func newTestRoom(t testing.TB, set Settings) *testRoom {
 	t.Helper()
 	r, err := New(set, start)
 	if err != nil {
 		t.Fatal(err)
 	}
-	a := &alone{Room: r, edge: NewEdge("a", 1, start), t: t}
+	a := &testRoom{Room: r, edge: NewEdge("a", 1, start), t: t}
 	a.sync(start)
 	return a
 }
 
-// store takes what there is and says that it is stored.
+// store takes the pending batch and marks it as stored.
 func store(r *Room, now time.Time) *Batch {
 	b, ok := r.Take(now)
 	if !ok {
@@ -41,14 +41,14 @@ func store(r *Room, now time.Time) *Batch {
 	return &b
 }
 
-func (a *alone) store(now time.Time) {
+func (a *testRoom) store(now time.Time) {
 	if b := store(a.Room, now); b != nil {
 		a.log = append(a.log, *b)
 	}
 }
 
-// sync lets an edge report, stores, and brings the answer back.
-func (a *alone) syncEdge(e *Edge, sent, received time.Time) {
+// syncEdge performs one sync of e: it applies the report, stores the batch and delivers the answer.
+func (a *testRoom) syncEdge(e *Edge, sent, received time.Time) {
 	a.t.Helper()
 	p := throughJSON(a.t, e.Report(sent))
 	if err := a.Sync(received, &p); err != nil {
@@ -67,10 +67,10 @@ func (a *alone) syncEdge(e *Edge, sent, received time.Time) {
 	e.Took(sent, received, &p, &answer)
 }
 
-func (a *alone) sync(now time.Time) { a.syncEdge(a.edge, now, now) }
+func (a *testRoom) sync(now time.Time) { a.syncEdge(a.edge, now, now) }
 
-// join gives a rank that the owner knows of.
-func (a *alone) join(now time.Time, tid Tid, class Class) uint64 {
+// join adds a place, syncs it to the owner and returns its rank.
+func (a *testRoom) join(now time.Time, tid Tid, class Class) uint64 {
 	a.t.Helper()
 	rank, err := a.edge.Join(now, tid, class)
 	if err != nil {
@@ -80,8 +80,8 @@ func (a *alone) join(now time.Time, tid Tid, class Class) uint64 {
 	return rank
 }
 
-// alive asks the edge, as a request with the pass of session s does.
-func (a *alone) alive(now time.Time, tid Tid, s Session) error {
+// alive checks the pass of session s at the edge.
+func (a *testRoom) alive(now time.Time, tid Tid, s Session) error {
 	return a.edge.Alive(now, tid, time.UnixMilli(s.Issued), time.UnixMilli(s.Expires))
 }
 

@@ -13,95 +13,96 @@ import (
 	"ticketrush/room/draw"
 )
 
-// PointsMax bounds the published histogram.
+// PointsMax is the maximum number of points in the published histogram.
 const PointsMax = 256
 
-// Document is the room's public state, as far as it is stored. Its JSON is the body of `frontier`: 64-bit numbers are
-// decimal text there, as JavaScript's numbers end at 2^53.
+// Document is the room's durable public state, served as JSON at the `frontier` endpoint. Ranks are encoded as decimal
+// strings, because JavaScript numbers are exact only up to 2^53.
 type Document struct {
 	Room       string     `json:"room"`
 	Edition    uint16     `json:"edition"`
 	Phase      Phase      `json:"state"`
 	LobbyAt    time.Time  `json:"lobby_at,omitzero"`    // zero when the lobby is open from the start, or there is none
-	OpensAt    time.Time  `json:"-"`                    // zero when the room is simply open
-	EndsAt     time.Time  `json:"ends_at,omitzero"`     // zero when it does not end by itself
-	NextAt     time.Time  `json:"next_at,omitzero"`     // the opening after this one, of a room that opens repeatedly
-	Through    bool       `json:"passthrough,omitzero"` // ops hold nobody back
+	OpensAt    time.Time  `json:"-"`                    // zero if the room has no opening time
+	EndsAt     time.Time  `json:"ends_at,omitzero"`     // zero if no end is scheduled
+	NextAt     time.Time  `json:"next_at,omitzero"`     // next opening of a recurring room
+	Through    bool       `json:"passthrough,omitzero"` // the queue is bypassed
 	Frontier   [2]uint64  `json:"-"`                    // by Group
-	Speed      [2]float64 `json:"speed"`                // of the line, places per second by Group; 0: not known
+	Speed      [2]float64 `json:"speed"`                // places per second, by Group; 0 if unknown
 	Rate       float64    `json:"rate"`
 	ShowRate   float64    `json:"show_rate"`
 	Inside     int        `json:"inside"`
 	MaxActive  int        `json:"max_active"`
-	Waiting    uint64     `json:"waiting"` // behind the frontiers, whether they are still there or not
+	Waiting    uint64     `json:"waiting"` // places behind the frontiers, including abandoned ones
 	Joined     uint64     `json:"joined"`
 	Granted    uint64     `json:"granted"`
-	TurnsEnded uint64     `json:"turns_ended,omitzero"` // places that this owner has sent back to the end of the line
-	Lobby      uint64     `json:"lobby"`                // tids that were told for the draw, repetitions included
+	TurnsEnded uint64     `json:"turns_ended,omitzero"` // places that this owner moved to the end of the queue
+	Lobby      uint64     `json:"lobby"`                // tids reported for the draw, including duplicates
 	Commitment *draw.Hash `json:"commitment,omitempty"`
 	Draw       *DrawView  `json:"draw,omitempty"`
 	Histogram  histogram  `json:"histogram"`
-	Stock      *Supply    `json:"-"` // tickets left, where the driver knows
+	Stock      *Supply    `json:"-"` // remaining tickets; nil if unknown
 	Poll       []PollStep `json:"poll"`
 	Now        time.Time  `json:"-"`
 
-	// Backlog counts, by rank, the called visitors who claim and have no pass yet. They are ahead of all who wait.
+	// Backlog counts, by rank, the called visitors who are claiming but have no pass yet. They precede all waiting
+	// visitors.
 	Backlog histogram `json:"backlog,omitempty"`
 	// Waits maps a position to its estimated wait, by Group. Older owners publish only Speed.
 	Waits []waitCurve `json:"waits,omitempty"`
-	// TicketsPerPlace is how many tickets were taken for each called place; 0 if that is not more than one.
+	// TicketsPerPlace is the average number of tickets taken per called place, or 0 if that is at most one.
 	TicketsPerPlace float64 `json:"tickets_per_place,omitzero"`
 }
 
-// Document returns the room's public state, but for its name, which only the driver knows.
+// Document returns the room's public state. The driver fills in the room's name.
 func (r *Room) Document(now time.Time) Document {
-	at := r.step(now)
-	c := r.crowd()
+	at := r.advanceClock(now)
+	c := r.allLines()
 	a := r.lobbyAnswer(&EdgeState{})
 	d := Document{
-		Phase: r.phase(at), Edition: r.state.Edition, LobbyAt: moment(a.LobbyAt),
-		OpensAt: moment(a.OpensAt), EndsAt: moment(a.EndsAt),
-		NextAt: moment(a.NextAt), Through: r.state.Through, Frontier: r.shown,
-		Rate: r.rate(), ShowRate: r.lane.showRate(), Inside: len(r.state.Inside), MaxActive: r.state.Limits.MaxActive,
+		Phase: r.phase(at), Edition: r.state.Edition, LobbyAt: timeFromMillis(a.LobbyAt),
+		OpensAt: timeFromMillis(a.OpensAt), EndsAt: timeFromMillis(a.EndsAt),
+		NextAt: timeFromMillis(a.NextAt), Through: r.state.Through, Frontier: r.published,
+		Rate: r.rate(), ShowRate: r.pacer.showRate(), Inside: len(r.state.Inside), MaxActive: r.state.Limits.MaxActive,
 		Granted: r.state.Granted, TurnsEnded: r.turnsEnded,
 		Lobby: r.state.Draw.Told, Commitment: r.state.Draw.Commitment, Draw: a.Draw, Histogram: c.points(PointsMax),
 		Stock: r.supply, Poll: pollTable, Now: time.UnixMilli(at),
-		Backlog: r.lane.backlog.histogram, Waits: r.waitCurves(at), TicketsPerPlace: r.ticketsPerPlace(),
+		Backlog: r.pacer.backlog.histogram, Waits: r.waitCurves(at), TicketsPerPlace: r.ticketsPerPlace(),
 	}
-	if r.lane.young() {
-		d.Poll = youngTable
+	if r.pacer.warmingUp() {
+		d.Poll = warmupPollTable
 	}
 	for g := range groups {
 		total := c.total(g)
 		d.Joined += total
-		d.Waiting += total - min(total, c.countUpTo(g, r.shown[g]))
+		d.Waiting += total - min(total, c.countUpTo(g, r.published[g]))
 		d.Speed[g] = r.speed(g)
 	}
 	return d
 }
 
-func moment(ms int64) time.Time {
+func timeFromMillis(ms int64) time.Time {
 	if ms == 0 {
 		return time.Time{}
 	}
 	return time.UnixMilli(ms).UTC()
 }
 
-// speed schedules the visitors' polls. It is how fast the line really moved, else what the rate promises; 0 in a full
-// room that nobody leaves.
+// speed returns the places per second from which visitors schedule their polls. It is the measured speed if there is
+// one, otherwise the speed that the rate allows, or 0 if the room is full.
 func (r *Room) speed(g Group) float64 {
-	speed := r.lane.speed(g)
+	speed := r.pacer.speed(g)
 	if speed > 0 || len(r.state.Inside) >= r.state.Limits.MaxActive {
 		return speed
 	}
-	speed = r.rate() / r.lane.showRate()
+	speed = r.rate() / r.pacer.showRate()
 	if g == GroupSlow {
 		speed *= r.set.SlowShare
 	}
 	return speed
 }
 
-// documentJSON is the document without its signature. It has the members that are written otherwise than Go would.
+// documentJSON is the wire form of an unsigned Document. It overrides the fields that need a custom encoding.
 type documentJSON struct {
 	*Document
 	OpensAt  *time.Time `json:"opens_at"`
@@ -118,10 +119,11 @@ type documentJSON struct {
 	AsOfMs int64  `json:"as_of_ms"`
 }
 
-// histogram is written in one go: point by point it was half of what a document costs.
+// histogram is a list of points with its own JSON encoder. Marshalling each point separately took half of the time to
+// encode a document.
 type histogram []Point
 
-// MarshalJSON returns a list of ["rank", count].
+// MarshalJSON encodes h as a list of ["rank", count].
 func (h histogram) MarshalJSON() ([]byte, error) {
 	text := make([]byte, 0, 2+40*len(h))
 	text = append(text, '[')
@@ -155,7 +157,7 @@ func (p *Point) UnmarshalJSON(text []byte) error {
 	return err
 }
 
-// MarshalJSON returns [seconds, milliseconds]; the first is null for all the rest.
+// MarshalJSON encodes s as [seconds, milliseconds]. The seconds are null in the last row of a table.
 func (s PollStep) MarshalJSON() ([]byte, error) {
 	if s.Under == 0 {
 		return fmt.Appendf(nil, "[null,%d]", s.Every.Milliseconds()), nil
@@ -170,7 +172,7 @@ func (s *PollStep) UnmarshalJSON(text []byte) error {
 		return err
 	}
 	if pair[1] == nil {
-		return fmt.Errorf("poll step %s", text)
+		return fmt.Errorf("poll step %s has no interval", text)
 	}
 	*s = PollStep{Every: time.Duration(*pair[1]) * time.Millisecond}
 	if pair[0] != nil {
@@ -179,8 +181,8 @@ func (s *PollStep) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-// Encode returns the document's JSON, signed, and a tag of its content. The last member, "signature", is that of the
-// object's bytes without it: cut `,"signature":"…"` before the closing brace to verify.
+// Encode returns the signed JSON of the document and a tag that identifies its content. The last field, "signature",
+// covers the object without that field: to verify it, remove `,"signature":"…"` before the closing brace.
 func (d *Document) Encode(key ed25519.PrivateKey) (body []byte, tag string, err error) {
 	out := documentJSON{Document: d, Now: d.Now.UTC().Format("2006-01-02T15:04:05.000Z07:00"),
 		AsOfMs: d.Now.UnixMilli()}
@@ -200,7 +202,7 @@ func (d *Document) Encode(key ed25519.PrivateKey) (body []byte, tag string, err 
 	return body, base64.RawURLEncoding.EncodeToString(sum[:12]), nil
 }
 
-// ReadDocument reads what Encode made; it does not check the signature.
+// ReadDocument parses the output of Encode. It does not verify the signature.
 func ReadDocument(body []byte) (*Document, error) {
 	d := &Document{}
 	in := documentJSON{Document: d}
@@ -217,7 +219,7 @@ func ReadDocument(body []byte) (*Document, error) {
 	return d, nil
 }
 
-// countUpTo returns about how many have a rank up to this one.
+// countUpTo estimates the number of ranks up to and including rank, by linear interpolation.
 func (h histogram) countUpTo(rank uint64) uint64 {
 	low := Point{}
 	for _, p := range h {
@@ -225,14 +227,14 @@ func (h histogram) countUpTo(rank uint64) uint64 {
 			if rank <= low.Rank || p.Count == low.Count {
 				return low.Count
 			}
-			return low.Count + share(p.Count-low.Count, rank-low.Rank, p.Rank-low.Rank)
+			return low.Count + mulDiv(p.Count-low.Count, rank-low.Rank, p.Rank-low.Rank)
 		}
 		low = p
 	}
 	return low.Count
 }
 
-// Signed reports whether a document of Encode is signed with this key.
+// Signed reports whether body, the output of Document.Encode, has a valid signature by key.
 func Signed(body []byte, key ed25519.PublicKey) bool {
 	mark := []byte(`,"signature":"`)
 	i := bytes.LastIndex(body, mark)

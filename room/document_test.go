@@ -16,7 +16,7 @@ func TestSigned(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !Signed(body, public) {
-		t.Errorf("a document is not taken for signed: %s", body)
+		t.Errorf("Signed rejects a valid document: %s", body)
 	}
 	other := ed25519.NewKeyFromSeed(bytes.Repeat([]byte{2}, ed25519.SeedSize)).Public().(ed25519.PublicKey)
 	for name, c := range map[string]struct {
@@ -32,7 +32,7 @@ func TestSigned(t *testing.T) {
 		"nothing":      {nil, public},
 	} {
 		if Signed(c.body, c.key) {
-			t.Errorf("%s: taken for signed", name)
+			t.Errorf("%s: Signed = true, want false", name)
 		}
 	}
 }

@@ -10,10 +10,10 @@ func (e *Edge) Idle(now time.Time) bool {
 	return e.doc != nil && e.doc.Waiting == 0 && e.Phase(now) == PhaseOpen
 }
 
-// Unreported reports whether this edge has counted places that the owner does not know yet.
+// Unreported reports whether this edge has counted places that the owner has not acknowledged.
 func (e *Edge) Unreported() bool {
 	for class := range classes {
-		if e.given[class].Total() > e.known[class] {
+		if e.issued[class].Total() > e.acked[class] {
 			return true
 		}
 	}

@@ -7,29 +7,29 @@ import (
 	"ticketrush/room/draw"
 )
 
-// LobbyReport is the part of a report about the lobby.
+// LobbyReport is the part of a Report that lists lobby joins.
 type LobbyReport struct {
-	From   uint64 `json:"from,omitempty"`   // so many tids of this incarnation were told before
-	Tids   Tids   `json:"tids,omitempty"`   // those after them
-	Closed bool   `json:"closed,omitempty"` // no more will come
+	From   uint64 `json:"from,omitempty"`   // offset of Tids among this incarnation's joins
+	Tids   Tids   `json:"tids,omitempty"`   // unacknowledged joins
+	Closed bool   `json:"closed,omitempty"` // no further joins will be reported
 }
 
-// LobbyAnswer is the part of an answer about the lobby and the draw.
+// LobbyAnswer is the part of an Answer that describes the schedule, the lobby and the draw.
 type LobbyAnswer struct {
-	Taken      uint64     `json:"taken,omitempty"` // so many tids of this incarnation are stored
-	Count      uint64     `json:"count,omitempty"` // of all edges, with repetitions
+	Taken      uint64     `json:"taken,omitempty"` // tids stored for this incarnation
+	Count      uint64     `json:"count,omitempty"` // tids from all edges, including duplicates
 	OpensAt    int64      `json:"opens_at,omitempty"`
 	LobbyAt    int64      `json:"lobby_at,omitempty"`
 	EndsAt     int64      `json:"ends_at,omitempty"`
-	NextAt     int64      `json:"next_at,omitempty"` // the opening after this one, of a room that opens again and again
+	NextAt     int64      `json:"next_at,omitempty"` // next opening of a recurring room
 	Draw       *DrawView  `json:"draw,omitempty"`
 	Commitment *draw.Hash `json:"commitment,omitempty"`
 }
 
-// Tids is a list of visitors; its text is base64 of 16 bytes each.
+// Tids is a list of visitor IDs. Its text form is the base64 of their concatenated bytes.
 type Tids []Tid
 
-// MarshalText returns base64.
+// MarshalText implements encoding.TextMarshaler.
 func (t Tids) MarshalText() ([]byte, error) {
 	raw := make([]byte, 0, len(t)*len(Tid{}))
 	for i := range t {
@@ -38,14 +38,14 @@ func (t Tids) MarshalText() ([]byte, error) {
 	return base64.StdEncoding.AppendEncode(nil, raw), nil
 }
 
-// UnmarshalText reads base64.
+// UnmarshalText implements encoding.TextUnmarshaler.
 func (t *Tids) UnmarshalText(text []byte) error {
 	raw, err := base64.StdEncoding.AppendDecode(nil, text)
 	if err != nil {
 		return err
 	}
 	if len(raw)%len(Tid{}) != 0 {
-		return fmt.Errorf("a list of tids of %d bytes", len(raw))
+		return fmt.Errorf("tid list has %d bytes, not a multiple of 16", len(raw))
 	}
 	*t = make(Tids, len(raw)/len(Tid{}))
 	for i := range *t {
@@ -54,23 +54,23 @@ func (t *Tids) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// lobbyAtOnce bounds the tids of a report.
-const lobbyAtOnce = 1 << 15
+// tidsPerReport is the maximum number of lobby tids in one report.
+const tidsPerReport = 1 << 15
 
 func (p *LobbyReport) validate() error {
-	if len(p.Tids) > lobbyAtOnce {
-		return fmt.Errorf("%w: %d tids at once, at most %d", ErrReport, len(p.Tids), lobbyAtOnce)
+	if len(p.Tids) > tidsPerReport {
+		return fmt.Errorf("%w: %d tids at once, at most %d", ErrReport, len(p.Tids), tidsPerReport)
 	}
 	return nil
 }
 
-// lobbyMax bounds the tids that wait for the owner.
+// lobbyMax is the maximum number of unacknowledged lobby tids that an edge buffers.
 const lobbyMax = 1 << 20
 
-// edgeLobby holds the tids of the lobby until the owner has them.
+// edgeLobby buffers lobby joins until the owner has stored them.
 type edgeLobby struct {
-	taken uint64 // by the owner
-	tids  Tids   // after them
+	taken uint64 // number of acknowledged tids
+	tids  Tids   // unacknowledged tids
 }
 
 func (l *edgeLobby) add(tid Tid) bool {
@@ -82,11 +82,11 @@ func (l *edgeLobby) add(tid Tid) bool {
 }
 
 func (l *edgeLobby) report(closed bool) LobbyReport {
-	n := min(len(l.tids), lobbyAtOnce)
+	n := min(len(l.tids), tidsPerReport)
 	return LobbyReport{From: l.taken, Tids: append(Tids(nil), l.tids[:n]...), Closed: closed && n == len(l.tids)}
 }
 
-func (l *edgeLobby) learn(taken uint64, sealed bool) {
+func (l *edgeLobby) ack(taken uint64, sealed bool) {
 	if sealed {
 		l.tids = nil // too late for the draw
 		return
@@ -97,11 +97,11 @@ func (l *edgeLobby) learn(taken uint64, sealed bool) {
 	}
 }
 
-// LobbyMark names the present end of the lobby's list; InDraw says whether all up to a mark are in the draw.
+// LobbyMark returns the number of lobby joins at this edge so far, for use with InDraw.
 func (e *Edge) LobbyMark() uint64 { return e.lobby.taken + uint64(len(e.lobby.tids)) }
 
 // InDraw reports whether the owner has stored all joins up to the mark.
 func (e *Edge) InDraw(mark uint64) bool { return e.lobby.taken >= mark }
 
-// Draw returns what is known of the draw; nil before it is sealed.
+// Draw returns the public state of the draw, or nil before the list is sealed.
 func (e *Edge) Draw() *DrawView { return e.owner.Lobby.Draw }

@@ -2,21 +2,21 @@ package room
 
 import "time"
 
-// A place has two moments. Its stamp gives it a rank, by the order of first requests. It is settled when it counts:
-// others see only settled places in the line, and the draw has only these. In between the edge decides by what the
-// visitor shows. So a flood of first requests without a second leaves no trace in the line.
+// A place is created in two steps. Stamp assigns its rank, in the order of first requests. Settle then counts it: only
+// settled places affect other visitors' positions or take part in the draw. Between the two, the edge applies its bot
+// filter. A flood of first requests without follow-ups therefore leaves the queue unchanged.
 
-// joined is what an edge remembers of a place that it gave.
-type joined struct {
+// recentJoin is an edge's record of a place that it issued.
+type recentJoin struct {
 	rank    uint64
 	settled bool
-	gone    bool // given up: whoever joins again gets another rank
+	gone    bool // the visitor left, and gets a new rank on rejoining
 }
 
-// Stamp gives a visitor the rank of this moment, and says whether the place counts already. A tid that joined here
-// before, as far as is remembered, keeps its rank. In the lobby the rank is 0.
+// Stamp assigns a rank for the current time and reports whether the place is already settled. A tid in this edge's
+// buffer of recent joins keeps its rank. In the lobby the rank is 0.
 func (e *Edge) Stamp(now time.Time, tid Tid, class Class) (rank uint64, settled bool, err error) {
-	if !e.met {
+	if !e.synced {
 		return 0, false, ErrAway
 	}
 	e.NoteVisit(now)
@@ -30,20 +30,20 @@ func (e *Edge) Stamp(now time.Time, tid Tid, class Class) (rank uint64, settled 
 	case phase != PhaseLobby || class != ClassArrival:
 		rank = e.arrivals.next(class, max(0, e.Time(now)-e.owner.Base), e.owner.ID)
 	}
-	e.joins.add(tid, joined{rank: rank})
+	e.joins.add(tid, recentJoin{rank: rank})
 	return rank, false, nil
 }
 
-// Settled reports whether the place of a visitor is in the line already, as far as this edge remembers.
+// Settled reports whether this edge's buffer of recent joins has a settled, ranked place for tid.
 func (e *Edge) Settled(tid Tid) bool {
 	known, ok := e.joins.get(tid)
 	return ok && known.settled && !known.gone && known.rank != 0
 }
 
-// Settle counts the place at a rank that this or another edge has stamped, once, and gives the visitor's rank. With
-// slow the place is in the slow lane from now on. One of the lobby (rank 0) is in the draw once InDraw says so.
+// Settle counts a place that any edge has stamped, and returns its rank. Repeated calls count it once. If slow is set,
+// the place moves to the slow lane. A lobby place (rank 0) takes part in the draw once InDraw reports true.
 func (e *Edge) Settle(now time.Time, tid Tid, rank uint64, slow bool) (uint64, error) {
-	if !e.met {
+	if !e.synced {
 		return 0, ErrAway
 	}
 	known, ok := e.joins.get(tid)
@@ -60,26 +60,26 @@ func (e *Edge) Settle(now time.Time, tid Tid, rank uint64, slow bool) (uint64, e
 		}
 	}
 	if rank != 0 {
-		e.count(rank)
+		e.countRank(rank)
 	}
-	e.joins.add(tid, joined{rank: rank, settled: true})
+	e.joins.add(tid, recentJoin{rank: rank, settled: true})
 	return rank, nil
 }
 
-// count adds a place to its line at its own rank, unless its holder is called already. Incremental reports can only
-// append, so the owner counts a place that settles late at the end until the edge resends the whole line.
-func (e *Edge) count(rank uint64) {
+// countRank adds a rank to its Line, unless the frontier has already passed it. Incremental reports can only append, so
+// the owner counts a place that settles late at the end until the edge resends the whole Line.
+func (e *Edge) countRank(rank uint64) {
 	class := RankClass(rank)
 	if class == ClassPriority || rank <= e.owner.Frontier[groupOf(rank)] {
-		return // the owner counts the places of access codes itself
+		return // the owner itself counts places from access codes
 	}
-	e.given[class].insert(rank)
-	o, total := &e.order[class], e.given[class].Total()
+	e.issued[class].insert(rank)
+	o, total := &e.order[class], e.issued[class].Total()
 	if rankMs(o.tail)-rankMs(rank) > reorderTolerance {
 		o.reordered = total
 	}
 	o.tail = max(rank, o.tail+1)
-	e.grown[class].extend(o.tail, total)
+	e.unacked[class].extend(o.tail, total)
 }
 
 const (
@@ -92,14 +92,14 @@ type lineOrder struct {
 	tail      uint64 // the highest rank in an incremental report
 	reordered uint64 // the line's total after the last place that settled late
 	resent    uint64 // the line's total in the last complete report
-	resentAt  int64  // own time of that report
+	resentAt  int64  // local time of that report
 }
 
 func (o *lineOrder) resendDue(at int64) bool {
 	return o.reordered > o.resent && at >= o.resentAt+resendEvery
 }
 
-// Join returns a visitor a place that counts at once.
+// Join stamps and settles a place in one step, and returns its rank.
 func (e *Edge) Join(now time.Time, tid Tid, class Class) (rank uint64, err error) {
 	rank, settled, err := e.Stamp(now, tid, class)
 	if settled || err != nil {
@@ -108,7 +108,7 @@ func (e *Edge) Join(now time.Time, tid Tid, class Class) (rank uint64, err error
 	return e.Settle(now, tid, rank, false)
 }
 
-// Forget returns a visitor who gave up their place another rank when they join again.
+// Forget marks a visitor's place as given up, so that rejoining yields a new rank.
 func (e *Edge) Forget(tid Tid) {
 	if known, ok := e.joins.get(tid); ok {
 		known.gone = true
@@ -116,17 +116,17 @@ func (e *Edge) Forget(tid Tid) {
 	}
 }
 
-// quiet bounds the places that count at their first request.
-type quiet struct{ second, places int64 }
+// quietCounter counts the calls of Quiet in the current second.
+type quietCounter struct{ second, places int64 }
 
-// Quiet reports whether one more place may count at its first request: nobody waits, and fewer came within this second
-// than the room lets in.
+// Quiet reports whether a place may be settled on its first request. That is allowed while the queue is empty and this
+// second's arrivals are within the admission rate. Each call counts as an arrival.
 func (e *Edge) Quiet(now time.Time) bool {
 	if e.doc == nil || e.doc.Waiting > 0 || e.Phase(now) != PhaseOpen {
 		return false
 	}
-	if second := e.own(now) / 1000; second != e.quiet.second {
-		e.quiet = quiet{second: second}
+	if second := e.localMillis(now) / 1000; second != e.quiet.second {
+		e.quiet = quietCounter{second: second}
 	}
 	e.quiet.places++
 	return float64(e.quiet.places) <= max(1, e.doc.Rate)

@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// TestGhostsLeaveNoTrace: first requests that nobody comes back for are not in the line; whoever does come back counts
-// once, at the rank of their first request, at whatever edge and however often they ask.
-func TestGhostsLeaveNoTrace(t *testing.T) {
+// TestUnsettledPlacesAreNotCounted also checks that a returning visitor counts once, at the stamped rank, regardless of
+// the edge and the number of retries.
+func TestUnsettledPlacesAreNotCounted(t *testing.T) {
 	t.Parallel()
-	r := newAlone(t, Settings{Rate: 1, MaxActive: 1})
+	r := newTestRoom(t, Settings{Rate: 1, MaxActive: 1})
 	now := start
 	stamped := map[Tid]uint64{}
 	for i := range 1000 {
@@ -22,9 +22,9 @@ func TestGhostsLeaveNoTrace(t *testing.T) {
 	}
 	r.sync(now)
 	if n := r.waiting(GroupMain); n != 0 {
-		t.Fatalf("%d wait, and nobody came back", n)
+		t.Fatalf("%d are waiting although no place was settled", n)
 	}
-	for _, i := range []int{700, 3, 500, 3, 3, 700} { // not in their order, and again
+	for _, i := range []int{700, 3, 500, 3, 3, 700} { // out of order, with duplicates
 		rank, err := r.edge.Settle(now, tid(i), stamped[tid(i)], false)
 		if err != nil || rank != stamped[tid(i)] {
 			t.Fatalf("place %d has rank %d, was stamped %d: %v", i, rank, stamped[tid(i)], err)
@@ -34,11 +34,11 @@ func TestGhostsLeaveNoTrace(t *testing.T) {
 		}
 	}
 	r.sync(now)
-	if n := r.crowd().total(GroupMain); n != 3 {
+	if n := r.allLines().total(GroupMain); n != 3 {
 		t.Errorf("%d places count, 3 came back", n)
 	}
-	// Each of them is called, whatever order they were counted in.
-	frontier := r.crowd().rankOf(GroupMain, 3)
+	// All of them are called, regardless of the order in which they settled.
+	frontier := r.allLines().rankOf(GroupMain, 3)
 	for _, i := range []int{3, 500, 700} {
 		if stamped[tid(i)] > frontier {
 			t.Errorf("place %d is behind the frontier that has all three", i)
@@ -46,10 +46,11 @@ func TestGhostsLeaveNoTrace(t *testing.T) {
 	}
 }
 
-// TestAGivenUpPlaceCountsNoMore: its token settles nothing again, and whoever joins again is behind.
-func TestAGivenUpPlaceCountsNoMore(t *testing.T) {
+// TestGivenUpPlaceIsNotCountedAgain checks that the old token does not settle twice, and that rejoining gives a later
+// rank.
+func TestGivenUpPlaceIsNotCountedAgain(t *testing.T) {
 	t.Parallel()
-	r := newAlone(t, Settings{Rate: 1, MaxActive: 1})
+	r := newTestRoom(t, Settings{Rate: 1, MaxActive: 1})
 	now := start
 	first, err := r.edge.Join(now, tid(1), ClassArrival)
 	if err != nil {
@@ -60,7 +61,7 @@ func TestAGivenUpPlaceCountsNoMore(t *testing.T) {
 		t.Errorf("the old place: %d, %v", rank, err)
 	}
 	r.sync(now)
-	if n := r.crowd().total(GroupMain); n != 1 {
+	if n := r.allLines().total(GroupMain); n != 1 {
 		t.Errorf("%d places count, one was given", n)
 	}
 	if second, err := r.edge.Join(now.Add(time.Second), tid(1), ClassArrival); second <= first || err != nil {
@@ -68,11 +69,11 @@ func TestAGivenUpPlaceCountsNoMore(t *testing.T) {
 	}
 }
 
-// TestQuietRoomsAskNothing: as many places as the room lets in within a second count at their first request, while
-// nobody waits.
-func TestQuietRoomsAskNothing(t *testing.T) {
+// TestQuietRoomSettlesUpToTheRate checks that, while the queue is empty, one second's worth of places settle on their
+// first request.
+func TestQuietRoomSettlesUpToTheRate(t *testing.T) {
 	t.Parallel()
-	r := newAlone(t, Settings{Rate: 5, MaxActive: 1})
+	r := newTestRoom(t, Settings{Rate: 5, MaxActive: 1})
 	now := start
 	r.sync(now)
 	quiet := func() (n int) {
@@ -102,10 +103,9 @@ func TestQuietRoomsAskNothing(t *testing.T) {
 	}
 }
 
-// TestTheSlowLane: a place that goes there gets another rank, once.
-func TestTheSlowLane(t *testing.T) {
+func TestSlowLaneReranksOnce(t *testing.T) {
 	t.Parallel()
-	r := newAlone(t, Settings{Rate: 1, MaxActive: 1})
+	r := newTestRoom(t, Settings{Rate: 1, MaxActive: 1})
 	rank, _, err := r.edge.Stamp(start, tid(1), ClassArrival)
 	if err != nil {
 		t.Fatal(err)

@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// Standing is how a place stands at a moment.
+// Standing is the status of a place, as shown to its visitor.
 type Standing string
 
-// The standings.
+// Values of Standing.
 const (
 	StandingAnnounced Standing = "announced"
 	StandingLobby     Standing = "lobby"
@@ -20,19 +20,19 @@ const (
 	StandingEnded     Standing = "ended"
 )
 
-// View is a visitor's place as the visitor sees it.
+// View holds a visitor's status, position and estimated wait.
 type View struct {
 	Standing Standing
-	Position int64         // number in the line from 1 on; 0 when they are about to enter, or not known yet
+	Position int64         // position in the queue, from 1; 0 if about to enter or unknown
 	Wait     time.Duration // estimated; 0 with a Position means unknown
 	NextPoll time.Duration // without jitter
 }
 
-// Phase returns what the room is doing, by the last word of the owner and by the owner's time.
+// Phase returns the room's phase, derived from the owner's last answer and the estimated time on its clock.
 func (e *Edge) Phase(now time.Time) Phase {
 	l, at := &e.owner.Lobby, e.Time(now)
 	switch p := e.owner.Phase; {
-	case !e.met:
+	case !e.synced:
 		return PhasePaused
 	case p == PhaseEnded, l.EndsAt != 0 && at >= l.EndsAt:
 		return PhaseEnded
@@ -45,16 +45,16 @@ func (e *Edge) Phase(now time.Time) Phase {
 	case l.OpensAt != 0 && at < l.OpensAt-lobbyClose:
 		return PhaseLobby
 	default:
-		return PhaseDrawing // until the owner says that the room is open
+		return PhaseDrawing // until the owner reports that the room is open
 	}
 }
 
-// lobbyOver reports whether no more places of the lobby are given.
+// lobbyOver reports whether the lobby has closed.
 func (e *Edge) lobbyOver(now time.Time) bool {
-	return e.met && e.owner.Lobby.OpensAt != 0 && e.Time(now) >= e.owner.Lobby.OpensAt-lobbyClose
+	return e.synced && e.owner.Lobby.OpensAt != 0 && e.Time(now) >= e.owner.Lobby.OpensAt-lobbyClose
 }
 
-// Look says how the place at rank stands; rank 0 is one of the lobby.
+// Look returns the status, position and estimated wait of the place with the given rank. Rank 0 denotes a lobby place.
 func (e *Edge) Look(now time.Time, rank uint64) View {
 	e.NoteVisit(now)
 	switch e.Phase(now) {
@@ -68,13 +68,13 @@ func (e *Edge) Look(now time.Time, rank uint64) View {
 		return View{Standing: StandingPaused, Position: e.position(rank), NextPoll: pollPaused}
 	}
 	if rank != 0 && rank <= e.owner.Frontier[groupOf(rank)] {
-		return e.lookEligible(rank)
+		return e.eligibleView(rank)
 	}
 	if e.doc != nil && e.doc.Stock != nil && e.doc.Stock.SoldOut {
-		// somebody may give tickets back
+		// Keep the visitor queued: tickets may be returned.
 		return View{Standing: StandingSoldOut, Position: e.position(rank), NextPoll: pollFar}
 	}
-	v := View{Standing: StandingQueued, Position: e.position(rank), NextPoll: pollTurn}
+	v := View{Standing: StandingQueued, Position: e.position(rank), NextPoll: pollEligible}
 	if rank == 0 {
 		return v
 	}
@@ -91,9 +91,9 @@ func (e *Edge) Look(now time.Time, rank uint64) View {
 	return v
 }
 
-// lookEligible returns the view of a called visitor. It has a position and a wait only behind a noticeable backlog.
-func (e *Edge) lookEligible(rank uint64) View {
-	v := View{Standing: StandingEligible, NextPoll: pollTurn}
+// eligibleView returns the view of a called visitor. It has a position and a wait only behind a noticeable backlog.
+func (e *Edge) eligibleView(rank uint64) View {
+	v := View{Standing: StandingEligible, NextPoll: pollEligible}
 	if d := e.doc; d != nil {
 		position := d.backlogUpTo(rank)
 		if wait := d.wait(groupOf(rank), position); position > 1 && wait >= backlogSeconds*time.Second {
@@ -103,7 +103,7 @@ func (e *Edge) lookEligible(rank uint64) View {
 	return v
 }
 
-// backlogUpTo returns how many of the backlog are in the group of rank and not behind it.
+// backlogUpTo returns the number of backlog claimants in rank's group whose rank is at most rank.
 func (d *Document) backlogUpTo(rank uint64) int64 {
 	n := int64(d.Backlog.countUpTo(rank))
 	if groupOf(rank) == GroupSlow {
@@ -131,20 +131,20 @@ func waitDuration(seconds float64) time.Duration {
 	return time.Duration(math.Min(max(0, seconds), 30*24*3600) * float64(time.Second))
 }
 
-// take keeps a new document; one that cannot be read leaves the old one.
-func (e *Edge) take(body []byte, tag string) {
+// setDocument replaces the cached document. It keeps the previous one if body cannot be parsed.
+func (e *Edge) setDocument(body []byte, tag string) {
 	if d, err := ReadDocument(body); err == nil {
 		e.document, e.tag, e.doc = body, tag, d
 	}
 }
 
-// Document returns the last document of the owner; nil before there is one.
+// Document returns the owner's last document, or nil if none has been received.
 func (e *Edge) Document() *Document { return e.doc }
 
-// Body returns the bytes of the last document, and their tag.
+// Body returns the encoded form of the last document and its tag.
 func (e *Edge) Body() (body []byte, tag string) { return e.document, e.tag }
 
-// position returns the place's number in its line, by the document, and by what was given here since.
+// position estimates a rank's position in its group from the document and this edge's unacknowledged places.
 func (e *Edge) position(rank uint64) int64 {
 	d := e.doc
 	if d == nil || rank == 0 {
@@ -157,33 +157,35 @@ func (e *Edge) position(rank uint64) int64 {
 	}
 	ahead := d.backlogUpTo(rank) + int64(d.Histogram.countUpTo(rank)) - int64(d.Histogram.countUpTo(frontier))
 	class := RankClass(rank)
-	ahead += int64(e.grown[class].CountUpTo(rank)) - int64(e.grown[class].From)
+	ahead += int64(e.unacked[class].CountUpTo(rank)) - int64(e.unacked[class].From)
 	return max(1, ahead)
 }
 
-// Pauses between polls.
+// Poll intervals.
 const (
-	pollTurn   = 1 * time.Second // it is your turn, but no slot was free
-	pollSoon   = 3 * time.Second
-	pollPaused = 10 * time.Second
-	pollFar    = 60 * time.Second
+	pollEligible = 1 * time.Second // called, but no slot was free
+	pollSoon     = 3 * time.Second
+	pollPaused   = 10 * time.Second
+	pollFar      = 60 * time.Second
 )
 
-// PollStep is a row of the poll table: with a wait under Under, poll every Every. Under 0 is for all longer waits.
+// PollStep is a row of the poll table: a visitor whose estimated wait is below Under polls at the interval Every. An
+// Under of 0 matches all longer waits.
 type PollStep struct{ Under, Every time.Duration }
 
 var (
 	pollTable = []PollStep{
 		{time.Minute, pollSoon}, {5 * time.Minute, 10 * time.Second}, {15 * time.Minute, 30 * time.Second}, {0, pollFar},
 	}
-	// youngTable is for a line whose speed is still a guess: a long estimate must not make visitors miss their turn.
-	youngTable = []PollStep{{3 * time.Minute, pollSoon}, {15 * time.Minute, 10 * time.Second}, {0, 30 * time.Second}}
+	// warmupPollTable applies while the queue's speed is uncertain, so that an overestimated wait does not make visitors
+	// miss their call.
+	warmupPollTable = []PollStep{{3 * time.Minute, pollSoon}, {15 * time.Minute, 10 * time.Second}, {0, 30 * time.Second}}
 )
 
-// nextPoll returns when a visitor who waits polls again.
+// nextPoll returns the delay until a waiting visitor's next poll.
 func (d *Document) nextPoll(position int64, wait time.Duration) time.Duration {
 	switch {
-	case wait == 0 && position < 20: // the line stands until somebody leaves, who lets these in
+	case wait == 0 && position < 20: // the queue is stalled, but the next departures admit these visitors
 		return pollSoon
 	case wait == 0 && position < 200:
 		return 10 * time.Second
@@ -191,7 +193,7 @@ func (d *Document) nextPoll(position int64, wait time.Duration) time.Duration {
 		return pollFar
 	case wait < pollSoon:
 		// The next visitor polls at the expected time, so that those behind do not wait for them.
-		return max(pollTurn, wait)
+		return max(pollEligible, wait)
 	}
 	return pollFor(wait, d.Poll)
 }
@@ -207,5 +209,5 @@ func pollFor(wait time.Duration, table []PollStep) time.Duration {
 
 func (e *Edge) pollUntil(now time.Time, moment int64) time.Duration {
 	left := time.Duration(moment-e.Time(now)) * time.Millisecond
-	return max(pollTurn, min(pollFor(left, pollTable), left))
+	return max(pollEligible, min(pollFor(left, pollTable), left))
 }

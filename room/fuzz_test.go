@@ -10,21 +10,24 @@ import (
 	"time"
 )
 
-// reported is a room that is told anything, and what it said before, which it may not take back.
-type reported struct {
-	*alone
+// reportFuzzer feeds arbitrary reports to a room, and tracks the values that must never decrease.
+type reportFuzzer struct {
+	*testRoom
 	base   State
 	now    time.Time
 	total  [groups]uint64
 	shown  [groups]uint64
 	ids    map[string]uint8
-	taken  map[string]uint64 // tids of the lobby that were acknowledged, by edge and incarnation
+	taken  map[string]uint64 // acknowledged lobby tids, by edge and incarnation
 	before []byte            // the state before a report
 }
 
-// FuzzReports: whatever edges report, one after the other, each report is taken or refused with a reason that edges
-// know, a malformed one changes nothing, counts and frontiers never go back, what is kept has its bounds, each edge
-// keeps its number, and another owner goes on with the same.
+// FuzzReports checks these properties for any sequence of reports:
+//   - Each is accepted, or rejected with an error that edges know.
+//   - A malformed report changes nothing.
+//   - Counts and frontiers never decrease, and memory stays bounded.
+//   - Each edge keeps its ID.
+//   - A restored owner has the same state.
 func FuzzReports(f *testing.F) {
 	for _, lines := range []string{
 		`{"edge":"a","incarnation":1,"fence":1,"edition":1,"lines":[{},{},{"before":4611686018427387904,` +
@@ -57,7 +60,7 @@ func FuzzReports(f *testing.F) {
 		if lobby {
 			set.OpensAt = start.Add(10 * time.Second)
 		}
-		r := &reported{alone: newAlone(t, set), now: start, ids: map[string]uint8{}, taken: map[string]uint64{}}
+		r := &reportFuzzer{testRoom: newTestRoom(t, set), now: start, ids: map[string]uint8{}, taken: map[string]uint64{}}
 		r.log = nil
 		var err error
 		if r.base, err = r.Snapshot(); err != nil {
@@ -77,7 +80,7 @@ func FuzzReports(f *testing.F) {
 	})
 }
 
-func (r *reported) report(t *testing.T, p *Report) {
+func (r *reportFuzzer) report(t *testing.T, p *Report) {
 	r.before = r.stateText(t)
 	err := r.Sync(r.now, p)
 	malformed := errors.Is(err, ErrReport)
@@ -86,7 +89,7 @@ func (r *reported) report(t *testing.T, p *Report) {
 	}
 	r.store(r.now)
 	if after := r.stateText(t); malformed && !bytes.Equal(after, r.before) {
-		t.Fatalf("a report that was refused (%v) changed\n%s\nto\n%s", err, r.before, after)
+		t.Fatalf("a rejected report (%v) changed\n%s\nto\n%s", err, r.before, after)
 	}
 	r.check(t)
 	if err != nil {
@@ -97,7 +100,7 @@ func (r *reported) report(t *testing.T, p *Report) {
 		t.Fatalf("a report that was taken has no answer: %v", err)
 	}
 	if err := a.Validate(); err != nil {
-		t.Fatalf("an answer that edges refuse: %v", err)
+		t.Fatalf("the answer is invalid: %v", err)
 	}
 	if id, ok := r.ids[p.Edge]; ok && id != a.ID {
 		t.Fatalf("edge %q was number %d and is %d", p.Edge, id, a.ID)
@@ -110,7 +113,7 @@ func (r *reported) report(t *testing.T, p *Report) {
 	r.taken[life] = a.Lobby.Taken
 }
 
-func (r *reported) stateText(t *testing.T) []byte {
+func (r *reportFuzzer) stateText(t *testing.T) []byte {
 	s, err := r.Snapshot()
 	if err != nil {
 		t.Fatal(err)
@@ -122,15 +125,15 @@ func (r *reported) stateText(t *testing.T) []byte {
 	return text
 }
 
-func (r *reported) check(t *testing.T) {
-	c := r.crowd()
+func (r *reportFuzzer) check(t *testing.T) {
+	c := r.allLines()
 	for g := range groups {
 		total := c.total(g)
-		if total < r.total[g] || r.shown[g] > r.Room.shown[g] {
+		if total < r.total[g] || r.shown[g] > r.Room.published[g] {
 			t.Fatalf("group %d: %d were counted and are %d; the frontier was %d and is %d", g, r.total[g], total,
-				r.shown[g], r.Room.shown[g])
+				r.shown[g], r.Room.published[g])
 		}
-		r.total[g], r.shown[g] = total, r.Room.shown[g]
+		r.total[g], r.shown[g] = total, r.Room.published[g]
 		if r.waiting(g) > total || c.rankOf(g, total) < c.rankOf(g, total/2) {
 			t.Fatal("the line is broken")
 		}
@@ -160,8 +163,8 @@ func (r *reported) check(t *testing.T) {
 	}
 }
 
-// another owner, of whom everything is stored, goes on.
-func (r *reported) another(t *testing.T, set Settings) {
+// another restores a new owner from the stored state and compares the two.
+func (r *reportFuzzer) another(t *testing.T, set Settings) {
 	r.Mark(r.now)
 	r.store(r.now)
 	next, err := Restore(set, throughJSON(t, r.base), throughJSON(t, r.log), r.now)
@@ -173,15 +176,14 @@ func (r *reported) another(t *testing.T, set Settings) {
 		t.Fatalf("the next owner has %+v, this one %+v", is, was)
 	}
 	for g := range groups {
-		if n := next.crowd().total(g); n != r.total[g] {
+		if n := next.allLines().total(g); n != r.total[g] {
 			t.Fatalf("group %d: the next owner counts %d, this one %d", g, n, r.total[g])
 		}
 	}
 }
 
-// FuzzTook: whatever an owner answers, an edge refuses it by Validate, or takes it and goes on: what it reports next is
-// no malformed report, its ranks are of their class and grow for as long as the edition is one, and what it says of a
-// place has a bound.
+// FuzzTook checks that an edge keeps working after any answer that passes Validate: its reports are valid, its ranks
+// have the right class and increase within an edition, and its views stay in range.
 func FuzzTook(f *testing.F) {
 	for _, lines := range []string{
 		`{"fence":1,"now":1796115600000,"id":1,"edition":1,"base":1796115600000,"phase":"open","frontier":[0,` +
@@ -235,7 +237,7 @@ func FuzzTook(f *testing.F) {
 					last[class] = rank
 				}
 				if v := e.Look(now, rank); v.Standing == "" || v.Position < 0 || v.Wait < 0 ||
-					v.NextPoll < pollTurn || v.NextPoll > pollFar {
+					v.NextPoll < pollEligible || v.NextPoll > pollFar {
 					t.Fatalf("the place at rank %d is told %+v", rank, v)
 				}
 			}

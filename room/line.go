@@ -6,22 +6,22 @@ import (
 	"sort"
 )
 
-// bucketsMax bounds a Line. With a million people in one class a bucket then holds about 2,000 of them.
+// bucketsMax is the maximum number of buckets in a Line. With a million ranks, a bucket holds about 2,000.
 const bucketsMax = 1024
 
-// Line counts ranks of one class in buckets. It is exact up to bucketsMax ranks; beyond, ranks within a bucket are
-// taken as evenly spread.
+// Line is a cumulative histogram of the ranks of one class. It is exact up to bucketsMax ranks. Beyond that, it assumes
+// that ranks are evenly distributed within a bucket.
 type Line struct {
-	From    uint64   `json:"from,omitempty"`    // ranks that were counted elsewhere before
-	Before  uint64   `json:"before,omitempty"`  // just below the first rank
-	Width   uint64   `json:"width,omitempty"`   // most ranks that a bucket takes
-	Buckets []Bucket `json:"buckets,omitempty"` // by rank
+	From    uint64   `json:"from,omitempty"`    // number of earlier ranks, counted elsewhere
+	Before  uint64   `json:"before,omitempty"`  // exclusive lower bound of the first bucket
+	Width   uint64   `json:"width,omitempty"`   // maximum number of ranks per bucket
+	Buckets []Bucket `json:"buckets,omitempty"` // sorted by rank
 }
 
-// Bucket is a run of ranks up to and including Last.
+// Bucket is a range of ranks that ends at Last, inclusive.
 type Bucket struct {
 	Last uint64 `json:"r"`
-	Sum  uint64 `json:"n"` // of all ranks up to Last, From included
+	Sum  uint64 `json:"n"` // number of ranks up to Last, including Line.From
 }
 
 // Total returns how many ranks were counted.
@@ -40,7 +40,7 @@ func (l *Line) Last() uint64 {
 	return l.Buckets[len(l.Buckets)-1].Last
 }
 
-// Add counts a rank. Ranks usually grow; one that does not falls into the bucket that covers it.
+// Add counts a rank. An out-of-order rank goes into the existing bucket that covers it.
 func (l *Line) Add(rank uint64) {
 	if n := len(l.Buckets); n > 0 && rank <= l.Buckets[n-1].Last {
 		for i := l.find(rank); i < n; i++ {
@@ -61,7 +61,7 @@ func (l *Line) insert(rank uint64) {
 	l.Add(rank)
 }
 
-// extend counts a rank behind the last as number sum of all.
+// extend appends a rank above all others and sets the cumulative count to sum.
 func (l *Line) extend(rank, sum uint64) {
 	l.Width = max(l.Width, 1)
 	if n := len(l.Buckets); n > 0 && l.size(n-1) < l.Width {
@@ -74,7 +74,7 @@ func (l *Line) extend(rank, sum uint64) {
 	l.push(rank-min(rank, 1), Bucket{rank, sum})
 }
 
-// push appends a bucket behind the last; before is just below its first rank.
+// push appends b, whose exclusive lower bound is before.
 func (l *Line) push(before uint64, b Bucket) {
 	if len(l.Buckets) == 0 {
 		l.Before = before
@@ -86,7 +86,7 @@ func (l *Line) push(before uint64, b Bucket) {
 	l.Width = max(l.Width, l.size(len(l.Buckets)-1))
 }
 
-// append adds what another line counted after this one.
+// append adds the buckets of more, which must continue l.
 func (l *Line) append(more *Line) {
 	before := more.Before
 	for _, b := range more.Buckets {
@@ -95,7 +95,7 @@ func (l *Line) append(more *Line) {
 	}
 }
 
-// drop forgets the ranks up to number sum; what came after keeps its numbers.
+// drop removes the first sum ranks. The remaining buckets keep their cumulative counts.
 func (l *Line) drop(sum uint64) {
 	gone := 0
 	for gone < len(l.Buckets) && l.Buckets[gone].Sum <= sum {
@@ -106,7 +106,7 @@ func (l *Line) drop(sum uint64) {
 	l.From, l.Width = sum, 0
 }
 
-// size returns how many ranks a bucket has.
+// size returns the number of ranks in bucket i.
 func (l *Line) size(i int) uint64 {
 	if i == 0 {
 		return l.Buckets[0].Sum - l.From
@@ -114,19 +114,19 @@ func (l *Line) size(i int) uint64 {
 	return l.Buckets[i].Sum - l.Buckets[i-1].Sum
 }
 
-// find returns the first bucket that ends at rank or later.
+// find returns the index of the first bucket that ends at or after rank.
 func (l *Line) find(rank uint64) int {
 	return sort.Search(len(l.Buckets), func(i int) bool { return l.Buckets[i].Last >= rank })
 }
 
-// halve joins pairs of buckets.
+// halve merges adjacent pairs of buckets.
 func (l *Line) halve() {
-	l.thin(len(l.Buckets) / 2)
+	l.downsample(len(l.Buckets) / 2)
 	l.Width *= 2
 }
 
-// thin keeps at most n buckets, the last among them; n is at least 1.
-func (l *Line) thin(n int) {
+// downsample merges buckets until at most n remain, preserving the last boundary. n must be at least 1.
+func (l *Line) downsample(n int) {
 	if len(l.Buckets) <= n {
 		return
 	}
@@ -151,17 +151,17 @@ func (l *Line) CountUpTo(rank uint64) uint64 {
 		return count
 	}
 	b := l.Buckets[i]
-	return count + share(b.Sum-count, rank-low, b.Last-low)
+	return count + mulDiv(b.Sum-count, rank-low, b.Last-low)
 }
 
-// share returns a*part/whole without overflow, for part <= whole.
-func share(a, part, whole uint64) uint64 {
+// mulDiv returns a*part/whole without overflow, for part <= whole.
+func mulDiv(a, part, whole uint64) uint64 {
 	hi, lo := bits.Mul64(a, part)
 	q, _ := bits.Div64(hi, lo, whole)
 	return q
 }
 
-// clone returns a copy that shares nothing with l.
+// clone returns a deep copy of l.
 func (l *Line) clone() Line {
 	c := *l
 	c.Buckets = append([]Bucket(nil), l.Buckets...)

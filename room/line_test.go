@@ -7,7 +7,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestLineIsExactWhileItFits compares with a sorted list.
+// TestLineIsExactWhileItFits compares a Line with a sorted list of its ranks.
 func TestLineIsExactWhileItFits(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
@@ -21,18 +21,19 @@ func TestLineIsExactWhileItFits(t *testing.T) {
 			if got := l.CountUpTo(r); got != uint64(i+1) {
 				rt.Fatalf("CountUpTo(%d) = %d, want %d", r, got, i+1)
 			}
-			if got := (crowd{&lines{l}}).classRank(0, uint64(i+1)); got != r {
+			if got := (lineSet{&lines{l}}).classRank(0, uint64(i+1)); got != r {
 				rt.Fatalf("classRank(%d) = %d, want %d", i+1, got, r)
 			}
 		}
 	})
 }
 
-// TestLineIsBounded counts far more ranks than there are buckets: nobody is lost, and counts and ranks agree.
+// TestLineIsBounded adds far more ranks than there are buckets. The total must stay exact, and counts and ranks
+// consistent.
 func TestLineIsBounded(t *testing.T) {
 	t.Parallel()
 	var l Line
-	var a arrivals
+	var a rankClock
 	const n = 300_000
 	for i := range n {
 		l.Add(a.next(ClassArrival, int64(i/7), 0))
@@ -40,7 +41,7 @@ func TestLineIsBounded(t *testing.T) {
 	if len(l.Buckets) > bucketsMax || l.Total() != n || l.CountUpTo(l.Last()) != n {
 		t.Fatalf("%d buckets, %d in total, %d up to the last", len(l.Buckets), l.Total(), l.CountUpTo(l.Last()))
 	}
-	only := crowd{&lines{ClassArrival: l}}
+	only := lineSet{&lines{ClassArrival: l}}
 	for i := uint64(1); i <= n; i += 997 {
 		if got := l.CountUpTo(only.classRank(ClassArrival, i)); got != i {
 			t.Fatalf("%d places end at a rank that %d have", i, got)
@@ -50,7 +51,7 @@ func TestLineIsBounded(t *testing.T) {
 	all[ClassArrival] = l
 	all[ClassPriority].Add(5)
 	all[ClassSlow].Add(uint64(ClassSlow)<<classShift + 5)
-	points := crowd{&all}.points(PointsMax)
+	points := lineSet{&all}.points(PointsMax)
 	if len(points) > PointsMax || points[len(points)-1].Count != n+2 {
 		t.Errorf("%d points, the last counts %d", len(points), points[len(points)-1].Count)
 	}
@@ -64,10 +65,10 @@ func TestLineIsBounded(t *testing.T) {
 	}
 }
 
-func TestArrivalsGrow(t *testing.T) {
+func TestRanksIncrease(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
-		var a arrivals
+		var a rankClock
 		last := uint64(0)
 		ms := int64(0)
 		for range rapid.IntRange(1, 5000).Draw(rt, "n") {

@@ -9,24 +9,24 @@ import (
 	"pgregory.net/rapid"
 )
 
-// machine drives a Room at random and keeps what the room may not break: a model of who has a living pass, made of the
-// answers alone.
-type machine struct {
+// roomModel drives a Room with random actions, and checks it against a model of the valid passes that is built only
+// from the room's responses.
+type roomModel struct {
 	t        *rapid.T
 	set      Settings
-	room     *alone
+	room     *testRoom
 	now      time.Time
 	ranks    map[Tid]uint64
-	ends     map[Tid]uint64  // the ranks of those who went to the end of the line
-	alive    map[Tid]Session // by the answers
-	freed    map[Tid]int64   // when the slot of an ended pass may be given again
+	ends     map[Tid]uint64  // new ranks of requeued visitors
+	alive    map[Tid]Session // valid passes, according to the responses
+	freed    map[Tid]int64   // when the slot of an ended pass may be reused
 	frontier [groups]uint64
 	shown    [groups]uint64
 	base     State
 }
 
-func newMachine(t *rapid.T) *machine {
-	m := &machine{
+func newRoomModel(t *rapid.T) *roomModel {
+	m := &roomModel{
 		t: t, now: start, ranks: map[Tid]uint64{}, ends: map[Tid]uint64{}, alive: map[Tid]Session{}, freed: map[Tid]int64{},
 		set: Settings{
 			Rate: rapid.Float64Range(0.5, 50).Draw(t, "rate"), MaxActive: rapid.IntRange(1, 6).Draw(t, "max"),
@@ -39,7 +39,7 @@ func newMachine(t *rapid.T) *machine {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m.room = &alone{Room: r, edge: NewEdge("a", 1, m.now), t: t}
+	m.room = &testRoom{Room: r, edge: NewEdge("a", 1, m.now), t: t}
 	m.room.sync(m.now)
 	m.room.log = nil
 	if m.base, err = m.room.Snapshot(); err != nil {
@@ -48,7 +48,7 @@ func newMachine(t *rapid.T) *machine {
 	return m
 }
 
-func (m *machine) actions() map[string]func(*rapid.T) {
+func (m *roomModel) actions() map[string]func(*rapid.T) {
 	return map[string]func(*rapid.T){
 		"join": m.join, "claim": m.claim, "claim too": m.claim, "tick": m.tick, "tick on": m.tick,
 		"renew": m.renew, "leave": m.leave,
@@ -57,9 +57,9 @@ func (m *machine) actions() map[string]func(*rapid.T) {
 	}
 }
 
-func (m *machine) anybody(t *rapid.T) Tid { return tid(rapid.IntRange(0, 12).Draw(t, "who")) }
+func (m *roomModel) anybody(t *rapid.T) Tid { return tid(rapid.IntRange(0, 12).Draw(t, "who")) }
 
-func (m *machine) join(t *rapid.T) {
+func (m *roomModel) join(t *rapid.T) {
 	who := m.anybody(t)
 	class := rapid.SampledFrom([]Class{ClassArrival, ClassArrival, ClassPriority, ClassSlow}).Draw(t, "class")
 	rank := m.room.join(m.now, who, class)
@@ -70,9 +70,9 @@ func (m *machine) join(t *rapid.T) {
 	m.store()
 }
 
-func (m *machine) claim(t *rapid.T) { m.claimBy(t, m.anybody(t)) }
+func (m *roomModel) claim(t *rapid.T) { m.claimBy(t, m.anybody(t)) }
 
-func (m *machine) claimBy(t *rapid.T, who Tid) {
+func (m *roomModel) claimBy(t *rapid.T, who Tid) {
 	rank, ok := m.ranks[who]
 	if !ok {
 		return
@@ -92,7 +92,7 @@ func (m *machine) claimBy(t *rapid.T, who Tid) {
 	if waits {
 		rank = m.room.pending[who].Rank
 	}
-	s.TurnEnds = m.alive[who].TurnEnds // which others decide who come and go
+	s.TurnEnds = m.alive[who].TurnEnds // depends on other visitors, so it is not compared
 	if ok && s != m.alive[who] {
 		t.Fatalf("a claim of somebody inside gave %+v, their pass is %+v", s, m.alive[who])
 	}
@@ -101,9 +101,9 @@ func (m *machine) claimBy(t *rapid.T, who Tid) {
 	}
 }
 
-// movedTo takes the rank of somebody whose turn is over: one behind those who were called, and the same for each claim
-// until its turn.
-func (m *machine) movedTo(t *rapid.T, who Tid, from, to uint64) {
+// movedTo records the new rank of a visitor whose turn is over. It must be behind the frontier, and the same for every
+// claim until it is called.
+func (m *roomModel) movedTo(t *rapid.T, who Tid, from, to uint64) {
 	g := groupOf(to)
 	if m.set.StayMax == 0 || to <= from || groupOf(from) != g || to <= m.room.state.Frontier[g] {
 		t.Fatalf("rank %d became %d, the frontier is %v", from, to, m.room.state.Frontier)
@@ -115,8 +115,8 @@ func (m *machine) movedTo(t *rapid.T, who Tid, from, to uint64) {
 	m.store()
 }
 
-// overstay lets somebody in and stay until their pass ends, while everybody else waits, and claim again.
-func (m *machine) overstay(t *rapid.T) {
+// overstay admits a visitor, lets their pass expire while all others wait, and claims again.
+func (m *roomModel) overstay(t *rapid.T) {
 	who := m.anybody(t)
 	for i := range 13 {
 		if _, ok := m.ranks[tid(i)]; !ok {
@@ -133,10 +133,10 @@ func (m *machine) overstay(t *rapid.T) {
 	m.claimBy(t, who)
 }
 
-func (m *machine) tick(t *rapid.T) { m.pass(t, rapid.SampledFrom([]int{25, 50, 250}).Draw(t, "ms")) }
+func (m *roomModel) tick(t *rapid.T) { m.pass(t, rapid.SampledFrom([]int{25, 50, 250}).Draw(t, "ms")) }
 
-// pass lets some milliseconds pass until the next tick.
-func (m *machine) pass(t *rapid.T, ms int) {
+// pass advances the clock by ms milliseconds and ticks the room.
+func (m *roomModel) pass(t *rapid.T, ms int) {
 	m.now = m.now.Add(time.Duration(ms) * time.Millisecond)
 	waiting := map[Tid]uint64{}
 	for who, c := range m.room.pending {
@@ -172,7 +172,7 @@ func (m *machine) pass(t *rapid.T, ms int) {
 	m.store()
 }
 
-func (m *machine) take(who Tid, s Session) {
+func (m *roomModel) take(who Tid, s Session) {
 	if _, ok := m.alive[who]; ok && m.now.UnixMilli() < m.alive[who].Expires {
 		m.t.Fatalf("%v has two passes", who)
 	}
@@ -180,8 +180,8 @@ func (m *machine) take(who Tid, s Session) {
 	m.freed[who] = s.Expires + m.set.Grace.Milliseconds() + clockBound
 }
 
-// slots counts those whose pass lives, or ended less than the grace ago.
-func (m *machine) slots() (n int) {
+// slots counts the passes that are valid or within their grace period.
+func (m *roomModel) slots() (n int) {
 	for _, free := range m.freed {
 		if m.now.UnixMilli() < free {
 			n++
@@ -190,7 +190,7 @@ func (m *machine) slots() (n int) {
 	return n
 }
 
-func (m *machine) renew(t *rapid.T) {
+func (m *roomModel) renew(t *rapid.T) {
 	who := m.anybody(t)
 	old, ok := m.alive[who]
 	s, err := m.room.Renew(m.now, who, Renewal{Renewal: old.Renewal})
@@ -210,7 +210,7 @@ func (m *machine) renew(t *rapid.T) {
 	m.store()
 }
 
-func (m *machine) leave(t *rapid.T) {
+func (m *roomModel) leave(t *rapid.T) {
 	who := m.anybody(t)
 	old, ok := m.alive[who]
 	err := m.room.Leave(m.now, who)
@@ -219,14 +219,14 @@ func (m *machine) leave(t *rapid.T) {
 	}
 	if err == nil {
 		delete(m.alive, who)
-		m.room.sync(m.now) // the edge hears of it
-		m.room.sync(m.now) // and says so
+		m.room.sync(m.now) // the edge receives the void
+		m.room.sync(m.now) // and acknowledges it
 		m.freed[who] = min(m.freed[who], m.now.Add(m.set.Grace).UnixMilli())
 	}
 	m.store()
 }
 
-func (m *machine) ops(t *rapid.T) {
+func (m *roomModel) ops(t *rapid.T) {
 	switch rapid.IntRange(0, 9).Draw(t, "op") {
 	case 0:
 		m.room.Pause(m.now, "test")
@@ -251,19 +251,19 @@ func (m *machine) ops(t *rapid.T) {
 		clear(m.ends)
 		clear(m.alive)
 		clear(m.freed)
-		m.frontier, m.shown = m.room.state.Frontier, m.room.shown
+		m.frontier, m.shown = m.room.state.Frontier, m.room.published
 	}
 	m.store()
 }
 
-func (m *machine) wait(t *rapid.T) {
+func (m *roomModel) wait(t *rapid.T) {
 	m.now = m.now.Add(time.Duration(rapid.IntRange(1, 30_000).Draw(t, "ms")) * time.Millisecond)
 	m.store()
 }
 
-// restart rebuilds the room from the base and the log, through JSON, as a crash would: what was counted since the last
+// restart simulates a crash by restoring the room from its snapshot and journal, through JSON. Counts since the last
 // mark may be lost.
-func (m *machine) restart(t *rapid.T) {
+func (m *roomModel) restart(t *rapid.T) {
 	m.room.Mark(m.now)
 	m.store()
 	base, log := roundTrip(t, m.base), roundTrip(t, m.room.log)
@@ -271,7 +271,7 @@ func (m *machine) restart(t *rapid.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m.room.step(m.now)
+	m.room.advanceClock(m.now)
 	a, b := m.room.state.clone(), again.state.clone()
 	a.nextFree, b.nextFree, a.Fence = 0, 0, b.Fence
 	for _, e := range []*State{&a, &b} {
@@ -305,21 +305,21 @@ func roundTrip[V any](t *rapid.T, v V) (out V) {
 	return out
 }
 
-func (m *machine) store() {
+func (m *roomModel) store() {
 	m.room.store(m.now)
 }
 
-// check holds after every action.
-func (m *machine) check(t *rapid.T) {
+// check verifies the invariants after every action.
+func (m *roomModel) check(t *rapid.T) {
 	for g := range groups {
-		if m.room.state.Frontier[g] < m.frontier[g] || m.room.shown[g] < m.shown[g] {
+		if m.room.state.Frontier[g] < m.frontier[g] || m.room.published[g] < m.shown[g] {
 			t.Fatalf("the frontier went back from %v to %v", m.frontier, m.room.state.Frontier)
 		}
-		if m.room.shown[g] > m.room.state.Frontier[g] {
+		if m.room.published[g] > m.room.state.Frontier[g] {
 			t.Fatal("a frontier is shown that was not reached")
 		}
 	}
-	m.frontier, m.shown = m.room.state.Frontier, m.room.shown
+	m.frontier, m.shown = m.room.state.Frontier, m.room.published
 	m.room.sync(m.now)
 	for who, s := range m.alive {
 		err := m.room.alive(m.now, who, s)

@@ -7,8 +7,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Edges whose clocks differ sync at the same moment of the owner's time, to the error of their measurement, and never
-// twice at once.
+// Edges with different clocks sync at the same time on the owner's clock, within their measurement error, and once per
+// interval.
 func TestEdgesSyncTogether(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {

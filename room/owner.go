@@ -8,77 +8,78 @@ import (
 	"ticketrush/room/merkle"
 )
 
-// TickEvery is how often a driver should call Tick. Claims are served as they come while there are passes for all of
-// them, else by rank every serveEvery; the frontier moves every openEvery.
+// TickEvery is the interval at which a driver should call Tick. Claims are served on every tick while there are enough
+// passes for all of them, and otherwise in rank order every serveEvery ms. The frontier moves every openEvery ms.
 const (
 	TickEvery  = 25 * time.Millisecond
 	openEvery  = 250
 	serveEvery = 125
 )
 
-// Why something is refused.
+// Errors returned for a rejected claim, pass or renewal.
 var (
-	ErrNotInside = errors.New("no living pass of this visitor")
-	ErrOldPass   = errors.New("the pass was renewed since, and the overlap is over")
+	ErrNotInside = errors.New("the visitor has no valid pass")
+	ErrOldPass   = errors.New("the pass was replaced by a renewal, and the overlap is over")
 	ErrBanned    = errors.New("this visitor's admission was revoked by the site")
-	ErrStay      = errors.New("the longest stay is reached")
+	ErrStay      = errors.New("the maximum stay is reached")
 )
 
-// Room is the owner of one waiting room. It is not safe for concurrent use; the driver holds a lock or a single
-// goroutine.
+// Room is the owner's state machine for one waiting room. It is not safe for concurrent use.
 type Room struct {
-	// Member reports whether a visitor is in the draw; the driver sets it after the draw. Nil: all who say so are.
+	// Member reports whether a visitor is on the draw's list. The driver sets it after the draw. If it is nil, every lobby
+	// rank is accepted.
 	Member func(Tid) bool
 
-	set   Settings
-	state State
-	out   []Record // not yet taken
-	shown [groups]uint64
-	taken [groups]uint64 // the frontier as of the last batch taken
+	set       Settings
+	state     State
+	out       []Record // records for the next batch
+	published [groups]uint64
+	taken     [groups]uint64 // the frontier as of the last batch taken
 
-	shownDraw, takenDraw *DrawView // the same for the draw
+	publishedDraw, takenDraw *DrawView // the draw as of the last stored and the last taken batch
 
-	when     schedule
-	fence    uint64 // of this owner's life
-	now      int64  // last time passed in
+	schedule schedule
+	fence    uint64 // fencing token of this owner
+	now      int64  // latest time passed in, Unix ms
 	unmarked bool
 	marked   int64
 	opened   int64 // last move of the frontier
 	served   int64 // when claims were last served by rank
 
-	lobby   Tids // of the records in out
-	sealing bool // the driver has the list
+	lobby   Tids // lobby joins for the next batch
+	sealing bool // the driver is sealing the list
 	voids   voids
-	since   int64 // all voids of passes that were issued from then on are known
-	leaving []leaving
+	since   int64 // voids are complete for passes issued from this time on
+	leaving []pendingRelease
 
-	lane    lane
-	pending map[Tid]*Claim
-	voided  []Tid // claims of an edition, a bearer or a turn before, not answered yet
-	tokens  bucket
-	slow    float64 // what the slow lane is owed of the passes issued
-	auto    auto
+	pacer      pacer
+	pending    map[Tid]*Claim
+	voided     []Tid // unanswered claims from an earlier edition, bearer or turn
+	tokens     tokenBucket
+	slowCredit float64 // passes owed to the slow lane
+	auto       autoRate
 
-	provisionalTokens bucket // half of the rate
-	lastDirect        uint64 // the highest rank of a direct admission
+	provisionalTokens tokenBucket // refilled at half the rate
+	lastDirect        uint64      // the highest rank of a direct admission
 
-	heldAt, heldSince int64 // when slots or stock held people back: last, and since when again and again
-	turnsEnded        uint64
+	blockedAt, blockedSince int64 // when slots or stock last limited admissions, and when that period began
+	turnsEnded              uint64
 
 	supply    *Supply
 	suspended bool
 
-	tries float64 // wrong codes that may still be shown (Handover)
-	tried int64   // when that was so
+	wrongCodeTokens float64 // rate limit for wrong handover codes
+	wrongCodeAt     int64   // time of its last refill
 }
 
-// New makes a room that opens empty.
+// New returns an empty room with the given settings.
 func New(set Settings, now time.Time) (*Room, error) {
 	return restore(set, newState(now.UnixMilli()), now)
 }
 
-// Restore rebuilds a room from its last snapshot and the batches stored after it, in order. Batches that the snapshot
-// already holds are skipped; a gap is an error. A driver stores a snapshot of a new room before its first batch.
+// Restore rebuilds a room from a snapshot and the batches stored after it, in order. It skips batches that the snapshot
+// already covers, and returns an error if one is missing. A driver must store a snapshot of a new room before its first
+// batch.
 func Restore(set Settings, snapshot State, batches []Batch, now time.Time) (*Room, error) {
 	state := snapshot.clone()
 	state.nextFree, state.provisional = 0, 0
@@ -87,7 +88,7 @@ func Restore(set Settings, snapshot State, batches []Batch, now time.Time) (*Roo
 			state.provisional++
 		}
 	}
-	// A stored snapshot leaves empty maps out, and the batches after it fill them.
+	// A stored snapshot omits empty maps, but later batches may write to them.
 	if state.Inside == nil {
 		state.Inside = map[Tid]Session{}
 	}
@@ -113,19 +114,19 @@ func restore(set Settings, state State, now time.Time) (*Room, error) {
 	if err := set.Validate(); err != nil {
 		return nil, err
 	}
-	r := &Room{state: state, voids: newVoids(), pending: map[Tid]*Claim{}, tries: triesMax}
-	r.lane.reset()
-	r.shown, r.taken = state.Frontier, state.Frontier
+	r := &Room{state: state, voids: newVoids(), pending: map[Tid]*Claim{}, wrongCodeTokens: triesMax}
+	r.pacer.reset()
+	r.published, r.taken = state.Frontier, state.Frontier
 	r.takenDraw = state.Draw.view()
-	r.shownDraw = r.takenDraw
-	// A clock that went back must not make ranks, or ends of passes, older than those that were given.
-	r.step(time.UnixMilli(max(now.UnixMilli(), state.At)))
-	r.tokens.last, r.lane.last, r.marked = r.now, r.now, r.now
-	// An edge may have let people in until just now, whatever the last batch knew of it.
+	r.publishedDraw = r.takenDraw
+	// If the clock has gone back, new ranks and expiry times must still not precede those already issued.
+	r.advanceClock(time.UnixMilli(max(now.UnixMilli(), state.At)))
+	r.tokens.last, r.pacer.last, r.marked = r.now, r.now, r.now
+	// Assume that every edge still holds its lease: the stored sync times may be stale.
 	for _, e := range r.state.Edges {
 		e.Heard = r.now
 	}
-	r.do(Record{Kind: KindOwner})
+	r.record(Record{Kind: KindOwner})
 	r.fence = r.state.Fence
 	r.restoreVoids()
 	r.Configure(set)
@@ -133,23 +134,24 @@ func restore(set Settings, state State, now time.Time) (*Room, error) {
 	return r, nil
 }
 
-// step advances the time, frees the slots that have ended, and returns the time that holds.
-func (r *Room) step(now time.Time) int64 {
+// advanceClock moves the room's clock forward to now, frees expired slots, and returns the clock in Unix milliseconds.
+// The clock never goes back.
+func (r *Room) advanceClock(now time.Time) int64 {
 	r.now = max(r.now, now.UnixMilli())
 	r.state.purge(r.now)
 	return r.now
 }
 
-// do changes the state and notes the record.
-func (r *Room) do(rec Record) {
+// record applies rec to the state and adds it to the next batch.
+func (r *Room) record(rec Record) {
 	if err := r.state.apply(&rec); err != nil {
-		panic("room: " + err.Error()) // a record made here always applies
+		panic("room: " + err.Error()) // a bug: records built by this package are valid
 	}
 	r.out = append(r.out, rec)
 }
 
-// Configure takes settings that were validated, at the start and at each reload. Rate and MaxActive replace what ops
-// set by hand only where the configuration's own value differs from the one it had before.
+// Configure applies validated settings, at startup and on each reload. An operator's override of Rate or MaxActive is
+// replaced only if the configured value has changed.
 func (r *Room) Configure(set Settings) {
 	r.set = set.WithDefaults()
 	limits, config := r.state.Limits, Limits{r.set.Rate, r.set.MaxActive}
@@ -160,27 +162,28 @@ func (r *Room) Configure(set Settings) {
 		limits.MaxActive = config.MaxActive
 	}
 	if limits != r.state.Limits || config != r.state.Config {
-		r.do(Record{Kind: KindLimits, Limits: &limits, Config: &config, Reason: "configuration"})
+		r.record(Record{Kind: KindLimits, Limits: &limits, Config: &config, Reason: "configuration"})
 	}
 	r.auto.configure(r.set)
-	r.adopt()
+	r.applySchedule()
 }
 
-// Restate says schedule, limits and filter in force once more: to a log that begins later than the room.
+// Restate records the current schedule, limits and filter again, for a transparency log that starts later than the
+// room.
 func (r *Room) Restate(reason string) {
 	if times := r.state.Times; times != (Times{}) {
-		r.do(Record{Kind: KindTimes, Times: &times, Reason: reason})
+		r.record(Record{Kind: KindTimes, Times: &times, Reason: reason})
 	}
 	limits, config := r.state.Limits, r.state.Config
-	r.do(Record{Kind: KindLimits, Limits: &limits, Config: &config, Reason: reason})
+	r.record(Record{Kind: KindLimits, Limits: &limits, Config: &config, Reason: reason})
 	if r.state.Filter != nil {
-		r.noteFilter(*r.state.Filter, reason)
+		r.recordFilter(*r.state.Filter, reason)
 	}
 }
 
-// SetLimits changes rate and max_active by hand; a zero leaves that one as it is.
+// SetLimits overrides the configured rate and max_active. A zero field leaves that limit unchanged.
 func (r *Room) SetLimits(now time.Time, l Limits, reason string) error {
-	r.step(now)
+	r.advanceClock(now)
 	next := r.state.Limits
 	if l.Rate != 0 {
 		next.Rate = l.Rate
@@ -194,43 +197,43 @@ func (r *Room) SetLimits(now time.Time, l Limits, reason string) error {
 		return err
 	}
 	config := r.state.Config
-	r.do(Record{Kind: KindLimits, Limits: &next, Config: &config, Reason: reason})
+	r.record(Record{Kind: KindLimits, Limits: &next, Config: &config, Reason: reason})
 	return nil
 }
 
-// Pause stops claims and the frontier; those inside stay.
+// Pause stops granting claims and moving the frontier. Existing passes stay valid.
 func (r *Room) Pause(now time.Time, reason string) { r.change(now, KindPause, reason) }
 
-// Suspend makes an open room act as paused, or ends that. Unlike Pause it is not stored, and leaves a lobby and its
-// draw running. The driver sets it for as long as nothing can be sold.
+// Suspend sets whether an open room behaves as paused. Unlike Pause, it is not stored and does not affect the lobby or
+// the draw. The driver sets it while nothing can be sold.
 func (r *Room) Suspend(on bool) { r.suspended = on }
 
 // Resume ends a pause.
 func (r *Room) Resume(now time.Time, reason string) { r.change(now, KindResume, reason) }
 
-// Passthrough makes the edges hold nobody back, until Enforce.
+// Passthrough makes the edges bypass the queue until Enforce is called.
 func (r *Room) Passthrough(now time.Time, reason string) { r.change(now, KindPassthrough, reason) }
 
-// Enforce ends a passthrough.
+// Enforce ends passthrough mode.
 func (r *Room) Enforce(now time.Time, reason string) { r.change(now, KindEnforce, reason) }
 
-// End ends the sale: the room lets nobody in until a new edition.
+// End ends the sale. The room admits no visitors until the next edition.
 func (r *Room) End(now time.Time, reason string) { r.change(now, KindEnd, reason) }
 
 func (r *Room) change(now time.Time, k Kind, reason string) {
-	r.step(now)
-	r.do(Record{Kind: k, Reason: reason})
+	r.advanceClock(now)
+	r.record(Record{Kind: k, Reason: reason})
 }
 
-// NewEdition voids every place and every pass, and starts the line anew.
+// NewEdition invalidates all places and passes and starts an empty queue.
 func (r *Room) NewEdition(now time.Time, reason string) {
-	at := r.step(now)
-	r.begin(at, Record{Kind: KindEdition, Base: at, Reason: reason})
+	at := r.advanceClock(now)
+	r.beginEdition(at, Record{Kind: KindEdition, Base: at, Reason: reason})
 }
 
-// begin starts an edition by a record that says so.
-func (r *Room) begin(at int64, rec Record) {
-	r.do(rec)
+// beginEdition applies rec, which starts an edition, and resets the in-memory state.
+func (r *Room) beginEdition(at int64, rec Record) {
+	r.record(rec)
 	r.voids, r.leaving, r.lobby, r.sealing = newVoids(), nil, nil, false
 	for _, e := range r.state.Edges {
 		e.acked = 0
@@ -240,23 +243,23 @@ func (r *Room) begin(at int64, rec Record) {
 	}
 	clear(r.pending)
 	r.lastDirect = 0
-	r.lane.reset()
-	r.lane.last = at
-	r.shown, r.taken = r.state.Frontier, r.state.Frontier
-	r.shownDraw, r.takenDraw = nil, nil
+	r.pacer.reset()
+	r.pacer.last = at
+	r.published, r.taken = r.state.Frontier, r.state.Frontier
+	r.publishedDraw, r.takenDraw = nil, nil
 }
 
-// Edition returns the edition in force.
+// Edition returns the current edition.
 func (r *Room) Edition() uint16 { return r.state.Edition }
 
-// Phase is what a room is doing.
+// Phase is a stage in a room's lifecycle.
 type Phase string
 
 // The phases of a room.
 const (
-	PhaseAnnounced Phase = "announced" // the lobby is not open yet; no places
+	PhaseAnnounced Phase = "announced" // the lobby is not open yet; no places are issued
 	PhaseLobby     Phase = "lobby"
-	PhaseDrawing   Phase = "drawing" // from the end of the lobby until people are let in
+	PhaseDrawing   Phase = "drawing" // from the close of the lobby until admissions start
 	PhaseOpen      Phase = "open"
 	PhasePaused    Phase = "paused"
 	PhaseEnded     Phase = "ended"
@@ -270,8 +273,8 @@ func (p Phase) known() bool {
 	return false
 }
 
-// Phase returns what the room is doing at now.
-func (r *Room) Phase(now time.Time) Phase { return r.phase(r.step(now)) }
+// Phase returns the room's phase at now.
+func (r *Room) Phase(now time.Time) Phase { return r.phase(r.advanceClock(now)) }
 
 func (r *Room) phase(at int64) Phase {
 	p := r.storedPhase(at)
@@ -281,7 +284,7 @@ func (r *Room) phase(at int64) Phase {
 	return p
 }
 
-// storedPhase returns the phase that follows from the state and the schedule.
+// storedPhase returns the phase according to the stored state and the schedule, ignoring Suspend.
 func (r *Room) storedPhase(at int64) Phase {
 	switch {
 	case r.state.Ended, r.ends() != 0 && at >= r.ends():
@@ -293,25 +296,25 @@ func (r *Room) storedPhase(at int64) Phase {
 	}
 	opens := r.opens()
 	switch {
-	case r.when.lobby > 0 && at < opens-r.when.lobby:
+	case r.schedule.lobby > 0 && at < opens-r.schedule.lobby:
 		return PhaseAnnounced
 	case at < opens-lobbyClose:
 		return PhaseLobby
-	case at < opens, r.undrawn(at):
+	case at < opens, r.drawPending(at):
 		return PhaseDrawing
 	}
 	return PhaseOpen
 }
 
-// markEvery is how often the counted line is written to the log while people join: what a crash can lose of the counts,
-// never of a place.
+// markEvery is the interval at which changed queue counts are written to the journal. A crash can lose that much of the
+// counts, but never a place.
 const markEvery = 5 * time.Second
 
-// Take returns the changes since the last call as one batch; ok is false when there are none. The driver stores it
-// durably before it gives any answer that came of it, and tries again, with the same bytes, until that succeeds. One
-// batch is under way at a time.
+// Take returns the changes since the last call as one batch, or ok == false if there are none. The driver must store
+// the batch durably before sending any response that depends on it, retrying with identical bytes until it succeeds.
+// Only one batch may be in flight at a time.
 func (r *Room) Take(now time.Time) (b Batch, ok bool) {
-	at := r.step(now)
+	at := r.advanceClock(now)
 	if r.unmarked && at-r.marked >= markEvery.Milliseconds() {
 		r.mark(at)
 	}
@@ -326,9 +329,9 @@ func (r *Room) Take(now time.Time) (b Batch, ok bool) {
 	return b, true
 }
 
-// Mark notes the counted line at once, before a stop.
+// Mark records changed queue counts immediately. Call it before shutting down.
 func (r *Room) Mark(now time.Time) {
-	if at := r.step(now); r.unmarked {
+	if at := r.advanceClock(now); r.unmarked {
 		r.mark(at)
 	}
 }
@@ -338,24 +341,24 @@ func (r *Room) mark(at int64) {
 	for name, e := range r.state.Edges {
 		marks[name] = e.Lines.clone()
 	}
-	r.do(Record{Kind: KindMark, Marks: marks})
+	r.record(Record{Kind: KindMark, Marks: marks})
 	r.unmarked, r.marked = false, at
 }
 
-// Stored says that the batch taken last is durable: only now its frontier, and its draw, may be seen.
-func (r *Room) Stored() { r.shown, r.shownDraw = r.taken, r.takenDraw }
+// Stored notifies the room that the last taken batch is durable, which publishes its frontier and draw.
+func (r *Room) Stored() { r.published, r.publishedDraw = r.taken, r.takenDraw }
 
-// Log returns the transparency log as the last Logged has it; of a room that was restored, as the snapshot has it.
+// Log returns the transparency log state last passed to Logged, or the snapshot's if Logged has not been called.
 func (r *Room) Log() merkle.Edge { return r.state.Log.Clone() }
 
-// Logged notes the transparency log as of the batch taken last, so that a snapshot has it.
+// Logged sets the transparency log state as of the last taken batch, for inclusion in snapshots.
 func (r *Room) Logged(log merkle.Edge) { r.state.Log = log }
 
-// Dirty reports whether there are changes to take.
+// Dirty reports whether there are records for the next batch.
 func (r *Room) Dirty() bool { return len(r.out) > 0 }
 
-// Snapshot returns a copy of the state. It is a valid start for Restore only when every batch taken so far is stored
-// and nothing is Dirty.
+// Snapshot returns a copy of the state, or an error if the room is Dirty. The copy is valid input for Restore only if
+// every taken batch has been stored.
 func (r *Room) Snapshot() (State, error) {
 	if r.Dirty() {
 		return State{}, fmt.Errorf("room: %d records are not in a batch yet", len(r.out))
@@ -363,7 +366,7 @@ func (r *Room) Snapshot() (State, error) {
 	return r.state.clone(), nil
 }
 
-// Seq returns the number of the batch that holds, or will hold, everything that was done so far.
+// Seq returns the sequence number of the batch that contains, or will contain, the latest change.
 func (r *Room) Seq() uint64 {
 	if r.Dirty() {
 		return r.state.Seq + 1

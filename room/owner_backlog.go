@@ -7,7 +7,7 @@ import "slices"
 const (
 	claimantTTL    = 4000 // ms after its last claim for which a visitor counts; visitors retry within 3 s
 	claimantsMax   = 4 * pendingMax
-	backlogSeconds = 5  // with a backlog of so many seconds of the rate, nobody else is called
+	backlogSeconds = 5  // calls stop when the backlog exceeds this many seconds of the rate
 	backlogPoints  = 16 // bounds the published histogram of each group
 )
 
@@ -19,7 +19,7 @@ type claimant struct {
 type backlog struct {
 	claimants map[Tid]claimant
 	size      [groups]uint64 // as of the last recount
-	histogram histogram      // the same
+	histogram histogram      // ranks at the last recount
 	counted   int64          // ms of the last recount
 	stopped   int64          // ms when the backlog last stopped the main frontier
 }
@@ -59,11 +59,12 @@ func (b *backlog) recount(at int64, inside map[Tid]Session) {
 	}
 }
 
-// callable returns how many of a group's waiting visitors may be called: none while its backlog feeds the site.
+// callable returns how many of a group's waiting visitors may be called. It returns 0 while the group's backlog is
+// enough to use up the rate.
 func (r *Room) callable(g Group, waiting uint64) uint64 {
-	if float64(r.lane.backlog.size[g]) > backlogSeconds*max(1, r.rate()) {
+	if float64(r.pacer.backlog.size[g]) > backlogSeconds*max(1, r.rate()) {
 		if g == GroupMain {
-			r.lane.backlog.stopped = r.now
+			r.pacer.backlog.stopped = r.now
 		}
 		return 0
 	}

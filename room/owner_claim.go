@@ -11,20 +11,20 @@ import (
 type Claim struct {
 	Tid    Tid
 	Rank   uint64
-	Until  time.Time // answered by then, with a pass or without
-	Handed uint16    // how often the place was handed over, as its token says
+	Until  time.Time // deadline for the decision
+	Handed uint16    // handover count from the place's token
 }
 
-// Decision is what became of a claim that waited.
+// Decision is the result of a pending claim.
 type Decision struct {
 	Tid     Tid
 	Session Session
-	Granted bool // else: not yet, ask again
+	Granted bool // if false, the visitor should retry later
 }
 
-// MovedError has the new rank of a claim's place, which the edge signs once that is stored. Either the turn is over and
-// others wait, or the place was given in the lobby and missed the draw, because its edge could not report it in time:
-// then it is among the first who came later.
+// MovedError reports that a claim's place has a new rank, which the edge signs once the change is stored. A place moves
+// to the end of the queue if its turn is over and others are waiting. A lobby place that was reported too late for the
+// draw moves to the front of the later arrivals.
 type MovedError struct {
 	Rank uint64
 	// Lapsed means that the old rank came from a direct admission and has lapsed.
@@ -32,41 +32,41 @@ type MovedError struct {
 }
 
 func (e *MovedError) Error() string {
-	return fmt.Sprintf("the place has another rank now: %d", e.Rank)
+	return fmt.Sprintf("the place has moved to rank %d", e.Rank)
 }
 
-// pendingMax bounds the claims that wait. Further visitors have to retry.
+// pendingMax is the maximum number of pending claims. Further visitors have to retry.
 const pendingMax = 20_000
 
-// Claim asks for a pass. With waits, the answer comes as a Decision of a later Tick. Without, either s is the visitor's
-// living pass (ok), which may be given once everything taken so far is stored, or it is not their turn and Look says
-// why.
+// Claim requests a pass. If waits is true, a later Tick returns the Decision. If ok is true, s is the visitor's
+// existing session, which the driver may return once all changes so far are stored. Otherwise the visitor cannot enter
+// yet, and Edge.Look gives the reason.
 func (r *Room) Claim(now time.Time, c Claim) (s Session, ok, waits bool, err error) {
-	at := r.step(now)
+	at := r.advanceClock(now)
 	if !isDirect(c.Rank) {
-		r.recount(c.Rank)
+		r.countUnreported(c.Rank)
 	}
 	if _, banned := r.state.Banned[c.Tid]; banned {
 		return s, false, false, ErrBanned
 	}
-	if err := r.bears(c.Tid, c.Handed); err != nil {
+	if err := r.checkBearer(c.Tid, c.Handed); err != nil {
 		return s, false, false, err
 	}
 	in, inside := r.state.Inside[c.Tid]
 	if inside && !in.Left && at < in.Expires {
-		return r.tell(at, in), r.delayLeft(at, &in) == 0, false, nil
+		return r.withTurnEnd(at, in), r.delayLeft(at, &in) == 0, false, nil
 	}
 	rank, moved, lapsed := r.turnRank(at, &c)
 	if c.Rank = rank; moved {
 		return s, false, false, &MovedError{Rank: rank, Lapsed: lapsed}
 	}
 	if RankClass(c.Rank) == ClassLobby && r.state.Draw.Drawn != nil && r.Member != nil && !r.Member(c.Tid) {
-		return s, false, false, &MovedError{Rank: r.late(c.Tid)}
+		return s, false, false, &MovedError{Rank: r.lateRank(c.Tid)}
 	}
 	if r.phase(at) != PhaseOpen || c.Rank > r.state.Frontier[groupOf(c.Rank)] {
 		return s, false, false, nil
 	}
-	r.lane.come(c.Tid, c.Rank)
+	r.pacer.recordClaim(c.Tid, c.Rank)
 	if p := r.pending[c.Tid]; p != nil {
 		p.Rank = min(p.Rank, c.Rank)
 		if c.Until.After(p.Until) {
@@ -81,34 +81,34 @@ func (r *Room) Claim(now time.Time, c Claim) (s Session, ok, waits bool, err err
 	return s, false, true, nil
 }
 
-// Tick moves the frontier, serves the waiting claims by rank, and gives what was decided. The driver answers after the
-// next batch is stored.
+// Tick moves the frontier, serves pending claims in rank order, and returns the decisions. The driver delivers them
+// after the next batch is stored.
 func (r *Room) Tick(now time.Time) []Decision {
-	at := r.step(now)
-	r.roll(at)
-	r.auto.tick(at, r.demand)
+	at := r.advanceClock(now)
+	r.rollOccurrence(at)
+	r.auto.tick(at, r.hasDemand)
 	lost := r.tokens.fill(at, r.rate(), len(r.pending) > 0)
-	r.release(at)
+	r.releaseSlots(at)
 	var out []Decision
-	// First: who asked for a tid when it was another's must not be answered with what that one is granted.
+	// Reject invalidated claims first, so that a previous bearer cannot receive the new bearer's pass for the same tid.
 	for _, tid := range r.voided {
 		out = append(out, Decision{Tid: tid})
 	}
 	r.voided = nil
 	if r.phase(at) != PhaseOpen {
-		r.lane.last, r.opened = at, at
+		r.pacer.last, r.opened = at, at
 	} else {
-		r.makeUp(lost)
+		r.compensateUnclaimed(lost)
 		full := at >= r.served+serveEvery
 		if full {
 			r.served = at
 		}
 		if at >= r.opened+openEvery {
 			r.opened = at
-			r.open(at)
+			r.moveFrontier(at)
 			r.coverDirect()
 		}
-		out = append(out, r.serve(at, full)...)
+		out = append(out, r.serveClaims(at, full)...)
 	}
 	for tid, c := range r.pending {
 		if at >= c.Until.UnixMilli() {
@@ -119,16 +119,16 @@ func (r *Room) Tick(now time.Time) []Decision {
 	return out
 }
 
-// serve grants passes to the waiting claims, as tokens and slots allow. Where there are fewer than claims, only a full
-// tick decides, so that a claim over a slow line can still come before one that was quicker.
-func (r *Room) serve(at int64, full bool) (out []Decision) {
+// serveClaims grants passes to pending claims, as far as tokens and slots allow. If there are not enough for all
+// claims, it waits for a full tick, so that a lower rank on a slow connection still goes first.
+func (r *Room) serveClaims(at int64, full bool) (out []Decision) {
 	n := min(int(r.tokens.tokens), r.state.Limits.MaxActive-len(r.state.Inside))
 	if n <= 0 || len(r.pending) == 0 || n < len(r.pending) && !full {
 		return nil
 	}
 	queue := [groups][]*Claim{}
 	for _, c := range r.pending {
-		// A slot that is still taken by this visitor's last pass comes free first.
+		// Skip a visitor whose previous pass still occupies a slot.
 		if _, inside := r.state.Inside[c.Tid]; !inside {
 			queue[groupOf(c.Rank)] = append(queue[groupOf(c.Rank)], c)
 		}
@@ -138,33 +138,33 @@ func (r *Room) serve(at int64, full bool) (out []Decision) {
 			return cmp.Or(cmp.Compare(a.Rank, b.Rank), slices.Compare(a.Tid[:], b.Tid[:]))
 		})
 	}
-	line, slow := r.split(n, len(queue[GroupMain]), len(queue[GroupSlow]))
+	line, slow := r.splitPasses(n, len(queue[GroupMain]), len(queue[GroupSlow]))
 	for _, c := range append(queue[GroupMain][:line:line], queue[GroupSlow][:slow]...) {
 		s := r.grant(at, c)
 		delete(r.pending, c.Tid)
-		out = append(out, Decision{Tid: c.Tid, Session: r.tell(at, s), Granted: true})
+		out = append(out, Decision{Tid: c.Tid, Session: r.withTurnEnd(at, s), Granted: true})
 	}
 	return out
 }
 
-// split shares n passes between those who claim in the line and in the slow lane.
-func (r *Room) split(n, line, slow int) (forLine, forSlow int) {
+// splitPasses divides n passes between the claims of the main queue and those of the slow lane.
+func (r *Room) splitPasses(n, line, slow int) (forLine, forSlow int) {
 	if slow > 0 {
-		r.slow = min(r.slow+float64(min(n, line+slow))*r.set.SlowShare, float64(1+n))
-		forSlow = min(slow, int(r.slow), n)
+		r.slowCredit = min(r.slowCredit+float64(min(n, line+slow))*r.set.SlowShare, float64(1+n))
+		forSlow = min(slow, int(r.slowCredit), n)
 	}
 	forLine = min(line, n-forSlow)
 	forSlow = min(slow, max(forSlow, n-forLine))
-	r.slow = max(0, r.slow-float64(forSlow))
+	r.slowCredit = max(0, r.slowCredit-float64(forSlow))
 	return forLine, forSlow
 }
 
 func (r *Room) grant(at int64, c *Claim) Session {
-	s := r.state.begin(at, c)
+	s := r.state.newSession(at, c)
 	s.Expires = at + r.set.PassLife.Milliseconds()
 	s.Free = s.Expires + r.set.Grace.Milliseconds() + clockBound
 	r.tokens.tokens--
 	tid := c.Tid
-	r.do(Record{Kind: KindGrant, Tid: &tid, Session: &s})
+	r.record(Record{Kind: KindGrant, Tid: &tid, Session: &s})
 	return s
 }

@@ -6,26 +6,26 @@ import (
 	"time"
 )
 
-// Why an access code gives no place.
+// Errors returned for a rejected access code.
 var (
-	ErrCodeUsed    = errors.New("this access code was used as often as it may be")
+	ErrCodeUsed    = errors.New("this access code has reached its use limit")
 	ErrCodeRevoked = errors.New("this access code was revoked")
 	ErrCodeUnknown = errors.New("this access code was not issued in this edition of the room")
 )
 
-// codesAtOnce bounds the codes that are issued by one act, codesMax those of an edition.
+// Maximum numbers of access codes per call of IssueCodes and per edition.
 const (
-	codesAtOnce = 10_000
-	codesMax    = 1 << 22
+	codesPerCall = 10_000
+	codesMax     = 1 << 22
 )
 
-// Codes are the access codes of an edition. A code is a serial number; the signer (caddymodule) puts the number of uses
-// into it.
+// Codes holds the state of an edition's access codes, which it identifies by serial number. The use limit is not
+// stored: the signer (caddymodule) embeds it in the code.
 type Codes struct {
-	Issued  uint32                `json:"issued,omitempty"`  // serial numbers from 1 to this one
+	Issued  uint32                `json:"issued,omitempty"`  // highest serial number; they start at 1
 	Uses    map[uint32][]Redeemed `json:"uses,omitempty"`    // by serial number
 	Revoked map[uint32]bool       `json:"revoked,omitempty"` // serial numbers
-	Places  uint64                `json:"places,omitempty"`  // given for codes: the last rank of the priority class
+	Places  uint64                `json:"places,omitempty"`  // number of redemptions, and so the last priority rank
 }
 
 // Redeemed is one use of a code.
@@ -47,33 +47,33 @@ func (c *Codes) clone() Codes {
 	return d
 }
 
-// IssueCodes takes n more serial numbers, and gives the first of them.
+// IssueCodes allocates n consecutive serial numbers and returns the first.
 func (r *Room) IssueCodes(now time.Time, n uint32, reason string) (first uint32, err error) {
-	r.step(now)
-	if n == 0 || n > codesAtOnce || r.state.Codes.Issued+n > codesMax {
+	r.advanceClock(now)
+	if n == 0 || n > codesPerCall || r.state.Codes.Issued+n > codesMax {
 		return 0, errors.New("issue 1 to 10000 codes at once, and 4194304 in an edition")
 	}
 	first = r.state.Codes.Issued + 1
-	r.do(Record{Kind: KindCodes, Count: n, Reason: reason})
+	r.record(Record{Kind: KindCodes, Count: n, Reason: reason})
 	return first, nil
 }
 
-// RevokeCode ends a code; places that it gave stay.
+// RevokeCode prevents further use of a code. Places already issued for it stay valid.
 func (r *Room) RevokeCode(now time.Time, serial uint32, reason string) error {
-	r.step(now)
+	r.advanceClock(now)
 	if serial == 0 || serial > r.state.Codes.Issued {
 		return ErrCodeUnknown
 	}
 	if !r.state.Codes.Revoked[serial] {
-		r.do(Record{Kind: KindCodeRevoked, Serial: serial, Reason: reason})
+		r.record(Record{Kind: KindCodeRevoked, Serial: serial, Reason: reason})
 	}
 	return nil
 }
 
-// Redeem gives a visitor a place of the priority class for a code that may be used so often. Asked again, it gives the
-// same place.
+// Redeem exchanges an access code, which is limited to the given number of uses, for a priority rank. It is idempotent
+// for the same tid and code.
 func (r *Room) Redeem(now time.Time, tid Tid, serial uint32, uses int) (rank uint64, err error) {
-	at := r.step(now)
+	at := r.advanceClock(now)
 	c := &r.state.Codes
 	used := c.Uses[serial]
 	if i := slices.IndexFunc(used, func(u Redeemed) bool { return u.Tid == tid }); i >= 0 {
@@ -90,11 +90,11 @@ func (r *Room) Redeem(now time.Time, tid Tid, serial uint32, uses int) (rank uin
 		return 0, ErrClosed
 	}
 	rank = c.Places + 1
-	r.do(Record{Kind: KindRedeem, Tid: &tid, Serial: serial, Rank: rank})
+	r.record(Record{Kind: KindRedeem, Tid: &tid, Serial: serial, Rank: rank})
 	return rank, nil
 }
 
-// applyCode applies the records about codes.
+// applyCode applies a KindCodes, KindCodeRevoked or KindRedeem record.
 func (s *State) applyCode(r *Record) error {
 	c := &s.Codes
 	switch r.Kind {
@@ -107,7 +107,7 @@ func (s *State) applyCode(r *Record) error {
 		c.Revoked[r.Serial] = true
 	default:
 		if r.Tid == nil || r.Rank <= c.Places {
-			return errors.New("record redeem without tid, or with a rank that was given")
+			return errors.New("redeem record has no tid, or reuses a rank")
 		}
 		if c.Uses == nil {
 			c.Uses = map[uint32][]Redeemed{}

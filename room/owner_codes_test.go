@@ -8,15 +8,16 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestCodesOpenSoManyPlacesAndNoMore redeems at random, over restarts, and compares with a count.
-func TestCodesOpenSoManyPlacesAndNoMore(t *testing.T) {
+// TestCodesRespectUseLimits redeems and revokes codes at random, across restarts, and compares the results with a
+// model.
+func TestCodesRespectUseLimits(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		r, err := New(Settings{}, start)
 		if err != nil {
 			rt.Fatal(err)
 		}
-		a := &alone{Room: r, t: rt}
+		a := &testRoom{Room: r, t: rt}
 		a.store(start)
 		base, err := r.Snapshot()
 		if err != nil {
@@ -80,7 +81,7 @@ func TestCodesOpenSoManyPlacesAndNoMore(t *testing.T) {
 				a.Room = again
 			},
 			"": func(rt *rapid.T) {
-				if got := a.crowd().classTotal(ClassPriority); got != uint64(len(places)) {
+				if got := a.allLines().classTotal(ClassPriority); got != uint64(len(places)) {
 					rt.Fatalf("the line counts %d places of the priority class, %d were given", got, len(places))
 				}
 			},
@@ -92,7 +93,7 @@ func TestCodesOpenSoManyPlacesAndNoMore(t *testing.T) {
 func TestPriorityDoesNotOverrunTheRate(t *testing.T) {
 	t.Parallel()
 	const rate = 40
-	r := newAlone(t, Settings{Rate: rate, MaxActive: 100_000})
+	r := newTestRoom(t, Settings{Rate: rate, MaxActive: 100_000})
 	now := start
 	for i := range 500 {
 		if _, err := r.edge.Join(now, tid(i), ClassArrival); err != nil {
@@ -142,10 +143,10 @@ func TestPriorityDoesNotOverrunTheRate(t *testing.T) {
 	}
 }
 
-// TestNobodyIsCalledToASaleThatHasNothing looks at the frontier with and without stock.
-func TestNobodyIsCalledToASaleThatHasNothing(t *testing.T) {
+// TestSoldOutStopsTheFrontier checks how many visitors are called at different ticket availabilities.
+func TestSoldOutStopsTheFrontier(t *testing.T) {
 	t.Parallel()
-	r := newAlone(t, Settings{Rate: 1000, MaxActive: 1000})
+	r := newTestRoom(t, Settings{Rate: 1000, MaxActive: 1000})
 	now := start.Add(time.Second)
 	for i := range 500 {
 		if _, err := r.edge.Join(now, tid(i), ClassArrival); err != nil {
@@ -157,7 +158,7 @@ func TestNobodyIsCalledToASaleThatHasNothing(t *testing.T) {
 		now = now.Add(time.Second)
 		r.Tick(now)
 		r.sync(now)
-		return r.crowd().countUpTo(GroupMain, r.state.Frontier[GroupMain])
+		return r.allLines().countUpTo(GroupMain, r.state.Frontier[GroupMain])
 	}
 	r.Supply(&Supply{SoldOut: true})
 	r.sync(now)
@@ -166,7 +167,7 @@ func TestNobodyIsCalledToASaleThatHasNothing(t *testing.T) {
 	}
 	place, _ := r.edge.joins.get(tid(400))
 	if v := r.edge.Look(now, place.rank); v.Standing != StandingSoldOut || v.Position != 401 {
-		t.Errorf("somebody who waits for a sale that is sold out: %+v", v)
+		t.Errorf("view of a waiting visitor in a sold-out sale: %+v", v)
 	}
 	if n := called(&Supply{Returning: 10}); n != 10*demandPerTicket {
 		t.Errorf("%d were called for 10 tickets that are about to come back", n)

@@ -25,10 +25,10 @@ const concurrentEntries = 5000
 type Entry struct {
 	Tid    Tid    `json:"tid"`
 	Rank   uint64 `json:"rank,omitempty"`   // of the settled place that the client presented; 0: none
-	Handed uint16 `json:"handed,omitempty"` // how often that place was handed over
+	Handed uint16 `json:"handed,omitempty"` // handover count of that place
 	// Presented means that the client sent a cookie of the room, so its pass need not be provisional.
 	Presented bool `json:"presented,omitempty"`
-	// ByOldPass means that only a pass that is no longer valid shows who the client is. That is not enough to share an
+	// ByOldPass means that the client is identified only by a pass that is no longer valid. That is not enough to share an
 	// ongoing session, except with the client's own concurrent requests.
 	ByOldPass bool `json:"by_old_pass,omitempty"`
 	// Crowded means that the client's network has used its free places.
@@ -56,11 +56,11 @@ type Entered struct {
 // Admit decides on a direct admission. It returns ErrBanned or ErrHandedOver as Claim does. A visitor who is inside
 // already gets the same session, so the call may be retried. Respond once the change is stored.
 func (r *Room) Admit(now time.Time, e Entry) (Entered, error) {
-	at := r.step(now)
+	at := r.advanceClock(now)
 	if _, banned := r.state.Banned[e.Tid]; banned {
 		return Entered{}, ErrBanned
 	}
-	if err := r.bears(e.Tid, e.Handed); err != nil {
+	if err := r.checkBearer(e.Tid, e.Handed); err != nil {
 		return Entered{}, err
 	}
 	if r.waiting(GroupMain)+r.waiting(GroupSlow) > 0 {
@@ -76,7 +76,7 @@ func (r *Room) Admit(now time.Time, e Entry) (Entered, error) {
 	}
 	rank := r.earnedRank(&e)
 	if rank != 0 {
-		r.lane.come(e.Tid, rank) // the slot that was reserved for this visitor is available to them
+		r.pacer.recordClaim(e.Tid, rank) // the slot that was reserved for this visitor is available to them
 	}
 	delay, ok := r.entryDelay()
 	if !ok || !r.hasFreeSlot(at, &e, hasSlot) {
@@ -92,12 +92,12 @@ func (r *Room) Admit(now time.Time, e Entry) (Entered, error) {
 	if rank == 0 {
 		rank = r.nextDirectRank(at)
 	}
-	s := r.state.begin(at, &Claim{Tid: e.Tid, Rank: rank})
+	s := r.state.newSession(at, &Claim{Tid: e.Tid, Rank: rank})
 	s.Provisional, s.Expires = !e.Presented, at+delay+life
 	s.Free = max(last.Free, r.slotEnd(s.Expires+clockBound))
 	r.tokens.tokens--
-	r.do(Record{Kind: KindGrant, Tid: &e.Tid, Session: &s})
-	grant := Grant{Session: r.tell(at, s), Confirmed: e.Presented}
+	r.record(Record{Kind: KindGrant, Tid: &e.Tid, Session: &s})
+	grant := Grant{Session: r.withTurnEnd(at, s), Confirmed: e.Presented}
 	return Entered{Outcome: OutcomeAdmitted, Grant: grant, DelayMs: delay}, nil
 }
 
@@ -118,8 +118,8 @@ func (r *Room) earnedRank(e *Entry) uint64 {
 	return e.Rank
 }
 
-// entryDelay returns in how many milliseconds the rate allows one more pass. ok is false if that takes too long, or if
-// a pending claim needs that pass.
+// entryDelay returns the milliseconds until the rate allows another pass. ok is false if that exceeds EntryDelayMax, or
+// if a pending claim needs the pass.
 func (r *Room) entryDelay() (ms int64, ok bool) {
 	missing := float64(len(r.pending)+1) - r.tokens.tokens
 	if missing <= 0 {
@@ -136,17 +136,17 @@ func (r *Room) hasFreeSlot(at int64, e *Entry, hasSlot bool) bool {
 	if hasSlot {
 		taken--
 	}
-	free := float64(slots-taken-max(len(r.pending), r.otherClaimants(e.Tid, slots-taken))) - r.lane.outstanding()
+	free := float64(slots-taken-max(len(r.pending), r.otherClaimants(e.Tid, slots-taken))) - r.pacer.outstanding()
 	if r.phase(at) != PhaseOpen || free < 1 || e.Crowded && 2*taken > slots {
 		return false
 	}
-	return r.wanted(at)-r.lane.outstanding() >= 1
+	return r.stockHeadroom(at)-r.pacer.outstanding() >= 1
 }
 
 // otherClaimants counts the other called visitors who keep claiming, up to limit. Their claims are not pending all the
 // time.
 func (r *Room) otherClaimants(self Tid, limit int) (n int) {
-	for tid := range r.lane.backlog.claimants {
+	for tid := range r.pacer.backlog.claimants {
 		if n >= limit {
 			break
 		}
@@ -157,7 +157,7 @@ func (r *Room) otherClaimants(self Tid, limit int) (n int) {
 	return n
 }
 
-// delayLeft returns for how many more milliseconds the request that began a session is held back to keep the rate.
+// delayLeft returns the remaining rate-limit delay, in milliseconds, of the request that started a session.
 func (r *Room) delayLeft(at int64, s *Session) int64 {
 	if s.Renewal > 0 || at >= s.Admitted+EntryDelayMax.Milliseconds() {
 		return 0
@@ -165,8 +165,8 @@ func (r *Room) delayLeft(at int64, s *Session) int64 {
 	return max(0, s.Expires-r.set.PassLife.Milliseconds()-at)
 }
 
-// takeProvisional reports whether one more provisional pass fits into half of the rate and half of the slots that
-// confirmed passes leave, and counts it against the rate.
+// takeProvisional reports whether another provisional pass is allowed, and if so consumes a token for it. Provisional
+// passes are limited to half of the rate and half of the slots not held by confirmed passes.
 func (r *Room) takeProvisional(at int64) bool {
 	r.provisionalTokens.fill(at, r.rate()/2, false)
 	confirmed := len(r.state.Inside) - r.state.provisional
@@ -175,7 +175,7 @@ func (r *Room) takeProvisional(at int64) bool {
 	}
 	// While visitors claim, leave them the tokens of one serveEvery. With an empty bucket some claim is nearly always
 	// pending, which sends newcomers to the queue, who then claim in turn: the queue would never end.
-	if len(r.lane.backlog.claimants) > 0 && r.tokens.tokens < 1+r.rate()*serveEvery/1000 {
+	if len(r.pacer.backlog.claimants) > 0 && r.tokens.tokens < 1+r.rate()*serveEvery/1000 {
 		return false
 	}
 	r.provisionalTokens.tokens--
@@ -184,8 +184,9 @@ func (r *Room) takeProvisional(at int64) bool {
 
 func (r *Room) provisionalLife() int64 { return min(provisionalLife, r.set.PassLife).Milliseconds() }
 
-// isDirect reports whether a rank comes from a direct admission. Such a rank has edge number 0, like all that the owner
-// makes, and both a time and a sequence number. The ranks of lastRank have no sequence number, those of late no time.
+// isDirect reports whether a rank comes from a direct admission. Like all ranks that the owner assigns, it has edge ID
+// 0, but it alone has both a time and a sequence number: ranks from lastRank have no sequence number, and those from
+// lateRank no time.
 func isDirect(rank uint64) bool {
 	return RankClass(rank) == ClassArrival && rankEdge(rank) == 0 && rankMs(rank) > 0 && rank&seqMax > 0
 }
@@ -197,22 +198,22 @@ func (r *Room) nextDirectRank(at int64) uint64 {
 		r.lastDirect = last + 1
 		return r.lastDirect
 	}
-	var clock arrivals
-	clock.pass(last)
+	var clock rankClock
+	clock.advancePast(last)
 	r.lastDirect = clock.next(ClassArrival, ms, 0) + 1
 	return r.lastDirect
 }
 
-// coverDirect moves the frontier over the ranks of direct admissions. If an edge has reported an earlier place since,
-// it waits until that one is called.
+// coverDirect advances the frontier past the ranks of direct admissions. If an edge has since reported an earlier
+// place, it does nothing until that place is called.
 func (r *Room) coverDirect() {
 	next := r.state.Frontier
 	if r.lastDirect <= next[GroupMain] ||
-		r.crowd().countUpTo(GroupMain, r.lastDirect) > r.crowd().countUpTo(GroupMain, next[GroupMain]) {
+		r.allLines().countUpTo(GroupMain, r.lastDirect) > r.allLines().countUpTo(GroupMain, next[GroupMain]) {
 		return
 	}
 	next[GroupMain] = r.lastDirect
-	r.do(Record{Kind: KindFrontier, Frontier: &next, Reason: r.auto.why()})
+	r.record(Record{Kind: KindFrontier, Frontier: &next, Reason: r.auto.reason()})
 }
 
 // restoreDirect recovers from the sessions what the previous owner knew about direct admissions: the last rank, and the

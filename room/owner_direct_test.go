@@ -7,16 +7,16 @@ import (
 	"time"
 )
 
-// clocked is a room with one edge and a simulated clock.
-type clocked struct {
-	*alone
+// clockedRoom is a room with one edge and a simulated clock.
+type clockedRoom struct {
+	*testRoom
 	now  time.Time
 	base State
 }
 
-func newClocked(t *testing.T, set Settings) *clocked {
+func newClockedRoom(t *testing.T, set Settings) *clockedRoom {
 	t.Helper()
-	c := &clocked{alone: newAlone(t, set), now: start}
+	c := &clockedRoom{testRoom: newTestRoom(t, set), now: start}
 	var err error
 	if c.base, err = c.Snapshot(); err != nil {
 		t.Fatal(err)
@@ -26,7 +26,7 @@ func newClocked(t *testing.T, set Settings) *clocked {
 }
 
 // run advances the clock, with ticks and syncs.
-func (c *clocked) run(d time.Duration) (decided []Decision) {
+func (c *clockedRoom) run(d time.Duration) (decided []Decision) {
 	for end := c.now.Add(d); c.now.Before(end); {
 		c.now = c.now.Add(min(SyncEvery, end.Sub(c.now)))
 		decided = append(decided, c.Tick(c.now)...)
@@ -36,7 +36,7 @@ func (c *clocked) run(d time.Duration) (decided []Decision) {
 }
 
 // restart replaces the owner with one that is restored from the journal.
-func (c *clocked) restart() {
+func (c *clockedRoom) restart() {
 	c.store(c.now)
 	r, err := Restore(c.set, throughJSON(c.t, c.base), throughJSON(c.t, c.log), c.now)
 	if err != nil {
@@ -46,7 +46,7 @@ func (c *clocked) restart() {
 	c.sync(c.now)
 }
 
-func (c *clocked) admit(e Entry, want Outcome) Entered {
+func (c *clockedRoom) admit(e Entry, want Outcome) Entered {
 	c.t.Helper()
 	got, err := c.Admit(c.now, e)
 	if err != nil || got.Outcome != want {
@@ -56,13 +56,13 @@ func (c *clocked) admit(e Entry, want Outcome) Entered {
 }
 
 // enter admits visitor n with a normal pass.
-func (c *clocked) enter(n int) Session {
+func (c *clockedRoom) enter(n int) Session {
 	c.t.Helper()
 	return c.admit(Entry{Tid: tid(n), Presented: true}, OutcomeAdmitted).Session
 }
 
 // claim returns the session of a claim that is granted within a second, or its error.
-func (c *clocked) claim(n int, rank uint64) (Session, error) {
+func (c *clockedRoom) claim(n int, rank uint64) (Session, error) {
 	if _, _, _, err := c.Claim(c.now, Claim{Tid: tid(n), Rank: rank, Until: c.now.Add(time.Second)}); err != nil {
 		return Session{}, err
 	}
@@ -75,7 +75,7 @@ func (c *clocked) claim(n int, rank uint64) (Session, error) {
 }
 
 // calledWithoutSlot returns the rank of a visitor who is called although the room is full.
-func (c *clocked) calledWithoutSlot(n int) uint64 {
+func (c *clockedRoom) calledWithoutSlot(n int) uint64 {
 	rank := c.join(c.now, tid(n), ClassArrival)
 	c.OpenPlaces(c.now, 1, "test")
 	return rank
@@ -83,25 +83,25 @@ func (c *clocked) calledWithoutSlot(n int) uint64 {
 
 func TestDirectAdmissionConditions(t *testing.T) {
 	t.Parallel()
-	for name, block := range map[string]func(*clocked){
-		"paused": func(c *clocked) { c.Pause(c.now, "test") },
-		"ended":  func(c *clocked) { c.End(c.now, "test") },
-		"lobby":  func(c *clocked) { c.Configure(Settings{OpensAt: c.now.Add(time.Hour)}) },
-		"full":   func(c *clocked) { c.enter(1); c.enter(2) },
-		"sold out": func(c *clocked) {
+	for name, block := range map[string]func(*clockedRoom){
+		"paused": func(c *clockedRoom) { c.Pause(c.now, "test") },
+		"ended":  func(c *clockedRoom) { c.End(c.now, "test") },
+		"lobby":  func(c *clockedRoom) { c.Configure(Settings{OpensAt: c.now.Add(time.Hour)}) },
+		"full":   func(c *clockedRoom) { c.enter(1); c.enter(2) },
+		"sold out": func(c *clockedRoom) {
 			c.Supply(&Supply{SoldOut: true})
 		},
-		"a visitor waits": func(c *clocked) {
+		"a visitor waits": func(c *clockedRoom) {
 			c.Pause(c.now, "test")
 			c.join(c.now, tid(1), ClassArrival)
 			c.Resume(c.now, "test")
 		},
-		"a visitor waits in the slow lane": func(c *clocked) {
+		"a visitor waits in the slow lane": func(c *clockedRoom) {
 			c.Pause(c.now, "test")
 			c.join(c.now, tid(1), ClassSlow)
 			c.Resume(c.now, "test")
 		},
-		"a called visitor is between two claims": func(c *clocked) {
+		"a called visitor is between two claims": func(c *clockedRoom) {
 			c.enter(1)
 			c.enter(2)
 			rank := c.calledWithoutSlot(3)
@@ -111,7 +111,7 @@ func TestDirectAdmissionConditions(t *testing.T) {
 			}
 			c.SetLimits(c.now, Limits{MaxActive: 3}, "test")
 		},
-		"the last slot is reserved for a called visitor": func(c *clocked) {
+		"the last slot is reserved for a called visitor": func(c *clockedRoom) {
 			c.enter(1)
 			c.join(c.now, tid(2), ClassArrival)
 			c.run(time.Second)
@@ -119,7 +119,7 @@ func TestDirectAdmissionConditions(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			c := newClocked(t, Settings{Rate: 100, MaxActive: 2})
+			c := newClockedRoom(t, Settings{Rate: 100, MaxActive: 2})
 			block(c)
 			c.admit(Entry{Tid: tid(9), Presented: true}, OutcomeQueue)
 			c.admit(Entry{Tid: tid(9)}, OutcomeQueue)
@@ -129,7 +129,7 @@ func TestDirectAdmissionConditions(t *testing.T) {
 
 func TestDirectAdmissionRejectsBannedAndHandedOver(t *testing.T) {
 	t.Parallel()
-	c := newClocked(t, Settings{})
+	c := newClockedRoom(t, Settings{})
 	c.Ban(c.now, c.now.Add(time.Hour), tid(1))
 	if _, err := c.Admit(c.now, Entry{Tid: tid(1), Presented: true}); !errors.Is(err, ErrBanned) {
 		t.Errorf("a banned visitor: %v", err)
@@ -142,7 +142,7 @@ func TestDirectAdmissionRejectsBannedAndHandedOver(t *testing.T) {
 
 func TestDirectAdmissionCanBeRetried(t *testing.T) {
 	t.Parallel()
-	c := newClocked(t, Settings{})
+	c := newClockedRoom(t, Settings{})
 	first := c.enter(1)
 	again := c.admit(Entry{Tid: tid(1), Presented: true}, OutcomeAdmitted)
 	if again.Session != first || again.Confirmed || c.state.Granted != 1 {
@@ -155,7 +155,7 @@ func TestDirectAdmissionCanBeRetried(t *testing.T) {
 
 func TestExpiredVisitorReusesOwnSlot(t *testing.T) {
 	t.Parallel()
-	c := newClocked(t, Settings{MaxActive: 1, PassLife: time.Minute})
+	c := newClockedRoom(t, Settings{MaxActive: 1, PassLife: time.Minute})
 	c.enter(1)
 	c.run(time.Minute + time.Second) // within the grace period
 	c.admit(Entry{Tid: tid(2), Presented: true}, OutcomeQueue)
@@ -166,7 +166,7 @@ func TestExpiredVisitorReusesOwnSlot(t *testing.T) {
 
 func TestProvisionalPassesTakeHalfOfTheSlots(t *testing.T) {
 	t.Parallel()
-	c := newClocked(t, Settings{Rate: 100, MaxActive: 6})
+	c := newClockedRoom(t, Settings{Rate: 100, MaxActive: 6})
 	var first Session
 	for n := range 3 {
 		first = c.admit(Entry{Tid: tid(2 - n)}, OutcomeAdmitted).Session
@@ -196,7 +196,7 @@ func TestProvisionalPassesTakeHalfOfTheSlots(t *testing.T) {
 
 func TestProvisionalPassesDoNotFillTheRoom(t *testing.T) {
 	t.Parallel()
-	c := newClocked(t, Settings{Rate: 100, MaxActive: 10})
+	c := newClockedRoom(t, Settings{Rate: 100, MaxActive: 10})
 	for n := range 6 {
 		c.enter(n)
 	}
@@ -209,7 +209,7 @@ func TestProvisionalPassesDoNotFillTheRoom(t *testing.T) {
 
 func TestProvisionalPassesLeaveTokensForClaims(t *testing.T) {
 	t.Parallel()
-	c := newClocked(t, Settings{Rate: 100}) // the bucket holds 18 tokens, and claims keep 12.5
+	c := newClockedRoom(t, Settings{Rate: 100}) // the bucket holds 18 tokens, and claims keep 12.5
 	claim := Claim{Tid: tid(100), Rank: c.join(c.now, tid(100), ClassArrival), Until: c.now.Add(time.Second)}
 	if _, _, waits, err := c.Claim(c.now, claim); err != nil || !waits {
 		t.Fatalf("the claim is not pending: %v", err)
@@ -223,7 +223,7 @@ func TestProvisionalPassesLeaveTokensForClaims(t *testing.T) {
 
 func TestCrowdedNetworkGetsOnlyTheFirstHalf(t *testing.T) {
 	t.Parallel()
-	c := newClocked(t, Settings{Rate: 100, MaxActive: 4})
+	c := newClockedRoom(t, Settings{Rate: 100, MaxActive: 4})
 	for n := range 3 {
 		c.admit(Entry{Tid: tid(n), Presented: true, Crowded: true}, OutcomeAdmitted)
 	}
@@ -234,7 +234,7 @@ func TestCrowdedNetworkGetsOnlyTheFirstHalf(t *testing.T) {
 // Each distinct end of a slot costs the owner a scan of all sessions.
 func TestSlotsEndInBatches(t *testing.T) {
 	t.Parallel()
-	c := newClocked(t, Settings{Rate: 10_000, MaxActive: 2000})
+	c := newClockedRoom(t, Settings{Rate: 10_000, MaxActive: 2000})
 	ends := map[int64]bool{}
 	for n := range 1000 {
 		c.now = c.now.Add(time.Millisecond)
@@ -252,7 +252,7 @@ func TestSlotsEndInBatches(t *testing.T) {
 
 func TestBurstIsDelayedToTheRate(t *testing.T) {
 	t.Parallel()
-	c := newClocked(t, Settings{Rate: 2})
+	c := newClockedRoom(t, Settings{Rate: 2})
 	var last int64
 	for n := range 5 {
 		delay := c.admit(Entry{Tid: tid(n), Presented: true}, OutcomeAdmitted).DelayMs
@@ -272,7 +272,7 @@ func TestBurstIsDelayedToTheRate(t *testing.T) {
 
 func TestRegularFrontierMoveCoversDirectRanks(t *testing.T) {
 	t.Parallel()
-	c := newClocked(t, Settings{Rate: 50_000, MaxActive: 10_000})
+	c := newClockedRoom(t, Settings{Rate: 50_000, MaxActive: 10_000})
 	c.log = nil
 	var last uint64
 	for n := range 5000 { // more than the sequence numbers of a millisecond
@@ -303,7 +303,7 @@ func TestRegularFrontierMoveCoversDirectRanks(t *testing.T) {
 // A place that its edge reports only after a later direct admission is called by the rate, with a reserved slot.
 func TestFrontierDoesNotSkipPlaceReportedLate(t *testing.T) {
 	t.Parallel()
-	c := newClocked(t, Settings{MaxActive: 1})
+	c := newClockedRoom(t, Settings{MaxActive: 1})
 	rank, err := c.edge.Join(c.now, tid(1), ClassArrival)
 	if err != nil {
 		t.Fatal(err)
@@ -331,7 +331,7 @@ func TestDirectRankLapses(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			c := newClocked(t, Settings{PassLife: time.Minute})
+			c := newClockedRoom(t, Settings{PassLife: time.Minute})
 			rank := c.admit(Entry{Tid: tid(1), Presented: tt.presented}, OutcomeAdmitted).Session.Rank
 			c.run(tt.away)
 			c.restart()
@@ -349,7 +349,7 @@ func TestDirectRankLapses(t *testing.T) {
 
 func TestEarnedRankSurvivesDirectAdmission(t *testing.T) {
 	t.Parallel()
-	c := newClocked(t, Settings{PassLife: time.Minute})
+	c := newClockedRoom(t, Settings{PassLife: time.Minute})
 	rank := c.join(c.now, tid(1), ClassArrival)
 	if _, err := c.claim(1, rank); err != nil {
 		t.Fatal(err)
@@ -371,7 +371,7 @@ func TestDirectAdmissionKeepsLimits(t *testing.T) {
 		rng := rand.New(rand.NewPCG(seed, 28))
 		set := Settings{Rate: 1 + 20*rng.Float64(), MaxActive: 1 + rng.IntN(60), PassLife: 2 * time.Second,
 			Grace: time.Second}
-		c := newClocked(t, set)
+		c := newClockedRoom(t, set)
 		var entered, provisional []int64
 		for n := range 1500 {
 			e := Entry{Tid: tid(n), Presented: rng.IntN(10) == 0}

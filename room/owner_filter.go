@@ -6,15 +6,16 @@ import (
 	"time"
 )
 
-// Filter is what ops set live for the edges' filter. A member that is left out is as the edge's configuration says.
+// Filter holds an operator's runtime overrides for the edges' bot filter. An omitted field keeps the value from each
+// edge's configuration.
 type Filter struct {
 	Mode     string `json:"mode,omitempty"`     // on, shadow, off
-	Free     *int   `json:"free,omitempty"`     // places that a network has without a condition, per hour
-	Ceiling  *int   `json:"ceiling,omitempty"`  // places beyond which a network is in the slow lane, per hour; 0: none
+	Free     *int   `json:"free,omitempty"`     // places per network and hour without a challenge
+	Ceiling  *int   `json:"ceiling,omitempty"`  // places per network and hour before the slow lane; 0: no limit
 	Accounts string `json:"accounts,omitempty"` // required, optional
 }
 
-// filterMax bounds the places of a network that ops may set.
+// filterMax is the largest allowed value of Filter.Free and Filter.Ceiling.
 const filterMax = 1_000_000
 
 func (f *Filter) validate() error {
@@ -42,10 +43,10 @@ func (f *Filter) validate() error {
 	return nil
 }
 
-// SetFilter changes what the edges' filter does. Members that change leaves out stay as they are; with reset they go
-// back to the configuration.
+// SetFilter updates the bot filter overrides. Fields omitted from change keep their value, or revert to the
+// configuration if reset is true.
 func (r *Room) SetFilter(now time.Time, change Filter, reset bool, reason string) error {
-	r.step(now)
+	r.advanceClock(now)
 	if change == (Filter{}) && !reset {
 		return fmt.Errorf(`give "mode", "free", "ceiling", "accounts" or "reset"`)
 	}
@@ -59,13 +60,13 @@ func (r *Room) SetFilter(now time.Time, change Filter, reset bool, reason string
 	if err := next.validate(); err != nil {
 		return err
 	}
-	r.noteFilter(next, reason)
+	r.recordFilter(next, reason)
 	return nil
 }
 
-// noteFilter writes the filter beside the limits in force: an owner of an earlier version reads those and skips the
+// recordFilter stores the filter in a KindLimits record, so that an older owner can replay the record and ignore the
 // filter.
-func (r *Room) noteFilter(f Filter, reason string) {
+func (r *Room) recordFilter(f Filter, reason string) {
 	limits, config := r.state.Limits, r.state.Config
-	r.do(Record{Kind: KindLimits, Limits: &limits, Config: &config, Filter: &f, Reason: reason})
+	r.record(Record{Kind: KindLimits, Limits: &limits, Config: &config, Filter: &f, Reason: reason})
 }

@@ -11,11 +11,10 @@ func filterOf(mode string, free, ceiling int, accounts string) *Filter {
 	return &Filter{Mode: mode, Free: &free, Ceiling: &ceiling, Accounts: accounts}
 }
 
-// What ops set for the filter reaches each edge, and stays over changes of single members, editions and owners until it
-// is reset.
-func TestTheFilterIsSetLive(t *testing.T) {
+// Filter overrides reach every edge, and survive partial updates, new editions and new owners until they are reset.
+func TestFilterOverridesReachEdges(t *testing.T) {
 	t.Parallel()
-	r := newAlone(t, Settings{})
+	r := newTestRoom(t, Settings{})
 	base := newState(start.UnixMilli())
 	now := start
 	set := func(change Filter, reset bool, want *Filter) {
@@ -25,7 +24,7 @@ func TestTheFilterIsSetLive(t *testing.T) {
 			t.Fatal(err)
 		}
 		if r.sync(now); !reflect.DeepEqual(r.edge.owner.Filter, want) {
-			t.Fatalf("the edge is told %+v, want %+v", r.edge.owner.Filter, want)
+			t.Fatalf("the edge has filter %+v, want %+v", r.edge.owner.Filter, want)
 		}
 		restored, err := Restore(Settings{}, base, throughJSON(t, r.log), now)
 		if err != nil || !reflect.DeepEqual(restored.state.Filter, want) {
@@ -34,7 +33,7 @@ func TestTheFilterIsSetLive(t *testing.T) {
 	}
 	none := 0
 	if r.edge.owner.Filter != nil {
-		t.Fatalf("at first the edge is told %+v", r.edge.owner.Filter)
+		t.Fatalf("the edge's initial filter is %+v", r.edge.owner.Filter)
 	}
 	set(*filterOf("on", 64, 1000, "required"), false, filterOf("on", 64, 1000, "required"))
 	set(Filter{Accounts: "optional"}, false, filterOf("on", 64, 1000, "optional"))
@@ -45,9 +44,9 @@ func TestTheFilterIsSetLive(t *testing.T) {
 	set(Filter{}, true, nil)
 }
 
-func TestAWrongFilterIsRefused(t *testing.T) {
+func TestInvalidFilterIsRejected(t *testing.T) {
 	t.Parallel()
-	r := newAlone(t, Settings{})
+	r := newTestRoom(t, Settings{})
 	below, much := -1, filterMax+1
 	for _, c := range []struct {
 		change Filter

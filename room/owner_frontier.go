@@ -7,63 +7,63 @@ import (
 	"time"
 )
 
-// Parameters of the show rate and the speed.
+// Parameters for estimating the queue's speed and the show rate, which is the fraction of called visitors who claim.
 const (
-	showWindow   = 30 // seconds that are looked at
-	showDelay    = 3  // seconds that people take to come, about
-	showLatest   = 5  // seconds from showDelay up to this one are the latest that say who comes
-	calledWindow = 10 // seconds that a slot is kept in mind for somebody who was called: three of their polls
-	showPrior    = 10 // places whose holders all came, assumed before anything was seen
-	latestPrior  = 4  // people who came: so much does the whole window weigh against the latest seconds
-	showMin      = 0.0005
-	speedWindow  = 20 // seconds
-	youngFor     = 40 // seconds: the second time that somebody asks who waits long
+	showWindow    = 30 // seconds of history
+	showDelay     = 3  // typical seconds from a call to its claim
+	showLatest    = 5  // calls aged showDelay to this many seconds form the latest sample
+	calledWindow  = 10 // seconds for which a slot is reserved for a called visitor: three polls
+	showPrior     = 10 // prior: calls that are assumed to have been claimed
+	latestPrior   = 4  // weight, in claims, of the whole window against the latest sample
+	showMin       = 0.0005
+	speedWindow   = 20 // seconds
+	warmupSeconds = 40 // seconds until a visitor with a long wait has polled twice
 )
 
-// second counts the places that were opened in one second, and how many of their holders came.
-type second struct {
+// secondStats counts the places called in one second, and how many of them were claimed.
+type secondStats struct {
 	at       int64 // Unix seconds
 	outage   bool  // called visitors could not reach the room, so the show rate ignores this second
-	averaged bool  // it is part of the turnout
+	averaged bool  // already included in pacer.turnout
 	opened   [groups]uint64
-	frontier [groups]uint64 // at its end, where opened is not 0
+	frontier [groups]uint64 // at the end of the second; valid if opened is nonzero
 	came     uint64
 }
 
-// lane moves the frontier: how much may be opened, and how many of those called come.
-type lane struct {
-	last    int64   // ms of the last opening
-	credit  float64 // places that the rate allows to open
-	extra   float64 // places to open for passes that nobody claimed
-	owed    float64 // places of them that the slow lane may have
-	seconds [2 * showWindow]second
-	shows   *recent[struct{}] // who has claimed already
-	late    *recent[uint64]   // the ranks of those who were too late for the draw
+// pacer holds the estimates that control how fast the frontier advances.
+type pacer struct {
+	last    int64   // ms of the last call of moveFrontier
+	credit  float64 // places that the rate allows to be called
+	extra   float64 // additional places to call, for unclaimed passes
+	owed    float64 // calls owed to the slow lane
+	seconds [2 * showWindow]secondStats
+	shows   *fifoCache[struct{}] // visitors who have claimed
+	late    *fifoCache[uint64]   // ranks assigned to visitors who missed the draw
 	traffic traffic
 	turnout turnout
 	backlog backlog
 	stays   stays
 	sales   sales
 
-	outOfStock bool  // the stock, not the slots, holds the queue back
-	outOfSlots int64 // ms when the slots last did
+	outOfStock bool  // admissions are limited by stock rather than slots
+	outOfSlots int64 // ms when they were last limited by slots
 }
 
-func (l *lane) reset() {
-	*l = lane{shows: newRecent[struct{}](recentMax / 4), late: newRecent[uint64](recentMax / 4)}
+func (l *pacer) reset() {
+	*l = pacer{shows: newFIFOCache[struct{}](recentMax / 4), late: newFIFOCache[uint64](recentMax / 4)}
 	l.backlog.claimants = map[Tid]claimant{}
 }
 
-func (l *lane) second(at int64) *second {
+func (l *pacer) second(at int64) *secondStats {
 	s := &l.seconds[at/1000%int64(len(l.seconds))]
 	if s.at != at/1000 {
-		*s = second{at: at / 1000}
+		*s = secondStats{at: at / 1000}
 	}
 	return s
 }
 
-// between adds up the seconds from older to newer seconds ago, both included.
-func (l *lane) between(older, newer int64, withOutages bool) (opened [groups]uint64, came float64) {
+// between sums the calls and claims of the seconds whose age is in [newer, older].
+func (l *pacer) between(older, newer int64, withOutages bool) (opened [groups]uint64, came float64) {
 	now := l.last / 1000
 	for i := range l.seconds {
 		s := &l.seconds[i]
@@ -76,8 +76,9 @@ func (l *lane) between(older, newer int64, withOutages bool) (opened [groups]uin
 	return opened, came
 }
 
-// come records a claim. The first one of a place counts for the show rate, in the second of its call.
-func (l *lane) come(tid Tid, rank uint64) {
+// recordClaim updates the statistics for a claim. Only a place's first claim counts towards the show rate, in the
+// second in which the place was called.
+func (l *pacer) recordClaim(tid Tid, rank uint64) {
 	l.traffic.note(l.last)
 	l.backlog.add(l.last, tid, rank)
 	if _, known := l.shows.get(tid); known {
@@ -85,7 +86,7 @@ func (l *lane) come(tid Tid, rank uint64) {
 	}
 	l.shows.add(tid, struct{}{})
 	g := groupOf(rank)
-	var found *second
+	var found *secondStats
 	for i := range l.seconds {
 		s := &l.seconds[i]
 		if s.opened[g] > 0 && s.frontier[g] >= rank && (found == nil || s.at < found.at) {
@@ -100,10 +101,10 @@ func (l *lane) come(tid Tid, rank uint64) {
 	}
 }
 
-// showRate is the share of people who come when they are called. It is that of the whole window until the latest
-// seconds say something else: a crowd of places that nobody comes back for may begin and end from one second to the
-// next. The seconds after those give a lower bound, for more may still come.
-func (l *lane) showRate() float64 {
+// showRate estimates the fraction of called visitors who claim. The whole window serves as the prior for the latest
+// sample, because a run of abandoned places can start or end abruptly. More recent seconds give only a lower bound,
+// since their claims are still arriving.
+func (l *pacer) showRate() float64 {
 	if l.traffic.disrupted(l.last) {
 		return l.turnout.share()
 	}
@@ -120,15 +121,15 @@ func (l *lane) showRate() float64 {
 	return min(1, max(showMin, latest, share(showDelay-1, 0, 0, showPrior)))
 }
 
-// outstanding is how many were called lately and have not come yet.
-func (l *lane) outstanding() float64 {
+// outstanding returns the number of recently called visitors who have not claimed yet.
+func (l *pacer) outstanding() float64 {
 	opened, came := l.between(calledWindow, 0, true)
 	return float64(opened[GroupMain]+opened[GroupSlow]) - came
 }
 
-// speed is how many places per second were opened lately, over the seconds since the first of them; 0 when too little
-// was seen. A lane that a new owner has begun, or that stood empty, has seen few seconds.
-func (l *lane) speed(g Group) float64 {
+// speed returns the recent number of places called per second, or 0 if there were too few. It averages from the first
+// call in the window, because a new owner or a previously empty queue has little history.
+func (l *pacer) speed(g Group) float64 {
 	opened, _ := l.between(speedWindow, 1, true)
 	if opened[g] < 10 {
 		return 0
@@ -142,34 +143,33 @@ func (l *lane) speed(g Group) float64 {
 	return float64(opened[g]) / float64(seen)
 }
 
-// young says that the line began to move less than youngFor seconds ago, or not yet. It may soon move many times as
-// fast, once it shows that most of those who are called do not come.
-func (l *lane) young() bool {
+// warmingUp reports whether the queue has been moving for less than warmupSeconds. Its speed may still rise sharply if
+// most called visitors turn out not to claim.
+func (l *pacer) warmingUp() bool {
 	for i := range l.seconds {
-		if s := &l.seconds[i]; s.opened != [groups]uint64{} && l.last/1000-s.at >= youngFor {
+		if s := &l.seconds[i]; s.opened != [groups]uint64{} && l.last/1000-s.at >= warmupSeconds {
 			return false
 		}
 	}
 	return true
 }
 
-// lostGain is how many people are called for a pass that the rate allowed and nobody claimed: until the show rate is
-// known, this is what keeps the site fed. Rate and slots bound the passes all the same; a wrong guess means a short
-// "you are next".
+// lostGain is the number of extra claims to aim for per unclaimed pass. It keeps the site busy until the show rate is
+// known. Rate and slots still limit the passes, so overshooting only makes called visitors wait briefly.
 const lostGain = 2
 
-// makeUp opens more for passes that nobody claimed while people wait.
-func (r *Room) makeUp(lost float64) {
+// compensateUnclaimed schedules extra calls if rate tokens went unused while visitors were waiting.
+func (r *Room) compensateUnclaimed(lost float64) {
 	if lost > 0 && r.waiting(GroupMain)+r.waiting(GroupSlow) > 0 && len(r.pending) == 0 &&
-		!r.lane.traffic.suspect(r.now) {
-		show := r.lane.showRate()
-		r.lane.extra = min(r.lane.extra+lost*lostGain/show, r.rate()/show)
+		!r.pacer.traffic.suspect(r.now) {
+		show := r.pacer.showRate()
+		r.pacer.extra = min(r.pacer.extra+lost*lostGain/show, r.rate()/show)
 	}
 }
 
-// open moves the frontier as far as rate and slots allow, and not beyond the last place.
-func (r *Room) open(at int64) {
-	l := &r.lane
+// moveFrontier advances the frontier as far as rate, slots and stock allow, but not beyond the last place.
+func (r *Room) moveFrontier(at int64) {
+	l := &r.pacer
 	l.watchTraffic(at)
 	l.updateTurnout(at, r.rate())
 	l.backlog.recount(at, r.state.Inside)
@@ -179,23 +179,23 @@ func (r *Room) open(at int64) {
 	elapsed := min(float64(at-l.last)/1000, 1)
 	l.last = at
 	speed := r.rate() / show
-	// An empty line saves up no more than half a second of the rate.
+	// An empty queue accumulates at most half a second of credit.
 	l.credit = min(l.credit+speed*elapsed, max(1, speed/2)) + l.extra
 	l.extra = 0
 	busy := float64(len(r.state.Inside) + len(r.pending))
-	slots, wanted := float64(r.state.Limits.MaxActive)-busy, r.wanted(at)
+	slots, wanted := float64(r.state.Limits.MaxActive)-busy, r.stockHeadroom(at)
 	l.outOfStock = wanted < min(1, slots)
 	free := min(slots, wanted)/show - l.outstanding()
 	mainWaits, slowWaits := r.waiting(GroupMain), r.waiting(GroupSlow)
 	n := math.Floor(min(l.credit, free))
 	if free < l.credit && float64(mainWaits+slowWaits) > max(0, n) {
-		r.hold(at)
+		r.noteBlocked(at)
 		if slots <= wanted {
 			l.outOfSlots = at
 		}
 	}
 	if len(r.state.Inside) >= r.state.Limits.MaxActive && len(l.backlog.claimants) > 0 {
-		r.hold(at) // visitors who were called wait for a slot, too
+		r.noteBlocked(at) // visitors who were called wait for a slot, too
 	}
 	if n < 1 {
 		return
@@ -209,10 +209,10 @@ func (r *Room) open(at int64) {
 	line := min(mainWaits, uint64(n)-slow)
 	slow = min(slowWaits, max(slow, uint64(n)-line))
 	l.owed = max(0, l.owed-float64(slow))
-	r.advance(at, line, slow, r.auto.why())
+	r.advance(at, line, slow, r.auto.reason())
 }
 
-// advance opens so many more places of each group.
+// advance moves the frontiers past the given numbers of places in the main queue and the slow lane.
 func (r *Room) advance(at int64, line, slow uint64, reason string) {
 	if line+slow == 0 {
 		return
@@ -221,64 +221,65 @@ func (r *Room) advance(at int64, line, slow uint64, reason string) {
 	for g, n := range [groups]uint64{line, slow} {
 		if n > 0 {
 			g := Group(g)
-			passed := r.crowd().countUpTo(g, next[g])
-			next[g] = max(next[g], r.crowd().rankOf(g, passed+n))
+			passed := r.allLines().countUpTo(g, next[g])
+			next[g] = max(next[g], r.allLines().rankOf(g, passed+n))
 		}
 	}
 	if next == r.state.Frontier {
 		return
 	}
-	s := r.lane.second(at)
+	s := r.pacer.second(at)
 	s.opened[GroupMain] += line
 	s.opened[GroupSlow] += slow
 	s.frontier = next
-	s.outage = s.outage || r.lane.traffic.disrupted(at)
-	r.lane.credit = max(0, r.lane.credit-float64(line+slow))
-	r.do(Record{Kind: KindFrontier, Frontier: &next, Reason: reason})
+	s.outage = s.outage || r.pacer.traffic.disrupted(at)
+	r.pacer.credit = max(0, r.pacer.credit-float64(line+slow))
+	r.record(Record{Kind: KindFrontier, Frontier: &next, Reason: reason})
 }
 
-// OpenPlaces lets n more people of the line claim, by hand, beyond what the rate would open. Rate and slots still hold
-// for their claims.
+// OpenPlaces calls n more visitors from the main queue on an operator's request. Rate and slots still limit their
+// claims.
 func (r *Room) OpenPlaces(now time.Time, n uint64, reason string) {
-	at := r.step(now)
-	r.lane.last = max(r.lane.last, at)
+	at := r.advanceClock(now)
+	r.pacer.last = max(r.pacer.last, at)
 	r.advance(at, min(n, r.waiting(GroupMain)), 0, "manual: "+reason)
 }
 
-// bucket is a token bucket.
-type bucket struct {
+// tokenBucket limits the rate at which passes are issued.
+type tokenBucket struct {
 	tokens float64
 	last   int64
 }
 
-// bucketSpan is for how long a bucket gathers what nobody takes: what is between two services, and a little for ticks
-// that come late. It is what ten seconds may have beyond the rate, so it is less than 2 % of them.
+// bucketSpan is the burst size in seconds of the rate: one serveEvery plus slack for late ticks. Over ten seconds, it
+// exceeds the rate by less than 2%.
 const bucketSpan = 0.18
 
-// stallMax is for how long, in seconds, a room that stood still makes up for what it owed to those who waited.
+// stallMax is the longest stall of the owner, in seconds, whose tokens are still granted to pending claims.
 const stallMax = 1
 
-// fill adds what the rate gives; the bucket holds bucketSpan's worth, at least one person and what comes until the next
-// service, and what became due while somebody waited for it. It gives what did not fit.
-func (b *bucket) fill(at int64, rate float64, awaited bool) (lost float64) {
+// fill adds the tokens accrued since the last call and returns the overflow. The capacity is bucketSpan seconds of the
+// rate, and at least one token plus one serveEvery of the rate. If awaited is true, claims are pending, and the
+// capacity grows by the tokens just accrued.
+func (b *tokenBucket) fill(at int64, rate float64, awaited bool) (lost float64) {
 	passed := float64(at-b.last) / 1000
 	full := b.tokens + rate*passed
-	most := max(1+rate*serveEvery/1000, rate*bucketSpan)
+	limit := max(1+rate*serveEvery/1000, rate*bucketSpan)
 	if awaited {
-		most += rate * min(passed, stallMax)
+		limit += rate * min(passed, stallMax)
 	}
-	b.tokens = min(full, most)
+	b.tokens = min(full, limit)
 	b.last = at
 	return full - b.tokens
 }
 
-// crowd reads the lines of all edges as one. Each edge counts what it gave out itself, so that no count is ever merged:
-// sums are right in whatever order, and however often, reports arrive.
-type crowd []*lines
+// lineSet queries the Lines of all edges as one histogram. Each edge counts only its own places, so the sums are
+// correct even if reports are reordered or repeated.
+type lineSet []*lines
 
-// crowd returns the lines of the room: of its edges, of those that ended, and of the draw.
-func (r *Room) crowd() crowd {
-	c := make(crowd, 0, len(r.state.Edges)+2)
+// allLines returns the Lines of current edges, of former edges and of the draw.
+func (r *Room) allLines() lineSet {
+	c := make(lineSet, 0, len(r.state.Edges)+2)
 	c = append(c, &r.state.Gone, &lines{ClassLobby: r.state.Draw.Lots})
 	for _, e := range r.state.Edges {
 		c = append(c, &e.Lines)
@@ -286,18 +287,18 @@ func (r *Room) crowd() crowd {
 	return c
 }
 
-// waiting returns how many of the group are behind the frontier.
+// waiting returns the number of places in g that are behind the frontier.
 func (r *Room) waiting(g Group) uint64 {
-	c := r.crowd()
+	c := r.allLines()
 	total := c.total(g)
 	return total - min(total, c.countUpTo(g, r.state.Frontier[g]))
 }
 
-// recount counts a genuine rank that an edge issued just before it crashed, and never reported. Else its holder would
-// wait until somebody comes after them. Living edges report all their ranks.
-func (r *Room) recount(rank uint64) {
+// countUnreported counts an authentic rank that a crashed edge issued but never reported. Otherwise its visitor would
+// not be called until another one joined. Live edges report all their ranks.
+func (r *Room) countUnreported(rank uint64) {
 	class := RankClass(rank)
-	if class >= classes || class == ClassLobby || rank <= r.crowd().last(class) {
+	if class >= classes || class == ClassLobby || rank <= r.allLines().last(class) {
 		return
 	}
 	for _, e := range r.state.Edges {
@@ -308,7 +309,7 @@ func (r *Room) recount(rank uint64) {
 	r.state.Gone[class].Add(rank)
 }
 
-// spans returns the classes of a group.
+// spans returns the first and last class of g.
 func (g Group) spans() (first, last Class) {
 	if g == GroupSlow {
 		return ClassSlow, ClassSlow
@@ -316,14 +317,14 @@ func (g Group) spans() (first, last Class) {
 	return ClassPriority, ClassArrival
 }
 
-func (c crowd) classTotal(class Class) (n uint64) {
+func (c lineSet) classTotal(class Class) (n uint64) {
 	for _, l := range c {
 		n += l[class].Total()
 	}
 	return n
 }
 
-func (c crowd) total(g Group) (n uint64) {
+func (c lineSet) total(g Group) (n uint64) {
 	first, last := g.spans()
 	for class := first; class <= last; class++ {
 		n += c.classTotal(class)
@@ -331,8 +332,8 @@ func (c crowd) total(g Group) (n uint64) {
 	return n
 }
 
-// countUpTo returns how many of the group have at most this rank.
-func (c crowd) countUpTo(g Group, rank uint64) (n uint64) {
+// countUpTo returns the number of places in g with at most the given rank.
+func (c lineSet) countUpTo(g Group, rank uint64) (n uint64) {
 	first, last := g.spans()
 	for class := first; class <= last; class++ {
 		n += c.classUpTo(class, rank)
@@ -340,16 +341,16 @@ func (c crowd) countUpTo(g Group, rank uint64) (n uint64) {
 	return n
 }
 
-func (c crowd) classUpTo(class Class, rank uint64) (n uint64) {
+func (c lineSet) classUpTo(class Class, rank uint64) (n uint64) {
 	for _, l := range c {
 		n += l[class].CountUpTo(rank)
 	}
 	return n
 }
 
-// rankOf returns the rank up to which there are n of the group; the highest rank when there are fewer, 0 when there is
-// nobody or n is 0.
-func (c crowd) rankOf(g Group, n uint64) (rank uint64) {
+// rankOf returns the rank of the n-th place in g, or the highest rank if there are fewer places. It returns 0 if g is
+// empty or n is 0.
+func (c lineSet) rankOf(g Group, n uint64) (rank uint64) {
 	first, last := g.spans()
 	for class := first; class <= last && n > 0; class++ {
 		total := c.classTotal(class)
@@ -367,15 +368,15 @@ func (c crowd) rankOf(g Group, n uint64) (rank uint64) {
 }
 
 // last returns the highest rank of a class.
-func (c crowd) last(class Class) (rank uint64) {
+func (c lineSet) last(class Class) (rank uint64) {
 	for _, l := range c {
 		rank = max(rank, l[class].Last())
 	}
 	return rank
 }
 
-// classRank returns the lowest rank up to which there are n of the class, for 1 <= n <= its total.
-func (c crowd) classRank(class Class, n uint64) uint64 {
+// classRank returns the rank of the n-th place in a class. n must be between 1 and the class's total.
+func (c lineSet) classRank(class Class, n uint64) uint64 {
 	low, high := uint64(class)<<classShift, c.last(class)
 	for low < high {
 		mid := low + (high-low)/2
@@ -388,14 +389,14 @@ func (c crowd) classRank(class Class, n uint64) uint64 {
 	return low
 }
 
-// Point is one point of the published histogram: how many ranks there are up to Rank, over all classes.
+// Point is a point of the published histogram: Count places, over all classes, have a rank of at most Rank.
 type Point struct {
 	Rank  uint64
 	Count uint64
 }
 
-// points returns at most limit points, the first and last of each class among them.
-func (c crowd) points(limit int) []Point {
+// points returns a histogram of at most limit points, including the first and last of each class.
+func (c lineSet) points(limit int) []Point {
 	var out []Point
 	var before uint64
 	budget := limit/int(classes) - 1
@@ -425,8 +426,8 @@ func (c crowd) points(limit int) []Point {
 	return out
 }
 
-// ends returns where the buckets of a class end, over all edges, and the rank just below the first.
-func (c crowd) ends(class Class) (ends []uint64, first uint64) {
+// ends returns the sorted bucket boundaries of a class over all edges, and the exclusive lower bound of its ranks.
+func (c lineSet) ends(class Class) (ends []uint64, first uint64) {
 	first = ^uint64(0)
 	for _, l := range c {
 		if l[class].Total() == 0 {

@@ -5,16 +5,16 @@ import (
 	"time"
 )
 
-// fans look and claim as the page does; places of a line that no fan has are ghosts.
+// fans simulates visitors who poll and claim as the waiting page does. Abandoned places are called ghosts.
 type fans struct {
-	*alone
+	*testRoom
 	now   time.Time
 	ranks []uint64
 	next  []time.Time
 	in    int
 }
 
-// joinAmong lets n fans join, each followed by so many ghosts.
+// joinAmong adds n fans, each followed by the given number of ghosts.
 func (f *fans) joinAmong(n, ghosts int) {
 	f.t.Helper()
 	for range n {
@@ -32,7 +32,7 @@ func (f *fans) joinAmong(n, ghosts int) {
 	f.sync(f.now)
 }
 
-// play lets time pass, and gives how many were let in.
+// play advances the clock by d, and returns the number of fans admitted.
 func (f *fans) play(d time.Duration) int {
 	before := f.in
 	for end := f.now.Add(d); f.now.Before(end); {
@@ -64,19 +64,19 @@ func (f *fans) play(d time.Duration) int {
 	return f.in - before
 }
 
-// Places that nobody comes back for slow the line down for as long at most as somebody may stay away who was told to
-// wait long, however many there are. When they stop, the line goes on at once.
-func TestGhostsDoNotHoldTheLineBack(t *testing.T) {
+// Any number of abandoned places slows the queue for at most the longest poll interval. After the last of them,
+// admissions continue at the rate immediately.
+func TestAbandonedPlacesDoNotStallQueue(t *testing.T) {
 	t.Parallel()
 	const rate = 10
-	f := &fans{alone: newAlone(t, Settings{Rate: rate, MaxActive: 100_000, PassLife: time.Hour}), now: start}
+	f := &fans{testRoom: newTestRoom(t, Settings{Rate: rate, MaxActive: 100_000, PassLife: time.Hour}), now: start}
 	f.joinAmong(300, 0)
 	f.joinAmong(1200, 100)
 	f.joinAmong(900, 0)
 	for _, part := range []struct {
 		who     string
 		seconds int
-		share   float64 // of the rate, at least
+		share   float64 // minimum fraction of the rate
 	}{
 		{"fans alone", 30, 0.9},
 		{"the first ghosts", 60, 0.5},
@@ -91,13 +91,12 @@ func TestGhostsDoNotHoldTheLineBack(t *testing.T) {
 	}
 }
 
-// A new owner has seen few seconds of the line, and says how fast it moves all the same: people stay away for as long
-// as they are told to wait.
-func TestANewOwnerKnowsTheSpeed(t *testing.T) {
+// A new owner must estimate the speed from only a few seconds of history, because visitors schedule their polls by it.
+func TestNewOwnerEstimatesSpeed(t *testing.T) {
 	t.Parallel()
 	const rate = 60
 	set := Settings{Rate: rate, MaxActive: 100_000, PassLife: time.Hour}
-	f := &fans{alone: newAlone(t, set), now: start}
+	f := &fans{testRoom: newTestRoom(t, set), now: start}
 	f.joinAmong(3000, 0)
 	f.play(25 * time.Second)
 	snapshot, err := f.Snapshot()
@@ -115,26 +114,26 @@ func TestANewOwnerKnowsTheSpeed(t *testing.T) {
 	}
 }
 
-// Fans who were told a long wait come in time all the same when the line turns out to be mostly ghosts.
-func TestFansComeInTimeAmongGhosts(t *testing.T) {
+// Visitors who were given a long estimate still poll in time if most places turn out to be abandoned.
+func TestVisitorsPollInTimeAmongAbandonedPlaces(t *testing.T) {
 	t.Parallel()
 	const rate, n = 10, 300
-	f := &fans{alone: newAlone(t, Settings{Rate: rate, MaxActive: 100_000, PassLife: time.Hour}), now: start}
+	f := &fans{testRoom: newTestRoom(t, Settings{Rate: rate, MaxActive: 100_000, PassLife: time.Hour}), now: start}
 	f.joinAmong(n, 30)
 	if in := f.play((n/rate + 10) * time.Second); in < n {
 		t.Errorf("%d of %d fans were let in within %d s, the rate is %d", in, n, n/rate+10, rate)
 	}
 }
 
-// In a full house nobody knows how long the line takes: those at its front look often, all others seldom.
-func TestALineThatStandsIsNotAskedEachSecond(t *testing.T) {
+// In a full room the wait is unknown, so only visitors near the front poll frequently.
+func TestStalledQueueIsPolledLessOften(t *testing.T) {
 	t.Parallel()
-	f := &fans{alone: newAlone(t, Settings{Rate: 10, MaxActive: 1, PassLife: time.Hour}), now: start}
+	f := &fans{testRoom: newTestRoom(t, Settings{Rate: 10, MaxActive: 1, PassLife: time.Hour}), now: start}
 	f.joinAmong(1000, 0)
 	f.play(2 * time.Minute)
 	for at, want := range map[int]time.Duration{10: pollSoon, 100: 10 * time.Second, 900: pollFar} {
 		if v := f.edge.Look(f.now, f.ranks[at]); v.Wait != 0 || v.NextPoll != want {
-			t.Errorf("number %d waits %v and asks again after %v, want %v", v.Position, v.Wait, v.NextPoll, want)
+			t.Errorf("position %d has wait %v and poll interval %v, want %v", v.Position, v.Wait, v.NextPoll, want)
 		}
 	}
 }

@@ -7,44 +7,42 @@ import (
 	"time"
 )
 
-// A visitor moves a place to another device by a code that is good once and for a few minutes. The device that has the
-// place shows the code, and the visitor types it on the other one. The room gets digests only, from whoever makes the
-// codes (caddymodule). What always holds:
+// A handover moves a place to another device with a short-lived, single-use code. The current device displays the code,
+// and the visitor types it on the new one. The room sees only digests; caddymodule generates the codes. Invariants:
 //
-//   - A place has one bearer. Its token says how often it was handed over, and the owner grants claims of that number
-//     only. Earlier bearers get ErrHandedOver, also while their claim waits.
-//   - A code moves its place once. A retry by the same taker gets the same answer, and others get nothing.
-//   - Tid and rank stay, so no place in the line changes, and the receipt of a draw stays right.
+//   - A place has one bearer. Its token carries a handover count, and the owner grants only claims with the
+//     current count. Earlier bearers get ErrHandedOver, even for a pending claim.
+//   - A code moves its place once. A retry by the same recipient gets the same result, and other requests fail.
+//   - The tid and rank do not change, so the queue order and the draw receipt stay valid.
 
-// Why a place is not handed over.
+// Errors returned for a rejected handover.
 var (
-	ErrHandedOver = errors.New("this place was moved to another device")
-	ErrNoOffer    = errors.New("no place waits for this code: it was used, was replaced by another, has ended, or " +
-		"never was one")
+	ErrHandedOver  = errors.New("this place was moved to another device")
+	ErrNoOffer     = errors.New("the handover code is unknown, used, replaced or expired")
 	ErrTries       = errors.New("too many wrong codes were tried in this room")
-	ErrInside      = errors.New("somebody is inside with this place; it can be moved when their pass has ended")
-	ErrHandoverMax = errors.New("this place was moved as often as a place may be")
-	ErrOffersFull  = errors.New("no more places can be moved just now")
+	ErrInside      = errors.New("this place has a valid pass; it can be moved when the pass has ended")
+	ErrHandoverMax = errors.New("this place has reached its handover limit")
+	ErrOffersFull  = errors.New("the room has reached its handover limit; retry later")
 )
 
-// OfferLife is how long a code is good: long enough to fetch the other device, too short to be sold.
+// OfferLife is the TTL of a handover code: long enough to fetch the other device, but too short for resale.
 const OfferLife = 5 * time.Minute
 
 const (
-	// offersMax bounds the codes of the last OfferLife.
+	// offersMax is the maximum number of unexpired offers.
 	offersMax = 1 << 14
-	// handedMax bounds the places that were handed over in an edition, about 40 bytes each in the snapshot. None may be
-	// forgotten: its old token would be good again.
+	// handedMax is the maximum number of handed-over places per edition, at about 40 bytes each in the snapshot. They
+	// cannot be evicted, because that would make their old tokens valid again.
 	handedMax = 200_000
-	// handoversMax is how often one place may be handed over.
+	// handoversMax is the maximum number of handovers of one place.
 	handoversMax = 10
-	// triesMax wrong codes may come at once, triesPerS per second in the long run, from everybody together. A code is one
-	// of 2^45 (caddymodule): with all offersMax codes out, guessing at this rate finds one of them in 59,000 hours.
+	// triesMax and triesPerS are the burst and rate of the room-wide limit on wrong codes. There are 2^45 codes, so even
+	// with offersMax open offers, guessing one takes 59,000 hours.
 	triesMax  = 100
 	triesPerS = 10
 )
 
-// Digest stands for something that the room compares and need not know.
+// Digest is an opaque hash of a handover code or of its recipient's identity.
 type Digest [16]byte
 
 // MarshalText returns 32 hexadecimal digits.
@@ -53,105 +51,104 @@ func (d Digest) MarshalText() ([]byte, error) { return Tid(d).MarshalText() }
 // UnmarshalText reads 32 hexadecimal digits.
 func (d *Digest) UnmarshalText(text []byte) error { return (*Tid)(d).UnmarshalText(text) }
 
-// Place is what a place token says, as far as it is the place's and not the device's.
+// Place holds the fields of a place token that do not depend on the device.
 type Place struct {
 	Tid    Tid    `json:"tid"`
 	Rank   uint64 `json:"rank"`
-	Handed uint16 `json:"handed,omitempty"` // how often it was handed over
-	Flags  byte   `json:"flags,omitempty"`  // as the token has them
+	Handed uint16 `json:"handed,omitempty"` // handover count
+	Flags  byte   `json:"flags,omitempty"`  // copied from the token
 	Risk   byte   `json:"risk,omitempty"`
 }
 
-// Offer is a place that waits for a code, one for a tid at most.
+// Offer is a place that is available for handover with a code. A tid has at most one offer.
 type Offer struct {
 	Place Place  `json:"place"`
 	Code  Digest `json:"code"`
 	Until int64  `json:"until"`
-	Taker Digest `json:"taker,omitzero"` // who took it; zero: nobody yet
+	Taker Digest `json:"taker,omitzero"` // the recipient; zero until the code is used
 }
 
-// Offer makes a place wait for a code, in place of an earlier one, and returns for how long. A retry with the same code
-// returns what is left. With look it changes nothing.
-func (r *Room) Offer(now time.Time, p Place, code Digest, look bool) (left time.Duration, err error) {
-	at := r.step(now)
-	if err := r.bears(p.Tid, p.Handed); err != nil {
+// Offer makes p available for handover with code, replacing any earlier offer, and returns the offer's remaining TTL. A
+// retry with the same code does not extend it. If peek is true, Offer only queries an existing offer.
+func (r *Room) Offer(now time.Time, p Place, code Digest, peek bool) (left time.Duration, err error) {
+	at := r.advanceClock(now)
+	if err := r.checkBearer(p.Tid, p.Handed); err != nil {
 		return 0, err
 	}
 	old, known := r.state.Offers[p.Tid]
 	if known && old.Code == code && old.Taker == (Digest{}) && at < old.Until {
 		return time.Duration(old.Until-at) * time.Millisecond, nil
 	}
-	if look {
+	if peek {
 		return 0, ErrNoOffer
 	}
-	if err := r.movable(at, p.Tid); err != nil {
+	if err := r.checkMovable(at, p.Tid); err != nil {
 		return 0, err
 	}
 	_, moved := r.state.Handed[p.Tid]
-	_, taken := r.state.offered(code)
+	_, taken := r.state.findOffer(code)
 	switch {
 	case p.Handed >= handoversMax:
 		return 0, ErrHandoverMax
 	case taken, !known && len(r.state.Offers) >= offersMax, !moved && len(r.state.Handed) >= handedMax:
 		return 0, ErrOffersFull
 	}
-	r.do(Record{Kind: KindOffer, Offer: &Offer{Place: p, Code: code, Until: at + OfferLife.Milliseconds()}})
+	r.record(Record{Kind: KindOffer, Offer: &Offer{Place: p, Code: code, Until: at + OfferLife.Milliseconds()}})
 	return OfferLife, nil
 }
 
-// Handover transfers the place that waits for a code to the taker, whose digest identifies a retry. From then on the
-// owner rejects claims of the previous bearer, also those that wait.
+// Handover transfers the place offered under code to the recipient, whose digest taker identifies retries. From then on
+// the owner rejects the previous bearer's claims, including pending ones.
 func (r *Room) Handover(now time.Time, code, taker Digest) (p Place, err error) {
-	at := r.step(now)
-	r.tries = min(triesMax, r.tries+float64(at-r.tried)*triesPerS/1000)
-	r.tried = at
-	if r.tries < 1 { // before the code is looked at, else the right one among many would still be found
+	at := r.advanceClock(now)
+	r.wrongCodeTokens = min(triesMax, r.wrongCodeTokens+float64(at-r.wrongCodeAt)*triesPerS/1000)
+	r.wrongCodeAt = at
+	if r.wrongCodeTokens < 1 { // before the lookup, or a correct guess would bypass the rate limit
 		return p, ErrTries
 	}
-	o, ok := r.state.offered(code)
+	o, ok := r.state.findOffer(code)
 	free := o.Taker == (Digest{})
 	if !ok || at >= o.Until || taker == (Digest{}) || !free && o.Taker != taker || free &&
-		r.bears(o.Place.Tid, o.Place.Handed) != nil {
-		r.tries--
+		r.checkBearer(o.Place.Tid, o.Place.Handed) != nil {
+		r.wrongCodeTokens--
 		return p, ErrNoOffer
 	}
 	p = o.Place
 	p.Handed++
 	if !free {
-		return p, r.bears(p.Tid, p.Handed)
+		return p, r.checkBearer(p.Tid, p.Handed)
 	}
-	if err := r.movable(at, p.Tid); err != nil {
+	if err := r.checkMovable(at, p.Tid); err != nil {
 		return Place{}, err
 	}
 	o.Taker = taker
-	r.do(Record{Kind: KindHandover, Tid: &p.Tid, Count: uint32(p.Handed), Offer: &o})
-	r.void(p.Tid)
+	r.record(Record{Kind: KindHandover, Tid: &p.Tid, Count: uint32(p.Handed), Offer: &o})
+	r.rejectPending(p.Tid)
 	return p, nil
 }
 
-// void has a claim that waits answered without a pass.
-func (r *Room) void(tid Tid) {
+// rejectPending makes the next Tick reject the pending claim of tid, if there is one.
+func (r *Room) rejectPending(tid Tid) {
 	if r.pending[tid] != nil {
 		delete(r.pending, tid)
 		r.voided = append(r.voided, tid)
 	}
 }
 
-// bears reports whether a token that has seen so many handovers is that of its place's bearer. One that has seen more
-// than the state was signed after a handover that the state does not know any more, since it was set back to an earlier
-// time: the token is right.
-func (r *Room) bears(tid Tid, handed uint16) error {
+// checkBearer returns ErrHandedOver if a token's handover count is stale. A count above the stored one means that the
+// state was rolled back after a handover, so checkBearer adopts it.
+func (r *Room) checkBearer(tid Tid, handed uint16) error {
 	switch known := r.state.Handed[tid]; {
 	case handed < known:
 		return ErrHandedOver
 	case handed > known:
-		r.do(Record{Kind: KindHandover, Tid: &tid, Count: uint32(handed)})
+		r.record(Record{Kind: KindHandover, Tid: &tid, Count: uint32(handed)})
 	}
 	return nil
 }
 
-// movable says why nobody may take over the place of tid now.
-func (r *Room) movable(at int64, tid Tid) error {
+// checkMovable returns an error if the place of tid cannot be handed over now.
+func (r *Room) checkMovable(at int64, tid Tid) error {
 	if _, banned := r.state.Banned[tid]; banned {
 		return ErrBanned
 	}
@@ -164,8 +161,8 @@ func (r *Room) movable(at int64, tid Tid) error {
 	return nil
 }
 
-// offered finds the offer of a code. There are few of them, and few are looked for.
-func (s *State) offered(code Digest) (Offer, bool) {
+// findOffer returns the offer for code. A linear scan suffices, because offers and lookups are few.
+func (s *State) findOffer(code Digest) (Offer, bool) {
 	for _, o := range s.Offers {
 		if o.Code == code {
 			return o, true
@@ -174,8 +171,8 @@ func (s *State) offered(code Digest) (Offer, bool) {
 	return Offer{}, false
 }
 
-// applyHandover applies the records about handovers. It ignores what expires by time, since a replay purges at other
-// moments.
+// applyHandover applies a KindOffer or KindHandover record. It does not check expiry, because a replay purges at
+// different times.
 func (s *State) applyHandover(r *Record) error {
 	if r.Kind == KindHandover {
 		if r.Tid == nil || r.Count == 0 || r.Count > math.MaxUint16 {
@@ -199,7 +196,7 @@ func (s *State) applyHandover(r *Record) error {
 	return nil
 }
 
-// rerank keeps the rank that a place has got while a code of it is out.
+// rerank updates the rank in the offer for tid, if there is one.
 func (s *State) rerank(tid Tid, rank uint64) {
 	if o, ok := s.Offers[tid]; ok {
 		o.Place.Rank = rank

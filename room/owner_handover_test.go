@@ -16,19 +16,19 @@ func digest(n int) (d Digest) {
 	return d
 }
 
-// shared drives a room whose places go from device to device at random, and keeps a model of who bears them.
-type shared struct {
-	*alone
+// handoverModel hands places over at random, and tracks the bearer of each.
+type handoverModel struct {
+	*testRoom
 	now    time.Time
 	base   State
 	ranks  map[Tid]uint64
-	held   map[Tid]uint16 // the number of the present bearer
+	held   map[Tid]uint16 // current handover count
 	waits  map[Tid]waiting
 	codes  int
-	used   map[Digest]Digest // codes that have moved a place, and to whom
-	inside map[Tid]int64     // until, by the answers
-	claims map[Tid]uint16    // waits, and of which bearer
-	voided map[Tid]bool      // a claim of a bearer before waits for its answer
+	used   map[Digest]Digest // used codes and their recipients
+	inside map[Tid]int64     // pass expiry, according to the responses
+	claims map[Tid]uint16    // handover count of each pending claim
+	voided map[Tid]bool      // a previous bearer's claim is still unanswered
 }
 
 type waiting struct {
@@ -36,13 +36,13 @@ type waiting struct {
 	until time.Time
 }
 
-func newShared(t *rapid.T) *shared {
+func newHandoverModel(t *rapid.T) *handoverModel {
 	r, err := New(Settings{Rate: 20, MaxActive: 3, PassLife: 20 * time.Second, Grace: time.Second}, start)
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := &shared{
-		alone: &alone{Room: r, edge: NewEdge("a", 1, start), t: t}, now: start, ranks: map[Tid]uint64{},
+	m := &handoverModel{
+		testRoom: &testRoom{Room: r, edge: NewEdge("a", 1, start), t: t}, now: start, ranks: map[Tid]uint64{},
 		held: map[Tid]uint16{}, waits: map[Tid]waiting{},
 		used: map[Digest]Digest{}, inside: map[Tid]int64{}, claims: map[Tid]uint16{}, voided: map[Tid]bool{},
 	}
@@ -54,7 +54,7 @@ func newShared(t *rapid.T) *shared {
 	return m
 }
 
-func (m *shared) compact(t *rapid.T) {
+func (m *handoverModel) compact(t *rapid.T) {
 	var err error
 	m.store(m.now)
 	if m.base, err = m.Snapshot(); err != nil {
@@ -63,16 +63,16 @@ func (m *shared) compact(t *rapid.T) {
 	m.log = nil
 }
 
-func (m *shared) living(who Tid) bool { return m.now.UnixMilli() < m.inside[who] }
+func (m *handoverModel) living(who Tid) bool { return m.now.UnixMilli() < m.inside[who] }
 
-// token is one that was given out for the place of somebody, perhaps to a bearer before.
-func (m *shared) token(t *rapid.T) Place {
+// token returns a token of a random place, possibly that of a previous bearer.
+func (m *handoverModel) token(t *rapid.T) Place {
 	who := tid(rapid.IntRange(0, 3).Draw(t, "who"))
 	return Place{Tid: who, Rank: m.ranks[who], Handed: m.held[who] - min(m.held[who],
 		rapid.Uint16Range(0, 2).Draw(t, "old"))}
 }
 
-func (m *shared) offer(t *rapid.T) {
+func (m *handoverModel) offer(t *rapid.T) {
 	p, code := m.token(t), digest(m.codes)
 	m.codes++
 	p.Flags, p.Risk = 4, byte(m.codes)
@@ -97,7 +97,7 @@ func (m *shared) offer(t *rapid.T) {
 	}
 }
 
-func (m *shared) handover(t *rapid.T) {
+func (m *handoverModel) handover(t *rapid.T) {
 	code, taker := digest(rapid.IntRange(max(0, m.codes-4), m.codes).Draw(t, "code")),
 		digest(1000+rapid.IntRange(0, 2).Draw(t, "taker"))
 	p, err := m.Handover(m.now, code, taker)
@@ -133,11 +133,11 @@ func (m *shared) handover(t *rapid.T) {
 		return
 	}
 	if !errors.Is(err, ErrNoOffer) && !errors.Is(err, ErrTries) {
-		t.Fatalf("a code that is worth nothing gave %+v, %v", p, err)
+		t.Fatalf("an invalid code returned %+v, %v", p, err)
 	}
 }
 
-func (m *shared) claim(t *rapid.T) {
+func (m *handoverModel) claim(t *rapid.T) {
 	p := m.token(t)
 	s, ok, waits, err := m.Claim(m.now, Claim{Tid: p.Tid, Rank: p.Rank, Until: m.now.Add(time.Second), Handed: p.Handed})
 	if old := p.Handed != m.held[p.Tid]; old != errors.Is(err, ErrHandedOver) || old && (ok || waits || s != Session{}) {
@@ -148,11 +148,11 @@ func (m *shared) claim(t *rapid.T) {
 	}
 }
 
-func (m *shared) tick(t *rapid.T) {
+func (m *handoverModel) tick(t *rapid.T) {
 	m.now = m.now.Add(250 * time.Millisecond)
 	for _, d := range m.Tick(m.now) {
 		if d.Granted && m.voided[d.Tid] {
-			t.Fatal("whoever had the place before, and still waits for an answer, is told of the pass")
+			t.Fatal("the previous bearer's pending claim received the pass")
 		}
 		if m.voided[d.Tid] {
 			delete(m.voided, d.Tid)
@@ -168,7 +168,7 @@ func (m *shared) tick(t *rapid.T) {
 	}
 }
 
-func (m *shared) leave(t *rapid.T) {
+func (m *handoverModel) leave(t *rapid.T) {
 	who := tid(rapid.IntRange(0, 3).Draw(t, "who"))
 	if err := m.Leave(m.now, who); (err == nil) != m.living(who) {
 		t.Fatal(err)
@@ -176,12 +176,12 @@ func (m *shared) leave(t *rapid.T) {
 	delete(m.inside, who)
 }
 
-func (m *shared) wait(t *rapid.T) {
+func (m *handoverModel) wait(t *rapid.T) {
 	m.now = m.now.Add(time.Duration(rapid.IntRange(1, 400).Draw(t, "s")) * time.Second)
 }
 
-// restart goes through JSON, as an owner does that comes after a crash.
-func (m *shared) restart(t *rapid.T) {
+// restart restores the owner through JSON, as after a crash.
+func (m *handoverModel) restart(t *rapid.T) {
 	m.Mark(m.now)
 	m.store(m.now)
 	base := throughJSON(t, m.base)
@@ -203,17 +203,17 @@ func (m *shared) restart(t *rapid.T) {
 	}
 }
 
-// TestAPlaceHasOneBearer moves places at random: between devices that have them and devices that had them, with claims,
-// passes, restarts and codes of all kinds in between.
+// TestAPlaceHasOneBearer interleaves random handovers by current and previous bearers with claims, restarts, and valid
+// and invalid codes.
 func TestAPlaceHasOneBearer(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
-		m := newShared(rt)
+		m := newHandoverModel(rt)
 		rt.Repeat(map[string]func(*rapid.T){
 			"offer": m.offer, "offer too": m.offer, "handover": m.handover, "handover too": m.handover, "claim": m.claim,
 			"tick": m.tick, "tick on": m.tick,
 			"leave": m.leave, "wait": m.wait, "restart": m.restart,
-			"store": func(*rapid.T) { m.store(m.now) }, // not after each act: what a batch has may have ended when it is taken
+			"store": func(*rapid.T) { m.store(m.now) }, // a separate action, so that records can expire before they are stored
 			"": func(rt *rapid.T) {
 				if len(m.state.Offers) > len(m.ranks) || len(m.state.Handed) > len(m.ranks) {
 					rt.Fatalf("%d codes of %d places", len(m.state.Offers), len(m.ranks))
@@ -225,7 +225,7 @@ func TestAPlaceHasOneBearer(t *testing.T) {
 
 func TestWrongCodesAreLimited(t *testing.T) {
 	t.Parallel()
-	r := newAlone(t, Settings{})
+	r := newTestRoom(t, Settings{})
 	now := start
 	p := Place{Tid: tid(1), Rank: r.join(now, tid(1), ClassArrival)}
 	if _, err := r.Offer(now, p, digest(1), false); err != nil {
@@ -251,17 +251,17 @@ func TestWrongCodesAreLimited(t *testing.T) {
 		t.Errorf("a second later: %+v, %v", got, err)
 	}
 	if _, err := r.Handover(now.Add(time.Second), digest(1), Digest{}); !errors.Is(err, ErrNoOffer) {
-		t.Errorf("nobody takes it: %v", err)
+		t.Errorf("handover without a recipient: %v", err)
 	}
 }
 
 func TestHandoversAreBounded(t *testing.T) {
 	t.Parallel()
-	r := newAlone(t, Settings{})
+	r := newTestRoom(t, Settings{})
 	if _, err := r.Offer(start, Place{Tid: tid(0)}, digest(0), false); err != nil {
 		t.Fatal(err)
 	}
-	for i := range offersMax { // as many as there may be
+	for i := range offersMax { // fill up to the limit
 		r.state.Offers[tid(i)] = Offer{Place: Place{Tid: tid(i)}, Code: digest(i), Until: start.Add(OfferLife).UnixMilli()}
 	}
 	if _, err := r.Offer(start, Place{Tid: tid(offersMax)}, digest(offersMax), false); !errors.Is(err, ErrOffersFull) {
@@ -289,26 +289,29 @@ func TestHandoversAreBounded(t *testing.T) {
 	}
 }
 
-// TestHandoverKnowsWhatBecameOfThePlace looks at what comes between a code and its use.
-func TestHandoverKnowsWhatBecameOfThePlace(t *testing.T) {
+// TestHandoverReflectsLaterChanges changes the place or the room between an offer and its use.
+func TestHandoverReflectsLaterChanges(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		then func(*alone)
+		then func(*testRoom)
 		want error
 		rank uint64
 	}{
-		"nothing": {func(*alone) {}, nil, 9},
-		"another": {func(r *alone) { _, _ = r.Offer(start, Place{Tid: tid(1), Rank: 9}, digest(2), false) }, ErrNoOffer,
+		"nothing": {func(*testRoom) {}, nil, 9},
+		"another": {func(r *testRoom) { _, _ = r.Offer(start, Place{Tid: tid(1), Rank: 9}, digest(2), false) }, ErrNoOffer,
 			0},
-		"ban":     {func(r *alone) { r.Ban(start, start.Add(time.Hour), tid(1)) }, ErrBanned, 0},
-		"end":     {func(r *alone) { r.End(start, "test") }, ErrClosed, 0},
-		"pause":   {func(r *alone) { r.Pause(start, "test") }, nil, 9},
-		"edition": {func(r *alone) { r.NewEdition(start, "test") }, ErrNoOffer, 0},
-		"access code": {func(r *alone) { _, _ = r.IssueCodes(start, 1, "test"); _, _ = r.Redeem(start, tid(1), 1, 1) }, nil,
+		"ban":     {func(r *testRoom) { r.Ban(start, start.Add(time.Hour), tid(1)) }, ErrBanned, 0},
+		"end":     {func(r *testRoom) { r.End(start, "test") }, ErrClosed, 0},
+		"pause":   {func(r *testRoom) { r.Pause(start, "test") }, nil, 9},
+		"edition": {func(r *testRoom) { r.NewEdition(start, "test") }, ErrNoOffer, 0},
+		"access code": {func(r *testRoom) {
+			_, _ = r.IssueCodes(start, 1, "test")
+			_, _ = r.Redeem(start, tid(1), 1, 1)
+		}, nil,
 			1},
-		"late": {func(r *alone) { r.late(tid(1)) }, nil, uint64(ClassArrival) << classShift},
+		"late": {func(r *testRoom) { r.lateRank(tid(1)) }, nil, uint64(ClassArrival) << classShift},
 	} {
-		r := newAlone(t, Settings{})
+		r := newTestRoom(t, Settings{})
 		if _, err := r.Offer(start, Place{Tid: tid(1), Rank: 9}, digest(1), false); err != nil {
 			t.Fatal(err)
 		}
@@ -320,11 +323,11 @@ func TestHandoverKnowsWhatBecameOfThePlace(t *testing.T) {
 	}
 }
 
-// TestATokenOutlivesAStateThatWasSetBack: who was given the place keeps it when the owner has forgotten that it was
-// handed over.
-func TestATokenOutlivesAStateThatWasSetBack(t *testing.T) {
+// TestHandoverSurvivesStateRollback checks that the new bearer keeps the place if the owner loses the record of the
+// handover.
+func TestHandoverSurvivesStateRollback(t *testing.T) {
 	t.Parallel()
-	r := newAlone(t, Settings{})
+	r := newTestRoom(t, Settings{})
 	rank := r.join(start, tid(1), ClassArrival)
 	if _, _, _, err := r.Claim(start, Claim{Tid: tid(1), Rank: rank, Handed: 2}); err != nil {
 		t.Fatal(err)

@@ -6,11 +6,12 @@ import (
 	"time"
 )
 
-// renewPause is how long a renewal answers the next one too, so that a nervous page does not fill the log.
+// renewPause is the period in which repeated renewals return the same pass, so that a client cannot flood the journal.
 const renewPause = 2 * time.Second
 
-// alive reports whether the pass of tid with this renewal is good; an older pass only within the overlap.
-func (r *Room) alive(at int64, tid Tid, renewal uint16) (Session, error) {
+// validSession returns the session of tid if the pass with this renewal number is valid. The previous pass is valid
+// only during Settings.Overlap.
+func (r *Room) validSession(at int64, tid Tid, renewal uint16) (Session, error) {
 	s, ok := r.state.Inside[tid]
 	switch {
 	case !ok || s.Left || at >= s.Expires:
@@ -23,48 +24,48 @@ func (r *Room) alive(at int64, tid Tid, renewal uint16) (Session, error) {
 	return Session{}, ErrOldPass
 }
 
-// Admission is what a pass says that its room's owner has to know, to tell whether the pass still lets its bearer in.
+// Admission holds the fields of a pass that the owner validates.
 type Admission struct {
 	Tid     Tid    `json:"tid"`
 	Edition uint16 `json:"edition"`
 	Renewal uint16 `json:"renewal,omitempty"`
 }
 
-// Admits returns why a pass does not let its bearer in any more: ErrNotInside when it ended, was given back or revoked,
-// ErrOldPass when it was renewed since. Passes of an earlier edition have ended.
+// Admits returns nil if a pass is still valid. It returns ErrNotInside if the pass has expired, was released or
+// revoked, or belongs to an earlier edition, and ErrOldPass if a renewal has replaced it.
 func (r *Room) Admits(now time.Time, a Admission) error {
-	at := r.step(now)
+	at := r.advanceClock(now)
 	if a.Edition != r.state.Edition {
 		return ErrNotInside
 	}
-	_, err := r.alive(at, a.Tid, a.Renewal)
+	_, err := r.validSession(at, a.Tid, a.Renewal)
 	return err
 }
 
-// Renewal is a visitor's request to prolong a pass.
+// Renewal is a request to extend a pass.
 type Renewal struct {
-	Renewal uint16        // of the pass
-	Life    time.Duration // from now on; 0: that of a pass, until the turn ends
-	More    bool          // they need more time: the turn lasts MoreTime longer, once
+	Renewal uint16        // renewal number of the presented pass
+	Life    time.Duration // TTL from now; 0 means PassLife, capped at the end of the turn
+	More    bool          // extend the turn by MoreTime, once
 }
 
-// Renew prolongs a living pass. Answer once the change is stored.
-func (r *Room) Renew(now time.Time, tid Tid, ask Renewal) (Session, error) {
-	at := r.step(now)
-	s, err := r.alive(at, tid, ask.Renewal)
+// Renew extends a valid pass. Respond once the change is stored.
+func (r *Room) Renew(now time.Time, tid Tid, req Renewal) (Session, error) {
+	at := r.advanceClock(now)
+	s, err := r.validSession(at, tid, req.Renewal)
 	if err != nil {
 		return s, err
 	}
 	pause := renewPause.Milliseconds()
-	gains := at+ask.Life.Milliseconds() >= s.Expires+pause
-	again := ask.Renewal != s.Renewal || s.Renewal > 0 && at < s.Issued+pause && !gains
-	if s.Renewal == math.MaxUint16 || again && (s.More || !ask.More) {
-		return r.tell(at, s), nil
+	gains := at+req.Life.Milliseconds() >= s.Expires+pause
+	again := req.Renewal != s.Renewal || s.Renewal > 0 && at < s.Issued+pause && !gains
+	if s.Renewal == math.MaxUint16 || again && (s.More || !req.More) {
+		return r.withTurnEnd(at, s), nil
 	}
-	s.More = s.More || ask.More
-	expires := at + ask.Life.Milliseconds()
-	if ask.Life <= 0 {
-		last := r.mayStay(at, &s)
+	s.More = s.More || req.More
+	expires := at + req.Life.Milliseconds()
+	if req.Life <= 0 {
+		last := r.stayLimit(at, &s)
 		if expires = min(at+r.set.PassLife.Milliseconds(), last); expires <= s.Expires && s.Expires >= last {
 			return s, ErrStay
 		}
@@ -73,13 +74,13 @@ func (r *Room) Renew(now time.Time, tid Tid, ask Renewal) (Session, error) {
 	s.Issued, s.Provisional = at, false
 	s.Expires = max(s.Expires, expires)
 	s.Free = s.Expires + r.set.Grace.Milliseconds() + clockBound
-	r.do(Record{Kind: KindRenew, Tid: &tid, Session: &s})
+	r.record(Record{Kind: KindRenew, Tid: &tid, Session: &s})
 	r.voidOlder(tid, s)
-	return r.tell(at, s), nil
+	return r.withTurnEnd(at, s), nil
 }
 
-// mayStay returns until when somebody inside may renew their pass.
-func (r *Room) mayStay(at int64, s *Session) int64 {
+// stayLimit returns the latest expiry to which a session may be renewed.
+func (r *Room) stayLimit(at int64, s *Session) int64 {
 	last := int64(math.MaxInt64)
 	if r.set.StayMax > 0 {
 		last = s.Admitted + r.set.StayMax.Milliseconds()
@@ -93,35 +94,35 @@ func (r *Room) mayStay(at int64, s *Session) int64 {
 	return last
 }
 
-// Leave ends a living pass. Its slot is free after the grace, which begins when every edge knows.
+// Leave ends a valid pass. Its slot is freed one grace period after every edge has acknowledged that.
 func (r *Room) Leave(now time.Time, tid Tid) error { return r.leave(now, tid, false) }
 
-// GiveUp is Leave for somebody who does not want the place any more: it has no turn left while others wait.
+// GiveUp is like Leave, but also forfeits the rest of the place's turn while others are waiting.
 func (r *Room) GiveUp(now time.Time, tid Tid) error { return r.leave(now, tid, true) }
 
 func (r *Room) leave(now time.Time, tid Tid, gaveUp bool) error {
-	at := r.step(now)
+	at := r.advanceClock(now)
 	s, ok := r.state.Inside[tid]
 	if !ok || s.Left || at >= s.Expires {
 		return ErrNotInside
 	}
 	s.Left, s.Out, s.GaveUp = true, at, gaveUp
-	r.do(Record{Kind: KindLeave, Tid: &tid, Session: &s})
-	r.depart(at, tid, s)
+	r.record(Record{Kind: KindLeave, Tid: &tid, Session: &s})
+	r.voidOnLeave(at, tid, s)
 	return nil
 }
 
-// Ban ends the pass of tid and refuses its claims until the given time.
+// Ban ends the pass of tid and rejects its claims until the given time.
 func (r *Room) Ban(now, until time.Time, tid Tid) {
 	_ = r.Leave(now, tid)
-	r.do(Record{Kind: KindBan, Tid: &tid, Until: until.UnixMilli()})
+	r.record(Record{Kind: KindBan, Tid: &tid, Until: until.UnixMilli()})
 }
 
-// voids are the passes that ended before their time: of people who left, were put out, or renewed. Edges learn them
-// with each sync, and say up to which number they obey. There is at most one for a visitor.
+// voids is the revocation list for passes whose visitors left, were banned or renewed. Edges fetch new entries with
+// each sync and acknowledge them by number. A visitor has at most one entry.
 type voids struct {
 	last  uint64
-	order []numbered // by number; an entry whose tid has a newer one is stale
+	order []numbered // sorted by number; an entry is stale if its tid has a newer one
 	byTid map[Tid]Void
 }
 
@@ -132,12 +133,12 @@ type numbered struct {
 
 func newVoids() voids { return voids{byTid: map[Tid]Void{}} }
 
-// add appends a void and returns its number. What an older void of the visitor ended stays ended.
+// add appends a void and returns its number. Passes revoked by the visitor's previous void stay revoked.
 func (v *voids) add(next Void) uint64 {
 	if old, ok := v.byTid[next.Tid]; ok {
 		next.Hard = max(next.Hard, old.Hard)
 		if old.Before < next.Before {
-			// The pass before the last: its overlap is over, or will be before the last one's.
+			// Revoke the second-last pass outright: its overlap ends before that of the last one.
 			next.Hard = max(next.Hard, old.Before)
 		}
 		next.Until = max(next.Until, old.Until)
@@ -149,12 +150,12 @@ func (v *voids) add(next Void) uint64 {
 	return next.N
 }
 
-// after returns the voids that count from n on, voidsAtOnce of them at most, and whether there are more.
+// after returns up to voidsPerAnswer current voids numbered above n, and reports whether more remain.
 func (v *voids) after(n uint64, at int64) (out []Void, more bool) {
 	v.purge(at)
 	for i := sort.Search(len(v.order), func(i int) bool { return v.order[i].n > n }); i < len(v.order); i++ {
 		if void := v.byTid[v.order[i].tid]; void.N == v.order[i].n {
-			if len(out) == voidsAtOnce {
+			if len(out) == voidsPerAnswer {
 				return out, true
 			}
 			out = append(out, void)
@@ -182,25 +183,25 @@ func (v *voids) purge(at int64) {
 	}
 }
 
-// leaving is a slot that comes free once every edge turns its last bearer away.
-type leaving struct {
+// pendingRelease is a slot that can be freed once every edge has acknowledged the void of its pass.
+type pendingRelease struct {
 	void uint64
 	tid  Tid
 	from int64 // edges may accept the pass until then, although they have the void
 }
 
-// depart makes the pass of a visitor who left void at all edges: at once, or at s.Out if that is in the future.
-func (r *Room) depart(at int64, tid Tid, s Session) {
+// voidOnLeave revokes the pass of a departing visitor at all edges: immediately, or at s.Out if that is in the future.
+func (r *Room) voidOnLeave(at int64, tid Tid, s Session) {
 	void, from := Void{Tid: tid, Hard: at + 1, Before: at + 1, From: at, Until: s.Expires + clockBound}, at
 	if s.Out > at {
 		void.Hard, void.From, from = 0, s.Out, s.Out+clockBound
 	}
-	r.leaving = append(r.leaving, leaving{r.voids.add(void), tid, from})
+	r.leaving = append(r.leaving, pendingRelease{r.voids.add(void), tid, from})
 }
 
-// release frees, after the grace, the slots of people who left and whose passes every live edge rejects. Where an edge
-// does not answer, the end of the pass decides.
-func (r *Room) release(at int64) {
+// releaseSlots starts the grace period of slots whose voids every live edge has acknowledged. If an edge does not
+// respond, the slot is freed by the pass's normal expiry.
+func (r *Room) releaseSlots(at int64) {
 	if len(r.leaving) == 0 {
 		return
 	}
@@ -216,27 +217,27 @@ func (r *Room) release(at int64) {
 		s, ok := r.state.Inside[tid]
 		if free := max(at, from) + r.set.Grace.Milliseconds(); ok && s.Left && free < s.Free {
 			s.Free = free
-			r.do(Record{Kind: KindLeave, Tid: &tid, Session: &s})
+			r.record(Record{Kind: KindLeave, Tid: &tid, Session: &s})
 		}
 	}
 }
 
-// restoreVoids makes the voids that the sessions imply, for edges that have met another owner, or none. It cannot make
-// those of people who left and whose slot was reused: they have no session. An edge that does not remember these voids
-// must not trust the passes of that time.
+// restoreVoids rebuilds the revocation list from the stored sessions after a change of owner. Voids of departed
+// visitors whose sessions are gone cannot be rebuilt, so an edge that lacks them must not trust passes issued before
+// r.since.
 func (r *Room) restoreVoids() {
 	r.since = r.now + 1
 	for tid, s := range r.state.Inside {
 		switch {
 		case s.Left:
-			r.depart(r.now, tid, s)
+			r.voidOnLeave(r.now, tid, s)
 		case s.Renewal > 0:
 			r.voidOlder(tid, s)
 		}
 	}
 }
 
-// voidOlder ends, after the overlap, the passes that a renewal replaced.
+// voidOlder revokes the passes that a renewal replaced, effective at the end of the overlap.
 func (r *Room) voidOlder(tid Tid, s Session) {
 	r.voids.add(Void{Tid: tid, Before: s.Issued, From: s.Issued + r.set.Overlap.Milliseconds(),
 		Until: s.Expires + clockBound})

@@ -7,47 +7,49 @@ import (
 	"ticketrush/room/draw"
 )
 
-// lobbyClose is how long before the opening the lobby ends: time for the edges to say who is in it, and for the draw.
+// lobbyClose is how many milliseconds before the opening the lobby closes. It leaves time for the edges' last reports
+// and for the draw.
 const lobbyClose = 5000
 
-// sealPatience is how long the seal waits for an edge that is silent.
-const sealPatience = 4000
+// sealTimeout is how many milliseconds sealing waits for an edge's last report.
+const sealTimeout = 4000
 
-// Lottery is the draw of the lobby, as far as it has come. The list itself is the driver's: it stores the tids of each
-// batch, and does the work of sealing and drawing beside the room.
+// Lottery is the state of the lobby's draw. It does not contain the list of tids: the driver stores that with each
+// batch, and seals and draws it outside the Room.
 type Lottery struct {
 	Secret     *draw.Secret `json:"secret,omitempty"`
 	Commitment *draw.Hash   `json:"commitment,omitempty"` // SHA-256 of the secret, published from the start
-	Told       uint64       `json:"told,omitempty"`       // tids that edges told, repetitions included
+	Told       uint64       `json:"told,omitempty"`       // tids reported by edges, including duplicates
 	Sealed     *Seal        `json:"sealed,omitempty"`
 	Drawn      *Drawn       `json:"drawn,omitempty"`
-	// holders of a place of the lobby that came to the room's owner after the seal
+	// Late counts the lobby places that reached the owner after the seal.
 	Late uint32 `json:"late,omitempty"`
-	Lots Line   `json:"lots"` // the ranks that were drawn
+	Lots Line   `json:"lots"` // histogram of the drawn ranks
 }
 
-// Seal closes the list. From here on the beacon is fixed: nobody who sees the list can choose another rule.
+// Seal describes the closed lobby list. It also fixes the beacon, so that the source of randomness cannot be chosen
+// after seeing the list.
 type Seal struct {
 	Root   draw.Hash `json:"root"`             // Merkle tree hash of the sorted tids
-	Count  int64     `json:"count"`            // of them
-	Beacon string    `json:"beacon,omitempty"` // whose value will be used, as in Settings; "": none
-	Round  uint64    `json:"round,omitempty"`  // of a relay; 0 for anything else
+	Count  int64     `json:"count"`            // number of distinct tids
+	Beacon string    `json:"beacon,omitempty"` // Settings.Beacon at the time of sealing; "" for none
+	Round  uint64    `json:"round,omitempty"`  // drand round; 0 for other sources
 }
 
-// Drawn is the outcome: with it everybody can compute every rank.
+// Drawn is the result of the draw, from which every rank can be computed.
 type Drawn struct {
 	Seed   draw.Hash   `json:"seed"`
-	Secret draw.Secret `json:"secret"` // known to everybody from here on
+	Secret draw.Secret `json:"secret"` // public from now on
 	Beacon draw.Beacon `json:"beacon"`
 }
 
-// DrawView is what edges and the public may know.
+// DrawView is the public part of a Lottery.
 type DrawView struct {
 	Sealed *Seal  `json:"sealed,omitempty"`
 	Drawn  *Drawn `json:"drawn,omitempty"`
 }
 
-// view returns what may be known once it is stored; nil before the list is sealed.
+// view returns the public part of l, or nil before the list is sealed. It must be stored before it is published.
 func (l *Lottery) view() *DrawView {
 	if l.Sealed == nil {
 		return nil
@@ -57,55 +59,56 @@ func (l *Lottery) view() *DrawView {
 
 // Drawn returns the outcome of the draw once it is stored; nil before.
 func (r *Room) Drawn() *Drawn {
-	if r.shownDraw == nil {
+	if r.publishedDraw == nil {
 		return nil
 	}
-	return r.shownDraw.Drawn
+	return r.publishedDraw.Drawn
 }
 
-// Commit gives the room its secret, once; the driver makes it at random when it enters the room, and again at each new
+// Commit sets the draw's secret, unless the edition already has one. The driver generates a random secret for each
 // edition.
 func (r *Room) Commit(secret draw.Secret) {
 	if !r.Committed() {
 		c := secret.Commitment()
-		r.do(Record{Kind: KindCommit, Draw: &Lottery{Secret: &secret, Commitment: &c}})
+		r.record(Record{Kind: KindCommit, Draw: &Lottery{Secret: &secret, Commitment: &c}})
 	}
 }
 
-// Committed reports whether the room has its secret.
+// Committed reports whether the current edition has a secret.
 func (r *Room) Committed() bool { return r.state.Draw.Commitment != nil }
 
-// lobbyReport takes the tids of the lobby that an edge tells.
+// lobbyReport adds the new tids in an edge's report to the next batch.
 func (r *Room) lobbyReport(e *EdgeState, name string, p *LobbyReport) {
 	end := p.From + uint64(len(p.Tids))
 	if p.From <= e.Told && end > e.Told && r.state.Draw.Sealed == nil && !r.sealing {
 		fresh := p.Tids[e.Told-p.From:]
-		r.do(Record{Kind: KindLobby, Edge: name, Told: uint64(len(fresh))})
+		r.record(Record{Kind: KindLobby, Edge: name, Told: uint64(len(fresh))})
 		r.lobby = append(r.lobby, fresh...)
 	}
 	e.closed = p.Closed && e.Told == end
 }
 
 func (r *Room) lobbyAnswer(e *EdgeState) LobbyAnswer {
-	a := LobbyAnswer{Taken: e.Told, Count: r.state.Draw.Told, Commitment: r.state.Draw.Commitment, Draw: r.shownDraw}
-	a.OpensAt, a.EndsAt, a.NextAt = r.opens(), r.ends(), r.when.next(r.opens())
-	if a.OpensAt != 0 && r.when.lobby > 0 {
-		a.LobbyAt = a.OpensAt - r.when.lobby
+	a := LobbyAnswer{Taken: e.Told, Count: r.state.Draw.Told, Commitment: r.state.Draw.Commitment, Draw: r.publishedDraw}
+	a.OpensAt, a.EndsAt, a.NextAt = r.opens(), r.ends(), r.schedule.next(r.opens())
+	if a.OpensAt != 0 && r.schedule.lobby > 0 {
+		a.LobbyAt = a.OpensAt - r.schedule.lobby
 	}
 	return a
 }
 
-// undrawn reports whether people of the lobby wait for the draw.
-func (r *Room) undrawn(at int64) bool {
+// drawPending reports whether the opening has to wait for the draw.
+func (r *Room) drawPending(at int64) bool {
 	if r.state.Draw.Drawn != nil {
 		return false
 	}
-	// Even without any report an edge may be about to send a join.
-	return r.state.Draw.Told > 0 || r.state.Draw.Sealed != nil || at < r.opens()-lobbyClose+sealPatience && r.owing(at)
+	// Even if no join has been reported, an edge may be about to send one.
+	return r.state.Draw.Told > 0 || r.state.Draw.Sealed != nil ||
+		at < r.opens()-lobbyClose+sealTimeout && r.lobbyReportsPending(at)
 }
 
-// owing reports whether a live edge has not said yet that it told all tids of its lobby.
-func (r *Room) owing(at int64) bool {
+// lobbyReportsPending reports whether a live edge has yet to send its final lobby report.
+func (r *Room) lobbyReportsPending(at int64) bool {
 	for _, e := range r.state.Edges {
 		if at < e.Heard+edgeLease && !e.closed {
 			return true
@@ -114,31 +117,32 @@ func (r *Room) owing(at int64) bool {
 	return false
 }
 
-// BeginSeal reports whether the lobby is over and the driver should seal the list. Every edge has then reported all its
-// joins, or the owner has waited long enough for it. All joins are stored, and no more are taken.
+// BeginSeal reports whether the driver should seal the list now. That is the case once the lobby has closed, every edge
+// has sent its final report or timed out, and all joins are stored. After it returns true, the room accepts no more
+// lobby joins.
 func (r *Room) BeginSeal(now time.Time) bool {
-	at := r.step(now)
+	at := r.advanceClock(now)
 	if r.opens() == 0 || r.state.Draw.Sealed != nil || r.state.Draw.Told == 0 || r.Dirty() || r.sealing {
 		return false
 	}
 	end := r.opens() - lobbyClose
-	if at < end || at < end+sealPatience && r.owing(at) {
+	if at < end || at < end+sealTimeout && r.lobbyReportsPending(at) {
 		return false
 	}
 	r.sealing = true
 	return true
 }
 
-// Seal notes the sealed list.
+// Seal records the sealed list. It returns an error if the list is already sealed.
 func (r *Room) Seal(s Seal) error {
 	if r.state.Draw.Sealed != nil {
 		return fmt.Errorf("the list is sealed already")
 	}
-	r.do(Record{Kind: KindSeal, Draw: &Lottery{Sealed: &s}})
+	r.record(Record{Kind: KindSeal, Draw: &Lottery{Sealed: &s}})
 	return nil
 }
 
-// WantsDraw reports whether the list is sealed, durably, and waits for its seed.
+// WantsDraw returns the seal if it is stored and the draw has not been made yet.
 func (r *Room) WantsDraw() (s Seal, ok bool) {
 	if r.state.Draw.Sealed == nil || r.state.Draw.Drawn != nil || r.Dirty() {
 		return s, false
@@ -146,33 +150,32 @@ func (r *Room) WantsDraw() (s Seal, ok bool) {
 	return *r.state.Draw.Sealed, true
 }
 
-// Draw notes the outcome: the seed, and some of the ranks that follow from it, with how many there are up to each.
+// Draw records the result of the draw, with a cumulative histogram of the drawn ranks.
 func (r *Room) Draw(d Drawn, points []draw.Point) error {
 	if _, ok := r.WantsDraw(); !ok {
-		return fmt.Errorf("the room waits for no draw")
+		return fmt.Errorf("no draw is pending")
 	}
 	lots := Line{Before: uint64(ClassLobby)<<classShift - 1}
 	for _, p := range points {
 		lots.push(lots.Before, Bucket{p.Rank, p.Count})
 	}
-	r.do(Record{Kind: KindDraw, Draw: &Lottery{Drawn: &d, Lots: lots}})
+	r.record(Record{Kind: KindDraw, Draw: &Lottery{Drawn: &d, Lots: lots}})
 	return nil
 }
 
-// LotsMax is the most points of a draw that the room counts by.
+// LotsMax is the maximum number of histogram points to pass to Draw.
 const LotsMax = bucketsMax
 
-// Lottery returns the draw as it stands. Keep its secret until it is drawn.
+// Lottery returns the state of the draw. The caller must not reveal its secret before the draw is made.
 func (r *Room) Lottery() Lottery { return r.state.Draw }
 
-// late gives a rank to somebody whose place in the lobby did not reach the owner before the seal: with the first who
-// came later.
-func (r *Room) late(tid Tid) uint64 {
-	if rank, told := r.lane.late.get(tid); told {
-		return rank // it went on with its old place
+// lateRank assigns a rank at the front of the later arrivals to a lobby place that missed the seal.
+func (r *Room) lateRank(tid Tid) uint64 {
+	if rank, told := r.pacer.late.get(tid); told {
+		return rank // the visitor is still using the lobby token
 	}
 	rank := uint64(ClassArrival)<<classShift | uint64(r.state.Draw.Late)
-	r.lane.late.add(tid, rank)
-	r.do(Record{Kind: KindLate, Tid: &tid, Rank: rank})
+	r.pacer.late.add(tid, rank)
+	r.record(Record{Kind: KindLate, Tid: &tid, Rank: rank})
 	return rank
 }

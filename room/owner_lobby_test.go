@@ -9,8 +9,8 @@ import (
 	"ticketrush/room/draw"
 )
 
-// hold does the work of the room's driver: it seals and draws the list that the batches gave.
-func (a *alone) hold(now time.Time) (*draw.Drawn, bool) {
+// runDraw acts as the room's driver: it seals and draws the list from the stored batches.
+func (a *testRoom) runDraw(now time.Time) (*draw.Drawn, bool) {
 	a.t.Helper()
 	a.store(now)
 	if !a.BeginSeal(now) {
@@ -44,11 +44,11 @@ func (a *alone) hold(now time.Time) (*draw.Drawn, bool) {
 	return drawn, true
 }
 
-// TestDraw has two edges in the lobby, one of which tells the owner too late, and somebody who comes after the lobby.
+// TestDraw runs a lobby on two edges, one of which reports a join too late, and adds a visitor after the lobby closes.
 func TestDraw(t *testing.T) {
 	t.Parallel()
 	opens := start.Add(time.Minute)
-	r := newAlone(t, Settings{Rate: 1000, OpensAt: opens})
+	r := newTestRoom(t, Settings{Rate: 1000, OpensAt: opens})
 	r.Commit(draw.Secret{1})
 	other := NewEdge("b", 1, start)
 	r.syncEdge(other, start, start)
@@ -65,31 +65,31 @@ func TestDraw(t *testing.T) {
 		t.Errorf("in the lobby: %+v", v)
 	}
 	r.syncEdge(other, now, now)
-	// The next one is never told: the edge is cut off until after the seal.
+	// The next join is not reported: its edge is disconnected until after the seal.
 	if _, err := other.Join(now, tid(777), ClassArrival); err != nil || other.InDraw(other.LobbyMark()) {
 		t.Fatal(err)
 	}
 	untold := other.LobbyMark()
 	now = opens.Add(-lobbyClose * time.Millisecond)
 	r.sync(now)
-	if _, sealed := r.hold(now); sealed {
-		t.Error("the list was sealed though an edge has not said that it told all")
+	if _, sealed := r.runDraw(now); sealed {
+		t.Error("the list was sealed before an edge's final report")
 	}
 	if late, err := r.edge.Join(now, tid(888), ClassArrival); err != nil || RankClass(late) != ClassArrival {
 		t.Errorf("a join after the lobby: %d %v", late, err)
 	}
-	now = now.Add(sealPatience * time.Millisecond)
+	now = now.Add(sealTimeout * time.Millisecond)
 	r.sync(now)
-	drawn, sealed := r.hold(now)
+	drawn, sealed := r.runDraw(now)
 	if !sealed || drawn.N() != 100 {
 		t.Fatalf("the list is not sealed, or has not 100 places")
 	}
 	if d := r.Tick(now); d != nil || r.state.Frontier[GroupMain] != 0 {
-		t.Error("somebody was let in before the opening")
+		t.Error("a visitor was admitted before the opening")
 	}
 	r.syncEdge(other, now, now)
 	if other.InDraw(untold) || other.Draw().Drawn.Seed != drawn.Seed() {
-		t.Error("the other edge does not know of the draw, or says that somebody is in it who is not")
+		t.Error("the other edge lacks the draw, or reports a late join as part of it")
 	}
 	now = opens
 	r.Tick(now)
@@ -100,7 +100,7 @@ func TestDraw(t *testing.T) {
 	if _, _, _, err := r.Claim(now,
 		Claim{Tid: tid(777), Rank: draw.Rank(drawn.Seed(), tid(777)), Until: now}); !errors.As(err, &moved) ||
 		RankClass(moved.Rank) != ClassArrival {
-		t.Errorf("a claim of somebody who was told too late: %v", err)
+		t.Errorf("claim of a place that missed the draw: %v", err)
 	}
 	var again *MovedError
 	written := len(r.out)
@@ -109,8 +109,8 @@ func TestDraw(t *testing.T) {
 		again.Rank != moved.Rank || len(r.out) != written {
 		t.Errorf("the same with the old place once more: %v, before %v", err, moved)
 	}
-	// The first hundred of the frontier are those of the draw, in its order.
-	open := r.crowd().countUpTo(GroupMain, r.state.Frontier[GroupMain])
+	// The frontier calls the hundred drawn places first, in the order of the draw.
+	open := r.allLines().countUpTo(GroupMain, r.state.Frontier[GroupMain])
 	for i := range 100 {
 		rank, ordinal, _ := drawn.Place(tid(i))
 		if eligible := r.edge.Look(now, rank).Standing == StandingEligible; eligible != (uint64(ordinal) <= open) {
@@ -122,11 +122,11 @@ func TestDraw(t *testing.T) {
 	}
 }
 
-// TestDrawOutlivesItsOwner restarts the room between any two steps of a draw.
-func TestDrawOutlivesItsOwner(t *testing.T) {
+// TestDrawSurvivesOwnerRestarts restarts the room between each two steps of a draw.
+func TestDrawSurvivesOwnerRestarts(t *testing.T) {
 	t.Parallel()
 	opens := start.Add(time.Minute)
-	r := newAlone(t, Settings{Rate: 1000, OpensAt: opens})
+	r := newTestRoom(t, Settings{Rate: 1000, OpensAt: opens})
 	r.Commit(draw.Secret{1})
 	r.store(start)
 	base, err := r.Snapshot()
@@ -155,12 +155,12 @@ func TestDrawOutlivesItsOwner(t *testing.T) {
 	}
 	now = opens.Add(-lobbyClose * time.Millisecond)
 	r.sync(now)
-	drawn, ok := r.hold(now)
+	drawn, ok := r.runDraw(now)
 	if !ok || drawn.N() != 30 {
 		t.Fatalf("the draw is not held, or not of 30")
 	}
 	restart(now)
-	if got := r.Drawn(); got == nil || got.Seed != drawn.Seed() || r.crowd().classTotal(ClassLobby) != 30 {
+	if got := r.Drawn(); got == nil || got.Seed != drawn.Seed() || r.allLines().classTotal(ClassLobby) != 30 {
 		t.Errorf("after the draw and a restart: %+v", got)
 	}
 }

@@ -8,17 +8,17 @@ const (
 	outageSilence = 2000    // ms without a visitor, beyond idleAfter, that start an outage
 	outageMax     = 120_000 // ms after which a silent queue is taken to be abandoned
 	steadyWindow  = 10      // seconds before the silence that are examined
-	steadySeconds = 9       // of which so many had a visitor; in sparser traffic, silence is normal
+	steadySeconds = 9       // how many of them must have had a visitor; in sparser traffic, silence is normal
 )
 
 // traffic detects outages: a sudden silence of all visitors after steady requests.
 type traffic struct {
-	last      int64  // ms of the last sign of a visitor
+	last      int64  // ms of the last visitor request
 	active    uint64 // bit n is set if there was a visitor n seconds before last
 	recovered int64  // ms until which visitors are still backing off from the last outage
 }
 
-// note records a sign of a visitor.
+// note records a visitor request.
 func (t *traffic) note(at int64) {
 	if at < t.last {
 		return
@@ -41,11 +41,11 @@ func (t *traffic) silentFor(at, ms int64) bool {
 // disrupted reports whether an outage, or the recovery from one, is in progress.
 func (t *traffic) disrupted(at int64) bool { return t.silent(at) || at < t.recovered }
 
-// suspect is like disrupted, but also true while a silence is too short to tell.
+// suspect is like disrupted, but is also true during a silence that is too short to count as an outage yet.
 func (t *traffic) suspect(at int64) bool { return t.silentFor(at, outageSilence/4) || at < t.recovered }
 
 // watchTraffic excludes from the show rate the calls that were made just before an outage was detected.
-func (l *lane) watchTraffic(at int64) {
+func (l *pacer) watchTraffic(at int64) {
 	if !l.traffic.silent(at) {
 		return
 	}

@@ -2,26 +2,26 @@ package room
 
 import "math"
 
-// auto finds the rate by feedback: additive increase while the site is well and people wait, multiplicative decrease
-// else.
-type auto struct {
+// autoRate adjusts the admission rate by AIMD: additive increase while the site is healthy and visitors are waiting,
+// multiplicative decrease under overload.
+type autoRate struct {
 	on       bool
 	min, max float64
-	target   float64 // ms that 99 of 100 answers of the site should take at most; 0: not looked at
+	target   float64 // p99 latency target in ms; 0 disables it
 	rate     float64 // 0 until the first tick
-	pressure float64 // the worst since the last step
-	p99      float64 // ms; the worst since the last step
+	pressure float64 // maximum since the last step
+	p99      float64 // maximum since the last step, in ms
 	eased    bool    // the last step was a decrease
 	next     int64
 }
 
 const (
-	autoStep     = 1000 // ms between steps, and the rest after a decrease
+	autoStep     = 1000 // ms between steps; doubled after a decrease
 	autoDecrease = 0.7
 	pressureHigh = 0.8
 )
 
-func (a *auto) configure(set Settings) {
+func (a *autoRate) configure(set Settings) {
 	a.on, a.min, a.max = set.Auto, set.RateMin, set.RateMax
 	a.target = float64(set.Latency.Microseconds()) / 1000
 	if a.on && a.rate > 0 {
@@ -29,9 +29,9 @@ func (a *auto) configure(set Settings) {
 	}
 }
 
-// tick makes the step that is due. Where nobody waits the rate stays: a site that is well with fewer people than the
-// rate lets in says nothing about more.
-func (a *auto) tick(at int64, demand func() bool) {
+// tick adjusts the rate if a step is due. The rate does not rise without demand, because a healthy site below the
+// current rate is no evidence that it can handle more.
+func (a *autoRate) tick(at int64, demand func() bool) {
 	if !a.on || at < a.next {
 		return
 	}
@@ -50,30 +50,30 @@ func (a *auto) tick(at int64, demand func() bool) {
 	a.pressure, a.p99 = 0, 0
 }
 
-// why says what the frontier moves by, where that is not the rate alone.
-func (a *auto) why() string {
+// reason returns the reason to log for a frontier move: "pressure" after a decrease, otherwise "".
+func (a *autoRate) reason() string {
 	if a.on && a.eased {
 		return "pressure"
 	}
 	return ""
 }
 
-// feel takes a report of the site, from 0 (idle) to 1 (at its limit); from pressureHigh on the rate goes down.
-func (a *auto) feel(p float64) { a.pressure = max(a.pressure, min(1, max(0, p))) }
+// observePressure records the site's load, from 0 (idle) to 1 (saturated). At pressureHigh or above, the rate
+// decreases.
+func (a *autoRate) observePressure(p float64) { a.pressure = max(a.pressure, min(1, max(0, p))) }
 
-// wait takes what 99 of 100 answers of the site took at most at one edge, in milliseconds; over the target the rate
-// goes down.
-func (a *auto) wait(ms float64) { a.p99 = max(a.p99, ms) }
+// observeLatency records one edge's p99 response time in milliseconds. Above the target, the rate decreases.
+func (a *autoRate) observeLatency(ms float64) { a.p99 = max(a.p99, ms) }
 
-// Pressure takes what the driver itself sees of the site's health, from 0 to 1.
-func (r *Room) Pressure(p float64) { r.auto.feel(p) }
+// Pressure records the site's load as measured by the driver, from 0 (idle) to 1 (saturated).
+func (r *Room) Pressure(p float64) { r.auto.observePressure(p) }
 
-// demand reports whether a higher rate would let somebody in sooner.
-func (r *Room) demand() bool {
+// hasDemand reports whether any visitor is waiting or has a pending claim.
+func (r *Room) hasDemand() bool {
 	return len(r.pending) > 0 || r.waiting(GroupMain)+r.waiting(GroupSlow) > 0
 }
 
-// rate is the rate in force.
+// rate returns the current admission rate in passes per second.
 func (r *Room) rate() float64 {
 	if r.auto.on && r.auto.rate > 0 {
 		return r.auto.rate
@@ -81,40 +81,40 @@ func (r *Room) rate() float64 {
 	return r.state.Limits.Rate
 }
 
-// Supply is what the driver knows of the tickets that the room leads to.
+// Supply is the ticket availability of the event behind a room.
 type Supply struct {
-	Left      int64 // that can be had now
-	Returning int64 // in holds that end soon: stock about to come back
-	WithCode  int64 // free for those who have a code: they are let in, and it is not shown
-	SoldOut   bool  // nothing is left, and nothing comes back by itself
-	Held      int64 // held or being paid; only shown
+	Left      int64 // available now
+	Returning int64 // in holds that expire soon
+	WithCode  int64 // available only with a code; counted for admissions but not published
+	SoldOut   bool  // none is available, and none will return through expiry
+	Held      int64 // held or being paid for; for display only
 }
 
-// demandPerTicket is how many people are let in for each ticket that can be had: many who come do not buy, and waiting
-// for them to say so would leave tickets unsold for the life of a pass.
+// demandPerTicket is the number of visitors admitted per available ticket. Many do not buy, and waiting for their
+// passes to expire would leave tickets unsold.
 const demandPerTicket = 3
 
-// Supply takes what is left; nil: not known. The owner calls nobody to a sale that has nothing for them, but has people
-// inside when holds expire. So the room is not emptied onto a sold-out sale, and no wave follows returns.
+// Supply sets the ticket availability, or nil if it is unknown. The owner limits admissions to the available and soon
+// returning tickets. That keeps the queue from draining into a sold-out sale, and avoids a surge when holds expire.
 func (r *Room) Supply(s *Supply) { r.supply = s }
 
-// wanted is how many more people the stock can use inside; without limit where it is not known. Those who have been
-// inside for longer than the life of a pass had their choice: they do not keep others from it. Nor do those who left
-// free tickets untaken for takerPatience; many shops never release the pass of a buyer.
-func (r *Room) wanted(at int64) float64 {
+// stockHeadroom returns how many more visitors the available tickets justify admitting, or MaxActive if availability is
+// unknown. It ignores visitors admitted more than one PassLife ago, and those who left available tickets untaken for
+// unsoldTimeout, because many shops never release a buyer's pass.
+func (r *Room) stockHeadroom(at int64) float64 {
 	if r.supply == nil {
 		return float64(r.state.Limits.MaxActive)
 	}
 	use := demandPerTicket*float64(max(0, r.supply.Left+r.supply.Returning+r.supply.WithCode)) -
 		float64(len(r.pending))
 	if float64(len(r.state.Inside)) <= use-float64(r.state.Limits.MaxActive) {
-		return use // however long they have been there
+		return use // stock is not the limit, so skip the scan
 	}
 	forFree := demandPerTicket*float64(max(0, r.supply.Left)) - float64(len(r.pending))
 	for _, s := range r.state.Inside {
 		if s.Admitted > at-r.set.PassLife.Milliseconds() {
 			use--
-			if s.Admitted > r.lane.sales.declined {
+			if s.Admitted > r.pacer.sales.declined {
 				forFree--
 			}
 		}
@@ -123,17 +123,17 @@ func (r *Room) wanted(at int64) float64 {
 }
 
 const (
-	takerPatience  = 30_000 // ms for which free tickets may find no taker before more visitors are called
+	unsoldTimeout  = 30_000 // ms without a sale of available tickets before more visitors are called
 	salesPrior     = 5      // passes that are assumed to have taken one ticket each
 	salesPasses    = 1000   // passes that the average of tickets per pass covers
 	ticketsPerPass = 8      // bounds that average, because an operator may also withdraw tickets
 )
 
-// sales follows how the free tickets are taken.
+// sales tracks how quickly available tickets are taken.
 type sales struct {
 	known    bool
 	left     int64  // at the last observation
-	granted  uint64 // the same
+	granted  uint64 // passes granted at the last observation
 	takenAt  int64  // ms when a ticket was last taken, or none was free
 	declined int64  // visitors admitted until then have left the free tickets untaken
 
@@ -150,8 +150,8 @@ func (s *sales) observe(at int64, supply *Supply, granted uint64) {
 		s.takenAt, s.declined = at, 0
 	case supply.Left < s.left:
 		s.takenAt = at
-	case at >= s.takenAt+takerPatience:
-		s.declined = at - takerPatience
+	case at >= s.takenAt+unsoldTimeout:
+		s.declined = at - unsoldTimeout
 	}
 	if s.known && s.left > 0 {
 		s.tickets = max(0, s.tickets+float64(s.left-supply.Left))
@@ -162,10 +162,10 @@ func (s *sales) observe(at int64, supply *Supply, granted uint64) {
 	s.known, s.left, s.granted = true, supply.Left, granted
 }
 
-// ticketsPerPlace returns how many tickets were taken for each called place; 0 if that is not more than one.
+// ticketsPerPlace returns the average number of tickets taken per called place, or 0 if that is at most one.
 func (r *Room) ticketsPerPlace() float64 {
-	s := &r.lane.sales
-	n := min((s.tickets+salesPrior)/(s.passes+salesPrior), ticketsPerPass) * r.lane.turnout.share()
+	s := &r.pacer.sales
+	n := min((s.tickets+salesPrior)/(s.passes+salesPrior), ticketsPerPass) * r.pacer.turnout.share()
 	if n <= 1 {
 		return 0
 	}

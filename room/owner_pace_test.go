@@ -7,10 +7,10 @@ import (
 	"pgregory.net/rapid"
 )
 
-// crowded is a room with more people in its line than it can let in while a test runs.
-func crowded(t testing.TB, set Settings, people int) *alone {
+// newCrowdedRoom returns a room whose queue is too long to drain during a test.
+func newCrowdedRoom(t testing.TB, set Settings, people int) *testRoom {
 	t.Helper()
-	r := newAlone(t, set)
+	r := newTestRoom(t, set)
 	for i := range people {
 		if _, err := r.edge.Join(start, tid(i), ClassArrival); err != nil {
 			t.Fatal(err)
@@ -22,7 +22,7 @@ func crowded(t testing.TB, set Settings, people int) *alone {
 
 func TestAutomaticRate(t *testing.T) {
 	t.Parallel()
-	r := crowded(t, Settings{Auto: true, RateMin: 10, RateMax: 70, MaxActive: 3}, 5000)
+	r := newCrowdedRoom(t, Settings{Auto: true, RateMin: 10, RateMax: 70, MaxActive: 3}, 5000)
 	now := start
 	run := func(seconds int, pressure float64) float64 {
 		for range 4 * seconds {
@@ -34,7 +34,7 @@ func TestAutomaticRate(t *testing.T) {
 		return r.rate()
 	}
 	if got := run(120, 0.2); got != 70 {
-		t.Errorf("a site that is well has rate %v", got)
+		t.Errorf("a healthy site has rate %v", got)
 	}
 	if got := run(3, 0.95); got >= 70 {
 		t.Errorf("a site under pressure has rate %v", got)
@@ -44,9 +44,9 @@ func TestAutomaticRate(t *testing.T) {
 	}
 }
 
-// TestTheRateFollowsTheSitesAnswers: whatever edges say and whoever comes, the rate goes down in each step in which
-// answers took longer than the target, goes up only while somebody waits, and stays within its bounds.
-func TestTheRateFollowsTheSitesAnswers(t *testing.T) {
+// TestAutoRateFollowsLatency checks, for random reports and arrivals, that the rate falls whenever latency exceeds the
+// target, rises only while visitors wait, and stays within its bounds.
+func TestAutoRateFollowsLatency(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		const low, high = 5, 50
@@ -55,7 +55,7 @@ func TestTheRateFollowsTheSitesAnswers(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r := &alone{Room: room, edge: NewEdge("a", 1, start), t: t}
+		r := &testRoom{Room: room, edge: NewEdge("a", 1, start), t: t}
 		r.sync(start)
 		now, joined := start, 0
 		for range rapid.IntRange(1, 40).Draw(t, "steps") {
@@ -67,7 +67,7 @@ func TestTheRateFollowsTheSitesAnswers(t *testing.T) {
 			r.edge.Answered(p99)
 			r.sync(now)
 			r.edge.Answered(0)
-			before, due, demand := r.rate(), r.auto.rate > 0 && now.UnixMilli() >= r.auto.next, r.demand()
+			before, due, demand := r.rate(), r.auto.rate > 0 && now.UnixMilli() >= r.auto.next, r.hasDemand()
 			r.Tick(now)
 			r.store(now)
 			after := r.rate()
@@ -76,12 +76,12 @@ func TestTheRateFollowsTheSitesAnswers(t *testing.T) {
 				t.Fatalf("rate %v, not %d to %d", after, low, high)
 			case !due:
 			case slow && !(after < before || before == low):
-				t.Fatalf("answers of %v, target %v: the rate goes from %v to %v", p99, target, before, after)
+				t.Fatalf("latency %v, target %v: the rate went from %v to %v", p99, target, before, after)
 			case !slow && after < before, after > before && !demand:
-				t.Fatalf("answers of %v, target %v, somebody waits: %v: the rate goes from %v to %v", p99,
+				t.Fatalf("latency %v, target %v, demand %v: the rate went from %v to %v", p99,
 					target, demand, before, after)
 			case !slow && demand && after <= before && before < high:
-				t.Fatalf("somebody waits, and the rate stays at %v", before)
+				t.Fatalf("visitors are waiting, but the rate stays at %v", before)
 			}
 			now = now.Add(time.Duration(rapid.SampledFrom([]int{1000, 2000}).Draw(t, "ms")) * time.Millisecond)
 			if r.auto.next > now.UnixMilli() {
@@ -91,20 +91,20 @@ func TestTheRateFollowsTheSitesAnswers(t *testing.T) {
 	})
 }
 
-func TestReportsOfAnswersAreChecked(t *testing.T) {
+func TestInvalidLatencyReportIsRejected(t *testing.T) {
 	t.Parallel()
-	r := newAlone(t, Settings{})
+	r := newTestRoom(t, Settings{})
 	for _, ms := range []float64{-1, p99Max + 1} {
 		p := r.edge.Report(start)
 		p.P99Ms = ms
 		if err := r.Sync(start, &p); err == nil {
-			t.Errorf("answers that take %v ms are taken", ms)
+			t.Errorf("a latency of %v ms was accepted", ms)
 		}
 	}
 }
 
 // Buyers keep their passes, as in a shop that never releases them.
-func TestFreeTicketsWithoutATakerCallMoreVisitors(t *testing.T) {
+func TestUnsoldTicketsCallMoreVisitors(t *testing.T) {
 	t.Parallel()
 	eachSeed(t, func(t *testing.T, seed uint64) {
 		s := newQueueSim(t, seed, Settings{Rate: 5})

@@ -15,7 +15,7 @@ type Purpose string
 const (
 	// PurposeActivity confirms a provisional pass and extends the session.
 	PurposeActivity Purpose = "activity"
-	// PurposePresented confirms a provisional pass, and extends no other.
+	// PurposePresented confirms a provisional pass, but does not extend a confirmed one.
 	PurposePresented Purpose = "presented"
 	// PurposeStream extends the session of an open connection. A provisional pass stays provisional. The edge must not
 	// give the result to the client, because the connection's pass may have been renewed since.
@@ -24,7 +24,7 @@ const (
 	PurposeVerify Purpose = "verify"
 )
 
-// Refresh identifies a pass, which may have expired, and requests the current one of its session.
+// Refresh is a request for the current pass of a session. It identifies the session by a pass, which may have expired.
 type Refresh struct {
 	Tid     Tid     `json:"tid"`
 	Renewal uint16  `json:"renewal,omitempty"`
@@ -35,18 +35,18 @@ type Refresh struct {
 // Grant is a session from which the edge signs a pass.
 type Grant struct {
 	Session Session `json:"session"`
-	// Confirmed means that this call gave the visitor a normal pass in place of none or of a provisional one.
+	// Confirmed means that this call issued the visitor's first non-provisional pass.
 	Confirmed bool `json:"confirmed,omitempty"`
 }
 
 // Refresh returns the current pass of the session that a pass belongs to. It returns ErrNotInside if that session has
 // ended, and ErrOldPass if Renew has replaced the pass. Respond once the change is stored.
 func (r *Room) Refresh(now time.Time, f Refresh) (Grant, error) {
-	at := r.step(now)
+	at := r.advanceClock(now)
 	if f.Purpose == PurposeStream {
 		f.Renewal = r.state.Inside[f.Tid].Renewal
 	}
-	s, err := r.alive(at, f.Tid, f.Renewal)
+	s, err := r.validSession(at, f.Tid, f.Renewal)
 	switch {
 	case err != nil:
 		return Grant{}, err
@@ -65,37 +65,37 @@ func (r *Room) reissue(at int64, tid Tid, s Session, confirm, extend bool) Grant
 	if s.Provisional = s.Provisional && !confirm; s.Provisional {
 		life = r.provisionalLife()
 	}
-	limit := r.mayStay(at, &s)
+	limit := r.stayLimit(at, &s)
 	expires := min(at+life, limit)
-	// A gain of less than an eighth is not worth a record, unless it is the last one.
+	// To limit journal writes, skip an extension of less than an eighth of the TTL, unless it reaches the stay limit.
 	if confirmed || extend && expires > s.Expires && expires >= min(s.Expires+life/8, limit) {
 		s.Expires = max(s.Expires, expires)
 		s.Free = max(s.Free, r.slotEnd(s.Expires+clockBound))
 		stored := s
-		r.do(Record{Kind: KindRenew, Tid: &tid, Session: &stored})
+		r.record(Record{Kind: KindRenew, Tid: &tid, Session: &stored})
 	}
 	s.Issued = at
-	return Grant{Session: r.tell(at, s), Confirmed: confirmed}
+	return Grant{Session: r.withTurnEnd(at, s), Confirmed: confirmed}
 }
 
 // Released is the result of Release.
 type Released struct {
-	// ReloadUntil is until when the visitor may reload the last page without a slot, in Unix milliseconds.
+	// ReloadUntil is the deadline, in Unix milliseconds, for reloading the last page without a slot.
 	ReloadUntil int64 `json:"reload_until"`
 }
 
 // Release is GiveUp with a delay: the pass cannot be renewed any more, and is void after ReleaseLinger. A retry within
 // that time has the same result. Respond once the change is stored.
 func (r *Room) Release(now time.Time, tid Tid) (Released, error) {
-	at := r.step(now)
+	at := r.advanceClock(now)
 	s, ok := r.state.Inside[tid]
 	switch {
 	case !ok || at >= s.Expires || s.Left && at >= s.Out:
 		return Released{}, ErrNotInside
 	case !s.Left:
 		s.Left, s.GaveUp, s.Out = true, true, min(s.Expires, at+ReleaseLinger.Milliseconds())
-		r.do(Record{Kind: KindLeave, Tid: &tid, Session: &s})
-		r.depart(at, tid, s)
+		r.record(Record{Kind: KindLeave, Tid: &tid, Session: &s})
+		r.voidOnLeave(at, tid, s)
 	}
 	return Released{ReloadUntil: s.Out + r.set.PassLife.Milliseconds()}, nil
 }

@@ -10,7 +10,7 @@ func refreshOf(n int, s Session, p Purpose) Refresh {
 	return Refresh{Tid: tid(n), Renewal: s.Renewal, Issued: s.Issued, Purpose: p}
 }
 
-func (c *clocked) refresh(n int, s Session, p Purpose) Grant {
+func (c *clockedRoom) refresh(n int, s Session, p Purpose) Grant {
 	c.t.Helper()
 	g, err := c.Refresh(c.now, refreshOf(n, s, p))
 	if err != nil {
@@ -21,7 +21,7 @@ func (c *clocked) refresh(n int, s Session, p Purpose) Grant {
 
 func TestRefreshKeepsPreviousPassValid(t *testing.T) {
 	t.Parallel()
-	c := newClocked(t, Settings{PassLife: 4 * time.Minute, Overlap: time.Second})
+	c := newClockedRoom(t, Settings{PassLife: 4 * time.Minute, Overlap: time.Second})
 	c.enter(1)
 	first, err := c.Renew(c.now, tid(1), Renewal{}) // a new owner derives a void from a renewed session
 	if err != nil {
@@ -53,7 +53,7 @@ func TestRefreshKeepsPreviousPassValid(t *testing.T) {
 
 func TestRefreshRejectsReplacedPasses(t *testing.T) {
 	t.Parallel()
-	c := newClocked(t, Settings{PassLife: time.Minute})
+	c := newClockedRoom(t, Settings{PassLife: time.Minute})
 	earlier := c.enter(1)
 	c.run(2 * time.Minute)
 	current := c.enter(1)
@@ -74,7 +74,7 @@ func TestRefreshRejectsReplacedPasses(t *testing.T) {
 
 func TestStreamAndVerifyDoNotConfirm(t *testing.T) {
 	t.Parallel()
-	c := newClocked(t, Settings{})
+	c := newClockedRoom(t, Settings{})
 	first := c.admit(Entry{Tid: tid(1)}, OutcomeAdmitted).Session
 	c.run(20 * time.Second)
 	if s := c.refresh(1, first, PurposeVerify).Session; c.Dirty() || !s.Provisional || s.Expires != first.Expires {
@@ -87,21 +87,21 @@ func TestStreamAndVerifyDoNotConfirm(t *testing.T) {
 
 func TestTurnBoundsRefreshWhileOthersWait(t *testing.T) {
 	t.Parallel()
-	c := newClocked(t, Settings{MaxActive: 1, PassLife: 10 * time.Minute})
+	c := newClockedRoom(t, Settings{MaxActive: 1, PassLife: 10 * time.Minute})
 	s := c.enter(1)
 	c.join(c.now, tid(2), ClassArrival)
 	for range 11 {
 		c.run(150 * time.Second)
 		s = c.refresh(1, s, PurposeActivity).Session
 	}
-	if s.Expires != s.Admitted+turnUsual.Milliseconds() {
-		t.Errorf("the session lasts %d ms, want %v", s.Expires-s.Admitted, turnUsual)
+	if s.Expires != s.Admitted+defaultTurn.Milliseconds() {
+		t.Errorf("the session lasts %d ms, want %v", s.Expires-s.Admitted, defaultTurn)
 	}
 }
 
 func TestTurnEndsWhileOnlyCalledVisitorsWait(t *testing.T) {
 	t.Parallel()
-	c := newClocked(t, Settings{MaxActive: 1, PassLife: 10 * time.Minute})
+	c := newClockedRoom(t, Settings{MaxActive: 1, PassLife: 10 * time.Minute})
 	s := c.enter(1)
 	rank := c.calledWithoutSlot(2)
 	for range 11 {
@@ -109,15 +109,15 @@ func TestTurnEndsWhileOnlyCalledVisitorsWait(t *testing.T) {
 		c.claim(2, rank)
 		s = c.refresh(1, s, PurposeActivity).Session
 	}
-	if s.Expires != s.Admitted+turnUsual.Milliseconds() {
-		t.Errorf("the session lasts %d ms, want %v", s.Expires-s.Admitted, turnUsual)
+	if s.Expires != s.Admitted+defaultTurn.Milliseconds() {
+		t.Errorf("the session lasts %d ms, want %v", s.Expires-s.Admitted, defaultTurn)
 	}
 }
 
 func TestReleaseLingersAndFreesTheSlot(t *testing.T) {
 	t.Parallel()
 	for _, restart := range []bool{false, true} {
-		c := newClocked(t, Settings{MaxActive: 1, Grace: time.Second})
+		c := newClockedRoom(t, Settings{MaxActive: 1, Grace: time.Second})
 		s := c.enter(1)
 		released, err := c.Release(c.now, tid(1))
 		if want := c.now.Add(ReleaseLinger + 10*time.Minute).UnixMilli(); err != nil || released.ReloadUntil != want {

@@ -5,22 +5,22 @@ import (
 	"time"
 )
 
-// schedule is when a room opens, when its lobby does, and when it ends, once or repeatedly. Moments are Unix
-// milliseconds, 0 for never.
+// schedule holds a room's opening, lobby and end times, which may recur. Times are Unix milliseconds, and 0 means
+// never.
 type schedule struct {
-	first int64 // opening of the first occurrence; 0: the room is simply open
+	first int64 // first opening; 0 if the room is always open
 	lobby int64 // ms before the opening; 0: from the start
-	// ms from the opening to the end; where the room is simply open, the moment of the end. 0: no end by itself
+	// lasts is the duration from opening to end in ms, or the end time itself if first is 0. It is 0 if there is no end.
 	lasts int64
-	every int64          // ms from one opening to the next; 0: there is one
-	zone  *time.Location // whose clock shows the same at each opening; nil: every is exact
+	every int64          // ms between openings; 0 if not recurring
+	zone  *time.Location // openings keep their wall-clock time in this zone; nil for exact intervals
 }
 
 func (s Settings) schedule() (out schedule) {
 	if !s.OpensAt.IsZero() {
 		out.first, out.lobby, out.every = s.OpensAt.UnixMilli(), s.Lobby.Milliseconds(), s.Every.Milliseconds()
 		if s.Zone != "" {
-			out.zone, _ = time.LoadLocation(s.Zone) // Validate has read it
+			out.zone, _ = time.LoadLocation(s.Zone) // already checked by Validate
 		}
 	}
 	if !s.EndsAt.IsZero() {
@@ -31,7 +31,7 @@ func (s Settings) schedule() (out schedule) {
 
 const dayMs = 24 * 60 * 60 * 1000
 
-// nth returns the opening after n others.
+// nth returns the opening time of occurrence n, counting from 0.
 func (s *schedule) nth(n int64) int64 {
 	if s.zone == nil {
 		return s.first + n*s.every
@@ -39,11 +39,11 @@ func (s *schedule) nth(n int64) int64 {
 	return time.UnixMilli(s.first).In(s.zone).AddDate(0, 0, int(n*s.every/dayMs)).UnixMilli()
 }
 
-// number returns how many occurrences come before the one that a moment belongs to: each begins with its lobby.
+// number returns the index of the occurrence that contains at. An occurrence starts when its lobby opens.
 func (s *schedule) number(at int64) int64 {
 	at += s.lobby
 	n := max(0, (at-s.first)/s.every)
-	for n > 0 && s.nth(n) > at { // a clock that changes may shift it by an hour
+	for n > 0 && s.nth(n) > at { // daylight saving time may shift an opening by an hour
 		n--
 	}
 	for s.nth(n+1) <= at {
@@ -52,7 +52,7 @@ func (s *schedule) number(at int64) int64 {
 	return n
 }
 
-// opening returns the opening of the occurrence that a moment belongs to, the first one at any time before.
+// opening returns the opening time of the occurrence that contains at, or of the first occurrence if at is earlier.
 func (s *schedule) opening(at int64) int64 {
 	if s.every == 0 {
 		return s.first
@@ -60,10 +60,10 @@ func (s *schedule) opening(at int64) int64 {
 	return s.nth(s.number(at))
 }
 
-// has reports whether an occurrence opens at this moment.
+// has reports whether an occurrence opens at exactly the given time.
 func (s *schedule) has(opening int64) bool { return s.opening(opening) == opening }
 
-// ends returns the end of the occurrence that opens then.
+// ends returns the end time of the occurrence with the given opening, or 0 if it has none.
 func (s *schedule) ends(opening int64) int64 {
 	if s.lasts == 0 {
 		return 0
@@ -71,7 +71,7 @@ func (s *schedule) ends(opening int64) int64 {
 	return opening + s.lasts
 }
 
-// next returns the opening after this one.
+// next returns the opening that follows the given one, or 0 if the schedule does not recur.
 func (s *schedule) next(opening int64) int64 {
 	if s.every == 0 {
 		return 0
@@ -79,8 +79,7 @@ func (s *schedule) next(opening int64) int64 {
 	return s.nth(s.number(opening) + 1)
 }
 
-// validateEvery says what is wrong with a schedule that repeats. Each occurrence needs a beginning, its lobby, and an
-// end, or two of them would overlap.
+// validateEvery checks a recurring schedule. It requires a lobby and an end, so that occurrences cannot overlap.
 func (s Settings) validateEvery() error {
 	room := s.Every
 	if s.Zone != "" {
@@ -90,7 +89,7 @@ func (s Settings) validateEvery() error {
 		if s.Every == 0 || s.Every%(24*time.Hour) != 0 {
 			return fmt.Errorf("every %v %s: with a time zone, want whole days, such as 168h", s.Every, s.Zone)
 		}
-		room -= time.Hour // of the day on which the clock is put forward
+		room -= time.Hour // a day is an hour shorter when daylight saving time starts
 	}
 	switch {
 	case s.Every == 0:
@@ -106,15 +105,15 @@ func (s Settings) validateEvery() error {
 	return nil
 }
 
-// Times are what the configuration says of opening, lobby, end and repetition; moments as Unix milliseconds, spans as
-// milliseconds, 0 where there is none.
+// Times is the configured schedule as stored in the journal. Times are Unix milliseconds and durations are
+// milliseconds; 0 means unset.
 type Times struct {
 	Opens int64 `json:"opens,omitempty"`
 	Lobby int64 `json:"lobby,omitempty"`
 	Ends  int64 `json:"ends,omitempty"`
 	Every int64 `json:"every,omitempty"`
 
-	Zone string `json:"zone,omitempty"` // IANA name; its clock shows the same at each opening
+	Zone string `json:"zone,omitempty"` // IANA time zone; see Settings.Zone
 }
 
 func (s Settings) times() Times {
@@ -128,45 +127,45 @@ func (s Settings) times() Times {
 		Every: s.Every.Milliseconds(), Zone: s.Zone}
 }
 
-// adopt takes the schedule of new settings. A change of the schedule is no new edition: places and passes stay, and the
-// moments move.
-func (r *Room) adopt() {
+// applySchedule adopts the schedule in r.set. A schedule change does not start a new edition, so places and passes stay
+// valid.
+func (r *Room) applySchedule() {
 	if times := r.set.times(); times != r.state.Times {
-		r.do(Record{Kind: KindTimes, Times: &times, Reason: "configuration"})
+		r.record(Record{Kind: KindTimes, Times: &times, Reason: "configuration"})
 	}
-	r.when = r.set.schedule()
-	if r.when.every == 0 {
+	r.schedule = r.set.schedule()
+	if r.schedule.every == 0 {
 		if r.state.Opens != 0 {
-			r.do(Record{Kind: KindOccurrence})
+			r.record(Record{Kind: KindOccurrence})
 		}
 		return
 	}
-	// An opening that the schedule has is the one that this line belongs to; the next tick sees that it is over.
-	if r.state.Opens == 0 || !r.when.has(r.state.Opens) {
-		r.do(Record{Kind: KindOccurrence, Opens: r.when.opening(r.now)})
+	// Keep the stored opening if it is still on the schedule. If that occurrence is over, the next tick starts a new one.
+	if r.state.Opens == 0 || !r.schedule.has(r.state.Opens) {
+		r.record(Record{Kind: KindOccurrence, Opens: r.schedule.opening(r.now)})
 	}
 }
 
-// roll begins the next occurrence when its lobby opens: a new edition, with a line and a draw of its own. A room that
-// ops ended opens again; one that they paused, or let pass, stays so.
-func (r *Room) roll(at int64) {
-	if r.when.every == 0 {
+// rollOccurrence starts a new edition when the lobby of the next occurrence opens. An ended room reopens, but pause and
+// passthrough carry over.
+func (r *Room) rollOccurrence(at int64) {
+	if r.schedule.every == 0 {
 		return
 	}
-	if opens := r.when.opening(at); opens > r.state.Opens {
-		r.begin(at, Record{Kind: KindOccurrence, Opens: opens, Base: at, Reason: "schedule"})
+	if opens := r.schedule.opening(at); opens > r.state.Opens {
+		r.beginEdition(at, Record{Kind: KindOccurrence, Opens: opens, Base: at, Reason: "schedule"})
 	}
 }
 
-// opens returns the opening of the present occurrence; 0 when the room is simply open.
+// opens returns the opening time of the current occurrence, or 0 if the room is always open.
 func (r *Room) opens() int64 {
-	if r.when.every != 0 {
+	if r.schedule.every != 0 {
 		return r.state.Opens
 	}
-	return r.when.first
+	return r.schedule.first
 }
 
-// ends returns the end of the present occurrence; 0 when it has none.
+// ends returns the end time of the current occurrence, or 0 if it has none.
 func (r *Room) ends() int64 {
-	return r.when.ends(r.opens())
+	return r.schedule.ends(r.opens())
 }

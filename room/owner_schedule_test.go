@@ -9,16 +9,16 @@ import (
 	"ticketrush/room/draw"
 )
 
-// weekly opens an hour after the start, for two hours, with a lobby of half an hour, every day.
-var weekly = Settings{
+// daily opens the room every day, first at an hour after start, with a 30-minute lobby and a two-hour sale.
+var daily = Settings{
 	Rate: 1000, OpensAt: start.Add(time.Hour), EndsAt: start.Add(3 * time.Hour), Lobby: 30 * time.Minute,
 	Every: 24 * time.Hour, PassLife: 4 * time.Hour,
 }
 
-// TestARoomOpensAgainAndAgain: each day has its lobby, draw, sale and end, with a line of its own.
-func TestARoomOpensAgainAndAgain(t *testing.T) {
+// TestRecurringRoom checks that each day has its own lobby, draw, queue and end.
+func TestRecurringRoom(t *testing.T) {
 	t.Parallel()
-	r := newAlone(t, weekly)
+	r := newTestRoom(t, daily)
 	at := func(d time.Duration) time.Time {
 		now := start.Add(d)
 		r.Tick(now)
@@ -49,7 +49,7 @@ func TestARoomOpensAgainAndAgain(t *testing.T) {
 			}
 		}
 		now = at(first + time.Hour - 4*time.Second)
-		drawn, ok := r.hold(now)
+		drawn, ok := r.runDraw(now)
 		if !ok {
 			t.Fatalf("day %d: no draw", day)
 		}
@@ -77,10 +77,11 @@ func TestARoomOpensAgainAndAgain(t *testing.T) {
 	}
 }
 
-// TestWhatOpsSaidOutlivesAnOccurrence: a pause, a passthrough and limits do; an end is that of one occurrence.
-func TestWhatOpsSaidOutlivesAnOccurrence(t *testing.T) {
+// TestOperatorChangesSurviveOccurrence checks that a pause, passthrough and limits carry over, while End affects only
+// one occurrence.
+func TestOperatorChangesSurviveOccurrence(t *testing.T) {
 	t.Parallel()
-	r := newAlone(t, weekly)
+	r := newTestRoom(t, daily)
 	now := start.Add(2 * time.Hour)
 	r.End(now, "test")
 	r.Pause(now, "test")
@@ -103,14 +104,14 @@ func TestWhatOpsSaidOutlivesAnOccurrence(t *testing.T) {
 	for name, it := range map[string]func() *Room{
 		"live": func() *Room { return r.Room },
 		"restored from the log": func() *Room {
-			again, err := Restore(weekly, base, r.log, now)
+			again, err := Restore(daily, base, r.log, now)
 			if err != nil {
 				t.Fatal(err)
 			}
 			return again
 		},
 		"restored after the lobby opened": func() *Room {
-			again, err := Restore(weekly, base, nil, now)
+			again, err := Restore(daily, base, nil, now)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -126,10 +127,10 @@ func TestWhatOpsSaidOutlivesAnOccurrence(t *testing.T) {
 	}
 }
 
-// TestAReloadMovesTheScheduleOnly: places and passes stay when the configuration's times change.
+// TestAReloadMovesTheScheduleOnly checks that places and passes stay valid when the configured times change.
 func TestAReloadMovesTheScheduleOnly(t *testing.T) {
 	t.Parallel()
-	r := newAlone(t, weekly)
+	r := newTestRoom(t, daily)
 	now := start.Add(25*time.Hour + time.Minute)
 	r.Tick(now)
 	r.store(now)
@@ -143,7 +144,7 @@ func TestAReloadMovesTheScheduleOnly(t *testing.T) {
 		"as it was":   func(*Settings) {},
 		"always open": func(s *Settings) { *s = Settings{} },
 	} {
-		set := weekly
+		set := daily
 		change(&set)
 		r.Configure(set)
 		r.store(now)
@@ -158,8 +159,8 @@ func TestAReloadMovesTheScheduleOnly(t *testing.T) {
 	}
 }
 
-// TestOccurrencesDoNotOverlap checks the pure schedule: each moment belongs to one occurrence, which goes on to the
-// next one's lobby.
+// TestOccurrencesDoNotOverlap checks that every time belongs to exactly one occurrence, which lasts until the next
+// lobby opens.
 func TestOccurrencesDoNotOverlap(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -191,8 +192,8 @@ func TestOccurrencesDoNotOverlap(t *testing.T) {
 	})
 }
 
-// TestTenStaysTen when the clocks change, in both directions, for lobby, opening and end.
-func TestTenStaysTen(t *testing.T) {
+// TestScheduleKeepsWallClockAcrossDST checks the lobby, opening and end across both daylight saving changes.
+func TestScheduleKeepsWallClockAcrossDST(t *testing.T) {
 	t.Parallel()
 	zone, err := time.LoadLocation("Europe/Berlin")
 	if err != nil {
@@ -221,7 +222,7 @@ func TestTenStaysTen(t *testing.T) {
 		{Every: 24 * time.Hour, Zone: "Berlin"}, {Zone: "Local"}} {
 		bad.OpensAt, bad.EndsAt, bad.Lobby = first, first.Add(time.Minute), time.Minute
 		if err := bad.WithDefaults().Validate(); err == nil {
-			t.Errorf("%+v is taken", bad)
+			t.Errorf("invalid settings were accepted: %+v", bad)
 		}
 	}
 }

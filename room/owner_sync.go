@@ -2,35 +2,35 @@ package room
 
 import "time"
 
-// EdgeState is what the owner knows of an edge.
+// EdgeState is the owner's record of an edge.
 type EdgeState struct {
 	ID          uint8  `json:"id"`
 	Incarnation uint64 `json:"incarnation"`
-	Since       int64  `json:"since"` // when this incarnation came
-	Heard       int64  `json:"heard"` // as of when it was stored; in memory the last sync
-	Lines       lines  `json:"lines"` // of this incarnation
+	Since       int64  `json:"since"` // first sync of this incarnation
+	Heard       int64  `json:"heard"` // last sync; stale in a stored snapshot
+	Lines       lines  `json:"lines"` // places issued by this incarnation
 
-	Told uint64 `json:"told,omitempty"` // tids of the lobby, of this incarnation
+	Told uint64 `json:"told,omitempty"` // lobby tids reported by this incarnation
 
-	met    bool // it has synced with this owner
+	met    bool // the edge has synced with this owner
 	acked  uint64
-	whole  bool // its lines are those of this owner's life: they can go on by growth
-	closed bool // it will tell no more tids of the lobby
+	whole  bool // this owner has the complete Lines, so incremental reports suffice
+	closed bool // the edge has sent its final lobby report
 }
 
-// Sync takes an edge's report. Call Answer once everything so far is stored.
+// Sync applies an edge's report. Call Answer once all changes so far are stored.
 func (r *Room) Sync(now time.Time, p *Report) error {
 	if err := p.Validate(); err != nil {
 		return err
 	}
-	at := r.step(now)
-	e, err := r.edge(at, p)
+	at := r.advanceClock(now)
+	e, err := r.registerEdge(at, p)
 	if err != nil {
 		return err
 	}
 	e.Heard, e.met = at, true
 	if !p.Idle {
-		r.lane.traffic.note(at)
+		r.pacer.traffic.note(at)
 	}
 	same := p.Fence == r.fence
 	if same {
@@ -38,22 +38,22 @@ func (r *Room) Sync(now time.Time, p *Report) error {
 	}
 	if p.Edition == r.state.Edition {
 		idle := r.waiting(GroupMain)+r.waiting(GroupSlow) == 0
-		e.whole = r.grow(e, p, same)
+		e.whole = r.mergeLines(e, p, same)
 		r.lobbyReport(e, p.Edge, &p.Lobby)
 		if idle && r.phase(at) == PhaseOpen {
-			r.open(at) // nobody is before those who just came
+			r.moveFrontier(at) // the queue was empty, so call the new arrivals immediately
 		}
 	}
 	r.recordSwitches(e, p)
-	r.auto.feel(p.Pressure)
-	r.auto.wait(p.P99Ms)
-	r.release(at)
+	r.auto.observePressure(p.Pressure)
+	r.auto.observeLatency(p.P99Ms)
+	r.releaseSlots(at)
 	return nil
 }
 
-// Answer returns the answer to an edge whose report was taken; the driver adds the document.
+// Answer returns the response to a report that Sync has applied. The driver adds the document.
 func (r *Room) Answer(now time.Time, p *Report) (Answer, error) {
-	at := r.step(now)
+	at := r.advanceClock(now)
 	e := r.state.Edges[p.Edge]
 	if e == nil || e.Incarnation != p.Incarnation {
 		return Answer{}, ErrEdgeTwice
@@ -61,7 +61,7 @@ func (r *Room) Answer(now time.Time, p *Report) (Answer, error) {
 	voids, more := r.voids.after(e.acked, at)
 	return Answer{
 		Fence: r.fence, Now: at, ID: e.ID, Edition: r.state.Edition, Base: r.state.Base, Phase: r.phase(at),
-		Through: r.state.Through, Frontier: r.shown,
+		Through: r.state.Through, Frontier: r.published,
 		Whole: p.Edition == r.state.Edition && !e.whole, Voids: voids, More: more, Since: r.since, Lobby: r.lobbyAnswer(e),
 		Filter: r.state.Filter, Sessions: true, Edges: r.liveEdges(at),
 	}, nil
@@ -77,42 +77,42 @@ func (r *Room) liveEdges(at int64) (n int) {
 	return n
 }
 
-// edge finds or enters the edge that reports.
-func (r *Room) edge(at int64, p *Report) (*EdgeState, error) {
+// registerEdge returns the state of the reporting edge, creating it for a new edge or incarnation.
+func (r *Room) registerEdge(at int64, p *Report) (*EdgeState, error) {
 	e := r.state.Edges[p.Edge]
 	switch {
 	case e != nil && p.Incarnation == e.Incarnation:
 		return e, nil
-	case e != nil && p.Incarnation < e.Incarnation, e != nil && e.met && at < e.Heard+edgeTwice:
+	case e != nil && p.Incarnation < e.Incarnation, e != nil && e.met && at < e.Heard+edgeReplaceAfter:
 		return nil, ErrEdgeTwice
 	case e != nil:
-		r.markEnding()
-		r.do(Record{Kind: KindEdge, Edge: p.Edge, ID: e.ID, Incarnation: p.Incarnation, Since: at})
+		r.checkpointCounts()
+		r.record(Record{Kind: KindEdge, Edge: p.Edge, ID: e.ID, Incarnation: p.Incarnation, Since: at})
 		return r.state.Edges[p.Edge], nil
 	}
 	id, err := r.freeID(at)
 	if err != nil {
 		return nil, err
 	}
-	r.do(Record{Kind: KindEdge, Edge: p.Edge, ID: id, Incarnation: p.Incarnation, Since: at})
+	r.record(Record{Kind: KindEdge, Edge: p.Edge, ID: id, Incarnation: p.Incarnation, Since: at})
 	return r.state.Edges[p.Edge], nil
 }
 
-// markEnding stores what was counted before an edge's process ends: the marks to come are of those that live, so the
-// next owner would never hear of it.
-func (r *Room) markEnding() {
+// checkpointCounts records unsaved counts before an incarnation is retired. Later marks cover only current
+// incarnations, so the next owner would otherwise lose them.
+func (r *Room) checkpointCounts() {
 	if r.unmarked {
 		r.mark(r.now)
 	}
 }
 
-// freeID returns the lowest number that no edge has; an edge that is silent for long gives its own up.
+// freeID returns the lowest unused edge ID. It first removes edges that have not synced for edgeIDTTL.
 func (r *Room) freeID(at int64) (uint8, error) {
 	var taken [256]bool
 	for name, e := range r.state.Edges {
-		if at >= e.Heard+edgeForgotten {
-			r.markEnding()
-			r.do(Record{Kind: KindEdgeGone, Edge: name})
+		if at >= e.Heard+edgeIDTTL {
+			r.checkpointCounts()
+			r.record(Record{Kind: KindEdgeGone, Edge: name})
 			continue
 		}
 		taken[e.ID] = true
@@ -125,9 +125,9 @@ func (r *Room) freeID(at int64) (uint8, error) {
 	return 0, ErrEdgesFull
 }
 
-// grow takes what the edge gave out since; false asks for the whole lines.
-func (r *Room) grow(e *EdgeState, p *Report, same bool) bool {
-	known := same && e.whole // the counts here are those that the edge was told of
+// mergeLines applies the counts in a report. It returns false if the edge has to resend its complete Lines.
+func (r *Room) mergeLines(e *EdgeState, p *Report, same bool) bool {
+	known := same && e.whole // the owner's counts match those it acknowledged to the edge
 	ok := true
 	for class := range p.Lines {
 		g, l := &p.Lines[class], &e.Lines[class]
@@ -136,17 +136,18 @@ func (r *Room) grow(e *EdgeState, p *Report, same bool) bool {
 			*l = Line{}
 			l.append(g)
 			r.unmarked = true
-		case told <= have && (known || g.From == 0): // nothing new, or a report that came twice
-		case known && g.From == have && g.Buckets[0].Last > l.Last(): // there is one, for told > have
+		case told <= have && (known || g.From == 0): // nothing new, or a duplicate report
+		case known && g.From == have && g.Buckets[0].Last > l.Last(): // told > have, so there is a bucket
 			l.append(g)
 			r.unmarked = true
 		default:
 			ok = false
 		}
-		l.thin(r.bucketsPerEdge())
+		l.downsample(r.bucketsPerEdge())
 	}
 	return ok
 }
 
-// bucketsPerEdge keeps the sum over all edges quick: what one loses in sharpness is less than what the others add.
+// bucketsPerEdge returns the bucket limit for one edge's Line. It shrinks as edges are added, which keeps sums over all
+// edges fast without losing overall resolution.
 func (r *Room) bucketsPerEdge() int { return max(64, 2*bucketsMax/max(1, len(r.state.Edges))) }

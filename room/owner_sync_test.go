@@ -11,21 +11,21 @@ import (
 	"pgregory.net/rapid"
 )
 
-// edges drives several edges of one room whose reports and answers get lost, come twice and come late, and whose
-// processes and owner restart.
-type edges struct {
-	room   *alone
+// syncModel drives several edges of one room with lost, duplicated and delayed messages, and with restarts of edges and
+// owner.
+type syncModel struct {
+	room   *testRoom
 	now    time.Time
 	base   State
 	edge   []*Edge
-	sent   []Report // some of them arrive again
+	sent   []Report // kept for redelivery
 	clocks []time.Duration
-	ranks  []uint64 // that live edges gave, or that were told before one ended
+	ranks  []uint64 // issued by live edges, or reported before an edge stopped
 	fresh  [][]uint64
 	next   int
 }
 
-func (m *edges) join(t *rapid.T) {
+func (m *syncModel) join(t *rapid.T) {
 	i := rapid.IntRange(0, len(m.edge)-1).Draw(t, "edge")
 	for range rapid.IntRange(1, 40).Draw(t, "n") {
 		m.next++
@@ -40,16 +40,16 @@ func (m *edges) join(t *rapid.T) {
 	}
 }
 
-// own is what the clock of an edge's machine says.
-func (m *edges) own(i int) time.Time { return m.now.Add(m.clocks[i]) }
+// own returns the time on the local clock of edge i.
+func (m *syncModel) own(i int) time.Time { return m.now.Add(m.clocks[i]) }
 
-func (m *edges) sync(t *rapid.T) {
+func (m *syncModel) sync(t *rapid.T) {
 	i := rapid.IntRange(0, len(m.edge)-1).Draw(t, "edge")
 	fate := rapid.SampledFrom([]string{"whole", "whole", "report lost", "answer lost", "twice"}).Draw(t, "fate")
 	m.syncEdge(t, i, fate)
 }
 
-func (m *edges) syncEdge(t *rapid.T, i int, fate string) {
+func (m *syncModel) syncEdge(t *rapid.T, i int, fate string) {
 	sent := m.own(i)
 	p := throughJSON(t, m.edge[i].Report(sent))
 	m.sent = append(m.sent, p)
@@ -77,12 +77,12 @@ func (m *edges) syncEdge(t *rapid.T, i int, fate string) {
 	a = throughJSON(t, a)
 	m.edge[i].Took(sent, m.own(i), &p, &a)
 	if off := m.edge[i].Time(m.own(i)) - m.now.UnixMilli(); max(off, -off) > int64(m.edge[i].Bound(m.own(i))) {
-		t.Fatalf("the edge's idea of the owner's time is %d ms off, and said to be within %v", off, m.edge[i].Bound(m.own(i)))
+		t.Fatalf("the edge's estimate of the owner's clock is %d ms off, but Bound is %v", off, m.edge[i].Bound(m.own(i)))
 	}
 }
 
-// late brings an old report again.
-func (m *edges) late(t *rapid.T) {
+// late redelivers an old report.
+func (m *syncModel) late(t *rapid.T) {
 	if len(m.sent) == 0 {
 		return
 	}
@@ -93,7 +93,7 @@ func (m *edges) late(t *rapid.T) {
 	m.room.store(m.now)
 }
 
-func (m *edges) owner(t *rapid.T) {
+func (m *syncModel) owner(t *rapid.T) {
 	next, err := Restore(Settings{}, throughJSON(t, m.base), throughJSON(t, m.room.log), m.now)
 	if err != nil {
 		t.Fatal(err)
@@ -102,34 +102,34 @@ func (m *edges) owner(t *rapid.T) {
 	m.room.store(m.now)
 }
 
-// restart ends an edge's process after a last sync, so that what it gave is known.
-func (m *edges) restart(t *rapid.T) {
+// restart restarts an edge after a final sync, so that the owner has all its places.
+func (m *syncModel) restart(t *rapid.T) {
 	i := rapid.IntRange(0, len(m.edge)-1).Draw(t, "edge")
 	m.settle(t, i)
 	m.room.Mark(m.now)
 	m.room.store(m.now)
 	m.ranks = append(m.ranks, m.fresh[i]...)
 	m.fresh[i] = nil
-	m.now = m.now.Add(edgeTwice * time.Millisecond)
+	m.now = m.now.Add(edgeReplaceAfter * time.Millisecond)
 	m.edge[i] = NewEdge(m.edge[i].name, m.edge[i].incarnation+1, m.own(i))
 	m.settle(t, i)
 }
 
-func (m *edges) settle(t *rapid.T, i int) {
+func (m *syncModel) settle(t *rapid.T, i int) {
 	for range 3 {
 		m.syncEdge(t, i, "whole")
 	}
 }
 
-// TestLinesOfManyEdges: whatever is lost, repeated or late, the owner's line is that of all edges.
-func TestLinesOfManyEdges(t *testing.T) {
+// TestOwnerCountsPlacesOfAllEdges checks the owner's counts under lost, duplicated and delayed messages.
+func TestOwnerCountsPlacesOfAllEdges(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		r, err := New(Settings{MaxActive: 1, Rate: 0.001}, start)
 		if err != nil {
 			rt.Fatal(err)
 		}
-		m := &edges{room: &alone{Room: r, t: rt}, now: start}
+		m := &syncModel{room: &testRoom{Room: r, t: rt}, now: start}
 		m.room.store(m.now)
 		if m.base, err = m.room.Snapshot(); err != nil {
 			rt.Fatal(err)
@@ -151,17 +151,16 @@ func TestLinesOfManyEdges(t *testing.T) {
 	})
 }
 
-func (m *edges) compare(t *rapid.T) {
+func (m *syncModel) compare(t *rapid.T) {
 	slices.Sort(m.ranks)
 	if n := len(slices.Compact(slices.Clone(m.ranks))); n != len(m.ranks) {
 		t.Fatalf("%d ranks, %d of them different", len(m.ranks), n)
 	}
-	c := m.room.crowd()
+	c := m.room.allLines()
 	if got := c.total(GroupMain); got != uint64(len(m.ranks)) {
 		t.Fatalf("the owner counts %d places, the edges gave %d", got, len(m.ranks))
 	}
-	// Every bucket holds one rank, until a line has more ranks than it may have buckets; then counts are right to a bucket
-	// of the line that has most.
+	// Counts are exact until a Line has more ranks than buckets. After that, they are accurate to the largest bucket.
 	slack := 0
 	if len(m.ranks) > bucketsMax {
 		slack = int(m.room.state.Gone[ClassArrival].Width)
@@ -173,9 +172,9 @@ func (m *edges) compare(t *rapid.T) {
 	}
 }
 
-func TestEdgesAreRefused(t *testing.T) {
+func TestSyncRejectsInvalidEdges(t *testing.T) {
 	t.Parallel()
-	r := newAlone(t, Settings{})
+	r := newTestRoom(t, Settings{})
 	now := start.Add(time.Second)
 	report := func(name string, incarnation uint64) error {
 		err := r.Sync(now, &Report{Edge: name, Incarnation: incarnation})
@@ -206,7 +205,7 @@ func TestEdgesAreRefused(t *testing.T) {
 	if err := report("one more", 1); !errors.Is(err, ErrEdgesFull) {
 		t.Errorf("the 256th edge: %v", err)
 	}
-	now = now.Add(edgeForgotten * time.Millisecond)
+	now = now.Add(edgeIDTTL * time.Millisecond)
 	if err := report("one more", 1); err != nil {
 		t.Errorf("when the others are long gone: %v", err)
 	}
@@ -214,7 +213,7 @@ func TestEdgesAreRefused(t *testing.T) {
 		"no name": {}, "pressure": {Edge: "a", Pressure: 2}, "long name": {Edge: strings.Repeat("a", 65)},
 		"buckets fall": {Edge: "a", Lines: lines{ClassArrival: {Buckets: []Bucket{{1 << 62, 5}, {1 << 62, 6}}}}},
 		"class":        {Edge: "a", Lines: lines{ClassArrival: {Buckets: []Bucket{{5, 1}}}}},
-		"lobby":        {Edge: "a", Lobby: LobbyReport{Tids: make(Tids, lobbyAtOnce+1)}},
+		"lobby":        {Edge: "a", Lobby: LobbyReport{Tids: make(Tids, tidsPerReport+1)}},
 	} {
 		if err := r.Sync(now, &p); !errors.Is(err, ErrReport) {
 			t.Errorf("%s: %v", name, err)
@@ -224,7 +223,7 @@ func TestEdgesAreRefused(t *testing.T) {
 
 func TestEdgeLearnsTheNumberOfLiveEdges(t *testing.T) {
 	t.Parallel()
-	r := newAlone(t, Settings{Rate: 1})
+	r := newTestRoom(t, Settings{Rate: 1})
 	r.syncEdge(NewEdge("b", 1, start), start, start)
 	if r.sync(start); r.edge.Edges() != 2 {
 		t.Errorf("%d edges, want 2", r.edge.Edges())

@@ -26,7 +26,7 @@ var testKey = ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 
 func TestFirstVisitorsEnterAtOnce(t *testing.T) {
 	t.Parallel()
-	r := newAlone(t, Settings{Rate: 10, MaxActive: 5})
+	r := newTestRoom(t, Settings{Rate: 10, MaxActive: 5})
 	now := start.Add(time.Second)
 	r.Tick(now)
 	r.sync(now)
@@ -61,9 +61,9 @@ func TestFirstVisitorsEnterAtOnce(t *testing.T) {
 	}
 }
 
-func TestAFullHousePromisesNoWait(t *testing.T) {
+func TestFullRoomHasUnknownWait(t *testing.T) {
 	t.Parallel()
-	r := newAlone(t, Settings{Rate: 10, MaxActive: 1})
+	r := newTestRoom(t, Settings{Rate: 10, MaxActive: 1})
 	now := start.Add(time.Second)
 	r.Tick(now)
 	first, second := r.join(now, tid(1), ClassArrival), r.join(now, tid(2), ClassArrival)
@@ -78,7 +78,7 @@ func TestAFullHousePromisesNoWait(t *testing.T) {
 	r.Tick(now)
 	r.sync(now)
 	if v := r.edge.Look(now, second); v.Standing != StandingQueued || v.Position != 1 || v.Wait != 0 {
-		t.Errorf("nobody knows when the one inside leaves: %+v", v)
+		t.Errorf("want an unknown wait while the room is full: %+v", v)
 	}
 }
 
@@ -86,7 +86,7 @@ func TestPassesRenewAndEnd(t *testing.T) {
 	t.Parallel()
 	set := Settings{Rate: 1000, MaxActive: 1, PassLife: time.Minute, Grace: 5 * time.Second, Overlap: 10 * time.Second,
 		StayMax: 140 * time.Second}
-	r := newAlone(t, set)
+	r := newTestRoom(t, set)
 	now := start.Add(time.Second)
 	enter := func(n int) bool {
 		rank := r.join(now, tid(n), ClassArrival)
@@ -137,10 +137,10 @@ func TestPassesRenewAndEnd(t *testing.T) {
 	}
 }
 
-// TestASlotThatWasLeftWaitsForEveryEdge has a second edge that does not hear of it.
-func TestASlotThatWasLeftWaitsForEveryEdge(t *testing.T) {
+// TestSlotIsFreedAfterAllEdgesAcknowledge uses a second edge that receives the void late.
+func TestSlotIsFreedAfterAllEdgesAcknowledge(t *testing.T) {
 	t.Parallel()
-	r := newAlone(t, Settings{Rate: 1000, MaxActive: 1, PassLife: time.Hour, Grace: 5 * time.Second})
+	r := newTestRoom(t, Settings{Rate: 1000, MaxActive: 1, PassLife: time.Hour, Grace: 5 * time.Second})
 	now := start.Add(time.Second)
 	other := NewEdge("b", 1, now)
 	r.syncEdge(other, now, now)
@@ -161,13 +161,13 @@ func TestASlotThatWasLeftWaitsForEveryEdge(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.sync(now)
-	r.sync(now) // says that it obeys
+	r.sync(now) // acknowledges the void
 	now = now.Add(time.Minute)
 	if other.Alive(now, tid(1), time.UnixMilli(s.Issued), time.UnixMilli(s.Expires)) != nil {
 		t.Fatal("the other edge has not heard that the visitor left")
 	}
 	if enter(2) {
-		t.Fatal("a slot was given twice: one edge still lets its last bearer in")
+		t.Fatal("the slot was reused while an edge still accepts the old pass")
 	}
 	r.syncEdge(other, now, now)
 	if err := other.Alive(now, tid(1), time.UnixMilli(s.Issued), time.UnixMilli(s.Expires)); !errors.Is(err, ErrOldPass) {
@@ -178,7 +178,7 @@ func TestASlotThatWasLeftWaitsForEveryEdge(t *testing.T) {
 	if !enter(2) {
 		t.Error("a slot that was left is not given after the grace")
 	}
-	// An edge that is silent for its lease lets nobody in any more, and holds nothing up.
+	// An edge whose lease has expired accepts no passes, and no longer delays the release of slots.
 	if err := r.Leave(now, tid(2)); err != nil {
 		t.Fatal(err)
 	}
@@ -202,12 +202,12 @@ func TestASlotThatWasLeftWaitsForEveryEdge(t *testing.T) {
 	}
 }
 
-// TestRateHolds lets a crowd claim without pause: never more in any second than the rate and the bucket allow, and not
-// much less.
-func TestRateHolds(t *testing.T) {
+// TestRateIsEnforced checks that, under continuous claims, admissions per second stay close to the rate and never
+// exceed it by more than the burst.
+func TestRateIsEnforced(t *testing.T) {
 	t.Parallel()
 	const rate, crowd = 40.0, 2000
-	r := newAlone(t, Settings{Rate: rate, MaxActive: 10_000})
+	r := newTestRoom(t, Settings{Rate: rate, MaxActive: 10_000})
 	now := start
 	ranks := make([]uint64, crowd)
 	for i := range ranks {
@@ -218,7 +218,7 @@ func TestRateHolds(t *testing.T) {
 	for range 4 * 30 {
 		now = now.Add(openEvery * time.Millisecond)
 		for i, rank := range ranks {
-			if i%4 != 0 && !inside[tid(i)] { // every fourth went home
+			if i%4 != 0 && !inside[tid(i)] { // every fourth visitor has abandoned the queue
 				r.Claim(now, Claim{Tid: tid(i), Rank: rank, Until: now.Add(time.Second)})
 			}
 		}
@@ -246,10 +246,10 @@ func TestRateHolds(t *testing.T) {
 	}
 }
 
-// TestSlowLaneIsNotStarved fills both lanes.
+// TestSlowLaneIsNotStarved checks the slow lane's share while both groups have waiting visitors.
 func TestSlowLaneIsNotStarved(t *testing.T) {
 	t.Parallel()
-	r := newAlone(t, Settings{Rate: 40, MaxActive: 100_000, SlowShare: 0.1})
+	r := newTestRoom(t, Settings{Rate: 40, MaxActive: 100_000, SlowShare: 0.1})
 	now := start
 	got := [groups]int{}
 	ranks := map[int]uint64{}
@@ -279,9 +279,9 @@ func TestSlowLaneIsNotStarved(t *testing.T) {
 	}
 }
 
-func TestOpsLimitsOutliveAReloadUntilTheConfigurationChanges(t *testing.T) {
+func TestLimitOverridesSurviveUnchangedReload(t *testing.T) {
 	t.Parallel()
-	r := newAlone(t, Settings{Rate: 10, MaxActive: 100})
+	r := newTestRoom(t, Settings{Rate: 10, MaxActive: 100})
 	if err := r.SetLimits(start, Limits{Rate: 25}, "ops"); err != nil {
 		t.Fatal(err)
 	}
@@ -298,7 +298,7 @@ func TestOpsLimitsOutliveAReloadUntilTheConfigurationChanges(t *testing.T) {
 	}
 }
 
-func TestSettingsRefusals(t *testing.T) {
+func TestInvalidSettings(t *testing.T) {
 	t.Parallel()
 	for name, set := range map[string]Settings{
 		"rate": {Rate: -1}, "max_active": {MaxActive: -1}, "pass": {PassLife: time.Millisecond},
@@ -320,10 +320,9 @@ func TestSettingsRefusals(t *testing.T) {
 	}
 }
 
-// TestReplayRefusesAGap and other logs that are not whole.
-func TestReplayRefusesAGap(t *testing.T) {
+func TestRestoreRejectsCorruptJournal(t *testing.T) {
 	t.Parallel()
-	r := newAlone(t, Settings{})
+	r := newTestRoom(t, Settings{})
 	r.store(start)
 	snap, err := r.Snapshot()
 	if err != nil {
@@ -340,10 +339,10 @@ func TestReplayRefusesAGap(t *testing.T) {
 	}
 }
 
-// TestABanIsReadAgain: a snapshot in which nobody is banned, and behind it the first ban.
-func TestABanIsReadAgain(t *testing.T) {
+// TestRestoreReplaysFirstBan replays a ban onto a snapshot that has none.
+func TestRestoreReplaysFirstBan(t *testing.T) {
 	t.Parallel()
-	r := newAlone(t, Settings{})
+	r := newTestRoom(t, Settings{})
 	r.store(start)
 	snap, err := r.Snapshot()
 	if err != nil {
@@ -360,11 +359,11 @@ func TestABanIsReadAgain(t *testing.T) {
 	}
 }
 
-// TestJoinsThatAnOwnerForgot lets an owner begin anew from before a join: the edge tells it again, and nothing is
-// counted twice.
-func TestJoinsThatAnOwnerForgot(t *testing.T) {
+// TestEdgeResendsJoinsLostByOwner restores an owner from before a join. The edge must resend it, and it must count
+// once.
+func TestEdgeResendsJoinsLostByOwner(t *testing.T) {
 	t.Parallel()
-	r := newAlone(t, Settings{Rate: 100})
+	r := newTestRoom(t, Settings{Rate: 100})
 	snap, err := r.Snapshot()
 	if err != nil {
 		t.Fatal(err)
@@ -390,11 +389,10 @@ func TestJoinsThatAnOwnerForgot(t *testing.T) {
 	}
 }
 
-// TestJoinsThatACrashForgot has an edge and owner that die together: a place that they gave just before is let in all
-// the same.
-func TestJoinsThatACrashForgot(t *testing.T) {
+// TestUnreportedPlaceIsAdmittedAfterCrash crashes the edge and the owner together, just after a join.
+func TestUnreportedPlaceIsAdmittedAfterCrash(t *testing.T) {
 	t.Parallel()
-	r := newAlone(t, Settings{Rate: 100})
+	r := newTestRoom(t, Settings{Rate: 100})
 	snap, err := r.Snapshot()
 	if err != nil {
 		t.Fatal(err)
@@ -404,7 +402,7 @@ func TestJoinsThatACrashForgot(t *testing.T) {
 	if r.Room, err = Restore(Settings{Rate: 100}, snap, nil, now); err != nil {
 		t.Fatal(err)
 	}
-	now = now.Add(edgeTwice * time.Millisecond)
+	now = now.Add(edgeReplaceAfter * time.Millisecond)
 	r.edge = NewEdge("a", 2, now)
 	r.sync(now)
 	r.Claim(now, Claim{Tid: tid(1), Rank: rank})
@@ -416,9 +414,9 @@ func TestJoinsThatACrashForgot(t *testing.T) {
 	}
 }
 
-func TestNewEditionStartsTheLineAnew(t *testing.T) {
+func TestNewEditionResetsQueue(t *testing.T) {
 	t.Parallel()
-	r := newAlone(t, Settings{Rate: 100})
+	r := newTestRoom(t, Settings{Rate: 100})
 	now := start.Add(time.Second)
 	rank := r.join(now, tid(1), ClassArrival)
 	r.Tick(now)
@@ -435,7 +433,7 @@ func TestNewEditionStartsTheLineAnew(t *testing.T) {
 }
 
 func BenchmarkJoinAndLook(b *testing.B) {
-	r := newAlone(b, Settings{})
+	r := newTestRoom(b, Settings{})
 	now := start
 	n := 0
 	b.ReportAllocs()
@@ -449,5 +447,5 @@ func BenchmarkJoinAndLook(b *testing.B) {
 
 func TestProperties(t *testing.T) {
 	t.Parallel()
-	rapid.Check(t, func(rt *rapid.T) { rt.Repeat(newMachine(rt).actions()) })
+	rapid.Check(t, func(rt *rapid.T) { rt.Repeat(newRoomModel(rt).actions()) })
 }

@@ -10,45 +10,45 @@ import (
 	"time"
 )
 
-// A turn is the time that a place may spend inside while others wait. What always holds:
-//   - Nobody's turn ends while the rate alone holds the line back, or nobody waits, unless the settings name a bound.
-//   - Time counts over all passes of a place, until they end or are left.
-//   - After its turn a place has a new rank at the end of its line, once. Claims with an earlier rank of it count as
-//     claims with that one, so a second tab and an app that keeps its first token neither lose nor gain.
-//   - The owner decides by what it sees at that moment; only the outcome is a record.
+// A turn is the time for which a visitor may stay admitted while others wait. Invariants:
+//   - Unless StayMax is set, a turn ends only while slots or stock, not just the rate, keep others waiting.
+//   - Time accumulates over all passes of a place, each until it expires or the visitor leaves.
+//   - After its turn, a place gets one new rank at the end of its group. Claims with its earlier rank use the new
+//     one, so a second tab or an app that keeps its first token neither gains nor loses.
+//   - The owner decides from its in-memory state, and records only the outcome.
 
-// MoreTime is how much longer a turn may be made, once, by somebody who needs the time.
+// MoreTime is the one-time extension of a turn that a visitor can request.
 const MoreTime = 15 * time.Minute
 
-// turnUsual is how long a turn lasts where the settings say nothing, unless a pass is longer.
-const turnUsual = 30 * time.Minute
+// defaultTurn is the length of a turn if StayMax is not set and PassLife is shorter.
+const defaultTurn = 30 * time.Minute
 
-// heldFor is how long a line counts as held back, in milliseconds: a visitor who was called for the last slot needs
-// some time to come.
-const heldFor = calledWindow * 1000
+// blockedFor is how many milliseconds the queue counts as blocked after noteBlocked. It covers the time that the
+// visitor called for the last slot needs to claim it.
+const blockedFor = calledWindow * 1000
 
-// turnsMax bounds the places whose turns are remembered. Beyond it the first one is forgotten, and has its whole turn
-// again.
+// turnsMax is the maximum number of places whose turns are tracked. Beyond it the oldest is evicted, and gets a full
+// turn again.
 const turnsMax = 1 << 17
 
-// turn is what a place has spent inside of the turn that began with its rank.
+// turn tracks the admitted time that a place has used at its current rank.
 type turn struct {
 	spent int64 // ms, up to end
-	end   int64 // of its last pass; waitsForTurn until it has one with this rank
+	end   int64 // end of the last pass; waitsForTurn before the first pass at this rank
 	rank  uint64
-	more  bool // it has got MoreTime
-	gone  bool // it was given up
+	more  bool // MoreTime was granted
+	gone  bool // the visitor gave up the place
 }
 
 const waitsForTurn = math.MaxInt64
 
-// turns remembers the places that were inside, in the order of their first turns.
+// turns tracks the places that have been admitted, in order of first admission.
 type turns struct {
 	byTid map[Tid]turn
 	order []Tid
 }
 
-// IsZero says that nobody was inside.
+// IsZero reports whether t is empty.
 func (t turns) IsZero() bool { return len(t.order) == 0 }
 
 func (t *turns) set(tid Tid, now turn) {
@@ -67,7 +67,7 @@ func (t *turns) set(tid Tid, now turn) {
 
 func (t *turns) clone() turns { return turns{maps.Clone(t.byTid), slices.Clone(t.order)} }
 
-// turnBytes is the size of a turn in the snapshot: tid, milliseconds with two flags, end, rank.
+// Snapshot encoding of a turn: tid, milliseconds spent with two flag bits, end, rank.
 const (
 	turnBytes = 16 + 4 + 8 + 8
 	flagMore  = 1 << 31
@@ -75,7 +75,7 @@ const (
 	spentMax  = flagGone - 1 // twelve days
 )
 
-// MarshalText returns base64 of turnBytes for each place, in order.
+// MarshalText encodes the turns in order as base64, with turnBytes bytes each.
 func (t turns) MarshalText() ([]byte, error) {
 	raw := make([]byte, 0, turnBytes*len(t.order))
 	for _, tid := range t.order {
@@ -95,14 +95,14 @@ func (t turns) MarshalText() ([]byte, error) {
 	return base64.StdEncoding.AppendEncode(nil, raw), nil
 }
 
-// UnmarshalText reads what MarshalText gives.
+// UnmarshalText decodes the output of MarshalText.
 func (t *turns) UnmarshalText(text []byte) error {
 	raw, err := base64.StdEncoding.AppendDecode(nil, text)
 	if err != nil {
 		return err
 	}
 	if len(raw)%turnBytes != 0 {
-		return fmt.Errorf("a list of turns of %d bytes", len(raw))
+		return fmt.Errorf("turn list has invalid length %d", len(raw))
 	}
 	*t = turns{}
 	for ; len(raw) > 0; raw = raw[turnBytes:] {
@@ -115,10 +115,10 @@ func (t *turns) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// spend counts what a session has spent, or will have by the end of its pass.
-func (s *State) spend(tid Tid, in *Session) {
+// recordTurn charges a session to its place's turn, up to the end of its current pass.
+func (s *State) recordTurn(tid Tid, in *Session) {
 	if _, known := s.Turns.byTid[tid]; !known && in.Provisional {
-		return // clients without cookies would push all other places out
+		return // clients without cookies would evict all other places
 	}
 	end := in.Expires
 	if in.Out != 0 {
@@ -127,11 +127,11 @@ func (s *State) spend(tid Tid, in *Session) {
 	s.Turns.set(tid, turn{spent: in.Before + end - in.Admitted, end: end, rank: in.Rank, more: in.More, gone: in.GaveUp})
 }
 
-// moveToEnd gives a place the rank with which its next turn begins.
+// moveToEnd applies a record that moves a place to the end of its group for a new turn.
 func (s *State) moveToEnd(r *Record) error {
 	class := RankClass(r.Rank)
 	if class != ClassArrival && class != ClassSlow {
-		return fmt.Errorf("record %s of a place with rank %d, which is no end of a line", r.Kind, r.Rank)
+		return fmt.Errorf("record %s has rank %d, which is not an arrival or slow lane rank", r.Kind, r.Rank)
 	}
 	s.Turns.set(*r.Tid, turn{end: waitsForTurn, rank: r.Rank})
 	s.rerank(*r.Tid, r.Rank)
@@ -139,7 +139,7 @@ func (s *State) moveToEnd(r *Record) error {
 	return nil
 }
 
-// turnLength returns how long a turn lasts; 0: no limit.
+// turnLength returns the length of a turn in milliseconds, or 0 if it is unlimited.
 func (r *Room) turnLength() int64 {
 	switch {
 	case r.set.StayNever:
@@ -147,44 +147,44 @@ func (r *Room) turnLength() int64 {
 	case r.set.StayMax > 0:
 		return r.set.StayMax.Milliseconds()
 	}
-	return max(turnUsual, r.set.PassLife).Milliseconds()
+	return max(defaultTurn, r.set.PassLife).Milliseconds()
 }
 
-// hold notes that slots or stock, not the rate, hold back people who wait.
-func (r *Room) hold(at int64) {
-	if r.heldAt == 0 || at >= r.heldAt+max(heldFor, r.set.PassLife.Milliseconds()) {
-		r.heldSince = at
+// noteBlocked records that slots or stock, rather than the rate, keep visitors waiting.
+func (r *Room) noteBlocked(at int64) {
+	if r.blockedAt == 0 || at >= r.blockedAt+max(blockedFor, r.set.PassLife.Milliseconds()) {
+		r.blockedSince = at
 	}
-	r.heldAt = at
+	r.blockedAt = at
 }
 
-// held reports whether others wait for a slot or for stock.
-func (r *Room) held(at int64) bool { return r.heldAt != 0 && at < r.heldAt+heldFor }
+// blocked reports whether visitors are waiting for a slot or for stock.
+func (r *Room) blocked(at int64) bool { return r.blockedAt != 0 && at < r.blockedAt+blockedFor }
 
-// turnEnds returns when the turn of a visitor inside ends; 0 while nobody waits for the slot. A turn that was over
-// before others came lasts for one more life of a pass.
+// turnEnds returns the end of a session's turn, or 0 if no visitor is waiting for the slot. A turn lasts at least one
+// PassLife from the time the queue became blocked.
 func (r *Room) turnEnds(at int64, s *Session) int64 {
 	length := r.turnLength()
-	if length == 0 || !r.held(at) {
+	if length == 0 || !r.blocked(at) {
 		return 0
 	}
-	end := max(s.Admitted-s.Before+length, r.heldSince+r.set.PassLife.Milliseconds())
+	end := max(s.Admitted-s.Before+length, r.blockedSince+r.set.PassLife.Milliseconds())
 	if s.More {
 		end += MoreTime.Milliseconds()
 	}
 	return end
 }
 
-// tell returns a session as its visitor sees it.
-func (r *Room) tell(at int64, s Session) Session {
+// withTurnEnd returns s with TurnEnds set, for a response to the visitor.
+func (r *Room) withTurnEnd(at int64, s Session) Session {
 	if end := r.turnEnds(at, &s); end != 0 {
 		s.TurnEnds = max(end, s.Expires)
 	}
 	return s
 }
 
-// begin returns the session of a claim: one that goes on with the turn of its place, or begins one.
-func (s *State) begin(at int64, c *Claim) Session {
+// newSession returns the session for a claim. It continues the place's turn if the rank is unchanged.
+func (s *State) newSession(at int64, c *Claim) Session {
 	in := Session{Rank: c.Rank, Admitted: at, Issued: at}
 	if last := s.Turns.byTid[c.Tid]; last.rank == c.Rank {
 		in.Before, in.More = last.spent, last.more
@@ -192,22 +192,23 @@ func (s *State) begin(at int64, c *Claim) Session {
 	return in
 }
 
-// turnRank returns the rank that counts for a claim. With moved its place waits with that one, and the claim's token
-// does not say so. With lapsed the reason is that the rank of a direct admission has lapsed.
+// turnRank returns the effective rank of a claim, first moving the place to the end if its turn is over. moved reports
+// that the rank differs from the token's and is behind the frontier. lapsed reports that the cause is an expired direct
+// admission.
 func (r *Room) turnRank(at int64, c *Claim) (rank uint64, moved, lapsed bool) {
 	last, known := r.state.Turns.byTid[c.Tid]
 	if !known || RankClass(c.Rank) >= ClassArrival && r.state.Base+rankMs(c.Rank) >= last.end {
 		if !isDirect(c.Rank) {
-			return c.Rank, false, false // the first turn, or one of a place that was taken since
+			return c.Rank, false, false // the first turn, or the visitor has rejoined since
 		}
 		last = turn{rank: c.Rank, end: r.state.Base + rankMs(c.Rank) + r.provisionalLife()} // it was never confirmed
 	}
 	length := r.turnLength()
 	lapsed = isDirect(last.rank) && at-r.set.PassLife.Milliseconds() >= last.end
-	if lapsed || length > 0 && (last.spent >= length && r.ahead(at, groupOf(last.rank)) || r.givenUp(last)) {
+	if lapsed || length > 0 && (last.spent >= length && r.mustYield(at, groupOf(last.rank)) || r.givenUp(last)) {
 		last.rank = r.lastRank(at, groupOf(last.rank))
-		r.do(Record{Kind: KindMark, Tid: &c.Tid, Rank: last.rank})
-		r.void(c.Tid)
+		r.record(Record{Kind: KindMark, Tid: &c.Tid, Rank: last.rank})
+		r.rejectPending(c.Tid)
 		if !lapsed {
 			r.turnsEnded++
 		}
@@ -215,28 +216,27 @@ func (r *Room) turnRank(at int64, c *Claim) (rank uint64, moved, lapsed bool) {
 	return last.rank, last.rank != c.Rank && last.rank > r.state.Frontier[groupOf(last.rank)], lapsed
 }
 
-// givenUp reports whether a place lets others go first because its visitor left. Else a few visitors could claim and
-// leave in turns, and have all passes that the rate allows.
+// givenUp reports whether a place must requeue because its visitor left. Otherwise a few visitors could use up the
+// whole rate by claiming and leaving repeatedly.
 func (r *Room) givenUp(last turn) bool {
 	return last.gone && RankClass(last.rank) != ClassPriority &&
 		(len(r.pending) > 0 || r.waiting(groupOf(last.rank)) > 0)
 }
 
-// ahead reports whether a place whose turn is over has to let others go first. A bound that the settings name puts
-// people out while the rate alone holds the line back, too: with their old ranks they would take the passes of those
-// who wait.
-func (r *Room) ahead(at int64, g Group) bool {
-	return r.held(at) || r.set.StayMax > 0 && r.waiting(g) > 0
+// mustYield reports whether a place whose turn is over must requeue. With StayMax, that also applies when only the rate
+// limits admissions, since the old rank would take passes from waiting visitors.
+func (r *Room) mustYield(at int64, g Group) bool {
+	return r.blocked(at) || r.set.StayMax > 0 && r.waiting(g) > 0
 }
 
-// lastRank makes a rank behind all others of a group. The owner has the number that no edge has.
+// lastRank returns a new rank behind all others in g. It uses edge ID 0, which is reserved for the owner.
 func (r *Room) lastRank(at int64, g Group) uint64 {
 	class := ClassArrival
 	if g == GroupSlow {
 		class = ClassSlow
 	}
-	var next arrivals
-	next.pass(r.crowd().last(class))
-	next.pass(r.lastDirect)
+	var next rankClock
+	next.advancePast(r.allLines().last(class))
+	next.advancePast(r.lastDirect)
 	return next.next(class, at-r.state.Base, 0)
 }

@@ -7,22 +7,22 @@ import (
 	"time"
 )
 
-// full is a room whose slots are all taken by campers, who renew for as long as they may.
-type full struct {
-	*alone
+// fullRoom is a room whose slots are all held by visitors who renew for as long as they can.
+type fullRoom struct {
+	*testRoom
 	now  time.Time
 	base State
 	set  Settings
 	pass map[Tid]Session
-	last map[Tid]time.Time // of the refusal
+	last map[Tid]time.Time // when a renewal was rejected
 }
 
 const slots = 4
 
-func newFull(t *testing.T, set Settings) *full {
+func newFullRoom(t *testing.T, set Settings) *fullRoom {
 	t.Helper()
 	set.Rate, set.MaxActive = 100, slots
-	f := &full{alone: newAlone(t, set), now: start, set: set, pass: map[Tid]Session{}, last: map[Tid]time.Time{}}
+	f := &fullRoom{testRoom: newTestRoom(t, set), now: start, set: set, pass: map[Tid]Session{}, last: map[Tid]time.Time{}}
 	var err error
 	if f.base, err = f.Snapshot(); err != nil {
 		t.Fatal(err)
@@ -44,7 +44,7 @@ func newFull(t *testing.T, set Settings) *full {
 	return f
 }
 
-func (f *full) claim(who Tid, rank uint64) error {
+func (f *fullRoom) claim(who Tid, rank uint64) error {
 	f.t.Helper()
 	s, ok, _, err := f.Claim(f.now, Claim{Tid: who, Rank: rank, Until: f.now.Add(time.Second)})
 	if ok {
@@ -54,8 +54,8 @@ func (f *full) claim(who Tid, rank uint64) error {
 	return err
 }
 
-// play lets time pass: who is inside renews at two thirds of a pass's life.
-func (f *full) play(d time.Duration) {
+// play advances the clock by d. Admitted visitors renew at two thirds of the pass TTL.
+func (f *fullRoom) play(d time.Duration) {
 	f.t.Helper()
 	step := openEvery * time.Millisecond
 	if d > time.Minute {
@@ -88,7 +88,7 @@ func (f *full) play(d time.Duration) {
 	}
 }
 
-func (f *full) restart() {
+func (f *fullRoom) restart() {
 	f.t.Helper()
 	var err error
 	if f.Room, err = Restore(f.set, throughJSON(f.t, f.base), throughJSON(f.t, f.log), f.now); err != nil {
@@ -108,7 +108,7 @@ func moved(t *testing.T, err error) uint64 {
 
 func TestATurnEndsWhileOthersWait(t *testing.T) {
 	t.Parallel()
-	f := newFull(t, Settings{})
+	f := newFullRoom(t, Settings{})
 	f.play(10 * time.Minute)
 	first := f.pass[tid(0)]
 	if first.TurnEnds != 0 {
@@ -120,14 +120,14 @@ func TestATurnEndsWhileOthersWait(t *testing.T) {
 	}
 	f.play(time.Second)
 	s, ok, _, _ := f.Claim(f.now, Claim{Tid: tid(0), Rank: first.Rank})
-	if lasts := s.TurnEnds - first.Admitted; !ok || lasts != turnUsual.Milliseconds() {
+	if lasts := s.TurnEnds - first.Admitted; !ok || lasts != defaultTurn.Milliseconds() {
 		t.Errorf("others wait, and the turn lasts %d ms", lasts)
 	}
 	f.play(20*time.Minute + 2*time.Second)
 	if len(f.last) != slots || len(f.pass) != 0 {
 		t.Fatalf("after 30 minutes %d of the first are refused, and %d are inside", len(f.last), len(f.pass))
 	}
-	// The one who was inside goes behind all others, once, whatever token they show, and whoever owns the room.
+	// The visitor is requeued exactly once, regardless of the token presented and of owner restarts.
 	rank := moved(t, f.claim(tid(0), first.Rank))
 	if rank <= waits[tid(10+slots-1)] {
 		t.Errorf("the new rank %d is not behind those who wait", rank)
@@ -166,10 +166,10 @@ func TestATurnEndsWhileOthersWait(t *testing.T) {
 	}
 }
 
-// Whoever was inside for long when the first others come has the life of a pass left.
-func TestTheFirstWhoWaitPutNobodyOutAtOnce(t *testing.T) {
+// A long-staying visitor still has one PassLife left when a queue forms.
+func TestTurnLastsOnePassAfterQueueForms(t *testing.T) {
 	t.Parallel()
-	f := newFull(t, Settings{})
+	f := newFullRoom(t, Settings{})
 	f.play(2 * time.Hour)
 	f.join(f.now, tid(10), ClassArrival)
 	came := f.now
@@ -183,7 +183,7 @@ func TestTheFirstWhoWaitPutNobodyOutAtOnce(t *testing.T) {
 	}
 }
 
-func TestWhatATurnDependsOn(t *testing.T) {
+func TestTurnLengthBySettings(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name   string
@@ -199,7 +199,7 @@ func TestWhatATurnDependsOn(t *testing.T) {
 		{"a long pass", Settings{PassLife: time.Hour}, false, 59 * time.Minute, 61 * time.Minute},
 		{"a short pass", Settings{PassLife: time.Minute}, false, 29 * time.Minute, 31 * time.Minute},
 	} {
-		f := newFull(t, c.set)
+		f := newFullRoom(t, c.set)
 		if !c.alone {
 			f.join(f.now, tid(10), ClassArrival)
 		}
@@ -216,17 +216,17 @@ func TestWhatATurnDependsOn(t *testing.T) {
 	}
 }
 
-// More time is given once in a turn, also at the very end of it and from a second tab; what the site asks for is not
-// bounded.
+// MoreTime is granted once per turn, even at its very end or from a second tab. Renewals that the site requests are not
+// limited.
 func TestMoreTime(t *testing.T) {
 	t.Parallel()
-	f := newFull(t, Settings{})
+	f := newFullRoom(t, Settings{})
 	f.join(f.now, tid(10), ClassArrival)
 	f.play(29 * time.Minute)
 	old := f.pass[tid(0)]
 	s, err := f.Renew(f.now, tid(0), Renewal{Renewal: old.Renewal, More: true})
 	turn, pass := s.TurnEnds-old.Admitted, s.Expires-f.now.UnixMilli()
-	if err != nil || turn != (turnUsual+MoreTime).Milliseconds() || pass != (10*time.Minute).Milliseconds() {
+	if err != nil || turn != (defaultTurn+MoreTime).Milliseconds() || pass != (10*time.Minute).Milliseconds() {
 		t.Fatalf("more time: a turn of %d ms, a pass of %d ms, %v", turn, pass, err)
 	}
 	f.pass[tid(0)] = s
@@ -245,10 +245,10 @@ func TestMoreTime(t *testing.T) {
 	}
 }
 
-// Time inside counts over all passes of a turn. A place that was taken after the last one ended has its whole turn.
+// Admitted time accumulates over all passes of a turn. Rejoining after the last pass has ended starts a full turn.
 func TestTimeCountsOverAllPasses(t *testing.T) {
 	t.Parallel()
-	f := newFull(t, Settings{})
+	f := newFullRoom(t, Settings{})
 	first := f.pass[tid(0)]
 	f.play(20 * time.Minute)
 	if err := f.Leave(f.now, tid(0)); err != nil {
@@ -279,12 +279,12 @@ func TestTimeCountsOverAllPasses(t *testing.T) {
 	}
 }
 
-// Those who claim, give up and claim again with the token that they kept have one pass before the others have theirs.
-func TestAPlaceThatWasGivenUpGoesBehindTheOthers(t *testing.T) {
+// Visitors who claim, give up and claim again with the same token get only one pass ahead of the others.
+func TestGivenUpPlaceIsRequeued(t *testing.T) {
 	t.Parallel()
 	const rate, leavers, people = 10, 20, 220
 	set := Settings{Rate: rate, MaxActive: 1000, Grace: time.Millisecond}
-	f := &full{alone: newAlone(t, set), now: start, set: set, pass: map[Tid]Session{}, last: map[Tid]time.Time{}}
+	f := &fullRoom{testRoom: newTestRoom(t, set), now: start, set: set, pass: map[Tid]Session{}, last: map[Tid]time.Time{}}
 	ranks := make([]uint64, people)
 	for i := range ranks {
 		ranks[i] = f.join(f.now, tid(i), ClassArrival)
@@ -322,7 +322,7 @@ func TestTurnsAreBoundedAndStored(t *testing.T) {
 		t.Error("the first is not forgotten")
 	}
 	if stored := throughJSON(t, all); !reflect.DeepEqual(stored, all) {
-		t.Error("turns are stored as others")
+		t.Error("the turns changed in a round trip")
 	}
 	text, err := all.MarshalText()
 	t.Logf("%d turns take %.1f MB in the snapshot", turnsMax, float64(len(text))/1e6)
@@ -331,10 +331,10 @@ func TestTurnsAreBoundedAndStored(t *testing.T) {
 	}
 }
 
-// Whoever has been inside for longer than a pass lives does not keep others from the tickets that are left.
-func TestCampersDoNotKeepOthersFromTheStock(t *testing.T) {
+// Visitors admitted more than one PassLife ago do not count against the remaining tickets.
+func TestLongStaysDoNotBlockStock(t *testing.T) {
 	t.Parallel()
-	f := newFull(t, Settings{StayNever: true})
+	f := newFullRoom(t, Settings{StayNever: true})
 	if err := f.SetLimits(f.now, Limits{MaxActive: 100}, "test"); err != nil {
 		t.Fatal(err)
 	}
@@ -342,7 +342,7 @@ func TestCampersDoNotKeepOthersFromTheStock(t *testing.T) {
 	rank := f.join(f.now, tid(10), ClassArrival)
 	f.play(9 * time.Minute)
 	if rank <= f.state.Frontier[GroupMain] {
-		t.Error("somebody is called though those inside have just come, and are more than the stock can use")
+		t.Error("a visitor was called although recent admissions already cover the stock")
 	}
 	f.play(2 * time.Minute)
 	if len(f.pass) != slots || rank > f.state.Frontier[GroupMain] {
@@ -350,19 +350,19 @@ func TestCampersDoNotKeepOthersFromTheStock(t *testing.T) {
 	}
 }
 
-// A claim that waits when its place goes to the end of the line brings no pass any more.
-func TestAClaimDoesNotOutliveItsTurn(t *testing.T) {
+// A pending claim is rejected when its place is requeued.
+func TestRequeueRejectsPendingClaim(t *testing.T) {
 	t.Parallel()
-	f := newFull(t, Settings{})
+	f := newFullRoom(t, Settings{})
 	f.join(f.now, tid(10), ClassArrival)
 	rank := f.pass[tid(0)].Rank
 	f.play(30 * time.Minute)
-	f.heldAt = 0
+	f.blockedAt = 0
 	_, _, waits, err := f.Claim(f.now, Claim{Tid: tid(0), Rank: rank, Until: f.now.Add(time.Minute)})
 	if err != nil || !waits {
 		t.Fatalf("a claim while nobody waits: %v", err)
 	}
-	f.Room.hold(f.now.UnixMilli())
+	f.Room.noteBlocked(f.now.UnixMilli())
 	moved(t, f.claim(tid(0), rank))
 	f.play(10 * time.Second)
 	if s, inside := f.pass[tid(0)]; inside {
@@ -370,10 +370,10 @@ func TestAClaimDoesNotOutliveItsTurn(t *testing.T) {
 	}
 }
 
-// Whoever is put out by a bound does not take the rate from those who wait for nothing else.
-func TestABoundLeavesTheRateToOthers(t *testing.T) {
+// A visitor who reaches StayMax is requeued, even if only the rate keeps the others waiting.
+func TestStayMaxRequeuesWhenRateLimited(t *testing.T) {
 	t.Parallel()
-	f := newFull(t, Settings{StayMax: time.Hour})
+	f := newFullRoom(t, Settings{StayMax: time.Hour})
 	rank := f.pass[tid(0)].Rank
 	if err := f.SetLimits(f.now, Limits{Rate: 0.01, MaxActive: 1000}, "test"); err != nil {
 		t.Fatal(err)
@@ -383,7 +383,7 @@ func TestABoundLeavesTheRateToOthers(t *testing.T) {
 		f.join(f.now, tid(10+i), ClassArrival)
 	}
 	f.play(time.Second)
-	if len(f.pass) != 0 || f.held(f.now.UnixMilli()) {
+	if len(f.pass) != 0 || f.blocked(f.now.UnixMilli()) {
 		t.Fatalf("%d are inside, or slots hold the line back", len(f.pass))
 	}
 	if to := moved(t, f.claim(tid(0), rank)); to <= f.state.Frontier[GroupMain] {

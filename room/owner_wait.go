@@ -21,17 +21,18 @@ func (c waitCurve) seconds(position float64) float64 {
 	return 0
 }
 
-// capacity is what limits admissions, in passes.
+// capacity holds the limits on admissions, in passes.
 type capacity struct {
 	rate     float64 // per second
-	free     float64 // that can be issued before anybody leaves
-	turnover float64 // per second after those; 0: not known
+	free     float64 // available before any visitor leaves
+	turnover float64 // per second once the room is full; 0 if unknown
 }
 
-// passesMax is where a curve ends that has no other end.
+// passesMax is the end point of an otherwise unbounded curve.
 const passesMax = 1e9
 
-// curve returns the waits of a group. Each visitor of the backlog takes a pass, and a share of the others does.
+// curve returns the wait curve of a group. Every backlog visitor takes a pass, and so does the fraction show of the
+// others.
 func (c capacity) curve(backlog, show float64) waitCurve {
 	last := c.free
 	corners := []float64{backlog}
@@ -60,7 +61,7 @@ func (c capacity) curve(backlog, show float64) waitCurve {
 
 // waitCurves estimates the waits of both groups.
 func (r *Room) waitCurves(at int64) []waitCurve {
-	l, slots := &r.lane, float64(r.state.Limits.MaxActive)
+	l, slots := &r.pacer, float64(r.state.Limits.MaxActive)
 	show := l.turnout.share()
 	all := capacity{rate: r.rate(), free: max(0, slots-float64(len(r.state.Inside)))}
 	// Some of the free slots are kept for visitors who were called and have not claimed yet.
@@ -84,12 +85,12 @@ func (r *Room) waitCurves(at int64) []waitCurve {
 }
 
 const (
-	turnoutPrior   = 5   // calls that are assumed to have been answered before any is observed
+	turnoutPrior   = 5   // prior: calls that are assumed to have been claimed
 	turnoutClaims  = 100 // claims that the average covers at least
 	turnoutSeconds = 10  // seconds of the rate that it covers at least
 )
 
-// turnout is the long-run show rate. It is steadier than lane.showRate, and is kept while nobody is called.
+// turnout is the long-run show rate. It is steadier than pacer.showRate, and persists while no visitors are called.
 type turnout struct{ called, came float64 }
 
 func (t *turnout) share() float64 {
@@ -97,7 +98,7 @@ func (t *turnout) share() float64 {
 }
 
 // updateTurnout adds the seconds whose visitors have had time to claim, and scales older observations down.
-func (l *lane) updateTurnout(at int64, rate float64) {
+func (l *pacer) updateTurnout(at int64, rate float64) {
 	t := &l.turnout
 	for i := range l.seconds {
 		if s := &l.seconds[i]; !s.averaged && !s.outage && at/1000-s.at > showLatest {
@@ -117,12 +118,12 @@ const (
 	staysEnded  = 5      // stays that must have ended by then, in a room with that many slots
 )
 
-// stays measures for how long a visitor occupies a slot: the occupied slot time over the stays that ended. Unlike the
-// speed of the frontier, this is not distorted by the burst that fills an empty room.
+// stays measures the mean time for which a visitor occupies a slot, as occupied slot time divided by departures. Unlike
+// the speed of the frontier, it is not distorted by the burst that fills an empty room.
 type stays struct {
 	since, last int64   // ms of the first observation of an occupied slot, and of the latest
 	ended       uint64  // stays of this edition that have ended
-	seen        uint64  // of which this owner observed so many
+	seen        uint64  // those that this owner observed
 	slotTime    float64 // seconds, decaying
 	departures  float64 // decaying
 }

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// waitRatios returns estimated over real wait for the looks between two times since the start, and when a wait was last
-// not known. Looks less than 20 s before entering are left out.
+// waitRatios returns the ratios of estimated to actual wait for the polls between from and to, and the last time at
+// which a wait was unknown. It ignores polls less than 20 s before admission.
 func (s *queueSim) waitRatios(from, to time.Duration) (ratios []float64, lastUnknown time.Duration) {
 	for _, v := range s.visitors {
 		if !v.noShow && v.entered.IsZero() {

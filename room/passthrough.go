@@ -2,7 +2,7 @@ package room
 
 import "fmt"
 
-// SwitchesMax bounds the switches of a Report.
+// SwitchesMax is the maximum length of Report.Switches.
 const SwitchesMax = 64
 
 // LocalSwitch is a change between passthrough and enforce that an operator made at one edge while the owner was
@@ -18,7 +18,7 @@ func validateSwitches(switches []LocalSwitch) error {
 		return fmt.Errorf("%w: %d local switches, at most %d", ErrReport, len(switches), SwitchesMax)
 	}
 	for _, s := range switches {
-		if s.At <= 0 || s.At > momentMax {
+		if s.At <= 0 || s.At > timestampMax {
 			return fmt.Errorf("%w: a local switch at %d ms, not a time from 1970 to 9999", ErrReport, s.At)
 		}
 	}
@@ -30,7 +30,7 @@ func validateSwitches(switches []LocalSwitch) error {
 func (r *Room) recordSwitches(e *EdgeState, p *Report) {
 	for _, s := range p.Switches {
 		if s.At > r.state.Switched[p.Edge] {
-			r.do(Record{Kind: KindMark, Edge: p.Edge, ID: e.ID, Switch: &s})
+			r.record(Record{Kind: KindMark, Edge: p.Edge, ID: e.ID, Switch: &s})
 		}
 	}
 }

@@ -9,13 +9,13 @@ import (
 
 // queueSim drives a Room and its Edge in simulated time with visitors who poll, claim and back off as the page does.
 type queueSim struct {
-	*alone
+	*testRoom
 	rng      *rand.Rand
 	now      time.Time
 	visitors []*simVisitor
 	offline  bool                 // no request reaches the edge
-	stay     func() time.Duration // nil: nobody releases a pass
-	party    func() int64         // tickets that a visitor wants; nil: the room knows no stock
+	stay     func() time.Duration // nil: passes are never released
+	party    func() int64         // tickets that a visitor wants; nil: stock is unknown
 	tickets  int64
 }
 
@@ -37,7 +37,7 @@ type simLook struct {
 
 func newQueueSim(t *testing.T, seed uint64, set Settings) *queueSim {
 	t.Helper()
-	return &queueSim{alone: newAlone(t, set), rng: rand.New(rand.NewPCG(seed, 1)), now: start}
+	return &queueSim{testRoom: newTestRoom(t, set), rng: rand.New(rand.NewPCG(seed, 1)), now: start}
 }
 
 // eachSeed runs a scenario with several seeds.
@@ -128,7 +128,7 @@ func (s *queueSim) pollAfter(v *simVisitor, d time.Duration) {
 
 func (s *queueSim) decide(v *simVisitor, d Decision) {
 	if v.claiming = false; !d.Granted {
-		s.pollAfter(v, pollTurn)
+		s.pollAfter(v, pollEligible)
 		return
 	}
 	v.entered, v.done = s.now, s.stay == nil

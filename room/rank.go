@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// Tid names a visitor within a room.
+// Tid identifies a visitor within a room.
 type Tid [16]byte
 
 // String returns 32 hexadecimal digits.
@@ -23,15 +23,15 @@ func (t *Tid) UnmarshalText(text []byte) error {
 	return err
 }
 
-// Class is the group of people that a rank belongs to: its top 3 bits.
+// Class is the top 3 bits of a rank. It records how the visitor joined.
 type Class uint8
 
-// The classes, in the order in which they are let in. The slow lane has a frontier of its own.
+// The classes, in order of admission. The slow lane has its own frontier.
 const (
 	ClassPriority Class = iota // access codes, invitations
-	ClassLobby                 // there before the opening
-	ClassArrival               // came later
-	ClassSlow                  // suspected automation, told so
+	ClassLobby                 // joined before the opening
+	ClassArrival               // joined after the lobby closed
+	ClassSlow                  // suspected bots, which are informed of this
 	classes
 )
 
@@ -43,22 +43,22 @@ const (
 	seqMax      = 1<<seqBits - 1
 )
 
-// slowFloor is the slow lane's frontier before anybody of it is let in: everything below belongs to the line.
+// slowFloor is the initial frontier of the slow lane. All ranks up to it belong to the main queue.
 const slowFloor = uint64(ClassSlow)<<classShift - 1
 
 // RankClass returns the class of a rank.
 func RankClass(rank uint64) Class { return Class(rank >> classShift) }
 
-// rankMs returns when the rank was given, in milliseconds since the room's base.
+// rankMs returns the time at which a rank was issued, in milliseconds since State.Base.
 func rankMs(rank uint64) int64 { return int64(rank >> (edgeBits + seqBits) & (1<<arrivalBits - 1)) }
 
-// rankEdge returns the number of the edge that gave it.
+// rankEdge returns the ID of the edge that issued a rank.
 func rankEdge(rank uint64) uint8 { return uint8(rank >> seqBits & (1<<edgeBits - 1)) }
 
-// Group is one of the two orders that have a frontier.
+// Group identifies the main queue or the slow lane. Each has its own frontier.
 type Group uint8
 
-// The groups: classes 0 to 2 are the line, class 3 the slow lane.
+// The groups. Classes 0 to 2 form the main queue, and class 3 the slow lane.
 const (
 	GroupMain Group = iota
 	GroupSlow
@@ -72,14 +72,14 @@ func groupOf(rank uint64) Group {
 	return GroupMain
 }
 
-// arrivals makes ranks that grow with time and never repeat: milliseconds since the room's base (42 bits), edge (8),
-// sequence (11). More than 2,048 within one millisecond borrow from the next.
-type arrivals struct {
+// rankClock generates unique, increasing ranks from the milliseconds since State.Base (42 bits), the edge ID (8) and a
+// sequence number (11). After 2,048 ranks in one millisecond, it borrows from the next.
+type rankClock struct {
 	LastMs int64  `json:"last_ms"`
 	Seq    uint32 `json:"seq"`
 }
 
-func (a *arrivals) next(class Class, sinceBase int64, edge uint8) uint64 {
+func (a *rankClock) next(class Class, sinceBase int64, edge uint8) uint64 {
 	switch {
 	case sinceBase > a.LastMs:
 		a.LastMs, a.Seq = sinceBase, 0
@@ -92,9 +92,9 @@ func (a *arrivals) next(class Class, sinceBase int64, edge uint8) uint64 {
 	return uint64(class)<<classShift | ms<<(edgeBits+seqBits) | uint64(edge)<<seqBits | uint64(a.Seq)
 }
 
-// pass moves the clock beyond a rank that was seen elsewhere, for example as the frontier of a log whose last joins
-// were not stored. Only ranks of those who came later hold a time.
-func (a *arrivals) pass(rank uint64) {
+// advancePast makes future ranks follow a rank seen elsewhere, such as a stored frontier whose last joins were lost. It
+// ignores priority and lobby ranks, which contain no time.
+func (a *rankClock) advancePast(rank uint64) {
 	if class := RankClass(rank); class != ClassArrival && class != ClassSlow || rank == slowFloor {
 		return
 	}

@@ -1,26 +1,26 @@
 package room
 
-// recentMax bounds the joins that are remembered so that a repeated join finds its rank: about 5 MB.
+// recentMax is the number of joins cached so that a retry gets the same rank. They take about 5 MB.
 const recentMax = 1 << 16
 
-// recent is a map that forgets its oldest entry when it is full.
-type recent[V any] struct {
+// fifoCache is a bounded map that evicts its oldest entry when it is full.
+type fifoCache[V any] struct {
 	byTid map[Tid]V
 	ring  []Tid
 	at    int
 }
 
-func newRecent[V any](limit int) *recent[V] {
-	return &recent[V]{byTid: map[Tid]V{}, ring: make([]Tid, 0, limit)}
+func newFIFOCache[V any](limit int) *fifoCache[V] {
+	return &fifoCache[V]{byTid: map[Tid]V{}, ring: make([]Tid, 0, limit)}
 }
 
-func (c *recent[V]) get(tid Tid) (V, bool) {
+func (c *fifoCache[V]) get(tid Tid) (V, bool) {
 	v, ok := c.byTid[tid]
 	return v, ok
 }
 
-// add enters tid; an entry that is there keeps its age.
-func (c *recent[V]) add(tid Tid, v V) {
+// add sets the value for tid. Updating an entry does not change its eviction order.
+func (c *fifoCache[V]) add(tid Tid, v V) {
 	if _, ok := c.byTid[tid]; !ok {
 		if len(c.ring) < cap(c.ring) {
 			c.ring = append(c.ring, tid)

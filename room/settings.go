@@ -10,52 +10,50 @@ import (
 	"ticketrush/room/draw"
 )
 
-// Settings of a room. A zero field means its default. In JSON, durations are text such as "10m0s".
+// Settings configures a room. A zero field selects its default. In JSON, durations are strings such as "10m0s".
 type Settings struct {
-	// Rate is how many passes are issued per second. Default 50. Set it to what the site behind can bear; the line
-	// moves at this speed.
+	// Rate is the number of passes issued per second. Set it to what the protected site can handle. Default 50.
 	Rate float64 `json:"rate,omitempty"`
-	// Auto lets the rate move between RateMin and RateMax by what the site reports; Rate is then where it starts
-	// (default: RateMin).
+	// Auto adjusts the rate between RateMin and RateMax according to the site's load. Rate then defaults to RateMin.
 	Auto    bool    `json:"auto,omitempty"`
 	RateMin float64 `json:"rate_min,omitempty"`
 	RateMax float64 `json:"rate_max,omitempty"`
-	// MaxActive is the most people inside at once. Default 1000. Each costs about 200 bytes of memory and of the
-	// snapshot.
+	// MaxActive is the maximum number of concurrently admitted visitors. Each takes about 200 bytes in memory and in the
+	// snapshot. Default 1000.
 	MaxActive int `json:"max_active,omitempty"`
-	// PassLife is the life of a pass, and of each renewal. Default 10 min. Shorter frees the slots of people who went
-	// away sooner.
+	// PassLife is the TTL of a pass and of each renewal. A shorter one frees abandoned slots sooner. Default 10 min.
 	PassLife time.Duration `json:"-"`
-	// StayMax bounds how long somebody may stay by renewing, and is how long a place may be inside, over all its
-	// passes, while others wait for a slot. Default 0: half an hour, or PassLife where that is longer, and only while
-	// others wait.
+	// StayMax limits how long a visitor can stay by renewing, and sets the length of a turn over all passes of a place. If
+	// it is 0, a turn lasts 30 minutes or PassLife, whichever is longer, and ends only while others wait.
 	StayMax time.Duration `json:"-"`
-	// StayNever has nobody's turn end.
+	// StayNever makes turns unlimited.
 	StayNever bool `json:"stay_never,omitempty"`
-	// Grace is how long after a pass ended, or was left, its slot stays taken: for requests under way. Default 5 s.
+	// Grace is how long a slot stays occupied after its pass ends, to cover requests in flight. Default 5 s.
 	Grace time.Duration `json:"-"`
-	// Overlap is how long the pass before a renewal is still good. Default 30 s.
+	// Overlap is how long the previous pass stays valid after a renewal. Default 30 s.
 	Overlap time.Duration `json:"-"`
-	// OpensAt is when claims begin; before it people are in the lobby, whose order is drawn. Zero: open at once.
+	// OpensAt is the time at which admissions start. Earlier visitors join the lobby and are ordered by the draw. If it is
+	// zero, the room opens immediately.
 	OpensAt time.Time `json:"opens,omitzero"`
-	// Lobby is how long before OpensAt the lobby opens; nobody can join before it does. Default 0: from the start.
+	// Lobby is how long before OpensAt visitors can start to join. If it is 0, they can join at any time.
 	Lobby time.Duration `json:"-"`
-	// Beacon is the public source whose value is part of the draw's seed: "" for none (mode "operator": the draw rests
-	// on the room's secret alone), the URLs of relays of drand such as https://api.drand.sh, with a space between two,
-	// or the name of a source whose value ops enter, such as "lotto of 2026-12-01".
+	// Beacon is the public source of randomness for the draw's seed. It is one of:
+	//   - "", for a draw that depends only on the room's secret (mode "operator");
+	//   - space-separated URLs of drand relays, such as https://api.drand.sh;
+	//   - the name of a source whose value the operator enters, such as "lotto of 2026-12-01".
 	Beacon string `json:"beacon,omitempty"`
-	// EndsAt is when the sale is over and nobody is let in any more. Zero: never by itself.
+	// EndsAt is the time at which admissions stop. If it is zero, no end is scheduled.
 	EndsAt time.Time `json:"ends,omitzero"`
-	// Every repeats OpensAt, Lobby and EndsAt: each occurrence is an edition of its own, which begins when its lobby
-	// opens and voids the places and passes of the one before. Needs all three. Default 0: once.
+	// Every repeats OpensAt, Lobby and EndsAt at this interval, and requires all three. Each occurrence is a new edition,
+	// which starts when its lobby opens and invalidates earlier places and passes. Default 0: no repetition.
 	Every time.Duration `json:"-"`
-	// Zone is the IANA name of a time zone. Its clock shows the same at each opening, also after it was changed; Every
-	// is whole days then. Default: Every is exact.
+	// Zone is an IANA time zone in which every opening has the same wall-clock time, across daylight saving changes. Every
+	// must then be whole days. Without a zone, the interval is exact.
 	Zone string `json:"zone,omitempty"`
-	// Latency is what 99 of 100 answers of the site should take at most; with Auto, the rate goes down while they take
-	// longer. Default 0: not looked at.
+	// Latency is the target for the site's p99 response time. With Auto, the rate decreases while it is exceeded. Default
+	// 0: latency is ignored.
 	Latency time.Duration `json:"-"`
-	// SlowShare of what is opened goes to the slow lane while somebody waits there. Default 0.05.
+	// SlowShare is the fraction of admissions that goes to the slow lane while it has waiting visitors. Default 0.05.
 	SlowShare float64 `json:"slow_share,omitempty"`
 }
 
@@ -64,37 +62,38 @@ func (s Settings) WithDefaults() Settings {
 	if s.Rate == 0 && s.Auto {
 		s.Rate = s.RateMin
 	}
-	def(&s.Rate, 50)
-	def(&s.MaxActive, 1000)
-	def(&s.PassLife, 10*time.Minute)
-	def(&s.Grace, 5*time.Second)
-	def(&s.Overlap, 30*time.Second)
-	def(&s.SlowShare, 0.05)
+	setDefault(&s.Rate, 50)
+	setDefault(&s.MaxActive, 1000)
+	setDefault(&s.PassLife, 10*time.Minute)
+	setDefault(&s.Grace, 5*time.Second)
+	setDefault(&s.Overlap, 30*time.Second)
+	setDefault(&s.SlowShare, 0.05)
 	return s
 }
 
-func def[T comparable](field *T, value T) {
+func setDefault[T comparable](field *T, value T) {
 	var zero T
 	if *field == zero {
 		*field = value
 	}
 }
 
-// IsRelay reports whether a beacon is a relay of drand, rather than a source whose value ops enter.
+// IsRelay reports whether a Settings.Beacon value names drand relays rather than a manually entered source.
 func IsRelay(beacon string) bool {
 	return strings.HasPrefix(beacon, "https://") || strings.HasPrefix(beacon, "http://")
 }
 
-// Relays returns the relays of drand that a beacon names; each is as good as another, since what they answer is signed.
+// Relays returns the drand relay URLs in a Settings.Beacon value. They are interchangeable, because their responses are
+// signed.
 func Relays(beacon string) []string { return strings.Fields(beacon) }
 
-// Limits of settings.
+// Upper limits of Rate and MaxActive.
 const (
 	rateLimit      = 100_000
 	maxActiveLimit = 1_000_000
 )
 
-// Validate returns all that is wrong with the settings, and changes nothing. Call it on what WithDefaults gives.
+// Validate returns all errors in the settings, joined. Call it on the result of WithDefaults.
 func (s Settings) Validate() error {
 	var errs []error
 	check := func(ok bool, format string, args ...any) {
@@ -120,7 +119,7 @@ func (s Settings) Validate() error {
 	}
 	if IsRelay(s.Beacon) {
 		for _, relay := range Relays(s.Beacon) {
-			check(IsRelay(relay), "beacon: %q is no URL of a relay", relay)
+			check(IsRelay(relay), "beacon: %q is not a relay URL", relay)
 		}
 	}
 	check(len(s.Beacon) <= 200, "beacon: at most 200 bytes")
@@ -136,42 +135,45 @@ func (s Settings) Validate() error {
 	return errors.Join(errs...)
 }
 
-// span is a duration as text: "10m0s".
-type span time.Duration
+// textDuration is a time.Duration that is marshalled as a string such as "10m0s".
+type textDuration time.Duration
 
-// IsZero leaves the default out of JSON.
-func (d span) IsZero() bool { return d == 0 }
+// IsZero reports whether d is 0, for the omitzero JSON option.
+func (d textDuration) IsZero() bool { return d == 0 }
 
-// MarshalText writes what time.ParseDuration reads.
-func (d span) MarshalText() ([]byte, error) { return []byte(time.Duration(d).String()), nil }
+// MarshalText formats d with time.Duration.String.
+func (d textDuration) MarshalText() ([]byte, error) { return []byte(time.Duration(d).String()), nil }
 
-// UnmarshalText reads what time.ParseDuration reads.
-func (d *span) UnmarshalText(text []byte) error {
+// UnmarshalText parses text with time.ParseDuration.
+func (d *textDuration) UnmarshalText(text []byte) error {
 	v, err := time.ParseDuration(string(text))
-	*d = span(v)
+	*d = textDuration(v)
 	return err
 }
 
-// document is what JSON is written from and read into. It points into s.
+// document returns the JSON form of s. Its fields point into s, so it also serves for decoding.
 func (s *Settings) document() any {
 	type fields Settings
 	return &struct {
 		*fields
-		Pass    *span `json:"pass,omitzero"`
-		Stay    *span `json:"stay,omitzero"`
-		Grace   *span `json:"grace,omitzero"`
-		Overlap *span `json:"overlap,omitzero"`
-		Lobby   *span `json:"lobby,omitzero"`
-		Every   *span `json:"every,omitzero"`
-		Latency *span `json:"latency,omitzero"`
-	}{(*fields)(s), (*span)(&s.PassLife), (*span)(&s.StayMax), (*span)(&s.Grace), (*span)(&s.Overlap), (*span)(&s.Lobby),
-		(*span)(&s.Every), (*span)(&s.Latency)}
+		Pass    *textDuration `json:"pass,omitzero"`
+		Stay    *textDuration `json:"stay,omitzero"`
+		Grace   *textDuration `json:"grace,omitzero"`
+		Overlap *textDuration `json:"overlap,omitzero"`
+		Lobby   *textDuration `json:"lobby,omitzero"`
+		Every   *textDuration `json:"every,omitzero"`
+		Latency *textDuration `json:"latency,omitzero"`
+	}{
+		(*fields)(s), (*textDuration)(&s.PassLife), (*textDuration)(&s.StayMax), (*textDuration)(&s.Grace),
+		(*textDuration)(&s.Overlap), (*textDuration)(&s.Lobby), (*textDuration)(&s.Every), (*textDuration)(&s.Latency),
+	}
 }
 
-// MarshalJSON leaves out what is zero.
+// MarshalJSON encodes the settings, omitting zero fields.
 func (s Settings) MarshalJSON() ([]byte, error) { return json.Marshal(s.document()) }
 
-// UnmarshalJSON does not validate, and ignores members that it does not know: a later version may have written them.
+// UnmarshalJSON decodes the settings without validating them. It ignores unknown fields, which a later version may have
+// written.
 func (s *Settings) UnmarshalJSON(text []byte) error {
 	*s = Settings{}
 	return json.Unmarshal(text, s.document())

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Every field of the settings is written and read again: one that is new in Settings and was forgotten here fails.
+// Every field of Settings must survive a JSON round trip. The test uses reflection, so it also covers new fields.
 func TestSettingsAreKeptAsJSON(t *testing.T) {
 	t.Parallel()
 	var full Settings
@@ -46,10 +46,10 @@ func TestSettingsAreKeptAsJSON(t *testing.T) {
 	}
 	var s Settings
 	if err := json.Unmarshal([]byte(`{"rate":3,"from_a_later_version":{"x":1}}`), &s); err != nil || s.Rate != 3 {
-		t.Errorf("what a later version adds disturbs: %+v, %v", s, err)
+		t.Errorf("unknown fields are not ignored: %+v, %v", s, err)
 	}
 	if err := json.Unmarshal([]byte(`{"pass":"ten minutes"}`), &s); err == nil ||
 		!strings.Contains(err.Error(), "ten minutes") {
-		t.Errorf("a duration that is none: %v", err)
+		t.Errorf("invalid duration: %v", err)
 	}
 }

@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// TestSmallRates lets a crowd ask and claim as the page does: small sites get what they asked for as well.
+// TestSmallRates checks that low rates are reached with visitors who poll and claim as the waiting page does.
 func TestSmallRates(t *testing.T) {
 	t.Parallel()
 	for _, rate := range []float64{1, 3, 5, 6, 8, 10, 12, 15} {
-		r := newAlone(t, Settings{Rate: rate, MaxActive: 100_000, PassLife: time.Hour})
+		r := newTestRoom(t, Settings{Rate: rate, MaxActive: 100_000, PassLife: time.Hour})
 		now := start
 		const crowd = 1000
 		ranks := make([]uint64, crowd)

@@ -8,74 +8,74 @@ import (
 	"ticketrush/room/merkle"
 )
 
-// State is what a room must not forget. It changes by records only, so that a log of them rebuilds it. Times are Unix
-// milliseconds.
+// State is a room's durable state. It changes only through records, so replaying the journal rebuilds it. Times are
+// Unix milliseconds.
 type State struct {
-	Fence    uint64                `json:"fence"` // how many owners the room has had
+	Fence    uint64                `json:"fence"` // incremented by each new owner
 	Seq      uint64                `json:"seq"`   // of the last batch
 	At       int64                 `json:"at"`    // of the last batch
 	Edition  uint16                `json:"edition"`
-	Base     int64                 `json:"base"` // the zero of arrivals
+	Base     int64                 `json:"base"` // epoch of the times in ranks
 	Frontier [groups]uint64        `json:"frontier"`
 	Edges    map[string]*EdgeState `json:"edges"`
-	Gone     lines                 `json:"gone"` // what edges gave out whose process has ended
+	Gone     lines                 `json:"gone"` // places that belong to no current edge
 	Codes    Codes                 `json:"codes"`
 	Draw     Lottery               `json:"draw"`
 	Paused   bool                  `json:"paused"`
-	Through  bool                  `json:"passthrough,omitempty"` // the edges hold nobody back
-	Times    Times                 `json:"times,omitzero"`        // as the configuration last said
-	// of a schedule that repeats: when the occurrence of this edition opens
+	Through  bool                  `json:"passthrough,omitempty"` // the queue is bypassed
+	Times    Times                 `json:"times,omitzero"`        // last configured values
+	// Opens is the opening time of this edition, if the schedule recurs.
 	Opens   int64           `json:"opens,omitempty"`
 	Ended   bool            `json:"ended"`
-	Limits  Limits          `json:"limits"`           // in force
-	Config  Limits          `json:"configured"`       // as the configuration last said
-	Filter  *Filter         `json:"filter,omitempty"` // as ops set it; nil: as the edges' configurations say
+	Limits  Limits          `json:"limits"`           // currently in effect
+	Config  Limits          `json:"configured"`       // last configured values
+	Filter  *Filter         `json:"filter,omitempty"` // operator's overrides; nil if none
 	Inside  map[Tid]Session `json:"inside"`
-	Banned  map[Tid]int64   `json:"banned,omitempty"` // until
-	Granted uint64          `json:"granted"`          // passes of this edition
-	Handed  map[Tid]uint16  `json:"handed,omitempty"` // how often places were handed over; the others: never
-	// places that wait for a code, or were taken by one, in the last OfferLife
+	Banned  map[Tid]int64   `json:"banned,omitempty"` // expiry of each ban
+	Granted uint64          `json:"granted"`          // passes granted in this edition
+	Handed  map[Tid]uint16  `json:"handed,omitempty"` // nonzero handover counts
+	// Offers holds the unexpired handover offers, including used ones.
 	Offers map[Tid]Offer `json:"offers,omitempty"`
 	Turns  turns         `json:"turns,omitzero"`
-	// Switched has, by edge, the time of the last LocalSwitch that is recorded.
+	// Switched maps each edge to the time of its last recorded LocalSwitch.
 	Switched map[string]int64 `json:"switched,omitempty"`
-	// of the transparency log, with all up to this state: a driver that keeps one says so (Logged)
+	// Log is the state of the transparency log, as set by Room.Logged.
 	Log merkle.Edge `json:"log"`
 
-	nextFree    int64 // nothing is to be purged before; a hint for purge
+	nextFree    int64 // lower bound of the next expiry; lets purge skip its scan
 	provisional int   // sessions in Inside that are provisional
 }
 
-// Limits are the settings that ops may change while the room runs. A change stays in force over restarts until the
-// configuration's own value for it changes.
+// Limits are the settings that an operator can override at runtime. An override survives restarts until the configured
+// value changes.
 type Limits struct {
 	Rate      float64 `json:"rate"`
 	MaxActive int     `json:"max_active"`
 }
 
-// Session is a visitor inside.
+// Session is the state of an admitted visitor. Times are Unix milliseconds.
 type Session struct {
 	Rank     uint64 `json:"rank"`
 	Renewal  uint16 `json:"renewal"`
 	Admitted int64  `json:"admitted"`
-	Issued   int64  `json:"issued"`  // of the present pass
-	Expires  int64  `json:"expires"` // of the present pass
+	Issued   int64  `json:"issued"`  // of the current pass
+	Expires  int64  `json:"expires"` // of the current pass
 	Free     int64  `json:"free"`    // when the slot is free again
 	Left     bool   `json:"left,omitempty"`
 	Out      int64  `json:"out,omitempty"`       // when the visitor left
-	GaveUp   bool   `json:"gave_up,omitempty"`   // and gave up the place
-	Before   int64  `json:"before,omitempty"`    // ms that the place had spent inside of the same turn
-	More     bool   `json:"more,omitempty"`      // it has got MoreTime
-	TurnEnds int64  `json:"turn_ends,omitempty"` // told, not stored: while others wait, when the turn ends
+	GaveUp   bool   `json:"gave_up,omitempty"`   // the visitor also gave up the place
+	Before   int64  `json:"before,omitempty"`    // ms of this turn used by earlier sessions
+	More     bool   `json:"more,omitempty"`      // MoreTime was granted
+	TurnEnds int64  `json:"turn_ends,omitempty"` // end of the turn while others wait; set only in responses
 
 	// Provisional marks a direct admission whose client has not presented the pass yet.
 	Provisional bool `json:"provisional,omitempty"`
 }
 
-// Kind of a record.
+// Kind is the type of a Record.
 type Kind string
 
-// The kinds of records.
+// The kinds of records. The comments list the Record fields that each kind uses.
 const (
 	KindGrant       Kind = "grant"    // Tid, Session
 	KindRenew       Kind = "renew"    // Tid, Session
@@ -85,32 +85,32 @@ const (
 	KindPause       Kind = "pause"
 	KindResume      Kind = "resume"
 	KindEnd         Kind = "end"
-	KindPassthrough Kind = "passthrough" // the edges hold nobody back
-	KindEnforce     Kind = "enforce"     // they do again
-	KindEdition     Kind = "edition"     // Base: starts the line anew
-	KindOccurrence  Kind = "occurrence"  // Opens, of the present occurrence; with Base an edition begins with it
-	KindLimits      Kind = "limits"      // Limits, Config; with Filter it is that which changes
+	KindPassthrough Kind = "passthrough" // the queue is bypassed
+	KindEnforce     Kind = "enforce"     // ends passthrough
+	KindEdition     Kind = "edition"     // Base: a new edition starts
+	KindOccurrence  Kind = "occurrence"  // Opens; with Base, a new edition starts too
+	KindLimits      Kind = "limits"      // Limits, Config; with Filter, only the filter changes
 	KindTimes       Kind = "times"       // Times
-	KindOwner       Kind = "owner"       // somebody begins to own the room
-	KindEdge        Kind = "edge"        // Edge, ID, Incarnation: an edge begins
-	KindEdgeGone    Kind = "edge_gone"   // Edge: its number is free
-	// Marks: the lines as counted so far; with Tid: the turn of a place is over, it has Rank now; with Switch:
-	// Edge and ID of a local passthrough
+	KindOwner       Kind = "owner"       // a new owner takes over
+	KindEdge        Kind = "edge"        // Edge, ID, Incarnation: an edge process starts
+	KindEdgeGone    Kind = "edge_gone"   // Edge: its ID is released
+	// KindMark has three uses. With Marks, it checkpoints the queue counts. With Tid, it moves a place to Rank after its
+	// turn. With Switch, Edge and ID, it records a local passthrough switch.
 	KindMark        Kind = "mark"
 	KindCommit      Kind = "commit"       // Draw.Secret, Draw.Commitment
-	KindLobby       Kind = "lobby"        // Edge, Told: so many tids of the batch's Lobby are from this edge
+	KindLobby       Kind = "lobby"        // Edge, Told: the edge's share of Batch.Lobby
 	KindSeal        Kind = "seal"         // Draw.Sealed
 	KindDraw        Kind = "draw"         // Draw.Drawn, Draw.Lots
-	KindCodes       Kind = "codes"        // Count: so many more access codes exist
+	KindCodes       Kind = "codes"        // Count: number of new access codes
 	KindCodeRevoked Kind = "code_revoked" // Serial
-	KindRedeem      Kind = "redeem"       // Tid, Serial, Rank: a place for a code
-	KindLate        Kind = "late"         // Tid, Rank: a place of the lobby that came too late for the draw
-	KindOffer       Kind = "offer"        // Offer: a place waits for a code
-	// Tid, Count: a place has been handed over so often; Offer: by this code, if it was just now
+	KindRedeem      Kind = "redeem"       // Tid, Serial, Rank: an access code is redeemed
+	KindLate        Kind = "late"         // Tid, Rank: a lobby place missed the draw
+	KindOffer       Kind = "offer"        // Offer: a place is offered for handover
+	// KindHandover sets the handover count of Tid to Count. Offer is the offer that was used, if any.
 	KindHandover Kind = "handover"
 )
 
-// Record is one change of the state. Only the fields that its kind names are set.
+// Record is one change to the State. Only the fields listed for its Kind are set.
 type Record struct {
 	Kind        Kind             `json:"k"`
 	Tid         *Tid             `json:"tid,omitempty"`
@@ -138,13 +138,13 @@ type Record struct {
 	Reason      string           `json:"why,omitempty"`
 }
 
-// Batch is what is stored at once.
+// Batch is a group of records that is stored atomically.
 type Batch struct {
 	Seq     uint64   `json:"seq"`
 	At      int64    `json:"at"`
 	Records []Record `json:"records"`
-	Lobby   Tids     `json:"lobby,omitempty"` // tids that entered the draw; a driver keeps them in order, for ever
-	// entries of the transparency log for this batch; the driver adds them, and keeps them for good
+	Lobby   Tids     `json:"lobby,omitempty"` // new lobby joins; the driver retains them in order
+	// Log holds the batch's transparency log entries. The driver adds them and retains them permanently.
 	Log [][]byte `json:"log,omitempty"`
 }
 
@@ -155,10 +155,10 @@ func newState(base int64) State {
 	}
 }
 
-// bannedMax bounds the revoked visitors that are remembered; beyond, the one whose ban ends first is forgotten.
+// bannedMax is the maximum number of bans. Beyond it, the ban that expires first is evicted.
 const bannedMax = 10_000
 
-// apply is the only place where the state changes, live and in replay.
+// apply applies one record. Live operation and replay both use it.
 func (s *State) apply(r *Record) error {
 	switch r.Kind {
 	case KindGrant, KindRenew, KindLeave:
@@ -173,7 +173,7 @@ func (s *State) apply(r *Record) error {
 		if r.Session.Provisional {
 			s.provisional++
 		}
-		s.spend(*r.Tid, r.Session)
+		s.recordTurn(*r.Tid, r.Session)
 		s.nextFree = min(s.nextFree, r.Session.Free)
 	case KindBan:
 		if r.Tid == nil {
@@ -195,10 +195,10 @@ func (s *State) apply(r *Record) error {
 	case KindPassthrough, KindEnforce:
 		s.Through = r.Kind == KindPassthrough
 	case KindEdition:
-		s.anew(r.Base)
+		s.resetEdition(r.Base)
 	case KindOccurrence:
 		if r.Base != 0 {
-			s.anew(r.Base)
+			s.resetEdition(r.Base)
 		}
 		s.Opens = r.Opens
 	case KindLimits:
@@ -223,8 +223,8 @@ func (s *State) apply(r *Record) error {
 	return nil
 }
 
-// anew starts an edition without places and passes. What ops set for the room stays.
-func (s *State) anew(base int64) {
+// resetEdition starts an edition without places or passes. The operator's settings carry over.
+func (s *State) resetEdition(base int64) {
 	fresh := newState(base)
 	fresh.Edition, fresh.Limits, fresh.Config, fresh.Paused = s.Edition+1, s.Limits, s.Config, s.Paused
 	fresh.Through, fresh.Opens, fresh.Times, fresh.Filter = s.Through, s.Opens, s.Times, s.Filter
@@ -259,7 +259,7 @@ func (s *State) vacate(tid Tid) {
 	delete(s.Inside, tid)
 }
 
-// purge frees the slots whose time is over at now, and drops what has ended.
+// purge removes expired sessions, bans and offers.
 func (s *State) purge(now int64) {
 	if now < s.nextFree {
 		return
@@ -288,7 +288,7 @@ func (s *State) purge(now int64) {
 	}
 }
 
-// clone returns a copy that shares nothing with s.
+// clone returns a deep copy of s.
 func (s *State) clone() State {
 	c := *s
 	c.Inside, c.Banned = maps.Clone(s.Inside), maps.Clone(s.Banned)
@@ -304,7 +304,7 @@ func (s *State) clone() State {
 	return c
 }
 
-// replay applies a batch; it must be the next one.
+// replay applies a batch, which must be the next in sequence.
 func (s *State) replay(b *Batch) error {
 	if b.Seq != s.Seq+1 {
 		return fmt.Errorf("batch %d follows batch %d: the log has a gap", b.Seq, s.Seq)
@@ -374,22 +374,22 @@ func (s *State) applyDraw(r *Record) error {
 	case r.Kind == KindDraw && d != nil && d.Drawn != nil:
 		s.Draw.Drawn, s.Draw.Lots = d.Drawn, d.Lots.clone()
 	default:
-		return fmt.Errorf("record %s without what it is about", r.Kind)
+		return fmt.Errorf("record %s lacks its draw data", r.Kind)
 	}
 	return nil
 }
 
-// beginEdge enters an edge, or a new process of one: what the old one gave out stays counted.
+// beginEdge registers an edge or a new incarnation of one. The previous incarnation's places stay counted.
 func (s *State) beginEdge(r *Record) error {
 	if r.Edge == "" || r.ID == 0 {
-		return fmt.Errorf("record %s without edge or number", r.Kind)
+		return fmt.Errorf("record %s without edge name or ID", r.Kind)
 	}
 	s.endEdge(r.Edge)
 	s.Edges[r.Edge] = &EdgeState{ID: r.ID, Incarnation: r.Incarnation, Since: r.Since, Heard: s.At}
 	return nil
 }
 
-// endEdge counts the lines of an ended process with those of the others that ended.
+// endEdge moves the counts of an edge's current incarnation into s.Gone.
 func (s *State) endEdge(name string) {
 	e := s.Edges[name]
 	if e == nil {
@@ -401,7 +401,7 @@ func (s *State) endEdge(name string) {
 	e.Lines = lines{}
 }
 
-// merge returns one line with the ranks of two.
+// merge returns a Line that counts the ranks of both a and b.
 func merge(a, b *Line) Line {
 	if a.Total() == 0 || b.Total() == 0 {
 		if a.Total() == 0 {

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// enter takes somebody in at once.
-func (a *alone) enter(now time.Time, who Tid) (time.Time, Session) {
+// enter joins and admits a visitor, and returns the time and the session.
+func (a *testRoom) enter(now time.Time, who Tid) (time.Time, Session) {
 	a.t.Helper()
 	rank := a.join(now, who, ClassArrival)
 	for range 40 {
@@ -23,12 +23,11 @@ func (a *alone) enter(now time.Time, who Tid) (time.Time, Session) {
 	return now, Session{}
 }
 
-// Found by the simulator of a sale: somebody left, every edge knew, and the slot was given on. Then the owner was lost,
-// and an edge restarted. The new owner had no memory of the one who had left, nor had the edge: the old pass would have
-// let somebody in for whom there was no slot.
-func TestAPassIsNotTrustedByWhoCannotKnow(t *testing.T) {
+// A visitor leaves and the slot is reused. Then both the owner and an edge restart, so neither has the void. The edge
+// must not accept the old pass, which no longer has a slot.
+func TestRestartedEdgeIsUnsureOfOlderPasses(t *testing.T) {
 	t.Parallel()
-	a := newAlone(t, Settings{Rate: 1000, MaxActive: 2, Grace: time.Second})
+	a := newTestRoom(t, Settings{Rate: 1000, MaxActive: 2, Grace: time.Second})
 	base, err := a.Snapshot()
 	if err != nil {
 		t.Fatal(err)
@@ -39,7 +38,7 @@ func TestAPassIsNotTrustedByWhoCannotKnow(t *testing.T) {
 	if err := a.Leave(now, tid(1)); err != nil {
 		t.Fatal(err)
 	}
-	for range 3 { // the edge hears of it, says so, and the grace passes
+	for range 3 { // the edge receives the void, acknowledges it, and the grace period ends
 		a.sync(now)
 		now = now.Add(2 * time.Second)
 		a.Tick(now)
@@ -59,21 +58,21 @@ func TestAPassIsNotTrustedByWhoCannotKnow(t *testing.T) {
 	remembers := a.edge
 	a.sync(now)
 	if err := a.alive(now, tid(1), left); !errors.Is(err, ErrOldPass) {
-		t.Errorf("an edge that remembers says of the pass of somebody who left: %v", err)
+		t.Errorf("surviving edge, pass of the departed visitor: %v", err)
 	}
 	if err := a.alive(now, tid(2), stays); err != nil {
-		t.Errorf("an edge that remembers says of a good pass: %v", err)
+		t.Errorf("surviving edge, valid pass: %v", err)
 	}
-	now = now.Add(edgeTwice * time.Millisecond)
+	now = now.Add(edgeReplaceAfter * time.Millisecond)
 	a.edge = NewEdge(remembers.name, remembers.incarnation+1, now)
 	a.sync(now)
 	for who, s := range map[int]Session{1: left, 2: stays} {
 		if err := a.alive(now, tid(who), s); !errors.Is(err, ErrUnsure) {
-			t.Errorf("an edge that is younger than pass %d says of it: %v", who, err)
+			t.Errorf("restarted edge, older pass %d: %v", who, err)
 		}
 	}
 	if _, err := a.Renew(now, tid(1), Renewal{}); !errors.Is(err, ErrNotInside) {
-		t.Errorf("the owner renews the pass of somebody who left: %v", err)
+		t.Errorf("renewing the departed visitor's pass: %v", err)
 	}
 	s, err := a.Renew(now, tid(2), Renewal{})
 	if err != nil {
@@ -85,15 +84,15 @@ func TestAPassIsNotTrustedByWhoCannotKnow(t *testing.T) {
 	}
 }
 
-// An edge that has to hear of many passes that ended lets nobody in before it has heard of all.
-func TestAnEdgeThatIsBehindLetsNobodyIn(t *testing.T) {
+// An edge that needs several syncs to fetch all voids accepts no pass until it has them all.
+func TestEdgeRejectsPassesUntilVoidsAreComplete(t *testing.T) {
 	t.Parallel()
-	a := newAlone(t, Settings{Rate: 1000})
+	a := newTestRoom(t, Settings{Rate: 1000})
 	now, s := a.enter(start, tid(1))
-	for i := range voidsAtOnce + 1 {
+	for i := range voidsPerAnswer + 1 {
 		a.voids.add(Void{Tid: tid(100 + i), Hard: now.UnixMilli(), Until: now.Add(time.Hour).UnixMilli()})
 	}
-	now = now.Add(edgeTwice * time.Millisecond)
+	now = now.Add(edgeReplaceAfter * time.Millisecond)
 	young := NewEdge("b", 1, now)
 	alive := func() error {
 		return young.Alive(now, tid(1), time.UnixMilli(s.Issued), time.UnixMilli(s.Expires))
@@ -106,8 +105,8 @@ func TestAnEdgeThatIsBehindLetsNobodyIn(t *testing.T) {
 	if err := alive(); err != nil {
 		t.Errorf("after all voids: %v", err)
 	}
-	// The edge hears nothing for its lease: the owner gives slots on without it.
-	for i := range voidsAtOnce + 1 {
+	// The edge's lease expires, so the owner reuses slots without it.
+	for i := range voidsPerAnswer + 1 {
 		a.voids.add(Void{Tid: tid(20_000 + i), Hard: now.UnixMilli(), Until: now.Add(time.Hour).UnixMilli()})
 	}
 	now = now.Add((edgeLease + 1000) * time.Millisecond)
@@ -121,25 +120,24 @@ func TestAnEdgeThatIsBehindLetsNobodyIn(t *testing.T) {
 	}
 }
 
-// Found by the simulator of a sale: after a draw the frontier is a drawn number, which an edge took for a time. All
-// ranks of those who came later were then in the year 2049, in the order in which their edges had heard of the
-// frontier.
+// After a draw the frontier is a random lobby rank. An edge must not read it as a time, which would push the ranks of
+// later arrivals decades ahead.
 func TestArrivalsAfterADrawKeepTheirTime(t *testing.T) {
 	t.Parallel()
 	for _, frontier := range []uint64{uint64(ClassPriority)<<classShift | 77,
 		uint64(ClassLobby)<<classShift | 1<<60, slowFloor} {
-		a := arrivals{}
-		a.pass(frontier)
+		a := rankClock{}
+		a.advancePast(frontier)
 		if rank := a.next(ClassArrival, 1234, 1); rankMs(rank) != 1234 {
-			t.Errorf("after the frontier %x somebody came at %d ms", frontier, rankMs(rank))
+			t.Errorf("after frontier %x, an arrival is ranked at %d ms", frontier, rankMs(rank))
 		}
 	}
 	for class, next := range map[Class]int64{ClassArrival: 5001, ClassSlow: 5001} {
-		a := arrivals{}
-		b := arrivals{}
-		a.pass(b.next(class, 5000, 9))
+		a := rankClock{}
+		b := rankClock{}
+		a.advancePast(b.next(class, 5000, 9))
 		if rank := a.next(class, 1234, 1); rankMs(rank) != next {
-			t.Errorf("after a frontier of class %d at 5000 ms somebody came at %d ms", class, rankMs(rank))
+			t.Errorf("after a frontier of class %d at 5000 ms, an arrival is ranked at %d ms", class, rankMs(rank))
 		}
 	}
 }

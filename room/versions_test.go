@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// journal is what a store has of a room, and the state that its owner had then.
+// journal is a room's stored data, with the state that it should restore.
 type journal struct {
 	Settings Settings `json:"settings"`
 	Snapshot State    `json:"snapshot"`
@@ -27,8 +27,8 @@ func firstJournal(t *testing.T, into any) {
 	}
 }
 
-// sameState compares two states as they are stored, but for what a new owner changes, and what the first version did
-// not know.
+// sameState compares the stored form of two states. It ignores fields that a new owner changes, and those that the
+// first version lacks.
 func sameState(t *testing.T, got, want State) {
 	t.Helper()
 	got.Fence, got.Turns, got.Filter = want.Fence, want.Turns, want.Filter
@@ -44,7 +44,7 @@ func sameState(t *testing.T, got, want State) {
 	}
 }
 
-func TestAJournalOfTheFirstVersionOpens(t *testing.T) {
+func TestRestoreFirstVersionJournal(t *testing.T) {
 	t.Parallel()
 	var j journal
 	firstJournal(t, &j)
@@ -55,8 +55,8 @@ func TestAJournalOfTheFirstVersionOpens(t *testing.T) {
 	sameState(t, r.state, j.After)
 }
 
-// Nodes are updated one by one, so an owner of the first version may have to read what this one wrote: it fails at a
-// kind that it does not know, and skips members.
+// In a rolling upgrade, a first-version owner may read this version's journal. It ignores unknown fields, but fails on
+// an unknown record kind.
 func TestTheFirstVersionReadsTheJournal(t *testing.T) {
 	t.Parallel()
 	type record map[string]json.RawMessage
@@ -71,7 +71,7 @@ func TestTheFirstVersionReadsTheJournal(t *testing.T) {
 			}
 		}
 	}
-	r := newFull(t, Settings{})
+	r := newFullRoom(t, Settings{})
 	r.join(r.now, tid(10), ClassArrival)
 	r.play(30 * time.Minute)
 	moved(t, r.claim(tid(0), r.join(r.now, tid(0), ClassArrival)))
@@ -107,8 +107,8 @@ func TestTheFirstVersionReadsTheJournal(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	old.state.Gone = r.state.Gone // it counts a place with a new rank when that claims
+	old.state.Gone = r.state.Gone // the old version counts a requeued place only when it claims
 	if sameState(t, old.state, r.state.clone()); skipped == 0 {
-		t.Error("nothing was skipped: the test shows nothing")
+		t.Error("no field was skipped, so the test is vacuous")
 	}
 }

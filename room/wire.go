@@ -6,55 +6,55 @@ import (
 	"math"
 )
 
-// Report is what an edge sends with each sync. Lost, repeated and reordered reports do no harm: counts only grow, and
-// have their offset.
+// Report is an edge's sync request. Lost, repeated and reordered reports are harmless, because counts only grow and
+// carry their offset.
 type Report struct {
-	Edge        string      `json:"edge"`        // its name, for ever
-	Incarnation uint64      `json:"incarnation"` // of its process; a later one is higher
-	Fence       uint64      `json:"fence"`       // of the owner that Voids and Lines refer to; 0: none was met yet
-	Edition     uint16      `json:"edition"`     // that Lines and Lobby belong to
-	Lines       lines       `json:"lines"`       // what it gave out since Line.From, or in all where that is 0
-	Voids       uint64      `json:"voids"`       // all voids up to this number are obeyed
-	Have        string      `json:"have"`        // tag of the document that it has
+	Edge        string      `json:"edge"`        // stable name of the edge
+	Incarnation uint64      `json:"incarnation"` // increases with each restart
+	Fence       uint64      `json:"fence"`       // owner that Voids and Lines refer to; 0 before the first sync
+	Edition     uint16      `json:"edition"`     // edition of Lines and Lobby
+	Lines       lines       `json:"lines"`       // places issued since Line.From; all of them if that is 0
+	Voids       uint64      `json:"voids"`       // highest void number applied
+	Have        string      `json:"have"`        // tag of the edge's cached document
 	Lobby       LobbyReport `json:"lobby"`
-	// local changes of the mode that the owner has not recorded yet
+	// Switches lists local mode changes that the owner has not recorded yet.
 	Switches []LocalSwitch `json:"switches,omitempty"`
-	// 0 to 1: the worst that the site said since the last sync that was answered
+	// Pressure is the site's highest load since the last successful sync, from 0 to 1.
 	Pressure float64 `json:"pressure,omitempty"`
-	// what 99 of 100 answers of the site took at most in the last seconds; 0: too few to say
+	// P99Ms is the site's recent p99 response time, or 0 if there are too few samples.
 	P99Ms float64 `json:"p99_ms,omitempty"`
-	// no waiting visitor sent a request in the last second; older edges never set it
+	// Idle means that no waiting visitor sent a request in the last second. Older edges never set it.
 	Idle bool `json:"idle,omitempty"`
 }
 
-// Answer is the owner's answer to a Report. All of it is durable.
+// Answer is the owner's response to a Report. It contains only durable state.
 type Answer struct {
-	Fence    uint64         `json:"fence"` // grows with each owner of the room
+	Fence    uint64         `json:"fence"` // increases with each new owner
 	Now      int64          `json:"now"`   // the owner's time, Unix milliseconds
-	ID       uint8          `json:"id"`    // the edge's number in the ranks that it makes
+	ID       uint8          `json:"id"`    // edge ID to embed in ranks
 	Edition  uint16         `json:"edition"`
-	Base     int64          `json:"base"` // the zero of arrivals
+	Base     int64          `json:"base"` // epoch of the times in ranks
 	Phase    Phase          `json:"phase"`
-	Through  bool           `json:"passthrough,omitempty"` // hold nobody back
+	Through  bool           `json:"passthrough,omitempty"` // bypass the queue
 	Frontier [groups]uint64 `json:"frontier"`
-	Whole    bool           `json:"whole,omitempty"`    // send the whole lines with the next report
-	Document []byte         `json:"document,omitempty"` // when the edge has another one; signed and ready to be served
+	Whole    bool           `json:"whole,omitempty"`    // the next report must carry the complete Lines
+	Document []byte         `json:"document,omitempty"` // signed document, if the edge's copy is outdated
 	Tag      string         `json:"tag,omitempty"`      // of Document
-	Keys     []string       `json:"keys,omitempty"`     // with a Document: marks of the owner's keys
-	Voids    []Void         `json:"voids,omitempty"`    // after the number reported; not all at once
-	More     bool           `json:"more,omitempty"`     // voids follow with the next answers
-	// the owner knows all voids of passes that were issued from this moment on
+	Keys     []string       `json:"keys,omitempty"`     // fingerprints of the owner's keys, sent with Document
+	Voids    []Void         `json:"voids,omitempty"`    // the next voids after Report.Voids
+	More     bool           `json:"more,omitempty"`     // more voids follow in later answers
+	// Since is the issue time from which the owner's list of voided passes is complete.
 	Since  int64       `json:"since,omitempty"`
 	Lobby  LobbyAnswer `json:"lobby"`
-	Filter *Filter     `json:"filter,omitempty"` // as ops set it; nil: as the edge's configuration says
+	Filter *Filter     `json:"filter,omitempty"` // operator's overrides; nil if none
 	About  About       `json:"about,omitzero"`   // set by stockd, which knows the room's events
-	// the owner supports Admit, Refresh, Release and Report.Switches
+	// Sessions means that the owner supports Admit, Refresh, Release and Report.Switches.
 	Sessions bool `json:"sessions,omitempty"`
-	// how many edges have synced within their lease; earlier owners omit it
+	// Edges is the number of edges that have synced within their lease. Older owners omit it.
 	Edges int `json:"edges,omitempty"`
 }
 
-// About is the event that people wait for. Empty members are not known.
+// About describes the event that visitors are waiting for. Unknown fields are empty.
 type About struct {
 	Name   string `json:"name"`
 	Venue  string `json:"venue,omitempty"`
@@ -64,46 +64,46 @@ type About struct {
 	Image  string `json:"image,omitempty"` // a path of stockd's API
 }
 
-// Void is a visitor's passes that ended early.
+// Void revokes a visitor's passes before their expiry. Times are Unix milliseconds.
 type Void struct {
-	N      uint64 `json:"n"` // counts them within a fence
+	N      uint64 `json:"n"` // sequence number; restarts with each owner
 	Tid    Tid    `json:"tid"`
-	Hard   int64  `json:"hard"`   // passes issued before this moment are void
-	Before int64  `json:"before"` // those issued before this one as well, from From on
+	Hard   int64  `json:"hard"`   // passes issued before this time are void immediately
+	Before int64  `json:"before"` // passes issued before this time are void starting at From
 	From   int64  `json:"from"`
-	Until  int64  `json:"until"` // by then they have all ended
+	Until  int64  `json:"until"` // all affected passes have expired by this time
 }
 
-// covers reports whether the void ends a pass that was issued then.
+// covers reports whether, at time at, v revokes a pass with the given issue time.
 func (v *Void) covers(at, issued int64) bool {
 	return issued < v.Hard || issued < v.Before && at >= v.From
 }
 
-// Why a sync is refused.
+// Errors returned for a rejected sync.
 var (
 	ErrEdgeTwice = errors.New("another process uses this edge's name; each edge needs a name of its own")
 	ErrEdgesFull = errors.New("this room has the maximum of 255 edges; an hour of silence frees the slot of an edge")
 	ErrReport    = errors.New("malformed report")
 )
 
-// ErrAnswer refuses what no owner of a room says: another program answered, or another version of it.
+// ErrAnswer is returned for an invalid sync response, such as one from another program or an incompatible version.
 var ErrAnswer = errors.New("malformed answer to a sync")
 
 const (
-	// edgeLease is how long an edge lets passes in without a word from the owner. After it, it is no edge of the room
-	// until the next sync.
+	// edgeLease is how many milliseconds after its last sync an edge still accepts passes. After that, the owner ignores
+	// the edge until it syncs again.
 	edgeLease = 5 * 60 * 1000
-	// edgeTwice is how long an edge must be silent before a new process may take its name.
-	edgeTwice = 2000
-	// edgeForgotten is how long an edge must be silent until its number may go to another one.
-	edgeForgotten = 60 * 60 * 1000
-	// p99Max bounds, in milliseconds, how long answers of the site may be said to take.
+	// edgeReplaceAfter is how many milliseconds after an edge's last sync a new process may take its name.
+	edgeReplaceAfter = 2000
+	// edgeIDTTL is how many milliseconds after an edge's last sync its ID may be reassigned.
+	edgeIDTTL = 60 * 60 * 1000
+	// p99Max is the largest valid Report.P99Ms.
 	p99Max = 60 * 60 * 1000
-	// voidsAtOnce bounds the voids of an answer.
-	voidsAtOnce = 5000
+	// voidsPerAnswer is the maximum number of voids in one Answer.
+	voidsPerAnswer = 5000
 )
 
-// Validate checks what does not need the room.
+// Validate checks that a report is well formed, without consulting the room's state.
 func (p *Report) Validate() error {
 	if len(p.Edge) == 0 || len(p.Edge) > 64 {
 		return fmt.Errorf("%w: an edge's name has 1 to 64 bytes", ErrReport)
@@ -112,7 +112,7 @@ func (p *Report) Validate() error {
 		return fmt.Errorf("%w: pressure %v is not from 0 to 1", ErrReport, p.Pressure)
 	}
 	if !(p.P99Ms >= 0 && p.P99Ms <= p99Max) {
-		return fmt.Errorf("%w: answers of the site that take %v ms, not 0 to %d", ErrReport, p.P99Ms, p99Max)
+		return fmt.Errorf("%w: p99 latency %v ms is not from 0 to %d", ErrReport, p.P99Ms, p99Max)
 	}
 	for class := range classes {
 		if err := p.Lines[class].validate(class); err != nil {
@@ -122,13 +122,13 @@ func (p *Report) Validate() error {
 	return errors.Join(p.Lobby.validate(), validateSwitches(p.Switches))
 }
 
-// validate checks what came from another process.
+// validate checks a Line received from another process.
 func (l *Line) validate(class Class) error {
 	if len(l.Buckets) > bucketsMax {
 		return fmt.Errorf("%d buckets, at most %d", len(l.Buckets), bucketsMax)
 	}
 	if len(l.Buckets) > 0 && RankClass(l.Before+1) != class {
-		return fmt.Errorf("the first rank is said to be behind %d, which is of class %d", l.Before, RankClass(l.Before))
+		return fmt.Errorf("the lower bound %d is in the wrong class %d", l.Before, RankClass(l.Before))
 	}
 	last, sum := l.Before, l.From
 	for _, b := range l.Buckets {
@@ -140,17 +140,17 @@ func (l *Line) validate(class Class) error {
 	return nil
 }
 
-// momentMax bounds what may be said to be a moment, Unix milliseconds: the year 9999.
-const momentMax = 253_402_300_799_999
+// timestampMax is the largest valid time in Unix milliseconds: the end of the year 9999.
+const timestampMax = 253_402_300_799_999
 
-// Validate checks an answer that came over the network before Took takes it: from an absurd time, rank or state an edge
-// could not find back.
+// Validate checks an answer received over the network. Call it before Edge.Took, because an edge cannot recover from an
+// out-of-range time, rank or phase.
 func (a *Answer) Validate() error {
 	for name, at := range map[string]int64{
 		"now": a.Now, "base": a.Base, "since": a.Since, "opens_at": a.Lobby.OpensAt, "lobby_at": a.Lobby.LobbyAt,
 		"ends_at": a.Lobby.EndsAt, "next_at": a.Lobby.NextAt,
 	} {
-		if at < 0 || at > momentMax {
+		if at < 0 || at > timestampMax {
 			return fmt.Errorf("%w: %s is %d ms, not a moment from 1970 to 9999", ErrAnswer, name, at)
 		}
 	}
@@ -161,8 +161,8 @@ func (a *Answer) Validate() error {
 		return fmt.Errorf("%w: there is no phase %q", ErrAnswer, a.Phase)
 	case RankClass(a.Frontier[GroupMain]) >= ClassSlow || RankClass(a.Frontier[GroupSlow]) >= classes:
 		return fmt.Errorf("%w: a frontier of %v", ErrAnswer, a.Frontier)
-	case len(a.Voids) > voidsAtOnce:
-		return fmt.Errorf("%w: %d voids at once, at most %d", ErrAnswer, len(a.Voids), voidsAtOnce)
+	case len(a.Voids) > voidsPerAnswer:
+		return fmt.Errorf("%w: %d voids at once, at most %d", ErrAnswer, len(a.Voids), voidsPerAnswer)
 	case a.Lobby.Draw != nil && a.Lobby.Draw.Sealed == nil:
 		return fmt.Errorf("%w: a draw without a seal", ErrAnswer)
 	}

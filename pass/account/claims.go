@@ -9,13 +9,13 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 )
 
-// Claims is what a token says that was believed.
+// Claims holds the claims of a verified token.
 type Claims struct {
 	jwt.RegisteredClaims
 	all map[string]any
 }
 
-// UnmarshalJSON reads the registered claims with their types, and keeps the others.
+// UnmarshalJSON decodes the registered claims, and retains all claims for lookup by name.
 func (c *Claims) UnmarshalJSON(text []byte) error {
 	if err := json.Unmarshal(text, &c.RegisteredClaims); err != nil {
 		return err
@@ -23,15 +23,15 @@ func (c *Claims) UnmarshalJSON(text []byte) error {
 	return json.Unmarshal(text, &c.all)
 }
 
-// datesOf are the spellings of a date in a claim. Where none is named the time zone is UTC.
-var datesOf = []string{
+// dateLayouts are the accepted formats of a date claim. A date without a time zone is in UTC.
+var dateLayouts = []string{
 	time.RFC3339, "2006-01-02T15:04:05Z0700", "2006-01-02T15:04:05", "2006-01-02 15:04:05Z07:00",
 	"2006-01-02 15:04:05Z0700", "2006-01-02 15:04:05 Z0700", "2006-01-02 15:04:05", time.DateOnly,
 }
 
-// ParseDate reads a date as RFC 3339 writes it, with or without the time and the zone.
+// ParseDate parses an RFC 3339 date, with optional time and zone, and reports whether it succeeded.
 func ParseDate(text string) (time.Time, bool) {
-	for _, layout := range datesOf {
+	for _, layout := range dateLayouts {
 		if at, err := time.Parse(layout, strings.TrimSpace(text)); err == nil {
 			return at, true
 		}
@@ -39,12 +39,12 @@ func ParseDate(text string) (time.Time, bool) {
 	return time.Time{}, false
 }
 
-// In seconds since 1970 these are dates in 1973 and 5138. A number below is no date, but 0 for "unknown" or 20261101;
-// one above counts milliseconds.
+// secondsMin and secondsMax are Unix times in 1973 and 5138. A smaller number, such as 0 or 20261101, is not a
+// timestamp. A larger one is in milliseconds.
 const secondsMin, secondsMax = 1e8, 1e11
 
-// Date returns a claim that is a date: a text for ParseDate, or Unix seconds or milliseconds as a number. The dates
-// that programs write for "unknown" are none. Its errors are a *Fault.
+// Date returns the named claim as a time. The claim must be a string that ParseDate accepts, or a number of Unix
+// seconds or milliseconds. Placeholder dates (year 1, the Unix epoch) are rejected. Errors have type *Fault.
 func (c *Claims) Date(name string) (time.Time, error) {
 	value, ok := c.all[name]
 	if !ok || value == nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 )
 
-func TestDateOfAClaim(t *testing.T) {
+func TestDateClaimFormats(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	v := s.verifier()

@@ -1,12 +1,12 @@
-// Package account reads the tokens by which the organiser's own site names its customers. The site signs a JWT (RFC
-// 7519) for the customer who is logged in. The customer's client sends it with a hold, and purchase limits count for
+// Package account verifies the tokens with which an organiser's site identifies its customers. The site signs a JWT
+// (RFC 7519) for the logged-in customer. The client sends it with a hold request, and purchase limits then apply to
 // that account:
 //
-//	site: "u_812 is logged in" ── JWT, minutes of life ──► browser ── X-Account-Token ──► stockd: limit of the account u_812
+//	site: "u_812 is logged in" ── short-lived JWT ──► browser ── X-Account-Token ──► stockd: limits of u_812
 //
-// A token is valid when a configured key (a JWK set, RFC 7517) has signed it with that key's algorithm, it has the
-// right audience and, where one is configured, issuer, it has an end that has not come, and it names a subject. The
-// caller passes the ledger's time.
+// A token is valid if it is signed by a configured key (a JWK set, RFC 7517) with that key's algorithm, has the
+// expected audience and any configured issuer, has an expiry in the future, and has a subject. The caller supplies the
+// current time from the ledger's clock.
 //
-// The package reaches no network. Verifier.SetKeys replaces the keys while tokens are being verified.
+// The package performs no network I/O. Verifier.SetKeys may be called concurrently with verification.
 package account

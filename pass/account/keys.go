@@ -15,7 +15,7 @@ import (
 	"strings"
 )
 
-// Limits of a set of keys.
+// Limits of a JWK set.
 const (
 	setBytesMax   = 256 << 10
 	keysMax       = 100
@@ -25,16 +25,16 @@ const (
 	coordinateLen = 32 // of P-256
 )
 
-// ErrKeys is wrapped by every error about a set of keys.
+// ErrKeys is wrapped by every error for an invalid JWK set.
 var ErrKeys = errors.New("account keys")
 
-// key verifies the tokens of one algorithm.
+// key is a verification key and its algorithm.
 type key struct {
 	algorithm string
-	verify    any // what the algorithm's method wants
+	verify    any // of the type that the jwt signing method expects
 }
 
-// jwk is a key of a set, RFC 7517 and 7518. Members that say nothing about a signature are not read.
+// jwk is a JSON Web Key (RFC 7517 and 7518), reduced to the fields that affect verification.
 type jwk struct {
 	Kty string   `json:"kty"`
 	Kid string   `json:"kid"`
@@ -58,7 +58,7 @@ type keySet struct {
 }
 
 // errPrivateKey invalidates the whole set: the file exposes a signing key, which the operator has to fix.
-var errPrivateKey = errors.New("it is a private key (d): that stays with the site which signs; put the public key here")
+var errPrivateKey = errors.New("it is a private key (d); keep that on the signing site and use the public key here")
 
 // parseKeys reads a JWK set: {"keys":[…]}, with keys of the types oct (HS256), OKP with Ed25519 (EdDSA), EC with P-256
 // (ES256) and RSA (RS256). It skips all other keys (RFC 7517, section 5). Errors are logged, so they quote no key.
@@ -73,7 +73,7 @@ func parseKeys(text []byte) (*keySet, error) {
 		return nil, fmt.Errorf("%w: want a JWK set, {\"keys\":[…]}: %w", ErrKeys, err)
 	}
 	if len(file.Keys) == 0 || len(file.Keys) > keysMax {
-		return nil, fmt.Errorf("%w: the set has %d keys, 1 to %d are possible", ErrKeys, len(file.Keys), keysMax)
+		return nil, fmt.Errorf("%w: the set has %d keys, want 1 to %d", ErrKeys, len(file.Keys), keysMax)
 	}
 	set := &keySet{keys: map[string]key{}}
 	for i, raw := range file.Keys {
@@ -86,7 +86,7 @@ func parseKeys(text []byte) (*keySet, error) {
 			continue
 		}
 		if _, twice := set.keys[k.Kid]; twice && k.Kid != "" {
-			return nil, fmt.Errorf("%w: the kid %q is there twice", ErrKeys, k.Kid)
+			return nil, fmt.Errorf("%w: duplicate kid %q", ErrKeys, k.Kid)
 		}
 		if _, unnamed := set.keys[""]; unnamed || k.Kid == "" && len(set.keys) > 0 {
 			return nil, fmt.Errorf("%w: a key has no kid: with several keys each needs one, and each token names its key",
@@ -119,15 +119,15 @@ func (k *jwk) parse(raw []byte) (out key, err error) {
 	}
 	switch {
 	case k.Kty == "oct":
-		out, err = k.secret()
+		out, err = k.hmacKey()
 	case k.Kty == "OKP" && k.Crv == "Ed25519":
-		out, err = k.edwards()
+		out, err = k.ed25519Key()
 	case k.Kty == "EC" && k.Crv == "P-256":
-		out, err = k.curve()
+		out, err = k.ecdsaKey()
 	case k.Kty == "RSA":
-		out, err = k.rsa()
+		out, err = k.rsaKey()
 	default:
-		return key{}, fmt.Errorf("its type is %q %q; oct, OKP Ed25519, EC P-256 and RSA are possible", k.Kty, k.Crv)
+		return key{}, fmt.Errorf("its type is %q %q, want oct, OKP Ed25519, EC P-256 or RSA", k.Kty, k.Crv)
 	}
 	if err == nil && k.Alg != "" && k.Alg != out.algorithm {
 		return key{}, fmt.Errorf("its alg is %q, a key of this type is for %s", k.Alg, out.algorithm)
@@ -135,8 +135,8 @@ func (k *jwk) parse(raw []byte) (out key, err error) {
 	return out, err
 }
 
-// number decodes a member.
-func number(name, text string) ([]byte, error) {
+// decodeField decodes the base64url value of the named JWK field.
+func decodeField(name, text string) ([]byte, error) {
 	raw, err := base64.RawURLEncoding.DecodeString(text)
 	if err != nil || len(raw) == 0 {
 		return nil, fmt.Errorf("%s is not base64url without padding", name)
@@ -144,25 +144,25 @@ func number(name, text string) ([]byte, error) {
 	return raw, nil
 }
 
-func (k *jwk) secret() (key, error) {
-	raw, err := number("k", k.K)
+func (k *jwk) hmacKey() (key, error) {
+	raw, err := decodeField("k", k.K)
 	if err == nil && len(raw) < secretBytes {
 		err = fmt.Errorf("the secret has %d bytes, at least %d are needed", len(raw), secretBytes)
 	}
 	return key{"HS256", raw}, err
 }
 
-func (k *jwk) edwards() (key, error) {
-	raw, err := number("x", k.X)
+func (k *jwk) ed25519Key() (key, error) {
+	raw, err := decodeField("x", k.X)
 	if err == nil && len(raw) != ed25519.PublicKeySize {
 		err = fmt.Errorf("x has %d bytes, want %d", len(raw), ed25519.PublicKeySize)
 	}
 	return key{"EdDSA", ed25519.PublicKey(raw)}, err
 }
 
-func (k *jwk) curve() (key, error) {
-	x, errX := number("x", k.X)
-	y, errY := number("y", k.Y)
+func (k *jwk) ecdsaKey() (key, error) {
+	x, errX := decodeField("x", k.X)
+	y, errY := decodeField("y", k.Y)
 	if err := errors.Join(errX, errY); err != nil {
 		return key{}, err
 	}
@@ -171,20 +171,20 @@ func (k *jwk) curve() (key, error) {
 	}
 	public, err := ecdsa.ParseUncompressedPublicKey(elliptic.P256(), append(append([]byte{4}, x...), y...))
 	if err != nil {
-		return key{}, errors.New("x and y are no point of the curve")
+		return key{}, errors.New("x and y are not a point on the curve")
 	}
 	return key{"ES256", public}, nil
 }
 
-func (k *jwk) rsa() (key, error) {
-	n, errN := number("n", k.N)
-	e, errE := number("e", k.E)
+func (k *jwk) rsaKey() (key, error) {
+	n, errN := decodeField("n", k.N)
+	e, errE := decodeField("e", k.E)
 	if err := errors.Join(errN, errE); err != nil {
 		return key{}, err
 	}
 	modulus, exponent := new(big.Int).SetBytes(n), new(big.Int).SetBytes(e)
 	if bits := modulus.BitLen(); bits < rsaBitsMin || bits > rsaBitsMax {
-		return key{}, fmt.Errorf("n has %d bits, %d to %d are possible", bits, rsaBitsMin, rsaBitsMax)
+		return key{}, fmt.Errorf("n has %d bits, want %d to %d", bits, rsaBitsMin, rsaBitsMax)
 	}
 	if exponent.BitLen() > 31 || exponent.Int64() < 3 || exponent.Bit(0) == 0 {
 		return key{}, errors.New("e is not an odd number from 3 to 2147483647")

@@ -15,21 +15,21 @@ import (
 // Limits of a token.
 const (
 	tokenBytesMax = 8192
-	// SubjectBytesMax is the longest name of an account.
+	// SubjectBytesMax is the maximum length of an account name (the sub claim).
 	SubjectBytesMax = 200
-	// Leeway is how far the clock of the site that signs may be from ours.
+	// Leeway is the tolerated clock skew between the signing site and the verifier.
 	Leeway = 30 * time.Second
 )
 
-// Fault says why a token is not valid. Clients may see its text.
+// Fault is the error for an invalid token. Its text is safe to show to clients.
 type Fault struct {
-	Reason string // one word for programs: of Reasons, or "claim" from Claims.Date
-	Detail string // a sentence for people: what is wrong and what to do
+	Reason string // machine-readable: one of Reasons, or "claim" from Claims.Date
+	Detail string // human-readable cause and remedy
 }
 
 func (f *Fault) Error() string { return f.Reason + ": " + f.Detail }
 
-// Reasons are why a token is not believed.
+// Reasons lists the values of Fault.Reason that a Verifier returns.
 var Reasons = []string{"malformed", "algorithm", "unknown-key", "signature", "expired", "not-yet-valid", "no-expiry",
 	"issuer", "audience", "subject"}
 
@@ -40,15 +40,16 @@ type Verifier struct {
 	unknownKeys      atomic.Uint64
 }
 
-// NewVerifier reads the site's keys, a JWK set. audience is what the aud of a token has to name; issuer is what its iss
-// has to be, "" for anything. Every error wraps ErrKeys.
+// NewVerifier returns a Verifier for the keys in a JWK set. A token's aud claim must include audience, and its iss
+// claim must equal issuer unless that is empty. Every error wraps ErrKeys.
 func NewVerifier(set []byte, issuer, audience string) (*Verifier, error) {
 	v := &Verifier{issuer: issuer, audience: audience}
 	if err := v.SetKeys(set); err != nil {
 		return nil, err
 	}
 	if audience == "" {
-		return nil, fmt.Errorf("%w: without an audience a token that the site made for something else would do", ErrKeys)
+		return nil, fmt.Errorf("%w: an audience is required, or tokens that the site issued for other purposes would be "+
+			"accepted", ErrKeys)
 	}
 	return v, nil
 }
@@ -68,7 +69,7 @@ func (v *Verifier) SkippedKeys() string { return strings.Join(v.set.Load().skipp
 // UnknownKeys returns how many tokens have been rejected with the reason unknown-key.
 func (v *Verifier) UnknownKeys() uint64 { return v.unknownKeys.Load() }
 
-// Account returns the account that a token names, or a *Fault. now is the ledger's time.
+// Account verifies a token and returns its subject. now should come from the ledger's clock. Errors have type *Fault.
 func (v *Verifier) Account(text string, now time.Time) (string, error) {
 	claims, err := v.Claims(text, now)
 	if err != nil {
@@ -77,12 +78,12 @@ func (v *Verifier) Account(text string, now time.Time) (string, error) {
 	return claims.Subject, nil
 }
 
-// Claims returns what a token says, whose Subject is the account, or a *Fault.
+// Claims verifies a token and returns its claims, whose Subject is the account. Errors have type *Fault.
 func (v *Verifier) Claims(text string, now time.Time) (*Claims, error) {
 	if len(text) > tokenBytesMax {
 		return nil, &Fault{"malformed", fmt.Sprintf("The token is longer than %d bytes.", tokenBytesMax)}
 	}
-	if strings.ContainsAny(text, "\r\n") { // encoding/base64 reads over them, and so one token would have many texts
+	if strings.ContainsAny(text, "\r\n") { // encoding/base64 ignores them, which would make tokens malleable
 		return nil, &Fault{"malformed", "There is a line break in the token."}
 	}
 	set := v.set.Load()
@@ -95,24 +96,24 @@ func (v *Verifier) Claims(text string, now time.Time) (*Claims, error) {
 		options = append(options, jwt.WithIssuer(v.issuer))
 	}
 	var claims Claims
-	if _, err := jwt.NewParser(options...).ParseWithClaims(text, &claims, set.keyOf); err != nil {
-		fault := v.fault(err, &claims.RegisteredClaims, set.algorithms)
+	if _, err := jwt.NewParser(options...).ParseWithClaims(text, &claims, set.lookupKey); err != nil {
+		fault := v.classifyError(err, &claims.RegisteredClaims, set.algorithms)
 		if fault.Reason == "unknown-key" {
 			v.unknownKeys.Add(1)
 		}
 		return nil, fault
 	}
-	if detail := wrongSubject(claims.Subject); detail != "" {
+	if detail := subjectProblem(claims.Subject); detail != "" {
 		return nil, &Fault{"subject", detail}
 	}
 	return &claims, nil
 }
 
-// keyOf finds the key that a token names. It must be a key of the token's algorithm: a public key is no secret that a
-// MAC could be made with.
-func (s *keySet) keyOf(t *jwt.Token) (any, error) {
-	if _, ok := t.Header["crit"]; ok { // RFC 7515, 4.1.11: what is not understood must not be passed over
-		return nil, &Fault{"malformed", "The token asks for an extension (crit) that is not known here."}
+// lookupKey returns the key selected by a token's kid. The key must match the token's algorithm, so that a public key
+// cannot be used as an HMAC secret.
+func (s *keySet) lookupKey(t *jwt.Token) (any, error) {
+	if _, ok := t.Header["crit"]; ok { // RFC 7515, 4.1.11: unknown critical extensions must be rejected
+		return nil, &Fault{"malformed", "The token requires an unsupported extension (crit)."}
 	}
 	kid, _ := t.Header["kid"].(string)
 	k, found := s.keys[kid]
@@ -123,7 +124,7 @@ func (s *keySet) keyOf(t *jwt.Token) (any, error) {
 	}
 	switch {
 	case !found && kid == "":
-		return nil, &Fault{"unknown-key", "The token does not say which key has signed it (kid), and there are several."}
+		return nil, &Fault{"unknown-key", "The token has no key ID (kid), and several keys are configured."}
 	case !found:
 		return nil, &Fault{"unknown-key",
 			"The token names a key (kid) that is not known here; get a fresh one from the site."}
@@ -133,8 +134,9 @@ func (s *keySet) keyOf(t *jwt.Token) (any, error) {
 	return k.verify, nil
 }
 
-// fault says what is wrong, the first thing first: who cannot sign learns nothing about the rest.
-func (v *Verifier) fault(err error, claims *jwt.RegisteredClaims, algorithms []string) *Fault {
+// classifyError converts a jwt error to a Fault. Signature errors take precedence, so a forged token reveals nothing
+// about the expected claims.
+func (v *Verifier) classifyError(err error, claims *jwt.RegisteredClaims, algorithms []string) *Fault {
 	var own *Fault
 	if errors.As(err, &own) {
 		return own
@@ -151,36 +153,37 @@ func (v *Verifier) fault(err error, claims *jwt.RegisteredClaims, algorithms []s
 		{jwt.ErrTokenSignatureInvalid, "signature", "The token's signature is wrong."},
 		{jwt.ErrTokenExpired, "expired", "The token has expired. " + again},
 		{jwt.ErrTokenNotValidYet, "not-yet-valid", "The token is not valid yet (nbf)."},
-		{jwt.ErrTokenUsedBeforeIssued, "not-yet-valid", "The token comes from the future (iat): the site's clock is ahead."},
-		{jwt.ErrTokenInvalidAudience, "audience", fmt.Sprintf("The token is for somebody else: its aud has to be %q.",
+		{jwt.ErrTokenUsedBeforeIssued, "not-yet-valid",
+			"The token was issued in the future (iat): the site's clock is ahead."},
+		{jwt.ErrTokenInvalidAudience, "audience", fmt.Sprintf("The token has the wrong audience: its aud has to be %q.",
 			v.audience)},
-		{jwt.ErrTokenInvalidIssuer, "issuer", fmt.Sprintf("The token comes from somebody else: its iss has to be %q.",
+		{jwt.ErrTokenInvalidIssuer, "issuer", fmt.Sprintf("The token has the wrong issuer: its iss has to be %q.",
 			v.issuer)},
 	} {
 		if errors.Is(err, known.err) {
 			return &Fault{known.reason, known.detail}
 		}
 	}
-	switch { // a claim that is needed is missing
+	switch { // a required claim is missing
 	case claims.ExpiresAt == nil:
-		return &Fault{"no-expiry", "The token has no end (exp)."}
+		return &Fault{"no-expiry", "The token has no expiry (exp)."}
 	case len(claims.Audience) == 0 || claims.Audience[0] == "":
-		return &Fault{"audience", fmt.Sprintf("The token does not say whom it is for: its aud has to be %q.", v.audience)}
+		return &Fault{"audience", fmt.Sprintf("The token has no audience: its aud has to be %q.", v.audience)}
 	case v.issuer != "" && claims.Issuer == "":
-		return &Fault{"issuer", fmt.Sprintf("The token does not say who made it: its iss has to be %q.", v.issuer)}
+		return &Fault{"issuer", fmt.Sprintf("The token has no issuer: its iss has to be %q.", v.issuer)}
 	}
 	return &Fault{"malformed", "The token's claims cannot be read."}
 }
 
-// wrongSubject says what is wrong with the name of an account.
-func wrongSubject(text string) string {
+// subjectProblem describes why a sub claim is invalid, or returns "" if it is valid.
+func subjectProblem(text string) string {
 	switch {
 	case text == "":
-		return "The token names nobody (sub)."
+		return "The token has no subject (sub)."
 	case len(text) > SubjectBytesMax:
 		return fmt.Sprintf("The token's sub is longer than %d bytes.", SubjectBytesMax)
 	case !utf8.ValidString(text) || strings.ContainsFunc(text, unicode.IsControl):
-		return "The token's sub has characters that are no text."
+		return "The token's sub contains control characters or invalid UTF-8."
 	}
 	return ""
 }

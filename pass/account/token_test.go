@@ -21,7 +21,7 @@ import (
 
 var noon = time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
 
-// site is an organiser's site that signs, with a key of each kind.
+// site simulates an organiser's site, with a signing key for each algorithm.
 type site struct {
 	t       testing.TB
 	secret  []byte
@@ -48,7 +48,7 @@ func newSite(t testing.TB) *site {
 
 func b64(raw []byte) string { return base64.RawURLEncoding.EncodeToString(raw) }
 
-// keys are the public parts, and the secret.
+// keys returns the site's verification keys as JWKs.
 func (s *site) keys() []string {
 	point, err := s.curve.PublicKey.Bytes()
 	if err != nil {
@@ -74,7 +74,7 @@ func (s *site) verifier() *Verifier {
 	return v
 }
 
-// claims are good ones; a change of nil takes a claim out.
+// claims returns valid claims with changes applied. A nil value removes a claim.
 func claims(changes map[string]any) jwt.MapClaims {
 	c := jwt.MapClaims{"sub": "u_812", "aud": "ticketrush", "iss": "https://tickets.example", "iat": noon.Unix(),
 		"exp": noon.Add(5 * time.Minute).Unix()}
@@ -103,7 +103,7 @@ func sign(t testing.TB, method jwt.SigningMethod, key any, header map[string]any
 
 func kid(id string) map[string]any { return map[string]any{"kid": id} }
 
-func TestTokensOfEachKind(t *testing.T) {
+func TestValidTokensOfEachAlgorithm(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	v := s.verifier()
@@ -134,7 +134,7 @@ func TestTokensOfEachKind(t *testing.T) {
 	}
 }
 
-func TestFaults(t *testing.T) {
+func TestInvalidTokenReasons(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	v := s.verifier()
@@ -203,12 +203,12 @@ func TestFaults(t *testing.T) {
 	}
 	for _, reason := range Reasons {
 		if !seen[reason] {
-			t.Errorf("no token is refused as %s", reason)
+			t.Errorf("no case is rejected with reason %s", reason)
 		}
 	}
 }
 
-func TestKeysThatAreNone(t *testing.T) {
+func TestInvalidKeySets(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	good := s.keys()
@@ -246,8 +246,7 @@ func TestKeysThatAreNone(t *testing.T) {
 	}
 }
 
-// FuzzAccount: whatever the header says, it is refused with a reason of the list, or it is a token that a key of the
-// site has signed.
+// FuzzAccount checks that a token is either rejected with one of Reasons or was signed by one of the site's keys.
 func FuzzAccount(f *testing.F) {
 	s := newSite(f)
 	v := s.verifier()
@@ -270,7 +269,7 @@ func FuzzAccount(f *testing.F) {
 		var fault *Fault
 		switch {
 		case err == nil && (!signed[text] || got != "u_812"):
-			t.Fatalf("%q is believed to be %q", text, got)
+			t.Fatalf("%q was accepted as account %q", text, got)
 		case err != nil && (!errors.As(err, &fault) || !slices.Contains(Reasons, fault.Reason) ||
 			fault.Detail == "" || got != ""):
 			t.Fatalf("%q: %q, %v", text, got, err)
@@ -278,7 +277,7 @@ func FuzzAccount(f *testing.F) {
 	})
 }
 
-// FuzzKeys: a set of keys is refused as such, or can be used.
+// FuzzKeys checks that a key set is either rejected with ErrKeys or usable.
 func FuzzKeys(f *testing.F) {
 	s := newSite(f)
 	f.Add(s.set())

@@ -1,6 +1,6 @@
 //go:build !race
 
-// The race detector makes sync.Pool forget at random, so allocations are counted without it.
+// The race detector makes sync.Pool drop items at random, so this test is excluded from race builds.
 
 package draw
 

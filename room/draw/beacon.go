@@ -7,7 +7,7 @@ import (
 	"unicode/utf8"
 )
 
-// Limits of a beacon's fields, in bytes; the round fits a JavaScript number.
+// Maximum sizes of a beacon's fields in bytes. The round must fit in a JavaScript number.
 const (
 	sourceMax    = 200
 	valueMax     = 200
@@ -15,26 +15,27 @@ const (
 	roundMax     = 1<<53 - 1
 )
 
-// Mode says what a draw's order rests on.
+// Mode identifies the source of a draw's randomness.
 type Mode string
 
-// The modes.
+// Values of Mode.
 const (
 	ModeOperator Mode = "operator" // the operator's secret alone
-	ModeEntered  Mode = "entered"  // a public value that ops typed in; whoever remembers it can compare
-	ModeDrand    Mode = "drand"    // a round of drand, with a signature that is checked
+	ModeEntered  Mode = "entered"  // a public value that the operator entered; verify it manually
+	ModeDrand    Mode = "drand"    // a drand round, verified by its signature
 )
 
-// Beacon is a value that nobody knew when the list was sealed. The zero value is none: the mode "operator".
+// Beacon is a public random value that was unknown when the list was sealed. The zero value means no beacon
+// (ModeOperator).
 type Beacon struct {
-	Source string `json:"source"` // QuicknetSource, or what ops named, such as "lotto 6/49 of 2026-12-01"
-	Round  uint64 `json:"round"`  // of the source; 0 where it has no rounds
-	// of drand the randomness, 64 lower-case hexadecimal digits; else as entered
+	Source string `json:"source"` // QuicknetSource, or a name such as "lotto 6/49 of 2026-12-01"
+	Round  uint64 `json:"round"`  // 0 if the source has no rounds
+	// Value is drand's randomness as 64 lower-case hexadecimal digits, or the value that the operator entered.
 	Value     string `json:"value"`
-	Signature string `json:"signature,omitempty"` // of drand, lower-case hexadecimal
+	Signature string `json:"signature,omitempty"` // drand only; lower-case hexadecimal
 }
 
-// Mode returns the mode.
+// Mode returns the mode that b.Source implies.
 func (b *Beacon) Mode() Mode {
 	switch b.Source {
 	case "":
@@ -45,8 +46,8 @@ func (b *Beacon) Mode() Mode {
 	return ModeEntered
 }
 
-// CheckSource reports whether a name may stand for a source whose value ops enter. Check it when the room is
-// configured: at the draw it is too late.
+// CheckSource returns an error if name is not valid for a manually entered beacon source. Call it when the room is
+// configured, because the source cannot be changed after the seal.
 func CheckSource(name string) error {
 	switch {
 	case name == "" || len(name) > sourceMax || !utf8.ValidString(name):
@@ -87,7 +88,8 @@ func (b *Beacon) validate() error {
 	return nil
 }
 
-// Verify checks the signature of a drand beacon. It cannot check a value that ops entered.
+// Verify checks the format of b and, for a drand beacon, its signature. It cannot authenticate a manually entered
+// value.
 func (b *Beacon) Verify() error {
 	if err := b.validate(); err != nil {
 		return err

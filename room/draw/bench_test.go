@@ -10,32 +10,32 @@ import (
 
 const (
 	crowd        = 1_000_000
-	drawMax      = 2 * time.Second // seal and draw of a million, on one core
-	drawBytesMax = 32 << 20        // list, tree and order of a million
+	drawMax      = 2 * time.Second // to seal and draw a million tids on one core
+	drawBytesMax = 32 << 20        // for the list, tree and ranks of a million tids
 	rankMax      = time.Microsecond
 	receiptBytes = 2 << 10
 )
 
-// drawCrowd seals and draws a million, and gives the processor time of both (a busy machine does not count) and what
-// stays in memory.
-func drawCrowd(tb testing.TB) (d *Drawn, seal, draw time.Duration, bytes uint64) {
+// drawMillion seals and draws a million tids. It returns the CPU time of each step, which is unaffected by machine
+// load, and the retained heap size.
+func drawMillion(tb testing.TB) (d *Drawn, seal, draw time.Duration, bytes uint64) {
 	tb.Helper()
 	base := heap()
 	l := numbered(tb, crowd)
-	start := processor(tb)
+	start := cpuTime(tb)
 	s := Seal(l)
-	sealed := processor(tb)
+	sealed := cpuTime(tb)
 	d, err := s.Draw("spring-tour", 1, testSecret, testEntered)
-	end := processor(tb)
+	end := cpuTime(tb)
 	if err != nil || d.N() != crowd {
 		tb.Fatal(err)
 	}
 	return d, sealed - start, end - sealed, heap() - base
 }
 
-// TestAMillionFitsInMemory runs alone: what other tests allocate would be counted.
+// TestAMillionFitsInMemory must not run in parallel, or it would count other tests' allocations.
 func TestAMillionFitsInMemory(t *testing.T) {
-	d, seal, draw, bytes := drawCrowd(t)
+	d, seal, draw, bytes := drawMillion(t)
 	if bytes > drawBytesMax {
 		t.Errorf("a draw of a million keeps %d bytes, at most %d", bytes, drawBytesMax)
 	}
@@ -47,18 +47,18 @@ func TestAMillionFitsInMemory(t *testing.T) {
 	runtime.KeepAlive(d)
 }
 
-// BenchmarkSealAndDraw is a million people: sort, tree, ranks, order. of-limit is the processor time over 2 s, of-32MB
-// what stays in memory over 32 MB.
+// BenchmarkSealAndDraw seals and draws a million tids. The metric of-limit is the CPU time as a fraction of 2 s, and
+// of-32MB the retained memory as a fraction of 32 MB.
 func BenchmarkSealAndDraw(b *testing.B) {
 	var seal, draw time.Duration
 	var bytes uint64
 	for b.Loop() {
-		d, s, o, n := drawCrowd(b)
+		d, s, o, n := drawMillion(b)
 		seal, draw, bytes = seal+s, draw+o, max(bytes, n)
 		runtime.KeepAlive(d)
 	}
 	n := float64(b.N)
-	b.ReportMetric(0, "ns/op") // it has the making of the list in it
+	b.ReportMetric(0, "ns/op") // it would include building the list
 	b.ReportMetric(seal.Seconds()*1000/n, "seal-ms")
 	b.ReportMetric(draw.Seconds()*1000/n, "draw-ms")
 	b.ReportMetric((seal+draw).Seconds()/n/drawMax.Seconds(), "of-limit")
@@ -66,8 +66,8 @@ func BenchmarkSealAndDraw(b *testing.B) {
 	b.ReportMetric(float64(bytes)/drawBytesMax, "of-32MB")
 }
 
-// processor gives the processor time that the test has used.
-func processor(tb testing.TB) time.Duration {
+// cpuTime returns the CPU time that the process has used.
+func cpuTime(tb testing.TB) time.Duration {
 	tb.Helper()
 	var u syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
@@ -83,7 +83,7 @@ func heap() uint64 {
 	return m.HeapAlloc
 }
 
-// BenchmarkRank is what an edge does for each place after the draw. of-limit is over 1 µs.
+// BenchmarkRank measures an edge's cost per place after the draw. The metric of-limit is a fraction of 1 µs.
 func BenchmarkRank(b *testing.B) {
 	r := NewRanker(Hash(nth32(9)))
 	tid := nth(1)
@@ -95,7 +95,7 @@ func BenchmarkRank(b *testing.B) {
 	b.ReportMetric(b.Elapsed().Seconds()/float64(b.N)/rankMax.Seconds(), "of-limit")
 }
 
-// BenchmarkReceipt is one proof among a million; of-2KB is its JSON over 2 KB.
+// BenchmarkReceipt builds one receipt in a draw of a million. The metric of-2KB is its JSON size as a fraction of 2 KB.
 func BenchmarkReceipt(b *testing.B) {
 	d := drawn(b, numbered(b, crowd), round1000)
 	_, text := mustReceipt(b, d, nth(1))

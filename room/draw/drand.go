@@ -13,18 +13,18 @@ import (
 	"github.com/cloudflare/circl/sign/bls"
 )
 
-// QuicknetSource names drand's network "quicknet" in a beacon.
+// QuicknetSource is the Beacon.Source of drand's quicknet network.
 const QuicknetSource = "drand/quicknet"
 
 // Chain is a drand network of the scheme bls-unchained-g1-rfc9380.
 type Chain struct {
-	Hash    string        // names it in drand's HTTP API
-	Genesis time.Time     // when round 1 is out
+	Hash    string        // chain hash in drand's HTTP API
+	Genesis time.Time     // publication time of round 1
 	Period  time.Duration // between two rounds
 	key     func() (*bls.PublicKey[bls.KeyG2SigG1], error)
 }
 
-// What drand publishes about quicknet under /info: https://docs.drand.love.
+// Parameters of quicknet, from its /info endpoint. See https://docs.drand.love.
 const (
 	quicknetHash = "52db9ba70e0cc0f6eaf7803dd07447a1f5477735fd3f661792ba94600c84e971"
 	quicknetKey  = "83cf0f2896adee7eb8b5f01fcad3912212c437e0073e911fb90022d3e760183c8c4b450b6a0a6c3ac6a5776a2d10645" +
@@ -36,7 +36,7 @@ const (
 var quicknet = &Chain{Hash: quicknetHash, Genesis: time.Unix(quicknetGenesis, 0).UTC(), Period: quicknetPeriod,
 	key: parsedOnce(quicknetKey)}
 
-// Quicknet is the network whose beacons are verified: a round each 3 seconds since August 2023.
+// Quicknet returns the only supported drand network. It has published a round every 3 seconds since August 2023.
 func Quicknet() *Chain { return quicknet }
 
 func parsedOnce(text string) func() (*bls.PublicKey[bls.KeyG2SigG1], error) {
@@ -50,8 +50,8 @@ func parsedOnce(text string) func() (*bls.PublicKey[bls.KeyG2SigG1], error) {
 	})
 }
 
-// RoundAfter returns the first round that comes out after t. The seal names it; so nobody knows its value when the list
-// is sealed, provided that the seal is published before TimeOf of the round.
+// RoundAfter returns the first round published after t. A seal that names this round must be published before
+// TimeOf(round), while its value is still unknown.
 func (c *Chain) RoundAfter(t time.Time) uint64 {
 	since := t.Sub(c.Genesis)
 	if since < 0 {
@@ -60,22 +60,22 @@ func (c *Chain) RoundAfter(t time.Time) uint64 {
 	return uint64(since/c.Period) + 2
 }
 
-// TimeOf returns when a round comes out. Relays have it a second or so later.
+// TimeOf returns the publication time of a round. Relays serve it about a second later.
 func (c *Chain) TimeOf(round uint64) time.Time {
 	return c.Genesis.Add(time.Duration(min(round-min(round, 1), uint64(1<<62)/uint64(c.Period))) * c.Period)
 }
 
-// Path returns where a relay of drand, for example https://api.drand.sh, serves a round.
+// Path returns the URL path of a round on a drand relay such as https://api.drand.sh.
 func (c *Chain) Path(round uint64) string { return fmt.Sprintf("/%s/public/%d", c.Hash, round) }
 
-// drandMax bounds an answer of drand's API; one has about 200 bytes.
+// drandMax is the maximum size of a drand response in bytes. A typical one has about 200.
 const drandMax = 4 << 10
 
-// ParseDrand reads what a relay answers, {"round", "randomness", "signature"}, and verifies it: it gives a beacon of
-// exactly this round of quicknet or an error. Where "randomness" is left out it is computed.
+// ParseDrand parses a relay's JSON response, {"round", "randomness", "signature"}, and verifies that it is the given
+// round of quicknet. If "randomness" is absent, it is computed from the signature.
 func ParseDrand(answer []byte, round uint64) (Beacon, error) {
 	if len(answer) > drandMax {
-		return Beacon{}, fmt.Errorf("drand's answer has %d bytes, at most %d are read", len(answer), drandMax)
+		return Beacon{}, fmt.Errorf("drand's response has %d bytes, at most %d are read", len(answer), drandMax)
 	}
 	var in struct {
 		Round      uint64 `json:"round"`
@@ -83,10 +83,10 @@ func ParseDrand(answer []byte, round uint64) (Beacon, error) {
 		Signature  string `json:"signature"`
 	}
 	if err := json.Unmarshal(answer, &in); err != nil {
-		return Beacon{}, fmt.Errorf("drand's answer is not the JSON that is expected: %w", err)
+		return Beacon{}, fmt.Errorf("drand's response is not the expected JSON: %w", err)
 	}
 	if in.Round != round {
-		return Beacon{}, fmt.Errorf("drand answered with round %d, asked was %d", in.Round, round)
+		return Beacon{}, fmt.Errorf("drand returned round %d, want %d", in.Round, round)
 	}
 	signature, err := hex.DecodeString(in.Signature)
 	if err != nil {

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Rounds of quicknet as its relays have them.
+// Relay responses for rounds of quicknet.
 var (
 	round1000 = Beacon{
 		Source: QuicknetSource, Round: 1000, Value: "fe290beca10872ef2fb164d2aa4442de4566183ec51c56ff3cd603d930e54fdd",
@@ -22,7 +22,7 @@ func TestRoundsOfQuicknetVerify(t *testing.T) {
 	if err != nil || b != round1000 {
 		t.Fatalf("%+v %v", b, err)
 	}
-	// A newer round, without the randomness that newer relays leave out.
+	// Newer relays omit the randomness field.
 	b, err = ParseDrand([]byte(`{"round":32281667,`+
 		`"signature":"b0f5ae301358ff87a9d3dd539ed4a07c0148b1ab4f7b61a8ca43c7e9ca7ca9553e4faae9188deb30b2cd1a7f447e3e5b",`+
 		`"previous_signature":""}`), 32281667)
@@ -31,13 +31,13 @@ func TestRoundsOfQuicknetVerify(t *testing.T) {
 	}
 }
 
-func TestDrandAnswersThatAreRefused(t *testing.T) {
+func TestParseDrandRejectsInvalidResponses(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct{ answer, says string }{
 		"empty":           {``, "JSON"},
 		"a page":          {`<html>busy</html>`, "JSON"},
 		"endless":         {strings.Repeat(" ", drandMax+1), "bytes"},
-		"another round":   {strings.Replace(answer1000, "1000", "1001", 1), "round 1001, asked was 1000"},
+		"another round":   {strings.Replace(answer1000, "1000", "1001", 1), "round 1001, want 1000"},
 		"no signature":    {`{"round":1000}`, "signature"},
 		"not hexadecimal": {strings.Replace(answer1000, "b446", "xyzw", 1), "hexadecimal"},
 		"changed value":   {strings.Replace(answer1000, "fe29", "fe28", 1), "randomness"},

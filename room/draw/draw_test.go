@@ -15,7 +15,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// nth is a tid as they are: a hash.
+// nth returns test tid number n. Like a real tid, it is a hash.
 func nth(n int) Tid {
 	sum := sha256.Sum256(binary.BigEndian.AppendUint64(nil, uint64(n)))
 	return Tid(sum[:tidSize])
@@ -64,9 +64,9 @@ func drawn(tb testing.TB, l *List, beacon Beacon) *Drawn {
 	return d
 }
 
-// TestRuleIsAsWritten has numbers that a second program computed, in another language, from the package documentation
-// alone.
-func TestRuleIsAsWritten(t *testing.T) {
+// TestRuleMatchesSpecification uses test vectors from an independent implementation, written in another language from
+// the package documentation alone.
+func TestRuleMatchesSpecification(t *testing.T) {
 	t.Parallel()
 	tids := make([]Tid, 5)
 	for i := range tids {
@@ -126,7 +126,7 @@ func TestRuleIsAsWritten(t *testing.T) {
 	}
 }
 
-// tidsGen makes lists with repetitions, crowded first bytes and any order.
+// tidsGen generates unordered lists with duplicates and colliding first bytes.
 var tidsGen = rapid.SliceOfN(rapid.Custom(func(t *rapid.T) (tid Tid) {
 	tid[0] = rapid.SampledFrom([]byte{0, 1, 0xfe, 0xff}).Draw(t, "first")
 	tid[15] = byte(rapid.IntRange(0, 60).Draw(t, "last"))
@@ -160,7 +160,7 @@ func TestTheListIsASet(t *testing.T) {
 	})
 }
 
-// naiveRoot is section 2.1 of RFC 6962 as it stands there.
+// naiveRoot is a literal implementation of RFC 6962, section 2.1.
 func naiveRoot(tids []Tid) Hash {
 	switch len(tids) {
 	case 0:
@@ -176,14 +176,15 @@ func naiveRoot(tids []Tid) Hash {
 	return sha256.Sum256(slices.Concat([]byte{1}, left[:], right[:]))
 }
 
-// TestEachOrdinalOnce also has ranks that several tids share, which no real seed will ever show.
+// TestEachOrdinalOnce checks that ordinals are unique, including for tied ranks, which real seeds practically never
+// produce.
 func TestEachOrdinalOnce(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		s := Seal(listOf(t, tidsGen.Draw(rt, "tids")...))
 		ranks := uint64(rapid.IntRange(1, 40).Draw(rt, "ranks"))
 		d := &Drawn{Sealed: s, rank: func(tid *Tid) uint64 { return Class<<ClassShift + uint64(tid[0]+tid[15])%ranks }}
-		d.order(d.rank)
+		d.computeRanks(d.rank)
 
 		order := slices.Collect(s.Tids())
 		slices.SortStableFunc(order, func(a, b Tid) int {
@@ -195,11 +196,11 @@ func TestEachOrdinalOnce(t *testing.T) {
 				rt.Fatalf("%x: rank %d, ordinal %d, want %d", tid, rank, ordinal, i+1)
 			}
 		}
-		if d.RankAt(0) != before || d.RankAt(-5) != before || d.CountUpTo(before) != 0 {
-			rt.Fatal("before the first there must be nobody")
+		if d.RankAt(0) != belowLobby || d.RankAt(-5) != belowLobby || d.CountUpTo(belowLobby) != 0 {
+			rt.Fatal("tids are counted before the first ordinal")
 		}
 		if n := d.N(); n > 0 && (d.RankAt(n+7) != d.RankAt(n) || d.CountUpTo(d.RankAt(n)) != n) {
-			rt.Fatal("after the last there must be nobody")
+			rt.Fatal("tids are counted after the last ordinal")
 		}
 		checkHistogram(rt, d, rapid.IntRange(-1, 50).Draw(rt, "points"))
 	})
@@ -220,8 +221,8 @@ func checkHistogram(rt *rapid.T, d *Drawn, limit int) {
 	}
 }
 
-// TestTreeIsThatOfTlog has sizes around the subtrees that are kept, and all proofs.
-func TestTreeIsThatOfTlog(t *testing.T) {
+// TestTreeMatchesTlog checks roots and proofs at sizes around those of the cached subtrees.
+func TestTreeMatchesTlog(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{0, 1, 2, 255, 256, 257, 511, 512, 700, 1025} {
 		s := Seal(numbered(t, n))
@@ -259,15 +260,15 @@ func TestListIsStoredAndReloadedInPieces(t *testing.T) {
 			t.Errorf("from %d: root %v, want %v", from, got, want)
 		}
 	}
-	if err := l.AppendRaw(make([]byte, 17)); !errors.Is(err, errTorn) || l.Len() != n {
+	if err := l.AppendRaw(make([]byte, 17)); !errors.Is(err, errPartialTid) || l.Len() != n {
 		t.Errorf("17 bytes: %v, %d tids", err, l.Len())
 	}
 	full := List{n: ListMax}
 	if err := full.Append(Tid{}); !errors.Is(err, ErrListFull) {
-		t.Errorf("one more than the most: %v", err)
+		t.Errorf("appending beyond ListMax: %v", err)
 	}
 	if err := (&List{n: ListMax - 1}).AppendRaw(make([]byte, 32)); !errors.Is(err, ErrListFull) {
-		t.Errorf("two for one place: %v", err)
+		t.Errorf("appending two tids with room for one: %v", err)
 	}
 	Seal(l)
 	if l.Len() != 0 || l.Append(nth(1)) != nil || l.Len() != 1 {
@@ -275,7 +276,7 @@ func TestListIsStoredAndReloadedInPieces(t *testing.T) {
 	}
 }
 
-func TestDrawRefusesWhatNobodyCouldVerify(t *testing.T) {
+func TestDrawRejectsInvalidTerms(t *testing.T) {
 	t.Parallel()
 	s := Seal(numbered(t, 3))
 	forged := round1000
@@ -306,8 +307,8 @@ func TestDrawRefusesWhatNobodyCouldVerify(t *testing.T) {
 	}
 }
 
-// TestSourcesThatMayBeNamed: what is accepted when a room is configured has to be accepted at its draw.
-func TestSourcesThatMayBeNamed(t *testing.T) {
+// TestCheckSourceAgreesWithDraw checks that a source accepted at configuration time is also accepted by Draw.
+func TestCheckSourceAgreesWithDraw(t *testing.T) {
 	t.Parallel()
 	s := Seal(numbered(t, 3))
 	for name, ok := range map[string]bool{

@@ -11,12 +11,13 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 )
 
-// FileFormat names the format of a published draw: a line of JSON, the Header, then one line of 32 lower-case
-// hexadecimal digits for each tid, in ascending order. Each line ends with a line feed. So grep finds a tid, and sort
-// -c and wc -l check the list.
+// FileFormat identifies the format of a published draw. The first line is the Header as JSON. Each further line is a
+// tid as 32 lower-case hexadecimal digits, in ascending order. Lines end with a line feed, so grep can find a tid, and
+// sort -c and wc -l can check the list.
 const FileFormat = "ticketrush-draw/1"
 
-// headerMax bounds the first line, in bytes; lineSize is that of all others, with the line feed.
+// headerMax is the maximum size of the first line in bytes. lineSize is the size of every other line, including the
+// line feed.
 const (
 	headerMax = 8 << 10
 	lineSize  = 2*tidSize + 1
@@ -27,7 +28,7 @@ type Header struct {
 	Format string `json:"format"`
 	Terms
 	Seed Hash     `json:"seed"`
-	Log  *LogHead `json:"log,omitempty"` // the room's log when the file was written, with the draw in it
+	Log  *LogHead `json:"log,omitempty"` // a state of the room's log that includes the draw
 }
 
 // LogHead is a size and root of the room's transparency log. As JSON the root is base64, as in the log's checkpoint.
@@ -36,7 +37,7 @@ type LogHead struct {
 	Root tlog.Hash `json:"root"`
 }
 
-// WriteFile publishes the draw: 33 bytes for each tid. log may be nil.
+// WriteFile writes the draw to w in FileFormat, with 33 bytes per tid. log may be nil.
 func (d *Drawn) WriteFile(w io.Writer, log *LogHead) error {
 	out := bufio.NewWriterSize(w, 64<<10)
 	header, err := json.Marshal(Header{Format: FileFormat, Terms: d.terms, Seed: d.seed, Log: log})
@@ -60,8 +61,8 @@ func (d *Drawn) WriteFile(w io.Writer, log *LogHead) error {
 	return nil
 }
 
-// FileReader reads a published draw line by line, with 16 KiB of memory for any size. It returns a *Fault, which names
-// the line, for a malformed file.
+// FileReader streams a published draw using 16 KiB of memory. For a malformed file it returns a *Fault with the line
+// number.
 type FileReader struct {
 	Header Header
 	in     *bufio.Reader
@@ -69,25 +70,25 @@ type FileReader struct {
 	last   key
 }
 
-// NewFileReader reads the header and checks its form; Verify of the numbers in it is VerifyDraw's.
+// NewFileReader reads the header and checks its format. Use VerifyDraw to verify its values.
 func NewFileReader(r io.Reader) (*FileReader, error) {
 	f := &FileReader{in: bufio.NewReaderSize(r, 2*headerMax)}
 	line, err := f.in.ReadSlice('\n')
 	switch {
 	case errors.Is(err, io.EOF) && len(line) == 0:
-		return nil, fault(StepFormat, "the file is empty")
+		return nil, stepErrorf(StepFormat, "the file is empty")
 	case errors.Is(err, bufio.ErrBufferFull), len(line) > headerMax:
-		return nil, fault(StepFormat, "line 1 has more than %d bytes: this is no published draw", headerMax)
+		return nil, stepErrorf(StepFormat, "line 1 has more than %d bytes: this is no published draw", headerMax)
 	case errors.Is(err, io.EOF):
-		return nil, fault(StepFormat, "the file ends within line 1")
+		return nil, stepErrorf(StepFormat, "the file ends within line 1")
 	case err != nil:
 		return nil, err
 	}
 	if err := decode(line, &f.Header); err != nil {
-		return nil, fault(StepFormat, "line 1: %w", err)
+		return nil, stepErrorf(StepFormat, "line 1: %w", err)
 	}
 	if f.Header.Format != FileFormat {
-		return nil, fault(StepFormat, "line 1: the format is %.80q, this program knows %q", f.Header.Format, FileFormat)
+		return nil, stepErrorf(StepFormat, "line 1: the format is %.80q, this program knows %q", f.Header.Format, FileFormat)
 	}
 	if err := f.Header.checkFormat(); err != nil {
 		return nil, err
@@ -95,31 +96,32 @@ func NewFileReader(r io.Reader) (*FileReader, error) {
 	return f, nil
 }
 
-// Next returns the next tid, and io.EOF after the N-th if the file ends there.
+// Next returns the next tid. It returns io.EOF if the file ends after exactly Header.N tids.
 func (f *FileReader) Next() (Tid, error) {
-	where := f.n + 2 // line
+	where := f.n + 2 // line number
 	line, err := f.in.ReadSlice('\n')
 	switch {
 	case errors.Is(err, io.EOF) && len(line) == 0 && f.n == f.Header.N:
 		return Tid{}, io.EOF
 	case errors.Is(err, io.EOF):
-		return Tid{}, fault(StepList, "line %d: the file ends here after %d of %d tids", where, f.n, f.Header.N)
+		return Tid{}, stepErrorf(StepList, "line %d: the file ends here after %d of %d tids", where, f.n, f.Header.N)
 	case err != nil && !errors.Is(err, bufio.ErrBufferFull):
 		return Tid{}, err
 	case f.n == f.Header.N:
-		return Tid{}, fault(StepList, "line %d: there is more than the %d tids that the header announces", where, f.Header.N)
+		return Tid{}, stepErrorf(StepList, "line %d: there is more than the %d tids that the header announces",
+			where, f.Header.N)
 	case len(line) != lineSize:
-		return Tid{}, fault(StepList, "line %d: %d characters where %d hexadecimal digits are wanted",
+		return Tid{}, stepErrorf(StepList, "line %d: %d characters where %d hexadecimal digits are wanted",
 			where, len(line)-1, 2*tidSize)
 	}
 	var tid Tid
 	if err := unhex(tid[:], line[:lineSize-1]); err != nil {
-		return Tid{}, fault(StepList, "line %d: %w", where, err)
+		return Tid{}, stepErrorf(StepList, "line %d: %w", where, err)
 	}
 	k := keyOf(&tid)
 	if f.n > 0 && k.compare(f.last) <= 0 {
-		return Tid{}, fault(StepList, "line %d: %x is not greater than the line before; the list must be sorted and have "+
-			"each tid once", where, tid)
+		return Tid{}, stepErrorf(StepList, "line %d: %x is not greater than the line before; the list must be "+
+			"sorted and have each tid once", where, tid)
 	}
 	f.n, f.last = f.n+1, k
 	return tid, nil

@@ -22,8 +22,8 @@ func published(tb testing.TB, d *Drawn, log *LogHead) string {
 	return out.String()
 }
 
-// faults gives the steps of a report that failed, and their texts.
-func faults(r *Report) (steps []Step, text string) {
+// failedSteps returns a report's failed steps and their messages.
+func failedSteps(r *Report) (steps []Step, text string) {
 	for _, c := range r.Checks {
 		if c.Err != nil {
 			steps = append(steps, c.Step)
@@ -73,12 +73,12 @@ func checkReceipts(t *testing.T, d *Drawn, r *Report, n int) {
 	}
 	if n > 2 {
 		if receipt, _ := mustReceipt(t, d, nth(2)); nth(2) != nth(n/2) && r.CheckReceipt(receipt) == nil {
-			t.Error("the place of nobody asked for was compared")
+			t.Error("CheckReceipt accepted a tid that was not passed to VerifyDraw")
 		}
 	}
 }
 
-func TestFilesThatDoNotHold(t *testing.T) {
+func TestVerifyDrawRejectsCorruptFiles(t *testing.T) {
 	t.Parallel()
 	good := published(t, drawn(t, numbered(t, 300), testEntered), nil)
 	lines := strings.SplitAfter(good, "\n") // the last is empty
@@ -135,7 +135,7 @@ func TestFilesThatDoNotHold(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 			continue
 		}
-		if steps, text := faults(r); r.OK() || !slices.Equal(steps, tc.steps) || !strings.Contains(text, tc.says) {
+		if steps, text := failedSteps(r); r.OK() || !slices.Equal(steps, tc.steps) || !strings.Contains(text, tc.says) {
 			t.Errorf("%s: %v, want %v\n%s", name, steps, tc.steps, text)
 		}
 	}
@@ -143,12 +143,13 @@ func TestFilesThatDoNotHold(t *testing.T) {
 	forged.Round++
 	d := drawn(t, numbered(t, 3), Beacon{})
 	d.terms.Beacon = forged
-	if steps, _ := faults(must(VerifyDraw(strings.NewReader(published(t, d, nil))))); !slices.Contains(steps, StepBeacon) {
+	steps, _ := failedSteps(must(VerifyDraw(strings.NewReader(published(t, d, nil)))))
+	if !slices.Contains(steps, StepBeacon) {
 		t.Errorf("a forged beacon: %v", steps)
 	}
 }
 
-func TestWhatCannotBeReadIsNotCalledWrong(t *testing.T) {
+func TestIOErrorIsNotVerificationFailure(t *testing.T) {
 	t.Parallel()
 	good := published(t, drawn(t, numbered(t, 300), testEntered), nil)
 	for _, size := range []int{0, 10, 5000} {
@@ -159,16 +160,16 @@ func TestWhatCannotBeReadIsNotCalledWrong(t *testing.T) {
 	}
 	d := drawn(t, numbered(t, 5000), testEntered)
 	for _, room := range []int{0, 10, 70_000} {
-		if err := d.WriteFile(&narrow{room}, nil); !errors.Is(err, io.ErrShortWrite) {
+		if err := d.WriteFile(&limitedWriter{room}, nil); !errors.Is(err, io.ErrShortWrite) {
 			t.Errorf("a disk of %d bytes: %v", room, err)
 		}
 	}
 }
 
-// narrow is a disk that is soon full.
-type narrow struct{ left int }
+// limitedWriter fails after a fixed number of bytes, like a full disk.
+type limitedWriter struct{ left int }
 
-func (n *narrow) Write(b []byte) (int, error) {
+func (n *limitedWriter) Write(b []byte) (int, error) {
 	if n.left -= len(b); n.left < 0 {
 		return 0, io.ErrShortWrite
 	}
@@ -192,20 +193,19 @@ func TestRandomDrawsArePublishedAndVerified(t *testing.T) {
 	})
 }
 
-func TestPlacesOfEqualRanksGoByTid(t *testing.T) {
+func TestTiesAreBrokenByTid(t *testing.T) {
 	t.Parallel()
 	tids := []Tid{{1}, {2}, {3}}
 	places := []Place{{Tid: tids[1], Rank: 7, Ordinal: 1}}
 	for _, tid := range tids {
-		count(places, tid, 7)
+		updatePlaces(places, tid, 7)
 	}
 	if want := (Place{Tid: tids[1], Member: true, Rank: 7, Ordinal: 2}); places[0] != want {
 		t.Errorf("%+v, want %+v", places[0], want)
 	}
 }
 
-// FuzzFile: a file that verifies is one that the draw's writer would have written for this list; nothing else may pass,
-// and nothing may panic.
+// FuzzFile checks that VerifyDraw never panics, and accepts only files that WriteFile would produce for their list.
 func FuzzFile(f *testing.F) {
 	for _, n := range []int{0, 1, 5} {
 		f.Add([]byte(published(f, drawn(f, numbered(f, n), testEntered), nil)))
@@ -230,7 +230,7 @@ func FuzzFile(f *testing.F) {
 		h := in.Header
 		d, err := Seal(l).Draw(h.Room, h.Edition, h.Secret, h.Beacon)
 		if err != nil || d.Terms() != h.Terms || d.Seed() != h.Seed {
-			t.Fatalf("verifies, and nobody drew it: %v\n%s", err, file)
+			t.Fatalf("a file that no draw produces was accepted: %v\n%s", err, file)
 		}
 	})
 }

@@ -6,7 +6,7 @@ import (
 	"iter"
 )
 
-// Tid names a visitor within a room. Any type of 16 bytes can be assigned to it.
+// Tid identifies a visitor within a room. It is an alias, so any type based on [16]byte is assignable to it.
 type Tid = [16]byte
 
 const (
@@ -15,16 +15,16 @@ const (
 	chunkSize = chunkTids * tidSize
 )
 
-// ListMax is the most tids of one list: 256 MiB of them.
+// ListMax is the maximum number of tids in a List. A full list takes 256 MiB.
 const ListMax = 1 << 24
 
 // ErrListFull is returned for a list that would grow beyond ListMax.
-var ErrListFull = fmt.Errorf("draw: the list has %d tids and takes no more", ListMax)
+var ErrListFull = fmt.Errorf("draw: the list is full at %d tids", ListMax)
 
-var errTorn = errors.New("draw: raw tids must come in multiples of 16 bytes")
+var errPartialTid = errors.New("draw: raw tids must come in multiples of 16 bytes")
 
-// List is the tids of a lobby in the order in which they came, repetitions included: 16 bytes each and nothing else. It
-// grows by 64 KiB at a time and is never copied. The zero value is an empty list.
+// List holds a lobby's tids in arrival order, including duplicates. It uses 16 bytes per tid and grows in 64 KiB
+// chunks, without copying. The zero value is an empty list.
 type List struct {
 	chunks [][]byte // all full but the last
 	n      int64
@@ -33,7 +33,7 @@ type List struct {
 // Len returns how many tids were appended.
 func (l *List) Len() int64 { return l.n }
 
-// Append adds a tid. It fails with ErrListFull only.
+// Append adds a tid. The only possible error is ErrListFull.
 func (l *List) Append(tid Tid) error {
 	if l.n == ListMax {
 		return ErrListFull
@@ -48,10 +48,10 @@ func (l *List) Append(tid Tid) error {
 	return nil
 }
 
-// AppendRaw adds the tids of a piece that Raw gave. It adds all of them or none.
+// AppendRaw adds the tids in a chunk from Raw. On error it adds none.
 func (l *List) AppendRaw(raw []byte) error {
 	if len(raw)%tidSize != 0 {
-		return fmt.Errorf("%w, and these are %d", errTorn, len(raw))
+		return fmt.Errorf("%w, and these are %d", errPartialTid, len(raw))
 	}
 	if l.n+int64(len(raw)/tidSize) > ListMax {
 		return ErrListFull
@@ -64,8 +64,8 @@ func (l *List) AppendRaw(raw []byte) error {
 	return nil
 }
 
-// Raw returns the tids from number from on (0 is the first) as bytes, in pieces of at most 64 KiB, for a driver to
-// store. A piece is valid, and must not be changed, until the next Append.
+// Raw yields the tids from index from onwards as raw bytes, in chunks of at most 64 KiB. A chunk must not be modified,
+// and is valid until the next Append.
 func (l *List) Raw(from int64) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		for i := max(from, 0); i < l.n; {
@@ -78,7 +78,7 @@ func (l *List) Raw(from int64) iter.Seq[[]byte] {
 	}
 }
 
-// at returns the i-th tid, in place.
+// at returns a pointer to tid i within the list.
 func (l *List) at(i int64) *Tid {
 	return (*Tid)(l.chunks[i/chunkTids][i%chunkTids*tidSize:])
 }

@@ -15,18 +15,18 @@ import (
 // ReceiptFormat names the format of a receipt.
 const ReceiptFormat = "ticketrush-receipt/1"
 
-// receiptMax bounds a receipt, in bytes. One of a million people has about 1,700; long names of a source, escaped, come
-// on top.
+// receiptMax is the maximum size of a receipt in bytes. One for a million visitors has about 1,700, plus the escaped
+// name of the beacon's source.
 const receiptMax = 8 << 10
 
-// Receipt proves a visitor's rank in a draw. As JSON the tid is 32 hexadecimal digits, the rank decimal text
-// (JavaScript's numbers end at 2^53), and each hash of the path base64, as in the proofs of C2SP logs.
+// Receipt proves a visitor's rank in a draw. In JSON, the tid is 32 hexadecimal digits, and the path hashes are base64
+// as in C2SP proofs. The rank is a decimal string, because JavaScript numbers are exact only up to 2^53.
 type Receipt struct {
 	Format string `json:"format"`
 	Terms
 	Tid     TidText    `json:"tid"`
-	Index   int64      `json:"index"` // in the sorted list, from 0 on
-	Path    []PathHash `json:"path"`  // from the leaf upward
+	Index   int64      `json:"index"` // zero-based index in the sorted list
+	Path    []PathHash `json:"path"`  // Merkle inclusion proof, from the leaf upward
 	Rank    uint64     `json:"rank,string"`
 	Ordinal int64      `json:"ordinal"` // 1 to N; the receipt alone does not prove it
 }
@@ -34,24 +34,24 @@ type Receipt struct {
 // TidText is a Tid that is written as 32 lower-case hexadecimal digits.
 type TidText Tid
 
-// String returns the text.
+// String returns the tid in hexadecimal.
 func (t TidText) String() string { return hex.EncodeToString(t[:]) }
 
-// MarshalText returns the text.
+// MarshalText implements encoding.TextMarshaler.
 func (t TidText) MarshalText() ([]byte, error) { return []byte(t.String()), nil }
 
-// UnmarshalText reads the text.
+// UnmarshalText implements encoding.TextUnmarshaler.
 func (t *TidText) UnmarshalText(text []byte) error { return unhex(t[:], text) }
 
-// PathHash is a hash of an inclusion path. Its text is base64.
+// PathHash is a hash in a Merkle inclusion proof. Its text form is base64.
 type PathHash [32]byte
 
-// MarshalText returns the text.
+// MarshalText implements encoding.TextMarshaler.
 func (h PathHash) MarshalText() ([]byte, error) {
 	return base64.StdEncoding.AppendEncode(nil, h[:]), nil
 }
 
-// UnmarshalText reads the text.
+// UnmarshalText implements encoding.TextUnmarshaler.
 func (h *PathHash) UnmarshalText(text []byte) error {
 	raw, err := base64.StdEncoding.Strict().DecodeString(string(text))
 	if err != nil || len(raw) != len(h) {
@@ -61,7 +61,7 @@ func (h *PathHash) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// Receipt returns the proof for a tid; ok says whether it is on the list. It costs about 100 µs.
+// Receipt returns the receipt for tid, and reports whether tid is on the list. It takes about 100 µs.
 func (d *Drawn) Receipt(tid Tid) (r *Receipt, ok bool) {
 	index, ok := d.Index(tid)
 	if !ok {
@@ -75,10 +75,10 @@ func (d *Drawn) Receipt(tid Tid) (r *Receipt, ok bool) {
 	return r, true
 }
 
-// ParseReceipt reads a receipt as JSON. It accepts only what Verify can judge: known fields, each of its form.
+// ParseReceipt parses a JSON receipt, rejecting unknown and malformed fields. It does not verify the receipt.
 func ParseReceipt(text []byte) (*Receipt, error) {
 	if len(text) > receiptMax {
-		return nil, fault(StepFormat, "a receipt has at most %d bytes, this has %d", receiptMax, len(text))
+		return nil, stepErrorf(StepFormat, "a receipt has at most %d bytes, this has %d", receiptMax, len(text))
 	}
 	r := new(Receipt)
 	if err := decode(text, r); err != nil {
@@ -87,7 +87,7 @@ func ParseReceipt(text []byte) (*Receipt, error) {
 	return r, nil
 }
 
-// decode reads one JSON value and nothing after it.
+// decode decodes exactly one JSON value, rejecting unknown fields and trailing data.
 func decode(text []byte, into any) error {
 	dec := json.NewDecoder(bytes.NewReader(text))
 	dec.DisallowUnknownFields()
@@ -100,27 +100,27 @@ func decode(text []byte, into any) error {
 	return nil
 }
 
-// Trusted has what a verifier knows from elsewhere: from the room's signed log, or the page before the opening. Zero
-// hashes are not compared. Without any, a receipt only proves that it agrees with itself.
+// Trusted holds values that the verifier obtained independently, from the room's signed log or from its page before the
+// opening. Zero hashes are not compared. If both are zero, Verify proves only that a receipt is self-consistent.
 type Trusted struct {
 	Commitment Hash
 	Root       Hash
 }
 
-// Verify checks the receipt and gives nil or a *Fault with the first step that fails. It does not prove the ordinal:
-// only that it is one of 1 to N. The published list does.
+// Verify checks the receipt, and returns a *Fault for the first step that fails. It checks only that the ordinal is
+// between 1 and N; Report.CheckReceipt verifies its value.
 func (r *Receipt) Verify(known Trusted) error {
 	if r.Format != ReceiptFormat {
-		return fault(StepFormat, "the format is %q, this program knows %q", r.Format, ReceiptFormat)
+		return stepErrorf(StepFormat, "the format is %q, this program knows %q", r.Format, ReceiptFormat)
 	}
 	if err := r.checkFormat(); err != nil {
 		return err
 	}
 	if known.Commitment != (Hash{}) && known.Commitment != r.Commitment {
-		return fault(StepCommitment, "%w: %v, published was %v", errNotPublished, r.Commitment, known.Commitment)
+		return stepErrorf(StepCommitment, "%w: %v, published was %v", errNotPublished, r.Commitment, known.Commitment)
 	}
 	if known.Root != (Hash{}) && known.Root != r.Root {
-		return fault(StepRoot, "%w: %v, published was %v", errNotPublished, r.Root, known.Root)
+		return stepErrorf(StepRoot, "%w: %v, published was %v", errNotPublished, r.Root, known.Root)
 	}
 	if err := r.checkSecret(); err != nil {
 		return err
@@ -132,17 +132,17 @@ func (r *Receipt) Verify(known Trusted) error {
 		return err
 	}
 	if rank := Rank(r.DeriveSeed(), Tid(r.Tid)); rank != r.Rank {
-		return fault(StepRank, "the rank is %d, by seed and tid it is %d", r.Rank, rank)
+		return stepErrorf(StepRank, "the rank is %d, by seed and tid it is %d", r.Rank, rank)
 	}
 	if r.Ordinal < 1 || r.Ordinal > r.N {
-		return fault(StepOrdinal, "the ordinal is %d of %d", r.Ordinal, r.N)
+		return stepErrorf(StepOrdinal, "the ordinal is %d of %d", r.Ordinal, r.N)
 	}
 	return nil
 }
 
 func (r *Receipt) checkInclusion() error {
 	if r.Index < 0 || r.Index >= r.N {
-		return fault(StepInclusion, "the index is %d in a list of %d", r.Index, r.N)
+		return stepErrorf(StepInclusion, "the index is %d in a list of %d", r.Index, r.N)
 	}
 	path := make(tlog.RecordProof, len(r.Path))
 	for i, h := range r.Path {
@@ -150,7 +150,7 @@ func (r *Receipt) checkInclusion() error {
 	}
 	tid := Tid(r.Tid)
 	if err := tlog.CheckRecord(path, r.N, tlog.Hash(r.Root), r.Index, leafHash(&tid)); err != nil {
-		return fault(StepInclusion, "the path does not lead from the tid to the root: %w", err)
+		return stepErrorf(StepInclusion, "the path does not lead from the tid to the root: %w", err)
 	}
 	return nil
 }

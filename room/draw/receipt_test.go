@@ -45,13 +45,13 @@ func TestEveryMembersReceiptVerifies(t *testing.T) {
 			t.Errorf("%d ordinals among %d people", len(seen), n)
 		}
 		if r, ok := d.Receipt(nth(n)); ok {
-			t.Errorf("a receipt for somebody who was not there: %+v", r)
+			t.Errorf("got a receipt for a tid that is not on the list: %+v", r)
 		}
 	}
 }
 
-// TestAnyChangedByteFails flips each bit of a receipt. What still verifies is the same receipt written differently, or
-// its ordinal, which is not proven.
+// TestAnyChangedByteFails flips each bit of a receipt. It may still verify only if the change is to its spelling or to
+// the ordinal, which a receipt does not prove.
 func TestAnyChangedByteFails(t *testing.T) {
 	t.Parallel()
 	for _, beacon := range []Beacon{{}, testEntered, round1000} {
@@ -59,7 +59,7 @@ func TestAnyChangedByteFails(t *testing.T) {
 		r, text := mustReceipt(t, d, nth(7))
 		changes := []byte{1, 2, 4, 8, 16, 32, 64, 128}
 		if beacon.Mode() == ModeDrand {
-			changes = []byte{1} // each that gets as far as the signature costs two milliseconds
+			changes = []byte{1} // each signature check takes two milliseconds
 		}
 		for i := range text {
 			for _, change := range changes {
@@ -80,7 +80,7 @@ func TestAnyChangedByteFails(t *testing.T) {
 	}
 }
 
-// TestReceiptsOfAnotherDrawFail changes whole fields to what another genuine draw has.
+// TestReceiptsOfAnotherDrawFail replaces whole fields with those of another valid draw.
 func TestReceiptsOfAnotherDrawFail(t *testing.T) {
 	t.Parallel()
 	a, b := drawn(t, numbered(t, 300), testEntered), drawn(t, numbered(t, 301),
@@ -98,7 +98,7 @@ func TestReceiptsOfAnotherDrawFail(t *testing.T) {
 		"secret":     {func(r, _ *Receipt) { r.Secret = other }, StepSecret},
 		"both":       {func(r, _ *Receipt) { r.Secret, r.Commitment = other, other.Commitment() }, StepRank},
 		"root":       {func(r, f *Receipt) { r.Root = f.Root }, StepInclusion},
-		// leaf and path fit a tree of 301 as well: only the seed knows N
+		// The inclusion proof is also valid in a tree of 301 leaves, so only the seed detects a wrong N.
 		"n":           {func(r, _ *Receipt) { r.N++ }, StepRank},
 		"beacon":      {func(r, f *Receipt) { r.Beacon = f.Beacon }, StepRank},
 		"no beacon":   {func(r, _ *Receipt) { r.Beacon = Beacon{} }, StepRank},
@@ -110,7 +110,7 @@ func TestReceiptsOfAnotherDrawFail(t *testing.T) {
 		"long path":   {func(r, _ *Receipt) { r.Path = append(r.Path, PathHash{}) }, StepInclusion},
 		"no path":     {func(r, _ *Receipt) { r.Path = nil }, StepInclusion},
 		"rank":        {func(r, _ *Receipt) { r.Rank-- }, StepRank},
-		"priority":    {func(r, _ *Receipt) { r.Rank &= before }, StepRank},
+		"priority":    {func(r, _ *Receipt) { r.Rank &= belowLobby }, StepRank},
 		"ordinal 0":   {func(r, _ *Receipt) { r.Ordinal = 0 }, StepOrdinal},
 		"ordinal > n": {func(r, _ *Receipt) { r.Ordinal = r.N + 1 }, StepOrdinal},
 		"n < 0":       {func(r, _ *Receipt) { r.N = -1 }, StepFormat},
@@ -133,7 +133,7 @@ func TestReceiptsOfAnotherDrawFail(t *testing.T) {
 	}
 }
 
-// firstHalf gives a member whose path is as long in a list of one more.
+// firstHalf returns a tid whose inclusion proof has the same length in a list with one more tid.
 func firstHalf(d *Drawn) Tid {
 	for tid := range d.Tids() {
 		return tid
@@ -141,7 +141,7 @@ func firstHalf(d *Drawn) Tid {
 	panic("empty")
 }
 
-func TestReceiptsThatAreNoReceipts(t *testing.T) {
+func TestMalformedReceipts(t *testing.T) {
 	t.Parallel()
 	_, good := mustReceipt(t, drawn(t, numbered(t, 3), testEntered), nth(1))
 	swap := func(was, is string) string {
@@ -173,8 +173,7 @@ func TestReceiptsThatAreNoReceipts(t *testing.T) {
 	}
 }
 
-// FuzzReceipt must never find a receipt that verifies against the root of a draw for a tid, rank or N that is not in
-// that draw.
+// FuzzReceipt checks that no receipt with a wrong tid, rank or N verifies against a draw's root.
 func FuzzReceipt(f *testing.F) {
 	d := drawn(f, numbered(f, 40), testEntered)
 	terms := d.Terms()

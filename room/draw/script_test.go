@@ -23,15 +23,15 @@ func TestScriptIsSmall(t *testing.T) {
 	}
 }
 
-// scriptCase is a receipt and what Go says of it.
+// scriptCase is a receipt and the result of verifying it in Go.
 type scriptCase struct {
 	Receipt json.RawMessage `json:"receipt"`
 	Known   map[string]Hash `json:"known,omitempty"`
 	Step    Step            `json:"step"`
 }
 
-// TestScriptAgreesWithGo gives the script receipts that hold and receipts with a bit flipped, and compares step by
-// step. It needs node; where there is none, the walk in Chromium (make browser) still runs the script.
+// TestScriptAgreesWithGo checks that verify.js and Go report the same step for valid and bit-flipped receipts. It needs
+// Node.js; `make browser` also runs the script, in Chromium.
 func TestScriptAgreesWithGo(t *testing.T) {
 	t.Parallel()
 	node, err := exec.LookPath("node")
@@ -44,22 +44,22 @@ func TestScriptAgreesWithGo(t *testing.T) {
 		d := drawn(t, numbered(t, n), beacon)
 		for i := range min(n, 8) {
 			_, text := mustReceipt(t, d, nth(i))
-			cases = append(cases, judge(text, Trusted{}))
+			cases = append(cases, verifyInGo(text, Trusted{}))
 		}
 		_, text := mustReceipt(t, d, nth(0))
 		terms := d.Terms()
 		other := terms.Root
 		other[0]++
-		cases = append(cases, judge(text, Trusted{terms.Commitment, terms.Root}), judge(text, Trusted{Root: other}),
-			judge(text, Trusted{Commitment: other}))
-		cases = append(cases, judge(bytes.Replace(text, []byte(`"ordinal":`), []byte(`"ordinal":9`), 1), Trusted{}))
+		cases = append(cases, verifyInGo(text, Trusted{terms.Commitment, terms.Root}), verifyInGo(text, Trusted{Root: other}),
+			verifyInGo(text, Trusted{Commitment: other}))
+		cases = append(cases, verifyInGo(bytes.Replace(text, []byte(`"ordinal":`), []byte(`"ordinal":9`), 1), Trusted{}))
 		cases = append(cases, flips(text)...)
 	}
 	runScript(t, node, cases)
 }
 
-// judge asks Go.
-func judge(text []byte, known Trusted) scriptCase {
+// verifyInGo returns a test case with the result of the Go implementation.
+func verifyInGo(text []byte, known Trusted) scriptCase {
 	c := scriptCase{Receipt: text, Known: map[string]Hash{}}
 	if known.Commitment != (Hash{}) {
 		c.Known["commitment"] = known.Commitment
@@ -77,8 +77,8 @@ func judge(text []byte, known Trusted) scriptCase {
 	return c
 }
 
-// flips changes a bit of each byte of a receipt. Left out is what JSON allows Go and JavaScript to read differently:
-// names of fields in another case or repeated; and the signature of drand, which the script does not check.
+// flips returns receipts with one bit flipped in each byte. It omits changes that Go and JavaScript parse differently
+// (the case or repetition of field names), and the drand signature, which the script does not check.
 func flips(text []byte) (cases []scriptCase) {
 	for i := range text {
 		changed := append([]byte(nil), text...)
@@ -87,7 +87,7 @@ func flips(text []byte) (cases []scriptCase) {
 		if json.Unmarshal(changed, &fields) != nil || !sameNames(text, changed) {
 			continue
 		}
-		if c := judge(changed, Trusted{}); c.Step != StepBeacon {
+		if c := verifyInGo(changed, Trusted{}); c.Step != StepBeacon {
 			cases = append(cases, c)
 		}
 	}
@@ -114,7 +114,7 @@ func sameNames(a, b []byte) bool {
 	return fmt.Sprint(names(a)) == fmt.Sprint(names(b))
 }
 
-// runScript has node judge the cases.
+// runScript verifies the cases with Node.js and compares the results.
 func runScript(t *testing.T, node string, cases []scriptCase) {
 	t.Helper()
 	dir := t.TempDir()
@@ -150,7 +150,7 @@ console.log(JSON.stringify(out));`
 	for i, c := range cases {
 		steps[c.Step]++
 		if c.Step == StepFormat && got[i].Step == StepRank {
-			continue // the script does not tell a rank that is no number from a wrong one
+			continue // the script does not distinguish a non-numeric rank from a wrong one
 		}
 		if got[i].Step != c.Step || got[i].OK != (c.Step == "") {
 			if bad++; bad < 5 {

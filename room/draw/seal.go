@@ -5,15 +5,15 @@ import (
 	"sort"
 )
 
-// Sealed is the list of a draw as a sorted set, with its Merkle tree: 16.3 bytes for each tid. It never changes.
+// Sealed is a draw's list as a sorted set, with its Merkle tree. It is immutable, and uses 16.3 bytes per tid.
 type Sealed struct {
 	list List
 	tree *tree
 	root Hash
 }
 
-// Seal sorts the list, removes repetitions and hashes it: about 0.4 s for a million on one core. It takes the list's
-// memory over and leaves it empty: the list in the order of arrival has to be stored before.
+// Seal sorts, deduplicates and hashes the list, in about 0.4 s per million tids on one core. It takes over the list's
+// memory and leaves l empty, so store the list first.
 func Seal(l *List) *Sealed {
 	s := &Sealed{list: *l}
 	*l = List{}
@@ -35,7 +35,7 @@ func (s *Sealed) Has(tid Tid) bool {
 	return ok
 }
 
-// Index returns the number of the tid in the sorted list, from 0 on.
+// Index returns the zero-based index of tid in the sorted list, and reports whether it is present.
 func (s *Sealed) Index(tid Tid) (int64, bool) {
 	k := keyOf(&tid)
 	i := int64(sort.Search(int(s.list.n), func(i int) bool { return keyOf(s.list.at(int64(i))).compare(k) >= 0 }))

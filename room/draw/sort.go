@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// key is a tid as two numbers: they compare several times faster than 16 bytes.
+// key is a tid as two integers, which compare several times faster than 16 bytes.
 type key struct{ hi, lo uint64 }
 
 func keyOf(tid *Tid) key {
@@ -25,9 +25,8 @@ func (k key) put(tid *Tid) {
 	binary.BigEndian.PutUint64(tid[8:], k.lo)
 }
 
-// sortSet sorts the list in place and removes repetitions. A copy of a million tids would cost as much again as the
-// list; so they are first swapped into 256 groups by their first byte, and each group is sorted in a buffer of its
-// size. Tids are hashes: the groups are of one size.
+// sortSet sorts and deduplicates the list in place. To avoid a full copy, it partitions the tids into 256 groups by
+// first byte, and sorts each group in a small buffer. Tids are hashes, so the groups are of similar size.
 func (l *List) sortSet() {
 	bounds := l.group()
 	var buffer []key
@@ -45,7 +44,7 @@ func (l *List) sortSet() {
 	l.compact()
 }
 
-// group swaps the tids so that their first bytes ascend, and gives where each byte's group begins.
+// group partitions the tids in place by first byte, and returns the start of each group.
 func (l *List) group() (bounds [257]int64) {
 	for i := range l.n {
 		bounds[int(l.at(i)[0])+1]++
@@ -57,7 +56,7 @@ func (l *List) group() (bounds [257]int64) {
 	for b := range 256 {
 		for next[b] < bounds[b+1] {
 			tid := l.at(next[b])
-			// Until the tid that belongs here comes by, each goes to the next free place of its own group.
+			// Swap each misplaced tid into its own group until one that belongs here turns up.
 			for home := int(tid[0]); home != b; home = int(tid[0]) {
 				other := l.at(next[home])
 				*tid, *other = *other, *tid
@@ -69,7 +68,7 @@ func (l *List) group() (bounds [257]int64) {
 	return bounds
 }
 
-// compact removes repetitions from the sorted list.
+// compact removes duplicates from the sorted list.
 func (l *List) compact() {
 	if l.n == 0 {
 		return

@@ -12,32 +12,32 @@ import (
 	"unicode/utf8"
 )
 
-// Rule names this way to draw. It is published with the commitment, and is part of the seed.
+// Rule identifies the draw algorithm. It is published with the commitment, and is an input of the seed.
 const Rule = "ticketrush/draw/v1"
 
-// roomMax bounds a room's name, in bytes.
+// roomMax is the maximum length of a room name in bytes.
 const roomMax = 100
 
-// Hash is a SHA-256 hash. Its text is 64 lower-case hexadecimal digits.
+// Hash is a SHA-256 hash. Its text form is 64 lower-case hexadecimal digits.
 type Hash [sha256.Size]byte
 
-// String returns the text.
+// String returns the hash in hexadecimal.
 func (h Hash) String() string { return hex.EncodeToString(h[:]) }
 
-// MarshalText returns the text.
+// MarshalText implements encoding.TextMarshaler.
 func (h Hash) MarshalText() ([]byte, error) { return []byte(h.String()), nil }
 
-// UnmarshalText reads the text.
+// UnmarshalText implements encoding.TextUnmarshaler.
 func (h *Hash) UnmarshalText(text []byte) error { return unhex(h[:], text) }
 
-// Secret is what the operator commits to before the lobby opens and reveals with the draw. It prints as nothing:
-// whoever knows it early can compute the draw, but for the beacon.
+// Secret is the random value that the operator commits to before the lobby opens and reveals with the draw. It is
+// redacted when printed, because without a beacon it would let a reader predict the draw.
 type Secret [32]byte
 
-// NewSecret reads a secret from a source of chance, crypto/rand.Reader outside tests.
+// NewSecret reads a secret from random, which should be crypto/rand.Reader outside tests.
 func NewSecret(random io.Reader) (s Secret, err error) {
 	if _, err = io.ReadFull(random, s[:]); err != nil {
-		return Secret{}, fmt.Errorf("draw: make a secret: %w", err)
+		return Secret{}, fmt.Errorf("draw: generate a secret: %w", err)
 	}
 	return s, nil
 }
@@ -54,10 +54,10 @@ func (s Secret) GoString() string { return "(secret)" }
 // MarshalText reveals the secret: 64 lower-case hexadecimal digits.
 func (s Secret) MarshalText() ([]byte, error) { return []byte(hex.EncodeToString(s[:])), nil }
 
-// UnmarshalText reads the digits.
+// UnmarshalText parses the output of MarshalText.
 func (s *Secret) UnmarshalText(text []byte) error { return unhex(s[:], text) }
 
-// unhex decodes hexadecimal digits, of which there is one way to write them.
+// unhex decodes exactly len(out) bytes of lower-case hexadecimal, so that each value has one encoding.
 func unhex(out, text []byte) error {
 	if len(text) != 2*len(out) {
 		return fmt.Errorf("%d characters where %d hexadecimal digits are wanted", len(text), 2*len(out))
@@ -68,7 +68,7 @@ func unhex(out, text []byte) error {
 	return nil
 }
 
-// Terms are all that settles a draw beside the list itself. Everything in them is public once the draw is done.
+// Terms holds all inputs of a draw except the list itself. They are public once the draw is made.
 type Terms struct {
 	Room       string `json:"room"`
 	Edition    uint16 `json:"edition"`
@@ -80,7 +80,7 @@ type Terms struct {
 	Beacon     Beacon `json:"beacon"`
 }
 
-// DeriveSeed computes the key of the draw; the package documentation has the encoding.
+// DeriveSeed computes the draw's seed, as specified in the package documentation.
 func (t *Terms) DeriveSeed() Hash {
 	e := encoder{sha256.New()}
 	e.str(Rule)
@@ -108,47 +108,47 @@ func (e encoder) str(s string) {
 	io.WriteString(e.hash, s)
 }
 
-// Step is a part of the verification of a draw.
+// Step names one check in the verification of a draw.
 type Step string
 
 // The steps, in the order in which they are checked. verify.js uses the same names.
 const (
-	StepFormat     Step = "format"     // it is what it says it is, of this version, and whole
-	StepCommitment Step = "commitment" // C is the one that was published before
-	StepRoot       Step = "root"       // R is the one that was published before
+	StepFormat     Step = "format"     // the input is well formed and of a known version
+	StepCommitment Step = "commitment" // matches the value published earlier
+	StepRoot       Step = "root"       // matches the value published earlier
 	StepSecret     Step = "secret"     // C = SHA-256(S)
-	StepBeacon     Step = "beacon"     // the value is what the source gave
-	StepSeed       Step = "seed"       // the seed follows from the rest
-	StepList       Step = "list"       // N tids, sorted, each once, with the root R
-	StepInclusion  Step = "inclusion"  // the tid is on the list of R
-	StepRank       Step = "rank"       // the rank follows from seed and tid
-	StepOrdinal    Step = "ordinal"    // the ordinal is one that the list has
+	StepBeacon     Step = "beacon"     // the beacon is authentic
+	StepSeed       Step = "seed"       // the seed matches the terms
+	StepList       Step = "list"       // N distinct, sorted tids with root R
+	StepInclusion  Step = "inclusion"  // the tid is in the tree with root R
+	StepRank       Step = "rank"       // the rank matches the seed and tid
+	StepOrdinal    Step = "ordinal"    // the ordinal is consistent with the list
 )
 
-// Fault is the first step of a verification that failed.
+// Fault is the error for a failed verification. Step is the first check that failed.
 type Fault struct {
 	Step Step
-	Err  error // what is wrong
+	Err  error // the cause
 }
 
 func (f *Fault) Error() string { return fmt.Sprintf("draw: the step %q fails: %v", f.Step, f.Err) }
 
-// Unwrap returns what is wrong.
+// Unwrap returns the cause.
 func (f *Fault) Unwrap() error { return f.Err }
 
-func fault(step Step, format string, args ...any) error {
+func stepErrorf(step Step, format string, args ...any) error {
 	return &Fault{step, fmt.Errorf(format, args...)}
 }
 
-// checkFormat checks what can be said without any computing.
+// checkFormat performs the checks that need no cryptography.
 func (t *Terms) checkFormat() error {
 	switch {
 	case t.Rule != Rule:
-		return fault(StepFormat, "the rule is %q, this program knows %q", t.Rule, Rule)
+		return stepErrorf(StepFormat, "the rule is %q, this program knows %q", t.Rule, Rule)
 	case t.Room == "" || len(t.Room) > roomMax || !utf8.ValidString(t.Room):
-		return fault(StepFormat, "the room's name must be 1 to %d bytes of UTF-8", roomMax)
+		return stepErrorf(StepFormat, "the room's name must be 1 to %d bytes of UTF-8", roomMax)
 	case t.N < 0 || t.N > ListMax:
-		return fault(StepFormat, "n is %d, it must be from 0 to %d", t.N, ListMax)
+		return stepErrorf(StepFormat, "n is %d, it must be from 0 to %d", t.N, ListMax)
 	}
 	if err := t.Beacon.validate(); err != nil {
 		return &Fault{StepFormat, err}
@@ -158,7 +158,7 @@ func (t *Terms) checkFormat() error {
 
 func (t *Terms) checkSecret() error {
 	if got := t.Secret.Commitment(); got != t.Commitment {
-		return fault(StepSecret, "SHA-256 of the secret is %v, committed was %v", got, t.Commitment)
+		return stepErrorf(StepSecret, "SHA-256 of the secret is %v, committed was %v", got, t.Commitment)
 	}
 	return nil
 }

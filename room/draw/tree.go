@@ -6,11 +6,11 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 )
 
-// Subtrees of 256 leaves are the smallest that are cached: 64 bytes for each with everything above it, a quarter of a
-// byte for each tid. Proofs hash the leaves below again.
+// The smallest cached subtrees have 256 leaves. With the levels above, the cache takes 64 bytes per subtree, or a
+// quarter of a byte per tid. Proofs rehash the lower levels.
 const (
-	keptLevel  = 8
-	keptLeaves = 1 << keptLevel
+	cachedLevel  = 8
+	cachedLeaves = 1 << cachedLevel
 )
 
 // tree is the Merkle tree over a sorted list. levels[i] has the hashes of the complete subtrees of 2^(8+i) leaves.
@@ -28,9 +28,9 @@ func leafHash(tid *Tid) tlog.Hash {
 
 func newTree(leaves *List) *tree {
 	t := &tree{leaves: leaves}
-	level := make([]tlog.Hash, leaves.n>>keptLevel)
+	level := make([]tlog.Hash, leaves.n>>cachedLevel)
 	for i := range level {
-		level[i] = t.subtree(keptLevel, int64(i))
+		level[i] = t.subtree(cachedLevel, int64(i))
 	}
 	for len(level) > 0 {
 		t.levels = append(t.levels, level)
@@ -45,7 +45,7 @@ func newTree(leaves *List) *tree {
 
 // subtree hashes the n-th complete subtree of 2^level leaves.
 func (t *tree) subtree(level int, n int64) tlog.Hash {
-	var hashes [keptLeaves]tlog.Hash
+	var hashes [cachedLeaves]tlog.Hash
 	width := 1 << level
 	for i := range width {
 		hashes[i] = leafHash(t.leaves.at(n<<level + int64(i)))
@@ -62,8 +62,8 @@ func (t *tree) ReadHashes(indexes []int64) ([]tlog.Hash, error) {
 	out := make([]tlog.Hash, len(indexes))
 	for i, index := range indexes {
 		level, n := tlog.SplitStoredHashIndex(index)
-		if level >= keptLevel {
-			out[i] = t.levels[level-keptLevel][n]
+		if level >= cachedLevel {
+			out[i] = t.levels[level-cachedLevel][n]
 			continue
 		}
 		out[i] = t.subtree(level, n)
@@ -80,7 +80,7 @@ func (t *tree) proof(i int64) []tlog.Hash {
 	return must(tlog.ProveRecord(t.leaves.n, i, t))
 }
 
-// must takes a result whose error would be a wrong index: the reader above never fails.
+// must panics on an error. tree.ReadHashes never fails, so an error means that the caller passed an invalid index.
 func must[T any](v T, err error) T {
 	if err != nil {
 		panic(err)

@@ -9,30 +9,30 @@ import (
 	"ticketrush/room/merkle"
 )
 
-// Check is a step of a verification with what was found, for people to read.
+// Check is the human-readable result of one verification step.
 type Check struct {
 	Step    Step
-	Text    string // what was compared, with the numbers
-	Err     error  // nil when it holds
-	Skipped bool   // it could not be checked here; Text says why
+	Text    string // description of the check, with the compared values
+	Err     error  // nil unless the check failed
+	Skipped bool   // the check could not be performed; Text explains why
 }
 
-// Report is what VerifyDraw found.
+// Report is the result of VerifyDraw.
 type Report struct {
 	Header Header
 	Checks []Check
-	Places []Place // of the tids that were asked for, in that order
+	Places []Place // one for each requested tid, in order
 }
 
-// Place is a visitor's outcome of a draw.
+// Place is one visitor's result in a draw.
 type Place struct {
 	Tid     Tid
-	Member  bool // of the list; else the rest is 0
+	Member  bool // the tid is on the list; otherwise Rank and Ordinal are 0
 	Rank    uint64
-	Ordinal int64 // from 1 on
+	Ordinal int64 // 1 is first
 }
 
-// OK reports whether every step holds that could be checked.
+// OK reports whether no check failed. Skipped checks do not count as failures.
 func (r *Report) OK() bool {
 	return !slices.ContainsFunc(r.Checks, func(c Check) bool { return c.Err != nil })
 }
@@ -45,10 +45,12 @@ func (r *Report) add(step Step, err error, format string, args ...any) {
 	r.Checks = append(r.Checks, Check{Step: step, Text: fmt.Sprintf(format, args...), Err: err})
 }
 
-// VerifyDraw reads a published draw and recomputes commitment, beacon, seed, the list and its root. It finds rank and
-// ordinal of each tid in asked. It keeps no list in memory. An error means that the file could not be read; faults are
-// in the report. Only the room's log (package openlog) proves that C and R were published in time.
-func VerifyDraw(file io.Reader, asked ...Tid) (*Report, error) {
+// VerifyDraw streams a published draw and verifies its commitment, beacon, seed, list and root. It also computes the
+// rank and ordinal of each given tid. It returns an error only if the file cannot be read; failed checks are in the
+// report.
+//
+// Only the room's log (package openlog) proves that the commitment and root were published in time.
+func VerifyDraw(file io.Reader, tids ...Tid) (*Report, error) {
 	r := new(Report)
 	in, err := NewFileReader(file)
 	if err != nil {
@@ -70,16 +72,16 @@ func VerifyDraw(file io.Reader, asked ...Tid) (*Report, error) {
 		wrong = fmt.Errorf("by the rest of the header it is %v", seed)
 	}
 	r.add(StepSeed, wrong, "the seed is %v", h.Seed)
-	if err := r.verifyList(in, seed, asked); err != nil {
+	if err := r.verifyList(in, seed, tids); err != nil {
 		return nil, err
 	}
 	return r, nil
 }
 
-func (r *Report) verifyList(in *FileReader, seed Hash, asked []Tid) error {
-	ranker := newKeyed(seed)
-	places := make([]Place, len(asked))
-	for i, tid := range asked {
+func (r *Report) verifyList(in *FileReader, seed Hash, tids []Tid) error {
+	ranker := newRankHasher(seed)
+	places := make([]Place, len(tids))
+	for i, tid := range tids {
 		places[i] = Place{Tid: tid, Rank: ranker.rank(&tid), Ordinal: 1}
 	}
 	var edge merkle.Edge
@@ -97,7 +99,7 @@ func (r *Report) verifyList(in *FileReader, seed Hash, asked []Tid) error {
 		}
 		edge.Append(leafHash(&tid))
 		if len(places) > 0 {
-			count(places, tid, ranker.rank(&tid))
+			updatePlaces(places, tid, ranker.rank(&tid))
 		}
 	}
 	for i := range places {
@@ -114,8 +116,8 @@ func (r *Report) verifyList(in *FileReader, seed Hash, asked []Tid) error {
 	return nil
 }
 
-// count moves the places by one tid of the list.
-func count(places []Place, tid Tid, rank uint64) {
+// updatePlaces updates the membership and ordinals of places for one tid of the list.
+func updatePlaces(places []Place, tid Tid, rank uint64) {
 	for i := range places {
 		p := &places[i]
 		switch {
@@ -127,30 +129,31 @@ func count(places []Place, tid Tid, rank uint64) {
 	}
 }
 
-// CheckReceipt verifies a receipt against the draw: all of it, the ordinal too, which the list alone can prove. Its tid
-// has to be among those that VerifyDraw was asked for.
+// CheckReceipt verifies a receipt against the full draw, including its ordinal. The receipt's tid must have been passed
+// to VerifyDraw.
 func (r *Report) CheckReceipt(receipt *Receipt) error {
 	if !r.OK() {
-		return fault(StepList, "the draw itself does not hold")
+		return stepErrorf(StepList, "the draw itself does not hold")
 	}
 	if err := receipt.Verify(Trusted{Commitment: r.Header.Commitment, Root: r.Header.Root}); err != nil {
 		return err
 	}
 	if receipt.Terms != r.Header.Terms {
-		return fault(StepSeed, "the receipt is of another draw")
+		return stepErrorf(StepSeed, "the receipt is of another draw")
 	}
 	for _, p := range r.Places {
 		if p.Tid == Tid(receipt.Tid) && p.Member {
 			if p.Ordinal != receipt.Ordinal {
-				return fault(StepOrdinal, "the receipt says %d of %d, by the list it is %d", receipt.Ordinal, receipt.N, p.Ordinal)
+				return stepErrorf(StepOrdinal, "the receipt says %d of %d, by the list it is %d",
+					receipt.Ordinal, receipt.N, p.Ordinal)
 			}
 			return nil
 		}
 	}
-	return fault(StepOrdinal, "the list was not asked for the tid %v", receipt.Tid)
+	return stepErrorf(StepOrdinal, "the list was not asked for the tid %v", receipt.Tid)
 }
 
-// describe says what the draw rests on.
+// describe returns a description of the beacon for a Check.
 func (b *Beacon) describe() string {
 	switch b.Mode() {
 	case ModeDrand:

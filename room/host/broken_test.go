@@ -13,8 +13,8 @@ import (
 	"ticketrush/room/host"
 )
 
-// memory is a Store that keeps a room for as long as the test runs.
-type memory struct {
+// memoryStore is an in-memory Store.
+type memoryStore struct {
 	snapshot room.State
 	batches  []room.Batch
 	found    bool
@@ -22,42 +22,42 @@ type memory struct {
 	log      [][]byte
 }
 
-func (m *memory) Load(context.Context) (room.State, []room.Batch, bool, error) {
+func (m *memoryStore) Load(context.Context) (room.State, []room.Batch, bool, error) {
 	return m.snapshot, m.batches, m.found, nil
 }
 
-func (m *memory) LoadLobby(_ context.Context, _ uint16, each func(room.Tids) error) error {
+func (m *memoryStore) LoadLobby(_ context.Context, _ uint16, each func(room.Tids) error) error {
 	return each(m.lobby)
 }
 
-func (m *memory) Append(_ context.Context, _ uint16, batch *room.Batch) error {
+func (m *memoryStore) Append(_ context.Context, _ uint16, batch *room.Batch) error {
 	m.batches = append(m.batches, *batch)
 	m.lobby = append(m.lobby, batch.Lobby...)
 	m.log = append(m.log, batch.Log...)
 	return nil
 }
 
-func (m *memory) ReadLog(_ context.Context, from, to int64) ([][]byte, error) {
+func (m *memoryStore) ReadLog(_ context.Context, from, to int64) ([][]byte, error) {
 	size := int64(len(m.log))
 	return m.log[min(from, size):min(to, size)], nil
 }
 
-func (m *memory) Compact(_ context.Context, snapshot *room.State) error {
+func (m *memoryStore) Compact(_ context.Context, snapshot *room.State) error {
 	m.snapshot, m.batches, m.found = *snapshot, nil, true
 	return nil
 }
 
-func (m *memory) Due() bool { return false }
+func (m *memoryStore) Due() bool { return false }
 
-// A panic ends the host and nothing else: who asks meanwhile is told to ask again, nobody waits for its lock for ever,
-// nothing is stored of what it had in mind, and a new one goes on from the Store.
-func TestAPanicEndsTheHostAlone(t *testing.T) {
+// After a panic, callers get ErrNotReady, the lock is released, nothing further is stored, and a new host recovers from
+// the Store.
+func TestPanicStopsOnlyTheHost(t *testing.T) {
 	t.Parallel()
 	_, key, err := ed25519.GenerateKey(nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	store := &memory{}
+	store := &memoryStore{}
 	var fail atomic.Bool
 	options := host.Options{
 		Name: "spring", Settings: room.Settings{}.WithDefaults(), Key: key, Store: store, Log: slog.New(slog.DiscardHandler),
@@ -87,10 +87,10 @@ func TestAPanicEndsTheHostAlone(t *testing.T) {
 		t.Fatalf("the host ends with %v", err)
 	}
 	if err := h.Leave(ctx, room.Tid{1}); !errors.Is(err, host.ErrNotReady) {
-		t.Errorf("a host that has panicked answers %v", err)
+		t.Errorf("a call after the panic returned %v", err)
 	}
 	if _, err := h.Document(); err == nil {
-		t.Error("a host that has panicked says that it is ready")
+		t.Error("the host is ready after a panic")
 	}
 	if len(store.batches) != stored {
 		t.Error("a host that has panicked has stored something")

@@ -9,10 +9,10 @@ import (
 	"ticketrush/room"
 )
 
-// act does something to the room, and gives the number of the batch that holds it, or will.
-func (h *Host) act(f func(rm *room.Room) error) (seq uint64, err error) {
-	broken := h.under(func() {
-		// A Store that refuses just now may take it soon: what was asked meanwhile waits for that.
+// applyToRoom calls f under the lock, and returns the sequence number of the batch that will contain its changes.
+func (h *Host) applyToRoom(f func(rm *room.Room) error) (seq uint64, err error) {
+	broken := h.withLock(func() {
+		// Other Store errors may be transient, so accept the call and let it wait for the retry.
 		if h.room == nil || errors.Is(h.failed, ErrNotReady) || errors.Is(h.failed, ErrLost) {
 			err = ErrNotReady
 			return
@@ -27,13 +27,13 @@ func (h *Host) act(f func(rm *room.Room) error) (seq uint64, err error) {
 	return seq, err
 }
 
-// whenStored waits until everything up to a batch is durable.
-func (h *Host) whenStored(ctx context.Context, seq uint64) error {
+// waitStored blocks until batch seq is durable. It returns ErrNotReady if ctx or the host ends first.
+func (h *Host) waitStored(ctx context.Context, seq uint64) error {
 	h.mu.Lock()
 	for h.stored < seq {
 		changed := h.changed
 		h.mu.Unlock()
-		h.nudge()
+		h.wakeLoop()
 		select {
 		case <-changed:
 		case <-ctx.Done():
@@ -47,19 +47,19 @@ func (h *Host) whenStored(ctx context.Context, seq uint64) error {
 	return nil
 }
 
-// do does something to the room and waits until it is stored.
-func (h *Host) do(ctx context.Context, f func(rm *room.Room) error) error {
-	seq, err := h.act(f)
+// applyAndWait calls f under the lock and, if f succeeds, waits until its changes are stored.
+func (h *Host) applyAndWait(ctx context.Context, f func(rm *room.Room) error) error {
+	seq, err := h.applyToRoom(f)
 	if err != nil {
 		return err
 	}
-	return h.whenStored(ctx, seq)
+	return h.waitStored(ctx, seq)
 }
 
-// settle is do for what is refused because of something that may not be stored yet: a refusal waits for that, too.
-func (h *Host) settle(ctx context.Context, f func(rm *room.Room) error) error {
+// applyAndWaitOnError is like applyAndWait, but also waits if f fails, because the error may depend on unstored state.
+func (h *Host) applyAndWaitOnError(ctx context.Context, f func(rm *room.Room) error) error {
 	var refused error
-	err := h.do(ctx, func(rm *room.Room) error {
+	err := h.applyAndWait(ctx, func(rm *room.Room) error {
 		refused = f(rm)
 		return nil
 	})
@@ -67,11 +67,11 @@ func (h *Host) settle(ctx context.Context, f func(rm *room.Room) error) error {
 }
 
 func (h *Host) Sync(ctx context.Context, p *room.Report) (*room.Answer, error) {
-	if err := h.do(ctx, func(rm *room.Room) error { return rm.Sync(h.now(), p) }); err != nil {
+	if err := h.applyAndWait(ctx, func(rm *room.Room) error { return rm.Sync(h.now(), p) }); err != nil {
 		return nil, err
 	}
 	var a room.Answer
-	_, err := h.act(func(rm *room.Room) (err error) {
+	_, err := h.applyToRoom(func(rm *room.Room) (err error) {
 		if a, err = rm.Answer(h.now(), p); err == nil && p.Have != h.tag {
 			a.Document, a.Tag = h.body, h.tag
 		}
@@ -82,16 +82,16 @@ func (h *Host) Sync(ctx context.Context, p *room.Report) (*room.Answer, error) {
 
 func (h *Host) Claim(ctx context.Context, c room.Claim) (Claimed, error) {
 	var out Claimed
-	var answer chan room.Decision // nil: it is decided, but for being stored
+	var answer chan room.Decision // nil unless the claim is pending
 	var refused error
-	seq, err := h.act(func(rm *room.Room) error {
+	seq, err := h.applyToRoom(func(rm *room.Room) error {
 		s, ok, waits, err := rm.Claim(h.now(), c)
 		var moved *room.MovedError
 		switch {
 		case errors.As(err, &moved):
 			out.Moved, out.Lapsed = moved.Rank, moved.Lapsed
 			return nil
-		case errors.Is(err, room.ErrHandedOver): // which may not be stored yet
+		case errors.Is(err, room.ErrHandedOver): // the handover may not be stored yet
 			refused = err
 			return nil
 		case err == nil && ok:
@@ -106,9 +106,9 @@ func (h *Host) Claim(ctx context.Context, c room.Claim) (Claimed, error) {
 	case err != nil:
 		return Claimed{}, err
 	case refused != nil:
-		return Claimed{}, cmp.Or(h.whenStored(ctx, seq), refused)
+		return Claimed{}, cmp.Or(h.waitStored(ctx, seq), refused)
 	case answer == nil && (out.Granted || out.Moved != 0):
-		return out, h.whenStored(ctx, seq)
+		return out, h.waitStored(ctx, seq)
 	case answer == nil:
 		return Claimed{}, nil
 	}
@@ -130,17 +130,17 @@ func (h *Host) MoreTime(ctx context.Context, tid room.Tid, renewal uint16) (room
 	return h.renew(ctx, tid, room.Renewal{Renewal: renewal, More: true})
 }
 
-func (h *Host) renew(ctx context.Context, tid room.Tid, ask room.Renewal) (s room.Session, err error) {
-	err = h.do(ctx, func(rm *room.Room) (err error) {
-		s, err = rm.Renew(h.now(), tid, ask)
+func (h *Host) renew(ctx context.Context, tid room.Tid, req room.Renewal) (s room.Session, err error) {
+	err = h.applyAndWait(ctx, func(rm *room.Room) (err error) {
+		s, err = rm.Renew(h.now(), tid, req)
 		return err
 	})
 	return s, err
 }
 
-// Ended returns the indexes of the passes that do not let their bearers in any more. That is durable.
+// Ended returns the indexes of the passes that are no longer valid. It waits until that state is durable.
 func (h *Host) Ended(ctx context.Context, passes []room.Admission) (ended []int, err error) {
-	seq, err := h.act(func(rm *room.Room) error {
+	seq, err := h.applyToRoom(func(rm *room.Room) error {
 		now := h.now()
 		for i, a := range passes {
 			if rm.Admits(now, a) != nil {
@@ -152,32 +152,32 @@ func (h *Host) Ended(ctx context.Context, passes []room.Admission) (ended []int,
 	if err != nil || len(ended) == 0 {
 		return nil, err
 	}
-	return ended, h.whenStored(ctx, seq)
+	return ended, h.waitStored(ctx, seq)
 }
 
 func (h *Host) Leave(ctx context.Context, tid room.Tid) error {
-	return h.do(ctx, func(rm *room.Room) error {
-		_ = rm.Leave(h.now(), tid) // somebody who only waits is not inside
+	return h.applyAndWait(ctx, func(rm *room.Room) error {
+		_ = rm.Leave(h.now(), tid) // a waiting visitor has no pass to end
 		return nil
 	})
 }
 
 func (h *Host) GiveUp(ctx context.Context, tid room.Tid) error {
-	return h.do(ctx, func(rm *room.Room) error {
+	return h.applyAndWait(ctx, func(rm *room.Room) error {
 		_ = rm.GiveUp(h.now(), tid)
 		return nil
 	})
 }
 
 func (h *Host) Ban(ctx context.Context, tid room.Tid, until time.Time) error {
-	return h.do(ctx, func(rm *room.Room) error {
+	return h.applyAndWait(ctx, func(rm *room.Room) error {
 		rm.Ban(h.now(), until, tid)
 		return nil
 	})
 }
 
 func (h *Host) Redeem(ctx context.Context, tid room.Tid, serial uint32, uses int) (rank uint64, err error) {
-	err = h.do(ctx, func(rm *room.Room) (err error) {
+	err = h.applyAndWait(ctx, func(rm *room.Room) (err error) {
 		rank, err = rm.Redeem(h.now(), tid, serial, uses)
 		return err
 	})
@@ -185,16 +185,16 @@ func (h *Host) Redeem(ctx context.Context, tid room.Tid, serial uint32, uses int
 }
 
 func (h *Host) Offer(ctx context.Context, place room.Place, code room.Digest,
-	look bool) (left time.Duration, err error) {
-	err = h.settle(ctx, func(rm *room.Room) (err error) {
-		left, err = rm.Offer(h.now(), place, code, look)
+	peek bool) (left time.Duration, err error) {
+	err = h.applyAndWaitOnError(ctx, func(rm *room.Room) (err error) {
+		left, err = rm.Offer(h.now(), place, code, peek)
 		return err
 	})
 	return left, err
 }
 
 func (h *Host) Handover(ctx context.Context, code, taker room.Digest) (place room.Place, err error) {
-	err = h.settle(ctx, func(rm *room.Room) (err error) {
+	err = h.applyAndWaitOnError(ctx, func(rm *room.Room) (err error) {
 		place, err = rm.Handover(h.now(), code, taker)
 		return err
 	})
@@ -202,7 +202,7 @@ func (h *Host) Handover(ctx context.Context, code, taker room.Digest) (place roo
 }
 
 func (h *Host) IssueCodes(ctx context.Context, n uint32, reason string) (first uint32, err error) {
-	err = h.do(ctx, func(rm *room.Room) (err error) {
+	err = h.applyAndWait(ctx, func(rm *room.Room) (err error) {
 		if first, err = rm.IssueCodes(h.now(), n, reason); err != nil {
 			err = invalid("%v", err)
 		}

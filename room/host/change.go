@@ -8,21 +8,21 @@ import (
 	"ticketrush/room"
 )
 
-// Change is an act of ops. Only the members that its action names are looked at.
+// Change is an operator's command to a room. Only the fields that belong to its Action are used.
 type Change struct {
 	Action    string  `json:"action"`               // one of actions
-	Reason    string  `json:"reason"`               // kept with the change, and published
-	Rate      float64 `json:"rate,omitempty"`       // rate: passes per second; 0 leaves it
-	MaxActive int     `json:"max_active,omitempty"` // rate: people inside; 0 leaves it
-	Open      uint64  `json:"open,omitempty"`       // frontier: so many more may claim
+	Reason    string  `json:"reason"`               // stored with the change and published
+	Rate      float64 `json:"rate,omitempty"`       // rate: passes per second; 0 for no change
+	MaxActive int     `json:"max_active,omitempty"` // rate: concurrent visitors; 0 for no change
+	Open      uint64  `json:"open,omitempty"`       // frontier: number of places to call
 	Serial    uint32  `json:"serial,omitempty"`     // revoke_code: the code's serial number
 	Beacon    string  `json:"beacon,omitempty"`     // beacon: the agreed source's value, after the seal
 
-	room.Filter      // filter: members left out stay as they are
-	Reset       bool `json:"reset,omitempty"` // filter: they go back to the configuration
+	room.Filter      // filter: omitted fields keep their values
+	Reset       bool `json:"reset,omitempty"` // filter: omitted fields revert to the configuration
 }
 
-// InvalidChange is the error of a malformed change.
+// InvalidChange is the error for a Change that is malformed or cannot be applied.
 type InvalidChange struct {
 	Text    string
 	Unknown bool // there is no such action
@@ -34,7 +34,7 @@ func invalid(format string, args ...any) error {
 	return &InvalidChange{Text: fmt.Sprintf(format, args...)}
 }
 
-// actions that a change may name.
+// actions lists the valid values of Change.Action, for error messages.
 const actions = "pause, resume, passthrough, enforce, rate, filter, frontier, edition, end, beacon, revoke_code"
 
 // CheckReason returns an *InvalidChange if the reason for a change is missing or too long for the public log.
@@ -42,28 +42,28 @@ func CheckReason(reason string) error {
 	if reason == "" {
 		return invalid(`give a "reason": it is kept with the change, and published`)
 	}
-	if len(reason) > whyMax {
-		return invalid(`"reason" has %d bytes, at most %d`, len(reason), whyMax)
+	if len(reason) > reasonMax {
+		return invalid(`"reason" has %d bytes, at most %d`, len(reason), reasonMax)
 	}
 	return nil
 }
 
-// Change carries out an act of ops, and waits until it is stored.
+// Change applies an operator's command and waits until it is stored.
 func (h *Host) Change(ctx context.Context, c Change) error {
 	if err := CheckReason(c.Reason); err != nil {
 		return err
 	}
-	seq, err := h.act(func(rm *room.Room) error {
+	seq, err := h.applyToRoom(func(rm *room.Room) error {
 		if c.Action == "beacon" {
-			return h.enter(c.Beacon)
+			return h.enterBeacon(c.Beacon)
 		}
 		return apply(rm, c, h.now())
 	})
 	if err != nil {
 		return err
 	}
-	h.log.Info("changed by ops", "action", c.Action, "reason", c.Reason)
-	return h.whenStored(ctx, seq)
+	h.log.Info("room changed by an operator", "action", c.Action, "reason", c.Reason)
+	return h.waitStored(ctx, seq)
 }
 
 func apply(rm *room.Room, c Change, now time.Time) error {
@@ -93,7 +93,7 @@ func apply(rm *room.Room, c Change, now time.Time) error {
 		}
 	case "frontier":
 		if c.Open == 0 {
-			return invalid(`give "open", the number of people to let claim`)
+			return invalid(`give "open", the number of places to call`)
 		}
 		rm.OpenPlaces(now, c.Open, c.Reason)
 	case "revoke_code":

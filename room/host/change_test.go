@@ -10,8 +10,8 @@ import (
 	"ticketrush/room"
 )
 
-// The admin API takes the members of a filter beside the reason, as it does those of other actions.
-func TestTheFilterIsAnActionOfOps(t *testing.T) {
+// The admin API takes the filter's fields at the top level, next to the reason, as for other actions.
+func TestFilterAction(t *testing.T) {
 	t.Parallel()
 	now := time.Date(2026, 12, 1, 9, 0, 0, 0, time.UTC)
 	rm, err := room.New(room.Settings{}, now)

@@ -13,22 +13,22 @@ import (
 	"ticketrush/room/draw"
 )
 
-// drawing runs a draw beside the room: it keeps the list, seals it, gets the beacon's value, and ranks. The host's lock
-// guards its members, except those that the one worker uses.
-type drawing struct {
+// drawState holds the lobby's list and the progress of its draw. Host.mu guards it; a worker goroutine takes ownership
+// of the list while sealing it.
+type drawState struct {
 	edition uint16
 	list    draw.List
 	sealed  *draw.Sealed
 	drawn   *draw.Drawn
-	log     *draw.LogHead // of the room's log when the draw was stored, or when this host began
-	busy    bool          // a worker has the list, or waits for the beacon
-	waits   string        // for what the draw waits, and why; "": for nothing
+	log     *draw.LogHead // log state when the draw was stored, or when this host started
+	busy    bool          // a worker is sealing or drawing
+	waits   string        // why the draw is delayed; "" if it is not
 }
 
-// newSecret is what a room commits to.
+// newSecret generates a random draw secret.
 func newSecret() (draw.Secret, error) { return draw.NewSecret(rand.Reader) }
 
-// loadDraw reads the lobby's list, and does again what was done with it.
+// loadDraw loads the lobby's list, and repeats the seal and the draw if they have been recorded.
 func (h *Host) loadDraw(ctx context.Context, r *room.Room) error {
 	d, lottery := &h.draw, r.Lottery()
 	d.edition = r.Edition()
@@ -48,13 +48,13 @@ func (h *Host) loadDraw(ctx context.Context, r *room.Room) error {
 		return nil
 	}
 	if d.drawn, err = d.sealed.Draw(h.opt.Name, d.edition, lottery.Drawn.Secret, lottery.Drawn.Beacon); err != nil {
-		return fmt.Errorf("do the draw again: %w", err)
+		return fmt.Errorf("recompute the draw: %w", err)
 	}
 	r.Member = d.member
 	return nil
 }
 
-func (d *drawing) add(tids room.Tids) error {
+func (d *drawState) add(tids room.Tids) error {
 	for i := range tids {
 		if err := d.list.Append(tids[i]); err != nil {
 			return err
@@ -63,23 +63,23 @@ func (d *drawing) add(tids room.Tids) error {
 	return nil
 }
 
-func (d *drawing) member(tid room.Tid) bool { return d.drawn.Has(tid) }
+func (d *drawState) member(tid room.Tid) bool { return d.drawn.Has(tid) }
 
-// took keeps the tids of a batch that is stored. The caller holds the lock.
-func (h *Host) took(edition uint16, b *room.Batch) {
+// addLobbyBatch adds the tids of a stored batch to the list. The caller must hold h.mu.
+func (h *Host) addLobbyBatch(edition uint16, b *room.Batch) {
 	d := &h.draw
 	if edition != d.edition {
-		h.draw = drawing{edition: edition}
+		h.draw = drawState{edition: edition}
 		h.room.Member = nil
 	}
 	if d.sealed == nil && !d.busy {
 		if err := d.add(b.Lobby); err != nil {
-			h.log.Error("the lobby takes no more", "error", err)
+			h.log.Error("cannot add visitors to the lobby list", "error", err)
 		}
 	}
 }
 
-// stepDraw begins what is due. The caller holds the lock.
+// stepDraw starts the next stage of the draw (commit, seal or draw) if it is due. The caller must hold h.mu.
 func (h *Host) stepDraw(ctx context.Context, now time.Time) {
 	d := &h.draw
 	if !h.room.Committed() {
@@ -94,34 +94,34 @@ func (h *Host) stepDraw(ctx context.Context, now time.Time) {
 		d.busy = true
 		edition, list := d.edition, d.list
 		d.list = draw.List{}
-		h.worker(func() { h.seal(edition, &list) })
+		h.goWorker(func() { h.seal(edition, &list) })
 		return
 	}
 	if seal, ok := h.room.WantsDraw(); ok && d.sealed != nil {
 		d.busy = true
 		edition := d.edition
-		h.worker(func() { h.drawLots(ctx, edition, seal) })
+		h.goWorker(func() { h.drawLots(ctx, edition, seal) })
 	}
 }
 
-// roundMargin keeps the beacon's round in the future until the seal is stored and published.
+// roundMargin is the time allowed for storing and publishing the seal before its beacon round is published.
 const roundMargin = time.Second
 
-// seal works on a list that is its own.
+// seal seals list, which it takes ownership of, and records the result. It runs in a worker goroutine.
 func (h *Host) seal(edition uint16, list *draw.List) {
 	sealed := draw.Seal(list)
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	defer h.nudge()
+	defer h.wakeLoop()
 	if h.draw.edition != edition {
-		return // the draw is that of a new edition
+		return // a new edition has started
 	}
 	if h.draw.busy = false; h.room.Edition() != edition {
 		return
 	}
 	h.draw.sealed = sealed
 	select {
-	case <-h.entered: // for the draw before, which had its value from a relay meanwhile
+	case <-h.entered: // discard a value entered for the previous draw, which a relay supplied first
 	default:
 	}
 	seal := room.Seal{Root: sealed.Root(), Count: sealed.N(), Beacon: h.opt.Settings.Beacon}
@@ -136,19 +136,19 @@ func (h *Host) seal(edition uint16, list *draw.List) {
 		"round", seal.Round)
 }
 
-// drawLots gets the beacon's value, and draws.
+// drawLots waits for the beacon, makes the draw and records it. It runs in a worker goroutine.
 func (h *Host) drawLots(ctx context.Context, edition uint16, seal room.Seal) {
 	h.mu.Lock()
 	lottery, sealed := h.room.Lottery(), h.draw.sealed
 	h.mu.Unlock()
-	beacon, err := h.beacon(ctx, edition, seal)
+	beacon, err := h.awaitBeacon(ctx, edition, seal)
 	var drawn *draw.Drawn
 	if err == nil {
 		drawn, err = sealed.Draw(h.opt.Name, edition, *lottery.Secret, beacon)
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	defer h.nudge()
+	defer h.wakeLoop()
 	if h.draw.edition != edition {
 		return
 	}
@@ -161,7 +161,7 @@ func (h *Host) drawLots(ctx context.Context, edition uint16, seal room.Seal) {
 	}
 	if err != nil {
 		if ctx.Err() == nil {
-			h.log.Error("the draw waits", "error", err)
+			h.log.Error("the draw failed; retrying", "error", err)
 		}
 		return
 	}
@@ -171,22 +171,22 @@ func (h *Host) drawLots(ctx context.Context, edition uint16, seal room.Seal) {
 }
 
 const (
-	// beaconPause is how long the next attempt at a beacon's value waits.
-	beaconPause = time.Second
-	// beaconPatience is how long a relay may take; the next one is asked then.
-	beaconPatience = 3 * time.Second
-	// beaconTold is how often the log says that the draw still waits.
-	beaconTold = time.Minute
+	// beaconRetryDelay is the delay between attempts to get the beacon.
+	beaconRetryDelay = time.Second
+	// relayTimeout is the timeout of one request to a drand relay.
+	relayTimeout = 3 * time.Second
+	// beaconLogInterval is the minimum interval between warnings about a delayed draw.
+	beaconLogInterval = time.Minute
 )
 
-// beacon returns the value that the draw is to use: none, what ops entered, or a round of drand once it is out. It goes
-// on until it has one, or the edition is over: the seal has named the source, so nothing may stand in for it, whatever
-// the settings say by now. They are looked at before each attempt all the same: ops may name other relays.
-func (h *Host) beacon(ctx context.Context, edition uint16, seal room.Seal) (draw.Beacon, error) {
+// awaitBeacon returns the draw's beacon: none, a value that the operator entered, or a drand round. It retries until it
+// has the value or the edition ends, because the seal has fixed the source and there can be no fallback. It rereads the
+// settings before each attempt, so that the operator can change relays.
+func (h *Host) awaitBeacon(ctx context.Context, edition uint16, seal room.Seal) (draw.Beacon, error) {
 	var told time.Time
 	for try := 0; ; try++ {
 		h.mu.Lock()
-		source, over := h.settled(seal), h.draw.edition != edition || h.room.Edition() != edition
+		source, over := h.beaconSource(seal), h.draw.edition != edition || h.room.Edition() != edition
 		h.mu.Unlock()
 		if source == "" || over {
 			return draw.Beacon{}, nil
@@ -196,41 +196,41 @@ func (h *Host) beacon(ctx context.Context, edition uint16, seal room.Seal) (draw
 			return b, nil
 		default:
 		}
-		b, err := h.ask(ctx, source, seal.Round, try)
+		b, err := h.tryBeacon(ctx, source, seal.Round, try)
 		if err == nil {
 			return b, nil
 		}
 		h.mu.Lock()
 		h.draw.waits = err.Error()
 		h.mu.Unlock()
-		if try == 0 || time.Since(told) >= beaconTold {
-			h.log.Warn("the draw waits for its beacon, and nobody is let in before it is done", "round", seal.Round,
+		if try == 0 || time.Since(told) >= beaconLogInterval {
+			h.log.Warn("the draw waits for its beacon; admissions are stopped until then", "round", seal.Round,
 				"attempts", try+1, "error", err)
 			told = time.Now()
 		}
 		select {
 		case b := <-h.entered:
 			return b, nil
-		case <-time.After(beaconPause):
+		case <-time.After(beaconRetryDelay):
 		case <-ctx.Done():
 			return draw.Beacon{}, ctx.Err()
 		}
 	}
 }
 
-// settled returns the beacon that a seal has named. Relays all answer the same, so those of the settings take the place
-// of those that were known then.
-func (h *Host) settled(seal room.Seal) string {
+// beaconSource returns the beacon source fixed by seal. Relays are interchangeable, so the currently configured ones
+// replace those in the seal.
+func (h *Host) beaconSource(seal room.Seal) string {
 	if now := h.opt.Settings.Beacon; room.IsRelay(seal.Beacon) && room.IsRelay(now) {
 		return now
 	}
 	return seal.Beacon
 }
 
-// ask asks for the value once; of several relays each is asked in its turn.
-func (h *Host) ask(ctx context.Context, source string, round uint64, try int) (draw.Beacon, error) {
+// tryBeacon makes one attempt to fetch the beacon. Successive attempts rotate through the relays.
+func (h *Host) tryBeacon(ctx context.Context, source string, round uint64, try int) (draw.Beacon, error) {
 	if !room.IsRelay(source) {
-		return draw.Beacon{}, fmt.Errorf("ops have to enter the value of %q: the action \"beacon\"", source)
+		return draw.Beacon{}, fmt.Errorf("an operator has to enter the value of %q with the action \"beacon\"", source)
 	}
 	if out := draw.Quicknet().TimeOf(round); h.now().Before(out) {
 		return draw.Beacon{}, fmt.Errorf("round %d of drand comes out at %s", round, out.Format(time.TimeOnly))
@@ -238,28 +238,29 @@ func (h *Host) ask(ctx context.Context, source string, round uint64, try int) (d
 	relays := room.Relays(source)
 	b, err := fetchBeacon(ctx, relays[try%len(relays)], round)
 	if err != nil {
-		err = fmt.Errorf("round %d of drand: %w; ops may name other relays, or enter a relay's answer by the action "+
+		err = fmt.Errorf("round %d of drand: %w; configure other relays, or enter a relay's response with the action "+
 			"\"beacon\"", round, err)
 	}
 	return b, err
 }
 
-// Waits says for what the draw waits, and why; "" when it waits for nothing.
+// Waits returns the reason why the draw is delayed, or "" if it is not.
 func (h *Host) Waits() string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.draw.waits
 }
 
-// beaconMax bounds a relay's answer.
+// beaconMax is the maximum number of bytes read from a relay's response.
 const beaconMax = 4 << 10
 
-// relays does not follow redirects: ops name the relays, and a relay must not choose whom this machine asks.
+// relays is the HTTP client for drand relays. It does not follow redirects, so a relay cannot direct requests to other
+// hosts.
 var relays = &http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 
-// fetchBeacon asks a relay of drand for a round.
+// fetchBeacon fetches and verifies a round from a drand relay.
 func fetchBeacon(ctx context.Context, relay string, round uint64) (draw.Beacon, error) {
-	ctx, cancel := context.WithTimeout(ctx, beaconPatience)
+	ctx, cancel := context.WithTimeout(ctx, relayTimeout)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet,
 		strings.TrimSuffix(relay, "/")+draw.Quicknet().Path(round), nil)
@@ -276,7 +277,7 @@ func fetchBeacon(ctx context.Context, relay string, round uint64) (draw.Beacon, 
 		return draw.Beacon{}, err
 	}
 	if res.StatusCode != http.StatusOK {
-		return draw.Beacon{}, fmt.Errorf("%s answers %s", relay, res.Status)
+		return draw.Beacon{}, fmt.Errorf("%s returned %s", relay, res.Status)
 	}
 	b, err := draw.ParseDrand(body, round)
 	if err != nil {
@@ -285,12 +286,12 @@ func fetchBeacon(ctx context.Context, relay string, round uint64) (draw.Beacon, 
 	return b, nil
 }
 
-// enter takes the beacon's value from ops: the source's answer for a relay, else the value as everybody can read it.
-// The caller holds the lock.
-func (h *Host) enter(value string) error {
+// enterBeacon accepts a beacon from the operator: a relay's JSON response for drand, or otherwise the published value.
+// The caller must hold h.mu.
+func (h *Host) enterBeacon(value string) error {
 	source, lottery := h.opt.Settings.Beacon, h.room.Lottery()
 	if lottery.Sealed != nil {
-		source = h.settled(*lottery.Sealed)
+		source = h.beaconSource(*lottery.Sealed)
 	}
 	switch {
 	case source == "":
@@ -317,9 +318,9 @@ func (h *Host) enter(value string) error {
 	}
 }
 
-// published returns the draw once it is stored, and a state of the log that has it.
+// published returns the stored draw and a log state that includes it, or ErrNoDraw.
 func (h *Host) published() (drawn *draw.Drawn, log *draw.LogHead, err error) {
-	_, err = h.act(func(rm *room.Room) error {
+	_, err = h.applyToRoom(func(rm *room.Room) error {
 		if drawn = h.draw.drawn; rm.Drawn() == nil || drawn == nil {
 			return ErrNoDraw
 		}

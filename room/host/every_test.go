@@ -13,8 +13,8 @@ import (
 	"ticketrush/room/host"
 )
 
-// TestEachOccurrenceHasItsOwnDraw runs a host over two occurrences of a room that opens every ten minutes: who was in a
-// lobby has a receipt of its draw, whose secret is another one than the time before, and nobody else has.
+// TestEachOccurrenceHasItsOwnDraw runs two occurrences of a room that opens every ten minutes. Each draw must have its
+// own secret, and receipts only for its own lobby.
 func TestEachOccurrenceHasItsOwnDraw(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -26,7 +26,7 @@ func TestEachOccurrenceHasItsOwnDraw(t *testing.T) {
 		defer cancel()
 		start := time.Now()
 		h := host.New(host.Options{
-			Name: "often", Key: key, Store: &memory{}, Log: slog.New(slog.DiscardHandler), Settings: room.Settings{
+			Name: "often", Key: key, Store: &memoryStore{}, Log: slog.New(slog.DiscardHandler), Settings: room.Settings{
 				OpensAt: start.Add(time.Minute), EndsAt: start.Add(3 * time.Minute), Lobby: time.Minute, Every: 10 * time.Minute,
 			}.WithDefaults(),
 		})
@@ -70,12 +70,12 @@ func TestEachOccurrenceHasItsOwnDraw(t *testing.T) {
 				t.Fatalf("time %d: %+v, %v", n, receipt, err)
 			}
 			if _, err := h.Receipt(ctx, room.Tid{byte(n)}); err == nil {
-				t.Errorf("time %d: the draw has somebody of another time", n)
+				t.Errorf("occurrence %d: the draw includes a visitor from another occurrence", n)
 			}
 			secrets = append(secrets, edge.Draw().Drawn.Secret)
 		}
 		if secrets[0] == secrets[1] {
-			t.Error("two draws rest on one secret")
+			t.Error("both draws use the same secret")
 		}
 		cancel()
 		if err := <-ended; err != nil {

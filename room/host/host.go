@@ -16,28 +16,28 @@ import (
 	"ticketrush/room/openlog"
 )
 
-// Options of a host.
+// Options configures a Host.
 type Options struct {
 	Name     string             // of the room
-	Settings room.Settings      // with defaults, validated
+	Settings room.Settings      // validated, with defaults applied
 	Key      ed25519.PrivateKey // signs the frontier document
 	LogKey   ed25519.PrivateKey // signs the log's checkpoints
 	Store    Store
 	Log      *slog.Logger
-	// Now returns the room's time. All processes that may own the room must use the same clock. Durations are measured by
-	// the machine's own. Nil: time.Now.
+	// Now returns the room's time. All processes that may own the room must use the same clock. Timeouts use the local
+	// clock. If nil, time.Now is used.
 	Now func() time.Time
-	// Supply returns what is left of the room's event, nil where that is not known; nil when no event is named.
+	// Supply returns the ticket availability of the room's event, or nil if it is unknown. It may be nil.
 	Supply func() *room.Supply
-	// Strain returns the site's strain as far as the owner itself sees it, from 0 to 1; nil when it sees nothing.
+	// Strain returns the site's load as measured by the owner, from 0 (idle) to 1 (saturated). It may be nil.
 	Strain func() float64
-	// Suspended reports whether the room must admit no visitor for now; see room.Room.Suspend. Nil: never.
+	// Suspended reports whether admissions must stop for now; see room.Room.Suspend. It may be nil.
 	Suspended func() bool
-	// Seconds receives how long each batch took to store, and its error; nil: not called.
+	// Seconds is called with the duration and error of each attempt to store a batch. It may be nil.
 	Seconds func(took time.Duration, err error)
 }
 
-// Host owns one room. Make it with New, run it with Run in a goroutine of its own.
+// Host is the owner of one room. Create it with New, and call Run in its own goroutine.
 type Host struct {
 	opt Options
 	log *slog.Logger
@@ -47,23 +47,23 @@ type Host struct {
 	stored  uint64     // the last batch that is durable
 	changed chan struct{}
 	waiters map[room.Tid][]chan room.Decision
-	failed  error // why it is not ready
-	broken  error // a panic: the room's state may be anything
+	failed  error // why the host is not ready, or nil
+	broken  error // set by a panic; the room's state is then undefined
 	body    []byte
 	tag     string
 	shown   room.Document
 	shownAt time.Time
 
-	draw    drawing
-	book    logbook
-	tiles   *openlog.Tiles
-	work    sync.WaitGroup // of the draw
-	entered chan draw.Beacon
-	wake    chan struct{}
-	done    chan struct{}
+	draw      drawState
+	logWriter logWriter
+	tiles     *openlog.Tiles
+	work      sync.WaitGroup // draw workers
+	entered   chan draw.Beacon
+	wake      chan struct{}
+	done      chan struct{}
 }
 
-// New makes a host that is not ready before Run has read the room.
+// New returns a Host. Its calls return ErrNotReady until Run has loaded the room.
 func New(opt Options) *Host {
 	if opt.Now == nil {
 		opt.Now = time.Now
@@ -78,30 +78,30 @@ func New(opt Options) *Host {
 
 func (h *Host) now() time.Time { return h.opt.Now() }
 
-// Configure takes new settings, as a reload brings them.
+// Configure applies new settings after a configuration reload.
 func (h *Host) Configure(set room.Settings) {
-	_ = h.under(func() { // one that is broken gets them in its next life
+	_ = h.withLock(func() { // after a panic, the replacement host gets the settings
 		h.opt.Settings = set
 		if h.room != nil {
 			h.room.Configure(set)
 		}
 	})
-	h.nudge()
+	h.wakeLoop()
 }
 
-// Done is closed when the host has ended.
+// Done returns a channel that is closed when Run returns.
 func (h *Host) Done() <-chan struct{} { return h.done }
 
-// nudge asks for a batch to be stored at once.
-func (h *Host) nudge() {
+// wakeLoop makes Run store the pending changes without waiting for the next tick.
+func (h *Host) wakeLoop() {
 	select {
 	case h.wake <- struct{}{}:
 	default:
 	}
 }
 
-// Run recovers the room and keeps it until ctx ends or the Store returns ErrLost. Before it returns it stores all
-// decisions.
+// Run loads the room and drives it until ctx is done, the Store returns ErrLost, or the room panics. When ctx is done,
+// it stores the remaining changes before returning.
 func (h *Host) Run(ctx context.Context) error {
 	defer close(h.done)
 	if err := h.recover(ctx); err != nil {
@@ -122,20 +122,20 @@ func (h *Host) Run(ctx context.Context) error {
 			tick = true
 		case <-h.wake:
 		case <-ctx.Done():
-			return h.end(nil)
+			return h.shutdown(nil)
 		}
-		if err := h.turn(ctx, tick); err != nil {
-			return h.end(err)
+		if err := h.runOnce(ctx, tick); err != nil {
+			return h.shutdown(err)
 		}
 	}
 }
 
-// under runs f with the lock. A panic of f releases the lock and ends the host; the next one restores the room from the
-// Store.
-func (h *Host) under(f func()) (err error) {
+// withLock calls f with h.mu held. If f panics, withLock returns ErrBroken and the host stops; its replacement restores
+// the room from the Store.
+func (h *Host) withLock(f func()) (err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	defer h.contain(&err)
+	defer h.recoverPanic(&err)
 	if h.broken != nil {
 		return h.broken
 	}
@@ -143,29 +143,29 @@ func (h *Host) under(f func()) (err error) {
 	return nil
 }
 
-// contain is deferred by who has the lock.
-func (h *Host) contain(err *error) {
+// recoverPanic turns a panic into ErrBroken. It must be deferred while h.mu is held.
+func (h *Host) recoverPanic(err *error) {
 	if cause := recover(); cause != nil {
 		h.broken = fmt.Errorf("%w: %v\n%s", ErrBroken, cause, debug.Stack())
 		h.failed = ErrNotReady
 		*err = h.broken
-		h.nudge()
+		h.wakeLoop()
 	}
 }
 
-// worker runs f beside the host, which ends when f panics.
-func (h *Host) worker(f func()) {
+// goWorker runs f in a new goroutine. A panic in f stops the host.
+func (h *Host) goWorker(f func()) {
 	h.work.Go(func() {
 		defer func() {
 			if cause := recover(); cause != nil {
-				_ = h.under(func() { panic(cause) })
+				_ = h.withLock(func() { panic(cause) })
 			}
 		}()
 		f()
 	})
 }
 
-// recover reads the room, and stores what its new owner begins with.
+// recover loads or creates the room, and stores the new owner's first batch.
 func (h *Host) recover(ctx context.Context) error {
 	snapshot, batches, found, err := h.opt.Store.Load(ctx)
 	if err != nil {
@@ -191,7 +191,7 @@ func (h *Host) recover(ctx context.Context) error {
 		return err
 	}
 	if !found {
-		// A new room begins with a snapshot, so that what is read later has a start. Its log begins with what follows.
+		// Restore needs an initial snapshot. The transparency log starts with the next batch.
 		r.Take(now)
 		r.Stored()
 		state, err := r.Snapshot()
@@ -209,11 +209,11 @@ func (h *Host) recover(ctx context.Context) error {
 		}
 		r.Commit(secret)
 	}
-	if h.book.log.Size() == 0 {
+	if h.logWriter.log.Size() == 0 {
 		r.Restate("the room begins")
 	}
 	first, _ := r.Take(now)
-	if err := h.note(r, &first, set); err != nil {
+	if err := h.writeLogEntries(r, &first, set); err != nil {
 		return err
 	}
 	if err := h.opt.Store.Append(ctx, r.Edition(), &first); err != nil {
@@ -224,27 +224,28 @@ func (h *Host) recover(ctx context.Context) error {
 	defer h.mu.Unlock()
 	r.Suspend(h.suspended())
 	h.room, h.stored, h.failed = r, first.Seq, nil
-	h.stamp()
+	h.markLogStored()
 	if h.opt.Settings != set {
 		r.Configure(h.opt.Settings)
 	}
 	d := r.Document(now)
-	h.log.Info("the room is owned here", "recovered", found, "batches", len(batches),
+	h.log.Info("took ownership of the room", "recovered", found, "batches", len(batches),
 		"seq", first.Seq, "inside", d.Inside)
 	return nil
 }
 
 func (h *Host) suspended() bool { return h.opt.Suspended != nil && h.opt.Suspended() }
 
-// turn decides, stores, and answers. An error ends the host.
-func (h *Host) turn(ctx context.Context, tick bool) error {
+// runOnce runs one iteration of the main loop: it ticks the room, stores a batch, and notifies callers. An error stops
+// the host.
+func (h *Host) runOnce(ctx context.Context, tick bool) error {
 	now := h.now()
 	var decided []room.Decision
 	var edition uint16
 	var batch room.Batch
 	var ok bool
 	var unwritten error
-	err := h.under(func() {
+	err := h.withLock(func() {
 		if h.opt.Strain != nil {
 			h.room.Pressure(h.opt.Strain())
 		}
@@ -258,7 +259,7 @@ func (h *Host) turn(ctx context.Context, tick bool) error {
 		}
 		edition = h.room.Edition()
 		if batch, ok = h.room.Take(now); ok {
-			unwritten = h.note(h.room, &batch, h.opt.Settings)
+			unwritten = h.writeLogEntries(h.room, &batch, h.opt.Settings)
 		}
 	})
 	if err = cmp.Or(err, unwritten); err != nil {
@@ -274,15 +275,16 @@ func (h *Host) turn(ctx context.Context, tick bool) error {
 			return err
 		}
 	}
-	h.answer(batch.Seq, decided)
+	h.notifyWaiters(batch.Seq, decided)
 	if h.opt.Store.Due() {
 		h.compact(ctx)
 	}
 	return nil
 }
 
-// answer tells those who wait: what was taken up to batch seq is stored, and the document shows it.
-func (h *Host) answer(seq uint64, decided []room.Decision) {
+// notifyWaiters wakes the callers that wait for batch seq, and delivers the claim decisions. The batch must be stored
+// and the document published.
+func (h *Host) notifyWaiters(seq uint64, decided []room.Decision) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if seq > h.stored {
@@ -292,14 +294,14 @@ func (h *Host) answer(seq uint64, decided []room.Decision) {
 	}
 	for _, d := range decided {
 		for _, w := range h.waiters[d.Tid] {
-			w <- d // has room for it
+			w <- d // buffered, so this does not block
 		}
 		delete(h.waiters, d.Tid)
 	}
 }
 
-// persist stores a batch, and retries until the Store takes it. Meanwhile nobody gets a pass, and no document is
-// published.
+// persist stores a batch, retrying with backoff until it succeeds, the room is lost or ctx is done. Meanwhile no pass
+// is granted and no document is published.
 func (h *Host) persist(ctx context.Context, edition uint16, batch *room.Batch) error {
 	for pause := 50 * time.Millisecond; ; pause = min(2*pause, 2*time.Second) {
 		began := time.Now()
@@ -307,12 +309,12 @@ func (h *Host) persist(ctx context.Context, edition uint16, batch *room.Batch) e
 		if h.opt.Seconds != nil {
 			h.opt.Seconds(time.Since(began), err)
 		}
-		if broken := h.under(func() {
+		if broken := h.withLock(func() {
 			h.failed = err
 			if err == nil {
 				h.room.Stored()
-				h.stamp()
-				h.took(edition, batch)
+				h.markLogStored()
+				h.addLobbyBatch(edition, batch)
 			}
 		}); broken != nil {
 			return broken
@@ -320,38 +322,38 @@ func (h *Host) persist(ctx context.Context, edition uint16, batch *room.Batch) e
 		if err == nil || errors.Is(err, ErrLost) {
 			return err
 		}
-		h.log.Error("the room's log was not stored; nobody is let in until it is",
+		h.log.Error("storing the room's journal failed; admissions are stopped until a retry succeeds",
 			"batch", batch.Seq, "error", err)
 		select {
 		case <-time.After(pause):
 		case <-ctx.Done():
-			return &unstored{edition, batch}
+			return &unstoredError{edition, batch}
 		}
 	}
 }
 
-// unstored is a batch that was taken and not stored before the host was stopped.
-type unstored struct {
+// unstoredError carries a batch that was taken but not stored when the host was stopped.
+type unstoredError struct {
 	edition uint16
 	batch   *room.Batch
 }
 
-func (*unstored) Error() string { return "stopped before the last changes were stored" }
+func (*unstoredError) Error() string { return "stopped before the last changes were stored" }
 
-// stopPatience bounds how long a stopping host waits for its Store.
-const stopPatience = 5 * time.Second
+// stopTimeout is how long a stopping host waits for its Store.
+const stopTimeout = 5 * time.Second
 
-// end stores what there is, unless the room is lost, and refuses everything from here on.
-func (h *Host) end(cause error) error {
+// shutdown makes further calls fail, and stores the remaining changes unless the room was lost or has panicked.
+func (h *Host) shutdown(cause error) error {
 	h.mu.Lock()
 	h.failed = ErrNotReady
 	h.mu.Unlock()
 	if errors.Is(cause, ErrLost) || errors.Is(cause, ErrBroken) {
 		return cause
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), stopPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
 	defer cancel()
-	var rest *unstored
+	var rest *unstoredError
 	if errors.As(cause, &rest) {
 		if cause = h.persist(ctx, rest.edition, rest.batch); cause != nil {
 			return cause
@@ -362,11 +364,11 @@ func (h *Host) end(cause error) error {
 	var batch room.Batch
 	var ok bool
 	var unwritten error
-	if err := h.under(func() {
+	if err := h.withLock(func() {
 		h.room.Mark(now)
 		edition = h.room.Edition()
 		if batch, ok = h.room.Take(now); ok {
-			unwritten = h.note(h.room, &batch, h.opt.Settings)
+			unwritten = h.writeLogEntries(h.room, &batch, h.opt.Settings)
 		}
 	}); err != nil {
 		return err
@@ -386,22 +388,22 @@ func (h *Host) end(cause error) error {
 	return cause
 }
 
-// compact folds the log into a snapshot. A failure costs nothing but a longer log.
+// compact replaces the journal with a snapshot. After a failure the journal just keeps growing.
 func (h *Host) compact(ctx context.Context) {
 	var snapshot room.State
 	var err error
-	if broken := h.under(func() { snapshot, err = h.room.Snapshot() }); broken != nil || err != nil {
-		return // there are changes under way: the next turn
+	if broken := h.withLock(func() { snapshot, err = h.room.Snapshot() }); broken != nil || err != nil {
+		return // there are unstored changes; retry in the next iteration
 	}
 	if err := h.opt.Store.Compact(ctx, &snapshot); err != nil {
-		h.log.Warn("the room's snapshot was not stored; its log grows", "error", err)
+		h.log.Warn("storing the room's snapshot failed; its journal keeps growing", "error", err)
 	}
 }
 
-// publish makes the document of now. Only Run's goroutine calls it, so that documents follow each other.
+// publish signs and caches the current document. Only Run's goroutine calls it, so documents are published in order.
 func (h *Host) publish(now time.Time) error {
 	var d room.Document
-	if err := h.under(func() { d = h.room.Document(now) }); err != nil {
+	if err := h.withLock(func() { d = h.room.Document(now) }); err != nil {
 		return err
 	}
 	d.Room = h.opt.Name
@@ -410,10 +412,10 @@ func (h *Host) publish(now time.Time) error {
 		h.log.Error("encode the frontier document", "error", err)
 		return nil
 	}
-	return h.under(func() { h.body, h.tag, h.shown, h.shownAt = body, tag, d, now })
+	return h.withLock(func() { h.body, h.tag, h.shown, h.shownAt = body, tag, d, now })
 }
 
-// Document returns the last document, and why the host is not ready, if it is not.
+// Document returns the last published document, and an error if the host is not ready.
 func (h *Host) Document() (d room.Document, ready error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

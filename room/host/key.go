@@ -9,14 +9,14 @@ import (
 
 const frontierUse = "frontier/ed25519"
 
-// FrontierKey signs the documents of all rooms that share a keys file. It follows from the current key, which edges
-// with the neighbouring step of a key change also know.
+// FrontierKey returns the key that signs the documents of all rooms with this keyring. It is derived from the current
+// key, which edges one rotation step ahead or behind also have.
 func FrontierKey(keys *pass.Keyring) ed25519.PrivateKey {
 	return ed25519.NewKeyFromSeed(keys.Derive(frontierUse, ed25519.SeedSize))
 }
 
-// FrontierSigner is the public key that a document is signed with; nil when no key of the file signed it. An owner may
-// have an earlier or a later file, or be of a version that signs with the current key.
+// FrontierSigner returns the public key that signed a document, or nil if it is not derived from keys. It tries every
+// key, because the owner may be at a different step of a rotation.
 func FrontierSigner(keys *pass.Keyring, document []byte) ed25519.PublicKey {
 	for _, seed := range keys.DeriveAll(frontierUse, ed25519.SeedSize) {
 		if key := ed25519.NewKeyFromSeed(seed).Public().(ed25519.PublicKey); room.Signed(document, key) {
@@ -26,7 +26,7 @@ func FrontierSigner(keys *pass.Keyring, document []byte) ed25519.PublicKey {
 	return nil
 }
 
-// LogKey signs the checkpoints of the logs of all rooms that share a keys file.
+// LogKey returns the key that signs the log checkpoints of all rooms with this keyring.
 func LogKey(keys *pass.Keyring) ed25519.PrivateKey {
 	return ed25519.NewKeyFromSeed(keys.Lasting("log/ed25519", ed25519.SeedSize))
 }

@@ -9,9 +9,9 @@ import (
 	"ticketrush/room/host"
 )
 
-// TestNeighbouringKeysFilesAgree changes a key as docs/operate/keys.md says. At each step some nodes and edges still have
-// the file of the step before: an edge believes a node all the same, whichever of them has the new file first.
-func TestNeighbouringKeysFilesAgree(t *testing.T) {
+// TestAdjacentRotationStepsAreCompatible rotates a key as described in docs/operate/keys.md. At each step an edge must
+// trust a node, regardless of which has the new keys file first.
+func TestAdjacentRotationStepsAreCompatible(t *testing.T) {
 	t.Parallel()
 	first, err := pass.NewKeysFile()
 	if err != nil {
@@ -45,7 +45,7 @@ func TestNeighbouringKeysFilesAgree(t *testing.T) {
 				t.Fatal(err)
 			}
 			if host.FrontierSigner(rings[at.edge], document) == nil {
-				t.Errorf("a node with the file of step %d is foreign to an edge with that of step %d", at.node, at.edge)
+				t.Errorf("a node at rotation step %d is not trusted by an edge at step %d", at.node, at.edge)
 			}
 		}
 	}

@@ -15,32 +15,32 @@ import (
 	"ticketrush/room/openlog"
 )
 
-// ErrNoLog means that the room's log has no such part.
+// ErrNoLog is returned for a path that does not exist in the room's transparency log.
 var ErrNoLog = errors.New("the room's log has no such part")
 
-// LogOrigin names a room's log in its checkpoints, and the key that signs them. Keys distinguish rooms of the same
-// name.
+// LogOrigin returns the origin of a room's checkpoints, which is also the name of their signing key. Rooms with the
+// same name differ by key.
 func LogOrigin(name string) string { return "ticketrush/room/" + name }
 
-// whyMax bounds the reason of an entry, bytes: a room's log is public for good.
-const whyMax = 300
+// reasonMax is the maximum length of an entry's reason in bytes. Entries are public and permanent.
+const reasonMax = 300
 
-// logbook writes what a room does into its transparency log. Entries follow from a batch and nothing else, and are
-// stored with it: so a batch that is sent again has the same, and there is none of something that was never stored.
-type logbook struct {
+// logWriter turns a room's records into transparency log entries. Entries are stored with the batch they come from, so
+// a retry writes the same entries, and the log never shows an unstored change.
+type logWriter struct {
 	room   string
 	log    *openlog.Log
 	stored openlog.State // as of the last batch that is stored
 }
 
-// loadLog brings the room's log back, from where the snapshot has it to its end.
+// loadLog restores the log state from the snapshot, and appends the entries stored after it.
 func (h *Host) loadLog(ctx context.Context, r *room.Room) error {
 	log, err := openlog.Restore(r.Log())
 	if err != nil {
 		return err
 	}
 	for {
-		entries, err := h.opt.Store.ReadLog(ctx, log.Size(), log.Size()+logAtOnce)
+		entries, err := h.opt.Store.ReadLog(ctx, log.Size(), log.Size()+logPageSize)
 		if err != nil {
 			return fmt.Errorf("read the room's log: %w", err)
 		}
@@ -49,18 +49,18 @@ func (h *Host) loadLog(ctx context.Context, r *room.Room) error {
 				return fmt.Errorf("read the room's log: %w", err)
 			}
 		}
-		if len(entries) < logAtOnce {
+		if len(entries) < logPageSize {
 			break
 		}
 	}
-	h.book = logbook{room: h.opt.Name, log: log, stored: log.State()}
+	h.logWriter = logWriter{room: h.opt.Name, log: log, stored: log.State()}
 	return nil
 }
 
-// logAtOnce is how many entries are read at once.
-const logAtOnce = 256
+// logPageSize is the number of entries that loadLog reads per call.
+const logPageSize = 256
 
-// entry is one of the log; the members beside the head are those of its kind.
+// entry is the union of the fields of all log entries. The comments list the kinds that use each field.
 type entry struct {
 	openlog.Head
 	Room       string     `json:"room,omitempty"`       // commit
@@ -70,11 +70,11 @@ type entry struct {
 	// commit of a room with a lobby, edition of a schedule, schedule
 	Opens     *time.Time         `json:"opens,omitempty"`
 	Ends      *time.Time         `json:"ends,omitempty"`    // schedule
-	LobbyS    int64              `json:"lobby_s,omitempty"` // schedule: for how long before the opening
+	LobbyS    int64              `json:"lobby_s,omitempty"` // schedule: seconds before the opening
 	EveryS    int64              `json:"every_s,omitempty"` // schedule
 	Until     *time.Time         `json:"until,omitempty"`   // ban
 	Root      *draw.Hash         `json:"root,omitempty"`    // seal
-	Count     *int64             `json:"count,omitempty"`   // seal: of the places; codes: so many more
+	Count     *int64             `json:"count,omitempty"`   // seal: number of places; codes: number issued
 	Source    string             `json:"source,omitempty"`  // seal
 	Round     uint64             `json:"round,omitempty"`   // seal
 	Secret    *draw.Secret       `json:"secret,omitempty"`  // draw
@@ -82,34 +82,34 @@ type entry struct {
 	Frontier  *openlog.Frontiers `json:"frontier,omitempty"`
 	Rate      float64            `json:"rate,omitempty"`       // rate, passes per second
 	MaxActive int                `json:"max_active,omitempty"` // rate
-	// filter: what is left out is as the edges' configurations say
+	// filter: omitted fields use the edges' configuration
 	Filter *room.Filter `json:"filter,omitempty"`
 	Serial *uint32      `json:"serial,omitempty"` // code_revoked, grant: of the access code
 	Rank   uint64       `json:"rank,omitempty,string"`
 	Tid    *room.Tid    `json:"tid,omitempty"` // late
-	// passthrough and enforce at a single edge: its number, and when the operator switched it
+	// passthrough and enforce at a single edge: its ID, and the time of the switch
 	Edge  uint8      `json:"edge,omitempty"`
 	Since *time.Time `json:"since,omitempty"`
 }
 
-// write adds to a batch the entries of what it does. edition is the room's after the batch.
-func (b *logbook) write(batch *room.Batch, set room.Settings, edition uint16) error {
+// write appends the log entries for a batch's records to batch.Log. edition is the room's edition after the batch.
+func (b *logWriter) write(batch *room.Batch, set room.Settings, edition uint16) error {
 	for i := range batch.Records {
-		if begins(&batch.Records[i]) {
+		if beginsEdition(&batch.Records[i]) {
 			edition--
 		}
 	}
 	at := time.UnixMilli(batch.At).UTC()
 	for i := range batch.Records {
 		r := &batch.Records[i]
-		if begins(r) {
+		if beginsEdition(r) {
 			edition++
 		}
-		if i+1 < len(batch.Records) && follows(r, &batch.Records[i+1]) {
-			continue // the next one says where the frontier is
+		if i+1 < len(batch.Records) && supersededBy(r, &batch.Records[i+1]) {
+			continue // log only the last of consecutive moves
 		}
-		e := entry{Head: openlog.Head{N: b.log.Size(), At: at, Edition: edition, Why: bounded(r.Reason)}}
-		if !e.take(b.room, r, set) {
+		e := entry{Head: openlog.Head{N: b.log.Size(), At: at, Edition: edition, Why: truncateReason(r.Reason)}}
+		if !e.fromRecord(b.room, r, set) {
 			continue
 		}
 		text, err := json.Marshal(e)
@@ -124,26 +124,26 @@ func (b *logbook) write(batch *room.Batch, set room.Settings, edition uint16) er
 	return nil
 }
 
-// begins reports whether a record begins an edition.
-func begins(r *room.Record) bool {
+// beginsEdition reports whether a record begins an edition.
+func beginsEdition(r *room.Record) bool {
 	return r.Kind == room.KindEdition || r.Kind == room.KindOccurrence && r.Base != 0
 }
 
-// follows reports whether two moves of the frontier are one: of the same tick, for the same reason.
-func follows(r, next *room.Record) bool {
+// supersededBy reports whether r and next are frontier moves with the same reason, so that only next is logged.
+func supersededBy(r, next *room.Record) bool {
 	return r.Kind == room.KindFrontier && next.Kind == room.KindFrontier && r.Reason == next.Reason
 }
 
-// bounded cuts a reason off where it is too long.
-func bounded(why string) string {
-	if len(why) <= whyMax {
+// truncateReason limits a reason to reasonMax bytes of valid UTF-8, followed by an ellipsis if it was cut.
+func truncateReason(why string) string {
+	if len(why) <= reasonMax {
 		return strings.ToValidUTF8(why, "")
 	}
-	return strings.ToValidUTF8(why[:whyMax], "") + "…"
+	return strings.ToValidUTF8(why[:reasonMax], "") + "…"
 }
 
-// take fills an entry from a record; false when the record is none of the public's business, or says nothing new.
-func (e *entry) take(name string, r *room.Record, set room.Settings) bool {
+// fromRecord fills e from a record, and reports whether the record belongs in the public log.
+func (e *entry) fromRecord(name string, r *room.Record, set room.Settings) bool {
 	switch r.Kind {
 	case room.KindCommit:
 		e.Kind, e.Room, e.Rule, e.Commitment = openlog.KindCommit, name, draw.Rule, r.Draw.Commitment
@@ -172,19 +172,18 @@ func (e *entry) take(name string, r *room.Record, set room.Settings) bool {
 		}
 		e.Kind, e.Rate, e.MaxActive = openlog.KindRate, r.Limits.Rate, r.Limits.MaxActive
 	case room.KindTimes:
-		e.Kind, e.Opens, e.Ends, e.LobbyS, e.EveryS = openlog.KindSchedule, moment(r.Times.Opens), moment(r.Times.Ends),
-			r.Times.Lobby/1000, r.Times.Every/1000
+		e.Kind, e.Opens, e.Ends = openlog.KindSchedule, optionalTime(r.Times.Opens), optionalTime(r.Times.Ends)
+		e.LobbyS, e.EveryS = r.Times.Lobby/1000, r.Times.Every/1000
 	case room.KindBan:
-		// The log does not name the visitor. Everybody sees how many bans there are, and a banned visitor that theirs is
-		// among them.
-		e.Kind, e.Until, e.Why = openlog.KindBan, moment(r.Until), "the site"
+		// The entry omits the tid. The public can count the bans, and a banned visitor can find their own.
+		e.Kind, e.Until, e.Why = openlog.KindBan, optionalTime(r.Until), "the site"
 	case room.KindPause, room.KindResume, room.KindEnd, room.KindPassthrough, room.KindEnforce:
 		e.Kind = openlog.Kind(r.Kind)
 	case room.KindMark:
 		if r.Switch == nil {
 			return false
 		}
-		e.Kind, e.Edge, e.Since, e.Why = openlog.KindEnforce, r.ID, moment(r.Switch.At), bounded(r.Switch.Reason)
+		e.Kind, e.Edge, e.Since, e.Why = openlog.KindEnforce, r.ID, optionalTime(r.Switch.At), truncateReason(r.Switch.Reason)
 		if r.Switch.Passthrough {
 			e.Kind = openlog.KindPassthrough
 		}
@@ -209,8 +208,8 @@ func (e *entry) take(name string, r *room.Record, set room.Settings) bool {
 	return true
 }
 
-// moment returns a time of a record; nil where there is none.
-func moment(ms int64) *time.Time {
+// optionalTime converts Unix milliseconds to a time, or to nil for 0.
+func optionalTime(ms int64) *time.Time {
 	if ms == 0 {
 		return nil
 	}
@@ -218,40 +217,40 @@ func moment(ms int64) *time.Time {
 	return &at
 }
 
-// stamp marks all that was written as stored. It freezes the log for a draw that is among it: a reader of the draw then
-// gets no older checkpoint. The caller holds the lock.
-func (h *Host) stamp() {
-	b := &h.book
+// markLogStored marks all written entries as stored. If they include the draw, it saves that log state for the
+// published draw's header. The caller must hold h.mu.
+func (h *Host) markLogStored() {
+	b := &h.logWriter
 	b.stored = b.log.State()
 	if h.draw.log == nil && h.room.Drawn() != nil {
 		h.draw.log = &draw.LogHead{Size: b.stored.Size, Root: b.stored.Root()}
 	}
 }
 
-// storedLog reads the entries that are stored.
+// storedLog adapts a Store to openlog.Entries.
 type storedLog struct{ store Store }
 
-// logPatience bounds one reading of entries.
-const logPatience = 5 * time.Second
+// logReadTimeout is the timeout for reading log entries from the Store.
+const logReadTimeout = 5 * time.Second
 
 func (s storedLog) ReadEntries(from, to int64) ([][]byte, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), logPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), logReadTimeout)
 	defer cancel()
 	return s.store.ReadLog(ctx, from, to)
 }
 
-// note adds a batch's entries of the log to the batch. The caller has the room.
-func (h *Host) note(r *room.Room, batch *room.Batch, set room.Settings) error {
-	if err := h.book.write(batch, set, r.Edition()); err != nil {
+// writeLogEntries adds the transparency log entries to a batch. The caller must have exclusive access to r.
+func (h *Host) writeLogEntries(r *room.Room, batch *room.Batch, set room.Settings) error {
+	if err := h.logWriter.write(batch, set, r.Edition()); err != nil {
 		return err
 	}
-	r.Logged(h.book.log.State())
+	r.Logged(h.logWriter.log.State())
 	return nil
 }
 
 func (h *Host) Log(_ context.Context, path string) ([]byte, error) {
 	var stored openlog.State
-	if _, err := h.act(func(*room.Room) error { stored = h.book.stored.Clone(); return nil }); err != nil {
+	if _, err := h.applyToRoom(func(*room.Room) error { stored = h.logWriter.stored.Clone(); return nil }); err != nil {
 		return nil, err
 	}
 	if path == "checkpoint" {
@@ -276,7 +275,7 @@ func (h *Host) checkpoint(stored *merkle.Edge) ([]byte, error) {
 	return openlog.Checkpoint{Origin: origin, Size: stored.Size, Root: stored.Root()}.Sign(signer)
 }
 
-// sourceOf names the source of a draw's beacon as the draw does.
+// sourceOf converts a Settings.Beacon value to a draw.Beacon source.
 func sourceOf(beacon string) string {
 	if room.IsRelay(beacon) {
 		return draw.QuicknetSource

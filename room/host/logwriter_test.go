@@ -12,10 +12,10 @@ import (
 	"ticketrush/room/openlog"
 )
 
-// write gives the entries that a new logbook makes of records, as JSON objects.
+// write returns the entries that a new logWriter produces for records, both decoded and raw.
 func write(t *testing.T, edition uint16, records ...room.Record) (entries []map[string]any, raw [][]byte) {
 	t.Helper()
-	book := logbook{room: "spring", log: &openlog.Log{}}
+	book := logWriter{room: "spring", log: &openlog.Log{}}
 	batch := room.Batch{Seq: 7, At: time.Date(2026, 12, 1, 9, 0, 0, 0, time.UTC).UnixMilli(), Records: records}
 	if err := book.write(&batch, room.Settings{Beacon: "https://relay.example"}, edition); err != nil {
 		t.Fatal(err)
@@ -37,9 +37,9 @@ func move(main uint64, why string) room.Record {
 	return room.Record{Kind: room.KindFrontier, Frontier: &[2]uint64{main, 9}, Reason: why}
 }
 
-// What is of one tick and one reason is one entry; each has the edition that it belongs to, and none has what is
-// nobody's business.
-func TestABatchIsWrittenDown(t *testing.T) {
+// Consecutive frontier moves with the same reason become one entry. Each entry has the right edition, and none contains
+// private data.
+func TestLogEntriesForBatch(t *testing.T) {
 	t.Parallel()
 	secret := draw.Secret{1, 2, 3}
 	commitment := secret.Commitment()
@@ -103,7 +103,7 @@ func TestABatchIsWrittenDown(t *testing.T) {
 	}
 	for _, text := range raw {
 		if hidden, _ := secret.MarshalText(); strings.Contains(string(text), string(hidden)) {
-			t.Errorf("the secret is told before the draw: %s", text)
+			t.Errorf("the secret is revealed before the draw: %s", text)
 		}
 	}
 }
@@ -112,7 +112,7 @@ func TestAReasonIsBounded(t *testing.T) {
 	t.Parallel()
 	for _, why := range []string{strings.Repeat("é", 400), "a\xff" + strings.Repeat("x", 400), "\xff"} {
 		entries, raw := write(t, 1, room.Record{Kind: room.KindPause, Reason: why})
-		if len(raw) != 1 || len(raw[0]) > 2*whyMax || !utf8.Valid(raw[0]) {
+		if len(raw) != 1 || len(raw[0]) > 2*reasonMax || !utf8.Valid(raw[0]) {
 			t.Errorf("%q: %s", why[:2], raw)
 		}
 		if got, _ := entries[0]["why"].(string); strings.ContainsRune(got, utf8.RuneError) {
@@ -121,8 +121,8 @@ func TestAReasonIsBounded(t *testing.T) {
 	}
 }
 
-// What the log grows by at most: the frontier moves four times a second.
-func TestHowFastTheLogGrows(t *testing.T) {
+// Frontier moves, up to four a second, dominate the growth of the log.
+func TestFrontierEntrySize(t *testing.T) {
 	t.Parallel()
 	_, raw := write(t, 1, move(4611686041772886017, "manual: by hand"), move(4611686041772886018, ""))
 	size := len(raw[1])

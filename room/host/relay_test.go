@@ -7,8 +7,7 @@ import (
 	"testing"
 )
 
-// TestRelaysDoNotLeadElsewhere: a relay that redirects is not followed.
-func TestRelaysDoNotLeadElsewhere(t *testing.T) {
+func TestRelayRedirectIsNotFollowed(t *testing.T) {
 	t.Parallel()
 	var asked atomic.Bool
 	inside := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { asked.Store(true) }))

@@ -6,8 +6,8 @@ import (
 	"ticketrush/room"
 )
 
-// SessionOwner is an Owner that also manages sessions for sites that know nothing of the room. A remote owner supports
-// these calls only if its sync answers have room.Answer.Sessions. Each call may be retried, and its result is durable.
+// SessionOwner is an Owner that also manages sessions for sites that are not integrated with the room. A remote owner
+// supports these calls only if it sets room.Answer.Sessions. Each call may be retried, and its result is durable.
 type SessionOwner interface {
 	Owner
 	// Admit decides on a direct admission; see room.Room.Admit.
@@ -22,19 +22,19 @@ var _ SessionOwner = (*Host)(nil)
 
 // Admit implements SessionOwner. An outcome without a pass does not wait for the Store.
 func (h *Host) Admit(ctx context.Context, entry room.Entry) (out room.Entered, err error) {
-	seq, err := h.act(func(rm *room.Room) (err error) {
+	seq, err := h.applyToRoom(func(rm *room.Room) (err error) {
 		out, err = rm.Admit(h.now(), entry)
 		return err
 	})
 	if err == nil && out.Outcome == room.OutcomeAdmitted {
-		err = h.whenStored(ctx, seq)
+		err = h.waitStored(ctx, seq)
 	}
 	return out, err
 }
 
 // Refresh implements SessionOwner.
 func (h *Host) Refresh(ctx context.Context, refresh room.Refresh) (out room.Grant, err error) {
-	err = h.do(ctx, func(rm *room.Room) (err error) {
+	err = h.applyAndWait(ctx, func(rm *room.Room) (err error) {
 		out, err = rm.Refresh(h.now(), refresh)
 		return err
 	})
@@ -43,7 +43,7 @@ func (h *Host) Refresh(ctx context.Context, refresh room.Refresh) (out room.Gran
 
 // Release implements SessionOwner.
 func (h *Host) Release(ctx context.Context, tid room.Tid) (out room.Released, err error) {
-	err = h.do(ctx, func(rm *room.Room) (err error) {
+	err = h.applyAndWait(ctx, func(rm *room.Room) (err error) {
 		out, err = rm.Release(h.now(), tid)
 		return err
 	})

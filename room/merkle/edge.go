@@ -1,5 +1,5 @@
-// Package merkle is the right edge of a Merkle tree of RFC 6962: enough to append leaves and to know the root, whatever
-// the size. The hashing is that of golang.org/x/mod/sumdb/tlog. The package is pure.
+// Package merkle maintains the right edge of an RFC 6962 Merkle tree, which is enough to append leaves and compute the
+// root. It hashes as golang.org/x/mod/sumdb/tlog does.
 package merkle
 
 import (
@@ -10,14 +10,14 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 )
 
-// Edge has the hashes of the complete subtrees that a tree of Size leaves consists of, the largest first: one for each
-// bit of Size that is set, so at most 63. The zero value is the empty tree.
+// Edge holds the root hashes of the complete subtrees of a tree with Size leaves, largest first. There is one for each
+// set bit of Size, so at most 63. The zero value is the empty tree.
 type Edge struct {
 	Size   int64       `json:"size"`
 	Hashes []tlog.Hash `json:"hashes"`
 }
 
-// Append adds a leaf by its hash (tlog.RecordHash of its data).
+// Append adds a leaf, given the tlog.RecordHash of its data.
 func (e *Edge) Append(leaf tlog.Hash) {
 	for size := e.Size; size&1 == 1; size >>= 1 {
 		last := len(e.Hashes) - 1
@@ -31,7 +31,7 @@ func (e *Edge) Append(leaf tlog.Hash) {
 // Root returns the root hash.
 func (e *Edge) Root() tlog.Hash {
 	if len(e.Hashes) == 0 {
-		root, _ := tlog.TreeHash(0, nil) // of no leaves; it reads nothing and cannot fail
+		root, _ := tlog.TreeHash(0, nil) // an empty tree reads no hashes, so this cannot fail
 		return root
 	}
 	root := e.Hashes[len(e.Hashes)-1]
@@ -41,13 +41,13 @@ func (e *Edge) Root() tlog.Hash {
 	return root
 }
 
-// Clone returns a copy that shares nothing.
+// Clone returns a deep copy of e.
 func (e *Edge) Clone() Edge { return Edge{e.Size, slices.Clone(e.Hashes)} }
 
-// Validate reports whether an edge that was stored can be one.
+// Validate returns an error if Size is negative or does not match the number of hashes.
 func (e *Edge) Validate() error {
 	if e.Size < 0 {
-		return fmt.Errorf("a tree of %d leaves", e.Size)
+		return fmt.Errorf("negative tree size %d", e.Size)
 	}
 	if want := bits.OnesCount64(uint64(e.Size)); len(e.Hashes) != want {
 		return fmt.Errorf("%d hashes where a tree of %d leaves has %d", len(e.Hashes), e.Size, want)

@@ -8,8 +8,8 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 )
 
-// TestEdgeHasTheRootOfTheWholeTree compares with tlog, which keeps all hashes.
-func TestEdgeHasTheRootOfTheWholeTree(t *testing.T) {
+// TestRootMatchesTlog compares the root with that of package tlog, which stores all hashes.
+func TestRootMatchesTlog(t *testing.T) {
 	t.Parallel()
 	var edge Edge
 	var stored []tlog.Hash
@@ -44,13 +44,13 @@ func TestEdgeHasTheRootOfTheWholeTree(t *testing.T) {
 	}
 }
 
-func TestEdgeThatCannotBe(t *testing.T) {
+func TestValidateRejectsInvalidEdge(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		edge Edge
 		says string
 	}{
-		"negative": {Edge{Size: -1}, "-1 leaves"},
+		"negative": {Edge{Size: -1}, "size -1"},
 		"few":      {Edge{Size: 5, Hashes: make([]tlog.Hash, 1)}, "1 hashes where a tree of 5 leaves has 2"},
 		"many":     {Edge{Size: 4, Hashes: make([]tlog.Hash, 2)}, "2 hashes where a tree of 4 leaves has 1"},
 	} {

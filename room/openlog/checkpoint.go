@@ -11,10 +11,10 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 )
 
-// CheckpointMax bounds a signed checkpoint, in bytes; ours have about 250, each witness adds 150.
+// CheckpointMax is the maximum size of a signed checkpoint in bytes. A typical one has about 250, plus 150 per witness.
 const CheckpointMax = 16 << 10
 
-// Checkpoint is the head of a log: https://c2sp.org/tlog-checkpoint.
+// Checkpoint identifies the state of a log by its size and root. See https://c2sp.org/tlog-checkpoint.
 type Checkpoint struct {
 	Origin string // names the log, such as ticketrush/room/spring-tour
 	Size   int64
@@ -26,7 +26,7 @@ func (c Checkpoint) Text() string {
 	return fmt.Sprintf("%s\n%d\n%s\n", c.Origin, c.Size, c.Root)
 }
 
-// Sign returns the signed note.
+// Sign returns the checkpoint as a signed note.
 func (c Checkpoint) Sign(signers ...note.Signer) ([]byte, error) {
 	if c.Origin == "" || strings.Contains(c.Origin, "\n") {
 		return nil, fmt.Errorf("openlog: the origin %q must be one line that is not empty", c.Origin)
@@ -38,7 +38,8 @@ func (c Checkpoint) Sign(signers ...note.Signer) ([]byte, error) {
 	return text, nil
 }
 
-// OpenCheckpoint reads a signed checkpoint and checks a signature by one of the keys; without keys it only reads.
+// OpenCheckpoint parses a signed checkpoint and verifies that one of the keys signed it. With no keys, it skips
+// verification.
 func OpenCheckpoint(text []byte, keys ...note.Verifier) (Checkpoint, error) {
 	if len(text) > CheckpointMax {
 		return Checkpoint{}, fmt.Errorf("openlog: a checkpoint has at most %d bytes, this has %d", CheckpointMax, len(text))
@@ -55,13 +56,13 @@ func OpenCheckpoint(text []byte, keys ...note.Verifier) (Checkpoint, error) {
 
 func parseCheckpoint(text string) (c Checkpoint, err error) {
 	lines := strings.Split(text, "\n")
-	if len(lines) < 4 || lines[0] == "" { // the last is what stands after the last line feed
+	if len(lines) < 4 || lines[0] == "" { // the final line feed adds an empty element
 		return Checkpoint{}, errors.New("openlog: a checkpoint has the lines origin, size and root")
 	}
 	c.Origin = lines[0]
 	c.Size, err = strconv.ParseInt(lines[1], 10, 64)
 	if err != nil || c.Size < 0 || strconv.FormatInt(c.Size, 10) != lines[1] {
-		return Checkpoint{}, fmt.Errorf("openlog: the checkpoint's size %q is no number", lines[1])
+		return Checkpoint{}, fmt.Errorf("openlog: the checkpoint's size %q is not a valid number", lines[1])
 	}
 	if c.Root, err = tlog.ParseHash(lines[2]); err != nil || c.Root.String() != lines[2] {
 		return Checkpoint{}, fmt.Errorf("openlog: the checkpoint's root %q is not the base64 of 32 bytes", lines[2])
@@ -69,7 +70,8 @@ func parseCheckpoint(text string) (c Checkpoint, err error) {
 	return c, nil
 }
 
-// NewSigner returns a signer of checkpoints. The name should be the log's origin; it may have no spaces and no plus.
+// NewSigner returns a checkpoint signer. The name should be the log's origin, and must not contain spaces or plus
+// signs.
 func NewSigner(name string, key ed25519.PrivateKey) (note.Signer, error) {
 	if len(key) != ed25519.PrivateKeySize {
 		return nil, fmt.Errorf("openlog: an Ed25519 key has %d bytes, this has %d", ed25519.PrivateKeySize, len(key))
@@ -85,8 +87,7 @@ func NewSigner(name string, key ed25519.PrivateKey) (note.Signer, error) {
 	return &signer{name: name, hash: v.KeyHash(), key: key}, nil
 }
 
-// VerifierKey returns the public key as text, name+hash+base64, for whoever verifies the log:
-// https://c2sp.org/signed-note.
+// VerifierKey encodes a public key as name+hash+base64, for note.NewVerifier. See https://c2sp.org/signed-note.
 func VerifierKey(name string, key ed25519.PublicKey) (string, error) {
 	text, err := note.NewEd25519VerifierKey(name, key)
 	if err != nil {

@@ -1,24 +1,25 @@
-// Package openlog is the transparency log of a room: an append-only Merkle log of what the room did and why, that
-// nobody can rewrite unnoticed.
+// Package openlog implements a room's transparency log: an append-only, tamper-evident Merkle log of the room's
+// decisions and their reasons.
 //
-// An entry is a JSON object on one line, of at most EntryMax bytes: {"n": its index, "at", "kind", "edition", …,
-// "why"}. entry.go has the kinds, and the fields of those that settle a draw. To the log itself an entry is bytes; it
-// only checks that they are such a line.
+// An entry is a one-line JSON object of at most EntryMax bytes, with the fields "n" (its index), "at", "kind",
+// "edition" and optionally "why". Further fields depend on its Kind. Log checks only this common format.
 //
-//	checkpoint              C2SP tlog-checkpoint: origin, size, root; a signed note with the room's Ed25519 key
-//	tile/<L>/<N>[.p/<W>]    C2SP tlog-tiles: 256 hashes of level 8·L
-//	tile/entries/<N>[.p/<W>]  256 entries, each after its length in two bytes
-//	draw                    the published draw (package draw), beside the log
+// A log is published as these files:
 //
-// Log appends and knows the root; it keeps at most 63 hashes. Tiles serves what is above from the entries, which its
-// driver keeps. Verify reads a whole log, computes the root again, checks the signature and earlier checkpoints, and
-// follows the room: commitment before seal before draw, and a frontier that never goes back.
+//	checkpoint                C2SP tlog-checkpoint: origin, size and root, signed with the room's Ed25519 key
+//	tile/<L>/<N>[.p/<W>]      C2SP tlog-tiles: 256 hashes of level 8·L
+//	tile/entries/<N>[.p/<W>]  256 entries, each prefixed with a two-byte length
+//	draw                      the published draw (package draw), which is not part of the tree
+//
+// Log appends entries and computes the root, keeping at most 63 hashes. Tiles serves the tiles from entries that the
+// caller stores. Verify reads a whole log, recomputes the root, and checks the signature and earlier checkpoints. It
+// also checks that commitment, seal and draw occur in that order, and that the frontier never moves back.
 //
 // # What it proves
 //
-// A checkpoint that somebody keeps, a fan, a witness, an archive, binds everything before it: Options.Seen compares.
-// Without any kept checkpoint the operator could still have written the log anew, with the same key. The times in
-// entries are the operator's own.
+// A checkpoint saved by a third party, such as a fan, a witness or an archive, commits the operator to all earlier
+// entries; pass it in Options.Seen. Without one, the operator could rewrite the log and sign it with the same key.
+// Timestamps in entries come from the operator and cannot be verified.
 //
-// A Log belongs to one goroutine; Tiles may be used by many. The package is pure: no network, no clock, no goroutine.
+// Tiles is safe for concurrent use, but Log is not. The package uses no network, clock or goroutines.
 package openlog

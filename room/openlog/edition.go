@@ -7,43 +7,44 @@ import (
 	"ticketrush/room/draw"
 )
 
-// story is what a log tells about one edition of the room.
-type story struct {
+// editionState holds the entries of one edition that Verify has seen so far.
+type editionState struct {
 	commit *Commit
 	seal   *Seal
 	draw   *Draw
 	at     Frontiers
-	opened int64 // the entry by which the frontier reached the lobby's ranks, -1 while there is none
+	opened int64 // index of the entry whose frontier first reached lobby ranks, or -1
 }
 
-func newStory() *story { return &story{opened: -1} }
+func newEditionState() *editionState { return &editionState{opened: -1} }
 
 var (
 	errTwice = errors.New("a second time in its edition")
 	errOrder = errors.New("before what it follows")
 )
 
-// entry follows one entry and says what is wrong with it.
-func (s *story) entry(head Head, e []byte) (draw.Step, error) {
+// applyEntry applies one entry. If the entry is invalid, it returns the failed step and the error.
+func (s *editionState) applyEntry(head Head, e []byte) (draw.Step, error) {
 	switch head.Kind {
 	case KindCommit:
-		return once(&s.commit, e, true)
+		return decodeOnce(&s.commit, e, true)
 	case KindSeal:
-		return once(&s.seal, e, s.commit != nil)
+		return decodeOnce(&s.seal, e, s.commit != nil)
 	case KindDraw:
-		return once(&s.draw, e, s.seal != nil)
+		return decodeOnce(&s.draw, e, s.seal != nil)
 	case KindFrontier:
 		var f Frontier
 		if err := decodeEntry(e, &f); err != nil {
 			return StepEntries, err
 		}
-		return StepFrontier, s.move(f)
+		return StepFrontier, s.moveFrontier(f)
 	}
 	return "", nil
 }
 
-// once reads an entry of which there may be one, after another.
-func once[T any](field **T, e []byte, inOrder bool) (draw.Step, error) {
+// decodeOnce decodes an entry that may occur only once per edition into *field. inOrder reports whether its predecessor
+// has been seen.
+func decodeOnce[T any](field **T, e []byte, inOrder bool) (draw.Step, error) {
 	v := new(T)
 	if err := decodeEntry(e, v); err != nil {
 		return StepEntries, err
@@ -58,7 +59,7 @@ func once[T any](field **T, e []byte, inOrder bool) (draw.Step, error) {
 	return "", nil
 }
 
-func (s *story) move(f Frontier) error {
+func (s *editionState) moveFrontier(f Frontier) error {
 	was := s.at
 	s.at = f.Frontier
 	if s.opened < 0 && f.Frontier.Main>>draw.ClassShift >= draw.Class {
@@ -70,8 +71,8 @@ func (s *story) move(f Frontier) error {
 	return nil
 }
 
-// checkDraw compares a published draw with what the log has of its edition.
-func (w *walk) checkDraw(h *draw.Header) {
+// checkDraw checks a published draw against the log's entries for its edition.
+func (w *logVerifier) checkDraw(h *draw.Header) {
 	r := w.report
 	s := w.editions[h.Edition]
 	if s == nil || s.commit == nil || s.seal == nil || s.draw == nil {
@@ -79,11 +80,11 @@ func (w *walk) checkDraw(h *draw.Header) {
 			"the draw is in the log")
 		return
 	}
-	r.add(draw.StepCommitment, s.commitIs(h), "entry %d commits to C = %v and the rule, before the lobby was sealed",
+	r.add(draw.StepCommitment, s.checkCommit(h), "entry %d commits to C = %v and the rule, before the lobby was sealed",
 		s.commit.N, h.Commitment)
-	r.add(draw.StepRoot, s.sealIs(h), "entry %d seals %d tids with the root R, before the draw", s.seal.N, h.N)
-	r.add(draw.StepBeacon, s.beaconIs(h), "%s", s.beaconText(h))
-	r.add(draw.StepSeed, s.drawIs(h), "entry %d draws with S, beacon and seed of the published draw", s.draw.N)
+	r.add(draw.StepRoot, s.checkSeal(h), "entry %d seals %d tids with the root R, before the draw", s.seal.N, h.N)
+	r.add(draw.StepBeacon, s.checkBeacon(h), "%s", s.beaconText(h))
+	r.add(draw.StepSeed, s.checkSeed(h), "entry %d draws with S, beacon and seed of the published draw", s.draw.N)
 	var early error
 	if s.opened >= 0 && s.opened < s.draw.N {
 		early = fmt.Errorf("entry %d let the lobby in before", s.opened)
@@ -92,14 +93,14 @@ func (w *walk) checkDraw(h *draw.Header) {
 	if h.Log == nil {
 		return
 	}
-	err := w.compare(r.Checkpoint.Origin, h.Log.Size, h.Log.Root)
+	err := w.checkPrefix(r.Checkpoint.Origin, h.Log.Size, h.Log.Root)
 	if err == nil && h.Log.Size <= s.draw.N {
 		err = fmt.Errorf("the draw is entry %d, after that", s.draw.N)
 	}
 	r.add(StepLog, err, "the published draw names the log with %d entries", h.Log.Size)
 }
 
-func (s *story) commitIs(h *draw.Header) error {
+func (s *editionState) checkCommit(h *draw.Header) error {
 	c := s.commit
 	switch {
 	case c.Room != h.Room:
@@ -112,15 +113,15 @@ func (s *story) commitIs(h *draw.Header) error {
 	return nil
 }
 
-func (s *story) sealIs(h *draw.Header) error {
+func (s *editionState) checkSeal(h *draw.Header) error {
 	if s.seal.Root != h.Root || s.seal.Count != h.N {
 		return fmt.Errorf("sealed were %d tids with R = %v, the draw has %d with %v", s.seal.Count, s.seal.Root, h.N, h.Root)
 	}
 	return nil
 }
 
-// beaconIs reports whether the seal named the beacon, and one that nobody could know yet.
-func (s *story) beaconIs(h *draw.Header) error {
+// checkBeacon checks that the seal named the draw's beacon and, for drand, predates its round.
+func (s *editionState) checkBeacon(h *draw.Header) error {
 	if s.seal.Source != h.Beacon.Source || s.seal.Round != h.Beacon.Round {
 		return fmt.Errorf("the seal names round %d of %q, the draw uses round %d of %q", s.seal.Round, s.seal.Source,
 			h.Beacon.Round, h.Beacon.Source)
@@ -135,7 +136,7 @@ func (s *story) beaconIs(h *draw.Header) error {
 	return nil
 }
 
-func (s *story) beaconText(h *draw.Header) string {
+func (s *editionState) beaconText(h *draw.Header) string {
 	switch h.Beacon.Mode() {
 	case draw.ModeDrand:
 		out := draw.Quicknet().TimeOf(h.Beacon.Round)
@@ -147,7 +148,7 @@ func (s *story) beaconText(h *draw.Header) string {
 	return "the seal says that there is no beacon"
 }
 
-func (s *story) drawIs(h *draw.Header) error {
+func (s *editionState) checkSeed(h *draw.Header) error {
 	d := s.draw
 	switch {
 	case d.Secret.Commitment() != s.commit.Commitment:

@@ -11,48 +11,48 @@ import (
 	"ticketrush/room/draw"
 )
 
-// EntryMax bounds an entry, in bytes, kindMax the name of its kind.
+// EntryMax and kindMax are the maximum sizes of an entry and of its kind, in bytes.
 const (
 	EntryMax = 4 << 10
 	kindMax  = 32
 )
 
-// Kind says what an entry is about.
+// Kind is the type of an entry.
 type Kind string
 
-// The kinds. Of the first four this package knows the fields; of the others the room's owner does.
+// The kinds of entries. This package defines the fields of the first four, and package room/host those of the others.
 const (
-	KindCommit   Kind = "commit"   // Commit: the room is configured, C and the rule are published
+	KindCommit   Kind = "commit"   // Commit: publishes the commitment and the rule
 	KindSeal     Kind = "seal"     // Seal: the lobby is closed
-	KindDraw     Kind = "draw"     // Draw: S and the seed
-	KindFrontier Kind = "frontier" // Frontier: people become eligible
+	KindDraw     Kind = "draw"     // Draw: reveals the secret and the seed
+	KindFrontier Kind = "frontier" // Frontier: more visitors may enter
 	KindRate     Kind = "rate"     // the rate or the limits were set
-	KindFilter   Kind = "filter"   // ops changed what the edges ask of visitors who join
+	KindFilter   Kind = "filter"   // an operator changed the bot filter
 	KindPause    Kind = "pause"
 	KindResume   Kind = "resume"
 	KindEnd      Kind = "end"
 	KindEdition  Kind = "edition" // a new edition voids all places
-	KindGrant    Kind = "grant"   // a place by hand
-	KindLate     Kind = "late"    // a lobby token that came too late for the seal, now first of the arrivals
+	KindGrant    Kind = "grant"   // a place was issued for an access code
+	KindLate     Kind = "late"    // a lobby place missed the seal and leads the later arrivals
 
-	KindCodes       Kind = "codes"        // so many more access codes were issued
-	KindCodeRevoked Kind = "code_revoked" // one of them opens no more places
+	KindCodes       Kind = "codes"        // access codes were issued
+	KindCodeRevoked Kind = "code_revoked" // an access code was revoked
 	KindSchedule    Kind = "schedule"     // opening, lobby, end or repetition were set
-	KindBan         Kind = "ban"          // the site ended somebody's admission, and keeps them out for some time
-	KindPassthrough Kind = "passthrough"  // the edges hold nobody back
-	KindEnforce     Kind = "enforce"      // they do again
+	KindBan         Kind = "ban"          // the site banned a visitor temporarily
+	KindPassthrough Kind = "passthrough"  // the queue is bypassed
+	KindEnforce     Kind = "enforce"      // passthrough ends
 )
 
-// Head is what every entry has.
+// Head holds the fields common to all entries.
 type Head struct {
-	N       int64     `json:"n"` // index in the log, from 0 on
+	N       int64     `json:"n"` // zero-based index in the log
 	At      time.Time `json:"at"`
 	Kind    Kind      `json:"kind"`
 	Edition uint16    `json:"edition"`
 	Why     string    `json:"why,omitempty"`
 }
 
-// Commit is the entry of a commitment. There is one for each edition that has a draw.
+// Commit is the entry that commits to a draw's secret. Each edition with a draw has one.
 type Commit struct {
 	Head
 	Room       string    `json:"room"`
@@ -60,8 +60,8 @@ type Commit struct {
 	Commitment draw.Hash `json:"commitment"`
 }
 
-// Seal is the entry of a sealed list. Source and Round name the beacon that the draw will use; empty in the mode
-// "operator".
+// Seal is the entry that closes the lobby's list. Source and Round identify the beacon that the draw will use, and are
+// empty in mode "operator".
 type Seal struct {
 	Head
 	Root   draw.Hash `json:"root"`
@@ -70,7 +70,7 @@ type Seal struct {
 	Round  uint64    `json:"round,omitempty"`
 }
 
-// Draw is the entry of a draw.
+// Draw is the entry that reveals a draw's secret, beacon and seed.
 type Draw struct {
 	Head
 	Secret draw.Secret `json:"secret"`
@@ -78,23 +78,22 @@ type Draw struct {
 	Seed   draw.Hash   `json:"seed"`
 }
 
-// Frontier is the entry of a move: the ranks up to which people are eligible, of the line and of the slow lane. As JSON
-// they are decimal text.
+// Frontier is the entry for a move of the frontier, the rank up to which visitors may enter.
 type Frontier struct {
 	Head
 	Frontier Frontiers `json:"frontier"`
 }
 
-// Frontiers has a rank for each group.
+// Frontiers holds the frontiers of the main queue and the slow lane. In JSON they are decimal strings.
 type Frontiers struct {
 	Main uint64 `json:"main,string"`
 	Slow uint64 `json:"slow,string"`
 }
 
-// ErrEntry is returned for bytes that are no entry.
+// ErrEntry is wrapped by the error for a malformed entry.
 var ErrEntry = errors.New("openlog: not an entry")
 
-// checkEntry reads the head of an entry that has to be number n.
+// checkEntry validates the entry at index n and returns its common fields.
 func checkEntry(entry []byte, n int64) (head Head, err error) {
 	wrong := func(format string, args ...any) (Head, error) {
 		return Head{}, fmt.Errorf("%w: %s", ErrEntry, fmt.Sprintf(format, args...))

@@ -8,16 +8,17 @@ import (
 	"ticketrush/room/merkle"
 )
 
-// Log is the growing end of a room's log: its size and at most 63 hashes. The entries themselves are its driver's. The
-// zero value is an empty log.
+// Log computes the Merkle root of a room's log as entries are appended. It keeps only the size and at most 63 hashes;
+// the caller stores the entries. The zero value is an empty log.
 type Log struct {
 	edge merkle.Edge
 }
 
-// State is what a Log has to be rebuilt from, as JSON {"size", "hashes"}; store it with the entries, in one commit.
+// State is the serializable state of a Log, in JSON {"size", "hashes"}. Store it in the same transaction as the
+// entries.
 type State = merkle.Edge
 
-// Restore returns the log of a stored state.
+// Restore rebuilds a Log from a stored State.
 func Restore(s State) (*Log, error) {
 	if err := s.Validate(); err != nil {
 		return nil, fmt.Errorf("openlog: the stored state is damaged: %w", err)
@@ -25,17 +26,17 @@ func Restore(s State) (*Log, error) {
 	return &Log{s.Clone()}, nil
 }
 
-// State returns a copy of the log's state. To undo entries whose commit failed, restore the state from before.
+// State returns a copy of the log's state. To roll back entries that could not be stored, restore an earlier copy.
 func (l *Log) State() State { return l.edge.Clone() }
 
-// Size returns the number of entries: the index, and the "n", of the next one.
+// Size returns the number of entries, which is also the index and "n" field of the next one.
 func (l *Log) Size() int64 { return l.edge.Size }
 
 // Root returns the Merkle root over all entries.
 func (l *Log) Root() tlog.Hash { return l.edge.Root() }
 
-// Append adds an entry, which the driver stores under the index; it wraps ErrEntry and changes nothing when the bytes
-// are not the entry of that index.
+// Append adds an entry and returns its index and leaf hash. If the entry is malformed or its "n" is not the next index,
+// Append changes nothing and returns an error that wraps ErrEntry.
 func (l *Log) Append(entry []byte) (index int64, leaf tlog.Hash, err error) {
 	index = l.edge.Size
 	if _, err := checkEntry(entry, index); err != nil {
@@ -46,7 +47,7 @@ func (l *Log) Append(entry []byte) (index int64, leaf tlog.Hash, err error) {
 	return index, leaf, nil
 }
 
-// Checkpoint returns the log's head, to be signed.
+// Checkpoint returns the log's current checkpoint, unsigned.
 func (l *Log) Checkpoint(origin string) Checkpoint {
 	return Checkpoint{Origin: origin, Size: l.Size(), Root: l.Root()}
 }

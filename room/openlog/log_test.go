@@ -32,14 +32,14 @@ func testKey(tb testing.TB) (note.Signer, note.Verifier, string) {
 	return s, v, text
 }
 
-// memory keeps a log's entries as a driver would.
-type memory struct {
+// memoryEntries stores a log's entries in memory.
+type memoryEntries struct {
 	entries [][]byte
 	reads   int
 	fails   error
 }
 
-func (m *memory) ReadEntries(from, to int64) ([][]byte, error) {
+func (m *memoryEntries) ReadEntries(from, to int64) ([][]byte, error) {
 	m.reads++
 	if m.fails != nil {
 		return nil, m.fails
@@ -50,15 +50,15 @@ func (m *memory) ReadEntries(from, to int64) ([][]byte, error) {
 	return m.entries[from:to], nil
 }
 
-// entry makes the n-th entry.
+// entry returns a log entry with index n.
 func entry(n int, kind Kind, more string) []byte {
 	return fmt.Appendf(nil, `{"n":%d,"at":"2026-12-01T09:00:00Z","kind":%q,"edition":1%s}`, n, kind, more)
 }
 
-// pauses is a log of n entries that say little.
-func pauses(tb testing.TB, n int) (*Log, *memory) {
+// pauses returns a log of n minimal entries.
+func pauses(tb testing.TB, n int) (*Log, *memoryEntries) {
 	tb.Helper()
-	l, m := new(Log), new(memory)
+	l, m := new(Log), new(memoryEntries)
 	for i := range n {
 		e := entry(i, KindPause, "")
 		index, leaf, err := l.Append(e)
@@ -98,7 +98,7 @@ func TestStateSurvivesARestart(t *testing.T) {
 	}
 }
 
-func TestAppendRefusesWhatIsNoEntry(t *testing.T) {
+func TestAppendRejectsMalformedEntries(t *testing.T) {
 	t.Parallel()
 	l, _ := pauses(t, 5)
 	before := l.Root()

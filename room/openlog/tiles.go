@@ -10,37 +10,37 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 )
 
-// Tiles of the C2SP form have 8 levels: 256 hashes or entries.
+// A C2SP tile spans 8 tree levels, and so holds 256 hashes or entries.
 const (
 	tileHeight = 8
 	tileWidth  = 1 << tileHeight
 	pathMax    = 60
 )
 
-// ErrNoTile is returned for a path that a log of that size does not have.
+// ErrNoTile is returned for a path that does not exist in a log of the given size.
 var ErrNoTile = errors.New("openlog: no such tile")
 
 // Entries reads the stored entries of a log.
 type Entries interface {
-	// ReadEntries returns the entries from index from up to, and without, index to: at most 256, all of them below the
-	// size that was asked of Tiles.
+	// ReadEntries returns the entries with indexes in [from, to). The range has at most 256 entries, all below the size
+	// passed to Tiles.
 	ReadEntries(from, to int64) ([][]byte, error)
 }
 
-// Tiles serves a log from its entries. It caches 32 bytes for each 256 entries, and many goroutines may use it. Ask
-// only for sizes whose entries are stored for good.
+// Tiles serves a log's tiles and proofs from its stored entries. It caches 32 bytes per 256 entries, and is safe for
+// concurrent use. Pass only sizes whose entries are durably stored.
 type Tiles struct {
 	entries Entries
 	mu      sync.Mutex
-	kept    map[int64]tlog.Hash // guarded by mu: complete tiles of 256 entries, by number
+	cache   map[int64]tlog.Hash // hashes of complete bundles, by index; guarded by mu
 }
 
-// NewTiles serves the log that has these entries.
+// NewTiles returns a Tiles that reads from entries.
 func NewTiles(entries Entries) *Tiles {
-	return &Tiles{entries: entries, kept: map[int64]tlog.Hash{}}
+	return &Tiles{entries: entries, cache: map[int64]tlog.Hash{}}
 }
 
-// EntriesPath returns the path of the bundle with number n, width entries of it.
+// EntriesPath returns the path of entry bundle n, which has width entries.
 func EntriesPath(n int64, width int) string {
 	return "tile/entries/" + strings.TrimPrefix(tlog.Tile{H: tileHeight, L: -1, N: n, W: width}.Path(), "tile/8/data/")
 }
@@ -50,7 +50,7 @@ func TilePath(level int, n int64, width int) string {
 	return "tile/" + strings.TrimPrefix(tlog.Tile{H: tileHeight, L: level, N: n, W: width}.Path(), "tile/8/")
 }
 
-// parsePath reads a path of the C2SP form: that of package tlog without the height, and with "entries" for "data".
+// parsePath parses a C2SP tile path. Unlike a tlog path, it omits the height and uses "entries" for "data".
 func parsePath(path string) (tlog.Tile, error) {
 	rest, ok := strings.CutPrefix(path, "tile/")
 	if !ok || len(path) > pathMax || strings.HasPrefix(rest, "data/") {
@@ -66,8 +66,8 @@ func parsePath(path string) (tlog.Tile, error) {
 	return tile, nil
 }
 
-// Serve returns the tile or bundle at a path, in a log of that size, or ErrNoTile; other errors come from the entries.
-// Tiles never change and may be cached for ever.
+// Serve returns the hash tile or entry bundle at path in a log of the given size. It returns ErrNoTile if there is
+// none, or the error from reading entries. Tiles are immutable and may be cached indefinitely.
 func (t *Tiles) Serve(path string, size int64) ([]byte, error) {
 	tile, err := parsePath(path)
 	if err != nil {
@@ -92,12 +92,13 @@ func (t *Tiles) Serve(path string, size int64) ([]byte, error) {
 	return out, nil
 }
 
-// ProveInclusion returns the proof for tlog.CheckRecord that the entry with this index is in the log of that size.
+// ProveInclusion returns a proof, for tlog.CheckRecord, that entry index is in the log of the given size.
 func (t *Tiles) ProveInclusion(index, size int64) (tlog.RecordProof, error) {
 	return tlog.ProveRecord(size, index, t)
 }
 
-// ProveConsistency returns the proof for tlog.CheckTree that the log of that size begins with the one of size old.
+// ProveConsistency returns a proof, for tlog.CheckTree, that the log of size old is a prefix of the log of the given
+// size.
 func (t *Tiles) ProveConsistency(old, size int64) (tlog.TreeProof, error) {
 	return tlog.ProveTree(size, old, t)
 }
@@ -108,7 +109,7 @@ func (t *Tiles) read(from, n int64) ([][]byte, error) {
 		return nil, fmt.Errorf("openlog: read the entries from %d on: %w", from, err)
 	}
 	if int64(len(entries)) != n {
-		return nil, fmt.Errorf("openlog: %d entries from %d on where %d were asked for", len(entries), from, n)
+		return nil, fmt.Errorf("openlog: got %d entries from index %d, want %d", len(entries), from, n)
 	}
 	for _, e := range entries {
 		if len(e) > EntryMax {
@@ -118,15 +119,15 @@ func (t *Tiles) read(from, n int64) ([][]byte, error) {
 	return entries, nil
 }
 
-// ReadHashes implements tlog.HashReader. The leaves of one tile are read once, however many of them are asked for.
+// ReadHashes implements tlog.HashReader. Consecutive indexes in the same tile share one read of its entries.
 func (t *Tiles) ReadHashes(indexes []int64) ([]tlog.Hash, error) {
 	out := make([]tlog.Hash, len(indexes))
 	var leaves []tlog.Hash
-	var first int64 // of leaves
+	var first int64 // index of leaves[0]
 	for i, index := range indexes {
 		level, n := tlog.SplitStoredHashIndex(index)
 		if level >= tileHeight {
-			h, err := t.high(level, n)
+			h, err := t.upperHash(level, n)
 			if err != nil {
 				return nil, err
 			}
@@ -137,17 +138,17 @@ func (t *Tiles) ReadHashes(indexes []int64) ([]tlog.Hash, error) {
 		if lo < first || hi > first+int64(len(leaves)) {
 			first = lo
 			var err error
-			if leaves, err = t.leaves(lo, wanted(indexes[i:], lo)-lo); err != nil {
+			if leaves, err = t.leaves(lo, leavesEnd(indexes[i:], lo)-lo); err != nil {
 				return nil, err
 			}
 		}
-		out[i] = fold(leaves[lo-first : hi-first])
+		out[i] = subtreeRoot(leaves[lo-first : hi-first])
 	}
 	return out, nil
 }
 
-// wanted returns the end of the leaves, of the tile that lo is in, that these hashes need.
-func wanted(indexes []int64, lo int64) (end int64) {
+// leavesEnd returns the exclusive end of the leaves that indexes need from the tile that contains leaf lo.
+func leavesEnd(indexes []int64, lo int64) (end int64) {
 	for _, index := range indexes {
 		if level, n := tlog.SplitStoredHashIndex(index); level < tileHeight && n<<level >= lo &&
 			n<<level/tileWidth == lo/tileWidth {
@@ -157,7 +158,7 @@ func wanted(indexes []int64, lo int64) (end int64) {
 	return end
 }
 
-// leaves hashes n entries from an index on.
+// leaves returns the hashes of n entries, starting at index from.
 func (t *Tiles) leaves(from, n int64) ([]tlog.Hash, error) {
 	entries, err := t.read(from, n)
 	if err != nil {
@@ -170,18 +171,18 @@ func (t *Tiles) leaves(from, n int64) ([]tlog.Hash, error) {
 	return out, nil
 }
 
-// high returns the n-th hash of a level from 8 on.
-func (t *Tiles) high(level int, n int64) (tlog.Hash, error) {
+// upperHash returns hash n of a level at or above tileHeight.
+func (t *Tiles) upperHash(level int, n int64) (tlog.Hash, error) {
 	if level > tileHeight {
-		left, err := t.high(level-1, 2*n)
+		left, err := t.upperHash(level-1, 2*n)
 		if err != nil {
 			return tlog.Hash{}, err
 		}
-		right, err := t.high(level-1, 2*n+1)
+		right, err := t.upperHash(level-1, 2*n+1)
 		return tlog.NodeHash(left, right), err
 	}
 	t.mu.Lock()
-	h, ok := t.kept[n]
+	h, ok := t.cache[n]
 	t.mu.Unlock()
 	if ok {
 		return h, nil
@@ -190,20 +191,20 @@ func (t *Tiles) high(level int, n int64) (tlog.Hash, error) {
 	if err != nil {
 		return tlog.Hash{}, err
 	}
-	h = fold(leaves)
+	h = subtreeRoot(leaves)
 	t.mu.Lock()
-	t.kept[n] = h
+	t.cache[n] = h
 	t.mu.Unlock()
 	return h, nil
 }
 
-// fold returns the root of a power of two of hashes. It changes nothing.
-func fold(hashes []tlog.Hash) tlog.Hash {
+// subtreeRoot returns the Merkle root of hashes, whose length must be a power of two.
+func subtreeRoot(hashes []tlog.Hash) tlog.Hash {
 	if len(hashes) == 1 {
 		return hashes[0]
 	}
 	half := len(hashes) / 2
-	return tlog.NodeHash(fold(hashes[:half]), fold(hashes[half:]))
+	return tlog.NodeHash(subtreeRoot(hashes[:half]), subtreeRoot(hashes[half:]))
 }
 
 // parseBundle splits a bundle of n entries.

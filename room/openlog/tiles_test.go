@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestPathsAreThoseOfTheSpecification(t *testing.T) {
+func TestPathsMatchSpecification(t *testing.T) {
 	t.Parallel()
 	for path, tile := range map[string]tlog.Tile{
 		"tile/0/x001/x234/067":           {H: 8, L: 0, N: 1234067, W: 256},
@@ -47,8 +47,8 @@ func TestPathsAreThoseOfTheSpecification(t *testing.T) {
 	}
 }
 
-// TestTilesOfTheSpecificationsExample has 70,000 entries: 273 full tiles of level 0 and one of 112, one full of level 1
-// and one of 17, one of 1 on level 2.
+// TestTilesOfTheSpecificationsExample uses the 70,000 entries of the C2SP example. Level 0 has 273 full tiles and one
+// of width 112, level 1 has a full tile and one of width 17, and level 2 has one of width 1.
 func TestTilesOfTheSpecificationsExample(t *testing.T) {
 	t.Parallel()
 	const size = 70_000
@@ -79,7 +79,7 @@ func TestTilesOfTheSpecificationsExample(t *testing.T) {
 	}
 	// Package tlog checks each tile that it reads against the root.
 	tree := tlog.Tree{N: size, Hash: l.Root()}
-	proof, err := tlog.ProveRecord(size, 12_345, tlog.TileHashReader(tree, served{t, tiles, size}))
+	proof, err := tlog.ProveRecord(size, 12_345, tlog.TileHashReader(tree, tileClient{t, tiles, size}))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -88,16 +88,16 @@ func TestTilesOfTheSpecificationsExample(t *testing.T) {
 	}
 }
 
-// served reads tiles as a client of the log does.
-type served struct {
+// tileClient adapts Tiles to tlog.TileReader, to read tiles as a client does.
+type tileClient struct {
 	t     *testing.T
 	tiles *Tiles
 	size  int64
 }
 
-func (s served) Height() int                     { return tileHeight }
-func (s served) SaveTiles([]tlog.Tile, [][]byte) {}
-func (s served) ReadTiles(tiles []tlog.Tile) (out [][]byte, err error) {
+func (s tileClient) Height() int                     { return tileHeight }
+func (s tileClient) SaveTiles([]tlog.Tile, [][]byte) {}
+func (s tileClient) ReadTiles(tiles []tlog.Tile) (out [][]byte, err error) {
 	for _, tile := range tiles {
 		b, err := s.tiles.Serve(TilePath(tile.L, tile.N, tile.W), s.size)
 		if err != nil {
@@ -164,9 +164,9 @@ func TestHashesInAnyOrder(t *testing.T) {
 	})
 }
 
-func TestTilesPassOnWhatTheStorageSays(t *testing.T) {
+func TestTilesPropagateStorageErrors(t *testing.T) {
 	t.Parallel()
-	for name, m := range map[string]*memory{
+	for name, m := range map[string]*memoryEntries{
 		"broken": {fails: io.ErrClosedPipe}, "short": {entries: [][]byte{{1}}},
 		"large": {entries: [][]byte{make([]byte, EntryMax+1), {}, {}}},
 	} {
@@ -180,7 +180,7 @@ func TestTilesPassOnWhatTheStorageSays(t *testing.T) {
 			t.Errorf("%s: proven", name)
 		}
 	}
-	if _, err := NewTiles(&memory{fails: io.ErrClosedPipe}).Serve("tile/1/000.p/1", 256); !errors.Is(err,
+	if _, err := NewTiles(&memoryEntries{fails: io.ErrClosedPipe}).Serve("tile/1/000.p/1", 256); !errors.Is(err,
 		io.ErrClosedPipe) {
 		t.Error(err)
 	}

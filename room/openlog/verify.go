@@ -14,40 +14,40 @@ import (
 	"ticketrush/room/merkle"
 )
 
-// Source reads the files of a log: "checkpoint", "tile/entries/000". An error that is fs.ErrNotExist means that the log
-// has no such file; any other, that it could not be read. BundleMax bounds what has to be read.
+// Source reads the files of a log, such as "checkpoint" and "tile/entries/000". For a missing file, Read must return an
+// error that matches fs.ErrNotExist. It need not read more than BundleMax bytes.
 type Source interface {
 	Read(path string) ([]byte, error)
 }
 
-// BundleMax is the most bytes of one file of a log.
+// BundleMax is the maximum size of a log file in bytes.
 const BundleMax = tileWidth * (2 + EntryMax)
 
 // The steps of Verify.
 const (
-	StepCheckpoint draw.Step = "checkpoint" // there is one, signed by the key
-	StepLog        draw.Step = "log"        // the entries have the checkpoint's root
-	StepSeen       draw.Step = "seen"       // the log begins with that of an earlier checkpoint
-	StepEntries    draw.Step = "entries"    // each is well formed and in its place
+	StepCheckpoint draw.Step = "checkpoint" // the checkpoint exists and has a valid signature
+	StepLog        draw.Step = "log"        // the entries hash to the checkpoint's root
+	StepSeen       draw.Step = "seen"       // the log is consistent with an earlier checkpoint
+	StepEntries    draw.Step = "entries"    // each entry is well formed and has the right index
 	StepOnce       draw.Step = "once"       // one commitment, one seal and one draw in each edition, in this order
-	StepFrontier   draw.Step = "frontier"   // it never goes back within an edition
+	StepFrontier   draw.Step = "frontier"   // the frontier never moves back within an edition
 )
 
-// Options say what to compare a log with.
+// Options holds the independently obtained data that Verify checks a log against.
 type Options struct {
-	Key  note.Verifier // the room's; nil: the signature is not checked
-	Seen []Checkpoint  // kept from earlier: whoever has one can tell if the log was written anew
-	Draw *draw.Header  // a published draw, which has to be the log's; nil: none
+	Key  note.Verifier // the room's key; if nil, the signature is not checked
+	Seen []Checkpoint  // earlier checkpoints, which reveal a rewritten log
+	Draw *draw.Header  // a published draw that must match the log; may be nil
 }
 
-// Report is what Verify found.
+// Report is the result of Verify.
 type Report struct {
 	Checkpoint Checkpoint
 	Kinds      map[Kind]int64 // entries by kind
 	Checks     []draw.Check
 }
 
-// OK reports whether every step holds that could be checked.
+// OK reports whether no check failed. Skipped checks do not count as failures.
 func (r *Report) OK() bool {
 	return !slices.ContainsFunc(r.Checks, func(c draw.Check) bool { return c.Err != nil })
 }
@@ -56,14 +56,14 @@ func (r *Report) add(step draw.Step, err error, format string, args ...any) {
 	r.Checks = append(r.Checks, draw.Check{Step: step, Text: fmt.Sprintf(format, args...), Err: err})
 }
 
-// Verify reads a whole log, one bundle at a time, and computes everything in it again. An error means that the log
-// could not be read, not that it is wrong: that is in the report.
+// Verify reads a whole log, one bundle at a time, and checks it. It returns an error only if the log cannot be read.
+// Failed checks are in the report.
 func Verify(src Source, o Options) (*Report, error) {
 	r := &Report{Kinds: map[Kind]int64{}}
 	if ok, err := r.readCheckpoint(src, o); !ok || err != nil {
 		return r, err
 	}
-	w := newWalk(r, o)
+	w := newLogVerifier(r, o)
 	for w.edge.Size < r.Checkpoint.Size {
 		from := w.edge.Size
 		entries, err := readBundle(src, from/tileWidth, int(min(r.Checkpoint.Size-from, tileWidth)))
@@ -78,11 +78,11 @@ func Verify(src Source, o Options) (*Report, error) {
 			w.entry(e)
 		}
 	}
-	w.conclude(o)
+	w.finish(o)
 	return r, nil
 }
 
-// readCheckpoint reports whether there is a checkpoint to go on with.
+// readCheckpoint loads and checks the checkpoint, and reports whether verification can continue.
 func (r *Report) readCheckpoint(src Source, o Options) (ok bool, err error) {
 	text, err := src.Read("checkpoint")
 	if errors.Is(err, fs.ErrNotExist) {
@@ -109,7 +109,8 @@ func (r *Report) readCheckpoint(src Source, o Options) (ok bool, err error) {
 
 var errBundle = errors.New("a bundle of entries is damaged")
 
-// readBundle reads a bundle that should have so many entries. A partial one that is gone is in the full one.
+// readBundle returns the first width entries of bundle n. If the partial bundle no longer exists, it reads the full
+// one.
 func readBundle(src Source, n int64, width int) ([][]byte, error) {
 	path := EntriesPath(n, width)
 	raw, err := src.Read(path)
@@ -128,65 +129,68 @@ func readBundle(src Source, n int64, width int) ([][]byte, error) {
 	return entries[:width], nil
 }
 
-// walk goes through a log, entry by entry.
-type walk struct {
+// logVerifier accumulates the state of Verify, entry by entry.
+type logVerifier struct {
 	report   *Report
 	edge     merkle.Edge
-	roots    map[int64]*tlog.Hash // sizes at which the root is asked for
-	editions map[uint16]*story
-	bad      map[draw.Step]*faults
+	roots    map[int64]*tlog.Hash // roots at the sizes that have to be compared
+	editions map[uint16]*editionState
+	failures map[draw.Step]*stepFailures
 }
 
-// faults are what is wrong with a step: the first, and how many.
-type faults struct {
+// stepFailures holds the first error of a step and the number of errors.
+type stepFailures struct {
 	first error
 	n     int
 }
 
-func newWalk(r *Report, o Options) *walk {
-	w := &walk{report: r, roots: map[int64]*tlog.Hash{}, editions: map[uint16]*story{}, bad: map[draw.Step]*faults{}}
+func newLogVerifier(r *Report, o Options) *logVerifier {
+	w := &logVerifier{
+		report: r, roots: map[int64]*tlog.Hash{}, editions: map[uint16]*editionState{},
+		failures: map[draw.Step]*stepFailures{},
+	}
 	for _, c := range o.Seen {
 		w.roots[c.Size] = nil
 	}
 	if o.Draw != nil && o.Draw.Log != nil {
 		w.roots[o.Draw.Log.Size] = nil
 	}
-	w.mark()
+	w.saveRoot()
 	return w
 }
 
-// mark keeps the root when it is asked for at this size.
-func (w *walk) mark() {
+// saveRoot saves the current root if it has to be compared later.
+func (w *logVerifier) saveRoot() {
 	if _, ok := w.roots[w.edge.Size]; ok {
 		root := w.edge.Root()
 		w.roots[w.edge.Size] = &root
 	}
 }
 
-func (w *walk) entry(e []byte) {
+func (w *logVerifier) entry(e []byte) {
 	n := w.edge.Size
 	w.edge.Append(tlog.RecordHash(e))
-	w.mark()
+	w.saveRoot()
 	head, err := checkEntry(e, n)
 	if err != nil {
-		w.fault(StepEntries, fmt.Errorf("entry %d: %w", n, err))
+		w.addFailure(StepEntries, fmt.Errorf("entry %d: %w", n, err))
 		return
 	}
 	w.count(head.Kind)
 	s := w.editions[head.Edition]
 	if s == nil {
-		s = newStory()
+		s = newEditionState()
 		w.editions[head.Edition] = s
 	}
-	if step, err := s.entry(head, e); err != nil {
-		w.fault(step, fmt.Errorf("entry %d: %w", n, err))
+	if step, err := s.applyEntry(head, e); err != nil {
+		w.addFailure(step, fmt.Errorf("entry %d: %w", n, err))
 	}
 }
 
-// kindsMax bounds the table of kinds of a log that somebody else made; what is beyond counts as "other".
+// kindsMax limits the size of Report.Kinds for an untrusted log. Further kinds are counted as "other".
 const kindsMax = 64
 
-func (w *walk) count(kind Kind) {
+func (w *logVerifier) count(kind Kind) {
 	kinds := w.report.Kinds
 	if _, ok := kinds[kind]; !ok && len(kinds) >= kindsMax {
 		kind = "other"
@@ -194,17 +198,17 @@ func (w *walk) count(kind Kind) {
 	kinds[kind]++
 }
 
-func (w *walk) fault(step draw.Step, err error) {
-	if f := w.bad[step]; f != nil {
+func (w *logVerifier) addFailure(step draw.Step, err error) {
+	if f := w.failures[step]; f != nil {
 		f.n++
 		return
 	}
-	w.bad[step] = &faults{first: err, n: 1}
+	w.failures[step] = &stepFailures{first: err, n: 1}
 }
 
-// found returns what is wrong with a step, as one error.
-func (w *walk) found(step draw.Step) error {
-	f := w.bad[step]
+// stepError summarizes the failures of a step as one error, or returns nil.
+func (w *logVerifier) stepError(step draw.Step) error {
+	f := w.failures[step]
 	if f == nil {
 		return nil
 	}
@@ -214,8 +218,8 @@ func (w *walk) found(step draw.Step) error {
 	return fmt.Errorf("%w (and %d more)", f.first, f.n-1)
 }
 
-// conclude adds the checks that need the whole log.
-func (w *walk) conclude(o Options) {
+// finish adds the checks that need the whole log.
+func (w *logVerifier) finish(o Options) {
 	r, c := w.report, w.report.Checkpoint
 	var wrong error
 	if root := w.edge.Root(); root != c.Root {
@@ -223,19 +227,19 @@ func (w *walk) conclude(o Options) {
 	}
 	r.add(StepLog, wrong, "%d entries with the root %v", c.Size, c.Root)
 	for _, seen := range o.Seen {
-		r.add(StepSeen, w.compare(seen.Origin, seen.Size, seen.Root),
+		r.add(StepSeen, w.checkPrefix(seen.Origin, seen.Size, seen.Root),
 			"the log begins with the %d entries of an earlier checkpoint", seen.Size)
 	}
-	r.add(StepEntries, w.found(StepEntries), "each entry is a line of JSON with its own number")
-	r.add(StepOnce, w.found(StepOnce), "each edition has at most one commitment, one seal and one draw, in this order")
-	r.add(StepFrontier, w.found(StepFrontier), "the frontier never goes back: %d moves", r.Kinds[KindFrontier])
+	r.add(StepEntries, w.stepError(StepEntries), "each entry is a line of JSON with its own number")
+	r.add(StepOnce, w.stepError(StepOnce), "each edition has at most one commitment, one seal and one draw, in this order")
+	r.add(StepFrontier, w.stepError(StepFrontier), "the frontier never goes back: %d moves", r.Kinds[KindFrontier])
 	if o.Draw != nil {
 		w.checkDraw(o.Draw)
 	}
 }
 
-// compare reports whether the log began with this root.
-func (w *walk) compare(origin string, size int64, root tlog.Hash) error {
+// checkPrefix returns an error unless the log has this origin and its first size entries have this root.
+func (w *logVerifier) checkPrefix(origin string, size int64, root tlog.Hash) error {
 	if origin != w.report.Checkpoint.Origin {
 		return fmt.Errorf("the other one is of the log %q", origin)
 	}
@@ -250,7 +254,7 @@ func (w *walk) compare(origin string, size int64, root tlog.Hash) error {
 	return nil
 }
 
-// decodeEntry reads the fields of a kind; others may stand beside them.
+// decodeEntry decodes an entry into the struct for its kind, ignoring unknown fields.
 func decodeEntry(e []byte, into any) error {
 	if err := json.Unmarshal(e, into); err != nil {
 		return fmt.Errorf("%w: %w", ErrEntry, err)

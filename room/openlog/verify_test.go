@@ -17,7 +17,7 @@ import (
 	"ticketrush/room/draw"
 )
 
-// files is a log as somebody else has it.
+// files is an in-memory Source that maps paths to contents.
 type files map[string][]byte
 
 func (f files) Read(path string) ([]byte, error) {
@@ -34,7 +34,7 @@ var round1000 = draw.Beacon{
 	Signature: "b44679b9a59af2ec876b1a6b1ad52ea9b1615fc3982b19576350f93447cb1125e342b73a8dd2bacbe47e4b6b63ed5e39",
 }
 
-// sale is a room's log in the making, and the draw in it.
+// sale builds the log of a room and its draw.
 type sale struct {
 	tb      testing.TB
 	now     time.Time
@@ -58,7 +58,7 @@ func lobby(tb testing.TB, beacon draw.Beacon, people int) *draw.Drawn {
 	return d
 }
 
-// newSale tells the story of a sale as it should go: a commitment, a lobby, a seal, the draw, the frontier.
+// newSale returns a valid sale: commitment, seal, draw and frontier moves.
 func newSale(tb testing.TB, beacon draw.Beacon, moves int) *sale {
 	tb.Helper()
 	out := draw.Quicknet().TimeOf(1000)
@@ -86,10 +86,10 @@ func (s *sale) head(kind Kind, why string) Head {
 
 func (s *sale) add(e any) { s.entries = append(s.entries, e) }
 
-// log numbers the entries and gives the log and its files.
+// log numbers the entries, and returns the log and its files.
 func (s *sale) log() (*Log, files) {
 	s.tb.Helper()
-	l, m := new(Log), new(memory)
+	l, m := new(Log), new(memoryEntries)
 	for i, e := range s.entries {
 		text, ok := e.([]byte)
 		if !ok {
@@ -101,7 +101,7 @@ func (s *sale) log() (*Log, files) {
 	return l, publish(s.tb, l, m)
 }
 
-// numbered writes an entry with its number.
+// numbered encodes an entry with index n.
 func numbered(tb testing.TB, e any, n int) []byte {
 	tb.Helper()
 	text, err := json.Marshal(e)
@@ -119,7 +119,7 @@ func numbered(tb testing.TB, e any, n int) []byte {
 	return text
 }
 
-func publish(tb testing.TB, l *Log, m *memory) files {
+func publish(tb testing.TB, l *Log, m *memoryEntries) files {
 	tb.Helper()
 	sign, _, _ := testKey(tb)
 	f := files{}
@@ -137,7 +137,7 @@ func publish(tb testing.TB, l *Log, m *memory) files {
 	return f
 }
 
-func found(r *Report) (steps []draw.Step, text string) {
+func failedSteps(r *Report) (steps []draw.Step, text string) {
 	for _, c := range r.Checks {
 		if c.Err != nil {
 			steps = append(steps, c.Step)
@@ -171,7 +171,7 @@ func TestLogOfASaleVerifies(t *testing.T) {
 	}
 }
 
-func TestLogsThatDoNotHold(t *testing.T) {
+func TestVerifyRejectsInconsistentLogs(t *testing.T) {
 	t.Parallel()
 	_, key, _ := testKey(t)
 	for name, tc := range map[string]struct {
@@ -233,7 +233,7 @@ func TestLogsThatDoNotHold(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 			continue
 		}
-		if steps, text := found(r); r.OK() || !slices.Equal(steps, tc.steps) || !strings.Contains(text, tc.says) {
+		if steps, text := failedSteps(r); r.OK() || !slices.Equal(steps, tc.steps) || !strings.Contains(text, tc.says) {
 			t.Errorf("%s: %v, want %v\n%s", name, steps, tc.steps, text)
 		}
 	}
@@ -249,7 +249,7 @@ func TestLogsThatDoNotHold(t *testing.T) {
 	}
 }
 
-func TestFilesOfALogThatDoNotHold(t *testing.T) {
+func TestVerifyRejectsCorruptFiles(t *testing.T) {
 	t.Parallel()
 	_, key, _ := testKey(t)
 	s := newSale(t, draw.Beacon{}, 300)
@@ -289,7 +289,7 @@ func TestFilesOfALogThatDoNotHold(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 			continue
 		}
-		if steps, text := found(r); r.OK() || !slices.Equal(steps, tc.steps) || !strings.Contains(text, tc.says) {
+		if steps, text := failedSteps(r); r.OK() || !slices.Equal(steps, tc.steps) || !strings.Contains(text, tc.says) {
 			t.Errorf("%s: %v, want %v\n%s", name, steps, tc.steps, text)
 		}
 	}
@@ -309,24 +309,24 @@ func TestPartialBundleMayBeGone(t *testing.T) {
 	}
 }
 
-// cut is a line that breaks.
-type cut struct {
+// failingSource is a Source that simulates a read error.
+type failingSource struct {
 	files
 	at string
 }
 
-func (c cut) Read(path string) ([]byte, error) {
+func (c failingSource) Read(path string) ([]byte, error) {
 	if path == c.at {
 		return nil, io.ErrUnexpectedEOF
 	}
 	return c.files.Read(path)
 }
 
-func TestWhatCannotBeReadIsNotCalledWrong(t *testing.T) {
+func TestIOErrorIsNotVerificationFailure(t *testing.T) {
 	t.Parallel()
 	_, f := newSale(t, draw.Beacon{}, 300).log()
 	for _, at := range []string{"checkpoint", "tile/entries/000"} {
-		if r, err := Verify(cut{f, at}, Options{}); !errors.Is(err, io.ErrUnexpectedEOF) {
+		if r, err := Verify(failingSource{f, at}, Options{}); !errors.Is(err, io.ErrUnexpectedEOF) {
 			t.Errorf("%s: %+v %v", at, r, err)
 		}
 	}
