@@ -109,13 +109,13 @@ func readList(body []byte, apply respelling) (*listReader, error) {
 
 // listError converts a *table.Error to an *Error. It returns other errors unchanged.
 func listError(err error) error {
-	var refused *table.Error
-	if !errors.As(err, &refused) {
+	var tableErr *table.Error
+	if !errors.As(err, &tableErr) {
 		return err
 	}
 	out := &Error{}
-	for i, fault := range refused.Faults {
-		if fault.Column == "" && i > 0 && fault.Why == refused.Faults[i-1].Why {
+	for i, fault := range tableErr.Faults {
+		if fault.Column == "" && i > 0 && fault.Why == tableErr.Faults[i-1].Why {
 			continue // every line beyond a limit repeats the same error
 		}
 		loc := lineAt(fault.Line)

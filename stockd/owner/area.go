@@ -33,7 +33,7 @@ type AreaWorld interface {
 	Together(ctx context.Context, n int, call func(ctx context.Context, i int))
 	// Gather calls Area.Bring, coalescing concurrent callers. Callers that arrive during one run share the next, so the
 	// result is never older than the call.
-	Gather(ctx context.Context, a Area) (whole bool)
+	Gather(ctx context.Context, a Area) (complete bool)
 }
 
 // ErrAreaMoves is returned when part of an area is unreachable or in transfer, so its availability is unknown.
@@ -62,12 +62,12 @@ func (a Area) Hold(ctx context.Context, likely []stock.SegmentNo,
 // from earlier attempts. It returns ErrAreaMoves if consolidation repeatedly stays incomplete.
 func (a Area) HoldAtHome(ctx context.Context, cmd stock.Command, worst stock.Answer) (stock.Answer, error) {
 	for range consolidateTries {
-		whole := a.World.Gather(ctx, a)
+		complete := a.World.Gather(ctx, a)
 		answer, err := a.World.Do(ctx, cmd)
 		if err != nil || answer.Code != stock.CodeAllHeld {
 			return answer, err
 		}
-		if worst = sooner(worst, answer); whole && !answer.Moving {
+		if worst = sooner(worst, answer); complete && !answer.Moving {
 			return worst, nil
 		}
 	}
@@ -106,8 +106,8 @@ func Take(ctx context.Context, w AreaWorld, g stock.Untaken) bool {
 // Bring consolidates the free units of all other segments, and pending transfers, in the primary segment. It returns
 // false if it may have missed units, because a segment was unreachable or a transfer between two other segments was in
 // flight.
-func (a Area) Bring(ctx context.Context) (whole bool) {
-	_, still := a.pendingGrants(ctx)
+func (a Area) Bring(ctx context.Context) (complete bool) {
+	_, stable := a.pendingGrants(ctx)
 	others := a.Segments[1:]
 	done := make([]bool, len(others))
 	a.World.Together(ctx, len(others), func(ctx context.Context, i int) {
@@ -115,25 +115,25 @@ func (a Area) Bring(ctx context.Context) (whole bool) {
 		done[i] = a.World.Reachable(stock.PartitionOf(a.Event, others[i])) &&
 			a.Grant(ctx, stock.Grant{From: others[i], To: a.Segments[0], Quantity: stock.All})
 	})
-	ours, after := a.pendingGrants(ctx)
-	arrived := make([]bool, len(ours)) // pending transfers that other nodes started
-	a.World.Together(ctx, len(ours), func(ctx context.Context, i int) { arrived[i] = Take(ctx, a.World, ours[i]) })
-	return still && after && !slices.Contains(done, false) && !slices.Contains(arrived, false)
+	incoming, stableAfter := a.pendingGrants(ctx)
+	arrived := make([]bool, len(incoming)) // pending transfers that other nodes started
+	a.World.Together(ctx, len(incoming), func(ctx context.Context, i int) { arrived[i] = Take(ctx, a.World, incoming[i]) })
+	return stable && stableAfter && !slices.Contains(done, false) && !slices.Contains(arrived, false)
 }
 
-// pendingGrants returns the pending transfers to the primary segment. still is true if the query succeeded and no
+// pendingGrants returns the pending transfers to the primary segment. stable is true if the query succeeded and no
 // transfer to another segment is pending.
-func (a Area) pendingGrants(ctx context.Context) (ours []stock.Untaken, still bool) {
+func (a Area) pendingGrants(ctx context.Context) (incoming []stock.Untaken, stable bool) {
 	left, err := a.World.GrantsUntaken(ctx)
-	still = err == nil
+	stable = err == nil
 	for _, g := range left {
 		switch {
 		case g.Event != a.Event:
 		case g.To == a.Segments[0]:
-			ours = append(ours, g)
+			incoming = append(incoming, g)
 		case slices.Contains(a.Segments, g.To):
-			still = false
+			stable = false
 		}
 	}
-	return ours, still
+	return incoming, stable
 }

@@ -13,36 +13,36 @@ func (c *Core) claimWanted() {
 	if c.claiming || c.closing || !c.leaseValid() || c.now.Mono < c.claimAt {
 		return
 	}
-	var busy, empty []stock.PartitionID
-	loads, lacks := false, false // an in-use partition is loading; one is still unclaimed
+	var inUse, empty []stock.PartitionID
+	loadingInUse, blocked := false, false // an in-use partition is loading; one is still unclaimed
 	next := c.now.Mono + c.claimGap
 	for p := range c.parts {
 		part, id := &c.parts[p], stock.PartitionID(p)
-		loads = loads || part.state == loading && part.inUse()
+		loadingInUse = loadingInUse || part.state == loading && part.inUse()
 		if part.state != idle || !part.ours && !c.wanted(id) {
 			continue
 		}
-		lacks = lacks || part.inUse()
+		blocked = blocked || part.inUse()
 		switch {
 		case part.retryAt > c.now.Mono:
 			next = min(next, part.retryAt)
 		case part.inUse():
-			busy = append(busy, id)
+			inUse = append(inUse, id)
 		default:
 			empty = append(empty, id)
 		}
 	}
-	if !lacks {
+	if !blocked {
 		c.blockedSince = 0
 	} else if c.blockedSince == 0 {
 		c.blockedSince = c.now.Mono
 	}
-	parts := busy
-	switch patient := c.blockedSince + 10*c.cfg.ClaimEvery; {
-	case len(empty) == 0 || loads:
-	case lacks && c.now.Mono < patient:
-		next = min(next, patient)
-	case len(busy) == 0:
+	parts := inUse
+	switch waitUntil := c.blockedSince + 10*c.cfg.ClaimEvery; {
+	case len(empty) == 0 || loadingInUse:
+	case blocked && c.now.Mono < waitUntil:
+		next = min(next, waitUntil)
+	case len(inUse) == 0:
 		parts = empty
 	default:
 		next = c.now.Mono // claim the empty ones as soon as this claim completes
@@ -154,7 +154,7 @@ func (c *Core) handleNamed(in Named) {
 
 func (c *Core) handleLoaded(in Loaded) {
 	var on []PartEpoch
-	var lack []stock.PartitionID
+	var started []stock.PartitionID
 	for _, l := range in.Parts {
 		part := &c.parts[l.Part]
 		t := part.tenure
@@ -173,7 +173,7 @@ func (c *Core) handleLoaded(in Loaded) {
 			t.add(l.Segments)
 			part.state = serving
 			on = append(on, PartEpoch{l.Part, l.Epoch})
-			lack = append(lack, l.Part)
+			started = append(started, l.Part)
 		}
 	}
 	if len(on) > 0 {
@@ -181,7 +181,7 @@ func (c *Core) handleLoaded(in Loaded) {
 		c.emit(Serving{Parts: on, On: true, Session: c.session.id})
 	}
 	if !in.Added {
-		c.loadMissing(lack)
+		c.loadMissing(started)
 	}
 	for _, l := range in.Parts {
 		c.applyQueued(l.Part)

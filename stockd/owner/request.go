@@ -246,15 +246,15 @@ func (c *Core) OldestWait() time.Duration {
 // expireRequests rejects requests that have timed out. An operation that was already applied is not cancelled; a retry
 // with the same idempotency key gets its result.
 func (c *Core) expireRequests() {
-	refused := false
+	rejected := false
 	for _, r := range c.arrivals {
 		if !r.answered && r.deadline <= c.now.Mono {
 			c.reject(r, c.waitReason(r.part))
-			refused = true
+			rejected = true
 		}
 	}
 	c.arrivals = slices.DeleteFunc(c.arrivals, func(r *request) bool { return r.answered })
-	if !refused {
+	if !rejected {
 		return
 	}
 	for _, p := range c.queued() {

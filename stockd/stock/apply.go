@@ -13,7 +13,7 @@ const ttlMax = 366 * 24 * 3600 * 1000
 // opBox lets an Op and up to four transitions share one heap allocation.
 type opBox struct {
 	op    Op
-	moves [4]Move
+	moves [4]SeatTransition
 }
 
 func (s *Segment) newOp(cmd *Command, kind Kind) *Op {
@@ -152,7 +152,7 @@ func (s *Segment) addTransitions(op *Op, h *hold, seats []heldSeat, from, to Sta
 	op.Generation, op.Leg = h.generation, h.leg
 	op.Quantity = int32(len(seats))
 	for _, seat := range seats {
-		op.Moves = append(op.Moves, Move{Seat: NewSeatID(s.no, seat.index), Ver: s.version(seat) + 1,
+		op.Moves = append(op.Moves, SeatTransition{Seat: NewSeatID(s.no, seat.index), Ver: s.version(seat) + 1,
 			From: from, To: to, Type: seat.typ, Allocation: seat.allocation})
 	}
 }

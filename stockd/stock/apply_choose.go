@@ -95,9 +95,9 @@ func (s *Segment) chooseBest(ask *Ask, now int64) (choice, Answer) {
 		}
 	}
 	if rung == 0 {
-		refusal := s.noFitAnswer(k, ask, f, now)
-		refusal.MayReturn = s.holdsSeatIn(ask.Categories)
-		return choice{}, refusal
+		rejection := s.noFitAnswer(k, ask, f, now)
+		rejection.MayReturn = s.holdsSeatIn(ask.Categories)
+		return choice{}, rejection
 	}
 	slices.Sort(s.picked)
 	c := choice{seats: s.chosen[:0], rung: rung}

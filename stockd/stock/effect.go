@@ -53,7 +53,7 @@ type Op struct {
 	Free       bool
 	Deadline   int64 // Unix ms; for KindHold and KindExtend
 	MaxExpires int64 // Unix ms; for KindHold
-	Moves      []Move
+	Moves      []SeatTransition
 	NewOrder   *NewOrder
 	// Refused is the result that a KindNote records, so that a retry gets the same one.
 	Refused Code
@@ -61,8 +61,8 @@ type Op struct {
 	Source, Target Allocation
 }
 
-// Move is the state transition of one seat or unit in an operation. Ver is its version after the transition.
-type Move struct {
+// SeatTransition is the state transition of one seat or unit in an operation. Ver is its version after the transition.
+type SeatTransition struct {
 	Seat       SeatID
 	Ver        int32
 	From, To   State

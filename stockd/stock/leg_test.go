@@ -104,7 +104,7 @@ func checkLegQuotas(t *rapid.T, o *Op, m *legModel, cmd *Command) {
 			continue
 		}
 		if _, twice := names[q.Seat]; twice || !slices.ContainsFunc(o.Moves,
-			func(move Move) bool { return move.Seat == q.Seat }) {
+			func(move SeatTransition) bool { return move.Seat == q.Seat }) {
 			t.Fatalf("a document is bound to seat %d of %+v", q.Seat, o)
 		}
 		names[q.Seat] = q.Key

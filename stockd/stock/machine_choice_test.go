@@ -83,7 +83,7 @@ func (mc *machine) checkBest(t *rapid.T, cmd *Command, effect Effect) {
 		return
 	}
 	if effect.Op == nil || effect.Op.Kind == KindNote {
-		mc.checkRefusal(t, ask, effect)
+		mc.checkRejection(t, ask, effect)
 		return
 	}
 	h := mc.s.at(mc.s.byID[cmd.Hold])
@@ -151,7 +151,7 @@ func (mc *machine) hasLoneSeat(taken map[int]bool) bool {
 	return false
 }
 
-func (mc *machine) checkRefusal(t *rapid.T, ask *Ask, effect Effect) {
+func (mc *machine) checkRejection(t *rapid.T, ask *Ask, effect Effect) {
 	k := int(ask.Quantity)
 	companions := ask.Together == TogetherAny
 	n := mc.m.openCount(ask.Categories, companions)

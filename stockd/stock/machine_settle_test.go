@@ -54,7 +54,7 @@ func (mc *machine) Settle(t *rapid.T) {
 }
 
 // end frees seats in the model. The unit numbers of a rejected hold stay used, as in the engine.
-func (mc *machine) end(id uuid.UUID, moves []Move) {
+func (mc *machine) end(id uuid.UUID, moves []SeatTransition) {
 	h := mc.m.holds[id]
 	for _, m := range moves {
 		seat := mc.m.seats[m.Seat.Index()]

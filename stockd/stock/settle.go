@@ -120,7 +120,7 @@ func (s *Segment) freeSeats(slot uint32, h *hold, op *Op) Answer {
 	}
 	var freed, kept []heldSeat
 	for _, seat := range h.seats {
-		if slices.ContainsFunc(op.Moves, func(m Move) bool { return m.Seat.Index() == seat.index }) {
+		if slices.ContainsFunc(op.Moves, func(m SeatTransition) bool { return m.Seat.Index() == seat.index }) {
 			freed = append(freed, seat)
 		} else {
 			kept = append(kept, seat)

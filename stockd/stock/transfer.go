@@ -47,7 +47,7 @@ func (s *Segment) applyGrant(cmd *Command, now int64) Effect {
 func (s *Segment) settleGrant(op *Op, outcome Outcome) Answer {
 	g, found := s.grants[op.Hold]
 	if !found || g.kind != op.Kind || g.n != op.Quantity {
-		return Answer{Code: CodeBusy} // loaded anew since
+		return Answer{Code: CodeBusy} // the segment was reloaded after Apply
 	}
 	delete(s.grants, op.Hold)
 	if (outcome == OutcomeApplied) == (op.Kind == KindGrantIn) {
@@ -127,22 +127,22 @@ func Tail(segments int, opened int32) int32 {
 // segment with less than a quarter of the average requests half of the free units of the segment that has the most. The
 // gap between the thresholds prevents oscillation.
 func Balance(self SegmentNo, shares []Share, opened int32) (Grant, bool) {
-	var total, mine int32
-	var rich Share
+	var total, ownFree int32
+	var largest Share
 	for _, s := range shares {
 		total += s.Free
 		if s.No == self {
-			mine = s.Free
-		} else if s.Free > rich.Free {
-			rich = s
+			ownFree = s.Free
+		} else if s.Free > largest.Free {
+			largest = s
 		}
 	}
 	tail := Tail(len(shares), opened)
 	switch home := shares[0].No; {
 	case total <= tail:
-		return Grant{self, home, All}, self != home && mine > 0
-	case total > 2*tail && mine < total/int32(len(shares))/4:
-		return Grant{rich.No, self, 0}, rich.Free > 1
+		return Grant{self, home, All}, self != home && ownFree > 0
+	case total > 2*tail && ownFree < total/int32(len(shares))/4:
+		return Grant{largest.No, self, 0}, largest.Free > 1
 	}
 	return Grant{}, false
 }

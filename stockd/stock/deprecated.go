@@ -1,0 +1,4 @@
+package stock
+
+// Deprecated: Use SeatTransition.
+type Move = SeatTransition
