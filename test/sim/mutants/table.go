@@ -13,7 +13,7 @@ type mutant struct {
 var table = []mutant{
 	{
 		name: "show-rate-stops", file: "room/owner_frontier.go", // places that nobody comes back for slow the line down
-		old: "	showMin      = 0.0005", new: "	showMin      = 0.05", sim: "./test/sim/crowd/cmd",
+		old: "	showMin       = 0.0005", new: "	showMin       = 0.05", sim: "./test/sim/crowd/cmd",
 	},
 	{
 		name: "turns-never-end", file: "room/owner_turns.go",
