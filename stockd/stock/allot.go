@@ -82,7 +82,8 @@ func (s *Segment) allotSeats(op *Op, a *Allot) {
 	for _, i := range s.picked {
 		b, bit := s.layout.bit(i)
 		s.ensureAllocation(a.To).moving[b] |= 1 << bit
-		op.Moves = append(op.Moves, SeatTransition{Seat: NewSeatID(s.no, i), Ver: s.ver[i] + 1, Allocation: s.allocationOf(i)})
+		op.Moves = append(op.Moves, SeatTransition{Seat: NewSeatID(s.no, i), Ver: s.ver[i] + 1,
+			Allocation: s.allocationOf(i)})
 	}
 	op.Quantity = int32(len(op.Moves))
 	s.reindexAllocations()
