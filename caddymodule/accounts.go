@@ -13,10 +13,9 @@ import (
 	"time"
 
 	"github.com/caddyserver/caddy/v2"
-	"github.com/caddyserver/caddy/v2/caddyconfig/caddyfile"
 	"github.com/caddyserver/caddy/v2/modules/caddyhttp"
 
-	"ticketrush/caddymodule/directive"
+	"ticketrush/caddymodule/internal/request"
 	"ticketrush/caddymodule/upstream"
 	"ticketrush/internal/keywatch"
 	"ticketrush/pass/account"
@@ -26,37 +25,12 @@ import (
 // accountCookie is the cookie by which the site tells who is logged in. It stays the site's: the room only reads it.
 const accountCookie = "wr_account"
 
-// Accounts configures how the site vouches for its customers. It signs a JWT for whoever is logged in, and sets it as
-// the cookie `wr_account`; an app sends it as `X-Account-Token`. An account has one place in the line, on all its
-// devices.
-type Accounts struct {
-	// Keys is the path of the site's public keys, a JWK set, or a placeholder for its text.
-	Keys string `json:"keys"`
-	// Required lets nobody into the line without an account. Default: accounts are optional, and replace other proofs.
-	Required bool `json:"required,omitempty"`
-	// Since takes only accounts that existed before a date. Default: all.
-	Since AccountsSince `json:"since,omitzero"`
-	// SignIn is the path where people sign in, without a pass. The page adds the parameter `return`, the path to lead
-	// them back to. Required needs it.
-	SignIn string `json:"sign_in,omitempty"`
-	// Issuer is what the `iss` of a token has to be. Default: anything.
-	Issuer string `json:"issuer,omitempty"`
-	// Audience is what the `aud` of a token has to name. Default: `ticketrush`.
-	Audience string `json:"audience,omitempty"`
-}
-
-// AccountsSince is a claim of the site's tokens that is a date, and the date before which it has to lie.
-type AccountsSince struct {
-	Claim  string `json:"claim"`
-	Before string `json:"before"` // 2026-11-01, which begins at 00:00 UTC, or 2026-11-01T10:00:00+01:00
-}
-
 // accounts is what a room knows about its site's accounts.
 type accounts struct {
 	Accounts
-	tokens *account.Verifier
-	before time.Time           // zero: any account will do
-	open   caddyhttp.MatchPath // the paths where people sign in
+	tokens      *account.Verifier
+	before      time.Time           // zero: any account will do
+	signInPaths caddyhttp.MatchPath // the paths where people sign in
 }
 
 // provision reads the keys.
@@ -67,8 +41,8 @@ func (a Accounts) provision(ctx caddy.Context) (*accounts, error) {
 	}
 	if a.SignIn != "" {
 		path, _, _ := strings.Cut(a.SignIn, "?")
-		use.open = caddyhttp.MatchPath{path, path + "/*"}
-		if err := use.open.Provision(ctx); err != nil {
+		use.signInPaths = caddyhttp.MatchPath{path, path + "/*"}
+		if err := use.signInPaths.Provision(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -94,16 +68,16 @@ func (a Accounts) readKeys() ([]byte, error) {
 
 // provisionAccounts reads the keys once for all sites of the room, and watches them until ctx ends.
 func (h *Handler) provisionAccounts(ctx caddy.Context) (err error) {
-	if known := h.use.accounts; known != nil {
+	if known := h.shared.accounts; known != nil {
 		if known.Accounts != *h.Accounts {
 			return errors.New("accounts is configured twice with different settings: keep one")
 		}
 		return nil
 	}
-	if h.use.accounts, err = h.Accounts.provision(ctx); err != nil {
+	if h.shared.accounts, err = h.Accounts.provision(ctx); err != nil {
 		return fmt.Errorf("accounts %s: %w", h.Accounts.Keys, err)
 	}
-	go keywatch.New(h.use.accounts.tokens, h.Accounts.readKeys, ctx.Slogger().With("room", h.Room)).Run(ctx)
+	go keywatch.New(h.shared.accounts.tokens, h.Accounts.readKeys, ctx.Slogger().With("room", h.Room)).Run(ctx)
 	return nil
 }
 
@@ -120,18 +94,19 @@ func (a *accounts) check() error {
 	switch {
 	case a.SignIn == "" && a.Required:
 		return errors.New("required needs sign_in, the path where people sign in, such as: sign_in /login")
-	case a.SignIn != "" && (localPath(path) != path || strings.Trim(path, "/") == "" || strings.Contains(path, "*")):
+	case a.SignIn != "" && (request.LocalPath(path) != path || strings.Trim(path, "/") == "" ||
+		strings.Contains(path, "*")):
 		return fmt.Errorf("sign_in %s: want the path of this site where people sign in, such as /login", a.SignIn)
 	}
 	return nil
 }
 
-// signsIn reports whether a request is for the page where people sign in, or below it. That needs no pass.
-func (a *accounts) signsIn(r *http.Request) (bool, error) {
-	if a == nil || len(a.open) == 0 {
+// isSignInRequest reports whether a request is for the page where people sign in, or below it. That needs no pass.
+func (a *accounts) isSignInRequest(r *http.Request) (bool, error) {
+	if a == nil || len(a.signInPaths) == 0 {
 		return false, nil
 	}
-	return a.open.MatchWithError(r)
+	return a.signInPaths.MatchWithError(r)
 }
 
 // signInLink leads to the page where people sign in, and from there back to a path. It is empty where there is none.
@@ -146,28 +121,28 @@ func (a *accounts) signInLink(back string) string {
 	return path + "?" + query + "return=" + url.QueryEscape(back)
 }
 
-// read returns the account token of a request that can be believed, and what it says. Both are empty without one, and
+// verifyToken returns the account token of a request that can be believed, and what it says. Both are empty without one, and
 // why tells what is wrong with the one that came.
-func (a *accounts) read(r *http.Request, now time.Time) (token string, claims *account.Claims, why error) {
-	var found [tokensMax]string
+func (a *accounts) verifyToken(r *http.Request, now time.Time) (token string, claims *account.Claims, firstErr error) {
+	var found [request.MaxCookies]string
 	texts := r.Header.Values(upstream.AccountHeader)
 	if len(texts) == 0 {
-		texts = appendCookies(found[:0], r, accountCookie)
+		texts = request.AppendCookies(found[:0], r, accountCookie)
 	}
 	for _, text := range texts {
 		claims, err := a.tokens.Claims(text, now)
 		if err == nil {
 			return text, claims, nil
 		}
-		if why == nil {
-			why = err
+		if firstErr == nil {
+			firstErr = err
 		}
 	}
-	return "", nil, why
+	return "", nil, firstErr
 }
 
-// oldEnough returns why an account may not join; nil when it may.
-func (a *accounts) oldEnough(claims *account.Claims) error {
+// checkAge returns why an account may not join; nil when it may.
+func (a *accounts) checkAge(claims *account.Claims) error {
 	if a.before.IsZero() {
 		return nil
 	}
@@ -180,82 +155,49 @@ func (a *accounts) oldEnough(claims *account.Claims) error {
 	return err
 }
 
-// shown is what the account token of a request says to one room.
-type shown struct {
+// accountResult is what the account token of a request says to one room.
+type accountResult struct {
 	tid room.Tid
 	ok  bool
-	why error
+	err error
 }
 
 // account returns the visitor id of the account that a request shows: the same on each device, at each edge, and after
 // a change of keys. ok is false without an account that may join, and why is an *account.Fault then where one was
 // shown. Only the first call for a request checks the token.
-func (h *Handler) account(r *http.Request) (tid room.Tid, ok bool, why error) {
-	if h.use.accounts == nil || h.keeper.Keys() == nil {
+func (h *Handler) account(r *http.Request) (tid room.Tid, ok bool, err error) {
+	if h.shared.accounts == nil || h.keeper.Keys() == nil {
 		return tid, false, nil
 	}
 	name := upstream.AccountVar + "/" + h.Room
-	known, ok := caddyhttp.GetVar(r.Context(), name).(shown)
+	known, ok := caddyhttp.GetVar(r.Context(), name).(accountResult)
 	if !ok {
-		known.tid, known.ok, known.why = h.checkAccount(r)
+		known.tid, known.ok, known.err = h.checkAccount(r)
 		caddyhttp.SetVar(r.Context(), name, known)
 	}
-	return known.tid, known.ok, known.why
+	return known.tid, known.ok, known.err
 }
 
-func (h *Handler) checkAccount(r *http.Request) (tid room.Tid, ok bool, why error) {
-	known := h.use.accounts
-	_, claims, why := known.read(r, h.keeper.Now())
+func (h *Handler) checkAccount(r *http.Request) (tid room.Tid, ok bool, err error) {
+	known := h.shared.accounts
+	_, claims, err := known.verifyToken(r, h.keeper.Now())
 	if claims == nil {
-		return tid, false, why
+		return tid, false, err
 	}
-	if why = known.oldEnough(claims); why != nil {
-		return tid, false, why
+	if err = known.checkAge(claims); err != nil {
+		return tid, false, err
 	}
 	mac := hmac.New(sha256.New, h.keeper.Keys().Lasting("tid/"+h.Room, 32))
 	mac.Write([]byte("account\x00" + claims.Subject)) // no nonce begins so
 	return room.Tid(mac.Sum(nil)[:len(tid)]), true, nil
 }
 
-// offerAccount lets the way to stockd hand the visitor's account on, if it needs it: checking a token takes a while.
-func (h *Handler) offerAccount(r *http.Request, vars map[string]any) {
-	if known := h.use.accounts; known != nil && r.Method == http.MethodPost {
+// exposeAccountToken lets the way to stockd hand the visitor's account on, if it needs it: checking a token takes a while.
+func (h *Handler) exposeAccountToken(r *http.Request, vars map[string]any) {
+	if known := h.shared.accounts; known != nil && r.Method == http.MethodPost {
 		vars[upstream.AccountVar] = func() string {
-			token, _, _ := known.read(r, h.keeper.Now())
+			token, _, _ := known.verifyToken(r, h.keeper.Now())
 			return token
 		}
 	}
-}
-
-// parseAccounts reads:
-//
-//	accounts <path|placeholder> {
-//		required
-//		since    <claim> <date>
-//		sign_in  <path>
-//		issuer   <text>
-//		audience <text>
-//	}
-func (h *Handler) parseAccounts(d *caddyfile.Dispenser) error {
-	a := accounts{}
-	if err := directive.Text(&a.Keys)(d); err != nil {
-		return err
-	}
-	if err := directive.Block(d, "accounts", map[string]directive.Reader{
-		"required": directive.Flag(&a.Required), "sign_in": directive.Text(&a.SignIn),
-		"issuer": directive.Text(&a.Issuer), "audience": directive.Text(&a.Audience),
-		"since": func(d *caddyfile.Dispenser) error {
-			if !d.AllArgs(&a.Since.Claim, &a.Since.Before) {
-				return d.Err("since takes the name of a claim and a date: since created_at 2026-11-01")
-			}
-			return nil
-		},
-	}); err != nil {
-		return err
-	}
-	if err := a.check(); err != nil {
-		return d.Errf("accounts: %v", err)
-	}
-	h.Accounts = &a.Accounts
-	return nil
 }

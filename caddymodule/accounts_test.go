@@ -40,10 +40,10 @@ func siteKeysFile(t *testing.T) string {
 }
 
 // accountToken is the site's word for who is logged in, with an account from the 1st of October.
-func accountToken(t *testing.T, name string, life time.Duration) string {
+func accountToken(t *testing.T, name string, ttl time.Duration) string {
 	t.Helper()
 	text, err := jwt.NewWithClaims(jwt.SigningMethodEdDSA, jwt.MapClaims{
-		"sub": name, "aud": "ticketrush", "exp": time.Now().Add(life).Unix(), "created_at": "2026-10-01T12:00:00Z",
+		"sub": name, "aud": "ticketrush", "exp": time.Now().Add(ttl).Unix(), "created_at": "2026-10-01T12:00:00Z",
 	}).SignedString(siteKey)
 	if err != nil {
 		t.Fatal(err)
@@ -66,7 +66,7 @@ func edgeWith(t *testing.T, a Accounts, keys ...string) *Handler {
 	if err != nil {
 		t.Fatal(err)
 	}
-	h := &Handler{Room: "demo", keeper: line.New("demo", "edge"), use: &roomUse{accounts: known}}
+	h := &Handler{Room: "demo", keeper: line.New("demo", "edge"), shared: &sharedRoom{accounts: known}}
 	storage := &certmagic.FileStorage{Path: t.TempDir()}
 	h.keeper.Start(line.Keeping{Settings: room.Settings{}.WithDefaults(), Storage: storage}, ring, zap.NewNop())
 	t.Cleanup(func() { _ = h.keeper.Destruct() })

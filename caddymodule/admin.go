@@ -1,24 +1,19 @@
 package caddymodule
 
 import (
-	"context"
-	"encoding/json"
+	"encoding/hex"
 	"errors"
-	"fmt"
-	"io"
 	"net/http"
-	"reflect"
-	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/caddyserver/caddy/v2"
-	"go.uber.org/zap"
 
+	"ticketrush/caddymodule/botfilter"
+	"ticketrush/caddymodule/internal/admin"
+	"ticketrush/caddymodule/internal/respond"
 	"ticketrush/caddymodule/line"
 	"ticketrush/room"
-	"ticketrush/room/host"
 )
 
 func init() {
@@ -51,212 +46,90 @@ func (*Admin) CaddyModule() caddy.ModuleInfo {
 	return caddy.ModuleInfo{ID: "admin.api.waiting_room", New: func() caddy.Module { return new(Admin) }}
 }
 
-const adminBase = "/waiting_room/rooms"
-
-// Routes returns the routes.
-func (a *Admin) Routes() []caddy.AdminRoute {
-	return []caddy.AdminRoute{
-		{Pattern: adminBase, Handler: caddy.AdminHandlerFunc(a.list)},
-		{Pattern: adminBase + "/", Handler: caddy.AdminHandlerFunc(a.one)},
-	}
-}
-
-// roomJSON is a room as ops see it.
-type roomJSON struct {
-	Room  string `json:"room"`
-	Edge  string `json:"edge"`  // this edge's name
-	Owner string `json:"owner"` // who decides: edge (this one) or stockd
-	Ready bool   `json:"ready"`
-	Error string `json:"error,omitempty"`
-	// for what the draw of the lobby waits; of a room at stockd its owner says it
-	DrawWaits string            `json:"draw_waits,omitempty"`
-	State     room.Phase        `json:"state,omitempty"`
-	Through   bool              `json:"passthrough"` // by ops: nobody is held back
-	Edition   uint16            `json:"edition,omitempty"`
-	Rate      float64           `json:"rate"`
-	ShowRate  float64           `json:"show_rate"`
-	Inside    int               `json:"inside"`
-	MaxActive int               `json:"max_active"`
-	Waiting   uint64            `json:"waiting"`
-	Joined    uint64            `json:"joined"`
-	Granted   uint64            `json:"granted"`
-	Lobby     uint64            `json:"lobby"`
-	Frontier  map[string]string `json:"frontier,omitempty"`
-	// set by an operator while the owner was unreachable: this edge alone holds no visitor back
-	LocalPassthrough bool `json:"local_passthrough,omitempty"`
-}
-
-// describePatience bounds how long ops wait for the owner's last word; beyond, they see the one before.
-const describePatience = time.Second
-
-func describe(ctx context.Context, k *line.Keeper) roomJSON {
-	ctx, cancel := context.WithTimeout(ctx, describePatience)
-	defer cancel()
-	s := k.Status(ctx)
-	d := s.Document
-	out := roomJSON{Room: k.Name, Edge: k.EdgeName, Owner: "stockd", Ready: s.Err == nil && d != nil}
-	out.LocalPassthrough = k.LocalPassthrough()
-	out.Through = out.LocalPassthrough
-	if s.Here {
-		out.Owner = "edge"
-	}
-	if s.Err != nil {
-		out.Error = s.Err.Error()
-	}
-	if d == nil {
-		return out
-	}
-	out.State, out.Edition, out.Rate, out.ShowRate, out.Inside, out.MaxActive = d.Phase, d.Edition, d.Rate,
-		d.ShowRate, d.Inside, d.MaxActive
-	out.Through, out.DrawWaits = out.Through || d.Through, s.DrawWaits
-	out.Waiting, out.Joined, out.Granted, out.Lobby = d.Waiting, d.Joined, d.Granted, d.Lobby
-	out.Frontier = map[string]string{"main": fmt.Sprint(d.Frontier[room.GroupMain]),
-		"slow": fmt.Sprint(d.Frontier[room.GroupSlow])}
-	return out
-}
-
-func (a *Admin) list(w http.ResponseWriter, r *http.Request) error {
-	if r.Method != http.MethodGet {
-		return adminError(http.StatusMethodNotAllowed, "use GET")
-	}
-	var all []*line.Keeper
-	line.Rooms.Range(func(_, value any) bool { // a reload waits for this
-		all = append(all, value.(*line.Keeper))
-		return true
-	})
-	rooms := make([]roomJSON, len(all))
-	var asked sync.WaitGroup
-	for i, k := range all {
-		asked.Go(func() { rooms[i] = describe(r.Context(), k) })
-	}
-	asked.Wait()
-	slices.SortFunc(rooms, func(a, b roomJSON) int { return strings.Compare(a.Room, b.Room) })
-	writeJSON(w, http.StatusOK, map[string]any{"rooms": rooms})
-	return nil
-}
-
-// misread explains an error of encoding/json without words of Go.
-func misread(err error) string {
-	var wrong *json.UnmarshalTypeError
-	switch {
-	case errors.Is(err, io.ErrUnexpectedEOF):
-		return "the JSON ends too early"
-	case !errors.As(err, &wrong):
-		return strings.TrimPrefix(err.Error(), "json: ")
-	case wrong.Field == "":
-		return "one JSON object is wanted, not a JSON " + wrong.Value
-	}
-	want := "text"
-	switch wrong.Type.Kind() {
-	case reflect.Bool:
-		want = "true or false"
-	case reflect.Float32, reflect.Float64, reflect.Int, reflect.Int64:
-		want = "a number"
-	case reflect.Uint8, reflect.Uint32, reflect.Uint64:
-		want = fmt.Sprintf("a whole number from 0 to %d", uint64(1)<<wrong.Type.Bits()-1)
-	}
-	return fmt.Sprintf("%q is wanted as %s, not as a JSON %s",
-		wrong.Field[strings.LastIndex(wrong.Field, ".")+1:], want, wrong.Value)
-}
-
-// roomChange is the body of an admin call.
-type roomChange struct {
-	host.Change
-	Count uint32 `json:"count"` // codes: how many
-	Uses  uint8  `json:"uses"`  // codes: how often each may be used; 1 when left out
-	Code  string `json:"code"`  // revoke_code
-}
-
-func (a *Admin) one(w http.ResponseWriter, r *http.Request) error {
-	name, action, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, adminBase+"/"), "/")
-	var k *line.Keeper
-	line.Rooms.Range(func(key, value any) bool {
-		if key == name {
-			k = value.(*line.Keeper)
-		}
-		return k == nil
-	})
-	if k == nil {
-		return adminError(http.StatusNotFound, "no room %q here", name)
-	}
-	if action == "" && r.Method == http.MethodGet {
-		writeJSON(w, http.StatusOK, describe(r.Context(), k))
-		return nil
-	}
-	if action == "filter" && r.Method == http.MethodGet {
-		return serveFilter(w, r, k)
-	}
-	if r.Method != http.MethodPost {
-		return adminError(http.StatusMethodNotAllowed, "use POST")
-	}
-	var c roomChange
-	if r.ContentLength != 0 {
-		dec := json.NewDecoder(http.MaxBytesReader(w, r.Body, bodyMax))
-		dec.DisallowUnknownFields()
-		if err := dec.Decode(&c); err != nil {
-			return adminError(http.StatusBadRequest, "the body: %s", misread(err))
-		}
-		if _, err := dec.Token(); !errors.Is(err, io.EOF) {
-			return adminError(http.StatusBadRequest, "the body: one JSON object is wanted, and there is more")
-		}
-	}
-	if c.Action = action; c.Reason == "" {
-		c.Reason = "admin API"
-	}
-	if action == "codes" {
-		return issueCodes(w, r, k, c)
-	}
-	if c.Code != "" {
-		if err := nameCode(k, &c); err != nil {
-			return err
-		}
-	}
-	apply := change
-	if action == "passthrough" || action == "enforce" {
-		apply = changeMode
-	}
-	if err := apply(r.Context(), k, c.Change); err != nil {
-		return err
-	}
-	writeJSON(w, http.StatusOK, describe(r.Context(), k))
-	return nil
-}
-
-// changePatience bounds an admin call.
-const changePatience = 10 * time.Second
-
-// change carries out an admin call, and waits until it is stored and this edge knows of it.
-func change(ctx context.Context, k *line.Keeper, c host.Change) error {
-	ctx, cancel := context.WithTimeout(ctx, changePatience)
-	defer cancel()
-	owner := k.Owner()
-	if owner == nil {
-		return adminError(http.StatusServiceUnavailable, "the room is not kept here yet")
-	}
-	if err := owner.Change(ctx, c); err != nil {
-		return ownerError(err)
-	}
-	line.LastingLog().Info("changed by the admin API", zap.String("room", k.Name), zap.String("action", c.Action),
-		zap.String("reason", c.Reason))
-	k.Refresh(ctx)
-	return nil
-}
-
-// ownerError turns an owner's error into an answer of the admin API.
-func ownerError(err error) error {
-	var invalid *host.InvalidChange
-	switch {
-	case errors.As(err, &invalid) && invalid.Unknown:
-		return adminError(http.StatusNotFound, "%v", err)
-	case errors.As(err, &invalid):
-		return adminError(http.StatusBadRequest, "%v", err)
-	}
-	return adminError(http.StatusServiceUnavailable,
-		"the change may not have been stored: %v; check the room before you retry", err)
-}
-
-func adminError(status int, format string, args ...any) error {
-	return caddy.APIError{HTTPStatus: status, Err: fmt.Errorf(format, args...)}
-}
+// Routes implements caddy.AdminRouter.
+func (*Admin) Routes() []caddy.AdminRoute { return admin.Routes(serveFilter) }
 
 var _ caddy.AdminRouter = (*Admin)(nil)
+
+// filterJSON is the filter of a room as ops see it at one edge.
+type filterJSON struct {
+	Mode     string       `json:"mode"`
+	Free     int          `json:"free"`
+	Ceiling  int          `json:"ceiling"`
+	Accounts string       `json:"accounts"`      // required, optional, none
+	Set      *room.Filter `json:"set,omitempty"` // by ops, at all edges
+	Open     int64        `json:"open"`          // places of the last ten minutes that do not count yet
+	// that count, by what their visitors have shown, since this edge started
+	Places   map[string]float64  `json:"places"`
+	Rules    map[string]float64  `json:"rules"`    // how often each was met
+	Networks []botfilter.Network `json:"networks"` // the largest of this hour
+	Place    *referenceJSON      `json:"place,omitempty"`
+	// a proxy that is missing from trusted_proxies, if one was detected since the last reload
+	UntrustedProxy *untrustedProxy `json:"untrusted_proxy,omitempty"`
+}
+
+// referenceJSON is what a reference says.
+type referenceJSON struct {
+	Network *botfilter.Network `json:"network,omitempty"` // of the place; none: it had no places within the hour
+	Rule    string             `json:"rule,omitempty"`    // that suspects the place
+	Why     string             `json:"why"`
+}
+
+// largestNetworks is how many networks ops see.
+const largestNetworks = 20
+
+// serveFilter answers GET /waiting_room/rooms/{room}/filter.
+func serveFilter(w http.ResponseWriter, r *http.Request, k *line.Keeper) error {
+	app := activeApp.Load()
+	if app == nil || app.rooms[k.Name] == nil || k.Networks == nil {
+		return admin.Errorf(http.StatusServiceUnavailable, "the room is not kept here yet")
+	}
+	h := app.rooms[k.Name].site
+	now := k.Now()
+	in := h.filterRules()
+	out := filterJSON{Mode: in.mode, Free: in.Free, Ceiling: in.Ceiling, Accounts: "none", Set: k.Filter(),
+		Open: k.OpenPlaces(), Places: admin.CountsByLabel(metrics.settled, k.Name),
+		Rules:    admin.CountsByLabel(metrics.rules, k.Name),
+		Networks: k.Networks.Largest(now, largestNetworks), UntrustedProxy: h.shared.proxy.Load()}
+	switch {
+	case in.Accounts:
+		out.Accounts = "required"
+	case h.shared.accounts != nil:
+		out.Accounts = "optional"
+	}
+	if reference := r.URL.Query().Get("place"); reference != "" {
+		var err error
+		if out.Place, err = h.explainReference(reference, in, now); err != nil {
+			return admin.Errorf(http.StatusBadRequest, "place %q: %v", reference, err)
+		}
+	}
+	respond.JSON(w, http.StatusOK, out)
+	return nil
+}
+
+// explainReference reads a reference.
+func (h *Handler) explainReference(reference string, in filterRules, now time.Time) (*referenceJSON, error) {
+	raw, err := hex.DecodeString(strings.ReplaceAll(strings.TrimSpace(reference), "-", ""))
+	if err != nil || len(raw) != 9 {
+		return nil, errors.New("want the reference that the page shows to somebody who is held up, such as " +
+			"3f2a91c0-5be1d204-00")
+	}
+	out := &referenceJSON{Why: "Nothing holds this place up now."}
+	if n := int(raw[8]); n > 0 && n <= len(h.Suspect) {
+		out.Rule = h.Suspect[n-1].Name
+		out.Why = "A rule suspects the visitor, so free places do not count: the browser calculates, or waits 45 seconds."
+	}
+	network, ok := h.keeper.Networks.Marked(now, [4]byte(raw[4:8]))
+	if ok {
+		out.Network = &network
+	}
+	switch {
+	case in.mode != filterOn:
+	case in.Ceiling > 0 && network.Places >= in.Ceiling:
+		out.Why = "The network is over the ceiling, so its further places are in the slow lane. An access code helps."
+	case network.Places >= in.Free:
+		out.Why = "The network has no free places left in this hour: the browser calculates, or waits 45 seconds. " +
+			"An address with many places waits longer; a rule of trust, more free places or an access code helps."
+	}
+	return out, nil
+}

@@ -8,9 +8,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/caddyserver/caddy/v2"
+	"github.com/caddyserver/caddy/v2/caddyconfig/caddyfile"
 	"github.com/caddyserver/caddy/v2/modules/caddyhttp"
 	"go.uber.org/zap"
 
+	"ticketrush/caddymodule/internal/request"
+	"ticketrush/caddymodule/internal/respond"
 	"ticketrush/room"
 )
 
@@ -18,26 +22,26 @@ import (
 func (h *Handler) forward(w http.ResponseWriter, r *http.Request, next caddyhttp.Handler, v visit,
 	vars map[string]any) error {
 	site := newSiteWriter(w, r, h, v)
-	if v.fresh {
-		site.fresh = &site.visit
+	if v.placeChanged {
+		site.newPlace = &site.visit
 	}
 	if v.route == routeSite { // with forward auth the edge does not see the site's response
 		// Match now: later handlers may rewrite the request.
-		site.releases, site.active = h.matches(r, h.release) && !isPrefetch(r), h.isActivity(r, &v)
-		if h.measures() {
-			site.answered = h.keeper.Timed()
+		site.releases, site.active = h.matches(r, h.release) && !request.IsPrefetch(r), h.isActivity(r, &v)
+		if h.measuresLatency() {
+			site.stopTimer = h.keeper.Timed()
 		}
 	}
-	h.introduce(r, &site.visit, vars)
+	h.setVisitorHeaders(r, &site.visit, vars)
 	return site.serve(next)
 }
 
-// introduce sets the headers and variables about the visitor for the site, and hides the room's own cookies.
-func (h *Handler) introduce(r *http.Request, v *visit, vars map[string]any) {
+// setVisitorHeaders sets the headers and variables about the visitor for the site, and hides the room's own cookies.
+func (h *Handler) setVisitorHeaders(r *http.Request, v *visit, vars map[string]any) {
 	h.forwardReferrer(r)
 	h.hideCookies(r)
 	tid, class := v.tid.String(), int(room.RankClass(v.rank))
-	setHeaders(r.Header,
+	respond.SetHeaders(r.Header,
 		"X-Wr-Room", h.Room,
 		"X-Wr-Tid", tid,
 		"X-Wr-Class", strconv.Itoa(class),
@@ -59,12 +63,12 @@ func (h *Handler) introduce(r *http.Request, v *visit, vars map[string]any) {
 //	Wr-Pressure: 0..1
 type siteWriter struct {
 	caddyhttp.ResponseWriterWrapper
-	request  *http.Request
-	room     *Handler
-	visit    visit
-	heard    bool
-	fresh    *visit // a place to be set with the answer; nil: none
-	answered func() // to be called when the site's headers are there; nil: nobody counts
+	request   *http.Request
+	room      *Handler
+	visit     visit
+	processed bool
+	newPlace  *visit // a place to be set with the answer; nil: none
+	stopTimer func() // to be called when the site's headers are there; nil: nobody counts
 
 	releases  bool   // the request matches `release`
 	active    bool   // the request counts as activity for `renew auto`
@@ -76,8 +80,8 @@ func (w *siteWriter) serve(next caddyhttp.Handler) error {
 	defer w.end()
 	err := next.ServeHTTP(w, w.request)
 	if err == nil {
-		w.hear(http.StatusOK)
-	} else if !w.heard {
+		w.processHeaders(http.StatusOK)
+	} else if !w.processed {
 		w.setCookies()
 	}
 	return err
@@ -86,8 +90,8 @@ func (w *siteWriter) serve(next caddyhttp.Handler) error {
 // setCookies sets a new place and a new pass. It runs after the site has set its headers, so that the response stays
 // out of caches, and after any 1xx response, for which a proxy clears the headers.
 func (w *siteWriter) setCookies() {
-	if w.fresh != nil {
-		w.room.setPlace(w, w.request, *w.fresh)
+	if w.newPlace != nil {
+		w.room.setPlace(w, w.request, *w.newPlace)
 	}
 	if v := &w.visit; v.renewed != nil {
 		w.room.setPassCookie(w, w.request, v.pass, v.expires)
@@ -95,8 +99,8 @@ func (w *siteWriter) setCookies() {
 }
 
 func (w *siteWriter) end() {
-	if w.answered != nil {
-		w.answered()
+	if w.stopTimer != nil {
+		w.stopTimer()
 	}
 	if w.endStream != nil {
 		w.endStream()
@@ -108,20 +112,20 @@ func newSiteWriter(w http.ResponseWriter, r *http.Request, h *Handler, v visit) 
 		request: r, room: h, visit: v}
 }
 
-// commandMax bounds how long an answer of the site waits for its command to become durable.
-const commandMax = 3 * time.Second
+// commandTimeout bounds how long an answer of the site waits for its command to become durable.
+const commandTimeout = 3 * time.Second
 
 // extendMax bounds what a site may ask for at once.
 const extendMax = 4 * time.Hour
 
-// hear acts on the site's status and headers, once, before they are sent.
-func (w *siteWriter) hear(status int) {
-	if w.heard {
+// processHeaders acts on the site's status and headers, once, before they are sent.
+func (w *siteWriter) processHeaders(status int) {
+	if w.processed {
 		return
 	}
-	w.heard = true
-	if w.answered != nil {
-		w.answered()
+	w.processed = true
+	if w.stopTimer != nil {
+		w.stopTimer()
 	}
 	h, v := w.Header(), &w.visit
 	w.setCookies()
@@ -135,22 +139,22 @@ func (w *siteWriter) hear(status int) {
 			w.room.log.Warn("the slot was not released, and stays taken until the pass expires", zap.Error(err))
 		}
 	}
-	command, pressure := take(h, "Wr-Command"), take(h, "Wr-Pressure")
+	command, pressure := popHeader(h, "Wr-Command"), popHeader(h, "Wr-Pressure")
 	if pressure != "" {
-		w.feel(pressure)
+		w.reportPressure(pressure)
 	}
 	if command == "" || w.visit.pass == "" {
 		return // there is nobody inside whom it could be about
 	}
-	ctx, cancel := context.WithTimeout(w.request.Context(), commandMax)
+	ctx, cancel := context.WithTimeout(w.request.Context(), commandTimeout)
 	defer cancel()
-	if err := w.obey(ctx, strings.TrimSpace(command)); err != nil {
+	if err := w.runCommand(ctx, strings.TrimSpace(command)); err != nil {
 		w.room.log.Warn("a command of the site was not carried out", zap.String("command", command), zap.Error(err))
 	}
 }
 
-// take removes a header, whose name is in its canonical form, and gives its first value.
-func take(h http.Header, name string) string {
+// popHeader removes a header, whose name is in its canonical form, and gives its first value.
+func popHeader(h http.Header, name string) string {
 	all := h[name]
 	if len(all) == 0 {
 		return ""
@@ -159,7 +163,7 @@ func take(h http.Header, name string) string {
 	return all[0]
 }
 
-func (w *siteWriter) feel(text string) {
+func (w *siteWriter) reportPressure(text string) {
 	p, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
 	if err != nil || !(p >= 0 && p <= 1) {
 		w.room.log.Warn("Wr-Pressure is not a number from 0 to 1", zap.String("value", text))
@@ -168,7 +172,7 @@ func (w *siteWriter) feel(text string) {
 	w.room.keeper.Feel(p)
 }
 
-func (w *siteWriter) obey(ctx context.Context, command string) error {
+func (w *siteWriter) runCommand(ctx context.Context, command string) error {
 	h, v := w.room, w.visit
 	switch {
 	case command == "release":
@@ -201,31 +205,101 @@ func (w *siteWriter) obey(ctx context.Context, command string) error {
 // WriteHeader reads the site's commands before its headers go out.
 func (w *siteWriter) WriteHeader(status int) {
 	if status >= 200 || status == http.StatusSwitchingProtocols {
-		w.hear(status)
+		w.processHeaders(status)
 	}
 	w.ResponseWriterWrapper.WriteHeader(status)
 }
 
 // Write does the same when the site did not call WriteHeader.
 func (w *siteWriter) Write(b []byte) (int, error) {
-	w.hear(http.StatusOK)
+	w.processHeaders(http.StatusOK)
 	return w.ResponseWriterWrapper.Write(b)
 }
 
 // ReadFrom keeps the way open for sendfile.
 func (w *siteWriter) ReadFrom(r io.Reader) (int64, error) {
-	w.hear(http.StatusOK)
+	w.processHeaders(http.StatusOK)
 	return w.ResponseWriterWrapper.ReadFrom(r)
 }
 
 // FlushError lets streams through.
 func (w *siteWriter) FlushError() error {
-	w.hear(http.StatusOK)
+	w.processHeaders(http.StatusOK)
 	return http.NewResponseController(w.ResponseWriter).Flush()
 }
 
 // Flush is FlushError for callers that know only that.
 func (w *siteWriter) Flush() { _ = w.FlushError() }
 
-// measures reports whether the room's rate follows the site's answers.
-func (h *Handler) measures() bool { return h.use.set.Latency > 0 }
+// measuresLatency reports whether the room's rate follows the site's answers.
+func (h *Handler) measuresLatency() bool { return h.shared.settings.Latency > 0 }
+
+func init() {
+	caddy.RegisterModule(new(MatchAdmitted))
+}
+
+// MatchAdmitted matches requests with a living pass of a room. The room has to be in the configuration by a
+// `waiting_room` directive.
+//
+//	@in admitted spring-tour
+type MatchAdmitted struct {
+	// Room names the room.
+	Room string `json:"room,omitempty"`
+
+	app *App
+}
+
+// CaddyModule returns the Caddy module information.
+func (*MatchAdmitted) CaddyModule() caddy.ModuleInfo {
+	return caddy.ModuleInfo{ID: "http.matchers.admitted", New: func() caddy.Module { return new(MatchAdmitted) }}
+}
+
+// UnmarshalCaddyfile reads `admitted <room>`.
+func (m *MatchAdmitted) UnmarshalCaddyfile(d *caddyfile.Dispenser) error {
+	for d.Next() {
+		if m.Room != "" {
+			return d.Err("admitted names one room")
+		}
+		if !d.NextArg() {
+			return d.ArgErr()
+		}
+		m.Room = d.Val()
+		if d.NextArg() {
+			return d.ArgErr()
+		}
+		if d.NextBlock(d.Nesting()) {
+			return d.Err("admitted has no block")
+		}
+	}
+	return nil
+}
+
+// Provision finds the app; the room itself may be provisioned later.
+func (m *MatchAdmitted) Provision(ctx caddy.Context) error {
+	app, err := ctx.App("waiting_room")
+	if err != nil {
+		return err
+	}
+	m.app = app.(*App)
+	return nil
+}
+
+// MatchWithError reports whether the request carries a living pass.
+func (m *MatchAdmitted) MatchWithError(r *http.Request) (bool, error) {
+	if admitted, _ := caddyhttp.GetVar(r.Context(), admittedVar(m.Room)).(bool); admitted {
+		return true, nil
+	}
+	use := m.app.rooms[m.Room]
+	if use == nil {
+		return false, nil
+	}
+	h := *use.site // it has the room's settings, but perhaps not its cookie domain
+	h.names = use.names
+	return h.readPass(r).pass != "", nil
+}
+
+var (
+	_ caddy.Provisioner                 = (*MatchAdmitted)(nil)
+	_ caddyfile.Unmarshaler             = (*MatchAdmitted)(nil)
+	_ caddyhttp.RequestMatcherWithError = (*MatchAdmitted)(nil)
+)

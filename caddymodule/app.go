@@ -5,15 +5,22 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"path"
+	"strings"
 	"sync"
 	"sync/atomic"
+	"unicode"
 
 	"github.com/caddyserver/caddy/v2"
 	"github.com/caddyserver/caddy/v2/caddyconfig/caddyfile"
+	"github.com/caddyserver/caddy/v2/modules/caddyevents"
+	"github.com/caddyserver/caddy/v2/modules/caddyhttp"
 	"github.com/caddyserver/certmagic"
+	"github.com/prometheus/client_golang/prometheus"
 	"go.uber.org/zap"
 
+	"ticketrush/caddymodule/internal/routecheck"
 	"ticketrush/caddymodule/line"
 	"ticketrush/caddymodule/upstream"
 	"ticketrush/pass"
@@ -45,7 +52,7 @@ type App struct {
 	ctx      caddy.Context
 	log      *zap.Logger
 	keys     *pass.Keyring // nil until Start when it is generated
-	rooms    map[string]*roomUse
+	rooms    map[string]*sharedRoom
 	counts   *upstream.Counts
 	clusters []*upstream.Cluster // to start, and to give back
 	cluster  *upstream.Cluster   // that owns the rooms; nil: this edge does, or there are none
@@ -54,15 +61,15 @@ type App struct {
 	pages    sync.Map            // *page.Page by version
 }
 
-// roomUse is a room as the sites of one configuration use it.
-type roomUse struct {
-	keeper *line.Keeper
-	set    room.Settings
-	event  string
-	names  cookieNames
-	given  bool     // settings came from a site, not from defaults
-	begun  bool     // this configuration has started the keeper
-	site   *Handler // whose filter ops see: the one with settings, else any
+// sharedRoom is a room as the sites of one configuration use it.
+type sharedRoom struct {
+	keeper     *line.Keeper
+	settings   room.Settings
+	event      string
+	names      cookieNames
+	configured bool     // settings came from a site, not from defaults
+	started    bool     // this configuration has started the keeper
+	site       *Handler // whose filter ops see: the one with settings, else any
 
 	counted atomic.Int64                   // places of networks
 	proxy   atomic.Pointer[untrustedProxy] // nil until one is detected
@@ -79,11 +86,11 @@ func (*App) CaddyModule() caddy.ModuleInfo {
 
 // Provision reads the keys and registers the metrics. It starts nothing.
 func (a *App) Provision(ctx caddy.Context) error {
-	a.ctx, a.log, a.rooms = ctx, ctx.Logger(), map[string]*roomUse{}
+	a.ctx, a.log, a.rooms = ctx, ctx.Logger(), map[string]*sharedRoom{}
 	if err := registerMetrics(ctx.GetMetricsRegistry()); err != nil {
 		return err
 	}
-	if err := a.listen(); err != nil {
+	if err := a.subscribe(); err != nil {
 		return err
 	}
 	var err error
@@ -106,11 +113,11 @@ func (a *App) Provision(ctx caddy.Context) error {
 	return nil
 }
 
-// use returns the room for a site. Sites that share a room may leave the settings to one of them.
-func (a *App) use(name string, set room.Settings, event string, given bool) (*roomUse, error) {
+// acquireRoom returns the room for a site. Sites that share a room may leave the settings to one of them.
+func (a *App) acquireRoom(name string, set room.Settings, event string, given bool) (*sharedRoom, error) {
 	use := a.rooms[name]
 	if use == nil {
-		if err := a.findOwner(); err != nil {
+		if err := a.connectOwner(); err != nil {
 			return nil, err
 		}
 		value, _, err := line.Rooms.LoadOrNew(name, func() (caddy.Destructor, error) { return line.New(name, a.edge), nil })
@@ -122,15 +129,16 @@ func (a *App) use(name string, set room.Settings, event string, given bool) (*ro
 			a.log.Warn("the room keeps this edge's name until Caddy is restarted",
 				zap.String("room", name), zap.String("edge", named))
 		}
-		use = &roomUse{keeper: value.(*line.Keeper), set: room.Settings{}.WithDefaults(), names: namesOf(name, "")}
+		use = &sharedRoom{keeper: value.(*line.Keeper), settings: room.Settings{}.WithDefaults(),
+			names: newCookieNames(name, "")}
 		a.rooms[name] = use
 	}
 	if given {
-		if use.given && (use.set != set || use.event != event) {
+		if use.configured && (use.settings != set || use.event != event) {
 			return nil, fmt.Errorf("waiting_room %s is configured twice with different settings: keep one and write only "+
 				"`waiting_room %s` elsewhere", name, name)
 		}
-		use.set, use.event, use.given = set, event, true
+		use.settings, use.event, use.configured = set, event, true
 	}
 	return use, nil
 }
@@ -138,7 +146,7 @@ func (a *App) use(name string, set room.Settings, event string, given bool) (*ro
 // Start begins to keep the rooms that the configuration before does not have. Those that run go on as they are until
 // everything has started: Caddy may still refuse this configuration.
 func (a *App) Start() error {
-	if err := a.reached(); err != nil {
+	if err := routecheck.Check(a.ctx, roomOf); err != nil {
 		return err
 	}
 	if a.keys == nil && len(a.rooms) > 0 {
@@ -151,8 +159,8 @@ func (a *App) Start() error {
 	line.PresentLog.CompareAndSwap(nil, a.log)
 	for _, use := range a.rooms {
 		if !use.keeper.Runs() {
-			use.keeper.Start(a.keeping(use), a.keys, a.log)
-			use.begun = true
+			use.keeper.Start(a.roomConfig(use), a.keys, a.log)
+			use.started = true
 		}
 	}
 	for _, c := range a.clusters {
@@ -161,16 +169,16 @@ func (a *App) Start() error {
 	return nil
 }
 
-// inForce is the configuration that Caddy has accepted last, for the admin API.
-var inForce atomic.Pointer[App]
+// activeApp is the configuration that Caddy has accepted last, for the admin API.
+var activeApp atomic.Pointer[App]
 
-// accepted makes this configuration the one in force. Caddy closes the one before when it returns.
-func (a *App) accepted() {
+// activate makes this configuration the one in force. Caddy closes the one before when it returns.
+func (a *App) activate() {
 	line.PresentLog.Store(a.log)
-	inForce.Store(a)
+	activeApp.Store(a)
 	for _, use := range a.rooms {
-		if !use.begun {
-			use.keeper.Start(a.keeping(use), a.keys, a.log)
+		if !use.started {
+			use.keeper.Start(a.roomConfig(use), a.keys, a.log)
 		}
 	}
 	for _, use := range a.rooms {
@@ -178,9 +186,9 @@ func (a *App) accepted() {
 	}
 }
 
-// keeping is how a room is kept by this configuration.
-func (a *App) keeping(use *roomUse) line.Keeping {
-	u := line.Keeping{Settings: use.set, Given: use.given, Stockd: a.cluster, Storage: a.ctx.Storage()}
+// roomConfig is how a room is kept by this configuration.
+func (a *App) roomConfig(use *sharedRoom) line.Keeping {
+	u := line.Keeping{Settings: use.settings, Given: use.configured, Stockd: a.cluster, Storage: a.ctx.Storage()}
 	if event := use.event; event != "" {
 		u.Supply = func() *room.Supply { return a.counts.Supply(event) }
 	}
@@ -249,6 +257,14 @@ func generatedKeys(ctx context.Context, storage certmagic.Storage) (*pass.Keyrin
 	return pass.ParseKeyring(text)
 }
 
+// roomOf implements routecheck.RoomOf.
+func roomOf(handler caddyhttp.MiddlewareHandler) (string, bool) {
+	if h, ok := handler.(*Handler); ok {
+		return h.Room, true
+	}
+	return "", false
+}
+
 var (
 	_ caddy.App             = (*App)(nil)
 	_ caddyfile.Unmarshaler = (*App)(nil)
@@ -256,3 +272,135 @@ var (
 	_ caddy.CleanerUpper    = (*App)(nil)
 	_ upstream.App          = (*App)(nil)
 )
+
+// Names that programs know from here.
+type (
+	// StockdNodes says where stockd is and how to speak to it.
+	StockdNodes = upstream.StockdNodes
+	// StockdTransport sends each request to the node of stockd that owns what it is about.
+	StockdTransport = upstream.Transport
+	// StockCounts keeps the answers about what is left for a moment.
+	StockCounts = upstream.StockCounts
+)
+
+func (a *App) Cluster(nodes StockdNodes) (*upstream.Cluster, error) {
+	if len(nodes.Nodes) == 0 && a.Stockd != nil {
+		nodes = *a.Stockd
+	}
+	c, err := upstream.Connect(nodes, line.LastingSlog())
+	if err == nil {
+		a.clusters = append(a.clusters, c)
+	}
+	return c, err
+}
+
+func (a *App) Counts() *upstream.Counts { return a.counts }
+
+// connectOwner finds out who owns the rooms of this configuration.
+func (a *App) connectOwner() (err error) {
+	if a.Stockd == nil || a.cluster != nil {
+		return nil
+	}
+	if a.Keys == "" {
+		return errors.New("waiting_room: with stockd, which owns the rooms, name the `keys` file that stockd has as well " +
+			"(room_keys_file); " +
+			"a key that this edge makes for itself is good nowhere else")
+	}
+	a.cluster, err = a.Cluster(*a.Stockd)
+	return err
+}
+
+// startedHandler puts a configuration in force once all of its apps have started, and lets its rooms tell their events: only
+// then may the events' app be used.
+type startedHandler struct {
+	app    *App
+	events *caddyevents.App
+}
+
+func (b startedHandler) Handle(context.Context, caddy.Event) error {
+	b.app.activate()
+	emit := func(name string, data map[string]any) { b.events.Emit(b.app.ctx, name, data) }
+	for _, use := range b.app.rooms {
+		use.keeper.Emit(emit)
+	}
+	return nil
+}
+
+// subscribe subscribes to the events of Caddy's start and stop.
+func (a *App) subscribe() error {
+	app, err := a.ctx.App("events")
+	if err != nil {
+		return err
+	}
+	events := app.(*caddyevents.App)
+	return errors.Join(events.On("started", startedHandler{a, events}), events.On("stopping", stoppingHandler{}))
+}
+
+// stoppingHandler handles the end of a configuration: by a reload, or because Caddy exits.
+type stoppingHandler struct{}
+
+func (stoppingHandler) Handle(context.Context, caddy.Event) error {
+	if caddy.Exiting() {
+		upstream.Exit()
+	}
+	return nil
+}
+
+var (
+	_ caddyevents.Handler = startedHandler{}
+	_ caddyevents.Handler = stoppingHandler{}
+)
+
+// edgeNameMax bounds the name of an edge, bytes.
+const edgeNameMax = 64
+
+// edgeName returns this edge's name among those of its rooms: the one that is configured, else one that only this data
+// directory of Caddy has.
+func edgeName(given string) (string, error) {
+	if given != "" {
+		name, err := caddy.NewReplacer().ReplaceOrErr(given, true, true)
+		if err != nil {
+			return "", fmt.Errorf("waiting_room edge: %w", err)
+		}
+		if name == "" || len(name) > edgeNameMax || strings.ContainsFunc(name,
+			func(c rune) bool { return !unicode.IsPrint(c) }) {
+			return "", fmt.Errorf("waiting_room edge %q: want 1 to %d printable bytes", name, edgeNameMax)
+		}
+		return name, nil
+	}
+	id, err := caddy.InstanceID()
+	if err != nil {
+		return "", fmt.Errorf("waiting_room: a name for this edge: %w; give one with `edge`", err)
+	}
+	name, err := os.Hostname()
+	if err != nil {
+		name = "edge"
+	}
+	digits := id.String()[:8]
+	return fmt.Sprintf("%.*s-%s", edgeNameMax-1-len(digits), name, digits), nil
+}
+
+// metrics are the part of line.Metrics that counts requests.
+var metrics = struct {
+	requests, claims, joins, handovers, settled, rules *prometheus.CounterVec
+}{
+	requests: line.Counter("ticketrush_room_requests_total", "Requests to protected paths, by what was decided.", "room",
+		"decision"),
+	claims: line.Counter("ticketrush_room_claims_total", "Claims, by their result.", "room", "result"),
+	joins:  line.Counter("ticketrush_room_joins_total", "Places given.", "room"),
+	settled: line.Counter("ticketrush_filter_places_total",
+		"Places that count from then on, by what their visitors have shown.", "room", "by"),
+	rules: line.Counter("ticketrush_filter_rules_total",
+		"Visitors whom a rule suspects, each time that their place is looked at.", "room", "rule"),
+	handovers: line.Counter("ticketrush_room_handovers_total",
+		"Places that go from one device to another: codes given (offered), used (taken), and refused.", "room", "result"),
+}
+
+// registerMetrics enters the collectors into a configuration's registry; several apps and sites may do so.
+func registerMetrics(reg *prometheus.Registry) error {
+	err := reg.Register(line.Metrics)
+	if already := (prometheus.AlreadyRegisteredError{}); errors.As(err, &already) {
+		return nil
+	}
+	return err
+}

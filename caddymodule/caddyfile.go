@@ -1,10 +1,9 @@
 package caddymodule
 
 import (
+	"encoding/json"
 	"strconv"
 	"strings"
-	"time"
-	_ "time/tzdata" // for `every` on machines without a zoneinfo directory
 
 	"github.com/caddyserver/caddy/v2"
 	"github.com/caddyserver/caddy/v2/caddyconfig"
@@ -73,7 +72,7 @@ func parseDirective(h httpcaddyfile.Helper) ([]httpcaddyfile.ConfigValue, error)
 	if err != nil {
 		return nil, err
 	}
-	handler := &Handler{named: namedIn(h)}
+	handler := &Handler{resolveMatcher: siteMatchers(h)}
 	if set != nil {
 		handler.Match = caddyhttp.RawMatcherSets{set}
 	}
@@ -152,58 +151,84 @@ func (h *Handler) UnmarshalCaddyfile(d *caddyfile.Dispenser) error {
 			return isMode(text)
 		}),
 		"bypass": h.parseBypass, "cookie_domain": h.parseCookieDomain, "filter": h.parseFilter, "places": h.parsePlaces,
-		"trust": h.parseTrust, "suspect": h.parseSuspect, "accounts": h.parseAccounts, "proof": h.parseProof,
+		"trust": h.parseTrust, "suspect": h.parseSuspect, "accounts": h.parseAccounts, "proof": h.parseCaptcha,
 		"origins": h.parseOrigins, "queue": h.parseQueue, "renew": h.parseRenew, "release": h.parseRelease,
 	}, "bypass", "release", "trust", "suspect") // each adds a set, or a rule
 }
 
-func (h *Handler) parseProtect(d *caddyfile.Dispenser) error {
-	for _, path := range d.RemainingArgs() {
-		if !strings.HasPrefix(path, "/") && !strings.HasPrefix(path, "*") {
-			return d.Errf("protect %q: a path begins with /", path)
-		}
-		h.Protect = append(h.Protect, path)
+// matcherResolver finds the set of a matcher token: a path, or @name.
+type matcherResolver func(d *caddyfile.Dispenser) (set caddy.ModuleMap, ok bool, err error)
+
+// siteMatchers returns what a Caddyfile's matcher tokens stand for.
+func siteMatchers(helper httpcaddyfile.Helper) matcherResolver {
+	return func(d *caddyfile.Dispenser) (caddy.ModuleMap, bool, error) {
+		return helper.WithDispenser(d).MatcherToken()
 	}
-	if len(h.Protect) == 0 {
-		return d.ArgErr()
+}
+
+// parseMatcherSets reads matchers by name or path, or a block of matchers, which all have to match. instead is what to write
+// for everybody.
+func (h *Handler) parseMatcherSets(d *caddyfile.Dispenser, option, hint string, into *caddyhttp.RawMatcherSets) error {
+	sets := len(*into)
+	for left := d.CountRemainingArgs(); left > 0; left-- {
+		if h.resolveMatcher == nil {
+			return d.Errf("%[1]s @name or %[1]s /path: only within a site; use a block of matchers", option)
+		}
+		set, ok, err := h.resolveMatcher(d)
+		if err != nil {
+			return d.Errf("%s: %v", option, err)
+		}
+		if !ok || len(set) == 0 {
+			return d.Errf("%s %q: want @ and the name of a matcher, a path, or a block of matchers; %s", option, d.Val(), hint)
+		}
+		*into = append(*into, set)
+	}
+	if len(*into) > sets {
+		if d.NextBlock(d.Nesting()) {
+			return d.Errf("%s takes matchers by name, or a block, not both: write it twice", option)
+		}
+		return nil
+	}
+	set, err := caddyhttp.ParseCaddyfileNestedMatcherSet(d)
+	if err != nil {
+		return d.Errf("%s: %v", option, err)
+	}
+	if len(set) == 0 {
+		return d.Errf("%s names nothing: want @ and the name of a matcher, a path, or a block of matchers", option)
+	}
+	*into = append(*into, set)
+	return nil
+}
+
+// opensBlock reports whether the next token opens a block on the same line.
+func opensBlock(d *caddyfile.Dispenser) bool {
+	line := d.Line()
+	if !d.Next() {
+		return false
+	}
+	defer d.Prev()
+	return d.Val() == "{" && d.Line() == line
+}
+
+// rejectQuery rejects a path matcher with a query string, which would never match.
+func rejectQuery(d *caddyfile.Dispenser, option string, sets caddyhttp.RawMatcherSets) error {
+	for _, set := range sets {
+		var paths []string
+		_ = json.Unmarshal(set["path"], &paths) // a set need not have a path
+		for _, text := range paths {
+			if path, query, ok := strings.Cut(text, "?"); ok && strings.Contains(query, "=") {
+				return d.Errf("%s %q: a path has no query; use a block with `path %s` and `query %s` on lines of their own",
+					option, text, path, strings.ReplaceAll(query, "&", " "))
+			}
+		}
 	}
 	return nil
 }
 
-func (h *Handler) parseEvery(d *caddyfile.Dispenser) error {
-	args := d.RemainingArgs()
-	if len(args) < 1 || len(args) > 2 {
-		return d.Err("every takes a duration, and perhaps a time zone: every 168h Europe/Berlin")
+// atLine adds file and line to an error.
+func atLine(d *caddyfile.Dispenser, err error) error {
+	if err == nil {
+		return nil
 	}
-	every, err := caddy.ParseDuration(args[0])
-	if err != nil || every <= 0 {
-		return d.Errf("every %q: want a duration such as 24h or 168h", args[0])
-	}
-	h.Every = caddy.Duration(every)
-	if len(args) == 2 {
-		if _, err := time.LoadLocation(args[1]); err != nil || args[1] == "Local" {
-			return d.Errf("every %s %q: want a time zone such as Europe/Berlin", args[0], args[1])
-		}
-		h.Zone = args[1]
-	}
-	return nil
-}
-
-func (h *Handler) parseRate(d *caddyfile.Dispenser) error {
-	args := d.RemainingArgs()
-	into := []*float64{&h.Rate}
-	if len(args) > 0 && args[0] == "auto" {
-		args, into = args[1:], []*float64{&h.RateMin, &h.RateMax}
-	}
-	if len(args) != len(into) {
-		return d.Err("rate takes a number per second, or auto and two of them: rate 100, rate auto 50 400")
-	}
-	for i, text := range args {
-		v, err := strconv.ParseFloat(text, 64)
-		if err != nil || !(v > 0) {
-			return d.Errf("rate %q: want a number over 0", text)
-		}
-		*into[i] = v
-	}
-	return nil
+	return d.Errf("%v", err)
 }

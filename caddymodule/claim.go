@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"ticketrush/caddymodule/internal/respond"
 	"ticketrush/pass"
 	"ticketrush/room"
 )
@@ -37,24 +38,24 @@ type queuedJSON struct {
 
 // serveClaim turns a place into a pass when it is its turn.
 func (h *Handler) serveClaim(w http.ResponseWriter, r *http.Request) {
-	in, ok := h.input(w, r)
+	in, ok := h.readInput(w, r)
 	if !ok {
 		return
 	}
-	v := h.visit(r)
+	v := h.readVisit(r)
 	if v.place == "" {
 		metrics.claims.WithLabelValues(h.Room, "no_place").Inc()
-		h.noPlace(w)
+		h.writeNoPlace(w)
 		return
 	}
-	if err := h.prove(&v, &in, challengeText); err != nil {
+	if err := h.verifyDeviceSignature(&v, &in, claimPrefix); err != nil {
 		metrics.claims.WithLabelValues(h.Room, "unproven").Inc()
-		h.refuseProof(w, r, &v, &in, err)
+		h.rejectSignature(w, r, &v, &in, err)
 		return
 	}
 	var s room.Session
-	granted, err := false, h.again(r, &v, &in)
-	if err == nil && !v.open() {
+	granted, err := false, h.retrySettle(r, &v, &in)
+	if err == nil && !v.unsettled() {
 		s, granted, err = h.claim(r.Context(), &v)
 	}
 	if err != nil {
@@ -63,7 +64,7 @@ func (h *Handler) serveClaim(w http.ResponseWriter, r *http.Request) {
 			http.Redirect(w, r, h.safeReturn(in.back), http.StatusSeeOther)
 			return
 		}
-		h.refusal(w, err)
+		h.writeError(w, err)
 		return
 	}
 	if granted {
@@ -71,7 +72,7 @@ func (h *Handler) serveClaim(w http.ResponseWriter, r *http.Request) {
 	} else {
 		metrics.claims.WithLabelValues(h.Room, "not_yet").Inc()
 	}
-	if v.fresh {
+	if v.placeChanged {
 		h.setPlace(w, r, v)
 	}
 	switch {
@@ -84,12 +85,12 @@ func (h *Handler) serveClaim(w http.ResponseWriter, r *http.Request) {
 	case granted:
 		h.writePass(w, r, http.StatusCreated, v, s)
 	default:
-		view := h.look(v)
-		h.describe(w, view)
-		writeJSON(w, http.StatusAccepted, queuedJSON{
+		view := h.queueStatus(v)
+		h.setStatusHeaders(w, view)
+		respond.JSON(w, http.StatusAccepted, queuedJSON{
 			strconv.FormatUint(v.rank, 10), view.Standing, view.Position, int64(view.Wait / time.Second),
 			jitter(view.NextPoll).Milliseconds(), h.challenge(&v),
-			!v.open(), h.needs(&v, in.Return), v.turnOver(),
+			!v.unsettled(), h.settleRequirements(&v, in.Return), v.turnOver(),
 		})
 	}
 }
@@ -98,17 +99,17 @@ func (h *Handler) serveClaim(w http.ResponseWriter, r *http.Request) {
 // still overtake.
 const claimWait = 1500 * time.Millisecond
 
-// ownerPatience bounds what is asked of the owner on behalf of a visitor.
-const ownerPatience = 3 * time.Second
+// ownerTimeout bounds what is asked of the owner on behalf of a visitor.
+const ownerTimeout = 3 * time.Second
 
 func claimOf(v *visit) room.Claim {
-	return room.Claim{Tid: v.tid, Rank: v.rank, Until: time.Now().Add(claimWait), Handed: v.handed}
+	return room.Claim{Tid: v.tid, Rank: v.rank, Until: time.Now().Add(claimWait), Handed: v.handovers}
 }
 
 // claim asks the room for a pass. When it is granted, it is durable. The visit gets another place where the owner gives
 // one.
 func (h *Handler) claim(ctx context.Context, v *visit) (s room.Session, granted bool, err error) {
-	ctx, cancel := context.WithTimeout(ctx, claimWait+ownerPatience)
+	ctx, cancel := context.WithTimeout(ctx, claimWait+ownerTimeout)
 	defer cancel()
 	if v.rank == 0 {
 		return s, false, nil
@@ -128,25 +129,25 @@ func (h *Handler) claim(ctx context.Context, v *visit) (s room.Session, granted 
 	return c.Session, c.Granted, nil
 }
 
-// prove returns why a claim, or an offer, does not come from the browser to which the place is bound; nil for an
+// verifyDeviceSignature returns why a claim, or an offer, does not come from the browser to which the place is bound; nil for an
 // unbound place. The signed text begins with what, so that a signature for one is not valid for the other.
-func (h *Handler) prove(v *visit, in *input, what string) error {
+func (h *Handler) verifyDeviceSignature(v *visit, in *input, prefix string) error {
 	keys := h.keeper.Keys()
 	switch {
 	case !v.bound():
 		return nil
 	case !in.device.Known() || in.Signature == "" || keys == nil:
-		return errProofMissing
+		return errSignatureMissing
 	case in.device.Short() != v.key:
 		return errOtherBrowser
 	}
 	var tok pass.Token
 	err := keys.Verify(in.Challenge, pass.Challenge, h.keeper.Number, h.keeper.Now(), &tok)
 	if err != nil || tok.Edition != v.edition || room.Tid(tok.Tid) != v.tid || tok.BrowserKey != v.key {
-		return errProofOld
+		return errChallengeInvalid
 	}
-	if !in.device.Signed(what+in.Challenge, in.Signature) {
-		return errProofWrong
+	if !in.device.Signed(prefix+in.Challenge, in.Signature) {
+		return errSignatureInvalid
 	}
 	return nil
 }
@@ -160,7 +161,7 @@ func (h *Handler) challenge(v *visit) string {
 	now := h.keeper.Now()
 	text, err := keys.Sign(&pass.Token{
 		Type: pass.Challenge, Room: h.keeper.Number, Edition: v.edition, Tid: v.tid, BrowserKey: v.key, Issued: now,
-		Expires: now.Add(challengeLife),
+		Expires: now.Add(challengeTTL),
 	})
 	if err != nil {
 		return ""
@@ -184,7 +185,7 @@ func (h *Handler) signPass(v visit, s room.Session) (string, error) {
 func (h *Handler) writePass(w http.ResponseWriter, r *http.Request, status int, v visit, s room.Session) {
 	text, err := h.signPass(v, s)
 	if err != nil {
-		h.notReady(w)
+		h.writeNotReady(w)
 		return
 	}
 	left := h.keeper.Until(s.Expires)
@@ -194,7 +195,7 @@ func (h *Handler) writePass(w http.ResponseWriter, r *http.Request, status int, 
 	if s.TurnEnds != 0 {
 		turn = max(1, int64(h.keeper.Until(s.TurnEnds)/time.Second))
 	}
-	writeJSON(w, status, passJSON{
+	respond.JSON(w, status, passJSON{
 		State: room.StandingAdmitted, Pass: text, ExpiresAt: time.UnixMilli(s.Expires).UTC().Format(time.RFC3339),
 		ExpiresInS: int64(left / time.Second),
 		Renewal:    s.Renewal, Return: h.Return, TurnS: turn,
@@ -202,61 +203,61 @@ func (h *Handler) writePass(w http.ResponseWriter, r *http.Request, status int, 
 }
 
 func (h *Handler) serveRenew(w http.ResponseWriter, r *http.Request) {
-	in, ok := h.input(w, r)
+	in, ok := h.readInput(w, r)
 	if !ok {
 		return
 	}
 	v := h.sessionVisit(r)
 	if v.pass == "" {
-		h.refusal(w, room.ErrNotInside)
+		h.writeError(w, room.ErrNotInside)
 		return
 	}
 	if v.provisional {
 		h.refreshPass(r, &v, room.PurposePresented, 0)
 	}
-	if v.fresh {
+	if v.placeChanged {
 		h.setPlace(w, r, v)
 	}
 	renew := h.renew
 	if in.MoreTime {
-		renew = h.moreTime
+		renew = h.extendTurn
 	}
 	s, err := renew(r.Context(), v, 0)
 	if err != nil {
-		h.refusal(w, err)
+		h.writeError(w, err)
 		return
 	}
 	h.writePass(w, r, http.StatusOK, v, s)
 }
 
 // renew prolongs a living pass; the answer is durable.
-func (h *Handler) renew(ctx context.Context, v visit, life time.Duration) (room.Session, error) {
-	ctx, cancel := context.WithTimeout(ctx, ownerPatience)
+func (h *Handler) renew(ctx context.Context, v visit, ttl time.Duration) (room.Session, error) {
+	ctx, cancel := context.WithTimeout(ctx, ownerTimeout)
 	defer cancel()
-	return h.keeper.Owner().Renew(ctx, v.tid, v.renewal, life)
+	return h.keeper.Owner().Renew(ctx, v.tid, v.renewal, ttl)
 }
 
-// moreTime is renew for somebody who needs more time than a turn has.
-func (h *Handler) moreTime(ctx context.Context, v visit, _ time.Duration) (room.Session, error) {
-	ctx, cancel := context.WithTimeout(ctx, ownerPatience)
+// extendTurn is renew for somebody who needs more time than a turn has.
+func (h *Handler) extendTurn(ctx context.Context, v visit, _ time.Duration) (room.Session, error) {
+	ctx, cancel := context.WithTimeout(ctx, ownerTimeout)
 	defer cancel()
 	return h.keeper.Owner().MoreTime(ctx, v.tid, v.renewal)
 }
 
 func (h *Handler) serveLeave(w http.ResponseWriter, r *http.Request) {
-	in, ok := h.input(w, r)
+	in, ok := h.readInput(w, r)
 	if !ok {
 		return
 	}
 	v := h.sessionVisit(r)
 	if v.pass == "" && v.place == "" {
-		h.noPlace(w)
+		h.writeNoPlace(w)
 		return
 	}
 	// Somebody who has a copy of a place, or had it once, and has no pass, cannot put its owner out.
 	if v.pass != "" {
 		if err := h.leave(r.Context(), v, true); err != nil {
-			h.refusal(w, err)
+			h.writeError(w, err)
 			return
 		}
 	} else if !v.bound() {
@@ -275,7 +276,7 @@ func (h *Handler) serveLeave(w http.ResponseWriter, r *http.Request) {
 
 // leave ends a pass, and gives up the place when asked to; the answer is durable.
 func (h *Handler) leave(ctx context.Context, v visit, place bool) error {
-	ctx, cancel := context.WithTimeout(ctx, ownerPatience)
+	ctx, cancel := context.WithTimeout(ctx, ownerTimeout)
 	defer cancel()
 	leave := h.keeper.Owner().Leave
 	if place {
@@ -294,11 +295,35 @@ func (h *Handler) leave(ctx context.Context, v visit, place bool) error {
 // revoke ends a visitor's admission for the life of a place.
 func (h *Handler) revoke(ctx context.Context, v visit) error {
 	now := h.keeper.Now()
-	ctx, cancel := context.WithTimeout(ctx, ownerPatience)
+	ctx, cancel := context.WithTimeout(ctx, ownerTimeout)
 	defer cancel()
-	if err := h.keeper.Owner().Ban(ctx, v.tid, now.Add(h.placeLife(now))); err != nil {
+	if err := h.keeper.Owner().Ban(ctx, v.tid, now.Add(h.placeTTL(now))); err != nil {
 		return err
 	}
 	h.keeper.Refresh(ctx)
 	return nil
 }
+
+// A place may be bound to a browser. The browser makes a P-256 key whose private half never leaves it, and joins with
+// the public one; the place carries the key's thumbprint. Each claim of a bound place needs a signature of our
+// challenge by that key, so a copied cookie claims nothing elsewhere. The edge stores nothing: the challenge is a
+// short-lived token that names the place.
+//
+// Browsers without keys, and those that came without JavaScript, have unbound places. A pass is a plain cookie.
+
+// Why a claim of a bound place is refused.
+var (
+	errSignatureMissing = errors.New("this place is bound to a browser, which has to sign a challenge for each claim")
+	errChallengeInvalid = errors.New("the challenge has ended, or is not of this place: sign the one in this answer")
+	errOtherBrowser     = errors.New("this place belongs to another browser: its key is not the one that you show")
+	errSignatureInvalid = errors.New("the signature is not that of the challenge by the place's key")
+)
+
+const (
+	// challengeTTL is how long a challenge may be signed: long enough for a slow phone, too short to be collected.
+	challengeTTL = time.Minute
+	// claimPrefix is what comes before a challenge in what is signed, so that the key's signatures mean nothing else;
+	// offerText is that of an offer.
+	claimPrefix = "ticketrush/claim/v1\n"
+	offerPrefix = "ticketrush/offer/v1\n"
+)

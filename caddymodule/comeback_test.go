@@ -52,7 +52,7 @@ func TestInAFrame(t *testing.T) {
 // TestCookiesFitTheWayTheVisitorCame: a browser drops those that are marked Secure when it came by http.
 func TestCookiesFitTheWayTheVisitorCame(t *testing.T) {
 	t.Parallel()
-	h := &Handler{names: namesOf("demo", "")}
+	h := &Handler{names: newCookieNames("demo", "")}
 	for name, c := range map[string]struct {
 		host, header, value, pass, place string
 	}{

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/caddyserver/caddy/v2"
+
+	"ticketrush/caddymodule/internal/request"
 )
 
 // TestOneRoomOverSeveralHosts: a place that was got at one host counts at the other, and a host outside is told so.
@@ -72,10 +74,10 @@ func TestOneRoomOverSeveralHosts(t *testing.T) {
 // TestSecureCookieNames: a browser takes "__Host-" without a Domain only, and "__Secure-" with one.
 func TestSecureCookieNames(t *testing.T) {
 	t.Parallel()
-	if n := namesOf("demo", ""); n.securePlace != "__Host-wr_demo_place" || n.securePass != "__Host-wr_demo_pass" {
+	if n := newCookieNames("demo", ""); n.securePlace != "__Host-wr_demo_place" || n.securePass != "__Host-wr_demo_pass" {
 		t.Errorf("%+v", n)
 	}
-	if n := namesOf("demo", "example.com"); n.securePlace != "__Secure-wr_demo_place" ||
+	if n := newCookieNames("demo", "example.com"); n.securePlace != "__Secure-wr_demo_place" ||
 		n.securePass != "__Secure-wr_demo_pass" {
 		t.Errorf("%+v", n)
 	}
@@ -84,7 +86,7 @@ func TestSecureCookieNames(t *testing.T) {
 		"myexample.com": false, "": false,
 		"127.0.0.1": false, "[::1]:80": false,
 	} {
-		if within(host, "example.com") != want {
+		if request.InDomain(host, "example.com") != want {
 			t.Errorf("%q within example.com: %v", host, !want)
 		}
 	}

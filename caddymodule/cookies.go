@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"net/textproto"
+	"net/url"
 	"regexp"
 	"slices"
 	"strconv"
@@ -13,6 +13,8 @@ import (
 
 	"golang.org/x/net/publicsuffix"
 
+	"ticketrush/caddymodule/internal/request"
+	"ticketrush/caddymodule/internal/respond"
 	"ticketrush/room"
 )
 
@@ -23,9 +25,9 @@ type cookieNames struct {
 	referrer, secureReleased, plainReleased                string
 }
 
-// namesOf returns the names for a room whose cookies are those of one host, or of a domain: "__Host-" would allow no
+// newCookieNames returns the names for a room whose cookies are those of one host, or of a domain: "__Host-" would allow no
 // Domain.
-func namesOf(name, domain string) cookieNames {
+func newCookieNames(name, domain string) cookieNames {
 	prefix := "__Host-wr_"
 	if domain != "" {
 		prefix = "__Secure-wr_"
@@ -38,51 +40,32 @@ func namesOf(name, domain string) cookieNames {
 	}
 }
 
-// appendCookies appends the values of the first cookies of a name. It is net/http's CookiesNamed for values that need
-// no decoding, without the cost of the others.
-func appendCookies(list []string, r *http.Request, name string) []string {
-	n := 0
-	for _, line := range r.Header["Cookie"] {
-		for part := range strings.SplitSeq(line, ";") {
-			value, ok := strings.CutPrefix(textproto.TrimString(part), name)
-			if !ok || !strings.HasPrefix(value, "=") {
-				continue
-			}
-			list = append(list, value[1:])
-			if n++; n == tokensMax {
-				return list
-			}
-		}
-	}
-	return list
-}
-
 // cookie is one of the room's cookies, to be set.
 type cookie struct {
 	secureName, plainName, value string
-	life                         time.Duration // 0 or less removes it
+	ttl                          time.Duration // 0 or less removes it
 	readable                     bool          // by scripts
 	crossSite                    bool          // browsers also send it with forms from other sites
 }
 
 // setCookie sets a cookie for the room, or removes it when life is 0 or less.
 func (h *Handler) setCookie(w http.ResponseWriter, r *http.Request, secureName, plainName, value string,
-	life time.Duration, readable bool) {
+	ttl time.Duration, readable bool) {
 	// Banks lead buyers back by forms, with which browsers send no Lax cookie. The site guards what a pass opens.
-	h.writeCookie(w, r, cookie{secureName, plainName, value, life, readable, secureName == h.names.securePass})
+	h.writeCookie(w, r, cookie{secureName, plainName, value, ttl, readable, secureName == h.names.securePass})
 }
 
 // writeCookie sets a cookie, and keeps the response out of shared caches, whatever the site says.
 func (h *Handler) writeCookie(w http.ResponseWriter, r *http.Request, set cookie) {
-	secure := isSecure(r) || !isLoopback(r.Host) && !isPlain(r)
+	secure := request.IsSecure(r) || !request.IsLoopback(r.Host) && !request.IsPlainHTTP(r)
 	c := http.Cookie{Name: set.secureName, Value: set.value, Path: "/", Domain: h.CookieDomain,
-		MaxAge: int(set.life / time.Second), Secure: secure, HttpOnly: !set.readable, SameSite: http.SameSiteLaxMode}
+		MaxAge: int(set.ttl / time.Second), Secure: secure, HttpOnly: !set.readable, SameSite: http.SameSiteLaxMode}
 	if !secure {
 		c.Name = set.plainName
 	} else if set.crossSite {
 		c.SameSite = http.SameSiteNoneMode
 	}
-	if set.life <= 0 {
+	if set.ttl <= 0 {
 		c.MaxAge = -1 // removes the cookie
 	}
 	http.SetCookie(w, &c)
@@ -137,10 +120,10 @@ func (h *Handler) hideCookies(r *http.Request) []string {
 }
 
 func (h *Handler) setPlace(w http.ResponseWriter, r *http.Request, v visit) {
-	life := h.placeLife(h.keeper.Now())
-	h.setCookie(w, r, h.names.securePlace, h.names.plainPlace, v.place, life, false)
+	ttl := h.placeTTL(h.keeper.Now())
+	h.setCookie(w, r, h.names.securePlace, h.names.plainPlace, v.place, ttl, false)
 	public := strconv.Itoa(int(room.RankClass(v.rank))) + "." + strconv.FormatUint(v.rank, 10) + "." + v.tid.String()
-	h.setCookie(w, r, h.names.public, h.names.public, public, life, true)
+	h.setCookie(w, r, h.names.public, h.names.public, public, ttl, true)
 }
 
 // setPass signs a pass and sets its cookie.
@@ -156,11 +139,11 @@ func (h *Handler) setPass(w http.ResponseWriter, r *http.Request, v visit, s roo
 // setPassCookie sets the cookie of a pass. If an expired pass can be replaced, or identifies a returning visitor, the
 // cookie lasts as long as the place.
 func (h *Handler) setPassCookie(w http.ResponseWriter, r *http.Request, text string, expires int64) {
-	life := h.keeper.Until(expires)
+	ttl := h.keeper.Until(expires)
 	if h.RenewAuto || h.Queue == queueWhenFull {
-		life = max(life, h.placeLife(h.keeper.Now()))
+		ttl = max(ttl, h.placeTTL(h.keeper.Now()))
 	}
-	h.setCookie(w, r, h.names.securePass, h.names.plainPass, text, life, false)
+	h.setCookie(w, r, h.names.securePass, h.names.plainPass, text, ttl, false)
 }
 
 var domainName = regexp.MustCompile(`^([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)+[a-z]([a-z0-9-]{0,61}[a-z0-9])?$`)
@@ -182,10 +165,43 @@ func checkCookieDomain(domain string) error {
 	return nil
 }
 
-// hostName returns a Host header without its port.
-func hostName(host string) string {
-	if name, _, err := net.SplitHostPort(host); err == nil {
-		host = name
+// A visitor reaches the site from the waiting page, so Referer names that page. The original referrer is kept in a
+// cookie, not at the edge, and is passed to the site as X-Wr-Referrer.
+
+// referrerMax bounds the cookie's value, which the browser sends with each request. A longer referrer is reduced to its
+// origin.
+const referrerMax = 512
+
+// saveReferrer stores the Referer of a navigation by a visitor who has no place yet.
+func (h *Handler) saveReferrer(w http.ResponseWriter, r *http.Request, v *visit) {
+	if v.place != "" {
+		return
 	}
-	return strings.Trim(host, "[]")
+	from := request.ParseReferrer(r.Referer())
+	if from == nil {
+		h.clearCookie(w, r, h.names.referrer, h.names.referrer) // it belongs to an earlier place
+		return
+	}
+	if from.Host == r.Host && (from.Path == r.URL.Path || strings.HasPrefix(from.Path, h.base+"/")) {
+		return // the waiting page has refreshed itself
+	}
+	value := url.PathEscape(r.Referer())
+	if len(value) > referrerMax {
+		value = url.PathEscape(from.Scheme + "://" + from.Host + "/")
+	}
+	if len(value) <= referrerMax {
+		h.setCookie(w, r, h.names.referrer, h.names.referrer, value, h.placeTTL(h.keeper.Now()), true)
+	}
+}
+
+// forwardReferrer sets X-Wr-Referrer from the cookie. Like Referer, the value is the client's claim.
+func (h *Handler) forwardReferrer(r *http.Request) {
+	var found [request.MaxCookies]string
+	values := request.AppendCookies(found[:0], r, h.names.referrer)
+	if len(values) == 0 || len(values[0]) > referrerMax {
+		return
+	}
+	if text, err := url.PathUnescape(values[0]); err == nil && request.ParseReferrer(text) != nil {
+		respond.SetHeaders(r.Header, "X-Wr-Referrer", text)
+	}
 }

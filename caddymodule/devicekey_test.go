@@ -101,20 +101,20 @@ func TestABoundPlaceIsClaimedByItsBrowserAlone(t *testing.T) {
 	a := bob.claim()
 	wants(t, "a claim without proof", a, 401, "proof-required")
 	challenge := a.json(t)["challenge"].(string)
-	wants(t, "another key", bob.claimWith(thief.text, challenge, thief.sign(challengeText+challenge)), 403,
+	wants(t, "another key", bob.claimWith(thief.text, challenge, thief.sign(claimPrefix+challenge)), 403,
 		"place-of-another-browser")
-	wants(t, "another's signature", bob.claimWith(own.text, challenge, thief.sign(challengeText+challenge)), 403,
+	wants(t, "another's signature", bob.claimWith(own.text, challenge, thief.sign(claimPrefix+challenge)), 403,
 		"proof-invalid")
 	wants(t, "a signature of something else", bob.claimWith(own.text, challenge, own.sign(challenge)), 403,
 		"proof-invalid")
-	wants(t, "a challenge of one's own", bob.claimWith(own.text, "x", own.sign(challengeText+"x")), 401, "proof-required")
+	wants(t, "a challenge of one's own", bob.claimWith(own.text, "x", own.sign(claimPrefix+"x")), 401, "proof-required")
 	token := place["place"].(string)
-	wants(t, "a place for a challenge", bob.claimWith(own.text, token, own.sign(challengeText+token)), 401,
+	wants(t, "a place for a challenge", bob.claimWith(own.text, token, own.sign(claimPrefix+token)), 401,
 		"proof-required")
 	carl, other := e.fan(), newBrowser(t)
 	carl.joinWith(other)
 	foreign := carl.claim().json(t)["challenge"].(string)
-	wants(t, "the challenge of another place", bob.claimWith(own.text, foreign, own.sign(challengeText+foreign)), 401,
+	wants(t, "the challenge of another place", bob.claimWith(own.text, foreign, own.sign(claimPrefix+foreign)), 401,
 		"proof-required")
 	form := bob.do("POST", "/.wr/v1/demo/claim", "return=%2Fbuy%2F", "Content-Type",
 		"application/x-www-form-urlencoded", "Accept", "text/html")
@@ -124,7 +124,7 @@ func TestABoundPlaceIsClaimedByItsBrowserAlone(t *testing.T) {
 
 	var passed answer
 	e.until("the browser itself is let in", func() bool {
-		passed = ada.claimWith(own.text, challenge, own.sign(challengeText+challenge))
+		passed = ada.claimWith(own.text, challenge, own.sign(claimPrefix+challenge))
 		if next, ok := passed.json(t)["challenge"].(string); ok {
 			challenge = next
 		}
@@ -212,7 +212,7 @@ func TestBadDeviceKeys(t *testing.T) {
 	f := e.fan()
 	f.joinWith(good)
 	challenge := f.claim().json(t)["challenge"].(string)
-	signature := good.sign(challengeText + challenge)
+	signature := good.sign(claimPrefix + challenge)
 	for name, text := range map[string]string{
 		"short": signature[:80], "long": signature + "AA", "zeros": strings.Repeat("A", 86),
 		"no base64": strings.Repeat("%", 86), "ones": strings.Repeat("_", 86),
@@ -245,24 +245,25 @@ func TestChallengesEnd(t *testing.T) {
 		t.Fatal(err)
 	}
 	v := visit{place: "x", key: device.Short(), edition: 3, tid: randomTid()}
-	ask := func(edition uint16, life time.Duration) error {
+	ask := func(edition uint16, ttl time.Duration) error {
 		challenge, err := keys.Sign(&pass.Token{
 			Type: pass.Challenge, Room: h.keeper.Number, Edition: edition, Tid: v.tid, BrowserKey: v.key, Issued: time.Now(),
-			Expires: time.Now().Add(life),
+			Expires: time.Now().Add(ttl),
 		})
 		if err != nil {
 			t.Fatal(err)
 		}
-		return h.prove(&v, &input{device: device, Challenge: challenge, Signature: b.sign(challengeText + challenge)},
-			challengeText)
+		return h.verifyDeviceSignature(&v,
+			&input{device: device, Challenge: challenge, Signature: b.sign(claimPrefix + challenge)},
+			claimPrefix)
 	}
-	if err := ask(3, challengeLife); err != nil {
+	if err := ask(3, challengeTTL); err != nil {
 		t.Errorf("a good one: %v", err)
 	}
-	if err := ask(3, -time.Second); !errors.Is(err, errProofOld) {
+	if err := ask(3, -time.Second); !errors.Is(err, errChallengeInvalid) {
 		t.Errorf("an old one: %v", err)
 	}
-	if err := ask(2, challengeLife); !errors.Is(err, errProofOld) {
+	if err := ask(2, challengeTTL); !errors.Is(err, errChallengeInvalid) {
 		t.Errorf("one of another edition: %v", err)
 	}
 }

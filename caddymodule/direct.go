@@ -2,13 +2,16 @@ package caddymodule
 
 import (
 	"errors"
-	"io"
 	"net/http"
 	"net/netip"
 	"net/url"
 	"time"
 
 	"ticketrush/caddymodule/botfilter"
+	"ticketrush/caddymodule/internal/cors"
+	"ticketrush/caddymodule/internal/problem"
+	"ticketrush/caddymodule/internal/request"
+	"ticketrush/caddymodule/internal/respond"
 	"ticketrush/pass"
 	"ticketrush/room"
 )
@@ -27,7 +30,7 @@ const (
 // admitDirectly requests a direct admission. With room.OutcomeAdmitted, v has the new place and pass.
 func (h *Handler) admitDirectly(r *http.Request, v *visit) room.Entered {
 	queue := room.Entered{Outcome: room.OutcomeQueue}
-	if h.keeper.Keys() == nil || isPrefetch(r) || isEarlyData(r) {
+	if h.keeper.Keys() == nil || request.IsPrefetch(r) || request.IsEarlyData(r) {
 		return queue
 	}
 	in := *v
@@ -52,7 +55,7 @@ func (h *Handler) admitDirectly(r *http.Request, v *visit) room.Entered {
 	switch {
 	case entered.Session.Provisional:
 		h.keeper.Opened(h.keeper.Now())
-	case entered.Confirmed && (in.place == "" || in.open()):
+	case entered.Confirmed && (in.place == "" || in.unsettled()):
 		h.directCounter(r, in.since)()
 	}
 	in.tid = entry.Tid
@@ -66,7 +69,7 @@ func (h *Handler) admitDirectly(r *http.Request, v *visit) room.Entered {
 
 // newEntry describes a request to the owner. ok is false if the bot filter rules a direct admission out.
 func (h *Handler) newEntry(r *http.Request, v *visit) (e room.Entry, ok bool) {
-	facts, rule := h.facts(r, v, &input{}), h.rules()
+	facts, rule := h.collectFacts(r, v, &input{}), h.filterRules()
 	facts.Waited = 0
 	verdict := botfilter.Decide(facts, rule.Limits)
 	if rule.mode == filterOn && (facts.Suspect || verdict.SignIn) {
@@ -80,12 +83,12 @@ func (h *Handler) newEntry(r *http.Request, v *visit) (e room.Entry, ok bool) {
 		*v = visit{route: v.route, risk: v.risk, network: v.network}
 	}
 	switch {
-	case v.place != "" && !v.open():
-		e.Tid, e.Rank, e.Handed, e.ByOldPass = v.tid, v.rank, v.handed, v.bound()
+	case v.place != "" && !v.unsettled():
+		e.Tid, e.Rank, e.Handed, e.ByOldPass = v.tid, v.rank, v.handovers, v.bound()
 	case account:
 		e.Tid = accountTid
 	case v.place != "":
-		e.Tid, e.Handed, e.ByOldPass = v.tid, v.handed, v.bound()
+		e.Tid, e.Handed, e.ByOldPass = v.tid, v.handovers, v.bound()
 	case v.lastPass != nil:
 		e.Tid, e.ByOldPass = v.lastPass.Tid, true
 	default:
@@ -97,7 +100,7 @@ func (h *Handler) newEntry(r *http.Request, v *visit) (e room.Entry, ok bool) {
 // directCounter returns a function that counts a confirmed pass against the free places of the request's network. It
 // may be called after the request has ended. since is when the visitor's unsettled place was issued.
 func (h *Handler) directCounter(r *http.Request, since time.Time) func() {
-	network, counts := h.network(r)
+	network, counts := h.clientAddr(r)
 	if !counts {
 		network = netip.Addr{} // which Networks does not count
 	}
@@ -140,16 +143,16 @@ func awaitRate(r *http.Request, entered *room.Entered) bool {
 // deferSpeculative rejects a prefetch or TLS early data, which must not take a slot, in a way that makes the browser
 // send the request again. Otherwise it would show the waiting page of an empty room.
 func (h *Handler) deferSpeculative(w http.ResponseWriter, r *http.Request) bool {
-	p := tooEarly
+	p := problem.TooEarly
 	switch {
-	case isEarlyData(r):
-	case isPrefetch(r):
-		p = problem{Type: "/problems/queued", Title: "A prefetch gets no pass", Status: http.StatusServiceUnavailable}
+	case request.IsEarlyData(r):
+	case request.IsPrefetch(r):
+		p = problem.Prefetch
 	default:
 		return false
 	}
-	h.decided(r, "refused")
-	p.write(w)
+	h.recordDecision(r, "refused")
+	p.Write(w)
 	return true
 }
 
@@ -157,21 +160,21 @@ func (h *Handler) deferSpeculative(w http.ResponseWriter, r *http.Request) bool 
 // nothing, if the client could not come back that way.
 func (h *Handler) redirectForCookie(w http.ResponseWriter, r *http.Request, route route) bool {
 	back := r.URL.RequestURI()
-	if !route.reachesClient() || localPath(back) != back || isCrawler(r) || isPreviewFetcher(r) {
+	if !route.reachesClient() || request.LocalPath(back) != back || request.IsCrawler(r) || request.IsPreviewFetcher(r) {
 		return false
 	}
-	v, err := h.stamp(r, randomTid(), pass.NoJS|pass.Unbound)
+	v, err := h.newPlace(r, randomTid(), pass.NoJS|pass.Unbound)
 	if err != nil || h.signPlace(&v) != nil {
 		return false
 	}
-	h.decided(r, "redirected")
-	h.allowOrigin(w, r)
+	h.recordDecision(r, "redirected")
+	cors.Allow(h.Origins, w, r)
 	// A form from another site, such as a bank's, sends no SameSite=Lax cookie to the redirect's target.
 	h.writeCookie(w, r, cookie{
-		secureName: h.names.securePlace, plainName: h.names.plainPlace, value: v.place, life: h.placeLife(v.since),
+		secureName: h.names.securePlace, plainName: h.names.plainPlace, value: v.place, ttl: h.placeTTL(v.since),
 		crossSite: true,
 	})
-	redirectWithBody(w, r, h.base+"/enter?return="+url.QueryEscape(back))
+	respond.RedirectWithBody(w, r, h.base+"/enter?return="+url.QueryEscape(back))
 	return true
 }
 
@@ -179,55 +182,31 @@ func (h *Handler) redirectForCookie(w http.ResponseWriter, r *http.Request, rout
 // filled up meanwhile, that request meets the queue at its own URL.
 func (h *Handler) serveEnter(w http.ResponseWriter, r *http.Request) {
 	back := h.safeReturn(r.URL.Query().Get("return"))
-	v := h.visit(r)
+	v := h.readVisit(r)
 	switch {
-	case v.pass != "" || h.present() != modeEnforce:
+	case v.pass != "" || h.effectiveMode() != modeEnforce:
 	case v.place == "":
 		h.rejectCookieless(w, r, back)
 		return
 	case h.Queue == queueWhenFull:
 		if entered := h.admitDirectly(r, &v); entered.Outcome == room.OutcomeAdmitted && awaitRate(r, &entered) {
-			h.decided(r, "entered")
+			h.recordDecision(r, "entered")
 			h.setPlace(w, r, v)
 			h.setPass(w, r, v, entered.Session)
 		}
 	}
-	redirectWithBody(w, r, back)
+	respond.RedirectWithBody(w, r, back)
 }
 
 // rejectCookieless responds to a client that did not keep the cookie of redirectForCookie.
 func (h *Handler) rejectCookieless(w http.ResponseWriter, r *http.Request, back string) {
-	if to, err := url.ParseRequestURI(back); err == nil && (isNavigation(r) || isSentForm(r)) {
+	if to, err := url.ParseRequestURI(back); err == nil && (request.IsNavigation(r) || request.IsFormSubmission(r)) {
 		r = r.WithContext(r.Context())
 		r.URL = to
-		h.keepWaiting(w, r, &visit{})
+		h.serveWaiting(w, r, &visit{})
 		return
 	}
-	h.decided(r, "queued")
-	h.describe(w, h.look(visit{}))
-	problem{
-		Type: "/problems/queued", Title: "The waiting room needs a cookie", Status: http.StatusTooManyRequests,
-		Detail: "The share of the room for clients without cookies is used up. Keep cookies, or join and claim a pass. " +
-			"A webhook or a monitor needs a bypass.",
-		Join: h.base + "/join", NextPollMs: 1000,
-	}.refuse(w, r)
-}
-
-// Limits of a request body that is discarded before a redirect.
-const (
-	discardMax     = 64 << 20
-	discardTimeout = 30 * time.Second
-)
-
-// redirectWithBody responds with 307, after which the client repeats method and body. It first discards the body of an
-// HTTP/1 request: browsers report an error if the connection closes during an upload.
-func redirectWithBody(w http.ResponseWriter, r *http.Request, to string) {
-	if r.ProtoMajor == 1 && r.ContentLength != 0 && r.Header.Get("Expect") == "" {
-		control := http.NewResponseController(w)
-		if control.SetReadDeadline(time.Now().Add(discardTimeout)) == nil {
-			_, _ = io.CopyN(io.Discard, r.Body, discardMax)
-		}
-	}
-	setHeaders(w.Header(), "Location", to, "Cache-Control", "no-store, private")
-	w.WriteHeader(http.StatusTemporaryRedirect)
+	h.recordDecision(r, "queued")
+	h.setStatusHeaders(w, h.queueStatus(visit{}))
+	problem.CookieRequired.WithJoin(h.base+"/join").Serve(w, r)
 }

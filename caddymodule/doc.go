@@ -1,5 +1,5 @@
-// Package caddymodule is the edge: a virtual waiting room as a Caddy module, in front of any site, and the way from the
-// site's API to stockd.
+// Package caddymodule implements the edge: a Caddy module that puts a virtual waiting room in front of any site, and
+// proxies the site's inventory API to stockd.
 //
 //	example.com {
 //		waiting_room spring-tour {
@@ -10,31 +10,31 @@
 //		reverse_proxy origin:8080
 //	}
 //
-// What it registers:
+// Importing the package registers these Caddy modules:
 //
-//	waiting_room                               app: keys, the rooms that survive a reload, the counts of what is left
-//	http.handlers.waiting_room                 the room in a site: admits, keeps waiting, refuses; serves /.wr/v1/{room}/
-//	http.matchers.admitted                     matches requests with a living pass
-//	http.handlers.stockd_gate                  asks for a pass where the API needs one
-//	http.reverse_proxy.transport.stockd        picks the node that owns what a request is about
-//	http.handlers.stock_counts                 keeps availability answers for a moment
-//	admin.api.waiting_room                     /waiting_room/rooms: look, and all that ops change (Admin lists it)
+//	waiting_room                         App: signing keys, and the rooms, which survive reloads
+//	http.handlers.waiting_room           Handler: admits or queues visitors, and serves /.wr/v1/{room}/
+//	http.matchers.admitted               MatchAdmitted: matches requests with a valid pass
+//	http.handlers.stockd_gate            Gate: requires a pass for creating a hold
+//	http.reverse_proxy.transport.stockd  StockdTransport: routes a request to the node that owns its resource
+//	http.handlers.stock_counts           StockCounts: caches availability responses
+//	admin.api.waiting_room               Admin: inspects and changes rooms at /waiting_room/rooms
 //
-// It tells of a room's changes by events of Caddy, waiting_room_opened and the like, and of each request by metrics,
-// placeholders {http.waiting_room.*} and fields of the access log.
+// State changes are emitted as Caddy events such as waiting_room_opened. The decision on each request is available in
+// metrics, in the placeholders {http.waiting_room.*} and in the access log.
 //
-// A request goes through these files, from top to bottom:
+// Configuration passes through caddyfile.go, config.go, handler.go and app.go. A request passes through these files:
 //
-//	serve.go       decides: an endpoint, the site, or the waiting room
-//	visit.go       reads what the request proves: a pass, a place
-//	refresh.go     confirms a provisional pass, and renews passes with `renew auto`
-//	direct.go      admits a first request with `queue when_full`
-//	admitted.go    lets somebody inside through, and hears what the site says
-//	waiting.go     keeps somebody waiting, or pretends to (mode shadow)
-//	endpoints.go   /.wr/v1/{room}/…: join.go, claim.go, handover.go, public.go, pages.go, verify.go, health.go
-//	forwardauth.go decides for another proxy, by the same path from serve.go on
+//	serve.go      routes it to an endpoint, the site (bypass, valid pass) or the waiting room
+//	proxy.go      does the same for another proxy's forward auth
+//	visit.go      reads the visitor's pass and place
+//	refresh.go    confirms, renews and releases passes
+//	direct.go     admits a first request with `queue when_full`
+//	waiting.go    responds to a visitor without a pass, and implements shadow mode
+//	filter.go     issues a place and applies the bot filter
+//	endpoints.go  dispatches /.wr/v1/{room}/ to join.go, claim.go, handover.go, public.go and pages.go
+//	admitted.go   forwards an admitted request, and runs the commands in the site's response
 //
-// Package line is this edge's view of a room and asks the room's owner; upstream is the way to stockd; botfilter
-// decides when a place counts; page is what people see. Only these packages import Caddy, and nothing else imports
-// them.
+// Package line holds this edge's view of a room and calls the room's owner, upstream connects to stockd, botfilter
+// decides when a place is settled, and page renders the waiting page. Only these packages import Caddy.
 package caddymodule

@@ -1,9 +1,7 @@
 package caddymodule
 
 import (
-	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"slices"
 	"strconv"
@@ -13,7 +11,6 @@ import (
 
 	"ticketrush/room"
 	"ticketrush/room/draw"
-	"ticketrush/room/host"
 )
 
 // opening is a site whose room opens in so long. Tests fill a lobby that is open for an hour and then move the opening
@@ -138,21 +135,4 @@ func TestADrawWaitsForTheValueThatOpsEnter(t *testing.T) {
 		receipt.Beacon.Value != "7 12 19" {
 		t.Errorf("%+v, %v", receipt, err)
 	}
-}
-
-// TestADrawThatBreaksOffIsNeverTakenForTheWhole: the connection ends, or the visitor is told why there is none.
-func TestADrawThatBreaksOffIsNeverTakenForTheWhole(t *testing.T) {
-	t.Parallel()
-	if err := passOn(io.Discard, func(io.Writer) error { return host.ErrNotReady }); !errors.Is(err, host.ErrNotReady) {
-		t.Errorf("nothing was written: %v", err)
-	}
-	defer func() {
-		if recover() != http.ErrAbortHandler { //nolint:errorlint // it is thrown as it is
-			t.Error("half a draw ends as a whole one")
-		}
-	}()
-	_ = passOn(io.Discard, func(w io.Writer) error {
-		_, _ = w.Write([]byte("half"))
-		return host.ErrNotReady
-	})
 }

@@ -214,11 +214,12 @@ func TestNothingIsGrantedThatIsNotStored(t *testing.T) {
 	storage := &brittle{Storage: &certmagic.FileStorage{Path: t.TempDir()}}
 	k := line.New("brittle", "edge")
 	k.Start(line.Keeping{Settings: room.Settings{Rate: 100}.WithDefaults(), Storage: storage}, keys, zap.NewNop())
-	h := &Handler{Room: "brittle", keeper: k, use: &roomUse{}, names: namesOf("brittle", ""),
+	h := &Handler{Room: "brittle", keeper: k, shared: &sharedRoom{}, names: newCookieNames("brittle", ""),
 		Place: caddy.Duration(time.Hour)}
 	var v visit
 	for v.place == "" {
-		if v, err = h.stand(httptest.NewRequestWithContext(t.Context(), "POST", "/", nil), visit{}, &input{}); err != nil &&
+		if v, err = h.joinQueue(httptest.NewRequestWithContext(t.Context(), "POST", "/", nil), visit{},
+			&input{}); err != nil &&
 			!errors.Is(err, room.ErrAway) {
 			t.Fatal(err)
 		}

@@ -2,25 +2,33 @@ package caddymodule
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"regexp"
 	"strings"
+	"time"
 
+	"ticketrush/caddymodule/internal/problem"
+	"ticketrush/caddymodule/internal/request"
+	"ticketrush/caddymodule/internal/respond"
+	"ticketrush/caddymodule/line"
 	"ticketrush/pass"
+	"ticketrush/room"
+	"ticketrush/room/host"
 )
 
 type endpoint func(*Handler, http.ResponseWriter, *http.Request)
 
 // reads and writes are the endpoints by name: those that are asked by GET, and those that change something.
 var (
-	reads = map[string]endpoint{
+	getEndpoints = map[string]endpoint{
 		"place": (*Handler).servePlace, "receipt": (*Handler).serveReceipt, "log/draw": (*Handler).serveDraw,
 		"frontier":        (*Handler).serveFrontier,
 		"frontier/stream": (*Handler).serveStream, "page": (*Handler).servePage, "stock": (*Handler).serveStock,
 	}
-	writes = map[string]endpoint{
+	postEndpoints = map[string]endpoint{
 		"join": (*Handler).serveJoin, "claim": (*Handler).serveClaim, "renew": (*Handler).serveRenew,
 		"leave": (*Handler).serveLeave,
 		"offer": (*Handler).serveOffer, "verify": (*Handler).serveVerify, "handover": (*Handler).serveHandover,
@@ -29,12 +37,12 @@ var (
 
 // serveEndpoint serves /.wr/v1/{room}/…
 func (h *Handler) serveEndpoint(w http.ResponseWriter, r *http.Request, name string) {
-	if asset, ok := strings.CutPrefix(name, "assets/"); ok && get(w, r) {
+	if asset, ok := strings.CutPrefix(name, "assets/"); ok && requireGet(w, r) {
 		h.serveAsset(w, r, asset)
 		return
 	}
 	if part, ok := strings.CutPrefix(name, "log/"); ok && part != "draw" {
-		if get(w, r) {
+		if requireGet(w, r) {
 			h.serveLog(w, r, part)
 		}
 		return
@@ -42,50 +50,44 @@ func (h *Handler) serveEndpoint(w http.ResponseWriter, r *http.Request, name str
 	switch {
 	case name == "enter":
 		h.serveEnter(w, r)
-	case reads[name] != nil:
-		if get(w, r) {
-			reads[name](h, w, r)
+	case getEndpoints[name] != nil:
+		if requireGet(w, r) {
+			getEndpoints[name](h, w, r)
 		}
-	case writes[name] != nil:
-		if h.post(w, r) {
-			writes[name](h, w, r)
+	case postEndpoints[name] != nil:
+		if h.requirePost(w, r) {
+			postEndpoints[name](h, w, r)
 		}
 	case !strings.HasPrefix(name, "assets/"):
-		problem{Type: "/problems/not-found", Title: "No such endpoint of the waiting room",
-			Status: http.StatusNotFound}.write(w)
+		problem.UnknownEndpoint.Write(w)
 	}
 }
 
-func get(w http.ResponseWriter, r *http.Request) bool {
+func requireGet(w http.ResponseWriter, r *http.Request) bool {
 	if r.Method == http.MethodGet || r.Method == http.MethodHead {
 		return true
 	}
-	wrongMethod(w, "GET, HEAD")
+	rejectMethod(w, "GET, HEAD")
 	return false
 }
 
-func wrongMethod(w http.ResponseWriter, allow string) {
+func rejectMethod(w http.ResponseWriter, allow string) {
 	w.Header().Set("Allow", allow)
-	problem{Type: "/problems/method-not-allowed", Title: "Method not allowed", Status: http.StatusMethodNotAllowed,
-		Detail: "Allowed: " + allow}.write(w)
+	problem.MethodNotAllowed.WithDetail("Allowed: " + allow).Write(w)
 }
 
-var tooEarly = problem{Type: "/problems/too-early", Title: "Send this again after the TLS handshake",
-	Status: http.StatusTooEarly}
-
-// post refuses what must not change anything: other methods, other origins, and requests that may be replays.
-func (h *Handler) post(w http.ResponseWriter, r *http.Request) bool {
+// requirePost refuses what must not change anything: other methods, other origins, and requests that may be replays.
+func (h *Handler) requirePost(w http.ResponseWriter, r *http.Request) bool {
 	if r.Method != http.MethodPost {
-		wrongMethod(w, "POST")
+		rejectMethod(w, "POST")
 		return false
 	}
-	if isEarlyData(r) {
-		tooEarly.write(w)
+	if request.IsEarlyData(r) {
+		problem.TooEarly.Write(w)
 		return false
 	}
-	if err := h.cross.Check(r); err != nil {
-		problem{Type: "/problems/cross-origin", Title: "This must come from the site itself",
-			Status: http.StatusForbidden, Detail: "To allow another origin, list it in the room's option origins."}.write(w)
+	if err := h.crossOrigin.Check(r); err != nil {
+		problem.CrossOrigin.Write(w)
 		return false
 	}
 	return true
@@ -115,24 +117,24 @@ type input struct {
 
 var nonceText = regexp.MustCompile(`^[A-Za-z0-9_-]{22,128}$`)
 
-func (h *Handler) input(w http.ResponseWriter, r *http.Request) (in input, ok bool) {
-	refuse := func(status int, detail string) (input, bool) {
-		problem{Type: "/problems/invalid", Title: "The request cannot be read", Status: status, Detail: detail}.write(w)
+func (h *Handler) readInput(w http.ResponseWriter, r *http.Request) (in input, ok bool) {
+	reject := func(kind problem.Document, detail string) (input, bool) {
+		kind.WithDetail(detail).Write(w)
 		return in, false
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, bodyMax))
 	if err != nil {
-		return refuse(http.StatusRequestEntityTooLarge, fmt.Sprintf("The body may have %d bytes.", bodyMax))
+		return reject(problem.TooLarge, fmt.Sprintf("The body may have %d bytes.", bodyMax))
 	}
-	if isForm(r.Header.Get("Content-Type")) {
+	if request.IsForm(r.Header.Get("Content-Type")) {
 		r.Body = io.NopCloser(strings.NewReader(string(body)))
 		if err := r.ParseForm(); err != nil {
-			return refuse(http.StatusBadRequest, "The form is malformed.")
+			return reject(problem.Invalid, "The form is malformed.")
 		}
 		form := r.PostForm
 		verify := struct{ Pass string }{form.Get("pass")}
 		_ = json.Unmarshal(body, &verify) // `curl -d` labels JSON as a form
-		return input{form: prefersHTML(r), back: form.Get("return"), Code: form.Get("code"), Pass: verify.Pass}, true
+		return input{form: request.PrefersHTML(r), back: form.Get("return"), Code: form.Get("code"), Pass: verify.Pass}, true
 	}
 	if len(body) == 0 || string(body) == "{}" {
 		return in, true
@@ -140,16 +142,107 @@ func (h *Handler) input(w http.ResponseWriter, r *http.Request) (in input, ok bo
 	dec := json.NewDecoder(strings.NewReader(string(body)))
 	dec.DisallowUnknownFields()
 	if err := dec.Decode(&in); err != nil {
-		return refuse(http.StatusBadRequest, "The body is not the expected JSON: "+strings.TrimPrefix(err.Error(),
+		return reject(problem.Invalid, "The body is not the expected JSON: "+strings.TrimPrefix(err.Error(),
 			"json: ")+".")
 	}
 	if in.Nonce != "" && !nonceText.MatchString(in.Nonce) {
-		return refuse(http.StatusBadRequest, "nonce has 22 to 128 characters of base64url.")
+		return reject(problem.Invalid, "nonce has 22 to 128 characters of base64url.")
 	}
 	if in.Key != "" {
 		if in.device, err = pass.ReadDeviceKey(in.Key); err != nil {
-			return refuse(http.StatusBadRequest, err.Error()+".")
+			return reject(problem.Invalid, err.Error()+".")
 		}
 	}
 	return in, true
+}
+
+// healthJSON is the body of the health endpoint.
+type healthJSON struct {
+	Healthy        bool   `json:"healthy"`
+	Mode           string `json:"mode"`
+	OwnerReachable bool   `json:"owner_reachable"`
+	AcceptsPasses  bool   `json:"accepts_passes"`
+}
+
+// serveHealth responds with 200 while new visitors can get to the site through this edge, and else with 503. With
+// `?owner=optional` it is enough that visitors who are inside can.
+func (h *Handler) serveHealth(w http.ResponseWriter, r *http.Request) {
+	if !requireGet(w, r) {
+		return
+	}
+	health := h.keeper.Health()
+	out := healthJSON{Mode: h.effectiveMode(), OwnerReachable: health.OwnerReachable, AcceptsPasses: health.AcceptsPasses}
+	out.Healthy = out.Mode != modeEnforce ||
+		out.AcceptsPasses && (out.OwnerReachable || r.URL.Query().Get("owner") == "optional")
+	status := http.StatusOK
+	if !out.Healthy {
+		status = http.StatusServiceUnavailable
+	}
+	respond.JSON(w, status, out)
+}
+
+// verifiedJSON describes a valid pass to a backend.
+type verifiedJSON struct {
+	Valid       bool       `json:"valid"`
+	Room        string     `json:"room"`
+	Tid         string     `json:"tid"`
+	Class       room.Class `json:"class"`
+	Risk        byte       `json:"risk"`
+	Provisional bool       `json:"provisional"`
+	ExpiresAt   string     `json:"expires_at"`
+	ExpiresInS  int64      `json:"expires_in_s"`
+}
+
+var errNoPass = errors.New(`no pass was sent: want {"pass":"…"}, Authorization: WaitingRoom …, or the pass cookie`)
+
+// serveVerify tells a backend whether a pass is valid. The pass is in the body, the Authorization header or a cookie.
+// It renews nothing, confirms nothing and sets no cookie.
+func (h *Handler) serveVerify(w http.ResponseWriter, r *http.Request) {
+	in, ok := h.readInput(w, r)
+	if !ok {
+		return
+	}
+	texts := []string{in.Pass}
+	if in.Pass == "" {
+		texts = h.appendTokens(r, nil, h.names.securePass, h.names.plainPass)
+	}
+	var tok pass.Token
+	err := errNoPass
+	for _, text := range texts {
+		if err = h.verifyPass(r, text, &tok); err == nil {
+			break
+		}
+	}
+	if err != nil {
+		h.writeError(w, err)
+		return
+	}
+	respond.JSON(w, http.StatusOK, verifiedJSON{
+		Valid: true, Room: h.Room, Tid: room.Tid(tok.Tid).String(), Class: room.RankClass(tok.Rank), Risk: tok.Risk,
+		Provisional: tok.Flags&pass.Open != 0, ExpiresAt: tok.Expires.UTC().Format(time.RFC3339),
+		ExpiresInS: int64(tok.Expires.Sub(h.keeper.Now()) / time.Second),
+	})
+}
+
+func (h *Handler) verifyPass(r *http.Request, text string, tok *pass.Token) error {
+	keys := h.keeper.Keys()
+	if keys == nil || !h.keeper.Lets() {
+		return host.ErrNotReady
+	}
+	if err := keys.Verify(text, pass.Pass, h.keeper.Number, h.keeper.Now(), tok); err != nil {
+		return err
+	}
+	err := h.keeper.Alive(tok)
+	if errors.Is(err, room.ErrUnsure) {
+		var v visit
+		v.setPass(tok, text)
+		_, err = h.keeper.RefreshPass(r.Context(), line.PassRefresh{Refresh: v.refreshFor(room.PurposeVerify)})
+	}
+	switch {
+	case errors.Is(err, line.ErrOldOwner):
+		return host.ErrNotReady
+	case errors.Is(err, room.ErrOldPass): // to a backend, a replaced pass is like any other that has ended
+		return room.ErrNotInside
+	}
+	return err
 }

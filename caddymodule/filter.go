@@ -9,11 +9,14 @@ import (
 	"net/http"
 	"net/netip"
 	"slices"
+	"time"
 
 	"github.com/caddyserver/caddy/v2"
 	"github.com/caddyserver/caddy/v2/modules/caddyhttp"
 
 	"ticketrush/caddymodule/botfilter"
+	"ticketrush/caddymodule/internal/request"
+	"ticketrush/caddymodule/line"
 	"ticketrush/caddymodule/page"
 	"ticketrush/pass"
 	"ticketrush/pass/account"
@@ -25,30 +28,6 @@ import (
 // what package botfilter asks for: in nine cases of ten nothing. Until then the place is open. Its token says so; the
 // edge stores nothing.
 
-// Places says what places in the line cost the network that they come from.
-type Places struct {
-	// Free is how many places a network (IPv4 /24, IPv6 /48) gets in an hour for nothing. Each further one costs a
-	// calculation by the browser, or 45 seconds. One address (IPv6: /64) gets as many, and at least 32, before its
-	// further places are delayed. Default: 32.
-	Free *int `json:"free,omitempty"`
-	// Ceiling is how many places a network gets in an hour before further ones are in the slow lane. Default: 0, none.
-	Ceiling int `json:"ceiling,omitempty"`
-	// Private counts loopback and private addresses, too: for a load test, or a sale within a company's network.
-	Private bool `json:"private,omitempty"`
-	// Work is how many attempts the calculation takes at most. Default: 10000, about a second of a laptop.
-	Work int `json:"work,omitempty"`
-}
-
-// Suspicion is a rule for visitors whose network's free places do not count for them.
-type Suspicion struct {
-	// Name is what logs and metrics call the rule.
-	Name string `json:"name"`
-	// Match are sets of request matchers, of which one has to match.
-	Match caddyhttp.RawMatcherSets `json:"match" caddy:"namespace=http.matchers"`
-
-	match caddyhttp.MatcherSets
-}
-
 // Modes of the filter.
 const (
 	filterOn     = "on"
@@ -56,19 +35,19 @@ const (
 	filterOff    = "off"
 )
 
-// rules are those in force: the configuration's, unless ops have set others.
-type rules struct {
+// filterRules are those in force: the configuration's, unless ops have set others.
+type filterRules struct {
 	botfilter.Limits
 	mode string
 }
 
-func (h *Handler) rules() rules {
-	in := rules{mode: h.Filter, Limits: botfilter.Limits{Free: botfilter.FreePlaces, Ceiling: h.Places.Ceiling}}
+func (h *Handler) filterRules() filterRules {
+	in := filterRules{mode: h.Filter, Limits: botfilter.Limits{Free: botfilter.FreePlaces, Ceiling: h.Places.Ceiling}}
 	in.mode = cmp.Or(in.mode, filterOn)
 	if h.Places.Free != nil {
 		in.Free = *h.Places.Free
 	}
-	in.Accounts = h.use.accounts != nil && h.use.accounts.Required
+	in.Accounts = h.shared.accounts != nil && h.shared.accounts.Required
 	ops := h.keeper.Filter()
 	if ops == nil {
 		return in
@@ -82,21 +61,21 @@ func (h *Handler) rules() rules {
 	if ops.Ceiling != nil {
 		in.Ceiling = *ops.Ceiling
 	}
-	if ops.Accounts != "" && h.use.accounts != nil { // where there are none, nobody could show one
+	if ops.Accounts != "" && h.shared.accounts != nil { // where there are none, nobody could show one
 		in.Accounts = ops.Accounts == "required"
 	}
 	return in
 }
 
-// open reports whether the place does not count yet.
-func (v *visit) open() bool { return v.flags&pass.Open != 0 }
+// unsettled reports whether the place does not count yet.
+func (v *visit) unsettled() bool { return v.flags&pass.Open != 0 }
 
-// stamp gives a visitor a place of this moment. It is open, unless a room with `queue always` has no queue.
-func (h *Handler) stamp(r *http.Request, tid room.Tid, flags pass.Flags) (v visit, err error) {
+// newPlace gives a visitor a place of this moment. It is open, unless a room with `queue always` has no queue.
+func (h *Handler) newPlace(r *http.Request, tid room.Tid, flags pass.Flags) (v visit, err error) {
 	if h.keeper.Keys() == nil {
 		return v, host.ErrNotReady
 	}
-	in := h.rules()
+	in := h.filterRules()
 	if known, ok, _ := h.account(r); ok {
 		tid = known
 	}
@@ -108,7 +87,7 @@ func (h *Handler) stamp(r *http.Request, tid room.Tid, flags pass.Flags) (v visi
 	}
 	metrics.joins.WithLabelValues(h.Room).Inc()
 	h.detectLocalProxy(r)
-	v = visit{tid: tid, rank: p.Rank, flags: flags, edition: p.Edition, since: h.keeper.Now(), risk: h.suspicion(r)}
+	v = visit{tid: tid, rank: p.Rank, flags: flags, edition: p.Edition, since: h.keeper.Now(), risk: h.matchSuspectRule(r)}
 	if v.risk > 0 {
 		metrics.rules.WithLabelValues(h.Room, h.Suspect[v.risk-1].Name).Inc()
 	}
@@ -123,56 +102,56 @@ func (h *Handler) stamp(r *http.Request, tid room.Tid, flags pass.Flags) (v visi
 	return v, nil
 }
 
-// suspicion returns the number of the first rule that suspects a request; the first is 1, and 0 is none.
-func (h *Handler) suspicion(r *http.Request) byte {
+// matchSuspectRule returns the number of the first rule that suspects a request; the first is 1, and 0 is none.
+func (h *Handler) matchSuspectRule(r *http.Request) byte {
 	return byte(1 + slices.IndexFunc(h.Suspect, func(s Suspicion) bool { return h.matches(r, s.match) }))
 }
 
-// settle has an open place count if what its visitor shows is enough; else v.asked says what is missing. The place is
+// trySettle has an open place count if what its visitor shows is enough; else v.asked says what is missing. The place is
 // to be signed afterwards.
-func (h *Handler) settle(r *http.Request, v *visit, in *input) error {
-	rule := h.rules()
+func (h *Handler) trySettle(r *http.Request, v *visit, in *input) error {
+	rule := h.filterRules()
 	if tid, ok, _ := h.account(r); ok {
 		v.tid = tid
 	}
 	if h.keeper.Settled(v.tid) { // the request brings the token from before: of another tab, or again
-		return h.enlist(r, v, false)
+		return h.markSettled(r, v, false)
 	}
-	facts, stamped := h.facts(r, v, in), v.since
-	h.schedule(r, v, rule, &facts, false)
-	v.asked = botfilter.Decide(facts, rule.Limits)
-	if v.asked.Open && !v.asked.SignIn && in.Captcha != "" {
-		facts.Captcha = h.captchaSolved(r.Context(), r, in.Captcha)
-		v.asked = botfilter.Decide(facts, rule.Limits)
+	facts, stamped := h.collectFacts(r, v, in), v.since
+	h.schedulePlace(r, v, rule, &facts, false)
+	v.verdict = botfilter.Decide(facts, rule.Limits)
+	if v.verdict.Open && !v.verdict.SignIn && in.Captcha != "" {
+		facts.Captcha = h.captcha.Solved(r.Context(), r, in.Captcha)
+		v.verdict = botfilter.Decide(facts, rule.Limits)
 	}
-	if v.asked.Open && rule.mode == filterOn {
+	if v.verdict.Open && rule.mode == filterOn {
 		return nil
 	}
 	// Count before the owner answers, which takes a while. Else all who come at once would get the last free place.
-	network, counts := h.network(r)
-	switch by := v.asked.By; {
+	network, counts := h.clientAddr(r)
+	switch by := v.verdict.By; {
 	case !counts:
 	case by != "free" && by != "trusted":
 		h.keeper.Networks.Add(h.keeper.Now(), network)
 	case !h.keeper.Networks.AddAfter(h.keeper.Now(), network, facts.Used):
 		v.since = stamped
-		return h.settle(r, v, in)
+		return h.trySettle(r, v, in)
 	}
-	if err := h.enlist(r, v, v.asked.Slow && rule.mode == filterOn); err != nil {
+	if err := h.markSettled(r, v, v.verdict.Slow && rule.mode == filterOn); err != nil {
 		return err
 	}
 	if counts {
 		h.suspectProxy(r, facts.Used)
 	}
-	metrics.settled.WithLabelValues(h.Room, settledBy(v.asked)).Inc()
+	metrics.settled.WithLabelValues(h.Room, settledBy(v.verdict)).Inc()
 	h.keeper.Closed(stamped)
-	v.asked = botfilter.Verdict{}
+	v.verdict = botfilter.Verdict{}
 	return nil
 }
 
-// enlist has a place count from now on. One of the lobby may be told to the owner again.
-func (h *Handler) enlist(r *http.Request, v *visit, slow bool) error {
-	ctx, cancel := context.WithTimeout(r.Context(), lobbyPatience)
+// markSettled has a place count from now on. One of the lobby may be told to the owner again.
+func (h *Handler) markSettled(r *http.Request, v *visit, slow bool) error {
+	ctx, cancel := context.WithTimeout(r.Context(), lobbyTimeout)
 	defer cancel()
 	p, err := h.keeper.Settle(ctx, v.tid, v.rank, slow)
 	if err != nil {
@@ -185,37 +164,37 @@ func (h *Handler) enlist(r *http.Request, v *visit, slow bool) error {
 	return nil
 }
 
-// again looks at an open place whose visitor has come back.
-func (h *Handler) again(r *http.Request, v *visit, in *input) error {
-	if v.place == "" || !v.open() {
+// retrySettle looks at an open place whose visitor has come back.
+func (h *Handler) retrySettle(r *http.Request, v *visit, in *input) error {
+	if v.place == "" || !v.unsettled() {
 		return nil
 	}
-	if err := h.settle(r, v, in); err != nil {
+	if err := h.trySettle(r, v, in); err != nil {
 		return err
 	}
 	return h.signPlace(v)
 }
 
-// meet gives a navigation a place, or looks again at the one that it has come back with.
-func (h *Handler) meet(r *http.Request, v *visit, flags pass.Flags) {
-	if isPrefetch(r) || isEarlyData(r) {
+// ensurePlace gives a navigation a place, or looks again at the one that it has come back with.
+func (h *Handler) ensurePlace(r *http.Request, v *visit, flags pass.Flags) {
+	if request.IsPrefetch(r) || request.IsEarlyData(r) {
 		return // nobody may be looking
 	}
 	// The order of arrival is that of the first request, whatever the page then costs to load. In the lobby nobody is
 	// before anybody: there the page joins with its key, or a press of its button does, so that a person who opens it
 	// twice is in the draw once.
 	if v.place == "" && h.keeper.Phase() != room.PhaseLobby {
-		fresh, err := h.stamp(r, randomTid(), flags)
-		if err == nil && fresh.open() {
-			in, facts := h.rules(), h.facts(r, &fresh, &input{})
-			h.schedule(r, &fresh, in, &facts, true)
-			fresh.asked = botfilter.Decide(facts, in.Limits)
+		fresh, err := h.newPlace(r, randomTid(), flags)
+		if err == nil && fresh.unsettled() {
+			in, facts := h.filterRules(), h.collectFacts(r, &fresh, &input{})
+			h.schedulePlace(r, &fresh, in, &facts, true)
+			fresh.verdict = botfilter.Decide(facts, in.Limits)
 			switch {
-			case fresh.asked.By == "account", in.mode != filterOn && h.Queue != queueWhenFull:
-				err = h.settle(r, &fresh, &input{})
+			case fresh.verdict.By == "account", in.mode != filterOn && h.Queue != queueWhenFull:
+				err = h.trySettle(r, &fresh, &input{})
 			case in.mode != filterOn:
 				// It counts once the client presents it. Otherwise clients without cookies would start a queue.
-				fresh.asked = botfilter.Verdict{}
+				fresh.verdict = botfilter.Verdict{}
 			}
 		}
 		if err == nil && h.signPlace(&fresh) == nil {
@@ -223,11 +202,11 @@ func (h *Handler) meet(r *http.Request, v *visit, flags pass.Flags) {
 		}
 		return
 	}
-	if in := h.rules(); v.place == "" && in.Accounts && in.mode == filterOn {
-		v.asked = botfilter.Decide(h.facts(r, v, &input{}), in.Limits) // the page leads to the sign-in before anybody joins
+	if in := h.filterRules(); v.place == "" && in.Accounts && in.mode == filterOn {
+		v.verdict = botfilter.Decide(h.collectFacts(r, v, &input{}), in.Limits) // the page leads to the sign-in before anybody joins
 	}
 	was := *v
-	if h.again(r, v, &input{}) != nil {
+	if h.retrySettle(r, v, &input{}) != nil {
 		*v = was
 	}
 }
@@ -243,20 +222,20 @@ func settledBy(v botfilter.Verdict) string {
 	return v.By
 }
 
-// facts gathers what a visitor shows, without the CAPTCHA, which its provider has to check.
-func (h *Handler) facts(r *http.Request, v *visit, in *input) (f botfilter.Facts) {
+// collectFacts gathers what a visitor shows, without the CAPTCHA, which its provider has to check.
+func (h *Handler) collectFacts(r *http.Request, v *visit, in *input) (f botfilter.Facts) {
 	f.Code = v.rank != 0 && room.RankClass(v.rank) == room.ClassPriority
 	f.Waited = h.keeper.Now().Sub(v.since)
-	var why error
-	_, f.Account, why = h.account(r)
-	fault, _ := errors.AsType[*account.Fault](why)
+	var err error
+	_, f.Account, err = h.account(r)
+	fault, _ := errors.AsType[*account.Fault](err)
 	v.tooNew = fault != nil && (fault.Reason == "too-new" || fault.Reason == "claim")
 	f.Trusted = h.matches(r, h.trust)
-	if network, counts := h.network(r); counts {
+	if network, counts := h.clientAddr(r); counts {
 		f.Used = h.keeper.Networks.Used(h.keeper.Now(), network)
 		v.network = h.keeper.Networks.Mark(network)
 	}
-	if risk := h.suspicion(r); risk > 0 {
+	if risk := h.matchSuspectRule(r); risk > 0 {
 		v.risk = risk // also of a place that was stamped elsewhere
 	}
 	f.Suspect = v.risk > 0
@@ -283,8 +262,8 @@ func (h *Handler) workCost() int {
 	return botfilter.WorkCost
 }
 
-// network returns the visitor's address; counts says whether it stands for a network of visitors.
-func (h *Handler) network(r *http.Request) (addr netip.Addr, counts bool) {
+// clientAddr returns the visitor's address; counts says whether it stands for a network of visitors.
+func (h *Handler) clientAddr(r *http.Request) (addr netip.Addr, counts bool) {
 	text, _ := caddyhttp.GetVar(r.Context(), caddyhttp.ClientIPVarKey).(string)
 	addr, err := netip.ParseAddr(text)
 	return addr, err == nil && (h.Places.Private || !botfilter.Local(addr))
@@ -304,36 +283,36 @@ type settleJSON struct {
 	LobbyS     int64 `json:"lobby_s,omitempty"`
 }
 
-// needs returns what an open place needs; nil for one that counts.
-func (h *Handler) needs(v *visit, back string) *settleJSON {
+// settleRequirements returns what an open place needs; nil for one that counts.
+func (h *Handler) settleRequirements(v *visit, back string) *settleJSON {
 	switch {
-	case !v.open():
+	case !v.unsettled():
 		return nil
-	case v.asked.SignIn:
-		return &settleJSON{SignIn: h.use.accounts.signInLink(h.safeReturn(back)), TooNew: v.tooNew}
-	case !v.asked.Open: // it was not asked about yet
+	case v.verdict.SignIn:
+		return &settleJSON{SignIn: h.shared.accounts.signInLink(h.safeReturn(back)), TooNew: v.tooNew}
+	case !v.verdict.Open: // it was not asked about yet
 		return &settleJSON{WaitS: 1}
 	}
 	out := &settleJSON{
-		WaitS: max(1, wholeSeconds(v.asked.Wait)), DelayS: wholeSeconds(v.asked.Delay), Captcha: h.captcha.widget(),
+		WaitS: max(1, wholeSeconds(v.verdict.Wait)), DelayS: wholeSeconds(v.verdict.Delay), Captcha: h.captcha.Widget(),
 	}
 	out.MissesDraw, out.LobbyS = h.missesDraw(v, out.WaitS)
-	if v.asked.Work {
+	if v.verdict.Work {
 		out.Work = botfilter.NewWork(h.workKey(), v.tid, v.rank, v.edition, h.Room, h.keeper.Now(), h.workCost())
 	}
 	return out
 }
 
-// explain sets what the page shows about an open place, and why a place is slow.
-func (h *Handler) explain(d *page.Data, v *visit, back string) {
-	d.Captcha, d.Slow, d.Reference, d.TurnOver = h.captcha.widget(), v.slow(), v.reference(), v.turnOver()
-	d.SignIn = h.use.accounts.signInLink(localPath(back))
+// addFilterData sets what the page shows about an open place, and why a place is slow.
+func (h *Handler) addFilterData(d *page.Data, v *visit, back string) {
+	d.Captcha, d.Slow, d.Reference, d.TurnOver = h.captcha.Widget(), v.slow(), v.reference(), v.turnOver()
+	d.SignIn = h.shared.accounts.signInLink(request.LocalPath(back))
 	switch {
-	case !v.asked.Open:
-	case v.asked.SignIn:
+	case !v.verdict.Open:
+	case v.verdict.SignIn:
 		d.Settle, d.TooNew = "sign-in", v.tooNew
 	default:
-		d.Settle, d.SettleWaitS = "wait", wholeSeconds(v.asked.Wait)
+		d.Settle, d.SettleWaitS = "wait", wholeSeconds(v.verdict.Wait)
 		// Without JavaScript the page reloads after whole steps.
 		steps := (d.SettleWaitS + page.SettleStep - 1) / page.SettleStep
 		if misses, closesInS := h.missesDraw(v, steps*page.SettleStep); misses {
@@ -376,3 +355,62 @@ func (h *Handler) checkFilter() error {
 
 // workMax bounds the calculation: a slow phone would take minutes.
 const workMax = 1_000_000
+
+// A token has no spare bytes, so an open place stores its due time in the expiry: OpenLife and bookedMark after it.
+// Issued is the start of its patience. Earlier edges read Issued in the same way, and write no mark, so their places
+// are booked when they are presented here.
+const bookedMark = time.Second
+
+// openExpiry returns when the token of an open place expires.
+func (v *visit) openExpiry() time.Time {
+	if v.due.IsZero() {
+		return v.since.Add(line.OpenLife)
+	}
+	return v.due.Add(line.OpenLife + bookedMark)
+}
+
+// dueOf returns the due time in the token of a place; zero if it has none.
+func dueOf(tok *pass.Token) time.Time {
+	if tok.Flags&pass.Open == 0 || tok.Expires.Sub(tok.Issued) < line.OpenLife+bookedMark/2 {
+		return time.Time{}
+	}
+	return tok.Expires.Add(-line.OpenLife - bookedMark)
+}
+
+// booking describes the request's address to the schedule.
+func (h *Handler) booking(r *http.Request, in filterRules, trusted bool) botfilter.Booking {
+	b := botfilter.Booking{Free: in.Free, Trusted: trusted, Edges: h.keeper.Edges()}
+	if addr, counts := h.clientAddr(r); counts {
+		b.Address = addr
+	}
+	return b
+}
+
+// schedulePlace books an open place at the request's address, and adds its delay to f. A preview only reports the delay, so
+// that first requests, which may come from clients without cookies, use up nothing.
+func (h *Handler) schedulePlace(r *http.Request, v *visit, in filterRules, f *botfilter.Facts, preview bool) {
+	if in.mode == filterOff || in.Accounts || f.Account || f.Code {
+		return
+	}
+	b := h.booking(r, in, f.Trusted)
+	b.Tid, b.Rank, b.Edition, b.Preview = v.tid, v.rank, v.edition, preview
+	if v.rank == 0 {
+		b.Deadline = h.keeper.LobbyCloses()
+	}
+	p := botfilter.Pending{Since: v.since, Due: v.due}
+	h.keeper.Networks.Schedule(h.keeper.Now(), b, &p, f)
+	v.since, v.due = p.Since, p.Due
+	h.suspectDelayedProxy(r, f.Delay)
+}
+
+// drawMargin is the time that a client needs to send a request once its wait is over.
+const drawMargin = time.Second
+
+// missesDraw reports whether the lobby closes before an open place has waited for waitS seconds, and when it closes.
+func (h *Handler) missesDraw(v *visit, waitS int64) (misses bool, closesInS int64) {
+	if v.place == "" || v.rank != 0 {
+		return false, 0
+	}
+	left := h.keeper.LobbyCloses().Sub(h.keeper.Now())
+	return time.Duration(waitS)*time.Second+drawMargin > left, max(1, wholeSeconds(left))
+}

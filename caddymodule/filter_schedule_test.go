@@ -20,7 +20,7 @@ func advanceOwnersClock(t *testing.T) func(*edge, time.Duration) {
 	t.Cleanup(func() { line.OwnersNow = time.Now })
 	return func(e *edge, by time.Duration) {
 		ahead.Store(int64(by))
-		keeper := inForce.Load().rooms["demo"].site.keeper
+		keeper := activeApp.Load().rooms["demo"].site.keeper
 		e.until("the edge has the owner's time", func() bool { return time.Until(keeper.Now()) > by-time.Second })
 	}
 }
@@ -147,14 +147,14 @@ func TestEmptyRoomLimitsAnAddress(t *testing.T) {
 }
 
 func TestPublicProxyIsReportedByItsDelay(t *testing.T) {
-	h := &Handler{use: &roomUse{}, log: zap.NewNop()}
+	h := &Handler{shared: &sharedRoom{}, log: zap.NewNop()}
 	r := httptest.NewRequestWithContext(t.Context(), "POST", "/", nil) // from 192.0.2.1
 	h.suspectDelayedProxy(r, time.Hour)
 	r.Header.Set("X-Forwarded-For", "198.51.100.7")
-	if h.suspectDelayedProxy(r, time.Second); h.use.proxy.Load() != nil {
+	if h.suspectDelayedProxy(r, time.Second); h.shared.proxy.Load() != nil {
 		t.Error("a proxy is reported without a header, or after a short delay")
 	}
-	if h.suspectDelayedProxy(r, proxyDelay); h.use.proxy.Load() == nil {
+	if h.suspectDelayedProxy(r, proxyDelay); h.shared.proxy.Load() == nil {
 		t.Error("the proxy is not reported")
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/caddyserver/certmagic"
 	"go.uber.org/zap"
 
+	"ticketrush/caddymodule/internal/admin"
 	"ticketrush/caddymodule/line"
 	"ticketrush/pass"
 	"ticketrush/room"
@@ -137,15 +138,15 @@ func FuzzAdmin(f *testing.F) {
 	k := value.(*line.Keeper)
 	k.Start(line.Keeping{Settings: room.Settings{}.WithDefaults(), Storage: &certmagic.FileStorage{Path: f.TempDir()}},
 		keys, zap.NewNop())
-	for !describe(f.Context(), k).Ready {
+	for !admin.Describe(f.Context(), k).Ready {
 	}
-	admin := new(Admin)
+	handler := new(Admin).Routes()[1].Handler
 	f.Fuzz(func(t *testing.T, method, path, body string) {
-		r := httptest.NewRequest("POST", adminBase, strings.NewReader(body))
-		r.Method, r.URL = method, &url.URL{Path: adminBase + "/" + path}
-		before, w := describe(t.Context(), k), httptest.NewRecorder()
-		err := admin.one(w, r)
-		after := describe(t.Context(), k)
+		r := httptest.NewRequest("POST", admin.BasePath, strings.NewReader(body))
+		r.Method, r.URL = method, &url.URL{Path: admin.BasePath + "/" + path}
+		before, w := admin.Describe(t.Context(), k), httptest.NewRecorder()
+		err := handler.ServeHTTP(w, r)
+		after := admin.Describe(t.Context(), k)
 		if err == nil {
 			if w.Code != http.StatusOK || !json.Valid(w.Body.Bytes()) {
 				t.Errorf("%s %s %q: %d %s", method, path, body, w.Code, w.Body)

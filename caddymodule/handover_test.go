@@ -30,7 +30,7 @@ func (f *fan) offer(b browser) answer {
 	a := f.do("POST", "/.wr/v1/demo/offer", `{"return":"/buy/"}`)
 	if challenge, ok := a.json(f.t)["challenge"].(string); ok {
 		return f.do("POST", "/.wr/v1/demo/offer", body(f.t, "key", b.text, "challenge", challenge, "signature",
-			b.sign(offerText+challenge)))
+			b.sign(offerPrefix+challenge)))
 	}
 	return a
 }
@@ -44,7 +44,7 @@ func (f *fan) take(code string, b browser) answer {
 func (f *fan) proven(b browser) answer {
 	f.t.Helper()
 	challenge, _ := f.claim().json(f.t)["challenge"].(string)
-	return f.claimWith(b.text, challenge, b.sign(challengeText+challenge))
+	return f.claimWith(b.text, challenge, b.sign(claimPrefix+challenge))
 }
 
 func body(t testing.TB, pairs ...string) string {
@@ -189,12 +189,12 @@ func TestAPlaceIsOfferedByItsBearerAlone(t *testing.T) {
 	wants(t, "no proof", bob.do("POST", "/.wr/v1/demo/offer", "{}"), 401, "proof-required")
 	wants(t, "another key", bob.offer(thief), 403, "place-of-another-browser")
 	challenge := bob.claim().json(t)["challenge"].(string)
-	for what, signature := range map[string]string{"another's signature": thief.sign(offerText + challenge),
-		"that of a claim": own.sign(challengeText + challenge)} {
+	for what, signature := range map[string]string{"another's signature": thief.sign(offerPrefix + challenge),
+		"that of a claim": own.sign(claimPrefix + challenge)} {
 		wants(t, what, bob.do("POST", "/.wr/v1/demo/offer", body(t, "key", own.text, "challenge", challenge, "signature",
 			signature)), 403, "proof-invalid")
 	}
-	wants(t, "an offer's signature for a claim", bob.claimWith(own.text, challenge, own.sign(offerText+challenge)), 403,
+	wants(t, "an offer's signature for a claim", bob.claimWith(own.text, challenge, own.sign(offerPrefix+challenge)), 403,
 		"proof-invalid")
 	code := ada.offer(own).json(t)["code"].(string)
 	wants(t, "nobody's", e.fan().do("POST", "/.wr/v1/demo/offer", "{}"), 401, "no-place")

@@ -40,12 +40,12 @@ func TestUnsettledOfferOfAnOlderEdgeKeepsItsRank(t *testing.T) {
 	e := newEdge(t)
 	busy(e, "places 0 {\n private\n}")
 	place := e.fan().join().json(t)
-	h, r := inForce.Load().rooms["demo"].site, httptest.NewRequest("POST", "/", nil)
+	h, r := activeApp.Load().rooms["demo"].site, httptest.NewRequest("POST", "/", nil)
 	r.Header.Set("Authorization", "WaitingRoom "+place["place"].(string))
-	v := h.visit(r)
+	v := h.readVisit(r)
 	code := h.keeper.Keys().HandoverCodes(h.Room, v.edition).New()
 	offered := room.Place{Tid: v.tid, Rank: v.rank, Flags: byte(v.flags)}
-	if _, err := h.keeper.Owner().Offer(t.Context(), offered, h.digest(v.edition, code), false); err != nil {
+	if _, err := h.keeper.Owner().Offer(t.Context(), offered, h.codeDigest(v.edition, code), false); err != nil {
 		t.Fatal(err)
 	}
 	moved := e.fan().take(code.String(), newBrowser(t)).json(t)

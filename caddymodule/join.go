@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"ticketrush/caddymodule/internal/respond"
 	"ticketrush/pass"
 	"ticketrush/room"
 	"ticketrush/room/host"
@@ -34,25 +35,25 @@ type placeJSON struct {
 }
 
 func (h *Handler) writePlace(w http.ResponseWriter, v visit, back string) {
-	view := h.look(v)
-	h.describe(w, view)
-	writeJSON(w, http.StatusOK, placeJSON{
+	view := h.queueStatus(v)
+	h.setStatusHeaders(w, view)
+	respond.JSON(w, http.StatusOK, placeJSON{
 		Tid: v.tid.String(), Rank: strconv.FormatUint(v.rank, 10), Class: room.RankClass(v.rank), Place: v.place,
 		InDraw: v.inDraw(), Bound: v.bound(), State: view.Standing,
 		Position: view.Position, WaitS: wholeSeconds(view.Wait), NextPollMs: jitter(view.NextPoll).Milliseconds(),
-		Settled: !v.open(), Settle: h.needs(&v, back), Slow: v.slow(), Reference: v.reference(),
+		Settled: !v.unsettled(), Settle: h.settleRequirements(&v, back), Slow: v.slow(), Reference: v.reference(),
 	})
 }
 
 // serveJoin answers with a new place, or the one that the visitor has.
 func (h *Handler) serveJoin(w http.ResponseWriter, r *http.Request) {
-	in, ok := h.input(w, r)
+	in, ok := h.readInput(w, r)
 	if !ok {
 		return
 	}
-	v, err := h.stand(r, h.visit(r), &in)
+	v, err := h.joinQueue(r, h.readVisit(r), &in)
 	if err != nil {
-		h.refusal(w, err)
+		h.writeError(w, err)
 		return
 	}
 	h.setPlace(w, r, v)
@@ -64,10 +65,10 @@ func (h *Handler) serveJoin(w http.ResponseWriter, r *http.Request) {
 	h.writePlace(w, v, in.Return)
 }
 
-// stand gives a visit its place in the line: the one that it has, a new one, or the one that an access code opens.
-func (h *Handler) stand(r *http.Request, v visit, in *input) (_ visit, err error) {
+// joinQueue gives a visit its place in the line: the one that it has, a new one, or the one that an access code opens.
+func (h *Handler) joinQueue(r *http.Request, v visit, in *input) (_ visit, err error) {
 	if in.Code != "" {
-		if _, _, err := h.readCode(in.Code); err != nil {
+		if _, _, err := h.parseAccessCode(in.Code); err != nil {
 			return v, err // before a place is given that nobody asked for
 		}
 	}
@@ -79,28 +80,28 @@ func (h *Handler) stand(r *http.Request, v visit, in *input) (_ visit, err error
 		if in.form {
 			flags |= pass.NoJS
 		}
-		if v, err = h.stamp(r, h.tidOf(in), flags); err != nil {
+		if v, err = h.newPlace(r, h.visitorID(in), flags); err != nil {
 			return v, err
 		}
 	}
 	before := v
-	if err := h.bind(&v, &in.device); err != nil {
+	if err := h.bindPlace(&v, &in.device); err != nil {
 		return v, err
 	}
 	if in.Code != "" {
-		if err := h.redeem(r.Context(), &v, in.Code); err != nil {
+		if err := h.redeemCode(r.Context(), &v, in.Code); err != nil {
 			return v, err
 		}
 	}
 	_, account, _ := h.account(r)
 	switch {
-	case v.open() && v.place == "" && h.Queue == queueWhenFull && v.rank != 0 && in.Code == "" && !account:
+	case v.unsettled() && v.place == "" && h.Queue == queueWhenFull && v.rank != 0 && in.Code == "" && !account:
 		// It counts once the client presents it. Otherwise clients without cookies could start a queue.
-	case v.open():
-		err = h.settle(r, &v, in)
+	case v.unsettled():
+		err = h.trySettle(r, &v, in)
 	case !v.inDraw() && v.rank == 0 && h.keeper.Phase() == room.PhaseLobby:
 		// Nobody said in time that the owner has it, here or at another edge. It may be told twice: the draw's list is a set.
-		err = h.enlist(r, &v, false)
+		err = h.markSettled(r, &v, false)
 	}
 	if err != nil {
 		return v, err
@@ -116,9 +117,9 @@ func randomTid() (tid room.Tid) {
 	return tid
 }
 
-// tidOf returns the id of the place of a browser: that of its key, else of the nonce that it keeps, else a random one.
+// visitorID returns the id of the place of a browser: that of its key, else of the nonce that it keeps, else a random one.
 // The same browser gets the same one in each tab, at each repetition and at each edge.
-func (h *Handler) tidOf(in *input) (tid room.Tid) {
+func (h *Handler) visitorID(in *input) (tid room.Tid) {
 	keys := h.keeper.Keys()
 	if keys == nil || !in.device.Known() && in.Nonce == "" {
 		return randomTid()
@@ -134,8 +135,8 @@ func (h *Handler) tidOf(in *input) (tid room.Tid) {
 	return room.Tid(mac.Sum(nil)[:len(tid)])
 }
 
-// lobbyPatience is how long a join in the lobby waits until the owner has stored it. After that the page retries.
-const lobbyPatience = 2 * time.Second
+// lobbyTimeout is how long a join in the lobby waits until the owner has stored it. After that the page retries.
+const lobbyTimeout = 2 * time.Second
 
 // signPlace makes the text of a place.
 func (h *Handler) signPlace(v *visit) (err error) {
@@ -143,35 +144,35 @@ func (h *Handler) signPlace(v *visit) (err error) {
 	if v.rank == 0 {
 		kind = pass.Lobby
 	}
-	issued, expires := now, now.Add(h.placeLife(now))
-	if v.open() {
+	issued, expires := now, now.Add(h.placeTTL(now))
+	if v.unsettled() {
 		issued, expires = v.since, v.openExpiry()
 	}
 	v.place, err = h.keeper.Keys().Sign(&pass.Token{
-		Type: kind, Flags: v.flags, Room: h.keeper.Number, Edition: v.edition, Renewal: v.handed, Tid: v.tid, Rank: v.rank,
+		Type: kind, Flags: v.flags, Room: h.keeper.Number, Edition: v.edition, Renewal: v.handovers, Tid: v.tid, Rank: v.rank,
 		BrowserKey: v.key, Risk: v.risk, Network: v.network,
 		Issued: issued, Expires: expires,
 	})
-	v.fresh = true
+	v.placeChanged = true
 	return err
 }
 
-// placeLife does not count the time before the sale opens, and reaches to its end.
-func (h *Handler) placeLife(now time.Time) time.Duration {
-	life := time.Duration(h.Place)
+// placeTTL does not count the time before the sale opens, and reaches to its end.
+func (h *Handler) placeTTL(now time.Time) time.Duration {
+	ttl := time.Duration(h.Place)
 	opens, ends := h.keeper.Sale()
 	if opens.After(now) {
-		life += opens.Sub(now)
+		ttl += opens.Sub(now)
 	}
 	if !ends.IsZero() {
-		life = max(life, ends.Sub(now)+time.Hour)
+		ttl = max(ttl, ends.Sub(now)+time.Hour)
 	}
-	return life
+	return ttl
 }
 
-// bind binds a place to a browser's key, once; sign it afterwards. The page binds a place that its navigation brought.
+// bindPlace binds a place to a browser's key, once; sign it afterwards. The page binds a place that its navigation brought.
 // The place keeps its number: else one place could have many.
-func (h *Handler) bind(v *visit, k *pass.DeviceKey) error {
+func (h *Handler) bindPlace(v *visit, k *pass.DeviceKey) error {
 	switch {
 	case !k.Known():
 		return nil
@@ -184,8 +185,8 @@ func (h *Handler) bind(v *visit, k *pass.DeviceKey) error {
 	return nil
 }
 
-// readCode checks an access code. Only the room's owner knows how often it was used.
-func (h *Handler) readCode(text string) (serial uint32, uses int, err error) {
+// parseAccessCode checks an access code. Only the room's owner knows how often it was used.
+func (h *Handler) parseAccessCode(text string) (serial uint32, uses int, err error) {
 	edition, ready := h.keeper.Edition()
 	if !ready || h.keeper.Keys() == nil {
 		return 0, 0, host.ErrNotReady
@@ -193,13 +194,13 @@ func (h *Handler) readCode(text string) (serial uint32, uses int, err error) {
 	return h.keeper.Keys().AccessCodes(h.Room, edition).Read(text)
 }
 
-// redeem gives a visit the place that an access code opens, unless the one it has is earlier.
-func (h *Handler) redeem(ctx context.Context, v *visit, text string) error {
-	serial, uses, err := h.readCode(text)
+// redeemCode gives a visit the place that an access code opens, unless the one it has is earlier.
+func (h *Handler) redeemCode(ctx context.Context, v *visit, text string) error {
+	serial, uses, err := h.parseAccessCode(text)
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, ownerPatience)
+	ctx, cancel := context.WithTimeout(ctx, ownerTimeout)
 	defer cancel()
 	rank, err := h.keeper.Owner().Redeem(ctx, v.tid, serial, uses)
 	if err != nil {
@@ -215,31 +216,20 @@ func (h *Handler) redeem(ctx context.Context, v *visit, text string) error {
 
 func (h *Handler) servePlace(w http.ResponseWriter, r *http.Request) {
 	if h.keeper.Keys() == nil {
-		h.notReady(w)
+		h.writeNotReady(w)
 		return
 	}
-	v := h.visit(r)
+	v := h.readVisit(r)
 	if v.place == "" && v.pass == "" {
-		h.noPlace(w)
+		h.writeNoPlace(w)
 		return
 	}
-	if err := h.again(r, &v, &input{}); err != nil {
-		h.refusal(w, err)
+	if err := h.retrySettle(r, &v, &input{}); err != nil {
+		h.writeError(w, err)
 		return
 	}
-	if v.fresh {
+	if v.placeChanged {
 		h.setPlace(w, r, v)
 	}
 	h.writePlace(w, v, r.URL.Query().Get("return"))
-}
-
-func (h *Handler) noPlace(w http.ResponseWriter) {
-	if _, ready := h.keeper.Edition(); !ready {
-		h.notReady(w)
-		return
-	}
-	problem{
-		Type: "/problems/no-place", Title: "You have no place in this line", Status: http.StatusUnauthorized,
-		Detail: "Join first. Places of an earlier edition are no longer valid.", Join: h.base + "/join",
-	}.write(w)
 }

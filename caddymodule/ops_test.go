@@ -188,13 +188,13 @@ func TestStockCounts(t *testing.T) {
 		}
 	}))
 	defer stockd.Close()
-	keep := func(life string) {
+	keep := func(ttl string) {
 		e.mustLoad("", `
 	waiting_room demo {
 		protect /buy/*
 		event arena
 	}
-	stock_counts /v1/events/*/availability `+life+`
+	stock_counts /v1/events/*/availability `+ttl+`
 	reverse_proxy `+strings.TrimPrefix(stockd.URL, "http://"))
 	}
 	keep("30s")

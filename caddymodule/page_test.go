@@ -63,8 +63,8 @@ func TestAPlaceOutlastsALongLobby(t *testing.T) {
 		t.Fatalf("no place among %v", cookies)
 	}
 	place := cookies[at]
-	if life := time.Duration(place.MaxAge) * time.Second; life.Round(time.Hour) != lobby+24*time.Hour {
-		t.Errorf("the browser keeps the place for %v", life)
+	if ttl := time.Duration(place.MaxAge) * time.Second; ttl.Round(time.Hour) != lobby+24*time.Hour {
+		t.Errorf("the browser keeps the place for %v", ttl)
 	}
 	value, _, err := line.Rooms.LoadOrNew("demo", nil)
 	if err != nil {

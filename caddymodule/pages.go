@@ -3,7 +3,10 @@ package caddymodule
 import (
 	"bytes"
 	"cmp"
+	"errors"
+	"fmt"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"sync"
@@ -11,12 +14,15 @@ import (
 
 	"go.uber.org/zap"
 
+	"ticketrush/caddymodule/internal/problem"
+	"ticketrush/caddymodule/internal/request"
+	"ticketrush/caddymodule/internal/respond"
 	"ticketrush/caddymodule/page"
 	"ticketrush/room"
 )
 
-// pages has buffers to write pages into.
-var pages = sync.Pool{New: func() any { return new(bytes.Buffer) }}
+// pageBuffers has buffers to write pages into.
+var pageBuffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
 
 // renderPage answers a navigation with the page. changes modify its data.
 func (h *Handler) renderPage(w http.ResponseWriter, r *http.Request, v visit, view room.View, back string,
@@ -28,7 +34,7 @@ func (h *Handler) renderPage(w http.ResponseWriter, r *http.Request, v visit, vi
 	case room.StandingEnded:
 		status = http.StatusOK
 	}
-	begins := h.begins(view)
+	begins := h.secondsUntilStart(view)
 	refresh := max(5, int(view.NextPoll/time.Second))
 	switch {
 	case v.moved:
@@ -47,31 +53,31 @@ func (h *Handler) renderPage(w http.ResponseWriter, r *http.Request, v visit, vi
 			ticketsPerPlace = d.TicketsPerPlace
 		}
 	}
-	b := pages.Get().(*bytes.Buffer)
-	defer pages.Put(b)
+	b := pageBuffers.Get().(*bytes.Buffer)
+	defer pageBuffers.Put(b)
 	b.Reset()
 	data := page.Data{
-		Room: h.Room, RoomTitle: h.Title, Base: h.base, Return: localPath(back), Position: view.Position,
+		Room: h.Room, RoomTitle: h.Title, Base: h.base, Return: request.LocalPath(back), Position: view.Position,
 		State: h.pageState(v, view), BeginsS: begins, InDraw: v.inDraw(), Bound: v.bound(),
 		Drawn:       v.place != "" && v.rank != 0 && room.RankClass(v.rank) == room.ClassLobby,
 		WaitSeconds: wholeSeconds(view.Wait), NextPollMs: firstPoll(v, view),
 		Lang: languageOf(r), Event: h.shownEvent(), PlaceSeconds: wholeSeconds(time.Duration(h.Place)),
 		NoJSRefreshSeconds: refresh, StockLeft: stock, StockHeld: held, TicketsPerPlace: ticketsPerPlace,
 	}
-	h.explain(&data, &v, back)
+	h.addFilterData(&data, &v, back)
 	for _, change := range changes {
 		changed := data // so that only pages with changes have their data on the heap
 		change(&changed)
 		data = changed
 	}
-	if acceptsGzip(r) && h.page.Gzip(b, data) {
-		setHeaders(w.Header(), "Content-Encoding", "gzip")
+	if request.AcceptsGzip(r) && h.page.Gzip(b, data) {
+		respond.SetHeaders(w.Header(), "Content-Encoding", "gzip")
 	} else if err := h.page.Render(b, data); err != nil {
 		h.log.Error("render the waiting-room page", zap.Error(err))
-		h.notReady(w)
+		h.writeNotReady(w)
 		return
 	}
-	setPageHeaders(w.Header(), data.CSP(), b.Len())
+	respond.SetPageHeaders(w.Header(), data.CSP(), b.Len())
 	w.WriteHeader(status)
 	if r.Method != http.MethodHead {
 		_, _ = w.Write(b.Bytes())
@@ -80,8 +86,8 @@ func (h *Handler) renderPage(w http.ResponseWriter, r *http.Request, v visit, vi
 
 // languageOf returns the language that the visitor chose in the shop, or else the one that their browser asks for.
 func languageOf(r *http.Request) string {
-	var found [tokensMax]string
-	for _, chosen := range appendCookies(found[:0], r, "lang") {
+	var found [request.MaxCookies]string
+	for _, chosen := range request.AppendCookies(found[:0], r, "lang") {
 		if i := slices.Index(page.Locales, chosen); i >= 0 {
 			return page.Locales[i]
 		}
@@ -106,8 +112,8 @@ func (h *Handler) pageState(v visit, view room.View) string {
 	return string(view.Standing)
 }
 
-// begins returns the seconds until what somebody waits for who has no number yet.
-func (h *Handler) begins(view room.View) int64 {
+// secondsUntilStart returns the seconds until what somebody waits for who has no number yet.
+func (h *Handler) secondsUntilStart(view room.View) int64 {
 	d := h.keeper.Document()
 	if d == nil {
 		return 0
@@ -132,18 +138,18 @@ func firstPoll(v visit, view room.View) int64 {
 
 // servePage serves the page at its own address; `return` is the path that leads on.
 func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
-	v := h.visit(r)
-	view := h.look(v)
+	v := h.readVisit(r)
+	view := h.queueStatus(v)
 	back := r.URL.Query().Get("return")
 	back = cmp.Or(back, h.Return)
-	h.describe(w, view)
-	setHeaders(w.Header(), "X-Robots-Tag", "noindex")
+	h.setStatusHeaders(w, view)
+	respond.SetHeaders(w.Header(), "X-Robots-Tag", "noindex")
 	h.renderPage(w, r, v, view, h.safeReturn(back))
 }
 
 // safeReturn returns a path of this site that the room protects, else the configured one.
 func (h *Handler) safeReturn(back string) string {
-	if back == "" || localPath(back) != back {
+	if back == "" || request.LocalPath(back) != back {
 		return h.Return
 	}
 	return back
@@ -153,8 +159,8 @@ func (h *Handler) safeReturn(back string) string {
 // edge with another page, as during an upgrade, has no module for them, so that no browser mixes two versions. Plain
 // names, which may have the file's own version as `?v=`, always work.
 func (h *Handler) serveAsset(w http.ResponseWriter, r *http.Request, path string) {
-	version, name, whole := strings.Cut(path, "/")
-	if !whole {
+	version, name, versioned := strings.Cut(path, "/")
+	if !versioned {
 		version, name = "", path
 	}
 	shown := h.page
@@ -162,20 +168,19 @@ func (h *Handler) serveAsset(w http.ResponseWriter, r *http.Request, path string
 		shown = another.(*page.Page)
 	}
 	body, gz, contentType, etag, ok := shown.Asset(name)
-	same := whole && version == shown.Version()
-	if !ok || whole && !same && strings.HasSuffix(name, ".js") {
-		problem{Type: "/problems/not-found", Title: "No such file in this version of the page",
-			Status: http.StatusNotFound}.write(w)
+	same := versioned && version == shown.Version()
+	if !ok || versioned && !same && strings.HasSuffix(name, ".js") {
+		problem.UnknownAsset.Write(w)
 		return
 	}
 	cache := "public, max-age=300"
 	switch own := r.URL.Query().Get("v"); {
-	case same, !whole && own == page.FileVersion(etag):
+	case same, !versioned && own == page.FileVersion(etag):
 		cache = "public, max-age=31536000, immutable"
-	case whole, own != "": // caches must not take this file for that of another edge's page
+	case versioned, own != "": // caches must not take this file for that of another edge's page
 		cache = "no-store"
 	}
-	setHeaders(w.Header(),
+	respond.SetHeaders(w.Header(),
 		"Content-Type", contentType,
 		"X-Content-Type-Options", "nosniff",
 		"Cache-Control", cache,
@@ -183,5 +188,46 @@ func (h *Handler) serveAsset(w http.ResponseWriter, r *http.Request, path string
 	if strings.HasSuffix(name, ".svg") { // the only one that a browser shows as a document
 		w.Header().Set("Content-Security-Policy", page.CSP)
 	}
-	serveBytes(w, r, body, gz, etag)
+	respond.Bytes(w, r, body, gz, etag)
+}
+
+func (a *About) event() (*page.Event, error) {
+	e := &page.Event{Name: strings.TrimSpace(a.Name), Venue: a.Venue, Image: a.Image}
+	if e.Name == "" {
+		return nil, errors.New("about: give the event a name")
+	}
+	if a.Image != "" && !isImageURL(a.Image) {
+		return nil, fmt.Errorf("about: image %q: want %s", a.Image, imageForm)
+	}
+	if a.Starts != nil {
+		e.Starts = *a.Starts
+	}
+	if a.Ends != nil {
+		if e.Ends = *a.Ends; a.Starts == nil || !e.Ends.After(e.Starts) {
+			return nil, errors.New("about: ends needs an earlier starts")
+		}
+	}
+	if a.Zone != "" {
+		zone, err := time.LoadLocation(a.Zone)
+		if err != nil {
+			return nil, fmt.Errorf("about: zone %q: want a name of the IANA database, such as Europe/Berlin", a.Zone)
+		}
+		e.Starts = e.Starts.In(zone)
+	}
+	return e, nil
+}
+
+const imageForm = "a URL or a path, such as https://cdn.example.com/poster.jpg or /poster.jpg"
+
+func isImageURL(text string) bool {
+	u, err := url.Parse(text)
+	return err == nil && (text == request.LocalPath(text) || (u.Scheme == "https" || u.Scheme == "http") && u.Host != "")
+}
+
+// shownEvent returns the event of the configuration, or else the one that stockd names; nil when there is neither.
+func (h *Handler) shownEvent() *page.Event {
+	if h.about != nil {
+		return h.about
+	}
+	return h.keeper.Event()
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"ticketrush/caddymodule/line"
+	"ticketrush/pass"
 	"ticketrush/room"
 )
 
@@ -52,11 +53,11 @@ func (h *Handler) mayReplace(v *visit) bool {
 
 // sessionVisit is visit for the endpoints that act on a session, which an expired pass may still belong to.
 func (h *Handler) sessionVisit(r *http.Request) visit {
-	v := h.admission(r)
+	v := h.readPass(r)
 	if h.mayReplace(&v) {
 		h.replaceExpired(r, &v, 0)
 	}
-	if !v.fresh {
+	if !v.placeChanged {
 		h.readPlace(r, &v)
 	}
 	return v
@@ -66,7 +67,7 @@ func (h *Handler) sessionVisit(r *http.Request) visit {
 // the client did not receive the renewed pass.
 func (h *Handler) replaceExpired(r *http.Request, v *visit, wait time.Duration) {
 	in := *v
-	in.takePass(v.lastPass, "")
+	in.setPass(v.lastPass, "")
 	if !h.refreshPass(r, &in, h.purpose(r, &in), wait) {
 		return
 	}
@@ -97,7 +98,7 @@ func (h *Handler) refreshPass(r *http.Request, v *visit, purpose room.Purpose, w
 	case !provisional:
 		return true
 	}
-	if h.readPlace(r, v); v.place == "" || v.open() {
+	if h.readPlace(r, v); v.place == "" || v.unsettled() {
 		return h.issuePlace(v, &s) == nil
 	}
 	return true
@@ -149,4 +150,42 @@ func (h *Handler) keepSlot(ctx context.Context, f room.Refresh, expires int64) {
 			pause, expires = streamPauseMin, s.Expires
 		}
 	}
+}
+
+// releaseSlot ends the visit after the site has served a request that matches `release`. The visitor loses the place,
+// and gets a token for reloading that page.
+func (h *Handler) releaseSlot(w http.ResponseWriter, r *http.Request, v *visit) error {
+	released, err := h.keeper.Release(context.WithoutCancel(r.Context()), v.tid)
+	if err != nil {
+		return err
+	}
+	now, until := h.keeper.Now(), time.UnixMilli(released.ReloadUntil)
+	if released.ReloadUntil == 0 {
+		until = now.Add(h.shared.settings.PassLife)
+	}
+	text, err := h.keeper.Keys().Sign(&pass.Token{
+		Type: pass.Released, Room: h.keeper.Number, Edition: v.edition, Tid: v.tid, Issued: now, Expires: until,
+	})
+	if err != nil {
+		return err
+	}
+	h.setCookie(w, r, h.names.securePlace, h.names.plainPlace, "", 0, false)
+	h.setCookie(w, r, h.names.public, h.names.public, "", 0, true)
+	h.setCookie(w, r, h.names.secureReleased, h.names.plainReleased, text, until.Sub(now), false)
+	return nil
+}
+
+// isReload reports whether a request reloads the page that released its visitor's slot.
+func (h *Handler) isReload(r *http.Request) bool {
+	keys := h.keeper.Keys()
+	if keys == nil || r.Method != http.MethodGet && r.Method != http.MethodHead || !h.matches(r, h.release) {
+		return false
+	}
+	var tok pass.Token
+	for _, text := range h.appendTokens(r, nil, h.names.secureReleased, h.names.plainReleased) {
+		if keys.Verify(text, pass.Released, h.keeper.Number, h.keeper.Now(), &tok) == nil {
+			return true
+		}
+	}
+	return false
 }

@@ -8,13 +8,16 @@ import (
 	"github.com/caddyserver/caddy/v2/modules/caddyhttp"
 	"go.uber.org/zap"
 
+	"ticketrush/caddymodule/internal/cors"
+	"ticketrush/caddymodule/internal/problem"
+	"ticketrush/caddymodule/internal/request"
 	"ticketrush/caddymodule/upstream"
 	"ticketrush/room"
 )
 
 // ServeHTTP decides, then acts. Without a living pass nobody gets to a protected path.
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request, next caddyhttp.Handler) error {
-	vars := varsOf(r)
+	vars := request.Vars(r)
 	stripIncoming(r, vars)
 	if vars[roomVar] == nil {
 		addPlaceholders(r, vars)
@@ -30,7 +33,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request, next caddyht
 		return h.serveWait(w, r)
 	case rest == "/health":
 		h.serveHealth(w, r)
-	case !h.handleCORS(w, r) && (rest == "/verify" || !h.foreign(w, r)):
+	case !cors.Handle(h.Origins, w, r) && (rest == "/verify" || !h.rejectWrongHost(w, r)):
 		h.serveEndpoint(w, r, rest[1:])
 	}
 	return nil
@@ -43,21 +46,21 @@ func (h *Handler) guard(w http.ResponseWriter, r *http.Request, next caddyhttp.H
 		if err != nil {
 			return err
 		}
-		h.decided(r, "bypassed")
+		h.recordDecision(r, "bypassed")
 		h.hideCookies(r)
 		return next.ServeHTTP(w, r)
 	}
-	v := h.admission(r)
+	v := h.readPass(r)
 	v.route = route
 	vars[roomVar] = h.roomName
-	h.offerAccount(r, vars)
+	h.exposeAccountToken(r, vars)
 	if h.refresh(r, &v); v.pass != "" {
 		h.admitted.Inc()
 		return h.forward(w, r, next, v, vars)
 	}
 	vars["waiting_room.state"] = "none"
 	h.readPlace(r, &v)
-	mode := h.present()
+	mode := h.effectiveMode()
 	if mode != modeEnforce {
 		vars[modeVar] = mode
 	}
@@ -68,7 +71,7 @@ func (h *Handler) guard(w http.ResponseWriter, r *http.Request, next caddyhttp.H
 		return err
 	case r.Method == http.MethodOptions || !protected:
 		return newSiteWriter(w, r, h, v).serve(next)
-	case mode == modeEnforce && h.foreign(w, r):
+	case mode == modeEnforce && h.rejectWrongHost(w, r):
 		return nil
 	}
 	if cookies != nil {
@@ -76,13 +79,13 @@ func (h *Handler) guard(w http.ResponseWriter, r *http.Request, next caddyhttp.H
 	}
 	switch {
 	case mode == modePassthrough:
-		return h.letPass(w, r, next, v, mode)
+		return h.forwardWithoutPass(w, r, next, v, mode)
 	case h.isReload(r):
-		h.decided(r, "reloaded")
+		h.recordDecision(r, "reloaded")
 		h.hideCookies(r)
 		return newSiteWriter(w, r, h, v).serve(next)
 	case mode == modeShadow:
-		return h.letPass(w, r, next, v, mode)
+		return h.forwardWithoutPass(w, r, next, v, mode)
 	}
 	return h.enforce(w, r, next, v, vars)
 }
@@ -104,7 +107,7 @@ func (h *Handler) enforce(w http.ResponseWriter, r *http.Request, next caddyhttp
 		case !awaitRate(r, &entered):
 			return nil
 		default:
-			h.decided(r, "direct")
+			h.recordDecision(r, "direct")
 			v.direct = true
 			return h.forward(w, r, next, v, vars)
 		}
@@ -113,31 +116,31 @@ func (h *Handler) enforce(w http.ResponseWriter, r *http.Request, next caddyhttp
 		w.WriteHeader(http.StatusUnauthorized)
 		return nil
 	}
-	if !h.keepWaiting(w, r, &v) {
+	if !h.serveWaiting(w, r, &v) {
 		return nil
 	}
-	h.decided(r, "entered")
+	h.recordDecision(r, "entered")
 	if !v.route.reachesClient() {
 		return h.forward(w, r, next, v, vars)
 	}
 	h.setPassCookie(w, r, v.pass, v.expires)
-	http.Redirect(w, r, localPath(r.URL.RequestURI()), http.StatusSeeOther)
+	http.Redirect(w, r, request.LocalPath(r.URL.RequestURI()), http.StatusSeeOther)
 	return nil
 }
 
 func (h *Handler) count(decision string) { metrics.requests.WithLabelValues(h.Room, decision).Inc() }
 
-// present returns the mode in force: passthrough by ops holds over what the configuration says.
-func (h *Handler) present() string {
+// effectiveMode returns the mode in force: passthrough by ops holds over what the configuration says.
+func (h *Handler) effectiveMode() string {
 	if h.keeper.Through() || h.keeper.LocalPassthrough() {
 		return modePassthrough
 	}
 	return h.Mode
 }
 
-// decided counts what became of a request that was not admitted by its pass, and tells it to placeholders and to the
+// recordDecision counts what became of a request that was not admitted by its pass, and tells it to placeholders and to the
 // access log.
-func (h *Handler) decided(r *http.Request, decision string) {
+func (h *Handler) recordDecision(r *http.Request, decision string) {
 	h.count(decision)
 	caddyhttp.SetVar(r.Context(), "waiting_room.decision", decision)
 	if fields, ok := r.Context().Value(caddyhttp.ExtraLogFieldsCtxKey).(*caddyhttp.ExtraLogFields); ok {
@@ -146,48 +149,22 @@ func (h *Handler) decided(r *http.Request, decision string) {
 	}
 }
 
-// foreign answers a request for a host that the room's cookies do not reach: its visitor would lose their place with
+// rejectWrongHost answers a request for a host that the room's cookies do not reach: its visitor would lose their place with
 // each answer.
-func (h *Handler) foreign(w http.ResponseWriter, r *http.Request) bool {
-	if h.CookieDomain == "" || within(r.Host, h.CookieDomain) {
+func (h *Handler) rejectWrongHost(w http.ResponseWriter, r *http.Request) bool {
+	if h.CookieDomain == "" || request.InDomain(r.Host, h.CookieDomain) {
 		return false
 	}
-	h.decided(r, "wrong_host")
+	h.recordDecision(r, "wrong_host")
 	h.log.Warn("cookie_domain does not cover this host", zap.String("host", r.Host),
 		zap.String("cookie_domain", h.CookieDomain))
-	problem{
-		Type: "/problems/wrong-host", Title: "The waiting room does not serve this host",
-		Status: http.StatusMisdirectedRequest,
-		Detail: "Its cookies belong to " + h.CookieDomain + ". Use a host of that domain.",
-	}.refuse(w, r)
+	detail := "Its cookies belong to " + h.CookieDomain + ". Use a host of that domain."
+	problem.WrongHost.WithDetail(detail).Serve(w, r)
 	return true
-}
-
-// within reports whether a host, with or without a port, is the domain or one below it.
-func within(host, domain string) bool {
-	host = strings.ToLower(strings.TrimSuffix(hostName(host), "."))
-	return host == domain || strings.HasSuffix(host, "."+domain)
-}
-
-// notReady is the answer while the room's log is not read, or cannot be written.
-func (h *Handler) notReady(w http.ResponseWriter) {
-	w.Header().Set("Wr-State", "paused")
-	problem{
-		Type: "/problems/room-not-ready", Title: "The waiting room is starting", Status: http.StatusServiceUnavailable,
-		Detail: "Your place is safe. Try again in a moment.", NextPollMs: 2000,
-	}.write(w)
 }
 
 // roomVar is the request variable that names the last room that the request went through.
 const roomVar = upstream.RoomVar
-
-// varsOf returns the variables of a request. Caddy's servers make them; elsewhere nobody reads them.
-func varsOf(r *http.Request) map[string]any {
-	if vars, ok := r.Context().Value(caddyhttp.VarsCtxKey).(map[string]any); ok {
-		return vars
-	}
-	return map[string]any{}
-}
 
 // addPlaceholders lets {http.waiting_room.state} and the others be what the request's variables say.
 func addPlaceholders(r *http.Request, vars map[string]any) {
@@ -210,7 +187,7 @@ func stripIncoming(r *http.Request, vars map[string]any) {
 	if vars[roomVar] != nil {
 		return
 	}
-	if text := r.Header.Get("X-Wr-Pass"); text != "" && vars != nil && hasAPIKey(r) {
+	if text := r.Header.Get("X-Wr-Pass"); text != "" && vars != nil && request.HasAPIKey(r) {
 		vars[forwardedPassVar] = text
 	}
 	for name := range r.Header {

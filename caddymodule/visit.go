@@ -1,37 +1,38 @@
 package caddymodule
 
 import (
+	"encoding/hex"
 	"errors"
 	"net/http"
-	"strings"
 	"time"
 
 	"ticketrush/caddymodule/botfilter"
+	"ticketrush/caddymodule/internal/request"
 	"ticketrush/pass"
 	"ticketrush/room"
 )
 
 // visit is what a request proves about its sender.
 type visit struct {
-	tid     room.Tid
-	rank    uint64
-	flags   pass.Flags
-	key     [8]byte // to which the place is bound; zero: none
-	risk    byte
-	network [4]byte           // mark of the network that the place came from
-	since   time.Time         // of an open place: when its patience starts, usually when it was stamped
-	due     time.Time         // of an open place: the earliest time at which it counts; zero: not booked
-	tooNew  bool              // the visitor's account may not join
-	asked   botfilter.Verdict // of an open place: what it still needs
-	handed  uint16            // how often the place was handed over to another device
-	moved   bool              // the room's owner has said that another device has the place now
-	place   string            // text of a valid place token; empty: none
-	pass    string            // text of a living pass; empty: none
-	renewal uint16            // of the pass
-	edition uint16            // of the room
-	cookie  bool              // the place came in a cookie, so the client keeps cookies
-	fresh   bool              // the place is not the one that the request brought: its cookie is to be set
-	renewed *room.Session     // the pass is not the one that the request brought: its cookie is to be set
+	tid          room.Tid
+	rank         uint64
+	flags        pass.Flags
+	key          [8]byte // to which the place is bound; zero: none
+	risk         byte
+	network      [4]byte           // mark of the network that the place came from
+	since        time.Time         // of an open place: when its patience starts, usually when it was stamped
+	due          time.Time         // of an open place: the earliest time at which it counts; zero: not booked
+	tooNew       bool              // the visitor's account may not join
+	verdict      botfilter.Verdict // of an open place: what it still needs
+	handovers    uint16            // how often the place was handed over to another device
+	moved        bool              // the room's owner has said that another device has the place now
+	place        string            // text of a valid place token; empty: none
+	pass         string            // text of a living pass; empty: none
+	renewal      uint16            // of the pass
+	edition      uint16            // of the room
+	cookie       bool              // the place came in a cookie, so the client keeps cookies
+	placeChanged bool              // the place is not the one that the request brought: its cookie is to be set
+	renewed      *room.Session     // the pass is not the one that the request brought: its cookie is to be set
 
 	issued, expires int64       // of the pass, Unix milliseconds
 	provisional     bool        // the pass comes from a direct admission, and is not confirmed yet
@@ -41,27 +42,27 @@ type visit struct {
 	route           route
 }
 
-// visit reads the tokens of a request. Only what verifies, and is of the room's edition, counts.
-func (h *Handler) visit(r *http.Request) visit {
-	v := h.admission(r)
+// readVisit reads the tokens of a request. Only what verifies, and is of the room's edition, counts.
+func (h *Handler) readVisit(r *http.Request) visit {
+	v := h.readPass(r)
 	h.readPlace(r, &v)
 	return v
 }
 
-// admission reads the pass of a request: what somebody who is inside needs, and no more.
-func (h *Handler) admission(r *http.Request) (v visit) {
+// readPass reads the pass of a request: what somebody who is inside needs, and no more.
+func (h *Handler) readPass(r *http.Request) (v visit) {
 	keys := h.keeper.Keys()
 	if keys == nil {
 		return v
 	}
 	var tok pass.Token
-	var found [textsMax]string
-	_, inHeader := byHeader(r)
-	for i, text := range h.texts(r, found[:0], h.names.securePass, h.names.plainPass) {
+	var found [maxTokens]string
+	_, inHeader := request.HeaderToken(r)
+	for i, text := range h.appendTokens(r, found[:0], h.names.securePass, h.names.plainPass) {
 		if keys.Verify(text, pass.Pass, h.keeper.Number, time.Time{}, &tok) != nil { // admit checks the expiry
 			continue
 		}
-		if v.byHeader = inHeader && i == 0; h.admit(r, &v, &tok, text) {
+		if v.byHeader = inHeader && i == 0; h.acceptPass(r, &v, &tok, text) {
 			break
 		}
 		if edition, _ := h.keeper.Edition(); !v.byHeader && tok.Edition == edition {
@@ -78,18 +79,18 @@ func (h *Handler) readPlace(r *http.Request, v *visit) {
 	}
 	now := h.keeper.Now()
 	var tok pass.Token
-	var found [textsMax]string
-	for i, text := range h.texts(r, found[:0], h.names.securePlace, h.names.plainPlace) {
-		if h.hold(v, &tok, text, now) {
-			_, byHand := byHeader(r)
-			v.cookie = i > 0 || !byHand
+	var found [maxTokens]string
+	for i, text := range h.appendTokens(r, found[:0], h.names.securePlace, h.names.plainPlace) {
+		if h.acceptPlace(v, &tok, text, now) {
+			_, inHeader := request.HeaderToken(r)
+			v.cookie = i > 0 || !inHeader
 			break
 		}
 	}
 }
 
-// hold takes a place that verifies, is of the present edition, and is not somebody else's than the pass.
-func (h *Handler) hold(v *visit, tok *pass.Token, text string, now time.Time) bool {
+// acceptPlace takes a place that verifies, is of the present edition, and is not somebody else's than the pass.
+func (h *Handler) acceptPlace(v *visit, tok *pass.Token, text string, now time.Time) bool {
 	keys := h.keeper.Keys()
 	err := keys.Verify(text, pass.Queued, h.keeper.Number, now, tok)
 	if err != nil {
@@ -104,7 +105,7 @@ func (h *Handler) hold(v *visit, tok *pass.Token, text string, now time.Time) bo
 	}
 	v.tid, v.rank, v.flags, v.key, v.risk, v.place, v.edition = tok.Tid, tok.Rank, tok.Flags,
 		tok.BrowserKey, tok.Risk, text, edition
-	v.handed, v.since, v.due, v.network = tok.Renewal, tok.Issued, dueOf(tok), tok.Network
+	v.handovers, v.since, v.due, v.network = tok.Renewal, tok.Issued, dueOf(tok), tok.Network
 	if v.rank == 0 {
 		if v.rank = h.keeper.Drawn(v.tid); v.rank != 0 {
 			return h.signPlace(v) == nil
@@ -113,31 +114,31 @@ func (h *Handler) hold(v *visit, tok *pass.Token, text string, now time.Time) bo
 	return true
 }
 
-// admit reports whether a pass that verifies lets its bearer in. Where this edge cannot know, because both it and the
+// acceptPass reports whether a pass that verifies lets its bearer in. Where this edge cannot know, because both it and the
 // room's owner are younger than the pass, the owner is asked, and the pass renewed.
-func (h *Handler) admit(r *http.Request, v *visit, tok *pass.Token, text string) bool {
+func (h *Handler) acceptPass(r *http.Request, v *visit, tok *pass.Token, text string) bool {
 	err := h.keeper.Alive(tok)
 	if err != nil && !errors.Is(err, room.ErrUnsure) {
 		return false
 	}
 	in := *v
-	in.takePass(tok, text)
-	if err != nil && !h.assure(r, &in) {
+	in.setPass(tok, text)
+	if err != nil && !h.confirmWithOwner(r, &in) {
 		return false
 	}
 	*v = in
 	return true
 }
 
-// takePass copies the fields of a pass into the visit.
-func (v *visit) takePass(tok *pass.Token, text string) {
+// setPass copies the fields of a pass into the visit.
+func (v *visit) setPass(tok *pass.Token, text string) {
 	v.tid, v.rank, v.flags, v.key, v.risk = tok.Tid, tok.Rank, tok.Flags&^pass.Open, tok.BrowserKey, tok.Risk
 	v.pass, v.renewal, v.edition, v.provisional = text, tok.Renewal, tok.Edition, tok.Flags&pass.Open != 0
 	v.issued, v.expires = tok.Issued.UnixMilli(), tok.Expires.UnixMilli()
 }
 
-// assure has a pass renewed that only the owner can vouch for.
-func (h *Handler) assure(r *http.Request, v *visit) bool {
+// confirmWithOwner has a pass renewed that only the owner can vouch for.
+func (h *Handler) confirmWithOwner(r *http.Request, v *visit) bool {
 	if h.RenewAuto || v.provisional {
 		return h.refreshPass(r, v, h.purpose(r, v), 0)
 	}
@@ -148,30 +149,19 @@ func (h *Handler) assure(r *http.Request, v *visit) bool {
 	return err == nil && h.issuePass(v, s) == nil
 }
 
-// tokensMax bounds the cookies of one name that are tried: a sibling host may have planted some.
-const tokensMax = 2
+// maxTokens is what a request may bring of one kind: in its Authorization header, and in the cookies of two names.
+const maxTokens = 1 + 2*request.MaxCookies
 
-// textsMax is what a request may bring of one kind: in its Authorization header, and in the cookies of two names.
-const textsMax = 1 + 2*tokensMax
-
-// texts appends the texts that may be tokens of one kind, the Authorization header first.
-func (h *Handler) texts(r *http.Request, list []string, secureName, plainName string) []string {
-	if text, ok := byHeader(r); ok {
+// appendTokens appends the texts that may be tokens of one kind, the Authorization header first.
+func (h *Handler) appendTokens(r *http.Request, list []string, secureName, plainName string) []string {
+	if text, ok := request.HeaderToken(r); ok {
 		list = append(list, text)
 	}
-	list = appendCookies(list, r, secureName)
-	if !isSecure(r) { // on a connection that is safe only the names that a browser guards are read
-		list = appendCookies(list, r, plainName)
+	list = request.AppendCookies(list, r, secureName)
+	if !request.IsSecure(r) { // on a connection that is safe only the names that a browser guards are read
+		list = request.AppendCookies(list, r, plainName)
 	}
 	return list
-}
-
-// byHeader returns the token that a request brings in its Authorization header.
-func byHeader(r *http.Request) (text string, ok bool) {
-	if all := r.Header["Authorization"]; len(all) > 0 {
-		return strings.CutPrefix(all[0], "WaitingRoom ")
-	}
-	return "", false
 }
 
 // bound reports whether the place is bound to a browser's key.
@@ -183,3 +173,16 @@ func (v *visit) turnOver() bool { return v.place != "" && v.flags&pass.TurnOver 
 // inDraw reports whether the room's owner has stored that this place of the lobby will be drawn. The place itself says
 // so, at every edge.
 func (v *visit) inDraw() bool { return v.place != "" && v.rank == 0 && v.flags&pass.InDraw != 0 }
+
+// slow reports whether the place is in the slow lane.
+func (v *visit) slow() bool { return v.place != "" && room.RankClass(v.rank) == room.ClassSlow }
+
+// reference is what somebody who is held up quotes to the organiser: the first digits of the place's id, the mark of
+// its network, and the number of the rule that suspects it. It is empty for all others.
+func (v *visit) reference() string {
+	if !v.slow() && !v.verdict.Open {
+		return ""
+	}
+	return hex.EncodeToString(v.tid[:4]) + "-" + hex.EncodeToString(v.network[:]) + "-" +
+		hex.EncodeToString([]byte{v.risk})
+}

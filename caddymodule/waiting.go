@@ -1,45 +1,50 @@
 package caddymodule
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"math/rand/v2"
 	"net/http"
+	"net/url"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/caddyserver/caddy/v2/modules/caddyhttp"
+	"go.uber.org/zap"
 
+	"ticketrush/caddymodule/internal/cors"
+	"ticketrush/caddymodule/internal/problem"
+	"ticketrush/caddymodule/internal/request"
+	"ticketrush/caddymodule/internal/respond"
+	"ticketrush/caddymodule/page"
 	"ticketrush/pass"
 	"ticketrush/room"
 )
 
-// keepWaiting responds to a protected request without a valid pass. If the request has claimed a pass instead, it
+// serveWaiting responds to a protected request without a valid pass. If the request has claimed a pass instead, it
 // writes nothing and returns true, and v has the pass.
-func (h *Handler) keepWaiting(w http.ResponseWriter, r *http.Request, v *visit) (entered bool) {
-	h.allowOrigin(w, r)
+func (h *Handler) serveWaiting(w http.ResponseWriter, r *http.Request, v *visit) (entered bool) {
+	cors.Allow(h.Origins, w, r)
 	h.redirectHTMX(w, r)
-	switch navigation := isNavigation(r); {
-	case isPreviewFetcher(r):
+	switch navigation := request.IsNavigation(r); {
+	case request.IsPreviewFetcher(r):
 		h.servePreview(w, r)
-	case navigation && isFrame(r):
-		h.leadOut(w, r)
-	case navigation && isCrawler(r):
-		h.putOff(w, r)
+	case navigation && request.IsFrame(r):
+		h.serveFramePage(w, r)
+	case navigation && request.IsCrawler(r):
+		h.rejectCrawler(w, r)
 	case navigation:
 		return h.queueNavigation(w, r, v)
-	case isSentForm(r):
-		h.answerForm(w, r, *v)
+	case request.IsFormSubmission(r):
+		h.serveFormRejected(w, r, *v)
 	case r.Method != http.MethodGet && r.Method != http.MethodHead:
-		h.decided(r, "refused")
-		problem{
-			Type: "/problems/admission-required", Title: "You need to pass the waiting room first", Status: http.StatusForbidden,
-			Detail: "Join the line, wait for your turn, claim a pass, and send the request again with it.",
-			Join:   h.base + "/join",
-		}.refuse(w, r)
+		h.recordDecision(r, "refused")
+		problem.AdmissionRequired.WithJoin(h.base+"/join").Serve(w, r)
 	default:
-		h.queuedProblem(w, r, *v)
+		h.serveQueuedProblem(w, r, *v)
 	}
 	return false
 }
@@ -47,9 +52,10 @@ func (h *Handler) keepWaiting(w http.ResponseWriter, r *http.Request, v *visit) 
 // queueNavigation is keepWaiting for a page load.
 func (h *Handler) queueNavigation(w http.ResponseWriter, r *http.Request, v *visit) (entered bool) {
 	h.saveReferrer(w, r, v)
-	h.meet(r, v, pass.NoJS|pass.Unbound)
-	view := h.look(*v)
-	if v.cookie && !v.bound() && !v.open() && r.Method == http.MethodGet && !isPrefetch(r) && !isEarlyData(r) &&
+	h.ensurePlace(r, v, pass.NoJS|pass.Unbound)
+	view := h.queueStatus(*v)
+	if v.cookie && !v.bound() && !v.unsettled() && r.Method == http.MethodGet && !request.IsPrefetch(r) &&
+		!request.IsEarlyData(r) &&
 		(view.Standing == room.StandingEligible || view.Standing == room.StandingAdmitted) && h.keeper.Lets() {
 		// The second contact of a client that keeps cookies: its turn, so it goes straight on.
 		s, granted, err := h.claim(r.Context(), v)
@@ -57,47 +63,41 @@ func (h *Handler) queueNavigation(w http.ResponseWriter, r *http.Request, v *vis
 		if granted && h.issuePass(v, s) == nil {
 			return true
 		}
-		view = h.look(*v)
+		view = h.queueStatus(*v)
 	}
-	h.decided(r, "queued")
-	if v.fresh {
+	h.recordDecision(r, "queued")
+	if v.placeChanged {
 		h.setPlace(w, r, *v)
 	}
-	h.describe(w, view)
+	h.setStatusHeaders(w, view)
 	h.renderPage(w, r, *v, view, r.URL.RequestURI())
 	return false
 }
 
-func (h *Handler) queuedProblem(w http.ResponseWriter, r *http.Request, v visit) {
-	view := h.look(v)
-	h.decided(r, "queued")
-	h.describe(w, view)
-	p := problem{
-		Type: "/problems/queued", Title: "You are in the waiting room",
-		Status: http.StatusTooManyRequests, Join: h.base + "/join",
-		Detail: "The waiting room answers, not the site. Join, and claim a pass when it is your turn. A monitor of the " +
-			"site needs a bypass.",
-		Position: view.Position, WaitS: wholeSeconds(view.Wait), NextPollMs: jitter(view.NextPoll).Milliseconds(),
-	}
+func (h *Handler) serveQueuedProblem(w http.ResponseWriter, r *http.Request, v visit) {
+	view := h.queueStatus(v)
+	h.recordDecision(r, "queued")
+	h.setStatusHeaders(w, view)
+	p := problem.Queued.WithJoin(h.base + "/join")
+	p.Position, p.WaitS, p.NextPollMs = view.Position, wholeSeconds(view.Wait), jitter(view.NextPoll).Milliseconds()
 	if v.place != "" {
 		p.Rank = strconv.FormatUint(v.rank, 10)
 	}
 	switch view.Standing {
 	case room.StandingPaused:
-		p.Type, p.Title, p.Status = "/problems/room-paused", "The waiting room is paused; your place is safe",
-			http.StatusServiceUnavailable
+		p = p.As(problem.Paused)
 	case room.StandingEnded:
-		p.Type, p.Title, p.Status = "/problems/room-ended", "The sale has ended", http.StatusForbidden
+		p = p.As(problem.Ended)
 	case room.StandingLobby, room.StandingAnnounced:
 		p.Title = "The sale has not opened yet"
 	case room.StandingEligible, room.StandingAdmitted:
 		p.Title = "It is your turn: claim your pass"
 	}
-	p.refuse(w, r)
+	p.Serve(w, r)
 }
 
-// look returns how a visitor stands; the zero view is for one without a place.
-func (h *Handler) look(v visit) room.View {
+// queueStatus returns how a visitor stands; the zero view is for one without a place.
+func (h *Handler) queueStatus(v visit) room.View {
 	view, ready := h.keeper.Look(v.rank)
 	if !ready {
 		return room.View{Standing: room.StandingPaused, NextPoll: 3 * time.Second}
@@ -109,21 +109,21 @@ func (h *Handler) look(v visit) room.View {
 		view.Standing != room.StandingAnnounced {
 		return room.View{NextPoll: time.Second}
 	}
-	if d := h.keeper.Document(); v.open() && view.Standing == room.StandingQueued && d != nil && d.Waiting > 0 {
+	if d := h.keeper.Document(); v.unsettled() && view.Standing == room.StandingQueued && d != nil && d.Waiting > 0 {
 		view.Position++ // the counts do not include this place yet
 	}
 	return view
 }
 
-// describe sets the headers that tell a client how it stands.
-func (h *Handler) describe(w http.ResponseWriter, view room.View) {
-	setHeaders(w.Header(),
+// setStatusHeaders sets the headers that tell a client how it stands.
+func (h *Handler) setStatusHeaders(w http.ResponseWriter, view room.View) {
+	respond.SetHeaders(w.Header(),
 		"Wr-State", string(cmp.Or(view.Standing, "new")),
 		"Wr-Next-Poll", strconv.FormatInt(view.NextPoll.Milliseconds(), 10),
 		"Retry-After", strconv.FormatInt(wholeSeconds(jitter(view.NextPoll)), 10),
 	)
 	if view.Position > 0 {
-		setHeaders(w.Header(), "Wr-Position", strconv.FormatInt(view.Position, 10))
+		respond.SetHeaders(w.Header(), "Wr-Position", strconv.FormatInt(view.Position, 10))
 	}
 }
 
@@ -135,51 +135,141 @@ func jitter(d time.Duration) time.Duration {
 // wholeSeconds rounds up, since 0 means that a wait is not known.
 func wholeSeconds(d time.Duration) int64 { return int64((d + time.Second - 1) / time.Second) }
 
-// letPass lets somebody through without a pass.
-func (h *Handler) letPass(w http.ResponseWriter, r *http.Request, next caddyhttp.Handler, v visit, mode string) error {
-	if mode == modeShadow && h.Queue == queueWhenFull && h.rehearseDirect(r, &v) {
-		h.decided(r, "shadow_admitted")
+// forwardWithoutPass lets somebody through without a pass.
+func (h *Handler) forwardWithoutPass(w http.ResponseWriter, r *http.Request, next caddyhttp.Handler, v visit,
+	mode string) error {
+	if mode == modeShadow && h.Queue == queueWhenFull && h.admitShadowDirectly(r, &v) {
+		h.recordDecision(r, "shadow_admitted")
 		v.direct = true
-		return h.forward(w, r, next, v, varsOf(r))
+		return h.forward(w, r, next, v, request.Vars(r))
 	}
 	h.hideCookies(r)
 	site := newSiteWriter(w, r, h, v)
 	decision := "passed"
 	if mode == modeShadow {
-		decision = h.rehearse(r, site)
+		decision = h.decideShadow(r, site)
 	}
-	h.decided(r, decision)
-	if h.measures() && v.route == routeSite {
-		site.answered = h.keeper.Timed()
+	h.recordDecision(r, decision)
+	if h.measuresLatency() && v.route == routeSite {
+		site.stopTimer = h.keeper.Timed()
 	}
 	return site.serve(next)
 }
 
-// rehearseDirect reports whether the owner grants a direct admission without delaying the request noticeably.
-func (h *Handler) rehearseDirect(r *http.Request, v *visit) bool {
+// admitShadowDirectly reports whether the owner grants a direct admission without delaying the request noticeably.
+func (h *Handler) admitShadowDirectly(r *http.Request, v *visit) bool {
 	ctx, cancel := context.WithTimeout(r.Context(), refreshWait)
 	defer cancel()
 	return h.admitDirectly(r.WithContext(ctx), v).Outcome == room.OutcomeAdmitted
 }
 
-// rehearse decides as the room would, without a wait for anybody, so that line, rate and slots become those that the
+// decideShadow decides as the room would, without a wait for anybody, so that line, rate and slots become those that the
 // room would have. The site's answer sets the place that a visitor needs for that.
-func (h *Handler) rehearse(r *http.Request, site *siteWriter) string {
+func (h *Handler) decideShadow(r *http.Request, site *siteWriter) string {
 	v := site.visit
-	counts := !isPrefetch(r) && !isEarlyData(r)
-	if isNavigation(r) {
-		if h.meet(r, &v, pass.NoJS); v.fresh {
-			site.fresh = &v
+	counts := !request.IsPrefetch(r) && !request.IsEarlyData(r)
+	if request.IsNavigation(r) {
+		if h.ensurePlace(r, &v, pass.NoJS); v.placeChanged {
+			site.newPlace = &v
 		}
 	}
-	switch view := h.look(v); {
-	case view.Standing == room.StandingEligible && !v.open():
+	switch view := h.queueStatus(v); {
+	case view.Standing == room.StandingEligible && !v.unsettled():
 		if counts {
-			h.keeper.Rehearse(h.app.ctx, claimOf(&v), claimWait+ownerPatience)
+			h.keeper.Rehearse(h.app.ctx, claimOf(&v), claimWait+ownerTimeout)
 		}
 		return "shadow_admitted"
 	case r.Method != http.MethodGet && r.Method != http.MethodHead:
 		return "shadow_refused"
 	}
 	return "shadow_queued"
+}
+
+// Answers for people, not programs, who reach a protected path other than by a link: with a form, or in a frame.
+
+// serveFormRejected tells a visitor without a valid pass that their form was not sent, and leads back to the form's page.
+func (h *Handler) serveFormRejected(w http.ResponseWriter, r *http.Request, v visit) {
+	h.recordDecision(r, "refused")
+	back := h.Return
+	if from, err := url.Parse(r.Header.Get("Referer")); err == nil && from.Host == r.Host {
+		back = h.safeReturn(from.RequestURI())
+	}
+	h.renderPage(w, r, v, h.queueStatus(v), back, func(d *page.Data) { d.Trouble = "late" })
+}
+
+// serveFramePage answers in a frame, where the page must not be shown: other sites would have it under their buttons, and
+// browsers keep its cookies from it.
+func (h *Handler) serveFramePage(w http.ResponseWriter, r *http.Request) {
+	h.recordDecision(r, "queued")
+	var b bytes.Buffer
+	if err := h.page.RenderFrame(&b, page.Data{
+		Room: h.Room, RoomTitle: h.Title, Base: h.base, Return: request.LocalPath(r.URL.RequestURI()),
+		Lang: languageOf(r), Event: h.shownEvent(),
+	}); err != nil {
+		h.log.Error("render the page for frames", zap.Error(err))
+		h.writeNotReady(w)
+		return
+	}
+	respond.SetPageHeaders(w.Header(), page.FrameCSP, b.Len())
+	w.WriteHeader(http.StatusOK)
+	_, _ = w.Write(b.Bytes())
+}
+
+// crawlerRetry is when crawlers should come back, in seconds.
+const crawlerRetry = "3600"
+
+// rejectCrawler tells a crawler to come back later. Search engines keep what they know of a page that answers so for a day or
+// two; they would take the page of the waiting room for the site's own.
+func (h *Handler) rejectCrawler(w http.ResponseWriter, r *http.Request) {
+	h.recordDecision(r, "refused")
+	w.Header().Set("Retry-After", crawlerRetry)
+	problem.Crawler.Serve(w, r)
+}
+
+// servePreview responds with the event's Open Graph tags. The fetcher gets no place.
+func (h *Handler) servePreview(w http.ResponseWriter, r *http.Request) {
+	h.recordDecision(r, "preview")
+	origin := request.Origin(r)
+	preview := page.Preview{
+		Data: page.Data{Room: h.Room, RoomTitle: h.Title, Lang: languageOf(r), Event: h.shownEvent()},
+		URL:  origin + request.LocalPath(r.URL.RequestURI()),
+	}
+	if preview.Event != nil {
+		preview.Image = preview.Event.Image
+	}
+	if strings.HasPrefix(preview.Image, "/") {
+		preview.Image = origin + preview.Image
+	}
+	var b bytes.Buffer
+	if err := h.page.RenderPreview(&b, preview); err != nil {
+		h.log.Error("render the link preview", zap.Error(err))
+		h.writeNotReady(w)
+		return
+	}
+	respond.SetPageHeaders(w.Header(), page.CSP, b.Len())
+	w.WriteHeader(http.StatusOK)
+	_, _ = w.Write(b.Bytes())
+}
+
+// redirectHTMX adds HX-Redirect to the rejection of an htmx request, so that the browser opens the waiting page. htmx
+// follows this header whatever the error status; without it, version 2 silently drops the response.
+func (h *Handler) redirectHTMX(w http.ResponseWriter, r *http.Request) {
+	if !request.IsHTMX(r) {
+		return
+	}
+	if site := r.Header.Get("Sec-Fetch-Site"); site != "" && site != "same-origin" {
+		return // the browser would resolve the path against the other origin
+	}
+	if r.Method == http.MethodGet && r.Header.Get("Hx-Boosted") == "true" {
+		w.Header().Set("Hx-Redirect", request.LocalPath(r.URL.RequestURI()))
+		return
+	}
+	// The request's own URL yields only part of a page, so the visitor returns to the page that sent the request. That
+	// page may be unprotected, so reloading it would not show the waiting page.
+	target := url.URL{Path: h.base + "/page"}
+	if current, err := url.Parse(r.Header.Get("Hx-Current-Url")); err == nil && current.Host != "" {
+		target.RawQuery = url.Values{"return": {h.safeReturn(current.RequestURI())}}.Encode()
+		target.Fragment, target.RawFragment = current.Fragment, current.RawFragment
+	}
+	w.Header().Set("Hx-Redirect", target.String())
 }

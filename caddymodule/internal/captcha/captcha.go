@@ -1,4 +1,5 @@
-package caddymodule
+// Package captcha verifies CAPTCHA tokens with the siteverify API of Turnstile, hCaptcha or reCAPTCHA.
+package captcha
 
 import (
 	"context"
@@ -15,98 +16,87 @@ import (
 	"time"
 
 	"github.com/caddyserver/caddy/v2"
-	"github.com/caddyserver/caddy/v2/caddyconfig/caddyfile"
 	"github.com/caddyserver/caddy/v2/modules/caddyhttp"
 	"go.uber.org/zap"
 
+	"ticketrush/caddymodule/internal/request"
 	"ticketrush/caddymodule/page"
 	"ticketrush/caddymodule/upstream"
 )
 
-// Proof is a provider of CAPTCHAs: Turnstile, hCaptcha or reCAPTCHA (v2). Solving one is a way to skip the wait of a
-// place that does not count yet. Waiting always works as well, also while the provider is down.
-type Proof struct {
-	// URL is the provider's siteverify address, such as `https://challenges.cloudflare.com/turnstile/v0/siteverify`.
-	URL string `json:"url"`
-	// SiteKey is the public key of the site at the provider.
-	SiteKey string `json:"site_key"`
-	// Secret is the secret key: the path of a file, or a placeholder for its text such as `{file./etc/caddy/captcha}`.
-	Secret string `json:"secret"`
-}
-
-// captchaScripts are the widgets' scripts, by the word in a siteverify address that names the provider.
-var captchaScripts = map[string]string{
+// widgetScripts are the widgets' scripts, by the word in a siteverify address that names the provider.
+var widgetScripts = map[string]string{
 	"turnstile": "https://challenges.cloudflare.com/turnstile/v0/api.js",
 	"hcaptcha":  "https://js.hcaptcha.com/1/api.js",
 	"recaptcha": "https://www.google.com/recaptcha/api.js",
 }
 
 const (
-	captchaPatience  = 3 * time.Second // a visitor waits for the provider's answer
-	captchaCallsMax  = 64              // at once; further ones wait for their turn
-	captchaAnswerMax = 64 << 10
-	captchaLogEvery  = time.Minute
+	verifyTimeout    = 3 * time.Second // a visitor waits for the provider's answer
+	maxConns         = 64              // at once; further ones wait for their turn
+	maxResponseBytes = 64 << 10
+	warnInterval     = time.Minute
 )
 
-// captcha asks a provider about the tokens of its widget. It is safe for concurrent use.
-type captcha struct {
-	shown  page.Captcha // what the page needs for the widget
-	url    string
-	secret string
-	client *http.Client
-	log    *zap.Logger
-	logged atomic.Int64 // Unix ms of the last warning
+// Verifier asks a provider about the tokens of its widget. It is safe for concurrent use.
+type Verifier struct {
+	widget      page.Captcha // what the page needs for the widget
+	url         string
+	secret      string
+	client      *http.Client
+	log         *zap.Logger
+	lastWarning atomic.Int64 // Unix ms of the last warning
 }
 
 // provision reads the secret. It asks the provider nothing.
-func (p *Proof) provision(log *zap.Logger) (*captcha, error) {
-	c := &captcha{log: log}
+func New(verifyURL, siteKey, secret string, log *zap.Logger) (*Verifier, error) {
+	c := &Verifier{log: log}
 	for _, setting := range []struct {
 		name, text string
 		into       *string
-	}{{"URL", p.URL, &c.url}, {"site key", p.SiteKey, &c.shown.SiteKey}} {
+	}{{"URL", verifyURL, &c.url}, {"site key", siteKey, &c.widget.SiteKey}} {
 		text, err := caddy.NewReplacer().ReplaceOrErr(setting.text, true, true)
 		if err != nil {
 			return nil, fmt.Errorf("the %s: %w", setting.name, err)
 		}
 		*setting.into = strings.TrimSpace(text)
 	}
-	for name, script := range captchaScripts {
+	for name, script := range widgetScripts {
 		if strings.Contains(strings.ToLower(c.url), name) {
-			c.shown.Provider, c.shown.Script = name, script
+			c.widget.Provider, c.widget.Script = name, script
 		}
 	}
 	at, err := url.Parse(c.url)
-	if err != nil || c.shown.Provider == "" || at.Scheme != "https" && !isLoopback(at.Host) {
+	if err != nil || c.widget.Provider == "" || at.Scheme != "https" && !request.IsLoopback(at.Host) {
 		return nil, fmt.Errorf("%q: want https:// and the siteverify address of Turnstile, hCaptcha or reCAPTCHA, such as "+
 			"https://challenges.cloudflare.com/turnstile/v0/siteverify", c.url)
 	}
-	secret, err := upstream.Secret(p.Secret)
+	secret, err = upstream.Secret(secret)
 	if err != nil {
 		return nil, fmt.Errorf("the secret: %w", err)
 	}
-	if c.secret = strings.TrimSpace(secret); c.shown.SiteKey == "" {
+	if c.secret = strings.TrimSpace(secret); c.widget.SiteKey == "" {
 		return nil, errors.New("the site key is empty")
 	}
 	transport := http.DefaultTransport.(*http.Transport).Clone()
-	transport.MaxConnsPerHost = captchaCallsMax
-	c.client = &http.Client{Transport: transport, Timeout: captchaPatience}
+	transport.MaxConnsPerHost = maxConns
+	c.client = &http.Client{Transport: transport, Timeout: verifyTimeout}
 	c.client.CheckRedirect = func(*http.Request, []*http.Request) error {
 		return http.ErrUseLastResponse // the secret is for nobody else
 	}
 	return c, nil
 }
 
-// widget returns what the page needs to offer a CAPTCHA; nil without a provider.
-func (c *captcha) widget() *page.Captcha {
+// Widget returns what the page needs to offer a CAPTCHA; nil without a provider.
+func (c *Verifier) Widget() *page.Captcha {
 	if c == nil {
 		return nil
 	}
-	return &c.shown
+	return &c.widget
 }
 
-// verdict is the answer of siteverify, as far as all three providers give it.
-type verdict struct {
+// siteverifyResponse is the answer of siteverify, as far as all three providers give it.
+type siteverifyResponse struct {
 	Success  bool     `json:"success"`
 	Hostname string   `json:"hostname"`
 	Errors   []string `json:"error-codes"`
@@ -118,9 +108,9 @@ type verdict struct {
 // overQuotaMessage matches the message with which reCAPTCHA reports success for every token once its quota is used up.
 var overQuotaMessage = regexp.MustCompile(`(?i)over (\w+ )?free quota`)
 
-// ourFault reports whether an error code is about the configuration or the provider. Operators need not hear of
+// isOperatorError reports whether an error code is about the configuration or the provider. Operators need not hear of
 // visitors' faults: tokens that are made up, used before, or expired.
-func ourFault(code string) bool {
+func isOperatorError(code string) bool {
 	switch code {
 	case "bad-request", "internal-error", "sitekey-secret-mismatch", "not-using-dummy-passcode":
 		return true
@@ -129,28 +119,27 @@ func ourFault(code string) bool {
 }
 
 // captchaSolved reports whether the provider confirms the token of its widget. Any trouble is a no: the visitor waits.
-func (h *Handler) captchaSolved(ctx context.Context, r *http.Request, token string) bool {
-	c := h.captcha
+func (c *Verifier) Solved(ctx context.Context, r *http.Request, token string) bool {
 	if c == nil || token == "" {
 		return false
 	}
 	ip, _ := caddyhttp.GetVar(r.Context(), caddyhttp.ClientIPVarKey).(string)
-	v, err := c.ask(ctx, token, ip)
-	host := hostName(r.Host)
+	v, err := c.siteverify(ctx, token, ip)
+	host := request.HostName(r.Host)
 	switch {
 	case err != nil && ctx.Err() == nil:
 		c.warn("the CAPTCHA provider does not answer; visitors wait instead", zap.Error(err))
 	case v.overQuota:
 		c.warn("reCAPTCHA is over its quota and verifies no tokens; visitors wait instead: enable billing for its " +
 			"Google Cloud project, or use another provider")
-	case slices.ContainsFunc(v.Errors, ourFault):
+	case slices.ContainsFunc(v.Errors, isOperatorError):
 		c.warn("the CAPTCHA provider refuses the question: check the site key and the secret",
 			zap.Strings("codes", v.Errors))
 	case !v.Success:
 	case len(v.Errors) > 0:
 		c.warn("the CAPTCHA provider reports success with error codes; visitors wait instead: check your account there",
 			zap.Strings("codes", v.Errors))
-	case v.Score != nil && c.shown.Provider == "recaptcha":
+	case v.Score != nil && c.widget.Provider == "recaptcha":
 		c.warn("reCAPTCHA returned a score, as v3 keys do, which also report success for bots; visitors wait instead: " +
 			"configure proof with the keys of a v2 checkbox, or use another provider")
 	case v.Hostname != "" && v.Hostname != "not-provided" && !strings.EqualFold(v.Hostname, host):
@@ -161,53 +150,43 @@ func (h *Handler) captchaSolved(ctx context.Context, r *http.Request, token stri
 	return false
 }
 
-// ask sends the question.
-func (c *captcha) ask(ctx context.Context, token, ip string) (v verdict, err error) {
+// siteverify sends the question.
+func (c *Verifier) siteverify(ctx context.Context, token, ip string) (v siteverifyResponse, err error) {
 	form := url.Values{"secret": {c.secret}, "response": {token}}
 	if ip != "" {
 		form.Set("remoteip", ip)
 	}
-	if c.shown.Provider == "hcaptcha" {
-		form.Set("sitekey", c.shown.SiteKey)
+	if c.widget.Provider == "hcaptcha" {
+		form.Set("sitekey", c.widget.SiteKey)
 	}
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, c.url, strings.NewReader(form.Encode()))
 	if err != nil {
 		return v, err
 	}
 	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	answer, err := c.client.Do(r)
+	resp, err := c.client.Do(r)
 	if err != nil {
 		return v, err
 	}
-	defer answer.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(answer.Body, captchaAnswerMax))
+	defer resp.Body.Close()
+	text, err := io.ReadAll(io.LimitReader(resp.Body, maxResponseBytes))
 	if err != nil {
 		return v, err
 	}
-	if c.shown.Provider == "recaptcha" &&
-		(answer.StatusCode == http.StatusTooManyRequests || overQuotaMessage.Match(text)) {
-		return verdict{overQuota: true}, nil
+	if c.widget.Provider == "recaptcha" &&
+		(resp.StatusCode == http.StatusTooManyRequests || overQuotaMessage.Match(text)) {
+		return siteverifyResponse{overQuota: true}, nil
 	}
 	if err := json.Unmarshal(text, &v); err != nil {
-		return verdict{}, fmt.Errorf("status %d, and no JSON: %w", answer.StatusCode, err)
+		return siteverifyResponse{}, fmt.Errorf("status %d, and no JSON: %w", resp.StatusCode, err)
 	}
 	return v, nil
 }
 
 // warn logs once a minute at most: in a rush there may be a thousand reasons a second.
-func (c *captcha) warn(text string, fields ...zap.Field) {
-	now, last := time.Now().UnixMilli(), c.logged.Load()
-	if now-last >= captchaLogEvery.Milliseconds() && c.logged.CompareAndSwap(last, now) {
+func (c *Verifier) warn(text string, fields ...zap.Field) {
+	now, last := time.Now().UnixMilli(), c.lastWarning.Load()
+	if now-last >= warnInterval.Milliseconds() && c.lastWarning.CompareAndSwap(last, now) {
 		c.log.Warn(text, fields...)
 	}
-}
-
-// parseProof reads `proof <siteverify URL> <site key> <secret>`.
-func (h *Handler) parseProof(d *caddyfile.Dispenser) error {
-	h.Proof = new(Proof)
-	if !d.AllArgs(&h.Proof.URL, &h.Proof.SiteKey, &h.Proof.Secret) {
-		return d.Err("proof takes the provider's siteverify address, the site key, and the secret: " +
-			"proof https://challenges.cloudflare.com/turnstile/v0/siteverify 0x4AAA… {file./etc/caddy/captcha.secret}")
-	}
-	return nil
 }

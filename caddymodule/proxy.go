@@ -1,15 +1,19 @@
 package caddymodule
 
 import (
-	"cmp"
 	"io"
 	"net/http"
-	"net/url"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/caddyserver/caddy/v2/modules/caddyhttp"
 	"go.uber.org/zap"
+
+	"ticketrush/caddymodule/botfilter"
+	"ticketrush/caddymodule/internal/problem"
+	"ticketrush/caddymodule/internal/request"
+	"ticketrush/caddymodule/internal/respond"
 )
 
 // route is how a request reached the room, which limits what the room can do with the response.
@@ -49,7 +53,7 @@ func (h *Handler) serveCheck(w http.ResponseWriter, r *http.Request) error {
 // visitor who may enter by now is redirected to the same URL.
 func (h *Handler) serveWait(w http.ResponseWriter, r *http.Request) error {
 	return h.guardForwarded(w, r, routeRelay, func(w http.ResponseWriter, r *http.Request) error {
-		w.Header().Set("Location", localPath(r.URL.RequestURI()))
+		w.Header().Set("Location", request.LocalPath(r.URL.RequestURI()))
 		w.WriteHeader(http.StatusTemporaryRedirect)
 		return nil
 	})
@@ -58,68 +62,32 @@ func (h *Handler) serveWait(w http.ResponseWriter, r *http.Request) error {
 // guardForwarded turns r into the forwarded request and guards it. allow stands in for the site.
 func (h *Handler) guardForwarded(w http.ResponseWriter, r *http.Request, route route,
 	allow caddyhttp.HandlerFunc) error {
-	if fix := becomeForwarded(r); fix != "" {
-		if _, logged := h.use.loggedFixes.LoadOrStore(fix, true); !logged {
+	if fix := request.ApplyForwarded(r); fix != "" {
+		if _, logged := h.shared.loggedFixes.LoadOrStore(fix, true); !logged {
 			h.log.Error("forward auth is misconfigured, so all its requests are rejected: "+fix,
 				zap.String("room", h.Room), zap.String("proxy", r.RemoteAddr))
 		}
-		problem{Type: "/problems/forward-auth", Title: "This endpoint is for a trusted proxy",
-			Status: http.StatusForbidden, Detail: "For the operator: " + fix + "."}.write(w)
+		problem.ForwardAuth.WithDetail("For the operator: " + fix + ".").Write(w)
 		return nil
 	}
 	auth := &authWriter{ResponseWriterWrapper: caddyhttp.ResponseWriterWrapper{ResponseWriter: w}, route: route}
 	return h.guard(auth, r, caddyhttp.HandlerFunc(func(w http.ResponseWriter, r *http.Request) error {
 		auth.allowed = true
 		return allow(w, r)
-	}), varsOf(r), route)
-}
-
-// becomeForwarded gives r the method, URI and host of the forwarded request. It changes r in place, as Caddy's rewrite
-// does, so that placeholders follow. If it cannot, it returns what the operator has to fix.
-func becomeForwarded(r *http.Request) (fix string) {
-	if trusted, _ := caddyhttp.GetVar(r.Context(), caddyhttp.TrustedProxyVarKey).(bool); !trusted {
-		return "add the proxy's address to trusted_proxies in Caddy's global option servers"
-	}
-	uri, sameURI := forwardedValue(r, "X-Forwarded-Uri", "X-Original-Uri")
-	method, sameMethod := forwardedValue(r, "X-Forwarded-Method", "X-Original-Method")
-	if !sameURI || !sameMethod {
-		return "have the proxy overwrite X-Forwarded-Uri and X-Forwarded-Method, and remove X-Original-URI and " +
-			"X-Original-Method"
-	}
-	target, err := url.ParseRequestURI(uri)
-	if err != nil || !strings.HasPrefix(uri, "/") {
-		return "have the proxy send the path and query of the original request in X-Forwarded-Uri"
-	}
-	*r.URL, r.RequestURI = *target, uri
-	r.Method, r.Host = cmp.Or(method, r.Method), cmp.Or(r.Header.Get("X-Forwarded-Host"), r.Host)
-	return ""
-}
-
-// forwardedValue returns the value of a header that proxies know under two names. If the values differ, the client has
-// sent one of them, and same is false.
-func forwardedValue(r *http.Request, name, otherName string) (value string, same bool) {
-	for _, values := range [][]string{r.Header[name], r.Header[otherName]} {
-		for _, next := range values {
-			if value != "" && next != value {
-				return "", false
-			}
-			value = next
-		}
-	}
-	return value, true
+	}), request.Vars(r), route)
 }
 
 // isAuthSubrequest reports whether a proxy seems to use the protected site itself as its auth endpoint, and logs the
 // fix once. Such a proxy would take the waiting page's 2xx for an admission.
 func (h *Handler) isAuthSubrequest(r *http.Request) bool {
-	uri, same := forwardedValue(r, "X-Forwarded-Uri", "X-Original-Uri")
+	uri, same := request.ForwardedValue(r, "X-Forwarded-Uri", "X-Original-Uri")
 	original, _ := r.Context().Value(caddyhttp.OriginalRequestCtxKey).(http.Request)
 	// For the front page the URIs are equal, if the auth endpoint is "/". The forwarded method reveals that case.
 	frontPage := uri == "/" && r.Header.Get("X-Forwarded-Method") != ""
 	if same && (uri == "" || uri == original.RequestURI && !frontPage) {
 		return false
 	}
-	if _, logged := h.use.loggedFixes.LoadOrStore("endpoint", true); !logged {
+	if _, logged := h.shared.loggedFixes.LoadOrStore("endpoint", true); !logged {
 		h.log.Error("a proxy seems to use the protected site as its auth endpoint, so the waiting page has status 401: "+
 			"point forward auth at "+h.base+"/check, or have a plain proxy remove X-Forwarded-Uri and X-Original-URI",
 			zap.String("room", h.Room), zap.String("proxy", r.RemoteAddr))
@@ -145,7 +113,7 @@ func (w *authWriter) WriteHeader(status int) {
 	h := w.Header()
 	if w.allowed {
 		for i, cookie := range h["Set-Cookie"] {
-			setHeaders(h, "Wr-Set-Cookie-"+strconv.Itoa(i+1), cookie, "Wr-Cache-Control", "no-store, private")
+			respond.SetHeaders(h, "Wr-Set-Cookie-"+strconv.Itoa(i+1), cookie, "Wr-Cache-Control", "no-store, private")
 		}
 	} else if status < http.StatusMultipleChoices || !w.route.reachesClient() {
 		status = http.StatusUnauthorized
@@ -166,4 +134,66 @@ func (w *authWriter) Write(b []byte) (int, error) {
 func (w *authWriter) ReadFrom(r io.Reader) (int64, error) {
 	w.WriteHeader(http.StatusOK)
 	return w.ResponseWriterWrapper.ReadFrom(r)
+}
+
+// untrustedProxy describes a peer that appears to be a proxy missing from trusted_proxies.
+type untrustedProxy struct {
+	Address string `json:"address"`
+	Warning string `json:"warning"`
+}
+
+// A network with a fifth of all places, and at least 200, is more likely an untrusted proxy than a crowd.
+const (
+	proxyPlaces = 200
+	proxyShare  = 5
+)
+
+// detectLocalProxy reports an untrusted proxy on a loopback or private address. One request is enough evidence, because
+// clients on the internet cannot connect from there.
+func (h *Handler) detectLocalProxy(r *http.Request) {
+	if !request.IsForwardedByUntrusted(r) {
+		return
+	}
+	addr, counted := h.clientAddr(r)
+	switch {
+	case !botfilter.Local(addr):
+	case counted:
+		h.reportProxy(r, "all visitors share its free places")
+	default:
+		h.reportProxy(r, "the bot filter does not limit any network")
+	}
+}
+
+// suspectProxy reports an untrusted proxy on a public address. Any client can send X-Forwarded-For, so the network must
+// also have a large share of the places.
+func (h *Handler) suspectProxy(r *http.Request, used botfilter.Usage) {
+	all := h.shared.counted.Add(1)
+	if used.Network >= proxyPlaces && int64(used.Network)*proxyShare >= all && request.IsForwardedByUntrusted(r) {
+		h.reportProxy(r, "all visitors share its free places")
+	}
+}
+
+// proxyDelay is a delay that an address reaches with about 30 places beyond its allowance.
+const proxyDelay = 2 * time.Minute
+
+// suspectDelayedProxy reports an untrusted proxy by the delay of its address, which keeps it from reaching proxyPlaces.
+func (h *Handler) suspectDelayedProxy(r *http.Request, delay time.Duration) {
+	if delay >= proxyDelay && request.IsForwardedByUntrusted(r) {
+		h.reportProxy(r, "all visitors share the limit of one address")
+	}
+}
+
+// reportProxy logs the request's peer and stores it for the admin API, once per room and configuration.
+func (h *Handler) reportProxy(r *http.Request, consequence string) {
+	if h.shared.proxy.Load() != nil {
+		return
+	}
+	proxy := &untrustedProxy{
+		Address: request.HostName(r.RemoteAddr),
+		Warning: "visitors arrive through a proxy that Caddy does not trust, so " + consequence +
+			"; if the proxy is yours, add it to trusted_proxies in the global option servers",
+	}
+	if h.shared.proxy.CompareAndSwap(nil, proxy) {
+		h.log.Warn(proxy.Warning, zap.String("room", h.Room), zap.String("address", proxy.Address))
+	}
 }

@@ -1,4 +1,5 @@
-package caddymodule
+// Package routecheck verifies that Caddy's routes deliver the requests for a room's endpoints to its handler.
+package routecheck
 
 import (
 	"context"
@@ -11,34 +12,36 @@ import (
 	"github.com/caddyserver/caddy/v2/modules/caddyhttp"
 )
 
-// reached refuses a configuration where the page's own addresses do not come to the room, as within `handle /buy/*`:
+// RoomOf returns the name of the room that a handler serves. ok is false for other kinds of handlers.
+type RoomOf func(caddyhttp.MiddlewareHandler) (room string, ok bool)
+
+// checkRoutes refuses a configuration where the page's own addresses do not come to the room, as within `handle /buy/*`:
 // the page would have no style, and nobody would ever get in.
-func (a *App) reached() error {
-	app, err := a.ctx.AppIfConfigured("http")
+func Check(ctx caddy.Context, roomOf RoomOf) error {
+	app, err := ctx.AppIfConfigured("http")
 	if err != nil {
 		return nil //nolint:nilerr // without it there are no sites
 	}
 	var errs []error
 	for _, server := range app.(*caddyhttp.App).Servers {
-		errs = append(errs, siteReached(server.Routes))
+		errs = append(errs, checkSite(server.Routes, roomOf))
 	}
 	return errors.Join(errs...)
 }
 
-// siteReached looks at the routes of one site, and at each site that is below them.
-func siteReached(routes caddyhttp.RouteList) error {
+// checkSite looks at the routes of one site, and at each site that is below them.
+func checkSite(routes caddyhttp.RouteList, roomOf RoomOf) error {
 	rooms, errs := map[string]bool{}, []error(nil)
 	var walk func(caddyhttp.RouteList, []caddyhttp.MatcherSets)
 	walk = func(routes caddyhttp.RouteList, above []caddyhttp.MatcherSets) {
 		for _, route := range routes {
 			on := append(above[:len(above):len(above)], route.MatcherSets)
 			for _, handler := range route.Handlers {
-				switch h := handler.(type) {
-				case *Handler:
-					rooms[h.Room] = rooms[h.Room] || allLet(on, h.base+"/frontier")
-				case *caddyhttp.Subroute:
-					if ofHosts(route.MatcherSets) {
-						errs = append(errs, siteReached(h.Routes))
+				if room, ok := roomOf(handler); ok {
+					rooms[room] = rooms[room] || allMatch(on, "/.wr/v1/"+room+"/frontier")
+				} else if h, ok := handler.(*caddyhttp.Subroute); ok {
+					if matchesHost(route.MatcherSets) {
+						errs = append(errs, checkSite(h.Routes, roomOf))
 					} else {
 						walk(h.Routes, on)
 					}
@@ -57,7 +60,7 @@ func siteReached(routes caddyhttp.RouteList) error {
 	return errors.Join(errs...)
 }
 
-func ofHosts(sets caddyhttp.MatcherSets) bool {
+func matchesHost(sets caddyhttp.MatcherSets) bool {
 	for _, set := range sets {
 		for _, matcher := range set {
 			if _, ok := matcher.(*caddyhttp.MatchHost); ok {
@@ -68,31 +71,31 @@ func ofHosts(sets caddyhttp.MatcherSets) bool {
 	return false
 }
 
-// allLet reports whether a path gets through matchers. Those that look at something else may let it.
-func allLet(all []caddyhttp.MatcherSets, path string) bool {
+// allMatch reports whether a path gets through matchers. Those that look at something else may let it.
+func allMatch(all []caddyhttp.MatcherSets, path string) bool {
 	for _, sets := range all {
-		let := len(sets) == 0
+		matched := len(sets) == 0
 		for _, set := range sets {
-			let = let || setLets(set, path)
+			matched = matched || setMatches(set, path)
 		}
-		if !let {
+		if !matched {
 			return false
 		}
 	}
 	return true
 }
 
-func setLets(set caddyhttp.MatcherSet, path string) bool {
+func setMatches(set caddyhttp.MatcherSet, path string) bool {
 	ctx := context.WithValue(context.Background(), caddy.ReplacerCtxKey, caddy.NewReplacer())
 	r := (&http.Request{Method: http.MethodGet, URL: &url.URL{Path: path}, Header: http.Header{}}).WithContext(ctx)
 	for _, matcher := range set {
 		switch m := matcher.(type) {
 		case *caddyhttp.MatchPath:
-			if let, err := m.MatchWithError(r); err != nil || !let {
+			if matched, err := m.MatchWithError(r); err != nil || !matched {
 				return false
 			}
 		case *caddyhttp.MatchPathRE:
-			if let, err := m.MatchWithError(r); err != nil || !let {
+			if matched, err := m.MatchWithError(r); err != nil || !matched {
 				return false
 			}
 		}

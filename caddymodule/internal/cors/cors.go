@@ -1,4 +1,5 @@
-package caddymodule
+// Package cors implements CORS and cross-origin request protection for a room's endpoints.
+package cors
 
 import (
 	"fmt"
@@ -7,34 +8,22 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/caddyserver/caddy/v2/caddyconfig/caddyfile"
 	"golang.org/x/net/idna"
+
+	"ticketrush/caddymodule/internal/respond"
 )
 
 const (
-	// corsExposedHeaders are the room's response headers that a script on another origin may read.
-	corsExposedHeaders = "Retry-After, Etag, Wr-State, Wr-Position, Wr-Next-Poll, Wr-Frontier-Key"
-	// corsMethods includes those that the endpoint enter takes over from a redirected request.
-	corsMethods = "GET, HEAD, POST, PUT, PATCH, DELETE"
-	// corsMaxAge is how long a browser may cache a preflight, in seconds.
-	corsMaxAge = "7200"
+	// exposedHeaders are the room's response headers that a script on another origin may read.
+	exposedHeaders = "Retry-After, Etag, Wr-State, Wr-Position, Wr-Next-Poll, Wr-Frontier-Key"
+	// allowedMethods includes those that the endpoint enter takes over from a redirected request.
+	allowedMethods = "GET, HEAD, POST, PUT, PATCH, DELETE"
+	// maxAge is how long a browser may cache a preflight, in seconds.
+	maxAge = "7200"
 )
 
-// parseOrigins reads `origins <origin...>`.
-func (h *Handler) parseOrigins(d *caddyfile.Dispenser) error {
-	if h.Origins = d.RemainingArgs(); len(h.Origins) == 0 {
-		return d.Err("origins takes one or more origins: origins https://www.example.com")
-	}
-	for _, origin := range h.Origins {
-		if err := checkOrigin(origin); err != nil {
-			return refuse(d, err)
-		}
-	}
-	return nil
-}
-
-// checkOrigin rejects a value that no browser would send as its Origin header, since it could never match.
-func checkOrigin(origin string) error {
+// CheckOrigin rejects a value that no browser would send as its Origin header, since it could never match.
+func CheckOrigin(origin string) error {
 	if strings.Contains(origin, "*") {
 		return fmt.Errorf("origins %q: wildcards are not allowed, because requests carry credentials; list each origin, "+
 			"such as https://www.example.com", origin)
@@ -73,45 +62,45 @@ func canonicalOrigin(text string) string {
 }
 
 // provisionOrigins builds the cross-origin check of the POST endpoints, which exempts Origins.
-func (h *Handler) provisionOrigins() error {
-	h.cross = http.NewCrossOriginProtection()
-	for _, origin := range h.Origins {
-		if err := checkOrigin(origin); err != nil {
-			return err
+func NewProtection(origins []string) (*http.CrossOriginProtection, error) {
+	protection := http.NewCrossOriginProtection()
+	for _, origin := range origins {
+		if err := CheckOrigin(origin); err != nil {
+			return nil, err
 		}
-		if err := h.cross.AddTrustedOrigin(origin); err != nil {
-			return fmt.Errorf("origins: %w", err)
+		if err := protection.AddTrustedOrigin(origin); err != nil {
+			return nil, fmt.Errorf("origins: %w", err)
 		}
 	}
-	return nil
+	return protection, nil
 }
 
 // allowOrigin sets the CORS headers if the request's origin is one of Origins, and reports whether it is. Call it only
 // for responses that the room writes: the site sets its own.
-func (h *Handler) allowOrigin(w http.ResponseWriter, r *http.Request) bool {
-	if len(h.Origins) == 0 {
+func Allow(origins []string, w http.ResponseWriter, r *http.Request) bool {
+	if len(origins) == 0 {
 		return false
 	}
 	w.Header().Add("Vary", "Origin") // also without a match, because shared caches store the frontier
 	origin := r.Header.Get("Origin")
-	if !slices.Contains(h.Origins, origin) {
+	if !slices.Contains(origins, origin) {
 		return false
 	}
-	setHeaders(w.Header(),
+	respond.SetHeaders(w.Header(),
 		"Access-Control-Allow-Origin", origin,
 		"Access-Control-Allow-Credentials", "true",
-		"Access-Control-Expose-Headers", corsExposedHeaders,
+		"Access-Control-Expose-Headers", exposedHeaders,
 	)
 	return true
 }
 
 // handleCORS sets the CORS headers for one of the room's endpoints. It reports whether the request was a preflight from
 // an allowed origin, to which it has responded.
-func (h *Handler) handleCORS(w http.ResponseWriter, r *http.Request) bool {
-	if !h.allowOrigin(w, r) || r.Method != http.MethodOptions || r.Header.Get("Access-Control-Request-Method") == "" {
+func Handle(origins []string, w http.ResponseWriter, r *http.Request) bool {
+	if !Allow(origins, w, r) || r.Method != http.MethodOptions || r.Header.Get("Access-Control-Request-Method") == "" {
 		return false
 	}
-	setHeaders(w.Header(), "Access-Control-Allow-Methods", corsMethods, "Access-Control-Max-Age", corsMaxAge)
+	respond.SetHeaders(w.Header(), "Access-Control-Allow-Methods", allowedMethods, "Access-Control-Max-Age", maxAge)
 	// The origin is trusted, and its HTTP client may add headers of its own, such as those for tracing.
 	if requested := r.Header.Get("Access-Control-Request-Headers"); requested != "" {
 		w.Header().Set("Access-Control-Allow-Headers", requested)

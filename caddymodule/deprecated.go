@@ -1,0 +1,4 @@
+package caddymodule
+
+// Deprecated: Use Captcha.
+type Proof = Captcha

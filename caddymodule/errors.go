@@ -1,0 +1,129 @@
+package caddymodule
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+
+	"ticketrush/caddymodule/internal/problem"
+	"ticketrush/caddymodule/line"
+	"ticketrush/pass"
+	"ticketrush/room"
+	"ticketrush/room/host"
+)
+
+// writeError turns a room's error into the problem that a client gets.
+func (h *Handler) writeError(w http.ResponseWriter, err error) {
+	if p, _, ok := handoverProblem(err); ok {
+		p.Write(w)
+		return
+	}
+	p := problem.PassInvalid.WithJoin(h.base + "/join")
+	switch {
+	case errors.Is(err, host.ErrNotReady), errors.Is(err, room.ErrAway),
+		errors.Is(err, context.DeadlineExceeded), line.Unfit(err):
+		h.writeNotReady(w)
+		return
+	case errors.Is(err, room.ErrClosed):
+		p = problem.QueueClosed
+	case errors.Is(err, errOtherBrowser):
+		p = problem.OtherBrowser.WithJoin(h.base + "/join")
+	case errors.Is(err, room.ErrFlooded):
+		p = problem.TooManyJoins
+	case errors.Is(err, room.ErrBanned):
+		p = problem.AdmissionRevoked
+	case errors.Is(err, room.ErrOldPass):
+		p.Title = "This pass was renewed elsewhere: claim again"
+	case errors.Is(err, room.ErrStay):
+		p = problem.LongestStay
+	case err != nil:
+		p.Detail = fmt.Sprint(err)
+	}
+	p.Write(w)
+}
+
+// rejectSignature answers a claim that does not come from the place's browser. The page says the same in words to somebody
+// without JavaScript.
+func (h *Handler) rejectSignature(w http.ResponseWriter, r *http.Request, v *visit, in *input, err error) {
+	if in.form {
+		w.Header().Set("Cache-Control", "no-store, private")
+		http.Redirect(w, r, h.safeReturn(in.back), http.StatusSeeOther)
+		return
+	}
+	p := problem.ProofRequired.WithDetail(err.Error() + ".")
+	switch {
+	case errors.Is(err, errOtherBrowser):
+		p = problem.OtherBrowser.WithJoin(h.base + "/join")
+	case errors.Is(err, errSignatureInvalid):
+		p = p.As(problem.ProofInvalid)
+	}
+	p.Challenge = h.challenge(v)
+	p.Write(w)
+}
+
+// writeNotReady is the answer while the room's log is not read, or cannot be written.
+func (h *Handler) writeNotReady(w http.ResponseWriter) {
+	w.Header().Set("Wr-State", "paused")
+	problem.NotReady.Write(w)
+}
+
+func (h *Handler) writeNoPlace(w http.ResponseWriter) {
+	if _, ready := h.keeper.Edition(); !ready {
+		h.writeNotReady(w)
+		return
+	}
+	problem.NoPlace.WithJoin(h.base + "/join").Write(w)
+}
+
+// writeDrawError answers why there is nothing to prove; false when there is no error.
+func (h *Handler) writeDrawError(w http.ResponseWriter, err error) bool {
+	switch {
+	case err == nil:
+		return false
+	case errors.Is(err, host.ErrNoDraw):
+		detail := "The room has held no draw, or this place was not in it: it was given after the lobby, or came too late " +
+			"for the draw."
+		if k := h.keeper; k.Phase() == room.PhaseLobby || k.Phase() == room.PhaseDrawing {
+			detail = "The draw is held when the lobby ends."
+		}
+		problem.NoDraw.WithDetail(detail).Write(w)
+	default:
+		h.writeError(w, err)
+	}
+	return true
+}
+
+// handoverProblems are what clients get for errors about a place that goes to another device. A wrong code has one:
+// nobody learns whether it once was a right one.
+var handoverProblems = []struct {
+	errs    []error
+	problem problem.Document
+	text    string // of the page
+}{
+	{[]error{room.ErrHandedOver}, problem.PlaceMoved, "p_moved"},
+	{[]error{pass.ErrHandoverCode, room.ErrNoOffer}, problem.HandoverCode, "hand_wrong"},
+	{[]error{pass.ErrAccessCode, room.ErrCodeUnknown, room.ErrCodeRevoked, room.ErrCodeUsed}, problem.AccessCode,
+		"hand_used"},
+	{[]error{room.ErrTries, room.ErrOffersFull}, problem.HandoverBusy, "busy"},
+	{[]error{room.ErrInside, errInsideHere}, problem.PlaceInside, "hand_inside"},
+	{[]error{room.ErrHandoverMax}, problem.HandoverLimit, "hand_limit"},
+	{[]error{errUnsettled}, problem.PlaceUnsettled, "hand_early"},
+}
+
+// handoverProblem turns such an error into the problem that a client gets, and the key of what the page says; false
+// when it is about something else.
+func handoverProblem(err error) (p problem.Document, text string, ok bool) {
+	for _, known := range handoverProblems {
+		for _, is := range known.errs {
+			if !errors.Is(err, is) {
+				continue
+			}
+			if known.problem.Detail == "" {
+				known.problem.Detail = err.Error() + ". Without a code you can join the line as everybody does."
+			}
+			return known.problem, known.text, true
+		}
+	}
+	return p, "busy", false
+}

@@ -1,0 +1,228 @@
+// Package admin implements the waiting room's routes in Caddy's admin API. caddymodule.Admin documents them.
+package admin
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"reflect"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/caddyserver/caddy/v2"
+	"github.com/prometheus/client_golang/prometheus"
+	dto "github.com/prometheus/client_model/go"
+
+	"ticketrush/caddymodule/internal/respond"
+	"ticketrush/caddymodule/line"
+	"ticketrush/room"
+)
+
+// BasePath is the path of the list of rooms.
+const BasePath = "/waiting_room/rooms"
+
+// maxBodyBytes limits the size of a request body.
+const maxBodyBytes = 16 << 10
+
+// FilterFunc serves the report on a room's bot filter, which depends on the site's configuration.
+type FilterFunc func(http.ResponseWriter, *http.Request, *line.Keeper) error
+
+// Routes returns the routes of the API.
+func Routes(serveFilter FilterFunc) []caddy.AdminRoute {
+	return []caddy.AdminRoute{
+		{Pattern: BasePath, Handler: caddy.AdminHandlerFunc(listRooms)},
+		{Pattern: BasePath + "/", Handler: caddy.AdminHandlerFunc(func(w http.ResponseWriter, r *http.Request) error {
+			return serveRoom(w, r, serveFilter)
+		})},
+	}
+}
+
+func listRooms(w http.ResponseWriter, r *http.Request) error {
+	if r.Method != http.MethodGet {
+		return Errorf(http.StatusMethodNotAllowed, "use GET")
+	}
+	var all []*line.Keeper
+	line.Rooms.Range(func(_, value any) bool { // a reload waits for this
+		all = append(all, value.(*line.Keeper))
+		return true
+	})
+	rooms := make([]Room, len(all))
+	var wg sync.WaitGroup
+	for i, k := range all {
+		wg.Go(func() { rooms[i] = Describe(r.Context(), k) })
+	}
+	wg.Wait()
+	slices.SortFunc(rooms, func(a, b Room) int { return strings.Compare(a.Room, b.Room) })
+	respond.JSON(w, http.StatusOK, map[string]any{"rooms": rooms})
+	return nil
+}
+
+func serveRoom(w http.ResponseWriter, r *http.Request, serveFilter FilterFunc) error {
+	name, action, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, BasePath+"/"), "/")
+	var k *line.Keeper
+	line.Rooms.Range(func(key, value any) bool {
+		if key == name {
+			k = value.(*line.Keeper)
+		}
+		return k == nil
+	})
+	if k == nil {
+		return Errorf(http.StatusNotFound, "no room %q here", name)
+	}
+	if action == "" && r.Method == http.MethodGet {
+		respond.JSON(w, http.StatusOK, Describe(r.Context(), k))
+		return nil
+	}
+	if action == "filter" && r.Method == http.MethodGet {
+		return serveFilter(w, r, k)
+	}
+	if r.Method != http.MethodPost {
+		return Errorf(http.StatusMethodNotAllowed, "use POST")
+	}
+	var c roomChange
+	if r.ContentLength != 0 {
+		dec := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxBodyBytes))
+		dec.DisallowUnknownFields()
+		if err := dec.Decode(&c); err != nil {
+			return Errorf(http.StatusBadRequest, "the body: %s", explainJSONError(err))
+		}
+		if _, err := dec.Token(); !errors.Is(err, io.EOF) {
+			return Errorf(http.StatusBadRequest, "the body: one JSON object is wanted, and there is more")
+		}
+	}
+	if c.Action = action; c.Reason == "" {
+		c.Reason = "admin API"
+	}
+	if action == "codes" {
+		return issueCodes(w, r, k, c)
+	}
+	if c.Code != "" {
+		if err := resolveCode(k, &c); err != nil {
+			return err
+		}
+	}
+	apply := applyChange
+	if action == "passthrough" || action == "enforce" {
+		apply = changeMode
+	}
+	if err := apply(r.Context(), k, c.Change); err != nil {
+		return err
+	}
+	respond.JSON(w, http.StatusOK, Describe(r.Context(), k))
+	return nil
+}
+
+// Room is a room as ops see it.
+type Room struct {
+	Room  string `json:"room"`
+	Edge  string `json:"edge"`  // this edge's name
+	Owner string `json:"owner"` // who decides: edge (this one) or stockd
+	Ready bool   `json:"ready"`
+	Error string `json:"error,omitempty"`
+	// for what the draw of the lobby waits; of a room at stockd its owner says it
+	DrawWaits string            `json:"draw_waits,omitempty"`
+	State     room.Phase        `json:"state,omitempty"`
+	Through   bool              `json:"passthrough"` // by ops: nobody is held back
+	Edition   uint16            `json:"edition,omitempty"`
+	Rate      float64           `json:"rate"`
+	ShowRate  float64           `json:"show_rate"`
+	Inside    int               `json:"inside"`
+	MaxActive int               `json:"max_active"`
+	Waiting   uint64            `json:"waiting"`
+	Joined    uint64            `json:"joined"`
+	Granted   uint64            `json:"granted"`
+	Lobby     uint64            `json:"lobby"`
+	Frontier  map[string]string `json:"frontier,omitempty"`
+	// set by an operator while the owner was unreachable: this edge alone holds no visitor back
+	LocalPassthrough bool `json:"local_passthrough,omitempty"`
+}
+
+// describeTimeout bounds how long ops wait for the owner's last word; beyond, they see the one before.
+const describeTimeout = time.Second
+
+func Describe(ctx context.Context, k *line.Keeper) Room {
+	ctx, cancel := context.WithTimeout(ctx, describeTimeout)
+	defer cancel()
+	s := k.Status(ctx)
+	d := s.Document
+	out := Room{Room: k.Name, Edge: k.EdgeName, Owner: "stockd", Ready: s.Err == nil && d != nil}
+	out.LocalPassthrough = k.LocalPassthrough()
+	out.Through = out.LocalPassthrough
+	if s.Here {
+		out.Owner = "edge"
+	}
+	if s.Err != nil {
+		out.Error = s.Err.Error()
+	}
+	if d == nil {
+		return out
+	}
+	out.State, out.Edition, out.Rate, out.ShowRate, out.Inside, out.MaxActive = d.Phase, d.Edition, d.Rate,
+		d.ShowRate, d.Inside, d.MaxActive
+	out.Through, out.DrawWaits = out.Through || d.Through, s.DrawWaits
+	out.Waiting, out.Joined, out.Granted, out.Lobby = d.Waiting, d.Joined, d.Granted, d.Lobby
+	out.Frontier = map[string]string{"main": fmt.Sprint(d.Frontier[room.GroupMain]),
+		"slow": fmt.Sprint(d.Frontier[room.GroupSlow])}
+	return out
+}
+
+func Errorf(status int, format string, args ...any) error {
+	return caddy.APIError{HTTPStatus: status, Err: fmt.Errorf(format, args...)}
+}
+
+// explainJSONError explains an error of encoding/json without words of Go.
+func explainJSONError(err error) string {
+	var wrong *json.UnmarshalTypeError
+	switch {
+	case errors.Is(err, io.ErrUnexpectedEOF):
+		return "the JSON ends too early"
+	case !errors.As(err, &wrong):
+		return strings.TrimPrefix(err.Error(), "json: ")
+	case wrong.Field == "":
+		return "one JSON object is wanted, not a JSON " + wrong.Value
+	}
+	want := "text"
+	switch wrong.Type.Kind() {
+	case reflect.Bool:
+		want = "true or false"
+	case reflect.Float32, reflect.Float64, reflect.Int, reflect.Int64:
+		want = "a number"
+	case reflect.Uint8, reflect.Uint32, reflect.Uint64:
+		want = fmt.Sprintf("a whole number from 0 to %d", uint64(1)<<wrong.Type.Bits()-1)
+	}
+	return fmt.Sprintf("%q is wanted as %s, not as a JSON %s",
+		wrong.Field[strings.LastIndex(wrong.Field, ".")+1:], want, wrong.Value)
+}
+
+// CountsByLabel returns the counts of a room by a metric's other label.
+func CountsByLabel(of *prometheus.CounterVec, room string) map[string]float64 {
+	all := make(chan prometheus.Metric)
+	go func() {
+		of.Collect(all)
+		close(all)
+	}()
+	out := map[string]float64{}
+	for metric := range all {
+		var m dto.Metric
+		if metric.Write(&m) != nil {
+			continue
+		}
+		value, its := "", false
+		for _, label := range m.GetLabel() {
+			if label.GetName() == "room" {
+				its = label.GetValue() == room
+			} else {
+				value = label.GetValue()
+			}
+		}
+		if its {
+			out[value] = m.GetCounter().GetValue()
+		}
+	}
+	return out
+}

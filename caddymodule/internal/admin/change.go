@@ -1,0 +1,132 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"time"
+
+	"go.uber.org/zap"
+
+	"ticketrush/caddymodule/internal/respond"
+	"ticketrush/caddymodule/line"
+	"ticketrush/room/host"
+)
+
+// roomChange is the body of an admin call.
+type roomChange struct {
+	host.Change
+	Count uint32 `json:"count"` // codes: how many
+	Uses  uint8  `json:"uses"`  // codes: how often each may be used; 1 when left out
+	Code  string `json:"code"`  // revoke_code
+}
+
+// changeTimeout bounds an admin call.
+const changeTimeout = 10 * time.Second
+
+// applyChange carries out an admin call, and waits until it is stored and this edge knows of it.
+func applyChange(ctx context.Context, k *line.Keeper, c host.Change) error {
+	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
+	defer cancel()
+	owner := k.Owner()
+	if owner == nil {
+		return Errorf(http.StatusServiceUnavailable, "the room is not kept here yet")
+	}
+	if err := owner.Change(ctx, c); err != nil {
+		return ownerError(err)
+	}
+	line.LastingLog().Info("changed by the admin API", zap.String("room", k.Name), zap.String("action", c.Action),
+		zap.String("reason", c.Reason))
+	k.Refresh(ctx)
+	return nil
+}
+
+// ownerError turns an owner's error into an answer of the admin API.
+func ownerError(err error) error {
+	var invalid *host.InvalidChange
+	switch {
+	case errors.As(err, &invalid) && invalid.Unknown:
+		return Errorf(http.StatusNotFound, "%v", err)
+	case errors.As(err, &invalid):
+		return Errorf(http.StatusBadRequest, "%v", err)
+	}
+	return Errorf(http.StatusServiceUnavailable,
+		"the change may not have been stored: %v; check the room before you retry", err)
+}
+
+// modeChangeTimeout is how long passthrough and enforce wait for an owner that has stopped responding to syncs.
+const modeChangeTimeout = time.Second
+
+// changeMode carries out passthrough or enforce. If the owner is unreachable, passthrough applies to this edge alone.
+// enforce always ends such a local passthrough.
+func changeMode(ctx context.Context, k *line.Keeper, c host.Change) error {
+	if err := host.CheckReason(c.Reason); err != nil {
+		return ownerError(err)
+	}
+	passthrough, wasLocal := c.Action == "passthrough", k.LocalPassthrough()
+	if !passthrough {
+		k.SwitchLocal(false, c.Reason)
+	}
+	if !k.Health().OwnerReachable {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, modeChangeTimeout)
+		defer cancel()
+	}
+	err := applyChange(ctx, k, c)
+	switch {
+	case err == nil && passthrough:
+		k.SwitchLocal(false, c.Reason) // the whole room lets visitors through now, until enforce at any edge
+		return nil
+	case err == nil, errors.Is(ctx.Err(), context.Canceled), !k.Runs():
+		return err
+	case passthrough:
+		k.SwitchLocal(true, c.Reason)
+	case !wasLocal || k.Through():
+		return err
+	}
+	line.LastingLog().Warn("the room's owner is unreachable, so the change applies to this edge alone",
+		zap.String("room", k.Name), zap.String("action", c.Action), zap.String("reason", c.Reason))
+	return nil
+}
+
+// codesJSON is what ops get for new codes.
+type codesJSON struct {
+	Edition uint16   `json:"edition"`
+	First   uint32   `json:"first"` // serial number of the first
+	Uses    uint8    `json:"uses"`
+	Codes   []string `json:"codes"`
+}
+
+// issueCodes answers with new access codes; they count in this edition of the room only.
+func issueCodes(w http.ResponseWriter, r *http.Request, k *line.Keeper, c roomChange) error {
+	ctx, cancel := context.WithTimeout(r.Context(), changeTimeout)
+	defer cancel()
+	owner := k.Owner()
+	edition, ready := k.Edition()
+	if !ready {
+		return Errorf(http.StatusServiceUnavailable, "the room is not kept here yet")
+	}
+	c.Reason = cmp.Or(c.Reason, "admin API")
+	c.Uses = max(c.Uses, 1)
+	first, err := owner.IssueCodes(ctx, c.Count, c.Reason)
+	if err != nil {
+		return ownerError(err)
+	}
+	out := codesJSON{Edition: edition, First: first, Uses: c.Uses, Codes: make([]string, c.Count)}
+	codes := k.Keys().AccessCodes(k.Name, edition)
+	for i := range out.Codes {
+		out.Codes[i] = codes.Write(first+uint32(i), c.Uses)
+	}
+	respond.JSON(w, http.StatusOK, out)
+	return nil
+}
+
+// resolveCode turns the code of an admin call into its serial number.
+func resolveCode(k *line.Keeper, c *roomChange) (err error) {
+	edition, _ := k.Edition()
+	if c.Serial, _, err = k.Keys().AccessCodes(k.Name, edition).Read(c.Code); err != nil {
+		return Errorf(http.StatusBadRequest, "code: %v", err)
+	}
+	return nil
+}

@@ -1,0 +1,109 @@
+// Package request classifies HTTP requests and reads their headers: the kind of client, the origin, cookies, and the
+// original request that a proxy has forwarded.
+package request
+
+import (
+	"mime"
+	"net/http"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// IsNavigation reports whether a browser will display the response to a GET or HEAD as a page. Without Sec-Fetch-Dest
+// the q-values of Accept decide.
+func IsNavigation(r *http.Request) bool {
+	if r.Method != http.MethodGet && r.Method != http.MethodHead {
+		return false
+	}
+	switch r.Header.Get("Sec-Fetch-Dest") {
+	case "document", "iframe", "frame":
+		return true
+	case "empty":
+		return isRelayedNavigation(r)
+	case "":
+		return PrefersHTML(r) && !IsHTMX(r)
+	}
+	return false
+}
+
+// documentAccept is how Accept begins when a browser loads a document. Scripts that fetch HTML send shorter values.
+const documentAccept = "text/html,application/xhtml+xml,application/xml;q=0.9"
+
+// isRelayedNavigation recognizes a navigation that a service worker has passed to fetch, which resets Sec-Fetch-Dest to
+// "empty". If the worker builds a new request, the mode changes as well, and only Accept is left.
+func isRelayedNavigation(r *http.Request) bool {
+	return r.Header.Get("Sec-Fetch-Mode") == "navigate" || strings.HasPrefix(r.Header.Get("Accept"), documentAccept)
+}
+
+// PrefersHTML reports whether Accept names HTML, and nothing of JSON with a higher weight.
+func PrefersHTML(r *http.Request) bool {
+	html, json := 0.0, 0.0
+	for part := range strings.SplitSeq(r.Header.Get("Accept"), ",") {
+		kind, params, _ := mime.ParseMediaType(part)
+		weight := 1.0
+		if q, ok := params["q"]; ok {
+			weight, _ = strconv.ParseFloat(q, 64) // what is no number counts as 0
+		}
+		switch {
+		case kind == "text/html" || kind == "application/xhtml+xml":
+			html = max(html, weight)
+		case kind == "application/json" || strings.HasSuffix(kind, "+json"):
+			json = max(json, weight)
+		}
+	}
+	return html > 0 && html >= json
+}
+
+// IsFormSubmission reports whether a person's browser sends a form and will show what comes back.
+func IsFormSubmission(r *http.Request) bool {
+	return r.Method == http.MethodPost &&
+		(isRelayedNavigation(r) || r.Header.Get("Sec-Fetch-Mode") == "" && PrefersHTML(r) && !IsHTMX(r))
+}
+
+func IsFrame(r *http.Request) bool {
+	dest := r.Header.Get("Sec-Fetch-Dest")
+	return dest == "iframe" || dest == "frame"
+}
+
+func IsHTMX(r *http.Request) bool { return r.Header.Get("Hx-Request") == "true" }
+
+// IsPrefetch reports whether nobody may be looking: such a request must not use up a pass.
+func IsPrefetch(r *http.Request) bool {
+	return strings.Contains(r.Header.Get("Sec-Purpose"), "prefetch") ||
+		strings.EqualFold(r.Header.Get("Purpose"), "prefetch")
+}
+
+// IsEarlyData reports whether the request may be a replay of TLS early data.
+func IsEarlyData(r *http.Request) bool {
+	return r.Header.Get("Early-Data") == "1" || r.TLS != nil && !r.TLS.HandshakeComplete
+}
+
+var monitorAgents = regexp.MustCompile(`(?i)uptime|pingdom|monitor|health|check|status`)
+
+// IsCrawler reports whether a program reads pages for a search engine. Its User-Agent contains a URL; if a browser's
+// does too, Sec-Fetch-User still identifies a person. Monitors are excluded, because they must see what visitors see.
+func IsCrawler(r *http.Request) bool {
+	agent := r.UserAgent()
+	return strings.Contains(agent, "://") && r.Header.Get("Sec-Fetch-User") == "" && !monitorAgents.MatchString(agent)
+}
+
+// previewAgents are User-Agent tokens of the programs that fetch link previews for chats and social networks. Apple's
+// Messages uses the first two. Search engines are left out, because they would index the preview.
+var previewAgents = []string{
+	"facebookexternalhit", "Twitterbot", "Slackbot", "Discordbot", "TelegramBot", "LinkedInBot", "SkypeUriPreview",
+	"MicrosoftPreview", "Pinterestbot", "redditbot", "Mastodon/", "Bluesky Cardyb", "Synapse (bot", "Mattermost-Bot",
+	"Snap URL Preview", "kakaotalk-scrap", "Iframely", "Embedly",
+}
+
+// IsPreviewFetcher reports whether the request is for a link preview. Many fetchers accept */*, so Accept is ignored.
+func IsPreviewFetcher(r *http.Request) bool {
+	if r.Method != http.MethodGet && r.Method != http.MethodHead || r.Header.Get("Sec-Fetch-User") != "" {
+		return false
+	}
+	agent := r.UserAgent()
+	// WhatsApp is matched only as a prefix, because in-app browsers append their app's name to a browser's User-Agent.
+	return strings.HasPrefix(agent, "WhatsApp/") ||
+		slices.ContainsFunc(previewAgents, func(token string) bool { return strings.Contains(agent, token) })
+}
