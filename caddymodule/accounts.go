@@ -22,18 +22,18 @@ import (
 	"ticketrush/room"
 )
 
-// accountCookie is the cookie by which the site tells who is logged in. It stays the site's: the room only reads it.
+// accountCookie holds the account token of the signed-in customer. The site sets it, and the room only reads it.
 const accountCookie = "wr_account"
 
-// accounts is what a room knows about its site's accounts.
+// accounts verifies the account tokens of a room's visitors.
 type accounts struct {
 	Accounts
 	tokens      *account.Verifier
-	before      time.Time           // zero: any account will do
-	signInPaths caddyhttp.MatchPath // the paths where people sign in
+	before      time.Time           // cutoff from Since; zero if there is none
+	signInPaths caddyhttp.MatchPath // the sign-in page and the paths below it
 }
 
-// provision reads the keys.
+// provision validates the settings and loads the keys.
 func (a Accounts) provision(ctx caddy.Context) (*accounts, error) {
 	use := &accounts{Accounts: a}
 	if err := use.check(); err != nil {
@@ -66,7 +66,7 @@ func (a Accounts) readKeys() ([]byte, error) {
 	return []byte(keys), err
 }
 
-// provisionAccounts reads the keys once for all sites of the room, and watches them until ctx ends.
+// provisionAccounts loads the keys once for all sites of the room, and reloads them on change until ctx is done.
 func (h *Handler) provisionAccounts(ctx caddy.Context) (err error) {
 	if known := h.shared.accounts; known != nil {
 		if known.Accounts != *h.Accounts {
@@ -81,7 +81,7 @@ func (h *Handler) provisionAccounts(ctx caddy.Context) (err error) {
 	return nil
 }
 
-// check finds what is wrong with the settings themselves.
+// check validates the settings and parses the cutoff date.
 func (a *accounts) check() error {
 	if a.Since != (AccountsSince{}) {
 		var ok bool
@@ -93,15 +93,15 @@ func (a *accounts) check() error {
 	path, _, _ := strings.Cut(a.SignIn, "?")
 	switch {
 	case a.SignIn == "" && a.Required:
-		return errors.New("required needs sign_in, the path where people sign in, such as: sign_in /login")
+		return errors.New("required needs sign_in, the path of the sign-in page, such as: sign_in /login")
 	case a.SignIn != "" && (request.LocalPath(path) != path || strings.Trim(path, "/") == "" ||
 		strings.Contains(path, "*")):
-		return fmt.Errorf("sign_in %s: want the path of this site where people sign in, such as /login", a.SignIn)
+		return fmt.Errorf("sign_in %s: want the path of this site's sign-in page, such as /login", a.SignIn)
 	}
 	return nil
 }
 
-// isSignInRequest reports whether a request is for the page where people sign in, or below it. That needs no pass.
+// isSignInRequest reports whether r is for the sign-in page or a path below it. These need no pass.
 func (a *accounts) isSignInRequest(r *http.Request) (bool, error) {
 	if a == nil || len(a.signInPaths) == 0 {
 		return false, nil
@@ -109,7 +109,7 @@ func (a *accounts) isSignInRequest(r *http.Request) (bool, error) {
 	return a.signInPaths.MatchWithError(r)
 }
 
-// signInLink leads to the page where people sign in, and from there back to a path. It is empty where there is none.
+// signInLink returns the URL of the sign-in page with back as its return path, or "" if none is configured.
 func (a *accounts) signInLink(back string) string {
 	if a == nil || a.SignIn == "" {
 		return ""
@@ -121,8 +121,8 @@ func (a *accounts) signInLink(back string) string {
 	return path + "?" + query + "return=" + url.QueryEscape(back)
 }
 
-// verifyToken returns the account token of a request that can be believed, and what it says. Both are empty without one, and
-// why tells what is wrong with the one that came.
+// verifyToken returns the request's first valid account token and its claims. If no token is valid, it returns the
+// error of the first, or nil if the request has none.
 func (a *accounts) verifyToken(r *http.Request, now time.Time) (token string, claims *account.Claims, firstErr error) {
 	var found [request.MaxCookies]string
 	texts := r.Header.Values(upstream.AccountHeader)
@@ -141,7 +141,7 @@ func (a *accounts) verifyToken(r *http.Request, now time.Time) (token string, cl
 	return "", nil, firstErr
 }
 
-// checkAge returns why an account may not join; nil when it may.
+// checkAge returns an error unless the account was created before the cutoff date.
 func (a *accounts) checkAge(claims *account.Claims) error {
 	if a.before.IsZero() {
 		return nil
@@ -155,16 +155,16 @@ func (a *accounts) checkAge(claims *account.Claims) error {
 	return err
 }
 
-// accountResult is what the account token of a request says to one room.
+// accountResult caches the result of Handler.account for one request and room.
 type accountResult struct {
 	tid room.Tid
 	ok  bool
 	err error
 }
 
-// account returns the visitor id of the account that a request shows: the same on each device, at each edge, and after
-// a change of keys. ok is false without an account that may join, and why is an *account.Fault then where one was
-// shown. Only the first call for a request checks the token.
+// account returns the visitor ID of the request's account. The ID is the same across devices, edges and key rotations.
+// If the request has no acceptable account, ok is false, and err is an *account.Fault if it had a token. The token is
+// verified once per request.
 func (h *Handler) account(r *http.Request) (tid room.Tid, ok bool, err error) {
 	if h.shared.accounts == nil || h.keeper.Keys() == nil {
 		return tid, false, nil
@@ -188,11 +188,11 @@ func (h *Handler) checkAccount(r *http.Request) (tid room.Tid, ok bool, err erro
 		return tid, false, err
 	}
 	mac := hmac.New(sha256.New, h.keeper.Keys().Lasting("tid/"+h.Room, 32))
-	mac.Write([]byte("account\x00" + claims.Subject)) // no nonce begins so
+	mac.Write([]byte("account\x00" + claims.Subject)) // the prefix cannot occur in a nonce
 	return room.Tid(mac.Sum(nil)[:len(tid)]), true, nil
 }
 
-// exposeAccountToken lets the way to stockd hand the visitor's account on, if it needs it: checking a token takes a while.
+// exposeAccountToken lets the stockd transport forward the account token. It is lazy because verification is slow.
 func (h *Handler) exposeAccountToken(r *http.Request, vars map[string]any) {
 	if known := h.shared.accounts; known != nil && r.Method == http.MethodPost {
 		vars[upstream.AccountVar] = func() string {

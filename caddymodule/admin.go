@@ -20,25 +20,26 @@ func init() {
 	caddy.RegisterModule(new(Admin))
 }
 
-// Admin is the waiting rooms' part of Caddy's admin API. What it changes is stored before it answers, and holds over
-// restarts and reloads: a rate or max_active stays until the Caddyfile's own value for it changes. Where stockd owns
-// the room every call goes to it, and any edge may be asked.
+// Admin adds the waiting rooms to Caddy's admin API. A change is durable before the response is sent, and survives
+// restarts and reloads. A changed rate or max_active applies until that value changes in the Caddyfile. If stockd owns
+// the room, any edge accepts the call and forwards it.
 //
-//	GET  /waiting_room/rooms               all rooms
-//	GET  /waiting_room/rooms/{room}          its state, who owns it, and what is wrong
-//	POST /waiting_room/rooms/{room}/pause    {"reason":"…"}
-//	POST /waiting_room/rooms/{room}/resume   {"reason":"…"}
-//	POST /waiting_room/rooms/{room}/passthrough {"reason":"…"}        admits all; locally if the owner is unreachable
-//	POST /waiting_room/rooms/{room}/enforce  {"reason":"…"}                              ends that; the configuration's mode holds again
-//	POST /waiting_room/rooms/{room}/rate     {"rate":80,"max_active":500,"reason":"…"}   a member left out stays
-//	POST /waiting_room/rooms/{room}/frontier {"open":50,"reason":"…"}                    lets 50 more claim
-//	POST /waiting_room/rooms/{room}/edition  {"reason":"…"}                              voids every place and pass
-//	POST /waiting_room/rooms/{room}/beacon   {"beacon":"…","reason":"…"}                 the draw's public value, once the list is sealed
-//	POST /waiting_room/rooms/{room}/codes    {"count":100,"uses":1,"reason":"…"}         answers with that many access codes
-//	POST /waiting_room/rooms/{room}/revoke_code {"code":"…","reason":"…"}                the code opens no more places
-//	GET  /waiting_room/rooms/{room}/filter   what the filter asks for here, and the largest networks; ?place=… explains a reference
-//	POST /waiting_room/rooms/{room}/filter   {"mode":"shadow","free":64,"ceiling":1000,"accounts":"optional","reason":"…"}; {"reset":true,…}
-//	POST /waiting_room/rooms/{room}/end      {"reason":"…"}                              nobody is let in any more
+// GET /waiting_room/rooms lists the rooms. These routes are below /waiting_room/rooms/{room}, and every POST also
+// accepts a "reason" field:
+//
+//	GET                                             returns the room's state, owner and last error
+//	POST /pause, /resume                            stops and restarts admission
+//	POST /passthrough                               admits every visitor; locally if the owner is unreachable
+//	POST /enforce                                   ends passthrough and restores the configured mode
+//	POST /rate        {"rate":80,"max_active":500}  changes the limits; omitted fields are unchanged
+//	POST /frontier    {"open":50}                   lets 50 more visitors claim a pass
+//	POST /edition                                   invalidates all places and passes
+//	POST /beacon      {"beacon":"…"}                sets the draw's public value, once the lobby is sealed
+//	POST /codes       {"count":100,"uses":1}        returns new access codes
+//	POST /revoke_code {"code":"…"}                  disables an access code
+//	GET  /filter                                    reports on this edge's bot filter; ?place= explains a reference
+//	POST /filter      {"mode":"shadow","free":64,"ceiling":1000,"accounts":"optional"} or {"reset":true}
+//	POST /end                                       ends the sale
 type Admin struct{}
 
 // CaddyModule returns the Caddy module information.
@@ -51,38 +52,38 @@ func (*Admin) Routes() []caddy.AdminRoute { return admin.Routes(serveFilter) }
 
 var _ caddy.AdminRouter = (*Admin)(nil)
 
-// filterJSON is the filter of a room as ops see it at one edge.
+// filterJSON is the admin API's report on a room's bot filter at this edge.
 type filterJSON struct {
 	Mode     string       `json:"mode"`
 	Free     int          `json:"free"`
 	Ceiling  int          `json:"ceiling"`
-	Accounts string       `json:"accounts"`      // required, optional, none
-	Set      *room.Filter `json:"set,omitempty"` // by ops, at all edges
-	Open     int64        `json:"open"`          // places of the last ten minutes that do not count yet
-	// that count, by what their visitors have shown, since this edge started
+	Accounts string       `json:"accounts"`      // "required", "optional" or "none"
+	Set      *room.Filter `json:"set,omitempty"` // the operator's overrides, which apply to all edges
+	Open     int64        `json:"open"`          // unsettled places from the last ten minutes
+	// Places counts the places settled since this edge started, by how they settled.
 	Places   map[string]float64  `json:"places"`
-	Rules    map[string]float64  `json:"rules"`    // how often each was met
-	Networks []botfilter.Network `json:"networks"` // the largest of this hour
+	Rules    map[string]float64  `json:"rules"`    // matches per Suspect rule
+	Networks []botfilter.Network `json:"networks"` // the networks with the most places this hour
 	Place    *referenceJSON      `json:"place,omitempty"`
-	// a proxy that is missing from trusted_proxies, if one was detected since the last reload
+	// UntrustedProxy is set if a proxy missing from trusted_proxies was detected since the last reload.
 	UntrustedProxy *untrustedProxy `json:"untrusted_proxy,omitempty"`
 }
 
-// referenceJSON is what a reference says.
+// referenceJSON explains a visitor's support reference.
 type referenceJSON struct {
-	Network *botfilter.Network `json:"network,omitempty"` // of the place; none: it had no places within the hour
-	Rule    string             `json:"rule,omitempty"`    // that suspects the place
+	Network *botfilter.Network `json:"network,omitempty"` // nil if the network had no places in the last hour
+	Rule    string             `json:"rule,omitempty"`    // the Suspect rule that matched
 	Why     string             `json:"why"`
 }
 
-// largestNetworks is how many networks ops see.
+// largestNetworks is the number of networks in the filter report.
 const largestNetworks = 20
 
-// serveFilter answers GET /waiting_room/rooms/{room}/filter.
+// serveFilter serves GET /waiting_room/rooms/{room}/filter.
 func serveFilter(w http.ResponseWriter, r *http.Request, k *line.Keeper) error {
 	app := activeApp.Load()
 	if app == nil || app.rooms[k.Name] == nil || k.Networks == nil {
-		return admin.Errorf(http.StatusServiceUnavailable, "the room is not kept here yet")
+		return admin.Errorf(http.StatusServiceUnavailable, "the room is not ready at this edge yet")
 	}
 	h := app.rooms[k.Name].site
 	now := k.Now()
@@ -107,12 +108,11 @@ func serveFilter(w http.ResponseWriter, r *http.Request, k *line.Keeper) error {
 	return nil
 }
 
-// explainReference reads a reference.
+// explainReference decodes a support reference and reports why the filter delays that visitor.
 func (h *Handler) explainReference(reference string, in filterRules, now time.Time) (*referenceJSON, error) {
 	raw, err := hex.DecodeString(strings.ReplaceAll(strings.TrimSpace(reference), "-", ""))
 	if err != nil || len(raw) != 9 {
-		return nil, errors.New("want the reference that the page shows to somebody who is held up, such as " +
-			"3f2a91c0-5be1d204-00")
+		return nil, errors.New("want the reference that the waiting page shows to a delayed visitor, such as ")
 	}
 	out := &referenceJSON{Why: "Nothing holds this place up now."}
 	if n := int(raw[8]); n > 0 && n <= len(h.Suspect) {

@@ -73,14 +73,14 @@ func TestAdminAPI(t *testing.T) {
 	for body, says := range map[string]string{
 		`{"rate":-3}`:          "rate -3: must be over 0",
 		`{"speed":3}`:          `the body: unknown field "speed"`,
-		`{`:                    "the body: the JSON ends too early",
-		`{"rate":5}{"rate":6}`: "there is more",
-		`[]`:                   "one JSON object is wanted, not a JSON array",
-		`{"rate":"fast"}`:      `"rate" is wanted as a number, not as a JSON string`,
-		`{"open":-1}`: `"open" is wanted as a whole number from 0 to 18446744073709551615, not as a JSON ` +
+		`{`:                    "invalid request body: the JSON is truncated",
+		`{"rate":5}{"rate":6}`: "unexpected data after the JSON object",
+		`[]`:                   "want one JSON object, not a JSON array",
+		`{"rate":"fast"}`:      `"rate" must be a number, not as a JSON string`,
+		`{"open":-1}`: `"open" must be a whole number from 0 to 18446744073709551615, not as a JSON ` +
 			`number -1`,
-		`{"uses":300}`:              `"uses" is wanted as a whole number from 0 to 255, not as a JSON number 300`,
-		`{"reason":{"why":"fire"}}`: `"reason" is wanted as text, not as a JSON object`,
+		`{"uses":300}`:              `"uses" must be a whole number from 0 to 255, not as a JSON number 300`,
+		`{"reason":{"why":"fire"}}`: `"reason" must be a string, not as a JSON object`,
 	} {
 		if a := e.ops("POST", base+"/rate", body); a.StatusCode != 400 ||
 			!strings.Contains(a.json(t)["error"].(string), says) {

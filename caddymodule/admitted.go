@@ -18,7 +18,7 @@ import (
 	"ticketrush/room"
 )
 
-// forward lets an admitted visitor through, and listens to what the site says about them.
+// forward passes an admitted visitor's request to the site, and processes the commands in the response.
 func (h *Handler) forward(w http.ResponseWriter, r *http.Request, next caddyhttp.Handler, v visit,
 	vars map[string]any) error {
 	site := newSiteWriter(w, r, h, v)
@@ -36,7 +36,7 @@ func (h *Handler) forward(w http.ResponseWriter, r *http.Request, next caddyhttp
 	return site.serve(next)
 }
 
-// setVisitorHeaders sets the headers and variables about the visitor for the site, and hides the room's own cookies.
+// setVisitorHeaders describes the visitor to the site in headers and variables, and removes the token cookies.
 func (h *Handler) setVisitorHeaders(r *http.Request, v *visit, vars map[string]any) {
 	h.forwardReferrer(r)
 	h.hideCookies(r)
@@ -57,7 +57,7 @@ func (h *Handler) setVisitorHeaders(r *http.Request, v *visit, vars map[string]a
 	vars[h.admittedVar] = true
 }
 
-// siteWriter reads what the site says about an admitted visitor and about itself, and hides it from the visitor:
+// siteWriter wraps the site's response. It sets the room's cookies, and processes and removes these headers:
 //
 //	Wr-Command: release | revoke | extend=‹seconds›
 //	Wr-Pressure: 0..1
@@ -67,15 +67,15 @@ type siteWriter struct {
 	room      *Handler
 	visit     visit
 	processed bool
-	newPlace  *visit // a place to be set with the answer; nil: none
-	stopTimer func() // to be called when the site's headers are there; nil: nobody counts
+	newPlace  *visit // a place whose cookie must be set, or nil
+	stopTimer func() // ends the latency measurement; nil if there is none
 
 	releases  bool   // the request matches `release`
 	active    bool   // the request counts as activity for `renew auto`
-	endStream func() // stops keeping the slot for a stream; nil: the response is none
+	endStream func() // stops keepSlot; nil unless the response is a stream
 }
 
-// serve calls the site. The visitor gets the room's cookies also if the site writes nothing, or fails.
+// serve calls the site. The room's cookies are set even if the site fails or writes nothing.
 func (w *siteWriter) serve(next caddyhttp.Handler) error {
 	defer w.end()
 	err := next.ServeHTTP(w, w.request)
@@ -87,8 +87,8 @@ func (w *siteWriter) serve(next caddyhttp.Handler) error {
 	return err
 }
 
-// setCookies sets a new place and a new pass. It runs after the site has set its headers, so that the response stays
-// out of caches, and after any 1xx response, for which a proxy clears the headers.
+// setCookies sets the cookies of a new place or pass. It must run after the site has set its headers, to override their
+// caching, and after any 1xx response, for which a proxy clears the headers.
 func (w *siteWriter) setCookies() {
 	if w.newPlace != nil {
 		w.room.setPlace(w, w.request, *w.newPlace)
@@ -112,13 +112,13 @@ func newSiteWriter(w http.ResponseWriter, r *http.Request, h *Handler, v visit) 
 		request: r, room: h, visit: v}
 }
 
-// commandTimeout bounds how long an answer of the site waits for its command to become durable.
+// commandTimeout limits how long a response is delayed until its Wr-Command is durable.
 const commandTimeout = 3 * time.Second
 
-// extendMax bounds what a site may ask for at once.
+// extendMax is the longest extension that one Wr-Command may request.
 const extendMax = 4 * time.Hour
 
-// processHeaders acts on the site's status and headers, once, before they are sent.
+// processHeaders acts on the site's status and headers before they are sent. Later calls do nothing.
 func (w *siteWriter) processHeaders(status int) {
 	if w.processed {
 		return
@@ -136,7 +136,7 @@ func (w *siteWriter) processHeaders(status int) {
 	}
 	if w.releases && status/100 == 2 {
 		if err := w.room.releaseSlot(w, w.request, v); err != nil {
-			w.room.log.Warn("the slot was not released, and stays taken until the pass expires", zap.Error(err))
+			w.room.log.Warn("failed to release the slot; it stays taken until the pass expires", zap.Error(err))
 		}
 	}
 	command, pressure := popHeader(h, "Wr-Command"), popHeader(h, "Wr-Pressure")
@@ -144,16 +144,16 @@ func (w *siteWriter) processHeaders(status int) {
 		w.reportPressure(pressure)
 	}
 	if command == "" || w.visit.pass == "" {
-		return // there is nobody inside whom it could be about
+		return // commands apply only to admitted visitors
 	}
 	ctx, cancel := context.WithTimeout(w.request.Context(), commandTimeout)
 	defer cancel()
 	if err := w.runCommand(ctx, strings.TrimSpace(command)); err != nil {
-		w.room.log.Warn("a command of the site was not carried out", zap.String("command", command), zap.Error(err))
+		w.room.log.Warn("failed to run the site's Wr-Command", zap.String("command", command), zap.Error(err))
 	}
 }
 
-// popHeader removes a header, whose name is in its canonical form, and gives its first value.
+// popHeader removes a header and returns its first value. The name must be in canonical form.
 func popHeader(h http.Header, name string) string {
 	all := h[name]
 	if len(all) == 0 {
@@ -202,7 +202,7 @@ func (w *siteWriter) runCommand(ctx context.Context, command string) error {
 	return nil
 }
 
-// WriteHeader reads the site's commands before its headers go out.
+// WriteHeader processes the site's headers and sends them.
 func (w *siteWriter) WriteHeader(status int) {
 	if status >= 200 || status == http.StatusSwitchingProtocols {
 		w.processHeaders(status)
@@ -210,40 +210,40 @@ func (w *siteWriter) WriteHeader(status int) {
 	w.ResponseWriterWrapper.WriteHeader(status)
 }
 
-// Write does the same when the site did not call WriteHeader.
+// Write processes the site's headers, unless WriteHeader has done so, and writes b.
 func (w *siteWriter) Write(b []byte) (int, error) {
 	w.processHeaders(http.StatusOK)
 	return w.ResponseWriterWrapper.Write(b)
 }
 
-// ReadFrom keeps the way open for sendfile.
+// ReadFrom implements io.ReaderFrom, so that the server can use sendfile.
 func (w *siteWriter) ReadFrom(r io.Reader) (int64, error) {
 	w.processHeaders(http.StatusOK)
 	return w.ResponseWriterWrapper.ReadFrom(r)
 }
 
-// FlushError lets streams through.
+// FlushError processes the site's headers and flushes the response.
 func (w *siteWriter) FlushError() error {
 	w.processHeaders(http.StatusOK)
 	return http.NewResponseController(w.ResponseWriter).Flush()
 }
 
-// Flush is FlushError for callers that know only that.
+// Flush implements http.Flusher.
 func (w *siteWriter) Flush() { _ = w.FlushError() }
 
-// measuresLatency reports whether the room's rate follows the site's answers.
+// measuresLatency reports whether the admission rate adapts to the site's response time.
 func (h *Handler) measuresLatency() bool { return h.shared.settings.Latency > 0 }
 
 func init() {
 	caddy.RegisterModule(new(MatchAdmitted))
 }
 
-// MatchAdmitted matches requests with a living pass of a room. The room has to be in the configuration by a
-// `waiting_room` directive.
+// MatchAdmitted matches requests that carry a valid pass for a room. A `waiting_room` directive must configure the
+// room.
 //
 //	@in admitted spring-tour
 type MatchAdmitted struct {
-	// Room names the room.
+	// Room is the room's name.
 	Room string `json:"room,omitempty"`
 
 	app *App
@@ -254,11 +254,11 @@ func (*MatchAdmitted) CaddyModule() caddy.ModuleInfo {
 	return caddy.ModuleInfo{ID: "http.matchers.admitted", New: func() caddy.Module { return new(MatchAdmitted) }}
 }
 
-// UnmarshalCaddyfile reads `admitted <room>`.
+// UnmarshalCaddyfile parses `admitted <room>`.
 func (m *MatchAdmitted) UnmarshalCaddyfile(d *caddyfile.Dispenser) error {
 	for d.Next() {
 		if m.Room != "" {
-			return d.Err("admitted names one room")
+			return d.Err("admitted takes exactly one room")
 		}
 		if !d.NextArg() {
 			return d.ArgErr()
@@ -268,13 +268,13 @@ func (m *MatchAdmitted) UnmarshalCaddyfile(d *caddyfile.Dispenser) error {
 			return d.ArgErr()
 		}
 		if d.NextBlock(d.Nesting()) {
-			return d.Err("admitted has no block")
+			return d.Err("admitted does not take a block")
 		}
 	}
 	return nil
 }
 
-// Provision finds the app; the room itself may be provisioned later.
+// Provision looks up the App. The room itself may be provisioned later.
 func (m *MatchAdmitted) Provision(ctx caddy.Context) error {
 	app, err := ctx.App("waiting_room")
 	if err != nil {
@@ -284,7 +284,7 @@ func (m *MatchAdmitted) Provision(ctx caddy.Context) error {
 	return nil
 }
 
-// MatchWithError reports whether the request carries a living pass.
+// MatchWithError reports whether the request carries a valid pass.
 func (m *MatchAdmitted) MatchWithError(r *http.Request) (bool, error) {
 	if admitted, _ := caddyhttp.GetVar(r.Context(), admittedVar(m.Room)).(bool); admitted {
 		return true, nil

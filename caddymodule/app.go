@@ -31,52 +31,52 @@ func init() {
 	caddy.RegisterModule(new(App))
 }
 
-// App holds what all waiting rooms share: the keys that sign places and passes, and where stockd is. It needs no
-// configuration: without any, a key is made and kept in Caddy's storage.
+// App holds the configuration shared by all waiting rooms: the keys that sign places and passes, and the addresses of
+// stockd. All of it is optional.
 type App struct {
-	// Keys is the keyring that signs places and passes: the path of a keys file, or a placeholder for its text such as
-	// `{file./etc/ticketrush/room.keys}`. The file has a line `current <id> <base64 of 32 bytes>`; `stockd keys new` makes
-	// one. stockd verifies passes with the same file. Default: a key made at the first start and kept in Caddy's storage,
-	// which stockd does not know.
+	// Keys is the keyring that signs places and passes: the path of a keys file, or a placeholder that expands to its
+	// contents, such as `{file./etc/ticketrush/room.keys}`. The file has a line `current <id> <base64 of 32 bytes>`;
+	// `stockd keys new` creates it. stockd verifies passes with the same file. Default: a key is generated at the first
+	// start and saved in Caddy's storage. stockd cannot verify its passes.
 	Keys string `json:"keys,omitempty"`
 
-	// Stockd names nodes of stockd. They own the rooms then, so that many edges share one line; and they are those of the
-	// `stockd` directive. Needs Keys. Default: none; this edge owns its rooms alone.
+	// Stockd lists the stockd nodes that own the rooms, so that several edges can share a queue. They are also the default
+	// nodes of the `stockd` directive. Requires Keys. Default: none; this edge owns its rooms.
 	Stockd *StockdNodes `json:"stockd,omitempty"`
 
-	// Edge is this edge's name among those of its rooms, unique and at most 64 bytes. Set it where neither the host's name
-	// nor Caddy's data directory outlives a restart: a room has 255 edges at most, and frees the slot of one after an hour
-	// of silence. Default: the host's name and eight digits of Caddy's instance id, which is stored in the data directory.
+	// Edge is a name of at most 64 bytes that is unique among the edges of a room. Set it if neither the hostname nor
+	// Caddy's data directory survives a restart: a room has at most 255 edges, and forgets an edge only after an hour
+	// without contact. Default: the hostname and eight digits of Caddy's instance ID from the data directory.
 	Edge string `json:"edge,omitempty"`
 
 	ctx      caddy.Context
 	log      *zap.Logger
-	keys     *pass.Keyring // nil until Start when it is generated
+	keys     *pass.Keyring // nil until Start if the key is generated
 	rooms    map[string]*sharedRoom
 	counts   *upstream.Counts
-	clusters []*upstream.Cluster // to start, and to give back
-	cluster  *upstream.Cluster   // that owns the rooms; nil: this edge does, or there are none
-	edge     string              // its name
-	acquired []string            // names of keepers to give back; Cleanup may run after half a Provision
+	clusters []*upstream.Cluster // started by Start, released by Cleanup
+	cluster  *upstream.Cluster   // owns the rooms; nil if this edge does or there are no rooms
+	edge     string              // this edge's name
+	acquired []string            // rooms to release; Cleanup may run after a partial Provision
 	pages    sync.Map            // *page.Page by version
 }
 
-// sharedRoom is a room as the sites of one configuration use it.
+// sharedRoom is the state of a room that all sites of one configuration share.
 type sharedRoom struct {
 	keeper     *line.Keeper
 	settings   room.Settings
 	event      string
 	names      cookieNames
-	configured bool     // settings came from a site, not from defaults
-	started    bool     // this configuration has started the keeper
-	site       *Handler // whose filter ops see: the one with settings, else any
+	configured bool     // a site has provided settings
+	started    bool     // this configuration started the room
+	site       *Handler // the site with the settings, or else the first; the admin API reports its filter
 
-	counted atomic.Int64                   // places of networks
+	counted atomic.Int64                   // settled places that counted against a network
 	proxy   atomic.Pointer[untrustedProxy] // nil until one is detected
 
-	loggedFixes sync.Map // the errors about forward auth that were logged
+	loggedFixes sync.Map // forward-auth errors that were already logged
 
-	accounts *accounts // of the site's customers; nil: the room knows none
+	accounts *accounts // nil if no site configures accounts
 }
 
 // CaddyModule returns the Caddy module information.
@@ -84,7 +84,7 @@ func (*App) CaddyModule() caddy.ModuleInfo {
 	return caddy.ModuleInfo{ID: "waiting_room", New: func() caddy.Module { return new(App) }}
 }
 
-// Provision reads the keys and registers the metrics. It starts nothing.
+// Provision loads the keys and registers the metrics. It does not start the rooms.
 func (a *App) Provision(ctx caddy.Context) error {
 	a.ctx, a.log, a.rooms = ctx, ctx.Logger(), map[string]*sharedRoom{}
 	if err := registerMetrics(ctx.GetMetricsRegistry()); err != nil {
@@ -113,7 +113,8 @@ func (a *App) Provision(ctx caddy.Context) error {
 	return nil
 }
 
-// acquireRoom returns the room for a site. Sites that share a room may leave the settings to one of them.
+// acquireRoom returns the named room, creating it if necessary. given reports whether the calling site has settings.
+// Sites that share a room must have equal settings, or none.
 func (a *App) acquireRoom(name string, set room.Settings, event string, given bool) (*sharedRoom, error) {
 	use := a.rooms[name]
 	if use == nil {
@@ -126,7 +127,7 @@ func (a *App) acquireRoom(name string, set room.Settings, event string, given bo
 		}
 		a.acquired = append(a.acquired, name)
 		if named := value.(*line.Keeper).EdgeName; named != a.edge {
-			a.log.Warn("the room keeps this edge's name until Caddy is restarted",
+			a.log.Warn("the new edge name takes effect only after Caddy is restarted",
 				zap.String("room", name), zap.String("edge", named))
 		}
 		use = &sharedRoom{keeper: value.(*line.Keeper), settings: room.Settings{}.WithDefaults(),
@@ -143,8 +144,8 @@ func (a *App) acquireRoom(name string, set room.Settings, event string, given bo
 	return use, nil
 }
 
-// Start begins to keep the rooms that the configuration before does not have. Those that run go on as they are until
-// everything has started: Caddy may still refuse this configuration.
+// Start starts the rooms that are new in this configuration. Running rooms keep their old settings until all apps have
+// started, because Caddy may still reject the configuration.
 func (a *App) Start() error {
 	if err := routecheck.Check(a.ctx, roomOf); err != nil {
 		return err
@@ -164,15 +165,15 @@ func (a *App) Start() error {
 		}
 	}
 	for _, c := range a.clusters {
-		c.Start() // once; another configuration may have done it
+		c.Start() // idempotent; an earlier configuration may have started it
 	}
 	return nil
 }
 
-// activeApp is the configuration that Caddy has accepted last, for the admin API.
+// activeApp is the App of the last configuration that Caddy accepted. The admin API reads it.
 var activeApp atomic.Pointer[App]
 
-// activate makes this configuration the one in force. Caddy closes the one before when it returns.
+// activate applies this configuration to the running rooms. Caddy closes the previous configuration afterwards.
 func (a *App) activate() {
 	line.PresentLog.Store(a.log)
 	activeApp.Store(a)
@@ -186,7 +187,7 @@ func (a *App) activate() {
 	}
 }
 
-// roomConfig is how a room is kept by this configuration.
+// roomConfig returns the configuration with which a room is started.
 func (a *App) roomConfig(use *sharedRoom) line.Keeping {
 	u := line.Keeping{Settings: use.settings, Given: use.configured, Stockd: a.cluster, Storage: a.ctx.Storage()}
 	if event := use.event; event != "" {
@@ -195,8 +196,8 @@ func (a *App) roomConfig(use *sharedRoom) line.Keeping {
 	return u
 }
 
-// Stop ends the rooms that no other configuration uses when their storage ends with this one. All others end in
-// Cleanup, after the last request.
+// Stop stops the rooms that no other configuration uses, if their storage closes with this configuration. All other
+// rooms stop in Cleanup, after the last request.
 func (a *App) Stop() error {
 	if _, files := a.ctx.Storage().(*certmagic.FileStorage); files || a.cluster != nil {
 		return nil
@@ -210,7 +211,7 @@ func (a *App) Stop() error {
 	return errors.Join(errs...)
 }
 
-// Cleanup releases the rooms. One that no configuration uses any more stores its state and ends.
+// Cleanup releases the rooms and connections. A room that no configuration uses any more saves its state and stops.
 func (a *App) Cleanup() error {
 	var errs []error
 	for _, name := range a.acquired {
@@ -226,10 +227,10 @@ func (a *App) Cleanup() error {
 	return errors.Join(errs...)
 }
 
-// keysFile is the last one that this process made or found in Caddy's storage. It goes along to another storage.
+// keysFile caches the keys last generated or loaded from Caddy's storage, so that they survive a change of storage.
 var keysFile atomic.Pointer[[]byte]
 
-// generatedKeys reads the keyring that stands in Caddy's storage, or makes one there.
+// generatedKeys loads the keyring from Caddy's storage, and creates it there if it does not exist.
 func generatedKeys(ctx context.Context, storage certmagic.Storage) (*pass.Keyring, error) {
 	key := path.Join("waiting_room", "room.keys")
 	text, err := storage.Load(ctx, key)
@@ -273,16 +274,17 @@ var (
 	_ upstream.App          = (*App)(nil)
 )
 
-// Names that programs know from here.
+// Configuration types that are implemented in package upstream.
 type (
-	// StockdNodes says where stockd is and how to speak to it.
+	// StockdNodes configures the addresses and credentials of the stockd nodes.
 	StockdNodes = upstream.StockdNodes
-	// StockdTransport sends each request to the node of stockd that owns what it is about.
+	// StockdTransport routes each request to the stockd node that owns the requested resource.
 	StockdTransport = upstream.Transport
-	// StockCounts keeps the answers about what is left for a moment.
+	// StockCounts briefly caches availability responses.
 	StockCounts = upstream.StockCounts
 )
 
+// Cluster connects to nodes, or to those of the global option if it lists none. Cleanup releases the connection.
 func (a *App) Cluster(nodes StockdNodes) (*upstream.Cluster, error) {
 	if len(nodes.Nodes) == 0 && a.Stockd != nil {
 		nodes = *a.Stockd
@@ -294,24 +296,24 @@ func (a *App) Cluster(nodes StockdNodes) (*upstream.Cluster, error) {
 	return c, err
 }
 
+// Counts returns the process-wide cache of availability responses.
 func (a *App) Counts() *upstream.Counts { return a.counts }
 
-// connectOwner finds out who owns the rooms of this configuration.
+// connectOwner connects to the stockd nodes that own the rooms, if any are configured. It is idempotent.
 func (a *App) connectOwner() (err error) {
 	if a.Stockd == nil || a.cluster != nil {
 		return nil
 	}
 	if a.Keys == "" {
-		return errors.New("waiting_room: with stockd, which owns the rooms, name the `keys` file that stockd has as well " +
-			"(room_keys_file); " +
-			"a key that this edge makes for itself is good nowhere else")
+		return errors.New("waiting_room: stockd requires `keys`: use the same file as stockd's room_keys_file, " +
+			"because other processes cannot verify a key that this edge generates")
 	}
 	a.cluster, err = a.Cluster(*a.Stockd)
 	return err
 }
 
-// startedHandler puts a configuration in force once all of its apps have started, and lets its rooms tell their events: only
-// then may the events' app be used.
+// startedHandler handles Caddy's "started" event. It activates the configuration and lets the rooms emit events,
+// because the events app cannot be used before all apps have started.
 type startedHandler struct {
 	app    *App
 	events *caddyevents.App
@@ -326,7 +328,7 @@ func (b startedHandler) Handle(context.Context, caddy.Event) error {
 	return nil
 }
 
-// subscribe subscribes to the events of Caddy's start and stop.
+// subscribe registers the handlers for Caddy's "started" and "stopping" events.
 func (a *App) subscribe() error {
 	app, err := a.ctx.App("events")
 	if err != nil {
@@ -336,7 +338,7 @@ func (a *App) subscribe() error {
 	return errors.Join(events.On("started", startedHandler{a, events}), events.On("stopping", stoppingHandler{}))
 }
 
-// stoppingHandler handles the end of a configuration: by a reload, or because Caddy exits.
+// stoppingHandler handles Caddy's "stopping" event. It ends open streams if Caddy exits, but not on a reload.
 type stoppingHandler struct{}
 
 func (stoppingHandler) Handle(context.Context, caddy.Event) error {
@@ -351,11 +353,10 @@ var (
 	_ caddyevents.Handler = stoppingHandler{}
 )
 
-// edgeNameMax bounds the name of an edge, bytes.
+// edgeNameMax is the maximum length of an edge name in bytes.
 const edgeNameMax = 64
 
-// edgeName returns this edge's name among those of its rooms: the one that is configured, else one that only this data
-// directory of Caddy has.
+// edgeName validates and returns the configured edge name. The default is unique to Caddy's data directory.
 func edgeName(given string) (string, error) {
 	if given != "" {
 		name, err := caddy.NewReplacer().ReplaceOrErr(given, true, true)
@@ -370,7 +371,7 @@ func edgeName(given string) (string, error) {
 	}
 	id, err := caddy.InstanceID()
 	if err != nil {
-		return "", fmt.Errorf("waiting_room: a name for this edge: %w; give one with `edge`", err)
+		return "", fmt.Errorf("waiting_room: derive the edge name: %w; set it with the option `edge`", err)
 	}
 	name, err := os.Hostname()
 	if err != nil {
@@ -380,23 +381,23 @@ func edgeName(given string) (string, error) {
 	return fmt.Sprintf("%.*s-%s", edgeNameMax-1-len(digits), name, digits), nil
 }
 
-// metrics are the part of line.Metrics that counts requests.
+// metrics holds the request counters, which are part of line.Metrics.
 var metrics = struct {
 	requests, claims, joins, handovers, settled, rules *prometheus.CounterVec
 }{
-	requests: line.Counter("ticketrush_room_requests_total", "Requests to protected paths, by what was decided.", "room",
+	requests: line.Counter("ticketrush_room_requests_total", "Requests to protected paths, by decision.", "room",
 		"decision"),
-	claims: line.Counter("ticketrush_room_claims_total", "Claims, by their result.", "room", "result"),
-	joins:  line.Counter("ticketrush_room_joins_total", "Places given.", "room"),
+	claims: line.Counter("ticketrush_room_claims_total", "Claims, by result.", "room", "result"),
+	joins:  line.Counter("ticketrush_room_joins_total", "Places issued.", "room"),
 	settled: line.Counter("ticketrush_filter_places_total",
-		"Places that count from then on, by what their visitors have shown.", "room", "by"),
+		"Places settled, by how they passed the bot filter.", "room", "by"),
 	rules: line.Counter("ticketrush_filter_rules_total",
-		"Visitors whom a rule suspects, each time that their place is looked at.", "room", "rule"),
+		"New places that matched a suspect rule.", "room", "rule"),
 	handovers: line.Counter("ticketrush_room_handovers_total",
-		"Places that go from one device to another: codes given (offered), used (taken), and refused.", "room", "result"),
+		"Handovers of a place to another device, by result: offered, taken or refused.", "room", "result"),
 }
 
-// registerMetrics enters the collectors into a configuration's registry; several apps and sites may do so.
+// registerMetrics adds the collectors to a configuration's registry. It is idempotent.
 func registerMetrics(reg *prometheus.Registry) error {
 	err := reg.Register(line.Metrics)
 	if already := (prometheus.AlreadyRegisteredError{}); errors.As(err, &already) {

@@ -17,12 +17,25 @@ import (
 func init() {
 	httpcaddyfile.RegisterGlobalOption("waiting_room", parseApp)
 	httpcaddyfile.RegisterDirective("waiting_room", parseDirective)
-	// After redir: redirects to the canonical host come before a cookie that is bound to it, the site's headers hold for
-	// the page too, the path is still the client's own, and nothing that costs much has run.
+	// Run after redir. Redirects to the canonical host then precede host-bound cookies, the site's `header` directives
+	// also apply to the waiting page, the path is not rewritten yet, and no expensive handler has run.
 	httpcaddyfile.RegisterDirectiveOrder("waiting_room", httpcaddyfile.After, "redir")
 }
 
-// parseApp reads the global option:
+// parseApp parses the global option. See App.UnmarshalCaddyfile.
+func parseApp(d *caddyfile.Dispenser, existing any) (any, error) {
+	if existing != nil {
+		d.Next()
+		return nil, d.Err("the global option waiting_room is specified twice")
+	}
+	app := new(App)
+	if err := app.UnmarshalCaddyfile(d); err != nil {
+		return nil, err
+	}
+	return httpcaddyfile.App{Name: "waiting_room", Value: caddyconfig.JSON(app, nil)}, nil
+}
+
+// UnmarshalCaddyfile parses the global option:
 //
 //	waiting_room {
 //		keys <path|placeholder>
@@ -32,19 +45,6 @@ func init() {
 //			ca <path>
 //		}
 //	}
-func parseApp(d *caddyfile.Dispenser, existing any) (any, error) {
-	if existing != nil {
-		d.Next()
-		return nil, d.Err("the global option waiting_room is there twice")
-	}
-	app := new(App)
-	if err := app.UnmarshalCaddyfile(d); err != nil {
-		return nil, err
-	}
-	return httpcaddyfile.App{Name: "waiting_room", Value: caddyconfig.JSON(app, nil)}, nil
-}
-
-// UnmarshalCaddyfile reads the global option; parseApp shows its syntax.
 func (a *App) UnmarshalCaddyfile(d *caddyfile.Dispenser) error {
 	d.Next()
 	if d.NextArg() {
@@ -65,7 +65,8 @@ func (a *App) UnmarshalCaddyfile(d *caddyfile.Dispenser) error {
 	})
 }
 
-// parseDirective gives the matcher to the handler, which stands on all paths: the room's own addresses are among them.
+// parseDirective parses the waiting_room directive. The matcher goes to the handler instead of the route, because the
+// handler must also receive the requests for the room's endpoints.
 func parseDirective(h httpcaddyfile.Helper) ([]httpcaddyfile.ConfigValue, error) {
 	h.Next()
 	set, err := h.ExtractMatcherSet()
@@ -82,9 +83,7 @@ func parseDirective(h httpcaddyfile.Helper) ([]httpcaddyfile.ConfigValue, error)
 	return h.NewRoute(nil, handler), nil
 }
 
-// UnmarshalCaddyfile reads the directive:
-//
-// The matcher says which requests need a pass; protect narrows it.
+// UnmarshalCaddyfile parses the directive. The matcher selects the requests that need a pass, and protect narrows them.
 //
 //	waiting_room [<matcher>] <room> {
 //		protect    <path...>
@@ -97,7 +96,7 @@ func parseDirective(h httpcaddyfile.Helper) ([]httpcaddyfile.ConfigValue, error)
 //		rate       <per second> | auto <lowest> <highest>
 //		latency    <duration>
 //		slow_share <percent>
-//		max_active <people>
+//		max_active <visitors>
 //		pass       <duration>
 //		queue      always | when_full
 //		renew      manual | auto [<@matcher|path...> | { <matchers> }]
@@ -128,13 +127,13 @@ func (h *Handler) UnmarshalCaddyfile(d *caddyfile.Dispenser) error {
 	}
 	h.Room = d.Val()
 	if !roomName.MatchString(h.Room) {
-		return d.Errf("waiting_room %q: a name is 1 to 32 of a-z, 0-9 and -", h.Room)
+		return d.Errf("waiting_room %q: a name has 1 to 32 characters of a-z, 0-9 and -", h.Room)
 	}
 	if d.NextArg() {
 		if strings.HasPrefix(d.Val(), "/") || strings.HasPrefix(d.Val(), "@") {
-			return d.Errf("waiting_room %s: a matcher stands before the name: waiting_room %s %s", h.Room, d.Val(), h.Room)
+			return d.Errf("waiting_room %s: the matcher must precede the name: waiting_room %s %s", h.Room, d.Val(), h.Room)
 		}
-		return d.Errf("waiting_room takes one name; %q is one too many (settings go into a block)", d.Val())
+		return d.Errf("waiting_room takes one name; unexpected argument %q (settings go into a block)", d.Val())
 	}
 	return directive.Block(d, "waiting_room", map[string]directive.Reader{
 		"protect": h.parseProtect, "title": directive.Text(&h.Title), "opens": directive.Moment(&h.Opens),
@@ -153,33 +152,33 @@ func (h *Handler) UnmarshalCaddyfile(d *caddyfile.Dispenser) error {
 		"bypass": h.parseBypass, "cookie_domain": h.parseCookieDomain, "filter": h.parseFilter, "places": h.parsePlaces,
 		"trust": h.parseTrust, "suspect": h.parseSuspect, "accounts": h.parseAccounts, "proof": h.parseCaptcha,
 		"origins": h.parseOrigins, "queue": h.parseQueue, "renew": h.parseRenew, "release": h.parseRelease,
-	}, "bypass", "release", "trust", "suspect") // each adds a set, or a rule
+	}, "bypass", "release", "trust", "suspect") // these may repeat
 }
 
-// matcherResolver finds the set of a matcher token: a path, or @name.
+// matcherResolver resolves the next token, a path or @name, to its matcher set.
 type matcherResolver func(d *caddyfile.Dispenser) (set caddy.ModuleMap, ok bool, err error)
 
-// siteMatchers returns what a Caddyfile's matcher tokens stand for.
+// siteMatchers returns a resolver for the named matchers of the current site block.
 func siteMatchers(helper httpcaddyfile.Helper) matcherResolver {
 	return func(d *caddyfile.Dispenser) (caddy.ModuleMap, bool, error) {
 		return helper.WithDispenser(d).MatcherToken()
 	}
 }
 
-// parseMatcherSets reads matchers by name or path, or a block of matchers, which all have to match. instead is what to write
-// for everybody.
+// parseMatcherSets appends an option's matchers to into. They are either @names and paths, or a block of matchers that
+// must all match. hint is added to the error for any other argument.
 func (h *Handler) parseMatcherSets(d *caddyfile.Dispenser, option, hint string, into *caddyhttp.RawMatcherSets) error {
 	sets := len(*into)
 	for left := d.CountRemainingArgs(); left > 0; left-- {
 		if h.resolveMatcher == nil {
-			return d.Errf("%[1]s @name or %[1]s /path: only within a site; use a block of matchers", option)
+			return d.Errf("%[1]s @name and %[1]s /path are only valid in a site block; use a block of matchers", option)
 		}
 		set, ok, err := h.resolveMatcher(d)
 		if err != nil {
 			return d.Errf("%s: %v", option, err)
 		}
 		if !ok || len(set) == 0 {
-			return d.Errf("%s %q: want @ and the name of a matcher, a path, or a block of matchers; %s", option, d.Val(), hint)
+			return d.Errf("%s %q: want a named matcher (@name), a path, or a block of matchers; %s", option, d.Val(), hint)
 		}
 		*into = append(*into, set)
 	}
@@ -194,7 +193,7 @@ func (h *Handler) parseMatcherSets(d *caddyfile.Dispenser, option, hint string, 
 		return d.Errf("%s: %v", option, err)
 	}
 	if len(set) == 0 {
-		return d.Errf("%s names nothing: want @ and the name of a matcher, a path, or a block of matchers", option)
+		return d.Errf("%s has no matcher: want a named matcher (@name), a path, or a block of matchers", option)
 	}
 	*into = append(*into, set)
 	return nil
@@ -225,7 +224,7 @@ func rejectQuery(d *caddyfile.Dispenser, option string, sets caddyhttp.RawMatche
 	return nil
 }
 
-// atLine adds file and line to an error.
+// atLine adds the current file and line to err. It returns nil if err is nil.
 func atLine(d *caddyfile.Dispenser, err error) error {
 	if err == nil {
 		return nil

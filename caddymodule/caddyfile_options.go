@@ -18,7 +18,7 @@ import (
 func (h *Handler) parseProtect(d *caddyfile.Dispenser) error {
 	for _, path := range d.RemainingArgs() {
 		if !strings.HasPrefix(path, "/") && !strings.HasPrefix(path, "*") {
-			return d.Errf("protect %q: a path begins with /", path)
+			return d.Errf("protect %q: a path must begin with /", path)
 		}
 		h.Protect = append(h.Protect, path)
 	}
@@ -31,7 +31,7 @@ func (h *Handler) parseProtect(d *caddyfile.Dispenser) error {
 func (h *Handler) parseEvery(d *caddyfile.Dispenser) error {
 	args := d.RemainingArgs()
 	if len(args) < 1 || len(args) > 2 {
-		return d.Err("every takes a duration, and perhaps a time zone: every 168h Europe/Berlin")
+		return d.Err("every takes a duration and an optional time zone: every 168h Europe/Berlin")
 	}
 	every, err := caddy.ParseDuration(args[0])
 	if err != nil || every <= 0 {
@@ -54,7 +54,7 @@ func (h *Handler) parseRate(d *caddyfile.Dispenser) error {
 		args, into = args[1:], []*float64{&h.RateMin, &h.RateMax}
 	}
 	if len(args) != len(into) {
-		return d.Err("rate takes a number per second, or auto and two of them: rate 100, rate auto 50 400")
+		return d.Err("rate takes a number per second, or auto with a minimum and a maximum: rate 100, rate auto 50 400")
 	}
 	for i, text := range args {
 		v, err := strconv.ParseFloat(text, 64)
@@ -66,10 +66,10 @@ func (h *Handler) parseRate(d *caddyfile.Dispenser) error {
 	return nil
 }
 
-// drandRelays are the relays that `beacon drand` asks when none is named: drand's own, and one that somebody else runs.
+// drandRelays are the default relays of `beacon drand`: two run by drand, and an independent relay.
 const drandRelays = "https://api.drand.sh https://api2.drand.sh https://drand.cloudflare.com"
 
-// parseBeacon reads `beacon operator`, `beacon drand [<relay>...]` or `beacon entered <name of the source>`.
+// parseBeacon parses `beacon operator`, `beacon drand [<relay>...]` or `beacon entered <source name>`.
 func (h *Handler) parseBeacon(d *caddyfile.Dispenser) error {
 	args := d.RemainingArgs()
 	kind, rest := "", []string(nil)
@@ -90,27 +90,27 @@ func (h *Handler) parseBeacon(d *caddyfile.Dispenser) error {
 		h.Beacon = strings.Join(rest, " ")
 	case kind == "entered" && len(rest) == 1:
 		if room.IsRelay(rest[0]) {
-			return d.Errf("beacon entered %q: want the name of a source whose value people enter, not a URL", rest[0])
+			return d.Errf("beacon entered %q: want the name of a source whose value an operator enters, not a URL", rest[0])
 		}
 		if err := draw.CheckSource(rest[0]); err != nil {
 			return d.Errf("beacon entered: %v", err)
 		}
 		h.Beacon = rest[0]
 	default:
-		return d.Err(`beacon takes operator, or drand and perhaps the URLs of relays, or entered and the source's name ` +
+		return d.Err(`beacon takes operator, or drand with optional relay URLs, or entered with the source's name ` +
 			`in quotes: beacon entered "lotto of 2026-12-01"`)
 	}
 	return nil
 }
 
-// parseSlowShare reads `slow_share 5%`.
+// parseSlowShare parses the argument of `slow_share 5%` and reports whether it is valid.
 func (h *Handler) parseSlowShare(text string) bool {
 	v, err := strconv.ParseFloat(strings.TrimSuffix(text, "%"), 64)
 	h.SlowShare = v / 100
 	return err == nil && v > 0 && v <= 50
 }
 
-// parseStay reads `stay 1h` or `stay never`.
+// parseStay parses the argument of `stay 1h` or `stay never` and reports whether it is valid.
 func (h *Handler) parseStay(text string) bool {
 	if h.StayNever = text == "never"; h.StayNever {
 		return true
@@ -131,13 +131,12 @@ func (h *Handler) parseCookieDomain(d *caddyfile.Dispenser) error {
 	return atLine(d, checkCookieDomain(h.CookieDomain))
 }
 
-// parseBypass reads `bypass @name`, `bypass /path`, or a block of matchers that all have to match. It may be there
-// several times.
+// parseBypass parses `bypass <matchers>`, which may repeat.
 func (h *Handler) parseBypass(d *caddyfile.Dispenser) error {
-	return h.parseMatcherSets(d, "bypass", "everybody is let through by `mode passthrough`", &h.Bypass)
+	return h.parseMatcherSets(d, "bypass", "use `mode passthrough` to admit every visitor", &h.Bypass)
 }
 
-// parseQueue reads `queue always` or `queue when_full`.
+// parseQueue parses `queue always|when_full`.
 func (h *Handler) parseQueue(d *caddyfile.Dispenser) error {
 	args := d.RemainingArgs()
 	if len(args) != 1 || args[0] != queueAlways && args[0] != queueWhenFull {
@@ -147,7 +146,7 @@ func (h *Handler) parseQueue(d *caddyfile.Dispenser) error {
 	return nil
 }
 
-// parseRenew reads `renew manual`, or `renew auto` with optional matchers in the forms of bypass.
+// parseRenew parses `renew manual` or `renew auto [<matchers>]`.
 func (h *Handler) parseRenew(d *caddyfile.Dispenser) error {
 	const want = "want `renew auto`, `renew auto <matcher>` or `renew manual`"
 	if !d.NextArg() {
@@ -167,7 +166,7 @@ func (h *Handler) parseRenew(d *caddyfile.Dispenser) error {
 	return nil
 }
 
-// parseRelease reads `release <matcher>`, in the forms of bypass. It may repeat.
+// parseRelease parses `release <matchers>`, which may repeat.
 func (h *Handler) parseRelease(d *caddyfile.Dispenser) error {
 	err := h.parseMatcherSets(d, "release",
 		"a method goes into a block, with `method POST` and `path /order` on lines of "+
@@ -175,7 +174,7 @@ func (h *Handler) parseRelease(d *caddyfile.Dispenser) error {
 	return cmp.Or(err, rejectQuery(d, "release", h.Release))
 }
 
-// parseAbout reads `about <name> { venue, starts, ends, zone, image }`.
+// parseAbout parses `about <name> { venue, starts, ends, zone, image }`.
 func (h *Handler) parseAbout(d *caddyfile.Dispenser) error {
 	a := new(About)
 	if !d.Args(&a.Name) || d.CountRemainingArgs() > 0 {
@@ -196,7 +195,7 @@ func (h *Handler) parseAbout(d *caddyfile.Dispenser) error {
 	return atLine(d, err)
 }
 
-// parseAccounts reads:
+// parseAccounts parses:
 //
 //	accounts <path|placeholder> {
 //		required
@@ -229,7 +228,7 @@ func (h *Handler) parseAccounts(d *caddyfile.Dispenser) error {
 	return nil
 }
 
-// parseCaptcha reads `proof <siteverify URL> <site key> <secret>`.
+// parseCaptcha parses `proof <siteverify URL> <site key> <secret>`.
 func (h *Handler) parseCaptcha(d *caddyfile.Dispenser) error {
 	h.Proof = new(Captcha)
 	if !d.AllArgs(&h.Proof.URL, &h.Proof.SiteKey, &h.Proof.Secret) {
@@ -239,7 +238,7 @@ func (h *Handler) parseCaptcha(d *caddyfile.Dispenser) error {
 	return nil
 }
 
-// parseOrigins reads `origins <origin...>`.
+// parseOrigins parses `origins <origin...>`.
 func (h *Handler) parseOrigins(d *caddyfile.Dispenser) error {
 	if h.Origins = d.RemainingArgs(); len(h.Origins) == 0 {
 		return d.Err("origins takes one or more origins: origins https://www.example.com")
@@ -252,7 +251,7 @@ func (h *Handler) parseOrigins(d *caddyfile.Dispenser) error {
 	return nil
 }
 
-// parseFilter reads `filter on`, `filter shadow` or `filter off`.
+// parseFilter parses `filter on|shadow|off`.
 func (h *Handler) parseFilter(d *caddyfile.Dispenser) error {
 	if err := directive.Text(&h.Filter)(d); err != nil {
 		return err
@@ -260,7 +259,7 @@ func (h *Handler) parseFilter(d *caddyfile.Dispenser) error {
 	return atLine(d, h.checkFilter())
 }
 
-// parsePlaces reads:
+// parsePlaces parses:
 //
 //	places <free> [<ceiling>] {
 //		private
@@ -269,11 +268,11 @@ func (h *Handler) parseFilter(d *caddyfile.Dispenser) error {
 func (h *Handler) parsePlaces(d *caddyfile.Dispenser) error {
 	args := d.RemainingArgs()
 	if len(args) == 0 || len(args) > 2 {
-		return d.Err("places takes the free places of a network, and perhaps a ceiling: places 32 1000")
+		return d.Err("places takes the number of free places per network and an optional ceiling: places 32 1000")
 	}
 	free, err := strconv.Atoi(args[0])
 	if h.Places.Free = &free; err != nil || free < 0 {
-		return d.Errf("places %q: want how many places a network gets in an hour for nothing", args[0])
+		return d.Errf("places %q: want the number of free places per network and hour", args[0])
 	}
 	if len(args) == 2 {
 		if h.Places.Ceiling, err = strconv.Atoi(args[1]); err != nil || h.Places.Ceiling <= free {
@@ -287,12 +286,12 @@ func (h *Handler) parsePlaces(d *caddyfile.Dispenser) error {
 	return atLine(d, h.checkFilter())
 }
 
-// parseTrust reads `trust @name` and the like; it may be there several times.
+// parseTrust parses `trust <matchers>`, which may repeat.
 func (h *Handler) parseTrust(d *caddyfile.Dispenser) error {
-	return h.parseMatcherSets(d, "trust", "nobody is asked for anything by `filter off`", &h.Trust)
+	return h.parseMatcherSets(d, "trust", "use `filter off` to trust every visitor", &h.Trust)
 }
 
-// parseSuspect reads `suspect <name> @matcher`; it may be there several times.
+// parseSuspect parses `suspect <name> <matchers>`, which may repeat.
 func (h *Handler) parseSuspect(d *caddyfile.Dispenser) error {
 	if !d.NextArg() || !roomName.MatchString(d.Val()) {
 		return d.Err("suspect takes a name for the rule, of a-z, 0-9 and -, and matchers: suspect hosting @hosting")
@@ -300,10 +299,11 @@ func (h *Handler) parseSuspect(d *caddyfile.Dispenser) error {
 	rule := Suspicion{Name: d.Val()}
 	for _, other := range h.Suspect {
 		if other.Name == rule.Name {
-			return d.Errf("suspect %s is there twice: give each rule a name of its own", rule.Name)
+			return d.Errf("suspect %s is specified twice: give each rule a unique name", rule.Name)
 		}
 	}
-	if err := h.parseMatcherSets(d, "suspect "+rule.Name, "`places 0` asks everybody", &rule.Match); err != nil {
+	if err := h.parseMatcherSets(d, "suspect "+rule.Name,
+		"use `places 0` to challenge every visitor", &rule.Match); err != nil {
 		return err
 	}
 	h.Suspect = append(h.Suspect, rule)

@@ -12,31 +12,31 @@ import (
 	"ticketrush/room"
 )
 
-// passJSON is what claim and renew answer to somebody inside.
+// passJSON is the response of claim and renew for an admitted visitor.
 type passJSON struct {
 	State      room.Standing `json:"state"`
 	Pass       string        `json:"pass"`
 	ExpiresAt  string        `json:"expires_at"`
 	ExpiresInS int64         `json:"expires_in_s"`
 	Renewal    uint16        `json:"renewal"`
-	TurnS      int64         `json:"turn_s,omitempty"` // while others wait: seconds until the turn ends
+	TurnS      int64         `json:"turn_s,omitempty"` // seconds until the turn ends; set only while others wait
 	Return     string        `json:"return"`
 }
 
-// queuedJSON is what claim answers to somebody who has to wait.
+// queuedJSON is the response of claim for a visitor who must keep waiting.
 type queuedJSON struct {
-	Rank       string        `json:"rank"` // a place whose turn is over has a new one
+	Rank       string        `json:"rank"` // changes when the visitor's turn is over
 	State      room.Standing `json:"state"`
 	Position   int64         `json:"position"`
 	WaitS      int64         `json:"wait_s"`
 	NextPollMs int64         `json:"next_poll_ms"`
-	Challenge  string        `json:"challenge,omitempty"` // for the next claim of a bound place
-	Settled    bool          `json:"settled"`             // the place counts
+	Challenge  string        `json:"challenge,omitempty"` // to be signed in the next claim of a bound place
+	Settled    bool          `json:"settled"`             // the place has passed the bot filter
 	Settle     *settleJSON   `json:"settle,omitempty"`
-	TurnOver   bool          `json:"turn_over,omitempty"` // why the place has a new rank
+	TurnOver   bool          `json:"turn_over,omitempty"` // the rank changed because the turn ended
 }
 
-// serveClaim turns a place into a pass when it is its turn.
+// serveClaim exchanges a place for a pass, if the frontier has reached it and a slot is free.
 func (h *Handler) serveClaim(w http.ResponseWriter, r *http.Request) {
 	in, ok := h.readInput(w, r)
 	if !ok {
@@ -60,7 +60,7 @@ func (h *Handler) serveClaim(w http.ResponseWriter, r *http.Request) {
 	}
 	if err != nil {
 		metrics.claims.WithLabelValues(h.Room, "refused").Inc()
-		if in.form && errors.Is(err, room.ErrHandedOver) { // the page says so
+		if in.form && errors.Is(err, room.ErrHandedOver) { // the waiting page explains the error
 			http.Redirect(w, r, h.safeReturn(in.back), http.StatusSeeOther)
 			return
 		}
@@ -95,19 +95,19 @@ func (h *Handler) serveClaim(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// claimWait is how long a claim stays in the room before the visitor has to send it again. Meanwhile lower ranks can
-// still overtake.
+// claimWait is how long the owner keeps a claim pending before the client must retry. Claims with lower ranks can
+// overtake it meanwhile.
 const claimWait = 1500 * time.Millisecond
 
-// ownerTimeout bounds what is asked of the owner on behalf of a visitor.
+// ownerTimeout limits a call to the room's owner on behalf of a visitor.
 const ownerTimeout = 3 * time.Second
 
 func claimOf(v *visit) room.Claim {
 	return room.Claim{Tid: v.tid, Rank: v.rank, Until: time.Now().Add(claimWait), Handed: v.handovers}
 }
 
-// claim asks the room for a pass. When it is granted, it is durable. The visit gets another place where the owner gives
-// one.
+// claim requests a pass from the owner. A granted session is durable. If the owner assigns a new rank instead, v gets a
+// newly signed place.
 func (h *Handler) claim(ctx context.Context, v *visit) (s room.Session, granted bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, claimWait+ownerTimeout)
 	defer cancel()
@@ -119,7 +119,7 @@ func (h *Handler) claim(ctx context.Context, v *visit) (s room.Session, granted 
 		return s, false, err
 	}
 	if c.Moved != 0 {
-		// A place of the lobby may as well have been too late for the draw.
+		// A lobby place also gets a new rank if it missed the draw, which is not the end of a turn.
 		if room.RankClass(v.rank) != room.ClassLobby && !c.Lapsed {
 			v.flags |= pass.TurnOver
 		}
@@ -129,8 +129,8 @@ func (h *Handler) claim(ctx context.Context, v *visit) (s room.Session, granted 
 	return c.Session, c.Granted, nil
 }
 
-// verifyDeviceSignature returns why a claim, or an offer, does not come from the browser to which the place is bound; nil for an
-// unbound place. The signed text begins with what, so that a signature for one is not valid for the other.
+// verifyDeviceSignature checks that a claim or offer comes from the browser to which the place is bound. It returns nil
+// for an unbound place. prefix starts the signed text, so that a signature is valid for one purpose only.
 func (h *Handler) verifyDeviceSignature(v *visit, in *input, prefix string) error {
 	keys := h.keeper.Keys()
 	switch {
@@ -152,7 +152,7 @@ func (h *Handler) verifyDeviceSignature(v *visit, in *input, prefix string) erro
 	return nil
 }
 
-// challenge returns what a claim of a bound place is to sign; empty for other places.
+// challenge returns a new challenge for a bound place, or "" for an unbound place.
 func (h *Handler) challenge(v *visit) string {
 	keys := h.keeper.Keys()
 	if !v.bound() || keys == nil {
@@ -169,7 +169,7 @@ func (h *Handler) challenge(v *visit) string {
 	return text
 }
 
-// signPass makes the text of a session's pass; the same session gives the same text.
+// signPass returns the pass token for a session. The result is deterministic.
 func (h *Handler) signPass(v visit, s room.Session) (string, error) {
 	flags := v.flags &^ pass.Open
 	if s.Provisional {
@@ -230,14 +230,14 @@ func (h *Handler) serveRenew(w http.ResponseWriter, r *http.Request) {
 	h.writePass(w, r, http.StatusOK, v, s)
 }
 
-// renew prolongs a living pass; the answer is durable.
+// renew extends a valid pass by ttl, or by the room's default if ttl is 0. The result is durable.
 func (h *Handler) renew(ctx context.Context, v visit, ttl time.Duration) (room.Session, error) {
 	ctx, cancel := context.WithTimeout(ctx, ownerTimeout)
 	defer cancel()
 	return h.keeper.Owner().Renew(ctx, v.tid, v.renewal, ttl)
 }
 
-// extendTurn is renew for somebody who needs more time than a turn has.
+// extendTurn is like renew, but also extends the visitor's turn.
 func (h *Handler) extendTurn(ctx context.Context, v visit, _ time.Duration) (room.Session, error) {
 	ctx, cancel := context.WithTimeout(ctx, ownerTimeout)
 	defer cancel()
@@ -254,7 +254,7 @@ func (h *Handler) serveLeave(w http.ResponseWriter, r *http.Request) {
 		h.writeNoPlace(w)
 		return
 	}
-	// Somebody who has a copy of a place, or had it once, and has no pass, cannot put its owner out.
+	// Only a pass can end a session. A place alone may be a copy, or may have been handed over.
 	if v.pass != "" {
 		if err := h.leave(r.Context(), v, true); err != nil {
 			h.writeError(w, err)
@@ -274,7 +274,7 @@ func (h *Handler) serveLeave(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusNoContent)
 }
 
-// leave ends a pass, and gives up the place when asked to; the answer is durable.
+// leave durably ends the visitor's session. If place is true, it also gives up the place.
 func (h *Handler) leave(ctx context.Context, v visit, place bool) error {
 	ctx, cancel := context.WithTimeout(ctx, ownerTimeout)
 	defer cancel()
@@ -288,11 +288,11 @@ func (h *Handler) leave(ctx context.Context, v visit, place bool) error {
 	if place {
 		h.keeper.Forget(v.tid)
 	}
-	h.keeper.Refresh(ctx) // from here on this edge turns the pass away; the others do within a sync
+	h.keeper.Refresh(ctx) // this edge rejects the pass from now on, and other edges after their next sync
 	return nil
 }
 
-// revoke ends a visitor's admission for the life of a place.
+// revoke ends the visitor's session and bans the visitor for the TTL of a place.
 func (h *Handler) revoke(ctx context.Context, v visit) error {
 	now := h.keeper.Now()
 	ctx, cancel := context.WithTimeout(ctx, ownerTimeout)
@@ -304,26 +304,25 @@ func (h *Handler) revoke(ctx context.Context, v visit) error {
 	return nil
 }
 
-// A place may be bound to a browser. The browser makes a P-256 key whose private half never leaves it, and joins with
-// the public one; the place carries the key's thumbprint. Each claim of a bound place needs a signature of our
-// challenge by that key, so a copied cookie claims nothing elsewhere. The edge stores nothing: the challenge is a
-// short-lived token that names the place.
+// A place can be bound to a browser. The browser generates a non-extractable P-256 key and joins with the public key,
+// whose thumbprint is stored in the place. Each claim must then sign a challenge with that key, so a copied cookie is
+// useless elsewhere. The edge keeps no state: the challenge is a short-lived token that identifies the place.
 //
-// Browsers without keys, and those that came without JavaScript, have unbound places. A pass is a plain cookie.
+// Browsers without WebCrypto or JavaScript get unbound places. Passes are never bound.
 
-// Why a claim of a bound place is refused.
+// Errors of verifyDeviceSignature. Their text is sent to the client.
 var (
 	errSignatureMissing = errors.New("this place is bound to a browser, which has to sign a challenge for each claim")
-	errChallengeInvalid = errors.New("the challenge has ended, or is not of this place: sign the one in this answer")
-	errOtherBrowser     = errors.New("this place belongs to another browser: its key is not the one that you show")
-	errSignatureInvalid = errors.New("the signature is not that of the challenge by the place's key")
+	errChallengeInvalid = errors.New("the challenge has expired or belongs to another place: sign the challenge in " +
+		"this response")
+	errOtherBrowser     = errors.New("this place is bound to another browser's key")
+	errSignatureInvalid = errors.New("the signature does not match the challenge and the place's key")
 )
 
 const (
-	// challengeTTL is how long a challenge may be signed: long enough for a slow phone, too short to be collected.
+	// challengeTTL is long enough for a slow phone to sign, and too short to stockpile signatures.
 	challengeTTL = time.Minute
-	// claimPrefix is what comes before a challenge in what is signed, so that the key's signatures mean nothing else;
-	// offerText is that of an offer.
+	// claimPrefix and offerPrefix precede the challenge in the signed text, for domain separation.
 	claimPrefix = "ticketrush/claim/v1\n"
 	offerPrefix = "ticketrush/offer/v1\n"
 )

@@ -14,125 +14,120 @@ import (
 	"ticketrush/caddymodule/page"
 )
 
-// Handler puts a waiting room in front of the handlers after it. Visitors with a living pass go through; protected
-// navigations get the waiting-room page (202), API clients a problem document (429), other methods without a pass 403.
-// OPTIONS and requests that are not protected go through. The room's own endpoints are under `/.wr/v1/{room}/`: the
-// handler has to stand where these come.
+// Handler puts a waiting room in front of the handlers that follow it. Requests with a valid pass, OPTIONS requests and
+// unprotected requests proceed. Of the rest, navigations get the waiting page (202), other GET and HEAD requests get a
+// problem document (429), and other methods get 403. The handler also serves the room's endpoints, so its route must
+// match `/.wr/v1/{room}/`.
 type Handler struct {
-	// Room names the room: 1 to 32 of a-z, 0-9 and "-". Sites that name the same room share its line.
+	// Room is the room's name: 1 to 32 characters of a-z, 0-9 and "-". Sites with the same room share its queue.
 	Room string `json:"room"`
-	// Match are sets of request matchers, of which one has to match, or no pass is needed. Default: every request.
+	// Match selects the requests that need a pass. At least one of the matcher sets must match. Default: all requests.
 	Match caddyhttp.RawMatcherSets `json:"match,omitempty" caddy:"namespace=http.matchers"`
-	// Protect lists the paths that need a pass, matched as by Caddy's path matcher (`/buy/*` does not match `/buy`).
-	// Beside Match both have to match. Default: every path.
+	// Protect lists the paths that need a pass, in the syntax of Caddy's path matcher (`/buy/*` does not match `/buy`). If
+	// Match is also set, both must match. Default: all paths.
 	Protect caddyhttp.MatchPath `json:"protect,omitempty"`
-	// Title is what people read on the page. Default: the room's name.
+	// Title is the title of the waiting page. Default: the room's name.
 	Title string `json:"title,omitempty"`
-	// About names the event on the page. Default: the event that stockd sells through this room, if any.
+	// About describes the event on the page. Default: the event that stockd sells through this room, if any.
 	About *About `json:"about,omitempty"`
-	// Opens is when people are let in (RFC 3339); before it they are in the lobby. Default: at once.
+	// Opens is the time at which admission starts (RFC 3339). Earlier visitors wait in the lobby. Default: immediately.
 	Opens *time.Time `json:"opens,omitempty"`
-	// Lobby is how long before Opens the lobby opens; nobody can join before it does. Needs Opens. Default: from the
-	// start.
+	// Lobby is how long before Opens visitors can start to join. Requires Opens. Default: no limit.
 	Lobby caddy.Duration `json:"lobby,omitempty"`
-	// Beacon is the public source whose value is part of the lobby's draw: the URLs of relays of drand, such as
-	// `https://api.drand.sh`, with a space between two, or the name of a source whose value ops enter by the admin API
-	// once the list is sealed. Default: none; the draw rests on the room's secret, to which it commits before anybody
-	// joins.
+	// Beacon is the source of public randomness for the lobby's draw. It is either a space-separated list of drand relay
+	// URLs, such as `https://api.drand.sh`, or the name of a source whose value an operator enters through the admin API
+	// once the lobby is sealed. Default: none; the draw uses a secret that the room commits to before the first join.
 	Beacon string `json:"beacon,omitempty"`
-	// Ends is when the sale is over (RFC 3339). Default: never by itself.
+	// Ends is the time at which the sale ends (RFC 3339). Default: never.
 	Ends *time.Time `json:"ends,omitempty"`
-	// Every repeats Opens, Lobby and Ends, which it needs: `24h`, `168h`. Each time is an edition of its own: places and
-	// passes of the one before are void when its lobby opens. Default: once.
+	// Every repeats the sale at an interval such as `24h` or `168h`. Each repetition is a new edition, which invalidates
+	// earlier places and passes when its lobby opens. Requires Opens, Lobby and Ends. Default: no repetition.
 	Every caddy.Duration `json:"every,omitempty"`
-	// Zone is the time zone (`Europe/Berlin`) whose clock shows the same at each repetition; Every is whole days then.
-	// Default: Every is exact, and an hour off after the clocks have changed.
+	// Zone is a time zone (`Europe/Berlin`) in which repetitions keep the same local time. Every must then be whole days.
+	// Default: Every is an exact duration, so the local time shifts with daylight saving time.
 	Zone string `json:"zone,omitempty"`
-	// Rate is how many people are let in per second. Set it to what the site can bear. Default: 50.
+	// Rate is the number of visitors admitted per second. Set it to what the site can handle. Default: 50.
 	Rate float64 `json:"rate,omitempty"`
-	// RateMin and RateMax, when set, let the rate move between them: up while people wait, down while the site's
-	// `Wr-Pressure` is 0.8 or more, or Latency is exceeded.
+	// RateMin and RateMax, if set, bound an adaptive rate. It rises while visitors wait, and falls while the site reports
+	// a `Wr-Pressure` of 0.8 or more, or exceeds Latency.
 	RateMin float64 `json:"rate_min,omitempty"`
 	RateMax float64 `json:"rate_max,omitempty"`
-	// Latency is what 99 of 100 answers to admitted visitors should take at most, from the request to the answer's
-	// headers, over the last 5 s. While they take longer the rate goes down. Needs RateMin and RateMax. Default: not
-	// looked at.
+	// Latency is the target for the site's 99th-percentile time to response headers, measured over the last 5 s of
+	// admitted requests. The rate falls while it is exceeded. Requires RateMin and RateMax. Default: not measured.
 	Latency caddy.Duration `json:"latency,omitempty"`
-	// SlowShare of what is opened goes to the slow lane while somebody waits there, from 0 to 0.5. Default: 0.05.
+	// SlowShare is the fraction of admissions, up to 0.5, that goes to the slow lane while it is not empty. Default: 0.05.
 	SlowShare float64 `json:"slow_share,omitempty"`
-	// MaxActive is the most people inside at once. Default: 1000.
+	// MaxActive is the maximum number of visitors admitted at the same time. Default: 1000.
 	MaxActive int `json:"max_active,omitempty"`
-	// Pass is the life of a pass and of each renewal. Default: 10m.
+	// Pass is the TTL of a pass and of each renewal. Default: 10m.
 	Pass caddy.Duration `json:"pass,omitempty"`
-	// Stay bounds how long somebody may stay by renewing. While others wait for a slot it is how long a place may be
-	// inside, over all its passes; then it goes to the end of the line. Default: 30m, or Pass where that is longer,
-	// and only while others wait.
+	// Stay limits how long a visitor can stay admitted by renewing. While others wait for a slot, it covers all passes of
+	// a place, which then moves to the end of the queue. Default: 30m, or Pass if that is longer, and enforced only while
+	// others wait.
 	Stay caddy.Duration `json:"stay,omitempty"`
-	// StayNever lets turns last for ever.
+	// StayNever removes the limit on how long a visitor can stay admitted.
 	StayNever bool `json:"stay_never,omitempty"`
-	// Grace is how long the slot of a pass that ended, or was left, stays taken: for requests that are still under way.
-	// Default: 5s.
+	// Grace is how long a slot stays taken after its pass has ended, so that requests in flight can finish. Default: 5s.
 	Grace caddy.Duration `json:"grace,omitempty"`
-	// Place is the life of a place in the line, when the room has no end. Time before Opens does not count.
-	// Default: 24h.
+	// Place is the TTL of a place in the queue. It excludes the time before Opens, and is extended to cover Ends. Default:
+	// 24h.
 	Place caddy.Duration `json:"place,omitempty"`
-	// Status is what a queued navigation is answered with: 200, 202, 429 or 503. Default: 202.
+	// Status is the HTTP status of the waiting page: 200, 202, 429 or 503. Default: 202.
 	Status int `json:"status,omitempty"`
-	// PageDir has files that replace those of the page: page.html, brand.css, logo.svg, locales. Default: the page as
-	// shipped.
+	// PageDir is a directory whose files override those of the waiting page: page.html, brand.css, logo.svg and locales.
+	// Default: the built-in page.
 	PageDir string `json:"page_dir,omitempty"`
-	// Event is the event whose remaining tickets the page shows, as `stock_counts` learns them. Default: none.
+	// Event is the event whose remaining tickets the page shows, using the data of `stock_counts`. Default: none.
 	Event string `json:"event,omitempty"`
-	// Return is where a pass leads when the visitor came without a path in mind. Default: the first path of Protect, or of
-	// Match.
+	// Return is the path to which an admitted visitor is sent if the original path is unknown. Default: the first path of
+	// Protect or Match.
 	Return string `json:"return,omitempty"`
-	// Mode says what happens to visitors whose turn it is not. `enforce`: they wait. `shadow`: nobody waits, but the room
-	// decides, counts and logs as if, with places for navigations; it shows what a room would do. `passthrough`: nobody
-	// waits, and the room decides nothing; its endpoints answer. Ops can let everybody through without a reload, by the
-	// admin API. Default: `enforce`.
+	// Mode selects how visitors without a pass are treated. `enforce` queues them. `shadow` lets them through, but issues
+	// places and records what the room would have decided. `passthrough` lets them through without any decision; the
+	// endpoints still work. The admin API can switch to passthrough without a reload. Default: `enforce`.
 	Mode string `json:"mode,omitempty"`
-	// Bypass are requests that never meet the room: sets of request matchers, of which one has to match. They get no pass,
-	// so a site or an API that asks for one still does. Default: none.
+	// Bypass selects requests that skip the room. At least one of the matcher sets must match. They get no pass, so a site
+	// or API that requires one still rejects them. Default: none.
 	Bypass caddyhttp.RawMatcherSets `json:"bypass,omitempty" caddy:"namespace=http.matchers"`
-	// Queue selects when a new visitor is queued. `always`: each one sees the waiting page, if only for a moment.
-	// `when_full`: the first request reaches the site while no visitor waits, and rate and slots allow it. Default:
-	// `always`.
+	// Queue selects when new visitors are queued. With `always`, every visitor sees the waiting page, if only briefly.
+	// With `when_full`, the first request reaches the site if no visitor is waiting and the rate and slots allow it.
+	// Default: `always`.
 	Queue string `json:"queue,omitempty"`
-	// RenewAuto lets requests with a pass cookie renew the pass, so that Pass is an idle timeout. Default: only the
-	// endpoint renew and `Wr-Command: extend` do.
+	// RenewAuto renews a pass on requests that carry its cookie, which makes Pass an idle timeout. Default: only the renew
+	// endpoint and `Wr-Command: extend` renew a pass.
 	RenewAuto bool `json:"renew_auto,omitempty"`
-	// Activity are the requests that renew a pass with RenewAuto: sets of request matchers, of which one has to match.
-	// Default: all.
+	// Activity selects the requests that renew a pass with RenewAuto. At least one of the matcher sets must match.
+	// Default: all requests.
 	Activity caddyhttp.RawMatcherSets `json:"activity,omitempty" caddy:"namespace=http.matchers"`
-	// Release are the requests whose 2xx response ends a visit: sets of request matchers, of which one has to match.
-	// Default: none.
+	// Release selects the requests whose 2xx response ends the visit and frees its slot. At least one of the matcher sets
+	// must match. Default: none.
 	Release caddyhttp.RawMatcherSets `json:"release,omitempty" caddy:"namespace=http.matchers"`
-	// CookieDomain makes places and passes those of a domain and all hosts below it, so that a sale may go over several:
-	// cookies are named `__Secure-wr_…` with this Domain, instead of `__Host-wr_…`. Every host below can read and set
-	// them, so all of them have to be trusted. Requests to other hosts are answered with 421. Default: the host alone.
+	// CookieDomain shares places and passes among a domain and its subdomains, so that a sale can span several hosts. The
+	// cookies are then named `__Secure-wr_…` instead of `__Host-wr_…`. Every subdomain can read and set them, so all must
+	// be trusted. Other hosts get status 421. Default: cookies apply to a single host.
 	CookieDomain string `json:"cookie_domain,omitempty"`
-	// Origins are other origins (`https://www.example.com`) whose scripts may call the room's endpoints and read its
+	// Origins lists other origins (`https://www.example.com`) whose scripts may call the room's endpoints and read its
 	// rejections, with credentials (CORS). The site's own responses are not changed. Default: none.
 	Origins []string `json:"origins,omitempty"`
-	// Accounts gives each of the site's customers one place in the line. Default: no accounts.
+	// Accounts gives each customer account of the site a single place in the queue. Default: accounts are not used.
 	Accounts *Accounts `json:"accounts,omitempty"`
-	// Proof is a provider of CAPTCHAs. The page loads its script when a visitor asks for it. Default: none.
+	// Proof configures a CAPTCHA provider. The page loads its script only when a visitor requests it. Default: none.
 	Proof *Captcha `json:"proof,omitempty"`
 
-	// Filter makes visitors from crowded networks calculate or wait before their place counts: `on`. `shadow` demands
-	// nothing, and counts whom it would have stopped; `off` counts places at their first request. Ops can change it live.
-	// Default: `on`.
+	// Filter is the mode of the bot filter. `on` requires a proof of work or a wait from visitors whose network has used
+	// up its free places. `shadow` requires nothing, and counts the visitors that it would have challenged. `off` settles
+	// places at their first request. The admin API can change it without a reload. Default: `on`.
 	Filter string `json:"filter,omitempty"`
-	// Places says from when on a network is crowded.
+	// Places sets the bot filter's limits per network.
 	Places Places `json:"places,omitzero"`
-	// Trust are visitors whose network has a hundred times the free places, such as a campus: sets of request matchers,
-	// of which one has to match. Default: none.
+	// Trust selects visitors whose network, such as a campus, gets 100 times the free places. At least one of the matcher
+	// sets must match. Default: none.
 	Trust caddyhttp.RawMatcherSets `json:"trust,omitempty" caddy:"namespace=http.matchers"`
-	// Suspect are rules for visitors whose network's free places do not count. The site gets the rule's number, from 1 on,
-	// as `X-Wr-Risk`. Default: none.
+	// Suspect lists rules for visitors who get no free places. The site receives the 1-based index of the matching rule in
+	// `X-Wr-Risk`. Default: none.
 	Suspect []Suspicion `json:"suspect,omitempty"`
 
-	resolveMatcher matcherResolver // matchers by name; nil outside of a Caddyfile's site
+	resolveMatcher matcherResolver // nil outside a Caddyfile site block
 	match          caddyhttp.MatcherSets
 	bypass         caddyhttp.MatcherSets
 	trust          caddyhttp.MatcherSets
@@ -147,84 +142,85 @@ type Handler struct {
 
 	activity, release caddyhttp.MatcherSets
 
-	captcha *captcha.Verifier // nil: none
+	captcha *captcha.Verifier // nil without Proof
 	about   *page.Event       // nil without About
 
-	// Made once, for what each request of somebody inside costs.
+	// Precomputed to keep admitted requests cheap.
 	admitted    prometheus.Counter
-	roomName    any    // Room
+	roomName    any    // Room, boxed once
 	admittedVar string // admittedVar(Room)
 }
 
-// About describes the event that people wait for.
+// About describes the event on the waiting page and in link previews.
 type About struct {
-	// Name is required.
+	// Name is the event's name. It is required.
 	Name  string `json:"name"`
 	Venue string `json:"venue,omitempty"`
-	// Starts is when the event begins (RFC 3339). The page shows Ends for events of more than a day.
+	// Starts and Ends are the event's times (RFC 3339). The page shows Ends only if the event lasts more than a day.
 	Starts *time.Time `json:"starts,omitempty"`
 	Ends   *time.Time `json:"ends,omitempty"`
 	// Zone is the venue's time zone (`Europe/Berlin`). Default: the offset of Starts.
 	Zone string `json:"zone,omitempty"`
-	// Image is shown in link previews: an http or https URL, or a path of this site that needs no pass.
+	// Image is shown in link previews. It is an http or https URL, or an unprotected path of this site.
 	Image string `json:"image,omitempty"`
 }
 
-// Accounts configures how the site vouches for its customers. It signs a JWT for whoever is logged in, and sets it as
-// the cookie `wr_account`; an app sends it as `X-Account-Token`. An account has one place in the line, on all its
-// devices.
+// Accounts configures authentication with the site's customer accounts. The site signs a JWT for each signed-in
+// customer and sets it as the cookie `wr_account`; apps send it in `X-Account-Token`. An account has a single place in
+// the queue across all its devices.
 type Accounts struct {
-	// Keys is the path of the site's public keys, a JWK set, or a placeholder for its text.
+	// Keys is the path of a JWK set with the site's public keys, or a placeholder that expands to the set.
 	Keys string `json:"keys"`
-	// Required lets nobody into the line without an account. Default: accounts are optional, and replace other proofs.
+	// Required makes an account necessary to join. Default: accounts are optional, and exempt visitors from the bot
+	// filter.
 	Required bool `json:"required,omitempty"`
-	// Since takes only accounts that existed before a date. Default: all.
+	// Since accepts only accounts created before a date. Default: accounts of any age.
 	Since AccountsSince `json:"since,omitzero"`
-	// SignIn is the path where people sign in, without a pass. The page adds the parameter `return`, the path to lead
-	// them back to. Required needs it.
+	// SignIn is the path of the site's sign-in page, which needs no pass. The waiting page adds the query parameter
+	// `return` with the path to redirect to afterwards. It must be set if Required is.
 	SignIn string `json:"sign_in,omitempty"`
-	// Issuer is what the `iss` of a token has to be. Default: anything.
+	// Issuer is the required `iss` claim. Default: any issuer.
 	Issuer string `json:"issuer,omitempty"`
-	// Audience is what the `aud` of a token has to name. Default: `ticketrush`.
+	// Audience must be listed in the `aud` claim. Default: `ticketrush`.
 	Audience string `json:"audience,omitempty"`
 }
 
-// AccountsSince is a claim of the site's tokens that is a date, and the date before which it has to lie.
+// AccountsSince requires the date in the token claim named Claim to be earlier than Before.
 type AccountsSince struct {
 	Claim  string `json:"claim"`
-	Before string `json:"before"` // 2026-11-01, which begins at 00:00 UTC, or 2026-11-01T10:00:00+01:00
+	Before string `json:"before"` // 2026-11-01 (midnight UTC) or 2026-11-01T10:00:00+01:00
 }
 
-// Captcha is a provider of CAPTCHAs: Turnstile, hCaptcha or reCAPTCHA (v2). Solving one is a way to skip the wait of a
-// place that does not count yet. Waiting always works as well, also while the provider is down.
+// Captcha configures a CAPTCHA provider: Turnstile, hCaptcha or reCAPTCHA v2. Solving a CAPTCHA skips the bot filter's
+// wait. Visitors can always wait instead, so an outage of the provider does not lock them out.
 type Captcha struct {
 	// URL is the provider's siteverify address, such as `https://challenges.cloudflare.com/turnstile/v0/siteverify`.
 	URL string `json:"url"`
-	// SiteKey is the public key of the site at the provider.
+	// SiteKey is the site's public key, issued by the provider.
 	SiteKey string `json:"site_key"`
-	// Secret is the secret key: the path of a file, or a placeholder for its text such as `{file./etc/caddy/captcha}`.
+	// Secret is the secret key: the path of a file, or a placeholder such as `{file./etc/caddy/captcha}`.
 	Secret string `json:"secret"`
 }
 
-// Places says what places in the line cost the network that they come from.
+// Places configures the bot filter's hourly limits on places per network.
 type Places struct {
-	// Free is how many places a network (IPv4 /24, IPv6 /48) gets in an hour for nothing. Each further one costs a
-	// calculation by the browser, or 45 seconds. One address (IPv6: /64) gets as many, and at least 32, before its
-	// further places are delayed. Default: 32.
+	// Free is the number of places per hour that a network (IPv4 /24, IPv6 /48) gets without a challenge. Each further
+	// place requires a proof of work or a wait of 45 seconds. A single address (IPv6: /64) gets the same number, but at
+	// least 32, before its places are delayed. Default: 32.
 	Free *int `json:"free,omitempty"`
-	// Ceiling is how many places a network gets in an hour before further ones are in the slow lane. Default: 0, none.
+	// Ceiling is the number of places per network and hour above which places go to the slow lane. Default: 0, no limit.
 	Ceiling int `json:"ceiling,omitempty"`
-	// Private counts loopback and private addresses, too: for a load test, or a sale within a company's network.
+	// Private applies the limits to loopback and private addresses too, as for a load test or an intranet sale.
 	Private bool `json:"private,omitempty"`
-	// Work is how many attempts the calculation takes at most. Default: 10000, about a second of a laptop.
+	// Work is the maximum number of attempts in a proof of work. Default: 10000, about a second on a laptop.
 	Work int `json:"work,omitempty"`
 }
 
-// Suspicion is a rule for visitors whose network's free places do not count for them.
+// Suspicion is a rule that excludes matching visitors from their network's free places.
 type Suspicion struct {
-	// Name is what logs and metrics call the rule.
+	// Name identifies the rule in logs and metrics.
 	Name string `json:"name"`
-	// Match are sets of request matchers, of which one has to match.
+	// Match selects the requests. At least one of the matcher sets must match.
 	Match caddyhttp.RawMatcherSets `json:"match" caddy:"namespace=http.matchers"`
 
 	match caddyhttp.MatcherSets

@@ -18,15 +18,15 @@ import (
 	"ticketrush/room"
 )
 
-// cookieNames of a room. The plain ones are for HTTP on a loopback host only.
+// cookieNames holds the names of a room's cookies. The plain names are used over unencrypted HTTP.
 type cookieNames struct {
 	securePlace, plainPlace, securePass, plainPass, public string
-	mark                                                   string // in each name
+	mark                                                   string // substring common to all the names
 	referrer, secureReleased, plainReleased                string
 }
 
-// newCookieNames returns the names for a room whose cookies are those of one host, or of a domain: "__Host-" would allow no
-// Domain.
+// newCookieNames returns the cookie names of a room. With a domain it uses the prefix "__Secure-", because "__Host-"
+// forbids the Domain attribute.
 func newCookieNames(name, domain string) cookieNames {
 	prefix := "__Host-wr_"
 	if domain != "" {
@@ -40,22 +40,22 @@ func newCookieNames(name, domain string) cookieNames {
 	}
 }
 
-// cookie is one of the room's cookies, to be set.
+// cookie describes a cookie to be set by writeCookie.
 type cookie struct {
 	secureName, plainName, value string
-	ttl                          time.Duration // 0 or less removes it
-	readable                     bool          // by scripts
-	crossSite                    bool          // browsers also send it with forms from other sites
+	ttl                          time.Duration // 0 or less deletes the cookie
+	readable                     bool          // scripts may read it (no HttpOnly)
+	crossSite                    bool          // SameSite=None, so cross-site form posts include it
 }
 
-// setCookie sets a cookie for the room, or removes it when life is 0 or less.
+// setCookie sets one of the room's cookies, or deletes it if ttl is 0 or less.
 func (h *Handler) setCookie(w http.ResponseWriter, r *http.Request, secureName, plainName, value string,
 	ttl time.Duration, readable bool) {
-	// Banks lead buyers back by forms, with which browsers send no Lax cookie. The site guards what a pass opens.
+	// The pass is SameSite=None, because banks return buyers by cross-site POST. CSRF protection is up to the site.
 	h.writeCookie(w, r, cookie{secureName, plainName, value, ttl, readable, secureName == h.names.securePass})
 }
 
-// writeCookie sets a cookie, and keeps the response out of shared caches, whatever the site says.
+// writeCookie sets a cookie and makes the response uncacheable, overriding the site's cache headers.
 func (h *Handler) writeCookie(w http.ResponseWriter, r *http.Request, set cookie) {
 	secure := request.IsSecure(r) || !request.IsLoopback(r.Host) && !request.IsPlainHTTP(r)
 	c := http.Cookie{Name: set.secureName, Value: set.value, Path: "/", Domain: h.CookieDomain,
@@ -66,7 +66,7 @@ func (h *Handler) writeCookie(w http.ResponseWriter, r *http.Request, set cookie
 		c.SameSite = http.SameSiteNoneMode
 	}
 	if set.ttl <= 0 {
-		c.MaxAge = -1 // removes the cookie
+		c.MaxAge = -1 // deletes the cookie
 	}
 	http.SetCookie(w, &c)
 	header := w.Header()
@@ -81,21 +81,20 @@ func (h *Handler) writeCookie(w http.ResponseWriter, r *http.Request, set cookie
 	}
 }
 
-// clearCookie removes a cookie that the request did send; never another: an answer to a request without cookies must
-// not take a fresh one away.
+// clearCookie deletes a cookie only if the request sent it, so that a late response cannot delete a newer cookie.
 func (h *Handler) clearCookie(w http.ResponseWriter, r *http.Request, secureName, plainName string) {
 	if len(r.CookiesNamed(secureName)) > 0 || len(r.CookiesNamed(plainName)) > 0 {
 		h.setCookie(w, r, secureName, plainName, "", 0, secureName == h.names.public)
 	}
 }
 
-// hideCookies takes our tokens from what the site sees, and gives the cookies as they were.
+// hideCookies removes the room's token cookies from the request, and returns the original Cookie headers.
 func (h *Handler) hideCookies(r *http.Request) []string {
 	before := r.Header["Cookie"]
 	if !slices.ContainsFunc(before, func(s string) bool { return strings.Contains(s, h.names.mark) }) {
 		return before
 	}
-	kept := make([]byte, 0, 1024) // on the stack
+	kept := make([]byte, 0, 1024) // does not escape to the heap
 	for _, line := range before {
 		for part := range strings.SplitSeq(line, ";") {
 			part = strings.TrimSpace(part)
@@ -126,7 +125,7 @@ func (h *Handler) setPlace(w http.ResponseWriter, r *http.Request, v visit) {
 	h.setCookie(w, r, h.names.public, h.names.public, public, ttl, true)
 }
 
-// setPass signs a pass and sets its cookie.
+// setPass signs a pass and sets its cookie. It reports whether signing succeeded.
 func (h *Handler) setPass(w http.ResponseWriter, r *http.Request, v visit, s room.Session) bool {
 	text, err := h.signPass(v, s)
 	if err != nil {
@@ -136,8 +135,8 @@ func (h *Handler) setPass(w http.ResponseWriter, r *http.Request, v visit, s roo
 	return true
 }
 
-// setPassCookie sets the cookie of a pass. If an expired pass can be replaced, or identifies a returning visitor, the
-// cookie lasts as long as the place.
+// setPassCookie sets the pass cookie. It lasts as long as a place if the expired pass is still useful: to be replaced
+// (`renew auto`), or to identify a returning visitor (`queue when_full`).
 func (h *Handler) setPassCookie(w http.ResponseWriter, r *http.Request, text string, expires int64) {
 	ttl := h.keeper.Until(expires)
 	if h.RenewAuto || h.Queue == queueWhenFull {
@@ -148,19 +147,19 @@ func (h *Handler) setPassCookie(w http.ResponseWriter, r *http.Request, text str
 
 var domainName = regexp.MustCompile(`^([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)+[a-z]([a-z0-9-]{0,61}[a-z0-9])?$`)
 
-// checkCookieDomain refuses a domain for which no browser would keep a cookie.
+// checkCookieDomain returns an error if browsers would reject cookies for domain.
 func checkCookieDomain(domain string) error {
 	switch {
 	case net.ParseIP(domain) != nil:
 		return fmt.Errorf("cookie_domain %q: want a domain, such as example.com, not an address", domain)
 	case strings.HasPrefix(domain, "."):
-		return fmt.Errorf("cookie_domain %q: leave the first dot out; hosts below the domain are always within it", domain)
+		return fmt.Errorf("cookie_domain %q: remove the leading dot; subdomains are always included", domain)
 	case len(domain) > 253 || !domainName.MatchString(domain):
 		return fmt.Errorf("cookie_domain %q: want a domain in lower case, such as example.com", domain)
 	}
 	if suffix, _ := publicsuffix.PublicSuffix(domain); suffix == domain {
-		return fmt.Errorf("cookie_domain %q: anybody may have a name below it, so browsers keep no cookie for it; want a "+
-			"domain of yours, such as example.%s", domain, domain)
+		return fmt.Errorf("cookie_domain %q: browsers reject cookies for a public suffix; want your own "+
+			"domain, such as example.%s", domain, domain)
 	}
 	return nil
 }
@@ -194,7 +193,7 @@ func (h *Handler) saveReferrer(w http.ResponseWriter, r *http.Request, v *visit)
 	}
 }
 
-// forwardReferrer sets X-Wr-Referrer from the cookie. Like Referer, the value is the client's claim.
+// forwardReferrer sets X-Wr-Referrer from the cookie. Like Referer, the value is untrusted.
 func (h *Handler) forwardReferrer(r *http.Request) {
 	var found [request.MaxCookies]string
 	values := request.AppendCookies(found[:0], r, h.names.referrer)

@@ -16,8 +16,8 @@ import (
 	"ticketrush/room"
 )
 
-// With `queue when_full` a visitor's first request reaches the site if the owner grants a direct admission (see
-// room.Room.Admit). If the owner wants proof that the client keeps cookies, the request goes through two redirects:
+// With `queue when_full`, a visitor's first request reaches the site if the owner grants a direct admission (see
+// room.Room.Admit). If the owner first needs to know that the client keeps cookies, the request is redirected twice:
 //
 //	/shop/cart ──307, place cookie──► /.wr/v1/ROOM/enter ──307, pass cookie──► /shop/cart
 
@@ -27,7 +27,7 @@ const (
 	queueWhenFull = "when_full"
 )
 
-// admitDirectly requests a direct admission. With room.OutcomeAdmitted, v has the new place and pass.
+// admitDirectly requests a direct admission. If the outcome is room.OutcomeAdmitted, v has the new place and pass.
 func (h *Handler) admitDirectly(r *http.Request, v *visit) room.Entered {
 	queue := room.Entered{Outcome: room.OutcomeQueue}
 	if h.keeper.Keys() == nil || request.IsPrefetch(r) || request.IsEarlyData(r) {
@@ -40,7 +40,7 @@ func (h *Handler) admitDirectly(r *http.Request, v *visit) room.Entered {
 	}
 	entered, err := h.keeper.Admit(r.Context(), entry)
 	if _, account, _ := h.account(r); errors.Is(err, room.ErrHandedOver) && !account {
-		// The place is on another device now. This one may still enter, as a new visitor.
+		// The place was handed over to another device. This device may still enter as a new visitor.
 		in = visit{route: v.route, risk: in.risk, network: in.network}
 		entry.Tid, entry.Rank, entry.Handed = randomTid(), 0, 0
 		entered, err = h.keeper.Admit(r.Context(), entry)
@@ -67,7 +67,7 @@ func (h *Handler) admitDirectly(r *http.Request, v *visit) room.Entered {
 	return entered
 }
 
-// newEntry describes a request to the owner. ok is false if the bot filter rules a direct admission out.
+// newEntry builds the request for a direct admission. ok is false if the bot filter forbids it.
 func (h *Handler) newEntry(r *http.Request, v *visit) (e room.Entry, ok bool) {
 	facts, rule := h.collectFacts(r, v, &input{}), h.filterRules()
 	facts.Waited = 0
@@ -102,7 +102,7 @@ func (h *Handler) newEntry(r *http.Request, v *visit) (e room.Entry, ok bool) {
 func (h *Handler) directCounter(r *http.Request, since time.Time) func() {
 	network, counts := h.clientAddr(r)
 	if !counts {
-		network = netip.Addr{} // which Networks does not count
+		network = netip.Addr{} // Networks ignores the zero address
 	}
 	return func() {
 		h.keeper.Networks.Add(h.keeper.Now(), network)
@@ -113,7 +113,7 @@ func (h *Handler) directCounter(r *http.Request, since time.Time) func() {
 	}
 }
 
-// issuePlace signs the place of a session. It is unsettled while the session is provisional.
+// issuePlace signs the place of a session. The place is unsettled while the session is provisional.
 func (h *Handler) issuePlace(v *visit, s *room.Session) error {
 	if v.place == "" {
 		v.flags = pass.NoJS | pass.Unbound
@@ -125,7 +125,7 @@ func (h *Handler) issuePlace(v *visit, s *room.Session) error {
 	return h.signPlace(v)
 }
 
-// awaitRate holds an admitted request back until the rate allows it. It returns false if the client has gone.
+// awaitRate delays an admitted request until the rate limit allows it. It returns false if the request is canceled.
 func awaitRate(r *http.Request, entered *room.Entered) bool {
 	if entered.DelayMs <= 0 {
 		return true
@@ -140,8 +140,8 @@ func awaitRate(r *http.Request, entered *room.Entered) bool {
 	}
 }
 
-// deferSpeculative rejects a prefetch or TLS early data, which must not take a slot, in a way that makes the browser
-// send the request again. Otherwise it would show the waiting page of an empty room.
+// deferSpeculative rejects a prefetch or TLS early data, which must not take a slot, and reports whether it did. The
+// status makes the browser resend the request instead of showing the waiting page of an empty room.
 func (h *Handler) deferSpeculative(w http.ResponseWriter, r *http.Request) bool {
 	p := problem.TooEarly
 	switch {
@@ -156,8 +156,8 @@ func (h *Handler) deferSpeculative(w http.ResponseWriter, r *http.Request) bool 
 	return true
 }
 
-// redirectForCookie gives the client an unsettled place and redirects it to serveEnter. It returns false, and writes
-// nothing, if the client could not come back that way.
+// redirectForCookie issues an unsettled place and redirects the client to serveEnter. It returns false, and writes
+// nothing, if the client could not follow the redirects.
 func (h *Handler) redirectForCookie(w http.ResponseWriter, r *http.Request, route route) bool {
 	back := r.URL.RequestURI()
 	if !route.reachesClient() || request.LocalPath(back) != back || request.IsCrawler(r) || request.IsPreviewFetcher(r) {
@@ -178,8 +178,8 @@ func (h *Handler) redirectForCookie(w http.ResponseWriter, r *http.Request, rout
 	return true
 }
 
-// serveEnter admits a client that presents a place, and redirects it to the request that it sent first. If the room has
-// filled up meanwhile, that request meets the queue at its own URL.
+// serveEnter admits a client that presents a place, and redirects it back to its original request. If the room has
+// filled up meanwhile, that request is queued as usual.
 func (h *Handler) serveEnter(w http.ResponseWriter, r *http.Request) {
 	back := h.safeReturn(r.URL.Query().Get("return"))
 	v := h.readVisit(r)

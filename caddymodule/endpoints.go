@@ -21,7 +21,7 @@ import (
 
 type endpoint func(*Handler, http.ResponseWriter, *http.Request)
 
-// reads and writes are the endpoints by name: those that are asked by GET, and those that change something.
+// The read-only (GET) and mutating (POST) endpoints, by name.
 var (
 	getEndpoints = map[string]endpoint{
 		"place": (*Handler).servePlace, "receipt": (*Handler).serveReceipt, "log/draw": (*Handler).serveDraw,
@@ -35,7 +35,7 @@ var (
 	}
 )
 
-// serveEndpoint serves /.wr/v1/{room}/…
+// serveEndpoint dispatches a request for /.wr/v1/{room}/{name}.
 func (h *Handler) serveEndpoint(w http.ResponseWriter, r *http.Request, name string) {
 	if asset, ok := strings.CutPrefix(name, "assets/"); ok && requireGet(w, r) {
 		h.serveAsset(w, r, asset)
@@ -76,7 +76,8 @@ func rejectMethod(w http.ResponseWriter, allow string) {
 	problem.MethodNotAllowed.WithDetail("Allowed: " + allow).Write(w)
 }
 
-// requirePost refuses what must not change anything: other methods, other origins, and requests that may be replays.
+// requirePost reports whether r may change state. It rejects other methods, replayable TLS early data and cross-origin
+// requests.
 func (h *Handler) requirePost(w http.ResponseWriter, r *http.Request) bool {
 	if r.Method != http.MethodPost {
 		rejectMethod(w, "POST")
@@ -93,22 +94,21 @@ func (h *Handler) requirePost(w http.ResponseWriter, r *http.Request) bool {
 	return true
 }
 
-// bodyMax bounds what these endpoints read.
+// bodyMax is the size limit of an endpoint's request body.
 const bodyMax = 16 << 10
 
-// input is the body of join, claim, offer and handover: JSON from the page and from apps, a form from the page without
-// JavaScript.
+// input is the request body of the POST endpoints: JSON from scripts and apps, or a form without JavaScript.
 type input struct {
 	Nonce     string `json:"nonce"`
-	Code      string `json:"code"`      // an access code; for offer and handover a place's
+	Code      string `json:"code"`      // an access code or a handover code
 	Key       string `json:"key"`       // the browser's public key
-	Challenge string `json:"challenge"` // what a claim was to sign
-	Signature string `json:"signature"` // of it
-	Anew      bool   `json:"anew"`      // join as if there were no place yet
-	Return    string `json:"return"`    // where the link of an offer, or of signing in, leads
-	Work      string `json:"work"`      // the solution of an open place's calculation
-	Captcha   string `json:"captcha"`   // the token of a CAPTCHA
-	MoreTime  bool   `json:"more_time"` // renew: the turn lasts longer, once
+	Challenge string `json:"challenge"` // from an earlier response, for a bound place
+	Signature string `json:"signature"` // signature of Challenge
+	Anew      bool   `json:"anew"`      // join: ignore the current place
+	Return    string `json:"return"`    // return path for the handover link or the sign-in link
+	Work      string `json:"work"`      // solution of the proof of work
+	Captcha   string `json:"captcha"`   // CAPTCHA token
+	MoreTime  bool   `json:"more_time"` // renew: extend the turn, which is allowed once
 	Pass      string `json:"pass"`      // verify: the pass to check
 	device    pass.DeviceKey
 	back      string
@@ -164,8 +164,8 @@ type healthJSON struct {
 	AcceptsPasses  bool   `json:"accepts_passes"`
 }
 
-// serveHealth responds with 200 while new visitors can get to the site through this edge, and else with 503. With
-// `?owner=optional` it is enough that visitors who are inside can.
+// serveHealth responds with 200 if new visitors can reach the site through this edge, and with 503 otherwise. With
+// `?owner=optional` it is enough that admitted visitors can.
 func (h *Handler) serveHealth(w http.ResponseWriter, r *http.Request) {
 	if !requireGet(w, r) {
 		return
@@ -195,8 +195,8 @@ type verifiedJSON struct {
 
 var errNoPass = errors.New(`no pass was sent: want {"pass":"…"}, Authorization: WaitingRoom …, or the pass cookie`)
 
-// serveVerify tells a backend whether a pass is valid. The pass is in the body, the Authorization header or a cookie.
-// It renews nothing, confirms nothing and sets no cookie.
+// serveVerify lets a backend check a pass, which is sent in the body, the Authorization header or a cookie. It does not
+// renew or confirm the pass, and sets no cookie.
 func (h *Handler) serveVerify(w http.ResponseWriter, r *http.Request) {
 	in, ok := h.readInput(w, r)
 	if !ok {
@@ -241,7 +241,7 @@ func (h *Handler) verifyPass(r *http.Request, text string, tok *pass.Token) erro
 	switch {
 	case errors.Is(err, line.ErrOldOwner):
 		return host.ErrNotReady
-	case errors.Is(err, room.ErrOldPass): // to a backend, a replaced pass is like any other that has ended
+	case errors.Is(err, room.ErrOldPass): // report a replaced pass like any other invalid pass
 		return room.ErrNotInside
 	}
 	return err

@@ -13,7 +13,7 @@ import (
 	"ticketrush/room/host"
 )
 
-// writeError turns a room's error into the problem that a client gets.
+// writeError responds with the problem document for an error from the room.
 func (h *Handler) writeError(w http.ResponseWriter, err error) {
 	if p, _, ok := handoverProblem(err); ok {
 		p.Write(w)
@@ -43,8 +43,8 @@ func (h *Handler) writeError(w http.ResponseWriter, err error) {
 	p.Write(w)
 }
 
-// rejectSignature answers a claim that does not come from the place's browser. The page says the same in words to somebody
-// without JavaScript.
+// rejectSignature responds to an error from verifyDeviceSignature, with a new challenge. A form is redirected to the
+// waiting page, which explains the error.
 func (h *Handler) rejectSignature(w http.ResponseWriter, r *http.Request, v *visit, in *input, err error) {
 	if in.form {
 		w.Header().Set("Cache-Control", "no-store, private")
@@ -62,7 +62,7 @@ func (h *Handler) rejectSignature(w http.ResponseWriter, r *http.Request, v *vis
 	p.Write(w)
 }
 
-// writeNotReady is the answer while the room's log is not read, or cannot be written.
+// writeNotReady responds with 503 while the room is loading, cannot store changes, or cannot reach its owner.
 func (h *Handler) writeNotReady(w http.ResponseWriter) {
 	w.Header().Set("Wr-State", "paused")
 	problem.NotReady.Write(w)
@@ -76,7 +76,7 @@ func (h *Handler) writeNoPlace(w http.ResponseWriter) {
 	problem.NoPlace.WithJoin(h.base + "/join").Write(w)
 }
 
-// writeDrawError answers why there is nothing to prove; false when there is no error.
+// writeDrawError responds with the problem document for a draw or receipt error. It returns false if err is nil.
 func (h *Handler) writeDrawError(w http.ResponseWriter, err error) bool {
 	switch {
 	case err == nil:
@@ -94,12 +94,12 @@ func (h *Handler) writeDrawError(w http.ResponseWriter, err error) bool {
 	return true
 }
 
-// handoverProblems are what clients get for errors about a place that goes to another device. A wrong code has one:
-// nobody learns whether it once was a right one.
+// handoverProblems maps handover errors to problem documents. Wrong, used and expired codes share a document, so that
+// the response does not reveal whether a code was ever valid.
 var handoverProblems = []struct {
 	errs    []error
 	problem problem.Document
-	text    string // of the page
+	text    string // locale key of the page's message
 }{
 	{[]error{room.ErrHandedOver}, problem.PlaceMoved, "p_moved"},
 	{[]error{pass.ErrHandoverCode, room.ErrNoOffer}, problem.HandoverCode, "hand_wrong"},
@@ -111,8 +111,7 @@ var handoverProblems = []struct {
 	{[]error{errUnsettled}, problem.PlaceUnsettled, "hand_early"},
 }
 
-// handoverProblem turns such an error into the problem that a client gets, and the key of what the page says; false
-// when it is about something else.
+// handoverProblem returns the problem document and the locale key for err. ok is false for unrelated errors.
 func handoverProblem(err error) (p problem.Document, text string, ok bool) {
 	for _, known := range handoverProblems {
 		for _, is := range known.errs {

@@ -28,14 +28,14 @@ import (
 // what package botfilter asks for: in nine cases of ten nothing. Until then the place is open. Its token says so; the
 // edge stores nothing.
 
-// Modes of the filter.
+// Values of Handler.Filter.
 const (
 	filterOn     = "on"
-	filterShadow = "shadow" // they count, and it is noted what would have been asked for
+	filterShadow = "shadow" // places always settle, and metrics record what would have been required
 	filterOff    = "off"
 )
 
-// filterRules are those in force: the configuration's, unless ops have set others.
+// filterRules are the filter's effective settings: the configuration with the operator's overrides applied.
 type filterRules struct {
 	botfilter.Limits
 	mode string
@@ -61,16 +61,17 @@ func (h *Handler) filterRules() filterRules {
 	if ops.Ceiling != nil {
 		in.Ceiling = *ops.Ceiling
 	}
-	if ops.Accounts != "" && h.shared.accounts != nil { // where there are none, nobody could show one
+	if ops.Accounts != "" && h.shared.accounts != nil { // without account keys no visitor could comply
 		in.Accounts = ops.Accounts == "required"
 	}
 	return in
 }
 
-// unsettled reports whether the place does not count yet.
+// unsettled reports whether the place has yet to pass the bot filter.
 func (v *visit) unsettled() bool { return v.flags&pass.Open != 0 }
 
-// newPlace gives a visitor a place of this moment. It is open, unless a room with `queue always` has no queue.
+// newPlace returns a visit with a new, unsigned place, ranked by the current time. The place is unsettled, unless the
+// room has `queue always` and no visitor is waiting.
 func (h *Handler) newPlace(r *http.Request, tid room.Tid, flags pass.Flags) (v visit, err error) {
 	if h.keeper.Keys() == nil {
 		return v, host.ErrNotReady
@@ -102,19 +103,19 @@ func (h *Handler) newPlace(r *http.Request, tid room.Tid, flags pass.Flags) (v v
 	return v, nil
 }
 
-// matchSuspectRule returns the number of the first rule that suspects a request; the first is 1, and 0 is none.
+// matchSuspectRule returns the 1-based index of the first Suspect rule that matches r, or 0 if none does.
 func (h *Handler) matchSuspectRule(r *http.Request) byte {
 	return byte(1 + slices.IndexFunc(h.Suspect, func(s Suspicion) bool { return h.matches(r, s.match) }))
 }
 
-// trySettle has an open place count if what its visitor shows is enough; else v.asked says what is missing. The place is
-// to be signed afterwards.
+// trySettle settles the place if the request meets the bot filter's requirements. Otherwise v.verdict holds what is
+// missing. The caller must sign the place afterwards.
 func (h *Handler) trySettle(r *http.Request, v *visit, in *input) error {
 	rule := h.filterRules()
 	if tid, ok, _ := h.account(r); ok {
 		v.tid = tid
 	}
-	if h.keeper.Settled(v.tid) { // the request brings the token from before: of another tab, or again
+	if h.keeper.Settled(v.tid) { // already settled: the token is from another tab, or a retry
 		return h.markSettled(r, v, false)
 	}
 	facts, stamped := h.collectFacts(r, v, in), v.since
@@ -127,7 +128,7 @@ func (h *Handler) trySettle(r *http.Request, v *visit, in *input) error {
 	if v.verdict.Open && rule.mode == filterOn {
 		return nil
 	}
-	// Count before the owner answers, which takes a while. Else all who come at once would get the last free place.
+	// Count the place before calling the owner, or concurrent requests would all get the last free place.
 	network, counts := h.clientAddr(r)
 	switch by := v.verdict.By; {
 	case !counts:
@@ -149,7 +150,7 @@ func (h *Handler) trySettle(r *http.Request, v *visit, in *input) error {
 	return nil
 }
 
-// markSettled has a place count from now on. One of the lobby may be told to the owner again.
+// markSettled adds the place to the queue or the lobby. It may be repeated for a lobby place.
 func (h *Handler) markSettled(r *http.Request, v *visit, slow bool) error {
 	ctx, cancel := context.WithTimeout(r.Context(), lobbyTimeout)
 	defer cancel()
@@ -164,7 +165,7 @@ func (h *Handler) markSettled(r *http.Request, v *visit, slow bool) error {
 	return nil
 }
 
-// retrySettle looks at an open place whose visitor has come back.
+// retrySettle tries to settle the unsettled place that a request presents, if any, and signs it again.
 func (h *Handler) retrySettle(r *http.Request, v *visit, in *input) error {
 	if v.place == "" || !v.unsettled() {
 		return nil
@@ -175,14 +176,13 @@ func (h *Handler) retrySettle(r *http.Request, v *visit, in *input) error {
 	return h.signPlace(v)
 }
 
-// ensurePlace gives a navigation a place, or looks again at the one that it has come back with.
+// ensurePlace gives a navigation a new place, or tries to settle the place that it presents.
 func (h *Handler) ensurePlace(r *http.Request, v *visit, flags pass.Flags) {
 	if request.IsPrefetch(r) || request.IsEarlyData(r) {
-		return // nobody may be looking
+		return // speculative requests get no place
 	}
-	// The order of arrival is that of the first request, whatever the page then costs to load. In the lobby nobody is
-	// before anybody: there the page joins with its key, or a press of its button does, so that a person who opens it
-	// twice is in the draw once.
+	// The first request fixes the rank, so the page's load time does not matter. In the lobby, order is irrelevant, and
+	// the page's script or button joins instead, so that opening the page twice does not enter the draw twice.
 	if v.place == "" && h.keeper.Phase() != room.PhaseLobby {
 		fresh, err := h.newPlace(r, randomTid(), flags)
 		if err == nil && fresh.unsettled() {
@@ -193,7 +193,7 @@ func (h *Handler) ensurePlace(r *http.Request, v *visit, flags pass.Flags) {
 			case fresh.verdict.By == "account", in.mode != filterOn && h.Queue != queueWhenFull:
 				err = h.trySettle(r, &fresh, &input{})
 			case in.mode != filterOn:
-				// It counts once the client presents it. Otherwise clients without cookies would start a queue.
+				// Settle only when the client presents the place. Otherwise clients without cookies would start a queue.
 				fresh.verdict = botfilter.Verdict{}
 			}
 		}
@@ -203,7 +203,7 @@ func (h *Handler) ensurePlace(r *http.Request, v *visit, flags pass.Flags) {
 		return
 	}
 	if in := h.filterRules(); v.place == "" && in.Accounts && in.mode == filterOn {
-		v.verdict = botfilter.Decide(h.collectFacts(r, v, &input{}), in.Limits) // the page leads to the sign-in before anybody joins
+		v.verdict = botfilter.Decide(h.collectFacts(r, v, &input{}), in.Limits) // so the page links to the sign-in
 	}
 	was := *v
 	if h.retrySettle(r, v, &input{}) != nil {
@@ -211,7 +211,7 @@ func (h *Handler) ensurePlace(r *http.Request, v *visit, flags pass.Flags) {
 	}
 }
 
-// settledBy is the label of a verdict. One that is open was passed over: the filter only watches.
+// settledBy returns the metric label for a place that has settled. The verdict is open only if the filter is not on.
 func settledBy(v botfilter.Verdict) string {
 	switch {
 	case v.SignIn:
@@ -222,7 +222,7 @@ func settledBy(v botfilter.Verdict) string {
 	return v.By
 }
 
-// collectFacts gathers what a visitor shows, without the CAPTCHA, which its provider has to check.
+// collectFacts returns the bot filter's inputs for a request, except the CAPTCHA, which needs a call to the provider.
 func (h *Handler) collectFacts(r *http.Request, v *visit, in *input) (f botfilter.Facts) {
 	f.Code = v.rank != 0 && room.RankClass(v.rank) == room.ClassPriority
 	f.Waited = h.keeper.Now().Sub(v.since)
@@ -236,7 +236,7 @@ func (h *Handler) collectFacts(r *http.Request, v *visit, in *input) (f botfilte
 		v.network = h.keeper.Networks.Mark(network)
 	}
 	if risk := h.matchSuspectRule(r); risk > 0 {
-		v.risk = risk // also of a place that was stamped elsewhere
+		v.risk = risk // even if the request that created the place did not match
 	}
 	f.Suspect = v.risk > 0
 	if in.Work != "" {
@@ -262,35 +262,35 @@ func (h *Handler) workCost() int {
 	return botfilter.WorkCost
 }
 
-// clientAddr returns the visitor's address; counts says whether it stands for a network of visitors.
+// clientAddr returns the client's IP address. counts reports whether the per-network limits apply to it.
 func (h *Handler) clientAddr(r *http.Request) (addr netip.Addr, counts bool) {
 	text, _ := caddyhttp.GetVar(r.Context(), caddyhttp.ClientIPVarKey).(string)
 	addr, err := netip.ParseAddr(text)
 	return addr, err == nil && (h.Places.Private || !botfilter.Local(addr))
 }
 
-// settleJSON says what an open place needs to count.
+// settleJSON lists the ways in which an unsettled place can be settled.
 type settleJSON struct {
 	WaitS   int64           `json:"wait_s,omitempty"`
 	Work    json.RawMessage `json:"work,omitempty"`
 	Captcha *page.Captcha   `json:"captcha,omitempty"`
 	SignIn  string          `json:"sign_in,omitempty"`
-	TooNew  bool            `json:"too_new,omitempty"` // the visitor's account may not join
-	// DelayS is the part of WaitS that Work does not shorten, because the visitor's address has had many places.
+	TooNew  bool            `json:"too_new,omitempty"` // the visitor's account fails the Since check
+	// DelayS is the part of WaitS that a proof of work cannot skip, because the address is rate limited.
 	DelayS int64 `json:"delay_s,omitempty"`
-	// MissesDraw means that the lobby closes, in LobbyS, before WaitS is over. Work still helps if DelayS is less.
+	// MissesDraw means that the lobby closes, in LobbyS seconds, before WaitS is over. Work helps if DelayS < LobbyS.
 	MissesDraw bool  `json:"misses_draw,omitempty"`
 	LobbyS     int64 `json:"lobby_s,omitempty"`
 }
 
-// settleRequirements returns what an open place needs; nil for one that counts.
+// settleRequirements returns what the place needs in order to settle, or nil if it is settled.
 func (h *Handler) settleRequirements(v *visit, back string) *settleJSON {
 	switch {
 	case !v.unsettled():
 		return nil
 	case v.verdict.SignIn:
 		return &settleJSON{SignIn: h.shared.accounts.signInLink(h.safeReturn(back)), TooNew: v.tooNew}
-	case !v.verdict.Open: // it was not asked about yet
+	case !v.verdict.Open: // the filter has not evaluated the place yet
 		return &settleJSON{WaitS: 1}
 	}
 	out := &settleJSON{
@@ -303,7 +303,7 @@ func (h *Handler) settleRequirements(v *visit, back string) *settleJSON {
 	return out
 }
 
-// addFilterData sets what the page shows about an open place, and why a place is slow.
+// addFilterData adds the bot filter's requirements and the slow-lane notice to the page's data.
 func (h *Handler) addFilterData(d *page.Data, v *visit, back string) {
 	d.Captcha, d.Slow, d.Reference, d.TurnOver = h.captcha.Widget(), v.slow(), v.reference(), v.turnOver()
 	d.SignIn = h.shared.accounts.signInLink(request.LocalPath(back))
@@ -313,7 +313,7 @@ func (h *Handler) addFilterData(d *page.Data, v *visit, back string) {
 		d.Settle, d.TooNew = "sign-in", v.tooNew
 	default:
 		d.Settle, d.SettleWaitS = "wait", wholeSeconds(v.verdict.Wait)
-		// Without JavaScript the page reloads after whole steps.
+		// Without JavaScript the page reloads only at multiples of SettleStep.
 		steps := (d.SettleWaitS + page.SettleStep - 1) / page.SettleStep
 		if misses, closesInS := h.missesDraw(v, steps*page.SettleStep); misses {
 			d.MissesDraw, d.SettleWaitS = true, min(d.SettleWaitS, closesInS)
@@ -321,7 +321,7 @@ func (h *Handler) addFilterData(d *page.Data, v *visit, back string) {
 	}
 }
 
-// provisionFilter loads the matchers of Trust and Suspect, and checks the rest.
+// provisionFilter loads the matchers of Trust and Suspect, and validates the filter's settings.
 func (h *Handler) provisionFilter(ctx caddy.Context) error {
 	if err := loadMatchers(ctx, h, "Trust", h.Trust, &h.trust); err != nil {
 		return err
@@ -335,7 +335,7 @@ func (h *Handler) provisionFilter(ctx caddy.Context) error {
 	return h.checkFilter()
 }
 
-// suspectsMax is what fits the byte of a token that says which rule it was.
+// suspectsMax is the maximum number of Suspect rules. A token stores the rule's index in one byte.
 const suspectsMax = 255
 
 func (h *Handler) checkFilter() error {
@@ -345,7 +345,7 @@ func (h *Handler) checkFilter() error {
 		return fmt.Errorf("filter %q: want on, shadow or off", h.Filter)
 	}
 	if h.Places.Free != nil && *h.Places.Free < 0 || h.Places.Ceiling < 0 || h.Places.Work < 0 || h.Places.Work > workMax {
-		return fmt.Errorf("places: want numbers of 0 and more, and work of at most %d", workMax)
+		return fmt.Errorf("places: want non-negative numbers, and work of at most %d", workMax)
 	}
 	if len(h.Suspect) > suspectsMax {
 		return fmt.Errorf("suspect: %d rules, at most %d", len(h.Suspect), suspectsMax)
@@ -353,15 +353,15 @@ func (h *Handler) checkFilter() error {
 	return nil
 }
 
-// workMax bounds the calculation: a slow phone would take minutes.
+// workMax is the upper limit of Places.Work. At this cost a slow phone needs minutes.
 const workMax = 1_000_000
 
-// A token has no spare bytes, so an open place stores its due time in the expiry: OpenLife and bookedMark after it.
-// Issued is the start of its patience. Earlier edges read Issued in the same way, and write no mark, so their places
-// are booked when they are presented here.
+// bookedMark is added to the expiry of an unsettled place to show that it has a due time. Tokens have no spare bytes,
+// so the expiry encodes it as due + OpenLife + bookedMark, and Issued is the start of the wait. Older edges read Issued
+// the same way but add no mark, so their places are scheduled when they are presented here.
 const bookedMark = time.Second
 
-// openExpiry returns when the token of an open place expires.
+// openExpiry returns the expiry of an unsettled place's token.
 func (v *visit) openExpiry() time.Time {
 	if v.due.IsZero() {
 		return v.since.Add(line.OpenLife)
@@ -369,7 +369,7 @@ func (v *visit) openExpiry() time.Time {
 	return v.due.Add(line.OpenLife + bookedMark)
 }
 
-// dueOf returns the due time in the token of a place; zero if it has none.
+// dueOf returns the due time encoded in a place token, or the zero time if it has none.
 func dueOf(tok *pass.Token) time.Time {
 	if tok.Flags&pass.Open == 0 || tok.Expires.Sub(tok.Issued) < line.OpenLife+bookedMark/2 {
 		return time.Time{}
@@ -377,7 +377,7 @@ func dueOf(tok *pass.Token) time.Time {
 	return tok.Expires.Add(-line.OpenLife - bookedMark)
 }
 
-// booking describes the request's address to the schedule.
+// booking returns the input of the per-address rate limiter for r.
 func (h *Handler) booking(r *http.Request, in filterRules, trusted bool) botfilter.Booking {
 	b := botfilter.Booking{Free: in.Free, Trusted: trusted, Edges: h.keeper.Edges()}
 	if addr, counts := h.clientAddr(r); counts {
@@ -386,8 +386,8 @@ func (h *Handler) booking(r *http.Request, in filterRules, trusted bool) botfilt
 	return b
 }
 
-// schedulePlace books an open place at the request's address, and adds its delay to f. A preview only reports the delay, so
-// that first requests, which may come from clients without cookies, use up nothing.
+// schedulePlace applies the per-address rate limit to an unsettled place, and adds the delay to f. With preview it only
+// computes the delay, so that first requests, possibly from clients without cookies, consume no allowance.
 func (h *Handler) schedulePlace(r *http.Request, v *visit, in filterRules, f *botfilter.Facts, preview bool) {
 	if in.mode == filterOff || in.Accounts || f.Account || f.Code {
 		return
@@ -406,7 +406,7 @@ func (h *Handler) schedulePlace(r *http.Request, v *visit, in filterRules, f *bo
 // drawMargin is the time that a client needs to send a request once its wait is over.
 const drawMargin = time.Second
 
-// missesDraw reports whether the lobby closes before an open place has waited for waitS seconds, and when it closes.
+// missesDraw reports whether the lobby closes before a wait of waitS seconds is over, and the seconds until it closes.
 func (h *Handler) missesDraw(v *visit, waitS int64) (misses bool, closesInS int64) {
 	if v.place == "" || v.rank != 0 {
 		return false, 0

@@ -34,10 +34,10 @@ func (*Handler) CaddyModule() caddy.ModuleInfo {
 
 var roomName = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,31}$`)
 
-// Provision joins the room of the app.
+// Provision applies the defaults, loads the page and the matchers, and registers the room with the App.
 func (h *Handler) Provision(ctx caddy.Context) error {
 	if !roomName.MatchString(h.Room) {
-		return fmt.Errorf("waiting_room %q: a name is 1 to 32 of a-z, 0-9 and -", h.Room)
+		return fmt.Errorf("waiting_room %q: a name has 1 to 32 characters of a-z, 0-9 and -", h.Room)
 	}
 	h.admitted, h.roomName, h.admittedVar = metrics.requests.WithLabelValues(h.Room, "admitted"),
 		h.Room, admittedVar(h.Room)
@@ -66,7 +66,7 @@ func (h *Handler) Provision(ctx caddy.Context) error {
 	}
 	if h.PageDir != "" {
 		if why := page.Unused(h.PageDir); why != "" {
-			h.log.Warn("the page is shown as shipped: its directory is not used",
+			h.log.Warn("the page directory is not used; serving the default page",
 				zap.String("room", h.Room), zap.String("page", h.PageDir), zap.String("why", why))
 		}
 	}
@@ -96,7 +96,7 @@ func (h *Handler) Provision(ctx caddy.Context) error {
 	return nil
 }
 
-// provisionVerifiers reads the keys of what visitors can show. The accounts are those of the room, at all of its sites.
+// provisionVerifiers sets up the verification of accounts and CAPTCHAs. All sites of a room share the accounts.
 func (h *Handler) provisionVerifiers(ctx caddy.Context) (err error) {
 	if h.Accounts != nil {
 		if err := h.provisionAccounts(ctx); err != nil {
@@ -111,7 +111,7 @@ func (h *Handler) provisionVerifiers(ctx caddy.Context) (err error) {
 	return nil
 }
 
-// settings returns what concerns the room itself, and whether the configuration says anything about that.
+// settings returns the room-wide settings with defaults applied. given reports whether this site sets any of them.
 func (h *Handler) settings() (set room.Settings, given bool) {
 	set = room.Settings{
 		Rate: h.Rate, RateMin: h.RateMin, RateMax: h.RateMax, Auto: h.RateMin != 0 || h.RateMax != 0, MaxActive: h.MaxActive,
@@ -130,7 +130,7 @@ func (h *Handler) settings() (set room.Settings, given bool) {
 	return set.WithDefaults(), given
 }
 
-// Validate checks what the room's settings do not.
+// Validate checks the options that are specific to this site. Provision checks the room-wide settings.
 func (h *Handler) Validate() error {
 	switch h.Status {
 	case 200, 202, 429, 503:
@@ -177,7 +177,7 @@ func (h *Handler) provisionMatchers(ctx caddy.Context) error {
 	)
 }
 
-// loadMatchers loads the matchers that a field of of has.
+// loadMatchers loads the matcher modules in the named field of the struct of, and stores them in into.
 func loadMatchers(ctx caddy.Context, of any, field string, raw caddyhttp.RawMatcherSets,
 	into *caddyhttp.MatcherSets) error {
 	if len(raw) == 0 {
@@ -207,7 +207,7 @@ func (h *Handler) protects(r *http.Request) (bool, error) {
 	return !signsIn, err
 }
 
-// bypasses reports whether a request never meets the room.
+// bypasses reports whether r matches Bypass.
 func (h *Handler) bypasses(r *http.Request) (bool, error) {
 	if len(h.bypass) == 0 {
 		return false, nil
@@ -215,7 +215,8 @@ func (h *Handler) bypasses(r *http.Request) (bool, error) {
 	return h.bypass.AnyMatchWithError(r)
 }
 
-// firstProtectedPath is the first path that is protected, as it was written: provisioned matchers are in lower case.
+// firstProtectedPath returns the literal prefix of the first protected path, or "/". It must run before the matchers
+// are provisioned, which converts their paths to lower case.
 func (h *Handler) firstProtectedPath() string {
 	paths := []string(h.Protect)
 	for _, set := range h.Match {

@@ -21,16 +21,16 @@ import (
 	"ticketrush/room/host"
 )
 
-// A visitor moves a place to another device by a code: one device shows it, the visitor types it on the other
-// (room.Room.Offer, Handover). The room's owner gets a digest of the code, never the code. It counts wrong codes of all
-// visitors together, since an attacker has many addresses.
+// A handover moves a place to another device: one device shows a code, and the visitor enters it on the other (see
+// room.Room.Offer and Handover). The owner receives only a digest of the code. It rate limits wrong codes across all
+// visitors, because an attacker has many addresses.
 
-// codeDigest is what the owner knows of a code.
+// codeDigest returns the digest by which the owner identifies a handover code.
 func (h *Handler) codeDigest(edition uint16, c pass.HandoverCode) (d room.Digest) {
 	return room.Digest(h.keeper.Keys().HandoverCodes(h.Room, edition).Digest(c)[:len(d)])
 }
 
-// parseHandoverCode reads a code that somebody typed, of the present edition.
+// parseHandoverCode parses a handover code typed by a visitor, and returns it with the current edition.
 func (h *Handler) parseHandoverCode(text string) (c pass.HandoverCode, edition uint16, err error) {
 	edition, ready := h.keeper.Edition()
 	if !ready || h.keeper.Keys() == nil {
@@ -40,17 +40,17 @@ func (h *Handler) parseHandoverCode(text string) (c pass.HandoverCode, edition u
 	return c, edition, err
 }
 
-// offerJSON is a code, and how long it is good.
+// offerJSON is the response of the offer endpoint.
 type offerJSON struct {
 	Code       string `json:"code"`
 	ExpiresInS int64  `json:"expires_in_s"`
-	Link       string `json:"link,omitempty"` // to the page on the other device, with the code filled in
-	// the link as a picture for a camera, a data URL; without the white border that it needs
+	Link       string `json:"link,omitempty"` // opens the page on the other device with the code filled in
+	// QR is Link as a QR code: a PNG data URL without the quiet zone, which the page must add.
 	QR string `json:"qr,omitempty"`
 }
 
-// serveOffer gives a code for the visitor's place, in place of an earlier one; asked with a code, it says whether that
-// still waits.
+// serveOffer issues a handover code for the visitor's place, replacing any earlier code. If the request has a code, it
+// only reports whether that offer is still pending.
 func (h *Handler) serveOffer(w http.ResponseWriter, r *http.Request) {
 	in, ok := h.readInput(w, r)
 	if !ok {
@@ -88,8 +88,8 @@ func (h *Handler) serveOffer(w http.ResponseWriter, r *http.Request) {
 	respond.JSON(w, http.StatusOK, out)
 }
 
-// offerPlace makes the visitor's place wait for a code. With the place's own code it only reports whether it still waits,
-// which needs no signature.
+// offerPlace registers a handover offer with the owner, and returns its code and remaining time. If in has a code, it
+// only checks that offer, which needs no signature.
 func (h *Handler) offerPlace(ctx context.Context, v *visit,
 	in *input) (code pass.HandoverCode, left time.Duration, err error) {
 	if v.unsettled() {
@@ -111,12 +111,12 @@ func (h *Handler) offerPlace(ctx context.Context, v *visit,
 	return code, left, err
 }
 
-// handoverLink leads to the page on this site. What comes after # is not sent, so it is in no log.
+// handoverLink returns the link for the other device. The code is in the fragment, which keeps it out of server logs.
 func (h *Handler) handoverLink(r *http.Request, back, code string) string {
 	return request.Origin(r) + h.safeReturn(back) + "#place=" + code
 }
 
-// drawQR returns a picture with one pixel for each module; nothing for what no QR code can hold.
+// drawQR returns a data URL of a QR code with one pixel per module, or "" if text is too long.
 func drawQR(text string) string {
 	symbol, err := qr.Encode(text, qr.M, qr.Auto)
 	if err != nil {
@@ -129,8 +129,8 @@ func drawQR(text string) string {
 	return "data:image/png;base64," + base64.StdEncoding.EncodeToString(b.Bytes())
 }
 
-// serveHandover gives the visitor the place that waits for a code, in place of the one that they have. An access code
-// is as good here: who has a code need not know of which kind it is.
+// serveHandover replaces the visitor's place with the place offered under a handover code. It also accepts access
+// codes, because the page has a single field for both kinds.
 func (h *Handler) serveHandover(w http.ResponseWriter, r *http.Request) {
 	in, ok := h.readInput(w, r)
 	if !ok {
@@ -151,7 +151,7 @@ func (h *Handler) serveHandover(w http.ResponseWriter, r *http.Request) {
 	h.writePlace(w, v, in.Return)
 }
 
-// rejectHandover answers why a place was not handed over: to a form by the page.
+// rejectHandover responds to a failed offer or handover with a problem document, or with the page for a form.
 func (h *Handler) rejectHandover(w http.ResponseWriter, r *http.Request, v *visit, in *input, err error) {
 	metrics.handovers.WithLabelValues(h.Room, "refused").Inc()
 	switch {
@@ -162,14 +162,14 @@ func (h *Handler) rejectHandover(w http.ResponseWriter, r *http.Request, v *visi
 		_, text, _ := handoverProblem(err)
 		v.moved = errors.Is(err, room.ErrHandedOver)
 		h.renderPage(w, r, *v, h.queueStatus(*v), h.safeReturn(in.back), func(d *page.Data) {
-			d.Trouble, d.NoJSRefreshSeconds = text, 0 // it stays until it is read
+			d.Trouble, d.NoJSRefreshSeconds = text, 0 // a refresh would hide the message
 		})
 	default:
 		h.writeError(w, err)
 	}
 }
 
-// takeOver returns the visit with the place that it took over; with an error the visit as it was.
+// takeOver redeems the code in the request and returns the visit with its new place.
 func (h *Handler) takeOver(r *http.Request, v visit, in *input) (visit, error) {
 	if v.pass != "" {
 		return v, errInsideHere
@@ -195,7 +195,7 @@ func (h *Handler) takeOver(r *http.Request, v visit, in *input) (visit, error) {
 	if in.form {
 		v.flags |= pass.NoJS
 	}
-	if v.unsettled() { // offered by an edge of an earlier release: the wait starts again on this device
+	if v.unsettled() { // offered by an older edge; the wait restarts on this device
 		v.since = h.keeper.Now()
 		h.keeper.Opened(v.since)
 	}
@@ -205,14 +205,14 @@ func (h *Handler) takeOver(r *http.Request, v visit, in *input) (visit, error) {
 	return v, h.signPlace(&v)
 }
 
-// errInsideHere says why somebody inside takes nobody's place over.
-var errInsideHere = errors.New("you are inside already on this device: the code can be used when your pass has ended")
+// errInsideHere rejects a handover to a device that has a valid pass.
+var errInsideHere = errors.New("this device is already admitted: use the code after its pass has expired")
 
-// errUnsettled rejects an offer for a place that the bot filter has not counted yet.
-var errUnsettled = errors.New("the place does not count yet")
+// errUnsettled rejects an offer of an unsettled place.
+var errUnsettled = errors.New("the place is not settled yet")
 
-// deviceDigest identifies a device that retries: by its key, else by its nonce. Without JavaScript each request is another
-// device.
+// deviceDigest identifies the receiving device by its key or nonce, which makes handovers idempotent. Without either,
+// the digest is random.
 func deviceDigest(in *input) (d room.Digest) {
 	switch {
 	case in.device.Known():

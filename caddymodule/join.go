@@ -15,23 +15,23 @@ import (
 	"ticketrush/room/host"
 )
 
-// placeJSON is what join and place answer.
+// placeJSON is the response of the join, place and handover endpoints.
 type placeJSON struct {
 	Tid   string     `json:"tid"`
 	Rank  string     `json:"rank"`
 	Class room.Class `json:"class"`
 	Place string     `json:"place,omitempty"`
-	// the room's owner has stored that this place of the lobby will be drawn
+	// InDraw means that the owner has durably entered this lobby place in the draw.
 	InDraw     bool          `json:"in_draw,omitempty"`
-	Bound      bool          `json:"bound"` // to the key of the browser that joined
+	Bound      bool          `json:"bound"` // the place is bound to a browser's key
 	State      room.Standing `json:"state"`
 	Position   int64         `json:"position"`
 	WaitS      int64         `json:"wait_s"`
 	NextPollMs int64         `json:"next_poll_ms"`
-	Settled    bool          `json:"settled"` // it counts
+	Settled    bool          `json:"settled"` // the place has passed the bot filter
 	Settle     *settleJSON   `json:"settle,omitempty"`
 	Slow       bool          `json:"slow,omitempty"`
-	Reference  string        `json:"reference,omitempty"` // for the organiser, of whoever is held up
+	Reference  string        `json:"reference,omitempty"` // support reference of a delayed visitor
 }
 
 func (h *Handler) writePlace(w http.ResponseWriter, v visit, back string) {
@@ -45,7 +45,7 @@ func (h *Handler) writePlace(w http.ResponseWriter, v visit, back string) {
 	})
 }
 
-// serveJoin answers with a new place, or the one that the visitor has.
+// serveJoin responds with the visitor's existing place, or a new place.
 func (h *Handler) serveJoin(w http.ResponseWriter, r *http.Request) {
 	in, ok := h.readInput(w, r)
 	if !ok {
@@ -65,11 +65,11 @@ func (h *Handler) serveJoin(w http.ResponseWriter, r *http.Request) {
 	h.writePlace(w, v, in.Return)
 }
 
-// joinQueue gives a visit its place in the line: the one that it has, a new one, or the one that an access code opens.
+// joinQueue returns v with a signed place: the existing place, a new place, or the place granted by an access code.
 func (h *Handler) joinQueue(r *http.Request, v visit, in *input) (_ visit, err error) {
 	if in.Code != "" {
 		if _, _, err := h.parseAccessCode(in.Code); err != nil {
-			return v, err // before a place is given that nobody asked for
+			return v, err // reject a bad code before issuing a place
 		}
 	}
 	if in.Anew {
@@ -96,11 +96,11 @@ func (h *Handler) joinQueue(r *http.Request, v visit, in *input) (_ visit, err e
 	_, account, _ := h.account(r)
 	switch {
 	case v.unsettled() && v.place == "" && h.Queue == queueWhenFull && v.rank != 0 && in.Code == "" && !account:
-		// It counts once the client presents it. Otherwise clients without cookies could start a queue.
+		// Settle only when the client presents the place. Otherwise clients without cookies could start a queue.
 	case v.unsettled():
 		err = h.trySettle(r, &v, in)
 	case !v.inDraw() && v.rank == 0 && h.keeper.Phase() == room.PhaseLobby:
-		// Nobody said in time that the owner has it, here or at another edge. It may be told twice: the draw's list is a set.
+		// The owner never confirmed this lobby place. Registering it again is safe, because the draw's list is a set.
 		err = h.markSettled(r, &v, false)
 	}
 	if err != nil {
@@ -117,8 +117,8 @@ func randomTid() (tid room.Tid) {
 	return tid
 }
 
-// visitorID returns the id of the place of a browser: that of its key, else of the nonce that it keeps, else a random one.
-// The same browser gets the same one in each tab, at each repetition and at each edge.
+// visitorID derives a visitor ID from the browser's key or nonce, so that it is the same across tabs, retries and
+// edges. Without either, the ID is random.
 func (h *Handler) visitorID(in *input) (tid room.Tid) {
 	keys := h.keeper.Keys()
 	if keys == nil || !in.device.Known() && in.Nonce == "" {
@@ -126,7 +126,7 @@ func (h *Handler) visitorID(in *input) (tid room.Tid) {
 	}
 	mac := hmac.New(sha256.New, keys.Lasting("tid/"+h.Room, 32))
 	if in.device.Known() {
-		mac.Write([]byte("key\x00")) // which no nonce has in it
+		mac.Write([]byte("key\x00")) // the prefix cannot occur in a nonce
 		thumb := in.device.Print()
 		mac.Write(thumb[:])
 	} else {
@@ -135,10 +135,10 @@ func (h *Handler) visitorID(in *input) (tid room.Tid) {
 	return room.Tid(mac.Sum(nil)[:len(tid)])
 }
 
-// lobbyTimeout is how long a join in the lobby waits until the owner has stored it. After that the page retries.
+// lobbyTimeout limits how long a lobby join waits for the owner to store it. The page retries after a timeout.
 const lobbyTimeout = 2 * time.Second
 
-// signPlace makes the text of a place.
+// signPlace signs the place token, stores it in v, and marks its cookie to be set.
 func (h *Handler) signPlace(v *visit) (err error) {
 	kind, now := pass.Queued, h.keeper.Now()
 	if v.rank == 0 {
@@ -157,7 +157,7 @@ func (h *Handler) signPlace(v *visit) (err error) {
 	return err
 }
 
-// placeTTL does not count the time before the sale opens, and reaches to its end.
+// placeTTL returns the TTL of a place issued at now. It excludes the time before the sale, and outlasts the sale.
 func (h *Handler) placeTTL(now time.Time) time.Duration {
 	ttl := time.Duration(h.Place)
 	opens, ends := h.keeper.Sale()
@@ -170,8 +170,8 @@ func (h *Handler) placeTTL(now time.Time) time.Duration {
 	return ttl
 }
 
-// bindPlace binds a place to a browser's key, once; sign it afterwards. The page binds a place that its navigation brought.
-// The place keeps its number: else one place could have many.
+// bindPlace binds an unbound place to a browser's key; the caller must sign it afterwards. The visitor ID does not
+// change, or one place could be turned into many.
 func (h *Handler) bindPlace(v *visit, k *pass.DeviceKey) error {
 	switch {
 	case !k.Known():
@@ -185,7 +185,7 @@ func (h *Handler) bindPlace(v *visit, k *pass.DeviceKey) error {
 	return nil
 }
 
-// parseAccessCode checks an access code. Only the room's owner knows how often it was used.
+// parseAccessCode verifies an access code and returns its serial number and use limit. Only the owner counts uses.
 func (h *Handler) parseAccessCode(text string) (serial uint32, uses int, err error) {
 	edition, ready := h.keeper.Edition()
 	if !ready || h.keeper.Keys() == nil {
@@ -194,7 +194,7 @@ func (h *Handler) parseAccessCode(text string) (serial uint32, uses int, err err
 	return h.keeper.Keys().AccessCodes(h.Room, edition).Read(text)
 }
 
-// redeemCode gives a visit the place that an access code opens, unless the one it has is earlier.
+// redeemCode redeems an access code and gives v the granted rank, unless its current rank is better.
 func (h *Handler) redeemCode(ctx context.Context, v *visit, text string) error {
 	serial, uses, err := h.parseAccessCode(text)
 	if err != nil {

@@ -21,10 +21,10 @@ import (
 	"ticketrush/room"
 )
 
-// pageBuffers has buffers to write pages into.
+// pageBuffers pools the buffers into which pages are rendered.
 var pageBuffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
 
-// renderPage answers a navigation with the page. changes modify its data.
+// renderPage responds with the waiting page. The functions in changes modify the template data first.
 func (h *Handler) renderPage(w http.ResponseWriter, r *http.Request, v visit, view room.View, back string,
 	changes ...func(*page.Data)) {
 	status := h.Status
@@ -39,7 +39,7 @@ func (h *Handler) renderPage(w http.ResponseWriter, r *http.Request, v visit, vi
 	switch {
 	case v.moved:
 		refresh = 0
-	case view.Standing == "": // somebody who can join: until the lobby ends, or at once
+	case view.Standing == "": // no place yet: refresh when the sale opens, but at least every minute
 		refresh = max(5, min(60, int(begins)))
 	}
 	var stock *int64
@@ -66,14 +66,14 @@ func (h *Handler) renderPage(w http.ResponseWriter, r *http.Request, v visit, vi
 	}
 	h.addFilterData(&data, &v, back)
 	for _, change := range changes {
-		changed := data // so that only pages with changes have their data on the heap
+		changed := data // a copy, so that data escapes to the heap only if there are changes
 		change(&changed)
 		data = changed
 	}
 	if request.AcceptsGzip(r) && h.page.Gzip(b, data) {
 		respond.SetHeaders(w.Header(), "Content-Encoding", "gzip")
 	} else if err := h.page.Render(b, data); err != nil {
-		h.log.Error("render the waiting-room page", zap.Error(err))
+		h.log.Error("failed to render the waiting page", zap.Error(err))
 		h.writeNotReady(w)
 		return
 	}
@@ -84,7 +84,7 @@ func (h *Handler) renderPage(w http.ResponseWriter, r *http.Request, v visit, vi
 	}
 }
 
-// languageOf returns the language that the visitor chose in the shop, or else the one that their browser asks for.
+// languageOf returns the language from the shop's lang cookie, or else the best match for Accept-Language.
 func languageOf(r *http.Request) string {
 	var found [request.MaxCookies]string
 	for _, chosen := range request.AppendCookies(found[:0], r, "lang") {
@@ -112,7 +112,7 @@ func (h *Handler) pageState(v visit, view room.View) string {
 	return string(view.Standing)
 }
 
-// secondsUntilStart returns the seconds until what somebody waits for who has no number yet.
+// secondsUntilStart returns the seconds until the lobby opens, if it has not yet, or else until the sale opens.
 func (h *Handler) secondsUntilStart(view room.View) int64 {
 	d := h.keeper.Document()
 	if d == nil {
@@ -128,7 +128,7 @@ func (h *Handler) secondsUntilStart(view room.View) int64 {
 	return max(0, wholeSeconds(h.keeper.Until(at.UnixMilli())))
 }
 
-// firstPoll lets somebody whose turn may be now ask at once.
+// firstPoll returns the delay before the page's first poll in milliseconds. It is 0 for new visitors and at the front.
 func firstPoll(v visit, view room.View) int64 {
 	if v.place == "" || view.Position <= 1 {
 		return 0
@@ -136,7 +136,7 @@ func firstPoll(v visit, view room.View) int64 {
 	return jitter(view.NextPoll).Milliseconds()
 }
 
-// servePage serves the page at its own address; `return` is the path that leads on.
+// servePage serves the waiting page at its own URL. The parameter `return` is the path to open after admission.
 func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
 	v := h.readVisit(r)
 	view := h.queueStatus(v)
@@ -147,7 +147,7 @@ func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
 	h.renderPage(w, r, v, view, h.safeReturn(back))
 }
 
-// safeReturn returns a path of this site that the room protects, else the configured one.
+// safeReturn returns back if it is a path on this site, and h.Return otherwise. This prevents open redirects.
 func (h *Handler) safeReturn(back string) string {
 	if back == "" || request.LocalPath(back) != back {
 		return h.Return
@@ -155,16 +155,16 @@ func (h *Handler) safeReturn(back string) string {
 	return back
 }
 
-// serveAsset serves a file of the page. Pages name files by `VERSION/name`, where the version is that of all files: an
-// edge with another page, as during an upgrade, has no module for them, so that no browser mixes two versions. Plain
-// names, which may have the file's own version as `?v=`, always work.
+// serveAsset serves a static file of the page. Pages request `VERSION/name`, where the version covers all files.
+// Scripts of other versions get 404, so that a browser never mixes modules during an upgrade. Unversioned names always
+// work, and may carry the file's own version in `?v=`.
 func (h *Handler) serveAsset(w http.ResponseWriter, r *http.Request, path string) {
 	version, name, versioned := strings.Cut(path, "/")
 	if !versioned {
 		version, name = "", path
 	}
 	shown := h.page
-	if another, ok := h.app.pages.Load(version); ok { // of another part of the site, which shares the room
+	if another, ok := h.app.pages.Load(version); ok { // the page of another handler, which may share this room
 		shown = another.(*page.Page)
 	}
 	body, gz, contentType, etag, ok := shown.Asset(name)
@@ -177,7 +177,7 @@ func (h *Handler) serveAsset(w http.ResponseWriter, r *http.Request, path string
 	switch own := r.URL.Query().Get("v"); {
 	case same, !versioned && own == page.FileVersion(etag):
 		cache = "public, max-age=31536000, immutable"
-	case versioned, own != "": // caches must not take this file for that of another edge's page
+	case versioned, own != "": // the version differs, so this file must not be cached under that URL
 		cache = "no-store"
 	}
 	respond.SetHeaders(w.Header(),
@@ -185,7 +185,7 @@ func (h *Handler) serveAsset(w http.ResponseWriter, r *http.Request, path string
 		"X-Content-Type-Options", "nosniff",
 		"Cache-Control", cache,
 	)
-	if strings.HasSuffix(name, ".svg") { // the only one that a browser shows as a document
+	if strings.HasSuffix(name, ".svg") { // the only asset type that a browser can open as a document
 		w.Header().Set("Content-Security-Policy", page.CSP)
 	}
 	respond.Bytes(w, r, body, gz, etag)
@@ -194,7 +194,7 @@ func (h *Handler) serveAsset(w http.ResponseWriter, r *http.Request, path string
 func (a *About) event() (*page.Event, error) {
 	e := &page.Event{Name: strings.TrimSpace(a.Name), Venue: a.Venue, Image: a.Image}
 	if e.Name == "" {
-		return nil, errors.New("about: give the event a name")
+		return nil, errors.New("about: the event name is required")
 	}
 	if a.Image != "" && !isImageURL(a.Image) {
 		return nil, fmt.Errorf("about: image %q: want %s", a.Image, imageForm)
@@ -204,13 +204,13 @@ func (a *About) event() (*page.Event, error) {
 	}
 	if a.Ends != nil {
 		if e.Ends = *a.Ends; a.Starts == nil || !e.Ends.After(e.Starts) {
-			return nil, errors.New("about: ends needs an earlier starts")
+			return nil, errors.New("about: ends requires starts, and must be after it")
 		}
 	}
 	if a.Zone != "" {
 		zone, err := time.LoadLocation(a.Zone)
 		if err != nil {
-			return nil, fmt.Errorf("about: zone %q: want a name of the IANA database, such as Europe/Berlin", a.Zone)
+			return nil, fmt.Errorf("about: zone %q: want an IANA time zone name, such as Europe/Berlin", a.Zone)
 		}
 		e.Starts = e.Starts.In(zone)
 	}
@@ -224,7 +224,7 @@ func isImageURL(text string) bool {
 	return err == nil && (text == request.LocalPath(text) || (u.Scheme == "https" || u.Scheme == "http") && u.Host != "")
 }
 
-// shownEvent returns the event of the configuration, or else the one that stockd names; nil when there is neither.
+// shownEvent returns the event from the configuration, or else the event that stockd reports, or nil.
 func (h *Handler) shownEvent() *page.Event {
 	if h.about != nil {
 		return h.about

@@ -28,10 +28,10 @@ func TestPageNamesTheEventOfTheCaddyfile(t *testing.T) {
 	}
 	for about, want := range map[string]string{
 		`about Northern Lights`:                   "in quotes",
-		`about " "`:                               "give the event a name",
+		`about " "`:                               "the event name is required",
 		`about A {; zone Berlin; }`:               "such as Europe/Berlin",
 		`about A {; starts 18.2.2027; }`:          "a time with its zone",
-		`about A {; ends 2027-02-18T19:00:00Z; }`: "needs an earlier starts",
+		`about A {; ends 2027-02-18T19:00:00Z; }`: "ends requires starts",
 	} {
 		if err := e.load("", shopAbout(about)); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%s: %v", about, err)

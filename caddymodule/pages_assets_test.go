@@ -129,7 +129,7 @@ func TestAPageThatIsNotThere(t *testing.T) {
 		e.write("own/brand.css", ":root{}")
 		text := strings.Replace(shop, "rate 200", "rate 200\n\t\tpage DIR/"+dir, 1)
 		e.mustLoad("log warnings {\n output file DIR/caddy.log\n level WARN\n}", text)
-		if got := strings.Contains(read(t, log), "its directory is not used"); got != warns {
+		if got := strings.Contains(read(t, log), "the page directory is not used"); got != warns {
 			t.Errorf("%s: warned %v: %s", dir, got, read(t, log))
 		}
 		if err := os.Truncate(log, 0); err != nil {

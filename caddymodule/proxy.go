@@ -16,20 +16,20 @@ import (
 	"ticketrush/caddymodule/internal/respond"
 )
 
-// route is how a request reached the room, which limits what the room can do with the response.
+// route identifies how a request reached the room, which limits the responses that the room can send.
 type route uint8
 
 const (
 	routeSite   route = iota // the edge serves or proxies the site itself
 	routeCheck               // forward auth: 204, or 401 with the waiting page
 	routeStatus              // forward auth by HEAD: the proxy discards the body, so a rejection issues no place
-	routeRelay               // forward auth by a proxy that sends any other response than 2xx to the client
+	routeRelay               // forward auth by a proxy that relays every non-2xx response to the client
 )
 
-// reachesClient reports whether a redirect gets to the client.
+// reachesClient reports whether a redirect would be delivered to the client.
 func (r route) reachesClient() bool { return r == routeSite || r == routeRelay }
 
-// serveCheck decides for the request that a proxy describes in its headers.
+// serveCheck is the forward-auth endpoint. It responds with 204 if the request described by the headers may proceed.
 func (h *Handler) serveCheck(w http.ResponseWriter, r *http.Request) error {
 	route := routeCheck
 	switch {
@@ -49,8 +49,8 @@ func (h *Handler) serveCheck(w http.ResponseWriter, r *http.Request) error {
 	})
 }
 
-// serveWait makes the response for a request that serveCheck has rejected, for a proxy that cannot relay that one. A
-// visitor who may enter by now is redirected to the same URL.
+// serveWait renders the response for a request that serveCheck has rejected, for proxies that cannot relay the auth
+// response. A visitor who may enter by now is redirected to the original URL.
 func (h *Handler) serveWait(w http.ResponseWriter, r *http.Request) error {
 	return h.guardForwarded(w, r, routeRelay, func(w http.ResponseWriter, r *http.Request) error {
 		w.Header().Set("Location", request.LocalPath(r.URL.RequestURI()))
@@ -59,7 +59,7 @@ func (h *Handler) serveWait(w http.ResponseWriter, r *http.Request) error {
 	})
 }
 
-// guardForwarded turns r into the forwarded request and guards it. allow stands in for the site.
+// guardForwarded rewrites r to the forwarded request and calls guard, with allow in place of the site.
 func (h *Handler) guardForwarded(w http.ResponseWriter, r *http.Request, route route,
 	allow caddyhttp.HandlerFunc) error {
 	if fix := request.ApplyForwarded(r); fix != "" {
@@ -78,7 +78,7 @@ func (h *Handler) guardForwarded(w http.ResponseWriter, r *http.Request, route r
 }
 
 // isAuthSubrequest reports whether a proxy seems to use the protected site itself as its auth endpoint, and logs the
-// fix once. Such a proxy would take the waiting page's 2xx for an admission.
+// fix once. Such a proxy would mistake the waiting page's 2xx status for an admission.
 func (h *Handler) isAuthSubrequest(r *http.Request) bool {
 	uri, same := request.ForwardedValue(r, "X-Forwarded-Uri", "X-Original-Uri")
 	original, _ := r.Context().Value(caddyhttp.OriginalRequestCtxKey).(http.Request)
@@ -95,11 +95,11 @@ func (h *Handler) isAuthSubrequest(r *http.Request) bool {
 	return true
 }
 
-// authWriter makes a response safe for a proxy that takes every 2xx for an admission.
+// authWriter adapts a response for a forward-auth proxy, which treats every 2xx status as an admission.
 type authWriter struct {
 	caddyhttp.ResponseWriterWrapper
 	route   route
-	allowed bool // the response is the admission
+	allowed bool // the request is admitted
 	written bool
 }
 
@@ -130,7 +130,7 @@ func (w *authWriter) Write(b []byte) (int, error) {
 	return w.ResponseWriterWrapper.Write(b)
 }
 
-// ReadFrom does the same for the files of handle_errors.
+// ReadFrom is like Write. The file server of handle_errors uses it.
 func (w *authWriter) ReadFrom(r io.Reader) (int64, error) {
 	w.WriteHeader(http.StatusOK)
 	return w.ResponseWriterWrapper.ReadFrom(r)
@@ -142,7 +142,7 @@ type untrustedProxy struct {
 	Warning string `json:"warning"`
 }
 
-// A network with a fifth of all places, and at least 200, is more likely an untrusted proxy than a crowd.
+// A network with a fifth of all places, and at least 200, is more likely an untrusted proxy than real visitors.
 const (
 	proxyPlaces = 200
 	proxyShare  = 5
@@ -173,10 +173,10 @@ func (h *Handler) suspectProxy(r *http.Request, used botfilter.Usage) {
 	}
 }
 
-// proxyDelay is a delay that an address reaches with about 30 places beyond its allowance.
+// proxyDelay is the delay that an address reaches at about 30 places over its allowance.
 const proxyDelay = 2 * time.Minute
 
-// suspectDelayedProxy reports an untrusted proxy by the delay of its address, which keeps it from reaching proxyPlaces.
+// suspectDelayedProxy detects an untrusted proxy by its rate-limit delay, which keeps it from reaching proxyPlaces.
 func (h *Handler) suspectDelayedProxy(r *http.Request, delay time.Duration) {
 	if delay >= proxyDelay && request.IsForwardedByUntrusted(r) {
 		h.reportProxy(r, "all visitors share the limit of one address")

@@ -22,7 +22,7 @@ import (
 	"ticketrush/room/openlog"
 )
 
-// serveFrontier answers everybody with the same bytes.
+// serveFrontier serves the signed frontier document, which is the same for all visitors and can be cached.
 func (h *Handler) serveFrontier(w http.ResponseWriter, r *http.Request) {
 	doc := h.keeper.Frontier()
 	if doc == nil {
@@ -37,14 +37,14 @@ func (h *Handler) serveFrontier(w http.ResponseWriter, r *http.Request) {
 	)
 	etag := doc.Etag
 	if h.keeper.LocalPassthrough() {
-		// The owner signs the document, so a header tells open pages. Another ETag keeps it out of later 304s.
+		// The document is signed by the owner, so the flag goes into a header. A separate ETag keeps it out of later 304s.
 		respond.SetHeaders(w.Header(), "Wr-Local-Passthrough", "true")
 		etag = strings.TrimSuffix(etag, `"`) + `-local"`
 	}
 	respond.Bytes(w, r, doc.Body, doc.Gzip, etag)
 }
 
-// serveStream sends the frontier document at each change, as server-sent events, until Caddy reloads or exits.
+// serveStream sends each new frontier document as a server-sent event, until Caddy reloads or exits.
 func (h *Handler) serveStream(w http.ResponseWriter, r *http.Request) {
 	if h.keeper.Frontier() == nil {
 		h.writeNotReady(w)
@@ -94,15 +94,15 @@ func (h *Handler) serveStream(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// writeReconnectDelay spreads the reconnects of a stream's visitors.
+// writeReconnectDelay sends a random SSE retry delay, so that clients do not all reconnect at once.
 func writeReconnectDelay(w http.ResponseWriter) {
 	_, _ = fmt.Fprintf(w, "retry: %d\n\n", 1000+rand.IntN(9000))
 }
 
-// streamsMax bounds the open streams of a room, since each costs a connection. Further clients have to poll.
+// streamsMax limits the open streams per room, since each holds a connection. Further clients must poll.
 const streamsMax = 2000
 
-// streamHeartbeat keeps proxies from closing a quiet stream.
+// streamHeartbeat is the interval of the comments that keep proxies from closing an idle stream.
 const streamHeartbeat = 20 * time.Second
 
 type stockJSON struct {
@@ -115,7 +115,7 @@ type stockJSON struct {
 	HeldBySection  map[string]int64 `json:"held_by_section,omitempty"`
 }
 
-// serveStock answers what is left of the room's event, as far as the edge knows.
+// serveStock responds with the cached availability of the room's event.
 func (h *Handler) serveStock(w http.ResponseWriter, r *http.Request) {
 	var out stockJSON
 	if h.Event != "" {
@@ -136,8 +136,7 @@ func (h *Handler) serveStock(w http.ResponseWriter, r *http.Request) {
 	respond.Bytes(w, r, body, nil, fmt.Sprintf(`W/"%x"`, sum[:8]))
 }
 
-// serveLog gives the room's transparency log: `checkpoint`, `tile/…` and `key`, the key that the checkpoint is signed
-// with.
+// serveLog serves the room's transparency log: `checkpoint`, `tile/…`, and `key`, which verifies checkpoints.
 func (h *Handler) serveLog(w http.ResponseWriter, r *http.Request, path string) {
 	keys := h.keeper.Keys()
 	if keys == nil {
@@ -174,7 +173,7 @@ func (h *Handler) serveLog(w http.ResponseWriter, r *http.Request, path string) 
 	hd.Set("Content-Type", kind)
 	hd.Set("Cache-Control", cache)
 	hd.Set("X-Content-Type-Options", "nosniff")
-	hd.Set("Access-Control-Allow-Origin", "*") // anybody's page may check the log
+	hd.Set("Access-Control-Allow-Origin", "*") // any origin may audit the log
 	hd.Set("Content-Length", strconv.Itoa(len(part)))
 	w.WriteHeader(http.StatusOK)
 	if r.Method != http.MethodHead {
@@ -182,18 +181,18 @@ func (h *Handler) serveLog(w http.ResponseWriter, r *http.Request, path string) 
 	}
 }
 
-// serveDraw answers with the whole draw, which `stockd verify-draw` reads.
+// serveDraw serves the complete draw, as input for `stockd verify-draw`.
 func (h *Handler) serveDraw(w http.ResponseWriter, r *http.Request) {
 	d, edition := h.keeper.Draw()
 	if d == nil || d.Drawn == nil {
 		h.writeDrawError(w, host.ErrNoDraw)
 		return
 	}
-	hd, etag := w.Header(), fmt.Sprintf(`W/"%d-%x"`, edition, d.Drawn.Seed[:12]) // everything in the draw is in its seed
+	hd, etag := w.Header(), fmt.Sprintf(`W/"%d-%x"`, edition, d.Drawn.Seed[:12]) // the seed determines the whole draw
 	hd.Set("Content-Type", "text/plain; charset=utf-8")
 	hd.Set("Cache-Control", "public, max-age=60, s-maxage=60, stale-while-revalidate=60, stale-if-error=600")
 	hd.Set("X-Content-Type-Options", "nosniff")
-	hd.Set("Access-Control-Allow-Origin", "*") // as the log's
+	hd.Set("Access-Control-Allow-Origin", "*") // any origin may audit the draw
 	if strings.Contains(r.Header.Get("If-None-Match"), strings.TrimPrefix(etag, "W/")) {
 		respond.Bytes(w, r, nil, nil, etag)
 		return
@@ -209,7 +208,7 @@ func (h *Handler) serveDraw(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// serveReceipt answers with the proof of a visitor's place in the draw.
+// serveReceipt responds with the proof of the visitor's position in the draw.
 func (h *Handler) serveReceipt(w http.ResponseWriter, r *http.Request) {
 	v := h.readVisit(r)
 	if v.place == "" && v.pass == "" {

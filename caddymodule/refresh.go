@@ -12,11 +12,11 @@ import (
 	"ticketrush/room"
 )
 
-// refreshWait is how long a request with a valid pass waits for a new one. After that it proceeds with the old pass.
+// refreshWait limits how long a request with a valid pass waits for a renewal before it proceeds with the old pass.
 const refreshWait = 250 * time.Millisecond
 
 // refresh confirms a provisional pass. With `renew auto` it also renews a pass after a quarter of its TTL, and replaces
-// an expired one whose visitor is still inside.
+// an expired pass whose session is still active.
 func (h *Handler) refresh(r *http.Request, v *visit) {
 	switch {
 	case v.pass == "":
@@ -34,7 +34,7 @@ func (h *Handler) refresh(r *http.Request, v *visit) {
 	}
 }
 
-// isActivity reports whether a request keeps its visitor inside.
+// isActivity reports whether r counts as activity for `renew auto`.
 func (h *Handler) isActivity(r *http.Request, v *visit) bool {
 	return h.RenewAuto && !v.byHeader && (len(h.activity) == 0 || h.matches(r, h.activity))
 }
@@ -51,7 +51,7 @@ func (h *Handler) mayReplace(v *visit) bool {
 	return h.RenewAuto && v.pass == "" && v.lastPass != nil && !v.lastPass.Expires.After(h.keeper.Now())
 }
 
-// sessionVisit is visit for the endpoints that act on a session, which an expired pass may still belong to.
+// sessionVisit is like readVisit, but first replaces an expired pass whose session is still active.
 func (h *Handler) sessionVisit(r *http.Request) visit {
 	v := h.readPass(r)
 	if h.mayReplace(&v) {
@@ -71,7 +71,7 @@ func (h *Handler) replaceExpired(r *http.Request, v *visit, wait time.Duration) 
 	if !h.refreshPass(r, &in, h.purpose(r, &in), wait) {
 		return
 	}
-	// The result may be shared, and older than a leave that this edge has heard of.
+	// The result may be shared with other requests, and may predate a leave that this edge already knows of.
 	current := *v.lastPass
 	current.Issued, current.Expires = time.UnixMilli(in.issued), time.UnixMilli(in.expires)
 	if h.keeper.Alive(&current) == nil {
@@ -90,7 +90,7 @@ func (h *Handler) refreshPass(r *http.Request, v *visit, purpose room.Purpose, w
 	s, err := h.keeper.RefreshPass(r.Context(), p)
 	switch {
 	case err != nil:
-		return errors.Is(err, room.ErrStay) && !p.Expired // from an older owner: valid, and not renewable
+		return errors.Is(err, room.ErrStay) && !p.Expired // an older owner reports a valid pass that cannot be renewed
 	case wait > 0 && s.Expires == v.expires && !provisional:
 		return true // a cookie would only make the response uncacheable
 	case h.issuePass(v, s) != nil:
@@ -108,7 +108,7 @@ func (v *visit) refreshFor(purpose room.Purpose) room.Refresh {
 	return room.Refresh{Tid: v.tid, Renewal: v.renewal, Issued: v.issued, Purpose: purpose}
 }
 
-// issuePass gives v the pass of a session. Its cookie is still to be set.
+// issuePass signs the pass of a session and stores it in v. The caller must set the cookie.
 func (h *Handler) issuePass(v *visit, s room.Session) error {
 	text, err := h.signPass(*v, s)
 	if err != nil {
@@ -125,7 +125,7 @@ func isStream(r *http.Request, status int, header http.Header) bool {
 		(r.Method == http.MethodConnect || strings.HasPrefix(header.Get("Content-Type"), "text/event-stream"))
 }
 
-// Shortest pauses of keepSlot, after a success and after a failure.
+// Minimum intervals between keepSlot's calls, after a success and after a failure.
 const (
 	streamPauseMin = 100 * time.Millisecond
 	streamRetry    = time.Second
@@ -153,7 +153,7 @@ func (h *Handler) keepSlot(ctx context.Context, f room.Refresh, expires int64) {
 }
 
 // releaseSlot ends the visit after the site has served a request that matches `release`. The visitor loses the place,
-// and gets a token for reloading that page.
+// and gets a token that allows reloading that page.
 func (h *Handler) releaseSlot(w http.ResponseWriter, r *http.Request, v *visit) error {
 	released, err := h.keeper.Release(context.WithoutCancel(r.Context()), v.tid)
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 	"ticketrush/room"
 )
 
-// ServeHTTP decides, then acts. Without a living pass nobody gets to a protected path.
+// ServeHTTP serves the room's endpoints, and guards all other requests.
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request, next caddyhttp.Handler) error {
 	vars := request.Vars(r)
 	stripIncoming(r, vars)
@@ -26,7 +26,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request, next caddyht
 	switch {
 	case !ours || !strings.HasPrefix(rest, "/"):
 		return h.guard(w, r, next, vars, routeSite)
-	// Proxies and load balancers call these three by the edge's address, which need not be within cookie_domain.
+	// Proxies and load balancers call these three at the edge's own address, which may be outside cookie_domain.
 	case rest == "/check":
 		return h.serveCheck(w, r)
 	case rest == "/wait":
@@ -39,7 +39,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request, next caddyht
 	return nil
 }
 
-// guard passes a request for the site on to next, or responds in its place.
+// guard passes a request for the site to next if it may proceed, and otherwise writes the room's response.
 func (h *Handler) guard(w http.ResponseWriter, r *http.Request, next caddyhttp.Handler, vars map[string]any,
 	route route) error {
 	if bypasses, err := h.bypasses(r); err != nil || bypasses {
@@ -90,7 +90,7 @@ func (h *Handler) guard(w http.ResponseWriter, r *http.Request, next caddyhttp.H
 	return h.enforce(w, r, next, v, vars)
 }
 
-// enforce handles a protected request without a valid pass: it admits the visitor, or keeps them waiting.
+// enforce handles a protected request without a valid pass, by admitting or queueing the visitor.
 func (h *Handler) enforce(w http.ResponseWriter, r *http.Request, next caddyhttp.Handler, v visit,
 	vars map[string]any) error {
 	switch {
@@ -130,7 +130,7 @@ func (h *Handler) enforce(w http.ResponseWriter, r *http.Request, next caddyhttp
 
 func (h *Handler) count(decision string) { metrics.requests.WithLabelValues(h.Room, decision).Inc() }
 
-// effectiveMode returns the mode in force: passthrough by ops holds over what the configuration says.
+// effectiveMode returns the configured mode, unless an operator has switched the room to passthrough.
 func (h *Handler) effectiveMode() string {
 	if h.keeper.Through() || h.keeper.LocalPassthrough() {
 		return modePassthrough
@@ -138,8 +138,7 @@ func (h *Handler) effectiveMode() string {
 	return h.Mode
 }
 
-// recordDecision counts what became of a request that was not admitted by its pass, and tells it to placeholders and to the
-// access log.
+// recordDecision records the outcome of a request without a valid pass in metrics, placeholders and the access log.
 func (h *Handler) recordDecision(r *http.Request, decision string) {
 	h.count(decision)
 	caddyhttp.SetVar(r.Context(), "waiting_room.decision", decision)
@@ -149,8 +148,8 @@ func (h *Handler) recordDecision(r *http.Request, decision string) {
 	}
 }
 
-// rejectWrongHost answers a request for a host that the room's cookies do not reach: its visitor would lose their place with
-// each answer.
+// rejectWrongHost responds with 421 and returns true if the request's host is outside cookie_domain. Browsers would
+// drop the room's cookies there, so the visitor could never keep a place.
 func (h *Handler) rejectWrongHost(w http.ResponseWriter, r *http.Request) bool {
 	if h.CookieDomain == "" || request.InDomain(r.Host, h.CookieDomain) {
 		return false
@@ -163,10 +162,10 @@ func (h *Handler) rejectWrongHost(w http.ResponseWriter, r *http.Request) bool {
 	return true
 }
 
-// roomVar is the request variable that names the last room that the request went through.
+// roomVar is the request variable with the name of the last room that handled the request.
 const roomVar = upstream.RoomVar
 
-// addPlaceholders lets {http.waiting_room.state} and the others be what the request's variables say.
+// addPlaceholders exposes the request's waiting_room.* variables as {http.waiting_room.*} placeholders.
 func addPlaceholders(r *http.Request, vars map[string]any) {
 	repl, ok := r.Context().Value(caddy.ReplacerCtxKey).(*caddy.Replacer)
 	if !ok {
@@ -181,8 +180,8 @@ func addPlaceholders(r *http.Request, vars map[string]any) {
 	})
 }
 
-// stripIncoming removes headers that only the edge may set, unless the request went through a room, so that a second
-// one does not undo the first one's.
+// stripIncoming removes the request headers that only the edge may set. It does nothing if an earlier room has handled
+// the request, so that the headers set by that room survive.
 func stripIncoming(r *http.Request, vars map[string]any) {
 	if vars[roomVar] != nil {
 		return
@@ -199,11 +198,10 @@ func stripIncoming(r *http.Request, vars map[string]any) {
 
 func admittedVar(name string) string { return "waiting_room.admitted." + name }
 
-// modeVar is the request variable that says that nobody is held back: modeShadow or modePassthrough. It is not set
-// where the room is enforced.
+// modeVar is the request variable that holds modeShadow or modePassthrough. It is unset when the room is enforced.
 const modeVar = "waiting_room.mode"
 
-// Modes of a room for visitors whose turn it is not.
+// Values of Handler.Mode.
 const (
 	modeEnforce     = "enforce"
 	modeShadow      = "shadow"

@@ -22,16 +22,16 @@ func init() {
 	caddy.RegisterModule(new(Gate))
 	httpcaddyfile.RegisterDirective("stockd", parseStockd)
 	httpcaddyfile.RegisterDirective("stock_counts", parseStockCounts)
-	// Both come after the room and before the site's own handlers; the cache comes before what it caches.
+	// Both run after the room and before the site's handlers, and the cache runs before the proxy that it caches.
 	httpcaddyfile.RegisterDirectiveOrder("stock_counts", httpcaddyfile.Before, "reverse_proxy")
 	httpcaddyfile.RegisterDirectiveOrder("stockd", httpcaddyfile.Before, "reverse_proxy")
 }
 
-// Gate stands between a waiting room and stockd's API. It requires a pass only where the API does: to make a hold, and
-// to enter a waiting list. Webhooks, orders, payments, tickets and calls with an API key go through, so that buyers
-// never return to the room to pay. Without a `waiting_room` before it, stockd alone decides.
+// Gate is the handler between a waiting room and stockd's API. It requires a pass only for creating a hold without an
+// API key. All other requests proceed, so buyers never have to queue again to pay. If no `waiting_room` precedes it,
+// only stockd checks passes.
 type Gate struct {
-	// Open lets everything through; stockd then checks passes by itself.
+	// Open lets all requests through, and leaves checking passes to stockd.
 	Open bool `json:"open,omitempty"`
 }
 
@@ -40,7 +40,7 @@ func (*Gate) CaddyModule() caddy.ModuleInfo {
 	return caddy.ModuleInfo{ID: "http.handlers.stockd_gate", New: func() caddy.Module { return new(Gate) }}
 }
 
-// ServeHTTP lets a request through, or asks for a pass.
+// ServeHTTP responds with 403 if the request needs a pass and has none. Otherwise it calls next.
 func (g *Gate) ServeHTTP(w http.ResponseWriter, r *http.Request, next caddyhttp.Handler) error {
 	stripIncoming(r, request.Vars(r))
 	if text, ok := caddyhttp.GetVar(r.Context(), forwardedPassVar).(string); ok {
@@ -51,7 +51,7 @@ func (g *Gate) ServeHTTP(w http.ResponseWriter, r *http.Request, next caddyhttp.
 		return next.ServeHTTP(w, r)
 	}
 	if _, let := caddyhttp.GetVar(r.Context(), modeVar).(string); let {
-		return next.ServeHTTP(w, r) // nobody is held back
+		return next.ServeHTTP(w, r) // shadow or passthrough mode
 	}
 	if admitted, _ := caddyhttp.GetVar(r.Context(), admittedVar(name)).(bool); admitted {
 		return next.ServeHTTP(w, r)
@@ -61,23 +61,23 @@ func (g *Gate) ServeHTTP(w http.ResponseWriter, r *http.Request, next caddyhttp.
 	return nil
 }
 
-// forwardedPassVar is the request variable with the X-Wr-Pass that a shop sent beside its API key. The edge has not
-// verified it, so only stockd receives it, which does.
+// forwardedPassVar is the request variable for the X-Wr-Pass that a shop sent with its API key. The edge has not
+// verified that pass, so it is forwarded only to stockd, which does.
 const forwardedPassVar = "stockd.forwarded_pass"
 
-// needsPass reports whether the API wants a pass: POST /v1/events/{ev}/holds, unless an API key speaks.
+// needsPass reports whether r is POST /v1/events/{event}/holds without an API key.
 func needsPass(r *http.Request) bool {
 	if r.Method != http.MethodPost || request.HasAPIKey(r) {
 		return false
 	}
-	// Cleaned as stockd's own router does, so that a detour of slashes and dots is no way around.
+	// Clean the path as stockd's router does, so that extra slashes and dots cannot evade the check.
 	parts := strings.Split(strings.Trim(path.Clean("/"+strings.ToLower(r.URL.Path)), "/"), "/")
 	return len(parts) == 4 && parts[0] == "v1" && parts[1] == "events" && parts[3] == "holds"
 }
 
 var _ caddyhttp.MiddlewareHandler = (*Gate)(nil)
 
-// parseStockd reads the directive:
+// parseStockd parses the stockd directive into a Gate and a reverse_proxy with the stockd transport:
 //
 //	stockd [<matcher>] [<url...>] {
 //		key       <path|placeholder>
@@ -85,10 +85,7 @@ var _ caddyhttp.MiddlewareHandler = (*Gate)(nil)
 //		admission required|stockd
 //	}
 //
-// `admission stockd` lets requests without a living pass through as well; the nodes refuse those that need one.
-//
-// Without URLs the nodes of the global option hold. It becomes a gate and a `reverse_proxy` with the transport
-// "stockd".
+// The URLs default to those of the global option. `admission stockd` leaves checking passes to the nodes.
 func parseStockd(h httpcaddyfile.Helper) ([]httpcaddyfile.ConfigValue, error) {
 	h.Next()
 	matcher, err := h.ExtractMatcherSet()
@@ -102,7 +99,7 @@ func parseStockd(h httpcaddyfile.Helper) ([]httpcaddyfile.ConfigValue, error) {
 	}
 	proxy := reverseproxy.Handler{
 		TransportRaw: caddyconfig.JSONModuleObject(transport, "protocol", "stockd", nil),
-		// The transport chooses the node; reverse_proxy wants to see one upstream.
+		// The transport selects the node, but reverse_proxy requires an upstream.
 		Upstreams: reverseproxy.UpstreamPool{{Dial: "stockd:80"}},
 	}
 	route := caddyhttp.Route{HandlersRaw: []json.RawMessage{
@@ -126,8 +123,8 @@ func parseStockdBlock(d *caddyfile.Dispenser, gate *Gate, t *StockdTransport) er
 	})
 }
 
-// parseStockCounts makes a route of the directive. Its path is no request matcher that Caddy could take out: the
-// handler needs to know which part of it names the event.
+// parseStockCounts parses the stock_counts directive. The path is not extracted as a request matcher, because the
+// handler needs it to find the segment that names the event.
 func parseStockCounts(h httpcaddyfile.Helper) ([]httpcaddyfile.ConfigValue, error) {
 	c := new(StockCounts)
 	if err := c.UnmarshalCaddyfile(h.Dispenser); err != nil {

@@ -12,44 +12,44 @@ import (
 	"ticketrush/room"
 )
 
-// visit is what a request proves about its sender.
+// visit holds the verified place and pass of a request, and the changes made to them while it is handled.
 type visit struct {
 	tid          room.Tid
 	rank         uint64
 	flags        pass.Flags
-	key          [8]byte // to which the place is bound; zero: none
+	key          [8]byte // thumbprint of the browser key to which the place is bound, or zero
 	risk         byte
 	network      [4]byte           // mark of the network that the place came from
-	since        time.Time         // of an open place: when its patience starts, usually when it was stamped
-	due          time.Time         // of an open place: the earliest time at which it counts; zero: not booked
-	tooNew       bool              // the visitor's account may not join
-	verdict      botfilter.Verdict // of an open place: what it still needs
-	handovers    uint16            // how often the place was handed over to another device
-	moved        bool              // the room's owner has said that another device has the place now
-	place        string            // text of a valid place token; empty: none
-	pass         string            // text of a living pass; empty: none
-	renewal      uint16            // of the pass
-	edition      uint16            // of the room
+	since        time.Time         // unsettled place: start of its wait, usually its creation time
+	due          time.Time         // unsettled place: earliest time at which it can settle; zero if not scheduled
+	tooNew       bool              // the visitor's account fails the Since check
+	verdict      botfilter.Verdict // unsettled place: the bot filter's remaining requirements
+	handovers    uint16            // number of times that the place was handed over
+	moved        bool              // the owner reported that another device has the place
+	place        string            // valid place token, or ""
+	pass         string            // valid pass token, or ""
+	renewal      uint16            // the pass's renewal counter
+	edition      uint16            // the room's edition
 	cookie       bool              // the place came in a cookie, so the client keeps cookies
-	placeChanged bool              // the place is not the one that the request brought: its cookie is to be set
-	renewed      *room.Session     // the pass is not the one that the request brought: its cookie is to be set
+	placeChanged bool              // the place is new or changed, so its cookie must be set
+	renewed      *room.Session     // the session of a new pass whose cookie must be set, or nil
 
-	issued, expires int64       // of the pass, Unix milliseconds
+	issued, expires int64       // the pass's validity, in Unix milliseconds
 	provisional     bool        // the pass comes from a direct admission, and is not confirmed yet
 	byHeader        bool        // the pass came in the Authorization header
-	direct          bool        // this very request was admitted directly, so the client has not presented the pass
-	lastPass        *pass.Token // without a valid pass: a genuine one of this edition from a cookie; nil: none
+	direct          bool        // this request was admitted directly, so the client has not presented the pass
+	lastPass        *pass.Token // an authentic but no longer valid pass of this edition from a cookie, or nil
 	route           route
 }
 
-// readVisit reads the tokens of a request. Only what verifies, and is of the room's edition, counts.
+// readVisit reads the request's pass and place. It ignores tokens that are invalid or from another edition.
 func (h *Handler) readVisit(r *http.Request) visit {
 	v := h.readPass(r)
 	h.readPlace(r, &v)
 	return v
 }
 
-// readPass reads the pass of a request: what somebody who is inside needs, and no more.
+// readPass reads only the request's pass, which is all that an admitted request needs.
 func (h *Handler) readPass(r *http.Request) (v visit) {
 	keys := h.keeper.Keys()
 	if keys == nil {
@@ -59,7 +59,7 @@ func (h *Handler) readPass(r *http.Request) (v visit) {
 	var found [maxTokens]string
 	_, inHeader := request.HeaderToken(r)
 	for i, text := range h.appendTokens(r, found[:0], h.names.securePass, h.names.plainPass) {
-		if keys.Verify(text, pass.Pass, h.keeper.Number, time.Time{}, &tok) != nil { // admit checks the expiry
+		if keys.Verify(text, pass.Pass, h.keeper.Number, time.Time{}, &tok) != nil { // acceptPass checks the expiry
 			continue
 		}
 		if v.byHeader = inHeader && i == 0; h.acceptPass(r, &v, &tok, text) {
@@ -72,7 +72,7 @@ func (h *Handler) readPass(r *http.Request) (v visit) {
 	return v
 }
 
-// readPlace adds the place of a request to its pass.
+// readPlace adds the request's first acceptable place to v.
 func (h *Handler) readPlace(r *http.Request, v *visit) {
 	if h.keeper.Keys() == nil {
 		return
@@ -89,7 +89,8 @@ func (h *Handler) readPlace(r *http.Request, v *visit) {
 	}
 }
 
-// acceptPlace takes a place that verifies, is of the present edition, and is not somebody else's than the pass.
+// acceptPlace stores a place token in v and returns true if it is valid, is from the current edition, and belongs to
+// the same visitor as v's pass, if any.
 func (h *Handler) acceptPlace(v *visit, tok *pass.Token, text string, now time.Time) bool {
 	keys := h.keeper.Keys()
 	err := keys.Verify(text, pass.Queued, h.keeper.Number, now, tok)
@@ -101,7 +102,7 @@ func (h *Handler) acceptPlace(v *visit, tok *pass.Token, text string, now time.T
 		return false
 	}
 	if tok.Flags&pass.Open != 0 && tok.Rank == 0 && h.keeper.Phase() != room.PhaseLobby {
-		return false // it was never in the draw, and ends with the lobby
+		return false // it never entered the draw, so it expired with the lobby
 	}
 	v.tid, v.rank, v.flags, v.key, v.risk, v.place, v.edition = tok.Tid, tok.Rank, tok.Flags,
 		tok.BrowserKey, tok.Risk, text, edition
@@ -114,8 +115,8 @@ func (h *Handler) acceptPlace(v *visit, tok *pass.Token, text string, now time.T
 	return true
 }
 
-// acceptPass reports whether a pass that verifies lets its bearer in. Where this edge cannot know, because both it and the
-// room's owner are younger than the pass, the owner is asked, and the pass renewed.
+// acceptPass stores an authentic pass in v and returns true if its session is active. If the pass predates both this
+// edge's start and the owner's, the edge cannot know, and checks with the owner.
 func (h *Handler) acceptPass(r *http.Request, v *visit, tok *pass.Token, text string) bool {
 	err := h.keeper.Alive(tok)
 	if err != nil && !errors.Is(err, room.ErrUnsure) {
@@ -137,28 +138,28 @@ func (v *visit) setPass(tok *pass.Token, text string) {
 	v.issued, v.expires = tok.Issued.UnixMilli(), tok.Expires.UnixMilli()
 }
 
-// confirmWithOwner has a pass renewed that only the owner can vouch for.
+// confirmWithOwner reports whether the owner accepts v's pass, which it renews in the process.
 func (h *Handler) confirmWithOwner(r *http.Request, v *visit) bool {
 	if h.RenewAuto || v.provisional {
 		return h.refreshPass(r, v, h.purpose(r, v), 0)
 	}
 	s, err := h.renew(r.Context(), *v, 0)
 	if errors.Is(err, room.ErrStay) {
-		return true // it lives, and is as long as it may be
+		return true // the pass is valid, but cannot be extended further
 	}
 	return err == nil && h.issuePass(v, s) == nil
 }
 
-// maxTokens is what a request may bring of one kind: in its Authorization header, and in the cookies of two names.
+// maxTokens is the maximum number of candidate tokens: the Authorization header, and the cookies of two names.
 const maxTokens = 1 + 2*request.MaxCookies
 
-// appendTokens appends the texts that may be tokens of one kind, the Authorization header first.
+// appendTokens appends the request's candidate tokens to list, starting with the Authorization header.
 func (h *Handler) appendTokens(r *http.Request, list []string, secureName, plainName string) []string {
 	if text, ok := request.HeaderToken(r); ok {
 		list = append(list, text)
 	}
 	list = request.AppendCookies(list, r, secureName)
-	if !request.IsSecure(r) { // on a connection that is safe only the names that a browser guards are read
+	if !request.IsSecure(r) { // over TLS, trust only the prefixed names, which browsers protect
 		list = request.AppendCookies(list, r, plainName)
 	}
 	return list
@@ -167,18 +168,17 @@ func (h *Handler) appendTokens(r *http.Request, list []string, secureName, plain
 // bound reports whether the place is bound to a browser's key.
 func (v *visit) bound() bool { return v.place != "" && v.flags&pass.Unbound == 0 }
 
-// turnOver reports whether the place has a new rank because its visitor's time inside was over.
+// turnOver reports whether the place has a new rank because the visitor's turn ended.
 func (v *visit) turnOver() bool { return v.place != "" && v.flags&pass.TurnOver != 0 }
 
-// inDraw reports whether the room's owner has stored that this place of the lobby will be drawn. The place itself says
-// so, at every edge.
+// inDraw reports whether the owner has entered this lobby place in the draw. The flag is stored in the token.
 func (v *visit) inDraw() bool { return v.place != "" && v.rank == 0 && v.flags&pass.InDraw != 0 }
 
 // slow reports whether the place is in the slow lane.
 func (v *visit) slow() bool { return v.place != "" && room.RankClass(v.rank) == room.ClassSlow }
 
-// reference is what somebody who is held up quotes to the organiser: the first digits of the place's id, the mark of
-// its network, and the number of the rule that suspects it. It is empty for all others.
+// reference returns the support reference shown to a visitor whom the filter delays, or "" for other visitors. It
+// consists of a prefix of the visitor ID, the network's mark and the index of the Suspect rule.
 func (v *visit) reference() string {
 	if !v.slow() && !v.verdict.Open {
 		return ""

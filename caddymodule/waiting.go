@@ -24,8 +24,8 @@ import (
 	"ticketrush/room"
 )
 
-// serveWaiting responds to a protected request without a valid pass. If the request has claimed a pass instead, it
-// writes nothing and returns true, and v has the pass.
+// serveWaiting responds to a protected request without a valid pass. If it can claim a pass for the request instead, it
+// stores the pass in v, writes nothing and returns true.
 func (h *Handler) serveWaiting(w http.ResponseWriter, r *http.Request, v *visit) (entered bool) {
 	cors.Allow(h.Origins, w, r)
 	h.redirectHTMX(w, r)
@@ -49,7 +49,7 @@ func (h *Handler) serveWaiting(w http.ResponseWriter, r *http.Request, v *visit)
 	return false
 }
 
-// queueNavigation is keepWaiting for a page load.
+// queueNavigation implements serveWaiting for a page load.
 func (h *Handler) queueNavigation(w http.ResponseWriter, r *http.Request, v *visit) (entered bool) {
 	h.saveReferrer(w, r, v)
 	h.ensurePlace(r, v, pass.NoJS|pass.Unbound)
@@ -57,7 +57,7 @@ func (h *Handler) queueNavigation(w http.ResponseWriter, r *http.Request, v *vis
 	if v.cookie && !v.bound() && !v.unsettled() && r.Method == http.MethodGet && !request.IsPrefetch(r) &&
 		!request.IsEarlyData(r) &&
 		(view.Standing == room.StandingEligible || view.Standing == room.StandingAdmitted) && h.keeper.Lets() {
-		// The second contact of a client that keeps cookies: its turn, so it goes straight on.
+		// The client keeps cookies and the frontier has reached it, so claim on its behalf.
 		s, granted, err := h.claim(r.Context(), v)
 		v.moved = errors.Is(err, room.ErrHandedOver)
 		if granted && h.issuePass(v, s) == nil {
@@ -96,7 +96,7 @@ func (h *Handler) serveQueuedProblem(w http.ResponseWriter, r *http.Request, v v
 	p.Serve(w, r)
 }
 
-// queueStatus returns how a visitor stands; the zero view is for one without a place.
+// queueStatus returns the visitor's state, position and estimated wait. The state is empty if the visitor can join.
 func (h *Handler) queueStatus(v visit) room.View {
 	view, ready := h.keeper.Look(v.rank)
 	if !ready {
@@ -115,7 +115,7 @@ func (h *Handler) queueStatus(v visit) room.View {
 	return view
 }
 
-// setStatusHeaders sets the headers that tell a client how it stands.
+// setStatusHeaders sets the response headers that report the visitor's state, position and next poll.
 func (h *Handler) setStatusHeaders(w http.ResponseWriter, view room.View) {
 	respond.SetHeaders(w.Header(),
 		"Wr-State", string(cmp.Or(view.Standing, "new")),
@@ -127,15 +127,15 @@ func (h *Handler) setStatusHeaders(w http.ResponseWriter, view room.View) {
 	}
 }
 
-// jitter spreads a delay by a quarter, so that a crowd does not ask in step.
+// jitter randomizes d by ±25%, so that clients do not poll in lockstep.
 func jitter(d time.Duration) time.Duration {
 	return time.Duration(float64(d) * (0.75 + rand.Float64()/2))
 }
 
-// wholeSeconds rounds up, since 0 means that a wait is not known.
+// wholeSeconds converts d to seconds. It rounds up, because a wait of 0 means unknown.
 func wholeSeconds(d time.Duration) int64 { return int64((d + time.Second - 1) / time.Second) }
 
-// forwardWithoutPass lets somebody through without a pass.
+// forwardWithoutPass passes a request without a pass to the site, in shadow or passthrough mode.
 func (h *Handler) forwardWithoutPass(w http.ResponseWriter, r *http.Request, next caddyhttp.Handler, v visit,
 	mode string) error {
 	if mode == modeShadow && h.Queue == queueWhenFull && h.admitShadowDirectly(r, &v) {
@@ -156,15 +156,15 @@ func (h *Handler) forwardWithoutPass(w http.ResponseWriter, r *http.Request, nex
 	return site.serve(next)
 }
 
-// admitShadowDirectly reports whether the owner grants a direct admission without delaying the request noticeably.
+// admitShadowDirectly requests a direct admission with a short timeout, and reports whether it was granted.
 func (h *Handler) admitShadowDirectly(r *http.Request, v *visit) bool {
 	ctx, cancel := context.WithTimeout(r.Context(), refreshWait)
 	defer cancel()
 	return h.admitDirectly(r.WithContext(ctx), v).Outcome == room.OutcomeAdmitted
 }
 
-// decideShadow decides as the room would, without a wait for anybody, so that line, rate and slots become those that the
-// room would have. The site's answer sets the place that a visitor needs for that.
+// decideShadow returns the decision that the room would have made. It issues places and claims slots without delaying
+// the request, so that the queue evolves as if it were enforced. site sets the cookie of a new place.
 func (h *Handler) decideShadow(r *http.Request, site *siteWriter) string {
 	v := site.visit
 	counts := !request.IsPrefetch(r) && !request.IsEarlyData(r)
@@ -185,9 +185,8 @@ func (h *Handler) decideShadow(r *http.Request, site *siteWriter) string {
 	return "shadow_queued"
 }
 
-// Answers for people, not programs, who reach a protected path other than by a link: with a form, or in a frame.
-
-// serveFormRejected tells a visitor without a valid pass that their form was not sent, and leads back to the form's page.
+// serveFormRejected responds to a form submitted without a valid pass. The page explains that the form was not
+// delivered, and links back to it.
 func (h *Handler) serveFormRejected(w http.ResponseWriter, r *http.Request, v visit) {
 	h.recordDecision(r, "refused")
 	back := h.Return
@@ -197,8 +196,8 @@ func (h *Handler) serveFormRejected(w http.ResponseWriter, r *http.Request, v vi
 	h.renderPage(w, r, v, h.queueStatus(v), back, func(d *page.Data) { d.Trouble = "late" })
 }
 
-// serveFramePage answers in a frame, where the page must not be shown: other sites would have it under their buttons, and
-// browsers keep its cookies from it.
+// serveFramePage responds inside a frame with a link that opens the waiting page in a new tab. The waiting page itself
+// must not be framed, because of clickjacking and because browsers block its cookies there.
 func (h *Handler) serveFramePage(w http.ResponseWriter, r *http.Request) {
 	h.recordDecision(r, "queued")
 	var b bytes.Buffer
@@ -206,7 +205,7 @@ func (h *Handler) serveFramePage(w http.ResponseWriter, r *http.Request) {
 		Room: h.Room, RoomTitle: h.Title, Base: h.base, Return: request.LocalPath(r.URL.RequestURI()),
 		Lang: languageOf(r), Event: h.shownEvent(),
 	}); err != nil {
-		h.log.Error("render the page for frames", zap.Error(err))
+		h.log.Error("failed to render the frame page", zap.Error(err))
 		h.writeNotReady(w)
 		return
 	}
@@ -215,11 +214,11 @@ func (h *Handler) serveFramePage(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write(b.Bytes())
 }
 
-// crawlerRetry is when crawlers should come back, in seconds.
+// crawlerRetry is the Retry-After value for crawlers, in seconds.
 const crawlerRetry = "3600"
 
-// rejectCrawler tells a crawler to come back later. Search engines keep what they know of a page that answers so for a day or
-// two; they would take the page of the waiting room for the site's own.
+// rejectCrawler responds with 503, after which search engines keep their copy of the page for a day or two. Otherwise
+// they would index the waiting page.
 func (h *Handler) rejectCrawler(w http.ResponseWriter, r *http.Request) {
 	h.recordDecision(r, "refused")
 	w.Header().Set("Retry-After", crawlerRetry)
@@ -242,7 +241,7 @@ func (h *Handler) servePreview(w http.ResponseWriter, r *http.Request) {
 	}
 	var b bytes.Buffer
 	if err := h.page.RenderPreview(&b, preview); err != nil {
-		h.log.Error("render the link preview", zap.Error(err))
+		h.log.Error("failed to render the link preview", zap.Error(err))
 		h.writeNotReady(w)
 		return
 	}

@@ -47,7 +47,7 @@ func listRooms(w http.ResponseWriter, r *http.Request) error {
 		return Errorf(http.StatusMethodNotAllowed, "use GET")
 	}
 	var all []*line.Keeper
-	line.Rooms.Range(func(_, value any) bool { // a reload waits for this
+	line.Rooms.Range(func(_, value any) bool { // blocks reloads, so only collect here
 		all = append(all, value.(*line.Keeper))
 		return true
 	})
@@ -72,7 +72,7 @@ func serveRoom(w http.ResponseWriter, r *http.Request, serveFilter FilterFunc) e
 		return k == nil
 	})
 	if k == nil {
-		return Errorf(http.StatusNotFound, "no room %q here", name)
+		return Errorf(http.StatusNotFound, "room %q is not configured at this edge", name)
 	}
 	if action == "" && r.Method == http.MethodGet {
 		respond.JSON(w, http.StatusOK, Describe(r.Context(), k))
@@ -89,10 +89,10 @@ func serveRoom(w http.ResponseWriter, r *http.Request, serveFilter FilterFunc) e
 		dec := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxBodyBytes))
 		dec.DisallowUnknownFields()
 		if err := dec.Decode(&c); err != nil {
-			return Errorf(http.StatusBadRequest, "the body: %s", explainJSONError(err))
+			return Errorf(http.StatusBadRequest, "invalid request body: %s", explainJSONError(err))
 		}
 		if _, err := dec.Token(); !errors.Is(err, io.EOF) {
-			return Errorf(http.StatusBadRequest, "the body: one JSON object is wanted, and there is more")
+			return Errorf(http.StatusBadRequest, "invalid request body: unexpected data after the JSON object")
 		}
 	}
 	if c.Action = action; c.Reason == "" {
@@ -117,17 +117,17 @@ func serveRoom(w http.ResponseWriter, r *http.Request, serveFilter FilterFunc) e
 	return nil
 }
 
-// Room is a room as ops see it.
+// Room is the admin API's representation of a room.
 type Room struct {
 	Room  string `json:"room"`
 	Edge  string `json:"edge"`  // this edge's name
-	Owner string `json:"owner"` // who decides: edge (this one) or stockd
+	Owner string `json:"owner"` // "edge" (this edge) or "stockd"
 	Ready bool   `json:"ready"`
 	Error string `json:"error,omitempty"`
-	// for what the draw of the lobby waits; of a room at stockd its owner says it
+	// DrawWaits is the reason for which the draw is delayed. It is set only if this edge owns the room.
 	DrawWaits string            `json:"draw_waits,omitempty"`
 	State     room.Phase        `json:"state,omitempty"`
-	Through   bool              `json:"passthrough"` // by ops: nobody is held back
+	Through   bool              `json:"passthrough"` // set by an operator: every visitor is admitted
 	Edition   uint16            `json:"edition,omitempty"`
 	Rate      float64           `json:"rate"`
 	ShowRate  float64           `json:"show_rate"`
@@ -138,13 +138,14 @@ type Room struct {
 	Granted   uint64            `json:"granted"`
 	Lobby     uint64            `json:"lobby"`
 	Frontier  map[string]string `json:"frontier,omitempty"`
-	// set by an operator while the owner was unreachable: this edge alone holds no visitor back
+	// LocalPassthrough means that only this edge admits every visitor, because the owner was unreachable.
 	LocalPassthrough bool `json:"local_passthrough,omitempty"`
 }
 
-// describeTimeout bounds how long ops wait for the owner's last word; beyond, they see the one before.
+// describeTimeout limits the wait for the owner's current state. After it, the cached state is returned.
 const describeTimeout = time.Second
 
+// Describe returns the current state of a room.
 func Describe(ctx context.Context, k *line.Keeper) Room {
 	ctx, cancel := context.WithTimeout(ctx, describeTimeout)
 	defer cancel()
@@ -171,22 +172,23 @@ func Describe(ctx context.Context, k *line.Keeper) Room {
 	return out
 }
 
+// Errorf returns an error that Caddy's admin API reports with the given HTTP status.
 func Errorf(status int, format string, args ...any) error {
 	return caddy.APIError{HTTPStatus: status, Err: fmt.Errorf(format, args...)}
 }
 
-// explainJSONError explains an error of encoding/json without words of Go.
+// explainJSONError describes a JSON decoding error without mentioning Go types.
 func explainJSONError(err error) string {
 	var wrong *json.UnmarshalTypeError
 	switch {
 	case errors.Is(err, io.ErrUnexpectedEOF):
-		return "the JSON ends too early"
+		return "the JSON is truncated"
 	case !errors.As(err, &wrong):
 		return strings.TrimPrefix(err.Error(), "json: ")
 	case wrong.Field == "":
-		return "one JSON object is wanted, not a JSON " + wrong.Value
+		return "want one JSON object, not a JSON " + wrong.Value
 	}
-	want := "text"
+	want := "a string"
 	switch wrong.Type.Kind() {
 	case reflect.Bool:
 		want = "true or false"
@@ -195,11 +197,11 @@ func explainJSONError(err error) string {
 	case reflect.Uint8, reflect.Uint32, reflect.Uint64:
 		want = fmt.Sprintf("a whole number from 0 to %d", uint64(1)<<wrong.Type.Bits()-1)
 	}
-	return fmt.Sprintf("%q is wanted as %s, not as a JSON %s",
+	return fmt.Sprintf("%q must be %s, not a JSON %s",
 		wrong.Field[strings.LastIndex(wrong.Field, ".")+1:], want, wrong.Value)
 }
 
-// CountsByLabel returns the counts of a room by a metric's other label.
+// CountsByLabel returns a room's values of a counter with two labels, keyed by the label other than "room".
 func CountsByLabel(of *prometheus.CounterVec, room string) map[string]float64 {
 	all := make(chan prometheus.Metric)
 	go func() {

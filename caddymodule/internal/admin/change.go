@@ -14,35 +14,36 @@ import (
 	"ticketrush/room/host"
 )
 
-// roomChange is the body of an admin call.
+// roomChange is the body of a POST request.
 type roomChange struct {
 	host.Change
-	Count uint32 `json:"count"` // codes: how many
-	Uses  uint8  `json:"uses"`  // codes: how often each may be used; 1 when left out
+	Count uint32 `json:"count"` // codes: number to issue
+	Uses  uint8  `json:"uses"`  // codes: uses per code; default 1
 	Code  string `json:"code"`  // revoke_code
 }
 
-// changeTimeout bounds an admin call.
+// changeTimeout limits how long a change may take.
 const changeTimeout = 10 * time.Second
 
-// applyChange carries out an admin call, and waits until it is stored and this edge knows of it.
+// applyChange sends c to the room's owner, and waits until it is durable and visible at this edge.
 func applyChange(ctx context.Context, k *line.Keeper, c host.Change) error {
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
 	owner := k.Owner()
 	if owner == nil {
-		return Errorf(http.StatusServiceUnavailable, "the room is not kept here yet")
+		return Errorf(http.StatusServiceUnavailable, "the room is not ready at this edge yet")
 	}
 	if err := owner.Change(ctx, c); err != nil {
 		return ownerError(err)
 	}
-	line.LastingLog().Info("changed by the admin API", zap.String("room", k.Name), zap.String("action", c.Action),
+	line.LastingLog().Info("room changed through the admin API",
+		zap.String("room", k.Name), zap.String("action", c.Action),
 		zap.String("reason", c.Reason))
 	k.Refresh(ctx)
 	return nil
 }
 
-// ownerError turns an owner's error into an answer of the admin API.
+// ownerError converts an error from the room's owner to an admin API error.
 func ownerError(err error) error {
 	var invalid *host.InvalidChange
 	switch {
@@ -58,8 +59,8 @@ func ownerError(err error) error {
 // modeChangeTimeout is how long passthrough and enforce wait for an owner that has stopped responding to syncs.
 const modeChangeTimeout = time.Second
 
-// changeMode carries out passthrough or enforce. If the owner is unreachable, passthrough applies to this edge alone.
-// enforce always ends such a local passthrough.
+// changeMode applies the action passthrough or enforce. If the owner is unreachable, passthrough applies to this edge
+// only. enforce always ends such a local passthrough.
 func changeMode(ctx context.Context, k *line.Keeper, c host.Change) error {
 	if err := host.CheckReason(c.Reason); err != nil {
 		return ownerError(err)
@@ -76,7 +77,7 @@ func changeMode(ctx context.Context, k *line.Keeper, c host.Change) error {
 	err := applyChange(ctx, k, c)
 	switch {
 	case err == nil && passthrough:
-		k.SwitchLocal(false, c.Reason) // the whole room lets visitors through now, until enforce at any edge
+		k.SwitchLocal(false, c.Reason) // the room-wide passthrough replaces the local one
 		return nil
 	case err == nil, errors.Is(ctx.Err(), context.Canceled), !k.Runs():
 		return err
@@ -90,22 +91,22 @@ func changeMode(ctx context.Context, k *line.Keeper, c host.Change) error {
 	return nil
 }
 
-// codesJSON is what ops get for new codes.
+// codesJSON is the response of the action codes.
 type codesJSON struct {
 	Edition uint16   `json:"edition"`
-	First   uint32   `json:"first"` // serial number of the first
+	First   uint32   `json:"first"` // serial number of Codes[0]
 	Uses    uint8    `json:"uses"`
 	Codes   []string `json:"codes"`
 }
 
-// issueCodes answers with new access codes; they count in this edition of the room only.
+// issueCodes responds with new access codes, which are valid only in the room's current edition.
 func issueCodes(w http.ResponseWriter, r *http.Request, k *line.Keeper, c roomChange) error {
 	ctx, cancel := context.WithTimeout(r.Context(), changeTimeout)
 	defer cancel()
 	owner := k.Owner()
 	edition, ready := k.Edition()
 	if !ready {
-		return Errorf(http.StatusServiceUnavailable, "the room is not kept here yet")
+		return Errorf(http.StatusServiceUnavailable, "the room is not ready at this edge yet")
 	}
 	c.Reason = cmp.Or(c.Reason, "admin API")
 	c.Uses = max(c.Uses, 1)
@@ -122,7 +123,7 @@ func issueCodes(w http.ResponseWriter, r *http.Request, k *line.Keeper, c roomCh
 	return nil
 }
 
-// resolveCode turns the code of an admin call into its serial number.
+// resolveCode sets c.Serial to the serial number of the access code c.Code.
 func resolveCode(k *line.Keeper, c *roomChange) (err error) {
 	edition, _ := k.Edition()
 	if c.Serial, _, err = k.Keys().AccessCodes(k.Name, edition).Read(c.Code); err != nil {

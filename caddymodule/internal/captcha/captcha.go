@@ -24,7 +24,7 @@ import (
 	"ticketrush/caddymodule/upstream"
 )
 
-// widgetScripts are the widgets' scripts, by the word in a siteverify address that names the provider.
+// widgetScripts maps a provider's name, as it appears in the siteverify URL, to the script of its widget.
 var widgetScripts = map[string]string{
 	"turnstile": "https://challenges.cloudflare.com/turnstile/v0/api.js",
 	"hcaptcha":  "https://js.hcaptcha.com/1/api.js",
@@ -32,23 +32,24 @@ var widgetScripts = map[string]string{
 }
 
 const (
-	verifyTimeout    = 3 * time.Second // a visitor waits for the provider's answer
-	maxConns         = 64              // at once; further ones wait for their turn
+	verifyTimeout    = 3 * time.Second // the visitor's request blocks meanwhile
+	maxConns         = 64              // further calls wait for a free connection
 	maxResponseBytes = 64 << 10
 	warnInterval     = time.Minute
 )
 
-// Verifier asks a provider about the tokens of its widget. It is safe for concurrent use.
+// Verifier checks widget tokens with a provider. It is safe for concurrent use. A nil Verifier rejects all tokens.
 type Verifier struct {
-	widget      page.Captcha // what the page needs for the widget
+	widget      page.Captcha
 	url         string
 	secret      string
 	client      *http.Client
 	log         *zap.Logger
-	lastWarning atomic.Int64 // Unix ms of the last warning
+	lastWarning atomic.Int64 // Unix milliseconds
 }
 
-// provision reads the secret. It asks the provider nothing.
+// New returns a Verifier for the provider at verifyURL. It expands placeholders in the arguments, and secret may also
+// be the path of a file. It does not contact the provider.
 func New(verifyURL, siteKey, secret string, log *zap.Logger) (*Verifier, error) {
 	c := &Verifier{log: log}
 	for _, setting := range []struct {
@@ -82,12 +83,12 @@ func New(verifyURL, siteKey, secret string, log *zap.Logger) (*Verifier, error) 
 	transport.MaxConnsPerHost = maxConns
 	c.client = &http.Client{Transport: transport, Timeout: verifyTimeout}
 	c.client.CheckRedirect = func(*http.Request, []*http.Request) error {
-		return http.ErrUseLastResponse // the secret is for nobody else
+		return http.ErrUseLastResponse // never send the secret to another URL
 	}
 	return c, nil
 }
 
-// Widget returns what the page needs to offer a CAPTCHA; nil without a provider.
+// Widget returns the data that the page needs to show the CAPTCHA, or nil if c is nil.
 func (c *Verifier) Widget() *page.Captcha {
 	if c == nil {
 		return nil
@@ -95,7 +96,7 @@ func (c *Verifier) Widget() *page.Captcha {
 	return &c.widget
 }
 
-// siteverifyResponse is the answer of siteverify, as far as all three providers give it.
+// siteverifyResponse holds the fields that are used from a provider's response.
 type siteverifyResponse struct {
 	Success  bool     `json:"success"`
 	Hostname string   `json:"hostname"`
@@ -108,8 +109,8 @@ type siteverifyResponse struct {
 // overQuotaMessage matches the message with which reCAPTCHA reports success for every token once its quota is used up.
 var overQuotaMessage = regexp.MustCompile(`(?i)over (\w+ )?free quota`)
 
-// isOperatorError reports whether an error code is about the configuration or the provider. Operators need not hear of
-// visitors' faults: tokens that are made up, used before, or expired.
+// isOperatorError reports whether an error code points to the configuration or the provider. Other codes are caused by
+// visitors (forged, reused or expired tokens) and are not logged.
 func isOperatorError(code string) bool {
 	switch code {
 	case "bad-request", "internal-error", "sitekey-secret-mismatch", "not-using-dummy-passcode":
@@ -118,7 +119,7 @@ func isOperatorError(code string) bool {
 	return strings.HasSuffix(code, "-secret")
 }
 
-// captchaSolved reports whether the provider confirms the token of its widget. Any trouble is a no: the visitor waits.
+// Solved reports whether the provider confirms token for the host of r. Any failure counts as unsolved.
 func (c *Verifier) Solved(ctx context.Context, r *http.Request, token string) bool {
 	if c == nil || token == "" {
 		return false
@@ -128,12 +129,12 @@ func (c *Verifier) Solved(ctx context.Context, r *http.Request, token string) bo
 	host := request.HostName(r.Host)
 	switch {
 	case err != nil && ctx.Err() == nil:
-		c.warn("the CAPTCHA provider does not answer; visitors wait instead", zap.Error(err))
+		c.warn("the request to the CAPTCHA provider failed; visitors wait instead", zap.Error(err))
 	case v.overQuota:
 		c.warn("reCAPTCHA is over its quota and verifies no tokens; visitors wait instead: enable billing for its " +
 			"Google Cloud project, or use another provider")
 	case slices.ContainsFunc(v.Errors, isOperatorError):
-		c.warn("the CAPTCHA provider refuses the question: check the site key and the secret",
+		c.warn("the CAPTCHA provider rejected the request: check the site key and the secret",
 			zap.Strings("codes", v.Errors))
 	case !v.Success:
 	case len(v.Errors) > 0:
@@ -150,7 +151,7 @@ func (c *Verifier) Solved(ctx context.Context, r *http.Request, token string) bo
 	return false
 }
 
-// siteverify sends the question.
+// siteverify sends token to the provider and decodes the response.
 func (c *Verifier) siteverify(ctx context.Context, token, ip string) (v siteverifyResponse, err error) {
 	form := url.Values{"secret": {c.secret}, "response": {token}}
 	if ip != "" {
@@ -178,12 +179,12 @@ func (c *Verifier) siteverify(ctx context.Context, token, ip string) (v siteveri
 		return siteverifyResponse{overQuota: true}, nil
 	}
 	if err := json.Unmarshal(text, &v); err != nil {
-		return siteverifyResponse{}, fmt.Errorf("status %d, and no JSON: %w", resp.StatusCode, err)
+		return siteverifyResponse{}, fmt.Errorf("status %d with invalid JSON: %w", resp.StatusCode, err)
 	}
 	return v, nil
 }
 
-// warn logs once a minute at most: in a rush there may be a thousand reasons a second.
+// warn logs at most once per warnInterval, because a failure can affect thousands of requests a second.
 func (c *Verifier) warn(text string, fields ...zap.Field) {
 	now, last := time.Now().UnixMilli(), c.lastWarning.Load()
 	if now-last >= warnInterval.Milliseconds() && c.lastWarning.CompareAndSwap(last, now) {

@@ -39,7 +39,7 @@ func provider(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprintf(w, solved, "evil.example", "")
 	case token == "used":
 		fail("timeout-or-duplicate")
-	case token == "their fault":
+	case token == "provider error":
 		w.WriteHeader(http.StatusInternalServerError)
 		fail("internal-error")
 	case token == "moved":
@@ -84,8 +84,8 @@ func TestCaptcha(t *testing.T) {
 		}
 	}
 	for token, warning := range map[string]string{
-		"made up": "", "used": "", "another site": "another host", "their fault": "refuses the question",
-		"moved": "does not answer", "no JSON": "does not answer", "cut": "does not answer",
+		"made up": "", "used": "", "another site": "another host", "provider error": "rejected the request",
+		"moved": "provider failed", "no JSON": "provider failed", "cut": "provider failed",
 	} {
 		if ok, warned := solved("turnstile", "the secret", token); ok || !strings.Contains(warned, warning) ||
 			(warned == "") != (warning == "") {

@@ -16,7 +16,7 @@ import (
 const (
 	// exposedHeaders are the room's response headers that a script on another origin may read.
 	exposedHeaders = "Retry-After, Etag, Wr-State, Wr-Position, Wr-Next-Poll, Wr-Frontier-Key"
-	// allowedMethods includes those that the endpoint enter takes over from a redirected request.
+	// allowedMethods includes the methods of requests that are redirected to the enter endpoint.
 	allowedMethods = "GET, HEAD, POST, PUT, PATCH, DELETE"
 	// maxAge is how long a browser may cache a preflight, in seconds.
 	maxAge = "7200"
@@ -61,7 +61,7 @@ func canonicalOrigin(text string) string {
 	return u.Scheme + "://" + host
 }
 
-// provisionOrigins builds the cross-origin check of the POST endpoints, which exempts Origins.
+// NewProtection validates origins and returns a CSRF check that trusts them.
 func NewProtection(origins []string) (*http.CrossOriginProtection, error) {
 	protection := http.NewCrossOriginProtection()
 	for _, origin := range origins {
@@ -75,13 +75,13 @@ func NewProtection(origins []string) (*http.CrossOriginProtection, error) {
 	return protection, nil
 }
 
-// allowOrigin sets the CORS headers if the request's origin is one of Origins, and reports whether it is. Call it only
-// for responses that the room writes: the site sets its own.
+// Allow reports whether the request's origin is in origins, and if so sets the CORS headers. Use it only for responses
+// that the room writes; the site sets its own headers.
 func Allow(origins []string, w http.ResponseWriter, r *http.Request) bool {
 	if len(origins) == 0 {
 		return false
 	}
-	w.Header().Add("Vary", "Origin") // also without a match, because shared caches store the frontier
+	w.Header().Add("Vary", "Origin") // even without a match, because shared caches store the frontier
 	origin := r.Header.Get("Origin")
 	if !slices.Contains(origins, origin) {
 		return false
@@ -94,8 +94,8 @@ func Allow(origins []string, w http.ResponseWriter, r *http.Request) bool {
 	return true
 }
 
-// handleCORS sets the CORS headers for one of the room's endpoints. It reports whether the request was a preflight from
-// an allowed origin, to which it has responded.
+// Handle sets the CORS headers for one of the room's endpoints. If r is a preflight request from an allowed origin, it
+// also responds and returns true.
 func Handle(origins []string, w http.ResponseWriter, r *http.Request) bool {
 	if !Allow(origins, w, r) || r.Method != http.MethodOptions || r.Header.Get("Access-Control-Request-Method") == "" {
 		return false

@@ -12,7 +12,7 @@ import (
 	"github.com/caddyserver/caddy/v2/modules/caddyhttp"
 )
 
-// Document is an RFC 9457 document with the members that a waiting client needs.
+// Document is an RFC 9457 problem document, with extension fields for queued clients.
 type Document struct {
 	Type       string `json:"type"`
 	Title      string `json:"title"`
@@ -44,7 +44,7 @@ func (p Document) As(other Document) Document {
 	return p
 }
 
-// Write answers with the problem. Personal answers are never stored by a cache.
+// Write sends p as an uncacheable response.
 func (p Document) Write(w http.ResponseWriter) {
 	h := w.Header()
 	h.Set("Content-Type", "application/problem+json")
@@ -66,8 +66,7 @@ func (p Document) Write(w http.ResponseWriter) {
 	_, _ = w.Write(body)
 }
 
-// Serve answers a request for the site: by the site's own handle_errors where that has an answer, else with the
-// problem.
+// Serve rejects a request for the site. It runs the site's handle_errors routes, and sends p if they do not respond.
 func (p Document) Serve(w http.ResponseWriter, r *http.Request) {
 	server, _ := r.Context().Value(caddyhttp.ServerCtxKey).(*caddyhttp.Server)
 	if server == nil || server.Errors == nil || len(server.Errors.Routes) == 0 {
@@ -86,28 +85,28 @@ func (p Document) Serve(w http.ResponseWriter, r *http.Request) {
 	err := chain.ServeHTTP(late, server.Errors.WithError(r, caddyhttp.Error(p.Status, errors.New(p.Title))))
 	switch {
 	case late.sent:
-	case err == nil && late.status != 0 && late.status != p.Status: // as a redirect
+	case err == nil && late.status != 0 && late.status != p.Status: // for example a redirect
 		w.WriteHeader(late.status)
-	default: // Caddy ends routes that have no answer with the error's status alone
+	default: // if no route responds, Caddy writes only the error's status
 		p.Write(w)
 	}
 }
 
-// deferredWriter sends its headers with the body's first bytes: an answer without any is none.
+// deferredWriter delays the header until the first Write, so that an empty response can still be replaced.
 type deferredWriter struct {
 	caddyhttp.ResponseWriterWrapper
 	status int
 	sent   bool
 }
 
-// WriteHeader keeps the status.
+// WriteHeader records the status without sending it.
 func (w *deferredWriter) WriteHeader(status int) {
 	if w.status == 0 {
 		w.status = status
 	}
 }
 
-// Write sends status and headers before the first bytes.
+// Write sends the recorded status on the first call, and writes b.
 func (w *deferredWriter) Write(b []byte) (int, error) {
 	if !w.sent {
 		w.sent = true
@@ -118,12 +117,12 @@ func (w *deferredWriter) Write(b []byte) (int, error) {
 	return w.ResponseWriterWrapper.Write(b)
 }
 
-// ReadFrom is Write for files.
+// ReadFrom copies r through Write.
 func (w *deferredWriter) ReadFrom(r io.Reader) (int64, error) {
 	return io.Copy(struct{ io.Writer }{w}, r)
 }
 
-// setRetryAfter rounds up to whole seconds, as the header wants.
+// setRetryAfter sets Retry-After to d, rounded up to whole seconds.
 func setRetryAfter(h http.Header, d time.Duration) {
 	h.Set("Retry-After", strconv.FormatInt(int64((d+time.Second-1)/time.Second), 10))
 }

@@ -11,8 +11,8 @@ import (
 	"strings"
 )
 
-// IsNavigation reports whether a browser will display the response to a GET or HEAD as a page. Without Sec-Fetch-Dest
-// the q-values of Accept decide.
+// IsNavigation reports whether a browser will display the response to a GET or HEAD as a page. Without Sec-Fetch-Dest,
+// it uses the q-values of Accept.
 func IsNavigation(r *http.Request) bool {
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		return false
@@ -28,7 +28,7 @@ func IsNavigation(r *http.Request) bool {
 	return false
 }
 
-// documentAccept is how Accept begins when a browser loads a document. Scripts that fetch HTML send shorter values.
+// documentAccept is the prefix of Accept when a browser loads a document. Scripts that fetch HTML send shorter values.
 const documentAccept = "text/html,application/xhtml+xml,application/xml;q=0.9"
 
 // isRelayedNavigation recognizes a navigation that a service worker has passed to fetch, which resets Sec-Fetch-Dest to
@@ -37,14 +37,14 @@ func isRelayedNavigation(r *http.Request) bool {
 	return r.Header.Get("Sec-Fetch-Mode") == "navigate" || strings.HasPrefix(r.Header.Get("Accept"), documentAccept)
 }
 
-// PrefersHTML reports whether Accept names HTML, and nothing of JSON with a higher weight.
+// PrefersHTML reports whether Accept lists HTML with a q-value at least as high as that of any JSON type.
 func PrefersHTML(r *http.Request) bool {
 	html, json := 0.0, 0.0
 	for part := range strings.SplitSeq(r.Header.Get("Accept"), ",") {
 		kind, params, _ := mime.ParseMediaType(part)
 		weight := 1.0
 		if q, ok := params["q"]; ok {
-			weight, _ = strconv.ParseFloat(q, 64) // what is no number counts as 0
+			weight, _ = strconv.ParseFloat(q, 64) // an invalid q-value counts as 0
 		}
 		switch {
 		case kind == "text/html" || kind == "application/xhtml+xml":
@@ -56,34 +56,36 @@ func PrefersHTML(r *http.Request) bool {
 	return html > 0 && html >= json
 }
 
-// IsFormSubmission reports whether a person's browser sends a form and will show what comes back.
+// IsFormSubmission reports whether r is a form POST whose response a browser will display as a page.
 func IsFormSubmission(r *http.Request) bool {
 	return r.Method == http.MethodPost &&
 		(isRelayedNavigation(r) || r.Header.Get("Sec-Fetch-Mode") == "" && PrefersHTML(r) && !IsHTMX(r))
 }
 
+// IsFrame reports whether the response will be displayed in a frame.
 func IsFrame(r *http.Request) bool {
 	dest := r.Header.Get("Sec-Fetch-Dest")
 	return dest == "iframe" || dest == "frame"
 }
 
+// IsHTMX reports whether htmx sent the request.
 func IsHTMX(r *http.Request) bool { return r.Header.Get("Hx-Request") == "true" }
 
-// IsPrefetch reports whether nobody may be looking: such a request must not use up a pass.
+// IsPrefetch reports whether r is a speculative load, whose response the visitor may never see.
 func IsPrefetch(r *http.Request) bool {
 	return strings.Contains(r.Header.Get("Sec-Purpose"), "prefetch") ||
 		strings.EqualFold(r.Header.Get("Purpose"), "prefetch")
 }
 
-// IsEarlyData reports whether the request may be a replay of TLS early data.
+// IsEarlyData reports whether r arrived as TLS early data (0-RTT), which can be replayed.
 func IsEarlyData(r *http.Request) bool {
 	return r.Header.Get("Early-Data") == "1" || r.TLS != nil && !r.TLS.HandshakeComplete
 }
 
 var monitorAgents = regexp.MustCompile(`(?i)uptime|pingdom|monitor|health|check|status`)
 
-// IsCrawler reports whether a program reads pages for a search engine. Its User-Agent contains a URL; if a browser's
-// does too, Sec-Fetch-User still identifies a person. Monitors are excluded, because they must see what visitors see.
+// IsCrawler reports whether r comes from a search crawler, which has a URL in its User-Agent and, unlike a browser,
+// sends no Sec-Fetch-User. Uptime monitors are excluded, because they must see what visitors see.
 func IsCrawler(r *http.Request) bool {
 	agent := r.UserAgent()
 	return strings.Contains(agent, "://") && r.Header.Get("Sec-Fetch-User") == "" && !monitorAgents.MatchString(agent)

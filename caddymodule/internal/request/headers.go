@@ -12,7 +12,7 @@ import (
 	"github.com/caddyserver/caddy/v2/modules/caddyhttp/encode"
 )
 
-// Vars returns the variables of a request. Caddy's servers make them; elsewhere nobody reads them.
+// Vars returns Caddy's variables for the request, or an empty map outside a Caddy server.
 func Vars(r *http.Request) map[string]any {
 	if vars, ok := r.Context().Value(caddyhttp.VarsCtxKey).(map[string]any); ok {
 		return vars
@@ -20,11 +20,11 @@ func Vars(r *http.Request) map[string]any {
 	return map[string]any{}
 }
 
-// MaxCookies bounds the cookies of one name that are tried: a sibling host may have planted some.
+// MaxCookies limits how many cookies of one name are read. A sibling host may have set additional ones.
 const MaxCookies = 2
 
-// AppendCookies appends the values of the first cookies of a name. It is net/http's CookiesNamed for values that need
-// no decoding, without the cost of the others.
+// AppendCookies appends the values of up to MaxCookies cookies with the given name to list. Unlike
+// http.Request.CookiesNamed, it does not decode values or allocate.
 func AppendCookies(list []string, r *http.Request, name string) []string {
 	n := 0
 	for _, line := range r.Header["Cookie"] {
@@ -42,7 +42,7 @@ func AppendCookies(list []string, r *http.Request, name string) []string {
 	return list
 }
 
-// HeaderToken returns the token that a request brings in its Authorization header.
+// HeaderToken returns the token of an "Authorization: WaitingRoom" header.
 func HeaderToken(r *http.Request) (text string, ok bool) {
 	if all := r.Header["Authorization"]; len(all) > 0 {
 		return strings.CutPrefix(all[0], "WaitingRoom ")
@@ -50,17 +50,18 @@ func HeaderToken(r *http.Request) (text string, ok bool) {
 	return "", false
 }
 
+// HasAPIKey reports whether r has a bearer token. It does not verify the token.
 func HasAPIKey(r *http.Request) bool {
 	return strings.HasPrefix(r.Header.Get("Authorization"), "Bearer ")
 }
 
-// AcceptsGzip reports whether the client takes gzip. Browsers name it first, so their header needs no parsing.
+// AcceptsGzip reports whether the client accepts gzip. Browsers list it first, which avoids parsing the header.
 func AcceptsGzip(r *http.Request) bool {
 	return strings.HasPrefix(r.Header.Get("Accept-Encoding"), "gzip,") ||
 		slices.Contains(encode.AcceptedEncodings(r, nil), "gzip")
 }
 
-// IsForm reports whether a content type is that of a form; most are application/json, which needs no parsing.
+// IsForm reports whether contentType denotes a URL-encoded form. It skips parsing for the common application/json.
 func IsForm(contentType string) bool {
 	if contentType == "application/json" {
 		return false
@@ -69,8 +70,7 @@ func IsForm(contentType string) bool {
 	return kind == "application/x-www-form-urlencoded"
 }
 
-// LocalPath returns text back when it is a path of this very site, and "/" else: nobody may make the room a springboard
-// to another host.
+// LocalPath returns text if it is a path on the same host, and "/" otherwise. This prevents open redirects.
 func LocalPath(text string) string {
 	if !strings.HasPrefix(text, "/") || strings.HasPrefix(text, "//") || strings.ContainsAny(text, "\\") {
 		return "/"

@@ -10,7 +10,7 @@ import (
 	"github.com/caddyserver/caddy/v2/modules/caddyhttp"
 )
 
-// IsSecure reports whether the client speaks TLS, to us or to a proxy that we trust.
+// IsSecure reports whether the client uses TLS, to this server or to a trusted proxy.
 func IsSecure(r *http.Request) bool {
 	if r.TLS != nil {
 		return true
@@ -27,21 +27,22 @@ func Origin(r *http.Request) string {
 	return "http://" + r.Host
 }
 
-// IsPlainHTTP reports whether the visitor's browser came by http, where it drops what is marked Secure. A proxy that ends
-// TLS may not be one that we trust; but only to safe addresses browsers send Sec-Fetch-Site.
+// IsPlainHTTP reports whether the browser appears to use plain HTTP, where it drops Secure cookies. An untrusted proxy
+// may terminate TLS, so other hints count too: browsers send Sec-Fetch-Site only to secure origins.
 func IsPlainHTTP(r *http.Request) bool {
 	safe := func(name string) bool { return strings.HasPrefix(strings.ToLower(r.Header.Get(name)), "https") }
 	return r.TLS == nil && r.Header.Get("Sec-Fetch-Site") == "" && !safe("X-Forwarded-Proto") &&
 		!safe("Origin") && !safe("Referer")
 }
 
+// IsLoopback reports whether host, which may include a port, is a localhost name or a loopback address.
 func IsLoopback(host string) bool {
 	host = strings.ToLower(HostName(host))
 	ip := net.ParseIP(host)
 	return host == "localhost" || strings.HasSuffix(host, ".localhost") || ip != nil && ip.IsLoopback()
 }
 
-// HostName returns a Host header without its port.
+// HostName returns a Host header without its port and IPv6 brackets.
 func HostName(host string) string {
 	if name, _, err := net.SplitHostPort(host); err == nil {
 		host = name
@@ -49,7 +50,7 @@ func HostName(host string) string {
 	return strings.Trim(host, "[]")
 }
 
-// InDomain reports whether a host, with or without a port, is the domain or one below it.
+// InDomain reports whether host, which may include a port, is domain or one of its subdomains.
 func InDomain(host, domain string) bool {
 	host = strings.ToLower(strings.TrimSuffix(HostName(host), "."))
 	return host == domain || strings.HasSuffix(host, "."+domain)
@@ -64,8 +65,8 @@ func IsForwardedByUntrusted(r *http.Request) bool {
 	return !trusted
 }
 
-// ApplyForwarded gives r the method, URI and host of the forwarded request. It changes r in place, as Caddy's rewrite
-// does, so that placeholders follow. If it cannot, it returns what the operator has to fix.
+// ApplyForwarded sets the method, URI and host of r to those of the request that a trusted proxy has forwarded. It
+// modifies r in place, like Caddy's rewrite, so that placeholders match. On failure it returns advice for the operator.
 func ApplyForwarded(r *http.Request) (fix string) {
 	if trusted, _ := caddyhttp.GetVar(r.Context(), caddyhttp.TrustedProxyVarKey).(bool); !trusted {
 		return "add the proxy's address to trusted_proxies in Caddy's global option servers"
@@ -85,8 +86,8 @@ func ApplyForwarded(r *http.Request) (fix string) {
 	return ""
 }
 
-// ForwardedValue returns the value of a header that proxies know under two names. If the values differ, the client has
-// sent one of them, and same is false.
+// ForwardedValue returns the value of a header that proxies send under either of two names. If the values differ, the
+// client must have supplied one of them, and same is false.
 func ForwardedValue(r *http.Request, name, otherName string) (value string, same bool) {
 	for _, values := range [][]string{r.Header[name], r.Header[otherName]} {
 		for _, next := range values {

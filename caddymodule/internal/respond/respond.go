@@ -13,15 +13,15 @@ import (
 	"ticketrush/caddymodule/internal/request"
 )
 
-// SetHeaders sets headers by pairs of name, in its canonical form, and value. It costs one allocation for all of them;
-// the values are this answer's own, since handlers around ours may change them in place.
+// SetHeaders sets headers from alternating canonical names and values, with a single allocation. The header keeps
+// slices of pairs, which must not be shared, because other handlers may modify values in place.
 func SetHeaders(h http.Header, pairs ...string) {
 	for i := 0; i+1 < len(pairs); i += 2 {
 		h[pairs[i]] = pairs[i+1 : i+2 : i+2]
 	}
 }
 
-// SetPageHeaders sets those of an answer with a page for one visitor.
+// SetPageHeaders sets the headers of an uncacheable HTML page with the given Content-Security-Policy and length.
 func SetPageHeaders(h http.Header, policy string, length int) {
 	h.Add("Vary", "Accept, Sec-Fetch-Dest, Accept-Language, Accept-Encoding")
 	SetHeaders(h,
@@ -34,6 +34,7 @@ func SetPageHeaders(h http.Header, policy string, length int) {
 	)
 }
 
+// JSON sends v as an uncacheable JSON response.
 func JSON(w http.ResponseWriter, status int, v any) {
 	body, err := json.Marshal(v)
 	if err != nil {
@@ -49,7 +50,7 @@ func JSON(w http.ResponseWriter, status int, v any) {
 	_, _ = w.Write(body)
 }
 
-// Bytes answers with ready-made bytes, compressed where the client takes that, or with 304.
+// Bytes responds with body, with its gzipped form gz if the client accepts that, or with 304 if etag matches.
 func Bytes(w http.ResponseWriter, r *http.Request, body, gz []byte, etag string) {
 	h := w.Header()
 	SetHeaders(h, "Etag", etag)
@@ -69,8 +70,8 @@ func Bytes(w http.ResponseWriter, r *http.Request, body, gz []byte, etag string)
 	}
 }
 
-// Stream writes what from writes. Once something was written an error ends the connection: else a part would be taken
-// for the whole.
+// Stream calls from to write a body to w. If from fails before writing anything, Stream returns the error. If it fails
+// later, Stream aborts the connection, so that the client cannot mistake a truncated body for a complete one.
 func Stream(w io.Writer, from func(io.Writer) error) error {
 	to := &trackingWriter{Writer: w}
 	err := from(to)
@@ -80,7 +81,7 @@ func Stream(w io.Writer, from func(io.Writer) error) error {
 	return err
 }
 
-// trackingWriter knows whether anything was written.
+// trackingWriter records whether Write was called.
 type trackingWriter struct {
 	io.Writer
 	written bool
@@ -97,8 +98,8 @@ const (
 	discardTimeout = 30 * time.Second
 )
 
-// RedirectWithBody responds with 307, after which the client repeats method and body. It first discards the body of an
-// HTTP/1 request: browsers report an error if the connection closes during an upload.
+// RedirectWithBody responds with 307, so the client resends its method and body. It first drains the body of an HTTP/1
+// request, because browsers report an error if the connection closes during an upload.
 func RedirectWithBody(w http.ResponseWriter, r *http.Request, to string) {
 	if r.ProtoMajor == 1 && r.ContentLength != 0 && r.Header.Get("Expect") == "" {
 		control := http.NewResponseController(w)

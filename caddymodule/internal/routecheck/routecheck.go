@@ -15,12 +15,12 @@ import (
 // RoomOf returns the name of the room that a handler serves. ok is false for other kinds of handlers.
 type RoomOf func(caddyhttp.MiddlewareHandler) (room string, ok bool)
 
-// checkRoutes refuses a configuration where the page's own addresses do not come to the room, as within `handle /buy/*`:
-// the page would have no style, and nobody would ever get in.
+// Check returns an error if requests for a room's endpoints cannot reach its handler, as inside `handle /buy/*`. The
+// waiting page could then neither load its assets nor claim a pass.
 func Check(ctx caddy.Context, roomOf RoomOf) error {
 	app, err := ctx.AppIfConfigured("http")
 	if err != nil {
-		return nil //nolint:nilerr // without it there are no sites
+		return nil //nolint:nilerr // without the http app there are no routes to check
 	}
 	var errs []error
 	for _, server := range app.(*caddyhttp.App).Servers {
@@ -29,7 +29,7 @@ func Check(ctx caddy.Context, roomOf RoomOf) error {
 	return errors.Join(errs...)
 }
 
-// checkSite looks at the routes of one site, and at each site that is below them.
+// checkSite checks the routes of one site, and recursively those of the sites nested in them.
 func checkSite(routes caddyhttp.RouteList, roomOf RoomOf) error {
 	rooms, errs := map[string]bool{}, []error(nil)
 	var walk func(caddyhttp.RouteList, []caddyhttp.MatcherSets)
@@ -52,9 +52,9 @@ func checkSite(routes caddyhttp.RouteList, roomOf RoomOf) error {
 	walk(routes, nil)
 	for room, ok := range rooms {
 		if !ok {
-			errs = append(errs, fmt.Errorf("waiting_room %[1]s: requests for /.wr/v1/%[1]s/ do not reach it, and its page "+
-				"needs them: "+
-				"take it out of handle or route, and name the paths before its name: waiting_room /buy/* %[1]s", room))
+			errs = append(errs, fmt.Errorf("waiting_room %[1]s: requests for /.wr/v1/%[1]s/ do not reach it, but its page "+
+				"needs them: move it out of handle or route, and put the paths before its name: "+
+				"waiting_room /buy/* %[1]s", room))
 		}
 	}
 	return errors.Join(errs...)
@@ -71,7 +71,7 @@ func matchesHost(sets caddyhttp.MatcherSets) bool {
 	return false
 }
 
-// allMatch reports whether a path gets through matchers. Those that look at something else may let it.
+// allMatch reports whether path passes the matchers of every nesting level. Only path matchers are evaluated.
 func allMatch(all []caddyhttp.MatcherSets, path string) bool {
 	for _, sets := range all {
 		matched := len(sets) == 0
