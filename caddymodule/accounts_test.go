@@ -24,10 +24,10 @@ import (
 	"ticketrush/room"
 )
 
-// siteKey signs the account tokens of the tests' site.
+// siteKey signs the account tokens in these tests.
 var siteKey = ed25519.NewKeyFromSeed([]byte(strings.Repeat("s", ed25519.SeedSize)))
 
-// siteKeysFile has the site's public key.
+// siteKeysFile writes the public half of siteKey as a JWK set and returns the path.
 func siteKeysFile(t *testing.T) string {
 	t.Helper()
 	x := base64.RawURLEncoding.EncodeToString(siteKey.Public().(ed25519.PublicKey))
@@ -39,7 +39,7 @@ func siteKeysFile(t *testing.T) string {
 	return path
 }
 
-// accountToken is the site's word for who is logged in, with an account from the 1st of October.
+// accountToken returns a signed token for an account created on 1 October 2026.
 func accountToken(t *testing.T, name string, ttl time.Duration) string {
 	t.Helper()
 	text, err := jwt.NewWithClaims(jwt.SigningMethodEdDSA, jwt.MapClaims{
@@ -51,8 +51,8 @@ func accountToken(t *testing.T, name string, ttl time.Duration) string {
 	return text
 }
 
-// edgeWith is an edge with some keys, each `<state> <id>`.
-func edgeWith(t *testing.T, a Accounts, keys ...string) *Handler {
+// handlerWithAccounts returns a handler whose keyring has the given keys, each written as `<state> <id>`.
+func handlerWithAccounts(t *testing.T, a Accounts, keys ...string) *Handler {
 	t.Helper()
 	var text strings.Builder
 	for _, key := range keys {
@@ -73,8 +73,8 @@ func edgeWith(t *testing.T, a Accounts, keys ...string) *Handler {
 	return h
 }
 
-// shows is a request with account tokens, in the header or else in cookies.
-func shows(header bool, tokens ...string) *http.Request {
+// requestWithTokens returns a request with account tokens, in the header if header is true and otherwise in cookies.
+func requestWithTokens(header bool, tokens ...string) *http.Request {
 	r := httptest.NewRequest(http.MethodPost, "/.wr/v1/demo/join", nil)
 	for _, token := range tokens {
 		if header {
@@ -86,13 +86,13 @@ func shows(header bool, tokens ...string) *http.Request {
 	return r
 }
 
-func TestAnAccountIsOneVisitor(t *testing.T) {
+func TestAccountHasStableVisitorID(t *testing.T) {
 	t.Parallel()
 	a := Accounts{Keys: siteKeysFile(t)}
 	grace, other := accountToken(t, "u_1", time.Hour), accountToken(t, "u_2", time.Hour)
 	expired := accountToken(t, "u_1", -time.Hour)
-	one := edgeWith(t, a, "current 1")
-	want, ok, why := one.account(shows(false, grace))
+	one := handlerWithAccounts(t, a, "current 1")
+	want, ok, why := one.account(requestWithTokens(false, grace))
 	if !ok || why != nil {
 		t.Fatal(ok, why)
 	}
@@ -100,27 +100,28 @@ func TestAnAccountIsOneVisitor(t *testing.T) {
 		edge *Handler
 		r    *http.Request
 	}{
-		"an app":                           {one, shows(true, grace)},
-		"a renewed token":                  {one, shows(false, accountToken(t, "u_1", time.Minute))},
-		"beside a cookie of somebody else": {one, shows(false, "planted", grace)},
-		"another edge, with another key":   {edgeWith(t, a, "previous 1", "current 2"), shows(false, grace)},
+		"an app":                   {one, requestWithTokens(true, grace)},
+		"a renewed token":          {one, requestWithTokens(false, accountToken(t, "u_1", time.Minute))},
+		"next to a planted cookie": {one, requestWithTokens(false, "planted", grace)},
+		"another edge, with another key": {handlerWithAccounts(t, a, "previous 1", "current 2"),
+			requestWithTokens(false, grace)},
 	} {
 		if got, ok, why := c.edge.account(c.r); !ok || got != want || why != nil {
 			t.Errorf("%s: %v, %v, %v; want %v", name, got, ok, why, want)
 		}
 	}
-	if got, ok, _ := one.account(shows(false, other)); !ok || got == want {
+	if got, ok, _ := one.account(requestWithTokens(false, other)); !ok || got == want {
 		t.Errorf("another account: %v, %v", got, ok)
 	}
 	for name, c := range map[string]struct {
 		r      *http.Request
 		reason string
 	}{
-		"nobody":   {shows(false), ""},
-		"expired":  {shows(false, expired), "expired"},
-		"no token": {shows(true, "x"), "malformed"},
-		"a header counts before cookies": {func() *http.Request {
-			r := shows(false, grace)
+		"nobody":   {requestWithTokens(false), ""},
+		"expired":  {requestWithTokens(false, expired), "expired"},
+		"no token": {requestWithTokens(true, "x"), "malformed"},
+		"the header takes precedence": {func() *http.Request {
+			r := requestWithTokens(false, grace)
 			r.Header.Set("X-Account-Token", expired)
 			return r
 		}(), "expired"},
@@ -133,21 +134,21 @@ func TestAnAccountIsOneVisitor(t *testing.T) {
 	}
 }
 
-func TestAccountsSinceADate(t *testing.T) {
+func TestAccountAgeLimit(t *testing.T) {
 	t.Parallel()
-	token := accountToken(t, "u_1", time.Hour) // of the 1st of October, noon
+	token := accountToken(t, "u_1", time.Hour) // created on 1 October at noon
 	for before, reason := range map[string]string{
 		"2026-10-02": "", "2026-10-01": "too-new", "2026-10-01T12:00:00Z": "too-new", "2026-10-01T14:30:00+02:00": "",
 	} {
 		a := Accounts{Keys: siteKeysFile(t), Since: AccountsSince{"created_at", before}}
-		_, ok, why := edgeWith(t, a, "current 1").account(shows(false, token))
+		_, ok, why := handlerWithAccounts(t, a, "current 1").account(requestWithTokens(false, token))
 		var fault *account.Fault
 		if ok != (reason == "") || errors.As(why, &fault) && fault.Reason != reason {
 			t.Errorf("before %s: %v, %v; want %q", before, ok, why, reason)
 		}
 	}
 	a := Accounts{Keys: siteKeysFile(t), Since: AccountsSince{"phone_verified", "2026-10-02"}}
-	if _, ok, why := edgeWith(t, a, "current 1").account(shows(false, token)); ok || why == nil ||
+	if _, ok, why := handlerWithAccounts(t, a, "current 1").account(requestWithTokens(false, token)); ok || why == nil ||
 		!strings.Contains(why.Error(), "phone_verified") {
 		t.Errorf("without the claim: %v, %v", ok, why)
 	}
@@ -166,8 +167,8 @@ const accountShop = `
 	respond /front "front {http.request.cookie.wr_account}"
 `
 
-// TestAccountsInACaddyfile: what is wrong is refused with the reason, at a start and at a reload, and changes nothing.
-func TestAccountsInACaddyfile(t *testing.T) {
+// Invalid account settings are rejected with a reason, and a rejected reload leaves the running room unchanged.
+func TestAccountsConfiguration(t *testing.T) {
 	e := newEdge(t)
 	good := strings.Replace(accountShop, "KEYS", siteKeysFile(t), 1)
 	changed := func(old, other string) string { return strings.Replace(good, old, other, 1) }
@@ -216,8 +217,8 @@ func TestAccountsInACaddyfile(t *testing.T) {
 	}
 }
 
-// TestNodesHearOfTheAccount: they get a token that holds, where they can read it.
-func TestNodesHearOfTheAccount(t *testing.T) {
+// The edge forwards a valid account token to the nodes that can verify it.
+func TestAccountTokenIsForwardedToStockd(t *testing.T) {
 	e := newEdge(t)
 	e.write("internal.key", "a shared secret")
 	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -227,7 +228,7 @@ func TestNodesHearOfTheAccount(t *testing.T) {
 	for _, keyed := range []bool{true, false} {
 		internal := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.URL.Query().Get("since") != "" {
-				<-r.Context().Done() // the long poll: nothing new
+				<-r.Context().Done() // long poll without changes
 				return
 			}
 			fmt.Fprintf(w, `{"version":"1","nodes":[{"node":"n1","api":%q,"internal":%q,"accounts":%v}],"routes":[]}`,
@@ -258,8 +259,8 @@ func TestNodesHearOfTheAccount(t *testing.T) {
 	}
 }
 
-// TestAnAccountThatMayNotJoinIsToldSo: its owner is signed in, so "sign in" alone would lead in circles.
-func TestAnAccountThatMayNotJoinIsToldSo(t *testing.T) {
+// The visitor is already signed in, so a plain sign-in prompt would cause a loop.
+func TestTooNewAccountGetsExplanation(t *testing.T) {
 	e := newEdge(t)
 	site := strings.Replace(accountShop, "KEYS", siteKeysFile(t), 1)
 	for _, since := range []string{"created_at 2026-10-01", "phone_verified 2026-10-02"} {
@@ -270,7 +271,7 @@ func TestAnAccountThatMayNotJoinIsToldSo(t *testing.T) {
 			t.Errorf("since %s: %v", since, needs)
 		}
 		if a := f.navigate("/buy/"); !strings.Contains(a.text, "too new for this sale") {
-			t.Errorf("since %s: the page does not say it: %s", since, a.text)
+			t.Errorf("since %s: the page lacks the explanation: %s", since, a.text)
 		}
 	}
 }

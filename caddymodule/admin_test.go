@@ -20,7 +20,7 @@ func TestAdminAPI(t *testing.T) {
 	f := e.fan()
 	f.enter()
 	const base = "/waiting_room/rooms/demo"
-	if a := e.ops("POST", base+"/pause", `{"reason":"the stage is not ready"}`); a.StatusCode != 200 ||
+	if a := e.callAdmin("POST", base+"/pause", `{"reason":"the stage is not ready"}`); a.StatusCode != 200 ||
 		a.json(t)["state"] != "paused" {
 		t.Errorf("pause: %d %s", a.StatusCode, a.text)
 	}
@@ -33,19 +33,19 @@ func TestAdminAPI(t *testing.T) {
 		t.Errorf("a navigation to a paused room: %d", a.StatusCode)
 	}
 	if a := f.get("/buy/"); a.StatusCode != 200 {
-		t.Errorf("somebody inside a paused room: %d", a.StatusCode)
+		t.Errorf("an admitted visitor in a paused room: %d", a.StatusCode)
 	}
-	if a := e.ops("POST", base+"/resume", ""); a.StatusCode != 200 || a.json(t)["state"] != "open" {
+	if a := e.callAdmin("POST", base+"/resume", ""); a.StatusCode != 200 || a.json(t)["state"] != "open" {
 		t.Errorf("resume: %d %s", a.StatusCode, a.text)
 	}
-	if a := e.ops("POST", base+"/rate", `{"rate":12.5,"max_active":9}`); a.json(t)["rate"] != 12.5 ||
+	if a := e.callAdmin("POST", base+"/rate", `{"rate":12.5,"max_active":9}`); a.json(t)["rate"] != 12.5 ||
 		a.json(t)["max_active"] != 9.0 {
 		t.Errorf("rate: %s", a.text)
 	}
-	if a := e.ops("POST", base+"/frontier", `{"open":5}`); a.StatusCode != 200 {
+	if a := e.callAdmin("POST", base+"/frontier", `{"open":5}`); a.StatusCode != 200 {
 		t.Errorf("frontier: %d %s", a.StatusCode, a.text)
 	}
-	if a := e.ops("POST", base+"/edition", `{}`); a.json(t)["edition"] != 2.0 || a.json(t)["inside"] != 0.0 {
+	if a := e.callAdmin("POST", base+"/edition", `{}`); a.json(t)["edition"] != 2.0 || a.json(t)["inside"] != 0.0 {
 		t.Errorf("edition: %s", a.text)
 	}
 	if a := f.get("/buy/"); a.StatusCode != 429 {
@@ -55,18 +55,18 @@ func TestAdminAPI(t *testing.T) {
 		t.Errorf("a claim with a place of the old edition: %d %s", a.StatusCode, a.text)
 	}
 	f.enter()
-	if a := e.ops("POST", base+"/end", ""); a.json(t)["state"] != "ended" {
+	if a := e.callAdmin("POST", base+"/end", ""); a.json(t)["state"] != "ended" {
 		t.Errorf("end: %s", a.text)
 	}
 	if a := e.fan().get("/buy/"); a.StatusCode != 403 || a.json(t)["type"] != "/problems/room-ended" {
 		t.Errorf("after the end: %d %s", a.StatusCode, a.text)
 	}
-	if a := e.ops("GET", "/waiting_room/rooms", ""); !strings.Contains(a.text, `"room":"demo"`) {
+	if a := e.callAdmin("GET", "/waiting_room/rooms", ""); !strings.Contains(a.text, `"room":"demo"`) {
 		t.Errorf("list: %s", a.text)
 	}
 	for path, status := range map[string]int{base + "/rate": 400, base + "/frontier": 400, base + "/dance": 404,
 		"/waiting_room/rooms/none/pause": 404} {
-		if a := e.ops("POST", path, "{}"); a.StatusCode != status {
+		if a := e.callAdmin("POST", path, "{}"); a.StatusCode != status {
 			t.Errorf("%s: %d %s", path, a.StatusCode, a.text)
 		}
 	}
@@ -82,14 +82,14 @@ func TestAdminAPI(t *testing.T) {
 		`{"uses":300}`:              `"uses" must be a whole number from 0 to 255, not as a JSON number 300`,
 		`{"reason":{"why":"fire"}}`: `"reason" must be a string, not as a JSON object`,
 	} {
-		if a := e.ops("POST", base+"/rate", body); a.StatusCode != 400 ||
+		if a := e.callAdmin("POST", base+"/rate", body); a.StatusCode != 400 ||
 			!strings.Contains(a.json(t)["error"].(string), says) {
 			t.Errorf("%s: %d %s", body, a.StatusCode, a.text)
 		}
 	}
 }
 
-func TestTheSiteCommands(t *testing.T) {
+func TestSiteCommandHeaders(t *testing.T) {
 	e := newEdge(t)
 	var command atomic.Value
 	command.Store("")
@@ -118,7 +118,7 @@ func TestTheSiteCommands(t *testing.T) {
 		t.Errorf("the visitor sees %d %v", a.StatusCode, a.Header)
 	}
 	if a := e.fan().get("/"); a.Header.Get("Wr-Command") != "" {
-		t.Error("a command is shown to somebody outside")
+		t.Error("a command was exposed to a visitor without a pass")
 	}
 	command.Store("")
 	after := f.claim().json(t)
@@ -206,30 +206,30 @@ func TestStockCounts(t *testing.T) {
 		}
 	}
 	if n := asked.Load(); n != 1 {
-		t.Errorf("20 looks cost %d requests", n)
+		t.Errorf("20 reads caused %d upstream requests", n)
 	}
 	if a := f.get("/.wr/v1/demo/stock"); a.json(t)["left"] != 123.0 {
 		t.Errorf("stock: %s", a.text)
 	}
 	before := asked.Load()
 	if f.do("GET", path, "", "X-Sale-Code", "MEMBER"); asked.Load() == before {
-		t.Error("a buyer with a code gets everybody's counts")
+		t.Error("a buyer with a code gets the shared counts")
 	}
 	before = asked.Load()
 	f.get("/v1/events/none/availability")
 	f.get("/v1/events/none/availability")
 	if n := asked.Load() - before; n != 2 {
-		t.Errorf("answers about unknown events are kept: %d requests", n)
+		t.Errorf("responses for unknown events are cached: %d requests", n)
 	}
 	broken.Store(true)
-	keep("100ms") // the answers are kept over the reload
-	e.until("an old answer is marked", func() bool { return f.get(path).Header.Get("Wr-Stale") == "1" })
+	keep("100ms") // the cache survives the reload
+	e.until("a stale response is marked", func() bool { return f.get(path).Header.Get("Wr-Stale") == "1" })
 	if a := f.get("/v1/events/none/availability"); a.StatusCode != 503 {
 		t.Errorf("unknown and broken: %d", a.StatusCode)
 	}
 }
 
-// TestKeys uses a keys file, as stockd does, and refuses to start without one.
+// The edge signs with a configured keys file, which stockd can share, and does not start if the file is unusable.
 func TestKeys(t *testing.T) {
 	e := newEdge(t)
 	text, err := pass.NewKeysFile()
@@ -265,6 +265,6 @@ func TestKeys(t *testing.T) {
 		}
 	}
 	if matches, _ := filepath.Glob(filepath.Join(e.dir, "storage/waiting_room/room.keys")); len(matches) > 0 {
-		t.Error("a key was made though one is configured")
+		t.Error("a key was generated although one is configured")
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// TestTheRateFallsWhenTheSiteIsSlow measures a real site through the edge.
-func TestTheRateFallsWhenTheSiteIsSlow(t *testing.T) {
+// With `rate auto` and `latency`, the rate follows the measured response time of a real site.
+func TestRateFallsWhenSiteIsSlow(t *testing.T) {
 	e := newEdge(t)
 	var slow atomic.Bool
 	gate := make(chan struct{})
@@ -32,7 +32,7 @@ func TestTheRateFallsWhenTheSiteIsSlow(t *testing.T) {
 	reverse_proxy `+strings.TrimPrefix(site.URL, "http://"))
 	in := e.fan()
 	in.enter()
-	rate := func() float64 { return e.ops("GET", "/waiting_room/rooms/demo", "").json(t)["rate"].(float64) }
+	rate := func() float64 { return e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(t)["rate"].(float64) }
 	for range 150 {
 		e.fan().join()
 	}
@@ -44,9 +44,9 @@ func TestTheRateFallsWhenTheSiteIsSlow(t *testing.T) {
 		g.Go(func() { in.get("/x") })
 	}
 	e.until("the rate falls while the site hangs", func() bool { return rate() < before })
-	if text := e.ops("GET", "/metrics", "").text; !strings.Contains(text,
+	if text := e.callAdmin("GET", "/metrics", "").text; !strings.Contains(text,
 		`ticketrush_room_site_p99_seconds{room="demo"}`) {
-		t.Error("metrics lack what the site takes")
+		t.Error("metrics lack the site's latency")
 	}
 	close(gate)
 	g.Wait()

@@ -14,11 +14,11 @@ import (
 	"ticketrush/caddymodule/line"
 )
 
-// anySite is an edge in front of a site that knows nothing of the room.
+// anySite is an edge in front of a site that has no integration with the room.
 type anySite struct {
 	*edge
 	site  *httptest.Server
-	ahead atomic.Int64 // of a lone owner's clock, in nanoseconds
+	ahead atomic.Int64 // offset of the local owner's clock, in nanoseconds
 }
 
 // plainSite echoes requests in cacheable responses. Paths with "fail" fail, and those with "stream" are streams.
@@ -64,7 +64,7 @@ func (s *anySite) config(options string) string {
 
 const trustLoopback = "servers {\ntrusted_proxies static 127.0.0.1/32\n}\n"
 
-// newAnySite starts a lone edge whose clock the test can advance.
+// newAnySite starts a standalone edge whose clock the test can advance.
 func newAnySite(t testing.TB, options string) *anySite {
 	t.Helper()
 	s := prepareAnySite(t)
@@ -77,7 +77,7 @@ func newAnySite(t testing.TB, options string) *anySite {
 	return s
 }
 
-// advance moves the owner's clock forward, and waits until the edge has the new time and a document of it.
+// advance moves the owner's clock forward, and waits until the edge's clock and frontier document have caught up.
 func (s *anySite) advance(d time.Duration) {
 	s.t.Helper()
 	want := time.Now().Add(time.Duration(s.ahead.Add(int64(d))))
@@ -113,7 +113,7 @@ func (s *anySite) inside() *fan {
 	return f
 }
 
-// waiter returns a browser whose place counts.
+// waiter returns a browser with a settled place.
 func (s *anySite) waiter() *fan {
 	s.t.Helper()
 	f := s.browser()
@@ -122,15 +122,15 @@ func (s *anySite) waiter() *fan {
 	return f
 }
 
-// waitFor waits until a field of the room in the admin API has a value.
+// waitFor waits until the admin API reports want for a field of the room.
 func (s *anySite) waitFor(field string, want int) {
 	s.t.Helper()
 	s.until(fmt.Sprintf("%s is %d", field, want), func() bool { return s.room(field) == float64(want) })
 }
 
-func (a answer) fromSite() bool { return strings.HasPrefix(a.text, "site: ") }
+func (a response) fromSite() bool { return strings.HasPrefix(a.text, "site: ") }
 
-func wantSite(t testing.TB, a answer) answer {
+func wantSite(t testing.TB, a response) response {
 	t.Helper()
 	if !a.fromSite() {
 		t.Fatalf("%s %s did not reach the site: %d %.300s", a.Request.Method, a.Request.URL, a.StatusCode, a.text)
@@ -138,7 +138,7 @@ func wantSite(t testing.TB, a answer) answer {
 	return a
 }
 
-func wantStatus(t testing.TB, a answer, status int) answer {
+func wantStatus(t testing.TB, a response, status int) response {
 	t.Helper()
 	if a.StatusCode != status || a.fromSite() {
 		t.Fatalf("%s %s: %d, want %d from the room: %.300s", a.Request.Method, a.Request.URL, a.StatusCode, status, a.text)
@@ -146,7 +146,7 @@ func wantStatus(t testing.TB, a answer, status int) answer {
 	return a
 }
 
-// concurrently calls f with 0 to n-1 at the same time.
+// concurrently calls f(0) to f(n-1) in parallel and waits for them.
 func concurrently(n int, f func(i int)) {
 	var all sync.WaitGroup
 	for i := range n {
@@ -155,7 +155,7 @@ func concurrently(n int, f func(i int)) {
 	all.Wait()
 }
 
-// The three options in a room that stockd owns, through a crash of its owner.
+// The options queue, renew and release work in a room that stockd owns, and across a crash of the owner.
 func TestAnySiteWithStockdOwner(t *testing.T) {
 	c, s := newNodes(t, 2), prepareAnySite(t)
 	c.start(0)
@@ -163,7 +163,7 @@ func TestAnySiteWithStockdOwner(t *testing.T) {
 	s.mustLoad(c.global(s.edge, "edge"),
 		s.config("max_active 1;pass 30s;grace 1s;queue when_full;renew auto;release /buy/thanks"))
 	f := s.browser()
-	var first answer
+	var first response
 	s.until("the edge has settled on an owner", func() bool {
 		first = f.do("POST", "/buy/cart", "item=7")
 		return first.fromSite()
@@ -187,8 +187,8 @@ func TestAnySiteWithStockdOwner(t *testing.T) {
 	wantSite(t, s.browser().get("/buy/"))
 }
 
-// With an owner of 548a8fb, the room queues every visitor, and says so once. That owner can also take over a room with
-// direct admissions.
+// With an owner of release 548a8fb, the edge queues every visitor and logs one warning. That owner can also take over a
+// room that has direct admissions.
 func TestAnySiteWithReleasedOwner(t *testing.T) {
 	c, s, p := newMixedNodes(t, 2), prepareAnySite(t), newProcess(t)
 	s.edge = p.edge

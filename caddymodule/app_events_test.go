@@ -12,13 +12,13 @@ import (
 
 func init() { caddy.RegisterModule(new(recorder)) }
 
-// heard is what the recorder of this process's only Caddy was told.
-var heard struct {
+// recordedEvents collects the events that recorder receives. There is only one Caddy per process.
+var recordedEvents struct {
 	sync.Mutex
 	events []caddy.Event
 }
 
-// recorder is an event handler, as ops would have one.
+// recorder is a Caddy event handler that appends to recordedEvents.
 type recorder struct{}
 
 // CaddyModule returns the Caddy module information.
@@ -26,20 +26,20 @@ func (*recorder) CaddyModule() caddy.ModuleInfo {
 	return caddy.ModuleInfo{ID: "events.handlers.recorder", New: func() caddy.Module { return new(recorder) }}
 }
 
-// Handle keeps the event.
+// Handle records the event.
 func (*recorder) Handle(_ context.Context, e caddy.Event) error {
-	heard.Lock()
-	defer heard.Unlock()
+	recordedEvents.Lock()
+	defer recordedEvents.Unlock()
 	if strings.HasPrefix(e.Name(), "waiting_room") {
-		heard.events = append(heard.events, e)
+		recordedEvents.events = append(recordedEvents.events, e)
 	}
 	return nil
 }
 
-// TestChangesAreTold walks a room through what ops do, with a reload in between, and hears of each once.
-func TestChangesAreTold(t *testing.T) {
+// Each admin action emits exactly one event, even with a reload in between.
+func TestRoomChangesEmitEvents(t *testing.T) {
 	e := newEdge(t)
-	heard.events = nil
+	recordedEvents.events = nil
 	start := func() {
 		t.Helper()
 		text, err := e.adapt(strings.Replace(globals, "%s", "", 1) + "HTTP {\n" + shop + "\n}\n")
@@ -50,7 +50,7 @@ func TestChangesAreTold(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		e.kept()
+		e.waitForRoom()
 	}
 	start()
 	var want []string
@@ -60,30 +60,30 @@ func TestChangesAreTold(t *testing.T) {
 		{"end", "waiting_room_ended"},
 	} {
 		if step.action == "" {
-			start() // a reload is no change
+			start() // a reload emits no event
 			continue
 		}
-		if a := e.ops("POST", "/waiting_room/rooms/demo/"+step.action, ""); a.StatusCode != 200 {
+		if a := e.callAdmin("POST", "/waiting_room/rooms/demo/"+step.action, ""); a.StatusCode != 200 {
 			t.Fatalf("%s: %d %s", step.action, a.StatusCode, a.text)
 		}
 		want = append(want, step.event)
 	}
 	names := func() (got []string) {
-		heard.Lock()
-		defer heard.Unlock()
-		for _, e := range heard.events {
+		recordedEvents.Lock()
+		defer recordedEvents.Unlock()
+		for _, e := range recordedEvents.events {
 			got = append(got, e.Name())
 		}
 		return got
 	}
-	e.until("the last event is heard", func() bool { return slices.Contains(names(), "waiting_room_ended") })
+	e.until("the last event has arrived", func() bool { return slices.Contains(names(), "waiting_room_ended") })
 	if got := names(); !slices.Equal(got, want) {
-		t.Errorf("heard %v, want %v", got, want)
+		t.Errorf("got events %v, want %v", got, want)
 	}
-	if d := heard.events[0].Data; d["room"] != "demo" || d["state"] != "paused" || d["edition"] != uint16(1) {
+	if d := recordedEvents.events[0].Data; d["room"] != "demo" || d["state"] != "paused" || d["edition"] != uint16(1) {
 		t.Errorf("the first event's data: %v", d)
 	}
-	if origin := heard.events[0].Origin(); origin == nil || origin.CaddyModule().ID != "waiting_room" {
+	if origin := recordedEvents.events[0].Origin(); origin == nil || origin.CaddyModule().ID != "waiting_room" {
 		t.Errorf("its origin: %v", origin)
 	}
 }

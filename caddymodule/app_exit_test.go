@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// fakeNode is a node whose API is a handler; it gives the internal address.
+// fakeNode starts a fake stockd node that serves api, and returns its internal address.
 func fakeNode(t *testing.T, api http.HandlerFunc) (internal string) {
 	t.Helper()
 	public := httptest.NewServer(api)
@@ -25,7 +25,7 @@ func fakeNode(t *testing.T, api http.HandlerFunc) (internal string) {
 	return routes.Listener.Addr().String()
 }
 
-// TestStreamsEndWhenCaddyExits: Caddy waits for open requests, here for an hour, and listens no more meanwhile.
+// On exit Caddy stops listening and waits for open requests, here for up to an hour, so streams must end promptly.
 func TestStreamsEndWhenCaddyExits(t *testing.T) {
 	internal := fakeNode(t, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "text/event-stream")
@@ -59,10 +59,10 @@ func TestStreamsEndWhenCaddyExits(t *testing.T) {
 	}
 	for i, stream := range streams {
 		if _, err := io.Copy(io.Discard, stream); err != nil {
-			t.Errorf("stream %d does not end in order: %v", i, err)
+			t.Errorf("stream %d did not end cleanly: %v", i, err)
 		}
 	}
 	if err := p.cmd.Wait(); err != nil {
-		t.Errorf("Caddy ends with %v", err)
+		t.Errorf("Caddy exited with %v", err)
 	}
 }

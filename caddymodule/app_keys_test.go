@@ -8,9 +8,8 @@ import (
 	"testing"
 )
 
-// TestKeyChange changes the current key while people are inside, in line, and on their way with a code. Nobody loses
-// anything, and the withdrawn key opens nothing.
-func TestKeyChange(t *testing.T) {
+// Passes, places and access codes survive a key rotation, and tokens signed by a withdrawn key are rejected.
+func TestKeyRotation(t *testing.T) {
 	e := newEdge(t)
 	change := func(lines ...string) {
 		t.Helper()
@@ -25,23 +24,24 @@ func TestKeyChange(t *testing.T) {
 	inside.enter()
 	waiting.joinWith(b)
 	logKey := waiting.get("/.wr/v1/demo/log/key").text
-	code := e.ops("POST", "/waiting_room/rooms/demo/codes", `{"count":1,"uses":9}`).json(t)["codes"].([]any)[0].(string)
+	code := e.callAdmin("POST", "/waiting_room/rooms/demo/codes",
+		`{"count":1,"uses":9}`).json(t)["codes"].([]any)[0].(string)
 
 	check := func(what string) {
 		t.Helper()
 		if a := inside.get("/buy/"); a.StatusCode != 200 {
-			t.Errorf("%s: a pass is answered %d", what, a.StatusCode)
+			t.Errorf("%s: status %d with a pass", what, a.StatusCode)
 		}
 		if again := e.fan(); again.joinWith(b).json(t)["tid"] != waiting.get("/.wr/v1/demo/place").json(t)["tid"] {
 			t.Errorf("%s: a browser without its cookies gets a second place", what)
 		}
 		if a := e.fan().do("POST", "/.wr/v1/demo/join", fmt.Sprintf(`{"code":%q}`, code)); a.StatusCode != 200 {
-			t.Errorf("%s: an access code is answered %d %s", what, a.StatusCode, a.text)
+			t.Errorf("%s: an access code: %d %s", what, a.StatusCode, a.text)
 		}
 		if key := waiting.get("/.wr/v1/demo/log/key").text; key != logKey {
 			t.Errorf("%s: the log has another key", what)
 		}
-		signed(t, waiting.get("/.wr/v1/demo/frontier"))
+		checkSignature(t, waiting.get("/.wr/v1/demo/frontier"))
 	}
 	check("before")
 	change(line("current", 1), line("next", 2))
@@ -50,13 +50,12 @@ func TestKeyChange(t *testing.T) {
 	check("another key is current")
 	change(line("withdrawn", 1), line("current", 2))
 	if a := inside.get("/buy/"); a.StatusCode == 200 {
-		t.Error("a pass of a key that was withdrawn lets in")
+		t.Error("a pass signed by a withdrawn key was accepted")
 	}
 }
 
-// TestAFileThatSharesAKeyIsNotForeign: an edge lets people in while its file is steps behind that of the nodes, or
-// ahead.
-func TestAFileThatSharesAKeyIsNotForeign(t *testing.T) {
+// An edge keeps admitting visitors while its keys file is at an earlier or later step of a rotation than the nodes'.
+func TestOverlappingKeyringsAreCompatible(t *testing.T) {
 	line := func(state string, id byte) string {
 		return fmt.Sprintln(state, id, base64.StdEncoding.EncodeToString(bytes.Repeat([]byte{id}, 32)))
 	}

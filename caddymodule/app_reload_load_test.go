@@ -8,9 +8,8 @@ import (
 	"testing"
 )
 
-// TestReloadsUnderACrowd: of twenty every other one is refused by Caddy, while 500 people look, and some of them come
-// in.
-func TestReloadsUnderACrowd(t *testing.T) {
+// Places and passes survive twenty reloads, half of which Caddy rejects, while 500 visitors poll and some are admitted.
+func TestReloadsUnderLoad(t *testing.T) {
 	e := newEdge(t)
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -36,9 +35,9 @@ func TestReloadsUnderACrowd(t *testing.T) {
 				case n >= inside && n < inside+slots/reloads:
 					p.enter()
 				case a.StatusCode != 200 || a.json(t)["rank"] != ranks[n]:
-					t.Errorf("reload %d: somebody with rank %v is answered %d %s", i, ranks[n], a.StatusCode, a.text)
+					t.Errorf("reload %d: the visitor with rank %v got %d %s", i, ranks[n], a.StatusCode, a.text)
 				case n < inside && p.get("/buy/").StatusCode != 200:
-					t.Errorf("reload %d: somebody inside is not let in", i)
+					t.Errorf("reload %d: an admitted visitor was rejected", i)
 				}
 			})
 		}
@@ -53,7 +52,7 @@ func TestReloadsUnderACrowd(t *testing.T) {
 		}
 		g.Wait()
 		inside += slots / reloads
-		if r := e.ops("GET", "/waiting_room/rooms/demo", "").json(t); r["max_active"] != float64(most) ||
+		if r := e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(t); r["max_active"] != float64(most) ||
 			r["inside"] != float64(inside) || r["joined"] != float64(crowd) {
 			t.Errorf("after reload %d, with max_active %d and %d inside: %v", i, most, inside, r)
 		}

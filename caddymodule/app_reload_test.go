@@ -13,56 +13,56 @@ import (
 	"github.com/caddyserver/certmagic"
 )
 
-// closing is a storage as those of databases are: each configuration has a client of its own, which Caddy closes.
-type closing struct {
+// closableStorage emulates a database storage: each configuration has its own client, which Caddy closes with it.
+type closableStorage struct {
 	certmagic.Storage `json:"-"`
 	Root              string `json:"root"`
 	closed            atomic.Bool
 }
 
-func init() { caddy.RegisterModule(new(closing)) }
+func init() { caddy.RegisterModule(new(closableStorage)) }
 
-func (*closing) CaddyModule() caddy.ModuleInfo {
-	return caddy.ModuleInfo{ID: "caddy.storage.closing", New: func() caddy.Module { return new(closing) }}
+func (*closableStorage) CaddyModule() caddy.ModuleInfo {
+	return caddy.ModuleInfo{ID: "caddy.storage.closing", New: func() caddy.Module { return new(closableStorage) }}
 }
 
-func (c *closing) Provision(caddy.Context) error {
+func (c *closableStorage) Provision(caddy.Context) error {
 	c.Storage = &certmagic.FileStorage{Path: c.Root}
 	return nil
 }
 
-func (c *closing) CertMagicStorage() (certmagic.Storage, error) { return c, nil }
+func (c *closableStorage) CertMagicStorage() (certmagic.Storage, error) { return c, nil }
 
-func (c *closing) Cleanup() error {
+func (c *closableStorage) Cleanup() error {
 	c.closed.Store(true)
 	return nil
 }
 
 var errClosed = errors.New("the client is closed")
 
-func (c *closing) Load(ctx context.Context, key string) ([]byte, error) {
+func (c *closableStorage) Load(ctx context.Context, key string) ([]byte, error) {
 	if c.closed.Load() {
 		return nil, errClosed
 	}
 	return c.Storage.Load(ctx, key)
 }
 
-func (c *closing) Store(ctx context.Context, key string, value []byte) error {
+func (c *closableStorage) Store(ctx context.Context, key string, value []byte) error {
 	if c.closed.Load() {
 		return errClosed
 	}
 	return c.Storage.Store(ctx, key, value)
 }
 
-func (c *closing) List(ctx context.Context, path string, recursive bool) ([]string, error) {
+func (c *closableStorage) List(ctx context.Context, path string, recursive bool) ([]string, error) {
 	if c.closed.Load() {
 		return nil, errClosed
 	}
 	return c.Storage.List(ctx, path, recursive)
 }
 
-// keptIn loads a configuration whose storage is a database's, in that folder.
-func (e *edge) keptIn(root, site string) {
+// loadWithStorage loads a configuration that uses a closableStorage in the directory root.
+func (e *edge) loadWithStorage(root, site string) {
 	e.t.Helper()
 	text, err := e.adapt(fmt.Sprintf(globals, "") + "HTTP {\n" + site + "\n}\n")
 	if err != nil {
@@ -76,13 +76,13 @@ func (e *edge) keptIn(root, site string) {
 	if err := loadConfig([]byte(strings.Replace(string(text), was, is, 1))); err != nil {
 		e.t.Fatal(err)
 	}
-	e.kept()
+	e.waitForRoom()
 }
 
-// TestALineOutlivesItsStorage: reloads, moves and a restart with a storage that is closed with its configuration.
-func TestALineOutlivesItsStorage(t *testing.T) {
+// The queue survives reloads, a change of storage and a restart, although each configuration closes its storage.
+func TestQueueSurvivesStorageChange(t *testing.T) {
 	e := newEdge(t)
-	e.keptIn("one", shop)
+	e.loadWithStorage("one", shop)
 	inside, waits := e.fan(), e.fan()
 	inside.enter()
 	place := waits.join().json(t)
@@ -93,22 +93,22 @@ func TestALineOutlivesItsStorage(t *testing.T) {
 			}
 			continue
 		}
-		e.keptIn(root, shop)
+		e.loadWithStorage(root, shop)
 		if a := inside.get("/buy/"); a.StatusCode != 200 {
-			t.Errorf("%d, storage %s: the pass is answered %d", i, root, a.StatusCode)
+			t.Errorf("%d, storage %s: status %d with the pass", i, root, a.StatusCode)
 		}
 		if again := waits.join().json(t); again["rank"] != place["rank"] {
 			t.Errorf("%d, storage %s: the place has rank %v, before %v", i, root, again["rank"], place["rank"])
 		}
-		if r := e.ops("GET", "/waiting_room/rooms/demo", "").json(t); r["inside"] != 1.0 {
+		if r := e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(t); r["inside"] != 1.0 {
 			t.Errorf("%d, storage %s: %v", i, root, r)
 		}
 	}
-	e.fan().enter() // what is decided after all that is stored
+	e.fan().enter() // the room can still store new admissions
 }
 
-// TestARefusedReloadChangesNothing: Caddy starts its apps in any order, so it is tried some times.
-func TestARefusedReloadChangesNothing(t *testing.T) {
+// Caddy starts its apps in random order, so the test repeats the failing reload.
+func TestRejectedReloadChangesNothing(t *testing.T) {
 	e := newEdge(t)
 	e.mustLoad("", shop)
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
@@ -119,16 +119,16 @@ func TestARefusedReloadChangesNothing(t *testing.T) {
 	other := strings.ReplaceAll(shop, "max_active 3", "max_active 1\nends 2020-01-01T00:00:00Z")
 	for range 8 {
 		if err := e.load("", other+"\n}\nhttp://"+taken.Addr().String()+" {\nrespond x"); err == nil {
-			t.Fatal("a port that is taken was listened on")
+			t.Fatal("the reload succeeded although its port is in use")
 		}
-		r := e.ops("GET", "/waiting_room/rooms/demo", "").json(t)
+		r := e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(t)
 		if r["max_active"] != 3.0 || r["state"] == "ended" {
-			t.Fatalf("a configuration that was refused is in force: %v", r)
+			t.Fatalf("a rejected configuration is in effect: %v", r)
 		}
 	}
 	e.fan().enter()
 	e.mustLoad("", strings.ReplaceAll(shop, "max_active 3", "max_active 7"))
-	if r := e.ops("GET", "/waiting_room/rooms/demo", "").json(t); r["max_active"] != 7.0 {
-		t.Errorf("a configuration that was accepted is not in force: %v", r)
+	if r := e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(t); r["max_active"] != 7.0 {
+		t.Errorf("the accepted configuration is not in effect: %v", r)
 	}
 }

@@ -24,8 +24,7 @@ import (
 	"ticketrush/room/host"
 )
 
-// TestReloadKeepsPassesAndCounts changes the configuration while somebody is inside, somebody waits, and a request is
-// under way.
+// A reload preserves an admitted visitor, a queued visitor and a request in flight.
 func TestReloadKeepsPassesAndCounts(t *testing.T) {
 	e := newEdge(t)
 	release, started := make(chan struct{}), make(chan struct{})
@@ -46,7 +45,7 @@ func TestReloadKeepsPassesAndCounts(t *testing.T) {
 	var g sync.WaitGroup
 	g.Go(func() {
 		if a := in.get("/buy/slow"); a.StatusCode != 200 || a.text != "finished" {
-			t.Errorf("the request that was under way: %d %q", a.StatusCode, a.text)
+			t.Errorf("the request in flight: %d %q", a.StatusCode, a.text)
 		}
 	})
 	<-started
@@ -59,11 +58,11 @@ func TestReloadKeepsPassesAndCounts(t *testing.T) {
 	if again := waits.join().json(t); again["rank"] != place["rank"] {
 		t.Errorf("the place after a reload: %v, before %v", again, place)
 	}
-	r := e.ops("GET", "/waiting_room/rooms/demo", "").json(t)
+	r := e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(t)
 	if r["inside"] != 1.0 || r["joined"] != 2.0 || r["max_active"] != 7.0 {
 		t.Errorf("the room after a reload: %v", r)
 	}
-	metrics := e.ops("GET", "/metrics", "").text
+	metrics := e.callAdmin("GET", "/metrics", "").text
 	for _, want := range []string{`ticketrush_room_inside{room="demo"} 1`, `ticketrush_room_joins_total{room="demo"}`,
 		`ticketrush_room_claims_total{result="granted",room="demo"}`} {
 		if !strings.Contains(metrics, want) {
@@ -72,14 +71,14 @@ func TestReloadKeepsPassesAndCounts(t *testing.T) {
 	}
 }
 
-// TestRestartKeepsPassesAndPlaces stops Caddy and starts it on the same storage.
+// Passes and places stay valid when Caddy is restarted on the same storage.
 func TestRestartKeepsPassesAndPlaces(t *testing.T) {
 	e := newEdge(t)
 	e.mustLoad("", shop)
 	in, waits := e.fan(), e.fan()
 	in.enter()
 	place := waits.join().json(t)
-	if a := e.ops("POST", "/waiting_room/rooms/demo/rate", `{"rate":77}`); a.StatusCode != 200 {
+	if a := e.callAdmin("POST", "/waiting_room/rooms/demo/rate", `{"rate":77}`); a.StatusCode != 200 {
 		t.Fatalf("%d %s", a.StatusCode, a.text)
 	}
 	if err := caddy.Stop(); err != nil {
@@ -95,14 +94,14 @@ func TestRestartKeepsPassesAndPlaces(t *testing.T) {
 	if late := e.fan().join().json(t); late["rank"].(string) <= place["rank"].(string) {
 		t.Errorf("rank %v after %v", late["rank"], place["rank"])
 	}
-	if r := e.ops("GET", "/waiting_room/rooms/demo", "").json(t); r["inside"] != 1.0 ||
+	if r := e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(t); r["inside"] != 1.0 ||
 		r["joined"] != 3.0 || r["rate"] != 77.0 {
 		t.Errorf("the room after a restart: %v", r)
 	}
 }
 
-// crashed copies the storage as a crash at this moment would leave it, and reads the room from the copy.
-func (e *edge) crashed(name string) (left string, r *room.Room, batches []room.Batch) {
+// recoverFromCopy simulates a crash: it copies the live storage and loads the room from the copy.
+func (e *edge) recoverFromCopy(name string) (left string, r *room.Room, batches []room.Batch) {
 	e.t.Helper()
 	left = filepath.Join(e.dir, name)
 	if err := os.CopyFS(left, os.DirFS(filepath.Join(e.dir, "storage"))); err != nil {
@@ -118,8 +117,7 @@ func (e *edge) crashed(name string) (left string, r *room.Room, batches []room.B
 	return left, r, batches
 }
 
-// TestCrashKeepsPasses copies the storage while Caddy runs, as a crash would leave it, and reads the room from the
-// copy.
+// Every granted pass can be recovered from a copy of the live storage.
 func TestCrashKeepsPasses(t *testing.T) {
 	e := newEdge(t)
 	e.mustLoad("", shop)
@@ -129,7 +127,7 @@ func TestCrashKeepsPasses(t *testing.T) {
 		f.enter()
 		tids[f.get("/.wr/v1/demo/place").json(t)["tid"].(string)] = true
 	}
-	left, r, batches := e.crashed("crashed")
+	left, r, batches := e.recoverFromCopy("crashed")
 	if n := r.Document(time.Now()).Inside; n != len(tids) {
 		t.Errorf("%d inside after a crash, %d had a pass", n, len(tids))
 	}
@@ -142,11 +140,11 @@ func TestCrashKeepsPasses(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := room.Restore(room.Settings{}, snapshot, batches, time.Now()); err == nil {
-		t.Error("a log with a gap was taken")
+		t.Error("a journal with a gap was accepted")
 	}
 }
 
-// TestLimitsHoldUnderConcurrentClaims lets a crowd claim without pause.
+// The rate and max_active hold while many visitors claim continuously.
 func TestLimitsHoldUnderConcurrentClaims(t *testing.T) {
 	e := newEdge(t)
 	const rate, most, crowd = 20, 30, 60
@@ -162,7 +160,7 @@ func TestLimitsHoldUnderConcurrentClaims(t *testing.T) {
 		f := e.fan()
 		g.Go(func() {
 			f.join()
-			// Whoever is outside when the last slot is taken asks once more.
+			// Visitors who are still waiting when the last slot is taken claim once more.
 			for full := false; !full && ctx.Err() == nil; {
 				full = inside.Load() >= most
 				if a := f.claim(); a.StatusCode == http.StatusCreated {
@@ -179,29 +177,28 @@ func TestLimitsHoldUnderConcurrentClaims(t *testing.T) {
 	if n := inside.Load(); n != most {
 		t.Errorf("%d are inside, max_active is %d and %d came", n, most, crowd)
 	}
-	if r := e.ops("GET", "/waiting_room/rooms/demo", "").json(t); r["inside"] != float64(most) {
+	if r := e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(t); r["inside"] != float64(most) {
 		t.Errorf("%v", r)
 	}
 }
 
-// brittle is a storage that refuses to store while broken.
-type brittle struct {
+// failingStorage is a storage whose writes fail while broken is set.
+type failingStorage struct {
 	certmagic.Storage
 	broken atomic.Bool
 }
 
 var errBroken = errors.New("the disk is full")
 
-func (b *brittle) Store(ctx context.Context, key string, value []byte) error {
+func (b *failingStorage) Store(ctx context.Context, key string, value []byte) error {
 	if b.broken.Load() {
 		return errBroken
 	}
 	return b.Storage.Store(ctx, key, value)
 }
 
-// TestNothingIsGrantedThatIsNotStored breaks the storage: a claim gets no answer that says yes, and one after the
-// repair does.
-func TestNothingIsGrantedThatIsNotStored(t *testing.T) {
+// No claim is granted while the storage fails, and claims succeed again after it recovers.
+func TestPassIsGrantedOnlyWhenDurable(t *testing.T) {
 	t.Parallel()
 	text, err := pass.NewKeysFile()
 	if err != nil {
@@ -211,7 +208,7 @@ func TestNothingIsGrantedThatIsNotStored(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	storage := &brittle{Storage: &certmagic.FileStorage{Path: t.TempDir()}}
+	storage := &failingStorage{Storage: &certmagic.FileStorage{Path: t.TempDir()}}
 	k := line.New("brittle", "edge")
 	k.Start(line.Keeping{Settings: room.Settings{Rate: 100}.WithDefaults(), Storage: storage}, keys, zap.NewNop())
 	h := &Handler{Room: "brittle", keeper: k, shared: &sharedRoom{}, names: newCookieNames("brittle", ""),
@@ -229,7 +226,7 @@ func TestNothingIsGrantedThatIsNotStored(t *testing.T) {
 	defer cancel()
 	for ctx.Err() == nil {
 		if _, granted, err := h.claim(ctx, &v); granted && err == nil {
-			t.Fatal("a pass was given that is not stored")
+			t.Fatal("a pass was granted without being stored")
 		}
 	}
 	storage.broken.Store(false)
@@ -250,8 +247,8 @@ func TestNothingIsGrantedThatIsNotStored(t *testing.T) {
 	}
 }
 
-// TestPassEnds waits for the end of a pass, and for its slot.
-func TestPassEnds(t *testing.T) {
+// A pass stops working when it expires, and its slot is reused only after the grace period.
+func TestExpiredPassFreesSlot(t *testing.T) {
 	e := newEdge(t)
 	e.mustLoad("", strings.NewReplacer("pass 1m", "pass 1s", "max_active 3", "max_active 1").Replace(shop))
 	f, next := e.fan(), e.fan()
@@ -262,9 +259,9 @@ func TestPassEnds(t *testing.T) {
 		began := time.Now()
 		passed = f.enter()["pass"].(string)
 		a := next.claim()
-		// the pass and its grace; a slow machine tries again
+		// the pass TTL plus the grace period; a slow machine retries
 		if a.StatusCode == http.StatusCreated && time.Since(began) < 2*time.Second {
-			t.Fatalf("somebody was let in after %v, with the slot still taken", time.Since(began))
+			t.Fatalf("a visitor was admitted after %v, while the slot was still taken", time.Since(began))
 		}
 		return a.StatusCode == http.StatusAccepted && a.Header.Get("Retry-After") != ""
 	})
@@ -273,7 +270,7 @@ func TestPassEnds(t *testing.T) {
 	})
 	next.enter()
 	if a := next.get("/buy/"); a.StatusCode != 200 {
-		t.Errorf("the next one: %d", a.StatusCode)
+		t.Errorf("the next visitor: %d", a.StatusCode)
 	}
 	if a := f.get("/.wr/v1/demo/place"); a.StatusCode != 200 {
 		t.Errorf("the place outlives the pass: %d %s", a.StatusCode, a.text)

@@ -11,7 +11,7 @@ import (
 )
 
 // BenchmarkRenewAuto compares two sites of one room, with and without `renew auto`, for requests with a valid pass.
-// They take turns as in BenchmarkEdge. `of-manual` is the median ratio of their throughput; the bound is 0.97.
+// They alternate as in BenchmarkEdge. `of-manual` is the median ratio of their throughput, and should be at least 0.97.
 func BenchmarkRenewAuto(b *testing.B) {
 	e := newEdge(b)
 	manual := fmt.Sprintf("http://127.0.0.1:%d", freePort(b))
@@ -19,20 +19,20 @@ func BenchmarkRenewAuto(b *testing.B) {
 	e.mustLoad("", fmt.Sprintf(site+"\n}\n%s {\n"+site, "auto", manual, "manual"))
 	f := e.fan()
 	f.enter()
-	loads := newLoads(b, &rival{edge: e.http, bare: manual, status: 200,
+	loads := newLoadGenerators(b, &benchCase{edge: e.http, bare: manual, status: 200,
 		head: "GET /buy/seats HTTP/1.1\r\n" + fmt.Sprintf(browserHead, "text/html", "document") +
 			"Cookie: wr_demo_place=" + f.cookie("wr_demo_place") + "; wr_demo_pass=" + f.cookie("wr_demo_pass") + "\r\n"})
 	var ratios []float64
 	for turn := 0; b.Loop(); turn++ {
-		with, without := inTurn(turn, loads[0].run, loads[1].run)
+		with, without := runAlternating(turn, loads[0].run, loads[1].run)
 		ratios = append(ratios, with/without)
 	}
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(median(ratios), "of-manual")
 }
 
-// BenchmarkDirectAdmission measures how much longer a first request takes at a lone edge than one with a pass. The
-// journal is on disk. `extra-p99-ms` should be at most 50.
+// BenchmarkDirectAdmission measures how much longer a first request takes than a request with a pass, at a standalone
+// edge with its journal on disk. `extra-p99-ms` should be at most 50.
 func BenchmarkDirectAdmission(b *testing.B) {
 	s := newAnySite(b, "rate 100000;max_active 1000000;queue when_full")
 	inside := s.inside()

@@ -14,31 +14,30 @@ const (
 	memoryMaxMiB = 32
 )
 
-// BenchmarkMemoryOfJoins has a million visitors join at an edge, each of them new, and prints by how much the resident
-// memory of this process has grown after: `of-bound` is that over 32 MiB, so 1 and less holds. Two turns before it fill
-// the pools and caches that any traffic fills.
+// BenchmarkMemoryOfJoins reports how much resident memory grows when a million new visitors join. `of-bound` is the
+// growth divided by 32 MiB, and should be at most 1. Two warm-up rounds fill the pools and caches first.
 func BenchmarkMemoryOfJoins(b *testing.B) {
-	list := rivals(b)
+	list := startBenchCases(b)
 	r := list[len(list)-1]
 	c := newChain(b, r.edge, &r)
 	for range 2 {
 		c.run()
 	}
-	before, joinedBefore := residentMiB(b), joined(b, r.edge, 2*chainTurn)
+	before, joinedBefore := residentMiB(b), waitForJoins(b, r.edge, 2*chainBatch)
 	for b.Loop() {
-		for range joinsAtAll/chainTurn + 1 {
+		for range joinsAtAll/chainBatch + 1 {
 			c.run()
 		}
 	}
 	grown := residentMiB(b) - before
-	joined(b, r.edge, joinedBefore+joinsAtAll)
+	waitForJoins(b, r.edge, joinedBefore+joinsAtAll)
 	b.ReportMetric(before, "before-MiB")
 	b.ReportMetric(grown, "grown-MiB")
 	b.ReportMetric(grown/memoryMaxMiB, "of-bound")
 }
 
-// joined waits until the room counts so many places, and gives how many it does.
-func joined(b *testing.B, url string, least float64) (n float64) {
+// waitForJoins waits until the room has counted at least the given number of places, and returns the count.
+func waitForJoins(b *testing.B, url string, least float64) (n float64) {
 	f := (&edge{t: b, http: url}).fan()
 	f.until("the owner knows of all joins", func() bool {
 		n = f.get("/.wr/v1/demo/frontier").json(b)["joined"].(float64)
@@ -47,7 +46,7 @@ func joined(b *testing.B, url string, least float64) (n float64) {
 	return n
 }
 
-// residentMiB gives the memory of this process that is in use, after what it does not need went back to the system.
+// residentMiB returns the resident memory of this process, after releasing free memory to the operating system.
 func residentMiB(b *testing.B) float64 {
 	b.Helper()
 	runtime.GC()

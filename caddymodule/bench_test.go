@@ -14,24 +14,22 @@ import (
 	"github.com/caddyserver/caddy/v2/modules/caddyhttp"
 )
 
-// rival is one thing that the edge answers, beside bare Caddy that answers the same request with a `respond` of the
-// same size.
-type rival struct {
+// benchCase is a request to the edge. Its baseline is a plain Caddy that serves a `respond` of the same size.
+type benchCase struct {
 	name   string
-	head   string // of the request, without Host
+	head   string // request line and headers, without Host
 	body   string
 	status int
-	bound  float64 // the least share of bare Caddy's throughput
-	edge   string  // URL of the server that has the room
-	bare   string  // URL of the server that has nothing but respond
+	bound  float64 // minimum fraction of the baseline's throughput
+	edge   string  // URL of the server with the room
+	bare   string  // URL of the baseline server
 }
 
 const browserHead = "User-Agent: Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0\r\n" +
 	"Accept: %s\r\nAccept-Language: en-GB,en;q=0.7\r\nSec-Fetch-Dest: %s\r\nSec-Fetch-Site: same-origin\r\n"
 
-// rivals starts a Caddy with a room, somebody inside it, and for each kind of request a server beside it that only
-// responds.
-func rivals(b *testing.B) []rival {
+// startBenchCases starts a Caddy with a room, an admitted visitor, and a baseline server for each case.
+func startBenchCases(b *testing.B) []benchCase {
 	b.Helper()
 	e := newEdge(b)
 	shop := strings.Repeat("the shop has what you want. ", 36)
@@ -49,7 +47,7 @@ func rivals(b *testing.B) []rival {
 		}
 		return "Cookie: theme=dark; " + strings.Join(all, "; ") + "\r\n"
 	}
-	list := []rival{
+	list := []benchCase{
 		{name: "pass", head: "GET /buy/seats?event=7 HTTP/1.1\r\n" + document +
 			cookies(inside, "wr_demo_place", "wr_demo_pub", "wr_demo_pass"), status: 200, bound: 0.95},
 		{name: "frontier", head: "GET /.wr/v1/demo/frontier HTTP/1.1\r\n" + fetch, status: 200, bound: 0.9},
@@ -62,37 +60,38 @@ func rivals(b *testing.B) []rival {
 		r := &list[i]
 		r.edge = e.http
 		r.bare = fmt.Sprintf("http://127.0.0.1:%d", freePort(b))
-		status, size := dial(b, r.edge, r).answer()
+		status, size := dial(b, r.edge, r).roundTrip()
 		if status != r.status {
-			b.Fatalf("%s is answered with %d, want %d", r.name, status, r.status)
+			b.Fatalf("%s: status %d, want %d", r.name, status, r.status)
 		}
 		site += fmt.Sprintf("\n}\n%s {\nrespond %q %d", r.bare, strings.Repeat("x", size), r.status)
 	}
 	e.mustLoad("", site)
-	// Bare Caddy compresses nothing, so it sends the whole page to this browser too.
-	zipped := list[slices.IndexFunc(list, func(r rival) bool { return r.name == "page" })]
+	// The baseline does not compress, so it sends this browser the uncompressed size too.
+	zipped := list[slices.IndexFunc(list, func(r benchCase) bool { return r.name == "page" })]
 	zipped.name, zipped.head = "page-gzip", zipped.head+"Accept-Encoding: gzip, deflate, br, zstd\r\n"
 	return append(list, zipped)
 }
 
-// BenchmarkEdge compares in one run: ours and bare Caddy take turns, a few milliseconds each, so that what else the
-// machine does hits both. Each figure is the median of all turns. `of-bare` is the throughput over that of bare Caddy,
-// by loopback HTTP on kept connections, and `of-bound` is that over the least that is asked for, so 1 and more holds.
-// `ours-ns` and `bare-ns` are the CPU time of one request in Caddy's handlers, without any network, and `extra-ns` is
-// what lies between them.
+// BenchmarkEdge compares the edge with plain Caddy. The two alternate every few milliseconds, so that background load
+// affects both, and each metric is the median over all rounds.
+//
+// `of-bare` is the throughput relative to plain Caddy, over keep-alive loopback connections. `of-bound` is that ratio
+// divided by its required minimum, and should be at least 1. `ours-ns` and `bare-ns` are the CPU time per request in
+// Caddy's handlers, without the network, and `extra-ns` is their difference.
 func BenchmarkEdge(b *testing.B) {
-	for _, r := range rivals(b) {
+	for _, r := range startBenchCases(b) {
 		b.Run(r.name, func(b *testing.B) {
 			ours, bare := newChain(b, r.edge, &r), newChain(b, r.bare, &r)
-			load := newLoads(b, &r)
+			load := newLoadGenerators(b, &r)
 			var oursNs, bareNs, extraNs, ratios []float64
 			for turn := 0; b.Loop(); turn++ {
-				o, p := inTurn(turn, ours.run, bare.run)
+				o, p := runAlternating(turn, ours.run, bare.run)
 				oursNs, bareNs, extraNs = append(oursNs, o), append(bareNs, p), append(extraNs, o-p)
-				o, p = inTurn(turn, load[0].run, load[1].run)
+				o, p = runAlternating(turn, load[0].run, load[1].run)
 				ratios = append(ratios, o/p)
 			}
-			b.ReportMetric(0, "ns/op") // an iteration is a turn of both
+			b.ReportMetric(0, "ns/op") // an iteration runs both servers, so ns/op is meaningless
 			b.ReportMetric(median(ratios), "of-bare")
 			b.ReportMetric(median(ratios)/r.bound, "of-bound")
 			b.ReportMetric(median(oursNs), "ours-ns")
@@ -102,8 +101,8 @@ func BenchmarkEdge(b *testing.B) {
 	}
 }
 
-// inTurn runs both, the one that is first changing from turn to turn.
-func inTurn(turn int, ours, bare func() float64) (o, p float64) {
+// runAlternating runs both functions, and swaps their order in every round.
+func runAlternating(turn int, ours, bare func() float64) (o, p float64) {
 	if turn%2 == 0 {
 		o = ours()
 		return o, bare()
@@ -117,18 +116,18 @@ func median(all []float64) float64 {
 	return all[len(all)/2]
 }
 
-// chainTurn is how many requests a chain is given at a time.
-const chainTurn = 300
+// chainBatch is the number of requests that a chain serves per round.
+const chainBatch = 300
 
-// chain is Caddy's server without its network: the whole of its handlers, from the request on.
+// chain calls a Caddy server's handler chain directly, without the network.
 type chain struct {
 	tb      testing.TB
 	server  *caddyhttp.Server
 	request *http.Request
-	want    rival
+	want    benchCase
 }
 
-func newChain(tb testing.TB, url string, r *rival) *chain {
+func newChain(tb testing.TB, url string, r *benchCase) *chain {
 	tb.Helper()
 	app, err := caddy.ActiveContext().App("http")
 	if err != nil {
@@ -144,12 +143,12 @@ func newChain(tb testing.TB, url string, r *rival) *chain {
 	return nil
 }
 
-// run answers requests, and gives the CPU time that this process took for one, in nanoseconds.
+// run serves a batch of requests and returns the CPU time per request in nanoseconds.
 func (c *chain) run() float64 {
-	w := &sink{header: http.Header{}}
+	w := &discardWriter{header: http.Header{}}
 	began := cpuTime(c.tb)
-	for range chainTurn {
-		r := *c.request // the server changes it
+	for range chainBatch {
+		r := *c.request // copied because the server modifies it
 		r.Header = c.request.Header.Clone()
 		u := *c.request.URL
 		r.URL = &u
@@ -158,13 +157,13 @@ func (c *chain) run() float64 {
 		w.status = 0
 		c.server.ServeHTTP(w, &r)
 		if w.status != c.want.status {
-			c.tb.Fatalf("%s is answered with %d", c.want.name, w.status)
+			c.tb.Fatalf("%s: status %d", c.want.name, w.status)
 		}
 	}
-	return float64(cpuTime(c.tb)-began) / chainTurn
+	return float64(cpuTime(c.tb)-began) / chainBatch
 }
 
-// cpuTime is what this process has used, of all its threads.
+// cpuTime returns the CPU time used by all threads of this process.
 func cpuTime(tb testing.TB) time.Duration {
 	var u syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
@@ -173,20 +172,20 @@ func cpuTime(tb testing.TB) time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// sink takes an answer and forgets it: a recorder would cost more than what it is to measure.
-type sink struct {
+// discardWriter is a ResponseWriter that discards the body. A recorder would cost more than the code under test.
+type discardWriter struct {
 	header http.Header
 	status int
 }
 
-func (s *sink) Header() http.Header         { return s.header }
-func (s *sink) Write(b []byte) (int, error) { return len(b), nil }
-func (s *sink) WriteHeader(status int)      { s.status = status }
+func (s *discardWriter) Header() http.Header         { return s.header }
+func (s *discardWriter) Write(b []byte) (int, error) { return len(b), nil }
+func (s *discardWriter) WriteHeader(status int)      { s.status = status }
 
-// loads send the same request over a few connections at a time.
-type loads struct{ wires []*wire }
+// loadGenerator sends the same request over several connections in parallel.
+type loadGenerator struct{ wires []*rawConn }
 
-func newLoads(tb testing.TB, r *rival) (both [2]loads) {
+func newLoadGenerators(tb testing.TB, r *benchCase) (both [2]loadGenerator) {
 	for i, url := range []string{r.edge, r.bare} {
 		for range 2 * runtime.GOMAXPROCS(0) {
 			both[i].wires = append(both[i].wires, dial(tb, url, r))
@@ -195,17 +194,17 @@ func newLoads(tb testing.TB, r *rival) (both [2]loads) {
 	return both
 }
 
-// loadTurn is how many requests each connection is given at a time.
-const loadTurn = 150
+// loadBatch is the number of requests per connection and round.
+const loadBatch = 150
 
-// run gives the requests per second.
-func (l loads) run() float64 {
+// run sends a batch and returns the throughput in requests per second.
+func (l loadGenerator) run() float64 {
 	began := time.Now()
 	done := make(chan struct{})
 	for _, c := range l.wires {
 		go func() {
-			for range loadTurn {
-				c.answer()
+			for range loadBatch {
+				c.roundTrip()
 			}
 			done <- struct{}{}
 		}()
@@ -213,5 +212,5 @@ func (l loads) run() float64 {
 	for range l.wires {
 		<-done
 	}
-	return float64(loadTurn*len(l.wires)) / time.Since(began).Seconds()
+	return float64(loadBatch*len(l.wires)) / time.Since(began).Seconds()
 }

@@ -12,9 +12,9 @@ import (
 	"testing"
 )
 
-// wire is a kept connection that sends one request over and over, at less cost than net/http's client: a load generator
-// that takes most of the CPU would make everything look equal.
-type wire struct {
+// rawConn sends one request repeatedly over a keep-alive connection. It is cheaper than net/http's client, whose CPU
+// use would hide the differences between the servers.
+type rawConn struct {
 	tb     testing.TB
 	conn   net.Conn
 	in     *bufio.Reader
@@ -22,8 +22,8 @@ type wire struct {
 	status int
 }
 
-// text is the request as it goes over the wire.
-func (r *rival) text(host string) string { return r.head + "Host: " + host + "\r\n\r\n" + r.body }
+// text returns the request in HTTP/1.1 wire format.
+func (r *benchCase) text(host string) string { return r.head + "Host: " + host + "\r\n\r\n" + r.body }
 
 func readRequest(tb testing.TB, text string) *http.Request {
 	tb.Helper()
@@ -39,7 +39,7 @@ type readCloser struct{ *strings.Reader }
 
 func (readCloser) Close() error { return nil }
 
-func dial(tb testing.TB, url string, r *rival) *wire {
+func dial(tb testing.TB, url string, r *benchCase) *rawConn {
 	tb.Helper()
 	host := strings.TrimPrefix(url, "http://")
 	conn, err := net.Dial("tcp", host)
@@ -47,11 +47,12 @@ func dial(tb testing.TB, url string, r *rival) *wire {
 		tb.Fatal(err)
 	}
 	tb.Cleanup(func() { conn.Close() })
-	return &wire{tb: tb, conn: conn, in: bufio.NewReaderSize(conn, 32<<10), text: []byte(r.text(host)), status: r.status}
+	return &rawConn{tb: tb, conn: conn, in: bufio.NewReaderSize(conn, 32<<10), text: []byte(r.text(host)),
+		status: r.status}
 }
 
-// answer sends the request once, and gives the status and the bytes of the body.
-func (c *wire) answer() (status, size int) {
+// roundTrip sends the request and returns the response's status and body size.
+func (c *rawConn) roundTrip() (status, size int) {
 	if _, err := c.conn.Write(c.text); err != nil {
 		c.tb.Error(err)
 		return 0, 0
@@ -72,13 +73,13 @@ func (c *wire) answer() (status, size int) {
 		}
 	}
 	if status != c.status {
-		c.tb.Errorf("answered with %d, want %d", status, c.status)
+		c.tb.Errorf("status %d, want %d", status, c.status)
 	}
 	if size >= 0 {
 		_, _ = c.in.Discard(size)
 		return status, size
 	}
 	n, _ := io.Copy(io.Discard, httputil.NewChunkedReader(c.in))
-	_, _ = c.in.Discard(2) // the end of the last chunk
+	_, _ = c.in.Discard(2) // CRLF after the last chunk
 	return status, int(n)
 }

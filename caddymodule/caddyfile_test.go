@@ -12,9 +12,9 @@ import (
 	"github.com/caddyserver/caddy/v2/caddyconfig"
 )
 
-var update = flag.Bool("update", false, "write the golden files of the adaptation anew")
+var update = flag.Bool("update", false, "rewrite the golden files of TestAdapt")
 
-// TestAdapt compares the JSON of each Caddyfile in testdata/adapt: Caddyfile, a line of dashes, JSON.
+// TestAdapt checks the golden files in testdata/adapt. Each has a Caddyfile, a line of dashes, and the expected JSON.
 func TestAdapt(t *testing.T) {
 	t.Parallel()
 	files, err := filepath.Glob("testdata/adapt/*.caddyfiletest")
@@ -48,7 +48,7 @@ func TestAdapt(t *testing.T) {
 	}
 }
 
-// TestCaddyfileErrors: each names the file, the line, and what to do.
+// Each error names the file, the line and the remedy.
 func TestCaddyfileErrors(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ text, want string }{
@@ -70,8 +70,9 @@ func TestCaddyfileErrors(t *testing.T) {
 			"`path /done` and `query ok=1` on lines of their own, at Caddyfile:3"},
 		"release without a matcher": {"localhost\nwaiting_room demo {\n\trelease\n}",
 			"a path, or a block of matchers, at Caddyfile:3"},
-		"no name":        {"localhost\nwaiting_room", "needs the name of a room, at Caddyfile:2"},
-		"bad name":       {"localhost\nwaiting_room Demo!", `a name has 1 to 32 characters of a-z, 0-9 and -, at Caddyfile:2`},
+		"no name": {"localhost\nwaiting_room", "needs the name of a room, at Caddyfile:2"},
+		"bad name": {"localhost\nwaiting_room Demo!",
+			`a name has 1 to 32 characters of a-z, 0-9 and -, at Caddyfile:2`},
 		"too many names": {"localhost\nwaiting_room demo other", `unexpected argument "other"`},
 		"matcher behind": {"localhost\nwaiting_room demo /buy/*",
 			`the matcher must precede the name: waiting_room /buy/* demo`},
@@ -144,7 +145,8 @@ func TestCaddyfileErrors(t *testing.T) {
 		"suspect without a name": {"localhost\nwaiting_room demo {\n\tsuspect /a\n}", "suspect takes a name for the rule"},
 		"suspect twice": {"localhost\nwaiting_room demo {\n\tsuspect a /a\n\tsuspect a /b\n}",
 			"suspect a is specified twice: give each rule"},
-		"suspect everybody": {"localhost\nwaiting_room demo {\n\tsuspect a *\n}", "use `places 0` to challenge every visitor"},
+		"suspect everybody": {"localhost\nwaiting_room demo {\n\tsuspect a *\n}",
+			"use `places 0` to challenge every visitor"},
 		"unknown global": {"{\n\twaiting_room {\n\t\tkey x\n\t}\n}\nlocalhost",
 			`unrecognized subdirective of waiting_room: "key" (did you mean keys?), at Caddyfile:3`},
 		"global twice":          {"{\n\twaiting_room\n\twaiting_room\n}\nlocalhost", "is specified twice, at Caddyfile:3"},
@@ -165,7 +167,7 @@ func TestCaddyfileErrors(t *testing.T) {
 	}
 }
 
-// TestBadConfigurations adapt, but do not start.
+// These configurations adapt to JSON, but fail to load.
 func TestBadConfigurations(t *testing.T) {
 	e := newEdge(t)
 	for name, c := range map[string]struct{ site, want string }{

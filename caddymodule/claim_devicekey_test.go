@@ -21,11 +21,11 @@ import (
 	"ticketrush/room"
 )
 
-// browser is what WebCrypto does in a page: a key, and signatures of 64 bytes.
+// browser emulates the page's WebCrypto key, which makes 64-byte signatures.
 type browser struct {
 	t    *testing.T
 	key  *ecdsa.PrivateKey
-	text string // of the public key
+	text string // the encoded public key
 }
 
 func newBrowser(t *testing.T) browser {
@@ -54,12 +54,12 @@ func (b browser) sign(text string) string {
 	return base64.RawURLEncoding.EncodeToString(raw)
 }
 
-func (f *fan) joinWith(b browser, more ...string) answer {
+func (f *fan) joinWith(b browser, more ...string) response {
 	f.t.Helper()
 	return f.do("POST", "/.wr/v1/demo/join", `{"key":"`+b.text+`"`+strings.Join(more, "")+`}`)
 }
 
-func (f *fan) claimWith(key, challenge, signature string) answer {
+func (f *fan) claimWith(key, challenge, signature string) response {
 	f.t.Helper()
 	body, err := json.Marshal(map[string]string{"key": key, "challenge": challenge, "signature": signature})
 	if err != nil {
@@ -68,19 +68,19 @@ func (f *fan) claimWith(key, challenge, signature string) answer {
 	return f.do("POST", "/.wr/v1/demo/claim", string(body))
 }
 
-func wants(t *testing.T, what string, a answer, status int, kind string) {
+func wantProblem(t *testing.T, what string, a response, status int, kind string) {
 	t.Helper()
 	if a.StatusCode != status || a.json(t)["type"] != "/problems/"+kind {
 		t.Errorf("%s: %d %s, want %d %s", what, a.StatusCode, a.text, status, kind)
 	}
 }
 
-// TestABoundPlaceIsClaimedByItsBrowserAlone copies a cookie, and tries everything that whoever has it could try.
-func TestABoundPlaceIsClaimedByItsBrowserAlone(t *testing.T) {
+// A copy of a bound place's cookie cannot claim a pass, rebind the place, or end the owner's session.
+func TestBoundPlaceRequiresDeviceSignature(t *testing.T) {
 	e := newEdge(t)
 	e.mustLoad("", shop)
 	ada, own, thief := e.fan(), newBrowser(t), newBrowser(t)
-	ada.navigate("/buy/") // which brings an unbound place
+	ada.navigate("/buy/") // issues an unbound place
 	loose := ada.get("/.wr/v1/demo/place").json(t)
 	place := ada.joinWith(own).json(t)
 	if loose["bound"] != false || place["bound"] != true || place["tid"] != loose["tid"] ||
@@ -97,24 +97,25 @@ func TestABoundPlaceIsClaimedByItsBrowserAlone(t *testing.T) {
 	if a := bob.navigate("/buy/"); a.StatusCode != 202 {
 		t.Errorf("a navigation with a copied cookie: %d", a.StatusCode)
 	}
-	wants(t, "joining with another key", bob.joinWith(thief), 403, "place-of-another-browser")
+	wantProblem(t, "joining with another key", bob.joinWith(thief), 403, "place-of-another-browser")
 	a := bob.claim()
-	wants(t, "a claim without proof", a, 401, "proof-required")
+	wantProblem(t, "a claim without proof", a, 401, "proof-required")
 	challenge := a.json(t)["challenge"].(string)
-	wants(t, "another key", bob.claimWith(thief.text, challenge, thief.sign(claimPrefix+challenge)), 403,
+	wantProblem(t, "another key", bob.claimWith(thief.text, challenge, thief.sign(claimPrefix+challenge)), 403,
 		"place-of-another-browser")
-	wants(t, "another's signature", bob.claimWith(own.text, challenge, thief.sign(claimPrefix+challenge)), 403,
+	wantProblem(t, "another's signature", bob.claimWith(own.text, challenge, thief.sign(claimPrefix+challenge)), 403,
 		"proof-invalid")
-	wants(t, "a signature of something else", bob.claimWith(own.text, challenge, own.sign(challenge)), 403,
+	wantProblem(t, "a signature of something else", bob.claimWith(own.text, challenge, own.sign(challenge)), 403,
 		"proof-invalid")
-	wants(t, "a challenge of one's own", bob.claimWith(own.text, "x", own.sign(claimPrefix+"x")), 401, "proof-required")
+	wantProblem(t, "a challenge of one's own", bob.claimWith(own.text, "x", own.sign(claimPrefix+"x")), 401,
+		"proof-required")
 	token := place["place"].(string)
-	wants(t, "a place for a challenge", bob.claimWith(own.text, token, own.sign(claimPrefix+token)), 401,
+	wantProblem(t, "a place for a challenge", bob.claimWith(own.text, token, own.sign(claimPrefix+token)), 401,
 		"proof-required")
 	carl, other := e.fan(), newBrowser(t)
 	carl.joinWith(other)
 	foreign := carl.claim().json(t)["challenge"].(string)
-	wants(t, "the challenge of another place", bob.claimWith(own.text, foreign, own.sign(claimPrefix+foreign)), 401,
+	wantProblem(t, "the challenge of another place", bob.claimWith(own.text, foreign, own.sign(claimPrefix+foreign)), 401,
 		"proof-required")
 	form := bob.do("POST", "/.wr/v1/demo/claim", "return=%2Fbuy%2F", "Content-Type",
 		"application/x-www-form-urlencoded", "Accept", "text/html")
@@ -122,7 +123,7 @@ func TestABoundPlaceIsClaimedByItsBrowserAlone(t *testing.T) {
 		t.Errorf("a form: %d", form.StatusCode)
 	}
 
-	var passed answer
+	var passed response
 	e.until("the browser itself is let in", func() bool {
 		passed = ada.claimWith(own.text, challenge, own.sign(claimPrefix+challenge))
 		if next, ok := passed.json(t)["challenge"].(string); ok {
@@ -137,16 +138,16 @@ func TestABoundPlaceIsClaimedByItsBrowserAlone(t *testing.T) {
 		t.Errorf("leave: %d %s", a.StatusCode, a.text)
 	}
 	if a := ada.do("POST", "/.wr/v1/demo/renew", "{}"); a.StatusCode != 200 {
-		t.Errorf("whoever copied the place put its owner out: %d %s", a.StatusCode, a.text)
+		t.Errorf("the copied place ended the owner's session: %d %s", a.StatusCode, a.text)
 	}
 	bob.setCookie("wr_demo_place", place["place"].(string))
 	if p := bob.joinWith(thief, `,"anew":true`).json(t); p["bound"] != true || p["tid"] == place["tid"] {
-		t.Errorf("joined anew: %v", p)
+		t.Errorf("join with anew: %v", p)
 	}
 }
 
-// TestOneKeyIsOnePlace: a browser that lost its cookie, or asks twice at once, has the place that it had.
-func TestOneKeyIsOnePlace(t *testing.T) {
+// A browser that lost its cookie, or joins twice concurrently, gets the same place.
+func TestSameKeyGetsSamePlace(t *testing.T) {
 	e := newEdge(t)
 	e.mustLoad("", shop)
 	b := newBrowser(t)
@@ -159,9 +160,8 @@ func TestOneKeyIsOnePlace(t *testing.T) {
 	}
 }
 
-// TestTheLobbyTakesNobodyTwice: a navigation in the lobby gives no place, so that opening the page twice puts nobody in
-// the draw twice.
-func TestTheLobbyTakesNobodyTwice(t *testing.T) {
+// A navigation in the lobby issues no place, so opening the page twice does not enter the draw twice.
+func TestLobbyNavigationIssuesNoPlace(t *testing.T) {
 	e := newEdge(t)
 	e.mustLoad("", strings.Replace(shop, "rate 200",
 		"rate 200\n\t\topens "+time.Now().Add(time.Hour).UTC().Format(time.RFC3339), 1))
@@ -195,16 +195,16 @@ func TestBadDeviceKeys(t *testing.T) {
 		return base64.RawURLEncoding.EncodeToString(change(append([]byte(nil), raw...)))
 	}
 	for name, text := range map[string]string{
-		"no base64":       "%%%",
-		"padded":          good.text + "=",
-		"empty point":     changed(func(b []byte) []byte { return b[:1] }),
-		"compressed":      changed(func(b []byte) []byte { return append([]byte{2}, b[1:33]...) }),
-		"too long":        changed(func(b []byte) []byte { return append(b, 0) }),
-		"not on the line": changed(func(b []byte) []byte { b[64] ^= 1; return b }),
-		"zero":            changed(func(b []byte) []byte { return append([]byte{4}, make([]byte, 64)...) }),
+		"no base64":        "%%%",
+		"padded":           good.text + "=",
+		"empty point":      changed(func(b []byte) []byte { return b[:1] }),
+		"compressed":       changed(func(b []byte) []byte { return append([]byte{2}, b[1:33]...) }),
+		"too long":         changed(func(b []byte) []byte { return append(b, 0) }),
+		"not on the curve": changed(func(b []byte) []byte { b[64] ^= 1; return b }),
+		"zero":             changed(func(b []byte) []byte { return append([]byte{4}, make([]byte, 64)...) }),
 	} {
 		f := e.fan()
-		wants(t, name, f.do("POST", "/.wr/v1/demo/join", `{"key":"`+text+`"}`), 400, "invalid")
+		wantProblem(t, name, f.do("POST", "/.wr/v1/demo/join", `{"key":"`+text+`"}`), 400, "invalid")
 		if f.cookie("wr_demo_place") != "" {
 			t.Errorf("%s: a place was given", name)
 		}
@@ -217,15 +217,15 @@ func TestBadDeviceKeys(t *testing.T) {
 		"short": signature[:80], "long": signature + "AA", "zeros": strings.Repeat("A", 86),
 		"no base64": strings.Repeat("%", 86), "ones": strings.Repeat("_", 86),
 	} {
-		wants(t, name, f.claimWith(good.text, challenge, text), 403, "proof-invalid")
+		wantProblem(t, name, f.claimWith(good.text, challenge, text), 403, "proof-invalid")
 	}
 	if a := f.claimWith(good.text, challenge, signature); a.StatusCode != 201 && a.StatusCode != 202 {
 		t.Errorf("a good signature: %d %s", a.StatusCode, a.text)
 	}
 }
 
-// TestChallengesEnd: an old challenge is worth nothing, nor is one of an edition before.
-func TestChallengesEnd(t *testing.T) {
+// A challenge is rejected after its TTL, and in another edition.
+func TestChallengesExpire(t *testing.T) {
 	t.Parallel()
 	h := &Handler{Room: "demo", keeper: line.New("demo", "edge")}
 	text, err := pass.NewKeysFile()
@@ -258,12 +258,12 @@ func TestChallengesEnd(t *testing.T) {
 			claimPrefix)
 	}
 	if err := ask(3, challengeTTL); err != nil {
-		t.Errorf("a good one: %v", err)
+		t.Errorf("a valid challenge: %v", err)
 	}
 	if err := ask(3, -time.Second); !errors.Is(err, errChallengeInvalid) {
-		t.Errorf("an old one: %v", err)
+		t.Errorf("an expired challenge: %v", err)
 	}
 	if err := ask(2, challengeTTL); !errors.Is(err, errChallengeInvalid) {
-		t.Errorf("one of another edition: %v", err)
+		t.Errorf("a challenge from another edition: %v", err)
 	}
 }

@@ -9,9 +9,8 @@ import (
 	"testing"
 )
 
-// TestAnEndedPassIsRefusedAtOnce: whoever asks the edge that answered finds that the pass is no good, however soon,
-// also by a copy of it.
-func TestAnEndedPassIsRefusedAtOnce(t *testing.T) {
+// The edge that ended a pass rejects it, and any copy of it, from the very next request.
+func TestEndedPassIsRejectedImmediately(t *testing.T) {
 	e := newEdge(t)
 	var command atomic.Value
 	command.Store("")
@@ -33,12 +32,12 @@ func TestAnEndedPassIsRefusedAtOnce(t *testing.T) {
 			f := e.fan()
 			copied := "WaitingRoom " + f.enter()["pass"].(string)
 			if a := e.fan().do("GET", "/buy/", "", "Authorization", copied); a.StatusCode != 200 {
-				t.Fatalf("%s: a living pass: %d", name, a.StatusCode)
+				t.Fatalf("%s: a valid pass: %d", name, a.StatusCode)
 			}
-			e.ops("GET", "/waiting_room/rooms/demo", "") // the edge has just synced, so it does not again by itself
+			e.callAdmin("GET", "/waiting_room/rooms/demo", "") // forces a sync, so that no periodic sync hides a failure
 			end(f)
 			if a := e.fan().do("GET", "/buy/", "", "Authorization", copied); a.StatusCode != 429 {
-				t.Fatalf("%s, try %d: the pass still lets somebody in: %d", name, i, a.StatusCode)
+				t.Fatalf("%s, attempt %d: the ended pass is still accepted: %d", name, i, a.StatusCode)
 			}
 		}
 	}

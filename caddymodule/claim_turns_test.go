@@ -6,25 +6,25 @@ import (
 	"testing"
 )
 
-// Somebody inside is told how long their turn lasts once others wait, gets more time when they ask for it, and is
-// behind those others after it.
-func TestATurnEndsWhileOthersWait(t *testing.T) {
+// Once others wait, an admitted visitor is told when the turn ends and can request more time. Afterwards the visitor is
+// queued behind the others.
+func TestTurnEndsWhileOthersWait(t *testing.T) {
 	t.Parallel()
 	e := newEdge(t)
 	e.mustLoad("", "waiting_room demo {\n protect /buy/*\n rate 200\n max_active 1\n"+
 		" pass 2s\n stay 2s\n grace 1ms\n}\nrespond ok")
 	first, second := e.fan(), e.fan()
 	if s := first.enter()["turn_s"]; s != nil {
-		t.Errorf("nobody waits, and the turn ends in %v s", s)
+		t.Errorf("no visitor waits, but the turn ends in %v s", s)
 	}
 	second.join()
-	renew := func(body string) answer { return first.do("POST", "/.wr/v1/demo/renew", body) }
+	renew := func(body string) response { return first.do("POST", "/.wr/v1/demo/renew", body) }
 	e.until("the turn has an end", func() bool {
 		a := renew("{}")
 		s, _ := a.json(t)["turn_s"].(float64)
 		return a.StatusCode == http.StatusConflict || s > 0 && s <= 2
 	})
-	e.until("the second is inside, the first behind", func() bool {
+	e.until("the second visitor is admitted, and the first is queued", func() bool {
 		a := first.claim()
 		if a.StatusCode == http.StatusCreated && renew("{}").StatusCode != http.StatusOK {
 			return false
@@ -36,7 +36,7 @@ func TestATurnEndsWhileOthersWait(t *testing.T) {
 	}
 	for range 2 { // also in a second tab, and without JavaScript
 		if a := first.navigate("/buy/"); !strings.Contains(a.text, "Your time in the shop ran out") {
-			t.Errorf("the page does not say why the first waits: %s", a.text)
+			t.Errorf("the page does not explain why the first visitor waits: %s", a.text)
 		}
 	}
 	if s, _ := second.do("POST", "/.wr/v1/demo/renew", `{"more_time":true}`).json(t)["turn_s"].(float64); s < 14*60 {

@@ -10,21 +10,21 @@ import (
 	"ticketrush/room/openlog"
 )
 
-// everywhere looks at both edges.
-func (p *pair) everywhere(what string, ok func(e *process) bool) {
+// untilBoth waits until ok is true for both edges.
+func (p *edgePair) untilBoth(what string, ok func(e *process) bool) {
 	p.t.Helper()
 	for _, e := range []*process{p.a, p.b} {
 		e.until(what, func() bool { return ok(e) })
 	}
 }
 
-// document is what everybody is told of the room at an edge.
+// document returns the edge's frontier document.
 func (p *process) document() map[string]any {
 	p.t.Helper()
 	return p.fan().get("/.wr/v1/demo/frontier").json(p.t)
 }
 
-// inDraw waits until the owner has stored that a place of the lobby is in the draw. It gives the place.
+// inDraw joins the lobby, waits until the owner has entered the place in the draw, and returns the place.
 func (p *process) inDraw() (place string) {
 	p.t.Helper()
 	p.until("a place is in the draw", func() bool {
@@ -38,11 +38,10 @@ func (p *process) inDraw() (place string) {
 	return place
 }
 
-// TestARoomThatOpensAgainAndAgain takes a room at stockd, with two edges, from one sale into the lobby of the next, in
-// which its owner is killed: what was of the first sale is void everywhere, and what was of the second lobby is kept by
-// the next owner.
-func TestARoomThatOpensAgainAndAgain(t *testing.T) {
-	p := &pair{t: t, nodes: newNodes(t, 2), a: newProcess(t), b: newProcess(t)}
+// With `every`, the next lobby invalidates the places and passes of the previous sale at both edges. The places of the
+// new lobby survive a crash of the owner.
+func TestRepeatingSaleStartsNewEdition(t *testing.T) {
+	p := &edgePair{t: t, nodes: newNodes(t, 2), a: newProcess(t), b: newProcess(t)}
 	p.nodes.start(0)
 	p.nodes.start(1)
 	opens := time.Now().Add(20 * time.Second).UTC().Truncate(time.Millisecond)
@@ -56,23 +55,23 @@ func TestARoomThatOpensAgainAndAgain(t *testing.T) {
 	p.b.ready()
 
 	first := p.a.inDraw()
-	p.everywhere("the first sale is open", func(e *process) bool { return e.document()["state"] == "open" })
+	p.untilBoth("the first sale is open", func(e *process) bool { return e.document()["state"] == "open" })
 	next := opens.Add(lobby + sale).Format("2006-01-02T15:04:05")
 	if d := p.b.document(); !strings.HasPrefix(fmt.Sprint(d["next_at"]), next) {
 		t.Errorf("the next sale is announced for %v, want %s", d["next_at"], next)
 	}
 	pass := p.b.passAt(first)
 	inside := func(e *process) bool { return e.fan().do("GET", "/buy/", "", bearer(pass)...).text == "the shop" }
-	p.everywhere("the pass is good", inside)
+	p.untilBoth("the pass is good", inside)
 	before := p.a.document()
 
-	p.everywhere("the next lobby is open", func(e *process) bool { return e.document()["state"] == "lobby" })
+	p.untilBoth("the next lobby is open", func(e *process) bool { return e.document()["state"] == "lobby" })
 	if d := p.a.document(); d["edition"] != before["edition"].(float64)+1 || d["commitment"] == before["commitment"] ||
 		!strings.HasPrefix(fmt.Sprint(d["opens_at"]), next) {
 		t.Errorf("the next occurrence is %v after %v", d, before)
 	}
-	p.everywhere("the pass of the first sale is void", func(e *process) bool { return !inside(e) })
-	p.everywhere("the place of the first sale is void",
+	p.untilBoth("the pass of the first sale is void", func(e *process) bool { return !inside(e) })
+	p.untilBoth("the place of the first sale is void",
 		func(e *process) bool { return e.claimAt(first).StatusCode == http.StatusUnauthorized })
 
 	second := p.b.inDraw()
@@ -82,7 +81,7 @@ func TestARoomThatOpensAgainAndAgain(t *testing.T) {
 	if p.nodes.ownerOf(p.a.edge, "demo") == owner {
 		t.Fatal("the dead node owns the room")
 	}
-	p.everywhere("the next owner answers", func(e *process) bool { return e.state()["ready"] == true })
+	p.untilBoth("the next owner responds", func(e *process) bool { return e.state()["ready"] == true })
 	for _, e := range []*process{p.a, p.b} {
 		d := e.document()
 		for _, what := range []string{"state", "edition", "opens_at", "ends_at", "next_at", "commitment", "lobby"} {
@@ -104,8 +103,8 @@ func TestARoomThatOpensAgainAndAgain(t *testing.T) {
 	}
 }
 
-// TestPassthroughAtStockd: ops say at one edge that nobody is held back; it holds at both, without an owner and with
-// the next one, until they say otherwise at the other.
+// Passthrough set at one edge applies to both edges, during an outage of the owner and under the next owner, until
+// enforce is called at the other edge.
 func TestPassthroughAtStockd(t *testing.T) {
 	p := newPair(t)
 	through := func(e *process) bool {
@@ -116,43 +115,44 @@ func TestPassthroughAtStockd(t *testing.T) {
 		return e.fan().do("GET", "/buy/", "").StatusCode == http.StatusTooManyRequests && e.document()["passthrough"] != true
 	}
 	passes := p.crowd(3, 3, 1) // the room is full
-	p.everywhere("people are held back", held)
+	p.untilBoth("visitors are queued", held)
 	waits := p.a.place()
 	must := func(e *process, action string) {
 		t.Helper()
-		if a := e.ops("POST", "/waiting_room/rooms/demo/"+action, `{"reason":"a test"}`); a.StatusCode != http.StatusOK {
+		if a := e.callAdmin("POST", "/waiting_room/rooms/demo/"+action,
+			`{"reason":"a test"}`); a.StatusCode != http.StatusOK {
 			t.Fatalf("%s: %d %s", action, a.StatusCode, a.text)
 		}
 	}
 	must(p.a, "passthrough")
-	p.everywhere("nobody is held back", through)
+	p.untilBoth("every visitor is let through", through)
 	for _, n := range p.nodes.all {
 		n.kill()
 	}
-	p.everywhere("the owner is missed", func(e *process) bool { return e.state()["ready"] == false })
+	p.untilBoth("the owner is reported unavailable", func(e *process) bool { return e.state()["ready"] == false })
 	for _, e := range []*process{p.a, p.b} {
 		if !through(e) {
-			t.Error("without an owner people are held back again")
+			t.Error("passthrough ended without an owner")
 		}
 	}
 	p.nodes.start(1)
-	p.everywhere("the next owner answers", func(e *process) bool {
+	p.untilBoth("the next owner responds", func(e *process) bool {
 		s := e.state()
 		return s["ready"] == true &&
 			s["passthrough"] == true
 	})
 	for _, e := range []*process{p.a, p.b} {
 		if !through(e) {
-			t.Error("the next owner holds people back again")
+			t.Error("passthrough ended under the next owner")
 		}
 	}
-	// Nobody who was let through is inside, and who was inside still is.
+	// Passthrough neither takes nor frees slots.
 	if s := p.b.state(); s["inside"] != 3.0 {
 		t.Errorf("in passthrough: %v", s)
 	}
 	must(p.b, "enforce")
-	p.everywhere("people are held back again", held)
-	p.everywhere("a pass from before is good",
+	p.untilBoth("visitors are queued again", held)
+	p.untilBoth("a pass from before is good",
 		func(e *process) bool { return e.fan().do("GET", "/buy/", "", bearer(passes[0])...).text == "the shop" })
 	if a := p.a.fan().do("GET", "/.wr/v1/demo/place", "", bearer(waits)...); a.StatusCode != http.StatusOK {
 		t.Errorf("a place from before: %d %s", a.StatusCode, a.text)

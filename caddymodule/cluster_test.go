@@ -21,16 +21,16 @@ const shared = `
 	file_server
 `
 
-// pair is two edges of one room that stockd owns.
-type pair struct {
+// edgePair is two edges that share a room owned by stockd.
+type edgePair struct {
 	t     *testing.T
 	nodes *nodes
 	a, b  *process
 }
 
-func newPair(t *testing.T) *pair {
+func newPair(t *testing.T) *edgePair {
 	t.Helper()
-	p := &pair{t: t, nodes: newNodes(t, 2), a: newProcess(t), b: newProcess(t)}
+	p := &edgePair{t: t, nodes: newNodes(t, 2), a: newProcess(t), b: newProcess(t)}
 	p.nodes.start(0)
 	p.nodes.start(1)
 	p.a.start(p.nodes.global(p.a.edge, "a"), shared)
@@ -40,18 +40,18 @@ func newPair(t *testing.T) *pair {
 	return p
 }
 
-// bearer gives a fan's place or pass as an app sends it.
+// bearer returns the Authorization header with which an app sends a place or a pass.
 func bearer(token any) []string {
 	return []string{"Authorization", "WaitingRoom " + token.(string)}
 }
 
-// claimAt claims with a place that some edge gave, once.
-func (p *process) claimAt(place string) answer {
+// claimAt sends one claim to this edge, with a place from any edge.
+func (p *process) claimAt(place string) response {
 	p.t.Helper()
 	return p.fan().do("POST", "/.wr/v1/demo/claim", "{}", bearer(place)...)
 }
 
-// passAt claims until the place is inside, and gives the pass.
+// passAt claims until the place is admitted, and returns the pass.
 func (p *process) passAt(place string) (pass string) {
 	p.t.Helper()
 	p.until("the place is inside", func() bool {
@@ -79,12 +79,12 @@ func (p *process) place() string {
 
 func (p *process) state() map[string]any {
 	p.t.Helper()
-	return p.ops("GET", "/waiting_room/rooms/demo", "").json(p.t)
+	return p.callAdmin("GET", "/waiting_room/rooms/demo", "").json(p.t)
 }
 
-// crowd lets n people join and claim at the edges in turn, until most of them are inside and each of the others was
-// told so many times to wait. It gives the passes.
-func (p *pair) crowd(n, most, times int) (passes []string) {
+// crowd lets n visitors join and claim at alternating edges, until most are admitted and each of the others has been
+// queued the given number of times. It returns the passes.
+func (p *edgePair) crowd(n, most, times int) (passes []string) {
 	p.t.Helper()
 	edges := []*process{p.a, p.b}
 	var mu sync.Mutex
@@ -113,8 +113,8 @@ func (p *pair) crowd(n, most, times int) (passes []string) {
 	return passes
 }
 
-// TestManyEdgesShareOneLine takes two Caddys and two nodes through the life of a room.
-func TestManyEdgesShareOneLine(t *testing.T) {
+// TestEdgesShareOneQueue runs a room's lifecycle on two edges and two nodes.
+func TestEdgesShareOneQueue(t *testing.T) {
 	p := newPair(t)
 	a, b := p.a, p.b
 	differs := func() int { return b.logged("another value", `"setting":"rate"`, `"here":"7"`, `"in_force":"200"`) }
@@ -126,10 +126,10 @@ func TestManyEdgesShareOneLine(t *testing.T) {
 		t.Errorf("%d settings differ at the edge that created the room", n)
 	}
 
-	// Never more inside than slots, over both.
+	// max_active applies to both edges together.
 	passes := p.crowd(10, 3, 2)
 	if len(passes) != 3 {
-		t.Fatalf("%d people are inside with 3 slots", len(passes))
+		t.Fatalf("%d visitors are admitted with 3 slots", len(passes))
 	}
 	for _, pass := range passes {
 		for _, edge := range []*process{a, b} {
@@ -138,17 +138,17 @@ func TestManyEdgesShareOneLine(t *testing.T) {
 			}
 		}
 	}
-	// A pass that is left at one edge is no good at the other, and its slot goes to somebody else.
+	// After a leave at one edge, the other edge rejects the pass, and the slot is reused.
 	if got := a.fan().do("POST", "/.wr/v1/demo/leave", "{}",
 		bearer(passes[0])...); got.StatusCode != http.StatusNoContent {
 		t.Fatalf("leave: %d %s", got.StatusCode, got.text)
 	}
-	b.until("the other edge has heard that the pass was left", func() bool {
+	b.until("the other edge rejects the pass", func() bool {
 		return b.fan().do("GET", "/buy/", "", bearer(passes[0])...).StatusCode == http.StatusTooManyRequests
 	})
-	// Joins at one edge, claims at the other.
+	// Join at one edge and claim at the other.
 	early := a.place()
-	if got := a.ops("POST", "/waiting_room/rooms/demo/frontier",
+	if got := a.callAdmin("POST", "/waiting_room/rooms/demo/frontier",
 		`{"open":20,"reason":"seven before this one have gone"}`); got.StatusCode != 200 {
 		t.Fatalf("open: %d %s", got.StatusCode, got.text)
 	}
@@ -157,23 +157,23 @@ func TestManyEdgesShareOneLine(t *testing.T) {
 		t.Errorf("the room: %v", got)
 	}
 	for name, edge := range map[string]*process{"a": a, "b": b} {
-		text := edge.ops("GET", "/metrics", "").text
+		text := edge.callAdmin("GET", "/metrics", "").text
 		if strings.Contains(text, `ticketrush_room_inside{`) || !strings.Contains(text, `ticketrush_room_requests_total{`) {
-			t.Errorf("edge %s counts who is inside, as the room's owner does", name)
+			t.Errorf("edge %s exports the owner's metric of admitted visitors, or lacks its request metric", name)
 		}
 	}
 
-	opsReachTheOwner(t, p)
-	frontierAgrees(t, p)
-	edgeComesBack(t, p)
+	checkAdminChangesPropagate(t, p)
+	checkFrontierPropagates(t, p)
+	checkEdgeRestart(t, p)
 }
 
-// opsReachTheOwner changes the room at one edge and looks at the other.
-func opsReachTheOwner(t *testing.T, p *pair) {
+// checkAdminChangesPropagate changes the room at one edge and observes it at the other.
+func checkAdminChangesPropagate(t *testing.T, p *edgePair) {
 	a, b := p.a, p.b
-	must := func(e *process, action, body string, want int) answer {
+	must := func(e *process, action, body string, want int) response {
 		t.Helper()
-		got := e.ops("POST", "/waiting_room/rooms/demo/"+action, body)
+		got := e.callAdmin("POST", "/waiting_room/rooms/demo/"+action, body)
 		if got.StatusCode != want {
 			t.Fatalf("%s: %d %s", action, got.StatusCode, got.text)
 		}
@@ -182,7 +182,7 @@ func opsReachTheOwner(t *testing.T, p *pair) {
 	must(a, "pause", `{"reason":"a test"}`, 200)
 	b.until("the other edge has paused", func() bool { return b.state()["state"] == "paused" })
 	must(b, "resume", `{"reason":"a test"}`, 200)
-	a.until("the other edge goes on", func() bool { return a.state()["state"] == "open" })
+	a.until("the other edge has resumed", func() bool { return a.state()["state"] == "open" })
 	must(b, "rate", `{"rate":150,"max_active":4,"reason":"a test"}`, 200)
 	a.until("the other edge knows the rate", func() bool {
 		s := a.state()
@@ -213,11 +213,11 @@ func opsReachTheOwner(t *testing.T, p *pair) {
 		func() bool { return a.claimAt(place).StatusCode == http.StatusUnauthorized })
 }
 
-// frontierAgrees opens places by hand and measures when each edge shows that. The bound is 500 ms; a busy machine is no
-// error.
-func frontierAgrees(t *testing.T, p *pair) {
+// checkFrontierPropagates advances the frontier manually and logs when each edge shows it. The target is 500 ms, but
+// the test does not enforce it, because the machine may be busy.
+func checkFrontierPropagates(t *testing.T, p *edgePair) {
 	edges := []*process{p.a, p.b}
-	passes := p.crowd(4, 4, 1) // the room is full: nothing but ops moves the frontier
+	passes := p.crowd(4, 4, 1) // the room is full, so only the admin API moves the frontier
 	if len(passes) != 4 {
 		t.Fatalf("%d of 4 are inside", len(passes))
 	}
@@ -236,8 +236,10 @@ func frontierAgrees(t *testing.T, p *pair) {
 			return frontier(p.b) == before
 		})
 		began := time.Now()
-		opened := make(chan answer, 1)
-		go func() { opened <- p.a.ops("POST", "/waiting_room/rooms/demo/frontier", `{"open":3,"reason":"a test"}`) }()
+		opened := make(chan response, 1)
+		go func() {
+			opened <- p.a.callAdmin("POST", "/waiting_room/rooms/demo/frontier", `{"open":3,"reason":"a test"}`)
+		}()
 		p.a.until("both edges show the move", func() bool {
 			for i, e := range edges {
 				if moved[i].IsZero() && frontier(e) != before {
@@ -249,13 +251,13 @@ func frontierAgrees(t *testing.T, p *pair) {
 		if got := <-opened; got.StatusCode != 200 {
 			t.Fatalf("open: %d %s", got.StatusCode, got.text)
 		}
-		t.Logf("after ops asked for a move of the frontier the edges showed it at %v and %v",
+		t.Logf("the edges showed the new frontier after %v and %v",
 			moved[0].Sub(began).Round(time.Millisecond), moved[1].Sub(began).Round(time.Millisecond))
 	}
 }
 
-// edgeComesBack kills an edge and starts it again under the same name.
-func edgeComesBack(t *testing.T, p *pair) {
+// checkEdgeRestart kills an edge and restarts it under the same name.
+func checkEdgeRestart(t *testing.T, p *edgePair) {
 	joined := func() float64 { return p.b.state()["joined"].(float64) }
 	before := p.a.place()
 	n := joined()
@@ -278,23 +280,24 @@ func edgeComesBack(t *testing.T, p *pair) {
 	}
 	p.a.until("the owner counts the new process's places with those of the one before",
 		func() bool { return joined() >= n+1 })
-	p.a.until("the edge goes on as the room's", func() bool { return p.a.state()["ready"] == true })
+	p.a.until("the restarted edge is ready", func() bool { return p.a.state()["ready"] == true })
 }
 
-// TestTheRoomOutlivesItsOwner stops nodes under two edges.
-func TestTheRoomOutlivesItsOwner(t *testing.T) {
+// TestRoomSurvivesOwnerFailure kills the room's owner, and then all nodes, behind two edges.
+func TestRoomSurvivesOwnerFailure(t *testing.T) {
 	p := newPair(t)
 	a, b := p.a, p.b
 	passes := p.crowd(6, 3, 1)
 	if len(passes) != 3 {
-		t.Fatalf("%d people are inside with 3 slots", len(passes))
+		t.Fatalf("%d visitors are admitted with 3 slots", len(passes))
 	}
 	waiting := a.place()
-	known := func() bool { return a.state()["joined"].(float64) >= 7 } // else fewer than all are called by hand below
+	// the manual frontier move below must cover all places
+	known := func() bool { return a.state()["joined"].(float64) >= 7 }
 	a.until("the owner knows seven places", known)
 	owner := p.nodes.ownerOf(a.edge, "demo")
 	owner.kill()
-	// Pages and the document are served without an owner.
+	// The page and the frontier document are served without an owner.
 	for _, e := range []*process{a, b} {
 		if got := e.fan().navigate("/buy/"); got.StatusCode != 202 && got.StatusCode != 503 ||
 			!strings.Contains(got.text, "<html") {
@@ -310,49 +313,50 @@ func TestTheRoomOutlivesItsOwner(t *testing.T) {
 	if next := p.nodes.ownerOf(a.edge, "demo"); next == owner {
 		t.Fatal("the dead node owns the room")
 	}
-	a.until("the other node answers", func() bool {
+	a.until("the other node responds", func() bool {
 		s := a.state()
 		return s["ready"] == true && s["inside"] == 3.0
 	})
 	a.until("it knows the places, too", known)
 	for range 3 {
 		if got := b.claimAt(waiting); got.StatusCode == http.StatusCreated {
-			t.Fatal("the new owner has forgotten who is inside")
+			t.Fatal("the new owner has lost the admitted visitors")
 		}
 	}
 	b.until("a pass is left", func() bool {
 		return b.fan().do("POST", "/.wr/v1/demo/leave", "{}", bearer(passes[1])...).StatusCode == http.StatusNoContent
 	})
-	if got := b.ops("POST", "/waiting_room/rooms/demo/frontier",
+	if got := b.callAdmin("POST", "/waiting_room/rooms/demo/frontier",
 		`{"open":20,"reason":"three before this one have gone"}`); got.StatusCode != 200 {
 		t.Fatalf("open: %d %s", got.StatusCode, got.text)
 	}
 	a.passAt(waiting)
 
-	// With all nodes away nothing is granted, and what runs goes on.
+	// With all nodes down, no pass is granted, but existing passes still work.
 	last := b.place()
 	p.nodes.ownerOf(a.edge, "demo").kill()
 	if got := b.claimAt(last); got.StatusCode != http.StatusServiceUnavailable {
-		t.Errorf("a claim with all nodes away: %d %s", got.StatusCode, got.text)
+		t.Errorf("a claim with all nodes down: %d %s", got.StatusCode, got.text)
 	}
-	if got := a.ops("POST", "/waiting_room/rooms/demo/pause",
+	if got := a.callAdmin("POST", "/waiting_room/rooms/demo/pause",
 		`{"reason":"nobody hears it"}`); got.StatusCode != http.StatusServiceUnavailable {
-		t.Errorf("a change with all nodes away: %d %s", got.StatusCode, got.text)
+		t.Errorf("a change with all nodes down: %d %s", got.StatusCode, got.text)
 	}
 	if got := a.fan().do("GET", "/buy/", "", bearer(passes[2])...); got.text != "the shop" {
-		t.Errorf("a pass with all nodes away: %d", got.StatusCode)
+		t.Errorf("a pass with all nodes down: %d", got.StatusCode)
 	}
-	a.until("ops are told", func() bool { s := a.state(); return s["ready"] == false && s["error"] != "" })
+	a.until("the admin API reports the error",
+		func() bool { s := a.state(); return s["ready"] == false && s["error"] != "" })
 	if n := a.logged("the room's owner does not answer"); n == 0 {
-		t.Error("the log has no word of it")
+		t.Error("the outage was not logged")
 	}
 	if got := a.fan().get("/.wr/v1/demo/frontier"); got.StatusCode != 200 {
-		t.Errorf("the frontier with all nodes away: %d", got.StatusCode)
+		t.Errorf("the frontier with all nodes down: %d", got.StatusCode)
 	}
 }
 
-// TestTheOwnerComesLater starts an edge before stockd, and tells it of stockd in a reload.
-func TestTheOwnerComesLater(t *testing.T) {
+// An edge that starts before stockd serves the site, and becomes ready once an owner is available.
+func TestEdgeStartsBeforeOwner(t *testing.T) {
 	c := newNodes(t, 1)
 	p := newProcess(t)
 	p.start(c.global(p.edge, "early"), shared)
@@ -365,7 +369,7 @@ func TestTheOwnerComesLater(t *testing.T) {
 	if got := p.fan().join(); got.StatusCode != 503 {
 		t.Errorf("a join before there is an owner: %d %s", got.StatusCode, got.text)
 	}
-	p.until("ops are told", func() bool {
+	p.until("the admin API reports the error", func() bool {
 		s := p.state()
 		return s["ready"] == false && strings.Contains(fmt.Sprint(s["error"]), "stockd")
 	})
@@ -374,27 +378,26 @@ func TestTheOwnerComesLater(t *testing.T) {
 	p.passAt(p.place())
 }
 
-// TestAReloadMovesTheRoom brings a room that an edge owned alone to stockd, in a reload, and takes others with a
-// configuration that cannot work.
-func TestAReloadMovesTheRoom(t *testing.T) {
+// A reload moves a room from a standalone edge to stockd, and reloads with invalid stockd settings are rejected.
+func TestReloadMovesRoomToStockd(t *testing.T) {
 	c := newNodes(t, 1)
 	c.start(0)
 	e := newEdge(t)
 	keys := e.write("room.keys", string(c.keys))
 	e.mustLoad("waiting_room {\n keys "+keys+"\n }", shared)
 	e.fan().enter()
-	if got := e.ops("GET", "/waiting_room/rooms/demo", "").json(t); got["owner"] != "edge" {
+	if got := e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(t); got["owner"] != "edge" {
 		t.Errorf("alone: %v", got)
 	}
 	e.mustLoad(c.global(e, "moved"), shared)
 	e.until("stockd owns the room", func() bool {
-		s := e.ops("GET", "/waiting_room/rooms/demo", "").json(t)
+		s := e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(t)
 		return s["owner"] == "stockd" && s["ready"] == true
 	})
 	f := e.fan()
 	f.enter()
 	e.mustLoad(c.global(e, "moved"), shared) // the room stays where it is
-	if got := e.ops("GET", "/waiting_room/rooms/demo", "").json(t); got["inside"] != 1.0 {
+	if got := e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(t); got["inside"] != 1.0 {
 		t.Errorf("after a reload: %v", got)
 	}
 	if got := f.get("/buy/"); got.text != "the shop" {
@@ -410,15 +413,16 @@ func TestAReloadMovesTheRoom(t *testing.T) {
 	}
 }
 
-// TestForeignKeysAreNoticed gives an edge other keys than stockd has.
-func TestForeignKeysAreNoticed(t *testing.T) {
+// An edge whose keys differ from stockd's reports the mismatch.
+func TestKeyMismatchIsReported(t *testing.T) {
 	c, other := newNodes(t, 1), newNodes(t, 0)
 	c.start(0)
 	p := newProcess(t)
 	global := c.global(p.edge, "foreign")
 	p.write("room.keys", string(other.keys))
 	p.start(global, shared)
-	p.until("ops are told", func() bool { return strings.Contains(fmt.Sprint(p.state()["error"]), "other keys") })
+	p.until("the admin API reports the error",
+		func() bool { return strings.Contains(fmt.Sprint(p.state()["error"]), "other keys") })
 	if got := p.fan().join(); got.StatusCode != 503 {
 		t.Errorf("a join: %d %s", got.StatusCode, got.text)
 	}

@@ -9,8 +9,8 @@ import (
 	"ticketrush/client/transit"
 )
 
-// TestTheRoomOverTLS has an edge enter a room at nodes that refuse plain HTTP.
-func TestTheRoomOverTLS(t *testing.T) {
+// An edge can use a room whose owner accepts only TLS.
+func TestOwnerConnectionOverTLS(t *testing.T) {
 	e, c := newEdge(t), newNodes(t, 2)
 	secret, public, _, err := transit.NewAuthority(time.Hour)
 	if err != nil {

@@ -10,7 +10,7 @@ func TestSiteReceivesTheFirstReferrer(t *testing.T) {
 	e.mustLoad("", "waiting_room demo {\n protect /buy/*\n rate 200\n}\nrespond \"from={header.X-Wr-Referrer}\"")
 	const news = "https://news.example/a;b,c?q=%22x%22&r=1+2"
 	for name, c := range map[string]struct {
-		cookie    string // before the first request
+		cookie    string // referrer cookie before the first request
 		referrers []string
 		want      string
 	}{

@@ -14,7 +14,7 @@ import (
 	"ticketrush/caddymodule/internal/request"
 )
 
-// TestOneRoomOverSeveralHosts: a place that was got at one host counts at the other, and a host outside is told so.
+// A place from one host is valid at another host of cookie_domain, and hosts outside the domain are rejected.
 func TestOneRoomOverSeveralHosts(t *testing.T) {
 	e := newEdge(t)
 	port := e.http[strings.LastIndex(e.http, ":"):]
@@ -29,9 +29,9 @@ func TestOneRoomOverSeveralHosts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	e.kept()
+	e.waitForRoom()
 	jar, _ := cookiejar.New(nil)
-	// Names below localhost are this machine's everywhere but in Go's resolver.
+	// Go's resolver, unlike browsers, does not map subdomains of localhost to the loopback address.
 	dial := func(ctx context.Context, network, _ string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, network, "127.0.0.1"+port)
 	}
@@ -71,7 +71,7 @@ func TestOneRoomOverSeveralHosts(t *testing.T) {
 	}
 }
 
-// TestSecureCookieNames: a browser takes "__Host-" without a Domain only, and "__Secure-" with one.
+// Browsers accept the prefix "__Host-" only without a Domain attribute, so cookie_domain needs "__Secure-".
 func TestSecureCookieNames(t *testing.T) {
 	t.Parallel()
 	if n := newCookieNames("demo", ""); n.securePlace != "__Host-wr_demo_place" || n.securePass != "__Host-wr_demo_pass" {
@@ -92,8 +92,8 @@ func TestSecureCookieNames(t *testing.T) {
 	}
 }
 
-// TestJSONIsCheckedAsTheCaddyfileIs: what no Caddyfile can say is refused when it comes as JSON.
-func TestJSONIsCheckedAsTheCaddyfileIs(t *testing.T) {
+// Values that the Caddyfile parser rejects are also rejected in JSON.
+func TestJSONConfigIsValidated(t *testing.T) {
 	t.Parallel()
 	for want, h := range map[string]Handler{`mode "off"`: {Mode: "off"},
 		`cookie_domain "com"`: {Mode: modeShadow, CookieDomain: "com"}} {

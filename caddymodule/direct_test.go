@@ -13,11 +13,11 @@ var formHeaders = []string{"Content-Type", "application/x-www-form-urlencoded", 
 
 func TestFirstRequestsReachAQuietSite(t *testing.T) {
 	s := newAnySite(t, "rate 1000;queue when_full")
-	for want, send := range map[string]func(*fan) answer{
-		"GET /buy/?a=1 ":        func(f *fan) answer { return f.navigate("/buy/?a=1") },
-		"POST /buy/cart item=7": func(f *fan) answer { return f.do("POST", "/buy/cart", "item=7", formHeaders...) },
-		"GET /buy/api ":         func(f *fan) answer { return f.get("/buy/api") },
-		"PUT /buy/api {}":       func(f *fan) answer { return f.do("PUT", "/buy/api", "{}", "Expect", "100-continue") },
+	for want, send := range map[string]func(*fan) response{
+		"GET /buy/?a=1 ":        func(f *fan) response { return f.navigate("/buy/?a=1") },
+		"POST /buy/cart item=7": func(f *fan) response { return f.do("POST", "/buy/cart", "item=7", formHeaders...) },
+		"GET /buy/api ":         func(f *fan) response { return f.get("/buy/api") },
+		"PUT /buy/api {}":       func(f *fan) response { return f.do("PUT", "/buy/api", "{}", "Expect", "100-continue") },
 	} {
 		f := s.fan() // follows no redirect
 		first := send(f)
@@ -25,7 +25,7 @@ func TestFirstRequestsReachAQuietSite(t *testing.T) {
 			t.Fatalf("%s: %d %q %v", want, first.StatusCode, first.text, first.Header)
 		}
 		second, third := send(f), send(f)
-		for _, a := range []answer{first, second} {
+		for _, a := range []response{first, second} {
 			if a.Header.Get("Cache-Control") != "no-store, private" || a.Header.Get("Cdn-Cache-Control") != "" {
 				t.Errorf("%s: a response with cookies may be cached: %v", want, a.Header)
 			}
@@ -134,7 +134,7 @@ func TestPositionStaysWhenThePlaceSettles(t *testing.T) {
 
 func TestCopiedCookiesDoNotGetTheSession(t *testing.T) {
 	s := newAnySite(t, "rate 1000;queue when_full")
-	copied := func(name, value string) answer { return s.fan().do("GET", "/buy/", "", "Cookie", name+"="+value) }
+	copied := func(name, value string) response { return s.fan().do("GET", "/buy/", "", "Cookie", name+"="+value) }
 	bound := s.browser().do("POST", "/.wr/v1/demo/join", `{"key":"`+newBrowser(t).text+`"}`).json(t)
 	if a := wantSite(t, copied("wr_demo_place", bound["place"].(string))); a.Header.Get("Site-Tid") == bound["tid"] {
 		t.Error("the copy of a bound place got a pass with its visitor ID")

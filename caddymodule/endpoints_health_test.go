@@ -32,8 +32,8 @@ func TestLocalPassthroughWhileOwnerIsUnreachable(t *testing.T) {
 	wantSite(t, inside.get("/buy/"))
 	wantStatus(t, s.browser().get("/buy/"), http.StatusTooManyRequests)
 
-	change := func(action, reason string) answer {
-		return p.ops("POST", "/waiting_room/rooms/demo/"+action, `{"reason":"`+reason+`"}`)
+	change := func(action, reason string) response {
+		return p.callAdmin("POST", "/waiting_room/rooms/demo/"+action, `{"reason":"`+reason+`"}`)
 	}
 	wantStatus(t, change("enforce", "nothing to end"), http.StatusServiceUnavailable)
 	wantStatus(t, change("passthrough", strings.Repeat("x", 301)), http.StatusBadRequest)
@@ -66,7 +66,7 @@ func TestLocalPassthroughWhileOwnerIsUnreachable(t *testing.T) {
 	log := logFiles{e: p.edge, change: func(_ string, text []byte) []byte { entries += string(text); return text }}
 	p.until("the log has both periods", func() bool {
 		kinds := log.verify(openlog.KindEnforce, openlog.Options{}).Kinds
-		return kinds[openlog.KindPassthrough] == 2 && kinds[openlog.KindEnforce] == 3 // one is that of the whole room
+		return kinds[openlog.KindPassthrough] == 2 && kinds[openlog.KindEnforce] == 3 // includes the room-wide enforce
 	})
 	if !strings.Contains(entries, `"why":"second outage","edge":1,"since":"`) {
 		t.Errorf("the log does not name the edge and the time: %q", entries)

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestHandleErrorsSeesRefusals, and what it does not answer stays a problem document.
-func TestHandleErrorsSeesRefusals(t *testing.T) {
+// handle_errors can replace the room's rejections. Those that it does not handle remain problem documents.
+func TestHandleErrorsReceivesRejections(t *testing.T) {
 	e := newEdge(t)
 	e.mustLoad("", strings.Replace(shop, "file_server",
 		"respond /free \"{http.waiting_room.state} {http.vars.waiting_room.room}\"\nfile_server", 1)+`

@@ -24,9 +24,9 @@ import (
 	"ticketrush/room/host"
 )
 
-// A first request gives a place its rank, and no more. The place counts once its visitor comes back for it, and shows
-// what package botfilter asks for: in nine cases of ten nothing. Until then the place is open. Its token says so; the
-// edge stores nothing.
+// A first request only fixes the rank of a place. The place is unsettled (flag pass.Open), and is not counted in the
+// queue, until the client presents it again and meets the requirements of package botfilter, usually none. This state
+// is stored in the token, not at the edge.
 
 // Values of Handler.Filter.
 const (

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestProofInACaddyfile(t *testing.T) {
+func TestCaptchaConfiguration(t *testing.T) {
 	e := newEdge(t)
 	secret := e.write("captcha.secret", "the secret\n")
 	site := func(proof string) string { return "waiting_room demo {\nproof " + proof + "\n}" }
@@ -36,14 +36,14 @@ func TestVisitorGetsInWhileRecaptchaIsOverQuota(t *testing.T) {
 	}))
 	defer server.Close()
 	e := newEdge(t)
-	busy(e, "places 0 {\n private\n work 20\n}\nproof "+server.URL+"/recaptcha key secret")
+	loadBusyRoom(e, "places 0 {\n private\n work 20\n}\nproof "+server.URL+"/recaptcha key secret")
 	f := e.fan()
 	f.join()
 	place := f.do("POST", "/.wr/v1/demo/join", `{"captcha":"token"}`).json(t)
 	if place["settled"] != false {
 		t.Fatalf("an unverified token settled the place: %v", place)
 	}
-	if place = f.joinBy(solution(t, place["settle"].(map[string]any)["work"])); place["settled"] != true {
+	if place = f.joinWithWork(solveChallenge(t, place["settle"].(map[string]any)["work"])); place["settled"] != true {
 		t.Errorf("after the proof of work: %v", place)
 	}
 }

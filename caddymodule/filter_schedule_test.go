@@ -13,7 +13,7 @@ import (
 	"ticketrush/caddymodule/line"
 )
 
-// advanceOwnersClock returns a function that sets how far the owner's clock is ahead, and waits until the edge knows.
+// advanceOwnersClock returns a function that sets the offset of the owner's clock and waits until the edge has synced.
 func advanceOwnersClock(t *testing.T) func(*edge, time.Duration) {
 	var ahead atomic.Int64
 	line.OwnersNow = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
@@ -32,7 +32,7 @@ func (f *fan) joinVia(address, work string) (place, settle map[string]any) {
 	return place, settle
 }
 
-// joinAtOnceFrom joins n times at once from one address, and returns how many places count.
+// joinAtOnceFrom sends n concurrent joins from one address, and returns the number of settled places.
 func (e *edge) joinAtOnceFrom(address string, n int) int {
 	var counted atomic.Int64
 	var all sync.WaitGroup
@@ -51,7 +51,7 @@ func TestDelayedPlaceKeepsItsRankAndItsSolution(t *testing.T) {
 	advance := advanceOwnersClock(t)
 	e := newEdge(t)
 	e.mustLoad(trustLoopback, strings.Replace(shop, "max_active 3", "max_active 1\nplaces 32 {\n work 20\n}", 1))
-	e.ops("POST", "/waiting_room/rooms/demo/pause", `{"reason":"no place is quiet"}`)
+	e.callAdmin("POST", "/waiting_room/rooms/demo/pause", `{"reason":"no place is quiet"}`)
 	const address = "203.0.113.7"
 	e.joinAtOnceFrom(address, 120)
 	solver, waiter, mover := e.fan(), e.fan(), e.fan()
@@ -60,7 +60,7 @@ func TestDelayedPlaceKeepsItsRankAndItsSolution(t *testing.T) {
 	if delay < 600 || settle["wait_s"] != delay+45 {
 		t.Fatalf("the 121st place of an address: %v", first)
 	}
-	place, settle := solver.joinVia(address, solution(t, settle["work"]))
+	place, settle := solver.joinVia(address, solveChallenge(t, settle["work"]))
 	if settle == nil || settle["work"] != nil || settle["wait_s"] != settle["delay_s"] {
 		t.Fatalf("after the solution: %v", place)
 	}
@@ -115,14 +115,14 @@ func TestJoinReportsAWaitThatOutlastsTheLobby(t *testing.T) {
 	if settle["misses_draw"] != true || settle["delay_s"] != nil {
 		t.Fatalf("43 seconds before the lobby closes: %v", place)
 	}
-	if place, _ := f.joinVia("203.0.113.7", solution(t, settle["work"])); place["settled"] != true {
+	if place, _ := f.joinVia("203.0.113.7", solveChallenge(t, settle["work"])); place["settled"] != true {
 		t.Errorf("after the solution: %v", place)
 	}
 }
 
 func TestFirstRequestsDoNotDelayAnAddress(t *testing.T) {
 	e := newEdge(t)
-	busy(e, "places 32 {\n private\n}")
+	loadBusyRoom(e, "places 32 {\n private\n}")
 	for range 100 {
 		e.fan().navigate("/buy/")
 	}
@@ -140,9 +140,9 @@ func TestEmptyRoomLimitsAnAddress(t *testing.T) {
 		e.until("no visitor waits", func() bool { return e.room("waiting") == 0.0 })
 		counted += e.joinAtOnceFrom("203.0.113.7", 1)
 	}
-	// The quiet allowance, the free places, and one quiet place a second.
+	// The limit is the allowance of an empty room, plus the free places, plus one place per second.
 	if most := 2*32 + 1 + int(time.Since(began).Seconds()); counted > most {
-		t.Errorf("%d places count, want at most %d", counted, most)
+		t.Errorf("%d places are settled, want at most %d", counted, most)
 	}
 }
 

@@ -10,8 +10,8 @@ import (
 	"ticketrush/client/transit"
 )
 
-// TestSuspicionsOfOtherModules has rules read what the TLS handshake and other modules of Caddy say about a client.
-func TestSuspicionsOfOtherModules(t *testing.T) {
+// Suspect rules can match on the TLS handshake and on values from other Caddy modules.
+func TestSuspectRulesUseOtherModules(t *testing.T) {
 	e := newEdge(t)
 	secret, _, _, err := transit.NewAuthority(time.Hour)
 	if err != nil {
@@ -52,14 +52,14 @@ func TestSuspicionsOfOtherModules(t *testing.T) {
 		"a headless browser": {tls.VersionTLS13, "h2", "Mozilla/5.0 HeadlessChrome/156.0", "2"},
 	} {
 		f := e.fan()
-		f.client.Transport = agent{c.agent, &http.Transport{
+		f.client.Transport = userAgentTransport{c.agent, &http.Transport{
 			ForceAttemptHTTP2: c.protocol == "h2",
 			TLSClientConfig: &tls.Config{
 				MaxVersion: c.version, NextProtos: []string{c.protocol},
-				InsecureSkipVerify: true, // the certificate is this test's own
+				InsecureSkipVerify: true, // the test's own self-signed certificate
 			},
 		}}
-		e.until("the room is kept", func() bool { return f.join().StatusCode == http.StatusOK })
+		e.until("the room is ready", func() bool { return f.join().StatusCode == http.StatusOK })
 		f.enter()
 		if a := f.get("/buy/"); a.text != c.risk {
 			t.Errorf("%s: %d, risk %q, want %s", name, a.StatusCode, a.text, c.risk)
@@ -67,13 +67,13 @@ func TestSuspicionsOfOtherModules(t *testing.T) {
 	}
 }
 
-// agent names the client in each request.
-type agent struct {
+// userAgentTransport sets the User-Agent of each request.
+type userAgentTransport struct {
 	name string
 	http.RoundTripper
 }
 
-func (a agent) RoundTrip(r *http.Request) (*http.Response, error) {
+func (a userAgentTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	r = r.Clone(r.Context())
 	r.Header.Set("User-Agent", a.name)
 	return a.RoundTripper.RoundTrip(r)

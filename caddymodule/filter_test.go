@@ -17,25 +17,26 @@ import (
 	"ticketrush/caddymodule/line"
 )
 
-// busy is a room in which one person is inside and one waits, so that it is not quiet; more goes into its block.
-func busy(e *edge, more string) {
+// loadBusyRoom loads a room with one admitted and one waiting visitor, so that the bot filter applies. more is added to
+// the room's options.
+func loadBusyRoom(e *edge, more string) {
 	e.t.Helper()
 	e.mustLoad("", strings.Replace(shop, "max_active 3", "max_active 1\n\t\t"+more, 1))
 	e.fan().enter()
 	e.fan().join()
-	e.until("somebody waits", func() bool { return e.joined() == 2 && e.room("waiting") == 1.0 })
+	e.until("a visitor is waiting", func() bool { return e.joined() == 2 && e.room("waiting") == 1.0 })
 }
 
 func (e *edge) room(member string) any {
 	e.t.Helper()
-	return e.ops("GET", "/waiting_room/rooms/demo", "").json(e.t)[member]
+	return e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(e.t)[member]
 }
 
-// joined is how many places count.
+// joined returns the number of settled places.
 func (e *edge) joined() int { e.t.Helper(); return int(e.room("joined").(float64)) }
 
-// solution solves an ALTCHA challenge.
-func solution(t *testing.T, challenge any) string {
+// solveChallenge solves an ALTCHA proof of work.
+func solveChallenge(t *testing.T, challenge any) string {
 	t.Helper()
 	text, err := json.Marshal(challenge)
 	if err != nil {
@@ -66,15 +67,15 @@ func solution(t *testing.T, challenge any) string {
 	}
 }
 
-func (f *fan) joinBy(work string) map[string]any {
+func (f *fan) joinWithWork(work string) map[string]any {
 	f.t.Helper()
 	return f.do("POST", "/.wr/v1/demo/join", body(f.t, "work", work)).json(f.t)
 }
 
-// TestAPlaceCountsWhenItsOwnerComesBack: a flood of first requests leaves no trace in the line.
-func TestAPlaceCountsWhenItsOwnerComesBack(t *testing.T) {
+// A flood of first requests does not lengthen the queue.
+func TestPlaceSettlesOnSecondRequest(t *testing.T) {
 	e := newEdge(t)
-	busy(e, "")
+	loadBusyRoom(e, "")
 	for range 50 {
 		if a := e.fan().navigate("/buy/"); a.StatusCode != 202 {
 			t.Fatalf("a first request: %d", a.StatusCode)
@@ -84,66 +85,66 @@ func TestAPlaceCountsWhenItsOwnerComesBack(t *testing.T) {
 	f.navigate("/buy/")
 	first := f.cookie("wr_demo_pub")
 	if n := e.joined(); n != 2 {
-		t.Errorf("%d places count, 2 people came back", n)
+		t.Errorf("%d places are settled, want 2", n)
 	}
 	f.navigate("/buy/") // without JavaScript
-	e.until("who came back counts", func() bool { return e.joined() == 3 })
+	e.until("the returning visitor's place is settled", func() bool { return e.joined() == 3 })
 	if now := f.cookie("wr_demo_pub"); now != first {
 		t.Errorf("the place is %s, and was %s at the first request", now, first)
 	}
 	for range 3 {
 		f.navigate("/buy/")
 		if p := f.get("/.wr/v1/demo/place").json(t); p["settled"] != true || p["settle"] != nil {
-			t.Errorf("a place that counts: %v", p)
+			t.Errorf("a settled place: %v", p)
 		}
 	}
 	if n := e.joined(); n != 3 {
-		t.Errorf("%d places count after more requests of the same visitor", n)
+		t.Errorf("%d places are settled after more requests by the same visitor", n)
 	}
 }
 
-// TestACrowdedNetworkCalculatesOrWaits: beyond its free places one costs work or 45 seconds, for pages and for apps
-// that know nothing of it, and neither buys a second one.
-func TestACrowdedNetworkCalculatesOrWaits(t *testing.T) {
+// Beyond a network's free places, each place needs a proof of work or a wait of 45 seconds. The wait also works for
+// clients that are unaware of the filter, and a solution cannot be reused.
+func TestCrowdedNetworkNeedsWorkOrWait(t *testing.T) {
 	var ahead atomic.Int64
 	line.OwnersNow = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
 	t.Cleanup(func() { line.OwnersNow = time.Now })
 	e := newEdge(t)
-	busy(e, "places 1 {\n private\n work 20\n}")
-	e.fan().join() // the last free one; those that came while the room was quiet cost nothing
+	loadBusyRoom(e, "places 1 {\n private\n work 20\n}")
+	e.fan().join() // the last free place; joins into the empty room were not counted
 	page, app, plain := e.fan(), e.fan(), e.fan()
 	p := page.join().json(t)
 	if p["settled"] != false || p["settle"].(map[string]any)["wait_s"].(float64) < 44 || p["reference"] == nil {
 		t.Fatalf("beyond the free places: %v", p)
 	}
-	work := solution(t, p["settle"].(map[string]any)["work"])
-	if a := app.joinBy(work); a["settled"] != false {
-		t.Errorf("somebody else's work: %v", a)
+	work := solveChallenge(t, p["settle"].(map[string]any)["work"])
+	if a := app.joinWithWork(work); a["settled"] != false {
+		t.Errorf("another visitor's solution: %v", a)
 	}
 	if a := plain.navigate("/buy/"); !strings.Contains(a.text, "45 seconds") {
-		t.Errorf("without JavaScript nobody is told how long it takes: %s", a.text)
+		t.Errorf("the page without JavaScript does not show the wait: %s", a.text)
 	}
-	if a := page.joinBy(work); a["settled"] != true || a["rank"] != p["rank"] || a["tid"] != p["tid"] {
+	if a := page.joinWithWork(work); a["settled"] != true || a["rank"] != p["rank"] || a["tid"] != p["tid"] {
 		t.Errorf("after the work: %v, was %v", a, p)
 	}
 	for range 5 {
-		page.joinBy(work)
+		page.joinWithWork(work)
 		if a := app.claim().json(t); a["settled"] != false || a["settle"] == nil || a["state"] == "admitted" {
-			t.Errorf("a claim of an open place: %v", a)
+			t.Errorf("a claim with an unsettled place: %v", a)
 		}
 	}
-	e.until("the work has counted", func() bool { return e.joined() == 4 })
+	e.until("the solved place is settled", func() bool { return e.joined() == 4 })
 	ahead.Store(int64(46 * time.Second))
-	e.until("an app that goes on asking counts",
+	e.until("a polling app's place is settled",
 		func() bool { return app.get("/.wr/v1/demo/place").json(t)["settled"] == true })
 	plain.navigate("/buy/")
-	e.until("so does a browser without JavaScript", func() bool { return e.joined() == 6 })
+	e.until("the place of a browser without JavaScript is settled", func() bool { return e.joined() == 6 })
 }
 
-// TestOpsChangeTheFilter live, see what it does, and what a reference says.
-func TestOpsChangeTheFilter(t *testing.T) {
+// The admin API changes the filter without a reload, reports its effect, and explains support references.
+func TestAdminAPIChangesFilter(t *testing.T) {
 	e := newEdge(t)
-	busy(e, "places 0 {\n private\n}\n\t\tsuspect curl {\n header User-Agent curl*\n}")
+	loadBusyRoom(e, "places 0 {\n private\n}\n\t\tsuspect curl {\n header User-Agent curl*\n}")
 	f := e.fan()
 	p := f.do("POST", "/.wr/v1/demo/join", "{}", "User-Agent", "curl/8").json(t)
 	if p["settled"] != false {
@@ -151,18 +152,18 @@ func TestOpsChangeTheFilter(t *testing.T) {
 	}
 	look := func(query string) map[string]any {
 		t.Helper()
-		return e.ops("GET", "/waiting_room/rooms/demo/filter"+query, "").json(t)
+		return e.callAdmin("GET", "/waiting_room/rooms/demo/filter"+query, "").json(t)
 	}
 	if place := look("?place=" + p["reference"].(string))["place"].(map[string]any); place["rule"] != "curl" ||
 		!strings.Contains(place["why"].(string), "no free places left") {
-		t.Errorf("the reference %v says %v", p["reference"], place)
+		t.Errorf("the reference %v is explained as %v", p["reference"], place)
 	}
-	if a := e.ops("GET", "/waiting_room/rooms/demo/filter?place=nonsense", ""); a.StatusCode != 400 {
+	if a := e.callAdmin("GET", "/waiting_room/rooms/demo/filter?place=nonsense", ""); a.StatusCode != 400 {
 		t.Errorf("no reference: %d %s", a.StatusCode, a.text)
 	}
 	set := func(body string, want map[string]any) {
 		t.Helper()
-		if a := e.ops("POST", "/waiting_room/rooms/demo/filter", body); a.StatusCode != 200 {
+		if a := e.callAdmin("POST", "/waiting_room/rooms/demo/filter", body); a.StatusCode != 200 {
 			t.Fatalf("%s: %d %s", body, a.StatusCode, a.text)
 		}
 		got := look("")
@@ -174,31 +175,31 @@ func TestOpsChangeTheFilter(t *testing.T) {
 	}
 	set(`{"mode":"shadow","reason":"too strict"}`, map[string]any{"mode": "shadow", "free": 0.0, "accounts": "none"})
 	if a := e.fan().join().json(t); a["settled"] != true {
-		t.Errorf("in shadow somebody is asked: %v", a)
+		t.Errorf("a visitor is challenged in shadow mode: %v", a)
 	}
 	set(`{"mode":"on","free":50,"reason":"a school"}`, map[string]any{"mode": "on", "free": 50.0})
 	if a := e.fan().join().json(t); a["settled"] != true {
-		t.Errorf("with free places somebody is asked: %v", a)
+		t.Errorf("a visitor is challenged despite free places: %v", a)
 	}
 	if a := e.fan().do("POST", "/.wr/v1/demo/join", "{}", "User-Agent", "curl/8").json(t); a["settled"] != false {
-		t.Errorf("free places count for somebody suspect: %v", a)
+		t.Errorf("a suspect visitor got a free place: %v", a)
 	}
 	if n := look("")["networks"].([]any); len(n) != 1 || n[0].(map[string]any)["places"].(float64) < 2 {
 		t.Errorf("the networks: %v", n)
 	}
 	if got := look(""); got["open"].(float64) < 2 || got["places"].(map[string]any)["free"].(float64) < 1 ||
 		got["rules"].(map[string]any)["curl"] == nil {
-		t.Errorf("what became of places: %v", got)
+		t.Errorf("settled places by label: %v", got)
 	}
 	set(`{"reset":true,"reason":"as before"}`, map[string]any{"mode": "on", "free": 0.0})
-	e.kept()
+	e.waitForRoom()
 	e.mustLoad("", strings.Replace(shop, "max_active 3", "max_active 1\n\t\tfilter off", 1))
 	e.fan().navigate("/buy/")
-	e.until("with the filter off a first request counts", func() bool { return e.joined() == 5 })
+	e.until("with the filter off a first request settles", func() bool { return e.joined() == 5 })
 }
 
-// TestOnePlaceForEachAccount: with accounts required nobody counts without one, an account has one place on all its
-// devices, at the rank of the first request, and ops let everybody in when the site's login is down.
+// With required accounts, no place settles without an account. An account has one place across its devices, with the
+// rank of its first request. An operator can make accounts optional while the site's sign-in is down.
 func TestOnePlaceForEachAccount(t *testing.T) {
 	e := newEdge(t)
 	e.mustLoad("", strings.Replace(accountShop, "KEYS", siteKeysFile(t), 1))
@@ -224,24 +225,23 @@ func TestOnePlaceForEachAccount(t *testing.T) {
 			t.Errorf("on another device the account has %v, and here %v", again, place)
 		}
 	}
-	e.until("one place counts", func() bool { return e.joined() == 1 })
+	e.until("one place is settled", func() bool { return e.joined() == 1 })
 	if a := stranger.claim().json(t); a["settled"] != false {
 		t.Errorf("a claim without an account: %v", a)
 	}
-	e.ops("POST", "/waiting_room/rooms/demo/filter", `{"accounts":"optional","reason":"the login is down"}`)
+	e.callAdmin("POST", "/waiting_room/rooms/demo/filter", `{"accounts":"optional","reason":"the login is down"}`)
 	stranger.enter()
 
 	opens := "waiting_room demo {\n\t\topens " + time.Now().Add(time.Hour).UTC().Format(time.RFC3339)
 	e.mustLoad("", strings.NewReplacer("KEYS", siteKeysFile(t), "waiting_room demo {", opens).Replace(accountShop))
-	e.ops("POST", "/waiting_room/rooms/demo/filter", `{"reset":true,"reason":"the login works"}`)
+	e.callAdmin("POST", "/waiting_room/rooms/demo/filter", `{"reset":true,"reason":"the login works"}`)
 	if a := e.fan().navigate("/buy/"); !strings.Contains(a.text, "Sign in to join") {
 		t.Errorf("the page of the lobby does not lead to the login: %s", a.text)
 	}
 }
 
-// TestFreePlacesForThoseWhoComeAtOnce: joins in the lobby wait for the owner's word, and many of one network wait
-// together. They get its free places once.
-func TestFreePlacesForThoseWhoComeAtOnce(t *testing.T) {
+// Lobby joins block on the owner, so many from one network overlap. Together they must not exceed its free places.
+func TestConcurrentJoinsRespectFreePlaces(t *testing.T) {
 	e := newEdge(t)
 	opens := time.Now().Add(time.Hour).UTC().Format(time.RFC3339)
 	e.mustLoad("", strings.Replace(shop, "max_active 3", "max_active 1\nopens "+opens+"\nplaces 4 {\n private\n}", 1))
@@ -257,18 +257,17 @@ func TestFreePlacesForThoseWhoComeAtOnce(t *testing.T) {
 	}
 	all.Wait()
 	if n := counted.Load(); n != 4 {
-		t.Errorf("%d places count, 4 are free", n)
+		t.Errorf("%d places are settled, want the 4 free places", n)
 	}
 }
 
-// TestAReplayedPlaceCountsOnce: whoever keeps the token of the first request, in an old tab or on purpose, neither pays
-// twice nor uses up the free places of others in the network.
-func TestAReplayedPlaceCountsOnce(t *testing.T) {
+// Replaying the token of a first request needs no second proof of work, and does not use up the network's free places.
+func TestReplayedPlaceIsCountedOnce(t *testing.T) {
 	e := newEdge(t)
-	busy(e, "places 3 {\n private\n}")
+	loadBusyRoom(e, "places 3 {\n private\n}")
 	places := func() (sum float64) {
 		t.Helper()
-		for _, n := range e.ops("GET", "/waiting_room/rooms/demo/filter", "").json(t)["networks"].([]any) {
+		for _, n := range e.callAdmin("GET", "/waiting_room/rooms/demo/filter", "").json(t)["networks"].([]any) {
 			sum += n.(map[string]any)["places"].(float64)
 		}
 		return sum
@@ -280,11 +279,11 @@ func TestAReplayedPlaceCountsOnce(t *testing.T) {
 	for range 10 {
 		p := e.fan().do("POST", "/.wr/v1/demo/join", "{}", "Authorization", "WaitingRoom "+first).json(t)
 		if p["settled"] != true {
-			t.Fatalf("a place that counts is asked for more: %v", p)
+			t.Fatalf("a settled place is challenged again: %v", p)
 		}
 	}
 	if n := places(); n != before+1 {
 		t.Errorf("one place is counted %v times in its network", n-before)
 	}
-	e.until("it counts in the line", func() bool { return e.joined() == 3 })
+	e.until("the place is counted in the queue", func() bool { return e.joined() == 3 })
 }

@@ -23,8 +23,8 @@ import (
 	"ticketrush/room"
 )
 
-// FuzzCaddyfile: whatever stands in the block of a room, it is refused with an error that says where, or becomes the
-// same JSON each time, which Caddy can read, and whose settings are valid or refused.
+// FuzzCaddyfile checks that any room block either fails with an error that has a position, or adapts deterministically
+// to JSON that Caddy can read. Settings that pass validation must produce a room.
 func FuzzCaddyfile(f *testing.F) {
 	for _, block := range []string{
 		"protect /buy/*\nrate 100", "rate auto 20 200\nlatency 800ms",
@@ -40,26 +40,26 @@ func FuzzCaddyfile(f *testing.F) {
 	adapter := caddyconfig.GetAdapter("caddyfile")
 	f.Fuzz(func(t *testing.T, block string) {
 		if strings.Contains(block, "import") || len(block) > 4<<10 {
-			t.Skip() // that reads other files
+			t.Skip() // would read other files
 		}
 		text := []byte("example.com {\n@staff header X-Staff yes\nwaiting_room demo {\n" + block + "\n}\n}\n")
 		out, _, err := adapter.Adapt(text, map[string]any{"filename": "Caddyfile"})
 		if err != nil {
-			// What stands behind a brace that closes the block is not the room's; of a heredoc Caddy itself says the line.
+			// Text after an early closing brace is outside the room's block, and Caddy reports heredoc lines itself.
 			if !strings.ContainsAny(block, "}") && !strings.Contains(err.Error(), "Caddyfile:") &&
 				!strings.Contains(err.Error(), " on line #") {
-				t.Errorf("%q: the error does not say where: %v", block, err)
+				t.Errorf("%q: the error has no position: %v", block, err)
 			}
 			return
 		}
 		if again, _, err := adapter.Adapt(text, map[string]any{"filename": "Caddyfile"}); err != nil ||
 			!bytes.Equal(out, again) {
-			t.Errorf("%q becomes another thing the second time: %v", block, err)
+			t.Errorf("%q adapts differently the second time: %v", block, err)
 		}
 		for _, h := range roomsIn(t, out) {
 			if set, _ := h.settings(); set.Validate() == nil {
 				if _, err := room.New(set, time.Date(2026, 12, 1, 9, 0, 0, 0, time.UTC)); err != nil {
-					t.Errorf("%q: settings that are valid make no room: %v", block, err)
+					t.Errorf("%q: valid settings do not produce a room: %v", block, err)
 				}
 			}
 			_ = h.Validate()
@@ -67,7 +67,7 @@ func FuzzCaddyfile(f *testing.F) {
 	})
 }
 
-// roomsIn finds the waiting rooms of a configuration.
+// roomsIn returns the waiting-room handlers in a JSON configuration.
 func roomsIn(t *testing.T, config []byte) (all []*Handler) {
 	t.Helper()
 	var tree any
@@ -101,8 +101,7 @@ func roomsIn(t *testing.T, config []byte) (all []*Handler) {
 	return all
 }
 
-// FuzzAdmin: whatever ops send, it is carried out, or answered with 4xx and what is wrong, and then nothing has
-// changed.
+// FuzzAdmin checks that any admin request either succeeds, or fails with a 4xx error and leaves the room unchanged.
 func FuzzAdmin(f *testing.F) {
 	for _, seed := range [][3]string{
 		{"POST", "demo/pause", `{"reason":"x"}`}, {"POST", "demo/resume", ""}, {"POST", "demo/rate", `{"rate":1e308}`},
@@ -158,7 +157,7 @@ func FuzzAdmin(f *testing.F) {
 			t.Errorf("%s %s %q: %v", method, path, body, err)
 		}
 		if !reflect.DeepEqual(before, after) {
-			t.Errorf("%s %s %q is refused, and the room has changed from %+v to %+v", method, path, body, before, after)
+			t.Errorf("%s %s %q was rejected, but the room changed from %+v to %+v", method, path, body, before, after)
 		}
 	})
 }

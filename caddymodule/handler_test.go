@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestMatcherSaysWhoNeedsAPass: the room's own addresses work whatever it is.
-func TestMatcherSaysWhoNeedsAPass(t *testing.T) {
+// The directive's matcher selects the protected requests, and never hides the room's endpoints.
+func TestMatcherSelectsProtectedRequests(t *testing.T) {
 	e := newEdge(t)
 	e.write("site/Shop/index.html", "another shop")
 	for name, c := range map[string]struct{ site, home string }{
@@ -21,26 +21,26 @@ func TestMatcherSaysWhoNeedsAPass(t *testing.T) {
 	} {
 		e.mustLoad("", c.site+"\nroot * DIR/site\nfile_server")
 		if a := e.fan().navigate("/buy/"); a.StatusCode != 202 && a.StatusCode != 303 {
-			t.Errorf("%s: a visitor without a pass is answered %d", name, a.StatusCode)
+			t.Errorf("%s: status %d without a pass", name, a.StatusCode)
 		}
 		if a := e.fan().get("/"); a.StatusCode != 200 || !strings.Contains(a.text, "front page") {
-			t.Errorf("%s: the front page is answered %d", name, a.StatusCode)
+			t.Errorf("%s: status %d for the front page", name, a.StatusCode)
 		}
 		v := e.fan()
 		if passed := v.enter(); passed["return"] != c.home {
 			t.Errorf("%s: a pass leads to %v, want %s", name, passed["return"], c.home)
 		}
 		if a := v.get("/buy/"); a.StatusCode != 200 || a.text != "the shop" {
-			t.Errorf("%s: somebody inside is answered %d", name, a.StatusCode)
+			t.Errorf("%s: status %d with a pass", name, a.StatusCode)
 		}
 		if a := e.fan().do("GET", "/buy/", "", "X-Staff", "yes"); strings.Contains(c.site, "Staff") != (a.StatusCode == 200) {
-			t.Errorf("%s: staff is answered %d", name, a.StatusCode)
+			t.Errorf("%s: status %d for staff", name, a.StatusCode)
 		}
 	}
 }
 
-// TestAPageWithoutItsFilesIsRefused names the remedy.
-func TestAPageWithoutItsFilesIsRefused(t *testing.T) {
+// A configuration that hides the room's endpoints is rejected with an error that shows the fix.
+func TestUnreachableEndpointsAreRejected(t *testing.T) {
 	e := newEdge(t)
 	e.mustLoad("", shop)
 	for _, site := range []string{
@@ -55,6 +55,6 @@ func TestAPageWithoutItsFilesIsRefused(t *testing.T) {
 		}
 	}
 	if a := e.fan().join(); a.StatusCode != 200 {
-		t.Errorf("after configurations that were refused the room answers %d", a.StatusCode)
+		t.Errorf("after the rejected configurations, join returns %d", a.StatusCode)
 	}
 }

@@ -24,8 +24,8 @@ import (
 
 const form = "application/x-www-form-urlencoded"
 
-// offer asks for a code as a page does: with the challenge of the first answer signed.
-func (f *fan) offer(b browser) answer {
+// offer requests a handover code as the page does, signing the challenge from the first response.
+func (f *fan) offer(b browser) response {
 	f.t.Helper()
 	a := f.do("POST", "/.wr/v1/demo/offer", `{"return":"/buy/"}`)
 	if challenge, ok := a.json(f.t)["challenge"].(string); ok {
@@ -35,13 +35,13 @@ func (f *fan) offer(b browser) answer {
 	return a
 }
 
-func (f *fan) take(code string, b browser) answer {
+func (f *fan) takeOver(code string, b browser) response {
 	f.t.Helper()
 	return f.do("POST", "/.wr/v1/demo/handover", body(f.t, "code", code, "key", b.text))
 }
 
-// proven claims with a signed challenge.
-func (f *fan) proven(b browser) answer {
+// signedClaim claims with a signed challenge.
+func (f *fan) signedClaim(b browser) response {
 	f.t.Helper()
 	challenge, _ := f.claim().json(f.t)["challenge"].(string)
 	return f.claimWith(b.text, challenge, b.sign(claimPrefix+challenge))
@@ -60,9 +60,8 @@ func body(t testing.TB, pairs ...string) string {
 	return string(text)
 }
 
-// TestAPlaceMovesToAnotherDevice takes a bound place from a phone to a laptop and back, over a restart of the lone
-// edge.
-func TestAPlaceMovesToAnotherDevice(t *testing.T) {
+// A bound place moves from a phone to a laptop and back, across a restart of a standalone edge.
+func TestHandoverToAnotherDevice(t *testing.T) {
 	e := newEdge(t)
 	closed := strings.Replace(shop, "rate 200",
 		"rate 200\n\t\topens "+time.Now().Add(-time.Minute).UTC().Format(time.RFC3339), 1)
@@ -74,22 +73,23 @@ func TestAPlaceMovesToAnotherDevice(t *testing.T) {
 	out := offered.json(t)
 	code, _ := out["code"].(string)
 	if picture, _ := out["qr"].(string); !strings.HasPrefix(picture, "data:image/png;base64,") {
-		t.Errorf("the link's picture: %q", picture)
+		t.Errorf("the link's QR code: %q", picture)
 	}
 	if offered.StatusCode != 200 || len(code) != 11 || out["expires_in_s"] != 300.0 ||
 		out["link"] != e.http+"/buy/#place="+code {
 		t.Fatalf("offer: %d %s", offered.StatusCode, offered.text)
 	}
-	look := func() answer { return phone.do("POST", "/.wr/v1/demo/offer", body(t, "code", code)) }
+	look := func() response { return phone.do("POST", "/.wr/v1/demo/offer", body(t, "code", code)) }
 	if a := look(); a.StatusCode != 200 || a.json(t)["code"] != code {
-		t.Errorf("whether it still waits: %d %s", a.StatusCode, a.text)
+		t.Errorf("checking the pending offer: %d %s", a.StatusCode, a.text)
 	}
 	if err := caddy.Stop(); err != nil {
 		t.Fatal(err)
 	}
 	e.mustLoad("", closed)
-	// As somebody types it.
-	taken := laptop.take(" "+strings.ToLower(strings.ReplaceAll(strings.ReplaceAll(code, "0", "o"), "1", "l"))+" ", other)
+	// Codes are accepted in lower case, with spaces and with look-alike letters.
+	taken := laptop.takeOver(" "+strings.ToLower(strings.ReplaceAll(strings.ReplaceAll(code, "0", "o"), "1", "l"))+" ",
+		other)
 	got := taken.json(t)
 	if taken.StatusCode != 200 || got["tid"] != place["tid"] || got["rank"] != place["rank"] ||
 		got["class"] != place["class"] || got["bound"] != true {
@@ -97,62 +97,62 @@ func TestAPlaceMovesToAnotherDevice(t *testing.T) {
 	}
 	if got["tid"] == before["tid"] || laptop.get("/.wr/v1/demo/place").json(t)["tid"] != place["tid"] ||
 		laptop.joinWith(other).json(t)["tid"] != place["tid"] {
-		t.Error("the laptop has not the place that it took")
+		t.Error("the laptop does not have the place that it took over")
 	}
 	if err := caddy.Stop(); err != nil {
 		t.Fatal(err)
 	}
 	e.mustLoad("", closed)
-	wants(t, "the phone looks", look(), 403, "place-moved")
-	wants(t, "the phone claims", phone.proven(own), 403, "place-moved")
+	wantProblem(t, "the phone checks its offer", look(), 403, "place-moved")
+	wantProblem(t, "the phone claims", phone.signedClaim(own), 403, "place-moved")
 	phone.joinWith(own)
-	wants(t, "the phone has joined again", phone.proven(own), 403, "place-moved")
-	wants(t, "the phone offers", phone.offer(own), 403, "place-moved")
+	wantProblem(t, "the phone has joined again", phone.signedClaim(own), 403, "place-moved")
+	wantProblem(t, "the phone offers", phone.offer(own), 403, "place-moved")
 	forgetful := e.fan()
 	if p := forgetful.joinWith(own).json(t); p["tid"] != place["tid"] {
 		t.Fatalf("the phone's key gives %v", p)
 	}
-	wants(t, "the phone without its cookie", forgetful.proven(own), 403, "place-moved")
-	wants(t, "somebody else with the same code", e.fan().take(code, newBrowser(t)), 403, "handover-code")
-	if again := laptop.take(code, other); again.StatusCode != 200 || again.json(t)["place"] == "" ||
+	wantProblem(t, "the phone without its cookie", forgetful.signedClaim(own), 403, "place-moved")
+	wantProblem(t, "another visitor with the same code", e.fan().takeOver(code, newBrowser(t)), 403, "handover-code")
+	if again := laptop.takeOver(code, other); again.StatusCode != 200 || again.json(t)["place"] == "" ||
 		again.json(t)["tid"] != place["tid"] {
-		t.Errorf("the answer was lost, and the laptop asks again: %d %s", again.StatusCode, again.text)
+		t.Errorf("the laptop retries after a lost response: %d %s", again.StatusCode, again.text)
 	}
 
-	// And back: the code of the laptop, used by the phone.
+	// Move the place back to the phone.
 	back := laptop.offer(other).json(t)["code"].(string)
-	if p := phone.take(back, own).json(t); p["tid"] != place["tid"] || p["rank"] != place["rank"] {
+	if p := phone.takeOver(back, own).json(t); p["tid"] != place["tid"] || p["rank"] != place["rank"] {
 		t.Fatalf("taken back: %v", p)
 	}
-	wants(t, "the laptop claims", laptop.proven(other), 403, "place-moved")
-	e.until("the phone is inside", func() bool { return phone.proven(own).StatusCode == http.StatusCreated })
-	wants(t, "somebody inside offers", phone.offer(own), 409, "place-inside")
-	wants(t, "the laptop claims the phone's pass", laptop.proven(other), 403, "place-moved")
+	wantProblem(t, "the laptop claims", laptop.signedClaim(other), 403, "place-moved")
+	e.until("the phone is inside", func() bool { return phone.signedClaim(own).StatusCode == http.StatusCreated })
+	wantProblem(t, "an admitted visitor offers", phone.offer(own), 409, "place-inside")
+	wantProblem(t, "the laptop claims the phone's pass", laptop.signedClaim(other), 403, "place-moved")
 	third := e.fan()
 	b := newBrowser(t)
 	third.joinWith(b)
-	wants(t, "somebody inside takes over", phone.take(third.offer(b).json(t)["code"].(string), own), 409, "place-inside")
-	if text := e.ops("GET", "/metrics", "").text; !strings.Contains(text,
+	wantProblem(t,
+		"an admitted visitor takes over", phone.takeOver(third.offer(b).json(t)["code"].(string), own), 409, "place-inside")
+	if text := e.callAdmin("GET", "/metrics", "").text; !strings.Contains(text,
 		`ticketrush_room_handovers_total{result="taken",room="demo"}`) {
-		t.Error("the metrics do not count what was taken over")
+		t.Error("the metrics do not count the handover")
 	}
 }
 
-// TestAMovedPlaceOutlivesACrash copies the storage at once after each answer, as a crash of a lone edge would leave it,
-// and reads the room from the copy.
-func TestAMovedPlaceOutlivesACrash(t *testing.T) {
+// Each step of a handover is durable when its response arrives: it can be recovered from a copy of the storage.
+func TestHandoverSurvivesCrash(t *testing.T) {
 	e := newEdge(t)
 	e.mustLoad("", shop)
 	crashed := func(name string) *room.Room {
 		t.Helper()
-		_, r, _ := e.crashed(name)
+		_, r, _ := e.recoverFromCopy(name)
 		return r
 	}
 	phone, own, laptop, other := e.fan(), newBrowser(t), e.fan(), newBrowser(t)
 	place := phone.joinWith(own).json(t)
 	code := phone.offer(own).json(t)["code"].(string)
 	waits := crashed("one")
-	if p := laptop.take(code, other).json(t); p["tid"] != place["tid"] {
+	if p := laptop.takeOver(code, other).json(t); p["tid"] != place["tid"] {
 		t.Fatalf("taken over: %v", p)
 	}
 	moved := crashed("two")
@@ -171,40 +171,43 @@ func TestAMovedPlaceOutlivesACrash(t *testing.T) {
 	}
 }
 
-// snapshotOf stores what a room begins with, and gives its state.
+// snapshotOf returns the state that the room would store as a snapshot.
 func snapshotOf(r *room.Room) (room.State, error) {
 	r.Take(time.Now())
 	r.Stored()
 	return r.Snapshot()
 }
 
-// TestAPlaceIsOfferedByItsBearerAlone tries what somebody can who has a copy of the cookie.
-func TestAPlaceIsOfferedByItsBearerAlone(t *testing.T) {
+// A copy of a bound place's cookie is not enough to offer the place.
+func TestOfferRequiresDeviceSignature(t *testing.T) {
 	e := newEdge(t)
 	e.mustLoad("", shop)
 	ada, own, thief := e.fan(), newBrowser(t), newBrowser(t)
 	place := ada.joinWith(own).json(t)["place"].(string)
 	bob := e.fan()
 	bob.setCookie("wr_demo_place", place)
-	wants(t, "no proof", bob.do("POST", "/.wr/v1/demo/offer", "{}"), 401, "proof-required")
-	wants(t, "another key", bob.offer(thief), 403, "place-of-another-browser")
+	wantProblem(t, "no proof", bob.do("POST", "/.wr/v1/demo/offer", "{}"), 401, "proof-required")
+	wantProblem(t, "another key", bob.offer(thief), 403, "place-of-another-browser")
 	challenge := bob.claim().json(t)["challenge"].(string)
 	for what, signature := range map[string]string{"another's signature": thief.sign(offerPrefix + challenge),
 		"that of a claim": own.sign(claimPrefix + challenge)} {
-		wants(t, what, bob.do("POST", "/.wr/v1/demo/offer", body(t, "key", own.text, "challenge", challenge, "signature",
-			signature)), 403, "proof-invalid")
+		wantProblem(t, what, bob.do("POST", "/.wr/v1/demo/offer",
+			body(t, "key", own.text, "challenge", challenge, "signature",
+				signature)), 403, "proof-invalid")
 	}
-	wants(t, "an offer's signature for a claim", bob.claimWith(own.text, challenge, own.sign(offerPrefix+challenge)), 403,
+	wantProblem(t, "an offer's signature for a claim",
+		bob.claimWith(own.text, challenge, own.sign(offerPrefix+challenge)), 403,
 		"proof-invalid")
 	code := ada.offer(own).json(t)["code"].(string)
-	wants(t, "nobody's", e.fan().do("POST", "/.wr/v1/demo/offer", "{}"), 401, "no-place")
+	wantProblem(t, "nobody's", e.fan().do("POST", "/.wr/v1/demo/offer", "{}"), 401, "no-place")
 	stranger := e.fan()
 	stranger.joinWith(thief)
-	wants(t, "another's code looked at", stranger.do("POST", "/.wr/v1/demo/offer", body(t, "code", code)), 403,
+	wantProblem(t,
+		"checking another visitor's code", stranger.do("POST", "/.wr/v1/demo/offer", body(t, "code", code)), 403,
 		"handover-code")
 }
 
-// TestWrongHandoverCodes: each is refused for the same typed reason, and costs nobody their place.
+// All invalid codes get the same problem type, and neither visitor loses a place.
 func TestWrongHandoverCodes(t *testing.T) {
 	e := newEdge(t)
 	e.mustLoad("", shop+"\n\twaiting_room other {\n\t\tprotect /other/*\n\t}\n")
@@ -225,28 +228,29 @@ func TestWrongHandoverCodes(t *testing.T) {
 		"an access code": "0000-0000-0000-0000", "no letters": strings.Repeat("ü", 5),
 		"huge": strings.Repeat("0", 3000), "negative": "-----------",
 	} {
-		wants(t, what, bob.take(code, b), 403, "handover-code")
+		wantProblem(t, what, bob.takeOver(code, b), 403, "handover-code")
 	}
-	wants(t, "a bad key", bob.do("POST", "/.wr/v1/demo/handover", body(t, "code", second, "key", "x")), 400, "invalid")
-	wants(t, "no JSON", bob.do("POST", "/.wr/v1/demo/handover", "code"), 400, "invalid")
-	wants(t, "of another site", bob.do("POST", "/.wr/v1/demo/handover", body(t, "code", second, "key", b.text),
+	wantProblem(t, "a bad key", bob.do("POST", "/.wr/v1/demo/handover", body(t, "code", second, "key", "x")), 400,
+		"invalid")
+	wantProblem(t, "no JSON", bob.do("POST", "/.wr/v1/demo/handover", "code"), 400, "invalid")
+	wantProblem(t, "of another site", bob.do("POST", "/.wr/v1/demo/handover", body(t, "code", second, "key", b.text),
 		"Sec-Fetch-Site", "cross-site"), 403, "cross-origin")
 	if p := bob.get("/.wr/v1/demo/place").json(t); p["tid"] != mine["tid"] {
 		t.Errorf("bob's place is gone: %v", p)
 	}
-	if p := bob.take(second, b).json(t); p["tid"] != place["tid"] {
-		t.Errorf("the right one: %v", p)
+	if p := bob.takeOver(second, b).json(t); p["tid"] != place["tid"] {
+		t.Errorf("the correct code: %v", p)
 	}
 	carl, c := e.fan(), newBrowser(t)
 	carl.joinWith(c)
 	old := carl.offer(c).json(t)["code"].(string)
-	e.ops("POST", "/waiting_room/rooms/demo/edition", `{"reason":"anew"}`)
+	e.callAdmin("POST", "/waiting_room/rooms/demo/edition", `{"reason":"anew"}`)
 	e.until("the edition is known", func() bool { return carl.get("/.wr/v1/demo/place").StatusCode == 401 })
-	wants(t, "of the edition before", bob.take(old, b), 403, "handover-code")
+	wantProblem(t, "of the edition before", bob.takeOver(old, b), 403, "handover-code")
 }
 
-// TestGuessingIsSlow: more wrong codes than may be are not looked at, and the right one has to wait with them.
-func TestGuessingIsSlow(t *testing.T) {
+// After too many wrong codes, all codes are rejected for a while, including the correct one.
+func TestHandoverCodesAreRateLimited(t *testing.T) {
 	e := newEdge(t)
 	e.mustLoad("", shop)
 	ada, own := e.fan(), newBrowser(t)
@@ -260,27 +264,27 @@ func TestGuessingIsSlow(t *testing.T) {
 	codes := value.(*line.Keeper).Keys().HandoverCodes("demo", 1)
 	bob, b := e.fan(), newBrowser(t)
 	busy := false
-	for n := 0; n < 10_000 && !busy; n++ { // as somebody guesses who knows the key, so that each guess reaches the owner
-		a := bob.take(codes.New().String(), b)
+	for n := 0; n < 10_000 && !busy; n++ { // the guesses have valid checksums, so each reaches the owner
+		a := bob.takeOver(codes.New().String(), b)
 		busy = a.json(t)["type"] == "/problems/handover-busy"
 		if busy && (a.StatusCode != 503 || a.Header.Get("Retry-After") != "5") || !busy && a.StatusCode != 403 {
 			t.Fatalf("guess %d: %d %s", n, a.StatusCode, a.text)
 		}
 	}
 	if !busy {
-		t.Fatal("nobody slows guesses down")
+		t.Fatal("guesses are not rate limited")
 	}
-	e.until("the right code is looked at again", func() bool { return bob.take(code, b).StatusCode == 200 })
+	e.until("the correct code is accepted again", func() bool { return bob.takeOver(code, b).StatusCode == 200 })
 }
 
-// TestAPlaceMovesWithoutJavaScript goes by forms alone, and is told by the page.
-func TestAPlaceMovesWithoutJavaScript(t *testing.T) {
+// A handover works with forms alone, and the page reports each outcome.
+func TestHandoverWithoutJavaScript(t *testing.T) {
 	e := newEdge(t)
 	e.mustLoad("", strings.Replace(shop, "max_active 3", "max_active 1", 1))
 	in := e.fan()
 	in.enter()
 	phone, laptop := e.fan(), e.fan()
-	post := func(f *fan, path, body string) answer {
+	post := func(f *fan, path, body string) response {
 		return f.do("POST", "/.wr/v1/demo/"+path, body, "Content-Type", form, "Accept", "text/html")
 	}
 	if a := phone.navigate("/buy/"); !strings.Contains(a.text, `action="/.wr/v1/demo/offer"`) ||
@@ -311,7 +315,7 @@ func TestAPlaceMovesWithoutJavaScript(t *testing.T) {
 		strings.Contains(a.text, "http-equiv") {
 		t.Errorf("the phone offers again: %s", a.text)
 	}
-	// Neither leaving nor claiming on the phone touches the laptop's pass.
+	// Neither leaving nor claiming on the phone affects the laptop's pass.
 	in.do("POST", "/.wr/v1/demo/leave", "{}")
 	e.until("the laptop is inside", func() bool { return laptop.navigate("/buy/").StatusCode == 303 })
 	if a := phone.navigate("/buy/"); !strings.Contains(a.text, "This place is on another device now") {
@@ -322,24 +326,24 @@ func TestAPlaceMovesWithoutJavaScript(t *testing.T) {
 	}
 	post(phone, "leave", "")
 	if a := laptop.do("POST", "/.wr/v1/demo/renew", "{}"); a.StatusCode != 200 {
-		t.Errorf("the phone has put the laptop out: %d %s", a.StatusCode, a.text)
+		t.Errorf("the phone ended the laptop's session: %d %s", a.StatusCode, a.text)
 	}
 }
 
-// TestAPlaceOfTheLobbyMoves is offered in the lobby and taken after the draw: it is the one that was drawn.
-func TestAPlaceOfTheLobbyMoves(t *testing.T) {
+// A place that is offered in the lobby and taken over after the draw keeps its drawn rank.
+func TestHandoverOfLobbyPlace(t *testing.T) {
 	e := newEdge(t)
-	e.mustLoad("", opening(shop, time.Hour))
+	e.mustLoad("", withOpening(shop, time.Hour))
 	phone, own, laptop, other := e.fan(), newBrowser(t), e.fan(), newBrowser(t)
 	place := phone.joinWith(own).json(t)
 	code, ok := phone.offer(own).json(t)["code"].(string)
 	if !ok || place["in_draw"] != true {
 		t.Fatalf("in the lobby: %v %q", place, code)
 	}
-	e.mustLoad("", opening(shop, 6*time.Second))
+	e.mustLoad("", withOpening(shop, 6*time.Second))
 	e.until("the draw is done", func() bool { return phone.get("/.wr/v1/demo/place").json(t)["rank"] != "0" })
 	rank := phone.get("/.wr/v1/demo/place").json(t)["rank"]
-	if p := laptop.take(code, other).json(t); p["tid"] != place["tid"] || p["rank"] != rank || p["class"] != 1.0 {
+	if p := laptop.takeOver(code, other).json(t); p["tid"] != place["tid"] || p["rank"] != rank || p["class"] != 1.0 {
 		t.Fatalf("taken over: %v, want rank %v", p, rank)
 	}
 	receipt, err := draw.ParseReceipt([]byte(laptop.get("/.wr/v1/demo/receipt").text))
@@ -347,12 +351,12 @@ func TestAPlaceOfTheLobbyMoves(t *testing.T) {
 		strconv.FormatUint(receipt.Rank, 10) != rank {
 		t.Errorf("the laptop's receipt: %+v, %v", receipt, err)
 	}
-	e.until("the laptop is inside", func() bool { return laptop.proven(other).StatusCode == http.StatusCreated })
-	wants(t, "the phone", phone.proven(own), 403, "place-moved")
+	e.until("the laptop is inside", func() bool { return laptop.signedClaim(other).StatusCode == http.StatusCreated })
+	wantProblem(t, "the phone", phone.signedClaim(own), 403, "place-moved")
 }
 
-// TestAPlaceMovesBetweenEdges: the room's owner is asked, whichever edge it is.
-func TestAPlaceMovesBetweenEdges(t *testing.T) {
+// A code issued at one edge can be redeemed at another, because the room's owner holds the offer.
+func TestHandoverAcrossEdges(t *testing.T) {
 	p := newPair(t)
 	phone, laptop, own, other := p.a.fan(), p.b.fan(), newBrowser(t), newBrowser(t)
 	var place map[string]any
@@ -362,19 +366,19 @@ func TestAPlaceMovesBetweenEdges(t *testing.T) {
 		return a.StatusCode == http.StatusOK
 	})
 	code := phone.offer(own).json(t)["code"].(string)
-	wants(t, "a mistyped one", laptop.take("00000-00000", other), 403, "handover-code")
-	if got := laptop.take(code, other).json(t); got["tid"] != place["tid"] || got["rank"] != place["rank"] {
+	wantProblem(t, "a mistyped code", laptop.takeOver("00000-00000", other), 403, "handover-code")
+	if got := laptop.takeOver(code, other).json(t); got["tid"] != place["tid"] || got["rank"] != place["rank"] {
 		t.Fatalf("taken over at the other edge: %v, it was %v", got, place)
 	}
-	wants(t, "used again, here", phone.take(code, newBrowser(t)), 403, "handover-code")
-	wants(t, "the phone", phone.proven(own), 403, "place-moved")
-	p.b.until("the laptop is inside", func() bool { return laptop.proven(other).StatusCode == http.StatusCreated })
-	wants(t, "the phone claims the pass", phone.proven(own), 403, "place-moved")
-	wants(t, "the laptop offers", laptop.offer(other), 409, "place-inside")
+	wantProblem(t, "used again, here", phone.takeOver(code, newBrowser(t)), 403, "handover-code")
+	wantProblem(t, "the phone", phone.signedClaim(own), 403, "place-moved")
+	p.b.until("the laptop is inside", func() bool { return laptop.signedClaim(other).StatusCode == http.StatusCreated })
+	wantProblem(t, "the phone claims the pass", phone.signedClaim(own), 403, "place-moved")
+	wantProblem(t, "the laptop offers", laptop.offer(other), 409, "place-inside")
 }
 
-// TestTheLinkIsAPicture reads the picture back, module by module; what is too long for one has the link alone.
-func TestTheLinkIsAPicture(t *testing.T) {
+// The PNG matches the QR code module by module. A link that is too long gets no image.
+func TestHandoverQRCode(t *testing.T) {
 	t.Parallel()
 	const link = "https://tickets.example.com/buy/?from=mail#place=ABCDE-FGHJK"
 	raw, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(drawQR(link), "data:image/png;base64,"))
@@ -390,7 +394,7 @@ func TestTheLinkIsAPicture(t *testing.T) {
 		t.Fatal(err)
 	}
 	if picture.Bounds() != want.Bounds() {
-		t.Fatalf("a picture of %v for %v modules", picture.Bounds(), want.Bounds())
+		t.Fatalf("an image of %v for %v modules", picture.Bounds(), want.Bounds())
 	}
 	for y := range want.Bounds().Dy() {
 		for x := range want.Bounds().Dx() {
@@ -401,6 +405,6 @@ func TestTheLinkIsAPicture(t *testing.T) {
 		}
 	}
 	if got := drawQR(strings.Repeat("x", 5000)); got != "" {
-		t.Errorf("5,000 letters in a picture: %.50s", got)
+		t.Errorf("a QR code for 5,000 characters: %.50s", got)
 	}
 }

@@ -10,15 +10,15 @@ import (
 
 func TestUnsettledPlaceMovesOnlyAfterSettling(t *testing.T) {
 	e := newEdge(t)
-	busy(e, "places 0 {\n private\n work 20\n}")
+	loadBusyRoom(e, "places 0 {\n private\n work 20\n}")
 	phone, own := e.fan(), newBrowser(t)
 	place := phone.join().json(t)
 	if a := phone.offer(own); a.StatusCode != http.StatusConflict || a.json(t)["type"] != "/problems/place-unsettled" {
 		t.Fatalf("offer of an unsettled place: %d %s", a.StatusCode, a.text)
 	}
-	phone.joinBy(solution(t, place["settle"].(map[string]any)["work"]))
+	phone.joinWithWork(solveChallenge(t, place["settle"].(map[string]any)["work"]))
 	code, _ := phone.offer(own).json(t)["code"].(string)
-	if moved := e.fan().take(code, newBrowser(t)).json(t); moved["rank"] != place["rank"] || moved["settled"] != true {
+	if moved := e.fan().takeOver(code, newBrowser(t)).json(t); moved["rank"] != place["rank"] || moved["settled"] != true {
 		t.Errorf("moved %v, was %v", moved, place)
 	}
 }
@@ -26,11 +26,11 @@ func TestUnsettledPlaceMovesOnlyAfterSettling(t *testing.T) {
 // Without JavaScript, the offer can be the first request after the page load that created the place.
 func TestOfferSettlesAFreePlace(t *testing.T) {
 	e := newEdge(t)
-	busy(e, "")
+	loadBusyRoom(e, "")
 	phone := e.fan()
 	phone.navigate("/buy/")
 	code, _ := phone.offer(newBrowser(t)).json(t)["code"].(string)
-	if a := e.fan().take(code, newBrowser(t)); a.json(t)["settled"] != true {
+	if a := e.fan().takeOver(code, newBrowser(t)); a.json(t)["settled"] != true {
 		t.Errorf("handover: %d %s", a.StatusCode, a.text)
 	}
 }
@@ -38,7 +38,7 @@ func TestOfferSettlesAFreePlace(t *testing.T) {
 // During a rolling upgrade, an edge of the previous release still offers unsettled places.
 func TestUnsettledOfferOfAnOlderEdgeKeepsItsRank(t *testing.T) {
 	e := newEdge(t)
-	busy(e, "places 0 {\n private\n}")
+	loadBusyRoom(e, "places 0 {\n private\n}")
 	place := e.fan().join().json(t)
 	h, r := activeApp.Load().rooms["demo"].site, httptest.NewRequest("POST", "/", nil)
 	r.Header.Set("Authorization", "WaitingRoom "+place["place"].(string))
@@ -48,7 +48,7 @@ func TestUnsettledOfferOfAnOlderEdgeKeepsItsRank(t *testing.T) {
 	if _, err := h.keeper.Owner().Offer(t.Context(), offered, h.codeDigest(v.edition, code), false); err != nil {
 		t.Fatal(err)
 	}
-	moved := e.fan().take(code.String(), newBrowser(t)).json(t)
+	moved := e.fan().takeOver(code.String(), newBrowser(t)).json(t)
 	if moved["rank"] != place["rank"] || moved["settled"] != false {
 		t.Errorf("moved %v, was %v", moved, place)
 	}

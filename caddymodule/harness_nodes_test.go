@@ -26,7 +26,7 @@ import (
 
 const nodesKey = "0123456789abcdef"
 
-// nodes are real nodes of stockd in this process, with a real Postgres, and the files by which edges find them.
+// nodes runs real stockd nodes in the test process on a real Postgres, and holds the files that edges need for them.
 type nodes struct {
 	t        *testing.T
 	dsn      string
@@ -35,8 +35,8 @@ type nodes struct {
 	internal []string
 	all      []*stockdNode
 
-	ca   string // the file of the nodes' authority; empty: they speak plain HTTP
-	cert string // the file of their certificate
+	ca   string // path of the CA certificate; empty for plain HTTP
+	cert string // path of the nodes' certificate
 }
 
 type stockdNode struct {
@@ -45,7 +45,7 @@ type stockdNode struct {
 	dead   bool
 }
 
-// newNodes prepares n nodes; start starts one.
+// newNodes prepares n nodes. Call start to run each.
 func newNodes(t *testing.T, n int) *nodes {
 	t.Helper()
 	c := &nodes{t: t, all: make([]*stockdNode, n)}
@@ -64,7 +64,7 @@ func newNodes(t *testing.T, n int) *nodes {
 	return c
 }
 
-// global is the part of an edge's global options that names the nodes. The edge has no more than its own key.
+// global returns the global options that connect an edge to the nodes. The edge gets only the edge key.
 func (c *nodes) global(e *edge, name string) string {
 	keys, key := e.write("room.keys", string(c.keys)), e.write("edge.key", pass.EdgeKey(nodesKey))
 	text := "waiting_room {\n keys " + keys + "\n edge " + name + "\n stockd"
@@ -126,7 +126,7 @@ func (c *nodes) start(i int) {
 	c.t.Cleanup(n.kill)
 }
 
-// kill ends a node as a crash does.
+// kill simulates a crash of the node.
 func (n *stockdNode) kill() {
 	if !n.dead {
 		n.dead = true
@@ -135,7 +135,7 @@ func (n *stockdNode) kill() {
 	}
 }
 
-// ownerOf waits until a living node owns a room.
+// ownerOf waits until a running node owns the room, and returns it.
 func (c *nodes) ownerOf(e *edge, name string) (owner *stockdNode) {
 	c.t.Helper()
 	e.until("a node owns "+name, func() bool {
@@ -150,7 +150,7 @@ func (c *nodes) ownerOf(e *edge, name string) (owner *stockdNode) {
 	return owner
 }
 
-// reconcile counts what does not add up in the ledger.
+// reconcile returns the number of discrepancies in the ledger.
 func (c *nodes) reconcile() (breaks int, err error) {
 	for _, n := range c.all {
 		if n == nil || n.dead {
@@ -165,5 +165,5 @@ func (c *nodes) reconcile() (breaks int, err error) {
 		}
 		return breaks, nil
 	}
-	return 0, errors.New("no node lives")
+	return 0, errors.New("no node is running")
 }

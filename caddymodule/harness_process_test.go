@@ -13,7 +13,8 @@ import (
 	"github.com/caddyserver/caddy/v2"
 )
 
-// edgeConfig names the file with the configuration of a Caddy that this test binary is to be.
+// edgeConfig is the environment variable that makes the test binary run as Caddy, with the configuration file that it
+// names.
 const edgeConfig = "TICKETRUSH_TEST_EDGE"
 
 func TestMain(m *testing.M) {
@@ -30,14 +31,14 @@ func TestMain(m *testing.M) {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
-	_, _ = io.Copy(io.Discard, os.Stdin) // ends with whoever started it
+	_, _ = io.Copy(io.Discard, os.Stdin) // stdin closes when the parent exits
 	if err := caddy.Stop(); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
 }
 
-// process is an edge that is a process of its own, as several edges of one room are.
+// process is an edge in a separate process, so that a test can run several edges.
 type process struct {
 	*edge
 	cmd   *exec.Cmd
@@ -57,13 +58,13 @@ const processGlobals = `{
 }
 `
 
-// newProcess prepares an edge that is started by start.
+// newProcess prepares an edge. Call start to run it.
 func newProcess(t *testing.T) *process {
 	t.Helper()
 	return &process{edge: newEdge(t)}
 }
 
-// start runs the edge until the test ends, or kill.
+// start runs the edge until kill is called or the test ends.
 func (p *process) start(global, site string) {
 	p.t.Helper()
 	text, err := p.adapt(fmt.Sprintf(processGlobals, global) + "HTTP {\n" + site + "\n}\n")
@@ -83,9 +84,9 @@ func (p *process) start(global, site string) {
 	cmd, stdin := p.cmd, p.stdin
 	p.t.Cleanup(func() {
 		stdin.Close()
-		_ = cmd.Wait() // an error is that of kill
+		_ = cmd.Wait() // fails only because of kill
 	})
-	p.until("the edge answers", func() bool {
+	p.until("the edge responds", func() bool {
 		resp, err := http.Get(p.http + "/")
 		if err == nil {
 			resp.Body.Close()
@@ -94,15 +95,15 @@ func (p *process) start(global, site string) {
 	})
 }
 
-// ready waits until the edge has met the room's owner.
+// ready waits until the edge has synced with the room's owner.
 func (p *process) ready() {
 	p.t.Helper()
-	p.until("the edge has met the room's owner", func() bool {
+	p.until("the edge has synced with the room's owner", func() bool {
 		return p.fan().get("/.wr/v1/demo/frontier").StatusCode == http.StatusOK
 	})
 }
 
-// kill ends the edge as a crash does.
+// kill simulates a crash of the edge.
 func (p *process) kill() {
 	p.t.Helper()
 	if err := p.cmd.Process.Kill(); err != nil {
@@ -111,7 +112,7 @@ func (p *process) kill() {
 	_ = p.cmd.Wait()
 }
 
-// logged counts the lines of its log that have all of these texts.
+// logged returns the number of log lines that contain all of texts.
 func (p *process) logged(texts ...string) (n int) {
 	p.t.Helper()
 	text, err := os.ReadFile(filepath.Join(p.dir, "caddy.log"))

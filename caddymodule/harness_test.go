@@ -25,17 +25,16 @@ import (
 	_ "github.com/caddyserver/caddy/v2/modules/standard"
 )
 
-// edge is a real Caddy in this process, with a configuration of its own. There is one at a time: tests that use it are
-// not parallel.
+// edge runs a real Caddy in the test process. Caddy is a singleton, so tests that use it cannot run in parallel.
 type edge struct {
 	t     testing.TB
-	dir   string // storage and files
+	dir   string // storage and site files
 	http  string // http://127.0.0.1:port
 	admin string // path of the admin socket
 }
 
-// freePort gives a port below those that the system takes for outgoing connections: of these, one that is free now may
-// be taken before the edge listens.
+// freePort returns a free port below the ephemeral range, where an outgoing connection cannot take it before the edge
+// listens.
 func freePort(t testing.TB) int {
 	t.Helper()
 	for range 100 {
@@ -49,7 +48,7 @@ func freePort(t testing.TB) int {
 	return 0
 }
 
-// newEdge prepares a Caddy whose site is a plain file server; the test starts it by load.
+// newEdge prepares a Caddy with the files of a static site. Call load to start it.
 func newEdge(t testing.TB) *edge {
 	t.Helper()
 	e := &edge{t: t, dir: t.TempDir(), http: fmt.Sprintf("http://127.0.0.1:%d", freePort(t))}
@@ -72,7 +71,7 @@ func (e *edge) write(name, text string) string {
 	return path
 }
 
-// adapt turns a Caddyfile with the marks HTTP, DIR and ADMIN into JSON.
+// adapt replaces the markers HTTP, DIR and ADMIN in a Caddyfile, and converts it to JSON.
 func (e *edge) adapt(text string) ([]byte, error) {
 	text = strings.NewReplacer("HTTP", e.http, "DIR", e.dir, "ADMIN", "unix/"+e.admin).Replace(text)
 	out, warnings, err := caddyconfig.GetAdapter("caddyfile").Adapt([]byte(text), map[string]any{"filename": "Caddyfile"})
@@ -107,7 +106,7 @@ const globals = `{
 }
 `
 
-// load starts Caddy, or reloads it, with a room named demo in front of the file server.
+// load starts or reloads Caddy with the given global options and site block.
 func (e *edge) load(global, site string) error {
 	e.t.Helper()
 	text, err := e.adapt(fmt.Sprintf(globals, global) + "HTTP {\n" + site + "\n}\n")
@@ -123,20 +122,19 @@ func (e *edge) mustLoad(global, site string) {
 		e.t.Fatal(err)
 	}
 	for _, room := range roomsOf.FindAllStringSubmatch(site, -1) {
-		e.keptRoom(room[1])
+		e.waitForNamedRoom(room[1])
 	}
 }
 
 var roomsOf = regexp.MustCompile(`(?m)^\s*waiting_room (?:[@/*]\S* )?([a-z][a-z0-9-]*)`)
 
-// kept waits until the room demo is there: it takes its lock and reads its log after the start. A reload may cut the
-// connection of a look.
-func (e *edge) kept() { e.t.Helper(); e.keptRoom("demo") }
+// waitForRoom waits until the room demo is ready. It takes its lock and reads its journal after Caddy has started.
+func (e *edge) waitForRoom() { e.t.Helper(); e.waitForNamedRoom("demo") }
 
-func (e *edge) keptRoom(name string) {
+func (e *edge) waitForNamedRoom(name string) {
 	e.t.Helper()
-	e.until("the room "+name+" is kept", func() bool {
-		// of a reload the old server may still take a connection, and close it
+	e.until("the room "+name+" is ready", func() bool {
+		// during a reload the old server may accept a connection and then close it
 		resp, err := e.fan().client.Get(e.http + "/.wr/v1/" + name + "/frontier")
 		if err != nil {
 			return false
@@ -146,7 +144,7 @@ func (e *edge) keptRoom(name string) {
 	})
 }
 
-// until waits for something that takes a moment, by looking.
+// until polls ok until it returns true, and fails the test after a timeout.
 func (e *edge) until(what string, ok func() bool) {
 	e.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
@@ -157,12 +155,12 @@ func (e *edge) until(what string, ok func() bool) {
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
-			e.t.Fatalf("waited in vain until %s", what)
+			e.t.Fatalf("timed out waiting until %s", what)
 		}
 	}
 }
 
-// fan is a visitor with a browser's cookies.
+// fan is a visitor: an HTTP client with a cookie jar.
 type fan struct {
 	*edge
 	client *http.Client
@@ -171,17 +169,16 @@ type fan struct {
 func (e *edge) fan() *fan {
 	jar, _ := cookiejar.New(nil)
 	return &fan{e, &http.Client{
-		Jar: jar, Timeout: 20 * time.Second, Transport: browserlike{},
+		Jar: jar, Timeout: 20 * time.Second, Transport: retryingTransport{},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}
 }
 
-// browserlike repeats a request whose connection is cut before an answer, as browsers and the page do. A reload of
-// Caddy closes the old listener with the connections that it has not accepted yet, idle ones, and after grace_period
-// the rest.
-type browserlike struct{}
+// retryingTransport retries a request whose connection is closed before a response, as browsers and the page do. A
+// Caddy reload closes unaccepted and idle connections at once, and the rest after grace_period.
+type retryingTransport struct{}
 
-func (browserlike) RoundTrip(r *http.Request) (*http.Response, error) {
+func (retryingTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	for tries := 0; ; tries++ {
 		resp, err := http.DefaultTransport.RoundTrip(r)
 		cut := errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE) || errors.Is(err, io.EOF) || err != nil &&
@@ -198,13 +195,13 @@ func (browserlike) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 }
 
-// answer is a response with its body read.
-type answer struct {
+// response is an HTTP response whose body has been read.
+type response struct {
 	*http.Response
 	text string
 }
 
-func (a answer) json(t testing.TB) (m map[string]any) {
+func (a response) json(t testing.TB) (m map[string]any) {
 	t.Helper()
 	if err := json.Unmarshal([]byte(a.text), &m); err != nil {
 		t.Fatalf("%d %q: %v", a.StatusCode, a.text, err)
@@ -212,7 +209,7 @@ func (a answer) json(t testing.TB) (m map[string]any) {
 	return m
 }
 
-func (f *fan) do(method, path, body string, header ...string) answer {
+func (f *fan) do(method, path, body string, header ...string) response {
 	f.t.Helper()
 	req, err := http.NewRequest(method, f.http+path, strings.NewReader(body))
 	if err != nil {
@@ -234,22 +231,22 @@ func (f *fan) do(method, path, body string, header ...string) answer {
 	if err != nil {
 		f.t.Fatal(err)
 	}
-	return answer{resp, string(text)}
+	return response{resp, string(text)}
 }
 
-func (f *fan) get(path string) answer { f.t.Helper(); return f.do("GET", path, "") }
+func (f *fan) get(path string) response { f.t.Helper(); return f.do("GET", path, "") }
 
-// navigate is what a browser does when somebody follows a link.
-func (f *fan) navigate(path string) answer {
+// navigate sends a GET with the headers of a browser's page load.
+func (f *fan) navigate(path string) response {
 	f.t.Helper()
 	return f.do("GET", path, "", "Accept", "text/html,application/xhtml+xml,*/*;q=0.8", "Sec-Fetch-Dest", "document")
 }
 
-func (f *fan) join() answer { f.t.Helper(); return f.do("POST", "/.wr/v1/demo/join", "{}") }
+func (f *fan) join() response { f.t.Helper(); return f.do("POST", "/.wr/v1/demo/join", "{}") }
 
-func (f *fan) claim() answer { f.t.Helper(); return f.do("POST", "/.wr/v1/demo/claim", "{}") }
+func (f *fan) claim() response { f.t.Helper(); return f.do("POST", "/.wr/v1/demo/claim", "{}") }
 
-// enter joins and claims until inside.
+// enter joins and claims until the visitor is admitted, and returns the claim's response.
 func (f *fan) enter() (passed map[string]any) {
 	f.t.Helper()
 	if a := f.join(); a.StatusCode != http.StatusOK {
@@ -280,8 +277,8 @@ func (f *fan) setCookie(name, value string) {
 	f.client.Jar.SetCookies(u, []*http.Cookie{{Name: name, Value: value, Path: "/"}})
 }
 
-// ops calls the admin API.
-func (e *edge) ops(method, path, body string) answer {
+// callAdmin sends a request to Caddy's admin API.
+func (e *edge) callAdmin(method, path, body string) response {
 	e.t.Helper()
 	client := &http.Client{Timeout: 20 * time.Second, Transport: &http.Transport{
 		DisableKeepAlives: true,
@@ -302,5 +299,5 @@ func (e *edge) ops(method, path, body string) answer {
 	if err != nil {
 		e.t.Fatal(err)
 	}
-	return answer{resp, string(text)}
+	return response{resp, string(text)}
 }

@@ -7,16 +7,15 @@ import (
 	"testing"
 )
 
-// TestAccessCodes issues codes, enters with one before the whole line, and refuses what is no code, is used up, or is
-// revoked.
+// An access code puts its visitor ahead of the queue. Invalid, used-up and revoked codes are rejected.
 func TestAccessCodes(t *testing.T) {
 	e := newEdge(t)
 	e.mustLoad("", strings.Replace(shop, "max_active 3", "max_active 1", 1))
 	const base = "/waiting_room/rooms/demo"
-	e.fan().enter() // the only slot
+	e.fan().enter() // takes the only slot
 	line := e.fan()
 	line.join()
-	issued := e.ops("POST", base+"/codes", `{"count":2,"uses":2,"reason":"friends of the band"}`)
+	issued := e.callAdmin("POST", base+"/codes", `{"count":2,"uses":2,"reason":"friends of the band"}`)
 	if issued.StatusCode != 200 {
 		t.Fatalf("%d %s", issued.StatusCode, issued.text)
 	}
@@ -27,11 +26,11 @@ func TestAccessCodes(t *testing.T) {
 	if len(codes) != 2 || len(codes[0]) != 19 || codes[0] == codes[1] {
 		t.Fatalf("codes %q", codes)
 	}
-	join := func(f *fan, code string) answer {
+	join := func(f *fan, code string) response {
 		return f.do("POST", "/.wr/v1/demo/join", fmt.Sprintf(`{"code":%q}`, code), "Content-Type", "application/json")
 	}
 	guest := e.fan()
-	// As somebody types it who reads it from a letter.
+	// Codes are accepted the way a visitor would type them from a letter.
 	a := join(guest, " "+strings.ToLower(strings.ReplaceAll(codes[0], "0", "o"))+" ")
 	if a.StatusCode != 200 || a.json(t)["class"] != 0.0 {
 		t.Fatalf("a code: %d %s", a.StatusCode, a.text)
@@ -41,13 +40,13 @@ func TestAccessCodes(t *testing.T) {
 	}
 	e.until("the guest is called", func() bool { return guest.get("/.wr/v1/demo/place").json(t)["state"] == "eligible" })
 	if p := line.get("/.wr/v1/demo/place").json(t); p["state"] != "queued" {
-		t.Errorf("the line: %v", p)
+		t.Errorf("the queue: %v", p)
 	}
-	// Somebody of the line may still use one: the earlier of two places stands.
+	// A queued visitor can redeem a code too, and keeps the better of the two ranks.
 	if a := join(line, codes[0]); a.StatusCode != 200 || a.json(t)["class"] != 0.0 {
-		t.Errorf("a code for somebody in the line: %d %s", a.StatusCode, a.text)
+		t.Errorf("a code for a queued visitor: %d %s", a.StatusCode, a.text)
 	}
-	// The page has one field for codes of both kinds, and a form without JavaScript.
+	// The page accepts access codes in its handover field, also as a form without JavaScript.
 	typed := e.fan()
 	if a := typed.do("POST", "/.wr/v1/demo/handover", fmt.Sprintf(`{"code":%q}`, codes[1])); a.StatusCode != 200 ||
 		a.json(t)["class"] != 0.0 {
@@ -82,17 +81,17 @@ func TestAccessCodes(t *testing.T) {
 	flipped := []byte(codes[1])
 	flipped[0] ^= 1
 	refused("a forged code", string(flipped))
-	if a := e.ops("POST", base+"/revoke_code",
+	if a := e.callAdmin("POST", base+"/revoke_code",
 		fmt.Sprintf(`{"code":%q,"reason":"leaked"}`, codes[1])); a.StatusCode != 200 {
 		t.Fatalf("revoke: %d %s", a.StatusCode, a.text)
 	}
 	refused("a revoked code", codes[1])
-	if a := e.ops("POST", base+"/codes", `{"count":0}`); a.StatusCode != 400 {
+	if a := e.callAdmin("POST", base+"/codes", `{"count":0}`); a.StatusCode != 400 {
 		t.Errorf("no codes: %d %s", a.StatusCode, a.text)
 	}
-	if a := e.ops("POST", base+"/revoke_code", `{"code":"x"}`); a.StatusCode != 400 {
+	if a := e.callAdmin("POST", base+"/revoke_code", `{"code":"x"}`); a.StatusCode != 400 {
 		t.Errorf("revoke nonsense: %d %s", a.StatusCode, a.text)
 	}
-	e.ops("POST", base+"/edition", `{"reason":"anew"}`)
+	e.callAdmin("POST", base+"/edition", `{"reason":"anew"}`)
 	refused("a code of the edition before", codes[1])
 }

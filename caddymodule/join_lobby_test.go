@@ -11,9 +11,8 @@ import (
 	"ticketrush/pass"
 )
 
-// TestAPlaceSaysThatItIsInTheDraw: it does so once the room's owner has stored it, wherever it is shown; one that does
-// not know is told again.
-func TestAPlaceSaysThatItIsInTheDraw(t *testing.T) {
+// A lobby place reports in_draw once the owner has stored it. An unconfirmed place is registered at its next join.
+func TestLobbyPlaceReportsInDraw(t *testing.T) {
 	e := newEdge(t)
 	lobby := strings.Replace(shop, "rate 200", "rate 200\n\t\topens "+time.Now().Add(time.Hour).UTC().Format(time.RFC3339),
 		1)
@@ -23,7 +22,7 @@ func TestAPlaceSaysThatItIsInTheDraw(t *testing.T) {
 	if place["in_draw"] != true || f.get("/.wr/v1/demo/place").json(t)["in_draw"] != true {
 		t.Fatalf("%v", place)
 	}
-	// As an edge gives it that lost its owner before the answer: a place of the lobby that nobody was told of.
+	// Build the unconfirmed lobby place that an edge issues if it loses its owner during the join.
 	value, _, err := line.Rooms.LoadOrNew("demo", nil)
 	if err != nil {
 		t.Fatal(err)
@@ -42,7 +41,7 @@ func TestAPlaceSaysThatItIsInTheDraw(t *testing.T) {
 	g := e.fan()
 	g.setCookie("wr_demo_place", text)
 	if p := g.get("/.wr/v1/demo/place").json(t); p["in_draw"] == true || p["state"] != "lobby" {
-		t.Errorf("nobody was told of it: %v", p)
+		t.Errorf("the unconfirmed place: %v", p)
 	}
 	if p := g.join().json(t); p["in_draw"] != true || p["rank"] != "0" {
 		t.Errorf("joined again: %v", p)
@@ -52,11 +51,11 @@ func TestAPlaceSaysThatItIsInTheDraw(t *testing.T) {
 	})
 }
 
-// TestAPlaceOutlastsALongLobby joins three days before the sale: a place of 24 hours counts from the opening.
-func TestAPlaceOutlastsALongLobby(t *testing.T) {
+// A place with a TTL of 24 hours that is issued three days before the sale is valid until 24 hours after the opening.
+func TestPlaceTTLStartsAtOpening(t *testing.T) {
 	const lobby = 72 * time.Hour
 	e := newEdge(t)
-	e.mustLoad("", opening(shop, lobby))
+	e.mustLoad("", withOpening(shop, lobby))
 	cookies := e.fan().join().Cookies()
 	at := slices.IndexFunc(cookies, func(c *http.Cookie) bool { return c.Name == "wr_demo_place" })
 	if at < 0 {

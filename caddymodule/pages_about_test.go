@@ -10,8 +10,8 @@ func shopAbout(about string) string {
 	return strings.Replace(shop, "rate 200", "rate 200\n"+strings.ReplaceAll(about, "; ", "\n"), 1)
 }
 
-// The page has the date in the venue's time zone, and in the language that the visitor chose in the shop.
-func TestPageNamesTheEventOfTheCaddyfile(t *testing.T) {
+// The page shows the date in the venue's time zone, in the language of the shop's lang cookie.
+func TestPageShowsConfiguredEvent(t *testing.T) {
 	e := newEdge(t)
 	e.mustLoad("", shopAbout(`about "<Rock> {{.Room}}" {; venue Dome; starts 2027-02-18T19:00:00Z; zone Asia/Tokyo; }`))
 	for cookie, date := range map[string]string{

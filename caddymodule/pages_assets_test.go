@@ -11,8 +11,8 @@ import (
 	"testing"
 )
 
-// TestAssetsOfAnotherVersion: of two edges with different pages neither has the other's modules, nor lets anybody keep
-// its own files under the other's version. Addresses without a version work.
+// An edge does not serve the scripts of another page version, and does not let its own files be cached under that
+// version. Unversioned URLs still work.
 func TestAssetsOfAnotherVersion(t *testing.T) {
 	e := newEdge(t)
 	named := regexp.MustCompile(`/assets/([^"/]*)/page\.js"`)
@@ -47,7 +47,7 @@ func TestAssetsOfAnotherVersion(t *testing.T) {
 	}
 }
 
-// TestTwoPagesOfOneRoom: parts of a site may share a room and differ in their pages; each has its own files.
+// Two handlers can share a room and have different pages, each with its own assets.
 func TestTwoPagesOfOneRoom(t *testing.T) {
 	e := newEdge(t)
 	e.write("own/line.js", "export const mine = 1;\n")
@@ -62,9 +62,8 @@ func TestTwoPagesOfOneRoom(t *testing.T) {
 	}
 }
 
-// TestCrawlersComeBackLater: they are told that it will pass, take no place, and are never told to forget a page of the
-// site.
-func TestCrawlersComeBackLater(t *testing.T) {
+// Crawlers get a temporary error and no place, and are never told to drop a page of the site from their index.
+func TestCrawlersGet503AndNoPlace(t *testing.T) {
 	e := newEdge(t)
 	e.mustLoad("", shop)
 	const html = "text/html,application/xhtml+xml,*/*;q=0.8"
@@ -87,15 +86,15 @@ func TestCrawlersComeBackLater(t *testing.T) {
 	}
 	person := []string{"Accept", html, "User-Agent", "Own/1.0 (https://browser.example)", "Sec-Fetch-User", "?1"}
 	if a := e.fan().do("GET", "/buy/", "", person...); a.StatusCode != 202 {
-		t.Errorf("somebody who followed a link: %d", a.StatusCode)
+		t.Errorf("a user-initiated navigation: %d", a.StatusCode)
 	}
 	if a := e.fan().navigate("/.wr/v1/demo/page"); a.Header.Get("X-Robots-Tag") != "noindex" {
-		t.Error("the room's own address may be indexed")
+		t.Error("the waiting page's own URL can be indexed")
 	}
 }
 
-// TestNobodyKeepsSomebodysPass: whatever the site says of an answer, one with a cookie of the room's is not stored.
-func TestNobodyKeepsSomebodysPass(t *testing.T) {
+// A response that sets one of the room's cookies is uncacheable, whatever headers the site sends.
+func TestResponseWithPassIsUncacheable(t *testing.T) {
 	e := newEdge(t)
 	var command atomic.Value
 	site := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -121,8 +120,8 @@ func TestNobodyKeepsSomebodysPass(t *testing.T) {
 	}
 }
 
-// TestAPageThatIsNotThere is a warning, since the room works without it.
-func TestAPageThatIsNotThere(t *testing.T) {
+// A missing page directory is only a warning, because the room works with the default page.
+func TestMissingPageDirectoryLogsWarning(t *testing.T) {
 	e := newEdge(t)
 	log := filepath.Join(e.dir, "caddy.log")
 	for dir, warns := range map[string]bool{"nowhere": true, "own": false} {
@@ -138,14 +137,14 @@ func TestAPageThatIsNotThere(t *testing.T) {
 	}
 }
 
-// TestALineOfTheLogNamesItsRoomOnce: programs that read JSON refuse a name that is there twice, or take either value.
-func TestALineOfTheLogNamesItsRoomOnce(t *testing.T) {
+// JSON parsers reject duplicate keys, or pick either value.
+func TestLogEntriesHaveOneRoomKey(t *testing.T) {
 	e := newEdge(t)
 	e.mustLoad("log all {\n output file DIR/all.log\n}", shop)
 	e.fan().enter()
 	log := read(t, filepath.Join(e.dir, "all.log"))
 	if !strings.Contains(log, "took ownership of the room") {
-		t.Errorf("the log does not tell of the room: %s", log)
+		t.Errorf("the log does not mention the room: %s", log)
 	}
 	if twice := regexp.MustCompile(`.*"room":.*"room":.*`).FindString(log); twice != "" {
 		t.Error(twice)

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestThePageIsCompressedForThoseWhoTakeIt(t *testing.T) {
+func TestPageHonorsAcceptEncoding(t *testing.T) {
 	e := newEdge(t)
 	e.mustLoad("", shop)
 	f := e.fan()

@@ -8,7 +8,7 @@ import (
 )
 
 // check calls the forward-auth endpoint as a proxy does for a page load.
-func (f *fan) check(method, endpoint, uri string, header ...string) answer {
+func (f *fan) check(method, endpoint, uri string, header ...string) response {
 	f.t.Helper()
 	return f.do(method, "/.wr/v1/demo/"+endpoint, "",
 		append([]string{"X-Forwarded-Uri", uri, "X-Forwarded-Method", "GET", "Accept", "text/html"}, header...)...)
@@ -32,7 +32,7 @@ func TestCheckDecidesForTheForwardedRequest(t *testing.T) {
 	if !strings.Contains(page.text, `"return":"/buy/deep?id=7"`) {
 		t.Errorf("the page does not lead to the original URL: %s", page.text)
 	}
-	var allowed answer
+	var allowed response
 	s.until("the visitor is allowed", func() bool {
 		allowed = f.check("GET", "check", "/buy/deep?id=7", "X-Wr-Tid", "forged")
 		return allowed.StatusCode == http.StatusNoContent
@@ -86,7 +86,7 @@ func TestVerifyChangesNothing(t *testing.T) {
 	tid := wantSite(t, f.get("/buy/")).Header.Get("Site-Tid")
 	pass := f.cookie("wr_demo_pass")
 	const verify = "/.wr/v1/demo/verify"
-	for _, a := range []answer{
+	for _, a := range []response{
 		f.do("POST", verify, ""),
 		s.fan().do("POST", verify, `{"pass":"`+pass+`"}`),
 		s.fan().do("POST", verify, "", bearer(pass)...),

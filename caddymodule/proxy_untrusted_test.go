@@ -25,7 +25,7 @@ func TestUntrustedLocalProxyIsReported(t *testing.T) {
 			if log := read(t, filepath.Join(e.dir, "caddy.log")); strings.Count(log, "trusted_proxies") != c.warnings {
 				t.Errorf("want %d warnings in the log: %s", c.warnings, log)
 			}
-			a := e.ops("GET", "/waiting_room/rooms/demo/filter", "")
+			a := e.callAdmin("GET", "/waiting_room/rooms/demo/filter", "")
 			if strings.Count(a.text, `"untrusted_proxy":{"address":"127.0.0.1"`) != c.warnings {
 				t.Errorf("filter: %s", a.text)
 			}

@@ -16,8 +16,8 @@ import (
 	"github.com/caddyserver/caddy/v2"
 )
 
-// cacheConfig makes nginx a shared cache that does what the answers' Cache-Control says, stale-while-revalidate and
-// stale-if-error among it, and fetches a thing once at a time. It has no rules of its own about what is fresh.
+// cacheConfig configures nginx as a shared cache that follows Cache-Control, including stale-while-revalidate and
+// stale-if-error, and coalesces concurrent fetches. It has no freshness rules of its own.
 const cacheConfig = `
 daemon off;
 master_process off;
@@ -51,7 +51,7 @@ http {
 }
 `
 
-// nginx finds the server that scripts/need-nginx.sh makes sure of.
+// nginx returns the path of the nginx binary, which scripts/need-nginx.sh installs.
 func nginx(t *testing.T) string {
 	t.Helper()
 	for _, name := range []string{"nginx", "/usr/sbin/nginx", "../bin/nginx"} {
@@ -59,12 +59,12 @@ func nginx(t *testing.T) string {
 			return path
 		}
 	}
-	t.Fatal("there is no nginx in PATH, in /usr/sbin, nor in bin: run scripts/need-nginx.sh")
+	t.Fatal("nginx not found in PATH, /usr/sbin or bin: run scripts/need-nginx.sh")
 	return ""
 }
 
-// cached starts a cache in front of the edge, and gives it as an edge to ask.
-func (e *edge) cached(t *testing.T) *edge {
+// startCache starts nginx in front of the edge, and returns an edge whose requests go through it.
+func (e *edge) startCache(t *testing.T) *edge {
 	t.Helper()
 	dir := t.TempDir()
 	front := &edge{t: t, dir: dir, http: fmt.Sprintf("http://127.0.0.1:%d", freePort(t))}
@@ -93,39 +93,38 @@ func (e *edge) cached(t *testing.T) *edge {
 	return front
 }
 
-// asked counts the requests for the frontier that have reached the edge.
-func (e *edge) asked(t *testing.T) int {
+// frontierRequests returns the number of frontier requests that reached the edge.
+func (e *edge) frontierRequests(t *testing.T) int {
 	return strings.Count(read(t, filepath.Join(e.dir, "access.log")), `/.wr/v1/demo/frontier"`)
 }
 
-// polls is how many people look at the frontier behind the cache, one after the other on each of pollers connections.
+// polls is the total number of frontier requests sent through the cache, over pollers connections.
 const (
 	polls   = 100_000
 	pollers = 64
 )
 
-// TestACacheTakesThePolls puts nginx in front of an edge. What 100,000 pollers cost the edge does not depend on how
-// many they are: the document is fetched once a second and encoding. When the edge is away the cache goes on for the
-// minute that it may.
-func TestACacheTakesThePolls(t *testing.T) {
+// Behind nginx, the edge's load does not depend on the number of pollers: the cache fetches the frontier once per
+// second and encoding. If the edge goes down, the cache serves the stale document (stale-if-error).
+func TestSharedCacheAbsorbsPolls(t *testing.T) {
 	e := newEdge(t)
 	site := "log {\noutput file DIR/access.log\n}\n" + shop
 	e.mustLoad("", site)
-	front := e.cached(t)
-	front.kept()
-	before, began := e.asked(t), time.Now()
+	front := e.startCache(t)
+	front.waitForRoom()
+	before, began := e.frontierRequests(t), time.Now()
 	var answered atomic.Int64
 	var people sync.WaitGroup
 	for i := range pollers {
-		// As the page asks, which takes what a shared cache has, and not what its browser has kept.
-		r := &rival{head: "GET /.wr/v1/demo/frontier HTTP/1.1\r\nCache-Control: max-age=5\r\n", status: 200}
+		// Like the page, accept the shared cache's copy but not the browser's.
+		r := &benchCase{head: "GET /.wr/v1/demo/frontier HTTP/1.1\r\nCache-Control: max-age=5\r\n", status: 200}
 		if i%2 == 0 {
 			r.head += "Accept-Encoding: gzip\r\n"
 		}
 		c := dial(t, front.http, r)
 		people.Go(func() {
 			for range polls/pollers + 1 {
-				if status, size := c.answer(); status != 200 || size == 0 {
+				if status, size := c.roundTrip(); status != 200 || size == 0 {
 					return
 				}
 				answered.Add(1)
@@ -134,31 +133,31 @@ func TestACacheTakesThePolls(t *testing.T) {
 	}
 	people.Wait()
 	took := time.Since(began).Seconds()
-	asked := e.asked(t) - before
-	t.Logf("%d polls in %.1f s: the edge was asked %d times, %.2f a second", answered.Load(), took,
+	asked := e.frontierRequests(t) - before
+	t.Logf("%d polls in %.1f s: the edge received %d requests, %.2f a second", answered.Load(), took,
 		asked, float64(asked)/took)
 	if answered.Load() < polls || float64(asked) > 5*took {
-		t.Errorf("%d of %d polls were answered; the edge was asked %d times in %.1f s, at most 5 a second",
+		t.Errorf("%d of %d polls succeeded; the edge received %d requests in %.1f s, want at most 5 a second",
 			answered.Load(), polls, asked, took)
 	}
-	personal(t, front)
+	checkPrivateResponsesUncached(t, front)
 
 	if err := caddy.Stop(); err != nil {
 		t.Fatal(err)
 	}
 	states := map[string]bool{}
 	gone := time.Now()
-	// after s-maxage and stale-while-revalidate
-	front.until("the cache has nothing but stale-if-error to go by", func() bool {
+	// Wait until s-maxage and stale-while-revalidate have passed.
+	front.until("only stale-if-error applies", func() bool {
 		a := front.fan().get("/.wr/v1/demo/frontier")
 		states[a.Header.Get("Cache-State")] = true
 		if a.StatusCode != http.StatusOK || !strings.Contains(a.text, `"frontier`) {
-			t.Fatalf("with the edge away for %v: %d %s", time.Since(gone), a.StatusCode, a.text)
+			t.Fatalf("with the edge down for %v: %d %s", time.Since(gone), a.StatusCode, a.text)
 		}
 		return time.Since(gone) > 8*time.Second
 	})
 	if !states["STALE"] {
-		t.Errorf("with the edge away the cache said %v, and never STALE", states)
+		t.Errorf("with the edge down the cache reported %v, want STALE", states)
 	}
 	e.mustLoad("", site)
 	front.until("the cache is fresh again", func() bool {
@@ -167,18 +166,18 @@ func TestACacheTakesThePolls(t *testing.T) {
 	})
 }
 
-// personal checks that no answer that is somebody's own comes out of the cache.
-func personal(t *testing.T, front *edge) {
+// checkPrivateResponsesUncached checks that the cache never serves a visitor-specific response.
+func checkPrivateResponsesUncached(t *testing.T, front *edge) {
 	t.Helper()
 	seen := map[string]bool{}
 	for range 2 {
 		f := front.fan()
 		place := f.join()
 		seen[fmt.Sprint(place.json(t)["tid"])] = true
-		for _, a := range []answer{place, f.navigate("/buy/"), f.get("/buy/"), f.get("/.wr/v1/demo/place"),
+		for _, a := range []response{place, f.navigate("/buy/"), f.get("/buy/"), f.get("/.wr/v1/demo/place"),
 			f.navigate("/.wr/v1/demo/page")} {
 			if state := a.Header.Get("Cache-State"); state == "HIT" || state == "STALE" || state == "UPDATING" {
-				t.Errorf("%s comes out of the cache: %s", a.Request.URL, state)
+				t.Errorf("%s was served from the cache: %s", a.Request.URL, state)
 			}
 		}
 	}

@@ -14,8 +14,8 @@ import (
 	"ticketrush/room/draw"
 )
 
-// A round of quicknet as its relays have it, and what else a relay may say. The tests have no network, so the room
-// lives at the time of this round.
+// Recorded responses of drand's quicknet relays. The tests have no network, so the room's clock is set to the time of
+// the recorded round.
 const (
 	recordedRound  = 32281667
 	recordedAnswer = `{"round":32281667,` +
@@ -26,14 +26,14 @@ const (
 		`"signature":"b44679b9a59af2ec876b1a6b1ad52ea9b1615fc3982b19576350f93447cb1125e342b73a8dd2bacbe47e4b6b63ed5e39"}`
 )
 
-// lies are what relays answered in place of the round.
-var lies = []string{
+// invalidRounds are relay responses that must not be accepted as the round.
+var invalidRounds = []string{
 	"<html>be back soon</html>", anotherAnswer, strings.Replace(anotherAnswer, "1000", "32281667", 1),
 	strings.Replace(recordedAnswer, "b0f5", "b0f6", 1),
 	strings.Replace(recordedAnswer, `"previous_signature":""`, `"randomness":"`+strings.Repeat("00", 32)+`"`, 1),
 }
 
-// relay is a server of drand's HTTP API on this machine.
+// relay is a local fake of drand's HTTP API.
 type relay struct {
 	*httptest.Server
 	asked atomic.Int64
@@ -44,7 +44,7 @@ func newRelay(t *testing.T, answer func(n int64, w http.ResponseWriter, r *http.
 	r := &relay{}
 	r.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		if req.URL.Path != draw.Quicknet().Path(recordedRound) {
-			t.Errorf("a relay was asked for %s", req.URL.Path)
+			t.Errorf("unexpected request to the relay: %s", req.URL.Path)
 		}
 		answer(r.asked.Add(1)-1, w, req)
 	}))
@@ -52,8 +52,8 @@ func newRelay(t *testing.T, answer func(n int64, w http.ResponseWriter, r *http.
 	return r
 }
 
-// opensForRound is when a room opens whose lobby ends, 5 s before, nearly three seconds before the seal would name the
-// round after the recorded one.
+// opensForRound returns an opening time for which the seal, 5 s earlier, selects the recorded round with almost three
+// seconds to spare.
 func opensForRound() time.Time {
 	return draw.Quicknet().TimeOf(recordedRound).Add(-3900*time.Millisecond + 5*time.Second)
 }
@@ -63,11 +63,10 @@ func siteForRound(beacon string) string {
 		"rate 200\n\t\tbeacon "+beacon+"\n\t\topens "+opensForRound().UTC().Format(time.RFC3339Nano), 1)
 }
 
-// lobbyAtRound starts a room whose list is sealed in the three seconds whose next round is the recorded one, with some
-// fans in its lobby.
+// lobbyAtRound starts a room whose draw will use the recorded round, and returns the visitors in its lobby.
 func lobbyAtRound(t *testing.T, e *edge, beacon string) []*fan {
 	t.Helper()
-	const ahead = 14 * time.Second // of the opening: 9 s to start and to fill the lobby, also on a slow machine
+	const ahead = 14 * time.Second // before the opening; leaves 9 s to start and fill the lobby on a slow machine
 	back := time.Until(opensForRound().Add(-ahead))
 	line.OwnersNow = func() time.Time { return time.Now().Add(back) }
 	t.Cleanup(func() { line.OwnersNow = time.Now })
@@ -82,14 +81,14 @@ func lobbyAtRound(t *testing.T, e *edge, beacon string) []*fan {
 	return fans
 }
 
-// waits gives what ops are told that the draw waits for.
-func (e *edge) waits() string {
-	text, _ := e.ops("GET", "/waiting_room/rooms/demo", "").json(e.t)["draw_waits"].(string)
+// drawWaitReason returns the admin API's reason for the delay of the draw.
+func (e *edge) drawWaitReason() string {
+	text, _ := e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(e.t)["draw_waits"].(string)
 	return text
 }
 
-// drawnByRound checks what everybody can: the receipts, and the published draw with the log by the command.
-func drawnByRound(t *testing.T, e *edge, fans []*fan) {
+// checkDrandDraw verifies the receipts, and runs verify-draw on the published draw and the audit log.
+func checkDrandDraw(t *testing.T, e *edge, fans []*fan) {
 	t.Helper()
 	e.until("the draw is done", func() bool { return fans[0].get("/.wr/v1/demo/place").json(t)["rank"] != "0" })
 	for _, f := range fans {
@@ -105,28 +104,27 @@ func drawnByRound(t *testing.T, e *edge, fans []*fan) {
 			t.Errorf("%+v", receipt)
 		}
 	}
-	if text := e.waits(); text != "" {
-		t.Errorf("after the draw ops are told that it waits: %s", text)
+	if text := e.drawWaitReason(); text != "" {
+		t.Errorf("after the draw, draw_waits is still set: %s", text)
 	}
 	e.until("three are inside", func() bool {
 		for _, f := range fans {
 			f.claim()
 		}
-		return e.ops("GET", "/waiting_room/rooms/demo", "").json(t)["inside"] == 3.0
+		return e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(t)["inside"] == 3.0
 	})
 	verifyDraw(t, e)
 }
 
-// TestDrawByDrand goes from the lobby to the draw by a genuine round, whose relays are slow, broken and lying before
-// one has it.
+// The draw completes with a genuine drand round, after relays have timed out, failed and returned invalid rounds.
 func TestDrawByDrand(t *testing.T) {
 	e := newEdge(t)
-	var allTold atomic.Bool // ops have read of each fault; one shows for a second, so all come round again
+	var allTold atomic.Bool // the admin API has reported every failure; each shows for a second, so they repeat
 	liar := newRelay(t, func(n int64, w http.ResponseWriter, r *http.Request) {
-		if turn := int(n) % (1 + len(lies)); turn > 0 {
-			fmt.Fprint(w, lies[turn-1])
+		if turn := int(n) % (1 + len(invalidRounds)); turn > 0 {
+			fmt.Fprint(w, invalidRounds[turn-1])
 		} else if !allTold.Load() {
-			<-r.Context().Done() // says nothing
+			<-r.Context().Done() // never responds
 		}
 	})
 	honest := newRelay(t, func(_ int64, w http.ResponseWriter, _ *http.Request) {
@@ -140,23 +138,24 @@ func TestDrawByDrand(t *testing.T) {
 	untold := []string{"comes out at", "deadline exceeded", "not the JSON", "round 1000, asked was",
 		"not that of drand", "randomness", "404 Not Found"}
 	shown := false
-	e.until("ops are told of every fault", func() bool {
-		text := e.waits()
+	e.until("the admin API has reported every failure", func() bool {
+		text := e.drawWaitReason()
 		untold = slices.DeleteFunc(untold, func(want string) bool { return strings.Contains(text, want) })
 		if fans[0].claim().StatusCode == http.StatusCreated {
 			t.Fatal("a pass before the draw")
 		}
-		shown = shown || strings.Contains(e.ops("GET", "/metrics", "").text, `ticketrush_room_draw_waits{room="demo"} 1`)
+		shown = shown || strings.Contains(e.callAdmin("GET", "/metrics", "").text,
+			`ticketrush_room_draw_waits{room="demo"} 1`)
 		return len(untold) == 0
 	})
 	allTold.Store(true)
 	if !shown {
-		t.Error("no metric says that the draw waits")
+		t.Error("no metric reports the delayed draw")
 	}
-	drawnByRound(t, e, fans)
+	checkDrandDraw(t, e, fans)
 }
 
-// TestDrawByDrandWithoutARelay: with all relays gone ops enter what a relay answered, and nothing else.
+// If all relays are down, an operator can enter the round, but only the genuine one.
 func TestDrawByDrandWithoutARelay(t *testing.T) {
 	e := newEdge(t)
 	gone := newRelay(t, func(_ int64, w http.ResponseWriter,
@@ -164,18 +163,18 @@ func TestDrawByDrandWithoutARelay(t *testing.T) {
 		http.Error(w, "gone", http.StatusBadGateway)
 	})
 	fans := lobbyAtRound(t, e, gone.URL)
-	e.until("ops are told", func() bool {
-		return strings.Contains(e.waits(), "502 Bad Gateway; configure other relays, or enter")
+	e.until("the admin API reports the error", func() bool {
+		return strings.Contains(e.drawWaitReason(), "502 Bad Gateway; configure other relays, or enter")
 	})
-	// The list is known now: a draw without the round that the seal has named is refused to everybody, also to who has the
-	// configuration.
+	// The list is sealed, so the draw must use the round that the seal names, even if the configuration changes.
 	told := gone.asked.Load()
 	e.mustLoad("", siteForRound("operator"))
 	e.until("the draw still waits", func() bool { return gone.asked.Load() > told })
-	enter := func(value string) answer {
-		return e.ops("POST", "/waiting_room/rooms/demo/beacon", fmt.Sprintf(`{"beacon":%q,"reason":"read by curl"}`, value))
+	enter := func(value string) response {
+		return e.callAdmin("POST", "/waiting_room/rooms/demo/beacon",
+			fmt.Sprintf(`{"beacon":%q,"reason":"read by curl"}`, value))
 	}
-	for _, lie := range lies {
+	for _, lie := range invalidRounds {
 		if a := enter(lie); a.StatusCode != http.StatusBadRequest {
 			t.Errorf("%s is entered: %d %s", lie, a.StatusCode, a.text)
 		}
@@ -183,5 +182,5 @@ func TestDrawByDrandWithoutARelay(t *testing.T) {
 	if a := enter(recordedAnswer); a.StatusCode != http.StatusOK {
 		t.Fatalf("the round is entered: %d %s", a.StatusCode, a.text)
 	}
-	drawnByRound(t, e, fans)
+	checkDrandDraw(t, e, fans)
 }

@@ -13,17 +13,17 @@ import (
 	"ticketrush/room/draw"
 )
 
-// opening is a site whose room opens in so long. Tests fill a lobby that is open for an hour and then move the opening
-// nearer, so that a slow machine fills it as well.
-func opening(site string, in time.Duration) string {
+// withOpening returns site with an opening time that is in from now. Tests fill a lobby that stays open for an hour and
+// then move the opening forward, which also works on a slow machine.
+func withOpening(site string, in time.Duration) string {
 	return strings.Replace(site, "rate 200", "rate 200\n\t\topens "+time.Now().Add(in).UTC().Format(time.RFC3339Nano), 1)
 }
 
-// TestLobbyIsDrawn walks through a sale with a lobby: join, draw, receipts, the order of entry, and the whole draw for
-// everybody to check.
+// TestLobbyIsDrawn covers a sale with a lobby: joins, the draw, receipts, the order of admission and the published
+// draw.
 func TestLobbyIsDrawn(t *testing.T) {
 	e := newEdge(t)
-	e.mustLoad("", opening(shop, time.Hour))
+	e.mustLoad("", withOpening(shop, time.Hour))
 	fans := make([]*fan, 12)
 	for i := range fans {
 		fans[i] = e.fan()
@@ -42,12 +42,12 @@ func TestLobbyIsDrawn(t *testing.T) {
 	if a := fans[0].claim(); a.StatusCode != http.StatusAccepted || a.json(t)["rank"] != "0" {
 		t.Errorf("a claim in the lobby: %d %s", a.StatusCode, a.text)
 	}
-	e.mustLoad("", opening(shop, 6*time.Second))
+	e.mustLoad("", withOpening(shop, 6*time.Second))
 	e.until("the draw is done", func() bool { return fans[0].get("/.wr/v1/demo/place").json(t)["rank"] != "0" })
 	late := e.fan()
 	latecomer := late.join().json(t)
 	if latecomer["class"] != float64(room.ClassArrival) {
-		t.Errorf("somebody who comes after the lobby: %v", latecomer)
+		t.Errorf("a visitor who joins after the lobby: %v", latecomer)
 	}
 	ordinals := map[int64]uint64{}
 	var root draw.Hash
@@ -63,7 +63,7 @@ func TestLobbyIsDrawn(t *testing.T) {
 		}
 		rank, _ := strconv.ParseUint(p["rank"].(string), 10, 64)
 		if fmt.Sprint(receipt.Tid) != p["tid"] || receipt.Rank != rank {
-			t.Errorf("the receipt says %v at %v, the place %v", receipt.Tid, receipt.Rank, p)
+			t.Errorf("the receipt has %v at %v, the place is %v", receipt.Tid, receipt.Rank, p)
 		}
 		ordinals[receipt.Ordinal] = rank
 	}
@@ -76,19 +76,19 @@ func TestLobbyIsDrawn(t *testing.T) {
 		}
 	}
 	if a := late.get("/.wr/v1/demo/receipt"); a.StatusCode != http.StatusNotFound {
-		t.Errorf("the receipt of somebody who was not drawn: %d", a.StatusCode)
+		t.Errorf("the receipt of a visitor outside the draw: %d", a.StatusCode)
 	}
 	report, err := draw.VerifyDraw(strings.NewReader(late.get("/.wr/v1/demo/log/draw").text))
 	if err != nil || report.Header.Root != root {
 		t.Errorf("the published draw: %+v %v", report, err)
 	}
-	publishedDrawIsKept(t, e)
-	// Three slots: the first three of the draw enter, whoever asks first.
+	checkDrawIsCacheable(t, e)
+	// The three slots go to the first three of the draw, regardless of who claims first.
 	e.until("three are inside", func() bool {
 		for _, f := range slices.Backward(fans) {
 			f.claim()
 		}
-		return e.ops("GET", "/waiting_room/rooms/demo", "").json(t)["inside"] == 3.0
+		return e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(t)["inside"] == 3.0
 	})
 	for _, f := range fans {
 		receipt, _ := draw.ParseReceipt([]byte(f.get("/.wr/v1/demo/receipt").text))
@@ -98,8 +98,8 @@ func TestLobbyIsDrawn(t *testing.T) {
 	}
 }
 
-// publishedDrawIsKept asks for the draw again, as somebody who has it.
-func publishedDrawIsKept(t *testing.T, e *edge) {
+// checkDrawIsCacheable checks the published draw's cache headers and a conditional request for it.
+func checkDrawIsCacheable(t *testing.T, e *edge) {
 	t.Helper()
 	const path = "/.wr/v1/demo/log/draw"
 	first := e.fan().get(path)
@@ -114,20 +114,20 @@ func publishedDrawIsKept(t *testing.T, e *edge) {
 	}
 }
 
-// TestADrawWaitsForTheValueThatOpsEnter: no earlier than the list is sealed, and the receipt names the source.
-func TestADrawWaitsForTheValueThatOpsEnter(t *testing.T) {
+// An operator can enter the beacon only after the list is sealed, and the receipt names its source.
+func TestDrawWaitsForEnteredBeacon(t *testing.T) {
 	e := newEdge(t)
 	site := strings.Replace(shop, "rate 200", "rate 200\n\t\tbeacon entered \"lotto of today\"", 1)
-	e.mustLoad("", opening(site, time.Hour))
+	e.mustLoad("", withOpening(site, time.Hour))
 	f := e.fan()
 	f.join()
-	enter := func() answer {
-		return e.ops("POST", "/waiting_room/rooms/demo/beacon", `{"beacon":"7 12 19","reason":"drawn on television"}`)
+	enter := func() response {
+		return e.callAdmin("POST", "/waiting_room/rooms/demo/beacon", `{"beacon":"7 12 19","reason":"drawn on television"}`)
 	}
 	if a := enter(); a.StatusCode != 400 || !strings.Contains(a.text, "not sealed yet") {
 		t.Errorf("before the seal: %d %s", a.StatusCode, a.text)
 	}
-	e.mustLoad("", opening(site, 6*time.Second))
+	e.mustLoad("", withOpening(site, 6*time.Second))
 	e.until("the value is taken", func() bool { return enter().StatusCode == 200 })
 	e.until("the draw is done", func() bool { return f.get("/.wr/v1/demo/place").json(t)["rank"] != "0" })
 	receipt, err := draw.ParseReceipt([]byte(f.get("/.wr/v1/demo/receipt").text))

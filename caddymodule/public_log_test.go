@@ -17,10 +17,10 @@ import (
 	"ticketrush/room/openlog"
 )
 
-// logFiles reads a room's log as anybody can.
+// logFiles reads a room's audit log through its public endpoints.
 type logFiles struct {
 	e      *edge
-	change func(path string, text []byte) []byte // nil: as it is
+	change func(path string, text []byte) []byte // tampers with a file; may be nil
 }
 
 // Read implements openlog.Source.
@@ -30,7 +30,7 @@ func (l logFiles) Read(path string) ([]byte, error) {
 	case a.StatusCode == http.StatusNotFound:
 		return nil, fs.ErrNotExist
 	case a.StatusCode != http.StatusOK:
-		return nil, fmt.Errorf("%s answers %d %s", path, a.StatusCode, a.text)
+		return nil, fmt.Errorf("%s: %d %s", path, a.StatusCode, a.text)
 	}
 	if l.change != nil {
 		return l.change(path, []byte(a.text)), nil
@@ -38,7 +38,7 @@ func (l logFiles) Read(path string) ([]byte, error) {
 	return []byte(a.text), nil
 }
 
-// key gives the room's key as it is published.
+// key returns the log's published verifier key.
 func (l logFiles) key() note.Verifier {
 	l.e.t.Helper()
 	v, err := note.NewVerifier(strings.TrimSpace(l.e.fan().get("/.wr/v1/demo/log/key").text))
@@ -48,8 +48,8 @@ func (l logFiles) key() note.Verifier {
 	return v
 }
 
-// keep gives the checkpoint of now.
-func (l logFiles) keep() openlog.Checkpoint {
+// checkpoint returns the current checkpoint.
+func (l logFiles) checkpoint() openlog.Checkpoint {
 	l.e.t.Helper()
 	text, err := l.Read("checkpoint")
 	if err != nil {
@@ -62,11 +62,12 @@ func (l logFiles) keep() openlog.Checkpoint {
 	return c
 }
 
-// verify reads the whole log once it has an entry of this kind: a checkpoint is kept for a second.
+// verify verifies the whole log once it has an entry of the kind last. It polls because checkpoints are cached for a
+// second.
 func (l logFiles) verify(last openlog.Kind, o openlog.Options) (report *openlog.Report) {
 	l.e.t.Helper()
 	o.Key = l.key()
-	l.e.until("the log has what was done", func() bool {
+	l.e.until("the log has the last entry", func() bool {
 		var err error
 		if report, err = openlog.Verify(l, o); err != nil {
 			l.e.t.Fatal(err)
@@ -76,14 +77,13 @@ func (l logFiles) verify(last openlog.Kind, o openlog.Options) (report *openlog.
 	return report
 }
 
-// roomLife takes a room through everything that its log is to tell, but for what comes late, and gives the published
-// draw. Somebody verifies it at the other edge meanwhile. When the lobby is full, open is called, so that the sale
-// opens soon.
-func roomLife(t *testing.T, e, other *edge, open func()) *draw.Header {
+// runRoomLifecycle causes the kinds of log entries up to the end of the sale, verifies the log at the other edge
+// meanwhile, and returns the published draw. It calls open once the lobby is filled, to move the opening forward.
+func runRoomLifecycle(t *testing.T, e, other *edge, open func()) *draw.Header {
 	t.Helper()
-	ops := func(action, body string) answer {
+	ops := func(action, body string) response {
 		t.Helper()
-		a := e.ops("POST", "/waiting_room/rooms/demo/"+action, body)
+		a := e.callAdmin("POST", "/waiting_room/rooms/demo/"+action, body)
 		if a.StatusCode != http.StatusOK {
 			t.Fatalf("%s: %d %s", action, a.StatusCode, a.text)
 		}
@@ -102,14 +102,14 @@ func roomLife(t *testing.T, e, other *edge, open func()) *draw.Header {
 		for _, f := range fans {
 			f.claim()
 		}
-		return e.ops("GET", "/waiting_room/rooms/demo", "").json(t)["inside"] == 3.0
+		return e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(t)["inside"] == 3.0
 	})
 	ops("pause", `{"reason":"the bank is away"}`)
 	ops("resume", `{"reason":"it is back"}`)
 	ops("rate", `{"rate":150,"reason":"the bank is slow"}`)
 	e.fan().join()
-	e.until("somebody waits", func() bool {
-		return e.ops("GET", "/waiting_room/rooms/demo",
+	e.until("a visitor is waiting", func() bool {
+		return e.callAdmin("GET", "/waiting_room/rooms/demo",
 			"").json(t)["waiting"].(float64) > 0
 	})
 	ops("frontier", `{"open":2,"reason":"by hand"}`)
@@ -132,8 +132,8 @@ func roomLife(t *testing.T, e, other *edge, open func()) *draw.Header {
 	return &file.Header
 }
 
-// holds looks for everything in a log.
-func holds(t *testing.T, r *openlog.Report) {
+// checkLogReport checks that the log verifies and has the expected entries.
+func checkLogReport(t *testing.T, r *openlog.Report) {
 	t.Helper()
 	for _, c := range r.Checks {
 		if c.Err != nil || c.Skipped {
@@ -156,7 +156,7 @@ func holds(t *testing.T, r *openlog.Report) {
 	}
 }
 
-// verifyDraw runs the command as a fan does.
+// verifyDraw runs `stockd verify-draw` against the edge.
 func verifyDraw(t *testing.T, e *edge) {
 	t.Helper()
 	key := strings.TrimSpace(e.fan().get("/.wr/v1/demo/log/key").text)
@@ -168,21 +168,20 @@ func verifyDraw(t *testing.T, e *edge) {
 	t.Logf("%s", out)
 }
 
-// TestTheLogTellsARoomsLife checks the log of an edge that owns its room, over a restart, and finds what was changed in
-// it.
-func TestTheLogTellsARoomsLife(t *testing.T) {
+// The audit log of a standalone edge is complete across a restart, and verification detects tampering.
+func TestAuditLogRecordsRoomLifecycle(t *testing.T) {
 	e := newEdge(t)
-	e.mustLoad("", opening(shared, time.Hour))
+	e.mustLoad("", withOpening(shared, time.Hour))
 	log := logFiles{e: e}
-	first := log.keep()
+	first := log.checkpoint()
 	var site string
-	header := roomLife(t, e, e, func() {
-		site = opening(shared, 6*time.Second)
+	header := runRoomLifecycle(t, e, e, func() {
+		site = withOpening(shared, 6*time.Second)
 		e.mustLoad("", site)
 	})
-	kept := log.keep()
+	kept := log.checkpoint()
 	report := log.verify(openlog.KindEdition, openlog.Options{Seen: []openlog.Checkpoint{first}, Draw: header})
-	holds(t, report)
+	checkLogReport(t, report)
 
 	for name, change := range map[string]func(string, []byte) []byte{
 		"another reason": func(_ string, b []byte) []byte {
@@ -200,7 +199,7 @@ func TestTheLogTellsARoomsLife(t *testing.T) {
 	} {
 		tampered, err := openlog.Verify(logFiles{e, change}, openlog.Options{Key: log.key(), Draw: header})
 		if err != nil || tampered.OK() {
-			t.Errorf("%s: not found, %v", name, err)
+			t.Errorf("%s: tampering was not detected: %v", name, err)
 		}
 	}
 	for _, path := range []string{"tile/9/000", "tile/entries/999", "tile/entries/000.p/999",
@@ -216,44 +215,44 @@ func TestTheLogTellsARoomsLife(t *testing.T) {
 			t.Errorf("%s: %d %v", path, a.StatusCode, a.Header)
 		}
 	}
-	if a := e.ops("POST", "/waiting_room/rooms/demo/pause",
+	if a := e.callAdmin("POST", "/waiting_room/rooms/demo/pause",
 		`{"reason":"`+strings.Repeat("x", 301)+`"}`); a.StatusCode != http.StatusBadRequest {
 		t.Errorf("a long reason: %d %s", a.StatusCode, a.text)
 	}
 
-	// Another process goes on with it.
+	// The log continues after a restart.
 	if err := caddy.Stop(); err != nil {
 		t.Fatal(err)
 	}
 	e.mustLoad("", site)
 	e.mustLoad("", strings.Replace(site, "rate 200",
 		"rate 200\n\t\tends "+time.Now().Add(time.Hour).UTC().Format(time.RFC3339), 1))
-	// The beginning, the opening that came nearer, and now an end; nothing for the restart.
+	// Expect schedule entries for the start, the earlier opening and the new end, but none for the restart.
 	schedules := func() int64 { return log.verify(openlog.KindSchedule, openlog.Options{}).Kinds[openlog.KindSchedule] }
 	e.until("the log has the new end", func() bool { return schedules() > 2 })
 	if n := schedules(); n != 3 {
 		t.Errorf("two reloads and a restart wrote %d schedules", n)
 	}
-	if a := e.ops("POST", "/waiting_room/rooms/demo/end", `{"reason":"that was it"}`); a.StatusCode != 200 {
+	if a := e.callAdmin("POST", "/waiting_room/rooms/demo/end", `{"reason":"that was it"}`); a.StatusCode != 200 {
 		t.Fatalf("end: %d %s", a.StatusCode, a.text)
 	}
-	holds(t, log.verify(openlog.KindEnd, openlog.Options{Seen: []openlog.Checkpoint{first, kept}, Draw: header}))
+	checkLogReport(t, log.verify(openlog.KindEnd, openlog.Options{Seen: []openlog.Checkpoint{first, kept}, Draw: header}))
 }
 
-// TestTheLogOutlivesItsOwner checks the log of a room at stockd, at two edges, over the end of its node.
-func TestTheLogOutlivesItsOwner(t *testing.T) {
-	p := &pair{t: t, nodes: newNodes(t, 2), a: newProcess(t), b: newProcess(t)}
+// The audit log of a room owned by stockd verifies at both edges, across a crash of the owner.
+func TestAuditLogSurvivesOwnerFailure(t *testing.T) {
+	p := &edgePair{t: t, nodes: newNodes(t, 2), a: newProcess(t), b: newProcess(t)}
 	p.nodes.start(0)
 	p.nodes.start(1)
-	site := opening(shared, 25*time.Second)
+	site := withOpening(shared, 25*time.Second)
 	for name, e := range map[string]*process{"a": p.a, "b": p.b} {
 		e.start(p.nodes.global(e.edge, name), site)
 		e.ready()
 	}
 	log := logFiles{e: p.a.edge}
-	first := log.keep()
-	header := roomLife(t, p.a.edge, p.b.edge, func() {})
-	kept := log.keep()
+	first := log.checkpoint()
+	header := runRoomLifecycle(t, p.a.edge, p.b.edge, func() {})
+	kept := log.checkpoint()
 	owner := p.nodes.ownerOf(p.a.edge, "demo")
 	owner.kill()
 	if got := p.a.fan().get("/.wr/v1/demo/log/" + openlog.EntriesPath(0, int(kept.Size))); got.StatusCode != 200 &&
@@ -263,11 +262,11 @@ func TestTheLogOutlivesItsOwner(t *testing.T) {
 	if p.nodes.ownerOf(p.a.edge, "demo") == owner {
 		t.Fatal("the dead node owns the room")
 	}
-	p.b.until("the new owner takes a change", func() bool {
-		return p.b.ops("POST", "/waiting_room/rooms/demo/end", `{"reason":"that was it"}`).StatusCode == 200
+	p.b.until("the new owner accepts a change", func() bool {
+		return p.b.callAdmin("POST", "/waiting_room/rooms/demo/end", `{"reason":"that was it"}`).StatusCode == 200
 	})
 	for _, e := range []*process{p.a, p.b} {
-		holds(t, logFiles{e: e.edge}.verify(openlog.KindEnd,
+		checkLogReport(t, logFiles{e: e.edge}.verify(openlog.KindEnd,
 			openlog.Options{Seen: []openlog.Checkpoint{first, kept}, Draw: header}))
 	}
 	problems, err := p.nodes.reconcile()

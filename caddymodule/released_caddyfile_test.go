@@ -155,7 +155,7 @@ func TestReleasedCaddyfilesLoad(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, room := range roomsOf.FindAllStringSubmatch(text, -1) {
-				e.keptRoom(room[1])
+				e.waitForNamedRoom(room[1])
 			}
 		})
 	}
@@ -172,7 +172,7 @@ func TestReleasedCaddyfilesLoad(t *testing.T) {
 			t.Setenv(name, value)
 		}
 		e.loadDemo([]byte(readMatching(t, releasedSource(t), "Caddyfile")["Caddyfile"]))
-		e.kept()
+		e.waitForRoom()
 		f := e.fan()
 		if a := f.navigate("/buy/"); a.StatusCode != http.StatusAccepted {
 			t.Errorf("the first visitor got %d, want the waiting page", a.StatusCode)

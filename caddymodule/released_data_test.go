@@ -49,9 +49,9 @@ func (r *released) holdSeat(seat, ticketType string, header ...string) map[strin
 // with the same ledger, files, tokens and codes.
 func TestDataOfTheLastReleaseSurvivesAnUpgrade(t *testing.T) {
 	r, current := newReleased(t, releasedFile(t, "stockd")), currentStockd(t)
-	r.http = r.places.Replace("http://10.0.0.11:7101")
+	r.http = r.localValues.Replace("http://10.0.0.11:7101")
 	r.env = append(r.env, "STOCKD_CONFIG=stockd.toml", "STOCKD_TLS_CA_FILE=ca.crt",
-		"STOCKD_URL="+r.places.Replace("https://10.0.0.11:7101"))
+		"STOCKD_URL="+r.localValues.Replace("https://10.0.0.11:7101"))
 	r.shell("548a8fb/setup.sh")
 	key := strings.TrimSpace(read(t, filepath.Join(r.dir, "api.key")))
 	r.env = append(r.env, "STOCKD_API_KEY="+key)

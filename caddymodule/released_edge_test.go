@@ -22,11 +22,11 @@ func (e *edge) startReleased(global, site string) (kill func()) {
 	cmd := exec.Command(releasedFile(e.t, "caddy"), "run", "--config", file)
 	cmd.Env = []string{"HOME=" + e.dir}
 	p := startServerProcess(e.t, cmd)
-	e.kept()
+	e.waitForRoom()
 	return p.kill
 }
 
-// brandedShop is a lone edge whose page directory is a full copy of the released page.
+// brandedShop configures a standalone edge whose page directory is a full copy of the released page.
 const brandedShop = `
 	root DIR/site
 	waiting_room demo {
@@ -39,8 +39,8 @@ const brandedShop = `
 	file_server
 `
 
-// TestLoneEdgeUpgradesAndRollsBack passes the storage of a lone edge, with its generated keys and room journal, from
-// the released Caddy to the current one and back. Visitors keep their cookies throughout.
+// TestLoneEdgeUpgradesAndRollsBack passes the storage of a standalone edge, with its generated keys and room journal,
+// from the released Caddy to the current one and back. Visitors keep their cookies throughout.
 func TestLoneEdgeUpgradesAndRollsBack(t *testing.T) {
 	e, source := newEdge(t), releasedSource(t)
 	for name, text := range readMatching(t, source, "caddymodule/page/static/*") {
@@ -56,8 +56,8 @@ func TestLoneEdgeUpgradesAndRollsBack(t *testing.T) {
 		f.enter()
 	}
 	place := waiting.want(http.StatusOK, "POST", "/.wr/v1/demo/join", "{}").json(t)
-	e.ops("POST", "/waiting_room/rooms/demo/rate", `{"rate":77}`)
-	codes := e.ops("POST", "/waiting_room/rooms/demo/codes", `{"count":2,"uses":1}`).json(t)["codes"].([]any)
+	e.callAdmin("POST", "/waiting_room/rooms/demo/rate", `{"rate":77}`)
+	codes := e.callAdmin("POST", "/waiting_room/rooms/demo/codes", `{"count":2,"uses":1}`).json(t)["codes"].([]any)
 
 	check := func(version string, code any) {
 		t.Helper()
@@ -96,7 +96,7 @@ func TestLoneEdgeUpgradesAndRollsBack(t *testing.T) {
 }
 
 // addResponse adds the status, the protocol headers, the cookies and the JSON fields of a response.
-func (s surface) addResponse(call string, a answer) {
+func (s surface) addResponse(call string, a response) {
 	mediaType, _, _ := strings.Cut(a.Header.Get("Content-Type"), ";")
 	s.add("%s: %d %s", call, a.StatusCode, mediaType)
 	for name := range a.Header {
@@ -155,18 +155,18 @@ func roomSurface(e *edge) surface {
 	e.until("the owner knows that visitors wait", func() bool { return inside.claim().json(e.t)["turn_s"] != nil })
 	visit("inside", inside, "GET place", "POST claim", "POST renew", "POST leave")
 
-	s.addResponse("admin list", e.ops("GET", "/waiting_room/rooms", ""))
-	s.addResponse("admin GET filter", e.ops("GET", "/waiting_room/rooms/demo/filter", ""))
+	s.addResponse("admin list", e.callAdmin("GET", "/waiting_room/rooms", ""))
+	s.addResponse("admin GET filter", e.callAdmin("GET", "/waiting_room/rooms/demo/filter", ""))
 	for _, call := range []string{
 		"pause", "resume", "passthrough", "enforce", `rate ,"rate":80,"max_active":5`, `frontier ,"open":1`,
 		`codes ,"count":1,"uses":1`, `revoke_code ,"code":"unknown"`, `filter ,"mode":"shadow"`, `beacon ,"beacon":"7"`,
 		"edition", "end",
 	} {
 		action, fields, _ := strings.Cut(call, " ")
-		s.addResponse("admin "+action, e.ops("POST", "/waiting_room/rooms/demo/"+action, `{"reason":"test"`+fields+"}"))
+		s.addResponse("admin "+action, e.callAdmin("POST", "/waiting_room/rooms/demo/"+action, `{"reason":"test"`+fields+"}"))
 	}
 	metrics := regexp.MustCompile(`(?m)^# TYPE (ticketrush_.*)`)
-	for _, match := range metrics.FindAllStringSubmatch(e.ops("GET", "/metrics", "").text, -1) {
+	for _, match := range metrics.FindAllStringSubmatch(e.callAdmin("GET", "/metrics", "").text, -1) {
 		s.add("metric %s", match[1])
 	}
 	return s

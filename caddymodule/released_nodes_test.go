@@ -143,11 +143,11 @@ func (n *serverProcess) kill() {
 // demoRoom returns the admin API's view of the room demo.
 func (e *edge) demoRoom() map[string]any {
 	e.t.Helper()
-	return e.ops("GET", "/waiting_room/rooms/demo", "").json(e.t)
+	return e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(e.t)
 }
 
 // postUntilAvailable posts to an endpoint of the room demo, and retries while the room has no reachable owner.
-func (f *fan) postUntilAvailable(endpoint string) (a answer) {
+func (f *fan) postUntilAvailable(endpoint string) (a response) {
 	f.t.Helper()
 	f.until("the owner responds to "+endpoint, func() bool {
 		a = f.do("POST", "/.wr/v1/demo/"+endpoint, "{}")

@@ -14,12 +14,12 @@ import (
 	"testing"
 )
 
-// released is a directory with the files and commands of a release, which testdata/released has as its manual showed
-// them. Only ports, paths and secrets differ.
+// released is a directory with a release's files and commands, as its manual showed them, copied from
+// testdata/released. Only ports, paths and secrets differ.
 type released struct {
 	*edge
-	env    []string
-	places *strings.Replacer // what is not the same on this machine
+	env         []string
+	localValues *strings.Replacer // replaces the manual's addresses and paths with local ones
 }
 
 // currentStockd builds the stockd of this checkout, unless it is up to date, and returns its path.
@@ -44,16 +44,16 @@ func newReleased(t *testing.T, stockd string) *released {
 			addresses = append(addresses, node+":"+port, fmt.Sprintf("127.0.0.1:%d", freePort(t)))
 		}
 	}
-	r.places = strings.NewReplacer(addresses...)
+	r.localValues = strings.NewReplacer(addresses...)
 	for _, name := range []string{"stockd.toml", "hall.json", "concert.json"} {
-		r.write(name, r.places.Replace(read(t, "testdata/released/"+name)))
+		r.write(name, r.localValues.Replace(read(t, "testdata/released/"+name)))
 	}
 	r.write("postgres.dsn", startPostgres(t))
 	r.env = append(os.Environ(), "STOCKD_SANDBOX=true")
 	return r
 }
 
-// install makes a program the bin/stockd that shell and serve run.
+// install makes the given program the bin/stockd that shell and serve run.
 func (r *released) install(stockd string) {
 	r.t.Helper()
 	link := filepath.Join(r.dir, "bin/stockd")
@@ -83,7 +83,7 @@ func (r *released) serve(env ...string) *serverProcess {
 func (r *released) waitReady() {
 	r.t.Helper()
 	r.until("the first node is ready", func() bool {
-		resp, err := http.Get(r.places.Replace("http://10.0.0.11:7101/readyz"))
+		resp, err := http.Get(r.localValues.Replace("http://10.0.0.11:7101/readyz"))
 		if err == nil {
 			resp.Body.Close()
 		}
@@ -104,17 +104,17 @@ func (r *released) startEdge() {
 		"HTTP_PORT": fmt.Sprint(port), "HTTPS_PORT": fmt.Sprint(freePort(r.t)), "CADDY_ADMIN": "unix/" + r.admin,
 		"ROOM_KEYS_FILE": filepath.Join(r.dir, "room.keys"), "INTERNAL_KEY_FILE": filepath.Join(r.dir, "internal.key"),
 		"SITE":          strings.TrimPrefix(site.URL, "http://"),
-		"STOCKD_NODES":  r.places.Replace("http://10.0.0.11:7301 http://10.0.0.12:7301"),
+		"STOCKD_NODES":  r.localValues.Replace("http://10.0.0.11:7301 http://10.0.0.12:7301"),
 		"XDG_DATA_HOME": r.dir, "XDG_CONFIG_HOME": r.dir,
 	} {
 		r.t.Setenv(name, value)
 	}
 	r.loadDemo([]byte(read(r.t, "testdata/released/Caddyfile")))
-	r.kept()
+	r.waitForRoom()
 }
 
-// want sends a request and fails unless it is answered with a status.
-func (f *fan) want(status int, method, path, body string, header ...string) answer {
+// want sends a request and fails the test unless the response has the given status.
+func (f *fan) want(status int, method, path, body string, header ...string) response {
 	f.t.Helper()
 	a := f.do(method, path, body, append(header, "Idempotency-Key", method+path)...)
 	if a.StatusCode != status {
@@ -123,14 +123,14 @@ func (f *fan) want(status int, method, path, body string, header ...string) answ
 	return a
 }
 
-// buy takes a seat through the edge, pays for it at the sandbox, and returns the code of the ticket.
+// buy holds a seat through the edge, pays with the sandbox provider, and returns the ticket's code.
 func (f *fan) buy() string {
 	f.t.Helper()
 	text := func(from map[string]any, name string) string { value, _ := from[name].(string); return value }
 	f.want(http.StatusForbidden, "POST", "/v1/events/concert/holds", `{"items": [{"seat": "N-1-1", "type": "adult"}]}`)
 	f.enter()
 	if a := f.get("/buy/"); a.text != "the shop, room demo" {
-		f.t.Errorf("inside it says %d %q", a.StatusCode, a.text)
+		f.t.Errorf("with a pass the site returns %d %q", a.StatusCode, a.text)
 	}
 	hold := f.want(http.StatusCreated, "POST", "/v1/events/concert/holds",
 		`{"items": [{"seat": "N-1-2", "type": "adult"}]}`).json(f.t)
@@ -160,14 +160,14 @@ func (f *fan) buy() string {
 	return have.Tickets[0].Code
 }
 
-// TestTheFirstReleaseWorksOn sets up nodes, an edge and an event by the files and commands of the first release, buys a
-// ticket, changes the room while it runs, and lets the ticket in at the door.
-func TestTheFirstReleaseWorksOn(t *testing.T) {
+// TestFirstReleaseSetupStillWorks sets up nodes, an edge and an event with the files and commands of the first release.
+// It then buys a ticket, changes the running room, and scans the ticket at the gate.
+func TestFirstReleaseSetupStillWorks(t *testing.T) {
 	r := newReleased(t, currentStockd(t))
 	key := regexp.MustCompile(`trk_\S+`).FindString(r.shell("steps.sh"))
-	r.env = append(r.env, "STOCKD_API_KEY="+key, "STOCKD_URL="+r.places.Replace("http://10.0.0.11:7101"))
+	r.env = append(r.env, "STOCKD_API_KEY="+key, "STOCKD_URL="+r.localValues.Replace("http://10.0.0.11:7101"))
 	r.serve()
-	r.serve(strings.Split(r.places.Replace("STOCKD_NODE=n2 STOCKD_API_ADDR=10.0.0.12:7101 "+
+	r.serve(strings.Split(r.localValues.Replace("STOCKD_NODE=n2 STOCKD_API_ADDR=10.0.0.12:7101 "+
 		"STOCKD_INTERNAL_ADDR=10.0.0.12:7301"+
 		" STOCKD_GOSSIP_ADDR=10.0.0.12:7201 STOCKD_JOIN=10.0.0.11:7201"), " ")...)
 	r.waitReady()
@@ -176,14 +176,14 @@ func TestTheFirstReleaseWorksOn(t *testing.T) {
 	}
 	r.startEdge()
 	code := r.fan().buy()
-	r.ops200(`/rate`, `{"rate":80,"max_active":500,"reason":"the bank is slow"}`)
-	r.ops200(`/pause`, `{"reason":"the shop is mended"}`)
-	r.ops200(`/resume`, `{}`)
-	if room := r.ops("GET", "/waiting_room/rooms/demo", "").json(t); fmt.Sprint(room["rate"],
+	r.mustChangeRoom(`/rate`, `{"rate":80,"max_active":500,"reason":"the bank is slow"}`)
+	r.mustChangeRoom(`/pause`, `{"reason":"the shop is mended"}`)
+	r.mustChangeRoom(`/resume`, `{}`)
+	if room := r.callAdmin("GET", "/waiting_room/rooms/demo", "").json(t); fmt.Sprint(room["rate"],
 		room["max_active"]) != "80 500" {
 		t.Errorf("the room: %v", room)
 	}
-	codes, _ := r.ops200(`/codes`, `{"count":1,"uses":1}`).json(t)["codes"].([]any)
+	codes, _ := r.mustChangeRoom(`/codes`, `{"count":1,"uses":1}`).json(t)["codes"].([]any)
 	if len(codes) != 1 {
 		t.Fatalf("access codes: %v", codes)
 	}
@@ -196,15 +196,15 @@ func TestTheFirstReleaseWorksOn(t *testing.T) {
 	said := r.shell("doors.sh", "CODE="+code) + r.shell("books.sh")
 	for _, want := range []string{"GREEN", "again at gate south", "everything adds up"} {
 		if !strings.Contains(said, want) {
-			t.Errorf("the doors and the books do not say %q:\n%s", want, said)
+			t.Errorf("the output of the gate and accounting commands lacks %q:\n%s", want, said)
 		}
 	}
 }
 
-// ops200 changes the room through Caddy's admin endpoint.
-func (r *released) ops200(action, body string) answer {
+// mustChangeRoom changes the room through the admin API, and expects status 200.
+func (r *released) mustChangeRoom(action, body string) response {
 	r.t.Helper()
-	a := r.ops("POST", "/waiting_room/rooms/demo"+action, body)
+	a := r.callAdmin("POST", "/waiting_room/rooms/demo"+action, body)
 	if a.StatusCode != http.StatusOK {
 		r.t.Errorf("%s %s: %d %s", action, body, a.StatusCode, a.text)
 	}

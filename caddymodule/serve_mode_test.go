@@ -8,9 +8,8 @@ import (
 	"github.com/caddyserver/caddy/v2"
 )
 
-// TestShadowHoldsNobodyBack: the room decides, counts and logs as if, gives places, and fills its slots; the site
-// answers all the same.
-func TestShadowHoldsNobodyBack(t *testing.T) {
+// In shadow mode every request reaches the site, while the room issues places, fills slots and records its decisions.
+func TestShadowModeForwardsAllRequests(t *testing.T) {
 	e := newEdge(t)
 	log := e.dir + "/access.log"
 	e.mustLoad("", "log {\n output file "+log+"\n}\n"+strings.Replace(shop, "max_active 3",
@@ -22,30 +21,30 @@ func TestShadowHoldsNobodyBack(t *testing.T) {
 			t.Fatalf("visitor %d: %d %q", i, a.StatusCode, a.text)
 		}
 		if c := a.Header.Get("Cache-Control"); !strings.Contains(c, "private") {
-			t.Errorf("an answer with a place may be cached: %q", c)
+			t.Errorf("a response with a place may be cached: %q", c)
 		}
 		if a := f.get("/buy/"); a.StatusCode != 200 || a.Header.Get("Set-Cookie") != "" {
 			t.Errorf("visitor %d: %d %v", i, a.StatusCode, a.Header)
 		}
 	}
 	if a := e.fan().do("POST", "/buy/", "{}"); a.StatusCode == http.StatusForbidden {
-		t.Error("a POST without a place is held back")
+		t.Error("a POST without a place was rejected")
 	}
-	e.until("one of them would be inside, and the others would wait", func() bool {
+	e.until("one visitor would be admitted, and the others would wait", func() bool {
 		for _, f := range fans {
 			f.navigate("/buy/")
 		}
-		r := e.ops("GET", "/waiting_room/rooms/demo", "").json(t)
+		r := e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(t)
 		return r["joined"] == 3.0 && r["inside"] == 1.0
 	})
-	metrics := e.ops("GET", "/metrics", "").text
+	metrics := e.callAdmin("GET", "/metrics", "").text
 	for _, want := range []string{"shadow_queued", "shadow_admitted", "shadow_refused"} {
 		if !strings.Contains(metrics, `decision="`+want+`",room="demo"`) {
 			t.Errorf("metrics lack %s", want)
 		}
 	}
 	if text := read(t, log); !strings.Contains(text, `"waiting_room":"demo","waiting_room_decision":"shadow_queued"`) {
-		t.Errorf("the access log does not say what was decided: %s", text)
+		t.Errorf("the access log lacks the decision: %s", text)
 	}
 	e.mustLoad("", strings.Replace(shop, "max_active 3", "max_active 1", 1))
 	if a := e.fan().navigate("/buy/"); a.StatusCode != http.StatusAccepted {
@@ -53,7 +52,7 @@ func TestShadowHoldsNobodyBack(t *testing.T) {
 	}
 }
 
-// TestPassthroughByConfiguration lets everybody through; the room's own endpoints answer.
+// With `mode passthrough` every request reaches the site, and the room's endpoints still work.
 func TestPassthroughByConfiguration(t *testing.T) {
 	e := newEdge(t)
 	e.mustLoad("", strings.Replace(shop, "max_active 3", "mode passthrough", 1))
@@ -69,9 +68,8 @@ func TestPassthroughByConfiguration(t *testing.T) {
 	}
 }
 
-// TestPassthroughByOpsIsKept over a reload, a restart and a new edition, until ops enforce again; also where nobody was
-// let in before.
-func TestPassthroughByOpsIsKept(t *testing.T) {
+// Passthrough set through the admin API survives a pause, a new edition, a reload and a restart, until enforce.
+func TestAdminPassthroughPersists(t *testing.T) {
 	e := newEdge(t)
 	e.mustLoad("", shop)
 	const base = "/waiting_room/rooms/demo"
@@ -81,21 +79,21 @@ func TestPassthroughByOpsIsKept(t *testing.T) {
 		if passed := a.StatusCode == 200 && a.text == "the shop"; passed != want {
 			t.Errorf("%s: %d %q", when, a.StatusCode, a.text)
 		}
-		if r := e.ops("GET", base, "").json(t); r["passthrough"] != want {
-			t.Errorf("%s: ops see %v", when, r)
+		if r := e.callAdmin("GET", base, "").json(t); r["passthrough"] != want {
+			t.Errorf("%s: the admin API reports %v", when, r)
 		}
 		if doc := e.fan().get("/.wr/v1/demo/frontier").json(t); (doc["passthrough"] == true) != want {
 			t.Errorf("%s: the page sees %v", when, doc["passthrough"])
 		}
 	}
 	through("at first", false)
-	if a := e.ops("POST", base+"/passthrough", `{"reason":"the bank is down"}`); a.StatusCode != 200 {
+	if a := e.callAdmin("POST", base+"/passthrough", `{"reason":"the bank is down"}`); a.StatusCode != 200 {
 		t.Fatalf("passthrough: %d %s", a.StatusCode, a.text)
 	}
 	through("passthrough", true)
-	e.ops("POST", base+"/pause", "")
+	e.callAdmin("POST", base+"/pause", "")
 	through("paused as well", true)
-	e.ops("POST", base+"/edition", "")
+	e.callAdmin("POST", base+"/edition", "")
 	through("a new edition", true)
 	e.mustLoad("", strings.Replace(shop, "max_active 3", "max_active 4", 1))
 	through("after a reload", true)
@@ -104,21 +102,21 @@ func TestPassthroughByOpsIsKept(t *testing.T) {
 	}
 	e.mustLoad("", shop)
 	through("after a restart", true)
-	if a := e.ops("POST", base+"/enforce", `{"reason":"it is back"}`); a.StatusCode != 200 ||
+	if a := e.callAdmin("POST", base+"/enforce", `{"reason":"it is back"}`); a.StatusCode != 200 ||
 		a.json(t)["passthrough"] != false {
 		t.Errorf("enforce: %d %s", a.StatusCode, a.text)
 	}
 	if a := e.fan().navigate("/buy/"); a.StatusCode != http.StatusServiceUnavailable {
 		t.Errorf("enforced and paused: %d", a.StatusCode)
 	}
-	e.ops("POST", base+"/resume", "")
+	e.callAdmin("POST", base+"/resume", "")
 	through("enforced", false)
 }
 
-// TestTheGateHoldsNobodyBackInPassthrough: a hold reaches stockd, which checks passes itself.
-func TestTheGateHoldsNobodyBackInPassthrough(t *testing.T) {
+// In passthrough a hold without a pass reaches stockd, which checks passes itself.
+func TestGateIsOpenInPassthrough(t *testing.T) {
 	for mode, status := range map[string]int{"enforce": 403, "shadow": 418, "passthrough": 418} {
-		e := newEdge(t) // a reload would cut the connection that the next POST goes over
+		e := newEdge(t) // a reload would close the connection that the next POST uses
 		text, err := e.adapt(strings.Replace(globals, "%s", "", 1) + "HTTP {\n" +
 			strings.Replace(shop, "max_active 3", "mode "+mode, 1) + "\nrespond /v1/* 418\n}\n")
 		if err != nil {
@@ -129,15 +127,15 @@ func TestTheGateHoldsNobodyBackInPassthrough(t *testing.T) {
 			1))); err != nil {
 			t.Fatal(err)
 		}
-		e.kept()
+		e.waitForRoom()
 		if a := e.fan().do("POST", "/v1/events/arena/holds", "{}"); a.StatusCode != status {
 			t.Errorf("%s: %d %s", mode, a.StatusCode, a.text)
 		}
 	}
 }
 
-// TestBypassedRequestsNeverMeetTheRoom, by a matcher's name, by a path and by a block.
-func TestBypassedRequestsNeverMeetTheRoom(t *testing.T) {
+// bypass accepts a named matcher, a path and a block.
+func TestBypassSkipsRoom(t *testing.T) {
 	e := newEdge(t)
 	e.write("site/buy/status.txt", "up")
 	e.mustLoad("", "@staff header X-Staff yes\n"+strings.Replace(shop, "max_active 3", `max_active 3
@@ -171,7 +169,7 @@ func TestBypassedRequestsNeverMeetTheRoom(t *testing.T) {
 		strings.Contains(a.text, "_place=") || strings.Contains(a.text, "forged") {
 		t.Errorf("the site sees %d %s", a.StatusCode, a.text)
 	}
-	if !strings.Contains(e.ops("GET", "/metrics", "").text, `decision="bypassed",room="demo"`) {
+	if !strings.Contains(e.callAdmin("GET", "/metrics", "").text, `decision="bypassed",room="demo"`) {
 		t.Error("bypassed requests are not counted")
 	}
 }

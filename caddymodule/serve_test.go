@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// shop is a room in front of a plain file server, with no stockd and no global block.
+// shop configures a room in front of a file server, without stockd or global options.
 const shop = `
 	root DIR/site
 	waiting_room demo {
@@ -24,7 +24,7 @@ const shop = `
 	file_server
 `
 
-func TestAloneInFrontOfAFileServer(t *testing.T) {
+func TestStandaloneEdge(t *testing.T) {
 	e := newEdge(t)
 	e.mustLoad("", shop)
 	f := e.fan()
@@ -109,7 +109,7 @@ func TestNoJavaScript(t *testing.T) {
 			t.Errorf("%s: %q, want %q", name, got, want)
 		}
 	}
-	// A browser without cookies must not go round in circles, nor use up passes.
+	// A browser without cookies must not enter a redirect loop or consume passes.
 	if a := e.fan().navigate("/buy/"); a.StatusCode != 202 {
 		t.Errorf("without cookies: %d", a.StatusCode)
 	}
@@ -157,7 +157,7 @@ func TestBadInput(t *testing.T) {
 		kind                     string
 	}{
 		{"malformed JSON", "POST", "join", `{"nonce":`, nil, 400, "invalid"},
-		{"unknown member", "POST", "join", `{"nonse":"x"}`, nil, 400, "invalid"},
+		{"unknown field", "POST", "join", `{"nonse":"x"}`, nil, 400, "invalid"},
 		{"short nonce", "POST", "join", `{"nonce":"x"}`, nil, 400, "invalid"},
 		{"large body", "POST", "join", `{"nonce":"` + strings.Repeat("a", 17_000) + `"}`, nil, 413, "invalid"},
 		{"early data", "POST", "claim", "{}", []string{"Early-Data", "1"}, 425, "too-early"},
@@ -222,8 +222,8 @@ func TestForgedAndForeignTokens(t *testing.T) {
 	}
 }
 
-// signed checks the signature of a frontier document by the key that comes with it.
-func signed(t *testing.T, a answer) {
+// checkSignature verifies a frontier document with the key from its response header.
+func checkSignature(t *testing.T, a response) {
 	t.Helper()
 	var doc struct{ Signature string }
 	if err := json.Unmarshal([]byte(a.text), &doc); err != nil {
@@ -252,7 +252,7 @@ func TestFrontierDocument(t *testing.T) {
 	if !strings.Contains(a.Header.Get("Cache-Control"), "s-maxage=1") || len(a.Header.Values("Set-Cookie")) > 0 {
 		t.Errorf("headers %v", a.Header)
 	}
-	signed(t, a)
+	checkSignature(t, a)
 	m := a.json(t)
 	for _, name := range []string{"room", "edition", "state", "opens_at", "frontier", "rate", "inside", "max_active",
 		"waiting", "histogram", "stock", "poll", "now", "as_of_ms"} {
@@ -266,7 +266,7 @@ func TestFrontierDocument(t *testing.T) {
 	}
 }
 
-func TestHeadersOfTheClientAreStripped(t *testing.T) {
+func TestClientCannotSpoofEdgeHeaders(t *testing.T) {
 	e := newEdge(t)
 	e.mustLoad("", `
 	waiting_room demo {
@@ -314,7 +314,7 @@ func TestAdmittedMatcher(t *testing.T) {
 	}
 }
 
-// TestStream reads two documents of the stream, and sees it end with a reload.
+// The frontier stream delivers documents, and ends with a retry delay on a reload.
 func TestStream(t *testing.T) {
 	e := newEdge(t)
 	e.mustLoad("", shop)
@@ -338,6 +338,6 @@ func TestStream(t *testing.T) {
 		}
 	}
 	if events < 3 || !retry {
-		t.Errorf("%d events, told when to come back: %v", events, retry)
+		t.Errorf("%d events, retry delay sent: %v", events, retry)
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// TestAccessLogHasNoTokens: the log of the example leaves out whatever opens an order or a ticket.
+// The shipped access_log snippet must redact every token that grants access to an order or a ticket.
 func TestAccessLogHasNoTokens(t *testing.T) {
 	snippet := regexp.MustCompile(`(?ms)^\(access_log\) \{$.*?^\}$`).FindString(read(t, "../Caddyfile"))
 	e := newEdge(t)
@@ -34,6 +34,6 @@ func TestAccessLogHasNoTokens(t *testing.T) {
 		return err == nil && strings.Contains(log, "somebody")
 	})
 	if strings.Contains(log, "hunter2") {
-		t.Errorf("it has a token: %s", log)
+		t.Errorf("the log contains a token: %s", log)
 	}
 }

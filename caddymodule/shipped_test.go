@@ -13,7 +13,7 @@ import (
 	"github.com/caddyserver/caddy/v2/caddyconfig/caddyfile"
 )
 
-// TestShippedCaddyfile formats, adapts and starts the Caddyfile of the repository, with ports and files of its own.
+// The repository's Caddyfile is formatted, adapts, and starts with the test's ports and files.
 func TestShippedCaddyfile(t *testing.T) {
 	e := newEdge(t)
 	c := newNodes(t, 1)
@@ -38,7 +38,7 @@ func TestShippedCaddyfile(t *testing.T) {
 	}
 	e.loadDemo(text)
 	f := e.fan()
-	e.until("the room is kept", func() bool { return f.get("/.wr/v1/demo/frontier").StatusCode == 200 })
+	e.until("the room is ready", func() bool { return f.get("/.wr/v1/demo/frontier").StatusCode == 200 })
 	if a := f.navigate("/buy/"); a.StatusCode != 202 {
 		t.Errorf("a protected page: %d", a.StatusCode)
 	}
@@ -46,37 +46,37 @@ func TestShippedCaddyfile(t *testing.T) {
 		t.Errorf("a hold without a pass: %d", a.StatusCode)
 	}
 	f.enter()
-	if got := e.ops("GET", "/waiting_room/rooms/demo", "").json(t); got["owner"] != "stockd" {
+	if got := e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(t); got["owner"] != "stockd" {
 		t.Errorf("the room: %v", got)
 	}
 	if a := f.get("/buy/"); a.StatusCode != 502 {
-		t.Errorf("inside, with the site away: %d", a.StatusCode)
+		t.Errorf("admitted, with the site down: %d", a.StatusCode)
 	}
 	if a := f.get("/admin"); a.StatusCode != 502 {
-		t.Errorf("the admin page is asked for at the shop's address, which belongs to the site: %d", a.StatusCode)
+		t.Errorf("the admin path at the shop's address was not passed to the site: %d", a.StatusCode)
 	}
 	e.http = fmt.Sprintf("http://127.0.0.1:%d", admin)
-	// The nodes of this test serve no API, which is what 503 says.
+	// This test's nodes serve no API, so 503 shows that the request was routed to a node.
 	if a := e.fan().get("/admin"); a.StatusCode != 503 {
-		t.Errorf("a port of its own leads the admin page to %d, not to a node", a.StatusCode)
+		t.Errorf("the admin port returned %d instead of routing to a node", a.StatusCode)
 	}
 }
 
-// loadDemo starts a Caddyfile that has the demo's sites and takes everything else from the environment.
+// loadDemo starts a Caddyfile that has the demo's sites and reads its other settings from the environment.
 func (e *edge) loadDemo(text []byte) {
 	e.t.Helper()
 	config, warnings, err := caddyconfig.GetAdapter("caddyfile").Adapt(text, map[string]any{"filename": "Caddyfile"})
 	if err != nil || len(warnings) > 0 {
 		e.t.Fatalf("%v %v", warnings, err)
 	}
-	// Not the storage of whoever runs the tests.
+	// Do not use the real storage of the user who runs the tests.
 	config = bytes.Replace(config, []byte(`{`), fmt.Appendf(nil, `{"storage":{"module":"file_system","root":%q},`,
 		e.dir+"/storage"), 1)
 	if err := caddy.Load(config, true); err != nil {
 		e.t.Fatal(err)
 	}
-	// Caddy makes its certificates by the side, and does not wait for them when it stops: they would be written while the
-	// folder is removed.
+	// Caddy creates certificates in the background and does not wait for that when it stops. Wait here, or they would be
+	// written while the directory is being removed.
 	for _, name := range []string{"localhost", "127.0.0.1"} {
 		e.until("the certificate of "+name+" is made", func() bool {
 			_, err := os.Stat(filepath.Join(e.dir, "storage/certificates/local", name, name+".json"))
@@ -85,12 +85,12 @@ func (e *edge) loadDemo(text []byte) {
 	}
 }
 
-// TestManualCaddyfile starts the edge that docs/operate/install.md sets up, with addresses and files of the test.
+// TestManualCaddyfile starts the edge from docs/operate/install.md with the test's addresses and files.
 func TestManualCaddyfile(t *testing.T) {
 	e := newEdge(t)
 	c := newNodes(t, 1)
 	c.start(0)
-	c.global(e, "manual") // writes the files of keys
+	c.global(e, "manual") // writes the key files
 	_, text, _ := strings.Cut(read(t, "../docs/operate/install.md"), "```caddyfile\n")
 	text, _, _ = strings.Cut(text, "```\n")
 	if formatted := string(caddyfile.Format([]byte(text))); formatted != text {
@@ -108,13 +108,13 @@ func TestManualCaddyfile(t *testing.T) {
 	if err := loadConfig(config); err != nil {
 		t.Fatal(err)
 	}
-	e.kept()
+	e.waitForRoom()
 	f := e.fan()
 	if a := f.do("POST", "/v1/events/demo/holds", "{}"); a.StatusCode != 403 {
 		t.Errorf("a hold without a pass: %d", a.StatusCode)
 	}
 	f.enter()
 	if a := f.get("/buy/"); a.StatusCode != 502 {
-		t.Errorf("inside, with the shop away: %d", a.StatusCode)
+		t.Errorf("admitted, with the shop down: %d", a.StatusCode)
 	}
 }

@@ -15,8 +15,7 @@ import (
 	"ticketrush/pass"
 )
 
-// TestStockdDirective stands two nodes up that speak the protocol of routes, owners and passes, and goes through the
-// edge to them.
+// TestStockdDirective sends requests through the edge to two fake nodes that implement routing, ownership and passes.
 func TestStockdDirective(t *testing.T) {
 	e := newEdge(t)
 	key := e.write("internal.key", "a shared secret\n")
@@ -39,14 +38,14 @@ func TestStockdDirective(t *testing.T) {
 			return
 		}
 		if asked.Add(1) > 1 {
-			<-r.Context().Done() // the long poll: nothing new
+			<-r.Context().Done() // long poll without changes
 			return
 		}
 		fmt.Fprintf(w, `{"version":"1","nodes":[{"node":"n1","api":%q,"internal":%q}],"routes":[]}`,
 			strings.TrimPrefix(api.URL, "http://"), r.Host)
 	}))
 	defer func() { internal.CloseClientConnections(); internal.Close() }()
-	// The nodes are named in the site: this edge owns its room alone.
+	// The nodes are listed only in the site, so this edge owns its room.
 	e.mustLoad("servers {\ntrusted_proxies static 127.0.0.1/32\n}", `
 	waiting_room demo {
 		protect /buy/*
@@ -91,6 +90,6 @@ func TestStockdDirective(t *testing.T) {
 	api.Close()
 	if a := f.do("GET", "/v1/events/arena", ""); a.StatusCode != 503 ||
 		a.Header.Get("Content-Type") != "application/problem+json" {
-		t.Errorf("with stockd away: %d %s", a.StatusCode, a.text)
+		t.Errorf("with stockd down: %d %s", a.StatusCode, a.text)
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"ticketrush/caddymodule/line"
 )
 
-// TestTokensGoByTheOwnersClock, however wrong the edge's is.
-func TestTokensGoByTheOwnersClock(t *testing.T) {
+// Tokens are valid by the owner's clock, however far the edge's clock is off.
+func TestTokensUseOwnerClock(t *testing.T) {
 	for _, ahead := range []time.Duration{-40 * time.Hour, 40 * time.Hour} {
 		line.OwnersNow = func() time.Time { return time.Now().Add(ahead) }
 		t.Cleanup(func() { line.OwnersNow = time.Now })
@@ -19,16 +19,16 @@ func TestTokensGoByTheOwnersClock(t *testing.T) {
 		f, plain := e.fan(), e.fan()
 		f.join()
 		if a := f.get("/.wr/v1/demo/place"); a.StatusCode != 200 {
-			t.Errorf("%v ahead: a place is answered %d", ahead, a.StatusCode)
+			t.Errorf("%v ahead: status %d with a place", ahead, a.StatusCode)
 		}
-		if ahead < 0 { // a claim says by the clock of this process how long it waits
+		if ahead < 0 { // a claim's deadline uses this process's clock
 			f.enter()
 			if a := f.get("/buy/"); a.StatusCode != 200 {
-				t.Errorf("%v ahead: a pass is answered %d", ahead, a.StatusCode)
+				t.Errorf("%v ahead: status %d with a pass", ahead, a.StatusCode)
 			}
 			e.until("a browser without JavaScript is inside", func() bool { return plain.navigate("/buy/").StatusCode == 200 })
 		}
-		if err := caddy.Stop(); err != nil { // a reload would keep the room, whose clock does not jump
+		if err := caddy.Stop(); err != nil { // a reload would keep the room, whose clock never jumps
 			t.Fatal(err)
 		}
 	}

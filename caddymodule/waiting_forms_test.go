@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// TestAFormAfterItsPassHasEnded is answered by a page that says so and leads back; a program gets a problem.
-func TestAFormAfterItsPassHasEnded(t *testing.T) {
+// A browser that submits a form without a valid pass gets a page that links back. Other clients get a problem document.
+func TestFormWithoutPassGetsExplanation(t *testing.T) {
 	e := newEdge(t)
 	e.mustLoad("", shop)
 	const form, html = "application/x-www-form-urlencoded", "text/html,*/*;q=0.8"
@@ -34,8 +34,8 @@ func TestAFormAfterItsPassHasEnded(t *testing.T) {
 	}
 }
 
-// TestInAFrame there is a link that leads out of it, which other sites may show.
-func TestInAFrame(t *testing.T) {
+// A frame gets a page that other sites may embed, with a link that opens the waiting page in a new tab.
+func TestFrameGetsLinkToWaitingPage(t *testing.T) {
 	e := newEdge(t)
 	e.mustLoad("", strings.Replace(shop, "rate 200", `title "Spring & tour"`, 1))
 	a := e.fan().do("GET", "/buy/?a=1&b=2", "", "Sec-Fetch-Dest", "iframe", "Accept-Language", "de")
@@ -49,8 +49,8 @@ func TestInAFrame(t *testing.T) {
 	}
 }
 
-// TestCookiesFitTheWayTheVisitorCame: a browser drops those that are marked Secure when it came by http.
-func TestCookiesFitTheWayTheVisitorCame(t *testing.T) {
+// Browsers drop Secure cookies over plain HTTP, so the attribute must follow the scheme.
+func TestCookieAttributesMatchScheme(t *testing.T) {
 	t.Parallel()
 	h := &Handler{names: newCookieNames("demo", "")}
 	for name, c := range map[string]struct {
@@ -60,7 +60,7 @@ func TestCookiesFitTheWayTheVisitorCame(t *testing.T) {
 			"wr_demo_pass=x; Path=/; Max-Age=60; HttpOnly; SameSite=Lax", "wr_demo_place"},
 		"a demo": {"localhost:8080", "Sec-Fetch-Site", "none",
 			"wr_demo_pass=x; Path=/; Max-Age=60; HttpOnly; SameSite=Lax", "wr_demo_place"},
-		"TLS that ends before us": {"tickets.example", "Sec-Fetch-Site", "none",
+		"TLS terminated by a proxy": {"tickets.example", "Sec-Fetch-Site", "none",
 			"__Host-wr_demo_pass=x; Path=/; Max-Age=60; HttpOnly; Secure; SameSite=None", "__Host-wr_demo_place"},
 		"the same, with an older browser": {"tickets.example", "X-Forwarded-Proto", "https",
 			"__Host-wr_demo_pass=x; Path=/; Max-Age=60; HttpOnly; Secure; SameSite=None", "__Host-wr_demo_place"},

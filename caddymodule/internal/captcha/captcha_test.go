@@ -13,7 +13,7 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 )
 
-// provider answers siteverify as Turnstile, hCaptcha and reCAPTCHA document it. The token says what happens.
+// provider is a fake siteverify endpoint of Turnstile, hCaptcha and reCAPTCHA. The token selects the response.
 func provider(w http.ResponseWriter, r *http.Request) {
 	fail := func(code string) { fmt.Fprintf(w, `{"success":false,"error-codes":[%q]}`, code) }
 	solved := `{"success":true,"challenge_ts":"2026-12-01T10:00:00Z","hostname":%q%s}`
@@ -98,11 +98,11 @@ func TestCaptcha(t *testing.T) {
 	before := asked.Load()
 	ok, _ := solved("turnstile", "the secret", "")
 	if ok || (*Verifier)(nil).Solved(t.Context(), r, "x") || asked.Load() != before {
-		t.Error("without a token, or without a provider: asked or solved")
+		t.Error("an empty token or a nil Verifier called the provider or counted as solved")
 	}
 }
 
-// TestCaptchaProviderIsDown: whoever asks goes on after captchaPatience at the latest, or when the visitor has gone.
+// Verification fails when the request is canceled or the provider is down, and is limited by verifyTimeout.
 func TestCaptchaProviderIsDown(t *testing.T) {
 	t.Parallel()
 	arrived := make(chan struct{})
@@ -116,13 +116,13 @@ func TestCaptchaProviderIsDown(t *testing.T) {
 		t.Fatal(err)
 	}
 	if c.client.Timeout != verifyTimeout {
-		t.Errorf("the provider may take %v", c.client.Timeout)
+		t.Errorf("the client's timeout is %v", c.client.Timeout)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	go func() { <-arrived; cancel() }()
 	r := httptest.NewRequest(http.MethodPost, "/", nil)
 	if c.Solved(ctx, r, "x") {
-		t.Error("no answer counts as solved")
+		t.Error("a canceled request counts as solved")
 	}
 	server.Close()
 	if c.Solved(t.Context(), r, "x") {

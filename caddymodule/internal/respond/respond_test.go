@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestADrawThatBreaksOffIsNeverTakenForTheWhole: the connection ends, or the visitor is told why there is none.
-func TestADrawThatBreaksOffIsNeverTakenForTheWhole(t *testing.T) {
+// Stream returns an error that precedes the first byte, and aborts the connection after a later error.
+func TestStreamAbortsTruncatedBody(t *testing.T) {
 	t.Parallel()
 	if err := Stream(io.Discard, func(io.Writer) error { return io.ErrUnexpectedEOF }); !errors.Is(err,
 		io.ErrUnexpectedEOF) {
@@ -16,7 +16,7 @@ func TestADrawThatBreaksOffIsNeverTakenForTheWhole(t *testing.T) {
 	}
 	defer func() {
 		if recover() != http.ErrAbortHandler { //nolint:errorlint // it is thrown as it is
-			t.Error("half a draw ends as a whole one")
+			t.Error("a truncated body did not abort the connection")
 		}
 	}()
 	_ = Stream(io.Discard, func(w io.Writer) error {
