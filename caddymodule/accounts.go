@@ -35,14 +35,14 @@ type accounts struct {
 
 // provision validates the settings and loads the keys.
 func (a Accounts) provision(ctx caddy.Context) (*accounts, error) {
-	use := &accounts{Accounts: a}
-	if err := use.check(); err != nil {
+	shared := &accounts{Accounts: a}
+	if err := shared.check(); err != nil {
 		return nil, err
 	}
 	if a.SignIn != "" {
 		path, _, _ := strings.Cut(a.SignIn, "?")
-		use.signInPaths = caddyhttp.MatchPath{path, path + "/*"}
-		if err := use.signInPaths.Provision(ctx); err != nil {
+		shared.signInPaths = caddyhttp.MatchPath{path, path + "/*"}
+		if err := shared.signInPaths.Provision(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -52,8 +52,8 @@ func (a Accounts) provision(ctx caddy.Context) (*accounts, error) {
 	}
 	audience := a.Audience
 	audience = cmp.Or(audience, "ticketrush")
-	use.tokens, err = account.NewVerifier(keys, a.Issuer, audience)
-	return use, err
+	shared.tokens, err = account.NewVerifier(keys, a.Issuer, audience)
+	return shared, err
 }
 
 // readKeys returns the current JWK set.
@@ -68,8 +68,8 @@ func (a Accounts) readKeys() ([]byte, error) {
 
 // provisionAccounts loads the keys once for all sites of the room, and reloads them on change until ctx is done.
 func (h *Handler) provisionAccounts(ctx caddy.Context) (err error) {
-	if known := h.shared.accounts; known != nil {
-		if known.Accounts != *h.Accounts {
+	if existing := h.shared.accounts; existing != nil {
+		if existing.Accounts != *h.Accounts {
 			return errors.New("accounts is configured twice with different settings: keep one")
 		}
 		return nil
@@ -170,21 +170,21 @@ func (h *Handler) account(r *http.Request) (tid room.Tid, ok bool, err error) {
 		return tid, false, nil
 	}
 	name := upstream.AccountVar + "/" + h.Room
-	known, ok := caddyhttp.GetVar(r.Context(), name).(accountResult)
+	result, ok := caddyhttp.GetVar(r.Context(), name).(accountResult)
 	if !ok {
-		known.tid, known.ok, known.err = h.checkAccount(r)
-		caddyhttp.SetVar(r.Context(), name, known)
+		result.tid, result.ok, result.err = h.checkAccount(r)
+		caddyhttp.SetVar(r.Context(), name, result)
 	}
-	return known.tid, known.ok, known.err
+	return result.tid, result.ok, result.err
 }
 
 func (h *Handler) checkAccount(r *http.Request) (tid room.Tid, ok bool, err error) {
-	known := h.shared.accounts
-	_, claims, err := known.verifyToken(r, h.keeper.Now())
+	verifier := h.shared.accounts
+	_, claims, err := verifier.verifyToken(r, h.keeper.Now())
 	if claims == nil {
 		return tid, false, err
 	}
-	if err = known.checkAge(claims); err != nil {
+	if err = verifier.checkAge(claims); err != nil {
 		return tid, false, err
 	}
 	mac := hmac.New(sha256.New, h.keeper.Keys().Lasting("tid/"+h.Room, 32))
@@ -194,9 +194,9 @@ func (h *Handler) checkAccount(r *http.Request) (tid room.Tid, ok bool, err erro
 
 // exposeAccountToken lets the stockd transport forward the account token. It is lazy because verification is slow.
 func (h *Handler) exposeAccountToken(r *http.Request, vars map[string]any) {
-	if known := h.shared.accounts; known != nil && r.Method == http.MethodPost {
+	if verifier := h.shared.accounts; verifier != nil && r.Method == http.MethodPost {
 		vars[upstream.AccountVar] = func() string {
-			token, _, _ := known.verifyToken(r, h.keeper.Now())
+			token, _, _ := verifier.verifyToken(r, h.keeper.Now())
 			return token
 		}
 	}

@@ -87,20 +87,20 @@ func serveFilter(w http.ResponseWriter, r *http.Request, k *line.Keeper) error {
 	}
 	h := app.rooms[k.Name].site
 	now := k.Now()
-	in := h.filterRules()
-	out := filterJSON{Mode: in.mode, Free: in.Free, Ceiling: in.Ceiling, Accounts: "none", Set: k.Filter(),
+	rules := h.filterRules()
+	out := filterJSON{Mode: rules.mode, Free: rules.Free, Ceiling: rules.Ceiling, Accounts: "none", Set: k.Filter(),
 		Open: k.OpenPlaces(), Places: admin.CountsByLabel(metrics.settled, k.Name),
 		Rules:    admin.CountsByLabel(metrics.rules, k.Name),
 		Networks: k.Networks.Largest(now, largestNetworks), UntrustedProxy: h.shared.proxy.Load()}
 	switch {
-	case in.Accounts:
+	case rules.Accounts:
 		out.Accounts = "required"
 	case h.shared.accounts != nil:
 		out.Accounts = "optional"
 	}
 	if reference := r.URL.Query().Get("place"); reference != "" {
 		var err error
-		if out.Place, err = h.explainReference(reference, in, now); err != nil {
+		if out.Place, err = h.explainReference(reference, rules, now); err != nil {
 			return admin.Errorf(http.StatusBadRequest, "place %q: %v", reference, err)
 		}
 	}
@@ -109,7 +109,7 @@ func serveFilter(w http.ResponseWriter, r *http.Request, k *line.Keeper) error {
 }
 
 // explainReference decodes a support reference and reports why the filter delays that visitor.
-func (h *Handler) explainReference(reference string, in filterRules, now time.Time) (*referenceJSON, error) {
+func (h *Handler) explainReference(reference string, rules filterRules, now time.Time) (*referenceJSON, error) {
 	raw, err := hex.DecodeString(strings.ReplaceAll(strings.TrimSpace(reference), "-", ""))
 	if err != nil || len(raw) != 9 {
 		return nil, errors.New("want the reference that the waiting page shows to a delayed visitor, such as ")
@@ -124,10 +124,10 @@ func (h *Handler) explainReference(reference string, in filterRules, now time.Ti
 		out.Network = &network
 	}
 	switch {
-	case in.mode != filterOn:
-	case in.Ceiling > 0 && network.Places >= in.Ceiling:
+	case rules.mode != filterOn:
+	case rules.Ceiling > 0 && network.Places >= rules.Ceiling:
 		out.Why = "The network is over the ceiling, so its further places are in the slow lane. An access code helps."
-	case network.Places >= in.Free:
+	case network.Places >= rules.Free:
 		out.Why = "The network has no free places left in this hour: the browser calculates, or waits 45 seconds. " +
 			"An address with many places waits longer; a rule of trust, more free places or an access code helps."
 	}

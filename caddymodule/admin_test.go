@@ -70,20 +70,20 @@ func TestAdminAPI(t *testing.T) {
 			t.Errorf("%s: %d %s", path, a.StatusCode, a.text)
 		}
 	}
-	for body, says := range map[string]string{
+	for body, want := range map[string]string{
 		`{"rate":-3}`:          "rate -3: must be over 0",
 		`{"speed":3}`:          `the body: unknown field "speed"`,
 		`{`:                    "invalid request body: the JSON is truncated",
 		`{"rate":5}{"rate":6}`: "unexpected data after the JSON object",
 		`[]`:                   "want one JSON object, not a JSON array",
-		`{"rate":"fast"}`:      `"rate" must be a number, not as a JSON string`,
-		`{"open":-1}`: `"open" must be a whole number from 0 to 18446744073709551615, not as a JSON ` +
+		`{"rate":"fast"}`:      `"rate" must be a number, not a JSON string`,
+		`{"open":-1}`: `"open" must be a whole number from 0 to 18446744073709551615, not a JSON ` +
 			`number -1`,
-		`{"uses":300}`:              `"uses" must be a whole number from 0 to 255, not as a JSON number 300`,
-		`{"reason":{"why":"fire"}}`: `"reason" must be a string, not as a JSON object`,
+		`{"uses":300}`:              `"uses" must be a whole number from 0 to 255, not a JSON number 300`,
+		`{"reason":{"why":"fire"}}`: `"reason" must be a string, not a JSON object`,
 	} {
 		if a := e.callAdmin("POST", base+"/rate", body); a.StatusCode != 400 ||
-			!strings.Contains(a.json(t)["error"].(string), says) {
+			!strings.Contains(a.json(t)["error"].(string), want) {
 			t.Errorf("%s: %d %s", body, a.StatusCode, a.text)
 		}
 	}
@@ -173,10 +173,10 @@ func TestGate(t *testing.T) {
 
 func TestStockCounts(t *testing.T) {
 	e := newEdge(t)
-	var asked atomic.Int64
+	var requests atomic.Int64
 	var broken atomic.Bool
 	stockd := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		asked.Add(1)
+		requests.Add(1)
 		switch {
 		case broken.Load():
 			w.WriteHeader(http.StatusServiceUnavailable)
@@ -205,20 +205,20 @@ func TestStockCounts(t *testing.T) {
 			t.Fatalf("%d %s", a.StatusCode, a.text)
 		}
 	}
-	if n := asked.Load(); n != 1 {
+	if n := requests.Load(); n != 1 {
 		t.Errorf("20 reads caused %d upstream requests", n)
 	}
 	if a := f.get("/.wr/v1/demo/stock"); a.json(t)["left"] != 123.0 {
 		t.Errorf("stock: %s", a.text)
 	}
-	before := asked.Load()
-	if f.do("GET", path, "", "X-Sale-Code", "MEMBER"); asked.Load() == before {
+	before := requests.Load()
+	if f.do("GET", path, "", "X-Sale-Code", "MEMBER"); requests.Load() == before {
 		t.Error("a buyer with a code gets the shared counts")
 	}
-	before = asked.Load()
+	before = requests.Load()
 	f.get("/v1/events/none/availability")
 	f.get("/v1/events/none/availability")
-	if n := asked.Load() - before; n != 2 {
+	if n := requests.Load() - before; n != 2 {
 		t.Errorf("responses for unknown events are cached: %d requests", n)
 	}
 	broken.Store(true)

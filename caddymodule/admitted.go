@@ -289,12 +289,12 @@ func (m *MatchAdmitted) MatchWithError(r *http.Request) (bool, error) {
 	if admitted, _ := caddyhttp.GetVar(r.Context(), admittedVar(m.Room)).(bool); admitted {
 		return true, nil
 	}
-	use := m.app.rooms[m.Room]
-	if use == nil {
+	shared := m.app.rooms[m.Room]
+	if shared == nil {
 		return false, nil
 	}
-	h := *use.site // it has the room's settings, but perhaps not its cookie domain
-	h.names = use.names
+	h := *shared.site // it has the room's settings, but perhaps not its cookie domain
+	h.names = shared.names
 	return h.readPass(r).pass != "", nil
 }
 

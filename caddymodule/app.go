@@ -116,8 +116,8 @@ func (a *App) Provision(ctx caddy.Context) error {
 // acquireRoom returns the named room, creating it if necessary. given reports whether the calling site has settings.
 // Sites that share a room must have equal settings, or none.
 func (a *App) acquireRoom(name string, set room.Settings, event string, given bool) (*sharedRoom, error) {
-	use := a.rooms[name]
-	if use == nil {
+	shared := a.rooms[name]
+	if shared == nil {
 		if err := a.connectOwner(); err != nil {
 			return nil, err
 		}
@@ -130,18 +130,18 @@ func (a *App) acquireRoom(name string, set room.Settings, event string, given bo
 			a.log.Warn("the new edge name takes effect only after Caddy is restarted",
 				zap.String("room", name), zap.String("edge", named))
 		}
-		use = &sharedRoom{keeper: value.(*line.Keeper), settings: room.Settings{}.WithDefaults(),
+		shared = &sharedRoom{keeper: value.(*line.Keeper), settings: room.Settings{}.WithDefaults(),
 			names: newCookieNames(name, "")}
-		a.rooms[name] = use
+		a.rooms[name] = shared
 	}
 	if given {
-		if use.configured && (use.settings != set || use.event != event) {
+		if shared.configured && (shared.settings != set || shared.event != event) {
 			return nil, fmt.Errorf("waiting_room %s is configured twice with different settings: keep one and write only "+
 				"`waiting_room %s` elsewhere", name, name)
 		}
-		use.settings, use.event, use.configured = set, event, true
+		shared.settings, shared.event, shared.configured = set, event, true
 	}
-	return use, nil
+	return shared, nil
 }
 
 // Start starts the rooms that are new in this configuration. Running rooms keep their old settings until all apps have
@@ -158,10 +158,10 @@ func (a *App) Start() error {
 		a.keys = keys
 	}
 	line.PresentLog.CompareAndSwap(nil, a.log)
-	for _, use := range a.rooms {
-		if !use.keeper.Runs() {
-			use.keeper.Start(a.roomConfig(use), a.keys, a.log)
-			use.started = true
+	for _, shared := range a.rooms {
+		if !shared.keeper.Runs() {
+			shared.keeper.Start(a.roomConfig(shared), a.keys, a.log)
+			shared.started = true
 		}
 	}
 	for _, c := range a.clusters {
@@ -177,20 +177,20 @@ var activeApp atomic.Pointer[App]
 func (a *App) activate() {
 	line.PresentLog.Store(a.log)
 	activeApp.Store(a)
-	for _, use := range a.rooms {
-		if !use.started {
-			use.keeper.Start(a.roomConfig(use), a.keys, a.log)
+	for _, shared := range a.rooms {
+		if !shared.started {
+			shared.keeper.Start(a.roomConfig(shared), a.keys, a.log)
 		}
 	}
-	for _, use := range a.rooms {
-		use.keeper.Moved()
+	for _, shared := range a.rooms {
+		shared.keeper.Moved()
 	}
 }
 
 // roomConfig returns the configuration with which a room is started.
-func (a *App) roomConfig(use *sharedRoom) line.Keeping {
-	u := line.Keeping{Settings: use.settings, Given: use.configured, Stockd: a.cluster, Storage: a.ctx.Storage()}
-	if event := use.event; event != "" {
+func (a *App) roomConfig(shared *sharedRoom) line.Keeping {
+	u := line.Keeping{Settings: shared.settings, Given: shared.configured, Stockd: a.cluster, Storage: a.ctx.Storage()}
+	if event := shared.event; event != "" {
 		u.Supply = func() *room.Supply { return a.counts.Supply(event) }
 	}
 	return u
@@ -203,9 +203,9 @@ func (a *App) Stop() error {
 		return nil
 	}
 	var errs []error
-	for name, use := range a.rooms {
+	for name, shared := range a.rooms {
 		if users, _ := line.Rooms.References(name); users == 1 {
-			errs = append(errs, use.keeper.Destruct())
+			errs = append(errs, shared.keeper.Destruct())
 		}
 	}
 	return errors.Join(errs...)
@@ -322,8 +322,8 @@ type startedHandler struct {
 func (b startedHandler) Handle(context.Context, caddy.Event) error {
 	b.app.activate()
 	emit := func(name string, data map[string]any) { b.events.Emit(b.app.ctx, name, data) }
-	for _, use := range b.app.rooms {
-		use.keeper.Emit(emit)
+	for _, shared := range b.app.rooms {
+		shared.keeper.Emit(emit)
 	}
 	return nil
 }

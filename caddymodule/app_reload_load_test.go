@@ -17,8 +17,8 @@ func TestReloadsUnderLoad(t *testing.T) {
 	}
 	defer taken.Close()
 	const crowd, reloads, slots = 500, 20, 100
-	site := func(most int) string {
-		return strings.NewReplacer("max_active 3", "max_active "+strconv.Itoa(most), "pass 1m", "pass 10m",
+	site := func(limit int) string {
+		return strings.NewReplacer("max_active 3", "max_active "+strconv.Itoa(limit), "pass 1m", "pass 10m",
 			"rate 200", "rate 1000").Replace(shop)
 	}
 	e.mustLoad("", site(slots))
@@ -41,10 +41,10 @@ func TestReloadsUnderLoad(t *testing.T) {
 				}
 			})
 		}
-		most, text := slots+i, site(slots+i)
+		limit, text := slots+i, site(slots+i)
 		refused := i%2 == 1
 		if refused {
-			most--
+			limit--
 			text += "\n}\nhttp://" + taken.Addr().String() + " {\nrespond x"
 		}
 		if err := e.load("", text); (err != nil) != refused {
@@ -52,9 +52,9 @@ func TestReloadsUnderLoad(t *testing.T) {
 		}
 		g.Wait()
 		inside += slots / reloads
-		if r := e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(t); r["max_active"] != float64(most) ||
+		if r := e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(t); r["max_active"] != float64(limit) ||
 			r["inside"] != float64(inside) || r["joined"] != float64(crowd) {
-			t.Errorf("after reload %d, with max_active %d and %d inside: %v", i, most, inside, r)
+			t.Errorf("after reload %d, with max_active %d and %d inside: %v", i, limit, inside, r)
 		}
 	}
 }

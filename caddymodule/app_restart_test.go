@@ -147,9 +147,9 @@ func TestCrashKeepsPasses(t *testing.T) {
 // The rate and max_active hold while many visitors claim continuously.
 func TestLimitsHoldUnderConcurrentClaims(t *testing.T) {
 	e := newEdge(t)
-	const rate, most, crowd = 20, 30, 60
+	const rate, limit, crowd = 20, 30, 60
 	settings := strings.NewReplacer("rate 200", fmt.Sprint("rate ", rate), "max_active 3",
-		fmt.Sprint("max_active ", most), "pass 1m", "pass 10m")
+		fmt.Sprint("max_active ", limit), "pass 1m", "pass 10m")
 	e.mustLoad("", settings.Replace(shop))
 	var inside atomic.Int64
 	began := time.Now()
@@ -162,7 +162,7 @@ func TestLimitsHoldUnderConcurrentClaims(t *testing.T) {
 			f.join()
 			// Visitors who are still waiting when the last slot is taken claim once more.
 			for full := false; !full && ctx.Err() == nil; {
-				full = inside.Load() >= most
+				full = inside.Load() >= limit
 				if a := f.claim(); a.StatusCode == http.StatusCreated {
 					n := inside.Add(1)
 					if allowed := int64(rate/2 + rate*time.Since(began).Seconds() + 1); n > allowed {
@@ -174,10 +174,10 @@ func TestLimitsHoldUnderConcurrentClaims(t *testing.T) {
 		})
 	}
 	g.Wait()
-	if n := inside.Load(); n != most {
-		t.Errorf("%d are inside, max_active is %d and %d came", n, most, crowd)
+	if n := inside.Load(); n != limit {
+		t.Errorf("%d are inside, max_active is %d and %d came", n, limit, crowd)
 	}
-	if r := e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(t); r["inside"] != float64(most) {
+	if r := e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(t); r["inside"] != float64(limit) {
 		t.Errorf("%v", r)
 	}
 }

@@ -59,7 +59,7 @@ func BenchmarkCookielessFlood(b *testing.B) {
 	for b.Loop() {
 		var flood sync.WaitGroup
 		var reached atomic.Int64
-		var browsers, stopped, most, mostCookieless int
+		var browsers, stopped, limit, mostCookieless int
 		tick := time.NewTicker(time.Second / 200)
 		for n := range 40 * 200 {
 			<-tick.C
@@ -77,11 +77,11 @@ func BenchmarkCookielessFlood(b *testing.B) {
 				stopped++
 			}
 			inside := int(s.room("inside").(float64))
-			most, mostCookieless = max(most, inside), max(mostCookieless, inside-browsers)
+			limit, mostCookieless = max(limit, inside), max(mostCookieless, inside-browsers)
 		}
 		flood.Wait()
 		b.ReportMetric(float64(stopped), "browsers-stopped")
-		b.ReportMetric(float64(most), "most-inside")
+		b.ReportMetric(float64(limit), "most-inside")
 		b.ReportMetric(float64(mostCookieless), "most-cookieless")
 		b.ReportMetric(float64(reached.Load()), "cookieless-served")
 	}

@@ -37,11 +37,11 @@ func BenchmarkMemoryOfJoins(b *testing.B) {
 }
 
 // waitForJoins waits until the room has counted at least the given number of places, and returns the count.
-func waitForJoins(b *testing.B, url string, least float64) (n float64) {
+func waitForJoins(b *testing.B, url string, minimum float64) (n float64) {
 	f := (&edge{t: b, http: url}).fan()
 	f.until("the owner knows of all joins", func() bool {
 		n = f.get("/.wr/v1/demo/frontier").json(b)["joined"].(float64)
-		return n >= least
+		return n >= minimum
 	})
 	return n
 }

@@ -81,11 +81,11 @@ func TestBoundPlaceRequiresDeviceSignature(t *testing.T) {
 	e.mustLoad("", shop)
 	ada, own, thief := e.fan(), newBrowser(t), newBrowser(t)
 	ada.navigate("/buy/") // issues an unbound place
-	loose := ada.get("/.wr/v1/demo/place").json(t)
+	unbound := ada.get("/.wr/v1/demo/place").json(t)
 	place := ada.joinWith(own).json(t)
-	if loose["bound"] != false || place["bound"] != true || place["tid"] != loose["tid"] ||
-		place["rank"] != loose["rank"] || place["place"] == loose["place"] {
-		t.Fatalf("bound: %v, before: %v", place, loose)
+	if unbound["bound"] != false || place["bound"] != true || place["tid"] != unbound["tid"] ||
+		place["rank"] != unbound["rank"] || place["place"] == unbound["place"] {
+		t.Fatalf("bound: %v, before: %v", place, unbound)
 	}
 	if again := ada.joinWith(own).json(t); again["tid"] != place["tid"] || again["rank"] != place["rank"] {
 		t.Errorf("joined again: %v", again)

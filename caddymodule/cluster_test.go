@@ -82,9 +82,9 @@ func (p *process) state() map[string]any {
 	return p.callAdmin("GET", "/waiting_room/rooms/demo", "").json(p.t)
 }
 
-// crowd lets n visitors join and claim at alternating edges, until most are admitted and each of the others has been
+// crowd lets n visitors join and claim at alternating edges, until limit are admitted and each of the others has been
 // queued the given number of times. It returns the passes.
-func (p *edgePair) crowd(n, most, times int) (passes []string) {
+func (p *edgePair) crowd(n, limit, times int) (passes []string) {
 	p.t.Helper()
 	edges := []*process{p.a, p.b}
 	var mu sync.Mutex
@@ -95,7 +95,7 @@ func (p *edgePair) crowd(n, most, times int) (passes []string) {
 			for refused := 0; refused < times; {
 				a := edges[(i+refused)%2].claimAt(place)
 				mu.Lock()
-				full := len(passes) >= most
+				full := len(passes) >= limit
 				if a.StatusCode == http.StatusCreated {
 					passes = append(passes, a.json(p.t)["pass"].(string))
 				}

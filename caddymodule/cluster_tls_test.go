@@ -32,13 +32,13 @@ func TestOwnerConnectionOverTLS(t *testing.T) {
 	}
 
 	secretFile := filepath.Join(e.dir, "ca.key")
-	for says, global := range map[string]string{
+	for want, global := range map[string]string{
 		"no such file":      strings.Replace(c.global(e, "e1"), c.ca, "/nowhere/ca.crt", 1),
 		"has a private key": strings.Replace(c.global(e, "e1"), c.ca, secretFile, 1),
 		"a key is one line": strings.Replace(c.global(e, "e1"), filepath.Join(e.dir, "edge.key"), secretFile, 1),
 	} {
-		if err := e.load(global, site); err == nil || !strings.Contains(err.Error(), says) {
-			t.Errorf("%s: %v", says, err)
+		if err := e.load(global, site); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v", want, err)
 		}
 	}
 }

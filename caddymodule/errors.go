@@ -113,15 +113,15 @@ var handoverProblems = []struct {
 
 // handoverProblem returns the problem document and the locale key for err. ok is false for unrelated errors.
 func handoverProblem(err error) (p problem.Document, text string, ok bool) {
-	for _, known := range handoverProblems {
-		for _, is := range known.errs {
-			if !errors.Is(err, is) {
+	for _, entry := range handoverProblems {
+		for _, target := range entry.errs {
+			if !errors.Is(err, target) {
 				continue
 			}
-			if known.problem.Detail == "" {
-				known.problem.Detail = err.Error() + ". Without a code you can join the line as everybody does."
+			if entry.problem.Detail == "" {
+				entry.problem.Detail = err.Error() + ". Without a code you can join the line as everybody does."
 			}
-			return known.problem, known.text, true
+			return entry.problem, entry.text, true
 		}
 	}
 	return p, "busy", false

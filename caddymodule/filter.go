@@ -42,29 +42,29 @@ type filterRules struct {
 }
 
 func (h *Handler) filterRules() filterRules {
-	in := filterRules{mode: h.Filter, Limits: botfilter.Limits{Free: botfilter.FreePlaces, Ceiling: h.Places.Ceiling}}
-	in.mode = cmp.Or(in.mode, filterOn)
+	rules := filterRules{mode: h.Filter, Limits: botfilter.Limits{Free: botfilter.FreePlaces, Ceiling: h.Places.Ceiling}}
+	rules.mode = cmp.Or(rules.mode, filterOn)
 	if h.Places.Free != nil {
-		in.Free = *h.Places.Free
+		rules.Free = *h.Places.Free
 	}
-	in.Accounts = h.shared.accounts != nil && h.shared.accounts.Required
-	ops := h.keeper.Filter()
-	if ops == nil {
-		return in
+	rules.Accounts = h.shared.accounts != nil && h.shared.accounts.Required
+	override := h.keeper.Filter()
+	if override == nil {
+		return rules
 	}
-	if ops.Mode != "" {
-		in.mode = ops.Mode
+	if override.Mode != "" {
+		rules.mode = override.Mode
 	}
-	if ops.Free != nil {
-		in.Free = *ops.Free
+	if override.Free != nil {
+		rules.Free = *override.Free
 	}
-	if ops.Ceiling != nil {
-		in.Ceiling = *ops.Ceiling
+	if override.Ceiling != nil {
+		rules.Ceiling = *override.Ceiling
 	}
-	if ops.Accounts != "" && h.shared.accounts != nil { // without account keys no visitor could comply
-		in.Accounts = ops.Accounts == "required"
+	if override.Accounts != "" && h.shared.accounts != nil { // without account keys no visitor could comply
+		rules.Accounts = override.Accounts == "required"
 	}
-	return in
+	return rules
 }
 
 // unsettled reports whether the place has yet to pass the bot filter.
@@ -76,12 +76,12 @@ func (h *Handler) newPlace(r *http.Request, tid room.Tid, flags pass.Flags) (v v
 	if h.keeper.Keys() == nil {
 		return v, host.ErrNotReady
 	}
-	in := h.filterRules()
-	if known, ok, _ := h.account(r); ok {
-		tid = known
+	rules := h.filterRules()
+	if accountID, ok, _ := h.account(r); ok {
+		tid = accountID
 	}
-	from := h.booking(r, in, h.matches(r, h.trust))
-	p, err := h.keeper.Stamp(tid, in.mode == filterOn && !in.Accounts && h.Queue != queueWhenFull &&
+	from := h.booking(r, rules, h.matches(r, h.trust))
+	p, err := h.keeper.Stamp(tid, rules.mode == filterOn && !rules.Accounts && h.Queue != queueWhenFull &&
 		h.keeper.Networks.QuietAllowed(h.keeper.Now(), from))
 	if err != nil {
 		return v, err
@@ -186,13 +186,13 @@ func (h *Handler) ensurePlace(r *http.Request, v *visit, flags pass.Flags) {
 	if v.place == "" && h.keeper.Phase() != room.PhaseLobby {
 		fresh, err := h.newPlace(r, randomTid(), flags)
 		if err == nil && fresh.unsettled() {
-			in, facts := h.filterRules(), h.collectFacts(r, &fresh, &input{})
-			h.schedulePlace(r, &fresh, in, &facts, true)
-			fresh.verdict = botfilter.Decide(facts, in.Limits)
+			rules, facts := h.filterRules(), h.collectFacts(r, &fresh, &input{})
+			h.schedulePlace(r, &fresh, rules, &facts, true)
+			fresh.verdict = botfilter.Decide(facts, rules.Limits)
 			switch {
-			case fresh.verdict.By == "account", in.mode != filterOn && h.Queue != queueWhenFull:
+			case fresh.verdict.By == "account", rules.mode != filterOn && h.Queue != queueWhenFull:
 				err = h.trySettle(r, &fresh, &input{})
-			case in.mode != filterOn:
+			case rules.mode != filterOn:
 				// Settle only when the client presents the place. Otherwise clients without cookies would start a queue.
 				fresh.verdict = botfilter.Verdict{}
 			}
@@ -202,8 +202,8 @@ func (h *Handler) ensurePlace(r *http.Request, v *visit, flags pass.Flags) {
 		}
 		return
 	}
-	if in := h.filterRules(); v.place == "" && in.Accounts && in.mode == filterOn {
-		v.verdict = botfilter.Decide(h.collectFacts(r, v, &input{}), in.Limits) // so the page links to the sign-in
+	if rules := h.filterRules(); v.place == "" && rules.Accounts && rules.mode == filterOn {
+		v.verdict = botfilter.Decide(h.collectFacts(r, v, &input{}), rules.Limits) // so the page links to the sign-in
 	}
 	was := *v
 	if h.retrySettle(r, v, &input{}) != nil {
@@ -378,8 +378,8 @@ func dueOf(tok *pass.Token) time.Time {
 }
 
 // booking returns the input of the per-address rate limiter for r.
-func (h *Handler) booking(r *http.Request, in filterRules, trusted bool) botfilter.Booking {
-	b := botfilter.Booking{Free: in.Free, Trusted: trusted, Edges: h.keeper.Edges()}
+func (h *Handler) booking(r *http.Request, rules filterRules, trusted bool) botfilter.Booking {
+	b := botfilter.Booking{Free: rules.Free, Trusted: trusted, Edges: h.keeper.Edges()}
 	if addr, counts := h.clientAddr(r); counts {
 		b.Address = addr
 	}
@@ -388,11 +388,11 @@ func (h *Handler) booking(r *http.Request, in filterRules, trusted bool) botfilt
 
 // schedulePlace applies the per-address rate limit to an unsettled place, and adds the delay to f. With preview it only
 // computes the delay, so that first requests, possibly from clients without cookies, consume no allowance.
-func (h *Handler) schedulePlace(r *http.Request, v *visit, in filterRules, f *botfilter.Facts, preview bool) {
-	if in.mode == filterOff || in.Accounts || f.Account || f.Code {
+func (h *Handler) schedulePlace(r *http.Request, v *visit, rules filterRules, f *botfilter.Facts, preview bool) {
+	if rules.mode == filterOff || rules.Accounts || f.Account || f.Code {
 		return
 	}
-	b := h.booking(r, in, f.Trusted)
+	b := h.booking(r, rules, f.Trusted)
 	b.Tid, b.Rank, b.Edition, b.Preview = v.tid, v.rank, v.edition, preview
 	if v.rank == 0 {
 		b.Deadline = h.keeper.LobbyCloses()

@@ -141,8 +141,8 @@ func TestEmptyRoomLimitsAnAddress(t *testing.T) {
 		counted += e.joinAtOnceFrom("203.0.113.7", 1)
 	}
 	// The limit is the allowance of an empty room, plus the free places, plus one place per second.
-	if most := 2*32 + 1 + int(time.Since(began).Seconds()); counted > most {
-		t.Errorf("%d places are settled, want at most %d", counted, most)
+	if limit := 2*32 + 1 + int(time.Since(began).Seconds()); counted > limit {
+		t.Errorf("%d places are settled, want at most %d", counted, limit)
 	}
 }
 

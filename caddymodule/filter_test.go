@@ -27,9 +27,9 @@ func loadBusyRoom(e *edge, more string) {
 	e.until("a visitor is waiting", func() bool { return e.joined() == 2 && e.room("waiting") == 1.0 })
 }
 
-func (e *edge) room(member string) any {
+func (e *edge) room(field string) any {
 	e.t.Helper()
-	return e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(e.t)[member]
+	return e.callAdmin("GET", "/waiting_room/rooms/demo", "").json(e.t)[field]
 }
 
 // joined returns the number of settled places.

@@ -65,9 +65,9 @@ func (h *Handler) Provision(ctx caddy.Context) error {
 		}
 	}
 	if h.PageDir != "" {
-		if why := page.Unused(h.PageDir); why != "" {
+		if reason := page.Unused(h.PageDir); reason != "" {
 			h.log.Warn("the page directory is not used; serving the default page",
-				zap.String("room", h.Room), zap.String("page", h.PageDir), zap.String("why", why))
+				zap.String("room", h.Room), zap.String("page", h.PageDir), zap.String("why", reason))
 		}
 	}
 	set, given := h.settings()
@@ -177,13 +177,13 @@ func (h *Handler) provisionMatchers(ctx caddy.Context) error {
 	)
 }
 
-// loadMatchers loads the matcher modules in the named field of the struct of, and stores them in into.
-func loadMatchers(ctx caddy.Context, of any, field string, raw caddyhttp.RawMatcherSets,
+// loadMatchers loads the matcher modules in the named field of owner, and stores them in into.
+func loadMatchers(ctx caddy.Context, owner any, field string, raw caddyhttp.RawMatcherSets,
 	into *caddyhttp.MatcherSets) error {
 	if len(raw) == 0 {
 		return nil
 	}
-	loaded, err := ctx.LoadModule(of, field)
+	loaded, err := ctx.LoadModule(owner, field)
 	if err == nil {
 		err = into.FromInterface(loaded)
 	}

@@ -151,7 +151,7 @@ func (c *nodes) ownerOf(e *edge, name string) (owner *stockdNode) {
 }
 
 // reconcile returns the number of discrepancies in the ledger.
-func (c *nodes) reconcile() (breaks int, err error) {
+func (c *nodes) reconcile() (discrepancies int, err error) {
 	for _, n := range c.all {
 		if n == nil || n.dead {
 			continue
@@ -161,9 +161,9 @@ func (c *nodes) reconcile() (breaks int, err error) {
 			return 0, err
 		}
 		for _, check := range report.Checks {
-			breaks += len(check.Breaks)
+			discrepancies += len(check.Breaks)
 		}
-		return breaks, nil
+		return discrepancies, nil
 	}
 	return 0, errors.New("no node is running")
 }

@@ -113,7 +113,7 @@ func TestSharedCacheAbsorbsPolls(t *testing.T) {
 	front := e.startCache(t)
 	front.waitForRoom()
 	before, began := e.frontierRequests(t), time.Now()
-	var answered atomic.Int64
+	var succeeded atomic.Int64
 	var people sync.WaitGroup
 	for i := range pollers {
 		// Like the page, accept the shared cache's copy but not the browser's.
@@ -127,18 +127,18 @@ func TestSharedCacheAbsorbsPolls(t *testing.T) {
 				if status, size := c.roundTrip(); status != 200 || size == 0 {
 					return
 				}
-				answered.Add(1)
+				succeeded.Add(1)
 			}
 		})
 	}
 	people.Wait()
 	took := time.Since(began).Seconds()
-	asked := e.frontierRequests(t) - before
-	t.Logf("%d polls in %.1f s: the edge received %d requests, %.2f a second", answered.Load(), took,
-		asked, float64(asked)/took)
-	if answered.Load() < polls || float64(asked) > 5*took {
+	requests := e.frontierRequests(t) - before
+	t.Logf("%d polls in %.1f s: the edge received %d requests, %.2f a second", succeeded.Load(), took,
+		requests, float64(requests)/took)
+	if succeeded.Load() < polls || float64(requests) > 5*took {
 		t.Errorf("%d of %d polls succeeded; the edge received %d requests in %.1f s, want at most 5 a second",
-			answered.Load(), polls, asked, took)
+			succeeded.Load(), polls, requests, took)
 	}
 	checkPrivateResponsesUncached(t, front)
 

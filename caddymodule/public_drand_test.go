@@ -36,7 +36,7 @@ var invalidRounds = []string{
 // relay is a local fake of drand's HTTP API.
 type relay struct {
 	*httptest.Server
-	asked atomic.Int64
+	requests atomic.Int64
 }
 
 func newRelay(t *testing.T, answer func(n int64, w http.ResponseWriter, r *http.Request)) *relay {
@@ -46,7 +46,7 @@ func newRelay(t *testing.T, answer func(n int64, w http.ResponseWriter, r *http.
 		if req.URL.Path != draw.Quicknet().Path(recordedRound) {
 			t.Errorf("unexpected request to the relay: %s", req.URL.Path)
 		}
-		answer(r.asked.Add(1)-1, w, req)
+		answer(r.requests.Add(1)-1, w, req)
 	}))
 	t.Cleanup(r.Close)
 	return r
@@ -119,36 +119,36 @@ func checkDrandDraw(t *testing.T, e *edge, fans []*fan) {
 // The draw completes with a genuine drand round, after relays have timed out, failed and returned invalid rounds.
 func TestDrawByDrand(t *testing.T) {
 	e := newEdge(t)
-	var allTold atomic.Bool // the admin API has reported every failure; each shows for a second, so they repeat
+	var allReported atomic.Bool // the admin API has reported every failure; each shows for a second, so they repeat
 	liar := newRelay(t, func(n int64, w http.ResponseWriter, r *http.Request) {
 		if turn := int(n) % (1 + len(invalidRounds)); turn > 0 {
 			fmt.Fprint(w, invalidRounds[turn-1])
-		} else if !allTold.Load() {
+		} else if !allReported.Load() {
 			<-r.Context().Done() // never responds
 		}
 	})
 	honest := newRelay(t, func(_ int64, w http.ResponseWriter, _ *http.Request) {
-		if !allTold.Load() {
+		if !allReported.Load() {
 			http.Error(w, "not yet", http.StatusNotFound)
 			return
 		}
 		fmt.Fprint(w, recordedAnswer)
 	})
 	fans := lobbyAtRound(t, e, liar.URL+" "+liar.URL+"/ "+honest.URL)
-	untold := []string{"comes out at", "deadline exceeded", "not the JSON", "round 1000, asked was",
+	unreported := []string{"comes out at", "deadline exceeded", "not the JSON", "round 1000, asked was",
 		"not that of drand", "randomness", "404 Not Found"}
 	shown := false
 	e.until("the admin API has reported every failure", func() bool {
 		text := e.drawWaitReason()
-		untold = slices.DeleteFunc(untold, func(want string) bool { return strings.Contains(text, want) })
+		unreported = slices.DeleteFunc(unreported, func(want string) bool { return strings.Contains(text, want) })
 		if fans[0].claim().StatusCode == http.StatusCreated {
 			t.Fatal("a pass before the draw")
 		}
 		shown = shown || strings.Contains(e.callAdmin("GET", "/metrics", "").text,
 			`ticketrush_room_draw_waits{room="demo"} 1`)
-		return len(untold) == 0
+		return len(unreported) == 0
 	})
-	allTold.Store(true)
+	allReported.Store(true)
 	if !shown {
 		t.Error("no metric reports the delayed draw")
 	}
@@ -167,16 +167,16 @@ func TestDrawByDrandWithoutARelay(t *testing.T) {
 		return strings.Contains(e.drawWaitReason(), "502 Bad Gateway; configure other relays, or enter")
 	})
 	// The list is sealed, so the draw must use the round that the seal names, even if the configuration changes.
-	told := gone.asked.Load()
+	told := gone.requests.Load()
 	e.mustLoad("", siteForRound("operator"))
-	e.until("the draw still waits", func() bool { return gone.asked.Load() > told })
+	e.until("the draw still waits", func() bool { return gone.requests.Load() > told })
 	enter := func(value string) response {
 		return e.callAdmin("POST", "/waiting_room/rooms/demo/beacon",
 			fmt.Sprintf(`{"beacon":%q,"reason":"read by curl"}`, value))
 	}
-	for _, lie := range invalidRounds {
-		if a := enter(lie); a.StatusCode != http.StatusBadRequest {
-			t.Errorf("%s is entered: %d %s", lie, a.StatusCode, a.text)
+	for _, invalid := range invalidRounds {
+		if a := enter(invalid); a.StatusCode != http.StatusBadRequest {
+			t.Errorf("%s is entered: %d %s", invalid, a.StatusCode, a.text)
 		}
 	}
 	if a := enter(recordedAnswer); a.StatusCode != http.StatusOK {

@@ -131,13 +131,13 @@ const echoingRoom = `
 // roomSurface calls the endpoints and the admin API of echoingRoom.
 func roomSurface(e *edge) surface {
 	s := surface{}
-	visit := func(who string, f *fan, calls ...string) {
+	visit := func(visitorKind string, f *fan, calls ...string) {
 		for _, call := range calls {
 			method, target, _ := strings.Cut(call, " ")
 			if !strings.HasPrefix(target, "/") {
 				target = "/.wr/v1/demo/" + target
 			}
-			s.addResponse(who+" "+call, f.do(method, target, map[string]string{"POST": "{}"}[method]))
+			s.addResponse(visitorKind+" "+call, f.do(method, target, map[string]string{"POST": "{}"}[method]))
 		}
 	}
 	visit("new", e.fan(), "GET /buy/", "POST /buy/", "GET place", "POST claim", "POST renew", "POST handover",

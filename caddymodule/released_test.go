@@ -171,8 +171,8 @@ func TestFirstReleaseSetupStillWorks(t *testing.T) {
 		"STOCKD_INTERNAL_ADDR=10.0.0.12:7301"+
 		" STOCKD_GOSSIP_ADDR=10.0.0.12:7201 STOCKD_JOIN=10.0.0.11:7201"), " ")...)
 	r.waitReady()
-	if said := r.shell("sale.sh"); !strings.Contains(said, "on_sale") {
-		t.Errorf("the sale:\n%s", said)
+	if output := r.shell("sale.sh"); !strings.Contains(output, "on_sale") {
+		t.Errorf("the sale:\n%s", output)
 	}
 	r.startEdge()
 	code := r.fan().buy()
@@ -193,10 +193,10 @@ func TestFirstReleaseSetupStillWorks(t *testing.T) {
 		"ticketrush-gate/1" {
 		t.Errorf("the bundle of a gate: %v", a)
 	}
-	said := r.shell("doors.sh", "CODE="+code) + r.shell("books.sh")
+	output := r.shell("doors.sh", "CODE="+code) + r.shell("books.sh")
 	for _, want := range []string{"GREEN", "again at gate south", "everything adds up"} {
-		if !strings.Contains(said, want) {
-			t.Errorf("the output of the gate and accounting commands lacks %q:\n%s", want, said)
+		if !strings.Contains(output, want) {
+			t.Errorf("the output of the gate and accounting commands lacks %q:\n%s", want, output)
 		}
 	}
 }

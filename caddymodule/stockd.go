@@ -50,7 +50,7 @@ func (g *Gate) ServeHTTP(w http.ResponseWriter, r *http.Request, next caddyhttp.
 	if g.Open || name == "" || !needsPass(r) {
 		return next.ServeHTTP(w, r)
 	}
-	if _, let := caddyhttp.GetVar(r.Context(), modeVar).(string); let {
+	if _, unenforced := caddyhttp.GetVar(r.Context(), modeVar).(string); unenforced {
 		return next.ServeHTTP(w, r) // shadow or passthrough mode
 	}
 	if admitted, _ := caddyhttp.GetVar(r.Context(), admittedVar(name)).(bool); admitted {

@@ -31,13 +31,13 @@ func TestStockdDirective(t *testing.T) {
 		})
 	}))
 	defer api.Close()
-	var asked atomic.Int64
+	var requests atomic.Int64
 	internal := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("X-Stockd-Internal-Key") != "a shared secret" {
 			w.WriteHeader(http.StatusUnauthorized)
 			return
 		}
-		if asked.Add(1) > 1 {
+		if requests.Add(1) > 1 {
 			<-r.Context().Done() // long poll without changes
 			return
 		}

@@ -202,10 +202,10 @@ func explainJSONError(err error) string {
 }
 
 // CountsByLabel returns a room's values of a counter with two labels, keyed by the label other than "room".
-func CountsByLabel(of *prometheus.CounterVec, room string) map[string]float64 {
+func CountsByLabel(counter *prometheus.CounterVec, room string) map[string]float64 {
 	all := make(chan prometheus.Metric)
 	go func() {
-		of.Collect(all)
+		counter.Collect(all)
 		close(all)
 	}()
 	out := map[string]float64{}
@@ -214,15 +214,15 @@ func CountsByLabel(of *prometheus.CounterVec, room string) map[string]float64 {
 		if metric.Write(&m) != nil {
 			continue
 		}
-		value, its := "", false
+		value, inRoom := "", false
 		for _, label := range m.GetLabel() {
 			if label.GetName() == "room" {
-				its = label.GetValue() == room
+				inRoom = label.GetValue() == room
 			} else {
 				value = label.GetValue()
 			}
 		}
-		if its {
+		if inRoom {
 			out[value] = m.GetCounter().GetValue()
 		}
 	}

@@ -55,9 +55,9 @@ func provider(w http.ResponseWriter, r *http.Request) {
 
 func TestCaptcha(t *testing.T) {
 	t.Parallel()
-	var asked atomic.Int64
+	var requests atomic.Int64
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		asked.Add(1)
+		requests.Add(1)
 		provider(w, r)
 	}))
 	defer server.Close()
@@ -95,9 +95,9 @@ func TestCaptcha(t *testing.T) {
 	if ok, warned := solved("hcaptcha", "a typo", "hcaptcha"); ok || !strings.Contains(warned, "check the site key") {
 		t.Errorf("with a wrong secret: %v, %q", ok, warned)
 	}
-	before := asked.Load()
+	before := requests.Load()
 	ok, _ := solved("turnstile", "the secret", "")
-	if ok || (*Verifier)(nil).Solved(t.Context(), r, "x") || asked.Load() != before {
+	if ok || (*Verifier)(nil).Solved(t.Context(), r, "x") || requests.Load() != before {
 		t.Error("an empty token or a nil Verifier called the provider or counted as solved")
 	}
 }
