@@ -35,6 +35,9 @@ type checker struct {
 	served   map[stock.PartitionID]bool // since the faults ended
 	strict   bool                       // what was promised by time has to be held
 	lease    bool                       // a session's end by the database is its end by true time
+
+	wasSoldOut    map[segmentKey]uint64 // by primary segment: the union of soldOutMasks over all commits
+	cachesCurrent bool                  // no cache or published count predates the last return
 }
 
 type orderSeat struct {
@@ -85,6 +88,7 @@ func newChecker(w *World) *checker {
 		sales:   map[uuid.UUID]bool{}, ended: map[uuid.UUID]bool{}, back: map[orderSeat]bool{}, waited: map[waited]uint64{},
 		batches: map[uuid.UUID]uint64{}, granted: map[*process]map[segmentKey][]grant{},
 		strict: !w.plan.clockJumps, lease: true, reach: map[uuid.UUID]uint64{}, steps: map[stepKey]bool{},
+		wasSoldOut: map[segmentKey]uint64{},
 	}
 	for _, f := range w.plan.faults {
 		if f.name == "database clock" || f.name == "sessions run out" {

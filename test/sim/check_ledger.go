@@ -173,7 +173,9 @@ func (c *checker) after(b *owner.Batch) {
 		for _, op := range b.Works[i].Ops {
 			if len(op.Moves) > 0 || op.Kind == stock.KindGrantOut || op.Kind == stock.KindGrantIn ||
 				op.Kind == stock.KindAllot {
-				c.conserved(c.w.ledger.segments[segmentKey{op.Event, op.Segment}])
+				s := c.w.ledger.segments[segmentKey{op.Event, op.Segment}]
+				c.conserved(s)
+				c.recordSoldOut(s)
 			}
 			quotas := op.Quotas
 			if h := c.w.ledger.holds[op.Hold]; op.Leg && h != nil {

@@ -58,7 +58,12 @@ func (c *client) wish() {
 	ref := c.w.catalog[c.w.rng.IntN(len(c.w.catalog))]
 	cmd := stock.Command{Kind: stock.KindHold, Event: ref.Event, Segment: ref.Segment, Request: c.request(),
 		Ask: c.ask(ref.Segment), TTL: holdTTL, MaxTTL: holdMaxTTL}
-	cmd.Hold = stock.NewCoordinatedID(ref.Part, cmd.Request.Scope, cmd.Request.Key, "hold")
+	if seated := !c.w.ledger.segments[segmentKey{ref.Event, ref.Segment}].area; seated && len(cmd.Ask.Seats) == 0 {
+		cmd.Ask.Categories = allCategories
+		if c.w.chance(2) { // best available in the whole event
+			cmd.Segment, cmd.Ask.Categories = 0, 1+c.w.rng.Uint64N(allCategories)
+		}
+	}
 	if c.w.plan.loss != noLoss && c.no%2 == 0 { // so that some holds outlast a halt
 		cmd.TTL = holdMaxTTL
 	}
@@ -105,7 +110,7 @@ func (c *client) ask(no stock.SegmentNo) stock.Ask {
 		return stock.Ask{Quantity: min(ask.Quantity, 2)}
 	}
 	if c.w.chance(3) { // a named seat, and perhaps its neighbour
-		i := c.w.rng.Int32N(hallOf(no).Capacity())
+		i := c.w.rng.Int32N(c.w.hallOf(no).Capacity())
 		ask = stock.Ask{Seats: []stock.SeatAsk{{Seat: stock.NewSeatID(no, i)}}, Nearest: c.w.chance(2)}
 		if i > 0 && c.w.chance(2) {
 			ask.Seats = append(ask.Seats, stock.SeatAsk{Seat: stock.NewSeatID(no, i-1)})
@@ -167,17 +172,15 @@ func (c *client) once(cmd stock.Command, then func(t told, sent time.Duration)) 
 	w.after(w.plan.patience, func() { answer(told{problem: owner.ProblemLedgerAway}) })
 }
 
-// serve runs a client's command: a hold in an area with several segments wherever there is enough.
+// serve executes a client's command. New holds go through package placement, except those that list several segments.
 func (p *process) serve(cmd stock.Command, then func(told)) {
 	if wish, wide := p.w.wides[cmd.Hold]; wide {
 		p.answer(then, func(_ context.Context, t *task) (stock.Answer, error) { return t.serveWide(wish, cmd) })
 		return
 	}
 	if cmd.Kind == stock.KindHold {
-		if refs := p.w.refs(cmd.Event, cmd.Segment); refs != nil {
-			p.doInArea(cmd, refs, then)
-			return
-		}
+		p.answer(then, func(ctx context.Context, t *task) (stock.Answer, error) { return t.placeHold(ctx, cmd) })
+		return
 	}
 	p.do(cmd, then)
 }

@@ -147,6 +147,10 @@ const (
 	SawLostSaleOfLiveHold
 	SawQuarantined
 	SawHoldAfterLoss
+	SawPartySplit
+	SawRecordReplayed
+	SawEventSoldOut
+	SawStaleSoldOut
 	sights
 )
 
@@ -196,6 +200,8 @@ var sightNames = [sights]string{
 	"loss without a reachable witness", "flush rejected by the halt", "order step rejected by the halt",
 	"payment event applied after the halt", "evidence stored", "recovery", "lost sale in a survivor's memory",
 	"lost sale whose hold survived", "seat rejected by the quarantine", "seat held after a loss",
+	"party split over segments", "result replayed from the ledger", "whole event sold out",
+	"sold out reported after a return",
 }
 
 func (s Sight) String() string { return sightNames[s] }

@@ -1,6 +1,6 @@
 // Package sim is a seeded, single-threaded simulator of the cluster. It drives stockd/owner, stockd/stock,
-// stockd/order/steps and internal/witness as they are; only the clocks, the network, the ledger, the payment provider
-// and chance are simulated. The same seed is the same run, to the last message.
+// stockd/order/steps, internal/placement and internal/witness as they are; only the clocks, the network, the ledger,
+// the payment provider and chance are simulated. The same seed is the same run, to the last message.
 //
 //	clients ──► processes, each with an owner.Core and its stock.Segments ──► Ledger
 //	   ▲            │ ▲ gossip, forwards, announcements: late, false, cut          ▲
@@ -11,6 +11,7 @@
 // several. task.go runs the steps of an order, sale.go and orders.go do what they say, tidy.go has the workers that
 // begin them, refund.go what goes back, provider.go the bank, client.go the buyers, fault.go what goes wrong, plan.go
 // what a seed is about, check*.go the invariants, counts.go what has to be seen now and then.
+// placement.go is the backend of package placement.
 //
 // Loss detection follows stockd/node step by step: server.go has the Postgres servers and the epochs of connections,
 // session.go the check, barrier.go the exchange of marks, halt.go the evidence. In every fifth seed, fault_loss.go
@@ -31,7 +32,8 @@
 // product's code in package mutants, which changes the code while it is built.
 //
 // What is not simulated: the money journal (what the bank has is compared with what was sold and given back), disputes;
-// rejected refunds; HTTP; the state file, the quarantine of area units, adoption, and a second loss in one run. That
+// rejected refunds; HTTP; the waitlist;
+// the state file, the quarantine of area units, adoption, and a second loss in one run. That
 // concurrent transactions of Postgres are worth the same as some order of them is tested in package ledger, on a real
 // server.
 package sim

@@ -188,7 +188,7 @@ func (p *process) build(parts []owner.PartEpoch, loaded []owner.StoredSegment) [
 		if s.Area {
 			return stock.NewShare(s.Event, s.Segment, s.Home, s.Capacity), nil
 		}
-		return stock.NewSegment(hallOf(s.Segment), s.Event, s.Segment), nil
+		return stock.NewSegment(p.w.hallOf(s.Segment), s.Event, s.Segment), nil
 	}, p.rearm)
 }
 

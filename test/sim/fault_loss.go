@@ -197,7 +197,6 @@ func (c *client) holdFreeSeats(s *segmentRow, pending map[seatKey]bool) {
 	hold := func(ask stock.Ask, then func(told, time.Duration)) {
 		cmd := stock.Command{Kind: stock.KindHold, Event: s.ref.Event, Segment: s.ref.Segment, Request: c.request(),
 			Ask: ask, TTL: holdTTL, MaxTTL: holdMaxTTL}
-		cmd.Hold = stock.NewCoordinatedID(s.ref.Part, cmd.Request.Scope, cmd.Request.Key, "hold")
 		c.once(cmd, then)
 	}
 	// A flush makes an owner notice that its claim was lost.

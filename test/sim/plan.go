@@ -23,6 +23,7 @@ type plan struct {
 
 	cancelled bool // the first event, towards the end
 	over      bool // events are over for a while, and go on
+	scarce    bool // seated segments have one or two seats, so that they sell out
 	moves     bool // stock moves between allocations
 
 	loss         lossKind
@@ -56,6 +57,7 @@ func newPlan(rng *rand.Rand, seed uint64) plan {
 	p.cancelled = sometimes(rng, 2)
 	p.over = sometimes(rng, 4)
 	p.moves = seed%3 == 1
+	p.scarce = seed%8 == 5
 	if seed%5 == 2 {
 		p.loss = []lossKind{laggingStandby, laggingStandby, diskSnapshot, diskSnapshot, twoPrimaries, twoPrimaries,
 			twoPrimaries, currentStandby}[rng.IntN(8)]

@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"ticketrush/internal/placement"
 	"ticketrush/internal/witness"
 	"ticketrush/stockd/owner"
 	"ticketrush/stockd/stock"
@@ -33,6 +34,8 @@ type process struct {
 	id   string // the node's
 	name string // the run's
 	core *owner.Core
+
+	placer *placement.Placer
 
 	boot  time.Duration
 	drift int64         // ‰ by which its monotonic clock is fast
@@ -102,6 +105,7 @@ func (w *World) boot(id string) *process {
 		runID: number(11, uint64(len(w.procs))), conn: &conn{}, peerServers: map[string]string{},
 		truth: processTruth{contact: map[*process]time.Duration{}, memory: map[seatKey]heldSale{}},
 	}
+	p.placer = p.newPlacer()
 	p.tracker = witness.NewTracker(id, p.runID)
 	// A node asks for the time before it does anything else.
 	trip := w.between(time.Millisecond, 20*time.Millisecond)
@@ -220,6 +224,7 @@ func (p *process) execute(effect owner.Effect) {
 	case owner.Changed:
 		p.w.check.changed(e)
 		p.tellCounts(e)
+		p.publishAvailability(e)
 	case owner.FollowLegs:
 		p.followLegs(e)
 	case owner.Alarm:

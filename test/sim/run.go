@@ -91,6 +91,9 @@ func (w *World) course() {
 		why := w.check.quiet()
 		if why == "" {
 			w.check.settled()
+			if w.plan.scarce {
+				w.probeSoldOut()
+			}
 			return
 		}
 		if w.now > healed+calmMax {

@@ -159,22 +159,3 @@ func (p areas) Gather(ctx context.Context, a owner.Area) (whole bool) {
 	}
 	return whole
 }
-
-// doInArea makes a hold in an area with several segments.
-func (p *process) doInArea(cmd stock.Command, refs []owner.SegmentRef, then func(told)) {
-	var likely []stock.SegmentNo
-	for _, r := range refs {
-		if c, known := p.w.counts[segmentKey{r.Event, r.Segment}]; !known || c.Free >= cmd.Ask.Quantity {
-			likely = append(likely, r.Segment)
-		}
-	}
-	p.w.rng.Shuffle(len(likely), func(i, j int) { likely[i], likely[j] = likely[j], likely[i] })
-	p.answer(then, func(ctx context.Context, _ *task) (stock.Answer, error) {
-		return p.area(refs).Hold(ctx, likely[:min(len(likely), shareTries)], func(no stock.SegmentNo) stock.Command {
-			at := cmd
-			at.Segment = no
-			at.Hold = stock.NewCoordinatedID(stock.PartitionOf(cmd.Event, no), cmd.Request.Scope, cmd.Request.Key, "hold")
-			return at
-		})
-	})
-}

@@ -34,7 +34,7 @@ func (c *client) wishWide() {
 		ask := stock.Ask{Quantity: n, Together: stock.TogetherAny}
 		if area := w.plan.area && int(ref.Segment) >= w.plan.segments; !area && n == 1 && w.chance(2) {
 			ask = stock.Ask{Seats: []stock.SeatAsk{{Seat: stock.NewSeatID(ref.Segment,
-				w.rng.Int32N(hallOf(ref.Segment).Capacity()))}}}
+				w.rng.Int32N(w.hallOf(ref.Segment).Capacity()))}}}
 		}
 		ask.Allocations = reach
 		documents := c.documents(int(wide.Hold.Quantity), int(n))
@@ -147,6 +147,9 @@ func (t *task) coordinate(wide *owner.Wide) (stock.Answer, error) {
 		case step.Begin:
 			code, err := read(t, func() (int32, error) {
 				code := t.w.ledger.WideBegin(&wide.Hold, stock.CoordinatorOf(id), wideTry)
+				if code > 0 { // each try of a split party may have different legs
+					t.w.wides[id] = owner.Wide{Hold: wide.Hold, Legs: wide.Legs}
+				}
 				t.w.check.wideBegun(&wide.Hold, code)
 				return code, nil
 			})

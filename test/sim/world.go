@@ -37,6 +37,8 @@ type World struct {
 	wides    map[uuid.UUID]owner.Wide          // what clients want over several segments, by hold
 	tasks    []func()                          // end them
 
+	published map[segmentKey]owner.SegmentState // availability, as owners last published it
+
 	check *checker
 	loss  *lossChecker
 	some  Counts
@@ -192,7 +194,7 @@ func (w *World) commitTime() time.Duration {
 func newWorld(seed uint64, wrong Mutant, trace *[]string) *World {
 	w := &World{seed: seed, wides: map[uuid.UUID]owner.Wide{}, counts: map[segmentKey]stock.Counts{},
 		areas: map[segmentKey][]owner.SegmentRef{}, rng: rand.New(rand.NewPCG(seed, 0x7469636b6574)),
-		wrong: wrong, trace: trace}
+		published: map[segmentKey]owner.SegmentState{}, wrong: wrong, trace: trace}
 	w.plan = newPlan(w.rng, seed)
 	w.ledger = NewLedger(w.clock)
 	w.ledger.wrong = wrong
@@ -230,7 +232,7 @@ func (w *World) putOnSale(ev stock.EventID) {
 			}
 			continue
 		}
-		w.addSegment(ev, no, no, false, hallOf(no).Capacity())
+		w.addSegment(ev, no, no, false, w.hallOf(no).Capacity())
 	}
 }
 
@@ -239,6 +241,7 @@ func (w *World) addSegment(ev stock.EventID, no, home stock.SegmentNo, area bool
 	w.ledger.AddSegment(ref, home, area, places)
 	w.catalog = append(w.catalog, ref)
 	w.check.stocked(ref)
+	w.check.recordSoldOut(w.ledger.segments[segmentKey{ev, no}])
 	if home != no {
 		all := w.refs(ev, home)
 		if all == nil {
@@ -306,14 +309,18 @@ func (w *World) members(p *process) []string {
 	return slices.Compact(ids)
 }
 
-// halls are the layouts of segments: rows of blocks, with some accessible places. They are shared and never change.
-var halls = makeHalls()
+// halls and smallHalls are the immutable layouts of seated segments. Rows alternate between two categories.
+var halls, smallHalls = makeHalls(4, 2, 3), makeHalls(1, 1, 2)
 
-func makeHalls() (all []*stock.Layout) {
-	for _, rows := range []int{2, 3} {
+// allCategories is the mask of the categories in halls.
+const allCategories = 0b11
+
+// makeHalls returns one layout for each row count.
+func makeHalls(seatsPerRow int, rowCounts ...int) (all []*stock.Layout) {
+	for _, rows := range rowCounts {
 		var specs []stock.SeatSpec
 		for row := range rows {
-			for i := range 4 {
+			for i := range seatsPerRow {
 				s := stock.SeatSpec{Row: int32(row), Block: int32(row), X: float32(i), Y: float32(row),
 					Distance: float32(10*row + i)}
 				s.Category = uint8(row % 2)
@@ -330,3 +337,11 @@ func makeHalls() (all []*stock.Layout) {
 }
 
 func hallOf(no stock.SegmentNo) *stock.Layout { return halls[int(no)%len(halls)] }
+
+// hallOf returns the layout of a seated segment in this run.
+func (w *World) hallOf(no stock.SegmentNo) *stock.Layout {
+	if w.plan.scarce {
+		return smallHalls[int(no)%len(smallHalls)]
+	}
+	return hallOf(no)
+}

@@ -9,7 +9,7 @@ type mutant struct {
 	sim  string // the simulator that has to notice; default: ./test/sim/cmd
 }
 
-// table are the mutants of stockd/owner, stockd/stock, stockd/order/steps, internal/witness and room.
+// table are the mutants of stockd/owner, stockd/stock, stockd/order/steps, internal/placement, internal/witness and room.
 var table = []mutant{
 	{
 		name: "show-rate-stops", file: "room/owner_frontier.go", // places that nobody comes back for slow the line down
@@ -296,5 +296,17 @@ var table = []mutant{
 	{
 		name: "restarted-witness-counts", file: "internal/witness/barrier.go", // a new run responds for the one that ended
 		old: "			b.ended = append(b.ended, w)\n", new: "",
+	},
+	{
+		name: "held-counts-as-sold", file: "internal/placement/soldout.go",
+		old: "!known || stale || c.Sold != c.Capacity", new: "!known || stale || c.Free > 0",
+	},
+	{
+		name: "all-held-is-cached", file: "internal/placement/segments.go",
+		old: "if a.Code == stock.CodeSoldOut {", new: "if a.Code == stock.CodeSoldOut || a.Code == stock.CodeAllHeld {",
+	},
+	{
+		name: "sold-out-never-expires", file: "internal/placement/soldout.go",
+		old: " && now.Sub(entry.added) < SoldOutTTL", new: "",
 	},
 }
