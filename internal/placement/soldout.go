@@ -8,7 +8,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// SoldOutTTL is how long a segment's sold-out response is cached. A refund can free a seat in the meantime.
+// SoldOutTTL limits the caching of a sold-out response, because a refund can make the segment available again.
 const SoldOutTTL = time.Second
 
 // classifyShortage decides between CodeSoldOut and CodeAllHeld ("try again") for the request as a whole, and returns

@@ -9,7 +9,7 @@ type mutant struct {
 	sim  string // the simulator that has to notice; default: ./test/sim/cmd
 }
 
-// table are the mutants of stockd/owner, stockd/stock, stockd/order/steps, internal/placement, internal/witness and room.
+// table lists the mutants of product code: owner, stock, order/steps, placement, witness and room.
 var table = []mutant{
 	{
 		name: "show-rate-stops", file: "room/owner_frontier.go", // places that nobody comes back for slow the line down
