@@ -18,7 +18,7 @@ const (
 // runBarrier confirms each epoch of the ledger's connections. Until then only the probe can reach the ledger, so the
 // node claims nothing and starts no hold, payment or ticket.
 func (n *Node) runBarrier() {
-	conns := n.db.Connections()
+	conns := n.store.server.Connections()
 	for wasConfirmed := false; ; {
 		changed := conns.Changed()
 		var retry <-chan time.Time
@@ -56,7 +56,7 @@ func (n *Node) passBarrier() error {
 	if err != nil {
 		return err
 	}
-	if n.db.Connections().State().Epoch != first.conns.Epoch {
+	if n.store.server.Connections().State().Epoch != first.conns.Epoch {
 		return errConnectionsReset
 	}
 	if !first.ledger.Verified && !first.ledger.Halted {
@@ -78,7 +78,7 @@ func (n *Node) passBarrier() error {
 			return err
 		}
 	}
-	if !n.db.Connections().Confirm(last.conns.Epoch) {
+	if !n.store.server.Connections().Confirm(last.conns.Epoch) {
 		return errConnectionsReset
 	}
 	n.log.Info("the ledger was checked for lost commits", "server", serverName(last.conns.Server),

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"ticketrush/stockd/internal/catalog"
 	"ticketrush/stockd/owner"
 	"ticketrush/stockd/stock"
 )
@@ -109,7 +110,7 @@ func (n *Node) mergeCounts(states []owner.SegmentState) {
 	now := time.Now()
 	byEvent := map[stock.EventID][]owner.SegmentState{}
 	for _, s := range states {
-		if _, known := n.Catalog().byNumber[s.Event]; known { // so that there are no more boards than events
+		if _, known := catalog.Peek(n.Catalog(), s.Event); known { // so that there are no more boards than events
 			byEvent[s.Event] = append(byEvent[s.Event], s)
 		}
 	}
@@ -196,7 +197,7 @@ func (n *Node) Counts(event stock.EventID) (counts map[stock.SegmentNo]stock.Cou
 // CountsIn are the Counts of some allocations.
 func (n *Node) CountsIn(event stock.EventID,
 	allocations uint64) (counts map[stock.SegmentNo]stock.Counts, asOf time.Time, stale bool) {
-	e, ok := n.Catalog().byNumber[event]
+	e, ok := catalog.Peek(n.Catalog(), event)
 	if !ok {
 		return nil, time.Time{}, true
 	}

@@ -2,79 +2,17 @@ package node
 
 import (
 	"reflect"
+	"runtime"
 	"testing"
-	"time"
-
-	"github.com/google/uuid"
-
-	"ticketrush/stockd/chart"
+	"weak"
 )
-
-// TestAChangedEventIsTheOneThatIsReadAnew: a node that knows an event reads its row only.
-func TestAChangedEventIsTheOneThatIsReadAnew(t *testing.T) {
-	t.Parallel()
-	parsed, _, err := chart.Import(hall(1, 1, 5), chart.Options{Name: "hall"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	c, err := compileChart(parsed)
-	if err != nil {
-		t.Fatal(err)
-	}
-	in := NewEvent{ID: uuid.New(), Slug: "night", Name: "Night", Types: []string{"adult"}, Tiers: []Tier{{Face: 5}}}
-	row, _, err := in.row(c)
-	if err != nil {
-		t.Fatal(err)
-	}
-	row.ID = 1
-	for i := range row.Segments {
-		row.Segments[i].Part = row.PartOf(row.ID, row.Segments[i].Segment)
-	}
-	was, err := c.event(&row)
-	if err != nil {
-		t.Fatal(err)
-	}
-	later := row
-	fields, n := reflect.ValueOf(&later).Elem(), 0
-	for i := range fields.NumField() {
-		switch field := fields.Field(i); fields.Type().Field(i).Name {
-		case "ID", "UID", "Chart", "Tiers", "Former", "Segments", "SectionName", "PartOf",
-			"Allocations": // these stay while the version does
-		default:
-			if at, ok := field.Addr().Interface().(*time.Time); ok {
-				*at = time.Unix(int64(i), 0)
-				continue
-			}
-			fill(field, &n)
-		}
-	}
-	anew, err := c.event(&later)
-	if err != nil {
-		t.Fatal(err)
-	}
-	got := was.changed(&later)
-	if !reflect.DeepEqual(got, anew) {
-		t.Errorf("%+v\nis not\n%+v", got, anew)
-	}
-	before, after := reflect.ValueOf(*was), reflect.ValueOf(*got)
-	for i := range before.NumField() {
-		switch name := before.Type().Field(i).Name; name {
-		case "Number", "ID", "ChartID", "Categories", "Types", "Tiers", "Former",
-			"Allocations", "Segments", "Chart", "Compiled", "labels", "ranked", "shelf", "stamp":
-		default:
-			if reflect.DeepEqual(before.Field(i).Interface(), after.Field(i).Interface()) {
-				t.Errorf("%s is not taken from the row", name)
-			}
-		}
-	}
-}
 
 // With a thousand events on sale, each new one would else cost the reading of all.
 func TestOnlyChangedEventsAreReadAgain(t *testing.T) {
 	t.Parallel()
 	g := newCalmGang(t, database(t), 1)
 	first, second, n := g.putOnSale("first", 1, 1, 5), g.putOnSale("second", 1, 1, 5), g.alive()[0]
-	if _, err := n.db.SQL().ExecContext(t.Context(), // as recognising revenue does, without a new version
+	if _, err := n.Ledger().SQL().ExecContext(t.Context(), // as recognising revenue does, without a new version
 		`UPDATE ledger.events SET recognised_at = now() WHERE slug = 'first'`); err != nil {
 		t.Fatal(err)
 	}
@@ -82,5 +20,34 @@ func TestOnlyChangedEventsAreReadAgain(t *testing.T) {
 	events := n.Catalog().Events()
 	if len(events) != 3 || events[0].ID != first.ID || events[0].RecognisedAt.IsZero() || events[1] != second {
 		t.Errorf("want the first one changed, and the second one as it was read: %+v", events)
+	}
+}
+
+func TestTheChartOfAPastEventLeavesMemoryAndComesBack(t *testing.T) {
+	t.Parallel()
+	g := newCalmGang(t, database(t), 1)
+	n, number := g.nodes[0], g.putOnSale("past", 4, 2, 10).Number
+	find := func() *Event { e, _ := n.Catalog().ByNumber(number); return e }
+	over, seat := find().StartsAt.AddDate(0, 0, 2), find().Segments[1].Seats[3]
+	until(t, "the stock is loaded", func() bool { _, _, stale := n.Counts(number); return !stale })
+
+	n.catalog.EvictCharts(n.Now())
+	if n.Catalog().Events()[0].Chart == nil {
+		t.Fatal("an event on sale has lost its chart")
+	}
+	for _, which := range []string{"as it was read", "as it was unpacked"} {
+		seats := weak.Make(&find().Segments[1].Seats[0])
+		for range 3 {
+			n.catalog.EvictCharts(over)
+		}
+		n.Counts(number) // as the admin page does
+		until(t, "the chart "+which+" is freed", func() bool { runtime.GC(); return seats.Value() == nil })
+		packed := reflect.ValueOf(*n.Catalog().Events()[0]).FieldByName("packed").Elem() // unexported in catalog
+		if !packed.FieldByName("chart").IsNil() {
+			t.Error("the counts have unpacked the chart")
+		}
+		if id, ok := find().SeatByLabel(seat.Label); !ok || id != seat.ID {
+			t.Errorf("seat %s is %v, want %v", seat.Label, id, seat.ID)
+		}
 	}
 }

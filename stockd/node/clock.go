@@ -11,7 +11,7 @@ const clockStep = time.Second
 // readClock synchronizes the node's clock with the ledger's.
 func (n *Node) readClock(ctx context.Context) error {
 	sent := time.Since(n.started)
-	at, _, err := n.db.Clock(ctx)
+	at, _, err := n.store.server.Clock(ctx)
 	if err != nil {
 		return err
 	}

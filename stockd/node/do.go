@@ -227,7 +227,7 @@ func problemOf(err error) owner.Problem {
 
 // confirmNoHold makes a "no such hold" final by asking the ledger: memory alone may not say it.
 func (n *Node) confirmNoHold(ctx context.Context, hold uuid.UUID, answer stock.Answer) (stock.Answer, error) {
-	row, _, err := n.db.HoldByID(ctx, hold)
+	row, _, err := n.store.stock.HoldByID(ctx, hold)
 	switch {
 	case errors.Is(err, ledger.ErrNotFound):
 		return answer, nil
@@ -266,7 +266,7 @@ func (n *Node) findHere(hold uuid.UUID) (view stock.HoldView, ok bool) {
 }
 
 func (n *Node) findInLedger(ctx context.Context, hold uuid.UUID) (stock.HoldView, bool, error) {
-	row, seats, err := n.db.HoldByID(ctx, hold)
+	row, seats, err := n.store.stock.HoldByID(ctx, hold)
 	if errors.Is(err, ledger.ErrNotFound) {
 		return stock.HoldView{}, false, nil
 	}

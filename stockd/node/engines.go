@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"ticketrush/stockd/internal/catalog"
 	"ticketrush/stockd/owner"
 	"ticketrush/stockd/stock"
 )
@@ -37,8 +38,8 @@ func (n *Node) engine(ctx context.Context, s *owner.StoredSegment) (*stock.Segme
 		return nil, fmt.Errorf("event %d is not in the catalog", s.Event)
 	}
 	segment := event.Segment(s.Segment)
-	if segment == nil || segment.layout == nil || segment.Capacity != s.Capacity {
+	if segment == nil || catalog.Layout(segment) == nil || segment.Capacity != s.Capacity {
 		return nil, fmt.Errorf("the chart of event %d does not fit its segment %d", s.Event, s.Segment)
 	}
-	return stock.NewSegment(segment.layout, s.Event, s.Segment), nil
+	return stock.NewSegment(catalog.Layout(segment), s.Event, s.Segment), nil
 }

@@ -79,7 +79,7 @@ func (n *Node) protectEvidence(in owner.Input) {
 	var dropped []owner.PartEpoch
 	switch in := in.(type) {
 	case owner.Renewed:
-		if !in.Alive && !n.db.Connections().State().Confirmed {
+		if !in.Alive && !n.store.server.Connections().State().Confirmed {
 			n.captureEvidence(n.core)
 		}
 	case owner.Overtaken:
@@ -121,13 +121,13 @@ func (n *Node) reportEvidence() error {
 		seats = slices.Collect(maps.Values(e.seats))
 	}
 	e.mu.Unlock()
-	if !n.db.Connections().State().Confirmed {
+	if !n.store.server.Connections().State().Confirmed {
 		return nil // the barrier wakes the worker
 	}
 	if due {
 		ctx, cancel := context.WithTimeout(n.ctx, evidenceTimeout)
 		defer cancel()
-		stored, err := n.db.StoreEvidence(ctx, n.self.ID, seats)
+		stored, err := n.store.server.StoreEvidence(ctx, n.self.ID, seats)
 		if err != nil {
 			return err
 		}

@@ -71,7 +71,7 @@ func (n *Node) observeLedger(s *ledger.Snapshot, server pgconn.Server) {
 		if last.id == next.id {
 			n.ask(n.captureEvidence)
 		}
-		n.catalogResets.Add(1)
+		n.catalog.Invalidate()
 		poke(n.catalogWake)
 		n.give(owner.Reset{Cause: cause})
 	}
@@ -95,7 +95,7 @@ func (n *Node) saleBlocked(kind stock.Kind) error {
 	if n.LedgerHalt() != nil {
 		return ledger.ErrHalted
 	}
-	if n.catalogStale() && (kind == stock.KindHold || kind == stock.KindLeg) {
+	if n.catalog.Stale() && (kind == stock.KindHold || kind == stock.KindLeg) {
 		return ErrLedgerAway
 	}
 	return nil

@@ -93,7 +93,7 @@ const marksPath = "/internal/v1/marks"
 func (n *Node) marksDoc(marks ...witness.Marks) marksDoc {
 	doc := marksDoc{Cluster: n.cfg.ClusterLabel, From: n.self.ID, Run: n.run, Marks: marks}
 	if len(marks) > 0 {
-		doc.Server = serverName(n.db.Connections().State().Server)
+		doc.Server = serverName(n.store.server.Connections().State().Server)
 	}
 	return doc
 }
@@ -104,7 +104,7 @@ func (n *Node) receiveMarks(doc *marksDoc) {
 	if !n.marks.receive(doc) {
 		return
 	}
-	conns := n.db.Connections()
+	conns := n.store.server.Connections()
 	if own := serverName(conns.State().Server); own != "" && own != doc.Server {
 		conns.Reset(fmt.Errorf("node %s uses the Postgres server %s, and this node %s", doc.From, doc.Server, own))
 	}

@@ -20,7 +20,7 @@ const (
 
 // SetAllocation makes an allocation of an event, or changes its access, and tells all nodes.
 func (n *Node) SetAllocation(ctx context.Context, event stock.EventID, name, access string) error {
-	if err := n.db.AllocationSet(ctx, event, name, access); err != nil {
+	if err := n.store.moves.AllocationSet(ctx, event, name, access); err != nil {
 		return err
 	}
 	_, err := n.published(ctx, event)
@@ -30,7 +30,7 @@ func (n *Node) SetAllocation(ctx context.Context, event stock.EventID, name, acc
 // RunMove carries out a move that is due, and returns when this node's counts show it. After an error the event's node
 // finishes the move.
 func (n *Node) RunMove(ctx context.Context, id uuid.UUID) error {
-	m, err := n.db.MoveBegin(ctx, id)
+	m, err := n.store.moves.MoveBegin(ctx, id)
 	if errors.Is(err, ledger.ErrNotFound) {
 		return nil
 	}
@@ -42,7 +42,7 @@ func (n *Node) RunMove(ctx context.Context, id uuid.UUID) error {
 		err = m.Run(ctx, areas{n})
 	}
 	if err == nil {
-		err = n.db.MoveEnd(ctx, id)
+		err = n.store.moves.MoveEnd(ctx, id)
 	}
 	if err == nil && m.Steps[0].Resize {
 		_, err = n.published(ctx, m.Event)
@@ -50,7 +50,7 @@ func (n *Node) RunMove(ctx context.Context, id uuid.UUID) error {
 	if err != nil {
 		return err
 	}
-	steps, err := n.db.MoveSteps(ctx, id)
+	steps, err := n.store.moves.MoveSteps(ctx, id)
 	ctx, cancel := context.WithTimeout(ctx, moveShown)
 	defer cancel()
 	for _, s := range steps {
@@ -63,7 +63,7 @@ func (n *Node) RunMove(ctx context.Context, id uuid.UUID) error {
 
 // FinishMoves carries out the moves of an event that are due or running, so that a new one does not overtake them.
 func (n *Node) FinishMoves(ctx context.Context, event stock.EventID) error {
-	due, err := n.db.MovesDueOf(ctx, event)
+	due, err := n.store.moves.MovesDueOf(ctx, event)
 	for i := 0; i < len(due) && err == nil; i++ {
 		err = n.RunMove(ctx, due[i])
 	}
@@ -72,7 +72,7 @@ func (n *Node) FinishMoves(ctx context.Context, event stock.EventID) error {
 
 // Moved implements owner.MoveWorld.
 func (n areas) Moved(ctx context.Context, move uuid.UUID) (map[stock.SegmentNo]int32, error) {
-	steps, err := n.db.MoveSteps(ctx, move)
+	steps, err := n.store.moves.MoveSteps(ctx, move)
 	moved := make(map[stock.SegmentNo]int32, len(steps))
 	for _, s := range steps {
 		moved[s.Segment] = s.N
@@ -85,7 +85,7 @@ func (n areas) Moved(ctx context.Context, move uuid.UUID) (map[stock.SegmentNo]i
 func (n *Node) runDueMoves() {
 	ctx, cancel := context.WithTimeout(n.ctx, n.cfg.QueueWait)
 	defer cancel()
-	due, err := n.db.MovesDue(ctx)
+	due, err := n.store.moves.MovesDue(ctx)
 	if err != nil {
 		n.log.Debug("the moves that are due could not be read", "error", err)
 	}

@@ -46,15 +46,15 @@ func (h *race) move(b *testing.B, to stock.Allocation) time.Duration {
 		m.Steps = append(m.Steps, owner.MoveStep{Segment: no,
 			Allot: stock.Allot{To: to, From: (1 - to).Mask(), Seats: bytes.Repeat([]byte{0xff}, 57)}})
 	}
-	_, err := n.db.StockOf(b.Context(), m.Event, segments, true)
+	_, err := n.Ledger().StockOf(b.Context(), m.Event, segments, true)
 	if err == nil {
-		err = n.db.MoveInsert(b.Context(), ledger.Move{ID: m.ID, State: ledger.MoveRunning, Request: []byte("{}"),
+		err = n.Ledger().MoveInsert(b.Context(), ledger.Move{ID: m.ID, State: ledger.MoveRunning, Request: []byte("{}"),
 			DueAt: begin}, m)
 	}
 	if err == nil {
 		err = n.RunMove(b.Context(), m.ID)
 	}
-	if made, _ := n.db.MoveOf(b.Context(), m.Event, m.ID); err != nil || made.Moved != m.Quantity {
+	if made, _ := n.Ledger().MoveOf(b.Context(), m.Event, m.ID); err != nil || made.Moved != m.Quantity {
 		b.Errorf("%d seats have moved: %v", made.Moved, err)
 	}
 	return time.Since(begin)

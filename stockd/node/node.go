@@ -16,6 +16,7 @@ import (
 	"ticketrush/internal/admission"
 	"ticketrush/ledger"
 	"ticketrush/stockd/cluster"
+	"ticketrush/stockd/internal/catalog"
 	"ticketrush/stockd/owner"
 	"ticketrush/stockd/stock"
 )
@@ -30,13 +31,12 @@ type Node struct {
 	clock   *owner.Clock
 	core    *owner.Core // the loop's
 
-	db      *ledger.DB
+	db      *ledger.DB // only for Ledger; the node itself uses store
+	store   stores
 	open    bool // db is
 	gossip  *cluster.Cluster
 	table   *table
-	catalog atomic.Pointer[Catalog]
-	refresh sync.Mutex // one refresh of the catalog at a time
-	charts  charts
+	catalog catalog.Cache
 	boards  boards
 	shares  shares
 	past    past
@@ -53,9 +53,7 @@ type Node struct {
 
 	admissions admission.Memory
 
-	catalogResets atomic.Int64  // how often the catalog became invalid as a whole
-	catalogRead   atomic.Int64  // catalogResets when the catalog was last read
-	catalogWake   chan struct{} // requests a refresh
+	catalogWake chan struct{} // requests a refresh
 
 	inbox    chan message
 	lanes    []chan owner.SendFlush
@@ -134,30 +132,32 @@ func (n *Node) Open(ctx context.Context) (err error) {
 	if n.db, err = ledger.Open(ctx, n.cfg.Postgres, options); err != nil {
 		return fmt.Errorf("open the ledger: %w", err)
 	}
-	n.open, n.probe = true, n.db.Probe(n.run)
-	for _, w := range n.db.NodeWarnings(ctx, n.cfg.NodeID, n.cfg.PostgresConnections, n.cfg.Lanes) {
+	n.store = newStores(n.db)
+	n.catalog.SetStore(n.db)
+	n.open, n.probe = true, n.store.server.Probe(n.run)
+	for _, w := range n.store.server.NodeWarnings(ctx, n.cfg.NodeID, n.cfg.PostgresConnections, n.cfg.Lanes) {
 		n.log.Warn(w)
 	}
 	n.started = time.Now()
 	n.clock = owner.NewClock(n.started.Round(0))
 	var reads sync.WaitGroup // at once: each waits for a connection of its own, and fans may wait for this node
-	var catalog, clock error
-	reads.Go(func() { catalog = n.refreshCatalog(ctx) })
+	var catalogErr, clock error
+	reads.Go(func() { catalogErr = n.refreshCatalog(ctx) })
 	reads.Go(func() { clock = n.readClock(ctx) })
 	reads.Go(func() { n.readOwners(ctx) })
 	reads.Wait()
 	// one event that cannot be read does not keep the others from being sold
-	if catalog != nil && len(n.Catalog().Events()) > 0 {
-		n.log.Error("a part of the catalog cannot be read", "error", catalog)
-		catalog = nil
+	if catalogErr != nil && len(n.Catalog().Events()) > 0 {
+		n.log.Error("a part of the catalog cannot be read", "error", catalogErr)
+		catalogErr = nil
 	}
-	if catalog != nil {
-		catalog = fmt.Errorf("read the catalog: %w", catalog)
+	if catalogErr != nil {
+		catalogErr = fmt.Errorf("read the catalog: %w", catalogErr)
 	}
 	if clock != nil {
 		clock = fmt.Errorf("read the ledger's clock: %w", clock)
 	}
-	if err := errors.Join(catalog, clock); err != nil {
+	if err := errors.Join(catalogErr, clock); err != nil {
 		return errors.Join(err, n.Close())
 	}
 	return nil
@@ -166,7 +166,7 @@ func (n *Node) Open(ctx context.Context) (err error) {
 // Close undoes Open, when Start is not to follow.
 func (n *Node) Close() error {
 	n.open = false
-	return n.db.Close() // tenants may still ask it: they get an error
+	return n.store.server.Close() // tenants may still ask it: they get an error
 }
 
 // Start joins the gossip and begins to own, after Open, which it does when that was not done. It returns when the node
@@ -186,7 +186,7 @@ func (n *Node) Start(ctx context.Context) (err error) {
 		return errors.Join(err, n.Close())
 	}
 	n.admissions.Share = n.shareAdmissions
-	n.db.Connections().RequireConfirmation()
+	n.store.server.Connections().RequireConfirmation()
 	for i := range n.cfg.Lanes {
 		jobs := make(chan owner.SendFlush, 4)
 		n.lanes = append(n.lanes, jobs)
@@ -285,7 +285,7 @@ func (n *Node) halt() {
 	}
 	n.gossip.Close()
 	n.tasks.Wait()
-	if err := n.db.Close(); err != nil {
+	if err := n.store.server.Close(); err != nil {
 		n.log.Warn("the ledger did not close cleanly", "error", err)
 	}
 	n.hops.close()

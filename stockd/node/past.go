@@ -46,7 +46,7 @@ func (n *Node) pastStock(e *Event) (counts ledger.Stock, asOf time.Time, stale b
 	}
 	ctx, cancel := context.WithTimeout(n.ctx, pastWait)
 	defer cancel()
-	read, err := n.db.StockOf(ctx, e.Number, e.SegmentNumbers(), len(e.Allocations) > 0)
+	read, err := n.store.stock.StockOf(ctx, e.Number, e.SegmentNumbers(), len(e.Allocations) > 0)
 	if err != nil {
 		n.log.Warn("the counts of an event that is over could not be read", "event", e.Slug, "error", err)
 		return p.counts, p.at, true
@@ -58,7 +58,7 @@ func (n *Node) pastStock(e *Event) (counts ledger.Stock, asOf time.Time, stale b
 // pastSeats reads the states of a segment's seats from the ledger.
 func (n *Node) pastSeats(ctx context.Context, event stock.EventID, s *Segment,
 	allocations uint64) ([]stock.State, error) {
-	read, err := n.db.StockOf(ctx, event, []stock.SegmentNo{s.No}, true)
+	read, err := n.store.stock.StockOf(ctx, event, []stock.SegmentNo{s.No}, true)
 	if err != nil {
 		return nil, err
 	}

@@ -84,7 +84,7 @@ func (n *Node) endSession(e owner.EndSession) {
 // connectProbe opens the epoch's first connection. On a slow link the handshake would otherwise use up the deadline of
 // the first statement, and reset the connections again.
 func (n *Node) connectProbe() error {
-	if n.db.Connections().State().Server != (pgconn.Server{}) {
+	if n.store.server.Connections().State().Server != (pgconn.Server{}) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(n.ctx, max(n.cfg.SessionTTL, 2*time.Second))
@@ -123,7 +123,7 @@ func (n *Node) check(write sessionWrite) (result checkResult, err error) {
 	if err := n.connectProbe(); err != nil {
 		return result, err
 	}
-	epoch := n.db.Connections().State().Epoch
+	epoch := n.store.server.Connections().State().Epoch
 	marks := n.marks.all()
 	ctx, cancel := n.probeContext()
 	result.ledger, err = n.probe.Read(ctx, marks)
@@ -133,7 +133,7 @@ func (n *Node) check(write sessionWrite) (result checkResult, err error) {
 	}
 	ctx, cancel = n.probeContext()
 	defer cancel()
-	result.conns = n.db.Connections().State()
+	result.conns = n.store.server.Connections().State()
 	if result.conns.Epoch != epoch {
 		return result, errConnectionsReset
 	}
@@ -151,7 +151,7 @@ func (n *Node) check(write sessionWrite) (result checkResult, err error) {
 	if result.session, result.alive, err = write(ctx, marks[0].Session); err != nil {
 		return result, err
 	}
-	if n.db.Connections().State().Epoch != epoch {
+	if n.store.server.Connections().State().Epoch != epoch {
 		return result, errConnectionsReset
 	}
 	if result.session.ID != 0 {

@@ -135,7 +135,7 @@ func (n areas) Do(ctx context.Context, cmd stock.Command) (stock.Answer, error) 
 }
 
 func (n areas) GrantsUntaken(ctx context.Context) ([]stock.Untaken, error) {
-	left, err := n.db.GrantsUntaken(ctx, untakenMax)
+	left, err := n.store.stock.GrantsUntaken(ctx, untakenMax)
 	if err != nil {
 		n.log.Debug("the grants on their way could not be read", "error", err)
 	}

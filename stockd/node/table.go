@@ -285,7 +285,7 @@ func (n *Node) Owner(part stock.PartitionID) (Owner, bool) { return n.table.owne
 // readOwners takes the ledger's rows over. They are the truth of a moment ago; announcements are quicker.
 func (n *Node) readOwners(ctx context.Context) {
 	n.ownersAt.Store(time.Now().UnixMilli())
-	rows, err := n.db.PartOwners(ctx)
+	rows, err := n.store.partitions.PartOwners(ctx)
 	if err != nil {
 		n.log.Debug("the owners could not be read", "error", err)
 		return

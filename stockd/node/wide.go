@@ -32,7 +32,7 @@ func (n *Node) HoldWide(ctx context.Context, hold stock.WideHold, legs []stock.C
 		step := wide.Next()
 		switch {
 		case step.Begin:
-			code, err := n.db.WideBegin(ctx, &hold, owner.WideTry, n.Now())
+			code, err := n.store.wide.WideBegin(ctx, &hold, owner.WideTry, n.Now())
 			n.wideFailed(hold.ID, err)
 			wide.Begun(code, err == nil)
 		case step.Leg != nil:
@@ -45,14 +45,14 @@ func (n *Node) HoldWide(ctx context.Context, hold stock.WideHold, legs []stock.C
 			for _, s := range step.View.Seats {
 				seats = append(seats, s.Seat)
 			}
-			outcome, err := n.db.WideCommit(ctx, hold.ID, step.Try, seats, time.UnixMilli(step.View.Deadline),
+			outcome, err := n.store.wide.WideCommit(ctx, hold.ID, step.Try, seats, time.UnixMilli(step.View.Deadline),
 				time.UnixMilli(step.View.MaxExpires), hold.Request, now)
 			n.wideFailed(hold.ID, err)
 			wide.Committed(outcome, err == nil)
 		case step.Drop:
 			// Also for a client that has gone: what is dropped now is free now.
 			short, cancel := context.WithTimeout(n.ctx, n.cfg.QueueWait)
-			_, err := n.db.WideDrop(short, hold.ID, step.Try, false, n.Now())
+			_, err := n.store.wide.WideDrop(short, hold.ID, step.Try, false, n.Now())
 			cancel()
 			n.wideFailed(hold.ID, err)
 			wide.Dropped()
@@ -123,7 +123,7 @@ func (n *Node) freeLegs(event stock.EventID, hold uuid.UUID, segments []stock.Se
 func (n *Node) ExtendWide(ctx context.Context, view stock.HoldView, req stock.Request,
 	ttl time.Duration) (stock.Answer, error) {
 	now := n.Now()
-	outcome, err := n.db.WideExtend(ctx, view.ID, now.Add(ttl), req, now)
+	outcome, err := n.store.wide.WideExtend(ctx, view.ID, now.Add(ttl), req, now)
 	if err != nil {
 		return stock.Answer{}, fmt.Errorf("%w: %w", ErrLedgerAway, err)
 	}
@@ -140,7 +140,7 @@ func (n *Node) ExtendWide(ctx context.Context, view stock.HoldView, req stock.Re
 
 // EndWide releases a hold over several segments.
 func (n *Node) EndWide(ctx context.Context, view stock.HoldView, req stock.Request) (stock.Answer, error) {
-	outcome, err := n.db.WideEnd(ctx, view.ID, uuid.Nil, false, req, n.Now())
+	outcome, err := n.store.wide.WideEnd(ctx, view.ID, uuid.Nil, false, req, n.Now())
 	if err != nil {
 		return stock.Answer{}, fmt.Errorf("%w: %w", ErrLedgerAway, err)
 	}
@@ -158,7 +158,7 @@ func (n *Node) followLegs(e owner.FollowLegs) {
 	for _, leg := range e.Legs {
 		ids = append(ids, leg.Hold)
 	}
-	rows, err := n.db.WideFollow(ctx, ids, n.Now())
+	rows, err := n.store.wide.WideFollow(ctx, ids, n.Now())
 	if err != nil {
 		n.log.Debug("legs could not be followed: they are looked at again", "legs", len(ids), "error", err)
 		return
@@ -170,7 +170,7 @@ func (n *Node) followLegs(e owner.FollowLegs) {
 func (n *Node) dropLost() {
 	ctx, cancel := context.WithTimeout(n.ctx, n.cfg.QueueWait)
 	defer cancel()
-	lost, err := n.db.WideLost(ctx, wideMax)
+	lost, err := n.store.wide.WideLost(ctx, wideMax)
 	if err != nil {
 		n.log.Debug("the holds that are being tried could not be read", "error", err)
 		return
@@ -185,7 +185,7 @@ func (n *Node) dropLost() {
 		return
 	}
 	n.log.Info("holds over several segments are dropped: nobody is trying them any more", "holds", len(mine))
-	if _, err := n.db.WideFollow(ctx, mine, n.Now()); err != nil {
+	if _, err := n.store.wide.WideFollow(ctx, mine, n.Now()); err != nil {
 		n.log.Debug("they could not be dropped: they are looked at again", "error", err)
 	}
 }

@@ -33,7 +33,7 @@ func newWide(e *Event, index int32, segments ...stock.SegmentNo) owner.Wide {
 // counters is what all counters of buyers add up to.
 func (g *gang) counters() (n int) {
 	g.t.Helper()
-	if err := g.nodes[len(g.nodes)-1].db.SQL().QueryRowContext(g.t.Context(),
+	if err := g.nodes[len(g.nodes)-1].Ledger().SQL().QueryRowContext(g.t.Context(),
 		`SELECT coalesce(sum(n), 0) FROM ledger.quota`).Scan(&n); err != nil {
 		g.t.Fatal(err)
 	}
@@ -59,7 +59,7 @@ func (m *member) steps(t *testing.T, w *owner.Wide, n int) {
 		step := w.Next()
 		switch {
 		case step.Begin:
-			code, err := m.db.WideBegin(t.Context(), &w.Hold, owner.WideTry, m.Now())
+			code, err := m.Ledger().WideBegin(t.Context(), &w.Hold, owner.WideTry, m.Now())
 			w.Begun(code, err == nil)
 		case step.Leg != nil:
 			var a stock.Answer
@@ -75,7 +75,7 @@ func (m *member) steps(t *testing.T, w *owner.Wide, n int) {
 				seats = append(seats, s.Seat)
 			}
 			now := m.Now()
-			code, err := m.db.WideCommit(t.Context(), w.Hold.ID, step.Try, seats, now.Add(time.Hour), now.Add(time.Hour),
+			code, err := m.Ledger().WideCommit(t.Context(), w.Hold.ID, step.Try, seats, now.Add(time.Hour), now.Add(time.Hour),
 				w.Hold.Request, now)
 			w.Committed(code, err == nil)
 		default:
@@ -195,7 +195,7 @@ func TestAllOrNoneUnderAFight(t *testing.T) {
 	until(t, "what was refused is free", func() bool {
 		held := int32(0)
 		for no := stock.SegmentNo(1); no <= 6; no++ {
-			a, err := g.nodes[0].db.LoadSegments(t.Context(), e.Number, []stock.SegmentNo{no})
+			a, err := g.nodes[0].Ledger().LoadSegments(t.Context(), e.Number, []stock.SegmentNo{no})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -15,7 +15,7 @@ func (n *Node) claim(e owner.ClaimParts) {
 	ctx, cancel := context.WithTimeout(n.ctx, 10*time.Second)
 	defer cancel()
 	begin := time.Now()
-	claimed, err := n.db.Claim(ctx, e.Session, n.cfg.NodeID, e.Parts)
+	claimed, err := n.store.partitions.Claim(ctx, e.Session, n.cfg.NodeID, e.Parts)
 	if err != nil {
 		n.log.Warn("claim failed", "partitions", len(e.Parts), "error", err)
 		n.give(owner.ClaimFailed{Asked: e.Parts})
@@ -36,7 +36,7 @@ func (n *Node) load(e owner.Load) {
 		parts = append(parts, pe.Part)
 	}
 	begin := time.Now()
-	loaded, err := n.db.Load(ctx, parts)
+	loaded, err := n.store.partitions.Load(ctx, parts)
 	if err != nil {
 		n.log.Warn("load failed", "partitions", len(parts), "error", err)
 		n.give(owner.LoadFailed{Parts: e.Parts})
@@ -65,7 +65,7 @@ func (n *Node) loadSegments(e owner.LoadSegments) {
 	}
 	var all []owner.StoredSegment
 	for event, segments := range wanted {
-		loaded, err := n.db.LoadSegments(ctx, event, segments)
+		loaded, err := n.store.partitions.LoadSegments(ctx, event, segments)
 		if err != nil {
 			n.log.Warn("load of new segments failed", "event", event, "error", err)
 			n.give(owner.LoadFailed{Parts: e.Parts, Added: true, No: e.No})
@@ -87,7 +87,7 @@ func (n *Node) release(e owner.Release) {
 	if n.tenant != nil {
 		n.tenant.LetGo(ctx, out.Parts)
 	}
-	if err := n.db.ReleaseParts(ctx, e.Session, e.Parts); err != nil {
+	if err := n.store.partitions.ReleaseParts(ctx, e.Session, e.Parts); err != nil {
 		n.log.Warn("hand-off failed", "partitions", len(e.Parts), "error", err)
 		out.Failed = true
 	}
@@ -128,7 +128,7 @@ func (n *Node) runLane(no int, jobs <-chan owner.SendFlush) {
 func (n *Node) openLane(no int) *ledger.Lane {
 	ctx, cancel := context.WithTimeout(n.ctx, 3*time.Second)
 	defer cancel()
-	lane, err := n.db.OpenLane(ctx)
+	lane, err := n.store.partitions.OpenLane(ctx)
 	if err != nil {
 		n.log.Warn("a flush lane could not be opened", "lane", no, "error", err)
 		return nil
@@ -140,7 +140,7 @@ func (n *Node) openLane(no int) *ledger.Lane {
 // statement: a cancelled commit may report success.
 func (n *Node) flush(lane *ledger.Lane, job owner.SendFlush) (in owner.Input, broken bool) {
 	begin := time.Now()
-	conns := n.db.Connections()
+	conns := n.store.server.Connections()
 	epoch := conns.State().Epoch
 	watchdog := time.AfterFunc(n.cfg.FlushGiveUp, func() { lane.Close() })
 	results, err := lane.Flush(job.Batch)
@@ -179,7 +179,7 @@ func (n *Node) nudge(e owner.Nudge) {
 
 // followReleases looks at once for what an owner has given up that could not tell this node, or did not know of it.
 func (n *Node) followReleases() {
-	err := n.db.Releases(n.ctx, func(released []int32) {
+	err := n.store.partitions.Releases(n.ctx, func(released []int32) {
 		parts := make([]stock.PartitionID, 0, len(released))
 		for _, p := range released {
 			if p < stock.Partitions {

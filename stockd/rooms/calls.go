@@ -24,7 +24,7 @@ func withRoom(serve serveFunc) serveFunc {
 			return
 		}
 		if a.room == nil {
-			switch _, err := r.node.Ledger().RoomByName(a.Context(), a.name); {
+			switch _, err := r.directory.RoomByName(a.Context(), a.name); {
 			case errors.Is(err, ledger.ErrNotFound):
 				writeProblem(w, client.ErrNoRoom)
 				return

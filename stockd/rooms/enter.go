@@ -30,7 +30,7 @@ func (r *Rooms) serveEnter(w http.ResponseWriter, a *ask) {
 		writeProblem(w, fmt.Errorf("%w: %w", client.ErrRoomSettings, err))
 		return
 	}
-	row, created, err := r.node.Ledger().RoomEnter(a.Context(),
+	row, created, err := r.directory.RoomEnter(a.Context(),
 		ledger.Room{Name: a.name, Number: pass.RoomNumber(a.name), Part: int32(a.part), Settings: text})
 	switch {
 	case errors.Is(err, ledger.ErrExists):

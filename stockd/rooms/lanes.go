@@ -19,7 +19,7 @@ const laneOpen = 3 * time.Second
 
 // lanes is a pool of the connections on which rooms append. It opens them on demand.
 type lanes struct {
-	db     *ledger.DB
+	db     laneOpener
 	giveUp time.Duration
 	free   chan struct{} // permits
 
@@ -29,7 +29,7 @@ type lanes struct {
 	closed bool
 }
 
-func newLanes(db *ledger.DB, giveUp time.Duration) *lanes {
+func newLanes(db laneOpener, giveUp time.Duration) *lanes {
 	return &lanes{db: db, giveUp: giveUp, free: make(chan struct{}, lanesMax), busy: map[*ledger.RoomLane]struct{}{}}
 }
 

@@ -49,7 +49,7 @@ func sorted(all []client.RoomState) []client.RoomState {
 // List returns all rooms by name, each as its owner sees it. If an owner does not answer, the room has only the
 // ledger's data.
 func (r *Rooms) List(ctx context.Context) ([]client.RoomState, error) {
-	rows, err := r.node.Ledger().Rooms(ctx)
+	rows, err := r.directory.Rooms(ctx)
 	if err != nil {
 		return nil, err
 	}

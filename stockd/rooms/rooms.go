@@ -39,16 +39,18 @@ type Config struct {
 
 // Rooms runs the rooms of a node. It is the node's Tenant.
 type Rooms struct {
-	cfg      Config
-	node     *node.Node
-	log      *slog.Logger
-	key      ed25519.PrivateKey // nil: no rooms
-	logKey   ed25519.PrivateKey
-	marks    []string // of the keys, for edges
-	lanes    *lanes
-	metrics  *metrics
-	forward  *http.Transport // to other nodes
-	checkers passCheckers
+	cfg       Config
+	node      *node.Node
+	log       *slog.Logger
+	key       ed25519.PrivateKey // nil: no rooms
+	logKey    ed25519.PrivateKey
+	marks     []string // of the keys, for edges
+	directory roomDirectory
+	loader    roomLoader
+	lanes     *lanes
+	metrics   *metrics
+	forward   *http.Transport // to other nodes
+	checkers  passCheckers
 
 	mu     sync.Mutex                   // guards what follows
 	parts  map[stock.PartitionID]tenure // that the node serves
@@ -84,6 +86,7 @@ func New(cfg Config) (*Rooms, error) {
 	}
 	r := &Rooms{
 		cfg: cfg, node: cfg.Node, log: cfg.Log, lanes: newLanes(cfg.Node.Ledger(), cfg.GiveUp),
+		directory: cfg.Node.Ledger(), loader: cfg.Node.Ledger(),
 		parts: map[stock.PartitionID]tenure{}, all: map[string]*tenancy{},
 		wake: make(chan struct{}, 1), checkers: passCheckers{all: map[string]*passChecker{}},
 		forward: &http.Transport{
@@ -199,7 +202,7 @@ func (r *Rooms) scan() error {
 	}
 	ctx, cancel := context.WithTimeout(r.ctx, scanWait)
 	defer cancel()
-	rows, err := r.node.Ledger().Rooms(ctx)
+	rows, err := r.directory.Rooms(ctx)
 	if err != nil {
 		return err
 	}

@@ -24,7 +24,7 @@ const (
 // ReadLog.
 type store struct {
 	lanes   *lanes
-	db      *ledger.DB
+	db      roomLoader
 	owner   ledger.RoomOwner // Load sets its Fence
 	now     func() time.Time
 	pending *ledger.RoomBatch // the last batch sent

@@ -114,7 +114,7 @@ func (t *tenancy) runHost() (err error) {
 		Name: t.name, Settings: t.settings.WithDefaults(), Key: r.key, LogKey: r.logKey, Log: r.log, Now: r.node.Now,
 		Strain: r.strain, Supply: t.supply.Load, Suspended: func() bool { return r.node.LedgerHalt() != nil },
 		Store: &store{
-			lanes: r.lanes, db: r.node.Ledger(), now: r.node.Now,
+			lanes: r.lanes, db: r.loader, now: r.node.Now,
 			owner: ledger.RoomOwner{Room: t.name, Part: int32(t.part), Session: t.tenure.session, Epoch: t.tenure.epoch},
 		},
 		Seconds: func(took time.Duration, err error) {

@@ -1,4 +1,4 @@
-package node
+package catalog
 
 import (
 	"bytes"
@@ -78,7 +78,7 @@ func (c *Catalog) shelvePast(now time.Time) *Catalog {
 	for s := range shelves {
 		s.tidy()
 	}
-	return NewCatalog(c.Version, events...)
+	return New(c.Version, events...)
 }
 
 func (e *Event) shelved() bool { return e.shelf != nil && e.Chart == nil }

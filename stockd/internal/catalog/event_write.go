@@ -1,13 +1,11 @@
-package node
+package catalog
 
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"math/bits"
-	"sync"
 	"time"
 
 	"github.com/google/uuid"
@@ -17,91 +15,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// ErrBadChart wraps what is wrong with a chart; the text is for whoever sent it.
-var ErrBadChart = errors.New("the chart cannot be used")
-
 // ErrBadEvent wraps what is wrong with an event.
 var ErrBadEvent = errors.New("the event cannot be used")
-
-// chartSpace makes chart ids out of digests, so that the same chart sent twice is the same chart.
-var chartSpace = uuid.MustParse("8b8c5f2c-5d53-4f8e-9a52-0c2f5b9be1a7")
-
-// ChartInfo is a stored chart.
-type ChartInfo struct {
-	ID       uuid.UUID
-	Digest   [32]byte
-	Chart    *chart.Chart
-	Compiled *chart.Compiled
-	Warnings []chart.Warning // of the import; nil when it was read back
-	// Organisers are those who may use it; nil: all of them.
-	Organisers []string
-}
-
-// ReadChart checks a file. It returns the chart that CreateChart would store, and its text.
-func ReadChart(o chart.Options, body []byte) (ChartInfo, []byte, error) {
-	parsed, warnings, err := chart.Import(body, o)
-	if err != nil {
-		return ChartInfo{}, nil, fmt.Errorf("%w: %w", ErrBadChart, err)
-	}
-	text, err := parsed.Encode()
-	if err != nil {
-		return ChartInfo{}, nil, fmt.Errorf("%w: %w", ErrBadChart, err)
-	}
-	c, err := compile(ledger.Chart{UID: uuid.NewSHA1(chartSpace, text), Digest: sha256.Sum256(text), Body: text})
-	if err != nil {
-		return ChartInfo{}, nil, fmt.Errorf("%w: %w", ErrBadChart, err)
-	}
-	return ChartInfo{ID: c.id, Digest: c.digest, Chart: c.chart, Compiled: c.compiled, Warnings: warnings}, text, nil
-}
-
-// CreateChart stores a chart of an organiser, or with "" of the house. created is false when the organiser had it.
-func (n *Node) CreateChart(ctx context.Context, o chart.Options, body []byte,
-	organiser string) (info ChartInfo, created bool, err error) {
-	read, text, err := ReadChart(o, body)
-	if err != nil {
-		return ChartInfo{}, false, err
-	}
-	row := ledger.Chart{UID: read.ID, Name: read.Chart.Name, Body: text}
-	if organiser != "" {
-		row.Organisers = []string{organiser}
-	}
-	_, err = n.db.ChartInsert(ctx, row)
-	if created = err == nil; errors.Is(err, ledger.ErrExists) {
-		created, err = n.db.ChartShare(ctx, row.UID, organiser)
-		created = created && organiser != "" // the house may use all charts
-	}
-	if err != nil {
-		return ChartInfo{}, false, fmt.Errorf("store the chart: %w", err)
-	}
-	info, ok, err := n.Chart(ctx, row.UID)
-	if err == nil && !ok {
-		err = errors.New("the chart that was just stored is not there")
-	}
-	info.Warnings = read.Warnings
-	return info, created, err
-}
-
-// Chart reads a stored chart.
-func (n *Node) Chart(ctx context.Context, id uuid.UUID) (ChartInfo, bool, error) {
-	c, row, err := n.chartByID(ctx, id)
-	if errors.Is(err, ledger.ErrNotFound) {
-		return ChartInfo{}, false, nil
-	}
-	if err != nil {
-		return ChartInfo{}, false, err
-	}
-	return ChartInfo{ID: c.id, Digest: c.digest, Chart: c.chart, Compiled: c.compiled,
-		Organisers: row.Organisers}, true, nil
-}
-
-func (n *Node) chartByID(ctx context.Context, id uuid.UUID) (*storedChart, ledger.Chart, error) {
-	row, err := n.db.ChartByUID(ctx, id)
-	if err != nil {
-		return nil, row, err
-	}
-	c, err := n.chart(ctx, row.ID)
-	return c, row, err
-}
 
 // NewEvent is an event to be put into the ledger. Prices name categories by the chart's index and types by the index in
 // Types.
@@ -137,24 +52,24 @@ const AreaShareDefault = chart.SegmentSeats
 // CreateEvent puts an event on sale, or down as a draft, with all its segments and seats, and tells all nodes.
 // ledger.ErrExists when the slug is taken, ledger.ErrNotFound without the chart, ledger.ErrForeignRoom when the room is
 // not open to the organiser, ErrBadEvent otherwise.
-func (n *Node) CreateEvent(ctx context.Context, in NewEvent) (*Event, error) {
-	c, stored, err := n.chartByID(ctx, in.ChartID)
+func (m *Cache) CreateEvent(ctx context.Context, in NewEvent) (stock.EventID, error) {
+	c, stored, err := m.chartByID(ctx, in.ChartID)
 	if err != nil {
-		return nil, fmt.Errorf("the chart of the event: %w", err)
+		return 0, fmt.Errorf("the chart of the event: %w", err)
 	}
 	if in.ID == uuid.Nil {
 		in.ID = uuid.Must(uuid.NewV7())
 	}
 	row, seats, err := in.row(c)
 	if err != nil {
-		return nil, err
+		return 0, err
 	}
 	row.Chart = stored.ID
-	id, err := n.db.EventInsert(ctx, row, seats)
+	id, err := m.store.EventInsert(ctx, row, seats)
 	if err != nil {
-		return nil, fmt.Errorf("store event %s: %w", in.Slug, err)
+		return 0, fmt.Errorf("store event %s: %w", in.Slug, err)
 	}
-	return n.published(ctx, id)
+	return id, nil
 }
 
 // Plan is the event that CreateEvent would make, under a number, without a ledger.
@@ -253,23 +168,20 @@ func tiers(list []Tier, categories, types []string) ([]ledger.Tier, error) {
 	return out, nil
 }
 
-// published takes a change over here and tells the others. Those that do not hear it poll.
-func (n *Node) published(ctx context.Context, id stock.EventID) (*Event, error) {
-	if err := n.refreshCatalog(ctx); err != nil {
-		return nil, fmt.Errorf("read the catalog again: %w", err)
+// UpdateEvent stores a changed copy of an event, and tells all nodes. ledger.ErrStale: the stored version is no longer
+// that of the copy.
+func (m *Cache) UpdateEvent(ctx context.Context, e *Event, change ledger.EventChange) error {
+	row := ledger.Event{
+		ID: e.Number, Ver: e.Version, State: e.State, Name: e.Name, Venue: e.Venue, About: e.About,
+		OpensAt: e.OpensAt, EndsAt: e.EndsAt, SalesUntil: e.SalesUntil, RefundsUntil: e.RefundsUntil,
+		TimeZone: e.TimeZone, HoldTTL: e.HoldTTL, MaxHoldTTL: e.MaxTTL, Limits: e.Limits, TypeAccess: e.TypeAccess,
 	}
-	var all sync.WaitGroup
-	for _, other := range n.table.others() {
-		all.Go(func() {
-			if err := n.peers.post(ctx, other, "/internal/v1/catalog", nil, nil, 3*time.Second); err != nil {
-				n.log.Debug("a node did not hear of the catalog's change", "peer", other.ID, "error", err)
-			}
-		})
+	var err error
+	if row.Tiers, err = tiers(e.Tiers, e.Categories, e.Types); err != nil {
+		return err
 	}
-	all.Wait()
-	e, ok := n.Catalog().ByNumber(id)
-	if !ok {
-		return nil, fmt.Errorf("event %d is not in the catalog that was just read", id)
+	if _, err := m.store.EventUpdate(ctx, row, change); err != nil {
+		return fmt.Errorf("change event %s: %w", e.Slug, err)
 	}
-	return e, nil
+	return nil
 }

@@ -1,0 +1,198 @@
+package catalog
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"maps"
+	"sync"
+
+	"github.com/google/uuid"
+	"golang.org/x/text/unicode/norm"
+
+	"ticketrush/ledger"
+	"ticketrush/stockd/chart"
+	"ticketrush/stockd/stock"
+)
+
+// ErrBadChart wraps what is wrong with a chart; the text is for whoever sent it.
+var ErrBadChart = errors.New("the chart cannot be used")
+
+// chartSpace makes chart ids out of digests, so that the same chart sent twice is the same chart.
+var chartSpace = uuid.MustParse("8b8c5f2c-5d53-4f8e-9a52-0c2f5b9be1a7")
+
+// ChartInfo is a stored chart.
+type ChartInfo struct {
+	ID       uuid.UUID
+	Digest   [32]byte
+	Chart    *chart.Chart
+	Compiled *chart.Compiled
+	Warnings []chart.Warning // of the import; nil when it was read back
+	// Organisers are those who may use it; nil: all of them.
+	Organisers []string
+}
+
+// ReadChart checks a file. It returns the chart that CreateChart would store, and its text.
+func ReadChart(o chart.Options, body []byte) (ChartInfo, []byte, error) {
+	parsed, warnings, err := chart.Import(body, o)
+	if err != nil {
+		return ChartInfo{}, nil, fmt.Errorf("%w: %w", ErrBadChart, err)
+	}
+	text, err := parsed.Encode()
+	if err != nil {
+		return ChartInfo{}, nil, fmt.Errorf("%w: %w", ErrBadChart, err)
+	}
+	c, err := compile(ledger.Chart{UID: uuid.NewSHA1(chartSpace, text), Digest: sha256.Sum256(text), Body: text})
+	if err != nil {
+		return ChartInfo{}, nil, fmt.Errorf("%w: %w", ErrBadChart, err)
+	}
+	return ChartInfo{ID: c.id, Digest: c.digest, Chart: c.chart, Compiled: c.compiled, Warnings: warnings}, text, nil
+}
+
+// CreateChart stores a chart of an organiser, or with "" of the house. created is false when the organiser had it.
+func (m *Cache) CreateChart(ctx context.Context, o chart.Options, body []byte,
+	organiser string) (info ChartInfo, created bool, err error) {
+	read, text, err := ReadChart(o, body)
+	if err != nil {
+		return ChartInfo{}, false, err
+	}
+	row := ledger.Chart{UID: read.ID, Name: read.Chart.Name, Body: text}
+	if organiser != "" {
+		row.Organisers = []string{organiser}
+	}
+	_, err = m.store.ChartInsert(ctx, row)
+	if created = err == nil; errors.Is(err, ledger.ErrExists) {
+		created, err = m.store.ChartShare(ctx, row.UID, organiser)
+		created = created && organiser != "" // the house may use all charts
+	}
+	if err != nil {
+		return ChartInfo{}, false, fmt.Errorf("store the chart: %w", err)
+	}
+	info, ok, err := m.Chart(ctx, row.UID)
+	if err == nil && !ok {
+		err = errors.New("the chart that was just stored is not there")
+	}
+	info.Warnings = read.Warnings
+	return info, created, err
+}
+
+// Chart reads a stored chart.
+func (m *Cache) Chart(ctx context.Context, id uuid.UUID) (ChartInfo, bool, error) {
+	c, row, err := m.chartByID(ctx, id)
+	if errors.Is(err, ledger.ErrNotFound) {
+		return ChartInfo{}, false, nil
+	}
+	if err != nil {
+		return ChartInfo{}, false, err
+	}
+	return ChartInfo{ID: c.id, Digest: c.digest, Chart: c.chart, Compiled: c.compiled,
+		Organisers: row.Organisers}, true, nil
+}
+
+func (m *Cache) chartByID(ctx context.Context, id uuid.UUID) (*storedChart, ledger.Chart, error) {
+	row, err := m.store.ChartByUID(ctx, id)
+	if err != nil {
+		return nil, row, err
+	}
+	c, err := m.chart(ctx, row.ID)
+	return c, row, err
+}
+
+// charts keeps compiled charts: they are stored once and never change.
+type charts struct {
+	mu  sync.Mutex
+	all map[int32]*storedChart
+}
+
+// forget is for a ledger that has become another: its charts may have other numbers.
+func (c *charts) forget() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.all = nil
+}
+
+// dropUnused forgets charts that no event has and nobody has asked for since the last call.
+func (c *charts) dropUnused(events []*Event) {
+	used := map[uuid.UUID]bool{}
+	for _, e := range events {
+		used[e.ChartID] = used[e.ChartID] || !e.shelved()
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	maps.DeleteFunc(c.all, func(_ int32, s *storedChart) bool { return !used[s.id] && !s.asked })
+	for _, s := range c.all {
+		s.asked = false
+	}
+}
+
+type storedChart struct {
+	asked    bool // since the last dropUnused; guarded by charts.mu
+	id       uuid.UUID
+	digest   [32]byte
+	chart    *chart.Chart
+	compiled *chart.Compiled
+	labels   map[string]stock.SeatID
+	shelf    *shelf
+}
+
+// chart reads and compiles a chart once.
+func (m *Cache) chart(ctx context.Context, number int32) (*storedChart, error) {
+	m.charts.mu.Lock()
+	defer m.charts.mu.Unlock()
+	if c := m.charts.all[number]; c != nil {
+		c.asked = true
+		return c, nil
+	}
+	row, err := m.store.ChartGet(ctx, number)
+	if err != nil {
+		return nil, fmt.Errorf("read chart %d: %w", number, err)
+	}
+	c, err := compile(row)
+	if err != nil {
+		return nil, err
+	}
+	if m.charts.all == nil {
+		m.charts.all = map[int32]*storedChart{}
+	}
+	c.asked, c.shelf = true, newShelf(row.Body)
+	m.charts.all[number] = c
+	return c, nil
+}
+
+func compile(row ledger.Chart) (*storedChart, error) {
+	parsed, err := chart.Decode(row.Body)
+	if err != nil {
+		return nil, fmt.Errorf("chart %s as stored: %w", row.UID, err)
+	}
+	c, err := compileChart(parsed)
+	if err != nil {
+		return nil, fmt.Errorf("chart %s as stored: %w", row.UID, err)
+	}
+	c.id, c.digest = row.UID, row.Digest
+	return c, nil
+}
+
+func compileChart(parsed *chart.Chart) (*storedChart, error) {
+	compiled, err := parsed.Compile()
+	if err != nil {
+		return nil, err
+	}
+	seats, _ := parsed.Counts()
+	c := &storedChart{chart: parsed, compiled: compiled, labels: make(map[string]stock.SeatID, seats)}
+	for i := range compiled.Segments {
+		for _, seat := range compiled.Segments[i].Seats {
+			c.labels[seat.Label] = seat.ID
+		}
+	}
+	for i := range compiled.Segments { // labels of old charts are found by their composed form too
+		for _, seat := range compiled.Segments[i].Seats {
+			if composed := norm.NFC.String(seat.Label); composed != seat.Label {
+				if _, taken := c.labels[composed]; !taken {
+					c.labels[composed] = seat.ID
+				}
+			}
+		}
+	}
+	return c, nil
+}

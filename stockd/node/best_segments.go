@@ -1,0 +1,62 @@
+package node
+
+import (
+	"ticketrush/stockd/internal/catalog"
+	"ticketrush/stockd/stock"
+)
+
+// BestSegments are the segments that may serve an ask, best score first, without those that have too little left, or no
+// seats side by side, by the last reports. When that leaves none, the best ones come all the same: only an owner can
+// say what is final. Callers must not change the list.
+func (n *Node) BestSegments(event stock.EventID, ask stock.Ask) []stock.SegmentNo {
+	e, ok := n.Catalog().ByNumber(event)
+	if !ok {
+		return nil
+	}
+	key := bestKeyOf(e, ask)
+	if e.Over(n.Now()) { // no owner reports its counts
+		return n.bestSegments(key)
+	}
+	return n.board(event).once(key, func() []stock.SegmentNo { return n.bestSegments(key) })
+}
+
+func (n *Node) bestSegments(key bestKey) []stock.SegmentNo {
+	e := key.event
+	counts, _, _ := n.CountsIn(e.Number, key.allocations)
+	areas, tight := catalog.OnlyAreas(e, key.categories), n.board(e.Number).tighterThan(key.run, key.allocations)
+	var sit, can, all []stock.SegmentNo
+	for _, no := range catalog.RankedSegments(e) {
+		s := e.Segment(no)
+		if key.categories != 0 && s.Categories&key.categories == 0 || s.Area && !areas || s.Home != no {
+			continue
+		}
+		c, known := e.Area(no, counts)
+		if !known || c.Capacity > 0 {
+			all = append(all, no)
+		}
+		if !known || c.Free >= key.quantity {
+			can = append(can, no)
+			if !tight[no] {
+				sit = append(sit, no)
+			}
+		}
+	}
+	switch {
+	case len(sit) > 0:
+		return sit
+	case len(can) > 0:
+		return can
+	}
+	return all[:min(len(all), 3)]
+}
+
+// sideBySide is the least run of free seats that a segment needs for an ask; 0 when any seats will do.
+func sideBySide(ask stock.Ask) int32 {
+	switch {
+	case ask.Together == stock.TogetherAny || ask.Accessible > 0:
+		return 0
+	case ask.Together == stock.TogetherRequired:
+		return ask.Quantity
+	}
+	return min(ask.Quantity, 2) // a larger party may sit in two rows, but nobody alone
+}
