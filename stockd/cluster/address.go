@@ -10,15 +10,15 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// resolveWait is the timeout for resolving a host name.
-const resolveWait = 5 * time.Second
+// resolveTimeout is the timeout for resolving a host name.
+const resolveTimeout = 5 * time.Second
 
-// isAll reports whether a host means all addresses of a machine.
-func isAll(host string) bool { return host == "" || net.ParseIP(host).IsUnspecified() }
+// isWildcardHost reports whether a host means all addresses of a machine.
+func isWildcardHost(host string) bool { return host == "" || net.ParseIP(host).IsUnspecified() }
 
-// addresses sets where memberlist listens and which address it gives the others. memberlist needs IP addresses:
+// applyAddresses sets where memberlist listens and which address it gives the others. memberlist needs IP addresses:
 // with a name it would listen on all interfaces.
-func (cfg Config) addresses(s *memberlist.Config) error {
+func (cfg Config) applyAddresses(s *memberlist.Config) error {
 	host, port, err := resolve(cfg.Bind)
 	if err != nil {
 		return fmt.Errorf("gossip address: %w", err)
@@ -29,10 +29,10 @@ func (cfg Config) addresses(s *memberlist.Config) error {
 		if s.AdvertiseAddr, s.AdvertisePort, err = resolve(cfg.Advertise); err != nil {
 			return fmt.Errorf("advertised gossip address: %w", err)
 		}
-		if isAll(host) {
+		if isWildcardHost(host) {
 			s.BindAddr = "::" // all of them, IPv4 and IPv6
 		}
-	case isAll(host):
+	case isWildcardHost(host):
 		s.BindAddr, s.AdvertiseAddr = "0.0.0.0", "" // only then memberlist looks for a private address
 	}
 	return nil
@@ -53,7 +53,7 @@ func resolve(addr string) (host string, port int, err error) {
 	case host == "" || net.ParseIP(host) != nil:
 		return host, port, nil
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), resolveWait)
+	ctx, cancel := context.WithTimeout(context.Background(), resolveTimeout)
 	defer cancel()
 	found, err := net.DefaultResolver.LookupIP(ctx, "ip", host)
 	if err != nil {

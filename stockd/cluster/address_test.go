@@ -25,7 +25,7 @@ func TestAddresses(t *testing.T) {
 		{"10.0.0.11:7201", "localhost:17201", "10.0.0.11", "127.0.0.1"},
 	} {
 		s := memberlist.DefaultLANConfig()
-		if err := (Config{Bind: c.bind, Advertise: c.advertise}).addresses(s); err != nil {
+		if err := (Config{Bind: c.bind, Advertise: c.advertise}).applyAddresses(s); err != nil {
 			t.Errorf("%s: %v", c.bind, err)
 		}
 		if s.BindAddr != c.binds || s.AdvertiseAddr != c.tells || s.BindPort != 7201 {

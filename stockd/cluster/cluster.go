@@ -98,7 +98,7 @@ func (cfg Config) Validate() error {
 	if cfg.Advertise != "" {
 		if to, _, err := net.SplitHostPort(cfg.Advertise); err != nil {
 			problems = append(problems, fmt.Errorf("the advertised gossip address %q is not host:port: %w", cfg.Advertise, err))
-		} else if isAll(to) {
+		} else if isWildcardHost(to) {
 			problems = append(problems, fmt.Errorf("the advertised gossip address %q has no host: name one that "+
 				"others can reach", cfg.Advertise))
 		}
@@ -140,13 +140,13 @@ func Start(cfg Config) (*Cluster, error) {
 		changed: make(chan struct{}, 1), stop: make(chan struct{}),
 		seen: map[string]memberlist.Node{}, gone: map[string]int64{},
 	}
-	if n := len(c.describe(true)); n > memberlist.MetaMaxSize {
+	if n := len(c.setMeta(true)); n > memberlist.MetaMaxSize {
 		return nil, fmt.Errorf("node id and addresses take %d bytes of gossip metadata, at most %d: shorten them", n,
 			memberlist.MetaMaxSize)
 	}
-	c.describe(false)
+	c.setMeta(false)
 	c.members.Store(&[]Member{})
-	settings, err := c.settings()
+	settings, err := c.memberlistConfig()
 	if err != nil {
 		return nil, err
 	}
@@ -163,8 +163,8 @@ func Start(cfg Config) (*Cluster, error) {
 	return c, nil
 }
 
-// describe sets this node's metadata.
-func (c *Cluster) describe(away bool) []byte {
+// setMeta sets this node's metadata.
+func (c *Cluster) setMeta(away bool) []byte {
 	self := c.cfg.Self
 	text, err := json.Marshal(meta{self.ID, self.API, self.Internal, self.TLS, self.Accounts, c.started, away})
 	if err != nil {
@@ -179,17 +179,17 @@ const awayTimeout = time.Second
 
 // SetAway marks this node as alive but unable to own anything, or ends that.
 func (c *Cluster) SetAway(away bool) error {
-	c.describe(away)
+	c.setMeta(away)
 	return c.list.UpdateNode(awayTimeout)
 }
 
-// settings configures memberlist for a local network, so that it notices a crash in about a second.
-func (c *Cluster) settings() (*memberlist.Config, error) {
+// memberlistConfig configures memberlist for a local network, so that it notices a crash in about a second.
+func (c *Cluster) memberlistConfig() (*memberlist.Config, error) {
 	s := memberlist.DefaultLANConfig()
 	suffix := make([]byte, 4)
 	_, _ = rand.Read(suffix) // never fails
 	s.Name = c.cfg.Self.ID + "-" + hex.EncodeToString(suffix)
-	if err := c.cfg.addresses(s); err != nil {
+	if err := c.cfg.applyAddresses(s); err != nil {
 		return nil, err
 	}
 	s.Label = c.cfg.Label
@@ -320,8 +320,8 @@ func (c *Cluster) rejoin() {
 	}
 }
 
-// record stores the change of a node. It runs under memberlist's lock, so it must neither block nor call memberlist.
-func (c *Cluster) record(n *memberlist.Node, alive bool) {
+// recordNode stores the change of a node. It runs under memberlist's lock, so it must neither block nor call memberlist.
+func (c *Cluster) recordNode(n *memberlist.Node, alive bool) {
 	c.seenMu.Lock()
 	if alive {
 		c.seen[n.Name] = memberlist.Node{Name: n.Name, Addr: slices.Clone(n.Addr), Port: n.Port, Meta: slices.Clone(n.Meta)}
@@ -341,9 +341,9 @@ func (c *Cluster) record(n *memberlist.Node, alive bool) {
 
 // NotifyJoin is called when a node is alive, NotifyLeave when it is gone, NotifyUpdate when its metadata
 // changes.
-func (c *Cluster) NotifyJoin(n *memberlist.Node)   { c.record(n, true) }
-func (c *Cluster) NotifyLeave(n *memberlist.Node)  { c.record(n, false) }
-func (c *Cluster) NotifyUpdate(n *memberlist.Node) { c.record(n, true) }
+func (c *Cluster) NotifyJoin(n *memberlist.Node)   { c.recordNode(n, true) }
+func (c *Cluster) NotifyLeave(n *memberlist.Node)  { c.recordNode(n, false) }
+func (c *Cluster) NotifyUpdate(n *memberlist.Node) { c.recordNode(n, true) }
 
 // NotifyConflict is called when two nodes use one name.
 func (c *Cluster) NotifyConflict(existing, other *memberlist.Node) {

@@ -49,7 +49,7 @@ func await(t *testing.T, c *Cluster, want string) {
 	}
 }
 
-func TestNodesFindEachOtherLeaveAndComeBack(t *testing.T) {
+func TestJoinLeaveAndRejoin(t *testing.T) {
 	t.Parallel()
 	seeds := []string{freeport.Addr(), freeport.Addr(), freeport.Addr()}
 	var nodes []*Cluster
@@ -77,7 +77,7 @@ func TestNodesFindEachOtherLeaveAndComeBack(t *testing.T) {
 }
 
 // A node that announces its end is removed before the gossip reports it. Its next run counts as a new one.
-func TestWhoSaysGoodbyeIsGone(t *testing.T) {
+func TestGoneRemovesMemberImmediately(t *testing.T) {
 	t.Parallel()
 	seeds := []string{freeport.Addr(), freeport.Addr()}
 	first, second := start(t, "a", seeds[0], seeds, nil), start(t, "b", seeds[1], seeds, nil)
@@ -96,7 +96,7 @@ func TestWhoSaysGoodbyeIsGone(t *testing.T) {
 	await(t, again, "a=a:1 b=b:2")
 }
 
-func TestSeedsAreJoinedAgain(t *testing.T) {
+func TestMissingSeedsAreRetried(t *testing.T) {
 	t.Parallel()
 	seeds := []string{freeport.Addr(), freeport.Addr()}
 	first := start(t, "a", seeds[0], seeds, nil)
@@ -105,7 +105,7 @@ func TestSeedsAreJoinedAgain(t *testing.T) {
 	await(t, second, "a=a:1 b=b:1")
 }
 
-func TestOtherKeysAndLabelsStayOut(t *testing.T) {
+func TestWrongKeyOrLabelCannotJoin(t *testing.T) {
 	t.Parallel()
 	seeds := []string{freeport.Addr()}
 	first := start(t, "a", seeds[0], nil, nil)
@@ -155,12 +155,12 @@ func TestLogLines(t *testing.T) {
 	}
 }
 
-func TestSuspectForIsHowLongAMemberMayObject(t *testing.T) {
+func TestSuspectForSetsSuspicionTimeout(t *testing.T) {
 	t.Parallel()
 	for configured, want := range map[time.Duration]time.Duration{0: 900 * time.Millisecond,
 		100 * time.Millisecond: 900 * time.Millisecond, time.Minute: time.Minute} {
 		s, err := (&Cluster{cfg: Config{Bind: "127.0.0.1:0", SuspectFor: configured,
-			Log: slog.New(slog.DiscardHandler)}}).settings()
+			Log: slog.New(slog.DiscardHandler)}}).memberlistConfig()
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -23,7 +23,7 @@ func (a *announcements) add(parts []owner.PartEpoch) {
 		a.parts = a.parts[len(a.parts)-2*stock.Partitions:]
 	}
 	a.mu.Unlock()
-	poke(a.wake)
+	wakeUp(a.wake)
 }
 
 func (a *announcements) take() []owner.PartEpoch {
@@ -34,8 +34,8 @@ func (a *announcements) take() []owner.PartEpoch {
 	return parts
 }
 
-// poke wakes who waits on a channel with room for one.
-func poke(wake chan struct{}) {
+// wakeUp wakes who waits on a channel with room for one.
+func wakeUp(wake chan struct{}) {
 	select {
 	case wake <- struct{}{}:
 	default:
@@ -68,7 +68,7 @@ func (n *Node) pushAnnouncements() {
 		}
 		// Nobody waits for one that does not listen: what the others hear late costs their clients time. The epochs put the
 		// news in order.
-		for _, other := range n.table.audience(time.Now()) {
+		for _, other := range n.routes.recipients(time.Now()) {
 			n.tasks.Go(func() {
 				if err := n.peers.post(n.ctx, other, "/internal/v1/announce", doc, nil, time.Second); err != nil {
 					n.log.Debug("an announcement was not heard", "by", other.ID, "error", err)

@@ -15,30 +15,30 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// shares is what this node remembers of the segments of areas that have several.
-type shares struct {
-	mu        sync.Mutex
-	gathering map[segmentKey]*gathering // by home; no more than there are areas
+// areaState is what this node remembers of the segments of areas that have several.
+type areaState struct {
+	mu             sync.Mutex
+	consolidations map[segmentKey]*consolidation // by home; no more than there are areas
 	// Only balanceAreas uses these.
-	pause  map[segmentKey]time.Time // a segment is left alone until then
-	seen   map[uuid.UUID]bool       // grants that were untaken at the last look
-	looked time.Time
+	pausedUntil map[segmentKey]time.Time // a segment is left alone until then
+	seen        map[uuid.UUID]bool       // grants that were untaken at the last look
+	lastScan    time.Time
 }
 
-// gathering is the gathering of one area at its home. mu is held while one is under way.
-type gathering struct {
-	mu    sync.Mutex
-	began time.Time
-	whole bool // of the last one: nothing that is free was left elsewhere
+// consolidation is the gathering of one area at its home. mu is held while one is under way.
+type consolidation struct {
+	mu       sync.Mutex
+	began    time.Time
+	complete bool // of the last one: nothing that is free was left elsewhere
 }
 
 const (
-	sharesEvery  = 100 * time.Millisecond
-	untakenEvery = time.Second
-	untakenMax   = 256                    // grants taken over after a crash, at a time
-	sharesPause  = 500 * time.Millisecond // after a grant, until the counts have it
-	gatherEvery  = 20 * time.Millisecond  // of one area, at most
-	shareTries   = 3                      // segments asked for one wish before the area is gathered
+	areaBalanceEvery  = 100 * time.Millisecond
+	untakenEvery      = time.Second
+	untakenMax        = 256                    // grants taken over after a crash, at a time
+	transferCooldown  = 500 * time.Millisecond // after a grant, until the counts have it
+	consolidateEvery  = 20 * time.Millisecond  // of one area, at most
+	areaCandidatesMax = 3                      // segments asked for one wish before the area is gathered
 )
 
 // balanceAreas keeps the segments of areas that this node owns in balance, and takes the grants that somebody's end has
@@ -56,9 +56,9 @@ func (n *Node) balanceAreas() {
 			}
 		}
 	}
-	if divided && time.Since(n.shares.looked) >= untakenEvery {
-		n.shares.looked = time.Now()
-		n.takeLeft()
+	if divided && time.Since(n.areas.lastScan) >= untakenEvery {
+		n.areas.lastScan = time.Now()
+		n.finishAbandonedTransfers()
 	}
 }
 
@@ -81,11 +81,11 @@ func (n *Node) balanceArea(e *Event, home *Segment) {
 	now := time.Now()
 	for _, no := range mine {
 		key := segmentKey{e.Number, no}
-		if now.Before(n.shares.pause[key]) {
+		if now.Before(n.areas.pausedUntil[key]) {
 			continue
 		}
 		if g, ok := stock.Balance(no, known, opened); ok {
-			n.shares.pause[key] = now.Add(sharesPause)
+			n.areas.pausedUntil[key] = now.Add(transferCooldown)
 			n.tasks.Go(func() {
 				ctx, cancel := context.WithTimeout(n.ctx, n.cfg.QueueWait)
 				defer cancel()
@@ -95,35 +95,35 @@ func (n *Node) balanceArea(e *Event, home *Segment) {
 	}
 }
 
-// takeLeft takes the grants for this node's segments that were untaken at the last look already: whoever gave them did
+// finishAbandonedTransfers takes the grants for this node's segments that were untaken at the last look already: whoever gave them did
 // not come to it.
-func (n *Node) takeLeft() {
+func (n *Node) finishAbandonedTransfers() {
 	ctx, cancel := context.WithTimeout(n.ctx, n.cfg.QueueWait)
 	defer cancel()
-	left, err := areas{n}.GrantsUntaken(ctx)
+	left, err := areaWorld{n}.GrantsUntaken(ctx)
 	if err != nil {
 		return
 	}
-	before := n.shares.seen
-	n.shares.seen = make(map[uuid.UUID]bool, len(left))
+	before := n.areas.seen
+	n.areas.seen = make(map[uuid.UUID]bool, len(left))
 	for _, g := range left {
-		n.shares.seen[g.ID] = true
+		n.areas.seen[g.ID] = true
 		if before[g.ID] && n.Local(stock.PartitionOf(g.Event, g.To)) {
 			n.log.Info("a grant that was left on its way is taken", "grant", g.ID, "event", g.Event,
 				"segment", g.To, "places", g.Quantity)
-			owner.Take(ctx, areas{n}, g)
+			owner.Take(ctx, areaWorld{n}, g)
 		}
 	}
 }
 
-// areas is the cluster, as an owner.Area asks it.
-type areas struct{ *Node }
+// areaWorld is the cluster, as an owner.Area asks it.
+type areaWorld struct{ *Node }
 
 func (n *Node) area(e *Event, home *Segment) owner.Area {
-	return owner.Area{World: areas{n}, Event: e.Number, Segments: home.Shares}
+	return owner.Area{World: areaWorld{n}, Event: e.Number, Segments: home.Shares}
 }
 
-func (n areas) Do(ctx context.Context, cmd stock.Command) (stock.Answer, error) {
+func (n areaWorld) Do(ctx context.Context, cmd stock.Command) (stock.Answer, error) {
 	a, err := n.Node.Do(ctx, cmd)
 	switch {
 	case err != nil:
@@ -134,7 +134,7 @@ func (n areas) Do(ctx context.Context, cmd stock.Command) (stock.Answer, error) 
 	return a, err
 }
 
-func (n areas) GrantsUntaken(ctx context.Context) ([]stock.Untaken, error) {
+func (n areaWorld) GrantsUntaken(ctx context.Context) ([]stock.Untaken, error) {
 	left, err := n.store.stock.GrantsUntaken(ctx, untakenMax)
 	if err != nil {
 		n.log.Debug("the grants on their way could not be read", "error", err)
@@ -142,9 +142,9 @@ func (n areas) GrantsUntaken(ctx context.Context) ([]stock.Untaken, error) {
 	return left, err
 }
 
-func (areas) NewGrant() uuid.UUID { return uuid.New() }
+func (areaWorld) NewGrant() uuid.UUID { return uuid.New() }
 
-func (areas) Together(ctx context.Context, calls int, call func(context.Context, int)) {
+func (areaWorld) Together(ctx context.Context, calls int, call func(context.Context, int)) {
 	var all sync.WaitGroup
 	for i := range calls {
 		all.Go(func() { call(ctx, i) })
@@ -152,34 +152,34 @@ func (areas) Together(ctx context.Context, calls int, call func(context.Context,
 	all.Wait()
 }
 
-func (n areas) Gather(_ context.Context, a owner.Area) (whole bool) {
-	n.shares.mu.Lock()
-	if n.shares.gathering == nil {
-		n.shares.gathering = map[segmentKey]*gathering{}
+func (n areaWorld) Gather(_ context.Context, a owner.Area) (whole bool) {
+	n.areas.mu.Lock()
+	if n.areas.consolidations == nil {
+		n.areas.consolidations = map[segmentKey]*consolidation{}
 	}
 	key := segmentKey{a.Event, a.Segments[0]}
-	g := n.shares.gathering[key]
+	g := n.areas.consolidations[key]
 	if g == nil {
-		g = &gathering{}
-		n.shares.gathering[key] = g
+		g = &consolidation{}
+		n.areas.consolidations[key] = g
 	}
-	n.shares.mu.Unlock()
-	asked := time.Now()
+	n.areas.mu.Unlock()
+	requested := time.Now()
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.began.After(asked) {
-		return g.whole
+	if g.began.After(requested) {
+		return g.complete
 	}
 	select {
-	case <-time.After(time.Until(g.began.Add(gatherEvery))):
+	case <-time.After(time.Until(g.began.Add(consolidateEvery))):
 	case <-n.ctx.Done():
 		return false
 	}
 	ctx, cancel := context.WithTimeout(n.ctx, n.cfg.QueueWait)
 	defer cancel()
-	g.began, g.whole = time.Now(), a.Bring(ctx)
+	g.began, g.complete = time.Now(), a.Bring(ctx)
 	n.metrics.gathered.Inc()
-	return g.whole
+	return g.complete
 }
 
 // DoInArea makes a hold in an area, in whichever of its segments; see owner.Area. While a part of the area cannot be
@@ -194,22 +194,22 @@ func (n *Node) DoInArea(ctx context.Context, event stock.EventID, home stock.Seg
 	if !stock.Public.In(cmd.Ask.Allocations) {
 		return n.Do(ctx, cmd) // named allocations are at the home
 	}
-	likely := n.likely(e, e.Segment(home), cmd.Ask)
+	likely := n.candidateSegments(e, e.Segment(home), cmd.Ask)
 	a, err := n.area(e, e.Segment(home)).Hold(ctx, likely, command)
 	if errors.Is(err, owner.ErrAreaMoves) {
-		err = &ErrMoving{RetryAfter: hopPauseMax}
+		err = &ErrMoving{RetryAfter: retryBackoffMax}
 	}
 	return a, err
 }
 
 // Reachable is false while a partition has no owner, its session running out: the other segments of an area are sold.
-func (n areas) Reachable(part stock.PartitionID) bool {
-	return n.Local(part) || n.table.served(part)
+func (n areaWorld) Reachable(part stock.PartitionID) bool {
+	return n.Local(part) || n.routes.ownerAlive(part)
 }
 
-// likely are the segments of an area that have enough by the last counts, a few at most: those of this node first, then
+// candidateSegments are the segments of an area that have enough by the last counts, a few at most: those of this node first, then
 // those with most.
-func (n *Node) likely(e *Event, home *Segment, ask stock.Ask) []stock.SegmentNo {
+func (n *Node) candidateSegments(e *Event, home *Segment, ask stock.Ask) []stock.SegmentNo {
 	type option struct {
 		no    stock.SegmentNo
 		order int64 // free places, more for a segment of this node
@@ -219,7 +219,7 @@ func (n *Node) likely(e *Event, home *Segment, ask stock.Ask) []stock.SegmentNo 
 	for _, no := range home.Shares {
 		c, known := counts[no]
 		part := e.Segment(no).Part
-		if known && c.Free < ask.Quantity || !(areas{n}).Reachable(part) {
+		if known && c.Free < ask.Quantity || !(areaWorld{n}).Reachable(part) {
 			continue
 		}
 		o := option{no, int64(c.Free)}
@@ -235,7 +235,7 @@ func (n *Node) likely(e *Event, home *Segment, ask stock.Ask) []stock.SegmentNo 
 	}
 	slices.SortStableFunc(options, func(a, b option) int { return cmp.Compare(b.order, a.order) })
 	var list []stock.SegmentNo
-	for _, o := range options[:min(len(options), shareTries)] {
+	for _, o := range options[:min(len(options), areaCandidatesMax)] {
 		list = append(list, o.no)
 	}
 	return list

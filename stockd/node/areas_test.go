@@ -50,8 +50,8 @@ func (g *gang) putAreaOnSale(slug string, capacity int, share int32) (*Event, *S
 	return e, home
 }
 
-// inArea asks for places of an area as the API does, and again while it is told to try again.
-func (g *gang) inArea(m *member, e *Event, quantity int32) stock.Answer {
+// holdInArea asks for places of an area as the API does, and again while it is told to try again.
+func (g *gang) holdInArea(m *member, e *Event, quantity int32) stock.Answer {
 	request := stock.Request{Scope: uuid.New(), Key: uuid.New(), Fingerprint: uuid.New()}
 	command := func(no stock.SegmentNo) stock.Command {
 		cmd := newHold(e, no, quantity)
@@ -59,7 +59,7 @@ func (g *gang) inArea(m *member, e *Event, quantity int32) stock.Answer {
 		cmd.Hold = stock.NewCoordinatedID(stock.PartitionOf(e.Number, no), request.Scope, request.Key, "hold")
 		return cmd
 	}
-	for deadline := time.Now().Add(patience); time.Now().Before(deadline); {
+	for deadline := time.Now().Add(waitTimeout); time.Now().Before(deadline); {
 		if a, err := m.DoInArea(g.t.Context(), e.Number, 1, command); err == nil {
 			return a
 		}
@@ -72,14 +72,14 @@ func (g *gang) inArea(m *member, e *Event, quantity int32) stock.Answer {
 	return stock.Answer{Code: stock.CodeBusy}
 }
 
-// rush asks for places on all nodes at once and returns the answers by code, and the holds that were made.
-func (g *gang) rush(e *Event, askers int, quantity int32) (codes map[stock.Code]int, holds []stock.HoldView) {
+// holdConcurrently asks for places on all nodes at once and returns the answers by code, and the holds that were made.
+func (g *gang) holdConcurrently(e *Event, buyers int, quantity int32) (codes map[stock.Code]int, holds []stock.HoldView) {
 	codes = map[stock.Code]int{}
 	var mu sync.Mutex
 	var all sync.WaitGroup
-	for i := range askers {
+	for i := range buyers {
 		all.Go(func() {
-			a := g.inArea(g.nodes[i%len(g.nodes)], e, quantity)
+			a := g.holdInArea(g.nodes[i%len(g.nodes)], e, quantity)
 			mu.Lock()
 			defer mu.Unlock()
 			codes[a.Code]++
@@ -110,14 +110,14 @@ func (g *gang) sell(hold *stock.HoldView) stock.Command {
 	}
 	cmd := stock.Command{Kind: stock.KindOrder, Event: hold.Event, Segment: hold.Segment, Hold: hold.ID,
 		NewOrder: &stock.NewOrder{ID: id, Buyer: "b", Currency: "EUR", Lines: lines}}
-	g.must(m, cmd)
+	g.mustDo(m, cmd)
 	cmd.NewOrder, cmd.Order, cmd.Attempt = nil, id, 1
 	g.orderTo(id, "pay_start", 2)
 	cmd.Kind = stock.KindPin
-	g.must(m, cmd)
+	g.mustDo(m, cmd)
 	g.orderTo(id, "pay_ok", 3)
 	cmd.Kind = stock.KindSell
-	g.must(m, cmd)
+	g.mustDo(m, cmd)
 	return cmd
 }
 
@@ -129,8 +129,8 @@ func (g *gang) orderTo(id uuid.UUID, event string, state int) {
 		UPDATE ledger.orders x SET state = $2, ver = x.ver+1, attempt = 1 FROM o WHERE x.id = o.id`, id, state, event)
 }
 
-// areasHold wants the ledger's checks of segments and grants to pass.
-func (g *gang) areasHold() {
+// reconcileAreas wants the ledger's checks of segments and grants to pass.
+func (g *gang) reconcileAreas() {
 	g.t.Helper()
 	report, err := reconcile.Run(g.t.Context(), g.alive()[0].Ledger(), reconcile.Options{})
 	if err != nil {
@@ -146,10 +146,10 @@ func (g *gang) areasHold() {
 // An area of 100,000 places in sixteen segments has one left, somewhere. It is asked for on all nodes at once, sold
 // once, and before it is sold nobody is told "sold out". When it is, everybody is; and when it comes back, it can be
 // had again.
-func TestTheLastPlaceOfAnAreaIsSoldOnce(t *testing.T) {
+func TestLastUnitOfAreaIsSoldOnce(t *testing.T) {
 	t.Parallel()
 	dsn := database(t)
-	first := newCalmGang(t, dsn, 1)
+	first := newStableGang(t, dsn, 1)
 	e, home := first.putAreaOnSale("last", 100_000, 512)
 	if len(home.Shares) != stock.SharesMax {
 		t.Fatalf("%d segments", len(home.Shares))
@@ -162,44 +162,44 @@ func TestTheLastPlaceOfAnAreaIsSoldOnce(t *testing.T) {
 		  FROM ledger.segments s, generate_series(1, s.capacity - (s.segment = 7)::int) u WHERE s.event = $1`, e.Number)
 	first.exec(`UPDATE ledger.segments SET sold = capacity - (segment = 7)::int WHERE event = $1`, e.Number)
 	first.nodes[0].stop(t)
-	g := newCalmGang(t, dsn, 3)
-	codes, holds := g.rush(e, 90, 1)
+	g := newStableGang(t, dsn, 3)
+	codes, holds := g.holdConcurrently(e, 90, 1)
 	if codes[stock.CodeOK] != 1 || codes[stock.CodeAllHeld] != 89 {
 		t.Fatalf("answers by code: %v", codes)
 	}
-	if codes, _ = g.rush(e, 30, 1); codes[stock.CodeAllHeld] != 30 { // it may still come back
+	if codes, _ = g.holdConcurrently(e, 30, 1); codes[stock.CodeAllHeld] != 30 { // it may still come back
 		t.Errorf("while it is held: %v", codes)
 	}
 	sale := g.sell(&holds[0])
-	if codes, _ = g.rush(e, 30, 1); codes[stock.CodeSoldOut] != 30 {
+	if codes, _ = g.holdConcurrently(e, 30, 1); codes[stock.CodeSoldOut] != 30 {
 		t.Errorf("when it is sold: %v", codes)
 	}
-	g.areasHold()
+	g.reconcileAreas()
 	g.orderTo(sale.Order, "capture_fail", 6)
 	sale.Kind = stock.KindRefund
-	g.must(g.nodes[0], sale)
-	if codes, _ = g.rush(e, 30, 1); codes[stock.CodeOK] != 1 || codes[stock.CodeAllHeld] != 29 {
+	g.mustDo(g.nodes[0], sale)
+	if codes, _ = g.holdConcurrently(e, 30, 1); codes[stock.CodeOK] != 1 || codes[stock.CodeAllHeld] != 29 {
 		t.Errorf("when it has come back: %v", codes)
 	}
-	g.areasHold()
+	g.reconcileAreas()
 }
 
 // A party of six finds its places although every segment has two.
-func TestAPartyFindsPlacesThatLieApart(t *testing.T) {
+func TestAreaHoldConsolidatesScatteredUnits(t *testing.T) {
 	t.Parallel()
-	g := newCalmGang(t, database(t), 3)
+	g := newStableGang(t, database(t), 3)
 	e, home := g.putAreaOnSale("apart", 30, 10)
 	for _, no := range home.Shares {
-		g.must(g.nodes[0], newHold(e, no, 8))
+		g.mustDo(g.nodes[0], newHold(e, no, 8))
 	}
-	codes, holds := g.rush(e, 9, 6)
+	codes, holds := g.holdConcurrently(e, 9, 6)
 	if codes[stock.CodeOK] != 1 || codes[stock.CodeAllHeld] != 8 {
 		t.Errorf("nine parties of six for six places: %v", codes)
 	}
 	if len(holds) == 1 && len(holds[0].Seats) != 6 {
 		t.Errorf("the party got %d places", len(holds[0].Seats))
 	}
-	g.areasHold()
+	g.reconcileAreas()
 	g.reconcile()
 }
 
@@ -215,21 +215,21 @@ func free(m *member, e *Event, home *Segment) []int32 {
 
 // A segment that runs low gets from the richest; when little is left all of it goes home, and so does what is freed
 // later; a grant whose giver does not come to the end is taken all the same.
-func TestSegmentsOfAnAreaKeepInBalance(t *testing.T) {
+func TestAreaSegmentsAreRebalanced(t *testing.T) {
 	t.Parallel()
-	g := newCalmGang(t, database(t), 3)
+	g := newStableGang(t, database(t), 3)
 	e, home := g.putAreaOnSale("balance", 3000, 1000)
 	low := home.Shares[1]
 	for range 15 {
-		g.must(g.nodes[0], newHold(e, low, 64))
+		g.mustDo(g.nodes[0], newHold(e, low, 64))
 	}
 	until(t, "the low segment gets half of the richest", func() bool { return free(g.nodes[0], e, home)[1] >= 500 })
 	left := stock.Command{Kind: stock.KindGrantOut, Event: e.Number, Segment: home.No, Hold: uuid.New(),
 		Other: home.Shares[2], Ask: stock.Ask{Quantity: 7}}
-	if a := g.must(g.nodes[1], left); a.Granted != 7 {
+	if a := g.mustDo(g.nodes[1], left); a.Granted != 7 {
 		t.Errorf("%+v", a)
 	}
-	if a := g.must(g.nodes[2], left); a.Code != stock.CodeReplay { // the same again gives nothing twice
+	if a := g.mustDo(g.nodes[2], left); a.Code != stock.CodeReplay { // the same again gives nothing twice
 		t.Errorf("%+v", a)
 	}
 	until(t, "the grant that was left is taken", func() bool {
@@ -239,7 +239,7 @@ func TestSegmentsOfAnAreaKeepInBalance(t *testing.T) {
 	var held []stock.HoldView
 	total := int32(3000 - 15*64)
 	for ; total > 150; total -= 30 {
-		a := g.inArea(g.nodes[total%3], e, 30)
+		a := g.holdInArea(g.nodes[total%3], e, 30)
 		if a.Code != stock.CodeOK {
 			t.Fatalf("%d places are left, and 30 are refused: %+v", total, a)
 		}
@@ -254,14 +254,14 @@ func TestSegmentsOfAnAreaKeepInBalance(t *testing.T) {
 	if at < 0 {
 		t.Fatal("all holds are at home")
 	}
-	g.must(g.nodes[0], stock.Command{Kind: stock.KindRelease, Hold: held[at].ID})
+	g.mustDo(g.nodes[0], stock.Command{Kind: stock.KindRelease, Hold: held[at].ID})
 	until(t, "what was freed goes home", atHome(total+30))
-	g.areasHold()
+	g.reconcileAreas()
 	g.reconcile()
 }
 
 // While the stock of a node that was killed is away, the other segments of an area are sold, and nobody waits for it.
-func TestAnAreaIsSoldWhileAnOwnerIsAway(t *testing.T) {
+func TestAreaSellsWhileOneOwnerIsDown(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 3)
 	e, home := g.putAreaOnSale("away", 300, 20)
@@ -271,10 +271,10 @@ func TestAnAreaIsSoldWhileAnOwnerIsAway(t *testing.T) {
 		return known && sum.Free == 300
 	})
 	g.nodes[2].kill()
-	until(t, "its end is known", func() bool { return len(m.table.ids()) == 2 })
+	until(t, "its end is known", func() bool { return len(m.routes.ids()) == 2 })
 	away := 0
 	for _, no := range home.Shares {
-		if !(areas{m.Node}).Reachable(e.Segment(no).Part) {
+		if !(areaWorld{m.Node}).Reachable(e.Segment(no).Part) {
 			away++
 		}
 	}
@@ -294,13 +294,13 @@ func TestAnAreaIsSoldWhileAnOwnerIsAway(t *testing.T) {
 		}
 	}
 	g.settle(2)
-	g.areasHold()
+	g.reconcileAreas()
 	g.reconcile()
 }
 
 // While an owner of a part of an area is away nobody is told that nothing is free: parties are put off, and all of the
 // area is held in the end.
-func TestAPartOfAnAreaThatIsAwayIsNotTakenForHeld(t *testing.T) {
+func TestUnreachableAreaSegmentIsNotReportedAsHeld(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 3)
 	e, home := g.putAreaOnSale("put-off", 60, 5)
@@ -324,22 +324,22 @@ func TestAPartOfAnAreaThatIsAwayIsNotTakenForHeld(t *testing.T) {
 		t.Fatal("one node has the whole area, or nobody has its home")
 	}
 	gone.kill()
-	until(t, "its end is known", func() bool { return len(owner.table.ids()) == 2 })
+	until(t, "its end is known", func() bool { return len(owner.routes.ids()) == 2 })
 	for i := range 12 {
-		if a := g.inArea(owner, e, 5); a.Code != stock.CodeOK {
+		if a := g.holdInArea(owner, e, 5); a.Code != stock.CodeOK {
 			t.Fatalf("party %d of 12: %v", i+1, a.Code)
 		}
 	}
-	if a := g.inArea(owner, e, 1); a.Code != stock.CodeAllHeld {
+	if a := g.holdInArea(owner, e, 1); a.Code != stock.CodeAllHeld {
 		t.Errorf("when all is held: %v", a.Code)
 	}
 	g.settle(2)
-	g.areasHold()
+	g.reconcileAreas()
 	g.reconcile()
 }
 
 // A grant is not lost and not taken twice when the node that gives, or the one that takes, ends.
-func TestGrantsOutliveTheirNodes(t *testing.T) {
+func TestCapacityTransfersSurviveCrashes(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 3)
 	e, home := g.putAreaOnSale("outlive", 300, 100)
@@ -348,7 +348,7 @@ func TestGrantsOutliveTheirNodes(t *testing.T) {
 		for round := range 20 {
 			all.Go(func() {
 				from, to := home.Shares[round%3], home.Shares[(round+1)%3]
-				_, _ = g.ask(m, stock.Command{Kind: stock.KindGrantOut, Event: e.Number, Segment: from, Hold: uuid.New(), Other: to,
+				_, _ = g.doWithRetry(m, stock.Command{Kind: stock.KindGrantOut, Event: e.Number, Segment: from, Hold: uuid.New(), Other: to,
 					Ask: stock.Ask{Quantity: 3}})
 			})
 		}
@@ -374,13 +374,13 @@ func TestGrantsOutliveTheirNodes(t *testing.T) {
 	})
 	total := int32(0)
 	for a := (stock.Answer{}); a.Code == stock.CodeOK; {
-		if a = g.inArea(g.nodes[0], e, 60); a.Code == stock.CodeOK {
+		if a = g.holdInArea(g.nodes[0], e, 60); a.Code == stock.CodeOK {
 			total += 60
 		}
 	}
 	if total != 300 {
 		t.Errorf("%d of 300 places were had by parties of 60", total)
 	}
-	g.areasHold()
+	g.reconcileAreas()
 	g.reconcile()
 }

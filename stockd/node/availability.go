@@ -33,53 +33,53 @@ type SeatChange struct {
 const (
 	deltasKept    = 512             // of a board, for those who come back
 	subscriberMax = 64              // deltas that a subscriber may lag behind
-	heardWithin   = 8 * time.Second // owners report all every few seconds; older is stale
+	staleAfter    = 8 * time.Second // owners report all every few seconds; older is stale
 )
 
-// board is the availability of one event: at the event's node it is gathered from the owners, elsewhere copied from
+// availability is the availability of one event: at the event's node it is gathered from the owners, elsewhere copied from
 // there.
-type board struct {
+type availability struct {
 	event       stock.EventID
 	incarnation string
 	used        atomic.Int64 // when somebody last asked, Unix ms
 	following   atomic.Bool
-	asked       atomic.Uint64 // categories that somebody waits for, as a mask
-	asking      asking
+	awaited     atomic.Uint64 // categories that somebody waits for, as a mask
+	waitlist    waitlistState
 
-	mu       sync.Mutex
-	version  int64
-	segments map[stock.SegmentNo]*boardSegment
-	reports  int64                                       // how often reports were merged
-	totals   map[uint64]map[stock.SegmentNo]stock.Counts // the results of counts since then, by allocations
-	best     map[bestKey][]stock.SegmentNo               // the results of BestSegments since then
-	refusals map[refusal]time.Time                       // when segments refused lately
-	deltas   []Delta                                     // the last ones; the last has version
-	readers  map[chan Delta]struct{}
-	changed  chan struct{} // closed at the next change
-	filled   chan struct{} // closed with the first report
+	mu          sync.Mutex
+	version     int64
+	segments    map[stock.SegmentNo]*segmentAvailability
+	reports     int64                                       // how often reports were merged
+	totals      map[uint64]map[stock.SegmentNo]stock.Counts // the results of counts since then, by allocations
+	best        map[bestKey][]stock.SegmentNo               // the results of BestSegments since then
+	rejections  map[rejection]time.Time                     // when segments refused lately
+	deltas      []Delta                                     // the last ones; the last has version
+	subscribers map[chan Delta]struct{}
+	changed     chan struct{} // closed at the next change
+	filled      chan struct{} // closed with the first report
 }
 
-type boardSegment struct {
-	state   owner.SegmentState
-	heard   time.Time
-	version int64
+type segmentAvailability struct {
+	state      owner.SegmentState
+	reportedAt time.Time
+	version    int64
 }
 
-// boards are the boards that somebody has asked for or reported to; no more than there are events.
-type boards struct {
+// availabilityCache are the boards that somebody has asked for or reported to; no more than there are events.
+type availabilityCache struct {
 	mu  sync.Mutex
-	all map[stock.EventID]*board
+	all map[stock.EventID]*availability
 }
 
-func (b *boards) get(event stock.EventID) *board {
+func (b *availabilityCache) get(event stock.EventID) *availability {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	found := b.all[event]
 	if found == nil {
-		found = &board{
+		found = &availability{
 			event: event, incarnation: strconv.FormatInt(time.Now().UnixNano(), 36),
-			segments: map[stock.SegmentNo]*boardSegment{}, refusals: map[refusal]time.Time{},
-			readers: map[chan Delta]struct{}{}, changed: make(chan struct{}), filled: make(chan struct{}),
+			segments: map[stock.SegmentNo]*segmentAvailability{}, rejections: map[rejection]time.Time{},
+			subscribers: map[chan Delta]struct{}{}, changed: make(chan struct{}), filled: make(chan struct{}),
 		}
 		b.all[event] = found
 	}
@@ -88,23 +88,23 @@ func (b *boards) get(event stock.EventID) *board {
 
 // merge takes reports over; an older epoch or sequence number changes nothing. It returns how many segments really
 // changed.
-func (b *board) merge(states []owner.SegmentState, now time.Time) int {
+func (b *availability) merge(states []owner.SegmentState, now time.Time) int {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.reports++
 	b.totals, b.best = nil, nil
-	b.forgetRefusals(now)
+	b.expireRejections(now)
 	delta := Delta{Counts: map[stock.SegmentNo]stock.Counts{}}
 	for _, s := range states {
 		old := b.segments[s.Segment]
 		if old == nil {
-			old = &boardSegment{}
+			old = &segmentAvailability{}
 			b.segments[s.Segment] = old
 		} else if s.Epoch < old.state.Epoch || s.Epoch == old.state.Epoch && s.Seq < old.state.Seq {
 			continue
 		}
-		old.heard = now
-		b.asking.report(&s)
+		old.reportedAt = now
+		b.waitlist.report(&s)
 		seats := changedSeats(&old.state, &s)
 		if old.version > 0 && len(seats) == 0 && old.state.Counts == s.Counts && slices.Equal(old.state.Lots, s.Lots) {
 			old.state = s
@@ -123,7 +123,7 @@ func (b *board) merge(states []owner.SegmentState, now time.Time) int {
 }
 
 // publish gives a delta its number and hands it out. Called with mu held.
-func (b *board) publish(delta Delta) {
+func (b *availability) publish(delta Delta) {
 	b.version++
 	if b.version == 1 {
 		close(b.filled)
@@ -133,24 +133,24 @@ func (b *board) publish(delta Delta) {
 	if len(b.deltas) > deltasKept {
 		b.deltas = append([]Delta(nil), b.deltas[len(b.deltas)-deltasKept/2:]...)
 	}
-	for reader := range b.readers {
+	for reader := range b.subscribers {
 		select {
 		case reader <- delta:
 		default: // too slow: it has to come back and take everything anew
-			delete(b.readers, reader)
+			delete(b.subscribers, reader)
 			close(reader)
 		}
 	}
-	b.wake()
+	b.notifyChanged()
 }
 
-// wake has copies look again. Called with mu held.
-func (b *board) wake() {
+// notifyChanged has copies look again. Called with mu held.
+func (b *availability) notifyChanged() {
 	close(b.changed)
 	b.changed = make(chan struct{})
 }
 
-func (b *board) id() string { return fmt.Sprintf("%s.%d", b.incarnation, b.version) }
+func (b *availability) id() string { return fmt.Sprintf("%s.%d", b.incarnation, b.version) }
 
 // changedSeats compares two reports. Without old seats nothing is known to have changed.
 func changedSeats(old, now *owner.SegmentState) []SeatChange {
@@ -174,7 +174,7 @@ func changedSeats(old, now *owner.SegmentState) []SeatChange {
 }
 
 // await returns when the board has a report of a segment from a sequence number on, or ctx ends.
-func (b *board) await(ctx context.Context, no stock.SegmentNo, seq int64) {
+func (b *availability) await(ctx context.Context, no stock.SegmentNo, seq int64) {
 	for ctx.Err() == nil {
 		b.mu.Lock()
 		there, changed := b.segments[no] != nil && b.segments[no].state.Seq >= seq, b.changed
@@ -189,8 +189,8 @@ func (b *board) await(ctx context.Context, no stock.SegmentNo, seq int64) {
 	}
 }
 
-// after is the number in an id of this board; 0 when it is another's.
-func (b *board) after(id string) int64 {
+// parseVersion is the number in an id of this board; 0 when it is another's.
+func (b *availability) parseVersion(id string) int64 {
 	incarnation, number, ok := strings.Cut(id, ".")
 	if !ok || incarnation != b.incarnation {
 		return 0
@@ -203,10 +203,10 @@ func (b *board) after(id string) int64 {
 }
 
 // subscribe hands out what came after an id and everything that follows.
-func (b *board) subscribe(last string) (<-chan Delta, func()) {
+func (b *availability) subscribe(last string) (<-chan Delta, func()) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	missed, whole := b.missed(b.after(last))
+	missed, whole := b.deltasAfter(b.parseVersion(last))
 	reader := make(chan Delta, subscriberMax+len(missed)+1)
 	if !whole {
 		counts := map[stock.SegmentNo]stock.Counts{}
@@ -218,19 +218,19 @@ func (b *board) subscribe(last string) (<-chan Delta, func()) {
 	for _, d := range missed {
 		reader <- d
 	}
-	b.readers[reader] = struct{}{}
+	b.subscribers[reader] = struct{}{}
 	return reader, func() {
 		b.mu.Lock()
 		defer b.mu.Unlock()
-		if _, open := b.readers[reader]; open {
-			delete(b.readers, reader)
+		if _, open := b.subscribers[reader]; open {
+			delete(b.subscribers, reader)
 			close(reader)
 		}
 	}
 }
 
-// missed are the deltas after a version; whole says that none is lacking. Called with mu held.
-func (b *board) missed(after int64) (missed []Delta, whole bool) {
+// deltasAfter are the deltas after a version; whole says that none is lacking. Called with mu held.
+func (b *availability) deltasAfter(after int64) (missed []Delta, whole bool) {
 	n := b.version - after
 	if after == 0 || n > int64(len(b.deltas)) {
 		return nil, false
@@ -238,21 +238,21 @@ func (b *board) missed(after int64) (missed []Delta, whole bool) {
 	return b.deltas[int64(len(b.deltas))-n:], true
 }
 
-// boardDoc is what a copy asks for: the segments that changed after a version.
-type boardDoc struct {
+// availabilityDoc is what a copy asks for: the segments that changed after a version.
+type availabilityDoc struct {
 	Version  string               `json:"version"`
 	Stale    bool                 `json:"stale,omitempty"`
 	Asked    uint64               `json:"asked,omitempty"` // categories that somebody waits for, as a mask
 	Segments []owner.SegmentState `json:"segments"`
 }
 
-// document answers once there is something after since, or others than asked wait, or wait is over.
-func (b *board) document(ctx context.Context, since, asked string, wait time.Duration) boardDoc {
+// poll answers once there is something after since, or others than asked wait, or wait is over.
+func (b *availability) poll(ctx context.Context, since, awaited string, wait time.Duration) availabilityDoc {
 	timer := time.NewTimer(wait)
 	defer timer.Stop()
 	for {
-		doc, news, changed := b.changedSince(since, asked)
-		if news {
+		doc, updated, changed := b.changedSince(since, awaited)
+		if updated {
 			return doc
 		}
 		select {
@@ -265,23 +265,23 @@ func (b *board) document(ctx context.Context, since, asked string, wait time.Dur
 	}
 }
 
-func (b *board) changedSince(since, asked string) (doc boardDoc, news bool, changed <-chan struct{}) {
+func (b *availability) changedSince(since, awaited string) (doc availabilityDoc, updated bool, changed <-chan struct{}) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	after := b.after(since)
-	doc.Version, doc.Asked = b.id(), b.asked.Load()
+	after := b.parseVersion(since)
+	doc.Version, doc.Asked = b.id(), b.awaited.Load()
 	for _, s := range b.segments {
-		doc.Stale = doc.Stale || time.Since(s.heard) >= heardWithin
+		doc.Stale = doc.Stale || time.Since(s.reportedAt) >= staleAfter
 		if s.version > after {
 			doc.Segments = append(doc.Segments, s.state)
 		}
 	}
-	return doc, b.version > after || asked != "" && asked != strconv.FormatUint(doc.Asked, 16), b.changed
+	return doc, b.version > after || awaited != "" && awaited != strconv.FormatUint(doc.Asked, 16), b.changed
 }
 
 // counts are the totals, since when they are surely right, and whether that is too long ago. Callers must not change
 // them.
-func (b *board) counts(segments int, allocations uint64,
+func (b *availability) counts(segments int, allocations uint64,
 	now time.Time) (map[stock.SegmentNo]stock.Counts, time.Time, bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -298,11 +298,11 @@ func (b *board) counts(segments int, allocations uint64,
 	}
 	oldest := now
 	for _, s := range b.segments {
-		if s.heard.Before(oldest) {
-			oldest = s.heard
+		if s.reportedAt.Before(oldest) {
+			oldest = s.reportedAt
 		}
 	}
-	if len(totals) == segments && now.Sub(oldest) < heardWithin {
+	if len(totals) == segments && now.Sub(oldest) < staleAfter {
 		return totals, now, false // owners report changes at once, and everything now and then
 	}
 	return totals, oldest, true
@@ -318,14 +318,14 @@ type bestKey struct {
 }
 
 func bestKeyOf(e *Event, ask stock.Ask) bestKey {
-	return bestKey{e, ask.Categories, max(ask.Quantity, 1), sideBySide(ask), ask.Allocations}
+	return bestKey{e, ask.Categories, max(ask.Quantity, 1), minAdjacentSeats(ask), ask.Allocations}
 }
 
 // bestMax bounds the different asks that a board remembers.
 const bestMax = 64
 
-// once returns what find found for the same key since the last reports. Callers must not change it.
-func (b *board) once(key bestKey, find func() []stock.SegmentNo) []stock.SegmentNo {
+// cachedBest returns what find found for the same key since the last reports. Callers must not change it.
+func (b *availability) cachedBest(key bestKey, find func() []stock.SegmentNo) []stock.SegmentNo {
 	b.mu.Lock()
 	list, known := b.best[key]
 	reports := b.reports
@@ -336,7 +336,7 @@ func (b *board) once(key bestKey, find func() []stock.SegmentNo) []stock.Segment
 	list = find()
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	list = b.refusersLast(key, list)
+	list = b.sortRejectedLast(key, list)
 	if b.reports == reports && len(b.best) < bestMax {
 		if b.best == nil {
 			b.best = map[bestKey][]stock.SegmentNo{}
@@ -346,8 +346,8 @@ func (b *board) once(key bestKey, find func() []stock.SegmentNo) []stock.Segment
 	return list
 }
 
-// tighterThan returns the segments with seats whose longest run of free ones is shorter.
-func (b *board) tighterThan(run int32, allocations uint64) map[stock.SegmentNo]bool {
+// segmentsWithoutRun returns the segments with seats whose longest run of free ones is shorter.
+func (b *availability) segmentsWithoutRun(run int32, allocations uint64) map[stock.SegmentNo]bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	tight := map[stock.SegmentNo]bool{}
@@ -360,7 +360,7 @@ func (b *board) tighterThan(run int32, allocations uint64) map[stock.SegmentNo]b
 }
 
 // seats are the states of a segment's seats.
-func (b *board) seats(no stock.SegmentNo, capacity int32, allocations uint64) ([]stock.State, bool) {
+func (b *availability) seats(no stock.SegmentNo, capacity int32, allocations uint64) ([]stock.State, bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	s := b.segments[no]

@@ -22,19 +22,19 @@ type segmentKey struct {
 }
 
 const (
-	reportAllEvery = 3 * time.Second // heals a report that was lost
-	copyIdle       = time.Minute     // a copy that nobody asks for ends
-	firstWait      = 300 * time.Millisecond
+	reportAllEvery     = 3 * time.Second // heals a report that was lost
+	replicaIdleTimeout = time.Minute     // a copy that nobody asks for ends
+	firstReportTimeout = 300 * time.Millisecond
 )
 
-// changes are the reports that wait to be sent; a newer one of a segment replaces an older one.
-type changes struct {
+// pendingReports are the reports that wait to be sent; a newer one of a segment replaces an older one.
+type pendingReports struct {
 	mu   sync.Mutex
 	all  map[segmentKey]owner.SegmentState
 	wake chan struct{}
 }
 
-func (c *changes) add(states []owner.SegmentState) {
+func (c *pendingReports) add(states []owner.SegmentState) {
 	c.mu.Lock()
 	if c.all == nil {
 		c.all = map[segmentKey]owner.SegmentState{}
@@ -43,10 +43,10 @@ func (c *changes) add(states []owner.SegmentState) {
 		c.all[segmentKey{s.Event, s.Segment}] = s
 	}
 	c.mu.Unlock()
-	poke(c.wake)
+	wakeUp(c.wake)
 }
 
-func (c *changes) take() map[stock.EventID][]owner.SegmentState {
+func (c *pendingReports) take() map[stock.EventID][]owner.SegmentState {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	byEvent := map[stock.EventID][]owner.SegmentState{}
@@ -59,11 +59,11 @@ func (c *changes) take() map[stock.EventID][]owner.SegmentState {
 
 // EventNode is the node that gathers an event's availability, and whether it is this one. Any node may stand in.
 func (n *Node) EventNode(event stock.EventID) (node Owner, self bool) {
-	id := owner.Best(n.table.ids(), uint64(event))
+	id := owner.Best(n.routes.ids(), uint64(event))
 	if id == "" || id == n.cfg.NodeID {
 		return Owner{NodeID: n.self.ID, APIAddr: n.self.API, InternalAddr: n.self.Internal}, true
 	}
-	m := n.table.member(id)
+	m := n.routes.member(id)
 	return Owner{NodeID: m.ID, APIAddr: m.API, InternalAddr: m.Internal}, false
 }
 
@@ -76,7 +76,7 @@ func (n *Node) pushChanges() {
 		case <-n.ctx.Done():
 			return
 		case <-all.C:
-			n.ask(func(c *owner.Core) { c.ReportAll() })
+			n.withCore(func(c *owner.Core) { c.ReportAll() })
 		case <-n.changes.wake:
 			n.sendChanges(n.changes.take())
 		}
@@ -115,40 +115,40 @@ func (n *Node) mergeCounts(states []owner.SegmentState) {
 		}
 	}
 	for event, states := range byEvent {
-		n.metrics.deltas.Add(float64(n.boards.get(event).merge(states, now)))
+		n.metrics.deltas.Add(float64(n.availability.get(event).merge(states, now)))
 	}
 }
 
-// board is an event's board, filled if that is quick. On other nodes than the event's it is a copy that follows for as
+// availabilityOf is an event's board, filled if that is quick. On other nodes than the event's it is a copy that follows for as
 // long as it is used.
-func (n *Node) board(event stock.EventID) *board {
-	b := n.boards.get(event)
-	n.use(b, time.Now())
+func (n *Node) availabilityOf(event stock.EventID) *availability {
+	b := n.availability.get(event)
+	n.keepReplicated(b, time.Now())
 	select {
 	case <-b.filled:
 	default:
 		select {
 		case <-b.filled:
-		case <-time.After(firstWait):
+		case <-time.After(firstReportTimeout):
 		case <-n.ctx.Done():
 		}
 	}
 	return b
 }
 
-// use keeps a board up to date for a while.
-func (n *Node) use(b *board, now time.Time) {
+// keepReplicated keeps a board up to date for a while.
+func (n *Node) keepReplicated(b *availability, now time.Time) {
 	b.used.Store(now.UnixMilli())
 	if _, self := n.EventNode(b.event); !self && !b.following.Swap(true) {
-		n.tasks.Go(func() { n.follow(b) })
+		n.tasks.Go(func() { n.replicate(b) })
 	}
 }
 
-// follow copies a board from the event's node.
-func (n *Node) follow(b *board) {
+// replicate copies a board from the event's node.
+func (n *Node) replicate(b *availability) {
 	defer b.following.Store(false)
 	version, from := "", ""
-	for n.ctx.Err() == nil && time.Since(time.UnixMilli(b.used.Load())) < copyIdle {
+	for n.ctx.Err() == nil && time.Since(time.UnixMilli(b.used.Load())) < replicaIdleTimeout {
 		node, self := n.EventNode(b.event)
 		if self {
 			return
@@ -156,8 +156,8 @@ func (n *Node) follow(b *board) {
 		if node.NodeID != from {
 			version, from = "", node.NodeID
 		}
-		var doc boardDoc
-		query := url.Values{"since": {version}, "asked": {strconv.FormatUint(b.asked.Load(), 16)}, "wait_ms": {"1000"}}
+		var doc availabilityDoc
+		query := url.Values{"since": {version}, "asked": {strconv.FormatUint(b.awaited.Load(), 16)}, "wait_ms": {"1000"}}
 		err := n.peers.call(n.ctx, node.node(), http.MethodGet,
 			fmt.Sprintf("/internal/v1/boards/%d?%s", b.event, query.Encode()), nil, &doc, 3*time.Second)
 		pause := 100 * time.Millisecond // bounds how often a board is copied in a rush
@@ -166,10 +166,10 @@ func (n *Node) follow(b *board) {
 			pause = 300 * time.Millisecond
 		} else {
 			version = doc.Version
-			b.asked.Store(doc.Asked)
+			b.awaited.Store(doc.Asked)
 			b.merge(doc.Segments, time.Now())
 			if !doc.Stale {
-				b.touch(time.Now())
+				b.markFresh(time.Now())
 			}
 		}
 		select {
@@ -179,12 +179,12 @@ func (n *Node) follow(b *board) {
 	}
 }
 
-// touch notes that the board is as its source has it.
-func (b *board) touch(now time.Time) {
+// markFresh notes that the board is as its source has it.
+func (b *availability) markFresh(now time.Time) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, s := range b.segments {
-		s.heard = now
+		s.reportedAt = now
 	}
 }
 
@@ -205,7 +205,7 @@ func (n *Node) CountsIn(event stock.EventID,
 		read, asOf, stale := n.pastStock(e)
 		return read.CountsIn(allocations), asOf, stale
 	}
-	return n.board(event).counts(len(e.Segments), allocations, time.Now())
+	return n.availabilityOf(event).counts(len(e.Segments), allocations, time.Now())
 }
 
 // ErrNoSeats says that the states of a segment's seats have not been heard yet.
@@ -226,7 +226,7 @@ func (n *Node) SeatStates(ctx context.Context, event stock.EventID, segment stoc
 	if e.Over(n.Now()) {
 		return n.pastSeats(ctx, event, s, allocations)
 	}
-	states, ok := n.board(event).seats(segment, s.Capacity, allocations)
+	states, ok := n.availabilityOf(event).seats(segment, s.Capacity, allocations)
 	if !ok {
 		return nil, ErrNoSeats
 	}
@@ -237,18 +237,18 @@ func (n *Node) SeatStates(ctx context.Context, event stock.EventID, segment stoc
 // is closed when the subscriber is too slow, and by cancel.
 func (n *Node) Subscribe(event stock.EventID, last string) (<-chan Delta, func()) {
 	if e, ok := n.Catalog().ByNumber(event); ok && e.Over(n.Now()) {
-		n.recall(e)
+		n.loadPastAvailability(e)
 	}
-	b := n.board(event)
+	b := n.availabilityOf(event)
 	deltas, cancel := b.subscribe(last)
-	keep := time.NewTicker(copyIdle / 3)
+	keep := time.NewTicker(replicaIdleTimeout / 3)
 	done := make(chan struct{})
 	n.tasks.Go(func() { // a copy stays while somebody listens
 		defer keep.Stop()
 		for {
 			select {
 			case <-keep.C:
-				n.board(event)
+				n.availabilityOf(event)
 			case <-done:
 				return
 			case <-n.ctx.Done():

@@ -10,12 +10,12 @@ import (
 )
 
 // Counts and best segments are kept until owners report, and not for longer.
-func TestBoardsFollowReports(t *testing.T) {
+func TestReportInvalidatesCachedAvailability(t *testing.T) {
 	t.Parallel()
-	all := boards{all: map[stock.EventID]*board{}}
+	all := availabilityCache{all: map[stock.EventID]*availability{}}
 	b := all.get(1)
 	best := func(of stock.SegmentNo) stock.SegmentNo {
-		return b.once(bestKey{quantity: 2}, func() []stock.SegmentNo { return []stock.SegmentNo{of} })[0]
+		return b.cachedBest(bestKey{quantity: 2}, func() []stock.SegmentNo { return []stock.SegmentNo{of} })[0]
 	}
 	for i, free := range []int32{7, 5} {
 		seq := int64(i + 1)

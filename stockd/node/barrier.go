@@ -60,7 +60,7 @@ func (n *Node) passBarrier() error {
 		return errConnectionsReset
 	}
 	if !first.ledger.Verified && !first.ledger.Halted {
-		if err := n.judgeSilence(barrier, first); err != nil {
+		if err := n.handleSilentWitnesses(barrier, first); err != nil {
 			return err
 		}
 	}
@@ -83,8 +83,8 @@ func (n *Node) passBarrier() error {
 	}
 	n.log.Info("the ledger was checked for lost commits", "server", serverName(last.conns.Server),
 		"halted", last.ledger.Halted)
-	poke(n.evidence.wake)
-	poke(n.catalogWake)
+	wakeUp(n.evidence.wake)
+	wakeUp(n.catalogWake)
 	return nil
 }
 
@@ -134,7 +134,7 @@ func (n *Node) collectMarks(once bool) (*witness.Barrier, error) {
 					barrier.Responded(w.Node, run)
 					return
 				}
-				if once || !pause(ctx, barrierRetry) {
+				if once || !sleep(ctx, barrierRetry) {
 					return
 				}
 			}
@@ -144,8 +144,8 @@ func (n *Node) collectMarks(once bool) (*witness.Barrier, error) {
 	return barrier, n.ctx.Err()
 }
 
-// judgeSilence halts sales or raises an alarm if witnesses did not report their marks.
-func (n *Node) judgeSilence(barrier *witness.Barrier, check checkResult) error {
+// handleSilentWitnesses halts sales or raises an alarm if witnesses did not report their marks.
+func (n *Node) handleSilentWitnesses(barrier *witness.Barrier, check checkResult) error {
 	timelineChanged := check.ledger.Timeline != "" && check.ledger.Timeline != check.conns.Server.Timeline
 	if reason := barrier.HaltReason(timelineChanged, n.cfg.AsynchronousLedger); reason != "" {
 		ctx, cancel := n.probeContext()
@@ -159,8 +159,8 @@ func (n *Node) judgeSilence(barrier *witness.Barrier, check checkResult) error {
 	return nil
 }
 
-// pause waits for d. It returns false if ctx ends first.
-func pause(ctx context.Context, d time.Duration) bool {
+// sleep waits for d. It returns false if ctx ends first.
+func sleep(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-time.After(d):
 		return true

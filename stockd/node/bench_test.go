@@ -23,7 +23,7 @@ func BenchmarkDurableHolds(b *testing.B) {
 		name        string
 		nodes, fans int
 	}{{"nodes=1/fans=1", 1, 1}, {"nodes=1/fans=8", 1, 8}, {"nodes=1/fans=64", 1, 64}, {"nodes=3/fans=64", 3, 64}} {
-		b.Run(c.name, func(b *testing.B) { newRace(b, c.nodes).closed(b, c.fans) })
+		b.Run(c.name, func(b *testing.B) { newBenchSale(b, c.nodes).runClosedLoop(b, c.fans) })
 	}
 }
 
@@ -33,11 +33,11 @@ func BenchmarkDurableFlatOut(b *testing.B) {
 	rate := map[string]float64{}
 	for _, flush := range []string{"bare", "full"} {
 		b.Run("flush="+flush, func(b *testing.B) {
-			h := newRace(b, 1)
+			h := newBenchSale(b, 1)
 			if flush == "bare" {
 				h.makeBare(b)
 			}
-			rate[flush] = h.closed(b, 256)
+			rate[flush] = h.runClosedLoop(b, 256)
 			if rate["bare"] > 0 {
 				b.ReportMetric(rate[flush]/rate["bare"], "of-bare")
 			}
@@ -49,17 +49,17 @@ func BenchmarkDurableFlatOut(b *testing.B) {
 // counts from the moment at which it was to be asked for.
 func BenchmarkDurableOpen(b *testing.B) {
 	for _, rate := range []float64{1000, 3000} {
-		b.Run(fmt.Sprintf("nodes=3/rate=%.0f", rate), func(b *testing.B) { newRace(b, 3).open(b, rate) })
+		b.Run(fmt.Sprintf("nodes=3/rate=%.0f", rate), func(b *testing.B) { newBenchSale(b, 3).runOpenLoop(b, rate) })
 	}
 }
 
-// race is an event on sale at some nodes.
-type race struct {
+// benchSale is an event on sale at some nodes.
+type benchSale struct {
 	*gang
 	event *Event
 }
 
-func newRace(b *testing.B, nodes int) *race {
+func newBenchSale(b *testing.B, nodes int) *benchSale {
 	b.Helper()
 	server, err := pgdev.Start(b.Context(), pgdev.Options{Durable: true})
 	if err != nil {
@@ -70,8 +70,8 @@ func newRace(b *testing.B, nodes int) *race {
 	if _, err := ledger.Migrate(b.Context(), dsn); err != nil {
 		b.Fatal(err)
 	}
-	g := begin(&gang{t: b, dsn: dsn, lanes: 1}, nodes)           // as the demo's nodes, which share a machine
-	h := &race{gang: g, event: g.putOnSale("bench", 60, 20, 25)} // 30,000 seats
+	g := startGang(&gang{t: b, dsn: dsn, lanes: 1}, nodes)            // as the demo's nodes, which share a machine
+	h := &benchSale{gang: g, event: g.putOnSale("bench", 60, 20, 25)} // 30,000 seats
 	b.Cleanup(func() {
 		for _, m := range g.nodes {
 			m.kill()
@@ -81,7 +81,7 @@ func newRace(b *testing.B, nodes int) *race {
 }
 
 // makeBare replaces the ledger's flush.
-func (h *race) makeBare(b *testing.B) {
+func (h *benchSale) makeBare(b *testing.B) {
 	b.Helper()
 	db := h.nodes[0].Ledger().SQL()
 	var arguments string
@@ -106,32 +106,32 @@ END $$`); err != nil {
 	}
 }
 
-// turn is a hold of two seats and its release, so that the hall never fills. It tells how long each took; from is when
+// holdAndRelease is a hold of two seats and its release, so that the hall never fills. It tells how long each took; from is when
 // it was to be asked for.
-func (h *race) turn(b *testing.B, no int, from time.Time) (took [2]time.Duration) {
+func (h *benchSale) holdAndRelease(b *testing.B, no int, from time.Time) (took [2]time.Duration) {
 	m := h.nodes[no%len(h.nodes)]
 	cmd := newHold(h.event, stock.SegmentNo(1+no%60), 2)
-	if !answered(m, cmd) {
+	if !doUntilResponse(m, cmd) {
 		b.Error("a hold was refused")
 	}
 	took[0] = time.Since(from)
 	from = time.Now()
-	if !answered(m, releaseOf(cmd)) {
+	if !doUntilResponse(m, releaseOf(cmd)) {
 		b.Error("a release was refused")
 	}
 	took[1] = time.Since(from)
 	return took
 }
 
-// closed has fans take turns as fast as they are answered. It gives the commands per second.
-func (h *race) closed(b *testing.B, fans int) float64 {
+// runClosedLoop has fans take turns as fast as they are answered. It gives the commands per second.
+func (h *benchSale) runClosedLoop(b *testing.B, fans int) float64 {
 	took := make([][]time.Duration, fans)
 	var all sync.WaitGroup
 	b.ResetTimer()
 	for i := range fans {
 		all.Go(func() {
 			for no := i; no < b.N && !b.Failed(); no += fans {
-				t := h.turn(b, no, time.Now())
+				t := h.holdAndRelease(b, no, time.Now())
 				took[i] = append(took[i], t[:]...)
 			}
 		})
@@ -140,8 +140,8 @@ func (h *race) closed(b *testing.B, fans int) float64 {
 	return report(b, slices.Concat(took...), "p50-ms", "p99-ms")
 }
 
-// open begins a turn at random moments; perSecond counts holds and releases.
-func (h *race) open(b *testing.B, perSecond float64) {
+// runOpenLoop begins a turn at random moments; perSecond counts holds and releases.
+func (h *benchSale) runOpenLoop(b *testing.B, perSecond float64) {
 	dice := rand.New(rand.NewPCG(1, 2))
 	took := make([][2]time.Duration, b.N)
 	var all sync.WaitGroup
@@ -150,7 +150,7 @@ func (h *race) open(b *testing.B, perSecond float64) {
 	for no := range b.N {
 		at = at.Add(time.Duration(dice.ExpFloat64() * 2 / perSecond * float64(time.Second)))
 		<-time.After(time.Until(at))
-		all.Go(func() { took[no] = h.turn(b, no, at) })
+		all.Go(func() { took[no] = h.holdAndRelease(b, no, at) })
 	}
 	all.Wait()
 	holds := make([]time.Duration, 0, b.N)
@@ -175,9 +175,9 @@ func report(b *testing.B, all []time.Duration, p50, p99 string) float64 {
 	return perSecond
 }
 
-// answered sends a command until it is answered: on a busy machine the ledger may be away for longer than a command
+// doUntilResponse sends a command until it is answered: on a busy machine the ledger may be away for longer than a command
 // waits.
-func answered(m *member, cmd stock.Command) bool {
+func doUntilResponse(m *member, cmd stock.Command) bool {
 	for {
 		a, err := m.Do(context.Background(), cmd)
 		if err == nil {

@@ -17,14 +17,14 @@ func (n *Node) BestSegments(event stock.EventID, ask stock.Ask) []stock.SegmentN
 	if e.Over(n.Now()) { // no owner reports its counts
 		return n.bestSegments(key)
 	}
-	return n.board(event).once(key, func() []stock.SegmentNo { return n.bestSegments(key) })
+	return n.availabilityOf(event).cachedBest(key, func() []stock.SegmentNo { return n.bestSegments(key) })
 }
 
 func (n *Node) bestSegments(key bestKey) []stock.SegmentNo {
 	e := key.event
 	counts, _, _ := n.CountsIn(e.Number, key.allocations)
-	areas, tight := catalog.OnlyAreas(e, key.categories), n.board(e.Number).tighterThan(key.run, key.allocations)
-	var sit, can, all []stock.SegmentNo
+	areas, tight := catalog.OnlyAreas(e, key.categories), n.availabilityOf(e.Number).segmentsWithoutRun(key.run, key.allocations)
+	var adjacent, enough, all []stock.SegmentNo
 	for _, no := range catalog.RankedSegments(e) {
 		s := e.Segment(no)
 		if key.categories != 0 && s.Categories&key.categories == 0 || s.Area && !areas || s.Home != no {
@@ -35,23 +35,23 @@ func (n *Node) bestSegments(key bestKey) []stock.SegmentNo {
 			all = append(all, no)
 		}
 		if !known || c.Free >= key.quantity {
-			can = append(can, no)
+			enough = append(enough, no)
 			if !tight[no] {
-				sit = append(sit, no)
+				adjacent = append(adjacent, no)
 			}
 		}
 	}
 	switch {
-	case len(sit) > 0:
-		return sit
-	case len(can) > 0:
-		return can
+	case len(adjacent) > 0:
+		return adjacent
+	case len(enough) > 0:
+		return enough
 	}
 	return all[:min(len(all), 3)]
 }
 
-// sideBySide is the least run of free seats that a segment needs for an ask; 0 when any seats will do.
-func sideBySide(ask stock.Ask) int32 {
+// minAdjacentSeats is the least run of free seats that a segment needs for an ask; 0 when any seats will do.
+func minAdjacentSeats(ask stock.Ask) int32 {
 	switch {
 	case ask.Together == stock.TogetherAny || ask.Accessible > 0:
 		return 0

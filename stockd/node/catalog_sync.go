@@ -13,7 +13,7 @@ import (
 
 const (
 	catalogEvery = 500 * time.Millisecond
-	overEvery    = time.Minute // events that are over leave the memory, and charts that nobody sells
+	evictEvery   = time.Minute // events that are over leave the memory, and charts that nobody sells
 )
 
 // Catalog returns this node's current snapshot of the catalog. It may lag slightly behind the ledger.
@@ -21,12 +21,12 @@ func (n *Node) Catalog() *Catalog { return n.catalog.Load() }
 
 // refreshCatalog reloads the catalog if it has changed, and then sends the core the new list of segments.
 func (n *Node) refreshCatalog(ctx context.Context) error {
-	return n.catalog.Refresh(ctx, n.giveSegments)
+	return n.catalog.Refresh(ctx, n.postSegments)
 }
 
 // followCatalog polls the catalog's version.
 func (n *Node) followCatalog() {
-	tick, over := time.NewTicker(catalogEvery), time.NewTicker(overEvery)
+	tick, over := time.NewTicker(catalogEvery), time.NewTicker(evictEvery)
 	defer tick.Stop()
 	defer over.Stop()
 	for {
@@ -34,7 +34,7 @@ func (n *Node) followCatalog() {
 		case <-n.ctx.Done():
 			return
 		case <-over.C:
-			n.giveSegments()
+			n.postSegments()
 			n.catalog.EvictCharts(n.Now())
 			continue
 		case <-tick.C:
@@ -46,9 +46,9 @@ func (n *Node) followCatalog() {
 	}
 }
 
-// giveSegments tells the core which segments are to be in memory.
-func (n *Node) giveSegments() {
-	n.give(owner.Segments{All: catalog.ActiveSegments(n.Catalog(), n.Now())})
+// postSegments tells the core which segments are to be in memory.
+func (n *Node) postSegments() {
+	n.post(owner.Segments{All: catalog.ActiveSegments(n.Catalog(), n.Now())})
 }
 
 // eventByNumber looks in the catalog, and reads it again when the event is newer.
@@ -62,13 +62,13 @@ func (n *Node) eventByNumber(ctx context.Context, id stock.EventID) (*Event, boo
 	return n.Catalog().ByNumber(id)
 }
 
-// published takes a change over here and tells the others. Those that do not hear it poll.
-func (n *Node) published(ctx context.Context, id stock.EventID) (*Event, error) {
+// publishEvent takes a change over here and tells the others. Those that do not hear it poll.
+func (n *Node) publishEvent(ctx context.Context, id stock.EventID) (*Event, error) {
 	if err := n.refreshCatalog(ctx); err != nil {
 		return nil, fmt.Errorf("read the catalog again: %w", err)
 	}
 	var all sync.WaitGroup
-	for _, other := range n.table.others() {
+	for _, other := range n.routes.others() {
 		all.Go(func() {
 			if err := n.peers.post(ctx, other, "/internal/v1/catalog", nil, nil, 3*time.Second); err != nil {
 				n.log.Debug("a node did not hear of the catalog's change", "peer", other.ID, "error", err)

@@ -8,9 +8,9 @@ import (
 )
 
 // With a thousand events on sale, each new one would else cost the reading of all.
-func TestOnlyChangedEventsAreReadAgain(t *testing.T) {
+func TestOnlyChangedEventsAreReloaded(t *testing.T) {
 	t.Parallel()
-	g := newCalmGang(t, database(t), 1)
+	g := newStableGang(t, database(t), 1)
 	first, second, n := g.putOnSale("first", 1, 1, 5), g.putOnSale("second", 1, 1, 5), g.alive()[0]
 	if _, err := n.Ledger().SQL().ExecContext(t.Context(), // as recognising revenue does, without a new version
 		`UPDATE ledger.events SET recognised_at = now() WHERE slug = 'first'`); err != nil {
@@ -23,9 +23,9 @@ func TestOnlyChangedEventsAreReadAgain(t *testing.T) {
 	}
 }
 
-func TestTheChartOfAPastEventLeavesMemoryAndComesBack(t *testing.T) {
+func TestPastEventChartIsEvictedAndUnpacked(t *testing.T) {
 	t.Parallel()
-	g := newCalmGang(t, database(t), 1)
+	g := newStableGang(t, database(t), 1)
 	n, number := g.nodes[0], g.putOnSale("past", 4, 2, 10).Number
 	find := func() *Event { e, _ := n.Catalog().ByNumber(number); return e }
 	over, seat := find().StartsAt.AddDate(0, 0, 2), find().Segments[1].Seats[3]

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// clockStep is from when on a change of the ledger's clock is worth a line in the log.
-const clockStep = time.Second
+// clockWarnThreshold is from when on a change of the ledger's clock is worth a line in the log.
+const clockWarnThreshold = time.Second
 
 // readClock synchronizes the node's clock with the ledger's.
 func (n *Node) readClock(ctx context.Context) error {
@@ -15,7 +15,7 @@ func (n *Node) readClock(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if moved := n.clock.Reading(sent, time.Since(n.started), at); moved.Abs() >= clockStep {
+	if moved := n.clock.Reading(sent, time.Since(n.started), at); moved.Abs() >= clockWarnThreshold {
 		n.log.Warn("this machine's clock and the ledger's differ, or one was set; the ledger's counts", "ledger_ahead",
 			moved.Round(time.Millisecond))
 	}

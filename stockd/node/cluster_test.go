@@ -54,8 +54,8 @@ const (
 	// sessionTTL of the nodes here is longer than a machine that is busy with other tests, or with the race detector,
 	// keeps a node from renewing its session. A crash costs that much time.
 	sessionTTL = 10 * time.Second
-	// patience is how long anything may take; it only tells what hangs, and says nothing about speed.
-	patience = 4 * time.Minute
+	// waitTimeout is how long anything may take; it only tells what hangs, and says nothing about speed.
+	waitTimeout = 4 * time.Minute
 )
 
 // gang is some nodes of one cluster in this process.
@@ -95,16 +95,16 @@ func testLog() *slog.Logger {
 
 func newGang(t testing.TB, dsn string, nodes int) *gang {
 	t.Helper()
-	return begin(&gang{t: t, dsn: dsn}, nodes)
+	return startGang(&gang{t: t, dsn: dsn}, nodes)
 }
 
-// newCalmGang is for tests in which nobody dies and that want to see nothing move.
-func newCalmGang(t testing.TB, dsn string, nodes int) *gang {
+// newStableGang is for tests in which nobody dies and that want to see nothing move.
+func newStableGang(t testing.TB, dsn string, nodes int) *gang {
 	t.Helper()
-	return begin(&gang{t: t, dsn: dsn, suspectFor: patience}, nodes)
+	return startGang(&gang{t: t, dsn: dsn, suspectFor: waitTimeout}, nodes)
 }
 
-func begin(g *gang, nodes int) *gang {
+func startGang(g *gang, nodes int) *gang {
 	t := g.t
 	t.Helper()
 	for range nodes {
@@ -163,7 +163,7 @@ func (m *member) kill() {
 
 func (m *member) stop(t testing.TB) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 	defer cancel()
 	if err := m.Stop(ctx); err != nil {
 		t.Error(err)
@@ -185,7 +185,7 @@ func (g *gang) alive() []*member {
 // until polls a condition of the cluster.
 func until(t testing.TB, what string, ok func() bool) {
 	t.Helper()
-	deadline := time.NewTimer(patience)
+	deadline := time.NewTimer(waitTimeout)
 	tick := time.NewTicker(10 * time.Millisecond)
 	defer deadline.Stop()
 	defer tick.Stop()
@@ -193,7 +193,7 @@ func until(t testing.TB, what string, ok func() bool) {
 		select {
 		case <-tick.C:
 		case <-deadline.C:
-			t.Fatalf("%s did not happen within %v", what, patience)
+			t.Fatalf("%s did not happen within %v", what, waitTimeout)
 		}
 	}
 }
@@ -251,10 +251,10 @@ func releaseOf(hold stock.Command) stock.Command {
 		Request: stock.Request{Scope: hold.Request.Scope, Key: uuid.New(), Fingerprint: uuid.New()}}
 }
 
-// ask runs a command as a client does: what asks to be tried again is tried again, after a pause, so that a crowd of
+// doWithRetry runs a command as a client does: what asks to be tried again is tried again, after a pause, so that a crowd of
 // those who were sent away does not take the nodes the time to serve them.
-func (g *gang) ask(m *member, cmd stock.Command) (a stock.Answer, err error) {
-	for deadline := time.Now().Add(patience); time.Now().Before(deadline); {
+func (g *gang) doWithRetry(m *member, cmd stock.Command) (a stock.Answer, err error) {
+	for deadline := time.Now().Add(waitTimeout); time.Now().Before(deadline); {
 		a, err = m.Do(g.t.Context(), cmd)
 		var moving *ErrMoving
 		if !errors.As(err, &moving) && !errors.Is(err, ErrLedgerAway) && !errors.Is(err, ErrOverloaded) {
@@ -269,10 +269,10 @@ func (g *gang) ask(m *member, cmd stock.Command) (a stock.Answer, err error) {
 	return a, err
 }
 
-// must runs a command and wants it done.
-func (g *gang) must(m *member, cmd stock.Command) stock.Answer {
+// mustDo runs a command and wants it done.
+func (g *gang) mustDo(m *member, cmd stock.Command) stock.Answer {
 	g.t.Helper()
-	a, err := g.ask(m, cmd)
+	a, err := g.doWithRetry(m, cmd)
 	if err != nil {
 		g.t.Fatalf("%s: kind %d: %v", m.ID(), cmd.Kind, err)
 	}

@@ -33,15 +33,15 @@ func (e *ErrMoving) Error() string { return "the partition is moving between nod
 // wrongNode is the internal answer of a node that neither has the partition nor expects it.
 var errNotOwner = errors.New("this node does not own the partition")
 
-// errOvertaken ends a wait for an owner that has been followed by another.
-var errOvertaken = errors.New("the partition has another owner by now")
+// errOwnerChanged ends a wait for an owner that has been followed by another.
+var errOwnerChanged = errors.New("the partition has another owner by now")
 
 // hopPause is after how long an owner that did not answer is asked again at first, hopPauseMax later on. Who waits for
 // a node that is gone must not keep those busy that are to replace it; the word of a new owner wakes all of them at
 // once.
 const (
-	hopPause    = 20 * time.Millisecond
-	hopPauseMax = 8 * hopPause
+	retryBackoff    = 20 * time.Millisecond
+	retryBackoffMax = 8 * retryBackoff
 )
 
 // Do runs a command at its owner, here or with one hop, and answers when that is safe: what is positive or final after
@@ -59,17 +59,17 @@ func (n *Node) Do(ctx context.Context, cmd stock.Command) (stock.Answer, error) 
 	since := begin
 	// the other kinds carry on what was begun: that is not given up because it has taken long
 	if cmd.Kind == stock.KindHold {
-		since = arrived(ctx, begin)
+		since = arrivalTime(ctx, begin)
 	}
 	if begin.Sub(since) >= n.cfg.QueueWait {
 		return stock.Answer{}, ErrOverloaded
 	}
 	answer, err := n.route(ctx, part, since.Add(n.cfg.QueueWait),
-		func(ctx context.Context, target Owner, here bool) (stock.Answer, error) {
-			if here {
-				return n.here(ctx, part, cmd, time.Since(since))
+		func(ctx context.Context, target Owner, local bool) (stock.Answer, error) {
+			if local {
+				return n.doLocal(ctx, part, cmd, time.Since(since))
 			}
-			return n.there(ctx, target, part, cmd, time.Since(since))
+			return n.doRemote(ctx, target, part, cmd, time.Since(since))
 		})
 	n.metrics.do.WithLabelValues(resultOf(answer, err)).Observe(time.Since(begin).Seconds())
 	if err != nil || answer.Code == stock.CodeLimitBusy || answer.Code == stock.CodeBusy {
@@ -77,7 +77,7 @@ func (n *Node) Do(ctx context.Context, cmd stock.Command) (stock.Answer, error) 
 			return stock.Answer{}, err
 		}
 	}
-	n.noteRefusal(&cmd, answer.Code)
+	n.recordRejection(&cmd, answer.Code)
 	if err == nil && answer.Code == stock.CodeNoHold && answer.Seq == 0 && cmd.Kind != stock.KindUnleg {
 		return n.confirmNoHold(ctx, cmd.Hold, answer)
 	}
@@ -95,25 +95,25 @@ func partOf(cmd *stock.Command) stock.PartitionID {
 // now: this node may be cut from the ledger and not know that it owns nothing any more, or the other may be frozen.
 func (n *Node) route(ctx context.Context, part stock.PartitionID, until time.Time,
 	try func(context.Context, Owner, bool) (stock.Answer, error)) (stock.Answer, error) {
-	for pause := hopPause; ; pause = min(2*pause, hopPauseMax) {
-		target, known := n.table.owner(part)
-		here := !known || target.NodeID == n.cfg.NodeID || n.Local(part) && n.local[part].Load() >= target.Epoch
-		if here {
+	for pause := retryBackoff; ; pause = min(2*pause, retryBackoffMax) {
+		target, known := n.routes.owner(part)
+		local := !known || target.NodeID == n.cfg.NodeID || n.Local(part) && n.local[part].Load() >= target.Epoch
+		if local {
 			target.NodeID = n.cfg.NodeID
 		}
-		answer, err := try(ctx, target, here)
-		if errors.Is(err, errOvertaken) {
-			err = &ErrMoving{RetryAfter: hopPause}
+		answer, err := try(ctx, target, local)
+		if errors.Is(err, errOwnerChanged) {
+			err = &ErrMoving{RetryAfter: retryBackoff}
 		}
 		var moving *ErrMoving
 		if !errors.Is(err, errNotOwner) && !errors.As(err, &moving) {
 			return answer, err
 		}
-		if time.Until(until) < hopPause {
-			return stock.Answer{}, &ErrMoving{RetryAfter: hopPause}
+		if time.Until(until) < retryBackoff {
+			return stock.Answer{}, &ErrMoving{RetryAfter: retryBackoff}
 		}
-		n.lookForOwner(ctx)
-		n.table.await(ctx, part, target.Epoch, min(pause, time.Until(until)))
+		n.refreshOwners(ctx)
+		n.routes.await(ctx, part, target.Epoch, min(pause, time.Until(until)))
 		switch {
 		case ctx.Err() != nil:
 			return stock.Answer{}, context.Cause(ctx)
@@ -132,15 +132,15 @@ func Arrived(ctx context.Context, at time.Time) context.Context {
 	return context.WithValue(ctx, arrivedKey{}, at)
 }
 
-func arrived(ctx context.Context, otherwise time.Time) time.Time {
+func arrivalTime(ctx context.Context, fallback time.Time) time.Time {
 	if at, ok := ctx.Value(arrivedKey{}).(time.Time); ok {
 		return at
 	}
-	return otherwise
+	return fallback
 }
 
-// here asks this node's core, for a client that has waited already.
-func (n *Node) here(ctx context.Context, part stock.PartitionID, cmd stock.Command,
+// doLocal asks this node's core, for a client that has waited already.
+func (n *Node) doLocal(ctx context.Context, part stock.PartitionID, cmd stock.Command,
 	waited time.Duration) (stock.Answer, error) {
 	reply := make(chan owner.Reply, 1)
 	m := message{in: owner.Request{ID: n.requests.Add(1), Part: part, Command: cmd, Waited: waited}, reply: reply}
@@ -152,9 +152,9 @@ func (n *Node) here(ctx context.Context, part stock.PartitionID, cmd stock.Comma
 		return stock.Answer{}, ErrStopped
 	}
 	for {
-		overtaken, changed := n.table.overtaken(part, n.cfg.NodeID)
+		overtaken, changed := n.routes.ownedByOther(part, n.cfg.NodeID)
 		if overtaken {
-			return stock.Answer{}, errOvertaken
+			return stock.Answer{}, errOwnerChanged
 		}
 		select {
 		case r := <-reply:
@@ -185,18 +185,18 @@ func problemError(p owner.Problem, after time.Duration) error {
 	}
 }
 
-// there asks another node: one hop, the other never passes it on. A call that broke off may be repeated: commands are
+// doRemote asks another node: one hop, the other never passes it on. A call that broke off may be repeated: commands are
 // found again by their key, or by the state that they ask for.
-func (n *Node) there(ctx context.Context, target Owner, part stock.PartitionID, cmd stock.Command,
+func (n *Node) doRemote(ctx context.Context, target Owner, part stock.PartitionID, cmd stock.Command,
 	waited time.Duration) (stock.Answer, error) {
 	ctx, end := context.WithCancelCause(ctx)
 	defer end(nil)
 	// Nearly all answers arrive before the watch begins, and so cost no goroutine.
-	watch := time.AfterFunc(hopPause, func() { n.table.watch(ctx, part, target.NodeID, func() { end(errOvertaken) }) })
+	watch := time.AfterFunc(retryBackoff, func() { n.routes.watch(ctx, part, target.NodeID, func() { end(errOwnerChanged) }) })
 	defer watch.Stop()
 	in, timeout := commandDoc{Part: part, Command: cmd, WaitedMs: waited.Milliseconds()}, n.cfg.QueueWait+time.Second
-	out, err := n.hops.ask(ctx, target.node(), in, timeout)
-	if errors.Is(err, errNoHop) {
+	out, err := n.peerConns.roundTrip(ctx, target.node(), in, timeout)
+	if errors.Is(err, errUpgradeUnsupported) {
 		err = n.peers.post(ctx, target.node(), "/internal/v1/commands", in, &out, timeout)
 	}
 	if err != nil {
@@ -204,7 +204,7 @@ func (n *Node) there(ctx context.Context, target Owner, part stock.PartitionID, 
 			return stock.Answer{}, context.Cause(ctx)
 		}
 		n.log.Debug("the owner could not be reached", "owner", target.NodeID, "error", err)
-		return stock.Answer{}, &ErrMoving{RetryAfter: hopPause}
+		return stock.Answer{}, &ErrMoving{RetryAfter: retryBackoff}
 	}
 	if out.Problem == owner.ProblemNotOwner {
 		n.metrics.misdirected.Inc()
@@ -234,7 +234,7 @@ func (n *Node) confirmNoHold(ctx context.Context, hold uuid.UUID, answer stock.A
 	case err != nil:
 		return stock.Answer{}, fmt.Errorf("%w: %w", ErrLedgerAway, err)
 	case row.State == stock.HoldHeld:
-		return stock.Answer{}, &ErrMoving{RetryAfter: hopPause}
+		return stock.Answer{}, &ErrMoving{RetryAfter: retryBackoff}
 	}
 	answer.Code = stock.CodeHoldExpired
 	return answer, nil
@@ -244,10 +244,10 @@ func (n *Node) confirmNoHold(ctx context.Context, hold uuid.UUID, answer stock.A
 // committed word. A hold that has ended is not found, unless its seats are sold.
 func (n *Node) Find(ctx context.Context, hold uuid.UUID) (stock.HoldView, bool, error) {
 	part := stock.CoordinatorOf(hold)
-	if view, ok := n.findHere(hold); ok {
+	if view, ok := n.findLocal(hold); ok {
 		return view, true, nil
 	}
-	if target, known := n.table.owner(part); known && target.NodeID != n.cfg.NodeID {
+	if target, known := n.routes.owner(part); known && target.NodeID != n.cfg.NodeID {
 		var out holdDoc
 		err := n.peers.call(ctx, target.node(), http.MethodGet, "/internal/v1/holds/"+hold.String(), nil,
 			&out, 500*time.Millisecond)
@@ -258,9 +258,9 @@ func (n *Node) Find(ctx context.Context, hold uuid.UUID) (stock.HoldView, bool, 
 	return n.findInLedger(ctx, hold)
 }
 
-func (n *Node) findHere(hold uuid.UUID) (view stock.HoldView, ok bool) {
+func (n *Node) findLocal(hold uuid.UUID) (view stock.HoldView, ok bool) {
 	if n.Local(stock.CoordinatorOf(hold)) {
-		n.ask(func(c *owner.Core) { view, _, ok = c.Hold(hold) })
+		n.withCore(func(c *owner.Core) { view, _, ok = c.Hold(hold) })
 	}
 	return view, ok
 }
@@ -293,6 +293,6 @@ func (n *Node) findInLedger(ctx context.Context, hold uuid.UUID) (stock.HoldView
 
 // StalePins are the pins of this node's partitions that have waited for longer than age, up to limit of them.
 func (n *Node) StalePins(age time.Duration, limit int) (pins []owner.StalePin) {
-	n.ask(func(c *owner.Core) { pins = c.StalePins(n.Now().Add(-age).UnixMilli(), limit) })
+	n.withCore(func(c *owner.Core) { pins = c.StalePins(n.Now().Add(-age).UnixMilli(), limit) })
 	return pins
 }

@@ -10,8 +10,8 @@ import (
 	"ticketrush/pass"
 )
 
-// TestAnEdgesKeyOpensWhatEdgesNeed asks each internal route with each key.
-func TestAnEdgesKeyOpensWhatEdgesNeed(t *testing.T) {
+// TestEdgeKeyAuthorizesOnlyEdgeRoutes asks each internal route with each key.
+func TestEdgeKeyAuthorizesOnlyEdgeRoutes(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 1)
 	ask := func(route, key string) (status int, says string) {

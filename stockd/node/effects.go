@@ -18,14 +18,14 @@ func (n *Node) claim(e owner.ClaimParts) {
 	claimed, err := n.store.partitions.Claim(ctx, e.Session, n.cfg.NodeID, e.Parts)
 	if err != nil {
 		n.log.Warn("claim failed", "partitions", len(e.Parts), "error", err)
-		n.give(owner.ClaimFailed{Asked: e.Parts})
+		n.post(owner.ClaimFailed{Asked: e.Parts})
 		return
 	}
 	if len(claimed) > 0 {
 		n.log.Info("partitions claimed", "claimed", len(claimed), "asked", len(e.Parts), "took",
 			time.Since(begin).Round(time.Millisecond))
 	}
-	n.give(owner.Claimed{Session: e.Session, Asked: e.Parts, Got: claimed})
+	n.post(owner.Claimed{Session: e.Session, Asked: e.Parts, Got: claimed})
 }
 
 func (n *Node) load(e owner.Load) {
@@ -39,11 +39,11 @@ func (n *Node) load(e owner.Load) {
 	loaded, err := n.store.partitions.Load(ctx, parts)
 	if err != nil {
 		n.log.Warn("load failed", "partitions", len(parts), "error", err)
-		n.give(owner.LoadFailed{Parts: e.Parts})
+		n.post(owner.LoadFailed{Parts: e.Parts})
 		return
 	}
 	read := time.Since(begin)
-	built := n.build(ctx, e.Parts, loaded)
+	built := n.buildEngines(ctx, e.Parts, loaded)
 	if len(loaded) > 0 {
 		seats, holds := 0, 0
 		for i := range loaded {
@@ -52,7 +52,7 @@ func (n *Node) load(e owner.Load) {
 		n.log.Info("stock loaded", "partitions", len(parts), "segments", len(loaded), "seats", seats, "holds", holds,
 			"read", read.Round(time.Millisecond), "took", time.Since(begin).Round(time.Millisecond))
 	}
-	n.give(owner.Loaded{Parts: built})
+	n.post(owner.Loaded{Parts: built})
 }
 
 // loadSegments loads segments that came after their partitions, or whose events are over, event by event.
@@ -68,13 +68,13 @@ func (n *Node) loadSegments(e owner.LoadSegments) {
 		loaded, err := n.store.partitions.LoadSegments(ctx, event, segments)
 		if err != nil {
 			n.log.Warn("load of new segments failed", "event", event, "error", err)
-			n.give(owner.LoadFailed{Parts: e.Parts, Added: true, No: e.No})
-			time.AfterFunc(time.Second, func() { n.giveSegments() }) // asks again
+			n.post(owner.LoadFailed{Parts: e.Parts, Added: true, No: e.No})
+			time.AfterFunc(time.Second, func() { n.postSegments() }) // asks again
 			return
 		}
 		all = append(all, loaded...)
 	}
-	n.give(owner.Loaded{Parts: n.build(ctx, e.Parts, all), Added: true, No: e.No})
+	n.post(owner.Loaded{Parts: n.buildEngines(ctx, e.Parts, all), Added: true, No: e.No})
 }
 
 func (n *Node) release(e owner.Release) {
@@ -91,7 +91,7 @@ func (n *Node) release(e owner.Release) {
 		n.log.Warn("hand-off failed", "partitions", len(e.Parts), "error", err)
 		out.Failed = true
 	}
-	n.give(out)
+	n.post(out)
 }
 
 // runLane flushes, one batch at a time, on a connection of its own.
@@ -111,15 +111,15 @@ func (n *Node) runLane(no int, jobs <-chan owner.SendFlush) {
 				lane = n.openLane(no)
 			}
 			if lane == nil {
-				n.give(owner.FlushUnknown{Lane: no, Batch: job.Batch.ID})
+				n.post(owner.FlushUnknown{Lane: no, Batch: job.Batch.ID})
 				continue
 			}
 			if in, broken := n.flush(lane, job); broken {
 				lane.Close()
 				lane = nil
-				n.give(in)
+				n.post(in)
 			} else {
-				n.give(in)
+				n.post(in)
 			}
 		}
 	}
@@ -149,7 +149,7 @@ func (n *Node) flush(lane *ledger.Lane, job owner.SendFlush) (in owner.Input, br
 		err = fmt.Errorf("%w: %w", ledger.ErrUnknown, errConnectionsReset)
 	}
 	n.metrics.flush.Observe(time.Since(begin).Seconds())
-	var refused *ledger.ConstraintError
+	var violation *ledger.ConstraintError
 	switch {
 	case err == nil:
 		ops := 0
@@ -163,7 +163,7 @@ func (n *Node) flush(lane *ledger.Lane, job owner.SendFlush) (in owner.Input, br
 		n.log.Warn("the outcome of a flush is unknown: it is sent again", "lane", job.Lane, "batch",
 			job.Batch.ID, "error", err)
 		return owner.FlushUnknown{Lane: job.Lane, Batch: job.Batch.ID}, true
-	case errors.As(err, &refused):
+	case errors.As(err, &violation):
 		return owner.FlushRefused{Lane: job.Lane, Batch: job.Batch.ID, Cause: err.Error()}, false
 	default: // the batch itself is malformed: it was not sent
 		return owner.FlushRefused{Lane: job.Lane, Batch: job.Batch.ID, Cause: err.Error()}, false
@@ -171,7 +171,7 @@ func (n *Node) flush(lane *ledger.Lane, job owner.SendFlush) (in owner.Input, br
 }
 
 func (n *Node) nudge(e owner.Nudge) {
-	if err := n.peers.post(n.ctx, n.table.member(e.Node), "/internal/v1/nudge", nudgeDoc{Parts: e.Parts}, nil,
+	if err := n.peers.post(n.ctx, n.routes.member(e.Node), "/internal/v1/nudge", nudgeDoc{Parts: e.Parts}, nil,
 		300*time.Millisecond); err != nil {
 		n.log.Debug("nudge failed: the next claim finds the partitions", "to", e.Node, "error", err)
 	}
@@ -186,7 +186,7 @@ func (n *Node) followReleases() {
 				parts = append(parts, stock.PartitionID(p))
 			}
 		}
-		n.give(owner.Nudged{Parts: parts})
+		n.post(owner.Nudged{Parts: parts})
 	})
 	if err != nil {
 		n.log.Warn("releases of partitions are not heard of at once: the claims find them", "error", err)

@@ -9,11 +9,11 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// build makes engines out of the ledger's rows, partition by partition.
-func (n *Node) build(ctx context.Context, parts []owner.PartEpoch, stored []owner.StoredSegment) []owner.LoadedPart {
+// buildEngines makes engines out of the ledger's rows, partition by partition.
+func (n *Node) buildEngines(ctx context.Context, parts []owner.PartEpoch, stored []owner.StoredSegment) []owner.LoadedPart {
 	now := n.Now().UnixMilli()
 	return owner.Engines(parts, stored, func(s *owner.StoredSegment) (*stock.Segment, error) {
-		return n.engine(ctx, s)
+		return n.newEngine(ctx, s)
 	}, func(s *owner.StoredSegment) []stock.HoldRow {
 		event, known := n.eventByNumber(ctx, s.Event)
 		holds := make([]stock.HoldRow, 0, len(s.Holds))
@@ -28,8 +28,8 @@ func (n *Node) build(ctx context.Context, parts []owner.PartEpoch, stored []owne
 	})
 }
 
-// engine makes an empty segment with the layout of its event's chart.
-func (n *Node) engine(ctx context.Context, s *owner.StoredSegment) (*stock.Segment, error) {
+// newEngine makes an empty segment with the layout of its event's chart.
+func (n *Node) newEngine(ctx context.Context, s *owner.StoredSegment) (*stock.Segment, error) {
 	if s.Area {
 		return stock.NewShare(s.Event, s.Segment, s.Home, s.Capacity), nil
 	}

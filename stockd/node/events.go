@@ -32,7 +32,7 @@ func (n *Node) CreateEvent(ctx context.Context, in NewEvent) (*Event, error) {
 	if err != nil {
 		return nil, err
 	}
-	return n.published(ctx, id)
+	return n.publishEvent(ctx, id)
 }
 
 // UpdateEvent stores a modified copy of an event and notifies all nodes. It returns ledger.ErrStale if the stored
@@ -41,7 +41,7 @@ func (n *Node) UpdateEvent(ctx context.Context, e *Event, change ledger.EventCha
 	if err := n.catalog.UpdateEvent(ctx, e, change); err != nil {
 		return nil, err
 	}
-	return n.published(ctx, e.Number)
+	return n.publishEvent(ctx, e.Number)
 }
 
 // CurrentEvent returns an event as the ledger has it now; Catalog may be a moment behind.
@@ -64,7 +64,7 @@ func (n *Node) CancelEvent(ctx context.Context, id stock.EventID, reason,
 	if err != nil {
 		return nil, false, fmt.Errorf("cancel event %d: %w", id, err)
 	}
-	e, err = n.published(ctx, id)
+	e, err = n.publishEvent(ctx, id)
 	return e, again, err
 }
 
@@ -78,7 +78,7 @@ func (n *Node) PostponeEvent(ctx context.Context, id stock.EventID, to EventTime
 	if err != nil {
 		return nil, false, fmt.Errorf("postpone event %d: %w", id, err)
 	}
-	e, err = n.published(ctx, id)
+	e, err = n.publishEvent(ctx, id)
 	return e, again, err
 }
 

@@ -60,7 +60,7 @@ func (e *evidence) requestReport() {
 	defer e.mu.Unlock()
 	e.reportDue = true
 	e.version++
-	poke(e.wake)
+	wakeUp(e.wake)
 }
 
 func (e *evidence) discard() {
@@ -104,9 +104,9 @@ func (n *Node) runEvidence() {
 			return
 		case <-n.evidence.wake:
 		}
-		if err := n.reportEvidence(); err != nil && pause(n.ctx, evidenceRetry) {
+		if err := n.reportEvidence(); err != nil && sleep(n.ctx, evidenceRetry) {
 			n.log.Warn("the evidence of lost sales could not be stored; retrying", "error", err)
-			poke(n.evidence.wake)
+			wakeUp(n.evidence.wake)
 		}
 	}
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // TestAFailedStartIsAnError: what asks the ledger by the node meanwhile, as its waiting rooms do, gets one too.
-func TestAFailedStartIsAnError(t *testing.T) {
+func TestFailedStartClosesLedger(t *testing.T) {
 	t.Parallel()
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -99,7 +99,7 @@ func forward(t *testing.T, target *atomic.Pointer[pgtest.Server]) string {
 // wantHalted fails unless the first result of a hold, other than "retry", is the halt.
 func (g *gang) wantHalted(m *member, hold stock.Command) {
 	g.t.Helper()
-	if a, err := g.ask(m, hold); !errors.Is(err, ledger.ErrHalted) {
+	if a, err := g.doWithRetry(m, hold); !errors.Is(err, ledger.ErrHalted) {
 		g.t.Fatalf("%s: a hold returned code %d and error %v, want the halt", m.ID(), a.Code, err)
 	}
 }
@@ -135,7 +135,7 @@ func wantEvidence(t *testing.T, server *pgtest.Server, nodes int, holds ...*stoc
 // sellSome holds and sells two seats or units of a segment.
 func (g *gang) sellSome(e *Event, segment stock.SegmentNo) *stock.HoldView {
 	g.t.Helper()
-	hold := g.must(g.alive()[0], newHold(e, segment, 2)).Hold
+	hold := g.mustDo(g.alive()[0], newHold(e, segment, 2)).Hold
 	g.sell(hold)
 	return hold
 }
@@ -172,10 +172,10 @@ func TestLostCommitsHaltSales(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			dsn, beginLoss, lose := setUp(t)
-			g := newCalmGang(t, dsn, 2)
+			g := newStableGang(t, dsn, 2)
 			e := g.putOnSale("lost", 3, 2, 10)
 			g.sellSome(e, 1)
-			survivingHold := g.must(g.nodes[0], newHold(e, 2, 2)).Hold
+			survivingHold := g.mustDo(g.nodes[0], newHold(e, 2, 2)).Hold
 			beginLoss()
 			g.sell(survivingHold)
 			lostSeats, lostUnits := g.sellSome(e, 1), g.sellSome(e, areaOf(e))
@@ -198,7 +198,7 @@ func TestSecondPrimaryHaltsSalesOnBoth(t *testing.T) {
 	p := newPair(t)
 	var target atomic.Pointer[pgtest.Server]
 	target.Store(p.primary)
-	g := newCalmGang(t, pgtest.DSN("postgres", forward(t, &target)), 1)
+	g := newStableGang(t, pgtest.DSN("postgres", forward(t, &target)), 1)
 	e := g.putOnSale("split", 1, 2, 10)
 	p.lag()
 	lost := g.sellSome(e, 1)
@@ -219,7 +219,7 @@ func TestSecondPrimaryHaltsSalesOnBoth(t *testing.T) {
 func TestFailoverWithoutLossKeepsSelling(t *testing.T) {
 	t.Parallel()
 	p := newPair(t)
-	g := newCalmGang(t, p.dsn(), 2)
+	g := newStableGang(t, p.dsn(), 2)
 	e := g.putOnSale("promoted", 1, 2, 10)
 	n := g.nodes[0]
 	g.sellSome(e, 1)
@@ -230,7 +230,7 @@ func TestFailoverWithoutLossKeepsSelling(t *testing.T) {
 			if _, ok := n.Catalog().ByNumber(e.Number); !ok {
 				vanished.Store(true)
 			}
-			pause(t.Context(), 100*time.Microsecond)
+			sleep(t.Context(), 100*time.Microsecond)
 		}
 	}()
 	p.switchOver()
@@ -249,13 +249,13 @@ func TestStateFileDetectsLossWhileAllNodesWereStopped(t *testing.T) {
 	t.Parallel()
 	server := newPrimary(t)
 	path := filepath.Join(t.TempDir(), "state.json")
-	g := begin(&gang{t: t, dsn: server.DSN("postgres"), configure: func(c *Config) { c.StateFile = path }}, 1)
+	g := startGang(&gang{t: t, dsn: server.DSN("postgres"), configure: func(c *Config) { c.StateFile = path }}, 1)
 	e := g.putOnSale("stopped", 1, 2, 10)
 	g.nodes[0].stop(t)
 	snapshot, err := server.Snapshot(t.Context())
 	noError(t, err, server.Restore(t.Context(), snapshot)) // loses nothing
 	m := g.start("n0", g.seeds[0])
-	g.must(m, newHold(e, 1, 2))
+	g.mustDo(m, newHold(e, 1, 2))
 	m.stop(t)
 	noError(t, server.Restore(t.Context(), snapshot))
 	g.wantHalted(g.start("n0", g.seeds[0]), newHold(e, 1, 2))
@@ -267,7 +267,7 @@ func TestSilentWitnessHaltsOnlyWithAsynchronousReplication(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			p := newPair(t)
-			g := begin(&gang{t: t, dsn: p.dsn(), configure: func(c *Config) { c.AsynchronousLedger = asynchronous }}, 1)
+			g := startGang(&gang{t: t, dsn: p.dsn(), configure: func(c *Config) { c.AsynchronousLedger = asynchronous }}, 1)
 			e := g.putOnSale("silent", 1, 2, 10)
 			g.nodes[0].kill()
 			p.switchOver()
@@ -276,7 +276,7 @@ func TestSilentWitnessHaltsOnlyWithAsynchronousReplication(t *testing.T) {
 				g.wantHalted(m, newHold(e, 1, 2))
 				return
 			}
-			g.must(m, newHold(e, 1, 2))
+			g.mustDo(m, newHold(e, 1, 2))
 			if alarms := m.Status().Alarms; len(alarms) != 1 || alarms[0].Kind != "silent-witness" {
 				t.Errorf("the alarms are %+v, want one about the silent witness", alarms)
 			}
@@ -289,18 +289,18 @@ func TestOldCrashIsNoWitnessAfterACleanStop(t *testing.T) {
 	p := newPair(t)
 	noError(t, p.primary.Exec(t.Context(), "postgres", `INSERT INTO ledger.sess(node, api_addr, internal_addr, run,
 		allots, expires_at) VALUES ('n0', '', '', gen_random_uuid(), true, now() - interval '1 day')`))
-	g := begin(&gang{t: t, dsn: p.dsn(), configure: func(c *Config) { c.AsynchronousLedger = true }}, 1)
+	g := startGang(&gang{t: t, dsn: p.dsn(), configure: func(c *Config) { c.AsynchronousLedger = true }}, 1)
 	e := g.putOnSale("switched", 1, 2, 10)
 	g.nodes[0].stop(t)
 	p.switchOver()
-	g.must(g.start("n0", g.seeds[0]), newHold(e, 1, 2))
+	g.mustDo(g.start("n0", g.seeds[0]), newHold(e, 1, 2))
 }
 
 // A node that was unreachable during the recovery is the only one that knows of its sales.
 func TestEvidenceAfterRecoveryHaltsSalesAgain(t *testing.T) {
 	t.Parallel()
 	p := newPair(t)
-	g := newCalmGang(t, p.dsn(), 1)
+	g := newStableGang(t, p.dsn(), 1)
 	e := g.putOnSale("late", 1, 2, 10)
 	p.lag()
 	lost := g.sellSome(e, 1)
@@ -314,7 +314,7 @@ func TestEvidenceAfterRecoveryHaltsSalesAgain(t *testing.T) {
 func TestEvidenceSurvivesATakeoverBeforeTheFailoverIsNoticed(t *testing.T) {
 	t.Parallel()
 	p := newPair(t)
-	g := newCalmGang(t, p.dsn(), 1)
+	g := newStableGang(t, p.dsn(), 1)
 	e := g.putOnSale("overtaken", 1, 2, 10)
 	p.lag()
 	lost, n, part := g.sellSome(e, 1), g.nodes[0], stock.PartitionOf(e.Number, 1)

@@ -36,13 +36,13 @@ func ownServer(t *testing.T) (*pgdev.Server, string) {
 
 // crowd holds and releases through all nodes, and keeps what was promised.
 type crowd struct {
-	g        *gang
-	e        *Event
-	promised sync.Map // hold id → segment, of holds that were acknowledged and not released since
-	done     atomic.Int64
-	away     atomic.Int64
-	fans     sync.WaitGroup
-	stop     chan struct{}
+	g            *gang
+	e            *Event
+	acknowledged sync.Map // hold id → segment, of holds that were acknowledged and not released since
+	done         atomic.Int64
+	away         atomic.Int64
+	fans         sync.WaitGroup
+	stop         chan struct{}
 }
 
 func (c *crowd) run(fans int) {
@@ -61,19 +61,19 @@ func (c *crowd) fan(i int) {
 		}
 		m := c.g.nodes[(i+turn)%len(c.g.nodes)]
 		cmd := newHold(c.e, stock.SegmentNo(1+(i*7+turn)%(len(c.e.Segments)-1)), 1)
-		if !c.insist(m, cmd) {
+		if !c.retry(m, cmd) {
 			continue
 		}
-		c.promised.Store(cmd.Hold, cmd.Segment)
+		c.acknowledged.Store(cmd.Hold, cmd.Segment)
 		if turn%3 != 0 {
-			c.promised.Delete(cmd.Hold) // from here on its fate is open until the release is answered
-			c.insist(m, releaseOf(cmd))
+			c.acknowledged.Delete(cmd.Hold) // from here on its fate is open until the release is answered
+			c.retry(m, releaseOf(cmd))
 		}
 	}
 }
 
-// insist sends a command again, under its key, until it is answered. It says whether the answer was yes.
-func (c *crowd) insist(m *member, cmd stock.Command) bool {
+// retry sends a command again, under its key, until it is answered. It says whether the answer was yes.
+func (c *crowd) retry(m *member, cmd stock.Command) bool {
 	for {
 		a, err := m.Do(context.Background(), cmd)
 		var moving *ErrMoving
@@ -102,12 +102,12 @@ func (c *crowd) end() {
 	c.fans.Wait()
 }
 
-// kept checks that each promise is still there, once.
-func (c *crowd) kept(m *member) {
+// wantHoldsKept checks that each promise is still there, once.
+func (c *crowd) wantHoldsKept(m *member) {
 	c.g.t.Helper()
 	seats := map[stock.SeatID]uuid.UUID{}
 	n := 0
-	c.promised.Range(func(hold, _ any) bool {
+	c.acknowledged.Range(func(hold, _ any) bool {
 		id := hold.(uuid.UUID)
 		view, ok, err := m.Find(context.Background(), id)
 		if err != nil || !ok || view.State != stock.Held {
@@ -132,7 +132,7 @@ func (c *crowd) progress(t *testing.T, what string) {
 	until(t, what, func() bool { return c.done.Load() > before+300 })
 }
 
-func TestPostgresRestartsInTheMiddle(t *testing.T) {
+func TestHoldsSurvivePostgresRestart(t *testing.T) {
 	t.Parallel()
 	server, dsn := ownServer(t)
 	g := newGang(t, dsn, 3)
@@ -155,11 +155,11 @@ func TestPostgresRestartsInTheMiddle(t *testing.T) {
 	c.progress(t, "work after the outage")
 	c.end()
 	g.settle(3)
-	c.kept(g.nodes[1])
+	c.wantHoldsKept(g.nodes[1])
 	g.reconcile()
 }
 
-func TestNodesComeAndGoInTheMiddle(t *testing.T) {
+func TestHoldsSurviveMembershipChanges(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 3)
 	c := &crowd{g: g, e: g.putOnSale("come-and-go", 10, 10, 20)}
@@ -171,6 +171,6 @@ func TestNodesComeAndGoInTheMiddle(t *testing.T) {
 	c.progress(t, "work after a kill")
 	c.end()
 	g.settle(1)
-	c.kept(g.nodes[0])
+	c.wantHoldsKept(g.nodes[0])
 	g.reconcile()
 }

@@ -69,11 +69,11 @@ func (n *Node) observeLedger(s *ledger.Snapshot, server pgconn.Server) {
 	}
 	if cause := last.reloadCause(next); cause != "" {
 		if last.id == next.id {
-			n.ask(n.captureEvidence)
+			n.withCore(n.captureEvidence)
 		}
 		n.catalog.Invalidate()
-		poke(n.catalogWake)
-		n.give(owner.Reset{Cause: cause})
+		wakeUp(n.catalogWake)
+		n.post(owner.Reset{Cause: cause})
 	}
 	// The halt ends only after the catalog is marked stale, because recovery pauses events.
 	if !s.Halted && n.loss.halt.Swap(nil) != nil {

@@ -32,7 +32,7 @@ func (n *Node) InternalHandler() http.Handler {
 			mux.Handle(n.tenant.Path()+"/", n.tenant)
 		}
 	}
-	all.HandleFunc("GET /internal/v1/commands", n.serveHop)
+	all.HandleFunc("GET /internal/v1/commands", n.serveCommandStream)
 	all.HandleFunc("POST /internal/v1/commands", n.serveCommand)
 	all.HandleFunc("GET /internal/v1/holds/{id}", n.serveHold)
 	all.HandleFunc("POST /internal/v1/nudge", n.serveNudge)
@@ -42,7 +42,7 @@ func (n *Node) InternalHandler() http.Handler {
 	all.HandleFunc("POST /internal/v1/announce", n.serveAnnounce)
 	all.HandleFunc("POST /internal/v1/counts", n.serveCounts)
 	all.HandleFunc("POST /internal/v1/catalog", n.serveCatalog)
-	all.HandleFunc("GET /internal/v1/boards/{event}", n.serveBoard)
+	all.HandleFunc("GET /internal/v1/boards/{event}", n.serveAvailability)
 	all.HandleFunc("POST /internal/v1/returns/{event}", n.serveReturns)
 	all.HandleFunc("GET /internal/v1/status", func(w http.ResponseWriter, _ *http.Request) { writeJSON(w, n.Status()) })
 	internalKey, edgeKey := []byte(n.cfg.InternalKey), []byte(pass.EdgeKey(n.cfg.InternalKey))
@@ -84,23 +84,23 @@ func readJSON(w http.ResponseWriter, r *http.Request, into any) bool {
 	return true
 }
 
-// wait reads ?wait_ms=, at most most.
-func wait(r *http.Request, most time.Duration) time.Duration {
+// waitParam reads ?wait_ms=, at most most.
+func waitParam(r *http.Request, limit time.Duration) time.Duration {
 	ms, _ := strconv.Atoi(r.URL.Query().Get("wait_ms"))
-	return min(max(time.Duration(ms)*time.Millisecond, 0), most)
+	return min(max(time.Duration(ms)*time.Millisecond, 0), limit)
 }
 
-// poll is the context of a long poll: it ends with its client, or when the node has handed off.
-func (n *Node) poll(r *http.Request) (context.Context, context.CancelFunc) {
+// longPollContext is the context of a long poll: it ends with its client, or when the node has handed off.
+func (n *Node) longPollContext(r *http.Request) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(r.Context())
 	stop := context.AfterFunc(n.polling, cancel)
 	return ctx, func() { stop(); cancel() }
 }
 
 func (n *Node) serveRoutes(w http.ResponseWriter, r *http.Request) {
-	ctx, cancel := n.poll(r)
+	ctx, cancel := n.longPollContext(r)
 	defer cancel()
-	writeJSON(w, n.table.since(ctx, r.URL.Query().Get("since"), wait(r, 20*time.Second)))
+	writeJSON(w, n.routes.poll(ctx, r.URL.Query().Get("since"), waitParam(r, 20*time.Second)))
 }
 
 // serveCommand takes a single command: nodes of the first version send each in a request.
@@ -109,7 +109,7 @@ func (n *Node) serveCommand(w http.ResponseWriter, r *http.Request) {
 	if !readJSON(w, r, &in) {
 		return
 	}
-	out, err := n.command(r.Context(), in)
+	out, err := n.doForwarded(r.Context(), in)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		return
@@ -117,18 +117,18 @@ func (n *Node) serveCommand(w http.ResponseWriter, r *http.Request) {
 	writeJSON(w, out)
 }
 
-// command runs a command that another node has forwarded. It is never forwarded again. An error means that this node
+// doForwarded runs a command that another node has forwarded. It is never forwarded again. An error means that this node
 // has stopped or the other has gone.
-func (n *Node) command(ctx context.Context, in commandDoc) (out commandAnswer, err error) {
+func (n *Node) doForwarded(ctx context.Context, in commandDoc) (out commandAnswer, err error) {
 	if in.Part >= stock.Partitions || partOf(&in.Command) != in.Part {
 		return out, fmt.Errorf("the command is not for partition %d", in.Part)
 	}
-	out.Answer, err = n.here(ctx, in.Part, in.Command, max(0, time.Duration(in.WaitedMs)*time.Millisecond))
+	out.Answer, err = n.doLocal(ctx, in.Part, in.Command, max(0, time.Duration(in.WaitedMs)*time.Millisecond))
 	var moving *ErrMoving
 	switch {
 	case err == nil:
 	case errors.Is(err, errNotOwner):
-		out.Problem, out.RetryMs = owner.ProblemNotOwner, hopPause.Milliseconds()
+		out.Problem, out.RetryMs = owner.ProblemNotOwner, retryBackoff.Milliseconds()
 		n.metrics.misdirected.Inc()
 	case errors.As(err, &moving):
 		out.Problem, out.RetryMs = owner.ProblemMoving, moving.RetryAfter.Milliseconds()
@@ -150,14 +150,14 @@ func (n *Node) serveHold(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "not an id", http.StatusBadRequest)
 		return
 	}
-	view, ok := n.findHere(id)
+	view, ok := n.findLocal(id)
 	writeJSON(w, holdDoc{Found: ok, Hold: view})
 }
 
 func (n *Node) serveNudge(w http.ResponseWriter, r *http.Request) {
 	var in nudgeDoc
 	if readJSON(w, r, &in) {
-		n.give(owner.Nudged{Parts: in.Parts})
+		n.post(owner.Nudged{Parts: in.Parts})
 	}
 }
 
@@ -171,7 +171,7 @@ func (n *Node) serveGoodbye(w http.ResponseWriter, r *http.Request) {
 func (n *Node) serveAnnounce(w http.ResponseWriter, r *http.Request) {
 	var in announceDoc
 	if readJSON(w, r, &in) && in.Node.ID != "" {
-		n.hear(in.Node, in.Parts)
+		n.updateRoutes(in.Node, in.Parts)
 	}
 }
 
@@ -189,14 +189,14 @@ func (n *Node) serveCatalog(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func (n *Node) serveBoard(w http.ResponseWriter, r *http.Request) {
+func (n *Node) serveAvailability(w http.ResponseWriter, r *http.Request) {
 	event, err := strconv.ParseInt(r.PathValue("event"), 10, 32)
 	if err != nil {
 		http.Error(w, "not an event", http.StatusBadRequest)
 		return
 	}
-	b, query := n.boards.get(stock.EventID(event)), r.URL.Query()
-	ctx, cancel := n.poll(r)
+	b, query := n.availability.get(stock.EventID(event)), r.URL.Query()
+	ctx, cancel := n.longPollContext(r)
 	defer cancel()
-	writeJSON(w, b.document(ctx, query.Get("since"), query.Get("asked"), wait(r, 10*time.Second)))
+	writeJSON(w, b.poll(ctx, query.Get("since"), query.Get("asked"), waitParam(r, 10*time.Second)))
 }

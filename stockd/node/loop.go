@@ -11,22 +11,22 @@ import (
 type message struct {
 	in    owner.Input
 	reply chan<- owner.Reply
-	ask   func(*owner.Core)
+	call  func(*owner.Core)
 }
 
-// give hands an input to the loop.
-func (n *Node) give(in owner.Input) {
+// post hands an input to the loop.
+func (n *Node) post(in owner.Input) {
 	select {
 	case n.inbox <- message{in: in}:
 	case <-n.ctx.Done():
 	}
 }
 
-// ask runs a question in the loop. It says false when the node has stopped.
-func (n *Node) ask(question func(*owner.Core)) bool {
+// withCore runs a question in the loop. It says false when the node has stopped.
+func (n *Node) withCore(f func(*owner.Core)) bool {
 	done := make(chan struct{})
 	select {
-	case n.inbox <- message{ask: func(c *owner.Core) { question(c); close(done) }}:
+	case n.inbox <- message{call: func(c *owner.Core) { f(c); close(done) }}:
 	case <-n.ctx.Done():
 		return false
 	}
@@ -70,8 +70,8 @@ func (n *Node) loop() {
 }
 
 func (n *Node) handle(m message, mono time.Duration, waiters map[uint64]chan<- owner.Reply) {
-	if m.ask != nil {
-		m.ask(n.core)
+	if m.call != nil {
+		m.call(n.core)
 		return
 	}
 	if r, ok := m.in.(owner.Request); ok {
@@ -91,7 +91,7 @@ func (n *Node) step(in owner.Input, mono time.Duration, waiters map[uint64]chan<
 		n.execute(effect)
 	}
 	n.metrics.waiting.Set(float64(len(waiters)))
-	n.promise.Store(int64(n.core.PromiseUntil()))
+	n.promiseUntil.Store(int64(n.core.PromiseUntil()))
 }
 
 // execute starts what an effect asks for; it does not wait.
@@ -106,15 +106,15 @@ func (n *Node) execute(effect owner.Effect) {
 			n.log.Error("the session's queue is full: the ledger does not answer")
 		}
 	case owner.ClaimParts:
-		n.later(func() { n.claim(e) })
+		n.goWithPermit(func() { n.claim(e) })
 	case owner.Load:
-		n.later(func() { n.load(e) })
+		n.goWithPermit(func() { n.load(e) })
 	case owner.LoadSegments:
-		n.later(func() { n.loadSegments(e) })
+		n.goWithPermit(func() { n.loadSegments(e) })
 	case owner.Release:
-		n.later(func() { n.release(e) })
+		n.goWithPermit(func() { n.release(e) })
 	case owner.Serving:
-		n.serving(e)
+		n.setServing(e)
 	case owner.Nudge:
 		n.tasks.Go(func() { n.nudge(e) })
 	case owner.FollowLegs:
@@ -130,8 +130,8 @@ func (n *Node) execute(effect owner.Effect) {
 	}
 }
 
-// later runs work on the ledger with a permit.
-func (n *Node) later(work func()) {
+// goWithPermit runs work on the ledger with a permit.
+func (n *Node) goWithPermit(work func()) {
 	n.tasks.Go(func() {
 		select {
 		case n.claims <- struct{}{}:
@@ -142,8 +142,8 @@ func (n *Node) later(work func()) {
 	})
 }
 
-// serving notes which partitions are served here, for everybody who asks without the loop.
-func (n *Node) serving(e owner.Serving) {
+// setServing notes which partitions are served here, for everybody who asks without the loop.
+func (n *Node) setServing(e owner.Serving) {
 	for _, pe := range e.Parts {
 		if e.On {
 			n.local[pe.Part].Store(pe.Epoch)
@@ -160,7 +160,7 @@ func (n *Node) serving(e owner.Serving) {
 		}
 	}
 	if e.On {
-		n.table.own(n.self, e.Parts)
+		n.routes.setOwner(n.self, e.Parts)
 		n.announce.add(e.Parts)
 	}
 }

@@ -11,21 +11,21 @@ import (
 // followMembers tells the core and the routes who is alive.
 func (n *Node) followMembers() {
 	for {
-		n.look()
+		n.updateMembers()
 		select {
 		case <-n.gossip.Changed():
 			n.log.Info("the members have changed", "members", len(n.gossip.Members()))
-		case <-n.healed:
+		case <-n.trustChanged:
 		case <-n.ctx.Done():
 			return
 		}
 	}
 }
 
-// look takes over who is alive. Who lives and cannot reach the ledger says so, and is counted out: its stock should go
+// updateMembers takes over who is alive. Who lives and cannot reach the ledger says so, and is counted out: its stock should go
 // to somebody who can sell it, as soon as its session is over. When nobody can reach it nobody is counted out, so that
 // afterwards each has its own back at once.
-func (n *Node) look() {
+func (n *Node) updateMembers() {
 	var ids []string
 	var alive []client.Node
 	trusting := n.trusting.Load()
@@ -40,21 +40,21 @@ func (n *Node) look() {
 		ids = append(ids, m.ID)
 		alive = append(alive, m.Node)
 	}
-	n.table.setMembers(alive)
-	n.give(owner.View{Members: ids})
+	n.routes.setMembers(alive)
+	n.post(owner.View{Members: ids})
 	n.announceAll()
 }
 
-// goodbyeWait bounds how long the others are waited for that do not answer: the gossip tells them, too.
-const goodbyeWait = 100 * time.Millisecond
+// leaveTimeout bounds how long the others are waited for that do not answer: the gossip tells them, too.
+const leaveTimeout = 100 * time.Millisecond
 
-// sayGoodbye tells the others that this node leaves, so that they are ready for its stock when it is released.
-func (n *Node) sayGoodbye() {
+// announceLeave tells the others that this node leaves, so that they are ready for its stock when it is released.
+func (n *Node) announceLeave() {
 	var all sync.WaitGroup
-	for _, other := range n.table.others() {
+	for _, other := range n.routes.others() {
 		all.Go(func() {
 			if err := n.peers.post(n.ctx, other, "/internal/v1/goodbye",
-				goodbyeDoc{Node: n.self.ID, Started: n.gossip.Started()}, nil, goodbyeWait); err != nil {
+				goodbyeDoc{Node: n.self.ID, Started: n.gossip.Started()}, nil, leaveTimeout); err != nil {
 				n.log.Debug("the goodbye was not heard", "by", other.ID, "error", err)
 			}
 		})
@@ -83,7 +83,7 @@ func (n *Node) followHealth() {
 		case <-tick.C:
 		}
 		promising := false
-		if !n.ask(func(c *owner.Core) { promising = c.Promising() }) {
+		if !n.withCore(func(c *owner.Core) { promising = c.Promising() }) {
 			return
 		}
 		switch {
@@ -93,7 +93,7 @@ func (n *Node) followHealth() {
 			since, ever = time.Now(), true
 		}
 		if trusting := promising && time.Since(since) >= trustAfter; trusting != n.trusting.Swap(trusting) {
-			poke(n.healed)
+			wakeUp(n.trustChanged)
 		}
 		if now := ever && !promising; now != away && !n.stopping.Load() {
 			away = now

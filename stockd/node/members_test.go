@@ -12,11 +12,11 @@ import (
 
 // Who lives and cannot reach the ledger says so and is counted out, so that its stock goes to somebody who can sell it;
 // it comes back when it can.
-func TestMemberThatIsAwayIsCountedOut(t *testing.T) {
+func TestMemberWithoutLedgerIsExcluded(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 3)
 	sees := func(m *member, members int) func() bool {
-		return func() bool { return len(m.Status().Members) == members && len(m.table.ids()) == members }
+		return func() bool { return len(m.Status().Members) == members && len(m.routes.ids()) == members }
 	}
 	until(t, "trust in the ledger", func() bool { return g.nodes[0].trusting.Load() && g.nodes[1].trusting.Load() })
 	if err := g.nodes[2].gossip.SetAway(true); err != nil {
@@ -28,8 +28,8 @@ func TestMemberThatIsAwayIsCountedOut(t *testing.T) {
 	}
 	// When nobody has the ledger nobody is counted out: afterwards each has its own back at once.
 	g.nodes[0].trusting.Store(false)
-	g.nodes[0].look()
-	if ids := g.nodes[0].table.ids(); len(ids) != 3 {
+	g.nodes[0].updateMembers()
+	if ids := g.nodes[0].routes.ids(); len(ids) != 3 {
 		t.Errorf("without the ledger it sees %v", ids)
 	}
 	if err := g.nodes[2].gossip.SetAway(false); err != nil {
@@ -39,7 +39,7 @@ func TestMemberThatIsAwayIsCountedOut(t *testing.T) {
 }
 
 // After its hand-off a node owns nothing and still sends on who comes to it, and reads the ledger, until it stops.
-func TestNodeAnswersAfterItsHandOff(t *testing.T) {
+func TestNodeForwardsAfterHandOff(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 2)
 	e := g.putOnSale("hand-off", 4, 4, 10)
@@ -47,7 +47,7 @@ func TestNodeAnswersAfterItsHandOff(t *testing.T) {
 	var holds []stock.Command
 	for segment := range 4 {
 		cmd := newHold(e, stock.SegmentNo(segment+1), 1)
-		g.must(leaving, cmd)
+		g.mustDo(leaving, cmd)
 		holds = append(holds, cmd)
 	}
 	doc := make(chan client.RoutesDocument)
@@ -55,11 +55,11 @@ func TestNodeAnswersAfterItsHandOff(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 		defer context.AfterFunc(leaving.polling, cancel)()
-		version := leaving.table.since(ctx, "", 0).Version
+		version := leaving.routes.poll(ctx, "", 0).Version
 		for leaving.polling.Err() == nil {
-			version = leaving.table.since(ctx, version, time.Minute).Version
+			version = leaving.routes.poll(ctx, version, time.Minute).Version
 		}
-		doc <- leaving.table.since(ctx, version, 0)
+		doc <- leaving.routes.poll(ctx, version, 0)
 	}()
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
@@ -77,30 +77,30 @@ func TestNodeAnswersAfterItsHandOff(t *testing.T) {
 		if view, ok, err := leaving.Find(t.Context(), cmd.Hold); err != nil || !ok || view.State != stock.Held {
 			t.Errorf("the hold is %+v %v %v", view, ok, err)
 		}
-		g.must(leaving, releaseOf(cmd))
+		g.mustDo(leaving, releaseOf(cmd))
 	}
 	leaving.stop(t)
 	g.reconcile()
 }
 
 // A node that has just left still hears who owns what: while it hands over, who comes to it is sent on.
-func TestNewsReachesThoseWhoLeave(t *testing.T) {
+func TestLeavingNodeReceivesAnnouncements(t *testing.T) {
 	t.Parallel()
 	node := func(id string) client.Node { return client.Node{ID: id, API: id + ":1", Internal: id + ":2"} }
-	table := newTable(node("a"))
+	table := newRouteTable(node("a"))
 	table.setMembers([]client.Node{node("a"), node("b"), node("c")})
-	if got := table.audience(time.Now()); len(got) != 2 {
+	if got := table.recipients(time.Now()); len(got) != 2 {
 		t.Errorf("audience %v", got)
 	}
 	table.setMembers([]client.Node{node("a"), node("c")})
-	if got := table.audience(time.Now()); len(got) != 2 || got[1] != node("b") {
+	if got := table.recipients(time.Now()); len(got) != 2 || got[1] != node("b") {
 		t.Errorf("after b has left: %v", got)
 	}
-	if got := table.audience(time.Now().Add(2 * farewell)); len(got) != 1 || got[0] != node("c") {
+	if got := table.recipients(time.Now().Add(2 * leaverGrace)); len(got) != 1 || got[0] != node("c") {
 		t.Errorf("long after b has left: %v", got)
 	}
 	table.setMembers([]client.Node{node("a"), node("b"), node("c")})
-	if got := table.audience(time.Now()); len(got) != 2 {
+	if got := table.recipients(time.Now()); len(got) != 2 {
 		t.Errorf("after b has come back: %v", got)
 	}
 }
@@ -110,17 +110,17 @@ func TestNewsReachesThoseWhoLeave(t *testing.T) {
 func TestWaitEndsWhenAnotherNodeOwns(t *testing.T) {
 	t.Parallel()
 	node := func(id string) client.Node { return client.Node{ID: id, API: id + ":1", Internal: id + ":2"} }
-	table := newTable(node("a"))
+	table := newRouteTable(node("a"))
 	overtaken := make(chan struct{})
 	go table.watch(t.Context(), 7, "a", func() { close(overtaken) })
 	for epoch, id := range map[int64]string{1: "a", 2: "a"} {
-		table.own(node(id), []owner.PartEpoch{{Part: 7, Epoch: epoch}})
+		table.setOwner(node(id), []owner.PartEpoch{{Part: 7, Epoch: epoch}})
 	}
 	select {
 	case <-overtaken:
 		t.Error("its own claim ends the wait")
 	case <-time.After(50 * time.Millisecond):
 	}
-	table.own(node("b"), []owner.PartEpoch{{Part: 7, Epoch: 3}})
+	table.setOwner(node("b"), []owner.PartEpoch{{Part: 7, Epoch: 3}})
 	<-overtaken
 }

@@ -19,7 +19,7 @@ type metrics struct {
 	granted, gathered     prometheus.Counter
 }
 
-var fast = []float64{.0002, .0005, .001, .002, .003, .005, .0075, .01, .015, .025, .05, .1, .25, .5, 1, 2.5}
+var latencyBuckets = []float64{.0002, .0005, .001, .002, .003, .005, .0075, .01, .015, .025, .05, .1, .25, .5, 1, 2.5}
 
 func newMetrics(reg prometheus.Registerer, n *Node) *metrics {
 	auto := promauto.With(reg)
@@ -35,7 +35,7 @@ func newMetrics(reg prometheus.Registerer, n *Node) *metrics {
 	}
 	auto.NewGaugeFunc(prometheus.GaugeOpts{Namespace: "stockd", Name: "members",
 		Help: "Living nodes, as this one sees them."},
-		func() float64 { return float64(len(n.table.ids())) })
+		func() float64 { return float64(len(n.routes.ids())) })
 	auto.NewGaugeFunc(prometheus.GaugeOpts{Namespace: "stockd", Name: "ledger_halted",
 		Help: "1 while sales are halted because the ledger has lost commits; run stockd restored --lost."},
 		func() float64 {
@@ -45,13 +45,13 @@ func newMetrics(reg prometheus.Registerer, n *Node) *metrics {
 			return 0
 		})
 	return &metrics{
-		flush: histogram("flush_seconds", "Time of one flush, as the lane sees it.", fast),
+		flush: histogram("flush_seconds", "Time of one flush, as the lane sees it.", latencyBuckets),
 		batch: histogram("flush_operations", "Operations of a flush.", []float64{1, 2, 4, 8, 16, 32, 64, 128}),
 		renewal: histogram("session_renewal_seconds",
-			"Time of a renewal of the session; near the session's life the node stops promising.", fast),
+			"Time of a renewal of the session; near the session's life the node stops promising.", latencyBuckets),
 		do: auto.NewHistogramVec(prometheus.HistogramOpts{
 			Namespace: "stockd", Name: "command_seconds", Help: "Time of a command with forwarding and commit, by how it ended.",
-			Buckets: fast,
+			Buckets: latencyBuckets,
 		}, []string{"result"}),
 		waiting: gauge("requests_waiting", "Requests that have no answer yet."),
 		oldest: gauge("request_oldest_seconds",

@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	movesEvery = 500 * time.Millisecond
-	moveTurn   = 10 * time.Second // for one move, before those of other events are looked at
-	moveShown  = time.Second      // the longest wait for the counts to show a move
+	movesEvery         = 500 * time.Millisecond
+	moveTimeout        = 10 * time.Second // for one move, before those of other events are looked at
+	moveVisibleTimeout = time.Second      // the longest wait for the counts to show a move
 )
 
 // SetAllocation makes an allocation of an event, or changes its access, and tells all nodes.
@@ -23,7 +23,7 @@ func (n *Node) SetAllocation(ctx context.Context, event stock.EventID, name, acc
 	if err := n.store.moves.AllocationSet(ctx, event, name, access); err != nil {
 		return err
 	}
-	_, err := n.published(ctx, event)
+	_, err := n.publishEvent(ctx, event)
 	return err
 }
 
@@ -37,25 +37,25 @@ func (n *Node) RunMove(ctx context.Context, id uuid.UUID) error {
 	if err != nil {
 		return err
 	}
-	for err = m.Run(ctx, areas{n}); errors.Is(err, owner.ErrMoveBusy) || errors.Is(err, owner.ErrAreaMoves); {
-		time.Sleep(hopPause)
-		err = m.Run(ctx, areas{n})
+	for err = m.Run(ctx, areaWorld{n}); errors.Is(err, owner.ErrMoveBusy) || errors.Is(err, owner.ErrAreaMoves); {
+		time.Sleep(retryBackoff)
+		err = m.Run(ctx, areaWorld{n})
 	}
 	if err == nil {
 		err = n.store.moves.MoveEnd(ctx, id)
 	}
 	if err == nil && m.Steps[0].Resize {
-		_, err = n.published(ctx, m.Event)
+		_, err = n.publishEvent(ctx, m.Event)
 	}
 	if err != nil {
 		return err
 	}
 	steps, err := n.store.moves.MoveSteps(ctx, id)
-	ctx, cancel := context.WithTimeout(ctx, moveShown)
+	ctx, cancel := context.WithTimeout(ctx, moveVisibleTimeout)
 	defer cancel()
 	for _, s := range steps {
 		if s.N > 0 {
-			n.board(m.Event).await(ctx, s.Segment, s.Seq)
+			n.availabilityOf(m.Event).await(ctx, s.Segment, s.Seq)
 		}
 	}
 	return err
@@ -71,7 +71,7 @@ func (n *Node) FinishMoves(ctx context.Context, event stock.EventID) error {
 }
 
 // Moved implements owner.MoveWorld.
-func (n areas) Moved(ctx context.Context, move uuid.UUID) (map[stock.SegmentNo]int32, error) {
+func (n areaWorld) Moved(ctx context.Context, move uuid.UUID) (map[stock.SegmentNo]int32, error) {
 	steps, err := n.store.moves.MoveSteps(ctx, move)
 	moved := make(map[stock.SegmentNo]int32, len(steps))
 	for _, s := range steps {
@@ -94,7 +94,7 @@ func (n *Node) runDueMoves() {
 		if _, self := n.EventNode(m.Event); !self || waits[m.Event] {
 			continue
 		}
-		ctx, cancel := context.WithTimeout(n.ctx, moveTurn)
+		ctx, cancel := context.WithTimeout(n.ctx, moveTimeout)
 		if err := n.RunMove(ctx, m.ID); err != nil && n.ctx.Err() == nil {
 			waits[m.Event] = true
 			n.log.Warn("a move is not finished: it is tried again", "move", m.ID, "event", m.Event, "error", err)

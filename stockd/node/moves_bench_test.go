@@ -20,7 +20,7 @@ import (
 //
 //	go test ./stockd/node -run '^$' -bench MoveInARush -benchtime 5x
 func BenchmarkMoveInARush(b *testing.B) {
-	h := newRace(b, 3)
+	h := newBenchSale(b, 3)
 	if err := h.nodes[0].SetAllocation(b.Context(), h.event.Number, "sponsor", AccessKey); err != nil {
 		b.Fatal(err)
 	}
@@ -39,7 +39,7 @@ func BenchmarkMoveInARush(b *testing.B) {
 }
 
 // move does what the API does for 5,000 seats: up to 456 of each section, so that fans find some there.
-func (h *race) move(b *testing.B, to stock.Allocation) time.Duration {
+func (h *benchSale) move(b *testing.B, to stock.Allocation) time.Duration {
 	n, begin := h.nodes[0], time.Now()
 	m, segments := owner.Move{ID: uuid.New(), Event: h.event.Number, Quantity: 5000}, h.event.SegmentNumbers()[:12]
 	for _, no := range segments {
@@ -61,14 +61,14 @@ func (h *race) move(b *testing.B, to stock.Allocation) time.Duration {
 }
 
 // p99While is the p99 of holds while something is done, for a second at least.
-func (h *race) p99While(b *testing.B, do func()) time.Duration {
+func (h *benchSale) p99While(b *testing.B, do func()) time.Duration {
 	var fans sync.WaitGroup
 	var done atomic.Bool
 	took, begin := make([][]time.Duration, 64), time.Now()
 	for fan := range took {
 		fans.Go(func() {
 			for i := fan; !done.Load() || time.Since(begin) < time.Second; i++ {
-				took[fan] = append(took[fan], h.turn(b, i, time.Now())[0])
+				took[fan] = append(took[fan], h.holdAndRelease(b, i, time.Now())[0])
 			}
 		})
 	}

@@ -31,18 +31,18 @@ type Node struct {
 	clock   *owner.Clock
 	core    *owner.Core // the loop's
 
-	db      *ledger.DB // only for Ledger; the node itself uses store
-	store   stores
-	open    bool // db is
-	gossip  *cluster.Cluster
-	table   *table
-	catalog catalog.Cache
-	boards  boards
-	shares  shares
-	past    past
-	peers   *peers
-	hops    *hops
-	alarms  alarms
+	db           *ledger.DB // only for Ledger; the node itself uses store
+	store        stores
+	open         bool // db is
+	gossip       *cluster.Cluster
+	routes       *routeTable
+	catalog      catalog.Cache
+	availability availabilityCache
+	areas        areaState
+	past         pastCache
+	peers        *peers
+	peerConns    *peerConns
+	alarms       alarms
 
 	run       uuid.UUID // identifies this process in sessions and marks
 	probe     ledger.Probe
@@ -55,23 +55,23 @@ type Node struct {
 
 	catalogWake chan struct{} // requests a refresh
 
-	inbox    chan message
-	lanes    []chan owner.SendFlush
-	sessions chan owner.Effect
-	claims   chan struct{} // permits: claims, loads and releases at a time
-	changes  changes
-	announce announcements
-	local    [stock.Partitions]atomic.Int64 // the epoch under which the partition is served here, else 0
-	requests atomic.Uint64
-	promise  atomic.Int64 // until when this node promises, ns since started; as of the loop's last step
-	oldest   atomic.Int64 // age of the oldest request that waits, ns; as of the same
-	tenant   Tenant       // nil: none; set before Start
-	stopping atomic.Bool
-	halted   atomic.Bool
-	balanced atomic.Bool   // has been, since the start
-	trusting atomic.Bool   // the ledger confirms this node, and has for a while: what the others say of themselves counts
-	healed   chan struct{} // has something in it when trusting has changed
-	ownersAt atomic.Int64  // when the owners were last read, Unix ms
+	inbox        chan message
+	lanes        []chan owner.SendFlush
+	sessions     chan owner.Effect
+	claims       chan struct{} // permits: claims, loads and releases at a time
+	changes      pendingReports
+	announce     announcements
+	local        [stock.Partitions]atomic.Int64 // the epoch under which the partition is served here, else 0
+	requests     atomic.Uint64
+	promiseUntil atomic.Int64 // until when this node promises, ns since started; as of the loop's last step
+	oldest       atomic.Int64 // age of the oldest request that waits, ns; as of the same
+	tenant       Tenant       // nil: none; set before Start
+	stopping     atomic.Bool
+	halted       atomic.Bool
+	balanced     atomic.Bool   // has been, since the start
+	trusting     atomic.Bool   // the ledger confirms this node, and has for a while: what the others say of themselves counts
+	trustChanged chan struct{} // has something in it when trusting has changed
+	ownersAt     atomic.Int64  // when the owners were last read, Unix ms
 
 	ctx     context.Context // ends with the node
 	cancel  context.CancelFunc
@@ -84,8 +84,8 @@ type Node struct {
 // ErrStopped is the answer of a node that has stopped.
 var ErrStopped = errors.New("the node has stopped")
 
-// stragglers is how long a node answers after it has handed everything off.
-const stragglers = 150 * time.Millisecond
+// drainGrace is how long a node answers after it has handed everything off.
+const drainGrace = 150 * time.Millisecond
 
 // claimPermits is how many claims, loads and releases run at a time.
 const claimPermits = 4
@@ -105,17 +105,17 @@ func New(cfg Config, log *slog.Logger, reg prometheus.Registerer) (*Node, error)
 	n := &Node{
 		cfg: cfg, log: log.With("node", cfg.NodeID), self: cfg.self(), core: core,
 		inbox: make(chan message, 1024), sessions: make(chan owner.Effect, 16), claims: make(chan struct{}, claimPermits),
-		stopped: make(chan struct{}), healed: make(chan struct{}, 1),
+		stopped: make(chan struct{}), trustChanged: make(chan struct{}, 1),
 	}
 	if err := n.initMarks(); err != nil {
 		return nil, err
 	}
 	n.loss.sessionOpened, n.evidence.wake = make(chan struct{}, 1), make(chan struct{}, 1)
 	n.catalogWake = make(chan struct{}, 1)
-	n.table = newTable(n.self)
+	n.routes = newRouteTable(n.self)
 	n.peers = newPeers(cfg.InternalKey, n.Dialer(200*time.Millisecond))
-	n.hops = newHops(n.peers)
-	n.boards.all, n.shares.pause = map[stock.EventID]*board{}, map[segmentKey]time.Time{}
+	n.peerConns = newPeerConns(n.peers)
+	n.availability.all, n.areas.pausedUntil = map[stock.EventID]*availability{}, map[segmentKey]time.Time{}
 	n.changes.wake, n.announce.wake = make(chan struct{}, 1), make(chan struct{}, 1)
 	n.catalog.Store(&Catalog{})
 	n.metrics = newMetrics(reg, n)
@@ -205,8 +205,8 @@ func (n *Node) Start(ctx context.Context) (err error) {
 	n.every(marksEvery, func() { n.tasks.Go(func() { n.sendMarks(time.Second) }) }) // a slow peer delays no other
 	n.every(marksEvery, n.saveMarks)
 	n.every(ownersEvery, func() { n.readOwners(n.ctx) })
-	n.every(sharesEvery, n.balanceAreas)
-	n.every(wideEvery, n.dropLost)
+	n.every(areaBalanceEvery, n.balanceAreas)
+	n.every(wideEvery, n.dropAbandonedHolds)
 	n.every(movesEvery, n.runDueMoves)
 	return nil
 }
@@ -238,15 +238,15 @@ func (n *Node) HandOff(ctx context.Context) error {
 		return nil
 	}
 	defer n.pollEnd()
-	n.sayGoodbye()
-	n.give(owner.Drain{})
+	n.announceLeave()
+	n.post(owner.Drain{})
 	if err := n.gossip.Leave(2 * time.Second); err != nil {
 		n.log.Warn("the goodbye may not have reached the others", "error", err)
 	}
 	select {
 	case <-n.stopped:
 		select {
-		case <-time.After(stragglers):
+		case <-time.After(drainGrace):
 		case <-ctx.Done():
 		}
 	case <-ctx.Done():
@@ -264,7 +264,7 @@ func (n *Node) Stop(ctx context.Context) error {
 		<-n.ctx.Done()
 		return nil
 	}
-	n.sendMarks(goodbyeWait)
+	n.sendMarks(leaveTimeout)
 	n.halt()
 	n.saveMarks()
 	return err
@@ -288,7 +288,7 @@ func (n *Node) halt() {
 	if err := n.store.server.Close(); err != nil {
 		n.log.Warn("the ledger did not close cleanly", "error", err)
 	}
-	n.hops.close()
+	n.peerConns.close()
 	n.peers.close()
 }
 

@@ -17,19 +17,19 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-func TestThreeNodesServeEverythingThroughAnyOfThem(t *testing.T) {
+func TestAnyNodeServesAnyPartition(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 3)
 	e := g.putOnSale("any", 6, 4, 10)
 	for i, m := range g.nodes {
 		for s := range 6 {
 			cmd := newHold(e, stock.SegmentNo(s+1), 2)
-			a := g.must(m, cmd)
+			a := g.mustDo(m, cmd)
 			if len(a.Hold.Seats) != 2 || a.Seq == 0 {
 				t.Errorf("hold: %+v", a)
 			}
 			other := g.nodes[(i+1)%3]
-			if again := g.must(other, cmd); again.Code != stock.CodeReplay || again.Hold == nil ||
+			if again := g.mustDo(other, cmd); again.Code != stock.CodeReplay || again.Hold == nil ||
 				again.Hold.Generation != a.Hold.Generation {
 				t.Errorf("replay through another node: %+v", again)
 			}
@@ -38,14 +38,14 @@ func TestThreeNodesServeEverythingThroughAnyOfThem(t *testing.T) {
 				t.Errorf("find: %+v %v %v", view, ok, err)
 			}
 			if s%2 == 0 {
-				g.must(other, releaseOf(cmd)) // names only the hold
+				g.mustDo(other, releaseOf(cmd)) // names only the hold
 				if _, ok, err := m.Find(t.Context(), cmd.Hold); ok || err != nil {
 					t.Errorf("a released hold is found: %v %v", ok, err)
 				}
 			}
 		}
 	}
-	if a, err := g.ask(g.nodes[0], releaseOf(newHold(e, 1, 1))); err != nil || a.Code != stock.CodeNoHold {
+	if a, err := g.doWithRetry(g.nodes[0], releaseOf(newHold(e, 1, 1))); err != nil || a.Code != stock.CodeNoHold {
 		t.Errorf("release of nothing: %+v %v", a, err)
 	}
 	g.reconcile()
@@ -60,7 +60,7 @@ func TestStopHandsOffAndKillIsTakenOver(t *testing.T) {
 	take := func(m *member) {
 		for s := range 12 {
 			cmd := newHold(e, stock.SegmentNo(s+1), 3)
-			for _, seat := range g.must(m, cmd).Hold.Seats {
+			for _, seat := range g.mustDo(m, cmd).Hold.Seats {
 				if seats[seat.Seat] {
 					t.Errorf("seat %d was held twice", seat.Seat)
 				}
@@ -96,10 +96,10 @@ func TestStopHandsOffAndKillIsTakenOver(t *testing.T) {
 // After a planned stop a hold ends when its buyer was told, and so it does after the next.
 func TestHandOffKeepsDeadlines(t *testing.T) {
 	t.Parallel()
-	g := newCalmGang(t, database(t), 3)
+	g := newStableGang(t, database(t), 3)
 	e := g.putOnSale("deadline", 1, 1, 4)
 	hold := newHold(e, 1, 2)
-	told := g.must(g.nodes[0], hold).Hold.Deadline
+	told := g.mustDo(g.nodes[0], hold).Hold.Deadline
 	for left := 2; left > 0; left-- {
 		for _, m := range g.nodes {
 			if !m.dead && m.Local(stock.CoordinatorOf(hold.Hold)) {
@@ -119,7 +119,7 @@ func TestHandOffKeepsDeadlines(t *testing.T) {
 	}
 }
 
-func TestSeatsNeverTwiceUnderAFight(t *testing.T) {
+func TestNoDoubleHoldUnderContention(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 3)
 	e := g.putOnSale("fight", 2, 2, 10) // 40 seats
@@ -131,7 +131,7 @@ func TestSeatsNeverTwiceUnderAFight(t *testing.T) {
 			cmd := newHold(e, stock.SegmentNo(1+i%2), 1)
 			seat := stock.NewSeatID(cmd.Segment, int32(i/2%20))
 			cmd.Ask = stock.Ask{Seats: []stock.SeatAsk{{Seat: seat}}}
-			a, err := g.ask(g.nodes[i%3], cmd)
+			a, err := g.doWithRetry(g.nodes[i%3], cmd)
 			switch {
 			case err != nil:
 				t.Error(err)
@@ -160,22 +160,22 @@ func TestHoldsExpire(t *testing.T) {
 	e := g.putOnSale("expire", 1, 1, 4)
 	cmd := newHold(e, 1, 4)
 	cmd.TTL, cmd.MaxTTL = 300, 300
-	g.must(g.nodes[0], cmd)
+	g.mustDo(g.nodes[0], cmd)
 	until(t, "expiry", func() bool {
 		_, ok, err := g.nodes[0].Find(t.Context(), cmd.Hold)
 		return err == nil && !ok
 	})
-	if a, err := g.ask(g.nodes[0], releaseOf(cmd)); err != nil || a.Code != stock.CodeNoHold &&
+	if a, err := g.doWithRetry(g.nodes[0], releaseOf(cmd)); err != nil || a.Code != stock.CodeNoHold &&
 		a.Code != stock.CodeHoldExpired {
 		t.Errorf("release of an expired hold: %+v %v", a, err)
 	}
-	g.must(g.nodes[0], newHold(e, 1, 4))
+	g.mustDo(g.nodes[0], newHold(e, 1, 4))
 	g.reconcile()
 }
 
-func TestAvailabilityIsGatheredAndFollowed(t *testing.T) {
+func TestAvailabilityIsAggregatedAndReplicated(t *testing.T) {
 	t.Parallel()
-	g := newCalmGang(t, database(t), 3)
+	g := newStableGang(t, database(t), 3)
 	e := g.putOnSale("counts", 4, 2, 10)
 	for _, m := range g.nodes { // at the event's node and at those that copy
 		until(t, "first counts", func() bool {
@@ -195,7 +195,7 @@ func TestAvailabilityIsGatheredAndFollowed(t *testing.T) {
 	if !first.Reset || len(first.Counts) != 5 {
 		t.Errorf("first delta: %+v", first)
 	}
-	hold := g.must(g.nodes[1], newHold(e, 2, 3))
+	hold := g.mustDo(g.nodes[1], newHold(e, 2, 3))
 	d := <-deltas
 	if d.Counts[2].Held != 3 || len(d.Seats) != 3 || d.Seats[0].State != stock.Held {
 		t.Errorf("delta: %+v", d)
@@ -304,12 +304,12 @@ func TestBadConfigIsOneClearError(t *testing.T) {
 }
 
 // Two single seats in two rows are two free ones, and seat no couple: the next segment is asked in their place.
-func TestACoupleIsNotSentToSingleSeats(t *testing.T) {
+func TestBestSegmentsSkipsSingleSeatsForPair(t *testing.T) {
 	t.Parallel()
-	g := newCalmGang(t, database(t), 2)
+	g := newStableGang(t, database(t), 2)
 	e := g.putOnSale("couples", 2, 2, 3)
 	for range 2 {
-		g.must(g.nodes[0], newHold(e, 1, 2))
+		g.mustDo(g.nodes[0], newHold(e, 1, 2))
 	}
 	for _, m := range g.nodes {
 		until(t, "the reports", func() bool {
@@ -328,8 +328,8 @@ func TestACoupleIsNotSentToSingleSeats(t *testing.T) {
 			}
 		}
 	}
-	g.must(g.nodes[1], newHold(e, 2, 2))
-	g.must(g.nodes[1], newHold(e, 2, 2))
+	g.mustDo(g.nodes[1], newHold(e, 2, 2))
+	g.mustDo(g.nodes[1], newHold(e, 2, 2))
 	until(t, "the last reports", func() bool {
 		counts, _, _ := g.nodes[0].Counts(e.Number)
 		return counts[2].Free == 2

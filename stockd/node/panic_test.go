@@ -14,24 +14,24 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// poisoned is a segment with a bug in it. It belongs to an event that is not in the ledger: when its partition is
+// panickingEngine is a segment with a bug in it. It belongs to an event that is not in the ledger: when its partition is
 // loaded anew, it is gone.
-type poisoned struct{ owner.Engine }
+type panickingEngine struct{ owner.Engine }
 
-func (poisoned) Apply(stock.Command, int64) stock.Effect { panic("a bug") }
+func (panickingEngine) Apply(stock.Command, int64) stock.Effect { panic("a bug") }
 
-// poison is the number of its event.
-const poison stock.EventID = 1 << 20
+// panickingEvent is the number of its event.
+const panickingEvent stock.EventID = 1 << 20
 
 // TestPanicReloadsOnePartition: while fans buy in six partitions, the engine of one panics. That one is loaded from the
 // ledger and sells again, who waited for it gets an answer, and the others neither move nor refuse anybody.
 func TestPanicReloadsOnePartition(t *testing.T) {
 	t.Parallel()
-	g := newCalmGang(t, database(t), 1)
+	g := newStableGang(t, database(t), 1)
 	e := g.putOnSale("sick", 6, 10, 20)
 	n, sick := g.nodes[0], stock.PartitionOf(e.Number, 1)
 	hold := newHold(e, 1, 2)
-	g.must(n, hold)
+	g.mustDo(n, hold)
 	epochs := map[stock.PartitionID]int64{}
 	for s := range stock.SegmentNo(6) {
 		part := stock.PartitionOf(e.Number, s+1)
@@ -45,7 +45,7 @@ func TestPanicReloadsOnePartition(t *testing.T) {
 			for turn := range 40 {
 				cmd := newHold(e, s+1, 1)
 				if stock.PartitionOf(e.Number, s+1) == sick {
-					g.must(n, cmd) // sent again while it is away
+					g.mustDo(n, cmd) // sent again while it is away
 				} else if a, err := n.Do(t.Context(), cmd); err != nil || a.Code != stock.CodeOK {
 					t.Errorf("segment %d, which is not sick: %+v, %v", s+1, a, err)
 				}
@@ -59,7 +59,7 @@ func TestPanicReloadsOnePartition(t *testing.T) {
 	for range 6 {
 		<-begun
 	}
-	if err := n.breaks(t.Context(), owner.PartEpoch{Part: sick, Epoch: epochs[sick]}); !errors.Is(err, ErrFailed) {
+	if err := n.injectPanic(t.Context(), owner.PartEpoch{Part: sick, Epoch: epochs[sick]}); !errors.Is(err, ErrFailed) {
 		t.Errorf("the request that broke it got %v", err)
 	}
 	fans.Wait()
@@ -85,21 +85,21 @@ func TestPanicReloadsOnePartition(t *testing.T) {
 	g.reconcile()
 }
 
-// breaks has a partition load a segment whose engine panics, and returns the answer to the request that breaks it.
-func (n *Node) breaks(ctx context.Context, part owner.PartEpoch) error {
+// injectPanic has a partition load a segment whose engine panics, and returns the answer to the request that breaks it.
+func (n *Node) injectPanic(ctx context.Context, part owner.PartEpoch) error {
 	for range claimPermits { // the ledger's own answer to the load waits
 		n.claims <- struct{}{}
 		defer func() { <-n.claims }()
 	}
 	answer := make(chan error, 1)
 	go func() {
-		_, err := n.here(ctx, part.Part, stock.Command{Kind: stock.KindHold, Event: poison, Segment: 1}, 0)
+		_, err := n.doLocal(ctx, part.Part, stock.Command{Kind: stock.KindHold, Event: panickingEvent, Segment: 1}, 0)
 		answer <- err
 	}()
 	for no := uint64(1); ; no = no%100 + 1 { // only the one that the core has given the load counts
-		n.give(owner.Loaded{Added: true, No: no,
+		n.post(owner.Loaded{Added: true, No: no,
 			Parts: []owner.LoadedPart{{Part: part.Part, Epoch: part.Epoch, Segments: []owner.LoadedSegment{
-				{Event: poison, Segment: 1, Engine: poisoned{stock.NewArea(poison, 1, 1)}},
+				{Event: panickingEvent, Segment: 1, Engine: panickingEngine{stock.NewArea(panickingEvent, 1, 1)}},
 			}}}})
 		select {
 		case err := <-answer:

@@ -10,8 +10,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// past has the counts of events that are over, as they were last read from the ledger: no owner reports them.
-type past struct {
+// pastCache has the counts of events that are over, as they were last read from the ledger: no owner reports them.
+type pastCache struct {
 	mu  sync.Mutex
 	all map[stock.EventID]*pastCounts // no more than there are events
 }
@@ -23,8 +23,8 @@ type pastCounts struct {
 }
 
 const (
-	pastFor  = 2 * time.Second // counts of a past event are read again after that
-	pastWait = time.Second     // and for so long the ledger may take
+	pastTTL     = 2 * time.Second // counts of a past event are read again after that
+	pastTimeout = time.Second     // and for so long the ledger may take
 )
 
 // pastStock reads what Counts returns for an event that is over.
@@ -41,10 +41,10 @@ func (n *Node) pastStock(e *Event) (counts ledger.Stock, asOf time.Time, stale b
 	n.past.mu.Unlock()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if time.Since(p.at) < pastFor {
+	if time.Since(p.at) < pastTTL {
 		return p.counts, p.at, false
 	}
-	ctx, cancel := context.WithTimeout(n.ctx, pastWait)
+	ctx, cancel := context.WithTimeout(n.ctx, pastTimeout)
 	defer cancel()
 	read, err := n.store.stock.StockOf(ctx, e.Number, e.SegmentNumbers(), len(e.Allocations) > 0)
 	if err != nil {
@@ -69,8 +69,8 @@ func (n *Node) pastSeats(ctx context.Context, event stock.EventID, s *Segment,
 	return states, nil
 }
 
-// recall gives the board of an event that is over what no owner has reported to it.
-func (n *Node) recall(e *Event) {
+// loadPastAvailability gives the board of an event that is over what no owner has reported to it.
+func (n *Node) loadPastAvailability(e *Event) {
 	counts, _, stale := n.pastStock(e)
 	if stale {
 		return
@@ -79,5 +79,5 @@ func (n *Node) recall(e *Event) {
 	for _, s := range counts {
 		states = append(states, *s)
 	}
-	n.boards.get(e.Number).merge(states, time.Now())
+	n.availability.get(e.Number).merge(states, time.Now())
 }

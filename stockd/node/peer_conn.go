@@ -17,51 +17,51 @@ import (
 	"ticketrush/stockd/owner"
 )
 
-// hopProtocol is what both sides speak after an HTTP upgrade: a stream of gob values in each direction. Each side
+// streamProtocol is what both sides speak after an HTTP upgrade: a stream of gob values in each direction. Each side
 // writes without waiting for the other, so many commands share a call of the kernel. A request of HTTP for each would
 // cost the two nodes more than the command itself. Gob matches fields by their names in Go: renaming one changes the
 // protocol.
-const hopProtocol = "stockd-commands/2"
+const streamProtocol = "stockd-commands/2"
 
 const (
-	// hopValueMax bounds what is read for one value: many times a command for a party of 64 with all its limits.
-	hopValueMax = 1 << 20
-	hopBuffer   = 16 << 10
-	// hopRefused is how long a node that does not know the protocol gets requests, until it is asked again.
-	hopRefused = 10 * time.Second
+	// frameSizeMax bounds what is read for one value: many times a command for a party of 64 with all its limits.
+	frameSizeMax     = 1 << 20
+	streamBufferSize = 16 << 10
+	// upgradeRetryAfter is how long a node that does not know the protocol gets requests, until it is asked again.
+	upgradeRetryAfter = 10 * time.Second
 )
 
 var (
-	// errNoHop means that the other node takes commands by request only.
-	errNoHop = errors.New("the node does not speak " + hopProtocol)
-	// errHopEnded means that the connection broke before the answer came.
-	errHopEnded = errors.New("the connection to the owner has ended")
+	// errUpgradeUnsupported means that the other node takes commands by request only.
+	errUpgradeUnsupported = errors.New("the node does not speak " + streamProtocol)
+	// errConnClosed means that the connection broke before the answer came.
+	errConnClosed = errors.New("the connection to the owner has ended")
 )
 
-// numbered is what nodes say to each other on a hop. An answer has the number of its command.
-type numbered[T commandDoc | commandAnswer] struct {
+// frame is what nodes say to each other on a hop. An answer has the number of its command.
+type frame[T commandDoc | commandAnswer] struct {
 	No  uint64
 	Doc T
 }
 
-// hops has a connection for commands to each other node. It is safe for concurrent use.
-type hops struct {
+// peerConns has a connection for commands to each other node. It is safe for concurrent use.
+type peerConns struct {
 	peers *peers
 
-	mu      sync.Mutex
-	to      map[string]*hop      // by internal address; guarded by mu
-	without map[string]time.Time // until when nodes that do not know the protocol are not asked again; guarded by mu
+	mu             sync.Mutex
+	conns          map[string]*peerConn // by internal address; guarded by mu
+	noUpgradeUntil map[string]time.Time // until when nodes that do not know the protocol are not asked again; guarded by mu
 }
 
-func newHops(p *peers) *hops {
-	return &hops{peers: p, to: map[string]*hop{}, without: map[string]time.Time{}}
+func newPeerConns(p *peers) *peerConns {
+	return &peerConns{peers: p, conns: map[string]*peerConn{}, noUpgradeUntil: map[string]time.Time{}}
 }
 
-// hop is a connection that carries commands to one node and their answers back.
-type hop struct {
+// peerConn is a connection that carries commands to one node and their answers back.
+type peerConn struct {
 	opened chan struct{} // closed when err is set
 	err    error         // why there is no connection
-	out    chan *numbered[commandDoc]
+	out    chan *frame[commandDoc]
 	ended  chan struct{}
 	end    func()
 
@@ -71,13 +71,13 @@ type hop struct {
 	retired bool                          // guarded by mu
 }
 
-// ask sends a command and waits for its answer.
-func (s *hops) ask(ctx context.Context, to client.Node, in commandDoc, timeout time.Duration) (commandAnswer, error) {
+// roundTrip sends a command and waits for its answer.
+func (s *peerConns) roundTrip(ctx context.Context, to client.Node, in commandDoc, timeout time.Duration) (commandAnswer, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	h := s.get(to)
 	if h == nil {
-		return commandAnswer{}, errNoHop
+		return commandAnswer{}, errUpgradeUnsupported
 	}
 	select {
 	case <-h.opened:
@@ -87,12 +87,12 @@ func (s *hops) ask(ctx context.Context, to client.Node, in commandDoc, timeout t
 	if h.err != nil {
 		return commandAnswer{}, h.err
 	}
-	no, answer := h.expect()
-	defer h.forget(no)
+	no, answer := h.register()
+	defer h.unregister(no)
 	select {
-	case h.out <- &numbered[commandDoc]{no, in}:
+	case h.out <- &frame[commandDoc]{no, in}:
 	case <-h.ended:
-		return commandAnswer{}, errHopEnded
+		return commandAnswer{}, errConnClosed
 	case <-ctx.Done():
 		s.retire(to, h)
 		return commandAnswer{}, context.Cause(ctx)
@@ -101,7 +101,7 @@ func (s *hops) ask(ctx context.Context, to client.Node, in commandDoc, timeout t
 	case a := <-answer:
 		return a, nil
 	case <-h.ended:
-		return commandAnswer{}, errHopEnded
+		return commandAnswer{}, errConnClosed
 	case <-ctx.Done():
 		// The other node may be frozen or cut off, and a connection needs long to recover from that.
 		s.retire(to, h)
@@ -110,31 +110,31 @@ func (s *hops) ask(ctx context.Context, to client.Node, in commandDoc, timeout t
 }
 
 // get returns the connection to a node, which may not be open yet. It is nil while the node is known not to take one.
-func (s *hops) get(to client.Node) *hop {
+func (s *peerConns) get(to client.Node) *peerConn {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if h := s.to[to.Internal]; h != nil {
+	if h := s.conns[to.Internal]; h != nil {
 		return h
 	}
-	if time.Now().Before(s.without[to.Internal]) {
+	if time.Now().Before(s.noUpgradeUntil[to.Internal]) {
 		return nil
 	}
-	h := &hop{opened: make(chan struct{}), out: make(chan *numbered[commandDoc], 64), ended: make(chan struct{}),
+	h := &peerConn{opened: make(chan struct{}), out: make(chan *frame[commandDoc], 64), ended: make(chan struct{}),
 		waiting: map[uint64]chan commandAnswer{}}
 	h.end = sync.OnceFunc(func() { close(h.ended) })
-	s.to[to.Internal] = h
-	go s.carry(to, h)
+	s.conns[to.Internal] = h
+	go s.run(to, h)
 	return h
 }
 
-// carry connects, and carries commands and answers until the connection ends.
-func (s *hops) carry(to client.Node, h *hop) {
+// run connects, and carries commands and answers until the connection ends.
+func (s *peerConns) run(to client.Node, h *peerConn) {
 	defer h.end()
 	defer s.retire(to, h)
 	conn, err := s.peers.upgrade(to)
-	if errors.Is(err, errNoHop) {
+	if errors.Is(err, errUpgradeUnsupported) {
 		s.mu.Lock()
-		s.without[to.Internal] = time.Now().Add(hopRefused)
+		s.noUpgradeUntil[to.Internal] = time.Now().Add(upgradeRetryAfter)
 		s.mu.Unlock()
 	}
 	h.err = err
@@ -144,10 +144,10 @@ func (s *hops) carry(to client.Node, h *hop) {
 	}
 	defer conn.Close()
 	go func() {
-		writeValues(conn, h.out, h.ended)
+		writeFrames(conn, h.out, h.ended)
 		conn.Close()
 	}()
-	for a := range readValues[commandAnswer](conn) {
+	for a := range readFrames[commandAnswer](conn) {
 		h.mu.Lock()
 		if answer := h.waiting[a.No]; answer != nil {
 			answer <- a.Doc
@@ -157,7 +157,7 @@ func (s *hops) carry(to client.Node, h *hop) {
 	}
 }
 
-func (h *hop) expect() (no uint64, answer <-chan commandAnswer) {
+func (h *peerConn) register() (no uint64, answer <-chan commandAnswer) {
 	c := make(chan commandAnswer, 1)
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -166,7 +166,7 @@ func (h *hop) expect() (no uint64, answer <-chan commandAnswer) {
 	return h.last, c
 }
 
-func (h *hop) forget(no uint64) {
+func (h *peerConn) unregister(no uint64) {
 	h.mu.Lock()
 	delete(h.waiting, no)
 	over := h.retired && len(h.waiting) == 0
@@ -177,10 +177,10 @@ func (h *hop) forget(no uint64) {
 }
 
 // retire has later commands take a new connection. This one ends when it owes no more answers.
-func (s *hops) retire(to client.Node, h *hop) {
+func (s *peerConns) retire(to client.Node, h *peerConn) {
 	s.mu.Lock()
-	if s.to[to.Internal] == h {
-		delete(s.to, to.Internal)
+	if s.conns[to.Internal] == h {
+		delete(s.conns, to.Internal)
 	}
 	s.mu.Unlock()
 	h.mu.Lock()
@@ -188,17 +188,17 @@ func (s *hops) retire(to client.Node, h *hop) {
 	h.mu.Unlock()
 }
 
-func (s *hops) close() {
+func (s *peerConns) close() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, h := range s.to {
+	for _, h := range s.conns {
 		h.end()
 	}
 }
 
 // upgrade opens a connection for commands.
 func (p *peers) upgrade(to client.Node) (io.ReadWriteCloser, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), p.upgradeWithin)
+	ctx, cancel := context.WithTimeout(context.Background(), p.upgradeTimeout)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+to.Internal+"/internal/v1/commands", nil)
 	if err != nil {
@@ -206,7 +206,7 @@ func (p *peers) upgrade(to client.Node) (io.ReadWriteCloser, error) {
 	}
 	req.Header.Set(client.KeyHeader, p.key)
 	req.Header.Set("Connection", "Upgrade")
-	req.Header.Set("Upgrade", hopProtocol)
+	req.Header.Set("Upgrade", streamProtocol)
 	resp, err := p.http.Do(req)
 	if err != nil {
 		return nil, err
@@ -216,16 +216,16 @@ func (p *peers) upgrade(to client.Node) (io.ReadWriteCloser, error) {
 	}
 	resp.Body.Close()
 	if resp.StatusCode == http.StatusMethodNotAllowed || resp.StatusCode == http.StatusUpgradeRequired {
-		return nil, errNoHop
+		return nil, errUpgradeUnsupported
 	}
 	return nil, fmt.Errorf("open a connection for commands to %s: %s", to.ID, resp.Status)
 }
 
-// serveHop takes commands from another node until either side closes the connection.
-func (n *Node) serveHop(w http.ResponseWriter, r *http.Request) {
-	if r.Header.Get("Upgrade") != hopProtocol {
+// serveCommandStream takes commands from another node until either side closes the connection.
+func (n *Node) serveCommandStream(w http.ResponseWriter, r *http.Request) {
+	if r.Header.Get("Upgrade") != streamProtocol {
 		w.Header().Set("Allow", http.MethodPost) // a node of another version then sends its commands by request
-		http.Error(w, "this takes an upgrade to "+hopProtocol, http.StatusMethodNotAllowed)
+		http.Error(w, "this takes an upgrade to "+streamProtocol, http.StatusMethodNotAllowed)
 		return
 	}
 	conn, buffered, err := http.NewResponseController(w).Hijack()
@@ -240,36 +240,36 @@ func (n *Node) serveHop(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if _, err := io.WriteString(conn, "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: "+
-		hopProtocol+"\r\n\r\n"); err != nil {
+		streamProtocol+"\r\n\r\n"); err != nil {
 		return
 	}
-	out := make(chan *numbered[commandAnswer], 64)
+	out := make(chan *frame[commandAnswer], 64)
 	go func() {
-		writeValues(conn, out, ctx.Done())
+		writeFrames(conn, out, ctx.Done())
 		cancel()
 	}()
-	for in := range readValues[commandDoc](buffered) {
+	for in := range readFrames[commandDoc](buffered) {
 		go func() {
-			answer, err := n.command(ctx, in.Doc)
+			answer, err := n.doForwarded(ctx, in.Doc)
 			if err != nil {
-				answer = commandAnswer{Problem: owner.ProblemMoving, RetryMs: hopPause.Milliseconds()}
+				answer = commandAnswer{Problem: owner.ProblemMoving, RetryMs: retryBackoff.Milliseconds()}
 			}
 			select {
-			case out <- &numbered[commandAnswer]{in.No, answer}:
+			case out <- &frame[commandAnswer]{in.No, answer}:
 			case <-ctx.Done():
 			}
 		}()
 	}
 }
 
-// readValues returns what a connection brings, until it ends or brings something else.
-func readValues[T commandDoc | commandAnswer](from io.Reader) iter.Seq[*numbered[T]] {
-	return func(yield func(*numbered[T]) bool) {
+// readFrames returns what a connection brings, until it ends or brings something else.
+func readFrames[T commandDoc | commandAnswer](from io.Reader) iter.Seq[*frame[T]] {
+	return func(yield func(*frame[T]) bool) {
 		limited := &io.LimitedReader{R: from}
-		values := gob.NewDecoder(bufio.NewReaderSize(limited, hopBuffer))
+		values := gob.NewDecoder(bufio.NewReaderSize(limited, streamBufferSize))
 		for {
-			limited.N = hopValueMax
-			value := new(numbered[T]) // a new one each time: gob sends no zeros
+			limited.N = frameSizeMax
+			value := new(frame[T]) // a new one each time: gob sends no zeros
 			if values.Decode(value) != nil || !yield(value) {
 				return
 			}
@@ -277,9 +277,9 @@ func readValues[T commandDoc | commandAnswer](from io.Reader) iter.Seq[*numbered
 	}
 }
 
-// writeValues writes what comes until done. Values that come during a write go out together with the next one.
-func writeValues[T any](to io.Writer, values <-chan T, done <-chan struct{}) {
-	w := bufio.NewWriterSize(to, hopBuffer)
+// writeFrames writes what comes until done. Values that come during a write go out together with the next one.
+func writeFrames[T any](to io.Writer, values <-chan T, done <-chan struct{}) {
+	w := bufio.NewWriterSize(to, streamBufferSize)
 	encoder := gob.NewEncoder(w)
 	for {
 		select {

@@ -21,20 +21,20 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// otherNode serves what a test says on /internal/v1/commands, and returns the hops of a node that speaks to it.
-func otherNode(t *testing.T, h http.Handler) (*hops, client.Node) {
+// fakePeer serves what a test says on /internal/v1/commands, and returns the hops of a node that speaks to it.
+func fakePeer(t *testing.T, h http.Handler) (*peerConns, client.Node) {
 	t.Helper()
 	server := httptest.NewServer(h)
 	t.Cleanup(server.Close)
-	p := newPeers("key", &transit.Dialer{Within: patience, Speaks: func(string) bool { return false }})
-	p.upgradeWithin = patience
-	s := newHops(p)
+	p := newPeers("key", &transit.Dialer{Within: waitTimeout, Speaks: func(string) bool { return false }})
+	p.upgradeTimeout = waitTimeout
+	s := newPeerConns(p)
 	t.Cleanup(s.close)
 	return s, client.Node{ID: "other", Internal: strings.TrimPrefix(server.URL, "http://")}
 }
 
-// carries takes the upgrade, and gives each connection with its number to serve.
-func carries(serve func(nth int, far farEnd)) http.Handler {
+// upgradeHandler takes the upgrade, and gives each connection with its number to serve.
+func upgradeHandler(serve func(nth int, far peerEnd)) http.Handler {
 	var mu sync.Mutex
 	count := 0
 	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -47,48 +47,48 @@ func carries(serve func(nth int, far farEnd)) http.Handler {
 		count++
 		nth := count
 		mu.Unlock()
-		fmt.Fprintf(conn, "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: %s\r\n\r\n", hopProtocol)
-		serve(nth, farEnd{gob.NewDecoder(buffered), gob.NewEncoder(conn)})
+		fmt.Fprintf(conn, "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: %s\r\n\r\n", streamProtocol)
+		serve(nth, peerEnd{gob.NewDecoder(buffered), gob.NewEncoder(conn)})
 	})
 }
 
-// farEnd is the other node's end of a hop.
-type farEnd struct {
+// peerEnd is the other node's end of a hop.
+type peerEnd struct {
 	commands *gob.Decoder
 	answers  *gob.Encoder
 }
 
-// say answers command no with seq.
-func (f farEnd) say(no uint64, seq int64) {
-	if err := f.answers.Encode(numbered[commandAnswer]{no, commandAnswer{Answer: stock.Answer{Seq: seq}}}); err != nil {
+// respond answers command no with seq.
+func (f peerEnd) respond(no uint64, seq int64) {
+	if err := f.answers.Encode(frame[commandAnswer]{no, commandAnswer{Answer: stock.Answer{Seq: seq}}}); err != nil {
 		panic(err)
 	}
 }
 
-func (f farEnd) read() (c numbered[commandDoc], ok bool) {
+func (f peerEnd) read() (c frame[commandDoc], ok bool) {
 	err := f.commands.Decode(&c)
 	return c, err == nil
 }
 
-func TestAnswersFindTheirCommandsInAnyOrder(t *testing.T) {
+func TestPeerConnMatchesOutOfOrderResponses(t *testing.T) {
 	t.Parallel()
 	const many = 50
-	s, other := otherNode(t, carries(func(_ int, far farEnd) {
-		var all []numbered[commandDoc]
+	s, other := fakePeer(t, upgradeHandler(func(_ int, far peerEnd) {
+		var all []frame[commandDoc]
 		for range many {
 			c, _ := far.read()
 			all = append(all, c)
 		}
 		for i := range all {
 			c := all[len(all)-1-i]
-			far.say(c.No, int64(c.Doc.Part))
+			far.respond(c.No, int64(c.Doc.Part))
 		}
 		far.read()
 	}))
 	var asking sync.WaitGroup
 	for i := range many {
 		asking.Go(func() {
-			a, err := s.ask(t.Context(), other, commandDoc{Part: stock.PartitionID(i)}, patience)
+			a, err := s.roundTrip(t.Context(), other, commandDoc{Part: stock.PartitionID(i)}, waitTimeout)
 			if err != nil || a.Answer.Seq != int64(i) {
 				t.Errorf("command %d: %+v, %v", i, a, err)
 			}
@@ -97,16 +97,16 @@ func TestAnswersFindTheirCommandsInAnyOrder(t *testing.T) {
 	asking.Wait()
 }
 
-func TestANodeThatKnowsNoHopsIsAskedOnce(t *testing.T) {
+func TestUnsupportedUpgradeIsTriedOnce(t *testing.T) {
 	t.Parallel()
 	for _, status := range []int{http.StatusMethodNotAllowed, http.StatusUpgradeRequired} { // none, or another protocol
 		asked := 0
-		s, other := otherNode(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		s, other := fakePeer(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			asked++
 			w.WriteHeader(status)
 		}))
 		for range 3 {
-			if _, err := s.ask(t.Context(), other, commandDoc{}, patience); !errors.Is(err, errNoHop) {
+			if _, err := s.roundTrip(t.Context(), other, commandDoc{}, waitTimeout); !errors.Is(err, errUpgradeUnsupported) {
 				t.Errorf("%d: %v, want errNoHop", status, err)
 			}
 		}
@@ -117,29 +117,29 @@ func TestANodeThatKnowsNoHopsIsAskedOnce(t *testing.T) {
 }
 
 // Nodes of each version fall back to requests after a 405.
-func TestAnotherProtocolIsSentToRequests(t *testing.T) {
+func TestUnknownProtocolGets405(t *testing.T) {
 	t.Parallel()
 	r, w := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/", nil), httptest.NewRecorder()
 	r.Header.Set("Upgrade", "stockd-commands")
-	if new(Node).serveHop(w, r); w.Code != http.StatusMethodNotAllowed {
+	if new(Node).serveCommandStream(w, r); w.Code != http.StatusMethodNotAllowed {
 		t.Errorf("status %d", w.Code)
 	}
 }
 
 // testdata/wire has the documents of a hop in both forms, with every field set. A field that gob drops, or that has
 // another name in Go by now, shows as a difference.
-func TestAHopCarriesWhatARequestCarries(t *testing.T) {
+func TestGobAndJSONCarrySameFields(t *testing.T) {
 	t.Parallel()
-	carriesAll[commandDoc](t, "testdata/wire/command")
-	carriesAll[commandAnswer](t, "testdata/wire/answer")
+	checkGobMatchesJSON[commandDoc](t, "testdata/wire/command")
+	checkGobMatchesJSON[commandAnswer](t, "testdata/wire/answer")
 }
 
-func carriesAll[T commandDoc | commandAnswer](t *testing.T, path string) {
+func checkGobMatchesJSON[T commandDoc | commandAnswer](t *testing.T, path string) {
 	t.Helper()
-	full, n := numbered[T]{No: 7}, 0
+	full, n := frame[T]{No: 7}, 0
 	fill(reflect.ValueOf(&full.Doc).Elem(), &n)
-	if got := slices.Collect(readValues[T](stream(t, full, numbered[T]{No: 8}))); len(got) != 2 ||
-		!reflect.DeepEqual(*got[0], full) || !reflect.DeepEqual(*got[1], numbered[T]{No: 8}) {
+	if got := slices.Collect(readFrames[T](stream(t, full, frame[T]{No: 8}))); len(got) != 2 ||
+		!reflect.DeepEqual(*got[0], full) || !reflect.DeepEqual(*got[1], frame[T]{No: 8}) {
 		t.Errorf("%s: a full and an empty one arrive as %+v", path, got)
 	}
 	if *updateWire {
@@ -153,8 +153,8 @@ func carriesAll[T commandDoc | commandAnswer](t *testing.T, path string) {
 	if err := errors.Join(hopErr, err, json.Unmarshal(request, &want)); err != nil {
 		t.Fatal(err)
 	}
-	if got := slices.Collect(readValues[T](bytes.NewReader(hop))); len(got) != 1 ||
-		!reflect.DeepEqual(*got[0], numbered[T]{7, want}) {
+	if got := slices.Collect(readFrames[T](bytes.NewReader(hop))); len(got) != 1 ||
+		!reflect.DeepEqual(*got[0], frame[T]{7, want}) {
 		t.Errorf("%s: the version before is read as %+v, want %+v", path, got, want)
 	}
 }
@@ -171,46 +171,46 @@ func stream[T any](t *testing.T, values ...T) *bytes.Buffer {
 	return &b
 }
 
-func TestAHopBoundsEachValueAndNotTheirSum(t *testing.T) {
+func TestSizeLimitAppliesPerFrame(t *testing.T) {
 	t.Parallel()
-	of := func(size int) numbered[commandDoc] {
-		return numbered[commandDoc]{Doc: commandDoc{Command: stock.Command{Allot: &stock.Allot{Seats: make([]byte, size)}}}}
+	of := func(size int) frame[commandDoc] {
+		return frame[commandDoc]{Doc: commandDoc{Command: stock.Command{Allot: &stock.Allot{Seats: make([]byte, size)}}}}
 	}
-	half := of(hopValueMax / 2)
-	if got := slices.Collect(readValues[commandDoc](stream(t, half, half, half, of(2*hopValueMax), half))); len(got) != 3 {
+	half := of(frameSizeMax / 2)
+	if got := slices.Collect(readFrames[commandDoc](stream(t, half, half, half, of(2*frameSizeMax), half))); len(got) != 3 {
 		t.Errorf("%d values were read, want the three before the large one", len(got))
 	}
 }
 
-func TestABrokenHopIsFollowedByAnother(t *testing.T) {
+func TestBrokenPeerConnIsReplaced(t *testing.T) {
 	t.Parallel()
-	s, other := otherNode(t, carries(func(nth int, far farEnd) {
+	s, other := fakePeer(t, upgradeHandler(func(nth int, far peerEnd) {
 		for {
 			c, ok := far.read()
 			if !ok || nth == 1 {
 				return // breaks with a command under way
 			}
-			far.say(c.No, 7)
+			far.respond(c.No, 7)
 		}
 	}))
-	if _, err := s.ask(t.Context(), other, commandDoc{}, patience); !errors.Is(err, errHopEnded) {
+	if _, err := s.roundTrip(t.Context(), other, commandDoc{}, waitTimeout); !errors.Is(err, errConnClosed) {
 		t.Errorf("%v, want errHopEnded", err)
 	}
 	until(t, "another connection", func() bool {
-		a, err := s.ask(t.Context(), other, commandDoc{}, patience)
+		a, err := s.roundTrip(t.Context(), other, commandDoc{}, waitTimeout)
 		return err == nil && a.Answer.Seq == 7
 	})
 }
 
 // A command that is given up retires its connection: the other side may be frozen. Commands that are under way on it
 // still get their answers.
-func TestASilentHopIsRetired(t *testing.T) {
+func TestUnresponsivePeerConnIsRetired(t *testing.T) {
 	t.Parallel()
 	both, answered := make(chan struct{}), make(chan struct{})
-	s, other := otherNode(t, carries(func(nth int, far farEnd) {
+	s, other := fakePeer(t, upgradeHandler(func(nth int, far peerEnd) {
 		first, _ := far.read()
 		if nth == 2 {
-			far.say(first.No, 2)
+			far.respond(first.No, 2)
 			close(answered)
 			far.read()
 			return
@@ -218,9 +218,9 @@ func TestASilentHopIsRetired(t *testing.T) {
 		second, _ := far.read()
 		close(both)
 		<-answered
-		for _, c := range []numbered[commandDoc]{first, second} {
+		for _, c := range []frame[commandDoc]{first, second} {
 			if c.Doc.Part == 1 {
-				far.say(c.No, 1)
+				far.respond(c.No, 1)
 			}
 		}
 		if _, ok := far.read(); ok {
@@ -229,7 +229,7 @@ func TestASilentHopIsRetired(t *testing.T) {
 	}))
 	patient := make(chan error, 1)
 	go func() {
-		a, err := s.ask(t.Context(), other, commandDoc{Part: 1}, patience)
+		a, err := s.roundTrip(t.Context(), other, commandDoc{Part: 1}, waitTimeout)
 		if err == nil && a.Answer.Seq != 1 {
 			err = fmt.Errorf("answered %+v", a)
 		}
@@ -237,10 +237,10 @@ func TestASilentHopIsRetired(t *testing.T) {
 	}()
 	ctx, giveUp := context.WithCancel(t.Context())
 	go func() { <-both; giveUp() }()
-	if _, err := s.ask(ctx, other, commandDoc{Part: 2}, patience); !errors.Is(err, context.Canceled) {
+	if _, err := s.roundTrip(ctx, other, commandDoc{Part: 2}, waitTimeout); !errors.Is(err, context.Canceled) {
 		t.Errorf("%v, want canceled", err)
 	}
-	if a, err := s.ask(t.Context(), other, commandDoc{Part: 3}, patience); err != nil || a.Answer.Seq != 2 {
+	if a, err := s.roundTrip(t.Context(), other, commandDoc{Part: 3}, waitTimeout); err != nil || a.Answer.Seq != 2 {
 		t.Errorf("%+v, %v", a, err)
 	}
 	if err := <-patient; err != nil {

@@ -57,7 +57,7 @@ type peers struct {
 	key  string
 	http *http.Client
 
-	upgradeWithin time.Duration // for opening a connection for commands
+	upgradeTimeout time.Duration // for opening a connection for commands
 }
 
 const peerBodyMax = 8 << 20
@@ -67,12 +67,12 @@ var errPeerNotFound = errors.New("404 Not Found")
 // Dialer connects to other nodes, in TLS where they take it.
 func (n *Node) Dialer(within time.Duration) *transit.Dialer {
 	return &transit.Dialer{Within: within, Trust: n.cfg.Trust, Log: n.log, Speaks: func(addr string) bool {
-		return n.cfg.TLSRequired || n.table.takesTLS(addr)
+		return n.cfg.TLSRequired || n.routes.usesTLS(addr)
 	}}
 }
 
 func newPeers(key string, dialer *transit.Dialer) *peers {
-	return &peers{key: key, upgradeWithin: time.Second, http: &http.Client{Transport: &http.Transport{
+	return &peers{key: key, upgradeTimeout: time.Second, http: &http.Client{Transport: &http.Transport{
 		DialContext:         dialer.DialContext,
 		MaxIdleConnsPerHost: 256,
 		IdleConnTimeout:     time.Minute,

@@ -22,9 +22,9 @@ type Owner struct {
 	Epoch        int64
 }
 
-// table is who owns what, as this node has heard: from its own core, from announcements and from the ledger. The higher
+// routeTable is who owns what, as this node has heard: from its own core, from announcements and from the ledger. The higher
 // epoch wins.
-type table struct {
+type routeTable struct {
 	self        client.Node
 	incarnation string // tells versions of different runs apart
 
@@ -33,31 +33,31 @@ type table struct {
 	members []client.Node          // alive, by gossip
 	nodes   map[string]client.Node // all that were ever named, for their addresses
 	left    map[string]time.Time   // when those that were members and are no more were last seen
-	parts   [stock.Partitions]tablePart
+	parts   [stock.Partitions]routeEntry
 	changed chan struct{} // closed at the next change
 }
 
-type tablePart struct {
+type routeEntry struct {
 	epoch   int64
 	node    string
 	version int64
 }
 
-func newTable(self client.Node) *table {
-	return &table{
+func newRouteTable(self client.Node) *routeTable {
+	return &routeTable{
 		self: self, incarnation: strconv.FormatInt(time.Now().UnixNano(), 36), nodes: map[string]client.Node{self.ID: self},
 		left: map[string]time.Time{}, changed: make(chan struct{}),
 	}
 }
 
 // bump begins a new version. Called with mu held.
-func (t *table) bump() {
+func (t *routeTable) bump() {
 	t.version++
 	close(t.changed)
 	t.changed = make(chan struct{})
 }
 
-func (t *table) setMembers(members []client.Node) {
+func (t *routeTable) setMembers(members []client.Node) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if slices.Equal(t.members, members) {
@@ -82,30 +82,30 @@ func (t *table) setMembers(members []client.Node) {
 	t.bump()
 }
 
-// own notes owners. Only newer epochs count, and the first word under an epoch.
-func (t *table) own(node client.Node, parts []owner.PartEpoch) {
+// setOwner notes owners. Only newer epochs count, and the first word under an epoch.
+func (t *routeTable) setOwner(node client.Node, parts []owner.PartEpoch) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if known, ok := t.nodes[node.ID]; !ok || known != node && !slices.Contains(t.members, known) {
 		t.nodes[node.ID] = node
 	}
-	news := false
+	updated := false
 	for _, pe := range parts {
 		if pe.Part >= stock.Partitions {
 			continue
 		}
 		if p := &t.parts[pe.Part]; pe.Epoch > p.epoch {
-			*p = tablePart{pe.Epoch, node.ID, t.version + 1}
-			news = true
+			*p = routeEntry{pe.Epoch, node.ID, t.version + 1}
+			updated = true
 		}
 	}
-	if news {
+	if updated {
 		t.bump()
 	}
 }
 
 // owner is who owns a partition.
-func (t *table) owner(part stock.PartitionID) (Owner, bool) {
+func (t *routeTable) owner(part stock.PartitionID) (Owner, bool) {
 	if part >= stock.Partitions {
 		return Owner{}, false
 	}
@@ -118,9 +118,9 @@ func (t *table) owner(part stock.PartitionID) (Owner, bool) {
 
 // watch calls overtaken once a partition is owned by another node than the one that a request waits at, unless ctx ends
 // before.
-func (t *table) watch(ctx context.Context, part stock.PartitionID, at string, overtaken func()) {
+func (t *routeTable) watch(ctx context.Context, part stock.PartitionID, at string, overtaken func()) {
 	for {
-		over, changed := t.overtaken(part, at)
+		over, changed := t.ownedByOther(part, at)
 		if over {
 			overtaken()
 			return
@@ -133,24 +133,24 @@ func (t *table) watch(ctx context.Context, part stock.PartitionID, at string, ov
 	}
 }
 
-// overtaken reports whether a partition is owned by another node than at. changed is closed at the next change of the
+// ownedByOther reports whether a partition is owned by another node than at. changed is closed at the next change of the
 // table.
-func (t *table) overtaken(part stock.PartitionID, at string) (over bool, changed <-chan struct{}) {
+func (t *routeTable) ownedByOther(part stock.PartitionID, at string) (over bool, changed <-chan struct{}) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	owner := t.parts[part].node
 	return owner != at && owner != "", t.changed
 }
 
-// served reports whether the owner of a partition is alive.
-func (t *table) served(part stock.PartitionID) bool {
+// ownerAlive reports whether the owner of a partition is alive.
+func (t *routeTable) ownerAlive(part stock.PartitionID) bool {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	return slices.ContainsFunc(t.members, func(m client.Node) bool { return m.ID == t.parts[part].node })
 }
 
 // await waits until a partition has an owner under a newer epoch, at most for wait.
-func (t *table) await(ctx context.Context, part stock.PartitionID, epoch int64, wait time.Duration) {
+func (t *routeTable) await(ctx context.Context, part stock.PartitionID, epoch int64, wait time.Duration) {
 	timer := time.NewTimer(wait)
 	defer timer.Stop()
 	for {
@@ -170,8 +170,8 @@ func (t *table) await(ctx context.Context, part stock.PartitionID, epoch int64, 
 	}
 }
 
-// takesTLS says whether the node at an address has told that it does.
-func (t *table) takesTLS(addr string) bool {
+// usesTLS says whether the node at an address has told that it does.
+func (t *routeTable) usesTLS(addr string) bool {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	for _, n := range t.nodes {
@@ -182,29 +182,29 @@ func (t *table) takesTLS(addr string) bool {
 	return false
 }
 
-func (t *table) member(id string) client.Node {
+func (t *routeTable) member(id string) client.Node {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	return t.nodes[id]
 }
 
 // others are the living nodes without this one.
-func (t *table) others() []client.Node {
+func (t *routeTable) others() []client.Node {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	return slices.DeleteFunc(slices.Clone(t.members), func(m client.Node) bool { return m.ID == t.self.ID })
 }
 
-// farewell is for how long a node that has left still hears news: while it hands over, who comes to it is sent on.
-const farewell = 3 * time.Second
+// leaverGrace is for how long a node that has left still hears news: while it hands over, who comes to it is sent on.
+const leaverGrace = 3 * time.Second
 
-// audience are the nodes that should hear who owns what: the others that live, and those that have just left.
-func (t *table) audience(now time.Time) []client.Node {
+// recipients are the nodes that should hear who owns what: the others that live, and those that have just left.
+func (t *routeTable) recipients(now time.Time) []client.Node {
 	list := t.others()
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	for id, at := range t.left {
-		if now.Sub(at) < farewell && id != t.self.ID {
+		if now.Sub(at) < leaverGrace && id != t.self.ID {
 			list = append(list, t.nodes[id])
 		}
 	}
@@ -212,7 +212,7 @@ func (t *table) audience(now time.Time) []client.Node {
 }
 
 // ids are the living nodes.
-func (t *table) ids() []string {
+func (t *routeTable) ids() []string {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	ids := make([]string, 0, len(t.members))
@@ -223,7 +223,7 @@ func (t *table) ids() []string {
 }
 
 // perNode counts the partitions of each node.
-func (t *table) perNode() map[string]int {
+func (t *routeTable) perNode() map[string]int {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	count := map[string]int{}
@@ -235,13 +235,13 @@ func (t *table) perNode() map[string]int {
 	return count
 }
 
-// since is the document of what changed after a version, once there is something or wait is over.
-func (t *table) since(ctx context.Context, version string, wait time.Duration) client.RoutesDocument {
+// poll is the document of what changed after a version, once there is something or wait is over.
+func (t *routeTable) poll(ctx context.Context, version string, wait time.Duration) client.RoutesDocument {
 	timer := time.NewTimer(wait)
 	defer timer.Stop()
 	for {
-		doc, news, changed := t.document(version)
-		if news {
+		doc, updated, changed := t.document(version)
+		if updated {
 			return doc
 		}
 		select {
@@ -254,7 +254,7 @@ func (t *table) since(ctx context.Context, version string, wait time.Duration) c
 	}
 }
 
-func (t *table) document(version string) (doc client.RoutesDocument, news bool, changed <-chan struct{}) {
+func (t *routeTable) document(version string) (doc client.RoutesDocument, updated bool, changed <-chan struct{}) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	after := int64(0)
@@ -280,7 +280,7 @@ func (t *table) document(version string) (doc client.RoutesDocument, news bool, 
 }
 
 // Owner is who has a partition, as far as this node has heard.
-func (n *Node) Owner(part stock.PartitionID) (Owner, bool) { return n.table.owner(part) }
+func (n *Node) Owner(part stock.PartitionID) (Owner, bool) { return n.routes.owner(part) }
 
 // readOwners takes the ledger's rows over. They are the truth of a moment ago; announcements are quicker.
 func (n *Node) readOwners(ctx context.Context) {
@@ -302,18 +302,18 @@ func (n *Node) readOwners(ctx context.Context) {
 		}
 	}
 	for node, owned := range parts {
-		n.hear(node, owned)
+		n.updateRoutes(node, owned)
 	}
 	for session, parts := range mine {
-		n.give(owner.Named{Session: session, Parts: parts})
+		n.post(owner.Named{Session: session, Parts: parts})
 	}
 }
 
-// hear takes over who owns what, as another node or the ledger says. A partition that this node believes to serve, and
+// updateRoutes takes over who owns what, as another node or the ledger says. A partition that this node believes to serve, and
 // that somebody has under a newer epoch, was taken by another process of this node; the core is told, because without a
 // flush it would not find out.
-func (n *Node) hear(node client.Node, parts []owner.PartEpoch) {
-	n.table.own(node, parts)
+func (n *Node) updateRoutes(node client.Node, parts []owner.PartEpoch) {
+	n.routes.setOwner(node, parts)
 	var lost []owner.PartEpoch
 	for _, pe := range parts {
 		if pe.Part < stock.Partitions {
@@ -327,21 +327,21 @@ func (n *Node) hear(node client.Node, parts []owner.PartEpoch) {
 			n.log.Error("another process with this node's id serves its partitions", "partitions",
 				len(lost), "by", node.Internal)
 		}
-		n.give(owner.Overtaken{Parts: lost})
+		n.post(owner.Overtaken{Parts: lost})
 	}
 }
 
 // ownersEvery is how often the ledger's rows are read. ownersSoon is how often at most when somebody is looking for an
 // owner.
 const (
-	ownersEvery = 5 * time.Second
-	ownersSoon  = 250 * time.Millisecond
+	ownersEvery       = 5 * time.Second
+	ownersMinInterval = 250 * time.Millisecond
 )
 
-// lookForOwner reads the rows again when that was not done just now.
-func (n *Node) lookForOwner(ctx context.Context) {
+// refreshOwners reads the rows again when that was not done just now.
+func (n *Node) refreshOwners(ctx context.Context) {
 	last := n.ownersAt.Load()
-	if now := time.Now().UnixMilli(); now-last >= ownersSoon.Milliseconds() && n.ownersAt.CompareAndSwap(last, now) {
+	if now := time.Now().UnixMilli(); now-last >= ownersMinInterval.Milliseconds() && n.ownersAt.CompareAndSwap(last, now) {
 		n.readOwners(ctx)
 	}
 }

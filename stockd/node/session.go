@@ -46,12 +46,12 @@ func (n *Node) openSession(e owner.OpenSession) {
 	}
 	if err != nil {
 		n.log.Warn("no session could be opened", "error", err)
-		n.give(owner.SessionFailed{})
+		n.post(owner.SessionFailed{})
 		return
 	}
 	n.log.Info("a session was opened", "session", result.session.ID)
-	n.give(owner.SessionOpened{ID: result.session.ID, Sent: e.Sent})
-	poke(n.loss.sessionOpened)
+	n.post(owner.SessionOpened{ID: result.session.ID, Sent: e.Sent})
+	wakeUp(n.loss.sessionOpened)
 }
 
 func (n *Node) renewSession(e owner.Renew) {
@@ -63,11 +63,11 @@ func (n *Node) renewSession(e owner.Renew) {
 	})
 	if err != nil {
 		n.log.Warn("the session could not be renewed", "error", err)
-		n.give(owner.RenewFailed{Session: e.Session})
+		n.post(owner.RenewFailed{Session: e.Session})
 		return
 	}
 	n.metrics.renewal.Observe((time.Since(n.started) - e.Sent).Seconds())
-	n.give(owner.Renewed{Session: e.Session, Sent: e.Sent, Alive: result.alive})
+	n.post(owner.Renewed{Session: e.Session, Sent: e.Sent, Alive: result.alive})
 	if err := n.syncClock(); err != nil {
 		n.log.Warn("the ledger's clock could not be read; this machine's counts on", "error", err)
 	}

@@ -51,18 +51,18 @@ type Status struct {
 
 // Status is the state of this node and what it knows of the others.
 func (n *Node) Status() Status {
-	s := Status{Nodes: n.table.others(), Partitions: n.table.perNode(), Catalog: n.Catalog().Version,
+	s := Status{Nodes: n.routes.others(), Partitions: n.routes.perNode(), Catalog: n.Catalog().Version,
 		Events: len(n.Catalog().Events()), Halt: n.LedgerHalt()}
 	s.Nodes = append(s.Nodes, n.self)
-	n.ask(func(c *owner.Core) { s.Status = c.Status() })
+	n.withCore(func(c *owner.Core) { s.Status = c.Status() })
 	n.alarms.mu.Lock()
 	defer n.alarms.mu.Unlock()
 	s.Alarms = append([]AlarmEntry{}, n.alarms.last...)
 	return s
 }
 
-// readyAnyway is when a node takes traffic although it never had all that it should have: any node can forward.
-const readyAnyway = 30 * time.Second
+// readyTimeout is when a node takes traffic although it never had all that it should have: any node can forward.
+const readyTimeout = 30 * time.Second
 
 // Ready gives the reasons why this node should get no traffic yet: it stops, the ledger has not confirmed it, or since
 // its start it has not taken over what it should have. A rolling restart waits for that.
@@ -71,7 +71,7 @@ func (n *Node) Ready() []string {
 		return []string{"the node is stopping"}
 	}
 	s := owner.Status{}
-	if !n.ask(func(c *owner.Core) { s = c.Status() }) {
+	if !n.withCore(func(c *owner.Core) { s = c.Status() }) {
 		return []string{"the node has stopped"}
 	}
 	var reasons []string
@@ -81,7 +81,7 @@ func (n *Node) Ready() []string {
 	if s.Balanced() {
 		n.balanced.Store(true)
 	}
-	if s.Promising && !n.balanced.Load() && time.Since(n.started) < readyAnyway {
+	if s.Promising && !n.balanced.Load() && time.Since(n.started) < readyTimeout {
 		reasons = append(reasons, fmt.Sprintf("partitions are on their way: %d of %d are served, %d are moving",
 			s.Serving, s.Wanted, s.Moving))
 	}
@@ -89,4 +89,4 @@ func (n *Node) Ready() []string {
 }
 
 // Freeze stops moves for balance on this node, or allows them again.
-func (n *Node) Freeze(on bool) { n.give(owner.Freeze{On: on}) }
+func (n *Node) Freeze(on bool) { n.post(owner.Freeze{On: on}) }

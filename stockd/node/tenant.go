@@ -30,17 +30,17 @@ type Tenant interface {
 func (n *Node) Attach(t Tenant) { n.tenant = t }
 
 // Rooms tells the node on which partitions waiting rooms live, its own and others.
-func (n *Node) Rooms(parts []stock.PartitionID) { n.give(owner.Rooms{Parts: parts}) }
+func (n *Node) Rooms(parts []stock.PartitionID) { n.post(owner.Rooms{Parts: parts}) }
 
 // Fenced tells the node that the ledger says that a partition is not this node's under an epoch any more. Where nothing
 // of its stock is flushed, the node may not have found out.
 func (n *Node) Fenced(part stock.PartitionID, epoch int64) {
-	n.give(owner.Overtaken{Parts: []owner.PartEpoch{{Part: part, Epoch: epoch + 1}}})
+	n.post(owner.Overtaken{Parts: []owner.PartEpoch{{Part: part, Epoch: epoch + 1}}})
 }
 
 // Promising is whether the ledger has confirmed this node lately. It is read without the loop; a machine that stood
 // still finds it false by the clock alone.
-func (n *Node) Promising() bool { return time.Since(n.started) < time.Duration(n.promise.Load()) }
+func (n *Node) Promising() bool { return time.Since(n.started) < time.Duration(n.promiseUntil.Load()) }
 
 // Strain is how hard the ledger's part of this node works, from 0 to 1: the age of the oldest request that waits for
 // its commit, as a share of a quarter of QueueWait; 1 when the ledger does not confirm the node.
@@ -58,7 +58,7 @@ func (n *Node) Self() Owner {
 
 // Others are the living nodes without this one.
 func (n *Node) Others() (others []Owner) {
-	for _, m := range n.table.others() {
+	for _, m := range n.routes.others() {
 		others = append(others, Owner{NodeID: m.ID, APIAddr: m.API, InternalAddr: m.Internal})
 	}
 	return others

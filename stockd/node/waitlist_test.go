@@ -11,19 +11,19 @@ import (
 
 // TestReturnsOverThreeNodes: the nodes share one order of those who wait, and the event's node follows stock that other
 // nodes own.
-func TestReturnsOverThreeNodes(t *testing.T) {
+func TestWaitlistAcrossThreeNodes(t *testing.T) {
 	t.Parallel()
-	g := newCalmGang(t, database(t), 3)
+	g := newStableGang(t, database(t), 3)
 	e := g.putOnSale("returns", 1, 1, 6)
 	var holds []stock.Command
 	for range 3 {
 		holds = append(holds, newHold(e, 1, 2))
-		g.must(g.nodes[0], holds[len(holds)-1])
+		g.mustDo(g.nodes[0], holds[len(holds)-1])
 	}
-	said := func(m *member, rank uint64, say returns.Say, hold uuid.UUID) (turn returns.Turn) {
+	said := func(m *member, rank uint64, say returns.MessageKind, hold uuid.UUID) (turn returns.Turn) {
 		t.Helper()
-		wish := returns.Wish{Categories: 1, Quantity: 2, Together: true}
-		word := returns.Word{Say: say, Hold: hold, Asker: returns.Asker{
+		wish := returns.Request{Categories: 1, Quantity: 2, Together: true}
+		word := returns.Message{Say: say, Hold: hold, Asker: returns.Asker{
 			Tid: uuid.UUID{15: byte(rank)}, Edition: 1, Rank: rank, Wish: wish,
 		}}
 		until(t, "an answer of the event's node", func() (known bool) { // it has little time for one
@@ -44,7 +44,7 @@ func TestReturnsOverThreeNodes(t *testing.T) {
 	for _, m := range g.nodes {
 		until(t, "all nodes know what is waited for", func() bool { return m.Awaited(e.Number) == 1 })
 	}
-	g.must(g.nodes[1], releaseOf(holds[0]))
+	g.mustDo(g.nodes[1], releaseOf(holds[0]))
 	if turn := said(g.nodes[2], 2, returns.Asks, uuid.Nil); turn.Allowed || turn.Position != 2 {
 		t.Errorf("the second comes first: %+v", turn)
 	}
@@ -52,9 +52,9 @@ func TestReturnsOverThreeNodes(t *testing.T) {
 		t.Errorf("the first may not: %+v", turn)
 	}
 	mine := newHold(e, 1, 2)
-	g.must(g.nodes[0], mine)
+	g.mustDo(g.nodes[0], mine)
 	said(g.nodes[0], 1, returns.Got, mine.Hold)
-	g.must(g.nodes[2], releaseOf(mine)) // unpaid
+	g.mustDo(g.nodes[2], releaseOf(mine)) // unpaid
 	if turn := said(g.nodes[1], 1, returns.Asks, uuid.Nil); turn.Allowed || turn.Position != 2 {
 		t.Errorf("somebody who did not pay is not the last: %+v", turn)
 	}
@@ -63,7 +63,7 @@ func TestReturnsOverThreeNodes(t *testing.T) {
 
 // BenchmarkAwaited is what a hold of a sale costs more while nobody waits.
 func BenchmarkAwaited(b *testing.B) {
-	g := newCalmGang(b, database(b), 1)
+	g := newStableGang(b, database(b), 1)
 	e := g.putOnSale("bench", 1, 1, 6)
 	b.ReportAllocs()
 	for b.Loop() {

@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	wideEvery = time.Second
-	freeWait  = 300 * time.Millisecond
-	wideMax   = 256 // holds whose coordinator has ended, at a time
+	wideEvery   = time.Second
+	freeTimeout = 300 * time.Millisecond
+	wideMax     = 256 // holds whose coordinator has ended, at a time
 )
 
 // HoldWide makes a hold over several segments, all or none: legs are the commands for each of them, in order of
@@ -33,10 +33,10 @@ func (n *Node) HoldWide(ctx context.Context, hold stock.WideHold, legs []stock.C
 		switch {
 		case step.Begin:
 			code, err := n.store.wide.WideBegin(ctx, &hold, owner.WideTry, n.Now())
-			n.wideFailed(hold.ID, err)
+			n.logWideError(hold.ID, err)
 			wide.Begun(code, err == nil)
 		case step.Leg != nil:
-			wide.Took(n.leg(ctx, step))
+			wide.Took(n.holdLeg(ctx, step))
 		case step.Commit:
 			now := n.Now()
 			ends, last := now.Add(ttl), now.Add(max(ttl, maxTTL))
@@ -47,31 +47,31 @@ func (n *Node) HoldWide(ctx context.Context, hold stock.WideHold, legs []stock.C
 			}
 			outcome, err := n.store.wide.WideCommit(ctx, hold.ID, step.Try, seats, time.UnixMilli(step.View.Deadline),
 				time.UnixMilli(step.View.MaxExpires), hold.Request, now)
-			n.wideFailed(hold.ID, err)
+			n.logWideError(hold.ID, err)
 			wide.Committed(outcome, err == nil)
 		case step.Drop:
 			// Also for a client that has gone: what is dropped now is free now.
 			short, cancel := context.WithTimeout(n.ctx, n.cfg.QueueWait)
 			_, err := n.store.wide.WideDrop(short, hold.ID, step.Try, false, n.Now())
 			cancel()
-			n.wideFailed(hold.ID, err)
+			n.logWideError(hold.ID, err)
 			wide.Dropped()
 		default:
-			n.free(step.Free)
-			return step.Answer, problemError(step.Problem, hopPause)
+			n.sendUnlegs(step.Free)
+			return step.Answer, problemError(step.Problem, retryBackoff)
 		}
 	}
 }
 
-func (n *Node) wideFailed(hold uuid.UUID, err error) {
+func (n *Node) logWideError(hold uuid.UUID, err error) {
 	if err != nil {
 		n.log.Debug("the row of a hold over several segments could not be written", "hold", hold, "error", err)
 	}
 }
 
-// leg asks the owner of a leg. In an area with several segments the leg is at the home; when that has not enough, what
+// holdLeg asks the owner of a leg. In an area with several segments the leg is at the home; when that has not enough, what
 // is free elsewhere is brought there.
-func (n *Node) leg(ctx context.Context, step owner.WideStep) (stock.Answer, owner.Problem) {
+func (n *Node) holdLeg(ctx context.Context, step owner.WideStep) (stock.Answer, owner.Problem) {
 	cmd := *step.Leg
 	if step.Wait > 0 {
 		select {
@@ -94,10 +94,10 @@ func (n *Node) leg(ctx context.Context, step owner.WideStep) (stock.Answer, owne
 	return a, owner.ProblemNone
 }
 
-// free asks the owners of legs to free them, all at once. It does not wait for long: what is late or lost on the way
+// sendUnlegs asks the owners of legs to free them, all at once. It does not wait for long: what is late or lost on the way
 // they do by themselves.
-func (n *Node) free(cmds []stock.Command) {
-	ctx, cancel := context.WithTimeout(n.ctx, freeWait)
+func (n *Node) sendUnlegs(cmds []stock.Command) {
+	ctx, cancel := context.WithTimeout(n.ctx, freeTimeout)
 	defer cancel()
 	var all sync.WaitGroup
 	for _, cmd := range cmds {
@@ -116,7 +116,7 @@ func (n *Node) freeLegs(event stock.EventID, hold uuid.UUID, segments []stock.Se
 	for _, no := range segments {
 		cmds = append(cmds, stock.Command{Kind: stock.KindUnleg, Event: event, Segment: no, Hold: hold})
 	}
-	n.free(cmds)
+	n.sendUnlegs(cmds)
 }
 
 // ExtendWide gives a hold over several segments more time, up to its maximum.
@@ -163,11 +163,11 @@ func (n *Node) followLegs(e owner.FollowLegs) {
 		n.log.Debug("legs could not be followed: they are looked at again", "legs", len(ids), "error", err)
 		return
 	}
-	n.give(owner.LegsFollowed{Legs: e.Legs, Rows: rows})
+	n.post(owner.LegsFollowed{Legs: e.Legs, Rows: rows})
 }
 
-// dropLost drops the holds that this node's partitions coordinate and whose coordinator has ended before it took a leg.
-func (n *Node) dropLost() {
+// dropAbandonedHolds drops the holds that this node's partitions coordinate and whose coordinator has ended before it took a leg.
+func (n *Node) dropAbandonedHolds() {
 	ctx, cancel := context.WithTimeout(n.ctx, n.cfg.QueueWait)
 	defer cancel()
 	lost, err := n.store.wide.WideLost(ctx, wideMax)

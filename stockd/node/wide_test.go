@@ -65,7 +65,7 @@ func (m *member) steps(t *testing.T, w *owner.Wide, n int) {
 			var a stock.Answer
 			problem := owner.ProblemNone
 			until(t, "an answer about a leg", func() bool { // partitions may still move
-				a, problem = m.leg(t.Context(), step)
+				a, problem = m.holdLeg(t.Context(), step)
 				return problem != owner.ProblemMoving
 			})
 			w.Took(a, problem)
@@ -132,9 +132,9 @@ func TestCoordinatorDiesAtEachStep(t *testing.T) {
 
 // TestAllOrNoneUnderAFight: many buyers want overlapping seats in several segments at once, through all nodes. Each
 // gets all of theirs, or nothing of them stays taken; and a buyer's holds count as a whole.
-func TestAllOrNoneUnderAFight(t *testing.T) {
+func TestWideHoldsAreAtomicUnderContention(t *testing.T) {
 	t.Parallel()
-	g := newCalmGang(t, database(t), 3)
+	g := newStableGang(t, database(t), 3)
 	e := g.putOnSale("fight", 6, 1, 6)
 	buyer := []stock.Quota{{Dimension: stock.DimensionTid, Key: uuid.New(), Limit: 6}}
 	var mu sync.Mutex

@@ -77,13 +77,13 @@ func filled(of any) []byte {
 	return append(text, '\n')
 }
 
-// lost is what of a document another does not have, as the path to it.
-func lost(old, now any, path string) string {
+// missingPath is what of a document another does not have, as the path to it.
+func missingPath(old, now any, path string) string {
 	switch old := old.(type) {
 	case map[string]any:
 		other, _ := now.(map[string]any)
 		for name, value := range old {
-			if l := lost(value, other[name], path+"/"+name); l != "" {
+			if l := missingPath(value, other[name], path+"/"+name); l != "" {
 				return l
 			}
 		}
@@ -94,7 +94,7 @@ func lost(old, now any, path string) string {
 			return path
 		}
 		for i := range old {
-			if l := lost(old[i], other[i], path+"/0"); l != "" {
+			if l := missingPath(old[i], other[i], path+"/0"); l != "" {
 				return l
 			}
 		}
@@ -109,7 +109,7 @@ func lost(old, now any, path string) string {
 // Nodes of two versions run side by side while an upgrade goes round. testdata/wire has each document as the version
 // before says it, with all that it may say: this one has to understand all of it and still say it, and what it says
 // beside it must not disturb the version before.
-func TestTheVersionBeforeIsUnderstood(t *testing.T) {
+func TestWireFormatIsCompatibleWithPreviousVersion(t *testing.T) {
 	t.Parallel()
 	for name, of := range wireDocs {
 		path := filepath.Join("testdata", "wire", name+".json")
@@ -135,7 +135,7 @@ func TestTheVersionBeforeIsUnderstood(t *testing.T) {
 		if err := errors.Join(json.Unmarshal(before, &was), json.Unmarshal(now, &is)); err != nil {
 			t.Fatal(err)
 		}
-		if l := lost(was, is, ""); l != "" {
+		if l := missingPath(was, is, ""); l != "" {
 			t.Errorf("%s: %s, which the version before says, is not understood or not said any more", name, l)
 		}
 		later := bytes.Replace(before, []byte("{"), []byte(`{"from_a_later_version": [1, {"x": 2}],`), 1)

@@ -12,52 +12,52 @@ const (
 	// there is room for the first party wherever the others sit.
 	longRun = 4
 
-	askFirst = 5   // seconds until the first people retry
-	askLast  = 20  // and until the last ones; well below Present
-	askSoon  = 100 // positions that retry every askFirst seconds
+	retryMin  = 5   // seconds until the first people retry
+	retryMax  = 20  // and until the last ones; well below Present
+	retryStep = 100 // positions that retry every askFirst seconds
 )
 
-// nextAsk returns after how many seconds a visitor at a position retries.
-func nextAsk(position int) int64 {
-	return int64(min(askFirst+max(0, position-askSoon)/askSoon, askLast))
+// retrySeconds returns after how many seconds a visitor at a position retries.
+func retrySeconds(position int) int64 {
+	return int64(min(retryMin+max(0, position-retryStep)/retryStep, retryMax))
 }
 
-// left is what remains of a part for those later in the order.
-type left struct {
-	*part
+// remainder is what remains of a part for those later in the order.
+type remainder struct {
+	*pool
 	free, run int32
 	taken     bool // partly reserved for somebody earlier
 }
 
-// turn decides whether a visitor may try a hold; at is their index in the order. It reserves the wishes of all before
+// decide decides whether a visitor may try a hold; at is their index in the order. It reserves the wishes of all before
 // them, in order, and checks whether enough remains.
-func (l *Line) turn(now time.Time, p *person, at int) Turn {
-	l.left = l.left[:0]
+func (l *Waitlist) decide(now time.Time, p *waiter, at int) Turn {
+	l.remaining = l.remaining[:0]
 	free := uint64(0) // categories with free places
-	for _, part := range l.parts {
+	for _, part := range l.pools {
 		if part.free > 0 {
-			l.left = append(l.left, left{part: part, free: part.free, run: part.run})
+			l.remaining = append(l.remaining, remainder{pool: part, free: part.free, run: part.run})
 			free |= part.categories
 		}
 	}
-	open, position := l.open(&p.Wish), 1
+	open, position := l.hasStockFor(&p.Wish), 1
 	for _, o := range l.order[:at] {
 		if o.absent(now) {
 			continue
 		}
-		if o.got.IsZero() && o.Wish.overlaps(&p.Wish) {
+		if o.heldAt.IsZero() && o.Wish.overlaps(&p.Wish) {
 			position++
 		}
 		if open && o.Wish.Categories&free != 0 && l.reserve(o) {
-			open = l.open(&p.Wish)
+			open = l.hasStockFor(&p.Wish)
 		}
 	}
-	t := Turn{Position: position, NextAsk: nextAsk(position)}
+	t := Turn{Position: position, NextAsk: retrySeconds(position)}
 	switch {
 	case position == 1:
 		t.Allowed = true
 	case open:
-		t.Segments = l.segments(&p.Wish)
+		t.Segments = l.allowedSegments(&p.Wish)
 		if t.Allowed = len(t.Segments) > 0; !t.Allowed {
 			t.LargestRun = l.largestRun(&p.Wish)
 		}
@@ -65,16 +65,16 @@ func (l *Line) turn(now time.Time, p *person, at int) Turn {
 	return t
 }
 
-// open reports whether a part has something left for a wish.
-func (l *Line) open(w *Wish) bool {
-	return slices.ContainsFunc(l.left, func(p left) bool { return p.free > 0 && p.serves(w) })
+// hasStockFor reports whether a part has something left for a wish.
+func (l *Waitlist) hasStockFor(w *Request) bool {
+	return slices.ContainsFunc(l.remaining, func(p remainder) bool { return p.free > 0 && p.serves(w) })
 }
 
 // largestRun returns the most adjacent seats among the parts that have enough seats left for a wish.
-func (l *Line) largestRun(w *Wish) (run int32) {
-	for _, p := range l.left {
+func (l *Waitlist) largestRun(w *Request) (run int32) {
+	for _, p := range l.remaining {
 		if p.free >= w.Quantity && p.serves(w) {
-			run = max(run, p.part.run)
+			run = max(run, p.pool.run)
 		}
 	}
 	return run
@@ -82,12 +82,12 @@ func (l *Line) largestRun(w *Wish) (run int32) {
 
 // reserve reserves places for a visitor: in the smallest part that is large enough, preferably one in which the party
 // can sit together. It reports whether there was one.
-func (l *Line) reserve(o *person) bool {
-	var best *left
+func (l *Waitlist) reserve(o *waiter) bool {
+	var best *remainder
 	all := int32(0)
-	for i := range l.left {
-		p := &l.left[i]
-		if p.free <= 0 || o.refusedBy(p.part) || !p.serves(&o.Wish) || !p.adjacent(&o.Wish) {
+	for i := range l.remaining {
+		p := &l.remaining[i]
+		if p.free <= 0 || o.rejectedBy(p.pool) || !p.serves(&o.Wish) || !p.adjacent(&o.Wish) {
 			continue
 		}
 		all += p.free
@@ -103,8 +103,8 @@ func (l *Line) reserve(o *person) bool {
 		return false
 	}
 	need := o.Wish.Quantity
-	for i := range l.left {
-		if p := &l.left[i]; need > 0 && p.free > 0 && !o.refusedBy(p.part) && p.serves(&o.Wish) {
+	for i := range l.remaining {
+		if p := &l.remaining[i]; need > 0 && p.free > 0 && !o.rejectedBy(p.pool) && p.serves(&o.Wish) {
 			n := min(need, p.free)
 			p.free, p.taken, need = p.free-n, true, need-n
 		}
@@ -113,7 +113,7 @@ func (l *Line) reserve(o *person) bool {
 }
 
 // better reports whether a part suits a wish better than another one. Both have enough places.
-func (p *left) better(o *left, w *Wish) bool {
+func (p *remainder) better(o *remainder, w *Request) bool {
 	if w.Together && (p.run >= w.Quantity) != (o.run >= w.Quantity) {
 		return p.run >= w.Quantity
 	}
@@ -121,7 +121,7 @@ func (p *left) better(o *left, w *Wish) bool {
 }
 
 // subtract subtracts a wish. If it leaves too little room to sit together, the part counts as full.
-func (p *left) subtract(w *Wish) {
+func (p *remainder) subtract(w *Request) {
 	p.taken = true
 	switch {
 	case !w.Together:
@@ -133,13 +133,13 @@ func (p *left) subtract(w *Wish) {
 	}
 }
 
-// segments returns those with enough places left for a wish. If there is none and the party accepts several segments,
+// allowedSegments returns those with enough places left for a wish. If there is none and the party accepts several segments,
 // it returns those in which nobody earlier has a reservation.
-func (l *Line) segments(w *Wish) (list []stock.SegmentNo) {
+func (l *Waitlist) allowedSegments(w *Request) (list []stock.SegmentNo) {
 	var free []stock.SegmentNo
 	all := int32(0)
-	for i := range l.left {
-		p := &l.left[i]
+	for i := range l.remaining {
+		p := &l.remaining[i]
 		if p.free <= 0 || !p.serves(w) {
 			continue
 		}
@@ -158,7 +158,7 @@ func (l *Line) segments(w *Wish) (list []stock.SegmentNo) {
 }
 
 // overlaps reports whether two wishes may need the same ticket.
-func (w *Wish) overlaps(o *Wish) bool {
+func (w *Request) overlaps(o *Request) bool {
 	return w.Categories&o.Categories != 0 && (w.Segments == nil || o.Segments == nil ||
 		slices.ContainsFunc(w.Segments, func(no stock.SegmentNo) bool { return slices.Contains(o.Segments, no) }))
 }

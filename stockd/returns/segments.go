@@ -19,16 +19,16 @@ type Place struct {
 	Spaces     bool  // has wheelchair spaces
 }
 
-// place is the line's state of a segment.
-type place struct {
+// segmentState is the line's state of a segment.
+type segmentState struct {
 	Place
-	part   *part
+	pool   *pool
 	free   int32
-	spaces *part // nil: none
+	spaces *pool // nil: none
 }
 
-// part is a unit that can serve a whole wish: a segment of seats, or an area.
-type part struct {
+// pool is a unit that can serve a whole wish: a segment of seats, or an area.
+type pool struct {
 	no         stock.SegmentNo
 	area       bool
 	categories uint64
@@ -36,20 +36,20 @@ type part struct {
 	returned   uint64 // number of its last return
 }
 
-func (l *Line) addPlaces(places []Place) {
+func (l *Waitlist) addSegments(places []Place) {
 	for _, p := range places {
-		one := &place{Place: p}
-		l.places[p.No] = one
+		one := &segmentState{Place: p}
+		l.segmentStates[p.No] = one
 		if p.Spaces {
-			one.spaces = &part{no: p.No, categories: Spaces}
-			l.parts = append(l.parts, one.spaces)
+			one.spaces = &pool{no: p.No, categories: Spaces}
+			l.pools = append(l.pools, one.spaces)
 		}
 		if p.Home == p.No {
-			l.parts = append(l.parts, &part{no: p.No, area: p.Area, categories: p.Categories})
+			l.pools = append(l.pools, &pool{no: p.No, area: p.Area, categories: p.Categories})
 		}
 	}
-	for _, p := range l.places {
-		p.part = l.parts[slices.IndexFunc(l.parts, func(one *part) bool {
+	for _, p := range l.segmentStates {
+		p.pool = l.pools[slices.IndexFunc(l.pools, func(one *pool) bool {
 			return one.no == p.Home && one.categories != Spaces
 		})]
 	}
@@ -64,24 +64,24 @@ type Report struct {
 }
 
 // Report updates the counts of a segment. Call it in the order of the commits.
-func (l *Line) Report(r Report) {
-	p := l.places[r.Segment]
+func (l *Waitlist) Report(r Report) {
+	p := l.segmentStates[r.Segment]
 	if p == nil {
 		return
 	}
 	free := r.Free - p.Unsold
-	l.change(p.part, free-p.free)
+	l.adjustFree(p.pool, free-p.free)
 	p.free = free
 	if p.spaces != nil {
-		l.change(p.spaces, r.Spaces-p.spaces.free)
+		l.adjustFree(p.spaces, r.Spaces-p.spaces.free)
 	}
-	if p.part.run = r.Run; p.Area || r.Run == 0 {
-		p.part.run = p.part.free
+	if p.pool.run = r.Run; p.Area || r.Run == 0 {
+		p.pool.run = p.pool.free
 	}
 }
 
-// change adds places to a part, or removes them.
-func (l *Line) change(p *part, by int32) {
+// adjustFree adds places to a part, or removes them.
+func (l *Waitlist) adjustFree(p *pool, by int32) {
 	if p.free += by; by > 0 {
 		l.returns++
 		p.returned = l.returns
@@ -89,10 +89,10 @@ func (l *Line) change(p *part, by int32) {
 }
 
 // adjacent reports whether a part has enough adjacent free seats for a wish.
-func (p *part) adjacent(w *Wish) bool { return p.area || p.run >= w.Run }
+func (p *pool) adjacent(w *Request) bool { return p.area || p.run >= w.Run }
 
 // serves reports whether a part's places match a wish.
-func (p *part) serves(w *Wish) bool {
+func (p *pool) serves(w *Request) bool {
 	if w.Categories&p.categories == 0 {
 		return false
 	}

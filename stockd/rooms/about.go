@@ -27,12 +27,12 @@ func aboutRoom(name string, events []*node.Event, now time.Time) room.About {
 		}
 	}
 	if len(selling) == 0 {
-		return common(over)
+		return commonAbout(over)
 	}
-	return common(selling)
+	return commonAbout(selling)
 }
 
-func common(events []room.About) room.About {
+func commonAbout(events []room.About) room.About {
 	if len(events) == 0 {
 		return room.About{}
 	}

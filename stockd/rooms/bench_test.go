@@ -24,8 +24,8 @@ const (
 // open is a room whose rate and slots stop nobody, so that the benchmark measures only the owner's work.
 var open = room.Settings{Rate: 100_000, MaxActive: 1_000_000, PassLife: time.Hour}
 
-// rush is a room on three nodes over a durable Postgres, and an edge, all on this machine.
-type rush struct {
+// benchRoom is a room on three nodes over a durable Postgres, and an edge, all on this machine.
+type benchRoom struct {
 	*gang
 	room *client.Room
 	edge *edge
@@ -37,17 +37,17 @@ type place struct {
 	rank uint64
 }
 
-func newRush(b *testing.B) *rush {
+func newBenchRoom(b *testing.B) *benchRoom {
 	b.Helper()
 	_, dsn := ownServer(b)
 	g := newGang(b, dsn, 3)
-	h := &rush{gang: g, room: g.enter(g.client(), "rush", open)}
+	h := &benchRoom{gang: g, room: g.enter(g.client(), "rush", open)}
 	h.edge = newEdge(b, "a", h.room)
 	return h
 }
 
-// call gives places to n more people, and waits until all of them may claim.
-func (h *rush) call(n int) []place {
+// enqueue gives places to n more people, and waits until all of them may claim.
+func (h *benchRoom) enqueue(n int) []place {
 	places := make([]place, n)
 	for i := range places {
 		h.next++
@@ -59,8 +59,8 @@ func (h *rush) call(n int) []place {
 	return places
 }
 
-// turn claims a pass and renews it. It returns how long each took, from the moment at which it was due.
-func (h *rush) turn(p place, from time.Time) (took [2]time.Duration) {
+// claimAndRenew claims a pass and renews it. It returns how long each took, from the moment at which it was due.
+func (h *benchRoom) claimAndRenew(p place, from time.Time) (took [2]time.Duration) {
 	claimed, err := h.room.Claim(context.Background(), room.Claim{Tid: p.tid, Rank: p.rank,
 		Until: time.Now().Add(5 * time.Second)})
 	if err != nil || !claimed.Granted {
@@ -81,8 +81,8 @@ func (h *rush) turn(p place, from time.Time) (took [2]time.Duration) {
 //
 //	go test ./stockd/rooms -run '^$' -bench Claims -benchtime 5000x
 func BenchmarkClaims(b *testing.B) {
-	h := newRush(b)
-	places := h.call(b.N)
+	h := newBenchRoom(b)
+	places := h.enqueue(b.N)
 	dice := rand.New(rand.NewPCG(1, 2))
 	claims, renewals := make([]time.Duration, b.N), make([]time.Duration, b.N)
 	var all sync.WaitGroup
@@ -93,7 +93,7 @@ func BenchmarkClaims(b *testing.B) {
 		at = at.Add(time.Duration(dice.ExpFloat64() * 2 / callsLimit * float64(time.Second)))
 		<-time.After(time.Until(at))
 		all.Go(func() {
-			took := h.turn(p, at)
+			took := h.claimAndRenew(p, at)
 			claims[i], renewals[i] = took[0], took[1]
 		})
 	}
@@ -109,8 +109,8 @@ func BenchmarkClaims(b *testing.B) {
 // BenchmarkClaimsFlatOut has 256 people who claim and renew without a pause. of-limit is the rate over the
 // required 1,000 calls a second; it must be above 1.
 func BenchmarkClaimsFlatOut(b *testing.B) {
-	h := newRush(b)
-	places := h.call(b.N)
+	h := newBenchRoom(b)
+	places := h.enqueue(b.N)
 	took := make([][2]time.Duration, b.N)
 	var next atomic.Int64
 	var all sync.WaitGroup
@@ -119,7 +119,7 @@ func BenchmarkClaimsFlatOut(b *testing.B) {
 	for range 256 {
 		all.Go(func() {
 			for i := next.Add(1) - 1; i < int64(b.N); i = next.Add(1) - 1 {
-				took[i] = h.turn(places[i], time.Now())
+				took[i] = h.claimAndRenew(places[i], time.Now())
 			}
 		})
 	}
@@ -138,7 +138,7 @@ func BenchmarkClaimsFlatOut(b *testing.B) {
 }
 
 // report prints the percentiles, and returns the 99th in milliseconds.
-func (h *rush) report(b *testing.B, took []time.Duration, what string) float64 {
+func (h *benchRoom) report(b *testing.B, took []time.Duration, what string) float64 {
 	slices.Sort(took)
 	at := func(percent int) float64 { return float64(took[len(took)*percent/100].Microseconds()) / 1000 }
 	b.ReportMetric(at(50), fmt.Sprintf("%s-p50-ms", what))

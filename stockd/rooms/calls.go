@@ -18,7 +18,7 @@ var errNotReady = host.ErrNotReady
 // withRoom wraps a handler for rooms that run here. Otherwise it answers 404 when the ledger has no such room,
 // and else asks the client to retry.
 func withRoom(serve serveFunc) serveFunc {
-	return func(r *Rooms, w http.ResponseWriter, a *ask) {
+	return func(r *Rooms, w http.ResponseWriter, a *roomRequest) {
 		if a.room != nil && (a.room.host.Load() != nil || a.verb == "") {
 			serve(r, w, a)
 			return
@@ -36,8 +36,8 @@ func withRoom(serve serveFunc) serveFunc {
 	}
 }
 
-// answer writes the result of a call that may be repeated.
-func answer(w http.ResponseWriter, v any, err error) {
+// writeResult writes the result of a call that may be repeated.
+func writeResult(w http.ResponseWriter, v any, err error) {
 	switch {
 	case err == nil:
 		writeJSON(w, http.StatusOK, v)
@@ -48,39 +48,39 @@ func answer(w http.ResponseWriter, v any, err error) {
 	}
 }
 
-// owner returns the room's host. It fails when the host has ended since withRoom checked it.
-func (a *ask) owner() (*host.Host, error) {
+// runningHost returns the room's host. It fails when the host has ended since withRoom checked it.
+func (a *roomRequest) runningHost() (*host.Host, error) {
 	if h := a.room.host.Load(); h != nil {
 		return h, nil
 	}
 	return nil, errNotReady
 }
 
-// about decodes the body, and returns the room's host.
-func (a *ask) about(in any) (*host.Host, error) {
-	if err := a.read(in); err != nil {
+// decodeForHost decodes the body, and returns the room's host.
+func (a *roomRequest) decodeForHost(in any) (*host.Host, error) {
+	if err := a.decode(in); err != nil {
 		return nil, err
 	}
-	return a.owner()
+	return a.runningHost()
 }
 
-// call makes the handler of a call to the room's owner. A client may repeat it.
-func call[In, Out any](verb string, do func(context.Context, *host.Host, In) (Out, error)) serveFunc {
-	return withRoom(func(r *Rooms, w http.ResponseWriter, a *ask) {
+// retryableCall makes the handler of a call to the room's owner. A client may repeat it.
+func retryableCall[In, Out any](verb string, do func(context.Context, *host.Host, In) (Out, error)) serveFunc {
+	return withRoom(func(r *Rooms, w http.ResponseWriter, a *roomRequest) {
 		var in In
 		var out Out
-		h, err := a.about(&in)
+		h, err := a.decodeForHost(&in)
 		if err == nil {
 			out, err = do(a.Context(), h, in)
 		}
 		r.metrics.calls.WithLabelValues(a.name, verb, resultOf(err)).Inc()
-		answer(w, out, err)
+		writeResult(w, out, err)
 	})
 }
 
-// once makes the handler of a call that clients do not repeat: after a failure it may have been carried out.
-func once[In, Out any](verb string, do func(context.Context, *host.Host, In) (Out, error)) serveFunc {
-	return call(verb, func(ctx context.Context, h *host.Host, in In) (Out, error) {
+// nonRetryableCall makes the handler of a call that clients do not repeat: after a failure it may have been carried out.
+func nonRetryableCall[In, Out any](verb string, do func(context.Context, *host.Host, In) (Out, error)) serveFunc {
+	return retryableCall(verb, func(ctx context.Context, h *host.Host, in In) (Out, error) {
 		out, err := do(ctx, h, in)
 		if errors.Is(err, errNotReady) {
 			err = errUnknown
@@ -150,27 +150,27 @@ func change(ctx context.Context, h *host.Host, in host.Change) (none, error) {
 	return none{}, h.Change(ctx, in)
 }
 
-func (r *Rooms) serveState(w http.ResponseWriter, a *ask) {
+func (r *Rooms) serveState(w http.ResponseWriter, a *roomRequest) {
 	writeJSON(w, http.StatusOK, a.room.state())
 }
 
 // serveSync answers from memory, so it answers only while the ledger confirms this node as the owner.
-func (r *Rooms) serveSync(w http.ResponseWriter, a *ask) {
+func (r *Rooms) serveSync(w http.ResponseWriter, a *roomRequest) {
 	var report room.Report
 	var out *room.Answer
-	h, err := a.about(&report)
+	h, err := a.decodeForHost(&report)
 	if err == nil {
 		out, err = h.Sync(a.Context(), &report)
 	}
 	r.metrics.syncs.WithLabelValues(a.name, resultOf(err)).Inc()
-	if now, served := r.tenancyOf(a.name, a.part); err == nil && (!served || now != a.room) {
+	if now, served := r.runnerOf(a.name, a.part); err == nil && (!served || now != a.room) {
 		err = errNotReady
 	}
 	var text []byte
 	if err == nil {
 		a.room.recordSync(&report)
 		if out.Tag != "" {
-			out.Keys = r.marks
+			out.Keys = r.keyMarks
 		}
 		if about := a.room.about.Load(); about != nil {
 			out.About = *about
@@ -178,20 +178,20 @@ func (r *Rooms) serveSync(w http.ResponseWriter, a *ask) {
 		text, err = client.EncodeSynced(out)
 	}
 	if err != nil {
-		answer(w, nil, err)
+		writeResult(w, nil, err)
 		return
 	}
 	write(w, http.StatusOK, "application/octet-stream", text)
 }
 
-func (r *Rooms) serveClaim(w http.ResponseWriter, a *ask) {
+func (r *Rooms) serveClaim(w http.ResponseWriter, a *roomRequest) {
 	var in client.RoomClaim
 	var out host.Claimed
-	h, err := a.about(&in)
+	h, err := a.decodeForHost(&in)
 	if err == nil {
 		wait := min(max(time.Duration(in.WaitMs)*time.Millisecond, 0), client.RoomWaitMax)
 		// The room decides by then; the extra time covers the commit.
-		ctx, cancel := context.WithTimeout(a.Context(), wait+claimSpare)
+		ctx, cancel := context.WithTimeout(a.Context(), wait+claimGrace)
 		defer cancel()
 		out, err = h.Claim(ctx, room.Claim{Tid: in.Tid, Rank: in.Rank, Until: r.node.Now().Add(wait), Handed: in.Handed})
 	}
@@ -204,11 +204,11 @@ func (r *Rooms) serveClaim(w http.ResponseWriter, a *ask) {
 		result = "not-yet"
 	}
 	r.metrics.calls.WithLabelValues(a.name, "claim", result).Inc()
-	answer(w, out, err)
+	writeResult(w, out, err)
 }
 
-// claimSpare is how long after its deadline a claim may still be decided: a tick and a commit.
-const claimSpare = 500 * time.Millisecond
+// claimGrace is how long after its deadline a claim may still be decided: a tick and a commit.
+const claimGrace = 500 * time.Millisecond
 
 // resultOf returns the metric label of an outcome.
 func resultOf(err error) string {

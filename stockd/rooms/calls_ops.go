@@ -11,56 +11,56 @@ import (
 	"ticketrush/room/draw"
 )
 
-func (r *Rooms) serveReceipt(w http.ResponseWriter, a *ask) {
+func (r *Rooms) serveReceipt(w http.ResponseWriter, a *roomRequest) {
 	var tid room.Tid
 	if err := tid.UnmarshalText([]byte(a.URL.Query().Get("tid"))); err != nil {
 		writeProblem(w, fmt.Errorf("%w: %w", client.ErrRoomRequest, err))
 		return
 	}
 	var receipt *draw.Receipt
-	h, err := a.owner()
+	h, err := a.runningHost()
 	if err == nil {
 		receipt, err = h.Receipt(a.Context(), tid)
 	}
-	answer(w, receipt, err)
+	writeResult(w, receipt, err)
 }
 
 // serveDraw streams the whole draw. An error on the way aborts the connection, so that no client takes a part
 // for the whole.
-func (r *Rooms) serveDraw(w http.ResponseWriter, a *ask) {
-	h, err := a.owner()
-	begun := &writer{to: w}
+func (r *Rooms) serveDraw(w http.ResponseWriter, a *roomRequest) {
+	h, err := a.runningHost()
+	out := &trackingWriter{to: w}
 	if err == nil {
-		err = h.Drawn(a.Context(), begun)
+		err = h.Drawn(a.Context(), out)
 	}
 	switch {
-	case err != nil && begun.begun:
+	case err != nil && out.written:
 		panic(http.ErrAbortHandler)
 	case err != nil:
-		answer(w, nil, err)
+		writeResult(w, nil, err)
 	}
 }
 
-// writer records whether anything was written.
-type writer struct {
-	to    io.Writer
-	begun bool
+// trackingWriter records whether anything was written.
+type trackingWriter struct {
+	to      io.Writer
+	written bool
 }
 
-func (w *writer) Write(b []byte) (int, error) {
-	w.begun = true
+func (w *trackingWriter) Write(b []byte) (int, error) {
+	w.written = true
 	return w.to.Write(b)
 }
 
 // serveLog returns a part of the room's transparency log.
-func (r *Rooms) serveLog(w http.ResponseWriter, a *ask) {
+func (r *Rooms) serveLog(w http.ResponseWriter, a *roomRequest) {
 	var part []byte
-	h, err := a.owner()
+	h, err := a.runningHost()
 	if err == nil {
 		part, err = h.Log(a.Context(), strings.TrimPrefix(a.verb, "log/"))
 	}
 	if err != nil {
-		answer(w, nil, err)
+		writeResult(w, nil, err)
 		return
 	}
 	write(w, http.StatusOK, "application/octet-stream", part)

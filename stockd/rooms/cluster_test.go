@@ -13,7 +13,7 @@ import (
 
 // Two edges share a line that a node owns. The room lets people in by their arrival, whichever edge they came
 // to, and never more than its slots.
-func TestTwoEdgesShareALine(t *testing.T) {
+func TestTwoEdgesShareAQueue(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 3)
 	r := g.enter(g.client(), "spring", room.Settings{Rate: 200, MaxActive: 6, PassLife: time.Minute,
@@ -97,7 +97,7 @@ func (g *gang) wantRooms(name string, inside int) {
 	}
 }
 
-func TestEnterSaysWhatDiffers(t *testing.T) {
+func TestEnterReportsDifferingSettings(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 1)
 	c := g.client()
@@ -133,7 +133,7 @@ func TestEnterSaysWhatDiffers(t *testing.T) {
 }
 
 // Every error of a room reaches the client as the same Go error.
-func TestErrorsTravel(t *testing.T) {
+func TestErrorsRoundTripToClient(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 1)
 	r := g.enter(g.client(), "spring", room.Settings{Rate: 100})
@@ -178,7 +178,7 @@ func TestErrorsTravel(t *testing.T) {
 	if _, err := r.Receipt(ctx, tid); !errors.Is(err, host.ErrNoDraw) {
 		t.Errorf("a receipt without a draw: %v", err)
 	}
-	if err := r.Drawn(ctx, &failing{t}); !errors.Is(err, host.ErrNoDraw) {
+	if err := r.Drawn(ctx, &failingWriter{t}); !errors.Is(err, host.ErrNoDraw) {
 		t.Errorf("a draw that never was: %v", err)
 	}
 	var change *host.InvalidChange
@@ -203,10 +203,10 @@ func TestErrorsTravel(t *testing.T) {
 	}
 }
 
-// failing is a writer that fails.
-type failing struct{ t *testing.T }
+// failingWriter is a writer that fails.
+type failingWriter struct{ t *testing.T }
 
-func (f *failing) Write([]byte) (int, error) {
+func (f *failingWriter) Write([]byte) (int, error) {
 	f.t.Error("something was written")
 	return 0, errors.New("no")
 }

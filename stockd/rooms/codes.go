@@ -7,8 +7,8 @@ import (
 	"ticketrush/client"
 )
 
-// issueWait is the timeout of a request for an access code.
-const issueWait = 3 * time.Second
+// issueTimeout is the timeout of a request for an access code.
+const issueTimeout = 3 * time.Second
 
 // IssueCode asks the owner of a room for the serial number of one more access code.
 func (r *Rooms) IssueCode(ctx context.Context, name, reason string) (serial uint32, err error) {
@@ -18,6 +18,6 @@ func (r *Rooms) IssueCode(ctx context.Context, name, reason string) (serial uint
 	}
 	var out client.RoomCodes
 	err = r.node.AskAbout(ctx, to, client.RoomsPath+"/"+name+"/codes", client.RoomIssue{Count: 1, Reason: reason}, &out,
-		issueWait)
+		issueTimeout)
 	return out.First, err
 }

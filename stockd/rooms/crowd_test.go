@@ -46,8 +46,8 @@ func (c *crowd) end() {
 	c.tasks.Wait()
 }
 
-// answered waits until n visitors have their pass.
-func (c *crowd) answered(n int) {
+// waitForPasses waits until n visitors have their pass.
+func (c *crowd) waitForPasses(n int) {
 	c.g.t.Helper()
 	until(c.g.t, fmt.Sprintf("%d answered grants", n), func() bool {
 		c.mu.Lock()
@@ -56,8 +56,8 @@ func (c *crowd) answered(n int) {
 	})
 }
 
-// stillInside checks that all visitors with a pass are inside, with the same pass.
-func (c *crowd) stillInside(r *client.Room) {
+// wantInside checks that all visitors with a pass are inside, with the same pass.
+func (c *crowd) wantInside(r *client.Room) {
 	c.g.t.Helper()
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -71,7 +71,7 @@ func (c *crowd) stillInside(r *client.Room) {
 
 // grants returns the visitors whom a room has let in by the ledger, also those whose answer was lost. It checks
 // that there were never more inside than most. No pass may have ended yet: a snapshot has only those inside.
-func (g *gang) grants(name string, most int) (granted map[room.Tid]bool) {
+func (g *gang) grants(name string, limit int) (granted map[room.Tid]bool) {
 	g.t.Helper()
 	db, err := ledger.Open(g.t.Context(), g.dsn, ledger.Options{AllowNoFsync: true})
 	if err != nil {
@@ -110,8 +110,8 @@ func (g *gang) grants(name string, most int) (granted map[room.Tid]bool) {
 				inside[*r.Tid] = r.Session.Free
 			}
 		}
-		if len(inside) > most {
-			g.t.Fatalf("after batch %d there are %d inside, at most %d may be", b.Seq, len(inside), most)
+		if len(inside) > limit {
+			g.t.Fatalf("after batch %d there are %d inside, at most %d may be", b.Seq, len(inside), limit)
 		}
 	}
 	return granted

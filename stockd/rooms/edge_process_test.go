@@ -14,8 +14,8 @@ import (
 	"ticketrush/room"
 )
 
-// playEdges runs the edges until the end of standard input.
-func playEdges(seed string) {
+// runEdges runs the edges until the end of standard input.
+func runEdges(seed string) {
 	ctx, cancel := context.WithCancel(context.Background())
 	go func() {
 		_, _ = io.Copy(io.Discard, os.Stdin)
@@ -26,9 +26,9 @@ func playEdges(seed string) {
 	var all sync.WaitGroup
 	for i := range edges {
 		all.Go(func() {
-			play := func() error { return playEdge(ctx, seed, i, float64(joins)/edges) }
+			play := func() error { return runEdge(ctx, seed, i, float64(joins)/edges) }
 			if joins < 0 {
-				play = func() error { return playBare(ctx, seed) }
+				play = func() error { return runPlainHTTP(ctx, seed) }
 			}
 			if err := play(); err != nil && ctx.Err() == nil {
 				fmt.Fprintf(os.Stderr, "edge %d: %v\n", i, err)
@@ -38,8 +38,8 @@ func playEdges(seed string) {
 	all.Wait()
 }
 
-// playEdge runs one edge with its own client, at which joins people join per second.
-func playEdge(ctx context.Context, seed string, no int, joins float64) error {
+// runEdge runs one edge with its own client, at which joins people join per second.
+func runEdge(ctx context.Context, seed string, no int, joins float64) error {
 	c, err := client.New(client.Config{Seeds: []string{seed}, InternalKey: internalKey})
 	if err != nil {
 		return err
@@ -70,8 +70,8 @@ func playEdge(ctx context.Context, seed string, no int, joins float64) error {
 	}
 }
 
-// playBare sends HTTP requests with meaningless bodies.
-func playBare(ctx context.Context, url string) error {
+// runPlainHTTP sends HTTP requests with meaningless bodies.
+func runPlainHTTP(ctx context.Context, url string) error {
 	transport := &http.Transport{}
 	for {
 		req, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(make([]byte, 200)))

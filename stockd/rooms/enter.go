@@ -15,9 +15,9 @@ import (
 )
 
 // serveEnter creates a room. If it exists, the answer lists the settings that differ.
-func (r *Rooms) serveEnter(w http.ResponseWriter, a *ask) {
+func (r *Rooms) serveEnter(w http.ResponseWriter, a *roomRequest) {
 	var in client.RoomEnter
-	if err := a.read(&in); err != nil {
+	if err := a.decode(&in); err != nil {
 		writeProblem(w, err)
 		return
 	}
@@ -47,18 +47,18 @@ func (r *Rooms) serveEnter(w http.ResponseWriter, a *ask) {
 		writeProblem(w, fmt.Errorf("%w: the settings in the ledger are malformed: %w", client.ErrRoomSettings, err))
 		return
 	}
-	if out.Differences = differences(in.Settings, out.Settings); created {
+	if out.Differences = diffSettings(in.Settings, out.Settings); created {
 		r.log.Info("a room was created", "room", a.name, "partition", a.part)
 	}
-	if err := r.begin(row); err != nil {
+	if err := r.startRoom(row); err != nil {
 		r.log.Warn("a room could not be started", "room", a.name, "error", err)
 	}
 	writeJSON(w, http.StatusOK, out)
 }
 
-// differences lists the settings whose values differ, defaults included.
-func differences(asked, inForce room.Settings) (all []client.RoomDifference) {
-	a, b := members(asked.WithDefaults()), members(inForce.WithDefaults())
+// diffSettings lists the settings whose values differ, defaults included.
+func diffSettings(requested, inForce room.Settings) (all []client.RoomDifference) {
+	a, b := settingsByName(requested.WithDefaults()), settingsByName(inForce.WithDefaults())
 	names := maps.Clone(a)
 	maps.Copy(names, b)
 	for _, name := range slices.Sorted(maps.Keys(names)) {
@@ -69,8 +69,8 @@ func differences(asked, inForce room.Settings) (all []client.RoomDifference) {
 	return all
 }
 
-// members returns the settings by name, each as JSON, with times in UTC. Omitted settings are missing.
-func members(set room.Settings) (all map[string]json.RawMessage) {
+// settingsByName returns the settings by name, each as JSON, with times in UTC. Omitted settings are missing.
+func settingsByName(set room.Settings) (all map[string]json.RawMessage) {
 	set.OpensAt, set.EndsAt = set.OpensAt.UTC(), set.EndsAt.UTC()
 	text, err := json.Marshal(set)
 	if err == nil {

@@ -22,15 +22,15 @@ func TestOwnerIsKilled(t *testing.T) {
 	r := g.enter(g.client(), "spring", slow)
 	edges := []*edge{newEdge(t, "a", r), newEdge(t, "b", g.client().Room("spring"))}
 	c := g.crowd(edges, 1, 2*most)
-	c.answered(most / 3)
+	c.waitForPasses(most / 3)
 	dead := g.ownerOf("spring")
 	dead.kill()
 	began := time.Now()
-	c.answered(most - 5) // a grant may be stored and its answer lost: the next claim finds it
+	c.waitForPasses(most - 5) // a grant may be stored and its answer lost: the next claim finds it
 	t.Logf("%d are inside %v after the owner died", most-5, time.Since(began).Round(time.Millisecond))
-	c.answered(most)
+	c.waitForPasses(most)
 	c.end()
-	c.stillInside(r)
+	c.wantInside(r)
 	if granted := g.grants("spring", most); len(granted) != most {
 		t.Errorf("%d were let in, want %d", len(granted), most)
 	}
@@ -52,9 +52,9 @@ func TestOwnerIsStopped(t *testing.T) {
 	r := g.enter(g.client(), "spring", slow)
 	edges := []*edge{newEdge(t, "a", r), newEdge(t, "b", g.client().Room("spring"))}
 	c := g.crowd(edges, 1, 2*most)
-	c.answered(most / 3)
+	c.waitForPasses(most / 3)
 	g.ownerOf("spring").stop(t)
-	c.answered(most)
+	c.waitForPasses(most)
 	c.end()
 	for _, e := range edges {
 		e.mu.Lock()
@@ -62,7 +62,7 @@ func TestOwnerIsStopped(t *testing.T) {
 			e.gap.Round(time.Millisecond), e.missed, syncEvery)
 		e.mu.Unlock()
 	}
-	c.stillInside(r)
+	c.wantInside(r)
 	state, err := r.Describe(t.Context())
 	if err != nil || state.Inside != most || state.Joined != 2*most || state.Granted != most {
 		t.Errorf("the next owner says %+v, %v", state, err)
@@ -82,7 +82,7 @@ func (g *gang) waitBlocked() {
 }
 
 // A node hands a partition off only after its room has stored everything. A lock delays the ledger here.
-func TestARoomIsStoredBeforeItIsGivenAway(t *testing.T) {
+func TestRoomIsStoredBeforeHandOff(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 2)
 	r := g.enter(g.client(), "spring", slow)
@@ -127,7 +127,7 @@ func TestARoomIsStoredBeforeItIsGivenAway(t *testing.T) {
 }
 
 // A claim is answered after its batch is stored, not before. A lock delays the ledger here.
-func TestNothingIsAnsweredBeforeItIsStored(t *testing.T) {
+func TestClaimRespondsAfterCommit(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 1)
 	r := g.enter(g.client(), "spring", slow)
@@ -168,7 +168,7 @@ func TestNothingIsAnsweredBeforeItIsStored(t *testing.T) {
 
 // A node that the ledger no longer confirms answers nothing about its rooms, not even from memory: another node
 // may own them.
-func TestAnOwnerWithoutTheLedgerIsSilent(t *testing.T) {
+func TestUnconfirmedOwnerRejectsRequests(t *testing.T) {
 	t.Parallel()
 	server, dsn := ownServer(t)
 	g := newGang(t, dsn, 1)
@@ -202,7 +202,7 @@ func TestAPausedOwnerGrantsNothing(t *testing.T) {
 	r := g.enter(g.client(), "spring", slow)
 	e := newEdge(t, "a", r)
 	c := g.crowd([]*edge{e}, 1, 5)
-	c.answered(5)
+	c.waitForPasses(5)
 	tid, rank := e.join(6)
 	if !e.called(t.Context(), rank) {
 		t.Fatal("not called")
@@ -250,12 +250,12 @@ func TestAPausedOwnerGrantsNothing(t *testing.T) {
 	if _, ok := e.claim(t.Context(), tid, rank); !ok {
 		t.Error("not let in when the node owns the room again")
 	}
-	c.stillInside(r)
+	c.wantInside(r)
 	g.grants("spring", most)
 }
 
 // A room that cannot be loaded does not stop the others. It runs as soon as it can be loaded.
-func TestOneRoomFailsAlone(t *testing.T) {
+func TestRoomFailureIsIsolated(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 1)
 	c := g.client()
@@ -291,24 +291,24 @@ func TestOneRoomFailsAlone(t *testing.T) {
 }
 
 // Postgres restarts while claims are under way: all answered claims are there, and the room goes on.
-func TestPostgresRestartsUnderARoom(t *testing.T) {
+func TestRoomSurvivesPostgresRestart(t *testing.T) {
 	t.Parallel()
 	server, dsn := ownServer(t)
 	g := newGang(t, dsn, 2)
 	r := g.enter(g.client(), "spring", slow)
 	edges := []*edge{newEdge(t, "a", r)}
 	c := g.crowd(edges, 1, 2*most)
-	c.answered(most / 4)
+	c.waitForPasses(most / 4)
 	if err := server.Restart(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	c.answered(most / 2)
+	c.waitForPasses(most / 2)
 	if err := errors.Join(server.Kill(), server.Resume(t.Context())); err != nil {
 		t.Fatal(err)
 	}
-	c.answered(most)
+	c.waitForPasses(most)
 	c.end()
-	c.stillInside(r)
+	c.wantInside(r)
 	if granted := g.grants("spring", most); len(granted) != most {
 		t.Errorf("%d were let in, want %d", len(granted), most)
 	}
@@ -316,7 +316,7 @@ func TestPostgresRestartsUnderARoom(t *testing.T) {
 
 // A node that does not own the room returns the owner's address to clients that find owners themselves. For
 // others it forwards the request.
-func TestAnyNodeIsAsked(t *testing.T) {
+func TestNonOwnerRedirectsOrForwards(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 3)
 	g.enter(g.client(), "spring", slow)

@@ -91,13 +91,13 @@ func FuzzRequests(f *testing.F) {
 	})
 }
 
-func TestBodiesHaveBounds(t *testing.T) {
+func TestBodySizeIsLimited(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 1)
 	g.enter(g.client(), "spring", room.Settings{})
 	handler := g.nodes[0].InternalHandler()
-	for path, most := range map[string]int{"/spring/claim": client.RoomBodyMax, "/spring/sync": client.RoomReportMax} {
-		for _, c := range []struct{ size, status int }{{most, 400}, {most + 1, 413}} {
+	for path, limit := range map[string]int{"/spring/claim": client.RoomBodyMax, "/spring/sync": client.RoomReportMax} {
+		for _, c := range []struct{ size, status int }{{limit, 400}, {limit + 1, 413}} {
 			req := httptest.NewRequest(http.MethodPost, client.RoomsPath+path,
 				bytes.NewReader(bytes.Repeat([]byte("x"), c.size)))
 			req.Header.Set(client.KeyHeader, internalKey)

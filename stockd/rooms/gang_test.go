@@ -27,8 +27,8 @@ import (
 
 const (
 	internalKey = "0123456789abcdef"
-	// patience is the timeout of all waits. It finds what hangs and does not measure speed.
-	patience = 4 * time.Minute
+	// waitTimeout is the timeout of all waits. It finds what hangs and does not measure speed.
+	waitTimeout = 4 * time.Minute
 )
 
 // gang is a cluster of nodes in this process, each with its rooms.
@@ -132,7 +132,7 @@ func (m *member) kill() {
 // stop shuts a node down.
 func (m *member) stop(t testing.TB) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 	defer cancel()
 	if err := m.Stop(ctx); err != nil {
 		t.Error(err)
@@ -153,7 +153,7 @@ func (g *gang) alive() (alive []*member) {
 // until polls a condition.
 func until(t testing.TB, what string, ok func() bool) {
 	t.Helper()
-	deadline := time.NewTimer(patience)
+	deadline := time.NewTimer(waitTimeout)
 	tick := time.NewTicker(10 * time.Millisecond)
 	defer deadline.Stop()
 	defer tick.Stop()
@@ -161,7 +161,7 @@ func until(t testing.TB, what string, ok func() bool) {
 		select {
 		case <-tick.C:
 		case <-deadline.C:
-			t.Fatalf("%s did not happen within %v", what, patience)
+			t.Fatalf("%s did not happen within %v", what, waitTimeout)
 		}
 	}
 }

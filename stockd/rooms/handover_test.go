@@ -11,7 +11,7 @@ import (
 
 // A visitor moves a place from one edge to another while the room's owners crash: after the offer, and after
 // the handover.
-func TestAPlaceIsHandedOverThroughCrashes(t *testing.T) {
+func TestHandoverSurvivesOwnerCrashes(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 3)
 	r := g.enter(g.client(), "spring", slow)
@@ -70,7 +70,7 @@ func TestAPlaceIsHandedOverThroughCrashes(t *testing.T) {
 }
 
 // A handover is reported after it is stored, not before: neither to the new device nor to the old one.
-func TestAHandoverIsToldWhenItIsStored(t *testing.T) {
+func TestHandoverIsReportedAfterCommit(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 1)
 	r := g.enter(g.client(), "spring", slow)

@@ -14,14 +14,14 @@ import (
 // lanesMax is how many rooms append at the same time. One lane commits about a thousand batches a second.
 const lanesMax = ledger.RoomLanes
 
-// laneOpen is the timeout for opening a lane.
-const laneOpen = 3 * time.Second
+// laneOpenTimeout is the timeout for opening a lane.
+const laneOpenTimeout = 3 * time.Second
 
-// lanes is a pool of the connections on which rooms append. It opens them on demand.
-type lanes struct {
-	db     laneOpener
-	giveUp time.Duration
-	free   chan struct{} // permits
+// lanePool is a pool of the connections on which rooms append. It opens them on demand.
+type lanePool struct {
+	db      laneOpener
+	timeout time.Duration
+	permits chan struct{} // permits
 
 	mu     sync.Mutex // guards what follows
 	idle   []*ledger.RoomLane
@@ -29,15 +29,15 @@ type lanes struct {
 	closed bool
 }
 
-func newLanes(db laneOpener, giveUp time.Duration) *lanes {
-	return &lanes{db: db, giveUp: giveUp, free: make(chan struct{}, lanesMax), busy: map[*ledger.RoomLane]struct{}{}}
+func newLanePool(db laneOpener, timeout time.Duration) *lanePool {
+	return &lanePool{db: db, timeout: timeout, permits: make(chan struct{}, lanesMax), busy: map[*ledger.RoomLane]struct{}{}}
 }
 
-// with runs one call on a lane. After giveUp it closes the connection; it never cancels the statement.
-func (l *lanes) with(ctx context.Context, call func(*ledger.RoomLane) error) error {
+// withLane runs one call on a lane. After giveUp it closes the connection; it never cancels the statement.
+func (l *lanePool) withLane(ctx context.Context, call func(*ledger.RoomLane) error) error {
 	select {
-	case l.free <- struct{}{}:
-		defer func() { <-l.free }()
+	case l.permits <- struct{}{}:
+		defer func() { <-l.permits }()
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
@@ -45,7 +45,7 @@ func (l *lanes) with(ctx context.Context, call func(*ledger.RoomLane) error) err
 	if err != nil {
 		return err
 	}
-	watchdog := time.AfterFunc(l.giveUp, func() { _ = lane.Close() }) // the call gets the error
+	watchdog := time.AfterFunc(l.timeout, func() { _ = lane.Close() }) // the call gets the error
 	err = call(lane)
 	l.put(lane, watchdog.Stop() && !errors.Is(err, ledger.ErrUnknown))
 	return err
@@ -53,7 +53,7 @@ func (l *lanes) with(ctx context.Context, call func(*ledger.RoomLane) error) err
 
 var errClosed = fmt.Errorf("the node has stopped: %w", host.ErrLost)
 
-func (l *lanes) take(ctx context.Context) (*ledger.RoomLane, error) {
+func (l *lanePool) take(ctx context.Context) (*ledger.RoomLane, error) {
 	l.mu.Lock()
 	if n := len(l.idle); n > 0 && !l.closed {
 		lane := l.idle[n-1]
@@ -67,7 +67,7 @@ func (l *lanes) take(ctx context.Context) (*ledger.RoomLane, error) {
 	if closed {
 		return nil, errClosed
 	}
-	ctx, cancel := context.WithTimeout(ctx, laneOpen)
+	ctx, cancel := context.WithTimeout(ctx, laneOpenTimeout)
 	defer cancel()
 	lane, err := l.db.OpenRoomLane(ctx)
 	if err != nil {
@@ -83,11 +83,11 @@ func (l *lanes) take(ctx context.Context) (*ledger.RoomLane, error) {
 }
 
 // put returns a lane to the pool, or closes it when it is broken.
-func (l *lanes) put(lane *ledger.RoomLane, sound bool) {
+func (l *lanePool) put(lane *ledger.RoomLane, healthy bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	delete(l.busy, lane)
-	if sound && !l.closed {
+	if healthy && !l.closed {
 		l.idle = append(l.idle, lane)
 		return
 	}
@@ -95,7 +95,7 @@ func (l *lanes) put(lane *ledger.RoomLane, sound bool) {
 }
 
 // close closes all lanes, also those with a call under way.
-func (l *lanes) close() {
+func (l *lanePool) close() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.closed = true

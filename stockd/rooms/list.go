@@ -12,8 +12,8 @@ import (
 	"ticketrush/client"
 )
 
-// listWait is the timeout for another node's list of rooms.
-const listWait = 500 * time.Millisecond
+// listTimeout is the timeout for another node's list of rooms.
+const listTimeout = 500 * time.Millisecond
 
 // serveList lists all rooms, or with ?here=1 those of this node.
 func (r *Rooms) serveList(w http.ResponseWriter, req *http.Request) {
@@ -21,7 +21,7 @@ func (r *Rooms) serveList(w http.ResponseWriter, req *http.Request) {
 	case req.Method != http.MethodGet:
 		writeProblem(w, client.ErrRoomRequest)
 	case req.URL.Query().Get("here") != "":
-		writeJSON(w, http.StatusOK, r.listHere())
+		writeJSON(w, http.StatusOK, r.listLocal())
 	default:
 		all, err := r.List(req.Context())
 		if err != nil {
@@ -33,15 +33,15 @@ func (r *Rooms) serveList(w http.ResponseWriter, req *http.Request) {
 	}
 }
 
-func (r *Rooms) listHere() []client.RoomState {
+func (r *Rooms) listLocal() []client.RoomState {
 	all := []client.RoomState{}
-	for _, t := range r.here() {
+	for _, t := range r.localRunners() {
 		all = append(all, t.state())
 	}
-	return sorted(all)
+	return sortByName(all)
 }
 
-func sorted(all []client.RoomState) []client.RoomState {
+func sortByName(all []client.RoomState) []client.RoomState {
 	slices.SortFunc(all, func(a, b client.RoomState) int { return cmp.Compare(a.Room, b.Room) })
 	return all
 }
@@ -54,19 +54,19 @@ func (r *Rooms) List(ctx context.Context) ([]client.RoomState, error) {
 		return nil, err
 	}
 	others := r.node.Others()
-	heard := make([][]client.RoomState, len(others)+1)
-	heard[len(others)] = r.listHere()
+	responses := make([][]client.RoomState, len(others)+1)
+	responses[len(others)] = r.listLocal()
 	var calls sync.WaitGroup
 	for i, other := range others {
 		calls.Go(func() {
-			if err := r.node.Ask(ctx, other, client.RoomsPath+"?here=1", &heard[i], listWait); err != nil {
+			if err := r.node.Ask(ctx, other, client.RoomsPath+"?here=1", &responses[i], listTimeout); err != nil {
 				r.log.Debug("a node did not say which rooms it has", "node", other.NodeID, "error", err)
 			}
 		})
 	}
 	calls.Wait()
 	known := map[string]client.RoomState{}
-	for _, state := range slices.Concat(heard...) {
+	for _, state := range slices.Concat(responses...) {
 		if state.Epoch >= known[state.Room].Epoch { // of two nodes that claim it, the later epoch wins
 			known[state.Room] = state
 		}
@@ -81,5 +81,5 @@ func (r *Rooms) List(ctx context.Context) ([]client.RoomState, error) {
 		}
 		all = append(all, state)
 	}
-	return sorted(all), nil
+	return sortByName(all), nil
 }

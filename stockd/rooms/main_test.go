@@ -9,7 +9,7 @@ import (
 // their CPU time.
 func TestMain(m *testing.M) {
 	if seed := os.Getenv(edgesEnv); seed != "" {
-		playEdges(seed)
+		runEdges(seed)
 		return
 	}
 	os.Exit(m.Run())

@@ -19,16 +19,16 @@ func desc(name, help string, labels ...string) *prometheus.Desc {
 }
 
 var (
-	ownedDesc   = desc("owned", "Rooms that this node owns: 1 while it decides, 0 while it does not.", "room")
-	edgesDesc   = desc("edges", "Edges that have synced within ten seconds.", "room")
-	insideDesc  = desc("inside", "Slots taken.", "room")
-	mostDesc    = desc("max_active", "Slots in all.", "room")
-	waitingDesc = desc("waiting", "Places behind the frontier, also those whose visitors have gone.", "room")
-	rateDesc    = desc("rate", "Passes per second that the room allows.", "room")
-	showDesc    = desc("show_ratio", "Share of called people who come.", "room")
-	grantedDesc = desc("granted", "Passes issued in this edition.", "room")
-	turnsDesc   = desc("turns_ended_total", "Places that went back to the end of the line after their turn.", "room")
-	drawDesc    = desc("draw_waits",
+	ownedDesc     = desc("owned", "Rooms that this node owns: 1 while it decides, 0 while it does not.", "room")
+	edgesDesc     = desc("edges", "Edges that have synced within ten seconds.", "room")
+	insideDesc    = desc("inside", "Slots taken.", "room")
+	maxActiveDesc = desc("max_active", "Slots in all.", "room")
+	waitingDesc   = desc("waiting", "Places behind the frontier, also those whose visitors have gone.", "room")
+	rateDesc      = desc("rate", "Passes per second that the room allows.", "room")
+	showDesc      = desc("show_ratio", "Share of called people who come.", "room")
+	grantedDesc   = desc("granted", "Passes issued in this edition.", "room")
+	turnsDesc     = desc("turns_ended_total", "Places that went back to the end of the line after their turn.", "room")
+	drawDesc      = desc("draw_waits",
 		"1 while the draw of the lobby waits for its beacon's value: nobody is let in; the room's description says why.",
 		"room")
 	strainDesc = desc("strain", "Load of this node, 0 to 1; from 0.8 on rooms with an automatic rate let fewer people in.")
@@ -61,7 +61,7 @@ func newMetrics(reg prometheus.Registerer, r *Rooms) *metrics {
 
 func (m *metrics) Describe(to chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
-		ownedDesc, edgesDesc, insideDesc, mostDesc, waitingDesc, rateDesc, showDesc, grantedDesc,
+		ownedDesc, edgesDesc, insideDesc, maxActiveDesc, waitingDesc, rateDesc, showDesc, grantedDesc,
 		turnsDesc, drawDesc, strainDesc,
 	} {
 		to <- d
@@ -73,7 +73,7 @@ func (m *metrics) Collect(to chan<- prometheus.Metric) {
 		to <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, v, labels...)
 	}
 	gauge(strainDesc, m.rooms.strain())
-	for _, t := range m.rooms.here() {
+	for _, t := range m.rooms.localRunners() {
 		s := t.state()
 		owned := 1.0
 		if s.NotReady != "" {
@@ -82,7 +82,7 @@ func (m *metrics) Collect(to chan<- prometheus.Metric) {
 		gauge(ownedDesc, owned, s.Room)
 		gauge(edgesDesc, float64(len(s.Edges)), s.Room)
 		gauge(insideDesc, float64(s.Inside), s.Room)
-		gauge(mostDesc, float64(s.MaxActive), s.Room)
+		gauge(maxActiveDesc, float64(s.MaxActive), s.Room)
 		gauge(waitingDesc, float64(s.Waiting), s.Room)
 		gauge(rateDesc, s.Rate, s.Room)
 		gauge(showDesc, s.ShowRate, s.Room)

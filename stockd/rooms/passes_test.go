@@ -29,7 +29,7 @@ func (g *gang) admit(name string, p *pass.Token) (yes, no int) {
 }
 
 // A pass ends at every node when its bearer leaves or is put out, or the room begins a new edition.
-func TestPassesEndAtEveryNode(t *testing.T) {
+func TestRevokedPassIsRejectedByAllNodes(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 3)
 	r := g.enter(g.client(), "spring", room.Settings{Rate: 500, MaxActive: 100, PassLife: time.Minute})
@@ -86,7 +86,7 @@ func TestPassesEndAtEveryNode(t *testing.T) {
 }
 
 // While the room's owner is away, nodes accept valid passes. A new owner rejects visitors who are not inside.
-func TestNobodyIsStoppedByAnOwnerThatIsAway(t *testing.T) {
+func TestPassesAreAcceptedWhileOwnerIsDown(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 2)
 	r := g.enter(g.client(), "spring", room.Settings{Rate: 500, MaxActive: 100, PassLife: time.Minute})

@@ -44,17 +44,17 @@ type Rooms struct {
 	log       *slog.Logger
 	key       ed25519.PrivateKey // nil: no rooms
 	logKey    ed25519.PrivateKey
-	marks     []string // of the keys, for edges
+	keyMarks  []string // of the keys, for edges
 	directory roomDirectory
 	loader    roomLoader
-	lanes     *lanes
+	lanes     *lanePool
 	metrics   *metrics
 	forward   *http.Transport // to other nodes
 	checkers  passCheckers
 
-	mu     sync.Mutex                   // guards what follows
-	parts  map[stock.PartitionID]tenure // that the node serves
-	all    map[string]*tenancy          // rooms of those partitions, by name
+	mu     sync.Mutex                      // guards what follows
+	parts  map[stock.PartitionID]ownership // that the node serves
+	all    map[string]*runner              // rooms of those partitions, by name
 	closed bool
 
 	ctx   context.Context // ends with Close
@@ -63,17 +63,17 @@ type Rooms struct {
 	wake  chan struct{}
 }
 
-// tenure is one ownership of a partition.
-type tenure struct{ session, epoch int64 }
+// ownership is one ownership of a partition.
+type ownership struct{ session, epoch int64 }
 
 var _ node.Tenant = (*Rooms)(nil)
 
 // scanEvery is how often the node looks in the ledger for rooms that it should run. Known changes start a scan
 // at once.
 const (
-	scanEvery = 5 * time.Second
-	scanAgain = 200 * time.Millisecond // after a failure
-	scanWait  = 3 * time.Second
+	scanEvery   = 5 * time.Second
+	scanRetry   = 200 * time.Millisecond // after a failure
+	scanTimeout = 3 * time.Second
 )
 
 // New makes the rooms of a node and starts those that it owns. Attach them to the node.
@@ -85,17 +85,17 @@ func New(cfg Config) (*Rooms, error) {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
 	r := &Rooms{
-		cfg: cfg, node: cfg.Node, log: cfg.Log, lanes: newLanes(cfg.Node.Ledger(), cfg.GiveUp),
+		cfg: cfg, node: cfg.Node, log: cfg.Log, lanes: newLanePool(cfg.Node.Ledger(), cfg.GiveUp),
 		directory: cfg.Node.Ledger(), loader: cfg.Node.Ledger(),
-		parts: map[stock.PartitionID]tenure{}, all: map[string]*tenancy{},
+		parts: map[stock.PartitionID]ownership{}, all: map[string]*runner{},
 		wake: make(chan struct{}, 1), checkers: passCheckers{all: map[string]*passChecker{}},
 		forward: &http.Transport{
 			DialContext:         cfg.Node.Dialer(200 * time.Millisecond).DialContext,
-			MaxIdleConnsPerHost: 64, IdleConnTimeout: time.Minute, ResponseHeaderTimeout: client.RoomWaitMax + 2*claimSpare,
+			MaxIdleConnsPerHost: 64, IdleConnTimeout: time.Minute, ResponseHeaderTimeout: client.RoomWaitMax + 2*claimGrace,
 		},
 	}
 	if cfg.Keys != nil {
-		r.key, r.logKey, r.marks = host.FrontierKey(cfg.Keys), host.LogKey(cfg.Keys), cfg.Keys.Marks()
+		r.key, r.logKey, r.keyMarks = host.FrontierKey(cfg.Keys), host.LogKey(cfg.Keys), cfg.Keys.Marks()
 	}
 	r.metrics = newMetrics(cfg.Registry, r)
 	r.ctx, r.stop = context.WithCancel(context.Background())
@@ -107,7 +107,7 @@ func New(cfg Config) (*Rooms, error) {
 func (r *Rooms) Begin(session int64, parts []owner.PartEpoch) {
 	r.mu.Lock()
 	for _, pe := range parts {
-		r.parts[pe.Part] = tenure{session, pe.Epoch}
+		r.parts[pe.Part] = ownership{session, pe.Epoch}
 	}
 	r.mu.Unlock()
 	r.scanNow()
@@ -137,7 +137,7 @@ func (r *Rooms) LetGo(ctx context.Context, parts []owner.PartEpoch) {
 }
 
 // forgetParts forgets partitions under these epochs, and returns the rooms that ran there.
-func (r *Rooms) forgetParts(parts []owner.PartEpoch) (ending []*tenancy) {
+func (r *Rooms) forgetParts(parts []owner.PartEpoch) (ending []*runner) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, pe := range parts {
@@ -162,7 +162,7 @@ func (r *Rooms) Close() {
 	r.stop()
 	r.forward.CloseIdleConnections()
 	r.tasks.Wait()
-	r.checkers.rest()
+	r.checkers.wait()
 }
 
 func (r *Rooms) Path() string { return client.RoomsPath }
@@ -189,7 +189,7 @@ func (r *Rooms) run() {
 		next := scanEvery
 		if err := r.scan(); err != nil && r.ctx.Err() == nil {
 			r.log.Warn("the rooms could not be read from the ledger", "error", err)
-			next = scanAgain
+			next = scanRetry
 		}
 		timer.Reset(next)
 	}
@@ -200,7 +200,7 @@ func (r *Rooms) scan() error {
 	if r.key == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(r.ctx, scanWait)
+	ctx, cancel := context.WithTimeout(r.ctx, scanTimeout)
 	defer cancel()
 	rows, err := r.directory.Rooms(ctx)
 	if err != nil {
@@ -209,14 +209,14 @@ func (r *Rooms) scan() error {
 	parts := make([]stock.PartitionID, len(rows))
 	for i, row := range rows {
 		parts[i] = stock.PartitionID(row.Part)
-		err = errors.Join(err, r.begin(row))
+		err = errors.Join(err, r.startRoom(row))
 	}
 	r.node.Rooms(parts)
 	return err
 }
 
-// begin starts a room if this node serves its partition and does not run it yet.
-func (r *Rooms) begin(row ledger.Room) error {
+// startRoom starts a room if this node serves its partition and does not run it yet.
+func (r *Rooms) startRoom(row ledger.Room) error {
 	part := stock.PartitionID(row.Part)
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -225,12 +225,12 @@ func (r *Rooms) begin(row ledger.Room) error {
 		return nil
 	}
 	if old := r.all[row.Name]; old != nil {
-		if old.tenure == held {
+		if old.ownership == held {
 			return nil
 		}
 		old.cancel() // the node has lost the partition and got it back
 	}
-	t, err := newTenancy(r, row, held)
+	t, err := newRunner(r, row, held)
 	if err != nil {
 		return err
 	}
@@ -240,9 +240,9 @@ func (r *Rooms) begin(row ledger.Room) error {
 	return nil
 }
 
-// tenancyOf returns the room of a name if this node serves its partition; nil when it does not run, or does not
+// runnerOf returns the room of a name if this node serves its partition; nil when it does not run, or does not
 // exist. served reports whether this node is the one to ask.
-func (r *Rooms) tenancyOf(name string, part stock.PartitionID) (t *tenancy, served bool) {
+func (r *Rooms) runnerOf(name string, part stock.PartitionID) (t *runner, served bool) {
 	if !r.node.Promising() {
 		return nil, false
 	}
@@ -252,11 +252,11 @@ func (r *Rooms) tenancyOf(name string, part stock.PartitionID) (t *tenancy, serv
 	return r.all[name], served
 }
 
-// here returns the rooms of this node, unordered.
-func (r *Rooms) here() []*tenancy {
+// localRunners returns the rooms of this node, unordered.
+func (r *Rooms) localRunners() []*runner {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	all := make([]*tenancy, 0, len(r.all))
+	all := make([]*runner, 0, len(r.all))
 	for _, t := range r.all {
 		all = append(all, t)
 	}

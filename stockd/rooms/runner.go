@@ -19,32 +19,32 @@ import (
 
 // A host that has ended restarts after a pause that doubles each time.
 const (
-	restartFirst = 50 * time.Millisecond
-	restartMax   = 5 * time.Second
-	restartCalm  = time.Minute // a host that ran for so long resets the pause
+	restartFirst      = 50 * time.Millisecond
+	restartMax        = 5 * time.Second
+	restartResetAfter = time.Minute // a host that ran for so long resets the pause
 )
 
-// tenancy is one room for as long as this node owns its partition.
-type tenancy struct {
-	rooms    *Rooms
-	name     string
-	number   uint32
-	part     stock.PartitionID
-	tenure   tenure
-	settings room.Settings // as entered
-	since    time.Time
+// runner is one room for as long as this node owns its partition.
+type runner struct {
+	rooms     *Rooms
+	name      string
+	number    uint32
+	part      stock.PartitionID
+	ownership ownership
+	settings  room.Settings // as entered
+	since     time.Time
 
-	ctx    context.Context
-	cancel context.CancelFunc
-	done   chan struct{}
-	host   atomic.Pointer[host.Host]   // nil: none runs now
-	ended  atomic.Pointer[string]      // why the last host ended by itself
-	supply atomic.Pointer[room.Supply] // tickets left of the room's events; nil: unknown
-	about  atomic.Pointer[room.About]  // nil until watch has run
+	ctx       context.Context
+	cancel    context.CancelFunc
+	done      chan struct{}
+	host      atomic.Pointer[host.Host]   // nil: none runs now
+	lastError atomic.Pointer[string]      // why the last host ended by itself
+	supply    atomic.Pointer[room.Supply] // tickets left of the room's events; nil: unknown
+	about     atomic.Pointer[room.About]  // nil until watch has run
 
-	mu    sync.Mutex // guards what follows
-	edges map[string]edge
-	pace  pace
+	mu       sync.Mutex // guards what follows
+	edges    map[string]edge
+	passRate rateMeter
 }
 
 // edge is the last sync of an edge.
@@ -53,9 +53,9 @@ type edge struct {
 	at          time.Time
 }
 
-func newTenancy(r *Rooms, row ledger.Room, held tenure) (*tenancy, error) {
-	t := &tenancy{
-		rooms: r, name: row.Name, number: row.Number, part: stock.PartitionID(row.Part), tenure: held, since: time.Now(),
+func newRunner(r *Rooms, row ledger.Room, held ownership) (*runner, error) {
+	t := &runner{
+		rooms: r, name: row.Name, number: row.Number, part: stock.PartitionID(row.Part), ownership: held, since: time.Now(),
 		done: make(chan struct{}), edges: map[string]edge{},
 	}
 	if err := json.Unmarshal(row.Settings, &t.settings); err != nil {
@@ -66,7 +66,7 @@ func newTenancy(r *Rooms, row ledger.Room, held tenure) (*tenancy, error) {
 }
 
 // run restarts the host until the tenancy ends.
-func (t *tenancy) run() {
+func (t *runner) run() {
 	defer close(t.done)
 	defer t.cancel()
 	for pause := restartFirst; ; pause = min(2*pause, restartMax) {
@@ -83,15 +83,15 @@ func (t *tenancy) run() {
 		if err != nil {
 			text = err.Error()
 		}
-		t.ended.Store(&text)
+		t.lastError.Store(&text)
 		t.rooms.metrics.restarts.WithLabelValues(t.name).Inc()
 		t.rooms.log.Error("a room's owner has ended; it restarts from the state in the ledger", "room", t.name,
 			"pause", pause, "error", text)
 		if errors.Is(err, errNotOwner) {
 			// Fenced ends this tenancy, and claims the partition again where that is right.
-			t.rooms.node.Fenced(t.part, t.tenure.epoch)
+			t.rooms.node.Fenced(t.part, t.ownership.epoch)
 		}
-		if time.Since(began) >= restartCalm {
+		if time.Since(began) >= restartResetAfter {
 			pause = restartFirst
 		}
 		select {
@@ -103,7 +103,7 @@ func (t *tenancy) run() {
 }
 
 // runHost runs one host. It turns a panic into an error.
-func (t *tenancy) runHost() (err error) {
+func (t *runner) runHost() (err error) {
 	r := t.rooms
 	defer func() {
 		if cause := recover(); cause != nil {
@@ -115,7 +115,7 @@ func (t *tenancy) runHost() (err error) {
 		Strain: r.strain, Supply: t.supply.Load, Suspended: func() bool { return r.node.LedgerHalt() != nil },
 		Store: &store{
 			lanes: r.lanes, db: r.loader, now: r.node.Now,
-			owner: ledger.RoomOwner{Room: t.name, Part: int32(t.part), Session: t.tenure.session, Epoch: t.tenure.epoch},
+			owner: ledger.RoomOwner{Room: t.name, Part: int32(t.part), Session: t.ownership.session, Epoch: t.ownership.epoch},
 		},
 		Seconds: func(took time.Duration, err error) {
 			r.metrics.store.WithLabelValues(t.name).Observe(took.Seconds())
@@ -133,16 +133,16 @@ func (t *tenancy) runHost() (err error) {
 const watchEvery = time.Second
 
 // watch counts in the background, so that the room's host need not wait.
-func (t *tenancy) watch() {
+func (t *runner) watch() {
 	tick := time.NewTicker(watchEvery)
 	defer tick.Stop()
 	for {
-		t.supply.Store(t.rooms.tickets(t.name))
+		t.supply.Store(t.rooms.ticketSupply(t.name))
 		t.about.Store(new(aboutRoom(t.name, t.rooms.node.Catalog().Events(), t.rooms.node.Now())))
 		if h := t.host.Load(); h != nil {
 			d, _ := h.Document()
 			t.mu.Lock()
-			t.pace.measure(time.Now(), d.Edition, d.Granted)
+			t.passRate.measure(time.Now(), d.Edition, d.Granted)
 			t.mu.Unlock()
 		}
 		select {
@@ -153,13 +153,13 @@ func (t *tenancy) watch() {
 	}
 }
 
-// soon is the time within which held tickets count as about to come back.
-const soon = time.Minute
+// returnHorizon is the time within which held tickets count as about to come back.
+const returnHorizon = time.Minute
 
-// tickets returns what is left of the room's events; nil when it has none, or when the counts are stale. Only
+// ticketSupply returns what is left of the room's events; nil when it has none, or when the counts are stale. Only
 // the owners of holds know when they end. So it assumes that holds began at random times and last their full
 // time.
-func (r *Rooms) tickets(name string) *room.Supply {
+func (r *Rooms) ticketSupply(name string) *room.Supply {
 	var s room.Supply
 	found, sold := false, int64(0)
 	for _, e := range r.node.Catalog().Events() {
@@ -182,7 +182,7 @@ func (r *Rooms) tickets(name string) *room.Supply {
 			sold += int64(c.Sold)
 			s.Held += int64(c.Held + c.Paying)
 		}
-		s.Returning += int64(float64(held) * min(1, soon.Seconds()/e.HoldTTL.Seconds()))
+		s.Returning += int64(float64(held) * min(1, returnHorizon.Seconds()/e.HoldTTL.Seconds()))
 	}
 	if !found {
 		return nil
@@ -198,7 +198,7 @@ const (
 )
 
 // recordSync records the sync of an edge.
-func (t *tenancy) recordSync(report *room.Report) {
+func (t *runner) recordSync(report *room.Report) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	now := time.Now()
@@ -214,8 +214,8 @@ func (t *tenancy) recordSync(report *room.Report) {
 	}
 }
 
-// reported reports whether an edge has synced within edgeFresh.
-func (t *tenancy) reported() bool {
+// hasActiveEdge reports whether an edge has synced within edgeFresh.
+func (t *runner) hasActiveEdge() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	now := time.Now()
@@ -228,9 +228,9 @@ func (t *tenancy) reported() bool {
 }
 
 // state returns the room's description.
-func (t *tenancy) state() client.RoomState {
+func (t *runner) state() client.RoomState {
 	s := client.RoomState{
-		Room: t.name, Number: t.number, Partition: int32(t.part), Owner: t.rooms.node.ID(), Epoch: t.tenure.epoch,
+		Room: t.name, Number: t.number, Partition: int32(t.part), Owner: t.rooms.node.ID(), Epoch: t.ownership.epoch,
 		Since: t.since.UTC(), Settings: t.settings,
 		Strain: t.rooms.strain(),
 	}
@@ -245,14 +245,14 @@ func (t *tenancy) state() client.RoomState {
 		if err != nil {
 			s.NotReady = err.Error()
 		}
-	} else if why := t.ended.Load(); why != nil {
+	} else if why := t.lastError.Load(); why != nil {
 		s.NotReady = *why
 	} else {
 		s.NotReady = host.ErrNotReady.Error()
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	s.Admitted = t.pace.rate
+	s.Admitted = t.passRate.rate
 	now := time.Now()
 	for name, e := range t.edges {
 		if ago := now.Sub(e.at); ago <= edgeFresh {
@@ -262,20 +262,20 @@ func (t *tenancy) state() client.RoomState {
 	return s
 }
 
-// pace measures how many passes the room issues per second.
-type pace struct {
+// rateMeter measures how many passes the room issues per second.
+type rateMeter struct {
 	at      time.Time
 	edition uint16
 	granted uint64
 	rate    float64
 }
 
-// paceWeight is the weight of the last second.
-const paceWeight = 0.3
+// rateWeight is the weight of the last second.
+const rateWeight = 0.3
 
-func (p *pace) measure(now time.Time, edition uint16, granted uint64) {
+func (p *rateMeter) measure(now time.Time, edition uint16, granted uint64) {
 	if passed := now.Sub(p.at).Seconds(); !p.at.IsZero() && p.edition == edition && granted >= p.granted && passed > 0 {
-		p.rate += paceWeight * (float64(granted-p.granted)/passed - p.rate)
+		p.rate += rateWeight * (float64(granted-p.granted)/passed - p.rate)
 	}
 	p.at, p.edition, p.granted = now, edition, granted
 }

@@ -19,15 +19,15 @@ import (
 
 // Headers of the cluster; client.Client consumes them.
 const (
-	directHeader = "X-Stockd-Direct" // the caller finds the owner itself
-	hopHeader    = "X-Stockd-Hop"    // another node has forwarded the request
-	ownerHeader  = "X-Stockd-Owner"  // the owner's internal address
-	epochHeader  = "X-Stockd-Epoch"
-	againHeader  = "X-Stockd-Retry-After-Ms"
+	directHeader     = "X-Stockd-Direct" // the caller finds the owner itself
+	hopHeader        = "X-Stockd-Hop"    // another node has forwarded the request
+	ownerHeader      = "X-Stockd-Owner"  // the owner's internal address
+	epochHeader      = "X-Stockd-Epoch"
+	retryAfterHeader = "X-Stockd-Retry-After-Ms"
 )
 
-// againAfter is when a client should retry for a room that is about to start.
-const againAfter = 20 * time.Millisecond
+// retryAfter is when a client should retry for a room that is about to start.
+const retryAfter = 20 * time.Millisecond
 
 var roomName = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,31}$`)
 
@@ -60,7 +60,7 @@ func (r *Rooms) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		return
 	}
 	part := client.PartitionOfRoom(name)
-	t, served := r.tenancyOf(name, part)
+	t, served := r.runnerOf(name, part)
 	if !served {
 		r.redirect(w, req, part)
 		return
@@ -70,28 +70,28 @@ func (r *Rooms) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		writeProblem(w, fmt.Errorf("%w: read the body: %w", client.ErrRoomRequest, err))
 		return
 	}
-	serve(r, w, &ask{Request: req, name: name, verb: verb, part: part, body: body, room: t})
+	serve(r, w, &roomRequest{Request: req, name: name, verb: verb, part: part, body: body, room: t})
 }
 
-// ask is a request about a room that this node owns.
-type ask struct {
+// roomRequest is a request about a room that this node owns.
+type roomRequest struct {
 	*http.Request
 	name string
 	verb string
 	part stock.PartitionID
 	body []byte
-	room *tenancy // nil: not running, or no such room
+	room *runner // nil: not running, or no such room
 }
 
-// read decodes the body.
-func (a *ask) read(into any) error {
+// decode decodes the body.
+func (a *roomRequest) decode(into any) error {
 	if err := json.Unmarshal(a.body, into); err != nil {
 		return fmt.Errorf("%w: %w", client.ErrRoomRequest, err)
 	}
 	return nil
 }
 
-type serveFunc func(*Rooms, http.ResponseWriter, *ask)
+type serveFunc func(*Rooms, http.ResponseWriter, *roomRequest)
 
 // routes are the handlers of requests, by method and verb.
 var routes = map[string]serveFunc{
@@ -99,21 +99,21 @@ var routes = map[string]serveFunc{
 	"GET ":          withRoom((*Rooms).serveState),
 	"POST sync":     withRoom((*Rooms).serveSync),
 	"POST claim":    withRoom((*Rooms).serveClaim),
-	"POST renew":    call("renew", renew),
-	"POST leave":    call("leave", leave),
-	"POST admit":    call("admit", admit),
-	"POST refresh":  call("refresh", refresh),
-	"POST release":  call("release", release),
+	"POST renew":    retryableCall("renew", renew),
+	"POST leave":    retryableCall("leave", leave),
+	"POST admit":    retryableCall("admit", admit),
+	"POST refresh":  retryableCall("refresh", refresh),
+	"POST release":  retryableCall("release", release),
 	"POST ended":    (*Rooms).serveEnded,
-	"POST ban":      call("ban", ban),
-	"POST redeem":   call("redeem", redeem),
-	"POST offer":    call("offer", offer),
-	"POST handover": call("handover", handover),
-	"POST codes":    once("codes", issueCodes),
+	"POST ban":      retryableCall("ban", ban),
+	"POST redeem":   retryableCall("redeem", redeem),
+	"POST offer":    retryableCall("offer", offer),
+	"POST handover": retryableCall("handover", handover),
+	"POST codes":    nonRetryableCall("codes", issueCodes),
 	"GET receipt":   withRoom((*Rooms).serveReceipt),
 	"GET draw":      withRoom((*Rooms).serveDraw),
 	"GET log":       withRoom((*Rooms).serveLog),
-	"POST change":   once("change", change),
+	"POST change":   nonRetryableCall("change", change),
 }
 
 // redirect answers for a room of another node. Clients that find owners themselves get the owner's address;
@@ -146,7 +146,7 @@ func (r *Rooms) redirect(w http.ResponseWriter, req *http.Request, part stock.Pa
 
 // writeRetry asks the client to retry: nothing was done.
 func writeRetry(w http.ResponseWriter) {
-	w.Header().Set(againHeader, strconv.FormatInt(againAfter.Milliseconds(), 10))
+	w.Header().Set(retryAfterHeader, strconv.FormatInt(retryAfter.Milliseconds(), 10))
 	w.Header().Set("Retry-After", "1")
 	status, p := client.ProblemOf(errNotReady)
 	writeJSON(w, status, p)

@@ -15,15 +15,15 @@ import (
 // A snapshot is due when so much was appended since the last one. A take-over reads the snapshot and all later
 // batches.
 const (
-	batchesMax = 4096
-	bytesMin   = 1 << 20
-	bytesTimes = 4 // the size of the last snapshot
+	batchesMax     = 4096
+	bytesMin       = 1 << 20
+	snapshotFactor = 4 // the size of the last snapshot
 )
 
 // store keeps a room in the ledger, for one life of its host. It is not safe for concurrent use, except
 // ReadLog.
 type store struct {
-	lanes   *lanes
+	lanes   *lanePool
 	db      roomLoader
 	owner   ledger.RoomOwner // Load sets its Fence
 	now     func() time.Time
@@ -45,11 +45,11 @@ type record struct {
 // errNotOwner means that the partition has another owner, not only the room.
 var errNotOwner = errors.New("the partition has another owner")
 
-// lost marks errors that end the host as host.ErrLost: the room has another owner, or a constraint rejects the
+// wrapLost marks errors that end the host as host.ErrLost: the room has another owner, or a constraint rejects the
 // batch for good.
-func lost(err error) error {
-	var refused *ledger.ConstraintError
-	if errors.Is(err, ledger.ErrRoomLost) || errors.As(err, &refused) {
+func wrapLost(err error) error {
+	var violation *ledger.ConstraintError
+	if errors.Is(err, ledger.ErrRoomLost) || errors.As(err, &violation) {
 		return fmt.Errorf("%w: %w", host.ErrLost, err)
 	}
 	return err
@@ -60,7 +60,7 @@ func lost(err error) error {
 func (s *store) Load(ctx context.Context) (snapshot room.State, batches []room.Batch, found bool, err error) {
 	s.owner, err = s.db.RoomOpen(ctx, s.owner)
 	if errors.Is(err, ledger.ErrRoomLost) {
-		return snapshot, nil, false, fmt.Errorf("%w: %w", errNotOwner, lost(err))
+		return snapshot, nil, false, fmt.Errorf("%w: %w", errNotOwner, wrapLost(err))
 	}
 	if err != nil {
 		return snapshot, nil, false, err
@@ -127,9 +127,9 @@ func (s *store) Append(ctx context.Context, edition uint16, batch *room.Batch) e
 		s.pending = &ledger.RoomBatch{Seq: int64(batch.Seq), Body: body, Edition: int32(edition), Tids: raw,
 			Log: batch.Log, Now: s.now()}
 	}
-	err := s.lanes.with(ctx, func(lane *ledger.RoomLane) error { return lane.Append(s.owner, s.pending) })
+	err := s.lanes.withLane(ctx, func(lane *ledger.RoomLane) error { return lane.Append(s.owner, s.pending) })
 	if err != nil {
-		return lost(err)
+		return wrapLost(err)
 	}
 	s.batches++
 	s.bytes += len(s.pending.Body)
@@ -137,7 +137,7 @@ func (s *store) Append(ctx context.Context, edition uint16, batch *room.Batch) e
 }
 
 func (s *store) ReadLog(ctx context.Context, from, to int64) (entries [][]byte, err error) {
-	rows, err := s.db.RoomLog(ctx, s.owner.Room, from, int32(min(to-from, logAtOnce)))
+	rows, err := s.db.RoomLog(ctx, s.owner.Room, from, int32(min(to-from, logReadMax)))
 	if err != nil {
 		return nil, err
 	}
@@ -151,25 +151,25 @@ func (s *store) ReadLog(ctx context.Context, from, to int64) (entries [][]byte, 
 	return entries, nil
 }
 
-// logAtOnce is the most entries that one read returns: those of a tile.
-const logAtOnce = 256
+// logReadMax is the most entries that one read returns: those of a tile.
+const logReadMax = 256
 
 func (s *store) Compact(ctx context.Context, snapshot *room.State) error {
 	body, err := json.Marshal(snapshot)
 	if err != nil {
 		return fmt.Errorf("write the snapshot: %w", err)
 	}
-	err = s.lanes.with(ctx, func(lane *ledger.RoomLane) error {
+	err = s.lanes.withLane(ctx, func(lane *ledger.RoomLane) error {
 		return lane.Compact(s.owner,
 			int64(snapshot.Seq), body, s.now())
 	})
 	if err != nil {
-		return lost(err)
+		return wrapLost(err)
 	}
 	s.batches, s.bytes, s.snapshot = 0, 0, len(body)
 	return nil
 }
 
 func (s *store) Due() bool {
-	return s.batches >= batchesMax || s.bytes >= max(bytesMin, bytesTimes*s.snapshot)
+	return s.batches >= batchesMax || s.bytes >= max(bytesMin, snapshotFactor*s.snapshot)
 }

@@ -22,7 +22,7 @@ type Cache struct {
 	store   Store
 	current atomic.Pointer[Catalog]
 	refresh sync.Mutex // serializes calls of Refresh
-	charts  charts
+	charts  chartCache
 
 	resets       atomic.Int64 // number of calls of Invalidate
 	resetsAtRead atomic.Int64 // value of resets when the current catalog was read
@@ -46,7 +46,7 @@ func (m *Cache) Stale() bool { return m.resets.Load() != m.resetsAtRead.Load() }
 // EvictCharts frees the compiled charts that only past events use and that were not accessed recently.
 func (m *Cache) EvictCharts(now time.Time) {
 	before := m.Load()
-	m.current.CompareAndSwap(before, before.shelvePast(now)) // if a refresh wins the race, the next call catches up
+	m.current.CompareAndSwap(before, before.packPastEvents(now)) // if a refresh wins the race, the next call catches up
 	m.charts.dropUnused(m.Load().Events())
 }
 
@@ -60,7 +60,7 @@ func (m *Cache) Refresh(ctx context.Context, onChange func()) error {
 	before, resets := m.Load(), m.resets.Load()
 	if resets != m.resetsAtRead.Load() { // numbers and versions may have been reused; readers keep the old catalog for now
 		before = &Catalog{}
-		m.charts.forget()
+		m.charts.reset()
 	}
 	version, err := m.store.CatalogVersion(ctx)
 	if err != nil {
@@ -106,8 +106,8 @@ func (m *Cache) readEvents(ctx context.Context, before *Catalog) (events []*Even
 	for i := range rows {
 		var e *Event
 		if row := &rows[i]; known(row.UID, row.Ver) {
-			e = before.byID[row.UID].changed(row)
-		} else if e, err = m.event(ctx, row); err != nil {
+			e = before.byID[row.UID].withRow(row)
+		} else if e, err = m.loadEvent(ctx, row); err != nil {
 			problems = append(problems, err)
 			continue
 		}
@@ -118,11 +118,11 @@ func (m *Cache) readEvents(ctx context.Context, before *Catalog) (events []*Even
 	return events, problems, nil
 }
 
-// event joins an event's row with its chart.
-func (m *Cache) event(ctx context.Context, row *ledger.Event) (*Event, error) {
-	c, err := m.chart(ctx, row.Chart)
+// loadEvent joins an event's row with its chart.
+func (m *Cache) loadEvent(ctx context.Context, row *ledger.Event) (*Event, error) {
+	c, err := m.loadChart(ctx, row.Chart)
 	if err != nil {
 		return nil, fmt.Errorf("event %s: %w", row.Slug, err)
 	}
-	return c.event(row)
+	return c.buildEvent(row)
 }

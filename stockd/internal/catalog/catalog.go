@@ -35,19 +35,19 @@ func (c *Catalog) Events() []*Event { return c.events }
 // ByNumber finds an event by the ledger's number.
 func (c *Catalog) ByNumber(id stock.EventID) (*Event, bool) {
 	e, ok := c.byNumber[id]
-	return e.whole(), ok
+	return e.unpacked(), ok
 }
 
 // ByID finds an event by its id.
 func (c *Catalog) ByID(id uuid.UUID) (*Event, bool) {
 	e, ok := c.byID[id]
-	return e.whole(), ok
+	return e.unpacked(), ok
 }
 
 // BySlug finds an event by its slug.
 func (c *Catalog) BySlug(slug string) (*Event, bool) {
 	e, ok := c.bySlug[slug]
-	return e.whole(), ok
+	return e.unpacked(), ok
 }
 
 // ActiveSegments names the segments of the events that are not over.

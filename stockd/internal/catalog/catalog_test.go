@@ -13,7 +13,7 @@ import (
 )
 
 // TestAChangedEventIsTheOneThatIsReadAnew: a node that knows an event reads its row only.
-func TestAChangedEventIsTheOneThatIsReadAnew(t *testing.T) {
+func TestUpdatedEventEqualsRebuiltEvent(t *testing.T) {
 	t.Parallel()
 	parsed, _, err := chart.Import(hall(1, 1, 5), chart.Options{Name: "hall"})
 	if err != nil {
@@ -24,7 +24,7 @@ func TestAChangedEventIsTheOneThatIsReadAnew(t *testing.T) {
 		t.Fatal(err)
 	}
 	in := NewEvent{ID: uuid.New(), Slug: "night", Name: "Night", Types: []string{"adult"}, Tiers: []Tier{{Face: 5}}}
-	row, _, err := in.row(c)
+	row, _, err := in.toRow(c)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -32,7 +32,7 @@ func TestAChangedEventIsTheOneThatIsReadAnew(t *testing.T) {
 	for i := range row.Segments {
 		row.Segments[i].Part = row.PartOf(row.ID, row.Segments[i].Segment)
 	}
-	was, err := c.event(&row)
+	was, err := c.buildEvent(&row)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -50,13 +50,13 @@ func TestAChangedEventIsTheOneThatIsReadAnew(t *testing.T) {
 			fill(field, &n)
 		}
 	}
-	anew, err := c.event(&later)
+	rebuilt, err := c.buildEvent(&later)
 	if err != nil {
 		t.Fatal(err)
 	}
-	got := was.changed(&later)
-	if !reflect.DeepEqual(got, anew) {
-		t.Errorf("%+v\nis not\n%+v", got, anew)
+	got := was.withRow(&later)
+	if !reflect.DeepEqual(got, rebuilt) {
+		t.Errorf("%+v\nis not\n%+v", got, rebuilt)
 	}
 	before, after := reflect.ValueOf(*was), reflect.ValueOf(*got)
 	for i := range before.NumField() {
@@ -71,10 +71,10 @@ func TestAChangedEventIsTheOneThatIsReadAnew(t *testing.T) {
 	}
 }
 
-func TestChartsThatNobodySellsLeaveTheMemory(t *testing.T) {
+func TestUnusedChartsAreEvicted(t *testing.T) {
 	t.Parallel()
 	sold, asked, idle := uuid.New(), uuid.New(), uuid.New()
-	c := charts{all: map[int32]*storedChart{1: {id: sold}, 2: {id: asked, asked: true}, 3: {id: idle}}}
+	c := chartCache{all: map[int32]*storedChart{1: {id: sold}, 2: {id: asked, accessed: true}, 3: {id: idle}}}
 	events := []*Event{{ChartID: sold}}
 	c.dropUnused(events)
 	if len(c.all) != 2 || c.all[3] != nil {
@@ -101,8 +101,8 @@ func TestPackedChartUnpacksToSameEvent(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	e.shelf = newShelf(body)
-	if !reflect.DeepEqual(e, e.withChart(&storedChart{}).whole()) {
+	e.packed = packChart(body)
+	if !reflect.DeepEqual(e, e.withChart(&storedChart{}).unpacked()) {
 		t.Error("the event differs after packing and unpacking its chart")
 	}
 }

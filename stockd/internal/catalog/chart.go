@@ -19,8 +19,8 @@ import (
 // ErrBadChart wraps what is wrong with a chart; the text is for whoever sent it.
 var ErrBadChart = errors.New("the chart cannot be used")
 
-// chartSpace makes chart ids out of digests, so that the same chart sent twice is the same chart.
-var chartSpace = uuid.MustParse("8b8c5f2c-5d53-4f8e-9a52-0c2f5b9be1a7")
+// chartNamespace makes chart ids out of digests, so that the same chart sent twice is the same chart.
+var chartNamespace = uuid.MustParse("8b8c5f2c-5d53-4f8e-9a52-0c2f5b9be1a7")
 
 // ChartInfo is a stored chart.
 type ChartInfo struct {
@@ -43,7 +43,7 @@ func ReadChart(o chart.Options, body []byte) (ChartInfo, []byte, error) {
 	if err != nil {
 		return ChartInfo{}, nil, fmt.Errorf("%w: %w", ErrBadChart, err)
 	}
-	c, err := compile(ledger.Chart{UID: uuid.NewSHA1(chartSpace, text), Digest: sha256.Sum256(text), Body: text})
+	c, err := compile(ledger.Chart{UID: uuid.NewSHA1(chartNamespace, text), Digest: sha256.Sum256(text), Body: text})
 	if err != nil {
 		return ChartInfo{}, nil, fmt.Errorf("%w: %w", ErrBadChart, err)
 	}
@@ -95,53 +95,53 @@ func (m *Cache) chartByID(ctx context.Context, id uuid.UUID) (*storedChart, ledg
 	if err != nil {
 		return nil, row, err
 	}
-	c, err := m.chart(ctx, row.ID)
+	c, err := m.loadChart(ctx, row.ID)
 	return c, row, err
 }
 
-// charts keeps compiled charts: they are stored once and never change.
-type charts struct {
+// chartCache keeps compiled charts: they are stored once and never change.
+type chartCache struct {
 	mu  sync.Mutex
 	all map[int32]*storedChart
 }
 
-// forget is for a ledger that has become another: its charts may have other numbers.
-func (c *charts) forget() {
+// reset is for a ledger that has become another: its charts may have other numbers.
+func (c *chartCache) reset() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.all = nil
 }
 
 // dropUnused forgets charts that no event has and nobody has asked for since the last call.
-func (c *charts) dropUnused(events []*Event) {
+func (c *chartCache) dropUnused(events []*Event) {
 	used := map[uuid.UUID]bool{}
 	for _, e := range events {
-		used[e.ChartID] = used[e.ChartID] || !e.shelved()
+		used[e.ChartID] = used[e.ChartID] || !e.isPacked()
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	maps.DeleteFunc(c.all, func(_ int32, s *storedChart) bool { return !used[s.id] && !s.asked })
+	maps.DeleteFunc(c.all, func(_ int32, s *storedChart) bool { return !used[s.id] && !s.accessed })
 	for _, s := range c.all {
-		s.asked = false
+		s.accessed = false
 	}
 }
 
 type storedChart struct {
-	asked    bool // since the last dropUnused; guarded by charts.mu
+	accessed bool // since the last dropUnused; guarded by charts.mu
 	id       uuid.UUID
 	digest   [32]byte
 	chart    *chart.Chart
 	compiled *chart.Compiled
 	labels   map[string]stock.SeatID
-	shelf    *shelf
+	packed   *packedChart
 }
 
-// chart reads and compiles a chart once.
-func (m *Cache) chart(ctx context.Context, number int32) (*storedChart, error) {
+// loadChart reads and compiles a chart once.
+func (m *Cache) loadChart(ctx context.Context, number int32) (*storedChart, error) {
 	m.charts.mu.Lock()
 	defer m.charts.mu.Unlock()
 	if c := m.charts.all[number]; c != nil {
-		c.asked = true
+		c.accessed = true
 		return c, nil
 	}
 	row, err := m.store.ChartGet(ctx, number)
@@ -155,7 +155,7 @@ func (m *Cache) chart(ctx context.Context, number int32) (*storedChart, error) {
 	if m.charts.all == nil {
 		m.charts.all = map[int32]*storedChart{}
 	}
-	c.asked, c.shelf = true, newShelf(row.Body)
+	c.accessed, c.packed = true, packChart(row.Body)
 	m.charts.all[number] = c
 	return c, nil
 }

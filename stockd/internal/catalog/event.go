@@ -43,7 +43,7 @@ type Event struct {
 	Compiled          *chart.Compiled
 	Allocations       []Allocation // the named ones: Allocations[i].No == i+1
 
-	shelf  *shelf // has the chart once the event is over
+	packed *packedChart // has the chart once the event is over
 	labels map[string]stock.SeatID
 	ranked []stock.SegmentNo // best first
 	stamp  int64             // of its row, when that was read

@@ -10,24 +10,24 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// changed is the event as its row is now, with the prices and segments of the same version.
-func (e *Event) changed(row *ledger.Event) *Event {
-	now := *e
-	now.Number, now.ID, now.Slug, now.Name, now.Venue = row.ID, row.UID, row.Slug, row.Name, row.Venue
-	now.State, now.Version, now.Organiser, now.Room = row.State, row.Ver, row.Organiser, row.Room
-	now.OpensAt, now.StartsAt, now.EndsAt, now.SalesUntil = row.OpensAt, row.StartsAt, row.EndsAt, row.SalesUntil
-	now.TimeZone, now.Currency, now.Limits = row.TimeZone, row.Currency, row.Limits
-	now.HoldTTL, now.MaxTTL, now.RefundsUntil = row.HoldTTL, row.MaxHoldTTL, row.RefundsUntil
-	now.CancelledAt, now.RecognisedAt = row.CancelledAt, row.RecognisedAt
-	now.About, now.TypeAccess = row.About, row.TypeAccess
-	return &now
+// withRow is the event as its row is now, with the prices and segments of the same version.
+func (e *Event) withRow(row *ledger.Event) *Event {
+	updated := *e
+	updated.Number, updated.ID, updated.Slug, updated.Name, updated.Venue = row.ID, row.UID, row.Slug, row.Name, row.Venue
+	updated.State, updated.Version, updated.Organiser, updated.Room = row.State, row.Ver, row.Organiser, row.Room
+	updated.OpensAt, updated.StartsAt, updated.EndsAt, updated.SalesUntil = row.OpensAt, row.StartsAt, row.EndsAt, row.SalesUntil
+	updated.TimeZone, updated.Currency, updated.Limits = row.TimeZone, row.Currency, row.Limits
+	updated.HoldTTL, updated.MaxTTL, updated.RefundsUntil = row.HoldTTL, row.MaxHoldTTL, row.RefundsUntil
+	updated.CancelledAt, updated.RecognisedAt = row.CancelledAt, row.RecognisedAt
+	updated.About, updated.TypeAccess = row.About, row.TypeAccess
+	return &updated
 }
 
-func (c *storedChart) event(row *ledger.Event) (*Event, error) {
+func (c *storedChart) buildEvent(row *ledger.Event) (*Event, error) {
 	e := (&Event{
 		ChartID: c.id, Categories: c.compiled.Categories, Chart: c.chart, Compiled: c.compiled, labels: c.labels,
-		shelf: c.shelf,
-	}).changed(row)
+		packed: c.packed,
+	}).withRow(row)
 	e.Allocations = row.Allocations
 	e.addTerms(row)
 	if err := e.addSegments(row, c.compiled); err != nil {
@@ -42,31 +42,31 @@ func (c *storedChart) event(row *ledger.Event) (*Event, error) {
 
 // addSegments joins the segments' rows with the chart's. What comes after those of the chart are further segments of
 // its areas.
-func (e *Event) addSegments(row *ledger.Event, made *chart.Compiled) error {
-	if len(row.Segments) < len(made.Segments) {
-		return fmt.Errorf("there are %d segments, the chart has %d", len(row.Segments), len(made.Segments))
+func (e *Event) addSegments(row *ledger.Event, compiled *chart.Compiled) error {
+	if len(row.Segments) < len(compiled.Segments) {
+		return fmt.Errorf("there are %d segments, the chart has %d", len(row.Segments), len(compiled.Segments))
 	}
-	left := map[stock.SegmentNo]int32{} // of a segment's capacity in the chart
+	remaining := map[stock.SegmentNo]int32{} // of a segment's capacity in the chart
 	for i, s := range row.Segments {
 		no, home := s.Segment, s.Home
-		if home < 1 || int(home) > len(made.Segments) || int(no) != i+1 ||
+		if home < 1 || int(home) > len(compiled.Segments) || int(no) != i+1 ||
 			stock.PartitionOf(e.Number, no) != s.Part {
 			return fmt.Errorf("segment %d does not fit the chart", no)
 		}
-		of := &made.Segments[home-1]
-		if i < len(made.Segments) && home != no || i >= len(made.Segments) && !of.Area {
+		source := &compiled.Segments[home-1]
+		if i < len(compiled.Segments) && home != no || i >= len(compiled.Segments) && !source.Area {
 			return fmt.Errorf("segment %d is not a part of segment %d", no, home)
 		}
 		if home == no {
-			left[no] = of.Capacity
+			remaining[no] = source.Capacity
 		}
-		left[home] -= s.Capacity
+		remaining[home] -= s.Capacity
 		e.Segments = append(e.Segments, Segment{
 			No: no, Part: s.Part, Section: s.Section, Name: s.Name, Area: s.Area, Home: home,
 			Capacity: s.Capacity + s.Added, Added: s.Added, Score: s.Score,
-			Categories: of.Categories, Seats: of.Seats, layout: of.Layout,
+			Categories: source.Categories, Seats: source.Seats, layout: source.Layout,
 		})
-		e.Segment(no).Unsold = e.unsold(e.Segment(no))
+		e.Segment(no).Unsold = e.countUnpriced(e.Segment(no))
 		e.ranked = append(e.ranked, no)
 		if home != no {
 			first := e.Segment(home)
@@ -76,7 +76,7 @@ func (e *Event) addSegments(row *ledger.Event, made *chart.Compiled) error {
 			first.Shares = append(first.Shares, no)
 		}
 	}
-	for no, n := range left {
+	for no, n := range remaining {
 		if n != 0 {
 			return fmt.Errorf("segment %d does not have the capacity that the chart says: %d are left", no, n)
 		}
@@ -84,8 +84,8 @@ func (e *Event) addSegments(row *ledger.Event, made *chart.Compiled) error {
 	return nil
 }
 
-// unsold counts the places of a segment whose category has no price.
-func (e *Event) unsold(s *Segment) (n int32) {
+// countUnpriced counts the places of a segment whose category has no price.
+func (e *Event) countUnpriced(s *Segment) (n int32) {
 	priced := uint64(0)
 	for _, t := range e.Tiers {
 		priced |= 1 << t.Category

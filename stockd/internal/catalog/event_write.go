@@ -60,7 +60,7 @@ func (m *Cache) CreateEvent(ctx context.Context, in NewEvent) (stock.EventID, er
 	if in.ID == uuid.Nil {
 		in.ID = uuid.Must(uuid.NewV7())
 	}
-	row, seats, err := in.row(c)
+	row, seats, err := in.toRow(c)
 	if err != nil {
 		return 0, err
 	}
@@ -78,7 +78,7 @@ func (in *NewEvent) Plan(number stock.EventID, of *chart.Chart) (*Event, error) 
 	if err != nil {
 		return nil, err
 	}
-	row, _, err := in.row(c)
+	row, _, err := in.toRow(c)
 	if err != nil {
 		return nil, err
 	}
@@ -86,11 +86,11 @@ func (in *NewEvent) Plan(number stock.EventID, of *chart.Chart) (*Event, error) 
 	for i := range row.Segments {
 		row.Segments[i].Part = row.PartOf(row.ID, row.Segments[i].Segment)
 	}
-	return c.event(&row)
+	return c.buildEvent(&row)
 }
 
-// row is the event as the ledger stores it, without the number of its chart.
-func (in *NewEvent) row(c *storedChart) (row ledger.Event, seats []ledger.SeatInfo, err error) {
+// toRow is the event as the ledger stores it, without the number of its chart.
+func (in *NewEvent) toRow(c *storedChart) (row ledger.Event, seats []ledger.SeatInfo, err error) {
 	row = ledger.Event{
 		UID: in.ID, Slug: in.Slug, Name: in.Name, State: "draft", OpensAt: in.OpensAt, StartsAt: in.StartsAt,
 		Venue: in.Venue, Currency: in.Currency, Room: in.Room, HoldTTL: in.HoldTTL,
@@ -104,19 +104,19 @@ func (in *NewEvent) row(c *storedChart) (row ledger.Event, seats []ledger.SeatIn
 	}
 	row.HoldTTL = cmp.Or(row.HoldTTL, 10*time.Minute)
 	row.MaxHoldTTL = cmp.Or(row.MaxHoldTTL, 2*row.HoldTTL)
-	if row.Tiers, err = tiers(in.Tiers, c.compiled.Categories, in.Types); err != nil {
+	if row.Tiers, err = validateTiers(in.Tiers, c.compiled.Categories, in.Types); err != nil {
 		return row, nil, err
 	}
 	for _, s := range c.compiled.Sections {
 		row.SectionName[s.ID] = s.Name
 	}
-	row.Segments, seats = plan(c.compiled, cmp.Or(in.AreaShare, AreaShareDefault))
+	row.Segments, seats = planSegments(c.compiled, cmp.Or(in.AreaShare, AreaShareDefault))
 	return row, seats, nil
 }
 
-// plan is the segments of a chart, and its seats. Areas of more than share places are split: the first part keeps the
+// planSegments is the segments of a chart, and its seats. Areas of more than share places are split: the first part keeps the
 // chart's number and is the area's home, the others are numbered after all that the chart has.
-func plan(c *chart.Compiled, share int32) (segments []ledger.SegmentInfo, seats []ledger.SeatInfo) {
+func planSegments(c *chart.Compiled, share int32) (segments []ledger.SegmentInfo, seats []ledger.SeatInfo) {
 	var shares []ledger.SegmentInfo
 	for i := range c.Segments {
 		s := &c.Segments[i]
@@ -143,8 +143,8 @@ func plan(c *chart.Compiled, share int32) (segments []ledger.SegmentInfo, seats 
 	return append(segments, shares...), seats
 }
 
-// tiers checks the prices. The places of a category without a price are not sold.
-func tiers(list []Tier, categories, types []string) ([]ledger.Tier, error) {
+// validateTiers checks the prices. The places of a category without a price are not sold.
+func validateTiers(list []Tier, categories, types []string) ([]ledger.Tier, error) {
 	var problems []error
 	var out []ledger.Tier
 	for _, t := range list {
@@ -177,7 +177,7 @@ func (m *Cache) UpdateEvent(ctx context.Context, e *Event, change ledger.EventCh
 		TimeZone: e.TimeZone, HoldTTL: e.HoldTTL, MaxHoldTTL: e.MaxTTL, Limits: e.Limits, TypeAccess: e.TypeAccess,
 	}
 	var err error
-	if row.Tiers, err = tiers(e.Tiers, e.Categories, e.Types); err != nil {
+	if row.Tiers, err = validateTiers(e.Tiers, e.Categories, e.Types); err != nil {
 		return err
 	}
 	if _, err := m.store.EventUpdate(ctx, row, change); err != nil {

@@ -14,33 +14,33 @@ import (
 	"ticketrush/ledger"
 )
 
-// shelf keeps the chart of events that are over: compressed, and compiled only while somebody asks for it, as for a
+// packedChart keeps the chart of events that are over: compressed, and compiled only while somebody asks for it, as for a
 // receipt or a refund. It needs no ledger, so looking an event up cannot fail.
-type shelf struct {
-	packed []byte
+type packedChart struct {
+	data []byte
 
-	mu    sync.Mutex
-	chart *storedChart // guarded by mu; nil: nobody has asked lately
-	asked bool         // since the last tidy; guarded by mu
+	mu       sync.Mutex
+	chart    *storedChart // guarded by mu; nil: nobody has asked lately
+	accessed bool         // since the last tidy; guarded by mu
 }
 
-// newShelf packs the body of a chart that compiles.
-func newShelf(body []byte) *shelf {
+// packChart packs the body of a chart that compiles.
+func packChart(body []byte) *packedChart {
 	var packed bytes.Buffer
 	w, _ := flate.NewWriter(&packed, flate.BestSpeed) // the level is valid, and a buffer takes every write
 	_, _ = w.Write(body)
 	_ = w.Close()
-	return &shelf{packed: bytes.Clone(packed.Bytes())}
+	return &packedChart{data: bytes.Clone(packed.Bytes())}
 }
 
-func (s *shelf) take() *storedChart {
+func (s *packedChart) unpack() *storedChart {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.asked = true
+	s.accessed = true
 	if s.chart != nil {
 		return s.chart
 	}
-	body, err := io.ReadAll(flate.NewReader(bytes.NewReader(s.packed)))
+	body, err := io.ReadAll(flate.NewReader(bytes.NewReader(s.data)))
 	if err == nil {
 		s.chart, err = compile(ledger.Chart{Body: body})
 	}
@@ -50,45 +50,45 @@ func (s *shelf) take() *storedChart {
 	return s.chart
 }
 
-// tidy drops the compiled chart if nobody has asked for it since the last call.
-func (s *shelf) tidy() {
+// evictIfIdle drops the compiled chart if nobody has asked for it since the last call.
+func (s *packedChart) evictIfIdle() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !s.asked {
+	if !s.accessed {
 		s.chart = nil
 	}
-	s.asked = false
+	s.accessed = false
 }
 
-// shelvePast returns the catalog without the charts that only events that are over have.
-func (c *Catalog) shelvePast(now time.Time) *Catalog {
-	sold := map[uuid.UUID]bool{}
+// packPastEvents returns the catalog without the charts that only events that are over have.
+func (c *Catalog) packPastEvents(now time.Time) *Catalog {
+	inUse := map[uuid.UUID]bool{}
 	for _, e := range c.events {
-		sold[e.ChartID] = sold[e.ChartID] || !e.Over(now)
+		inUse[e.ChartID] = inUse[e.ChartID] || !e.Over(now)
 	}
-	events, shelves := slices.Clone(c.events), map[*shelf]bool{}
+	events, packed := slices.Clone(c.events), map[*packedChart]bool{}
 	for i, e := range events {
 		switch {
-		case e.shelved():
-			shelves[e.shelf] = true
-		case !sold[e.ChartID]:
+		case e.isPacked():
+			packed[e.packed] = true
+		case !inUse[e.ChartID]:
 			events[i] = e.withChart(&storedChart{})
 		}
 	}
-	for s := range shelves {
-		s.tidy()
+	for s := range packed {
+		s.evictIfIdle()
 	}
 	return New(c.Version, events...)
 }
 
-func (e *Event) shelved() bool { return e.shelf != nil && e.Chart == nil }
+func (e *Event) isPacked() bool { return e.packed != nil && e.Chart == nil }
 
-// whole returns the event with its chart. A nil event stays nil.
-func (e *Event) whole() *Event {
-	if e == nil || !e.shelved() {
+// unpacked returns the event with its chart. A nil event stays nil.
+func (e *Event) unpacked() *Event {
+	if e == nil || !e.isPacked() {
 		return e
 	}
-	return e.withChart(e.shelf.take())
+	return e.withChart(e.packed.unpack())
 }
 
 // withChart returns a copy of the event that refers to c, which may be empty, in place of its chart.
@@ -100,8 +100,8 @@ func (e *Event) withChart(c *storedChart) *Event {
 		s := &out.Segments[i]
 		s.Seats, s.layout = nil, nil
 		if c.compiled != nil {
-			of := &c.compiled.Segments[s.Home-1]
-			s.Seats, s.layout = of.Seats, of.Layout
+			source := &c.compiled.Segments[s.Home-1]
+			s.Seats, s.layout = source.Seats, source.Layout
 		}
 	}
 	return &out
