@@ -13,11 +13,11 @@ import (
 // resolveTimeout is the timeout for resolving a host name.
 const resolveTimeout = 5 * time.Second
 
-// isWildcardHost reports whether a host means all addresses of a machine.
+// isWildcardHost reports whether host means all local addresses.
 func isWildcardHost(host string) bool { return host == "" || net.ParseIP(host).IsUnspecified() }
 
-// applyAddresses sets where memberlist listens and which address it gives the others. memberlist needs IP addresses:
-// with a name it would listen on all interfaces.
+// applyAddresses sets memberlist's bind and advertise addresses. It resolves host names first, because memberlist would
+// listen on all interfaces if given a name.
 func (cfg Config) applyAddresses(s *memberlist.Config) error {
 	host, port, err := resolve(cfg.Bind)
 	if err != nil {
@@ -30,15 +30,15 @@ func (cfg Config) applyAddresses(s *memberlist.Config) error {
 			return fmt.Errorf("advertised gossip address: %w", err)
 		}
 		if isWildcardHost(host) {
-			s.BindAddr = "::" // all of them, IPv4 and IPv6
+			s.BindAddr = "::" // dual-stack wildcard
 		}
 	case isWildcardHost(host):
-		s.BindAddr, s.AdvertiseAddr = "0.0.0.0", "" // only then memberlist looks for a private address
+		s.BindAddr, s.AdvertiseAddr = "0.0.0.0", "" // memberlist picks a private address only with these values
 	}
 	return nil
 }
 
-// resolve turns the host of an address into an IP address. localhost is always 127.0.0.1.
+// resolve splits addr and resolves its host to an IP address, preferring IPv4. localhost is always 127.0.0.1.
 func resolve(addr string) (host string, port int, err error) {
 	host, text, err := net.SplitHostPort(addr)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"ticketrush/test/freeport"
 )
 
-// A node listens on the configured addresses only, and gives the others an address that they can use.
+// A node listens only on the configured addresses, and advertises one that peers can reach.
 func TestAddresses(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ bind, advertise, binds, tells string }{
@@ -29,11 +29,11 @@ func TestAddresses(t *testing.T) {
 			t.Errorf("%s: %v", c.bind, err)
 		}
 		if s.BindAddr != c.binds || s.AdvertiseAddr != c.tells || s.BindPort != 7201 {
-			t.Errorf("%s, advertised as %q: it binds %s:%d and tells %q, want %s and %q", c.bind, c.advertise, s.BindAddr,
+			t.Errorf("%s, advertised as %q: binds %s:%d and advertises %q, want %s and %q", c.bind, c.advertise, s.BindAddr,
 				s.BindPort, s.AdvertiseAddr, c.binds, c.tells)
 		}
 		if want := strings.HasSuffix(c.advertise, ":17201"); want != (s.AdvertisePort == 17201) {
-			t.Errorf("%s, advertised as %q: it tells the port %d", c.bind, c.advertise, s.AdvertisePort)
+			t.Errorf("%s, advertised as %q: advertises port %d", c.bind, c.advertise, s.AdvertisePort)
 		}
 	}
 }
@@ -46,9 +46,9 @@ func TestLocalhostIsNotOpenToTheNetwork(t *testing.T) {
 	}
 	a := start(t, "a", "localhost:"+port, nil, func(c *Config) { c.Key = nil })
 	if addr := a.list.LocalNode().Addr; !addr.IsLoopback() {
-		t.Errorf("it tells the others %v", addr)
+		t.Errorf("the node advertises %v", addr)
 	}
-	other, err := net.Listen("tcp", "127.0.0.2:"+port) // free only when the gossip listens on 127.0.0.1 alone
+	other, err := net.Listen("tcp", "127.0.0.2:"+port) // succeeds only if gossip is bound to 127.0.0.1 alone
 	if err != nil {
 		t.Fatalf("the gossip listens beyond 127.0.0.1: %v", err)
 	}

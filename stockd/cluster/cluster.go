@@ -23,20 +23,20 @@ import (
 	"ticketrush/client"
 )
 
-// KeySize is the length of the gossip key: AES-256.
+// KeySize is the length of the gossip key in bytes (AES-256).
 const KeySize = 32
 
-// Config sets up a Cluster.
+// Config configures a Cluster.
 type Config struct {
-	// Self is this node: its id and where others reach it.
+	// Self holds this node's ID and advertised addresses.
 	Self client.Node
-	// Bind is the gossip address, host:port; UDP and TCP. The host is an address or a name of this machine; empty, 0.0.0.0
-	// or [::] listens on all.
+	// Bind is the host:port to listen on for gossip, over UDP and TCP. The host is a local address or name. An empty host,
+	// 0.0.0.0 or [::] selects all interfaces.
 	Bind string
-	// Advertise is the address at which others reach this node, host:port. Default: Bind, or a private address
-	// of this machine if Bind listens on all.
+	// Advertise is the host:port that peers connect to. It defaults to Bind, or to a private address of this machine if
+	// Bind is a wildcard.
 	Advertise string
-	// Join has the gossip addresses of some nodes. This node's own may be among them.
+	// Join lists the gossip addresses of seed nodes. It may include this node's own.
 	Join []string
 	// Label separates clusters that can reach each other. Default "ticketrush".
 	Label string
@@ -44,32 +44,32 @@ type Config struct {
 	Key []byte
 	// RejoinEvery is the interval of attempts to join missing seeds. Default 5 s.
 	RejoinEvery time.Duration
-	// SuspectFor is how long a silent member may take to answer before it counts as gone. Default 900 ms. A
-	// longer time keeps members on machines that stall, but delays the take-over after a crash.
+	// SuspectFor is how long an unresponsive member is suspected before it is declared dead. Default 900 ms. A longer time
+	// tolerates stalled machines, but delays the takeover after a crash.
 	SuspectFor time.Duration
-	// Log also gets memberlist's messages.
+	// Log receives the messages of this package and of memberlist. It may be nil.
 	Log *slog.Logger
 }
 
-// Member is a living node.
+// Member is a live node.
 type Member struct {
 	client.Node
-	Gossip  string    // address
-	Started time.Time // of two with the same id, the later one counts
-	Away    bool      // the node reports that it cannot own anything now
+	Gossip  string    // gossip address
+	Started time.Time // if two processes have the same ID, the later one wins
+	Away    bool      // the node reports that it currently cannot own partitions
 }
 
-// Cluster is a running membership.
+// Cluster tracks the cluster's membership. It is safe for concurrent use.
 type Cluster struct {
 	cfg     Config
 	list    *memberlist.Memberlist
 	started int64
 	meta    atomic.Pointer[[]byte]
-	wake    chan struct{} // the delegates send to it; capacity 1
+	wake    chan struct{} // signalled by the delegates; capacity 1
 	seenMu  sync.Mutex
-	// living nodes by name; copies, because memberlist changes its own under a lock that only delegates hold
+	// seen holds the live nodes by name. They are copies, because memberlist modifies its own under an internal lock.
 	seen     map[string]memberlist.Node
-	gone     map[string]int64 // id → start of the run that has left (Unix ms); guarded by seenMu
+	gone     map[string]int64 // node ID → start time of the process that left, Unix ms; guarded by seenMu
 	changed  chan struct{}
 	members  atomic.Pointer[[]Member]
 	stop     chan struct{}
@@ -77,7 +77,7 @@ type Cluster struct {
 	done     sync.WaitGroup
 }
 
-// meta is the metadata that a node sends about itself.
+// meta is the metadata that a node gossips about itself.
 type meta struct {
 	ID       string `json:"id"`
 	API      string `json:"api"`
@@ -88,7 +88,7 @@ type meta struct {
 	Away     bool   `json:"away,omitempty"`
 }
 
-// Validate returns all faults of the configuration.
+// Validate returns all errors in the configuration.
 func (cfg Config) Validate() error {
 	var problems []error
 	host, _, err := net.SplitHostPort(cfg.Bind)
@@ -107,8 +107,8 @@ func (cfg Config) Validate() error {
 	loopback := host == "localhost" || ip != nil && ip.IsLoopback()
 	switch n := len(cfg.Key); {
 	case n == 0 && !loopback:
-		problems = append(problems, fmt.Errorf("gossip on %s needs a key of %d bytes: without one anybody who reaches it "+
-			"can join and evict nodes", cfg.Bind, KeySize))
+		problems = append(problems, fmt.Errorf("gossip on %s needs a key of %d bytes: without one, any host that reaches it ",
+			cfg.Bind, KeySize))
 	case n != 0 && n != KeySize:
 		problems = append(problems, fmt.Errorf("the gossip key has %d bytes, it needs %d", n, KeySize))
 	}
@@ -123,8 +123,8 @@ func (cfg Config) Validate() error {
 	return errors.Join(problems...)
 }
 
-// Start listens, joins the cluster, and retries missing seeds in the background. It does not fail when no seed
-// answers: this may be the first node.
+// Start listens for gossip, joins the cluster and retries missing seeds in the background. It succeeds even if no seed
+// responds, since this may be the first node.
 func Start(cfg Config) (*Cluster, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
@@ -151,7 +151,7 @@ func Start(cfg Config) (*Cluster, error) {
 		return nil, err
 	}
 	if c.list, err = memberlist.Create(settings); err != nil {
-		if strings.Contains(err.Error(), syscall.EADDRINUSE.Error()) { // memberlist keeps the text only
+		if strings.Contains(err.Error(), syscall.EADDRINUSE.Error()) { // memberlist does not wrap the error
 			err = fmt.Errorf("%w: %w", syscall.EADDRINUSE, err)
 		}
 		return nil, fmt.Errorf("listen for gossip on %s: %w", cfg.Bind, err)
@@ -163,12 +163,12 @@ func Start(cfg Config) (*Cluster, error) {
 	return c, nil
 }
 
-// setMeta sets this node's metadata.
+// setMeta updates this node's metadata and returns its encoding.
 func (c *Cluster) setMeta(away bool) []byte {
 	self := c.cfg.Self
 	text, err := json.Marshal(meta{self.ID, self.API, self.Internal, self.TLS, self.Accounts, c.started, away})
 	if err != nil {
-		panic(err) // strings, a number and booleans
+		panic(err) // unreachable: meta has only basic types
 	}
 	c.meta.Store(&text)
 	return text
@@ -177,13 +177,13 @@ func (c *Cluster) setMeta(away bool) []byte {
 // awayTimeout is the timeout for sending changed metadata.
 const awayTimeout = time.Second
 
-// SetAway marks this node as alive but unable to own anything, or ends that.
+// SetAway sets and broadcasts this node's Member.Away flag.
 func (c *Cluster) SetAway(away bool) error {
 	c.setMeta(away)
 	return c.list.UpdateNode(awayTimeout)
 }
 
-// memberlistConfig configures memberlist for a local network, so that it notices a crash in about a second.
+// memberlistConfig returns settings for a local network that detect a crash in about a second.
 func (c *Cluster) memberlistConfig() (*memberlist.Config, error) {
 	s := memberlist.DefaultLANConfig()
 	suffix := make([]byte, 4)
@@ -209,13 +209,13 @@ func (c *Cluster) memberlistConfig() (*memberlist.Config, error) {
 	return s, nil
 }
 
-// Members returns the living nodes in order of id. This node is one of them until it leaves.
+// Members returns the live nodes, sorted by ID. They include this node until it leaves.
 func (c *Cluster) Members() []Member { return *c.members.Load() }
 
-// Changed receives a value when Members may have changed.
+// Changed returns a channel that is signalled when Members may have changed.
 func (c *Cluster) Changed() <-chan struct{} { return c.changed }
 
-// Leave tells the others that this node leaves, so that they need not detect it. Call Close after it.
+// Leave broadcasts that this node is leaving, so that peers need not detect a failure. Call Close afterwards.
 func (c *Cluster) Leave(timeout time.Duration) error {
 	if err := c.list.Leave(timeout); err != nil {
 		return fmt.Errorf("leave the cluster: %w", err)
@@ -223,10 +223,11 @@ func (c *Cluster) Leave(timeout time.Duration) error {
 	return nil
 }
 
-// Started is the start of this run of the node (Unix ms); the others know it, too.
+// Started returns the start time that this process advertises to its peers, in Unix ms.
 func (c *Cluster) Started() int64 { return c.started }
 
-// Gone removes a run of a node that has announced its end. The gossip would take a round or two longer.
+// Gone immediately removes a member that has announced that it is leaving, without waiting for gossip. started
+// identifies its process.
 func (c *Cluster) Gone(id string, started int64) {
 	c.seenMu.Lock()
 	c.gone[id] = max(c.gone[id], started)
@@ -237,7 +238,7 @@ func (c *Cluster) Gone(id string, started int64) {
 	}
 }
 
-// Close stops gossip and background work. Without Leave before it, the others see a crash.
+// Close stops gossip and background work. Unless Leave was called first, peers treat this as a crash.
 func (c *Cluster) Close() {
 	c.stopOnce.Do(func() {
 		close(c.stop)
@@ -248,7 +249,7 @@ func (c *Cluster) Close() {
 	c.done.Wait()
 }
 
-// watch updates the members after each change that a delegate saw.
+// watch rebuilds the member list whenever a delegate signals a change.
 func (c *Cluster) watch() {
 	for {
 		select {
@@ -268,7 +269,7 @@ func (c *Cluster) updateMembers() {
 	for _, n := range seen {
 		var m meta
 		if err := json.Unmarshal(n.Meta, &m); err != nil || m.ID == "" {
-			c.cfg.Log.Warn("a member has no valid metadata", "name", n.Name, "error", err)
+			c.cfg.Log.Warn("a member has invalid metadata", "name", n.Name, "error", err)
 			continue
 		}
 		if m.Started <= gone[m.ID] {
@@ -291,7 +292,7 @@ func (c *Cluster) updateMembers() {
 	}
 }
 
-// rejoinLoop joins missing seeds again: memberlist does not heal a long network partition by itself.
+// rejoinLoop periodically joins missing seeds, because memberlist does not heal a long network partition by itself.
 func (c *Cluster) rejoinLoop() {
 	tick := time.NewTicker(c.cfg.RejoinEvery)
 	defer tick.Stop()
@@ -316,11 +317,11 @@ func (c *Cluster) rejoin() {
 		return
 	}
 	if n, err := c.list.Join(missing); n == 0 {
-		c.cfg.Log.Info("no gossip seed answers", "seeds", missing, "error", err)
+		c.cfg.Log.Info("no gossip seed responds", "seeds", missing, "error", err)
 	}
 }
 
-// recordNode stores the change of a node. It runs under memberlist's lock, so it must neither block nor call memberlist.
+// recordNode stores a membership change. It runs under memberlist's lock, so it must neither block nor call memberlist.
 func (c *Cluster) recordNode(n *memberlist.Node, alive bool) {
 	c.seenMu.Lock()
 	if alive {
@@ -339,13 +340,12 @@ func (c *Cluster) recordNode(n *memberlist.Node, alive bool) {
 	}
 }
 
-// NotifyJoin is called when a node is alive, NotifyLeave when it is gone, NotifyUpdate when its metadata
-// changes.
+// NotifyJoin, NotifyLeave and NotifyUpdate implement memberlist.EventDelegate.
 func (c *Cluster) NotifyJoin(n *memberlist.Node)   { c.recordNode(n, true) }
 func (c *Cluster) NotifyLeave(n *memberlist.Node)  { c.recordNode(n, false) }
 func (c *Cluster) NotifyUpdate(n *memberlist.Node) { c.recordNode(n, true) }
 
-// NotifyConflict is called when two nodes use one name.
+// NotifyConflict logs that two nodes use the same gossip name.
 func (c *Cluster) NotifyConflict(existing, other *memberlist.Node) {
 	c.cfg.Log.Error("two nodes use one gossip name", "name", existing.Name, "address",
 		existing.Address(), "other", other.Address())
@@ -354,13 +354,13 @@ func (c *Cluster) NotifyConflict(existing, other *memberlist.Node) {
 // NodeMeta returns this node's metadata.
 func (c *Cluster) NodeMeta(int) []byte { return *c.meta.Load() }
 
-// The other methods of memberlist's Delegate do nothing: gossip carries membership only.
+// NotifyMsg and the remaining methods of memberlist.Delegate do nothing, because gossip carries only membership.
 func (c *Cluster) NotifyMsg([]byte)                {}
 func (c *Cluster) GetBroadcasts(int, int) [][]byte { return nil }
 func (c *Cluster) LocalState(bool) []byte          { return nil }
 func (c *Cluster) MergeRemoteState([]byte, bool)   {}
 
-// logWriter turns memberlist's lines into log records: "2006/01/02 15:04:05 [WARN] memberlist: text".
+// logWriter converts memberlist's log lines, such as "2006/01/02 15:04:05 [WARN] memberlist: text", to slog records.
 type logWriter struct{ log *slog.Logger }
 
 var _ io.Writer = (*logWriter)(nil)

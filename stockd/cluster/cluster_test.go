@@ -32,7 +32,7 @@ func start(t *testing.T, id, bind string, join []string, change func(*Config)) *
 // await waits until a node sees exactly these members.
 func await(t *testing.T, c *Cluster, want string) {
 	t.Helper()
-	timeout := time.After(2 * time.Minute) // finds only hangs
+	timeout := time.After(2 * time.Minute) // only detects hangs
 	for {
 		var got []string
 		for _, m := range c.Members() {
@@ -65,24 +65,24 @@ func TestJoinLeaveAndRejoin(t *testing.T) {
 	}
 	nodes[1].Close()
 	await(t, nodes[0], "n0=n0:1 n2=n2:1")
-	// A crash, and at once a new process with the same id and address.
+	// Crash, then restart immediately with the same ID and address.
 	nodes[2].Close()
 	self := client.Node{ID: "n2", API: "n2:9", Internal: "n2:10", TLS: true, Accounts: true}
 	again := start(t, "n2", seeds[2], seeds, func(c *Config) { c.Self = self })
 	await(t, again, "n0=n0:1 n2=n2:9")
 	await(t, nodes[0], "n0=n0:1 n2=n2:9")
 	if got := nodes[0].Members()[1].Node; got != self {
-		t.Errorf("a node tells %+v about itself, others hear %+v", self, got)
+		t.Errorf("the node advertises %+v, but peers see %+v", self, got)
 	}
 }
 
-// A node that announces its end is removed before the gossip reports it. Its next run counts as a new one.
+// A node that announces that it is leaving is removed before gossip reports it. After a restart it is a member again.
 func TestGoneRemovesMemberImmediately(t *testing.T) {
 	t.Parallel()
 	seeds := []string{freeport.Addr(), freeport.Addr()}
 	first, second := start(t, "a", seeds[0], seeds, nil), start(t, "b", seeds[1], seeds, nil)
 	await(t, first, "a=a:1 b=b:1")
-	first.Gone("b", second.Started()-1) // an earlier run
+	first.Gone("b", second.Started()-1) // an earlier process
 	first.Gone("x", second.Started())
 	await(t, first, "a=a:1 b=b:1")
 	first.Gone("b", second.Started())

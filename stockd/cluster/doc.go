@@ -1,13 +1,13 @@
-// Package cluster knows which nodes are alive, by gossip (memberlist). It decides nothing: package owner
-// proposes owners from the members, and the ledger's rows decide.
+// Package cluster tracks which nodes are alive, using memberlist's gossip protocol. Membership is only a hint: package
+// owner proposes owners from it, and the ledger decides.
 //
-// It works around these properties of memberlist:
+// The package works around these properties of memberlist:
 //
-//   - It forgets dead nodes and never heals a long partition. So Cluster joins missing seeds every few seconds.
-//   - It calls delegates under its lock. So they only send to a channel, without blocking.
-//   - A node's metadata must stay under 512 bytes.
-//   - Leave must come before Shutdown.
-//   - It rejects a quick restart under the same name. So the name is the node id and a random suffix; the
-//     metadata has the id.
-//   - Without a key anybody could evict a node.
+//   - It forgets dead nodes and never heals a long partition, so Cluster rejoins missing seeds periodically.
+//   - It calls delegates under its lock, so they must not block.
+//   - A node's metadata is limited to 512 bytes.
+//   - Leave must be called before Shutdown.
+//   - It rejects a quick restart under the same name, so names have a random suffix and the node ID is in the
+//     metadata.
+//   - Without an encryption key, any host could evict a node.
 package cluster

@@ -12,7 +12,7 @@ import (
 
 const (
 	admissionsPath = "/internal/v1/admissions"
-	// admissionsTimeout bounds how long a peer that hangs can delay a check-in.
+	// admissionsTimeout limits how long an unresponsive peer can delay a check-in.
 	admissionsTimeout = 500 * time.Millisecond
 )
 
@@ -21,7 +21,7 @@ func (n *Node) Admissions() *admission.Memory { return &n.admissions }
 
 // shareAdmissions sends entries to all gossip members in parallel, and returns the responses that arrive in time.
 func (n *Node) shareAdmissions(ctx context.Context, entries []admission.Entry) [][]admission.Entry {
-	ctx = context.WithoutCancel(ctx) // a cancelled request must not pass for one without conflicts
+	ctx = context.WithoutCancel(ctx) // a cancelled request must not look like one without conflicts
 	members := n.gossip.Members()
 	results := make([][]admission.Entry, len(members))
 	var requests sync.WaitGroup

@@ -8,8 +8,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// announcements are the partitions that the others should hear of. They are advice: the ledger's rows are read now and
-// then anyway.
+// announcements queues newly served partitions for broadcast to peers. Delivery is best effort, because every node also
+// polls the ledger for owners.
 type announcements struct {
 	mu    sync.Mutex
 	parts []owner.PartEpoch
@@ -34,7 +34,7 @@ func (a *announcements) take() []owner.PartEpoch {
 	return parts
 }
 
-// wakeUp wakes who waits on a channel with room for one.
+// wakeUp signals a channel of capacity one without blocking.
 func wakeUp(wake chan struct{}) {
 	select {
 	case wake <- struct{}{}:
@@ -42,7 +42,7 @@ func wakeUp(wake chan struct{}) {
 	}
 }
 
-// announceAll tells everything again: somebody has come who has not heard it.
+// announceAll queues all partitions served here, so that new members learn their routes.
 func (n *Node) announceAll() {
 	var parts []owner.PartEpoch
 	for p := range n.local {
@@ -66,12 +66,11 @@ func (n *Node) pushAnnouncements() {
 		if len(doc.Parts) == 0 {
 			continue
 		}
-		// Nobody waits for one that does not listen: what the others hear late costs their clients time. The epochs put the
-		// news in order.
+		// Send concurrently, so that an unresponsive peer does not delay the others. Recipients order announcements by epoch.
 		for _, other := range n.routes.recipients(time.Now()) {
 			n.tasks.Go(func() {
 				if err := n.peers.post(n.ctx, other, "/internal/v1/announce", doc, nil, time.Second); err != nil {
-					n.log.Debug("an announcement was not heard", "by", other.ID, "error", err)
+					n.log.Debug("cannot send an announcement", "by", other.ID, "error", err)
 				}
 			})
 		}

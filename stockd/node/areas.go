@@ -15,34 +15,34 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// areaState is what this node remembers of the segments of areas that have several.
+// areaState is this node's state for areas that are split into several segments.
 type areaState struct {
 	mu             sync.Mutex
-	consolidations map[segmentKey]*consolidation // by home; no more than there are areas
-	// Only balanceAreas uses these.
-	pausedUntil map[segmentKey]time.Time // a segment is left alone until then
-	seen        map[uuid.UUID]bool       // grants that were untaken at the last look
+	consolidations map[segmentKey]*consolidation // by primary segment
+	// The remaining fields are used only by balanceAreas.
+	pausedUntil map[segmentKey]time.Time // end of each segment's transfer cooldown
+	seen        map[uuid.UUID]bool       // transfers that were incomplete at the last scan
 	lastScan    time.Time
 }
 
-// consolidation is the gathering of one area at its home. mu is held while one is under way.
+// consolidation tracks the transfer of an area's free units to its primary segment. mu is held while it runs.
 type consolidation struct {
 	mu       sync.Mutex
 	began    time.Time
-	complete bool // of the last one: nothing that is free was left elsewhere
+	complete bool // whether the last run left no free units in other segments
 }
 
 const (
 	areaBalanceEvery  = 100 * time.Millisecond
 	untakenEvery      = time.Second
-	untakenMax        = 256                    // grants taken over after a crash, at a time
-	transferCooldown  = 500 * time.Millisecond // after a grant, until the counts have it
-	consolidateEvery  = 20 * time.Millisecond  // of one area, at most
-	areaCandidatesMax = 3                      // segments asked for one wish before the area is gathered
+	untakenMax        = 256                    // incomplete transfers read per scan
+	transferCooldown  = 500 * time.Millisecond // lets the counts reflect a transfer before the next one
+	consolidateEvery  = 20 * time.Millisecond  // minimum interval per area
+	areaCandidatesMax = 3                      // segments tried for a hold before the area is consolidated
 )
 
-// balanceAreas keeps the segments of areas that this node owns in balance, and takes the grants that somebody's end has
-// left on their way.
+// balanceAreas rebalances free units between the segments of split areas, and completes capacity transfers that a crash
+// interrupted.
 func (n *Node) balanceAreas() {
 	divided := false
 	for _, e := range n.Catalog().Events() {
@@ -62,7 +62,7 @@ func (n *Node) balanceAreas() {
 	}
 }
 
-// balanceArea sees to the grants that this node's segments of an area want.
+// balanceArea starts the capacity transfers that this node's segments of an area need.
 func (n *Node) balanceArea(e *Event, home *Segment) {
 	mine := slices.DeleteFunc(slices.Clone(home.Shares),
 		func(no stock.SegmentNo) bool { return !n.Local(e.Segment(no).Part) })
@@ -95,8 +95,8 @@ func (n *Node) balanceArea(e *Event, home *Segment) {
 	}
 }
 
-// finishAbandonedTransfers takes the grants for this node's segments that were untaken at the last look already: whoever gave them did
-// not come to it.
+// finishAbandonedTransfers completes the capacity transfers to this node's segments that were pending in two
+// consecutive scans, since their initiator has probably failed.
 func (n *Node) finishAbandonedTransfers() {
 	ctx, cancel := context.WithTimeout(n.ctx, n.cfg.QueueWait)
 	defer cancel()
@@ -109,14 +109,14 @@ func (n *Node) finishAbandonedTransfers() {
 	for _, g := range left {
 		n.areas.seen[g.ID] = true
 		if before[g.ID] && n.Local(stock.PartitionOf(g.Event, g.To)) {
-			n.log.Info("a grant that was left on its way is taken", "grant", g.ID, "event", g.Event,
+			n.log.Info("completing an abandoned capacity transfer", "grant", g.ID, "event", g.Event,
 				"segment", g.To, "places", g.Quantity)
 			owner.Take(ctx, areaWorld{n}, g)
 		}
 	}
 }
 
-// areaWorld is the cluster, as an owner.Area asks it.
+// areaWorld gives owner.Area and owner.Move access to the cluster.
 type areaWorld struct{ *Node }
 
 func (n *Node) area(e *Event, home *Segment) owner.Area {
@@ -127,7 +127,7 @@ func (n areaWorld) Do(ctx context.Context, cmd stock.Command) (stock.Answer, err
 	a, err := n.Node.Do(ctx, cmd)
 	switch {
 	case err != nil:
-		n.log.Debug("a segment of an area did not answer", "event", cmd.Event, "segment", cmd.Segment, "error", err)
+		n.log.Debug("command to an area segment failed", "event", cmd.Event, "segment", cmd.Segment, "error", err)
 	case cmd.Kind == stock.KindGrantIn && a.Code == stock.CodeOK:
 		n.metrics.granted.Add(float64(a.Granted))
 	}
@@ -137,7 +137,7 @@ func (n areaWorld) Do(ctx context.Context, cmd stock.Command) (stock.Answer, err
 func (n areaWorld) GrantsUntaken(ctx context.Context) ([]stock.Untaken, error) {
 	left, err := n.store.stock.GrantsUntaken(ctx, untakenMax)
 	if err != nil {
-		n.log.Debug("the grants on their way could not be read", "error", err)
+		n.log.Debug("cannot read the pending capacity transfers", "error", err)
 	}
 	return left, err
 }
@@ -182,8 +182,9 @@ func (n areaWorld) Gather(_ context.Context, a owner.Area) (whole bool) {
 	return g.complete
 }
 
-// DoInArea makes a hold in an area, in whichever of its segments; see owner.Area. While a part of the area cannot be
-// asked, nobody is told that nothing is free: that is ErrMoving then. command makes the command for a segment.
+// DoInArea creates a hold in any segment of the area whose primary segment is home; see owner.Area. command returns the
+// command for a given segment. While part of the area is unreachable, DoInArea returns *ErrMoving instead of reporting
+// that nothing is free.
 func (n *Node) DoInArea(ctx context.Context, event stock.EventID, home stock.SegmentNo,
 	command func(stock.SegmentNo) stock.Command) (stock.Answer, error) {
 	e, ok := n.eventByNumber(ctx, event)
@@ -192,7 +193,7 @@ func (n *Node) DoInArea(ctx context.Context, event stock.EventID, home stock.Seg
 	}
 	cmd := command(home)
 	if !stock.Public.In(cmd.Ask.Allocations) {
-		return n.Do(ctx, cmd) // named allocations are at the home
+		return n.Do(ctx, cmd) // named allocations exist only in the primary segment
 	}
 	likely := n.candidateSegments(e, e.Segment(home), cmd.Ask)
 	a, err := n.area(e, e.Segment(home)).Hold(ctx, likely, command)
@@ -202,17 +203,17 @@ func (n *Node) DoInArea(ctx context.Context, event stock.EventID, home stock.Seg
 	return a, err
 }
 
-// Reachable is false while a partition has no owner, its session running out: the other segments of an area are sold.
+// Reachable reports whether a partition has a live owner. While it has none, holds go to the area's other segments.
 func (n areaWorld) Reachable(part stock.PartitionID) bool {
 	return n.Local(part) || n.routes.ownerAlive(part)
 }
 
-// candidateSegments are the segments of an area that have enough by the last counts, a few at most: those of this node first, then
-// those with most.
+// candidateSegments returns up to areaCandidatesMax segments of an area that probably have enough free units. Local
+// segments come first, then those with the most free units.
 func (n *Node) candidateSegments(e *Event, home *Segment, ask stock.Ask) []stock.SegmentNo {
 	type option struct {
 		no    stock.SegmentNo
-		order int64 // free places, more for a segment of this node
+		order int64 // sort key: free units, plus a bonus if the segment is local
 	}
 	options := make([]option, 0, len(home.Shares))
 	counts, _, _ := n.CountsIn(e.Number, ask.Allocations)
@@ -228,7 +229,7 @@ func (n *Node) candidateSegments(e *Event, home *Segment, ask stock.Ask) []stock
 		}
 		if no == home.No && ask.Allocations > stock.Public.Mask() {
 			if named, _, _ := n.CountsIn(e.Number, ask.Allocations&^stock.Public.Mask()); named[no].Free > 0 {
-				o.order = math.MaxInt64 // public places go last
+				o.order = math.MaxInt64 // use named allocations before public units
 			}
 		}
 		options = append(options, o)

@@ -13,7 +13,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// putAreaOnSale makes an event of one area, cut into segments of share places.
+// putAreaOnSale creates an event with one area, split into segments of share units.
 func (g *gang) putAreaOnSale(slug string, capacity int, share int32) (*Event, *Segment) {
 	g.t.Helper()
 	c := chart.Chart{
@@ -45,12 +45,12 @@ func (g *gang) putAreaOnSale(slug string, capacity int, share int32) (*Event, *S
 		opened += e.Segment(no).Capacity
 	}
 	if int(opened) != capacity || len(home.Shares) < 2 {
-		g.t.Fatalf("the area of %d was split into %v with %d places", capacity, home.Shares, opened)
+		g.t.Fatalf("the area of %d was split into %v with %d units", capacity, home.Shares, opened)
 	}
 	return e, home
 }
 
-// holdInArea asks for places of an area as the API does, and again while it is told to try again.
+// holdInArea holds units of an area as the API does, and retries transient errors.
 func (g *gang) holdInArea(m *member, e *Event, quantity int32) stock.Answer {
 	request := stock.Request{Scope: uuid.New(), Key: uuid.New(), Fingerprint: uuid.New()}
 	command := func(no stock.SegmentNo) stock.Command {
@@ -72,7 +72,8 @@ func (g *gang) holdInArea(m *member, e *Event, quantity int32) stock.Answer {
 	return stock.Answer{Code: stock.CodeBusy}
 }
 
-// holdConcurrently asks for places on all nodes at once and returns the answers by code, and the holds that were made.
+// holdConcurrently sends concurrent holds through all nodes. It returns the number of results by code, and the holds
+// that succeeded.
 func (g *gang) holdConcurrently(e *Event, buyers int, quantity int32) (codes map[stock.Code]int, holds []stock.HoldView) {
 	codes = map[stock.Code]int{}
 	var mu sync.Mutex
@@ -99,7 +100,7 @@ func (g *gang) exec(sql string, args ...any) {
 	}
 }
 
-// sell sells a hold; the order moves as the order service moves it.
+// sell sells a hold, moving its order through the same states as the order service does.
 func (g *gang) sell(hold *stock.HoldView) stock.Command {
 	g.t.Helper()
 	m := g.nodes[0]
@@ -129,7 +130,7 @@ func (g *gang) orderTo(id uuid.UUID, event string, state int) {
 		UPDATE ledger.orders x SET state = $2, ver = x.ver+1, attempt = 1 FROM o WHERE x.id = o.id`, id, state, event)
 }
 
-// reconcileAreas wants the ledger's checks of segments and grants to pass.
+// reconcileAreas fails the test if the ledger's checks of segments and capacity transfers find a discrepancy.
 func (g *gang) reconcileAreas() {
 	g.t.Helper()
 	report, err := reconcile.Run(g.t.Context(), g.alive()[0].Ledger(), reconcile.Options{})
@@ -143,9 +144,8 @@ func (g *gang) reconcileAreas() {
 	}
 }
 
-// An area of 100,000 places in sixteen segments has one left, somewhere. It is asked for on all nodes at once, sold
-// once, and before it is sold nobody is told "sold out". When it is, everybody is; and when it comes back, it can be
-// had again.
+// An area of 100,000 units in 16 segments has one unit left, and buyers request it on all nodes at once. It is sold
+// exactly once. Buyers get "sold out" only after that sale, and can hold the unit again once it is returned.
 func TestLastUnitOfAreaIsSoldOnce(t *testing.T) {
 	t.Parallel()
 	dsn := database(t)
@@ -154,7 +154,7 @@ func TestLastUnitOfAreaIsSoldOnce(t *testing.T) {
 	if len(home.Shares) != stock.SharesMax {
 		t.Fatalf("%d segments", len(home.Shares))
 	}
-	// What is sold was sold before: in each segment to one order; in the seventh one place is left.
+	// Sell each segment to one order, leaving one unit in the seventh.
 	first.exec(`INSERT INTO ledger.seats(event, seat, segment, label, category, state, ver, hold, generation,
 		order_id, attempt)
 		SELECT s.event, s.segment::bigint << 24 | u, s.segment, s.name || '#' || u, 0, 3, 3, md5('h' || s.segment)::uuid, 1,
@@ -165,9 +165,9 @@ func TestLastUnitOfAreaIsSoldOnce(t *testing.T) {
 	g := newStableGang(t, dsn, 3)
 	codes, holds := g.holdConcurrently(e, 90, 1)
 	if codes[stock.CodeOK] != 1 || codes[stock.CodeAllHeld] != 89 {
-		t.Fatalf("answers by code: %v", codes)
+		t.Fatalf("results by code: %v", codes)
 	}
-	if codes, _ = g.holdConcurrently(e, 30, 1); codes[stock.CodeAllHeld] != 30 { // it may still come back
+	if codes, _ = g.holdConcurrently(e, 30, 1); codes[stock.CodeAllHeld] != 30 { // the hold may still be released
 		t.Errorf("while it is held: %v", codes)
 	}
 	sale := g.sell(&holds[0])
@@ -184,7 +184,7 @@ func TestLastUnitOfAreaIsSoldOnce(t *testing.T) {
 	g.reconcileAreas()
 }
 
-// A party of six finds its places although every segment has two.
+// A hold for six units succeeds although each segment has only two.
 func TestAreaHoldConsolidatesScatteredUnits(t *testing.T) {
 	t.Parallel()
 	g := newStableGang(t, database(t), 3)
@@ -194,16 +194,16 @@ func TestAreaHoldConsolidatesScatteredUnits(t *testing.T) {
 	}
 	codes, holds := g.holdConcurrently(e, 9, 6)
 	if codes[stock.CodeOK] != 1 || codes[stock.CodeAllHeld] != 8 {
-		t.Errorf("nine parties of six for six places: %v", codes)
+		t.Errorf("nine holds of six units, with six units free: %v", codes)
 	}
 	if len(holds) == 1 && len(holds[0].Seats) != 6 {
-		t.Errorf("the party got %d places", len(holds[0].Seats))
+		t.Errorf("the hold has %d units", len(holds[0].Seats))
 	}
 	g.reconcileAreas()
 	g.reconcile()
 }
 
-// free are the places that the segments of an area have by the node's counts.
+// free returns the free units of each segment of an area, from the node's counts.
 func free(m *member, e *Event, home *Segment) []int32 {
 	counts, _, _ := m.Counts(e.Number)
 	var list []int32
@@ -213,8 +213,8 @@ func free(m *member, e *Event, home *Segment) []int32 {
 	return list
 }
 
-// A segment that runs low gets from the richest; when little is left all of it goes home, and so does what is freed
-// later; a grant whose giver does not come to the end is taken all the same.
+// A segment that runs low receives units from the fullest one. When few are left, they all move to the primary segment,
+// as do units freed later. A transfer that its initiator abandons is still completed.
 func TestAreaSegmentsAreRebalanced(t *testing.T) {
 	t.Parallel()
 	g := newStableGang(t, database(t), 3)
@@ -229,10 +229,10 @@ func TestAreaSegmentsAreRebalanced(t *testing.T) {
 	if a := g.mustDo(g.nodes[1], left); a.Granted != 7 {
 		t.Errorf("%+v", a)
 	}
-	if a := g.mustDo(g.nodes[2], left); a.Code != stock.CodeReplay { // the same again gives nothing twice
+	if a := g.mustDo(g.nodes[2], left); a.Code != stock.CodeReplay { // a retry must not transfer twice
 		t.Errorf("%+v", a)
 	}
-	until(t, "the grant that was left is taken", func() bool {
+	until(t, "the abandoned transfer is completed", func() bool {
 		untaken, err := g.nodes[0].Ledger().GrantsUntaken(t.Context(), 10)
 		return err == nil && len(untaken) == 0
 	})
@@ -241,26 +241,26 @@ func TestAreaSegmentsAreRebalanced(t *testing.T) {
 	for ; total > 150; total -= 30 {
 		a := g.holdInArea(g.nodes[total%3], e, 30)
 		if a.Code != stock.CodeOK {
-			t.Fatalf("%d places are left, and 30 are refused: %+v", total, a)
+			t.Fatalf("%d units are free, but a hold of 30 was rejected: %+v", total, a)
 		}
 		held = append(held, *a.Hold)
 	}
-	// All of it: while a grant is on its way, the others may have nothing left and the home not yet everything.
+	// Wait for the full amount: during a transfer, units are in neither segment.
 	atHome := func(n int32) func() bool {
 		return func() bool { f := free(g.nodes[0], e, home); return f[0] == n && f[1] == 0 && f[2] == 0 }
 	}
-	until(t, "the rest is at home", atHome(total))
+	until(t, "the remaining units are in the primary segment", atHome(total))
 	at := slices.IndexFunc(held, func(h stock.HoldView) bool { return h.Segment != home.No })
 	if at < 0 {
-		t.Fatal("all holds are at home")
+		t.Fatal("all holds are in the primary segment")
 	}
 	g.mustDo(g.nodes[0], stock.Command{Kind: stock.KindRelease, Hold: held[at].ID})
-	until(t, "what was freed goes home", atHome(total+30))
+	until(t, "freed units move to the primary segment", atHome(total+30))
 	g.reconcileAreas()
 	g.reconcile()
 }
 
-// While the stock of a node that was killed is away, the other segments of an area are sold, and nobody waits for it.
+// While a crashed node's segments are unavailable, holds use the area's other segments without waiting.
 func TestAreaSellsWhileOneOwnerIsDown(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 3)
@@ -290,7 +290,7 @@ func TestAreaSellsWhileOneOwnerIsDown(t *testing.T) {
 			return cmd
 		})
 		if err != nil || a.Code != stock.CodeOK {
-			t.Fatalf("with %d of %d segments away: %+v, %v", away, len(home.Shares), a, err)
+			t.Fatalf("with %d of %d segments unavailable: %+v, %v", away, len(home.Shares), a, err)
 		}
 	}
 	g.settle(2)
@@ -298,8 +298,8 @@ func TestAreaSellsWhileOneOwnerIsDown(t *testing.T) {
 	g.reconcile()
 }
 
-// While an owner of a part of an area is away nobody is told that nothing is free: parties are put off, and all of the
-// area is held in the end.
+// While part of an area is unreachable, buyers are told to retry instead of that nothing is free. Eventually the whole
+// area is held.
 func TestUnreachableAreaSegmentIsNotReportedAsHeld(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 3)
@@ -321,7 +321,7 @@ func TestUnreachableAreaSegmentIsNotReportedAsHeld(t *testing.T) {
 		}
 	}
 	if owner == nil || gone == nil {
-		t.Fatal("one node has the whole area, or nobody has its home")
+		t.Fatal("one node owns the whole area, or its primary segment has no owner")
 	}
 	gone.kill()
 	until(t, "its end is known", func() bool { return len(owner.routes.ids()) == 2 })
@@ -338,7 +338,7 @@ func TestUnreachableAreaSegmentIsNotReportedAsHeld(t *testing.T) {
 	g.reconcile()
 }
 
-// A grant is not lost and not taken twice when the node that gives, or the one that takes, ends.
+// A capacity transfer is applied exactly once, even if its source or destination node stops.
 func TestCapacityTransfersSurviveCrashes(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 3)
@@ -364,7 +364,7 @@ func TestCapacityTransfersSurviveCrashes(t *testing.T) {
 		untaken, err := g.nodes[0].Ledger().GrantsUntaken(t.Context(), 10)
 		return err == nil && len(untaken) == 0
 	})
-	until(t, "the counts have all places", func() bool {
+	until(t, "the counts include all units", func() bool {
 		sum, known := e.Area(home.No, func() map[stock.SegmentNo]stock.Counts {
 			c, _,
 				_ := g.nodes[0].Counts(e.Number)
@@ -379,7 +379,7 @@ func TestCapacityTransfersSurviveCrashes(t *testing.T) {
 		}
 	}
 	if total != 300 {
-		t.Errorf("%d of 300 places were had by parties of 60", total)
+		t.Errorf("holds of 60 got %d of 300 units", total)
 	}
 	g.reconcileAreas()
 	g.reconcile()

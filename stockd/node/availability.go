@@ -14,10 +14,11 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Delta is one change of an event's availability. ID orders the deltas of one board.
+// Delta is one change to an event's availability. Pass its ID to Subscribe to resume after it.
 type Delta struct {
 	ID string
-	// Reset says that what came before is not known: Counts has all segments then, and seats have to be read anew.
+	// Reset means that earlier deltas are unavailable. Counts then covers all segments, and the subscriber must reload the
+	// seats.
 	Reset  bool
 	Counts map[stock.SegmentNo]stock.Counts
 	Seats  []SeatChange
@@ -31,29 +32,29 @@ type SeatChange struct {
 }
 
 const (
-	deltasKept    = 512             // of a board, for those who come back
-	subscriberMax = 64              // deltas that a subscriber may lag behind
-	staleAfter    = 8 * time.Second // owners report all every few seconds; older is stale
+	deltasKept    = 512             // per event, for subscribers that reconnect
+	subscriberMax = 64              // deltas that a subscriber may lag before it is dropped
+	staleAfter    = 8 * time.Second // maximum age of a report; see reportAllEvery
 )
 
-// availability is the availability of one event: at the event's node it is gathered from the owners, elsewhere copied from
-// there.
+// availability holds the counts and seat states of one event. The event node (see Node.EventNode) aggregates it from
+// the owners' reports, and other nodes replicate it from there.
 type availability struct {
 	event       stock.EventID
 	incarnation string
-	used        atomic.Int64 // when somebody last asked, Unix ms
+	used        atomic.Int64 // time of the last access, Unix ms
 	following   atomic.Bool
-	awaited     atomic.Uint64 // categories that somebody waits for, as a mask
+	awaited     atomic.Uint64 // mask of the categories that have a waitlist
 	waitlist    waitlistState
 
 	mu          sync.Mutex
 	version     int64
 	segments    map[stock.SegmentNo]*segmentAvailability
-	reports     int64                                       // how often reports were merged
-	totals      map[uint64]map[stock.SegmentNo]stock.Counts // the results of counts since then, by allocations
-	best        map[bestKey][]stock.SegmentNo               // the results of BestSegments since then
-	rejections  map[rejection]time.Time                     // when segments refused lately
-	deltas      []Delta                                     // the last ones; the last has version
+	reports     int64                                       // number of merges so far
+	totals      map[uint64]map[stock.SegmentNo]stock.Counts // cached results of counts, by allocation mask
+	best        map[bestKey][]stock.SegmentNo               // cached results of BestSegments
+	rejections  map[rejection]time.Time                     // recent rejections and their times
+	deltas      []Delta                                     // recent deltas, ending with the current version
 	subscribers map[chan Delta]struct{}
 	changed     chan struct{} // closed at the next change
 	filled      chan struct{} // closed with the first report
@@ -65,7 +66,7 @@ type segmentAvailability struct {
 	version    int64
 }
 
-// availabilityCache are the boards that somebody has asked for or reported to; no more than there are events.
+// availabilityCache holds the availability of each event, created on first use.
 type availabilityCache struct {
 	mu  sync.Mutex
 	all map[stock.EventID]*availability
@@ -86,8 +87,8 @@ func (b *availabilityCache) get(event stock.EventID) *availability {
 	return found
 }
 
-// merge takes reports over; an older epoch or sequence number changes nothing. It returns how many segments really
-// changed.
+// merge applies segment reports, ignoring those with an older epoch or sequence number. It returns the number of
+// segments that changed.
 func (b *availability) merge(states []owner.SegmentState, now time.Time) int {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -122,7 +123,7 @@ func (b *availability) merge(states []owner.SegmentState, now time.Time) int {
 	return len(delta.Counts)
 }
 
-// publish gives a delta its number and hands it out. Called with mu held.
+// publish assigns the next version to delta and sends it to all subscribers. b.mu must be held.
 func (b *availability) publish(delta Delta) {
 	b.version++
 	if b.version == 1 {
@@ -136,7 +137,7 @@ func (b *availability) publish(delta Delta) {
 	for reader := range b.subscribers {
 		select {
 		case reader <- delta:
-		default: // too slow: it has to come back and take everything anew
+		default: // drop a slow subscriber, which must then resubscribe
 			delete(b.subscribers, reader)
 			close(reader)
 		}
@@ -144,7 +145,7 @@ func (b *availability) publish(delta Delta) {
 	b.notifyChanged()
 }
 
-// notifyChanged has copies look again. Called with mu held.
+// notifyChanged wakes all goroutines that wait for a change, such as the long polls of replicas. b.mu must be held.
 func (b *availability) notifyChanged() {
 	close(b.changed)
 	b.changed = make(chan struct{})
@@ -152,7 +153,8 @@ func (b *availability) notifyChanged() {
 
 func (b *availability) id() string { return fmt.Sprintf("%s.%d", b.incarnation, b.version) }
 
-// changedSeats compares two reports. Without old seats nothing is known to have changed.
+// changedSeats returns the seats whose state or allocation differs between two reports. It returns nil if the reports
+// cover different numbers of seats.
 func changedSeats(old, now *owner.SegmentState) []SeatChange {
 	if len(old.Seats) != len(now.Seats) {
 		return nil
@@ -173,7 +175,7 @@ func changedSeats(old, now *owner.SegmentState) []SeatChange {
 	return out
 }
 
-// await returns when the board has a report of a segment from a sequence number on, or ctx ends.
+// await blocks until a segment has a report with sequence number seq or later, or ctx ends.
 func (b *availability) await(ctx context.Context, no stock.SegmentNo, seq int64) {
 	for ctx.Err() == nil {
 		b.mu.Lock()
@@ -189,7 +191,7 @@ func (b *availability) await(ctx context.Context, no stock.SegmentNo, seq int64)
 	}
 }
 
-// parseVersion is the number in an id of this board; 0 when it is another's.
+// parseVersion returns the version in a delta ID, or 0 if b did not issue the ID.
 func (b *availability) parseVersion(id string) int64 {
 	incarnation, number, ok := strings.Cut(id, ".")
 	if !ok || incarnation != b.incarnation {
@@ -202,7 +204,7 @@ func (b *availability) parseVersion(id string) int64 {
 	return v
 }
 
-// subscribe hands out what came after an id and everything that follows.
+// subscribe returns a channel of all deltas after the ID last, and a function that unsubscribes.
 func (b *availability) subscribe(last string) (<-chan Delta, func()) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -229,7 +231,7 @@ func (b *availability) subscribe(last string) (<-chan Delta, func()) {
 	}
 }
 
-// deltasAfter are the deltas after a version; whole says that none is lacking. Called with mu held.
+// deltasAfter returns the deltas after a version, and reports whether all of them are still kept. b.mu must be held.
 func (b *availability) deltasAfter(after int64) (missed []Delta, whole bool) {
 	n := b.version - after
 	if after == 0 || n > int64(len(b.deltas)) {
@@ -238,15 +240,16 @@ func (b *availability) deltasAfter(after int64) (missed []Delta, whole bool) {
 	return b.deltas[int64(len(b.deltas))-n:], true
 }
 
-// availabilityDoc is what a copy asks for: the segments that changed after a version.
+// availabilityDoc is the response to a replica's poll. It has the segments that changed after the requested version.
 type availabilityDoc struct {
 	Version  string               `json:"version"`
 	Stale    bool                 `json:"stale,omitempty"`
-	Asked    uint64               `json:"asked,omitempty"` // categories that somebody waits for, as a mask
+	Asked    uint64               `json:"asked,omitempty"` // mask of the categories that have a waitlist
 	Segments []owner.SegmentState `json:"segments"`
 }
 
-// poll answers once there is something after since, or others than asked wait, or wait is over.
+// poll blocks until the version is newer than since, the mask of waitlisted categories differs from awaited, or wait
+// has elapsed. It returns the changes after since.
 func (b *availability) poll(ctx context.Context, since, awaited string, wait time.Duration) availabilityDoc {
 	timer := time.NewTimer(wait)
 	defer timer.Stop()
@@ -279,8 +282,8 @@ func (b *availability) changedSince(since, awaited string) (doc availabilityDoc,
 	return doc, b.version > after || awaited != "" && awaited != strconv.FormatUint(doc.Asked, 16), b.changed
 }
 
-// counts are the totals, since when they are surely right, and whether that is too long ago. Callers must not change
-// them.
+// counts returns the counts by segment, the time at which they were last known to be correct, and whether they are
+// stale. The caller must not modify the map.
 func (b *availability) counts(segments int, allocations uint64,
 	now time.Time) (map[stock.SegmentNo]stock.Counts, time.Time, bool) {
 	b.mu.Lock()
@@ -303,17 +306,17 @@ func (b *availability) counts(segments int, allocations uint64,
 		}
 	}
 	if len(totals) == segments && now.Sub(oldest) < staleAfter {
-		return totals, now, false // owners report changes at once, and everything now and then
+		return totals, now, false // owners report each change immediately, so recent reports are current
 	}
 	return totals, oldest, true
 }
 
-// bestKey is what the best segments depend on beside the board.
+// bestKey is the cache key for the results of BestSegments.
 type bestKey struct {
 	event       *Event
 	categories  uint64
 	quantity    int32
-	run         int32 // the least number of free seats side by side
+	run         int32 // minimum number of adjacent free seats
 	allocations uint64
 }
 
@@ -321,10 +324,11 @@ func bestKeyOf(e *Event, ask stock.Ask) bestKey {
 	return bestKey{e, ask.Categories, max(ask.Quantity, 1), minAdjacentSeats(ask), ask.Allocations}
 }
 
-// bestMax bounds the different asks that a board remembers.
+// bestMax is the maximum number of cached BestSegments results per event.
 const bestMax = 64
 
-// cachedBest returns what find found for the same key since the last reports. Callers must not change it.
+// cachedBest returns the result of find, which it caches under key until the next merge. The caller must not modify the
+// slice.
 func (b *availability) cachedBest(key bestKey, find func() []stock.SegmentNo) []stock.SegmentNo {
 	b.mu.Lock()
 	list, known := b.best[key]
@@ -346,7 +350,7 @@ func (b *availability) cachedBest(key bestKey, find func() []stock.SegmentNo) []
 	return list
 }
 
-// segmentsWithoutRun returns the segments with seats whose longest run of free ones is shorter.
+// segmentsWithoutRun returns the segments of seats that have fewer than run adjacent free seats.
 func (b *availability) segmentsWithoutRun(run int32, allocations uint64) map[stock.SegmentNo]bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -359,7 +363,7 @@ func (b *availability) segmentsWithoutRun(run int32, allocations uint64) map[sto
 	return tight
 }
 
-// seats are the states of a segment's seats.
+// seats returns the state of each seat in a segment, or false if they have not been reported yet.
 func (b *availability) seats(no stock.SegmentNo, capacity int32, allocations uint64) ([]stock.State, bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -8,30 +8,30 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// A rush empties a segment several times faster than reports arrive. So a node also learns from the refusals that it
-// gets: for the same kind of ask, that segment goes to the end of the list. It is still asked when all others refuse.
+// Under heavy load a segment sells out faster than reports arrive, so a node also learns from rejected holds. A segment
+// that rejected a hold is tried last for similar requests.
 
 const (
-	// rejectionTTL is how long a refusal counts. By then a report has arrived.
+	// rejectionTTL is how long a rejection is remembered. A newer report has arrived by then.
 	rejectionTTL = 500 * time.Millisecond
-	// rejectionsMax bounds the refusals that a board remembers.
+	// rejectionsMax is the maximum number of rejections remembered per event.
 	rejectionsMax = 4096
 )
 
-// rejection is a segment that had no seats for a kind of ask.
+// rejection identifies a segment that had no seats for one kind of request.
 type rejection struct {
 	key     bestKey
 	segment stock.SegmentNo
 }
 
-// recordRejection remembers an answer that says that a segment lacks the best seats for a command.
+// recordRejection remembers that cmd's segment had no suitable seats, if code shows that.
 func (n *Node) recordRejection(cmd *stock.Command, code stock.Code) {
 	ask := cmd.Ask
 	if code != stock.CodeAllHeld && code != stock.CodeNotTogether || cmd.Kind != stock.KindHold {
 		return
 	}
 	if len(ask.Seats) > 0 || ask.Accessible > 0 || ask.Orphans == stock.OrphansNever {
-		return // others of the same key may fit
+		return // other requests with the same key may still succeed
 	}
 	if e, ok := n.Catalog().ByNumber(cmd.Event); ok {
 		n.availability.get(cmd.Event).addRejection(rejection{bestKeyOf(e, ask), cmd.Segment}, time.Now())
@@ -50,12 +50,12 @@ func (b *availability) addRejection(r rejection, now time.Time) {
 	}
 }
 
-// expireRejections drops the refusals that reports have overtaken. Called with mu held.
+// expireRejections removes the rejections older than rejectionTTL. b.mu must be held.
 func (b *availability) expireRejections(now time.Time) {
 	maps.DeleteFunc(b.rejections, func(_ rejection, at time.Time) bool { return now.Sub(at) >= rejectionTTL })
 }
 
-// sortRejectedLast returns a copy of a list with the segments that have refused at its end. Called with mu held.
+// sortRejectedLast returns a copy of list in which the segments that rejected key come last. b.mu must be held.
 func (b *availability) sortRejectedLast(key bestKey, list []stock.SegmentNo) []stock.SegmentNo {
 	var first, last []stock.SegmentNo
 	for _, no := range list {

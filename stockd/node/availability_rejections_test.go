@@ -25,9 +25,9 @@ func TestRejectingSegmentIsTriedLast(t *testing.T) {
 	}
 	answer(pair, stock.CodeLimitReached)
 	answer(stock.Ask{Quantity: 2, Orphans: stock.OrphansNever}, stock.CodeNotTogether)
-	expect("after refusals that concern one buyer", pair, 1, 2, 3)
+	expect("after rejections that are specific to one buyer", pair, 1, 2, 3)
 	answer(pair, stock.CodeNotTogether)
-	expect("after a refusal", pair, 2, 3, 1)
+	expect("after a rejection", pair, 2, 3, 1)
 	expect("for one seat", stock.Ask{Quantity: 1}, 1, 2, 3)
 	b.merge(nil, began)
 	expect("after a report that may be older", pair, 2, 3, 1)

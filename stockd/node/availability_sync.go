@@ -15,19 +15,19 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// segmentKey names a segment.
+// segmentKey identifies a segment across events.
 type segmentKey struct {
 	event stock.EventID
 	no    stock.SegmentNo
 }
 
 const (
-	reportAllEvery     = 3 * time.Second // heals a report that was lost
-	replicaIdleTimeout = time.Minute     // a copy that nobody asks for ends
+	reportAllEvery     = 3 * time.Second // interval of full reports, which make up for lost ones
+	replicaIdleTimeout = time.Minute     // replication stops after this long without access
 	firstReportTimeout = 300 * time.Millisecond
 )
 
-// pendingReports are the reports that wait to be sent; a newer one of a segment replaces an older one.
+// pendingReports holds the latest unsent report of each segment.
 type pendingReports struct {
 	mu   sync.Mutex
 	all  map[segmentKey]owner.SegmentState
@@ -57,7 +57,8 @@ func (c *pendingReports) take() map[stock.EventID][]owner.SegmentState {
 	return byEvent
 }
 
-// EventNode is the node that gathers an event's availability, and whether it is this one. Any node may stand in.
+// EventNode returns the node that aggregates an event's availability and runs its waitlist, and reports whether that is
+// this node. The role has no durable state, so any node can take it over.
 func (n *Node) EventNode(event stock.EventID) (node Owner, self bool) {
 	id := owner.Best(n.routes.ids(), uint64(event))
 	if id == "" || id == n.cfg.NodeID {
@@ -67,7 +68,7 @@ func (n *Node) EventNode(event stock.EventID) (node Owner, self bool) {
 	return Owner{NodeID: m.ID, APIAddr: m.API, InternalAddr: m.Internal}, false
 }
 
-// pushChanges sends what changed in this node's segments to the events' nodes.
+// pushChanges sends reports on this node's segments to their event nodes until the node stops.
 func (n *Node) pushChanges() {
 	all := time.NewTicker(reportAllEvery)
 	defer all.Stop()
@@ -83,7 +84,7 @@ func (n *Node) pushChanges() {
 	}
 }
 
-// sendChanges makes one call for each node.
+// sendChanges sends the reports in one request per event node.
 func (n *Node) sendChanges(byEvent map[stock.EventID][]owner.SegmentState) {
 	byNode := map[Owner][]owner.SegmentState{}
 	for event, states := range byEvent {
@@ -99,7 +100,7 @@ func (n *Node) sendChanges(byEvent map[stock.EventID][]owner.SegmentState) {
 		calls.Go(func() {
 			if err := n.peers.post(n.ctx, node.node(), "/internal/v1/counts", countsDoc{Segments: states}, nil,
 				500*time.Millisecond); err != nil {
-				n.log.Debug("counts were not heard: the next full report has them", "by", node.NodeID, "error", err)
+				n.log.Debug("cannot send counts; the next full report will include them", "by", node.NodeID, "error", err)
 			}
 		})
 	}
@@ -110,7 +111,7 @@ func (n *Node) mergeCounts(states []owner.SegmentState) {
 	now := time.Now()
 	byEvent := map[stock.EventID][]owner.SegmentState{}
 	for _, s := range states {
-		if _, known := catalog.Peek(n.Catalog(), s.Event); known { // so that there are no more boards than events
+		if _, known := catalog.Peek(n.Catalog(), s.Event); known { // unknown events must not grow the cache
 			byEvent[s.Event] = append(byEvent[s.Event], s)
 		}
 	}
@@ -119,8 +120,8 @@ func (n *Node) mergeCounts(states []owner.SegmentState) {
 	}
 }
 
-// availabilityOf is an event's board, filled if that is quick. On other nodes than the event's it is a copy that follows for as
-// long as it is used.
+// availabilityOf returns an event's availability, starting replication if needed. It waits up to firstReportTimeout for
+// the first report.
 func (n *Node) availabilityOf(event stock.EventID) *availability {
 	b := n.availability.get(event)
 	n.keepReplicated(b, time.Now())
@@ -136,7 +137,7 @@ func (n *Node) availabilityOf(event stock.EventID) *availability {
 	return b
 }
 
-// keepReplicated keeps a board up to date for a while.
+// keepReplicated marks b as used, and starts replicating it unless this is the event node.
 func (n *Node) keepReplicated(b *availability, now time.Time) {
 	b.used.Store(now.UnixMilli())
 	if _, self := n.EventNode(b.event); !self && !b.following.Swap(true) {
@@ -144,7 +145,7 @@ func (n *Node) keepReplicated(b *availability, now time.Time) {
 	}
 }
 
-// replicate copies a board from the event's node.
+// replicate long-polls the event node for changes to b, until b is idle or this node becomes the event node.
 func (n *Node) replicate(b *availability) {
 	defer b.following.Store(false)
 	version, from := "", ""
@@ -160,9 +161,9 @@ func (n *Node) replicate(b *availability) {
 		query := url.Values{"since": {version}, "asked": {strconv.FormatUint(b.awaited.Load(), 16)}, "wait_ms": {"1000"}}
 		err := n.peers.call(n.ctx, node.node(), http.MethodGet,
 			fmt.Sprintf("/internal/v1/boards/%d?%s", b.event, query.Encode()), nil, &doc, 3*time.Second)
-		pause := 100 * time.Millisecond // bounds how often a board is copied in a rush
+		pause := 100 * time.Millisecond // limits the polling rate under load
 		if err != nil {
-			n.log.Debug("a board could not be copied", "event", b.event, "from", node.NodeID, "error", err)
+			n.log.Debug("cannot replicate availability", "event", b.event, "from", node.NodeID, "error", err)
 			pause = 300 * time.Millisecond
 		} else {
 			version = doc.Version
@@ -179,7 +180,7 @@ func (n *Node) replicate(b *availability) {
 	}
 }
 
-// markFresh notes that the board is as its source has it.
+// markFresh records that the replica is in sync with the event node.
 func (b *availability) markFresh(now time.Time) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -188,13 +189,13 @@ func (b *availability) markFresh(now time.Time) {
 	}
 }
 
-// Counts are an event's totals by segment, when they were right, and whether that is too long ago to rely on. Callers
-// must not change them.
+// Counts returns an event's counts by segment, the time at which they were last known to be correct, and whether they
+// are too old to rely on. The caller must not modify the map.
 func (n *Node) Counts(event stock.EventID) (counts map[stock.SegmentNo]stock.Counts, asOf time.Time, stale bool) {
 	return n.CountsIn(event, stock.AllAllocations)
 }
 
-// CountsIn are the Counts of some allocations.
+// CountsIn is like Counts, but includes only the allocations in the given mask.
 func (n *Node) CountsIn(event stock.EventID,
 	allocations uint64) (counts map[stock.SegmentNo]stock.Counts, asOf time.Time, stale bool) {
 	e, ok := catalog.Peek(n.Catalog(), event)
@@ -208,11 +209,11 @@ func (n *Node) CountsIn(event stock.EventID,
 	return n.availabilityOf(event).counts(len(e.Segments), allocations, time.Now())
 }
 
-// ErrNoSeats says that the states of a segment's seats have not been heard yet.
+// ErrNoSeats is returned by SeatStates before the segment's owner has reported its seats.
 var ErrNoSeats = errors.New("the seats of the segment are not known yet")
 
-// SeatStates are the states of a segment's seats in index order; nothing for an area. Those of other allocations look
-// sold.
+// SeatStates returns the states of a segment's seats by index, or nil for an area. Seats outside the allocations mask
+// appear as sold.
 func (n *Node) SeatStates(ctx context.Context, event stock.EventID, segment stock.SegmentNo,
 	allocations uint64) ([]stock.State, error) {
 	e, ok := n.Catalog().ByNumber(event)
@@ -233,8 +234,9 @@ func (n *Node) SeatStates(ctx context.Context, event stock.EventID, segment stoc
 	return states, nil
 }
 
-// Subscribe follows an event's changes after the delta with id last; "" and unknown ids begin with a Reset. The channel
-// is closed when the subscriber is too slow, and by cancel.
+// Subscribe returns a channel of an event's deltas after the ID last, and a function that unsubscribes. If last is
+// empty or unknown, the first delta is a Reset. The channel is closed on unsubscribing, or if the subscriber falls too
+// far behind.
 func (n *Node) Subscribe(event stock.EventID, last string) (<-chan Delta, func()) {
 	if e, ok := n.Catalog().ByNumber(event); ok && e.Over(n.Now()) {
 		n.loadPastAvailability(e)
@@ -243,7 +245,7 @@ func (n *Node) Subscribe(event stock.EventID, last string) (<-chan Delta, func()
 	deltas, cancel := b.subscribe(last)
 	keep := time.NewTicker(replicaIdleTimeout / 3)
 	done := make(chan struct{})
-	n.tasks.Go(func() { // a copy stays while somebody listens
+	n.tasks.Go(func() { // keep the replica alive during the subscription
 		defer keep.Stop()
 		for {
 			select {

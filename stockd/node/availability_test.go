@@ -9,7 +9,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Counts and best segments are kept until owners report, and not for longer.
+// Counts and best segments are cached only until the next report.
 func TestReportInvalidatesCachedAvailability(t *testing.T) {
 	t.Parallel()
 	all := availabilityCache{all: map[stock.EventID]*availability{}}

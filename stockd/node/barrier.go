@@ -11,12 +11,12 @@ import (
 )
 
 const (
-	barrierRetry   = 100 * time.Millisecond // between attempts, and between requests to a silent witness
-	witnessTimeout = 300 * time.Millisecond // of the only request, on a server that is already verified
+	barrierRetry   = 100 * time.Millisecond // delay before retrying the barrier or a request to a witness
+	witnessTimeout = 300 * time.Millisecond // for the single attempt made if the server is already verified
 )
 
-// runBarrier confirms each epoch of the ledger's connections. Until then only the probe can reach the ledger, so the
-// node claims nothing and starts no hold, payment or ticket.
+// runBarrier checks the ledger for lost commits after each reset of its connections. Until the check passes, only the
+// probe can reach the ledger, so the node claims no partition and starts no hold, payment or ticket.
 func (n *Node) runBarrier() {
 	conns := n.store.server.Connections()
 	for wasConfirmed := false; ; {
@@ -97,7 +97,7 @@ func (n *Node) checkOwnSession() (checkResult, error) {
 		return n.probe.RenewSession(ctx, last, n.cfg.SessionTTL)
 	})
 	if err == nil && result.session.ID == 0 {
-		err = errNoSession // the core finds out with its next renewal, and opens a new one
+		err = errNoSession // the core notices at its next renewal and opens a new session
 	}
 	return result, err
 }
@@ -144,7 +144,7 @@ func (n *Node) collectMarks(once bool) (*witness.Barrier, error) {
 	return barrier, n.ctx.Err()
 }
 
-// handleSilentWitnesses halts sales or raises an alarm if witnesses did not report their marks.
+// handleSilentWitnesses halts sales or raises an alarm if any witness did not report its marks.
 func (n *Node) handleSilentWitnesses(barrier *witness.Barrier, check checkResult) error {
 	timelineChanged := check.ledger.Timeline != "" && check.ledger.Timeline != check.conns.Server.Timeline
 	if reason := barrier.HaltReason(timelineChanged, n.cfg.AsynchronousLedger); reason != "" {

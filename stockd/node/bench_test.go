@@ -14,8 +14,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// BenchmarkDurableHolds measures holds that are committed to a durable Postgres before they are answered, with 1 and 3
-// nodes in this process and Postgres on the same machine. With 3 nodes two of three commands make a hop.
+// BenchmarkDurableHolds measures committed holds with 1 and 3 in-process nodes and a durable local Postgres. With 3
+// nodes, two thirds of the commands are forwarded.
 //
 //	go test ./stockd/node -run '^$' -bench DurableHolds -benchtime 5s
 func BenchmarkDurableHolds(b *testing.B) {
@@ -27,8 +27,8 @@ func BenchmarkDurableHolds(b *testing.B) {
 	}
 }
 
-// BenchmarkDurableFlatOut asks for as much as 256 fans can, with the flush as it is and in the same run with a bare
-// one: the fence and the seats, and nothing else of what a flush does. of-bare is what is left of the bare one's rate.
+// BenchmarkDurableFlatOut measures the peak throughput of 256 concurrent buyers. The same run measures a minimal flush
+// that only checks the fence and writes the seats; of-bare is the ratio of the two rates.
 func BenchmarkDurableFlatOut(b *testing.B) {
 	rate := map[string]float64{}
 	for _, flush := range []string{"bare", "full"} {
@@ -45,15 +45,15 @@ func BenchmarkDurableFlatOut(b *testing.B) {
 	}
 }
 
-// BenchmarkDurableOpen asks at random moments, 3,000 times per second in the mean, however long the answers take: each
-// counts from the moment at which it was to be asked for.
+// BenchmarkDurableOpen applies an open-loop load with random arrivals, averaging 3,000 commands per second. Latency is
+// measured from each command's scheduled start.
 func BenchmarkDurableOpen(b *testing.B) {
 	for _, rate := range []float64{1000, 3000} {
 		b.Run(fmt.Sprintf("nodes=3/rate=%.0f", rate), func(b *testing.B) { newBenchSale(b, 3).runOpenLoop(b, rate) })
 	}
 }
 
-// benchSale is an event on sale at some nodes.
+// benchSale is a cluster with one event on sale.
 type benchSale struct {
 	*gang
 	event *Event
@@ -70,7 +70,8 @@ func newBenchSale(b *testing.B, nodes int) *benchSale {
 	if _, err := ledger.Migrate(b.Context(), dsn); err != nil {
 		b.Fatal(err)
 	}
-	g := startGang(&gang{t: b, dsn: dsn, lanes: 1}, nodes)            // as the demo's nodes, which share a machine
+	// one lane, like the demo's nodes, which share a machine
+	g := startGang(&gang{t: b, dsn: dsn, lanes: 1}, nodes)
 	h := &benchSale{gang: g, event: g.putOnSale("bench", 60, 20, 25)} // 30,000 seats
 	b.Cleanup(func() {
 		for _, m := range g.nodes {
@@ -80,7 +81,7 @@ func newBenchSale(b *testing.B, nodes int) *benchSale {
 	return h
 }
 
-// makeBare replaces the ledger's flush.
+// makeBare replaces the ledger's flush function with a minimal one.
 func (h *benchSale) makeBare(b *testing.B) {
 	b.Helper()
 	db := h.nodes[0].Ledger().SQL()
@@ -106,24 +107,24 @@ END $$`); err != nil {
 	}
 }
 
-// holdAndRelease is a hold of two seats and its release, so that the hall never fills. It tells how long each took; from is when
-// it was to be asked for.
+// holdAndRelease holds two seats and releases them, so that the hall never fills, and returns both latencies. from is
+// the scheduled start.
 func (h *benchSale) holdAndRelease(b *testing.B, no int, from time.Time) (took [2]time.Duration) {
 	m := h.nodes[no%len(h.nodes)]
 	cmd := newHold(h.event, stock.SegmentNo(1+no%60), 2)
 	if !doUntilResponse(m, cmd) {
-		b.Error("a hold was refused")
+		b.Error("a hold was rejected")
 	}
 	took[0] = time.Since(from)
 	from = time.Now()
 	if !doUntilResponse(m, releaseOf(cmd)) {
-		b.Error("a release was refused")
+		b.Error("a release was rejected")
 	}
 	took[1] = time.Since(from)
 	return took
 }
 
-// runClosedLoop has fans take turns as fast as they are answered. It gives the commands per second.
+// runClosedLoop has each buyer hold and release without pausing. It returns the commands per second.
 func (h *benchSale) runClosedLoop(b *testing.B, fans int) float64 {
 	took := make([][]time.Duration, fans)
 	var all sync.WaitGroup
@@ -140,7 +141,7 @@ func (h *benchSale) runClosedLoop(b *testing.B, fans int) float64 {
 	return report(b, slices.Concat(took...), "p50-ms", "p99-ms")
 }
 
-// runOpenLoop begins a turn at random moments; perSecond counts holds and releases.
+// runOpenLoop starts holdAndRelease at random intervals. perSecond counts both holds and releases.
 func (h *benchSale) runOpenLoop(b *testing.B, perSecond float64) {
 	dice := rand.New(rand.NewPCG(1, 2))
 	took := make([][2]time.Duration, b.N)
@@ -175,8 +176,8 @@ func report(b *testing.B, all []time.Duration, p50, p99 string) float64 {
 	return perSecond
 }
 
-// doUntilResponse sends a command until it is answered: on a busy machine the ledger may be away for longer than a command
-// waits.
+// doUntilResponse retries a command until it gets a result. On a busy machine the ledger can stall for longer than a
+// command's timeout.
 func doUntilResponse(m *member, cmd stock.Command) bool {
 	for {
 		a, err := m.Do(context.Background(), cmd)

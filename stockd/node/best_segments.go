@@ -5,16 +5,16 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// BestSegments are the segments that may serve an ask, best score first, without those that have too little left, or no
-// seats side by side, by the last reports. When that leaves none, the best ones come all the same: only an owner can
-// say what is final. Callers must not change the list.
+// BestSegments returns the segments that can probably satisfy ask, best score first. It omits those whose last report
+// shows too few free or adjacent seats. If that leaves none, it still returns the best candidates, because only an
+// owner can give a final result. The caller must not modify the slice.
 func (n *Node) BestSegments(event stock.EventID, ask stock.Ask) []stock.SegmentNo {
 	e, ok := n.Catalog().ByNumber(event)
 	if !ok {
 		return nil
 	}
 	key := bestKeyOf(e, ask)
-	if e.Over(n.Now()) { // no owner reports its counts
+	if e.Over(n.Now()) { // no reports would invalidate the cache
 		return n.bestSegments(key)
 	}
 	return n.availabilityOf(event).cachedBest(key, func() []stock.SegmentNo { return n.bestSegments(key) })
@@ -50,7 +50,7 @@ func (n *Node) bestSegments(key bestKey) []stock.SegmentNo {
 	return all[:min(len(all), 3)]
 }
 
-// minAdjacentSeats is the least run of free seats that a segment needs for an ask; 0 when any seats will do.
+// minAdjacentSeats returns the shortest run of free seats that can satisfy ask, or 0 if any seats will do.
 func minAdjacentSeats(ask stock.Ask) int32 {
 	switch {
 	case ask.Together == stock.TogetherAny || ask.Accessible > 0:
@@ -58,5 +58,5 @@ func minAdjacentSeats(ask stock.Ask) int32 {
 	case ask.Together == stock.TogetherRequired:
 		return ask.Quantity
 	}
-	return min(ask.Quantity, 2) // a larger party may sit in two rows, but nobody alone
+	return min(ask.Quantity, 2) // a larger party may be split over two rows, but never into single seats
 }

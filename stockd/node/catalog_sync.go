@@ -13,7 +13,7 @@ import (
 
 const (
 	catalogEvery = 500 * time.Millisecond
-	evictEvery   = time.Minute // events that are over leave the memory, and charts that nobody sells
+	evictEvery   = time.Minute // interval for evicting past events and unused charts
 )
 
 // Catalog returns this node's current snapshot of the catalog. It may lag slightly behind the ledger.
@@ -24,7 +24,7 @@ func (n *Node) refreshCatalog(ctx context.Context) error {
 	return n.catalog.Refresh(ctx, n.postSegments)
 }
 
-// followCatalog polls the catalog's version.
+// followCatalog polls the ledger for catalog changes and periodically evicts past events, until the node stops.
 func (n *Node) followCatalog() {
 	tick, over := time.NewTicker(catalogEvery), time.NewTicker(evictEvery)
 	defer tick.Stop()
@@ -41,44 +41,45 @@ func (n *Node) followCatalog() {
 		case <-n.catalogWake:
 		}
 		if err := n.refreshCatalog(n.ctx); err != nil && n.ctx.Err() == nil {
-			n.log.Warn("the catalog could not be read", "error", err)
+			n.log.Warn("cannot read the catalog", "error", err)
 		}
 	}
 }
 
-// postSegments tells the core which segments are to be in memory.
+// postSegments sends the core the list of segments that it should keep in memory.
 func (n *Node) postSegments() {
 	n.post(owner.Segments{All: catalog.ActiveSegments(n.Catalog(), n.Now())})
 }
 
-// eventByNumber looks in the catalog, and reads it again when the event is newer.
+// eventByNumber looks up an event, and refreshes the catalog once if it is not found.
 func (n *Node) eventByNumber(ctx context.Context, id stock.EventID) (*Event, bool) {
 	if e, ok := n.Catalog().ByNumber(id); ok {
 		return e, true
 	}
 	if err := n.refreshCatalog(ctx); err != nil {
-		n.log.Warn("the catalog could not be read", "error", err)
+		n.log.Warn("cannot read the catalog", "error", err)
 	}
 	return n.Catalog().ByNumber(id)
 }
 
-// publishEvent takes a change over here and tells the others. Those that do not hear it poll.
+// publishEvent refreshes the local catalog, notifies the other nodes and returns the event. A node that misses the
+// notification sees the change at its next poll.
 func (n *Node) publishEvent(ctx context.Context, id stock.EventID) (*Event, error) {
 	if err := n.refreshCatalog(ctx); err != nil {
-		return nil, fmt.Errorf("read the catalog again: %w", err)
+		return nil, fmt.Errorf("reload the catalog: %w", err)
 	}
 	var all sync.WaitGroup
 	for _, other := range n.routes.others() {
 		all.Go(func() {
 			if err := n.peers.post(ctx, other, "/internal/v1/catalog", nil, nil, 3*time.Second); err != nil {
-				n.log.Debug("a node did not hear of the catalog's change", "peer", other.ID, "error", err)
+				n.log.Debug("cannot notify a peer of a catalog change", "peer", other.ID, "error", err)
 			}
 		})
 	}
 	all.Wait()
 	e, ok := n.Catalog().ByNumber(id)
 	if !ok {
-		return nil, fmt.Errorf("event %d is not in the catalog that was just read", id)
+		return nil, fmt.Errorf("event %d is missing from the reloaded catalog", id)
 	}
 	return e, nil
 }

@@ -7,12 +7,12 @@ import (
 	"weak"
 )
 
-// With a thousand events on sale, each new one would else cost the reading of all.
+// Otherwise, with a thousand events on sale, each new event would cause all of them to be read.
 func TestOnlyChangedEventsAreReloaded(t *testing.T) {
 	t.Parallel()
 	g := newStableGang(t, database(t), 1)
 	first, second, n := g.putOnSale("first", 1, 1, 5), g.putOnSale("second", 1, 1, 5), g.alive()[0]
-	if _, err := n.Ledger().SQL().ExecContext(t.Context(), // as recognising revenue does, without a new version
+	if _, err := n.Ledger().SQL().ExecContext(t.Context(), // changes the row but not its version, like revenue recognition
 		`UPDATE ledger.events SET recognised_at = now() WHERE slug = 'first'`); err != nil {
 		t.Fatal(err)
 	}

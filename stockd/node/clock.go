@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// clockWarnThreshold is from when on a change of the ledger's clock is worth a line in the log.
+// clockWarnThreshold is the smallest clock adjustment that is logged.
 const clockWarnThreshold = time.Second
 
 // readClock synchronizes the node's clock with the ledger's.
@@ -16,11 +16,11 @@ func (n *Node) readClock(ctx context.Context) error {
 		return err
 	}
 	if moved := n.clock.Reading(sent, time.Since(n.started), at); moved.Abs() >= clockWarnThreshold {
-		n.log.Warn("this machine's clock and the ledger's differ, or one was set; the ledger's counts", "ledger_ahead",
+		n.log.Warn("the local clock differs from the ledger's, or one of them was set; using the ledger's", "ledger_ahead",
 			moved.Round(time.Millisecond))
 	}
 	return nil
 }
 
-// Now is the ledger's time, as this node knows it.
+// Now returns this node's estimate of the ledger's current time.
 func (n *Node) Now() time.Time { return n.clock.At(time.Since(n.started)) }

@@ -24,7 +24,7 @@ import (
 	"ticketrush/test/freeport"
 )
 
-// hall is a chart of sections with seats, and one area.
+// hall returns an encoded chart with sections of seats and one area.
 func hall(sections, rows, seats int) []byte {
 	c := chart.Chart{
 		Format: chart.Format, Name: "hall", Width: 1000, Height: 1000, Focal: chart.Point{X: 500, Y: 0},
@@ -51,24 +51,23 @@ func hall(sections, rows, seats int) []byte {
 }
 
 const (
-	// sessionTTL of the nodes here is longer than a machine that is busy with other tests, or with the race detector,
-	// keeps a node from renewing its session. A crash costs that much time.
+	// sessionTTL is long enough that a busy machine or the race detector cannot make a session expire. A takeover after a
+	// crash takes this long.
 	sessionTTL = 10 * time.Second
-	// waitTimeout is how long anything may take; it only tells what hangs, and says nothing about speed.
+	// waitTimeout is the timeout of all waits. It detects hangs and does not measure speed.
 	waitTimeout = 4 * time.Minute
 )
 
-// gang is some nodes of one cluster in this process.
+// gang is an in-process test cluster.
 type gang struct {
 	t     testing.TB
 	dsn   string
 	seeds []string
 	nodes []*member
 	mu    sync.Mutex
-	// suspectFor is long where nobody dies: a node that a busy machine keeps from answering would count as gone for a
-	// moment.
+	// suspectFor is long in tests without crashes, so that a node on a busy machine is not declared dead.
 	suspectFor time.Duration
-	lanes      int           // 0: the default
+	lanes      int           // 0 selects the default
 	configure  func(*Config) // optional: adjusts each node's configuration
 }
 
@@ -98,7 +97,7 @@ func newGang(t testing.TB, dsn string, nodes int) *gang {
 	return startGang(&gang{t: t, dsn: dsn}, nodes)
 }
 
-// newStableGang is for tests in which nobody dies and that want to see nothing move.
+// newStableGang starts a cluster for tests in which no node crashes and no partition may move.
 func newStableGang(t testing.TB, dsn string, nodes int) *gang {
 	t.Helper()
 	return startGang(&gang{t: t, dsn: dsn, suspectFor: waitTimeout}, nodes)
@@ -182,7 +181,7 @@ func (g *gang) alive() []*member {
 	return alive
 }
 
-// until polls a condition of the cluster.
+// until polls ok until it returns true, and fails the test on timeout.
 func until(t testing.TB, what string, ok func() bool) {
 	t.Helper()
 	deadline := time.NewTimer(waitTimeout)
@@ -198,7 +197,7 @@ func until(t testing.TB, what string, ok func() bool) {
 	}
 }
 
-// settle waits until each of n living nodes sees the others and has what it should have.
+// settle waits until all n live nodes see each other and own their share of partitions.
 func (g *gang) settle(n int) {
 	g.t.Helper()
 	until(g.t, "balance", func() bool {
@@ -215,7 +214,7 @@ func (g *gang) settle(n int) {
 	})
 }
 
-// putOnSale makes an event out of a hall.
+// putOnSale creates an event with a chart from hall.
 func (g *gang) putOnSale(slug string, sections, rows, seats int) *Event {
 	g.t.Helper()
 	ctx := g.t.Context()
@@ -236,7 +235,7 @@ func (g *gang) putOnSale(slug string, sections, rows, seats int) *Event {
 	return e
 }
 
-// newHold asks for seats under a key of its own.
+// newHold returns a hold command with a unique idempotency key.
 func newHold(e *Event, segment stock.SegmentNo, quantity int32) stock.Command {
 	request := stock.Request{Scope: uuid.New(), Key: uuid.New(), Fingerprint: uuid.New()}
 	return stock.Command{
@@ -251,8 +250,8 @@ func releaseOf(hold stock.Command) stock.Command {
 		Request: stock.Request{Scope: hold.Request.Scope, Key: uuid.New(), Fingerprint: uuid.New()}}
 }
 
-// doWithRetry runs a command as a client does: what asks to be tried again is tried again, after a pause, so that a crowd of
-// those who were sent away does not take the nodes the time to serve them.
+// doWithRetry runs a command and retries transient errors, as a client does. It pauses between attempts so that retries
+// do not starve the nodes.
 func (g *gang) doWithRetry(m *member, cmd stock.Command) (a stock.Answer, err error) {
 	for deadline := time.Now().Add(waitTimeout); time.Now().Before(deadline); {
 		a, err = m.Do(g.t.Context(), cmd)
@@ -269,7 +268,7 @@ func (g *gang) doWithRetry(m *member, cmd stock.Command) (a stock.Answer, err er
 	return a, err
 }
 
-// mustDo runs a command and wants it done.
+// mustDo runs a command and fails the test unless it succeeds.
 func (g *gang) mustDo(m *member, cmd stock.Command) stock.Answer {
 	g.t.Helper()
 	a, err := g.doWithRetry(m, cmd)
@@ -277,12 +276,12 @@ func (g *gang) mustDo(m *member, cmd stock.Command) stock.Answer {
 		g.t.Fatalf("%s: kind %d: %v", m.ID(), cmd.Kind, err)
 	}
 	if a.Code != stock.CodeOK && a.Code != stock.CodeReplay {
-		g.t.Fatalf("%s: kind %d was answered with code %d", m.ID(), cmd.Kind, a.Code)
+		g.t.Fatalf("%s: kind %d returned code %d", m.ID(), cmd.Kind, a.Code)
 	}
 	return a
 }
 
-// reconcile wants the ledger to agree with itself.
+// reconcile fails the test if the ledger has discrepancies.
 func (g *gang) reconcile() {
 	g.t.Helper()
 	db, err := ledger.Open(g.t.Context(), g.dsn, ledger.Options{AllowNoFsync: true})

@@ -14,35 +14,35 @@ import (
 	"ticketrush/stockd/owner"
 )
 
-// Config sets up a Node. Zero values of what is not marked as required mean the default.
+// Config configures a Node. In optional fields, the zero value selects the default.
 type Config struct {
-	// NodeID is this node's name, the same over restarts. Required.
+	// NodeID is the node's name, which must be stable across restarts. Required.
 	NodeID string
-	// APIAddr and InternalAddr are where others reach the public API and the internal listener, host:port. Required.
+	// APIAddr and InternalAddr are the advertised host:port of the public API and the internal listener. Required.
 	APIAddr, InternalAddr string
-	// GossipAddr is where gossip is bound, host:port. Required.
+	// GossipAddr is the host:port to listen on for gossip. Required.
 	GossipAddr string
-	// GossipAdvertise is where others reach GossipAddr. Default: GossipAddr, or a private address of this machine when
-	// that is all of them.
+	// GossipAdvertise is the gossip address advertised to peers. It defaults to GossipAddr, or to a private address of
+	// this machine if GossipAddr is a wildcard.
 	GossipAdvertise string
-	// Join are gossip addresses of other nodes. Empty: a cluster of one, until others join this node.
+	// Join lists the gossip addresses of seed nodes. If it is empty, the node runs alone until others join it.
 	Join []string
-	// ClusterLabel keeps clusters apart. Default "ticketrush".
+	// ClusterLabel separates clusters that share a network. Default "ticketrush".
 	ClusterLabel string
-	// GossipKey has 32 bytes. Required unless GossipAddr is on loopback.
+	// GossipKey is the 32-byte key that encrypts gossip. Required unless GossipAddr is on loopback.
 	GossipKey []byte
-	// SuspectFor is how long a node that does not answer may object before it counts as gone. Default 900 ms.
+	// SuspectFor is how long an unresponsive node is suspected before it is declared dead. Default 900 ms.
 	SuspectFor time.Duration
 	// InternalKey authenticates calls to the internal listener. Required, at least 16 characters, unless InternalAddr is
 	// on loopback.
 	InternalKey string
-	// TLS says that the listeners at APIAddr and InternalAddr take TLS.
+	// TLS advertises that the listeners at APIAddr and InternalAddr use TLS.
 	TLS bool
-	// Accounts says that the API has the keys of the site's account tokens.
+	// Accounts advertises that the API has the keys to verify the site's account tokens.
 	Accounts bool
-	// Trust says whose certificates are believed. Other nodes that take TLS are called so. Default: none are.
+	// Trust holds the trusted certificates for connections to peers that use TLS. By default none are trusted.
 	Trust *transit.Trust
-	// TLSRequired says that no other node is called in the clear, whether it takes TLS or not.
+	// TLSRequired forces TLS for all connections to peers, even those that do not advertise it.
 	TLSRequired bool
 	// Postgres is the ledger's connection string. Required.
 	Postgres string
@@ -52,26 +52,26 @@ type Config struct {
 	AllowNoFsync bool
 	// AsynchronousLedger halts sales if a node's last commits cannot be checked after a failover.
 	AsynchronousLedger bool
-	// StateFile is where the node keeps its marks across restarts. Default: none.
+	// StateFile is the path of the file that keeps the node's marks across restarts. Optional.
 	StateFile string
 
-	// SessionTTL is after how long without a sign of life the stock is taken over. Default 3 s.
+	// SessionTTL is how long a session lasts without renewal. Other nodes then take over its partitions. Default 3 s.
 	SessionTTL time.Duration
-	// Lanes, Linger, BatchMax, QueueMax and QueueWait are those of owner.Config: 2, none, 128, 256, 2 s.
+	// Lanes, Linger, BatchMax, QueueMax and QueueWait are passed to owner.Config. Defaults: 2, 0, 128, 256 and 2 s.
 	Lanes     int
 	Linger    time.Duration
 	BatchMax  int
 	QueueMax  int
 	QueueWait time.Duration
-	// BalanceAfter and MoveCooldown say when partitions with stock move for balance. Default 10 s and 60 s.
+	// BalanceAfter and MoveCooldown delay the rebalancing of partitions that have stock; see owner.Config. Defaults: 10 s
+	// and 60 s.
 	BalanceAfter time.Duration
 	MoveCooldown time.Duration
-	// HotRate and HotStay say which partitions stay where they are in a rush, and for how long. Default 50 operations/s
-	// and 5 min.
+	// A partition that reaches HotRate operations per second is exempt from rebalancing for HotStay. Defaults: 50 and 5
+	// min.
 	HotRate int
 	HotStay time.Duration
-	// FlushGiveUp is after how long without an answer a lane's connection is closed; its batch is then sent again. Default
-	// 5 s.
+	// FlushGiveUp is the timeout of a flush. The node then closes the connection and resends the batch. Default 5 s.
 	FlushGiveUp time.Duration
 }
 
@@ -100,14 +100,15 @@ func (cfg *Config) cluster() cluster.Config {
 	}
 }
 
-// validate finds all that is wrong, and fills in the defaults that the node itself needs.
+// validate returns all configuration errors, and applies the defaults that the node itself needs.
 func (cfg *Config) validate() error {
 	var problems []error
 	for _, a := range []struct{ name, addr string }{{"API", cfg.APIAddr}, {"internal", cfg.InternalAddr}} {
 		if host, _, err := net.SplitHostPort(a.addr); err != nil {
 			problems = append(problems, fmt.Errorf("the %s address %q is not host:port: %w", a.name, a.addr, err))
 		} else if host == "" || net.ParseIP(host).IsUnspecified() {
-			problems = append(problems, fmt.Errorf("the %s address %q does not tell others where to go: name a host", a.name,
+			problems = append(problems, fmt.Errorf("the %s address %q is a wildcard that peers cannot connect to: name a host",
+				a.name,
 				a.addr))
 		}
 	}
@@ -122,8 +123,8 @@ func (cfg *Config) validate() error {
 			problems = append(problems, fmt.Errorf("the internal key has %d characters, it needs at least %d", n,
 				internalKeyMin))
 		case pass.IsEdgeKey(cfg.InternalKey):
-			problems = append(problems, errors.New("the internal key is an edge's; nodes need the one that it was made from "+
-				"(internal_key_file)"))
+			problems = append(problems, errors.New("the internal key is an edge key; nodes need the key that it was derived "+
+				"from "))
 		}
 	}
 	if cfg.Postgres == "" {

@@ -15,38 +15,37 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Why a command got no answer. None is final: the same command may be sent again.
+// Transient errors of Do. The caller may retry the same command.
 var (
-	// ErrLedgerAway: the ledger did not answer in time. Whether the command was written is not known.
+	// ErrLedgerAway means that the ledger did not respond in time. The command may or may not have been committed.
 	ErrLedgerAway = errors.New("the ledger cannot be reached")
-	// ErrOverloaded: too many requests wait already.
+	// ErrOverloaded means that the command was shed because too many requests are queued.
 	ErrOverloaded = errors.New("too many requests are waiting")
-	// ErrFailed: a bug was contained, its partition is being loaded anew.
-	ErrFailed = errors.New("the partition is being loaded anew after a fault")
+	// ErrFailed means that the partition is being reloaded after an internal error.
+	ErrFailed = errors.New("the partition is being reloaded after an internal error")
 )
 
-// ErrMoving means that the partition is on its way from one node to another.
+// ErrMoving means that the partition is changing owners. The caller may retry after RetryAfter.
 type ErrMoving struct{ RetryAfter time.Duration }
 
 func (e *ErrMoving) Error() string { return "the partition is moving between nodes" }
 
-// wrongNode is the internal answer of a node that neither has the partition nor expects it.
+// errNotOwner means that a node neither owns the partition nor is about to.
 var errNotOwner = errors.New("this node does not own the partition")
 
-// errOwnerChanged ends a wait for an owner that has been followed by another.
-var errOwnerChanged = errors.New("the partition has another owner by now")
+// errOwnerChanged aborts a request whose partition moved to another node while it waited.
+var errOwnerChanged = errors.New("the partition's owner has changed")
 
-// hopPause is after how long an owner that did not answer is asked again at first, hopPauseMax later on. Who waits for
-// a node that is gone must not keep those busy that are to replace it; the word of a new owner wakes all of them at
-// once.
+// Retries to an unreachable owner back off exponentially from retryBackoff to retryBackoffMax, to spare the nodes that
+// take over. The announcement of a new owner ends the wait early.
 const (
 	retryBackoff    = 20 * time.Millisecond
 	retryBackoffMax = 8 * retryBackoff
 )
 
-// Do runs a command at its owner, here or with one hop, and answers when that is safe: what is positive or final after
-// its commit. A command may name only its hold; the owner finds the segment. While the partition moves Do waits for up
-// to QueueWait, then *ErrMoving.
+// Do runs a command at the owner of its partition, forwarding it at most one hop. Successful and final results are
+// returned only after they are committed. A command may omit the segment if it names a hold. If the partition is
+// moving, Do retries for up to Config.QueueWait and then returns *ErrMoving.
 func (n *Node) Do(ctx context.Context, cmd stock.Command) (stock.Answer, error) {
 	part := partOf(&cmd)
 	if cmd.Kind == stock.KindHold && stock.CoordinatorOf(cmd.Hold) != part {
@@ -57,7 +56,7 @@ func (n *Node) Do(ctx context.Context, cmd stock.Command) (stock.Answer, error) 
 	}
 	begin := time.Now()
 	since := begin
-	// the other kinds carry on what was begun: that is not given up because it has taken long
+	// Only new holds are shed for their age. Other commands continue a purchase that is in progress.
 	if cmd.Kind == stock.KindHold {
 		since = arrivalTime(ctx, begin)
 	}
@@ -91,8 +90,9 @@ func partOf(cmd *stock.Command) stock.PartitionID {
 	return stock.CoordinatorOf(cmd.Hold)
 }
 
-// route tries the owner until there is an answer, or the time is up. A try ends when the partition has another owner by
-// now: this node may be cut from the ledger and not know that it owns nothing any more, or the other may be frozen.
+// route calls try with the partition's current owner, and retries until it gets a result or the deadline passes. An
+// attempt is aborted when the owner changes, because the old owner may be frozen, or cut off from the ledger and
+// unaware that it lost the partition.
 func (n *Node) route(ctx context.Context, part stock.PartitionID, until time.Time,
 	try func(context.Context, Owner, bool) (stock.Answer, error)) (stock.Answer, error) {
 	for pause := retryBackoff; ; pause = min(2*pause, retryBackoffMax) {
@@ -123,11 +123,11 @@ func (n *Node) route(ctx context.Context, part stock.PartitionID, until time.Tim
 	}
 }
 
-// arrivedKey is where a context has the time at which its request came to the cluster.
+// arrivedKey is the context key for a request's arrival time.
 type arrivedKey struct{}
 
-// Arrived notes when a request came. A hold whose request has waited for longer than QueueWait, wherever it was, is
-// refused with ErrOverloaded without work on it.
+// Arrived returns a context that carries the time at which a request reached the cluster. Do rejects a new hold with
+// ErrOverloaded if its request is older than Config.QueueWait.
 func Arrived(ctx context.Context, at time.Time) context.Context {
 	return context.WithValue(ctx, arrivedKey{}, at)
 }
@@ -139,7 +139,7 @@ func arrivalTime(ctx context.Context, fallback time.Time) time.Time {
 	return fallback
 }
 
-// doLocal asks this node's core, for a client that has waited already.
+// doLocal runs a command on this node's core. waited is the time that the client has already spent waiting.
 func (n *Node) doLocal(ctx context.Context, part stock.PartitionID, cmd stock.Command,
 	waited time.Duration) (stock.Answer, error) {
 	reply := make(chan owner.Reply, 1)
@@ -160,7 +160,7 @@ func (n *Node) doLocal(ctx context.Context, part stock.PartitionID, cmd stock.Co
 		case r := <-reply:
 			return r.Answer, problemError(r.Problem, r.RetryAfter)
 		case <-changed:
-		case <-ctx.Done(): // the command goes on; a retry with its key finds what it did
+		case <-ctx.Done(): // the command still runs; a retry with the same idempotency key gets its result
 			return stock.Answer{}, context.Cause(ctx)
 		case <-n.ctx.Done():
 			return stock.Answer{}, ErrStopped
@@ -185,13 +185,13 @@ func problemError(p owner.Problem, after time.Duration) error {
 	}
 }
 
-// doRemote asks another node: one hop, the other never passes it on. A call that broke off may be repeated: commands are
-// found again by their key, or by the state that they ask for.
+// doRemote forwards a command to another node, which never forwards it again. A failed call is safe to retry, because
+// commands are idempotent by their key or their target state.
 func (n *Node) doRemote(ctx context.Context, target Owner, part stock.PartitionID, cmd stock.Command,
 	waited time.Duration) (stock.Answer, error) {
 	ctx, end := context.WithCancelCause(ctx)
 	defer end(nil)
-	// Nearly all answers arrive before the watch begins, and so cost no goroutine.
+	// Start watching late: most responses arrive first, which saves a goroutine.
 	watch := time.AfterFunc(retryBackoff, func() { n.routes.watch(ctx, part, target.NodeID, func() { end(errOwnerChanged) }) })
 	defer watch.Stop()
 	in, timeout := commandDoc{Part: part, Command: cmd, WaitedMs: waited.Milliseconds()}, n.cfg.QueueWait+time.Second
@@ -212,7 +212,7 @@ func (n *Node) doRemote(ctx context.Context, target Owner, part stock.PartitionI
 	return out.Answer, problemError(out.Problem, time.Duration(out.RetryMs)*time.Millisecond)
 }
 
-// problemOf is the owner's word for an error of Do.
+// problemOf converts an error of Do to an owner.Problem.
 func problemOf(err error) owner.Problem {
 	switch {
 	case errors.Is(err, ErrLedgerAway):
@@ -225,7 +225,7 @@ func problemOf(err error) owner.Problem {
 	return owner.ProblemMoving
 }
 
-// confirmNoHold makes a "no such hold" final by asking the ledger: memory alone may not say it.
+// confirmNoHold checks a CodeNoHold result against the ledger, because the owner's memory alone is not authoritative.
 func (n *Node) confirmNoHold(ctx context.Context, hold uuid.UUID, answer stock.Answer) (stock.Answer, error) {
 	row, _, err := n.store.stock.HoldByID(ctx, hold)
 	switch {
@@ -240,8 +240,8 @@ func (n *Node) confirmNoHold(ctx context.Context, hold uuid.UUID, answer stock.A
 	return answer, nil
 }
 
-// Find reads a hold at its owner. What the owner does not know is looked up in the ledger, so that "not found" is its
-// committed word. A hold that has ended is not found, unless its seats are sold.
+// Find returns a hold from its owner's memory, or else from the ledger, so "not found" is authoritative. A hold that
+// has ended is found only if its seats were sold.
 func (n *Node) Find(ctx context.Context, hold uuid.UUID) (stock.HoldView, bool, error) {
 	part := stock.CoordinatorOf(hold)
 	if view, ok := n.findLocal(hold); ok {
@@ -273,7 +273,8 @@ func (n *Node) findInLedger(ctx context.Context, hold uuid.UUID) (stock.HoldView
 	if err != nil {
 		return stock.HoldView{}, false, fmt.Errorf("%w: %w", ErrLedgerAway, err)
 	}
-	if row.Leg && row.State == stock.HoldEnded { // what has not followed yet is not its any more
+	// unsold seats are no longer held, even if their owners have not freed them yet
+	if row.Leg && row.State == stock.HoldEnded {
 		seats = slices.DeleteFunc(seats, func(s ledger.HoldSeat) bool { return s.State != stock.Sold })
 	}
 	if len(seats) == 0 || row.State != stock.HoldHeld && row.State != stock.HoldEnded {
@@ -285,13 +286,13 @@ func (n *Node) findInLedger(ctx context.Context, hold uuid.UUID) (stock.HoldView
 		Order: row.Order, Attempt: row.Attempt, Terms: stock.TermsOf(row.Quotas),
 	}
 	for _, s := range seats {
-		view.State = max(view.State, s.State) // of several segments some may have followed already
+		view.State = max(view.State, s.State) // some sub-holds may be ahead of others
 		view.Seats = append(view.Seats, s.HeldSeat)
 	}
 	return view, true, nil
 }
 
-// StalePins are the pins of this node's partitions that have waited for longer than age, up to limit of them.
+// StalePins returns up to limit pins in this node's partitions that are older than age.
 func (n *Node) StalePins(age time.Duration, limit int) (pins []owner.StalePin) {
 	n.withCore(func(c *owner.Core) { pins = c.StalePins(n.Now().Add(-age).UnixMilli(), limit) })
 	return pins

@@ -10,7 +10,7 @@ import (
 	"ticketrush/pass"
 )
 
-// TestEdgeKeyAuthorizesOnlyEdgeRoutes asks each internal route with each key.
+// The test calls every internal route with every key.
 func TestEdgeKeyAuthorizesOnlyEdgeRoutes(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 1)

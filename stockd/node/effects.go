@@ -55,7 +55,8 @@ func (n *Node) load(e owner.Load) {
 	n.post(owner.Loaded{Parts: built})
 }
 
-// loadSegments loads segments that came after their partitions, or whose events are over, event by event.
+// loadSegments loads segments into partitions that are already served: those of new events, and of past events on
+// demand.
 func (n *Node) loadSegments(e owner.LoadSegments) {
 	ctx, cancel := context.WithTimeout(n.ctx, 30*time.Second)
 	defer cancel()
@@ -69,7 +70,7 @@ func (n *Node) loadSegments(e owner.LoadSegments) {
 		if err != nil {
 			n.log.Warn("load of new segments failed", "event", event, "error", err)
 			n.post(owner.LoadFailed{Parts: e.Parts, Added: true, No: e.No})
-			time.AfterFunc(time.Second, func() { n.postSegments() }) // asks again
+			time.AfterFunc(time.Second, func() { n.postSegments() }) // triggers a retry
 			return
 		}
 		all = append(all, loaded...)
@@ -94,7 +95,7 @@ func (n *Node) release(e owner.Release) {
 	n.post(out)
 }
 
-// runLane flushes, one batch at a time, on a connection of its own.
+// runLane flushes batches one at a time on a dedicated connection (a lane), which it reopens after a failure.
 func (n *Node) runLane(no int, jobs <-chan owner.SendFlush) {
 	var lane *ledger.Lane
 	defer func() {
@@ -130,14 +131,15 @@ func (n *Node) openLane(no int) *ledger.Lane {
 	defer cancel()
 	lane, err := n.store.partitions.OpenLane(ctx)
 	if err != nil {
-		n.log.Warn("a flush lane could not be opened", "lane", no, "error", err)
+		n.log.Warn("cannot open a flush connection", "lane", no, "error", err)
 		return nil
 	}
 	return lane
 }
 
-// flush sends one batch and says what became of it. Time runs out by closing the connection, never by cancelling the
-// statement: a cancelled commit may report success.
+// flush commits one batch and returns the outcome as an input for the core. broken means that the connection must be
+// replaced. On timeout it closes the connection instead of cancelling the statement, because a cancelled commit may
+// report success.
 func (n *Node) flush(lane *ledger.Lane, job owner.SendFlush) (in owner.Input, broken bool) {
 	begin := time.Now()
 	conns := n.store.server.Connections()
@@ -160,12 +162,12 @@ func (n *Node) flush(lane *ledger.Lane, job owner.SendFlush) (in owner.Input, br
 		return owner.Flushed{Lane: job.Lane, Batch: job.Batch.ID, Results: results}, false
 	case errors.Is(err, ledger.ErrUnknown):
 		n.metrics.unknown.Inc()
-		n.log.Warn("the outcome of a flush is unknown: it is sent again", "lane", job.Lane, "batch",
+		n.log.Warn("the outcome of a flush is unknown; retrying", "lane", job.Lane, "batch",
 			job.Batch.ID, "error", err)
 		return owner.FlushUnknown{Lane: job.Lane, Batch: job.Batch.ID}, true
 	case errors.As(err, &violation):
 		return owner.FlushRefused{Lane: job.Lane, Batch: job.Batch.ID, Cause: err.Error()}, false
-	default: // the batch itself is malformed: it was not sent
+	default: // the batch is malformed and was not sent
 		return owner.FlushRefused{Lane: job.Lane, Batch: job.Batch.ID, Cause: err.Error()}, false
 	}
 }
@@ -173,11 +175,12 @@ func (n *Node) flush(lane *ledger.Lane, job owner.SendFlush) (in owner.Input, br
 func (n *Node) nudge(e owner.Nudge) {
 	if err := n.peers.post(n.ctx, n.routes.member(e.Node), "/internal/v1/nudge", nudgeDoc{Parts: e.Parts}, nil,
 		300*time.Millisecond); err != nil {
-		n.log.Debug("nudge failed: the next claim finds the partitions", "to", e.Node, "error", err)
+		n.log.Debug("nudge failed; the peer's next claim will find the partitions", "to", e.Node, "error", err)
 	}
 }
 
-// followReleases looks at once for what an owner has given up that could not tell this node, or did not know of it.
+// followReleases listens for the ledger's notifications of released partitions, so that this node can claim them
+// promptly even if the old owner did not nudge it.
 func (n *Node) followReleases() {
 	err := n.store.partitions.Releases(n.ctx, func(released []int32) {
 		parts := make([]stock.PartitionID, 0, len(released))
@@ -189,6 +192,6 @@ func (n *Node) followReleases() {
 		n.post(owner.Nudged{Parts: parts})
 	})
 	if err != nil {
-		n.log.Warn("releases of partitions are not heard of at once: the claims find them", "error", err)
+		n.log.Warn("cannot listen for partition releases; relying on periodic claims", "error", err)
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// buildEngines makes engines out of the ledger's rows, partition by partition.
+// buildEngines creates the in-memory stock of each partition from its stored segments.
 func (n *Node) buildEngines(ctx context.Context, parts []owner.PartEpoch, stored []owner.StoredSegment) []owner.LoadedPart {
 	now := n.Now().UnixMilli()
 	return owner.Engines(parts, stored, func(s *owner.StoredSegment) (*stock.Segment, error) {
@@ -28,7 +28,7 @@ func (n *Node) buildEngines(ctx context.Context, parts []owner.PartEpoch, stored
 	})
 }
 
-// newEngine makes an empty segment with the layout of its event's chart.
+// newEngine returns an empty stock.Segment with the layout from its event's chart.
 func (n *Node) newEngine(ctx context.Context, s *owner.StoredSegment) (*stock.Segment, error) {
 	if s.Area {
 		return stock.NewShare(s.Event, s.Segment, s.Home, s.Capacity), nil
@@ -39,7 +39,7 @@ func (n *Node) newEngine(ctx context.Context, s *owner.StoredSegment) (*stock.Se
 	}
 	segment := event.Segment(s.Segment)
 	if segment == nil || catalog.Layout(segment) == nil || segment.Capacity != s.Capacity {
-		return nil, fmt.Errorf("the chart of event %d does not fit its segment %d", s.Event, s.Segment)
+		return nil, fmt.Errorf("the chart of event %d does not match its segment %d", s.Event, s.Segment)
 	}
 	return stock.NewSegment(catalog.Layout(segment), s.Event, s.Segment), nil
 }

@@ -44,7 +44,7 @@ func (n *Node) UpdateEvent(ctx context.Context, e *Event, change ledger.EventCha
 	return n.publishEvent(ctx, e.Number)
 }
 
-// CurrentEvent returns an event as the ledger has it now; Catalog may be a moment behind.
+// CurrentEvent refreshes the catalog and returns an event. Unlike Catalog, it is never behind the ledger.
 func (n *Node) CurrentEvent(ctx context.Context, id stock.EventID) (*Event, error) {
 	if err := n.refreshCatalog(ctx); err != nil {
 		return nil, fmt.Errorf("read the catalog: %w", err)
@@ -56,8 +56,8 @@ func (n *Node) CurrentEvent(ctx context.Context, id stock.EventID) (*Event, erro
 	return e, nil
 }
 
-// CancelEvent closes an event for good and begins to give everybody their money back, and tells all nodes. A second
-// call says again. ledger.ErrEventHeld: it took place.
+// CancelEvent closes an event permanently, starts the refund of all its orders and notifies all nodes. again is true if
+// it was already cancelled. It returns ledger.ErrEventHeld if the event has taken place.
 func (n *Node) CancelEvent(ctx context.Context, id stock.EventID, reason,
 	actor string) (e *Event, again bool, err error) {
 	again, err = n.store.events.EventCancel(ctx, id, uuid.Must(uuid.NewV7()), reason, actor, n.Now())
@@ -68,11 +68,11 @@ func (n *Node) CancelEvent(ctx context.Context, id stock.EventID, reason,
 	return e, again, err
 }
 
-// EventTimes are the times of a postponed event.
+// EventTimes holds the new times of a postponed event.
 type EventTimes = ledger.EventTimes
 
-// PostponeEvent moves an event to another date, and tells all nodes. A second call says again.
-// ledger.ErrEventCancelled, ledger.ErrEventHeld.
+// PostponeEvent moves an event to another date and notifies all nodes. again is true if the call repeats an earlier
+// one. It returns ledger.ErrEventCancelled or ledger.ErrEventHeld if the event was cancelled or has taken place.
 func (n *Node) PostponeEvent(ctx context.Context, id stock.EventID, to EventTimes) (e *Event, again bool, err error) {
 	again, err = n.store.events.EventPostpone(ctx, id, to)
 	if err != nil {
@@ -82,7 +82,7 @@ func (n *Node) PostponeEvent(ctx context.Context, id stock.EventID, to EventTime
 	return e, again, err
 }
 
-// MassRefund is how far it is to give everybody their money back; ledger.ErrNotFound: the event was not cancelled.
+// MassRefund returns the progress of a cancelled event's refunds, or ledger.ErrNotFound if it was not cancelled.
 func (n *Node) MassRefund(ctx context.Context, id stock.EventID) (ledger.MassRefund, error) {
 	return n.store.events.MassRefundGet(ctx, id)
 }

@@ -24,10 +24,10 @@ const (
 type evidence struct {
 	wake chan struct{}
 
-	mu        sync.Mutex // guards the following
+	mu        sync.Mutex // guards the fields below
 	seats     map[evidenceKey]ledger.Evidence
-	version   int  // grows with each change
-	reportDue bool // the seats must be compared with the ledger
+	version   int  // incremented on each change
+	reportDue bool // whether the seats must be compared with the ledger
 }
 
 type evidenceKey struct {

@@ -7,7 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// TestAFailedStartIsAnError: what asks the ledger by the node meanwhile, as its waiting rooms do, gets one too.
+// After a failed Start, users of the node's ledger, such as the waiting rooms, get errors.
 func TestFailedStartClosesLedger(t *testing.T) {
 	t.Parallel()
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
@@ -27,6 +27,6 @@ func TestFailedStartClosesLedger(t *testing.T) {
 		t.Fatal("a node gossips on another's port")
 	}
 	if _, err := n.Ledger().Rooms(t.Context()); err == nil {
-		t.Error("the ledger of a node that did not start still answers")
+		t.Error("the ledger is still open after a failed start")
 	}
 }

@@ -96,7 +96,7 @@ func forward(t *testing.T, target *atomic.Pointer[pgtest.Server]) string {
 	return listener.Addr().String()
 }
 
-// wantHalted fails unless the first result of a hold, other than "retry", is the halt.
+// wantHalted fails the test unless a hold is rejected because sales are halted. It retries transient errors.
 func (g *gang) wantHalted(m *member, hold stock.Command) {
 	g.t.Helper()
 	if a, err := g.doWithRetry(m, hold); !errors.Is(err, ledger.ErrHalted) {
@@ -146,7 +146,8 @@ func areaOf(e *Event) stock.SegmentNo {
 
 func TestLostCommitsHaltSales(t *testing.T) {
 	t.Parallel()
-	// Each case returns the connection string, a function after which commits are lost, and one that loses them.
+	// Each case returns the connection string, a function that marks the last commit to survive, and a function that loses
+	// all later commits.
 	for name, setUp := range map[string]func(*testing.T) (string, func(), func() *pgtest.Server){
 		"lagging standby": func(t *testing.T) (string, func(), func() *pgtest.Server) {
 			p := newPair(t)
@@ -253,7 +254,7 @@ func TestStateFileDetectsLossWhileAllNodesWereStopped(t *testing.T) {
 	e := g.putOnSale("stopped", 1, 2, 10)
 	g.nodes[0].stop(t)
 	snapshot, err := server.Snapshot(t.Context())
-	noError(t, err, server.Restore(t.Context(), snapshot)) // loses nothing
+	noError(t, err, server.Restore(t.Context(), snapshot)) // no commits are lost
 	m := g.start("n0", g.seeds[0])
 	g.mustDo(m, newHold(e, 1, 2))
 	m.stop(t)
@@ -296,7 +297,7 @@ func TestOldCrashIsNoWitnessAfterACleanStop(t *testing.T) {
 	g.mustDo(g.start("n0", g.seeds[0]), newHold(e, 1, 2))
 }
 
-// A node that was unreachable during the recovery is the only one that knows of its sales.
+// A node that was unreachable during the recovery is the only witness of its own sales.
 func TestEvidenceAfterRecoveryHaltsSalesAgain(t *testing.T) {
 	t.Parallel()
 	p := newPair(t)

@@ -15,7 +15,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// ownServer is a Postgres that a test may break.
+// ownServer starts a private Postgres that the test may stop or restart.
 func ownServer(t *testing.T) (*pgdev.Server, string) {
 	t.Helper()
 	server, err := pgdev.Start(t.Context(), pgdev.Options{Durable: true})
@@ -34,11 +34,11 @@ func ownServer(t *testing.T) (*pgdev.Server, string) {
 	return server, dsn
 }
 
-// crowd holds and releases through all nodes, and keeps what was promised.
+// crowd generates holds and releases through all nodes, and records the acknowledged holds.
 type crowd struct {
 	g            *gang
 	e            *Event
-	acknowledged sync.Map // hold id → segment, of holds that were acknowledged and not released since
+	acknowledged sync.Map // hold ID → segment, for holds that were acknowledged and not released
 	done         atomic.Int64
 	away         atomic.Int64
 	fans         sync.WaitGroup
@@ -66,13 +66,13 @@ func (c *crowd) fan(i int) {
 		}
 		c.acknowledged.Store(cmd.Hold, cmd.Segment)
 		if turn%3 != 0 {
-			c.acknowledged.Delete(cmd.Hold) // from here on its fate is open until the release is answered
+			c.acknowledged.Delete(cmd.Hold) // the hold's state is undefined until the release is acknowledged
 			c.retry(m, releaseOf(cmd))
 		}
 	}
 }
 
-// retry sends a command again, under its key, until it is answered. It says whether the answer was yes.
+// retry resends a command with the same key until it gets a result, and reports whether it succeeded.
 func (c *crowd) retry(m *member, cmd stock.Command) bool {
 	for {
 		a, err := m.Do(context.Background(), cmd)
@@ -102,7 +102,7 @@ func (c *crowd) end() {
 	c.fans.Wait()
 }
 
-// wantHoldsKept checks that each promise is still there, once.
+// wantHoldsKept checks that every acknowledged hold still exists exactly once.
 func (c *crowd) wantHoldsKept(m *member) {
 	c.g.t.Helper()
 	seats := map[stock.SeatID]uuid.UUID{}
@@ -111,7 +111,7 @@ func (c *crowd) wantHoldsKept(m *member) {
 		id := hold.(uuid.UUID)
 		view, ok, err := m.Find(context.Background(), id)
 		if err != nil || !ok || view.State != stock.Held {
-			c.g.t.Errorf("promised hold %v is lost: found %v, %v", id, ok, err)
+			c.g.t.Errorf("acknowledged hold %v is lost: found %v, %v", id, ok, err)
 			return true
 		}
 		for _, s := range view.Seats {
@@ -123,7 +123,7 @@ func (c *crowd) wantHoldsKept(m *member) {
 		n++
 		return true
 	})
-	c.g.t.Logf("%d commands answered, %d times asked again, %d promises kept", c.done.Load(), c.away.Load(), n)
+	c.g.t.Logf("%d commands completed, %d retries, %d acknowledged holds kept", c.done.Load(), c.away.Load(), n)
 }
 
 func (c *crowd) progress(t *testing.T, what string) {
@@ -139,14 +139,14 @@ func TestHoldsSurvivePostgresRestart(t *testing.T) {
 	c := &crowd{g: g, e: g.putOnSale("restart", 10, 10, 20)}
 	c.run(12)
 	c.progress(t, "work before")
-	if err := server.Restart(t.Context()); err != nil { // immediate: kills what is under way
+	if err := server.Restart(t.Context()); err != nil { // an immediate shutdown aborts transactions in flight
 		t.Fatal(err)
 	}
 	c.progress(t, "work after a restart")
 	if err := server.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	away := time.NewTimer(sessionTTL + time.Second) // the sessions end
+	away := time.NewTimer(sessionTTL + time.Second) // lets the sessions expire
 	defer away.Stop()
 	<-away.C
 	if err := server.Resume(t.Context()); err != nil {

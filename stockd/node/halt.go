@@ -13,7 +13,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// lossState is what a node's checks have found out about the ledger.
+// lossState holds the results of the node's checks for lost commits.
 type lossState struct {
 	halt          atomic.Pointer[ledger.Halt]
 	sessionOpened chan struct{} // wakes the barrier
@@ -36,7 +36,7 @@ func (v ledgerView) reloadCause(next ledgerView) string {
 	case v.id == uuid.Nil:
 		return ""
 	case v.id != next.id:
-		return "the database has another ledger now"
+		return "the database contains a different ledger"
 	case next.halted && v != next:
 		return "the ledger has lost commits"
 	case v.generation != next.generation:

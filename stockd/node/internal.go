@@ -18,11 +18,11 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// internalBodyMax bounds what a node takes from another: counts of thousands of segments fit.
+// internalBodyMax limits request bodies on the internal listener. It fits the counts of thousands of segments.
 const internalBodyMax = 8 << 20
 
-// InternalHandler answers other nodes and edges. The internal key opens all of it, an edge's key the routes and the
-// tenant.
+// InternalHandler returns the handler for requests from other nodes and edges. The internal key authorizes all
+// endpoints. An edge key authorizes only the routing table and the tenant's endpoints.
 func (n *Node) InternalHandler() http.Handler {
 	all, edges := http.NewServeMux(), http.NewServeMux()
 	for _, mux := range []*http.ServeMux{all, edges} {
@@ -58,7 +58,7 @@ func (n *Node) InternalHandler() http.Handler {
 			return
 		}
 		if _, pattern := edges.Handler(r); pattern == "" {
-			http.Error(w, "an edge's key opens the routes and the waiting rooms only; this needs the internal key",
+			http.Error(w, "an edge key authorizes only the routes and the waiting rooms; this needs the internal key",
 				http.StatusForbidden)
 			return
 		}
@@ -84,13 +84,13 @@ func readJSON(w http.ResponseWriter, r *http.Request, into any) bool {
 	return true
 }
 
-// waitParam reads ?wait_ms=, at most most.
+// waitParam returns the wait_ms query parameter, clamped to the range from 0 to limit.
 func waitParam(r *http.Request, limit time.Duration) time.Duration {
 	ms, _ := strconv.Atoi(r.URL.Query().Get("wait_ms"))
 	return min(max(time.Duration(ms)*time.Millisecond, 0), limit)
 }
 
-// longPollContext is the context of a long poll: it ends with its client, or when the node has handed off.
+// longPollContext returns a context that is cancelled when the client disconnects or the node has handed off.
 func (n *Node) longPollContext(r *http.Request) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(r.Context())
 	stop := context.AfterFunc(n.polling, cancel)
@@ -103,7 +103,7 @@ func (n *Node) serveRoutes(w http.ResponseWriter, r *http.Request) {
 	writeJSON(w, n.routes.poll(ctx, r.URL.Query().Get("since"), waitParam(r, 20*time.Second)))
 }
 
-// serveCommand takes a single command: nodes of the first version send each in a request.
+// serveCommand runs one forwarded command, for peers that do not support streamProtocol.
 func (n *Node) serveCommand(w http.ResponseWriter, r *http.Request) {
 	var in commandDoc
 	if !readJSON(w, r, &in) {
@@ -117,8 +117,8 @@ func (n *Node) serveCommand(w http.ResponseWriter, r *http.Request) {
 	writeJSON(w, out)
 }
 
-// doForwarded runs a command that another node has forwarded. It is never forwarded again. An error means that this node
-// has stopped or the other has gone.
+// doForwarded runs a command from another node, and never forwards it again. Transient failures are reported in the
+// response. It returns an error if the partition is wrong, the node has stopped or ctx has ended.
 func (n *Node) doForwarded(ctx context.Context, in commandDoc) (out commandAnswer, err error) {
 	if in.Part >= stock.Partitions || partOf(&in.Command) != in.Part {
 		return out, fmt.Errorf("the command is not for partition %d", in.Part)
@@ -147,7 +147,7 @@ func (n *Node) doForwarded(ctx context.Context, in commandDoc) (out commandAnswe
 func (n *Node) serveHold(w http.ResponseWriter, r *http.Request) {
 	id, err := uuid.Parse(r.PathValue("id"))
 	if err != nil {
-		http.Error(w, "not an id", http.StatusBadRequest)
+		http.Error(w, "invalid hold ID", http.StatusBadRequest)
 		return
 	}
 	view, ok := n.findLocal(id)
@@ -182,7 +182,7 @@ func (n *Node) serveCounts(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// serveCatalog takes a change of the catalog over at once.
+// serveCatalog refreshes the catalog after a peer has changed it.
 func (n *Node) serveCatalog(w http.ResponseWriter, r *http.Request) {
 	if err := n.refreshCatalog(r.Context()); err != nil {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
@@ -192,7 +192,7 @@ func (n *Node) serveCatalog(w http.ResponseWriter, r *http.Request) {
 func (n *Node) serveAvailability(w http.ResponseWriter, r *http.Request) {
 	event, err := strconv.ParseInt(r.PathValue("event"), 10, 32)
 	if err != nil {
-		http.Error(w, "not an event", http.StatusBadRequest)
+		http.Error(w, "invalid event number", http.StatusBadRequest)
 		return
 	}
 	b, query := n.availability.get(stock.EventID(event)), r.URL.Query()

@@ -7,14 +7,15 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// message is what the loop takes: an input, with who waits for its reply; or a question to the core.
+// message is an item in the loop's inbox: either an input with an optional reply channel, or a function to run on the
+// core.
 type message struct {
 	in    owner.Input
 	reply chan<- owner.Reply
 	call  func(*owner.Core)
 }
 
-// post hands an input to the loop.
+// post sends an input to the loop. It drops the input if the node has stopped.
 func (n *Node) post(in owner.Input) {
 	select {
 	case n.inbox <- message{in: in}:
@@ -22,7 +23,7 @@ func (n *Node) post(in owner.Input) {
 	}
 }
 
-// withCore runs a question in the loop. It says false when the node has stopped.
+// withCore runs f on the loop goroutine and waits for it. It returns false if the node has stopped.
 func (n *Node) withCore(f func(*owner.Core)) bool {
 	done := make(chan struct{})
 	select {
@@ -38,11 +39,11 @@ func (n *Node) withCore(f func(*owner.Core)) bool {
 	}
 }
 
-// burstMax bounds what is handled under one time.
+// burstMax limits how many queued messages the loop handles with one timestamp.
 const burstMax = 128
 
-// loop drives the core. It never waits for anything but its inbox and the clock. A broken invariant of the core panics
-// and ends the process: the ledger has the truth, and a restart reads it.
+// loop drives the core, and blocks only on its inbox and its timer. If the core violates an invariant, the panic ends
+// the process, and a restart recovers from the ledger.
 func (n *Node) loop() {
 	waiters := map[uint64]chan<- owner.Reply{}
 	timer := time.NewTimer(0)
@@ -54,7 +55,7 @@ func (n *Node) loop() {
 		case <-timer.C:
 			n.step(owner.Tick{}, time.Since(n.started), waiters)
 		case m := <-n.inbox:
-			// What has come together has one time, so that its operations share a batch.
+			// Give all queued messages the same timestamp, so that their operations share a batch.
 			mono := time.Since(n.started)
 			n.handle(m, mono, waiters)
 			for range min(len(n.inbox), burstMax) {
@@ -84,7 +85,7 @@ func (n *Node) handle(m message, mono time.Duration, waiters map[uint64]chan<- o
 func (n *Node) step(in owner.Input, mono time.Duration, waiters map[uint64]chan<- owner.Reply) {
 	for _, effect := range n.core.Step(owner.Now{Mono: mono, Wall: n.clock.At(mono).UnixMilli()}, in) {
 		if r, ok := effect.(owner.Reply); ok {
-			waiters[r.ID] <- r // has room for one
+			waiters[r.ID] <- r // buffered, never blocks
 			delete(waiters, r.ID)
 			continue
 		}
@@ -94,16 +95,16 @@ func (n *Node) step(in owner.Input, mono time.Duration, waiters map[uint64]chan<
 	n.promiseUntil.Store(int64(n.core.PromiseUntil()))
 }
 
-// execute starts what an effect asks for; it does not wait.
+// execute starts an effect without waiting for it.
 func (n *Node) execute(effect owner.Effect) {
 	switch e := effect.(type) {
 	case owner.SendFlush:
-		n.lanes[e.Lane] <- e // one at a time, and there is room for four
+		n.lanes[e.Lane] <- e // never blocks: a lane has one flush in flight and a buffer of four
 	case owner.OpenSession, owner.Renew, owner.EndSession:
 		select {
 		case n.sessions <- effect:
 		default:
-			n.log.Error("the session's queue is full: the ledger does not answer")
+			n.log.Error("the session queue is full because the ledger is not responding")
 		}
 	case owner.ClaimParts:
 		n.goWithPermit(func() { n.claim(e) })
@@ -130,7 +131,7 @@ func (n *Node) execute(effect owner.Effect) {
 	}
 }
 
-// goWithPermit runs work on the ledger with a permit.
+// goWithPermit runs work in a new goroutine once one of the claimPermits is free.
 func (n *Node) goWithPermit(work func()) {
 	n.tasks.Go(func() {
 		select {
@@ -142,7 +143,8 @@ func (n *Node) goWithPermit(work func()) {
 	})
 }
 
-// setServing notes which partitions are served here, for everybody who asks without the loop.
+// setServing publishes a change in the partitions served here to Local and the tenant. It also routes and announces
+// newly served ones.
 func (n *Node) setServing(e owner.Serving) {
 	for _, pe := range e.Parts {
 		if e.On {
@@ -172,7 +174,7 @@ func sign(on bool) int {
 	return -1
 }
 
-// Local is whether this node serves the partition now.
+// Local reports whether this node currently serves the partition.
 func (n *Node) Local(part stock.PartitionID) bool {
 	return part < stock.Partitions && n.local[part].Load() != 0
 }

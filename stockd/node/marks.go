@@ -64,7 +64,7 @@ func (m *marks) recordFlush(conns *pgconn.Group, epoch uint64, lane int, f witne
 	return true
 }
 
-// receive adds a peer's marks, and reports whether the peer names another server than it did before.
+// receive adds a peer's marks, and reports whether the peer has switched to a different Postgres server.
 func (m *marks) receive(doc *marksDoc) (serverChanged bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -81,7 +81,7 @@ type marksDoc struct {
 	Cluster string          `json:"cluster"`
 	From    string          `json:"from"`
 	Run     uuid.UUID       `json:"run"`
-	Server  string          `json:"server,omitempty"` // of the sender's connections
+	Server  string          `json:"server,omitempty"` // the Postgres server that the sender uses
 	Marks   []witness.Marks `json:"marks,omitempty"`
 	// All requests the recipient's marks, including those of other nodes that it has not verified. They are relayed
 	// only on request, because they would otherwise circulate for ever.
@@ -98,8 +98,8 @@ func (n *Node) marksDoc(marks ...witness.Marks) marksDoc {
 	return doc
 }
 
-// receiveMarks takes in a peer's marks. If the peer has moved to another server than this node's, one of the two uses
-// a former primary. The node then stops writing until it has checked the peer's marks.
+// receiveMarks merges a peer's marks. If the peer has switched to a different server than this node's, one of the two
+// uses a former primary. The node then stops writing until it has checked the peer's marks.
 func (n *Node) receiveMarks(doc *marksDoc) {
 	if !n.marks.receive(doc) {
 		return
@@ -143,8 +143,8 @@ func (n *Node) sendMarks(timeout time.Duration) {
 	requests.Wait()
 }
 
-// requestMarks takes in all marks that a witness has, and returns its run. Only gossip members receive this node's
-// marks: a copy of a ledger also names the nodes of the original, whose sales it must not halt.
+// requestMarks fetches and merges all marks of a witness, and returns its run ID. Only gossip members receive this
+// node's marks, because a copy of a ledger also lists the nodes of the original, whose sales it must not halt.
 func (n *Node) requestMarks(ctx context.Context, w witness.Witness, member bool) (uuid.UUID, error) {
 	in, out := n.marksDoc(), marksDoc{}
 	if member {
@@ -153,7 +153,7 @@ func (n *Node) requestMarks(ctx context.Context, w witness.Witness, member bool)
 	in.All = true
 	err := n.peers.post(ctx, client.Node{ID: w.Node, Internal: w.Addr}, marksPath, in, &out, witness.MaxWait)
 	switch {
-	case errors.Is(err, errPeerNotFound): // a release without marks
+	case errors.Is(err, errPeerNotFound): // an older release that has no marks
 		return uuid.Nil, nil
 	case err != nil:
 		return uuid.Nil, err

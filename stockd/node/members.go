@@ -8,13 +8,13 @@ import (
 	"ticketrush/stockd/owner"
 )
 
-// followMembers tells the core and the routes who is alive.
+// followMembers passes membership changes to the core and the routing table until the node stops.
 func (n *Node) followMembers() {
 	for {
 		n.updateMembers()
 		select {
 		case <-n.gossip.Changed():
-			n.log.Info("the members have changed", "members", len(n.gossip.Members()))
+			n.log.Info("cluster membership changed", "members", len(n.gossip.Members()))
 		case <-n.trustChanged:
 		case <-n.ctx.Done():
 			return
@@ -22,16 +22,16 @@ func (n *Node) followMembers() {
 	}
 }
 
-// updateMembers takes over who is alive. Who lives and cannot reach the ledger says so, and is counted out: its stock should go
-// to somebody who can sell it, as soon as its session is over. When nobody can reach it nobody is counted out, so that
-// afterwards each has its own back at once.
+// updateMembers passes the live members to the core and the routing table. It excludes peers that report that they
+// cannot reach the ledger, so that their partitions move as soon as their sessions expire. If this node cannot reach
+// the ledger either, it excludes none, so that all nodes regain their own partitions after an outage.
 func (n *Node) updateMembers() {
 	var ids []string
 	var alive []client.Node
 	trusting := n.trusting.Load()
 	for _, m := range n.gossip.Members() {
 		if m.ID == n.self.ID && m.Node != n.self {
-			n.log.Error("another process uses this node's id: the two will take each other's partitions away",
+			n.log.Error("another process uses this node's id; the two will compete for the same partitions",
 				"its_internal_address", m.Internal)
 		}
 		if m.Away && trusting && m.ID != n.self.ID {
@@ -45,17 +45,17 @@ func (n *Node) updateMembers() {
 	n.announceAll()
 }
 
-// leaveTimeout bounds how long the others are waited for that do not answer: the gossip tells them, too.
+// leaveTimeout is the timeout for notifying a peer in announceLeave. Gossip informs the peers that miss it.
 const leaveTimeout = 100 * time.Millisecond
 
-// announceLeave tells the others that this node leaves, so that they are ready for its stock when it is released.
+// announceLeave notifies the peers that this node is leaving, so that they are ready to claim its partitions.
 func (n *Node) announceLeave() {
 	var all sync.WaitGroup
 	for _, other := range n.routes.others() {
 		all.Go(func() {
 			if err := n.peers.post(n.ctx, other, "/internal/v1/goodbye",
 				goodbyeDoc{Node: n.self.ID, Started: n.gossip.Started()}, nil, leaveTimeout); err != nil {
-				n.log.Debug("the goodbye was not heard", "by", other.ID, "error", err)
+				n.log.Debug("cannot send the leave notification", "by", other.ID, "error", err)
 			}
 		})
 	}
@@ -63,18 +63,18 @@ func (n *Node) announceLeave() {
 }
 
 const (
-	// healthEvery is how often the node looks whether the ledger still confirms it.
+	// healthEvery is the interval at which the node checks that its session is still confirmed.
 	healthEvery = 100 * time.Millisecond
-	// trustAfter is for how long the ledger must have confirmed this node before those count out that say they are away:
-	// when the ledger comes back, everybody gets its session within a moment, but not in the same one.
+	// trustAfter is how long this node's session must be confirmed before it excludes peers marked Away. After a ledger
+	// outage, nodes regain their sessions at slightly different times.
 	trustAfter = time.Second
 )
 
-// followHealth tells the others when the ledger does not confirm this node any more, and when it does again.
+// followHealth sets this node's Away flag in the gossip while its session is unconfirmed.
 func (n *Node) followHealth() {
 	tick := time.NewTicker(healthEvery)
 	defer tick.Stop()
-	var since time.Time // when the ledger began to confirm this node; zero: it does not
+	var since time.Time // start of the current confirmed period; zero while unconfirmed
 	ever, away := false, false
 	for {
 		select {
@@ -97,9 +97,9 @@ func (n *Node) followHealth() {
 		}
 		if now := ever && !promising; now != away && !n.stopping.Load() {
 			away = now
-			n.log.Info("the ledger confirms this node", "confirms", !away)
+			n.log.Info("session confirmation changed", "confirms", !away)
 			if err := n.gossip.SetAway(away); err != nil {
-				n.log.Warn("the others may not have heard whether this node can own anything", "error", err)
+				n.log.Warn("peers may not have received this node's ledger status", "error", err)
 			}
 		}
 	}

@@ -10,8 +10,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Who lives and cannot reach the ledger says so and is counted out, so that its stock goes to somebody who can sell it;
-// it comes back when it can.
+// A live node that cannot reach the ledger is excluded, so that its partitions move to nodes that can sell. It is
+// included again when it recovers.
 func TestMemberWithoutLedgerIsExcluded(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 3)
@@ -26,7 +26,7 @@ func TestMemberWithoutLedgerIsExcluded(t *testing.T) {
 	if !sees(g.nodes[2], 3)() {
 		t.Error("it counts itself out")
 	}
-	// When nobody has the ledger nobody is counted out: afterwards each has its own back at once.
+	// If no node can reach the ledger, none is excluded, so each regains its partitions right after the outage.
 	g.nodes[0].trusting.Store(false)
 	g.nodes[0].updateMembers()
 	if ids := g.nodes[0].routes.ids(); len(ids) != 3 {
@@ -38,7 +38,7 @@ func TestMemberWithoutLedgerIsExcluded(t *testing.T) {
 	until(t, "the others count it in", func() bool { return sees(g.nodes[0], 3)() && sees(g.nodes[1], 3)() })
 }
 
-// After its hand-off a node owns nothing and still sends on who comes to it, and reads the ledger, until it stops.
+// Between HandOff and Stop, a node owns nothing but still forwards commands and reads the ledger.
 func TestNodeForwardsAfterHandOff(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 2)
@@ -66,9 +66,9 @@ func TestNodeForwardsAfterHandOff(t *testing.T) {
 	if err := leaving.HandOff(ctx); err != nil {
 		t.Fatal(err)
 	}
-	<-doc // who follows the routes here is let go
+	<-doc // HandOff ends the long poll for routes
 	if reasons := leaving.Ready(); len(reasons) == 0 {
-		t.Error("it says that it should get traffic")
+		t.Error("the node reports that it is ready")
 	}
 	for _, cmd := range holds {
 		if leaving.Local(partOf(&cmd)) {
@@ -83,7 +83,7 @@ func TestNodeForwardsAfterHandOff(t *testing.T) {
 	g.reconcile()
 }
 
-// A node that has just left still hears who owns what: while it hands over, who comes to it is sent on.
+// A node that has just left needs current routes to forward requests during its hand-off.
 func TestLeavingNodeReceivesAnnouncements(t *testing.T) {
 	t.Parallel()
 	node := func(id string) client.Node { return client.Node{ID: id, API: id + ":1", Internal: id + ":2"} }
@@ -105,8 +105,7 @@ func TestLeavingNodeReceivesAnnouncements(t *testing.T) {
 	}
 }
 
-// A request that waits at one node is let go when another has the partition, and not when the same node has claimed it
-// anew.
+// A waiting request is aborted when another node takes the partition, but not when the same node reclaims it.
 func TestWaitEndsWhenAnotherNodeOwns(t *testing.T) {
 	t.Parallel()
 	node := func(id string) client.Node { return client.Node{ID: id, API: id + ":1", Internal: id + ":2"} }

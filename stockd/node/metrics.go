@@ -7,7 +7,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// metrics are the node's numbers. Labels come from fixed sets only.
+// metrics holds the node's Prometheus metrics. All labels have a fixed set of values.
 type metrics struct {
 	flush, batch, renewal prometheus.Histogram
 	do                    *prometheus.HistogramVec
@@ -34,7 +34,7 @@ func newMetrics(reg prometheus.Registerer, n *Node) *metrics {
 		return auto.NewCounter(prometheus.CounterOpts{Namespace: "stockd", Name: name, Help: help})
 	}
 	auto.NewGaugeFunc(prometheus.GaugeOpts{Namespace: "stockd", Name: "members",
-		Help: "Living nodes, as this one sees them."},
+		Help: "Live nodes, as seen by this node."},
 		func() float64 { return float64(len(n.routes.ids())) })
 	auto.NewGaugeFunc(prometheus.GaugeOpts{Namespace: "stockd", Name: "ledger_halted",
 		Help: "1 while sales are halted because the ledger has lost commits; run stockd restored --lost."},
@@ -45,28 +45,29 @@ func newMetrics(reg prometheus.Registerer, n *Node) *metrics {
 			return 0
 		})
 	return &metrics{
-		flush: histogram("flush_seconds", "Time of one flush, as the lane sees it.", latencyBuckets),
-		batch: histogram("flush_operations", "Operations of a flush.", []float64{1, 2, 4, 8, 16, 32, 64, 128}),
+		flush: histogram("flush_seconds", "Duration of a flush, measured at the node.", latencyBuckets),
+		batch: histogram("flush_operations", "Operations per flush.", []float64{1, 2, 4, 8, 16, 32, 64, 128}),
 		renewal: histogram("session_renewal_seconds",
-			"Time of a renewal of the session; near the session's life the node stops promising.", latencyBuckets),
+			"Duration of a session renewal; as it nears session_ttl, the node stops confirming holds.", latencyBuckets),
 		do: auto.NewHistogramVec(prometheus.HistogramOpts{
-			Namespace: "stockd", Name: "command_seconds", Help: "Time of a command with forwarding and commit, by how it ended.",
+			Namespace: "stockd", Name: "command_seconds", Help: "Duration of a command, including forwarding and commit, by " +
+				"result.",
 			Buckets: latencyBuckets,
 		}, []string{"result"}),
-		waiting: gauge("requests_waiting", "Requests that have no answer yet."),
+		waiting: gauge("requests_waiting", "Requests waiting for a response from this node's core."),
 		oldest: gauge("request_oldest_seconds",
-			"Age of the request that waits for longest at its owner; at queue_wait it is refused."),
+			"Age of the oldest request queued at this owner; requests are rejected at queue_wait."),
 		served: gauge("partitions_served", "Partitions that this node serves."),
 		misdirected: counter("misdirected_total",
-			"Commands that came to, or were sent to, a node that does not own their partition."),
-		unknown: counter("flush_unknown_total", "Flushes whose outcome was unknown and that were sent again."),
+			"Commands received by, or forwarded to, a node that does not own their partition."),
+		unknown: counter("flush_unknown_total", "Flushes that were retried because their outcome was unknown."),
 		alarms: auto.NewCounterVec(prometheus.CounterOpts{Namespace: "stockd", Name: "alarms_total",
-			Help: "What people should look at."}, []string{"kind"}),
-		deltas: counter("availability_deltas_total", "Changes of availability that were merged."),
+			Help: "Alarms that need an operator's attention, by kind."}, []string{"kind"}),
+		deltas: counter("availability_deltas_total", "Segment availability changes merged by this node."),
 		granted: counter("area_places_moved_total",
-			"Places that this node had moved from one segment of an area to another."),
+			"Units that this node transferred between segments of an area."),
 		gathered: counter("area_gatherings_total",
-			"How often the rest of an area was brought to its home for somebody who found too little elsewhere."),
+			"Consolidations of an area's free units into its primary segment, for holds that no single segment could satisfy."),
 	}
 }
 

@@ -14,11 +14,11 @@ import (
 
 const (
 	movesEvery         = 500 * time.Millisecond
-	moveTimeout        = 10 * time.Second // for one move, before those of other events are looked at
-	moveVisibleTimeout = time.Second      // the longest wait for the counts to show a move
+	moveTimeout        = 10 * time.Second // per move, so that one event cannot block the others
+	moveVisibleTimeout = time.Second      // maximum wait for the counts to reflect a move
 )
 
-// SetAllocation makes an allocation of an event, or changes its access, and tells all nodes.
+// SetAllocation creates an allocation or changes its access rule, and notifies all nodes.
 func (n *Node) SetAllocation(ctx context.Context, event stock.EventID, name, access string) error {
 	if err := n.store.moves.AllocationSet(ctx, event, name, access); err != nil {
 		return err
@@ -27,8 +27,8 @@ func (n *Node) SetAllocation(ctx context.Context, event stock.EventID, name, acc
 	return err
 }
 
-// RunMove carries out a move that is due, and returns when this node's counts show it. After an error the event's node
-// finishes the move.
+// RunMove executes an allocation move that is due, and waits briefly for this node's counts to reflect it. If it fails,
+// the event node finishes the move later.
 func (n *Node) RunMove(ctx context.Context, id uuid.UUID) error {
 	m, err := n.store.moves.MoveBegin(ctx, id)
 	if errors.Is(err, ledger.ErrNotFound) {
@@ -61,7 +61,7 @@ func (n *Node) RunMove(ctx context.Context, id uuid.UUID) error {
 	return err
 }
 
-// FinishMoves carries out the moves of an event that are due or running, so that a new one does not overtake them.
+// FinishMoves completes an event's due or running allocation moves, so that a new move cannot overtake them.
 func (n *Node) FinishMoves(ctx context.Context, event stock.EventID) error {
 	due, err := n.store.moves.MovesDueOf(ctx, event)
 	for i := 0; i < len(due) && err == nil; i++ {
@@ -80,14 +80,14 @@ func (n areaWorld) Moved(ctx context.Context, move uuid.UUID) (map[stock.Segment
 	return moved, err
 }
 
-// runDueMoves carries out the moves that are due or were left, of the events whose counts this node gathers. Those of
-// one event go in order: a later one may need what an earlier one brings.
+// runDueMoves executes the due and unfinished allocation moves of the events for which this is the event node. The
+// moves of one event run in order, because a later move may depend on an earlier one.
 func (n *Node) runDueMoves() {
 	ctx, cancel := context.WithTimeout(n.ctx, n.cfg.QueueWait)
 	defer cancel()
 	due, err := n.store.moves.MovesDue(ctx)
 	if err != nil {
-		n.log.Debug("the moves that are due could not be read", "error", err)
+		n.log.Debug("cannot read the due allocation moves", "error", err)
 	}
 	waits := map[stock.EventID]bool{}
 	for _, m := range due {
@@ -97,7 +97,7 @@ func (n *Node) runDueMoves() {
 		ctx, cancel := context.WithTimeout(n.ctx, moveTimeout)
 		if err := n.RunMove(ctx, m.ID); err != nil && n.ctx.Err() == nil {
 			waits[m.Event] = true
-			n.log.Warn("a move is not finished: it is tried again", "move", m.ID, "event", m.Event, "error", err)
+			n.log.Warn("allocation move is incomplete; will retry", "move", m.ID, "event", m.Event, "error", err)
 		}
 		cancel()
 	}

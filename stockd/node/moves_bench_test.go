@@ -15,8 +15,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// BenchmarkMoveInARush moves 5,000 seats while 64 fans hold and release as fast as three nodes answer, in the same
-// sections too. A second without a move and a second that begins with one take turns; the figures are medians.
+// BenchmarkMoveInARush moves 5,000 seats between allocations while 64 buyers hold and release in the same sections on
+// three nodes. It alternates seconds with and without a move, and reports medians.
 //
 //	go test ./stockd/node -run '^$' -bench MoveInARush -benchtime 5x
 func BenchmarkMoveInARush(b *testing.B) {
@@ -24,7 +24,7 @@ func BenchmarkMoveInARush(b *testing.B) {
 	if err := h.nodes[0].SetAllocation(b.Context(), h.event.Number, "sponsor", AccessKey); err != nil {
 		b.Fatal(err)
 	}
-	h.p99While(b, func() {}) // warms up
+	h.p99While(b, func() {}) // warm-up
 	var took, before, during []time.Duration
 	for to := stock.Allocation(1); b.Loop(); to = 1 - to {
 		before = append(before, h.p99While(b, func() {}))
@@ -38,7 +38,7 @@ func BenchmarkMoveInARush(b *testing.B) {
 	b.ReportMetric(median(during)/median(before), "of-before")
 }
 
-// move does what the API does for 5,000 seats: up to 456 of each section, so that fans find some there.
+// move moves 5,000 seats as the API would. It takes at most 456 per section, so that buyers still find seats there.
 func (h *benchSale) move(b *testing.B, to stock.Allocation) time.Duration {
 	n, begin := h.nodes[0], time.Now()
 	m, segments := owner.Move{ID: uuid.New(), Event: h.event.Number, Quantity: 5000}, h.event.SegmentNumbers()[:12]
@@ -60,7 +60,7 @@ func (h *benchSale) move(b *testing.B, to stock.Allocation) time.Duration {
 	return time.Since(begin)
 }
 
-// p99While is the p99 of holds while something is done, for a second at least.
+// p99While returns the p99 latency of holds while do runs, measured for at least one second.
 func (h *benchSale) p99While(b *testing.B, do func()) time.Duration {
 	var fans sync.WaitGroup
 	var done atomic.Bool

@@ -29,11 +29,11 @@ type Node struct {
 	metrics *metrics
 	started time.Time
 	clock   *owner.Clock
-	core    *owner.Core // the loop's
+	core    *owner.Core // used only by the loop goroutine
 
 	db           *ledger.DB // only for Ledger; the node itself uses store
 	store        stores
-	open         bool // db is
+	open         bool // whether db is open
 	gossip       *cluster.Cluster
 	routes       *routeTable
 	catalog      catalog.Cache
@@ -53,44 +53,44 @@ type Node struct {
 
 	admissions admission.Memory
 
-	catalogWake chan struct{} // requests a refresh
+	catalogWake chan struct{} // requests a catalog refresh
 
 	inbox        chan message
 	lanes        []chan owner.SendFlush
 	sessions     chan owner.Effect
-	claims       chan struct{} // permits: claims, loads and releases at a time
+	claims       chan struct{} // semaphore for claims, loads and releases
 	changes      pendingReports
 	announce     announcements
-	local        [stock.Partitions]atomic.Int64 // the epoch under which the partition is served here, else 0
+	local        [stock.Partitions]atomic.Int64 // epoch of each partition served here; 0 for the others
 	requests     atomic.Uint64
-	promiseUntil atomic.Int64 // until when this node promises, ns since started; as of the loop's last step
-	oldest       atomic.Int64 // age of the oldest request that waits, ns; as of the same
-	tenant       Tenant       // nil: none; set before Start
+	promiseUntil atomic.Int64 // when the session's confirmation expires, in ns since started; set by the loop
+	oldest       atomic.Int64 // age of the oldest pending request in ns; set by the loop
+	tenant       Tenant       // optional; set before Start
 	stopping     atomic.Bool
 	halted       atomic.Bool
-	balanced     atomic.Bool   // has been, since the start
-	trusting     atomic.Bool   // the ledger confirms this node, and has for a while: what the others say of themselves counts
-	trustChanged chan struct{} // has something in it when trusting has changed
+	balanced     atomic.Bool   // whether the node has had its share of partitions at any time
+	trusting     atomic.Bool   // whether the session has been confirmed for trustAfter, so that peers' Away flags apply
+	trustChanged chan struct{} // signals a change of trusting
 	ownersAt     atomic.Int64  // when the owners were last read, Unix ms
 
-	ctx     context.Context // ends with the node
+	ctx     context.Context // cancelled when the node stops
 	cancel  context.CancelFunc
 	tasks   sync.WaitGroup
-	stopped chan struct{}   // closed when the core has handed everything off
-	polling context.Context // ends with HandOff, and with it the long polls: who follows this node has to follow another
+	stopped chan struct{}   // closed when the core has handed off all partitions
+	polling context.Context // cancelled by HandOff, so that long-polling clients switch to another node
 	pollEnd context.CancelFunc
 }
 
-// ErrStopped is the answer of a node that has stopped.
+// ErrStopped is returned by a node that has stopped.
 var ErrStopped = errors.New("the node has stopped")
 
-// drainGrace is how long a node answers after it has handed everything off.
+// drainGrace is how long HandOff waits for late requests after the last partition is handed off.
 const drainGrace = 150 * time.Millisecond
 
-// claimPermits is how many claims, loads and releases run at a time.
+// claimPermits is the maximum number of concurrent claims, loads and releases.
 const claimPermits = 4
 
-// New makes a node. It listens to nothing and connects to nothing; Start does. reg may be nil.
+// New returns a node that is not yet connected; see Open and Start. log and reg may be nil.
 func New(cfg Config, log *slog.Logger, reg prometheus.Registerer) (*Node, error) {
 	if err := cfg.validate(); err != nil {
 		return nil, err
@@ -124,9 +124,9 @@ func New(cfg Config, log *slog.Logger, reg prometheus.Registerer) (*Node, error)
 	return n, nil
 }
 
-// Open connects to the ledger and reads the catalog, the owners and the time, which takes a while and makes no promise
-// to anybody. Who opens its ports after it and before Start never lets a client wait for a node that cannot answer yet.
-// ctx bounds the opening only.
+// Open connects to the ledger and reads the catalog, the partition owners and the clock. This can be slow, so open the
+// listeners between Open and Start to keep clients from waiting on a node that cannot respond yet. ctx applies only to
+// this call.
 func (n *Node) Open(ctx context.Context) (err error) {
 	options := ledger.Options{Connections: n.cfg.PostgresConnections, AllowNoFsync: n.cfg.AllowNoFsync}
 	if n.db, err = ledger.Open(ctx, n.cfg.Postgres, options); err != nil {
@@ -140,15 +140,15 @@ func (n *Node) Open(ctx context.Context) (err error) {
 	}
 	n.started = time.Now()
 	n.clock = owner.NewClock(n.started.Round(0))
-	var reads sync.WaitGroup // at once: each waits for a connection of its own, and fans may wait for this node
+	var reads sync.WaitGroup // in parallel, because each read has to open a connection
 	var catalogErr, clock error
 	reads.Go(func() { catalogErr = n.refreshCatalog(ctx) })
 	reads.Go(func() { clock = n.readClock(ctx) })
 	reads.Go(func() { n.readOwners(ctx) })
 	reads.Wait()
-	// one event that cannot be read does not keep the others from being sold
+	// One unreadable event must not keep the others from being sold.
 	if catalogErr != nil && len(n.Catalog().Events()) > 0 {
-		n.log.Error("a part of the catalog cannot be read", "error", catalogErr)
+		n.log.Error("cannot read part of the catalog", "error", catalogErr)
 		catalogErr = nil
 	}
 	if catalogErr != nil {
@@ -163,14 +163,14 @@ func (n *Node) Open(ctx context.Context) (err error) {
 	return nil
 }
 
-// Close undoes Open, when Start is not to follow.
+// Close releases the resources of a node that was opened but will not be started.
 func (n *Node) Close() error {
 	n.open = false
-	return n.store.server.Close() // tenants may still ask it: they get an error
+	return n.store.server.Close() // a tenant that still uses the ledger gets errors
 }
 
-// Start joins the gossip and begins to own, after Open, which it does when that was not done. It returns when the node
-// runs, which is before it has any partition; Ready tells when it has. ctx bounds the start only.
+// Start joins the cluster and starts claiming partitions, calling Open first if necessary. It returns before the node
+// owns any partition; see Ready. ctx applies only to this call.
 func (n *Node) Start(ctx context.Context) (err error) {
 	if !n.open {
 		if err := n.Open(ctx); err != nil {
@@ -202,7 +202,8 @@ func (n *Node) Start(ctx context.Context) (err error) {
 	n.tasks.Go(n.followReleases)
 	n.tasks.Go(n.pushChanges)
 	n.tasks.Go(n.pushAnnouncements)
-	n.every(marksEvery, func() { n.tasks.Go(func() { n.sendMarks(time.Second) }) }) // a slow peer delays no other
+	// a slow peer must not delay the next round
+	n.every(marksEvery, func() { n.tasks.Go(func() { n.sendMarks(time.Second) }) })
 	n.every(marksEvery, n.saveMarks)
 	n.every(ownersEvery, func() { n.readOwners(n.ctx) })
 	n.every(areaBalanceEvery, n.balanceAreas)
@@ -211,7 +212,7 @@ func (n *Node) Start(ctx context.Context) (err error) {
 	return nil
 }
 
-// every works at a steady pace until the node stops.
+// every starts a goroutine that calls work at a fixed interval until the node stops.
 func (n *Node) every(pace time.Duration, work func()) {
 	n.tasks.Go(func() {
 		tick := time.NewTicker(pace)
@@ -227,12 +228,11 @@ func (n *Node) every(pace time.Duration, work func()) {
 	})
 }
 
-// HandOff leaves the gossip and hands all partitions off in parallel. After it the node owns nothing, and still
-// answers: who comes with old routes is sent on to the new owners, and reads what the ledger has, until Stop. It may be
-// called more than once.
+// HandOff leaves the cluster and hands off all partitions in parallel. Until Stop, the node still forwards requests to
+// the new owners and serves reads from the ledger. HandOff may be called more than once.
 //
-// When ctx ends before that is done, the rest is cut off at Stop, as in a crash: nothing is lost, its stock is away
-// until the session ends.
+// If ctx ends first, Stop abandons the remaining partitions as a crash would. No data is lost, but their stock is
+// unavailable until the session expires.
 func (n *Node) HandOff(ctx context.Context) error {
 	if n.stopping.Swap(true) {
 		return nil
@@ -241,7 +241,7 @@ func (n *Node) HandOff(ctx context.Context) error {
 	n.announceLeave()
 	n.post(owner.Drain{})
 	if err := n.gossip.Leave(2 * time.Second); err != nil {
-		n.log.Warn("the goodbye may not have reached the others", "error", err)
+		n.log.Warn("peers may not have received the leave notification", "error", err)
 	}
 	select {
 	case <-n.stopped:
@@ -250,14 +250,14 @@ func (n *Node) HandOff(ctx context.Context) error {
 		case <-ctx.Done():
 		}
 	case <-ctx.Done():
-		return fmt.Errorf("hand-off was cut off: %w", context.Cause(ctx))
+		return fmt.Errorf("hand-off was interrupted: %w", context.Cause(ctx))
 	case <-n.ctx.Done():
 	}
 	return nil
 }
 
-// Stop hands off, when that was not done, ends the session and stops. From then on the node answers nothing: close what
-// serves its clients first.
+// Stop calls HandOff, ends the session and shuts the node down. The node cannot serve requests afterwards, so close its
+// listeners first.
 func (n *Node) Stop(ctx context.Context) error {
 	err := n.HandOff(ctx)
 	if n.halted.Swap(true) {
@@ -270,7 +270,7 @@ func (n *Node) Stop(ctx context.Context) error {
 	return err
 }
 
-// Kill stops at once, without hand-off or goodbye, as a crash would.
+// Kill stops the node immediately, as a crash would, without handing off or notifying peers.
 func (n *Node) Kill() {
 	n.stopping.Store(true)
 	if !n.halted.Swap(true) {
@@ -292,8 +292,8 @@ func (n *Node) halt() {
 	n.peers.close()
 }
 
-// Ledger is the node's ledger, after Start.
+// Ledger returns the node's ledger, or nil before Open.
 func (n *Node) Ledger() *ledger.DB { return n.db }
 
-// ID is the node's name.
+// ID returns Config.NodeID.
 func (n *Node) ID() string { return n.cfg.NodeID }

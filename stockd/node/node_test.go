@@ -38,7 +38,7 @@ func TestAnyNodeServesAnyPartition(t *testing.T) {
 				t.Errorf("find: %+v %v %v", view, ok, err)
 			}
 			if s%2 == 0 {
-				g.mustDo(other, releaseOf(cmd)) // names only the hold
+				g.mustDo(other, releaseOf(cmd)) // the command has the hold ID but no segment
 				if _, ok, err := m.Find(t.Context(), cmd.Hold); ok || err != nil {
 					t.Errorf("a released hold is found: %v %v", ok, err)
 				}
@@ -79,7 +79,7 @@ func TestStopHandsOffAndKillIsTakenOver(t *testing.T) {
 	}
 	take(g.nodes[0])
 	g.nodes[1].stop(t)
-	take(g.nodes[0]) // at once: the others have the stock, or answer when they have it
+	take(g.nodes[0]) // no need to wait: the command blocks until the new owner is ready
 	find(g.nodes[2])
 	g.settle(2)
 	g.nodes[2].kill()
@@ -93,7 +93,7 @@ func TestStopHandsOffAndKillIsTakenOver(t *testing.T) {
 	g.reconcile()
 }
 
-// After a planned stop a hold ends when its buyer was told, and so it does after the next.
+// A hold keeps its original deadline across two planned stops.
 func TestHandOffKeepsDeadlines(t *testing.T) {
 	t.Parallel()
 	g := newStableGang(t, database(t), 3)
@@ -135,7 +135,7 @@ func TestNoDoubleHoldUnderContention(t *testing.T) {
 			switch {
 			case err != nil:
 				t.Error(err)
-			case a.Code == stock.CodeOK, a.Code == stock.CodeReplay: // of a try that was answered too late
+			case a.Code == stock.CodeOK, a.Code == stock.CodeReplay: // a replay means that an earlier attempt timed out
 				held.Add(1)
 				if _, twice := seats.LoadOrStore(seat, true); twice {
 					t.Errorf("seat %d was given twice", seat)
@@ -149,7 +149,7 @@ func TestNoDoubleHoldUnderContention(t *testing.T) {
 	}
 	fans.Wait()
 	if held.Load() != 40 || taken.Load() != 80 {
-		t.Errorf("%d held, %d refused", held.Load(), taken.Load())
+		t.Errorf("%d held, %d rejected", held.Load(), taken.Load())
 	}
 	g.reconcile()
 }
@@ -177,7 +177,7 @@ func TestAvailabilityIsAggregatedAndReplicated(t *testing.T) {
 	t.Parallel()
 	g := newStableGang(t, database(t), 3)
 	e := g.putOnSale("counts", 4, 2, 10)
-	for _, m := range g.nodes { // at the event's node and at those that copy
+	for _, m := range g.nodes { // the event node and the replicas
 		until(t, "first counts", func() bool {
 			counts, _, stale := m.Counts(e.Number)
 			return len(counts) == 5 && !stale && counts[1].Free == 20 && counts[5].Free == 50
@@ -278,7 +278,7 @@ func TestBadConfigIsOneClearError(t *testing.T) {
 		"needs an internal key":      func(c *Config) { c.InternalAddr, c.InternalKey = "10.0.0.1:7301", "" },
 		"internal key has 3":         func(c *Config) { c.InternalKey = "abc" },
 		"internal key is an edge's":  func(c *Config) { c.InternalKey = pass.EdgeKey(c.InternalKey) },
-		"does not tell others":       func(c *Config) { c.APIAddr = "0.0.0.0:7101" },
+		"is a wildcard":              func(c *Config) { c.APIAddr = "0.0.0.0:7101" },
 		"is not host:port":           func(c *Config) { c.APIAddr = "here" },
 		"connection string is empty": func(c *Config) { c.Postgres = "" },
 		"node id is empty":           func(c *Config) { c.NodeID = "" },
@@ -303,7 +303,7 @@ func TestBadConfigIsOneClearError(t *testing.T) {
 	}
 }
 
-// Two single seats in two rows are two free ones, and seat no couple: the next segment is asked in their place.
+// Two free seats in different rows cannot seat a pair, so BestSegments prefers the next segment.
 func TestBestSegmentsSkipsSingleSeatsForPair(t *testing.T) {
 	t.Parallel()
 	g := newStableGang(t, database(t), 2)
@@ -335,6 +335,6 @@ func TestBestSegmentsSkipsSingleSeatsForPair(t *testing.T) {
 		return counts[2].Free == 2
 	})
 	if best := g.nodes[0].BestSegments(e.Number, stock.Ask{Quantity: 2, Categories: 1}); len(best) != 2 {
-		t.Errorf("nobody sits together any more, and %v are asked: an owner has to say so", best)
+		t.Errorf("BestSegments = %v with no adjacent seats left; only an owner may reject the hold", best)
 	}
 }

@@ -14,17 +14,17 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// panickingEngine is a segment with a bug in it. It belongs to an event that is not in the ledger: when its partition is
-// loaded anew, it is gone.
+// panickingEngine is a segment whose Apply panics. Its event is not in the ledger, so it disappears when the partition
+// is reloaded.
 type panickingEngine struct{ owner.Engine }
 
 func (panickingEngine) Apply(stock.Command, int64) stock.Effect { panic("a bug") }
 
-// panickingEvent is the number of its event.
+// panickingEvent is the event number of a panickingEngine.
 const panickingEvent stock.EventID = 1 << 20
 
-// TestPanicReloadsOnePartition: while fans buy in six partitions, the engine of one panics. That one is loaded from the
-// ledger and sells again, who waited for it gets an answer, and the others neither move nor refuse anybody.
+// One engine panics while buyers use six partitions. Its partition is reloaded and sells again, its pending requests
+// get a response, and the other partitions neither move nor reject requests.
 func TestPanicReloadsOnePartition(t *testing.T) {
 	t.Parallel()
 	g := newStableGang(t, database(t), 1)
@@ -45,7 +45,7 @@ func TestPanicReloadsOnePartition(t *testing.T) {
 			for turn := range 40 {
 				cmd := newHold(e, s+1, 1)
 				if stock.PartitionOf(e.Number, s+1) == sick {
-					g.mustDo(n, cmd) // sent again while it is away
+					g.mustDo(n, cmd) // retries while the partition reloads
 				} else if a, err := n.Do(t.Context(), cmd); err != nil || a.Code != stock.CodeOK {
 					t.Errorf("segment %d, which is not sick: %+v, %v", s+1, a, err)
 				}
@@ -63,7 +63,7 @@ func TestPanicReloadsOnePartition(t *testing.T) {
 		t.Errorf("the request that broke it got %v", err)
 	}
 	fans.Wait()
-	// who asked for it may all have been served before
+	// all requests for the partition may have finished before the panic
 	until(t, "the sick partition is back", func() bool { return n.local[sick].Load() != 0 })
 	for part, epoch := range epochs {
 		if now := n.local[part].Load(); (now > epoch) != (part == sick) {
@@ -85,9 +85,9 @@ func TestPanicReloadsOnePartition(t *testing.T) {
 	g.reconcile()
 }
 
-// injectPanic has a partition load a segment whose engine panics, and returns the answer to the request that breaks it.
+// injectPanic loads a panickingEngine into a partition, sends it a command and returns the command's error.
 func (n *Node) injectPanic(ctx context.Context, part owner.PartEpoch) error {
-	for range claimPermits { // the ledger's own answer to the load waits
+	for range claimPermits { // take all permits to block the real load
 		n.claims <- struct{}{}
 		defer func() { <-n.claims }()
 	}
@@ -96,7 +96,7 @@ func (n *Node) injectPanic(ctx context.Context, part owner.PartEpoch) error {
 		_, err := n.doLocal(ctx, part.Part, stock.Command{Kind: stock.KindHold, Event: panickingEvent, Segment: 1}, 0)
 		answer <- err
 	}()
-	for no := uint64(1); ; no = no%100 + 1 { // only the one that the core has given the load counts
+	for no := uint64(1); ; no = no%100 + 1 { // the core accepts only the number that it assigned to the load
 		n.post(owner.Loaded{Added: true, No: no,
 			Parts: []owner.LoadedPart{{Part: part.Part, Epoch: part.Epoch, Segments: []owner.LoadedSegment{
 				{Event: panickingEvent, Segment: 1, Engine: panickingEngine{stock.NewArea(panickingEvent, 1, 1)}},

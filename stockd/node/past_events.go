@@ -10,24 +10,24 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// pastCache has the counts of events that are over, as they were last read from the ledger: no owner reports them.
+// pastCache caches the counts of past events. They are read from the ledger, because no owner reports them.
 type pastCache struct {
 	mu  sync.Mutex
-	all map[stock.EventID]*pastCounts // no more than there are events
+	all map[stock.EventID]*pastCounts // at most one entry per event
 }
 
 type pastCounts struct {
-	mu     sync.Mutex // held while the ledger is read, so that one request reads for all
+	mu     sync.Mutex // held during the read, so that concurrent requests share it
 	counts ledger.Stock
 	at     time.Time
 }
 
 const (
-	pastTTL     = 2 * time.Second // counts of a past event are read again after that
-	pastTimeout = time.Second     // and for so long the ledger may take
+	pastTTL     = 2 * time.Second // how long the counts of a past event are cached
+	pastTimeout = time.Second     // timeout for reading them
 )
 
-// pastStock reads what Counts returns for an event that is over.
+// pastStock returns the counts of a past event from the cache or the ledger.
 func (n *Node) pastStock(e *Event) (counts ledger.Stock, asOf time.Time, stale bool) {
 	n.past.mu.Lock()
 	if n.past.all == nil {
@@ -48,7 +48,7 @@ func (n *Node) pastStock(e *Event) (counts ledger.Stock, asOf time.Time, stale b
 	defer cancel()
 	read, err := n.store.stock.StockOf(ctx, e.Number, e.SegmentNumbers(), len(e.Allocations) > 0)
 	if err != nil {
-		n.log.Warn("the counts of an event that is over could not be read", "event", e.Slug, "error", err)
+		n.log.Warn("cannot read the counts of a past event", "event", e.Slug, "error", err)
 		return p.counts, p.at, true
 	}
 	p.at, p.counts = time.Now(), read
@@ -69,7 +69,7 @@ func (n *Node) pastSeats(ctx context.Context, event stock.EventID, s *Segment,
 	return states, nil
 }
 
-// loadPastAvailability gives the board of an event that is over what no owner has reported to it.
+// loadPastAvailability fills the availability of a past event from the ledger.
 func (n *Node) loadPastAvailability(e *Event) {
 	counts, _, stale := n.pastStock(e)
 	if stale {

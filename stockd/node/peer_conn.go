@@ -17,50 +17,49 @@ import (
 	"ticketrush/stockd/owner"
 )
 
-// streamProtocol is what both sides speak after an HTTP upgrade: a stream of gob values in each direction. Each side
-// writes without waiting for the other, so many commands share a call of the kernel. A request of HTTP for each would
-// cost the two nodes more than the command itself. Gob matches fields by their names in Go: renaming one changes the
-// protocol.
+// streamProtocol is the HTTP upgrade protocol for forwarded commands: a stream of gob-encoded frames in each direction.
+// Commands are pipelined, so many share one system call; an HTTP request for each would cost more than the command
+// itself. Gob matches fields by their Go names, so renaming a field changes the protocol.
 const streamProtocol = "stockd-commands/2"
 
 const (
-	// frameSizeMax bounds what is read for one value: many times a command for a party of 64 with all its limits.
+	// frameSizeMax limits the bytes read for one frame. It far exceeds the largest command, a hold of 64 seats.
 	frameSizeMax     = 1 << 20
 	streamBufferSize = 16 << 10
-	// upgradeRetryAfter is how long a node that does not know the protocol gets requests, until it is asked again.
+	// upgradeRetryAfter is how long to use plain HTTP requests after a peer rejects the upgrade.
 	upgradeRetryAfter = 10 * time.Second
 )
 
 var (
-	// errUpgradeUnsupported means that the other node takes commands by request only.
-	errUpgradeUnsupported = errors.New("the node does not speak " + streamProtocol)
-	// errConnClosed means that the connection broke before the answer came.
-	errConnClosed = errors.New("the connection to the owner has ended")
+	// errUpgradeUnsupported means that the peer accepts commands only as plain HTTP requests.
+	errUpgradeUnsupported = errors.New("the node does not support " + streamProtocol)
+	// errConnClosed means that the connection closed before the response arrived.
+	errConnClosed = errors.New("the connection to the owner was closed")
 )
 
-// frame is what nodes say to each other on a hop. An answer has the number of its command.
+// frame is one message on a peer connection. A response has the same No as its command.
 type frame[T commandDoc | commandAnswer] struct {
 	No  uint64
 	Doc T
 }
 
-// peerConns has a connection for commands to each other node. It is safe for concurrent use.
+// peerConns keeps one command connection per peer. It is safe for concurrent use.
 type peerConns struct {
 	peers *peers
 
 	mu             sync.Mutex
 	conns          map[string]*peerConn // by internal address; guarded by mu
-	noUpgradeUntil map[string]time.Time // until when nodes that do not know the protocol are not asked again; guarded by mu
+	noUpgradeUntil map[string]time.Time // when to retry the upgrade, by internal address; guarded by mu
 }
 
 func newPeerConns(p *peers) *peerConns {
 	return &peerConns{peers: p, conns: map[string]*peerConn{}, noUpgradeUntil: map[string]time.Time{}}
 }
 
-// peerConn is a connection that carries commands to one node and their answers back.
+// peerConn multiplexes commands and their responses over one connection to a peer.
 type peerConn struct {
-	opened chan struct{} // closed when err is set
-	err    error         // why there is no connection
+	opened chan struct{} // closed when the dial has finished and err is set
+	err    error         // dial error
 	out    chan *frame[commandDoc]
 	ended  chan struct{}
 	end    func()
@@ -71,7 +70,7 @@ type peerConn struct {
 	retired bool                          // guarded by mu
 }
 
-// roundTrip sends a command and waits for its answer.
+// roundTrip sends a command to a peer and waits for the response.
 func (s *peerConns) roundTrip(ctx context.Context, to client.Node, in commandDoc, timeout time.Duration) (commandAnswer, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -103,13 +102,14 @@ func (s *peerConns) roundTrip(ctx context.Context, to client.Node, in commandDoc
 	case <-h.ended:
 		return commandAnswer{}, errConnClosed
 	case <-ctx.Done():
-		// The other node may be frozen or cut off, and a connection needs long to recover from that.
+		// The peer may be frozen or unreachable, and TCP is slow to recover, so use a new connection next time.
 		s.retire(to, h)
 		return commandAnswer{}, context.Cause(ctx)
 	}
 }
 
-// get returns the connection to a node, which may not be open yet. It is nil while the node is known not to take one.
+// get returns the connection to a peer, which may still be dialing. It returns nil if the peer recently rejected the
+// upgrade.
 func (s *peerConns) get(to client.Node) *peerConn {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -127,7 +127,7 @@ func (s *peerConns) get(to client.Node) *peerConn {
 	return h
 }
 
-// run connects, and carries commands and answers until the connection ends.
+// run dials the peer, then writes commands and dispatches responses until the connection closes.
 func (s *peerConns) run(to client.Node, h *peerConn) {
 	defer h.end()
 	defer s.retire(to, h)
@@ -176,7 +176,7 @@ func (h *peerConn) unregister(no uint64) {
 	}
 }
 
-// retire has later commands take a new connection. This one ends when it owes no more answers.
+// retire removes h from the pool. The connection closes when its last pending command finishes.
 func (s *peerConns) retire(to client.Node, h *peerConn) {
 	s.mu.Lock()
 	if s.conns[to.Internal] == h {
@@ -196,7 +196,7 @@ func (s *peerConns) close() {
 	}
 }
 
-// upgrade opens a connection for commands.
+// upgrade opens a connection to a peer and switches it to streamProtocol.
 func (p *peers) upgrade(to client.Node) (io.ReadWriteCloser, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), p.upgradeTimeout)
 	defer cancel()
@@ -221,11 +221,12 @@ func (p *peers) upgrade(to client.Node) (io.ReadWriteCloser, error) {
 	return nil, fmt.Errorf("open a connection for commands to %s: %s", to.ID, resp.Status)
 }
 
-// serveCommandStream takes commands from another node until either side closes the connection.
+// serveCommandStream accepts an upgrade to streamProtocol and runs the peer's commands until either side closes the
+// connection.
 func (n *Node) serveCommandStream(w http.ResponseWriter, r *http.Request) {
 	if r.Header.Get("Upgrade") != streamProtocol {
-		w.Header().Set("Allow", http.MethodPost) // a node of another version then sends its commands by request
-		http.Error(w, "this takes an upgrade to "+streamProtocol, http.StatusMethodNotAllowed)
+		w.Header().Set("Allow", http.MethodPost) // a node of another version then falls back to POST
+		http.Error(w, "this route requires an upgrade to "+streamProtocol, http.StatusMethodNotAllowed)
 		return
 	}
 	conn, buffered, err := http.NewResponseController(w).Hijack()
@@ -262,14 +263,14 @@ func (n *Node) serveCommandStream(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// readFrames returns what a connection brings, until it ends or brings something else.
+// readFrames yields the frames from a connection until it closes or a frame is invalid.
 func readFrames[T commandDoc | commandAnswer](from io.Reader) iter.Seq[*frame[T]] {
 	return func(yield func(*frame[T]) bool) {
 		limited := &io.LimitedReader{R: from}
 		values := gob.NewDecoder(bufio.NewReaderSize(limited, streamBufferSize))
 		for {
 			limited.N = frameSizeMax
-			value := new(frame[T]) // a new one each time: gob sends no zeros
+			value := new(frame[T]) // do not reuse: gob omits zero fields
 			if values.Decode(value) != nil || !yield(value) {
 				return
 			}
@@ -277,7 +278,8 @@ func readFrames[T commandDoc | commandAnswer](from io.Reader) iter.Seq[*frame[T]
 	}
 }
 
-// writeFrames writes what comes until done. Values that come during a write go out together with the next one.
+// writeFrames encodes values until done is closed or a write fails. It flushes only when the channel is empty, so
+// concurrent values share a write.
 func writeFrames[T any](to io.Writer, values <-chan T, done <-chan struct{}) {
 	w := bufio.NewWriterSize(to, streamBufferSize)
 	encoder := gob.NewEncoder(w)
@@ -286,7 +288,7 @@ func writeFrames[T any](to io.Writer, values <-chan T, done <-chan struct{}) {
 		case value := <-values:
 			err := encoder.Encode(value)
 			if len(values) == 0 {
-				runtime.Gosched() // a commit wakes many senders, and the first of them wakes this goroutine ahead of the rest
+				runtime.Gosched() // a commit wakes many senders; let the others enqueue before flushing
 			}
 			if err == nil && len(values) == 0 {
 				err = w.Flush()

@@ -21,7 +21,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// fakePeer serves what a test says on /internal/v1/commands, and returns the hops of a node that speaks to it.
+// fakePeer serves h as another node's internal listener. It returns a connection pool and the peer's address.
 func fakePeer(t *testing.T, h http.Handler) (*peerConns, client.Node) {
 	t.Helper()
 	server := httptest.NewServer(h)
@@ -33,7 +33,7 @@ func fakePeer(t *testing.T, h http.Handler) (*peerConns, client.Node) {
 	return s, client.Node{ID: "other", Internal: strings.TrimPrefix(server.URL, "http://")}
 }
 
-// upgradeHandler takes the upgrade, and gives each connection with its number to serve.
+// upgradeHandler accepts the protocol upgrade and passes each connection, with its sequence number, to serve.
 func upgradeHandler(serve func(nth int, far peerEnd)) http.Handler {
 	var mu sync.Mutex
 	count := 0
@@ -52,13 +52,13 @@ func upgradeHandler(serve func(nth int, far peerEnd)) http.Handler {
 	})
 }
 
-// peerEnd is the other node's end of a hop.
+// peerEnd is the remote end of a peerConn.
 type peerEnd struct {
 	commands *gob.Decoder
 	answers  *gob.Encoder
 }
 
-// respond answers command no with seq.
+// respond sends a response with the given Seq to command no.
 func (f peerEnd) respond(no uint64, seq int64) {
 	if err := f.answers.Encode(frame[commandAnswer]{no, commandAnswer{Answer: stock.Answer{Seq: seq}}}); err != nil {
 		panic(err)
@@ -99,7 +99,8 @@ func TestPeerConnMatchesOutOfOrderResponses(t *testing.T) {
 
 func TestUnsupportedUpgradeIsTriedOnce(t *testing.T) {
 	t.Parallel()
-	for _, status := range []int{http.StatusMethodNotAllowed, http.StatusUpgradeRequired} { // none, or another protocol
+	// no upgrade support, or a different protocol
+	for _, status := range []int{http.StatusMethodNotAllowed, http.StatusUpgradeRequired} {
 		asked := 0
 		s, other := fakePeer(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			asked++
@@ -107,16 +108,16 @@ func TestUnsupportedUpgradeIsTriedOnce(t *testing.T) {
 		}))
 		for range 3 {
 			if _, err := s.roundTrip(t.Context(), other, commandDoc{}, waitTimeout); !errors.Is(err, errUpgradeUnsupported) {
-				t.Errorf("%d: %v, want errNoHop", status, err)
+				t.Errorf("%d: %v, want errUpgradeUnsupported", status, err)
 			}
 		}
 		if asked != 1 {
-			t.Errorf("%d: it was asked %d times", status, asked)
+			t.Errorf("%d: the upgrade was tried %d times", status, asked)
 		}
 	}
 }
 
-// Nodes of each version fall back to requests after a 405.
+// Nodes of every version fall back to plain HTTP requests after a 405.
 func TestUnknownProtocolGets405(t *testing.T) {
 	t.Parallel()
 	r, w := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/", nil), httptest.NewRecorder()
@@ -126,8 +127,8 @@ func TestUnknownProtocolGets405(t *testing.T) {
 	}
 }
 
-// testdata/wire has the documents of a hop in both forms, with every field set. A field that gob drops, or that has
-// another name in Go by now, shows as a difference.
+// testdata/wire holds each command document as JSON and as gob, with every field set. A field that gob drops, or whose
+// Go name has changed, shows up as a difference.
 func TestGobAndJSONCarrySameFields(t *testing.T) {
 	t.Parallel()
 	checkGobMatchesJSON[commandDoc](t, "testdata/wire/command")
@@ -188,13 +189,13 @@ func TestBrokenPeerConnIsReplaced(t *testing.T) {
 		for {
 			c, ok := far.read()
 			if !ok || nth == 1 {
-				return // breaks with a command under way
+				return // close the connection with a command in flight
 			}
 			far.respond(c.No, 7)
 		}
 	}))
 	if _, err := s.roundTrip(t.Context(), other, commandDoc{}, waitTimeout); !errors.Is(err, errConnClosed) {
-		t.Errorf("%v, want errHopEnded", err)
+		t.Errorf("%v, want errConnClosed", err)
 	}
 	until(t, "another connection", func() bool {
 		a, err := s.roundTrip(t.Context(), other, commandDoc{}, waitTimeout)
@@ -202,8 +203,8 @@ func TestBrokenPeerConnIsReplaced(t *testing.T) {
 	})
 }
 
-// A command that is given up retires its connection: the other side may be frozen. Commands that are under way on it
-// still get their answers.
+// A command that times out retires its connection, because the peer may be frozen. Other commands in flight on it still
+// get their responses.
 func TestUnresponsivePeerConnIsRetired(t *testing.T) {
 	t.Parallel()
 	both, answered := make(chan struct{}), make(chan struct{})

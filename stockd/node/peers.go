@@ -16,12 +16,12 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// What nodes say to each other.
+// Messages between nodes. Their field names are part of the wire format.
 type (
 	commandDoc struct {
 		Part     stock.PartitionID `json:"part"`
 		Command  stock.Command     `json:"command"`
-		WaitedMs int64             `json:"waited_ms,omitempty"` // how long its client has been waiting
+		WaitedMs int64             `json:"waited_ms,omitempty"` // how long the client has already waited
 	}
 	commandAnswer struct {
 		Answer  stock.Answer  `json:"answer"`
@@ -37,7 +37,7 @@ type (
 	}
 	goodbyeDoc struct {
 		Node    string `json:"node"`
-		Started int64  `json:"started"` // of the run that leaves, Unix ms
+		Started int64  `json:"started"` // start time of the leaving process, Unix ms
 	}
 	announceDoc struct {
 		Node  client.Node       `json:"node"`
@@ -52,19 +52,20 @@ func (o Owner) node() client.Node {
 	return client.Node{ID: o.NodeID, API: o.APIAddr, Internal: o.InternalAddr}
 }
 
-// peers calls other nodes' internal listeners.
+// peers is the HTTP client for other nodes' internal listeners.
 type peers struct {
 	key  string
 	http *http.Client
 
-	upgradeTimeout time.Duration // for opening a connection for commands
+	upgradeTimeout time.Duration // timeout for opening a command connection
 }
 
 const peerBodyMax = 8 << 20
 
 var errPeerNotFound = errors.New("404 Not Found")
 
-// Dialer connects to other nodes, in TLS where they take it.
+// Dialer returns a dialer for other nodes with the given timeout. It uses TLS if the peer advertises it or
+// Config.TLSRequired is set.
 func (n *Node) Dialer(within time.Duration) *transit.Dialer {
 	return &transit.Dialer{Within: within, Trust: n.cfg.Trust, Log: n.log, Speaks: func(addr string) bool {
 		return n.cfg.TLSRequired || n.routes.usesTLS(addr)

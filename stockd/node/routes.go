@@ -14,7 +14,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Owner is the node that has a partition.
+// Owner identifies the node that owns a partition, and the epoch of its ownership.
 type Owner struct {
 	NodeID       string
 	APIAddr      string
@@ -22,17 +22,17 @@ type Owner struct {
 	Epoch        int64
 }
 
-// routeTable is who owns what, as this node has heard: from its own core, from announcements and from the ledger. The higher
-// epoch wins.
+// routeTable maps partitions to their owners. It is updated by the local core, by announcements and from the ledger,
+// and the highest epoch wins.
 type routeTable struct {
 	self        client.Node
-	incarnation string // tells versions of different runs apart
+	incarnation string // distinguishes versions across restarts
 
 	mu      sync.RWMutex
-	version int64                  // of the last change
-	members []client.Node          // alive, by gossip
-	nodes   map[string]client.Node // all that were ever named, for their addresses
-	left    map[string]time.Time   // when those that were members and are no more were last seen
+	version int64                  // incremented on each change
+	members []client.Node          // live members, from gossip
+	nodes   map[string]client.Node // addresses of all nodes ever seen
+	left    map[string]time.Time   // when each former member left
 	parts   [stock.Partitions]routeEntry
 	changed chan struct{} // closed at the next change
 }
@@ -50,7 +50,7 @@ func newRouteTable(self client.Node) *routeTable {
 	}
 }
 
-// bump begins a new version. Called with mu held.
+// bump increments the version and wakes all waiters. t.mu must be held.
 func (t *routeTable) bump() {
 	t.version++
 	close(t.changed)
@@ -72,7 +72,7 @@ func (t *routeTable) setMembers(members []client.Node) {
 		if slices.Contains(t.members, m) {
 			continue
 		}
-		for p := range t.parts { // the routes to a node that has come back are news
+		for p := range t.parts { // resend the routes of a node that has rejoined
 			if t.parts[p].node == m.ID {
 				t.parts[p].version = t.version + 1
 			}
@@ -82,7 +82,7 @@ func (t *routeTable) setMembers(members []client.Node) {
 	t.bump()
 }
 
-// setOwner notes owners. Only newer epochs count, and the first word under an epoch.
+// setOwner records node as the owner of parts. It ignores entries whose epoch is not newer than the known one.
 func (t *routeTable) setOwner(node client.Node, parts []owner.PartEpoch) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -104,7 +104,7 @@ func (t *routeTable) setOwner(node client.Node, parts []owner.PartEpoch) {
 	}
 }
 
-// owner is who owns a partition.
+// owner returns a partition's owner, and reports whether it is known.
 func (t *routeTable) owner(part stock.PartitionID) (Owner, bool) {
 	if part >= stock.Partitions {
 		return Owner{}, false
@@ -116,8 +116,8 @@ func (t *routeTable) owner(part stock.PartitionID) (Owner, bool) {
 	return Owner{node.ID, node.API, node.Internal, p.epoch}, ok && p.epoch > 0
 }
 
-// watch calls overtaken once a partition is owned by another node than the one that a request waits at, unless ctx ends
-// before.
+// watch blocks until the partition is owned by a node other than at, and then calls overtaken. It returns early if ctx
+// ends.
 func (t *routeTable) watch(ctx context.Context, part stock.PartitionID, at string, overtaken func()) {
 	for {
 		over, changed := t.ownedByOther(part, at)
@@ -133,8 +133,7 @@ func (t *routeTable) watch(ctx context.Context, part stock.PartitionID, at strin
 	}
 }
 
-// ownedByOther reports whether a partition is owned by another node than at. changed is closed at the next change of the
-// table.
+// ownedByOther reports whether a node other than at owns the partition. changed is closed at the table's next change.
 func (t *routeTable) ownedByOther(part stock.PartitionID, at string) (over bool, changed <-chan struct{}) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -142,14 +141,14 @@ func (t *routeTable) ownedByOther(part stock.PartitionID, at string) (over bool,
 	return owner != at && owner != "", t.changed
 }
 
-// ownerAlive reports whether the owner of a partition is alive.
+// ownerAlive reports whether a partition's owner is a live member.
 func (t *routeTable) ownerAlive(part stock.PartitionID) bool {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	return slices.ContainsFunc(t.members, func(m client.Node) bool { return m.ID == t.parts[part].node })
 }
 
-// await waits until a partition has an owner under a newer epoch, at most for wait.
+// await blocks until the partition's epoch exceeds epoch, wait has elapsed or ctx ends.
 func (t *routeTable) await(ctx context.Context, part stock.PartitionID, epoch int64, wait time.Duration) {
 	timer := time.NewTimer(wait)
 	defer timer.Stop()
@@ -170,7 +169,7 @@ func (t *routeTable) await(ctx context.Context, part stock.PartitionID, epoch in
 	}
 }
 
-// usesTLS says whether the node at an address has told that it does.
+// usesTLS reports whether the node at addr advertises TLS.
 func (t *routeTable) usesTLS(addr string) bool {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -188,17 +187,18 @@ func (t *routeTable) member(id string) client.Node {
 	return t.nodes[id]
 }
 
-// others are the living nodes without this one.
+// others returns the live members except this node.
 func (t *routeTable) others() []client.Node {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	return slices.DeleteFunc(slices.Clone(t.members), func(m client.Node) bool { return m.ID == t.self.ID })
 }
 
-// leaverGrace is for how long a node that has left still hears news: while it hands over, who comes to it is sent on.
+// leaverGrace is how long a node that has left still receives announcements. It needs them to forward requests during
+// its hand-off.
 const leaverGrace = 3 * time.Second
 
-// recipients are the nodes that should hear who owns what: the others that live, and those that have just left.
+// recipients returns the nodes that receive announcements: live peers, and those that left within leaverGrace.
 func (t *routeTable) recipients(now time.Time) []client.Node {
 	list := t.others()
 	t.mu.RLock()
@@ -211,7 +211,7 @@ func (t *routeTable) recipients(now time.Time) []client.Node {
 	return list
 }
 
-// ids are the living nodes.
+// ids returns the IDs of the live members.
 func (t *routeTable) ids() []string {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -235,7 +235,7 @@ func (t *routeTable) perNode() map[string]int {
 	return count
 }
 
-// poll is the document of what changed after a version, once there is something or wait is over.
+// poll blocks until the table is newer than version or wait has elapsed, and returns the changes after version.
 func (t *routeTable) poll(ctx context.Context, version string, wait time.Duration) client.RoutesDocument {
 	timer := time.NewTimer(wait)
 	defer timer.Stop()
@@ -279,10 +279,10 @@ func (t *routeTable) document(version string) (doc client.RoutesDocument, update
 	return doc, t.version > after, t.changed
 }
 
-// Owner is who has a partition, as far as this node has heard.
+// Owner returns a partition's owner from this node's routing table, which may be stale.
 func (n *Node) Owner(part stock.PartitionID) (Owner, bool) { return n.routes.owner(part) }
 
-// readOwners takes the ledger's rows over. They are the truth of a moment ago; announcements are quicker.
+// readOwners updates the routing table from the ledger. This corrects for announcements that were lost.
 func (n *Node) readOwners(ctx context.Context) {
 	n.ownersAt.Store(time.Now().UnixMilli())
 	rows, err := n.store.partitions.PartOwners(ctx)
@@ -309,9 +309,8 @@ func (n *Node) readOwners(ctx context.Context) {
 	}
 }
 
-// updateRoutes takes over who owns what, as another node or the ledger says. A partition that this node believes to serve, and
-// that somebody has under a newer epoch, was taken by another process of this node; the core is told, because without a
-// flush it would not find out.
+// updateRoutes records node as the owner of parts. If this node still serves one of them under an older epoch, it
+// notifies the core, which would otherwise notice only at its next flush.
 func (n *Node) updateRoutes(node client.Node, parts []owner.PartEpoch) {
 	n.routes.setOwner(node, parts)
 	var lost []owner.PartEpoch
@@ -331,14 +330,14 @@ func (n *Node) updateRoutes(node client.Node, parts []owner.PartEpoch) {
 	}
 }
 
-// ownersEvery is how often the ledger's rows are read. ownersSoon is how often at most when somebody is looking for an
-// owner.
+// ownersEvery is the interval for polling the ledger for owners. ownersMinInterval rate-limits the extra reads made
+// when a request cannot reach an owner.
 const (
 	ownersEvery       = 5 * time.Second
 	ownersMinInterval = 250 * time.Millisecond
 )
 
-// refreshOwners reads the rows again when that was not done just now.
+// refreshOwners calls readOwners unless it ran within ownersMinInterval.
 func (n *Node) refreshOwners(ctx context.Context) {
 	last := n.ownersAt.Load()
 	if now := time.Now().UnixMilli(); now-last >= ownersMinInterval.Milliseconds() && n.ownersAt.CompareAndSwap(last, now) {

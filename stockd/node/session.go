@@ -30,7 +30,7 @@ func (n *Node) runSessions() {
 	}
 }
 
-// probeContext bounds one use of the probe connection. Exceeding it resets all connections.
+// probeContext returns the context for one use of the probe connection. A timeout resets all connections.
 func (n *Node) probeContext() (context.Context, context.CancelFunc) {
 	return context.WithTimeout(n.ctx, max(n.cfg.SessionTTL/2, time.Second))
 }
@@ -56,7 +56,7 @@ func (n *Node) openSession(e owner.OpenSession) {
 
 func (n *Node) renewSession(e owner.Renew) {
 	result, err := n.check(func(ctx context.Context, last witness.Session) (witness.Session, bool, error) {
-		if last.ID != e.Session { // the core has kept an earlier session, and ends the last one
+		if last.ID != e.Session { // the core kept an earlier session and is ending the latest one
 			last = witness.Session{ID: e.Session}
 		}
 		return n.probe.RenewSession(ctx, last, n.cfg.SessionTTL)
@@ -69,7 +69,7 @@ func (n *Node) renewSession(e owner.Renew) {
 	n.metrics.renewal.Observe((time.Since(n.started) - e.Sent).Seconds())
 	n.post(owner.Renewed{Session: e.Session, Sent: e.Sent, Alive: result.alive})
 	if err := n.syncClock(); err != nil {
-		n.log.Warn("the ledger's clock could not be read; this machine's counts on", "error", err)
+		n.log.Warn("cannot read the ledger's clock; continuing with the local clock", "error", err)
 	}
 }
 
@@ -77,7 +77,7 @@ func (n *Node) endSession(e owner.EndSession) {
 	ctx, cancel := n.probeContext()
 	defer cancel()
 	if err := n.probe.EndSession(ctx, e.Session); err != nil {
-		n.log.Warn("the session could not be ended: it will run out", "session", e.Session, "error", err)
+		n.log.Warn("cannot end the session; it will expire", "session", e.Session, "error", err)
 	}
 }
 

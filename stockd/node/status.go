@@ -11,7 +11,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// AlarmEntry is something that people should look at.
+// AlarmEntry is a condition that needs an operator's attention.
 type AlarmEntry struct {
 	At   time.Time         `json:"at"`
 	Kind string            `json:"kind"`
@@ -21,7 +21,7 @@ type AlarmEntry struct {
 
 const alarmsKept = 100
 
-// alarms are the last ones.
+// alarms holds the most recent alarmsKept alarms.
 type alarms struct {
 	mu   sync.Mutex
 	last []AlarmEntry
@@ -38,18 +38,18 @@ func (n *Node) alarm(e owner.Alarm) {
 	}
 }
 
-// Status is the node at a glance, for people.
+// Status summarizes a node's state for operators.
 type Status struct {
 	owner.Status
 	Nodes      []client.Node  `json:"nodes"`
-	Partitions map[string]int `json:"partitions"` // per node, as far as heard
+	Partitions map[string]int `json:"partitions"` // partitions per node, from the routing table
 	Alarms     []AlarmEntry   `json:"alarms"`
 	Events     int            `json:"events"`
 	Catalog    int64          `json:"catalog_version"`
 	Halt       *ledger.Halt   `json:"halt,omitempty"`
 }
 
-// Status is the state of this node and what it knows of the others.
+// Status returns this node's state and its view of the cluster.
 func (n *Node) Status() Status {
 	s := Status{Nodes: n.routes.others(), Partitions: n.routes.perNode(), Catalog: n.Catalog().Version,
 		Events: len(n.Catalog().Events()), Halt: n.LedgerHalt()}
@@ -61,11 +61,13 @@ func (n *Node) Status() Status {
 	return s
 }
 
-// readyTimeout is when a node takes traffic although it never had all that it should have: any node can forward.
+// readyTimeout is the uptime after which a node is ready even without its share of partitions, since it can forward
+// requests.
 const readyTimeout = 30 * time.Second
 
-// Ready gives the reasons why this node should get no traffic yet: it stops, the ledger has not confirmed it, or since
-// its start it has not taken over what it should have. A rolling restart waits for that.
+// Ready returns the reasons why this node should not receive traffic, or nil if it is ready. A node is not ready while
+// it is stopping, while its session is unconfirmed, or before it first acquires its share of partitions. A rolling
+// restart waits for readiness.
 func (n *Node) Ready() []string {
 	if n.stopping.Load() {
 		return []string{"the node is stopping"}
@@ -88,5 +90,5 @@ func (n *Node) Ready() []string {
 	return reasons
 }
 
-// Freeze stops moves for balance on this node, or allows them again.
+// Freeze suspends or resumes partition rebalancing on this node.
 func (n *Node) Freeze(on bool) { n.post(owner.Freeze{On: on}) }

@@ -9,41 +9,41 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Tenant lives on partitions beside their stock, under the same epochs. Its methods are called in the order of what
-// they tell; none but LetGo may wait for anything.
+// Tenant is a service whose state is sharded by the same partitions and epochs as the stock. The node calls its methods
+// in the order of the ownership changes. Begin and End must not block.
 type Tenant interface {
-	// Begin says that this node serves partitions from now on, under a session.
+	// Begin is called when the node starts serving partitions under a session.
 	Begin(session int64, parts []owner.PartEpoch)
-	// End says that it does not any more: they are lost, or were let go of.
+	// End is called when the node stops serving partitions, whether it lost or released them.
 	End(parts []owner.PartEpoch)
-	// LetGo comes before partitions are handed off. When it returns, everything of theirs is in the ledger and nothing is
-	// promised any more; a tenant that cannot say so before ctx ends counts on the fence.
+	// LetGo is called before partitions are handed off. It must stop serving them and store their state in the ledger
+	// before it returns. If ctx ends first, the tenant relies on epoch fencing.
 	LetGo(ctx context.Context, parts []owner.PartEpoch)
-	// Close ends the tenant at once, as a crash would; after a hand-off it has nothing left to lose.
+	// Close stops the tenant immediately, as a crash would. After a hand-off, no state is lost.
 	Close()
-	// Path is what the internal listener gives to its handler: this path and all below it.
+	// Path returns the path prefix that the internal listener routes to the tenant.
 	Path() string
 	http.Handler
 }
 
-// Attach gives the node a tenant. Call it after Open and before Start and InternalHandler.
+// Attach sets the node's tenant. Call it after Open, and before Start and InternalHandler.
 func (n *Node) Attach(t Tenant) { n.tenant = t }
 
-// Rooms tells the node on which partitions waiting rooms live, its own and others.
+// Rooms sets the partitions that contain waiting rooms, across the whole cluster.
 func (n *Node) Rooms(parts []stock.PartitionID) { n.post(owner.Rooms{Parts: parts}) }
 
-// Fenced tells the node that the ledger says that a partition is not this node's under an epoch any more. Where nothing
-// of its stock is flushed, the node may not have found out.
+// Fenced notifies the node that the ledger rejected a tenant's write to a partition under epoch. The node may not
+// notice the loss by itself unless it flushes stock to that partition.
 func (n *Node) Fenced(part stock.PartitionID, epoch int64) {
 	n.post(owner.Overtaken{Parts: []owner.PartEpoch{{Part: part, Epoch: epoch + 1}}})
 }
 
-// Promising is whether the ledger has confirmed this node lately. It is read without the loop; a machine that stood
-// still finds it false by the clock alone.
+// Promising reports whether the ledger has confirmed this node's session recently enough for it to act as an owner. It
+// checks the clock and bypasses the loop, so it is correct even right after a process pause.
 func (n *Node) Promising() bool { return time.Since(n.started) < time.Duration(n.promiseUntil.Load()) }
 
-// Strain is how hard the ledger's part of this node works, from 0 to 1: the age of the oldest request that waits for
-// its commit, as a share of a quarter of QueueWait; 1 when the ledger does not confirm the node.
+// Strain returns the load on this node's commit path, from 0 to 1. It is the age of the oldest pending request as a
+// fraction of a quarter of Config.QueueWait, or 1 while the session is unconfirmed.
 func (n *Node) Strain() float64 {
 	if !n.Promising() {
 		return 1
@@ -51,12 +51,12 @@ func (n *Node) Strain() float64 {
 	return min(1, float64(n.oldest.Load())/float64(n.cfg.QueueWait/4))
 }
 
-// Self is where this node is reached.
+// Self returns this node's ID and addresses.
 func (n *Node) Self() Owner {
 	return Owner{NodeID: n.self.ID, APIAddr: n.self.API, InternalAddr: n.self.Internal}
 }
 
-// Others are the living nodes without this one.
+// Others returns the live members except this node.
 func (n *Node) Others() (others []Owner) {
 	for _, m := range n.routes.others() {
 		others = append(others, Owner{NodeID: m.ID, APIAddr: m.API, InternalAddr: m.Internal})
@@ -64,12 +64,12 @@ func (n *Node) Others() (others []Owner) {
 	return others
 }
 
-// Ask reads what another node answers to a GET of its internal listener.
+// Ask sends a GET request to another node's internal listener and decodes the JSON response.
 func (n *Node) Ask(ctx context.Context, other Owner, path string, into any, within time.Duration) error {
 	return n.peers.call(ctx, other.node(), http.MethodGet, path, nil, into, within)
 }
 
-// AskAbout reads what another node answers to a POST of a JSON document to its internal listener.
+// AskAbout is like Ask, but sends a POST request with about as its JSON body.
 func (n *Node) AskAbout(
 	ctx context.Context, other Owner, path string, about, into any, within time.Duration,
 ) error {

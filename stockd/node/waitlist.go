@@ -18,26 +18,27 @@ import (
 )
 
 const (
-	// waitlistTimeout bounds a question about a turn: the event's node answers from memory, and a buyer waits for it.
+	// waitlistTimeout is the timeout of a waitlist request. It is short because the event node responds from memory and a
+	// buyer is waiting.
 	waitlistTimeout = 400 * time.Millisecond
-	// waitlistBackoff is how long nobody is asked after the event's node has not answered.
+	// waitlistBackoff is how long the waitlist is bypassed after a request to the event node fails.
 	waitlistBackoff = 500 * time.Millisecond
-	// keepAliveEvery is how often a look at the categories that are waited for keeps their copy alive.
+	// keepAliveEvery limits how often Awaited marks an event's availability as used.
 	keepAliveEvery = time.Second
 )
 
-// waitlistState is who asks for returned tickets of an event, at the event's node.
+// waitlistState holds an event's waitlist for returned tickets. Only the event node creates the list.
 type waitlistState struct {
-	backoffUntil atomic.Int64 // until when nobody is asked, Unix ms
+	backoffUntil atomic.Int64 // end of the backoff after a failed request, Unix ms
 
 	mu   sync.Mutex
-	list *returns.Waitlist // guarded by mu; nil until somebody found nothing
-	// spaces are the indexes of each segment's places for wheelchair users; guarded by mu.
+	list *returns.Waitlist // guarded by mu; nil until the first message
+	// spaces holds the seat indexes of each segment's wheelchair spaces; guarded by mu.
 	spaces map[stock.SegmentNo][]int32
-	open   uint64 // the line is for these allocations, which everybody may buy from; guarded by mu
+	open   uint64 // mask of the unrestricted allocations, which the waitlist covers; guarded by mu
 }
 
-// report tells the line what is free in a segment.
+// report passes a segment's free stock to the waitlist, if there is one.
 func (a *waitlistState) report(s *owner.SegmentState) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -53,7 +54,7 @@ func (a *waitlistState) report(s *owner.SegmentState) {
 	a.list.Report(r)
 }
 
-// Awaited are the categories of an event that somebody waits for, as a mask. It looks at memory only.
+// Awaited returns the mask of an event's categories that have waiting visitors. It does no I/O.
 func (n *Node) Awaited(event stock.EventID) uint64 {
 	b := n.availability.get(event)
 	if now := time.Now(); now.UnixMilli()-b.used.Load() > keepAliveEvery.Milliseconds() {
@@ -62,8 +63,8 @@ func (n *Node) Awaited(event stock.EventID) uint64 {
 	return b.awaited.Load()
 }
 
-// Turn tells the line of an event something about somebody, and gives its answer. It is not known while the event's
-// node does not answer: then holds are tried as if nobody waited.
+// Turn sends a message to an event's waitlist and returns the decision. known is false if the event node is
+// unreachable; the caller should then attempt the hold as if the waitlist were empty.
 func (n *Node) Turn(ctx context.Context, event stock.EventID, w returns.Message) (turn returns.Turn, known bool) {
 	node, self := n.EventNode(event)
 	if self {
@@ -75,18 +76,18 @@ func (n *Node) Turn(ctx context.Context, event stock.EventID, w returns.Message)
 	}
 	err := n.peers.post(ctx, node.node(), fmt.Sprintf("/internal/v1/returns/%d", event), w, &turn, waitlistTimeout)
 	if err != nil {
-		n.log.Debug("the event's node does not say whose turn it is", "event", event, "node", node.NodeID, "error", err)
+		n.log.Debug("waitlist request to the event node failed", "event", event, "node", node.NodeID, "error", err)
 		a.backoffUntil.Store(time.Now().Add(waitlistBackoff).UnixMilli())
 	}
 	return turn, err == nil
 }
 
-// TellTurn does the same without an answer, and without waiting.
+// TellTurn is like Turn, but runs in the background and discards the result.
 func (n *Node) TellTurn(event stock.EventID, w returns.Message) {
 	n.tasks.Go(func() { n.Turn(n.ctx, event, w) })
 }
 
-// turnLocal is Turn at the event's node.
+// turnLocal implements Turn on the event node.
 func (n *Node) turnLocal(ctx context.Context, event stock.EventID, w returns.Message) (turn returns.Turn, known bool) {
 	b := n.availability.get(event)
 	if !n.initWaitlist(b) {
@@ -116,7 +117,8 @@ func (n *Node) turnLocal(ctx context.Context, event stock.EventID, w returns.Mes
 	return turn, true
 }
 
-// initWaitlist makes the event's line, with what is free now, when it is not there yet. It fails for an unknown event.
+// initWaitlist creates the event's waitlist if needed, and seeds it with the current free stock. It returns false if
+// the event is unknown.
 func (n *Node) initWaitlist(b *availability) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -140,7 +142,7 @@ func (n *Node) initWaitlist(b *availability) bool {
 	return true
 }
 
-// newWaitlist makes an event's line, and finds the places for wheelchair users.
+// newWaitlist returns an empty waitlist for e, and the seat indexes of its wheelchair spaces by segment.
 func newWaitlist(e *Event) (*returns.Waitlist, map[stock.SegmentNo][]int32) {
 	places, spaces := make([]returns.Place, 0, len(e.Segments)), map[stock.SegmentNo][]int32{}
 	for i := range e.Segments {
@@ -157,11 +159,11 @@ func newWaitlist(e *Event) (*returns.Waitlist, map[stock.SegmentNo][]int32) {
 	return returns.NewWaitlist(places), spaces
 }
 
-// holdOutcome says what became of a hold: whether it has ended, and whether it was paid then.
+// holdOutcome reports whether a hold has ended, and whether it was paid.
 func (n *Node) holdOutcome(ctx context.Context, hold uuid.UUID) (ended, paid bool) {
 	view, found, err := n.Find(ctx, hold)
 	if err != nil {
-		return false, false // asked again with the next word
+		return false, false // retried with the visitor's next request
 	}
 	paid = found && view.State == stock.Sold
 	return paid || !found, paid
@@ -171,7 +173,7 @@ func (n *Node) serveReturns(w http.ResponseWriter, r *http.Request) {
 	event, err := strconv.ParseInt(r.PathValue("event"), 10, 32)
 	var in returns.Message
 	if err != nil {
-		http.Error(w, "not an event", http.StatusBadRequest)
+		http.Error(w, "invalid event number", http.StatusBadRequest)
 		return
 	}
 	if !readJSON(w, r, &in) {

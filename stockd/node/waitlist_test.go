@@ -9,8 +9,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// TestReturnsOverThreeNodes: the nodes share one order of those who wait, and the event's node follows stock that other
-// nodes own.
+// All nodes share one waitlist, and the event node tracks stock that other nodes own.
 func TestWaitlistAcrossThreeNodes(t *testing.T) {
 	t.Parallel()
 	g := newStableGang(t, database(t), 3)
@@ -26,7 +25,7 @@ func TestWaitlistAcrossThreeNodes(t *testing.T) {
 		word := returns.Message{Say: say, Hold: hold, Asker: returns.Asker{
 			Tid: uuid.UUID{15: byte(rank)}, Edition: 1, Rank: rank, Wish: wish,
 		}}
-		until(t, "an answer of the event's node", func() (known bool) { // it has little time for one
+		until(t, "a response from the event node", func() (known bool) { // the request has a short timeout
 			turn, known = m.Turn(t.Context(), e.Number, word)
 			return known
 		})
@@ -56,12 +55,12 @@ func TestWaitlistAcrossThreeNodes(t *testing.T) {
 	said(g.nodes[0], 1, returns.Got, mine.Hold)
 	g.mustDo(g.nodes[2], releaseOf(mine)) // unpaid
 	if turn := said(g.nodes[1], 1, returns.Asks, uuid.Nil); turn.Allowed || turn.Position != 2 {
-		t.Errorf("somebody who did not pay is not the last: %+v", turn)
+		t.Errorf("a visitor who did not pay is not last: %+v", turn)
 	}
 	until(t, "the seats are the next one's", func() bool { return said(g.nodes[2], 2, returns.Asks, uuid.Nil).Allowed })
 }
 
-// BenchmarkAwaited is what a hold of a sale costs more while nobody waits.
+// BenchmarkAwaited measures the overhead that the waitlist check adds to a hold while the waitlist is empty.
 func BenchmarkAwaited(b *testing.B) {
 	g := newStableGang(b, database(b), 1)
 	e := g.putOnSale("bench", 1, 1, 6)

@@ -15,13 +15,15 @@ import (
 const (
 	wideEvery   = time.Second
 	freeTimeout = 300 * time.Millisecond
-	wideMax     = 256 // holds whose coordinator has ended, at a time
+	wideMax     = 256 // abandoned holds read per scan
 )
 
-// HoldWide makes a hold over several segments, all or none: legs are the commands for each of them, in order of
-// segment. Any node may do it, and needs no memory: when it ends on the way, the hold is dropped within a few seconds
-// by whoever owns one of its legs, or its partition. The answer comes after the commit; a repetition under the same
-// key, anywhere, finds the hold (CodeReplay, without the hold), or tries it anew.
+// HoldWide atomically creates a multi-segment hold. legs holds the command for each sub-hold, sorted by segment.
+// HoldWide returns after the commit.
+//
+// Any node can coordinate the hold. If the coordinator crashes, the owner of a sub-hold or of the hold's partition
+// drops the hold within seconds. A retry with the same idempotency key, on any node, either returns CodeReplay without
+// the hold or makes a new attempt.
 func (n *Node) HoldWide(ctx context.Context, hold stock.WideHold, legs []stock.Command, ttl,
 	maxTTL time.Duration) (stock.Answer, error) {
 	if err := n.saleBlocked(stock.KindHold); err != nil {
@@ -50,7 +52,7 @@ func (n *Node) HoldWide(ctx context.Context, hold stock.WideHold, legs []stock.C
 			n.logWideError(hold.ID, err)
 			wide.Committed(outcome, err == nil)
 		case step.Drop:
-			// Also for a client that has gone: what is dropped now is free now.
+			// Use the node's context, so that the seats are freed promptly even if the client has disconnected.
 			short, cancel := context.WithTimeout(n.ctx, n.cfg.QueueWait)
 			_, err := n.store.wide.WideDrop(short, hold.ID, step.Try, false, n.Now())
 			cancel()
@@ -65,12 +67,12 @@ func (n *Node) HoldWide(ctx context.Context, hold stock.WideHold, legs []stock.C
 
 func (n *Node) logWideError(hold uuid.UUID, err error) {
 	if err != nil {
-		n.log.Debug("the row of a hold over several segments could not be written", "hold", hold, "error", err)
+		n.log.Debug("cannot write the row of a multi-segment hold", "hold", hold, "error", err)
 	}
 }
 
-// holdLeg asks the owner of a leg. In an area with several segments the leg is at the home; when that has not enough, what
-// is free elsewhere is brought there.
+// holdLeg sends a sub-hold's command to its owner. In a split area the sub-hold uses the primary segment, and the area
+// is consolidated if that has too few units.
 func (n *Node) holdLeg(ctx context.Context, step owner.WideStep) (stock.Answer, owner.Problem) {
 	cmd := *step.Leg
 	if step.Wait > 0 {
@@ -88,14 +90,14 @@ func (n *Node) holdLeg(ctx context.Context, step owner.WideStep) (stock.Answer, 
 		}
 	}
 	if err != nil {
-		n.log.Debug("a leg was not had", "hold", cmd.Hold, "segment", cmd.Segment, "error", err)
+		n.log.Debug("sub-hold failed", "hold", cmd.Hold, "segment", cmd.Segment, "error", err)
 		return stock.Answer{}, problemOf(err)
 	}
 	return a, owner.ProblemNone
 }
 
-// sendUnlegs asks the owners of legs to free them, all at once. It does not wait for long: what is late or lost on the way
-// they do by themselves.
+// sendUnlegs releases sub-holds in parallel, waiting at most freeTimeout. An owner that misses its command frees the
+// sub-hold by itself later.
 func (n *Node) sendUnlegs(cmds []stock.Command) {
 	ctx, cancel := context.WithTimeout(n.ctx, freeTimeout)
 	defer cancel()
@@ -103,14 +105,15 @@ func (n *Node) sendUnlegs(cmds []stock.Command) {
 	for _, cmd := range cmds {
 		all.Go(func() {
 			if _, err := n.Do(ctx, cmd); err != nil {
-				n.log.Debug("a leg could not be freed: its owner does it", "hold", cmd.Hold, "segment", cmd.Segment, "error", err)
+				n.log.Debug("cannot release a sub-hold; its owner will free it",
+					"hold", cmd.Hold, "segment", cmd.Segment, "error", err)
 			}
 		})
 	}
 	all.Wait()
 }
 
-// freeLegs frees what a hold over several segments had, once that has ended.
+// freeLegs releases the sub-holds of a multi-segment hold that has ended.
 func (n *Node) freeLegs(event stock.EventID, hold uuid.UUID, segments []stock.SegmentNo) {
 	var cmds []stock.Command
 	for _, no := range segments {
@@ -119,7 +122,7 @@ func (n *Node) freeLegs(event stock.EventID, hold uuid.UUID, segments []stock.Se
 	n.sendUnlegs(cmds)
 }
 
-// ExtendWide gives a hold over several segments more time, up to its maximum.
+// ExtendWide extends a multi-segment hold to ttl from now, but not beyond its maximum expiry.
 func (n *Node) ExtendWide(ctx context.Context, view stock.HoldView, req stock.Request,
 	ttl time.Duration) (stock.Answer, error) {
 	now := n.Now()
@@ -138,7 +141,7 @@ func (n *Node) ExtendWide(ctx context.Context, view stock.HoldView, req stock.Re
 	return a, err
 }
 
-// EndWide releases a hold over several segments.
+// EndWide releases a multi-segment hold.
 func (n *Node) EndWide(ctx context.Context, view stock.HoldView, req stock.Request) (stock.Answer, error) {
 	outcome, err := n.store.wide.WideEnd(ctx, view.ID, uuid.Nil, false, req, n.Now())
 	if err != nil {
@@ -150,7 +153,7 @@ func (n *Node) EndWide(ctx context.Context, view stock.HoldView, req stock.Reque
 	return stock.Answer{Code: outcome.WideCode()}, nil
 }
 
-// followLegs asks the ledger what became of the holds of this node's legs.
+// followLegs reads the state of the multi-segment holds that have sub-holds on this node, and passes it to the core.
 func (n *Node) followLegs(e owner.FollowLegs) {
 	ctx, cancel := context.WithTimeout(n.ctx, n.cfg.QueueWait)
 	defer cancel()
@@ -160,19 +163,20 @@ func (n *Node) followLegs(e owner.FollowLegs) {
 	}
 	rows, err := n.store.wide.WideFollow(ctx, ids, n.Now())
 	if err != nil {
-		n.log.Debug("legs could not be followed: they are looked at again", "legs", len(ids), "error", err)
+		n.log.Debug("cannot read the state of sub-holds; will retry", "legs", len(ids), "error", err)
 		return
 	}
 	n.post(owner.LegsFollowed{Legs: e.Legs, Rows: rows})
 }
 
-// dropAbandonedHolds drops the holds that this node's partitions coordinate and whose coordinator has ended before it took a leg.
+// dropAbandonedHolds drops the multi-segment holds in this node's partitions whose coordinator failed before it created
+// a sub-hold.
 func (n *Node) dropAbandonedHolds() {
 	ctx, cancel := context.WithTimeout(n.ctx, n.cfg.QueueWait)
 	defer cancel()
 	lost, err := n.store.wide.WideLost(ctx, wideMax)
 	if err != nil {
-		n.log.Debug("the holds that are being tried could not be read", "error", err)
+		n.log.Debug("cannot read the abandoned multi-segment holds", "error", err)
 		return
 	}
 	var mine []uuid.UUID
@@ -184,8 +188,8 @@ func (n *Node) dropAbandonedHolds() {
 	if len(mine) == 0 {
 		return
 	}
-	n.log.Info("holds over several segments are dropped: nobody is trying them any more", "holds", len(mine))
+	n.log.Info("dropping abandoned multi-segment holds", "holds", len(mine))
 	if _, err := n.store.wide.WideFollow(ctx, mine, n.Now()); err != nil {
-		n.log.Debug("they could not be dropped: they are looked at again", "error", err)
+		n.log.Debug("cannot drop the abandoned multi-segment holds; will retry", "error", err)
 	}
 }

@@ -12,8 +12,9 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// newWide is a wish for one named seat in each of some segments, by somebody new, with a document for each seat: the
-// same for whoever wants it, good for two tickets. So one that is left behind on the way is missing afterwards.
+// newWide returns a multi-segment hold by a new buyer for one specific seat in each segment. Each seat has an identity
+// document with a limit of two tickets, shared by all holds for that seat, so a leaked counter shows up as a later
+// rejection.
 func newWide(e *Event, index int32, segments ...stock.SegmentNo) owner.Wide {
 	r := stock.Request{Scope: uuid.New(), Key: uuid.New(), Fingerprint: uuid.New()}
 	w := owner.Wide{Hold: stock.WideHold{Event: e.Number, Segments: segments, Quantity: int32(len(segments)), Request: r}}
@@ -30,7 +31,7 @@ func newWide(e *Event, index int32, segments ...stock.SegmentNo) owner.Wide {
 	return w
 }
 
-// counters is what all counters of buyers add up to.
+// counters returns the sum of all purchase-limit counters.
 func (g *gang) counters() (n int) {
 	g.t.Helper()
 	if err := g.nodes[len(g.nodes)-1].Ledger().SQL().QueryRowContext(g.t.Context(),
@@ -40,11 +41,11 @@ func (g *gang) counters() (n int) {
 	return n
 }
 
-// wide makes a hold, with patience while partitions move.
+// wide creates a multi-segment hold, and retries while partitions move.
 func (g *gang) wide(m *member, w owner.Wide) stock.Answer {
 	g.t.Helper()
 	var a stock.Answer
-	until(g.t, "an answer to a hold over several segments", func() bool {
+	until(g.t, "a result for a multi-segment hold", func() bool {
 		var err error
 		a, err = m.HoldWide(g.t.Context(), w.Hold, w.Legs, time.Minute, time.Hour)
 		return err == nil && a.Code != stock.CodeBusy && a.Code != stock.CodeKeyInFlight && a.Code != stock.CodeLimitBusy
@@ -52,7 +53,7 @@ func (g *gang) wide(m *member, w owner.Wide) stock.Answer {
 	return a
 }
 
-// steps takes a coordinator n steps on its way, and leaves it there.
+// steps runs the first n steps of a coordinator and then abandons it.
 func (m *member) steps(t *testing.T, w *owner.Wide, n int) {
 	t.Helper()
 	for range n {
@@ -64,7 +65,7 @@ func (m *member) steps(t *testing.T, w *owner.Wide, n int) {
 		case step.Leg != nil:
 			var a stock.Answer
 			problem := owner.ProblemNone
-			until(t, "an answer about a leg", func() bool { // partitions may still move
+			until(t, "a result for a sub-hold", func() bool { // partitions may still move
 				a, problem = m.holdLeg(t.Context(), step)
 				return problem != owner.ProblemMoving
 			})
@@ -84,14 +85,13 @@ func (m *member) steps(t *testing.T, w *owner.Wide, n int) {
 	}
 }
 
-// TestCoordinatorDiesAtEachStep: what it had begun and not finished is free again for others, and what was held is
-// held, whatever became of its answer.
+// After a coordinator crashes, an uncommitted hold is freed. A committed hold remains, even if its response was lost.
 func TestCoordinatorDiesAtEachStep(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 3)
 	e := g.putOnSale("wide", 3, 1, 20)
 	one, other := g.nodes[0], g.nodes[1]
-	const held = 5 // begin, three legs, commit
+	const held = 5 // begin, three sub-holds, commit
 	var wides []owner.Wide
 	for n := range held {
 		w := newWide(e, int32(3*n), 1, 2, 3)
@@ -106,18 +106,18 @@ func TestCoordinatorDiesAtEachStep(t *testing.T) {
 			return g.wide(other, again).Code == stock.CodeOK
 		})
 		if a := g.wide(other, w); a.Code != stock.CodeSeatTaken {
-			t.Errorf("after %d steps: a repetition was answered %+v", n+1, a)
+			t.Errorf("after %d steps: a retry returned %+v", n+1, a)
 		}
 	}
 	w := wides[held-1]
 	if a := g.wide(other, w); a.Code != stock.CodeReplay {
-		t.Errorf("the repetition of a hold that is held was answered %+v", a)
+		t.Errorf("the retry of a committed hold returned %+v", a)
 	}
 	view, found, err := other.Find(t.Context(), w.Hold.ID)
 	if err != nil || !found || len(view.Seats) != 3 || !view.Wide() || view.State != stock.Held {
 		t.Fatalf("%+v %v %v", view, found, err)
 	}
-	g.settle(2) // its partitions have come to the others: the legs with them
+	g.settle(2) // the other nodes have taken over its partitions and sub-holds
 	if a, err := other.EndWide(t.Context(), view, stock.Request{}); err != nil || a.Code != stock.CodeOK {
 		t.Fatalf("%+v %v", a, err)
 	}
@@ -130,8 +130,8 @@ func TestCoordinatorDiesAtEachStep(t *testing.T) {
 	g.reconcile()
 }
 
-// TestAllOrNoneUnderAFight: many buyers want overlapping seats in several segments at once, through all nodes. Each
-// gets all of theirs, or nothing of them stays taken; and a buyer's holds count as a whole.
+// Many buyers request overlapping seats in several segments through all nodes. Each gets all of their seats or none,
+// and purchase limits apply across segments.
 func TestWideHoldsAreAtomicUnderContention(t *testing.T) {
 	t.Parallel()
 	g := newStableGang(t, database(t), 3)
@@ -175,7 +175,7 @@ func TestWideHoldsAreAtomicUnderContention(t *testing.T) {
 			t.Errorf("seat %d was held %d times", seat, n)
 		}
 	}
-	for i := int32(0); i < 6 && limited == 0; i++ { // nobody else wants these
+	for i := int32(0); i < 6 && limited == 0; i++ { // these seats are uncontended
 		w := newWide(e, i, 5, 6)
 		w.Hold.Quotas = append(w.Hold.Quotas, buyer...)
 		switch a := g.wide(g.nodes[i%3], w); a.Code {
@@ -190,9 +190,9 @@ func TestWideHoldsAreAtomicUnderContention(t *testing.T) {
 		}
 	}
 	if mine > 6 || limited == 0 {
-		t.Errorf("one buyer has %d seats, the limit is 6; %d were refused for it", mine, limited)
+		t.Errorf("one buyer has %d seats with a limit of 6; %d holds were rejected by the limit", mine, limited)
 	}
-	until(t, "what was refused is free", func() bool {
+	until(t, "the seats of rejected holds are free", func() bool {
 		held := int32(0)
 		for no := stock.SegmentNo(1); no <= 6; no++ {
 			a, err := g.nodes[0].Ledger().LoadSegments(t.Context(), e.Number, []stock.SegmentNo{no})

@@ -16,9 +16,9 @@ import (
 )
 
 var updateWire = flag.Bool("update-wire", false,
-	"write what nodes say to each other today as what the version before says")
+	"overwrite testdata/wire with the current wire format")
 
-// wireDocs are what nodes, edges and clients say to each other.
+// wireDocs lists the messages exchanged between nodes, edges and clients.
 var wireDocs = map[string]any{
 	"command": commandDoc{}, "answer": commandAnswer{}, "hold": holdDoc{}, "nudge": nudgeDoc{}, "goodbye": goodbyeDoc{},
 	"announce": announceDoc{}, "counts": countsDoc{},
@@ -32,7 +32,7 @@ var wireDocs = map[string]any{
 	"room_passes": client.RoomPasses{}, "room_ended": client.RoomEnded{},
 }
 
-// fill gives every field a value that is not its zero.
+// fill sets every exported field to a non-zero value.
 func fill(v reflect.Value, n *int) {
 	*n++
 	switch v.Kind() {
@@ -77,7 +77,7 @@ func filled(of any) []byte {
 	return append(text, '\n')
 }
 
-// missingPath is what of a document another does not have, as the path to it.
+// missingPath returns the path of a value in old that is missing or different in now, or "" if there is none.
 func missingPath(old, now any, path string) string {
 	switch old := old.(type) {
 	case map[string]any:
@@ -106,9 +106,9 @@ func missingPath(old, now any, path string) string {
 	return ""
 }
 
-// Nodes of two versions run side by side while an upgrade goes round. testdata/wire has each document as the version
-// before says it, with all that it may say: this one has to understand all of it and still say it, and what it says
-// beside it must not disturb the version before.
+// Two versions run side by side during a rolling upgrade. testdata/wire holds each message as the previous version
+// encodes it, with every field set. This version must round-trip all those fields, and its new fields must not break
+// the previous version.
 func TestWireFormatIsCompatibleWithPreviousVersion(t *testing.T) {
 	t.Parallel()
 	for name, of := range wireDocs {
@@ -136,7 +136,7 @@ func TestWireFormatIsCompatibleWithPreviousVersion(t *testing.T) {
 			t.Fatal(err)
 		}
 		if l := missingPath(was, is, ""); l != "" {
-			t.Errorf("%s: %s, which the version before says, is not understood or not said any more", name, l)
+			t.Errorf("%s: field %s of the previous version does not round-trip", name, l)
 		}
 		later := bytes.Replace(before, []byte("{"), []byte(`{"from_a_later_version": [1, {"x": 2}],`), 1)
 		if err := json.Unmarshal(later, reflect.New(reflect.TypeOf(of)).Interface()); err != nil {

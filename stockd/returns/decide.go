@@ -8,32 +8,32 @@ import (
 )
 
 const (
-	// longRun is how many parties of a size must fit side by side before the line lets others take places there. Then
-	// there is room for the first party wherever the others sit.
+	// longRun is the multiple of a party's size that a run of free seats must reach before later visitors may hold seats
+	// in the same segment. The party then fits wherever they sit.
 	longRun = 4
 
-	retryMin  = 5   // seconds until the first people retry
-	retryMax  = 20  // and until the last ones; well below Present
-	retryStep = 100 // positions that retry every askFirst seconds
+	retryMin  = 5   // retry interval at the front of the waitlist, in seconds
+	retryMax  = 20  // maximum retry interval in seconds; well below Present
+	retryStep = 100 // positions per additional second
 )
 
-// retrySeconds returns after how many seconds a visitor at a position retries.
+// retrySeconds returns how long a visitor at the given position should wait before retrying.
 func retrySeconds(position int) int64 {
 	return int64(min(retryMin+max(0, position-retryStep)/retryStep, retryMax))
 }
 
-// remainder is what remains of a part for those later in the order.
+// remainder is a pool's stock after the reservations for earlier visitors.
 type remainder struct {
 	*pool
 	free, run int32
-	taken     bool // partly reserved for somebody earlier
+	taken     bool // whether any of it is reserved for an earlier visitor
 }
 
-// decide decides whether a visitor may try a hold; at is their index in the order. It reserves the wishes of all before
-// them, in order, and checks whether enough remains.
+// decide determines whether the visitor at index at may try a hold. It reserves stock for each earlier visitor in
+// order, and checks whether enough remains.
 func (l *Waitlist) decide(now time.Time, p *waiter, at int) Turn {
 	l.remaining = l.remaining[:0]
-	free := uint64(0) // categories with free places
+	free := uint64(0) // mask of categories with free stock
 	for _, part := range l.pools {
 		if part.free > 0 {
 			l.remaining = append(l.remaining, remainder{pool: part, free: part.free, run: part.run})
@@ -65,12 +65,12 @@ func (l *Waitlist) decide(now time.Time, p *waiter, at int) Turn {
 	return t
 }
 
-// hasStockFor reports whether a part has something left for a wish.
+// hasStockFor reports whether any pool that matches w has unreserved stock.
 func (l *Waitlist) hasStockFor(w *Request) bool {
 	return slices.ContainsFunc(l.remaining, func(p remainder) bool { return p.free > 0 && p.serves(w) })
 }
 
-// largestRun returns the most adjacent seats among the parts that have enough seats left for a wish.
+// largestRun returns the longest run of free seats among the pools that have enough unreserved stock for w.
 func (l *Waitlist) largestRun(w *Request) (run int32) {
 	for _, p := range l.remaining {
 		if p.free >= w.Quantity && p.serves(w) {
@@ -80,8 +80,8 @@ func (l *Waitlist) largestRun(w *Request) (run int32) {
 	return run
 }
 
-// reserve reserves places for a visitor: in the smallest part that is large enough, preferably one in which the party
-// can sit together. It reports whether there was one.
+// reserve sets stock aside for a visitor, and reports whether there was enough. It picks the smallest sufficient pool,
+// preferring one in which the party can sit together, or else several pools if the party accepts that.
 func (l *Waitlist) reserve(o *waiter) bool {
 	var best *remainder
 	all := int32(0)
@@ -112,7 +112,7 @@ func (l *Waitlist) reserve(o *waiter) bool {
 	return true
 }
 
-// better reports whether a part suits a wish better than another one. Both have enough places.
+// better reports whether p suits w better than o does. Both must have enough stock.
 func (p *remainder) better(o *remainder, w *Request) bool {
 	if w.Together && (p.run >= w.Quantity) != (o.run >= w.Quantity) {
 		return p.run >= w.Quantity
@@ -120,7 +120,7 @@ func (p *remainder) better(o *remainder, w *Request) bool {
 	return p.free < o.free
 }
 
-// subtract subtracts a wish. If it leaves too little room to sit together, the part counts as full.
+// subtract reserves stock for w. If a later hold could split the party's run of seats, it reserves the whole pool.
 func (p *remainder) subtract(w *Request) {
 	p.taken = true
 	switch {
@@ -133,8 +133,8 @@ func (p *remainder) subtract(w *Request) {
 	}
 }
 
-// allowedSegments returns those with enough places left for a wish. If there is none and the party accepts several segments,
-// it returns those in which nobody earlier has a reservation.
+// allowedSegments returns the segments with enough unreserved stock for w. If there are none and the party accepts
+// several segments, it returns those without any reservation, provided that they suffice together.
 func (l *Waitlist) allowedSegments(w *Request) (list []stock.SegmentNo) {
 	var free []stock.SegmentNo
 	all := int32(0)

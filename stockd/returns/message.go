@@ -6,25 +6,25 @@ import (
 	"github.com/google/uuid"
 )
 
-// MessageKind is the kind of a message to a line.
+// MessageKind is the type of a Message.
 type MessageKind string
 
-// The kinds of messages.
+// Message kinds.
 const (
-	Asks    MessageKind = "asks"    // asks to try a hold
-	Refused MessageKind = "refused" // a hold found nothing
-	Got     MessageKind = "got"     // has a hold, in Word.Hold
-	Left    MessageKind = "left"    // wants something else, or nothing
+	Asks    MessageKind = "asks"    // the visitor wants to try a hold
+	Refused MessageKind = "refused" // the hold found no tickets
+	Got     MessageKind = "got"     // the hold succeeded; see Message.Hold
+	Left    MessageKind = "left"    // the visitor no longer wants these tickets
 )
 
-// Message is a message to a line.
+// Message is a request or notification to a waitlist.
 type Message struct {
 	Say   MessageKind `json:"say"`
 	Asker Asker       `json:"asker"`
 	Hold  uuid.UUID   `json:"hold"`
 }
 
-// Hear handles a message and returns the answer.
+// Hear handles a message. It returns a decision for Asks and Refused, and the zero Turn otherwise.
 func (l *Waitlist) Hear(now time.Time, w Message) (t Turn) {
 	switch w.Say {
 	case Asks:

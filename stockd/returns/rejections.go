@@ -2,21 +2,21 @@ package returns
 
 import "ticketrush/stockd/stock"
 
-// rejections records which stock could not serve a visitor. Stock that came back later may. The line numbers all
-// returns.
+// rejections records which stock failed to satisfy a visitor, by the sequence number of the latest return at the time.
+// Stock returned later may still satisfy them.
 type rejections struct {
-	all           uint64                     // every segment, up to this return
-	some          map[stock.SegmentNo]uint64 // further segments, each up to a return
-	tried         uint64                     // last return at the visitor's last try
-	triedSegments []stock.SegmentNo          // the segments of that try; nil: all
+	all           uint64                     // all segments were rejected up to this return
+	some          map[stock.SegmentNo]uint64 // the same, for individual segments
+	tried         uint64                     // latest return at the time of the last attempt
+	triedSegments []stock.SegmentNo          // segments of that attempt; nil means all
 }
 
-// recordAttempt records that a visitor may try a hold.
+// recordAttempt records that the visitor was allowed to try a hold.
 func (r *rejections) recordAttempt(returned uint64, where []stock.SegmentNo) {
 	r.tried, r.triedSegments = returned, where
 }
 
-// rejectAttempt records that the last try found nothing.
+// rejectAttempt records that the last attempt found no tickets.
 func (r *rejections) rejectAttempt() {
 	if r.triedSegments == nil {
 		r.all, r.some = r.tried, nil
@@ -30,7 +30,7 @@ func (r *rejections) rejectAttempt() {
 	}
 }
 
-// rejectedBy reports whether a part could not serve the visitor with its current places.
+// rejectedBy reports whether the pool rejected the visitor and has had no return since.
 func (r *rejections) rejectedBy(p *pool) bool {
 	return p.returned <= r.all || r.some != nil && p.returned <= r.some[p.no]
 }

@@ -6,34 +6,34 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Spaces is the category of wheelchair spaces, which people ask for separately. Their price is that of another
+// Spaces is the pseudo-category of wheelchair spaces, which are requested separately. They are priced in an ordinary
 // category.
 const Spaces uint64 = 1 << 63
 
-// Place is a segment of the event.
+// Place describes one segment of the event.
 type Place struct {
-	No, Home   stock.SegmentNo // of an area with several segments the first; else No
+	No, Home   stock.SegmentNo // Home is the primary segment of a split area, and otherwise equals No
 	Area       bool
 	Categories uint64
-	Unsold     int32 // places without a price
-	Spaces     bool  // has wheelchair spaces
+	Unsold     int32 // seats or units without a price
+	Spaces     bool  // whether the segment has wheelchair spaces
 }
 
-// segmentState is the line's state of a segment.
+// segmentState tracks the free stock of one segment.
 type segmentState struct {
 	Place
 	pool   *pool
 	free   int32
-	spaces *pool // nil: none
+	spaces *pool // wheelchair spaces; nil if there are none
 }
 
-// pool is a unit that can serve a whole wish: a segment of seats, or an area.
+// pool is stock from which a single hold can be served: a segment of seats, its wheelchair spaces, or a whole area.
 type pool struct {
 	no         stock.SegmentNo
 	area       bool
 	categories uint64
 	free, run  int32
-	returned   uint64 // number of its last return
+	returned   uint64 // sequence number of the latest return to this pool
 }
 
 func (l *Waitlist) addSegments(places []Place) {
@@ -55,15 +55,15 @@ func (l *Waitlist) addSegments(places []Place) {
 	}
 }
 
-// Report is the free places of a segment after a commit.
+// Report describes the free stock of a segment after a commit.
 type Report struct {
 	Segment stock.SegmentNo
 	Free    int32
-	Run     int32 // largest party that can sit side by side; 0: unknown
+	Run     int32 // longest run of adjacent free seats; 0 if unknown
 	Spaces  int32 // free wheelchair spaces
 }
 
-// Report updates the counts of a segment. Call it in the order of the commits.
+// Report updates the counts of a segment. Reports must be passed in commit order.
 func (l *Waitlist) Report(r Report) {
 	p := l.segmentStates[r.Segment]
 	if p == nil {
@@ -80,7 +80,7 @@ func (l *Waitlist) Report(r Report) {
 	}
 }
 
-// adjustFree adds places to a part, or removes them.
+// adjustFree changes a pool's free count. An increase counts as a return.
 func (l *Waitlist) adjustFree(p *pool, by int32) {
 	if p.free += by; by > 0 {
 		l.returns++
@@ -88,10 +88,10 @@ func (l *Waitlist) adjustFree(p *pool, by int32) {
 	}
 }
 
-// adjacent reports whether a part has enough adjacent free seats for a wish.
+// adjacent reports whether the pool has enough adjacent free seats for w.
 func (p *pool) adjacent(w *Request) bool { return p.area || p.run >= w.Run }
 
-// serves reports whether a part's places match a wish.
+// serves reports whether w accepts the pool's category and segment.
 func (p *pool) serves(w *Request) bool {
 	if w.Categories&p.categories == 0 {
 		return false

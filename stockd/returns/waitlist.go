@@ -13,94 +13,96 @@ import (
 )
 
 const (
-	// Present is how long a visitor counts as present after a request.
+	// Present is how long a visitor stays on the waitlist after their last request.
 	Present = 30 * time.Second
-	// AskersMax is the most visitors that a line remembers.
+	// AskersMax is the maximum number of visitors on a waitlist.
 	AskersMax = 100_000
-	// reportLag is how long the line subtracts a new hold from the counts, until they include it.
+	// reportLag is how long stock stays reserved for a new hold, until the reported counts include it.
 	reportLag = 500 * time.Millisecond
-	// sweepEvery is the interval at which a line removes absent visitors.
+	// sweepEvery is the interval at which absent visitors are removed.
 	sweepEvery = time.Second
 )
 
-// Request is what a visitor wants of an event.
+// Request describes the tickets that a visitor wants.
 type Request struct {
-	Categories uint64 `json:"categories"` // a mask of acceptable ones
-	// Segments are the acceptable ones, an area by its first; nil: all with seats.
+	Categories uint64 `json:"categories"` // mask of acceptable categories
+	// Segments lists the acceptable segments, with each area represented by its primary segment. Nil means all segments of
+	// seats.
 	Segments []stock.SegmentNo `json:"segments,omitempty"`
 	Quantity int32             `json:"quantity"`
-	// Together means that the party prefers to sit side by side, Apart that it accepts several segments.
+	// Together means that the party prefers adjacent seats. Apart means that it accepts seats in several segments.
 	Together bool `json:"together,omitempty"`
 	Apart    bool `json:"apart,omitempty"`
-	// Run is the number of adjacent free seats below which a segment cannot serve the party.
+	// Run is the minimum number of adjacent free seats that a segment needs for the party.
 	Run int32 `json:"run,omitempty"`
 }
 
-// Asker is a visitor with a pass, and their wish.
+// Asker identifies an admitted visitor and their request.
 type Asker struct {
 	Tid     uuid.UUID `json:"tid"`
 	Edition uint16    `json:"edition"`
-	Rank    uint64    `json:"rank"` // in the waiting room; smaller is earlier
+	Rank    uint64    `json:"rank"` // rank in the waiting room; lower is earlier
 	Wish    Request   `json:"wish"`
 }
 
-// Turn is the line's answer to a request.
+// Turn is the waitlist's decision on a request.
 type Turn struct {
 	Allowed bool `json:"allowed,omitempty"`
-	// Segments are those that an allowed hold may try; nil: all.
+	// Segments lists the segments that an allowed hold may try. Nil means all.
 	Segments []stock.SegmentNo `json:"segments,omitempty"`
-	Position int               `json:"position,omitempty"` // 1 is the first
+	Position int               `json:"position,omitempty"` // starts at 1
 	NextAsk  int64             `json:"next_ask_s,omitempty"`
-	// LargestRun is above 0 if a hold is not allowed because the available seats are enough, but not adjacent.
+	// LargestRun is the longest run of free seats. It is set only if the hold is denied because enough seats are free, but
+	// not adjacent.
 	LargestRun int32 `json:"largest_run,omitempty"`
 }
 
-// waiter is a waiting visitor.
+// waiter is a visitor on the waitlist.
 type waiter struct {
 	Asker
-	demotion uint64 // above 0: after all with 0, in the order of these numbers
+	demotion uint64 // sequence number of the last unpaid hold; sorts before rank; 0 for none
 	lastSeen time.Time
-	waiting  bool      // has found nothing yet
-	heldAt   time.Time // time of a hold since asked; zero: none
+	waiting  bool      // whether the visitor was turned down and still has no hold
+	heldAt   time.Time // when the visitor got a hold after lastSeen; zero if they did not
 	rejections
 }
 
-// lastHold is the last hold of a visitor.
+// lastHold records a visitor's most recent hold and their demotion.
 type lastHold struct {
-	hold     uuid.UUID // zero: its end is known
+	hold     uuid.UUID // zero once Ended has been called for it
 	demotion uint64
 }
 
-// Waitlist has the visitors who wait for returned tickets of one event.
+// Waitlist orders the visitors who wait for returned tickets of one event.
 type Waitlist struct {
 	segmentStates map[stock.SegmentNo]*segmentState
-	pools         []*pool // by number
-	returns       uint64  // counts returns of places
+	pools         []*pool // in segment order
+	returns       uint64  // sequence number of the latest return of stock
 
-	order     []*waiter // sorted by before
+	order     []*waiter // sorted by compareWaiters
 	waiters   map[uuid.UUID]*waiter
 	lastHolds *simplelru.LRU[uuid.UUID, lastHold]
 	demotions uint64
 	swept     time.Time
-	awaited   uint64      // mask of the categories that people in order wait for; may have too many since the last sweep
-	remaining []remainder // buffer of turn
+	awaited   uint64      // mask of awaited categories; may have extra bits until the next sweep
+	remaining []remainder // scratch space for decide
 }
 
-// NewWaitlist makes the line of an event with these segments. Nothing is free until Report.
+// NewWaitlist returns an empty waitlist for an event with the given segments. No stock is free until Report is called.
 func NewWaitlist(places []Place) *Waitlist {
 	l := &Waitlist{segmentStates: map[stock.SegmentNo]*segmentState{}, waiters: map[uuid.UUID]*waiter{}}
-	l.lastHolds, _ = simplelru.NewLRU[uuid.UUID, lastHold](AskersMax, nil) // fails for a size below 1 only
+	l.lastHolds, _ = simplelru.NewLRU[uuid.UUID, lastHold](AskersMax, nil) // fails only for a size below 1
 	l.addSegments(places)
 	return l
 }
 
-// compareWaiters is the order in which the line serves people.
+// compareWaiters orders visitors by demotion, then by edition and rank in the waiting room.
 func compareWaiters(a, b *waiter) int {
 	return cmp.Or(cmp.Compare(a.demotion, b.demotion), cmp.Compare(a.Edition, b.Edition), cmp.Compare(a.Rank, b.Rank),
 		bytes.Compare(a.Tid[:], b.Tid[:]))
 }
 
-// requestAttempt reports whether a visitor may try a hold now, and records their presence.
+// requestAttempt records a visitor's request and decides whether they may try a hold now.
 func (l *Waitlist) requestAttempt(now time.Time, a Asker) Turn {
 	p, at := l.entryOf(now, a)
 	t := l.decide(now, p, at)
@@ -112,14 +114,14 @@ func (l *Waitlist) requestAttempt(now time.Time, a Asker) Turn {
 	return t
 }
 
-// markWaiting marks a visitor's categories as awaited, so that other holds ask the line first.
+// markWaiting marks a visitor's categories as awaited, so that other holds consult the waitlist first.
 func (l *Waitlist) markWaiting(p *waiter) {
 	p.waiting = true
 	l.awaited |= p.Wish.Categories
 }
 
-// recordRejection records that a hold found nothing, and returns the visitor's position. The visitor may be new to the line.
-// Until they ask again, all matching places that are free or come back are reserved for them.
+// recordRejection records that a hold found no tickets, adds the visitor if needed, and returns their position. Until
+// their next request, matching stock that is free or returned is reserved for them.
 func (l *Waitlist) recordRejection(now time.Time, a Asker) Turn {
 	p, at := l.entryOf(now, a)
 	p.rejectAttempt()
@@ -129,7 +131,7 @@ func (l *Waitlist) recordRejection(now time.Time, a Asker) Turn {
 	return t
 }
 
-// recordHold records a hold: its visitor no longer waits.
+// recordHold records that a visitor got a hold and is no longer waiting.
 func (l *Waitlist) recordHold(now time.Time, tid, hold uuid.UUID) {
 	r, _ := l.lastHolds.Get(tid)
 	r.hold = hold
@@ -139,12 +141,12 @@ func (l *Waitlist) recordHold(now time.Time, tid, hold uuid.UUID) {
 	}
 }
 
-// absent reports whether a visitor no longer waits.
+// absent reports whether a visitor has timed out, or has a hold that the counts already include.
 func (p *waiter) absent(now time.Time) bool {
 	return now.Sub(p.lastSeen) > Present || !p.heldAt.IsZero() && now.Sub(p.heldAt) > reportLag
 }
 
-// remove removes a visitor.
+// remove takes a visitor off the waitlist.
 func (l *Waitlist) remove(tid uuid.UUID) {
 	p := l.waiters[tid]
 	if p == nil {
@@ -156,13 +158,13 @@ func (l *Waitlist) remove(tid uuid.UUID) {
 	}
 }
 
-// Open returns a visitor's last hold if Ended has not reported its end.
+// Open returns a visitor's last hold, unless Ended has been called for it.
 func (l *Waitlist) Open(tid uuid.UUID) (hold uuid.UUID, ok bool) {
 	r, _ := l.lastHolds.Get(tid)
 	return r.hold, r.hold != uuid.Nil
 }
 
-// Ended records the end of a hold. A visitor who did not pay goes to the end of the order.
+// Ended records the end of a hold. A visitor who did not pay moves to the end of the waitlist.
 func (l *Waitlist) Ended(tid, hold uuid.UUID, paid bool) {
 	r, ok := l.lastHolds.Get(tid)
 	if !ok || r.hold != hold {
@@ -176,13 +178,14 @@ func (l *Waitlist) Ended(tid, hold uuid.UUID, paid bool) {
 	l.lastHolds.Add(tid, r)
 }
 
-// Awaited returns a mask of the categories that people wait for. Only holds in these have to ask the line.
+// Awaited returns the mask of categories that have waiting visitors. Only holds in these need to consult the waitlist.
 func (l *Waitlist) Awaited(now time.Time) uint64 {
 	l.sweep(now)
 	return l.awaited
 }
 
-// entryOf returns the entry of a visitor, and adds it if necessary. A full line does not keep new entries.
+// entryOf returns a visitor's entry and its index, creating it if needed. A full waitlist returns a new entry without
+// storing it.
 func (l *Waitlist) entryOf(now time.Time, a Asker) (p *waiter, at int) {
 	l.sweep(now)
 	r, _ := l.lastHolds.Get(a.Tid)

@@ -12,7 +12,8 @@ import (
 
 var noon = time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
 
-// hall has two segments of seats in category 0, one in category 1, and an area of category 1 in two segments.
+// hall returns a waitlist with two segments of seats in category 0, one in category 1, and a two-segment area in
+// category 1.
 func hall() *Waitlist {
 	return NewWaitlist([]Place{
 		{No: 1, Home: 1, Categories: 1}, {No: 2, Home: 2, Categories: 1}, {No: 3, Home: 3, Categories: 2, Unsold: 1},
@@ -63,7 +64,7 @@ func TestVisitorsAreServedInQueueOrder(t *testing.T) {
 	want(t, "an area for two", l.send(7, 31, Asks, floor), true, 2, 4)
 }
 
-// Stock that one visitor could not use is for the next, until more comes back.
+// Stock that did not satisfy one visitor is offered to the next, until more is returned.
 func TestRejectedStockGoesToNextVisitor(t *testing.T) {
 	t.Parallel()
 	four, one := Request{Categories: 1, Quantity: 4, Together: true}, Request{Categories: 1, Quantity: 1}
@@ -71,13 +72,13 @@ func TestRejectedStockGoesToNextVisitor(t *testing.T) {
 	l.setFree(1, 4)
 	l.send(0, 10, Asks, four)
 	want(t, "while the first tries", l.send(1, 20, Asks, one), false, 2)
-	l.send(2, 10, Refused, four) // not side by side
+	l.send(2, 10, Refused, four) // the seats are not adjacent
 	want(t, "when it has failed", l.send(3, 20, Asks, one), true, 2, 1)
 	l.setFree(1, 5)
 	want(t, "when one more has come back", l.send(4, 20, Asks, one), false, 2)
 	l.setFree(3, 1)
-	want(t, "a place without a price", l.send(4, 40, Asks, Request{Categories: 2, Quantity: 1}), true, 1)
-	want(t, "a place without a price", l.send(5, 41, Asks, Request{Categories: 2, Quantity: 1}), false, 2)
+	want(t, "a seat without a price", l.send(4, 40, Asks, Request{Categories: 2, Quantity: 1}), true, 1)
+	want(t, "a seat without a price", l.send(5, 41, Asks, Request{Categories: 2, Quantity: 1}), false, 2)
 }
 
 func TestAbsentVisitorsAreSkipped(t *testing.T) {
@@ -97,7 +98,7 @@ func TestAbsentVisitorsAreSkipped(t *testing.T) {
 	}
 }
 
-// A visitor who lets a hold end goes to the end. One who paid keeps the place for another hold.
+// A visitor whose hold ends unpaid moves to the end. A visitor who paid keeps their position for another hold.
 func TestUnpaidHoldDemotesVisitor(t *testing.T) {
 	t.Parallel()
 	one := Request{Categories: 1, Quantity: 1}
@@ -110,7 +111,7 @@ func TestUnpaidHoldDemotesVisitor(t *testing.T) {
 		}
 		l.send(0, 20, Refused, one)
 		l.Ended(tid(10), hold, paid)
-		l.Ended(tid(10), hold, !paid) // known already
+		l.Ended(tid(10), hold, !paid) // ignored, because the end is already recorded
 		position := map[bool]int{true: 1, false: 2}[paid]
 		want(t, "who had a hold", l.send(1, 10, Asks, one), paid, position)
 	}
@@ -129,8 +130,8 @@ func TestPartyMaySpanSegments(t *testing.T) {
 	want(t, "both are wanted", l.send(1, 20, Asks, one), false, 2)
 }
 
-// People ask for wheelchair spaces separately: a visitor who waits for one does not wait for other seats, and does not
-// keep others from them.
+// Wheelchair spaces are requested separately. A visitor who waits for one neither waits for other seats nor blocks
+// them.
 func TestWheelchairSpacesAreSeparate(t *testing.T) {
 	t.Parallel()
 	one, space := Request{Categories: 1, Quantity: 1}, Request{Categories: Spaces, Quantity: 1}
@@ -152,12 +153,12 @@ func TestRetrySeconds(t *testing.T) {
 	t.Parallel()
 	for position, seconds := range map[int]int64{1: 5, 100: 5, 200: 6, 1600: 20, 90_000: 20} {
 		if got := retrySeconds(position); got != seconds {
-			t.Errorf("%d asks again after %d s, want %d", position, got, seconds)
+			t.Errorf("position %d retries after %d s, want %d", position, got, seconds)
 		}
 	}
 }
 
-// A full line still answers visitors whom it cannot remember.
+// A full waitlist still responds to visitors that it cannot store.
 func TestWaitlistSizeIsBounded(t *testing.T) {
 	t.Parallel()
 	one := Request{Categories: 1, Quantity: 1}

@@ -7,8 +7,8 @@ import (
 	"ticketrush/stockd/node"
 )
 
-// aboutRoom describes what people wait for in a room: its event, or what its events have in common. Events whose sale
-// is over count only when the room has no others. Drafts and cancelled events never count.
+// aboutRoom describes a room's event, or the details that its events share. It ignores drafts and cancelled events, and
+// uses events whose sale is over only if there are no others.
 func aboutRoom(name string, events []*node.Event, now time.Time) room.About {
 	var selling, over []room.About
 	for _, e := range events {

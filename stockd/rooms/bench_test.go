@@ -14,17 +14,16 @@ import (
 	"ticketrush/room"
 )
 
-// The owner has to serve so many claims and renewals a second, each committed before its answer, within this
-// time at the 99th percentile.
+// Performance target: committed claims and renewals per second, and their p99 latency.
 const (
 	callsLimit   = 1000
 	latencyLimit = 50 * time.Millisecond
 )
 
-// open is a room whose rate and slots stop nobody, so that the benchmark measures only the owner's work.
+// open has a rate and slots that never limit admission, so that the benchmark measures only the owner's work.
 var open = room.Settings{Rate: 100_000, MaxActive: 1_000_000, PassLife: time.Hour}
 
-// benchRoom is a room on three nodes over a durable Postgres, and an edge, all on this machine.
+// benchRoom is a room on three nodes with a durable Postgres and one edge, all on this machine.
 type benchRoom struct {
 	*gang
 	room *client.Room
@@ -46,7 +45,7 @@ func newBenchRoom(b *testing.B) *benchRoom {
 	return h
 }
 
-// enqueue gives places to n more people, and waits until all of them may claim.
+// enqueue adds n visitors to the queue, and waits until all of them may claim.
 func (h *benchRoom) enqueue(n int) []place {
 	places := make([]place, n)
 	for i := range places {
@@ -59,7 +58,7 @@ func (h *benchRoom) enqueue(n int) []place {
 	return places
 }
 
-// claimAndRenew claims a pass and renews it. It returns how long each took, from the moment at which it was due.
+// claimAndRenew claims a pass and renews it, and returns both latencies. from is the scheduled start.
 func (h *benchRoom) claimAndRenew(p place, from time.Time) (took [2]time.Duration) {
 	claimed, err := h.room.Claim(context.Background(), room.Claim{Tid: p.tid, Rank: p.rank,
 		Until: time.Now().Add(5 * time.Second)})
@@ -75,9 +74,9 @@ func (h *benchRoom) claimAndRenew(p place, from time.Time) (took [2]time.Duratio
 	return took
 }
 
-// BenchmarkClaims makes people claim at random moments and renew their passes, 1,000 calls a second in the
-// mean, also when answers are slow: a claim is timed from the moment at which it was due. x/limit is the p99
-// over its limit of 50 ms; it must be below 1.
+// BenchmarkClaims applies an open-loop load of claims and renewals with random arrivals, averaging 1,000 calls per
+// second. Latency is measured from each claim's scheduled start. x/limit is the p99 divided by its target of 50 ms, and
+// must be below 1.
 //
 //	go test ./stockd/rooms -run '^$' -bench Claims -benchtime 5000x
 func BenchmarkClaims(b *testing.B) {
@@ -106,8 +105,8 @@ func BenchmarkClaims(b *testing.B) {
 	b.ReportMetric(worst/float64(latencyLimit.Milliseconds()), "x/limit")
 }
 
-// BenchmarkClaimsFlatOut has 256 people who claim and renew without a pause. of-limit is the rate over the
-// required 1,000 calls a second; it must be above 1.
+// BenchmarkClaimsFlatOut has 256 visitors claim and renew without pausing. of-limit is the rate divided by the target
+// of 1,000 calls per second, and must be above 1.
 func BenchmarkClaimsFlatOut(b *testing.B) {
 	h := newBenchRoom(b)
 	places := h.enqueue(b.N)
@@ -137,7 +136,7 @@ func BenchmarkClaimsFlatOut(b *testing.B) {
 	b.ReportMetric(perSecond/callsLimit, "of-limit")
 }
 
-// report prints the percentiles, and returns the 99th in milliseconds.
+// report reports the latency percentiles, and returns the p99 in milliseconds.
 func (h *benchRoom) report(b *testing.B, took []time.Duration, what string) float64 {
 	slices.Sort(took)
 	at := func(percent int) float64 { return float64(took[len(took)*percent/100].Microseconds()) / 1000 }

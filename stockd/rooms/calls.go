@@ -15,8 +15,8 @@ import (
 
 var errNotReady = host.ErrNotReady
 
-// withRoom wraps a handler for rooms that run here. Otherwise it answers 404 when the ledger has no such room,
-// and else asks the client to retry.
+// withRoom wraps a handler that needs the room to be running on this node. If it is not, the wrapper responds with 404
+// for an unknown room, and otherwise with a retryable error.
 func withRoom(serve serveFunc) serveFunc {
 	return func(r *Rooms, w http.ResponseWriter, a *roomRequest) {
 		if a.room != nil && (a.room.host.Load() != nil || a.verb == "") {
@@ -36,7 +36,8 @@ func withRoom(serve serveFunc) serveFunc {
 	}
 }
 
-// writeResult writes the result of a call that may be repeated.
+// writeResult writes the response to an idempotent call: v on success, a retryable error for errNotReady, or a problem
+// document.
 func writeResult(w http.ResponseWriter, v any, err error) {
 	switch {
 	case err == nil:
@@ -48,7 +49,7 @@ func writeResult(w http.ResponseWriter, v any, err error) {
 	}
 }
 
-// runningHost returns the room's host. It fails when the host has ended since withRoom checked it.
+// runningHost returns the room's host, or errNotReady if it has stopped since withRoom checked.
 func (a *roomRequest) runningHost() (*host.Host, error) {
 	if h := a.room.host.Load(); h != nil {
 		return h, nil
@@ -56,7 +57,7 @@ func (a *roomRequest) runningHost() (*host.Host, error) {
 	return nil, errNotReady
 }
 
-// decodeForHost decodes the body, and returns the room's host.
+// decodeForHost decodes the request body into in, and returns the room's host.
 func (a *roomRequest) decodeForHost(in any) (*host.Host, error) {
 	if err := a.decode(in); err != nil {
 		return nil, err
@@ -64,7 +65,7 @@ func (a *roomRequest) decodeForHost(in any) (*host.Host, error) {
 	return a.runningHost()
 }
 
-// retryableCall makes the handler of a call to the room's owner. A client may repeat it.
+// retryableCall returns the handler for an idempotent call to the room's host.
 func retryableCall[In, Out any](verb string, do func(context.Context, *host.Host, In) (Out, error)) serveFunc {
 	return withRoom(func(r *Rooms, w http.ResponseWriter, a *roomRequest) {
 		var in In
@@ -78,7 +79,8 @@ func retryableCall[In, Out any](verb string, do func(context.Context, *host.Host
 	})
 }
 
-// nonRetryableCall makes the handler of a call that clients do not repeat: after a failure it may have been carried out.
+// nonRetryableCall returns the handler for a call that clients must not retry, because it may have taken effect despite
+// an error.
 func nonRetryableCall[In, Out any](verb string, do func(context.Context, *host.Host, In) (Out, error)) serveFunc {
 	return retryableCall(verb, func(ctx context.Context, h *host.Host, in In) (Out, error) {
 		out, err := do(ctx, h, in)
@@ -89,15 +91,15 @@ func nonRetryableCall[In, Out any](verb string, do func(context.Context, *host.H
 	})
 }
 
-// errUnknown is told as host.ErrNotReady, without the leave to ask again.
-var errUnknown = errors.New("whether the call was carried out is not known")
+// errUnknown replaces errNotReady in non-idempotent calls, so that the response has no retry header.
+var errUnknown = errors.New("the outcome of the call is unknown")
 
 type none struct{}
 
 func renew(ctx context.Context, h *host.Host, in client.RoomRenew) (room.Session, error) {
 	switch {
 	case in.LifeMs < 0:
-		return room.Session{}, fmt.Errorf("%w: a life of %d ms", client.ErrRoomRequest, in.LifeMs)
+		return room.Session{}, fmt.Errorf("%w: negative pass lifetime of %d ms", client.ErrRoomRequest, in.LifeMs)
 	case in.MoreTime:
 		return h.MoreTime(ctx, in.Tid, in.Renewal)
 	}
@@ -154,7 +156,8 @@ func (r *Rooms) serveState(w http.ResponseWriter, a *roomRequest) {
 	writeJSON(w, http.StatusOK, a.room.state())
 }
 
-// serveSync answers from memory, so it answers only while the ledger confirms this node as the owner.
+// serveSync handles an edge's sync. It responds from memory, so it checks afterwards that this node is still the
+// confirmed owner.
 func (r *Rooms) serveSync(w http.ResponseWriter, a *roomRequest) {
 	var report room.Report
 	var out *room.Answer
@@ -190,7 +193,7 @@ func (r *Rooms) serveClaim(w http.ResponseWriter, a *roomRequest) {
 	h, err := a.decodeForHost(&in)
 	if err == nil {
 		wait := min(max(time.Duration(in.WaitMs)*time.Millisecond, 0), client.RoomWaitMax)
-		// The room decides by then; the extra time covers the commit.
+		// The room decides within wait; the grace period covers the commit.
 		ctx, cancel := context.WithTimeout(a.Context(), wait+claimGrace)
 		defer cancel()
 		out, err = h.Claim(ctx, room.Claim{Tid: in.Tid, Rank: in.Rank, Until: r.node.Now().Add(wait), Handed: in.Handed})
@@ -207,7 +210,7 @@ func (r *Rooms) serveClaim(w http.ResponseWriter, a *roomRequest) {
 	writeResult(w, out, err)
 }
 
-// claimGrace is how long after its deadline a claim may still be decided: a tick and a commit.
+// claimGrace is the time allowed after a claim's deadline for one tick and one commit.
 const claimGrace = 500 * time.Millisecond
 
 // resultOf returns the metric label of an outcome.

@@ -25,8 +25,8 @@ func (r *Rooms) serveReceipt(w http.ResponseWriter, a *roomRequest) {
 	writeResult(w, receipt, err)
 }
 
-// serveDraw streams the whole draw. An error on the way aborts the connection, so that no client takes a part
-// for the whole.
+// serveDraw streams the draw. It aborts the connection on a mid-stream error, so that the client detects the
+// truncation.
 func (r *Rooms) serveDraw(w http.ResponseWriter, a *roomRequest) {
 	h, err := a.runningHost()
 	out := &trackingWriter{to: w}
@@ -41,7 +41,7 @@ func (r *Rooms) serveDraw(w http.ResponseWriter, a *roomRequest) {
 	}
 }
 
-// trackingWriter records whether anything was written.
+// trackingWriter records whether Write was called.
 type trackingWriter struct {
 	to      io.Writer
 	written bool
@@ -52,7 +52,7 @@ func (w *trackingWriter) Write(b []byte) (int, error) {
 	return w.to.Write(b)
 }
 
-// serveLog returns a part of the room's transparency log.
+// serveLog serves a part of the room's transparency log.
 func (r *Rooms) serveLog(w http.ResponseWriter, a *roomRequest) {
 	var part []byte
 	h, err := a.runningHost()

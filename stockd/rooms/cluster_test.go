@@ -11,8 +11,7 @@ import (
 	"ticketrush/room/host"
 )
 
-// Two edges share a line that a node owns. The room lets people in by their arrival, whichever edge they came
-// to, and never more than its slots.
+// The room admits visitors in order of arrival, regardless of their edge, and never exceeds its slots.
 func TestTwoEdgesShareAQueue(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 3)
@@ -46,7 +45,7 @@ func TestTwoEdgesShareAQueue(t *testing.T) {
 			t.Errorf("a seventh is let in: %+v, %v", claimed, err)
 		}
 	}
-	// One claims again at the other edge, renews, and leaves: the next visitor gets the slot.
+	// A visitor claims again at the other edge, renews and leaves. The next visitor gets the slot.
 	first := line[0]
 	again, err := edges[1].owner.Claim(t.Context(), room.Claim{Tid: first.tid, Rank: first.rank,
 		Until: time.Now().Add(time.Second)})
@@ -76,7 +75,7 @@ func TestTwoEdgesShareAQueue(t *testing.T) {
 	g.wantRooms("spring", 6)
 }
 
-// wait lets time pass while the edge syncs.
+// wait sleeps while the edge keeps syncing.
 func (e *edge) wait(d time.Duration) {
 	select {
 	case <-time.After(d):
@@ -84,7 +83,7 @@ func (e *edge) wait(d time.Duration) {
 	}
 }
 
-// wantRooms checks that each node lists the room as its owner sees it.
+// wantRooms checks that every node lists the room with its owner's state.
 func (g *gang) wantRooms(name string, inside int) {
 	g.t.Helper()
 	owner := g.ownerOf(name)
@@ -102,7 +101,7 @@ func TestEnterReportsDifferingSettings(t *testing.T) {
 	g := newGang(t, database(t), 1)
 	c := g.client()
 	if _, err := c.Room("spring").Describe(t.Context()); !errors.Is(err, client.ErrNoRoom) {
-		t.Errorf("a room that nobody entered: %v", err)
+		t.Errorf("a room that was never created: %v", err)
 	}
 	first := room.Settings{Rate: 5, MaxActive: 10, OpensAt: time.Now().Add(time.Hour).Truncate(time.Second)}
 	entered, err := c.Room("spring").Enter(t.Context(), first)
@@ -110,7 +109,7 @@ func TestEnterReportsDifferingSettings(t *testing.T) {
 		t.Fatalf("entered: %+v, %v", entered, err)
 	}
 	other := first
-	// the default of grace, spelled out
+	// grace is set explicitly to its default
 	other.Rate, other.Grace, other.OpensAt = 6, 5*time.Second, first.OpensAt.In(time.FixedZone("elsewhere", 7200))
 	entered, err = c.Room("spring").Enter(t.Context(), other)
 	want := client.RoomDifference{Setting: "rate", Asked: "6", InForce: "5"}
@@ -150,7 +149,7 @@ func TestErrorsRoundTripToClient(t *testing.T) {
 		t.Errorf("a report without a name: %v", err)
 	}
 	if _, err := r.Renew(ctx, visitor(2), 0, 0); !errors.Is(err, room.ErrNotInside) {
-		t.Errorf("renewal of somebody who is not inside: %v", err)
+		t.Errorf("renewal for a visitor who is not admitted: %v", err)
 	}
 	if _, err := r.Renew(ctx, tid, 7, 0); !errors.Is(err, room.ErrOldPass) {
 		t.Errorf("renewal of a pass that never was: %v", err)
@@ -160,7 +159,7 @@ func TestErrorsRoundTripToClient(t *testing.T) {
 	}
 	if _, err := r.Claim(ctx, room.Claim{Tid: tid, Rank: rank, Until: time.Now().Add(time.Second)}); !errors.Is(err,
 		room.ErrBanned) {
-		t.Errorf("claim of somebody who was put out: %v", err)
+		t.Errorf("claim by a removed visitor: %v", err)
 	}
 	if _, err := r.Redeem(ctx, tid, 9, 1); !errors.Is(err, room.ErrCodeUnknown) {
 		t.Errorf("a code that was never issued: %v", err)
@@ -203,7 +202,7 @@ func TestErrorsRoundTripToClient(t *testing.T) {
 	}
 }
 
-// failingWriter is a writer that fails.
+// failingWriter is an io.Writer that the test does not expect to be used.
 type failingWriter struct{ t *testing.T }
 
 func (f *failingWriter) Write([]byte) (int, error) {

@@ -10,7 +10,7 @@ import (
 // issueTimeout is the timeout of a request for an access code.
 const issueTimeout = 3 * time.Second
 
-// IssueCode asks the owner of a room for the serial number of one more access code.
+// IssueCode requests the serial number of a new access code from the room's owner.
 func (r *Rooms) IssueCode(ctx context.Context, name, reason string) (serial uint32, err error) {
 	to, known := r.node.Owner(client.PartitionOfRoom(name))
 	if !known {

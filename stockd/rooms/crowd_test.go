@@ -12,17 +12,17 @@ import (
 	"ticketrush/room"
 )
 
-// crowd is a set of visitors who claim through their edges until they are let in, or the test ends.
+// crowd is a set of visitors who claim through their edges until they are admitted or the test ends.
 type crowd struct {
 	g     *gang
 	stop  context.CancelFunc
 	tasks sync.WaitGroup
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	granted map[room.Tid]room.Session
 }
 
-// crowd makes visitors first to last join and claim, in turn at the edges.
+// crowd starts the visitors numbered first to last, spread round-robin over the edges.
 func (g *gang) crowd(edges []*edge, first, last int) *crowd {
 	ctx, stop := context.WithCancel(context.Background())
 	c := &crowd{g: g, stop: stop, granted: map[room.Tid]room.Session{}}
@@ -46,7 +46,7 @@ func (c *crowd) end() {
 	c.tasks.Wait()
 }
 
-// waitForPasses waits until n visitors have their pass.
+// waitForPasses waits until n visitors have received a pass.
 func (c *crowd) waitForPasses(n int) {
 	c.g.t.Helper()
 	until(c.g.t, fmt.Sprintf("%d answered grants", n), func() bool {
@@ -56,7 +56,7 @@ func (c *crowd) waitForPasses(n int) {
 	})
 }
 
-// wantInside checks that all visitors with a pass are inside, with the same pass.
+// wantInside checks that every visitor who received a pass is still admitted with that pass.
 func (c *crowd) wantInside(r *client.Room) {
 	c.g.t.Helper()
 	c.mu.Lock()
@@ -69,8 +69,8 @@ func (c *crowd) wantInside(r *client.Room) {
 	}
 }
 
-// grants returns the visitors whom a room has let in by the ledger, also those whose answer was lost. It checks
-// that there were never more inside than most. No pass may have ended yet: a snapshot has only those inside.
+// grants returns the visitors that the ledger records as admitted, including those whose response was lost. It checks
+// that no more than limit were ever inside. Call it before any pass expires, because snapshots omit expired ones.
 func (g *gang) grants(name string, limit int) (granted map[room.Tid]bool) {
 	g.t.Helper()
 	db, err := ledger.Open(g.t.Context(), g.dsn, ledger.Options{AllowNoFsync: true})
@@ -83,7 +83,7 @@ func (g *gang) grants(name string, limit int) (granted map[room.Tid]bool) {
 		g.t.Fatal(err)
 	}
 	granted = map[room.Tid]bool{}
-	inside := map[room.Tid]int64{} // end of each slot
+	inside := map[room.Tid]int64{} // expiry of each slot
 	var before room.State
 	if err := json.Unmarshal(state.Snapshot, &before); err != nil {
 		g.t.Fatal(err)
@@ -119,5 +119,5 @@ func (g *gang) grants(name string, limit int) (granted map[room.Tid]bool) {
 
 const most = 60
 
-// slow is a room that takes some seconds to let most people in.
+// slow configures a room that takes several seconds to fill its slots.
 var slow = room.Settings{Rate: 40, MaxActive: most, PassLife: 10 * time.Minute, Grace: time.Millisecond}

@@ -14,7 +14,7 @@ import (
 	"ticketrush/room"
 )
 
-// runEdges runs the edges until the end of standard input.
+// runEdges runs the benchmark's edges until standard input is closed.
 func runEdges(seed string) {
 	ctx, cancel := context.WithCancel(context.Background())
 	go func() {
@@ -38,7 +38,7 @@ func runEdges(seed string) {
 	all.Wait()
 }
 
-// runEdge runs one edge with its own client, at which joins people join per second.
+// runEdge runs one edge with its own client. joins is the number of new visitors per second.
 func runEdge(ctx context.Context, seed string, no int, joins float64) error {
 	c, err := client.New(client.Config{Seeds: []string{seed}, InternalKey: internalKey})
 	if err != nil {
@@ -70,7 +70,7 @@ func runEdge(ctx context.Context, seed string, no int, joins float64) error {
 	}
 }
 
-// runPlainHTTP sends HTTP requests with meaningless bodies.
+// runPlainHTTP sends HTTP requests with dummy bodies, as a baseline.
 func runPlainHTTP(ctx context.Context, url string) error {
 	transport := &http.Transport{}
 	for {

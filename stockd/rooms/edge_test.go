@@ -14,23 +14,22 @@ import (
 
 var errNotReady = host.ErrNotReady
 
-// edge behaves like an edge towards a room: it syncs regularly, gives places and sends claims to the room's
-// owner.
+// edge simulates an edge. It syncs periodically, assigns places and sends claims to the room's owner.
 type edge struct {
 	t     testing.TB
 	owner host.Owner
 	stop  context.CancelFunc
 	done  chan struct{}
 
-	mu       sync.Mutex // guards what follows
+	mu       sync.Mutex // guards the fields below
 	edge     *room.Edge
 	frontier [2]uint64 // the highest seen
-	fences   int       // owners met
+	fences   int       // number of owners seen
 	fence    uint64
 	edition  uint16
-	missed   int // syncs without an answer
+	missed   int // failed syncs
 	answered time.Time
-	gap      time.Duration // longest time between two answers
+	gap      time.Duration // longest time between successful syncs
 	synced   chan struct{}
 }
 
@@ -83,7 +82,7 @@ func (e *edge) sync(ctx context.Context) {
 		return
 	}
 	if answer.Fence < e.fence {
-		return // from an owner that was replaced; edges ignore it
+		return // edges ignore responses from a replaced owner
 	}
 	if answer.Edition == e.edition {
 		for g := range e.frontier {
@@ -106,7 +105,7 @@ func (e *edge) sync(ctx context.Context) {
 	e.synced = make(chan struct{})
 }
 
-// join gives a visitor a place.
+// join assigns a place to visitor n.
 func (e *edge) join(n int) (tid room.Tid, rank uint64) {
 	e.t.Helper()
 	tid = visitor(n)
@@ -126,7 +125,7 @@ func visitor(n int) (tid room.Tid) {
 	return tid
 }
 
-// called waits until a rank may claim.
+// called waits until the frontier reaches rank.
 func (e *edge) called(ctx context.Context, rank uint64) bool {
 	for {
 		e.mu.Lock()

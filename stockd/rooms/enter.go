@@ -14,7 +14,7 @@ import (
 	"ticketrush/room"
 )
 
-// serveEnter creates a room. If it exists, the answer lists the settings that differ.
+// serveEnter creates a room. If the room exists, the response lists the settings that differ from the request.
 func (r *Rooms) serveEnter(w http.ResponseWriter, a *roomRequest) {
 	var in client.RoomEnter
 	if err := a.decode(&in); err != nil {
@@ -56,7 +56,7 @@ func (r *Rooms) serveEnter(w http.ResponseWriter, a *roomRequest) {
 	writeJSON(w, http.StatusOK, out)
 }
 
-// diffSettings lists the settings whose values differ, defaults included.
+// diffSettings returns the settings whose values differ after defaults are applied.
 func diffSettings(requested, inForce room.Settings) (all []client.RoomDifference) {
 	a, b := settingsByName(requested.WithDefaults()), settingsByName(inForce.WithDefaults())
 	names := maps.Clone(a)
@@ -69,7 +69,7 @@ func diffSettings(requested, inForce room.Settings) (all []client.RoomDifference
 	return all
 }
 
-// settingsByName returns the settings by name, each as JSON, with times in UTC. Omitted settings are missing.
+// settingsByName returns the JSON value of each setting that is not omitted, with times in UTC.
 func settingsByName(set room.Settings) (all map[string]json.RawMessage) {
 	set.OpensAt, set.EndsAt = set.OpensAt.UTC(), set.EndsAt.UTC()
 	text, err := json.Marshal(set)
@@ -77,7 +77,7 @@ func settingsByName(set room.Settings) (all map[string]json.RawMessage) {
 		err = json.Unmarshal(text, &all)
 	}
 	if err != nil {
-		return nil // settings come from JSON
+		return nil // unreachable: the settings were decoded from JSON
 	}
 	return all
 }

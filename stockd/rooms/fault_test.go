@@ -14,8 +14,8 @@ import (
 	"ticketrush/room/host"
 )
 
-// The owner dies while claims are under way. Another node takes over: all who got a pass stay inside, there are
-// never too many, and the frontier does not go back (the edges check it).
+// The owner crashes with claims in flight. After the takeover, all visitors with a pass are still admitted, the slot
+// limit holds, and the frontier has not moved back (the edges check that).
 func TestOwnerIsKilled(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 3)
@@ -26,7 +26,7 @@ func TestOwnerIsKilled(t *testing.T) {
 	dead := g.ownerOf("spring")
 	dead.kill()
 	began := time.Now()
-	c.waitForPasses(most - 5) // a grant may be stored and its answer lost: the next claim finds it
+	c.waitForPasses(most - 5) // a stored grant whose response was lost is returned by the next claim
 	t.Logf("%d are inside %v after the owner died", most-5, time.Since(began).Round(time.Millisecond))
 	c.waitForPasses(most)
 	c.end()
@@ -45,7 +45,7 @@ func TestOwnerIsKilled(t *testing.T) {
 	}
 }
 
-// A node that stops stores everything before it hands the room off. The next owner takes over within a moment.
+// A stopping node stores the room's state before the hand-off, and the next owner takes over promptly.
 func TestOwnerIsStopped(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 3)
@@ -65,11 +65,11 @@ func TestOwnerIsStopped(t *testing.T) {
 	c.wantInside(r)
 	state, err := r.Describe(t.Context())
 	if err != nil || state.Inside != most || state.Joined != 2*most || state.Granted != most {
-		t.Errorf("the next owner says %+v, %v", state, err)
+		t.Errorf("the next owner returned %+v, %v", state, err)
 	}
 }
 
-// waitBlocked waits until a statement about a room waits for a lock in the ledger.
+// waitBlocked waits until a room's statement is blocked on a lock in the ledger.
 func (g *gang) waitBlocked() {
 	g.t.Helper()
 	until(g.t, "a batch that waits", func() bool {
@@ -81,7 +81,7 @@ func (g *gang) waitBlocked() {
 	})
 }
 
-// A node hands a partition off only after its room has stored everything. A lock delays the ledger here.
+// A node hands off a partition only after its room has stored everything. The test delays the write with a lock.
 func TestRoomIsStoredBeforeHandOff(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 2)
@@ -112,7 +112,7 @@ func TestRoomIsStoredBeforeHandOff(t *testing.T) {
 		var session int64
 		if err := db.QueryRow(`SELECT session FROM ledger.part WHERE part = $1`,
 			client.PartitionOfRoom("spring")).Scan(&session); err != nil || session == 0 {
-			t.Fatalf("the partition is given away (session %d, %v) while its room still stores", session, err)
+			t.Fatalf("the partition was released (session %d, %v) before its room was stored", session, err)
 		}
 		<-time.After(10 * time.Millisecond)
 	}
@@ -126,7 +126,7 @@ func TestRoomIsStoredBeforeHandOff(t *testing.T) {
 	})
 }
 
-// A claim is answered after its batch is stored, not before. A lock delays the ledger here.
+// A claim returns only after its batch is committed. The test delays the write with a lock.
 func TestClaimRespondsAfterCommit(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 1)
@@ -155,7 +155,7 @@ func TestClaimRespondsAfterCommit(t *testing.T) {
 	g.waitBlocked()
 	select {
 	case claimed := <-answered:
-		t.Fatalf("answered before it was stored: %+v", claimed)
+		t.Fatalf("responded before the commit: %+v", claimed)
 	case <-time.After(100 * time.Millisecond):
 	}
 	if err := tx.Rollback(); err != nil {
@@ -166,8 +166,8 @@ func TestClaimRespondsAfterCommit(t *testing.T) {
 	}
 }
 
-// A node that the ledger no longer confirms answers nothing about its rooms, not even from memory: another node
-// may own them.
+// A node with an unconfirmed session serves no room requests, not even from memory, because another node may own the
+// room.
 func TestUnconfirmedOwnerRejectsRequests(t *testing.T) {
 	t.Parallel()
 	server, dsn := ownServer(t)
@@ -182,11 +182,11 @@ func TestUnconfirmedOwnerRejectsRequests(t *testing.T) {
 	if err := server.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "the end of the promise", func() bool { return !g.nodes[0].Promising() })
+	until(t, "the session's confirmation expires", func() bool { return !g.nodes[0].Promising() })
 	ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
 	defer cancel()
 	if answer, err := r.Sync(ctx, &report); err == nil {
-		t.Errorf("an owner without its ledger answers %+v", answer)
+		t.Errorf("an owner without its ledger returned %+v", answer)
 	}
 	if err := server.Resume(t.Context()); err != nil {
 		t.Fatal(err)
@@ -194,8 +194,7 @@ func TestUnconfirmedOwnerRejectsRequests(t *testing.T) {
 	until(t, "an answer again", func() bool { _, err := r.Sync(t.Context(), &report); return err == nil })
 }
 
-// Another node has claimed the partition and opened the room while the owner was paused. The owner must not
-// grant anything.
+// Another node claims the partition and opens the room while the owner is paused. The old owner must not grant a pass.
 func TestAPausedOwnerGrantsNothing(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 1)
@@ -234,16 +233,16 @@ func TestAPausedOwnerGrantsNothing(t *testing.T) {
 	defer cancel()
 	if claimed, err := r.Claim(ctx, room.Claim{Tid: tid, Rank: rank, Until: time.Now().Add(time.Second)}); err == nil &&
 		claimed.Granted {
-		t.Errorf("an owner that was replaced lets somebody in: %+v", claimed)
+		t.Errorf("a replaced owner admitted a visitor: %+v", claimed)
 	}
 	if err := r.Leave(ctx, visitor(1)); err == nil {
-		t.Error("an owner that was replaced takes a pass back")
+		t.Error("a replaced owner revokes a pass")
 	}
 	if after, err := db.RoomByName(t.Context(), "spring"); err != nil || after.Seq != row.Seq || after.Fence != row.Fence {
 		t.Errorf("it has written something: %+v, before %+v, %v", after, row, err)
 	}
 
-	// The other node ends its session. The owner gets its partition back, with all its state.
+	// The other node ends its session, and the original owner regains the partition with all its state.
 	if err := db.SessionEnd(t.Context(), thief); err != nil {
 		t.Fatal(err)
 	}
@@ -254,7 +253,7 @@ func TestAPausedOwnerGrantsNothing(t *testing.T) {
 	g.grants("spring", most)
 }
 
-// A room that cannot be loaded does not stop the others. It runs as soon as it can be loaded.
+// A room that fails to load does not affect the others, and starts as soon as it can be loaded.
 func TestRoomFailureIsIsolated(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 1)
@@ -290,7 +289,7 @@ func TestRoomFailureIsIsolated(t *testing.T) {
 	})
 }
 
-// Postgres restarts while claims are under way: all answered claims are there, and the room goes on.
+// Postgres restarts with claims in flight. All acknowledged claims survive, and the room keeps running.
 func TestRoomSurvivesPostgresRestart(t *testing.T) {
 	t.Parallel()
 	server, dsn := ownServer(t)
@@ -314,8 +313,7 @@ func TestRoomSurvivesPostgresRestart(t *testing.T) {
 	}
 }
 
-// A node that does not own the room returns the owner's address to clients that find owners themselves. For
-// others it forwards the request.
+// A node that does not own the room returns the owner's address to direct clients, and forwards other requests.
 func TestNonOwnerRedirectsOrForwards(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 3)

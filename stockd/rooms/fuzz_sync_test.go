@@ -14,7 +14,7 @@ import (
 	"ticketrush/room"
 )
 
-// synced is what a room has answered to syncs. It may not take any of it back.
+// synced records a room's earlier sync responses, which later ones must not contradict.
 type synced struct {
 	fence    uint64
 	edition  uint16
@@ -22,8 +22,8 @@ type synced struct {
 	ids      map[string]uint8
 }
 
-// FuzzSync sends random sequences of reports. Each gets an answer that an edge accepts, or an error that it
-// knows. Editions, fences and frontiers never go back, an edge keeps its number, and no limit is exceeded.
+// FuzzSync sends random sequences of reports. Each must get a valid response or a known error. Editions, fences and
+// frontiers never decrease, each edge keeps its number, and no limit is exceeded.
 func FuzzSync(f *testing.F) {
 	g := newGang(f, database(f), 1)
 	r := g.enter(g.client(), "spring", room.Settings{Rate: 100, MaxActive: 10})
@@ -70,7 +70,7 @@ func (s *synced) check(t *testing.T, report []byte, w *httptest.ResponseRecorder
 	if w.Code != http.StatusOK {
 		var p client.RoomProblem
 		if err := json.Unmarshal(w.Body.Bytes(), &p); err != nil || p.Detail == "" {
-			t.Fatalf("%s is refused with %d %s", report, w.Code, w.Body)
+			t.Fatalf("%s was rejected with %d %s", report, w.Code, w.Body)
 		}
 		err := p.Err()
 		for _, known := range []error{client.ErrRoomRequest, room.ErrReport, room.ErrEdgeTwice, room.ErrEdgesFull} {
@@ -78,15 +78,15 @@ func (s *synced) check(t *testing.T, report []byte, w *httptest.ResponseRecorder
 				return
 			}
 		}
-		t.Fatalf("%s is refused with %d %s: %v", report, w.Code, w.Body, err)
+		t.Fatalf("%s was rejected with %d %s: %v", report, w.Code, w.Body, err)
 	}
 	a, err := client.DecodeSynced(w.Body.Bytes())
 	if err != nil {
-		t.Fatalf("%s is answered with %q: %v", report, w.Body, err)
+		t.Fatalf("%s returned %q: %v", report, w.Body, err)
 	}
 	var p room.Report
 	if err := json.Unmarshal(report, &p); err != nil {
-		t.Fatalf("%s, which is no report, is answered", report)
+		t.Fatalf("invalid report %s was accepted", report)
 	}
 	if a.Fence < s.fence || a.Edition < s.edition {
 		t.Fatalf("after fence %d and edition %d came %d and %d", s.fence, s.edition, a.Fence, a.Edition)

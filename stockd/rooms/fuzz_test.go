@@ -15,7 +15,7 @@ import (
 	"ticketrush/room"
 )
 
-// requests are the routes of the internal listener for rooms.
+// requests lists the room routes of the internal listener.
 var requests = []struct{ method, path, body string }{
 	{"PUT", "/spring", `{"settings":{"rate":5,"pass":"10m","opens":"2026-12-01T10:00:00Z"}}`},
 	{"GET", "/spring", ""},
@@ -39,8 +39,8 @@ var requests = []struct{ method, path, body string }{
 	{"GET", "/winter", ""},
 }
 
-// Whatever a client sends, the answer is a document, an error has a code that the client knows, and the room
-// goes on.
+// FuzzRequests checks that any request gets a well-formed response, that errors have known codes, and that the room
+// keeps running.
 func FuzzRequests(f *testing.F) {
 	g := newGang(f, database(f), 1)
 	r := g.enter(g.client(), "spring", room.Settings{Rate: 100, MaxActive: 10})
@@ -109,7 +109,7 @@ func TestBodySizeIsLimited(t *testing.T) {
 	}
 }
 
-// The largest report that an edge makes fits.
+// The largest report that an edge can send is within the body limit.
 func TestTheLargestReportFits(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 1)

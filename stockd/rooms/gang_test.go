@@ -27,11 +27,11 @@ import (
 
 const (
 	internalKey = "0123456789abcdef"
-	// waitTimeout is the timeout of all waits. It finds what hangs and does not measure speed.
+	// waitTimeout is the timeout of all waits. It detects hangs and does not measure speed.
 	waitTimeout = 4 * time.Minute
 )
 
-// gang is a cluster of nodes in this process, each with its rooms.
+// gang is an in-process test cluster whose nodes run rooms.
 type gang struct {
 	t     testing.TB
 	dsn   string
@@ -120,7 +120,7 @@ func (g *gang) start(i int) *member {
 	return m
 }
 
-// kill ends a node without a shutdown, as a crash does.
+// kill stops a node abruptly, as a crash would.
 func (m *member) kill() {
 	if !m.dead {
 		m.dead = true
@@ -129,7 +129,7 @@ func (m *member) kill() {
 	}
 }
 
-// stop shuts a node down.
+// stop shuts a node down gracefully.
 func (m *member) stop(t testing.TB) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
@@ -150,7 +150,7 @@ func (g *gang) alive() (alive []*member) {
 	return alive
 }
 
-// until polls a condition.
+// until polls ok until it returns true, and fails the test on timeout.
 func until(t testing.TB, what string, ok func() bool) {
 	t.Helper()
 	deadline := time.NewTimer(waitTimeout)
@@ -166,7 +166,7 @@ func until(t testing.TB, what string, ok func() bool) {
 	}
 }
 
-// settle waits until each of n living nodes sees the others and has its partitions.
+// settle waits until all n live nodes see each other and own their share of partitions.
 func (g *gang) settle(n int) {
 	g.t.Helper()
 	until(g.t, "balance", func() bool {
@@ -183,7 +183,7 @@ func (g *gang) settle(n int) {
 	})
 }
 
-// client returns a client of the cluster, as an edge has one.
+// client returns a cluster client like the one that an edge uses.
 func (g *gang) client() *client.Client {
 	g.t.Helper()
 	var seeds []string
@@ -215,7 +215,7 @@ func (g *gang) ownerOf(name string) *member {
 	return found
 }
 
-// enter enters a room and waits until it is open.
+// enter creates a room and waits until it is open.
 func (g *gang) enter(c *client.Client, name string, set room.Settings) *client.Room {
 	g.t.Helper()
 	r := c.Room(name)
@@ -236,7 +236,7 @@ func (g *gang) enter(c *client.Client, name string, set room.Settings) *client.R
 	return r
 }
 
-// ownServer starts a Postgres that a test may break.
+// ownServer starts a private Postgres that the test may stop or restart.
 func ownServer(t testing.TB) (*pgdev.Server, string) {
 	t.Helper()
 	server, err := pgdev.Start(t.Context(), pgdev.Options{Durable: true})

@@ -73,8 +73,8 @@ func TestHaltSuspendsAdmission(t *testing.T) {
 	e.wantAdmission(waiting, waitingRank)
 }
 
-// reopen has the room's owner write, until the edge follows a later owner. The write fails if the ledger has another
-// fence, and the owner then opens the room again.
+// reopen makes the room's owner write until the edge sees a higher fence. The write fails if the ledger's fence
+// differs, and the owner then reopens the room.
 func reopen(t *testing.T, r *client.Room, e *edge) {
 	t.Helper()
 	known := e.knownFence()

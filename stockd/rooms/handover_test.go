@@ -9,7 +9,7 @@ import (
 	"ticketrush/room/host"
 )
 
-// A visitor moves a place from one edge to another while the room's owners crash: after the offer, and after
+// A visitor hands a place over to a device at another edge. The room's owner crashes after the offer, and again after
 // the handover.
 func TestHandoverSurvivesOwnerCrashes(t *testing.T) {
 	t.Parallel()
@@ -36,13 +36,13 @@ func TestHandoverSurvivesOwnerCrashes(t *testing.T) {
 	}
 	g.ownerOf("spring").kill()
 	if got, err := handover(taker); err != nil || got != want {
-		t.Errorf("asked again after another crash: %+v, %v", got, err)
+		t.Errorf("retry after another crash: %+v, %v", got, err)
 	}
 	if got, err := handover(room.Digest{3}); !errors.Is(err, room.ErrNoOffer) {
-		t.Errorf("somebody else with the same code: %+v, %v", got, err)
+		t.Errorf("another device with the same code: %+v, %v", got, err)
 	}
 	if _, err := phone.owner.Offer(t.Context(), place, code, true); !errors.Is(err, room.ErrHandedOver) {
-		t.Errorf("who had it looks: %v", err)
+		t.Errorf("the old device checks its offer: %v", err)
 	}
 	if !phone.called(t.Context(), rank) {
 		t.Fatal("not called")
@@ -56,20 +56,20 @@ func TestHandoverSurvivesOwnerCrashes(t *testing.T) {
 		return claimed, err
 	}
 	if claimed, err := claim(phone, 0); !errors.Is(err, room.ErrHandedOver) {
-		t.Errorf("who had it claims: %+v, %v", claimed, err)
+		t.Errorf("the old device claims: %+v, %v", claimed, err)
 	}
 	if claimed, err := claim(laptop, 1); err != nil || claimed.Session.Rank != rank {
-		t.Errorf("who has it claims: %+v, %v", claimed, err)
+		t.Errorf("the new device claims: %+v, %v", claimed, err)
 	}
 	if claimed, err := claim(phone, 0); !errors.Is(err, room.ErrHandedOver) {
-		t.Errorf("who had it claims the other's pass: %+v, %v", claimed, err)
+		t.Errorf("the old device claims the new device's pass: %+v, %v", claimed, err)
 	}
 	if _, err := laptop.owner.Offer(t.Context(), want, room.Digest{4}, false); !errors.Is(err, room.ErrInside) {
-		t.Errorf("somebody inside offers: %v", err)
+		t.Errorf("offer by an admitted visitor: %v", err)
 	}
 }
 
-// A handover is reported after it is stored, not before: neither to the new device nor to the old one.
+// Neither the new device nor the old one learns of a handover before it is committed.
 func TestHandoverIsReportedAfterCommit(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 1)
@@ -101,7 +101,7 @@ func TestHandoverIsReportedAfterCommit(t *testing.T) {
 	case err := <-taken:
 		t.Fatalf("handed over before it was stored: %v", err)
 	case err := <-refused:
-		t.Fatalf("refused before it was stored: %v", err)
+		t.Fatalf("rejected before the commit: %v", err)
 	case <-time.After(100 * time.Millisecond):
 	}
 	if err := tx.Rollback(); err != nil {
@@ -111,6 +111,6 @@ func TestHandoverIsReportedAfterCommit(t *testing.T) {
 		t.Error(err)
 	}
 	if err := <-refused; !errors.Is(err, room.ErrHandedOver) {
-		t.Errorf("who had it: %v", err)
+		t.Errorf("the old device: %v", err)
 	}
 }

@@ -11,19 +11,19 @@ import (
 	"ticketrush/room/host"
 )
 
-// lanesMax is how many rooms append at the same time. One lane commits about a thousand batches a second.
+// lanesMax is the maximum number of concurrent appends. One lane commits about a thousand batches per second.
 const lanesMax = ledger.RoomLanes
 
 // laneOpenTimeout is the timeout for opening a lane.
 const laneOpenTimeout = 3 * time.Second
 
-// lanePool is a pool of the connections on which rooms append. It opens them on demand.
+// lanePool is a pool of lanes, the dedicated connections on which rooms write. It opens them on demand.
 type lanePool struct {
 	db      laneOpener
 	timeout time.Duration
-	permits chan struct{} // permits
+	permits chan struct{} // semaphore
 
-	mu     sync.Mutex // guards what follows
+	mu     sync.Mutex // guards the fields below
 	idle   []*ledger.RoomLane
 	busy   map[*ledger.RoomLane]struct{}
 	closed bool
@@ -33,7 +33,7 @@ func newLanePool(db laneOpener, timeout time.Duration) *lanePool {
 	return &lanePool{db: db, timeout: timeout, permits: make(chan struct{}, lanesMax), busy: map[*ledger.RoomLane]struct{}{}}
 }
 
-// withLane runs one call on a lane. After giveUp it closes the connection; it never cancels the statement.
+// withLane runs call on a pooled lane. On timeout it closes the connection instead of cancelling the statement.
 func (l *lanePool) withLane(ctx context.Context, call func(*ledger.RoomLane) error) error {
 	select {
 	case l.permits <- struct{}{}:
@@ -45,7 +45,7 @@ func (l *lanePool) withLane(ctx context.Context, call func(*ledger.RoomLane) err
 	if err != nil {
 		return err
 	}
-	watchdog := time.AfterFunc(l.timeout, func() { _ = lane.Close() }) // the call gets the error
+	watchdog := time.AfterFunc(l.timeout, func() { _ = lane.Close() }) // makes call fail
 	err = call(lane)
 	l.put(lane, watchdog.Stop() && !errors.Is(err, ledger.ErrUnknown))
 	return err
@@ -82,7 +82,7 @@ func (l *lanePool) take(ctx context.Context) (*ledger.RoomLane, error) {
 	return lane, nil
 }
 
-// put returns a lane to the pool, or closes it when it is broken.
+// put returns a healthy lane to the pool, and closes any other.
 func (l *lanePool) put(lane *ledger.RoomLane, healthy bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -94,7 +94,7 @@ func (l *lanePool) put(lane *ledger.RoomLane, healthy bool) {
 	_ = lane.Close() // its state is unknown, or the pool is closed
 }
 
-// close closes all lanes, also those with a call under way.
+// close closes all lanes, including those in use.
 func (l *lanePool) close() {
 	l.mu.Lock()
 	defer l.mu.Unlock()

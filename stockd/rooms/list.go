@@ -12,10 +12,10 @@ import (
 	"ticketrush/client"
 )
 
-// listTimeout is the timeout for another node's list of rooms.
+// listTimeout is the timeout for fetching another node's rooms.
 const listTimeout = 500 * time.Millisecond
 
-// serveList lists all rooms, or with ?here=1 those of this node.
+// serveList lists all rooms, or only this node's if the query has here=1.
 func (r *Rooms) serveList(w http.ResponseWriter, req *http.Request) {
 	switch {
 	case req.Method != http.MethodGet:
@@ -46,8 +46,8 @@ func sortByName(all []client.RoomState) []client.RoomState {
 	return all
 }
 
-// List returns all rooms by name, each as its owner sees it. If an owner does not answer, the room has only the
-// ledger's data.
+// List returns the state of all rooms as reported by their owners, sorted by name. A room whose owner does not respond
+// has only the data from the ledger.
 func (r *Rooms) List(ctx context.Context) ([]client.RoomState, error) {
 	rows, err := r.directory.Rooms(ctx)
 	if err != nil {
@@ -60,14 +60,14 @@ func (r *Rooms) List(ctx context.Context) ([]client.RoomState, error) {
 	for i, other := range others {
 		calls.Go(func() {
 			if err := r.node.Ask(ctx, other, client.RoomsPath+"?here=1", &responses[i], listTimeout); err != nil {
-				r.log.Debug("a node did not say which rooms it has", "node", other.NodeID, "error", err)
+				r.log.Debug("cannot list a peer's rooms", "node", other.NodeID, "error", err)
 			}
 		})
 	}
 	calls.Wait()
 	known := map[string]client.RoomState{}
 	for _, state := range slices.Concat(responses...) {
-		if state.Epoch >= known[state.Room].Epoch { // of two nodes that claim it, the later epoch wins
+		if state.Epoch >= known[state.Room].Epoch { // if two nodes report the room, the later epoch wins
 			known[state.Room] = state
 		}
 	}

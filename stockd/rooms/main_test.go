@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestMain also runs the edges of BenchmarkSync in a process of their own, so that the benchmark does not count
-// their CPU time.
+// TestMain also serves as the subprocess that runs BenchmarkSync's edges, which keeps their CPU time out of the
+// measurement.
 func TestMain(m *testing.M) {
 	if seed := os.Getenv(edgesEnv); seed != "" {
 		runEdges(seed)

@@ -5,8 +5,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 )
 
-// metrics are those of the rooms that this node owns. Labels are room names, which operators enter, and fixed
-// words.
+// metrics holds the Prometheus metrics of this node's rooms. Label values are fixed, except for room names, which
+// operators choose.
 type metrics struct {
 	rooms *Rooms
 
@@ -19,19 +19,20 @@ func desc(name, help string, labels ...string) *prometheus.Desc {
 }
 
 var (
-	ownedDesc     = desc("owned", "Rooms that this node owns: 1 while it decides, 0 while it does not.", "room")
-	edgesDesc     = desc("edges", "Edges that have synced within ten seconds.", "room")
-	insideDesc    = desc("inside", "Slots taken.", "room")
-	maxActiveDesc = desc("max_active", "Slots in all.", "room")
-	waitingDesc   = desc("waiting", "Places behind the frontier, also those whose visitors have gone.", "room")
+	ownedDesc     = desc("owned", "1 for each room on this node that is ready to serve, 0 for each that is not.", "room")
+	edgesDesc     = desc("edges", "Edges that have synced in the last ten seconds.", "room")
+	insideDesc    = desc("inside", "Slots in use.", "room")
+	maxActiveDesc = desc("max_active", "Total number of slots.", "room")
+	waitingDesc   = desc("waiting", "Places behind the frontier, including abandoned ones.", "room")
 	rateDesc      = desc("rate", "Passes per second that the room allows.", "room")
-	showDesc      = desc("show_ratio", "Share of called people who come.", "room")
+	showDesc      = desc("show_ratio", "Fraction of visitors who claim their pass when the frontier reaches them.", "room")
 	grantedDesc   = desc("granted", "Passes issued in this edition.", "room")
-	turnsDesc     = desc("turns_ended_total", "Places that went back to the end of the line after their turn.", "room")
+	turnsDesc     = desc("turns_ended_total", "Places that returned to the end of the queue after their turn.", "room")
 	drawDesc      = desc("draw_waits",
-		"1 while the draw of the lobby waits for its beacon's value: nobody is let in; the room's description says why.",
+		"1 while the lobby's draw waits for its beacon value and admission is blocked; the room's status has the reason.",
 		"room")
-	strainDesc = desc("strain", "Load of this node, 0 to 1; from 0.8 on rooms with an automatic rate let fewer people in.")
+	strainDesc = desc("strain",
+		"Load of this node, from 0 to 1; from 0.8, rooms with an automatic rate admit fewer visitors.")
 )
 
 func newMetrics(reg prometheus.Registerer, r *Rooms) *metrics {
@@ -41,13 +42,13 @@ func newMetrics(reg prometheus.Registerer, r *Rooms) *metrics {
 	}
 	m := &metrics{
 		rooms: r,
-		syncs: counter("syncs_total", "Syncs of edges, by result.", "room", "result"),
-		calls: counter("calls_total", "Calls of edges and operators, without syncs, by result.",
+		syncs: counter("syncs_total", "Syncs from edges, by result.", "room", "result"),
+		calls: counter("calls_total", "Calls from edges and operators, excluding syncs, by result.",
 			"room", "call", "result"),
-		restarts: counter("restarts_total", "Restarts of a room's owner after an error; the log has the cause.",
+		restarts: counter("restarts_total", "Restarts of a room after an error; the log has the cause.",
 			"room"),
 		storeErrors: counter("store_errors_total",
-			"Failed attempts to store a batch; while this grows nobody is let in.", "room"),
+			"Failed attempts to store a batch; no visitors are admitted while this grows.", "room"),
 		store: auto.NewHistogramVec(prometheus.HistogramOpts{
 			Name: "ticketrush_room_store_seconds", Help: "Time to store one batch of the room's log.",
 			Buckets: prometheus.ExponentialBuckets(0.0005, 2, 12),

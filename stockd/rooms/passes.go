@@ -14,42 +14,45 @@ import (
 )
 
 const (
-	// passTimeout is the timeout of a request about passes: the owner answers from memory, and buyers wait for it.
+	// passTimeout is the timeout of a pass check. It is short because the owner responds from memory and buyers are
+	// waiting.
 	passTimeout = 250 * time.Millisecond
-	// passBackoff is how long requests about a room pause after its owner did not answer.
+	// passBackoff is how long a room's pass checks are skipped after one fails.
 	passBackoff = 500 * time.Millisecond
 )
 
-// passCheckers ask the owners of rooms about passes: one for each room whose passes buyers have shown.
+// passCheckers holds one passChecker per room, created on first use.
 type passCheckers struct {
 	mu  sync.Mutex
 	all map[string]*passChecker // guarded by mu
 }
 
-// passChecker asks the owner of one room. It batches concurrent questions.
+// passChecker checks passes with the owner of one room. It batches concurrent checks.
 type passChecker struct {
 	rooms        *Rooms
 	name         string
 	batcher      *batch.Batcher[room.Admission, bool]
-	backoffUntil atomic.Int64 // end of the pause, in nanoseconds of node.Now
+	backoffUntil atomic.Int64 // end of the backoff, in Unix ns of node.Now
 }
 
-// Admits reports whether a pass still lets its bearer in. The caller has checked signature, room and time.
-// Admits returns false when the room's owner reports that the bearer has left or was put out, or that the pass
-// was renewed or belongs to an earlier edition. While no owner answers, and for a room that an edge runs alone,
-// it returns true, as edges do: a change of owner must not stop people who pay.
+// Admits reports whether a pass is still accepted. The caller must have verified its signature, room and expiry. Admits
+// returns false if the room's owner reports that the visitor has left or was removed, or that the pass was renewed or
+// is from an earlier edition.
+//
+// Like the edges, Admits fails open, so that a change of owner does not interrupt checkouts. It returns true while the
+// owner is unreachable, and for a room that an edge runs alone.
 func (r *Rooms) Admits(ctx context.Context, name string, token *pass.Token) bool {
 	d := r.passChecker(name)
 	if r.node.Now().UnixNano() < d.backoffUntil.Load() {
 		return true
 	}
-	ctx, cancel := context.WithTimeout(ctx, 2*passTimeout) // one batch under way, then its own
+	ctx, cancel := context.WithTimeout(ctx, 2*passTimeout) // allows for the batch in flight and then this one
 	defer cancel()
 	ended, err := d.batcher.Do(ctx, room.Admission{Tid: token.Tid, Edition: token.Edition, Renewal: token.Renewal})
 	return err != nil || !ended
 }
 
-// wait waits for the batches under way.
+// wait blocks until all batches in flight have completed.
 func (d *passCheckers) wait() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -70,13 +73,14 @@ func (r *Rooms) passChecker(name string) *passChecker {
 	return d
 }
 
-// checkBatch reports for each pass whether the room's owner says that it has ended.
+// checkBatch reports for each pass whether it has ended. If the owner is unreachable, it reports false for all and
+// starts the backoff.
 func (d *passChecker) checkBatch(ctx context.Context, passes []room.Admission) ([]bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, passTimeout)
 	defer cancel()
 	list, err := d.rooms.endedAtOwner(ctx, d.name, passes)
 	if err != nil {
-		d.rooms.log.Debug("the room's owner does not say whether passes have ended", "room", d.name, "error", err)
+		d.rooms.log.Debug("cannot check passes with the room's owner", "room", d.name, "error", err)
 		d.backoffUntil.Store(d.rooms.node.Now().Add(passBackoff).UnixNano())
 	}
 	ended := make([]bool, len(passes))
@@ -103,8 +107,8 @@ func (r *Rooms) endedAtOwner(ctx context.Context, name string, passes []room.Adm
 	return out.Ended, err
 }
 
-// endedPasses returns the indexes of the passes that have ended. If no edge reports to this room, an edge runs
-// it alone and issues the passes; then endedPasses returns errNotReady.
+// endedPasses returns the indexes of the passes that have ended. It returns errNotReady if no edge syncs with this
+// room, because the passes then come from an edge that runs the room alone.
 func (t *runner) endedPasses(ctx context.Context, passes []room.Admission) ([]int, error) {
 	if t == nil || !t.hasActiveEdge() {
 		return nil, errNotReady
@@ -115,12 +119,12 @@ func (t *runner) endedPasses(ctx context.Context, passes []room.Admission) ([]in
 	}
 	ended, err := h.Ended(ctx, passes)
 	if now, served := t.rooms.runnerOf(t.name, t.part); !served || now != t {
-		return nil, errNotReady // another node may have let people in since
+		return nil, errNotReady // a new owner may have admitted visitors in the meantime
 	}
 	return ended, err
 }
 
-// serveEnded answers another node from memory.
+// serveEnded handles another node's pass check from memory.
 func (r *Rooms) serveEnded(w http.ResponseWriter, a *roomRequest) {
 	var in client.RoomPasses
 	if err := a.decode(&in); err != nil {

@@ -9,14 +9,14 @@ import (
 	"ticketrush/room/host"
 )
 
-// pass makes the pass token that an edge would write for a session.
+// pass returns the token that an edge would issue for a session.
 func (e *edge) pass(tid room.Tid, s room.Session) *pass.Token {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return &pass.Token{Type: pass.Pass, Tid: tid, Edition: e.edition, Renewal: s.Renewal}
 }
 
-// admit returns how many nodes of the gang accept a pass, and how many reject it.
+// admit returns how many nodes accept a pass, and how many reject it.
 func (g *gang) admit(name string, p *pass.Token) (yes, no int) {
 	for _, m := range g.alive() {
 		if m.rooms.Admits(g.t.Context(), name, p) {
@@ -28,7 +28,7 @@ func (g *gang) admit(name string, p *pass.Token) (yes, no int) {
 	return yes, no
 }
 
-// A pass ends at every node when its bearer leaves or is put out, or the room begins a new edition.
+// Every node rejects a pass once its visitor leaves or is removed, or the room starts a new edition.
 func TestRevokedPassIsRejectedByAllNodes(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 3)
@@ -52,7 +52,7 @@ func TestRevokedPassIsRejectedByAllNodes(t *testing.T) {
 		}
 	}
 	for _, p := range inside {
-		want("somebody inside", p, true)
+		want("an admitted visitor", p, true)
 	}
 	if err := r.Leave(t.Context(), left.Tid); err != nil {
 		t.Fatal(err)
@@ -64,28 +64,28 @@ func TestRevokedPassIsRejectedByAllNodes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want("somebody who left", left, false)
-	want("somebody who was put out", banned, false)
+	want("a visitor who left", left, false)
+	want("a removed visitor", banned, false)
 	want("the pass before a renewal, while both are good", renewed, true)
 	want("a renewed pass", e.pass(renewed.Tid, s), true)
-	want("somebody who stays", stays, true)
-	want("somebody who never was inside", e.pass(visitor(99), room.Session{}), false)
+	want("a visitor who stays", stays, true)
+	want("a visitor who was never admitted", e.pass(visitor(99), room.Session{}), false)
 	if yes, no := g.admit("summer", left); no > 0 {
 		t.Errorf("a room that an edge keeps alone: %d and %d", yes, no)
 	}
 
-	// A new owner knows it, too.
+	// A new owner also rejects the pass.
 	g.ownerOf("spring").kill()
 	g.settle(2)
 	until(t, "the word of a new owner", func() bool { yes, _ := g.admit("spring", left); return yes == 0 })
-	want("somebody who stays, after a crash", stays, true)
+	want("an admitted visitor, after a crash", stays, true)
 	if err := r.Change(t.Context(), host.Change{Action: "edition", Reason: "test"}); err != nil {
 		t.Fatal(err)
 	}
 	want("a pass of the edition before", stays, false)
 }
 
-// While the room's owner is away, nodes accept valid passes. A new owner rejects visitors who are not inside.
+// While the room's owner is down, nodes accept valid passes. The new owner rejects visitors who are not admitted.
 func TestPassesAreAcceptedWhileOwnerIsDown(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 2)
@@ -100,11 +100,11 @@ func TestPassesAreAcceptedWhileOwnerIsDown(t *testing.T) {
 	g.ownerOf("spring").kill()
 	stranger := e.pass(visitor(2), s)
 	if yes, _ := g.admit("spring", stranger); yes != 1 {
-		t.Error("a pass is turned away, though no owner says that it has ended")
+		t.Error("a pass was rejected although no owner reported its end")
 	}
 	until(t, "the word of a new owner", func() bool {
 		if yes, no := g.admit("spring", p); yes != 1 {
-			t.Fatalf("somebody inside is stopped: %d, %d", yes, no)
+			t.Fatalf("an admitted visitor is rejected: %d, %d", yes, no)
 		}
 		_, no := g.admit("spring", stranger)
 		return no == 1

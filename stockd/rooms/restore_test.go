@@ -6,8 +6,8 @@ import (
 	"ticketrush/ledger"
 )
 
-// After a restore of an older ledger its rooms' owners get higher numbers than any that edges have seen.
-// Otherwise edges would take each new owner for one that was replaced.
+// After a restore from an older backup, room owners get higher fences than any that edges have seen. Otherwise edges
+// would ignore the new owners as stale.
 func TestEdgesFollowARestoredLedger(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 1)
@@ -41,7 +41,7 @@ func TestEdgesFollowARestoredLedger(t *testing.T) {
 	last := newEdge(t, "c", g.client().Room("spring"))
 	last.mu.Lock()
 	defer last.mu.Unlock()
-	if last.fence <= fence || last.fence > fence+1000 { // a busy machine may use up some more
+	if last.fence <= fence || last.fence > fence+1000 { // restarts on a busy machine may use more fences
 		t.Errorf("the next owner is number %d, after %d", last.fence, fence)
 	}
 }

@@ -20,63 +20,61 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Config sets up the rooms of a node.
+// Config configures the rooms of a node.
 type Config struct {
-	// Node is the node, opened and not yet started. Required.
+	// Node must be opened but not yet started. Required.
 	Node *node.Node
-	// Keys is the keyring of the edges; it also signs the frontier documents. Nil: this node runs no rooms and
-	// rejects requests for them with the reason.
+	// Keys is the keyring shared with the edges. It also signs the frontier documents. If it is nil, the node runs no
+	// rooms and rejects requests for them with client.ErrRoomKeys.
 	Keys *pass.Keyring
-	// Strain returns the node's load without its ledger's, from 0 to 1. Nil: 0.
+	// Strain returns the node's load apart from the ledger, from 0 to 1. Optional.
 	Strain func() float64
-	// GiveUp is the timeout of an append. The node then closes the connection and sends the same batch again.
-	// Default 5 s.
+	// GiveUp is the timeout of an append. The node then closes the connection and resends the batch. Default 5 s.
 	GiveUp time.Duration
 	// Log and Registry may be nil.
 	Log      *slog.Logger
 	Registry prometheus.Registerer
 }
 
-// Rooms runs the rooms of a node. It is the node's Tenant.
+// Rooms runs the waiting rooms of a node. It implements node.Tenant.
 type Rooms struct {
 	cfg       Config
 	node      *node.Node
 	log       *slog.Logger
-	key       ed25519.PrivateKey // nil: no rooms
+	key       ed25519.PrivateKey // nil if rooms are disabled
 	logKey    ed25519.PrivateKey
-	keyMarks  []string // of the keys, for edges
+	keyMarks  []string // key fingerprints, sent to edges
 	directory roomDirectory
 	loader    roomLoader
 	lanes     *lanePool
 	metrics   *metrics
-	forward   *http.Transport // to other nodes
+	forward   *http.Transport // for proxying to other nodes
 	checkers  passCheckers
 
-	mu     sync.Mutex                      // guards what follows
-	parts  map[stock.PartitionID]ownership // that the node serves
-	all    map[string]*runner              // rooms of those partitions, by name
+	mu     sync.Mutex                      // guards the fields below
+	parts  map[stock.PartitionID]ownership // partitions that the node serves
+	all    map[string]*runner              // their rooms, by name
 	closed bool
 
-	ctx   context.Context // ends with Close
+	ctx   context.Context // cancelled by Close
 	stop  context.CancelFunc
 	tasks sync.WaitGroup
 	wake  chan struct{}
 }
 
-// ownership is one ownership of a partition.
+// ownership identifies one period in which this node owns a partition.
 type ownership struct{ session, epoch int64 }
 
 var _ node.Tenant = (*Rooms)(nil)
 
-// scanEvery is how often the node looks in the ledger for rooms that it should run. Known changes start a scan
-// at once.
+// scanEvery is the interval for polling the ledger for rooms to run. A known change triggers a scan immediately.
 const (
 	scanEvery   = 5 * time.Second
-	scanRetry   = 200 * time.Millisecond // after a failure
+	scanRetry   = 200 * time.Millisecond // delay after a failed scan
 	scanTimeout = 3 * time.Second
 )
 
-// New makes the rooms of a node and starts those that it owns. Attach them to the node.
+// New returns the rooms of a node and starts scanning for those that it owns. Pass the result to Node.Attach.
 func New(cfg Config) (*Rooms, error) {
 	if cfg.GiveUp == 0 {
 		cfg.GiveUp = 5 * time.Second
@@ -104,6 +102,7 @@ func New(cfg Config) (*Rooms, error) {
 	return r, nil
 }
 
+// Begin records the partitions that the node now serves, and triggers a scan for their rooms.
 func (r *Rooms) Begin(session int64, parts []owner.PartEpoch) {
 	r.mu.Lock()
 	for _, pe := range parts {
@@ -113,7 +112,7 @@ func (r *Rooms) Begin(session int64, parts []owner.PartEpoch) {
 	r.scanNow()
 }
 
-// End stops the rooms of lost partitions. The ledger rejects what their hosts still send.
+// End stops the rooms of lost partitions. The ledger rejects any further writes from their hosts.
 func (r *Rooms) End(parts []owner.PartEpoch) {
 	for _, t := range r.forgetParts(parts) {
 		t.cancel()
@@ -130,13 +129,13 @@ func (r *Rooms) LetGo(ctx context.Context, parts []owner.PartEpoch) {
 		select {
 		case <-t.done:
 		case <-ctx.Done():
-			r.log.Warn("a room was handed off with unstored changes; no client got an answer for them", "room",
+			r.log.Warn("a room was handed off with unstored changes, none of which were acknowledged", "room",
 				t.name)
 		}
 	}
 }
 
-// forgetParts forgets partitions under these epochs, and returns the rooms that ran there.
+// forgetParts removes the partitions whose epochs match, and returns the runners of their rooms.
 func (r *Rooms) forgetParts(parts []owner.PartEpoch) (ending []*runner) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -154,6 +153,7 @@ func (r *Rooms) forgetParts(parts []owner.PartEpoch) (ending []*runner) {
 	return ending
 }
 
+// Close stops all rooms immediately and waits for their goroutines.
 func (r *Rooms) Close() {
 	r.mu.Lock()
 	r.closed = true
@@ -165,9 +165,10 @@ func (r *Rooms) Close() {
 	r.checkers.wait()
 }
 
+// Path returns the path prefix of the room routes on the internal listener.
 func (r *Rooms) Path() string { return client.RoomsPath }
 
-// scanNow starts a scan.
+// scanNow triggers a scan without waiting for it.
 func (r *Rooms) scanNow() {
 	select {
 	case r.wake <- struct{}{}:
@@ -175,7 +176,7 @@ func (r *Rooms) scanNow() {
 	}
 }
 
-// run scans until Close.
+// run scans for rooms until Close is called.
 func (r *Rooms) run() {
 	timer := time.NewTimer(scanEvery)
 	defer timer.Stop()
@@ -195,7 +196,7 @@ func (r *Rooms) run() {
 	}
 }
 
-// scan reads the rooms from the ledger, tells the node their partitions, and starts those that it owns.
+// scan reads all rooms from the ledger, reports their partitions to the node, and starts those that it owns.
 func (r *Rooms) scan() error {
 	if r.key == nil {
 		return nil
@@ -215,7 +216,7 @@ func (r *Rooms) scan() error {
 	return err
 }
 
-// startRoom starts a room if this node serves its partition and does not run it yet.
+// startRoom starts a room if this node serves its partition and is not already running it.
 func (r *Rooms) startRoom(row ledger.Room) error {
 	part := stock.PartitionID(row.Part)
 	r.mu.Lock()
@@ -228,7 +229,7 @@ func (r *Rooms) startRoom(row ledger.Room) error {
 		if old.ownership == held {
 			return nil
 		}
-		old.cancel() // the node has lost the partition and got it back
+		old.cancel() // the node lost the partition and regained it
 	}
 	t, err := newRunner(r, row, held)
 	if err != nil {
@@ -240,8 +241,8 @@ func (r *Rooms) startRoom(row ledger.Room) error {
 	return nil
 }
 
-// runnerOf returns the room of a name if this node serves its partition; nil when it does not run, or does not
-// exist. served reports whether this node is the one to ask.
+// runnerOf returns the runner of a room, or nil if it is not running here. served reports whether this node is the
+// confirmed owner of the partition.
 func (r *Rooms) runnerOf(name string, part stock.PartitionID) (t *runner, served bool) {
 	if !r.node.Promising() {
 		return nil, false
@@ -252,7 +253,7 @@ func (r *Rooms) runnerOf(name string, part stock.PartitionID) (t *runner, served
 	return r.all[name], served
 }
 
-// localRunners returns the rooms of this node, unordered.
+// localRunners returns the runners of this node's rooms in no particular order.
 func (r *Rooms) localRunners() []*runner {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -263,7 +264,7 @@ func (r *Rooms) localRunners() []*runner {
 	return all
 }
 
-// strain is the load of this node, from 0 to 1.
+// strain returns this node's load, from 0 to 1.
 func (r *Rooms) strain() float64 {
 	s := r.node.Strain()
 	if r.cfg.Strain != nil {

@@ -17,37 +17,37 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// A host that has ended restarts after a pause that doubles each time.
+// A failed host restarts with exponential backoff.
 const (
 	restartFirst      = 50 * time.Millisecond
 	restartMax        = 5 * time.Second
-	restartResetAfter = time.Minute // a host that ran for so long resets the pause
+	restartResetAfter = time.Minute // a host that ran this long resets the backoff
 )
 
-// runner is one room for as long as this node owns its partition.
+// runner runs one room for as long as this node owns its partition.
 type runner struct {
 	rooms     *Rooms
 	name      string
 	number    uint32
 	part      stock.PartitionID
 	ownership ownership
-	settings  room.Settings // as entered
+	settings  room.Settings // as requested at creation, without defaults
 	since     time.Time
 
 	ctx       context.Context
 	cancel    context.CancelFunc
 	done      chan struct{}
-	host      atomic.Pointer[host.Host]   // nil: none runs now
-	lastError atomic.Pointer[string]      // why the last host ended by itself
-	supply    atomic.Pointer[room.Supply] // tickets left of the room's events; nil: unknown
+	host      atomic.Pointer[host.Host]   // nil while no host is running
+	lastError atomic.Pointer[string]      // error of the last host that failed
+	supply    atomic.Pointer[room.Supply] // remaining tickets of the room's events; nil if unknown
 	about     atomic.Pointer[room.About]  // nil until watch has run
 
-	mu       sync.Mutex // guards what follows
+	mu       sync.Mutex // guards the fields below
 	edges    map[string]edge
 	passRate rateMeter
 }
 
-// edge is the last sync of an edge.
+// edge records the last sync from an edge.
 type edge struct {
 	incarnation uint64
 	at          time.Time
@@ -65,7 +65,7 @@ func newRunner(r *Rooms, row ledger.Room, held ownership) (*runner, error) {
 	return t, nil
 }
 
-// run restarts the host until the tenancy ends.
+// run runs the room's host, restarting it after failures, until the runner is cancelled.
 func (t *runner) run() {
 	defer close(t.done)
 	defer t.cancel()
@@ -74,7 +74,7 @@ func (t *runner) run() {
 		err := t.runHost()
 		if t.ctx.Err() != nil {
 			if err != nil && !errors.Is(err, host.ErrLost) {
-				t.rooms.log.Warn("a room ended with unstored changes; no client got an answer for them",
+				t.rooms.log.Warn("a room stopped with unstored changes, none of which were acknowledged",
 					"room", t.name, "error", err)
 			}
 			return
@@ -85,10 +85,10 @@ func (t *runner) run() {
 		}
 		t.lastError.Store(&text)
 		t.rooms.metrics.restarts.WithLabelValues(t.name).Inc()
-		t.rooms.log.Error("a room's owner has ended; it restarts from the state in the ledger", "room", t.name,
+		t.rooms.log.Error("a room has failed; restarting it from the ledger", "room", t.name,
 			"pause", pause, "error", text)
 		if errors.Is(err, errNotOwner) {
-			// Fenced ends this tenancy, and claims the partition again where that is right.
+			// Fenced cancels this runner, and the node reclaims the partition if it should own it.
 			t.rooms.node.Fenced(t.part, t.ownership.epoch)
 		}
 		if time.Since(began) >= restartResetAfter {
@@ -102,7 +102,7 @@ func (t *runner) run() {
 	}
 }
 
-// runHost runs one host. It turns a panic into an error.
+// runHost runs one host until it stops. It converts a panic to an error.
 func (t *runner) runHost() (err error) {
 	r := t.rooms
 	defer func() {
@@ -129,10 +129,10 @@ func (t *runner) runHost() (err error) {
 	return h.Run(t.ctx)
 }
 
-// watchEvery is how often a room counts its stock and measures its pace.
+// watchEvery is the interval for updating a room's ticket supply, description and admission rate.
 const watchEvery = time.Second
 
-// watch counts in the background, so that the room's host need not wait.
+// watch updates the supply, description and admission rate in the background, so that the host never blocks on them.
 func (t *runner) watch() {
 	tick := time.NewTicker(watchEvery)
 	defer tick.Stop()
@@ -153,12 +153,12 @@ func (t *runner) watch() {
 	}
 }
 
-// returnHorizon is the time within which held tickets count as about to come back.
+// returnHorizon is how far ahead ticketSupply estimates the expiry of holds.
 const returnHorizon = time.Minute
 
-// ticketSupply returns what is left of the room's events; nil when it has none, or when the counts are stale. Only
-// the owners of holds know when they end. So it assumes that holds began at random times and last their full
-// time.
+// ticketSupply returns the remaining tickets of a room's events, or nil if it has no event on sale or the counts are
+// stale. Only owners know when holds expire, so the estimate assumes that holds began at uniformly random times and
+// last their full TTL.
 func (r *Rooms) ticketSupply(name string) *room.Supply {
 	var s room.Supply
 	found, sold := false, int64(0)
@@ -187,17 +187,17 @@ func (r *Rooms) ticketSupply(name string) *room.Supply {
 	if !found {
 		return nil
 	}
-	s.SoldOut = s.Left+s.WithCode == 0 && s.Held == 0 && sold > 0 // else all is held back
+	s.SoldOut = s.Left+s.WithCode == 0 && s.Held == 0 && sold > 0 // with nothing sold, all stock is merely withheld
 	return &s
 }
 
-// edgesMax bounds the edges that are remembered; a room has at most 255.
+// edgesMax is the number of remembered edges at which stale ones are pruned. A room has at most 255 edges.
 const (
 	edgesMax  = 512
-	edgeFresh = 10 * time.Second // after so long without a sync an edge is not counted
+	edgeFresh = 10 * time.Second // an edge is inactive after this long without a sync
 )
 
-// recordSync records the sync of an edge.
+// recordSync records the time of an edge's sync.
 func (t *runner) recordSync(report *room.Report) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -214,7 +214,7 @@ func (t *runner) recordSync(report *room.Report) {
 	}
 }
 
-// hasActiveEdge reports whether an edge has synced within edgeFresh.
+// hasActiveEdge reports whether any edge has synced within edgeFresh.
 func (t *runner) hasActiveEdge() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -227,7 +227,7 @@ func (t *runner) hasActiveEdge() bool {
 	return false
 }
 
-// state returns the room's description.
+// state returns the room's current status.
 func (t *runner) state() client.RoomState {
 	s := client.RoomState{
 		Room: t.name, Number: t.number, Partition: int32(t.part), Owner: t.rooms.node.ID(), Epoch: t.ownership.epoch,
@@ -262,7 +262,7 @@ func (t *runner) state() client.RoomState {
 	return s
 }
 
-// rateMeter measures how many passes the room issues per second.
+// rateMeter keeps an exponential moving average of the passes issued per second.
 type rateMeter struct {
 	at      time.Time
 	edition uint16
@@ -270,7 +270,7 @@ type rateMeter struct {
 	rate    float64
 }
 
-// rateWeight is the weight of the last second.
+// rateWeight is the weight of the latest sample.
 const rateWeight = 0.3
 
 func (p *rateMeter) measure(now time.Time, edition uint16, granted uint64) {

@@ -17,22 +17,22 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Headers of the cluster; client.Client consumes them.
+// Routing headers, which client.Client also uses.
 const (
-	directHeader     = "X-Stockd-Direct" // the caller finds the owner itself
+	directHeader     = "X-Stockd-Direct" // the caller follows redirects to the owner itself
 	hopHeader        = "X-Stockd-Hop"    // another node has forwarded the request
 	ownerHeader      = "X-Stockd-Owner"  // the owner's internal address
 	epochHeader      = "X-Stockd-Epoch"
 	retryAfterHeader = "X-Stockd-Retry-After-Ms"
 )
 
-// retryAfter is when a client should retry for a room that is about to start.
+// retryAfter is the retry delay suggested to clients while a room is starting.
 const retryAfter = 20 * time.Millisecond
 
 var roomName = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,31}$`)
 
-// ServeHTTP answers edges, operators and other nodes; see client.RoomsPath for the routes. The node's internal
-// listener has checked the key.
+// ServeHTTP handles requests from edges, operators and other nodes; see client.RoomsPath for the routes. The node's
+// internal listener has already authenticated them.
 func (r *Rooms) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	rest := strings.Trim(strings.TrimPrefix(req.URL.Path, client.RoomsPath), "/")
 	if rest == "" {
@@ -50,10 +50,10 @@ func (r *Rooms) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	}
 	switch {
 	case !roomName.MatchString(name):
-		writeProblem(w, fmt.Errorf("%w: %q is no room name: use 1 to 32 of a-z, 0-9 and -", client.ErrRoomRequest, name))
+		writeProblem(w, fmt.Errorf("%w: invalid room name %q: use 1 to 32 of a-z, 0-9 and -", client.ErrRoomRequest, name))
 		return
 	case serve == nil:
-		writeProblem(w, fmt.Errorf("%w: there is no %s %s", client.ErrRoomRequest, req.Method, verb))
+		writeProblem(w, fmt.Errorf("%w: unknown route %s %s", client.ErrRoomRequest, req.Method, verb))
 		return
 	case r.key == nil:
 		writeProblem(w, client.ErrRoomKeys)
@@ -73,17 +73,17 @@ func (r *Rooms) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	serve(r, w, &roomRequest{Request: req, name: name, verb: verb, part: part, body: body, room: t})
 }
 
-// roomRequest is a request about a room that this node owns.
+// roomRequest is a request for a room in a partition that this node owns.
 type roomRequest struct {
 	*http.Request
 	name string
 	verb string
 	part stock.PartitionID
 	body []byte
-	room *runner // nil: not running, or no such room
+	room *runner // nil if the room is not running or does not exist
 }
 
-// decode decodes the body.
+// decode unmarshals the JSON request body.
 func (a *roomRequest) decode(into any) error {
 	if err := json.Unmarshal(a.body, into); err != nil {
 		return fmt.Errorf("%w: %w", client.ErrRoomRequest, err)
@@ -93,7 +93,7 @@ func (a *roomRequest) decode(into any) error {
 
 type serveFunc func(*Rooms, http.ResponseWriter, *roomRequest)
 
-// routes are the handlers of requests, by method and verb.
+// routes maps "METHOD verb" to its handler.
 var routes = map[string]serveFunc{
 	"PUT ":          (*Rooms).serveEnter,
 	"GET ":          withRoom((*Rooms).serveState),
@@ -116,8 +116,8 @@ var routes = map[string]serveFunc{
 	"POST change":   nonRetryableCall("change", change),
 }
 
-// redirect answers for a room of another node. Clients that find owners themselves get the owner's address;
-// for all others it forwards the request, once.
+// redirect handles a request for a room that another node owns. Direct clients and already forwarded requests get a 421
+// with the owner's address. Other requests are proxied to the owner.
 func (r *Rooms) redirect(w http.ResponseWriter, req *http.Request, part stock.PartitionID) {
 	to, known := r.node.Owner(part)
 	switch {
@@ -131,7 +131,7 @@ func (r *Rooms) redirect(w http.ResponseWriter, req *http.Request, part stock.Pa
 				p.Out.Header.Set(hopHeader, "1")
 			},
 			ErrorHandler: func(w http.ResponseWriter, _ *http.Request, err error) {
-				r.log.Debug("a room's owner did not answer", "owner", to.NodeID, "error", err)
+				r.log.Debug("cannot forward a request to the room's owner", "owner", to.NodeID, "error", err)
 				writeRetry(w)
 			},
 		}
@@ -144,7 +144,7 @@ func (r *Rooms) redirect(w http.ResponseWriter, req *http.Request, part stock.Pa
 	}
 }
 
-// writeRetry asks the client to retry: nothing was done.
+// writeRetry responds that the request had no effect and should be retried.
 func writeRetry(w http.ResponseWriter) {
 	w.Header().Set(retryAfterHeader, strconv.FormatInt(retryAfter.Milliseconds(), 10))
 	w.Header().Set("Retry-After", "1")
@@ -152,7 +152,7 @@ func writeRetry(w http.ResponseWriter) {
 	writeJSON(w, status, p)
 }
 
-// writeProblem answers with a problem document.
+// writeProblem responds with the problem document for err.
 func writeProblem(w http.ResponseWriter, err error) {
 	status, p := client.ProblemOf(err)
 	var large *http.MaxBytesError
@@ -162,7 +162,7 @@ func writeProblem(w http.ResponseWriter, err error) {
 	writeJSON(w, status, p)
 }
 
-// writeJSON answers with a JSON document; nil: an empty one.
+// writeJSON responds with v as JSON, or with {} if v is nil.
 func writeJSON(w http.ResponseWriter, status int, v any) {
 	text := []byte("{}")
 	if v != nil {
@@ -179,5 +179,5 @@ func write(w http.ResponseWriter, status int, kind string, text []byte) {
 	h.Set("Content-Type", kind)
 	h.Set("Content-Length", strconv.Itoa(len(text)))
 	w.WriteHeader(status)
-	_, _ = w.Write(text) // if the client has gone, it retries
+	_, _ = w.Write(text) // a disconnected client retries
 }

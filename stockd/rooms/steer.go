@@ -10,11 +10,11 @@ import (
 	"ticketrush/stockd/node"
 )
 
-// steerTimeout is the timeout for a change at another node.
+// steerTimeout is the timeout for sending a change to another node.
 const steerTimeout = 5 * time.Second
 
-// Steer has a room's owner pause or resume the line, or set its limits (action "rate"; a zero leaves that limit). The
-// caller checks the values. After an error the change may have been made, and repeating it does no harm.
+// Steer pauses or resumes a room's queue, or sets its limits if action is "rate". A zero limit is left unchanged. The
+// caller must validate the values. The change may have been applied despite an error, and is safe to retry.
 func (r *Rooms) Steer(ctx context.Context, name, action, reason string, rate float64, maxActive int) error {
 	c := host.Change{Action: action, Reason: reason, Rate: rate, MaxActive: maxActive}
 	part, err := client.PartitionOfRoom(name), errNotReady

@@ -12,16 +12,15 @@ import (
 	"ticketrush/room/host"
 )
 
-// A snapshot is due when so much was appended since the last one. A take-over reads the snapshot and all later
-// batches.
+// Thresholds for writing a snapshot, measured since the last one. They bound the work of a takeover, which reads the
+// snapshot and all later batches.
 const (
 	batchesMax     = 4096
 	bytesMin       = 1 << 20
-	snapshotFactor = 4 // the size of the last snapshot
+	snapshotFactor = 4 // multiple of the last snapshot's size
 )
 
-// store keeps a room in the ledger, for one life of its host. It is not safe for concurrent use, except
-// ReadLog.
+// store implements host.Store on the ledger, for one run of a host. Only ReadLog is safe for concurrent use.
 type store struct {
 	lanes   *lanePool
 	db      roomLoader
@@ -30,23 +29,23 @@ type store struct {
 	pending *ledger.RoomBatch // the last batch sent
 
 	batches, bytes int // since the last snapshot
-	snapshot       int // its bytes
+	snapshot       int // size of the last snapshot in bytes
 }
 
 var _ host.Store = (*store)(nil)
 
-// record is a batch without its tids and log entries, which have rows of their own.
+// record is the stored form of a batch. Its tids and log entries are stored in separate rows.
 type record struct {
 	Seq     uint64        `json:"seq"`
 	At      int64         `json:"at"`
 	Records []room.Record `json:"records"`
 }
 
-// errNotOwner means that the partition has another owner, not only the room.
+// errNotOwner means that this node has lost the whole partition, not only the room.
 var errNotOwner = errors.New("the partition has another owner")
 
-// wrapLost marks errors that end the host as host.ErrLost: the room has another owner, or a constraint rejects the
-// batch for good.
+// wrapLost wraps err in host.ErrLost if a retry cannot succeed, because the room has another owner or the batch
+// violates a constraint.
 func wrapLost(err error) error {
 	var violation *ledger.ConstraintError
 	if errors.Is(err, ledger.ErrRoomLost) || errors.As(err, &violation) {
@@ -55,8 +54,8 @@ func wrapLost(err error) error {
 	return err
 }
 
-// Load begins a new life of the room's owner. From here on the ledger rejects all that earlier ones sent, also
-// batches that are still on their way.
+// Load opens the room under a new fence and reads its state. From then on the ledger rejects all writes of earlier
+// hosts, including batches in flight.
 func (s *store) Load(ctx context.Context) (snapshot room.State, batches []room.Batch, found bool, err error) {
 	s.owner, err = s.db.RoomOpen(ctx, s.owner)
 	if errors.Is(err, ledger.ErrRoomLost) {
@@ -79,11 +78,11 @@ func (s *store) Load(ctx context.Context) (snapshot room.State, batches []room.B
 		return snapshot, nil, false, fmt.Errorf("the snapshot of room %s: %w", s.owner.Room, err)
 	}
 	s.snapshot = len(state.Snapshot)
-	owners := uint64(1) // this one
+	owners := uint64(1) // including this host
 	for _, b := range state.Batches {
 		var r record
 		if err := json.Unmarshal(b.Body, &r); err != nil || int64(r.Seq) != b.Seq {
-			return snapshot, nil, false, fmt.Errorf("batch %d of room %s is malformed; its number inside is %d: %w",
+			return snapshot, nil, false, fmt.Errorf("batch %d of room %s is malformed (its body has sequence number %d): %w",
 				b.Seq, s.owner.Room, r.Seq, err)
 		}
 		batches = append(batches, room.Batch{Seq: r.Seq, At: r.At, Records: r.Records})
@@ -95,9 +94,8 @@ func (s *store) Load(ctx context.Context) (snapshot room.State, batches []room.B
 		s.batches++
 		s.bytes += len(b.Body)
 	}
-	// The room counts its owners, and edges follow the higher number. The ledger's may be higher: a host may
-	// have ended before it wrote anything. After a restore of an older backup it is much higher, because edges
-	// know later owners.
+	// The room derives its fence by counting owners, and edges follow the highest fence. Catch up with the ledger's, which
+	// is higher if a host stopped before writing, and much higher after a restore because edges have seen later owners.
 	if fence := uint64(s.owner.Fence); fence > snapshot.Fence+owners {
 		snapshot.Fence = fence - owners
 	}
@@ -151,7 +149,7 @@ func (s *store) ReadLog(ctx context.Context, from, to int64) (entries [][]byte, 
 	return entries, nil
 }
 
-// logReadMax is the most entries that one read returns: those of a tile.
+// logReadMax is the maximum number of log entries per read, which is one tile.
 const logReadMax = 256
 
 func (s *store) Compact(ctx context.Context, snapshot *room.State) error {

@@ -12,7 +12,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// eventOfFiveSeats puts an event on sale behind a room.
+// eventOfFiveSeats puts a five-seat event on sale behind the named room.
 func (g *gang) eventOfFiveSeats(name string) *node.Event {
 	g.t.Helper()
 	row := chart.Row{Name: "1"}

@@ -16,19 +16,19 @@ import (
 )
 
 const (
-	edgesEnv = "ROOMS_BENCH_EDGES" // address of a node, for the process with the edges
-	joinsEnv = "ROOMS_BENCH_JOINS" // how many people join per second, at all edges together
+	edgesEnv = "ROOMS_BENCH_EDGES" // node address for the edge subprocess
+	joinsEnv = "ROOMS_BENCH_JOINS" // joins per second across all edges
 	edges    = 50
-	// cpuLimit is the part of a core that the syncs of 50 edges may cost the owner.
+	// cpuLimit is the fraction of a core that the owner may spend on the syncs of 50 edges.
 	cpuLimit = 0.03
 )
 
-// BenchmarkSync measures the CPU time that 50 edges, in a process of their own, cost the owner of a room. Each
-// syncs every 250 ms. The result is CPU seconds of the node's process per second, less its use without edges;
-// x/limit is that over 3 % of a core. peer=http does as many plain HTTP requests with bodies of that size, in
-// the same run; x/http compares with them. With joins=0 nothing happens in the room. With joins=500 so many
-// people join per second, so each report has news and each answer a new document of some kilobytes. Run it on
-// an idle machine.
+// BenchmarkSync measures the owner's CPU time for 50 edges that run in a subprocess and each sync every 250 ms. It
+// reports CPU seconds per second above the idle baseline; x/limit is that divided by 3% of a core. peer=http sends the
+// same number and size of plain HTTP requests, and x/http is the ratio to it.
+//
+// With joins=0 the room is idle. With joins=500, 500 visitors join per second, so every response carries a new document
+// of several kilobytes. Run it on an idle machine:
 //
 //	go test ./stockd/rooms -run '^$' -bench Sync -benchtime 10x
 func BenchmarkSync(b *testing.B) {
@@ -73,7 +73,7 @@ func BenchmarkSync(b *testing.B) {
 	}
 }
 
-// measured is the time of each turn of the loop.
+// measured is the duration of one benchmark iteration.
 const measured = 2 * time.Second
 
 // cpuOf returns the CPU seconds that this process uses while f runs.
@@ -90,7 +90,7 @@ func cpuOf(f func()) float64 {
 	return used() - before
 }
 
-// syncs returns how many syncs the nodes have answered.
+// syncs returns the number of syncs that the nodes have served.
 func (g *gang) syncs() (n float64) {
 	g.t.Helper()
 	for _, m := range g.alive() {
@@ -110,13 +110,13 @@ func (g *gang) syncs() (n float64) {
 	return n
 }
 
-// startEdges starts a process with edges.
+// startEdges starts the edge subprocess.
 func startEdges(b *testing.B, seed string, joins int) (stop func()) {
 	b.Helper()
 	cmd := exec.CommandContext(context.Background(), os.Args[0])
 	cmd.Env = append(os.Environ(), edgesEnv+"="+seed, fmt.Sprintf("%s=%d", joinsEnv, joins))
 	cmd.Stderr = os.Stderr
-	in, err := cmd.StdinPipe() // the edges end when it is closed, also when this process dies
+	in, err := cmd.StdinPipe() // the subprocess exits when this pipe closes, even if this process crashes
 	if err != nil {
 		b.Fatal(err)
 	}

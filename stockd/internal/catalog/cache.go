@@ -50,8 +50,9 @@ func (m *Cache) EvictCharts(now time.Time) {
 	m.charts.dropUnused(m.Load().Events())
 }
 
-// refreshCatalog reads the catalog when its version has changed. The version is read first, so that a change in between
-// is read again.
+// Refresh reloads the catalog if the ledger's version has changed, and then calls onChange. It reads the version before
+// the events, so the next call picks up any concurrent change. Events that fail to load are omitted and reported in the
+// error.
 func (m *Cache) Refresh(ctx context.Context, onChange func()) error {
 	m.refresh.Lock()
 	defer m.refresh.Unlock()
@@ -74,7 +75,7 @@ func (m *Cache) Refresh(ctx context.Context, onChange func()) error {
 		return err
 	}
 	if len(problems) > 0 {
-		version = 0 // read again
+		version = 0 // forces a retry on the next call
 	}
 	m.Store(New(version, events...))
 	m.resetsAtRead.Store(resets)
@@ -82,8 +83,8 @@ func (m *Cache) Refresh(ctx context.Context, onChange func()) error {
 	return errors.Join(problems...)
 }
 
-// readEvents returns all events in order of number, and reads only those whose rows were written since before. problems
-// has the events that are left out: the others are on sale all the same.
+// readEvents returns all events, sorted by number. It reuses those in before whose rows have not changed. An event that
+// fails to load is omitted and reported in problems, so that the others stay on sale.
 func (m *Cache) readEvents(ctx context.Context, before *Catalog) (events []*Event, problems []error, err error) {
 	all, err := m.store.EventStamps(ctx)
 	if err != nil {
@@ -111,14 +112,14 @@ func (m *Cache) readEvents(ctx context.Context, before *Catalog) (events []*Even
 			problems = append(problems, err)
 			continue
 		}
-		e.stamp = stamps[e.Number] // if the row is newer, it is read once more
+		e.stamp = stamps[e.Number] // if the row is newer than the stamp, the next refresh rereads it
 		events = append(events, e)
 	}
 	slices.SortFunc(events, func(a, b *Event) int { return cmp.Compare(a.Number, b.Number) })
 	return events, problems, nil
 }
 
-// loadEvent joins an event's row with its chart.
+// loadEvent builds an event from its row and its chart.
 func (m *Cache) loadEvent(ctx context.Context, row *ledger.Event) (*Event, error) {
 	c, err := m.loadChart(ctx, row.Chart)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Catalog is what is on sale, at one version. It never changes.
+// Catalog is an immutable snapshot of all events at one catalog version.
 type Catalog struct {
 	Version  int64
 	events   []*Event
@@ -18,7 +18,7 @@ type Catalog struct {
 	bySlug   map[string]*Event
 }
 
-// NewCatalog makes a catalog of events, in order of number.
+// New returns a catalog of the given events, which must be sorted by number.
 func New(version int64, events ...*Event) *Catalog {
 	c := &Catalog{Version: version, events: events, byNumber: map[stock.EventID]*Event{}, byID: map[uuid.UUID]*Event{},
 		bySlug: map[string]*Event{}}
@@ -28,29 +28,29 @@ func New(version int64, events ...*Event) *Catalog {
 	return c
 }
 
-// Events are all events in order of number. Those that are over may lack their chart and its seats; ByNumber, ByID and
-// BySlug return them whole.
+// Events returns all events, sorted by number. Past events may lack their chart and seats; ByNumber, ByID and BySlug
+// always include them.
 func (c *Catalog) Events() []*Event { return c.events }
 
-// ByNumber finds an event by the ledger's number.
+// ByNumber returns the event with the given ledger number.
 func (c *Catalog) ByNumber(id stock.EventID) (*Event, bool) {
 	e, ok := c.byNumber[id]
 	return e.unpacked(), ok
 }
 
-// ByID finds an event by its id.
+// ByID returns the event with the given ID.
 func (c *Catalog) ByID(id uuid.UUID) (*Event, bool) {
 	e, ok := c.byID[id]
 	return e.unpacked(), ok
 }
 
-// BySlug finds an event by its slug.
+// BySlug returns the event with the given slug.
 func (c *Catalog) BySlug(slug string) (*Event, bool) {
 	e, ok := c.bySlug[slug]
 	return e.unpacked(), ok
 }
 
-// ActiveSegments names the segments of the events that are not over.
+// ActiveSegments returns the segments of all events that are not over.
 func ActiveSegments(c *Catalog, now time.Time) []owner.SegmentRef {
 	var refs []owner.SegmentRef
 	for _, e := range c.events {

@@ -12,7 +12,7 @@ import (
 	"ticketrush/stockd/chart"
 )
 
-// TestAChangedEventIsTheOneThatIsReadAnew: a node that knows an event reads its row only.
+// Updating a cached event from its row must give the same result as building it from scratch.
 func TestUpdatedEventEqualsRebuiltEvent(t *testing.T) {
 	t.Parallel()
 	parsed, _, err := chart.Import(hall(1, 1, 5), chart.Options{Name: "hall"})
@@ -41,7 +41,7 @@ func TestUpdatedEventEqualsRebuiltEvent(t *testing.T) {
 	for i := range fields.NumField() {
 		switch field := fields.Field(i); fields.Type().Field(i).Name {
 		case "ID", "UID", "Chart", "Tiers", "Former", "Segments", "SectionName", "PartOf",
-			"Allocations": // these stay while the version does
+			"Allocations": // immutable within a version
 		default:
 			if at, ok := field.Addr().Interface().(*time.Time); ok {
 				*at = time.Unix(int64(i), 0)
@@ -78,7 +78,7 @@ func TestUnusedChartsAreEvicted(t *testing.T) {
 	events := []*Event{{ChartID: sold}}
 	c.dropUnused(events)
 	if len(c.all) != 2 || c.all[3] != nil {
-		t.Errorf("%d charts are left, want the one that is sold and the one that was asked for", len(c.all))
+		t.Errorf("%d charts are cached, want the one on sale and the one accessed recently", len(c.all))
 	}
 	c.dropUnused(events)
 	if len(c.all) != 1 || c.all[1] == nil {
@@ -107,7 +107,7 @@ func TestPackedChartUnpacksToSameEvent(t *testing.T) {
 	}
 }
 
-// hall is a chart of sections with seats, and one area.
+// hall returns an encoded chart with sections of seats and one area.
 func hall(sections, rows, seats int) []byte {
 	c := chart.Chart{
 		Format: chart.Format, Name: "hall", Width: 1000, Height: 1000, Focal: chart.Point{X: 500, Y: 0},
@@ -133,7 +133,7 @@ func hall(sections, rows, seats int) []byte {
 	return text
 }
 
-// fill gives every field a value that is not its zero.
+// fill sets every exported field to a non-zero value.
 func fill(v reflect.Value, n *int) {
 	*n++
 	switch v.Kind() {

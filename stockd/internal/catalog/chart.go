@@ -16,24 +16,24 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// ErrBadChart wraps what is wrong with a chart; the text is for whoever sent it.
+// ErrBadChart wraps the validation errors of a chart. The message may be shown to the client.
 var ErrBadChart = errors.New("the chart cannot be used")
 
-// chartNamespace makes chart ids out of digests, so that the same chart sent twice is the same chart.
+// chartNamespace is the UUID namespace of chart IDs. IDs derive from the content, so uploads are idempotent.
 var chartNamespace = uuid.MustParse("8b8c5f2c-5d53-4f8e-9a52-0c2f5b9be1a7")
 
-// ChartInfo is a stored chart.
+// ChartInfo describes a stored chart.
 type ChartInfo struct {
 	ID       uuid.UUID
 	Digest   [32]byte
 	Chart    *chart.Chart
 	Compiled *chart.Compiled
-	Warnings []chart.Warning // of the import; nil when it was read back
-	// Organisers are those who may use it; nil: all of them.
+	Warnings []chart.Warning // import warnings; nil for a chart read from the ledger
+	// Organisers lists the organisers that may use the chart. Nil means all.
 	Organisers []string
 }
 
-// ReadChart checks a file. It returns the chart that CreateChart would store, and its text.
+// ReadChart validates a chart file. It returns the chart that CreateChart would store, and its encoding.
 func ReadChart(o chart.Options, body []byte) (ChartInfo, []byte, error) {
 	parsed, warnings, err := chart.Import(body, o)
 	if err != nil {
@@ -50,7 +50,8 @@ func ReadChart(o chart.Options, body []byte) (ChartInfo, []byte, error) {
 	return ChartInfo{ID: c.id, Digest: c.digest, Chart: c.chart, Compiled: c.compiled, Warnings: warnings}, text, nil
 }
 
-// CreateChart stores a chart of an organiser, or with "" of the house. created is false when the organiser had it.
+// CreateChart validates a chart file and stores it for an organiser, or for the operator if organiser is empty. created
+// is false if the organiser already had the chart.
 func (m *Cache) CreateChart(ctx context.Context, o chart.Options, body []byte,
 	organiser string) (info ChartInfo, created bool, err error) {
 	read, text, err := ReadChart(o, body)
@@ -64,20 +65,20 @@ func (m *Cache) CreateChart(ctx context.Context, o chart.Options, body []byte,
 	_, err = m.store.ChartInsert(ctx, row)
 	if created = err == nil; errors.Is(err, ledger.ErrExists) {
 		created, err = m.store.ChartShare(ctx, row.UID, organiser)
-		created = created && organiser != "" // the house may use all charts
+		created = created && organiser != "" // the operator may already use every chart
 	}
 	if err != nil {
 		return ChartInfo{}, false, fmt.Errorf("store the chart: %w", err)
 	}
 	info, ok, err := m.Chart(ctx, row.UID)
 	if err == nil && !ok {
-		err = errors.New("the chart that was just stored is not there")
+		err = errors.New("the chart was not found after it was stored")
 	}
 	info.Warnings = read.Warnings
 	return info, created, err
 }
 
-// Chart reads a stored chart.
+// Chart returns a stored chart, and reports whether it exists.
 func (m *Cache) Chart(ctx context.Context, id uuid.UUID) (ChartInfo, bool, error) {
 	c, row, err := m.chartByID(ctx, id)
 	if errors.Is(err, ledger.ErrNotFound) {
@@ -99,20 +100,20 @@ func (m *Cache) chartByID(ctx context.Context, id uuid.UUID) (*storedChart, ledg
 	return c, row, err
 }
 
-// chartCache keeps compiled charts: they are stored once and never change.
+// chartCache caches compiled charts by number. Stored charts are immutable.
 type chartCache struct {
 	mu  sync.Mutex
 	all map[int32]*storedChart
 }
 
-// reset is for a ledger that has become another: its charts may have other numbers.
+// reset empties the cache. After a failover or restore, the ledger may reuse chart numbers.
 func (c *chartCache) reset() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.all = nil
 }
 
-// dropUnused forgets charts that no event has and nobody has asked for since the last call.
+// dropUnused evicts the charts that no unpacked event uses and that were not accessed since the last call.
 func (c *chartCache) dropUnused(events []*Event) {
 	used := map[uuid.UUID]bool{}
 	for _, e := range events {
@@ -127,7 +128,7 @@ func (c *chartCache) dropUnused(events []*Event) {
 }
 
 type storedChart struct {
-	accessed bool // since the last dropUnused; guarded by charts.mu
+	accessed bool // since the last dropUnused; guarded by chartCache.mu
 	id       uuid.UUID
 	digest   [32]byte
 	chart    *chart.Chart
@@ -136,7 +137,7 @@ type storedChart struct {
 	packed   *packedChart
 }
 
-// loadChart reads and compiles a chart once.
+// loadChart returns a compiled chart, reading it from the ledger on a cache miss.
 func (m *Cache) loadChart(ctx context.Context, number int32) (*storedChart, error) {
 	m.charts.mu.Lock()
 	defer m.charts.mu.Unlock()
@@ -163,11 +164,11 @@ func (m *Cache) loadChart(ctx context.Context, number int32) (*storedChart, erro
 func compile(row ledger.Chart) (*storedChart, error) {
 	parsed, err := chart.Decode(row.Body)
 	if err != nil {
-		return nil, fmt.Errorf("chart %s as stored: %w", row.UID, err)
+		return nil, fmt.Errorf("stored chart %s: %w", row.UID, err)
 	}
 	c, err := compileChart(parsed)
 	if err != nil {
-		return nil, fmt.Errorf("chart %s as stored: %w", row.UID, err)
+		return nil, fmt.Errorf("stored chart %s: %w", row.UID, err)
 	}
 	c.id, c.digest = row.UID, row.Digest
 	return c, nil
@@ -185,7 +186,7 @@ func compileChart(parsed *chart.Chart) (*storedChart, error) {
 			c.labels[seat.Label] = seat.ID
 		}
 	}
-	for i := range compiled.Segments { // labels of old charts are found by their composed form too
+	for i := range compiled.Segments { // also index labels by their NFC form, which older charts may not use
 		for _, seat := range compiled.Segments[i].Seats {
 			if composed := norm.NFC.String(seat.Label); composed != seat.Label {
 				if _, taken := c.labels[composed]; !taken {

@@ -13,67 +13,68 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Event is one performance on sale. It never changes.
+// Event is an immutable description of one performance, with its prices, segments and chart.
 type Event struct {
 	Number            stock.EventID
 	ID, ChartID       uuid.UUID
 	Slug, Name, Venue string
 	State             string // draft, on_sale, paused, closed
 	Version           int32
-	OpensAt           time.Time // zero: as soon as State is on_sale
+	OpensAt           time.Time // if zero, the sale opens as soon as State is on_sale
 	StartsAt          time.Time
-	EndsAt            time.Time // zero: not known
-	SalesUntil        time.Time // new holds end then; zero: when the event is closed
-	TimeZone          string    // IANA name of the venue's time zone; "": UTC
+	EndsAt            time.Time // zero if unknown
+	SalesUntil        time.Time // deadline for new holds; if zero, see SaleEnds
+	TimeZone          string    // IANA name of the venue's time zone; empty means UTC
 	Currency          string
-	Room              string // "": no pass is needed
+	Room              string // waiting room whose pass is required; empty for none
 	HoldTTL, MaxTTL   time.Duration
 	Limits            stock.Limits
-	RefundsUntil      time.Time // until when a buyer may ask for their money by themselves; zero: never
-	Organiser         string    // whom the revenue is for; "": the house
-	CancelledAt       time.Time // zero unless it does not take place
-	RecognisedAt      time.Time // zero until its revenue was recognised
-	Categories, Types []string  // names by index
+	RefundsUntil      time.Time // deadline for self-service refunds; zero disables them
+	Organiser         string    // recipient of the revenue; empty for the operator
+	CancelledAt       time.Time // zero unless the event is cancelled
+	RecognisedAt      time.Time // zero until the revenue is recognised
+	Categories, Types []string  // names, indexed by Tier.Category and Tier.Type
 	About             ledger.About
-	TypeAccess        []string      // who sees and buys each of Types; empty: everybody
-	Former            []FormerTerms // by stock.Terms.Version; the present ones have the next
+	TypeAccess        []string      // access rule for each of Types; empty means unrestricted
+	Former            []FormerTerms // indexed by stock.Terms.Version; the current version is len(Former)
 	Tiers             []Tier
-	Segments          []Segment // by number: Segments[i].No == i+1
+	Segments          []Segment // Segments[i].No == i+1
 	Chart             *chart.Chart
 	Compiled          *chart.Compiled
-	Allocations       []Allocation // the named ones: Allocations[i].No == i+1
+	Allocations       []Allocation // named allocations only; Allocations[i].No == i+1
 
-	packed *packedChart // has the chart once the event is over
+	packed *packedChart // compressed chart, used once the event is over
 	labels map[string]stock.SeatID
-	ranked []stock.SegmentNo // best first
-	stamp  int64             // of its row, when that was read
+	ranked []stock.SegmentNo // best score first
+	stamp  int64             // change stamp of the row when it was read
 }
 
-// Tier is the price of a category for a ticket type, in minor units.
+// Tier is the price of one category and ticket type, in minor units.
 type Tier struct {
 	Category, Type int16
 	Face, Fee, Tax int64
 }
 
-// Segment is a unit of inventory of an event.
+// Segment is a shard of an event's inventory. A large area is split into several segments, of which the first is its
+// primary segment.
 type Segment struct {
 	No         stock.SegmentNo
 	Part       stock.PartitionID
-	Section    string // id
+	Section    string // section ID
 	Name       string
 	Area       bool
-	Home       stock.SegmentNo   // of an area: its first segment; No itself otherwise
-	Shares     []stock.SegmentNo // at the home of an area with several segments: all of them, itself first
-	Capacity   int32             // as it was put on sale, with Added
-	Added      int32             // at the home of an area: by how much the area's capacity was changed
-	Unsold     int32             // places of it whose category has no price: nobody can have them
+	Home       stock.SegmentNo   // primary segment of the area; equals No for seats
+	Shares     []stock.SegmentNo // all segments of a split area, primary first; set on the primary only
+	Capacity   int32             // initial capacity plus Added
+	Added      int32             // net change of the area's capacity; set on the primary only
+	Unsold     int32             // seats or units that cannot be sold because their category has no price
 	Score      float64
-	Categories uint64               // mask
-	Seats      []chart.CompiledSeat // by index; nil for an area
+	Categories uint64               // bit mask
+	Seats      []chart.CompiledSeat // by seat index; nil for an area
 	layout     *stock.Layout
 }
 
-// Segment finds a segment by its number, nil when there is none.
+// Segment returns the segment with the given number, or nil if there is none.
 func (e *Event) Segment(no stock.SegmentNo) *Segment {
 	if no < 1 || int(no) > len(e.Segments) {
 		return nil
@@ -81,7 +82,7 @@ func (e *Event) Segment(no stock.SegmentNo) *Segment {
 	return &e.Segments[no-1]
 }
 
-// SeatByLabel finds a seat by its label, as "N-12-7", in whatever form its letters are written.
+// SeatByLabel returns the seat with a label such as "N-12-7", in any Unicode normalization form.
 func (e *Event) SeatByLabel(label string) (stock.SeatID, bool) {
 	id, ok := e.labels[label]
 	if !ok {
@@ -90,7 +91,7 @@ func (e *Event) SeatByLabel(label string) (stock.SeatID, bool) {
 	return id, ok
 }
 
-// Seat is a seat of the map; false for a unit of an area.
+// Seat returns the chart's seat with the given ID. It returns false for a unit of an area.
 func (e *Event) Seat(id stock.SeatID) (chart.CompiledSeat, bool) {
 	s := e.Segment(id.Segment())
 	if s == nil || int(id.Index()) >= len(s.Seats) {
@@ -99,13 +100,13 @@ func (e *Event) Seat(id stock.SeatID) (chart.CompiledSeat, bool) {
 	return s.Seats[id.Index()], true
 }
 
-// Label is a seat's label, "" for a unit of an area.
+// Label returns a seat's label, or "" for a unit of an area.
 func (e *Event) Label(id stock.SeatID) string {
 	seat, _ := e.Seat(id)
 	return seat.Label
 }
 
-// Category is the category of a seat or of a unit's area.
+// Category returns the price category of a seat or unit.
 func (e *Event) Category(id stock.SeatID) int16 {
 	if seat, ok := e.Seat(id); ok {
 		return seat.Category
@@ -116,10 +117,11 @@ func (e *Event) Category(id stock.SeatID) int16 {
 	return 0
 }
 
-// Category is the category of an area's places; of a segment with seats in several categories, the first.
+// Category returns the segment's lowest price category. An area has only one.
 func (s *Segment) Category() int16 { return int16(bits.TrailingZeros64(s.Categories)) }
 
-// SaleEnds is when new holds end: at the end of sale, or else at the end of the event. Zero: when the event is closed.
+// SaleEnds returns the deadline for new holds: SalesUntil if set, otherwise EndsAt. Zero means that the sale runs until
+// the event is closed.
 func (e *Event) SaleEnds() time.Time {
 	if e.SalesUntil.IsZero() {
 		return e.EndsAt
@@ -127,14 +129,14 @@ func (e *Event) SaleEnds() time.Time {
 	return e.SalesUntil
 }
 
-// SalesOver reports whether the event's end of sale has passed.
+// SalesOver reports whether the deadline for new holds has passed.
 func (e *Event) SalesOver(now time.Time) bool {
 	end := e.SaleEnds()
 	return !end.IsZero() && !now.Before(end)
 }
 
-// Over reports whether the event has ended; without a known end it has a day after its start. Its stock leaves the
-// memory of the nodes, and is loaded when somebody changes it: a refund, a late payment.
+// Over reports whether the event has ended. Without EndsAt, an event ends 24 hours after its start. Nodes evict the
+// stock of past events and load it on demand, for example for a refund or a late payment.
 func (e *Event) Over(now time.Time) bool {
 	end := e.EndsAt
 	if end.IsZero() {
@@ -143,7 +145,7 @@ func (e *Event) Over(now time.Time) bool {
 	return !now.Before(end)
 }
 
-// Price is the tier of a category and a ticket type.
+// Price returns the tier for a category and ticket type, and reports whether there is one.
 func (e *Event) Price(category, typ int16) (Tier, bool) {
 	at := slices.IndexFunc(e.Tiers, func(t Tier) bool { return t.Category == category && t.Type == typ })
 	if at < 0 {
@@ -152,19 +154,19 @@ func (e *Event) Price(category, typ int16) (Tier, bool) {
 	return e.Tiers[at], true
 }
 
-// Offered are the counts of a segment without the places that are not sold.
+// Offered returns c without the seats or units that have no price.
 func (s *Segment) Offered(c stock.Counts) stock.Counts {
-	if !c.Named { // such places do not move, so they are public
+	if !c.Named { // unpriced stock always stays in the public allocation
 		c.Capacity, c.Free = max(0, c.Capacity-s.Unsold), max(0, c.Free-s.Unsold)
 	}
 	return c
 }
 
-// Area is what a segment has; of an area with several segments, by its home, what all of them have. What is under way
-// between them counts as free. known says that every one of them was heard of.
+// Area returns the offered counts of a segment. For the primary segment of a split area it returns the sum over the
+// whole area, in which capacity in transfer counts as free. known is false if counts lacks any of the segments.
 func (e *Event) Area(no stock.SegmentNo, counts map[stock.SegmentNo]stock.Counts) (sum stock.Counts, known bool) {
 	s := e.Segment(no)
-	if len(s.Shares) == 0 || counts[no].Named { // named allocations are at the home
+	if len(s.Shares) == 0 || counts[no].Named { // named allocations exist only in the primary segment
 		sum, known = counts[no]
 		return s.Offered(sum), known
 	}
@@ -176,12 +178,12 @@ func (e *Event) Area(no stock.SegmentNo, counts map[stock.SegmentNo]stock.Counts
 		sum.Capacity += e.Segment(share).Capacity - e.Segment(share).Unsold - c.Apart
 		sum.Held, sum.Paying, sum.Sold = sum.Held+c.Held, sum.Paying+c.Paying, sum.Sold+c.Sold
 	}
-	sum.Free = max(0, sum.Capacity-sum.Held-sum.Paying-sum.Sold) // the catalog may lag behind a new capacity
+	sum.Free = max(0, sum.Capacity-sum.Held-sum.Paying-sum.Sold) // the catalog may not have a capacity change yet
 	return sum, true
 }
 
-// Areas are counts of an event without the places that are not sold. An area has one entry, that of its home: it counts
-// all segments of the area, by all, and is left out while one of them was not heard of.
+// Areas returns the offered counts for the segments in counts. Each area has a single entry, under its primary segment,
+// that is summed from all. An area is omitted if all lacks any of its segments.
 func (e *Event) Areas(counts, all map[stock.SegmentNo]stock.Counts) map[stock.SegmentNo]stock.Counts {
 	out := make(map[stock.SegmentNo]stock.Counts, len(counts))
 	for no, c := range counts {
@@ -196,7 +198,7 @@ func (e *Event) Areas(counts, all map[stock.SegmentNo]stock.Counts) map[stock.Se
 	return out
 }
 
-// onlyAreas is whether the categories are sold in areas only. Best available means seats where there are any.
+// OnlyAreas reports whether no segment of seats has any of the categories. A zero mask matches all categories.
 func OnlyAreas(e *Event, categories uint64) bool {
 	for i := range e.Segments {
 		if s := &e.Segments[i]; !s.Area && (categories == 0 || s.Categories&categories != 0) {
@@ -206,7 +208,7 @@ func OnlyAreas(e *Event, categories uint64) bool {
 	return true
 }
 
-// FormerTerms are the prices and the right to a refund that an event had. Holds of that time keep them.
+// FormerTerms are an event's earlier prices and refund deadline. They still apply to holds made under them.
 type FormerTerms struct {
 	Tiers        []Tier
 	RefundsUntil time.Time

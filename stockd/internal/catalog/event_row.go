@@ -10,7 +10,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// withRow is the event as its row is now, with the prices and segments of the same version.
+// withRow returns a copy of e updated from row. The row must have the same version, because prices and segments are
+// reused.
 func (e *Event) withRow(row *ledger.Event) *Event {
 	updated := *e
 	updated.Number, updated.ID, updated.Slug, updated.Name, updated.Venue = row.ID, row.UID, row.Slug, row.Name, row.Venue
@@ -40,22 +41,22 @@ func (c *storedChart) buildEvent(row *ledger.Event) (*Event, error) {
 	return e, nil
 }
 
-// addSegments joins the segments' rows with the chart's. What comes after those of the chart are further segments of
-// its areas.
+// addSegments builds e.Segments from the row and validates them against the chart. Segments numbered beyond the chart's
+// are the additional segments of split areas.
 func (e *Event) addSegments(row *ledger.Event, compiled *chart.Compiled) error {
 	if len(row.Segments) < len(compiled.Segments) {
-		return fmt.Errorf("there are %d segments, the chart has %d", len(row.Segments), len(compiled.Segments))
+		return fmt.Errorf("the event has %d segments, but its chart has %d", len(row.Segments), len(compiled.Segments))
 	}
-	remaining := map[stock.SegmentNo]int32{} // of a segment's capacity in the chart
+	remaining := map[stock.SegmentNo]int32{} // chart capacity not yet accounted for, by primary segment
 	for i, s := range row.Segments {
 		no, home := s.Segment, s.Home
 		if home < 1 || int(home) > len(compiled.Segments) || int(no) != i+1 ||
 			stock.PartitionOf(e.Number, no) != s.Part {
-			return fmt.Errorf("segment %d does not fit the chart", no)
+			return fmt.Errorf("segment %d does not match the chart", no)
 		}
 		source := &compiled.Segments[home-1]
 		if i < len(compiled.Segments) && home != no || i >= len(compiled.Segments) && !source.Area {
-			return fmt.Errorf("segment %d is not a part of segment %d", no, home)
+			return fmt.Errorf("segment %d cannot have segment %d as its primary", no, home)
 		}
 		if home == no {
 			remaining[no] = source.Capacity
@@ -78,13 +79,13 @@ func (e *Event) addSegments(row *ledger.Event, compiled *chart.Compiled) error {
 	}
 	for no, n := range remaining {
 		if n != 0 {
-			return fmt.Errorf("segment %d does not have the capacity that the chart says: %d are left", no, n)
+			return fmt.Errorf("the capacity of segment %d differs from the chart's by %d", no, n)
 		}
 	}
 	return nil
 }
 
-// countUnpriced counts the places of a segment whose category has no price.
+// countUnpriced counts the seats or units of a segment whose category has no price.
 func (e *Event) countUnpriced(s *Segment) (n int32) {
 	priced := uint64(0)
 	for _, t := range e.Tiers {
@@ -104,7 +105,7 @@ func (e *Event) countUnpriced(s *Segment) (n int32) {
 	return n
 }
 
-// addTerms takes the ticket types, the prices and the former terms from an event's row.
+// addTerms copies the ticket types, prices and former terms from an event's row.
 func (e *Event) addTerms(row *ledger.Event) {
 	for _, t := range row.Tiers {
 		for len(e.Types) <= int(t.Type) {

@@ -15,47 +15,45 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// ErrBadEvent wraps what is wrong with an event.
+// ErrBadEvent wraps the validation errors of an event.
 var ErrBadEvent = errors.New("the event cannot be used")
 
-// NewEvent is an event to be put into the ledger. Prices name categories by the chart's index and types by the index in
-// Types.
+// NewEvent holds the parameters of a new event. Its Tiers refer to categories by their index in the chart, and to
+// ticket types by their index in Types.
 type NewEvent struct {
-	ID                uuid.UUID // a new one when it is zero; a repeated request brings the same
+	ID                uuid.UUID // generated if zero; a retry must use the same ID
 	ChartID           uuid.UUID
 	Slug, Name, Venue string
 	OpensAt, StartsAt time.Time
-	EndsAt            time.Time // zero: not known
-	SalesUntil        time.Time // zero: until the event is closed
-	TimeZone          string    // IANA name; "": UTC
+	EndsAt            time.Time // zero if unknown
+	SalesUntil        time.Time // deadline for new holds; if zero, see Event.SaleEnds
+	TimeZone          string    // IANA name; empty means UTC
 	Currency, Room    string
-	HoldTTL, MaxTTL   time.Duration // default 10 and 20 minutes
+	HoldTTL, MaxTTL   time.Duration // default to 10 minutes and twice HoldTTL
 	Limits            stock.Limits
-	RefundsUntil      time.Time // zero: never
-	Organiser         string    // "": the house
-	// AreaShare is the most places of one segment of an area; a larger area is sold by several owners. Default
-	// AreaShareDefault; an area is kept whole by as many places as it has.
+	RefundsUntil      time.Time // zero disables self-service refunds
+	Organiser         string    // empty for the operator
+	// AreaShare is the maximum number of units per segment of an area. A larger area is split, so that several owners can
+	// sell it. The default is AreaShareDefault.
 	AreaShare  int32
 	Types      []string
-	TypeAccess []string     // by type; empty: everybody
-	About      ledger.About // without a picture
+	TypeAccess []string     // access rule for each of Types; empty means unrestricted
+	About      ledger.About // without an image
 	Tiers      []Tier
-	OnSale     bool // else it is a draft
+	OnSale     bool // false creates a draft
 	// ByOrganiser means that the organiser's own API key creates the event, so the room must be open to the organiser.
 	ByOrganiser bool
 }
 
-// AreaShareDefault is as many places as the largest segment of seats has: what one owner sells, and what is away while
-// a partition moves, is then the same for areas and for seats.
+// AreaShareDefault equals the size of the largest segment of seats. Areas and seats then put the same load on an owner,
+// and the same amount of stock is unavailable while a partition moves.
 const AreaShareDefault = chart.SegmentSeats
 
-// CreateEvent puts an event on sale, or down as a draft, with all its segments and seats, and tells all nodes.
-// ledger.ErrExists when the slug is taken, ledger.ErrNotFound without the chart, ledger.ErrForeignRoom when the room is
-// not open to the organiser, ErrBadEvent otherwise.
+// CreateEvent stores an event with all its segments and seats, and returns its number. It does not refresh the cache.
 func (m *Cache) CreateEvent(ctx context.Context, in NewEvent) (stock.EventID, error) {
 	c, stored, err := m.chartByID(ctx, in.ChartID)
 	if err != nil {
-		return 0, fmt.Errorf("the chart of the event: %w", err)
+		return 0, fmt.Errorf("load the event's chart: %w", err)
 	}
 	if in.ID == uuid.Nil {
 		in.ID = uuid.Must(uuid.NewV7())
@@ -72,7 +70,7 @@ func (m *Cache) CreateEvent(ctx context.Context, in NewEvent) (stock.EventID, er
 	return id, nil
 }
 
-// Plan is the event that CreateEvent would make, under a number, without a ledger.
+// Plan returns the event that CreateEvent would create under the given number, without using a ledger.
 func (in *NewEvent) Plan(number stock.EventID, of *chart.Chart) (*Event, error) {
 	c, err := compileChart(of)
 	if err != nil {
@@ -89,7 +87,7 @@ func (in *NewEvent) Plan(number stock.EventID, of *chart.Chart) (*Event, error) 
 	return c.buildEvent(&row)
 }
 
-// toRow is the event as the ledger stores it, without the number of its chart.
+// toRow converts the event to its ledger rows. It does not set the chart number.
 func (in *NewEvent) toRow(c *storedChart) (row ledger.Event, seats []ledger.SeatInfo, err error) {
 	row = ledger.Event{
 		UID: in.ID, Slug: in.Slug, Name: in.Name, State: "draft", OpensAt: in.OpensAt, StartsAt: in.StartsAt,
@@ -114,8 +112,8 @@ func (in *NewEvent) toRow(c *storedChart) (row ledger.Event, seats []ledger.Seat
 	return row, seats, nil
 }
 
-// planSegments is the segments of a chart, and its seats. Areas of more than share places are split: the first part keeps the
-// chart's number and is the area's home, the others are numbered after all that the chart has.
+// planSegments returns the segments and seats of a chart. It splits areas of more than share units: the primary segment
+// keeps the chart's number, and the others are numbered after the chart's last segment.
 func planSegments(c *chart.Compiled, share int32) (segments []ledger.SegmentInfo, seats []ledger.SeatInfo) {
 	var shares []ledger.SegmentInfo
 	for i := range c.Segments {
@@ -143,13 +141,15 @@ func planSegments(c *chart.Compiled, share int32) (segments []ledger.SegmentInfo
 	return append(segments, shares...), seats
 }
 
-// validateTiers checks the prices. The places of a category without a price are not sold.
+// validateTiers checks the prices and converts them to ledger rows. A category may have no price, in which case it is
+// not sold.
 func validateTiers(list []Tier, categories, types []string) ([]ledger.Tier, error) {
 	var problems []error
 	var out []ledger.Tier
 	for _, t := range list {
 		if t.Category < 0 || int(t.Category) >= len(categories) || t.Type < 0 || int(t.Type) >= len(types) {
-			problems = append(problems, fmt.Errorf("a price names category %d and type %d, which are not there", t.Category,
+			problems = append(problems, fmt.Errorf("a price refers to category %d and type %d, one of which does not exist",
+				t.Category,
 				t.Type))
 			continue
 		}
@@ -168,8 +168,8 @@ func validateTiers(list []Tier, categories, types []string) ([]ledger.Tier, erro
 	return out, nil
 }
 
-// UpdateEvent stores a changed copy of an event, and tells all nodes. ledger.ErrStale: the stored version is no longer
-// that of the copy.
+// UpdateEvent stores a modified copy of an event. It returns ledger.ErrStale if the stored version differs from
+// e.Version. It does not refresh the cache.
 func (m *Cache) UpdateEvent(ctx context.Context, e *Event, change ledger.EventChange) error {
 	row := ledger.Event{
 		ID: e.Number, Ver: e.Version, State: e.State, Name: e.Name, Venue: e.Venue, About: e.About,
@@ -181,7 +181,7 @@ func (m *Cache) UpdateEvent(ctx context.Context, e *Event, change ledger.EventCh
 		return err
 	}
 	if _, err := m.store.EventUpdate(ctx, row, change); err != nil {
-		return fmt.Errorf("change event %s: %w", e.Slug, err)
+		return fmt.Errorf("update event %s: %w", e.Slug, err)
 	}
 	return nil
 }

@@ -14,20 +14,20 @@ import (
 	"ticketrush/ledger"
 )
 
-// packedChart keeps the chart of events that are over: compressed, and compiled only while somebody asks for it, as for a
-// receipt or a refund. It needs no ledger, so looking an event up cannot fail.
+// packedChart holds a compressed chart for past events and compiles it on demand, for example for a receipt or a
+// refund. It does not use the ledger, so looking up an event cannot fail.
 type packedChart struct {
 	data []byte
 
 	mu       sync.Mutex
-	chart    *storedChart // guarded by mu; nil: nobody has asked lately
-	accessed bool         // since the last tidy; guarded by mu
+	chart    *storedChart // guarded by mu; nil unless accessed recently
+	accessed bool         // since the last evictIfIdle; guarded by mu
 }
 
-// packChart packs the body of a chart that compiles.
+// packChart compresses an encoded chart, which must be known to compile.
 func packChart(body []byte) *packedChart {
 	var packed bytes.Buffer
-	w, _ := flate.NewWriter(&packed, flate.BestSpeed) // the level is valid, and a buffer takes every write
+	w, _ := flate.NewWriter(&packed, flate.BestSpeed) // the level is valid, and writes to a buffer cannot fail
 	_, _ = w.Write(body)
 	_ = w.Close()
 	return &packedChart{data: bytes.Clone(packed.Bytes())}
@@ -45,12 +45,12 @@ func (s *packedChart) unpack() *storedChart {
 		s.chart, err = compile(ledger.Chart{Body: body})
 	}
 	if err != nil {
-		panic(fmt.Sprintf("node: a chart that compiled once does not compile again: %v", err))
+		panic(fmt.Sprintf("catalog: cannot recompile a packed chart: %v", err))
 	}
 	return s.chart
 }
 
-// evictIfIdle drops the compiled chart if nobody has asked for it since the last call.
+// evictIfIdle drops the compiled chart unless it was accessed since the last call.
 func (s *packedChart) evictIfIdle() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -60,7 +60,7 @@ func (s *packedChart) evictIfIdle() {
 	s.accessed = false
 }
 
-// packPastEvents returns the catalog without the charts that only events that are over have.
+// packPastEvents returns a copy of c without the compiled charts that only past events use.
 func (c *Catalog) packPastEvents(now time.Time) *Catalog {
 	inUse := map[uuid.UUID]bool{}
 	for _, e := range c.events {
@@ -83,7 +83,7 @@ func (c *Catalog) packPastEvents(now time.Time) *Catalog {
 
 func (e *Event) isPacked() bool { return e.packed != nil && e.Chart == nil }
 
-// unpacked returns the event with its chart. A nil event stays nil.
+// unpacked returns e with its compiled chart, or nil if e is nil.
 func (e *Event) unpacked() *Event {
 	if e == nil || !e.isPacked() {
 		return e
@@ -91,7 +91,7 @@ func (e *Event) unpacked() *Event {
 	return e.withChart(e.packed.unpack())
 }
 
-// withChart returns a copy of the event that refers to c, which may be empty, in place of its chart.
+// withChart returns a copy of e that refers to chart c. An empty c removes all references to the chart.
 func (e *Event) withChart(c *storedChart) *Event {
 	out := *e
 	out.Chart, out.Compiled, out.labels = c.chart, c.compiled, c.labels
