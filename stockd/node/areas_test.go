@@ -74,7 +74,8 @@ func (g *gang) holdInArea(m *member, e *Event, quantity int32) stock.Answer {
 
 // holdConcurrently sends concurrent holds through all nodes. It returns the number of results by code, and the holds
 // that succeeded.
-func (g *gang) holdConcurrently(e *Event, buyers int, quantity int32) (codes map[stock.Code]int, holds []stock.HoldView) {
+func (g *gang) holdConcurrently(e *Event, buyers int,
+	quantity int32) (codes map[stock.Code]int, holds []stock.HoldView) {
 	codes = map[stock.Code]int{}
 	var mu sync.Mutex
 	var all sync.WaitGroup
@@ -298,7 +299,7 @@ func TestAreaSellsWhileOneOwnerIsDown(t *testing.T) {
 	g.reconcile()
 }
 
-// While part of an area is unreachable, buyers are told to retry instead of that nothing is free. Eventually the whole
+// While part of an area is unreachable, holds get a retryable error instead of CodeAllHeld. Eventually the whole
 // area is held.
 func TestUnreachableAreaSegmentIsNotReportedAsHeld(t *testing.T) {
 	t.Parallel()
@@ -348,7 +349,8 @@ func TestCapacityTransfersSurviveCrashes(t *testing.T) {
 		for round := range 20 {
 			all.Go(func() {
 				from, to := home.Shares[round%3], home.Shares[(round+1)%3]
-				_, _ = g.doWithRetry(m, stock.Command{Kind: stock.KindGrantOut, Event: e.Number, Segment: from, Hold: uuid.New(), Other: to,
+				_, _ = g.doWithRetry(m, stock.Command{Kind: stock.KindGrantOut, Event: e.Number, Segment: from,
+					Hold: uuid.New(), Other: to,
 					Ask: stock.Ask{Quantity: 3}})
 			})
 		}

@@ -268,7 +268,8 @@ func (b *availability) poll(ctx context.Context, since, awaited string, wait tim
 	}
 }
 
-func (b *availability) changedSince(since, awaited string) (doc availabilityDoc, updated bool, changed <-chan struct{}) {
+func (b *availability) changedSince(since,
+	awaited string) (doc availabilityDoc, updated bool, changed <-chan struct{}) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	after := b.parseVersion(since)

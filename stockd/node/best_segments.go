@@ -23,7 +23,8 @@ func (n *Node) BestSegments(event stock.EventID, ask stock.Ask) []stock.SegmentN
 func (n *Node) bestSegments(key bestKey) []stock.SegmentNo {
 	e := key.event
 	counts, _, _ := n.CountsIn(e.Number, key.allocations)
-	areas, tight := catalog.OnlyAreas(e, key.categories), n.availabilityOf(e.Number).segmentsWithoutRun(key.run, key.allocations)
+	areas := catalog.OnlyAreas(e, key.categories)
+	tight := n.availabilityOf(e.Number).segmentsWithoutRun(key.run, key.allocations)
 	var adjacent, enough, all []stock.SegmentNo
 	for _, no := range catalog.RankedSegments(e) {
 		s := e.Segment(no)

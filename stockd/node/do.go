@@ -192,7 +192,9 @@ func (n *Node) doRemote(ctx context.Context, target Owner, part stock.PartitionI
 	ctx, end := context.WithCancelCause(ctx)
 	defer end(nil)
 	// Start watching late: most responses arrive first, which saves a goroutine.
-	watch := time.AfterFunc(retryBackoff, func() { n.routes.watch(ctx, part, target.NodeID, func() { end(errOwnerChanged) }) })
+	watch := time.AfterFunc(retryBackoff, func() {
+		n.routes.watch(ctx, part, target.NodeID, func() { end(errOwnerChanged) })
+	})
 	defer watch.Stop()
 	in, timeout := commandDoc{Part: part, Command: cmd, WaitedMs: waited.Milliseconds()}, n.cfg.QueueWait+time.Second
 	out, err := n.peerConns.roundTrip(ctx, target.node(), in, timeout)

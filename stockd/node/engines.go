@@ -10,7 +10,8 @@ import (
 )
 
 // buildEngines creates the in-memory stock of each partition from its stored segments.
-func (n *Node) buildEngines(ctx context.Context, parts []owner.PartEpoch, stored []owner.StoredSegment) []owner.LoadedPart {
+func (n *Node) buildEngines(ctx context.Context, parts []owner.PartEpoch,
+	stored []owner.StoredSegment) []owner.LoadedPart {
 	now := n.Now().UnixMilli()
 	return owner.Engines(parts, stored, func(s *owner.StoredSegment) (*stock.Segment, error) {
 		return n.newEngine(ctx, s)

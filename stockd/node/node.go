@@ -31,9 +31,8 @@ type Node struct {
 	clock   *owner.Clock
 	core    *owner.Core // used only by the loop goroutine
 
-	db           *ledger.DB // only for Ledger; the node itself uses store
 	store        stores
-	open         bool // whether db is open
+	open         bool // whether the ledger is open
 	gossip       *cluster.Cluster
 	routes       *routeTable
 	catalog      catalog.Cache
@@ -129,11 +128,12 @@ func New(cfg Config, log *slog.Logger, reg prometheus.Registerer) (*Node, error)
 // this call.
 func (n *Node) Open(ctx context.Context) (err error) {
 	options := ledger.Options{Connections: n.cfg.PostgresConnections, AllowNoFsync: n.cfg.AllowNoFsync}
-	if n.db, err = ledger.Open(ctx, n.cfg.Postgres, options); err != nil {
+	db, err := ledger.Open(ctx, n.cfg.Postgres, options)
+	if err != nil {
 		return fmt.Errorf("open the ledger: %w", err)
 	}
-	n.store = newStores(n.db)
-	n.catalog.SetStore(n.db)
+	n.store = stores{server: db, partitions: db, stock: db, wide: db, moves: db, events: db}
+	n.catalog.SetStore(db)
 	n.open, n.probe = true, n.store.server.Probe(n.run)
 	for _, w := range n.store.server.NodeWarnings(ctx, n.cfg.NodeID, n.cfg.PostgresConnections, n.cfg.Lanes) {
 		n.log.Warn(w)
@@ -293,7 +293,10 @@ func (n *Node) halt() {
 }
 
 // Ledger returns the node's ledger, or nil before Open.
-func (n *Node) Ledger() *ledger.DB { return n.db }
+func (n *Node) Ledger() *ledger.DB {
+	db, _ := n.store.server.(*ledger.DB)
+	return db
+}
 
 // ID returns Config.NodeID.
 func (n *Node) ID() string { return n.cfg.NodeID }

@@ -273,16 +273,16 @@ func TestBadConfigIsOneClearError(t *testing.T) {
 	t.Parallel()
 	good := (&gang{t: t, dsn: "host=127.0.0.1 port=1 sslmode=disable"}).config("n", "127.0.0.1:0", "127.0.0.1:1")
 	for want, change := range map[string]func(*Config){
-		"needs a key of 32 bytes":    func(c *Config) { c.GossipAddr, c.GossipKey = "0.0.0.0:7946", nil },
-		"gossip key has 5 bytes":     func(c *Config) { c.GossipKey = []byte("short") },
-		"needs an internal key":      func(c *Config) { c.InternalAddr, c.InternalKey = "10.0.0.1:7301", "" },
-		"internal key has 3":         func(c *Config) { c.InternalKey = "abc" },
-		"internal key is an edge's":  func(c *Config) { c.InternalKey = pass.EdgeKey(c.InternalKey) },
-		"is a wildcard":              func(c *Config) { c.APIAddr = "0.0.0.0:7101" },
-		"is not host:port":           func(c *Config) { c.APIAddr = "here" },
-		"connection string is empty": func(c *Config) { c.Postgres = "" },
-		"node id is empty":           func(c *Config) { c.NodeID = "" },
-		"cannot be renewed":          func(c *Config) { c.SessionTTL = -1 },
+		"needs a key of 32 bytes":     func(c *Config) { c.GossipAddr, c.GossipKey = "0.0.0.0:7946", nil },
+		"gossip key has 5 bytes":      func(c *Config) { c.GossipKey = []byte("short") },
+		"needs an internal key":       func(c *Config) { c.InternalAddr, c.InternalKey = "10.0.0.1:7301", "" },
+		"internal key has 3":          func(c *Config) { c.InternalKey = "abc" },
+		"internal key is an edge key": func(c *Config) { c.InternalKey = pass.EdgeKey(c.InternalKey) },
+		"is a wildcard":               func(c *Config) { c.APIAddr = "0.0.0.0:7101" },
+		"is not host:port":            func(c *Config) { c.APIAddr = "here" },
+		"connection string is empty":  func(c *Config) { c.Postgres = "" },
+		"node id is empty":            func(c *Config) { c.NodeID = "" },
+		"cannot be renewed":           func(c *Config) { c.SessionTTL = -1 },
 	} {
 		cfg := good
 		change(&cfg)

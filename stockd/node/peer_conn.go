@@ -71,7 +71,8 @@ type peerConn struct {
 }
 
 // roundTrip sends a command to a peer and waits for the response.
-func (s *peerConns) roundTrip(ctx context.Context, to client.Node, in commandDoc, timeout time.Duration) (commandAnswer, error) {
+func (s *peerConns) roundTrip(ctx context.Context, to client.Node, in commandDoc,
+	timeout time.Duration) (commandAnswer, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	h := s.get(to)

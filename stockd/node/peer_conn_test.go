@@ -178,7 +178,8 @@ func TestSizeLimitAppliesPerFrame(t *testing.T) {
 		return frame[commandDoc]{Doc: commandDoc{Command: stock.Command{Allot: &stock.Allot{Seats: make([]byte, size)}}}}
 	}
 	half := of(frameSizeMax / 2)
-	if got := slices.Collect(readFrames[commandDoc](stream(t, half, half, half, of(2*frameSizeMax), half))); len(got) != 3 {
+	got := slices.Collect(readFrames[commandDoc](stream(t, half, half, half, of(2*frameSizeMax), half)))
+	if len(got) != 3 {
 		t.Errorf("%d values were read, want the three before the large one", len(got))
 	}
 }

@@ -340,7 +340,8 @@ const (
 // refreshOwners calls readOwners unless it ran within ownersMinInterval.
 func (n *Node) refreshOwners(ctx context.Context) {
 	last := n.ownersAt.Load()
-	if now := time.Now().UnixMilli(); now-last >= ownersMinInterval.Milliseconds() && n.ownersAt.CompareAndSwap(last, now) {
+	now := time.Now().UnixMilli()
+	if now-last >= ownersMinInterval.Milliseconds() && n.ownersAt.CompareAndSwap(last, now) {
 		n.readOwners(ctx)
 	}
 }

@@ -23,10 +23,6 @@ type stores struct {
 	events     eventStore
 }
 
-func newStores(l *ledger.DB) stores {
-	return stores{server: l, partitions: l, stock: l, wide: l, moves: l, events: l}
-}
-
 // serverStore manages the connections to Postgres and the checks for lost commits.
 type serverStore interface {
 	Connections() *pgconn.Group

@@ -157,7 +157,7 @@ func (l *Waitlist) allowedSegments(w *Request) (list []stock.SegmentNo) {
 	return list
 }
 
-// overlaps reports whether two wishes may need the same ticket.
+// overlaps reports whether two requests may need the same ticket.
 func (w *Request) overlaps(o *Request) bool {
 	return w.Categories&o.Categories != 0 && (w.Segments == nil || o.Segments == nil ||
 		slices.ContainsFunc(w.Segments, func(no stock.SegmentNo) bool { return slices.Contains(o.Segments, no) }))

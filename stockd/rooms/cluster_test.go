@@ -202,7 +202,7 @@ func TestErrorsRoundTripToClient(t *testing.T) {
 	}
 }
 
-// failingWriter is an io.Writer that the test does not expect to be used.
+// failingWriter fails the test if anything is written to it.
 type failingWriter struct{ t *testing.T }
 
 func (f *failingWriter) Write([]byte) (int, error) {

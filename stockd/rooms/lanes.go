@@ -30,7 +30,8 @@ type lanePool struct {
 }
 
 func newLanePool(db laneOpener, timeout time.Duration) *lanePool {
-	return &lanePool{db: db, timeout: timeout, permits: make(chan struct{}, lanesMax), busy: map[*ledger.RoomLane]struct{}{}}
+	return &lanePool{db: db, timeout: timeout, permits: make(chan struct{}, lanesMax),
+		busy: map[*ledger.RoomLane]struct{}{}}
 }
 
 // withLane runs call on a pooled lane. On timeout it closes the connection instead of cancelling the statement.

@@ -7,10 +7,10 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Allocation is a part of an event's stock, and who may buy it.
+// Allocation is a named part of an event's stock with its own access rule.
 type Allocation = ledger.Allocation
 
-// Who may buy from an allocation. API keys may buy from all but AccessNobody, when they name it.
+// Access rules of an allocation. An API key may buy from any allocation that it names, except with AccessNobody.
 const (
 	AccessEverybody = "everybody"
 	AccessCode      = "code"
@@ -18,15 +18,15 @@ const (
 	AccessNobody    = "nobody"
 )
 
-// AllAllocations are the public allocation and the named ones. The index of each is its number.
+// AllAllocations returns the public allocation and the named ones, indexed by number.
 func (e *Event) AllAllocations() []Allocation {
 	return append([]Allocation{{No: stock.Public, Name: "public", Access: AccessEverybody}}, e.Allocations...)
 }
 
-// Open is the mask of the allocations that everybody may buy from.
+// Open returns the mask of the allocations that have no access restriction.
 func (e *Event) Open() uint64 { return e.OpenTo(AccessEverybody) | stock.Public.Mask() }
 
-// OpenTo is the mask of the named allocations that have an access.
+// OpenTo returns the mask of the named allocations with the given access rule.
 func (e *Event) OpenTo(access string) (mask uint64) {
 	for _, a := range e.Allocations {
 		if a.Access == access {
@@ -36,7 +36,7 @@ func (e *Event) OpenTo(access string) (mask uint64) {
 	return mask
 }
 
-// SegmentNumbers are the numbers of all segments.
+// SegmentNumbers returns the numbers of all segments.
 func (e *Event) SegmentNumbers() []stock.SegmentNo {
 	numbers := make([]stock.SegmentNo, len(e.Segments))
 	for i := range e.Segments {
@@ -45,7 +45,7 @@ func (e *Event) SegmentNumbers() []stock.SegmentNo {
 	return numbers
 }
 
-// FreeWithCode is how many free places only a code opens. countsIn is Node.CountsIn.
+// FreeWithCode returns the number of free tickets that require an access code. Pass Node.CountsIn as countsIn.
 func (e *Event) FreeWithCode(
 	countsIn func(stock.EventID, uint64) (map[stock.SegmentNo]stock.Counts, time.Time, bool)) (free int32) {
 	if coded := e.OpenTo(AccessCode); coded != 0 {

@@ -16,7 +16,8 @@ func (e *Event) withRow(row *ledger.Event) *Event {
 	updated := *e
 	updated.Number, updated.ID, updated.Slug, updated.Name, updated.Venue = row.ID, row.UID, row.Slug, row.Name, row.Venue
 	updated.State, updated.Version, updated.Organiser, updated.Room = row.State, row.Ver, row.Organiser, row.Room
-	updated.OpensAt, updated.StartsAt, updated.EndsAt, updated.SalesUntil = row.OpensAt, row.StartsAt, row.EndsAt, row.SalesUntil
+	updated.OpensAt, updated.StartsAt = row.OpensAt, row.StartsAt
+	updated.EndsAt, updated.SalesUntil = row.EndsAt, row.SalesUntil
 	updated.TimeZone, updated.Currency, updated.Limits = row.TimeZone, row.Currency, row.Limits
 	updated.HoldTTL, updated.MaxTTL, updated.RefundsUntil = row.HoldTTL, row.MaxHoldTTL, row.RefundsUntil
 	updated.CancelledAt, updated.RecognisedAt = row.CancelledAt, row.RecognisedAt
