@@ -9,6 +9,7 @@ import (
 
 	"ticketrush/ledger/finance"
 	"ticketrush/stockd/command/failure"
+	"ticketrush/stockd/internal/verifydraw"
 )
 
 type proveCommand struct {
@@ -83,7 +84,7 @@ func (p *proveCommand) verify(con console) error {
 	if err != nil {
 		return err
 	}
-	text, err := readText(p.Verify, proofMax)
+	text, err := verifydraw.ReadText(p.Verify, proofMax)
 	if err != nil {
 		return failure.ByMisuse(err)
 	}
@@ -110,7 +111,7 @@ func (p *proveCommand) published(ctx context.Context, con console, desk *finance
 	if err != nil {
 		return err
 	}
-	text, err := readText(p.Published, 64<<20)
+	text, err := verifydraw.ReadText(p.Published, 64<<20)
 	if err != nil {
 		return failure.ByMisuse(err)
 	}

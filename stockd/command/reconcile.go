@@ -12,6 +12,7 @@ import (
 	"ticketrush/stockd/api"
 	"ticketrush/stockd/command/failure"
 	"ticketrush/stockd/config"
+	"ticketrush/stockd/internal/recovery"
 	"ticketrush/stockd/order"
 	"ticketrush/stockd/serve"
 	"ticketrush/stockd/stock"
@@ -71,17 +72,17 @@ func (r *reconcileCommand) readTickets() (tickets []reconcile.OutsideTicket, bad
 	}
 	good, withdrawn := serve.TicketKeys(ring)
 	keys := order.TicketKeys{Good: order.PublicKeys(good), Withdrawn: order.PublicKeys(withdrawn)}
-	lines, err := readInput(nil, "--tickets", r.Tickets)
+	lines, err := recovery.ReadLines(nil, "--tickets", r.Tickets)
 	if err != nil {
 		return nil, nil, err
 	}
 	for _, line := range lines {
-		code, err := keys.Parse(line.text)
+		code, err := keys.Parse(line.Text)
 		if err != nil {
-			bad = append(bad, reconcile.Break{Row: line.where, Text: err.Error()})
+			bad = append(bad, reconcile.Break{Row: line.Where, Text: err.Error()})
 			continue
 		}
-		tickets = append(tickets, reconcile.OutsideTicket{Where: line.where, Ticket: code.Ticket,
+		tickets = append(tickets, reconcile.OutsideTicket{Where: line.Where, Ticket: code.Ticket,
 			Event: code.Event, Seat: code.Seat})
 	}
 	return tickets, bad, nil

@@ -4,14 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
-	"strings"
-	"text/tabwriter"
 
 	"ticketrush/ledger"
-	"ticketrush/ledger/money"
 	"ticketrush/stockd/command/failure"
+	"ticketrush/stockd/internal/recovery"
 	"ticketrush/stockd/stock"
 )
 
@@ -28,125 +25,23 @@ type recoveryList struct {
 	JSON bool `help:"Print the list as JSON."`
 }
 
-// quarantineReport is the output of `stockd recovery list`.
-type quarantineReport struct {
-	Seats         []quarantineEntry  `json:"seats"` // including the units of areas
-	Areas         []quarantineArea   `json:"areas"`
-	RefundsPaused bool               `json:"refunds_paused"`
-	Unmatched     []unmatchedPayment `json:"unmatched_payments"`
-}
-
-type quarantineEntry struct {
-	Event       string `json:"event"`
-	Seat        string `json:"seat"`
-	Area        string `json:"area,omitempty"`
-	Order       string `json:"order"`
-	Attempt     int32  `json:"attempt"`
-	LostState   string `json:"lost_state"`
-	LedgerState string `json:"ledger_state"`
-	LedgerOrder string `json:"ledger_order,omitempty"`
-}
-
-type quarantineArea struct {
-	Event string `json:"event"`
-	Area  string `json:"area"`
-	Units int    `json:"units"`
-}
-
-type unmatchedPayment struct {
-	Provider string `json:"provider"`
-	Ref      string `json:"ref"`
-	Amount   int64  `json:"amount_minor"`
-	Currency string `json:"currency"`
-	Reason   string `json:"reason,omitempty"` // why the last try did not refund it
-}
-
 // Run prints what the recovery has left to do.
 func (r *recoveryList) Run(ctx context.Context, con console) error {
 	return r.with(ctx, func(db *ledger.DB) error {
 		if identity, err := db.IdentityGet(ctx); err != nil {
 			return err
 		} else if identity.HaltedAt.Valid { // the lost seats are not in quarantine yet
-			return recoveryError(ledger.ErrHalted)
+			return recovery.WithRemedy(ledger.ErrHalted)
 		}
-		report, err := readQuarantine(ctx, db)
+		report, err := recovery.ReadReport(ctx, db)
 		if err != nil {
 			return err
 		}
 		if r.JSON {
 			return con.json(report)
 		}
-		return report.print(con.out)
+		return report.Print(con.out)
 	})
-}
-
-func readQuarantine(ctx context.Context, db *ledger.DB) (*quarantineReport, error) {
-	seats, err := db.QuarantineList(ctx)
-	if err != nil {
-		return nil, err
-	}
-	state, err := db.RecoveryState(ctx, 0)
-	if err != nil {
-		return nil, err
-	}
-	orphans, err := db.OrphansWaiting(ctx)
-	if err != nil {
-		return nil, err
-	}
-	report := &quarantineReport{Seats: []quarantineEntry{}, Areas: []quarantineArea{},
-		RefundsPaused: state.LostAfter.Valid, Unmatched: []unmatchedPayment{}}
-	states := [...]string{"free", "held", "paying", "sold"}
-	for i := range seats {
-		s := &seats[i]
-		entry := quarantineEntry{Event: s.Slug, Seat: s.Label, Area: s.Area, Order: "ord_" + s.OrderID.String(),
-			Attempt: s.Attempt, LostState: states[s.State], LedgerState: states[s.LedgerState]}
-		if s.LedgerOrder.Valid {
-			entry.LedgerOrder = "ord_" + s.LedgerOrder.UUID.String()
-		}
-		report.Seats = append(report.Seats, entry)
-		if s.Area == "" {
-			continue
-		}
-		at := slices.IndexFunc(report.Areas, func(a quarantineArea) bool { return a.Event == s.Slug && a.Area == s.Area })
-		if at < 0 {
-			at, report.Areas = len(report.Areas), append(report.Areas, quarantineArea{Event: s.Slug, Area: s.Area})
-		}
-		report.Areas[at].Units++
-	}
-	for _, o := range orphans {
-		report.Unmatched = append(report.Unmatched, unmatchedPayment(o))
-	}
-	return report, nil
-}
-
-func (r *quarantineReport) print(out io.Writer) error {
-	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	if len(r.Seats) == 0 {
-		fmt.Fprintln(w, "The quarantine is empty.")
-	} else {
-		fmt.Fprintln(w, "EVENT\tSEAT\tLOST STATE\tLOST ORDER\tIN THE LEDGER")
-	}
-	for _, s := range r.Seats {
-		now := s.LedgerState
-		if s.LedgerOrder != "" && s.LedgerOrder != s.Order {
-			now += " (another order: " + s.LedgerOrder + ")"
-		}
-		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\n", s.Event, s.Seat, s.LostState, s.Order, now)
-	}
-	for _, a := range r.Areas {
-		fmt.Fprintf(w, "Area %s of %s: %d units are off sale.\n", a.Area, a.Event, a.Units)
-	}
-	for _, p := range r.Unmatched {
-		fmt.Fprintf(w, "Unmatched payment at %s: %s, %s %s\n", p.Provider, p.Ref, money.Format(p.Amount, p.Currency),
-			p.Currency)
-		if p.Reason != "" {
-			fmt.Fprintf(w, "  %s\n", p.Reason)
-		}
-	}
-	if r.RefundsPaused {
-		fmt.Fprintln(w, "Refunds of unmatched payments are paused.")
-	}
-	return w.Flush()
 }
 
 type recoveryRelease struct {
@@ -175,7 +70,7 @@ func (r *recoveryRelease) Run(ctx context.Context, con console) error {
 			seats = slices.DeleteFunc(seats, func(s ledger.QuarantinedSeat) bool { return s.Event != event })
 		}
 		if !r.All {
-			if seats, err = selectQuarantined(seats, r.Seats); err != nil {
+			if seats, err = recovery.SelectSeats(seats, r.Seats); err != nil {
 				return failure.ByMisuse(err)
 			}
 		}
@@ -197,7 +92,7 @@ func (r *recoveryRelease) release(ctx context.Context, db *ledger.DB, seats []le
 		seats = unsold
 	}
 	if err := db.ReleaseQuarantined(ctx, whoami(), seats); err != nil {
-		return recoveryError(err)
+		return recovery.WithRemedy(err)
 	}
 	fmt.Fprintf(con.out, "released %d seats\n", len(seats))
 	switch {
@@ -208,32 +103,6 @@ func (r *recoveryRelease) release(ctx context.Context, db *ledger.DB, seats []le
 		fmt.Fprintf(con.out, "%d sold seats stay in quarantine: adopt them, or refund their buyers and add --sold\n", sold)
 	}
 	return nil
-}
-
-// selectQuarantined returns the seats whose label or area is among the names.
-func selectQuarantined(seats []ledger.QuarantinedSeat, names []string) ([]ledger.QuarantinedSeat, error) {
-	events := map[string][]string{} // by name
-	seats = slices.DeleteFunc(seats, func(s ledger.QuarantinedSeat) bool {
-		named := false
-		for _, name := range names {
-			if name != "" && (name == s.Label || name == s.Area) {
-				named, events[name] = true, append(events[name], s.Slug)
-			}
-		}
-		return !named
-	})
-	for _, name := range names {
-		switch slugs := slices.Compact(events[name]); {
-		case len(slugs) == 0:
-			return nil, fmt.Errorf("%q is not in quarantine, so nothing was released: see stockd recovery list", name)
-		case len(slugs) > 1:
-			return nil, fmt.Errorf("%q is in quarantine in several events (%s): choose one with --event", name,
-				strings.Join(slugs, ", "))
-		default:
-			events[name] = slugs
-		}
-	}
-	return seats, nil
 }
 
 type recoveryResume struct{ ledgerAt }
@@ -248,7 +117,7 @@ func (r *recoveryResume) Run(ctx context.Context, con console) error {
 		resumed, err := db.ResumeRefunds(ctx, whoami())
 		switch {
 		case err != nil:
-			return recoveryError(err)
+			return recovery.WithRemedy(err)
 		case resumed:
 			fmt.Fprintf(con.out, "refunds are resumed; %d unmatched payments were waiting\n", len(orphans))
 		default:
@@ -269,7 +138,7 @@ func (r *recoveryRefund) Run(ctx context.Context, con console) error {
 		if err := db.ApproveRefunds(ctx, whoami(), r.Refs); errors.Is(err, ledger.ErrNotUnmatched) {
 			return failure.ByMisuse(fmt.Errorf("%w, so nothing is refunded: see stockd recovery list", err))
 		} else if err != nil {
-			return recoveryError(err)
+			return recovery.WithRemedy(err)
 		}
 		state, err := db.RecoveryState(ctx, 0)
 		if err != nil {
