@@ -1,5 +1,5 @@
-// Command stockd keeps the stock of events on sale, sells it, and proves afterwards that nothing was sold twice. Its
-// command line is package command.
+// Command stockd runs ticketrush's inventory and checkout service, and provides the tools to operate and audit it. The
+// command line is implemented in package command.
 package main
 
 import "ticketrush/stockd/command"

@@ -16,15 +16,15 @@ import (
 	"ticketrush/stockd/textfile"
 )
 
-// caller is how commands reach the HTTP API of a node or an edge.
-type caller struct {
-	URL        string `env:"STOCKD_URL" default:"http://127.0.0.1:7101" placeholder:"URL" help:"The API, of a node or through the edge (${default})."`
-	APIKeyFile string `name:"api-key-file" type:"path" placeholder:"FILE" help:"A file with the API key; or the key in STOCKD_API_KEY."`
-	CAFile     string `name:"tls-ca-file" env:"STOCKD_TLS_CA_FILE" type:"path" placeholder:"FILE" help:"The authority of the nodes' certificates, for a URL with https."`
+// apiFlags holds the connection flags shared by commands that call the HTTP API.
+type apiFlags struct {
+	URL        string `env:"STOCKD_URL" default:"http://127.0.0.1:7101" placeholder:"URL" help:"Base URL of the API, at a node or an edge (${default})."`
+	APIKeyFile string `name:"api-key-file" type:"path" placeholder:"FILE" help:"File that contains the API key. Alternatively, set STOCKD_API_KEY to the key."`
+	CAFile     string `name:"tls-ca-file" env:"STOCKD_TLS_CA_FILE" type:"path" placeholder:"FILE" help:"CA certificate that verifies the nodes, for an https URL."`
 }
 
-// key reads the API key.
-func (c caller) key() (string, error) {
+// key returns the API key from --api-key-file or, if that is not set, from STOCKD_API_KEY.
+func (c apiFlags) key() (string, error) {
 	text := os.Getenv("STOCKD_API_KEY")
 	if c.APIKeyFile != "" {
 		file, err := textfile.Read(c.APIKeyFile)
@@ -34,15 +34,15 @@ func (c caller) key() (string, error) {
 		text = string(file)
 	}
 	if text = strings.TrimSpace(text); text == "" {
-		return "", failure.ByMisuse(errors.New("an API key is needed: put it into STOCKD_API_KEY or a file " +
-			"(--api-key-file); `stockd apikey create` makes one"))
+		return "", failure.ByMisuse(errors.New("an API key is required: set STOCKD_API_KEY or --api-key-file; create a " +
+			"key with `stockd apikey create`"))
 	}
 	return text, nil
 }
 
-// client returns a client of the API with the key. It sends a request again while the node says "not now"; that nothing
-// answers people want to know at once.
-func (c caller) client() (*shop.Client, error) {
+// client returns an authenticated API client. It retries retryable responses, but not connection failures, so that the
+// user sees those immediately.
+func (c apiFlags) client() (*shop.Client, error) {
 	key, err := c.key()
 	if err != nil {
 		return nil, err
@@ -64,14 +64,14 @@ func (c caller) client() (*shop.Client, error) {
 	return shop.New(o), nil
 }
 
-// unanswered explains why a call got no answer.
-func unanswered(call *shop.Unanswered) *failure.Error {
+// explainNoResponse adds an exit code and, where possible, a remedy to a request that got no response.
+func explainNoResponse(call *shop.Unanswered) *failure.Error {
 	if u, ok := errors.AsType[*url.Error](call); ok && u.Op == "parse" {
 		return &failure.Error{Code: failure.Misused, Err: fmt.Errorf("--url %q (STOCKD_URL): %w", call.URL, u)}
 	}
 	if errors.Is(call, syscall.ECONNREFUSED) {
-		return &failure.Error{Code: failure.Missing, Err: fmt.Errorf("nothing listens at %s; start a node with "+
-			"`stockd serve`, or name another with --url (STOCKD_URL)", call.URL)}
+		return &failure.Error{Code: failure.Missing, Err: fmt.Errorf("connection to %s refused; start a node with `stockd "+
+			"serve`, or correct --url (STOCKD_URL)", call.URL)}
 	}
 	return &failure.Error{Code: failure.Missing, Err: call}
 }

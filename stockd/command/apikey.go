@@ -20,24 +20,24 @@ import (
 )
 
 type apikeyCommand struct {
-	Create apikeyCreate `cmd:"" help:"Make a key. It is shown once and kept only as a hash."`
-	List   apikeyList   `cmd:"" help:"Show all keys: whose they are, what they may do, and which have ended or were revoked."`
-	Revoke apikeyRevoke `cmd:"" help:"End a key, from the next request on."`
+	Create apikeyCreate `cmd:"" help:"Create an API key. It is printed once; only its hash is stored."`
+	List   apikeyList   `cmd:"" help:"List all API keys with their owner, roles, expiry and revocation time."`
+	Revoke apikeyRevoke `cmd:"" help:"Revoke an API key. It is rejected from the next request on."`
 }
 
 type apikeyCreate struct {
-	ledgerAt
-	Name      string   `arg:"" help:"What the key is for, unique: for example box-office."`
-	Person    string   `required:"" help:"Whose key it is; the audit log names them."`
-	Role      []string `enum:"organiser,box_office,support,gate,finance,ops" help:"What the key's person does: organiser runs events; box_office sells, prints and refunds; support finds orders, sends their links again and refunds; gate checks tickets in; finance reads the books; ops may do everything."`
-	Scope     []string `enum:"ops,sell,gate,finance" help:"The same for programs: sell makes holds without a waiting room; ops, gate and finance are the roles. Without both: ops."`
-	Organiser string   `placeholder:"NAME" help:"Keep the key to the events of this organiser, as events name them. Without it: all events."`
-	Until     string   `placeholder:"2027-06-30" help:"The last day on which the key is good, in UTC; or a time, '2027-06-30 18:00' in UTC or 2027-06-30T18:00:00+02:00; or how long, 90d or 12h. Without it: until it is revoked."`
-	Out       string   `type:"path" placeholder:"FILE" help:"Write the key into a file that only you can read, not to the screen."`
+	ledgerFlags
+	Name      string   `arg:"" help:"A unique name for the key, such as box-office."`
+	Person    string   `required:"" help:"The key's owner, who is named in the audit log."`
+	Role      []string `enum:"organiser,box_office,support,gate,finance,ops" help:"Roles of the key: organiser manages events; box_office sells, prints and refunds; support finds orders, resends their links and refunds; gate checks tickets in; finance reads the accounts; ops may do everything."`
+	Scope     []string `enum:"ops,sell,gate,finance" help:"Scopes for programs: sell creates holds without a waiting room; ops, gate and finance equal the roles. Without --role and --scope, the key gets ops."`
+	Organiser string   `placeholder:"NAME" help:"Restrict the key to the events of this organiser. Default: all events."`
+	Until     string   `placeholder:"2027-06-30" help:"When the key expires: its last valid day in UTC, a time ('2027-06-30 18:00' in UTC, or 2027-06-30T18:00:00+02:00), or a duration (90d, 12h). Default: never."`
+	Out       string   `type:"path" placeholder:"FILE" help:"Write the key to a file with mode 0600 instead of printing it."`
 }
 
-// ending reads until when a key is good: through a day, up to a moment, or for a while.
-func ending(text string, now time.Time) (time.Time, error) {
+// parseExpiry parses --until as a last valid day, a time, or a duration from now. It returns the zero time for "".
+func parseExpiry(text string, now time.Time) (time.Time, error) {
 	if text == "" {
 		return time.Time{}, nil
 	}
@@ -52,24 +52,24 @@ func ending(text string, now time.Time) (time.Time, error) {
 	case long.UnmarshalText([]byte(text)) == nil:
 		end = now.Add(time.Duration(long))
 	default:
-		return end, failure.ByMisuse(fmt.Errorf("--until %q is neither a day, as 2027-06-30, nor a time, as "+
-			"2027-06-30T18:00:00+02:00, nor how long, as 90d or 12h", text))
+		return end, failure.ByMisuse(fmt.Errorf("--until %q is not a day (2027-06-30), a time (2027-06-30T18:00:00+02:00) "+
+			"or a duration (90d, 12h)", text))
 	}
 	if !end.After(now) {
-		return end, failure.ByMisuse(fmt.Errorf("--until %s is over: the key would never be good", text))
+		return end, failure.ByMisuse(fmt.Errorf("--until %s is in the past; the key would never be valid", text))
 	}
 	return end, nil
 }
 
-// Run makes the key.
+// Run creates the API key and prints it, or writes it to --out.
 func (a *apikeyCreate) Run(ctx context.Context, con console) error {
-	end, err := ending(a.Until, time.Now())
+	end, err := parseExpiry(a.Until, time.Now())
 	if err != nil {
 		return err
 	}
 	if a.Organiser != "" && !api.IsSlug(a.Organiser) {
-		return failure.ByMisuse(fmt.Errorf("--organiser %q: events name organisers in lower case letters, digits and "+
-			"dashes, at most 63", a.Organiser))
+		return failure.ByMisuse(fmt.Errorf("--organiser %q: use at most 63 lower case letters, digits and dashes",
+			a.Organiser))
 	}
 	scopes := a.Role
 	for _, scope := range a.Scope {
@@ -113,21 +113,21 @@ func (a *apikeyCreate) Run(ctx context.Context, con console) error {
 	})
 	switch {
 	case errors.Is(err, ledger.ErrExists):
-		return failure.ByMisuse(fmt.Errorf("there is a key named %q already; choose another name", a.Name))
+		return failure.ByMisuse(fmt.Errorf("a key named %q already exists; choose another name", a.Name))
 	case err != nil:
 		return err
 	}
 	if file != nil {
-		_ = file.Truncate(0) // a pipe has nothing to cut off
+		_ = file.Truncate(0) // fails harmlessly on a pipe
 	}
 	if _, err := fmt.Fprintln(out, text); err != nil {
-		return fmt.Errorf("write the key: %w; revoke it, and make another: stockd apikey revoke %s", err, a.Name)
+		return fmt.Errorf("write the key: %w; revoke it with `stockd apikey revoke %s` and create another", err, a.Name)
 	}
 	return nil
 }
 
-// openKeyFile opens the file before the key is made, since a key that cannot be written down would be lost. Its content
-// stays until there is a key.
+// openKeyFile opens the output file with mode 0600. It runs before the key is created, because a key that cannot be
+// saved is lost. It does not truncate, so a failed command preserves the old content.
 func openKeyFile(path string) (*os.File, error) {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {
@@ -142,7 +142,7 @@ func openKeyFile(path string) (*os.File, error) {
 	return f, nil
 }
 
-// closeKeyFile leaves no empty file where no key was made.
+// closeKeyFile closes f, and removes it if it is still empty.
 func closeKeyFile(f *os.File) {
 	if info, err := f.Stat(); err == nil && info.Mode().IsRegular() && info.Size() == 0 {
 		_ = os.Remove(f.Name())
@@ -151,10 +151,10 @@ func closeKeyFile(f *os.File) {
 }
 
 type apikeyList struct {
-	ledgerAt
+	ledgerFlags
 }
 
-// Run shows the keys.
+// Run prints a table of all API keys.
 func (a *apikeyList) Run(ctx context.Context, con console) error {
 	return a.with(ctx, func(db *ledger.DB) error {
 		keys, err := db.APIKeyList(ctx)
@@ -178,11 +178,11 @@ func (a *apikeyList) Run(ctx context.Context, con console) error {
 }
 
 type apikeyRevoke struct {
-	ledgerAt
-	Name string `arg:"" help:"The key's name, see stockd apikey list."`
+	ledgerFlags
+	Name string `arg:"" help:"The key's name, as shown by stockd apikey list."`
 }
 
-// Run ends the key.
+// Run revokes the API key.
 func (a *apikeyRevoke) Run(ctx context.Context, con console) error {
 	return a.with(ctx, func(db *ledger.DB) error {
 		n, err := db.APIKeyRevoke(ctx, time.Now(), a.Name)
@@ -190,7 +190,7 @@ func (a *apikeyRevoke) Run(ctx context.Context, con console) error {
 			return err
 		}
 		if n == 0 {
-			return failure.ByMisuse(fmt.Errorf("no key named %q is in use; `stockd apikey list` shows them", a.Name))
+			return failure.ByMisuse(fmt.Errorf("no key named %q is active; see `stockd apikey list`", a.Name))
 		}
 		fmt.Fprintf(con.out, "%s is revoked\n", a.Name)
 		return nil

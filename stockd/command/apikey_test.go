@@ -9,18 +9,18 @@ import (
 	"ticketrush/stockd/command/failure"
 )
 
-// TestAPIKeys makes keys, lists them and ends one.
+// TestAPIKeys creates, lists and revokes API keys.
 func TestAPIKeys(t *testing.T) {
 	financeLedger(t)
-	says(t, failure.Done, []string{"apikey", "create", "--person", "a tester", "--role", "box_office,gate",
+	expectOutput(t, failure.Done, []string{"apikey", "create", "--person", "a tester", "--role", "box_office,gate",
 		"--scope", "gate,sell",
 		"door"}, "trk_")
-	says(t, failure.Done, []string{"apikey", "create", "--person", "a tester", "all"}, "trk_",
+	expectOutput(t, failure.Done, []string{"apikey", "create", "--person", "a tester", "all"}, "trk_",
 		"warning: without --role the key may do everything")
-	says(t, failure.Misused, []string{"apikey", "create", "--person", "a tester", "door"}, "choose another name")
-	says(t, failure.Done, []string{"apikey", "revoke", "door"}, "door is revoked")
-	says(t, failure.Misused, []string{"apikey", "revoke", "door"}, "no key named", "stockd apikey list")
-	says(t, failure.Done, []string{"apikey", "list"}, "NAME", "door  a tester  box_office,gate,sell",
+	expectOutput(t, failure.Misused, []string{"apikey", "create", "--person", "a tester", "door"}, "choose another name")
+	expectOutput(t, failure.Done, []string{"apikey", "revoke", "door"}, "door is revoked")
+	expectOutput(t, failure.Misused, []string{"apikey", "revoke", "door"}, "no key named", "stockd apikey list")
+	expectOutput(t, failure.Done, []string{"apikey", "list"}, "NAME", "door  a tester  box_office,gate,sell",
 		"all   a tester  ops", "  -\n")
 
 	lost := []string{"apikey", "create", "--person", "a tester", "lost", "--out"}
@@ -28,10 +28,10 @@ func TestAPIKeys(t *testing.T) {
 	if err := os.Chmod(file, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	says(t, failure.Missing, append(lost, file+"/there.key"), "--out", "there.key")
-	says(t, failure.Done, append(lost, file))
-	says(t, failure.Misused, append(lost, file), "choose another name")
-	says(t, failure.Misused, append(lost, file+".new"), "choose another name")
+	expectOutput(t, failure.Missing, append(lost, file+"/there.key"), "--out", "there.key")
+	expectOutput(t, failure.Done, append(lost, file))
+	expectOutput(t, failure.Misused, append(lost, file), "choose another name")
+	expectOutput(t, failure.Misused, append(lost, file+".new"), "choose another name")
 	if _, err := os.Stat(file + ".new"); !os.IsNotExist(err) {
 		t.Errorf("a file without a key is left: %v", err)
 	}
@@ -42,19 +42,19 @@ func TestAPIKeys(t *testing.T) {
 	}
 
 	create := []string{"apikey", "create", "--person", "a tester", "--organiser", "arts"}
-	says(t, failure.Done, append(create, "--until", "2199-06-30", "theirs"), "trk_", "no event has the organiser arts yet",
+	expectOutput(t, failure.Done, append(create, "--until", "2199-06-30", "theirs"), "trk_",
+		"no event has the organiser arts yet",
 		"the key may do everything with the events of arts")
-	says(t, failure.Misused, append(create, "--until", "2026-06-30", "late"), "--until 2026-06-30 is over")
-	says(t, failure.Misused, append(create, "--until", "30.6.2199", "late"), `"30.6.2199"`, "2027-06-30", "90d")
-	says(t, failure.Misused, []string{"apikey", "create", "--person", "a tester", "--organiser", "The Arts", "x"},
+	expectOutput(t, failure.Misused, append(create, "--until", "2026-06-30", "late"), "--until 2026-06-30 is in the past")
+	expectOutput(t, failure.Misused, append(create, "--until", "30.6.2199", "late"), `"30.6.2199"`, "2027-06-30", "90d")
+	expectOutput(t, failure.Misused, []string{"apikey", "create", "--person", "a tester", "--organiser", "The Arts", "x"},
 		`"The Arts"`, "lower case letters")
-	says(t, failure.Misused, []string{"apikey", "create", "--person", "a tester", "--organiser", "house", "x"},
+	expectOutput(t, failure.Misused, []string{"apikey", "create", "--person", "a tester", "--organiser", "house", "x"},
 		"invoice series")
-	says(t, failure.Done, []string{"apikey", "list"}, "  arts       ", "  2199-07-01 00:00:00  -\n")
+	expectOutput(t, failure.Done, []string{"apikey", "list"}, "  arts       ", "  2199-07-01 00:00:00  -\n")
 }
 
-// TestEnding reads until when a key is good.
-func TestEnding(t *testing.T) {
+func TestParseExpiry(t *testing.T) {
 	t.Parallel()
 	now := time.Date(2026, 12, 31, 12, 0, 0, 0, time.UTC)
 	for text, want := range map[string]string{
@@ -62,7 +62,7 @@ func TestEnding(t *testing.T) {
 		"36h": "2027-01-02T00:00:00Z", "2027-06-30T18:00:00+02:00": "2027-06-30T16:00:00Z",
 		"2026-12-30": "", "0d": "", "-1h": "", "2026-12-31T12:00:00Z": "", "2027-02-29": "", "2027": "", "tomorrow": "",
 	} {
-		end, err := ending(text, now)
+		end, err := parseExpiry(text, now)
 		if got := end.UTC().Format(time.RFC3339); (err == nil) != (want != "") || err == nil && got != want {
 			t.Errorf("%s: %s, %v; want %s", text, got, err, want)
 		}

@@ -13,34 +13,34 @@ import (
 )
 
 type businessCommand struct {
-	ledgerAt
-	Ends string `placeholder:"04:00" help:"Have business days end at this time from now on; before noon it is on the morning after the day."`
+	ledgerFlags
+	Ends string `placeholder:"04:00" help:"Set the local time at which business days end. A time before noon falls on the following morning."`
 	Zone string `name:"time-zone" placeholder:"Europe/Berlin" help:"The time zone of --ends."`
-	From string `placeholder:"2026-12-31" help:"The first business day that ends so; default: the day that is open."`
-	JSON bool   `help:"Print it as JSON."`
+	From string `placeholder:"2026-12-31" help:"The first business day to which --ends applies. Default: the open day."`
+	JSON bool   `help:"Print JSON."`
 }
 
-// Run sets when business days end, or shows it.
+// Run sets the end of the business day if --ends is given, then prints the schedule.
 func (b *businessCommand) Run(ctx context.Context, con console) error {
-	e := finance.DayEnd{At: b.Ends, Zone: b.Zone, By: whoami()}
+	e := finance.DayEnd{At: b.Ends, Zone: b.Zone, By: currentUser()}
 	if (b.Ends == "") != (b.Zone == "") || b.From != "" && b.Ends == "" {
-		return failure.ByMisuse(errors.New("--ends and --time-zone belong together, as --ends 04:00 --time-zone " +
+		return failure.ByMisuse(errors.New("--ends and --time-zone must be used together, as in --ends 04:00 --time-zone " +
 			"Europe/Berlin"))
 	}
 	var err error
-	if e.From, err = dayOf("--from", b.From); err != nil {
+	if e.From, err = parseDay("--from", b.From); err != nil {
 		return err
 	}
 	return b.with(ctx, func(db *ledger.DB) error {
-		desk := finance.New(db)
+		accounts := finance.New(db)
 		if b.Ends != "" {
-			if err := desk.SetDayEnd(ctx, e); errors.Is(err, finance.ErrDay) {
+			if err := accounts.SetDayEnd(ctx, e); errors.Is(err, finance.ErrDay) {
 				return failure.ByMisuse(err)
 			} else if err != nil {
 				return err
 			}
 		}
-		all, open, err := desk.DayEnds(ctx)
+		all, open, err := accounts.DayEnds(ctx)
 		if err != nil {
 			return err
 		}
@@ -58,14 +58,14 @@ func (b *businessCommand) Run(ctx context.Context, con console) error {
 	})
 }
 
-// dayOf reads a date of the command line; zero where there is none.
-func dayOf(flag, text string) (time.Time, error) {
+// parseDay parses the value of a date flag. It returns the zero time for "".
+func parseDay(flag, text string) (time.Time, error) {
 	if text == "" {
 		return time.Time{}, nil
 	}
 	d, err := time.Parse(time.DateOnly, text)
 	if err != nil {
-		return d, failure.ByMisuse(fmt.Errorf("%s %q is no date; write it as 2026-12-31", flag, text))
+		return d, failure.ByMisuse(fmt.Errorf("%s %q is not a date; write it as 2026-12-31", flag, text))
 	}
 	return d, nil
 }

@@ -15,21 +15,21 @@ import (
 )
 
 type closeDayCommand struct {
-	ledgerAt
-	Day     string `placeholder:"2026-12-31" help:"The business day to close; default: the days that are closed and not signed yet, else the open day once it has ended (see business-day)."`
-	Key     string `required:"" type:"path" placeholder:"FILE" help:"The closer's key, made by stockd keys closer."`
-	Publish string `required:"" type:"path" placeholder:"FILE" help:"The file that the signed checkpoints are appended to. Keep it where those who run the database cannot write."`
-	Accept  string `name:"accept-breaks" placeholder:"REASON" help:"Sign although reconcile finds breaks, and say why: it is signed too."`
+	ledgerFlags
+	Day     string `placeholder:"2026-12-31" help:"The business day to close. Default: all closed but unsigned days, otherwise the open day if it has ended (see business-day)."`
+	Key     string `required:"" type:"path" placeholder:"FILE" help:"Private key that signs the day, from stockd keys closer."`
+	Publish string `required:"" type:"path" placeholder:"FILE" help:"File to which the signed checkpoints are appended. Keep it where database administrators cannot write."`
+	Accept  string `name:"accept-breaks" placeholder:"REASON" help:"Sign even if reconcile finds discrepancies. The reason is signed too."`
 }
 
-// Run closes a day, signs it and publishes the checkpoint. After a crash it goes on where it ended.
+// Run closes and signs business days and publishes their checkpoints. Running it again after a crash resumes the work.
 func (c *closeDayCommand) Run(ctx context.Context, con console) error {
-	o := finance.CloseOptions{By: whoami(), Accept: c.Accept, Now: time.Now()}
+	o := finance.CloseOptions{By: currentUser(), Accept: c.Accept, Now: time.Now()}
 	var err error
-	if o.Day, err = dayOf("--day", c.Day); err != nil {
+	if o.Day, err = parseDay("--day", c.Day); err != nil {
 		return err
 	}
-	if o.Key, err = closerKey(c.Key); err != nil {
+	if o.Key, err = readCloserKey(c.Key); err != nil {
 		return err
 	}
 	db, err := c.open(ctx)
@@ -37,8 +37,8 @@ func (c *closeDayCommand) Run(ctx context.Context, con console) error {
 		return err
 	}
 	defer db.Close()
-	desk := finance.New(db)
-	done, report, err := desk.Close(ctx, o)
+	accounts := finance.New(db)
+	done, report, err := accounts.Close(ctx, o)
 	for _, d := range done {
 		fmt.Fprintf(con.out, "signed %s: %d postings, %d in the tree\n", d.Day, d.Transfers, d.Size)
 	}
@@ -47,7 +47,7 @@ func (c *closeDayCommand) Run(ctx context.Context, con console) error {
 			return err
 		}
 	}
-	published, perr := desk.Publish(ctx, c.Publish)
+	published, perr := accounts.Publish(ctx, c.Publish)
 	switch {
 	case perr != nil:
 		return errors.Join(err, fmt.Errorf("publish: %w", perr))
@@ -58,7 +58,7 @@ func (c *closeDayCommand) Run(ctx context.Context, con console) error {
 	}
 	switch {
 	case errors.Is(err, finance.ErrBreaks):
-		return fmt.Errorf("%w: put them right and run this again, or sign all the same with --accept-breaks REASON", err)
+		return fmt.Errorf("%w: fix them and run this again, or sign anyway with --accept-breaks REASON", err)
 	case errors.Is(err, finance.ErrDay):
 		return failure.ByMisuse(err)
 	case err == nil && len(done) > 0:
@@ -67,29 +67,29 @@ func (c *closeDayCommand) Run(ctx context.Context, con console) error {
 	return err
 }
 
-// closerKey reads the key that signs days.
-func closerKey(path string) (note.Signer, error) {
+// readCloserKey reads the private key that signs business days.
+func readCloserKey(path string) (note.Signer, error) {
 	text, err := textfile.Read(path)
 	if err != nil {
-		return nil, failure.ByFile(fmt.Errorf("--key: %w; stockd keys closer makes one", err))
+		return nil, failure.ByFile(fmt.Errorf("--key: %w; create one with stockd keys closer", err))
 	}
 	key, err := note.NewSigner(strings.TrimSpace(string(text)))
 	if err != nil {
-		return nil, failure.ByMisuse(fmt.Errorf("--key %s: %w; it is a file that stockd keys closer made, and not the .pub "+
-			"beside it", path, err))
+		return nil, failure.ByMisuse(fmt.Errorf("--key %s: %w; use the private key from stockd keys closer, not the .pub "+
+			"file", path, err))
 	}
 	return key, nil
 }
 
-// closerPublicKey reads the key that checks what was signed; it may be the text itself.
-func closerPublicKey(path string) (note.Verifier, error) {
+// readCloserPublicKey reads the public key that verifies signed business days.
+func readCloserPublicKey(path string) (note.Verifier, error) {
 	text, err := textfile.Read(path)
 	if err != nil {
-		return nil, failure.ByFile(fmt.Errorf("--key: %w; it is the .pub file that stockd keys closer made", err))
+		return nil, failure.ByFile(fmt.Errorf("--key: %w; use the .pub file from stockd keys closer", err))
 	}
 	key, err := note.NewVerifier(strings.TrimSpace(string(text)))
 	if err != nil {
-		return nil, failure.ByMisuse(fmt.Errorf("--key %s: %w; it is the .pub file that stockd keys closer made", path, err))
+		return nil, failure.ByMisuse(fmt.Errorf("--key %s: %w; use the .pub file from stockd keys closer", path, err))
 	}
 	return key, nil
 }

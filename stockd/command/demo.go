@@ -17,45 +17,45 @@ import (
 )
 
 type demoCommand struct {
-	Rush         bool          `help:"When it is ready, send a crowd, reconcile, print what came of it, and end; exit code 0 only when all of it holds."`
-	Bots         bool          `help:"With --rush: a farm of bots comes along, a quarter of the fans' number, and the summary says what became of it."`
-	Nodes        int           `default:"3" help:"How many nodes (${default})."`
-	Caddy        string        `type:"path" help:"The Caddy that ./xcaddy.sh built; default: beside this program, or bin/caddy."`
-	Caddyfile    string        `type:"path" help:"Its configuration; default: the demo's Caddyfile, if it is here, beside this program or in the folder over it, else the one that this program has in it."`
-	HTTPPort     int           `default:"8080" help:"Caddy's port, or the next free one (${default})."`
-	HTTPSPort    int           `default:"8443" help:"Caddy's port for TLS, or the next free one (${default})."`
+	Rush         bool          `help:"After startup, simulate a crowd, reconcile, print the results and exit. The exit code is 0 only if all checks pass."`
+	Bots         bool          `help:"With --rush: add one bot for every four fans, and report how the bots fared."`
+	Nodes        int           `default:"3" help:"Number of nodes, 1 to 16 (${default})."`
+	Caddy        string        `type:"path" help:"The Caddy binary built by ./xcaddy.sh. Default: caddy next to this program, or bin/caddy."`
+	Caddyfile    string        `type:"path" help:"Caddy's configuration. Default: the demo's Caddyfile in the working directory, this program's directory or its parent; otherwise the embedded copy."`
+	HTTPPort     int           `default:"8080" help:"Caddy's HTTP port; if it is in use, the next free one (${default})."`
+	HTTPSPort    int           `default:"8443" help:"Caddy's HTTPS port; if it is in use, the next free one (${default})."`
 	APIPort      int           `default:"7101" help:"First of the nodes' API ports (${default})."`
 	GossipPort   int           `default:"7201" help:"First of the nodes' gossip ports (${default})."`
 	InternalPort int           `default:"7301" help:"First of the nodes' internal ports (${default})."`
 	SitePort     int           `default:"7401" help:"The shop's port behind Caddy (${default})."`
-	Rate         int           `default:"120" help:"How many people the waiting room lets in per second (${default})."`
-	MaxActive    int           `default:"600" help:"How many people may be inside at once (${default})."`
-	Pass         time.Duration `help:"How long a pass is valid; default: as in the Caddyfile, but 1m with --rush and without --caddyfile."`
-	NoMail       bool          `help:"Without the mailbox: the shop sends no mail."`
-	NoEdge       bool          `hidden:"" help:"Without Caddy: the site and the rush speak to a node."`
+	Rate         int           `default:"120" help:"Visitors that the waiting room admits per second (${default})."`
+	MaxActive    int           `default:"600" help:"Maximum number of admitted visitors at a time (${default})."`
+	Pass         time.Duration `help:"TTL of a pass. Default: as in the Caddyfile, or 1m with --rush and no --caddyfile."`
+	NoMail       bool          `help:"Run without the test mailbox; the shop sends no mail."`
+	NoEdge       bool          `hidden:"" help:"Run without Caddy; the shop and the simulated crowd call a node directly."`
 	crowdFlags
 }
 
-// farmRoom has loopback addresses count as networks, of which fans and bots have many here, and a price that two cores
-// bear which calculate for everybody.
-const farmRoom = `places 32 {
+// botRoomOptions configures the waiting room for --bots. It treats loopback addresses as separate networks, because all
+// simulated clients are local, and keeps the proof of work cheap enough for two cores to solve it for every client.
+const botRoomOptions = `places 32 {
 	private
 	work 100
 }`
 
-// rushPass is the TTL of a pass in a rush. Fans who leave without tickets keep their slots that long, and fans are much
-// faster than people: with ten minutes, these slots would fill the room. With much less than a minute, passes expire
-// while fans still wait for a saturated machine, and the room admits even more.
+// rushPass is the TTL of a pass with --rush. Simulated buyers who leave without tickets keep their slots until it
+// expires, so ten minutes would fill the room. With much less than a minute, passes expire while requests queue on a
+// saturated machine, and the room admits even more buyers.
 const rushPass = time.Minute
 
-// Run runs the demo until ctx ends, and takes it down.
+// Run starts the demo and stops it when ctx is cancelled or, with --rush, when the simulation ends.
 func (c *demoCommand) Run(ctx context.Context, con console) (err error) {
 	crowd, err := c.config()
 	if err != nil {
 		return err
 	}
 	if c.Bots && (!c.Rush || c.NoEdge) {
-		return failure.ByMisuse(errors.New("--bots: a farm comes along with the fans of --rush, through the edge"))
+		return failure.ByMisuse(errors.New("--bots requires --rush and cannot be used with --no-edge"))
 	}
 	o, err := c.options(con)
 	if err != nil {
@@ -66,7 +66,7 @@ func (c *demoCommand) Run(ctx context.Context, con console) (err error) {
 	case errors.Is(err, demo.ErrMissing):
 		return failure.ByAbsence(err)
 	case err != nil && ctx.Err() != nil:
-		fmt.Fprintln(con.err, "stockd demo: ended before it was ready; nothing is left behind")
+		fmt.Fprintln(con.err, "stockd demo: interrupted during startup; temporary files were removed")
 		return failure.Told(failure.Failed)
 	case err != nil:
 		return err
@@ -91,12 +91,12 @@ func (c *demoCommand) Run(ctx context.Context, con console) (err error) {
 		crowd.Bots = crowd.Fans / 4
 	}
 	if c.NoEdge {
-		crowd.Room, crowd.APIKey = "-", d.Ready().APIKey // without an edge nobody gives passes
+		crowd.Room, crowd.APIKey = "-", d.Ready().APIKey // only an edge issues passes
 	}
 	return c.rush(ctx, con, d, crowd)
 }
 
-// options finds the programs and the files.
+// options validates the flags and locates Caddy and its configuration.
 func (c *demoCommand) options(con console) (demo.Options, error) {
 	executable, err := os.Executable()
 	if err != nil {
@@ -117,7 +117,7 @@ func (c *demoCommand) options(con console) (demo.Options, error) {
 	here := filepath.Dir(executable)
 	room := ""
 	if c.Bots {
-		room = farmRoom
+		room = botRoomOptions
 	}
 	pass := c.Pass
 	if pass == 0 && c.Rush && c.Caddyfile == "" {
@@ -127,8 +127,8 @@ func (c *demoCommand) options(con console) (demo.Options, error) {
 		Pass:        pass,
 		RoomOptions: room, Executable: executable, NoEdge: c.NoEdge, Rate: c.Rate, MaxActive: c.MaxActive, Nodes: c.Nodes,
 		Out: con.err, Room: "demo", Event: "arena", Setup: putArenaOnSale, Mail: !c.NoMail,
-		Caddy: first(c.Caddy, filepath.Join(here, "caddy"), "bin/caddy"),
-		Caddyfile: caddyfile(c.Caddyfile, "Caddyfile", filepath.Join(here, "Caddyfile"),
+		Caddy: findExecutable(c.Caddy, filepath.Join(here, "caddy"), "bin/caddy"),
+		Caddyfile: findCaddyfile(c.Caddyfile, "Caddyfile", filepath.Join(here, "Caddyfile"),
 			filepath.Join(here, "..", "Caddyfile")),
 		Ports: demo.Ports{
 			HTTP: c.HTTPPort, HTTPS: c.HTTPSPort, Site: c.SitePort, API: run(c.APIPort), Gossip: run(c.GossipPort),
@@ -137,9 +137,9 @@ func (c *demoCommand) options(con console) (demo.Options, error) {
 	}, nil
 }
 
-// first is the absolute path of the first file that is there; the one that was named, when there is one, whether it is
-// there or not.
-func first(named string, others ...string) string {
+// findExecutable returns named if it is set, and otherwise the absolute path of the first of others that exists. If
+// none exists, it returns others[0].
+func findExecutable(named string, others ...string) string {
 	if named != "" {
 		return named
 	}
@@ -153,9 +153,9 @@ func first(named string, others ...string) string {
 	return others[0]
 }
 
-// caddyfile is the absolute path of the one that was named, or of the first that is there and is for the demo: that
-// takes its ports from the environment. Without one it is empty.
-func caddyfile(named string, others ...string) string {
+// findCaddyfile returns named if it is set, and otherwise the absolute path of the first of others that is a demo
+// Caddyfile, recognised by its use of $HTTP_PORT. It returns "" if there is none.
+func findCaddyfile(named string, others ...string) string {
 	if named != "" {
 		return named
 	}
@@ -168,7 +168,7 @@ func caddyfile(named string, others ...string) string {
 	return ""
 }
 
-// putArenaOnSale imports the arena and creates the event through the API, as ops would.
+// putArenaOnSale imports the sample arena and creates the demo's event through the API.
 func putArenaOnSale(ctx context.Context, place demo.Place) error {
 	api := shop.New(shop.Options{URL: place.API, Key: place.APIKey})
 	chart, err := api.ImportChart(ctx, charts.Arena, nil)
@@ -198,13 +198,13 @@ func putArenaOnSale(ctx context.Context, place demo.Place) error {
 }
 
 type sweepCommand struct {
-	Folder string `arg:"" help:"The demo's folder."`
+	Folder string `arg:"" help:"The demo's directory."`
 }
 
-// Run waits for the demo to end and removes what it left.
+// Run waits for the demo to exit, then removes its files.
 func (s *sweepCommand) Run() error { return demo.Sweep(s.Folder, os.Stdin) }
 
-// rush sends the crowd, then compares what the fans were promised with what the ledger says.
+// rush runs the simulated crowd and then reconciles the ledger. It fails if either finds a problem.
 func (c *demoCommand) rush(ctx context.Context, con console, d *demo.Demo, crowd rush.Config) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -216,7 +216,7 @@ func (c *demoCommand) rush(ctx context.Context, con console, d *demo.Demo, crowd
 		}
 	}()
 	fmt.Fprintf(con.out, "\n%d fans are on their way\n", crowd.Fans)
-	s, err := sendCrowd(ctx, con, crowd, c.Report)
+	s, err := runRush(ctx, con, crowd, c.Report)
 	if err != nil {
 		return err
 	}
@@ -224,7 +224,7 @@ func (c *demoCommand) rush(ctx context.Context, con console, d *demo.Demo, crowd
 		return cause
 	}
 	fmt.Fprintln(con.out, "\nreconciling the ledger")
-	ok, err := addsUp(ctx, con, d.DSN(), reconcileOptions{event: crowd.Event})
+	ok, err := runReconcile(ctx, con, d.DSN(), reconcileOptions{event: crowd.Event})
 	if err != nil {
 		return err
 	}

@@ -15,14 +15,14 @@ import (
 	"ticketrush/stockd/demo"
 )
 
-// started is a writer that tells when the demo's line of JSON has come.
-type started struct {
+// readyWriter captures the demo's output and signals when its JSON ready line arrives.
+type readyWriter struct {
 	mu   sync.Mutex
 	text bytes.Buffer
 	line chan demo.Ready
 }
 
-func (s *started) Write(p []byte) (int, error) {
+func (s *readyWriter) Write(p []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.text.Write(p)
@@ -35,18 +35,18 @@ func (s *started) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// runDemo starts a demo without an edge; Ctrl-C is the end of its context.
+// runDemo starts a demo without an edge. Cancelling ctx simulates Ctrl-C.
 func runDemo(ctx context.Context, t *testing.T) (ready chan demo.Ready, ended chan int, errs *bytes.Buffer) {
 	t.Helper()
-	out := &started{line: make(chan demo.Ready, 1)}
+	out := &readyWriter{line: make(chan demo.Ready, 1)}
 	errs, ended = new(bytes.Buffer), make(chan int, 1)
 	go func() { ended <- run(ctx, []string{"demo", "--no-edge", "--nodes", "2"}, console{out: out, err: errs}) }()
 	return out.line, ended, errs
 }
 
-func TestTwoDemosSideBySideLeaveNothingBehind(t *testing.T) {
-	_ = t.TempDir()                       // the test's own folder is made now, outside of what is looked at below
-	short, err := os.MkdirTemp("", "two") // a socket's path may have 107 bytes
+func TestConcurrentDemosCleanUp(t *testing.T) {
+	_ = t.TempDir()                       // create the test's directory now, outside the one checked below
+	short, err := os.MkdirTemp("", "two") // Unix socket paths are limited to 107 bytes
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,7 +118,7 @@ func TestTwoDemosSideBySideLeaveNothingBehind(t *testing.T) {
 	}
 }
 
-func TestADemoThatIsEndedBeforeItIsReadyLeavesNothingBehind(t *testing.T) {
+func TestDemoInterruptedDuringStartupCleansUp(t *testing.T) {
 	short, err := os.MkdirTemp("", "early")
 	if err != nil {
 		t.Fatal(err)
@@ -139,7 +139,7 @@ func TestADemoThatIsEndedBeforeItIsReadyLeavesNothingBehind(t *testing.T) {
 	}
 }
 
-// until does something once a text was written.
+// until is a writer that calls a function once a given string has been written.
 type until struct {
 	text string
 	then func()

@@ -20,22 +20,22 @@ import (
 )
 
 type eraseCommand struct {
-	ledgerAt
-	Order   []string `placeholder:"ID" help:"Of these orders (ord_…)."`
-	Buyer   string   `placeholder:"WHO" help:"Of all orders of a buyer: the e-mail address that they ordered with, or the name for orders without an address. The configuration must name the secrets file. It is not written anywhere. A pseudonym (b_…) does as well."`
-	Ticket  []string `placeholder:"ID" help:"Of these tickets (tkt_…): the name and document of their owner, and the account that they were given to. The order's buyer keeps theirs."`
-	Account string   `placeholder:"WHO" help:"Of all tickets that were given to an account, named as the site names it. As with --buyer the secrets file is needed, or a pseudonym (a_…)."`
-	Force   bool     `help:"Also of orders and tickets that are still needed: tickets lose the names that gates ask for."`
+	ledgerFlags
+	Order   []string `placeholder:"ID" help:"Erase the personal data of these orders (ord_…)."`
+	Buyer   string   `placeholder:"WHO" help:"Erase the data of all orders of a buyer, given by e-mail address, by name (for orders without an address) or by pseudonym (b_…). An address or name requires secrets_file and is not recorded."`
+	Ticket  []string `placeholder:"ID" help:"Erase the holder's name and document, and the recipient's account, from these tickets (tkt_…). The buyer's data is kept."`
+	Account string   `placeholder:"WHO" help:"Erase the data of all tickets transferred to an account, given by its ID at your site (requires secrets_file) or by pseudonym (a_…)."`
+	Force   bool     `help:"Also erase orders and tickets that are still in use. Tickets lose the names that gates check."`
 }
 
-// erasee is an order or a ticket, and how to erase it.
-type erasee struct {
+// eraseTarget is an order or ticket, with the function that erases its personal data.
+type eraseTarget struct {
 	name  string // ord_… or tkt_…
-	what  string // order or ticket
+	what  string // "order" or "ticket"
 	erase func(ctx context.Context, who string, force bool, now time.Time) (ledger.Ended, error)
 }
 
-// Run erases.
+// Run erases the personal data of the selected orders or tickets.
 func (e *eraseCommand) Run(ctx context.Context, con console) error {
 	named := 0
 	for _, is := range []bool{len(e.Order) > 0, e.Buyer != "", len(e.Ticket) > 0, e.Account != ""} {
@@ -44,7 +44,7 @@ func (e *eraseCommand) Run(ctx context.Context, con console) error {
 		}
 	}
 	if named != 1 {
-		return failure.ByMisuse(errors.New("whose data? Say one of --order ord_…, --buyer WHO, --ticket tkt_… and " +
+		return failure.ByMisuse(errors.New("specify exactly one of --order ord_…, --buyer WHO, --ticket tkt_… and " +
 			"--account WHO"))
 	}
 	orders, err := parseIDs("order", "ord_", e.Order)
@@ -72,8 +72,8 @@ func (e *eraseCommand) Run(ctx context.Context, con console) error {
 		orders = append(orders, found...)
 	}
 	if len(buyers) > 0 && len(orders) == 0 {
-		err = failure.ByMisuse(errors.New("--buyer: the ledger has no order of this buyer, or all were erased before; " +
-			"write the address as it was written in the order, or name the orders with --order"))
+		err = failure.ByMisuse(errors.New("--buyer: the ledger has no order of this buyer, or all are already erased; " +
+			"spell the address as in the order, or use --order"))
 	}
 	for _, owner := range owners {
 		var found []uuid.UUID
@@ -83,24 +83,24 @@ func (e *eraseCommand) Run(ctx context.Context, con console) error {
 		tickets = append(tickets, found...)
 	}
 	if len(owners) > 0 && len(tickets) == 0 {
-		err = failure.ByMisuse(errors.New("--account: the ledger has no ticket that was given to this account; write it as " +
-			"the site does, or name the tickets with --ticket"))
+		err = failure.ByMisuse(errors.New("--account: the ledger has no ticket that was given to this account; spell the " +
+			"account as your site does, or use --ticket"))
 	}
 	if err != nil {
 		return err
 	}
-	return eraseAll(ctx, con, erasees(db, orders, tickets), e.Force)
+	return eraseAll(ctx, con, eraseTargets(db, orders, tickets), e.Force)
 }
 
-func erasees(db *ledger.DB, orders, tickets []uuid.UUID) (list []erasee) {
+func eraseTargets(db *ledger.DB, orders, tickets []uuid.UUID) (list []eraseTarget) {
 	for _, id := range orders {
-		list = append(list, erasee{"ord_" + id.String(), "order",
+		list = append(list, eraseTarget{"ord_" + id.String(), "order",
 			func(ctx context.Context, who string, force bool, now time.Time) (ledger.Ended, error) {
 				return db.Erase(ctx, id, who, force, now)
 			}})
 	}
 	for _, id := range tickets {
-		list = append(list, erasee{"tkt_" + id.String(), "ticket",
+		list = append(list, eraseTarget{"tkt_" + id.String(), "ticket",
 			func(ctx context.Context, who string, force bool, now time.Time) (ledger.Ended, error) {
 				return db.EraseTicket(ctx, id, who, force, now)
 			}})
@@ -108,11 +108,12 @@ func erasees(db *ledger.DB, orders, tickets []uuid.UUID) (list []erasee) {
 	return list
 }
 
-// eraseAll erases one by one. It reports orders and tickets that are still needed or unknown, and leaves them out.
-func eraseAll(ctx context.Context, con console, list []erasee, force bool) error {
+// eraseAll erases each target in turn. It reports and skips targets that are unknown or still in use, and fails if
+// there were any.
+func eraseAll(ctx context.Context, con console, list []eraseTarget, force bool) error {
 	left, unknown := 0, 0
 	for _, of := range list {
-		erased, err := of.erase(ctx, whoami(), force, time.Now())
+		erased, err := of.erase(ctx, currentUser(), force, time.Now())
 		switch {
 		case errors.Is(err, ledger.ErrOrderLives) || errors.Is(err, ledger.ErrTicketLives):
 			left++
@@ -145,12 +146,12 @@ func eraseAll(ctx context.Context, con console, list []erasee, force bool) error
 	return nil
 }
 
-// parseIDs reads the ids of orders or tickets, with their prefix or without.
+// parseIDs parses order or ticket IDs. The prefix is optional.
 func parseIDs(what, prefix string, texts []string) (ids []uuid.UUID, err error) {
 	for _, text := range texts {
 		id, err := uuid.Parse(strings.TrimPrefix(text, prefix))
 		if err != nil {
-			return nil, failure.ByMisuse(fmt.Errorf("--%s %q is not the id of one; it looks like "+
+			return nil, failure.ByMisuse(fmt.Errorf("--%s %q is not a valid ID; IDs look like "+
 				"%s01890a5d-ac96-8774-bcce-b302099a8057", what, text, prefix))
 		}
 		ids = append(ids, id)
@@ -158,8 +159,8 @@ func parseIDs(what, prefix string, texts []string) (ids []uuid.UUID, err error) 
 	return ids, nil
 }
 
-// pseudonyms are what the ledger may have instead of the buyer, or of the account: one for each key that the secrets
-// file has had, and each way to write a name. Empty for what was not named.
+// pseudonyms returns every pseudonym under which the ledger may store --buyer or --account: one per key in the secrets
+// file and per Unicode form of a name. The list for an unset flag is empty.
 func (e *eraseCommand) pseudonyms() (buyers, owners []string, err error) {
 	if e.Buyer == "" && e.Account == "" || contact.IsPseudonym(e.Buyer) || contact.IsPseudonym(e.Account) {
 		if e.Buyer != "" {
@@ -183,8 +184,8 @@ func (e *eraseCommand) pseudonyms() (buyers, owners []string, err error) {
 		return nil, nil, err
 	}
 	if ring == nil {
-		return nil, nil, failure.ByMisuse(fmt.Errorf("%s needs the key of the pseudonyms: name a configuration with "+
-			"--config that has secrets_file, or set STOCKD_SECRETS_FILE", flag))
+		return nil, nil, failure.ByMisuse(fmt.Errorf("%s needs the pseudonym key: pass a configuration that sets "+
+			"secrets_file with --config, or set STOCKD_SECRETS_FILE", flag))
 	}
 	for _, key := range serve.BuyersKeys(ring) {
 		switch {
@@ -192,7 +193,7 @@ func (e *eraseCommand) pseudonyms() (buyers, owners []string, err error) {
 			owners = append(owners, key.Owner(e.Account))
 		case strings.Contains(e.Buyer, "@"):
 			buyers = append(buyers, key.Buyers(e.Buyer, "")...)
-		default: // names are stored composed; orders of earlier versions have them as they were typed
+		default: // names are stored in NFC, but earlier versions stored them as typed
 			for _, name := range []string{e.Buyer, norm.NFC.String(e.Buyer), norm.NFD.String(e.Buyer)} {
 				buyers = append(buyers, key.Buyer("", name))
 			}

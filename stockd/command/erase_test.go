@@ -16,12 +16,11 @@ import (
 	"ticketrush/stockd/serve"
 )
 
-// What was asked to be erased is erased or told, one by one: what is unknown, what is still needed, and what was erased
-// before.
-func TestEraseAtTheCommandLine(t *testing.T) {
+// TestEraseCommand checks that erase reports each target separately: erased, unknown, still in use or already erased.
+func TestEraseCommand(t *testing.T) {
 	financeLedger(t)
 	keys := filepath.Join(t.TempDir(), "secrets.keys")
-	says(t, failure.Done, []string{"keys", "new", "--out", keys})
+	expectOutput(t, failure.Done, []string{"keys", "new", "--out", keys})
 	t.Setenv("STOCKD_SECRETS_FILE", keys)
 	text, err := os.ReadFile(keys)
 	if err != nil {
@@ -33,11 +32,11 @@ func TestEraseAtTheCommandLine(t *testing.T) {
 	}
 	const over, coming, unknown = "tkt_01890a5d-ac96-7774-bcce-b302099a8001", "tkt_01890a5d-ac96-7774-bcce-b302099a8002",
 		"tkt_01890a5d-ac96-7774-bcce-b302099a8003"
-	// The account begins as its pseudonym does.
+	// The account's ID starts with the same prefix as a pseudonym.
 	const composed, decomposed = "Jos\u00e9", "Jose\u0301"
 	insertTickets(t, os.Getenv("STOCKD_POSTGRES"), serve.BuyersKeys(ring)[0].Owner("a_812"),
 		serve.BuyersKeys(ring)[0].Buyer("", composed), over, coming)
-	// The key changes: people are found all the same.
+	// Buyers and accounts must still be found after a key rotation.
 	fresh, err := pass.NewKeysFile()
 	if err != nil {
 		t.Fatal(err)
@@ -47,26 +46,27 @@ func TestEraseAtTheCommandLine(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	says(t, failure.Misused, []string{"erase", "--ticket", unknown}, "--ticket "+unknown+": the ledger has no such ticket")
-	says(t, failure.Misused, []string{"erase", "--order", "ord_01890a5d-ac96-8774-bcce-b302099a8057"},
+	expectOutput(t, failure.Misused, []string{"erase", "--ticket", unknown},
+		"--ticket "+unknown+": the ledger has no such ticket")
+	expectOutput(t, failure.Misused, []string{"erase", "--order", "ord_01890a5d-ac96-8774-bcce-b302099a8057"},
 		"--order ord_01890a5d-ac96-8774-bcce-b302099a8057: the ledger has no such order")
-	says(t, failure.Failed, []string{"erase", "--ticket", coming},
+	expectOutput(t, failure.Failed, []string{"erase", "--ticket", coming},
 		coming+": the ticket is still needed: its event begins ", "--force")
-	says(t, failure.Done, []string{"erase", "--ticket", over}, over+": erased 1 of ticket_holders, 1 of tickets\n")
-	says(t, failure.Done, []string{"erase", "--ticket", strings.TrimPrefix(over, "tkt_")},
+	expectOutput(t, failure.Done, []string{"erase", "--ticket", over}, over+": erased 1 of ticket_holders, 1 of tickets\n")
+	expectOutput(t, failure.Done, []string{"erase", "--ticket", strings.TrimPrefix(over, "tkt_")},
 		over+": erased there was nothing left\n")
-	says(t, failure.Misused, []string{"erase", "--account", "u_813"},
+	expectOutput(t, failure.Misused, []string{"erase", "--account", "u_813"},
 		"--account: the ledger has no ticket that was given to this account")
-	says(t, failure.Misused, []string{"erase", "--buyer", "ada@example.org"},
+	expectOutput(t, failure.Misused, []string{"erase", "--buyer", "ada@example.org"},
 		"--buyer: the ledger has no order of this buyer")
-	says(t, failure.Done, []string{"erase", "--account", "a_812", "--force"},
+	expectOutput(t, failure.Done, []string{"erase", "--account", "a_812", "--force"},
 		coming+": erased 1 of ticket_holders, 1 of tickets\n")
-	says(t, failure.Done, []string{"erase", "--buyer", decomposed, "--force"},
+	expectOutput(t, failure.Done, []string{"erase", "--buyer", decomposed, "--force"},
 		"ord_"+strings.TrimPrefix(coming, "tkt_")+": erased ")
 }
 
-// insertTickets puts tickets into the ledger that were given to an account: the first of an event that is over, the
-// others of one that is to come.
+// insertTickets inserts tickets that were transferred to an account. The first is for a past event, the others for a
+// future one.
 func insertTickets(t *testing.T, dsn, owner, buyer string, tickets ...string) {
 	t.Helper()
 	pool, err := sql.Open("postgres", dsn)
@@ -85,7 +85,7 @@ func insertTickets(t *testing.T, dsn, owner, buyer string, tickets ...string) {
 			t.Fatal(err)
 		}
 	}
-	exec("SET session_replication_role = replica") // these rows have no sale behind them
+	exec("SET session_replication_role = replica") // skip constraints: these rows have no matching sale
 	for i, ticket := range tickets {
 		id := strings.TrimPrefix(ticket, "tkt_")
 		exec(`INSERT INTO ledger.events(id, uid, slug, name, chart, state, starts_at, currency, hold_ttl_s,

@@ -6,37 +6,37 @@ import (
 )
 
 type eventCommand struct {
-	Create   eventCreate   `cmd:"" help:"Create an event from a spreadsheet of seats and flags, or from a JSON file."`
-	Import   eventImport   `cmd:"" help:"Import a seat map: ticketrush-chart/1, a seating plan of pretix, or CSV."`
-	Open     eventOpen     `cmd:"" help:"Put an event on sale, or go on after a pause."`
-	Pause    eventPause    `cmd:"" help:"Refuse new holds for now."`
-	Close    eventClose    `cmd:"" help:"Refuse new holds for good; live ones may finish."`
-	Cancel   eventCancel   `cmd:"" help:"The event does not take place: give everybody their money back, and show how far that is."`
-	Postpone eventPostpone `cmd:"" help:"The event takes place at another time; its tickets stay valid."`
-	Change   eventChange   `cmd:"" help:"Change texts, picture, times, prices, ticket types or limits."`
-	Codes    eventCodes    `cmd:"" help:"Make, list and revoke sale codes."`
-	List     eventList     `cmd:"" help:"List the events of the API key."`
-	Show     eventShow     `cmd:"" help:"Show an event, its prices and what is left of it."`
+	Create   eventCreate   `cmd:"" help:"Create an event from a seat map and flags, or from a JSON file."`
+	Import   eventImport   `cmd:"" help:"Import a seat map: a spreadsheet, a pretix seating plan or ticketrush-chart/1."`
+	Open     eventOpen     `cmd:"" help:"Put an event on sale, or resume a paused sale."`
+	Pause    eventPause    `cmd:"" help:"Pause the sale: reject new holds until it is opened again."`
+	Close    eventClose    `cmd:"" help:"End the sale permanently. Existing holds can still be completed."`
+	Cancel   eventCancel   `cmd:"" help:"Cancel an event, refund all buyers and show the progress."`
+	Postpone eventPostpone `cmd:"" help:"Move an event to another date. Its tickets stay valid."`
+	Change   eventChange   `cmd:"" help:"Change an event's texts, image, times, prices, ticket types or limits."`
+	Codes    eventCodes    `cmd:"" help:"Create, list and revoke sale codes."`
+	List     eventList     `cmd:"" help:"List the events that the API key can access."`
+	Show     eventShow     `cmd:"" help:"Show an event with its prices and availability."`
 
-	Sell   eventSell   `cmd:"" help:"Sell tickets at the counter: for cash, by card, on invoice or free."`
-	Refund eventRefund `cmd:"" help:"Take tickets of an order back, or a guest off the list."`
-	Till   eventTill   `cmd:"" help:"Show what the box office took and paid back on a day."`
-	Invite eventInvite `cmd:"" help:"Turn a table of names into free tickets."`
-	Guests eventGuests `cmd:"" help:"Show the guest list, with links to send or for the door."`
-	Report eventReport `cmd:"" help:"Show what was sold, by category, type, allocation or hour."`
+	allocationCommands `group:"allocations"`
 
-	stockCommands
+	Sell   eventSell   `cmd:"" group:"box-office" help:"Sell tickets at the box office: for cash, by card, on invoice or free."`
+	Refund eventRefund `cmd:"" group:"box-office" help:"Refund tickets of an order, or remove a guest from the guest list."`
+	Till   eventTill   `cmd:"" group:"box-office" help:"Show the box office's takings and refunds for a day."`
+	Invite eventInvite `cmd:"" group:"box-office" help:"Issue free tickets to the guests in a spreadsheet."`
+	Guests eventGuests `cmd:"" group:"box-office" help:"Show the guest list, with ticket links or for use at the gate."`
+	Report eventReport `cmd:"" help:"Show sales by category, ticket type, allocation or hour."`
 }
 
 type eventName struct {
-	caller
+	apiFlags
 	Event string `arg:"" help:"The event's slug or id."`
 }
 
 type eventState struct {
 	eventName
-	Reason string `help:"Why; the event's list of changes keeps it."`
-	DryRun bool   `help:"Check and show what would happen, and change nothing."`
+	Reason string `help:"Reason to record in the audit log."`
+	DryRun bool   `help:"Validate and show the result without changing anything."`
 }
 
 type eventOpen struct{ eventState }
@@ -54,7 +54,7 @@ type eventClose struct{ eventState }
 // Run closes the event.
 func (e *eventClose) Run(ctx context.Context, con console) error { return e.change(ctx, con, "closed") }
 
-// change reads the event and changes the state of what it has read.
+// change fetches the event and sets its state, conditional on the fetched version.
 func (e *eventState) change(ctx context.Context, con console, state string) error {
 	api, err := e.client()
 	if err != nil {
@@ -66,7 +66,7 @@ func (e *eventState) change(ctx context.Context, con console, state string) erro
 	}
 	change, send, is := map[string]string{"state": state}, api.ChangeEvent, "is"
 	if e.Reason != "" || e.DryRun {
-		change["reason"] = e.Reason // a node without dry runs refuses this member
+		change["reason"] = e.Reason // makes a node that predates dry runs reject the request
 	}
 	if e.DryRun {
 		send, is = api.CheckEventChange, "would be"
@@ -77,11 +77,11 @@ func (e *eventState) change(ctx context.Context, con console, state string) erro
 	fmt.Fprintf(con.out, "%s %s %s\n", ev.Slug, is, ev.State)
 	if state != "closed" && ev.State == "closed" {
 		fmt.Fprintf(con.out, "its sale ended at %s; `stockd event change %s --sales-until TIME` prolongs it\n",
-			clock(&ev, ev.SalesUntil), ev.Slug)
+			formatVenueTime(&ev, ev.SalesUntil), ev.Slug)
 		if ev.BoxOfficeState == state {
-			fmt.Fprintf(con.out, "its box office %s %s until %s\n", is, state, clock(&ev, ev.BoxOfficeUntil))
+			fmt.Fprintf(con.out, "its box office %s %s until %s\n", is, state, formatVenueTime(&ev, ev.BoxOfficeUntil))
 		}
 	}
-	con.remark(nil, e.DryRun)
+	con.printNotes(nil, e.DryRun)
 	return nil
 }

@@ -9,24 +9,24 @@ import (
 	"ticketrush/client/shop"
 )
 
-// stockCommands are the commands of `stockd event` about allocations.
-type stockCommands struct {
-	Allocations eventAllocations `cmd:"" help:"Show the allocations of an event, and what is left of each."`
-	Allocation  eventAllocation  `cmd:"" help:"Make an allocation, or change who may buy from it."`
-	Move        eventMove        `cmd:"" help:"Hold back or release: move free places to another allocation."`
-	Moves       eventMoves       `cmd:"" help:"Show the moves that are planned, and those that were made."`
-	CancelMove  eventCancelMove  `cmd:"" help:"Cancel a planned move."`
+// allocationCommands holds the subcommands of `stockd event` that manage allocations.
+type allocationCommands struct {
+	Allocations eventAllocations `cmd:"" help:"Show an event's allocations and their availability."`
+	Allocation  eventAllocation  `cmd:"" help:"Create an allocation, or change who may buy from it."`
+	Move        eventMove        `cmd:"" help:"Move free seats or units to another allocation, now or at a set time."`
+	Moves       eventMoves       `cmd:"" help:"List planned and completed allocation moves."`
+	CancelMove  eventCancelMove  `cmd:"" help:"Cancel a planned allocation move."`
 	Capacity    eventCapacity    `cmd:"" help:"Change the capacity of a standing area."`
 }
 
-// stockChange is what all commands that change stock have.
+// stockChange holds the arguments and flags shared by commands that change allocations or capacity.
 type stockChange struct {
 	eventName
-	Reason string `help:"Why, for the event's audit log."`
-	DryRun bool   `help:"Check and show the change, and change nothing."`
+	Reason string `help:"Reason to record in the audit log."`
+	DryRun bool   `help:"Validate and show the result without changing anything."`
 }
 
-// move makes a call that answers with a move, and prints it.
+// move runs an API call that returns an allocation move, and prints the move's outcome.
 func (e *stockChange) move(con console, call func(*shop.Client) (shop.Move, error)) error {
 	api, err := e.client()
 	if err != nil {
@@ -48,13 +48,13 @@ func (e *stockChange) move(con console, call func(*shop.Client) (shop.Move, erro
 	default:
 		fmt.Fprintf(con.out, "%s: %d moved\n", m.What, m.Moved)
 	}
-	con.remark(m.Warnings, e.DryRun)
+	con.printNotes(m.Warnings, e.DryRun)
 	return nil
 }
 
 type eventAllocations struct {
 	eventName
-	Seats bool `help:"Name the seats of each."`
+	Seats bool `help:"Also list the seats of each allocation."`
 }
 
 // Run prints the allocations.
@@ -85,11 +85,11 @@ func (e *eventAllocations) Run(ctx context.Context, con console) error {
 
 type eventAllocation struct {
 	stockChange
-	Name   string `arg:"" help:"Its name, such as sponsor."`
+	Name   string `arg:"" help:"The allocation's name, such as sponsor."`
 	Access string `required:"" enum:"everybody,code,key,nobody" help:"Who may buy from it: ${enum}."`
 }
 
-// Run makes or changes the allocation.
+// Run creates or updates the allocation.
 func (e *eventAllocation) Run(ctx context.Context, con console) error {
 	api, err := e.client()
 	if err != nil {
@@ -100,28 +100,28 @@ func (e *eventAllocation) Run(ctx context.Context, con console) error {
 		return err
 	}
 	fmt.Fprintf(con.out, "%s: access %s, %d places\n", a.Name, a.Access, a.Capacity)
-	con.remark(nil, e.DryRun)
+	con.printNotes(nil, e.DryRun)
 	return nil
 }
 
 type eventMove struct {
 	stockChange
-	To         string   `required:"" placeholder:"NAME" help:"The allocation that gets the places."`
-	From       *string  `placeholder:"NAME" help:"The allocation that gives them. Default: public; for --seats, any."`
-	Seats      nameList `placeholder:"N-1-7,..." help:"These seats; all have to be free."`
-	Rows       nameList `placeholder:"N-1,..." help:"The free seats of these rows."`
-	Sections   nameList `placeholder:"ID,..." help:"The free seats of these sections."`
-	Area       *string  `placeholder:"ID" help:"The free places of this standing area."`
-	Categories nameList `placeholder:"NAME,..." help:"Only places of these categories."`
-	Quantity   *int     `placeholder:"N" help:"Only so many, the best first."`
-	At         instant  `placeholder:"TIME" help:"When, as in '2027-05-01 12:00'. Default: now."`
+	To         string   `required:"" placeholder:"NAME" help:"The destination allocation."`
+	From       *string  `placeholder:"NAME" help:"The source allocation. Default: public, or any allocation with --seats."`
+	Seats      nameList `placeholder:"N-1-7,..." help:"Move these seats. All of them must be free."`
+	Rows       nameList `placeholder:"N-1,..." help:"Move the free seats of these rows."`
+	Sections   nameList `placeholder:"ID,..." help:"Move the free seats of these sections."`
+	Area       *string  `placeholder:"ID" help:"Move the free units of this standing area."`
+	Categories nameList `placeholder:"NAME,..." help:"Move only seats and units in these categories."`
+	Quantity   *int     `placeholder:"N" help:"Move only this many, best first."`
+	At         timeFlag `placeholder:"TIME" help:"Schedule the move for this time, such as '2027-05-01 12:00'. Default: now."`
 }
 
-// nameList are names with commas between them. An empty one stays, and is refused: a variable of a script that is not
-// set must not select everything.
+// nameList is a flag value with comma-separated names. It keeps empty names so that the API rejects them: an unset
+// shell variable must not select all seats.
 type nameList struct{ names []string }
 
-// UnmarshalText adds the names of one flag.
+// UnmarshalText appends the names from one occurrence of the flag.
 func (l *nameList) UnmarshalText(text []byte) error {
 	for name := range strings.SplitSeq(string(text), ",") {
 		l.names = append(l.names, strings.TrimSpace(name))
@@ -129,10 +129,10 @@ func (l *nameList) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// Run moves the places, or plans it.
+// Run performs the allocation move, or schedules it if --at is given.
 func (e *eventMove) Run(ctx context.Context, con console) error {
 	return e.move(con, func(api *shop.Client) (shop.Move, error) {
-		if err := resolveTimesAt(ctx, api, e.Event, map[string]*instant{"--at": &e.At}); err != nil {
+		if err := resolveTimesAt(ctx, api, e.Event, map[string]*timeFlag{"--at": &e.At}); err != nil {
 			return shop.Move{}, err
 		}
 		return api.Move(ctx, e.Event, shop.MoveWish{To: e.To, From: e.From, Seats: e.Seats.names, Rows: e.Rows.names,
@@ -160,14 +160,15 @@ func (e *eventMoves) Run(ctx context.Context, con console) error {
 	out := tabwriter.NewWriter(con.out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(out, "move\tstate\twhen\tmoved\tby\twhat\treason")
 	for _, m := range moves {
-		fmt.Fprintf(out, "%s\t%s\t%s\t%d\t%s\t%s\t%q\n", m.ID, m.State, clock(&ev, m.At), m.Moved, m.Person, m.What, m.Reason)
+		fmt.Fprintf(out, "%s\t%s\t%s\t%d\t%s\t%s\t%q\n", m.ID, m.State, formatVenueTime(&ev, m.At), m.Moved, m.Person,
+			m.What, m.Reason)
 	}
 	return out.Flush()
 }
 
 type eventCancelMove struct {
 	stockChange
-	Move string `arg:"" help:"The id of the move."`
+	Move string `arg:"" help:"The move's ID, as shown by stockd event moves."`
 }
 
 // Run cancels the move.
@@ -180,7 +181,7 @@ func (e *eventCancelMove) Run(ctx context.Context, con console) error {
 type eventCapacity struct {
 	stockChange
 	Area     string `arg:"" help:"The id of the area."`
-	Capacity int    `arg:"" help:"How many places it has from now on."`
+	Capacity int    `arg:"" help:"The new capacity."`
 }
 
 // Run changes the capacity.

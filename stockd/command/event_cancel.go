@@ -13,13 +13,13 @@ import (
 
 type eventCancel struct {
 	eventName
-	Reason string        `required:"" help:"Why: buyers and finance read it."`
-	Wait   bool          `default:"true" negatable:"" help:"Show how far the refunds are until the last one is sent; --no-wait returns at once."`
-	Every  time.Duration `default:"1s" help:"How often to ask."`
-	DryRun bool          `help:"Check and show what would happen, and change nothing."`
+	Reason string        `required:"" help:"Reason for the cancellation, shown to buyers and finance."`
+	Wait   bool          `default:"true" negatable:"" help:"Show progress until the last refund is sent. --no-wait returns immediately."`
+	Every  time.Duration `default:"1s" help:"Interval between progress checks."`
+	DryRun bool          `help:"Validate and show the result without changing anything."`
 }
 
-// cancellationView is how far the refunds of a cancelled event are.
+// cancellationView is the API's progress report on the refunds of a cancelled event.
 type cancellationView struct {
 	Open       int64  `json:"open"`
 	Refunds    int64  `json:"refunds"`
@@ -45,24 +45,24 @@ func (c *cancellationView) String() string {
 	return text
 }
 
-// Run cancels the event, or goes on watching when it was cancelled before. Its end does not stop the refunds: nodes
-// work them off.
+// Run cancels the event, unless it is already cancelled, and polls the progress of its refunds. The nodes process the
+// refunds, so interrupting the command does not stop them.
 func (e *eventCancel) Run(ctx context.Context, con console) error {
 	if e.Every <= 0 {
-		return failure.ByMisuse(fmt.Errorf("--every is %s, it has to be longer than nothing", e.Every))
+		return failure.ByMisuse(fmt.Errorf("--every must be positive, got %s", e.Every))
 	}
 	api, err := e.client()
 	if err != nil {
 		return err
 	}
 	var view cancellationView
-	ask := shop.Call{Method: http.MethodPost, Path: shop.EventPath(e.Event) + "/cancellation", Into: &view,
+	request := shop.Call{Method: http.MethodPost, Path: shop.EventPath(e.Event) + "/cancellation", Into: &view,
 		Body: map[string]string{"reason": e.Reason}}
 	send := api.Do
 	if e.DryRun {
 		send = api.Check
 	}
-	status, _, err := send(ctx, ask)
+	status, _, err := send(ctx, request)
 	if err != nil {
 		return err
 	}
@@ -76,7 +76,7 @@ func (e *eventCancel) Run(ctx context.Context, con console) error {
 		fmt.Fprintf(con.out, "%s is cancelled: holds and payments are refused, tickets void, and everybody gets their "+
 			"money back\n", e.Event)
 	}
-	if con.remark(nil, e.DryRun); e.DryRun {
+	if con.printNotes(nil, e.DryRun); e.DryRun {
 		return nil
 	}
 	tick := time.NewTicker(e.Every)
@@ -102,7 +102,7 @@ func (e *eventCancel) Run(ctx context.Context, con console) error {
 			return nil
 		}
 		view = cancellationView{}
-		if _, _, err := api.Do(ctx, shop.Call{Method: http.MethodGet, Path: ask.Path, Into: &view}); err != nil {
+		if _, _, err := api.Do(ctx, shop.Call{Method: http.MethodGet, Path: request.Path, Into: &view}); err != nil {
 			return err
 		}
 	}
@@ -110,12 +110,12 @@ func (e *eventCancel) Run(ctx context.Context, con console) error {
 
 type eventPostpone struct {
 	eventName
-	StartsAt     instant `required:"" placeholder:"TIME" help:"When it takes place instead, as in '2027-05-01 19:30'."`
-	EndsAt       instant `placeholder:"TIME" help:"When it ends then. Default: it moves as far as the start."`
-	SalesUntil   instant `placeholder:"TIME" help:"From when on no new seats are held then. Default: it moves as far as the start."`
-	RefundsUntil instant `placeholder:"TIME" help:"Until when buyers may give their tickets back by themselves."`
-	Reason       string  `help:"Why; the event's list of changes keeps it."`
-	DryRun       bool    `help:"Check and show what would happen, and change nothing."`
+	StartsAt     timeFlag `required:"" placeholder:"TIME" help:"The new start, such as '2027-05-01 19:30'."`
+	EndsAt       timeFlag `placeholder:"TIME" help:"The new end. Default: shifted by as much as the start."`
+	SalesUntil   timeFlag `placeholder:"TIME" help:"The new end of the sale. Default: shifted by as much as the start."`
+	RefundsUntil timeFlag `placeholder:"TIME" help:"Deadline for refunds requested by buyers."`
+	Reason       string   `help:"Reason to record in the audit log."`
+	DryRun       bool     `help:"Validate and show the result without changing anything."`
 }
 
 // Run moves the event to another date.
@@ -124,18 +124,18 @@ func (e *eventPostpone) Run(ctx context.Context, con console) error {
 	if err != nil {
 		return err
 	}
-	if err := resolveTimesAt(ctx, api, e.Event, map[string]*instant{"--starts-at": &e.StartsAt, "--ends-at": &e.EndsAt,
+	if err := resolveTimesAt(ctx, api, e.Event, map[string]*timeFlag{"--starts-at": &e.StartsAt, "--ends-at": &e.EndsAt,
 		"--sales-until": &e.SalesUntil, "--refunds-until": &e.RefundsUntil}); err != nil {
 		return err
 	}
-	wish := map[string]any{"starts_at": e.StartsAt}
+	body := map[string]any{"starts_at": e.StartsAt}
 	if e.Reason != "" {
-		wish["reason"] = e.Reason
+		body["reason"] = e.Reason
 	}
-	for name, at := range map[string]instant{"ends_at": e.EndsAt, "sales_until": e.SalesUntil,
+	for name, at := range map[string]timeFlag{"ends_at": e.EndsAt, "sales_until": e.SalesUntil,
 		"refunds_until": e.RefundsUntil} {
 		if !at.IsZero() {
-			wish[name] = at
+			body[name] = at
 		}
 	}
 	send, starts := api.Do, "starts"
@@ -144,10 +144,10 @@ func (e *eventPostpone) Run(ctx context.Context, con console) error {
 	}
 	var ev shop.Event
 	if _, _, err := send(ctx, shop.Call{Method: http.MethodPost, Path: shop.EventPath(e.Event) + "/postponement",
-		Body: wish, Into: &ev}); err != nil {
+		Body: body, Into: &ev}); err != nil {
 		return err
 	}
 	fmt.Fprintf(con.out, "%s %s %s\n", ev.Slug, starts, ev.StartsAt)
-	defer con.remark(ev.Warnings, e.DryRun)
-	return describe(&ev, con.out)
+	defer con.printNotes(ev.Warnings, e.DryRun)
+	return printEventDetails(&ev, con.out)
 }

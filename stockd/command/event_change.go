@@ -21,35 +21,35 @@ import (
 
 type eventChange struct {
 	eventName
-	Name         *string           `placeholder:"TEXT" help:"Its name."`
-	Venue        *string           `placeholder:"TEXT" help:"Where it takes place."`
-	Description  *string           `placeholder:"TEXT" help:"What the front page says of it."`
-	Picture      *string           `placeholder:"FILE" help:"A JPEG, PNG or WebP file of at most 1 MB; empty: none."`
-	TimeZone     string            `placeholder:"ZONE" help:"The time zone of the venue, by its IANA name: Europe/Berlin."`
-	EndsAt       instant           `placeholder:"TIME" help:"When it and its tickets end, as in '2027-05-01 23:00'."`
-	SalesUntil   instant           `placeholder:"TIME" help:"From when on no new seats are held."`
-	DoorsAt      *string           `placeholder:"TIME" help:"When the doors open; empty: not known."`
-	OpensAt      *string           `placeholder:"TIME" help:"When the sale opens; empty: at once."`
-	RefundsUntil *string           `placeholder:"TIME" help:"Until when buyers may give tickets back; empty: never."`
-	AddType      []string          `sep:"none" placeholder:"TYPE" help:"A new ticket type; it needs a --price."`
-	Price        []string          `sep:"none" placeholder:"CATEGORY/TYPE=FACE[+FEE[+TAX]]" help:"As A/adult=89.50."`
-	RemovePrice  []string          `sep:"none" placeholder:"CATEGORY/TYPE" help:"A price that is no longer offered."`
-	Access       map[string]string `mapsep:"none" placeholder:"TYPE=WHO" help:"Who buys: everybody, code, key, nobody."`
-	Limit        map[string]int    `placeholder:"BY=N" help:"Tickets per tid (visitor), account or document; 0: any."`
-	HoldTTL      *int              `name:"hold-ttl-s" placeholder:"N" help:"Seconds that a new hold lasts."`
-	MaxHoldTTL   *int              `name:"max-hold-ttl-s" placeholder:"N" help:"The same, with all its extensions."`
-	Reason       string            `help:"Why; the event's list of changes keeps it."`
-	DryRun       bool              `help:"Check and show the change, and change nothing."`
+	Name         *string           `placeholder:"TEXT" help:"The event's name."`
+	Venue        *string           `placeholder:"TEXT" help:"The venue's name."`
+	Description  *string           `placeholder:"TEXT" help:"The description on the event's front page."`
+	Picture      *string           `placeholder:"FILE" help:"A JPEG, PNG or WebP image of at most 1 MB. An empty value removes the image."`
+	TimeZone     string            `placeholder:"ZONE" help:"The venue's IANA time zone, such as Europe/Berlin."`
+	EndsAt       timeFlag          `placeholder:"TIME" help:"When the event ends and its tickets expire, such as '2027-05-01 23:00'."`
+	SalesUntil   timeFlag          `placeholder:"TIME" help:"When the sale ends; later holds are rejected."`
+	DoorsAt      *string           `placeholder:"TIME" help:"When the doors open. An empty value removes the time."`
+	OpensAt      *string           `placeholder:"TIME" help:"When the sale opens. An empty value opens it immediately."`
+	RefundsUntil *string           `placeholder:"TIME" help:"Deadline for refunds requested by buyers. An empty value disables them."`
+	AddType      []string          `sep:"none" placeholder:"TYPE" help:"Add a ticket type. It needs a --price."`
+	Price        []string          `sep:"none" placeholder:"CATEGORY/TYPE=FACE[+FEE[+TAX]]" help:"Set a price, such as A/adult=89.50."`
+	RemovePrice  []string          `sep:"none" placeholder:"CATEGORY/TYPE" help:"Remove a price."`
+	Access       map[string]string `mapsep:"none" placeholder:"TYPE=WHO" help:"Who may buy a ticket type: everybody, code, key or nobody."`
+	Limit        map[string]int    `placeholder:"BY=N" help:"Ticket limit per tid (visitor), account or document; 0 means unlimited."`
+	HoldTTL      *int              `name:"hold-ttl-s" placeholder:"N" help:"TTL of a new hold, in seconds."`
+	MaxHoldTTL   *int              `name:"max-hold-ttl-s" placeholder:"N" help:"Maximum TTL of a hold including extensions, in seconds."`
+	Reason       string            `help:"Reason to record in the audit log."`
+	DryRun       bool              `help:"Validate and show the result without changing anything."`
 }
 
-// Run changes what was named.
+// Run applies the given flags to the event and prints the changes.
 func (e *eventChange) Run(ctx context.Context, con console) error {
-	change, err := e.members()
+	change, err := e.requestBody()
 	if err != nil {
 		return err
 	}
 	if len(change)+len(e.Price)+len(e.RemovePrice) == 0 {
-		return failure.ByMisuse(errors.New("nothing is to change: name --name, --price, --ends-at or another flag of --help"))
+		return failure.ByMisuse(errors.New("nothing to change: pass --name, --price, --ends-at or another flag (see --help)"))
 	}
 	api, err := e.client()
 	if err != nil {
@@ -66,7 +66,7 @@ func (e *eventChange) Run(ctx context.Context, con console) error {
 		return failure.ByMisuse(err)
 	}
 	if e.Reason != "" || e.DryRun {
-		change["reason"] = e.Reason // a node without dry runs refuses this member
+		change["reason"] = e.Reason // makes a node that predates dry runs reject the request
 	}
 	send := api.ChangeEvent
 	if e.DryRun {
@@ -77,15 +77,15 @@ func (e *eventChange) Run(ctx context.Context, con console) error {
 	}
 	fmt.Fprintf(con.out, "%s  %s: %s\n", ev.ID, ev.Slug, ev.State)
 	for _, c := range ev.Changes {
-		fmt.Fprintf(con.out, "%s: %.80q → %.80q\n", c.Member, clock(&ev, c.From), clock(&ev, c.To))
+		fmt.Fprintf(con.out, "%s: %.80q → %.80q\n", c.Member, formatVenueTime(&ev, c.From), formatVenueTime(&ev, c.To))
 	}
-	err = describe(&ev, con.out)
-	con.remark(ev.Warnings, e.DryRun)
+	err = printEventDetails(&ev, con.out)
+	con.printNotes(ev.Warnings, e.DryRun)
 	return err
 }
 
-// remark prints the warnings of an answer, and says that a dry run was one.
-func (con console) remark(warnings []string, dry bool) {
+// printNotes prints the warnings of an API response and, after a dry run, a note that nothing was changed.
+func (con console) printNotes(warnings []string, dry bool) {
 	for _, w := range warnings {
 		fmt.Fprintln(con.err, "warning:", w)
 	}
@@ -94,8 +94,8 @@ func (con console) remark(warnings []string, dry bool) {
 	}
 }
 
-// members is the body of the change without its prices.
-func (e *eventChange) members() (map[string]any, error) {
+// requestBody returns the fields of the change request, except for prices.
+func (e *eventChange) requestBody() (map[string]any, error) {
 	change := map[string]any{}
 	set := func(name string, value any, named bool) {
 		if named {
@@ -112,8 +112,8 @@ func (e *eventChange) members() (map[string]any, error) {
 	}
 	set("access", access, len(access) > 0)
 	set("time_zone", e.TimeZone, e.TimeZone != "")
-	set("ends_at", e.EndsAt, e.EndsAt != instant{})
-	set("sales_until", e.SalesUntil, e.SalesUntil != instant{})
+	set("ends_at", e.EndsAt, e.EndsAt != timeFlag{})
+	set("sales_until", e.SalesUntil, e.SalesUntil != timeFlag{})
 	set("types", e.AddType, len(e.AddType) > 0)
 	set("limits", e.Limit, len(e.Limit) > 0)
 	set("hold_ttl_s", e.HoldTTL, e.HoldTTL != nil)
@@ -124,7 +124,7 @@ func (e *eventChange) members() (map[string]any, error) {
 			return nil, failure.ByFile(err)
 		}
 		if len(file) > 1<<20 {
-			return nil, failure.ByMisuse(fmt.Errorf("%s has more than 1 MB: save it as a smaller JPEG", *e.Picture))
+			return nil, failure.ByMisuse(fmt.Errorf("%s is larger than 1 MB; save it as a smaller JPEG", *e.Picture))
 		}
 		change["picture"] = "data:" + http.DetectContentType(file) + ";base64," + base64.StdEncoding.EncodeToString(file)
 	}
@@ -140,7 +140,7 @@ func (e *eventChange) resolveTimes(zone string, change map[string]any) error {
 		}
 		at, err := venuetime.Parse(*text, zone)
 		if err != nil {
-			return fmt.Errorf("%s: %w", flagOf(field), err)
+			return fmt.Errorf("%s: %w", flagForField(field), err)
 		}
 		change[field] = at
 	}
@@ -152,7 +152,7 @@ var priceFlag = regexp.MustCompile(`^(.+/.+)=([^=+]+)(?:\+([^=+]+))?(?:\+([^=+]+
 func (e *eventChange) addPrices(ev *shop.Event, change map[string]any) error {
 	var prices, removed []map[string]any
 	for _, text := range e.Price {
-		price, err := typedPrice(ev, text)
+		price, err := parsePrice(ev, text)
 		if err != nil {
 			return err
 		}
@@ -160,32 +160,32 @@ func (e *eventChange) addPrices(ev *shop.Event, change map[string]any) error {
 		change["prices"] = prices
 	}
 	for _, text := range e.RemovePrice {
-		removed = append(removed, namedPrice(ev, text))
+		removed = append(removed, parsePriceKey(ev, text))
 		change["remove_prices"] = removed
 	}
 	return nil
 }
 
-// typedPrice reads a --price; its amounts are minor units.
-func typedPrice(ev *shop.Event, text string) (price map[string]any, err error) {
+// parsePrice parses a --price value into a request object with amounts in minor units.
+func parsePrice(ev *shop.Event, text string) (price map[string]any, err error) {
 	m := priceFlag.FindStringSubmatch(text)
 	if m == nil {
 		return nil, fmt.Errorf("--price %q: write category, ticket type and amount, as A/adult=89.50", text)
 	}
-	price = namedPrice(ev, m[1])
+	price = parsePriceKey(ev, m[1])
 	for i, part := range []string{"face", "fee", "tax"} {
 		if m[i+2] == "" {
 			continue
 		}
-		if price[part], err = typedAmount(m[i+2], ev.Currency); err != nil {
+		if price[part], err = parseStrictAmount(m[i+2], ev.Currency); err != nil {
 			return nil, fmt.Errorf("--price %q: %w", text, err)
 		}
 	}
 	return price, nil
 }
 
-// namedPrice reads CATEGORY/TYPE; both may have slashes of their own.
-func namedPrice(ev *shop.Event, text string) map[string]any {
+// parsePriceKey splits CATEGORY/TYPE. Both may contain slashes, so the longest matching category wins.
+func parsePriceKey(ev *shop.Event, text string) map[string]any {
 	category, typ, _ := strings.Cut(text, "/")
 	for _, name := range ev.Categories {
 		if rest, ok := strings.CutPrefix(text, name+"/"); ok && len(name) > len(category) {
@@ -195,14 +195,14 @@ func namedPrice(ev *shop.Event, text string) map[string]any {
 	return map[string]any{"category": category, "type": typ}
 }
 
-// typedAmount reads major units with a decimal point or comma. It refuses more decimals than the currency has: 1,000
-// could be a thousand.
-func typedAmount(text, currency string) (minor int64, err error) {
+// parseStrictAmount converts major units with a decimal point or comma to minor units. It rejects more decimals than
+// the currency has, because "1,000" could mean one thousand.
+func parseStrictAmount(text, currency string) (minor int64, err error) {
 	plain := strings.Replace(strings.TrimSpace(text), ",", ".", 1)
 	_, decimals, _ := strings.Cut(plain, ".")
-	most, _ := money.Exponent(currency) // Parse fails for the same
-	if minor, err = money.Parse(plain, currency); err != nil || minor < 0 || len(decimals) > most {
-		return 0, fmt.Errorf("%q is no amount of %s: write it as %s", text, currency, money.Format(125000, currency))
+	exponent, _ := money.Exponent(currency) // Parse reports an unknown currency
+	if minor, err = money.Parse(plain, currency); err != nil || minor < 0 || len(decimals) > exponent {
+		return 0, fmt.Errorf("%q is not an amount in %s: write it as %s", text, currency, money.Format(125000, currency))
 	}
 	return minor, nil
 }

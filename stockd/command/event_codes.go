@@ -18,32 +18,32 @@ import (
 )
 
 type eventCodes struct {
-	Create codesCreate `cmd:"" help:"Make a batch of sale codes, and print them."`
-	List   codesList   `cmd:"" help:"List the batches, or print the codes of one as a table."`
-	Revoke codesRevoke `cmd:"" help:"Revoke a batch, or one of its codes."`
+	Create codesCreate `cmd:"" help:"Create a batch of sale codes and print them."`
+	List   codesList   `cmd:"" help:"List the batches of sale codes, or the codes of one batch."`
+	Revoke codesRevoke `cmd:"" help:"Revoke a batch of sale codes, or a single code."`
 }
 
 type codesCreate struct {
 	eventName
 	Batch        string   `arg:"" help:"A name for the batch: lower case letters, digits and dashes."`
-	Count        int      `xor:"codes" required:"" help:"So many random codes."`
-	Code         []string `xor:"codes" required:"" help:"A code of your own: 10 to 40 letters and digits."`
-	File         string   `xor:"codes" required:"" type:"existingfile" help:"Your own codes: a table with a column Code."`
-	Uses         *int     `placeholder:"N" help:"Tickets for each code; 0: any number. Default: 1."`
-	PerBuyer     int      `placeholder:"N" help:"Tickets for each buyer with all codes of the batch."`
-	ValidFrom    instant  `placeholder:"TIME" help:"From when the codes work, as in '2027-05-01 10:00'."`
-	ValidUntil   instant  `placeholder:"TIME" help:"Until when they work."`
-	Allocation   []string `sep:"none" placeholder:"NAME" help:"An allocation that they open."`
-	Type         []string `sep:"none" placeholder:"TYPE" help:"A ticket type that they open."`
-	Discount     string   `placeholder:"10%|5.00" help:"What they take off each ticket."`
-	DiscountType []string `sep:"none" placeholder:"TYPE" help:"A ticket type that the discount is for. Default: all."`
-	Presale      bool     `help:"They buy before the sale opens."`
-	Places       int      `placeholder:"N" help:"People who get a place before the line with each code."`
-	Reason       string   `help:"Why; the event's list of changes keeps it."`
-	DryRun       bool     `help:"Check the batch, and make no codes."`
+	Count        int      `xor:"codes" required:"" help:"Generate this many random codes."`
+	Code         []string `xor:"codes" required:"" help:"Use a code of your own: 10 to 40 letters and digits."`
+	File         string   `xor:"codes" required:"" type:"existingfile" help:"Read your own codes from a spreadsheet with a column named Code."`
+	Uses         *int     `placeholder:"N" help:"Ticket limit per code; 0 means unlimited. Default: 1."`
+	PerBuyer     int      `placeholder:"N" help:"Ticket limit per buyer across all codes of the batch."`
+	ValidFrom    timeFlag `placeholder:"TIME" help:"When the codes become valid, such as '2027-05-01 10:00'."`
+	ValidUntil   timeFlag `placeholder:"TIME" help:"When the codes expire."`
+	Allocation   []string `sep:"none" placeholder:"NAME" help:"An allocation that the codes unlock."`
+	Type         []string `sep:"none" placeholder:"TYPE" help:"A ticket type that the codes unlock."`
+	Discount     string   `placeholder:"10%|5.00" help:"Discount per ticket, as a percentage or an amount."`
+	DiscountType []string `sep:"none" placeholder:"TYPE" help:"A ticket type to which the discount applies. Default: all."`
+	Presale      bool     `help:"Allow purchases before the sale opens."`
+	Places       int      `placeholder:"N" help:"Number of visitors per code who get a place ahead of the queue."`
+	Reason       string   `help:"Reason to record in the audit log."`
+	DryRun       bool     `help:"Validate the batch without creating codes."`
 }
 
-// Run prints one code a line.
+// Run creates the batch and prints its codes, one per line.
 func (c *codesCreate) Run(ctx context.Context, con console) error {
 	api, err := c.client()
 	if err != nil {
@@ -53,7 +53,7 @@ func (c *codesCreate) Run(ctx context.Context, con console) error {
 	if err != nil {
 		return err
 	}
-	times := map[string]*instant{"--valid-from": &c.ValidFrom, "--valid-until": &c.ValidUntil}
+	times := map[string]*timeFlag{"--valid-from": &c.ValidFrom, "--valid-until": &c.ValidUntil}
 	if err := resolveTimes(ev.TimeZone, times); err != nil {
 		return err
 	}
@@ -79,7 +79,7 @@ func (c *codesCreate) Run(ctx context.Context, con console) error {
 	}
 	_, err = lines.WriteTo(con.out)
 	fmt.Fprintf(con.err, "%s: %d codes\n", batch.Name, batch.Count)
-	con.remark(batch.Warnings, c.DryRun)
+	con.printNotes(batch.Warnings, c.DryRun)
 	return err
 }
 
@@ -89,14 +89,14 @@ func (c *codesCreate) discount(currency string) (d *shop.Discount, err error) {
 	}
 	d = &shop.Discount{Types: c.DiscountType}
 	if percent, ok := strings.CutSuffix(c.Discount, "%"); !ok {
-		d.Amount, err = typedAmount(c.Discount, currency)
+		d.Amount, err = parseStrictAmount(c.Discount, currency)
 	} else if d.Percent, err = strconv.Atoi(strings.TrimSpace(percent)); err != nil {
 		err = errors.New("write a whole percentage, as 15%")
 	}
 	return d, err
 }
 
-// readCodes reads the column of codes of a table.
+// readCodes reads the code column of a spreadsheet. It prints warnings about skipped rows and columns.
 func readCodes(path string, con console) (codes []string, err error) {
 	file, err := textfile.ReadBytes(path, textfile.BytesMax)
 	if err != nil {
@@ -110,7 +110,7 @@ func readCodes(path string, con console) (codes []string, err error) {
 	notes, err := limits.Read(bytes.NewReader(file), []table.Layout{layout}, func(row *table.Row) {
 		unread = row.Unread()
 		switch code := row.Text("code"); {
-		case row.IsTotal() && (len(code) < 10 || !strings.ContainsAny(code, "0123456789")): // a count, or the word itself
+		case row.IsTotal() && (len(code) < 10 || !strings.ContainsAny(code, "0123456789")): // a totals row, not a code
 			row.Skip("it is a total")
 		case code == "":
 			row.Fail("code", "the code is missing: fill it in, or delete the line")
@@ -132,16 +132,16 @@ func readCodes(path string, con console) (codes []string, err error) {
 
 type codesList struct {
 	eventName
-	Batch string `arg:"" optional:"" help:"The batch whose codes to print."`
-	sheetFlags
+	Batch string `arg:"" optional:"" help:"Print the codes of this batch."`
+	tableFlags
 }
 
 // Run prints the batches, or the codes of one.
 func (c *codesList) Run(ctx context.Context, con console) error {
 	if c.Batch != "" {
-		return c.fetch(ctx, con, c.caller, shop.CodesPath(c.Event, c.Batch), map[string]string{})
+		return c.fetch(ctx, con, c.apiFlags, shop.CodesPath(c.Event, c.Batch), map[string]string{})
 	}
-	if c.sheetFlags != (sheetFlags{}) {
+	if c.tableFlags != (tableFlags{}) {
 		return failure.ByMisuse(errors.New("--out and --json are for the codes of a batch: name the batch"))
 	}
 	api, err := c.client()
@@ -163,12 +163,12 @@ func (c *codesList) Run(ctx context.Context, con console) error {
 type codesRevoke struct {
 	eventName
 	Batch  string  `arg:"" help:"The name of the batch."`
-	Code   *string `help:"Only this code."`
-	Reason string  `help:"Why; the event's list of changes keeps it."`
-	DryRun bool    `help:"Count the codes, and revoke none."`
+	Code   *string `help:"Revoke only this code."`
+	Reason string  `help:"Reason to record in the audit log."`
+	DryRun bool    `help:"Count the codes without revoking them."`
 }
 
-// Run revokes the codes.
+// Run revokes the batch, or only the code given by --code.
 func (c *codesRevoke) Run(ctx context.Context, con console) error {
 	api, err := c.client()
 	if err != nil {
@@ -184,6 +184,6 @@ func (c *codesRevoke) Run(ctx context.Context, con console) error {
 		return err
 	}
 	fmt.Fprintf(con.out, "%s: %d revoked; holds and tickets stay\n", c.Batch, done.Revoked)
-	con.remark(nil, c.DryRun)
+	con.printNotes(nil, c.DryRun)
 	return nil
 }

@@ -9,14 +9,15 @@ import (
 	"ticketrush/client/shop"
 )
 
-// withGala starts a node with the event gala. event runs `stockd event` at it, and wants an exit code.
+// withGala starts a node with the event "gala". The returned function runs `stockd event` against it and checks the
+// exit code.
 func withGala(t testing.TB) (url string, event func(exit int, args ...string) (out, errs string)) {
 	t.Helper()
-	n := newOwnNode(t)
+	n := newTestNode(t)
 	n.start()
 	t.Cleanup(n.end)
 	url = "http://" + n.addr[0]
-	api, err := caller{URL: url, APIKeyFile: n.file("api")}.client()
+	api, err := apiFlags{URL: url, APIKeyFile: n.file("api")}.client()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,7 +36,7 @@ func withGala(t testing.TB) (url string, event func(exit int, args ...string) (o
 		code, out, errs := stockd(t, append(append([]string{"event"}, args...), "--url", url, "--api-key-file",
 			n.file("api"))...)
 		if code != exit {
-			t.Fatalf("%q ends with %d: %s%s", args, code, out, errs)
+			t.Fatalf("%q exits with %d: %s%s", args, code, out, errs)
 		}
 		return out, errs
 	}
@@ -76,7 +77,7 @@ func TestChangesAndCodesByCommand(t *testing.T) {
 	}
 }
 
-// BenchmarkCodes makes 10,000 codes by the command, at a node with a durable ledger.
+// BenchmarkCodes creates 10,000 sale codes through the command, on a node with a durable ledger.
 func BenchmarkCodes(b *testing.B) {
 	_, event := withGala(b)
 	for i := 0; b.Loop(); i++ {

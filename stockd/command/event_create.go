@@ -19,27 +19,27 @@ import (
 )
 
 type eventCreate struct {
-	caller
-	File   string `arg:"" type:"existingfile" help:"A seat map, as stockd event import takes it. Or the event as JSON; stockd openapi prints its schema NewEvent."`
-	Chart  string `help:"Id of an imported chart; over the one in the file."`
-	Open   bool   `help:"Put it on sale at once."`
-	DryRun bool   `help:"Check and show what would happen, and change nothing."`
+	apiFlags
+	File   string `arg:"" type:"existingfile" help:"A seat map, as for stockd event import; or the event as JSON (schema NewEvent in stockd openapi)."`
+	Chart  string `help:"ID of an imported seat map. Overrides the chart in the JSON file."`
+	Open   bool   `help:"Put the event on sale immediately."`
+	DryRun bool   `help:"Validate and show the result without changing anything."`
 
 	Sheet eventFlags `embed:"" group:"With a seat map"`
 }
 
-// Help explains amounts and drafts.
+// Help returns the extended help, which explains amounts and drafts.
 func (*eventCreate) Help() string {
-	return `From a spreadsheet of seats (stockd event import --help has its columns):
+	return `To create an event from a spreadsheet of seats (see stockd event import --help for the columns):
 
   stockd event create hall.xlsx --name "Summer concert" --starts-at "2027-07-24 20:00" \
     --time-zone Europe/Berlin --currency EUR --price Gold=50 --price Gold/child=25
 
 In JSON, amounts are minor units, or major units in quotes with all decimals: 5000 and "50.00" are both 50.00 EUR.
-Without --open the event is a draft: look at its prices and times, then put it on sale with stockd event open.`
+Without --open the event is a draft: review its prices and times, then put it on sale with stockd event open.`
 }
 
-// Run creates the event, and prints it as it will be sold.
+// Run creates the event and prints its times and prices.
 func (e *eventCreate) Run(ctx context.Context, con console) error {
 	if !reflect.ValueOf(e.Sheet).IsZero() ||
 		slices.Contains([]string{".csv", ".tsv", ".xlsx"}, strings.ToLower(filepath.Ext(e.File))) {
@@ -67,7 +67,7 @@ func (e *eventCreate) Run(ctx context.Context, con console) error {
 	}
 	ev, err := send(ctx, body)
 	if err != nil {
-		return withLines(err, e.File, text)
+		return addLineNumbers(err, e.File, text)
 	}
 	return e.print(con, &ev)
 }
@@ -76,16 +76,16 @@ func (e *eventCreate) print(con console, ev *shop.Event) error {
 	places := fmt.Sprintf("%d places, ", ev.Capacity)
 	if !e.DryRun {
 		fmt.Fprintf(con.out, "%s  ", ev.ID)
-	} else if ev.Capacity == 0 { // its chart is not imported
+	} else if ev.Capacity == 0 { // the dry run has not imported the chart
 		places = ""
 	}
 	fmt.Fprintf(con.out, "%s: %s, %s%s\n", ev.Slug, ev.Name, places, ev.State)
-	defer con.remark(ev.Warnings, e.DryRun)
-	return describe(ev, con.out)
+	defer con.printNotes(ev.Warnings, e.DryRun)
+	return printEventDetails(ev, con.out)
 }
 
-// body puts the flags over the members of the file. The others stay as they are written: a number that is read as a
-// float is sent as another one.
+// body merges --chart and --open into the JSON object in text. It copies all other values verbatim, because decoding
+// numbers as floats could change them.
 func (e *eventCreate) body(text []byte) (json.RawMessage, error) {
 	members := map[string]any{}
 	if e.Chart != "" {
@@ -134,13 +134,13 @@ func (e *eventCreate) body(text []byte) (json.RawMessage, error) {
 		return fail(err)
 	}
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
-		return fail(errors.New("something follows it"))
+		return fail(errors.New("unexpected data after the object"))
 	}
 	return json.RawMessage("{" + strings.TrimPrefix(out.String(), ",") + "}"), nil
 }
 
-// withLines adds to the faults that the API found where they are in the file.
-func withLines(err error, file string, text []byte) error {
+// addLineNumbers prefixes each field error in an API problem with its file name and line.
+func addLineNumbers(err error, file string, text []byte) error {
 	p, ok := errors.AsType[*shop.Problem](err)
 	if !ok || len(p.Errors) == 0 {
 		return err
@@ -153,12 +153,12 @@ func withLines(err error, file string, text []byte) error {
 	return p
 }
 
-// lineOf is the line of a JSON text in which the value of a pointer begins; 0: there is no such value.
+// lineOf returns the line on which the value at a JSON pointer begins, or 0 if there is no such value.
 func lineOf(text []byte, pointer string) int {
 	d := json.NewDecoder(bytes.NewReader(text))
 	for _, part := range strings.Split(pointer, "/")[1:] {
 		start, err := d.Token()
-		if err != nil || !enter(d, start, strings.NewReplacer("~1", "/", "~0", "~").Replace(part)) {
+		if err != nil || !seekChild(d, start, strings.NewReplacer("~1", "/", "~0", "~").Replace(part)) {
 			return 0
 		}
 	}
@@ -167,8 +167,9 @@ func lineOf(text []byte, pointer string) int {
 	return 1 + bytes.Count(text[:at], []byte("\n"))
 }
 
-// enter reads on to a member of the object, or an element of the array, that has just begun.
-func enter(d *json.Decoder, start json.Token, part string) bool {
+// seekChild advances d to the field or array index named part, within the object or array that start opened. It reports
+// whether the child exists.
+func seekChild(d *json.Decoder, start json.Token, part string) bool {
 	for i := 0; d.More(); i++ {
 		name := strconv.Itoa(i)
 		if start == json.Delim('{') {

@@ -11,8 +11,9 @@ import (
 	"ticketrush/stockd/command/failure"
 )
 
-// shopOf answers each call with a document, and keeps what it was sent.
-func shopOf(t *testing.T, status int, doc string) (flags []string, sent *string) {
+// stubAPI starts a server that responds to every request with status and doc. It returns the flags that select the
+// server and a pointer to the last request body.
+func stubAPI(t *testing.T, status int, doc string) (flags []string, sent *string) {
 	t.Helper()
 	t.Setenv("STOCKD_API_KEY", "trk_x")
 	sent = new(string)
@@ -36,9 +37,10 @@ const createdEvent = `{"id":"evt_1","slug":"fest","name":"Fest","state":"on_sale
 	"starts_at":"2030-12-24T19:00:00Z","sales_until":"2030-12-24T18:00:00Z","warnings":["Check the year."],
 	"prices":[{"category":"Parkett","type":"adult","face":5000,"fee":350,"tax":20},{"category":"Parkett","type":"child","face":0,"fee":0,"tax":0}]}`
 
-// What the file says is what is sold: numbers are sent as they are written, and prices are shown as people pay them.
-func TestEventCreateSendsTheFileAsItIs(t *testing.T) {
-	flags, sent := shopOf(t, http.StatusCreated, createdEvent)
+// TestEventCreatePreservesJSONValues checks that numbers are sent verbatim and that prices are printed with fee and
+// tax.
+func TestEventCreatePreservesJSONValues(t *testing.T) {
+	flags, sent := stubAPI(t, http.StatusCreated, createdEvent)
 	for _, file := range []string{
 		`{"slug":"fest","chart":"cht_old","prices":[{"face":50.00,"fee":1e2,"tax":12345678901234567890}]}`,
 		"\ufeff{\r\n\"slug\":\"fest\",\"prices\":[{\"face\":50.00,\"fee\":1e2,\"tax\":12345678901234567890}]}\r\n",
@@ -72,8 +74,8 @@ func TestEventCreateSendsTheFileAsItIs(t *testing.T) {
 	}
 }
 
-func TestEventCreateNamesTheLine(t *testing.T) {
-	flags, _ := shopOf(t, http.StatusUnprocessableEntity,
+func TestEventCreateReportsLineNumbers(t *testing.T) {
+	flags, _ := stubAPI(t, http.StatusUnprocessableEntity,
 		`{"type":"/problems/invalid","title":"The request is not valid","status":422,"errors":[
 		{"pointer":"/prices/1/face","detail":"Write 5000."},{"pointer":"/a~1b","detail":"There is no such member."},
 		{"pointer":"/chart","detail":"There is no such chart."}]}`)
@@ -89,12 +91,12 @@ func TestEventCreateNamesTheLine(t *testing.T) {
 	}
 }
 
-func TestEventCreateRefusesWhatIsNoEvent(t *testing.T) {
+func TestEventCreateRejectsMalformedJSON(t *testing.T) {
 	t.Setenv("STOCKD_API_KEY", "trk_x")
 	for name, c := range map[string]struct{ file, says string }{
 		"cut off":      {"{\"slug\": \"fest\",\n\"name\":", "line 2"},
 		"a list":       {`[{"slug": "fest"}]`, "does not begin with {"},
-		"two":          {`{"slug": "fest"} {}`, "something follows it"},
+		"two":          {`{"slug": "fest"} {}`, "unexpected data after the object"},
 		"a comma":      {"{\"slug\": \"fest\",\n}", "not a JSON object"},
 		"nothing":      {"", "not a JSON object"},
 		"Windows-1252": {"{\"name\": \"Fr\xfchling\"}", "save the file as UTF-8"},
@@ -106,9 +108,9 @@ func TestEventCreateRefusesWhatIsNoEvent(t *testing.T) {
 	}
 }
 
-// A text of a terminal in another encoding is refused before anything is sent.
+// TestArgumentsAreUTF8 checks that an argument in another encoding is rejected before any request is sent.
 func TestArgumentsAreUTF8(t *testing.T) {
-	flags, sent := shopOf(t, http.StatusOK, createdEvent)
+	flags, sent := stubAPI(t, http.StatusOK, createdEvent)
 	code, _, errs := stockd(t, append([]string{"event", "cancel", "fest", "--no-wait", "--reason", "f\xfcr"}, flags...)...)
 	if code != failure.Misused || !strings.Contains(errs, `argument 6, "f\xfcr", is not UTF-8`) || *sent != "" {
 		t.Errorf("%d: %s, sent %s", code, errs, *sent)
@@ -116,7 +118,7 @@ func TestArgumentsAreUTF8(t *testing.T) {
 }
 
 func TestEventChange(t *testing.T) {
-	flags, sent := shopOf(t, http.StatusOK, createdEvent)
+	flags, sent := stubAPI(t, http.StatusOK, createdEvent)
 	code, out, errs := stockd(t, append([]string{"event", "change", "fest", "--time-zone", "Europe/Berlin",
 		"--ends-at", "2030-12-24T23:00:00+01:00"}, flags...)...)
 	if code != failure.Done || *sent != `{"ends_at":"2030-12-24T23:00:00+01:00","time_zone":"Europe/Berlin"}` ||

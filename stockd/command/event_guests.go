@@ -16,28 +16,28 @@ import (
 
 type eventInvite struct {
 	eventName
-	File       string `arg:"" type:"path" help:"The guests: CSV, xlsx, or a .json file."`
-	Allocation string `help:"Where the places come from. Default: public."`
-	Type       string `help:"The ticket type of lines that name none. Default: the event's first."`
-	Again      bool   `help:"Also give tickets to people who are on the list already."`
-	Reason     string `help:"Why, for the log of changes."`
-	DryRun     bool   `help:"Check the table against the free places, and change nothing."`
+	File       string `arg:"" type:"path" help:"The guest list: a CSV, xlsx or .json file."`
+	Allocation string `help:"Allocation to take the seats from. Default: public."`
+	Type       string `help:"Ticket type for rows that have none. Default: the event's first type."`
+	Again      bool   `help:"Also issue tickets to guests who are already on the list."`
+	Reason     string `help:"Reason to record in the audit log."`
+	DryRun     bool   `help:"Check the list against availability without issuing tickets."`
 }
 
-// Help describes the table.
+// Help returns the extended help, which describes the guest list's columns.
 func (e *eventInvite) Help() string {
-	return `FILE has a guest in each line. It needs the column name, or first name and last name. It may have email, tickets,
-type, category, section, seats, note and status. Lines whose status is declined, waiting, refunded or cancelled are
-left out, with a warning. All other guests get their tickets, or none does.
+	return `FILE has one guest per row. It needs the column "name", or "first name" and "last name". Optional columns are
+email, tickets, type, category, section, seats, note and status. Rows with the status declined, waiting, refunded or
+cancelled are skipped with a warning. The import is atomic: either all other guests get tickets, or none does.
 
   name;email;tickets;seats
   Ada Lovelace;ada@example.org;2;
   Grace Hopper;;;N-1-3`
 }
 
-// Run turns the table into tickets.
+// Run uploads the guest list and prints the tickets issued to each guest.
 func (e *eventInvite) Run(ctx context.Context, con console) error {
-	read, contentType := textfile.ReadBytes, "text/csv" // the node knows a workbook by its content
+	read, contentType := textfile.ReadBytes, "text/csv" // the node detects xlsx from the content
 	if strings.EqualFold(filepath.Ext(e.File), ".json") {
 		read, contentType = textfile.ReadLimited, "application/json"
 	}
@@ -58,7 +58,7 @@ func (e *eventInvite) Run(ctx context.Context, con console) error {
 			Places      []string
 		}
 	}
-	query := queryOf(map[string]string{"allocation": e.Allocation, "type": e.Type, "reason": e.Reason,
+	query := encodeQuery(map[string]string{"allocation": e.Allocation, "type": e.Type, "reason": e.Reason,
 		"again": strconv.FormatBool(e.Again), "dry_run": strconv.FormatBool(e.DryRun)})
 	if _, _, err := api.Do(ctx, shop.Call{Method: http.MethodPost, Path: shop.EventPath(e.Event) + "/guests" + query,
 		Header: map[string]string{"Content-Type": contentType}, Body: body, Into: &list}); err != nil {
@@ -81,9 +81,9 @@ func (e *eventInvite) Run(ctx context.Context, con console) error {
 
 type eventGuests struct {
 	eventName
-	sheetFlags
-	Door bool   `help:"The list for the door: without e-mail addresses and links."`
-	Site string `placeholder:"URL" help:"The shop's address, with which the links begin."`
+	tableFlags
+	Door bool   `help:"Omit e-mail addresses and links, for use at the gate."`
+	Site string `placeholder:"URL" help:"Base URL of the shop, for the ticket links."`
 }
 
 // Run shows the guest list.
@@ -92,5 +92,5 @@ func (e *eventGuests) Run(ctx context.Context, con console) error {
 	if e.Door {
 		query["view"] = "door"
 	}
-	return e.fetch(ctx, con, e.caller, shop.EventPath(e.Event)+"/guests", query)
+	return e.fetch(ctx, con, e.apiFlags, shop.EventPath(e.Event)+"/guests", query)
 }

@@ -13,23 +13,23 @@ import (
 )
 
 type eventImport struct {
-	caller
+	apiFlags
 	File   string `arg:"" type:"existingfile" help:"The seat map."`
-	Format string `enum:"auto,ticketrush,pretix,csv" default:"auto" help:"auto (by the content), ticketrush, pretix, or csv: a seat list as CSV or xlsx."`
-	Name   string `help:"The chart's name, for formats that carry none."`
-	Stage  string `placeholder:"PLACE" help:"Where the stage is: top, bottom, left, right, or a point as 350,20."`
-	DryRun bool   `help:"Check and show what would happen, and change nothing."`
+	Format string `enum:"auto,ticketrush,pretix,csv" default:"auto" help:"File format: auto (detect from the content), ticketrush, pretix, or csv (a seat list in CSV or xlsx)."`
+	Name   string `help:"Name of the seat map, for formats that do not contain one."`
+	Stage  string `placeholder:"PLACE" help:"Position of the stage: top, bottom, left, right, or coordinates such as 350,20."`
+	DryRun bool   `help:"Validate and show the result without changing anything."`
 }
 
-// Help describes the files.
+// Help returns the extended help, which describes the supported file formats.
 func (*eventImport) Help() string {
-	return `FILE is a seating plan of pretix, a chart in the format ticketrush-chart/1, or a seat list. A seat list is a table
-(CSV or xlsx) with one seat in each line. Its header may be English, German (Block, Reihe, Platz) or in another language:
+	return `FILE is a pretix seating plan, a chart in the format ticketrush-chart/1, or a seat list. A seat list is a table
+(CSV or xlsx) with one seat per row. Its header may be in English, German (Block, Reihe, Platz) or another language:
 
-  section, row, seat  their names
+  section, row, seat  the names that identify the seat
   category            the price category
-  x, y                the seat's place on the map; without these columns the rows are laid out, facing the stage
-  capacity            of a standing area, in a line without row and seat
+  x, y                the seat's coordinates; without them, rows are laid out facing the stage
+  capacity            the capacity of a standing area; leave row and seat empty
   flags               accessible, companion, restricted_view
 
 For example:
@@ -39,7 +39,7 @@ For example:
   Stalls;1;2;A;
   Floor;;;Standing;200
 
-The best seats are those next to the stage. Warnings say what was decided for you.`
+Seats closest to the stage rank as best. Warnings report each assumption that the import made.`
 }
 
 // Run imports the chart and prints its id.
@@ -72,6 +72,6 @@ func (e *eventImport) Run(ctx context.Context, con console) error {
 	fmt.Fprintf(con.out, "%s  %s: %d seats, %d areas, %d sections in %d segments; categories %s\n", imported.ID,
 		imported.Name, imported.Seats, imported.Areas, imported.Sections, imported.Segments,
 		strings.Join(imported.Categories, ", "))
-	con.remark(imported.Warnings, e.DryRun)
+	con.printNotes(imported.Warnings, e.DryRun)
 	return nil
 }

@@ -13,8 +13,8 @@ import (
 	"ticketrush/client/shop"
 )
 
-// TestEventImportFindsOutWhatAFileIs gives the files names that say nothing, and looks at what the API gets.
-func TestEventImportFindsOutWhatAFileIs(t *testing.T) {
+// TestEventImportDetectsFormat checks that the format is detected from the content, not from the file name.
+func TestEventImportDetectsFormat(t *testing.T) {
 	t.Parallel()
 	const plan, own, list = `{"zones": []}`, `{"format": "ticketrush-chart/1"}`, "row;seat\n1;1\n"
 	for _, c := range []struct{ text, flags, query, contentType string }{
@@ -54,23 +54,23 @@ func TestEventImportFindsOutWhatAFileIs(t *testing.T) {
 	}
 }
 
-func TestEventTellsWhatIsNotOnSale(t *testing.T) {
+func TestEventDetailsReportUnpricedSeats(t *testing.T) {
 	t.Parallel()
 	var out bytes.Buffer
 	ev := shop.Event{Currency: "EUR", Unsold: 112}
-	if err := describe(&ev, &out); err != nil || !strings.Contains(out.String(), "\n112 more places are not on sale") {
+	if err := printEventDetails(&ev, &out); err != nil ||
+		!strings.Contains(out.String(), "\n112 more places are not on sale") {
 		t.Errorf("%v %s", err, out.String())
 	}
 	out.Reset()
 	ev.Unsold = 0
-	if err := describe(&ev, &out); err != nil || strings.Contains(out.String(), "not on sale") {
+	if err := printEventDetails(&ev, &out); err != nil || strings.Contains(out.String(), "not on sale") {
 		t.Errorf("%v %s", err, out.String())
 	}
 }
 
-// What is wrong with a file as a whole is told once.
-func TestEventImportTellsTheWholeFilesFaultOnce(t *testing.T) {
-	flags, _ := shopOf(t, http.StatusUnprocessableEntity, `{"type":"/problems/invalid","title":"Not valid","status":422,
+func TestEventImportReportsFileErrorOnce(t *testing.T) {
+	flags, _ := stubAPI(t, http.StatusUnprocessableEntity, `{"type":"/problems/invalid","title":"Not valid","status":422,
 		"detail":"the table is empty","errors":[{"pointer":"","detail":"the table is empty"}]}`)
 	code, _, errs := stockd(t, append([]string{"event", "import", write(t, "hall.csv", "")}, flags...)...)
 	if code != 1 || strings.Count(errs, "the table is empty") != 1 {

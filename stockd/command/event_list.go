@@ -6,9 +6,9 @@ import (
 	"text/tabwriter"
 )
 
-type eventList struct{ caller }
+type eventList struct{ apiFlags }
 
-// Run lists the events of the API key.
+// Run lists the events that the API key can access.
 func (e *eventList) Run(ctx context.Context, con console) error {
 	api, err := e.client()
 	if err != nil {
@@ -21,7 +21,7 @@ func (e *eventList) Run(ctx context.Context, con console) error {
 	out := tabwriter.NewWriter(con.out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(out, "event\tstate\tstarts\tplaces\tname")
 	for _, ev := range events {
-		fmt.Fprintf(out, "%s\t%s\t%s\t%d\t%q\n", ev.Slug, ev.State, clock(&ev, ev.StartsAt), ev.Capacity, ev.Name)
+		fmt.Fprintf(out, "%s\t%s\t%s\t%d\t%q\n", ev.Slug, ev.State, formatVenueTime(&ev, ev.StartsAt), ev.Capacity, ev.Name)
 	}
 	return out.Flush()
 }

@@ -8,26 +8,26 @@ import (
 
 type eventReport struct {
 	eventName
-	sheetFlags
-	By string `default:"category" enum:"status,category,type,allocation,hour,section,segment" help:"The rows: ${enum}."`
+	tableFlags
+	By string `default:"category" enum:"status,category,type,allocation,hour,section,segment" help:"Group the rows by one of ${enum}."`
 }
 
-// Run shows what was sold.
+// Run prints or saves the sales report.
 func (e *eventReport) Run(ctx context.Context, con console) error {
-	return e.fetch(ctx, con, e.caller, shop.EventPath(e.Event)+"/report", map[string]string{"by": e.By})
+	return e.fetch(ctx, con, e.apiFlags, shop.EventPath(e.Event)+"/report", map[string]string{"by": e.By})
 }
 
 type eventTill struct {
-	caller
-	sheetFlags
+	apiFlags
+	tableFlags
 	Event  string `arg:"" optional:"" help:"Only this event, by slug or id."`
 	Day    string `placeholder:"2027-05-01" help:"The business day. Default: today."`
-	Person string `help:"Only this person."`
-	By     string `default:"person" enum:"person,order" help:"A row for each person and method, or for each order."`
+	Person string `help:"Only sales and refunds by this staff member."`
+	By     string `default:"person" enum:"person,order" help:"Print one row per person and payment method, or one per order."`
 }
 
 // Run shows the till report.
 func (e *eventTill) Run(ctx context.Context, con console) error {
-	return e.fetch(ctx, con, e.caller, "/v1/till",
+	return e.fetch(ctx, con, e.apiFlags, "/v1/till",
 		map[string]string{"event": e.Event, "day": e.Day, "person": e.Person, "by": e.By})
 }

@@ -16,17 +16,17 @@ import (
 	"ticketrush/stockd/command/failure"
 )
 
-// deskPlace names a line of a hold or an order.
-type deskPlace struct {
+// itemRef identifies a seat or an area unit in a hold or order.
+type itemRef struct {
 	Seat string `json:"seat,omitempty"`
 	Area string `json:"area,omitempty"`
 	Unit int    `json:"unit,omitempty"`
 }
 
-func (p deskPlace) label() string { return cmp.Or(p.Seat, fmt.Sprint(p.Area, " ", p.Unit)) }
+func (p itemRef) label() string { return cmp.Or(p.Seat, fmt.Sprint(p.Area, " ", p.Unit)) }
 
-type deskLine struct {
-	deskPlace
+type orderItem struct {
+	itemRef
 	State string
 	Price struct {
 		Face, Fee, Tax int64
@@ -34,8 +34,8 @@ type deskLine struct {
 	}
 }
 
-// summary names at least one line, with the sum of the prices.
-func summary(lines []deskLine) string {
+// summarizeItems formats the items' labels and total price. lines must not be empty.
+func summarizeItems(lines []orderItem) string {
 	var labels []string
 	var total int64
 	for _, l := range lines {
@@ -52,21 +52,21 @@ func callAPI(ctx context.Context, api *shop.Client, method, path string, body, i
 
 type eventSell struct {
 	eventName
-	Method     string   `required:"" enum:"cash,card,invoice,free" help:"How the buyer pays: ${enum}."`
-	Seats      []string `xor:"where,count" help:"These seats. Default: the best that are free."`
-	Area       string   `xor:"where" help:"Places of this standing area."`
-	Category   []string `xor:"where" help:"The best seats of these categories."`
-	Quantity   *int     `xor:"count" help:"How many tickets. Default: 1."`
+	Method     string   `required:"" enum:"cash,card,invoice,free" help:"Payment method: ${enum}."`
+	Seats      []string `xor:"where,count" help:"Sell these seats. Default: the best available."`
+	Area       string   `xor:"where" help:"Sell units of this standing area."`
+	Category   []string `xor:"where" help:"Sell the best available seats in these categories."`
+	Quantity   *int     `xor:"count" help:"Number of tickets. Default: 1."`
 	Type       string   `help:"The ticket type. Default: the event's first."`
-	Allocation string   `help:"Where the places come from. Default: public."`
-	Reference  string   `help:"The number of the terminal's slip, or of the invoice."`
-	Reason     string   `help:"Why, for the log of changes."`
-	Out        string   `type:"path" placeholder:"FILE" help:"Where the PDF of the tickets goes. Default: tickets-NUMBER.pdf."`
-	DryRun     bool     `help:"Hold the places, show their price and release them."`
+	Allocation string   `help:"Allocation to take the seats from. Default: public."`
+	Reference  string   `help:"Number of the card terminal's receipt, or of the invoice."`
+	Reason     string   `help:"Reason to record in the audit log."`
+	Out        string   `type:"path" placeholder:"FILE" help:"File for the ticket PDF. Default: tickets-NUMBER.pdf."`
+	DryRun     bool     `help:"Hold the seats, print their price and release them."`
 }
 
-// wish is the body of the hold.
-func (e *eventSell) wish() map[string]any {
+// holdRequest returns the body of the request that creates the hold.
+func (e *eventSell) holdRequest() map[string]any {
 	wish, quantity := map[string]any{}, *cmp.Or(e.Quantity, new(1))
 	if e.Allocation != "" {
 		wish["allocation"] = e.Allocation
@@ -98,13 +98,13 @@ func (e *eventSell) Run(ctx context.Context, con console) error {
 	}
 	var hold, order struct {
 		ID, Number string
-		Items      []deskLine
+		Items      []orderItem
 	}
-	if err := callAPI(ctx, api, http.MethodPost, shop.EventPath(e.Event)+"/holds", e.wish(), &hold); err != nil {
+	if err := callAPI(ctx, api, http.MethodPost, shop.EventPath(e.Event)+"/holds", e.holdRequest(), &hold); err != nil {
 		return err
 	}
 	if e.DryRun {
-		fmt.Fprintf(con.out, "%s; dry run: nothing was sold\n", summary(hold.Items))
+		fmt.Fprintf(con.out, "%s; dry run: nothing was sold\n", summarizeItems(hold.Items))
 		return callAPI(ctx, api, http.MethodDelete, "/v1/holds/"+hold.ID, nil, nil)
 	}
 	if err := callAPI(ctx, api, http.MethodPost, "/v1/holds/"+hold.ID+"/order", nil, &order); err != nil {
@@ -117,7 +117,8 @@ func (e *eventSell) Run(ctx context.Context, con console) error {
 		return errors.Join(fmt.Errorf("pay %s: %w", order.ID, err),
 			callAPI(ctx, api, http.MethodPost, path+"/cancel", map[string]bool{"stop_payment": true}, nil))
 	}
-	fmt.Fprintf(con.out, "%s  %s, %s\n", order.ID, summary(hold.Items), strings.Replace(e.Method, "free", "waived", 1))
+	fmt.Fprintf(con.out, "%s  %s, %s\n", order.ID, summarizeItems(hold.Items),
+		strings.Replace(e.Method, "free", "waived", 1))
 	var pdf []byte
 	file := cmp.Or(e.Out, "tickets-"+order.Number+".pdf")
 	if err = callAPI(ctx, api, http.MethodGet, path+"/tickets.pdf", nil, &pdf); err == nil {
@@ -131,41 +132,41 @@ func (e *eventSell) Run(ctx context.Context, con console) error {
 }
 
 type eventRefund struct {
-	caller
-	Order  string   `arg:"" help:"The order's id, as the till report and the guest list show it."`
-	Seats  []string `help:"Only these places, as N-1-3 or 'floor 7'. Default: all."`
-	Reason string   `help:"Why."`
-	DryRun bool     `help:"Show the places and the amount, and change nothing."`
+	apiFlags
+	Order  string   `arg:"" help:"The order's ID, as shown in the till report and the guest list."`
+	Seats  []string `help:"Refund only these seats or units, such as N-1-3 or 'floor 7'. Default: all."`
+	Reason string   `help:"Reason for the refund."`
+	DryRun bool     `help:"Show the seats and the amount without refunding."`
 }
 
-// Run takes tickets back.
+// Run refunds the selected tickets of an order.
 func (e *eventRefund) Run(ctx context.Context, con console) error {
 	api, err := e.client()
 	if err != nil {
 		return err
 	}
-	var order struct{ Lines []deskLine }
+	var order struct{ Lines []orderItem }
 	path := "/v1/orders/" + url.PathEscape(e.Order)
 	if err := callAPI(ctx, api, http.MethodGet, path, nil, &order); err != nil {
 		return err
 	}
-	var lines []deskLine
-	var items []deskPlace
+	var lines []orderItem
+	var items []itemRef
 	for _, l := range order.Lines {
 		if l.State == "" && (len(e.Seats) == 0 || slices.Contains(e.Seats, l.label())) {
-			lines, items = append(lines, l), append(items, l.deskPlace)
+			lines, items = append(lines, l), append(items, l.itemRef)
 		}
 	}
 	if len(lines) < max(len(e.Seats), 1) {
-		return failure.ByMisuse(errors.New("the order does not have these places, or they were refunded before"))
+		return failure.ByMisuse(errors.New("the order does not contain these seats, or they were refunded before"))
 	}
 	if e.DryRun {
-		fmt.Fprintf(con.out, "%s; dry run: nothing was refunded\n", summary(lines))
+		fmt.Fprintf(con.out, "%s; dry run: nothing was refunded\n", summarizeItems(lines))
 		return nil
 	}
 	err = callAPI(ctx, api, http.MethodPost, path+"/refunds", map[string]any{"items": items, "reason": e.Reason}, nil)
 	if err == nil {
-		fmt.Fprintf(con.out, "%s refunded; the tickets are void\n", summary(lines))
+		fmt.Fprintf(con.out, "%s refunded; the tickets are void\n", summarizeItems(lines))
 	}
 	return err
 }

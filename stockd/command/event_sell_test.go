@@ -8,7 +8,7 @@ import (
 
 // TestBoxOfficeCommands follows docs/storefront/box-office.md.
 func TestBoxOfficeCommands(t *testing.T) {
-	n := newOwnNode(t)
+	n := newTestNode(t)
 	n.start()
 	defer n.end()
 	event := func(wantCode int, want, line string) (firstWord string) {
@@ -16,7 +16,7 @@ func TestBoxOfficeCommands(t *testing.T) {
 		code, out, errs := stockd(t,
 			strings.Fields("event "+line+" --url http://"+n.addr[0]+" --api-key-file "+n.file("api"))...)
 		if code != wantCode || !strings.Contains(strings.Join(strings.Fields(out+errs), " "), want) {
-			t.Fatalf("%s ends with %d, want %d and %q:\n%s%s", line, code, wantCode, want, out, errs)
+			t.Fatalf("%s exits with %d, want %d and %q:\n%s%s", line, code, wantCode, want, out, errs)
 		}
 		firstWord, _, _ = strings.Cut(out, " ")
 		return firstWord

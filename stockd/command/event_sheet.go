@@ -21,27 +21,27 @@ import (
 	"ticketrush/stockd/command/failure"
 )
 
-// eventFlags describe an event whose file is its seat map.
+// eventFlags holds the flags that describe an event created from a seat map rather than from JSON.
 type eventFlags struct {
-	Name     string   `placeholder:"TEXT" help:"The event's name. Needed."`
-	StartsAt string   `placeholder:"TIME" help:"Its start, by the clock at the venue: '2027-07-24 20:00'. Needed."`
-	TimeZone string   `placeholder:"ZONE" help:"The time zone of the venue: Europe/Berlin. Needed."`
-	Currency string   `placeholder:"CODE" help:"As EUR. Needed."`
-	Price    []string `sep:"none" placeholder:"CATEGORY[/TYPE]=FACE[+FEE[+TAX]]" help:"As Gold=50 or Gold/child=24.50; one for each category that is sold."`
-	Slug     string   `placeholder:"NAME" help:"Its name in links and commands. Default: made of name and date."`
-	Venue    string   `placeholder:"TEXT" help:"Where it takes place."`
-	EndsAt   string   `placeholder:"TIME" help:"Its end."`
-	OpensAt  string   `placeholder:"TIME" help:"The start of its sale."`
-	Room     string   `placeholder:"NAME" help:"Its waiting room."`
-	Stage    string   `placeholder:"PLACE" help:"Where the stage is: top, bottom, left, right, or a point as 350,20."`
+	Name     string   `placeholder:"TEXT" help:"The event's name. Required."`
+	StartsAt string   `placeholder:"TIME" help:"Start in the venue's local time, such as '2027-07-24 20:00'. Required."`
+	TimeZone string   `placeholder:"ZONE" help:"The venue's IANA time zone, such as Europe/Berlin. Required."`
+	Currency string   `placeholder:"CODE" help:"ISO 4217 currency code, such as EUR. Required."`
+	Price    []string `sep:"none" placeholder:"CATEGORY[/TYPE]=FACE[+FEE[+TAX]]" help:"A price, such as Gold=50 or Gold/child=24.50. Repeat it for each category on sale."`
+	Slug     string   `placeholder:"NAME" help:"The event's name in URLs and commands. Default: derived from its name and date."`
+	Venue    string   `placeholder:"TEXT" help:"The venue's name."`
+	EndsAt   string   `placeholder:"TIME" help:"When the event ends."`
+	OpensAt  string   `placeholder:"TIME" help:"When the sale opens."`
+	Room     string   `placeholder:"NAME" help:"The event's waiting room."`
+	Stage    string   `placeholder:"PLACE" help:"Position of the stage: top, bottom, left, right, or coordinates such as 350,20."`
 }
 
-// fromSheet checks the seat map and the event before it stores either of them.
+// fromSheet creates an event from a seat map and flags. It validates both with dry runs before it stores either.
 func (e *eventCreate) fromSheet(ctx context.Context, con console, file []byte) error {
 	if e.Chart != "" {
-		return failure.ByMisuse(fmt.Errorf("--chart goes with an event as JSON; here %s is the chart", e.File))
+		return failure.ByMisuse(fmt.Errorf("--chart applies only to a JSON event; here %s is the seat map", e.File))
 	}
-	body, err := e.Sheet.members()
+	body, err := e.Sheet.requestBody()
 	if err != nil {
 		return failure.ByMisuse(err)
 	}
@@ -60,9 +60,9 @@ func (e *eventCreate) fromSheet(ctx context.Context, con console, file []byte) e
 	body["open"], body["categories"] = e.Open, hall.Categories
 	ev, err := api.CheckEvent(ctx, body)
 	if err != nil {
-		return withFlags(err)
+		return replacePointersWithFlags(err)
 	}
-	con.remark(hall.Warnings, false)
+	con.printNotes(hall.Warnings, false)
 	fmt.Fprintf(con.out, "%s: %d seats, %d standing areas\n", filepath.Base(e.File), hall.Seats, hall.Areas)
 	if !e.DryRun {
 		if hall, err = api.ImportChart(ctx, file, query); err != nil {
@@ -71,14 +71,14 @@ func (e *eventCreate) fromSheet(ctx context.Context, con console, file []byte) e
 		delete(body, "categories")
 		body["chart"] = hall.ID
 		if ev, err = api.CreateEvent(ctx, body); err != nil {
-			return withFlags(err)
+			return replacePointersWithFlags(err)
 		}
 	}
 	return e.print(con, &ev)
 }
 
-// members is the body of the event without chart and prices.
-func (f *eventFlags) members() (map[string]any, error) {
+// requestBody returns the fields of the creation request, except for the chart and prices.
+func (f *eventFlags) requestBody() (map[string]any, error) {
 	if f.Name == "" || f.StartsAt == "" || f.TimeZone == "" || f.Currency == "" {
 		return nil, errors.New("an event from a seat map needs --name, --starts-at, --time-zone, --currency and --price")
 	}
@@ -90,21 +90,21 @@ func (f *eventFlags) members() (map[string]any, error) {
 		return nil, fmt.Errorf("--currency: %w", err)
 	}
 	body := map[string]any{"name": f.Name, "venue": f.Venue, "time_zone": f.TimeZone, "currency": f.Currency,
-		"room": f.Room, "slug": cmp.Or(f.Slug, slugOf(f.Name, f.StartsAt))}
+		"room": f.Room, "slug": cmp.Or(f.Slug, makeSlug(f.Name, f.StartsAt))}
 	for member, text := range map[string]string{"starts_at": f.StartsAt, "ends_at": f.EndsAt, "opens_at": f.OpensAt} {
 		if text == "" {
 			continue
 		}
 		at, err := venuetime.Parse(text, f.TimeZone)
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w", flagOf(member), err)
+			return nil, fmt.Errorf("%s: %w", flagForField(member), err)
 		}
 		body[member] = at
 	}
 	return body, nil
 }
 
-// addPrices adds the prices, and the ticket types that they name. A price without a type is for adult.
+// addPrices adds the prices and their ticket types to body. The default ticket type is adult.
 func (f *eventFlags) addPrices(categories []string, body map[string]any) error {
 	if len(f.Price) == 0 {
 		return fmt.Errorf("name a --price for each category that is sold, as --price '%s=50'; the hall has %s",
@@ -118,11 +118,12 @@ func (f *eventFlags) addPrices(categories []string, body map[string]any) error {
 		if at > 0 && (slices.Contains(categories, text[:at]) || !strings.Contains(text, "/")) {
 			text = text[:at] + "/adult" + text[at:]
 		}
-		price, err := typedPrice(ev, text)
+		price, err := parsePrice(ev, text)
 		if err != nil {
 			return err
 		}
-		price["face"] = money.Format(price["face"].(int64), f.Currency) // so that the API does not warn of cents
+		// as a string, so that the API does not warn about minor units
+		price["face"] = money.Format(price["face"].(int64), f.Currency)
 		if prices = append(prices, price); !slices.Contains(types, price["type"]) {
 			types = append(types, price["type"])
 		}
@@ -136,25 +137,25 @@ var (
 	notSlug = regexp.MustCompile(`[^a-z0-9]+`)
 )
 
-// slugOf makes a slug of a name and the day of a time.
-func slugOf(name, start string) string {
+// makeSlug derives an ASCII slug from an event's name and the date part of its start time.
+func makeSlug(name, start string) string {
 	plain := accents.ReplaceAllString(norm.NFKD.String(strings.ReplaceAll(strings.ToLower(name), "ß", "ss")), "")
 	return strings.Trim(notSlug.ReplaceAllString(fmt.Sprintf("%.50s %.10s", plain, start), "-"), "-")
 }
 
-func flagOf(member string) string {
+func flagForField(member string) string {
 	return "--" + strings.NewReplacer("_", "-", "prices", "price", "types", "price").Replace(member)
 }
 
-// withFlags has the faults that the API found name flags in place of members.
-func withFlags(err error) error {
+// replacePointersWithFlags rewrites the field errors in an API problem to name flags instead of JSON pointers.
+func replacePointersWithFlags(err error) error {
 	p, ok := errors.AsType[*shop.Problem](err)
 	if !ok {
 		return err
 	}
 	for i := range p.Errors {
 		if parts := strings.Split(p.Errors[i].Pointer, "/"); len(parts) > 1 {
-			p.Errors[i].Pointer = flagOf(parts[1])
+			p.Errors[i].Pointer = flagForField(parts[1])
 		}
 	}
 	return p

@@ -14,9 +14,9 @@ import (
 const sheetOfSeats = "Block;Reihe;Platz;Kategorie;Pl\xe4tze\r\nParkett;1;1;Gold;\r\nParkett;1;2;Gold;\r\n" +
 	"Innenraum;;;Steh/Tanz;200\r\n"
 
-// TestEventFromASheetWithDryRuns runs each command dry, and then for real, at a node.
+// TestEventFromASheetWithDryRuns runs each event command against a node, first with --dry-run and then without.
 func TestEventFromASheetWithDryRuns(t *testing.T) {
-	n := newOwnNode(t)
+	n := newTestNode(t)
 	n.start()
 	defer n.end()
 	db, err := sql.Open("postgres", n.dsn)
@@ -37,7 +37,7 @@ func TestEventFromASheetWithDryRuns(t *testing.T) {
 		code, out, errs := stockd(t, slices.Concat([]string{"event"}, args,
 			[]string{"--url", "http://" + n.addr[0], "--api-key-file", n.file("api")})...)
 		if (code == failure.Done) != works || !strings.Contains(out+errs, want) || (stored() != before) != writes {
-			t.Errorf("%q ends with %d, and should say %q; ledger %s, then %s\n%s%s", args, code, want, before, stored(),
+			t.Errorf("%q exits with %d, and should say %q; ledger %s, then %s\n%s%s", args, code, want, before, stored(),
 				out, errs)
 		}
 		return out
@@ -58,7 +58,7 @@ func TestEventFromASheetWithDryRuns(t *testing.T) {
 		"needs --name":                       {"create", sheet},
 		"the hall has Gold, Steh/Tanz":       create(),
 		"--price: The chart has no category": create("--price", "Silber=5"),
-		"is no amount":                       create("--price", "Gold=1,200"),
+		"is not an amount":                   create("--price", "Gold=1,200"),
 		"--ends-at: The event has to end":    create("--price", "Gold=5", "--ends-at", "2033-07-24 19:00"),
 		"change at 2033-10-30 02:30":         create("--price", "Gold=5", "--ends-at", "2033-10-30 02:30"),
 		"change at 2033-03-27 02:30":         create("--price", "Gold=5", "--opens-at", "2033-03-27 02:30"),
@@ -85,7 +85,7 @@ func TestEventFromASheetWithDryRuns(t *testing.T) {
 	event(false, false, "is cancelled", "postpone", slug, "--starts-at", "2033-07-26T20:00:00Z", "--dry-run")
 }
 
-// A node of an earlier version ignores dry_run, and refuses a write without an idempotency key.
+// Older nodes ignore dry_run, but reject a write that has no idempotency key.
 func TestDryRunCancelsNothingAtAnEarlierNode(t *testing.T) {
 	t.Setenv("STOCKD_API_KEY", "trk_x")
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -13,8 +13,8 @@ import (
 	"ticketrush/ledger/money"
 )
 
-// clock is a time of the API as the clock at the venue shows it.
-func clock(ev *shop.Event, stamp string) string {
+// formatVenueTime formats an RFC 3339 timestamp in the event's time zone. It returns any other string unchanged.
+func formatVenueTime(ev *shop.Event, stamp string) string {
 	at, err := time.Parse(time.RFC3339, stamp)
 	if err != nil {
 		return stamp
@@ -26,15 +26,15 @@ func clock(ev *shop.Event, stamp string) string {
 	return at.In(zone).Format("Mon 2006-01-02 15:04 MST")
 }
 
-// describe prints what is worth a look before sales open: times, and prices as people pay them.
-func describe(ev *shop.Event, to io.Writer) error {
+// printEventDetails prints an event's times, access rules, visitor limit and prices.
+func printEventDetails(ev *shop.Event, to io.Writer) error {
 	out := tabwriter.NewWriter(to, 0, 0, 2, ' ', 0)
 	for _, t := range []struct{ what, at string }{
 		{"doors", ev.DoorsAt}, {"starts", ev.StartsAt}, {"ends", ev.EndsAt}, {"sales open", ev.OpensAt}, {"sales end",
 			ev.SalesUntil}, {"refunds until", ev.RefundsUntil},
 	} {
 		if t.at != "" {
-			fmt.Fprintf(out, "%s\t%s\n", t.what, clock(ev, t.at))
+			fmt.Fprintf(out, "%s\t%s\n", t.what, formatVenueTime(ev, t.at))
 		}
 	}
 	for _, a := range ev.Access {
@@ -62,10 +62,10 @@ func describe(ev *shop.Event, to io.Writer) error {
 
 type eventShow struct {
 	eventName
-	JSON bool `help:"Print the API's answers as they are."`
+	JSON bool `help:"Print the API's JSON responses."`
 }
 
-// Run shows the event and its counts.
+// Run prints the event and its availability.
 func (e *eventShow) Run(ctx context.Context, con console) error {
 	api, err := e.client()
 	if err != nil {
@@ -93,10 +93,10 @@ func (e *eventShow) Run(ctx context.Context, con console) error {
 	fmt.Fprintf(con.out, "%s  %s\n%s, version %d; starts %s; room %q\n%d places: %d free, %d held, %d sold\n",
 		ev.ID, ev.Name, ev.State, ev.Version, ev.StartsAt, ev.Room, t.Capacity, t.Free, t.Held, t.Sold)
 	if ev.State == "closed" && ev.BoxOfficeState == "on_sale" {
-		fmt.Fprintf(con.out, "the box office sells until %s\n", clock(&ev, ev.BoxOfficeUntil))
+		fmt.Fprintf(con.out, "the box office sells until %s\n", formatVenueTime(&ev, ev.BoxOfficeUntil))
 	}
 	if t.Stale {
 		fmt.Fprintln(con.out, "the counts are stale: a node could not be asked")
 	}
-	return describe(&ev, con.out)
+	return printEventDetails(&ev, con.out)
 }

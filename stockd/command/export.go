@@ -12,32 +12,32 @@ import (
 )
 
 type exportCommand struct {
-	ledgerAt
-	Kind   string `arg:"" enum:"transfers,movements,orders,invoices,settlement" help:"What: transfers (postings), movements (of seats), orders, invoices, settlement (lines of providers)."`
-	Format string `enum:"csv,jsonl,xlsx" default:"csv" help:"csv and jsonl for programs, xlsx for people (${default})."`
-	Locale string `placeholder:"de-DE" help:"Write csv for a spreadsheet program of this language and country, which opens it by double click."`
-	Out    string `required:"" type:"path" placeholder:"DIR" help:"The folder to write to; it is made."`
-	Day    string `placeholder:"2026-12-31" help:"Only this business day: transfers that were posted to it, and of others what happened on it."`
-	From   string `placeholder:"2026-12-31" help:"From this business day on."`
-	To     string `placeholder:"2026-12-31" help:"Until this business day, which is included."`
+	ledgerFlags
+	Kind   string `arg:"" enum:"transfers,movements,orders,invoices,settlement" help:"The data to export: transfers (postings), movements (of seats), orders, invoices or settlement (provider lines)."`
+	Format string `enum:"csv,jsonl,xlsx" default:"csv" help:"Output format: csv, jsonl or xlsx (${default})."`
+	Locale string `placeholder:"de-DE" help:"Format the CSV for a spreadsheet program with this locale."`
+	Out    string `required:"" type:"path" placeholder:"DIR" help:"Output directory. It is created if necessary."`
+	Day    string `placeholder:"2026-12-31" help:"Export only this business day. Transfers are selected by posting day, other rows by when they occurred."`
+	From   string `placeholder:"2026-12-31" help:"The first business day to export."`
+	To     string `placeholder:"2026-12-31" help:"The last business day to export, inclusive."`
 	Event  string `help:"Only this event, by slug."`
-	Force  bool   `help:"Replace a file that is there."`
+	Force  bool   `help:"Overwrite an existing file."`
 }
 
-// Run exports rows and their manifest.
+// Run writes the export file and its manifest.
 func (e *exportCommand) Run(ctx context.Context, con console) error {
 	o := finance.ExportOptions{Kind: e.Kind, Format: e.Format, Locale: e.Locale, Now: time.Now()}
 	if e.Day != "" && (e.From != "" || e.To != "") {
-		return failure.ByMisuse(errors.New("--day is one day; give either it, or --from and --to"))
+		return failure.ByMisuse(errors.New("use either --day, or --from and --to"))
 	}
 	if e.Day != "" {
 		e.From, e.To = e.Day, e.Day
 	}
 	var err error
-	if o.From, err = dayOf("--from", e.From); err != nil {
+	if o.From, err = parseDay("--from", e.From); err != nil {
 		return err
 	}
-	if o.To, err = dayOf("--to", e.To); err != nil {
+	if o.To, err = parseDay("--to", e.To); err != nil {
 		return err
 	}
 	db, err := e.open(ctx)

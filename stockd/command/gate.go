@@ -21,22 +21,22 @@ import (
 )
 
 type gateCommand struct {
-	Fetch  gateFetch  `cmd:"" help:"Fetch what a gate takes along to check tickets without a network."`
-	Check  gateCheck  `cmd:"" help:"Check codes: from the command line, a file, or a scanner that types lines."`
-	Serve  gateServe  `cmd:"" help:"Serve a page for the browser of this device, which reads codes with its camera."`
-	Merge  gateMerge  `cmd:"" help:"Put the logs of several gates together and report tickets that were scanned twice."`
-	Upload gateUpload `cmd:"" help:"Tell the scans of a log to the ledger and report tickets that were scanned twice."`
+	Fetch  gateFetch  `cmd:"" help:"Download the bundle that a gate needs to check tickets offline."`
+	Check  gateCheck  `cmd:"" help:"Check ticket codes from arguments, a file or a barcode scanner."`
+	Serve  gateServe  `cmd:"" help:"Serve a local page that scans tickets with this device's camera."`
+	Merge  gateMerge  `cmd:"" help:"Merge the logs of several gates and report duplicate scans."`
+	Upload gateUpload `cmd:"" help:"Upload a scan log to the ledger and report duplicate scans."`
 }
 
-// gateFiles are a gate's own.
+// gateFiles holds the flags shared by the commands that check tickets offline.
 type gateFiles struct {
-	Bundle   string `default:"gate.json" type:"path" help:"What gate fetch has written (${default})."`
-	Log      string `default:"scans.log" type:"path" help:"The log of scans; it is made when it is not there (${default})."`
-	Gate     string `required:"" placeholder:"NAME" help:"The name of this gate, as the warning of a second scan tells it."`
-	Rehearse bool   `help:"Leave out the time of the event."`
+	Bundle   string `default:"gate.json" type:"path" help:"The bundle written by stockd gate fetch (${default})."`
+	Log      string `default:"scans.log" type:"path" help:"The scan log. It is created if necessary (${default})."`
+	Gate     string `required:"" placeholder:"NAME" help:"This gate's name, shown in warnings about duplicate scans."`
+	Rehearse bool   `help:"Ignore the tickets' validity period, for a rehearsal."`
 }
 
-// open reads the gate's files.
+// open loads the bundle and opens the scan log, warning about stale or damaged data. The caller closes the log.
 func (f *gateFiles) open(con console) (*gate.Checker, *gate.Log, error) {
 	b, err := gate.Load(f.Bundle)
 	if errors.Is(err, os.ErrNotExist) {
@@ -51,14 +51,14 @@ func (f *gateFiles) open(con console) (*gate.Checker, *gate.Log, error) {
 		return nil, nil, failure.ByAbsence(err)
 	}
 	if n := log.Cut(); n > 0 {
-		fmt.Fprintf(con.err, "the last line of %s was torn; %d bytes were cut off, its scan was never answered\n", f.Log, n)
+		fmt.Fprintf(con.err, "the last line of %s was torn; removed %d bytes of a scan that was never confirmed\n", f.Log, n)
 	}
 	warnOfUnknownSeats(con, f.Log, log.Seats(), log.Scans())
 	if b.Tickets == nil {
 		fmt.Fprintf(con.err, "%s has no list of valid tickets, because an older version wrote it; fetch it again\n", f.Bundle)
 	}
 	if age := time.Since(b.AsOf); age > 6*time.Hour {
-		fmt.Fprintf(con.err, "the list of void tickets is %v old; fetch it again when there is a network\n",
+		fmt.Fprintf(con.err, "the list of void tickets is %v old; fetch it again when you are online\n",
 			age.Round(time.Minute))
 	}
 	c, err := gate.NewChecker(f.Gate, b, log, f.Rehearse)
@@ -77,12 +77,12 @@ func warnOfUnknownSeats(con console, log string, seats gate.Seats, scans []gate.
 }
 
 type gateFetch struct {
-	caller
+	apiFlags
 	Event string `arg:"" help:"The event, by slug or id."`
-	Out   string `default:"gate.json" type:"path" help:"Where to write it (${default})."`
+	Out   string `default:"gate.json" type:"path" help:"Output file (${default})."`
 }
 
-// Run fetches the bundle. One that cannot be used is not written over one that can.
+// Run downloads the bundle and validates it before saving, so that an invalid bundle never replaces a valid one.
 func (g *gateFetch) Run(ctx context.Context, con console) error {
 	api, err := g.client()
 	if err != nil {
@@ -107,12 +107,12 @@ func (g *gateFetch) Run(ctx context.Context, con console) error {
 
 type gateCheck struct {
 	gateFiles
-	File  string   `short:"f" type:"path" placeholder:"FILE" help:"Read codes from a file, one a line; - is standard input."`
+	File  string   `short:"f" type:"path" placeholder:"FILE" help:"Read codes from a file, one per line; - is standard input."`
 	JSON  bool     `help:"Print each verdict as a line of JSON."`
-	Codes []string `arg:"" optional:"" help:"Codes; without any, lines of standard input."`
+	Codes []string `arg:"" optional:"" help:"Ticket codes. Default: read them from standard input, one per line."`
 }
 
-// Run checks the codes. It fails when one of them is not green.
+// Run checks each code and prints its verdict. It fails if any verdict is not OK.
 func (g *gateCheck) Run(con console) error {
 	c, log, err := g.open(con)
 	if err != nil {
@@ -125,9 +125,9 @@ func (g *gateCheck) Run(con console) error {
 			return err
 		}
 		green = green && v.Result == gate.OK
-		return g.tell(con.out, v)
+		return g.printVerdict(con.out, v)
 	}
-	err = g.each(one)
+	err = g.forEachCode(one)
 	if err := errors.Join(err, log.Close()); err != nil {
 		return err
 	}
@@ -137,8 +137,8 @@ func (g *gateCheck) Run(con console) error {
 	return nil
 }
 
-// each calls check for every code that was given.
-func (g *gateCheck) each(check func(string) error) error {
+// forEachCode calls check for each code in the arguments and in --file. If neither is given, it reads standard input.
+func (g *gateCheck) forEachCode(check func(string) error) error {
 	for _, code := range g.Codes {
 		if err := check(code); err != nil {
 			return err
@@ -170,7 +170,7 @@ func (g *gateCheck) each(check func(string) error) error {
 	return nil
 }
 
-func (g *gateCheck) tell(w io.Writer, v gate.Verdict) error {
+func (g *gateCheck) printVerdict(w io.Writer, v gate.Verdict) error {
 	if g.JSON {
 		return json.NewEncoder(w).Encode(v)
 	}
@@ -184,15 +184,15 @@ func (g *gateCheck) tell(w io.Writer, v gate.Verdict) error {
 
 type gateServe struct {
 	gateFiles
-	Listen string `default:"127.0.0.1:7180" help:"Where; an address of this device only (${default})."`
+	Listen string `default:"127.0.0.1:7180" help:"Listen address; it must be a loopback address (${default})."`
 }
 
-// Run serves the page until it is told to stop.
+// Run serves the scanner page until ctx is cancelled.
 func (g *gateServe) Run(ctx context.Context, con console) error {
 	host, _, err := net.SplitHostPort(g.Listen)
 	if ip := net.ParseIP(host); err != nil || host != "localhost" && (ip == nil || !ip.IsLoopback()) {
-		return failure.ByMisuse(fmt.Errorf("--listen %s: name an address of this device, such as 127.0.0.1:7180; browsers "+
-			"give a page the camera there, and whoever reaches it lets people in", g.Listen))
+		return failure.ByMisuse(fmt.Errorf("--listen %s: use a loopback address such as 127.0.0.1:7180; browsers allow "+
+			"camera access there, and the page has no authentication", g.Listen))
 	}
 	c, log, err := g.open(con)
 	if err != nil {
@@ -217,12 +217,12 @@ func (g *gateServe) Run(ctx context.Context, con console) error {
 }
 
 type gateMerge struct {
-	Out  string   `type:"path" placeholder:"FILE" help:"Write the merged log here; the gates may go on with it."`
-	JSON bool     `help:"Print each double as a line of JSON."`
-	Logs []string `arg:"" type:"existingfile" help:"The logs, in any order."`
+	Out  string   `type:"path" placeholder:"FILE" help:"Write the merged log to this file. Gates can continue with it."`
+	JSON bool     `help:"Print each duplicate scan as a line of JSON."`
+	Logs []string `arg:"" type:"existingfile" help:"The scan logs, in any order."`
 }
 
-// Run merges logs. It fails when a ticket or a seat was scanned twice.
+// Run merges the scan logs. It fails if a ticket or seat was scanned twice.
 func (g *gateMerge) Run(con console) error {
 	var logs [][]gate.Scan
 	var seats gate.Seats
@@ -231,7 +231,7 @@ func (g *gateMerge) Run(con console) error {
 		if err != nil {
 			return failure.ByAbsence(err)
 		}
-		if err := seats.Read(path); err != nil { // after the log, to which a running gate writes last
+		if err := seats.Read(path); err != nil { // after the log, because a running gate writes the log last
 			return failure.ByAbsence(err)
 		}
 		warnOfUnknownSeats(con, path, seats, scans)
@@ -270,16 +270,15 @@ func (g *gateMerge) Run(con console) error {
 }
 
 type gateUpload struct {
-	caller
+	apiFlags
 	Event string `arg:"" help:"The event, by slug or id."`
-	Log   string `default:"scans.log" type:"path" help:"The log (${default})."`
+	Log   string `default:"scans.log" type:"path" help:"The scan log (${default})."`
 }
 
-// uploadBatch is how many scans go in one call.
+// uploadBatch is the maximum number of scans per request.
 const uploadBatch = 400
 
-// Run uploads the scans; a repetition changes nothing. It fails when one of them was not the first of its ticket, or of
-// a void one.
+// Run uploads the scans, which is idempotent. It fails if any scan is a duplicate or belongs to a void ticket.
 func (g *gateUpload) Run(ctx context.Context, con console) error {
 	scans, err := gate.ReadLog(g.Log)
 	if err != nil {
@@ -296,14 +295,14 @@ func (g *gateUpload) Run(ctx context.Context, con console) error {
 		for _, s := range rest[:n] {
 			list = append(list, map[string]any{"ticket": "tkt_" + s.Ticket.String(), "gate": s.Gate, "at": s.At})
 		}
-		var answer struct {
+		var response struct {
 			Results []struct{ Result, Ticket, Text string }
 		}
 		if _, _, err := api.Do(ctx, shop.Call{Method: http.MethodPost, Path: shop.EventPath(g.Event) + "/checkins",
-			Body: map[string]any{"scans": list}, Into: &answer}); err != nil {
+			Body: map[string]any{"scans": list}, Into: &response}); err != nil {
 			return err
 		}
-		for i, r := range answer.Results {
+		for i, r := range response.Results {
 			if r.Result != string(gate.OK) && i < n {
 				good = false
 				fmt.Fprintf(con.out, "%s at gate %s, %s: %s\n", r.Ticket, rest[i].Gate, rest[i].At.Format(time.RFC3339), r.Text)

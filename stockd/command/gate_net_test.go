@@ -19,7 +19,7 @@ import (
 	"ticketrush/stockd/ticket/gate"
 )
 
-// gateAPI plays a node for gates: answer is called with the path and the body of each call.
+// gateAPI starts a stub node that delegates each request to answer, and returns the flags that select it.
 func gateAPI(t *testing.T, answer func(path string, body []byte) (status int, text string)) []string {
 	t.Helper()
 	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -30,13 +30,13 @@ func gateAPI(t *testing.T, answer func(path string, body []byte) (status int, te
 		status, text := answer(r.URL.Path, body)
 		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(status)
-		_, _ = io.WriteString(w, text) // the command went away: it tells so itself
+		_, _ = io.WriteString(w, text) // the command reports a failed read itself
 	}))
 	t.Cleanup(api.Close)
 	return []string{"--url", api.URL, "--api-key-file", write(t, "key", "door\n")}
 }
 
-// TestGateFetch: what can be used is written, and never over by what cannot.
+// TestGateFetch checks that a valid bundle is saved and that an invalid one never overwrites it.
 func TestGateFetch(t *testing.T) {
 	t.Parallel()
 	bundle, codes := gateBundle(t, 1)
@@ -47,7 +47,7 @@ func TestGateFetch(t *testing.T) {
 	status, text := http.StatusOK, string(good)
 	at := gateAPI(t, func(path string, _ []byte) (int, string) {
 		if path != "/v1/events/night/gate-bundle" {
-			t.Errorf("it asks for %s", path)
+			t.Errorf("unexpected request for %s", path)
 		}
 		return status, text
 	})
@@ -80,7 +80,7 @@ func TestGateFetch(t *testing.T) {
 	}
 }
 
-// TestGateUpload: all scans of a log are told, some at a time, and what was not the first of its ticket is named.
+// TestGateUpload checks that all scans are uploaded in batches and that duplicates are reported.
 func TestGateUpload(t *testing.T) {
 	t.Parallel()
 	const scans = 2*uploadBatch + 7
@@ -126,14 +126,14 @@ func TestGateUpload(t *testing.T) {
 		t.Errorf("%d %s %s", code, out, errs)
 	}
 	if len(told) != scans {
-		t.Fatalf("%d scans were told of %d", len(told), scans)
+		t.Fatalf("uploaded %d of %d scans", len(told), scans)
 	}
 	for i, s := range log {
 		if want := "tkt_" + s.Ticket.String() + "north" + s.At.Format(time.RFC3339); told[i] != want {
-			t.Fatalf("scan %d was told as %s, want %s", i, told[i], want)
+			t.Fatalf("scan %d was uploaded as %s, want %s", i, told[i], want)
 		}
 	}
-	again = log[uploadBatch+3].Ticket // in the second call
+	again = log[uploadBatch+3].Ticket // in the second batch
 	code, out, _ := stockd(t, upload...)
 	if want := fmt.Sprintf("tkt_%s at gate north, %s: Scanned before: at gate south.\n", again,
 		log[uploadBatch+3].At.Format(time.RFC3339)); code != 1 || out != want {
@@ -145,8 +145,8 @@ func TestGateUpload(t *testing.T) {
 	}
 }
 
-// TestGateServe: the page of a gate answers from the command line's files, and all is on the disk when it is told to
-// stop.
+// TestGateServe checks that the scanner page uses the given bundle and log, and that all scans are on disk after
+// shutdown.
 func TestGateServe(t *testing.T) {
 	t.Parallel()
 	bundle, codes := gateBundle(t, 1)
@@ -167,7 +167,7 @@ func TestGateServe(t *testing.T) {
 	}
 	said, url, ok := strings.Cut(strings.TrimSpace(string(line[:n])), ": ")
 	if !ok || said != "gate north of Night" {
-		t.Fatalf("it says %q", line[:n])
+		t.Fatalf("output: %q", line[:n])
 	}
 	for _, want := range []string{`"result":"ok"`, `"result":"again"`} {
 		answer, err := http.Post(url+"/check", "application/json", strings.NewReader(`{"code":"`+codes[0]+`"}`))
@@ -189,9 +189,9 @@ func TestGateServe(t *testing.T) {
 	}
 }
 
-// TestGateSaysWhatItFound: codes and a file together, a torn end of the log, a list of void tickets that is old, and a
-// rehearsal before the doors open.
-func TestGateSaysWhatItFound(t *testing.T) {
+// TestGateCheckWarnings covers codes from both arguments and a file, a torn log, a stale bundle, and --rehearse before
+// the doors open.
+func TestGateCheckWarnings(t *testing.T) {
 	t.Parallel()
 	bundle, codes := gateBundle(t, 2)
 	log := filepath.Join(t.TempDir(), "scans.log")

@@ -14,7 +14,7 @@ import (
 )
 
 // freeTicket buys a seat of the event fest and returns the ticket's code.
-func (n *ownNode) freeTicket(t *testing.T, seat string) (code string) {
+func (n *testNode) freeTicket(t *testing.T, seat string) (code string) {
 	t.Helper()
 	hold := n.must("POST", "/v1/events/fest/holds",
 		`{"buyer":{"documents":["`+seat+`-1234"]},"items":[{"seat":"`+seat+`","type":"adult"}]}`)
@@ -32,7 +32,7 @@ func (n *ownNode) freeTicket(t *testing.T, seat string) (code string) {
 // After a failover, buyers may hold codes that the ledger does not have: an earlier issue of the ledger's ticket, or a
 // ticket of a lost order.
 func TestCodesFromBeforeFailover(t *testing.T) {
-	n := newOwnNode(t)
+	n := newTestNode(t)
 	n.start()
 	defer n.end()
 	n.onSaleAt("0", time.Now().Add(time.Hour).UTC().Format(time.RFC3339))

@@ -20,7 +20,7 @@ import (
 
 var gateKey = ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 
-// gateBundle is a bundle of an event that begins in an hour, in a file, and tickets for it.
+// gateBundle writes a bundle for an event that starts in an hour, and returns its path and valid ticket codes.
 func gateBundle(t *testing.T, tickets int) (path string, codes []string) {
 	t.Helper()
 	now := time.Now()
@@ -51,7 +51,7 @@ func TestGateCheck(t *testing.T) {
 	if code != 0 || strings.Count(out, "GREEN  ok") != 2 || !strings.Contains(out, "N-1-1 adult: Let them in.") {
 		t.Errorf("%d %s %s", code, out, errs)
 	}
-	// A file of lines, one scanned before and one that is none.
+	// A file that includes a duplicate and an invalid code.
 	file := write(t, "codes", "\xef\xbb\xbf"+codes[2]+"\r\n\n"+codes[0]+"\nhello\n")
 	code, out, _ = stockd(t, append(at, "-f", file)...)
 	lines := strings.Split(strings.TrimSpace(out), "\n")
@@ -60,7 +60,7 @@ func TestGateCheck(t *testing.T) {
 		!strings.Contains(lines[2], "RED    unreadable") {
 		t.Errorf("%d %s", code, out)
 	}
-	// The same as a spreadsheet saves it, and an old Mac.
+	// The same file as saved by a spreadsheet program, and with CR line endings.
 	for _, list := range []string{"\"" + codes[0] + "\";\r\n\"" + codes[1] + "\";\r\n",
 		codes[0] + "\r" + codes[1] + "\r"} {
 		_, out, _ = stockd(t, append(at, "-f", write(t, "codes", list))...)
@@ -86,7 +86,7 @@ func TestGateCheck(t *testing.T) {
 			"visible characters"},
 		"no file": {append(at, "-f", file+".none"), 3, "read the codes"},
 		"outside": {[]string{"gate", "serve", "--bundle", bundle, "--log", log, "--gate", "n", "--listen", "192.0.2.1:1"},
-			2, "an address of this device"},
+			2, "use a loopback address"},
 	} {
 		if code, _, errs := stockd(t, c.args...); code != c.code || !strings.Contains(errs, c.says) {
 			t.Errorf("%s: %d %s", name, code, errs)
@@ -126,7 +126,7 @@ func TestGateMergeDetectsTwoTicketsForOneSeat(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	replacement := func() string { // of a transfer after the bundle was fetched
+	replacement := func() string { // a ticket reissued by a transfer after the bundle was fetched
 		code.Ticket, code.ValidFrom = uuid.New(), time.Now().Add(time.Minute)
 		return code.Sign(gateKey)
 	}
@@ -156,8 +156,8 @@ func TestGateMergeDetectsTwoTicketsForOneSeat(t *testing.T) {
 	}
 }
 
-// TestGateIsKilled: what was answered is in the log, however the process ends.
-func TestGateIsKilled(t *testing.T) {
+// TestGateLogSurvivesKill checks that every confirmed scan is in the log after the process is killed.
+func TestGateLogSurvivesKill(t *testing.T) {
 	t.Parallel()
 	const before = 40
 	bundle, codes := gateBundle(t, before+1)

@@ -11,7 +11,7 @@ import (
 )
 
 func TestStatusAndReconcileShowTheHalt(t *testing.T) {
-	n := newOwnNode(t)
+	n := newTestNode(t)
 	db, err := ledger.Open(t.Context(), n.dsn, ledger.Options{AllowNoFsync: true})
 	if err != nil {
 		t.Fatal(err)

@@ -18,13 +18,14 @@ import (
 )
 
 type invoiceCommand struct {
-	Make   invoiceMake   `cmd:"" help:"Make the invoices and credit notes that are missing, in order."`
-	Issuer invoiceIssuer `cmd:"" help:"Say what stands at the top of the documents of a series."`
+	Make   invoiceMake   `cmd:"" help:"Issue all outstanding invoices and credit notes, in order."`
+	Issuer invoiceIssuer `cmd:"" help:"Set the issuer printed on the documents of an invoice series."`
 }
 
-type invoiceMake struct{ ledgerAt }
+type invoiceMake struct{ ledgerFlags }
 
-// Run makes what is missing. It may be ended and run again at any time, also while nodes do the same (invoice_every).
+// Run issues the outstanding documents. It is safe to interrupt and rerun, even while nodes issue them too
+// (invoice_every).
 func (i *invoiceMake) Run(ctx context.Context, con console) error {
 	db, err := i.open(ctx)
 	if err != nil {
@@ -39,14 +40,14 @@ func (i *invoiceMake) Run(ctx context.Context, con console) error {
 }
 
 type invoiceIssuer struct {
-	ledgerAt
-	Series string `arg:"" help:"The series: the organiser of the events, or house."`
-	File   string `required:"" type:"existingfile" placeholder:"FILE" help:"Name, address and tax number, in lines."`
+	ledgerFlags
+	Series string `arg:"" help:"The invoice series: an organiser's name, or house for the operator."`
+	File   string `required:"" type:"existingfile" placeholder:"FILE" help:"Text file with the issuer's name, address and tax number."`
 }
 
 var seriesText = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,62}$`)
 
-// Run writes it. Documents that are made already keep what they say.
+// Run sets the issuer of future documents. Existing documents do not change.
 func (i *invoiceIssuer) Run(ctx context.Context, con console) error {
 	text, err := textfile.Read(i.File)
 	if err != nil {
@@ -55,10 +56,10 @@ func (i *invoiceIssuer) Run(ctx context.Context, con console) error {
 	issuer := strings.TrimSpace(norm.NFC.String(string(text)))
 	switch {
 	case !seriesText.MatchString(i.Series):
-		return failure.ByMisuse(fmt.Errorf("a series is called as an organiser is, in small letters, digits and dashes, "+
-			"not %q", i.Series))
+		return failure.ByMisuse(fmt.Errorf("invalid series %q: use an organiser's name, in lower case letters, digits and "+
+			"dashes", i.Series))
 	case issuer == "" || utf8.RuneCountInString(issuer) > 1000:
-		return failure.ByMisuse(fmt.Errorf("%s has %d letters, an issuer has 1 to 1000", i.File,
+		return failure.ByMisuse(fmt.Errorf("%s has %d characters; an issuer must have 1 to 1000", i.File,
 			utf8.RuneCountInString(issuer)))
 	}
 	return i.with(ctx, func(db *ledger.DB) error {
@@ -69,7 +70,7 @@ func (i *invoiceIssuer) Run(ctx context.Context, con console) error {
 		events, err := db.Events(ctx)
 		if err == nil && i.Series != "house" && !slices.ContainsFunc(events,
 			func(e ledger.Event) bool { return e.Organiser == i.Series }) {
-			fmt.Fprintf(con.err, "warning: no event has the organiser %s yet: is it written as the events write it?\n", i.Series)
+			fmt.Fprintf(con.err, "warning: no event has the organiser %s yet; check the name\n", i.Series)
 		}
 		return err
 	})

@@ -9,9 +9,9 @@ import (
 	"ticketrush/client/shop"
 )
 
-// call asks the node's API with its key.
-func (n *ownNode) call(method, path, body string) (map[string]any, error) {
-	c := caller{URL: "http://" + n.addr[0], APIKeyFile: n.file("api")}
+// call sends an authenticated request to the node's API.
+func (n *testNode) call(method, path, body string) (map[string]any, error) {
+	c := apiFlags{URL: "http://" + n.addr[0], APIKeyFile: n.file("api")}
 	if n.ca != "" {
 		c.URL, c.CAFile = "https://"+n.addr[0], n.ca
 	}
@@ -24,7 +24,7 @@ func (n *ownNode) call(method, path, body string) (map[string]any, error) {
 	return doc, err
 }
 
-func (n *ownNode) must(method, path, body string) map[string]any {
+func (n *testNode) must(method, path, body string) map[string]any {
 	n.t.Helper()
 	doc, err := n.call(method, path, body)
 	if err != nil {
@@ -34,13 +34,13 @@ func (n *ownNode) must(method, path, body string) map[string]any {
 }
 
 // onSale puts the event fest on sale: two seats, N-1-1 and N-1-2.
-func (n *ownNode) onSale(face string) {
+func (n *testNode) onSale(face string) {
 	n.t.Helper()
 	n.onSaleAt(face, "2090-01-01T20:00:00Z")
 }
 
 // onSaleAt is onSale for an event with the given start time.
-func (n *ownNode) onSaleAt(face, start string) {
+func (n *testNode) onSaleAt(face, start string) {
 	n.t.Helper()
 	chart := n.must("POST", "/v1/charts",
 		`{"format":"ticketrush-chart/1","name":"Hall","width":9,"height":9,"focal":{"x":0,"y":0},
@@ -52,8 +52,8 @@ func (n *ownNode) onSaleAt(face, start string) {
 			`"limits":{"document":1}}`)
 }
 
-// secrets changes the file by a command, and restarts the node.
-func (n *ownNode) secrets(command ...string) {
+// secrets runs a keys command on the secrets file and restarts the node.
+func (n *testNode) secrets(command ...string) {
 	n.t.Helper()
 	n.end()
 	args := append([]string{"keys", command[0], n.file("secrets")}, command[1:]...)
@@ -66,9 +66,9 @@ func (n *ownNode) secrets(command ...string) {
 	n.start()
 }
 
-// TestKeyChange takes the secrets file through a whole change and a leak, while people have tickets.
+// TestKeyChange checks existing orders and tickets through a full key rotation and the withdrawal of a leaked key.
 func TestKeyChange(t *testing.T) {
-	n := newOwnNode(t)
+	n := newTestNode(t)
 	n.start()
 	n.onSale("0")
 	hold := func(seat string) (map[string]any, error) {

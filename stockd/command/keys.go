@@ -19,29 +19,29 @@ import (
 )
 
 type keysCommand struct {
-	New      keysNew      `cmd:"" help:"A keys file: for the passes of waiting rooms (room_keys_file), or for tokens and tickets (secrets_file)."`
-	Rotate   keysRotate   `cmd:"" help:"Take a keys file one step on: first it gets a next key, then that becomes the current one. docs/operate/keys.md has all steps."`
-	Withdraw keysWithdraw `cmd:"" help:"Mark a key of a keys file as leaked. Tickets that it signed are good only where a list has their codes."`
-	Internal keysInternal `cmd:"" help:"The key of the internal listener (internal_key_file)."`
-	Edge     keysEdge     `cmd:"" help:"The key of the edges, made from the internal key: it opens the routes and the waiting rooms only."`
-	Gossip   keysGossip   `cmd:"" help:"The key of the gossip (gossip_key_file)."`
+	New      keysNew      `cmd:"" help:"Create a keys file, for passes (room_keys_file) or for tokens and tickets (secrets_file)."`
+	Rotate   keysRotate   `cmd:"" help:"Advance a key rotation by one step: add a next key, or make it current (docs/operate/keys.md)."`
+	Withdraw keysWithdraw `cmd:"" help:"Mark a key as leaked. Tickets that it signed stay valid only where their codes are listed."`
+	Internal keysInternal `cmd:"" help:"Create the key of the internal listener (internal_key_file)."`
+	Edge     keysEdge     `cmd:"" help:"Derive the edges' key from the internal key. It grants access only to routes and waiting rooms."`
+	Gossip   keysGossip   `cmd:"" help:"Create the gossip encryption key (gossip_key_file)."`
 
-	Authority   keysAuthority   `cmd:"" help:"An authority for TLS between machines, and beside it FILE.crt, by which nodes and edges know its certificates."`
-	Certificate keysCertificate `cmd:"" help:"A certificate for a node (tls_cert_file), signed by the authority. Without names it is renewed."`
+	Authority   keysAuthority   `cmd:"" help:"Create a certificate authority for TLS to the nodes, and its certificate FILE.crt."`
+	Certificate keysCertificate `cmd:"" help:"Issue or renew a node's TLS certificate (tls_cert_file)."`
 
-	Closer keysCloser `cmd:"" help:"The key that signs closed days (stockd close-day), and beside it FILE.pub, which checks them."`
+	Closer keysCloser `cmd:"" help:"Create the key that signs business days (stockd close-day), and its public key FILE.pub."`
 }
 
 type outFile struct {
-	Out   string `required:"" type:"path" placeholder:"FILE" help:"Where to write it. Nobody but its owner may read it."`
-	Force bool   `help:"Write over a file that is there. What was signed with the old keys is void then."`
+	Out   string `required:"" type:"path" placeholder:"FILE" help:"Output file. It is created with mode 0600."`
+	Force bool   `help:"Overwrite an existing file. Anything signed with a key that is lost this way becomes invalid."`
 }
 
 type keysNew struct {
 	outFile
 }
 
-// Run makes a keyring with one current key.
+// Run writes a keys file with one current key.
 func (k *keysNew) Run(con console) error {
 	text, err := pass.NewKeysFile()
 	if err != nil {
@@ -55,16 +55,16 @@ type keysRotate struct {
 	outFile
 }
 
-// Run makes the next version of a keys file.
+// Run writes the updated keys file to --out.
 func (k *keysRotate) Run(con console) error { return k.change(con, k.File, pass.RotateKeysFile) }
 
 type keysWithdraw struct {
 	File string `arg:"" type:"path" help:"The keys file."`
-	ID   uint8  `arg:"" help:"The key's number, the second word of its line."`
+	ID   uint8  `arg:"" help:"The key's number: the second word of its line in the file."`
 	outFile
 }
 
-// Run makes the next version of a keys file.
+// Run writes the updated keys file to --out.
 func (k *keysWithdraw) Run(con console) error {
 	return k.change(con, k.File, func(text string) (string, error) { return pass.WithdrawKey(text, k.ID) })
 }
@@ -85,15 +85,15 @@ type keysInternal struct {
 	outFile
 }
 
-// Run makes a shared key.
+// Run writes a random 32-byte key.
 func (k *keysInternal) Run(con console) error { return k.write(con, randomKey()) }
 
 type keysEdge struct {
-	File string `arg:"" type:"path" help:"The file with the internal key, as the nodes have it."`
+	File string `arg:"" type:"path" help:"The nodes' internal key file."`
 	outFile
 }
 
-// Run derives the key of the edges.
+// Run derives the edges' key from the internal key and writes it.
 func (k *keysEdge) Run(con console) error {
 	return k.change(con, k.File, func(text string) (string, error) {
 		key := strings.TrimSpace(text)
@@ -109,34 +109,34 @@ type keysGossip struct {
 	outFile
 }
 
-// Run makes a shared key.
+// Run writes a random 32-byte key.
 func (k *keysGossip) Run(con console) error { return k.write(con, randomKey()) }
 
 type keysCloser struct {
 	outFile
-	Name string `default:"ticketrush-ledger" help:"Whose days are signed: it is the first line of each checkpoint. No spaces, no plus (${default})."`
+	Name string `default:"ticketrush-ledger" help:"The signer's name, which is the first line of each checkpoint. It must not contain spaces or plus signs (${default})."`
 }
 
-// Run makes a pair of keys.
+// Run writes the private key to --out and the public key next to it.
 func (k *keysCloser) Run(con console) error {
 	secret, public, err := note.GenerateKey(rand.Reader, k.Name)
 	if err == nil {
-		_, err = note.NewVerifier(public) // refuses a name that a note cannot have
+		_, err = note.NewVerifier(public) // rejects names that are invalid in a signed note
 	}
 	if err != nil {
-		return failure.ByMisuse(fmt.Errorf("--name %q: %w; it may have no spaces and no plus", k.Name, err))
+		return failure.ByMisuse(fmt.Errorf("--name %q: %w; it must contain no spaces or plus signs", k.Name, err))
 	}
 	if err := k.write(con, []byte(secret+"\n")); err != nil {
 		return err
 	}
-	if err := os.WriteFile(k.Out+".pub", []byte(public+"\n"), 0o644); err != nil { //nolint:gosec // everybody may read it
+	if err := os.WriteFile(k.Out+".pub", []byte(public+"\n"), 0o644); err != nil { //nolint:gosec // the file is public
 		return failure.ByAbsence(fmt.Errorf("write the public key: %w", err))
 	}
 	fmt.Fprintf(con.out, "wrote %s.pub; give it to everybody who checks closings\n", k.Out)
 	return nil
 }
 
-// randomKey is 32 random bytes as a line of base64.
+// randomKey returns 32 random bytes as a line of base64.
 func randomKey() []byte {
 	var raw [32]byte
 	_, _ = rand.Read(raw[:]) // never fails
@@ -150,7 +150,7 @@ func (o outFile) write(con console, text []byte) error {
 	}
 	f, err := os.OpenFile(o.Out, flags, 0o600)
 	if errors.Is(err, fs.ErrExist) {
-		return failure.ByMisuse(fmt.Errorf("%s is there already; name another file, or replace it with --force", o.Out))
+		return failure.ByMisuse(fmt.Errorf("%s already exists; choose another file, or overwrite it with --force", o.Out))
 	}
 	if err != nil {
 		return failure.ByAbsence(fmt.Errorf("write the keys: %w", err))
@@ -167,10 +167,10 @@ const day = 24 * time.Hour
 
 type keysAuthority struct {
 	outFile
-	Days int `default:"3650" help:"How long it is good (${default})."`
+	Days int `default:"3650" help:"Validity in days (${default})."`
 }
 
-// Run makes an authority for the certificates of nodes.
+// Run creates a certificate authority and writes its private key and certificate.
 func (k *keysAuthority) Run(con console) error {
 	secret, public, ends, err := transit.NewAuthority(time.Duration(k.Days) * day)
 	if err != nil {
@@ -180,7 +180,7 @@ func (k *keysAuthority) Run(con console) error {
 		return err
 	}
 	crt := strings.TrimSuffix(k.Out, ".key") + ".crt"
-	if err := os.WriteFile(crt, public, 0o644); err != nil { //nolint:gosec // everybody may read it
+	if err := os.WriteFile(crt, public, 0o644); err != nil { //nolint:gosec // the file is public
 		return failure.ByAbsence(fmt.Errorf("write the authority's certificate: %w", err))
 	}
 	fmt.Fprintf(con.out, "wrote %s, good until %s; give it to all nodes and edges\n", crt, ends.Format(time.DateOnly))
@@ -188,19 +188,19 @@ func (k *keysAuthority) Run(con console) error {
 }
 
 type keysCertificate struct {
-	Authority string   `arg:"" type:"path" help:"The secret file that stockd keys authority has written."`
-	Names     []string `arg:"" optional:"" help:"The addresses and names by which others reach the node. Without any, those of the file that is replaced."`
-	Out       string   `required:"" type:"path" placeholder:"FILE" help:"Where to write it, with its private key. Nobody but its owner may read it."`
-	Force     bool     `help:"Replace a certificate that is there. A running node takes the new one within a second or two."`
-	Days      int      `default:"730" help:"How long it is good (${default})."`
+	Authority string   `arg:"" type:"path" help:"The private key file written by stockd keys authority."`
+	Names     []string `arg:"" optional:"" help:"The node's IP addresses and host names. Default: those of the certificate being replaced."`
+	Out       string   `required:"" type:"path" placeholder:"FILE" help:"Output file for the certificate and its private key. It is created with mode 0600."`
+	Force     bool     `help:"Replace an existing certificate. A running node reloads it within about two seconds."`
+	Days      int      `default:"730" help:"Validity in days (${default})."`
 }
 
-// Run makes or renews the certificate of a node.
+// Run issues or renews a node's certificate.
 func (k *keysCertificate) Run(con console) (err error) {
 	if len(k.Names) == 0 {
 		if k.Names, err = transit.Names(k.Out); err != nil {
-			return failure.ByMisuse(fmt.Errorf("name the addresses by which others reach the node, such as 10.0.0.11, "+
-				"or renew a certificate that is there: %w", err))
+			return failure.ByMisuse(fmt.Errorf("give the node's addresses, such as 10.0.0.11, or point --out at an existing "+
+				"certificate to renew: %w", err))
 		}
 	}
 	text, ends, err := transit.Issue(k.Authority, k.Names, time.Duration(k.Days)*day)

@@ -25,7 +25,7 @@ import (
 	"ticketrush/test/freeport"
 )
 
-// inProcess is a whole node in this process, as serve runs it, over a Postgres of its own.
+// inProcess is a complete node that runs in the test process, with its own Postgres.
 type inProcess struct {
 	t    *testing.T
 	api  string
@@ -83,7 +83,7 @@ func startInProcess(t *testing.T) *inProcess {
 	return p
 }
 
-// wait waits for something to become true; its limit only tells what hangs.
+// wait polls until ok returns true. On timeout it fails the test with a goroutine dump.
 func wait(t *testing.T, what string, ok func() bool) {
 	t.Helper()
 	tick := time.NewTicker(20 * time.Millisecond)
@@ -95,7 +95,7 @@ func wait(t *testing.T, what string, ok func() bool) {
 		case <-deadline:
 			var stacks bytes.Buffer
 			_ = pprof.Lookup("goroutine").WriteTo(&stacks, 1)
-			t.Fatalf("in vain: %s\n%s", what, stacks.String())
+			t.Fatalf("timed out waiting for: %s\n%s", what, stacks.String())
 		}
 	}
 }
@@ -111,7 +111,7 @@ func (p *inProcess) ask(ctx context.Context, method, path, body string) (*http.R
 	return p.http.Do(r)
 }
 
-// status asks and gives the status, 0 for no answer.
+// status sends a request and returns its status code, or 0 if there was no response.
 func (p *inProcess) status(method, path, body string) int {
 	a, err := p.ask(p.t.Context(), method, path, body)
 	if err != nil {
@@ -122,7 +122,7 @@ func (p *inProcess) status(method, path, body string) int {
 	return a.StatusCode
 }
 
-// putOnSale makes an event with 400 seats.
+// putOnSale creates an event with 400 seats.
 func (p *inProcess) putOnSale() {
 	p.t.Helper()
 	var csv strings.Builder
@@ -163,7 +163,8 @@ func (p *inProcess) hold(ctx context.Context) int {
 	return a.StatusCode
 }
 
-// leave opens a connection, sends a text and goes away when the first bytes of an answer are there, or at once.
+// leave opens a connection, sends text and disconnects: after the first response bytes if waits is set, otherwise
+// immediately.
 func (p *inProcess) leave(addr, text string, waits bool) {
 	c, err := net.Dial("tcp", addr)
 	if err != nil {
@@ -177,10 +178,9 @@ func (p *inProcess) leave(addr, text string, waits bool) {
 	}
 }
 
-// TestAFloodLeavesNoGoroutineBehind: more clients than the node has places for, of all kinds: who waits for the answer,
-// who gives up, who follows the availability and vanishes, who polls for routes and vanishes, who never sends the rest.
-// When they have gone as many goroutines run as before.
-func TestAFloodLeavesNoGoroutineBehind(t *testing.T) {
+// TestOverloadLeaksNoGoroutines overloads a node with clients that complete, time out, abandon a stream or long poll,
+// or never finish their request. Afterwards the goroutine count must return to its baseline.
+func TestOverloadLeaksNoGoroutines(t *testing.T) {
 	p := startInProcess(t)
 	p.putOnSale()
 	flood := func(clients int) {
@@ -192,7 +192,7 @@ func TestAFloodLeavesNoGoroutineBehind(t *testing.T) {
 					for range 4 {
 						p.hold(t.Context())
 					}
-				case 2: // gives up before there can be an answer, or while it waits
+				case 2: // cancels before or while the request is queued
 					ctx, cancel := context.WithTimeout(t.Context(), time.Duration(i)*100*time.Microsecond)
 					defer cancel()
 					p.hold(ctx)
@@ -210,7 +210,7 @@ func TestAFloodLeavesNoGoroutineBehind(t *testing.T) {
 	}
 	p.http.CloseIdleConnections()
 	before, looks := runtime.NumGoroutine(), 0
-	wait(t, "the least of fifty looks", func() bool { // what comes and goes by itself is not counted
+	wait(t, "a baseline from fifty samples", func() bool { // the minimum excludes short-lived background goroutines
 		before, looks = min(before, runtime.NumGoroutine()), looks+1
 		return looks > 50
 	})

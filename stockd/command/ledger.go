@@ -12,13 +12,13 @@ import (
 	"ticketrush/stockd/config"
 )
 
-// ledgerAt is the flag of commands that work on the ledger itself.
-type ledgerAt struct {
-	Config string `type:"path" env:"STOCKD_CONFIG" placeholder:"FILE" help:"The configuration that names Postgres; without it STOCKD_POSTGRES or STOCKD_POSTGRES_FILE does."`
+// ledgerFlags holds the flag shared by commands that connect directly to Postgres.
+type ledgerFlags struct {
+	Config string `type:"path" env:"STOCKD_CONFIG" placeholder:"FILE" help:"Configuration file with the Postgres connection. Alternatively, set STOCKD_POSTGRES or STOCKD_POSTGRES_FILE."`
 }
 
-// dsn is the connection string that the configuration names.
-func (l ledgerAt) dsn() (string, error) {
+// dsn returns the Postgres connection string from the configuration or the environment.
+func (l ledgerFlags) dsn() (string, error) {
 	c, err := config.Read(l.Config, os.Environ())
 	if err != nil {
 		return "", failure.ByMisuse(err)
@@ -27,7 +27,7 @@ func (l ledgerAt) dsn() (string, error) {
 }
 
 // open opens the ledger; the caller closes it.
-func (l ledgerAt) open(ctx context.Context) (*ledger.DB, error) {
+func (l ledgerFlags) open(ctx context.Context) (*ledger.DB, error) {
 	dsn, err := l.dsn()
 	if err != nil {
 		return nil, err
@@ -35,8 +35,8 @@ func (l ledgerAt) open(ctx context.Context) (*ledger.DB, error) {
 	return openLedger(ctx, dsn)
 }
 
-// with opens the ledger for one function.
-func (l ledgerAt) with(ctx context.Context, do func(db *ledger.DB) error) error {
+// with opens the ledger, calls do and closes the ledger.
+func (l ledgerFlags) with(ctx context.Context, do func(db *ledger.DB) error) error {
 	db, err := l.open(ctx)
 	if err != nil {
 		return err
@@ -45,9 +45,9 @@ func (l ledgerAt) with(ctx context.Context, do func(db *ledger.DB) error) error 
 	return do(db)
 }
 
-// openLedger says what to do when the ledger cannot be opened.
+// openLedger opens the ledger for a command, adding an exit code and a remedy to any error.
 func openLedger(ctx context.Context, dsn string) (*ledger.DB, error) {
-	// A statement of a command may cover a whole table, and the operator can interrupt it.
+	// The timeout is long because a command may scan a whole table, and the operator can interrupt it.
 	db, err := ledger.Open(ctx, dsn, ledger.Options{Timeout: 24 * time.Hour})
 	if errors.Is(err, ledger.ErrUnavailable) {
 		return nil, failure.ByAbsence(fmt.Errorf("postgres: %w; start Postgres, or correct the setting postgres "+
@@ -60,18 +60,18 @@ func openLedger(ctx context.Context, dsn string) (*ledger.DB, error) {
 }
 
 type migrateCommand struct {
-	ledgerAt
-	DryRun bool `help:"Say what would be done, and touch nothing. The exit code is 1 when something would be."`
+	ledgerFlags
+	DryRun bool `help:"List the pending migrations without applying them. The exit code is 1 if there are any."`
 }
 
-// Run brings the schema up to date.
+// Run applies the pending migrations.
 func (m *migrateCommand) Run(ctx context.Context, con console) error {
 	dsn, err := m.dsn()
 	if err != nil {
 		return err
 	}
 	if m.DryRun {
-		return m.tell(ctx, con, dsn)
+		return m.printPending(ctx, con, dsn)
 	}
 	done, err := ledger.Migrate(ctx, dsn)
 	if err != nil {
@@ -86,8 +86,8 @@ func (m *migrateCommand) Run(ctx context.Context, con console) error {
 	return nil
 }
 
-// tell prints what would be done.
-func (m *migrateCommand) tell(ctx context.Context, con console, dsn string) error {
+// printPending lists the pending migrations, and fails if there are any.
+func (m *migrateCommand) printPending(ctx context.Context, con console, dsn string) error {
 	steps, err := ledger.MigrationsPending(ctx, dsn)
 	if err != nil {
 		return migrateError(err)
@@ -103,7 +103,7 @@ func (m *migrateCommand) tell(ctx context.Context, con console, dsn string) erro
 	return nil
 }
 
-// migrateError says what to do.
+// migrateError adds an exit code to a migration error, and a remedy if Postgres is unavailable.
 func migrateError(err error) error {
 	if errors.Is(err, ledger.ErrUnavailable) {
 		return failure.ByAbsence(fmt.Errorf("%w; start Postgres, or correct the setting postgres (STOCKD_POSTGRES)", err))

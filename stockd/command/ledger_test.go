@@ -9,9 +9,9 @@ import (
 	"ticketrush/stockd/command/failure"
 )
 
-// A dry run names the steps and touches nothing, and its exit code tells a script whether there are some; what a
-// migration fails of is said with what to do.
-func TestMigrateAtTheCommandLine(t *testing.T) {
+// TestMigrateCommand checks that --dry-run lists pending migrations without applying them and signals them in its exit
+// code, and that errors include a remedy.
+func TestMigrateCommand(t *testing.T) {
 	server, err := pgdev.Start(t.Context(), pgdev.Options{Durable: true})
 	if err != nil {
 		t.Fatal(err)
@@ -26,17 +26,18 @@ func TestMigrateAtTheCommandLine(t *testing.T) {
 	dsn := server.DSN("postgres")
 	t.Setenv("STOCKD_POSTGRES", dsn)
 	for range 2 {
-		says(t, failure.Failed, []string{"migrate", "--dry-run"}, "would apply 00001_core.sql\n",
+		expectOutput(t, failure.Failed, []string{"migrate", "--dry-run"}, "would apply 00001_core.sql\n",
 			"would apply 00013_roles.sql\n", "nothing was touched")
 	}
 	exec("CREATE ROLE nobody_much LOGIN")
 	t.Setenv("STOCKD_POSTGRES", strings.Replace(dsn, "user=postgres", "user=nobody_much", 1))
-	says(t, failure.Missing, []string{"migrate"}, "may not migrate the ledger", "connect as the owner of the database")
+	expectOutput(t, failure.Missing, []string{"migrate"}, "may not migrate the ledger",
+		"connect as the owner of the database")
 	t.Setenv("STOCKD_POSTGRES", dsn)
-	says(t, failure.Missing, []string{"reconcile"}, "stockd migrate")
-	says(t, failure.Done, []string{"migrate"}, "applied 00001_core.sql\n", "applied 00013_roles.sql\n")
+	expectOutput(t, failure.Missing, []string{"reconcile"}, "stockd migrate")
+	expectOutput(t, failure.Done, []string{"migrate"}, "applied 00001_core.sql\n", "applied 00013_roles.sql\n")
 	for _, args := range [][]string{{"migrate"}, {"migrate", "--dry-run"}} {
-		says(t, failure.Done, args, "the schema is up to date")
+		expectOutput(t, failure.Done, args, "the schema is up to date")
 	}
 	db, err := sql.Open("postgres", dsn)
 	if err != nil {
@@ -48,6 +49,6 @@ func TestMigrateAtTheCommandLine(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, args := range [][]string{{"migrate"}, {"migrate", "--dry-run"}} {
-		says(t, failure.Missing, args, "newer than this program", "step 90210", "run the program that made it")
+		expectOutput(t, failure.Missing, args, "newer than this program", "step 90210", "run the program that made it")
 	}
 }

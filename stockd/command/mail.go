@@ -18,20 +18,20 @@ import (
 
 type mailCommand struct {
 	Test      mailTestCommand      `cmd:"" help:"Send a sample mail with a node's settings."`
-	Templates mailTemplatesCommand `cmd:"" help:"Write the built-in templates and texts into a new folder."`
-	Preview   mailPreviewCommand   `cmd:"" help:"Check templates, and write a sample of each mail in each language."`
-	Status    mailStatusCommand    `cmd:"" help:"Count the mails that were sent, wait or failed, by reason."`
+	Templates mailTemplatesCommand `cmd:"" help:"Copy the built-in mail templates and texts to a new directory."`
+	Preview   mailPreviewCommand   `cmd:"" help:"Validate mail templates and render a sample of each mail in each language."`
+	Status    mailStatusCommand    `cmd:"" help:"Count sent, pending and failed mails by reason."`
 	Retry     mailRetryCommand     `cmd:"" help:"Queue all failed mails again."`
 }
 
 type mailTestCommand struct {
-	To       string `arg:"" help:"Your address."`
+	To       string `arg:"" help:"The recipient's address."`
 	Config   string `type:"path" env:"STOCKD_CONFIG" placeholder:"FILE" help:"The configuration with the mail_ settings."`
-	Kind     string `enum:"tickets,postponed,cancelled" default:"tickets" help:"One of ${enum}."`
-	Language string `default:"en" help:"Such as de. Unknown languages get English, as buyers do."`
+	Kind     string `enum:"tickets,postponed,cancelled" default:"tickets" help:"The kind of mail: one of ${enum}."`
+	Language string `default:"en" help:"Language code, such as de. Unsupported languages fall back to English."`
 }
 
-// Run sends it, without the ledger.
+// Run sends a sample mail directly to the SMTP server. It does not use the ledger.
 func (m *mailTestCommand) Run(ctx context.Context, con console) error {
 	c, err := config.Read(m.Config, os.Environ())
 	if err != nil {
@@ -41,27 +41,28 @@ func (m *mailTestCommand) Run(ctx context.Context, con console) error {
 	if err != nil {
 		return err
 	} else if sender == nil {
-		return failure.ByMisuse(errors.New("mail is off; name a configuration with mail_server by --config (docs/storefront/mail.md)"))
+		return failure.ByMisuse(errors.New("mail is disabled; pass a configuration that sets mail_server with --config " +
+			"(docs/storefront/mail.md)"))
 	}
 	letter := mail.Sample(m.Kind, locale.Match(m.Language))
 	letter.To = m.To
 	if err := sender.Send(ctx, letter); errors.Is(err, mail.ErrAddress) {
-		return failure.ByMisuse(fmt.Errorf("%q: %w; write one such as you@example.org", m.To, err))
+		return failure.ByMisuse(fmt.Errorf("%q: %w; use an address such as you@example.org", m.To, err))
 	} else if err != nil {
-		return fmt.Errorf("%s did not take the mail: %w; %s", sender.Server.Addr, err, mail.Remedy(err))
+		return fmt.Errorf("%s did not accept the mail: %w; %s", sender.Server.Addr, err, mail.Remedy(err))
 	}
 	fmt.Fprintf(con.out, "%s has accepted a sample mail, without attachments, for %s\n", sender.Server.Addr, m.To)
 	return nil
 }
 
 type mailTemplatesCommand struct {
-	Dir string `arg:"" type:"path" help:"The folder."`
+	Dir string `arg:"" type:"path" help:"The output directory. It must be new or empty."`
 }
 
-// Run overwrites nothing.
+// Run copies the built-in templates. It fails if the directory is not empty.
 func (m *mailTemplatesCommand) Run(con console) error {
 	if entries, _ := os.ReadDir(m.Dir); len(entries) > 0 {
-		return failure.ByMisuse(fmt.Errorf("%s has files already; name a new folder", m.Dir))
+		return failure.ByMisuse(fmt.Errorf("%s is not empty; choose a new directory", m.Dir))
 	}
 	if err := os.CopyFS(m.Dir, mail.BuiltIn); err != nil {
 		return err
@@ -71,14 +72,14 @@ func (m *mailTemplatesCommand) Run(con console) error {
 }
 
 type mailPreviewCommand struct {
-	Dir string `arg:"" optional:"" type:"path" help:"Your folder of templates. Default: the built-in ones."`
-	Out string `required:"" type:"path" placeholder:"DIR" help:"The folder for the samples."`
+	Dir string `arg:"" optional:"" type:"path" help:"Directory with your templates. Default: the built-in templates."`
+	Out string `required:"" type:"path" placeholder:"DIR" help:"Output directory for the samples."`
 }
 
-// Run writes KIND.LANG.html and KIND.LANG.txt.
+// Run renders each mail to KIND.LANG.html and KIND.LANG.txt.
 func (m *mailPreviewCommand) Run(con console) error {
 	if m.Out == m.Dir {
-		return failure.ByMisuse(errors.New("--out is the folder of templates; name another one"))
+		return failure.ByMisuse(errors.New("--out must differ from the template directory"))
 	}
 	templates, err := mail.LoadTemplates(m.Dir)
 	if err != nil {
@@ -101,9 +102,9 @@ func (m *mailPreviewCommand) Run(con console) error {
 	return nil
 }
 
-type mailStatusCommand struct{ ledgerAt }
+type mailStatusCommand struct{ ledgerFlags }
 
-// Run prints the most frequent cases.
+// Run prints the number of mails for the most frequent states and reasons.
 func (m *mailStatusCommand) Run(ctx context.Context, con console) error {
 	return m.with(ctx, func(db *ledger.DB) error {
 		counts, err := db.MailCounts(ctx)
@@ -119,9 +120,9 @@ func (m *mailStatusCommand) Run(ctx context.Context, con console) error {
 	})
 }
 
-type mailRetryCommand struct{ ledgerAt }
+type mailRetryCommand struct{ ledgerFlags }
 
-// Run gives each another four days.
+// Run requeues all failed mails, which are then retried for another four days.
 func (m *mailRetryCommand) Run(ctx context.Context, con console) error {
 	return m.with(ctx, func(db *ledger.DB) error {
 		n, err := db.MailsRetry(ctx)

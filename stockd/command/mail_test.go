@@ -12,8 +12,8 @@ import (
 	"ticketrush/stockd/demo/mailbox"
 )
 
-// ends runs a command, and wants its exit code and some of its words.
-func ends(t *testing.T, code int, words string, args ...string) {
+// expectExit runs a command and checks its exit code and that its output contains words.
+func expectExit(t *testing.T, code int, words string, args ...string) {
 	t.Helper()
 	if got, out, errs := stockd(t, args...); got != code || !strings.Contains(out+errs, words) {
 		t.Errorf("%v: exit code %d, want %d and %q: %s%s", args, got, code, words, out, errs)
@@ -31,7 +31,7 @@ func TestMailSettings(t *testing.T) {
 	settings := fmt.Sprintf("mail_server = %q\nmail_from = 'Aréna <a@example.org>'\nmail_reply_to = 'help@example.org'\n"+
 		"mail_shop_url = 'https://shop.example/'\n", l.Addr())
 	send := []string{"mail", "test", "me@example.org", "--language", "fr", "--config", write(t, "s.toml", settings)}
-	ends(t, 1, "does not support STARTTLS", send...)
+	expectExit(t, 1, "does not support STARTTLS", send...)
 	for _, c := range [][3]string{
 		{"SERVER", "", "mail_server"}, {"SERVER", "smtp://" + l.Addr().String(), "only host and port"},
 		{"TLS", "ssl", "implicit"}, {"FROM", "Arena", "mail_from"}, {"REPLY_TO", "a@b, c@d", "mail_reply_to"},
@@ -42,12 +42,12 @@ func TestMailSettings(t *testing.T) {
 	} {
 		t.Run(c[0], func(t *testing.T) {
 			t.Setenv("STOCKD_MAIL_"+c[0], c[1])
-			ends(t, 2, c[2], send...)
-			ends(t, 2, c[2], "serve", "--check", "--config", nodeConfig(t, settings))
+			expectExit(t, 2, c[2], send...)
+			expectExit(t, 2, c[2], "serve", "--check", "--config", nodeConfig(t, settings))
 		})
 	}
 	t.Setenv("STOCKD_MAIL_TLS", " None")
-	ends(t, 0, "has accepted", send...)
+	expectExit(t, 0, "has accepted", send...)
 	if m := box.Mails(""); len(m) != 1 || m[0].Header.Get("Reply-To") != "<help@example.org>" ||
 		!strings.Contains(m[0].Text, "https://shop.example/o/?lang=fr#") {
 		t.Errorf("%d mails, or not the one that was sent", len(m))
@@ -56,13 +56,13 @@ func TestMailSettings(t *testing.T) {
 
 func TestMailTemplatesAndPreview(t *testing.T) {
 	dir, out := filepath.Join(t.TempDir(), "my mails"), t.TempDir()
-	ends(t, 3, "stockd mail templates", "mail", "preview", dir, "--out", out)
-	ends(t, 0, "mail_templates", "mail", "templates", dir)
+	expectExit(t, 3, "stockd mail templates", "mail", "preview", dir, "--out", out)
+	expectExit(t, 0, "mail_templates", "mail", "templates", dir)
 	if err := os.WriteFile(filepath.Join(dir, "pl.json"), []byte(`{"footer": "Cześć"}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	ends(t, 2, "has files already", "mail", "templates", dir)
-	ends(t, 0, "tickets.en.html", "mail", "preview", dir, "--out", out)
+	expectExit(t, 2, "is not empty", "mail", "templates", dir)
+	expectExit(t, 0, "tickets.en.html", "mail", "preview", dir, "--out", out)
 	if page, err := os.ReadFile(filepath.Join(out, "cancelled.pl.html")); !strings.Contains(string(page), "Cześć") {
 		t.Errorf("%v: %s", err, page)
 	}
@@ -75,12 +75,12 @@ func TestMailStatusAndRetry(t *testing.T) {
 	}
 	defer server.Stop()
 	t.Setenv("STOCKD_POSTGRES", server.DSN("postgres"))
-	ends(t, 0, "", "migrate")
+	expectExit(t, 0, "", "migrate")
 	if err := server.Exec(t.Context(), "postgres", `INSERT INTO ledger.mails(order_id, state, reason)
 		VALUES (gen_random_uuid(), 'failed', '550 5.1.1'), (gen_random_uuid(), 'sent', '')`); err != nil {
 		t.Fatal(err)
 	}
-	ends(t, 0, "550 5.1.1", "mail", "status")
-	ends(t, 0, "again: 1", "mail", "retry")
-	ends(t, 0, "queued", "mail", "status")
+	expectExit(t, 0, "550 5.1.1", "mail", "status")
+	expectExit(t, 0, "again: 1", "mail", "retry")
+	expectExit(t, 0, "queued", "mail", "status")
 }

@@ -22,55 +22,78 @@ import (
 	_ "golang.org/x/crypto/x509roots/fallback" // authorities, where the machine has none, as in a container
 )
 
-// commands is the whole command line.
+// commands is the root of the kong grammar. The order of its fields is the order of the help.
 type commands struct {
-	Serve      serveCommand      `cmd:"" help:"Run a node."`
-	Migrate    migrateCommand    `cmd:"" help:"Bring the ledger's schema up to date."`
-	Keys       keysCommand       `cmd:"" help:"Make keys."`
-	Apikey     apikeyCommand     `cmd:"" name:"apikey" help:"API keys of organisers and ops."`
-	Event      eventCommand      `cmd:"" help:"Events: import a seat map, create, open, pause, close, cancel, postpone, change, show."`
-	Order      orderCommand      `cmd:"" help:"Help a buyer: find the order, correct its address, send it again."`
-	Room       roomCommand       `cmd:"" help:"Owners of waiting rooms: list, assign, open to organisers."`
-	Gate       gateCommand       `cmd:"" help:"Check tickets at a door, without a network too."`
-	Invoice    invoiceCommand    `cmd:"" help:"Invoices and credit notes: make what is missing, and say who issues them."`
-	Status     statusCommand     `cmd:"" help:"Nodes, waiting rooms, events and alarms at a glance."`
-	Reconcile  reconcileCommand  `cmd:"" help:"Compare stock, sales, orders and money in the ledger, to the last unit."`
-	Settlement settlementCommand `cmd:"" name:"settlement" help:"What payment providers settled: import their files, withdraw wrong ones."`
-	Refund     refundCommand     `cmd:"" help:"Assign refunds that were made at the payment provider, and settle those that it rejected."`
-	Export     exportCommand     `cmd:"" help:"Write postings, movements, orders or settlement lines to a file, with a manifest."`
-	CloseDay   closeDayCommand   `cmd:"" name:"close-day" help:"Close a business day and sign what was posted to it."`
-	Business   businessCommand   `cmd:"" name:"business-day" help:"Say when business days end, and in which time zone."`
-	Prove      proveCommand      `cmd:"" help:"Prove that a posting was signed, check such a proof, or compare the ledger with what was published."`
-	Outbox     outboxCommand     `cmd:"" help:"Calls to payment providers that wait or were given up: list them, try them again."`
-	Mail       mailCommand       `cmd:"" help:"Tickets by mail: send a test, change the templates, see what waits."`
-	Organiser  organiserCommand  `cmd:"" help:"What belongs to organisers: recognise an event's revenue, record payouts."`
-	Restored   restoredCommand   `cmd:"" help:"Prepare a restored ledger for nodes. With --lost, recover from lost commits and end a halt."`
-	Recovery   recoveryCommand   `cmd:"" help:"After restored --lost: list, adopt and release lost sales, and resume refunds."`
-	Erase      eraseCommand      `cmd:"" help:"Take a buyer's personal data out of the ledger."`
-	Demo       demoCommand       `cmd:"" help:"Run everything on this machine: Postgres, three nodes, Caddy, a shop."`
-	Rush       rushCommand       `cmd:"" help:"Send a crowd through the doors of a deployment and check what it bought."`
-	Site       siteCommand       `cmd:"" help:"Serve the demo's shop."`
-	Openapi    openapiCommand    `cmd:"" name:"openapi" help:"Print the API's contract."`
-	Verify     verifyCommand     `cmd:"" name:"verify-draw" help:"Compute the draw of a waiting room again from what the room published."`
-	Version    versionCommand    `cmd:"" help:"Print the version."`
-	Sweep      sweepCommand      `cmd:"" hidden:"" help:"Wait for the demo to end and remove what it left."`
+	Serve   serveCommand   `cmd:"" group:"run" help:"Run a node."`
+	Migrate migrateCommand `cmd:"" group:"run" help:"Apply pending migrations to the ledger's schema."`
+	Site    siteCommand    `cmd:"" group:"run" help:"Serve the shop's web pages."`
+	Status  statusCommand  `cmd:"" group:"run" help:"Show nodes, waiting rooms, events and alarms."`
+	Outbox  outboxCommand  `cmd:"" group:"run" help:"List and retry unfinished calls to payment providers and the inventory."`
+	Openapi openapiCommand `cmd:"" group:"run" name:"openapi" help:"Print the OpenAPI specification."`
+	Version versionCommand `cmd:"" group:"run" help:"Print the version."`
+
+	Keys   keysCommand   `cmd:"" group:"access" help:"Create and rotate keys and certificates."`
+	Apikey apikeyCommand `cmd:"" group:"access" name:"apikey" help:"Manage API keys."`
+
+	Event eventCommand `cmd:"" group:"events" help:"Manage events, their allocations and box office sales."`
+
+	Gate gateCommand `cmd:"" group:"gate" help:"Check tickets at the venue, online or offline."`
+
+	Room   roomCommand   `cmd:"" group:"rooms" help:"Manage organisers' access to waiting rooms."`
+	Verify verifyCommand `cmd:"" group:"rooms" name:"verify-draw" help:"Verify a waiting room's draw from its published data."`
+
+	Order orderCommand `cmd:"" group:"support" help:"Find, correct and resend orders."`
+	Mail  mailCommand  `cmd:"" group:"support" help:"Test mail delivery, customise templates and inspect the mail queue."`
+	Erase eraseCommand `cmd:"" group:"support" help:"Erase a buyer's personal data from the ledger."`
+
+	Reconcile  reconcileCommand  `cmd:"" group:"finance" help:"Check that inventory, orders, payments and postings agree."`
+	Settlement settlementCommand `cmd:"" group:"finance" name:"settlement" help:"Import and withdraw payment providers' settlement files."`
+	Refund     refundCommand     `cmd:"" group:"finance" help:"Assign refunds that were made at the payment provider, and settle those that it rejected."`
+	Invoice    invoiceCommand    `cmd:"" group:"finance" help:"Issue invoices and credit notes."`
+	Organiser  organiserCommand  `cmd:"" group:"finance" help:"Recognise revenue and record payouts to organisers."`
+	Export     exportCommand     `cmd:"" group:"finance" help:"Export postings, movements, orders, invoices or settlement lines, with a manifest."`
+	Business   businessCommand   `cmd:"" group:"finance" name:"business-day" help:"Show or set the time at which business days end."`
+	CloseDay   closeDayCommand   `cmd:"" group:"finance" name:"close-day" help:"Close a business day and sign its postings."`
+	Prove      proveCommand      `cmd:"" group:"finance" help:"Create or verify Merkle proofs for signed postings, or check published checkpoints."`
+
+	Restored restoredCommand `cmd:"" group:"recovery" help:"Prepare a restored ledger for nodes. With --lost, recover from lost commits and end a halt."`
+	Recovery recoveryCommand `cmd:"" group:"recovery" help:"After restored --lost: list, adopt and release lost sales, and resume refunds."`
+
+	Demo  demoCommand  `cmd:"" group:"demo" help:"Run a complete local demo: Postgres, three nodes, Caddy and a shop."`
+	Rush  rushCommand  `cmd:"" group:"demo" help:"Load-test a deployment with simulated buyers and verify their purchases."`
+	Sweep sweepCommand `cmd:"" group:"demo" hidden:"" help:"Wait for the demo to exit, then remove its files."`
 
 	PrintVersion kong.VersionFlag `name:"version" help:"Print the version."`
 }
 
-// console is where commands read and write; tests put their own in.
+// commandGroups are the sections of `stockd --help` and docs/reference/commands.md, keyed by the group tags.
+var commandGroups = []kong.Group{
+	{Key: "run", Title: "Run the service"},
+	{Key: "access", Title: "Manage keys"},
+	{Key: "events", Title: "Manage events"},
+	{Key: "allocations", Title: "Manage allocations"},
+	{Key: "box-office", Title: "Run the box office"},
+	{Key: "gate", Title: "Check tickets"},
+	{Key: "rooms", Title: "Manage waiting rooms"},
+	{Key: "support", Title: "Support buyers"},
+	{Key: "finance", Title: "Keep the accounts"},
+	{Key: "recovery", Title: "Recover from data loss"},
+	{Key: "demo", Title: "Try it out"},
+}
+
+// console holds a command's standard output and standard error, so that tests can capture them.
 type console struct {
 	out, err io.Writer
 }
 
-// json prints a value for people and programs.
+// json prints v as indented JSON.
 func (c console) json(v any) error {
 	e := json.NewEncoder(c.out)
 	e.SetIndent("", "  ")
 	return e.Encode(v)
 }
 
-// Main carries out the command line of this process.
+// Main runs the command in os.Args and exits with its exit code. SIGINT and SIGTERM cancel the command.
 func Main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	code := run(ctx, os.Args[1:], console{out: os.Stdout, err: os.Stderr})
@@ -78,35 +101,21 @@ func Main() {
 	os.Exit(code)
 }
 
-// run carries out one command line and gives the exit code.
+// run parses and executes one command line and returns the exit code.
 func run(ctx context.Context, args []string, con console) int {
-	var cli commands
-	left := -1 // what kong wants to exit with after --help
-	parser, err := kong.New(&cli,
-		kong.Name("stockd"),
-		kong.Description("Sells a scarce thing to a flood of people: never a seat twice."),
-		kong.UsageOnError(),
-		kong.Vars{"version": versionLine(), "providers": strings.Join(config.ProviderNames(), ",")},
-		kong.Writers(con.out, con.err),
-		kong.Exit(func(code int) { left = code }),
-		kong.ConfigureHelp(kong.HelpOptions{Compact: true}),
-		kong.Bind(con),
-		kong.BindTo(ctx, (*context.Context)(nil)),
-	)
-	if err != nil {
-		panic(err) // the command line above is malformed: a bug that every test sees
-	}
+	helpExit := -1 // set by kong after --help or --version
+	parser := newParser(ctx, con, func(code int) { helpExit = code })
 	if len(args) == 0 {
 		args = []string{"--help"}
 	}
 	if i := slices.IndexFunc(args, func(arg string) bool { return !utf8.ValidString(arg) }); i >= 0 {
-		// kong would put U+FFFD into texts that people read later.
+		// kong would silently replace invalid bytes with U+FFFD, which could end up in stored text.
 		return report(con.err, failure.ByMisuse(fmt.Errorf("argument %d, %q, is not UTF-8: set the terminal to UTF-8 "+
 			"(LANG=C.UTF-8), and rename a file whose name is not", i+1, args[i])))
 	}
 	parsed, err := parser.Parse(args)
-	if left >= 0 {
-		return left
+	if helpExit >= 0 {
+		return helpExit
 	}
 	if err != nil {
 		return report(con.err, failure.ByMisuse(fmt.Errorf("%w\nstockd --help lists the commands, stockd COMMAND --help "+
@@ -115,14 +124,34 @@ func run(ctx context.Context, args []string, con console) int {
 	return report(con.err, parsed.Run())
 }
 
-// report prints a failure and gives its exit code.
+// newParser builds the command-line parser. It calls exit after printing the help or the version.
+func newParser(ctx context.Context, con console, exit func(code int)) *kong.Kong {
+	parser, err := kong.New(new(commands),
+		kong.Name("stockd"),
+		kong.Description("Inventory, checkout and waiting room service for ticket on-sales and flash sales."),
+		kong.ExplicitGroups(commandGroups),
+		kong.UsageOnError(),
+		kong.Vars{"version": versionLine(), "providers": strings.Join(config.ProviderNames(), ",")},
+		kong.Writers(con.out, con.err),
+		kong.Exit(exit),
+		kong.ConfigureHelp(kong.HelpOptions{Compact: true}),
+		kong.Bind(con),
+		kong.BindTo(ctx, (*context.Context)(nil)),
+	)
+	if err != nil {
+		panic(err) // a malformed struct tag, which every test would catch
+	}
+	return parser
+}
+
+// report prints err, unless the command has already done so, and returns its exit code.
 func report(w io.Writer, err error) int {
 	if err == nil {
 		return failure.Done
 	}
 	var f *failure.Error
 	if call, ok := errors.AsType[*shop.Unanswered](err); ok && !errors.As(err, &f) {
-		err = unanswered(call)
+		err = explainNoResponse(call)
 	}
 	if !errors.As(err, &f) {
 		f = &failure.Error{Code: failure.Failed, Err: err}

@@ -17,8 +17,8 @@ import (
 	"ticketrush/stockd/serve"
 )
 
-// TestMain lets the test binary be the program: under its name; and the demo runs its nodes and its sweeper as children
-// of the same name, and a gate is killed.
+// TestMain makes the test binary act as stockd when it is invoked under that name, or as a child process for serve,
+// sweep or gate.
 func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && (filepath.Base(os.Args[0]) == "stockd" || os.Args[1] == "serve" ||
 		os.Args[1] == "sweep" || os.Args[1] == "gate") {
@@ -30,7 +30,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// stockd runs a command line and gives its exit code and what it said.
+// stockd runs a command line in this process and returns its exit code, standard output and standard error.
 func stockd(t testing.TB, args ...string) (code int, out, errs string) {
 	t.Helper()
 	var o, e bytes.Buffer
@@ -47,7 +47,7 @@ func write(t testing.TB, name, text string) string {
 	return path
 }
 
-// node is a configuration that is right, but for what a test adds; Postgres is nowhere.
+// nodeConfig writes a valid configuration, followed by more, whose Postgres is unreachable. It returns the path.
 func nodeConfig(t *testing.T, more string) string {
 	t.Helper()
 	keys := filepath.Join(t.TempDir(), "secrets.keys")
@@ -63,7 +63,7 @@ secrets_file = "`+keys+`"
 `+more)
 }
 
-func TestEachMistakeIsSaidWithWhatToDo(t *testing.T) {
+func TestErrorsNameCauseAndRemedy(t *testing.T) {
 	tests := map[string]struct {
 		args []string
 		code int
@@ -127,12 +127,12 @@ func TestEachMistakeIsSaidWithWhatToDo(t *testing.T) {
 		"kept for bare 30": {[]string{"serve", "--config", nodeConfig(t, "keep_messages = 30\n")}, 2,
 			[]string{":7: ", "keep_messages"}},
 		"kept, no days": {[]string{"serve", "--config", nodeConfig(t, "keep_messages = \"1.5d\"\n")}, 2,
-			[]string{":7: ", "keep_messages", "\"1.5d\" is no number of days, such as 30d"}},
+			[]string{":7: ", "keep_messages", "\"1.5d\" is not a whole number of days, such as 30d"}},
 		"invoices too often": {[]string{"serve", "--config", nodeConfig(t, "invoice_every = \"5s\"\n")}, 2,
 			[]string{"invoice_every (STOCKD_INVOICE_EVERY)", "5s is not within 1m0s to 168h0m0s"}},
 		"erase nobody": {[]string{"erase"}, 2, []string{"--order", "--buyer", "--ticket", "--account"}},
 		"erase two at once": {[]string{"erase", "--ticket", "tkt_01890a5d-ac96-7774-bcce-b302099a8057", "--buyer",
-			"a@example.org"}, 2, []string{"whose data?", "one of"}},
+			"a@example.org"}, 2, []string{"specify exactly", "one of"}},
 		"erase which ticket": {[]string{"erase", "--ticket", "42", "--config", nodeConfig(t, "")}, 2,
 			[]string{"--ticket", "\"42\"", "tkt_"}},
 		"erase, no key, acc": {[]string{"erase", "--account", "u_812", "--config",
@@ -167,7 +167,7 @@ func TestEachMistakeIsSaidWithWhatToDo(t *testing.T) {
 			}
 			for _, want := range c.says {
 				if !strings.Contains(errs, want) {
-					t.Errorf("it does not say %q:\n%s", want, errs)
+					t.Errorf("the error lacks %q:\n%s", want, errs)
 				}
 			}
 			if strings.Contains(errs, "goroutine ") {
@@ -177,8 +177,8 @@ func TestEachMistakeIsSaidWithWhatToDo(t *testing.T) {
 	}
 }
 
-func TestATakenPortNamesTheSettingToChange(t *testing.T) {
-	// The ports open when the ledger has been read, so there has to be one that a node takes.
+func TestPortInUseErrorNamesSetting(t *testing.T) {
+	// A node opens its ports only after the ledger, so the test needs a real one.
 	server, err := pgdev.Start(t.Context(), pgdev.Options{Durable: true})
 	if err != nil {
 		t.Fatal(err)
@@ -217,7 +217,7 @@ func TestATakenPortNamesTheSettingToChange(t *testing.T) {
 	}
 }
 
-func TestWithoutThePostgresBinaryTheDemoSaysHowToGetIt(t *testing.T) {
+func TestDemoReportsMissingPostgres(t *testing.T) {
 	t.Setenv("PGBIN", t.TempDir())
 	code, _, errs := stockd(t, "demo", "--no-edge")
 	if code == failure.Done || !strings.Contains(errs, "PGBIN") {
@@ -225,7 +225,7 @@ func TestWithoutThePostgresBinaryTheDemoSaysHowToGetIt(t *testing.T) {
 	}
 }
 
-func TestKeysAreNotWrittenOver(t *testing.T) {
+func TestKeysOverwriteRequiresForce(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "k")
 	for _, kind := range []string{"new", "internal", "gossip"} {
@@ -245,7 +245,8 @@ func TestKeysAreNotWrittenOver(t *testing.T) {
 	}
 }
 
-// TestKeysEdge makes an edge's key of the internal key, as any editor saved that one, and of no other file.
+// TestKeysEdge checks that the edge key is derived from the internal key regardless of BOM and line endings, and that
+// other files are rejected.
 func TestKeysEdge(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -12,15 +12,15 @@ import (
 	"ticketrush/test/freeport"
 )
 
-// manual is docs/operate/install.md as somebody follows it in a folder.
+// manual executes the code blocks of docs/operate/install.md in a temporary directory.
 type manual struct {
 	t       *testing.T
 	text    string
 	dir     string
-	changes *strings.Replacer // what is not the same on this machine
+	changes *strings.Replacer // adapts addresses and paths to the test environment
 }
 
-// block is the block of code that has these words.
+// block returns the first code block that contains words.
 func (m *manual) block(words string) string {
 	m.t.Helper()
 	for _, part := range strings.Split(m.text, "\n```\n") {
@@ -34,7 +34,7 @@ func (m *manual) block(words string) string {
 	return ""
 }
 
-// shell runs commands of the manual.
+// shell runs commands with bash and returns their output.
 func (m *manual) shell(commands string) string {
 	m.t.Helper()
 	cmd := exec.CommandContext(m.t.Context(), "bash", "-ec", commands)
@@ -46,7 +46,7 @@ func (m *manual) shell(commands string) string {
 	return string(out)
 }
 
-// TestManual sets up a ledger and a node by the commands and files of docs/operate/install.md, and puts its event on sale.
+// TestManual sets up a ledger and a node as docs/operate/install.md describes, and puts an event on sale.
 func TestManual(t *testing.T) {
 	server, err := pgdev.Start(t.Context(), pgdev.Options{Durable: true})
 	if err != nil {
@@ -70,10 +70,10 @@ func TestManual(t *testing.T) {
 	if err := os.Mkdir(filepath.Join(m.dir, "bin"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Symlink(program, filepath.Join(m.dir, "bin/stockd")); err != nil { // TestMain knows the name
+	if err := os.Symlink(program, filepath.Join(m.dir, "bin/stockd")); err != nil { // TestMain recognises this name
 		t.Fatal(err)
 	}
-	n := &ownNode{t: t, dir: m.dir, config: filepath.Join(m.dir, "stockd.toml"), addr: [3]string(freeport.Addrs(3))}
+	n := &testNode{t: t, dir: m.dir, config: filepath.Join(m.dir, "stockd.toml"), addr: [3]string(freeport.Addrs(3))}
 	m.changes = strings.NewReplacer("host=10.0.0.10 dbname=ticketrush sslmode=require",
 		fmt.Sprintf("host=%s dbname=ticketrush sslmode=disable", server.Dir()), "/etc/ticketrush", m.dir,
 		"10.0.0.11:7101", n.addr[0], "10.0.0.11:7301", n.addr[1], "10.0.0.11:7201", n.addr[2], "10.0.0.1", "127.0.0.1",
@@ -95,7 +95,7 @@ func TestManual(t *testing.T) {
 	chart, _, _ := strings.Cut(m.shell(first), " ")
 	said := m.shell(strings.Split(first, "\n")[0] + "\nbin/stockd event create" + strings.Replace(rest, "cht_…", chart, 1))
 	if !strings.Contains(said, "spring-tour is on_sale") {
-		t.Errorf("it says:\n%s", said)
+		t.Errorf("output:\n%s", said)
 	}
 	n.end()
 }

@@ -17,12 +17,12 @@ import (
 
 type orderCommand struct {
 	Find    orderFind    `cmd:"" help:"Find orders by address, name, number, seat or payment."`
-	Correct orderCorrect `cmd:"" help:"Give an order another e-mail address."`
-	Mail    orderMail    `cmd:"" help:"Send the tickets of an order again."`
-	Link    orderLink    `cmd:"" help:"Make a link that opens an order for seven days."`
+	Correct orderCorrect `cmd:"" help:"Change an order's e-mail address."`
+	Mail    orderMail    `cmd:"" help:"Resend an order's tickets."`
+	Link    orderLink    `cmd:"" help:"Create a link to an order that is valid for seven days."`
 }
 
-// foundOrders is the answer of a search.
+// foundOrders is the response to an order search.
 type foundOrders struct {
 	Orders []struct {
 		ID, Number, State, Currency string
@@ -36,7 +36,7 @@ type foundOrders struct {
 }
 
 // send calls the API with a JSON body.
-func (c caller) send(ctx context.Context, method, path string, body map[string]string, into any) error {
+func (c apiFlags) send(ctx context.Context, method, path string, body map[string]string, into any) error {
 	api, err := c.client()
 	if err == nil {
 		_, _, err = api.Do(ctx, shop.Call{Method: method, Path: path, Body: body, Into: into})
@@ -44,29 +44,29 @@ func (c caller) send(ctx context.Context, method, path string, body map[string]s
 	return err
 }
 
-func (c caller) search(ctx context.Context, text, event string, into any) error {
+func (c apiFlags) search(ctx context.Context, text, event string, into any) error {
 	return c.send(ctx, http.MethodPost, "/v1/order-searches", map[string]string{"text": text, "event": event}, into)
 }
 
 type orderFind struct {
-	caller
-	Text  []string `arg:"" help:"As in ada@example.org, lovelace, b302 099a 8057, or 105 row 4 seat 1."`
+	apiFlags
+	Text  []string `arg:"" help:"Search terms, such as ada@example.org, lovelace, b302 099a 8057, or 105 row 4 seat 1."`
 	Event string   `help:"Only orders of this event: its slug or id."`
-	JSON  bool     `help:"Print the answer of the API."`
+	JSON  bool     `help:"Print the API's JSON response."`
 }
 
-// Run lists the orders, and fails if there is none.
+// Run lists the matching orders, and fails if there are none.
 func (o *orderFind) Run(ctx context.Context, con console) error {
-	var answer json.RawMessage
+	var response json.RawMessage
 	var found foundOrders
-	if err := o.search(ctx, strings.Join(o.Text, " "), o.Event, &answer); err != nil {
+	if err := o.search(ctx, strings.Join(o.Text, " "), o.Event, &response); err != nil {
 		return err
 	}
-	if err := json.Unmarshal(answer, &found); err != nil {
+	if err := json.Unmarshal(response, &found); err != nil {
 		return err
 	}
 	if o.JSON {
-		fmt.Fprintf(con.out, "%s\n", answer)
+		fmt.Fprintf(con.out, "%s\n", response)
 	}
 	if len(found.Orders) == 0 {
 		return errors.New("no order was found; try the surname alone, the order number or a seat")
@@ -79,7 +79,7 @@ func (o *orderFind) Run(ctx context.Context, con console) error {
 	}
 	out := tabwriter.NewWriter(con.out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(out, "number\tstate\tname\temail\tevent\ttotal\tplaces\tid")
-	for _, x := range found.Orders { // Clean keeps what buyers wrote from steering the terminal
+	for _, x := range found.Orders { // Clean strips terminal control characters from buyer input
 		fmt.Fprintf(out, "%s\t%s\t%s\t%s\t%q\t%s %s\t%s\t%s\n", x.Number, x.State, contact.Clean(x.Buyer.Name),
 			contact.Clean(x.Buyer.Email), x.EventName, money.Format(x.Total, x.Currency), x.Currency,
 			strings.Join(x.Places, ", "), x.ID)
@@ -88,19 +88,19 @@ func (o *orderFind) Run(ctx context.Context, con console) error {
 }
 
 type orderName struct {
-	caller
+	apiFlags
 	Order string `arg:"" help:"The order's number or id."`
 }
 
-// ask calls an operation below the order's path.
-func (o *orderName) ask(ctx context.Context, method, below string, body map[string]string, into any) error {
+// callOrder resolves the order's number or ID and sends a request to the subpath below its URL.
+func (o *orderName) callOrder(ctx context.Context, method, below string, body map[string]string, into any) error {
 	var found foundOrders
 	if err := o.search(ctx, o.Order, "", &found); err != nil {
 		return err
 	}
 	var ids []string
 	for _, x := range found.Orders {
-		if x.FoundBy == "number" { // anybody can order under a name that looks like a number
+		if x.FoundBy == "number" { // a buyer's name could look like an order number
 			ids = append(ids, x.ID)
 		}
 	}
@@ -113,13 +113,13 @@ func (o *orderName) ask(ctx context.Context, method, below string, body map[stri
 
 type orderCorrect struct {
 	orderName
-	Email string `arg:"" help:"The right address."`
+	Email string `arg:"" help:"The new e-mail address."`
 }
 
 // Run corrects the address.
 func (o *orderCorrect) Run(ctx context.Context, con console) error {
 	var buyer contact.Contact
-	err := o.ask(ctx, http.MethodPatch, "/buyer", map[string]string{"email": o.Email}, &buyer)
+	err := o.callOrder(ctx, http.MethodPatch, "/buyer", map[string]string{"email": o.Email}, &buyer)
 	if err == nil {
 		fmt.Fprintf(con.out, "the address is %s\n", buyer.Email)
 	}
@@ -128,10 +128,10 @@ func (o *orderCorrect) Run(ctx context.Context, con console) error {
 
 type orderMail struct{ orderName }
 
-// Run queues the mail.
+// Run queues a mail with the order's tickets.
 func (o *orderMail) Run(ctx context.Context, con console) error {
 	var mail struct{ To string }
-	err := o.ask(ctx, http.MethodPost, "/mails", map[string]string{}, &mail)
+	err := o.callOrder(ctx, http.MethodPost, "/mails", map[string]string{}, &mail)
 	if err == nil {
 		fmt.Fprintf(con.out, "the tickets are on their way to %s\n", mail.To)
 	}
@@ -140,13 +140,13 @@ func (o *orderMail) Run(ctx context.Context, con console) error {
 
 type orderLink struct {
 	orderName
-	Site string `required:"" placeholder:"URL" help:"The shop's address, with which the link begins."`
+	Site string `required:"" placeholder:"URL" help:"Base URL of the shop."`
 }
 
-// Run prints the link.
+// Run creates a link to the order and prints it.
 func (o *orderLink) Run(ctx context.Context, con console) error {
 	var link struct{ URL string }
-	err := o.ask(ctx, http.MethodPost, "/links", map[string]string{}, &link)
+	err := o.callOrder(ctx, http.MethodPost, "/links", map[string]string{}, &link)
 	if err == nil {
 		fmt.Fprintln(con.out, strings.TrimRight(o.Site, "/")+link.URL)
 	}

@@ -7,7 +7,7 @@ import (
 
 // TestSupportCommands follows docs/storefront/support.md, with an order whose key was withdrawn.
 func TestSupportCommands(t *testing.T) {
-	n := newOwnNode(t)
+	n := newTestNode(t)
 	n.start()
 	n.onSale("0")
 	held := n.must("POST", "/v1/events/fest/holds", `{"buyer":{"documents":["X-1234"]},"items":[{"seat":"N-1-1"}]}`)
@@ -31,7 +31,7 @@ func TestSupportCommands(t *testing.T) {
 	} {
 		if code, out, errs := stockd(t, strings.Fields(step.line)...); code != step.code ||
 			!strings.Contains(out+errs, step.want) {
-			t.Errorf("%+v ends with %d:\n%s%s", step, code, out, errs)
+			t.Errorf("%+v exits with %d:\n%s%s", step, code, out, errs)
 		}
 	}
 	if n.end(); strings.Contains(n.errs.String(), "ovelace") {

@@ -15,13 +15,13 @@ import (
 )
 
 type organiserCommand struct {
-	Recognise organiserRecognise `cmd:"" help:"An event took place: post what was earned with it to its organiser, or as revenue of the house."`
-	Payout    organiserPayout    `cmd:"" help:"Record that money was sent to an organiser."`
-	Show      organiserShow      `cmd:"" help:"Show what belongs to whom."`
+	Recognise organiserRecognise `cmd:"" help:"Post a past event's revenue to its organiser or to the operator."`
+	Payout    organiserPayout    `cmd:"" help:"Record a payout to an organiser."`
+	Show      organiserShow      `cmd:"" help:"Show each organiser's revenue, payouts and balance."`
 }
 
 type organiserRecognise struct {
-	ledgerAt
+	ledgerFlags
 	Event string `arg:"" help:"The event's slug."`
 }
 
@@ -53,11 +53,11 @@ func (o *organiserRecognise) Run(ctx context.Context, con console) error {
 }
 
 type organiserPayout struct {
-	ledgerAt
-	Organiser string `arg:"" help:"Whom it was sent to, as events name them."`
-	Amount    string `arg:"" help:"How much, as in 1234.56 or 1234,56."`
-	Currency  string `arg:"" help:"Of what, as in EUR."`
-	Reference string `required:"" help:"The bank transfer's reference: an organiser has each once."`
+	ledgerFlags
+	Organiser string `arg:"" help:"The organiser who was paid."`
+	Amount    string `arg:"" help:"The amount, such as 1234.56 or 1234,56."`
+	Currency  string `arg:"" help:"The currency code, such as EUR."`
+	Reference string `required:"" help:"Reference of the bank transfer, unique per organiser."`
 }
 
 // Run records the payout.
@@ -68,14 +68,15 @@ func (o *organiserPayout) Run(ctx context.Context, con console) error {
 		return failure.ByMisuse(err)
 	}
 	if amount <= 0 {
-		return failure.ByMisuse(fmt.Errorf("a payout of %s %s: it has to be more than nothing", o.Amount, o.Currency))
+		return failure.ByMisuse(fmt.Errorf("payout of %s %s: the amount must be positive", o.Amount, o.Currency))
 	}
 	return o.with(ctx, func(db *ledger.DB) error {
 		again, err := db.PayoutRecord(ctx, ledger.Payout{Organiser: o.Organiser, Currency: o.Currency, Amount: amount,
-			Reference: o.Reference, Actor: whoami()}, time.Now())
+			Reference: o.Reference, Actor: currentUser()}, time.Now())
 		switch {
 		case errors.Is(err, ledger.ErrPayoutTooMuch):
-			return fmt.Errorf("%s %s for %s: %w; stockd organiser show tells how much", o.Amount, o.Currency, o.Organiser, err)
+			return fmt.Errorf("%s %s for %s: %w; see the balance with stockd organiser show",
+				o.Amount, o.Currency, o.Organiser, err)
 		case errors.Is(err, ledger.ErrPayoutReused):
 			return fmt.Errorf("reference %q of %s: %w", o.Reference, o.Organiser, err)
 		case err != nil:
@@ -90,7 +91,7 @@ func (o *organiserPayout) Run(ctx context.Context, con console) error {
 	})
 }
 
-// parseAmount reads an amount of the command line as settlement files may have it.
+// parseAmount converts an amount to minor units. It accepts the same number formats as settlement files.
 func parseAmount(text, currency string) (int64, error) {
 	minor, err := money.Parse(text, currency)
 	if !errors.Is(err, money.ErrAmount) {
@@ -103,11 +104,11 @@ func parseAmount(text, currency string) (int64, error) {
 }
 
 type organiserShow struct {
-	ledgerAt
-	JSON bool `help:"Print it as JSON, amounts in minor units."`
+	ledgerFlags
+	JSON bool `help:"Print JSON, with amounts in minor units."`
 }
 
-// Run lists what belongs to whom.
+// Run prints each organiser's balance per currency.
 func (o *organiserShow) Run(ctx context.Context, con console) error {
 	return o.with(ctx, func(db *ledger.DB) error {
 		all, err := db.Organisers(ctx)

@@ -12,19 +12,19 @@ import (
 	"ticketrush/stockd/command/failure"
 )
 
-// What finance says of an event that took place, and of money that was sent, is checked word by word.
+// TestOrganiser checks the validation and output of revenue recognition and payouts.
 func TestOrganiser(t *testing.T) {
 	financeLedger(t)
-	says(t, failure.Failed, []string{"organiser", "recognise", "gala"}, `event "gala"`, "not")
+	expectOutput(t, failure.Failed, []string{"organiser", "recognise", "gala"}, `event "gala"`, "not")
 	for args, want := range map[[3]string]string{
 		{"jazz-club", "1,234", "EUR"}: "thousands or with decimals: write thousands without a mark, 1234",
-		{"jazz-club", "1.005", "EUR"}: "1.005", {"jazz-club", "0", "EUR"}: "more than nothing",
+		{"jazz-club", "1.005", "EUR"}: "1.005", {"jazz-club", "0", "EUR"}: "must be positive",
 		{"jazz-club", "1", "XXQ"}: "XXQ",
 	} {
-		says(t, failure.Misused, []string{"organiser", "payout", args[0], args[1], args[2], "--reference", "r"}, want)
+		expectOutput(t, failure.Misused, []string{"organiser", "payout", args[0], args[1], args[2], "--reference", "r"}, want)
 	}
-	says(t, failure.Misused, []string{"organiser", "payout", "jazz-club", "1", "EUR"}, "--reference")
-	says(t, failure.Failed, []string{"organiser", "payout", "jazz-club", "1", "EUR", "--reference", "r"},
+	expectOutput(t, failure.Misused, []string{"organiser", "payout", "jazz-club", "1", "EUR"}, "--reference")
+	expectOutput(t, failure.Failed, []string{"organiser", "payout", "jazz-club", "1", "EUR", "--reference", "r"},
 		"more than is owed", "stockd organiser show")
 
 	db, err := ledger.Open(t.Context(), os.Getenv("STOCKD_POSTGRES"), ledger.Options{})
@@ -47,7 +47,7 @@ func TestOrganiser(t *testing.T) {
 		VALUES ($1, 'gala', 'Gala', $2, 'on_sale', $3, 'EUR', 600, 1200, 0, 0, 0, 'jazz-club')`, uuid.New(), chart,
 		time.Now().Add(time.Hour))
 	issuer := write(t, "issuer.txt", "Jazz Club e.V.\n")
-	says(t, failure.Done, []string{"invoice", "issuer", "jazzclub", "--file", issuer},
+	expectOutput(t, failure.Done, []string{"invoice", "issuer", "jazzclub", "--file", issuer},
 		"warning: no event has the organiser jazzclub yet")
 	for _, series := range []string{"jazz-club", "house"} {
 		if _, out, errs := stockd(t, "invoice", "issuer", series, "--file", issuer); errs != "" ||
@@ -55,26 +55,27 @@ func TestOrganiser(t *testing.T) {
 			t.Errorf("the issuer of %s: %s%s", series, out, errs)
 		}
 	}
-	says(t, failure.Failed, []string{"organiser", "recognise", "gala"}, "gala: the event has not begun")
+	expectOutput(t, failure.Failed, []string{"organiser", "recognise", "gala"}, "gala: the event has not begun")
 	exec(`UPDATE ledger.events SET starts_at = now() - interval '1 hour'`)
-	says(t, failure.Failed, []string{"organiser", "recognise", "gala"}, "not closed yet", "stockd event close gala")
+	expectOutput(t, failure.Failed, []string{"organiser", "recognise", "gala"}, "not closed yet",
+		"stockd event close gala")
 	exec(`UPDATE ledger.events SET state = 'closed'`)
-	says(t, failure.Done, []string{"organiser", "recognise", "gala"}, "gala: there is nothing to post")
+	expectOutput(t, failure.Done, []string{"organiser", "recognise", "gala"}, "gala: there is nothing to post")
 	exec(`SELECT ledger.post('test', 1::smallint, '1200', '2400:' || e.id, 'EUR', 12345, NULL, ledger.open_day(),
 		now()) FROM ledger.events e`)
-	says(t, failure.Done, []string{"organiser", "recognise", "gala"}, "posted to its organiser (2200:jazz-club)")
-	says(t, failure.Done, []string{"organiser", "payout", "jazz-club", "100.45", "EUR", "--reference", "SEPA 1"},
+	expectOutput(t, failure.Done, []string{"organiser", "recognise", "gala"}, "posted to its organiser (2200:jazz-club)")
+	expectOutput(t, failure.Done, []string{"organiser", "payout", "jazz-club", "100.45", "EUR", "--reference", "SEPA 1"},
 		"recorded: 100.45 EUR to jazz-club (2200:jazz-club → 1000)")
-	says(t, failure.Done, []string{"organiser", "payout", "jazz-club", "100.45", "EUR", "--reference", "SEPA 1"},
+	expectOutput(t, failure.Done, []string{"organiser", "payout", "jazz-club", "100.45", "EUR", "--reference", "SEPA 1"},
 		"recorded before")
-	says(t, failure.Failed, []string{"organiser", "payout", "jazz-club", "1", "EUR", "--reference", "SEPA 1"},
+	expectOutput(t, failure.Failed, []string{"organiser", "payout", "jazz-club", "1", "EUR", "--reference", "SEPA 1"},
 		"another payout")
-	says(t, failure.Done, []string{"organiser", "show"},
+	expectOutput(t, failure.Done, []string{"organiser", "show"},
 		"jazz-club                EUR              123.45           0.00         100.45          23.00")
-	says(t, failure.Done, []string{"organiser", "show", "--json"}, `"owed":2300`)
+	expectOutput(t, failure.Done, []string{"organiser", "show", "--json"}, `"owed":2300`)
 }
 
-func TestAmountsOfTheCommandLine(t *testing.T) {
+func TestParseAmount(t *testing.T) {
 	t.Parallel()
 	for _, x := range []struct {
 		text, currency string

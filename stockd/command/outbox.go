@@ -13,23 +13,23 @@ import (
 	"ticketrush/stockd/serve"
 )
 
-// outboxCommand is for calls to payment providers and to the stock that follow a commit: refunds, voids, seats that
-// come back.
+// outboxCommand manages the outbox: the calls to payment providers and the inventory that follow a commit, such as
+// refunds, voids and seat releases.
 type outboxCommand struct {
-	List  outboxListCommand  `cmd:"" help:"List calls that are not done, those that were given up first."`
-	Retry outboxRetryCommand `cmd:"" help:"Try a call again at once, or all that were given up."`
+	List  outboxListCommand  `cmd:"" help:"List unfinished calls to payment providers and the inventory, abandoned ones first."`
+	Retry outboxRetryCommand `cmd:"" help:"Retry one outbox call now, or all abandoned calls."`
 }
 
-// outboxMax is the most calls that are listed at once.
+// outboxMax is the maximum number of calls listed.
 const outboxMax = 1000
 
 type outboxListCommand struct {
-	ledgerAt
-	Dead bool `help:"Only those that were given up."`
+	ledgerFlags
+	Dead bool `help:"List only abandoned calls, which are no longer retried."`
 	JSON bool `help:"Print JSON."`
 }
 
-// Run lists them.
+// Run lists the unfinished calls.
 func (o *outboxListCommand) Run(ctx context.Context, con console) error {
 	db, err := o.open(ctx)
 	if err != nil {
@@ -64,22 +64,21 @@ func (o *outboxListCommand) Run(ctx context.Context, con console) error {
 }
 
 type outboxRetryCommand struct {
-	ledgerAt
-	ID  string `arg:"" optional:"" help:"The call's number, from stockd outbox list."`
-	All bool   `help:"All that were given up."`
+	ledgerFlags
+	ID  string `arg:"" optional:"" help:"The call's ID, as shown by stockd outbox list."`
+	All bool   `help:"Retry all abandoned calls."`
 }
 
-// Run makes calls due; any node makes them within a second.
+// Run marks the selected calls as due. A node executes them within a second.
 func (o *outboxRetryCommand) Run(ctx context.Context, con console) error {
 	if (o.ID == "") != o.All {
-		return failure.ByMisuse(errors.New("say which call: its number from `stockd outbox list --dead`, or --all, one of " +
-			"them"))
+		return failure.ByMisuse(errors.New("specify either a call ID from `stockd outbox list --dead`, or --all"))
 	}
 	var id int64
 	if !o.All {
 		var err error
 		if id, err = strconv.ParseInt(o.ID, 10, 64); err != nil || id <= 0 {
-			return failure.ByMisuse(fmt.Errorf("%q is no number of a call; `stockd outbox list --dead` shows them", o.ID))
+			return failure.ByMisuse(fmt.Errorf("%q is not a call ID; see `stockd outbox list --dead`", o.ID))
 		}
 	}
 	db, err := o.open(ctx)
@@ -92,11 +91,10 @@ func (o *outboxRetryCommand) Run(ctx context.Context, con console) error {
 		return err
 	}
 	if n == 0 && id != 0 {
-		return failure.ByMisuse(fmt.Errorf("no call with the number %d waits: it is done, or never was; `stockd outbox "+
-			"list` shows those that do", id))
+		return failure.ByMisuse(fmt.Errorf("call %d is already done or does not exist; see `stockd outbox list`", id))
 	}
 	if n > 0 {
-		if err := db.Audit(ctx, whoami(), "outbox.retry", callName(id), nil, netip.Addr{}); err != nil {
+		if err := db.Audit(ctx, currentUser(), "outbox.retry", callName(id), nil, netip.Addr{}); err != nil {
 			return err
 		}
 	}
@@ -105,7 +103,7 @@ func (o *outboxRetryCommand) Run(ctx context.Context, con console) error {
 	return nil
 }
 
-// callName names a call, or all, in the audit log.
+// callName returns the audit log's name for a call ID; 0 means all calls.
 func callName(id int64) string {
 	if id == 0 {
 		return "all"

@@ -12,9 +12,8 @@ import (
 	"ticketrush/stockd/web/admin"
 )
 
-// Calls that were given up are listed and tried again at the command line; what is asked for wrongly is told with what
-// to do.
-func TestOutboxAtTheCommandLine(t *testing.T) {
+// TestOutboxCommands lists and retries abandoned calls, and checks that usage errors include a remedy.
+func TestOutboxCommands(t *testing.T) {
 	t.Parallel()
 	server, err := pgdev.Start(t.Context(), pgdev.Options{Durable: true})
 	if err != nil {
@@ -38,7 +37,7 @@ func TestOutboxAtTheCommandLine(t *testing.T) {
 		t.Helper()
 		for _, want := range wants {
 			if !strings.Contains(text, want) {
-				t.Errorf("it does not say %q:\n%s", want, text)
+				t.Errorf("the output lacks %q:\n%s", want, text)
 			}
 		}
 	}
@@ -56,17 +55,17 @@ func TestOutboxAtTheCommandLine(t *testing.T) {
 		t.Errorf("as JSON: %+v, %v", calls, err)
 	}
 	says(outbox(2, "retry"), "--all", "stockd outbox list --dead")
-	says(outbox(2, "retry", "1", "--all"), "one of them")
-	says(outbox(2, "retry", "first"), `"first" is no number`)
-	says(outbox(2, "retry", "0"), `"0" is no number`)
-	says(outbox(2, "retry", "99"), "no call with the number 99", "stockd outbox list")
+	says(outbox(2, "retry", "1", "--all"), "specify either")
+	says(outbox(2, "retry", "first"), `"first" is not a call ID`)
+	says(outbox(2, "retry", "0"), `"0" is not a call ID`)
+	says(outbox(2, "retry", "99"), "call 99 is already done or does not exist", "stockd outbox list")
 	says(outbox(0, "retry", "1"), "1 calls are due now")
 	says(outbox(0, "retry", "--all"), "1 calls are due now")
 	says(outbox(0, "retry", "--all"), "0 calls are due now")
 	says(outbox(0, "list", "--dead"), "nothing waits")
 }
 
-// insert puts two calls that were given up, one that waits and one that is done into the outbox.
+// insert adds four outbox calls: two abandoned, one pending and one done.
 func insert(t *testing.T, dsn string) {
 	t.Helper()
 	db, err := sql.Open("postgres", dsn)

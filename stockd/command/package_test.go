@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-// TestThePackagesNodeIsConfigured checks the package's stockd.toml with the keys that the manual makes: only Postgres
-// is missing.
-func TestThePackagesNodeIsConfigured(t *testing.T) {
+// TestPackagedConfigIsValid checks that the packaged stockd.toml, with freshly created keys, fails only because
+// Postgres is unreachable.
+func TestPackagedConfigIsValid(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("../../deploy/etc/stockd.toml")
 	if err != nil {
@@ -33,20 +33,20 @@ func TestThePackagesNodeIsConfigured(t *testing.T) {
 	}
 }
 
-func TestTheDemoTakesOnlyACaddyfileOfItsOwn(t *testing.T) {
+func TestDemoIgnoresUnrelatedCaddyfile(t *testing.T) {
 	t.Parallel()
 	foreign, own := write(t, "Caddyfile", "example.org\n"), write(t, "Caddyfile", ":{$HTTP_PORT:8080}\n")
 	for _, c := range []struct{ named, want string }{{"", own}, {"other", "other"}} {
-		if got := caddyfile(c.named, "/nowhere/Caddyfile", foreign, own); got != c.want {
+		if got := findCaddyfile(c.named, "/nowhere/Caddyfile", foreign, own); got != c.want {
 			t.Errorf("named %q: it takes %q, want %q", c.named, got, c.want)
 		}
 	}
-	if got := caddyfile("", foreign); got != "" {
+	if got := findCaddyfile("", foreign); got != "" {
 		t.Errorf("it takes %s in place of the one that is in the program", got)
 	}
 }
 
-func TestTheVersionIsAFlagToo(t *testing.T) {
+func TestVersionFlag(t *testing.T) {
 	t.Parallel()
 	_, want, _ := stockd(t, "version")
 	if code, got, errs := stockd(t, "--version"); code != 0 || got != want || !strings.HasPrefix(got, "stockd ") {

@@ -13,18 +13,18 @@ import (
 )
 
 type proveCommand struct {
-	ledgerAt
-	Transfer  int64    `arg:"" optional:"" help:"The number of the posting to be proven (the column id of an export of transfers)."`
-	Between   []string `placeholder:"DAY,DAY" help:"Prove that the checkpoint of the second day continues that of the first."`
-	Verify    string   `type:"path" placeholder:"FILE" help:"Check a proof that was printed. It needs --key, and no database."`
-	Published string   `type:"path" placeholder:"FILE" help:"Compare the ledger with the checkpoints that were published in this file. It needs --key."`
-	Key       string   `type:"path" placeholder:"FILE" help:"The closer's public key, the .pub that stockd keys closer made."`
+	ledgerFlags
+	Transfer  int64    `arg:"" optional:"" help:"Print an inclusion proof for this posting (column id in an export of transfers)."`
+	Between   []string `placeholder:"DAY,DAY" help:"Print a consistency proof that the second day's checkpoint extends the first day's."`
+	Verify    string   `type:"path" placeholder:"FILE" help:"Verify the proof in this file. Requires --key, but no database."`
+	Published string   `type:"path" placeholder:"FILE" help:"Compare the ledger with the checkpoints published in this file. Requires --key."`
+	Key       string   `type:"path" placeholder:"FILE" help:"The public key (.pub file) from stockd keys closer."`
 }
 
-// proofMax bounds a file with a proof: a proof has a hash for each level of the tree.
+// proofMax is the maximum size of a proof file, in bytes. A proof has only one hash per tree level.
 const proofMax = 1 << 20
 
-// Run proves, or checks.
+// Run prints a proof, verifies a proof, or checks the published checkpoints, depending on the flags.
 func (p *proveCommand) Run(ctx context.Context, con console) error {
 	wanted := 0
 	for _, w := range []bool{p.Transfer != 0, len(p.Between) > 0, p.Verify != "", p.Published != ""} {
@@ -34,8 +34,8 @@ func (p *proveCommand) Run(ctx context.Context, con console) error {
 	}
 	switch {
 	case wanted != 1:
-		return failure.ByMisuse(errors.New("prove what? Give the number of a posting, --between DAY,DAY, --verify FILE or " +
-			"--published FILE, one of them"))
+		return failure.ByMisuse(errors.New("specify exactly one of a posting's number, --between DAY,DAY, --verify FILE " +
+			"and --published FILE"))
 	case (p.Verify != "" || p.Published != "") && p.Key == "":
 		return failure.ByMisuse(errors.New("--verify and --published need --key, the closer's public key"))
 	case p.Verify != "":
@@ -46,15 +46,15 @@ func (p *proveCommand) Run(ctx context.Context, con console) error {
 		return err
 	}
 	defer db.Close()
-	desk := finance.New(db)
+	accounts := finance.New(db)
 	if p.Published != "" {
-		return p.published(ctx, con, desk)
+		return p.published(ctx, con, accounts)
 	}
 	var proof *finance.Proof
 	if p.Transfer != 0 {
-		proof, err = desk.Prove(ctx, p.Transfer)
+		proof, err = accounts.Prove(ctx, p.Transfer)
 	} else {
-		proof, err = p.between(ctx, desk)
+		proof, err = p.between(ctx, accounts)
 	}
 	if err != nil {
 		return err
@@ -65,22 +65,22 @@ func (p *proveCommand) Run(ctx context.Context, con console) error {
 	return out.Encode(proof)
 }
 
-func (p *proveCommand) between(ctx context.Context, desk *finance.Desk) (*finance.Proof, error) {
+func (p *proveCommand) between(ctx context.Context, accounts *finance.Desk) (*finance.Proof, error) {
 	if len(p.Between) != 2 {
 		return nil, failure.ByMisuse(errors.New("--between needs two days, as 2026-06-01,2026-06-30"))
 	}
 	var days [2]time.Time
 	for i, text := range p.Between {
 		var err error
-		if days[i], err = dayOf("--between", text); err != nil {
+		if days[i], err = parseDay("--between", text); err != nil {
 			return nil, err
 		}
 	}
-	return desk.ProveConsistency(ctx, days[0], days[1])
+	return accounts.ProveConsistency(ctx, days[0], days[1])
 }
 
 func (p *proveCommand) verify(con console) error {
-	key, err := closerPublicKey(p.Key)
+	key, err := readCloserPublicKey(p.Key)
 	if err != nil {
 		return err
 	}
@@ -106,8 +106,8 @@ func (p *proveCommand) verify(con console) error {
 	return nil
 }
 
-func (p *proveCommand) published(ctx context.Context, con console, desk *finance.Desk) error {
-	key, err := closerPublicKey(p.Key)
+func (p *proveCommand) published(ctx context.Context, con console, accounts *finance.Desk) error {
+	key, err := readCloserPublicKey(p.Key)
 	if err != nil {
 		return err
 	}
@@ -115,7 +115,7 @@ func (p *proveCommand) published(ctx context.Context, con console, desk *finance
 	if err != nil {
 		return failure.ByMisuse(err)
 	}
-	n, err := desk.CheckPublished(ctx, text, key)
+	n, err := accounts.CheckPublished(ctx, text, key)
 	if err != nil {
 		return fmt.Errorf("%s: %w", p.Published, err)
 	}

@@ -19,22 +19,22 @@ import (
 )
 
 type reconcileCommand struct {
-	ledgerAt
-	Event   string `help:"Only this event, by slug; default all."`
-	Tickets string `type:"path" placeholder:"FILE" help:"Compare the tickets that people hold too: a file of their codes, one in a line, - for standard input. After a restore to an earlier time it names each that the ledger has lost. The configuration must name the secrets file."`
+	ledgerFlags
+	Event   string `help:"Only this event, by slug. Default: all events."`
+	Tickets string `type:"path" placeholder:"FILE" help:"Also check the ticket codes in this file, one per line (- is standard input), and report those missing from the ledger, for example after a restore. Requires secrets_file."`
 	JSON    bool   `help:"Print the report as JSON."`
 }
 
-// reconcileOptions says what to reconcile and how to tell it.
+// reconcileOptions selects the scope and output format of a reconciliation.
 type reconcileOptions struct {
 	event   string
 	json    bool
 	outside []reconcile.OutsideTicket
-	bad     []reconcile.Break // lines that are no tickets
+	bad     []reconcile.Break // input lines that are not valid ticket codes
 	tickets bool
 }
 
-// Run reconciles and fails when something does not add up.
+// Run reconciles the ledger and fails if there is any discrepancy.
 func (r *reconcileCommand) Run(ctx context.Context, con console) error {
 	dsn, err := r.dsn()
 	if err != nil {
@@ -46,7 +46,7 @@ func (r *reconcileCommand) Run(ctx context.Context, con console) error {
 			return err
 		}
 	}
-	ok, err := addsUp(ctx, con, dsn, o)
+	ok, err := runReconcile(ctx, con, dsn, o)
 	if err != nil {
 		return err
 	}
@@ -56,7 +56,7 @@ func (r *reconcileCommand) Run(ctx context.Context, con console) error {
 	return nil
 }
 
-// readTickets reads and verifies the codes of the file. A line that is no ticket of this system is a break.
+// readTickets reads and verifies the codes in --tickets. Each invalid line becomes a discrepancy in bad.
 func (r *reconcileCommand) readTickets() (tickets []reconcile.OutsideTicket, bad []reconcile.Break, err error) {
 	c, err := config.Read(r.Config, os.Environ())
 	if err != nil {
@@ -67,8 +67,8 @@ func (r *reconcileCommand) readTickets() (tickets []reconcile.OutsideTicket, bad
 		return nil, nil, err
 	}
 	if ring == nil {
-		return nil, nil, failure.ByMisuse(errors.New("--tickets needs the key of the tickets: name a configuration with " +
-			"--config that has secrets_file, or set STOCKD_SECRETS_FILE"))
+		return nil, nil, failure.ByMisuse(errors.New("--tickets needs the ticket keys: pass a configuration that sets " +
+			"secrets_file with --config, or set STOCKD_SECRETS_FILE"))
 	}
 	good, withdrawn := serve.TicketKeys(ring)
 	keys := order.TicketKeys{Good: order.PublicKeys(good), Withdrawn: order.PublicKeys(withdrawn)}
@@ -88,8 +88,8 @@ func (r *reconcileCommand) readTickets() (tickets []reconcile.OutsideTicket, bad
 	return tickets, bad, nil
 }
 
-// addsUp prints the ledger's report and says whether everything adds up.
-func addsUp(ctx context.Context, con console, dsn string, o reconcileOptions) (bool, error) {
+// runReconcile reconciles the ledger, prints the report and reports whether it is free of discrepancies.
+func runReconcile(ctx context.Context, con console, dsn string, o reconcileOptions) (bool, error) {
 	db, err := openLedger(ctx, dsn)
 	if err != nil {
 		return false, err

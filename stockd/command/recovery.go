@@ -21,11 +21,11 @@ type recoveryCommand struct {
 }
 
 type recoveryList struct {
-	ledgerAt
+	ledgerFlags
 	JSON bool `help:"Print the list as JSON."`
 }
 
-// Run prints what the recovery has left to do.
+// Run prints the quarantined seats and the unmatched payments.
 func (r *recoveryList) Run(ctx context.Context, con console) error {
 	return r.with(ctx, func(db *ledger.DB) error {
 		if identity, err := db.IdentityGet(ctx); err != nil {
@@ -45,7 +45,7 @@ func (r *recoveryList) Run(ctx context.Context, con console) error {
 }
 
 type recoveryRelease struct {
-	ledgerAt
+	ledgerFlags
 	Event string   `help:"Only seats of this event, by slug or id."`
 	All   bool     `help:"Release all quarantined seats. Those that were sold stay, unless --sold is given."`
 	Sold  bool     `help:"Also release seats that were sold. Their buyers must be refunded. This cannot be undone."`
@@ -78,7 +78,7 @@ func (r *recoveryRelease) Run(ctx context.Context, con console) error {
 	})
 }
 
-// release releases the selected seats. A sold seat has a ticket in a buyer's hands, so it needs --sold.
+// release returns seats to sale. Sold seats require --sold, because their buyers hold tickets.
 func (r *recoveryRelease) release(ctx context.Context, db *ledger.DB, seats []ledger.QuarantinedSeat,
 	con console) error {
 	unsold := slices.DeleteFunc(slices.Clone(seats),
@@ -91,7 +91,7 @@ func (r *recoveryRelease) release(ctx context.Context, db *ledger.DB, seats []le
 		}
 		seats = unsold
 	}
-	if err := db.ReleaseQuarantined(ctx, whoami(), seats); err != nil {
+	if err := db.ReleaseQuarantined(ctx, currentUser(), seats); err != nil {
 		return recovery.WithRemedy(err)
 	}
 	fmt.Fprintf(con.out, "released %d seats\n", len(seats))
@@ -105,7 +105,7 @@ func (r *recoveryRelease) release(ctx context.Context, db *ledger.DB, seats []le
 	return nil
 }
 
-type recoveryResume struct{ ledgerAt }
+type recoveryResume struct{ ledgerFlags }
 
 // Run resumes the refunds of unmatched payments.
 func (r *recoveryResume) Run(ctx context.Context, con console) error {
@@ -114,7 +114,7 @@ func (r *recoveryResume) Run(ctx context.Context, con console) error {
 		if err != nil {
 			return err
 		}
-		resumed, err := db.ResumeRefunds(ctx, whoami())
+		resumed, err := db.ResumeRefunds(ctx, currentUser())
 		switch {
 		case err != nil:
 			return recovery.WithRemedy(err)
@@ -128,14 +128,14 @@ func (r *recoveryResume) Run(ctx context.Context, con console) error {
 }
 
 type recoveryRefund struct {
-	ledgerAt
+	ledgerFlags
 	Refs []string `arg:"" sep:"none" help:"Unmatched payments, by the references that stockd recovery list prints."`
 }
 
 // Run approves the refunds of all of the named payments or, if one of the references is wrong, of none.
 func (r *recoveryRefund) Run(ctx context.Context, con console) error {
 	return r.with(ctx, func(db *ledger.DB) error {
-		if err := db.ApproveRefunds(ctx, whoami(), r.Refs); errors.Is(err, ledger.ErrNotUnmatched) {
+		if err := db.ApproveRefunds(ctx, currentUser(), r.Refs); errors.Is(err, ledger.ErrNotUnmatched) {
 			return failure.ByMisuse(fmt.Errorf("%w, so nothing is refunded: see stockd recovery list", err))
 		} else if err != nil {
 			return recovery.WithRemedy(err)

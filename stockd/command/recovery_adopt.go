@@ -19,7 +19,7 @@ import (
 )
 
 type recoveryAdopt struct {
-	ledgerAt
+	ledgerFlags
 	Payment  []string `placeholder:"REF" help:"A payment, by its reference at the provider. May be repeated."`
 	Payments string   `type:"path" placeholder:"FILE" help:"A file of payment references, one per line; - for standard input."`
 	Provider string   `help:"The provider of the payments, if several are configured."`
@@ -60,7 +60,7 @@ func (r *recoveryAdopt) Run(ctx context.Context, con console) error {
 		if err := serve.CheckSecrets(ctx, db, secrets); err != nil {
 			return err
 		}
-		adopter := &ledger.Adopter{DB: db, Who: whoami(), Sign: func(t ledger.LostTicket, until time.Time) string {
+		adopter := &ledger.Adopter{DB: db, Who: currentUser(), Sign: func(t ledger.LostTicket, until time.Time) string {
 			return order.TicketCode{Event: t.Event, Ticket: t.ID, Seat: t.Seat, Type: t.Type, ValidFrom: time.Now(),
 				ValidUntil: until}.Sign(good[0])
 		}}

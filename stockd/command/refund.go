@@ -16,20 +16,21 @@ import (
 	"ticketrush/stockd/command/failure"
 )
 
-// refundCommand handles refunds that were made at the payment provider, and those that it has not sent.
+// refundCommand handles refunds that were made directly at the payment provider, and refunds that the provider failed
+// to send.
 type refundCommand struct {
-	List   refundListCommand   `cmd:"" help:"List the refunds that somebody made at the provider, and of which nobody has said what they were for."`
-	Assign refundAssignCommand `cmd:"" help:"Say what such a refund was for: tickets of its order, or a reason."`
+	List   refundListCommand   `cmd:"" help:"List unassigned refunds that were made directly at the payment provider."`
+	Assign refundAssignCommand `cmd:"" help:"Assign a refund made at the provider to tickets of its order, or to a reason."`
 	Unpaid refundUnpaidCommand `cmd:"" help:"List the refunds that the provider has rejected or failed to send."`
 	Paid   refundPaidCommand   `cmd:"" help:"Record that an unpaid refund was paid by other means."`
 }
 
 type refundListCommand struct {
-	ledgerAt
-	JSON bool `help:"Print JSON, amounts in minor units."`
+	ledgerFlags
+	JSON bool `help:"Print JSON, with amounts in minor units."`
 }
 
-// Run lists them, with what their orders still have.
+// Run lists the unassigned refunds with the remaining seats of their orders.
 func (r *refundListCommand) Run(ctx context.Context, con console) error {
 	return r.with(ctx, func(db *ledger.DB) error {
 		list, err := finance.New(db).RefundsElsewhere(ctx)
@@ -58,14 +59,14 @@ func (r *refundListCommand) Run(ctx context.Context, con console) error {
 }
 
 type refundAssignCommand struct {
-	ledgerAt
-	Refund string   `arg:"" help:"The refund, as stockd refund list and the provider name it."`
-	Seat   []string `placeholder:"SEAT" sep:"none" help:"A seat that it was for, as stockd refund list names it; once for each. Its ticket is void then. Without: the refund was for the reason alone, and the tickets stay valid."`
-	Reason string   `help:"Why, for the records, as in goodwill. Default for seats: refunded at the provider."`
+	ledgerFlags
+	Refund string   `arg:"" help:"The provider's refund ID, as shown by stockd refund list."`
+	Seat   []string `placeholder:"SEAT" sep:"none" help:"A refunded seat, as shown by stockd refund list; its ticket becomes void. May be repeated. Without it, all tickets stay valid."`
+	Reason string   `help:"Reason to record, such as goodwill. Default with --seat: refunded at the provider."`
 	Unpaid string   `placeholder:"ID" help:"The refund from stockd refund unpaid that it pays, in full or in part."`
 }
 
-// Run assigns one refund.
+// Run assigns a refund to seats, to an unpaid refund or to a reason.
 func (r *refundAssignCommand) Run(ctx context.Context, con console) error {
 	unpaid, _ := uuid.Parse(strings.TrimPrefix(r.Unpaid, "ref_")) // checked below
 	if r.Unpaid != "" && (unpaid == uuid.Nil || len(r.Seat) > 0) {
@@ -73,14 +74,14 @@ func (r *refundAssignCommand) Run(ctx context.Context, con console) error {
 	}
 	if r.Reason = strings.TrimSpace(r.Reason); r.Reason == "" {
 		if len(r.Seat) == 0 && r.Unpaid == "" {
-			return failure.ByMisuse(errors.New("say what the refund was for: --seat SEAT for each seat, or --reason goodwill; " +
-				"stockd refund list shows the seats of its order"))
+			return failure.ByMisuse(errors.New("specify what the refund was for: --seat SEAT for each seat, or --reason " +
+				"goodwill; stockd refund list shows the order's seats"))
 		}
 		r.Reason = "refunded at the provider"
 	}
 	return r.with(ctx, func(db *ledger.DB) error {
 		x, err := finance.New(db).AssignRefund(ctx, finance.Assignment{Refund: r.Refund, Seats: r.Seat, Reason: r.Reason,
-			By: whoami(), Unpaid: unpaid}, time.Now())
+			By: currentUser(), Unpaid: unpaid}, time.Now())
 		if errors.Is(err, finance.ErrRefundAssign) {
 			return failure.ByMisuse(err)
 		}

@@ -16,8 +16,8 @@ import (
 )
 
 type refundUnpaidCommand struct {
-	ledgerAt
-	JSON bool `help:"Print JSON, amounts in minor units."`
+	ledgerFlags
+	JSON bool `help:"Print JSON, with amounts in minor units."`
 }
 
 type unpaidRefund struct {
@@ -61,12 +61,12 @@ func (r *refundUnpaidCommand) Run(ctx context.Context, con console) error {
 }
 
 type refundPaidCommand struct {
-	ledgerAt
+	ledgerFlags
 	Refund    string `arg:"" help:"The refund's id, from stockd refund unpaid."`
 	Reference string `required:"" help:"The reference of the bank transfer. The buyer can read it."`
 }
 
-// Run records the payment.
+// Run records that the refund was paid outside the payment provider.
 func (r *refundPaidCommand) Run(ctx context.Context, con console) error {
 	unknown := failure.ByMisuse(fmt.Errorf("there is no refund %q; stockd refund unpaid lists the ids", r.Refund))
 	id, err := uuid.Parse(strings.TrimPrefix(r.Refund, "ref_"))
@@ -75,7 +75,7 @@ func (r *refundPaidCommand) Run(ctx context.Context, con console) error {
 	}
 	return r.with(ctx, func(db *ledger.DB) error {
 		again, err := db.RecordRefundPayment(ctx,
-			ledger.RefundPayment{Refund: id, Reference: r.Reference, Actor: whoami()}, time.Now())
+			ledger.RefundPayment{Refund: id, Reference: r.Reference, Actor: currentUser()}, time.Now())
 		switch {
 		case errors.Is(err, ledger.ErrNotFound):
 			return unknown

@@ -16,7 +16,7 @@ func TestUnpaidRefundIsListedAndRecordedAsPaid(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer db.Close()
-	// A second payment of an order, whose refund was given up.
+	// A duplicate payment for an order, whose refund was abandoned.
 	const id = "0198f7f5-7f3c-7c52-9c1d-1b6d5f0c2aff"
 	if _, err := db.SQL().ExecContext(t.Context(), `
 		INSERT INTO ledger.charts(uid, name, body, digest) VALUES ('`+id+`', 'hall', '{}', sha256(''));
@@ -42,21 +42,21 @@ func TestUnpaidRefundIsListedAndRecordedAsPaid(t *testing.T) {
 	paid := func(refund, reference string) []string {
 		return []string{"refund", "paid", refund, "--reference", reference}
 	}
-	says(t, failure.Done, []string{"refund", "unpaid"}, refund, "53.00 EUR", "given_up", "gala", "too old")
-	says(t, failure.Done, []string{"refund", "unpaid", "--json"}, `"due_minor"`, "5300")
-	says(t, failure.Misused, paid("re_1", "T1"), "no refund", "stockd refund unpaid")
-	says(t, failure.Misused, paid("ref_"+id, "T1"), "no refund")
-	says(t, failure.Misused, paid(refund, " "), "1 to 200")
+	expectOutput(t, failure.Done, []string{"refund", "unpaid"}, refund, "53.00 EUR", "given_up", "gala", "too old")
+	expectOutput(t, failure.Done, []string{"refund", "unpaid", "--json"}, `"due_minor"`, "5300")
+	expectOutput(t, failure.Misused, paid("re_1", "T1"), "no refund", "stockd refund unpaid")
+	expectOutput(t, failure.Misused, paid("ref_"+id, "T1"), "no refund")
+	expectOutput(t, failure.Misused, paid(refund, " "), "1 to 200")
 	if _, err := db.PaymentTake(t.Context(), []ledger.PaymentFact{{Provider: "sandbox", ID: "re_1:refund_sent",
 		Ref: "sbx_1", Kind: "refund_sent", Amount: 300, Currency: "EUR", At: time.Now()}}, time.Now()); err != nil {
 		t.Fatal(err)
 	}
 	assign := []string{"refund", "assign", "re_1", "--unpaid"}
-	says(t, failure.Misused, append(assign, "x"), "takes an id")
-	says(t, failure.Misused, append(assign, refund, "--seat", "A-1"), "excludes --seat")
-	says(t, failure.Done, append(assign, refund), "3.00 EUR", "counts towards "+refund)
-	says(t, failure.Done, paid(refund, "T1"), "recorded: 50.00 EUR")
-	says(t, failure.Done, paid(refund, "T1"), "recorded before")
-	says(t, failure.Failed, paid(refund, "T2"), "another reference")
-	says(t, failure.Done, []string{"refund", "unpaid"}, "none")
+	expectOutput(t, failure.Misused, append(assign, "x"), "takes an id")
+	expectOutput(t, failure.Misused, append(assign, refund, "--seat", "A-1"), "excludes --seat")
+	expectOutput(t, failure.Done, append(assign, refund), "3.00 EUR", "counts towards "+refund)
+	expectOutput(t, failure.Done, paid(refund, "T1"), "recorded: 50.00 EUR")
+	expectOutput(t, failure.Done, paid(refund, "T1"), "recorded before")
+	expectOutput(t, failure.Failed, paid(refund, "T2"), "another reference")
+	expectOutput(t, failure.Done, []string{"refund", "unpaid"}, "none")
 }

@@ -28,7 +28,7 @@ func releasedStockd(t *testing.T) string {
 }
 
 // startReleased runs the node as a process of the last release. stop fails the test if the process has crashed.
-func (n *ownNode) startReleased(t *testing.T) (stop func()) {
+func (n *testNode) startReleased(t *testing.T) (stop func()) {
 	t.Helper()
 	var log bytes.Buffer
 	cmd := exec.CommandContext(context.WithoutCancel(t.Context()), releasedStockd(t), "serve", "--config", n.config)
@@ -54,7 +54,7 @@ func (n *ownNode) startReleased(t *testing.T) (stop func()) {
 
 // The last release knows neither the halt nor the quarantine, so only the SQL functions restrain it.
 func TestReleasedNodeObeysHaltAndQuarantine(t *testing.T) {
-	ctx, n := t.Context(), newOwnNode(t)
+	ctx, n := t.Context(), newTestNode(t)
 	n.settings("sandbox = true\n")
 	db, err := ledger.Open(ctx, n.dsn, ledger.Options{})
 	check(t, err)

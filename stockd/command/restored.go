@@ -9,8 +9,8 @@ import (
 )
 
 type restoredCommand struct {
-	ledgerAt
-	Why  string        `required:"" help:"Why, and to which time: it goes into the audit log."`
+	ledgerFlags
+	Why  string        `required:"" help:"Reason for the restore and the time restored to, for the audit log."`
 	Lost bool          `help:"The ledger has lost commits: quarantine the lost seats, pause all events and end the halt. Nodes may be running."`
 	Wait time.Duration `default:"30s" help:"With --lost: how long to wait for running nodes to report the lost sales."`
 }
@@ -23,14 +23,14 @@ func (r *restoredCommand) Run(ctx context.Context, con console) error {
 	}
 	defer db.Close()
 	if r.Lost {
-		result, err := db.RestoredLost(ctx, whoami(), r.Why, r.Wait)
+		result, err := db.RestoredLost(ctx, currentUser(), r.Why, r.Wait)
 		if err != nil {
 			return recovery.WithRemedy(err)
 		}
 		recovery.PrintSummary(con.out, result)
 		return nil
 	}
-	parts, err := db.Restored(ctx, whoami(), r.Why)
+	parts, err := db.Restored(ctx, currentUser(), r.Why)
 	if err != nil {
 		return recovery.WithRemedy(err)
 	}

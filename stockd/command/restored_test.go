@@ -18,8 +18,8 @@ import (
 	"ticketrush/stockd/serve"
 )
 
-// The codes of tickets come from scanners and mailboxes: each line that is no ticket is named, and the others are
-// compared all the same.
+// TestReconcileTicketsAndRestored checks that reconcile --tickets reports each invalid line and still checks the valid
+// codes.
 func TestReconcileTicketsAndRestored(t *testing.T) {
 	server, err := pgdev.Start(t.Context(), pgdev.Options{Durable: true})
 	if err != nil {
@@ -61,7 +61,7 @@ func TestReconcileTicketsAndRestored(t *testing.T) {
 	for _, want := range []string{"3 BROKEN", "line 1: ticket", "neither the ticket nor its event",
 		"line 3: not a valid ticket code", "line 4: not a valid ticket code", "of none of the keys"} {
 		if exit != failure.Failed || !strings.Contains(out, want) {
-			t.Errorf("exit code %d, it does not say %q:\n%s%s", exit, want, out, errs)
+			t.Errorf("exit code %d, the output lacks %q:\n%s%s", exit, want, out, errs)
 		}
 	}
 	exit, out, errs = stockd(t, "restored", "--why", "a test")

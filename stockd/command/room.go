@@ -16,11 +16,11 @@ type roomCommand struct {
 	List     roomList     `cmd:"" help:"List the waiting rooms with their owners."`
 	Assign   roomAssign   `cmd:"" help:"Assign a waiting room to an organiser or to the operator."`
 	Open     roomOpen     `cmd:"" help:"Let organisers attach events to a waiting room and issue codes for it."`
-	Withdraw roomWithdraw `cmd:"" help:"Undo open. Existing events keep the room."`
+	Withdraw roomWithdraw `cmd:"" help:"Revoke organisers' access to a waiting room. Existing events keep the room."`
 }
 
 type roomList struct {
-	caller
+	apiFlags
 	JSON bool `help:"Print the rooms as JSON."`
 }
 
@@ -54,11 +54,11 @@ func printRooms(con console, rooms ...shop.RoomAccess) error {
 	return w.Flush()
 }
 
-// roomTarget has the arguments of all commands that change a room.
+// roomTarget holds the arguments and flags shared by commands that change access to a room.
 type roomTarget struct {
-	caller
+	apiFlags
 	Room   string `arg:"" help:"The name of the waiting room. It need not exist yet."`
-	Reason string `help:"The reason, for the audit log."`
+	Reason string `help:"Reason to record in the audit log."`
 }
 
 func (t *roomTarget) change(ctx context.Context, con console, change shop.RoomAccessChange) error {
@@ -76,7 +76,7 @@ func (t *roomTarget) change(ctx context.Context, con console, change shop.RoomAc
 
 type roomAssign struct {
 	roomTarget
-	Organiser string `arg:"" optional:"" help:"The new owner, as events name it."`
+	Organiser string `arg:"" optional:"" help:"The organiser who becomes the room's owner."`
 	Operator  bool   `help:"Assign the room to the operator."`
 }
 
@@ -90,7 +90,7 @@ func (a *roomAssign) Run(ctx context.Context, con console) error {
 
 type roomOpen struct {
 	roomTarget
-	Organisers []string `arg:"" help:"The organisers, as events name them."`
+	Organisers []string `arg:"" help:"The organisers' names."`
 }
 
 // Run opens the room to the organisers.

@@ -7,7 +7,7 @@ import (
 
 // TestRoomCommands follows docs/operate/access.md.
 func TestRoomCommands(t *testing.T) {
-	n := newOwnNode(t)
+	n := newTestNode(t)
 	n.start()
 	t.Setenv("STOCKD_URL", "http://"+n.addr[0])
 	for _, step := range []struct {

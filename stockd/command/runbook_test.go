@@ -36,7 +36,7 @@ const (
 type recoverySite struct {
 	*manual
 	postgres *pgtest.Server
-	nodes    []*ownNode
+	nodes    []*testNode
 	bank     *fake.Stripe
 	api      *shop.Client
 }
@@ -76,7 +76,7 @@ func newRecoverySite(t *testing.T) *recoverySite {
 		STOCKD_POSTGRES_FILE=owner.dsn ./stockd apikey create ops --person test --role ops --out api.key`)
 	addrs := freeport.Addrs(6)
 	for i, name := range []string{"stockd.toml", "second.toml"} {
-		n := &ownNode{t: t, dir: s.dir, config: s.dir + "/" + name, addr: [3]string(addrs[3*i:])}
+		n := &testNode{t: t, dir: s.dir, config: s.dir + "/" + name, addr: [3]string(addrs[3*i:])}
 		s.write(name, fmt.Sprintf("node = 'n%d'\napi_addr = %q\ninternal_addr = %q\ngossip_addr = %q\njoin = [%q]\n"+
 			"stripe = true\nstripe_url = %q\nstripe_shop_url = 'https://shop.example.org'\n", i+1, n.addr[0], n.addr[1],
 			n.addr[2], addrs[2], bank.URL)+strings.ReplaceAll(`postgres_file = "@postgres.dsn"

@@ -14,30 +14,30 @@ import (
 	"ticketrush/stockd/rush"
 )
 
-// crowdFlags are the flags of a crowd, for rush and for demo --rush.
+// crowdFlags holds the simulation flags shared by `stockd rush` and `stockd demo --rush`.
 type crowdFlags struct {
-	Fans        int           `default:"8000" help:"How many people come (${default})."`
-	Arrive      time.Duration `default:"20s" help:"In which time they come, most of them early (${default})."`
-	Parties     string        `default:"1-6" help:"How many tickets somebody wants (${default})."`
-	Abandon     float64       `default:"0.1" help:"Share that holds seats and leaves (${default})."`
-	Late        float64       `default:"0.03" help:"Share that stays on the page until the hold has expired (${default})."`
-	Fight       float64       `default:"0.1" help:"Share that wants the same few seats as others (${default})."`
-	Decline     float64       `default:"0.05" help:"Share whose first payment is declined (${default})."`
-	Think       time.Duration `default:"400ms" help:"Mean time that a person takes at each step (${default})."`
-	Visits      int           `default:"3" help:"How often one person comes while there is something left (${default})."`
-	Seed        uint64        `default:"1" help:"The same seed makes the same people (${default})."`
-	Connections int           `default:"256" help:"The most connections to the edge, besides one stream for each open map; a farm of bots needs more (${default})."`
-	Deadline    time.Duration `default:"10m" help:"When it takes longer, it is ended and fails (${default})."`
-	Report      string        `type:"path" placeholder:"FILE" help:"Write a report with charts, as HTML."`
+	Fans        int           `default:"8000" help:"Number of simulated buyers (${default})."`
+	Arrive      time.Duration `default:"20s" help:"Period over which they arrive, most of them early (${default})."`
+	Parties     string        `default:"1-6" help:"Range of tickets per buyer (${default})."`
+	Abandon     float64       `default:"0.1" help:"Fraction of buyers who hold seats and leave (${default})."`
+	Late        float64       `default:"0.03" help:"Fraction of buyers who wait until their hold has expired (${default})."`
+	Fight       float64       `default:"0.1" help:"Fraction of buyers who compete for the same few seats (${default})."`
+	Decline     float64       `default:"0.05" help:"Fraction of buyers whose first payment is declined (${default})."`
+	Think       time.Duration `default:"400ms" help:"Mean think time per step (${default})."`
+	Visits      int           `default:"3" help:"Maximum visits per buyer while tickets remain (${default})."`
+	Seed        uint64        `default:"1" help:"Random seed; the same seed generates the same buyers (${default})."`
+	Connections int           `default:"256" help:"Maximum connections to the edge, not counting one stream per open seat map. Bots need more (${default})."`
+	Deadline    time.Duration `default:"10m" help:"Fail if the run takes longer than this (${default})."`
+	Report      string        `type:"path" placeholder:"FILE" help:"Write an HTML report with charts to this file."`
 }
 
-// config returns the crowd without where it goes.
+// config converts the flags to a rush.Config. The caller sets the URL and the event.
 func (c crowdFlags) config() (rush.Config, error) {
 	low, high, err := rush.ParseParties(c.Parties)
 	if err != nil {
 		return rush.Config{}, failure.ByMisuse(err)
 	}
-	share := func(v float64) float64 { // 0 on the command line means nobody, in Config it means the default
+	share := func(v float64) float64 { // in rush.Config, 0 selects the default and -1 means none
 		if v == 0 {
 			return -1
 		}
@@ -53,14 +53,14 @@ func (c crowdFlags) config() (rush.Config, error) {
 
 type rushCommand struct {
 	crowdFlags
-	URL        string `default:"http://127.0.0.1:8080" help:"The edge (${default})."`
-	Event      string `default:"arena" help:"The event (${default})."`
-	Room       string `help:"Its waiting room; default the event's own; - for none, then an API key with the scope sell may be needed."`
-	APIKeyFile string `name:"api-key-file" type:"path" placeholder:"FILE" help:"A file with an API key to make holds with, instead of a pass."`
-	SellOut    bool   `help:"Fail when something is left at the end."`
+	URL        string `default:"http://127.0.0.1:8080" help:"Base URL of the edge (${default})."`
+	Event      string `default:"arena" help:"The event's slug (${default})."`
+	Room       string `help:"The waiting room. Default: the event's room. Use - for none, which may require an API key with the sell scope."`
+	APIKeyFile string `name:"api-key-file" type:"path" placeholder:"FILE" help:"File with an API key that creates the holds instead of a pass."`
+	SellOut    bool   `help:"Fail if any tickets remain unsold."`
 }
 
-// Run sends the crowd and fails when something does not hold.
+// Run runs the simulation and fails if any of its checks does.
 func (r *rushCommand) Run(ctx context.Context, con console) error {
 	c, err := r.config()
 	if err != nil {
@@ -68,11 +68,11 @@ func (r *rushCommand) Run(ctx context.Context, con console) error {
 	}
 	c.URL, c.Event, c.Room, c.SellOut = r.URL, r.Event, r.Room, r.SellOut
 	if r.APIKeyFile != "" {
-		if c.APIKey, err = (caller{APIKeyFile: r.APIKeyFile}).key(); err != nil {
+		if c.APIKey, err = (apiFlags{APIKeyFile: r.APIKeyFile}).key(); err != nil {
 			return err
 		}
 	}
-	s, err := sendCrowd(ctx, con, c, r.Report)
+	s, err := runRush(ctx, con, c, r.Report)
 	if err != nil {
 		return err
 	}
@@ -82,8 +82,9 @@ func (r *rushCommand) Run(ctx context.Context, con console) error {
 	return nil
 }
 
-// sendCrowd runs a rush, shows it, and prints and writes what came of it.
-func sendCrowd(ctx context.Context, con console, c rush.Config, report string) (*rush.Summary, error) {
+// runRush runs a simulation with a live display and prints its summary. If report is not empty, it also writes an HTML
+// report to that file.
+func runRush(ctx context.Context, con console, c rush.Config, report string) (*rush.Summary, error) {
 	out, terminal, width := con.terminal()
 	show, finish := rush.NewDisplay(out, terminal, width)
 	s, err := rush.Run(ctx, c, show)
@@ -113,7 +114,7 @@ func writeReport(s *rush.Summary, path string) error {
 	return errors.Join(s.WriteReport(f), f.Close())
 }
 
-// terminal reports whether the output is one, and how wide it is.
+// terminal returns standard output, whether it is a terminal and, if so, a function that returns its width.
 func (c console) terminal() (out io.Writer, is bool, width func() int) {
 	f, ok := c.out.(*os.File)
 	if !ok || !term.IsTerminal(int(f.Fd())) {

@@ -16,21 +16,22 @@ import (
 )
 
 type serveCommand struct {
-	Config string `type:"path" env:"STOCKD_CONFIG" placeholder:"FILE" help:"The configuration, TOML. Every setting is also an environment variable: api_addr is STOCKD_API_ADDR."`
-	Check  bool   `help:"Check the configuration, its files and Postgres, and end."`
+	Config string `type:"path" env:"STOCKD_CONFIG" placeholder:"FILE" help:"The TOML configuration file. Environment variables override it: STOCKD_API_ADDR overrides api_addr."`
+	Check  bool   `help:"Validate the configuration, its files and the Postgres connection, then exit."`
 
 	SecretsLost bool `help:"Start although the secrets file does not match the ledger. Tickets and links of the lost keys become invalid."`
 }
 
-// Help lists the settings, below the flags.
+// Help returns the extended help, which points to the settings reference and lists the settings and secret variables.
 func (*serveCommand) Help() string {
-	return "Settings: " + strings.Join(config.Names(), ", ") +
-		".\n\nSecrets stand in the files that the settings name, or in STOCKD_ROOM_KEYS, STOCKD_SECRETS, " +
+	return "For the meaning, type and default of each setting, see docs/reference/settings.md.\n\n" +
+		"Settings: " + strings.Join(config.Names(), ", ") +
+		".\n\nSecrets are read from the files that the settings name, or from STOCKD_ROOM_KEYS, STOCKD_SECRETS, " +
 		"STOCKD_ACCOUNT_KEYS, " + strings.Join(config.SecretVariables(), ", ") +
 		", STOCKD_MAIL_PASSWORD, STOCKD_INTERNAL_KEY and STOCKD_GOSSIP_KEY."
 }
 
-// Run runs a node until ctx ends: check, listen, start, serve, hand over.
+// Run validates the configuration and runs a node until ctx is cancelled. With --check it only validates.
 func (s *serveCommand) Run(ctx context.Context, con console) error {
 	environ := os.Environ()
 	c, err := config.Read(s.Config, environ)
@@ -43,7 +44,7 @@ func (s *serveCommand) Run(ctx context.Context, con console) error {
 	}
 	c = c.WithDefaults(host)
 	if err := c.Validate(environ); err != nil {
-		return failure.ByMisuse(fmt.Errorf("the configuration is wrong:\n%w", err))
+		return failure.ByMisuse(fmt.Errorf("invalid configuration:\n%w", err))
 	}
 	keys, err := c.Secrets(environ)
 	if err != nil {
@@ -51,7 +52,7 @@ func (s *serveCommand) Run(ctx context.Context, con console) error {
 	}
 	keys.TokensReplaced = s.SecretsLost
 	if live := keys.Live(); c.Sandbox.Use && live != "" {
-		pair := "sandbox = true beside a live key of " + live + " would give tickets to anybody who clicks"
+		pair := "sandbox = true together with a live key of " + live + " would let anyone get real tickets without paying"
 		if s.Check {
 			return failure.ByMisuse(errors.New(pair + "; set sandbox = false"))
 		}

@@ -16,8 +16,8 @@ import (
 	"ticketrush/test/freeport"
 )
 
-// startState describes what a starting node writes to the ledger.
-func (n *ownNode) startState() (state string) {
+// startState returns a summary of the ledger rows that a node writes at startup.
+func (n *testNode) startState() (state string) {
 	n.t.Helper()
 	db, err := ledger.Open(n.t.Context(), n.dsn, ledger.Options{})
 	if err != nil {
@@ -41,7 +41,7 @@ func runBriefly(t *testing.T, args ...string) (code int, errs string) {
 }
 
 func TestServeRejectsForeignSecrets(t *testing.T) {
-	n := newOwnNode(t)
+	n := newTestNode(t)
 	serve := []string{"serve", "--config", n.config}
 	check := func(when string, flags ...string) {
 		t.Helper()
@@ -94,7 +94,7 @@ func TestServeRejectsForeignSecrets(t *testing.T) {
 }
 
 func TestServeRejectsNameOfRunningNode(t *testing.T) {
-	n := newOwnNode(t)
+	n := newTestNode(t)
 	n.start()
 	defer n.end()
 	wait(t, "the node has a session", func() bool { return strings.HasSuffix(n.startState(), ")1") })

@@ -7,8 +7,8 @@ import (
 	"ticketrush/stockd/config"
 )
 
-// With Stripe on, what is missing or wrong refuses to start and is named, and no secret is told.
-func TestStripesMistakesAreSaid(t *testing.T) {
+// TestServeRejectsInvalidStripeSettings checks that each error names its setting and reveals no secret.
+func TestServeRejectsInvalidStripeSettings(t *testing.T) {
 	t.Parallel()
 	const key, hook = "sk_test_0000000000", "whsec_0000000000000000"
 	file := func(text string) string { return "\"" + write(t, "secret", text) + "\"\n" }
@@ -35,7 +35,7 @@ func TestStripesMistakesAreSaid(t *testing.T) {
 		"a sandbox too": {"sandbox = true\n" + shop + "stripe_key_file = " + file(key) + "stripe_webhook_secrets_file = " +
 			file(hook), 3, []string{"tickets without paying"}},
 		"sandbox, live": {shop + "sandbox = true\nstripe_key_file = " + file("sk_live_0000000000") +
-			"stripe_webhook_secrets_file = " + file(hook), 2, []string{"beside a live key", "sandbox = false"}},
+			"stripe_webhook_secrets_file = " + file(hook), 2, []string{"together with a live key", "sandbox = false"}},
 		"all that it has": {shop + "stripe_key_file = " + file(key+"\n") + "stripe_webhook_secrets_file = " +
 			file(hook+"\n"+hook+"\n"), 3, []string{"start Postgres"}},
 	} {
@@ -45,16 +45,16 @@ func TestStripesMistakesAreSaid(t *testing.T) {
 		}
 		for _, want := range c.says {
 			if !strings.Contains(errs, want) {
-				t.Errorf("%s: it does not say %q:\n%s", name, want, errs)
+				t.Errorf("%s: the output lacks %q:\n%s", name, want, errs)
 			}
 		}
 		if strings.Contains(errs, "hunter2") {
-			t.Errorf("%s: it tells a secret:\n%s", name, errs)
+			t.Errorf("%s: the output reveals a secret:\n%s", name, errs)
 		}
 	}
 }
 
-func TestEverySettingIsDocumentedInTheHelp(t *testing.T) {
+func TestServeHelpListsEverySetting(t *testing.T) {
 	t.Parallel()
 	help := new(serveCommand).Help()
 	for _, name := range config.Names() {

@@ -20,28 +20,28 @@ import (
 )
 
 type settlementCommand struct {
-	Import   settlementImport   `cmd:"" help:"Take the lines of a provider's settlement file: all of them, or none."`
-	List     settlementList     `cmd:"" help:"List the files that were imported."`
-	Withdraw settlementWithdraw `cmd:"" help:"Take a wrong file back by reversing its postings; then the corrected one can be imported."`
-	Sample   settlementSample   `cmd:"" help:"Print the settlement file of the sandbox bank, to try the import."`
+	Import   settlementImport   `cmd:"" help:"Import a payment provider's settlement file, atomically."`
+	List     settlementList     `cmd:"" help:"List the imported settlement files."`
+	Withdraw settlementWithdraw `cmd:"" help:"Reverse the postings of a wrong settlement file, so that a corrected one can be imported."`
+	Sample   settlementSample   `cmd:"" help:"Print a settlement file for the sandbox provider, to try out the import."`
 }
 
 type settlementImport struct {
-	ledgerAt
-	File     string `arg:"" type:"path" help:"The file, CSV or xlsx: an itemised report of Stripe's, or the columns of docs/finance/daily-close.md."`
-	Provider string `enum:"${providers}," default:"" help:"Whose file it is: ${providers}. Default: whose report it is, as of Stripe's, else sandbox where no other provider is in use."`
-	TimeZone string `placeholder:"ZONE" help:"The zone that was chosen for a report of Stripe's whose times are not in UTC, as in Europe/Berlin."`
+	ledgerFlags
+	File     string `arg:"" type:"path" help:"A CSV or xlsx file: an itemised Stripe report, or a table with the columns in docs/finance/settlements.md."`
+	Provider string `enum:"${providers}," default:"" help:"The file's provider: ${providers}. Default: detected from the report's format, otherwise sandbox if no other provider is in use."`
+	TimeZone string `placeholder:"ZONE" help:"Time zone of a Stripe report whose times are not in UTC, such as Europe/Berlin."`
 }
 
-// Run imports one file.
+// Run imports the settlement file and prints its totals.
 func (s *settlementImport) Run(ctx context.Context, con console) error {
-	f := finance.SettlementFile{Name: filepath.Base(s.File), Provider: s.Provider, By: whoami(),
+	f := finance.SettlementFile{Name: filepath.Base(s.File), Provider: s.Provider, By: currentUser(),
 		Providers:         config.ProviderNames(),
 		SettlementOptions: finance.SettlementOptions{Now: time.Now(), Formats: config.Settlement()}}
 	if s.TimeZone != "" {
 		zone, err := time.LoadLocation(s.TimeZone)
 		if err != nil {
-			return failure.ByMisuse(fmt.Errorf("--time-zone %q is no time zone: write it as Europe/Berlin", s.TimeZone))
+			return failure.ByMisuse(fmt.Errorf("--time-zone %q is unknown: use an IANA name such as Europe/Berlin", s.TimeZone))
 		}
 		f.Zone = zone
 	}
@@ -93,11 +93,11 @@ func (s *settlementImport) Run(ctx context.Context, con console) error {
 }
 
 type settlementList struct {
-	ledgerAt
+	ledgerFlags
 	JSON bool `help:"Print JSON."`
 }
 
-// Run lists the files.
+// Run lists the imported settlement files.
 func (s *settlementList) Run(ctx context.Context, con console) error {
 	return s.with(ctx, func(db *ledger.DB) error {
 		files, err := finance.New(db).SettlementFiles(ctx)
@@ -126,18 +126,18 @@ func (s *settlementList) Run(ctx context.Context, con console) error {
 }
 
 type settlementWithdraw struct {
-	ledgerAt
+	ledgerFlags
 	File   string `arg:"" help:"The file's name, or its id from stockd settlement list."`
-	Reason string `required:"" help:"Why, for the records."`
+	Reason string `required:"" help:"Reason for the withdrawal, stored with the file."`
 }
 
-// Run withdraws one file.
+// Run withdraws the settlement file and reverses its postings.
 func (s *settlementWithdraw) Run(ctx context.Context, con console) error {
 	if strings.TrimSpace(s.Reason) == "" {
-		return failure.ByMisuse(errors.New("--reason is empty: say why the file is withdrawn"))
+		return failure.ByMisuse(errors.New("--reason must not be empty"))
 	}
 	return s.with(ctx, func(db *ledger.DB) error {
-		done, err := finance.New(db).WithdrawSettlement(ctx, filepath.Base(s.File), s.Reason, whoami())
+		done, err := finance.New(db).WithdrawSettlement(ctx, filepath.Base(s.File), s.Reason, currentUser())
 		if errors.Is(err, finance.ErrNoSettlementFile) {
 			return failure.ByMisuse(err)
 		}
@@ -161,10 +161,10 @@ func (s *settlementWithdraw) Run(ctx context.Context, con console) error {
 }
 
 type settlementSample struct {
-	ledgerAt
+	ledgerFlags
 }
 
-// Run prints the sandbox bank's file.
+// Run prints a settlement file for the sandbox provider's payments.
 func (s *settlementSample) Run(ctx context.Context, con console) error {
 	return s.with(ctx, func(db *ledger.DB) error {
 		n, err := finance.New(db).SandboxSettlement(ctx, con.out)
@@ -175,8 +175,8 @@ func (s *settlementSample) Run(ctx context.Context, con console) error {
 	})
 }
 
-// whoami names who runs a command, for the records.
-func whoami() string {
+// currentUser returns the operating system's user name, for the audit log.
+func currentUser() string {
 	u, err := user.Current()
 	if err != nil {
 		return "unknown"

@@ -12,11 +12,11 @@ import (
 )
 
 type statusCommand struct {
-	caller
-	JSON bool `help:"Print the API's answer as it is."`
+	apiFlags
+	JSON bool `help:"Print the API's JSON response."`
 }
 
-// Run shows the cluster at a glance, as the admin page does.
+// Run prints the nodes, rooms, events and alarms that the admin page shows.
 func (s *statusCommand) Run(ctx context.Context, con console) error {
 	api, err := s.client()
 	if err != nil {
@@ -24,18 +24,18 @@ func (s *statusCommand) Run(ctx context.Context, con console) error {
 	}
 	var now admin.Status
 	var text json.RawMessage
-	ask := shop.Call{Method: http.MethodGet, Path: "/admin/status", Into: &now}
+	request := shop.Call{Method: http.MethodGet, Path: "/admin/status", Into: &now}
 	if s.JSON {
-		ask.Into = &text
+		request.Into = &text
 	}
-	if _, _, err := api.Do(ctx, ask); err != nil {
+	if _, _, err := api.Do(ctx, request); err != nil {
 		return err
 	}
 	if s.JSON {
 		fmt.Fprintf(con.out, "%s\n", text)
 		return nil
 	}
-	if len(now.Nodes)+len(now.Events) == 0 { // the key of an organiser sees no nodes
+	if len(now.Nodes)+len(now.Events) == 0 { // an organiser's key cannot see nodes
 		fmt.Fprintln(con.out, "there is no event of this organiser yet")
 		return nil
 	}

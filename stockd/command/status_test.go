@@ -13,10 +13,10 @@ import (
 	"ticketrush/room"
 )
 
-// A node as it is served runs a room that an edge enters: status, the admin page's document and the metrics show it,
-// and the room outlives the node.
-func TestANodeRunsRoomsAndShowsThem(t *testing.T) {
-	n := newOwnNode(t)
+// TestNodeServesAndReportsRooms checks that a room registered by an edge appears in the status and the metrics, and
+// that its state survives a restart.
+func TestNodeServesAndReportsRooms(t *testing.T) {
+	n := newTestNode(t)
 	addr, file := n.addr, n.file
 	internal, err := os.ReadFile(file("internal"))
 	if err != nil {
@@ -33,8 +33,8 @@ func TestANodeRunsRoomsAndShowsThem(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if at := letIn(t, c.Room("spring"), first); !first && at != admitted {
-			t.Errorf("after a restart somebody is inside since %d who was let in at %d", at, admitted)
+		if at := admitVisitor(t, c.Room("spring"), first); !first && at != admitted {
+			t.Errorf("admission time after a restart is %d, want %d", at, admitted)
 		} else {
 			admitted = at
 		}
@@ -61,8 +61,9 @@ func TestANodeRunsRoomsAndShowsThem(t *testing.T) {
 	}
 }
 
-// letIn enters the room, and has somebody join and claim, who may be inside already. It gives since when they are.
-func letIn(t *testing.T, r *client.Room, first bool) int64 {
+// admitVisitor registers the room, has a visitor join and claim admission, and returns the admission time. The visitor
+// may already be admitted.
+func admitVisitor(t *testing.T, r *client.Room, first bool) int64 {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
@@ -96,7 +97,7 @@ func letIn(t *testing.T, r *client.Room, first bool) int64 {
 			return claimed.Session.Admitted
 		}
 	}
-	t.Fatal("nobody is let in")
+	t.Fatal("the visitor was not admitted")
 	return 0
 }
 

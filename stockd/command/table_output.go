@@ -16,15 +16,15 @@ import (
 	"ticketrush/stockd/command/failure"
 )
 
-// sheetFlags say where a table of the API goes.
-type sheetFlags struct {
+// tableFlags holds the output flags shared by commands that fetch a table from the API.
+type tableFlags struct {
 	Out    string `type:"path" placeholder:"FILE" xor:"form" help:"Write a .csv, .xlsx or .json file."`
-	Locale string `placeholder:"de-DE" help:"The setting of the spreadsheet that opens the CSV file."`
-	JSON   bool   `xor:"form" help:"Print the API's answer as it is."`
+	Locale string `placeholder:"de-DE" help:"Format the CSV file for a spreadsheet program with this locale."`
+	JSON   bool   `xor:"form" help:"Print the API's JSON response."`
 }
 
-// queryOf makes a query of the parameters that are not empty.
-func queryOf(parameters map[string]string) string {
+// encodeQuery returns "?" followed by the non-empty parameters, URL-encoded.
+func encodeQuery(parameters map[string]string) string {
 	query := url.Values{}
 	for name, value := range parameters {
 		if value != "" {
@@ -34,8 +34,8 @@ func queryOf(parameters map[string]string) string {
 	return "?" + query.Encode()
 }
 
-// fetch prints or saves the table at a path.
-func (f sheetFlags) fetch(ctx context.Context, con console, c caller, path string, query map[string]string) error {
+// fetch requests the table at path and prints it, or saves it to --out.
+func (f tableFlags) fetch(ctx context.Context, con console, c apiFlags, path string, query map[string]string) error {
 	switch format := strings.ToLower(filepath.Ext(f.Out)); {
 	case format == ".csv", format == ".xlsx", format == ".json":
 		query["format"], query["locale"] = format[1:], f.Locale
@@ -49,7 +49,8 @@ func (f sheetFlags) fetch(ctx context.Context, con console, c caller, path strin
 		return err
 	}
 	var body []byte
-	if _, _, err := api.Do(ctx, shop.Call{Method: http.MethodGet, Path: path + queryOf(query), Into: &body}); err != nil {
+	if _, _, err := api.Do(ctx, shop.Call{Method: http.MethodGet, Path: path + encodeQuery(query),
+		Into: &body}); err != nil {
 		return err
 	}
 	if f.Out != "" {
@@ -66,7 +67,7 @@ func (f sheetFlags) fetch(ctx context.Context, con console, c caller, path strin
 	out := tabwriter.NewWriter(con.out, 0, 0, 2, ' ', 0)
 	for _, row := range rows {
 		for i := range row {
-			row[i] = strings.TrimPrefix(row[i], "'") // the mark of a text, for spreadsheets
+			row[i] = strings.TrimPrefix(row[i], "'") // the API escapes cells that spreadsheets would interpret
 		}
 		fmt.Fprintln(out, strings.Join(row, "\t"))
 	}

@@ -14,21 +14,21 @@ import (
 	"ticketrush/test/freeport"
 )
 
-// ownNode is a node that a test configures, starts and stops as people do.
-type ownNode struct {
+// testNode is a node that a test configures, starts and stops through the command line.
+type testNode struct {
 	t      testing.TB
 	dir    string
 	dsn    string
-	config string    // its file
+	config string    // path of the configuration file
 	addr   [3]string // API, internal, gossip
-	ca     string    // the file of its authority; empty: it is called without TLS
+	ca     string    // CA certificate file; empty for plain HTTP
 	ended  chan int
 	errs   strings.Builder
 	stop   func()
 }
 
-// newOwnNode has a ledger, keys and an API key, and does not run yet.
-func newOwnNode(t testing.TB) *ownNode {
+// newTestNode prepares a ledger, key files and an API key. It does not start the node.
+func newTestNode(t testing.TB) *testNode {
 	t.Helper()
 	server, err := pgdev.Start(t.Context(), pgdev.Options{Durable: true})
 	if err != nil {
@@ -38,7 +38,7 @@ func newOwnNode(t testing.TB) *ownNode {
 	if _, err := ledger.Migrate(t.Context(), server.DSN("postgres")); err != nil {
 		t.Fatal(err)
 	}
-	n := &ownNode{t: t, dir: t.TempDir(), dsn: server.DSN("postgres"), addr: [3]string(freeport.Addrs(3))}
+	n := &testNode{t: t, dir: t.TempDir(), dsn: server.DSN("postgres"), addr: [3]string(freeport.Addrs(3))}
 	for kind, name := range map[string]string{"new": "secrets", "internal": "internal"} {
 		if code, _, errs := stockd(t, "keys", kind, "--out", n.file(name)); code != 0 {
 			t.Fatal(errs)
@@ -60,10 +60,10 @@ internal_key_file = "`+n.file("internal")+`"
 	return n
 }
 
-func (n *ownNode) file(name string) string { return filepath.Join(n.dir, name) }
+func (n *testNode) file(name string) string { return filepath.Join(n.dir, name) }
 
-// start runs the node until end, or the end of the test.
-func (n *ownNode) start(flags ...string) {
+// start runs the node until end is called or the test finishes.
+func (n *testNode) start(flags ...string) {
 	n.t.Helper()
 	ctx, stop := context.WithCancel(n.t.Context())
 	n.ended, n.stop = make(chan int, 1), stop
@@ -79,7 +79,7 @@ func (n *ownNode) start(flags ...string) {
 		}
 		select {
 		case code := <-n.ended:
-			n.t.Fatalf("the node ends with %d\n%s", code, n.errs.String())
+			n.t.Fatalf("the node exits with %d\n%s", code, n.errs.String())
 		case <-time.After(10 * time.Millisecond):
 		}
 		if time.Now().After(deadline) {
@@ -88,11 +88,11 @@ func (n *ownNode) start(flags ...string) {
 	}
 }
 
-// end stops the node as a signal does.
-func (n *ownNode) end() {
+// end stops the node gracefully, like SIGTERM.
+func (n *testNode) end() {
 	n.t.Helper()
 	n.stop()
 	if code := <-n.ended; code != 0 {
-		n.t.Errorf("the node ends with %d\n%s", code, n.errs.String())
+		n.t.Errorf("the node exits with %d\n%s", code, n.errs.String())
 	}
 }

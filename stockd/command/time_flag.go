@@ -12,16 +12,16 @@ import (
 	"ticketrush/stockd/command/failure"
 )
 
-// instant is a time on the command line. A local time, such as "2027-07-24 20:00", has no Time until resolveTimes has
+// timeFlag is a time on the command line. A local time, such as "2027-07-24 20:00", has no Time until resolveTimes has
 // applied the event's time zone.
-type instant struct {
+type timeFlag struct {
 	time.Time
 	local string
 }
 
 // UnmarshalText accepts the forms of venuetime.Parse.
-func (i *instant) UnmarshalText(text []byte) (err error) {
-	if *i = (instant{}); venuetime.IsLocal(string(text)) {
+func (i *timeFlag) UnmarshalText(text []byte) (err error) {
+	if *i = (timeFlag{}); venuetime.IsLocal(string(text)) {
 		i.local = string(text)
 		return nil
 	}
@@ -29,8 +29,8 @@ func (i *instant) UnmarshalText(text []byte) (err error) {
 	return err
 }
 
-// resolveTimes converts the local times among flags, which are keyed by their names.
-func resolveTimes(zone string, flags map[string]*instant) (err error) {
+// resolveTimes interprets the local times among flags in zone. The map's keys are the flag names, for error messages.
+func resolveTimes(zone string, flags map[string]*timeFlag) (err error) {
 	for _, name := range slices.Sorted(maps.Keys(flags)) {
 		if at := flags[name]; at.local != "" {
 			if at.Time, err = venuetime.Parse(at.local, zone); err != nil {
@@ -42,8 +42,8 @@ func resolveTimes(zone string, flags map[string]*instant) (err error) {
 }
 
 // resolveTimesAt is resolveTimes in the time zone of an event. It fetches the event only if a flag needs it.
-func resolveTimesAt(ctx context.Context, api *shop.Client, event string, flags map[string]*instant) error {
-	if !slices.ContainsFunc(slices.Collect(maps.Values(flags)), func(at *instant) bool { return at.local != "" }) {
+func resolveTimesAt(ctx context.Context, api *shop.Client, event string, flags map[string]*timeFlag) error {
+	if !slices.ContainsFunc(slices.Collect(maps.Values(flags)), func(at *timeFlag) bool { return at.local != "" }) {
 		return nil
 	}
 	ev, err := api.Event(ctx, event)

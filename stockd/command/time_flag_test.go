@@ -10,7 +10,7 @@ import (
 )
 
 func TestTimeFlagsAcceptLocalTimes(t *testing.T) {
-	flags, sent := shopOf(t, http.StatusOK, createdEvent)
+	flags, sent := stubAPI(t, http.StatusOK, createdEvent)
 	for _, command := range []string{
 		"change fest --ends-at", "change fest --sales-until", "change fest --doors-at", "change fest --opens-at",
 		"change fest --refunds-until", "postpone fest --starts-at", "move fest --to press --rows N-1 --at",
@@ -28,11 +28,11 @@ func TestTimeFlagsAcceptLocalTimes(t *testing.T) {
 	if !strings.Contains(*sent, "23:00:00+09:00") {
 		t.Errorf("with a new time zone: sent %s", *sent)
 	}
-	if end, err := ending("2030-12-24 23:00", time.Time{}); err != nil || end.Unix() != 1924383600 {
+	if end, err := parseExpiry("2030-12-24 23:00", time.Time{}); err != nil || end.Unix() != 1924383600 {
 		t.Errorf("--until: %v, %v", end, err)
 	}
 
-	flags, _ = shopOf(t, http.StatusOK, `{"slug":"fest"}`)
+	flags, _ = stubAPI(t, http.StatusOK, `{"slug":"fest"}`)
 	code, _, errs := stockd(t, append([]string{"event", "postpone", "fest", "--starts-at", "2030-12-24 23:00"},
 		flags...)...)
 	if code != failure.Misused || !strings.Contains(errs, "needs the event's time zone") {

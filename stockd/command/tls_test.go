@@ -11,8 +11,8 @@ import (
 	"ticketrush/client/transit"
 )
 
-// authority makes an authority and a node's certificate by the commands, in the node's folder.
-func (n *ownNode) authority() {
+// authority creates a CA and a node certificate in the node's directory, using the keys commands.
+func (n *testNode) authority() {
 	n.t.Helper()
 	for _, args := range [][]string{
 		{"keys", "authority", "--out", n.file("ca.key")},
@@ -25,7 +25,7 @@ func (n *ownNode) authority() {
 }
 
 // settings adds lines to the node's configuration.
-func (n *ownNode) settings(lines string) {
+func (n *testNode) settings(lines string) {
 	n.t.Helper()
 	text, err := os.ReadFile(n.config)
 	if err == nil {
@@ -36,10 +36,10 @@ func (n *ownNode) settings(lines string) {
 	}
 }
 
-// TestANodeWithoutPlainHTTP: the commands call it, the sandbox pays at it, and it takes a renewed certificate while
-// it runs.
-func TestANodeWithoutPlainHTTP(t *testing.T) {
-	n := newOwnNode(t)
+// TestNodeWithTLSRequired checks that commands and sandbox webhooks work over TLS, and that a running node reloads a
+// renewed certificate.
+func TestNodeWithTLSRequired(t *testing.T) {
+	n := newTestNode(t)
 	n.authority()
 	n.settings("sandbox = true\ntls_required = true\n" +
 		"tls_cert_file = \"" + n.file("node.pem") + "\"\ntls_ca_file = \"" + n.file("ca.crt") + "\"\n")
@@ -102,10 +102,10 @@ func TestANodeWithoutPlainHTTP(t *testing.T) {
 	}
 }
 
-// TestTLSMistakes: --check and the start say what is wrong with certificates, and what to do.
-func TestTLSMistakes(t *testing.T) {
+// TestServeRejectsInvalidTLSSettings checks that both --check and startup report certificate errors with a remedy.
+func TestServeRejectsInvalidTLSSettings(t *testing.T) {
 	t.Parallel()
-	n := &ownNode{t: t, dir: t.TempDir()}
+	n := &testNode{t: t, dir: t.TempDir()}
 	n.authority()
 	elsewhere := n.file("elsewhere.pem")
 	if code, _, errs := stockd(t, "keys", "certificate", n.file("ca.key"), "10.0.0.12", "--out", elsewhere); code != 0 {
@@ -139,17 +139,17 @@ func TestTLSMistakes(t *testing.T) {
 			}
 			for _, want := range c.says {
 				if !strings.Contains(strings.ToLower(errs), strings.ToLower(want)) {
-					t.Errorf("%s: it does not say %q:\n%s", name, want, errs)
+					t.Errorf("%s: the output lacks %q:\n%s", name, want, errs)
 				}
 			}
 		}
 	}
 }
 
-// TestPlainHTTPIsWarnedOfOnce where other machines can reach the node.
-func TestPlainHTTPIsWarnedOfOnce(t *testing.T) {
+// TestServeWarnsOnceAboutPlainHTTP checks that the warning appears once, and only for non-loopback addresses.
+func TestServeWarnsOnceAboutPlainHTTP(t *testing.T) {
 	t.Parallel()
-	const warning = "reach this node in the clear"
+	const warning = "reach this node without TLS"
 	config := nodeConfig(t, "")
 	if _, _, errs := stockd(t, "serve", "--check", "--config", config); strings.Contains(errs, warning) {
 		t.Errorf("on loopback: %s", errs)

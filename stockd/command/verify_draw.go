@@ -8,11 +8,11 @@ import (
 
 type verifyCommand struct {
 	Draw    string   `arg:"" placeholder:"FILE|URL" help:"The published draw: a file, or the room's address, such as https://tickets.example.com/.wr/v1/spring-tour/."`
-	Log     string   `placeholder:"URL|DIR" help:"The room's log: an address or a folder with checkpoint and tile/. Default: beside the draw, when that is an address; none leaves it out."`
+	Log     string   `placeholder:"URL|DIR" help:"The room's log: a URL or directory that contains checkpoint and tile/, or none to skip it. Default: derived from the draw's URL."`
 	Key     string   `placeholder:"KEY|FILE" help:"The room's public key, name+hash+base64, to check the log's signature."`
-	Seen    []string `type:"path" sep:"none" placeholder:"FILE" help:"A checkpoint of the log that you kept from earlier: shows that nothing before it was written anew. Can be repeated."`
-	Receipt []string `type:"path" sep:"none" placeholder:"FILE" help:"A receipt to check against the whole list, its ordinal too. Can be repeated."`
-	Tid     []string `sep:"none" placeholder:"HEX" help:"Somebody's tid, 32 hexadecimal digits: prints their rank and ordinal. Can be repeated."`
+	Seen    []string `type:"path" sep:"none" placeholder:"FILE" help:"A checkpoint that you saved earlier, to verify that the log was not rewritten since. May be repeated."`
+	Receipt []string `type:"path" sep:"none" placeholder:"FILE" help:"A receipt to verify against the full list, including its ordinal. May be repeated."`
+	Tid     []string `sep:"none" placeholder:"HEX" help:"Print the rank and ordinal of this visitor ID (32 hexadecimal digits). May be repeated."`
 }
 
 // Run verifies the draw and fails if any check does.

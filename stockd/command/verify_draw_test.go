@@ -19,8 +19,8 @@ import (
 	"ticketrush/stockd/command/failure"
 )
 
-// verifiedRoom is a folder with what a room published under its address: log/draw, log/checkpoint, log/tile/…; and what
-// people kept.
+// verifiedRoom is a directory with a room's published files (log/draw, log/checkpoint, log/tile/…) and the receipts and
+// checkpoints that visitors saved.
 type verifiedRoom struct {
 	dir, key, seen string
 	receipts       []string
@@ -52,12 +52,12 @@ func (r *verifiedRoom) write(t *testing.T, name string, text []byte) {
 	}
 }
 
-// kept gives the stored entries to the tiles.
-type kept [][]byte
+// storedEntries is an in-memory source of log entries for building tiles.
+type storedEntries [][]byte
 
-func (k kept) ReadEntries(from, to int64) ([][]byte, error) { return k[from:to], nil }
+func (k storedEntries) ReadEntries(from, to int64) ([][]byte, error) { return k[from:to], nil }
 
-// publishedRoom draws a lobby of 1,000 and publishes everything, with 400 moves of the frontier after it.
+// publishedRoom runs and publishes a draw of 1,000 visitors, followed by 400 frontier moves.
 func publishedRoom(t *testing.T) *verifiedRoom {
 	t.Helper()
 	list := new(draw.List)
@@ -72,7 +72,7 @@ func publishedRoom(t *testing.T) *verifiedRoom {
 	}
 	r := &verifiedRoom{dir: t.TempDir()}
 	terms, log := d.Terms(), new(openlog.Log)
-	var entries kept
+	var entries storedEntries
 	head := func(kind openlog.Kind) openlog.Head {
 		return openlog.Head{N: log.Size(), At: time.Date(2026, 12, 1, 9, 0, 0, 0, time.UTC), Kind: kind, Edition: 1}
 	}
@@ -123,7 +123,7 @@ func publishedRoom(t *testing.T) *verifiedRoom {
 	return r
 }
 
-// keys makes the room's key, and gives what signs a log's head with it.
+// keys generates the room's key pair and returns a function that signs a log's checkpoint.
 func (r *verifiedRoom) keys(t *testing.T) func(*openlog.Log) []byte {
 	t.Helper()
 	const origin = "tickets.example.com/.wr/v1/spring-tour/log"
@@ -144,7 +144,7 @@ func (r *verifiedRoom) keys(t *testing.T) func(*openlog.Log) []byte {
 	}
 }
 
-func TestVerifyDrawOfFilesAndOfARoom(t *testing.T) {
+func TestVerifyDrawFromFilesAndURLs(t *testing.T) {
 	t.Parallel()
 	r := publishedRoom(t)
 	room := httptest.NewServer(http.StripPrefix("/.wr/v1/spring-tour/", http.FileServerFS(os.DirFS(r.dir))))
@@ -178,13 +178,13 @@ func TestVerifyDrawOfFilesAndOfARoom(t *testing.T) {
 		for _, want := range append(tc.says, "ok      list        1000 tids",
 			"--      beacon      no beacon (mode operator)") {
 			if !strings.Contains(out, want) {
-				t.Errorf("%s: it does not say %q:\n%s", name, want, out)
+				t.Errorf("%s: the output lacks %q:\n%s", name, want, out)
 			}
 		}
 	}
 }
 
-func TestVerifyDrawThatDoesNotHold(t *testing.T) {
+func TestVerifyDrawDetectsTampering(t *testing.T) {
 	t.Parallel()
 	other := publishedRoom(t).receipts[1]
 	for name, tc := range map[string]struct {
@@ -241,13 +241,13 @@ func TestVerifyDrawThatDoesNotHold(t *testing.T) {
 		}
 		for _, want := range tc.says {
 			if !strings.Contains(out, want) {
-				t.Errorf("%s: it does not say %q:\n%s", name, want, out)
+				t.Errorf("%s: the output lacks %q:\n%s", name, want, out)
 			}
 		}
 	}
 }
 
-func TestVerifyDrawSaysWhatIsMissing(t *testing.T) {
+func TestVerifyDrawReportsBadInput(t *testing.T) {
 	t.Parallel()
 	r := publishedRoom(t)
 	file := r.file("log/draw")
@@ -292,7 +292,7 @@ func TestVerifyDrawSaysWhatIsMissing(t *testing.T) {
 		}
 		for _, want := range tc.says {
 			if !strings.Contains(errs, want) {
-				t.Errorf("%s: it does not say %q:\n%s", name, want, errs)
+				t.Errorf("%s: the output lacks %q:\n%s", name, want, errs)
 			}
 		}
 		if strings.Contains(out, "the draw holds") {

@@ -9,10 +9,10 @@ import (
 )
 
 type versionCommand struct {
-	Licences bool `help:"Print the licences of what is embedded and not code: the fonts of printed tickets."`
+	Licences bool `help:"Print the licences of the fonts embedded for PDF tickets."`
 }
 
-// Run prints what was built, from what and with what.
+// Run prints the stockd and Go versions, or the font licences.
 func (v *versionCommand) Run(con console) error {
 	if v.Licences {
 		fonts, err := pdf.Licences()
@@ -29,7 +29,7 @@ func versionLine() string { return "stockd " + serve.Version() }
 
 type openapiCommand struct{}
 
-// Run prints the contract of the API.
+// Run prints the OpenAPI specification.
 func (*openapiCommand) Run(con console) error {
 	_, err := con.out.Write(api.Contract)
 	return err

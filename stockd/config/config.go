@@ -1,5 +1,8 @@
-// Package config reads the settings of a node, from a file and the environment, and its secrets. Each error names the
-// setting to change.
+// Package config reads and validates a node's settings and secrets from a TOML file and the environment. Each error
+// names the setting to change.
+//
+// docs/reference/settings.md is generated from the doc comments of the settings. Each comment starts with the field's
+// name, and ends with "Default: …" or with a sentence that starts with "Required".
 package config
 
 import (
@@ -15,193 +18,208 @@ import (
 	"ticketrush/ledger"
 )
 
-// Config is what `stockd serve` reads from its file and from the environment: the setting `api_addr` is also
-// STOCKD_API_ADDR, and so on; the environment wins. Lists are separated by commas there. A zero value means the default
-// that is named with each setting.
+// Config holds the settings of `stockd serve`. Each setting can be overridden by an environment variable, such as
+// STOCKD_API_ADDR for api_addr, in which lists are comma-separated. A zero value selects the documented default.
 //
-// Secrets are never settings themselves: each stands in a file that a setting names, or in the environment variable
-// that is named with it.
+// Secrets are not settings: each is read from a file that a setting names, or from its own environment variable.
 type Config struct {
-	// Node is the node's name. It must be unique in the cluster and stay the same over restarts: a restarted node takes
-	// its own stock back at once. Default: the host's name.
+	// Node is the node's name. It must be unique in the cluster. Keep it stable across restarts, so that a restarted node
+	// reclaims its partitions immediately. Default: the host name.
 	Node string `toml:"node"`
-	// APIAddr is where the public API listens, host:port. Put an edge in front of it. Default: 127.0.0.1:7101.
+	// APIAddr is the listen address (host:port) of the public API. Put an edge in front of it. Default: 127.0.0.1:7101.
 	APIAddr string `toml:"api_addr"`
-	// APIAdvertise is how other nodes and the edges reach the API, when that is not APIAddr.
+	// APIAdvertise is the address at which other nodes and the edges reach the API. Set it if api_addr is a wildcard
+	// address or behind NAT. Default: api_addr.
 	APIAdvertise string `toml:"api_advertise"`
-	// InternalAddr is where nodes and edges call each other. Beyond loopback it needs the internal key. Default:
-	// 127.0.0.1:7301.
+	// InternalAddr is the listen address for calls from other nodes and the edges. A non-loopback address requires
+	// internal_key_file. Default: 127.0.0.1:7301.
 	InternalAddr string `toml:"internal_addr"`
-	// InternalAdvertise is how others reach the internal listener, when that is not InternalAddr.
+	// InternalAdvertise is the address at which other nodes and the edges reach the internal listener. Set it if
+	// internal_addr is a wildcard address or behind NAT. Default: internal_addr.
 	InternalAdvertise string `toml:"internal_advertise"`
-	// GossipAddr is where the cluster gossips, TCP and UDP. Beyond loopback it needs the gossip key. Default:
-	// 127.0.0.1:7201.
+	// GossipAddr is the TCP and UDP listen address for cluster membership gossip. A non-loopback address requires
+	// gossip_key_file. Default: 127.0.0.1:7201.
 	GossipAddr string `toml:"gossip_addr"`
-	// GossipAdvertise is how the other nodes reach the gossip, when that is not GossipAddr: behind NAT, or with a port of
-	// a container's host.
+	// GossipAdvertise is the address at which other nodes reach the gossip listener. Set it behind NAT or a container's
+	// port mapping. Default: gossip_addr.
 	GossipAdvertise string `toml:"gossip_advertise"`
-	// Join lists gossip addresses of other nodes; one that lives is enough. Default: none, a cluster of one.
+	// Join lists the gossip addresses of other nodes. One reachable node is enough to join the cluster. Default: none.
 	Join []string `toml:"join"`
-	// Cluster labels the gossip, so that two clusters on one network never mix. Default: ticketrush.
+	// Cluster is the cluster's label in gossip messages and at payment providers. Change it if two clusters share a
+	// network or a provider account. Default: ticketrush.
 	Cluster string `toml:"cluster"`
 
-	// Postgres is the ledger's connection string (key=value or URL, sslmode explicit). A password belongs into
-	// PostgresFile, or into Postgres' own passfile.
+	// Postgres is the ledger's connection string, in key=value or URL form, with an explicit sslmode. Keep passwords out
+	// of it: use postgres_file or a Postgres password file. Required unless postgres_file is set.
 	Postgres string `toml:"postgres"`
-	// PostgresFile is a file with the connection string, when it holds a password.
+	// PostgresFile is a file that contains the connection string. Use it instead of postgres if the string includes a
+	// password. Default: none.
 	PostgresFile string `toml:"postgres_file"`
-	// PostgresConnections is the size of the node's connection pool for requests. The node opens up to lanes + 6 more
-	// connections. Default: 24.
+	// PostgresConnections is the size of the connection pool for requests, from 4 to 1000. The node opens up to lanes + 6
+	// additional connections; the total of all nodes must fit Postgres's max_connections. Default: 24.
 	PostgresConnections int `toml:"postgres_connections"`
-	// LedgerReplication is synchronous or asynchronous. With asynchronous, sales also halt if a node does not respond
-	// after a failover, because only that node may know of the last commits. Default: synchronous.
+	// LedgerReplication declares how Postgres is replicated: "synchronous" or "asynchronous". With "asynchronous", sales
+	// also halt if a node does not respond after a failover, because only that node may know of the last commits. Default:
+	// synchronous.
 	LedgerReplication string `toml:"ledger_replication"`
-	// StateFile is where the node records its last commits, so that it detects a ledger that lost them while all nodes
-	// were stopped. Its directory must be writable. Default: none.
+	// StateFile is a file in which the node records its last commits. Set it to detect commits that the ledger lost while
+	// all nodes were stopped. Its directory must be writable. Default: none.
 	StateFile string `toml:"state_file"`
 
-	// RoomKeysFile has the keys that verify the passes of waiting rooms, the same file as on the edges; or the text in
-	// STOCKD_ROOM_KEYS. Without it, events with a room sell to API keys only.
+	// RoomKeysFile is the keys file that verifies waiting room passes; use the same file as on the edges. Without keys,
+	// events that have a waiting room sell only to API keys. Alternatively, put the content in STOCKD_ROOM_KEYS. Default:
+	// none.
 	RoomKeysFile string `toml:"room_keys_file"`
-	// SecretsFile has the keys of hold tokens, order tokens and tickets (`stockd keys new`), the same on all nodes; or
-	// STOCKD_SECRETS. Needed.
+	// SecretsFile is the keys file for hold tokens, order tokens and tickets, created by `stockd keys new`. It must be the
+	// same on all nodes. Alternatively, put the content in STOCKD_SECRETS. Required.
 	SecretsFile string `toml:"secrets_file"`
-	// AccountKeysFile has the keys that verify the account tokens of the organiser's site: a JWK set with public keys
-	// (EdDSA, ES256, RS256) or a shared secret (HS256); or the text in STOCKD_ACCOUNT_KEYS. Without it, accounts are named
-	// by API keys only.
+	// AccountKeysFile is a JWK set that verifies your site's account tokens, with public keys (EdDSA, ES256, RS256) or a
+	// shared secret (HS256). Without it, only API keys can specify an account. Alternatively, put the content in
+	// STOCKD_ACCOUNT_KEYS. Default: none.
 	AccountKeysFile string `toml:"account_keys_file"`
-	// AccountAudience is what the aud of an account token has to name. Default: ticketrush.
+	// AccountAudience is the value that an account token's aud claim must contain. Default: ticketrush.
 	AccountAudience string `toml:"account_audience"`
-	// AccountIssuer is what the iss of an account token has to be. Default: anything.
+	// AccountIssuer is the required value of an account token's iss claim. Default: any issuer.
 	AccountIssuer string `toml:"account_issuer"`
-	// AccountRequired refuses holds without an account at events with a limit per account. Default: off, the limit counts
-	// per visitor then.
+	// AccountRequired rejects holds without an account at events that have a per-account limit. If it is false, the limit
+	// applies per visitor to such holds. Default: false.
 	AccountRequired bool `toml:"account_required"`
-	// InternalKeyFile has the key of the internal listener, at least 16 characters; or STOCKD_INTERNAL_KEY.
+	// InternalKeyFile is a file with the key that authenticates calls to the internal listener: at least 16 characters,
+	// created by `stockd keys internal`. Alternatively, put the key in STOCKD_INTERNAL_KEY. Required unless internal_addr
+	// is a loopback address.
 	InternalKeyFile string `toml:"internal_key_file"`
-	// GossipKeyFile has the gossip's 32 bytes in base64; or STOCKD_GOSSIP_KEY.
+	// GossipKeyFile is a file with the gossip encryption key: 32 bytes in base64, created by `stockd keys gossip`.
+	// Alternatively, put the key in STOCKD_GOSSIP_KEY. Required unless gossip_addr is a loopback address.
 	GossipKeyFile string `toml:"gossip_key_file"`
 
-	// TLSCertFile has this node's certificate in PEM, and its private key unless TLSKeyFile has that (`stockd keys
-	// certificate`). With it the API and the internal listener take TLS beside plain HTTP. It is read again when it
-	// changes.
+	// TLSCertFile is a PEM file with the node's certificate and, unless tls_key_file is set, its private key; see `stockd
+	// keys certificate`. It enables TLS in addition to plain HTTP on the API and the internal listener. The file is
+	// reloaded when it changes. Default: none.
 	TLSCertFile string `toml:"tls_cert_file"`
-	// TLSKeyFile has the private key of the certificate, when it is in a file of its own.
+	// TLSKeyFile is a PEM file with the certificate's private key, if tls_cert_file does not include it. Default: none.
 	TLSKeyFile string `toml:"tls_key_file"`
-	// TLSCAFile has the certificates of the authorities that the other nodes' certificates are signed by. Default: the
-	// system's.
+	// TLSCAFile is a PEM file with the certificate authorities that sign the nodes' certificates. Default: the system's
+	// authorities.
 	TLSCAFile string `toml:"tls_ca_file"`
-	// TLSRequired refuses plain HTTP, from and to everybody. Set it when all nodes and edges use TLS. Default: off.
+	// TLSRequired disables plain HTTP for incoming and outgoing connections. Enable it once all nodes and edges use TLS.
+	// Default: false.
 	TLSRequired bool `toml:"tls_required"`
 
-	// Providers are the settings of the payment providers.
+	// Providers holds the settings of the payment providers.
 	Providers `toml:"-"`
 
 	Mail
 
-	// PaymentDeadline is how long a payment may take before its provider is asked how it ended. Default: 15m. With Stripe
-	// more than 23h counts as 23h, because its pay page cannot wait for longer. A payment ends earlier where it would
-	// outlast the event's max_hold_ttl_s by more than five minutes.
+	// PaymentDeadline is how long a payment may stay open before the node queries the provider for its outcome, from 1s to
+	// 24h. With Stripe it is capped at 23h, the limit of its payment page. A payment ends earlier if it would exceed the
+	// event's max_hold_ttl_s by more than five minutes. Default: 15m.
 	PaymentDeadline Duration `toml:"payment_deadline"`
 
-	// KeepClientIP is how long the client's address of an order is kept, from its opening. Longer helps to look into
-	// fraud, shorter is less to lose; so it is with the next three. All nodes should say the same: the shortest wins.
-	// Default: 30d.
+	// KeepClientIP is the retention period of an order's client IP address, counted from the order's creation. A longer
+	// period helps fraud investigations; a shorter one limits the damage of a leak. If nodes differ in this or the next
+	// three settings, the shortest period applies. Default: 30d.
 	KeepClientIP KeepFor `toml:"keep_client_ip"`
-	// KeepNames is how long the names on tickets, and the hashes of documents, are kept after their event has begun,
-	// and buyers' contacts after it has ended.
-	// Default: 90d.
+	// KeepNames is the retention period of ticket holders' names and document hashes, counted from the event's start, and
+	// of buyers' contact details, counted from its end. Default: 90d.
 	KeepNames KeepFor `toml:"keep_names"`
-	// KeepWebhooks is how long the bytes of what payment providers sent are kept. Default: 90d, longer than a refund or a
-	// first look at a dispute takes.
+	// KeepWebhooks is the retention period of raw webhook payloads from payment providers. It should cover refunds and the
+	// first review of a dispute. Default: 90d.
 	KeepWebhooks KeepFor `toml:"keep_webhooks"`
-	// KeepMessages is how long the sandbox keeps the messages that it has sent, and the outbox its record of a mail,
-	// which is a week at least. Default: 30d.
+	// KeepMessages is the retention period of the sandbox provider's sent webhooks and of the outbox's mail records. Mail
+	// records are kept for at least a week. Default: 30d.
 	KeepMessages KeepFor `toml:"keep_messages"`
 
-	// KeepAccess is how long after an event buyers open its orders and tickets by their links, tokens and cookies. Then
-	// `POST /v1/orders/{id}/links` with an API key makes a new link. All nodes should say the same. Default: 400d.
+	// KeepAccess is how long after an event buyers' links, tokens and cookies still open its orders and tickets. After
+	// that, an API key can create a new link with `POST /v1/orders/{id}/links`. Use the same value on all nodes. Default:
+	// 400d.
 	KeepAccess KeepFor `toml:"keep_access"`
 
-	// InvoiceEvery is how often the nodes make the invoices and credit notes that nobody has asked for; one node does it
-	// at a time, whatever the others say. An hour is enough for most; a round looks at all orders. Default: never, they
-	// are made when a buyer asks, and by `stockd invoice make`.
+	// InvoiceEvery is the interval, from 1m to 7d, at which outstanding invoices and credit notes are issued. Only one
+	// node does so at a time. Each run scans all orders, so 1h is usually frequent enough. If it is unset, documents are
+	// issued only on a buyer's request and by `stockd invoice make`. Default: none.
 	InvoiceEvery Duration `toml:"invoice_every"`
 
-	// Fonts are font files (TrueType, OpenType, or collections of them) with letters that the built-in fonts of PDFs lack,
-	// such as Korean ones. All nodes should have the same. Default: none.
+	// Fonts lists additional font files (TrueType, OpenType or collections) for PDFs. Add fonts for scripts that the
+	// built-in ones lack, such as Korean. Use the same list on all nodes. Default: none.
 	Fonts []string `toml:"fonts"`
 
-	// SessionTTL is after how long without a sign of life a node's stock is taken over. Shorter: faster take-over, and a
-	// shorter Postgres hiccup makes the node stop promising. Default: 3s.
+	// SessionTTL is how long a node may fail to renew its session before other nodes take over its partitions, from 1s to
+	// 1m. A shorter TTL speeds up failover, but a shorter Postgres stall then stops the node from granting holds. Default:
+	// 3s.
 	SessionTTL Duration `toml:"session_ttl"`
-	// Lanes is the number of connections that flush at the same time; 2 keep one core of Postgres busy. Default: 2.
+	// Lanes is the number of Postgres connections that flush batches concurrently, from 1 to 32. Two saturate one Postgres
+	// core, so raise it only on a larger server. Default: 2.
 	Lanes int `toml:"lanes"`
-	// Linger is how long a batch waits for company. Default: 0s, for what comes at the same time.
+	// Linger is how long a batch waits for more operations before it is flushed, up to 100ms. Raising it trades latency
+	// for larger batches. At 0s, a batch contains the operations that are already waiting. Default: 0s.
 	Linger Duration `toml:"linger"`
-	// BatchMax is the most operations of a batch; p99 grows with it. Default: 128.
+	// BatchMax is the maximum number of operations per batch, from 1 to 4096. Larger batches increase p99 latency.
+	// Default: 128.
 	BatchMax int `toml:"batch_max"`
-	// QueueMax is the most promises that wait for the ledger; past it clients get 503 at once. Default: 256.
+	// QueueMax is the maximum number of operations that wait for a flush. Further requests get status 503 immediately.
+	// Default: 256.
 	QueueMax int `toml:"queue_max"`
-	// QueueWait is how long a promise waits for the ledger before its client gets 503. Default: 2s.
+	// QueueWait is how long an operation may wait for a flush before its request gets status 503, from 1ms to 1m. Default:
+	// 2s.
 	QueueWait Duration `toml:"queue_wait"`
-	// BalanceAfter is for how long the same nodes must have been there before partitions with stock move for balance
-	// alone. Shorter: a node that has come takes its share sooner, and one that comes and goes moves more. Default: 10s.
+	// BalanceAfter is how long cluster membership must be stable before partitions with inventory are rebalanced. With a
+	// shorter time, a new node takes its share sooner, but a flapping node causes more handovers. Default: 10s.
 	BalanceAfter Duration `toml:"balance_after"`
-	// MoveCooldown is for how long a partition stays where it has just come to, as far as balance goes. Default: 60s.
+	// MoveCooldown is the minimum time after a partition's move before rebalancing may move it again. Default: 60s.
 	MoveCooldown Duration `toml:"move_cooldown"`
-	// HotRate is from how many operations per second on a partition is in a rush; for HotStay from its beginning it does
-	// not move for balance, because a move keeps those waiting who ask for it. Default: 50 and 5m.
-	HotRate int      `toml:"hot_rate"`
+	// HotRate is the number of operations per second at which a partition counts as hot. Rebalancing leaves hot partitions
+	// in place for hot_stay, because a handover delays their requests. Default: 50.
+	HotRate int `toml:"hot_rate"`
+	// HotStay is how long a partition is exempt from rebalancing after it becomes hot; see hot_rate. Default: 5m.
 	HotStay Duration `toml:"hot_stay"`
-	// DrainTimeout bounds the hand-over at SIGTERM, and then the end of what is left: let the service manager wait for
-	// twice as long. Default: 10s.
+	// DrainTimeout limits each of the two shutdown phases after SIGTERM: handing over partitions, then stopping the node.
+	// Set the service manager's stop timeout to at least twice this value. Default: 10s.
 	DrainTimeout Duration `toml:"drain_timeout"`
-	// PostgresWait is how long a node waits at its start for a Postgres that does not answer, before it ends with exit
-	// code 3. Default: 10m.
+	// PostgresWait is how long a starting node waits for Postgres to become available before it exits with code 3.
+	// Default: 10m.
 	PostgresWait Duration `toml:"postgres_wait"`
 
-	// ReadsPerSecond bounds the reads of one visitor; an address that says no more than itself gets ten times as much.
-	// Default: 20; -1: no limit.
+	// ReadsPerSecond is the rate limit for one visitor's read requests. A client identified only by its IP address gets
+	// ten times as much. -1 disables the limit. Default: 20.
 	ReadsPerSecond float64 `toml:"reads_per_second"`
-	// WritesPerSecond bounds the holds, orders and payments of one visitor in the same way; an address that says no more
-	// than itself gets fifty times as much. API keys have no limit. Default: 20; -1: no limit.
+	// WritesPerSecond is the rate limit for one visitor's holds, orders and payments. A client identified only by its IP
+	// address gets fifty times as much, and API keys are not limited. -1 disables the limit. Default: 20.
 	WritesPerSecond float64 `toml:"writes_per_second"`
-	// WorkMax is the most requests that a node works on at once, and as many reads beside them; the others wait, and are
-	// refused when that takes too long (package shed). What is at work takes about WorkMax divided by the requests served
-	// per second: larger for a ledger that is far away and quick, smaller for a slow one. Default: 256.
+	// WorkMax is the maximum number of write requests that a node processes concurrently, with an equal, separate limit
+	// for reads. Other requests queue and are subject to load shedding. Latency under load is about work_max divided by
+	// throughput: raise it for a fast but distant Postgres, and lower it for a slow one. Default: 256.
 	WorkMax int `toml:"work_max"`
-	// ShedTarget is how long the oldest waiting request may be kept waiting all the time before requests are refused in
-	// proportion. Default: 20ms.
+	// ShedTarget is the target queueing delay, from 1ms to 1s. While the oldest queued request persistently waits longer,
+	// the node sheds a proportion of requests. Default: 20ms.
 	ShedTarget Duration `toml:"shed_target"`
-	// ConnectionsMax is the most open connections of the public listener. Past it the one that has been silent for longest
-	// is closed for a new one; when all are busy the new one gets 503. Each costs some 25 kB. Default: 50000, or what the
-	// limit of open files leaves.
+	// ConnectionsMax is the maximum number of connections to the public API; it is lowered to fit the limit on open files.
+	// At the limit, a new connection replaces the longest-idle one, or gets status 503 if none is idle. Each connection
+	// uses about 25 kB of memory. Default: 50000.
 	ConnectionsMax int `toml:"connections_max"`
-	// StreamsMax bounds the availability streams; each costs some 40 kB. Default: 10000.
+	// StreamsMax is the maximum number of open availability streams. Each uses about 40 kB of memory. Default: 10000.
 	StreamsMax int `toml:"streams_max"`
-	// TrustedProxies are the networks of the edges, whose X-Forwarded-For and X-Forwarded-Proto are believed. Default:
-	// loopback.
+	// TrustedProxies lists the networks, in CIDR notation, whose X-Forwarded-For and X-Forwarded-Proto headers are
+	// trusted. Set it if the edges run on other machines. Default: loopback.
 	TrustedProxies []string `toml:"trusted_proxies"`
 
-	// LogLevel is debug, info, warn or error. Default: info.
+	// LogLevel is the minimum level that is logged: "debug", "info", "warn" or "error". Default: info.
 	LogLevel string `toml:"log_level"`
-	// LogFormat is text or json. Default: text.
+	// LogFormat is the log format: "text" or "json". Default: text.
 	LogFormat string `toml:"log_format"`
 }
 
-// Duration is a time.Duration that is written as text: "3s", "300µs", "30d".
+// Duration is a time.Duration that is parsed from text such as "3s", "300µs" or "30d".
 type Duration time.Duration
 
-// day is the longest unit of a Duration, always of 24 hours.
+// day is the "d" unit of a Duration. It is always 24 hours.
 const day = 24 * time.Hour
 
-// UnmarshalText reads what time.ParseDuration reads, and whole days.
+// UnmarshalText accepts the syntax of time.ParseDuration, or a whole number of days such as "30d".
 func (d *Duration) UnmarshalText(text []byte) error {
 	if days, ok := strings.CutSuffix(string(text), "d"); ok {
 		n, err := strconv.Atoi(days)
 		if err != nil || n < 0 || n > 100_000 {
-			return fmt.Errorf("%q is no number of days, such as 30d", text)
+			return fmt.Errorf("%q is not a whole number of days, such as 30d", text)
 		}
 		*d = Duration(n) * Duration(day)
 		return nil
@@ -211,11 +229,11 @@ func (d *Duration) UnmarshalText(text []byte) error {
 	return err
 }
 
-// KeepFor is how long personal data are kept, an hour to ten years. 0 is an error, not the default: it could mean never
-// or for ever.
+// KeepFor is a retention period for personal data, from one hour to ten years. An explicit 0 is rejected, because it
+// could mean either "never store" or "keep forever".
 type KeepFor Duration
 
-// UnmarshalText reads what a Duration reads, within the bounds.
+// UnmarshalText parses a Duration and checks that it is within the allowed range.
 func (k *KeepFor) UnmarshalText(text []byte) error {
 	var d Duration
 	if err := d.UnmarshalText(text); err != nil {
@@ -228,7 +246,7 @@ func (k *KeepFor) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// WithDefaults returns a copy in which every setting has its default.
+// WithDefaults returns a copy of c with defaults in place of unset settings. hostname is the default for Node.
 func (c Config) WithDefaults(hostname string) Config {
 	text := func(into *string, value string) {
 		if *into == "" {
@@ -284,7 +302,7 @@ func (c Config) WithDefaults(hostname string) Config {
 	return c
 }
 
-// Proxies are TrustedProxies as networks; Validate has seen that they can be read. Nil means loopback.
+// Proxies returns TrustedProxies as prefixes, skipping invalid entries, which Validate reports. Nil means loopback.
 func (c Config) Proxies() (list []netip.Prefix) {
 	for _, text := range c.TrustedProxies {
 		if p, err := netip.ParsePrefix(text); err == nil {
@@ -294,10 +312,10 @@ func (c Config) Proxies() (list []netip.Prefix) {
 	return list
 }
 
-// Logger is the log that LogLevel and LogFormat ask for.
+// Logger returns a logger that writes to w with the configured level and format.
 func (c Config) Logger(w io.Writer) *slog.Logger {
 	var level slog.Level
-	_ = level.UnmarshalText([]byte(c.LogLevel)) // Validate has seen it
+	_ = level.UnmarshalText([]byte(c.LogLevel)) // checked by Validate
 	options := &slog.HandlerOptions{Level: level}
 	if c.LogFormat == "json" {
 		return slog.New(slog.NewJSONHandler(w, options))
@@ -305,7 +323,7 @@ func (c Config) Logger(w io.Writer) *slog.Logger {
 	return slog.New(slog.NewTextHandler(w, options))
 }
 
-// Retention is how long personal data are kept.
+// Retention returns the retention periods for personal data.
 func (c Config) Retention() ledger.Retention {
 	return ledger.Retention{
 		ClientIP: time.Duration(c.KeepClientIP), Names: time.Duration(c.KeepNames), Messages: time.Duration(c.KeepMessages),

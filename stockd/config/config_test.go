@@ -10,7 +10,7 @@ import (
 	"ticketrush/ledger"
 )
 
-// write makes a file.
+// write creates a temporary file and returns its path.
 func write(t *testing.T, name, text string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), name)
@@ -20,7 +20,7 @@ func write(t *testing.T, name, text string) string {
 	return path
 }
 
-func TestTheEnvironmentOverridesTheFile(t *testing.T) {
+func TestEnvironmentOverridesFile(t *testing.T) {
 	t.Parallel()
 	path := write(t, "stockd.toml", "node = \"a\"\njoin = [\"127.0.0.1:1\"]\nlinger = \"1ms\"\n")
 	c, err := Read(path, []string{
@@ -40,24 +40,25 @@ func TestTheEnvironmentOverridesTheFile(t *testing.T) {
 	}
 }
 
-func TestUnknownAndUnreadableVariablesAreAllTold(t *testing.T) {
+func TestReadReportsAllInvalidVariables(t *testing.T) {
 	t.Parallel()
 	_, err := Read("", []string{"STOCKD_APIADDR=x", "STOCKD_LANES=many",
 		"STOCKD_SANDBOX=perhaps", "STOCKD_QUEUE_WAIT=soon"})
-	for _, want := range []string{"STOCKD_APIADDR is no setting", "STOCKD_LANES", "STOCKD_SANDBOX", "STOCKD_QUEUE_WAIT"} {
+	for _, want := range []string{"STOCKD_APIADDR is not a stockd setting",
+		"STOCKD_LANES", "STOCKD_SANDBOX", "STOCKD_QUEUE_WAIT"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%v does not say %q", err, want)
+			t.Errorf("error %v lacks %q", err, want)
 		}
 	}
 }
 
-// Mistakes in the file are said with their line, also those in the settings of payment providers.
-func TestMistakesInTheFileHaveTheirLine(t *testing.T) {
+// TestFileErrorsHaveLineNumbers also covers the settings of payment providers.
+func TestFileErrorsHaveLineNumbers(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
 		"node = \"a\"\nlanes = \"many\"\n":         "line 2 (last key \"lanes\")",
 		"node = \"a\"\nstripe = \"perhaps\"\n":     "line 2 (last key \"stripe\")",
-		"node = \"a\"\nstripe_key = \"sk_x\"\n":    "stockd.toml:2: there is no setting \"stripe_key\"; did you mean",
+		"node = \"a\"\nstripe_key = \"sk_x\"\n":    "stockd.toml:2: unknown setting \"stripe_key\"; did you mean",
 		"node = \"a\"\nsandbox = true\nnode = 1\n": "stockd.toml:3: ",
 	} {
 		if _, err := Read(write(t, "stockd.toml", text), nil); err == nil || !strings.Contains(err.Error(), want) {
@@ -66,7 +67,7 @@ func TestMistakesInTheFileHaveTheirLine(t *testing.T) {
 	}
 }
 
-func TestTimesThatPersonalDataAreKept(t *testing.T) {
+func TestRetentionSettings(t *testing.T) {
 	t.Parallel()
 	c, err := Read(write(t, "stockd.toml", "keep_names = \"7d\"\nkeep_webhooks = \"36h\"\n"),
 		[]string{"STOCKD_KEEP_MESSAGES=1d"})
@@ -95,8 +96,8 @@ func TestDefaultsAreValidOnLoopback(t *testing.T) {
 	}
 }
 
-// TestFilesAsEditorsSaveThem reads what Notepad and PowerShell make of the files.
-func TestFilesAsEditorsSaveThem(t *testing.T) {
+// TestReadsBOMAndUTF16Files reads files in the encodings that Notepad and PowerShell write.
+func TestReadsBOMAndUTF16Files(t *testing.T) {
 	t.Parallel()
 	const mark = "\xef\xbb\xbf"
 	keys := "current 1 " + strings.Repeat("A", 43) + "=\r\n"

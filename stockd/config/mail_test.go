@@ -20,7 +20,7 @@ func TestMailPasswordNeedsTLS(t *testing.T) {
 		t.Errorf("%+v, %v", s, err)
 	}
 	m.MailTLS = "none"
-	if _, err := m.MailSender(nil); err == nil || !strings.Contains(err.Error(), "in the clear") {
+	if _, err := m.MailSender(nil); err == nil || !strings.Contains(err.Error(), "unencrypted") {
 		t.Error(err)
 	}
 }

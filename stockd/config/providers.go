@@ -16,8 +16,8 @@ import (
 	"ticketrush/stockd/payment/stripe"
 )
 
-// Providers are the payment providers that a node can have. A line here registers one: its settings, its secrets and
-// their checks are its own package's.
+// Providers holds the settings of every supported payment provider. To register a provider, add a field that implements
+// payment.Settings; its own package defines and validates its settings and secrets.
 type Providers struct {
 	Stripe  stripe.Settings
 	Sandbox sandbox.Settings
@@ -30,8 +30,8 @@ func (p *Providers) all() (list []payment.Settings) {
 	return list
 }
 
-// on are the settings of the providers that buyers can pay with.
-func (p *Providers) on() (list []payment.Settings) {
+// enabled returns the settings of the enabled providers.
+func (p *Providers) enabled() (list []payment.Settings) {
 	for _, one := range p.all() {
 		if one.On() {
 			list = append(list, one)
@@ -40,7 +40,7 @@ func (p *Providers) on() (list []payment.Settings) {
 	return list
 }
 
-// Titles are what people call the providers, by name.
+// Titles maps each provider's name to its display name.
 func (p *Providers) Titles() map[string]string {
 	titles := map[string]string{}
 	for _, one := range p.all() {
@@ -50,7 +50,7 @@ func (p *Providers) Titles() map[string]string {
 	return titles
 }
 
-// ProviderNames are the names of all providers.
+// ProviderNames returns the names of all supported providers.
 func ProviderNames() (names []string) {
 	for _, p := range new(Providers).all() {
 		name, _ := p.Names()
@@ -59,7 +59,7 @@ func ProviderNames() (names []string) {
 	return names
 }
 
-// Settlement are the files in which providers settle, of all, whether they are on or not.
+// Settlement returns the settlement file formats of all providers, including disabled ones.
 func Settlement() (formats []finance.SettlementFormat) {
 	for _, p := range new(Providers).all() {
 		formats = append(formats, p.Settlement()...)
@@ -67,42 +67,42 @@ func Settlement() (formats []finance.SettlementFormat) {
 	return formats
 }
 
-// Paid says whether buyers can pay with anything but the sandbox.
+// Paid reports whether any provider other than the sandbox is enabled.
 func (p *Providers) Paid() bool {
-	return slices.ContainsFunc(p.on(), func(one payment.Settings) bool { return one != &p.Sandbox })
+	return slices.ContainsFunc(p.enabled(), func(one payment.Settings) bool { return one != &p.Sandbox })
 }
 
-// node is what providers may know of this configuration.
+// node returns the node settings that providers may use.
 func (c *Config) node() payment.Node {
 	return payment.Node{APIAddr: c.APIAddr, APIAdvertise: c.APIAdvertise, Cluster: c.Cluster, TLSRequired: c.TLSRequired,
 		TLSCAFile: c.TLSCAFile}
 }
 
-// PayFor is how long a payment may take: PaymentDeadline, or as long as all providers that are on can wait.
+// PayFor returns the effective payment deadline: PaymentDeadline, capped by the limit of each enabled provider.
 func (c Config) PayFor() time.Duration {
 	wait, _ := c.payFor()
 	return wait
 }
 
-// payFor also names the provider that cannot wait for PaymentDeadline, "" when all can.
+// payFor is like PayFor, but also returns the display name of the provider that caps the deadline, or "".
 func (c Config) payFor() (wait time.Duration, shortest string) {
 	wait = time.Duration(c.PaymentDeadline)
-	for _, p := range c.on() {
-		if most := p.PayForMax(); most > 0 && most < wait {
+	for _, p := range c.enabled() {
+		if limit := p.PayForMax(); limit > 0 && limit < wait {
 			_, shortest = p.Names()
-			wait = most
+			wait = limit
 		}
 	}
 	return wait, shortest
 }
 
-// open makes the providers that are on, by name.
-func (c Config) open(s *secretsOf) (map[string]order.Provider, error) {
+// openProviders creates the enabled providers, keyed by name.
+func (c Config) openProviders(s *secretSource) (map[string]order.Provider, error) {
 	providers := map[string]order.Provider{}
-	for _, settings := range c.on() {
+	for _, settings := range c.enabled() {
 		p, err := settings.Open(c.node(), s)
-		var told *failure.Error
-		if err != nil && !errors.As(err, &told) {
+		var coded *failure.Error
+		if err != nil && !errors.As(err, &coded) {
 			err = failure.ByMisuse(err)
 		}
 		if err != nil {
@@ -113,7 +113,7 @@ func (c Config) open(s *secretsOf) (map[string]order.Provider, error) {
 	return providers, nil
 }
 
-// Live is what people call a provider that is on and takes real money; "" when none does.
+// Live returns the display name of an enabled provider that charges real money, or "" if there is none.
 func (s *Secrets) Live() string {
 	titles := new(Providers).Titles()
 	for name, p := range s.Providers {
@@ -124,16 +124,16 @@ func (s *Secrets) Live() string {
 	return ""
 }
 
-// secretsOf are a configuration's secrets, as providers read them.
-type secretsOf struct {
-	paths   map[string]string // of all settings that are texts
+// secretSource implements payment.Secrets on top of a configuration and the environment.
+type secretSource struct {
+	paths   map[string]string // values of all string settings, by name
 	environ []string
-	tokens  *pass.Keyring // nil: there is no secrets file
+	tokens  *pass.Keyring // nil without a secrets file
 }
 
-func (c Config) secretsOf(environ []string, tokens *pass.Keyring) *secretsOf {
-	s := &secretsOf{paths: map[string]string{}, environ: environ, tokens: tokens}
-	settings(&c, func(name string, field reflect.Value) {
+func (c Config) secretsOf(environ []string, tokens *pass.Keyring) *secretSource {
+	s := &secretSource{paths: map[string]string{}, environ: environ, tokens: tokens}
+	forEachSetting(&c, func(name string, field reflect.Value) {
 		if field.Kind() == reflect.String {
 			s.paths[name] = field.String()
 		}
@@ -141,34 +141,34 @@ func (c Config) secretsOf(environ []string, tokens *pass.Keyring) *secretsOf {
 	return s
 }
 
-// variable is the environment variable that a secret may stand in, by the setting that names its file.
-func variable(setting string) string { return EnvName(strings.TrimSuffix(setting, "_file")) }
+// secretVariable returns the environment variable that can replace a secret's file, given the file's setting.
+func secretVariable(setting string) string { return EnvName(strings.TrimSuffix(setting, "_file")) }
 
-// Has implements payment.Secrets, as Read and Derive.
-func (s *secretsOf) Has(setting string) bool {
-	return s.paths[setting] != "" || inEnv(s.environ, variable(setting))
+// Has reports whether the secret is configured, as a file or an environment variable.
+func (s *secretSource) Has(setting string) bool {
+	return s.paths[setting] != "" || inEnv(s.environ, secretVariable(setting))
 }
 
-// Read reads a secret.
-func (s *secretsOf) Read(setting string) (string, error) {
-	text, err := secret(setting, s.paths[setting], variable(setting), s.environ)
+// Read returns the secret from its file or environment variable.
+func (s *secretSource) Read(setting string) (string, error) {
+	text, err := readSecret(setting, s.paths[setting], secretVariable(setting), s.environ)
 	return string(text), err
 }
 
-// Derive makes a key from the secrets file.
-func (s *secretsOf) Derive(use string) []byte {
+// Derive returns a 32-byte key for use, derived from the secrets file, or nil if there is no secrets file.
+func (s *secretSource) Derive(use string) []byte {
 	if s.tokens == nil {
 		return nil
 	}
 	return s.tokens.Derive(use, 32)
 }
 
-// SecretVariables are the environment variables that providers' secrets may stand in.
+// SecretVariables returns the environment variables that can hold the providers' secrets.
 func SecretVariables() (names []string) {
 	for _, p := range new(Providers).all() {
-		each(reflect.ValueOf(p).Elem(), func(name string, _ reflect.Value) {
+		walkSettings(reflect.ValueOf(p).Elem(), func(name string, _ reflect.Value) {
 			if strings.HasSuffix(name, "_file") {
-				names = append(names, variable(name))
+				names = append(names, secretVariable(name))
 			}
 		})
 	}

@@ -16,16 +16,18 @@ import (
 	"ticketrush/stockd/textfile"
 )
 
-// envPrefix begins every environment variable that is a setting.
+// envPrefix is the prefix of every setting's environment variable.
 const envPrefix = "STOCKD_"
 
-// otherEnv are the variables with the prefix that are not settings: secrets, and what other commands read.
+// otherEnv lists the variables with envPrefix that are not settings: secrets, and variables of other commands and of
+// the Caddyfile.
 var otherEnv = []string{
 	"STOCKD_ROOM_KEYS", "STOCKD_SECRETS", "STOCKD_INTERNAL_KEY", "STOCKD_GOSSIP_KEY", "STOCKD_ACCOUNT_KEYS",
 	"STOCKD_CONFIG", "STOCKD_API_KEY", "STOCKD_URL", "STOCKD_NODES", mailPassword,
 }
 
-// Read reads the file, where one is named, and then the environment. It joins all that is wrong.
+// Read loads the TOML file at path, unless path is empty, and then applies overrides from environ. It returns all
+// errors, joined.
 func Read(path string, environ []string) (Config, error) {
 	var c Config
 	var errs []error
@@ -42,7 +44,7 @@ func Read(path string, environ []string) (Config, error) {
 	return c, errors.Join(errs...)
 }
 
-// decode reads TOML and refuses unknown settings, with their line.
+// decode parses TOML into c. It rejects unknown settings, reporting their line and any similar name.
 func (c *Config) decode(path string, text []byte) error {
 	unknown, err := decodeInto(c, path, text)
 	if err != nil {
@@ -60,16 +62,16 @@ func (c *Config) decode(path string, text []byte) error {
 	var errs []error
 	for _, key := range unknown {
 		name := key.String()
-		hint := "stockd serve --help lists the settings"
-		if near := nearest(name, Names()); near != "" {
+		hint := "see docs/reference/settings.md"
+		if near := closestName(name, Names()); near != "" {
 			hint = fmt.Sprintf("did you mean %s?", near)
 		}
-		errs = append(errs, fmt.Errorf("%s:%d: there is no setting %q; %s", path, lineOf(text, key[len(key)-1]), name, hint))
+		errs = append(errs, fmt.Errorf("%s:%d: unknown setting %q; %s", path, lineOf(text, key[len(key)-1]), name, hint))
 	}
 	return errors.Join(errs...)
 }
 
-// decodeInto sets the fields of a struct, and returns the keys that it has no field for.
+// decodeInto parses TOML into the struct settings and returns the keys that match none of its fields.
 func decodeInto(settings any, path string, text []byte) (unknown []toml.Key, err error) {
 	meta, err := toml.Decode(string(text), settings)
 	var parse toml.ParseError
@@ -84,7 +86,7 @@ func decodeInto(settings any, path string, text []byte) (unknown []toml.Key, err
 	return meta.Undecoded(), nil
 }
 
-// lineOf finds the line that sets a key: the decoder does not keep it.
+// lineOf returns the number of the line that sets key, or 1 if none is found. The TOML decoder does not expose it.
 func lineOf(text []byte, key string) int {
 	sets := regexp.MustCompile(`^\s*(\[+\s*)?["']?` + regexp.QuoteMeta(key) + `["']?\s*[=.\]]`)
 	for i, line := range bytes.Split(text, []byte("\n")) {
@@ -95,36 +97,36 @@ func lineOf(text []byte, key string) int {
 	return 1
 }
 
-// settings calls f for each field of the configuration with its name in the file.
-func settings(c *Config, f func(name string, field reflect.Value)) {
-	each(reflect.ValueOf(c).Elem(), f)
+// forEachSetting calls f with the TOML name and the field of each setting in c.
+func forEachSetting(c *Config, f func(name string, field reflect.Value)) {
+	walkSettings(reflect.ValueOf(c).Elem(), f)
 }
 
-// each calls f for each field that is a setting, also in the structs of payment providers.
-func each(v reflect.Value, f func(name string, field reflect.Value)) {
+// walkSettings calls f for each setting in the struct v, recursing into nested structs.
+func walkSettings(v reflect.Value, f func(name string, field reflect.Value)) {
 	for field, value := range v.Fields() {
 		if name := field.Tag.Get("toml"); name != "" && name != "-" {
 			f(name, value)
 		} else {
-			each(value, f)
+			walkSettings(value, f)
 		}
 	}
 }
 
-// Names are the names of all settings, in the order of Config.
+// Names returns the names of all settings, in declaration order.
 func Names() (names []string) {
-	settings(&Config{}, func(name string, _ reflect.Value) { names = append(names, name) })
+	forEachSetting(&Config{}, func(name string, _ reflect.Value) { names = append(names, name) })
 	return names
 }
 
-// EnvName is the environment variable of a setting.
+// EnvName returns the name of a setting's environment variable.
 func EnvName(setting string) string { return envPrefix + strings.ToUpper(setting) }
 
-// fromEnv lets the environment override. A variable with our prefix that is no setting is refused: it would be a typing
-// mistake without effect.
+// fromEnv overrides settings from environ. It rejects unknown variables with envPrefix, so that a typo is not silently
+// ignored.
 func (c *Config) fromEnv(environ []string) error {
 	fields := map[string]reflect.Value{}
-	settings(c, func(name string, field reflect.Value) { fields[EnvName(name)] = field })
+	forEachSetting(c, func(name string, field reflect.Value) { fields[EnvName(name)] = field })
 	other := slices.Concat(otherEnv, SecretVariables())
 	var errs []error
 	for _, line := range environ {
@@ -134,7 +136,7 @@ func (c *Config) fromEnv(environ []string) error {
 		}
 		field, ok := fields[name]
 		if !ok {
-			errs = append(errs, fmt.Errorf("environment: %s is no setting of stockd; unset it or correct its name", name))
+			errs = append(errs, fmt.Errorf("environment: %s is not a stockd setting; unset it or correct its name", name))
 			continue
 		}
 		if err := setField(field, value); err != nil {
@@ -144,7 +146,7 @@ func (c *Config) fromEnv(environ []string) error {
 	return errors.Join(errs...)
 }
 
-// setField reads a setting from text.
+// setField parses text into a setting's field.
 func setField(field reflect.Value, text string) error {
 	if u, ok := field.Addr().Interface().(encoding.TextUnmarshaler); ok {
 		return u.UnmarshalText([]byte(text))
@@ -183,8 +185,8 @@ func setField(field reflect.Value, text string) error {
 	return nil
 }
 
-// nearest is the name that a mistyped one probably means, empty when none is close.
-func nearest(name string, names []string) string {
+// closestName returns the entry of names most similar to name, or "" if none is within three edits.
+func closestName(name string, names []string) string {
 	best, bestDistance := "", 4
 	for _, candidate := range names {
 		if d := editDistance(name, candidate); d < bestDistance {
@@ -194,7 +196,7 @@ func nearest(name string, names []string) string {
 	return best
 }
 
-// editDistance is Levenshtein's.
+// editDistance returns the Levenshtein distance between a and b.
 func editDistance(a, b string) int {
 	row := make([]int, len(b)+1)
 	for j := range row {

@@ -14,27 +14,27 @@ import (
 	"ticketrush/stockd/textfile"
 )
 
-// Secrets are the keys and passwords of a node.
+// Secrets holds a node's keys and passwords.
 type Secrets struct {
 	DSN      string            // the ledger's connection string
-	Rooms    *pass.Keyring     // of the passes of waiting rooms; nil: none
-	Tokens   *pass.Keyring     // of tokens, tickets and pseudonyms
-	Accounts *account.Verifier // of the site's account tokens; nil: none
+	Rooms    *pass.Keyring     // verifies waiting room passes; may be nil
+	Tokens   *pass.Keyring     // root keys for tokens, tickets and pseudonyms
+	Accounts *account.Verifier // verifies the site's account tokens; may be nil
 	Internal string            // key of the internal listener
-	Gossip   []byte            // 32 bytes; nil: gossip is not encrypted
-	Mail     *mail.Sender      // with its password and templates; nil: no mail
-	// Providers are the payment providers that are on, by name.
+	Gossip   []byte            // 32 bytes; nil disables gossip encryption
+	Mail     *mail.Sender      // includes password and templates; nil disables mail
+	// Providers holds the enabled payment providers by name.
 	Providers map[string]order.Provider
-	// TokensReplaced allows the start although Tokens does not match the ledger (`serve --secrets-lost`).
+	// TokensReplaced lets the node start even if Tokens does not match the ledger (`serve --secrets-lost`).
 	TokensReplaced bool
 }
 
-// Secrets reads all secrets. A missing file is an error.
+// Secrets reads all configured secrets. It fails if a configured file is missing.
 func (c Config) Secrets(environ []string) (s Secrets, err error) {
 	if s.DSN, err = c.DSN(); err != nil {
 		return s, err
 	}
-	if s.Rooms, err = keyring("room_keys_file", c.RoomKeysFile, "STOCKD_ROOM_KEYS", environ); err != nil {
+	if s.Rooms, err = readKeyring("room_keys_file", c.RoomKeysFile, "STOCKD_ROOM_KEYS", environ); err != nil {
 		return s, err
 	}
 	if s.Tokens, err = c.Tokens(environ); err != nil {
@@ -49,18 +49,18 @@ func (c Config) Secrets(environ []string) (s Secrets, err error) {
 			return s, failure.ByMisuse(fmt.Errorf("account_keys_file %s: %w", c.AccountKeysFile, err))
 		}
 	}
-	if s.Providers, err = c.open(c.secretsOf(environ, s.Tokens)); err != nil {
+	if s.Providers, err = c.openProviders(c.secretsOf(environ, s.Tokens)); err != nil {
 		return s, err
 	}
 	if s.Mail, err = c.MailSender(environ); err != nil {
 		return s, err
 	}
-	internal, err := secret("internal_key_file", c.InternalKeyFile, "STOCKD_INTERNAL_KEY", environ)
+	internal, err := readSecret("internal_key_file", c.InternalKeyFile, "STOCKD_INTERNAL_KEY", environ)
 	if err != nil {
 		return s, err
 	}
 	s.Internal = strings.TrimSpace(string(internal))
-	gossip, err := secret("gossip_key_file", c.GossipKeyFile, "STOCKD_GOSSIP_KEY", environ)
+	gossip, err := readSecret("gossip_key_file", c.GossipKeyFile, "STOCKD_GOSSIP_KEY", environ)
 	if err != nil || gossip == nil {
 		return s, err
 	}
@@ -74,10 +74,10 @@ func (c Config) Secrets(environ []string) (s Secrets, err error) {
 
 // AccountKeys reads the JWK set that verifies account tokens. It returns nil if none is configured.
 func (c Config) AccountKeys(environ []string) ([]byte, error) {
-	return secret("account_keys_file", c.AccountKeysFile, "STOCKD_ACCOUNT_KEYS", environ)
+	return readSecret("account_keys_file", c.AccountKeysFile, "STOCKD_ACCOUNT_KEYS", environ)
 }
 
-// DSN is the ledger's connection string, from the setting or its file.
+// DSN returns the ledger's connection string from PostgresFile or Postgres.
 func (c Config) DSN() (string, error) {
 	if c.PostgresFile != "" {
 		text, err := textfile.Read(c.PostgresFile)
@@ -88,33 +88,35 @@ func (c Config) DSN() (string, error) {
 		return strings.TrimSpace(string(text)), nil
 	}
 	if c.Postgres == "" {
-		return "", failure.ByMisuse(errors.New("where is the ledger? Set STOCKD_POSTGRES to its connection string, or name " +
-			"a configuration with --config"))
+		return "", failure.ByMisuse(errors.New("no Postgres connection is configured; set STOCKD_POSTGRES to a connection " +
+			"string, or pass a configuration with --config"))
 	}
 	return c.Postgres, nil
 }
 
-// Tokens are the keys of the secrets file: of tokens, tickets and pseudonyms; nil without one.
+// Tokens reads the secrets file, from which the keys for tokens, tickets and pseudonyms are derived. It returns nil if
+// none is configured.
 func (c Config) Tokens(environ []string) (*pass.Keyring, error) {
-	return keyring("secrets_file", c.SecretsFile, "STOCKD_SECRETS", environ)
+	return readKeyring("secrets_file", c.SecretsFile, "STOCKD_SECRETS", environ)
 }
 
-func keyring(setting, path, variable string, environ []string) (*pass.Keyring, error) {
-	text, err := secret(setting, path, variable, environ)
+func readKeyring(setting, path, variable string, environ []string) (*pass.Keyring, error) {
+	text, err := readSecret(setting, path, variable, environ)
 	if err != nil || text == nil {
 		return nil, err
 	}
 	ring, err := pass.ParseKeyring(text)
 	if err != nil {
-		return nil, failure.ByMisuse(fmt.Errorf("%s %s: %w; mend the line or restore the file: other keys, as `stockd keys "+
-			"new` makes them, void all tickets and tokens",
+		return nil, failure.ByMisuse(fmt.Errorf("%s %s: %w; fix the line or restore the file: new keys from `stockd keys "+
+			"new` would void all tickets and tokens",
 			setting, path, err))
 	}
 	return ring, nil
 }
 
-// secret reads a secret from its file or, without one, from the environment. Empty means that it is in neither.
-func secret(setting, path, variable string, environ []string) ([]byte, error) {
+// readSecret reads a secret from path or, if path is empty, from the environment variable. It returns nil if neither is
+// set.
+func readSecret(setting, path, variable string, environ []string) ([]byte, error) {
 	if path == "" {
 		for _, line := range environ {
 			if value, ok := strings.CutPrefix(line, variable+"="); ok {
@@ -125,8 +127,8 @@ func secret(setting, path, variable string, environ []string) ([]byte, error) {
 	}
 	text, err := textfile.Read(path)
 	if err != nil {
-		return nil, failure.ByFile(fmt.Errorf("%s: %w; restore the file, make a new one with `stockd keys` where there was "+
-			"none, or correct %s (%s)",
+		return nil, failure.ByFile(fmt.Errorf("%s: %w; restore the file, create it with `stockd keys` if it never "+
+			"existed, or correct %s (%s)",
 			setting, err, setting, EnvName(setting)))
 	}
 	if len(strings.TrimSpace(string(text))) == 0 {

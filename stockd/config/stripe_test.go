@@ -13,8 +13,8 @@ import (
 	"ticketrush/stockd/payment/stripe"
 )
 
-// While a webhook secret is being rolled messages of both are taken, however the two stand in the file or the
-// environment, and of no third.
+// TestWebhookSecretsOfStripe checks that during a rotation both secrets, and no others, verify webhooks, with any
+// separator and from either the file or the environment.
 func TestWebhookSecretsOfStripe(t *testing.T) {
 	t.Parallel()
 	const first, second, third = "whsec_first_00000000", "whsec_second_0000000", "whsec_third_00000000"
@@ -44,12 +44,12 @@ func TestWebhookSecretsOfStripe(t *testing.T) {
 			}
 		}
 		if verify(filed, nil, body, now, signed(third)) == nil {
-			t.Errorf("%s: a message of another secret is taken", name)
+			t.Errorf("%s: a webhook signed with another secret was accepted", name)
 		}
 	}
 }
 
-// Stripe's pay page ends after a day at the latest: a longer payment_deadline is one that works, and is told.
+// TestPaymentDeadlineAtStripe checks that a payment_deadline above Stripe's limit is capped with a warning.
 func TestPaymentDeadlineAtStripe(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -61,14 +61,14 @@ func TestPaymentDeadlineAtStripe(t *testing.T) {
 		config.Stripe.Use = c.stripe
 		told := strings.Contains(strings.Join(config.Warnings(), "\n"), "payment_deadline")
 		if got := config.PayFor(); got != c.want || told != (c.want < c.set) {
-			t.Errorf("%v with stripe = %v is %v, and told: %v", c.set, c.stripe, got, told)
+			t.Errorf("%v with stripe = %v is %v, warning: %v", c.set, c.stripe, got, told)
 		}
 	}
 }
 
-// verify makes the provider and has it check a message with each header.
+// verify creates the Stripe provider and verifies body with each set of headers.
 func verify(c Config, environ []string, body []byte, now time.Time, headers ...http.Header) error {
-	providers, err := c.open(c.secretsOf(environ, nil))
+	providers, err := c.openProviders(c.secretsOf(environ, nil))
 	if err != nil {
 		return err
 	}

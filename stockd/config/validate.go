@@ -14,107 +14,107 @@ import (
 	"ticketrush/stockd/payment/sandbox"
 )
 
-// faults are wrong settings.
-type faults []error
+// settingErrors collects validation errors, each prefixed with its setting and environment variable.
+type settingErrors []error
 
-func (f *faults) add(setting, format string, args ...any) {
+func (f *settingErrors) add(setting, format string, args ...any) {
 	*f = append(*f, fmt.Errorf("%s (%s): %s", setting, EnvName(setting), fmt.Sprintf(format, args...)))
 }
 
-// Validate joins everything that is wrong with a configuration, each with the setting to change. It changes nothing and
-// opens nothing. c is complete (WithDefaults); environ tells which secrets stand in the environment.
+// Validate returns all errors in the configuration, joined, each naming the setting to change. It opens no files. Call
+// WithDefaults first. environ is consulted for secrets that are given as environment variables.
 func (c Config) Validate(environ []string) error {
-	var errs faults
-	bad := errs.add
+	var errs settingErrors
+	reject := errs.add
 	if c.Node == "" || len(c.Node) > 64 || strings.ContainsAny(c.Node, " /\\\"'\n") {
-		bad("node", "%q is not a name: use 1 to 64 characters without spaces, quotes and slashes", c.Node)
+		reject("node", "%q is not a valid name: use 1 to 64 characters without spaces, quotes or slashes", c.Node)
 	}
 	for setting, addr := range map[string]string{
 		"api_addr": c.APIAddr, "api_advertise": c.APIAdvertise, "internal_addr": c.InternalAddr,
 		"internal_advertise": c.InternalAdvertise, "gossip_addr": c.GossipAddr,
 	} {
 		if err := checkAddr(addr); err != nil {
-			bad(setting, "%v", err)
+			reject(setting, "%v", err)
 		}
 	}
 	if c.GossipAdvertise != "" {
 		if err := checkAddr(c.GossipAdvertise); err != nil {
-			bad("gossip_advertise", "%v", err)
+			reject("gossip_advertise", "%v", err)
 		}
 	}
 	for _, addr := range c.Join {
 		if err := checkAddr(addr); err != nil {
-			bad("join", "%v", err)
+			reject("join", "%v", err)
 		}
 	}
 	for setting, addr := range map[string]string{
 		"api_advertise": c.APIAdvertise, "internal_advertise": c.InternalAdvertise, "gossip_advertise": c.GossipAdvertise,
 	} {
 		if host, _, err := net.SplitHostPort(addr); err == nil && (host == "" || host == "0.0.0.0" || host == "::") {
-			bad(setting, "%q is every address of this machine; say which one the other nodes and the edges shall call", addr)
+			reject(setting, "%q is a wildcard address; set the address at which other nodes and the edges reach this node", addr)
 		}
 	}
-	c.checkSecrets(environ, bad)
-	c.checkLimits(bad)
-	c.checkMail(environ, bad)
+	c.checkSecrets(environ, reject)
+	c.checkLimits(reject)
+	c.checkMail(environ, reject)
 	for _, p := range c.all() {
-		p.Check(c.secretsOf(environ, nil), bad)
+		p.Check(c.secretsOf(environ, nil), reject)
 	}
 	for _, text := range c.TrustedProxies {
 		if _, err := netip.ParsePrefix(text); err != nil {
-			bad("trusted_proxies", "%q is not a network such as 10.0.0.0/8", text)
+			reject("trusted_proxies", "%q is not a network such as 10.0.0.0/8", text)
 		}
 	}
 	if new(slog.Level).UnmarshalText([]byte(c.LogLevel)) != nil {
-		bad("log_level", "%q is none of debug, info, warn, error", c.LogLevel)
+		reject("log_level", "%q is not one of debug, info, warn, error", c.LogLevel)
 	}
 	if !slices.Contains([]string{"synchronous", "asynchronous"}, c.LedgerReplication) {
-		bad("ledger_replication", "%q is neither synchronous nor asynchronous", c.LedgerReplication)
+		reject("ledger_replication", "%q is neither synchronous nor asynchronous", c.LedgerReplication)
 	}
 	if !slices.Contains([]string{"text", "json"}, c.LogFormat) {
-		bad("log_format", "%q is neither text nor json", c.LogFormat)
+		reject("log_format", "%q is neither text nor json", c.LogFormat)
 	}
 	slices.SortFunc(errs, func(a, b error) int { return strings.Compare(a.Error(), b.Error()) })
 	return errors.Join(errs...)
 }
 
-// checkSecrets wants the files to be named that must be there. Whether they can be read is seen when they are.
-func (c Config) checkSecrets(environ []string, bad func(setting, format string, args ...any)) {
+// checkSecrets checks that every required secret is configured. It does not read the files.
+func (c Config) checkSecrets(environ []string, reject func(setting, format string, args ...any)) {
 	if c.Postgres == "" && c.PostgresFile == "" {
-		bad("postgres", "where is the ledger? Set it to a connection string such as \"host=db dbname=ticketrush "+
-			"user=stockd sslmode=verify-full\", or postgres_file to a file with one")
+		reject("postgres", "required; set it to a connection string such as \"host=db dbname=ticketrush user=stockd "+
+			"sslmode=verify-full\", or set postgres_file to a file that contains one")
 	}
 	if c.Postgres != "" && c.PostgresFile != "" {
-		bad("postgres", "both postgres and postgres_file are set; keep one")
+		reject("postgres", "both postgres and postgres_file are set; keep one")
 	}
 	if c.SecretsFile == "" && !inEnv(environ, "STOCKD_SECRETS") {
-		bad("secrets_file", "it is needed for hold tokens, order tokens and tickets; make one with `stockd keys new --out "+
-			"FILE`, the same file for all nodes")
+		reject("secrets_file", "required for hold tokens, order tokens and tickets; create it with `stockd keys new --out "+
+			"FILE` and use the same file on all nodes")
 	}
 	if c.AccountRequired && c.AccountKeysFile == "" && !inEnv(environ, "STOCKD_ACCOUNT_KEYS") {
-		bad("account_required", "without keys nobody's account can be known; set account_keys_file to the public keys of "+
-			"the site")
+		reject("account_required",
+			"account tokens cannot be verified without keys; set account_keys_file to your site's public keys")
 	}
 	if c.InternalKeyFile == "" && !inEnv(environ, "STOCKD_INTERNAL_KEY") && !isLoopback(c.InternalAddr) {
-		bad("internal_key_file", "internal_addr %s can be reached from other machines and needs a key; make one with "+
-			"`stockd keys internal --out FILE`", c.InternalAddr)
+		reject("internal_key_file", "required because internal_addr %s is not a loopback address; create it with `stockd "+
+			"keys internal --out FILE`", c.InternalAddr)
 	}
 	if c.TLSCertFile == "" && c.TLSKeyFile != "" {
-		bad("tls_key_file", "there is a key and no certificate; name the certificate's file as tls_cert_file")
+		reject("tls_key_file", "a key is set without a certificate; set tls_cert_file")
 	}
 	if c.TLSCertFile == "" && c.TLSRequired {
-		bad("tls_required", "this node has no certificate; make one with `stockd keys certificate`, and name it as "+
-			"tls_cert_file")
+		reject("tls_required",
+			"this node has no certificate; create one with `stockd keys certificate` and set tls_cert_file")
 	}
 	if c.GossipKeyFile == "" && !inEnv(environ, "STOCKD_GOSSIP_KEY") && !isLoopback(c.GossipAddr) {
-		bad("gossip_key_file", "gossip_addr %s can be reached from other machines and needs a key; make one with `stockd "+
-			"keys gossip --out FILE`", c.GossipAddr)
+		reject("gossip_key_file", "required because gossip_addr %s is not a loopback address; create it with `stockd keys "+
+			"gossip --out FILE`", c.GossipAddr)
 	}
 }
 
-// Warnings are settings that a node can run with, and that a real sale should not have.
+// Warnings describes settings that are valid but unsuitable for production.
 func (c Config) Warnings() (list []string) {
-	for _, p := range c.on() {
+	for _, p := range c.enabled() {
 		if name, _ := p.Names(); c.Sandbox.Use && name != sandbox.Name {
 			list = append(list, "sandbox and "+name+" are both on: buyers can choose the sandbox and get tickets without "+
 				"paying. Set sandbox = false before a real sale")
@@ -125,23 +125,22 @@ func (c Config) Warnings() (list []string) {
 			"longer. Set payment_deadline = \"%gh\" or less", time.Duration(c.PaymentDeadline), wait, shortest, wait.Hours()))
 	}
 	if c.TLSCertFile == "" && (!isLoopback(c.APIAddr) || !isLoopback(c.InternalAddr)) {
-		list = append(list, "other machines reach this node in the clear: who listens on that network can read keys, names "+
-			"and orders. "+
-			"Give the node a certificate with tls_cert_file (docs/operate/keys.md, \"Between machines\")")
+		list = append(list, "other machines reach this node without TLS, which exposes keys, names and orders to the "+
+			"network. Set tls_cert_file (docs/operate/keys.md)")
 	}
 	return list
 }
 
-// checkLimits wants numbers that a node can run with.
-func (c Config) checkLimits(bad func(setting, format string, args ...any)) {
+// checkLimits checks that numbers and durations are within their allowed ranges.
+func (c Config) checkLimits(reject func(setting, format string, args ...any)) {
 	within := func(setting string, v, low, high int) {
 		if v < low || v > high {
-			bad(setting, "%d is not within %d to %d", v, low, high)
+			reject(setting, "%d is not within %d to %d", v, low, high)
 		}
 	}
 	span := func(setting string, v Duration, low, high time.Duration) {
 		if time.Duration(v) < low || time.Duration(v) > high {
-			bad(setting, "%v is not within %v to %v", time.Duration(v), low, high)
+			reject(setting, "%v is not within %v to %v", time.Duration(v), low, high)
 		}
 	}
 	within("postgres_connections", c.PostgresConnections, 4, 1000)

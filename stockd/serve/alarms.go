@@ -10,7 +10,8 @@ import (
 	"ticketrush/stockd/web/admin"
 )
 
-// addHalt adds a halt and its alarm. The reason and the remedy are for the operator, not for organisers.
+// addHalt adds a sales halt, if there is one, and its alarm to out. Only the operator sees the detailed reason and
+// remedy.
 func addHalt(out *admin.Status, halt *ledger.Halt, operator bool) {
 	if halt == nil {
 		return
@@ -24,10 +25,10 @@ func addHalt(out *admin.Status, halt *ledger.Halt, operator bool) {
 		Text: fmt.Sprintf("Sales are halted since %s: %s", out.Halt.At.Format(time.RFC3339), out.Halt.Reason)})
 }
 
-// warningsTimeout bounds the query of the server's settings.
+// warningsTimeout limits the query that checks Postgres's settings.
 const warningsTimeout = time.Second
 
-// addWarnings adds the warnings about Postgres: the current ones, or those of the node's start if the query fails.
+// addWarnings adds an alarm for each warning about Postgres. If the query fails, it uses the warnings from startup.
 func (s *status) addWarnings(ctx context.Context, out *admin.Status) {
 	ctx, cancel := context.WithTimeout(ctx, warningsTimeout)
 	defer cancel()
@@ -40,14 +41,14 @@ func (s *status) addWarnings(ctx context.Context, out *admin.Status) {
 	}
 }
 
-// resetShownFor is how long the status shows that a node has reloaded its stock, which needs no action.
+// resetShownFor is how long the status shows the alarm that a node reloaded its inventory, which needs no action.
 const resetShownFor = time.Hour
 
-// nodeAlarm converts an alarm of the node. Those about a failover concern no partition, and a halt has its own alarm.
+// nodeAlarm converts a node's alarm for the admin page. Failover alarms are only warnings and name no partition.
 func nodeAlarm(a node.AlarmEntry) admin.Alarm {
 	if a.Kind == "silent-witness" || a.Kind == "reset" {
 		return admin.Alarm{Level: "warning", Text: a.Kind + ": " + a.Text, Since: a.At}
 	}
 	return admin.Alarm{Level: "critical", Text: fmt.Sprintf("%s in partition %d: %s", a.Kind, a.Part, a.Text),
-		Since: a.At, Do: "Look at the node's log, and run stockd reconcile."}
+		Since: a.At, Do: "Check the node's log, and run stockd reconcile."}
 }

@@ -9,7 +9,7 @@ import (
 
 func TestAlarmsOfLossDetectionNameNoPartition(t *testing.T) {
 	t.Parallel()
-	const reconcile = "Look at the node's log, and run stockd reconcile."
+	const reconcile = "Check the node's log, and run stockd reconcile."
 	for kind, want := range map[string]admin.Alarm{
 		"silent-witness": {Level: "warning", Text: "silent-witness: advice"},
 		"reset":          {Level: "warning", Text: "reset: advice"},

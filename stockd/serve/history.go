@@ -9,20 +9,20 @@ import (
 	"ticketrush/stockd/web/admin"
 )
 
-// The history has a sample every sampleEvery for the last historyFine, and one a minute for the last historyKept.
+// The history keeps one sample per sampleEvery for the last historyFine, and one per minute back to historyKept.
 const (
 	sampleEvery = 5 * time.Second
 	historyFine = 5 * time.Minute
 	historyKept = 4 * time.Hour
 )
 
-// history keeps the totals of the last hours in memory, for the charts of the admin page.
+// history is an in-memory time series of sales and queue totals, for the admin page's charts.
 type history struct {
 	mu sync.Mutex
 	of map[string][]admin.Sample // by organiser, "" for all events; guarded by mu
 }
 
-// add appends the samples of one moment, and forgets organisers that have none.
+// add appends one sample per organiser and downsamples older ones. It drops organisers that are absent from samples.
 func (h *history) add(samples map[string]admin.Sample) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -41,14 +41,14 @@ func (h *history) add(samples map[string]admin.Sample) {
 	h.of = next
 }
 
-// read returns an organiser's samples, the oldest first.
+// read returns a copy of an organiser's samples, oldest first.
 func (h *history) read(organiser string) []admin.Sample {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return append([]admin.Sample{}, h.of[organiser]...)
 }
 
-// record takes samples until ctx ends.
+// record samples the totals periodically until ctx is cancelled.
 func (s *status) record(ctx context.Context) {
 	tick := time.NewTicker(sampleEvery)
 	defer tick.Stop()
@@ -62,7 +62,7 @@ func (s *status) record(ctx context.Context) {
 	}
 }
 
-// sample adds up the events that are not over. It leaves a moment out when the ledger does not answer.
+// sample records the totals of all events that have not ended. It skips the sample if a query fails.
 func (s *status) sample(ctx context.Context, now time.Time) {
 	ctx, cancel := context.WithTimeout(ctx, sampleEvery)
 	defer cancel()
@@ -82,7 +82,7 @@ func (s *status) sample(ctx context.Context, now time.Time) {
 			current = append(current, int32(e.Number))
 		}
 	}
-	// The ledger has the totals. Node.Counts would have this node follow the seats of all events for good.
+	// Query the ledger, because Node.Counts would permanently subscribe this node to the seats of every event.
 	totals, err := s.node.Ledger().EventTotals(ctx, current)
 	if err != nil {
 		return

@@ -14,15 +14,14 @@ import (
 	"ticketrush/stockd/contact"
 )
 
-// ticketsFor, tokensFor and buyersFor name what keys are derived for.
+// Purposes for which keys are derived from the secrets file.
 const (
-	ticketsFor = "stockd/tickets"
-	tokensFor  = "stockd/tokens"
-	buyersFor  = "stockd/buyers"
+	ticketsPurpose = "stockd/tickets"
+	tokensPurpose  = "stockd/tokens"
+	buyersPurpose  = "stockd/buyers"
 )
 
-// TicketKeys are the keys that tickets are signed with: good ones, of which the first signs, and those that have
-// leaked.
+// TicketKeys derives the ticket signing keys. good[0] signs new tickets; withdrawn holds the keys marked as leaked.
 func TicketKeys(secrets *pass.Keyring) (good, withdrawn []ed25519.PrivateKey) {
 	keys := func(seeds [][]byte) (keys []ed25519.PrivateKey) {
 		for _, seed := range seeds {
@@ -30,12 +29,12 @@ func TicketKeys(secrets *pass.Keyring) (good, withdrawn []ed25519.PrivateKey) {
 		}
 		return keys
 	}
-	return keys(secrets.DeriveAll(ticketsFor, ed25519.SeedSize)),
-		keys(secrets.DeriveWithdrawn(ticketsFor, ed25519.SeedSize))
+	return keys(secrets.DeriveAll(ticketsPurpose, ed25519.SeedSize)),
+		keys(secrets.DeriveWithdrawn(ticketsPurpose, ed25519.SeedSize))
 }
 
-// limitsKeys derives a key from each key of the secrets file, withdrawn ones included, and the hashes by which the
-// ledger identifies them.
+// limitsKeys derives a purchase-limit key from each key in the secrets file, including withdrawn ones. marks holds the
+// fingerprints by which the ledger identifies them.
 func limitsKeys(secrets *pass.Keyring) (keys, marks [][]byte) {
 	const use = "stockd/pseudonyms"
 	keys = slices.Concat(secrets.DeriveAll(use, sha256.Size), secrets.DeriveWithdrawn(use, sha256.Size))
@@ -46,40 +45,40 @@ func limitsKeys(secrets *pass.Keyring) (keys, marks [][]byte) {
 	return keys, marks
 }
 
-// nodeKeys describes the secrets file for the comparison with the ledger.
+// nodeKeys returns the fingerprints of the secrets file, for comparison with those in the ledger.
 func nodeKeys(s config.Secrets) ledger.NodeKeys {
 	_, marks := limitsKeys(s.Tokens)
 	return ledger.NodeKeys{Marks: marks, Rotated: s.Tokens.FirstKeyRemoved(), Force: s.TokensReplaced}
 }
 
-// CheckSecrets returns an error if a node would not start because its secrets do not match the ledger. It does not
-// write.
+// CheckSecrets returns an error if the secrets do not match the ledger, which would prevent a node from starting. It
+// does not write to the ledger.
 func CheckSecrets(ctx context.Context, l *ledger.DB, s config.Secrets) error {
 	if err := l.CheckKeys(ctx, nodeKeys(s)); err != nil {
-		return startFailed(err, "")
+		return explainStartError(err, "")
 	}
 	return nil
 }
 
-// limitsKey is the key of the names under which accounts and documents are counted. It stays the same while another key
-// becomes current, as long as the secrets file has it.
+// limitsKey returns the key that pseudonymises accounts and documents for purchase limits. The key survives rotation
+// for as long as it remains in the secrets file.
 func limitsKey(ctx context.Context, l *ledger.DB, secrets *pass.Keyring, log *slog.Logger) ([]byte, error) {
 	keys, marks := limitsKeys(secrets)
-	i, anew, err := l.LimitsKey(ctx, marks)
+	i, replaced, err := l.LimitsKey(ctx, marks)
 	if err != nil {
-		return nil, fmt.Errorf("read which key counts accounts and documents: %w", err)
+		return nil, fmt.Errorf("look up the purchase-limit key: %w", err)
 	}
-	if anew {
-		log.Warn("the key by which accounts and documents were counted is not in the secrets file any more: " +
-			"their limits begin anew")
+	if replaced {
+		log.Warn("the purchase-limit key is no longer in the secrets file; counts per account and document restart at zero")
 	}
 	return keys[i], nil
 }
 
-// BuyersKeys are the keys of the buyers' pseudonyms and contacts: the first makes new ones, others made earlier ones.
+// BuyersKeys derives the keys for buyers' pseudonyms and contact details. The first is used for new records, the others
+// for existing ones.
 func BuyersKeys(secrets *pass.Keyring) (keys []contact.Key) {
-	for _, key := range slices.Concat(secrets.DeriveAll(buyersFor, sha256.Size),
-		secrets.DeriveWithdrawn(buyersFor, sha256.Size)) {
+	for _, key := range slices.Concat(secrets.DeriveAll(buyersPurpose, sha256.Size),
+		secrets.DeriveWithdrawn(buyersPurpose, sha256.Size)) {
 		keys = append(keys, key)
 	}
 	return keys

@@ -12,15 +12,15 @@ import (
 	"ticketrush/stockd/command/failure"
 )
 
-// Listen binds a TCP address. setting names the setting to change when that fails.
+// Listen listens on a TCP address. Its errors advise changing the setting or flag named by setting.
 func Listen(ctx context.Context, addr, setting string) (net.Listener, error) {
 	l, err := new(net.ListenConfig).Listen(ctx, "tcp", addr)
 	switch {
 	case errors.Is(err, syscall.EADDRINUSE):
-		return nil, failure.ByAbsence(fmt.Errorf("%s: another process has %s already; stop that process (ss -ltnp shows "+
-			"it), or change %s", setting, addr, setting))
+		return nil, failure.ByAbsence(fmt.Errorf("%s: %s is already in use; stop the other process (see ss -ltnp), or "+
+			"change %s", setting, addr, setting))
 	case errors.Is(err, syscall.EACCES):
-		return nil, failure.ByAbsence(fmt.Errorf("%s: not allowed to listen on %s; take a port over 1023, or change %s",
+		return nil, failure.ByAbsence(fmt.Errorf("%s: no permission to listen on %s; change %s to a port above 1023",
 			setting, addr, setting))
 	case err != nil:
 		return nil, failure.ByAbsence(fmt.Errorf("%s: listen on %s: %w; change %s to an address of this machine",
@@ -29,13 +29,14 @@ func Listen(ctx context.Context, addr, setting string) (net.Listener, error) {
 	return l, nil
 }
 
-// NewServer is an HTTP server with the limits that all our listeners have. It has no write timeout: streams are long.
+// NewServer returns an HTTP server with stockd's standard timeouts and header limit. It has no write timeout, because
+// streams are long-lived.
 func NewServer(h http.Handler) *http.Server {
 	return &http.Server{Handler: h, ReadHeaderTimeout: 10 * time.Second,
 		IdleTimeout: 90 * time.Second, MaxHeaderBytes: 16 << 10}
 }
 
-// HTTP serves until the context ends, then lets requests finish.
+// HTTP serves h on l until ctx is cancelled, then gives in-flight requests five seconds to finish.
 func HTTP(ctx context.Context, l net.Listener, h http.Handler) error {
 	server := NewServer(h)
 	stopped := make(chan struct{})

@@ -9,7 +9,7 @@ import (
 	"ticketrush/stockd/mail"
 )
 
-// openOutbox makes the outbox of mails for an API. It yields to the requests that change something.
+// openOutbox opens the mail outbox. Sending yields to the API while write requests are running or queued.
 func openOutbox(ctx context.Context, sender *mail.Sender, perSecond float64, l *ledger.DB,
 	a api.Config) (*mail.Outbox, error) {
 	return mail.Open(ctx, mail.Config{

@@ -13,7 +13,8 @@ import (
 	"ticketrush/ledger"
 )
 
-// A node waits for a Postgres that does not answer and says so; it does not wait for one that refuses it.
+// TestOpenLedgerWaits checks that startup retries and logs while Postgres is unavailable, but fails immediately on
+// other errors.
 func TestOpenLedgerWaits(t *testing.T) {
 	t.Parallel()
 	away, wrong := fmt.Errorf("%w: refused", ledger.ErrUnavailable), errors.New("no such password")
@@ -24,7 +25,7 @@ func TestOpenLedgerWaits(t *testing.T) {
 		tries   int
 		says    string
 	}{
-		"it comes":           {[]error{away, away, nil}, time.Hour, nil, 3, "the node waits for it"},
+		"it comes":           {[]error{away, away, nil}, time.Hour, nil, 3, "unavailable; retrying"},
 		"it is there":        {[]error{nil}, time.Hour, nil, 1, ""},
 		"it refuses":         {[]error{away, wrong}, time.Hour, wrong, 2, "STOCKD_POSTGRES"},
 		"for as long as set": {[]error{away, away, away}, time.Nanosecond, away, 1, ""},
@@ -35,7 +36,7 @@ func TestOpenLedgerWaits(t *testing.T) {
 			slog.New(slog.NewTextHandler(&log, nil)))
 		if !errors.Is(err, c.want) || tries != c.tries || !strings.Contains(log.String(), c.says) ||
 			c.says == "" && log.Len() > 0 {
-			t.Errorf("%s: %v after %d tries, it says %q", name, err, tries, log.String())
+			t.Errorf("%s: %v after %d attempts, log %q", name, err, tries, log.String())
 		}
 	}
 	ctx, stop := context.WithCancel(t.Context())

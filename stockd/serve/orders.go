@@ -16,20 +16,20 @@ import (
 	"ticketrush/stockd/payment"
 )
 
-// orders is the order service with what belongs to it.
+// orders bundles the order service with the related values that the API needs.
 type orders struct {
 	service *order.Service
 	tokens  *order.Tokens
-	pages   map[string]http.Handler // of payment providers, by path
-	limits  []byte                  // key of the names under which accounts and documents are counted
-	// refundWindow is the shortest time for which a provider accepts refunds; 0: no limit is known.
+	pages   map[string]http.Handler // payment providers' pages, by path prefix
+	limits  []byte                  // pseudonymises accounts and documents for purchase limits
+	// refundWindow is the shortest refund period among the providers, or 0 if none has a limit.
 	refundWindow time.Duration
 }
 
-// newOrders makes the order service with the providers that are on.
+// newOrders creates the order service with the enabled payment providers.
 func newOrders(ctx context.Context, c config.Config, s config.Secrets, log *slog.Logger, registry prometheus.Registerer,
 	n *node.Node) (*orders, error) {
-	tokens, err := order.NewTokens(s.Tokens.DeriveAll(tokensFor, sha256.Size)...)
+	tokens, err := order.NewTokens(s.Tokens.DeriveAll(tokensPurpose, sha256.Size)...)
 	if err != nil {
 		return nil, err
 	}

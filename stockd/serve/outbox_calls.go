@@ -9,11 +9,11 @@ import (
 	"ticketrush/stockd/web/admin"
 )
 
-// Calls are calls as people see them.
+// Calls converts outbox calls to the form shown by the admin page and `stockd outbox list`.
 func Calls(list []ledger.OutboxCall) []admin.Call {
 	calls := make([]admin.Call, 0, len(list))
 	for _, c := range list {
-		call := admin.Call{ID: c.ID, Topic: c.Topic, About: about(c.Payload), Attempts: int(c.Attempts),
+		call := admin.Call{ID: c.ID, Topic: c.Topic, About: describePayload(c.Payload), Attempts: int(c.Attempts),
 			Due: c.Due, Error: c.Error}
 		if c.DeadAt.Valid {
 			call.DeadAt = &c.DeadAt.Time
@@ -23,8 +23,8 @@ func Calls(list []ledger.OutboxCall) []admin.Call {
 	return calls
 }
 
-// about names the payment or the order of a call.
-func about(payload []byte) string {
+// describePayload returns a label for the payment or order in an outbox payload, or "-".
+func describePayload(payload []byte) string {
 	var p struct {
 		Provider string `json:"provider"`
 		Ref      string `json:"ref"`
@@ -32,7 +32,7 @@ func about(payload []byte) string {
 		Amount   int64  `json:"amount"`
 		Currency string `json:"currency"`
 	}
-	_ = json.Unmarshal(payload, &p) // of other shapes nothing is told
+	_ = json.Unmarshal(payload, &p) // unknown payloads yield "-"
 	switch {
 	case p.Ref != "" && p.Amount != 0:
 		return fmt.Sprintf("%s %s, %s %s", p.Provider, p.Ref, money.Format(p.Amount, p.Currency), p.Currency)

@@ -9,27 +9,28 @@ import (
 )
 
 const (
-	takingsFor    = 10 * time.Second // the ledger adds up an event's sales at most this often
-	takingsWithin = time.Second      // for all events of one status
+	revenueTTL     = 10 * time.Second // how long an event's revenue is cached
+	revenueTimeout = time.Second      // for all revenue queries of one status request
 )
 
-// takings keeps what the sold tickets of events cost, so that open admin pages put little load on the ledger.
-type takings struct {
+// revenueCache caches each event's gross revenue, so that open admin pages put little load on the ledger.
+type revenueCache struct {
 	mu sync.Mutex
-	of map[stock.EventID]taken // guarded by mu
+	of map[stock.EventID]cachedRevenue // guarded by mu
 }
 
-type taken struct {
+type cachedRevenue struct {
 	at     time.Time
 	amount int64
 }
 
-// gross is what an event's sold tickets cost, in minor units. While the ledger does not answer it is the last sum.
+// gross returns the total price of an event's sold tickets, in minor units. If the query fails, it returns the cached
+// value.
 func (s *status) gross(ctx context.Context, event stock.EventID, now time.Time) int64 {
-	s.takings.mu.Lock()
-	defer s.takings.mu.Unlock()
-	last := s.takings.of[event]
-	if now.Sub(last.at) < takingsFor || ctx.Err() != nil {
+	s.revenue.mu.Lock()
+	defer s.revenue.mu.Unlock()
+	last := s.revenue.of[event]
+	if now.Sub(last.at) < revenueTTL || ctx.Err() != nil {
 		return last.amount
 	}
 	last.at = now
@@ -39,6 +40,6 @@ func (s *status) gross(ctx context.Context, event stock.EventID, now time.Time) 
 			last.amount += g.Amount
 		}
 	}
-	s.takings.of[event] = last
+	s.revenue.of[event] = last
 	return last.amount
 }

@@ -14,17 +14,18 @@ import (
 	"ticketrush/stockd/web/admin"
 )
 
-// waiting are the waiting rooms of a node, with the gate whose state tells them how it works.
-type waiting struct {
+// waitingRooms pairs a node's waiting rooms with the API's load shedder, whose state drives their automatic admission
+// rate.
+type waitingRooms struct {
 	rooms *rooms.Rooms
 	gate  *shed.Gate
-	began time.Time // the gate's clock counts from here
+	began time.Time // origin of the load shedder's clock
 }
 
-// newWaiting makes the waiting rooms of a node that is opened and not started.
-func newWaiting(c config.Config, s config.Secrets, log *slog.Logger, registry prometheus.Registerer,
-	n *node.Node) (*waiting, error) {
-	w := &waiting{began: time.Now()}
+// newWaitingRooms creates the load shedder and the waiting rooms. The node must be open but not yet started.
+func newWaitingRooms(c config.Config, s config.Secrets, log *slog.Logger, registry prometheus.Registerer,
+	n *node.Node) (*waitingRooms, error) {
+	w := &waitingRooms{began: time.Now()}
 	var err error
 	if w.gate, err = shed.New(shed.Config{Work: c.WorkMax, Reads: c.WorkMax,
 		Target: time.Duration(c.ShedTarget)}); err != nil {
@@ -38,23 +39,23 @@ func newWaiting(c config.Config, s config.Secrets, log *slog.Logger, registry pr
 	return w, nil
 }
 
-// shedStrain is what it means that somebody with work is refused: rooms with an automatic rate let fewer in from there
-// on.
+// shedStrain is the strain reported when load shedding begins. From this level, rooms with an automatic rate admit
+// fewer visitors.
 const shedStrain = 0.8
 
-// strain is how hard the public API works: 0 while everybody with work is let in, else shedStrain and more, the smaller
-// the share that is.
-func (w *waiting) strain() (most float64) {
+// strain returns the API's load level: 0 if no hold, read or purchase requests are shed, and otherwise from shedStrain
+// to 1 as the shed fraction grows.
+func (w *waitingRooms) strain() (strain float64) {
 	n := w.gate.Numbers(time.Since(w.began))
 	for _, class := range []shed.Class{shed.Hold, shed.Look, shed.Buy} {
 		if share := n.Share[class]; share < 1 {
-			most = max(most, shedStrain+(1-shedStrain)*(1-share))
+			strain = max(strain, shedStrain+(1-shedStrain)*(1-share))
 		}
 	}
-	return most
+	return strain
 }
 
-// adminRoom is a room as the admin page draws it.
+// adminRoom converts a room's state for the admin page.
 func adminRoom(s client.RoomState) admin.Room {
 	out := admin.Room{
 		Name: s.Room, State: string(s.Phase), Owner: s.Owner, Waiting: int64(s.Waiting), Inside: int64(s.Inside),

@@ -22,24 +22,24 @@ import (
 	"ticketrush/stockd/web/admin"
 )
 
-// internalConnections bounds the internal listener: a node keeps at most 256 to another, an edge a few, and one for
-// each claim that waits for the owner of its room (client bounds those).
+// internalConnections is the internal listener's connection limit. Each peer node uses up to 256, and each edge a few,
+// plus one per claim that is waiting for a room's owner (limited by package client).
 const internalConnections = 8000
 
-// apiNode is a node with its ledger, as the API uses them.
+// apiNode combines a node and its ledger to implement api.Node.
 type apiNode struct {
 	*node.Node
 	*ledger.DB
 }
 
-// run starts the node and serves until ctx ends or a listener fails. It then shuts down in order: the order workers
-// stop, the node hands its stock over while it still serves requests, the listeners close, and last the ledger.
+// run starts the node and serves until ctx is cancelled or a listener fails. It then shuts down in order: it stops the
+// order workers, hands over the partitions while still serving requests, closes the listeners, and closes the ledger.
 func run(ctx context.Context, c config.Config, s config.Secrets, log *slog.Logger, registry *prometheus.Registry,
-	n *node.Node, rooms *waiting, listeners [2]net.Listener) error {
+	n *node.Node, rooms *waitingRooms, listeners [2]net.Listener) error {
 	ctx, failed := context.WithCancelCause(ctx)
 	defer failed(nil)
-	// All set-up that needs the ledger comes before Start: after it, the ledger is closed until the node has the marks of
-	// its peers, which may themselves be waiting for this node's internal listener.
+	// All setup that needs the ledger must precede Start. After Start, the ledger is unavailable until the node has its
+	// peers' commit marks, and the peers may be waiting for this node's internal listener.
 	orders, err := newOrders(ctx, c, s, log, registry, n)
 	if err != nil {
 		rooms.rooms.Close()
@@ -71,11 +71,11 @@ func run(ctx context.Context, c config.Config, s config.Secrets, log *slog.Logge
 	}
 	if err := n.Start(ctx); err != nil {
 		rooms.rooms.Close()
-		return startFailed(err, c.GossipAddr)
+		return explainStartError(err, c.GossipAddr)
 	}
-	log.Info("the node runs", "node", c.Node, "version", Version(), "api", c.APIAddr, "internal",
+	log.Info("node started", "node", c.Node, "version", Version(), "api", c.APIAddr, "internal",
 		c.InternalAddr, "gossip", c.GossipAddr)
-	defer log.Info("the node has stopped", "node", c.Node)
+	defer log.Info("node stopped", "node", c.Node)
 	var serving sync.WaitGroup
 	if settings.Mail != nil {
 		serving.Go(func() { settings.Mail.Run(ctx) })
@@ -85,17 +85,17 @@ func run(ctx context.Context, c config.Config, s config.Secrets, log *slog.Logge
 		go status.keys.Run(ctx)
 	}
 	public := NewServer(api.New(settings))
-	internal := NewServer(n.InternalHandler()) // its long polls end with their client
+	internal := NewServer(n.InternalHandler()) // long polls end when the client disconnects
 	transit.Mark(public, c.TLSRequired)
 	transit.Mark(internal, c.TLSRequired)
-	most, warning := conns.Within(c.ConnectionsMax, conns.FilesMax())
+	limit, warning := conns.Within(c.ConnectionsMax, conns.FilesMax())
 	if warning != "" {
 		log.Warn(warning)
 	}
-	listeners[0] = conns.New(most, public, "public", registry).Listen(listeners[0])
+	listeners[0] = conns.New(limit, public, "public", registry).Listen(listeners[0])
 	listeners[1] = conns.New(internalConnections, internal, "internal", registry).Listen(listeners[1])
 	for server, l := range map[*http.Server]net.Listener{public: listeners[0], internal: listeners[1]} {
-		server.ErrorLog = slog.NewLogLogger(log.Handler(), slog.LevelDebug) // clients that went away
+		server.ErrorLog = slog.NewLogLogger(log.Handler(), slog.LevelDebug) // mostly client disconnects
 		serving.Go(func() {
 			if err := server.Serve(l); !errors.Is(err, http.ErrServerClosed) {
 				failed(err)
@@ -109,29 +109,29 @@ func run(ctx context.Context, c config.Config, s config.Secrets, log *slog.Logge
 	if cause := context.Cause(ctx); !errors.Is(cause, context.Canceled) {
 		errs = append(errs, cause)
 	}
-	log.Info("handing over")
+	log.Info("handing over partitions")
 	orders.service.Stop()
-	// In this order, so that requests under way still have a ledger to read.
+	// The node stops last, so that in-flight requests can still read the ledger.
 	errs = append(errs, handOff(n, time.Duration(c.DrainTimeout)), closeServers(public, internal))
 	serving.Wait()
 	return errors.Join(append(errs, stopNode(n, time.Duration(c.DrainTimeout)))...)
 }
 
-// handOff hands the node's stock over.
+// handOff hands the node's partitions over to other nodes, with a timeout.
 func handOff(n *node.Node, within time.Duration) error {
 	ctx, cancel := context.WithTimeout(context.Background(), within)
 	defer cancel()
 	return n.HandOff(ctx)
 }
 
-// stopNode ends the node.
+// stopNode stops the node, with a timeout.
 func stopNode(n *node.Node, within time.Duration) error {
 	ctx, cancel := context.WithTimeout(context.Background(), within)
 	defer cancel()
 	return n.Stop(ctx)
 }
 
-// closeServers lets requests finish for a moment; streams are cut.
+// closeServers gives in-flight requests one second to finish, then closes all connections, including streams.
 func closeServers(servers ...*http.Server) error {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()

@@ -1,4 +1,4 @@
-// Package serve runs a node as a process: it puts the parts together, serves them, and stops them in order.
+// Package serve runs a stockd node: it wires the components together, serves HTTP, and shuts down in order.
 package serve
 
 import (
@@ -20,7 +20,7 @@ import (
 	"ticketrush/stockd/node"
 )
 
-// nodeConfig is the part of the configuration that is the node's.
+// nodeConfig maps the settings and secrets to a node.Config.
 func nodeConfig(c config.Config, s config.Secrets) node.Config {
 	return node.Config{
 		NodeID: c.Node, APIAddr: c.APIAdvertise, InternalAddr: c.InternalAdvertise, GossipAddr: c.GossipAddr,
@@ -34,7 +34,7 @@ func nodeConfig(c config.Config, s config.Secrets) node.Config {
 	}
 }
 
-// Check says whether a node would start with a configuration, as far as that can be known without a ledger.
+// Check validates the node's configuration and TLS files without connecting to the ledger.
 func Check(c config.Config, s config.Secrets) error {
 	_, _, err := newNode(c, s, slog.New(slog.DiscardHandler), prometheus.NewRegistry())
 	return err
@@ -50,13 +50,14 @@ func newNode(c config.Config, s config.Secrets, log *slog.Logger,
 	settings.TLS, settings.Trust, settings.TLSRequired = certificate != nil, trust, c.TLSRequired
 	n, err := node.New(settings, log, registry)
 	if err != nil {
-		return nil, nil, failure.ByMisuse(fmt.Errorf("the configuration is wrong: %w", err))
+		return nil, nil, failure.ByMisuse(fmt.Errorf("invalid configuration: %w", err))
 	}
 	return n, certificate, nil
 }
 
-// Run runs a node. Its ports open when the ledger has been read, for a client that finds an open port waits there, and
-// before the node joins the others: a port that is taken must be found before anything is owned.
+// Run runs a node until ctx is cancelled. It opens the ports after it has opened the ledger, so that clients do not
+// wait on a node that cannot serve, and before it joins the cluster, so that a port conflict is found before the node
+// owns partitions.
 func Run(ctx context.Context, c config.Config, s config.Secrets, log *slog.Logger) error {
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
@@ -75,10 +76,10 @@ func Run(ctx context.Context, c config.Config, s config.Secrets, log *slog.Logge
 	}
 	if err := openLedger(ctx, open, time.Duration(c.PostgresWait), log); err != nil {
 		if ctx.Err() != nil {
-			log.Info("the node was stopped while it waited for Postgres", "node", c.Node)
+			log.Info("node stopped while waiting for Postgres", "node", c.Node)
 			return nil
 		}
-		return startFailed(err, c.GossipAddr)
+		return explainStartError(err, c.GossipAddr)
 	}
 	listeners, err := listenAll(ctx, c)
 	if err != nil {
@@ -86,33 +87,35 @@ func Run(ctx context.Context, c config.Config, s config.Secrets, log *slog.Logge
 	}
 	if certificate != nil {
 		listeners[0], listeners[1] = certificate.Listen(listeners[0]), certificate.Listen(listeners[1])
-		go followEnd(ctx, certificate, log)
+		go warnBeforeExpiry(ctx, certificate, log)
 	}
 	defer listeners[0].Close()
 	defer listeners[1].Close()
 	if err := n.Ledger().RecordKeys(ctx, nodeKeys(s)); err != nil {
-		return errors.Join(startFailed(err, c.GossipAddr), n.Close())
+		return errors.Join(explainStartError(err, c.GossipAddr), n.Close())
 	}
-	rooms, err := newWaiting(c, s, log, registry, n)
+	rooms, err := newWaitingRooms(c, s, log, registry, n)
 	if err != nil {
 		return errors.Join(err, n.Close())
 	}
 	return run(ctx, c, s, log, registry, n, rooms, listeners)
 }
 
-var errDatabaseUser = errors.New("postgres: the database user lacks the rights of a node")
+var errDatabaseUser = errors.New("postgres: the database user lacks the privileges that a node needs")
 
-// CheckDatabaseUser returns an error if the ledger's connections belong to a user that cannot run a node.
+// CheckDatabaseUser returns an error if the database user lacks the privileges to run a node.
 func CheckDatabaseUser(ctx context.Context, l *ledger.DB) error {
 	user, err := l.CanOpenSessions(ctx)
 	if err != nil || user.Allowed {
 		return err
 	}
-	return failure.ByMisuse(fmt.Errorf("%w: %s needs the roles ledger_stockd and ledger_checkout (docs/operate/install.md)",
+	return failure.ByMisuse(fmt.Errorf(
+		"%w: %s needs the roles ledger_stockd and ledger_checkout (docs/operate/install.md)",
 		errDatabaseUser, user.Name))
 }
 
-// admitNode checks the node's database user and secrets, and that its name is free. It does not write.
+// admitNode checks the database user and the secrets, and that no running node has the same name. It does not write to
+// the ledger.
 func admitNode(ctx context.Context, l *ledger.DB, name string, s config.Secrets, log *slog.Logger) error {
 	if err := CheckDatabaseUser(ctx, l); err != nil {
 		return err
@@ -124,40 +127,39 @@ func admitNode(ctx context.Context, l *ledger.DB, name string, s config.Secrets,
 		return err
 	}
 	if s.TokensReplaced {
-		log.Warn("--secrets-lost turns off the check of the secrets file; leave it out at the next start")
+		log.Warn("--secrets-lost disables the check of the secrets file; omit it at the next start")
 	}
 	return nil
 }
 
 const (
-	openEvery = 500 * time.Millisecond // between two tries to reach Postgres
-	openTold  = 10 * time.Second       // between two lines about it
+	openRetryInterval = 500 * time.Millisecond // between connection attempts
+	openLogInterval   = 10 * time.Second       // between warnings in the log
 )
 
-// openLedger opens the ledger, and waits for a Postgres that does not answer: after a power cut it may start later than
-// the node.
+// openLedger calls open, retrying for up to wait while Postgres is unavailable. After a power failure, Postgres may
+// start later than the node.
 func openLedger(ctx context.Context, open func(context.Context) error, wait time.Duration, log *slog.Logger) error {
-	begin, told := time.Now(), time.Time{}
+	begin, logged := time.Now(), time.Time{}
 	for {
 		err := open(ctx)
 		if err == nil || !errors.Is(err, ledger.ErrUnavailable) || time.Since(begin) >= wait {
 			return err
 		}
-		if time.Since(told) >= openTold {
-			told = time.Now()
-			log.Warn("Postgres does not answer: the node waits for it. Start Postgres, or correct the setting postgres "+
-				"(STOCKD_POSTGRES)",
+		if time.Since(logged) >= openLogInterval {
+			logged = time.Now()
+			log.Warn("Postgres is unavailable; retrying. Start Postgres, or correct the setting postgres (STOCKD_POSTGRES)",
 				"waits_until", begin.Add(wait).UTC().Format(time.RFC3339), "error", err)
 		}
 		select {
-		case <-time.After(min(openEvery, wait)):
+		case <-time.After(min(openRetryInterval, wait)):
 		case <-ctx.Done():
 			return err
 		}
 	}
 }
 
-// listenAll opens the ports, the public one first.
+// listenAll opens the public and the internal listener, in that order.
 func listenAll(ctx context.Context, c config.Config) (listeners [2]net.Listener, err error) {
 	if listeners[0], err = Listen(ctx, c.APIAddr, "api_addr (STOCKD_API_ADDR)"); err != nil {
 		return listeners, err
@@ -168,8 +170,8 @@ func listenAll(ctx context.Context, c config.Config) (listeners [2]net.Listener,
 	return listeners, nil
 }
 
-// startFailed adds the remedy to an error at the start.
-func startFailed(err error, gossip string) error {
+// explainStartError adds an exit code and, where possible, a remedy to a startup error.
+func explainStartError(err error, gossip string) error {
 	switch {
 	case errors.Is(err, ledger.ErrKeysMismatch):
 		return failure.ByMisuse(fmt.Errorf("secrets_file (STOCKD_SECRETS_FILE): %w: the file shares no key with that of "+
@@ -181,7 +183,7 @@ func startFailed(err error, gossip string) error {
 		return failure.ByAbsence(fmt.Errorf("postgres: %w; start Postgres, or correct the setting postgres (STOCKD_POSTGRES)",
 			err))
 	case errors.Is(err, syscall.EADDRINUSE):
-		return failure.ByAbsence(fmt.Errorf("gossip_addr (STOCKD_GOSSIP_ADDR): another process has %s already; stop that "+
+		return failure.ByAbsence(fmt.Errorf("gossip_addr (STOCKD_GOSSIP_ADDR): %s is already in use; stop the other "+
 			"process, or change gossip_addr (STOCKD_GOSSIP_ADDR)", gossip))
 	}
 	return failure.ByAbsence(err)

@@ -19,37 +19,38 @@ import (
 	"ticketrush/stockd/web/admin"
 )
 
-// status gathers the data of the admin page, as this node sees them.
+// status collects this node's view of the cluster for the admin page.
 type status struct {
 	node     *node.Node
 	rooms    *rooms.Rooms
 	registry *prometheus.Registry
-	mail     *mail.Outbox      // nil: no mail
-	keys     *keywatch.Watcher // nil: no account keys
+	mail     *mail.Outbox      // nil if mail is disabled
+	keys     *keywatch.Watcher // nil without account keys
 	history  history
-	takings  takings
+	revenue  revenueCache
 	started  time.Time
 
-	mu   sync.Mutex // guards what follows
+	mu   sync.Mutex // guards the fields below
 	at   time.Time
-	last flushes
-	now  admin.Node // the rates since at
+	last metricsSnapshot
+	now  admin.Node // rates computed at the time at
 }
 
-// flushes are the totals of the flush metrics at a moment.
-type flushes struct {
+// metricsSnapshot holds the cumulative flush and rejection metrics at one point in time.
+type metricsSnapshot struct {
 	buckets    []*dto.Bucket
 	count, ops float64
-	refusals   map[string]int64 // by type of problem
-	declined   int64            // payments
+	refusals   map[string]int64 // by problem type
+	declined   int64            // declined payments
 }
 
 func newStatus(n *node.Node, rooms *rooms.Rooms, registry *prometheus.Registry) *status {
-	return &status{node: n, rooms: rooms, registry: registry, takings: takings{of: map[stock.EventID]taken{}},
+	return &status{node: n, rooms: rooms, registry: registry, revenue: revenueCache{of: map[stock.EventID]cachedRevenue{}},
 		started: time.Now().UTC()}
 }
 
-// read is the answer of /admin/status. An organiser is shown their events, and the rooms that they own.
+// read builds the response of /admin/status. If organiser is not empty, it includes only that organiser's events and
+// rooms.
 func (s *status) read(ctx context.Context, organiser string) (any, error) {
 	now := time.Now().UTC()
 	own := s.node.Status()
@@ -59,7 +60,7 @@ func (s *status) read(ctx context.Context, organiser string) (any, error) {
 		History: s.history.read(organiser), HistoryEveryMs: sampleEvery.Milliseconds(), Calls: []admin.Call{},
 	}
 	events := s.node.Catalog().Events()
-	soon, cancel := context.WithTimeout(ctx, takingsWithin)
+	soon, cancel := context.WithTimeout(ctx, revenueTimeout)
 	defer cancel()
 	for _, e := range events {
 		if organiser != "" && e.Organiser != organiser {
@@ -71,7 +72,7 @@ func (s *status) read(ctx context.Context, organiser string) (any, error) {
 		}
 		out.Events = append(out.Events, event)
 	}
-	if all, err := s.rooms.List(ctx); err == nil { // else Postgres is away, and an alarm says so
+	if all, err := s.rooms.List(ctx); err == nil { // a Postgres outage has its own alarm
 		var owners map[string]string
 		if organiser != "" {
 			owners, _ = s.roomOwners(ctx) // after an error, the organiser sees no rooms
@@ -84,7 +85,7 @@ func (s *status) read(ctx context.Context, organiser string) (any, error) {
 	}
 	addHalt(&out, s.node.LedgerHalt(), organiser == "")
 	if organiser == "" {
-		s.cluster(ctx, &own, &out)
+		s.addCluster(ctx, &own, &out)
 	}
 	return out, nil
 }
@@ -99,8 +100,8 @@ func (s *status) roomOwners(ctx context.Context) (map[string]string, error) {
 	return owners, err
 }
 
-// cluster adds the nodes, their alarms, and the calls that were given up.
-func (s *status) cluster(ctx context.Context, own *node.Status, out *admin.Status) {
+// addCluster adds the operator-only parts of the status: nodes, alarms and abandoned outbox calls.
+func (s *status) addCluster(ctx context.Context, own *node.Status, out *admin.Status) {
 	now := out.Now
 	rates := s.rates(now)
 	for _, member := range own.Nodes {
@@ -119,7 +120,7 @@ func (s *status) cluster(ctx context.Context, own *node.Status, out *admin.Statu
 		}
 	}
 	s.addWarnings(ctx, out)
-	s.calls(ctx, out)
+	s.addDeadCalls(ctx, out)
 	if text, waited := s.mail.Alarm(); text != "" {
 		out.Alarms = append(out.Alarms, admin.Alarm{Level: "warning", Text: text, Since: now.Add(-waited),
 			Do: "Run stockd mail status for the reason, and stockd mail test to try the server."})
@@ -129,19 +130,19 @@ func (s *status) cluster(ctx context.Context, own *node.Status, out *admin.Statu
 	}
 	if !own.Promising {
 		out.Alarms = append(out.Alarms, admin.Alarm{Level: "warning",
-			Text: "This node does not promise anything: the ledger does not confirm its session.", Since: now,
-			Do: "Look at Postgres and at the network to it."})
+			Text: "This node is not granting holds: it cannot renew its session in the ledger.", Since: now,
+			Do: "Check Postgres and the network connection to it."})
 	}
 }
 
-// callsMax is how many of the calls that were given up the page lists.
+// callsMax is the maximum number of abandoned outbox calls on the admin page.
 const callsMax = 20
 
-// calls adds the calls that were given up, and an alarm for them.
-func (s *status) calls(ctx context.Context, out *admin.Status) {
+// addDeadCalls adds the abandoned outbox calls, if there are any, and an alarm for them.
+func (s *status) addDeadCalls(ctx context.Context, out *admin.Status) {
 	calls, err := s.node.Ledger().OutboxCount(ctx)
 	if err != nil || calls.Dead == 0 {
-		return // when Postgres is away another alarm says so
+		return // a Postgres outage has its own alarm
 	}
 	list, err := s.node.Ledger().OutboxList(ctx, true, callsMax)
 	if err != nil {
@@ -185,10 +186,10 @@ func (s *status) event(e *node.Event) admin.Event {
 	return out
 }
 
-// ratesEvery is the least time between two readings that rates are made of.
+// ratesEvery is the minimum interval over which rates are computed.
 const ratesEvery = time.Second
 
-// rates are the flush times and the work per second since the last look.
+// rates returns the flush latencies and throughput since the previous snapshot. The result is cached for ratesEvery.
 func (s *status) rates(now time.Time) admin.Node {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -212,11 +213,11 @@ func (s *status) rates(now time.Time) admin.Node {
 	return s.now
 }
 
-// gather reads the flush histograms and the counts of refusals.
-func (s *status) gather() (f flushes) {
+// gather reads the flush histograms and the rejection counters from the registry.
+func (s *status) gather() (f metricsSnapshot) {
 	families, err := s.registry.Gather()
 	if err != nil {
-		return f // what a broken collector hides shows as no rate
+		return f // a failing collector shows as zero rates
 	}
 	for _, family := range families {
 		switch family.GetName() {
@@ -239,7 +240,7 @@ func (s *status) gather() (f flushes) {
 	return f
 }
 
-// byLabel reads counters that have one label.
+// byLabel returns the values of a counter family, keyed by its only label.
 func byLabel(family *dto.MetricFamily) map[string]int64 {
 	counts := map[string]int64{}
 	for _, m := range family.GetMetric() {
@@ -248,7 +249,8 @@ func byLabel(family *dto.MetricFamily) map[string]int64 {
 	return counts
 }
 
-// quantile is read off the buckets' growth, as the upper bound of the bucket that it falls into.
+// quantile estimates the q-quantile of the observations made between two histogram snapshots. It returns the upper
+// bound of the bucket that contains the quantile.
 func quantile(q float64, before, after []*dto.Bucket) float64 {
 	grown := func(i int) float64 {
 		n := float64(after[i].GetCumulativeCount())

@@ -11,8 +11,8 @@ import (
 	"ticketrush/stockd/config"
 )
 
-// openTLS opens the certificate files. Both results are nil when the configuration names none. A certificate that
-// the other nodes and the edges would refuse is an error.
+// openTLS loads the node's certificate and trusted authorities. Both are nil if neither is configured. It fails if
+// other nodes and the edges would reject the certificate.
 func openTLS(c config.Config, log *slog.Logger) (*transit.Certificate, *transit.Trust, error) {
 	if c.TLSCertFile == "" && c.TLSCAFile == "" {
 		return nil, nil, nil
@@ -29,23 +29,23 @@ func openTLS(c config.Config, log *slog.Logger) (*transit.Certificate, *transit.
 		return nil, nil, failure.ByFile(fmt.Errorf("tls_cert_file (STOCKD_TLS_CERT_FILE): %w", err))
 	}
 	if err := certificate.Check(trust, c.APIAdvertise, c.InternalAdvertise); err != nil {
-		return nil, nil, failure.ByMisuse(fmt.Errorf("tls_cert_file %s: the other nodes and the edges would refuse it: %w",
+		return nil, nil, failure.ByMisuse(fmt.Errorf("tls_cert_file %s: other nodes and the edges would reject it: %w",
 			c.TLSCertFile, err))
 	}
 	return certificate, trust, nil
 }
 
-// endsSoon is from how long before the end of a certificate on the log warns, each day.
-const endsSoon = 30 * 24 * time.Hour
+// expiryWarningPeriod is how long before a certificate's expiry the warnings begin.
+const expiryWarningPeriod = 30 * 24 * time.Hour
 
-// followEnd warns before the certificate ends, until ctx does.
-func followEnd(ctx context.Context, c *transit.Certificate, log *slog.Logger) {
+// warnBeforeExpiry logs a daily warning while the certificate is close to expiry. It runs until ctx is cancelled.
+func warnBeforeExpiry(ctx context.Context, c *transit.Certificate, log *slog.Logger) {
 	day := time.NewTicker(24 * time.Hour)
 	defer day.Stop()
 	for {
-		if ends := c.Ends(); time.Until(ends) < endsSoon {
-			log.Warn("this node's certificate ends soon, and nobody can call the node then; "+
-				"renew it with `stockd keys certificate`", "ends", ends.UTC().Format(time.RFC3339))
+		if ends := c.Ends(); time.Until(ends) < expiryWarningPeriod {
+			log.Warn("TLS certificate expires soon, and connections will then fail; renew it with `stockd keys certificate`",
+				"ends", ends.UTC().Format(time.RFC3339))
 		}
 		select {
 		case <-day.C:

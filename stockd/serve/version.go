@@ -2,10 +2,10 @@ package serve
 
 import "runtime/debug"
 
-// built is the version that the linker was told: scripts/version.sh finds it.
+// built is the output of scripts/version.sh, set at link time.
 var built string
 
-// Version is the tag that this program was built from, or the commit with its time; and Go's version.
+// Version returns the tag, or the commit and its time, that this program was built from, followed by the Go version.
 func Version() string {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {

@@ -1,4 +1,4 @@
-// Package failure has the exit codes of stockd, and errors that carry one.
+// Package failure defines stockd's exit codes and an error type that carries one.
 package failure
 
 import (
@@ -9,12 +9,12 @@ import (
 // Exit codes.
 const (
 	Done    = 0
-	Failed  = 1 // it ran without success, or found something: a break, an oversold seat
-	Misused = 2 // the command line or the configuration is wrong
-	Missing = 3 // something necessary is missing: Postgres, a file, a port
+	Failed  = 1 // the operation failed, or a check found a problem
+	Misused = 2 // the command line or the configuration is invalid
+	Missing = 3 // a dependency is unavailable: Postgres, a node, a file or a port
 )
 
-// Error is an error with the exit code of the process. A nil Err means that the reason is printed already.
+// Error is an error with a process exit code. A nil Err means that the cause has already been printed.
 type Error struct {
 	Code int
 	Err  error
@@ -29,13 +29,14 @@ func (e *Error) Error() string {
 
 func (e *Error) Unwrap() error { return e.Err }
 
-// ByMisuse marks an error in the command line or the configuration.
+// ByMisuse wraps err with the exit code Misused.
 func ByMisuse(err error) error { return &Error{Code: Misused, Err: err} }
 
-// ByAbsence marks an error about something necessary that is missing.
+// ByAbsence wraps err with the exit code Missing.
 func ByAbsence(err error) error { return &Error{Code: Missing, Err: err} }
 
-// ByFile marks an error of reading a file: it is missing, or its content is unusable.
+// ByFile wraps an error from reading a file: with Missing if the file could not be accessed, and with Misused if its
+// content is invalid.
 func ByFile(err error) error {
 	if _, ok := errors.AsType[*fs.PathError](err); ok {
 		return ByAbsence(err)
@@ -43,5 +44,5 @@ func ByFile(err error) error {
 	return ByMisuse(err)
 }
 
-// Told returns an error with a code whose reason is printed already.
+// Told returns an error that carries only an exit code, for a failure that has already been printed.
 func Told(code int) error { return &Error{Code: code} }

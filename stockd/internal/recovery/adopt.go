@@ -16,10 +16,12 @@ import (
 	"ticketrush/stockd/textfile"
 )
 
-// Line is an argument or a non-empty line of a file.
+// Line is one input value: a command-line argument or a non-empty line of a file. Where gives its position, for
+// messages.
 type Line struct{ Where, Text string }
 
-// ReadLines returns the arguments, followed by the lines of the file that a flag names.
+// ReadLines returns args followed by the non-empty lines of the file at path, if any; "-" is standard input. Errors are
+// prefixed with flag.
 func ReadLines(args []string, flag, path string) ([]Line, error) {
 	var input []Line
 	for i, arg := range args {
@@ -48,7 +50,7 @@ func ReadLines(args []string, flag, path string) ([]Line, error) {
 	return input, nil
 }
 
-// Item is a payment or ticket to adopt.
+// Item is a lost payment or ticket to adopt, that is, to write back into the ledger.
 type Item struct {
 	name  string
 	adopt func() (ledger.Adopted, error)
@@ -75,7 +77,8 @@ func PaymentItems(ctx context.Context, adopter *ledger.Adopter, provider order.P
 	return items
 }
 
-// TicketItems verifies the codes. The newest come first, because a transfer or a name change replaces a seat's ticket.
+// TicketItems verifies ticket codes and returns an Item for each. Valid codes are ordered newest first, because a
+// transfer or a name change replaces a seat's ticket.
 func TicketItems(ctx context.Context, adopter *ledger.Adopter, keys order.TicketKeys,
 	codes []Line) (items []Item) {
 	type verified struct {
@@ -107,7 +110,8 @@ func TicketItems(ctx context.Context, adopter *ledger.Adopter, keys order.Ticket
 	return items
 }
 
-// AdoptAll prints a line for each item. It stops only at an error that is not about the item.
+// AdoptAll adopts the items and prints each result. It continues past rejected items and fails at the end if there were
+// any. Any other error stops it immediately.
 func AdoptAll(out io.Writer, items []Item) error {
 	var adopted, present, rejected int
 	for _, item := range items {

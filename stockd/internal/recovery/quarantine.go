@@ -50,9 +50,10 @@ type unmatchedPayment struct {
 	Ref      string `json:"ref"`
 	Amount   int64  `json:"amount_minor"`
 	Currency string `json:"currency"`
-	Reason   string `json:"reason,omitempty"` // why the last try did not refund it
+	Reason   string `json:"reason,omitempty"` // why the last refund attempt did not succeed
 }
 
+// ReadReport loads the quarantined seats and the unmatched payments from the ledger.
 func ReadReport(ctx context.Context, l store) (*Report, error) {
 	seats, err := l.QuarantineList(ctx)
 	if err != nil {
@@ -92,6 +93,7 @@ func ReadReport(ctx context.Context, l store) (*Report, error) {
 	return report, nil
 }
 
+// Print writes the report as text.
 func (r *Report) Print(out io.Writer) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	if len(r.Seats) == 0 {
@@ -122,9 +124,10 @@ func (r *Report) Print(out io.Writer) error {
 	return w.Flush()
 }
 
-// SelectSeats returns the seats whose label or area is among the names.
+// SelectSeats returns the seats whose label or area is in names. It fails if a name matches no seat, or seats of
+// several events.
 func SelectSeats(seats []ledger.QuarantinedSeat, names []string) ([]ledger.QuarantinedSeat, error) {
-	events := map[string][]string{} // by name
+	events := map[string][]string{} // event slugs by matched name
 	seats = slices.DeleteFunc(seats, func(s ledger.QuarantinedSeat) bool {
 		named := false
 		for _, name := range names {

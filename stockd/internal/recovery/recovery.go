@@ -31,6 +31,7 @@ func WithRemedy(err error) error {
 	return err
 }
 
+// PrintSummary writes the outcome of `stockd restored --lost` and the steps that remain for the operator.
 func PrintSummary(w io.Writer, r *ledger.Recovery) {
 	list := func(names []string) string {
 		if len(names) == 0 {

@@ -11,24 +11,24 @@ import (
 	"ticketrush/stockd/command/failure"
 )
 
-// tally prints the steps of a verification and counts them.
-type tally struct {
-	out                 io.Writer
-	held, open, failing int
+// printer prints the result of each check and counts the outcomes.
+type printer struct {
+	out                     io.Writer
+	passed, skipped, failed int
 }
 
-// check prints a step: ok, FAILED with the reason, or -- where it cannot be checked.
-func (t *tally) check(step draw.Step, c draw.Check) {
+// check prints one result: "ok", "FAILED" with the error, or "--" if the check was skipped.
+func (t *printer) check(step draw.Step, c draw.Check) {
 	word := "ok"
 	switch {
 	case c.Err != nil:
 		word = "FAILED"
-		t.failing++
+		t.failed++
 	case c.Skipped:
 		word = "--"
-		t.open++
+		t.skipped++
 	default:
-		t.held++
+		t.passed++
 	}
 	fmt.Fprintf(t.out, "%-7s %-11s %s\n", word, step, c.Text)
 	if c.Err != nil {
@@ -36,14 +36,14 @@ func (t *tally) check(step draw.Step, c draw.Check) {
 	}
 }
 
-func (t *tally) checks(all []draw.Check) {
+func (t *printer) checks(all []draw.Check) {
 	for _, c := range all {
 		t.check(c.Step, c)
 	}
 }
 
-// places prints the outcome of each --tid; receipts have a line of their own. A damaged list has no places.
-func (t *tally) places(r *draw.Report, tids []draw.Tid) {
+// places prints the rank and ordinal of each of tids. The report has no places if the list is corrupt.
+func (t *printer) places(r *draw.Report, tids []draw.Tid) {
 	for _, p := range r.Places[:min(len(tids), len(r.Places))] {
 		if p.Member {
 			fmt.Fprintf(t.out, "        place       %x has rank %d and is number %d of %d\n", p.Tid,
@@ -54,7 +54,7 @@ func (t *tally) places(r *draw.Report, tids []draw.Tid) {
 	}
 }
 
-func (t *tally) receipts(r *draw.Report, receipts []namedReceipt) {
+func (t *printer) receipts(r *draw.Report, receipts []namedReceipt) {
 	for _, n := range receipts {
 		err := n.err
 		text := n.name + " is a receipt of this draw"
@@ -67,8 +67,9 @@ func (t *tally) receipts(r *draw.Report, receipts []namedReceipt) {
 	}
 }
 
-// log prints the checks of the log, and how many entries it has of each kind: readers find grants by hand there.
-func (t *tally) log(r *openlog.Report) {
+// log prints the log's checks and its number of entries per kind, which reveals any places that the operator granted
+// manually.
+func (t *printer) log(r *openlog.Report) {
 	t.checks(r.Checks)
 	var kinds []string
 	for kind, n := range r.Kinds {
@@ -79,15 +80,15 @@ func (t *tally) log(r *openlog.Report) {
 	}
 }
 
-// conclude says how it ended, and fails when a step did.
-func (t *tally) conclude() error {
-	if t.failing > 0 {
-		fmt.Fprintf(t.out, "the draw does not hold: %d of %d steps failed\n", t.failing, t.held+t.open+t.failing)
+// printVerdict prints the overall result and returns an error if any check failed.
+func (t *printer) printVerdict() error {
+	if t.failed > 0 {
+		fmt.Fprintf(t.out, "the draw does not hold: %d of %d steps failed\n", t.failed, t.passed+t.skipped+t.failed)
 		return failure.Told(failure.Failed)
 	}
-	fmt.Fprintf(t.out, "the draw holds: %d steps", t.held)
-	if t.open > 0 {
-		fmt.Fprintf(t.out, ", %d more could not be checked here (--)", t.open)
+	fmt.Fprintf(t.out, "the draw holds: %d steps", t.passed)
+	if t.skipped > 0 {
+		fmt.Fprintf(t.out, ", %d more could not be checked here (--)", t.skipped)
 	}
 	fmt.Fprintln(t.out)
 	return nil

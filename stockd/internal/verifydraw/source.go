@@ -16,23 +16,23 @@ import (
 	"ticketrush/stockd/textfile"
 )
 
-// drawSource is where a published draw is: a file or an address.
+// drawSource is the file or URL of a published draw.
 type drawSource struct {
 	ctx  context.Context
 	name string
 }
 
-// logSource is where a log is: an address that ends with a slash, or a folder.
+// logSource reads a room's log from a directory or from a URL that ends with a slash.
 type logSource struct {
 	ctx  context.Context
 	name string
 }
 
-// sources returns where the draw and the log are; the log is nil where there is none to look at. The address of a room
-// is also that of both.
+// sources resolves the locations of the draw and the log. A room's URL implies both. The log is nil if it is to be
+// skipped.
 func (v *Request) sources(ctx context.Context) (*drawSource, *logSource, error) {
 	d, l := v.Draw, v.Log
-	if isAddress(d) {
+	if isURL(d) {
 		base := strings.TrimSuffix(strings.TrimSuffix(d, "log/draw"), "/") + "/"
 		d = base + "log/draw"
 		l = cmp.Or(l, base+"log/")
@@ -40,23 +40,23 @@ func (v *Request) sources(ctx context.Context) (*drawSource, *logSource, error) 
 	if l == "" || l == noLog {
 		return &drawSource{ctx, d}, nil, nil
 	}
-	if isAddress(l) {
+	if isURL(l) {
 		l = strings.TrimSuffix(l, "/") + "/"
 	} else if info, err := os.Stat(l); err != nil || !info.IsDir() {
-		return nil, nil, fmt.Errorf("--log: there is no folder %s", l)
+		return nil, nil, fmt.Errorf("--log: %s is not a directory", l)
 	}
 	return &drawSource{ctx, d}, &logSource{ctx, l}, nil
 }
 
-func isAddress(name string) bool {
+func isURL(name string) bool {
 	return strings.HasPrefix(name, "https://") || strings.HasPrefix(name, "http://")
 }
 
 func (s *drawSource) String() string { return s.name }
 
 func (s *drawSource) open() (io.ReadCloser, error) {
-	if isAddress(s.name) {
-		return get(s.ctx, s.name)
+	if isURL(s.name) {
+		return httpGet(s.ctx, s.name)
 	}
 	return os.Open(s.name)
 }
@@ -64,10 +64,10 @@ func (s *drawSource) open() (io.ReadCloser, error) {
 func (s *logSource) String() string { return s.name }
 
 func (s *logSource) Read(path string) ([]byte, error) {
-	if !isAddress(s.name) {
-		return readSmall(filepath.Join(s.name, filepath.FromSlash(path)), openlog.BundleMax)
+	if !isURL(s.name) {
+		return readFileUpTo(filepath.Join(s.name, filepath.FromSlash(path)), openlog.BundleMax)
 	}
-	body, err := get(s.ctx, s.name+path)
+	body, err := httpGet(s.ctx, s.name+path)
 	if err != nil {
 		return nil, err
 	}
@@ -75,17 +75,18 @@ func (s *logSource) Read(path string) ([]byte, error) {
 	return readUpTo(body, s.name+path, openlog.BundleMax)
 }
 
-// answerMax is how long a server may take to begin an answer. How long a large draw then takes is the line's.
-const answerMax = 30 * time.Second
+// responseHeaderTimeout limits the wait for response headers. The body has no timeout, because a large draw may
+// download slowly.
+const responseHeaderTimeout = 30 * time.Second
 
 var publicHTTP = func() *http.Client {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
-	transport.ResponseHeaderTimeout = answerMax
+	transport.ResponseHeaderTimeout = responseHeaderTimeout
 	return &http.Client{Transport: transport}
 }()
 
-// get opens an address. It returns fs.ErrNotExist for 404 and 410.
-func get(ctx context.Context, address string) (io.ReadCloser, error) {
+// httpGet returns the response body of a GET request. It returns fs.ErrNotExist for status 404 and 410.
+func httpGet(ctx context.Context, address string) (io.ReadCloser, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
 		return nil, err
@@ -100,14 +101,14 @@ func get(ctx context.Context, address string) (io.ReadCloser, error) {
 	case http.StatusNotFound, http.StatusGone:
 		err = fmt.Errorf("%s: %w", address, fs.ErrNotExist)
 	default:
-		err = fmt.Errorf("%s answers %s", address, res.Status)
+		err = fmt.Errorf("%s returned %s", address, res.Status)
 	}
 	res.Body.Close()
 	return nil, err
 }
 
-// readSmall reads a file that must not be larger than limit bytes.
-func readSmall(name string, limit int64) ([]byte, error) {
+// readFileUpTo reads a file, and fails if it is larger than limit bytes.
+func readFileUpTo(name string, limit int64) ([]byte, error) {
 	f, err := os.Open(name)
 	if err != nil {
 		return nil, err
@@ -127,9 +128,9 @@ func readUpTo(r io.Reader, name string, limit int64) ([]byte, error) {
 	return text, nil
 }
 
-// ReadText reads a small text that people keep: a key, a receipt, a checkpoint.
+// ReadText reads a text file of at most limit bytes, such as a key, receipt or checkpoint, and decodes it to UTF-8.
 func ReadText(name string, limit int64) ([]byte, error) {
-	text, err := readSmall(name, limit)
+	text, err := readFileUpTo(name, limit)
 	if err == nil {
 		text, err = textfile.Decode(text)
 	}

@@ -29,10 +29,10 @@ type Request struct {
 	Tid     []string // visitor IDs in hexadecimal
 }
 
-// noLog is what --log takes to leave the log out.
+// noLog is the value of Request.Log that skips the log.
 const noLog = "none"
 
-// Run verifies the draw and fails when a step does not hold.
+// Run verifies the draw, prints each check to out, and returns an error if any check fails.
 func (v *Request) Run(ctx context.Context, out io.Writer) error {
 	in, err := v.read()
 	if err != nil {
@@ -43,28 +43,28 @@ func (v *Request) Run(ctx context.Context, out io.Writer) error {
 		return failure.ByMisuse(err)
 	}
 	file, err := draws.open()
-	if errors.Is(err, fs.ErrNotExist) && isAddress(draws.name) {
+	if errors.Is(err, fs.ErrNotExist) && isURL(draws.name) {
 		return failure.ByAbsence(fmt.Errorf("the draw: %w; a room serves it once it has drawn", err))
 	}
 	if err != nil {
 		return failure.ByAbsence(fmt.Errorf("the draw: %w", err))
 	}
 	defer file.Close()
-	report, err := draw.VerifyDraw(file, in.asked()...)
+	report, err := draw.VerifyDraw(file, in.tidsToLocate()...)
 	if err != nil {
 		return fmt.Errorf("the draw %s: %w", draws, err)
 	}
-	t := &tally{out: out}
+	t := &printer{out: out}
 	t.checks(report.Checks)
 	t.places(report, in.tids)
 	t.receipts(report, in.receipts)
-	if err := v.log(t, log, report, in); err != nil {
+	if err := v.verifyLog(t, log, report, in); err != nil {
 		return err
 	}
-	return t.conclude()
+	return t.printVerdict()
 }
 
-// verifyInput is what the flags name, read.
+// verifyInput holds the parsed key, checkpoints, receipts and visitor IDs of a Request.
 type verifyInput struct {
 	key      note.Verifier
 	seen     []openlog.Checkpoint
@@ -72,8 +72,8 @@ type verifyInput struct {
 	tids     []draw.Tid
 }
 
-// asked returns the tids whose places are to be found: those of --tid first.
-func (in *verifyInput) asked() []draw.Tid {
+// tidsToLocate returns the visitor IDs to look up in the draw: those of --tid, followed by those of the receipts.
+func (in *verifyInput) tidsToLocate() []draw.Tid {
 	asked := slices.Clone(in.tids)
 	for _, r := range in.receipts {
 		if r.err == nil {
@@ -83,14 +83,14 @@ func (in *verifyInput) asked() []draw.Tid {
 	return asked
 }
 
-// namedReceipt is a receipt or why its file is none.
+// namedReceipt is a receipt file's name with its parsed content or parse error.
 type namedReceipt struct {
 	name    string
 	receipt *draw.Receipt
 	err     error
 }
 
-// read reads what the flags name.
+// read loads and parses the request's key, checkpoints, receipts and visitor IDs.
 func (v *Request) read() (in verifyInput, err error) {
 	if v.Key != "" {
 		if in.key, err = readVerifier(v.Key); err != nil {
@@ -130,7 +130,7 @@ func (v *Request) read() (in verifyInput, err error) {
 	return in, nil
 }
 
-// readVerifier takes a key as text, or the file that has it.
+// readVerifier parses key as a public key or, failing that, as the name of a file that contains one.
 func readVerifier(key string) (note.Verifier, error) {
 	if v, err := note.NewVerifier(key); err == nil {
 		return v, nil
@@ -149,8 +149,8 @@ func readVerifier(key string) (note.Verifier, error) {
 	return v, nil
 }
 
-// log verifies the room's log, and the draw against it.
-func (v *Request) log(t *tally, log *logSource, report *draw.Report, in verifyInput) error {
+// verifyLog verifies the room's log and checks the draw against it.
+func (v *Request) verifyLog(t *printer, log *logSource, report *draw.Report, in verifyInput) error {
 	if log == nil {
 		t.check("log", draw.Check{Skipped: true,
 			Text: "that C and R were published in time shows the room's log only, and --log names none"})

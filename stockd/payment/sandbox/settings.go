@@ -12,11 +12,11 @@ import (
 
 // Settings are the sandbox's part of a node's configuration.
 type Settings struct {
-	// Use turns the sandbox payment provider on: everybody pays with a click. Never where tickets are worth something.
-	// Default: off.
+	// Use enables the sandbox payment provider, where any buyer can pay with a click and no money moves. Never enable it
+	// for a real sale. Default: false.
 	Use bool `toml:"sandbox"`
-	// URL is the base URL at which the sandbox sends its webhooks to this API. Default: http:// and api_addr, or https://
-	// and api_advertise with tls_required.
+	// URL is the base URL of the API to which the sandbox sends its webhooks. Default: http:// plus api_addr, or https://
+	// plus api_advertise if tls_required is set.
 	URL string `toml:"sandbox_url"`
 }
 

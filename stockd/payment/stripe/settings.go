@@ -11,19 +11,21 @@ import (
 
 // Settings are Stripe's part of a node's configuration.
 type Settings struct {
-	// Use turns the payment provider Stripe on (docs/own-shop/payments.md). It needs the three settings after it. Default: off.
+	// Use enables the Stripe payment provider; see docs/own-shop/payments.md. Default: false.
 	Use bool `toml:"stripe"`
-	// KeyFile has the secret key of the Stripe account, sk_… or a restricted one, rk_…; or STOCKD_STRIPE_KEY.
+	// KeyFile is a file with the Stripe account's secret key (sk_…) or restricted key (rk_…). Alternatively, put the key
+	// in STOCKD_STRIPE_KEY. Required with stripe.
 	KeyFile string `toml:"stripe_key_file"`
-	// WebhookSecretsFile has the secrets of the webhook endpoint, whsec_…, one in a line: two while one is being rolled;
-	// or STOCKD_STRIPE_WEBHOOK_SECRETS.
+	// WebhookSecretsFile is a file with the webhook endpoint's signing secrets (whsec_…), one per line. List two during a
+	// rotation. Alternatively, put the content in STOCKD_STRIPE_WEBHOOK_SECRETS. Required with stripe.
 	WebhookSecretsFile string `toml:"stripe_webhook_secrets_file"`
-	// ShopURL is the shop's own address, where buyers come back to from Stripe's page: https://shop.example.org.
+	// ShopURL is the shop's public URL, such as `https://shop.example.org`. Stripe redirects buyers to it after payment.
+	// Required with stripe.
 	ShopURL string `toml:"stripe_shop_url"`
-	// ImmediateMethods also offers the payment methods that capture immediately, such as iDEAL, Bancontact and BLIK.
-	// Default: off, only methods that authorise first.
+	// ImmediateMethods also offers payment methods that capture immediately, such as iDEAL, Bancontact and BLIK.
+	// Otherwise, only methods that authorise before capture are offered. Default: false.
 	ImmediateMethods bool `toml:"stripe_immediate_methods"`
-	// URL is Stripe's API. Default: https://api.stripe.com.
+	// URL is the base URL of Stripe's API. Change it only to use a mock or a proxy. Default: https://api.stripe.com.
 	URL string `toml:"stripe_url"`
 }
 
