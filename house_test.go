@@ -63,7 +63,9 @@ var allowed = map[string][]string{
 	"internal/keywatch":     {"pass/account"},
 	"internal/pgconn":       {},
 	"ledger": {"ledger/db", "ledger/journal", "ledger/pgdev", "stockd/order/steps", "stockd/owner",
-		"stockd/stock", "internal/pgconn", "internal/witness"},
+		"stockd/stock", "internal/pgconn", "internal/witness", "ledger/internal/flushenc"},
+	"ledger/internal/flushenc": {"ledger/journal", "stockd/owner", "stockd/stock"},
+
 	"ledger/journal":   {},
 	"ledger/reconcile": {"ledger", "ledger/db", "ledger/journal", "ledger/money", "room/merkle", "stockd/stock"},
 	"ledger/db":        {"stockd/stock"},

@@ -10,6 +10,7 @@ import (
 	"github.com/google/uuid"
 
 	"ticketrush/ledger/db"
+	"ticketrush/ledger/internal/flushenc"
 	"ticketrush/stockd/owner"
 	"ticketrush/stockd/stock"
 )
@@ -34,7 +35,7 @@ func (a *adoption) flush(ctx context.Context, op stock.Op) error {
 	op.MaxExpires = op.Deadline
 	batch := &owner.Batch{ID: uuid.New(), Now: a.now.UnixMilli(), Works: []owner.Work{
 		{Part: stock.PartitionID(segment.Part), Epoch: fence.Epoch, Seq: fence.AppliedSeq, Ops: []*stock.Op{&op}}}}
-	args, err := arguments(batch)
+	args, err := flushenc.Arguments(batch)
 	if err != nil {
 		return err
 	}

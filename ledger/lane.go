@@ -11,6 +11,7 @@ import (
 	"github.com/lib/pq"
 
 	"ticketrush/ledger/db"
+	"ticketrush/ledger/internal/flushenc"
 	"ticketrush/ledger/journal"
 	"ticketrush/stockd/owner"
 	"ticketrush/stockd/stock"
@@ -18,8 +19,8 @@ import (
 
 // Limits of one flush.
 const (
-	MaxOps   = 1024 // operations; the owner sends at most 128
-	MaxSeats = 1 << 16
+	MaxOps   = flushenc.MaxOps // operations; the owner sends at most 128
+	MaxSeats = flushenc.MaxSeats
 )
 
 // Lane is one connection that flushes one batch at a time. It is not safe for concurrent use, and never reconnects.
@@ -47,7 +48,7 @@ func (lane *Lane) Close() error { return lane.pool.Close() }
 //
 // It takes no context: a flush is never cancelled. Close the lane to give up waiting.
 func (lane *Lane) Flush(f *owner.Batch) ([]owner.WorkResult, error) {
-	args, err := arguments(f)
+	args, err := flushenc.Arguments(f)
 	if err != nil {
 		return nil, err
 	}

@@ -12,6 +12,7 @@ import (
 
 	"ticketrush/internal/witness"
 	"ticketrush/ledger/db"
+	"ticketrush/ledger/internal/flushenc"
 	"ticketrush/stockd/owner"
 )
 
@@ -139,6 +140,6 @@ func MarkOf(batch *owner.Batch, results []owner.WorkResult) (witness.Flush, bool
 	if work == nil {
 		return witness.Flush{}, false
 	}
-	sum := hex.EncodeToString(digest(batch, work)[:sha256.Size])
+	sum := hex.EncodeToString(flushenc.Digest(batch, work)[:sha256.Size])
 	return witness.Flush{Part: int32(work.Part), Seq: work.Seq, Batch: batch.ID, Digest: sum}, true
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/lib/pq"
 
 	"ticketrush/ledger/db"
+	"ticketrush/ledger/internal/flushenc"
 )
 
 // RoomLane is one connection on which rooms append, one batch at a time. It follows the rules of a Lane: no cancel, no
@@ -80,16 +81,12 @@ const (
 // Append writes a batch, which has to be the room's next; one that was written before is done as well. ErrUnknown: send
 // the same again, on a new lane. ErrRoomLost and *ConstraintError: it was not written and will not be.
 func (lane *RoomLane) Append(o RoomOwner, b *RoomBatch) error {
-	log := &array{}
-	for _, entry := range b.Log {
-		log.bytes(entry)
-	}
 	tids := b.Tids
 	if tids == nil {
 		tids = []byte{}
 	}
 	code, err := lane.call(lane.append, o.Part, o.Session, o.Epoch, o.Room, o.Fence, b.Seq, b.digest(), b.Body, b.Edition,
-		tids, log.argument(), b.Now)
+		tids, flushenc.ByteaArray(b.Log), b.Now)
 	return roomOutcome(o, b.Seq, code, err)
 }
 

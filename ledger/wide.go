@@ -7,6 +7,7 @@ import (
 	"github.com/google/uuid"
 
 	"ticketrush/ledger/db"
+	"ticketrush/ledger/internal/flushenc"
 	"ticketrush/stockd/stock"
 )
 
@@ -56,7 +57,7 @@ func (l *DB) WideEnd(ctx context.Context, id, order uuid.UUID, expire bool, r st
 // WideOrder opens the order of a hold. Outcomes: applied, replay, key reused, hold gone, order open, lacking.
 func (l *DB) WideOrder(ctx context.Context, hold uuid.UUID, o *stock.NewOrder, r stock.Request,
 	now time.Time) (stock.Outcome, error) {
-	if err := checkOrder(o); err != nil {
+	if err := flushenc.CheckOrder(o); err != nil {
 		return 0, err
 	}
 	p := db.WideOrderParams{

@@ -1,4 +1,4 @@
-package ledger
+package flushenc
 
 import (
 	"encoding/binary"
@@ -92,4 +92,13 @@ func (a *array) argument() any {
 	binary.BigEndian.PutUint32(a.b[12:], uint32(a.n))
 	binary.BigEndian.PutUint32(a.b[16:], 1) // lower bound
 	return a.b
+}
+
+// ByteaArray encodes values as a statement argument of type bytea[].
+func ByteaArray(values [][]byte) any {
+	var a array
+	for _, v := range values {
+		a.bytes(v)
+	}
+	return a.argument()
 }

@@ -1,4 +1,4 @@
-package ledger
+package flushenc
 
 import (
 	"errors"
@@ -12,12 +12,18 @@ import (
 	"ticketrush/stockd/stock"
 )
 
+// Limits of one flush.
+const (
+	MaxOps   = 1024
+	MaxSeats = 1 << 16
+)
+
 // kinds is one more than the highest kind of an operation.
 const kinds = stock.KindAllot + 1
 
 // arguments lays a batch out as the arrays of ledger.flush. It checks what the arrays could hide: unnest pads a short
 // array with NULLs.
-func arguments(f *owner.Batch) ([]any, error) {
+func Arguments(f *owner.Batch) ([]any, error) {
 	var counts [kinds]int32
 	var w workArrays
 	var o opArrays
@@ -34,7 +40,7 @@ func arguments(f *owner.Batch) ([]any, error) {
 			return nil, fmt.Errorf("flush: works are not in ascending order of partition: %d after %d", work.Part, lastPart)
 		}
 		lastPart = int(work.Part)
-		w.add(work, index+1, index+int32(len(work.Ops)), digest(f, work))
+		w.add(work, index+1, index+int32(len(work.Ops)), Digest(f, work))
 		for j := range work.Ops {
 			op := work.Ops[j]
 			index++
@@ -50,7 +56,7 @@ func arguments(f *owner.Batch) ([]any, error) {
 				legs.int4(index)
 			}
 			if op.Kind == stock.KindOrder {
-				if err := checkOrder(op.NewOrder); err != nil {
+				if err := CheckOrder(op.NewOrder); err != nil {
 					return nil, fmt.Errorf("flush: operation %d of partition %d: %w", j, work.Part, err)
 				}
 				n.add(op.NewOrder, index)
@@ -88,7 +94,7 @@ func numbersOf(op *stock.Op) (generation, attempt int32) {
 func typeOf(m stock.Move) int16 { return int16(m.Allocation)<<8 | m.Type }
 
 // checkOrder refuses what the server would refuse with the whole batch.
-func checkOrder(o *stock.NewOrder) error {
+func CheckOrder(o *stock.NewOrder) error {
 	switch {
 	case o == nil:
 		return errors.New("it opens an order without saying which")

@@ -1,4 +1,4 @@
-package ledger
+package flushenc
 
 import (
 	"crypto/sha256"
@@ -14,7 +14,7 @@ const workDomain = "ticketrush/work/v1"
 
 // digest is the digest of w, as package journal has it: made before the work is sent, of all that was asked for. All
 // integers are fixed-width and big-endian.
-func digest(f *owner.Batch, w *owner.Work) []byte {
+func Digest(f *owner.Batch, w *owner.Work) []byte {
 	b := make([]byte, 0, 256*(1+len(w.Ops)))
 	b = append(b, workDomain...)
 	b = append(b, f.ID[:]...)
