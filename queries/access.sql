@@ -3,7 +3,7 @@
 -- name: RoomClaim :exec
 SELECT ledger.room_claim(sqlc.arg(room)::text, sqlc.arg(organiser)::text, sqlc.arg(by_operator)::boolean);
 
--- The room of a name, or all rooms if the name is empty.
+-- Returns the named room, or all rooms if the name is empty.
 -- name: RoomAccessList :many
 SELECT a.room, a.organiser, a.open_to, a.assigned,
        EXISTS (SELECT 1 FROM ledger.rooms s WHERE s.room = a.room) AS served

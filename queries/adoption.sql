@@ -21,7 +21,7 @@ SELECT epoch, applied_seq FROM taken;
 -- name: AdoptionSegments :many
 SELECT g.segment, g.part, g.area, g.home FROM ledger.segments g WHERE g.event = sqlc.arg(event) ORDER BY g.segment;
 
--- The free public capacity of an area's segments: in total, and outside the quarantine.
+-- Returns the free public capacity of an area's segments, in total (free) and without the quarantine (room).
 -- name: AdoptionRoom :many
 SELECT g.segment, (g.capacity - g.held - g.paying - g.sold - g.kept)::int AS free,
        (ledger.quarantine_room(g.event, g.segment, ledger.seat_state('held')) - g.kept)::int AS room
@@ -41,7 +41,7 @@ SELECT s.* FROM ledger.holds h, LATERAL unnest(h.legs || h.segment) g(segment)
       AND s.seat < (g.segment + 1)::bigint << 24
  WHERE h.id = sqlc.arg(hold) AND s.hold = h.id AND s.state <> ledger.seat_state('sold') ORDER BY s.seat;
 
--- The payments of the attempts that have pinned a seat.
+-- Returns the payments of all attempts that have pinned a seat.
 -- name: AdoptionPaymentsOfSeat :many
 SELECT DISTINCT p.order_id, p.attempt, p.provider, p.provider_ref, p.placed
   FROM ledger.seat_movements m JOIN ledger.payments p ON p.order_id = m.order_id AND p.attempt = m.attempt
@@ -51,7 +51,7 @@ SELECT DISTINCT p.order_id, p.attempt, p.provider, p.provider_ref, p.placed
 SELECT q.order_id, q.attempt FROM ledger.quarantine q
  WHERE q.event = sqlc.arg(event) AND q.seat = sqlc.arg(seat) AND q.resolution IS NULL;
 
--- The seats of the last attempt that the quarantine knows of an order.
+-- Returns the quarantined seats of an order's last attempt.
 -- name: QuarantineOfOrder :many
 SELECT q.seat, q.attempt, coalesce(q.resolution, '')::text AS resolution FROM ledger.quarantine q
  WHERE q.order_id = sqlc.arg(order_id)
@@ -90,7 +90,7 @@ SELECT ledger.adoption_end_placeholder(sqlc.arg(order_id)::uuid, sqlc.arg(now)::
 UPDATE ledger.tickets t SET order_id = s.order_id, sold_ver = s.sold_ver FROM ledger.sales s
  WHERE t.order_id = sqlc.arg(placeholder) AND s.event = t.event AND s.seat = t.seat AND s.ended_seq IS NULL;
 
--- The code of a ticket with a holder stays, because it contains a hash of that holder's name and salt.
+-- A ticket with a holder keeps its code, which contains a hash of that holder's name and salt.
 -- name: AdoptionSetCode :execrows
 UPDATE ledger.tickets t SET code = sqlc.arg(code) WHERE t.id = sqlc.arg(id)
    AND NOT EXISTS (SELECT 1 FROM ledger.ticket_holders h WHERE h.ticket = t.id);
@@ -110,8 +110,8 @@ SELECT (ledger.order_awaits_adoption(sqlc.arg(order_id)::uuid) OR EXISTS (SELECT
     JOIN ledger.tickets t ON t.event = e.id AND t.seat = ANY (sqlc.arg(seats)::bigint[]) AND t.voided_at IS NULL
     WHERE e.uid = sqlc.arg(event)::uuid AND ledger.is_placeholder(t.order_id)))::boolean;
 
--- Whether a payment with unknown seats may be that of a quarantined seat or a placeholder. Events without a time of
--- their own have that of their arrival, and providers resend them for up to three days.
+-- Reports whether a payment with unknown seats may belong to a quarantined seat or a placeholder. Events without a
+-- timestamp use their arrival time, and providers resend them for up to three days.
 -- name: PaymentMayBeLost :one
 SELECT (EXISTS (SELECT 1 FROM ledger.payment_events x, ledger.identity i
                  WHERE i.one AND x.provider = sqlc.arg(provider)::text AND x.provider_ref = sqlc.arg(ref)::text

@@ -8,7 +8,7 @@ SELECT event, allocation, name, access FROM ledger.allocations WHERE event = ANY
 INSERT INTO ledger.allocations(event, allocation, name, access) VALUES (@event, @allocation, @name, @access)
 ON CONFLICT (event, allocation) DO UPDATE SET access = excluded.access;
 
--- Nodes read allocations and capacities again when the version of their event changes.
+-- Increments an event's version, which makes nodes reload its allocations and capacities.
 -- name: EventNextVersion :exec
 UPDATE ledger.events SET ver = ver + 1 WHERE id = @id;
 
@@ -17,8 +17,8 @@ SELECT a.event, a.segment, a.allocation, a.capacity
   FROM (SELECT unnest(@events::int[]) AS event, unnest(@segments::int[]) AS segment) w
   JOIN ledger.area_allocations a ON a.event = w.event AND a.segment = w.segment ORDER BY 1, 2, 3;
 
--- Segments at one moment. seats has two bytes, allocation and state, for each seat in order; in an area, for each unit
--- of a named allocation that is not free. lots are pairs of such an allocation and its capacity.
+-- Returns segments from one snapshot. seats has two bytes, allocation and state, for each seat in order; for an area,
+-- for each taken unit of a named allocation. lots holds pairs of a named allocation and its capacity.
 -- name: StockOfSegments :many
 SELECT g.segment, g.area, (g.capacity + ledger.arriving(g.area, g.event, g.segment))::int AS capacity,
        g.held, g.paying, g.sold, a.lots::int[] AS lots,
@@ -32,7 +32,7 @@ SELECT g.segment, g.area, (g.capacity + ledger.arriving(g.area, g.event, g.segme
                               WHERE x.event = g.event AND x.segment = g.segment) AS lots OFFSET 0) a
  WHERE g.event = @event AND g.segment = ANY (@segments::int[]);
 
--- The allocations that an order's seats were in, as a mask, without seats that have moved since.
+-- Returns the mask of the allocations that an order's seats came from, ignoring seats that have moved since.
 -- name: LateAllocations :one
 SELECT coalesce(bit_or(1::bigint << s.allocation), 0)::bigint
   FROM ledger.orders o JOIN ledger.order_lines l ON l.order_id = o.id,
@@ -58,7 +58,7 @@ SELECT m.id, m.state, m.request, m.person, m.due_at,
   FROM ledger.moves m WHERE m.event = @event
  ORDER BY CASE WHEN m.ended_at IS NULL THEN m.due_at END, m.ended_at DESC, m.created_at LIMIT @max_rows;
 
--- Moves whose time has come, and those that whoever accepted them has not finished within two seconds.
+-- Returns planned moves that are due, and running moves that are unfinished after two seconds.
 -- name: MovesDue :many
 SELECT id, event FROM ledger.moves
  WHERE state IN ('planned', 'running') AND due_at <= now()

@@ -1,6 +1,6 @@
--- What is on sale. Each change bumps catalog_version, which nodes poll.
+-- The event catalog. Each change increments catalog_version, which nodes poll.
 
--- A number that grows with each change of what is on sale.
+-- Returns a number that increases with each change to the catalog.
 -- name: CatalogVersion :one
 SELECT ver FROM ledger.catalog_version;
 
@@ -14,7 +14,7 @@ SELECT ledger.turn_volume();
 INSERT INTO ledger.charts(uid, name, digest, body, organisers) VALUES (@uid, @name, @digest, @body, @organisers)
 RETURNING id;
 
--- Another organiser brings a chart that is there. When the house does, all may use it.
+-- Gives another organiser access to a chart. An empty organiser (the operator) opens it to all.
 -- name: ChartShare :execrows
 UPDATE ledger.charts SET organisers = CASE WHEN @organiser::text <> '' THEN organisers || @organiser::text END
  WHERE uid = @uid AND organisers IS NOT NULL AND @organiser::text <> ALL (organisers);
@@ -36,7 +36,7 @@ VALUES (@uid, @slug, @name, @chart, @state, sqlc.narg(opens_at), @starts_at, @ve
         coalesce(@type_access::text[], '{}'))
 RETURNING id;
 
--- The stamp of a row is the transaction that wrote it last.
+-- Returns each event with the ID of the transaction that last wrote its row.
 -- name: EventStamps :many
 SELECT e.id, e.xmin::text::bigint AS stamp FROM ledger.events e ORDER BY e.id;
 
@@ -85,16 +85,16 @@ VALUES (@id, @name, @person, @scopes::text[], @hash, nullif(@organiser::text, ''
 SELECT id, name, person, scopes, coalesce(organiser, '')::text AS organiser, ends_at
   FROM ledger.api_keys WHERE hash IN (@hash, @limited_hash) AND revoked_at IS NULL;
 
--- Whether any event is an organiser's.
+-- Reports whether an organiser has any event.
 -- name: OrganiserKnown :one
 SELECT EXISTS (SELECT 1 FROM ledger.events WHERE organiser = @organiser::text) AS known;
 
--- All keys that were ever made, the oldest first.
+-- Returns all keys, including revoked ones, oldest first.
 -- name: APIKeys :many
 SELECT id, name, person, scopes, coalesce(organiser, '')::text AS organiser, created_at, ends_at, revoked_at
   FROM ledger.api_keys ORDER BY created_at, name;
 
--- Ends the good key of a name, from the next request on.
+-- Revokes the active key with the given name, effective from the next request.
 -- name: APIKeyRevoke :execrows
 UPDATE ledger.api_keys SET revoked_at = sqlc.arg(now)::timestamptz WHERE name = sqlc.arg(name) AND revoked_at IS NULL;
 
@@ -102,8 +102,8 @@ UPDATE ledger.api_keys SET revoked_at = sqlc.arg(now)::timestamptz WHERE name = 
 INSERT INTO ledger.audit_log(actor, action, subject, detail, from_addr, event)
 VALUES (@actor, @action, @subject, sqlc.narg(detail), sqlc.narg(from_addr), ledger.subject_event(@subject));
 
--- The audit log of an event, of its orders, holds and tickets.
--- The entry of a refund gets the refund's reason, until that is erased.
+-- Returns the audit entries of an event and its orders, holds and tickets. A refund's entry includes its reason unless
+-- that was erased.
 -- name: AuditOfEvent :many
 SELECT a.id, a.at, a.actor, a.action, a.subject, a.from_addr, coalesce(
        (SELECT a.detail || jsonb_build_object('detail', (a.detail ->> 'detail') || '; reason: ' || r.reason)
@@ -120,7 +120,7 @@ SELECT a.id, a.at, a.actor, a.action, a.subject, a.from_addr, coalesce(
          ORDER BY o.id LIMIT @max_rows))
  ORDER BY a.id LIMIT @max_rows;
 
--- Each segment with what its live sales cost.
+-- Returns the counters of each segment, with the revenue of its unrefunded sales.
 -- name: SegmentSales :many
 SELECT g.segment, g.section, g.name, (g.capacity + ledger.arriving(g.area, g.event, g.segment))::bigint AS capacity,
     g.held::bigint AS held, g.paying::bigint AS paying, g.sold::bigint AS sold, x.amount::bigint AS amount
@@ -129,8 +129,8 @@ SELECT g.segment, g.section, g.name, (g.capacity + ledger.arriving(g.area, g.eve
              AND s.ended_seq IS NULL OFFSET 0) x
  WHERE g.event = @event ORDER BY g.segment;
 
--- Seats that are not free, by category and type of ticket, with what the sold ones cost. area is the segment of an
--- area, 0 for seats: its places from before schema 16 are stored in the first category.
+-- Counts taken seats and their revenue by category and ticket type. area is the area's segment, or 0 for numbered
+-- seats; it is needed because units from before schema 16 are stored in the first category.
 -- name: TariffSales :many
 SELECT (CASE WHEN g.area THEN g.segment ELSE 0 END)::int AS area, s.category, s.type,
     count(*) FILTER (WHERE s.state = ledger.seat_state('held'))::bigint AS held,

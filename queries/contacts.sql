@@ -1,6 +1,7 @@
--- The buyers of orders. Each OFFSET 0 keeps a look-up by key.
+-- Contact details of buyers. OFFSET 0 forces a lookup by key.
 
--- The first contact of an order stays. An erased order has no pseudonym, and gets none. words are array literals.
+-- Skips orders that have a contact, and erased orders, which have no pseudonym. Each entry of words is an array
+-- literal.
 -- name: ContactsInsert :exec
 INSERT INTO ledger.contacts(order_id, event, sealed, addressed, words, opened_at)
 SELECT c.id, o.event, c.sealed, c.addressed, nullif(c.words, '{}')::bigint[], o.created_at

@@ -1,9 +1,9 @@
--- The box office: payments at the desk, tills and guests. Each OFFSET 0 keeps a look-up by key.
+-- The box office: payments, tills and guest lists. OFFSET 0 forces a lookup by key.
 
 -- name: OrdersLock :many
 SELECT state FROM ledger.orders WHERE id = ANY (@ids::uuid[]) ORDER BY id FOR NO KEY UPDATE;
 
--- Begins the first attempt of each order, and counts those that have begun.
+-- Starts the first payment attempt of each order, and returns the number started.
 -- name: PaymentsBegin :one
 SELECT count(*) FILTER (WHERE ledger.payment_begin(o.id, 1, @until::timestamptz, @now::timestamptz) = 1)::int
   FROM (SELECT unnest(@ids::uuid[]) AS id ORDER BY 1) o;
@@ -26,8 +26,8 @@ SELECT unnest(@payments::uuid[]), @person::text, @method::text, unnest(@amounts:
 SELECT ledger.business_day_end(sqlc.arg(day)::date - 1)::timestamptz AS begins,
        ledger.business_day_end(sqlc.arg(day)::date)::timestamptz AS ends;
 
--- Sales and refunds of the desk, each with its postings on the desk's account. A refund has negative numbers, and is
--- of the person whose key decided it.
+-- Returns box office sales and refunds, each with its total on the box office account. A refund has negative figures,
+-- and is attributed to the person whose API key decided it.
 -- name: TillEntries :many
 SELECT e.at::timestamptz AS at, e.person::text AS person, e.method::text AS method, e.reference::text AS reference,
        e.order_id::uuid AS order_id, e.amount::bigint AS amount, e.waived::bigint AS waived,
@@ -52,7 +52,7 @@ SELECT e.at::timestamptz AS at, e.person::text AS person, e.method::text AS meth
        LATERAL (SELECT x.event, x.currency FROM ledger.orders x WHERE x.id = e.order_id OFFSET 0) o
  ORDER BY 1, 5;
 
--- Guest lists of an event commit one after the other.
+-- Serializes the commits of an event's guest lists.
 -- name: GuestsLock :exec
 SELECT pg_advisory_xact_lock(hashtextextended('ticketrush/guests', @event::bigint));
 
@@ -64,7 +64,7 @@ INSERT INTO ledger.guests(order_id, position, name, email, note, event, list, fi
 SELECT unnest(@orders::uuid[]), generate_subscripts(@orders::uuid[], 1), unnest(@names::text[]),
        '', unnest(@notes::text[]), @event::int, @list::uuid, @fingerprint::uuid;
 
--- The guests of an event with the seats that they still have. waiting: their tickets that are not checked in.
+-- Returns an event's guests with their remaining seats. waiting lists their tickets that are not checked in.
 -- name: Guests :many
 SELECT g.order_id, g.list, g.fingerprint, g.name, g.email, g.note,
        (SELECT b.sealed FROM ledger.contacts b WHERE b.order_id = g.order_id)::bytea AS contact,
@@ -80,7 +80,7 @@ SELECT g.order_id, g.list, g.fingerprint, g.name, g.email, g.note,
                  WHERE t.voided_at IS NULL) n
  WHERE g.event = @event ORDER BY g.list, g.position;
 
--- What is free of an allocation in each segment: seats, or a number of places of an area.
+-- Returns an allocation's free seats in each segment, or for an area the number of free units.
 -- name: FreePlaces :many
 SELECT g.segment,
        ARRAY(SELECT s.seat FROM ledger.seats s

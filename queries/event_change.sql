@@ -1,4 +1,4 @@
--- Changes of an event on sale.
+-- Changes to existing events.
 
 -- name: TermsEnd :exec
 SELECT ledger.terms_end(@event::int, @ver::int);
@@ -31,7 +31,7 @@ VALUES (@event, @ver, @request, @actor, @differences);
 -- name: EventChangeList :many
 SELECT request, actor, differences FROM ledger.event_changes WHERE event = @event AND ver > @after ORDER BY ver;
 
--- The event of an order, with the name that it had when the order was opened.
+-- Returns an order's event, with the name that it had when the order was opened.
 -- name: EventAsOrdered :one
 SELECT e.uid, coalesce((SELECT d.value ->> 'from'
                           FROM ledger.event_changes c, jsonb_array_elements(nullif(c.differences, 'null')) d

@@ -1,4 +1,4 @@
--- How an event ends. Functions are in ledger/functions/event_end.sql.
+-- Cancellation, postponement, revenue recognition and payouts. Functions are in ledger/functions/event_end.sql.
 
 -- name: EventCancel :one
 SELECT ledger.event_cancel(sqlc.arg(event)::int, sqlc.arg(mass)::uuid, sqlc.arg(reason)::text, sqlc.arg(actor)::text,
@@ -11,18 +11,18 @@ SELECT ledger.event_move(sqlc.arg(event)::int, sqlc.arg(starts_at)::timestamptz,
 -- name: EventRecognise :one
 SELECT ledger.event_recognise(sqlc.arg(event)::int, sqlc.arg(now)::timestamptz)::int;
 
--- The mass refunds that have not finished.
+-- Returns the unfinished mass refunds.
 -- name: MassRefundsOpen :many
 SELECT id FROM ledger.mass_refunds WHERE finished_at IS NULL ORDER BY begun_at;
 
--- Decides the refunds of the next orders, in one transaction, and returns where it stopped; the zero id: there are no
--- more, or another process decides some.
+-- Decides the refunds of the next orders in one transaction, and returns the last order's ID. The zero ID means that
+-- none is left or another process is running this step.
 -- name: MassRefundStep :one
 SELECT coalesce(ledger.mass_refund_step(sqlc.arg(mass)::uuid, sqlc.arg(after)::uuid, sqlc.arg(count)::int,
     sqlc.arg(now)::timestamptz), '00000000-0000-0000-0000-000000000000')::uuid;
 
--- How far the mass refund of an event is. open: orders that are paid, or may be, or whose money is on its way; failed:
--- refunds that their provider could not send, including the rejected ones, which are not retried.
+-- Returns the progress of an event's mass refund. open counts orders that are paid, can still be paid or are being
+-- refunded. failed counts refunds that the provider could not send, including rejected ones, which are not retried.
 -- name: MassRefundGet :one
 SELECT m.id, m.reason, m.actor, m.begun_at, m.finished_at, e.currency,
        (SELECT count(*) FROM ledger.orders o WHERE o.event = m.event AND o.state NOT IN (ledger.order_state('expired'),
@@ -45,7 +45,7 @@ SELECT organiser::text AS organiser, currency, recognised, refunded, paid_out, o
 SELECT ledger.payout_record(sqlc.arg(id)::uuid, sqlc.arg(organiser)::text, sqlc.arg(currency)::text,
     sqlc.arg(amount)::bigint, sqlc.arg(reference)::text, sqlc.arg(actor)::text, sqlc.arg(now)::timestamptz)::int;
 
--- The organiser is empty for the house.
+-- The organiser is empty for the operator's own events.
 -- name: EventBySlug :one
 SELECT id, uid, slug, currency, coalesce(organiser, '')::text AS organiser FROM ledger.events
     WHERE slug = sqlc.arg(slug);

@@ -1,7 +1,7 @@
--- Settlements, closed days, and what finance reads. Functions are in ledger/functions/settlement.sql and posting.sql,
+-- Settlements, daily closings and finance reports. Functions are in ledger/functions/settlement.sql and posting.sql,
 -- views in ledger/migrations/00009_finance.sql.
 
--- No row: this file was imported before.
+-- Registers a file and returns its ID, or 0 if it is already imported.
 -- name: SettlementFile :one
 SELECT coalesce(ledger.settlement_file(sqlc.arg(provider)::text, sqlc.arg(name)::text, sqlc.arg(sha256)::bytea,
     sqlc.arg(lines)::int, sqlc.arg(by)::text), 0)::bigint AS id;
@@ -22,7 +22,7 @@ SELECT (x.t).line_no::int AS line_no, (x.t).balance_txn::text AS balance_txn, (x
 -- name: SettlementPost :exec
 SELECT ledger.settlement_post(sqlc.arg(file)::bigint, NULL);
 
--- No row: there is no such file, or it was withdrawn before.
+-- Returns no row if the file is unknown or already withdrawn.
 -- name: SettlementWithdraw :one
 SELECT (x.t).ended::bigint AS ended, (x.t).kept::bigint AS kept
     FROM (SELECT ledger.settlement_withdraw(sqlc.arg(file)::bigint, sqlc.arg(reason)::text, sqlc.arg(by)::text) AS t) x;
@@ -33,34 +33,34 @@ SELECT f.id, f.provider, f.name, f.lines, coalesce(l.n, 0)::bigint AS counts, f.
   FROM ledger.settlement_files f LEFT JOIN ledger.settlement_withdrawals w ON w.file = f.id
   LEFT JOIN (SELECT s.file, count(*) AS n FROM ledger.settlement_lines s GROUP BY 1) l ON l.file = f.id ORDER BY f.id;
 
--- Whether other payments than the sandbox's were made or settled. Free orders have payments that nobody settles. Each
--- EXISTS reads one row of an index.
+-- Reports whether a provider other than the sandbox has payments or settlements. Free orders do not count. Each EXISTS
+-- reads one index entry.
 -- name: OtherProviders :one
 SELECT (EXISTS (SELECT 1 FROM ledger.payments WHERE provider < 'free')
     OR EXISTS (SELECT 1 FROM ledger.payments WHERE provider > 'free' AND provider < 'sandbox')
      OR EXISTS (SELECT 1 FROM ledger.payments WHERE provider > 'sandbox')
          OR EXISTS (SELECT 1 FROM ledger.settlement_files WHERE provider <> 'sandbox'))::boolean;
 
--- Whether the ledger has payments, in the order of their names at the provider.
+-- Reports for each provider reference, in order, whether the ledger has the payment.
 -- name: PaymentsKnown :many
 SELECT (EXISTS (SELECT 1 FROM ledger.payments p WHERE p.provider = sqlc.arg(provider) AND p.provider_ref = r.name)
      OR EXISTS (SELECT 1 FROM ledger.payment_names n
          WHERE n.provider = sqlc.arg(provider) AND n.name = r.name))::boolean AS known
   FROM unnest(sqlc.arg(refs)::text[]) WITH ORDINALITY r(name, i) ORDER BY r.i;
 
--- What a file brought, by category and currency.
+-- Returns the totals of a file's lines by category and currency.
 -- name: SettlementFileLines :many
 SELECT category, currency, count(*)::bigint AS n, sum(gross)::bigint AS gross, sum(fee)::bigint AS fee,
     sum(net)::bigint AS net
   FROM ledger.settlement_lines WHERE file = sqlc.arg(file) GROUP BY 1, 2 ORDER BY 1, 2;
 
--- Payments by verdict: how many, and what of them the provider has not settled.
+-- Returns the number of payments and their unsettled amount, by verdict.
 -- name: SettlementSums :many
 SELECT provider::text AS provider, currency::text AS currency, verdict::text AS verdict, count(*)::bigint AS n,
     sum(ledger_net - settled_net)::bigint AS open
   FROM ledger.v_settlement_breaks GROUP BY 1, 2, 3 ORDER BY 1, 2, 3;
 
--- lines are where the files have them.
+-- Returns the payments that disagree with their settlement. lines lists their files and line numbers.
 -- name: SettlementBreaks :many
 SELECT v.provider::text AS provider, v.provider_ref::text AS provider_ref, v.currency::text AS currency,
            coalesce(v.order_id::text, '')::text AS order_id, coalesce(v.captured, 0)::bigint AS captured,
@@ -78,8 +78,8 @@ SELECT v.provider::text AS provider, v.provider_ref::text AS provider_ref, v.cur
    AND (sqlc.arg(event)::int = 0 OR EXISTS (SELECT 1 FROM ledger.orders o
        WHERE o.id = v.order_id AND o.event = sqlc.arg(event)::int)) ORDER BY 1, 2, 3 LIMIT sqlc.arg(count);
 
--- What a provider says it paid out together is what it paid out, unless the payout came back, or the corrected file of
--- one of its lines is awaited.
+-- Returns payouts that differ from the sum of their lines. It skips returned payouts, and those with a line that awaits
+-- a corrected file.
 -- name: PayoutBreaks :many
 SELECT p.provider, p.provider_ref::text AS payout, p.currency, (-p.gross)::bigint AS paid, s.net::bigint AS net
   FROM (SELECT provider, provider_ref, currency, sum(gross)::bigint AS gross FROM ledger.settlement_lines
@@ -99,7 +99,7 @@ SELECT substr(b.account, 6)::text AS provider, b.currency, b.balance, coalesce(s
       GROUP BY 1, 2) s ON s.provider = substr(b.account, 6) AND s.currency = b.currency
  WHERE b.account LIKE '1100:%' ORDER BY 1, 2;
 
--- Postings on a clearing account that are about no payment and no settlement.
+-- Returns the postings on clearing accounts that belong to no payment and no settlement.
 -- name: ClearingUnknown :many
 SELECT transfer, provider::text AS provider, source, currency, amount::bigint AS amount FROM ledger.v_clearing
  WHERE kind = 'unknown' OR (kind <> 'settlement' AND provider_ref IS NULL) ORDER BY 1 LIMIT sqlc.arg(count);
@@ -107,7 +107,7 @@ SELECT transfer, provider::text AS provider, source, currency, amount::bigint AS
 -- name: SettlementLineCount :one
 SELECT count(*)::bigint FROM ledger.settlement_lines;
 
--- Days, in order, with what is signed of them.
+-- Returns all business days in order, with their signed closings.
 -- name: BusinessDays :many
 SELECT d.day, d.opened_at, d.closed_at, (c.day IS NOT NULL)::boolean AS signed,
     coalesce(c.transfers, (SELECT count(*) FROM ledger.transfers t WHERE t.day = d.day))::bigint AS transfers,
@@ -123,13 +123,12 @@ SELECT ledger.business_day_at(sqlc.arg(now)::timestamptz)::date;
 SELECT ledger.business_day_set(sqlc.arg(first_day)::date, sqlc.arg(time_zone)::text, sqlc.arg(ends_at)::text::time,
     sqlc.arg(by)::text)::smallint;
 
--- When business days end, as it holds on each day from which it changes; without the settings that a later one for the
--- same day replaces.
+-- Returns the history of the day-end setting. Of several settings with the same first day, only the latest counts.
 -- name: BusinessDayEnds :many
 SELECT DISTINCT ON (r.first_day) r.first_day, r.time_zone, to_char(r.ends_at, 'HH24:MI')::text AS ends_at, r.set_by,
     r.set_at FROM ledger.business_day_ends r ORDER BY r.first_day, r.id DESC;
 
--- The time zone of the business on a day.
+-- Returns the business time zone that applies at a given time.
 -- name: BusinessZone :one
 SELECT coalesce((SELECT r.time_zone FROM ledger.business_day_ends r
     WHERE r.first_day <= ledger.business_day_at(sqlc.arg(now)::timestamptz)
@@ -138,7 +137,7 @@ SELECT coalesce((SELECT r.time_zone FROM ledger.business_day_ends r
 -- name: CloseOpenDay :one
 SELECT ledger.close_open_day(sqlc.arg(day)::date, sqlc.arg(today)::date, sqlc.arg(now)::timestamptz)::boolean;
 
--- Keeps two closings apart.
+-- Serializes closings.
 -- name: ClosingLock :exec
 SELECT pg_advisory_xact_lock(hashtextextended('ticketrush/closing', 0));
 
@@ -152,7 +151,7 @@ SELECT day, transfers, tree_size, tree_root, breaks, coalesce(accepted, '')::tex
 -- name: Closings :many
 SELECT day, transfers, tree_size, tree_root, checkpoint FROM ledger.day_closings ORDER BY day;
 
--- Hashes of the leaves of a day, in order of id.
+-- Returns the Merkle leaf hashes of a day's transfers, sorted by ID.
 -- name: TransferLeaves :many
 SELECT t.id, sha256('\x00'::bytea || ledger.transfer_leaf(t))::bytea AS hash FROM ledger.transfers t
  WHERE t.day = sqlc.arg(day) AND t.id > sqlc.arg(after)::bigint ORDER BY t.id LIMIT sqlc.arg(count);
@@ -164,7 +163,7 @@ INSERT INTO ledger.merkle_hashes(idx, hash) SELECT sqlc.arg(first)::bigint + h.i
 -- name: MerkleGet :many
 SELECT idx, hash FROM ledger.merkle_hashes WHERE idx = ANY(sqlc.arg(indexes)::bigint[]);
 
--- The balances of a day: what the accounts had after the last signed day, and what the day moved.
+-- Stores a day's balances: the closing balances of the last signed day plus this day's postings.
 -- name: BalancesInsert :exec
 INSERT INTO ledger.account_day_balances(day, account, currency, opening, debits, credits, closing)
 SELECT sqlc.arg(day)::date, coalesce(b.account, m.account), coalesce(b.currency, m.currency), coalesce(b.closing, 0),
@@ -197,12 +196,11 @@ VALUES (sqlc.arg(day), sqlc.arg(transfers), sqlc.arg(tree_size), sqlc.arg(tree_r
 SELECT id, source, leg, debit, credit, currency, amount, order_id, day, effective_at,
     coalesce(reverses, 0)::bigint AS reverses, recorded_at FROM ledger.transfers WHERE id = sqlc.arg(id);
 
--- Where a transfer stands among those of its day, from 0.
+-- Returns the zero-based index of a transfer within its day.
 -- name: TransferPlace :one
 SELECT count(*)::bigint FROM ledger.transfers WHERE day = sqlc.arg(day) AND id < sqlc.arg(id);
 
--- What closed days differ in from what was kept of each of their transfers: rows that were changed, added or taken away
--- since.
+-- Returns the transfers of closed days that were changed, added or removed since their leaf hashes were stored.
 -- name: ClosedTransferBreaks :many
 SELECT coalesce(t.id, 0)::bigint AS id, coalesce(t.day, '1970-01-01'::date)::date AS day,
     coalesce(t.n, m.n)::bigint AS leaf
@@ -213,7 +211,7 @@ SELECT coalesce(t.id, 0)::bigint AS id, coalesce(t.day, '1970-01-01'::date)::dat
                JOIN ledger.merkle_hashes h ON h.idx = 2 * g.n - bit_count(g.n::bit(64))) m ON m.n = t.n
  WHERE m.hash IS DISTINCT FROM t.hash ORDER BY 3 LIMIT sqlc.arg(count);
 
--- Balances of closed days that are not the sums of the day's transfers.
+-- Returns the balances of closed days that differ from the sums of their transfers.
 -- name: ClosedBalanceBreaks :many
 SELECT coalesce(b.day, m.day)::date AS day, coalesce(b.account, m.account)::text AS account,
     coalesce(b.currency, m.currency)::text AS currency,
@@ -229,16 +227,15 @@ SELECT coalesce(b.day, m.day)::date AS day, coalesce(b.account, m.account)::text
  WHERE (coalesce(b.debits, 0), coalesce(b.credits, 0)) IS DISTINCT FROM (coalesce(m.debits, 0), coalesce(m.credits, 0))
      ORDER BY 1, 2, 3 LIMIT sqlc.arg(count);
 
--- Partitions whose chain is not the one that was signed at the last closing.
+-- Returns the partitions whose hash chain differs from the one signed at the last closing.
 -- name: ClosedPartBreaks :many
 SELECT p.day, p.part, p.seq FROM ledger.day_closing_parts p LEFT
     JOIN ledger.flush_batches f ON f.part = p.part AND f.seq = p.seq
  WHERE p.day = (SELECT max(c.day) FROM ledger.day_closings c) AND f.hash IS DISTINCT FROM p.head
      ORDER BY 2 LIMIT sqlc.arg(count);
 
--- Exports are streamed row by row, so their callers use these texts and not the generated methods. Everything is text,
--- for nobody needs it as anything else; times are in the session's zone, UTC. The columns are those of
--- ledger/finance/export_kinds.go.
+-- Exports are streamed, so callers use the query text instead of the generated methods. All columns are text, and times
+-- are in the session's zone, UTC. The columns match ledger/finance/export_kinds.go.
 -- name: ExportTransfers :many
 SELECT t.id::text, t.day::text, t.source, t.leg::text, t.debit, t.credit, t.currency, t.amount::text, t.order_id::text,
     t.effective_at::text, t.recorded_at::text, t.reverses::text
@@ -285,8 +282,8 @@ SELECT o.id::text, e.slug, n.name, o.attempt::text, o.buyer_ref, o.currency, o.t
    AND sqlc.arg(organiser)::text IN ('', e.organiser)
  ORDER BY o.created_at, o.id;
 
--- Credit notes are negative. The rate is that of all lines which the document is about; NULL where they have several,
--- or the amounts do not tell it.
+-- Credit notes are negative. The tax rate is null if the document's lines have different rates, or if the amounts do
+-- not determine it.
 -- name: ExportInvoices :many
 SELECT upper(i.series) || '-' || lpad(i.number::text, greatest(6, length(i.number::text)), '0'), i.series,
     i.number::text, i.kind, i.order_id::text, e.slug, i.currency,
@@ -318,8 +315,8 @@ SELECT s.provider, s.balance_txn, s.category, s.provider_ref, s.payout_ref, s.cu
    AND sqlc.arg(organiser)::text = ''
  ORDER BY s.occurred_at, s.provider, s.balance_txn;
 
--- Tables of the finance page. They are read as text, column by column; a column whose name ends in _minor is shown in
--- major units of the row's currency, and what is in the column detail is where a row leads to.
+-- The tables of the finance page. All columns are text. A column whose name ends in _minor is shown in major units of
+-- the row's currency, and the column detail is the row's link target.
 -- name: FinanceDays :many
 SELECT d.day::text AS day, CASE WHEN d.closed_at IS NULL THEN 'open' WHEN c.day IS NULL THEN 'closed, not signed'
     ELSE 'signed' END AS state,
@@ -393,13 +390,13 @@ SELECT i.series, i.currency, (count(*) FILTER (WHERE i.refund IS NULL))::text AS
             WHERE e.organiser = sqlc.arg(organiser)::text))
  GROUP BY i.series, i.currency ORDER BY 1, 2 LIMIT sqlc.arg(count);
 
--- What became an organiser's own, and what of it they still get.
+-- Returns an organiser's recognised revenue and outstanding balance.
 -- name: FinanceOrganiser :many
 SELECT currency, recognised::text AS recognised_minor, refunded::text AS refunded_since_minor,
     paid_out::text AS paid_out_minor,
        owed::text AS owed_minor FROM ledger.v_organisers WHERE organiser = sqlc.arg(organiser)::text ORDER BY 1;
 
--- What orders brought and what went back, over time; width in seconds.
+-- Returns sales and refunds over time, in buckets of width seconds.
 -- name: FinanceSales :many
 SELECT (floor(extract(epoch FROM t.effective_at) / sqlc.arg(width)::bigint) * sqlc.arg(width)::bigint)::bigint AS at,
     t.currency,
@@ -409,7 +406,7 @@ SELECT (floor(extract(epoch FROM t.effective_at) / sqlc.arg(width)::bigint) * sq
             WHERE e.organiser = sqlc.arg(organiser)::text))
  GROUP BY 1, 2 ORDER BY 1, 2;
 
--- The same by business day: at is when the day began.
+-- Like FinanceSales, by business day. at is the start of the day.
 -- name: FinanceSalesByDay :many
 SELECT extract(epoch FROM ledger.business_day_end(t.day - 1))::bigint AS at, t.currency,
        sum(t.sold)::bigint AS sold, sum(t.refunded)::bigint AS refunded
@@ -429,9 +426,9 @@ SELECT p.order_id FROM ledger.payments p LEFT
     JOIN ledger.payment_names n ON n.payment = p.id AND n.provider = sqlc.arg(provider)
  WHERE p.provider = sqlc.arg(provider) AND (p.provider_ref = sqlc.arg(ref) OR n.name = sqlc.arg(ref)) LIMIT 1;
 
--- What has a number that somebody reads from a page, a paper or a provider's list. hex is the end of an id without
--- dashes, or all of it; text is in small letters. Ids are compared row by row on purpose: an index on their ends would
--- cost each sale more than all questions of finance.
+-- Searches for an identifier from a page, a printout or a provider's report. hex is an ID without dashes, or its
+-- suffix; text is in lower case. IDs are scanned on purpose: a suffix index would cost sales more than it saves
+-- finance.
 -- name: FinanceFind :many
 SELECT h.found, coalesce(o.id::text, '') AS "order", coalesce(e.slug, '') AS event, coalesce(n.name, '') AS state,
     coalesce(o.currency, '') AS currency, coalesce(o.total::text, '') AS total_minor,
@@ -560,7 +557,7 @@ SELECT i.series, i.number::text AS number, replace(i.kind, '_', ' ') AS kind, i.
     i.net::text AS net_minor, i.tax::text AS tax_minor, coalesce(i.refund::text, '') AS for_refund
   FROM ledger.invoices i WHERE i.order_id = sqlc.arg(order_id) ORDER BY i.series, i.number;
 
--- The documents beside what is missing of a series, and its last ones.
+-- Returns the documents next to the gaps in a series, then its latest ones.
 -- name: DetailSeries :many
 SELECT i.number::text AS number, replace(i.kind, '_', ' ') AS kind, i.at::text AS at, i.currency,
     i.net::text AS net_minor, i.tax::text AS tax_minor, 'order ' || i.order_id AS detail
@@ -572,7 +569,7 @@ SELECT i.number::text AS number, replace(i.kind, '_', ' ') AS kind, i.at::text A
      i.number DESC
  LIMIT sqlc.arg(count);
 
--- What the sandbox bank has settled, streamed as exports are. It takes 1.4 % of each payment.
+-- Returns the sandbox's settlement lines, streamed like exports. Its fee is 1.4% of each payment.
 -- name: SandboxSettlement :many
 SELECT x.txn::text AS txn, x.category::text AS category, x.ref::text AS ref, x.gross::bigint AS gross,
     x.fee::bigint AS fee, x.currency::text AS currency, x.at::timestamptz AS at FROM (

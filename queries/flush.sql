@@ -1,4 +1,4 @@
--- Ownership and the flush. The time of a session is the database's own: a node's clock decides nothing here.
+-- Partition ownership and the flush. Sessions expire by the database's clock, never by a node's.
 
 -- name: Flush :one
 SELECT ledger.flush(
@@ -32,8 +32,8 @@ SELECT sqlc.arg(node)::text, sqlc.arg(api_addr), sqlc.arg(internal_addr), sqlc.n
   FROM pg_advisory_xact_lock(hashtext('ledger.sess'), hashtext(sqlc.arg(node)::text))
 RETURNING id;
 
--- A session that is over is not extended, but its row is still written: the commit proves that all earlier commits are
--- replicated. A row that lacks acknowledged renewals stays as it is, so that other nodes can detect the loss too.
+-- An expired session is not extended, but its row is still written: the commit proves that all earlier commits are
+-- replicated. A row that lacks acknowledged renewals is not changed, so that other nodes can detect the loss too.
 -- name: SessionRenew :one
 UPDATE ledger.sess SET renewals = renewals + 1, backend_pid = pg_backend_pid(),
        expires_at = CASE WHEN dead OR expires_at <= clock_timestamp() THEN expires_at
@@ -62,15 +62,15 @@ UPDATE ledger.part SET session = 0, epoch = epoch + sqlc.arg(jump)::bigint, jump
 UPDATE ledger.sess SET dead = true
  WHERE id = sqlc.arg(id) AND (sqlc.narg(run)::uuid IS NULL OR run = sqlc.narg(run)::uuid);
 
--- A claim locks first and decides in a statement of its own. In one statement, a row that another node claimed while
--- this one waited would be judged by the new session's number and the old session's row, and taken from a live owner.
--- Rows that a flush has locked are left for the next claim.
+-- A claim locks first and decides in a separate statement. With a single statement, a partition that another node
+-- claimed in the meantime would be checked against a stale snapshot of the sessions, and taken from a live owner. Rows
+-- that a flush has locked are left for the next claim.
 -- name: PartLock :many
 SELECT p.part FROM ledger.part p WHERE p.part = ANY(sqlc.arg(parts)::int[])
     ORDER BY p.part FOR NO KEY UPDATE OF p SKIP LOCKED;
 
--- Rows that are free, whose session is over, or whose session's node is the caller itself: so a restart takes its own
--- back at once.
+-- Claims partitions that are unowned, have an expired session, or belong to the same node, so that a restarted node
+-- gets its partitions back at once.
 -- name: PartClaim :many
 WITH claimed AS (
     UPDATE ledger.part p SET session = sqlc.arg(session), epoch = p.epoch + 1 + (SELECT ledger.halt_jump()),
@@ -86,10 +86,10 @@ noted AS (
         FROM claimed)
 SELECT part, epoch, applied_seq FROM claimed ORDER BY part;
 
--- A planned hand-off: the end of ownership, and the remaining life of the holds that have another deadline than their
--- row, in one statement, under the epoch. The commit notifies the nodes that wait for one of the partitions. The
--- conditions on holds are written so that the planner has one way only: to look each hold up by its id. With "h.id =
--- l.id" it may compare all holds with all ids, and without "+ 0" read the live holds of each partition.
+-- Planned handover. One statement, fenced by the epoch, releases the partitions and stores the remaining TTL of holds
+-- whose deadline differs from their row's. The commit notifies waiting nodes. The conditions on holds force a lookup by
+-- ID: with "h.id = l.id" the planner may compare all holds with all IDs, and without "+ 0" it may read each partition's
+-- active holds.
 -- name: PartRelease :many
 WITH released AS (
     UPDATE ledger.part p SET session = 0, released = p.epoch

@@ -1,4 +1,4 @@
--- The outbox of mails. Functions are in ledger/functions/mail.sql. All times are the database's.
+-- The mail outbox. Functions are in ledger/functions/mail.sql. All times use the database's clock.
 
 -- name: MailSwitchOn :exec
 UPDATE ledger.mail_switch SET on_until = now() + make_interval(secs => @seconds::float8) WHERE one;
@@ -13,8 +13,8 @@ SELECT ledger.mail_again(@id::uuid, @order_id::uuid, @asker::text, @order_max::i
 -- name: MailKnown :one
 SELECT EXISTS (SELECT 1 FROM ledger.mails WHERE id = @id)::boolean;
 
--- Leases the most urgent mail that is due. outdated: its event has a later notice. rush: fifty orders have queued
--- their tickets within ten seconds.
+-- Leases the most urgent due mail. outdated is true if its event has a later notice, and rush if 50 orders have queued
+-- their tickets in the last ten seconds.
 -- name: MailLease :one
 UPDATE ledger.mails m SET tries = m.tries + 1, due_at = now() + make_interval(secs => @seconds::float8)
  WHERE m.id = (SELECT x.id FROM ledger.mails x WHERE x.state = 'queued' AND x.due_at <= now()
@@ -29,7 +29,7 @@ RETURNING m.id, m.order_id, m.tries, m.reason, extract(epoch FROM now() - m.queu
     (SELECT count(*) >= 50 FROM (SELECT y.queued_at, y.rank FROM ledger.mails y ORDER BY y.queued_at DESC LIMIT 100) z
       WHERE z.queued_at > now() - interval '10 seconds' AND z.rank = 1)::boolean AS rush;
 
--- False after an erasure, a newer mail, or a later lease.
+-- Reports whether a lease is still valid. An erasure, a newer mail or a later lease ends it.
 -- name: MailLeased :one
 SELECT coalesce((SELECT m.state = 'queued' AND m.tries = @tries FROM ledger.mails m WHERE m.id = @id), false)::boolean;
 
@@ -38,7 +38,7 @@ SELECT coalesce((SELECT m.state = 'queued' AND m.tries = @tries FROM ledger.mail
 UPDATE ledger.mails SET state = @state, reason = @reason, due_at = now() + make_interval(secs => @seconds::float8)
  WHERE id = @id AND tries = @tries AND state NOT IN ('sent', 'failed', 'dropped');
 
--- The latest mail with an order's tickets.
+-- Returns the latest mail with an order's tickets.
 -- name: MailOfOrder :one
 SELECT state, reason FROM ledger.mails WHERE order_id = @order_id AND notice IS NULL AND state <> 'dropped'
  ORDER BY seq DESC LIMIT 1;

@@ -1,6 +1,7 @@
--- Orders, sales, tickets, payments and postings against each other. Each query returns the rows that do not fit.
+-- Consistency checks between orders, sales, tickets, payments and postings. A Breaks query returns the rows that
+-- violate the rule in its comment.
 
--- A sold seat belongs to an order that has a live line for it, or to one whose job to free it is under way.
+-- A sold seat belongs to an order with an unrefunded line for it, or with a pending job that frees it.
 -- name: BreaksOfSoldOrders :many
 SELECT s.event, s.seat, s.order_id, coalesce(o.state, 0)::smallint AS state
   FROM ledger.sales s LEFT JOIN ledger.orders o ON o.id = s.order_id LEFT
@@ -11,7 +12,8 @@ SELECT s.event, s.seat, s.order_id, coalesce(o.state, 0)::smallint AS state
        WHERE x.dedup = 'unsell:' || coalesce(l.refund, s.order_id)::text AND x.done_at IS NULL AND x.dead_at IS NULL)
  ORDER BY 1, 2;
 
--- A paid order's seat is sold, or pinned by it for seconds at most; the seat of an issued order's live line is sold.
+-- A paid order's seats are sold, or were pinned only recently. The seats of an issued order's unrefunded lines are
+-- sold.
 -- name: BreaksOfPaidOrders :many
 SELECT o.id, l.seat, o.state, coalesce(s.state, 0)::smallint AS seat_state
   FROM ledger.orders o JOIN ledger.order_lines l ON l.order_id = o.id
@@ -22,7 +24,7 @@ SELECT o.id, l.seat, o.state, coalesce(s.state, 0)::smallint AS seat_state
            AND s.state = ledger.seat_state('paying') AND o.updated_at > sqlc.arg(before)::timestamptz), false)
  ORDER BY 1, 2;
 
--- A pin belongs to an order that is paying or was just decided, or has ended and its seats are being freed.
+-- A pin belongs to an order that is paying, or that changed state only recently.
 -- name: BreaksOfPins :many
 SELECT s.event, s.seat, s.order_id, coalesce(o.state, 0)::smallint AS state
   FROM ledger.seats s LEFT JOIN ledger.orders o ON o.id = s.order_id
@@ -31,7 +33,7 @@ SELECT s.event, s.seat, s.order_id, coalesce(o.state, 0)::smallint AS state
        OR o.updated_at > sqlc.arg(before)::timestamptz, false)
  ORDER BY 1, 2;
 
--- A live ticket for each live line of an order that was issued, and no other.
+-- Each unrefunded line of an issued order has a valid ticket, and there are no other valid tickets.
 -- name: BreaksOfTickets :many
 SELECT coalesce(o.id, t.order_id)::uuid AS order_id, coalesce(o.seat, t.seat)::bigint AS seat,
     (t.order_id IS NOT NULL)::boolean AS has_ticket
@@ -46,8 +48,8 @@ SELECT coalesce(o.id, t.order_id)::uuid AS order_id, coalesce(o.seat, t.seat)::b
       AND t.event = o.event AND t.seat = o.seat
  WHERE o.id IS NULL OR t.order_id IS NULL ORDER BY 1, 2;
 
--- An order's total is its lines; a paid one has one placed payment of that amount; an issued one is captured in full.
--- What was sent back of a payment is its refunds.
+-- An order's total is the sum of its lines. A paid order has a payment of that amount, and an issued one is fully
+-- captured. A payment's refunded amount is the sum of its sent refunds.
 -- name: BreaksOfTotals :many
 SELECT o.id, o.state, o.currency, o.total, coalesce(l.total, 0)::bigint AS lines, coalesce(p.amount, 0)::bigint AS paid,
     coalesce(p.captured, 0)::bigint AS captured
@@ -64,8 +66,8 @@ SELECT o.id, o.state, o.currency, o.total, coalesce(l.total, 0)::bigint AS lines
         OR (p.captured > 0 AND p.refunded <> coalesce(r.sent, 0)))
  ORDER BY 1;
 
--- Postings of an order: what was recognised is its total when it was ever paid, and nothing else; what was captured is
--- posted; what is owed back is its lines that were refunded.
+-- An order's postings match its rows: the receivable equals the total if it was ever paid, captures equal the captured
+-- amount, and refunds payable equal the refunded lines.
 -- name: BreaksOfPostings :many
 SELECT o.id, o.state, o.currency, o.total, coalesce(t.recognised, 0)::bigint AS recognised,
     coalesce(t.settled, 0)::bigint AS settled, coalesce(p.captured, 0)::bigint AS captured,
@@ -91,7 +93,7 @@ SELECT o.id, o.state, o.currency, o.total, coalesce(t.recognised, 0)::bigint AS 
         OR coalesce(t.returned, 0) <> CASE WHEN p.order_id IS NULL THEN 0 ELSE coalesce(l.refunded, 0) END)
  ORDER BY 1;
 
--- Disputes whose reversal postings differ from the lines that they have ended.
+-- The reversal postings of a dispute equal the lines that it has ended.
 -- name: BreaksOfChargebacks :many
 SELECT d.id, d.order_id, o.currency, l.total::bigint AS lines, t.total::bigint AS posted
   FROM ledger.disputes d JOIN ledger.orders o ON o.id = d.order_id,
@@ -153,8 +155,7 @@ SELECT r.id, r.order_id, r.state, r.currency, r.amount, coalesce(l.total, 0)::bi
          WHERE x.order_id = o.id AND x.refund IS NULL)))
  ORDER BY 1;
 
--- Money that is with a payment and belongs to nothing: authorised or captured, not placed, while no call to give it
--- back is on its way.
+-- An authorised or captured payment that pays no order has a void or refund job, or is waiting for seats or adoption.
 -- name: BreaksOfLooseMoney :many
 SELECT p.id, p.order_id, p.state, p.currency, p.amount FROM ledger.payments p
  WHERE (sqlc.arg(event)::int = 0 OR EXISTS (SELECT 1 FROM ledger.orders o
@@ -166,8 +167,7 @@ SELECT p.id, p.order_id, p.state, p.currency, p.amount FROM ledger.payments p
    AND NOT EXISTS (SELECT 1 FROM ledger.refunds r JOIN ledger.outbox x ON x.dedup = 'refund:' || r.id::text
        WHERE r.payment = p.id AND (x.dead_at IS NULL OR x.dead_at = r.rejected_at)) ORDER BY 1;
 
--- What is owed for orphans and second payments (2900) and to buyers (2500) is zero but for refunds that are on their
--- way.
+-- The balances of suspense (2900) and refunds payable (2500) equal the refunds in progress.
 -- name: BreaksOfSuspense :many
 SELECT b.account, b.currency, b.balance, b.pending FROM (
     SELECT a.account, a.currency,
@@ -187,7 +187,7 @@ SELECT b.account, b.currency, b.balance, b.pending FROM (
       FROM ledger.accounts a WHERE a.account IN ('2500', '2900')) b
  WHERE b.balance <> b.pending ORDER BY 1, 2;
 
--- What each account has, by currency; debits and credits add up to the same by construction, so this is for people.
+-- Returns the debits and credits of each account by currency. They balance by construction, so this is only a report.
 -- name: TrialBalance :many
 SELECT a.account, a.currency, coalesce(b.debits, 0)::bigint AS debits, coalesce(b.credits, 0)::bigint AS credits
   FROM ledger.accounts a LEFT JOIN ledger.v_trial_balance b ON b.account = a.account AND b.currency = a.currency
@@ -206,7 +206,8 @@ SELECT count(*) FILTER (WHERE ledger.order_has_seats(o.state))::bigint AS paid_o
 -- name: InvoiceCount :one
 SELECT count(*)::bigint FROM ledger.invoices;
 
--- Numbers are of a series, which events share: their gaps belong to no event.
+-- Returns gaps in invoice series, and documents that differ from their lines. Events share series, so a gap has no
+-- event.
 -- name: BreaksOfInvoices :many
 SELECT v.problem::text AS problem, v.series, v.number::bigint AS number, v.until::bigint AS until, v.order_id,
     coalesce(v.currency, '')::text AS currency, coalesce(v.net, 0)::bigint AS net, coalesce(v.tax, 0)::bigint AS tax,

@@ -1,12 +1,12 @@
--- Orders and what becomes of them. Functions are in ledger/functions/order_*.sql and payment.sql.
+-- Orders. Functions are in ledger/functions/order_*.sql and payment.sql.
 
 -- name: OrderGet :one
 SELECT o.id, o.event, o.hold, o.state, o.ver, o.attempt, o.buyer_ref, o.total, o.currency, o.hold_until, o.paying_until,
     o.created_at, h.segment, h.part, h.deadline, h.max_expires_at, o.updated_at
   FROM ledger.orders o JOIN ledger.holds h ON h.id = o.hold WHERE o.id = sqlc.arg(id);
 
--- The lines of an order with their seats' labels. OFFSET 0 keeps a look-up by key for each line: a planner that does
--- not know the tables yet would rather read the event's whole hall.
+-- Returns an order's lines with their seat labels. OFFSET 0 forces a lookup by key; without statistics, the planner
+-- would scan all seats of the event.
 -- name: OrderLines :many
 SELECT l.seat, l.type, l.face, l.fee, l.tax, l.refund, s.label, s.category
   FROM ledger.order_lines l, LATERAL (SELECT x.label, x.category FROM ledger.seats x
@@ -26,8 +26,8 @@ SELECT ledger.order_expire(sqlc.arg(id)::uuid, sqlc.arg(from_state)::smallint, s
 SELECT ledger.payment_begin(sqlc.arg(id)::uuid, sqlc.arg(max_attempts)::int, sqlc.arg(until)::timestamptz,
     sqlc.arg(now)::timestamptz)::int;
 
--- The bodies are kept in the same commit, apart from what is hashed, because they hold personal data and have an end.
--- Keeping them adds nothing to the answer.
+-- Stores and applies payment events. Their raw bodies commit with them, but in a separate, unhashed table, because they
+-- contain personal data and expire.
 -- name: PaymentTake :one
 SELECT (ledger.payment_bodies(sqlc.arg(providers)::text[], sqlc.arg(ids)::text[], sqlc.arg(bodies)::bytea[],
     sqlc.arg(now)::timestamptz) ||
@@ -36,8 +36,8 @@ SELECT (ledger.payment_bodies(sqlc.arg(providers)::text[], sqlc.arg(ids)::text[]
        sqlc.arg(moments)::timestamptz[], sqlc.arg(digests)::bytea[], sqlc.arg(refunds)::uuid[],
            sqlc.arg(now)::timestamptz))::bytea;
 
--- Ends a paid order whose provider refuses to capture: its postings are reversed, and the outbox gets a job "unsell"
--- for it. False: the order is not paid.
+-- Cancels a paid order whose capture has failed permanently, reverses its postings and enqueues an "unsell" job.
+-- Returns false if the order is not paid.
 -- name: CaptureFail :one
 SELECT ledger.capture_fail(sqlc.arg(id)::uuid, sqlc.arg(payment)::uuid, sqlc.arg(reason)::text,
     sqlc.arg(now)::timestamptz)::boolean;
@@ -47,8 +47,8 @@ SELECT ledger.issue(sqlc.arg(orders)::uuid[], sqlc.arg(payments)::uuid[], sqlc.a
     sqlc.arg(tickets)::uuid[], sqlc.arg(seats)::bigint[], sqlc.arg(codes)::text[],
        sqlc.arg(now)::timestamptz)::int[];
 
--- What is to be known of paid orders to finish them, many in one round trip. OFFSET 0 keeps a look-up by key for each.
--- During a halt it returns no order, so that no payment is captured.
+-- Returns the data needed to capture and issue paid orders, in one round trip. OFFSET 0 forces lookups by key. During a
+-- halt it returns no order, so that no payment is captured.
 -- name: OrdersPaid :many
 SELECT w.id::uuid AS id, o.event, o.hold, o.attempt, h.segment, e.uid, e.valid_until,
        coalesce(p.id, '00000000-0000-0000-0000-000000000000')::uuid AS payment,
@@ -66,16 +66,16 @@ SELECT w.id::uuid AS id, o.event, o.hold, o.attempt, h.segment, e.uid, e.valid_u
       WHERE x.order_id = w.id AND x.placed OFFSET 0) p ON true
  WHERE NOT ledger.halted();
 
--- Orders that are paid and not issued since a while: whoever should have followed has crashed, or is at it. In no
--- order, so that those that cannot be finished do not bar the way. An order whose seat is quarantined for another
--- order waits for the operator.
+-- Returns orders that have been paid for a while but are not issued, for example after a crash. The order is random, so
+-- that stuck orders do not starve the rest. An order whose seat is quarantined for another order waits for the
+-- operator.
 -- name: OrdersToFollow :many
 SELECT o.id FROM ledger.orders o WHERE o.state = ledger.order_state('paid')
     AND o.updated_at <= sqlc.arg(before)::timestamptz AND NOT ledger.order_contested(o.id, o.event, o.attempt)
     ORDER BY random() LIMIT sqlc.arg(count);
 
--- Orders whose payment has taken too long, or whose provider does not say what became of it: those are asked about
--- later each time, and at the end.
+-- Returns paying orders that are past their deadline, and stuck orders whose provider is due to be polled. Stuck orders
+-- are polled with backoff, and once more at the deadline.
 -- name: OrdersOverdue :many
 SELECT o.id FROM ledger.orders o
  WHERE (o.state = ledger.order_state('paying') AND o.paying_until <= sqlc.arg(now)::timestamptz)
@@ -83,13 +83,13 @@ SELECT o.id FROM ledger.orders o
         OR o.paying_until <= sqlc.arg(now)::timestamptz OR coalesce(o.ask_at <= sqlc.arg(now)::timestamptz, true)))
  ORDER BY random() LIMIT sqlc.arg(count);
 
--- When the provider of a stuck order is asked again.
+-- Sets the time at which the provider of a stuck order is next polled.
 -- name: OrderAskAt :exec
 UPDATE ledger.orders SET ask_at = sqlc.arg(at)::timestamptz WHERE id = sqlc.arg(id)
     AND state = ledger.order_state('stuck');
 
--- Pins whose order has ended, or waits for another attempt. Few holds are pinned, orders are many: each OFFSET 0 keeps
--- a look-up by key, and the seats are looked at last.
+-- Returns pins whose order has ended or awaits a new attempt. There are few pinned holds but many orders, so OFFSET 0
+-- forces lookups by key, and seats are checked last.
 -- name: PinsToFree :many
 SELECT p.order_id, p.attempt, p.hold, p.event, p.segment, p.state
   FROM (SELECT h.order_id, h.attempt, h.id AS hold, h.event, h.segment, o.state
@@ -101,7 +101,7 @@ SELECT p.order_id, p.attempt, p.hold, p.event, p.segment, p.state
                 WHERE l.order_id = p.order_id AND s.state = ledger.seat_state('paying') AND s.hold = p.hold)
  LIMIT sqlc.arg(count);
 
--- What a list shows of some orders, the newest first. OFFSET 0 keeps a look-up by key for each.
+-- Returns summaries of the given orders, newest first. OFFSET 0 forces lookups by key.
 -- name: OrdersKnown :many
 SELECT o.id, o.event, o.state, o.total, o.currency, o.created_at,
        (SELECT count(*) FROM ledger.order_lines l WHERE l.order_id = o.id)::int AS quantity,

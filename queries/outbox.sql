@@ -1,7 +1,7 @@
--- Calls to make to providers after a commit, and the sandbox provider's own books.
+-- The outbox of provider calls, and the state of the sandbox provider.
 
--- Takes what is due and puts it off for longer than a call may take, so that nobody else takes it meanwhile and a crash
--- only delays it. Calls that move money wait for the end of a halt.
+-- Leases due jobs by postponing them for longer than a call may take, so a crash only delays them. Jobs that move money
+-- wait until a halt has ended.
 -- name: OutboxTake :many
 UPDATE ledger.outbox x SET attempts = x.attempts + 1, due_at = sqlc.arg(lease)::timestamptz
   FROM (SELECT id FROM ledger.outbox WHERE done_at IS NULL AND dead_at IS NULL AND due_at <= sqlc.arg(now)::timestamptz
@@ -11,8 +11,8 @@ UPDATE ledger.outbox x SET attempts = x.attempts + 1, due_at = sqlc.arg(lease)::
  WHERE x.id = d.id
 RETURNING x.id, x.topic, x.payload, x.attempts;
 
--- A call that was asked for anew meanwhile is another one, and stays: its refund failed after it was sent, and goes out
--- again under another key.
+-- Marks a job as done, unless its payload has changed. That happens when a refund fails after it was sent, and must be
+-- retried with a new key.
 -- name: OutboxDone :exec
 UPDATE ledger.outbox SET done_at = sqlc.arg(now)::timestamptz, last_error = NULL
     WHERE id = sqlc.arg(id) AND payload = sqlc.arg(payload)::jsonb;
@@ -21,30 +21,30 @@ UPDATE ledger.outbox SET done_at = sqlc.arg(now)::timestamptz, last_error = NULL
 UPDATE ledger.outbox SET done_at = sqlc.arg(now)::timestamptz, last_error = NULL
     WHERE dedup = sqlc.arg(dedup) AND done_at IS NULL;
 
--- After max_attempts a call is dead, and waits for people.
+-- Records a failed attempt. After max_attempts the job is abandoned until the operator retries it.
 -- name: OutboxFailed :exec
 UPDATE ledger.outbox SET last_error = sqlc.arg(error)::text, due_at = sqlc.arg(again)::timestamptz,
        dead_at = CASE WHEN attempts >= sqlc.arg(max_attempts)::int THEN sqlc.arg(now)::timestamptz END
            WHERE id = sqlc.arg(id);
 
--- The provider took no calls, so that this was no attempt.
+-- Postpones a job without counting the attempt, because the provider was unavailable.
 -- name: OutboxPutOff :exec
 UPDATE ledger.outbox SET last_error = sqlc.arg(error)::text, due_at = sqlc.arg(again)::timestamptz,
     attempts = attempts - 1
  WHERE id = sqlc.arg(id) AND attempts > 0;
 
--- Calls that are not done, those that were given up first.
+-- Returns unfinished jobs, abandoned ones first.
 -- name: OutboxList :many
 SELECT id, topic, payload, attempts, due_at AS due, dead_at, coalesce(last_error, '')::text AS error
   FROM ledger.outbox WHERE done_at IS NULL AND (dead_at IS NOT NULL OR NOT sqlc.arg(dead_only)::boolean)
       ORDER BY (dead_at IS NULL), id LIMIT sqlc.arg(count);
 
--- The calls that wait, and those that were given up.
+-- Counts pending and abandoned jobs.
 -- name: OutboxCount :one
 SELECT (SELECT count(*) FROM ledger.outbox WHERE done_at IS NULL AND dead_at IS NULL)::bigint AS waiting,
        (SELECT count(*) FROM ledger.outbox WHERE done_at IS NULL AND dead_at IS NOT NULL)::bigint AS dead;
 
--- One call that is not done is due at once and has all its tries again; without an id, all that were given up.
+-- Makes an unfinished job due now and resets its attempts. ID 0 selects all abandoned jobs.
 -- name: OutboxRetry :execrows
 UPDATE ledger.outbox SET dead_at = NULL, attempts = 0, due_at = sqlc.arg(now)::timestamptz
  WHERE done_at IS NULL AND CASE WHEN sqlc.arg(id)::bigint = 0 THEN dead_at IS NOT NULL
@@ -63,12 +63,12 @@ VALUES (sqlc.arg(ref), sqlc.arg(payment), sqlc.arg(order_id), sqlc.arg(amount), 
 SELECT ref, payment, order_id, amount, currency, return_url, webhook_url, pay_by, state, refunded, refunds, dispute
     FROM ledger.sandbox_payments WHERE ref = sqlc.arg(ref);
 
--- Moves those of the payments that are in one of some states, and names them.
+-- Changes the state of those payments that are in one of from_states, and returns their references.
 -- name: SandboxMove :many
 UPDATE ledger.sandbox_payments SET state = sqlc.arg(to_state), updated_at = clock_timestamp()
     WHERE ref = ANY(sqlc.arg(refs)::text[]) AND state = ANY(sqlc.arg(from_states)::text[]) RETURNING ref;
 
--- What the buyer said, and the message or the next step about it, in one commit: the bank never forgets to tell.
+-- Stores the buyer's decision and enqueues its webhook or next step in one commit, so that neither is lost.
 -- name: SandboxDecide :one
 WITH moved AS (
     UPDATE ledger.sandbox_payments p SET state = sqlc.arg(to_state), updated_at = clock_timestamp()
@@ -80,7 +80,7 @@ told AS (
     ON CONFLICT DO NOTHING)
 SELECT count(*)::bigint FROM moved;
 
--- A dispute about captured money goes from one state to the next, with its message.
+-- Changes the dispute state of a captured payment, and enqueues the webhook.
 -- name: SandboxDispute :one
 WITH moved AS (
     UPDATE ledger.sandbox_payments p SET dispute = sqlc.arg(to_dispute), updated_at = clock_timestamp()
@@ -92,7 +92,7 @@ told AS (
     ON CONFLICT DO NOTHING)
 SELECT count(*)::bigint FROM moved;
 
--- What becomes of the next refunds of a payment: send, refuse or fail.
+-- Sets the result of a payment's future refunds: send, refuse or fail.
 -- name: SandboxRefundsAre :exec
 UPDATE ledger.sandbox_payments SET refunds = sqlc.arg(refunds), updated_at = clock_timestamp()
     WHERE ref = sqlc.arg(ref);

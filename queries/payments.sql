@@ -1,4 +1,4 @@
--- Payments, and what providers tell.
+-- Payments.
 
 -- name: PaymentInsert :exec
 INSERT INTO ledger.payments(id, order_id, attempt, provider, provider_ref, pay_url, key, amount, currency, state)
@@ -15,12 +15,12 @@ SELECT id, order_id, attempt, provider, provider_ref, pay_url, key, amount, curr
 SELECT id, order_id, attempt, provider, provider_ref, pay_url, key, amount, currency, state, placed, captured, refunded
     FROM ledger.payments WHERE order_id = sqlc.arg(order_id) ORDER BY attempt, created_at;
 
--- A state that is final is not left again.
+-- Sets a payment's state, unless it is already final.
 -- name: PaymentState :exec
 UPDATE ledger.payments SET state = sqlc.arg(state), updated_at = sqlc.arg(now)
     WHERE id = sqlc.arg(id) AND state IN ('created', 'authorized');
 
--- Posts that the captured money of a payment that we never knew went back.
+-- Posts the refund of a captured, unmatched payment.
 -- name: OrphanRefunded :exec
 SELECT ledger.orphan_refunded(sqlc.arg(provider)::text, sqlc.arg(ref)::text, sqlc.arg(amount)::bigint,
     sqlc.arg(currency)::text, sqlc.arg(now)::timestamptz);

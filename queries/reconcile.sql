@@ -1,5 +1,5 @@
--- What must be true of the stock, asked of one snapshot. Each query returns the rows that are not as they should be;
--- event 0 means all.
+-- Consistency checks of the stock, run on one snapshot. Each check returns the rows that violate it. Event 0 means all
+-- events.
 
 -- name: ReconcileSegments :many
 WITH counted AS (
@@ -34,11 +34,11 @@ SELECT p.part, p.applied_seq, p.epoch, p.jumped, p.session, coalesce(b.n, 0)::bi
   FROM ledger.part p LEFT JOIN batches b ON b.part = p.part LEFT JOIN epochs e ON e.part = p.part
  WHERE p.applied_seq <> coalesce(b.last, 0) OR p.applied_seq <> coalesce(b.n, 0)
      OR p.epoch - p.jumped <> coalesce(e.n, 0)
-    -- after a restore nobody may have claimed it yet
+    -- a partition may still be unclaimed after a restore
     OR coalesce(e.last, 0) > p.epoch OR ((p.jumped = 0 OR p.session <> 0) AND coalesce(e.last, 0) <> p.epoch)
  ORDER BY p.part LIMIT @max_rows;
 
--- Hold rows against the seats that name them.
+-- Compares hold rows with the seats that refer to them.
 -- name: ReconcileHolds :many
 WITH kept AS (
     SELECT s.hold, s.event, s.segment,
@@ -60,9 +60,9 @@ SELECT coalesce(h.id, k.hold)::uuid AS id, coalesce(h.event, k.event)::int AS ev
     OR (h.state <> ledger.hold_state('held') AND coalesce(k.kept, 0) > 0)
  ORDER BY 2, 1 LIMIT @max_rows;
 
--- The rows of holds over several segments against the seats that name them. Legs follow their row, so what does not fit
--- is allowed for a minute after the row was decided; a hold that is held has all of its seats at once, but for those
--- that were sold and given back while the others are being sold.
+-- Compares multi-segment holds with the seats that refer to them. Sub-holds follow their row asynchronously, so a
+-- mismatch is allowed for a minute after a decision. A committed hold has all its seats, except those that were sold
+-- and refunded while the others were still being sold.
 -- name: ReconcileWide :many
 WITH legs AS (
     SELECT s.hold, s.event, s.generation, s.segment, s.state, count(*) AS n
@@ -95,9 +95,9 @@ SELECT c.id, c.event, c.state, c.try, c.quantity, c.kept::bigint AS kept, c.sold
 -- name: ReconcileHoldsRows :one
 SELECT count(*) FROM ledger.holds h WHERE @event::int = 0 OR h.event = @event;
 
--- A buyer's counter against their holds, pins and sales. A document counts its seat, the others the whole hold, without
--- what was sold of it and given back: the seats of a hold over several segments are sold one after the other, and some
--- may come back before the last is.
+-- Compares each purchase limit counter with the buyer's holds, pins and sales. A document counts one seat, and other
+-- dimensions the whole hold minus refunded seats. A multi-segment hold is sold one segment at a time, so some seats may
+-- be refunded before the last is sold.
 -- name: ReconcileQuota :many
 WITH sold AS (
     SELECT x.hold, x.event, count(*) FILTER (WHERE x.ended_seq IS NULL) AS n,
@@ -127,8 +127,8 @@ SELECT coalesce(q.event, d.event)::int AS event, coalesce(q.dimension, d.dimensi
  WHERE coalesce(q.n, 0) <> coalesce(d.n, 0)
  ORDER BY 1, 2, 3 LIMIT @max_rows;
 
--- The seats of holds with documents for which not exactly one document stands: they would not give back what they took.
--- What was dropped, or is still being tried, gives back as a whole.
+-- In a hold with documents, each seat has exactly one, or its refund would subtract the wrong amount. Dropped and
+-- uncommitted holds are exempt, because they are subtracted as a whole.
 -- name: ReconcileDocuments :many
 WITH documents AS (
     SELECT k.id, k.seat FROM (
@@ -149,7 +149,7 @@ SELECT h.id, h.event, s.seat, count(d.id) AS documents
 -- name: ReconcileQuotaRows :one
 SELECT count(*) FROM ledger.quota q WHERE @event::int = 0 OR q.event = @event;
 
--- Partitions that have a segment or a batch or a movement.
+-- Returns the partitions that have a segment, a batch or a movement.
 -- name: ReconcileParts :many
 SELECT p.part, p.applied_seq, p.head_hash FROM ledger.part p
  WHERE CASE WHEN @event::int <> 0 THEN EXISTS (SELECT 1 FROM ledger.segments g
@@ -168,8 +168,8 @@ SELECT b.part, b.seq, b.epoch, b.batch, b.digest, b.outcomes, b.prev_hash, b.has
  WHERE (b.part, b.seq) > (@part::int, @after::bigint) AND b.part <= @last_part::int
      ORDER BY b.part, b.seq LIMIT @max_rows;
 
--- Movements after one batch, up to another, in their order. The columns are those of ledger/reconcile/record.go; small
--- numbers that are never negative share one, because each call of a function for each row counts.
+-- Returns the movements in a range of batches, in order, encoded as ledger/reconcile/record.go expects. Small
+-- non-negative numbers share a field, because each function call per row is costly.
 -- name: MovementPage :one
 SELECT coalesce(string_agg(int8send(m.part::bigint << 32 | m.row_no) || int8send(m.seq) || int8send(m.epoch)
     || int8send(m.event::bigint << 32 | m.seat_ver) || int8send(m.seat)
@@ -183,7 +183,7 @@ SELECT coalesce(string_agg(int8send(m.part::bigint << 32 | m.row_no) || int8send
          WHERE (x.part, x.seq) > (@part::int, @after::bigint)
              AND (x.part, x.seq) <= (@last_part::int, @last_seq::bigint) ORDER BY x.part, x.seq, x.row_no) m;
 
--- Seats that were ever moved, of the segments of partitions.
+-- Returns the encoded seats in a range of partitions that have ever changed state.
 -- name: SeatPage :one
 SELECT coalesce(string_agg(int4send(s.event) || int8send(s.seat) || int2send(s.state) || int4send(s.ver)
     || int4send(s.attempt)
@@ -225,8 +225,8 @@ SELECT clock_timestamp()::timestamptz AS at,
 -- name: ReconcilePartsRows :one
 SELECT count(*) FROM ledger.part WHERE epoch > 0;
 
--- A segment's capacity is what it opened with, without what it gave, with what it took; and the capacities of an area
--- and its grants under way are what the area opened with.
+-- A segment's capacity is its initial capacity plus its net transfers. An area's capacities and its transfers in
+-- transit add up to its initial capacity.
 -- name: ReconcileGrants :many
 WITH moved AS (
     SELECT x.event, x.from_seg AS segment, -x.n AS n FROM ledger.grants x WHERE @event::int = 0 OR x.event = @event
@@ -251,7 +251,7 @@ SELECT g.event, g.home, sum(g.opened + g.added)::bigint AS opened, sum(g.capacit
  GROUP BY g.event, g.home HAVING sum(g.capacity) + coalesce(max(u.n), 0) <> sum(g.opened + g.added)
  ORDER BY g.event, g.home LIMIT @max_rows;
 
--- Each end of a grant was written by a batch that is there, in the partition of the segment at that end.
+-- Each side of a capacity transfer was written by an existing batch in that segment's partition.
 -- name: ReconcileGrantBatches :many
 SELECT x.id, x.event, x.from_seg, x.to_seg, x.n FROM ledger.grants x
   LEFT JOIN ledger.segments a ON a.event = x.event AND a.segment = x.from_seg
@@ -271,7 +271,7 @@ SELECT ((SELECT count(*) FROM ledger.segments g WHERE @event::int = 0 OR g.event
 -- name: TillCount :one
 SELECT count(*)::bigint FROM ledger.desk_payments;
 
--- Payments of the desk that are in no till, or with another amount, or whose postings are not the money that they keep.
+-- Returns box office payments that have no till entry, differ from it, or whose postings differ from their net amount.
 -- name: BreaksOfTills :many
 SELECT p.id, p.currency, p.amount, coalesce(d.amount, 0)::bigint AS till, (p.captured - p.refunded)::bigint AS kept,
        t.posted::bigint AS posted
@@ -286,7 +286,7 @@ SELECT p.id, p.currency, p.amount, coalesce(d.amount, 0)::bigint AS till, (p.cap
 -- name: ReconcileMovesRows :one
 SELECT count(*) FROM ledger.move_steps x WHERE @event::int = 0 OR x.event = @event;
 
--- A seat is in the allocation that its last move has taken it to. Only events that have allocations are read.
+-- A seat is in the target allocation of its last move. Only events with allocations are read.
 -- name: ReconcileSeatAllocations :many
 WITH last AS (
     SELECT DISTINCT ON (m.event, m.seat) m.event, m.seat, x.target
@@ -301,8 +301,8 @@ SELECT s.event, s.seat, s.allocation, coalesce(l.target, 0)::smallint AS due
    AND s.allocation <> coalesce(l.target, 0)
  ORDER BY 1, 2 LIMIT @max_rows;
 
--- The counters of areas against the steps of moves and the units. Allocation -1 is outside: it has what was added, with
--- the other sign. Allocation 0 stands for the counter of free places that are not public.
+-- Compares the allocation counters of areas with move steps and units. Allocation -1 is the outside, which holds the
+-- negated added capacity. Allocation 0 represents the counter of free non-public units.
 -- name: ReconcileAreaAllocations :many
 WITH areas AS (
     SELECT g.event, g.segment, g.added, g.kept FROM ledger.segments g
@@ -323,7 +323,7 @@ SELECT g.event, g.segment, u.no, sum(u.capacity)::bigint AS capacity, sum(u.take
  GROUP BY g.event, g.segment, u.no HAVING sum(u.capacity) <> 0 OR sum(u.taken) <> 0
  ORDER BY 1, 2, 3 LIMIT @max_rows;
 
--- Each step was asked for, has its batch and its movements, and a move that is done lacks none.
+-- Each step matches its move and has a batch and movements. A finished move has all its steps.
 -- name: ReconcileMoves :many
 WITH taken AS (
     SELECT x.move, count(*) AS steps, sum(x.n) AS moved, count(*) FILTER (WHERE g.part <> x.part

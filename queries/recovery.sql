@@ -71,7 +71,7 @@ UPDATE ledger.quarantine q SET resolution = 'released', resolved_at = clock_time
   FROM (SELECT unnest(sqlc.arg(events)::int[]) AS event, unnest(sqlc.arg(seats)::bigint[]) AS seat) w
  WHERE q.event = w.event AND q.seat = w.seat AND q.resolution IS NULL RETURNING q.order_id;
 
--- Applies the payments that payment_apply left alone while their orders awaited adoption.
+-- Applies the payments that payment_apply skipped while their orders awaited adoption.
 -- name: PaymentsReapply :exec
 SELECT ledger.payment_apply(p.id, e.kind, p.amount, p.currency, 'payment_event:' || p.provider || ':' || e.event_id,
        ledger.open_day(), clock_timestamp())

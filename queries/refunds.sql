@@ -1,5 +1,4 @@
--- Refunds, disputes and what belongs to them. Functions are in ledger/functions/refund.sql, dispute.sql and
--- payment_late.sql.
+-- Refunds, disputes and late payments. Functions are in ledger/functions/refund.sql, dispute.sql and payment_late.sql.
 
 -- name: RefundDecide :one
 SELECT ledger.refund_decide(sqlc.arg(order_id)::uuid, sqlc.arg(id)::uuid, sqlc.arg(fingerprint)::uuid,
@@ -16,7 +15,7 @@ SELECT r.id, r.payment, r.order_id, r.lines, r.amount, r.currency, r.reason, r.a
     r.paid_directly, y.state AS payment_state, y.placed, y.captured
   FROM ledger.refunds r JOIN ledger.payments y ON y.id = r.payment WHERE r.id = sqlc.arg(id);
 
--- In order of time.
+-- Returns an order's refunds, oldest first.
 -- name: RefundsOfOrder :many
 SELECT r.id, r.payment, r.order_id, r.lines, r.amount, r.currency, r.reason, r.actor, r.state, r.failures, r.created_at,
        r.paid_directly, r.paid_reference, r.charged_back,
@@ -45,16 +44,16 @@ SELECT u.id, u.order_id, e.slug, u.currency, ledger.refund_due(u.id)::bigint AS 
 SELECT count(*)::bigint FROM ledger.v_refunds_unpaid u JOIN ledger.orders o ON o.id = u.order_id
  WHERE u.status = 'rejected' AND (sqlc.arg(event)::int = 0 OR o.event = sqlc.arg(event)::int);
 
--- A refund was sent by its provider: it is posted. False: that was known.
+-- Records and posts that the provider has sent a refund. Returns false if that was already recorded.
 -- name: RefundSent :one
 SELECT ledger.refund_sent(sqlc.arg(id)::uuid, sqlc.arg(now)::timestamptz)::boolean;
 
--- The money of a refund had only been authorised, and the authorisation was given back. False: the refund was over, or
--- the money was taken.
+-- Completes a refund whose payment was only authorised and has been voided. Returns false if the refund is already
+-- complete or the payment was captured.
 -- name: RefundVoided :one
 SELECT ledger.refund_voided(sqlc.arg(id)::uuid, sqlc.arg(now)::timestamptz)::boolean;
 
--- The seats that an order has, pinned or sold, whose lines have ended; all of them when the order has.
+-- Returns an order's pinned or sold seats whose lines have ended, or all of them if the order is cancelled.
 -- name: SeatsToUnsell :many
 SELECT l.seat, s.state
   FROM ledger.orders o JOIN ledger.order_lines l ON l.order_id = o.id,
@@ -64,7 +63,8 @@ SELECT l.seat, s.state
      AND (l.refund IS NOT NULL OR o.state = ledger.order_state('cancelled'))
      ORDER BY l.seat;
 
--- Orders in dispute that still have pins: who should have sold them has ended. Few holds are pinned.
+-- Returns disputed orders that still have pins, because their sale was interrupted. It starts from the few pinned
+-- holds.
 -- name: OrdersToSell :many
 SELECT o.id FROM (SELECT h.order_id FROM ledger.holds h
         WHERE h.state = ledger.hold_state('held') AND h.attempt > 0 OFFSET 0) p,
@@ -76,7 +76,7 @@ SELECT l.order_id, l.attempt, l.payment, l.captured, l.state, l.hold, l.seats, l
     FROM ledger.late_payments l JOIN ledger.orders o ON o.id = l.order_id AND o.attempt = l.attempt
  WHERE l.order_id = sqlc.arg(order_id);
 
--- Late payments for which something is still to be done: those that are offered only when their time is over.
+-- Returns the late payments that need processing. Those with an offer are returned only once it has expired.
 -- name: LateOpen :many
 SELECT l.order_id FROM ledger.late_payments l
     WHERE (l.state IN ('looking', 'accepted') OR (l.state = 'offered' AND l.until <= sqlc.arg(now)::timestamptz))
@@ -91,24 +91,24 @@ SELECT ledger.late_adopt(sqlc.arg(order_id)::uuid, sqlc.arg(attempt)::int, sqlc.
 SELECT ledger.late_offer(sqlc.arg(order_id)::uuid, sqlc.arg(attempt)::int, sqlc.arg(hold)::uuid,
     sqlc.arg(seats)::bigint[], sqlc.arg(until)::timestamptz)::boolean;
 
--- Takes an offer for the buyer: the order has the offered seats from here on, held. The answer is a Late… of package
--- ledger.
+-- Accepts an offer of replacement seats. The result is one of the Late constants of package ledger.
 -- name: LateAccept :one
 SELECT ledger.late_accept(sqlc.arg(order_id)::uuid, sqlc.arg(now)::timestamptz)::int;
 
--- Decides an order that was paid late. The answer is a Fact… of package steps.
+-- Decides an order that was paid late. The result is one of the Fact constants of package steps.
 -- name: LateDecide :one
 SELECT ledger.late_decide(sqlc.arg(order_id)::uuid, sqlc.arg(attempt)::int, sqlc.arg(payment)::uuid,
     sqlc.arg(now)::timestamptz)::smallint;
 
--- Sends the money of a late payment back. False: its order does not look for seats any more.
+-- Refunds a late payment. Returns false if its order is no longer waiting for seats, or must wait for a recovery's
+-- pause.
 -- name: LateReturn :one
 SELECT ledger.late_return(sqlc.arg(order_id)::uuid, sqlc.arg(attempt)::int, sqlc.arg(reason)::text,
     sqlc.arg(now)::timestamptz)::boolean;
 
--- Categories in which a seat of each type that the order has costs at least what was paid for the dearest line of that
--- type, and what its seat costs now: a discount or a later price must not lead to worse seats. If that price was
--- removed, its last amount counts. Cheapest first.
+-- Returns the categories that can replace an order's seats, cheapest first. For each ticket type in the order, the
+-- category must cost at least the highest price paid and the current price of the original seats, so that a discount or
+-- a price change never leads to worse seats. A removed price counts with its last amount.
 -- name: LateCategories :many
 SELECT t.category FROM ledger.price_tiers t
   JOIN (SELECT o.event, l.type, count(*) OVER () AS types, max(greatest(l.face + l.fee + l.tax,
@@ -125,14 +125,14 @@ SELECT t.category FROM ledger.price_tiers t
     ON p.event = t.event AND p.type = t.type AND t.face + t.fee + t.tax >= p.paid
  GROUP BY t.category HAVING count(*) = min(p.types) ORDER BY min(t.face + t.fee + t.tax), t.category;
 
--- Refunds that somebody made at a provider, and of which nobody has said what they were for.
+-- Returns the unassigned refunds that were made directly at a provider.
 -- name: RefundsElsewhere :many
 SELECT v.refund::text AS refund, v.provider, v.event_id, v.provider_ref, v.order_id::uuid AS order_id, e.slug,
     v.currency, v.amount, v.effective_at AS at
   FROM ledger.v_refunds_elsewhere v JOIN ledger.orders o ON o.id = v.order_id JOIN ledger.events e ON e.id = o.event
       WHERE v.assigned IS NULL ORDER BY v.effective_at, v.event_id;
 
--- Those of which only the provider's settlement tells: more went back than the ledger has sent.
+-- Returns refunds that are known only from a settlement, which shows more refunded than the ledger has sent.
 -- name: RefundsSettled :many
 SELECT coalesce(l.source_ref, b.provider_ref)::text AS refund, b.provider::text AS provider,
     b.provider_ref::text AS provider_ref, b.order_id::uuid AS order_id, e.slug, b.currency::text AS currency,

@@ -1,6 +1,6 @@
--- Reports of an event.
+-- Sales reports of an event.
 
--- Places by allocation and by the category of seats, or by area.
+-- Counts seats and units by allocation, and by category or area.
 -- name: AllocationSales :many
 SELECT s.allocation, 0::int AS area, s.category,
        count(*) FILTER (WHERE s.state = ledger.seat_state('available') AND s.segment <> ALL (ARRAY(
@@ -19,7 +19,8 @@ SELECT 0::smallint, g.segment, 0::smallint,
 SELECT a.allocation, a.segment, 0::smallint, a.capacity - a.taken, 0, 0, 0, 0
   FROM ledger.area_allocations a WHERE a.event = sqlc.arg(event);
 
--- Sold places by the quarter of an hour in which their order was paid: the hours of every time zone consist of these.
+-- Counts sold tickets by the 15-minute interval in which they were paid. These add up to whole hours in every time
+-- zone.
 -- name: QuarterSales :many
 SELECT date_bin('15 minutes', p.at, 'epoch')::timestamptz AS at, sum(s.sold)::bigint AS sold,
        sum(s.amount)::bigint AS amount

@@ -1,7 +1,6 @@
--- What ends by itself, and what is erased when somebody asks for it: the only file in which rows are deleted. It
--- deletes from payment_event_bodies, idempotency, outbox and mails. None is hashed, chained or append-only, and no
--- check of a reconciliation counts their old rows. Deletions by age take a bounded number of rows and leave alone what
--- another node has taken.
+-- Data retention and erasure. This is the only query file that deletes rows: from payment_event_bodies, idempotency,
+-- outbox and mails. None of these is hashed, chained or append-only, and no reconciliation check counts their old rows.
+-- Deletions by age are bounded, and skip rows that another node has locked.
 
 -- name: BodiesEnd :execrows
 -- @sqlc-vet-disable no-delete
@@ -11,8 +10,8 @@ DELETE FROM ledger.payment_event_bodies b USING (
         ORDER BY x.received_at LIMIT sqlc.arg(count) FOR UPDATE SKIP LOCKED) d
  WHERE b.provider = d.provider AND b.event_id = d.event_id;
 
--- Keys of requests whose time ended after since: the caller has dealt with the earlier ones. A key that made a hold or
--- an order stays with it: the same key would make the same id again, and that is taken.
+-- Deletes idempotency keys that expired after since; the caller has handled earlier ones. A key that created a hold or
+-- an order is kept, because reusing it would derive an ID that is taken.
 -- name: IdempotencyEnd :execrows
 -- @sqlc-vet-disable no-delete
 DELETE FROM ledger.idempotency i USING (
@@ -23,7 +22,7 @@ DELETE FROM ledger.idempotency i USING (
      LIMIT sqlc.arg(count) FOR UPDATE SKIP LOCKED) d
  WHERE i.scope = d.scope AND i.key = d.key;
 
--- Messages of the sandbox that were told.
+-- Deletes delivered sandbox webhooks.
 -- name: OutboxMessagesEnd :execrows
 -- @sqlc-vet-disable no-delete
 DELETE FROM ledger.outbox o USING (
@@ -37,24 +36,23 @@ UPDATE ledger.orders o SET client_ip = NULL FROM (
         ORDER BY x.created_at LIMIT sqlc.arg(count) FOR NO KEY UPDATE SKIP LOCKED) d
  WHERE o.id = d.id;
 
--- The orders of a pseudonym.
+-- Returns the orders of a buyer's pseudonym.
 -- name: OrdersOfBuyer :many
 SELECT id FROM ledger.orders WHERE buyer_ref = sqlc.arg(buyer) AND buyer_ref <> '' ORDER BY created_at;
 
--- Locks the order first, as all do that change its tickets.
+-- Locks the order first, like every transaction that changes its tickets.
 -- name: OrderToErase :many
 SELECT o.id, o.state, e.starts_at FROM ledger.orders o JOIN ledger.events e ON e.id = o.event
     WHERE o.id = sqlc.arg(id) FOR NO KEY UPDATE OF o;
 
--- A ticket with those before and after it that are the same owner's: live says that one of them lets somebody in. Locks
--- its order first.
+-- Locks a ticket's order. live is true if the ticket, or a predecessor or successor with the same owner, is valid.
 -- name: TicketToErase :many
 SELECT o.id, e.starts_at, EXISTS (SELECT 1 FROM ledger.ticket_chain(t.id) c JOIN ledger.tickets x ON x.id = c.ticket
     WHERE x.voided_at IS NULL)::boolean AS live
   FROM ledger.tickets t JOIN ledger.orders o ON o.id = t.order_id JOIN ledger.events e ON e.id = t.event
       WHERE t.id = sqlc.arg(id) FOR NO KEY UPDATE OF o;
 
--- Tickets that were given to an account.
+-- Returns the tickets that were transferred to an account.
 -- name: TicketsOfOwner :many
 SELECT id FROM ledger.tickets WHERE owner_ref = sqlc.arg(owner) AND owner_ref <> '' ORDER BY issued_at, id;
 
@@ -62,7 +60,7 @@ SELECT id FROM ledger.tickets WHERE owner_ref = sqlc.arg(owner) AND owner_ref <>
 UPDATE ledger.orders SET client_ip = NULL, buyer_ref = ''
     WHERE id = sqlc.arg(id) AND (client_ip IS NOT NULL OR buyer_ref <> '');
 
--- Tickets that changed hands are somebody else's.
+-- Skips transferred tickets, which belong to their recipients.
 -- name: OwnersForget :execrows
 UPDATE ledger.tickets SET owner_ref = '' WHERE order_id = sqlc.arg(order_id) AND NOT transferred AND owner_ref <> '';
 
@@ -117,7 +115,7 @@ SELECT ledger.refund_reasons_erase(ARRAY(
 -- name: GuestErase :execrows
 UPDATE ledger.guests SET name = '', email = '', note = '' WHERE order_id = sqlc.arg(order_id) AND name <> '';
 
--- Guests of events that began before a time.
+-- Erases the guests of events that started before the given time.
 -- name: GuestsExpire :execrows
 UPDATE ledger.guests g SET name = '', email = '', note = '' FROM (
     SELECT x.order_id FROM ledger.guests x JOIN ledger.events e ON e.id = x.event
@@ -129,7 +127,7 @@ UPDATE ledger.guests g SET name = '', email = '', note = '' FROM (
 UPDATE ledger.contacts SET sealed = NULL, addressed = false, words = NULL, opened_at = NULL
  WHERE order_id = sqlc.arg(order_id) AND sealed IS NOT NULL;
 
--- Contacts of events that were over before a time.
+-- Erases the contacts of events that ended before the given time.
 -- name: ContactsExpire :execrows
 UPDATE ledger.contacts SET sealed = NULL, addressed = false, words = NULL, opened_at = NULL
  WHERE order_id = ANY (ARRAY(
@@ -138,7 +136,7 @@ UPDATE ledger.contacts SET sealed = NULL, addressed = false, words = NULL, opene
                      LIMIT sqlc.arg(count) FOR UPDATE SKIP LOCKED) d
      WHERE greatest(e.starts_at, e.ends_at) < sqlc.arg(before)::timestamptz LIMIT sqlc.arg(count)));
 
--- Looks once at the contact of each order that was opened before a time, and ends it if nobody has paid.
+-- Reviews the contact of each order opened before the given time, once, and erases it if the order is unpaid.
 -- name: ContactsReview :many
 UPDATE ledger.contacts c SET opened_at = NULL, (sealed, addressed, words) = (
     SELECT CASE WHEN o.paid THEN c.sealed END, o.paid AND c.addressed, CASE WHEN o.paid THEN c.words END

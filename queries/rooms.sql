@@ -1,6 +1,6 @@
 -- Waiting rooms. Functions are in ledger/functions/rooms.sql.
 
--- Enters a room, once.
+-- Registers a room, unless it exists.
 -- name: RoomInsert :execrows
 INSERT INTO ledger.rooms(room, number, part, settings)
     VALUES (sqlc.arg(room), sqlc.arg(number), sqlc.arg(part), sqlc.arg(settings))
@@ -42,8 +42,8 @@ SELECT first, tids FROM ledger.room_lobby WHERE room = sqlc.arg(room) AND editio
 -- name: RoomFencesJump :execrows
 UPDATE ledger.rooms SET fence = fence + sqlc.arg(jump)::bigint;
 
--- Rooms whose rows do not fit together: batches after the snapshot without a gap, each under an epoch that was claimed,
--- and as much in lobby and log as was counted.
+-- Returns inconsistent rooms. The batches after the snapshot must have no gap and a claimed epoch, and lobby and log
+-- must match their counters.
 -- name: ReconcileRooms :many
 WITH batches AS (
     SELECT b.room, count(*) AS n, min(b.seq) AS first, max(b.seq) AS last,
@@ -68,7 +68,7 @@ SELECT r.room, r.seq, coalesce(s.seq, 0)::bigint AS snapshot, coalesce(b.n, 0)::
 -- name: ReconcileRoomsRows :one
 SELECT count(*) FROM ledger.room_batches;
 
--- Entries from number from_n on.
+-- Returns log entries, starting at number from_n.
 -- name: RoomLog :many
 SELECT n, at, entry FROM ledger.room_log WHERE room = sqlc.arg(room) AND n >= sqlc.arg(from_n)
     ORDER BY n LIMIT sqlc.arg(max_rows);

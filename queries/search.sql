@@ -1,5 +1,5 @@
--- How support finds orders: each query reads one index, and each OFFSET 0 keeps it so. events are those that the
--- search may see.
+-- Order search for support staff. Each query reads one index, which OFFSET 0 enforces. events lists the events that the
+-- caller may see.
 
 -- name: SearchBuyer :many
 SELECT o.id FROM (SELECT x.id, x.event, x.created_at FROM ledger.orders x
@@ -41,14 +41,14 @@ SELECT p.order_id
        LATERAL (SELECT y.order_id FROM ledger.payments y WHERE y.id = f.id OFFSET 0) p
  WHERE (SELECT o.event FROM ledger.orders o WHERE o.id = p.order_id) = ANY (@events::int[]) LIMIT @most;
 
--- Each order that has or had one of the seats.
+-- Returns each order that has or had one of the seats.
 -- name: SearchSeats :many
 SELECT s.order_id FROM (SELECT unnest(@events::int[]) AS event, unnest(@seats::bigint[]) AS seat) w,
        LATERAL (SELECT x.order_id FROM ledger.sales x WHERE x.event = w.event AND x.seat = w.seat
                  ORDER BY x.sold_ver DESC OFFSET 0) s
  LIMIT @most;
 
--- What a list shows of orders, the newest first. Seats that were refunded are left out.
+-- Returns summaries of the given orders, newest first, without refunded seats.
 -- name: OrdersFound :many
 SELECT o.id, o.event, o.state, o.total, o.currency, o.created_at,
        ARRAY(SELECT l.seat FROM ledger.order_lines l WHERE l.order_id = o.id AND l.refund IS NULL

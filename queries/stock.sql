@@ -1,7 +1,7 @@
--- What an owner loads, and reads about holds and requests.
+-- Queries with which an owner loads segments, holds and idempotency records.
 
--- The segments that are kept in memory: of events that are not over, and those of which something is held. handed says
--- that the last owner gave the partition up in order.
+-- Returns the segments that an owner keeps in memory: those of events that are not over, and those with holds or pins.
+-- handed is true if the previous owner released the partition cleanly.
 -- name: SegmentsOfParts :many
 SELECT g.event, g.segment, g.part, g.area, g.home, g.capacity, g.held, g.paying, g.sold, g.added,
     (p.released = p.epoch - 1)::boolean AS handed
@@ -16,8 +16,8 @@ SELECT g.event, g.segment, g.part, g.area, g.home, g.capacity, g.held, g.paying,
   FROM ledger.segments g JOIN ledger.part p ON p.part = g.part
  WHERE g.event = @event AND g.segment = ANY(@segments::int[]) ORDER BY g.segment;
 
--- Seats that were ever touched; the others are as the chart says. A unit of an area that is free again is spent, and
--- tells the counter.
+-- Returns the seats that have ever changed; the others are as in the chart. Freed units of an area are included,
+-- because their numbers are never reused.
 -- name: SeatsOfSegments :many
 SELECT s.event, s.seat, s.state, s.ver, s.type, s.hold, s.generation, s.order_id, s.attempt, s.allocation
   FROM (SELECT unnest(@events::int[]) AS event, unnest(@segments::bigint[]) AS segment) w
@@ -30,14 +30,14 @@ SELECT sqlc.embed(h)
   JOIN ledger.holds h ON h.part = w.part AND h.event = w.event AND h.segment = w.segment
  WHERE h.state IN (ledger.hold_state('trying'), ledger.hold_state('held')) ORDER BY h.id;
 
--- The holds of sold seats have ended, but for one over several segments, which is not sold everywhere yet; what they
--- count against limits is needed when the seats are refunded.
+-- Returns the holds of sold seats, whose limit entries a refund needs. They have ended, except for multi-segment holds
+-- that are not fully sold yet.
 -- name: HoldsOfSales :many
 SELECT sqlc.embed(h) FROM ledger.holds h WHERE h.id = ANY(@ids::uuid[])
     AND (h.state = ledger.hold_state('ended') OR h.segment = 0)
     ORDER BY h.id;
 
--- The rows of holds over several segments, whatever their state: a leg that has not followed yet has to.
+-- Returns multi-segment holds in any state, because a sub-hold may still have to follow its row.
 -- name: HoldsOfLegs :many
 SELECT sqlc.embed(h) FROM ledger.holds h WHERE h.id = ANY(@ids::uuid[]) AND h.segment = 0 ORDER BY h.id;
 
@@ -48,7 +48,7 @@ SELECT sqlc.embed(h) FROM ledger.holds h WHERE h.id = @id;
 SELECT event, seat, label, category, state, ver, type, order_id, attempt FROM ledger.seats
  WHERE event = @event AND seat BETWEEN @low AND @high AND hold = @hold ORDER BY seat;
 
--- What was written with the row of a hold over several segments is in no batch: its outcome is that it was applied.
+-- A request on a multi-segment hold's row belongs to no batch, so its outcome is stored with the key.
 -- name: IdempotencyGet :one
 SELECT i.fingerprint, i.kind, i.hold, i.order_id, i.refused, i.row_no,
     coalesce(b.outcomes, int2send(i.outcome))::bytea AS outcomes
@@ -60,7 +60,7 @@ SELECT current_setting('fsync') AS fsync, current_setting('synchronous_commit') 
     current_setting('server_version_num')::int AS version,
        current_setting('default_transaction_isolation') AS isolation, pg_is_in_recovery() AS recovery;
 
--- What was given and not taken: a crash came between, or it is on its way just now.
+-- Returns capacity transfers that were sent but not received, because they are in flight or a node crashed.
 -- name: GrantsUntaken :many
 SELECT id, event, from_seg, to_seg, n FROM ledger.grants WHERE taken_part IS NULL
     ORDER BY event, to_seg, id LIMIT @max_rows;

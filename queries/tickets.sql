@@ -1,4 +1,4 @@
--- Tickets: what lets somebody into an event.
+-- Tickets, check-ins and invoices.
 
 -- name: TicketsOfOrder :many
 SELECT t.id, t.order_id, t.event, t.seat, t.type, t.code, t.issued_at, t.voided_at,
@@ -30,8 +30,8 @@ SELECT t.id, t.order_id, t.event, t.seat, t.type, t.code, t.issued_at, t.voided_
       JOIN ledger.segments g ON g.event = s.event AND g.segment = s.segment
  WHERE t.id = sqlc.arg(id);
 
--- What a list shows of some tickets, the newest first. One that was reissued has another in its place, which has a
--- token of its own.
+-- Returns summaries of the given tickets, newest first. It omits reissued tickets, whose replacements have their own
+-- tokens.
 -- name: TicketsKnown :many
 SELECT t.id, t.event, t.seat, t.type, t.issued_at, coalesce(t.void_reason, '')::text AS void_reason
   FROM unnest(sqlc.arg(ids)::uuid[]) AS w(id),
@@ -39,7 +39,7 @@ SELECT t.id, t.event, t.seat, t.type, t.issued_at, coalesce(t.void_reason, '')::
            WHERE x.id = w.id OFFSET 0) t
  WHERE t.void_reason IS DISTINCT FROM 'reissued' ORDER BY t.issued_at DESC, t.id;
 
--- valid_until, here and in OrdersPaid: an event without an end has tickets for a day.
+-- Here and in OrdersPaid, the tickets of an event without an end time are valid until 24 hours after its start.
 -- name: EventForTickets :one
 SELECT uid, coalesce(ends_at, starts_at + interval '24 hours')::timestamptz AS valid_until FROM ledger.events
     WHERE id = sqlc.arg(id);
@@ -57,21 +57,20 @@ VALUES (sqlc.arg(event), sqlc.arg(names), sqlc.arg(name_changes), sqlc.arg(trans
         transfers = excluded.transfers, changes_end_s = excluded.changes_end_s,
        updated_at = excluded.updated_at;
 
--- How often each line of an order was renamed and changed hands.
+-- Counts the name changes and transfers of each order line.
 -- name: TicketChangesOfOrder :many
 SELECT seat, count(*) FILTER (WHERE kind = 'renamed')::int AS renamed,
     count(*) FILTER (WHERE kind = 'transferred')::int AS transferred
   FROM ledger.ticket_transfers WHERE order_id = sqlc.arg(order_id) GROUP BY seat;
 
--- Binds a ticket to somebody: it becomes void, and new_id takes its place. The answer, here and below, is a
--- ledger.TicketChange.
+-- Sets a ticket's holder, which voids it and issues new_id. The result, here and below, is a ledger.TicketChange.
 -- name: TicketName :one
 SELECT ledger.ticket_name(sqlc.arg(ticket)::uuid, sqlc.arg(new_id)::uuid, sqlc.arg(code)::text, sqlc.arg(name)::text,
     sqlc.narg(document)::bytea, sqlc.arg(salt)::bytea,
     sqlc.arg(document_max)::int, sqlc.arg(force)::boolean, sqlc.arg(fingerprint)::uuid,
         sqlc.arg(now)::timestamptz)::int AS outcome;
 
--- Offers a ticket. Of the code only the SHA-256 is kept. The offer ends at the event's deadline at the latest.
+-- Creates a transfer offer. Only the code's SHA-256 is stored. The offer expires by the event's deadline for changes.
 -- name: TicketOfferInsert :one
 SELECT ledger.ticket_offer(sqlc.arg(ticket)::uuid, sqlc.arg(offer)::uuid, sqlc.arg(code_hash)::bytea,
     sqlc.arg(expires_at)::timestamptz, sqlc.arg(now)::timestamptz)::int AS outcome;
@@ -80,7 +79,7 @@ SELECT ledger.ticket_offer(sqlc.arg(ticket)::uuid, sqlc.arg(offer)::uuid, sqlc.a
 SELECT ledger.ticket_offer_cancel(sqlc.arg(ticket)::uuid, sqlc.arg(offer)::uuid,
     sqlc.arg(now)::timestamptz)::int AS outcome;
 
--- The offer of a code, and whether its ticket may change now, as ledger.ticket_lock has it.
+-- Returns the offer with a given code, and whether its ticket may change, by the rules of ledger.ticket_lock.
 -- name: TicketOfferByCode :one
 SELECT f.id, f.ticket, f.state, f.expires_at, t.order_id, t.event, t.seat, t.type,
     (t.voided_at IS NOT NULL)::boolean AS void, ledger.checked_in(t.order_id, t.seat)::boolean AS checked_in,
@@ -91,8 +90,8 @@ SELECT f.id, f.ticket, f.state, f.expires_at, t.order_id, t.event, t.seat, t.typ
 -- name: TicketOfferGet :one
 SELECT id, ticket, state, expires_at, code_hash FROM ledger.ticket_offers WHERE id = sqlc.arg(id);
 
--- Accepts an offer: its ticket is void, and the new one belongs to the owner, a pseudonym. request stands for who
--- accepts and by which request.
+-- Accepts an offer, which voids its ticket and issues a new one to owner, a pseudonym. request identifies the recipient
+-- and the request.
 -- name: TicketAccept :one
 SELECT ledger.ticket_accept(sqlc.arg(offer)::uuid, sqlc.arg(new_id)::uuid, sqlc.arg(code)::text, sqlc.arg(owner)::text,
     sqlc.arg(request)::uuid, sqlc.arg(now)::timestamptz)::int AS outcome;
@@ -107,26 +106,26 @@ SELECT ledger.holder_erase(sqlc.arg(ticket)::uuid, sqlc.arg(now)::timestamptz)::
 SELECT ledger.holders_expire(sqlc.arg(before)::timestamptz, sqlc.arg(count)::int,
     sqlc.arg(now)::timestamptz)::bigint AS erased;
 
--- The tickets of an event that let somebody in, for its gates.
+-- Returns the valid tickets of an event, for its gates.
 -- name: TicketsForGate :many
 SELECT t.id, t.seat, t.code, coalesce(h.name, '')::text AS holder, h.document, h.salt
   FROM ledger.tickets t LEFT JOIN ledger.ticket_holders h ON h.ticket = t.id AND h.erased_at IS NULL
       WHERE t.event = sqlc.arg(event) AND t.voided_at IS NULL;
 
--- What was revoked after a place in the list: in order of time and id.
+-- Returns the void tickets after a cursor, sorted by time and ID.
 -- name: TicketsRevoked :many
 SELECT id, voided_at::timestamptz AS voided_at, void_reason::text AS reason FROM ledger.tickets
  WHERE event = sqlc.arg(event) AND voided_at IS NOT NULL
      AND (voided_at, id) > (sqlc.arg(after)::timestamptz, sqlc.arg(after_id)::uuid)
  ORDER BY voided_at, id LIMIT sqlc.arg(count);
 
--- Locks tickets in order of id, so that of two gates at once one is first.
+-- Locks tickets in ID order, which serializes concurrent scans.
 -- name: CheckinLock :many
 SELECT t.id, t.seat, coalesce(t.void_reason, '')::text AS void_reason FROM ledger.tickets t
     WHERE t.id = ANY (sqlc.arg(tickets)::uuid[]) AND t.event = sqlc.arg(event)
  ORDER BY t.id FOR NO KEY UPDATE;
 
--- The scans of all tickets that some seats have or had. Each half of the union uses its own partial index.
+-- Returns the scans of all current and former tickets for the seats. Each half of the union uses its own partial index.
 -- name: CheckinsOfSeats :many
 SELECT w.seat::bigint AS seat, c.ticket, c.gate, c.at, c.offline, c.again, c.request
   FROM unnest(sqlc.arg(seats)::bigint[]) AS w(seat),
@@ -153,8 +152,8 @@ SELECT s.ticket, s.gate, s.at, sqlc.arg(offline), s.again, sqlc.arg(api_key), sq
       unnest(sqlc.arg(ats)::timestamptz[]) AS at, unnest(sqlc.arg(doubles)::boolean[]) AS again) s
     ON CONFLICT (ticket, gate, at) DO NOTHING;
 
--- Makes the documents that an order lacks, and says how many they were. The number of each is taken in the transaction
--- that makes it.
+-- Creates the missing invoice and credit notes of an order, and returns how many. Their numbers are assigned in the
+-- same transaction.
 -- name: InvoicesMake :one
 SELECT ledger.invoices_make(sqlc.arg(order_id)::uuid, sqlc.arg(now)::timestamptz)::int AS made;
 
@@ -174,7 +173,7 @@ SELECT (x.t).made::int AS made, (x.t).last_order::uuid AS last_order
 INSERT INTO ledger.invoice_series(series, issuer) VALUES (sqlc.arg(series), sqlc.arg(issuer))
     ON CONFLICT (series) DO UPDATE SET issuer = excluded.issuer;
 
--- Tickets that people hold, beside what the ledger has of them and of their seats.
+-- Compares tickets presented by their holders with the ledger's ticket and seat rows.
 -- name: TicketsOutside :many
 SELECT w.n::int AS n, (t.id IS NOT NULL)::boolean AS found,
     coalesce(t.seat = w.seat AND t.event = e.id, false)::boolean AS same, t.voided_at, e.slug, s.label, s.state, s.hold,

@@ -1,4 +1,4 @@
--- Holds over several segments. Functions are in ledger/functions/stock_wide.sql.
+-- Multi-segment holds. Functions are in ledger/functions/stock_wide.sql.
 
 -- name: WideBegin :one
 SELECT ledger.wide_begin(sqlc.arg(id)::uuid, sqlc.arg(event)::int, sqlc.arg(part)::int, sqlc.arg(legs)::int[],
@@ -12,7 +12,7 @@ SELECT ledger.wide_commit(sqlc.arg(id)::uuid, sqlc.arg(try)::int, sqlc.arg(seats
     sqlc.arg(deadline)::timestamptz, sqlc.arg(max_expires)::timestamptz,
        sqlc.arg(scope)::uuid, sqlc.arg(key)::uuid, sqlc.arg(fingerprint)::uuid, sqlc.arg(now)::timestamptz)::int;
 
--- Gives a try up; with overdue only if its time is over. False: the hold is not being tried with it, or has time.
+-- Drops a try; with overdue, only after its deadline. Returns false if the try is not in progress or not yet overdue.
 -- name: WideDrop :one
 SELECT ledger.wide_drop(sqlc.arg(id)::uuid, sqlc.arg(try)::int, sqlc.arg(overdue)::boolean,
     sqlc.arg(now)::timestamptz)::boolean;
@@ -33,13 +33,13 @@ SELECT ledger.wide_order(sqlc.arg(id)::uuid, sqlc.arg(order_id)::uuid, sqlc.arg(
            sqlc.arg(taxes)::bigint[],
        sqlc.arg(scope)::uuid, sqlc.arg(key)::uuid, sqlc.arg(fingerprint)::uuid, sqlc.arg(now)::timestamptz)::int;
 
--- What the rows say of holds, and whether the time that each has is over by the ledger's clock.
+-- Returns the state of multi-segment holds, and whether each is past its deadline by the database's clock.
 -- name: WideRows :many
 SELECT h.id, h.state, h.try, (h.deadline <= clock_timestamp())::boolean AS due FROM ledger.holds h
     WHERE h.id = ANY(@ids::uuid[]) AND h.segment = 0 ORDER BY h.id;
 
--- Holds that are being tried although their time is over: their coordinator has ended, perhaps before it took a leg, so
--- that no leg's owner asks for them. DB.WideFollow drops them.
+-- Returns overdue tries. Their coordinator may have crashed before taking a sub-hold, in which case no owner polls
+-- them. DB.WideFollow drops them.
 -- name: WideLost :many
 SELECT h.id FROM ledger.holds h WHERE h.state = ledger.hold_state('trying') AND h.deadline <= clock_timestamp()
     ORDER BY h.deadline LIMIT @max_rows;

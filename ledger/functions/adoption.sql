@@ -1,5 +1,5 @@
--- The steps of an adoption that concern orders and money. The caller owns the schema and has locked the event's
--- partitions; it moves the seats with ledger.flush.
+-- The order and payment steps of an adoption. The caller owns the schema, has locked the event's partitions, and moves
+-- the seats with ledger.flush.
 
 -- Ends an unpaid order, so that its hold can be freed. A late payment that waits for seats is returned, unless it is
 -- the one being adopted. Returns false if the order is paid.

@@ -1,6 +1,6 @@
 -- The audit log.
 
--- The event that an entry is about: the subject is an event, or an order, a hold or a ticket of it. 0: of none.
+-- Returns the event of an audit subject that is an event, order, hold or ticket ID, and 0 for any other subject.
 CREATE OR REPLACE FUNCTION ledger.subject_event(p_subject text) RETURNS int LANGUAGE sql STABLE AS $$
     SELECT coalesce(CASE
         WHEN p_subject !~ '^[a-z]+_[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$' THEN NULL

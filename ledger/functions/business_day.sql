@@ -1,6 +1,6 @@
--- When business days end.
+-- Boundaries of business days.
 
--- The moment at which a business day ends and the next one begins.
+-- Returns the time at which a business day ends and the next one begins.
 CREATE OR REPLACE FUNCTION ledger.business_day_end(p_day date) RETURNS timestamptz LANGUAGE sql STABLE AS $$
     SELECT coalesce((SELECT (p_day + (r.ends_at < '12:00')::int + r.ends_at) AT TIME ZONE r.time_zone
         FROM ledger.business_day_ends r
@@ -8,14 +8,14 @@ CREATE OR REPLACE FUNCTION ledger.business_day_end(p_day date) RETURNS timestamp
                           (p_day + 1)::timestamp AT TIME ZONE 'UTC')
 $$;
 
--- The business day that a moment belongs to.
+-- Returns the business day that contains a time.
 CREATE OR REPLACE FUNCTION ledger.business_day_at(p_at timestamptz) RETURNS date LANGUAGE sql STABLE AS $$
     SELECT min(d.day) FROM (SELECT (p_at AT TIME ZONE 'UTC')::date + x AS day FROM generate_series(-2, 3) x) d
         WHERE ledger.business_day_end(d.day) > p_at
 $$;
 
--- Sets when business days end, from a day on that is not closed. Returns 0 done, 1 the day is closed, 2 a day would end
--- before it begins: the caller rolls back then. A closing waits for it, postings do not.
+-- Sets the end time of business days from p_first on. Returns 0 done, 1 p_first is closed, 2 a day would end before it
+-- begins (the caller must roll back). It blocks closings, but not postings.
 CREATE OR REPLACE FUNCTION ledger.business_day_set(p_first date, p_zone text, p_ends time, p_by text) RETURNS smallint
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = ledger, pg_temp AS $$
 BEGIN

@@ -8,8 +8,8 @@ BEGIN
         WHERE t.seat = p_seat AND EXISTS (SELECT 1 FROM ledger.checkins c WHERE c.ticket = t.id OFFSET 0));
 END $$;
 
--- Takes the locks that a check-in of any of an order's tickets takes, in the same order. That includes void tickets,
--- whose scans a gate may upload. The caller has locked the order.
+-- Locks all tickets of an order in the same sequence as a check-in. That includes void tickets, whose scans a gate may
+-- upload. The caller has locked the order.
 CREATE OR REPLACE FUNCTION ledger.checkins_lock(p_order uuid) RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
     PERFORM 1 FROM ledger.tickets t WHERE t.order_id = p_order ORDER BY t.id FOR NO KEY UPDATE;

@@ -1,7 +1,7 @@
 -- The box office.
 
--- Sets the prices of orders to 0. It leaves alone each order that is not being paid, so it changes nothing that was
--- posted. No role may change a price in another way.
+-- Sets the prices of orders to 0. It skips orders that are not paying, so it changes nothing that was posted. This is
+-- the only way for any role to change an order's prices.
 CREATE OR REPLACE FUNCTION ledger.orders_waive(p_orders uuid[]) RETURNS void
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = ledger, pg_temp AS $$
 DECLARE

@@ -26,8 +26,8 @@ BEGIN
     PERFORM ledger.dispute_reverse_sale(d, ledger.open_day(), p_now) FROM ledger.disputes d WHERE d.id = ANY (v_ids);
 END $$;
 
--- Whether a "won" event overturns the lost dispute d, rather than ends a new one whose opening has not arrived yet.
--- An event id of the form DISPUTE:dispute_won names the dispute. Otherwise the amount identifies it.
+-- Reports whether a "won" event overturns the lost dispute d, as opposed to ending a new dispute whose opening has not
+-- arrived yet. An event ID of the form DISPUTE:dispute_won identifies the dispute; otherwise the amount does.
 CREATE OR REPLACE FUNCTION ledger.dispute_overturned(d ledger.disputes, p_amount bigint, p_at timestamptz,
     p_source text) RETURNS boolean LANGUAGE sql STABLE AS $$
     SELECT d.state = 'lost' AND p_at >= d.ended_at AND p_amount = d.amount
@@ -55,7 +55,7 @@ BEGIN
     IF p_kind = 'dispute_won' AND ledger.dispute_overturned(d, p_amount, p_at, p_source) THEN d.state := 'open';
     ELSIF d.state = 'open' AND p_kind = 'dispute_opened' OR d.ended_at >= p_at THEN RETURN 6; END IF;
     IF d.state IS DISTINCT FROM 'open' THEN
-        IF d.state = substr(p_kind, 9) THEN RETURN 6; END IF; -- told again, later
+        IF d.state = substr(p_kind, 9) THEN RETURN 6; END IF; -- a later duplicate
         INSERT INTO ledger.disputes(id, payment, order_id, n, amount, currency, state, from_state, opened_at)
             VALUES (gen_random_uuid(), p_payment, o.id, coalesce(d.n, 0) + 1, p_amount, p_currency, 'open',
                 CASE WHEN y.placed AND o.state IN (ledger.order_state('paid'), ledger.order_state('issued'))

@@ -1,7 +1,7 @@
--- How events end: cancelled, postponed, or over.
+-- Cancellation, postponement, revenue recognition and payouts.
 
--- Cancels an event: it is closed for good, and its mass refund begins. Returns 0 cancelled, 1 cancelled before, -1 no
--- such event, 2 its revenue was recognised: it took place.
+-- Closes an event permanently and starts its mass refund. Returns 0 cancelled, 1 already cancelled, -1 no such event, 2
+-- its revenue is already recognised.
 CREATE OR REPLACE FUNCTION ledger.event_cancel(p_event int, p_mass uuid, p_reason text, p_actor text, p_now timestamptz)
     RETURNS int LANGUAGE plpgsql AS $$
 DECLARE
@@ -19,16 +19,16 @@ BEGIN
     RETURN 0;
 END $$;
 
--- Moves an event to another date. Nodes of earlier versions call it.
+-- Postpones an event. Kept for nodes of earlier versions.
 CREATE OR REPLACE FUNCTION ledger.event_postpone(p_event int, p_starts_at timestamptz, p_refunds_until timestamptz)
     RETURNS int LANGUAGE sql AS $$
     SELECT ledger.event_move(p_event, p_starts_at, p_refunds_until, NULL, NULL);
 $$;
 
--- Moves an event to another date. Its end and its end of sale move as far as the start, unless they are given.
--- p_refunds_until: until when buyers may give their tickets back by themselves; null leaves it. An earlier time starts
--- new terms, so existing buyers keep theirs. Returns 0 moved, 1 it had these times, -1 no such event, 2 it was
--- cancelled, 3 its revenue was recognised: it took place.
+-- Moves an event to another date. Unless given, its end and its end of sale shift by the same amount as the start.
+-- p_refunds_until is the deadline for self-service refunds; null keeps it. An earlier deadline starts new terms, so
+-- existing buyers keep theirs. Returns 0 moved, 1 unchanged, -1 no such event, 2 cancelled, 3 its revenue is already
+-- recognised.
 CREATE OR REPLACE FUNCTION ledger.event_move(p_event int, p_starts_at timestamptz, p_refunds_until timestamptz,
     p_ends_at timestamptz,
                                              p_sales_until timestamptz) RETURNS int LANGUAGE plpgsql AS $$
@@ -41,7 +41,7 @@ BEGIN
     IF NOT FOUND THEN RETURN -1; END IF;
     IF e.cancelled_at IS NOT NULL THEN RETURN 2; END IF;
     IF e.recognised_at IS NOT NULL THEN RETURN 3; END IF;
-    -- In seconds: days would have 23 or 25 hours where the session's clocks change.
+    -- Use seconds, because a day has 23 or 25 hours at a daylight saving change in the session's time zone.
     v_by := make_interval(secs => extract(epoch FROM p_starts_at - e.starts_at)::double precision);
     p_refunds_until := coalesce(p_refunds_until, e.refunds_until);
     p_ends_at := coalesce(p_ends_at, e.ends_at + v_by);
@@ -64,10 +64,9 @@ BEGIN
     RETURN 0;
 END $$;
 
--- Decides the refunds of the next orders of a cancelled event, in order of id after p_after, and returns the last
--- one's id. NULL: there are no more, or somebody else is at it. What is refunded, and what can never be paid any
--- more, stays so; so the mass refund has finished when no order of the event is in another state, whatever was under
--- way when it began.
+-- Decides the refunds of the next orders of a cancelled event, by ID after p_after, and returns the last ID. Returns
+-- null if no order is left or another transaction is running this step. Expired, cancelled and refunded are final here,
+-- so the mass refund is finished once all orders are in these states, including those that were in flight at its start.
 CREATE OR REPLACE FUNCTION ledger.mass_refund_step(p_mass uuid, p_after uuid, p_limit int, p_now timestamptz)
     RETURNS uuid LANGUAGE plpgsql AS $$
 DECLARE
@@ -97,11 +96,10 @@ BEGIN
     RETURN v_id;
 END $$;
 
--- The event took place: what was earned with it is its organiser's, or the house's, and its fees are revenue. What
--- comes in later, such as a payment that was late, is recognised by the next call. Returns 0 posted, 1 there was
--- nothing to post, -1 no such event, 2 it was cancelled, 3 it has not begun, 4 it is still on sale: close it first,
--- or wait for its end of sale. With the rights of the schema's owner, as payout_record: finance calls them, and posts
--- nothing else.
+-- Recognises the revenue of an event that has taken place: face values go to its organiser or the operator, and fees
+-- become revenue. The next call recognises later sales, such as late payments. Returns 0 posted, 1 nothing to post, -1
+-- no such event, 2 cancelled, 3 not started, 4 still on sale. Like payout_record it runs with the owner's privileges,
+-- because the finance role may not post directly.
 CREATE OR REPLACE FUNCTION ledger.event_recognise(p_event int, p_now timestamptz) RETURNS int
     LANGUAGE plpgsql SECURITY DEFINER SET search_path = ledger, pg_temp AS $$
 DECLARE
@@ -141,8 +139,8 @@ BEGIN
     RETURN CASE WHEN v_n > 0 THEN 0 ELSE 1 END;
 END $$;
 
--- Records a payout to an organiser. Returns 0 recorded, 1 recorded before, 2 the reference was used for another one,
--- 3 more than is owed.
+-- Records a payout to an organiser. Returns 0 recorded, 1 already recorded, 2 the reference belongs to another payout,
+-- 3 the amount exceeds the balance.
 CREATE OR REPLACE FUNCTION ledger.payout_record(p_id uuid, p_organiser text, p_currency text, p_amount bigint,
     p_reference text, p_actor text, p_now timestamptz) RETURNS int
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = ledger, pg_temp AS $$
@@ -151,7 +149,7 @@ DECLARE
     v_day date := ledger.open_day();
 BEGIN
     PERFORM ledger.reject_if_halted();
-    -- Payouts of an organiser wait for each other here.
+    -- Serialize the payouts of an organiser.
     PERFORM 1 FROM ledger.accounts a WHERE a.account = '2200:' || p_organiser
         AND a.currency = p_currency FOR NO KEY UPDATE;
     IF NOT FOUND THEN RETURN 3; END IF;

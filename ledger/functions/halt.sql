@@ -7,8 +7,8 @@ BEGIN
     RETURN (SELECT halted_at IS NOT NULL FROM ledger.identity WHERE one);
 END $$;
 
--- The amount by which a claim raises an epoch, or an opening a room's fence, in addition to the usual 1. During a halt,
--- nodes and edges still know the higher numbers of the lost commits, and would ignore a lower one.
+-- Returns the extra increment of an epoch at a claim, or of a room's fence at an opening. During a halt, nodes and
+-- edges still know the higher numbers of the lost commits, and would ignore a lower one.
 CREATE OR REPLACE FUNCTION ledger.halt_jump() RETURNS bigint LANGUAGE sql STABLE AS $$
     SELECT CASE WHEN ledger.halted() THEN 1024 ELSE 0 END::bigint
 $$;

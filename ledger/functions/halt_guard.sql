@@ -1,6 +1,6 @@
 -- Guards that enforce the halt outside the flush.
 
--- Package ledger maps this SQLSTATE to ErrHalted. Older nodes take all of class 55 for a temporary failure.
+-- Package ledger maps this SQLSTATE to ErrHalted. Older nodes treat all of class 55 as a temporary failure.
 CREATE OR REPLACE FUNCTION ledger.raise_halted() RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
     RAISE EXCEPTION 'sales are halted because the ledger has lost commits' USING ERRCODE = '55H01';
@@ -16,7 +16,8 @@ CREATE OR REPLACE FUNCTION ledger.moves_money(p_topic text) RETURNS boolean LANG
     SELECT p_topic IN ('void', 'refund', 'orphan')
 $$;
 
--- Nodes lease mails and calls to providers with a plain UPDATE. During a halt it finds no row, on older nodes too.
+-- Nodes lease mails and provider calls with a plain UPDATE. During a halt this trigger skips the row, which stops older
+-- nodes too.
 CREATE OR REPLACE FUNCTION ledger.skip_if_halted() RETURNS trigger LANGUAGE plpgsql AS $$
 BEGIN
     IF ledger.halted() THEN RETURN NULL; END IF;

@@ -1,8 +1,7 @@
 -- Invoices and credit notes.
 
--- Makes the documents that an order lacks, each with the next number of its series, and says how many. The series is
--- locked until the commit: a number that was taken and not used would be a gap. Before its tickets were issued an order
--- has none.
+-- Creates the missing invoice and credit notes of an order, and returns their number. The number series stays locked
+-- until the commit, which keeps it gapless. An order gets no documents before its tickets are issued.
 CREATE OR REPLACE FUNCTION ledger.invoices_make(p_order uuid, p_now timestamptz) RETURNS int LANGUAGE plpgsql AS $$
 #variable_conflict use_column
 DECLARE
@@ -20,7 +19,8 @@ BEGIN
         sum(l.tax)::bigint AS tax FROM ledger.order_lines l WHERE l.order_id = p_order
              UNION ALL
              (SELECT l.refund, 'credit_note', sum(l.face + l.fee)::bigint, sum(l.tax)::bigint
-                FROM ledger.order_lines l LEFT JOIN ledger.refunds f ON f.id = l.refund -- else a dispute, which is last
+                -- no refund: a dispute, sorted last
+                FROM ledger.order_lines l LEFT JOIN ledger.refunds f ON f.id = l.refund
                WHERE l.order_id = p_order AND l.refund IS NOT NULL
                GROUP BY l.refund, f.created_at ORDER BY f.created_at NULLS LAST, l.refund) LOOP
         CONTINUE WHEN EXISTS (SELECT 1 FROM ledger.invoices i WHERE i.order_id = p_order AND i.refund IS NOT DISTINCT
@@ -42,9 +42,9 @@ BEGIN
     RETURN v_made;
 END $$;
 
--- Makes the documents of at most a number of orders that lack one, after an order in order of id, and says how many it
--- made and which order was the last; the last is all zeros when none is left. One does it at a time: another waits, or
--- is told -1. Orders that somebody works on are left out, for who holds the series must wait for no order.
+-- Creates the missing documents of up to p_count orders, by ID after p_after. Returns the number created and the last
+-- order, or the zero UUID if none is left. Only one call runs at a time; another waits if p_wait, and otherwise returns
+-- -1. Locked orders are skipped, because waiting for an order while holding a series could deadlock.
 CREATE OR REPLACE FUNCTION ledger.invoices_due(p_after uuid, p_count int, p_wait boolean, p_now timestamptz)
     RETURNS TABLE (made int, last_order uuid) LANGUAGE plpgsql AS $$
 DECLARE
@@ -62,8 +62,8 @@ BEGIN
         RETURN;
     END IF;
     v_ids := ARRAY(
-        -- each part in order of an index, as far as is asked for; OFFSET 0 keeps plans made on an empty table from
-        -- becoming joins
+        -- Each branch reads an index in order, up to the limit. OFFSET 0 keeps a plan that was made on an empty table
+        -- from using joins.
         SELECT x.order_id FROM (
             (SELECT DISTINCT t.order_id FROM ledger.tickets t
                 WHERE t.order_id > p_after AND NOT EXISTS (SELECT 1 FROM ledger.invoices i
@@ -91,8 +91,8 @@ BEGIN
     RETURN NEXT;
 END $$;
 
--- The rate of tax, in percent, that gives this tax on this net amount: the whole percent that fits, or the tenth where
--- no whole one does. NULL: several fit, or none.
+-- Returns the tax rate in percent that yields p_tax on p_net: a whole percent if exactly one matches, or a tenth of a
+-- percent if no whole one does. Returns null if several rates match, or none.
 CREATE OR REPLACE FUNCTION ledger.tax_rate(p_net bigint, p_tax bigint) RETURNS numeric LANGUAGE sql IMMUTABLE AS $$
     SELECT CASE WHEN p_tax = 0 THEN 0 WHEN p_net <= 0 THEN NULL
                 WHEN r.percent_after - r.percent = 1 THEN r.percent

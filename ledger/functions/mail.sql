@@ -1,11 +1,11 @@
--- The outbox of mails. Rows of ledger.mails are locked after orders. Each OFFSET 0 keeps a look-up by key.
+-- The mail outbox. Rows of ledger.mails are locked after orders. OFFSET 0 forces a lookup by key.
 
 CREATE OR REPLACE FUNCTION ledger.mail_on() RETURNS boolean LANGUAGE plpgsql STABLE AS $$
 BEGIN
     RETURN (SELECT s.on_until > now() FROM ledger.mail_switch s WHERE s.one);
 END $$;
 
--- Queues the tickets of those orders that have an address.
+-- Queues a ticket mail for each of the orders that has an email address.
 CREATE OR REPLACE FUNCTION ledger.mail_tickets(p_orders uuid[], p_delay interval) RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
     IF NOT ledger.mail_on() THEN RETURN; END IF;
@@ -20,9 +20,9 @@ CREATE OR REPLACE FUNCTION ledger.mail_supersede(p_order uuid) RETURNS void LANG
      WHERE order_id = p_order AND notice IS NULL AND state IN ('queued', 'failed');
 $$;
 
--- Queues the tickets of an order again. Each kind of asker gets p_order_max mails for the order in p_within, and
--- p_mailbox_max a day for its address. Returns 0 queued, -1 queued before under this id, -2 no address, -3 no valid
--- ticket; or else the seconds until the limits allow it.
+-- Queues an order's tickets for resending. Each kind of requester (p_asker) is limited to p_order_max mails per order
+-- in p_within, and to p_mailbox_max per address and day. Returns 0 queued, -1 already queued under this ID, -2 no
+-- address, -3 no valid ticket, or the number of seconds until the limits allow a retry.
 CREATE OR REPLACE FUNCTION ledger.mail_again(p_id uuid, p_order uuid, p_asker text, p_order_max int, p_within interval,
     p_mailbox_max int) RETURNS int LANGUAGE plpgsql AS $$
 DECLARE
@@ -51,8 +51,8 @@ BEGIN
     RETURN 0;
 END $$;
 
--- Queues an open notice for the next p_limit orders of its event. It goes to orders from before the notice that have
--- seats, or were refunded by the cancellation. False: no notice is open, or other nodes have them.
+-- Queues a pending notice for the next p_limit orders of its event. Recipients are the orders older than the notice
+-- that have seats or were refunded by the cancellation. Returns false if no unlocked notice is pending.
 CREATE OR REPLACE FUNCTION ledger.mail_notice_step(p_limit int) RETURNS boolean LANGUAGE plpgsql AS $$
 DECLARE
     n ledger.mail_notices;

@@ -1,8 +1,8 @@
 -- The commit point of a sale.
 
--- The commit point of a sale: the order waits for this attempt and every one of its seats is pinned to it → paid, with
--- its postings, and this payment is the one that pays it. Returns 0 paid now, 1 was paid by this payment, 2 a seat is
--- not pinned, 3 the order does not wait for this attempt, 4 another payment paid it.
+-- Marks an order as paid by p_payment and writes its postings, if the order awaits this attempt and all its seats are
+-- pinned to it. Returns 0 paid now, 1 already paid by this payment, 2 a seat is not pinned, 3 the order does not await
+-- this attempt, 4 paid by another payment.
 CREATE OR REPLACE FUNCTION ledger.decide(p_order uuid, p_attempt int, p_payment uuid, p_day date, p_now timestamptz)
     RETURNS smallint LANGUAGE plpgsql AS $$
 #variable_conflict use_column
@@ -22,12 +22,12 @@ BEGIN
     IF FOUND THEN RETURN CASE WHEN v_placed = p_payment THEN 1 ELSE 4 END; END IF;
     IF o.state NOT IN (ledger.order_state('paying'), ledger.order_state('stuck')) OR o.attempt <> p_attempt
         THEN RETURN 3; END IF;
-    -- its money is on its way back
+    -- The payment is being refunded.
     IF EXISTS (SELECT 1 FROM ledger.refunds r WHERE r.payment = p_payment) THEN RETURN 3; END IF;
-    -- An order that would be paid now is one that the mass refund of its event still waits for.
+    -- Paying an order of a cancelled event would only delay its mass refund.
     IF (SELECT e.cancelled_at FROM ledger.events e WHERE e.id = o.event) IS NOT NULL THEN RETURN 3; END IF;
-    -- Read by a statement of its own, after the order row is locked. The lines were the whole hold when the order was
-    -- opened, and the hold is frozen since: as many pins of this hold as it has seats, each on a line, is the same set.
+    -- A separate statement, so that its snapshot follows the order lock. The lines covered the whole hold when the
+    -- order was opened, and the hold is frozen since, so equal counts imply equal sets of seats.
     SELECT count(*), count(s.seat), sum(l.face), sum(l.fee), sum(l.tax) INTO v_lines, v_pinned, v_face, v_fee, v_tax
       FROM ledger.order_lines l
       LEFT JOIN LATERAL (SELECT x.seat FROM ledger.seats x
@@ -46,10 +46,10 @@ BEGIN
     RETURN 0;
 END $$;
 
--- Decides at once those facts of a call for which ledger.decide would say "paid now", and nothing else is to be asked:
--- a success of a known payment, not told before, of the right amount, the only fact about its order in the call. What
--- it writes is what payment_take would write fact by fact; here each statement runs once for all of them. The orders
--- are locked, the facts kept. Returns the numbers of the facts that it has decided.
+-- Batched fast path of ledger.decide. It handles each event that is a new success of a known payment, has the right
+-- amount, is the only event of its order in the call, and would return "paid now". It writes the same rows as the
+-- per-event path, with one statement per table. The caller has locked the orders and stored the events. Returns the
+-- indexes of the events that it decided.
 CREATE OR REPLACE FUNCTION ledger.decide_together(e_provider text[], e_id text[], e_ref text[], e_kind text[],
     e_amount bigint[], e_currency text[], p_day date, p_now timestamptz)
 RETURNS int[] LANGUAGE plpgsql AS $$
@@ -59,7 +59,7 @@ DECLARE
     v_orders uuid[];
     v_payments uuid[];
 BEGIN
-    -- OFFSET 0 keeps a look-up by key for each, and the order of the questions: the cheap ones first.
+    -- OFFSET 0 forces lookups by key, and keeps the cheap conditions first.
     SELECT array_agg(d.i), array_agg(d.order_id), array_agg(d.payment) INTO v_facts, v_orders, v_payments
       FROM (SELECT f.i, f.order_id, f.payment, o.event, o.hold, o.attempt,
           count(*) OVER (PARTITION BY f.order_id) AS facts, f.fits AND o.state IN (ledger.order_state('paying'),
@@ -91,7 +91,7 @@ BEGIN
            OR NOT ledger.order_contested(d.order_id, d.event, d.attempt))
        AND NOT EXISTS (SELECT 1 FROM ledger.payments x WHERE x.order_id = d.order_id AND x.placed)
        AND NOT EXISTS (SELECT 1 FROM ledger.refunds x WHERE x.payment = d.payment)
-       -- told again while its order looks for seats
+       -- a duplicate event of a late payment that is waiting for seats
        AND NOT EXISTS (SELECT 1 FROM ledger.late_payments x WHERE x.payment = d.payment)
        AND NOT EXISTS (SELECT 1 FROM ledger.payment_event_results x
            WHERE x.provider = e_provider[d.i] AND x.event_id = e_id[d.i]);

@@ -1,8 +1,7 @@
--- An order moves from state to state here, and nowhere else.
+-- State transitions of orders.
 
--- Moves one order and writes its history. False: the order is not in the state that was expected, or a later attempt to
--- pay it is under way: who asked a provider about an earlier one may come back with the answer when the buyer is paying
--- anew.
+-- Changes an order's state and appends to its history. Returns false if the order is not in state p_from or has a later
+-- attempt: a provider's response about an earlier attempt may arrive while the buyer is paying again.
 CREATE OR REPLACE FUNCTION ledger.order_move(p_order uuid, p_from smallint, p_to smallint, p_event text, p_attempt int,
     p_reason text, p_paying_until timestamptz, p_now timestamptz)
 RETURNS boolean LANGUAGE plpgsql AS $$
@@ -20,8 +19,8 @@ BEGIN
     RETURN true;
 END $$;
 
--- Ends an attempt whose time is up, with the calls that void what may still be paid: one commit, so that no crash
--- leaves a payment which nobody gives back. False: as order_move.
+-- Expires an order and enqueues the calls that void its attempt's open payments. Both commit together, so that a crash
+-- cannot leave a payment unvoided. Returns false in the same cases as order_move.
 CREATE OR REPLACE FUNCTION ledger.order_expire(p_order uuid, p_from smallint, p_attempt int, p_reason text,
     p_now timestamptz) RETURNS boolean LANGUAGE plpgsql AS $$
 BEGIN
@@ -35,10 +34,10 @@ BEGIN
     RETURN true;
 END $$;
 
--- What was captured, and the tickets of orders whose seats are all sold: paid → issued, in one transaction with the
--- postings. Orders are locked by id and each is decided by itself. o_*: one entry per order; t_*: their tickets, t_o is
--- the number of the order. Returns for each order 0 done, 1 was issued before, 2 a seat is not sold yet, 3 another
--- state. Written for whole arrays: each statement runs once, not once for each order.
+-- Posts the captures and issues the tickets of paid orders whose seats are all sold, in one transaction. Orders are
+-- locked by ID and decided independently. The o_* arrays have one entry per order and the t_* arrays one per ticket;
+-- t_o is the index of the ticket's order. Returns for each order 0 issued, 1 already issued, 2 a seat is not sold yet,
+-- 3 another state. Each statement handles all orders at once.
 CREATE OR REPLACE FUNCTION ledger.issue(o_order uuid[], o_payment uuid[], t_o int[], t_ticket uuid[], t_seat bigint[],
     t_code text[], p_now timestamptz)
 RETURNS smallint[] LANGUAGE plpgsql AS $$
@@ -54,7 +53,7 @@ BEGIN
     PERFORM ledger.reject_if_halted();
     PERFORM 1 FROM ledger.orders x WHERE x.id = ANY (o_order) ORDER BY x.id FOR NO KEY UPDATE;
     v_day := ledger.open_day();
-    -- Read by a statement of its own, after the orders are locked. OFFSET 0 keeps a look-up by key for each.
+    -- A separate statement, so that its snapshot follows the order locks. OFFSET 0 forces lookups by key.
     SELECT array_agg(CASE WHEN x.state = ledger.order_state('issued') OR array_position(o_order, u.id) < u.i THEN 1
                           WHEN x.state IS DISTINCT FROM ledger.order_state('paid') OR NOT coalesce(y.placed, false)
                               THEN 3
@@ -105,7 +104,7 @@ BEGIN
         SELECT count(*) INTO v_count FROM ledger.tickets t WHERE t.order_id = ANY (v_orders) AND t.voided_at IS NULL;
     END IF;
     IF v_count <> v_want THEN
-        RAISE EXCEPTION 'the orders got % tickets, they have % seats', v_count, v_want
+        RAISE EXCEPTION 'issued % tickets for orders with % seats', v_count, v_want
             USING ERRCODE = 'integrity_constraint_violation';
     END IF;
     INSERT INTO ledger.order_events(order_id, ver, prev_ver, from_state, to_state, event, attempt, reason, at)

@@ -1,10 +1,9 @@
--- Payments, and what their providers tell.
+-- Payments and their provider events.
 
--- Begins a payment: pending_payment → paying, attempt + 1. Returns the attempt, or -1 no such order, -2 another state,
--- -3 too many attempts,
--- -4 the hold has ended, -5 the event was cancelled. The hold's own deadline is its owner's to compare: after a
--- take-over it has more time than its row says, so only the end that nothing moves counts here, with the grace of one
--- session.
+-- Starts a payment attempt: pending_payment → paying. Returns the attempt's number, or -1 no such order, -2 another
+-- state, -3 too many attempts, -4 the hold has ended, -5 the event is cancelled. Only the hold's maximum expiry is
+-- checked, with one session TTL of grace. The owner checks the deadline, which may be later than the row's after a
+-- takeover.
 CREATE OR REPLACE FUNCTION ledger.payment_begin(p_order uuid, p_max_attempts int, p_until timestamptz,
     p_now timestamptz) RETURNS int LANGUAGE plpgsql AS $$
 DECLARE
@@ -24,14 +23,14 @@ BEGIN
         AND max_expires_at + interval '3 seconds' > p_now) THEN RETURN -4; END IF;
     PERFORM ledger.order_move(p_order, ledger.order_state('pending_payment'), ledger.order_state('paying'), 'pay_start',
         v_attempt + 1, '', p_until, p_now);
-    -- Of a hold in one segment the pin writes it. Nobody waits for an order while it has a hold's row, so this order of
-    -- locks does no harm.
+    -- For a single-segment hold, the pin sets the attempt. Locking the hold after the order cannot deadlock, because no
+    -- transaction waits for an order while it has locked a hold.
     UPDATE ledger.holds SET attempt = v_attempt + 1 WHERE id = v_hold AND segment = 0;
     RETURN v_attempt + 1;
 END $$;
 
--- Applies one fact about a payment of ours. Returns what decide returns, or 5 the attempt has failed, 6 nothing
--- follows, 8 the amount does not fit. The order is locked before its payments.
+-- Applies one event to a known payment. Returns a code of ledger.decide, or 5 the attempt has failed, 6 ignored, 8
+-- wrong amount, 15 late payment. The order is locked before its payments.
 CREATE OR REPLACE FUNCTION ledger.payment_apply(p_payment uuid, p_kind text, p_amount bigint, p_currency text,
     p_source text, p_day date, p_now timestamptz)
 RETURNS smallint LANGUAGE plpgsql AS $$
@@ -47,7 +46,7 @@ BEGIN
     v := ledger.late_told(p_payment, p_kind, p_now);
     IF v IS NOT NULL THEN RETURN v; END IF;
     IF p_kind = 'failed' THEN
-        IF y.placed THEN RETURN 6; END IF; -- told late: it has succeeded since
+        IF y.placed THEN RETURN 6; END IF; -- stale: the payment has succeeded since
         UPDATE ledger.payments SET state = 'failed', updated_at = p_now
             WHERE id = p_payment AND state IN ('created', 'authorized');
         IF o.state NOT IN (ledger.order_state('paying'), ledger.order_state('stuck')) OR o.attempt <> y.attempt
@@ -84,9 +83,9 @@ BEGIN
     RETURN v;
 END $$;
 
--- What providers tell: kept, and applied once, with its result, all in one transaction. e_*: one entry per fact.
--- Returns 17 bytes for each: what payment_apply returned, or 7 no payment of ours has this reference, plus 32 when it
--- was told and applied before; then the order. A deferred event (payment_defer) has 6 and no order.
+-- Stores payment events and applies each exactly once, in one transaction. The e_* arrays have one entry per event.
+-- Returns 17 bytes per event: a code and the order ID. The code is that of payment_apply, or 7 for an unknown payment,
+-- plus 32 if the event was already applied. A deferred event (payment_defer) has code 6 and no order.
 CREATE OR REPLACE FUNCTION ledger.payment_take(e_provider text[], e_id text[], e_ref text[], e_kind text[],
     e_amount bigint[], e_currency text[], e_at timestamptz[],
     e_digest bytea[], e_refund uuid[], p_now timestamptz) RETURNS bytea LANGUAGE plpgsql AS $$
@@ -157,7 +156,7 @@ BEGIN
                 v := ledger.payment_apply(r.payment, r.kind, r.amount, r.currency, v_source, v_day, p_now);
             ELSE
                 v := 7;
-                -- Later, because a payment may be told of before we have written down that we made it.
+                -- The refund is delayed, because an event may arrive before its payment is stored.
                 IF r.kind = 'captured' THEN
                     PERFORM ledger.post(v_source, 1::smallint, '1100:' || r.provider, '2900', r.currency, r.amount,
                         NULL, v_day, p_now);
@@ -180,8 +179,7 @@ BEGIN
         FROM unnest(v_codes, v_orders) WITH ORDINALITY x(v, id, i));
 END $$;
 
--- Keeps the bodies of facts that have one. Returns nothing, zero bytes, so that it can stand in one expression with
--- payment_take.
+-- Stores the non-empty raw bodies of events. Returns zero bytes, so that it can be concatenated with payment_take.
 CREATE OR REPLACE FUNCTION ledger.payment_bodies(e_provider text[], e_id text[], e_body bytea[], p_now timestamptz)
     RETURNS bytea LANGUAGE sql AS $$
     INSERT INTO ledger.payment_event_bodies(provider, event_id, body, received_at)
@@ -191,7 +189,8 @@ CREATE OR REPLACE FUNCTION ledger.payment_bodies(e_provider text[], e_id text[],
     SELECT ''::bytea
 $$;
 
--- The name under which a payment is kept, by any of its names or by its id; NULL: it is not ours. The names are kept.
+-- Resolves a payment from its ID or any provider reference, and returns the reference that it is stored under, or null
+-- if it is unknown. It records p_name and p_also as aliases.
 CREATE OR REPLACE FUNCTION ledger.payment_named(p_provider text, p_name text, p_also text, p_payment uuid) RETURNS text
     LANGUAGE plpgsql AS $$
 DECLARE
@@ -216,9 +215,9 @@ BEGIN
     RETURN v_ref;
 END $$;
 
--- The provider refuses for good to capture what it had authorised: the order ends, its postings are reversed, its seats
--- are to come back, and so is what is left of the authorisation: it would keep the buyer's money from them.
--- False: the order is in another state.
+-- Handles a permanent capture failure. It cancels the order, reverses its postings, and enqueues the jobs that free its
+-- seats and void the authorisation, which would otherwise block the buyer's funds. Returns false if the order is not
+-- paid.
 CREATE OR REPLACE FUNCTION ledger.capture_fail(p_order uuid, p_payment uuid, p_reason text, p_now timestamptz)
     RETURNS boolean LANGUAGE plpgsql AS $$
 #variable_conflict use_column
@@ -243,14 +242,14 @@ BEGIN
     RETURN true;
 END $$;
 
--- Money of a payment that we never knew went back.
+-- Posts the refund of an unmatched payment.
 CREATE OR REPLACE FUNCTION ledger.orphan_refunded(p_provider text, p_ref text, p_amount bigint, p_currency text,
     p_now timestamptz) RETURNS void LANGUAGE sql AS $$
     SELECT ledger.post('orphan:' || p_provider || ':' || p_ref, 1::smallint, '2900', '1100:' || p_provider, p_currency,
         p_amount, NULL, ledger.open_day(), p_now)
 $$;
 
--- Notes a call to give money back; what was given up before is taken up again.
+-- Enqueues an outbox job. A finished or abandoned job with the same key is restarted.
 CREATE OR REPLACE FUNCTION ledger.call_back(p_dedup text, p_topic text, p_payload jsonb, p_due timestamptz) RETURNS void
     LANGUAGE sql AS $$
     INSERT INTO ledger.outbox AS x (dedup, topic, payload, due_at) VALUES (p_dedup, p_topic, p_payload, p_due)
@@ -258,8 +257,8 @@ CREATE OR REPLACE FUNCTION ledger.call_back(p_dedup text, p_topic text, p_payloa
             payload = excluded.payload WHERE x.done_at IS NOT NULL OR x.dead_at IS NOT NULL
 $$;
 
--- Money of a payment that pays nothing: authorised is voided; captured is owed to the buyer, once, and sent back. What
--- the provider has in its own books may be another amount than ours: that amount is what goes back.
+-- Returns a payment that pays no order: it voids an authorisation, or posts and refunds a capture, once. The refund
+-- uses the provider's amount, which may differ from the ledger's.
 CREATE OR REPLACE FUNCTION ledger.give_back(p_payment uuid, p_captured boolean, p_amount bigint, p_currency text,
     p_source text, p_reason text, p_day date, p_now timestamptz)
 RETURNS void LANGUAGE plpgsql AS $$
@@ -288,9 +287,9 @@ BEGIN
     PERFORM ledger.call_refund(v_refund, p_now);
 END $$;
 
--- A refund at the sandbox: sent, or failed, as its page was told, with the message about it. One that failed may be
--- asked for again. Returns 0 taken, 1 sent before, 2 refused, 3 the payment has not so much captured money left, 4 no
--- such payment.
+-- Processes a sandbox refund, which succeeds or fails as the payment is configured, and enqueues its webhook. A failed
+-- refund may be retried. Returns 0 accepted, 1 already sent, 2 rejected, 3 the amount exceeds the captured balance, 4
+-- no such payment.
 CREATE OR REPLACE FUNCTION ledger.sandbox_refund(p_ref text, p_id uuid, p_amount bigint, p_topic text, p_sent jsonb,
     p_failed jsonb, p_due timestamptz) RETURNS smallint LANGUAGE plpgsql AS $$
 #variable_conflict use_column

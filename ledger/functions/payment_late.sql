@@ -1,8 +1,8 @@
--- Payments that come after their order has ended.
+-- Late payments, which arrive after their order has ended.
 
--- The order of a payment that comes late waits for it once more: expired or cancelled → paying, next attempt, without
--- seats. False: it may not, because its event has begun or does not take place, the payment came late before, the
--- hold's seats are another order's by now, or it still has sold ones.
+-- Reopens an order for a late payment: expired or cancelled → paying, with the next attempt and no seats. Returns false
+-- if the event has started or is cancelled, the payment was already late or refunded, another order has the hold, or
+-- the order still has sold seats.
 CREATE OR REPLACE FUNCTION ledger.late_begin(p_order uuid, p_payment uuid, p_captured boolean, p_now timestamptz)
     RETURNS boolean LANGUAGE plpgsql AS $$
 #variable_conflict use_column
@@ -17,7 +17,7 @@ BEGIN
             AND e.starts_at > p_now)
         OR EXISTS (SELECT 1 FROM ledger.orders x WHERE x.hold = o.hold
             AND x.state NOT IN (ledger.order_state('expired'), ledger.order_state('cancelled')))
-        -- its capture was refused, and its seats come back
+        -- its capture failed, and its seats are still being freed
         OR EXISTS (SELECT 1 FROM ledger.sales s WHERE s.order_id = p_order AND s.ended_seq IS NULL) THEN
         RETURN false;
     END IF;
@@ -31,8 +31,8 @@ BEGIN
     RETURN true;
 END $$;
 
--- What is told of a payment while its order looks for seats. Returns 5 it has failed, or was given back: the order has
--- ended again; 6 nothing follows; null: the payment is none of these.
+-- Applies an event of a late payment whose order is waiting for seats. Returns 5 if the payment failed or was voided,
+-- which ends the order again, 6 for other events, and null if it is no such payment.
 CREATE OR REPLACE FUNCTION ledger.late_told(p_payment uuid, p_kind text, p_now timestamptz) RETURNS smallint
     LANGUAGE plpgsql AS $$
 #variable_conflict use_column
@@ -52,9 +52,9 @@ BEGIN
     RETURN 5;
 END $$;
 
--- The order takes a hold over that was taken for it: the hold's owner and everybody else find the order on it from here
--- on. With an offer its lines move to the offered seats, at the prices that were paid. 0 done, 1 it had done so, 2 the
--- order does not look for seats with this attempt, 3 the hold is over, or has an order, or other seats than the lines.
+-- Attaches a new hold to an order that was paid late. If the seats differ, the lines move to them at the prices paid.
+-- Returns 0 done, 1 already attached, 2 this attempt is not waiting for seats, 3 the hold has ended, has an order or
+-- does not match the seats.
 CREATE OR REPLACE FUNCTION ledger.late_adopt(p_order uuid, p_attempt int, p_hold uuid, p_seats bigint[],
     p_now timestamptz) RETURNS int LANGUAGE plpgsql AS $$
 #variable_conflict use_column
@@ -65,7 +65,7 @@ DECLARE
     v_had bigint[];
 BEGIN
     PERFORM ledger.reject_if_halted();
-    -- Whoever has a hold's row never waits for an order, so the order goes first.
+    -- Lock the order first: no transaction may wait for an order while it has locked a hold.
     SELECT x.* INTO o FROM ledger.orders x WHERE x.id = p_order FOR NO KEY UPDATE;
     IF NOT FOUND OR o.state <> ledger.order_state('paying') OR o.attempt <> p_attempt THEN RETURN 2; END IF;
     IF o.hold = p_hold THEN RETURN 1; END IF;
@@ -77,7 +77,7 @@ BEGIN
             WHERE s.hold = p_hold AND s.state = ledger.seat_state('held');
     SELECT array_agg(l.seat ORDER BY l.seat) INTO v_had FROM ledger.order_lines l WHERE l.order_id = p_order;
     IF v_seats <> h.quantity OR v_seats <> cardinality(p_seats) OR v_seats <> cardinality(v_had) THEN RETURN 3; END IF;
-    IF p_seats <> v_had THEN -- by way of seats that there are not: one that is given up may be another line's new one
+    IF p_seats <> v_had THEN -- negate first, because one line's old seat may be another's new seat
         UPDATE ledger.order_lines SET seat = -seat WHERE order_id = p_order;
         UPDATE ledger.order_lines l SET seat = x.now FROM unnest(v_had, p_seats) x(had, now)
             WHERE l.order_id = p_order AND l.seat = -x.had;
@@ -88,7 +88,7 @@ BEGIN
     RETURN 0;
 END $$;
 
--- Offers other seats, which the hold has, until a time. False: it does not look for seats any more.
+-- Offers the seats of a hold as replacements until p_until. Returns false if the order is no longer waiting for seats.
 CREATE OR REPLACE FUNCTION ledger.late_offer(p_order uuid, p_attempt int, p_hold uuid, p_seats bigint[],
     p_until timestamptz) RETURNS boolean LANGUAGE plpgsql AS $$
 BEGIN
@@ -101,8 +101,8 @@ BEGIN
     RETURN true;
 END $$;
 
--- The buyer says yes: the order has the offered seats, and time to pin them. 0 yes, 1 said before, 2 nothing is
--- offered, 3 it is over.
+-- Accepts an offer: the order gets the offered seats and ten minutes to pin them. Returns 0 accepted, 1 already
+-- accepted, 2 no offer, 3 the offer has expired.
 CREATE OR REPLACE FUNCTION ledger.late_accept(p_order uuid, p_now timestamptz) RETURNS int LANGUAGE plpgsql AS $$
 #variable_conflict use_column
 DECLARE
@@ -124,8 +124,8 @@ BEGIN
     RETURN 0;
 END $$;
 
--- Decides an order that was paid late and has its seats pinned, as decide. The pins of a hold that has ended are no
--- pins: they are being freed.
+-- Like ledger.decide, for an order that was paid late. The pins of an ended hold do not count, because they are being
+-- freed.
 CREATE OR REPLACE FUNCTION ledger.late_decide(p_order uuid, p_attempt int, p_payment uuid, p_now timestamptz)
     RETURNS smallint LANGUAGE plpgsql AS $$
 DECLARE
@@ -142,8 +142,8 @@ BEGIN
     RETURN v;
 END $$;
 
--- No seats can be had, or the buyer does not want others: the money goes back. Nothing of the order was ever earned, so
--- only what was taken is posted. False: it does not look for seats any more.
+-- Refunds a late payment because no seats are available or the buyer declined them. No revenue was posted for the
+-- order, so only a capture is posted. Returns false if the order is no longer waiting for seats.
 CREATE OR REPLACE FUNCTION ledger.late_refund(p_order uuid, p_attempt int, p_reason text, p_now timestamptz)
     RETURNS boolean LANGUAGE plpgsql AS $$
 #variable_conflict use_column
@@ -189,7 +189,7 @@ BEGIN
     RETURN false;
 END $$;
 
--- The money of a payment that paid nothing was taken: it is owed to the buyer.
+-- Posts the capture of a payment that paid no order, as owed to the buyer.
 CREATE OR REPLACE FUNCTION ledger.late_captured(p_refund uuid, p_day date, p_now timestamptz) RETURNS void
     LANGUAGE plpgsql AS $$
 #variable_conflict use_column

@@ -1,7 +1,6 @@
 -- Postings, and the business day that they belong to.
 
--- Posts one leg: an amount from a debit to a credit account. Zero amounts are not posted; a cause that was posted
--- before is not posted again.
+-- Posts an amount from a debit to a credit account. It skips zero amounts, and is idempotent by source and leg.
 CREATE OR REPLACE FUNCTION ledger.post(p_source text, p_leg smallint, p_debit text, p_credit text, p_currency text,
     p_amount bigint, p_order uuid, p_day date, p_now timestamptz)
 RETURNS void LANGUAGE plpgsql AS $$
@@ -15,8 +14,8 @@ BEGIN
         ON CONFLICT (source, leg) DO NOTHING;
 END $$;
 
--- The business day that is open, held until the end of the transaction: a closing waits for it. Who waited while a day
--- was closed finds the next one with its second look.
+-- Returns the open business day, and locks it against closing until the transaction ends. If the day was closed during
+-- the wait, the retry finds the next one.
 CREATE OR REPLACE FUNCTION ledger.open_day() RETURNS date LANGUAGE plpgsql AS $$
 DECLARE
     v_day date;
@@ -28,7 +27,7 @@ BEGIN
     RETURN v_day;
 END $$;
 
--- Refuses postings to a day that is not open; asked once for each statement that posts.
+-- Statement trigger that rejects postings to a day that is not open.
 CREATE OR REPLACE FUNCTION ledger.only_open_day() RETURNS trigger LANGUAGE plpgsql AS $$
 DECLARE
     v_day date;
@@ -43,9 +42,8 @@ BEGIN
     RETURN NULL;
 END $$;
 
--- Closes the open day, when it is this one, and opens the next: the business day of p_now, or the day after where that
--- is later. False: another day is open. Nodes of the first release know days of UTC only, so p_today, which they send,
--- does not count.
+-- Closes p_day and opens the business day of p_now, or the day after p_day if that is later. Returns false if p_day is
+-- not the open day. p_today is ignored, because nodes of the first release compute it in UTC.
 CREATE OR REPLACE FUNCTION ledger.close_open_day(p_day date, p_today date, p_now timestamptz) RETURNS boolean
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = ledger, pg_temp AS $$
 DECLARE
@@ -59,10 +57,10 @@ BEGIN
     RETURN true;
 END $$;
 
--- What is signed about a transfer: the leaf of the Merkle tree. ledger/finance/leaf.go has the same for those who have
--- no database.
+-- Returns the Merkle tree leaf of a transfer, which is what a closing signs. ledger/finance computes the same bytes for
+-- verification without a database.
 CREATE OR REPLACE FUNCTION ledger.transfer_leaf(t ledger.transfers) RETURNS bytea LANGUAGE sql STABLE AS $$
-    SELECT '\x7469636b6574727573682f7472616e736665722f763100'::bytea -- ticketrush/transfer/v1 and a zero
+    SELECT '\x7469636b6574727573682f7472616e736665722f763100'::bytea -- "ticketrush/transfer/v1" and NUL
         || int8send(t.id) || int4send(t.day - '1970-01-01'::date) || int2send(t.leg)
         || sha256(convert_to(t.source, 'UTF8')) || sha256(convert_to(t.debit, 'UTF8'))
             || sha256(convert_to(t.credit, 'UTF8')) || convert_to(t.currency, 'UTF8')
@@ -72,8 +70,7 @@ CREATE OR REPLACE FUNCTION ledger.transfer_leaf(t ledger.transfers) RETURNS byte
         || int8send(coalesce(t.reverses, 0))
 $$;
 
--- What an account is, for people: the table of accounts in docs/finance/daily-close.md, with the name of the event, organiser or
--- provider that it belongs to.
+-- Returns the display name of an account, as in docs/finance/accounts.md, with its event, organiser or provider.
 CREATE OR REPLACE FUNCTION ledger.account_name(p_account text) RETURNS text LANGUAGE sql STABLE AS $$
     SELECT CASE split_part(p_account, ':', 1)
                WHEN '1000' THEN 'bank' WHEN '1100' THEN 'clearing' WHEN '1200' THEN 'receivable from buyers' WHEN '1300'

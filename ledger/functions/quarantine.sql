@@ -1,8 +1,9 @@
 -- The quarantine keeps seats off sale whose pin or sale the ledger has lost. A numbered seat is blocked by its ID. A
 -- lost area unit also reserves capacity in one segment of its area, so that the partition's fence protects the count.
 
--- The capacity of an area's segment that is not reserved by the quarantine and not taken by a unit in state p_from or
--- later. A quarantined unit whose own hold survived counts once. The result is negative if the segment is overbooked.
+-- Returns the capacity of an area's segment that is neither reserved by the quarantine nor taken by a unit in state
+-- p_from or later. A quarantined unit whose own hold survived counts once. The result is negative if the segment is
+-- overbooked.
 CREATE OR REPLACE FUNCTION ledger.quarantine_room(p_event int, p_segment int, p_from smallint) RETURNS int
     LANGUAGE sql VOLATILE AS $$
     SELECT (g.capacity - g.sold - CASE WHEN p_from <= ledger.seat_state('paying') THEN g.paying ELSE 0 END
@@ -42,8 +43,8 @@ BEGIN
                   AND q.order_id = x.order_id AND q.attempt = x.attempt AND q.state >= x.state)
               ORDER BY movable, e.id, g.home, x.seat LOOP
         IF r.movable AND NOT r.completed THEN
-            -- The grants that gave the unit's segment its capacity may be lost too. Prefer free capacity, then that of
-            -- holds, then that of pins.
+            -- The transfers that gave the unit's segment its capacity may be lost too. Prefer free capacity, then held
+            -- capacity, then pinned capacity.
             IF v_left <= 0 OR (r.event, r.home) IS DISTINCT FROM (v_event, v_home) THEN
                 SELECT x.segment, x.room INTO v_segment, v_left
                   FROM (SELECT g.segment, f.state, ledger.quarantine_room(g.event, g.segment, f.state::smallint) AS room
@@ -141,7 +142,7 @@ BEGIN
         AND NOT EXISTS (SELECT 1 FROM ledger.payments p WHERE p.order_id = p_order AND p.placed);
 END $$;
 
--- The name of the series that an organiser's next invoice gets. Each recovery from a loss changes the suffix.
+-- Returns the series of an organiser's next invoice. Each recovery from a loss changes the suffix.
 CREATE OR REPLACE FUNCTION ledger.current_series(p_base text) RETURNS text LANGUAGE sql STABLE AS $$
     SELECT left(p_base, 63 - length(i.invoice_suffix)) || i.invoice_suffix FROM ledger.identity i WHERE i.one
 $$;

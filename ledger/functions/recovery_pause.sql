@@ -19,15 +19,15 @@ BEGIN
     RETURN v_out;
 END $$;
 
--- Whether a late payment for the order waits for its event to be opened. That of a closed event does not.
+-- Reports whether a late payment for the order must wait until its event reopens. It does not wait for a closed event.
 CREATE OR REPLACE FUNCTION ledger.late_waits(p_order uuid) RETURNS boolean LANGUAGE plpgsql STABLE AS $$
 BEGIN
     RETURN EXISTS (SELECT 1 FROM ledger.orders o JOIN ledger.events e ON e.id = o.event
         WHERE o.id = p_order AND e.recovery_paused AND e.state = 'paused');
 END $$;
 
--- Ends the pause, and restarts the time in which late payments look for seats. It is a trigger because older nodes open
--- events too.
+-- Ends the pause, and gives waiting late payments more time to find seats. It is a trigger because older nodes also
+-- reopen events.
 CREATE OR REPLACE FUNCTION ledger.recovery_pause_end() RETURNS trigger
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = ledger, pg_temp AS $$
 BEGIN

@@ -1,6 +1,6 @@
 -- Refunds.
 
--- Notes the call that sends a refund.
+-- Enqueues the provider call that sends a refund.
 CREATE OR REPLACE FUNCTION ledger.call_refund(p_refund uuid, p_due timestamptz) RETURNS void LANGUAGE sql AS $$
     SELECT ledger.call_back('refund:' || r.id, 'refund',
         jsonb_build_object('provider', y.provider, 'ref', y.provider_ref, 'payment', y.id, 'refund', r.id, 'key', r.key,
@@ -8,8 +8,8 @@ CREATE OR REPLACE FUNCTION ledger.call_refund(p_refund uuid, p_due timestamptz) 
       FROM ledger.refunds r JOIN ledger.payments y ON y.id = r.payment WHERE r.id = p_refund
 $$;
 
--- Ends lines of an order: they belong to nothing but the refund, or the dispute, from here on; their tickets are void,
--- and a job frees their seats.
+-- Ends order lines on behalf of a refund or dispute (p_by): it voids their tickets and enqueues a job that frees their
+-- seats.
 CREATE OR REPLACE FUNCTION ledger.lines_end(p_order uuid, p_event int, p_by uuid, p_seats bigint[], p_void text,
     p_now timestamptz) RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
@@ -39,8 +39,8 @@ BEGIN
     PERFORM ledger.post(p_source, 3::smallint, '2300', p_account, e.currency, l.tax, p_order, p_day, p_now);
 END $$;
 
--- Counts refunds that somebody made at the provider towards a new one, as far as the provider has not enough left of
--- the payment to send it: they are postings of that refund from here on. Returns what is left to send.
+-- Counts refunds that were made directly at the provider towards a new refund, to the extent that the payment's
+-- remaining balance cannot cover it. Their postings move to the new refund. Returns the amount that is left to send.
 CREATE OR REPLACE FUNCTION ledger.refund_count_elsewhere(p_refund uuid, p_now timestamptz) RETURNS bigint
     LANGUAGE plpgsql AS $$
 DECLARE
@@ -67,11 +67,11 @@ BEGIN
     RETURN r.amount - v_sum;
 END $$;
 
--- Decides to give money back for seats of an order, or for all that it still has (no seats named): the order is
--- refunding, lines and tickets end, what was earned with them is owed to the buyer, and the calls for money and seats
--- are noted. p_void is what the tickets say. Returns 0 decided, 1 decided before under this id, -1 no such order, 2 the
--- order is in another state, 3 a seat is not its, or not any more, 4 a part of an order whose tickets are not issued
--- yet: ask again, 5 it has nothing left, 6 the id was used for another wish.
+-- Decides a refund of some seats of an order, or of all remaining ones if p_seats is empty. It moves the order to
+-- refunding, ends the lines, voids the tickets with reason p_void, posts the amount as owed to the buyer, and enqueues
+-- the jobs for money and seats. Returns 0 decided, 1 already decided under this ID, -1 no such order, 2 another order
+-- state, 3 a seat is not the order's, 4 partial refund before the tickets are issued (retry), 5 nothing left to refund,
+-- 6 the ID belongs to a different request.
 CREATE OR REPLACE FUNCTION ledger.refund_decide(p_order uuid, p_refund uuid, p_fingerprint uuid, p_seats bigint[],
     p_reason text, p_void text, p_actor text, p_mass uuid, p_now timestamptz)
 RETURNS int LANGUAGE plpgsql AS $$
@@ -119,10 +119,10 @@ BEGIN
     RETURN 0;
 END $$;
 
--- Decides a refund that the buyer asks for. Tickets that were passed on are their holders', and stay valid: a refund
--- without seats leaves them out, one that names such a seat is refused. p_tickets are those that changed hands and are
--- the buyer's again. Returns what refund_decide returns, or 7: a seat that is named, or all that is left, was passed
--- on, or a seat that would be refunded is checked in.
+-- Decides a buyer's own refund request. Transferred tickets stay valid: a refund without seats skips them, and one that
+-- names such a seat is rejected. p_tickets lists the tickets that were transferred back to the buyer. Returns a code of
+-- refund_decide, or 7 if a requested seat or every remaining seat was transferred, or a seat to be refunded is checked
+-- in.
 CREATE OR REPLACE FUNCTION ledger.refund_own(p_order uuid, p_refund uuid, p_fingerprint uuid, p_seats bigint[],
     p_tickets uuid[], p_reason text, p_void text, p_actor text, p_now timestamptz)
 RETURNS int LANGUAGE plpgsql AS $$
@@ -130,7 +130,7 @@ DECLARE
     v_given bigint[];
     v_seats bigint[] := p_seats;
 BEGIN
-    PERFORM 1 FROM ledger.orders x WHERE x.id = p_order FOR NO KEY UPDATE; -- tickets change hands under this lock
+    PERFORM 1 FROM ledger.orders x WHERE x.id = p_order FOR NO KEY UPDATE; -- transfers take this lock too
     PERFORM ledger.checkins_lock(p_order);
     SELECT coalesce(array_agg(t.seat), '{}') INTO v_given FROM ledger.tickets t
         WHERE t.order_id = p_order AND t.voided_at IS NULL AND t.transferred AND t.id <> ALL (p_tickets);
@@ -147,8 +147,8 @@ BEGIN
     RETURN ledger.refund_decide(p_order, p_refund, p_fingerprint, v_seats, p_reason, p_void, p_actor, NULL, p_now);
 END $$;
 
--- The money of a placed payment was taken: kept and posted once. It is known from the capture's answer, or from what
--- followed it.
+-- Records and posts the capture of an order's payment, once. The caller knows of it from the provider's response or
+-- from a later event that implies it.
 CREATE OR REPLACE FUNCTION ledger.capture_note(p_payment uuid, p_detail text, p_day date, p_now timestamptz)
     RETURNS void LANGUAGE plpgsql AS $$
 #variable_conflict use_column
@@ -169,8 +169,8 @@ BEGIN
         y.currency, y.amount, y.order_id, p_day, p_now);
 END $$;
 
--- An order whose last refund is on its way out has it behind it: refunded when nothing of it is left, else issued
--- again.
+-- Ends the refunding state once all of an order's refunds are sent. The order becomes refunded if no line is left, and
+-- otherwise issued again.
 CREATE OR REPLACE FUNCTION ledger.refund_ok(p_order uuid, p_now timestamptz) RETURNS void LANGUAGE plpgsql AS $$
 #variable_conflict use_column
 DECLARE
@@ -187,7 +187,7 @@ BEGIN
         o.attempt, '', NULL, p_now);
 END $$;
 
--- A refund was sent by its provider. False: it was known.
+-- Records and posts that the provider has sent a refund. Returns false if that was already recorded.
 CREATE OR REPLACE FUNCTION ledger.refund_sent(p_refund uuid, p_now timestamptz) RETURNS boolean LANGUAGE plpgsql AS $$
 #variable_conflict use_column
 DECLARE
@@ -218,8 +218,8 @@ BEGIN
     RETURN true;
 END $$;
 
--- The money of a refund was only authorised, and the authorisation was given back: nothing has to be sent. False: it
--- was known, or the money was taken.
+-- Completes a refund whose payment was only authorised and has been voided, so that no money is sent. Returns false if
+-- the refund is already complete or the payment was captured.
 CREATE OR REPLACE FUNCTION ledger.refund_voided(p_refund uuid, p_now timestamptz) RETURNS boolean LANGUAGE plpgsql AS $$
 #variable_conflict use_column
 DECLARE
@@ -234,7 +234,7 @@ BEGIN
     IF y.captured > 0 THEN RETURN false; END IF;
     UPDATE ledger.refunds SET state = 'sent', updated_at = p_now WHERE id = p_refund;
     UPDATE ledger.payments SET state = 'voided', updated_at = p_now WHERE id = y.id;
-    -- What the order was owed (1200) is owed no more. A payment that never paid an order has no postings.
+    -- Cancel the order's receivable (1200). A payment that never paid an order has no postings.
     IF y.placed THEN
         PERFORM ledger.post('refund:' || p_refund, 4::smallint, '2500', '1200', r.currency, r.amount, r.order_id,
             ledger.open_day(), p_now);
@@ -243,8 +243,8 @@ BEGIN
     RETURN true;
 END $$;
 
--- A provider could not send a refund, perhaps one that it had said to have sent: the money is owed again and the call
--- is made anew, under another key, later each time. False: it has failed before, and was not sent since.
+-- Records that a refund has failed, possibly after it was reported as sent. The money is owed again, and the call is
+-- retried with a new idempotency key and exponential backoff. Returns false if the failure changes nothing.
 CREATE OR REPLACE FUNCTION ledger.refund_failed(p_refund uuid, p_now timestamptz) RETURNS boolean LANGUAGE plpgsql AS $$
 #variable_conflict use_column
 DECLARE
@@ -272,15 +272,15 @@ BEGIN
         WHERE id = p_refund;
     PERFORM ledger.call_refund(p_refund, p_now + least(interval '1 hour',
         interval '30 seconds' * (2 ^ least(r.failures, 10))));
-    -- A job that is open keeps its time; it takes the new key along.
+    -- A pending job keeps its due time, but needs the new key.
     UPDATE ledger.outbox x SET payload = jsonb_set(x.payload, '{key}', to_jsonb(f.key)) FROM ledger.refunds f
         WHERE f.id = p_refund AND x.dedup = 'refund:' || p_refund;
     PERFORM ledger.refunds_settle_charged_back(r.order_id, p_now);
     RETURN true;
 END $$;
 
--- Reverses what was posted for refunds that somebody made at the provider: they came back, or are a part of a refund
--- that the ledger has. p_event names one of them; null: all of the payment.
+-- Reverses the postings of refunds that were made directly at the provider, because they failed or became part of one
+-- of the ledger's refunds. p_event selects one of them; null selects all of the payment's.
 CREATE OR REPLACE FUNCTION ledger.refund_elsewhere_end(p_payment uuid, p_event text, p_now timestamptz) RETURNS void
     LANGUAGE sql AS $$
     INSERT INTO ledger.transfers(source, leg, debit, credit, currency, amount, order_id, day, effective_at, reverses)
@@ -294,10 +294,10 @@ CREATE OR REPLACE FUNCTION ledger.refund_elsewhere_end(p_payment uuid, p_event t
          ORDER BY t.id
 $$;
 
--- What a provider tells of refunds. kind: refund_sent, refund_failed (of p_refund, by its id or its key), refunded (all
--- of the payment, however that came). A refund that somebody made at the provider stands in suspense until
--- refund_assign says what it was for; its facts are called NAME:refund_sent and NAME:refund_failed. Returns 6 nothing
--- follows, 8 another amount, 9 a refund has failed, 13 a refund was sent, 14 one that we never decided.
+-- Applies a provider's refund event. p_kind is refund_sent or refund_failed for p_refund (an ID or idempotency key), or
+-- refunded if the whole payment was refunded by any means. A refund made directly at the provider stays in suspense
+-- until refund_assign assigns it; its event IDs are NAME:refund_sent and NAME:refund_failed. Returns 6 ignored, 8 wrong
+-- amount, 9 failed, 13 sent, 14 a refund that the ledger did not decide.
 CREATE OR REPLACE FUNCTION ledger.refund_told(p_payment uuid, p_kind text, p_refund uuid, p_amount bigint,
     p_currency text, p_source text, p_day date, p_now timestamptz)
 RETURNS smallint LANGUAGE plpgsql AS $$
@@ -329,8 +329,8 @@ BEGIN
                 PERFORM ledger.refund_elsewhere_end(p_payment, v_event, p_now);
                 RETURN 6;
             END IF;
-            -- Of a payment that was never taken, a void is told as a refund. What all refunds together cannot be was
-            -- told as a whole.
+            -- Providers report the void of an uncaptured payment as a refund. An amount beyond the captured balance was
+            -- already reported as part of a full refund.
             IF y.captured = 0
                 OR NOT v_twice AND EXISTS (SELECT 1 FROM ledger.refunds x WHERE x.payment = y.id AND x.failures > 1)
                 OR ledger.refunded_by_provider(y.id) + p_amount + (SELECT coalesce(sum(e.amount), 0)
@@ -370,10 +370,9 @@ BEGIN
     RETURN v;
 END $$;
 
--- Says what a refund was for that somebody made at the provider: for seats of its order, whose tickets are void from
--- here on and whose price it has to be, or, without seats, for a reason alone: then it is at the cost of the house
--- (5300). Returns 0 done, -1 there is no such refund, 7 it was assigned before or came back, 8 the seats have another
--- price, else as refund_decide.
+-- Assigns a refund that was made directly at the provider. With p_seats, it must equal their price, and their tickets
+-- are voided. Without, it is posted as goodwill at the operator's expense (5300). Returns 0 done, -1 no such refund, 7
+-- already assigned or failed, 8 the seats have another price, or a code of refund_decide.
 CREATE OR REPLACE FUNCTION ledger.refund_assign(p_provider text, p_event text, p_refund uuid, p_seats bigint[],
     p_reason text, p_actor text, p_now timestamptz) RETURNS int
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = ledger, pg_temp AS $$
@@ -411,8 +410,8 @@ END $$;
 REVOKE EXECUTE ON FUNCTION ledger.refund_assign FROM PUBLIC;
 GRANT EXECUTE ON FUNCTION ledger.refund_assign TO ledger_finance;
 
--- Takes down as told, under p_event, what a provider has settled as refunds of a payment beyond those that the ledger
--- has: refunds that somebody made there and of which no message came. refund_assign can say then what they were for.
+-- Records the amount by which a payment's settled refunds exceed the ledger's, as an event with the ID p_event. These
+-- are refunds made directly at the provider whose webhook never arrived. refund_assign can then assign them.
 CREATE OR REPLACE FUNCTION ledger.refund_settled(p_provider text, p_ref text, p_event text, p_now timestamptz)
     RETURNS void
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = ledger, pg_temp AS $$

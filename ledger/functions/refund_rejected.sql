@@ -1,12 +1,12 @@
 -- Refunds that a provider rejects, and their settlement by other means.
 
--- The amount that the provider itself has refunded of a payment, for refunds that the ledger has decided.
+-- Returns the amount of a payment that the provider itself has refunded, for refunds that the ledger has decided.
 CREATE OR REPLACE FUNCTION ledger.refunded_by_provider(p_payment uuid) RETURNS bigint LANGUAGE sql STABLE AS $$
     SELECT y.refunded - (SELECT coalesce(sum(r.paid_directly), 0) FROM ledger.refunds r WHERE r.payment = y.id)::bigint
       FROM ledger.payments y WHERE y.id = p_payment
 $$;
 
--- The amount that is still to be paid for an unsent refund. Lost disputes reduce it by the amount that the buyer has
+-- Returns the amount still to be paid for an unsent refund. Lost disputes reduce it by the amount that the buyer has
 -- recovered beyond the lines that they ended: that is the order's balance on 5200, unless a dispute is open.
 CREATE OR REPLACE FUNCTION ledger.refund_due(p_refund uuid) RETURNS bigint LANGUAGE sql STABLE AS $$
     SELECT greatest(0, r.amount - r.elsewhere - greatest(0,
@@ -44,8 +44,8 @@ BEGIN
     PERFORM ledger.refund_ok(r.order_id, p_now);
 END $$;
 
--- Locks the call of an unsent refund, so that no node leases it. Returns false if a request may be in flight: the call
--- is neither given up nor waiting for its first attempt after a failure. The caller has locked the order.
+-- Locks the outbox job of an unsent refund, so that no node leases it. Returns false if a request may be in flight,
+-- that is, unless the job is abandoned or awaits its first attempt after a failure. The caller has locked the order.
 CREATE OR REPLACE FUNCTION ledger.refund_lock_call(p_refund uuid) RETURNS boolean LANGUAGE plpgsql AS $$
 BEGIN
     PERFORM 1 FROM ledger.outbox x, ledger.refunds r WHERE r.id = p_refund AND x.dedup = 'refund:' || p_refund

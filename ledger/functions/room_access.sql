@@ -1,8 +1,8 @@
 -- Ownership of waiting rooms.
 
--- Settles the owner of a room before an event of p_organiser ('': the operator) is attached, and locks the room's row.
--- The first event claims a room, but only the operator's key claims one that an edge already serves. The operator's
--- key also ends the unconfirmed claim of another organiser, so claiming a name in advance gains nothing.
+-- Determines the owner of a room before an event of p_organiser ('': the operator) is attached, and locks the room's
+-- row. The first event claims a room, but only the operator's key claims one that an edge already serves. The
+-- operator's key also ends the unconfirmed claim of another organiser, so claiming a name in advance gains nothing.
 CREATE OR REPLACE FUNCTION ledger.room_claim(p_room text, p_organiser text, p_by_operator boolean) RETURNS void
     LANGUAGE sql AS $$
     INSERT INTO ledger.room_access AS a (room, organiser)

@@ -1,6 +1,7 @@
--- Waiting rooms: what their owner stores.
+-- Storage of waiting rooms.
 
--- Whether a session owns a partition under an epoch; if so, until the end of the transaction.
+-- Reports whether a session owns a partition at an epoch. If so, a shared lock keeps that true until the transaction
+-- ends.
 CREATE OR REPLACE FUNCTION ledger.room_owned(p_part int, p_session bigint, p_epoch bigint) RETURNS boolean
     LANGUAGE plpgsql VOLATILE AS $$
 BEGIN
@@ -9,9 +10,9 @@ BEGIN
     RETURN FOUND;
 END $$;
 
--- Begins an owner's life: from here on nothing that an earlier one has sent is written any more, also not of the same
--- session. What the room has is read in a new statement after it. Returns the fence; 0: the partition is not the
--- session's, or has no such room.
+-- Opens a room for a new owner by raising its fence, which rejects all writes from earlier openings, even of the same
+-- session. Read the room's state in a later statement. Returns the fence, or 0 if the session does not own the
+-- partition or the partition has no such room.
 CREATE OR REPLACE FUNCTION ledger.room_open(p_part int, p_session bigint, p_epoch bigint, p_room text) RETURNS bigint
     LANGUAGE plpgsql VOLATILE AS $$
 DECLARE
@@ -24,9 +25,8 @@ BEGIN
     RETURN coalesce(v_fence, 0);
 END $$;
 
--- Appends one batch, with the tids of the lobby and the entries of the log that belong to it. Returns 1: written; 2:
--- was written before (the same number with the same digest); 0: somebody else owns the room, or owns it anew; 3:
--- another batch has the number, or numbers are left out.
+-- Appends one batch with its lobby tids and log entries. Returns 1 written, 2 already written (same number and digest),
+-- 0 the room has another owner or was reopened, 3 the sequence number is taken or leaves a gap.
 CREATE OR REPLACE FUNCTION ledger.room_append(p_part int, p_session bigint, p_epoch bigint, p_room text, p_fence bigint,
     p_seq bigint, p_digest bytea, p_body bytea,
     p_edition int, p_tids bytea, p_log bytea[], p_now timestamptz) RETURNS int LANGUAGE plpgsql VOLATILE AS $$
@@ -55,9 +55,9 @@ BEGIN
     RETURN 1;
 END $$;
 
--- Puts a snapshot in the place of the batches up to it. It changes nothing that anybody was told, so the room's fence
--- is enough and the partition is not locked: a snapshot may be large. The first one of a room counts as its first
--- batch. Returns as room_append.
+-- Replaces the batches up to p_seq with a snapshot. That changes no visible state, so the room's fence suffices, and
+-- the partition is not locked while a large snapshot is written. A room's first snapshot counts as its first batch.
+-- Returns the codes of room_append.
 CREATE OR REPLACE FUNCTION ledger.room_compact(p_room text, p_fence bigint, p_seq bigint, p_body bytea,
     p_now timestamptz) RETURNS int LANGUAGE plpgsql VOLATILE AS $$
 DECLARE

@@ -1,7 +1,7 @@
--- What every table and connection uses.
+-- Helpers that are shared by tables and connections.
 
--- The system identifier and the timeline, which changes with a promotion or a restore to an earlier time. It is ''
--- where the server does not permit or support these functions, as on some managed services.
+-- Returns the system identifier and the timeline, which changes with a promotion or a point-in-time restore. Returns ''
+-- if the server does not permit or support these functions, as on some managed services.
 CREATE OR REPLACE FUNCTION ledger.server_identity() RETURNS text LANGUAGE plpgsql STABLE AS $$
 BEGIN
     RETURN (SELECT c.system_identifier || '/' || substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8)

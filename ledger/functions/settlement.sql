@@ -1,8 +1,8 @@
--- What providers say that they settled. These functions have the rights of the schema's owner, so that those who import
--- files can write nothing else.
+-- Import of providers' settlement files. These functions run with the schema owner's privileges, so that the importing
+-- role needs no write access to tables.
 
--- Notes a file. NULL: it was imported before, and not withdrawn. Imports and withdrawals of a provider's files wait for
--- each other: a line may be in several files.
+-- Registers a file and returns its ID, or null if it is already imported and not withdrawn. Imports and withdrawals are
+-- serialized per provider, because a line may occur in several files.
 CREATE OR REPLACE FUNCTION ledger.settlement_file(p_provider text, p_name text, p_sha256 bytea, p_lines int, p_by text)
     RETURNS bigint
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = ledger, pg_temp SET lock_timeout = '5min' AS $$
@@ -19,10 +19,10 @@ BEGIN
     RETURN v_id;
 END $$;
 
--- Takes lines of a file, without postings. A line that counts by another file is noted as its repetition, unless this
--- one is the first to say with which payout it was paid out: then it counts by this one. Returns the lines that say
--- something else than what was taken before: the caller has to roll back then. Times may differ by a time zone, those
--- of payouts by the days until they arrive: reports do.
+-- Stores lines of a file, without postings. A line that another file already provides is recorded as a repeat, unless
+-- this file is the first to name its payout and so replaces it. Returns the lines that contradict stored ones; the
+-- caller must then roll back. Times may differ by up to 14 hours (time zones), and those of payouts by 14 days (time to
+-- arrive), as they do between reports.
 CREATE OR REPLACE FUNCTION ledger.settlement_add(p_file bigint, l_no int[], l_txn text[], l_category text[],
     l_ref text[], l_source text[], l_payout text[], l_gross bigint[],
     l_fee bigint[], l_currency text[], l_sold_gross bigint[], l_sold_currency text[], l_at timestamptz[])
@@ -33,7 +33,7 @@ DECLARE
     v_provider text;
 BEGIN
     SELECT f.provider INTO STRICT v_provider FROM ledger.settlement_files f WHERE f.id = p_file;
-    -- compare with what was there, take, and compare again: the lines may contradict each other
+    -- Compare, insert, and compare again, because the new lines may contradict each other.
     FOR v_round IN 1..2 LOOP
         RETURN QUERY
             SELECT l.no, l.txn, f.name, s.line_no, f.id
@@ -77,10 +77,10 @@ BEGIN
     END LOOP;
 END $$;
 
--- Posts what only the provider can tell about the lines that a file has brought: fees, payouts, adjustments, and what
--- was converted. Charges, refunds and disputes were posted when they were told; v_settlement_breaks compares. A
--- movement that is taken for the second time is posted with legs 11 to 14, and so on. An adjustment that names a
--- payment is about one of another system in the same account: all of it is that system's (1400).
+-- Posts the parts of a file's lines that only the provider knows: fees, payouts, adjustments and currency conversions.
+-- Charges, refunds and disputes were posted when their events arrived; v_settlement_breaks compares those. A line's
+-- second import uses legs 11 to 14, and so on. An adjustment that names a payment belongs to another system that shares
+-- the provider account, and is posted entirely to 1400.
 CREATE OR REPLACE FUNCTION ledger.settlement_post(p_file bigint, p_lines int[]) RETURNS void
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = ledger, pg_temp AS $$
 DECLARE
@@ -128,7 +128,7 @@ BEGIN
          ORDER BY x.occurred_at, x.balance_txn, x.leg;
 END $$;
 
--- Takes lines and posts them: the interface of earlier versions.
+-- Stores and posts lines. Kept for earlier versions.
 CREATE OR REPLACE FUNCTION ledger.settlement_take(p_file bigint, l_no int[], l_txn text[], l_category text[],
     l_ref text[], l_payout text[], l_gross bigint[], l_fee bigint[],
     l_currency text[], l_at timestamptz[])
@@ -141,9 +141,8 @@ BEGIN
     PERFORM ledger.settlement_post(p_file, l_no);
 END $$;
 
--- Withdraws a file: its lines count no more, and their postings are reversed on the open day. Lines that another file
--- has as well count by that one from here on. Returns how many lines ended and how many went to other files; no row:
--- there is no such file, or it was withdrawn before.
+-- Withdraws a file and reverses the postings of its lines on the open day. Lines that also occur in another file move
+-- to that file. Returns the numbers of removed and moved lines, or no row if the file is unknown or already withdrawn.
 CREATE OR REPLACE FUNCTION ledger.settlement_withdraw(p_file bigint, p_reason text, p_by text)
     RETURNS TABLE (ended bigint, kept bigint)
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = ledger, pg_temp SET lock_timeout = '5min' AS $$

@@ -1,7 +1,7 @@
 -- The steps of ledger.flush that concern allocations; stock_flush.sql explains the arrays.
 
--- Steps of moves. The hold of such an operation is its move, the generation its source, the attempt its target. A
--- segment takes its step once. The flush moves the seats, like all others.
+-- Applies the steps of allocation moves, once per segment. In such an operation, hold is the move's ID, generation the
+-- source allocation and attempt the target. ledger.flush updates the seats, as for any other operation.
 CREATE OR REPLACE FUNCTION ledger.flush_allots(v_out smallint[], o_kind smallint[], o_hold uuid[], o_event int[],
     o_segment int[], o_area boolean[], o_quantity int[], o_source int[], o_target int[], o_w int[], w_part int[],
     w_seq bigint[]) RETURNS smallint[] LANGUAGE plpgsql AS $$
@@ -22,7 +22,7 @@ BEGIN
             AND m.state = 'running' AND m.target = greatest(o_target[i], 0)
             AND m.resize = (least(o_source[i], o_target[i]) < 0)
             AND (m.quantity = 0 OR m.quantity >= (SELECT sum(x.n) FROM ledger.move_steps x WHERE x.move = m.id))) THEN
-            RAISE EXCEPTION 'flush: move % does not ask for this step of segment %', o_hold[i], o_segment[i]
+            RAISE EXCEPTION 'flush: move % does not include this step of segment %', o_hold[i], o_segment[i]
                 USING ERRCODE = 'integrity_constraint_violation';
         END IF;
         CONTINUE WHEN NOT o_area[i];
@@ -36,7 +36,7 @@ BEGIN
     RETURN v_out;
 END $$;
 
--- Changes the counters of a named allocation of an area. Their check is the last line.
+-- Adjusts the counters of an area's named allocation. Their check constraint is the final safeguard.
 CREATE OR REPLACE FUNCTION ledger.area_allocation_add(p_event int, p_segment int, p_allocation int, p_capacity int,
     p_taken int) RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
@@ -49,8 +49,8 @@ BEGIN
     END IF;
 END $$;
 
--- Counts the units of named allocations that are taken (p_sign 1) or come back (-1). The flush counts the first before
--- the counters of segments and the others after them, so that the check of a segment holds after each statement.
+-- Counts the units of named allocations that are taken (p_sign 1) or freed (-1). The flush counts the former before it
+-- updates the segment counters and the latter afterwards, so that the segment's check holds after each statement.
 CREATE OR REPLACE FUNCTION ledger.flush_kept(p_sign int, v_out smallint[], o_event int[], o_segment int[],
     o_area boolean[], s_op int[], s_free smallint[], s_type smallint[]) RETURNS void LANGUAGE plpgsql AS $$
 #variable_conflict use_column
@@ -67,12 +67,12 @@ BEGIN
     END LOOP;
 END $$;
 
--- A node that does not know allocations would offer what is held back. Once there is a move it gets no session, and so
--- no partition.
+-- Denies a session to nodes that do not support allocations once any move exists, because they would sell held-back
+-- seats.
 CREATE OR REPLACE FUNCTION ledger.refuse_old_session() RETURNS trigger LANGUAGE plpgsql AS $$
 BEGIN
     IF EXISTS (SELECT 1 FROM ledger.moves m WHERE m.state <> 'cancelled') THEN
-        RAISE EXCEPTION 'stock was moved between allocations, which node % does not know: upgrade it', NEW.node;
+        RAISE EXCEPTION 'stock was moved between allocations, which node % does not support: upgrade it', NEW.node;
     END IF;
     RETURN NEW;
 END $$;

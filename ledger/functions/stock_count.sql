@@ -1,5 +1,5 @@
--- The places that another segment of its area has given to a segment, and that it has not taken yet. They are free, and
--- in no segment's capacity: whoever counts the places of an area adds them.
+-- Returns the capacity in transit to a segment from others of its area. It is free but belongs to no segment, so any
+-- total for an area must add it.
 CREATE OR REPLACE FUNCTION ledger.arriving(p_area boolean, p_event int, p_segment int) RETURNS int
     LANGUAGE sql STABLE AS $$
 SELECT coalesce(sum(x.n), 0)::int FROM ledger.grants x

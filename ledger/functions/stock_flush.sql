@@ -1,21 +1,22 @@
--- How stock is written. ledger.flush takes the steps below, in this order, which is also the order of locks.
+-- ledger.flush and its steps. The steps run in the order of this file, which is also the lock order.
 --
--- Arrays have one entry for each of something, and a prefix that says of what:
---   w_  a partition's work, in ascending order of part; its operations are o_*[w_lo..w_hi]
---   o_  an operation; its limits are q_*[o_q_lo..o_q_hi]
---   q_  a limit of operation q_op; a document counts its q_seat, anything else all seats
---   s_  a seat that operation s_op moves; s_type is its ticket type + 256 × its allocation
---   n_  an order that operation n_op opens;  l_  a line of that order
---   g_  a grant that operation g_op gives or takes; g_other is the segment at its other end
---   t_op  the operations on legs, the seats of holds over several segments: their generation is the try, and the
---         limits of one that takes seats are their documents, which its hold has counted
--- v_out has the outcome of each operation so far, and 0 for those that are still to be applied. A step gives an outcome
--- to those that it refuses.
+-- Arguments are parallel arrays. The prefix shows what each entry represents:
+--   - w_: a partition's work, in ascending order of part. Its operations are o_*[w_lo..w_hi].
+--   - o_: an operation. Its limits are q_*[o_q_lo..o_q_hi].
+--   - q_: a limit of operation q_op. A document counts its q_seat; other dimensions count all seats.
+--   - s_: a seat that operation s_op moves. s_type is its ticket type + 256 × its allocation.
+--   - n_: an order that operation n_op opens. l_: a line of that order.
+--   - g_: a capacity transfer that operation g_op sends or receives. g_other is the other segment.
+--   - t_op: the operations on legs (the sub-holds of multi-segment holds). Their generation is the hold's try.
+--     The limits of one that takes seats are those seats' documents, which the hold has already counted.
+--
+-- v_out holds each operation's outcome so far, with 0 for those still to be applied. A step sets the outcome of the
+-- operations that it rejects.
 
--- What an order allows to be done with its seats. kind and attempt are the operation's. A pin is for the attempt that
--- is being paid; seats are sold only when the attempt that pinned them is paid; a pin is given up when a later attempt
--- replaced it or its own has ended, and the seats go back to the pool only when the order has ended as well; sold seats
--- come back when the capture of their order has failed, or their line has ended, which is compared seat by seat.
+-- Reports whether an order's state allows an operation of the given kind and attempt. A pin needs the attempt that is
+-- being paid, and a sale the attempt that was paid. An unpin needs an attempt that was superseded or has ended, and may
+-- free the seats only if the order has ended too. A refund needs a failed capture or an ended line; flush_orders checks
+-- the lines.
 CREATE OR REPLACE FUNCTION ledger.order_allows(kind smallint, attempt int, free boolean, order_state smallint,
     order_attempt int) RETURNS boolean
 LANGUAGE sql IMMUTABLE AS $$
@@ -31,8 +32,8 @@ LANGUAGE sql IMMUTABLE AS $$
         ELSE false END
 $$;
 
--- How much holds that are still being tried count against a limit. It is planned at each call, unlike what stands in
--- the flush: a plan of a time when there were few holds would read all that live.
+-- Returns the amount that uncommitted multi-segment holds count against a limit. Unlike the statements in ledger.flush,
+-- it is planned at each call: a plan cached while there were few holds would scan all active ones.
 CREATE OR REPLACE FUNCTION ledger.trying(p_event int, p_dimension int, p_key uuid) RETURNS bigint
     LANGUAGE sql VOLATILE AS $$
     SELECT coalesce(sum(ledger.counts(x.dimension, h.quantity)), 0)
@@ -40,9 +41,9 @@ CREATE OR REPLACE FUNCTION ledger.trying(p_event int, p_dimension int, p_key uui
      WHERE h.event = p_event AND h.state = ledger.hold_state('trying') AND x.dimension = p_dimension AND x.key = p_key
 $$;
 
--- The holds of extend, release, expire and order, which are p_asked, have to be live. An order ends with its hold, and
--- only while it is pending payment. (state + 0: the planner must not think of the index of live holds, only of the
--- primary key. = ANY: a plan that was made while the table was small would read all of it for ever.)
+-- Checks that the holds of the p_asked extend, release, expire and order operations are active. An order ends together
+-- with its hold, but only while it is pending payment. "state + 0" makes the planner use the primary key instead of the
+-- index of active holds, and "= ANY" keeps a plan made for a small table from scanning it.
 CREATE OR REPLACE FUNCTION ledger.flush_holds(v_out smallint[], o_kind smallint[], o_hold uuid[], o_order uuid[],
     p_now timestamptz, p_asked int) RETURNS smallint[] LANGUAGE plpgsql AS $$
 #variable_conflict use_column
@@ -79,7 +80,7 @@ BEGIN
         i := v_live[n];
         CONTINUE WHEN v_orders[n] IS NULL OR o_kind[i] = ledger.kind('extend');
         IF o_kind[i] = ledger.kind('order') THEN
-            -- An order that ended by its own does not bar a new one while the hold lives.
+            -- An order that has expired or was cancelled does not block a new one on the same hold.
             IF NOT EXISTS (SELECT 1 FROM ledger.orders x WHERE x.id = v_orders[n]
                 AND x.state IN (ledger.order_state('expired'), ledger.order_state('cancelled')))
                 THEN v_out[i] := ledger.outcome('order_open'); END IF;
@@ -106,9 +107,9 @@ BEGIN
     RETURN v_out;
 END $$;
 
--- Legs follow their hold's row, which is locked until the end: seats are taken while it is being tried, with that try;
--- they are freed when it was dropped, has ended, or is being tried anew; and of two sales the later one sees the
--- earlier one's seats.
+-- Checks operations on legs against their hold's row, which stays locked until the commit. A leg may take seats only
+-- during its own try, and free them only once the hold is dropped, has ended or is in a later try. The lock also makes
+-- the later of two sales see the seats of the earlier one.
 CREATE OR REPLACE FUNCTION ledger.flush_legs(v_out smallint[], t_op int[], o_kind smallint[], o_hold uuid[],
     o_generation int[], o_q_lo int[], o_q_hi int[], q_key uuid[], q_seat bigint[]) RETURNS smallint[]
     LANGUAGE plpgsql AS $$
@@ -141,8 +142,8 @@ BEGIN
     RETURN v_out;
 END $$;
 
--- What the order allows: pin, unpin, sell and refund, which are p_asked. SKIP LOCKED never waits, so its place in the
--- lock order is free.
+-- Checks the p_asked pin, unpin, sell and refund operations against their orders. SKIP LOCKED never waits, so this step
+-- need not follow the lock order.
 CREATE OR REPLACE FUNCTION ledger.flush_orders(v_out smallint[], o_kind smallint[], o_order uuid[], o_attempt int[],
     o_hold uuid[], o_free boolean[], s_op int[], s_seat bigint[], p_asked int) RETURNS smallint[] LANGUAGE plpgsql AS $$
 #variable_conflict use_column
@@ -179,8 +180,8 @@ BEGIN
     RETURN v_out;
 END $$;
 
--- Some counters came out over their limit: their holds are decided one by one, on all their dimensions, and what does
--- not fit is taken out again. v_keys names the counters as event/dimension/key, v_sums is what they are.
+-- Handles counters that exceed their limit. It decides their holds one by one, on all dimensions, and subtracts the
+-- rejected holds again. v_keys identifies the counters as event/dimension/key, and v_sums has their values.
 CREATE OR REPLACE FUNCTION ledger.flush_over(v_out smallint[], v_keys text[], v_sums int[], o_kind smallint[],
     o_event int[], o_quantity int[], q_op int[], q_dimension int[], q_key uuid[], q_limit int[]) RETURNS smallint[]
     LANGUAGE plpgsql AS $$
@@ -194,7 +195,7 @@ BEGIN
               WHERE v_out[q.op] = 0 AND o_kind[q.op] = ledger.kind('hold') AND p.p IS NOT NULL GROUP BY 1 LOOP
         v_sums[r.p] := v_sums[r.p] - r.s;
     END LOOP;
-    -- A hold's limits by key, for one document may stand for several of its seats, in the order in which it has them.
+    -- Group each hold's limits by key, since one document may cover several seats, and keep their order.
     FOR r IN SELECT k.op, array_agg(k.p ORDER BY k.i) AS ps, array_agg(k.lim ORDER BY k.i) AS ls,
                  array_agg(k.n::int ORDER BY k.i) AS ns,
                  array_agg(k.dimension ORDER BY k.i) AS ds, array_agg(k.key ORDER BY k.i) AS ks
@@ -208,7 +209,7 @@ BEGIN
               GROUP BY k.op ORDER BY k.op LOOP
         FOR i IN 1..cardinality(r.ps) LOOP
             CONTINUE WHEN v_sums[r.ps[i]] + r.ns[i] <= r.ls[i];
-            -- What is still being tried may be given back by itself; none of it has been since the counter was locked.
+            -- Uncommitted holds may still be dropped. None has been since the counter was locked.
             v_out[r.op] := ledger.outcome('limit_busy');
             IF v_sums[r.ps[i]] + r.ns[i] - ledger.trying(o_event[r.op], r.ds[i], r.ks[i]) > r.ls[i] THEN
                 v_out[r.op] := ledger.over_limit(r.ds[i], v_sums[r.ps[i]]);
@@ -228,8 +229,8 @@ BEGIN
     RETURN v_out;
 END $$;
 
--- Grants. A segment's partition is locked by this call, so no other call has its row; a grant is written by the owner
--- of its donor and, once that has committed, by the one of its receiver.
+-- Applies capacity transfers (grants). This call has locked the segments' partitions, so no other call locks their
+-- rows. The donor's owner writes a grant first, and the receiver's owner updates it after that has committed.
 CREATE OR REPLACE FUNCTION ledger.flush_grants(v_out smallint[], g_op int[], g_other int[], o_kind smallint[],
     o_hold uuid[], o_event int[], o_segment int[], o_quantity int[], o_w int[], w_part int[], w_seq bigint[])
     RETURNS smallint[] LANGUAGE plpgsql AS $$
@@ -243,7 +244,7 @@ DECLARE
 BEGIN
     FOR r IN SELECT g.op FROM unnest(g_op) g(op) JOIN ledger.grants x ON x.id = o_hold[g.op]
         WHERE o_kind[g.op] = ledger.kind('grant_out') AND v_out[g.op] = 0 LOOP
-        v_out[r.op] := ledger.outcome('replay'); -- asked for twice under one id, it was given once
+        v_out[r.op] := ledger.outcome('replay'); -- the ID was already used; transfer only once
     END LOOP;
     SELECT count(*) INTO v_want FROM unnest(g_op) g(op)
         WHERE o_kind[g.op] = ledger.kind('grant_out') AND v_out[g.op] = 0;
@@ -255,7 +256,7 @@ BEGIN
          WHERE o_kind[g.op] = ledger.kind('grant_out') AND v_out[g.op] = 0;
     GET DIAGNOSTICS v_count = ROW_COUNT;
     IF v_count <> v_want THEN
-        RAISE EXCEPTION 'flush: % grants were given, % asked: the segments are not of one area', v_count, v_want
+        RAISE EXCEPTION 'flush: % of % transfers were applied: the segments are not in one area', v_count, v_want
             USING ERRCODE = 'integrity_constraint_violation';
     END IF;
     WITH taken AS (
@@ -279,8 +280,8 @@ BEGIN
     RETURN v_out;
 END $$;
 
--- "Sold out" is final only when it is so of all segments that sell the same places, and of what is under way between
--- them: one statement sees them all at one moment.
+-- Accepts "sold out" only if all segments of the area together have sold its whole capacity, including capacity in
+-- transit. One statement reads them all from the same snapshot.
 CREATE OR REPLACE FUNCTION ledger.flush_sold_out(v_out smallint[], o_kind smallint[], o_refused smallint[],
     o_event int[], o_segment int[]) RETURNS smallint[] LANGUAGE plpgsql AS $$
 #variable_conflict use_column
@@ -296,8 +297,8 @@ BEGIN
     RETURN v_out;
 END $$;
 
--- Which batch the ledger has recorded for works that the fence refused: part, seq and batch id together tell a resend.
--- Outcomes that were recorded stand in v_out as -1 - outcome, so that nothing is applied again.
+-- Detects resends among the works that the fence rejected, by part, seq and batch ID. Their recorded outcomes are
+-- stored in v_out as -1 - outcome, so that nothing is applied again.
 CREATE OR REPLACE FUNCTION ledger.flush_recorded(v_out smallint[], INOUT v_status smallint[], p_batch uuid,
     w_part int[], w_seq bigint[], w_lo int[], w_hi int[], OUT v_outcomes smallint[]) LANGUAGE plpgsql AS $$
 #variable_conflict use_column
@@ -319,8 +320,8 @@ BEGIN
     END LOOP;
 END $$;
 
--- Statuses or outcomes as int2s, big endian. A recorded outcome, -1 - outcome, is written as the outcome. This starts
--- no query, which would cost more than the loop.
+-- Encodes statuses or outcomes as big-endian int2s, and turns a recorded -1 - outcome back into the outcome. It uses a
+-- loop, because starting a query would cost more.
 CREATE OR REPLACE FUNCTION ledger.int2s(p_codes smallint[]) RETURNS bytea LANGUAGE plpgsql IMMUTABLE AS $$
 DECLARE
     v_bytes bytea := '';
@@ -333,12 +334,12 @@ BEGIN
     RETURN v_bytes;
 END $$;
 
--- ledger.flush: the only way in which stock is written. One call is one transaction and one round trip; each step is a
--- statement of its own under READ COMMITTED, so that a step after a wait sees what the other side committed.
+-- ledger.flush is the only writer of stock. One call is one transaction and one round trip. Each step is a separate
+-- statement under READ COMMITTED, so that after a lock wait it sees what the other transaction committed.
 --
--- p_n: how many operations there are of each kind. It returns int2s, big endian: a status per partition (0 fenced, 1
--- applied, 2 applied before), then the outcome of each operation. Outcomes are the game's; any other surprise raises,
--- and the whole call is undone.
+-- p_n counts the operations of each kind. The result is big-endian int2s: a status per partition (0 fenced, 1 applied,
+-- 2 already applied), then the outcome of each operation. Expected rejections are outcomes. Any other inconsistency
+-- raises an exception and rolls back the whole call.
 CREATE OR REPLACE FUNCTION ledger.flush(
     p_session bigint, p_batch uuid, p_now timestamptz, p_n int[],
     w_part int[], w_epoch bigint[], w_seq bigint[], w_lo int[], w_hi int[], w_digest bytea[],
@@ -373,7 +374,7 @@ DECLARE
     v_quarantine boolean := false; -- there are quarantined seats
     v_status smallint[] := array_fill(1::smallint, ARRAY[cardinality(w_part)]);
     v_out smallint[] := array_fill(0::smallint, ARRAY[cardinality(o_kind)]);
-    v_prev bytea[];       -- the hash of the batch before, of each work
+    v_prev bytea[];       -- the previous batch's hash, for each work
     v_bytes bytea;        -- v_out, as it is stored and returned
     v_ids int[];
     v_keys text[];
@@ -385,8 +386,8 @@ DECLARE
     v_want bigint;
     r record;
 BEGIN
-    -- The fence: locks the part rows in order, and compares session, epoch and sequence number. After a wait the
-    -- conditions are checked again on the new row.
+    -- Fencing: lock the partition rows in order, and compare session, epoch and sequence number. After a lock wait,
+    -- Postgres rechecks the conditions on the updated row.
     SELECT array_agg(f.i), array_agg(f.head_hash) INTO v_ids, v_prev FROM (
         SELECT w.i, p.head_hash
           FROM unnest(w_part, w_epoch, w_seq) WITH ORDINALITY w(part, epoch, seq, i)
@@ -415,7 +416,7 @@ BEGIN
             s_op, s_seat, s_from);
     END IF;
 
-    -- Idempotency: the wall against a request that was applied before, here or by another owner.
+    -- Idempotency: reject requests that this or another owner has already applied.
     INSERT INTO ledger.idempotency(scope, key, fingerprint, part, seq, row_no, kind, hold, order_id, refused,
         expires_at)
         SELECT o.scope, o.key, o.fingerprint, w_part[o.w], w_seq[o.w], o.i - w_lo[o.w], o.kind, o.hold,
@@ -423,7 +424,7 @@ BEGIN
           FROM unnest(o_w, o_kind, o_hold, o_scope, o_key, o_fingerprint) WITH ORDINALITY o(w, kind, hold, scope, key,
               fingerprint, i)
          WHERE o.key <> c_none AND v_out[o.i] = 0
-         ORDER BY o.scope, o.key, o.i -- of one request twice in a batch the first stands
+         ORDER BY o.scope, o.key, o.i -- of duplicates within a batch, the first wins
         ON CONFLICT DO NOTHING;
     GET DIAGNOSTICS v_count = ROW_COUNT;
     IF v_count < cardinality(array_remove(o_key, c_none)) THEN
@@ -438,7 +439,7 @@ BEGIN
         END LOOP;
     END IF;
 
-    -- Holds have to be live, legs follow their hold's row, and an order allows what is done with its seats.
+    -- Check the operations against their holds, multi-segment holds and orders.
     IF n_extend + n_release + n_expire + n_order > 0 THEN
         v_out := ledger.flush_holds(v_out, o_kind, o_hold, o_order, p_now, n_extend + n_release + n_expire + n_order);
     END IF;
@@ -450,8 +451,8 @@ BEGIN
             n_pin + n_unpin + n_sell + n_refund);
     END IF;
 
-    -- Limits: everything is added, netted per key and in key order. Only keys that came out over their limit are read
-    -- again, and decided hold by hold.
+    -- Limits: add the net amount for each key, in key order. Only counters that end up over their limit are read again
+    -- and decided hold by hold.
     IF cardinality(q_op) > 0 THEN
         WITH added AS (
             INSERT INTO ledger.quota AS t (event, dimension, key, n)
@@ -483,7 +484,7 @@ BEGIN
         END IF;
     END IF;
 
-    -- The hold rows are written.
+    -- Write the hold rows.
     IF n_hold > 0 THEN
         INSERT INTO ledger.holds(id, event, segment, part, state, generation, quantity, quota_dims, quota_keys,
             quota_limits, quota_seats, deadline, max_expires_at)
@@ -513,7 +514,7 @@ BEGIN
                  OR o.kind = ledger.kind('unpin') AND o_free[o.i]) AND v_out[o.i] = 0));
     END IF;
 
-    -- Grants and steps of moves, then the counters of segments; a "sold out" is compared with them.
+    -- Apply capacity transfers and allocation moves, update the segment counters, and check "sold out" against them.
     IF cardinality(g_op) > 0 THEN
         v_out := ledger.flush_grants(v_out, g_op, g_other, o_kind, o_hold, o_event, o_segment, o_quantity, o_w,
             w_part, w_seq);
@@ -535,8 +536,8 @@ BEGIN
         v_out := ledger.flush_sold_out(v_out, o_kind, o_refused, o_event, o_segment);
     END IF;
 
-    -- Seats: each must have the version, state and allocation that memory believes, and belong to the hold and its
-    -- generation, and a pin to its order and attempt; a pin is replaced by a later attempt of the same order only.
+    -- Seats: each must have the version, state and allocation that the owner expects, and belong to the hold and its
+    -- generation. A pin must match its order and attempt; only a later attempt of the same order can replace it.
     v_count := 0;
     IF n_hold < cardinality(o_kind) OR false = ANY (o_area) OR c_adoption THEN -- new units have no rows yet
         UPDATE ledger.seats t SET
@@ -559,7 +560,7 @@ BEGIN
                ELSE true END;
         GET DIAGNOSTICS v_count = ROW_COUNT;
     END IF;
-    -- Units of an area are born when they are held; the primary key refuses a number that was used before.
+    -- An area's units get their rows when they are held. The primary key rejects a reused number.
     IF true = ANY (o_area) THEN
         INSERT INTO ledger.seats(event, seat, segment, label, category, state, ver, type, allocation, hold, generation)
             SELECT g.event, s.seat, g.segment, g.name || '#' || (s.seat & 16777215), coalesce(g.category, 0),
@@ -575,11 +576,11 @@ BEGIN
         SELECT count(*) INTO v_want FROM unnest(s_op) s(op) WHERE v_out[s.op] = 0;
     END IF;
     IF v_count + v_born <> v_want THEN
-        RAISE EXCEPTION 'flush: % seats moved, % asked: memory and ledger disagree', v_count + v_born, v_want
+        RAISE EXCEPTION 'flush: % seats moved, % expected: memory and ledger disagree', v_count + v_born, v_want
             USING ERRCODE = 'integrity_constraint_violation';
     END IF;
 
-    -- The journal, and sales.
+    -- Append to the journal, and record sales.
     INSERT INTO ledger.seat_movements(part, seq, row_no, epoch, event, seat, seat_ver, kind, from_state, to_state, hold,
         order_id, attempt, price, occurred_at)
         SELECT w_part[o_w[s.op]], w_seq[o_w[s.op]], s.i, w_epoch[o_w[s.op]], o_event[s.op], s.seat, s.ver, o_kind[s.op],
@@ -613,11 +614,11 @@ BEGIN
         SELECT count(*) INTO v_want FROM unnest(s_op) s(op)
             WHERE o_kind[s.op] = ledger.kind('refund') AND v_out[s.op] = 0;
         IF v_count <> v_want THEN
-            RAISE EXCEPTION 'flush: % sales ended, % asked', v_count, v_want
+            RAISE EXCEPTION 'flush: % sales ended, % expected', v_count, v_want
                 USING ERRCODE = 'integrity_constraint_violation';
         END IF;
     END IF;
-    -- A hold over several segments ends when the last of its seats is sold.
+    -- A multi-segment hold ends when its last seat is sold.
     IF cardinality(t_op) > 0 AND n_sell > 0 THEN
         UPDATE ledger.holds h SET state = ledger.hold_state('ended'), decided_at = p_now
           FROM unnest(t_op) t(op)
@@ -628,7 +629,7 @@ BEGIN
                             WHERE l.order_id = o_order[t.op] AND s.state <> ledger.seat_state('sold'));
     END IF;
 
-    -- Orders that are opened on a live hold.
+    -- Open orders on active holds.
     IF n_order > 0 THEN
         INSERT INTO ledger.order_events(order_id, ver, from_state, to_state, event, at)
             SELECT o_order[n.op], 1, ledger.order_state('none'), ledger.order_state('pending_payment'), 'open', p_now
@@ -649,14 +650,14 @@ BEGIN
             WHERE v_out[n.op] = 0 AND h.id = o_hold[n.op];
     END IF;
 
-    -- "Ask again" is no answer to remember: the same request may be sent again under its key.
+    -- Do not record retryable outcomes, so that the request can be retried with the same key.
     IF ledger.outcome('order_locked') = ANY (v_out) OR ledger.outcome('limit_busy') = ANY (v_out) THEN
         DELETE FROM ledger.idempotency x USING unnest(o_w, o_scope, o_key) WITH ORDINALITY o(w, scope, key, i)
          WHERE v_out[o.i] IN (ledger.outcome('order_locked'), ledger.outcome('limit_busy')) AND o.key <> c_none
            AND x.scope = o.scope AND x.key = o.key AND x.part = w_part[o.w] AND x.seq = w_seq[o.w];
     END IF;
 
-    -- One row for each partition, chained; then the part row, written once.
+    -- Append one hash-chained row per partition, and update each partition row once.
     v_bytes := ledger.int2s(v_out);
     WITH b AS (
         INSERT INTO ledger.flush_batches(part, seq, epoch, batch, digest, outcomes, prev_hash, hash, source_addr)

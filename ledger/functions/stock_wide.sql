@@ -1,6 +1,7 @@
--- Holds over several segments. Their row decides, and their seats follow.
+-- Multi-segment ("wide") holds. The hold's row is authoritative, and its sub-holds (legs) follow it. Each attempt to
+-- take all legs is a try. Numeric results are the codes of ledger.outcome.
 
--- Gives back what a hold counts against limits.
+-- Subtracts a hold from the purchase limit counters.
 CREATE OR REPLACE FUNCTION ledger.wide_give_back(h ledger.holds) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
     r record;
@@ -15,8 +16,8 @@ BEGIN
     END LOOP;
 END $$;
 
--- Writes to the row of a hold, which the caller has locked, for which seats of a leg its documents stand: each to the
--- first of that key that stands for none yet. False, and nothing is written, when one of them is not the hold's.
+-- Records which seats of a leg the hold's documents cover, using the first unassigned entry of each key. The caller has
+-- locked the hold. Returns false, and writes nothing, if a document does not belong to the hold.
 CREATE OR REPLACE FUNCTION ledger.wide_documents(p_id uuid, p_keys uuid[], p_seats bigint[]) RETURNS boolean
     LANGUAGE plpgsql AS $$
 DECLARE
@@ -35,8 +36,8 @@ BEGIN
     RETURN true;
 END $$;
 
--- The wall against a request that was answered before: 0 it is new, and written down as answered with p_refused; 10
--- replay; 11 key reused. A request without a key is always new.
+-- Idempotency check. Returns 0 for a new request, which it records with p_refused, 10 for a replay and 11 for a reused
+-- key. A request without a key is always new.
 CREATE OR REPLACE FUNCTION ledger.wide_wall(p_scope uuid, p_key uuid, p_fingerprint uuid, p_part int, p_kind smallint,
     p_hold uuid, p_order uuid, p_refused smallint, p_now timestamptz)
 RETURNS int LANGUAGE plpgsql AS $$
@@ -55,21 +56,20 @@ BEGIN
     RETURN CASE WHEN v_same THEN ledger.outcome('replay') ELSE ledger.outcome('key_reused') END;
 END $$;
 
--- Forgets a request that was not answered for good.
+-- Deletes the idempotency key of a request without a final result.
 CREATE OR REPLACE FUNCTION ledger.wide_forget(p_scope uuid, p_key uuid) RETURNS void LANGUAGE sql AS $$
     DELETE FROM ledger.idempotency WHERE scope = p_scope AND key = p_key
 $$;
 
--- Remembers that a request was refused for good.
+-- Records the final rejection of a request.
 CREATE OR REPLACE FUNCTION ledger.wide_refuse(p_scope uuid, p_key uuid, p_refused smallint) RETURNS void
     LANGUAGE sql AS $$
     UPDATE ledger.idempotency SET refused = p_refused WHERE scope = p_scope AND key = p_key
 $$;
 
--- Begins to try a hold, or tries one anew that was dropped or whose time to be tried is over. Returns the try, above 0;
--- or 0 it is being tried,
--- -10 replay, -11 key reused, -20 it is over; over a limit as a flush says it: -41 but for holds that are being tried,
--- -100 and less for good.
+-- Starts a try of a hold that is new, dropped or overdue. Returns the try's number, or 0 a try is in progress, -10
+-- replay, -11 key reused, -20 the hold has ended, -41 over a limit only due to uncommitted holds, -100 or less over a
+-- limit (a negated ledger.over_limit).
 CREATE OR REPLACE FUNCTION ledger.wide_begin(p_id uuid, p_event int, p_part int, p_legs int[], p_quantity int,
     p_dims int[], p_keys uuid[], p_limits int[],
     p_scope uuid, p_key uuid, p_fingerprint uuid, p_try_ms bigint, p_now timestamptz) RETURNS int LANGUAGE plpgsql AS $$
@@ -98,7 +98,7 @@ BEGIN
         END IF;
         v_try := h.try + 1;
     END IF;
-    -- Of one document several times the lowest limit counts; of several limits that are reached the first is told.
+    -- A repeated document uses its lowest limit. Of several exceeded limits, the first in the request is reported.
     FOR r IN SELECT d, k, min(lim) AS lim, sum(ledger.counts(d, p_quantity)) AS counts, min(i) AS i
                FROM unnest(p_dims, p_keys, p_limits) WITH ORDINALITY q(d, k, lim, i) GROUP BY d, k ORDER BY d, k LOOP
         INSERT INTO ledger.quota AS t (event, dimension, key, n) VALUES (p_event, r.d, r.k, r.counts)
@@ -136,9 +136,9 @@ BEGIN
     RETURN v_try;
 END $$;
 
--- The commit point of a wide hold: it is being tried with this try, and these seats, as many as it is for, are held for
--- that try. 0 held, 10 and 11 of another request with the key, 60 it is not being tried, 62 seats are missing, or the
--- seat that a document stands for: a node of a version that knows no documents of legs has taken the leg.
+-- Commits a multi-segment hold, if p_try is current and holds all the seats. Returns 0 held, 10 replay, 11 key reused,
+-- 60 not in this try, 62 seats are missing or a document has no seat. The latter happens when a node without support
+-- for documents has taken a leg.
 CREATE OR REPLACE FUNCTION ledger.wide_commit(p_id uuid, p_try int, p_seats bigint[], p_deadline timestamptz,
     p_max timestamptz,
     p_scope uuid, p_key uuid, p_fingerprint uuid, p_now timestamptz) RETURNS int LANGUAGE plpgsql AS $$
@@ -155,7 +155,7 @@ BEGIN
         PERFORM ledger.wide_forget(p_scope, p_key);
         RETURN ledger.outcome('not_trying');
     END IF;
-    -- Read by a statement of its own, after the row is locked.
+    -- A separate statement, so that its snapshot follows the row lock.
     SELECT count(*) INTO v_seats FROM (SELECT DISTINCT unnest(p_seats) AS seat) w,
         LATERAL (SELECT x.hold, x.generation, x.state FROM ledger.seats x
             WHERE x.event = h.event AND x.seat = w.seat OFFSET 0) s
@@ -173,8 +173,8 @@ BEGIN
     RETURN 0;
 END $$;
 
--- Gives up trying. Whoever does not coordinate it waits until its time to be tried is over (p_overdue). False: it is
--- not being tried with this try, or has time.
+-- Drops a try. Nodes other than the coordinator set p_overdue, which requires the try's deadline to have passed.
+-- Returns false if p_try is not in progress or not yet overdue.
 CREATE OR REPLACE FUNCTION ledger.wide_drop(p_id uuid, p_try int, p_overdue boolean, p_now timestamptz) RETURNS boolean
     LANGUAGE plpgsql AS $$
 DECLARE
@@ -189,8 +189,8 @@ BEGIN
     RETURN true;
 END $$;
 
--- Gives a wide hold more time, never beyond its maximum. 0, 10, 11, 20 it is over, 30 its order does not wait for
--- payment.
+-- Extends a hold, up to its maximum expiry. Returns 0 done, 10 replay, 11 key reused, 20 the hold has ended, 30 its
+-- order is not pending payment.
 CREATE OR REPLACE FUNCTION ledger.wide_extend(p_id uuid, p_deadline timestamptz, p_scope uuid, p_key uuid,
     p_fingerprint uuid, p_now timestamptz) RETURNS int LANGUAGE plpgsql AS $$
 DECLARE
@@ -214,9 +214,9 @@ BEGIN
     RETURN 0;
 END $$;
 
--- Ends a wide hold: as its buyer asks, or (p_expire) because its deadline has passed. With an order only while that is
--- pending payment, which ends with it, or when it has ended. 0, 10, 11, 20 it is over, 21 it has time, 30 the order
--- says no, 31 the order is locked: ask again.
+-- Releases a hold or, if p_expire, expires it. Its order must be pending payment, and then ends with it, or have ended.
+-- Returns 0 done, 10 replay, 11 key reused, 20 already ended, 21 not expired, 30 the order forbids it, 31 the order is
+-- locked (retry).
 CREATE OR REPLACE FUNCTION ledger.wide_end(p_id uuid, p_order uuid, p_expire boolean, p_scope uuid, p_key uuid,
     p_fingerprint uuid, p_now timestamptz) RETURNS int LANGUAGE plpgsql AS $$
 DECLARE
@@ -259,7 +259,7 @@ BEGIN
             RETURN ledger.outcome('order_no');
         END IF;
     END IF;
-    -- What was sold of it gives back by its refund; the order may have sold seats of an earlier hold.
+    -- Sold seats are subtracted from the limits by their refund. The order may also have sales from an earlier hold.
     SELECT h.quantity - count(*) INTO h.quantity FROM ledger.sales s WHERE s.order_id = h.order_id AND s.hold = h.id;
     SELECT array_agg(q.d ORDER BY q.i), array_agg(q.k ORDER BY q.i) INTO h.quota_dims, h.quota_keys
       FROM unnest(h.quota_dims, h.quota_keys, h.quota_seats) WITH ORDINALITY q(d, k, seat, i)
@@ -270,8 +270,8 @@ BEGIN
     RETURN 0;
 END $$;
 
--- Opens the order of a wide hold, in the call that locks the held row: no order stands beside a hold that has just
--- ended. 0, 10, 11, 20 the hold is over, 32 it has an order, 62 the lines are not the hold's seats.
+-- Opens the order of a hold while its row is locked, so that the hold cannot end concurrently. Returns 0 done, 10
+-- replay, 11 key reused, 20 the hold has ended, 32 it has an order, 62 the lines do not match its seats.
 CREATE OR REPLACE FUNCTION ledger.wide_order(p_id uuid, p_order uuid, p_buyer text, p_currency text, p_ip text,
     l_seat bigint[], l_type smallint[], l_face bigint[], l_fee bigint[], l_tax bigint[],
     p_scope uuid, p_key uuid, p_fingerprint uuid, p_now timestamptz) RETURNS int LANGUAGE plpgsql AS $$

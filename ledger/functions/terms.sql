@@ -1,7 +1,7 @@
 -- The terms of an event.
 
 -- Moves an event's prices to former_terms if its version is p_ver; the caller inserts the new ones in the same
--- transaction. It has the rights of its owner: nodes cannot change a price without keeping the old one.
+-- transaction. It runs with the owner's privileges, so that nodes cannot change a price without archiving the old one.
 CREATE OR REPLACE FUNCTION ledger.terms_end(p_event int, p_ver int) RETURNS void
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = ledger, pg_temp AS $$
 DECLARE

@@ -7,8 +7,8 @@ CREATE OR REPLACE FUNCTION ledger.ticket_rules_of(p_event int)
       FROM ledger.events e LEFT JOIN ledger.ticket_rules r ON r.event = e.id WHERE e.id = p_event
 $$;
 
--- Locks a ticket's order and its tickets, and returns whether the ticket may change now: 0 yes, -1 there is none, 2 it
--- is void, 3 its order is under dispute or has ended, 5 its seat is checked in.
+-- Locks a ticket's order and that order's tickets, and checks whether the ticket may change. Returns 0 yes, -1 no such
+-- ticket, 2 void, 3 its order is disputed or has ended, 5 its seat is checked in.
 CREATE OR REPLACE FUNCTION ledger.ticket_lock(p_ticket uuid) RETURNS int LANGUAGE plpgsql AS $$
 DECLARE
     v_order uuid;
@@ -22,10 +22,10 @@ BEGIN
     IF EXISTS (SELECT 1 FROM ledger.tickets t WHERE t.id = p_ticket AND t.voided_at IS NOT NULL) THEN RETURN 2; END IF;
     IF ledger.checked_in(v_order, v_seat) THEN RETURN 5; END IF;
     RETURN CASE WHEN v_state IN (ledger.order_state('issued'), ledger.order_state('refunding')) THEN 0
-        ELSE 3 END; -- refunding: another part of it
+        ELSE 3 END; -- refunding concerns other lines of the order
 END $$;
 
--- Voids a ticket and issues another one in its place. An offer of the old one ends.
+-- Voids a ticket, cancels its open offer and issues a replacement.
 CREATE OR REPLACE FUNCTION ledger.ticket_replace(p_ticket uuid, p_new uuid, p_code text, p_kind text, p_offer uuid,
     p_owner text, p_fingerprint uuid, p_now timestamptz)
 RETURNS void LANGUAGE plpgsql AS $$
@@ -45,16 +45,16 @@ BEGIN
         fingerprint, at)
         VALUES (p_new, p_ticket, t.order_id, t.seat, p_kind, p_offer, t.owner_ref,
             CASE WHEN p_kind = 'transferred' THEN p_owner ELSE t.owner_ref END, p_fingerprint, p_now);
-    IF p_kind <> 'transferred' AND NOT t.transferred THEN -- the mailed code is void. More names may follow.
+    IF p_kind <> 'transferred' AND NOT t.transferred THEN -- resend, with a delay for further names
         PERFORM ledger.mail_supersede(t.order_id);
         PERFORM ledger.mail_tickets(ARRAY[t.order_id], '1 minute');
     END IF;
 END $$;
 
--- Binds a ticket to somebody. p_new and p_code are the ticket that takes its place. p_force leaves out deadline and
--- limits. Returns 0 done, 1 done before under this id, 8 the ticket is this person's already, -1, 2, 3 as ticket_lock,
--- 4 the event's tickets have no names, 5 too late, 6 changed too often, 7 the id was used for another wish, 9 the
--- document has as many tickets as it may.
+-- Sets a ticket's holder by replacing it with p_new and p_code. p_force bypasses the deadline and the limit on name
+-- changes. Returns 0 done, 1 already done under this ID, 8 same holder, a code of ticket_lock, 4 the event has no named
+-- tickets, 5 too late, 6 too many changes, 7 the ID belongs to a different request, 9 the document has reached its
+-- limit.
 CREATE OR REPLACE FUNCTION ledger.ticket_name(p_ticket uuid, p_new uuid, p_code text, p_name text, p_document bytea,
     p_salt bytea, p_document_max int, p_force boolean, p_fingerprint uuid,
     p_now timestamptz) RETURNS int LANGUAGE plpgsql AS $$
@@ -74,7 +74,7 @@ BEGIN
     SELECT x.* INTO r FROM ledger.ticket_rules_of(t.event) x;
     IF r.names = 'none' THEN RETURN 4; END IF;
     SELECT x.name, x.document, x.erased_at INTO h FROM ledger.ticket_holders x WHERE x.ticket = p_ticket;
-    v_named := FOUND; -- also when it was erased since
+    v_named := FOUND; -- even if the name was erased since
     IF h.name = p_name AND h.document IS NOT DISTINCT FROM p_document THEN RETURN 8; END IF;
     IF NOT p_force THEN
         IF p_now > r.ends_at THEN RETURN 5; END IF;
@@ -83,7 +83,7 @@ BEGIN
             THEN RETURN 6; END IF;
     END IF;
     IF p_document_max > 0 AND p_document IS NOT NULL THEN
-        -- Two tickets for one document at once are counted one after the other.
+        -- Serialize concurrent requests for the same document.
         PERFORM pg_advisory_xact_lock(('x' || encode(substr(p_document, 1, 8), 'hex'))::bit(64)::bigint);
         IF (SELECT count(*) FROM ledger.ticket_holders x JOIN ledger.tickets y ON y.id = x.ticket
              WHERE x.document = p_document AND y.event = t.event AND y.voided_at IS NULL
@@ -96,8 +96,8 @@ BEGIN
     RETURN 0;
 END $$;
 
--- Offers a ticket to whoever has the code. Returns 0 done, 1 done before under this id, -1, 2, 3 as ticket_lock, 5 too
--- late, 6 changed hands too often, 7 the id was used for another ticket, 10 another offer is open.
+-- Creates a transfer offer that any holder of the code can accept. Returns 0 done, 1 already done under this ID, a code
+-- of ticket_lock, 5 too late, 6 too many transfers, 7 the ID belongs to another ticket, 10 another offer is open.
 CREATE OR REPLACE FUNCTION ledger.ticket_offer(p_ticket uuid, p_offer uuid, p_code_hash bytea, p_expires timestamptz,
     p_now timestamptz) RETURNS int LANGUAGE plpgsql AS $$
 #variable_conflict use_column
@@ -126,7 +126,7 @@ BEGIN
     RETURN 0;
 END $$;
 
--- Takes an offer back. Returns 0 done, 1 it had ended before, -1 there is none of this ticket, 11 it was accepted.
+-- Cancels an offer. Returns 0 done, 1 already cancelled, -1 the ticket has no such offer, 11 already accepted.
 CREATE OR REPLACE FUNCTION ledger.ticket_offer_cancel(p_ticket uuid, p_offer uuid, p_now timestamptz) RETURNS int
     LANGUAGE plpgsql AS $$
 #variable_conflict use_column
@@ -142,9 +142,9 @@ BEGIN
     RETURN 0;
 END $$;
 
--- Accepts an offer: the ticket is void and its successor is the recipient's. p_request names who accepts and by which
--- request. Returns 0 done, 1 done before by this request, -1 there is no such offer, 2, 3 as ticket_lock, 5 too late,
--- 11 it was accepted by another request, 12 it has ended.
+-- Accepts an offer: it voids the ticket and issues a replacement to the recipient. p_request identifies the recipient
+-- and the request. Returns 0 done, 1 already done by this request, -1 no such offer, a code of ticket_lock, 11 accepted
+-- by another request, 12 cancelled or expired.
 CREATE OR REPLACE FUNCTION ledger.ticket_accept(p_offer uuid, p_new uuid, p_code text, p_owner text, p_request uuid,
     p_now timestamptz) RETURNS int LANGUAGE plpgsql AS $$
 #variable_conflict use_column
@@ -163,7 +163,7 @@ BEGIN
     RETURN 0;
 END $$;
 
--- A ticket, those that it took the place of, and those that took its place, as far as they are the same owner's.
+-- Returns a ticket with its predecessors and successors that have the same owner.
 CREATE OR REPLACE FUNCTION ledger.ticket_chain(p_ticket uuid) RETURNS TABLE (ticket uuid) LANGUAGE sql STABLE AS $$
     WITH RECURSIVE chain(ticket) AS (
         SELECT p_ticket

@@ -1,7 +1,7 @@
--- Erasing whom tickets are bound to.
+-- Erasure of ticket holders' personal data.
 
--- Erases whom an order's tickets are, or were, bound to; those that changed hands are their new owner's, and stay.
--- Returns how many it erased.
+-- Erases the current and former holders of an order's tickets, except for transferred tickets, which belong to their
+-- recipients. Returns the number of rows erased.
 CREATE OR REPLACE FUNCTION ledger.holders_erase(p_order uuid, p_now timestamptz) RETURNS bigint LANGUAGE sql AS $$
     WITH gone AS (
         UPDATE ledger.ticket_holders h SET name = NULL, document = NULL, salt = NULL, erased_at = p_now
@@ -10,7 +10,7 @@ CREATE OR REPLACE FUNCTION ledger.holders_erase(p_order uuid, p_now timestamptz)
     SELECT count(*) FROM gone
 $$;
 
--- Erases whom the tickets of such a chain are, or were, bound to. Returns how many it erased.
+-- Erases the holders of the tickets in ticket_chain(p_ticket). Returns the number of rows erased.
 CREATE OR REPLACE FUNCTION ledger.holder_erase(p_ticket uuid, p_now timestamptz) RETURNS bigint LANGUAGE sql AS $$
     WITH gone AS (
         UPDATE ledger.ticket_holders h SET name = NULL, document = NULL, salt = NULL, erased_at = p_now
@@ -18,7 +18,7 @@ CREATE OR REPLACE FUNCTION ledger.holder_erase(p_ticket uuid, p_now timestamptz)
     SELECT count(*) FROM gone
 $$;
 
--- Erases whom the tickets of events that began before a time were bound to, some at a time.
+-- Erases up to p_count holders of tickets for events that started before p_before.
 CREATE OR REPLACE FUNCTION ledger.holders_expire(p_before timestamptz, p_count int, p_now timestamptz) RETURNS bigint
     LANGUAGE sql AS $$
     WITH old AS (

@@ -1,14 +1,14 @@
--- The journal of movements is kept in volumes, seat_movements_0 and so on: partitions of a million event numbers each.
--- Migration 00024 made them. The last one takes all later events, so there is one for every event.
+-- The journal is stored in volumes (seat_movements_0 and so on), which are table partitions of a million event IDs
+-- each. Migration 00024 created them. The last one takes all higher IDs.
 
--- Lets new events begin the next volume once the rows of the present one have more than p_full bytes, by a leap of the
--- events' numbers. Returns the volume of the next event.
+-- Advances the event ID sequence to the next volume once the current one exceeds p_full bytes. Returns the volume of
+-- the next event.
 CREATE OR REPLACE FUNCTION ledger.turn_volume(p_full bigint DEFAULT 17179869184) RETURNS int
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = ledger, pg_temp AS $$
 DECLARE
     v_volume int;
 BEGIN
-    PERFORM 1 FROM ledger.catalog_version FOR UPDATE; -- two leaps at once would give a number twice
+    PERFORM 1 FROM ledger.catalog_version FOR UPDATE; -- concurrent calls would reuse an ID
     SELECT last_value / 1000000 INTO v_volume FROM ledger.events_id_seq;
     IF pg_relation_size(to_regclass('ledger.seat_movements_' || v_volume)) > p_full
         AND to_regclass('ledger.seat_movements_' || v_volume + 1) IS NOT NULL THEN
