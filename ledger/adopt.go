@@ -15,7 +15,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// ErrNotAdopted means that a ticket or payment conflicts with the ledger, which is unchanged. The text has the reason.
+// ErrNotAdopted means that a ticket or payment conflicts with the ledger, which is left unchanged. The wrapping error
+// gives the reason.
 var ErrNotAdopted = errors.New("not adopted")
 
 func notAdopted(format string, args ...any) error {
@@ -39,7 +40,7 @@ type LostSale struct {
 	Refunded int64             // the amount that the provider has refunded and the ledger lacks
 }
 
-// Adopted describes a sale that the ledger has after an adoption.
+// Adopted describes a sale after its adoption.
 type Adopted struct {
 	Event string // slug
 	Order uuid.UUID
@@ -68,8 +69,8 @@ type eventSeat struct {
 	seat  stock.SeatID
 }
 
-// Present registers a ticket that a buyer holds, so that a rebuilt order keeps it instead of getting a new code. Call
-// it for the newest ticket of a seat first.
+// Present registers a ticket that a buyer holds, so that a rebuilt order keeps it instead of getting a new code.
+// Register the newest ticket of a seat first.
 func (a *Adopter) Present(t LostTicket) {
 	if a.presented == nil {
 		a.presented = map[eventSeat][]LostTicket{}
@@ -220,7 +221,8 @@ func (a *adoption) adoptTicket(ctx context.Context, t LostTicket) (Adopted, erro
 }
 
 // resolveTicket ends the quarantine of a ticket's seat for the order that the ticket's ID derives from, and reports
-// whether there was one. A transferred or renamed ticket has another ID; with guess, it matches a seat's only order.
+// whether it found such an order. The ID of a transferred or renamed ticket derives from none; if guess is set, such a
+// ticket matches when the seat is quarantined for exactly one order.
 func (a *adoption) resolveTicket(ctx context.Context, t LostTicket, guess bool) (bool, error) {
 	rows, err := a.q.QuarantineOfSeat(ctx, a.event.ID, t.Seat)
 	if err != nil {

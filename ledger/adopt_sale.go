@@ -13,8 +13,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// adoptSale brings an order from any state that the loss left it in to issued, or to paid if its payment is not
-// captured. ticket, if not nil, is issued for its seat.
+// adoptSale advances an order to issued, or to paid if its payment is not captured, from whichever state survived the
+// loss. If ticket is not nil, it is issued for its seat.
 func (a *adoption) adoptSale(ctx context.Context, sale *LostSale, ticket *LostTicket) (Adopted, error) {
 	order, err := a.mergeWithLedger(ctx, sale)
 	if err != nil {
@@ -86,8 +86,8 @@ func (a *adoption) replayEvents(ctx context.Context, sale *LostSale, result *Ado
 	return err
 }
 
-// mergeWithLedger completes the sale with the surviving order and payment, and returns the order. If it is lost, the
-// result is zero.
+// mergeWithLedger completes the sale with the surviving order and payment. It returns the order, or the zero Order if
+// the order was lost.
 func (a *adoption) mergeWithLedger(ctx context.Context, sale *LostSale) (Order, error) {
 	p := &sale.Payment
 	if _, err := a.q.OrdersLock(ctx, []uuid.UUID{p.OrderID}); err != nil {
@@ -231,8 +231,8 @@ func (a *adoption) freeSeats(ctx context.Context, sale *LostSale,
 	return placeholders, nil
 }
 
-// issue gives each seat of a paid order a ticket: that of its placeholder, a presented one, or a newly signed one with
-// the ID that the lost ticket had.
+// issue issues a ticket for each seat of a paid order. It prefers the placeholder's ticket, then a presented one, and
+// otherwise signs a new ticket with the ID of the lost one.
 func (a *adoption) issue(ctx context.Context, sale *LostSale, given *LostTicket,
 	placeholders map[stock.SeatID]uuid.UUID, evidence []db.QuarantineOfOrderRow) error {
 	p := &sale.Payment

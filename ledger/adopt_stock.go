@@ -43,7 +43,7 @@ func (a *adoption) flush(ctx context.Context, op stock.Op) error {
 	if err := a.tx.QueryRowContext(ctx, db.Flush, args...).Scan(&response); err != nil {
 		return err
 	}
-	results, err := decode(batch, response)
+	results, err := decodeResults(batch, response)
 	if err == nil && (results[0].Fenced || results[0].Outcomes[0] != stock.OutcomeApplied) {
 		err = fmt.Errorf("the flush rejected an operation of kind %d on hold %s: %+v", op.Kind, op.Hold, results[0])
 	}
@@ -86,7 +86,7 @@ func bySegment(seats []db.LedgerSeat) (groups [][]db.LedgerSeat) {
 	return groups
 }
 
-// seatsOf returns a row for each line. An area unit that the ledger lacks gets an available one at version 0.
+// seatsOf returns the seat row of each line. For an area unit without a row it returns an available seat at version 0.
 func (a *adoption) seatsOf(ctx context.Context, lines []stock.OrderLine) ([]db.LedgerSeat, error) {
 	ids := make([]int64, len(lines))
 	for i, l := range lines {
@@ -164,7 +164,7 @@ func (a *adoption) holdSeats(ctx context.Context, lines []stock.OrderLine) (hold
 		}
 	}
 	for _, group := range groups {
-		if err := a.makeRoom(ctx, group); err != nil {
+		if err := a.reserveCapacity(ctx, group); err != nil {
 			return hold, wide, err
 		}
 		if err := a.moveSeats(ctx, op, group, stock.Held); err != nil {
@@ -178,9 +178,10 @@ func (a *adoption) holdSeats(ctx context.Context, lines []stock.OrderLine) (hold
 	return hold, wide, err
 }
 
-// makeRoom finds capacity for units of one segment of an area: its own, by grants that of the area's other segments,
-// or that of a named allocation, which it then assigns to the units. It does nothing for numbered seats.
-func (a *adoption) makeRoom(ctx context.Context, units []db.LedgerSeat) error {
+// reserveCapacity finds capacity for units of one area segment. It tries the segment's own capacity, then transfers
+// from the area's other segments, and then a named allocation, which it assigns to the units. It does nothing for
+// numbered seats.
+func (a *adoption) reserveCapacity(ctx context.Context, units []db.LedgerSeat) error {
 	segment := a.segments[units[0].Segment]
 	need := int32(0)
 	for i := range units {

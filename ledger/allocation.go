@@ -11,20 +11,20 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Allocation is a part of an event's stock, and who may buy it.
+// Allocation is a named part of an event's inventory with its own access rule.
 type Allocation struct {
 	No     stock.Allocation
 	Name   string
 	Access string // everybody, code, key, nobody
 }
 
-// ErrAllocationsFull means that an event has as many allocations as it can have.
-var ErrAllocationsFull = errors.New("the event has no room for another allocation")
+// ErrAllocationsFull means that an event has the maximum number of allocations.
+var ErrAllocationsFull = errors.New("the event has the maximum number of allocations")
 
-// AllocationSet makes an allocation, or changes its access.
+// AllocationSet creates an allocation or changes its access rule. Names are case-insensitive.
 func (l *DB) AllocationSet(ctx context.Context, event stock.EventID, name, access string) error {
 	return l.inTx(ctx, func(tx *db.Queries) error {
-		if err := tx.EventNextVersion(ctx, event); err != nil { // locks the event, so that numbers are given in turn
+		if err := tx.EventNextVersion(ctx, event); err != nil { // locks the event, which serializes numbering
 			return err
 		}
 		all, err := tx.AllocationList(ctx, []int32{int32(event)})
@@ -45,10 +45,10 @@ func (l *DB) AllocationSet(ctx context.Context, event stock.EventID, name, acces
 	})
 }
 
-// Stock is the state of some segments of an event.
+// Stock holds the state of an event's segments by number.
 type Stock map[stock.SegmentNo]*owner.SegmentState
 
-// CountsIn are the counts of some allocations in each segment.
+// CountsIn returns the counts of each segment, restricted to the allocations in the mask.
 func (s Stock) CountsIn(allocations uint64) map[stock.SegmentNo]stock.Counts {
 	counts := make(map[stock.SegmentNo]stock.Counts, len(s))
 	for no, state := range s {
@@ -57,9 +57,10 @@ func (s Stock) CountsIn(allocations uint64) map[stock.SegmentNo]stock.Counts {
 	return counts
 }
 
-// StockOf reads segments as their owners would report them, at one moment. Without seats it reads only totals.
+// StockOf reads the state of segments from one snapshot, in the form that their owners report. If seats is false, it
+// reads only the totals.
 func (l *DB) StockOf(ctx context.Context, event stock.EventID, segments []stock.SegmentNo, seats bool) (Stock, error) {
-	rows, err := l.StockOfSegments(ctx, seats, event, numbers[int32](segments))
+	rows, err := l.StockOfSegments(ctx, seats, event, convertInts[int32](segments))
 	all := make(Stock, len(rows))
 	for _, r := range rows {
 		s := &owner.SegmentState{Event: event, Segment: r.Segment, Counts: stock.Counts{

@@ -16,47 +16,49 @@ import (
 	"ticketrush/ledger/db"
 )
 
-// APIKey is who a key was given to and what it may do. The key itself is not kept, only its SHA-256.
+// APIKey describes the holder and the permissions of an API key. The ledger stores only the secret's SHA-256 hash.
 type APIKey struct {
 	ID     uuid.UUID
 	Name   string
 	Person string
 	Scopes []string
-	// Organiser is whose events the key is good for; "": all events.
+	// Organiser restricts the key to that organiser's events. If empty, the key is valid for all events.
 	Organiser string
-	EndsAt    time.Time // zero: it has no end
+	EndsAt    time.Time // zero if the key never expires
 	// CreatedAt is set by APIKeyList only. RevokedAt is zero unless the key was revoked.
 	CreatedAt, RevokedAt time.Time
 }
 
-// NewAPIKey is the text of a fresh key. Its prefix lets scanners for leaked secrets find it.
+// NewAPIKey returns a random secret for an API key. Its prefix lets secret scanners recognize a leaked key.
 func NewAPIKey() string {
 	var raw [32]byte
 	_, _ = rand.Read(raw[:]) // never fails
 	return "trk_" + base64.RawURLEncoding.EncodeToString(raw[:])
 }
 
-// APIKeyInsert keeps a new key by its hash. ErrExists says that the name is taken.
+// APIKeyInsert stores a new key under its hash. It returns ErrExists if the name is taken.
 func (l *DB) APIKeyInsert(ctx context.Context, k APIKey, key string) error {
-	free, limited := keyHashes(key)
+	hash, restricted := keyHashes(key)
 	if k.Organiser != "" || !k.EndsAt.IsZero() {
-		free = limited
+		hash = restricted
 	}
 	return l.Queries.APIKeyInsert(ctx, db.APIKeyInsertParams{ID: k.ID, Name: k.Name, Person: k.Person,
-		Scopes: k.Scopes, Hash: free, Organiser: k.Organiser, EndsAt: nullTime(k.EndsAt)})
+		Scopes: k.Scopes, Hash: hash, Organiser: k.Organiser, EndsAt: nullTime(k.EndsAt)})
 }
 
-// keyHashes are what the ledger may know a key by. One with an organiser or an end has a hash of its own, which nodes
-// of versions that know neither do not find. No request can carry the text that it is made of as a key.
-func keyHashes(key string) (free, limited []byte) {
+// keyHashes returns the two hashes under which a key may be stored. A key with an organiser or an expiry uses the
+// restricted hash, so that older nodes, which would ignore the restriction, do not find it. The NUL byte keeps a
+// request from sending that hash's input as a key.
+func keyHashes(key string) (unrestricted, restricted []byte) {
 	a, b := sha256.Sum256([]byte(key)), sha256.Sum256([]byte("limited\x00"+key))
 	return a[:], b[:]
 }
 
-// APIKeyFind finds who a key belongs to; ErrNotFound when it is unknown or revoked. A key that has ended is found.
+// APIKeyFind looks up a key by its secret. It returns ErrNotFound if the key is unknown or revoked. Expired keys are
+// returned, so the caller must check EndsAt.
 func (l *DB) APIKeyFind(ctx context.Context, key string) (APIKey, error) {
-	free, limited := keyHashes(key)
-	r, err := l.APIKeyByHash(ctx, free, limited)
+	unrestricted, restricted := keyHashes(key)
+	r, err := l.APIKeyByHash(ctx, unrestricted, restricted)
 	if err != nil {
 		return APIKey{}, err
 	}
@@ -71,7 +73,7 @@ func (l *DB) APIKeyByID(ctx context.Context, id uuid.UUID) (APIKey, error) {
 		EndsAt: r.EndsAt.Time, RevokedAt: r.RevokedAt.Time}, err
 }
 
-// APIKeyList returns all keys that were ever made, the oldest first.
+// APIKeyList returns all keys, including revoked ones, oldest first.
 func (l *DB) APIKeyList(ctx context.Context) ([]APIKey, error) {
 	rows, err := l.APIKeys(ctx)
 	keys := make([]APIKey, len(rows))
@@ -82,7 +84,7 @@ func (l *DB) APIKeyList(ctx context.Context) ([]APIKey, error) {
 	return keys, err
 }
 
-// Audit writes what somebody with an API key did. Detail may be nil; from may be the zero address.
+// Audit appends an entry to the audit log. detail may be nil, and from may be the zero address.
 func (l *DB) Audit(ctx context.Context, actor, action, subject string, detail json.RawMessage, from netip.Addr) error {
 	var address pqtype.Inet
 	if from.IsValid() {

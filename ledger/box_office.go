@@ -12,32 +12,32 @@ import (
 	"ticketrush/stockd/order/steps"
 )
 
-// ErrNotPaid says that an order of a sale at the desk does not wait for its payment any more. No order was paid.
-var ErrNotPaid = errors.New("an order does not wait for this payment")
+// ErrNotPaid means that an order of a box office sale is no longer awaiting payment. None of the orders was paid.
+var ErrNotPaid = errors.New("an order is not awaiting this payment")
 
-// Taking says who took money at the desk, and how.
+// Taking records who collected a payment at the box office, and by which method.
 type Taking struct {
 	Person    string
 	Method    string // cash, card, invoice or free
-	Reference string // of a slip or an invoice
+	Reference string // of a card slip or an invoice
 }
 
-// DeskSale pays orders whose seats are pinned. Its payments have one provider, key and currency.
+// DeskSale is a box office sale of orders whose seats are pinned. Its payments share one provider, key and currency.
 type DeskSale struct {
 	Taking
 	Payments []Payment
-	Waived   []int64    // by payment: the total of an order whose prices become 0
-	Guests   *GuestList // nil at the counter
+	Waived   []int64    // for each payment, the order total that is waived, or 0
+	Guests   *GuestList // nil unless the sale is for a guest list
 }
 
-// TillEntry is a sale at the desk, or a refund of one: then Amount, Tickets and Posted are negative.
+// TillEntry is a box office sale or refund. For a refund, Amount, Tickets and Posted are negative.
 type TillEntry = db.TillEntriesRow
 
-// DaySpan is when a business day begins and ends.
+// DaySpan holds the start and the end of a business day.
 type DaySpan = db.BusinessDaySpanRow
 
-// DeskSell commits the payments, their entries in the till and the guests, and turns all orders paid, or does nothing.
-// Errors: ErrNotPaid, ErrExists for a list that was committed before, and those of GuestList.Check.
+// DeskSell atomically stores a sale's payments, till entries and guests, and marks all its orders as paid. It returns
+// ErrNotPaid, ErrExists if the guest list was already committed, or the error of GuestList.Check.
 func (l *DB) DeskSell(ctx context.Context, sale *DeskSale, now time.Time) error {
 	rows := paymentRows(sale.Payments, steps.PaymentCreated)
 	facts := make([]PaymentFact, len(sale.Payments))
@@ -78,9 +78,9 @@ func (l *DB) DeskSell(ctx context.Context, sale *DeskSale, now time.Time) error 
 	})
 }
 
-// PaymentsWithhold begins the first attempt of orders, and stores their free payments as voided until DeskSell makes
-// them succeed. After a crash the workers finish a free order that has no payment; with a voided one they let it
-// expire. ErrNotPaid says that no attempt has begun.
+// PaymentsWithhold starts the first payment attempt of orders, and stores their free payments as voided until DeskSell
+// completes them. After a crash, workers complete a free order without a payment, but let an order with a voided
+// payment expire. On ErrNotPaid no attempt was started.
 func (l *DB) PaymentsWithhold(ctx context.Context, payments []Payment, until, now time.Time) error {
 	rows := paymentRows(payments, steps.PaymentVoided)
 	return l.inTx(ctx, func(tx *db.Queries) error {

@@ -15,18 +15,18 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Chart is a seat map as it was imported.
+// Chart is an imported seat map.
 type Chart struct {
 	ID     int32
 	UID    uuid.UUID
 	Name   string
 	Digest [32]byte // sha256 of Body
 	Body   []byte
-	// Organisers are those who have brought it, and may use it; nil: everybody may.
+	// Organisers lists the organisers that may use the chart. If nil, all of them may.
 	Organisers []string
 }
 
-// Event is one performance on sale.
+// Event is a performance with its sale settings, prices and segments.
 type Event struct {
 	ID           stock.EventID
 	UID          uuid.UUID
@@ -37,8 +37,8 @@ type Event struct {
 	Ver          int32
 	OpensAt      time.Time // zero: as soon as State is on_sale
 	StartsAt     time.Time
-	EndsAt       time.Time // zero: not known
-	SalesUntil   time.Time // new holds end then; zero: when the event is closed
+	EndsAt       time.Time // zero if unknown
+	SalesUntil   time.Time // no new holds after this time; zero: until the event is closed
 	TimeZone     string    // IANA name of the venue's time zone; "": UTC
 	Venue        string
 	Currency     string
@@ -46,27 +46,27 @@ type Event struct {
 	HoldTTL      time.Duration
 	MaxHoldTTL   time.Duration
 	Limits       stock.Limits
-	RefundsUntil time.Time // until when a buyer may ask for their money by themselves; zero: never
-	Organiser    string    // whom the revenue is for once the event took place; "": the house
-	CancelledAt  time.Time // zero unless it does not take place
-	RecognisedAt time.Time // zero until its revenue was recognised
+	RefundsUntil time.Time // deadline for self-service refunds; zero: not allowed
+	Organiser    string    // receives the revenue after the event; "": the operator
+	CancelledAt  time.Time // zero unless cancelled
+	RecognisedAt time.Time // zero until its revenue is recognised
 	About        About
-	TypeAccess   []string      // who sees and buys each ticket type; empty: everybody
-	Terms        int32         // how often its terms have changed
-	Former       []FormerTerms // as many; read with Tiers
+	TypeAccess   []string      // access rule of each ticket type; empty: unrestricted
+	Terms        int32         // number of changes to its terms
+	Former       []FormerTerms // the earlier terms, oldest first; loaded with Tiers
 	Tiers        []Tier
 	Segments     []SegmentInfo
-	Allocations  []Allocation      // the named ones, in order of number
+	Allocations  []Allocation      // named allocations, sorted by number
 	SectionName  map[string]string // for EventInsert: section id to name
 	// ByOrganiser, for EventInsert, means that the organiser's own API key creates the event, not the operator's.
 	ByOrganiser bool
-	// PartOf, for EventInsert, gives each segment its partition, which depends on the number that the event gets. nil:
-	// Segments have theirs.
+	// PartOf, for EventInsert, returns the partition of a segment, which depends on the ID that the event receives. If
+	// nil, the partitions in Segments are used.
 	PartOf func(event stock.EventID, segment stock.SegmentNo) stock.PartitionID
 }
 
-// Tier is the price of a category for a ticket type, in minor units of the event's currency. As JSON it is
-// a row of ledger.price_tiers.
+// Tier is the price of a category for a ticket type, in minor units of the event's currency. Its JSON form matches a
+// row of ledger.price_tiers.
 type Tier struct {
 	Category     int16
 	CategoryName string `json:"category_name"`
@@ -77,7 +77,7 @@ type Tier struct {
 	Tax          int64
 }
 
-// SegmentInfo is a segment as it is put on sale.
+// SegmentInfo is the catalog entry of a segment.
 type SegmentInfo struct {
 	Segment  stock.SegmentNo
 	Part     stock.PartitionID
@@ -85,56 +85,57 @@ type SegmentInfo struct {
 	Name     string
 	Area     bool
 	Score    float64
-	Home     stock.SegmentNo // of an area: its first segment, which is Segment when it has one; 0 in EventInsert: Segment
-	Capacity int32           // as it was put on sale; what a segment of an area has now is its owner's business
-	Added    int32           // at the home of an area: by how much the area's capacity was changed since
+	Home     stock.SegmentNo // the primary (first) segment of its area; in EventInsert, 0 means Segment
+	Capacity int32           // initial capacity; the owner tracks the current capacity of an area's segment
+	Added    int32           // on an area's primary segment: the net change of the area's capacity
 	Category int16           // of an area, for EventInsert
 }
 
-// SeatInfo is a seat as it is put on sale.
+// SeatInfo is the catalog entry of a seat.
 type SeatInfo struct {
 	Seat     stock.SeatID
 	Label    string
 	Category int16
 }
 
-// ChartInsert stores a chart and returns its number.
+// ChartInsert stores a chart and returns its ID.
 func (l *DB) ChartInsert(ctx context.Context, c Chart) (int32, error) {
 	sum := sha256.Sum256(c.Body)
 	return l.Queries.ChartInsert(ctx, c.UID, c.Name, sum[:], c.Body, c.Organisers)
 }
 
-// ChartShare lets another organiser use a chart, or with "" all of them. changed is false when they could before.
+// ChartShare gives an organiser access to a chart, or all organisers if organiser is empty. It reports whether the
+// access is new.
 func (l *DB) ChartShare(ctx context.Context, uid uuid.UUID, organiser string) (changed bool, err error) {
 	n, err := l.Queries.ChartShare(ctx, organiser, uid)
 	return n > 0, err
 }
 
-// ChartGet reads a chart by its number.
+// ChartGet returns the chart with the given internal ID.
 func (l *DB) ChartGet(ctx context.Context, id int32) (Chart, error) {
 	r, err := l.Queries.ChartGet(ctx, id)
-	return chart(db.ChartByUIDRow(r), err)
+	return chartFromRow(db.ChartByUIDRow(r), err)
 }
 
-// ChartByUID reads a chart by its public id.
+// ChartByUID returns the chart with the given public ID.
 func (l *DB) ChartByUID(ctx context.Context, uid uuid.UUID) (Chart, error) {
 	r, err := l.Queries.ChartByUID(ctx, uid)
-	return chart(r, err)
+	return chartFromRow(r, err)
 }
 
-func chart(r db.ChartByUIDRow, err error) (Chart, error) {
+func chartFromRow(r db.ChartByUIDRow, err error) (Chart, error) {
 	if err != nil {
 		return Chart{}, err
 	}
 	c := Chart{ID: r.ID, UID: r.Uid, Name: r.Name, Digest: sha256.Sum256(r.Body), Body: r.Body, Organisers: r.Organisers}
 	if string(c.Digest[:]) != string(r.Digest) {
-		return Chart{}, fmt.Errorf("chart %s does not have the bytes that were stored: its digest differs", r.Uid)
+		return Chart{}, fmt.Errorf("chart %s is corrupt: its digest differs from the stored one", r.Uid)
 	}
 	return c, nil
 }
 
-// EventInsert puts an event, its prices, segments and seats into the ledger, in one transaction, and returns its
-// number. It returns ErrExists if the slug is taken, and otherwise ErrForeignRoom if the creator may not use the room.
+// EventInsert stores an event with its prices, segments and seats in one transaction, and returns its ID. It returns
+// ErrExists if the slug is taken, and otherwise ErrForeignRoom if the creator may not use the room.
 func (l *DB) EventInsert(ctx context.Context, e Event, seats []SeatInfo) (id stock.EventID, err error) {
 	err = l.inTx(ctx, func(tx *db.Queries) error {
 		allowed, err := claimRoom(ctx, tx, &e)
@@ -147,7 +148,7 @@ func (l *DB) EventInsert(ctx context.Context, e Event, seats []SeatInfo) (id sto
 			Currency: e.Currency, Room: e.Room, HoldTtlS: int32(e.HoldTTL / time.Second),
 			MaxHoldTtlS: int32(e.MaxHoldTTL / time.Second),
 			LimitTid:    e.Limits[stock.DimensionTid], LimitAccount: e.Limits[stock.DimensionAccount],
-			LimitDocument: e.Limits[stock.DimensionDocument], MoreLimits: e.Limits[ownLimits:],
+			LimitDocument: e.Limits[stock.DimensionDocument], MoreLimits: e.Limits[firstExtraLimit:],
 			RefundsUntil: nullTime(e.RefundsUntil), Organiser: e.Organiser,
 			TimeZone: e.TimeZone, EndsAt: nullTime(e.EndsAt), SalesUntil: nullTime(e.SalesUntil),
 			Description: e.About.Description, DoorsBeforeS: int32(e.About.DoorsBefore / time.Second),
@@ -155,7 +156,7 @@ func (l *DB) EventInsert(ctx context.Context, e Event, seats []SeatInfo) (id sto
 		}); err != nil {
 			return err
 		}
-		if !allowed { // only now, so that a retry finds its stored event
+		if !allowed { // checked after the insert, so that a retry gets ErrExists
 			return ErrForeignRoom
 		}
 		if e.PartOf != nil {
@@ -164,7 +165,7 @@ func (l *DB) EventInsert(ctx context.Context, e Event, seats []SeatInfo) (id sto
 				e.Segments[i].Part = e.PartOf(id, e.Segments[i].Segment)
 			}
 		}
-		if err := l.insertPlan(ctx, tx, id, e); err != nil {
+		if err := l.insertLayout(ctx, tx, id, e); err != nil {
 			return err
 		}
 		if err := l.insertSeats(ctx, tx, id, seats); err != nil {
@@ -178,7 +179,7 @@ func (l *DB) EventInsert(ctx context.Context, e Event, seats []SeatInfo) (id sto
 	return id, err
 }
 
-func (l *DB) insertPlan(ctx context.Context, tx *db.Queries, id stock.EventID, e Event) error {
+func (l *DB) insertLayout(ctx context.Context, tx *db.Queries, id stock.EventID, e Event) error {
 	var sections, names []string
 	segments := db.SegmentInsertParams{Event: int32(id)}
 	seen := map[string]bool{}
@@ -223,7 +224,7 @@ func insertTiers(ctx context.Context, tx *db.Queries, id stock.EventID, list []T
 	return tx.TierInsert(ctx, tiers)
 }
 
-// seatsPerInsert bounds one statement of insertSeats.
+// seatsPerInsert is the maximum number of seats in one INSERT statement.
 const seatsPerInsert = 8192
 
 func (l *DB) insertSeats(ctx context.Context, tx *db.Queries, id stock.EventID, seats []SeatInfo) error {
@@ -243,7 +244,7 @@ func (l *DB) insertSeats(ctx context.Context, tx *db.Queries, id stock.EventID, 
 	return nil
 }
 
-// Events reads all events with their prices and segments.
+// Events returns all events with their prices and segments.
 func (l *DB) Events(ctx context.Context) ([]Event, error) {
 	stamps, err := l.EventStamps(ctx)
 	if err != nil {
@@ -256,8 +257,8 @@ func (l *DB) Events(ctx context.Context) ([]Event, error) {
 	return l.EventsBeside(ctx, ids, func(uuid.UUID, int32) bool { return false })
 }
 
-// EventsBeside reads the events of ids. Those that known reports come without prices and segments, which change only
-// with the event's version.
+// EventsBeside returns the events with the given IDs. It omits the prices, segments and allocations of events for which
+// known returns true, since those change only with the event's version.
 func (l *DB) EventsBeside(ctx context.Context, ids []int32, known func(id uuid.UUID, ver int32) bool) ([]Event, error) {
 	rows, err := l.EventList(ctx, ids)
 	if err != nil {
@@ -314,13 +315,13 @@ func (l *DB) EventsBeside(ctx context.Context, ids []int32, known func(id uuid.U
 	return events, nil
 }
 
-// ownLimits is the first dimension whose limit has no column of its own: it stands in more_limits.
-const ownLimits = stock.DimensionDocument + 1
+// firstExtraLimit is the first limit dimension that is stored in more_limits instead of a column of its own.
+const firstExtraLimit = stock.DimensionDocument + 1
 
 func limitsOf(r db.EventListRow) (limits stock.Limits) {
 	limits[stock.DimensionTid], limits[stock.DimensionAccount] = r.LimitTid, r.LimitAccount
 	limits[stock.DimensionDocument] = r.LimitDocument
-	copy(limits[ownLimits:], r.MoreLimits)
+	copy(limits[firstExtraLimit:], r.MoreLimits)
 	return limits
 }
 

@@ -34,7 +34,7 @@ func (x *trade) disputeEvent(ref, dispute, kind string, amount int64, minute int
 // decideRefund decides the refund of some seats, or of the whole order.
 func (x *trade) decideRefund(order uuid.UUID, seats ...stock.SeatID) uuid.UUID {
 	x.t.Helper()
-	wish := ledger.RefundWish{ID: uuid.New(), Order: order, Seats: seats, Void: "refunded"}
+	wish := ledger.RefundRequest{ID: uuid.New(), Order: order, Seats: seats, Void: "refunded"}
 	if code, err := x.db.RefundDecide(x.t.Context(), &wish, x.now); err != nil || code != ledger.RefundDecided {
 		x.t.Fatalf("refund: %d, %v", code, err)
 	}

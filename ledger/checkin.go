@@ -14,7 +14,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Scan is a ticket at a gate. All three together are its identity.
+// Scan is one scan of a ticket at a gate. The three fields together identify it.
 type Scan struct {
 	Ticket uuid.UUID
 	Gate   string
@@ -25,17 +25,17 @@ func (s Scan) compare(o Scan) int {
 	return cmp.Or(s.At.Compare(o.At), strings.Compare(s.Gate, o.Gate), bytes.Compare(s.Ticket[:], o.Ticket[:]))
 }
 
-// CheckinVerdict is what the ledger knows of a scan.
+// CheckinVerdict is the result of checking in a scan.
 type CheckinVerdict struct {
 	Known      bool // the event has such a ticket
 	Seat       stock.SeatID
-	VoidReason string // empty: it is valid
+	VoidReason string // empty if the ticket is valid
 	Again      bool   // this ticket, or another one for its seat, was scanned before
-	First      Scan   // of Again: the earliest such scan
+	First      Scan   // if Again, the earliest such scan
 }
 
-// CheckIn stores a scan that is made now, and reports whether any ticket for its seat was scanned before, at any gate.
-// The scan of a void ticket is not stored. A repeated request gets the same verdict.
+// CheckIn stores a live scan, and reports whether any ticket for its seat was scanned before, at any gate. The scan of
+// a void ticket is not stored. A retried request gets the same verdict.
 //
 // The lock on the ticket serializes the check-ins of its seat: a seat has one valid ticket, and voiding it needs the
 // same lock. Transfers, name changes and buyers' refunds take it before they look for a check-in.
@@ -52,27 +52,27 @@ func (l *DB) CheckIn(ctx context.Context, event stock.EventID, s Scan, apiKey,
 			return err
 		}
 		at := s.At.UTC().Truncate(time.Microsecond)
-		told := false
+		replayed := false
 		for _, b := range before {
 			scan := Scan{b.Ticket, b.Gate, b.At}
 			if b.Ticket == s.Ticket && b.Request.Valid && b.Request.UUID == request {
-				v.Again, told = b.Again, true
+				v.Again, replayed = b.Again, true
 				continue
 			}
 			if v.First.Gate == "" {
 				v.First = scan
 			}
 			if !b.Offline && !at.After(b.At) {
-				at = b.At.Add(time.Microsecond) // the ledger's order, whatever the nodes' clocks say
+				at = b.At.Add(time.Microsecond) // preserve commit order despite clock skew between nodes
 			}
 		}
-		if !told {
+		if !replayed {
 			v.Again = len(before) > 0
 		}
 		if !v.Again {
 			v.First = Scan{}
 		}
-		if told || v.VoidReason != "" {
+		if replayed || v.VoidReason != "" {
 			return nil
 		}
 		return tx.CheckinInsert(ctx, db.CheckinInsertParams{ApiKey: apiKey,
@@ -141,8 +141,8 @@ func (l *DB) CheckInLate(ctx context.Context, event stock.EventID, scans []Scan,
 	return out, err
 }
 
-// GateTicket is a ticket that lets somebody in, as gates take it along. Holder is empty where there is none, or it was
-// erased.
+// GateTicket is a valid ticket in the list that gates download for offline use. Holder is empty if the ticket has no
+// name or the name was erased.
 type GateTicket = db.TicketsForGateRow
 
 // RevokedTicket is a void ticket.

@@ -11,22 +11,22 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// CodeTerms are what each sale code of a batch is good for. The ledger stores their JSON.
+// CodeTerms holds the conditions and benefits of each sale code in a batch. The ledger stores it as JSON.
 type CodeTerms struct {
-	Uses        int32          `json:"uses,omitempty"`      // tickets for each code; 0: any number
-	PerBuyer    int32          `json:"per_buyer,omitempty"` // tickets for each buyer with the whole batch; 0: any number
+	Uses        int32          `json:"uses,omitempty"`      // tickets per code; 0: unlimited
+	PerBuyer    int32          `json:"per_buyer,omitempty"` // tickets per buyer across the batch; 0: unlimited
 	From        time.Time      `json:"from,omitzero"`
 	Until       time.Time      `json:"until,omitzero"`
 	Allocations uint64         `json:"allocations,omitempty"` // mask
 	Types       uint32         `json:"types,omitempty"`       // mask
-	Presale     bool           `json:"presale,omitempty"`     // it buys before the sale opens
-	Places      uint8          `json:"places,omitempty"`      // before the line
+	Presale     bool           `json:"presale,omitempty"`     // valid before the sale opens
+	Places      uint8          `json:"places,omitempty"`      // queue places with priority
 	Discount    stock.Discount `json:"discount,omitzero"`
 	// ByOperator means that the operator issued the places, so they are valid regardless of the room's owner.
 	ByOperator bool `json:"by_operator,omitempty"`
 }
 
-// CodeBatch is sale codes that were made together.
+// CodeBatch is a set of sale codes that were created together.
 type CodeBatch struct {
 	ID             uuid.UUID
 	Name           string
@@ -36,25 +36,25 @@ type CodeBatch struct {
 	Used           int32 // tickets
 }
 
-// Code is a sale code that a buyer has sent.
+// Code is a sale code with its terms and current usage.
 type Code struct {
 	ID, Batch  uuid.UUID
 	Terms      CodeTerms
 	Revoked    bool
-	Used       int32 // tickets that are held, being paid and bought
-	Edition    int32 // of the waiting room, in which AccessCode is good; -1: it has none
+	Used       int32 // tickets that are held, being paid or sold
+	Edition    int32 // the waiting room edition that AccessCode is valid in; -1: none
 	AccessCode string
 }
 
 type (
-	// ListedCode is a sale code as its organiser sees it.
+	// ListedCode is a sale code in an organiser's listing.
 	ListedCode = db.CodeListRow
-	// TakenCode is a sale code that exists, with the name of its batch.
+	// TakenCode is an existing sale code with the name of its batch.
 	TakenCode = db.CodesTakenRow
 )
 
-// CodesInsert stores a batch with its codes and their plain forms, all or none. ErrExists: the event has a batch of
-// this name, or one of the codes.
+// CodesInsert atomically stores a batch with its codes and their normalized forms (plains). It returns ErrExists if the
+// event already has a batch of that name or one of the codes.
 func (l *DB) CodesInsert(ctx context.Context, event stock.EventID, b CodeBatch, codes, plains []string) error {
 	terms, err := json.Marshal(b.Terms)
 	if err != nil {
@@ -68,7 +68,7 @@ func (l *DB) CodesInsert(ctx context.Context, event stock.EventID, b CodeBatch, 
 	})
 }
 
-// CodeBatches reads the batch of a name, or with "" all batches of an event, the oldest first.
+// CodeBatches returns the event's batch with the given name, or all its batches, oldest first, if name is empty.
 func (l *DB) CodeBatches(ctx context.Context, event stock.EventID, name string) ([]CodeBatch, error) {
 	rows, err := l.CodeBatchList(ctx, event, name)
 	if err != nil {
@@ -85,7 +85,7 @@ func (l *DB) CodeBatches(ctx context.Context, event stock.EventID, name string) 
 	return batches, nil
 }
 
-// CodeFind reads a sale code by its plain form; ErrNotFound when the event has none.
+// CodeFind looks up a sale code by its normalized form. It returns ErrNotFound if the event has no such code.
 func (l *DB) CodeFind(ctx context.Context, event stock.EventID, plain string) (*Code, error) {
 	r, err := l.CodeGet(ctx, event, plain)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"ticketrush/ledger/db"
 )
 
-// Contact is the buyer of an order as the ledger has them: encrypted, with keyed hashes of the name's words.
+// Contact holds the encrypted contact details of an order's buyer, with keyed hashes of the name's words for search.
 type Contact struct {
 	Order     uuid.UUID
 	Sealed    []byte
@@ -21,23 +21,23 @@ type Contact struct {
 	Words     []int64
 }
 
-// words is an array literal, because Postgres has no arrays of arrays that differ in length.
-func (c *Contact) words() string {
+// wordsLiteral returns Words as an array literal, because Postgres does not support ragged arrays.
+func (c *Contact) wordsLiteral() string {
 	return "{" + strings.ReplaceAll(strings.Trim(fmt.Sprint(c.Words), "[]"), " ", ",") + "}"
 }
 
-// ContactsInsert stores contacts in one commit. It leaves out orders that have or had one, and erased orders.
+// ContactsInsert stores contacts in one commit. It skips erased orders, and orders that have or had a contact.
 func (l *DB) ContactsInsert(ctx context.Context, contacts []Contact) error {
 	n := len(contacts)
 	orders, sealed, addressed, words := make([]uuid.UUID, n), make([][]byte, n), make([]bool, n), make([]string, n)
 	for i, c := range contacts {
-		orders[i], sealed[i], addressed[i], words[i] = c.Order, c.Sealed, c.Addressed, c.words()
+		orders[i], sealed[i], addressed[i], words[i] = c.Order, c.Sealed, c.Addressed, c.wordsLiteral()
 	}
 	return l.Queries.ContactsInsert(ctx, orders, sealed, addressed, words)
 }
 
-// ContactChange replaces the pseudonym of an order, and its contact by the result of change, which gets the present
-// one or nil. It locks the order, so it brings back nothing that an erasure takes at the same time.
+// ContactChange sets the buyer pseudonym of an order, and replaces its contact with the result of change. change
+// receives the current encrypted contact, or nil. The order is locked, so a concurrent erasure cannot be undone.
 func (l *DB) ContactChange(ctx context.Context, order uuid.UUID, buyer string, change func([]byte) Contact) error {
 	return l.inTx(ctx, func(tx *db.Queries) error {
 		if _, err := tx.OrdersLock(ctx, []uuid.UUID{order}); err != nil {
@@ -48,20 +48,20 @@ func (l *DB) ContactChange(ctx context.Context, order uuid.UUID, buyer string, c
 			return err
 		}
 		c := change(sealed)
-		return tx.ContactReplace(ctx, c.Sealed, c.words(), buyer, order)
+		return tx.ContactReplace(ctx, c.Sealed, c.wordsLiteral(), buyer, order)
 	})
 }
 
 const (
-	keepUnpaid  = 7 * 24 * time.Hour // a payment may come late, and its buyer may call
-	reviewCalls = 20
+	unpaidContactTTL = 7 * 24 * time.Hour // allows for late payments and support calls
+	maxReviewCalls   = 20
 )
 
-// endUnpaidContacts ends at most a number of contacts of unpaid orders that were opened before a time.
-func (l *DB) endUnpaidContacts(ctx context.Context, before time.Time, most int32) (int64, error) {
+// expireUnpaidContacts erases up to limit contacts of unpaid orders that were opened before the given time.
+func (l *DB) expireUnpaidContacts(ctx context.Context, before time.Time, limit int32) (int64, error) {
 	var n int32
-	for range reviewCalls {
-		seen, err := l.ContactsReview(ctx, before, most-n)
+	for range maxReviewCalls {
+		seen, err := l.ContactsReview(ctx, before, limit-n)
 		for _, ended := range seen {
 			if ended {
 				n++

@@ -1,21 +1,19 @@
-// Package ledger is the truth that survives every crash: Postgres, through SQL in queries/, migrations/ and functions/,
-// generated code in ledger/db, and one function, ledger.flush, by which all stock is written.
+// Package ledger stores inventory, orders, payments and waiting rooms durably in Postgres. Its SQL is in queries/,
+// migrations/ and functions/, and the generated code in ledger/db. The SQL function ledger.flush writes all stock.
 //
-// What it promises:
-//   - A Flush is one call, one transaction. A partition's work is applied only under its epoch, session and next
-//     sequence number; else it is
-//     fenced and nothing of it is written, now or later.
-//   - The same Flush may be sent again for ever: what was applied answers with its recorded outcomes.
-//   - Claim and Load are two statements with two snapshots, so that a successor sees everything its predecessor
-//     committed.
-//   - The row of a hold over several segments is changed by compare-and-set alone (the Wide calls); its seats by
-//     Flushes that compare the row.
-//   - A room's batches are appended one by one (RoomLane) under its partition's epoch and session, and under the number
-//     of its opening: the same batch
-//     may be sent again, another one is refused.
-//   - seat_movements, flush_batches, order_events, payment_events, transfers, room_lobby and room_log are append-only;
-//     each partition's batches form a hash chain. Only an erasure may remove a refund reason from order_events.
+// It guarantees:
+//   - A flush is one call and one transaction. A partition's work is applied only if its epoch, session and
+//     sequence number match. Otherwise it is fenced, and none of it is ever written.
+//   - A flush is idempotent: resending an applied batch returns its recorded outcomes.
+//   - Claim and Load use separate snapshots, so a new owner sees everything that its predecessor committed.
+//   - The row of a multi-segment hold changes only by compare-and-set (the Wide methods). Its seats change in
+//     flushes that check the row.
+//   - A room's batches are appended in order (RoomLane), fenced by the partition's epoch and session and by the
+//     room's own fence. Resending a batch is safe; a different batch with the same number is rejected.
+//   - seat_movements, flush_batches, order_events, payment_events, transfers, room_lobby and room_log are
+//     append-only, except that an erasure may remove a refund reason from order_events. Each partition's batches
+//     form a hash chain.
 //
-// Its words are those of stockd/owner and stockd/stock: it writes their batches as they are. It reads no clock for
-// decisions: times come from the caller, except where the database's own clock is the point (sessions, expiry).
+// The package uses the types of stockd/owner and stockd/stock, and writes their batches unchanged. Callers supply the
+// time, except for sessions and expiry, which use the database's clock.
 package ledger

@@ -17,79 +17,79 @@ import (
 	"ticketrush/ledger/db"
 )
 
-// ErrUnknown means that it is not known whether a flush was committed: the connection broke or the answer was lost.
-// Send the same Flush again on a new lane until its outcome is known.
+// ErrUnknown means that a flush may or may not have committed, because the connection broke or the response was lost.
+// Resend the same batch on a new lane until the outcome is known.
 var ErrUnknown = errors.New("the outcome of the flush is unknown")
 
-// ErrUnavailable means that Postgres cannot be reached or does not accept work just now.
+// ErrUnavailable means that Postgres is unreachable or temporarily rejects requests.
 var ErrUnavailable = pgconn.ErrUnavailable
 
 // ErrNotFound means that there is no such row.
 var ErrNotFound = sql.ErrNoRows
 
-// ErrStale means that a row has changed since the version that the caller knows.
+// ErrStale means that a row has changed since the caller read it.
 var ErrStale = errors.New("changed since it was read")
 
-// ErrExists means that a row with the same unique name is there already.
+// ErrExists means that a write violated a unique constraint.
 var ErrExists = errors.New("already in the ledger")
 
-// ConstraintError means that the database's own last line refused a batch. Nothing of it was written. It is a bug or a
-// disagreement between memory and ledger: raise an alarm, drop what memory believes, load again.
+// ConstraintError means that the database rejected a batch and wrote none of it. It indicates a bug, or a mismatch
+// between memory and the ledger. The caller should raise an alarm, discard its in-memory state and reload it.
 type ConstraintError struct {
 	Code       string // SQLSTATE
-	Constraint string // its name, where there is one
+	Constraint string // constraint name, if any
 	Message    string
 }
 
 func (e *ConstraintError) Error() string {
-	return fmt.Sprintf("the ledger refused the batch (%s %s): %s", e.Code, e.Constraint, e.Message)
+	return fmt.Sprintf("the ledger rejected the batch (%s %s): %s", e.Code, e.Constraint, e.Message)
 }
 
 // haltedState is the SQLSTATE of ledger.raise_halted.
 const haltedState = "55H01"
 
-// explained runs statements whose errors are those of this package.
-type explained struct{ db.DBTX }
+// errorMapper wraps a db.DBTX and translates driver errors into this package's errors.
+type errorMapper struct{ db.DBTX }
 
 // ExecContext implements db.DBTX.
-func (e explained) ExecContext(ctx context.Context, query string, args ...any) (sql.Result, error) {
+func (e errorMapper) ExecContext(ctx context.Context, query string, args ...any) (sql.Result, error) {
 	r, err := e.DBTX.ExecContext(ctx, query, args...)
-	return r, explain(err)
+	return r, translateError(err)
 }
 
 // QueryContext implements db.DBTX.
-func (e explained) QueryContext(ctx context.Context, query string, args ...any) (*sql.Rows, error) {
+func (e errorMapper) QueryContext(ctx context.Context, query string, args ...any) (*sql.Rows, error) {
 	rows, err := e.DBTX.QueryContext(ctx, query, args...)
-	return rows, explain(err)
+	return rows, translateError(err)
 }
 
 // QueryRowContext implements db.DBTX.
-func (e explained) QueryRowContext(ctx context.Context, query string, args ...any) *sql.Row {
+func (e errorMapper) QueryRowContext(ctx context.Context, query string, args ...any) *sql.Row {
 	row := e.DBTX.QueryRowContext(ctx, query, args...)
 	if row.Err() == nil {
 		return row
 	}
-	return failedRow(explain(row.Err()))
+	return failedRow(translateError(row.Err()))
 }
 
 // failedRow returns a row whose Scan returns err.
 func failedRow(err error) *sql.Row {
-	failing := sql.OpenDB(unreachable{err})
+	failing := sql.OpenDB(failingConnector{err})
 	defer failing.Close()
 	return failing.QueryRowContext(context.Background(), "")
 }
 
-// unreachable is a server that nobody can connect to. Only a pool can make a row that has an error, and only one of its
-// connector.
-type unreachable struct{ err error }
+// failingConnector is a driver.Connector that always fails. database/sql offers no other way to build a Row that holds
+// a given error.
+type failingConnector struct{ err error }
 
-func (u unreachable) Connect(context.Context) (driver.Conn, error) { return nil, u.err }
-func (u unreachable) Driver() driver.Driver                        { return nil }
+func (u failingConnector) Connect(context.Context) (driver.Conn, error) { return nil, u.err }
+func (u failingConnector) Driver() driver.Driver                        { return nil }
 
-// Explain wraps what Postgres said into the errors of this package, for those who ask it by DB.SQL.
-func Explain(err error) error { return explain(err) }
+// Explain translates a Postgres or network error into this package's errors. Use it for queries run through DB.SQL.
+func Explain(err error) error { return translateError(err) }
 
-func explain(err error) error {
+func translateError(err error) error {
 	if err == nil || errors.Is(err, ErrUnavailable) {
 		return err
 	}
@@ -102,12 +102,13 @@ func explain(err error) error {
 			return fmt.Errorf("%w. %s", ErrHalted, HaltRemedy)
 		}
 		switch p.Code.Class() {
-		case "08", "57", "53", "55", "40": // connection, operator, resources, a lock in time, a deadlock
+		case "08", "57", "53", "55", "40": // connection, operator intervention, resources, lock timeout, deadlock
 			return fmt.Errorf("%w: %w", ErrUnavailable, err)
 		case "42":
-			// a table, column or function is not there
+			// undefined table, column or function
 			if p.Code == "42P01" || p.Code == "42703" || p.Code == "42883" || p.Code == "3F000" {
-				return fmt.Errorf("the database has no ledger schema, or not that of this program: run `stockd migrate` (%w)", err)
+				return fmt.Errorf("the database's ledger schema is missing or does not match this program: run `stockd migrate` "+
+					"(%w)", err)
 			}
 		case "23":
 			if p.Code == "23505" {

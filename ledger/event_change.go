@@ -13,37 +13,38 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// About is what an event tells its visitors.
+// About holds the information about an event that is shown to visitors.
 type About struct {
 	Description string
-	Picture     string        // the picture's digest; "": none
-	DoorsBefore time.Duration // before the start; 0: not known
+	Picture     string        // digest of the image; empty if there is none
+	DoorsBefore time.Duration // how long before the start the doors open; 0 if unknown
 }
 
-// FormerTerms are the prices and the right to a refund that an event had.
+// FormerTerms holds the prices and the refund deadline that an event had before a change.
 type FormerTerms struct {
 	Tiers        []Tier
 	RefundsUntil time.Time
 }
 
-// Difference is one member of an event before and after a change, for people.
+// Difference shows one field of an event before and after a change, formatted for display.
 type Difference struct {
 	Member string `json:"member"`
 	From   string `json:"from"`
 	To     string `json:"to"`
 }
 
-// EventChange says who changed what of an event.
+// EventChange records who changed an event, and which fields.
 type EventChange struct {
-	Request     uuid.UUID // the same for each repetition
+	Request     uuid.UUID // the same for each retry
 	Actor       string
 	Differences []Difference
-	// NewTerms makes EventUpdate keep the stored terms for the holds that have them, and write the event's prices.
+	// NewTerms makes EventUpdate archive the current terms, which existing holds keep, and store the event's prices.
 	NewTerms bool
-	Picture  []byte // for EventUpdate; nil: it stays
+	Picture  []byte // new image for EventUpdate; nil keeps the current one
 }
 
-// EventUpdate writes what may change of an event if its version is still e.Ver; ErrStale if not.
+// EventUpdate writes the mutable fields of an event and returns its new version. It returns ErrStale if the stored
+// version is not e.Ver.
 func (l *DB) EventUpdate(ctx context.Context, e Event, change EventChange) (newVer int32, err error) {
 	differences, err := json.Marshal(change.Differences)
 	if err != nil {
@@ -55,7 +56,7 @@ func (l *DB) EventUpdate(ctx context.Context, e Event, change EventChange) (newV
 				return err
 			}
 		}
-		newVer, err = tx.EventUpdate(ctx, e.update())
+		newVer, err = tx.EventUpdate(ctx, e.updateParams())
 		if errors.Is(err, sql.ErrNoRows) {
 			return ErrStale
 		}
@@ -76,7 +77,7 @@ func (l *DB) EventUpdate(ctx context.Context, e Event, change EventChange) (newV
 	return newVer, err
 }
 
-func (e *Event) update() db.EventUpdateParams {
+func (e *Event) updateParams() db.EventUpdateParams {
 	return db.EventUpdateParams{
 		ID: e.ID, Ver: e.Ver, State: e.State, Name: e.Name, Venue: e.Venue, Description: e.About.Description,
 		Picture: e.About.Picture, DoorsBeforeS: int32(e.About.DoorsBefore / time.Second), TimeZone: e.TimeZone,
@@ -84,11 +85,11 @@ func (e *Event) update() db.EventUpdateParams {
 		RefundsUntil: nullTime(e.RefundsUntil), TypeAccess: e.TypeAccess,
 		HoldTtlS: int32(e.HoldTTL / time.Second), MaxHoldTtlS: int32(e.MaxHoldTTL / time.Second),
 		LimitTid: e.Limits[stock.DimensionTid], LimitAccount: e.Limits[stock.DimensionAccount],
-		LimitDocument: e.Limits[stock.DimensionDocument], MoreLimits: e.Limits[ownLimits:],
+		LimitDocument: e.Limits[stock.DimensionDocument], MoreLimits: e.Limits[firstExtraLimit:],
 	}
 }
 
-// EventChanges reads what EventUpdate has changed after a version, the oldest first.
+// EventChanges returns the changes that EventUpdate made after the given version, oldest first.
 func (l *DB) EventChanges(ctx context.Context, event stock.EventID, after int32) ([]EventChange, error) {
 	rows, err := l.EventChangeList(ctx, event, after)
 	if err != nil {
@@ -104,8 +105,8 @@ func (l *DB) EventChanges(ctx context.Context, event stock.EventID, after int32)
 	return changes, nil
 }
 
-// addFormerTerms completes events whose rows and prices were read, in this order. Prices that changed between the two
-// readings are replaced by those of the row's version.
+// addFormerTerms loads the former terms of events whose rows and then prices have been read. If the prices changed
+// between those two reads, it restores the prices that match the row's version.
 func (l *DB) addFormerTerms(ctx context.Context, numbers []int32, of func(stock.EventID) *Event) error {
 	rows, err := l.FormerTermsList(ctx, numbers)
 	if err != nil {
@@ -125,7 +126,7 @@ func (l *DB) addFormerTerms(ctx context.Context, numbers []int32, of func(stock.
 	return nil
 }
 
-// HoldTerms reads the terms of a hold, also of one that has ended.
+// HoldTerms returns the terms of a hold, even if the hold has ended.
 func (l *DB) HoldTerms(ctx context.Context, hold uuid.UUID) (stock.Terms, error) {
 	r, err := l.HoldGet(ctx, hold)
 	if err != nil {

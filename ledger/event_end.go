@@ -11,19 +11,19 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Why an event cannot end as it is asked to.
+// Errors of EventCancel, EventPostpone and EventRecognise. ErrEventHeld means that the event has taken place.
 var (
 	ErrEventHeld     = errors.New("the event took place: its revenue was recognised")
 	ErrEventNotBegun = errors.New("the event has not begun")
 	ErrEventOnSale   = errors.New("the event is not closed yet")
 )
 
-// MassRefund is how far it is to give everybody their money back, in minor units of Currency. FinishedAt has no time
-// until nothing of the event is paid for, or may still be.
+// MassRefund is the progress of refunding all orders of a cancelled event, in minor units of Currency. FinishedAt is
+// null while any order of the event is paid or can still be paid.
 type MassRefund = db.MassRefundGetRow
 
-// EventCancel closes an event for good and begins its mass refund, which the order service works off. mass names it; a
-// second call says again. Errors: ErrNotFound, ErrEventHeld.
+// EventCancel permanently closes an event and starts its mass refund with the ID mass, which the order service
+// processes. again reports that the event was already cancelled. Errors: ErrNotFound, ErrEventHeld.
 func (l *DB) EventCancel(ctx context.Context, event stock.EventID, mass uuid.UUID, reason, actor string,
 	now time.Time) (again bool, err error) {
 	code, err := l.Queries.EventCancel(ctx, int32(event), mass, reason, actor, now)
@@ -38,14 +38,14 @@ func (l *DB) EventCancel(ctx context.Context, event stock.EventID, mass uuid.UUI
 	return code == 1, nil
 }
 
-// EventTimes are the times of a postponed event. Where they are zero, the end and the end of sale move as far as the
-// start, and RefundsUntil, until when buyers may give their tickets back by themselves, stays.
+// EventTimes holds the new times of a postponed event. A zero EndsAt or SalesUntil shifts by the same amount as the
+// start. A zero RefundsUntil keeps the current deadline for self-service refunds.
 type EventTimes struct {
 	StartsAt, EndsAt, SalesUntil, RefundsUntil time.Time
 }
 
-// EventPostpone moves an event to another date. A second call says again. Errors: ErrNotFound, ErrEventCancelled,
-// ErrEventHeld.
+// EventPostpone moves an event to another date. again reports that it already had these times. Errors: ErrNotFound,
+// ErrEventCancelled, ErrEventHeld.
 func (l *DB) EventPostpone(ctx context.Context, event stock.EventID, to EventTimes) (again bool, err error) {
 	code, err := l.Queries.EventPostpone(ctx, int32(event), to.StartsAt, nullTime(to.RefundsUntil),
 		nullTime(to.EndsAt), nullTime(to.SalesUntil))
@@ -62,8 +62,8 @@ func (l *DB) EventPostpone(ctx context.Context, event stock.EventID, to EventTim
 	return code == 1, nil
 }
 
-// EventRecognise posts what was earned with an event that took place: to its organiser, or as revenue of the house.
-// posted is false when there was nothing to post. Errors: ErrNotFound, ErrEventCancelled, ErrEventNotBegun,
+// EventRecognise recognises the revenue of an event that has taken place, and credits it to the organiser or the
+// operator. posted is false if there was nothing to post. Errors: ErrNotFound, ErrEventCancelled, ErrEventNotBegun,
 // ErrEventOnSale.
 func (l *DB) EventRecognise(ctx context.Context, event stock.EventID, now time.Time) (posted bool, err error) {
 	code, err := l.Queries.EventRecognise(ctx, int32(event), now)
@@ -83,17 +83,17 @@ func (l *DB) EventRecognise(ctx context.Context, event stock.EventID, now time.T
 	return false, ErrNotFound
 }
 
-// Organiser is what belongs to one, in minor units of Currency.
+// Organiser is an organiser's balance in one currency, in minor units.
 type Organiser struct {
 	Organiser  string `json:"organiser"`
 	Currency   string `json:"currency"`
-	Recognised int64  `json:"recognised"` // of events that took place
-	Refunded   int64  `json:"refunded"`   // of it since, including lost disputes
+	Recognised int64  `json:"recognised"` // revenue of events that took place
+	Refunded   int64  `json:"refunded"`   // refunds and lost disputes after recognition
 	PaidOut    int64  `json:"paid_out"`
-	Owed       int64  `json:"owed"` // the rest; below zero after refunds of what was paid out
+	Owed       int64  `json:"owed"` // negative if refunds followed a payout
 }
 
-// Organisers lists what belongs to whom.
+// Organisers returns the balances of all organisers.
 func (l *DB) Organisers(ctx context.Context) ([]Organiser, error) {
 	rows, err := l.OrganiserList(ctx)
 	out := make([]Organiser, 0, len(rows))
@@ -103,13 +103,13 @@ func (l *DB) Organisers(ctx context.Context) ([]Organiser, error) {
 	return out, err
 }
 
-// Why a payout is not recorded.
+// Errors of PayoutRecord.
 var (
 	ErrPayoutTooMuch = errors.New("more than is owed")
 	ErrPayoutReused  = errors.New("the reference was used for another payout")
 )
 
-// Payout is money that was sent to an organiser. Reference is the bank transfer's: an organiser has each once.
+// Payout is a bank transfer to an organiser. Reference identifies the transfer and is unique per organiser.
 type Payout struct {
 	Organiser string
 	Currency  string
@@ -118,7 +118,7 @@ type Payout struct {
 	Actor     string
 }
 
-// PayoutRecord posts a payout; the same again says so. Errors: ErrPayoutTooMuch, ErrPayoutReused.
+// PayoutRecord posts a payout. again reports that it was already recorded. Errors: ErrPayoutTooMuch, ErrPayoutReused.
 func (l *DB) PayoutRecord(ctx context.Context, p Payout, now time.Time) (again bool, err error) {
 	id, err := uuid.NewV7()
 	if err != nil {

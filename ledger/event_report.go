@@ -9,32 +9,32 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// SegmentSales is how many seats of a segment are held, being paid and sold, and what the sold ones cost, in minor
-// units.
+// SegmentSales counts the held, paying and sold seats of a segment, with the revenue of the sold ones in minor units.
 type SegmentSales = db.SegmentSalesRow
 
-// TariffSales is the same of a category at a type of ticket, both by number. Area is the segment of an area, 0 for
-// seats: the category of an area's places is the area's, whatever Category says.
+// TariffSales holds the sales figures of one category and ticket type. Area is the area's segment, or 0 for numbered
+// seats. For an area, use the area's own category and ignore Category.
 type TariffSales = db.TariffSalesRow
 
-// AllocationSales is the same of a part of an allocation, with its free places: those of a category, or of an area.
+// AllocationSales holds the sales figures and the free capacity of an allocation within one category or area.
 type AllocationSales = db.AllocationSalesRow
 
-// QuarterSales is what was paid in a quarter of an hour, and is still sold.
+// QuarterSales holds the sales that were paid within a 15-minute interval and have not been refunded.
 type QuarterSales = db.QuarterSalesRow
 
-// AuditEntry is what somebody did, as Audit wrote it down.
+// AuditEntry is an entry of the audit log.
 type AuditEntry struct {
 	ID                     int64
 	At                     time.Time
 	Actor, Action, Subject string
 	Detail                 json.RawMessage // nil: none
-	From                   string          // an address; empty: not known
+	From                   string          // client IP address; empty if unknown
 }
 
-// AuditOf reads entries of the log about an event, its holds, orders and tickets, after one of them, oldest first.
-func (l *DB) AuditOf(ctx context.Context, event stock.EventID, after int64, most int) ([]AuditEntry, error) {
-	rows, err := l.AuditOfEvent(ctx, int32(event), after, int32(most))
+// AuditOf returns up to limit audit entries about an event and its holds, orders and tickets, oldest first, starting
+// after the entry with the ID after.
+func (l *DB) AuditOf(ctx context.Context, event stock.EventID, after int64, limit int) ([]AuditEntry, error) {
+	rows, err := l.AuditOfEvent(ctx, int32(event), after, int32(limit))
 	out := make([]AuditEntry, len(rows))
 	for i, r := range rows {
 		out[i] = AuditEntry{ID: r.ID, At: r.At, Actor: r.Actor, Action: r.Action, Subject: r.Subject}

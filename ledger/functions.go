@@ -10,16 +10,16 @@ import (
 	"strings"
 )
 
-// functions are the ledger's SQL functions, in CREATE OR REPLACE statements. released.sha256 has the hash of each set
-// of them that a release had, one a line.
+// functions holds the ledger's SQL functions as CREATE OR REPLACE statements. released.sha256 lists the hash of each
+// released set of functions, one per line.
 //
 //go:embed functions/*.sql functions/released.sha256
 var functions embed.FS
 
-// functionsStep is the name of the step of a migration that replaces the functions.
+// functionsStep is the name of the migration step that replaces the functions.
 const functionsStep = "functions"
 
-// functionSet returns the text of this program's functions, and its hash, as scripts/freeze-schema.sh computes it.
+// functionSet returns the concatenated function files and their hash, as scripts/freeze-schema.sh computes it.
 func functionSet() (hash [32]byte, text string, err error) {
 	names, err := fs.Glob(functions, "functions/*.sql") // sorted
 	if err != nil {
@@ -36,7 +36,7 @@ func functionSet() (hash [32]byte, text string, err error) {
 	return sha256.Sum256([]byte(all.String())), all.String(), nil
 }
 
-// functionsPending reports whether applyFunctions would replace the functions of a ledger that has the table of sets.
+// functionsPending reports whether hash is missing from ledger.function_sets. The table must exist.
 func functionsPending(ctx context.Context, tx *sql.Tx, hash [32]byte) (bool, error) {
 	var known bool
 	err := tx.QueryRowContext(ctx, "SELECT EXISTS (SELECT 1 FROM ledger.function_sets WHERE hash = $1)",
@@ -44,8 +44,9 @@ func functionsPending(ctx context.Context, tx *sql.Tx, hash [32]byte) (bool, err
 	return !known, err
 }
 
-// applyFunctions puts this program's functions into the ledger, and reports whether it did. A ledger that has seen them
-// keeps those it has: they are the same, or those of a later version, whose nodes need them.
+// applyFunctions installs this program's functions and reports whether it did. It does nothing if the ledger has
+// recorded their hash: the installed functions are then either the same, or those of a later version whose nodes need
+// them.
 func applyFunctions(ctx context.Context, db *sql.DB) (bool, error) {
 	hash, text, err := functionSet()
 	if err != nil {
@@ -56,14 +57,14 @@ func applyFunctions(ctx context.Context, db *sql.DB) (bool, error) {
 		return false, err
 	}
 	defer tx.Rollback()
-	// Nodes that start together wait here for the first of them.
+	// Serialize nodes that start at the same time.
 	if _, err := tx.ExecContext(ctx, "LOCK TABLE ledger.function_sets IN SHARE ROW EXCLUSIVE MODE"); err != nil {
 		return false, err
 	}
 	if pending, err := functionsPending(ctx, tx, hash); err != nil || !pending {
 		return false, err
 	}
-	// Functions may call others that stand further down.
+	// A function may call another that is defined later.
 	if _, err := tx.ExecContext(ctx, "SET LOCAL check_function_bodies = off"); err != nil {
 		return false, err
 	}

@@ -6,8 +6,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// GrantsUntaken reads up to limit grants that nobody has taken. One that is there just now may be taken a moment later:
-// taking it is refused then.
+// GrantsUntaken returns up to limit capacity transfers that the receiving segment has not been credited with. The
+// result may be stale; the flush rejects a second credit.
 func (l *DB) GrantsUntaken(ctx context.Context, limit int32) ([]stock.Untaken, error) {
 	rows, err := l.Queries.GrantsUntaken(ctx, limit)
 	if err != nil {

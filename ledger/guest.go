@@ -11,45 +11,46 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Guest is a line of a guest list with the seats that its order still has. An erased guest has no name. The
-// address is in Contact, encrypted; only rows of earlier versions have Email.
+// Guest is a guest list entry with the seats that its order still has. An erased guest has no name. The email address
+// is encrypted in Contact; only rows written by earlier versions have Email.
 type Guest = db.GuestsRow
 
-// FreePlaces are the free seats of a segment, or the number of free places if it is of an area.
+// FreePlaces lists the free seats of a segment, or counts the free units if the segment belongs to an area.
 type FreePlaces = db.FreePlacesRow
 
-// GuestList are guests who get their tickets together.
+// GuestList is a group of guests whose tickets are issued in one transaction.
 type GuestList struct {
 	ID, Fingerprint uuid.UUID // of the request
 	Event           stock.EventID
-	Names, Notes    []string // by order
-	// Check sees the event's guests while no other list can commit. Its error rejects this list.
+	Names, Notes    []string // one for each order
+	// Check is called with the event's current guests, while no other list can commit. An error rejects this list.
 	Check func(present []Guest) error
 }
 
-// ErrListBusy says that a process works on the same guest list, or this one on too many others.
-var ErrListBusy = errors.New("the guest list has to wait")
+// ErrListBusy means that the same guest list is being processed, or that this process is at its limit of concurrent
+// lists.
+var ErrListBusy = errors.New("the guest list is busy; retry later")
 
-const listsAtOnce = 2
+const maxConcurrentLists = 2
 
-// GuestListClaim keeps retries of a request from competing with it for places. The claim is a lock of a connection of
-// its own, so it ends with release, or with the process.
+// GuestListClaim locks a guest list, so that retries of a request do not compete with it for seats. The lock is held on
+// a dedicated connection until release is called or the process exits.
 func (l *DB) GuestListClaim(ctx context.Context, list uuid.UUID) (release func(), err error) {
 	if err := l.group.Wait(ctx); err != nil {
 		return nil, err
 	}
 	own := l.group.Open(poolOptions(l.config, defaultTimeout), 1)
 	release = func() {
-		_ = own.Close() // a broken connection has no lock either
+		_ = own.Close() // the lock is released even if Close fails
 		l.lists.Add(-1)
 	}
 	claimed := false
-	if l.lists.Add(1) <= listsAtOnce {
+	if l.lists.Add(1) <= maxConcurrentLists {
 		claimed, err = db.New(own).GuestListClaim(ctx, list)
 	}
 	if !claimed {
 		release()
-		return nil, cmp.Or(explain(err), ErrListBusy)
+		return nil, cmp.Or(translateError(err), ErrListBusy)
 	}
 	return release, nil
 }

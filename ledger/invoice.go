@@ -12,18 +12,18 @@ import (
 
 // Invoice is an invoice for an order, or a credit note for refunded or charged-back lines. It never changes.
 type Invoice struct {
-	Series   string // of numbers without a gap: the organiser, or house
+	Series   string // gapless number series: the organiser, or "house"
 	Number   int64
 	Kind     string    // invoice, credit_note
-	Refund   uuid.UUID // of a credit note: the refund or the dispute
+	Refund   uuid.UUID // for a credit note, the ID of the refund or dispute
 	Currency string
 	Net, Tax int64 // minor units of Currency
 	Issuer   string
 	At       time.Time
-	Seats    []stock.SeatID // of a credit note: the lines that it is for
+	Seats    []stock.SeatID // for a credit note, the credited lines
 }
 
-// InvoicesOfOrder are an order's documents, the invoice first; none before they were made.
+// InvoicesOfOrder returns an order's invoice followed by its credit notes, or nothing if they are not created yet.
 func (l *DB) InvoicesOfOrder(ctx context.Context, order uuid.UUID) ([]Invoice, error) {
 	rows, err := l.Queries.InvoicesOfOrder(ctx, order)
 	if err != nil {
@@ -47,16 +47,15 @@ func (l *DB) InvoicesOfOrder(ctx context.Context, order uuid.UUID) ([]Invoice, e
 	return out, nil
 }
 
-// invoiceBatch is how many orders get their documents in one commit: meanwhile nobody else gets a number of the same
-// series.
+// invoiceBatch is the number of orders invoiced in one transaction, which keeps their number series locked.
 const invoiceBatch = 100
 
-// ErrInvoicing says that another process makes invoices just now.
-var ErrInvoicing = errors.New("another process makes invoices just now")
+// ErrInvoicing means that another process is creating invoices.
+var ErrInvoicing = errors.New("another process is creating invoices")
 
-// InvoicesDue makes the documents of all orders that lack one, a hundred orders in a commit, and says how many it made.
-// One process does it at a time: with wait the others wait, without they are told ErrInvoicing. Orders that somebody
-// works on are left to the next call.
+// InvoicesDue creates all missing invoices and credit notes, for 100 orders per commit, and returns their number. If
+// another process is doing the same, it blocks if wait is set and otherwise returns ErrInvoicing. Locked orders are
+// left for the next call.
 func (l *DB) InvoicesDue(ctx context.Context, wait bool, now time.Time) (made int, err error) {
 	for after := uuid.Nil; ; {
 		r, err := l.Queries.InvoicesDue(ctx, after, invoiceBatch, wait, now)

@@ -23,51 +23,52 @@ const (
 	MaxSeats = flushenc.MaxSeats
 )
 
-// Lane is one connection that flushes one batch at a time. It is not safe for concurrent use, and never reconnects.
+// Lane is a dedicated flush connection, with at most one batch in flight. It never reconnects. Except for Close, it is
+// not safe for concurrent use.
 type Lane struct {
 	ledger *DB
-	pool   *sql.DB // of this one connection
+	pool   *sql.DB // holds the lane's only connection
 	flush  *sql.Stmt
 }
 
-// OpenLane opens a lane.
+// OpenLane opens a flush connection.
 func (l *DB) OpenLane(ctx context.Context) (*Lane, error) {
 	pool, prepared, err := l.openLane(ctx, db.Flush)
 	if err != nil {
-		return nil, fmt.Errorf("open a flush lane: %w", err)
+		return nil, fmt.Errorf("open a flush connection: %w", err)
 	}
 	return &Lane{ledger: l, pool: pool, flush: prepared[0]}, nil
 }
 
-// Close closes the connection, also under a flush that is on its way, which then has an unknown outcome. It may be
-// called at any time, by anybody, more than once.
+// Close closes the connection. A flush in flight then fails with ErrUnknown. Close may be called from any goroutine,
+// and more than once.
 func (lane *Lane) Close() error { return lane.pool.Close() }
 
-// Flush commits the works of f, each or not at all, and says what became of each of them. On ErrUnknown send the same f
-// again, on a new lane; on a *ConstraintError nothing was written.
+// Flush commits a batch and returns one result for each of its works. Each work is either committed or fenced as a
+// whole. After ErrUnknown, resend the same batch on a new lane. After a *ConstraintError, nothing was written.
 //
-// It takes no context: a flush is never cancelled. Close the lane to give up waiting.
+// Flush takes no context, because a flush is never cancelled. Close the lane to stop waiting.
 func (lane *Lane) Flush(f *owner.Batch) ([]owner.WorkResult, error) {
 	args, err := flushenc.Arguments(f)
 	if err != nil {
 		return nil, err
 	}
-	var answer []byte
-	if err := lane.call(args, &answer); err != nil {
-		return nil, lane.failed(f, err)
+	var response []byte
+	if err := lane.call(args, &response); err != nil {
+		return nil, lane.classifyError(f, err)
 	}
-	return decode(f, answer)
+	return decodeResults(f, response)
 }
 
-// call counts an answer only when its result was closed without an error: an error may follow the row.
-func (lane *Lane) call(args []any, answer *[]byte) error {
+// call runs ledger.flush. The response is valid only if the rows close cleanly, since an error may follow the row.
+func (lane *Lane) call(args []any, response *[]byte) error {
 	rows, err := lane.flush.QueryContext(context.Background(), args...)
 	if err != nil {
 		return err
 	}
 	defer rows.Close()
 	if rows.Next() {
-		if err := rows.Scan(answer); err != nil {
+		if err := rows.Scan(response); err != nil {
 			return err
 		}
 	}
@@ -77,8 +78,8 @@ func (lane *Lane) call(args []any, answer *[]byte) error {
 	return rows.Err()
 }
 
-// failed classifies an error. Only the server's own word that it undid the call is final.
-func (lane *Lane) failed(f *owner.Batch, err error) error {
+// classifyError returns a *ConstraintError if the server rejected the batch permanently, and otherwise ErrUnknown.
+func (lane *Lane) classifyError(f *owner.Batch, err error) error {
 	var p *pq.Error
 	if !errors.As(err, &p) {
 		return fmt.Errorf("%w: %w", ErrUnknown, err)
@@ -89,28 +90,28 @@ func (lane *Lane) failed(f *owner.Batch, err error) error {
 		if work, jerr := json.Marshal(f.Works); jerr == nil {
 			ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 			defer cancel()
-			// The report is a help for people; when it fails too, the caller's alarm has the same words.
+			// Best effort: the record is only for diagnosis, and the caller logs the same error.
 			_ = db.New(lane.ledger.pool).FlushConflictInsert(ctx, f.ID, conflict.Error(), work)
 		}
 		return conflict
-	// deadlock, shutdown, resources: the same batch may be sent again, and must be, for an owner may not skip a sequence
-	// number
+	// Deadlock, shutdown or lack of resources. The batch must be resent, because an owner may not skip a sequence number.
 	default:
 		return fmt.Errorf("%w: %w", ErrUnknown, err)
 	}
 }
 
-// decode reads the answer: an int2 for each work, then one for each operation.
-func decode(f *owner.Batch, answer []byte) ([]owner.WorkResult, error) {
+// decodeResults parses the response of ledger.flush: an int2 status for each work, then an int2 outcome for each
+// operation.
+func decodeResults(f *owner.Batch, response []byte) ([]owner.WorkResult, error) {
 	ops := 0
 	for i := range f.Works {
 		ops += len(f.Works[i].Ops)
 	}
-	if len(answer) != 2*(len(f.Works)+ops) {
-		return nil, fmt.Errorf("%w: the flush of %d works and %d operations was answered with %d bytes", ErrUnknown,
-			len(f.Works), ops, len(answer))
+	if len(response) != 2*(len(f.Works)+ops) {
+		return nil, fmt.Errorf("%w: the flush of %d works and %d operations returned %d bytes", ErrUnknown,
+			len(f.Works), ops, len(response))
 	}
-	codes := journal.Outcomes(answer)
+	codes := journal.Outcomes(response)
 	statuses := codes[:len(f.Works)]
 	outcomes := make([]stock.Outcome, 0, ops)
 	for _, code := range codes[len(f.Works):] {

@@ -60,10 +60,10 @@ func indexOfMark(marks [][]byte, mark []byte) int {
 	return slices.IndexFunc(marks, func(m []byte) bool { return bytes.Equal(m, mark) })
 }
 
-// LimitsKey says which of the nodes' keys, given by their marks of 16 bytes, makes the names under which the ledger
-// counts accounts and documents: the one that was the first when a node first asked. When that one is not there any
-// more it is the present first one, and anew says that all counts begin again.
-func (l *DB) LimitsKey(ctx context.Context, marks [][]byte) (key int, anew bool, err error) {
+// LimitsKey returns the index in marks of the key that hashes accounts and documents for purchase limits. marks
+// identifies the node's keys by 16-byte hashes, current key first. The first key ever presented stays in use. If it is
+// no longer in marks, the current key replaces it, and reset reports that all counts restart from zero.
+func (l *DB) LimitsKey(ctx context.Context, marks [][]byte) (key int, reset bool, err error) {
 	if err := l.LimitsKeyInsert(ctx, marks[0]); err != nil {
 		return 0, false, err
 	}

@@ -12,18 +12,17 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// HoldRow is a hold.
+// HoldRow is a stored hold with its event and segment.
 type HoldRow struct {
 	owner.StoredHold
 	Event   stock.EventID
-	Segment stock.SegmentNo // 0: the hold is over several
+	Segment stock.SegmentNo // 0 for a multi-segment hold
 }
 
-// Load reads the stock of partitions, without that of events that are over unless something of it is held. It must be a
-// statement after the claim, never the same one: only then it sees what the last owner committed while the claim
-// waited.
+// Load reads the stock of partitions. It skips past events unless they have active holds. Call it after Claim has
+// returned: only a new snapshot includes what the previous owner committed while the claim was waiting.
 func (l *DB) Load(ctx context.Context, parts []stock.PartitionID) ([]owner.StoredSegment, error) {
-	rows, err := l.SegmentsOfParts(ctx, numbers[int32](parts))
+	rows, err := l.SegmentsOfParts(ctx, convertInts[int32](parts))
 	if err != nil {
 		return nil, err
 	}
@@ -34,7 +33,7 @@ func (l *DB) Load(ctx context.Context, parts []stock.PartitionID) ([]owner.Store
 	return segments, l.loadStock(ctx, segments)
 }
 
-// LoadSegments reads further segments of partitions which the caller owns already.
+// LoadSegments reads additional segments of partitions that the caller already owns.
 func (l *DB) LoadSegments(ctx context.Context, event stock.EventID,
 	named []stock.SegmentNo) ([]owner.StoredSegment, error) {
 	segments, err := l.Counters(ctx, event, named)
@@ -44,10 +43,10 @@ func (l *DB) LoadSegments(ctx context.Context, event stock.EventID,
 	return segments, l.loadStock(ctx, segments)
 }
 
-// Counters reads segments without their seats and holds.
+// Counters reads the counters of segments, without their seats and holds.
 func (l *DB) Counters(ctx context.Context, event stock.EventID,
 	segments []stock.SegmentNo) ([]owner.StoredSegment, error) {
-	rows, err := l.SegmentsByID(ctx, event, numbers[int32](segments))
+	rows, err := l.SegmentsByID(ctx, event, convertInts[int32](segments))
 	stored := make([]owner.StoredSegment, len(rows))
 	for i, r := range rows {
 		stored[i] = storedSegment(r)
@@ -69,8 +68,8 @@ func seatRow(r db.SeatsOfSegmentsRow) stock.SeatRow {
 	}
 }
 
-// numbers turns ids into the numbers that a query takes, and back.
-func numbers[To, From ~int32 | ~int64 | ~uint16](ids []From) []To {
+// convertInts converts a slice between integer types, such as IDs and query arguments.
+func convertInts[To, From ~int32 | ~int64 | ~uint16](ids []From) []To {
 	out := make([]To, len(ids))
 	for i, id := range ids {
 		out[i] = To(id)
@@ -78,7 +77,7 @@ func numbers[To, From ~int32 | ~int64 | ~uint16](ids []From) []To {
 	return out
 }
 
-// segmentKey names a segment.
+// segmentKey identifies a segment across events.
 type segmentKey struct {
 	event   stock.EventID
 	segment stock.SegmentNo
@@ -135,10 +134,10 @@ func (l *DB) loadStock(ctx context.Context, segments []owner.StoredSegment) erro
 	return l.loadOtherHolds(ctx, segments)
 }
 
-// loadOtherHolds reads the holds of seats whose rows are not live in the seats' segment: those of sold seats, and those
-// over several segments.
+// loadOtherHolds reads the holds that seats refer to but that are not among their segment's active holds: the ended
+// holds of sold seats, and multi-segment holds.
 func (l *DB) loadOtherHolds(ctx context.Context, segments []owner.StoredSegment) error {
-	places := map[uuid.UUID][]*owner.StoredSegment{} // where seats of a hold are
+	segmentsOf := map[uuid.UUID][]*owner.StoredSegment{} // by hold
 	var sold, legs []uuid.UUID
 	for i := range segments {
 		s := &segments[i]
@@ -151,7 +150,7 @@ func (l *DB) loadOtherHolds(ctx context.Context, segments []owner.StoredSegment)
 				continue
 			}
 			known[seat.Hold] = true
-			if places[seat.Hold] = append(places[seat.Hold], s); len(places[seat.Hold]) > 1 {
+			if segmentsOf[seat.Hold] = append(segmentsOf[seat.Hold], s); len(segmentsOf[seat.Hold]) > 1 {
 				continue
 			}
 			if seat.State == stock.Sold {
@@ -181,7 +180,7 @@ func (l *DB) loadOtherHolds(ctx context.Context, segments []owner.StoredSegment)
 		}
 	}
 	for _, r := range rows {
-		for _, s := range places[r.ID] {
+		for _, s := range segmentsOf[r.ID] {
 			s.Holds = append(s.Holds, storedHold(r))
 		}
 	}
@@ -210,13 +209,13 @@ type HoldSeat struct {
 	Label string
 }
 
-// HoldByID reads a hold and its seats; ErrNotFound when there never was one.
+// HoldByID returns a hold and its seats, or ErrNotFound if the hold never existed.
 func (l *DB) HoldByID(ctx context.Context, id uuid.UUID) (HoldRow, []HoldSeat, error) {
 	row, err := l.HoldGet(ctx, id)
 	if err != nil {
 		return HoldRow{}, nil, err
 	}
-	segments := numbers[stock.SegmentNo](row.LedgerHold.Legs)
+	segments := convertInts[stock.SegmentNo](row.LedgerHold.Legs)
 	if len(segments) == 0 {
 		segments = []stock.SegmentNo{row.LedgerHold.Segment}
 	}
@@ -236,17 +235,17 @@ func (l *DB) HoldByID(ctx context.Context, id uuid.UUID) (HoldRow, []HoldSeat, e
 		Segment: row.LedgerHold.Segment}, seats, nil
 }
 
-// Replay is what became of a request that was applied before.
+// Replay is the recorded result of an idempotent request.
 type Replay struct {
 	Fingerprint uuid.UUID
 	Kind        stock.Kind
 	Hold        uuid.UUID
 	Order       uuid.UUID
 	Outcome     stock.Outcome
-	Refused     stock.Code // the final refusal that a note recorded
+	Refused     stock.Code // the final rejection, if the request was recorded as a note
 }
 
-// Replayed looks a request up; ErrNotFound when it was never applied.
+// Replayed returns the recorded result for an idempotency key, or ErrNotFound if there is none.
 func (l *DB) Replayed(ctx context.Context, scope, key uuid.UUID) (Replay, error) {
 	r, err := l.IdempotencyGet(ctx, scope, key)
 	if err != nil {
@@ -254,7 +253,7 @@ func (l *DB) Replayed(ctx context.Context, scope, key uuid.UUID) (Replay, error)
 	}
 	outcomes := journal.Outcomes(r.Outcomes)
 	if int(r.RowNo) >= len(outcomes) {
-		return Replay{}, errors.New("the ledger's idempotency row points behind the outcomes of its batch")
+		return Replay{}, errors.New("the idempotency row's index is beyond the outcomes of its batch")
 	}
 	return Replay{Fingerprint: r.Fingerprint, Kind: stock.Kind(r.Kind), Hold: r.Hold, Order: r.OrderID.UUID,
 		Outcome: stock.Outcome(outcomes[r.RowNo]), Refused: stock.Code(r.Refused)}, nil

@@ -3,8 +3,8 @@ package ledger
 import "ticketrush/ledger/db"
 
 type (
-	// Mail is a leased row of the outbox of mails.
+	// Mail is a leased row of the mail outbox.
 	Mail = db.MailLeaseRow
-	// MailWish asks for an order's tickets again, within limits.
-	MailWish = db.MailAgainParams
+	// MailRequest is a rate-limited request to resend an order's tickets.
+	MailRequest = db.MailAgainParams
 )

@@ -16,22 +16,22 @@ import (
 //go:embed migrations/*.sql
 var migrations embed.FS
 
-// Migration is one step from one schema to the next. The last step, which replaces the functions, has no version.
+// Migration is one step of a schema migration. The last step, which replaces the SQL functions, has no version.
 type Migration struct {
 	Version int64
 	Name    string
 }
 
-// Why a ledger was not migrated.
+// Errors of Migrate.
 var (
-	// ErrNewerSchema: a later version of the program has migrated the ledger. This one knows no way back.
+	// ErrNewerSchema means that a later version of the program has migrated the ledger. Downgrades are not supported.
 	ErrNewerSchema = errors.New("the ledger's schema is newer than this program")
-	// ErrNoRights: the database user may not do what a migration needs.
+	// ErrNoRights means that the database user lacks the privileges for a migration.
 	ErrNoRights = errors.New("the database user may not migrate the ledger")
 )
 
-// Migrate brings the database that dsn names to the newest schema. Several nodes may call it at once: one works, the
-// others wait. Errors: ErrNewerSchema, ErrNoRights, ErrUnavailable; what failed can be run again.
+// Migrate upgrades the database at dsn to the newest schema and returns the steps that it applied. Concurrent calls are
+// serialized, and a failed call can be retried. Errors: ErrNewerSchema, ErrNoRights, ErrUnavailable.
 func Migrate(ctx context.Context, dsn string) ([]Migration, error) {
 	db, err := openPool(dsn, 2)
 	if err != nil {
@@ -42,7 +42,7 @@ func Migrate(ctx context.Context, dsn string) ([]Migration, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, err := pending(ctx, db, provider); err != nil {
+	if _, err := pendingSteps(ctx, db, provider); err != nil {
 		return nil, err
 	}
 	results, err := provider.Up(ctx)
@@ -60,14 +60,15 @@ func Migrate(ctx context.Context, dsn string) ([]Migration, error) {
 	if replaced {
 		done = append(done, Migration{Name: functionsStep})
 	}
-	// It needs the new functions, and runs each time, so that a retry completes an interrupted migration.
+	// The backfill needs the new functions. It runs each time, so that a retry completes an interrupted migration.
 	if _, err := db.ExecContext(ctx, "SELECT ledger.disputes_backfill(now())"); err != nil {
 		return done, migrationError(err)
 	}
 	return done, nil
 }
 
-// MigrationsPending are the steps that Migrate would take now, in order. Nothing is written. Errors: as Migrate.
+// MigrationsPending returns the steps that Migrate would apply, in order, without writing. It returns the same errors
+// as Migrate.
 func MigrationsPending(ctx context.Context, dsn string) ([]Migration, error) {
 	db, err := openPool(dsn, 1)
 	if err != nil {
@@ -78,23 +79,23 @@ func MigrationsPending(ctx context.Context, dsn string) ([]Migration, error) {
 	if err != nil {
 		return nil, err
 	}
-	return pending(ctx, db, provider)
+	return pendingSteps(ctx, db, provider)
 }
 
-// pending compares goose's table of what was applied with the migrations of this program. goose's own questions would
-// create the table.
-func pending(ctx context.Context, db *sql.DB, provider *goose.Provider) ([]Migration, error) {
+// pendingSteps compares goose's version table with this program's migrations. It reads the table directly, because
+// goose's own status calls would create it.
+func pendingSteps(ctx context.Context, db *sql.DB, provider *goose.Provider) ([]Migration, error) {
 	tx, err := db.BeginTx(ctx, &sql.TxOptions{ReadOnly: true})
 	if err != nil {
 		return nil, migrationError(err)
 	}
 	defer tx.Rollback()
 	applied := map[int64]bool{}
-	var there bool
-	if err := tx.QueryRowContext(ctx, "SELECT to_regclass('goose_db_version') IS NOT NULL").Scan(&there); err != nil {
+	var hasTable bool
+	if err := tx.QueryRowContext(ctx, "SELECT to_regclass('goose_db_version') IS NOT NULL").Scan(&hasTable); err != nil {
 		return nil, migrationError(err)
 	}
-	if there {
+	if hasTable {
 		rows, err := tx.QueryContext(ctx, "SELECT version_id FROM goose_db_version WHERE is_applied")
 		if err != nil {
 			return nil, migrationError(err)
@@ -140,17 +141,17 @@ func pending(ctx context.Context, db *sql.DB, provider *goose.Provider) ([]Migra
 	return steps, nil
 }
 
-// migrationError says what a migration failed of.
+// migrationError adds the likely cause and remedy to an error of a migration.
 func migrationError(err error) error {
 	var p *pq.Error
 	if errors.As(err, &p) && p.Code == "42501" {
 		return fmt.Errorf("%w: %w; connect as the owner of the database, or as a user with CREATE on it", ErrNoRights, err)
 	}
 	if errors.As(err, &p) && p.Code == "55P03" {
-		return fmt.Errorf("migrate the ledger: %w; a backup, an export or a reconciliation reads the table: run it again "+
-			"when that has ended", err)
+		return fmt.Errorf("migrate the ledger: %w; a backup, an export or a reconciliation is reading the table: retry "+
+			"when it has finished", err)
 	}
-	return fmt.Errorf("migrate the ledger: %w", explain(err))
+	return fmt.Errorf("migrate the ledger: %w", translateError(err))
 }
 
 func migrator(db *sql.DB) (*goose.Provider, error) {
@@ -158,7 +159,7 @@ func migrator(db *sql.DB) (*goose.Provider, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Asked for each second, for five minutes: a start of several nodes must not wait for long after the first is done.
+	// Poll the lock every second for five minutes, so that waiting nodes start soon after the first has finished.
 	locker, err := lock.NewPostgresSessionLocker(lock.WithLockTimeout(1, 300))
 	if err != nil {
 		return nil, err

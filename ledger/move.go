@@ -13,7 +13,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// The states of a move.
+// States of an allocation move.
 const (
 	MovePlanned   = "planned"
 	MoveRunning   = "running"
@@ -21,17 +21,18 @@ const (
 	MoveCancelled = "cancelled"
 )
 
-// Move is what people are told of a move.
+// Move is the status of an allocation move.
 type Move struct {
 	ID      uuid.UUID
 	State   string
-	Request json.RawMessage // what the API wants to remember
+	Request json.RawMessage // opaque to the ledger; set by the API
 	Person  string
 	DueAt   time.Time
-	Moved   int32 // places so far
+	Moved   int32 // seats or units moved so far
 }
 
-// MoveInsert accepts a move, planned or running. It has at least one step. ErrExists when its id is taken.
+// MoveInsert stores a planned or running move. work must have at least one step. It returns ErrExists if the ID is
+// taken.
 func (l *DB) MoveInsert(ctx context.Context, m Move, work owner.Move) error {
 	steps, err := json.Marshal(work.Steps)
 	if err != nil {
@@ -42,15 +43,15 @@ func (l *DB) MoveInsert(ctx context.Context, m Move, work owner.Move) error {
 		Request: m.Request, Person: m.Person, DueAt: m.DueAt})
 }
 
-// MoveOf reads a move of an event.
+// MoveOf returns one allocation move of an event.
 func (l *DB) MoveOf(ctx context.Context, event stock.EventID, id uuid.UUID) (Move, error) {
 	row, err := l.MoveGet(ctx, id, event)
 	return Move(row), err
 }
 
-// MovesOf reads the moves of an event: those to come in their order, then the newest.
-func (l *DB) MovesOf(ctx context.Context, event stock.EventID, most int32) ([]Move, error) {
-	rows, err := l.MoveList(ctx, event, most)
+// MovesOf returns up to limit moves of an event: the upcoming ones by due time, then the others, newest first.
+func (l *DB) MovesOf(ctx context.Context, event stock.EventID, limit int32) ([]Move, error) {
+	rows, err := l.MoveList(ctx, event, limit)
 	moves := make([]Move, len(rows))
 	for i, row := range rows {
 		moves[i] = Move(row)
@@ -58,8 +59,8 @@ func (l *DB) MovesOf(ctx context.Context, event stock.EventID, most int32) ([]Mo
 	return moves, err
 }
 
-// MoveBegin returns the work of a move, which cannot be cancelled from then on. ErrNotFound when it is not due, or has
-// ended.
+// MoveBegin marks a move as running, after which it cannot be cancelled, and returns its steps. It returns ErrNotFound
+// if the move is not due or has ended.
 func (l *DB) MoveBegin(ctx context.Context, id uuid.UUID) (owner.Move, error) {
 	row, err := l.MoveStart(ctx, id)
 	work := owner.Move{ID: id, Event: row.Event, Quantity: row.Quantity}
@@ -69,12 +70,12 @@ func (l *DB) MoveBegin(ctx context.Context, id uuid.UUID) (owner.Move, error) {
 	return work, err
 }
 
-// MoveEnd notes that all steps of a move are taken. A new capacity is a new version of the event.
+// MoveEnd marks a move as done. If the move changed the capacity, it increments the event's version.
 func (l *DB) MoveEnd(ctx context.Context, id uuid.UUID) error {
 	return l.inTx(ctx, func(tx *db.Queries) error {
 		row, err := tx.MoveDone(ctx, id)
 		if errors.Is(err, ErrNotFound) {
-			return nil // somebody else was faster
+			return nil // another node finished it first
 		}
 		if err != nil || !row.Resize {
 			return err

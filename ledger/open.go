@@ -15,13 +15,13 @@ import (
 	"ticketrush/ledger/db"
 )
 
-// Options says how a ledger is opened. The zero value is right for production.
+// Options configures Open. The zero value is suitable for production.
 type Options struct {
-	// Connections bounds the pool for everything but the lanes. 0 means 24: a commit waits for the disk most of its time,
-	// and those that wait together share one sync.
+	// Connections is the size of the pool, which excludes lanes. 0 means 24: commits mostly wait for the disk, and
+	// concurrent ones share an fsync.
 	Connections int
-	// AllowNoFsync accepts a server that may lose acknowledged work when its machine crashes. Only tests and throw-away
-	// demos want it.
+	// AllowNoFsync accepts a server that may lose acknowledged commits when its machine crashes. Use it only for tests and
+	// disposable demos.
 	AllowNoFsync bool
 	// Timeout bounds each statement whose context has no deadline and is not marked by WithoutTimeout. 0 means 1 min.
 	Timeout time.Duration
@@ -31,7 +31,7 @@ const (
 	// DefaultConnections is the default of Options.Connections.
 	DefaultConnections = 24
 	defaultTimeout     = time.Minute
-	// connectionLifetime makes the pool dial now and then, and so notice that a host name has moved to another primary.
+	// connectionLifetime makes the pool reconnect periodically, so it notices when a host name moves to another primary.
 	connectionLifetime = 5 * time.Minute
 )
 
@@ -40,27 +40,28 @@ func WithoutTimeout(ctx context.Context) context.Context { return pgconn.Without
 
 // DB is an open ledger. It is safe for concurrent use.
 type DB struct {
-	// Queries runs single statements, prepared. Their errors are those of this package. A method of DB with the name of a
-	// query does more than the query.
+	// Queries runs single prepared statements and returns this package's errors. A DB method with the same name as a query
+	// wraps that query.
 	*db.Queries
 	config pq.Config
 	group  *pgconn.Group
 	pool   *sql.DB
 	yield  func() // makes the pool release connections for the probe and the lanes
-	// sessions runs on the probe, a connection of its own: a renewal must never queue behind the rush.
-	sessions *db.Queries
-	close    func() error
-	warnings []string
-	keysAt   atomic.Int64 // until when Retain has ended the keys of requests, Unix µs; 0: it has not yet
-	lists    atomic.Int32 // guest lists that are claimed
+	// sessions runs on the dedicated probe connection, so that session renewals never queue behind requests.
+	sessions      *db.Queries
+	close         func() error
+	warnings      []string
+	keysExpiredAt atomic.Int64 // Retain has deleted idempotency keys that expired up to this Unix µs; initially 0
+	lists         atomic.Int32 // number of claimed guest lists
 }
 
-// minVersion is the oldest server that is supported, as server_version_num.
+// minVersion is the oldest supported Postgres version, as server_version_num.
 const minVersion = 140000
 
-// Open connects, and refuses a server that cannot keep what it promises: too old, read only, fsync off.
+// Open connects to the ledger. It returns an error if the server is too old, is read-only, has fsync off, does not
+// default to READ COMMITTED, or has no ledger schema.
 func Open(ctx context.Context, dsn string, options Options) (*DB, error) {
-	config, err := configure(dsn)
+	config, err := parseConfig(dsn)
 	if err != nil {
 		return nil, err
 	}
@@ -70,21 +71,21 @@ func Open(ctx context.Context, dsn string, options Options) (*DB, error) {
 	l.pool = l.group.Open(pooled, size)
 	l.yield = (&yieldingPool{pool: l.pool, size: size}).yield
 	l.pool.SetConnMaxLifetime(connectionLifetime)
-	l.Queries = db.New(explained{newStatements(l.pool, l.group.Wait)})
+	l.Queries = db.New(errorMapper{newStatementCache(l.pool, l.group.Wait)})
 	pooled.Probe, pooled.OnFull = true, l.yield
 	probe := l.group.Open(pooled, 1)
-	l.sessions = db.New(explained{newStatements(probe, nil)})
+	l.sessions = db.New(errorMapper{newStatementCache(probe, nil)})
 	l.close = func() error { return errors.Join(l.pool.Close(), probe.Close()) }
-	if err := l.check(ctx, options); err != nil {
+	if err := l.checkServer(ctx, options); err != nil {
 		return nil, errors.Join(err, l.Close())
 	}
 	return l, nil
 }
 
-func (l *DB) check(ctx context.Context, options Options) error {
+func (l *DB) checkServer(ctx context.Context, options Options) error {
 	s, err := l.SettingsOfServer(ctx)
 	if errors.Is(err, pgconn.ErrStandby) && len(l.config.Multi) == 0 {
-		return pgconn.ErrStandby // a wrong address, not an outage to wait for
+		return pgconn.ErrStandby // a configuration error, not a temporary outage
 	}
 	if err != nil {
 		return fmt.Errorf("reach Postgres: %w", err)
@@ -96,8 +97,8 @@ func (l *DB) check(ctx context.Context, options Options) error {
 	case s.Fsync != "on" && !options.AllowNoFsync:
 		return errors.New("the Postgres server runs with fsync=off and would lose sales in a crash: turn fsync on")
 	case s.Isolation != "read committed":
-		return fmt.Errorf("default_transaction_isolation is %q; ticketrush needs 'read committed', its claims and flushes "+
-			"read what others have just committed", s.Isolation)
+		return fmt.Errorf("default_transaction_isolation is %q; ticketrush needs 'read committed', because claims and "+
+			"flushes must see concurrent commits", s.Isolation)
 	}
 	if _, err := l.CatalogVersion(ctx); err != nil {
 		return err
@@ -110,10 +111,10 @@ func (l *DB) check(ctx context.Context, options Options) error {
 // Connections returns the group of all connections: the pool, the probe, the lanes and the listener.
 func (l *DB) Connections() *pgconn.Group { return l.group }
 
-// SQL is the pool, for reports and for tests.
+// SQL returns the connection pool, for reports and tests.
 func (l *DB) SQL() *sql.DB { return l.pool }
 
-// Close closes the pools. Lanes are closed by their owners.
+// Close closes the pools. Callers must close their lanes themselves.
 func (l *DB) Close() error { return l.close() }
 
 // inTx runs f in a transaction.
@@ -127,11 +128,11 @@ func (l *DB) inSQLTx(ctx context.Context, f func(tx *sql.Tx) error) error {
 	}
 	tx, err := l.pool.BeginTx(ctx, nil)
 	if err != nil {
-		return explain(err)
+		return translateError(err)
 	}
 	defer tx.Rollback()
 	if err := f(tx); err != nil {
-		return explain(err)
+		return translateError(err)
 	}
-	return explain(tx.Commit())
+	return translateError(tx.Commit())
 }

@@ -12,7 +12,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// The ledger has orders as the steps of an order need them.
+// The ledger returns orders in the types of package steps.
 type (
 	Order   = steps.Order
 	Line    = steps.Line
@@ -20,7 +20,7 @@ type (
 	Late    = steps.LatePayment
 )
 
-// OrderGet reads an order with its lines and payments; ErrNotFound when there is none.
+// OrderGet returns an order with its lines and payments, or ErrNotFound.
 func (l *DB) OrderGet(ctx context.Context, id uuid.UUID) (Order, error) {
 	r, err := l.Queries.OrderGet(ctx, id)
 	if err != nil {
@@ -42,7 +42,7 @@ func (l *DB) OrderGet(ctx context.Context, id uuid.UUID) (Order, error) {
 			Label: x.Label, Category: x.Category,
 		})
 	}
-	if o.Attempt == 0 { // a payment belongs to an attempt
+	if o.Attempt == 0 { // no payment exists before the first attempt
 		return o, nil
 	}
 	payments, err := l.PaymentsOfOrder(ctx, id)
@@ -55,22 +55,23 @@ func (l *DB) OrderGet(ctx context.Context, id uuid.UUID) (Order, error) {
 	return o, nil
 }
 
-// OrderMove moves an order from one state to another and writes its history. It says false when the order is not in the
-// state from; the ledger refuses a move that the table of transitions does not have.
+// OrderMove changes an order's state and appends to its history. It returns false if the order is not in state from or
+// has a later attempt, and an error if the transition is not allowed.
 func (l *DB) OrderMove(ctx context.Context, id uuid.UUID, from, to steps.State, event string, attempt int32,
 	reason string, now time.Time) (bool, error) {
 	return l.Queries.OrderMove(ctx, db.OrderMoveParams{ID: id, FromState: int16(from), ToState: int16(to),
 		Event: event, Attempt: attempt, Reason: reason, Now: now})
 }
 
-// OrderExpire ends an order that was not paid in time, and notes the calls that void its attempt's payments, in one
-// transaction. It says false when the order is not in the state from, or a later attempt is under way.
+// OrderExpire expires an order that was not paid in time, and in the same transaction enqueues the calls that void the
+// attempt's payments. It returns false if the order is not in state from or has a later attempt.
 func (l *DB) OrderExpire(ctx context.Context, id uuid.UUID, from steps.State, attempt int32, reason string,
 	now time.Time) (bool, error) {
 	return l.Queries.OrderExpire(ctx, id, int16(from), attempt, reason, now)
 }
 
-// OrderStuck moves a paying order whose provider does not answer to stuck; it is asked again until the given time.
+// OrderStuck marks a paying order as stuck because its provider does not respond. The provider is polled until the
+// given time.
 func (l *DB) OrderStuck(ctx context.Context, id uuid.UUID, attempt int32, reason string, until,
 	now time.Time) (bool, error) {
 	return l.Queries.OrderMove(ctx, db.OrderMoveParams{
@@ -79,15 +80,14 @@ func (l *DB) OrderStuck(ctx context.Context, id uuid.UUID, attempt int32, reason
 	})
 }
 
-// PaidOrder is a paid order that is not issued, with the payment that pays it alone.
+// PaidOrder is a paid order whose tickets are not issued yet. Payments holds only the payment that paid it.
 type PaidOrder struct {
 	Order
 	EventUID   uuid.UUID
-	ValidUntil time.Time // when its tickets end
+	ValidUntil time.Time // expiry of its tickets
 }
 
-// OrdersPaid reads those of the orders that are paid and not issued; the others are left out. Of their lines only seat
-// and type are read.
+// OrdersPaid returns the orders among ids that are paid but not issued. Their lines have only Seat and Type set.
 func (l *DB) OrdersPaid(ctx context.Context, ids []uuid.UUID) (map[uuid.UUID]PaidOrder, error) {
 	rows, err := l.Queries.OrdersPaid(ctx, ids)
 	if err != nil {
@@ -107,10 +107,10 @@ func (l *DB) OrdersPaid(ctx context.Context, ids []uuid.UUID) (map[uuid.UUID]Pai
 	return orders, nil
 }
 
-// What Issue found.
+// Results of Issue.
 const (
 	IssuedNow     int32 = iota
-	IssuedAlready       // was issued before
+	IssuedAlready       // already issued
 	IssuedNotSold       // a seat is not sold yet
 	IssuedNotPaid       // the order is in another state
 )
@@ -122,16 +122,16 @@ type NewTicket struct {
 	Code string
 }
 
-// NewIssue is an order to be issued, by the payment that paid it.
+// NewIssue holds an order to be issued, with its payment and tickets.
 type NewIssue struct {
 	Order   uuid.UUID
 	Payment uuid.UUID
 	Tickets []NewTicket // one for each seat of the order
 }
 
-// Issue keeps and posts the facts that payments were captured, and issues the tickets of their orders, all in one
-// transaction. It says of each order what it found. An error means that none was issued: one that the ledger refuses is
-// found by issuing each by itself.
+// Issue records and posts the capture of payments, and issues the tickets of their orders, in one transaction. It
+// returns an Issued constant for each order. On error no order was issued; retry them one by one to find the order that
+// the ledger rejects.
 func (l *DB) Issue(ctx context.Context, orders []NewIssue, now time.Time) ([]int32, error) {
 	p := db.IssueParams{Now: now}
 	for i, o := range orders {
@@ -146,13 +146,13 @@ func (l *DB) Issue(ctx context.Context, orders []NewIssue, now time.Time) ([]int
 	}
 	found, err := l.Queries.Issue(ctx, p)
 	if err == nil && len(found) != len(orders) {
-		err = errors.New("the ledger answered about another number of orders than it was to issue")
+		err = errors.New("the number of results does not match the number of orders to issue")
 	}
 	return found, err
 }
 
-// LoosePins are the orders with pins that nobody waits for, with the attempt and the hold of the pins: whoever should
-// have undone them has crashed, or is at it. Lines, payments and prices are not read.
+// LoosePins returns up to limit orders with stale pins, which a node has not released yet, perhaps because it crashed.
+// Attempt and Hold are those of the pins. Lines, payments and prices are not set.
 func (l *DB) LoosePins(ctx context.Context, limit int32) ([]Order, error) {
 	rows, err := l.PinsToFree(ctx, limit)
 	if err != nil {
@@ -166,12 +166,12 @@ func (l *DB) LoosePins(ctx context.Context, limit int32) ([]Order, error) {
 	return pins, nil
 }
 
-// OrderStateName is what people call a state of an order.
+// OrderStateName returns the display name of an order state.
 func OrderStateName(s int16) string { return steps.State(s).String() }
 
-// OrderSummary is an order as a list shows it. Quantity is how many places it was made for; Offered: other seats wait
-// for the buyer's answer.
+// OrderSummary is an order in a listing. Quantity is its original number of tickets. Offered is true while an offer of
+// replacement seats awaits the buyer's decision.
 type OrderSummary = db.OrdersKnownRow
 
-// FoundOrder is an order as a search shows it.
+// FoundOrder is an order in a search result.
 type FoundOrder = db.OrdersFoundRow

@@ -11,12 +11,13 @@ import (
 	"ticketrush/stockd/order/steps"
 )
 
-// ErrEventCancelled: the event does not take place.
+// ErrEventCancelled means that an operation is not possible because the event was cancelled.
 var ErrEventCancelled = errors.New("the event was cancelled")
 
-// PaymentBegin turns a pending order into a paying one and returns the number of the attempt. From here the order's
-// lines and its hold are frozen. Errors: ErrNotFound, and steps.ErrBusy, which is
-// another state, steps.ErrAttempts, steps.ErrEventCancelled, and steps.IllegalTransition, which is the end of the hold.
+// PaymentBegin moves a pending order to paying, which freezes its lines and hold, and returns the attempt number.
+//
+// Errors: ErrNotFound, steps.ErrBusy if the order is in another state, steps.ErrAttempts, steps.ErrEventCancelled, and
+// steps.IllegalTransition if the hold has ended.
 func (l *DB) PaymentBegin(ctx context.Context, order uuid.UUID, maxAttempts int32, until,
 	now time.Time) (int32, error) {
 	n, err := l.Queries.PaymentBegin(ctx, order, maxAttempts, until, now)
@@ -31,14 +32,14 @@ func (l *DB) PaymentBegin(ctx context.Context, order uuid.UUID, maxAttempts int3
 	case -3:
 		return 0, steps.ErrAttempts
 	case -4:
-		return 0, steps.Illegal(steps.Expired, steps.EventPayStart) // its owner is about to say so
+		return 0, steps.Illegal(steps.Expired, steps.EventPayStart) // the hold's owner is about to expire the order
 	case -5:
 		return 0, steps.ErrEventCancelled
 	}
 	return n, nil
 }
 
-// PaymentInsert keeps a payment that was created at its provider.
+// PaymentInsert stores a payment that was created at its provider.
 func (l *DB) PaymentInsert(ctx context.Context, p Payment) error {
 	return l.Queries.PaymentInsert(ctx, db.PaymentInsertParams{
 		ID: p.ID, OrderID: p.OrderID, Attempt: p.Attempt, Provider: p.Provider, ProviderRef: p.ProviderRef, PayUrl: p.PayUrl,
@@ -46,17 +47,17 @@ func (l *DB) PaymentInsert(ctx context.Context, p Payment) error {
 	})
 }
 
-// PaymentByRef finds a payment by the provider's name for it; ErrNotFound when it is not ours.
+// PaymentByRef returns the payment with the given provider reference, or ErrNotFound.
 func (l *DB) PaymentByRef(ctx context.Context, provider, ref string) (Payment, error) {
 	r, err := l.Queries.PaymentByRef(ctx, provider, ref)
 	return Payment(r), err
 }
 
-// PaymentNamed finds a payment by any name that its provider has for it, or by our id, and gives the name under which
-// it is kept. What it is told by the way, which name belongs to which payment, it keeps. ErrNotFound when the payment
-// is not ours.
-func (l *DB) PaymentNamed(ctx context.Context, provider, name, also string, payment uuid.UUID) (string, error) {
-	ref, err := l.Queries.PaymentNamed(ctx, provider, name, also, payment)
+// PaymentNamed resolves a payment from its ID or either of two provider references, and returns the reference that it
+// is stored under. It records name and alias as further references of the payment. It returns ErrNotFound if no payment
+// matches.
+func (l *DB) PaymentNamed(ctx context.Context, provider, name, alias string, payment uuid.UUID) (string, error) {
+	ref, err := l.Queries.PaymentNamed(ctx, provider, name, alias, payment)
 	if err == nil && ref == "" {
 		err = ErrNotFound
 	}

@@ -11,33 +11,33 @@ import (
 	"ticketrush/ledger/db"
 )
 
-// PaymentFact is what a provider told, or answered when it was asked. It is kept whether or not it can be applied.
+// PaymentFact is a payment event from a provider's webhook or API response. It is stored even if it cannot be applied.
 type PaymentFact struct {
 	Provider string
 	ID       string // unique at the provider
-	Ref      string // the provider's name for the payment
-	// Kind is of the payment (authorized, captured, failed, voided; refunded: all of it has gone back, however that came),
-	// of one refund (refund_sent, refund_failed), or of a dispute (dispute_opened, dispute_won, dispute_lost).
+	Ref      string // the provider's reference for the payment
+	// Kind concerns the payment (authorized, captured, failed, voided, or refunded for a full refund by any means), one
+	// refund (refund_sent, refund_failed), or a dispute (dispute_opened, dispute_won, dispute_lost).
 	Kind     string
-	Refund   uuid.UUID // which refund of ours it is about: its id, or the key that it was sent with; else zero
-	Amount   int64     // minor units of Currency: the payment's, the refund's, or what is disputed
+	Refund   uuid.UUID // ID or idempotency key of the ledger's refund that it concerns, or zero
+	Amount   int64     // of the payment, refund or dispute, in minor units of Currency
 	Currency string
 	At       time.Time
-	Body     []byte // as it was received; its hash is kept for ever, itself as long as Retention.Webhooks says
+	Body     []byte // raw webhook body, kept for Retention.Webhooks; its hash is kept forever
 }
 
-// factAgain is added to the verdict of a fact that was told and applied before.
-const factAgain = 32
+// verdictDuplicate is added to the verdict code of an event that was already applied.
+const verdictDuplicate = 32
 
-// FactVerdict is what became of one fact.
+// FactVerdict is the result of applying a PaymentFact.
 type FactVerdict struct {
-	Code  int16 // a Fact…
-	Again bool  // it was told and applied before
+	Code  int16 // one of the steps.Fact constants
+	Again bool  // the event was already applied
 	Order uuid.UUID
 }
 
-// PaymentTake keeps facts and applies each once, by itself, all in one transaction: it is the commit point of sales. Of
-// what does not pay its order, the call that gives the money back is committed with it.
+// PaymentTake stores payment events and applies each exactly once, in one transaction. It is the commit point of a
+// sale. If a successful payment cannot pay its order, the same transaction enqueues its void or refund.
 //
 // During a halt, a fact with a Body is stored for ApplyDeferred and gets steps.FactNothing. One without a Body fails
 // the call with ErrHalted.
@@ -60,7 +60,7 @@ func paymentTake(ctx context.Context, q *db.Queries, facts []PaymentFact, now ti
 		p.Currencies = append(p.Currencies, f.Currency)
 		p.Moments = append(p.Moments, f.At)
 		p.Digests = append(p.Digests, sum[:])
-		p.Bodies = append(p.Bodies, append([]byte{}, f.Body...)) // never nil: an array has no NULLs here
+		p.Bodies = append(p.Bodies, append([]byte{}, f.Body...)) // never nil, which would become NULL
 		p.Refunds = append(p.Refunds, f.Refund)
 	}
 	out, err := q.PaymentTake(ctx, p)
@@ -74,12 +74,12 @@ func paymentTake(ctx context.Context, q *db.Queries, facts []PaymentFact, now ti
 func decodeVerdicts(out []byte, n int) ([]FactVerdict, error) {
 	const width = 1 + len(uuid.UUID{})
 	if len(out) != width*n {
-		return nil, errors.New("the ledger answered about another number of payment facts than it was told")
+		return nil, errors.New("the number of verdicts does not match the number of payment events")
 	}
 	verdicts := make([]FactVerdict, n)
 	for i := range verdicts {
 		entry := out[i*width : (i+1)*width]
-		verdicts[i] = FactVerdict{Code: int16(entry[0] % factAgain), Again: entry[0] >= factAgain,
+		verdicts[i] = FactVerdict{Code: int16(entry[0] % verdictDuplicate), Again: entry[0] >= verdictDuplicate,
 			Order: uuid.UUID(entry[1:])}
 	}
 	return verdicts, nil

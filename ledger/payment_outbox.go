@@ -2,9 +2,9 @@ package ledger
 
 import "ticketrush/ledger/db"
 
-// OutboxJob is a call to be made.
+// OutboxJob is a leased job from the outbox.
 type OutboxJob = db.OutboxTakeRow
 
-// OutboxCall is a call that is not done. It is tried next when it is due, unless it was given up, at DeadAt. Error is
-// that of the last try.
+// OutboxCall is an unfinished outbox job. It is retried when it is due, unless it was abandoned at DeadAt. Error is the
+// error of the last attempt.
 type OutboxCall = db.OutboxListRow

@@ -10,12 +10,11 @@ import (
 	"ticketrush/ledger/db"
 )
 
-// SandboxPayment is a payment in the books of the built-in provider, in minor units of Currency. PayBy is until when
-// the shop waits, Refunds what becomes of the next refund (send, refuse or fail), and Dispute is empty, opened, won or
-// lost.
+// SandboxPayment is a payment at the built-in test provider, in minor units of Currency. PayBy is the payment deadline.
+// Refunds selects the result of the next refund: send, refuse or fail. Dispute is empty, opened, won or lost.
 type SandboxPayment = db.SandboxGetRow
 
-// SandboxInsert opens a payment in the sandbox's books, in its state; a second time does nothing.
+// SandboxInsert creates a sandbox payment in state p.State. It does nothing if the payment exists.
 func (l *DB) SandboxInsert(ctx context.Context, p SandboxPayment) error {
 	return l.Queries.SandboxInsert(ctx, db.SandboxInsertParams{
 		Ref: p.Ref, Payment: p.Payment, OrderID: p.OrderID, Amount: p.Amount, Currency: p.Currency, ReturnUrl: p.ReturnUrl,
@@ -23,7 +22,7 @@ func (l *DB) SandboxInsert(ctx context.Context, p SandboxPayment) error {
 	})
 }
 
-// SandboxNote is something for the outbox that is committed with a change in the sandbox's books. Payload is written as
+// SandboxNote is an outbox message that commits together with a change to a sandbox payment. Payload is encoded as
 // JSON.
 type SandboxNote struct {
 	Dedup, Topic string
@@ -31,8 +30,8 @@ type SandboxNote struct {
 	Due          time.Time
 }
 
-// SandboxDecide moves a payment of the sandbox from one state to another, with a note, in one commit; false when it was
-// not in that state.
+// SandboxDecide atomically changes the state of a sandbox payment and enqueues note. It returns false if the payment
+// was not in state from.
 func (l *DB) SandboxDecide(ctx context.Context, ref, from, to string, note SandboxNote) (bool, error) {
 	body, err := json.Marshal(note.Payload)
 	if err != nil {
@@ -43,8 +42,8 @@ func (l *DB) SandboxDecide(ctx context.Context, ref, from, to string, note Sandb
 	return n > 0, err
 }
 
-// SandboxDispute moves the dispute about captured money from one state to the next, with a note, in one commit; false
-// when there is nothing to move.
+// SandboxDispute atomically changes the dispute state of a captured sandbox payment and enqueues note. It returns false
+// if there is no such payment with the dispute state from.
 func (l *DB) SandboxDispute(ctx context.Context, ref, from, to string, note SandboxNote) (bool, error) {
 	body, err := json.Marshal(note.Payload)
 	if err != nil {
@@ -55,17 +54,17 @@ func (l *DB) SandboxDispute(ctx context.Context, ref, from, to string, note Sand
 	return n > 0, err
 }
 
-// What became of a refund at the sandbox.
+// Results of SandboxRefund.
 const (
 	SandboxRefundTaken int16 = iota
 	SandboxRefundBefore
 	SandboxRefundRefused
-	SandboxRefundNoMoney // the payment has not so much captured money left
+	SandboxRefundNoMoney // the amount exceeds the remaining captured balance
 	SandboxRefundUnknown // no such payment
 )
 
-// SandboxRefund asks the sandbox for a refund, in minor units; id makes asking twice one refund. sent and failed are
-// the bodies of the messages about it, of which one goes to the outbox.
+// SandboxRefund requests a refund from the sandbox, in minor units, with id as the idempotency key. It enqueues either
+// sent or failed as the webhook body, depending on the result.
 func (l *DB) SandboxRefund(ctx context.Context, ref string, id uuid.UUID, amount int64, topic string, sent, failed any,
 	due time.Time) (int16, error) {
 	sentBody, err := json.Marshal(sent)

@@ -16,8 +16,8 @@ import (
 	"ticketrush/stockd/owner"
 )
 
-// Probe runs a node's session and loss detection on the connection that stays available while the others wait for
-// confirmation.
+// Probe maintains a node's session and checks the ledger for lost commits. It uses a dedicated connection, which stays
+// available while the others are blocked after a reconnect.
 type Probe struct {
 	queries *db.Queries
 	run     uuid.NullUUID
@@ -51,7 +51,7 @@ func (p Probe) EndSession(ctx context.Context, id int64) error {
 	return p.queries.SessionEnd(ctx, id, p.run)
 }
 
-// Snapshot is what a node reads to check marks.
+// Snapshot holds the ledger state that a node compares commit marks with.
 type Snapshot struct {
 	witness.Ledger
 	Halt *Halt // nil unless Halted

@@ -13,7 +13,7 @@ import (
 // ErrNotUnmatched means that no unmatched payment with a given reference awaits its refund.
 var ErrNotUnmatched = errors.New("not an unmatched payment")
 
-// QuarantinedSeat is a seat or area unit that is off sale, with the order that a node knew for it.
+// QuarantinedSeat is a seat or area unit that is withheld from sale, with the order that a node reported for it.
 type QuarantinedSeat = db.QuarantineListRow
 
 // loadQuarantine adds the quarantined seats to the segments that keep them off sale.
@@ -33,7 +33,7 @@ func (l *DB) loadQuarantine(ctx context.Context, events []int32, index map[segme
 // ReleaseQuarantined returns seats to sale. It ends all sessions, so that running nodes reload their stock.
 //
 // Errors: ErrNotOwner, ErrHalted.
-func (l *DB) ReleaseQuarantined(ctx context.Context, who string, seats []QuarantinedSeat) error {
+func (l *DB) ReleaseQuarantined(ctx context.Context, actor string, seats []QuarantinedSeat) error {
 	var events []int32
 	var ids []int64
 	labels := map[string][]string{}
@@ -53,20 +53,20 @@ func (l *DB) ReleaseQuarantined(ctx context.Context, who string, seats []Quarant
 		if err := tx.SessionsForget(ctx); err != nil {
 			return err
 		}
-		return auditRecovery(ctx, tx, who, "recovery.released", "quarantine", labels)
+		return auditRecovery(ctx, tx, actor, "recovery.released", "quarantine", labels)
 	})
 }
 
 // ResumeRefunds resumes the refunds of unmatched payments. It returns false if they were not paused.
 //
 // Errors: ErrNotOwner, ErrHalted.
-func (l *DB) ResumeRefunds(ctx context.Context, who string) (resumed bool, err error) {
+func (l *DB) ResumeRefunds(ctx context.Context, actor string) (resumed bool, err error) {
 	err = l.inRecovery(ctx, func(tx *db.Queries) error {
 		n, err := tx.OrphanRefundsResume(ctx)
 		if resumed = n > 0; err != nil || !resumed {
 			return err
 		}
-		return auditRecovery(ctx, tx, who, "recovery.refunds_resumed", "unmatched payments", struct{}{})
+		return auditRecovery(ctx, tx, actor, "recovery.refunds_resumed", "unmatched payments", struct{}{})
 	})
 	return resumed, err
 }
@@ -75,7 +75,7 @@ func (l *DB) ResumeRefunds(ctx context.Context, who string) (resumed bool, err e
 // that of an unmatched payment, it approves none.
 //
 // Errors: ErrNotOwner, ErrHalted, ErrNotUnmatched.
-func (l *DB) ApproveRefunds(ctx context.Context, who string, refs []string) error {
+func (l *DB) ApproveRefunds(ctx context.Context, actor string, refs []string) error {
 	return l.inRecovery(ctx, func(tx *db.Queries) error {
 		for _, ref := range refs {
 			if n, err := tx.OrphanRefundApprove(ctx, ref); err != nil {
@@ -84,6 +84,6 @@ func (l *DB) ApproveRefunds(ctx context.Context, who string, refs []string) erro
 				return fmt.Errorf("%q is %w", ref, ErrNotUnmatched)
 			}
 		}
-		return auditRecovery(ctx, tx, who, "recovery.refunds_approved", "unmatched payments", refs)
+		return auditRecovery(ctx, tx, actor, "recovery.refunds_approved", "unmatched payments", refs)
 	})
 }

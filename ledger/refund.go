@@ -10,43 +10,44 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Refund is money that goes back to a buyer, in minor units of Currency. Lines: it is for lines of the order; else its
-// payment pays nothing. Its state is decided, sent, or failed: it is retried unless it is Rejected.
+// Refund is a refund to a buyer, in minor units of Currency. Lines is true if it refunds order lines, and false if it
+// returns a payment that paid no order. Its state is decided, sent or failed; a failed refund is retried unless it is
+// Rejected.
 type Refund = db.RefundsOfOrderRow
 
-// RefundWish is a refund to be decided.
-type RefundWish struct {
-	ID          uuid.UUID // the same wish twice is one refund
-	Fingerprint uuid.UUID // of what was asked: another wish under the same id is refused
+// RefundRequest holds the arguments of RefundDecide.
+type RefundRequest struct {
+	ID          uuid.UUID // idempotency key
+	Fingerprint uuid.UUID // of the request; a different request with the same ID is rejected
 	Order       uuid.UUID
-	Seats       []stock.SeatID // none: all that the order still has
-	Reason      string         // for people
-	Void        string         // what its tickets say: refunded, or cancelled for an event that does not take place
-	Actor       string         // who decides it: buyer, or a name
-	// Own marks the buyer's own request, which cannot refund transferred tickets or checked-in seats. Tickets are
-	// those that were transferred and are the buyer's again.
+	Seats       []stock.SeatID // if empty, all remaining seats of the order
+	Reason      string         // free text
+	Void        string         // void reason of the tickets: refunded, or cancelled for a cancelled event
+	Actor       string         // "buyer", or the name of a staff member
+	// Own marks the buyer's own request, which cannot refund transferred tickets or checked-in seats. Tickets lists the
+	// tickets that were transferred back to the buyer.
 	Own     bool
 	Tickets []uuid.UUID
-	Mass    uuid.UUID // the mass refund that it belongs to; zero: none
+	Mass    uuid.UUID // ID of its mass refund, or zero
 }
 
-// What RefundDecide found.
+// Results of RefundDecide.
 const (
 	RefundDecided  int32 = iota
-	RefundReplay         // it was decided before
+	RefundReplay         // already decided
 	RefundState          // the order is in another state
-	RefundNoLine         // a seat is not the order's, or not any more
-	RefundTooSoon        // a part of an order whose tickets are not issued yet: ask again
-	RefundNothing        // the order has nothing left
-	RefundIDReused       // the id is another wish's
-	RefundPassedOn       // with Own: a named seat, or all that is left, was transferred; or a seat is checked in
+	RefundNoLine         // a seat does not belong to the order, or no longer does
+	RefundTooSoon        // partial refund before the tickets are issued; retry
+	RefundNothing        // the order is fully refunded
+	RefundIDReused       // the ID belongs to a different request
+	RefundPassedOn       // with Own: a requested seat, or every remaining one, was transferred, or a seat is checked in
 )
 
-// RefundDecide decides a refund, in one transaction: the order is refunding, its lines and tickets end, what was earned
-// is owed to the buyer, and the calls that send the money and free the seats are noted. ErrNotFound: there is no such
-// order.
-func (l *DB) RefundDecide(ctx context.Context, w *RefundWish, now time.Time) (int32, error) {
-	seats := numbers[int64](w.Seats)
+// RefundDecide commits a refund in one transaction. It moves the order to refunding, voids the lines and tickets, posts
+// the amount as owed to the buyer, and enqueues the jobs that send the money and free the seats. It returns ErrNotFound
+// if the order does not exist.
+func (l *DB) RefundDecide(ctx context.Context, w *RefundRequest, now time.Time) (int32, error) {
+	seats := convertInts[int64](w.Seats)
 	var code int32
 	var err error
 	if w.Own {
@@ -68,8 +69,8 @@ func (l *DB) RefundDecide(ctx context.Context, w *RefundWish, now time.Time) (in
 	return code, err
 }
 
-// SeatsToUnsell are the seats that an order still has although their lines, or the order, have ended, in order. Only
-// seat and state are read.
+// SeatsToUnsell returns the seats that are still assigned to an order although their lines or the order have ended,
+// sorted by ID. Only Seat and State are set.
 func (l *DB) SeatsToUnsell(ctx context.Context, order uuid.UUID) ([]stock.SeatRow, error) {
 	rows, err := l.Queries.SeatsToUnsell(ctx, order)
 	if err != nil {

@@ -23,7 +23,7 @@ var (
 
 const refundReferenceMax = 200
 
-// refundNotPayable has the cause and the remedy for each result code of ledger.refund_pay.
+// refundNotPayable maps each failure code of ledger.refund_pay to its cause and remedy.
 var refundNotPayable = map[int32]string{
 	2: "it is already recorded with another reference; do not pay it again",
 	3: "the provider has sent it; do not pay it again",
@@ -45,9 +45,9 @@ type RefundPayment struct {
 	From           netip.Addr
 }
 
-// RecordRefundPayment posts the payment of a refund that its provider has not sent, ends the refund's retries, and
-// writes the audit entry, in one transaction. again reports a repetition. Errors: ErrNotFound, ErrRefundReference,
-// ErrRefundNotPayable.
+// RecordRefundPayment records that a refund was paid outside its provider. In one transaction it posts the payment,
+// stops the refund's retries and writes the audit entry. again reports that it was already recorded. Errors:
+// ErrNotFound, ErrRefundReference, ErrRefundNotPayable.
 func (l *DB) RecordRefundPayment(ctx context.Context, p RefundPayment, now time.Time) (again bool, err error) {
 	reference := strings.TrimSpace(p.Reference)
 	if n := utf8.RuneCountInString(reference); n == 0 || n > refundReferenceMax || !utf8.ValidString(reference) ||

@@ -27,12 +27,12 @@ var (
 	ErrUnreported = errors.New("running nodes have not reported which sales the ledger lacks")
 )
 
-// Restored prepares a restored ledger for nodes, and returns the number of partitions. Edges and clients prefer the
-// highest epoch that they have seen, so it raises all epochs, session numbers and room fences above those of the lost
-// commits. It also starts a new generation, and writes who and why to the audit log.
+// Restored prepares a ledger that was restored from a backup, and returns the number of partitions. Edges and clients
+// prefer the highest epoch that they have seen, so it raises all epochs, session numbers and room fences above those of
+// the lost commits. It also starts a new generation, and writes actor and reason to the audit log.
 //
 // Errors: ErrNotOwner, ErrHalted, ErrNodesRun.
-func (l *DB) Restored(ctx context.Context, who, why string) (parts int64, err error) {
+func (l *DB) Restored(ctx context.Context, actor, reason string) (parts int64, err error) {
 	err = l.inRecovery(ctx, func(tx *db.Queries) error {
 		nodes, err := tx.SessionsAlive(ctx)
 		if err != nil {
@@ -44,12 +44,12 @@ func (l *DB) Restored(ctx context.Context, who, why string) (parts int64, err er
 		if parts, err = startGeneration(ctx, tx); err != nil {
 			return err
 		}
-		return tx.AuditInsert(ctx, who, "ledger.restored", why, pqtype.NullRawMessage{}, pqtype.Inet{})
+		return tx.AuditInsert(ctx, actor, "ledger.restored", reason, pqtype.NullRawMessage{}, pqtype.Inet{})
 	})
 	return parts, err
 }
 
-// inRecovery runs f in a transaction of the schema's owner, during which no halt can begin.
+// inRecovery runs f in a transaction during which no halt can begin. The database user must own the schema.
 func (l *DB) inRecovery(ctx context.Context, f func(tx *db.Queries) error) error {
 	return l.inRecoveryTx(ctx, func(tx *sql.Tx) error { return f(db.New(tx)) })
 }
@@ -118,7 +118,7 @@ const (
 // payments, starts new invoice series, does what Restored does, and ends the halt.
 //
 // Errors: ErrNotOwner, and ErrUnreported, after which sales stay halted.
-func (l *DB) RestoredLost(ctx context.Context, who, why string, wait time.Duration) (*Recovery, error) {
+func (l *DB) RestoredLost(ctx context.Context, actor, reason string, wait time.Duration) (*Recovery, error) {
 	if err := l.requireOwner(ctx); err != nil {
 		return nil, err
 	}
@@ -129,8 +129,8 @@ func (l *DB) RestoredLost(ctx context.Context, who, why string, wait time.Durati
 		ctx := WithoutTimeout(ctx) // the evidence may be a whole sale
 		err := l.inTx(ctx, func(tx *db.Queries) (err error) {
 			var ready bool
-			if missing, ready, err = collectReports(ctx, tx, who); err == nil && len(missing) == 0 && (ready || late) {
-				r, err = recoverLoss(ctx, tx, who, why)
+			if missing, ready, err = collectReports(ctx, tx, actor); err == nil && len(missing) == 0 && (ready || late) {
+				r, err = recoverLoss(ctx, tx, actor, reason)
 			}
 			return err
 		})
@@ -152,7 +152,7 @@ func (l *DB) RestoredLost(ctx context.Context, who, why string, wait time.Durati
 
 // collectReports locks the ledger's identity and returns the live nodes that have not reported. It halts sales if there
 // are any, since the halt makes them report. graceOver is false while further nodes may appear.
-func collectReports(ctx context.Context, tx *db.Queries, who string) (missing []string, graceOver bool, err error) {
+func collectReports(ctx context.Context, tx *db.Queries, actor string) (missing []string, graceOver bool, err error) {
 	if _, err := tx.IdentityLock(ctx); err != nil {
 		return nil, false, err
 	}
@@ -164,13 +164,13 @@ func collectReports(ctx context.Context, tx *db.Queries, who string) (missing []
 		return nil, false, err
 	}
 	if len(missing) > 0 {
-		return missing, false, tx.HaltBegin(ctx, who+" ran stockd restored --lost", identity.Generation)
+		return missing, false, tx.HaltBegin(ctx, actor+" ran stockd restored --lost", identity.Generation)
 	}
 	now, err := tx.Clock(ctx)
 	return nil, !identity.HaltedAt.Valid || now.At.Sub(identity.HaltedAt.Time) >= reportGrace, err
 }
 
-func recoverLoss(ctx context.Context, tx *db.Queries, who, why string) (r *Recovery, err error) {
+func recoverLoss(ctx context.Context, tx *db.Queries, actor, reason string) (r *Recovery, err error) {
 	r = &Recovery{}
 	if err := tx.PartsLockAll(ctx); err != nil {
 		return nil, err
@@ -199,13 +199,13 @@ func recoverLoss(ctx context.Context, tx *db.Queries, who, why string) (r *Recov
 	if r.Partitions, err = startGeneration(ctx, tx); err != nil {
 		return nil, err
 	}
-	return r, auditRecovery(ctx, tx, who, "ledger.restored", why, r)
+	return r, auditRecovery(ctx, tx, actor, "ledger.restored", reason, r)
 }
 
-func auditRecovery(ctx context.Context, tx *db.Queries, who, action, subject string, detail any) error {
+func auditRecovery(ctx context.Context, tx *db.Queries, actor, action, subject string, detail any) error {
 	text, err := json.Marshal(detail)
 	if err != nil {
 		return err
 	}
-	return tx.RecoveryAudit(ctx, who, action, subject, string(text))
+	return tx.RecoveryAudit(ctx, actor, action, subject, string(text))
 }

@@ -14,30 +14,30 @@ import (
 	"ticketrush/stockd/order/steps"
 )
 
-// Retention says how long personal data are kept that nobody has asked to erase. What it names ends by itself.
+// Retention holds the periods after which Retain deletes personal data.
 type Retention struct {
-	ClientIP time.Duration // of an order, since it was opened
-	Names    time.Duration // holders, guests and refund reasons, since the event began; buyers, since it ended
-	Messages time.Duration // sandbox webhooks, mails and return URLs, since they were sent or stored
-	Webhooks time.Duration // the bytes that providers sent, since they came
+	ClientIP time.Duration // from the creation of the order
+	Names    time.Duration // holders, guests and refund reasons from the event's start; buyers from its end
+	Messages time.Duration // sandbox webhooks, mails and return URLs, from when they were sent or stored
+	Webhooks time.Duration // raw webhook bodies, from their arrival
 }
 
-// Ended is how many rows of each kind have ended.
+// Ended counts the deleted or erased rows by kind of data.
 type Ended map[string]int64
 
-// More says that there may be more to end: some kind has ended as many as it may at once.
-func (e Ended) More(most int32) bool {
+// More reports whether any kind reached limit, in which case more rows may be due.
+func (e Ended) More(limit int32) bool {
 	for _, n := range e {
-		if n >= int64(most) {
+		if n >= int64(limit) {
 			return true
 		}
 	}
 	return false
 }
 
-// Retain ends what is past its time, at most a number of rows of each kind. Several nodes may do it at once. Keys of
-// requests have the end that was written with them.
-func (l *DB) Retain(ctx context.Context, keep Retention, most int32, now time.Time) (Ended, error) {
+// Retain deletes or erases up to limit rows of each kind whose retention period has passed. Idempotency keys have their
+// own expiry time. Several nodes may call it concurrently.
+func (l *DB) Retain(ctx context.Context, keep Retention, limit int32, now time.Time) (Ended, error) {
 	ended := Ended{}
 	var failed error
 	for _, kind := range []struct {
@@ -45,77 +45,78 @@ func (l *DB) Retain(ctx context.Context, keep Retention, most int32, now time.Ti
 		end  func() (int64, error)
 	}{
 		{"payment_event_bodies", func() (int64, error) {
-			return l.BodiesEnd(ctx, now.Add(-keep.Webhooks), most)
+			return l.BodiesEnd(ctx, now.Add(-keep.Webhooks), limit)
 		}},
-		{"idempotency", func() (int64, error) { return l.endKeys(ctx, most, now) }},
+		{"idempotency", func() (int64, error) { return l.expireKeys(ctx, limit, now) }},
 		{"outbox", func() (int64, error) {
-			return l.OutboxMessagesEnd(ctx, now.Add(-keep.Messages), most)
+			return l.OutboxMessagesEnd(ctx, now.Add(-keep.Messages), limit)
 		}},
-		{"mails", func() (int64, error) { return l.MailsEnd(ctx, now.Add(-max(keep.Messages, mailsLeast)), most) }},
+		{"mails", func() (int64, error) { return l.MailsEnd(ctx, now.Add(-max(keep.Messages, minMailRetention)), limit) }},
 		{"client_ip", func() (int64, error) {
-			return l.ClientAddressesEnd(ctx, now.Add(-keep.ClientIP), most)
+			return l.ClientAddressesEnd(ctx, now.Add(-keep.ClientIP), limit)
 		}},
 		{"ticket_holders", func() (int64, error) {
-			return l.HoldersExpire(ctx, now.Add(-keep.Names), most, now)
+			return l.HoldersExpire(ctx, now.Add(-keep.Names), limit, now)
 		}},
-		{"guests", func() (int64, error) { return l.GuestsExpire(ctx, now.Add(-keep.Names), most) }},
-		{"refund_reasons", func() (int64, error) { return l.RefundReasonsExpire(ctx, now.Add(-keep.Names), most) }},
-		{"return_urls", func() (int64, error) { return l.expireReturnURLs(ctx, now.Add(-keep.Messages), most) }},
-		{"contacts", func() (int64, error) { return l.ContactsExpire(ctx, most, now.Add(-keep.Names)) }},
+		{"guests", func() (int64, error) { return l.GuestsExpire(ctx, now.Add(-keep.Names), limit) }},
+		{"refund_reasons", func() (int64, error) { return l.RefundReasonsExpire(ctx, now.Add(-keep.Names), limit) }},
+		{"return_urls", func() (int64, error) { return l.expireReturnURLs(ctx, now.Add(-keep.Messages), limit) }},
+		{"contacts", func() (int64, error) { return l.ContactsExpire(ctx, limit, now.Add(-keep.Names)) }},
 		{"unpaid_contacts", func() (int64, error) {
-			return l.endUnpaidContacts(ctx, now.Add(-min(keep.Names, keepUnpaid)), most)
+			return l.expireUnpaidContacts(ctx, now.Add(-min(keep.Names, unpaidContactTTL)), limit)
 		}},
 	} {
 		n, err := kind.end()
 		ended[kind.name] = n
 		if err != nil {
-			failed = errors.Join(failed, fmt.Errorf("end what is past its time in %s: %w", kind.name, err))
+			failed = errors.Join(failed, fmt.Errorf("delete expired data in %s: %w", kind.name, err))
 		}
 	}
 	return ended, failed
 }
 
 // expireReturnURLs empties the return URLs of old payments. The count omits the sandbox's test payments.
-func (l *DB) expireReturnURLs(ctx context.Context, before time.Time, most int32) (int64, error) {
-	if err := l.SandboxReturnURLsExpire(ctx, before, most); err != nil {
+func (l *DB) expireReturnURLs(ctx context.Context, before time.Time, limit int32) (int64, error) {
+	if err := l.SandboxReturnURLsExpire(ctx, before, limit); err != nil {
 		return 0, err
 	}
-	return l.FreeReturnURLsExpire(ctx, before, most)
+	return l.FreeReturnURLsExpire(ctx, before, limit)
 }
 
-// mailsLeast is how long mails stay at least: longer than they are tried, and than limits count them.
-const mailsLeast = 7 * 24 * time.Hour
+// minMailRetention is the minimum retention of mails. It exceeds both the retry period and the rate limit window.
+const minMailRetention = 7 * 24 * time.Hour
 
-// keysBack is how far back the first call of endKeys looks: for so long no node may have run.
-const keysBack = 7 * 24 * time.Hour
+// keysLookback is how far back the first call of expireKeys searches, to cover a period in which no node ran.
+const keysLookback = 7 * 24 * time.Hour
 
-// endKeys deletes keys of requests. Those that made a hold or an order stay for ever, so it looks at each time only
-// once.
-func (l *DB) endKeys(ctx context.Context, most int32, now time.Time) (int64, error) {
-	since := now.Add(-keysBack)
-	if at := l.keysAt.Load(); at != 0 {
+// expireKeys deletes expired idempotency keys. Keys that created a hold or an order are kept forever, so it scans each
+// range of expiry times only once.
+func (l *DB) expireKeys(ctx context.Context, limit int32, now time.Time) (int64, error) {
+	since := now.Add(-keysLookback)
+	if at := l.keysExpiredAt.Load(); at != 0 {
 		since = time.UnixMicro(at)
 	}
-	n, err := l.IdempotencyEnd(ctx, since, now, most)
-	if err == nil && n < int64(most) {
-		l.keysAt.Store(now.UnixMicro())
+	n, err := l.IdempotencyEnd(ctx, since, now, limit)
+	if err == nil && n < int64(limit) {
+		l.keysExpiredAt.Store(now.UnixMicro())
 	}
 	return n, err
 }
 
-// What is still needed is not erased unless it is forced.
+// Errors of Erase and EraseTicket, unless the erasure is forced.
 var (
-	// ErrOrderLives: its tickets are to let somebody in, or money is under way.
+	// ErrOrderLives means that the order's tickets are for a future event, or that a payment or refund is in progress.
 	ErrOrderLives = errors.New("the order is still needed")
-	// ErrTicketLives: it is to let somebody in.
+	// ErrTicketLives means that the ticket is valid for a future event.
 	ErrTicketLives = errors.New("the ticket is still needed")
 )
 
-// Erase takes the personal data of an order out of the ledger, in one transaction: the names and documents of its
-// tickets, the raw messages about its payments, refund reasons, return URLs, the client's address, and the pseudonym
-// that ties it to the buyer's other orders. No hashed row changes, so the ledger reconciles as before. The audit log
-// gets the counts. force erases an order that is still needed. Errors: ErrNotFound, ErrOrderLives.
-func (l *DB) Erase(ctx context.Context, order uuid.UUID, who string, force bool, now time.Time) (Ended, error) {
+// Erase removes the personal data of an order in one transaction: the names and documents on its tickets, raw payment
+// messages, refund reasons, return URLs, the client address, and the pseudonym that links it to the buyer's other
+// orders. No hashed row changes, so the ledger still reconciles. The counts are written to the audit log. force erases
+// an order that is still needed. Errors: ErrNotFound, ErrOrderLives.
+func (l *DB) Erase(ctx context.Context, order uuid.UUID, actor string, force bool,
+	now time.Time) (Ended, error) {
 	erased := Ended{}
 	err := l.inTx(ctx, func(tx *db.Queries) error {
 		rows, err := tx.OrderToErase(ctx, order)
@@ -124,11 +125,11 @@ func (l *DB) Erase(ctx context.Context, order uuid.UUID, who string, force bool,
 			return err
 		case len(rows) == 0:
 			return ErrNotFound
-		case !force && lives(rows[0].State, rows[0].StartsAt, now):
+		case !force && orderStillNeeded(rows[0].State, rows[0].StartsAt, now):
 			return fmt.Errorf("%w: it is %s, and its event begins %s", ErrOrderLives, OrderStateName(rows[0].State),
 				rows[0].StartsAt.UTC().Format(time.RFC3339))
 		}
-		return l.eraseKinds(ctx, tx, erased, who, "order "+order.String(), []erasure{
+		return l.eraseKinds(ctx, tx, erased, actor, "order "+order.String(), []erasure{
 			{"ticket_holders", func() (int64, error) {
 				return tx.HoldersErase(ctx, order, now)
 			}},
@@ -147,12 +148,12 @@ func (l *DB) Erase(ctx context.Context, order uuid.UUID, who string, force bool,
 	return erased, err
 }
 
-// EraseTicket takes the personal data of a ticket's owner out of the ledger, in one transaction: the names and
-// documents of the ticket and of those before and after it that are the same owner's, and the pseudonym of the account
-// that it was given to. What the buyer of its order has stays, as does what earlier and later owners have. No hashed
-// and no append-only row is touched. What was erased goes into the audit log by count. force erases what is still
-// needed. Errors: ErrNotFound, ErrTicketLives.
-func (l *DB) EraseTicket(ctx context.Context, ticket uuid.UUID, who string, force bool, now time.Time) (Ended, error) {
+// EraseTicket removes the personal data of a ticket's owner in one transaction: the names and documents on the ticket
+// and on the same owner's earlier and later versions of it, and the pseudonym of the receiving account. The data of the
+// buyer and of other owners is kept, and no hashed or append-only row changes. The counts are written to the audit log.
+// force erases a ticket that is still needed. Errors: ErrNotFound, ErrTicketLives.
+func (l *DB) EraseTicket(ctx context.Context, ticket uuid.UUID, actor string, force bool,
+	now time.Time) (Ended, error) {
 	erased := Ended{}
 	err := l.inTx(ctx, func(tx *db.Queries) error {
 		rows, err := tx.TicketToErase(ctx, ticket)
@@ -164,7 +165,7 @@ func (l *DB) EraseTicket(ctx context.Context, ticket uuid.UUID, who string, forc
 		case !force && rows[0].Live && now.Before(rows[0].StartsAt):
 			return fmt.Errorf("%w: its event begins %s", ErrTicketLives, rows[0].StartsAt.UTC().Format(time.RFC3339))
 		}
-		return l.eraseKinds(ctx, tx, erased, who, "ticket "+ticket.String(), []erasure{
+		return l.eraseKinds(ctx, tx, erased, actor, "ticket "+ticket.String(), []erasure{
 			{"ticket_holders", func() (int64, error) {
 				return tx.HolderErase(ctx, ticket, now)
 			}},
@@ -174,14 +175,14 @@ func (l *DB) EraseTicket(ctx context.Context, ticket uuid.UUID, who string, forc
 	return erased, err
 }
 
-// erasure is one kind of personal data, and what erases it.
+// erasure pairs a kind of personal data with the function that erases it.
 type erasure struct {
 	kind  string
 	erase func() (int64, error)
 }
 
-// eraseKinds erases, counts, and writes the counts to the audit log.
-func (l *DB) eraseKinds(ctx context.Context, tx *db.Queries, erased Ended, who, subject string,
+// eraseKinds runs the erasures, stores their counts in erased, and writes the counts to the audit log.
+func (l *DB) eraseKinds(ctx context.Context, tx *db.Queries, erased Ended, actor, subject string,
 	kinds []erasure) (err error) {
 	for _, k := range kinds {
 		if erased[k.kind], err = k.erase(); err != nil {
@@ -192,12 +193,13 @@ func (l *DB) eraseKinds(ctx context.Context, tx *db.Queries, erased Ended, who, 
 	if err != nil {
 		return err
 	}
-	return tx.AuditInsert(ctx, who, "privacy.erase", subject,
+	return tx.AuditInsert(ctx, actor, "privacy.erase", subject,
 		pqtype.NullRawMessage{RawMessage: detail, Valid: true}, pqtype.Inet{})
 }
 
-// lives says that an order waits for money, or that its tickets are still to let somebody in.
-func lives(state int16, starts, now time.Time) bool {
+// orderStillNeeded reports whether an order has a payment, refund or dispute in progress, or tickets for a future
+// event.
+func orderStillNeeded(state int16, starts, now time.Time) bool {
 	switch steps.State(state) {
 	case steps.Expired, steps.Cancelled, steps.Refunded:
 		return false

@@ -9,44 +9,42 @@ import (
 	"ticketrush/ledger/db"
 )
 
-// ErrRoomLost says that somebody else owns the room, or owns it anew: nothing of what was to be written is written, now
-// or later.
+// ErrRoomLost means that the room has another owner or was reopened. The rejected write will never be applied.
 var ErrRoomLost = errors.New("the room has another owner")
 
-// Room is a waiting room as it was entered, and who opened it last. Number is what its passes carry, Fence how often it
-// was opened, Seq the number of its last batch, 0 if it never began.
+// Room is a registered waiting room with its last owner. Number identifies the room in passes, Fence increases each
+// time it is opened, and Seq is the number of its last batch, or 0 if it has none.
 type Room = db.RoomsRow
 
-// RoomOwner names one life of a room's owner.
+// RoomOwner identifies one period of ownership of a room, and fences its writes.
 type RoomOwner struct {
 	Room    string
 	Part    int32
 	Session int64
 	Epoch   int64
-	Fence   int64 // what RoomOpen gave
+	Fence   int64 // set by RoomOpen
 }
 
-// RoomEnter enters a room unless there is one of that name, and gives what is there; created tells whether it is new.
-// ErrExists: a room of another name has the number.
-func (l *DB) RoomEnter(ctx context.Context, r Room) (there Room, created bool, err error) {
+// RoomEnter registers a room unless its name exists, and returns the stored room. created reports whether it is new. It
+// returns ErrExists if a room with another name has the same number.
+func (l *DB) RoomEnter(ctx context.Context, r Room) (stored Room, created bool, err error) {
 	n, err := l.RoomInsert(ctx, r.Name, r.Number, r.Part, r.Settings)
 	if err != nil {
-		return there, false, err
+		return stored, false, err
 	}
-	there, err = l.RoomByName(ctx, r.Name)
-	return there, n == 1, err
+	stored, err = l.RoomByName(ctx, r.Name)
+	return stored, n == 1, err
 }
 
-// RoomByName reads a room; ErrNotFound when there is none.
+// RoomByName returns the named room, or ErrNotFound.
 func (l *DB) RoomByName(ctx context.Context, name string) (Room, error) {
 	r, err := l.RoomGet(ctx, name)
 	return Room(r), err
 }
 
-// RoomOpen begins a life of the room's owner, which has to own the partition: what an earlier life has sent and what is
-// still on its way is refused from here on. RoomLoad is the second step, as Load is after Claim. An unknown outcome is
-// resolved by opening again. ErrRoomLost: the partition is not the session's under this epoch, or there is no such room
-// in it.
+// RoomOpen takes ownership of a room and returns o with a new fence, which rejects writes of earlier owners that are
+// still in flight. Call RoomLoad afterwards. If the outcome is unknown, call RoomOpen again. It returns ErrRoomLost if
+// the session does not own the partition at this epoch, or the partition has no such room.
 func (l *DB) RoomOpen(ctx context.Context, o RoomOwner) (RoomOwner, error) {
 	fence, err := l.Queries.RoomOpen(ctx, o.Part, o.Session, o.Epoch, o.Room)
 	if err != nil {
@@ -59,14 +57,14 @@ func (l *DB) RoomOpen(ctx context.Context, o RoomOwner) (RoomOwner, error) {
 	return o, nil
 }
 
-// RoomState is what is stored of a room: its last snapshot, and the batches after it.
+// RoomState holds a room's last snapshot and the batches that follow it.
 type RoomState struct {
-	Snapshot    []byte // nil: the room never began
+	Snapshot    []byte // nil for a new room
 	SnapshotSeq int64
 	Batches     []db.RoomBatchesRow
 }
 
-// RoomLoad reads a room that was opened.
+// RoomLoad returns the stored state of a room. Call it after RoomOpen.
 func (l *DB) RoomLoad(ctx context.Context, name string) (s RoomState, err error) {
 	snapshot, err := l.RoomSnapshot(ctx, name)
 	switch {
@@ -80,13 +78,14 @@ func (l *DB) RoomLoad(ctx context.Context, name string) (s RoomState, err error)
 	return s, err
 }
 
-// roomRows is how many rows of a lobby or a log are read at once: a row of a lobby has up to half a megabyte.
-const roomRows = 64
+// lobbyPageSize is the number of lobby rows read in one query. A row can be as large as 512 kB.
+const lobbyPageSize = 64
 
-// RoomLobby gives each the tids that were stored for an edition, in their order, 16 bytes for each tid.
+// RoomLobby calls each with successive chunks of an edition's lobby, in order. A chunk is a sequence of 16-byte visitor
+// IDs (tids).
 func (l *DB) RoomLobby(ctx context.Context, name string, edition int32, each func(tids []byte) error) error {
 	for from := int64(0); ; {
-		rows, err := l.Queries.RoomLobby(ctx, name, edition, from, roomRows)
+		rows, err := l.Queries.RoomLobby(ctx, name, edition, from, lobbyPageSize)
 		if err != nil {
 			return err
 		}
@@ -100,7 +99,7 @@ func (l *DB) RoomLobby(ctx context.Context, name string, edition int32, each fun
 			}
 			from += int64(len(r.Tids) / 16)
 		}
-		if len(rows) < roomRows {
+		if len(rows) < lobbyPageSize {
 			return nil
 		}
 	}

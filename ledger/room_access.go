@@ -66,8 +66,8 @@ func (l *DB) ChangeRoomAccess(ctx context.Context, room string, organiser *strin
 	return l.RoomAccessChange(ctx, room, owner, openTo, withdrawFrom)
 }
 
-// claimRoom settles the owner of a new event's room, which stays locked until the transaction ends. It reports whether
-// the event's creator may use the room.
+// claimRoom determines the owner of a new event's room, and locks the room until the transaction ends. It reports
+// whether the event's creator may use the room.
 func claimRoom(ctx context.Context, tx *db.Queries, e *Event) (bool, error) {
 	if e.Room == "" {
 		return true, nil

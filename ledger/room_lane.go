@@ -15,16 +15,16 @@ import (
 	"ticketrush/ledger/internal/flushenc"
 )
 
-// RoomLane is one connection on which rooms append, one batch at a time. It follows the rules of a Lane: no cancel, no
-// timeout, and what is not known to be written is sent again, the same. It is not safe for concurrent use, but for
-// Close.
+// RoomLane is a dedicated connection that appends room batches one at a time. As on a Lane, calls are never cancelled
+// and have no timeout, and a batch with an unknown outcome must be resent unchanged. Except for Close, it is not safe
+// for concurrent use.
 type RoomLane struct {
-	pool    *sql.DB // of this one connection
+	pool    *sql.DB // holds the lane's only connection
 	append  *sql.Stmt
 	compact *sql.Stmt
 }
 
-// RoomBatch is what a room wants written at once.
+// RoomBatch holds the changes of a room that commit together.
 type RoomBatch struct {
 	Seq     int64
 	Body    []byte
@@ -34,8 +34,8 @@ type RoomBatch struct {
 	Now     time.Time
 }
 
-// digest is what tells a batch from another one with its number. Now is left out: a batch that is sent again is the
-// same.
+// digest returns a hash that distinguishes b from other batches with the same number. It excludes Now, so that a resent
+// batch has the same digest.
 func (b *RoomBatch) digest() []byte {
 	h := sha256.New()
 	h.Write([]byte("ticketrush/room/v1"))
@@ -57,29 +57,29 @@ func (b *RoomBatch) digest() []byte {
 	return h.Sum(nil)
 }
 
-// OpenRoomLane opens a lane for rooms.
+// OpenRoomLane opens a connection for room batches.
 func (l *DB) OpenRoomLane(ctx context.Context) (*RoomLane, error) {
 	pool, prepared, err := l.openLane(ctx, db.RoomAppend, db.RoomCompact)
 	if err != nil {
-		return nil, fmt.Errorf("open a lane for rooms: %w", err)
+		return nil, fmt.Errorf("open a connection for room batches: %w", err)
 	}
 	return &RoomLane{pool: pool, append: prepared[0], compact: prepared[1]}, nil
 }
 
-// Close closes the connection, also under an append that is on its way, which then has an unknown outcome. It may be
-// called at any time, by anybody, more than once.
+// Close closes the connection. An append in flight then fails with ErrUnknown. Close may be called from any goroutine,
+// and more than once.
 func (lane *RoomLane) Close() error { return lane.pool.Close() }
 
-// What room_append and room_compact answer.
+// Result codes of ledger.room_append and ledger.room_compact.
 const (
-	roomLost    = 0
-	roomWritten = 1
-	roomResent  = 2
-	roomOther   = 3
+	roomLost     = 0
+	roomWritten  = 1
+	roomResent   = 2
+	roomConflict = 3
 )
 
-// Append writes a batch, which has to be the room's next; one that was written before is done as well. ErrUnknown: send
-// the same again, on a new lane. ErrRoomLost and *ConstraintError: it was not written and will not be.
+// Append writes the room's next batch. Resending the last batch also succeeds. After ErrUnknown, resend the batch on a
+// new lane. After ErrRoomLost or a *ConstraintError, the batch will never be written.
 func (lane *RoomLane) Append(o RoomOwner, b *RoomBatch) error {
 	tids := b.Tids
 	if tids == nil {
@@ -87,16 +87,16 @@ func (lane *RoomLane) Append(o RoomOwner, b *RoomBatch) error {
 	}
 	code, err := lane.call(lane.append, o.Part, o.Session, o.Epoch, o.Room, o.Fence, b.Seq, b.digest(), b.Body, b.Edition,
 		tids, flushenc.ByteaArray(b.Log), b.Now)
-	return roomOutcome(o, b.Seq, code, err)
+	return roomError(o, b.Seq, code, err)
 }
 
-// Compact puts a snapshot of the room after batch seq in the place of the batches. Errors are those of Append.
+// Compact replaces the room's batches up to seq with a snapshot. It returns the same errors as Append.
 func (lane *RoomLane) Compact(o RoomOwner, seq int64, body []byte, now time.Time) error {
 	code, err := lane.call(lane.compact, o.Room, o.Fence, seq, body, now)
-	return roomOutcome(o, seq, code, err)
+	return roomError(o, seq, code, err)
 }
 
-// call counts an answer only when its result was closed without an error.
+// call runs stmt and returns its result code, which is valid only if the rows close cleanly.
 func (lane *RoomLane) call(stmt *sql.Stmt, args ...any) (code int32, err error) {
 	rows, err := stmt.QueryContext(context.Background(), args...)
 	if err != nil {
@@ -114,8 +114,9 @@ func (lane *RoomLane) call(stmt *sql.Stmt, args ...any) (code int32, err error) 
 	return code, rows.Err()
 }
 
-// roomOutcome says what an answer means. Only the server's own word that it undid the call is final.
-func roomOutcome(o RoomOwner, seq int64, code int32, err error) error {
+// roomError converts the result of a call to an error. A failure is ErrUnknown unless the server rejected the call
+// permanently.
+func roomError(o RoomOwner, seq int64, code int32, err error) error {
 	var p *pq.Error
 	switch {
 	case errors.As(err, &p):
@@ -128,8 +129,8 @@ func roomOutcome(o RoomOwner, seq int64, code int32, err error) error {
 		return fmt.Errorf("%w: %w", ErrUnknown, err)
 	case code == roomWritten, code == roomResent:
 		return nil
-	case code == roomOther:
-		return fmt.Errorf("batch %d of room %s: another one has its number, or it leaves numbers out: %w", seq, o.Room,
+	case code == roomConflict:
+		return fmt.Errorf("batch %d of room %s: its sequence number is taken or leaves a gap: %w", seq, o.Room,
 			ErrRoomLost)
 	default:
 		return fmt.Errorf("batch %d of room %s under epoch %d, fence %d: %w", seq, o.Room, o.Epoch, o.Fence, ErrRoomLost)

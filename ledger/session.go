@@ -12,21 +12,21 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// SessionOpen opens a session for a run of a node; its id names the owner in every flush.
+// SessionOpen opens a session for a node process. The returned ID identifies the owner in every flush.
 func (l *DB) SessionOpen(ctx context.Context, node, apiAddr, internalAddr string, ttl time.Duration) (int64, error) {
 	session, err := l.Probe(uuid.Nil).OpenSession(ctx, node, apiAddr, internalAddr, ttl)
 	return session.ID, err
 }
 
-// SessionRenew prolongs a live session to ttl from now, by the database's clock. It says false when the session is
-// over: a new one is needed.
+// SessionRenew extends a live session to ttl from now, by the database's clock. It returns false if the session has
+// expired; the caller must then open a new one.
 func (l *DB) SessionRenew(ctx context.Context, id int64, ttl time.Duration) (bool, error) {
 	_, alive, err := l.Probe(uuid.Nil).RenewSession(ctx, witness.Session{ID: id}, ttl)
 	return alive, err
 }
 
-// Clock reads the database's clock, the only one that all nodes share. server tells which server that is: it is another
-// text after a failover, and after the database was restored to an earlier time.
+// Clock returns the time of the database, the only clock that all nodes share. server identifies the database server,
+// and changes after a failover or a point-in-time restore.
 func (l *DB) Clock(ctx context.Context) (at time.Time, server string, err error) {
 	r, err := l.sessions.Clock(ctx)
 	return r.At, r.Server, err
@@ -37,14 +37,14 @@ func (l *DB) SessionEnd(ctx context.Context, id int64) error {
 	return l.Probe(uuid.Nil).EndSession(ctx, id)
 }
 
-// Claim takes those of the partitions that are free, whose session is over, or that the same node has: the first of the
-// two steps of a take-over. Load is the second. Partitions that are not in the answer have a live owner, or a flush is
-// writing them just now: ask again.
+// Claim takes ownership of the partitions among parts that are unowned, have an expired session, or belong to the same
+// node. Call Load afterwards. A partition that is missing from the result has a live owner or is locked by a flush;
+// retry it later.
 func (l *DB) Claim(ctx context.Context, session int64, node string,
 	parts []stock.PartitionID) ([]owner.Claim, error) {
 	var claimed []owner.Claim
 	err := l.inTx(ctx, func(tx *db.Queries) error {
-		locked, err := tx.PartLock(ctx, numbers[int32](parts))
+		locked, err := tx.PartLock(ctx, convertInts[int32](parts))
 		if err != nil {
 			return err
 		}
@@ -55,14 +55,14 @@ func (l *DB) Claim(ctx context.Context, session int64, node string,
 		return err
 	})
 	if err != nil {
-		// an unknown commit is resolved by claiming again: the caller's own partitions are given to it at once
+		// If the commit's outcome is unknown, a retry resolves it: a node can always claim its own partitions.
 		return nil, err
 	}
 	return claimed, nil
 }
 
-// ReleaseParts ends the ownership of partitions and writes what is left of their holds, in one statement. Partitions
-// that have another owner by now are left alone.
+// ReleaseParts releases partitions and stores the remaining TTL of their holds, in one statement. It skips partitions
+// that have another owner by now.
 func (l *DB) ReleaseParts(ctx context.Context, session int64, parts []owner.PartRelease) error {
 	var numbers []int32
 	var epochs, remaining []int64

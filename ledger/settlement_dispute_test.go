@@ -169,7 +169,7 @@ func TestRefundThatFailedInTheSettlement(t *testing.T) {
 			t.Parallel()
 			x := newTrade(t, database(t).DSN, c.ago)
 			order, ref := x.sale(1, 30)
-			wish := ledger.RefundWish{ID: uuid.New(), Fingerprint: uuid.New(), Order: order, Reason: "ill",
+			wish := ledger.RefundRequest{ID: uuid.New(), Fingerprint: uuid.New(), Order: order, Reason: "ill",
 				Void: "refunded", Actor: "test"}
 			if code, err := x.db.RefundDecide(t.Context(), &wish, x.now); err != nil || code != ledger.RefundDecided {
 				t.Fatalf("%d, %v", code, err)

@@ -6,24 +6,23 @@ import (
 	"sync"
 )
 
-// statements runs the queries of a pool as prepared statements: each is parsed and planned once for a connection, and
-// takes one round trip instead of two. There are as many as the generated code has queries; none is built at run time.
-type statements struct {
+// statementCache runs a pool's queries as prepared statements, so that each is planned once per connection and takes
+// one round trip instead of two. The cache is bounded, because all queries come from generated code.
+type statementCache struct {
 	pool *sql.DB
 	// admit, if set, runs before each call and may reject it.
 	admit func(context.Context) error
 
-	mu       sync.RWMutex // guards what follows
+	mu       sync.RWMutex // guards prepared
 	prepared map[string]*sql.Stmt
 }
 
-func newStatements(pool *sql.DB, admit func(context.Context) error) *statements {
-	return &statements{pool: pool, admit: admit, prepared: map[string]*sql.Stmt{}}
+func newStatementCache(pool *sql.DB, admit func(context.Context) error) *statementCache {
+	return &statementCache{pool: pool, admit: admit, prepared: map[string]*sql.Stmt{}}
 }
 
-// statement is the prepared statement of a query. database/sql prepares it again on each connection that has not seen
-// it.
-func (s *statements) statement(ctx context.Context, query string) (*sql.Stmt, error) {
+// statement returns the prepared statement for query. database/sql prepares it on each connection at first use.
+func (s *statementCache) statement(ctx context.Context, query string) (*sql.Stmt, error) {
 	if s.admit != nil {
 		if err := s.admit(ctx); err != nil {
 			return nil, err
@@ -49,7 +48,7 @@ func (s *statements) statement(ctx context.Context, query string) (*sql.Stmt, er
 }
 
 // ExecContext implements db.DBTX.
-func (s *statements) ExecContext(ctx context.Context, query string, args ...any) (sql.Result, error) {
+func (s *statementCache) ExecContext(ctx context.Context, query string, args ...any) (sql.Result, error) {
 	stmt, err := s.statement(ctx, query)
 	if err != nil {
 		return nil, err
@@ -57,13 +56,13 @@ func (s *statements) ExecContext(ctx context.Context, query string, args ...any)
 	return stmt.ExecContext(ctx, args...)
 }
 
-// PrepareContext implements db.DBTX. The statement is the caller's to close.
-func (s *statements) PrepareContext(ctx context.Context, query string) (*sql.Stmt, error) {
+// PrepareContext implements db.DBTX. The caller must close the statement.
+func (s *statementCache) PrepareContext(ctx context.Context, query string) (*sql.Stmt, error) {
 	return s.pool.PrepareContext(ctx, query)
 }
 
 // QueryContext implements db.DBTX.
-func (s *statements) QueryContext(ctx context.Context, query string, args ...any) (*sql.Rows, error) {
+func (s *statementCache) QueryContext(ctx context.Context, query string, args ...any) (*sql.Rows, error) {
 	stmt, err := s.statement(ctx, query)
 	if err != nil {
 		return nil, err
@@ -72,7 +71,7 @@ func (s *statements) QueryContext(ctx context.Context, query string, args ...any
 }
 
 // QueryRowContext implements db.DBTX.
-func (s *statements) QueryRowContext(ctx context.Context, query string, args ...any) *sql.Row {
+func (s *statementCache) QueryRowContext(ctx context.Context, query string, args ...any) *sql.Row {
 	stmt, err := s.statement(ctx, query)
 	if err != nil {
 		return failedRow(err)

@@ -10,7 +10,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Ticket is what lets somebody into an event.
+// Ticket is an issued ticket with its seat, holder and open transfer offer.
 type Ticket struct {
 	ID          uuid.UUID
 	OrderID     uuid.UUID
@@ -21,24 +21,23 @@ type Ticket struct {
 	IssuedAt    time.Time
 	VoidedAt    time.Time // zero while it is valid
 	VoidReason  string    // refunded, reissued, transferred, charged_back, cancelled; empty while it is valid
-	Transferred bool      // it belongs to who accepted it, and no longer to its order's bearer
-	Owner       string    // a pseudonym of their account; empty where there is none
+	Transferred bool      // it belongs to the recipient of a transfer, not to the buyer
+	Owner       string    // pseudonym of the recipient's account, if any
 	Label       string
 	Category    int16
 	Section     string
 	SectionName string
-	Named       bool      // it was bound to somebody
-	Holder      string    // to whom; empty when they were erased
-	Document    []byte    // a keyed hash of their document; nil: none
-	Salt        []byte    // what the code's hash of them begins with; nil when they were erased
-	Offer       uuid.UUID // the one that is open; zero without one, as what follows
+	Named       bool      // a holder's name was set
+	Holder      string    // empty after erasure
+	Document    []byte    // keyed hash of the holder's identity document, or nil
+	Salt        []byte    // salt of the holder hash in Code; nil after erasure
+	Offer       uuid.UUID // ID of the open transfer offer; if none, all Offer fields are zero
 	OfferEnds   time.Time
-	OfferHash   []byte // SHA-256 of its code
+	OfferHash   []byte // SHA-256 of the offer's code
 	CheckedIn   bool   // this ticket, or another one of its order for the same seat, was scanned
 }
 
-// TicketsOfOrder are the tickets of an order, void ones among them, in order of seat and time; none before it is
-// issued.
+// TicketsOfOrder returns the tickets of an order, including void ones, sorted by seat and issue time.
 func (l *DB) TicketsOfOrder(ctx context.Context, order uuid.UUID) ([]Ticket, error) {
 	rows, err := l.Queries.TicketsOfOrder(ctx, order)
 	if err != nil {
@@ -46,18 +45,18 @@ func (l *DB) TicketsOfOrder(ctx context.Context, order uuid.UUID) ([]Ticket, err
 	}
 	tickets := make([]Ticket, 0, len(rows))
 	for _, r := range rows {
-		tickets = append(tickets, ticket(db.TicketGetRow(r)))
+		tickets = append(tickets, ticketFromRow(db.TicketGetRow(r)))
 	}
 	return tickets, nil
 }
 
-// TicketGet reads a ticket; ErrNotFound when there is none.
+// TicketGet returns a ticket, or ErrNotFound.
 func (l *DB) TicketGet(ctx context.Context, id uuid.UUID) (Ticket, error) {
 	r, err := l.Queries.TicketGet(ctx, id)
-	return ticket(r), err
+	return ticketFromRow(r), err
 }
 
-func ticket(r db.TicketGetRow) Ticket {
+func ticketFromRow(r db.TicketGetRow) Ticket {
 	return Ticket{ID: r.ID, OrderID: r.OrderID, Event: r.Event, Seat: r.Seat, Type: r.Type, Code: r.Code,
 		IssuedAt: r.IssuedAt, VoidedAt: r.VoidedAt.Time,
 		VoidReason: r.VoidReason, Transferred: r.Transferred, Owner: r.OwnerRef, Label: r.Label,
@@ -66,5 +65,5 @@ func ticket(r db.TicketGetRow) Ticket {
 		OfferEnds: r.OfferExpiresAt.Time, OfferHash: r.OfferHash, CheckedIn: r.CheckedIn}
 }
 
-// TicketSummary is a ticket as a list shows it.
+// TicketSummary is a ticket in a listing.
 type TicketSummary = db.TicketsKnownRow

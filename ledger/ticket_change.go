@@ -10,22 +10,23 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// TicketRules are what holds for the tickets of an event.
+// TicketRules holds an event's rules for naming and transferring tickets.
 type TicketRules struct {
 	Names       string        // none, optional, required
-	NameChanges int32         // of each line, after the first name
-	Transfers   int32         // of each line
-	ChangesEnd  time.Duration // so long before the event begins both end
+	NameChanges int32         // allowed per order line, after the first name
+	Transfers   int32         // allowed per order line
+	ChangesEnd  time.Duration // both close this long before the event starts
 }
 
-// TicketRules reads them; of an event that has none of its own, the defaults. ErrNotFound when there is no such event.
+// TicketRules returns an event's ticket rules, or the defaults if none are set. It returns ErrNotFound if the event
+// does not exist.
 func (l *DB) TicketRules(ctx context.Context, event stock.EventID) (TicketRules, error) {
 	r, err := l.TicketRulesGet(ctx, event)
 	return TicketRules{Names: r.Names, NameChanges: r.NameChanges, Transfers: r.Transfers,
 		ChangesEnd: time.Duration(r.ChangesEndS) * time.Second}, err
 }
 
-// TicketRulesSet writes the rules of an event. They hold at once, also for tickets that are issued already.
+// TicketRulesSet stores an event's ticket rules. They apply immediately, including to issued tickets.
 func (l *DB) TicketRulesSet(ctx context.Context, event stock.EventID, r TicketRules, now time.Time) error {
 	return l.Queries.TicketRulesSet(ctx, db.TicketRulesSetParams{
 		Event: event, Names: r.Names, NameChanges: r.NameChanges, Transfers: r.Transfers,
@@ -33,44 +34,46 @@ func (l *DB) TicketRulesSet(ctx context.Context, event stock.EventID, r TicketRu
 	})
 }
 
-// TicketChange is what the ledger said to a change of a ticket.
+// TicketChange is the result of naming, offering or transferring a ticket.
 type TicketChange int32
 
-// What it may say. ChangeDone, ChangeAgain and ChangeSame are well; in all other cases nothing was changed.
+// Values of TicketChange. ChangeDone, ChangeAgain and ChangeSame mean success. With any other value nothing was
+// changed.
 const (
-	ChangeNone          TicketChange = -1 // there is no such ticket, or offer
+	ChangeNone          TicketChange = -1 // no such ticket or offer
 	ChangeDone          TicketChange = 0
-	ChangeAgain         TicketChange = 1 // it was done before by this same request
+	ChangeAgain         TicketChange = 1 // this request was already applied
 	ChangeVoid          TicketChange = 2
-	ChangeOrder         TicketChange = 3 // its order is under dispute, or has ended
+	ChangeOrder         TicketChange = 3 // the order is disputed or has ended
 	ChangeNoNames       TicketChange = 4 // the event's tickets have no names
 	ChangeTooLate       TicketChange = 5
 	ChangeTooOften      TicketChange = 6
-	ChangeOtherWish     TicketChange = 7  // the id was used for another wish
-	ChangeSame          TicketChange = 8  // it is as wished already
-	ChangeDocument      TicketChange = 9  // the document has as many tickets of the event as it may
+	ChangeIDReused      TicketChange = 7  // the ID was used for a different request
+	ChangeSame          TicketChange = 8  // the ticket already has this holder
+	ChangeDocument      TicketChange = 9  // the document has reached its ticket limit for the event
 	ChangeOfferOpen     TicketChange = 10 // another offer is open
 	ChangeOfferAccepted TicketChange = 11 // by another request
-	ChangeOfferOver     TicketChange = 12 // it was taken back, or its time is over
+	ChangeOfferOver     TicketChange = 12 // the offer was cancelled or has expired
 	ChangeCheckedIn     TicketChange = 13 // the seat is checked in; the SQL functions return ChangeTooLate for it
 )
 
-// TicketName binds a ticket to somebody: it becomes void, and NewID with its Code takes its place. Document is a keyed
-// hash of 16 bytes, nil for none, and Salt 16 random bytes, with which the hash in the code begins. DocumentMax bounds
-// the tickets of the event for one document; 0: any number. Force knows no deadline and no limit.
+// TicketName holds the arguments for setting a ticket's holder, which voids the ticket and replaces it with NewID and
+// Code. Document is a 16-byte keyed hash, or nil. Salt is the 16-byte random salt of the holder hash in Code.
+// DocumentMax limits the event's tickets per document; 0 means unlimited. Force bypasses the deadline and the limit on
+// name changes.
 type TicketName = db.TicketNameParams
 
-// TicketAccept accepts an offer, as TicketName names a ticket.
+// TicketAccept holds the arguments for accepting a transfer offer, which voids and replaces the ticket.
 type TicketAccept = db.TicketAcceptParams
 
-// TicketOffer is an offer of a ticket to whoever has its code. It is open, accepted or cancelled. Void is its ticket;
-// Changeable: the ticket's order lets tickets change, for it has no dispute and has not ended.
+// TicketOffer is a transfer offer that any holder of its code can accept. It is open, accepted or cancelled. Void
+// reports that its ticket is void, and Changeable that the ticket's order is neither disputed nor ended.
 type TicketOffer = db.TicketOfferByCodeRow
 
-// LineChanges is how often the ticket of a line was given another name, and to another owner.
+// LineChanges counts the name changes and transfers of an order line's ticket.
 type LineChanges struct{ Renamed, Transferred int32 }
 
-// TicketChanges are those of an order's lines, by seat.
+// TicketChanges returns the change counts of an order's lines, by seat.
 func (l *DB) TicketChanges(ctx context.Context, order uuid.UUID) (map[stock.SeatID]LineChanges, error) {
 	rows, err := l.TicketChangesOfOrder(ctx, order)
 	out := make(map[stock.SeatID]LineChanges, len(rows))

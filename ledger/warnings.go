@@ -6,17 +6,17 @@ import (
 	"slices"
 )
 
-// RoomLanes is the most room lanes that a node opens.
+// RoomLanes is the maximum number of RoomLane connections that a node opens.
 const RoomLanes = 4
 
-// spareConnections are recommended on top of the nodes' own, for commands, backups and guest list imports.
+// spareConnections is the recommended headroom for commands, backups and guest list imports.
 const spareConnections = 10
 
-// Warnings returns what Open found about the server that an operator should know. None of it prevents running.
+// Warnings returns the non-fatal configuration problems that Open found on the server.
 func (l *DB) Warnings() []string { return l.warnings }
 
-// ReplicationWarnings returns the server's current settings with which a crash or a failover may lose acknowledged
-// sales. An empty result proves nothing, because managed services may hide their standbys.
+// ReplicationWarnings returns a warning for each server setting that may lose acknowledged sales in a crash or a
+// failover. An empty result is no guarantee, because managed services may hide their standbys.
 func (l *DB) ReplicationWarnings(ctx context.Context) ([]string, error) {
 	settings, err := l.ReplicationSettings(ctx)
 	if err != nil {

@@ -11,12 +11,13 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// WideBegin begins to try a hold, for tryFor by the ledger's clock; after that anybody may drop it. It returns the try,
-// above 0; or 0: it is being tried already; or the negative of an outcome: replay, key reused, hold gone, over a limit.
+// WideBegin starts an attempt (a try) to take a multi-segment hold, which the Wide methods manage. After tryFor, by the
+// ledger's clock, any node may drop the attempt. The result is the attempt's number if positive, 0 if another attempt
+// is in progress, and otherwise a negated stock.Outcome: replay, key reused, hold gone or over a limit.
 func (l *DB) WideBegin(ctx context.Context, h *stock.WideHold, tryFor time.Duration, now time.Time) (int32, error) {
 	p := db.WideBeginParams{
 		ID: h.ID, Event: int32(h.Event), Part: int32(stock.CoordinatorOf(h.ID)),
-		Legs: numbers[int32](h.Segments), Quantity: h.Quantity, Dims: []int32{}, Keys: []uuid.UUID{}, Limits: []int32{},
+		Legs: convertInts[int32](h.Segments), Quantity: h.Quantity, Dims: []int32{}, Keys: []uuid.UUID{}, Limits: []int32{},
 		Scope: h.Request.Scope, Key: h.Request.Key, Fingerprint: h.Request.Fingerprint,
 		TryMs: tryFor.Milliseconds(), Now: now,
 	}
@@ -26,18 +27,19 @@ func (l *DB) WideBegin(ctx context.Context, h *stock.WideHold, tryFor time.Durat
 	return l.Queries.WideBegin(ctx, p)
 }
 
-// WideCommit is the commit point of a hold: all of its seats are in. Outcomes: applied, replay, key reused, not trying,
-// lacking.
+// WideCommit commits a multi-segment hold once all its seats are taken. The outcome is applied, replay, key reused, not
+// trying or lacking.
 func (l *DB) WideCommit(ctx context.Context, id uuid.UUID, try int32, seats []stock.SeatID,
 	deadline, maxExpires time.Time, r stock.Request, now time.Time) (stock.Outcome, error) {
 	code, err := l.Queries.WideCommit(ctx, db.WideCommitParams{
-		ID: id, Try: try, Seats: numbers[int64](seats), Deadline: deadline, MaxExpires: maxExpires, Scope: r.Scope,
+		ID: id, Try: try, Seats: convertInts[int64](seats), Deadline: deadline, MaxExpires: maxExpires, Scope: r.Scope,
 		Key: r.Key, Fingerprint: r.Fingerprint, Now: now,
 	})
 	return stock.Outcome(code), err
 }
 
-// WideExtend gives a hold until deadline, at most. Outcomes: applied, replay, key reused, hold gone, order no.
+// WideExtend extends a multi-segment hold to deadline, capped at its maximum expiry. The outcome is applied, replay,
+// key reused, hold gone or order no.
 func (l *DB) WideExtend(ctx context.Context, id uuid.UUID, deadline time.Time, r stock.Request,
 	now time.Time) (stock.Outcome, error) {
 	code, err := l.Queries.WideExtend(ctx, db.WideExtendParams{ID: id, Deadline: deadline, Scope: r.Scope, Key: r.Key,
@@ -45,8 +47,8 @@ func (l *DB) WideExtend(ctx context.Context, id uuid.UUID, deadline time.Time, r
 	return stock.Outcome(code), err
 }
 
-// WideEnd ends a hold, and with it the order, which has to be named unless the hold expires. Outcomes: applied, replay,
-// key reused, hold gone, not expired, order no, order locked.
+// WideEnd releases or expires a multi-segment hold together with its order. Unless expire is set, order must match the
+// hold's order. The outcome is applied, replay, key reused, hold gone, not expired, order no or order locked.
 func (l *DB) WideEnd(ctx context.Context, id, order uuid.UUID, expire bool, r stock.Request,
 	now time.Time) (stock.Outcome, error) {
 	code, err := l.Queries.WideEnd(ctx, db.WideEndParams{ID: id, OrderID: order, Expire: expire, Scope: r.Scope,
@@ -54,7 +56,8 @@ func (l *DB) WideEnd(ctx context.Context, id, order uuid.UUID, expire bool, r st
 	return stock.Outcome(code), err
 }
 
-// WideOrder opens the order of a hold. Outcomes: applied, replay, key reused, hold gone, order open, lacking.
+// WideOrder opens the order of a multi-segment hold. The outcome is applied, replay, key reused, hold gone, order open
+// or lacking.
 func (l *DB) WideOrder(ctx context.Context, hold uuid.UUID, o *stock.NewOrder, r stock.Request,
 	now time.Time) (stock.Outcome, error) {
 	if err := flushenc.CheckOrder(o); err != nil {
@@ -72,8 +75,8 @@ func (l *DB) WideOrder(ctx context.Context, hold uuid.UUID, o *stock.NewOrder, r
 	return stock.Outcome(code), err
 }
 
-// WideFollow reads what the rows say, for the owners of legs. A hold whose time is over is ended before, whoever asks:
-// one that is being tried is dropped, one that is held expires, unless its order counts on it.
+// WideFollow returns the states of multi-segment holds, which the owners of their sub-holds (legs) poll. It first ends
+// overdue holds: it drops unfinished attempts, and expires committed holds unless their order still needs the seats.
 func (l *DB) WideFollow(ctx context.Context, ids []uuid.UUID, now time.Time) ([]stock.WideRow, error) {
 	rows, err := l.WideRows(ctx, ids)
 	if err != nil {

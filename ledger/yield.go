@@ -18,11 +18,11 @@ type yieldingPool struct {
 	pool *sql.DB
 	size int
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards restore
 	restore *time.Timer
 }
 
-// yield closes idle connections at once, and busy ones when they are released.
+// yield lowers the pool's size for yieldTime. Idle connections close at once, and busy ones when they are released.
 func (y *yieldingPool) yield() {
 	y.mu.Lock()
 	defer y.mu.Unlock()

@@ -1,4 +1,4 @@
-// Package batch asks in groups: what is asked for at the same time is done in one call.
+// Package batch coalesces concurrent requests into one database call.
 package batch
 
 import (
@@ -10,61 +10,61 @@ import (
 	"ticketrush/ledger"
 )
 
-// Batcher does in one call what is asked for at the same time: whatever has come while the last call was under way goes
-// into the next. There is no timer: alone, a question is asked at once. It has at most one goroutine, which ends when
-// nothing is asked for; Rest waits for that.
+// Batcher coalesces concurrent requests: those that arrive during one call form the next batch. It uses no timer, so a
+// lone request runs immediately. It runs at most one goroutine, which exits when no request is pending.
 type Batcher[A, R any] struct {
-	run func(ctx context.Context, batch []A) ([]R, error)
-	max int
+	run   func(ctx context.Context, batch []A) ([]R, error)
+	limit int
 
-	mu      sync.Mutex // guards what follows
-	waiting []question[A, R]
+	mu      sync.Mutex // guards the fields below
+	pending []request[A, R]
 	busy    bool
-	idle    chan struct{} // closed when the goroutine that is busy ends
+	idle    chan struct{} // closed when the current goroutine exits
 }
 
-type question[A, R any] struct {
-	about  A
-	answer chan<- answered[R] // has room for one
+type request[A, R any] struct {
+	arg  A
+	done chan<- response[R] // buffered
 }
 
-type answered[R any] struct {
+type response[R any] struct {
 	result R
 	err    error
 }
 
-// New makes one. run does a batch, of at most so many, and answers each in its place; an error is about the batch.
-func New[A, R any](most int, run func(ctx context.Context, batch []A) ([]R, error)) *Batcher[A, R] {
-	return &Batcher[A, R]{run: run, max: most}
+// New returns a Batcher that calls run with at most limit requests at a time. run must return one result per request,
+// in order, or an error for the whole batch.
+func New[A, R any](limit int, run func(ctx context.Context, batch []A) ([]R, error)) *Batcher[A, R] {
+	return &Batcher[A, R]{run: run, limit: limit}
 }
 
-// timeout bounds one call. It does not end with those who asked: others may wait for the same batch.
+// timeout bounds one call of run. The call ignores the callers' contexts, because several callers share it.
 const timeout = 10 * time.Second
 
-// Do asks and waits for the answer. A context that ends ends the waiting, not the work.
-func (b *Batcher[A, R]) Do(ctx context.Context, about A) (result R, err error) {
-	answer := make(chan answered[R], 1)
+// Do submits a request and waits for its result. If ctx is done first, Do returns, but the request still runs.
+func (b *Batcher[A, R]) Do(ctx context.Context, arg A) (result R, err error) {
+	done := make(chan response[R], 1)
 	b.mu.Lock()
-	b.waiting = append(b.waiting, question[A, R]{about: about, answer: answer})
+	b.pending = append(b.pending, request[A, R]{arg: arg, done: done})
 	if !b.busy {
 		b.busy, b.idle = true, make(chan struct{})
-		go b.work()
+		go b.loop()
 	}
 	b.mu.Unlock()
 	select {
-	case a := <-answer:
+	case a := <-done:
 		return a.result, a.err
 	case <-ctx.Done():
 		return result, ctx.Err()
 	}
 }
 
-func (b *Batcher[A, R]) work() {
+func (b *Batcher[A, R]) loop() {
 	for {
 		b.mu.Lock()
-		n := min(len(b.waiting), b.max)
-		batch := b.waiting[:n:n]
-		b.waiting = b.waiting[n:]
+		n := min(len(b.pending), b.limit)
+		batch := b.pending[:n:n]
+		b.pending = b.pending[n:]
 		if n == 0 {
 			b.busy = false
 			close(b.idle)
@@ -72,11 +72,12 @@ func (b *Batcher[A, R]) work() {
 			return
 		}
 		b.mu.Unlock()
-		b.answer(batch)
+		b.runBatch(batch)
 	}
 }
 
-// Rest waits until what was asked for is answered, so that no call to the ledger outlives its service.
+// Rest blocks until all pending requests have completed. Call it at shutdown, so that no database call outlives its
+// service.
 func (b *Batcher[A, R]) Rest() {
 	b.mu.Lock()
 	busy, idle := b.busy, b.idle
@@ -86,27 +87,27 @@ func (b *Batcher[A, R]) Rest() {
 	}
 }
 
-// answer does a batch. When that fails each is tried by itself, so that one that the ledger refuses does not take
-// others with it; not when the ledger is away: then all would wait for each.
-func (b *Batcher[A, R]) answer(batch []question[A, R]) {
+// runBatch runs a batch and delivers the results. If the batch fails, it retries each request alone, so that one bad
+// request does not fail the others. It skips the retries after a timeout or if the ledger is unavailable.
+func (b *Batcher[A, R]) runBatch(batch []request[A, R]) {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	about := make([]A, len(batch))
+	args := make([]A, len(batch))
 	for i, q := range batch {
-		about[i] = q.about
+		args[i] = q.arg
 	}
-	results, err := b.run(ctx, about)
+	results, err := b.run(ctx, args)
 	if err != nil && len(batch) > 1 && !errors.Is(err, ledger.ErrUnavailable) && ctx.Err() == nil {
 		for i := range batch {
-			b.answer(batch[i : i+1])
+			b.runBatch(batch[i : i+1])
 		}
 		return
 	}
 	for i, q := range batch {
-		a := answered[R]{err: err}
+		a := response[R]{err: err}
 		if err == nil {
 			a.result = results[i]
 		}
-		q.answer <- a
+		q.done <- a
 	}
 }

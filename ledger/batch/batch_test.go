@@ -13,8 +13,8 @@ import (
 	"ticketrush/ledger/batch"
 )
 
-// A service that stops leaves no call behind, though nobody waits for its answer any more.
-func TestABatchIsWaitedFor(t *testing.T) {
+// Rest waits for a running call even after its caller has given up.
+func TestRestWaitsForAbandonedCall(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		release := make(chan struct{})
@@ -22,11 +22,11 @@ func TestABatchIsWaitedFor(t *testing.T) {
 			<-release
 			return batch, nil
 		})
-		b.Rest() // nothing was asked for
+		b.Rest() // returns at once when idle
 		ctx, leave := context.WithCancel(t.Context())
 		leave()
 		if _, err := b.Do(ctx, 1); err == nil {
-			t.Error("an answer came to somebody who had left")
+			t.Error("Do succeeded with a cancelled context")
 		}
 		rested := make(chan struct{})
 		go func() {
@@ -36,7 +36,7 @@ func TestABatchIsWaitedFor(t *testing.T) {
 		synctest.Wait()
 		select {
 		case <-rested:
-			t.Error("the call is still under way")
+			t.Error("Rest returned while a call was in flight")
 		default:
 		}
 		close(release)
@@ -44,14 +44,14 @@ func TestABatchIsWaitedFor(t *testing.T) {
 	})
 }
 
-// A call that the ledger refuses does not take those with it that came at the same time; when the ledger is away
-// nothing is tried one by one.
-func TestBatchWithOneBadApple(t *testing.T) {
+// A rejected request does not fail the rest of its batch. If the ledger is unavailable, requests are not retried one by
+// one.
+func TestFailedBatchIsRetriedPerRequest(t *testing.T) {
 	t.Parallel()
 	bad := errors.New("refused")
 	for name, c := range map[string]struct {
 		failure error
-		calls   int // of the batch of five: itself, and each alone
+		calls   int // one for the batch of five, plus retries
 		failed  int
 	}{
 		"refused": {bad, 6, 1},
@@ -61,8 +61,8 @@ func TestBatchWithOneBadApple(t *testing.T) {
 			t.Parallel()
 			var mu sync.Mutex
 			calls, begun, open := 0, make(chan struct{}), make(chan struct{})
-			ask := batch.New(5, func(_ context.Context, numbers []int) ([]int, error) {
-				if slices.Equal(numbers, []int{-1}) { // keeps the others waiting, so that they are one batch
+			batcher := batch.New(5, func(_ context.Context, numbers []int) ([]int, error) {
+				if slices.Equal(numbers, []int{-1}) { // blocks the batcher, so that the other requests form one batch
 					close(begun)
 					<-open
 					return numbers, nil
@@ -76,22 +76,22 @@ func TestBatchWithOneBadApple(t *testing.T) {
 				return numbers, nil
 			})
 			var all sync.WaitGroup
-			all.Go(func() { _, _ = ask.Do(t.Context(), -1) })
+			all.Go(func() { _, _ = batcher.Do(t.Context(), -1) })
 			<-begun
 			failed := 0
 			for n := range 5 {
 				all.Go(func() {
-					got, err := ask.Do(t.Context(), n)
+					got, err := batcher.Do(t.Context(), n)
 					mu.Lock()
 					defer mu.Unlock()
 					if err != nil {
 						failed++
 					} else if got != n {
-						t.Errorf("asked about %d, answered about %d", n, got)
+						t.Errorf("request %d got the result of %d", n, got)
 					}
 				})
 			}
-			ask.Await(5)
+			batcher.Await(5)
 			close(open)
 			all.Wait()
 			if calls != c.calls || failed != c.failed {

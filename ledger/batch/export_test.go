@@ -2,11 +2,11 @@ package batch
 
 import "runtime"
 
-// Await waits until a number of questions wait.
+// Await blocks until exactly n requests are queued.
 func (b *Batcher[A, R]) Await(n int) {
 	for {
 		b.mu.Lock()
-		waiting := len(b.waiting)
+		waiting := len(b.pending)
 		b.mu.Unlock()
 		if waiting == n {
 			return

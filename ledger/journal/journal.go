@@ -1,5 +1,5 @@
-// Package journal is the form in which the ledger's journal is summed and chained. Who writes it and who checks it
-// share these bytes, and nothing else. All integers are fixed-width and big-endian.
+// Package journal defines the byte format in which the ledger's journal is hashed and chained. It is the only code that
+// the journal's writer and its verifier share. All integers are fixed-width and big-endian.
 package journal
 
 import (
@@ -9,26 +9,24 @@ import (
 	"github.com/google/uuid"
 )
 
-// The digest of a work is what its partition was asked for, made before it is sent: WholeSumBytes of the whole, then
-// MoveSumBytes for the moves of each operation. The second part is what lets people prove that the journal's rows are
-// the ones that were asked for: the moves of every operation that was applied are in seat_movements, and can be summed
-// again.
+// The digest of a work (one partition's share of a batch) is computed before it is sent. It consists of a hash of the
+// whole work, followed by a hash of each operation's seat movements. A verifier can recompute the latter from
+// seat_movements, to prove that the journal holds the requested movements.
 const (
-	// WholeSumBytes is the length of the first part of a digest.
+	// WholeSumBytes is the length of the hash of the whole work.
 	WholeSumBytes = sha256.Size
-	// MoveSumBytes is the length of the sum of one operation's moves: a truncated SHA-256. It is zero for an operation
-	// without moves.
+	// MoveSumBytes is the length of the truncated SHA-256 hash of one operation's movements. The hash is all zeros for an
+	// operation without movements.
 	MoveSumBytes = 16
 )
 
-// What begins the bytes that are summed, so that no sum can be taken for another one. The same bytes as batchDomain's
-// are in ledger.flush.
+// Domain separation prefixes. The SQL function ledger.flush has a copy of batchDomain.
 const (
 	batchDomain = "ticketrush/batch/v1"
 	moveDomain  = "ticketrush/moves/v1"
 )
 
-// Movement is a row of the journal, as far as it is decided by who asks.
+// Movement holds the fields of a journal row that the sender of the batch determines.
 type Movement struct {
 	Event    int32
 	Seat     int64
@@ -36,12 +34,12 @@ type Movement struct {
 	Kind     int16
 	From, To int16
 	Hold     uuid.UUID
-	Order    uuid.UUID // zero but for pin, unpin, sell and refund
-	Attempt  int32     // likewise
+	Order    uuid.UUID // set only for pin, unpin, sell and refund
+	Attempt  int32     // set only with Order
 	At       int64     // when it occurred, in Unix microseconds
 }
 
-// Append adds the movement to bytes that BeginMoves began.
+// Append appends the encoding of m to b, which BeginMoves must have started.
 func (m *Movement) Append(b []byte) []byte {
 	b = binary.BigEndian.AppendUint32(b, uint32(m.Event))
 	b = binary.BigEndian.AppendUint64(b, uint64(m.Seat))
@@ -54,21 +52,20 @@ func (m *Movement) Append(b []byte) []byte {
 	return binary.BigEndian.AppendUint64(b, uint64(m.At))
 }
 
-// NamesOrder says that a movement of the kind names an order and its attempt.
+// NamesOrder reports whether movements of this kind have an order and an attempt: pin, unpin, sell and refund.
 func NamesOrder(kind int16) bool { return kind == 3 || kind == 4 || kind == 7 || kind == 8 }
 
-// BeginMoves begins the bytes that the moves of one operation are summed over, in a buffer that is written to;
-// Movement.Append adds each move.
+// BeginMoves resets buffer and starts the hash input for one operation's movements. Add them with Movement.Append.
 func BeginMoves(buffer []byte) []byte { return append(buffer[:0], moveDomain...) }
 
-// SumMoves sums them.
+// SumMoves returns the truncated hash of the input built by BeginMoves and Movement.Append.
 func SumMoves(b []byte) (sum [MoveSumBytes]byte) {
 	whole := sha256.Sum256(b)
 	copy(sum[:], whole[:])
 	return sum
 }
 
-// Batch is a row of flush_batches, as far as it is chained.
+// Batch holds the fields of a flush_batches row that the hash chain covers.
 type Batch struct {
 	Part       int32
 	Seq, Epoch int64
@@ -78,7 +75,7 @@ type Batch struct {
 	Outcomes   []byte
 }
 
-// Hash is the hash of a batch. The next one has it as its PrevHash.
+// Hash returns the batch's hash, which is the PrevHash of the partition's next batch.
 func (b *Batch) Hash() [sha256.Size]byte {
 	m := make([]byte, 0, 256)
 	m = append(m, batchDomain...)
@@ -92,7 +89,7 @@ func (b *Batch) Hash() [sha256.Size]byte {
 	return sha256.Sum256(m)
 }
 
-// Outcomes reads what became of each operation of a batch.
+// Outcomes decodes the outcome codes of a batch's operations.
 func Outcomes(b []byte) []int16 {
 	out := make([]int16, len(b)/2)
 	for i := range out {

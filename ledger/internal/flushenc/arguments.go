@@ -18,11 +18,11 @@ const (
 	MaxSeats = 1 << 16
 )
 
-// kinds is one more than the highest kind of an operation.
+// kinds is one more than the highest operation kind.
 const kinds = stock.KindAllot + 1
 
-// arguments lays a batch out as the arrays of ledger.flush. It checks what the arrays could hide: unnest pads a short
-// array with NULLs.
+// Arguments validates a batch and encodes it as the arguments of the SQL function ledger.flush. The function cannot
+// detect malformed input itself, because unnest pads short arrays with NULLs.
 func Arguments(f *owner.Batch) ([]any, error) {
 	var counts [kinds]int32
 	var w workArrays
@@ -37,7 +37,7 @@ func Arguments(f *owner.Batch) ([]any, error) {
 	for i := range f.Works {
 		work := &f.Works[i]
 		if int(work.Part) <= lastPart {
-			return nil, fmt.Errorf("flush: works are not in ascending order of partition: %d after %d", work.Part, lastPart)
+			return nil, fmt.Errorf("flush: partitions are not in ascending order: %d after %d", work.Part, lastPart)
 		}
 		lastPart = int(work.Part)
 		w.add(work, index+1, index+int32(len(work.Ops)), Digest(f, work))
@@ -65,7 +65,7 @@ func Arguments(f *owner.Batch) ([]any, error) {
 		}
 	}
 	if index > MaxOps || s.op.n > MaxSeats {
-		return nil, fmt.Errorf("flush: %d operations on %d seats are more than the %d and %d that one batch may have",
+		return nil, fmt.Errorf("flush: %d operations on %d seats exceed the batch limits of %d and %d",
 			index, s.op.n, MaxOps, MaxSeats)
 	}
 	var c array
@@ -81,33 +81,33 @@ func Arguments(f *owner.Batch) ([]any, error) {
 	return args, nil
 }
 
-// numbersOf are o_generation and o_attempt of an operation. The step of a move has neither, and sends its allocations
-// in their place: ledger.flush keeps the arguments that nodes of the version before call it with.
-func numbersOf(op *stock.Op) (generation, attempt int32) {
+// generationAndAttempt returns an operation's entries in o_generation and o_attempt. An allocation move has neither,
+// and sends its source and target there, so that ledger.flush keeps the signature that older nodes call.
+func generationAndAttempt(op *stock.Op) (generation, attempt int32) {
 	if op.Kind == stock.KindAllot {
 		return int32(op.Source), int32(op.Target)
 	}
 	return op.Generation, op.Attempt
 }
 
-// typeOf is s_type of a seat: its allocation in the high byte, its ticket type in the low one.
-func typeOf(m stock.Move) int16 { return int16(m.Allocation)<<8 | m.Type }
+// packType returns a seat's entry in s_type: the allocation in the high byte and the ticket type in the low byte.
+func packType(m stock.Move) int16 { return int16(m.Allocation)<<8 | m.Type }
 
-// checkOrder refuses what the server would refuse with the whole batch.
+// CheckOrder returns an error for an order that would make the server reject the whole batch.
 func CheckOrder(o *stock.NewOrder) error {
 	switch {
 	case o == nil:
-		return errors.New("it opens an order without saying which")
+		return errors.New("the order is missing")
 	case len(o.Lines) == 0:
-		return errors.New("its order has no lines")
+		return errors.New("the order has no lines")
 	case strings.ContainsRune(o.Buyer, 0) || !utf8.ValidString(o.Buyer):
-		return errors.New("its order's buyer is not text")
+		return errors.New("the order's buyer is not valid text")
 	}
 	if o.ClientIP == "" {
 		return nil
 	}
 	if _, err := netip.ParseAddr(o.ClientIP); err != nil {
-		return fmt.Errorf("its order's client address: %w", err)
+		return fmt.Errorf("the order's client address: %w", err)
 	}
 	return nil
 }
@@ -140,7 +140,7 @@ func (a *opArrays) add(op *stock.Op, work, quotas int32) {
 	a.area.bool(op.Area)
 	a.quantity.int4(op.Quantity)
 	a.hold.uuid(op.Hold)
-	generation, attempt := numbersOf(op)
+	generation, attempt := generationAndAttempt(op)
 	a.generation.int4(generation)
 	a.scope.uuid(op.Request.Scope)
 	a.key.uuid(op.Request.Key)
@@ -190,7 +190,7 @@ func (a *seatArrays) add(op *stock.Op, index int32) {
 		a.ver.int4(m.Ver)
 		a.from.int2(int16(m.From))
 		a.to.int2(int16(m.To))
-		a.kind.int2(typeOf(m))
+		a.kind.int2(packType(m))
 	}
 }
 

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Type numbers of Postgres, which its binary format names.
+// OIDs of the Postgres element types, as used in the binary array header.
 const (
 	oidBool        = 16
 	oidBytes       = 17
@@ -17,15 +17,15 @@ const (
 	oidUUID        = 2950
 )
 
-// array builds one Postgres array in its binary form. pq.Array would build the text form by reflection; a flush has 43
-// arrays, and the server reads binary ones faster. All elements must be of one type.
+// array builds a Postgres array in binary format. A flush sends 50 arrays, and the server parses binary faster than the
+// text that pq.Array builds by reflection. All elements must have the same type.
 type array struct {
 	oid uint32
 	n   int
-	b   []byte // the header is filled in at the end
+	b   []byte // argument fills in the header
 }
 
-// headerBytes are: dimensions, flags, type, length, lower bound.
+// headerBytes is the size of the header: dimensions, flags, element type, length and lower bound.
 const headerBytes = 5 * 4
 
 func (a *array) element(oid uint32, length int) {
@@ -54,7 +54,7 @@ func (a *array) int8(v int64) {
 
 func (a *array) bool(v bool) {
 	a.element(oidBool, 1)
-	a.b = append(a.b, flag(v))
+	a.b = append(a.b, boolByte(v))
 }
 
 func (a *array) uuid(v [16]byte) {
@@ -72,16 +72,16 @@ func (a *array) text(v string) {
 	a.b = append(a.b, v...)
 }
 
-// postgresEpoch is the Unix time from which Postgres counts, in milliseconds.
+// postgresEpoch is the origin of Postgres timestamps, in Unix milliseconds.
 var postgresEpoch = time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC).UnixMilli()
 
-// time adds a time that is given in Unix milliseconds.
+// time appends a timestamp given in Unix milliseconds.
 func (a *array) time(ms int64) {
 	a.element(oidTimestamptz, 8)
 	a.b = binary.BigEndian.AppendUint64(a.b, uint64(micros(ms-postgresEpoch)))
 }
 
-// argument is the array as an argument of a statement. An empty one, which has no type, is sent as text.
+// argument returns the array as a statement argument. An empty array has no element type, so it is sent as text.
 func (a *array) argument() any {
 	if a.n == 0 {
 		return "{}"

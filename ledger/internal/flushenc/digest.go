@@ -9,11 +9,11 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// workDomain begins what the digest of a work is made of, so that no sum can be taken for another one.
+// workDomain is the domain separation prefix of a work's digest.
 const workDomain = "ticketrush/work/v1"
 
-// digest is the digest of w, as package journal has it: made before the work is sent, of all that was asked for. All
-// integers are fixed-width and big-endian.
+// Digest returns the digest of w in the layout that package journal defines. It covers all requested operations,
+// whatever their outcome. All integers are fixed-width and big-endian.
 func Digest(f *owner.Batch, w *owner.Work) []byte {
 	b := make([]byte, 0, 256*(1+len(w.Ops)))
 	b = append(b, workDomain...)
@@ -42,11 +42,11 @@ func appendOp(b []byte, op *stock.Op) []byte {
 	b = binary.BigEndian.AppendUint32(b, uint32(op.Event))
 	b = binary.BigEndian.AppendUint32(b, uint32(op.Segment))
 	b = binary.BigEndian.AppendUint32(b, uint32(op.Other))
-	b = append(b, flag(op.Area), flag(op.Free), flag(op.Leg))
+	b = append(b, boolByte(op.Area), boolByte(op.Free), boolByte(op.Leg))
 	for _, id := range [][16]byte{op.Hold, op.Request.Scope, op.Request.Key, op.Request.Fingerprint, op.Order} {
 		b = append(b, id[:]...)
 	}
-	generation, attempt := numbersOf(op)
+	generation, attempt := generationAndAttempt(op)
 	b = binary.BigEndian.AppendUint32(b, uint32(generation))
 	b = binary.BigEndian.AppendUint32(b, uint32(op.Quantity))
 	b = binary.BigEndian.AppendUint32(b, uint32(attempt))
@@ -65,7 +65,7 @@ func appendOp(b []byte, op *stock.Op) []byte {
 		b = binary.BigEndian.AppendUint64(b, uint64(m.Seat))
 		b = binary.BigEndian.AppendUint32(b, uint32(m.Ver))
 		b = append(b, byte(m.From), byte(m.To))
-		b = binary.BigEndian.AppendUint16(b, uint16(typeOf(m)))
+		b = binary.BigEndian.AppendUint16(b, uint16(packType(m)))
 	}
 	if op.NewOrder == nil {
 		return append(b, 0)
@@ -83,18 +83,18 @@ func appendOp(b []byte, op *stock.Op) []byte {
 	return b
 }
 
-func flag(v bool) byte {
+func boolByte(v bool) byte {
 	if v {
 		return 1
 	}
 	return 0
 }
 
-// micros turns Unix milliseconds into microseconds.
+// micros converts milliseconds to microseconds.
 func micros(ms int64) int64 { return ms * 1000 }
 
-// opMoveSum sums the moves of an operation that occurred at now (Unix microseconds). It writes to buffer. It returns
-// false when the operation has no moves.
+// opMoveSum returns the hash of an operation's seat movements at time now (Unix microseconds), or false if it has none.
+// It uses buffer as scratch space.
 func opMoveSum(buffer []byte, op *stock.Op, now int64) ([journal.MoveSumBytes]byte, bool) {
 	if len(op.Moves) == 0 {
 		return [journal.MoveSumBytes]byte{}, false
