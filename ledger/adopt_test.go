@@ -30,7 +30,7 @@ func (b *bench) eventUID() uuid.UUID {
 	return event.Uid
 }
 
-// lostSale is a captured payment for the first attempt of an order. Its reference is the order's ID.
+// lostSale returns a captured payment for the first attempt of an order. Its reference is the order's ID.
 func (b *bench) lostSale(orderID uuid.UUID, seats ...stock.SeatID) ledger.LostSale {
 	b.t.Helper()
 	sale := ledger.LostSale{Event: b.eventUID(), Captured: true, Payment: ledger.Payment{
@@ -88,7 +88,7 @@ func (b *bench) wideHold(seat, unit stock.SeatID) {
 func TestAdoptPaymentFromEverySurvivingState(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
-	b.shared()
+	b.splitArea()
 	sales := map[uuid.UUID][]stock.SeatID{}
 	lose := func(orderID uuid.UUID, seats ...stock.SeatID) {
 		b.lose(uuid.New(), orderID, seats...)
@@ -102,7 +102,7 @@ func TestAdoptPaymentFromEverySurvivingState(t *testing.T) {
 	_, paid := b.awaitPayment(seatID(4))
 	b.report(paid.String(), "authorized")
 	lose(paid, seatID(4))
-	b.awaitPayment(seatID(5), seatID(6)) // another buyer's, which expired in the lost commits
+	b.awaitPayment(seatID(5), seatID(6)) // another buyer's order, which expired in the lost commits
 	lose(uuid.New(), seatID(6))
 	b.wideHold(seatID(7), unitID(2))
 	lose(uuid.New(), seatID(7), unitID(2))

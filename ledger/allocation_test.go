@@ -13,7 +13,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// allot accepts a move and returns its step: of seats, or without them of n places of the area.
+// allot stores an allocation move and returns its step, for the given seats or else for n units of the area.
 func (b *bench) allot(from, to stock.Allocation, n int32, seats ...stock.SeatID) stock.Op {
 	b.t.Helper()
 	op := b.op(stock.KindAllot, uuid.New(), available, available, seats...)
@@ -36,9 +36,9 @@ func (b *bench) holdFrom(a stock.Allocation, seats ...stock.SeatID) stock.Op {
 	return op
 }
 
-// heldBack has seat 0 in allocation 1, seat 1 held, and an area of 3: one public place, and two in allocation 1, of
-// which one is held. It has the rights of a node.
-func heldBack(t *testing.T) (node, admin *bench) {
+// newAllocationBench returns a ledger with seat 0 in allocation 1, seat 1 held, and an area of three units: one public,
+// and two in allocation 1, of which one is held. node has only a node's privileges.
+func newAllocationBench(t *testing.T) (node, admin *bench) {
 	t.Helper()
 	d := database(t)
 	admin = newBench(t, d.DSN)
@@ -60,19 +60,19 @@ func heldBack(t *testing.T) (node, admin *bench) {
 	return &b, admin
 }
 
-// Whatever an owner believes, the ledger gives nobody what is held back.
-func TestLastLineOfAllocations(t *testing.T) {
+// Database constraints protect allocations even if an owner's memory is wrong.
+func TestConstraintsProtectAllocations(t *testing.T) {
 	t.Parallel()
-	b, _ := heldBack(t)
+	b, _ := newAllocationBench(t)
 	unasked, tooMany := b.allot(0, 1, 1), b.allot(0, 1, 1, seatID(2), seatID(3))
 	unasked.Hold, tooMany.Quantity = uuid.New(), 2
 	for name, op := range map[string]stock.Op{
 		"a held-back seat as a public one":   b.holdFrom(0, seatID(0)),
-		"more public places than there are":  b.holdFrom(0, unitID(2), unitID(3)),
-		"more places than an allocation has": b.holdFrom(1, unitID(2), unitID(3)),
-		"a place of an allocation with none": b.holdFrom(2, unitID(2)),
+		"more public units than exist":       b.holdFrom(0, unitID(2), unitID(3)),
+		"more units than an allocation has":  b.holdFrom(1, unitID(2), unitID(3)),
+		"a unit of an empty allocation":      b.holdFrom(2, unitID(2)),
 		"a move of a held seat":              b.allot(0, 1, 1, seatID(1)),
-		"a move of a held place":             b.allot(1, 0, 2),
+		"a move of a held unit":              b.allot(1, 0, 2),
 		"a capacity below what is held back": b.allot(0, stock.Outside, 2),
 		"a step without a move":              unasked,
 		"a step beyond its move's quantity":  tooMany,
@@ -86,7 +86,7 @@ func TestLastLineOfAllocations(t *testing.T) {
 
 func TestReconcileFindsWrongAllocations(t *testing.T) {
 	t.Parallel()
-	_, b := heldBack(t)
+	_, b := newAllocationBench(t)
 	for _, change := range []string{
 		`seats SET allocation = allocation - $1 WHERE label = 'A-1-00'`,
 		`seats SET allocation = allocation + $1 WHERE label = 'A-1-09'`,

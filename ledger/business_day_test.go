@@ -19,7 +19,7 @@ func date(text string) time.Time {
 	return d
 }
 
-// dayEnd is when the ledger says that a day ends.
+// dayEnd returns the end of a business day, as the ledger computes it.
 func (c *closer) dayEnd(day time.Time) (end time.Time) {
 	c.t.Helper()
 	if err := c.db.SQL().QueryRowContext(c.t.Context(), "SELECT ledger.business_day_end($1)",
@@ -37,7 +37,7 @@ func (c *closer) endAt(from, at, zone string) {
 	}
 }
 
-func TestBusinessDaysEndWhereTheBusinessIs(t *testing.T) {
+func TestBusinessDayEndsInConfiguredZone(t *testing.T) {
 	t.Parallel()
 	c := newCloser(t)
 	open := c.clock.UTC().Truncate(24 * time.Hour)
@@ -75,8 +75,7 @@ func TestBusinessDaysEndWhereTheBusinessIs(t *testing.T) {
 	}
 }
 
-// TestEachMomentHasOneBusinessDay: whatever is set from whichever days on, each moment belongs to the one day that has
-// begun and not ended.
+// Under any sequence of day-end settings, each instant belongs to exactly one business day.
 func TestEachMomentHasOneBusinessDay(t *testing.T) {
 	t.Parallel()
 	c := newCloser(t)
@@ -98,13 +97,12 @@ func TestEachMomentHasOneBusinessDay(t *testing.T) {
 			WHERE NOT (d.at >= ledger.business_day_end(d.day - 1) AND d.at < ledger.business_day_end(d.day)) OR d.day IS NULL`,
 			open).Scan(&wrong)
 		if err != nil || wrong > 0 {
-			rt.Fatalf("%d moments are in no day or in another one than their own, %v", wrong, err)
+			rt.Fatalf("%d instants are in no business day or in the wrong one, %v", wrong, err)
 		}
 	})
 }
 
-// TestClosingAtTheEndOfTheBusinessDay: the evening's sales are of one day, in the postings and in the exports, also on
-// the day of the change.
+// An evening's sales belong to one business day in postings and exports, even on the day that the setting changes.
 func TestClosingAtTheEndOfTheBusinessDay(t *testing.T) {
 	t.Parallel()
 	c := newCloser(t)
@@ -140,14 +138,14 @@ func TestClosingAtTheEndOfTheBusinessDay(t *testing.T) {
 			t.Errorf("%+v: %v", e, err)
 		}
 	}
-	// An order at each hour around the change: each is in the export of one day.
+	// Place an order at each hour around the change. Each must appear in exactly one day's export.
 	orders := map[string]int{}
 	c.sale(1, 0)
 	for hour := -3; hour < 60; hour++ {
 		c.exec("UPDATE ledger.orders SET created_at = $1", first.Add(time.Duration(hour)*time.Hour))
 		found := 0
 		for day := first.AddDate(0, 0, -1); !day.After(first.AddDate(0, 0, 3)); day = day.AddDate(0, 0, 1) {
-			if n := len(c.rowsOf(finance.ExportOptions{Kind: "orders", Format: "csv", From: day, To: day})) - 1; n > 0 {
+			if n := len(c.exportRows(finance.ExportOptions{Kind: "orders", Format: "csv", From: day, To: day})) - 1; n > 0 {
 				found += n
 				orders[day.Format(time.DateOnly)]++
 			}

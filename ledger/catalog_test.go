@@ -40,15 +40,15 @@ func TestCatalog(t *testing.T) {
 		t.Fatalf("update: version %d, %v", ver, err)
 	}
 	if _, err := b.db.EventUpdate(ctx, e, ledger.EventChange{}); !errors.Is(err, ledger.ErrStale) {
-		t.Errorf("an update of a version that is gone gives %v, want ErrStale", err)
+		t.Errorf("an update of a stale version gives %v, want ErrStale", err)
 	}
 	if events, _ = b.db.Events(ctx); events[1].State != "paused" || !events[1].OpensAt.Equal(e.OpensAt) {
 		t.Errorf("after the update it is %+v", events[1])
 	}
 }
 
-// An event comes in as a whole or not at all.
-func TestEventInsertIsWhole(t *testing.T) {
+// A failed EventInsert leaves no rows.
+func TestEventInsertIsAtomic(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
 	ctx := t.Context()
@@ -66,9 +66,9 @@ func TestEventInsertIsWhole(t *testing.T) {
 	if _, err := b.db.EventInsert(ctx, again, twice); !errors.Is(err, ledger.ErrExists) {
 		t.Errorf("a label twice gives %v, want ErrExists", err)
 	}
-	if n := b.number(`SELECT count(*) FROM ledger.events`) +
-		b.number(`SELECT count(*) FROM ledger.segments WHERE event > $1`, b.event); n != 1 {
-		t.Errorf("a refused event left rows behind: %d", n)
+	if n := b.queryInt(`SELECT count(*) FROM ledger.events`) +
+		b.queryInt(`SELECT count(*) FROM ledger.segments WHERE event > $1`, b.event); n != 1 {
+		t.Errorf("a rejected event left rows behind: %d", n)
 	}
 }
 
@@ -92,7 +92,7 @@ func TestCharts(t *testing.T) {
 	}
 	b.exec(`UPDATE ledger.charts SET body = 'x' WHERE id = $1`, id)
 	if _, err := b.db.ChartGet(t.Context(), id); err == nil {
-		t.Error("a chart that was changed is not refused")
+		t.Error("a corrupt chart was accepted")
 	}
 }
 
@@ -128,9 +128,9 @@ func TestAPIKeysAndAudit(t *testing.T) {
 		if err != nil || found.Organiser != limited.Organiser || !found.EndsAt.Equal(limited.EndsAt) {
 			t.Errorf("found %+v, %v", found, err)
 		}
-		// Nodes that do not know the limits look for the key by its plain hash.
-		if n := b.number(`SELECT count(*) FROM ledger.api_keys WHERE hash = sha256($1::text::bytea)`, name); n != 0 {
-			t.Errorf("a node of the version before takes %s for a key of the house", name)
+		// Older nodes, which ignore restrictions, look up a key by its plain hash.
+		if n := b.queryInt(`SELECT count(*) FROM ledger.api_keys WHERE hash = sha256($1::text::bytea)`, name); n != 0 {
+			t.Errorf("an older node would accept %s as an unrestricted key", name)
 		}
 	}
 	for _, from := range []string{"192.0.2.1", "2001:db8::1", "::ffff:192.0.2.1"} {
@@ -142,7 +142,7 @@ func TestAPIKeysAndAudit(t *testing.T) {
 	if err := b.db.Audit(ctx, "Ada", "event.open", "concert", nil, netip.Addr{}); err != nil {
 		t.Errorf("audit without detail: %v", err)
 	}
-	if n := b.number(`SELECT count(*) FROM ledger.audit_log WHERE from_addr = '192.0.2.1'`); n != 2 {
+	if n := b.queryInt(`SELECT count(*) FROM ledger.audit_log WHERE from_addr = '192.0.2.1'`); n != 2 {
 		t.Errorf("%d rows from the IPv4 address, want 2", n)
 	}
 }

@@ -181,7 +181,7 @@ func TestLostDisputeReversesTheSale(t *testing.T) {
 			if got := x.exportSum("orders", "disputed_minor"); got != c.disputed {
 				t.Errorf("the export has %d disputed, want %d", got, c.disputed)
 			}
-			if x.number(`SELECT count(*) FROM ledger.v_organisers WHERE recognised - refunded - paid_out <> owed`) > 0 {
+			if x.queryInt(`SELECT count(*) FROM ledger.v_organisers WHERE recognised - refunded - paid_out <> owed`) > 0 {
 				t.Error("the organiser's statement does not add up")
 			}
 		})
@@ -212,7 +212,7 @@ func TestRecognitionCorrectsAFailedCapture(t *testing.T) {
 	x.take("authorized", later, "EUR", 10600)
 	x.wantBreaks() // a later sale awaits the next recognition
 	x.recognise()
-	if got := x.number(`SELECT recognised FROM ledger.v_organisers`); got != 10000 {
+	if got := x.queryInt(`SELECT recognised FROM ledger.v_organisers`); got != 10000 {
 		t.Errorf("%d is recognised, want 10000", got)
 	}
 }

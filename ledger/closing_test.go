@@ -22,7 +22,7 @@ import (
 	"ticketrush/ledger/reconcile"
 )
 
-// closer closes days of a trade, a day after each other.
+// closer is a fixture that closes the business days of a trade in sequence.
 type closer struct {
 	*trade
 	desk   *finance.Desk
@@ -55,7 +55,7 @@ func newCloserAt(t *testing.T, dsn string) *closer {
 	return c
 }
 
-// close closes the open day as the clock says, and lets a day pass.
+// close closes the open day at the fixture's clock, and advances the clock by a day.
 func (c *closer) close(accept string) ([]finance.Closed, *reconcile.Report, error) {
 	today := c.clock.UTC().Truncate(24 * time.Hour)
 	done, report, err := c.desk.Close(c.t.Context(), finance.CloseOptions{Day: today, Key: c.key, By: "tester",
@@ -93,8 +93,8 @@ func (c *closer) published() []byte {
 	return text
 }
 
-// printed is a proof as it comes out of the command and goes in again.
-func (c *closer) printed(p *finance.Proof, err error) *finance.Proof {
+// roundTripProof encodes and decodes a proof, as the commands do.
+func (c *closer) roundTripProof(p *finance.Proof, err error) *finance.Proof {
 	c.t.Helper()
 	if err != nil {
 		c.t.Fatal(err)
@@ -132,10 +132,10 @@ func TestCloseAndProve(t *testing.T) {
 	if r := c.reconcile(reconcile.Options{}); !r.OK {
 		t.Errorf("%d breaks", r.Breaks())
 	}
-	n := c.number("SELECT count(*) FROM ledger.transfers")
+	n := c.queryInt("SELECT count(*) FROM ledger.transfers")
 	for id := range n {
-		p := c.printed(c.desk.Prove(t.Context(),
-			int64(c.number("SELECT id FROM ledger.transfers ORDER BY id OFFSET $1 LIMIT 1", id))))
+		p := c.roundTripProof(c.desk.Prove(t.Context(),
+			int64(c.queryInt("SELECT id FROM ledger.transfers ORDER BY id OFFSET $1 LIMIT 1", id))))
 		if got, err := p.Verify(c.public); err != nil || got.Size != third.Size || got.Day != third.Day {
 			t.Fatalf("transfer %d: %+v, %v", p.Transfer.ID, got, err)
 		}
@@ -148,20 +148,20 @@ func TestCloseAndProve(t *testing.T) {
 		c.clock.AddDate(0, 0, -2).UTC().Truncate(24 * time.Hour), c.clock.AddDate(0, 0, -1).UTC().Truncate(24 * time.Hour)}
 	for i, older := range days {
 		for _, newer := range days[i:] {
-			p := c.printed(c.desk.ProveConsistency(t.Context(), older, newer))
+			p := c.roundTripProof(c.desk.ProveConsistency(t.Context(), older, newer))
 			if _, err := p.Verify(c.public); err != nil {
 				t.Errorf("%v → %v: %v", older, newer, err)
 			}
 		}
 	}
-	p := c.printed(c.desk.ProveConsistency(t.Context(), days[0], days[1]))
+	p := c.roundTripProof(c.desk.ProveConsistency(t.Context(), days[0], days[1]))
 	p.Proof[0][0]++
 	if _, err := p.Verify(c.public); !errors.Is(err, finance.ErrProof) {
-		t.Errorf("a changed proof holds: %v", err)
+		t.Errorf("a modified proof verifies: %v", err)
 	}
 }
 
-func TestProofsOfWhatIsNotSigned(t *testing.T) {
+func TestProofAndClosingRejectInvalidInput(t *testing.T) {
 	t.Parallel()
 	c := newCloser(t)
 	c.orphan("EUR", 900, 0, true)
@@ -181,7 +181,7 @@ func TestProofsOfWhatIsNotSigned(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := c.printed(c.desk.Prove(t.Context(), 1))
+	p := c.roundTripProof(c.desk.Prove(t.Context(), 1))
 	if _, err := p.Verify(stranger); !errors.Is(err, finance.ErrCheckpoint) {
 		t.Errorf("a checkpoint of another key: %v", err)
 	}
@@ -201,13 +201,13 @@ func TestProofsOfWhatIsNotSigned(t *testing.T) {
 	}
 }
 
-// TestClosingGoesOn: a closing that ended anywhere is finished by the next.
-func TestClosingGoesOn(t *testing.T) {
+// A closing that was interrupted at any point is completed by the next one.
+func TestInterruptedClosingResumes(t *testing.T) {
 	t.Parallel()
 	c := newCloser(t)
 	c.sale(1, 0)
 	today := c.clock.UTC().Truncate(24 * time.Hour)
-	c.exec("SELECT ledger.close_open_day($1, $1, now())", today) // and then it crashed
+	c.exec("SELECT ledger.close_open_day($1, $1, now())", today) // simulates a crash after this step
 	c.mustClose()
 	c.sale(1, 0)
 	c.mustClose()
@@ -215,7 +215,7 @@ func TestClosingGoesOn(t *testing.T) {
 	whole := c.published()
 	for cut := range whole {
 		if cut%97 != 0 {
-			continue // each takes a while
+			continue // each case is slow
 		}
 		if err := os.WriteFile(c.file, whole[:cut], 0o600); err != nil {
 			t.Fatal(err)
@@ -236,7 +236,7 @@ func TestClosingGoesOn(t *testing.T) {
 	}
 }
 
-func TestBreaksRefuseTheSignature(t *testing.T) {
+func TestDiscrepanciesPreventSignature(t *testing.T) {
 	t.Parallel()
 	c := newCloser(t)
 	c.sale(1, 0)
@@ -245,7 +245,7 @@ func TestBreaksRefuseTheSignature(t *testing.T) {
 	if !errors.Is(err, finance.ErrBreaks) || len(done) != 0 || report.Breaks() == 0 {
 		t.Fatalf("%+v, %v", done, err)
 	}
-	if n := c.number("SELECT count(*) FROM ledger.business_days WHERE closed_at IS NOT NULL"); n != 1 {
+	if n := c.queryInt("SELECT count(*) FROM ledger.business_days WHERE closed_at IS NOT NULL"); n != 1 {
 		t.Errorf("%d days are closed", n)
 	}
 	done, _, err = c.close("the bank has been told, case 7")
@@ -256,14 +256,13 @@ func TestBreaksRefuseTheSignature(t *testing.T) {
 	if err != nil || cp.Breaks != report.Breaks() || cp.Accepted != "the bank has been told, case 7" {
 		t.Errorf("%+v, %v", cp, err)
 	}
-	if n := c.number("SELECT count(*) FROM ledger.day_closings WHERE accepted = 'the bank has been told, case 7' AND " +
+	if n := c.queryInt("SELECT count(*) FROM ledger.day_closings WHERE accepted = 'the bank has been told, case 7' AND " +
 		"breaks > 0"); n != 1 {
-		t.Error("the ledger does not say why it was signed")
+		t.Error("the reason for signing was not stored")
 	}
 }
 
-// TestClosingUnderLoad closes days while others post without a pause: nobody fails, nobody waits for long, and nothing
-// lands in a day that is closed.
+// Closing days during continuous posting makes no posting fail, wait long, or land in a closed day.
 func TestClosingUnderLoad(t *testing.T) {
 	t.Parallel()
 	c := newCloser(t)
@@ -277,7 +276,7 @@ func TestClosingUnderLoad(t *testing.T) {
 				fact := ledger.PaymentFact{Provider: bank, ID: uuid.NewString(), Ref: uuid.NewString(), Kind: "captured", Amount: 5,
 					Currency: "EUR", At: c.now}
 				if _, err := c.db.PaymentTake(context.WithoutCancel(ctx), []ledger.PaymentFact{fact}, c.now); err != nil {
-					t.Errorf("a fact was not taken: %v", err)
+					t.Errorf("a payment event failed: %v", err)
 					started <- false
 					return
 				}
@@ -335,8 +334,8 @@ func brokenBy(r *reconcile.Report, names ...string) (found []reconcile.Break) {
 	return found
 }
 
-// TestTamperingIsSeen: somebody who may do anything in the database changes what was closed.
-func TestTamperingIsSeen(t *testing.T) {
+// Changes that a superuser makes to closed days are detected.
+func TestTamperingWithClosedDaysIsDetected(t *testing.T) {
 	t.Parallel()
 	c := newCloser(t)
 	c.sale(2, 0)
@@ -378,14 +377,14 @@ func TestTamperingIsSeen(t *testing.T) {
 	if found := brokenBy(c.reconcile(reconcile.Options{}), "signed stock"); len(found) != 1 {
 		t.Errorf("a changed chain of stock: %v", found)
 	}
-	// Even who makes everything in the database fit again, with the closer's own key, cannot change what was published.
+	// Re-signing a consistent forgery with the real key still contradicts the published checkpoints.
 	tamper("UPDATE ledger.transfers SET amount = amount + 1 WHERE id = 2", "DELETE FROM ledger.day_closings",
 		"DELETE FROM ledger.merkle_hashes", "DELETE FROM ledger.account_day_balances", "DELETE FROM ledger.day_closing_parts")
 	if _, _, err := c.close("nothing to see"); err != nil {
 		t.Fatal(err)
 	}
 	if found := brokenBy(c.reconcile(reconcile.Options{}), "closed days", "balances"); len(found) > 0 {
-		t.Errorf("it does not fit: %v", found)
+		t.Errorf("the forgery is inconsistent: %v", found)
 	}
 	if _, err := c.desk.CheckPublished(t.Context(), c.published(), c.public); !errors.Is(err, finance.ErrPublished) {
 		t.Errorf("compared with what was published: %v", err)
@@ -395,7 +394,7 @@ func TestTamperingIsSeen(t *testing.T) {
 	}
 }
 
-// TestLeafInGoAndInSQL: whatever a transfer says, both make the same leaf of it.
+// Go and SQL compute the same Merkle leaf for any transfer.
 func TestLeafInGoAndInSQL(t *testing.T) {
 	t.Parallel()
 	c := newCloser(t)

@@ -15,8 +15,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// durable is a server of the test's own, with fsync on, to be killed.
-func durable(t testing.TB) (*pgdev.Server, string) {
+// startDurableServer starts a dedicated server with fsync on, which the test may kill.
+func startDurableServer(t testing.TB) (*pgdev.Server, string) {
 	t.Helper()
 	server, err := pgdev.Start(t.Context(), pgdev.Options{Durable: true})
 	if err != nil {
@@ -36,12 +36,11 @@ func durable(t testing.TB) (*pgdev.Server, string) {
 	return server, server.DSN("crash")
 }
 
-// The server is killed (SIGKILL to all of its processes) in the middle of flushes, several times. The owner sends each
-// unknown batch again on a new lane, unchanged. In the end every batch that was acknowledged is there, once; none is
-// there twice; everything adds up.
+// The server is killed with SIGKILL during flushes, several times, and the owner resends each batch with an unknown
+// outcome. Every acknowledged batch must be stored exactly once, and the ledger must reconcile.
 func TestServerKilledInTheMiddleOfFlushes(t *testing.T) {
 	t.Parallel()
-	server, dsn := durable(t)
+	server, dsn := startDurableServer(t)
 	b := newBench(t, dsn)
 	const kills = 5
 	acked := map[int64]bool{}
@@ -65,14 +64,14 @@ func TestServerKilledInTheMiddleOfFlushes(t *testing.T) {
 		}
 		t.Logf("kill %d at sequence %d (%v); applied before: %v", round+1, f.Works[0].Seq, unknown, results[0].Resent)
 		b.accept(f, results[0], acked)
-		if n := b.number(`SELECT count(*) FROM ledger.flush_batches WHERE part = $1`, testPart); n != len(acked) {
+		if n := b.queryInt(`SELECT count(*) FROM ledger.flush_batches WHERE part = $1`, testPart); n != len(acked) {
 			t.Fatalf("%d batches in the ledger, %d were acknowledged", n, len(acked))
 		}
 	}
 	b.wantClean()
 }
 
-// holdAndRelease flushes until the server is gone and returns the batch whose outcome is unknown. It calls before with
+// holdAndRelease flushes until the server is gone, and returns the batch whose outcome is unknown. It calls before with
 // each batch's number.
 func (b *bench) holdAndRelease(acked map[int64]bool, before func(i int)) (*owner.Batch, error) {
 	b.t.Helper()
@@ -97,7 +96,7 @@ func (b *bench) holdAndRelease(acked map[int64]bool, before func(i int)) (*owner
 	}
 }
 
-// accept takes over what a flush of one operation did.
+// accept records the result of a single-operation flush in the fixture.
 func (b *bench) accept(f *owner.Batch, r owner.WorkResult, acked map[int64]bool) {
 	b.t.Helper()
 	w := f.Works[0]
@@ -112,10 +111,10 @@ func (b *bench) accept(f *owner.Batch, r owner.WorkResult, acked map[int64]bool)
 	}
 }
 
-// A server that restarts (crash recovery) breaks the lane, and says so as unknown, never as done or undone.
+// After a server restart, a flush on the broken lane returns ErrUnknown.
 func TestServerRestarts(t *testing.T) {
 	t.Parallel()
-	server, dsn := durable(t)
+	server, dsn := startDurableServer(t)
 	b := newBench(t, dsn)
 	_, first := b.hold(seatID(0))
 	b.want(b.flush(first), applied)
@@ -132,8 +131,8 @@ func TestServerRestarts(t *testing.T) {
 	b.wantClean()
 }
 
-// A flush that hangs is given up by closing its lane. Its outcome is unknown, until the same batch is sent again.
-func TestLaneClosedUnderAFlush(t *testing.T) {
+// Closing a lane aborts a hung flush. Its outcome is unknown until the batch is resent.
+func TestLaneClosedDuringFlush(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
 	tx, err := b.db.SQL().BeginTx(t.Context(), nil)
@@ -163,14 +162,14 @@ func TestLaneClosedUnderAFlush(t *testing.T) {
 		t.Fatal(err)
 	}
 	b.openLane()
-	b.want(b.send(f), applied) // the server may have applied it although nobody listened
+	b.want(b.send(f), applied) // the first attempt may have committed
 	b.wantClean()
 	if _, err := lane.Flush(b.batch(h)); !errors.Is(err, ledger.ErrUnknown) {
 		t.Errorf("a flush on a closed lane gives %v", err)
 	}
 }
 
-// waitBlocked waits until a flush of the bench's database waits for a lock.
+// waitBlocked returns once a flush is waiting for a lock.
 func (b *bench) waitBlocked() {
 	b.t.Helper()
 	ctx, cancel := context.WithTimeout(b.t.Context(), 20*time.Second)
@@ -188,8 +187,8 @@ func (b *bench) waitBlocked() {
 	}
 }
 
-// Two lanes of different owners on the same buyers: the limit is exact, and nobody deadlocks.
-func TestLimitsOverLanes(t *testing.T) {
+// Two owners that serve the same buyers concurrently enforce limits exactly, without deadlocks.
+func TestLimitsAcrossConcurrentLanes(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
 	b.exec(`UPDATE ledger.part SET session = $1, epoch = 1 WHERE part BETWEEN 200 AND 203`, b.session)
@@ -209,16 +208,16 @@ func TestLimitsOverLanes(t *testing.T) {
 		wg.Go(func() { b.race(lane, part, buyers, limit, rounds) })
 	}
 	wg.Wait()
-	if n := b.number(`SELECT count(*) FROM ledger.quota WHERE n > $1`, limit); n != 0 {
+	if n := b.queryInt(`SELECT count(*) FROM ledger.quota WHERE n > $1`, limit); n != 0 {
 		t.Errorf("%d buyers are over their limit", n)
 	}
-	if n := b.number(`SELECT sum(n) FROM ledger.quota`); n < 3*(limit-2) {
+	if n := b.queryInt(`SELECT sum(n) FROM ledger.quota`); n < 3*(limit-2) {
 		t.Errorf("the buyers have %d in all: they could not use their limits", n)
 	}
 	b.wantClean()
 }
 
-// race holds units for all buyers, in an order of its own, and now and then gives back what it holds.
+// race holds units for all buyers in its own order, and occasionally releases them.
 func (b *bench) race(lane *ledger.Lane, part stock.PartitionID, buyers []uuid.UUID, limit int32, rounds int) {
 	segment := stock.SegmentNo(10 + part)
 	unit := int32(0)

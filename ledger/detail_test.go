@@ -14,8 +14,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// inEachState brings one order into each state that an order can have, by state.
-func (c *closer) inEachState() map[string]uuid.UUID {
+// ordersInEachState creates one order in each state, and returns them by state name.
+func (c *closer) ordersInEachState() map[string]uuid.UUID {
 	c.t.Helper()
 	orders := map[string]uuid.UUID{}
 	open := func() (hold, id uuid.UUID, seat stock.SeatID) {
@@ -24,7 +24,7 @@ func (c *closer) inEachState() map[string]uuid.UUID {
 		hold, h := c.hold(seat)
 		c.want(c.flush(h), applied)
 		id = uuid.New()
-		c.want(c.flush(c.opened(hold, id, seat)), applied)
+		c.want(c.flush(c.openOrderOp(hold, id, seat)), applied)
 		return hold, id, seat
 	}
 	_, orders["pending_payment"], _ = open()
@@ -42,7 +42,7 @@ func (c *closer) inEachState() map[string]uuid.UUID {
 		!ok {
 		c.t.Fatalf("expire: %v, %v", ok, err)
 	}
-	free := c.paid(unpin, hold, id, paying, available, seats...)
+	free := c.orderOp(unpin, hold, id, paying, available, seats...)
 	free.Free = true
 	c.want(c.flush(free), applied)
 	orders["expired"] = id
@@ -75,7 +75,7 @@ func (c *closer) detail(of string) map[string]finance.Table {
 	return by
 }
 
-// cell is a cell of a table's first row.
+// cell returns a column of the table's first row.
 func cell(t finance.Table, column string) string {
 	i := slices.Index(t.Columns, column)
 	if i < 0 || len(t.Rows) == 0 {
@@ -84,13 +84,12 @@ func cell(t finance.Table, column string) string {
 	return t.Rows[0][i]
 }
 
-// TestDetailOfEachOrder: the finance page opens an order in every state, also one whose seats are free again, held, or
-// somebody else's.
+// The finance page shows an order in any state, even if its seats are now free, held or sold to another order.
 func TestDetailOfEachOrder(t *testing.T) {
 	t.Parallel()
 	c := newCloser(t)
-	orders := c.inEachState()
-	if want := c.number("SELECT count(*) FROM ledger.order_states WHERE name <> 'none'"); len(orders) != want {
+	orders := c.ordersInEachState()
+	if want := c.queryInt("SELECT count(*) FROM ledger.order_states WHERE name <> 'none'"); len(orders) != want {
 		t.Fatalf("%d states are tried, there are %d", len(orders), want)
 	}
 	ours := []string{"paying", "stuck", "paid", "issued", "disputed", "refunding"}
@@ -111,13 +110,13 @@ func TestDetailOfEachOrder(t *testing.T) {
 	}
 }
 
-// TestDetailByAnyNumber: whatever number somebody reads out leads to the order.
+// Any identifier that relates to an order finds it.
 func TestDetailByAnyNumber(t *testing.T) {
 	t.Parallel()
 	c := newCloser(t)
 	first, ref := c.sale(2, 130)
 	second, _ := c.sale(1, 50)
-	c.named(ref)
+	c.addAlias(ref)
 	if made, err := c.db.InvoicesDue(t.Context(), true, c.now); err != nil || made != 2 {
 		t.Fatalf("%d, %v", made, err)
 	}
@@ -143,7 +142,7 @@ func TestDetailByAnyNumber(t *testing.T) {
 			t.Errorf("%q leads to %s, want %s", of, got, id)
 		}
 	}
-	// Two series have an invoice with the number 1: both are listed, and each leads to its order.
+	// If two series have the same invoice number, both are listed, each with a link to its order.
 	c.exec("INSERT INTO ledger.invoice_series(series, last) VALUES ('club', 1)")
 	c.exec("ALTER TABLE ledger.invoices DISABLE TRIGGER append_only; DROP INDEX ledger.invoices_one_per_order")
 	c.exec("INSERT INTO ledger.invoices SELECT 'club', 1, kind, order_id, refund, currency, net, tax, issuer, at FROM "+
@@ -172,9 +171,8 @@ func TestDetailByAnyNumber(t *testing.T) {
 	}
 }
 
-// TestDetailByWhatAProviderCallsIt: the provider's own names of a charge, a refund and a dispute lead to the order too.
-// Its lists show nothing else.
-func TestDetailByWhatAProviderCallsIt(t *testing.T) {
+// The provider's IDs of a charge, refund or dispute also find the order, since its reports show no others.
+func TestDetailByProviderReference(t *testing.T) {
 	t.Parallel()
 	c := newCloser(t)
 	id, ref := c.sale(2, 50)
@@ -195,7 +193,7 @@ func TestDetailByWhatAProviderCallsIt(t *testing.T) {
 			t.Errorf("%q leads to %s, want %s", of, got, id)
 		}
 	}
-	// Nobody tells or settles anything about an order that costs nothing.
+	// A free order has no provider events and no settlement.
 	c.exec("UPDATE ledger.payments SET provider = 'free' WHERE order_id = $1", id)
 	for _, of := range []string{"order " + id.String(), "payment free " + ref} {
 		if d := c.detail(of); cell(d["order"], "order") != id.String() ||

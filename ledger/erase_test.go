@@ -59,7 +59,7 @@ func TestStoredRefundReasonsAreErasable(t *testing.T) {
 			t.Errorf("%s: %v", statement, err)
 		}
 	}
-	refused(t, loginAs(t, d, "ledger_finance"), "finance", "SELECT ledger.refund_reasons_erase('{}')")
+	wantDenied(t, loginAs(t, d, "ledger_finance"), "finance", "SELECT ledger.refund_reasons_erase('{}')")
 
 	node := loginAs(t, d, "ledger_checkout")
 	if erased, err := node.Erase(t.Context(), first, "ops", true, c.now); err != nil || erased["refund_reasons"] != 1 {

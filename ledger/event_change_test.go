@@ -11,8 +11,8 @@ import (
 	"ticketrush/ledger"
 )
 
-// TestAnEventIsReadWithThePricesOfItsVersion changes a price between the reading of the row and that of the prices,
-// with no more rights than a node's.
+// A price changes between the read of the event's row and the read of its prices. The test runs with a node's
+// privileges.
 func TestAnEventIsReadWithThePricesOfItsVersion(t *testing.T) {
 	t.Parallel()
 	d, ctx := database(t), t.Context()

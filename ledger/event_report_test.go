@@ -10,11 +10,11 @@ import (
 	"github.com/google/uuid"
 )
 
-// A report of an event is what its seats and live sales are; the refunded sale of a busy ledger counts no more.
+// An event's report matches its seats and sales, and excludes refunded sales.
 func TestSalesOfAnEvent(t *testing.T) {
 	t.Parallel()
-	b := busyCopy(t)
-	b.event = stock.EventID(b.number(`SELECT min(event) FROM ledger.segments`))
+	b := clonePopulatedBench(t)
+	b.event = stock.EventID(b.queryInt(`SELECT min(event) FROM ledger.segments`))
 	segments, err := b.db.SegmentSales(t.Context(), b.event)
 	if err != nil {
 		t.Fatal(err)
@@ -23,7 +23,7 @@ func TestSalesOfAnEvent(t *testing.T) {
 	for _, s := range segments {
 		sold, held, paying, amount = sold+s.Sold, held+s.Held, paying+s.Paying, amount+s.Amount
 	}
-	price := b.number(`SELECT sum(price) FROM ledger.sales WHERE ended_seq IS NULL`)
+	price := b.queryInt(`SELECT sum(price) FROM ledger.sales WHERE ended_seq IS NULL`)
 	if sold != 3 || held != 2 || paying != 2 || amount != int64(price) || price == 0 {
 		t.Errorf("sold %d, held %d, paying %d for %d; want 3, 2, 2 for %d", sold, held, paying, amount, price)
 	}
@@ -35,19 +35,19 @@ func TestSalesOfAnEvent(t *testing.T) {
 		sold, held, paying, amount = sold-s.Sold, held-s.Held, paying-s.Paying, amount-s.Amount
 	}
 	if sold != 0 || held != 0 || paying != 0 || amount != 0 {
-		t.Errorf("by tariff it is not the same: %+v, %+v", segments, tariffs)
+		t.Errorf("the totals by segment and by tariff differ: %+v, %+v", segments, tariffs)
 	}
 	if other, err := b.db.SegmentSales(t.Context(), b.event+1); err != nil || len(other) != 0 {
-		t.Errorf("of an event that is not there: %+v, %v", other, err)
+		t.Errorf("an unknown event gives %+v, %v", other, err)
 	}
 }
 
-// The audit log of an event has what was done to it, its orders, holds and tickets, and nothing of others; what it
-// cannot read does no harm.
+// An event's audit log has the entries about it and its orders, holds and tickets, and no others. Malformed subjects
+// are ignored.
 func TestAuditOfAnEvent(t *testing.T) {
 	t.Parallel()
-	b := busyCopy(t)
-	event := stock.EventID(b.number(`SELECT min(event) FROM ledger.segments`))
+	b := clonePopulatedBench(t)
+	event := stock.EventID(b.queryInt(`SELECT min(event) FROM ledger.segments`))
 	first := func(query string) (id string) {
 		t.Helper()
 		if err := b.db.SQL().QueryRowContext(t.Context(), query).Scan(&id); err != nil {

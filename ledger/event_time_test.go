@@ -10,8 +10,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// A postponed event ends, and is sold, as long after its start as before, also over a change of the clocks.
-func TestPostponedTimesMove(t *testing.T) {
+// Postponing an event shifts its end and its end of sale equally, even across a daylight saving change.
+func TestPostponeShiftsEndTimes(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN+" timezone=Europe/Berlin")
 	read := func() ledger.Event {
@@ -49,21 +49,20 @@ func TestPostponedTimesMove(t *testing.T) {
 		SalesUntil: winter.Add(8 * time.Hour), RefundsUntil: summer}
 	if e := postpone(told, false); !e.EndsAt.Equal(told.EndsAt) || !e.SalesUntil.Equal(told.SalesUntil) ||
 		!e.RefundsUntil.Equal(summer) {
-		t.Errorf("told times became %+v", e)
+		t.Errorf("explicit times became %+v", e)
 	}
 	postpone(told, true)
-	if again := b.number(`SELECT ledger.event_postpone($1, $2, NULL)`, b.event, summer); again != 0 ||
+	if again := b.queryInt(`SELECT ledger.event_postpone($1, $2, NULL)`, b.event, summer); again != 0 ||
 		!read().EndsAt.Equal(summer.Add(8*time.Hour)) {
 		t.Errorf("a node of an earlier version postpones: %d, %+v", again, read())
 	}
 }
 
-// Places of an area have its category from the moment they are held, and the report knows the area of those that were
-// stored without.
+// Units get their area's category when they are held. The report also finds the area of units stored without one.
 func TestAreaHasACategory(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
-	b.exec(`UPDATE ledger.segments SET category = NULL`) // as before the schema had it
+	b.exec(`UPDATE ledger.segments SET category = NULL`) // as in older schemas
 	_, old := b.hold(unitID(1))
 	b.want(b.flush(old), applied)
 
@@ -80,10 +79,10 @@ func TestAreaHasACategory(t *testing.T) {
 	_, now := b.hold(unitID(2))
 	b.want(b.flush(now), applied)
 	category := func(seat stock.SeatID) int {
-		return b.number(`SELECT category FROM ledger.seats WHERE seat = $1`, seat)
+		return b.queryInt(`SELECT category FROM ledger.seats WHERE seat = $1`, seat)
 	}
 	if first, second := category(unitID(1)), category(unitID(2)); first != 0 || second != 3 {
-		t.Errorf("the places have the categories %d and %d, want 0, as it was written, and 3", first, second)
+		t.Errorf("the units have the categories %d and %d, want 0 (as stored) and 3", first, second)
 	}
 	sales, err := b.db.TariffSales(t.Context(), b.event)
 	if err != nil || len(sales) != 2 || sales[0].Area != areaSegment || sales[1].Area != areaSegment {
@@ -91,7 +90,7 @@ func TestAreaHasACategory(t *testing.T) {
 	}
 }
 
-// What was earned with an event is recognised once its sale has ended, by being closed or by its time.
+// Revenue can be recognised once the event is closed or its end of sale has passed.
 func TestRecogniseAfterTheEndOfSale(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)

@@ -18,8 +18,8 @@ import (
 	"ticketrush/ledger/finance"
 )
 
-// rowsOf exports and reads what came out.
-func (c *closer) rowsOf(o finance.ExportOptions) [][]string {
+// exportRows runs an export and parses its output.
+func (c *closer) exportRows(o finance.ExportOptions) [][]string {
 	c.t.Helper()
 	var b bytes.Buffer
 	n, err := c.desk.Export(c.t.Context(), o, &b)
@@ -71,18 +71,18 @@ func TestExport(t *testing.T) {
 	for _, kind := range finance.ExportKinds() {
 		table := map[string]string{"transfers": "transfers", "movements": "seat_movements", "orders": "orders",
 			"settlement": "settlement_lines", "invoices": "invoices"}[kind]
-		want := c.number("SELECT count(*) FROM ledger." + table)
-		if got := c.rowsOf(finance.ExportOptions{Kind: kind, Format: "csv"}); len(got)-1 != want || want == 0 {
+		want := c.queryInt("SELECT count(*) FROM ledger." + table)
+		if got := c.exportRows(finance.ExportOptions{Kind: kind, Format: "csv"}); len(got)-1 != want || want == 0 {
 			t.Errorf("%s: %d rows, want %d", kind, len(got)-1, want)
 		}
-		if got := c.rowsOf(finance.ExportOptions{Kind: kind, Format: "jsonl"}); len(got) != want {
+		if got := c.exportRows(finance.ExportOptions{Kind: kind, Format: "jsonl"}); len(got) != want {
 			t.Errorf("%s as JSON: %d rows, want %d", kind, len(got), want)
 		}
-		if got := c.rowsOf(finance.ExportOptions{Kind: kind, Format: "xlsx"}); len(got)-1 != want {
+		if got := c.exportRows(finance.ExportOptions{Kind: kind, Format: "xlsx"}); len(got)-1 != want {
 			t.Errorf("%s as a workbook: %d rows, want %d", kind, len(got)-1, want)
 		}
 	}
-	transfers := c.rowsOf(finance.ExportOptions{Kind: "transfers", Format: "csv"})
+	transfers := c.exportRows(finance.ExportOptions{Kind: "transfers", Format: "csv"})
 	if got := strings.Join(transfers[0],
 		","); got != "id,day,source,leg,debit,credit,currency,amount_minor,amount,order,effective_at,recorded_at,reverses" {
 		t.Errorf("header %s", got)
@@ -90,7 +90,7 @@ func TestExport(t *testing.T) {
 	// Programs may read columns by position, so new ones follow the released ones.
 	const released = "id,event,state,attempt,buyer_ref,currency,total_minor,total,seats,captured_minor,captured," +
 		"refunded_minor,refunded,created_at,updated_at,"
-	orders := c.rowsOf(finance.ExportOptions{Kind: "orders", Format: "csv"})
+	orders := c.exportRows(finance.ExportOptions{Kind: "orders", Format: "csv"})
 	if got := strings.Join(orders[0], ","); !strings.HasPrefix(got, released) {
 		t.Errorf("header of orders %s", got)
 	}
@@ -100,22 +100,21 @@ func TestExport(t *testing.T) {
 		t.Errorf("the first posting is %q", first)
 	}
 	today := c.clock.AddDate(0, 0, -1).UTC().Truncate(24 * time.Hour)
-	closed := c.rowsOf(finance.ExportOptions{Kind: "transfers", Format: "csv", From: today, To: today})
-	if want := c.number("SELECT transfers FROM ledger.day_closings"); len(closed)-1 != want ||
+	closed := c.exportRows(finance.ExportOptions{Kind: "transfers", Format: "csv", From: today, To: today})
+	if want := c.queryInt("SELECT transfers FROM ledger.day_closings"); len(closed)-1 != want ||
 		len(closed) >= len(transfers) {
 		t.Errorf("%d postings of the closed day, want %d", len(closed)-1, want)
 	}
-	if got := c.rowsOf(finance.ExportOptions{Kind: "orders", Format: "csv", Event: c.event + 1}); len(got) != 1 {
+	if got := c.exportRows(finance.ExportOptions{Kind: "orders", Format: "csv", Event: c.event + 1}); len(got) != 1 {
 		t.Errorf("%d orders of no event", len(got)-1)
 	}
-	if got := c.rowsOf(finance.ExportOptions{Kind: "orders", Format: "csv", From: today.AddDate(0, 0, 2)}); len(got) != 1 {
+	if got := c.exportRows(finance.ExportOptions{Kind: "orders", Format: "csv", From: today.AddDate(0, 0, 2)}); len(got) != 1 {
 		t.Errorf("%d orders of the future", len(got)-1)
 	}
 }
 
-// TestExportsForPeople: amounts, names and the time of the business, in a file that a German spreadsheet opens, and in
-// a workbook.
-func TestExportsForPeople(t *testing.T) {
+// A German-locale CSV file and a workbook show formatted amounts, names and local times.
+func TestLocalizedExports(t *testing.T) {
 	t.Parallel()
 	c := newCloser(t)
 	c.exec("UPDATE ledger.events SET organiser = 'jazz-club'")
@@ -144,14 +143,14 @@ func TestExportsForPeople(t *testing.T) {
 			t.Errorf("the file for Germany has no %q:\n%s", want, b.String())
 		}
 	}
-	invoices := c.rowsOf(finance.ExportOptions{Kind: "invoices", Format: "xlsx"})
+	invoices := c.exportRows(finance.ExportOptions{Kind: "invoices", Format: "xlsx"})
 	if got := strings.Join(invoices[1][:12],
 		"|"); got != "JAZZ-CLUB-000001|jazz-club|1|invoice|"+order.String()+"|concert|A concert|EUR|99.06|6.94|106.00|7" {
 		t.Errorf("an invoice is %s\nunder %q", got, invoices[0])
 	}
 }
 
-// TestTaxRate: a rate is told where the amounts leave no doubt.
+// The tax rate is reported only if the amounts determine it.
 func TestTaxRate(t *testing.T) {
 	t.Parallel()
 	c := newCloser(t)
@@ -197,13 +196,13 @@ func TestExportFile(t *testing.T) {
 		t.Errorf("%+v, %v", again, err)
 	}
 	if _, err := c.desk.ExportFile(t.Context(), o, dir, false); !errors.Is(err, finance.ErrExportExists) {
-		t.Errorf("over a file that is there: %v", err)
+		t.Errorf("overwriting an existing file: %v", err)
 	}
 	if _, err := c.desk.ExportFile(t.Context(), o, dir, true); err != nil {
 		t.Error(err)
 	}
 	if found, _ := filepath.Glob(filepath.Join(dir, "*")); len(found) != 2 {
-		t.Errorf("the folder has %v", found)
+		t.Errorf("the directory contains %v", found)
 	}
 	today := c.clock.UTC().Truncate(24 * time.Hour)
 	for name, o := range map[string]finance.ExportOptions{

@@ -13,7 +13,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Kinds, states and outcomes as the journal has them.
+// Short names for operation kinds, seat states and outcomes.
 const (
 	hold, extend, pin, unpin, release, expire, sell, refund, grantOut, grantIn, order,
 	note = stock.KindHold, stock.KindExtend, stock.KindPin, stock.KindUnpin, stock.KindRelease, stock.KindExpire,
@@ -34,7 +34,8 @@ const (
 	areaPlaces  = 100
 )
 
-// bench is a ledger with one event (a segment of seats and an area) and a node that owns both partitions.
+// bench is the test fixture: a ledger with one event (a segment of seats and an area), and a node that owns both
+// partitions.
 type bench struct {
 	t       testing.TB
 	db      *ledger.DB
@@ -127,7 +128,7 @@ func (b *bench) openLane() {
 	b.t.Cleanup(func() { lane.Close() })
 }
 
-// batch is the next flush of the seat partition, or of the area's when the operations are units.
+// batch builds the next batch for the seats' partition, or for the area's if the operations are on units.
 func (b *bench) batch(ops ...stock.Op) *owner.Batch {
 	part := stock.PartitionID(testPart)
 	if len(ops) > 0 && ops[0].Area {
@@ -145,7 +146,7 @@ func pointers(ops []stock.Op) []*stock.Op {
 	return out
 }
 
-// flush sends a batch, counts it when it was applied, and returns the outcomes.
+// flush sends the operations as a batch, tracks their effects, and returns the outcomes.
 func (b *bench) flush(ops ...stock.Op) []stock.Outcome {
 	b.t.Helper()
 	return b.send(b.batch(ops...))
@@ -161,12 +162,12 @@ func (b *bench) send(f *owner.Batch) []stock.Outcome {
 		b.t.Fatal("fenced")
 	}
 	b.seq[f.Works[0].Part] = f.Works[0].Seq
-	b.count(f, results[0])
+	b.trackVersions(f, results[0])
 	return results[0].Outcomes
 }
 
-// count remembers the versions of the seats that were moved.
-func (b *bench) count(f *owner.Batch, r owner.WorkResult) {
+// trackVersions records the new versions of the seats that a batch has moved.
+func (b *bench) trackVersions(f *owner.Batch, r owner.WorkResult) {
 	for i, op := range f.Works[0].Ops {
 		if r.Outcomes[i] == applied && !r.Resent {
 			for _, m := range op.Moves {
@@ -176,7 +177,7 @@ func (b *bench) count(f *owner.Batch, r owner.WorkResult) {
 	}
 }
 
-// op is an operation of a hold on seats of the bench's event.
+// op builds an operation on seats of a hold.
 func (b *bench) op(kind stock.Kind, id uuid.UUID, from, to stock.State, seats ...stock.SeatID) stock.Op {
 	o := stock.Op{
 		Kind: kind, Event: b.event, Segment: testSegment, Hold: id, Generation: 1, Quantity: int32(len(seats)),
@@ -196,7 +197,7 @@ func (b *bench) hold(seats ...stock.SeatID) (uuid.UUID, stock.Op) {
 	return id, b.op(hold, id, available, held, seats...)
 }
 
-// keyed gives an operation a request of its own.
+// keyed gives an operation a new idempotency key.
 func keyed(o stock.Op) stock.Op {
 	o.Request = stock.Request{Scope: uuid.New(), Key: uuid.New(), Fingerprint: uuid.New()}
 	return o
@@ -207,8 +208,8 @@ func limited(o stock.Op, key uuid.UUID, limit int32) stock.Op {
 	return o
 }
 
-// opened is the operation that opens an order on a hold.
-func (b *bench) opened(id, orderID uuid.UUID, seats ...stock.SeatID) stock.Op {
+// openOrderOp builds the operation that opens an order on a hold.
+func (b *bench) openOrderOp(id, orderID uuid.UUID, seats ...stock.SeatID) stock.Op {
 	o := b.op(order, id, 0, 0)
 	o.Quantity = int32(len(seats))
 	o.NewOrder = &stock.NewOrder{ID: orderID, Buyer: "buyer-1", Currency: "EUR", ClientIP: "192.0.2.7"}
@@ -225,8 +226,7 @@ func (b *bench) exec(sql string, args ...any) {
 	}
 }
 
-// orderTo moves an order by hand, with its event, as the order service does. When its money goes back, all of its lines
-// end.
+// orderTo changes an order's state and history directly, as the order service would. A refund state ends all its lines.
 func (b *bench) orderTo(id uuid.UUID, event string, state, attempt int) {
 	b.t.Helper()
 	b.exec(`WITH o AS (SELECT * FROM ledger.orders WHERE id = $1), e AS (
@@ -239,14 +239,14 @@ func (b *bench) orderTo(id uuid.UUID, event string, state, attempt int) {
 	}
 }
 
-// endLines ends the lines of an order for some of its seats, or all.
+// endLines ends an order's lines for the given seats, or all lines if there are none.
 func (b *bench) endLines(id uuid.UUID, seats ...stock.SeatID) {
 	b.t.Helper()
 	b.exec(`UPDATE ledger.order_lines SET refund = gen_random_uuid() WHERE order_id = $1 AND (seat = ANY ($2)
 		OR cardinality($2::bigint[]) = 0)`, id, pq.Array(append([]stock.SeatID{}, seats...)))
 }
 
-func (b *bench) number(sql string, args ...any) (n int) {
+func (b *bench) queryInt(sql string, args ...any) (n int) {
 	b.t.Helper()
 	if err := b.db.SQL().QueryRowContext(b.t.Context(), sql, args...).Scan(&n); err != nil {
 		b.t.Fatal(err)
@@ -266,28 +266,28 @@ func (b *bench) want(got []stock.Outcome, want ...stock.Outcome) {
 	}
 }
 
-// sold sells seats to a buyer with a limit of 4 and returns the hold and the order.
-func (b *bench) sold(buyer uuid.UUID, seats ...stock.SeatID) (holdID, orderID uuid.UUID) {
+// sellSeats sells seats to a buyer with a limit of 4, and returns the hold and the order.
+func (b *bench) sellSeats(buyer uuid.UUID, seats ...stock.SeatID) (holdID, orderID uuid.UUID) {
 	b.t.Helper()
 	orderID = uuid.New()
 	holdID, h := b.hold(seats...)
 	b.want(b.flush(limited(h, buyer, 4)), applied)
-	b.want(b.flush(b.opened(holdID, orderID, seats...)), applied)
+	b.want(b.flush(b.openOrderOp(holdID, orderID, seats...)), applied)
 	b.orderTo(orderID, "pay_start", 2, 1)
-	b.want(b.flush(b.paid(pin, holdID, orderID, held, paying, seats...)), applied)
+	b.want(b.flush(b.orderOp(pin, holdID, orderID, held, paying, seats...)), applied)
 	b.orderTo(orderID, "pay_ok", 3, 1)
-	b.want(b.flush(b.paid(sell, holdID, orderID, paying, sold, seats...)), applied)
+	b.want(b.flush(b.orderOp(sell, holdID, orderID, paying, sold, seats...)), applied)
 	return holdID, orderID
 }
 
-// paid is an operation for the first attempt of an order.
-func (b *bench) paid(kind stock.Kind, id, orderID uuid.UUID, from, to stock.State, seats ...stock.SeatID) stock.Op {
+// orderOp builds an operation for the first attempt of an order.
+func (b *bench) orderOp(kind stock.Kind, id, orderID uuid.UUID, from, to stock.State, seats ...stock.SeatID) stock.Op {
 	o := b.op(kind, id, from, to, seats...)
 	o.Order, o.Attempt = orderID, 1
 	return o
 }
 
-// uuidOf is a fixed id for a name.
+// uuidOf derives a deterministic UUID from a name.
 func uuidOf(name string) uuid.UUID { return uuid.NewSHA1(uuid.NameSpaceOID, []byte(name)) }
 
 func itoa(n int) string { return strconv.Itoa(n) }

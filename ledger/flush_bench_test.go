@@ -14,8 +14,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// bareFence is the peer that the whole flush is measured against: the fence and the seats, and nothing else of what a
-// flush does.
+// bareFence is the baseline for the flush: it only checks the fence and updates the seats.
 const bareFence = `CREATE FUNCTION bare(p_session bigint, p_part int, p_epoch bigint, p_seq bigint, p_event int,
 	s_seat bigint[], s_ver int[], s_hold uuid[]) RETURNS bigint LANGUAGE plpgsql AS $$
 DECLARE n bigint;
@@ -31,12 +30,12 @@ BEGIN
 	RETURN n;
 END $$`
 
-// seatsPerOp is the size of a party.
+// seatsPerOp is the number of seats in each hold.
 const seatsPerOp = 2
 
-// BenchmarkFlush measures one lane that holds and releases, in batches of 1 to 128 operations of two seats, each with
-// an idempotency key and a limit: the whole flush, and in turn with it the bare fence on the same rows of the same
-// server. x/fence is how many times slower the whole is. fsync is on.
+// BenchmarkFlush measures one lane that holds and releases seats, with fsync on. A batch has 1 to 128 operations, each
+// with two seats, an idempotency key and a limit. Flushes alternate with bareFence on the same server, and x/fence is
+// the ratio of their times.
 func BenchmarkFlush(b *testing.B) {
 	server, err := pgdev.Start(b.Context(), pgdev.Options{Durable: true})
 	if err != nil {
@@ -53,14 +52,14 @@ func BenchmarkFlush(b *testing.B) {
 	g := newBench(b, dsn)
 	g.exec(bareFence)
 	g.exec(`UPDATE ledger.part SET session = $1, epoch = 1 WHERE part = 100`, g.session)
-	w := newWave(g)
+	w := newFlushLoad(g)
 	for _, size := range []int{1, 8, 32, 128} {
 		b.Run(fmt.Sprintf("batch=%d", size), func(b *testing.B) { w.measure(b, size) })
 	}
 }
 
-// wave holds and releases blocks of seats in turn.
-type wave struct {
+// flushLoad alternately holds and releases blocks of seats.
+type flushLoad struct {
 	*bench
 	next   int
 	full   []time.Duration
@@ -68,8 +67,8 @@ type wave struct {
 	flight []stock.Op // holds to be released by the next batch
 }
 
-func newWave(g *bench) *wave {
-	w := &wave{bench: g}
+func newFlushLoad(g *bench) *flushLoad {
+	w := &flushLoad{bench: g}
 	for part, segment := range map[int32]int64{testPart: 3, 100: 4} {
 		g.exec(`INSERT INTO ledger.segments(event, segment, part, section, name, area, score, home, opened, capacity)
 			VALUES ($1, $2, $3, 'A', $4, false, 0, $2, 20000, 20000)`, g.event, segment, part, fmt.Sprint("bench ", segment))
@@ -80,7 +79,7 @@ func newWave(g *bench) *wave {
 	return w
 }
 
-func (w *wave) measure(b *testing.B, size int) {
+func (w *flushLoad) measure(b *testing.B, size int) {
 	w.full, w.bare = w.full[:0], w.bare[:0]
 	stmt, err := w.db.SQL().PrepareContext(context.Background(), `SELECT bare($1, 100, 1, $2, $3, $4, $5, $6)`)
 	if err != nil {
@@ -97,7 +96,7 @@ func (w *wave) measure(b *testing.B, size int) {
 			b.Fatalf("%+v, %v", results, err)
 		}
 		w.seq[testPart]++
-		w.count(f, results[0])
+		w.trackVersions(f, results[0])
 
 		seats, vers, holds := w.bareArrays(ops)
 		w.seq[100]++
@@ -120,8 +119,8 @@ func (w *wave) measure(b *testing.B, size int) {
 	b.ReportMetric(millis(w.full, 50)/millis(w.bare, 50), "x/fence")
 }
 
-// ops is the next batch: holds, and after it the release of the same.
-func (w *wave) ops(size int) (ops []stock.Op) {
+// ops returns the next batch, alternating between new holds and their release.
+func (w *flushLoad) ops(size int) (ops []stock.Op) {
 	if len(w.flight) == size {
 		for _, h := range w.flight {
 			var seats []stock.SeatID
@@ -135,7 +134,7 @@ func (w *wave) ops(size int) (ops []stock.Op) {
 		w.flight = nil
 		return ops
 	}
-	w.flight = nil // of another size: they stay held
+	w.flight = nil // holds of another batch size stay held
 	for range size {
 		var seats []stock.SeatID
 		for range seatsPerOp {
@@ -151,8 +150,8 @@ func (w *wave) ops(size int) (ops []stock.Op) {
 	return ops
 }
 
-// bareArrays are the same moves on the segment of the bare fence.
-func (w *wave) bareArrays(ops []stock.Op) (seats []stock.SeatID, vers []int32, holds []string) {
+// bareArrays returns the same seat changes as arguments for bareFence.
+func (w *flushLoad) bareArrays(ops []stock.Op) (seats []stock.SeatID, vers []int32, holds []string) {
 	for _, op := range ops {
 		for _, m := range op.Moves {
 			seats = append(seats, m.Seat+1<<24)
@@ -167,7 +166,7 @@ func millis(sorted []time.Duration, percent int) float64 {
 	return float64(sorted[(len(sorted)-1)*percent/100]) / float64(time.Millisecond)
 }
 
-// rate is calls per second.
+// rate returns the number of calls per second.
 func rate(d []time.Duration) float64 {
 	var sum time.Duration
 	for _, v := range d {

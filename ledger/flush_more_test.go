@@ -9,20 +9,20 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// pinnedHold is a hold with an order whose first attempt has pinned its seats.
+// pinnedHold creates a hold and an order whose first attempt has pinned the seats.
 func (b *bench) pinnedHold(seats ...stock.SeatID) (id, orderID uuid.UUID) {
 	b.t.Helper()
 	orderID = uuid.New()
 	id, h := b.hold(seats...)
 	b.want(b.flush(h), applied)
-	b.want(b.flush(b.opened(id, orderID, seats...)), applied)
+	b.want(b.flush(b.openOrderOp(id, orderID, seats...)), applied)
 	b.orderTo(orderID, "pay_start", 2, 1)
-	b.want(b.flush(b.paid(pin, id, orderID, held, paying, seats...)), applied)
+	b.want(b.flush(b.orderOp(pin, id, orderID, held, paying, seats...)), applied)
 	return id, orderID
 }
 
-// What an order allows its seats to do, state by state. The pin is of attempt 1.
-func TestFlushAsksTheOrder(t *testing.T) {
+// Each order state allows only certain operations on seats that attempt 1 has pinned.
+func TestFlushChecksOrderState(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
 	const skip = -1
@@ -42,11 +42,11 @@ func TestFlushAsksTheOrder(t *testing.T) {
 			if outcome == skip {
 				continue
 			}
-			seat := seatID(b.number(`SELECT count(*) FROM ledger.seats WHERE ver > 0`))
+			seat := seatID(b.queryInt(`SELECT count(*) FROM ledger.seats WHERE ver > 0`))
 			id, orderID := b.pinnedHold(seat)
 			b.force(orderID, state, 1)
 			to := map[stock.Kind]stock.State{pin: paying, unpin: held, -unpin: available, sell: sold}[kind]
-			o := b.paid(max(kind, -kind), id, orderID, paying, to, seat)
+			o := b.orderOp(max(kind, -kind), id, orderID, paying, to, seat)
 			o.Free = kind < 0
 			if got := b.flush(o); got[0] != outcome {
 				t.Errorf("order in state %d: kind %d gives %d, want %d", state, kind, got[0], outcome)
@@ -55,39 +55,39 @@ func TestFlushAsksTheOrder(t *testing.T) {
 	}
 }
 
-// force puts an order into a state, whatever its history.
+// force sets an order's state without checking the transition.
 func (b *bench) force(id uuid.UUID, state, attempt int) {
 	b.t.Helper()
 	b.exec(`SET session_replication_role = replica; UPDATE ledger.orders SET state = ` + itoa(state) + `, attempt = ` +
 		itoa(attempt) + ` WHERE id = '` + id.String() + `'; SET session_replication_role = origin`)
 }
 
-// A later attempt's pin takes the place of an earlier one of the same order, never the other way round, and the earlier
-// one cannot be sold.
+// A later attempt's pin replaces an earlier one of the same order, but not the reverse. The replaced pin cannot be
+// sold.
 func TestFlushPinOfALaterAttempt(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
 	id, orderID := b.pinnedHold(seatID(0))
 	b.force(orderID, 2, 2)
-	again := b.paid(pin, id, orderID, paying, paying, seatID(0))
+	again := b.orderOp(pin, id, orderID, paying, paying, seatID(0))
 	b.want(b.flush(again), orderNo) // attempt 1 is over
 	again.Attempt = 2
 	b.want(b.flush(again), applied)
-	old := b.paid(unpin, id, orderID, paying, held, seatID(0)) // the late news of attempt 1
+	old := b.orderOp(unpin, id, orderID, paying, held, seatID(0)) // a stale failure of attempt 1
 	if _, err := b.lane.Flush(b.batch(old)); !isConstraint(err) {
-		t.Errorf("an unpin of an attempt that was replaced gives %v, want a ConstraintError: memory is wrong about the pin",
+		t.Errorf("an unpin of a superseded attempt gives %v, want a ConstraintError",
 			err)
 	}
 	b.force(orderID, 3, 2)
-	s := b.paid(sell, id, orderID, paying, sold, seatID(0))
+	s := b.orderOp(sell, id, orderID, paying, sold, seatID(0))
 	b.want(b.flush(s), orderNo)
 	s.Attempt = 2
 	b.want(b.flush(s), applied)
 	b.wantClean()
 }
 
-// Memory that is wrong about whose a seat is, or which life of a hold it is, undoes the batch.
-func TestFlushNamesTheHoldAndItsGeneration(t *testing.T) {
+// An operation with the wrong hold, generation, version or seat rolls back the batch.
+func TestFlushChecksHoldAndGeneration(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
 	id, h := b.hold(seatID(0))
@@ -117,26 +117,26 @@ func TestFlushRefund(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
 	buyer := uuid.New()
-	id, orderID := b.sold(buyer, seatID(0), seatID(1))
-	back := limited(b.paid(refund, id, orderID, sold, available, seatID(0)), buyer, 4)
+	id, orderID := b.sellSeats(buyer, seatID(0), seatID(1))
+	back := limited(b.orderOp(refund, id, orderID, sold, available, seatID(0)), buyer, 4)
 	b.want(b.flush(back), orderNo) // the order is paid
 	b.orderTo(orderID, "issue", 4, 1)
-	b.want(b.flush(back), orderNo) // the line is live
+	b.want(b.flush(back), orderNo) // the line is not refunded
 	b.endLines(orderID, seatID(0))
-	// one of them is
-	b.want(b.flush(limited(b.paid(refund, id, orderID, sold, available, seatID(0), seatID(1)), buyer, 4)), orderNo)
+	// only one of the lines has ended
+	b.want(b.flush(limited(b.orderOp(refund, id, orderID, sold, available, seatID(0), seatID(1)), buyer, 4)), orderNo)
 	b.want(b.flush(back), applied)
-	if n := b.number(`SELECT count(*) FROM ledger.sales WHERE ended_seq IS NULL`); n != 1 {
+	if n := b.queryInt(`SELECT count(*) FROM ledger.sales WHERE ended_seq IS NULL`); n != 1 {
 		t.Errorf("%d live sales, want 1", n)
 	}
-	if n := b.number(`SELECT n FROM ledger.quota WHERE key = $1`, buyer); n != 1 {
+	if n := b.queryInt(`SELECT n FROM ledger.quota WHERE key = $1`, buyer); n != 1 {
 		t.Errorf("the buyer's counter is %d, want 1", n)
 	}
-	b.sold(uuid.New(), seatID(0)) // the seat can be sold again
+	b.sellSeats(uuid.New(), seatID(0)) // the seat can be sold again
 	b.wantClean()
 }
 
-// A hold counts against all of its limits or none, and the same buyer's limits of two events are apart.
+// A hold counts against all of its limits or none, and a buyer's limits are separate for each event.
 func TestFlushLimitsOfSeveralDimensionsAndEvents(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
@@ -159,21 +159,21 @@ func TestFlushLimitsOfSeveralDimensionsAndEvents(t *testing.T) {
 		key   uuid.UUID
 		want  int
 	}{{b.event, tid, 3}, {b.event, account, 3}, {other, tid, 2}} {
-		if n := b.number(`SELECT n FROM ledger.quota WHERE event = $1 AND key = $2`, c.event, c.key); n != c.want {
+		if n := b.queryInt(`SELECT n FROM ledger.quota WHERE event = $1 AND key = $2`, c.event, c.key); n != c.want {
 			t.Errorf("event %d: the counter is %d, want %d", c.event, n, c.want)
 		}
 	}
 	b.wantClean()
 }
 
-// "Ask again" is not remembered: the same request under the same key is applied once the order is free.
-func TestFlushForgetsAskAgain(t *testing.T) {
+// A retryable outcome is not recorded, so the same request succeeds once the order is unlocked.
+func TestFlushDoesNotRecordRetryableOutcome(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
 	orderID := uuid.New()
 	id, h := b.hold(seatID(0))
 	b.want(b.flush(h), applied)
-	b.want(b.flush(b.opened(id, orderID, seatID(0))), applied)
+	b.want(b.flush(b.openOrderOp(id, orderID, seatID(0))), applied)
 	tx, err := b.db.SQL().BeginTx(t.Context(), nil)
 	if err != nil {
 		t.Fatal(err)
@@ -193,7 +193,7 @@ func TestFlushForgetsAskAgain(t *testing.T) {
 	b.wantClean()
 }
 
-// A hold that expires takes its pending order with it, and one that is being paid does not expire.
+// An expiring hold also expires its pending order. A hold whose order is being paid does not expire.
 func TestFlushExpiresTheOrder(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
@@ -201,15 +201,15 @@ func TestFlushExpiresTheOrder(t *testing.T) {
 	id, h := b.hold(seatID(0))
 	h.Deadline = time.Now().Add(-time.Second).UnixMilli()
 	b.want(b.flush(h), applied)
-	b.want(b.flush(b.opened(id, orderID, seatID(0))), applied)
+	b.want(b.flush(b.openOrderOp(id, orderID, seatID(0))), applied)
 	e := b.op(expire, id, held, available, seatID(0))
 	b.force(orderID, 2, 1)
 	b.want(b.flush(e), orderNo)
 	b.force(orderID, 1, 1)
 	b.want(b.flush(e), applied)
-	if n := b.number(`SELECT state FROM ledger.orders WHERE id = $1`, orderID); n != 5 {
+	if n := b.queryInt(`SELECT state FROM ledger.orders WHERE id = $1`, orderID); n != 5 {
 		t.Errorf("the order has state %d, want expired", n)
 	}
-	b.want(b.flush(b.opened(id, uuid.New(), seatID(0))), holdGone)
+	b.want(b.flush(b.openOrderOp(id, uuid.New(), seatID(0))), holdGone)
 	b.wantClean()
 }

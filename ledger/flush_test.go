@@ -12,13 +12,13 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-func TestFlushLifeOfASeat(t *testing.T) {
+func TestFlushSeatLifecycle(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
 	orderID := uuid.New()
 	id, h := b.hold(seatID(0), seatID(1))
 	b.want(b.flush(keyed(h)), applied)
-	b.want(b.flush(keyed(b.opened(id, orderID, seatID(0), seatID(1)))), applied)
+	b.want(b.flush(keyed(b.openOrderOp(id, orderID, seatID(0), seatID(1)))), applied)
 	pinned := b.op(pin, id, held, paying, seatID(0), seatID(1))
 	pinned.Order, pinned.Attempt = orderID, 1
 	b.want(b.flush(pinned), orderNo)
@@ -29,17 +29,17 @@ func TestFlushLifeOfASeat(t *testing.T) {
 	b.want(b.flush(sold1), orderNo)
 	b.orderTo(orderID, "pay_ok", 3, 1)
 	b.want(b.flush(sold1), applied)
-	if n := b.number(`SELECT sum(price) FROM ledger.sales WHERE order_id = $1 AND ended_seq IS NULL`,
+	if n := b.queryInt(`SELECT sum(price) FROM ledger.sales WHERE order_id = $1 AND ended_seq IS NULL`,
 		orderID); n != 2*5300 {
 		t.Errorf("sold for %d, want %d", n, 2*5300)
 	}
-	if n := b.number(`SELECT state FROM ledger.holds WHERE id = $1`, id); n != 3 {
+	if n := b.queryInt(`SELECT state FROM ledger.holds WHERE id = $1`, id); n != 3 {
 		t.Errorf("the hold of sold seats has state %d, want ended", n)
 	}
-	if n := b.number(`SELECT count(*) FROM ledger.seat_movements`); n != 6 {
+	if n := b.queryInt(`SELECT count(*) FROM ledger.seat_movements`); n != 6 {
 		t.Errorf("%d movements, want 6", n)
 	}
-	if n := b.number(`SELECT sold FROM ledger.segments WHERE segment = 1`); n != 2 {
+	if n := b.queryInt(`SELECT sold FROM ledger.segments WHERE segment = 1`); n != 2 {
 		t.Errorf("segment counts %d sold, want 2", n)
 	}
 }
@@ -57,10 +57,10 @@ func TestFlushResend(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !again[0].Resent {
-		t.Error("a resend was not seen as one")
+		t.Error("the resend was not detected")
 	}
 	b.want(again[0].Outcomes, applied, stock.OutcomeLimit(1, 2))
-	if n := b.number(`SELECT count(*) FROM ledger.seat_movements`); n != 2 {
+	if n := b.queryInt(`SELECT count(*) FROM ledger.seat_movements`); n != 2 {
 		t.Errorf("%d movements after a resend, want 2", n)
 	}
 	other := *f
@@ -98,7 +98,7 @@ func TestFlushFences(t *testing.T) {
 			if !results[0].Fenced || len(results[0].Outcomes) != 0 {
 				t.Errorf("got %+v, want fenced", results[0])
 			}
-			if n := b.number(`SELECT count(*) FROM ledger.seats WHERE state <> 0`); n != 1 {
+			if n := b.queryInt(`SELECT count(*) FROM ledger.seats WHERE state <> 0`); n != 1 {
 				t.Errorf("%d seats moved, want 1: a fenced batch wrote", n)
 			}
 		})
@@ -139,7 +139,7 @@ func TestFlushPartlyFenced(t *testing.T) {
 	f := b.batch(h)
 	f.Works = append(f.Works, owner.Work{Part: areaPart, Epoch: b.epoch[areaPart] + 1, Seq: 1,
 		Ops: pointers([]stock.Op{u})})
-	for range 2 { // the second time is a resend of a half
+	for range 2 { // the second round resends the partly applied batch
 		results, err := b.lane.Flush(f)
 		if err != nil {
 			t.Fatal(err)
@@ -173,7 +173,7 @@ func TestFlushIdempotency(t *testing.T) {
 	if _, err := b.db.Replayed(t.Context(), first.Request.Scope, uuid.New()); !errors.Is(err, ledger.ErrNotFound) {
 		t.Errorf("an unknown request gives %v, want ErrNotFound", err)
 	}
-	// Twice in one batch: the first stands.
+	// Of two identical requests in one batch, the first wins.
 	_, x := b.hold(seatID(6))
 	_, y := b.hold(seatID(7))
 	x = keyed(x)
@@ -181,7 +181,7 @@ func TestFlushIdempotency(t *testing.T) {
 	b.want(b.flush(x, y), applied, replay)
 }
 
-func TestFlushRemembersARefusal(t *testing.T) {
+func TestFlushRecordsRejection(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
 	_, h := b.hold(seatID(0), seatID(1))
@@ -189,13 +189,13 @@ func TestFlushRemembersARefusal(t *testing.T) {
 	b.want(b.flush(h), stock.OutcomeLimit(1, 0))
 	r, err := b.db.Replayed(t.Context(), h.Request.Scope, h.Request.Key)
 	if err != nil || r.Outcome != stock.OutcomeLimit(1, 0) {
-		t.Fatalf("the refusal is remembered as %+v, %v", r, err)
+		t.Fatalf("the rejection is recorded as %+v, %v", r, err)
 	}
 	n := keyed(b.op(note, uuid.New(), 0, 0))
 	n.Refused = 9
 	b.want(b.flush(n), applied)
 	if r, err = b.db.Replayed(t.Context(), n.Request.Scope, n.Request.Key); err != nil || r.Refused != 9 {
-		t.Fatalf("the note is remembered as %+v, %v", r, err)
+		t.Fatalf("the note is recorded as %+v, %v", r, err)
 	}
 }
 
@@ -211,7 +211,7 @@ func TestFlushLimits(t *testing.T) {
 		ops = append(ops, limited(h, buyer, 5))
 	}
 	b.want(b.flush(ops...), applied, applied, stock.OutcomeLimit(1, 4), stock.OutcomeLimit(1, 4), stock.OutcomeLimit(1, 4))
-	count := func() int { return b.number(`SELECT n FROM ledger.quota WHERE key = $1`, buyer) }
+	count := func() int { return b.queryInt(`SELECT n FROM ledger.quota WHERE key = $1`, buyer) }
 	if n := count(); n != 4 {
 		t.Fatalf("the counter is %d, want 4", n)
 	}
@@ -244,8 +244,8 @@ func TestFlushEndsTheOrderWithTheHold(t *testing.T) {
 	orderID := uuid.New()
 	id, h := b.hold(seatID(0))
 	b.want(b.flush(h), applied)
-	b.want(b.flush(b.opened(id, orderID, seatID(0))), applied)
-	b.want(b.flush(b.opened(id, uuid.New(), seatID(0))), orderOpen)
+	b.want(b.flush(b.openOrderOp(id, orderID, seatID(0))), applied)
+	b.want(b.flush(b.openOrderOp(id, uuid.New(), seatID(0))), orderOpen)
 	r := b.op(release, id, held, available, seatID(0))
 	b.want(b.flush(r), orderNo) // a release that does not name the order
 	r.Order = orderID
@@ -266,7 +266,7 @@ func TestFlushEndsTheOrderWithTheHold(t *testing.T) {
 		t.Fatal(err)
 	}
 	b.want(b.flush(r), applied)
-	if n := b.number(`SELECT state FROM ledger.orders WHERE id = $1`, orderID); n != 6 {
+	if n := b.queryInt(`SELECT state FROM ledger.orders WHERE id = $1`, orderID); n != 6 {
 		t.Errorf("the order has state %d, want cancelled", n)
 	}
 }
@@ -277,7 +277,7 @@ func TestFlushUnpin(t *testing.T) {
 	orderID := uuid.New()
 	id, h := b.hold(seatID(0))
 	b.flush(h)
-	b.flush(b.opened(id, orderID, seatID(0)))
+	b.flush(b.openOrderOp(id, orderID, seatID(0)))
 	b.orderTo(orderID, "pay_start", 2, 1)
 	p := b.op(pin, id, held, paying, seatID(0))
 	p.Order, p.Attempt = orderID, 1
@@ -314,8 +314,8 @@ func isConstraint(err error) bool {
 	return errors.As(err, &c)
 }
 
-// The database's own last line: whatever memory believes, a seat that is not where it should be undoes the whole batch.
-func TestFlushLastLine(t *testing.T) {
+// A seat in an unexpected state rolls back the whole batch.
+func TestFlushRollsBackOnSeatMismatch(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
 	_, h := b.hold(seatID(0))
@@ -325,16 +325,16 @@ func TestFlushLastLine(t *testing.T) {
 	if _, err := b.lane.Flush(b.batch(fine, thief)); !isConstraint(err) {
 		t.Fatalf("taking a held seat gives %v, want a ConstraintError", err)
 	}
-	if n := b.number(`SELECT count(*) FROM ledger.seats WHERE state = 1`); n != 1 {
+	if n := b.queryInt(`SELECT count(*) FROM ledger.seats WHERE state = 1`); n != 1 {
 		t.Errorf("%d seats are held, want 1", n)
 	}
-	if n := b.number(`SELECT count(*) FROM ledger.flush_conflicts`); n != 1 {
-		t.Errorf("%d conflicts are written down, want 1", n)
+	if n := b.queryInt(`SELECT count(*) FROM ledger.flush_conflicts`); n != 1 {
+		t.Errorf("%d conflicts are recorded, want 1", n)
 	}
-	b.want(b.flush(fine), applied) // the lane and the sequence go on
+	b.want(b.flush(fine), applied) // the lane and the sequence number remain usable
 }
 
-func TestFlushRefusesAMalformedBatch(t *testing.T) {
+func TestFlushRejectsMalformedBatch(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
 	_, h := b.hold(seatID(0))

@@ -15,8 +15,8 @@ import (
 
 var functionHead = regexp.MustCompile(`(?m)^CREATE (?:OR REPLACE )?FUNCTION (ledger\.\w+)`)
 
-// Each function stands once in ledger/functions, can be applied again and again, and no later migration hides a copy.
-func TestFunctionsHaveOneHome(t *testing.T) {
+// Each function is defined once, in ledger/functions, with CREATE OR REPLACE. No recent migration defines one.
+func TestFunctionsAreDefinedOnce(t *testing.T) {
 	t.Parallel()
 	home := map[string]string{}
 	files, err := filepath.Glob("functions/*.sql")
@@ -30,7 +30,7 @@ func TestFunctionsHaveOneHome(t *testing.T) {
 		}
 		for _, m := range functionHead.FindAllStringSubmatch(string(text), -1) {
 			if other := home[m[1]]; other != "" {
-				t.Errorf("%s stands in %s and in %s", m[1], other, file)
+				t.Errorf("%s is defined in %s and in %s", m[1], other, file)
 			}
 			home[m[1]] = file
 			if !strings.HasPrefix(m[0], "CREATE OR REPLACE") {
@@ -51,13 +51,13 @@ func TestFunctionsHaveOneHome(t *testing.T) {
 			t.Fatal(err)
 		}
 		if m := functionHead.FindString(string(text)); m != "" {
-			t.Errorf("%s has %q: functions belong into ledger/functions", file, m)
+			t.Errorf("%s has %q: functions belong in ledger/functions", file, m)
 		}
 	}
 }
 
-// bodyOf reads what a function of the ledger does now.
-func bodyOf(t *testing.T, dsn, name string) string {
+// functionBody returns the installed source of a SQL function.
+func functionBody(t *testing.T, dsn, name string) string {
 	t.Helper()
 	var body string
 	if err := openPlain(t, dsn).QueryRow("SELECT prosrc FROM pg_proc WHERE oid = $1::regproc",
@@ -67,8 +67,8 @@ func bodyOf(t *testing.T, dsn, name string) string {
 	return body
 }
 
-// Functions are replaced when the ledger has never seen this program's set. A node of an earlier version that starts
-// during an upgrade finds its own set known, and leaves the newer one alone.
+// Functions are replaced only if the ledger has never recorded this program's set. An older node that starts during an
+// upgrade finds its own set recorded, and keeps the newer functions.
 func TestMigrateReplacesFunctionsOnce(t *testing.T) {
 	t.Parallel()
 	d := pgdev.Test(t, "functions", migrated)
@@ -86,7 +86,7 @@ func TestMigrateReplacesFunctionsOnce(t *testing.T) {
 		}
 		return done
 	}
-	if done := steps(ledger.Migrate); len(done) != 0 || !strings.Contains(bodyOf(t, d.DSN, "ledger.server_identity"),
+	if done := steps(ledger.Migrate); len(done) != 0 || !strings.Contains(functionBody(t, d.DSN, "ledger.server_identity"),
 		"other") {
 		t.Errorf("a set that the ledger has seen was applied again: %v", done)
 	}
@@ -95,10 +95,10 @@ func TestMigrateReplacesFunctionsOnce(t *testing.T) {
 	}
 	want := []ledger.Migration{{Name: "functions"}}
 	if told := steps(ledger.MigrationsPending); !slices.Equal(told, want) {
-		t.Errorf("a dry run says %v, want %v", told, want)
+		t.Errorf("a dry run returns %v, want %v", told, want)
 	}
 	if done := steps(ledger.Migrate); !slices.Equal(done, want) ||
-		strings.Contains(bodyOf(t, d.DSN, "ledger.server_identity"), "other") {
+		strings.Contains(functionBody(t, d.DSN, "ledger.server_identity"), "other") {
 		t.Errorf("a new set was not applied: %v", done)
 	}
 }

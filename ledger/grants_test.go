@@ -19,8 +19,8 @@ const (
 	sharePlaces  = 50
 )
 
-// shared makes the bench's area one of two segments, the second one owned by the same node.
-func (b *bench) shared() {
+// splitArea adds a second segment to the area, owned by the same node.
+func (b *bench) splitArea() {
 	b.t.Helper()
 	b.exec(`INSERT INTO ledger.segments(event, segment, part, section, name, area, score, home, opened, capacity)
 		VALUES ($1, $2, $3, 'F', 'floor (2)', true, 0, $4, $5, $5)`,
@@ -32,7 +32,7 @@ func (b *bench) shared() {
 	b.epoch[sharePart], b.seq[sharePart] = claimed[0].Epoch, claimed[0].Seq
 }
 
-// grant is the operation that gives n places from a segment, or takes them there.
+// grant builds one side of a transfer of n units between segment and other.
 func (b *bench) grant(kind stock.Kind, id uuid.UUID, segment, other stock.SegmentNo, n int32) stock.Op {
 	return stock.Op{Kind: kind, Event: b.event, Segment: segment, Other: other, Area: true, Hold: id, Quantity: n,
 		Deadline: b.now.UnixMilli(), MaxExpires: b.now.UnixMilli()}
@@ -49,7 +49,7 @@ func (b *bench) flushAt(part stock.PartitionID, ops ...stock.Op) []stock.Outcome
 func (b *bench) wantCapacities(home, share int) {
 	b.t.Helper()
 	for segment, want := range map[int]int{areaSegment: home, shareSegment: share} {
-		if got := b.number(`SELECT capacity FROM ledger.segments WHERE event = $1 AND segment = $2`, b.event,
+		if got := b.queryInt(`SELECT capacity FROM ledger.segments WHERE event = $1 AND segment = $2`, b.event,
 			segment); got != want {
 			b.t.Errorf("segment %d has a capacity of %d, want %d", segment, got, want)
 		}
@@ -59,10 +59,10 @@ func (b *bench) wantCapacities(home, share int) {
 func TestGrantIsTakenOnce(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
-	b.shared()
+	b.splitArea()
 	id := uuid.New()
 	out, in := b.grant(grantOut, id, areaSegment, shareSegment, 30), b.grant(grantIn, id, shareSegment, areaSegment, 30)
-	b.want(b.flushAt(sharePart, in), grantGone) // it has not been given
+	b.want(b.flushAt(sharePart, in), grantGone) // not sent yet
 	b.want(b.flush(out), applied)
 	b.wantCapacities(70, 50)
 	b.wantClean()
@@ -72,7 +72,7 @@ func TestGrantIsTakenOnce(t *testing.T) {
 			Grant: stock.Grant{From: areaSegment, To: shareSegment, Quantity: 30}}) {
 		t.Fatalf("untaken grants %+v, %v", untaken, err)
 	}
-	b.want(b.flush(out), replay) // asked for again under the same id
+	b.want(b.flush(out), replay) // repeated with the same ID
 	wrong := in
 	wrong.Quantity++
 	b.want(b.flushAt(sharePart, wrong), grantGone)
@@ -92,11 +92,11 @@ func TestGrantIsTakenOnce(t *testing.T) {
 	}
 }
 
-// A resend of an applied grant has its outcome, and moves nothing again; a fenced one moves nothing at all.
+// Resending an applied capacity transfer returns its outcome and changes nothing. A fenced one is not applied.
 func TestGrantsAreFenced(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
-	b.shared()
+	b.splitArea()
 	f := b.batch(b.grant(grantOut, uuid.New(), areaSegment, shareSegment, 10))
 	b.want(b.send(f), applied)
 	b.want(b.send(f), applied)
@@ -111,11 +111,11 @@ func TestGrantsAreFenced(t *testing.T) {
 	b.wantClean()
 }
 
-// What is held or sold cannot be given away, and nothing leaves its area: the last line of the ledger.
-func TestGrantOfWhatIsNotThereIsRefused(t *testing.T) {
+// The database rejects transfers of held or sold capacity, and transfers out of the area.
+func TestInvalidGrantIsRejected(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
-	b.shared()
+	b.splitArea()
 	_, h := b.hold(unitID(1), unitID(2))
 	b.want(b.flush(h), applied)
 	for name, op := range map[string]stock.Op{
@@ -126,7 +126,7 @@ func TestGrantOfWhatIsNotThereIsRefused(t *testing.T) {
 		"of nothing":        b.grant(grantOut, uuid.New(), areaSegment, shareSegment, 0),
 	} {
 		if _, err := b.lane.Flush(b.batch(op)); err == nil {
-			t.Errorf("%s was given", name)
+			t.Errorf("the transfer %q was accepted", name)
 		}
 	}
 	b.want(b.flush(b.grant(grantOut, uuid.New(), areaSegment, shareSegment, areaPlaces-2)), applied)
@@ -134,20 +134,20 @@ func TestGrantOfWhatIsNotThereIsRefused(t *testing.T) {
 	b.wantClean()
 }
 
-// Sold out is said of an area only when all its segments are sold, and nothing is under way between them.
-func TestSoldOutIsOfTheWholeArea(t *testing.T) {
+// An area is sold out only if all its segments are sold and no capacity is in transit.
+func TestSoldOutCoversWholeArea(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
-	b.shared()
+	b.splitArea()
 	soldOut := stock.Op{Kind: note, Event: b.event, Segment: areaSegment, Area: true, Hold: uuid.New(), Refused: 4,
 		Deadline: b.now.UnixMilli(), MaxExpires: b.now.UnixMilli()}
 	b.exec(`UPDATE ledger.segments SET sold = capacity WHERE segment = $1`, areaSegment)
-	b.want(b.flush(soldOut), notSold) // the other has places
+	b.want(b.flush(soldOut), notSold) // the other segment has capacity
 	id := uuid.New()
 	b.want(b.flushAt(sharePart, b.grant(grantOut, id, shareSegment, areaSegment, sharePlaces)), applied)
-	b.want(b.flush(soldOut), notSold) // they are under way
+	b.want(b.flush(soldOut), notSold) // it is in transit
 	b.want(b.flush(b.grant(grantIn, id, areaSegment, shareSegment, sharePlaces)), applied)
-	b.want(b.flush(soldOut), notSold) // they are here, and free
+	b.want(b.flush(soldOut), notSold) // it has arrived, and is free
 	b.exec(`UPDATE ledger.segments SET sold = capacity WHERE segment = $1`, areaSegment)
 	b.want(b.flush(soldOut), applied)
 	seats := soldOut
@@ -155,24 +155,24 @@ func TestSoldOutIsOfTheWholeArea(t *testing.T) {
 	b.want(b.flush(seats), notSold)
 }
 
-// Places that one segment has given and the other has not taken yet are still the area's, and free.
-func TestPlacesUnderWayAreCounted(t *testing.T) {
+// Capacity in transit between segments counts as free capacity of the area.
+func TestCapacityInTransitIsCounted(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
-	b.shared()
-	before, id := b.freeByReader(), uuid.New()
+	b.splitArea()
+	before, id := b.freeByQuery(), uuid.New()
 	b.want(b.flush(b.grant(grantOut, id, areaSegment, shareSegment, 30)), applied)
-	if now := b.freeByReader(); !maps.Equal(now, before) {
-		t.Errorf("while 30 are under way: %v, before: %v", now, before)
+	if now := b.freeByQuery(); !maps.Equal(now, before) {
+		t.Errorf("with 30 in transit: %v, before: %v", now, before)
 	}
 	b.want(b.flushAt(sharePart, b.grant(grantIn, id, shareSegment, areaSegment, 30)), applied)
-	if now := b.freeByReader(); !maps.Equal(now, before) {
+	if now := b.freeByQuery(); !maps.Equal(now, before) {
 		t.Errorf("when they have arrived: %v, before: %v", now, before)
 	}
 }
 
-// freeByReader adds up the free places of an event of which nothing is held, by each query that tells them.
-func (b *bench) freeByReader() map[string]int64 {
+// freeByQuery returns an event's free capacity according to each query that reports it. Nothing may be held.
+func (b *bench) freeByQuery() map[string]int64 {
 	b.t.Helper()
 	ctx, free := b.t.Context(), map[string]int64{}
 	segments, err1 := b.db.SegmentSales(ctx, b.event)

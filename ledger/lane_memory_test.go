@@ -10,12 +10,11 @@ import (
 	"github.com/google/uuid"
 )
 
-// TestLaneKeepsItsMemory: the server process of a lane does not give its memory back after each flush, to get it page
-// by page for the next one.
+// A lane's backend keeps its heap between flushes, instead of freeing it and faulting it in again.
 func TestLaneKeepsItsMemory(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
-	pid := b.number(`SELECT pid FROM pg_stat_activity WHERE datname = current_database() AND query LIKE '%ledger.flush(%'
+	pid := b.queryInt(`SELECT pid FROM pg_stat_activity WHERE datname = current_database() AND query LIKE '%ledger.flush(%'
 		AND pid <> pg_backend_pid()`)
 	faults := func() int {
 		text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
@@ -29,10 +28,10 @@ func TestLaneKeepsItsMemory(t *testing.T) {
 		}
 		return n
 	}
-	const flushes, most = 40, 5 // page faults of a flush
+	const flushes, bound = 40, 5 // page faults per flush
 	var before int
 	for i := range 2 * flushes {
-		if i == flushes { // the plans are made
+		if i == flushes { // warm-up is over: the plans are cached
 			before = faults()
 		}
 		buyer := uuid.New()
@@ -42,7 +41,7 @@ func TestLaneKeepsItsMemory(t *testing.T) {
 	}
 	n := (faults() - before) / (2 * flushes)
 	t.Log(n)
-	if n > most {
-		t.Errorf("a flush costs %d page faults, at most %d are expected", n, most)
+	if n > bound {
+		t.Errorf("a flush costs %d page faults, at most %d are expected", n, bound)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// documents adds limits of one seat each: names[i] is the document of the i-th seat of the operation.
+// documents adds a document limit for each seat of the operation. names[i] is the document of seat i.
 func documents(o stock.Op, limit int32, names ...uuid.UUID) stock.Op {
 	for i, name := range names {
 		o.Quotas = append(o.Quotas, stock.Quota{Dimension: 3, Key: name, Limit: limit, Seat: o.Moves[i].Seat})
@@ -22,11 +22,10 @@ func documents(o stock.Op, limit int32, names ...uuid.UUID) stock.Op {
 
 func (b *bench) counter(key uuid.UUID) int {
 	b.t.Helper()
-	return b.number(`SELECT coalesce((SELECT n FROM ledger.quota WHERE event = $1 AND key = $2), 0)`, b.event, key)
+	return b.queryInt(`SELECT coalesce((SELECT n FROM ledger.quota WHERE event = $1 AND key = $2), 0)`, b.event, key)
 }
 
-// A document counts with the seats that it stands for: twice in one hold it counts twice, and seats that come back one
-// by one give back their own.
+// A document counts once for each seat that it covers, and each refunded seat is subtracted from its own document.
 func TestFlushDocuments(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
@@ -48,26 +47,25 @@ func TestFlushDocuments(t *testing.T) {
 	wants("held", 5, 2, 1, 2)
 	seats := []stock.SeatID{seatID(0), seatID(1), seatID(2)}
 	orderID := uuid.New()
-	b.want(b.flush(b.opened(twice.Hold, orderID, seats...)), applied)
+	b.want(b.flush(b.openOrderOp(twice.Hold, orderID, seats...)), applied)
 	b.orderTo(orderID, "pay_start", 2, 1)
-	b.want(b.flush(b.paid(pin, twice.Hold, orderID, held, paying, seats...)), applied)
+	b.want(b.flush(b.orderOp(pin, twice.Hold, orderID, held, paying, seats...)), applied)
 	b.orderTo(orderID, "pay_ok", 3, 1)
-	b.want(b.flush(b.paid(sell, twice.Hold, orderID, paying, sold, seats...)), applied)
+	b.want(b.flush(b.orderOp(sell, twice.Hold, orderID, paying, sold, seats...)), applied)
 	wants("sold", 5, 2, 1, 2)
 	b.wantClean()
 	b.orderTo(orderID, "cancel", 7, 1)
-	b.want(b.flush(of(b.paid(refund, twice.Hold, orderID, sold, available, seatID(1)), ben)), applied)
+	b.want(b.flush(of(b.orderOp(refund, twice.Hold, orderID, sold, available, seatID(1)), ben)), applied)
 	wants("Ben's seat is back", 4, 2, 0, 2)
 	b.wantClean()
-	b.want(b.flush(of(b.paid(refund, twice.Hold, orderID, sold, available, seatID(0), seatID(2)), ada, ada)), applied)
+	b.want(b.flush(of(b.orderOp(refund, twice.Hold, orderID, sold, available, seatID(0), seatID(2)), ada, ada)), applied)
 	b.want(b.flush(of(b.op(release, other.Hold, held, available, seatID(6), seatID(7)), cyd, cyd)), applied)
 	wants("all back", 0, 0, 0, 0)
 	b.wantClean()
 }
 
-// What is over a limit only because of a hold that is being tried may fit in a moment: it is told "ask again", and
-// nothing is remembered. What is over it anyhow is refused for good, also by another dimension than the one that is
-// being tried.
+// A hold that exceeds a limit only because of an uncommitted hold gets a retryable outcome, which is not recorded. A
+// hold that exceeds any limit regardless is rejected permanently.
 func TestFlushLimitBusy(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
@@ -84,39 +82,39 @@ func TestFlushLimitBusy(t *testing.T) {
 	h = both(keyed(h))
 	b.want(b.flush(h), limitBusy)
 	if _, err := b.db.Replayed(t.Context(), h.Request.Scope, h.Request.Key); err == nil {
-		t.Error("\"ask again\" is remembered")
+		t.Error("a retryable outcome was recorded")
 	}
 	_, large := b.hold(seatID(3), seatID(4), seatID(5), seatID(6), seatID(7))
 	b.want(b.flush(both(keyed(large))), stock.OutcomeLimit(1, 2)) // five are more than four
 	b.exec(`INSERT INTO ledger.quota(event, dimension, key, n) VALUES ($1, 2, $2, 2)
 		ON CONFLICT (event, dimension, key) DO UPDATE SET n = 2`, b.event, account)
-	b.want(b.flush(both(keyed(h))), stock.OutcomeLimit(2, 2)) // the account is over its limit for good
+	b.want(b.flush(both(keyed(h))), stock.OutcomeLimit(2, 2)) // the account's limit is exceeded regardless
 	b.exec(`UPDATE ledger.quota SET n = 0 WHERE dimension = 2`)
-	// The try is given up, and the same request fits.
+	// Once the try is dropped, the same request succeeds.
 	b.exec(`UPDATE ledger.holds SET state = 2 WHERE id = $1`, uuidOf("trying"))
 	b.exec(`UPDATE ledger.quota SET n = 0 WHERE key = $1`, tid)
 	b.want(b.flush(h), applied)
 	b.wantClean()
 }
 
-// mark is one seat that counts, as the obvious model has it: the buyer's keys, and what the seat is.
-type mark struct {
+// countedSeat is the model's record of a seat that counts against its buyer's limits.
+type countedSeat struct {
 	keys  [3]uuid.UUID // tid, account, document
 	seat  stock.SeatID
 	state stock.State
 }
 
-// TestCountersModel sends random holds, with visitors, accounts and documents of which some are the same, lets them be
-// released, run out, be paid and come back in parts, and compares each counter with a count of the seats.
+// TestCountersModel creates random holds with overlapping visitors, accounts and documents, and releases, expires, pays
+// and partly refunds them. It compares each counter with a count of the seats.
 func TestCountersModel(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
 	run := 0
 	rapid.Check(t, func(rt *rapid.T) {
 		run++
-		b.claim("n1") // the run before may have ended in the middle
+		b.claim("n1") // the previous run may have been aborted
 		b.event, b.ver = b.putOnSale(fmt.Sprintf("run-%d", run)), map[stock.SeatID]int32{}
-		m := &counters{T: rt, bench: b, holds: map[uuid.UUID][]mark{}, orders: map[uuid.UUID]uuid.UUID{}}
+		m := &counters{T: rt, bench: b, holds: map[uuid.UUID][]countedSeat{}, orders: map[uuid.UUID]uuid.UUID{}}
 		for d := range m.keys {
 			m.keys[d] = [2]uuid.UUID{uuid.New(), uuid.New()}
 		}
@@ -131,7 +129,7 @@ func TestCountersModel(t *testing.T) {
 type counters struct {
 	*rapid.T
 	*bench
-	holds  map[uuid.UUID][]mark
+	holds  map[uuid.UUID][]countedSeat
 	ids    []uuid.UUID // of holds, in order
 	orders map[uuid.UUID]uuid.UUID
 	keys   [3][2]uuid.UUID
@@ -150,17 +148,17 @@ func (m *counters) step() {
 	switch marks := m.holds[id]; {
 	case marks[0].state == sold:
 		n := rapid.IntRange(1, len(marks)).Draw(m.T, "come back")
-		m.back(refund, id, marks[:n], sold)
+		m.freeSeats(refund, id, marks[:n], sold)
 	case m.orders[id] == (uuid.UUID{}) && rapid.Bool().Draw(m.T, "ends"):
 		kind := rapid.SampledFrom([]stock.Kind{release, expire}).Draw(m.T, "kind")
 		m.exec(`UPDATE ledger.holds SET deadline = now() - interval '1 minute' WHERE id = $1`, id)
-		m.back(kind, id, marks, held)
+		m.freeSeats(kind, id, marks, held)
 	default:
 		m.pay(id, marks)
 	}
 }
 
-// batch sends a few holds together, each decided by what the ones before it left.
+// batch flushes several holds together. Each outcome depends on the earlier ones.
 func (m *counters) batch() {
 	var ops []stock.Op
 	var want []stock.Outcome
@@ -176,11 +174,11 @@ func (m *counters) batch() {
 		tid, account := pick(0, "tid"), pick(1, "account")
 		o.Quotas = []stock.Quota{{Dimension: 1, Key: tid, Limit: counterLimit},
 			{Dimension: 2, Key: account, Limit: counterLimit + 1}}
-		var marks []mark
+		var marks []countedSeat
 		asked := map[uuid.UUID]int{tid: len(seats), account: len(seats)}
 		for _, seat := range seats {
 			document := pick(2, "document")
-			marks = append(marks, mark{[3]uuid.UUID{tid, account, document}, seat, held})
+			marks = append(marks, countedSeat{[3]uuid.UUID{tid, account, document}, seat, held})
 			o = documentOf(o, document, seat)
 			asked[document]++
 		}
@@ -207,8 +205,8 @@ func documentOf(o stock.Op, key uuid.UUID, seat stock.SeatID) stock.Op {
 	return o
 }
 
-// back frees seats of a hold, which give back what they counted.
-func (m *counters) back(kind stock.Kind, id uuid.UUID, marks []mark, from stock.State) {
+// freeSeats frees seats of a hold, which subtracts them from the counters.
+func (m *counters) freeSeats(kind stock.Kind, id uuid.UUID, marks []countedSeat, from stock.State) {
 	var seats []stock.SeatID
 	for _, k := range marks {
 		seats = append(seats, k.seat)
@@ -227,20 +225,20 @@ func (m *counters) back(kind stock.Kind, id uuid.UUID, marks []mark, from stock.
 	m.holds[id] = m.holds[id][len(marks):]
 }
 
-// pay takes a hold from its order to its sale, or to a payment that fails and frees the seats.
-func (m *counters) pay(id uuid.UUID, marks []mark) {
+// pay opens an order for a hold, and either completes the sale or fails the payment and frees the seats.
+func (m *counters) pay(id uuid.UUID, marks []countedSeat) {
 	var seats []stock.SeatID
 	for _, k := range marks {
 		seats = append(seats, k.seat)
 	}
 	orderID := uuid.New()
 	m.orders[id] = orderID
-	m.want(m.flush(m.onArea(m.opened(id, orderID, seats...))), applied)
+	m.want(m.flush(m.onArea(m.openOrderOp(id, orderID, seats...))), applied)
 	m.orderTo(orderID, "pay_start", 2, 1)
-	m.want(m.flush(m.paid(pin, id, orderID, held, paying, seats...)), applied)
+	m.want(m.flush(m.orderOp(pin, id, orderID, held, paying, seats...)), applied)
 	if rapid.IntRange(0, 3).Draw(m.T, "fails") == 0 {
 		m.force(orderID, 5, 1)
-		o := m.paid(unpin, id, orderID, paying, available, seats...)
+		o := m.orderOp(unpin, id, orderID, paying, available, seats...)
 		o.Free = true
 		o.Quotas = []stock.Quota{{Dimension: 1, Key: marks[0].keys[0]}, {Dimension: 2, Key: marks[0].keys[1]}}
 		for _, k := range marks {
@@ -251,19 +249,19 @@ func (m *counters) pay(id uuid.UUID, marks []mark) {
 		return
 	}
 	m.orderTo(orderID, "pay_ok", 3, 1)
-	m.want(m.flush(m.paid(sell, id, orderID, paying, sold, seats...)), applied)
+	m.want(m.flush(m.orderOp(sell, id, orderID, paying, sold, seats...)), applied)
 	for i := range marks {
 		marks[i].state = sold
 	}
 }
 
-// onArea puts an operation without seats on the area.
+// onArea directs an operation without seats to the area.
 func (m *counters) onArea(o stock.Op) stock.Op {
 	o.Area, o.Segment = true, areaSegment
 	return o
 }
 
-// sums counts the seats, one by one.
+// sums computes the expected counters from the seats.
 func (m *counters) sums() map[uuid.UUID]int {
 	sums := map[uuid.UUID]int{}
 	for _, marks := range m.holds {
@@ -287,7 +285,7 @@ func (m *counters) compare() {
 	}
 }
 
-// TestLimitsKey: the key that counts people stays while others become current, and as long as it is there.
+// The limits key survives key rotations for as long as it remains in the key file.
 func TestLimitsKey(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
@@ -302,7 +300,7 @@ func TestLimitsKey(t *testing.T) {
 			marks = append(marks, mark(m))
 		}
 		if key, anew, err := b.db.LimitsKey(t.Context(), marks); err != nil || key != c.key || anew != c.anew {
-			t.Errorf("%s: key %d, anew %v, %v", c.marks, key, anew, err)
+			t.Errorf("%s: key %d, reset %v, %v", c.marks, key, anew, err)
 		}
 	}
 }

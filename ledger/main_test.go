@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestMain makes the random walks shorter than rapid does by default, unless the command line says otherwise: a hundred
-// take minutes on a real server.
+// TestMain lowers rapid's default number of checks unless it is set on the command line, because 100 take minutes on a
+// real server.
 func TestMain(m *testing.M) {
 	flag.Parse()
 	if f := flag.Lookup("rapid.checks"); f.Value.String() == f.DefValue {

@@ -2,7 +2,7 @@ package ledger
 
 import "context"
 
-// MigrateOnly takes one step of Migrate, also when later ones were taken.
+// MigrateOnly applies a single migration, even if later ones are already applied.
 func MigrateOnly(ctx context.Context, dsn string, version int64) error {
 	db, err := openPool(dsn, 2)
 	if err != nil {

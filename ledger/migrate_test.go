@@ -17,7 +17,7 @@ import (
 	"ticketrush/ledger/pgdev"
 )
 
-// database gives a test a migrated database of its own.
+// database returns a new, migrated database for the test.
 func database(t *testing.T) *pgdev.Database {
 	t.Helper()
 	return pgdev.Test(t, "ledger", migrated)
@@ -39,8 +39,8 @@ func TestMigrateTwiceDoesNothing(t *testing.T) {
 	}
 }
 
-// A dry run says what would be done and leaves nothing behind, also in an empty database.
-func TestMigrationsPendingTouchNothing(t *testing.T) {
+// A dry run lists the pending steps and creates nothing, even in an empty database.
+func TestMigrationsPendingIsReadOnly(t *testing.T) {
 	t.Parallel()
 	d := pgdev.Test(t, "empty", func(context.Context, string) error { return nil })
 	steps, err := ledger.MigrationsPending(t.Context(), d.DSN)
@@ -55,7 +55,7 @@ func TestMigrationsPendingTouchNothing(t *testing.T) {
 	}
 	done, err := ledger.Migrate(t.Context(), d.DSN)
 	if err != nil || !slices.Equal(done, steps) {
-		t.Errorf("said %v, did %v, %v", steps, done, err)
+		t.Errorf("pending %v, applied %v, %v", steps, done, err)
 	}
 	if steps, err = ledger.MigrationsPending(t.Context(), d.DSN); err != nil || len(steps) != 0 {
 		t.Errorf("afterwards %v, %v", steps, err)
@@ -72,8 +72,8 @@ func openPlain(t *testing.T, dsn string) *sql.DB {
 	return db
 }
 
-// Several nodes start at the same time: each step is taken once, and none of them fails.
-func TestMigrateAtTheSameTime(t *testing.T) {
+// With concurrent migrations, each step is applied once and no call fails.
+func TestConcurrentMigrations(t *testing.T) {
 	t.Parallel()
 	d := pgdev.Test(t, "empty", func(context.Context, string) error { return nil })
 	want, err := ledger.MigrationsPending(t.Context(), d.DSN)
@@ -100,7 +100,7 @@ func TestMigrateAtTheSameTime(t *testing.T) {
 	}
 }
 
-func TestWhyALedgerIsNotMigrated(t *testing.T) {
+func TestMigrateErrors(t *testing.T) {
 	t.Parallel()
 	newer := database(t)
 	db := openPlain(t, newer.DSN)
@@ -123,7 +123,7 @@ func TestWhyALedgerIsNotMigrated(t *testing.T) {
 		for what, do := range map[string]func(context.Context, string) ([]ledger.Migration, error){"migrate": ledger.Migrate,
 			"dry run": ledger.MigrationsPending} {
 			if name == "no rights" && what == "dry run" {
-				continue // whoever may only look may look
+				continue // a dry run needs only read access
 			}
 			if _, err := do(t.Context(), c.dsn); !errors.Is(err, c.want) || !strings.Contains(err.Error(), c.says) {
 				t.Errorf("%s, %s: %v", name, what, err)
@@ -132,9 +132,9 @@ func TestWhyALedgerIsNotMigrated(t *testing.T) {
 	}
 }
 
-// A released migration has been run on ledgers that nobody can see: it is never edited again, nor taken away. `make
-// freeze-schema` releases what is there: it writes the hashes of all migrations to released.sha256, and keeps a ledger
-// of that schema with a real trade in it.
+// A released migration must never be edited or removed, because it has run on users' databases. `make freeze-schema`
+// releases the current migrations: it records their hashes in released.sha256, and stores a dump of a ledger with real
+// sales.
 func TestReleasedMigrationsAreNotEdited(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("migrations/released.sha256")
@@ -151,7 +151,7 @@ func TestReleasedMigrationsAreNotEdited(t *testing.T) {
 		case !ok || err != nil:
 			t.Errorf("released.sha256 has the line %q, which names no migration: %v", line, err)
 		case fmt.Sprintf("%x", sha256.Sum256(file)) != want:
-			t.Errorf("%s is released and was edited: put it back, and write what is to change into a new migration", name)
+			t.Errorf("%s is released and was edited: restore it, and put the change in a new migration", name)
 		}
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// model is a slow, obvious ledger: what ledger.flush should answer, and what should be in the tables.
+// model is a simple reference implementation of ledger.flush, with the expected outcomes and table contents.
 type model struct {
 	seats  map[stock.SeatID]*modelSeat
 	holds  map[uuid.UUID]*modelHold
@@ -41,8 +41,8 @@ type modelOrder struct{ state, attempt int }
 
 const modelLimit = 3
 
-// flush answers a batch and applies it: requests first, then holds and orders, then give-backs, then the limits of new
-// holds.
+// flush applies a batch and returns its outcomes. It checks idempotency first, then holds and orders, then applies
+// releases, and finally checks the limits of new holds.
 func (m *model) flush(ops []stock.Op) []stock.Outcome {
 	out := make([]stock.Outcome, len(ops))
 	for i := range ops {
@@ -172,8 +172,8 @@ func (m *model) apply(o *stock.Op) {
 	}
 }
 
-// draw makes an operation that an owner could send: its memory is right about the seats. Which holds and seats are in
-// the batch already is in used.
+// draw generates an operation that an owner with correct state could send. used contains the holds and seats that are
+// already in the batch.
 func (m *model) draw(t *rapid.T, b *bench, buyers []uuid.UUID, used map[any]bool) (stock.Op, bool) {
 	kinds := []stock.Kind{hold, hold, hold, extend, release, expire, order, order, order, pin, pin, pin, unpin, unpin,
 		sell, sell, refund, refund, note}
@@ -229,7 +229,7 @@ func (m *model) drawHold(t *rapid.T, b *bench, buyers []uuid.UUID, used map[any]
 
 func (m *model) drawChange(t *rapid.T, b *bench, kind stock.Kind, from stock.State, h *modelHold) (stock.Op, bool) {
 	if kind == order {
-		o := b.opened(h.id, uuid.New(), h.seats...)
+		o := b.openOrderOp(h.id, uuid.New(), h.seats...)
 		return o, true
 	}
 	if kind >= pin && kind != release && kind != expire && h.order == (uuid.UUID{}) {
@@ -265,8 +265,8 @@ func (m *model) drawChange(t *rapid.T, b *bench, kind stock.Kind, from stock.Sta
 	return o, true
 }
 
-// serve moves an order as the order service would.
-func (m *model) serve(t *rapid.T, b *bench) {
+// advanceOrder changes an order's state as the order service would.
+func (m *model) advanceOrder(t *rapid.T, b *bench) {
 	var ids []uuid.UUID
 	for _, h := range m.holds {
 		if s := m.seats[h.seats[0]]; h.order != (uuid.UUID{}) && s.hold == h.id {
@@ -295,15 +295,15 @@ func (m *model) serve(t *rapid.T, b *bench) {
 	b.orderTo(id, step.event, x.state, x.attempt)
 }
 
-// Random batches, resends, take-overs and steps of orders: the flush answers what the model answers, and in the end the
-// tables are the model's.
+// Under random batches, resends, takeovers and order transitions, the flush returns the model's outcomes and leaves the
+// model's state.
 func TestFlushAgainstAModel(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
 	run := 0
 	rapid.Check(t, func(rt *rapid.T) {
 		run++
-		b.claim("n1") // the run before may have ended in the middle
+		b.claim("n1") // the previous run may have been aborted
 		b.event = b.putOnSale(fmt.Sprintf("run-%d", run))
 		m := &model{seats: map[stock.SeatID]*modelSeat{}, holds: map[uuid.UUID]*modelHold{},
 			orders: map[uuid.UUID]*modelOrder{},
@@ -326,7 +326,7 @@ func (m *model) step(t *rapid.T, b *bench, buyers []uuid.UUID) {
 		b.claim("n1")
 		return
 	case 1, 2, 3, 4:
-		m.serve(t, b)
+		m.advanceOrder(t, b)
 		return
 	}
 	used := map[any]bool{}
@@ -348,10 +348,10 @@ func (m *model) step(t *rapid.T, b *bench, buyers []uuid.UUID) {
 	for again := range rapid.IntRange(1, 2).Draw(t, "sent") {
 		results, err := b.lane.Flush(f)
 		if err != nil || results[0].Fenced || results[0].Resent != (again > 0) {
-			t.Fatalf("sent for the %d. time: %+v, %v", again+1, results, err)
+			t.Fatalf("send %d: %+v, %v", again+1, results, err)
 		}
 		if !slices.Equal(results[0].Outcomes, want) {
-			t.Fatalf("outcomes %v, the model says %v, of %+v", results[0].Outcomes, want, ops)
+			t.Fatalf("outcomes %v, want %v, for %+v", results[0].Outcomes, want, ops)
 		}
 	}
 	b.seq[testPart] = f.Works[0].Seq
@@ -377,13 +377,13 @@ func (m *model) compare(t *rapid.T, b *bench) {
 		}
 	}
 	for buyer, n := range m.counts {
-		if got := b.number(`SELECT coalesce((SELECT n FROM ledger.quota WHERE event = $1 AND key = $2), 0)`, b.event,
+		if got := b.queryInt(`SELECT coalesce((SELECT n FROM ledger.quota WHERE event = $1 AND key = $2), 0)`, b.event,
 			buyer); got != int(n) {
 			t.Errorf("a buyer's counter is %d, in the model %d", got, n)
 		}
 	}
 	for id, x := range m.orders {
-		if got := b.number(`SELECT state FROM ledger.orders WHERE id = $1`, id); got != x.state {
+		if got := b.queryInt(`SELECT state FROM ledger.orders WHERE id = $1`, id); got != x.state {
 			t.Errorf("an order is in state %d, in the model %d", got, x.state)
 		}
 	}

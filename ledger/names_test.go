@@ -12,7 +12,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// names are the constants of Go by the names that ledger/functions/names.sql gives them.
+// names maps the names in ledger/functions/names.sql to the Go constants.
 var names = map[string]map[string]int16{
 	"seat_state": {"available": int16(stock.Available), "held": int16(stock.Held), "paying": int16(stock.Paying),
 		"sold": int16(stock.Sold)},
@@ -50,8 +50,8 @@ func orderStates() map[string]int16 {
 	return states
 }
 
-// The names of SQL are the constants of Go, and the outcome of a limit is the same number in both.
-func TestNamesAreTheConstants(t *testing.T) {
+// SQL and Go agree on all named constants, and on the encoding of limit outcomes.
+func TestSQLNamesMatchGoConstants(t *testing.T) {
 	t.Parallel()
 	db := openPlain(t, database(t).DSN)
 	for of, all := range names {
@@ -91,7 +91,7 @@ var (
 		`(?:=|<>|<|>=|:=|IN|NOT IN|IS DISTINCT FROM) \(?-?\d|v_out\[[^]]*\] (?::=|<>|=|IN) \(?[1-9]`)
 )
 
-// SQL says paid, and not 3: each name is known, and where there is one no number stands in its place.
+// SQL files use only defined names, and no numeric literal where a name exists.
 func TestSQLUsesNames(t *testing.T) {
 	t.Parallel()
 	functions, err := filepath.Glob("functions/*.sql")

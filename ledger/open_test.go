@@ -15,11 +15,11 @@ import (
 	"ticketrush/test/freeport"
 )
 
-// Each way in which a ledger cannot be opened has one message, which says what to do, and leaves no connection behind.
-func TestOpenRefuses(t *testing.T) {
+// Each failure of Open returns a one-line message with the cause, and leaks no connection.
+func TestOpenErrors(t *testing.T) {
 	t.Parallel()
 	fresh := database(t)
-	_, port, _ := net.SplitHostPort(freeport.Addr()) // nobody listens there
+	_, port, _ := net.SplitHostPort(freeport.Addr()) // a closed port
 	if err := fresh.Server.Exec(t.Context(), "postgres", "CREATE DATABASE no_schema"); err != nil {
 		t.Fatal(err)
 	}
@@ -32,8 +32,8 @@ func TestOpenRefuses(t *testing.T) {
 		"not a connection string": {"postgres://[", ledger.Options{}, "the Postgres connection string is not valid", false},
 		"unknown setting": {"host=x sslmode=perhaps", ledger.Options{},
 			"the Postgres connection string is not valid", false},
-		"no sslmode": {"host=127.0.0.1 user=x dbname=y", ledger.Options{}, "does not say sslmode", false},
-		"nobody there": {"host=127.0.0.1 port=" + port + " user=x dbname=y sslmode=disable",
+		"no sslmode": {"host=127.0.0.1 user=x dbname=y", ledger.Options{}, "does not set sslmode", false},
+		"closed port": {"host=127.0.0.1 port=" + port + " user=x dbname=y sslmode=disable",
 			ledger.Options{}, "reach Postgres", true},
 		"no socket": {"host=" + filepath.Join(t.TempDir(), "none") + " user=x dbname=y sslmode=disable",
 			ledger.Options{}, "reach Postgres", true},
@@ -49,7 +49,7 @@ func TestOpenRefuses(t *testing.T) {
 			db, err := ledger.Open(t.Context(), c.dsn, c.options)
 			if err == nil {
 				db.Close()
-				t.Fatal("it opens")
+				t.Fatal("Open succeeded")
 			}
 			if !strings.Contains(err.Error(), c.want) {
 				t.Errorf("the message is %q, want %q in it", err, c.want)
@@ -76,10 +76,10 @@ func TestOpenWarns(t *testing.T) {
 	}
 }
 
-// While the server is away everything says so, and nothing hangs.
+// While the server is down, every call returns ErrUnavailable and none hangs.
 func TestUnavailable(t *testing.T) {
 	t.Parallel()
-	server, dsn := durable(t)
+	server, dsn := startDurableServer(t)
 	b := newBench(t, dsn)
 	if err := server.Kill(); err != nil {
 		t.Fatal(err)
@@ -115,8 +115,8 @@ func TestUnavailable(t *testing.T) {
 	}
 }
 
-// A program that is newer than the schema finds a column missing when it reads, not when it connects.
-func TestAnOlderSchemaIsNamed(t *testing.T) {
+// If the schema is older than the program, the first query that misses a column recommends a migration.
+func TestOldSchemaErrorRecommendsMigration(t *testing.T) {
 	t.Parallel()
 	d := database(t)
 	db, err := ledger.Open(t.Context(), d.DSN, ledger.Options{AllowNoFsync: true})

@@ -9,8 +9,8 @@ import (
 	"ticketrush/stockd/order/steps"
 )
 
-// Found by the simulator: an order expired in one commit and its payment was noted to be voided in the next. A crash
-// between the two left a payment that nobody would give back.
+// An order's expiry and the job that voids its payment must commit together. Otherwise a crash between them leaves the
+// payment authorised.
 func TestOrderExpiresWithTheVoidOfItsPayment(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
@@ -33,11 +33,11 @@ func TestOrderExpiresWithTheVoidOfItsPayment(t *testing.T) {
 			t.Errorf("OrderExpire of attempt %d: %v, %v; want %v", attempt, moved, err, want)
 		}
 	}
-	expire(1, false) // a later attempt is under way
+	expire(1, false) // a later attempt is in progress
 	expire(2, true)
 	expire(2, false)
 	for attempt, want := range map[int32]int{1: 0, 2: 1} {
-		if got := b.number("SELECT count(*) FROM ledger.outbox WHERE topic = 'void' AND dedup = 'void:' || $1",
+		if got := b.queryInt("SELECT count(*) FROM ledger.outbox WHERE topic = 'void' AND dedup = 'void:' || $1",
 			payments[attempt].String()); got != want {
 			t.Errorf("%d calls void the payment of attempt %d, want %d", got, attempt, want)
 		}

@@ -7,16 +7,15 @@ import (
 	"ticketrush/stockd/order/steps"
 )
 
-// Found by the simulator: a worker asked the provider about an overdue attempt; meanwhile that failed and the buyer
-// began another; then the worker expired the order, which was being paid, and set its attempt back, so that the pins of
-// the new attempt could never be undone.
-func TestOrderMoveKnowsTheAttempt(t *testing.T) {
+// A worker polls the provider about an overdue attempt, which fails while the buyer starts another. The worker must not
+// expire the order or reset its attempt, or the new attempt's pins could never be released.
+func TestOrderMoveRejectsStaleAttempt(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
 	holdID, h := b.hold(seatID(0))
 	b.want(b.flush(h), applied)
 	id := uuidOf("order")
-	b.want(b.flush(b.opened(holdID, id, seatID(0))), applied)
+	b.want(b.flush(b.openOrderOp(holdID, id, seatID(0))), applied)
 	begin := func(want int32) {
 		t.Helper()
 		if n, err := b.db.PaymentBegin(t.Context(), id, 3, b.now.Add(time.Minute), b.now); err != nil || n != want {
@@ -40,7 +39,7 @@ func TestOrderMoveKnowsTheAttempt(t *testing.T) {
 		t.Error("an order was expired for an attempt that is over, while the next is being paid")
 	}
 	if moved, err := b.db.OrderStuck(t.Context(), id, 1, "", b.now, b.now); err != nil || moved {
-		t.Errorf("it was called stuck for an attempt that is over: %v, %v", moved, err)
+		t.Errorf("the order was marked stuck for a superseded attempt: %v, %v", moved, err)
 	}
 	o, err := b.db.OrderGet(t.Context(), id)
 	if err != nil || o.State != steps.Paying || o.Attempt != 2 {

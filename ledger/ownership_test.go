@@ -22,7 +22,7 @@ func claimedParts(c []owner.Claim) (parts []stock.PartitionID) {
 	return parts
 }
 
-func (b *bench) session1(node string, ttl time.Duration) int64 {
+func (b *bench) openSession(node string, ttl time.Duration) int64 {
 	b.t.Helper()
 	id, err := b.db.SessionOpen(b.t.Context(), node, node+":api", node+":internal", ttl)
 	if err != nil {
@@ -34,12 +34,12 @@ func (b *bench) session1(node string, ttl time.Duration) int64 {
 func TestClaim(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
-	other := b.session1("n2", time.Minute)
-	dead := b.session1("n3", time.Minute)
+	other := b.openSession("n2", time.Minute)
+	dead := b.openSession("n3", time.Minute)
 	if err := b.db.SessionEnd(t.Context(), dead); err != nil {
 		t.Fatal(err)
 	}
-	mine := b.session1("n1", time.Minute) // a restart of the node that owns 7 and 8
+	mine := b.openSession("n1", time.Minute) // a restart of the node that owns 7 and 8
 	for _, c := range []struct {
 		name    string
 		session int64
@@ -72,15 +72,15 @@ func TestClaim(t *testing.T) {
 	if !slices.Contains(owners, want) {
 		t.Errorf("the owners are %+v, want among them %+v", owners, want)
 	}
-	if n := b.number(`SELECT count(*) FROM ledger.part_epochs WHERE part = $1`, testPart); n != 2 {
-		t.Errorf("%d epochs of the partition are written down, want 2", n)
+	if n := b.queryInt(`SELECT count(*) FROM ledger.part_epochs WHERE part = $1`, testPart); n != 2 {
+		t.Errorf("%d epochs of the partition are recorded, want 2", n)
 	}
 }
 
 func TestClaimAfterExpiry(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
-	other := b.session1("n2", time.Minute)
+	other := b.openSession("n2", time.Minute)
 	b.exec(`UPDATE ledger.sess SET expires_at = clock_timestamp() - interval '1 ms' WHERE id = $1`, b.session)
 	if alive, err := b.db.SessionRenew(t.Context(), b.session, time.Minute); err != nil || alive {
 		t.Errorf("a session that has expired is renewed: %v, %v", alive, err)
@@ -97,7 +97,7 @@ func TestSessionRenew(t *testing.T) {
 	if alive, err := b.db.SessionRenew(t.Context(), b.session, time.Hour); err != nil || !alive {
 		t.Fatalf("renew: %v, %v", alive, err)
 	}
-	if n := b.number(`SELECT count(*) FROM ledger.sess WHERE id = $1
+	if n := b.queryInt(`SELECT count(*) FROM ledger.sess WHERE id = $1
 		AND expires_at > clock_timestamp() + interval '59 min'`, b.session); n != 1 {
 		t.Error("the renewal did not prolong the session")
 	}
@@ -109,16 +109,15 @@ func TestSessionRenew(t *testing.T) {
 	}
 }
 
-// A claim never takes a partition from under a flush: it comes back without it, and a later one sees what the flush
-// wrote.
+// A claim skips a partition that a flush has locked, and a later claim sees the flush's writes.
 func TestClaimDuringAFlush(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
-	other := b.session1("n2", time.Minute)
+	other := b.openSession("n2", time.Minute)
 	if err := b.db.SessionEnd(t.Context(), b.session); err != nil {
 		t.Fatal(err)
 	}
-	tx, err := b.db.SQL().BeginTx(t.Context(), nil) // stands for a flush that is under way
+	tx, err := b.db.SQL().BeginTx(t.Context(), nil) // simulates a flush in flight
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -133,7 +132,8 @@ func TestClaimDuringAFlush(t *testing.T) {
 	if err := tx.Rollback(); err != nil {
 		t.Fatal(err)
 	}
-	// The old owner's session is over, but nobody claimed yet: its flush still counts, and the successor loads it.
+	// The old owner's session has expired, but the partition is unclaimed. Its flush still commits, and the successor
+	// loads it.
 	_, h := b.hold(seatID(3))
 	b.want(b.flush(h), applied)
 	got, err = b.db.Claim(t.Context(), other, "n2", []stock.PartitionID{testPart})
@@ -147,8 +147,7 @@ func TestClaimDuringAFlush(t *testing.T) {
 	}
 }
 
-// Two nodes that claim the same free partitions at once get each of them once. The second must not take, after waiting,
-// what the first has just got.
+// When two nodes claim the same partitions concurrently, each partition is claimed exactly once.
 func TestClaimRace(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
@@ -156,13 +155,13 @@ func TestClaimRace(t *testing.T) {
 	for i := range parts {
 		parts[i] = stock.PartitionID(1000 + i)
 	}
-	b.exec(`UPDATE ledger.part SET session = $1 WHERE part >= 1000`, b.session) // of a node that dies
+	b.exec(`UPDATE ledger.part SET session = $1 WHERE part >= 1000`, b.session) // owned by a node that dies
 	if err := b.db.SessionEnd(t.Context(), b.session); err != nil {
 		t.Fatal(err)
 	}
 	results := make(chan []owner.Claim)
 	for _, node := range []string{"n2", "n3", "n4", "n5"} {
-		session := b.session1(node, time.Minute)
+		session := b.openSession(node, time.Minute)
 		go func() {
 			got, err := b.db.Claim(t.Context(), session, node, parts)
 			if err != nil {
@@ -189,7 +188,7 @@ func TestReleaseParts(t *testing.T) {
 	b.want(b.flush(u), applied)
 	err := b.db.ReleaseParts(t.Context(), b.session, []owner.PartRelease{
 		{Part: testPart, Epoch: b.epoch[testPart], Lives: []stock.Life{{Hold: id, RemainingMs: 1500}}},
-		// no longer ours
+		// already owned by another session
 		{Part: areaPart, Epoch: b.epoch[areaPart] + 1, Lives: []stock.Life{{Hold: unit, RemainingMs: 1000}}},
 	})
 	if err != nil {
@@ -206,9 +205,9 @@ func TestReleaseParts(t *testing.T) {
 		}
 	}
 	if remaining[id] != 1500 || remaining[unit] >= 0 {
-		t.Errorf("what is left of the holds is %v", remaining)
+		t.Errorf("the remaining TTLs are %v", remaining)
 	}
-	got, err := b.db.Claim(t.Context(), b.session1("n2", time.Minute), "n2", []stock.PartitionID{testPart, areaPart})
+	got, err := b.db.Claim(t.Context(), b.openSession("n2", time.Minute), "n2", []stock.PartitionID{testPart, areaPart})
 	if err != nil || !slices.Equal(claimedParts(got), []stock.PartitionID{testPart}) {
 		t.Errorf("the next node claimed %v, %v; want the one that was released", claimedParts(got), err)
 	}
@@ -219,16 +218,15 @@ func TestReleaseParts(t *testing.T) {
 	}
 }
 
-// A take-over reads nothing of an event that is over, but where something of it is held. A refund reads the segments
-// that it names.
-func TestLoadLeavesPastEventsOut(t *testing.T) {
+// Load skips past events, except for segments with holds. LoadSegments still reads them, as a refund needs.
+func TestLoadSkipsPastEvents(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
-	b.sold(uuid.New(), seatID(0), seatID(1))
+	b.sellSeats(uuid.New(), seatID(0), seatID(1))
 	_, u := b.hold(unitID(1))
 	b.want(b.flush(u), applied)
 	for past, ends := range map[string]string{
-		"it goes on":                    `starts_at = now() - interval '30 hours', ends_at = now() + interval '1 hour'`,
+		"in progress":                   `starts_at = now() - interval '30 hours', ends_at = now() + interval '1 hour'`,
 		"it has begun, no end is known": `starts_at = now() - interval '23 hours', ends_at = NULL`,
 		"over: it has ended": `starts_at = now() - interval '3 hours', ends_at = now() - interval '1 ` +
 			`second'`,
@@ -242,7 +240,7 @@ func TestLoadLeavesPastEventsOut(t *testing.T) {
 		}
 		segments, seats := 2, 3
 		if strings.HasPrefix(past, "over") {
-			segments, seats = 1, 1 // the area, of which a place is held
+			segments, seats = 1, 1 // the area, which has a held unit
 		}
 		read := 0
 		for _, s := range loaded {
@@ -262,7 +260,7 @@ func TestLoad(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
 	buyer := uuid.New()
-	_, sold1 := b.sold(buyer, seatID(0), seatID(1))
+	_, sold1 := b.sellSeats(buyer, seatID(0), seatID(1))
 	id, h := b.hold(seatID(2))
 	b.want(b.flush(limited(h, buyer, 4)), applied)
 	loaded, err := b.db.LoadSegments(t.Context(), b.event, []stock.SegmentNo{testSegment})
@@ -276,7 +274,7 @@ func TestLoad(t *testing.T) {
 		seats[2].State != held || seats[2].Hold != id {
 		t.Errorf("seats %+v", seats)
 	}
-	// The hold of sold seats is ended, but the limits it counts against are needed when they are refunded.
+	// The hold of sold seats has ended, but a refund needs its limit entries.
 	if len(loaded[0].Holds) != 2 {
 		t.Fatalf("holds %+v, want the live one and the one of the sold seats", loaded[0].Holds)
 	}

@@ -73,7 +73,7 @@ func TestFinancePage(t *testing.T) {
 			}
 		}
 	}
-	c.invoicesOnThePage()
+	c.checkInvoiceTables()
 	for _, of := range []string{"", "order", "order x", "series", "series nobody",
 		"order 00000000-0000-0000-0000-000000000000", "payment sandbox pi_nobody", "seat 1"} {
 		if detail, err := c.desk.Detail(t.Context(), of); !errors.Is(err, finance.ErrNoDetail) {
@@ -85,9 +85,9 @@ func TestFinancePage(t *testing.T) {
 	}
 }
 
-// invoicesOnThePage: the page has the series, and what is missing of one leads to the documents beside it, and these to
-// their orders.
-func (c *closer) invoicesOnThePage() {
+// checkInvoiceTables checks that the page lists the series, that a gap links to the adjacent documents, and that those
+// link to their orders.
+func (c *closer) checkInvoiceTables() {
 	c.t.Helper()
 	c.sale(1, 60)
 	c.sale(1, 60)
@@ -126,7 +126,7 @@ func (c *closer) invoicesOnThePage() {
 	}
 }
 
-// mustNotClose closes the day, and its breaks refuse the signature.
+// mustNotClose closes the day, and expects discrepancies to prevent its signature.
 func (c *closer) mustNotClose() {
 	c.t.Helper()
 	if _, _, err := c.close(""); !errors.Is(err, finance.ErrBreaks) {
@@ -143,7 +143,7 @@ func (c *closer) overviewDays() string {
 	return strings.Join(all, "\n")
 }
 
-// TestOrphanOnTheFinancePage: of money that nobody knows there is no order, and all the rest.
+// The page of an unmatched payment has every table except the order.
 func TestOrphanOnTheFinancePage(t *testing.T) {
 	t.Parallel()
 	c := newCloser(t)
@@ -160,8 +160,8 @@ func TestOrphanOnTheFinancePage(t *testing.T) {
 	}
 }
 
-// TestDeskOfAnOrganiser: an organiser is shown all that belongs to their events, and another one nothing of it.
-func TestDeskOfAnOrganiser(t *testing.T) {
+// An organiser sees all data of their own events, and none of another organiser's.
+func TestFinancePageIsScopedToOrganiser(t *testing.T) {
 	t.Parallel()
 	c := newCloser(t)
 	order, ref := c.sale(2, 130)
@@ -175,9 +175,9 @@ func TestDeskOfAnOrganiser(t *testing.T) {
 	house := c.desk
 	rows := map[string]int{}
 	for _, kind := range []string{"orders", "movements", "invoices"} {
-		rows[kind] = len(c.rowsOf(finance.ExportOptions{Kind: kind, Format: "csv"}))
+		rows[kind] = len(c.exportRows(finance.ExportOptions{Kind: kind, Format: "csv"}))
 	}
-	rows["transfers"] = 1 + c.number("SELECT count(*) FROM ledger.transfers WHERE order_id IS NOT NULL")
+	rows["transfers"] = 1 + c.queryInt("SELECT count(*) FROM ledger.transfers WHERE order_id IS NOT NULL")
 	for organiser, theirs := range map[string]bool{"arts": true, "other": false} {
 		c.desk = house.Of(organiser)
 		o, tables := c.overview()
@@ -186,9 +186,9 @@ func TestDeskOfAnOrganiser(t *testing.T) {
 			t.Errorf("%s is shown %+v", organiser, o)
 		}
 		for kind, n := range rows {
-			got := len(c.rowsOf(finance.ExportOptions{Kind: kind, Format: "csv"}))
+			got := len(c.exportRows(finance.ExportOptions{Kind: kind, Format: "csv"}))
 			if !theirs {
-				n = 1 // the names of the columns
+				n = 1 // the header row
 			}
 			if got != n {
 				t.Errorf("%s exports %d rows of %s, want %d", organiser, got, kind, n)

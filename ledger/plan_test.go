@@ -13,15 +13,15 @@ import (
 	"ticketrush/ledger/db"
 )
 
-// TestReadsByKey: what is read for each order of a rush touches a handful of blocks, however large the hall and the
-// sale, in a database whose tables were never analysed, or only the hall was.
+// The queries that run for each order read only a few blocks, whatever the size of the venue and the sale, even without
+// table statistics or with statistics only for seats.
 func TestReadsByKey(t *testing.T) {
 	b := newBench(t, database(t).DSN)
 	b.exec(`INSERT INTO ledger.seats(event, seat, segment, label, category)
 		SELECT $1, ($2::bigint << 24) + 1000 + i, $2, 'B-' || i, 0 FROM generate_series(1, 20000) i`, b.event, testSegment)
 	var order uuid.UUID
 	for i := range testSeats {
-		_, order = b.sold(uuid.New(), seatID(i))
+		_, order = b.sellSeats(uuid.New(), seatID(i))
 	}
 	b.exec(`INSERT INTO ledger.audit_log(actor, action, subject, event)
 		SELECT 'Ada', 'hold.create', 'hold_' || gen_random_uuid(), 0 FROM generate_series(1, 20000)`)
@@ -36,22 +36,22 @@ func TestReadsByKey(t *testing.T) {
 		"TicketsOfOrder":  {db.TicketsOfOrder, []any{order}},
 		"AuditOfEvent":    {db.AuditOfEvent, []any{b.event, 0, 50}},
 	}
-	const most = 100 // blocks of 8 KiB; the hall has several hundred
+	const bound = 100 // blocks of 8 KiB; the hall has several hundred
 	for _, analysed := range []bool{false, true} {
 		if analysed {
 			b.exec("ANALYZE ledger.seats")
 		}
 		for name, q := range queries {
-			if blocks := b.blocks(q.sql, q.args...); blocks > most {
-				t.Errorf("%s reads %d blocks, at most %d are expected (seats analysed: %v)", name, blocks, most, analysed)
+			if blocks := b.blocks(q.sql, q.args...); blocks > bound {
+				t.Errorf("%s reads %d blocks, at most %d are expected (seats analysed: %v)", name, blocks, bound, analysed)
 			}
 		}
 	}
 }
 
-// TestRefusalReadsWhatIsTried: to tell "no" from "not now", the flush reads the few holds that are being tried, not all
-// that live.
-func TestRefusalReadsWhatIsTried(t *testing.T) {
+// To distinguish a final limit rejection from a retryable one, the flush reads only the uncommitted holds, not all
+// active ones.
+func TestLimitRejectionReadsOnlyUncommittedHolds(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
 	b.exec(`INSERT INTO ledger.holds(id, event, segment, part, state, generation, quantity, quota_dims, quota_keys,
@@ -59,16 +59,16 @@ func TestRefusalReadsWhatIsTried(t *testing.T) {
 		SELECT gen_random_uuid(), $1, 99, 0, CASE WHEN i % 1000 = 0 THEN 0 ELSE 1 END, 1, 2, '{1}', ARRAY[$2::uuid], '{4}',
 			'{0}', now(), now() FROM generate_series(1, 20000) i`,
 		b.event, uuidOf("buyer"))
-	const most = 200 // blocks, some of the catalog included; the live holds have more than 400
-	if n := b.blocks(`SELECT ledger.trying($1, 1, $2)`, b.event, uuidOf("buyer")); n > most {
-		t.Errorf("a refusal reads %d blocks, at most %d are expected", n, most)
+	const bound = 200 // blocks, including some of the system catalog; the active holds fill over 400
+	if n := b.blocks(`SELECT ledger.trying($1, 1, $2)`, b.event, uuidOf("buyer")); n > bound {
+		t.Errorf("a rejection reads %d blocks, want at most %d", n, bound)
 	}
-	if n := b.number(`SELECT ledger.trying($1, 1, $2)`, b.event, uuidOf("buyer")); n != 40 {
-		t.Errorf("20 holds of two seats are being tried, it says %d", n)
+	if n := b.queryInt(`SELECT ledger.trying($1, 1, $2)`, b.event, uuidOf("buyer")); n != 40 {
+		t.Errorf("20 uncommitted holds of two seats count as %d", n)
 	}
 }
 
-// TestNamesFindPartialIndexes: a name in a query is a number for the planner, so it finds the indexes of a few states.
+// The planner folds named constants, so queries that use them match partial indexes.
 func TestNamesFindPartialIndexes(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
@@ -93,11 +93,10 @@ func TestNamesFindPartialIndexes(t *testing.T) {
 	}
 }
 
-// TestReleaseReadsEachHoldOnce: a planned stop costs the same for each live hold, however many holds and partitions go
-// with it.
+// A handover has a constant cost per active hold, regardless of the number of holds and partitions.
 func TestReleaseReadsEachHoldOnce(t *testing.T) {
 	t.Parallel()
-	const holds, most = 2000, 10 // rows that the plan handles for each hold
+	const holds, bound = 2000, 10 // rows processed per hold
 	b := newBench(t, database(t).DSN)
 	var parts, epochs, remaining []int64
 	for part := range int64(200) {
@@ -120,17 +119,17 @@ func TestReleaseReadsEachHoldOnce(t *testing.T) {
 		b.exec(`UPDATE ledger.part SET session = $1, epoch = 1 WHERE part = ANY ($2::int[])`, b.session, pq.Array(parts))
 		b.exec(`UPDATE ledger.holds SET remaining_ms = NULL`)
 		p := b.explain(db.PartRelease, b.session, pq.Array(parts), pq.Array(epochs), pq.Array(ids), pq.Array(remaining))
-		if n := p.handled(); n > most*holds {
+		if n := p.rowsProcessed(); n > bound*holds {
 			t.Errorf("the release of %d holds handles %.0f rows, at most %d for each are expected (analysed: %v)", holds, n,
-				most, analysed)
+				bound, analysed)
 		}
-		if n := b.number(`SELECT count(*) FROM ledger.holds WHERE remaining_ms IS NOT NULL`); n != holds {
-			t.Errorf("what is left of %d holds was written, want %d", n, holds)
+		if n := b.queryInt(`SELECT count(*) FROM ledger.holds WHERE remaining_ms IS NOT NULL`); n != holds {
+			t.Errorf("the remaining TTL of %d holds was stored, want %d", n, holds)
 		}
 	}
 }
 
-// TestSweepReadsNewKeys: keys that made a hold stay for ever, and the sweep does not read them each minute.
+// Idempotency keys that created a hold are kept forever, so the periodic sweep must not reread them.
 func TestSweepReadsNewKeys(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
@@ -150,12 +149,12 @@ func TestSweepReadsNewKeys(t *testing.T) {
 	}
 }
 
-// TestMailsAreFoundByKey: sending a mail costs the same behind a long queue.
+// The cost of sending a mail does not depend on the length of the queue.
 func TestMailsAreFoundByKey(t *testing.T) {
 	t.Parallel()
 	b, id := newBench(t, database(t).DSN), uuid.New()
 	const supersede = "SELECT ledger.mail_supersede($1)"
-	b.exec(supersede, id) // reads the catalog
+	b.exec(supersede, id) // warms the system catalog cache
 	b.exec(`INSERT INTO ledger.mails(order_id) SELECT gen_random_uuid() FROM generate_series(1, 30000)`)
 	for query, args := range map[string][]any{db.MailLease: {60}, db.MailLeased: {1, id}, db.MailOfOrder: {id},
 		db.MailSettle: {"sent", "", 0, id, 1}, db.MailsErase: {id}, db.MailsEnd: {time.Unix(0, 0), 500}, supersede: {id}} {
@@ -165,8 +164,7 @@ func TestMailsAreFoundByKey(t *testing.T) {
 	}
 }
 
-// TestInvoicesAreFoundByKey: an order's documents are found, and one that is missing is made, without a look at all
-// others.
+// Reading an order's invoices and creating a missing one do not scan other orders' invoices.
 func TestInvoicesAreFoundByKey(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
@@ -183,7 +181,7 @@ func TestInvoicesAreFoundByKey(t *testing.T) {
 		INSERT INTO ledger.invoices(series, number, kind, order_id, currency, net, tax, issuer, at) SELECT 'house', seat,
 			'invoice', order_id, 'EUR', 5300, 20, '', now() FROM ledger.order_lines WHERE seat < 20000;
 	END $$`, b.event))
-	const most = 100 // blocks; the documents have several hundred
+	const bound = 100 // blocks; the documents have several hundred
 	had, after := "00000000-0000-8000-8000-000000000007", "00000000-0000-8000-8000-000000019990"
 	for name, q := range map[string]struct {
 		sql  string
@@ -195,29 +193,29 @@ func TestInvoicesAreFoundByKey(t *testing.T) {
 		"the orders of a buyer":       {db.OrdersOfBuyer, []any{"b_of_ada"}},
 		"the tickets of an account":   {db.TicketsOfOwner, []any{"b_of_ada"}},
 	} {
-		b.blocks(q.sql, q.args...) // a connection reads the catalog once
-		if blocks := b.blocks(q.sql, q.args...); blocks > most {
-			t.Errorf("%s reads %d blocks, at most %d are expected", name, blocks, most)
+		b.blocks(q.sql, q.args...) // warms the system catalog cache
+		if blocks := b.blocks(q.sql, q.args...); blocks > bound {
+			t.Errorf("%s reads %d blocks, at most %d are expected", name, blocks, bound)
 		}
 	}
-	if n := b.number("SELECT count(*) FROM ledger.invoices"); n != 20000 {
+	if n := b.queryInt("SELECT count(*) FROM ledger.invoices"); n != 20000 {
 		t.Errorf("there are %d documents, want 20000", n)
 	}
 }
 
-// plan is a node of an executed plan, with what it did.
+// plan is a node in the output of EXPLAIN ANALYZE.
 type plan struct {
 	Hit     int     `json:"Shared Hit Blocks"`
 	Read    int     `json:"Shared Read Blocks"`
 	Loops   float64 `json:"Actual Loops"`
-	Rows    float64 `json:"Actual Rows"` // for each loop, as the next two
+	Rows    float64 `json:"Actual Rows"` // per loop, like the next two
 	Dropped float64 `json:"Rows Removed by Filter"`
 	Unequal float64 `json:"Rows Removed by Join Filter"`
 	Index   string  `json:"Index Name"`
 	Plans   []plan
 }
 
-// indexes are those that the plan reads.
+// indexes returns the indexes that the plan reads.
 func (p plan) indexes() []string {
 	used := []string{p.Index}
 	for _, below := range p.Plans {
@@ -226,23 +224,23 @@ func (p plan) indexes() []string {
 	return used
 }
 
-// handled counts the rows that the nodes of the plan returned or dropped.
-func (p plan) handled() float64 {
+// rowsProcessed returns the number of rows that the plan's nodes returned or filtered out.
+func (p plan) rowsProcessed() float64 {
 	n := p.Loops * (p.Rows + p.Dropped + p.Unequal)
 	for _, below := range p.Plans {
-		n += below.handled()
+		n += below.rowsProcessed()
 	}
 	return n
 }
 
-// blocks runs a query on the pool that serves requests and counts the blocks that it reads.
+// blocks runs a query on the request pool and returns the number of blocks read.
 func (b *bench) blocks(query string, args ...any) int {
 	b.t.Helper()
 	p := b.explain(query, args...)
 	return p.Hit + p.Read
 }
 
-// explain runs a query on the pool that serves requests and returns its plan.
+// explain runs a query on the request pool and returns its plan.
 func (b *bench) explain(query string, args ...any) plan {
 	b.t.Helper()
 	var text []byte

@@ -51,7 +51,7 @@ func (b *bench) checkout(seats ...stock.SeatID) (holdID, orderID uuid.UUID) {
 	holdID, h := b.hold(seats...)
 	orderID = uuid.New()
 	b.want(b.flush(limited(h, uuid.New(), 99)), applied)
-	b.want(b.flush(b.opened(holdID, orderID, seats...)), applied)
+	b.want(b.flush(b.openOrderOp(holdID, orderID, seats...)), applied)
 	b.orderTo(orderID, "pay_start", 2, 1)
 	return holdID, orderID
 }
@@ -60,14 +60,14 @@ func (b *bench) checkout(seats ...stock.SeatID) (holdID, orderID uuid.UUID) {
 func (b *bench) awaitPayment(seats ...stock.SeatID) (holdID, orderID uuid.UUID) {
 	b.t.Helper()
 	holdID, orderID = b.checkout(seats...)
-	b.want(b.flush(b.paid(pin, holdID, orderID, held, paying, seats...)), applied)
+	b.want(b.flush(b.orderOp(pin, holdID, orderID, held, paying, seats...)), applied)
 	b.exec(`INSERT INTO ledger.payments(id, order_id, attempt, provider, provider_ref, pay_url, key, amount, currency,
 		state) SELECT gen_random_uuid(), id, 1, 'bank', id, '', id, total, currency, 'created' FROM ledger.orders
 		WHERE id = $1`, orderID)
 	return holdID, orderID
 }
 
-// report applies a provider's event about a payment for one seat.
+// report applies a provider event to a payment for one seat.
 func (b *bench) report(ref, kind string) {
 	b.t.Helper()
 	if _, err := b.db.PaymentTake(b.t.Context(), []ledger.PaymentFact{{Provider: "bank", ID: uuid.NewString(), Ref: ref,
@@ -78,7 +78,7 @@ func (b *bench) report(ref, kind string) {
 
 func (b *bench) wantCount(want int, from string, args ...any) {
 	b.t.Helper()
-	if got := b.number("SELECT count(*) FROM "+from, args...); got != want {
+	if got := b.queryInt("SELECT count(*) FROM "+from, args...); got != want {
 		b.t.Errorf("%d rows in %s, want %d", got, from, want)
 	}
 }
@@ -122,11 +122,11 @@ func TestFlushRejectsQuarantinedSeats(t *testing.T) {
 	leg := b.op(stock.KindLeg, uuid.New(), available, held, seatID(0))
 	leg.Leg = true
 	b.want(b.flush(keyed(lost), free, leg), limitBusy, applied, orderLocked)
-	b.want(b.flush(b.paid(pin, heldHold, heldOrder, held, paying, seatID(1))), orderNo)
-	b.want(b.flush(b.paid(sell, otherHold, otherOrder, paying, sold, seatID(3))), orderNo)
+	b.want(b.flush(b.orderOp(pin, heldHold, heldOrder, held, paying, seatID(1))), orderNo)
+	b.want(b.flush(b.orderOp(sell, otherHold, otherOrder, paying, sold, seatID(3))), orderNo)
 
 	b.report(ownOrder.String(), "captured")
-	b.want(b.flush(b.paid(sell, ownHold, ownOrder, paying, sold, seatID(2))), applied)
+	b.want(b.flush(b.orderOp(sell, ownHold, ownOrder, paying, sold, seatID(2))), applied)
 	b.wantCount(1, `ledger.quarantine WHERE resolution = 'completed'`)
 
 	b.releaseAll()
@@ -140,7 +140,7 @@ func TestFlushRejectsQuarantinedSeats(t *testing.T) {
 func TestQuarantineReservesAreaCapacity(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
-	b.shared()
+	b.splitArea()
 	survivor, h := b.hold(unitRange(1, 10)...)
 	b.want(b.flush(h), applied)
 	b.lose(survivor, uuid.New(), unitRange(1, 10)...)
@@ -173,7 +173,7 @@ func TestSurvivingHoldCannotPinReservedCapacity(t *testing.T) {
 	b.lose(uuid.New(), uuid.New(), unitRange(3, areaPlaces-1)...)
 	b.recoverLoss()
 	b.setEventState("on_sale")
-	b.want(b.flush(b.paid(pin, holdID, orderID, held, paying, unitRange(1, 2)...)), orderNo)
+	b.want(b.flush(b.orderOp(pin, holdID, orderID, held, paying, unitRange(1, 2)...)), orderNo)
 }
 
 func TestPaymentForContestedSeatIsReturned(t *testing.T) {

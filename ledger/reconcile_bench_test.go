@@ -22,16 +22,16 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// What a reconciliation of a million movements may take, in time and in this process's memory.
+// Time and memory bounds for reconciling a million movements.
 const (
 	reconcileBound = 5 * time.Second
 	memoryBound    = 200 << 20
 )
 
-// BenchmarkReconcile reconciles a ledger of a million movements, all checks: 100,000 parties of two were held and
-// released, and held again, ordered, paid and issued, through the real functions, in 150,000 batches. Filling it takes
-// some minutes and is not in the time. It prints the ratios to the bounds; memory is the most that this process had in
-// use, and what its Postgres had without its shared buffers. BENCH_MOVEMENTS fills it with less or more.
+// BenchmarkReconcile runs all checks on a ledger of a million movements. The setup, which takes minutes and is not
+// timed, holds, releases, holds again and sells 100,000 pairs of seats in 150,000 batches. The benchmark reports ratios
+// to the bounds. Memory is the peak of this process and of Postgres without its shared buffers. BENCH_MOVEMENTS sets
+// the size.
 //
 //	go test ./ledger -run '^$' -bench Reconcile -benchtime 3x -timeout 30m
 func BenchmarkReconcile(b *testing.B) {
@@ -48,7 +48,7 @@ func BenchmarkReconcile(b *testing.B) {
 	if err := migrated(b.Context(), dsn); err != nil {
 		b.Fatal(err)
 	}
-	if g := reopened(b, dsn); g.number(`SELECT count(*) FROM ledger.seat_movements`) == 0 {
+	if g := reopened(b, dsn); g.queryInt(`SELECT count(*) FROM ledger.seat_movements`) == 0 {
 		begin := time.Now()
 		fill(newBench(b, dsn), movements/movementsPerPair)
 		b.Logf("filled in %s", time.Since(begin).Round(time.Second))
@@ -56,7 +56,7 @@ func BenchmarkReconcile(b *testing.B) {
 	g := reopened(b, dsn)
 	g.exec(`VACUUM ANALYZE`)
 	var report *reconcile.Report
-	peak := watched(filepath.Join(server.Dir(), "data", "postmaster.pid"), func() {
+	peak := measureUsage(filepath.Join(server.Dir(), "data", "postmaster.pid"), func() {
 		b.ResetTimer()
 		for range b.N {
 			report = g.reconcile(reconcile.Options{})
@@ -72,7 +72,7 @@ func BenchmarkReconcile(b *testing.B) {
 		each = append(each, fmt.Sprintf("%s %d ms", c.Name, c.Took.Milliseconds()))
 	}
 	b.Log(strings.Join(each, ", "))
-	n := g.number(`SELECT count(*) FROM ledger.seat_movements`)
+	n := g.queryInt(`SELECT count(*) FROM ledger.seat_movements`)
 	b.ReportMetric(took.Seconds(), "s/run")
 	b.ReportMetric(took.Seconds()/reconcileBound.Seconds()*1e6/float64(n), "of-bound")
 	b.ReportMetric(peak.processor.Seconds()/float64(b.N), "cpu-s/run")
@@ -91,7 +91,7 @@ func reopened(t testing.TB, dsn string) *bench {
 	return &bench{t: t, db: db, dsn: dsn}
 }
 
-// Shape of the filled ledger. A pair of seats is held, released, held, pinned and sold; its order moves no seat.
+// Dimensions of the generated ledger. Each pair of seats is held, released, held, pinned and sold.
 const (
 	movementsPerPair = 10
 	fillSegments     = 400
@@ -100,7 +100,7 @@ const (
 	pairsPerPart     = 4   // in a batch
 )
 
-// fill makes a history of a number of pairs of seats, by the functions that a node uses.
+// fill generates the history of pairs of seats through the same calls as a node.
 func fill(b *bench, pairs int) {
 	seats := (pairs/(fillSegments*pairsPerPart) + 1) * 2 * pairsPerPart
 	b.exec(`INSERT INTO ledger.segments(event, segment, part, section, name, area, score, home, opened, capacity)
@@ -130,7 +130,7 @@ func fill(b *bench, pairs int) {
 	}
 }
 
-// pair are two seats with what becomes of them.
+// pair holds two seats and the IDs of their sale.
 type pair struct {
 	part  stock.PartitionID
 	seats []stock.SeatID
@@ -190,11 +190,11 @@ func (b *bench) step(round []pair, kind stock.Kind) {
 			o = limited(b.op(release, p.hold, held, available, p.seats...), p.buyer, 4)
 		case order:
 			p.order = uuid.New()
-			o = keyed(b.opened(p.hold, p.order, p.seats...))
+			o = keyed(b.openOrderOp(p.hold, p.order, p.seats...))
 		case pin:
-			o = b.paid(pin, p.hold, p.order, held, paying, p.seats...)
+			o = b.orderOp(pin, p.hold, p.order, held, paying, p.seats...)
 		case sell:
-			o = b.paid(sell, p.hold, p.order, paying, sold, p.seats...)
+			o = b.orderOp(sell, p.hold, p.order, paying, sold, p.seats...)
 		}
 		o.Segment, o.Area = stock.SegmentNo(p.part), false
 		if n := len(f.Works); n == 0 || f.Works[n-1].Part != p.part {
@@ -218,19 +218,19 @@ func (b *bench) step(round []pair, kind stock.Kind) {
 	}
 }
 
-// memory is the most that was in use, in bytes.
-type memory struct {
+// resourceUsage holds peak memory in bytes, and CPU time.
+type resourceUsage struct {
 	us, postgres uint64
-	processor    time.Duration // of both
+	processor    time.Duration // of this process and Postgres
 }
 
-// watched looks at the memory while something runs: of this process what Go has from the system, of Postgres what its
-// processes have for themselves.
-func watched(pidFile string, run func()) (peak memory) {
+// measureUsage calls run and samples memory meanwhile: this process's memory from the OS, and the private memory of the
+// Postgres processes.
+func measureUsage(pidFile string, run func()) (peak resourceUsage) {
 	text, _ := os.ReadFile(pidFile)
 	pid, _, _ := strings.Cut(string(text), "\n")
 	runtime.GC()
-	before := processor(pid) + processor(strconv.Itoa(os.Getpid()))
+	before := cpuTime(pid) + cpuTime(strconv.Itoa(os.Getpid()))
 	var over atomic.Bool
 	done := make(chan struct{})
 	go func() {
@@ -241,19 +241,18 @@ func watched(pidFile string, run func()) (peak memory) {
 			var m runtime.MemStats
 			runtime.ReadMemStats(&m)
 			peak.us = max(peak.us, m.Sys-m.HeapReleased)
-			peak.postgres = max(peak.postgres, private(pid))
+			peak.postgres = max(peak.postgres, privateMemory(pid))
 		}
 	}()
 	run()
 	over.Store(true)
 	<-done
-	peak.processor = processor(pid) + processor(strconv.Itoa(os.Getpid())) - before
+	peak.processor = cpuTime(pid) + cpuTime(strconv.Itoa(os.Getpid())) - before
 	return peak
 }
 
-// processor is the processor time of a process, of its children, and of those that it has waited for; 0 where there is
-// no /proc.
-func processor(pid string) (sum time.Duration) {
+// cpuTime returns the CPU time of a process and its running and reaped children, or 0 without /proc.
+func cpuTime(pid string) (sum time.Duration) {
 	paths, _ := filepath.Glob("/proc/[0-9]*/stat")
 	for _, path := range paths {
 		text, _ := os.ReadFile(path)
@@ -274,8 +273,8 @@ func processor(pid string) (sum time.Duration) {
 	return sum
 }
 
-// private adds up what the children of a process have in memory for themselves; 0 where there is no /proc.
-func private(parent string) (sum uint64) {
+// privateMemory returns the total private memory of a process's children, or 0 without /proc.
+func privateMemory(parent string) (sum uint64) {
 	children, _ := os.ReadFile("/proc/" + parent + "/task/" + parent + "/children")
 	for child := range strings.FieldsSeq(string(children)) {
 		text, _ := os.ReadFile("/proc/" + child + "/status")

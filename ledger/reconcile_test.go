@@ -17,15 +17,15 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// busy is a bench with seats in every state, and a history of releases, a refund and refusals.
-func busy(t testing.TB, dsn string) *bench {
+// newPopulatedBench returns a bench with seats in every state, and a history of releases, rejections and a refund.
+func newPopulatedBench(t testing.TB, dsn string) *bench {
 	t.Helper()
 	b := newBench(t, dsn)
-	b.sold(uuid.New(), seatID(0), seatID(1))
+	b.sellSeats(uuid.New(), seatID(0), seatID(1))
 	returner := uuid.New()
-	refunded, orderID := b.sold(returner, seatID(2), seatID(3))
+	refunded, orderID := b.sellSeats(returner, seatID(2), seatID(3))
 	b.orderTo(orderID, "cancel", 7, 1)
-	back := b.paid(refund, refunded, orderID, sold, available, seatID(2))
+	back := b.orderOp(refund, refunded, orderID, sold, available, seatID(2))
 	b.want(b.flush(limited(back, returner, 4)), applied)
 	buyer := uuid.New()
 	_, h := b.hold(seatID(4), seatID(5))
@@ -37,27 +37,27 @@ func busy(t testing.TB, dsn string) *bench {
 	pinned, orderID := uuid.New(), uuid.New()
 	h = b.op(hold, pinned, available, held, unitID(1), unitID(2))
 	b.want(b.flush(h), applied)
-	o := b.opened(pinned, orderID, unitID(1), unitID(2))
+	o := b.openOrderOp(pinned, orderID, unitID(1), unitID(2))
 	o.Area, o.Segment = true, areaSegment
 	b.want(b.flush(o), applied)
 	b.orderTo(orderID, "pay_start", 2, 1)
-	b.shared()
+	b.splitArea()
 	given, under := uuid.New(), uuid.New()
 	b.want(b.flush(b.grant(grantOut, given, areaSegment, shareSegment, 5),
 		b.grant(grantOut, under, areaSegment, shareSegment, 3)), applied, applied)
 	b.want(b.flushAt(sharePart, b.grant(grantIn, given, shareSegment, areaSegment, 5)), applied)
-	b.want(b.flush(b.paid(pin, pinned, orderID, held, paying, unitID(1), unitID(2))), applied)
+	b.want(b.flush(b.orderOp(pin, pinned, orderID, held, paying, unitID(1), unitID(2))), applied)
 	return b
 }
 
-// busyCopy is a ledger that was once busy. It is a clone, which is faster than to be busy again.
-func busyCopy(t *testing.T) *bench {
+// clonePopulatedBench returns a copy of a populated ledger. Cloning is faster than populating it again.
+func clonePopulatedBench(t *testing.T) *bench {
 	t.Helper()
 	copied := pgdev.Test(t, "busy", func(ctx context.Context, dsn string) error {
 		if err := migrated(ctx, dsn); err != nil {
 			return err
 		}
-		b := busy(t, dsn)
+		b := newPopulatedBench(t, dsn)
 		return errors.Join(b.lane.Close(), b.db.Close()) // a database that is open cannot be cloned
 	})
 	db, err := ledger.Open(t.Context(), copied.DSN, ledger.Options{AllowNoFsync: true})
@@ -77,7 +77,7 @@ func (b *bench) reconcile(options reconcile.Options) *reconcile.Report {
 	return r
 }
 
-// stockChecks are the checks of stock; those of money have tests of their own.
+// stockChecks lists reconcile's stock checks. The money checks have their own tests.
 var stockChecks = []string{"segments", "seats", "movements", "sequences", "epochs", "chain", "sales",
 	"holds", "limits", "grants"}
 
@@ -102,7 +102,7 @@ func (b *bench) wantClean() {
 
 func TestReconcileClean(t *testing.T) {
 	t.Parallel()
-	b := busy(t, database(t).DSN)
+	b := newPopulatedBench(t, database(t).DSN)
 	r := b.reconcile(reconcile.Options{})
 	if broken := brokenStock(r); len(broken) > 0 {
 		t.Fatalf("breaks: %+v", broken)
@@ -114,7 +114,7 @@ func TestReconcileClean(t *testing.T) {
 	}
 	for _, c := range r.Checks[:len(stockChecks)] {
 		if c.Rows == 0 {
-			t.Errorf("%s looked at no row", c.Name)
+			t.Errorf("%s checked no row", c.Name)
 		}
 	}
 	b.claim("n1") // a new epoch of the same node
@@ -127,7 +127,7 @@ func TestReconcileClean(t *testing.T) {
 	}
 }
 
-// Somebody with a superuser's rights changes the ledger: reconcile says which row.
+// Reconcile identifies the row that a superuser has changed.
 func TestReconcileFindsTampering(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -225,26 +225,26 @@ func TestReconcileFindsTampering(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			b := busyCopy(t)
+			b := clonePopulatedBench(t)
 			// no triggers, no foreign keys
 			b.exec(`SET session_replication_role = replica; ` + c.sql + `; SET session_replication_role = origin`)
 			r := b.reconcile(reconcile.Options{})
 			if r.OK {
-				t.Fatal("the report says that everything adds up")
+				t.Fatal("the report has no discrepancy")
 			}
 			for _, broken := range brokenStock(r)[c.check] {
 				if strings.Contains(broken.Row, c.row) {
 					return
 				}
 			}
-			t.Errorf("no break of %s at %q; found %+v", c.check, c.row, brokenStock(r))
+			t.Errorf("no discrepancy of %s at %q; found %+v", c.check, c.row, brokenStock(r))
 		})
 	}
 }
 
 func TestReport(t *testing.T) {
 	t.Parallel()
-	b := busyCopy(t)
+	b := clonePopulatedBench(t)
 	b.exec(`UPDATE ledger.segments SET capacity = capacity + 1`)
 	r := b.reconcile(reconcile.Options{MaxBreaks: 1})
 	var text, jsonText bytes.Buffer
@@ -272,7 +272,7 @@ func TestReport(t *testing.T) {
 
 func TestJournalIsAppendOnly(t *testing.T) {
 	t.Parallel()
-	b := busyCopy(t)
+	b := clonePopulatedBench(t)
 	for _, table := range []string{"seat_movements", "flush_batches", "part_epochs"} {
 		for _, sql := range []string{"UPDATE ledger." + table + " SET epoch = epoch", "DELETE FROM ledger." + table,
 			"TRUNCATE ledger." + table} {
@@ -283,10 +283,10 @@ func TestJournalIsAppendOnly(t *testing.T) {
 	}
 }
 
-// With one connection the checks run one after the other, and find the same.
+// With a single connection the checks run sequentially, with the same results.
 func TestReconcileOnOneConnection(t *testing.T) {
 	t.Parallel()
-	b := busyCopy(t)
+	b := clonePopulatedBench(t)
 	one, err := ledger.Open(t.Context(), b.dsn, ledger.Options{AllowNoFsync: true, Connections: 1})
 	if err != nil {
 		t.Fatal(err)

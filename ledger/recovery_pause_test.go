@@ -26,8 +26,8 @@ func TestRecoveryPauseStopsNewSales(t *testing.T) {
 	_, hold := b.hold(seatID(0))
 	leg := b.op(stock.KindLeg, uuid.New(), available, held, seatID(3))
 	leg.Leg = true
-	firstPin := b.paid(pin, heldHold, heldOrder, held, paying, seatID(1))
-	b.want(b.flush(keyed(hold), leg, firstPin, b.paid(sell, paidHold, paidOrder, paying, sold, seatID(2))),
+	firstPin := b.orderOp(pin, heldHold, heldOrder, held, paying, seatID(1))
+	b.want(b.flush(keyed(hold), leg, firstPin, b.orderOp(sell, paidHold, paidOrder, paying, sold, seatID(2))),
 		limitBusy, orderLocked, orderLocked, applied)
 
 	b.setEventState("on_sale")

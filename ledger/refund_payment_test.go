@@ -70,10 +70,10 @@ func (r *owedRefund) wantSettled(balances string) {
 	if _, err := r.db.OutboxRetry(r.t.Context(), r.now, 0); err != nil {
 		r.t.Fatal(err)
 	}
-	if n := r.number(`SELECT count(*) FROM ledger.outbox WHERE topic = 'refund' AND done_at IS NULL`); n != 0 {
+	if n := r.queryInt(`SELECT count(*) FROM ledger.outbox WHERE topic = 'refund' AND done_at IS NULL`); n != 0 {
 		r.t.Error("the provider is called again")
 	}
-	if state := r.number(`SELECT state FROM ledger.orders`); state != int(steps.Refunded) {
+	if state := r.queryInt(`SELECT state FROM ledger.orders`); state != int(steps.Refunded) {
 		r.t.Errorf("the order has the state %d", state)
 	}
 	r.wantBalances(balances)
@@ -95,7 +95,7 @@ func TestRejectedRefundIsPaidOnce(t *testing.T) {
 	r.notify("re_1", "refund_failed", steps.FactNothing)
 	r.importLines(plain, r.lines)
 	r.wantSettled("1000=-10600 1100=10600")
-	if n := r.number(`SELECT count(*) FROM ledger.audit_log WHERE action = 'refund.paid' AND actor = 'ada'
+	if n := r.queryInt(`SELECT count(*) FROM ledger.audit_log WHERE action = 'refund.paid' AND actor = 'ada'
 		AND detail ->> 'detail' LIKE '%: T1' AND event = $1`, r.event); n != 1 {
 		t.Errorf("%d audit entries, want 1", n)
 	}
@@ -169,7 +169,7 @@ func TestDisputeAndRejectedRefundPayTheBuyerOnce(t *testing.T) {
 			if !c.rejectFirst {
 				r.reject()
 			}
-			if owed := r.number(`SELECT count(*) FROM ledger.v_refunds_unpaid`) > 0; owed != (c.amount < 10600) {
+			if owed := r.queryInt(`SELECT count(*) FROM ledger.v_refunds_unpaid`) > 0; owed != (c.amount < 10600) {
 				t.Errorf("the refund is owed: %v", owed)
 			}
 			r.pay("T1", c.result)
@@ -243,7 +243,7 @@ func TestRefundAtTheProviderCountsTowardsARejectedOne(t *testing.T) {
 		if err := assign(r.id); !errors.Is(err, finance.ErrRefundAssign) {
 			t.Errorf("the second assignment gives %v", err)
 		}
-		if n := r.number(`SELECT coalesce(sum((payload ->> 'amount')::int), 0) FROM ledger.outbox
+		if n := r.queryInt(`SELECT coalesce(sum((payload ->> 'amount')::int), 0) FROM ledger.outbox
 			WHERE topic = 'refund' AND done_at IS NULL`); int64(n) != 10600-amount {
 			t.Errorf("after %d at the provider, a retry would send %d", amount, n)
 		}

@@ -11,11 +11,11 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-func TestReleasesAreHeardAtOnce(t *testing.T) {
+func TestReleasesNotifyImmediately(t *testing.T) {
 	t.Parallel()
 	dsn := database(t).DSN
 	b := newBench(t, dsn)
-	mine := b.session1("n1", time.Minute)
+	mine := b.openSession("n1", time.Minute)
 	got, err := b.db.Claim(t.Context(), mine, "n1", []stock.PartitionID{30, 31, 32})
 	if err != nil || len(got) != 3 {
 		t.Fatal(got, err)
@@ -28,10 +28,10 @@ func TestReleasesAreHeardAtOnce(t *testing.T) {
 		select {
 		case parts := <-told:
 			if !slices.Equal(parts, want) {
-				t.Fatalf("heard %v, want %v", parts, want)
+				t.Fatalf("notified of %v, want %v", parts, want)
 			}
 		case <-time.After(20 * time.Second):
-			t.Fatalf("heard nothing, want %v", want)
+			t.Fatalf("no notification, want %v", want)
 		}
 	}
 	release := func(parts ...stock.PartitionID) {
@@ -44,10 +44,10 @@ func TestReleasesAreHeardAtOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	hear() // the connection stands
+	hear() // the listener is connected
 	release(30, 31)
 	hear(30, 31)
-	release(30) // given up before: no news
+	release(30) // already released: no notification
 	raw, err := sql.Open("postgres", dsn)
 	if err != nil {
 		t.Fatal(err)
@@ -63,7 +63,7 @@ func TestReleasesAreHeardAtOnce(t *testing.T) {
 	hear(7)
 	run(`SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = current_database()
 		AND query LIKE 'LISTEN%'`)
-	hear() // a new connection: something may have been missed
+	hear() // reconnected: notifications may have been missed
 	release(32)
 	hear(32)
 	stop()

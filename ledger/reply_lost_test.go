@@ -13,17 +13,17 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// cutter stands between a lane and the server and can lose what the server answers.
-type cutter struct {
+// lossyProxy sits between a lane and the server, and can drop the server's response.
+type lossyProxy struct {
 	server string
 	armed  atomic.Bool
 }
 
-// startCutter listens in a folder of its own and returns a connection string through it.
-func startCutter(t *testing.T, dsn string) (*cutter, string) {
+// startLossyProxy listens on a Unix socket in a new directory, and returns a connection string for it.
+func startLossyProxy(t *testing.T, dsn string) (*lossyProxy, string) {
 	t.Helper()
 	host := strings.TrimPrefix(strings.Fields(dsn)[0], "host=")
-	c := &cutter{server: filepath.Join(host, ".s.PGSQL.5432")}
+	c := &lossyProxy{server: filepath.Join(host, ".s.PGSQL.5432")}
 	dir := t.TempDir()
 	listener, err := net.Listen("unix", filepath.Join(dir, ".s.PGSQL.5432"))
 	if err != nil {
@@ -42,7 +42,7 @@ func startCutter(t *testing.T, dsn string) (*cutter, string) {
 	return c, strings.Replace(dsn, "host="+host, "host="+dir, 1)
 }
 
-func (c *cutter) serve(client net.Conn) {
+func (c *lossyProxy) serve(client net.Conn) {
 	defer client.Close()
 	server, err := net.Dial("unix", c.server)
 	if err != nil {
@@ -57,7 +57,7 @@ func (c *cutter) serve(client net.Conn) {
 	for {
 		n, err := server.Read(buffer)
 		if err != nil || c.armed.CompareAndSwap(true, false) {
-			return // armed: the server has answered, so it has committed; nobody hears it
+			return // the server has committed; drop its response
 		}
 		if _, err := client.Write(buffer[:n]); err != nil {
 			return
@@ -65,11 +65,11 @@ func (c *cutter) serve(client net.Conn) {
 	}
 }
 
-// The server commits and its answer is lost. The batch that is sent again finds itself applied, with the outcomes of
-// then, also the refusals; and a refusal stays one although it would fit by now.
+// The server commits, but its response is lost. The resent batch returns the recorded outcomes, including rejections
+// that would no longer apply.
 func TestReplyLost(t *testing.T) {
 	t.Parallel()
-	cut, dsn := startCutter(t, database(t).DSN)
+	cut, dsn := startLossyProxy(t, database(t).DSN)
 	b := newBench(t, dsn)
 	buyer := uuidOf("buyer")
 	id, h := b.hold(seatID(0), seatID(1))
@@ -77,7 +77,7 @@ func TestReplyLost(t *testing.T) {
 	f := b.batch(limited(keyed(h), buyer, 3), limited(keyed(over), buyer, 3))
 	cut.armed.Store(true)
 	if _, err := b.lane.Flush(f); !errors.Is(err, ledger.ErrUnknown) {
-		t.Fatalf("a lost answer gives %v, want ErrUnknown", err)
+		t.Fatalf("a lost response gives %v, want ErrUnknown", err)
 	}
 	b.exec(`UPDATE ledger.quota SET n = 0`)
 	b.openLane()
@@ -95,24 +95,24 @@ func TestReplyLost(t *testing.T) {
 	b.wantClean()
 }
 
-// The answer of a batch is lost, and the partition has another owner when it is sent again: what was applied still says
-// so, by its batch id; what was not is fenced for ever.
+// A response is lost, and the partition changes owner before the resend. An applied batch is still recognised by its
+// ID, and any other is fenced.
 func TestReplyLostThenTakenOver(t *testing.T) {
 	t.Parallel()
-	cut, dsn := startCutter(t, database(t).DSN)
+	cut, dsn := startLossyProxy(t, database(t).DSN)
 	b := newBench(t, dsn)
 	_, h := b.hold(seatID(0))
 	f := b.batch(h)
 	cut.armed.Store(true)
 	if _, err := b.lane.Flush(f); !errors.Is(err, ledger.ErrUnknown) {
-		t.Fatalf("a lost answer gives %v, want ErrUnknown", err)
+		t.Fatalf("a lost response gives %v, want ErrUnknown", err)
 	}
 	never := *f
 	never.ID = uuidOf("never sent before")
 	b.exec(`UPDATE ledger.sess SET dead = true`)
 	b.claim("n2")
 	_, g := b.hold(seatID(1))
-	b.want(b.flush(g), applied) // the successor goes on with the next number
+	b.want(b.flush(g), applied) // the successor continues with the next sequence number
 	results, err := b.lane.Flush(f)
 	if err != nil || !results[0].Resent {
 		t.Fatalf("the applied batch, sent again: %+v, %v", results, err)

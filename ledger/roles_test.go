@@ -17,7 +17,7 @@ import (
 	"ticketrush/ledger/reconcile"
 )
 
-// loginAs opens the ledger with a login that has one role and nothing else.
+// loginAs opens the ledger as a database user that has only the given role.
 func loginAs(t testing.TB, d *pgdev.Database, role string) *ledger.DB {
 	t.Helper()
 	name := "login_" + strings.ReplaceAll(uuid.NewString(), "-", "")
@@ -37,8 +37,8 @@ func loginAs(t testing.TB, d *pgdev.Database, role string) *ledger.DB {
 	return db
 }
 
-// refused tries what a role may not do.
-func refused(t *testing.T, db *ledger.DB, role string, statements ...string) {
+// wantDenied checks that each statement fails with "permission denied".
+func wantDenied(t *testing.T, db *ledger.DB, role string, statements ...string) {
 	t.Helper()
 	for _, s := range statements {
 		if _, err := db.SQL().ExecContext(t.Context(), s); err == nil || !strings.Contains(err.Error(), "permission denied") {
@@ -47,8 +47,8 @@ func refused(t *testing.T, db *ledger.DB, role string, statements ...string) {
 	}
 }
 
-// nobody may do any of this, whatever their role.
-var nobodyMay = []string{
+// deniedToAll lists statements that no role may run.
+var deniedToAll = []string{
 	"UPDATE ledger.transfers SET amount = 1", "DELETE FROM ledger.transfers", "TRUNCATE ledger.transfers",
 	"UPDATE ledger.order_events SET reason = 'x'",
 	"DELETE FROM ledger.seat_movements", "UPDATE ledger.flush_batches SET meta = NULL",
@@ -57,13 +57,13 @@ var nobodyMay = []string{
 	"CREATE TABLE ledger.mine ()", "SELECT hash FROM ledger.api_keys",
 }
 
-// readersMayNot do any of this: with it they could copy tickets, or know a draw before it takes place.
-var readersMayNot = []string{
+// deniedToReaders lists statements with which a reading role could copy tickets or predict a draw.
+var deniedToReaders = []string{
 	"SELECT code FROM ledger.tickets", "SELECT * FROM ledger.tickets", "SELECT body FROM ledger.room_batches",
 	"SELECT body FROM ledger.room_snapshots", "SELECT * FROM ledger.ticket_holders", "SELECT name FROM ledger.guests",
 }
 
-func TestRolesOfTheBooks(t *testing.T) {
+func TestAccountingRoles(t *testing.T) {
 	t.Parallel()
 	d := database(t)
 	c := newCloserAt(t, d.DSN)
@@ -98,7 +98,7 @@ func TestRolesOfTheBooks(t *testing.T) {
 		"now()), (SELECT sum(ledger.refund_due(id)) FROM ledger.v_refunds_unpaid)"); err != nil {
 		t.Errorf("finance records refunds as paid: %v", err)
 	}
-	// What these say of a sale under way and of nobody's money they say to finance only.
+	// These calls get past the privilege check, and fail only because the event is on sale and nothing is owed.
 	if _, err := db.EventRecognise(t.Context(), 1, c.clock); !errors.Is(err, ledger.ErrEventNotBegun) &&
 		!errors.Is(err, ledger.ErrEventOnSale) {
 		t.Errorf("finance recognises: %v", err)
@@ -107,8 +107,8 @@ func TestRolesOfTheBooks(t *testing.T) {
 		c.clock); !errors.Is(err, ledger.ErrPayoutTooMuch) {
 		t.Errorf("finance pays out: %v", err)
 	}
-	refused(t, db, "finance", slices.Concat(nobodyMay, readersMayNot)...)
-	refused(t, db, "finance", "INSERT INTO ledger.settlement_lines DEFAULT VALUES",
+	wantDenied(t, db, "finance", slices.Concat(deniedToAll, deniedToReaders)...)
+	wantDenied(t, db, "finance", "INSERT INTO ledger.settlement_lines DEFAULT VALUES",
 		"INSERT INTO ledger.transfers DEFAULT VALUES", "SELECT ledger.close_open_day('2026-01-01', '2026-01-01', now())",
 		"INSERT INTO ledger.day_closings DEFAULT VALUES", "UPDATE ledger.orders SET state = 4",
 		"UPDATE ledger.seats SET state = 0")
@@ -123,8 +123,8 @@ func TestRolesOfTheBooks(t *testing.T) {
 	if _, err := desk.Publish(t.Context(), c.file); err != nil {
 		t.Errorf("closer publishes: %v", err)
 	}
-	refused(t, db, "closer", slices.Concat(nobodyMay, readersMayNot)...)
-	refused(t, db, "closer", "INSERT INTO ledger.transfers DEFAULT VALUES",
+	wantDenied(t, db, "closer", slices.Concat(deniedToAll, deniedToReaders)...)
+	wantDenied(t, db, "closer", "INSERT INTO ledger.transfers DEFAULT VALUES",
 		"INSERT INTO ledger.business_days DEFAULT VALUES", "SELECT ledger.settlement_file('x', 'x', sha256(''), 1, 'x')",
 		"UPDATE ledger.orders SET state = 4", "UPDATE ledger.seats SET state = 0")
 
@@ -151,26 +151,26 @@ func TestRolesOfTheBooks(t *testing.T) {
 			t.Errorf("audit reads %s: %v", view, err)
 		}
 	}
-	refused(t, db, "audit", slices.Concat(nobodyMay, readersMayNot)...)
-	refused(t, db, "audit", "SELECT ledger.settlement_withdraw(1, 'x', 'x')",
+	wantDenied(t, db, "audit", slices.Concat(deniedToAll, deniedToReaders)...)
+	wantDenied(t, db, "audit", "SELECT ledger.settlement_withdraw(1, 'x', 'x')",
 		"SELECT ledger.refund_pay(gen_random_uuid(), 'x', 'x', '', NULL, now())",
 		"SELECT ledger.refund_assign_unpaid('x', 'x', gen_random_uuid(), 'x', 'x', now())",
 		"SELECT ledger.refund_assign('x', 'x', gen_random_uuid(), '{}', 'x', 'x', now())",
 		"INSERT INTO ledger.settlement_withdrawals DEFAULT VALUES")
-	refused(t, db, "audit", "INSERT INTO ledger.business_day_ends DEFAULT VALUES",
+	wantDenied(t, db, "audit", "INSERT INTO ledger.business_day_ends DEFAULT VALUES",
 		"SELECT ledger.business_day_set('2026-01-01', 'UTC', '04:00', 'x')")
-	refused(t, db, "audit", "INSERT INTO ledger.day_closings DEFAULT VALUES",
+	wantDenied(t, db, "audit", "INSERT INTO ledger.day_closings DEFAULT VALUES",
 		"SELECT ledger.close_open_day('2026-01-01', '2026-01-01', now())",
 		"SELECT ledger.settlement_file('x', 'x', sha256(''), 1, 'x')",
 		"INSERT INTO ledger.transfers DEFAULT VALUES", "SELECT body FROM ledger.payment_event_bodies")
 
-	refused(t, loginAs(t, d, "ledger_stockd"), "stockd", slices.Concat(nobodyMay[:len(nobodyMay)-1],
+	wantDenied(t, loginAs(t, d, "ledger_stockd"), "stockd", slices.Concat(deniedToAll[:len(deniedToAll)-1],
 		[]string{"SELECT * FROM ledger.transfers", "SELECT * FROM ledger.payments",
 			"INSERT INTO ledger.transfers DEFAULT VALUES",
 			"UPDATE ledger.segments SET opened = 1", "UPDATE ledger.seats SET label = 'x'",
 			"INSERT INTO ledger.tickets DEFAULT VALUES", "DELETE FROM ledger.seats",
 			"UPDATE ledger.price_tiers SET face = 0"})...)
-	refused(t, loginAs(t, d, "ledger_checkout"), "checkout", slices.Concat(nobodyMay,
+	wantDenied(t, loginAs(t, d, "ledger_checkout"), "checkout", slices.Concat(deniedToAll,
 		[]string{"UPDATE ledger.seats SET state = 0", "UPDATE ledger.segments SET sold = 0",
 			"UPDATE ledger.part SET epoch = 0", "INSERT INTO ledger.sales DEFAULT VALUES",
 			"INSERT INTO ledger.seat_movements DEFAULT VALUES", "DELETE FROM ledger.orders",
@@ -196,8 +196,8 @@ func TestRolesOfTheBooks(t *testing.T) {
 	}
 }
 
-// TestViewsOfTheBooks: each view says of a trade what it is there for.
-func TestViewsOfTheBooks(t *testing.T) {
+// Each accounting view returns the expected figures for a sample trade.
+func TestAccountingViews(t *testing.T) {
 	t.Parallel()
 	c := newCloser(t)
 	c.sale(2, 0)
@@ -215,19 +215,19 @@ func TestViewsOfTheBooks(t *testing.T) {
 		"SELECT count(*) FROM pg_class WHERE relkind = 'v' AND relnamespace = 'ledger'::regnamespace AND " +
 			"obj_description(oid) IS NULL": 0,
 	} {
-		if got := c.number(query); got != want {
+		if got := c.queryInt(query); got != want {
 			t.Errorf("%s: %d, want %d", query, got, want)
 		}
 	}
 	c.exec("UPDATE ledger.sales SET ended_seq = sold_seq + 1 WHERE seat = $1", seatID(0))
-	if got := c.number("SELECT count(DISTINCT problem) FROM ledger.v_seat_order_breaks WHERE seat = $1",
+	if got := c.queryInt("SELECT count(DISTINCT problem) FROM ledger.v_seat_order_breaks WHERE seat = $1",
 		seatID(0)); got != 2 {
 		t.Errorf("a sale that was ended by hand is %d problems, want 2", got)
 	}
 }
 
-// rights says what each role may do with each table and view: R read, I insert, U update, D delete; a small letter:
-// with some of its columns. What is done by functions with the rights of their owner is in TestRolesOfTheBooks.
+// rights lists each role's privileges on each table and view: R read, I insert, U update, D delete, in lower case if
+// limited to some columns. TestAccountingRoles covers SECURITY DEFINER functions.
 const rights = `
 table                  stockd   checkout finance  closer   audit
 account_day_balances   ----     R---     R---     RI--     R---
@@ -336,7 +336,7 @@ v_trial_balance        ----     R---     R---     R---     R---
 waitlist               RIUD     R---     R---     R---     R---
 `
 
-// TestRightsOnTables compares rights with the ledger. A new table has to be in it.
+// TestRightsOnTables compares rights with the actual privileges. Every new table must be listed there.
 func TestRightsOnTables(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)

@@ -12,9 +12,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// BenchmarkFlushBesideARoom measures a lane that flushes one operation at a time, alone, and while a room of the same
-// partition appends small batches without a pause, which is more than any room does. x/alone is what the room's lock on
-// the partition costs.
+// BenchmarkFlushBesideARoom measures single-operation flushes, first alone and then while a room in the same partition
+// appends continuously, faster than any real room. x/alone is the slowdown from the room's lock on the partition.
 func BenchmarkFlushBesideARoom(b *testing.B) {
 	server, err := pgdev.Start(b.Context(), pgdev.Options{Durable: true})
 	if err != nil {
@@ -34,7 +33,7 @@ func BenchmarkFlushBesideARoom(b *testing.B) {
 		name := map[int32]string{0: "room=none", areaPart: "room=elsewhere", testPart: "room=same-partition"}[part]
 		b.Run(name, func(b *testing.B) {
 			if part != 0 {
-				b.Cleanup(g.appendWithoutAPause(b, part))
+				b.Cleanup(g.appendContinuously(b, part))
 			}
 			var took []time.Duration
 			for b.Loop() {
@@ -56,8 +55,8 @@ func BenchmarkFlushBesideARoom(b *testing.B) {
 	}
 }
 
-// appendWithoutAPause has a room of a partition append until the returned function is called.
-func (g *roomBench) appendWithoutAPause(b *testing.B, part int32) func() {
+// appendContinuously makes a room append batches until the returned function is called.
+func (g *roomBench) appendContinuously(b *testing.B, part int32) func() {
 	b.Helper()
 	name := fmt.Sprint("busy-", part)
 	if _, _, err := g.db.RoomEnter(b.Context(), ledger.Room{Name: name, Number: uint32(part), Part: part,

@@ -11,9 +11,9 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Whoever does not own the partition any more writes nothing: after another node's claim, after its own release, and
-// after another opening of the same room by the same session.
-func TestRoomOfAStaleOwner(t *testing.T) {
+// A stale owner cannot write after another node's claim, after its own release, or after the same session has reopened
+// the room.
+func TestStaleRoomOwnerIsFenced(t *testing.T) {
 	t.Parallel()
 	b := newRoomBench(t, database(t).DSN)
 	stale := b.owner
@@ -27,7 +27,7 @@ func TestRoomOfAStaleOwner(t *testing.T) {
 	b.owner = b.open(b.session, b.epoch[testPart])
 	refused("opened again by the same session")
 	if err := b.lane.Compact(stale, 1, []byte("old"), b.now); !errors.Is(err, ledger.ErrRoomLost) {
-		t.Errorf("a snapshot of a life before gives %v", err)
+		t.Errorf("a snapshot with a stale fence gives %v", err)
 	}
 	b.write()
 
@@ -37,7 +37,7 @@ func TestRoomOfAStaleOwner(t *testing.T) {
 		t.Fatal(err)
 	}
 	refused("released")
-	other := b.session1("n2", time.Minute)
+	other := b.openSession("n2", time.Minute)
 	claimed, err := b.db.Claim(t.Context(), other, "n2", []stock.PartitionID{testPart})
 	if err != nil || len(claimed) != 1 {
 		t.Fatalf("claim: %+v, %v", claimed, err)
@@ -49,7 +49,7 @@ func TestRoomOfAStaleOwner(t *testing.T) {
 	b.owner = b.open(other, claimed[0].Epoch)
 	refused("opened by another node")
 	if last := b.write(); last.Seq != 3 {
-		t.Errorf("the new owner goes on with batch %d", last.Seq)
+		t.Errorf("the new owner continues with batch %d", last.Seq)
 	}
 	b.wantBatches(0, 3)
 	if _, err := b.db.RoomOpen(t.Context(), ledger.RoomOwner{Room: "autumn", Part: testPart, Session: other,
@@ -58,12 +58,11 @@ func TestRoomOfAStaleOwner(t *testing.T) {
 	}
 }
 
-// An append that has to wait for a claim that is under way is judged by what the claim has written, although it began
-// before. A lock that does not fence would let it through.
+// An append that waits for a concurrent claim is fenced by it, even though the append started first.
 func TestRoomAppendDuringAClaim(t *testing.T) {
 	t.Parallel()
 	b := newRoomBench(t, database(t).DSN)
-	other := b.session1("n2", time.Minute)
+	other := b.openSession("n2", time.Minute)
 	tx, err := b.db.SQL().BeginTx(t.Context(), nil)
 	if err != nil {
 		t.Fatal(err)
@@ -85,12 +84,11 @@ func TestRoomAppendDuringAClaim(t *testing.T) {
 	b.wantBatches(0, 0)
 }
 
-// While an append is under way the partition cannot be claimed, and two rooms of a partition do not wait for each
-// other.
-func TestRoomAppendKeepsAClaimOut(t *testing.T) {
+// An append in flight blocks claims of its partition, but not appends of other rooms in it.
+func TestRoomAppendBlocksClaim(t *testing.T) {
 	t.Parallel()
 	b := newRoomBench(t, database(t).DSN)
-	tx, err := b.db.SQL().BeginTx(t.Context(), nil) // stands for an append of another room
+	tx, err := b.db.SQL().BeginTx(t.Context(), nil) // simulates another room's append
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -104,7 +102,7 @@ func TestRoomAppendKeepsAClaimOut(t *testing.T) {
 	if err := b.db.SessionEnd(t.Context(), b.session); err != nil {
 		t.Fatal(err)
 	}
-	other := b.session1("n2", time.Minute)
+	other := b.openSession("n2", time.Minute)
 	if claimed, err := b.db.Claim(t.Context(), other, "n2", []stock.PartitionID{testPart}); err != nil ||
 		len(claimed) != 0 {
 		t.Errorf("a partition is claimed from under an append: %+v, %v", claimed, err)
@@ -118,9 +116,8 @@ func TestRoomAppendKeepsAClaimOut(t *testing.T) {
 	}
 }
 
-// An append that hangs is given up by closing its lane; whether it was written is known when the same batch is sent
-// again.
-func TestRoomLaneClosedUnderAnAppend(t *testing.T) {
+// Closing a lane aborts a hung append. Resending the batch resolves its outcome.
+func TestRoomLaneClosedDuringAppend(t *testing.T) {
 	t.Parallel()
 	b := newRoomBench(t, database(t).DSN)
 	tx, err := b.db.SQL().BeginTx(t.Context(), nil)
@@ -141,7 +138,8 @@ func TestRoomLaneClosedUnderAnAppend(t *testing.T) {
 		t.Fatalf("the append gives %v, want ErrUnknown", err)
 	}
 	b.openRoomLane()
-	go func() { outcome <- b.lane.Append(b.owner, batch) }() // at the same time as the first, which the server still runs
+	// concurrent with the first, which is still running on the server
+	go func() { outcome <- b.lane.Append(b.owner, batch) }()
 	if err := tx.Rollback(); err != nil {
 		t.Fatal(err)
 	}
@@ -155,13 +153,13 @@ func TestRoomLaneClosedUnderAnAppend(t *testing.T) {
 
 func TestRoomReplyLost(t *testing.T) {
 	t.Parallel()
-	cut, dsn := startCutter(t, database(t).DSN)
+	cut, dsn := startLossyProxy(t, database(t).DSN)
 	b := newRoomBench(t, dsn)
 	batch := b.next()
 	batch.Tids = make([]byte, 32)
 	cut.armed.Store(true)
 	if err := b.lane.Append(b.owner, batch); !errors.Is(err, ledger.ErrUnknown) {
-		t.Fatalf("a lost answer gives %v, want ErrUnknown", err)
+		t.Fatalf("a lost response gives %v, want ErrUnknown", err)
 	}
 	b.openRoomLane()
 	if err := b.lane.Append(b.owner, batch); err != nil {
@@ -169,17 +167,17 @@ func TestRoomReplyLost(t *testing.T) {
 	}
 	b.seq++
 	b.write()
-	if n := b.number(`SELECT lobby FROM ledger.rooms`); n != 2 {
+	if n := b.queryInt(`SELECT lobby FROM ledger.rooms`); n != 2 {
 		t.Errorf("%d tids in the lobby, want 2", n)
 	}
 	b.wantBatches(0, 2)
 }
 
-// The server is killed in the middle of appends, several times. Every batch that was acknowledged is there, once, and
-// the room goes on with the one whose outcome was unknown.
+// The server is killed during appends, several times. Every acknowledged batch is stored once, and the room resumes
+// with the batch whose outcome was unknown.
 func TestServerKilledInTheMiddleOfRoomAppends(t *testing.T) {
 	t.Parallel()
-	server, dsn := durable(t)
+	server, dsn := startDurableServer(t)
 	b := newRoomBench(t, dsn)
 	resent := 0
 	for range 4 {
@@ -201,7 +199,7 @@ func TestServerKilledInTheMiddleOfRoomAppends(t *testing.T) {
 		if err := errors.Join(<-killed, server.Resume(context.WithoutCancel(t.Context()))); err != nil {
 			t.Fatal(err)
 		}
-		if b.number(`SELECT count(*) FROM ledger.room_batches`) > int(b.seq) {
+		if b.queryInt(`SELECT count(*) FROM ledger.room_batches`) > int(b.seq) {
 			resent++
 		}
 		b.openRoomLane()

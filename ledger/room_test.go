@@ -13,7 +13,7 @@ import (
 	"ticketrush/ledger/reconcile"
 )
 
-// roomBench is a ledger with a room in the partition that its node owns.
+// roomBench is a bench with a room in a partition that its node owns.
 type roomBench struct {
 	*bench
 	lane  *ledger.RoomLane
@@ -53,12 +53,12 @@ func (b *roomBench) open(session, epoch int64) ledger.RoomOwner {
 	return o
 }
 
-// next is the room's next batch.
+// next builds the room's next batch.
 func (b *roomBench) next() *ledger.RoomBatch {
 	return &ledger.RoomBatch{Seq: b.seq + 1, Body: fmt.Appendf(nil, "batch %d", b.seq+1), Edition: 1, Now: b.now}
 }
 
-// write appends the next batch and wants it written.
+// write appends the next batch, and fails the test on error.
 func (b *roomBench) write() *ledger.RoomBatch {
 	b.t.Helper()
 	batch := b.next()
@@ -78,7 +78,7 @@ func (b *roomBench) load() ledger.RoomState {
 	return s
 }
 
-// wantBatches wants the batches after a snapshot, without a gap.
+// wantBatches checks that the room has a snapshot at after, followed by all batches up to last.
 func (b *roomBench) wantBatches(after, last int64) {
 	b.t.Helper()
 	s := b.load()
@@ -114,7 +114,7 @@ func TestRoomEnter(t *testing.T) {
 	}
 }
 
-func TestRoomAppendIsOnceAndInOrder(t *testing.T) {
+func TestRoomAppendIsIdempotentAndOrdered(t *testing.T) {
 	t.Parallel()
 	b := newRoomBench(t, database(t).DSN)
 	first := b.write()
@@ -155,11 +155,11 @@ func TestRoomAppendIsOnceAndInOrder(t *testing.T) {
 	b.wantBatches(3, 4)
 }
 
-// A room begins with a snapshot, which counts as its first batch.
+// A room's initial snapshot counts as its first batch.
 func TestRoomBeginsWithASnapshot(t *testing.T) {
 	t.Parallel()
 	b := newRoomBench(t, database(t).DSN)
-	for range 2 { // an unknown outcome is resolved by sending it again
+	for range 2 { // resending is idempotent
 		if err := b.lane.Compact(b.owner, 1, []byte("new"), b.now); err != nil {
 			t.Fatal(err)
 		}
@@ -206,7 +206,7 @@ func TestRoomLobbyAndLogAreAppended(t *testing.T) {
 	}
 }
 
-// A lobby of many rows is read in pieces, and one that lacks a row is not taken for a shorter one.
+// A large lobby is read in pages, and a missing row is an error.
 func TestRoomLobbyOfManyRows(t *testing.T) {
 	t.Parallel()
 	b := newRoomBench(t, database(t).DSN)
@@ -224,8 +224,7 @@ func TestRoomLobbyOfManyRows(t *testing.T) {
 	}
 }
 
-// Somebody with a superuser's rights changes what is stored of a room: reconcile says which room. After a restore its
-// openings go on by far.
+// Reconcile identifies the room whose rows a superuser has changed.
 func TestReconcileRooms(t *testing.T) {
 	t.Parallel()
 	for name, sql := range map[string]string{
@@ -234,7 +233,7 @@ func TestReconcileRooms(t *testing.T) {
 		"the last batch removed":    `DELETE FROM ledger.room_batches WHERE seq = 4`,
 		"a batch's epoch":           `UPDATE ledger.room_batches SET epoch = 9 WHERE seq = 3`,
 		"a snapshot of another one": `UPDATE ledger.room_snapshots SET seq = 1`,
-		"somebody of the lobby":     `DELETE FROM ledger.room_lobby`,
+		"the lobby removed":         `DELETE FROM ledger.room_lobby`,
 		"an entry of the log":       `DELETE FROM ledger.room_log WHERE n = 1`,
 		"a room set back":           `UPDATE ledger.rooms SET seq = 3`,
 	} {
@@ -256,7 +255,7 @@ func TestReconcileRooms(t *testing.T) {
 			for _, c := range b.reconcile(reconcile.Options{}).Checks {
 				if c.Name == "rooms" {
 					if c.Rows == 0 {
-						t.Error("no row was looked at")
+						t.Error("no row was checked")
 					}
 					broken = append(broken, c.Breaks...)
 				}
@@ -268,7 +267,7 @@ func TestReconcileRooms(t *testing.T) {
 	}
 }
 
-func TestRestoredRoomsGoOnByFar(t *testing.T) {
+func TestRestoreRaisesRoomFences(t *testing.T) {
 	t.Parallel()
 	b := newRoomBench(t, database(t).DSN)
 	b.write()
@@ -277,7 +276,7 @@ func TestRestoredRoomsGoOnByFar(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := b.lane.Append(b.owner, b.next()); !errors.Is(err, ledger.ErrRoomLost) {
-		t.Errorf("who owned the room before the restore appends: %v", err)
+		t.Errorf("the owner from before the restore can append: %v", err)
 	}
 	if row, err := b.db.RoomByName(t.Context(), "spring"); err != nil || row.Fence < b.owner.Fence+1<<19 {
 		t.Errorf("after a restore the next opening is number %d, %v; edges know %d and perhaps more",

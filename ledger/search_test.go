@@ -8,8 +8,8 @@ import (
 	"ticketrush/ledger/db"
 )
 
-// TestSearchReadsByKey: among 30,000 orders of one event, each way to find one reads a handful of blocks, by the
-// generic plans that nodes keep. So does retention while nothing is due.
+// Among 30,000 orders of one event, each search reads only a few blocks with the generic plans that nodes cache. So
+// does retention when nothing is due.
 func TestSearchReadsByKey(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
@@ -25,7 +25,7 @@ func TestSearchReadsByKey(t *testing.T) {
 		INSERT INTO ledger.sales SELECT 1, i, 1, id, id, 1, 1, 1 FROM n;
 		INSERT INTO ledger.tickets SELECT id, id, 1, i, 1, 0, '' FROM n;
 		INSERT INTO ledger.invoices SELECT 'a', i, 'invoice', id, NULL, 'EUR', 1, 0, '', now() FROM n`)
-	const id, most = "8f14e45f-ceea-167a-5a36-dedd4bea2543", 60 // of order 7; each table has more than 200 blocks
+	const id, bound = "8f14e45f-ceea-167a-5a36-dedd4bea2543", 60 // of order 7; each table has more than 200 blocks
 	b.db.SQL().SetMaxOpenConns(1)
 	for _, analysed := range []bool{false, true} {
 		if analysed {
@@ -44,8 +44,8 @@ func TestSearchReadsByKey(t *testing.T) {
 				args += "," + pq.QuoteLiteral(arg)
 			}
 			b.exec("PREPARE search AS " + q[0])
-			if n := b.blocks("EXECUTE search(" + args[1:] + ")"); n > most {
-				t.Errorf("%.24s reads %d blocks, at most %d are expected (analysed: %v)", q[0], n, most, analysed)
+			if n := b.blocks("EXECUTE search(" + args[1:] + ")"); n > bound {
+				t.Errorf("%.24s reads %d blocks, at most %d are expected (analysed: %v)", q[0], n, bound, analysed)
 			}
 			b.exec("DEALLOCATE search")
 		}

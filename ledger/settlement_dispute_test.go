@@ -11,19 +11,19 @@ import (
 	"ticketrush/stockd/order/steps"
 )
 
-// accounts are the balances of accounts in EUR, debit less credit.
+// accounts formats the EUR balances of accounts, as debit minus credit.
 func (x *trade) accounts(names ...string) string {
 	x.t.Helper()
 	var text string
 	for _, name := range names {
 		text += fmt.Sprintf("%s %d, ", name,
-			x.number("SELECT coalesce(sum(CASE WHEN debit = $1 THEN amount ELSE -amount END), 0) FROM ledger.transfers WHERE "+
+			x.queryInt("SELECT coalesce(sum(CASE WHEN debit = $1 THEN amount ELSE -amount END), 0) FROM ledger.transfers WHERE "+
 				"$1 IN (debit, credit) AND currency = 'EUR'", name))
 	}
 	return text
 }
 
-// clearing is the sandbox's clearing account in EUR, explained.
+// clearing formats the breakdown of the sandbox's EUR clearing account.
 func (x *trade) clearing() string {
 	x.t.Helper()
 	var balance, transit, broken, provider, unexplained int64
@@ -37,15 +37,15 @@ func (x *trade) clearing() string {
 		broken, provider, unexplained)
 }
 
-// Chargebacks as both sides have them: what is said of them, and that the clearing account is explained while one side
-// is ahead of the other.
+// Each combination of dispute events and settlement lines has the expected verdict, and the clearing account is fully
+// explained while one side lags.
 func TestDisputesInTheSettlement(t *testing.T) {
 	t.Parallel()
 	const day = 24 * time.Hour
 	for name, c := range map[string]struct {
 		ago     time.Duration
 		ends    []string
-		lines   []int // of charge, taken, given back, which the bank has settled
+		lines   []int // the settled lines: 0 charge, 1 withdrawal, 2 return
 		verdict string
 		explain string
 	}{
@@ -97,20 +97,20 @@ func TestDisputesInTheSettlement(t *testing.T) {
 			if got := x.clearing(); got != c.explain {
 				t.Errorf("clearing is %s, want %s", got, c.explain)
 			}
-			if breaks := x.money(); len(breaks["clearing"]) > 0 || len(breaks["trial balance"]) > 0 {
+			if breaks := x.moneyBreaks(); len(breaks["clearing"]) > 0 || len(breaks["trial balance"]) > 0 {
 				t.Errorf("%v", breaks)
 			}
 		})
 	}
 }
 
-// A bank takes money back that the ledger knows nothing of: that is told at once, however fresh the payment is. When
-// the webhook comes after all it fits.
-func TestDisputeThatNobodyTold(t *testing.T) {
+// A settled chargeback that the ledger lacks is reported at once, even for a recent payment. A late webhook resolves
+// it.
+func TestSettledDisputeWithoutWebhook(t *testing.T) {
 	t.Parallel()
 	x := newTrade(t, database(t).DSN, 24*time.Hour)
 	_, ref := x.sale(2, 30)
-	x.named(ref)
+	x.addAlias(ref)
 	x.settled("dispute", ref, "EUR", -10600, 1500)
 	x.importLines(plain, x.lines)
 	if found := x.verdicts(); len(found) != 1 || found[ref] != "disputed" {
@@ -119,8 +119,8 @@ func TestDisputeThatNobodyTold(t *testing.T) {
 	before := len(x.lines)
 	x.dispute(ref, 10600, 1500, 0)
 	x.lines = x.lines[:before] // the bank has settled it already
-	if found := x.money(); len(found) != 0 {
-		t.Errorf("told at last: %v", found)
+	if found := x.moneyBreaks(); len(found) != 0 {
+		t.Errorf("after the webhook: %v", found)
 	}
 	if got, want := x.accounts("5200", "5100", "1100:sandbox"),
 		"5200 10600, 5100 1530, 1100:sandbox -1530, "; got != want {
@@ -128,8 +128,8 @@ func TestDisputeThatNobodyTold(t *testing.T) {
 	}
 }
 
-// Won and lost chargebacks with the bank's fees, line by line, until all is paid out.
-func TestDisputesInTheBooks(t *testing.T) {
+// Won and lost chargebacks with their fees are posted line by line, up to the final payout.
+func TestDisputePostings(t *testing.T) {
 	t.Parallel()
 	x := newTrade(t, database(t).DSN, 20*24*time.Hour)
 	_, won := x.sale(1, 30)
@@ -144,22 +144,23 @@ func TestDisputesInTheBooks(t *testing.T) {
 	}
 	x.payout(all...)
 	x.importLines(plain, x.lines)
-	if found := x.money(); len(found) != 0 {
-		t.Errorf("what fits is broken: %v", found)
+	if found := x.moneyBreaks(); len(found) != 0 {
+		t.Errorf("unexpected discrepancies: %v", found)
 	}
-	// Three charges less fees, one taken for good and a part of another for now, two fees of disputes.
+	// Three charges minus fees, one lost dispute, a partial open one, and two dispute fees.
 	if got, want := x.accounts("5200", "5100", "1100:sandbox", "1000"),
 		"5200 1000, 5100 3090, 1100:sandbox 0, 1000 6510, "; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
 }
 
-// A refund that the bank had settled, and that failed afterwards, comes back in its own time.
+// A refund that fails after it was settled is in transit until the provider settles its reversal, or the wait times
+// out.
 func TestRefundThatFailedInTheSettlement(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		ago     time.Duration
-		back    bool // the bank has settled that it came back
+		back    bool // the reversal is settled
 		verdict string
 	}{
 		"on its way back": {24 * time.Hour, false, ""}, "came back": {20 * 24 * time.Hour, true, ""},
@@ -192,7 +193,7 @@ func TestRefundThatFailedInTheSettlement(t *testing.T) {
 			if found[ref] != c.verdict || len(found) != min(1, len(c.verdict)) {
 				t.Errorf("found %v, want %q", found, c.verdict)
 			}
-			if breaks := x.money(); len(breaks["clearing"]) > 0 || len(breaks["suspense"]) > 0 {
+			if breaks := x.moneyBreaks(); len(breaks["clearing"]) > 0 || len(breaks["suspense"]) > 0 {
 				t.Errorf("%v", breaks)
 			}
 		})

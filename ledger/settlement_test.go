@@ -14,24 +14,23 @@ import (
 	"ticketrush/ledger/reconcile"
 )
 
-var plain = shape{comma: ",", point: ".", newline: "\n"}
+var plain = fileFormat{comma: ",", point: ".", newline: "\n"}
 
-// changed is a settlement file in which one line is not as it happened: of which payment, by the file's name, and which
-// payouts do not add up for it.
-type changed struct {
+// mutatedFile is a settlement file with one wrong line, along with the affected payment and payouts.
+type mutatedFile struct {
 	lines   []finance.SettlementLine
-	ref     string // empty: no payment is other than it was
+	ref     string // empty if no payment is affected
 	payouts []string
 }
 
-// change is one way in which a settlement file may differ from what happened, and what the ledger has to call it.
-type change struct {
+// mutation is one kind of error in a settlement file, with the verdict that the ledger must report.
+type mutation struct {
 	verdict string
-	to      func(t *rapid.T, lines []finance.SettlementLine) changed
+	to      func(t *rapid.T, lines []finance.SettlementLine) mutatedFile
 }
 
-// pick draws a line of a category.
-func pick(t *rapid.T, lines []finance.SettlementLine, category string) int {
+// drawLine returns the index of a random line of a category.
+func drawLine(t *rapid.T, lines []finance.SettlementLine, category string) int {
 	var at []int
 	for i := range lines {
 		if lines[i].Category == category {
@@ -41,34 +40,34 @@ func pick(t *rapid.T, lines []finance.SettlementLine, category string) int {
 	return rapid.SampledFrom(at).Draw(t, category)
 }
 
-// without leaves a line out.
-func without(lines []finance.SettlementLine, i int) changed {
-	return changed{append(append([]finance.SettlementLine{}, lines[:i]...), lines[i+1:]...),
-		lines[i].Ref, addsUp(lines, i)}
+// withoutLine removes line i.
+func withoutLine(lines []finance.SettlementLine, i int) mutatedFile {
+	return mutatedFile{append(append([]finance.SettlementLine{}, lines[:i]...), lines[i+1:]...),
+		lines[i].Ref, affectedPayouts(lines, i)}
 }
 
-// with adds a line like another one.
-func with(lines []finance.SettlementLine, i int, to func(l *finance.SettlementLine)) changed {
+// withCopy adds a modified copy of line i.
+func withCopy(lines []finance.SettlementLine, i int, to func(l *finance.SettlementLine)) mutatedFile {
 	l := lines[i]
 	to(&l)
 	l.Txn, l.Net = "txn_more", l.Gross-l.Fee
-	return changed{append(append([]finance.SettlementLine{}, lines...), l), l.Ref, addsUp(lines, i)}
+	return mutatedFile{append(append([]finance.SettlementLine{}, lines...), l), l.Ref, affectedPayouts(lines, i)}
 }
 
-// other changes an amount by something that is not nothing.
-func other(t *rapid.T, lines []finance.SettlementLine, i int) changed {
+// withOtherAmount changes the amount of line i by a non-zero value.
+func withOtherAmount(t *rapid.T, lines []finance.SettlementLine, i int) mutatedFile {
 	by := rapid.Int64Range(1, 3000).Draw(t, "by")
 	if rapid.Bool().Draw(t, "less") {
 		by = -by
 	}
-	found := changed{append([]finance.SettlementLine{}, lines...), lines[i].Ref, addsUp(lines, i)}
+	found := mutatedFile{append([]finance.SettlementLine{}, lines...), lines[i].Ref, affectedPayouts(lines, i)}
 	found.lines[i].Gross += by
 	found.lines[i].Net += by
 	return found
 }
 
-// addsUp are the payouts that do not add up when a line is another.
-func addsUp(lines []finance.SettlementLine, i int) []string {
+// affectedPayouts returns the payouts that no longer add up if line i changes.
+func affectedPayouts(lines []finance.SettlementLine, i int) []string {
 	switch {
 	case lines[i].Category == "payout":
 		return []string{lines[i].Ref}
@@ -78,30 +77,30 @@ func addsUp(lines []finance.SettlementLine, i int) []string {
 	return nil
 }
 
-// leave, alter and repeat are what may happen to a line of a category.
-func leave(category string) func(t *rapid.T, lines []finance.SettlementLine) changed {
-	return func(t *rapid.T, lines []finance.SettlementLine) changed {
-		return without(lines, pick(t, lines, category))
+// omitLine, alter and repeat return mutations of a random line of a category.
+func omitLine(category string) func(t *rapid.T, lines []finance.SettlementLine) mutatedFile {
+	return func(t *rapid.T, lines []finance.SettlementLine) mutatedFile {
+		return withoutLine(lines, drawLine(t, lines, category))
 	}
 }
 
-func alter(category string) func(t *rapid.T, lines []finance.SettlementLine) changed {
-	return func(t *rapid.T, lines []finance.SettlementLine) changed {
-		return other(t, lines, pick(t, lines, category))
+func alter(category string) func(t *rapid.T, lines []finance.SettlementLine) mutatedFile {
+	return func(t *rapid.T, lines []finance.SettlementLine) mutatedFile {
+		return withOtherAmount(t, lines, drawLine(t, lines, category))
 	}
 }
 
 func repeat(category string, to func(l *finance.SettlementLine)) func(t *rapid.T,
-	lines []finance.SettlementLine) changed {
-	return func(t *rapid.T, lines []finance.SettlementLine) changed {
-		return with(lines, pick(t, lines, category), to)
+	lines []finance.SettlementLine) mutatedFile {
+	return func(t *rapid.T, lines []finance.SettlementLine) mutatedFile {
+		return withCopy(lines, drawLine(t, lines, category), to)
 	}
 }
 
-// nobodys says that a change is of no payment.
-func nobodys(to func(t *rapid.T, lines []finance.SettlementLine) changed) func(t *rapid.T,
-	lines []finance.SettlementLine) changed {
-	return func(t *rapid.T, lines []finance.SettlementLine) changed {
+// withoutPayment marks a mutation as affecting no payment.
+func withoutPayment(to func(t *rapid.T, lines []finance.SettlementLine) mutatedFile) func(t *rapid.T,
+	lines []finance.SettlementLine) mutatedFile {
+	return func(t *rapid.T, lines []finance.SettlementLine) mutatedFile {
 		found := to(t, lines)
 		found.ref = ""
 		return found
@@ -110,11 +109,11 @@ func nobodys(to func(t *rapid.T, lines []finance.SettlementLine) changed) func(t
 
 func same(*finance.SettlementLine) {}
 
-var changes = []change{
-	{"missing_in_settlement", leave("charge")},
+var changes = []mutation{
+	{"missing_in_settlement", omitLine("charge")},
 	{"amount_mismatch", alter("charge")},
 	{"charged_twice", repeat("charge", same)},
-	{"refund_mismatch", leave("refund")},
+	{"refund_mismatch", omitLine("refund")},
 	{"refund_mismatch", alter("refund")},
 	{"refund_mismatch", repeat("refund", same)},
 	{"missing_in_ledger", repeat("charge", func(l *finance.SettlementLine) { l.Ref = "pi_nobody" })},
@@ -124,18 +123,18 @@ var changes = []change{
 		l.Category, l.Gross,
 			l.Fee = "dispute", -l.Gross, 1500
 	})},
-	{"disputed", leave("dispute")},
+	{"disputed", omitLine("dispute")},
 	{"disputed", alter("dispute")},
 	{"disputed", repeat("dispute", same)},
-	{"", nobodys(alter("payout"))},
-	{"", nobodys(repeat("payout", same))},
-	{"", nobodys(leave("fee"))},
-	{"", nobodys(alter("fee"))},
-	{"", nobodys(repeat("adjustment", same))},
+	{"", withoutPayment(alter("payout"))},
+	{"", withoutPayment(repeat("payout", same))},
+	{"", withoutPayment(omitLine("fee"))},
+	{"", withoutPayment(alter("fee"))},
+	{"", withoutPayment(repeat("adjustment", same))},
 }
 
-// traded makes a trade at random, with all that a bank settles.
-func (x *trade) traded(rt *rapid.T) {
+// generate creates random sales with every kind of settlement line.
+func (x *trade) generate(rt *rapid.T) {
 	fee := rapid.Int64Range(0, 200)
 	sale := func() string {
 		_, ref := x.sale(rapid.IntRange(1, 3).Draw(rt, "seats"), fee.Draw(rt, "fee"))
@@ -148,7 +147,7 @@ func (x *trade) traded(rt *rapid.T) {
 		{{"won"}, {"lost"}}}).Draw(rt, "disputes") {
 		ref := sale()
 		if rapid.Bool().Draw(rt, "another name") {
-			x.named(ref)
+			x.addAlias(ref)
 		}
 		charge := x.lines[len(x.lines)-1]
 		x.dispute(ref, charge.Gross-rapid.Int64Range(0, 1000).Draw(rt, "not disputed"),
@@ -172,32 +171,31 @@ func (x *trade) traded(rt *rapid.T) {
 	x.payout(out...)
 }
 
-// TestOneChangedLineIsOneBreak: any trade, made by the functions that sales use, and the file that its bank would send,
-// fit; with one line changed there is one break, of the right kind, of the right payment or payout, and the clearing
-// account is still explained to the last unit. A payment's line that was paid out is also one of its payout, which does
-// not add up then.
-func TestOneChangedLineIsOneBreak(t *testing.T) {
+// A random trade matches its settlement file. Changing one line causes exactly one discrepancy, of the right kind and
+// for the right payment or payout, and the clearing account stays fully explained. If the line was paid out, its payout
+// no longer adds up either.
+func TestOneChangedLineIsOneDiscrepancy(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		x := newTrade(t, database(t).DSN, 20*24*time.Hour)
-		x.traded(rt)
+		x.generate(rt)
 		c := rapid.SampledFrom(changes).Draw(rt, "change")
 		found := c.to(rt, x.lines)
-		// Two files that overlap, in any order, are one.
+		// Two overlapping files, imported in any order, are equivalent to one.
 		cut, overlap := rapid.IntRange(1, len(found.lines)).Draw(rt, "cut"), rapid.IntRange(0, 1).Draw(rt, "overlap")
-		x.importLines(drawShape(rt), found.lines[:cut])
+		x.importLines(drawFileFormat(rt), found.lines[:cut])
 		if tail := found.lines[max(0, cut-overlap):]; len(tail) > 0 {
-			x.importLines(drawShape(rt), tail)
+			x.importLines(drawFileFormat(rt), tail)
 		}
 		want := map[string]string{}
 		if found.ref != "" {
-			want[x.kept(found.ref)] = c.verdict
+			want[x.storedRef(found.ref)] = c.verdict
 		}
 		if got := x.verdicts(); !maps.Equal(got, want) {
 			rt.Fatalf("found %v, want %v", got, want)
 		}
 		breaks := map[string][]string{}
-		for check, list := range x.money() {
+		for check, list := range x.moneyBreaks() {
 			for _, b := range list {
 				breaks[check] = append(breaks[check], b.Row)
 			}
@@ -215,7 +213,7 @@ func TestOneChangedLineIsOneBreak(t *testing.T) {
 	})
 }
 
-func TestSettlementThatFits(t *testing.T) {
+func TestMatchingSettlement(t *testing.T) {
 	t.Parallel()
 	x := newTrade(t, database(t).DSN, 20*24*time.Hour)
 	x.sale(2, 130)
@@ -227,16 +225,16 @@ func TestSettlementThatFits(t *testing.T) {
 	if done.New != len(x.lines) || done.File == 0 {
 		t.Errorf("%+v", done)
 	}
-	if found := x.money(); len(found) != 0 {
-		t.Errorf("what fits is broken: %v", found)
+	if found := x.moneyBreaks(); len(found) != 0 {
+		t.Errorf("unexpected discrepancies: %v", found)
 	}
-	// All was paid out: nothing is left on the account, the fees are ours, the rest is in the bank.
+	// After the payout, the clearing account is empty, the fees are expenses, and the rest is in the bank.
 	for _, want := range []struct {
 		account, currency string
 		balance           int
 	}{{"1100:sandbox", "EUR", 0}, {"1100:sandbox", "KWD", -5}, {"5100", "EUR", 130 + 90 + 250}, {"5100", "KWD", 5},
 		{"1000", "EUR", 2*5300 - 130 - 90 - 250}} {
-		if got := x.number("SELECT coalesce(sum(CASE WHEN debit = $1 THEN amount ELSE -amount END), 0) FROM "+
+		if got := x.queryInt("SELECT coalesce(sum(CASE WHEN debit = $1 THEN amount ELSE -amount END), 0) FROM "+
 			"ledger.transfers WHERE $1 IN (debit, credit) AND currency = $2", want.account, want.currency); got != want.balance {
 			t.Errorf("account %s has %d %s, want %d", want.account, got, want.currency, want.balance)
 		}
@@ -245,7 +243,7 @@ func TestSettlementThatFits(t *testing.T) {
 	if again.File != 0 || again.New != 0 || again.Name != "june.csv" || again.By != "tester" {
 		t.Errorf("the same file again: %+v", again)
 	}
-	other := x.importLines(shape{comma: ";", point: ",", newline: "\r\n", mark: "\ufeff"}, x.lines)
+	other := x.importLines(fileFormat{comma: ";", point: ",", newline: "\r\n", mark: "\ufeff"}, x.lines)
 	if other.File == 0 || other.New != 0 || other.Lines != len(x.lines) {
 		t.Errorf("the same lines in another file: %+v", other)
 	}
@@ -260,7 +258,7 @@ func TestSettlementInTransitThenMissing(t *testing.T) {
 	if found := recent.verdicts(); len(found) != 0 {
 		t.Errorf("a payment of yesterday is %v", found)
 	}
-	if n := recent.number("SELECT in_transit FROM ledger.v_clearing_accounts WHERE provider = 'sandbox' AND currency = " +
+	if n := recent.queryInt("SELECT in_transit FROM ledger.v_clearing_accounts WHERE provider = 'sandbox' AND currency = " +
 		"'EUR'"); n != 5300 {
 		t.Errorf("%d are in transit, want 5300", n)
 	}
@@ -281,14 +279,14 @@ func TestOrphanThatIsKept(t *testing.T) {
 	}
 }
 
-// TestPostingWithoutAPaymentIsSeen: a posting on a clearing account that is about nothing.
-func TestPostingWithoutAPaymentIsSeen(t *testing.T) {
+// Reconcile reports a posting on a clearing account that belongs to no payment.
+func TestPostingWithoutPaymentIsReported(t *testing.T) {
 	t.Parallel()
 	x := newTrade(t, database(t).DSN, 20*24*time.Hour)
 	x.sale(1, 30)
 	x.importLines(plain, x.lines)
 	x.exec("SELECT ledger.post('by hand', 1::smallint, '1100:sandbox', '1200', 'EUR', 7, NULL, ledger.open_day(), now())")
-	breaks := x.money()["clearing"]
+	breaks := x.moneyBreaks()["clearing"]
 	if len(breaks) != 2 || !strings.Contains(breaks[0].Text, "0.07 EUR are unexplained") ||
 		!strings.Contains(breaks[1].Text, "by hand") {
 		t.Errorf("found %v", breaks)
@@ -305,7 +303,7 @@ func TestPayoutThatDoesNotAddUp(t *testing.T) {
 		x.lines[i].Payout = "po_9"
 	}
 	x.importLines(plain, x.lines)
-	breaks := x.money()["payouts"]
+	breaks := x.moneyBreaks()["payouts"]
 	if len(breaks) != 1 || breaks[0].Row != "payout sandbox po_9" ||
 		!strings.Contains(breaks[0].Text, "105.29 EUR were paid out, but its lines add up to 105.30 EUR") {
 		t.Errorf("found %v", breaks)
@@ -327,15 +325,15 @@ func TestFileThatContradictsAnother(t *testing.T) {
 		`line 3 has the same id "txn_1" as line 2 of june.csv`) {
 		t.Errorf("%v", err)
 	}
-	if n := x.number("SELECT count(*) FROM ledger.settlement_lines"); n != 1 {
-		t.Errorf("%d lines are left of a file that was refused", n-1)
+	if n := x.queryInt("SELECT count(*) FROM ledger.settlement_lines"); n != 1 {
+		t.Errorf("%d lines remain of a rejected file", n-1)
 	}
-	if r := x.reconcile(reconcile.Options{}); !r.OK && x.money()["clearing"] != nil {
-		t.Errorf("the refused file left something: %v", x.money())
+	if r := x.reconcile(reconcile.Options{}); !r.OK && x.moneyBreaks()["clearing"] != nil {
+		t.Errorf("the rejected file left discrepancies: %v", x.moneyBreaks())
 	}
 }
 
-// TestReconcileOneEvent: what another event or a provider has to put right is no break of this one.
+// Reconciling one event ignores the discrepancies of other events and of providers.
 func TestReconcileOneEvent(t *testing.T) {
 	t.Parallel()
 	x := newTrade(t, database(t).DSN, 0)
@@ -361,9 +359,9 @@ func TestReconcileOneEvent(t *testing.T) {
 	}
 }
 
-// TestWhoseFileItIs: a file of our shape is the sandbox's as long as no other provider is in use. An order that costs
-// nothing has none.
-func TestWhoseFileItIs(t *testing.T) {
+// A file in the generic format defaults to the sandbox while no other provider is in use. Free orders do not count as a
+// provider.
+func TestSettlementProviderDefault(t *testing.T) {
 	t.Parallel()
 	x := newTrade(t, database(t).DSN, 0)
 	x.sale(1, 50)

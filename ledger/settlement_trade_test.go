@@ -22,16 +22,16 @@ import (
 
 const bank = "sandbox"
 
-// trade is what happened at a bank: it is made by the functions of the ledger that sales use, and remembers what the
-// bank would say about it.
+// trade is a fixture that makes sales through the ledger's real functions, and records the settlement lines that the
+// provider would report.
 type trade struct {
 	*bench
-	lines []finance.SettlementLine // what the bank settles; amounts in minor units
-	names map[string]string        // what the bank calls a payment in its file, where that is another name
-	next  int                      // seat
+	lines []finance.SettlementLine // amounts in minor units
+	names map[string]string        // the payment's reference in the file, if it differs
+	next  int                      // index of the next free seat
 }
 
-// settled adds a line to what the bank will say.
+// settled appends an expected settlement line.
 func (x *trade) settled(category, ref, currency string, gross, fee int64) {
 	if name, ok := x.names[ref]; ok {
 		ref = name
@@ -54,7 +54,7 @@ func (x *trade) take(kind, ref, currency string, amount int64) ledger.FactVerdic
 	return v[0]
 }
 
-// order opens an order on n seats and begins to pay it; the seats are pinned.
+// order opens an order on n seats, starts its payment and pins the seats.
 func (x *trade) order(n int) (hold, order, payment uuid.UUID, ref string, seats []stock.SeatID) {
 	x.t.Helper()
 	for range n {
@@ -64,12 +64,12 @@ func (x *trade) order(n int) (hold, order, payment uuid.UUID, ref string, seats 
 	order = uuid.New()
 	hold, h := x.hold(seats...)
 	x.want(x.flush(h), applied)
-	x.want(x.flush(x.opened(hold, order, seats...)), applied)
+	x.want(x.flush(x.openOrderOp(hold, order, seats...)), applied)
 	if _, err := x.db.PaymentBegin(x.t.Context(), order, 3, x.now.Add(time.Minute), x.now); err != nil {
 		x.t.Fatal(err)
 	}
 	payment, ref = x.payment(order, n, 1)
-	x.want(x.flush(x.paid(pin, hold, order, held, paying, seats...)), applied)
+	x.want(x.flush(x.orderOp(pin, hold, order, held, paying, seats...)), applied)
 	return hold, order, payment, ref, seats
 }
 
@@ -85,14 +85,14 @@ func (x *trade) payment(order uuid.UUID, seats int, attempt int32) (id uuid.UUID
 	return id, ref
 }
 
-// sale sells n seats: authorised, decided, sold, captured, issued.
+// sale sells n seats, from authorisation to issued tickets.
 func (x *trade) sale(n int, fee int64) (order uuid.UUID, ref string) {
 	x.t.Helper()
 	hold, order, payment, ref, seats := x.order(n)
 	if v := x.take("authorized", ref, "EUR", int64(n)*5300); v.Code != steps.FactPaid {
 		x.t.Fatalf("the order is not paid: %d", v.Code)
 	}
-	x.want(x.flush(x.paid(sell, hold, order, paying, sold, seats...)), applied)
+	x.want(x.flush(x.orderOp(sell, hold, order, paying, sold, seats...)), applied)
 	x.issue(order, payment, seats)
 	x.settled("charge", ref, "EUR", int64(n)*5300, fee)
 	return order, ref
@@ -110,9 +110,9 @@ func (x *trade) issue(order, payment uuid.UUID, seats []stock.SeatID) {
 	}
 }
 
-// named gives a payment a second name, which the bank uses in its file from then on: Stripe settles a PaymentIntent
-// where we know a Checkout Session.
-func (x *trade) named(ref string) {
+// addAlias gives a payment a second reference, which its settlement lines then use. Stripe settles by PaymentIntent,
+// while the ledger stores the Checkout Session.
+func (x *trade) addAlias(ref string) {
 	x.t.Helper()
 	name := "other_" + ref
 	x.exec("SELECT ledger.payment_named($1, $2, $3, '00000000-0000-0000-0000-000000000000')", bank, ref, name)
@@ -122,8 +122,8 @@ func (x *trade) named(ref string) {
 	x.names[ref] = name
 }
 
-// kept is the name under which the ledger has a payment that the bank calls something.
-func (x *trade) kept(name string) string {
+// storedRef maps a reference in a settlement file to the ledger's reference.
+func (x *trade) storedRef(name string) string {
 	for ref, other := range x.names {
 		if other == name {
 			return ref
@@ -132,8 +132,8 @@ func (x *trade) kept(name string) string {
 	return name
 }
 
-// dispute is a chargeback of a payment and how it ends: opened, won or lost. The bank takes amount and fee at once;
-// some give the fee back with the money.
+// dispute opens a chargeback and applies the given further events. The provider withdraws the amount and the fee at
+// once, and returns feeBack if the dispute is won.
 func (x *trade) dispute(ref string, amount, fee, feeBack int64, ends ...string) {
 	x.t.Helper()
 	for i, kind := range append([]string{"opened"}, ends...) {
@@ -151,7 +151,7 @@ func (x *trade) dispute(ref string, amount, fee, feeBack int64, ends ...string) 
 	}
 }
 
-// payout has the bank pay out lines together; it gives the payout's name.
+// payout adds a payout of the given lines, and returns its reference.
 func (x *trade) payout(lines ...int) string {
 	name, net := fmt.Sprintf("po_of_%d", len(lines)), int64(0)
 	for _, i := range lines {
@@ -162,7 +162,7 @@ func (x *trade) payout(lines ...int) string {
 	return name
 }
 
-// late is money that comes after the order has ended: it is captured, and goes back.
+// late creates a payment that is captured after its order has ended, and refunds it.
 func (x *trade) late(n int, fee int64) (ref string) {
 	x.t.Helper()
 	hold, order, _, ref, seats := x.order(n)
@@ -170,7 +170,7 @@ func (x *trade) late(n int, fee int64) (ref string) {
 		!ok {
 		x.t.Fatalf("expire: %v, %v", ok, err)
 	}
-	free := x.paid(unpin, hold, order, paying, available, seats...)
+	free := x.orderOp(unpin, hold, order, paying, available, seats...)
 	free.Free = true
 	x.want(x.flush(free), applied)
 	amount := int64(n) * 5300
@@ -181,7 +181,7 @@ func (x *trade) late(n int, fee int64) (ref string) {
 	if err := x.db.SQL().QueryRowContext(x.t.Context(),
 		"SELECT r.id FROM ledger.refunds r JOIN ledger.payments p ON p.id = r.payment WHERE p.provider_ref = $1",
 		ref).Scan(&refund); err != nil {
-		x.t.Fatalf("nobody gives back the money of %s: %v", ref, err)
+		x.t.Fatalf("no refund exists for %s: %v", ref, err)
 	}
 	if ok, err := x.db.RefundSent(x.t.Context(), refund, x.now); err != nil || !ok {
 		x.t.Fatalf("refund sent: %v, %v", ok, err)
@@ -191,7 +191,7 @@ func (x *trade) late(n int, fee int64) (ref string) {
 	return ref
 }
 
-// orphan is money of a payment that nobody knows; it is given back when back says so.
+// orphan creates an unmatched payment, and refunds it if back is set.
 func (x *trade) orphan(currency string, amount, fee int64, back bool) (ref string) {
 	x.t.Helper()
 	ref = "pi_orphan_" + uuid.NewString()[:8]
@@ -208,20 +208,20 @@ func (x *trade) orphan(currency string, amount, fee int64, back bool) (ref strin
 	return ref
 }
 
-// newTrade is a ledger whose trade was some weeks ago, so that the bank has had its time.
+// newTrade returns a trade whose clock is ago in the past, so that settlements can be overdue.
 func newTrade(t testing.TB, dsn string, ago time.Duration) *trade {
 	x := &trade{bench: newBench(t, dsn)}
 	x.now = x.now.Add(-ago)
 	return x
 }
 
-// shape is how a settlement file is written.
-type shape struct {
+// fileFormat holds the CSV options of a settlement file.
+type fileFormat struct {
 	comma, point, newline, mark, tail string
 }
 
-// file writes lines in the documented shape.
-func (s shape) file(lines []finance.SettlementLine) []byte {
+// file encodes lines in the documented settlement format.
+func (s fileFormat) file(lines []finance.SettlementLine) []byte {
 	quoted := func(amount string) string {
 		amount = strings.ReplaceAll(amount, ".", s.point)
 		if s.point == s.comma {
@@ -243,8 +243,8 @@ func (s shape) file(lines []finance.SettlementLine) []byte {
 	return []byte(b.String())
 }
 
-func drawShape(t *rapid.T) shape {
-	return shape{
+func drawFileFormat(t *rapid.T) fileFormat {
+	return fileFormat{
 		comma:   rapid.SampledFrom([]string{",", ";", "\t"}).Draw(t, "comma"),
 		point:   rapid.SampledFrom([]string{".", ","}).Draw(t, "point"),
 		newline: rapid.SampledFrom([]string{"\n", "\r\n"}).Draw(t, "newline"),
@@ -253,13 +253,13 @@ func drawShape(t *rapid.T) shape {
 	}
 }
 
-// fileOf is a file of the bank that is to be imported.
+// fileOf wraps text as a settlement file for import.
 func fileOf(name string, text []byte) finance.SettlementFile {
 	return finance.SettlementFile{Name: name, Source: bytes.NewReader(text), Provider: bank, By: "tester",
 		SettlementOptions: finance.SettlementOptions{Now: time.Now(), Formats: new(stripe.Settings).Settlement()}}
 }
 
-func (x *trade) importLines(s shape, lines []finance.SettlementLine) *finance.Imported {
+func (x *trade) importLines(s fileFormat, lines []finance.SettlementLine) *finance.Imported {
 	x.t.Helper()
 	done, err := finance.New(x.db).ImportSettlement(x.t.Context(), fileOf("june.csv", s.file(lines)))
 	if err != nil {
@@ -268,7 +268,7 @@ func (x *trade) importLines(s shape, lines []finance.SettlementLine) *finance.Im
 	return done
 }
 
-// verdicts are the payments that are not explained, by reference.
+// verdicts returns the verdicts of unexplained payments, by reference.
 func (x *trade) verdicts() map[string]string {
 	x.t.Helper()
 	rows, err := x.db.SQL().QueryContext(x.t.Context(),
@@ -291,8 +291,8 @@ func (x *trade) verdicts() map[string]string {
 	return found
 }
 
-// money are the breaks of the checks of money, by check.
-func (x *trade) money() map[string][]reconcile.Break {
+// moneyBreaks returns the discrepancies of reconcile's money checks, by check.
+func (x *trade) moneyBreaks() map[string][]reconcile.Break {
 	x.t.Helper()
 	found := map[string][]reconcile.Break{}
 	r := x.reconcile(reconcile.Options{})

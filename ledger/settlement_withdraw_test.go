@@ -21,7 +21,7 @@ import (
 	"ticketrush/ledger/pgdev"
 )
 
-// withdraw takes a file back.
+// withdraw withdraws the named settlement file.
 func (x *trade) withdraw(name string) *finance.Withdrawn {
 	x.t.Helper()
 	done, err := finance.New(x.db).WithdrawSettlement(x.t.Context(), name, "it was wrong", "tester")
@@ -31,17 +31,16 @@ func (x *trade) withdraw(name string) *finance.Withdrawn {
 	return done
 }
 
-// fits wants no break in the books.
-func (x *trade) fits(when string) {
+// wantReconciled checks that the accounts have no discrepancy.
+func (x *trade) wantReconciled(when string) {
 	x.t.Helper()
-	if found := x.money(); len(found) != 0 {
+	if found := x.moneyBreaks(); len(found) != 0 {
 		x.t.Errorf("%s: %v", when, found)
 	}
 }
 
-// A file with a wrong amount is withdrawn after its day was closed and signed, with a payout, a dispute and a refund
-// standing on its lines. The books fit until the corrected file comes, and afterwards; nothing of the closed day is
-// changed.
+// A file with a wrong amount is withdrawn after its day was signed, although a payout, a dispute and a refund depend on
+// its lines. The accounts reconcile before and after the corrected file arrives, and the closed day is unchanged.
 func TestWrongFileIsWithdrawnAndReplaced(t *testing.T) {
 	t.Parallel()
 	c := newCloser(t)
@@ -63,20 +62,20 @@ func TestWrongFileIsWithdrawnAndReplaced(t *testing.T) {
 	if _, _, err := c.close("the bank has been asked"); err != nil {
 		t.Fatal(err)
 	}
-	before := c.number("SELECT count(*) FROM ledger.transfers")
+	before := c.queryInt("SELECT count(*) FROM ledger.transfers")
 
 	done := c.withdraw("june.csv")
 	if done.Again || done.Ended != int64(len(wrong)) || done.Kept != 0 || done.File.WithdrawnAt == nil ||
 		done.File.Reason != "it was wrong" {
 		t.Errorf("%+v", done)
 	}
-	c.fits("withdrawn")
+	c.wantReconciled("withdrawn")
 	if got, want := c.accounts("1000", "5100"), "1000 0, 5100 0, "; got != want {
 		t.Errorf("withdrawn: %s, want %s", got, want)
 	}
-	if n := c.number("SELECT count(*) FROM ledger.transfers WHERE reverses IS NOT NULL AND day = (SELECT day FROM " +
+	if n := c.queryInt("SELECT count(*) FROM ledger.transfers WHERE reverses IS NOT NULL AND day = (SELECT day FROM " +
 		"ledger.business_days WHERE closed_at IS NULL)"); n == 0 ||
-		c.number("SELECT count(*) FROM ledger.transfers") != before+n {
+		c.queryInt("SELECT count(*) FROM ledger.transfers") != before+n {
 		t.Errorf("%d postings were reversed on the open day", n)
 	}
 	c.mustClose()
@@ -85,14 +84,14 @@ func TestWrongFileIsWithdrawnAndReplaced(t *testing.T) {
 	}
 
 	c.importLines(plain, c.lines)
-	c.fits("corrected")
+	c.wantReconciled("corrected")
 	if got, want := c.accounts("5100", "1100:sandbox"), "5100 2010, 1100:sandbox 0, "; got != want {
 		t.Errorf("corrected: %s, want %s", got, want)
 	}
 	c.mustClose()
 }
 
-// What a file of a withdrawn name means, and that the same file can come again.
+// A withdrawal must identify exactly one file, which can then be imported again.
 func TestWithdrawalNamesOneFile(t *testing.T) {
 	t.Parallel()
 	x := newTrade(t, database(t).DSN, 20*24*time.Hour)
@@ -129,9 +128,9 @@ func TestWithdrawalNamesOneFile(t *testing.T) {
 	}
 }
 
-// Some people withdraw a file at once, while others import one that has its lines too: one of them does it, and no line
-// is lost or counted twice.
-func TestWithdrawnByTwoAtOnce(t *testing.T) {
+// Concurrent withdrawals of a file race with imports of an overlapping one. Exactly one withdrawal succeeds, and no
+// line is lost or counted twice.
+func TestConcurrentWithdrawals(t *testing.T) {
 	t.Parallel()
 	x := newTrade(t, database(t).DSN, 20*24*time.Hour)
 	for range 5 {
@@ -159,7 +158,7 @@ func TestWithdrawnByTwoAtOnce(t *testing.T) {
 	if n := len(slices.DeleteFunc(did[:], func(b bool) bool { return !b })); n != 1 {
 		t.Errorf("%d have withdrawn it", n)
 	}
-	if n := x.number("SELECT count(*) FROM ledger.settlement_lines"); n != 4 {
+	if n := x.queryInt("SELECT count(*) FROM ledger.settlement_lines"); n != 4 {
 		t.Errorf("%d lines count, want the 4 of july.csv", n)
 	}
 	if got, want := x.accounts("5100"), "5100 120, "; got != want {
@@ -167,9 +166,8 @@ func TestWithdrawnByTwoAtOnce(t *testing.T) {
 	}
 }
 
-// Files with lines in common are imported and withdrawn in any order: what counts is what the files have that are left,
-// and it is posted once.
-func TestFilesThatAreLeftCount(t *testing.T) {
+// Overlapping files are imported and withdrawn in random order. The lines of the remaining files are each posted once.
+func TestRemainingFilesArePostedOnce(t *testing.T) {
 	t.Parallel()
 	x := newTrade(t, database(t).DSN, 20*24*time.Hour)
 	desk, round := finance.New(x.db), 0
@@ -218,9 +216,9 @@ func TestFilesThatAreLeftCount(t *testing.T) {
 					live[done.File] = has
 				}
 			}
-			posted := x.number(fmt.Sprintf("SELECT coalesce(sum(CASE WHEN debit = '5100' THEN amount ELSE -amount END), 0) "+
+			posted := x.queryInt(fmt.Sprintf("SELECT coalesce(sum(CASE WHEN debit = '5100' THEN amount ELSE -amount END), 0) "+
 				"FROM ledger.transfers WHERE source LIKE 'settlement:sandbox:r%d\\_%%'", round))
-			counted := x.number(fmt.Sprintf("SELECT coalesce(-sum(net), 0) FROM ledger.settlement_lines WHERE balance_txn "+
+			counted := x.queryInt(fmt.Sprintf("SELECT coalesce(-sum(net), 0) FROM ledger.settlement_lines WHERE balance_txn "+
 				"LIKE 'r%d\\_%%'", round))
 			if want := left(); posted != want || counted != want {
 				rt.Fatalf("%v are left: %d is posted and %d counted, want %d", live, posted, counted, want)
@@ -229,9 +227,9 @@ func TestFilesThatAreLeftCount(t *testing.T) {
 	})
 }
 
-// A balance report is fetched before its payout, a second one afterwards: the payout adds up although the first file
-// does not know it.
-func TestPayoutThatALaterFileTells(t *testing.T) {
+// One balance report predates its payout, and a second one follows it. The payout adds up although the first file does
+// not name it.
+func TestPayoutNamedByLaterFile(t *testing.T) {
 	t.Parallel()
 	x := newTrade(t, database(t).DSN, 20*24*time.Hour)
 	x.sale(1, 30)
@@ -239,8 +237,8 @@ func TestPayoutThatALaterFileTells(t *testing.T) {
 	x.sale(1, 40)
 	x.payout(0, 1)
 	done := x.importLines(plain, x.lines)
-	x.fits("the second report")
-	if n := x.number("SELECT count(*) FROM ledger.settlement_lines WHERE payout_ref IS NOT NULL"); n != 2 ||
+	x.wantReconciled("the second report")
+	if n := x.queryInt("SELECT count(*) FROM ledger.settlement_lines WHERE payout_ref IS NOT NULL"); n != 2 ||
 		done.Lines != 3 {
 		t.Errorf("%d lines know their payout", n)
 	}
@@ -264,8 +262,8 @@ func TestFileThatContradictsItself(t *testing.T) {
 	}
 }
 
-// Tickets are sold in EUR and the account is kept in CHF: the payments match by what their buyers paid, and both
-// clearing accounts are explained.
+// Tickets are sold in EUR and settled in CHF. Payments match by the amount that the buyer paid, and both clearing
+// accounts are explained.
 func TestSoldInAnotherCurrency(t *testing.T) {
 	t.Parallel()
 	x := newTrade(t, database(t).DSN, 20*24*time.Hour)
@@ -279,20 +277,20 @@ func TestSoldInAnotherCurrency(t *testing.T) {
 	if _, err := finance.New(x.db).ImportSettlement(t.Context(), fileOf("june.csv", []byte(file))); err != nil {
 		t.Fatal(err)
 	}
-	x.fits("imported")
+	x.wantReconciled("imported")
 	if got, want := x.accounts("1100:sandbox", "1300"), "1100:sandbox 0, 1300 5300, "; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
-	if n := x.number("SELECT balance FROM ledger.v_trial_balance WHERE account = '1100:sandbox' AND currency = " +
+	if n := x.queryInt("SELECT balance FROM ledger.v_trial_balance WHERE account = '1100:sandbox' AND currency = " +
 		"'CHF'"); n != 4710 {
 		t.Errorf("%d are at the bank, want 47.10 CHF", n)
 	}
 	x.withdraw("june.csv")
-	x.fits("withdrawn")
+	x.wantReconciled("withdrawn")
 }
 
-// takenByEarlier imports two lines as programs before schema 17 do: a charge with its fee, and a payout.
-func takenByEarlier(t *testing.T, db *sql.DB, name string) {
+// importAsOldVersion imports a charge with its fee and a payout, as versions before schema 17 do.
+func importAsOldVersion(t *testing.T, db *sql.DB, name string) {
 	t.Helper()
 	tx, err := db.BeginTx(t.Context(), nil)
 	if err != nil {
@@ -317,8 +315,7 @@ func takenByEarlier(t *testing.T, db *sql.DB, name string) {
 	}
 }
 
-// A file that an earlier version has imported, before the ledger was brought up to date or beside this version, can be
-// withdrawn as well.
+// A file that an earlier version imported, before or after the migration, can be withdrawn too.
 func TestFilesOfEarlierVersions(t *testing.T) {
 	t.Parallel()
 	d := pgdev.Test(t, "empty", func(context.Context, string) error { return nil })
@@ -330,13 +327,13 @@ func TestFilesOfEarlierVersions(t *testing.T) {
 	if _, err := steps.UpTo(t.Context(), 14); err != nil {
 		t.Fatal(err)
 	}
-	takenByEarlier(t, db, "before")
+	importAsOldVersion(t, db, "before")
 	if _, err := ledger.Migrate(t.Context(), d.DSN); err != nil {
 		t.Fatal(err)
 	}
-	takenByEarlier(t, db, "beside")
+	importAsOldVersion(t, db, "beside")
 	x := newTrade(t, d.DSN, 0)
-	x.fits("imported")
+	x.wantReconciled("imported")
 	if got, want := x.accounts("1000", "5100"), "1000 400, 5100 200, "; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
@@ -345,14 +342,14 @@ func TestFilesOfEarlierVersions(t *testing.T) {
 			t.Errorf("%s: %+v", name, done)
 		}
 	}
-	x.fits("withdrawn")
+	x.wantReconciled("withdrawn")
 	if got, want := x.accounts("1000", "5100"), "1000 0, 5100 0, "; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
 }
 
-// TestOtherSystemsInTheAccount: the provider pays out what several systems took together. What the file says to be
-// another system's is no break, and stands on an account of its own, until the file is withdrawn.
+// Several systems share a provider account and its payouts. Lines marked as another system's cause no discrepancy, and
+// are posted to a separate account until the file is withdrawn.
 func TestOtherSystemsInTheAccount(t *testing.T) {
 	t.Parallel()
 	x := newTrade(t, database(t).DSN, 20*24*time.Hour)
@@ -372,23 +369,23 @@ func TestOtherSystemsInTheAccount(t *testing.T) {
 		if err != nil || done.Others != 3 {
 			t.Fatalf("%s: %+v, %v", when, done, err)
 		}
-		x.fits(when)
-		if owed := x.number("SELECT -balance FROM ledger.v_trial_balance WHERE account = '1400'"); owed != 4400 {
+		x.wantReconciled(when)
+		if owed := x.queryInt("SELECT -balance FROM ledger.v_trial_balance WHERE account = '1400'"); owed != 4400 {
 			t.Errorf("%s: %d are of other systems, want 4400", when, owed)
 		}
 		x.withdraw("balance.csv")
-		x.fits(when + " and withdrawn")
-		if owed := x.number("SELECT balance FROM ledger.v_trial_balance WHERE account = '1400'"); owed != 0 {
+		x.wantReconciled(when + " and withdrawn")
+		if owed := x.queryInt("SELECT balance FROM ledger.v_trial_balance WHERE account = '1400'"); owed != 0 {
 			t.Errorf("%s and withdrawn: %d are left", when, owed)
 		}
 	}
-	// A payment that carries our name and that the ledger does not know stays a break; without a name of ours nobody can
-	// tell.
+	// An unknown payment that is marked with this cluster's name remains a discrepancy. Without a name, its origin cannot
+	// be determined.
 	file.Cluster = "club"
 	if done, err := finance.New(x.db).ImportSettlement(t.Context(), file); err != nil || done.Others != 2 {
 		t.Fatalf("as the club: %+v, %v", done, err)
 	}
-	if found := x.money()["settlement"]; len(found) != 1 || !strings.Contains(found[0].Text, "missing in ledger") {
+	if found := x.moneyBreaks()["settlement"]; len(found) != 1 || !strings.Contains(found[0].Text, "missing in ledger") {
 		t.Errorf("a lost payment of ours: %v", found)
 	}
 }

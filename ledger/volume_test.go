@@ -24,16 +24,16 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// The journal's volumes: how many event numbers each has, and the last one, which takes all later events.
+// The number of event IDs per journal volume, and the last volume, which takes all higher IDs.
 const (
 	volumeEvents = 1_000_000
 	lastVolume   = 9
 )
 
-// volumesStep is the migration that makes them.
+// volumesStep is the migration that creates the volumes.
 const volumesStep = 24
 
-// beforeVolumes gives a test a ledger whose journal is still one table. All else is as this program needs it.
+// beforeVolumes returns a database with the current schema, except that its journal is still a single table.
 func beforeVolumes(t *testing.T) *pgdev.Database {
 	t.Helper()
 	return pgdev.Test(t, "before_volumes", func(ctx context.Context, dsn string) error {
@@ -65,8 +65,8 @@ func beforeVolumes(t *testing.T) *pgdev.Database {
 	})
 }
 
-// another is the bench with another event, on the same partitions.
-func (b *bench) another(slug string) *bench {
+// withNewEvent returns a bench for a new event on the same partitions.
+func (b *bench) withNewEvent(slug string) *bench {
 	b.t.Helper()
 	next := *b
 	next.ver, next.holder = map[stock.SeatID]int32{}, map[stock.SeatID]uuid.UUID{}
@@ -74,7 +74,7 @@ func (b *bench) another(slug string) *bench {
 	return &next
 }
 
-// journalText is every column of every movement.
+// journalText returns all columns of all movements as text.
 func journalText(t *testing.T, db *sql.DB) (text string) {
 	t.Helper()
 	if err := db.QueryRowContext(t.Context(), `SELECT string_agg(m::text, E'\n' ORDER BY part, seq, row_no)
@@ -84,18 +84,18 @@ func journalText(t *testing.T, db *sql.DB) (text string) {
 	return text
 }
 
-// A node sells by the same connection before, while and after the journal becomes volumes.
+// A node keeps selling on the same connection while the journal is migrated to volumes.
 func TestJournalBecomesVolumesDuringASale(t *testing.T) {
 	t.Parallel()
 	d := beforeVolumes(t)
 	other := openPlain(t, d.DSN)
 	if _, err := other.Exec(`DO $$ BEGIN EXECUTE format('ALTER DATABASE %I SET lock_timeout = ''20s''',
-		current_database()); END $$`); err != nil { // a lane that waits fails, instead of the test's time running out
+		current_database()); END $$`); err != nil { // a blocked lane fails instead of hanging the test
 		t.Fatal(err)
 	}
 	b := newBench(t, d.DSN)
 	buyer := uuid.New()
-	oldHold, oldOrder := b.sold(buyer, seatID(0))
+	oldHold, oldOrder := b.sellSeats(buyer, seatID(0))
 
 	locked := func(lock string) *sql.Tx {
 		t.Helper()
@@ -110,15 +110,15 @@ func TestJournalBecomesVolumesDuringASale(t *testing.T) {
 	}
 	migrate := func() error { return ledger.MigrateOnly(t.Context(), d.DSN, volumesStep) }
 	backup := locked("LOCK TABLE ledger.seat_movements IN ACCESS SHARE MODE")
-	if err := migrate(); err == nil || !strings.Contains(err.Error(), "run it again") {
+	if err := migrate(); err == nil || !strings.Contains(err.Error(), "retry when it has finished") {
 		t.Fatalf("while a backup reads the journal: %v", err)
 	}
-	b.sold(uuid.New(), seatID(1))
+	b.sellSeats(uuid.New(), seatID(1))
 	if err := backup.Rollback(); err != nil {
 		t.Fatal(err)
 	}
 
-	// one that was interrupted
+	// simulate an interrupted migration
 	b.exec(`ALTER TABLE ledger.seat_movements ADD CONSTRAINT seat_movements_volume CHECK (event < 1000000) NOT VALID`)
 	done := make(chan error, 1)
 	go func() { done <- migrate() }()
@@ -135,27 +135,28 @@ func TestJournalBecomesVolumesDuringASale(t *testing.T) {
 		default:
 		}
 	}
-	b.sold(uuid.New(), seatID(3))
+	b.sellSeats(uuid.New(), seatID(3))
 	b.orderTo(oldOrder, "cancel", 7, 1)
-	b.want(b.flush(limited(b.paid(refund, oldHold, oldOrder, sold, available, seatID(0)), buyer, 4)), applied)
+	b.want(b.flush(limited(b.orderOp(refund, oldHold, oldOrder, sold, available, seatID(0)), buyer, 4)), applied)
 
-	if n := b.number(`SELECT ledger.turn_volume(0)`); n != 1 {
+	if n := b.queryInt(`SELECT ledger.turn_volume(0)`); n != 1 {
 		t.Fatalf("the next event begins volume %d, want 1", n)
 	}
-	moved := locked("LOCK TABLE ledger.seat_movements_0 IN ACCESS EXCLUSIVE MODE") // as when it gets another tablespace
-	next := b.another("next")
-	next.sold(uuid.New(), seatID(0))
+	// as during a move to another tablespace
+	moved := locked("LOCK TABLE ledger.seat_movements_0 IN ACCESS EXCLUSIVE MODE")
+	next := b.withNewEvent("next")
+	next.sellSeats(uuid.New(), seatID(0))
 	if err := moved.Rollback(); err != nil {
 		t.Fatal(err)
 	}
-	if n := b.number(`SELECT count(*) FROM ledger.seat_movements_1 WHERE event = $1`, next.event); n != 3 {
+	if n := b.queryInt(`SELECT count(*) FROM ledger.seat_movements_1 WHERE event = $1`, next.event); n != 3 {
 		t.Errorf("volume 1 has %d movements of the new event, want 3", n)
 	}
 	b.wantClean()
 }
 
-// The journals of released ledgers keep every row, where it is on the disk, and trade goes on in a new volume. (Package
-// order brings the same ledgers forward, and sells from the events that they have.)
+// Migrating a released ledger keeps every journal row without rewriting the table, and new sales go to a new volume.
+// Package order tests sales from the existing events of the same ledgers.
 func TestReleasedJournalsBecomeVolumes(t *testing.T) {
 	t.Parallel()
 	dumps, _ := filepath.Glob("testdata/released/*.sql.gz") // the only error is a bad pattern
@@ -211,8 +212,8 @@ func TestReleasedJournalsBecomeVolumes(t *testing.T) {
 			b.epoch, b.seq, b.now = map[stock.PartitionID]int64{}, map[stock.PartitionID]int64{}, time.Now()
 			b.claim("n1")
 			b.exec(`SELECT ledger.turn_volume(0)`)
-			next := b.another("next")
-			next.sold(uuid.New(), seatID(0))
+			next := b.withNewEvent("next")
+			next.sellSeats(uuid.New(), seatID(0))
 			if next.event != volumeEvents {
 				t.Errorf("the new event has the number %d", next.event)
 			}
@@ -221,7 +222,7 @@ func TestReleasedJournalsBecomeVolumes(t *testing.T) {
 	}
 }
 
-// Each volume refuses what the journal refuses, and nobody gets round the journal to a volume.
+// Each volume enforces the journal's constraints, and no role can access a volume directly.
 func TestEachVolumeIsGuarded(t *testing.T) {
 	t.Parallel()
 	b := reopened(t, database(t).DSN)
@@ -246,7 +247,7 @@ func TestEachVolumeIsGuarded(t *testing.T) {
 			}
 		}
 		table := fmt.Sprint("ledger.seat_movements_", volume)
-		if n := b.number("SELECT count(*) FROM " + table); n != 1 {
+		if n := b.queryInt("SELECT count(*) FROM " + table); n != 1 {
 			t.Errorf("%s has %d movements, want 1", table, n)
 		}
 		for _, statement := range []string{"UPDATE " + table + " SET price = 1", "DELETE FROM " + table, "TRUNCATE " +
@@ -255,10 +256,10 @@ func TestEachVolumeIsGuarded(t *testing.T) {
 				t.Errorf("%s: %v", statement, err)
 			}
 		}
-		for _, index := range []string{"_pkey", "_event_seat_seat_ver_key"} { // docs/operate/install.md moves them by these names
+		for _, index := range []string{"_pkey", "_event_seat_seat_ver_key"} { // the manual uses these names
 			b.exec("ALTER INDEX " + table + index + " SET TABLESPACE pg_default")
 		}
-		if n := b.number(`SELECT count(*) FROM pg_roles r, unnest('{SELECT,INSERT,UPDATE,DELETE,TRUNCATE}'::text[]) x
+		if n := b.queryInt(`SELECT count(*) FROM pg_roles r, unnest('{SELECT,INSERT,UPDATE,DELETE,TRUNCATE}'::text[]) x
 			WHERE r.rolname LIKE 'ledger\_%' AND has_table_privilege(r.oid, $1, x)`, table); n > 0 {
 			t.Errorf("roles have %d rights on %s itself", n, table)
 		}
@@ -268,27 +269,27 @@ func TestEachVolumeIsGuarded(t *testing.T) {
 	}
 }
 
-// Events begin the next volume when the present one is full, and events that are made at once get numbers of their own.
-func TestFullVolumesTurn(t *testing.T) {
+// New events go to the next volume when the current one is full, and concurrent inserts get distinct IDs.
+func TestFullVolumeRollsOver(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
 	turn := func(full, want int) {
 		t.Helper()
-		if got := b.number(`SELECT ledger.turn_volume($1)`, full); got != want {
+		if got := b.queryInt(`SELECT ledger.turn_volume($1)`, full); got != want {
 			t.Errorf("with %d bytes for a volume the next event is in volume %d, want %d", full, got, want)
 		}
 	}
 	turn(0, 0) // it is empty
-	b.sold(uuid.New(), seatID(0))
+	b.sellSeats(uuid.New(), seatID(0))
 	turn(1<<20, 0)
 	b.exec(`DO $$ BEGIN EXECUTE replace(pg_get_functiondef('ledger.turn_volume'::regproc), '17179869184', '0'); END $$`)
-	if last := b.another("the-last-of-its-volume"); last.event >= volumeEvents {
+	if last := b.withNewEvent("the-last-of-its-volume"); last.event >= volumeEvents {
 		t.Errorf("an event that finds a full volume has the number %d", last.event)
 	}
 	var all sync.WaitGroup
 	for i := range 8 {
 		all.Go(func() {
-			next := b.another(fmt.Sprint("next-", i))
+			next := b.withNewEvent(fmt.Sprint("next-", i))
 			if next.event/volumeEvents != 1 {
 				t.Errorf("an event after it has the number %d", next.event)
 			}
@@ -316,16 +317,16 @@ func TestFullVolumesTurn(t *testing.T) {
 	}
 }
 
-// What is read of the journal by a key costs a look-up in each volume, however long they are.
+// A journal query by key costs one lookup per volume, regardless of the volumes' size.
 func TestVolumesAreReadByKey(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
-	_, order := b.sold(uuid.New(), seatID(0))
+	_, order := b.sellSeats(uuid.New(), seatID(0))
 	b.exec(`INSERT INTO ledger.seat_movements(part, seq, row_no, epoch, event, seat, seat_ver, kind, from_state, to_state,
 			hold, price, occurred_at)
 		SELECT 100 + i % 100, i, 1, 1, v * 1000000 + 2, i, 1, 1, 0, 1, gen_random_uuid(), 0, now()
 		  FROM generate_series(0, 2) v, generate_series(1, 20000) i`)
-	const most = 150 // blocks; each volume that is filled has several hundred
+	const bound = 150 // blocks; each volume that is filled has several hundred
 	for _, analysed := range []bool{false, true} {
 		if analysed {
 			b.exec("ANALYZE ledger.seat_movements")
@@ -337,9 +338,9 @@ func TestVolumesAreReadByKey(t *testing.T) {
 			"MovementPage":    {db.MovementPage, []any{150, 1000, 150, 1500}},
 			"DetailMovements": {db.DetailMovements, []any{order}},
 		} {
-			b.blocks(q.sql, q.args...) // a connection reads the catalog once
-			if blocks := b.blocks(q.sql, q.args...); blocks > most {
-				t.Errorf("%s reads %d blocks, at most %d are expected (analysed: %v)", name, blocks, most, analysed)
+			b.blocks(q.sql, q.args...) // warms the system catalog cache
+			if blocks := b.blocks(q.sql, q.args...); blocks > bound {
+				t.Errorf("%s reads %d blocks, at most %d are expected (analysed: %v)", name, blocks, bound, analysed)
 			}
 		}
 	}

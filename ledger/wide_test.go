@@ -23,7 +23,7 @@ func (b *bench) request() stock.Request {
 	return stock.Request{Scope: uuid.New(), Key: uuid.New(), Fingerprint: uuid.New()}
 }
 
-// begin begins to try a hold over both segments.
+// begin starts a try of a hold across both segments.
 func (b *bench) begin(id uuid.UUID, quantity int32, quotas ...stock.Quota) int32 {
 	b.t.Helper()
 	w := &stock.WideHold{ID: id, Event: b.event, Segments: []stock.SegmentNo{testSegment, areaSegment},
@@ -35,7 +35,7 @@ func (b *bench) begin(id uuid.UUID, quantity int32, quotas ...stock.Quota) int32
 	return try
 }
 
-// legOp is an operation on a leg.
+// legOp builds an operation on a sub-hold.
 func (b *bench) legOp(kind stock.Kind, id uuid.UUID, try int32, from, to stock.State,
 	seats ...stock.SeatID) stock.Op {
 	o := b.op(kind, id, from, to, seats...)
@@ -53,7 +53,7 @@ func (b *bench) commit(id uuid.UUID, try int32, seats ...stock.SeatID) stock.Out
 	return code
 }
 
-// wideHeld is a hold over both segments that is held, with the seats that it has.
+// wideHeld commits a hold across both segments, and returns it with its seats.
 func (b *bench) wideHeld() (uuid.UUID, []stock.SeatID) {
 	b.t.Helper()
 	id, unit := uuid.New(), unitID(50)
@@ -62,7 +62,7 @@ func (b *bench) wideHeld() (uuid.UUID, []stock.SeatID) {
 	b.want(b.flush(b.legOp(leg, id, try, available, held, unit)), applied)
 	seats := []stock.SeatID{seatID(wideSeat1), seatID(wideSeat2), unit}
 	if code := b.commit(id, try, seats...); code != stock.OutcomeApplied {
-		b.t.Fatalf("the commit said %d", code)
+		b.t.Fatalf("the commit returned %d", code)
 	}
 	return id, seats
 }
@@ -76,8 +76,8 @@ func (b *bench) end(id, orderID uuid.UUID) stock.Outcome {
 	return code
 }
 
-// TestLegsFollowTheirRow: seats are taken for a hold only while it is tried with that try, freed only when it does not
-// keep them, and the books add up at each step on the way.
+// A sub-hold takes seats only during its own try, and frees them only when the hold no longer needs them. The ledger
+// reconciles after each step.
 func TestLegsFollowTheirRow(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
@@ -90,11 +90,11 @@ func TestLegsFollowTheirRow(t *testing.T) {
 	b.want(b.flush(b.legOp(leg, id, one, available, held, seatID(0))), applied)
 	b.want(b.flush(b.legOp(unleg, id, one, held, available, seatID(0))), legStays)
 	if code := b.commit(id, one, seatID(0)); code != stock.OutcomeLacking {
-		t.Fatalf("the commit with a part of it said %d", code)
+		t.Fatalf("the commit with missing seats returned %d", code)
 	}
 	b.wantClean()
 	if dropped, err := b.db.WideDrop(t.Context(), id, one, true, b.now); err != nil || dropped {
-		t.Fatalf("somebody dropped it in its time: %v", err)
+		t.Fatalf("the try was dropped before its deadline: %v", err)
 	}
 	if dropped, err := b.db.WideDrop(t.Context(), id, one, false, b.now); err != nil || !dropped {
 		t.Fatalf("it was not dropped: %v", err)
@@ -108,26 +108,26 @@ func TestLegsFollowTheirRow(t *testing.T) {
 	b.want(b.flush(b.legOp(unleg, id, one, held, available, seatID(0))), applied)
 	b.want(b.flush(b.legOp(leg, id, two, available, held, seatID(0), seatID(1))), applied)
 	if code := b.commit(id, one, seatID(0), seatID(1)); code != stock.OutcomeNotTrying {
-		t.Fatalf("the late commit of the first try said %d", code)
+		t.Fatalf("the late commit of the first try returned %d", code)
 	}
 	if code := b.commit(id, two, seatID(0), seatID(0)); code != stock.OutcomeLacking {
-		t.Fatalf("the commit with one seat twice said %d", code)
+		t.Fatalf("the commit with one seat twice returned %d", code)
 	}
 	if code := b.commit(id, two, seatID(0), seatID(1)); code != stock.OutcomeApplied {
-		t.Fatalf("the commit said %d", code)
+		t.Fatalf("the commit returned %d", code)
 	}
 	b.want(b.flush(b.legOp(unleg, id, two, held, available, seatID(0), seatID(1))), legStays)
 	b.wantClean()
 	if code := b.end(id, uuid.Nil); code != stock.OutcomeApplied {
-		t.Fatalf("the end said %d", code)
+		t.Fatalf("WideEnd returned %d", code)
 	}
-	b.wantClean() // its seats have not followed yet
+	b.wantClean() // its seats are not freed yet
 	b.want(b.flush(b.legOp(unleg, id, two, held, available, seatID(0), seatID(1))), applied)
 	b.wantClean()
 }
 
-// A wide hold is sold one partition after the other, and its order may be undone in between: what came back counts no
-// more against the limits, and the rest until the hold ends.
+// A multi-segment hold is sold one partition at a time, and its order may be cancelled in between. Refunded seats stop
+// counting against limits at once, and the rest when the hold ends.
 func TestLimitsOfAWideSaleThatIsUndone(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
@@ -138,30 +138,29 @@ func TestLimitsOfAWideSaleThatIsUndone(t *testing.T) {
 		open.Lines = append(open.Lines, stock.OrderLine{Seat: s, Face: 5000})
 	}
 	if code, err := b.db.WideOrder(t.Context(), id, open, b.request(), b.now); err != nil || code != stock.OutcomeApplied {
-		t.Fatalf("opening its order said %d: %v", code, err)
+		t.Fatalf("opening its order returned %d: %v", code, err)
 	}
 	b.orderTo(orderID, "pay_start", 2, 1)
 	asLeg := func(o stock.Op) stock.Op { o.Leg = true; return o }
-	b.want(b.flush(asLeg(b.paid(pin, id, orderID, held, paying, seats[:2]...))), applied)
-	b.want(b.flush(asLeg(b.paid(pin, id, orderID, held, paying, seats[2]))), applied)
+	b.want(b.flush(asLeg(b.orderOp(pin, id, orderID, held, paying, seats[:2]...))), applied)
+	b.want(b.flush(asLeg(b.orderOp(pin, id, orderID, held, paying, seats[2]))), applied)
 	b.orderTo(orderID, "pay_ok", 3, 1)
-	b.want(b.flush(asLeg(b.paid(sell, id, orderID, paying, sold, seats[:2]...))), applied)
+	b.want(b.flush(asLeg(b.orderOp(sell, id, orderID, paying, sold, seats[:2]...))), applied)
 	b.orderTo(orderID, "cancel", 7, 1)
 	var key uuid.UUID
 	if err := b.db.SQL().QueryRowContext(t.Context(), `SELECT key FROM ledger.quota`).Scan(&key); err != nil {
 		t.Fatal(err)
 	}
-	back := asLeg(b.paid(refund, id, orderID, sold, available, seats[0]))
+	back := asLeg(b.orderOp(refund, id, orderID, sold, available, seats[0]))
 	back.Quotas = []stock.Quota{{Dimension: 1, Key: key, Limit: 4}}
 	b.want(b.flush(back), applied)
-	if n := b.number(`SELECT n FROM ledger.quota`); n != 2 {
-		t.Errorf("with one of three given back the counter is %d", n)
+	if n := b.queryInt(`SELECT n FROM ledger.quota`); n != 2 {
+		t.Errorf("with one of three seats refunded the counter is %d", n)
 	}
 	b.wantClean()
 }
 
-// TestWideSale sells a hold over two partitions: it ends with the last seat and not before, and a refund gives back
-// what it counted.
+// A hold across two partitions ends exactly when its last seat is sold, and a refund subtracts it from the limits.
 func TestWideSale(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
@@ -174,35 +173,34 @@ func TestWideSale(t *testing.T) {
 	r := b.request()
 	for _, want := range []stock.Outcome{stock.OutcomeApplied, stock.OutcomeReplay} {
 		if code, err := b.db.WideOrder(t.Context(), id, open, r, b.now); err != nil || code != want {
-			t.Fatalf("opening its order said %d, want %d: %v", code, want, err)
+			t.Fatalf("opening its order returned %d, want %d: %v", code, want, err)
 		}
 	}
 	b.orderTo(orderID, "pay_start", 2, 1)
 	if code := b.end(id, orderID); code != stock.OutcomeOrderNo {
-		t.Fatalf("the end of a hold that is being paid said %d", code)
+		t.Fatalf("ending a hold that is being paid returned %d", code)
 	}
 	asLeg := func(o stock.Op) stock.Op { o.Leg = true; return o }
-	b.want(b.flush(asLeg(b.paid(pin, id, orderID, held, paying, seats[:2]...))), applied)
-	other := asLeg(b.paid(pin, uuid.New(), orderID, held, paying, seats[2]))
-	b.want(b.flush(other), orderNo) // an order's attempt pins the seats of its own hold
-	b.want(b.flush(asLeg(b.paid(pin, id, orderID, held, paying, seats[2]))), applied)
+	b.want(b.flush(asLeg(b.orderOp(pin, id, orderID, held, paying, seats[:2]...))), applied)
+	other := asLeg(b.orderOp(pin, uuid.New(), orderID, held, paying, seats[2]))
+	b.want(b.flush(other), orderNo) // an order can pin only the seats of its own hold
+	b.want(b.flush(asLeg(b.orderOp(pin, id, orderID, held, paying, seats[2]))), applied)
 	b.wantClean()
 	b.orderTo(orderID, "pay_ok", 3, 1)
-	state := func() int { return b.number(`SELECT state FROM ledger.holds WHERE id = $1`, id) }
-	b.want(b.flush(asLeg(b.paid(sell, id, orderID, paying, sold, seats[:2]...))), applied)
+	state := func() int { return b.queryInt(`SELECT state FROM ledger.holds WHERE id = $1`, id) }
+	b.want(b.flush(asLeg(b.orderOp(sell, id, orderID, paying, sold, seats[:2]...))), applied)
 	if state() != int(stock.HoldHeld) {
 		t.Fatal("it has ended before its last seat was sold")
 	}
 	b.wantClean()
-	b.want(b.flush(asLeg(b.paid(sell, id, orderID, paying, sold, seats[2]))), applied)
+	b.want(b.flush(asLeg(b.orderOp(sell, id, orderID, paying, sold, seats[2]))), applied)
 	if state() != int(stock.HoldEnded) {
 		t.Fatal("it has not ended with its last seat")
 	}
 	b.wantClean()
 }
 
-// TestCommitOrDrop: of a commit and a drop at the same time one wins, and a leg that comes at the same time is in, or
-// refused.
+// Of a concurrent commit and drop, exactly one succeeds. A concurrent sub-hold is either included or rejected.
 func TestCommitOrDrop(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
@@ -221,11 +219,11 @@ func TestCommitOrDrop(t *testing.T) {
 		all.Go(func() { lateOut = b.send(late) })
 		all.Wait()
 		if (code == stock.OutcomeApplied) == dropped {
-			t.Fatalf("the commit said %d, and dropped is %v", code, dropped)
+			t.Fatalf("the commit returned %d, and dropped is %v", code, dropped)
 		}
 		if code == stock.OutcomeApplied {
 			held1++
-			continue // a second leg in one segment is nobody's: a coordinator asks for one, so it is not looked at here
+			continue // a coordinator never requests a second sub-hold in one segment
 		}
 		dropped1++
 		if lateOut[0] == applied {
@@ -235,7 +233,7 @@ func TestCommitOrDrop(t *testing.T) {
 	t.Logf("%d held, %d dropped", held1, dropped1)
 }
 
-// TestReconcileFindsBrokenWideHolds: somebody changes rows by hand.
+// Reconcile detects manual changes to multi-segment holds.
 func TestReconcileFindsBrokenWideHolds(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, database(t).DSN)
