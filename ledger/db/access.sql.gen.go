@@ -102,7 +102,7 @@ type RoomAccessListRow struct {
 	Served    bool
 }
 
-// The room of a name, or all rooms if the name is empty.
+// Returns the named room, or all rooms if the name is empty.
 func (q *Queries) RoomAccessList(ctx context.Context, name string) ([]RoomAccessListRow, error) {
 	rows, err := q.db.QueryContext(ctx, RoomAccessList, name)
 	if err != nil {

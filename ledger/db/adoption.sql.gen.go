@@ -250,7 +250,7 @@ type AdoptionPaymentsOfSeatRow struct {
 	Placed      bool
 }
 
-// The payments of the attempts that have pinned a seat.
+// Returns the payments of all attempts that have pinned a seat.
 func (q *Queries) AdoptionPaymentsOfSeat(ctx context.Context, event stock.EventID, seat stock.SeatID) ([]AdoptionPaymentsOfSeatRow, error) {
 	rows, err := q.db.QueryContext(ctx, AdoptionPaymentsOfSeat, event, seat)
 	if err != nil {
@@ -304,7 +304,7 @@ type AdoptionRoomRow struct {
 	Room    int32
 }
 
-// The free public capacity of an area's segments: in total, and outside the quarantine.
+// Returns the free public capacity of an area's segments, in total (free) and without the quarantine (room).
 func (q *Queries) AdoptionRoom(ctx context.Context, event stock.EventID, home stock.SegmentNo) ([]AdoptionRoomRow, error) {
 	rows, err := q.db.QueryContext(ctx, AdoptionRoom, event, home)
 	if err != nil {
@@ -413,7 +413,7 @@ UPDATE ledger.tickets t SET code = $1 WHERE t.id = $2
    AND NOT EXISTS (SELECT 1 FROM ledger.ticket_holders h WHERE h.ticket = t.id)
 `
 
-// The code of a ticket with a holder stays, because it contains a hash of that holder's name and salt.
+// A ticket with a holder keeps its code, which contains a hash of that holder's name and salt.
 func (q *Queries) AdoptionSetCode(ctx context.Context, code string, iD uuid.UUID) (int64, error) {
 	result, err := q.db.ExecContext(ctx, AdoptionSetCode, code, iD)
 	if err != nil {
@@ -482,8 +482,8 @@ SELECT (EXISTS (SELECT 1 FROM ledger.payment_events x, ledger.identity i
             WHERE p.provider = 'free' AND p.provider_ref LIKE '%-adopted-%')))::boolean
 `
 
-// Whether a payment with unknown seats may be that of a quarantined seat or a placeholder. Events without a time of
-// their own have that of their arrival, and providers resend them for up to three days.
+// Reports whether a payment with unknown seats may belong to a quarantined seat or a placeholder. Events without a
+// timestamp use their arrival time, and providers resend them for up to three days.
 func (q *Queries) PaymentMayBeLost(ctx context.Context, provider string, ref string) (bool, error) {
 	row := q.db.QueryRowContext(ctx, PaymentMayBeLost, provider, ref)
 	var column_1 bool
@@ -517,7 +517,7 @@ type QuarantineOfOrderRow struct {
 	Resolution string
 }
 
-// The seats of the last attempt that the quarantine knows of an order.
+// Returns the quarantined seats of an order's last attempt.
 func (q *Queries) QuarantineOfOrder(ctx context.Context, orderID uuid.UUID) ([]QuarantineOfOrderRow, error) {
 	rows, err := q.db.QueryContext(ctx, QuarantineOfOrder, orderID)
 	if err != nil {

@@ -110,7 +110,7 @@ const EventNextVersion = `-- name: EventNextVersion :exec
 UPDATE ledger.events SET ver = ver + 1 WHERE id = $1
 `
 
-// Nodes read allocations and capacities again when the version of their event changes.
+// Increments an event's version, which makes nodes reload its allocations and capacities.
 func (q *Queries) EventNextVersion(ctx context.Context, id stock.EventID) error {
 	_, err := q.db.ExecContext(ctx, EventNextVersion, id)
 	return err
@@ -124,7 +124,7 @@ SELECT coalesce(bit_or(1::bigint << s.allocation), 0)::bigint
        WHERE m.event = o.event AND m.seat = l.seat AND m.kind = ledger.kind('allot') AND m.occurred_at > o.created_at)
 `
 
-// The allocations that an order's seats were in, as a mask, without seats that have moved since.
+// Returns the mask of the allocations that an order's seats came from, ignoring seats that have moved since.
 func (q *Queries) LateAllocations(ctx context.Context, orderID uuid.UUID) (int64, error) {
 	row := q.db.QueryRowContext(ctx, LateAllocations, orderID)
 	var column_1 int64
@@ -334,7 +334,7 @@ type MovesDueRow struct {
 	Event stock.EventID
 }
 
-// Moves whose time has come, and those that whoever accepted them has not finished within two seconds.
+// Returns planned moves that are due, and running moves that are unfinished after two seconds.
 func (q *Queries) MovesDue(ctx context.Context) ([]MovesDueRow, error) {
 	rows, err := q.db.QueryContext(ctx, MovesDue)
 	if err != nil {
@@ -438,8 +438,8 @@ type StockOfSegmentsRow struct {
 	Seats    []byte
 }
 
-// Segments at one moment. seats has two bytes, allocation and state, for each seat in order; in an area, for each unit
-// of a named allocation that is not free. lots are pairs of such an allocation and its capacity.
+// Returns segments from one snapshot. seats has two bytes, allocation and state, for each seat in order; for an area,
+// for each taken unit of a named allocation. lots holds pairs of a named allocation and its capacity.
 func (q *Queries) StockOfSegments(ctx context.Context, withSeats bool, event stock.EventID, segments []int32) ([]StockOfSegmentsRow, error) {
 	rows, err := q.db.QueryContext(ctx, StockOfSegments, withSeats, event, pq.Array(segments))
 	if err != nil {

@@ -76,7 +76,7 @@ const APIKeyRevoke = `-- name: APIKeyRevoke :execrows
 UPDATE ledger.api_keys SET revoked_at = $1::timestamptz WHERE name = $2 AND revoked_at IS NULL
 `
 
-// Ends the good key of a name, from the next request on.
+// Revokes the active key with the given name, effective from the next request.
 func (q *Queries) APIKeyRevoke(ctx context.Context, now time.Time, name string) (int64, error) {
 	result, err := q.db.ExecContext(ctx, APIKeyRevoke, now, name)
 	if err != nil {
@@ -101,7 +101,7 @@ type APIKeysRow struct {
 	RevokedAt sql.NullTime
 }
 
-// All keys that were ever made, the oldest first.
+// Returns all keys, including revoked ones, oldest first.
 func (q *Queries) APIKeys(ctx context.Context) ([]APIKeysRow, error) {
 	rows, err := q.db.QueryContext(ctx, APIKeys)
 	if err != nil {
@@ -177,8 +177,8 @@ type AuditOfEventRow struct {
 	Detail   string
 }
 
-// The audit log of an event, of its orders, holds and tickets.
-// The entry of a refund gets the refund's reason, until that is erased.
+// Returns the audit entries of an event and its orders, holds and tickets. A refund's entry includes its reason unless
+// that was erased.
 func (q *Queries) AuditOfEvent(ctx context.Context, event int32, after int64, maxRows int32) ([]AuditOfEventRow, error) {
 	rows, err := q.db.QueryContext(ctx, AuditOfEvent, event, after, maxRows)
 	if err != nil {
@@ -240,8 +240,8 @@ const CatalogVersion = `-- name: CatalogVersion :one
 SELECT ver FROM ledger.catalog_version
 `
 
-// What is on sale. Each change bumps catalog_version, which nodes poll.
-// A number that grows with each change of what is on sale.
+// The event catalog. Each change increments catalog_version, which nodes poll.
+// Returns a number that increases with each change to the catalog.
 func (q *Queries) CatalogVersion(ctx context.Context) (int64, error) {
 	row := q.db.QueryRowContext(ctx, CatalogVersion)
 	var ver int64
@@ -326,7 +326,7 @@ UPDATE ledger.charts SET organisers = CASE WHEN $1::text <> '' THEN organisers |
  WHERE uid = $2 AND organisers IS NOT NULL AND $1::text <> ALL (organisers)
 `
 
-// Another organiser brings a chart that is there. When the house does, all may use it.
+// Gives another organiser access to a chart. An empty organiser (the operator) opens it to all.
 func (q *Queries) ChartShare(ctx context.Context, organiser string, uid uuid.UUID) (int64, error) {
 	result, err := q.db.ExecContext(ctx, ChartShare, organiser, uid)
 	if err != nil {
@@ -510,7 +510,7 @@ type EventStampsRow struct {
 	Stamp int64
 }
 
-// The stamp of a row is the transaction that wrote it last.
+// Returns each event with the ID of the transaction that last wrote its row.
 func (q *Queries) EventStamps(ctx context.Context) ([]EventStampsRow, error) {
 	rows, err := q.db.QueryContext(ctx, EventStamps)
 	if err != nil {
@@ -599,7 +599,7 @@ const OrganiserKnown = `-- name: OrganiserKnown :one
 SELECT EXISTS (SELECT 1 FROM ledger.events WHERE organiser = $1::text) AS known
 `
 
-// Whether any event is an organiser's.
+// Reports whether an organiser has any event.
 func (q *Queries) OrganiserKnown(ctx context.Context, organiser string) (bool, error) {
 	row := q.db.QueryRowContext(ctx, OrganiserKnown, organiser)
 	var known bool
@@ -743,7 +743,7 @@ type SegmentSalesRow struct {
 	Amount   int64
 }
 
-// Each segment with what its live sales cost.
+// Returns the counters of each segment, with the revenue of its unrefunded sales.
 func (q *Queries) SegmentSales(ctx context.Context, event stock.EventID) ([]SegmentSalesRow, error) {
 	rows, err := q.db.QueryContext(ctx, SegmentSales, event)
 	if err != nil {
@@ -797,8 +797,8 @@ type TariffSalesRow struct {
 	Amount   int64
 }
 
-// Seats that are not free, by category and type of ticket, with what the sold ones cost. area is the segment of an
-// area, 0 for seats: its places from before schema 16 are stored in the first category.
+// Counts taken seats and their revenue by category and ticket type. area is the area's segment, or 0 for numbered
+// seats; it is needed because units from before schema 16 are stored in the first category.
 func (q *Queries) TariffSales(ctx context.Context, event stock.EventID) ([]TariffSalesRow, error) {
 	rows, err := q.db.QueryContext(ctx, TariffSales, event)
 	if err != nil {

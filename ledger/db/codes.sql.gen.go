@@ -22,7 +22,7 @@ UPDATE ledger.codes SET access_code = CASE WHEN edition < $1 THEN $2::text ELSE 
  WHERE event = $3 AND plain = $4 RETURNING access_code
 `
 
-// Stores a code's access code, unless it has one of this edition or a later one. It returns the one that stands.
+// Stores a code's access code, unless it has one for this edition or a later one. Returns the stored access code.
 func (q *Queries) CodeAccessSet(ctx context.Context, edition int32, accessCode string, event stock.EventID, plain string) (string, error) {
 	row := q.db.QueryRowContext(ctx, CodeAccessSet,
 		edition,
@@ -71,7 +71,7 @@ type CodeBatchListRow struct {
 	Used      int32
 }
 
-// The batches of an event; with a name only that one.
+// Returns the named batch of an event, or all its batches if the name is empty.
 func (q *Queries) CodeBatchList(ctx context.Context, event stock.EventID, name string) ([]CodeBatchListRow, error) {
 	rows, err := q.db.QueryContext(ctx, CodeBatchList, event, name)
 	if err != nil {
@@ -142,7 +142,7 @@ SELECT $1::int, $2::uuid, unnest($3::text[]) COLLATE "C", unnest($4::text[]),
        generate_subscripts($4::text[], 1) ORDER BY 3
 `
 
-// In order of the key, so that two batches with the same codes cannot deadlock.
+// Inserts in key order, so that two batches with the same codes cannot deadlock.
 func (q *Queries) CodeInsert(ctx context.Context, event int32, batch uuid.UUID, plains []string, codes []string) error {
 	_, err := q.db.ExecContext(ctx, CodeInsert,
 		event,
@@ -193,7 +193,7 @@ UPDATE ledger.codes SET revoked_at = $1::timestamptz
  WHERE batch = $2 AND revoked_at IS NULL AND $3::text IN ('', plain)
 `
 
-// Revokes one code of a batch; without plain all of them.
+// Revokes one code of a batch, or all of them if plain is empty.
 func (q *Queries) CodesRevoke(ctx context.Context, now time.Time, batch uuid.UUID, plain string) (int64, error) {
 	result, err := q.db.ExecContext(ctx, CodesRevoke, now, batch, plain)
 	if err != nil {
@@ -212,7 +212,7 @@ type CodesTakenRow struct {
 	Name  string
 }
 
-// Some of the codes that the event has already, with their batch.
+// Returns up to 20 of the given codes that the event already has, with their batch.
 func (q *Queries) CodesTaken(ctx context.Context, event stock.EventID, plains []string) ([]CodesTakenRow, error) {
 	rows, err := q.db.QueryContext(ctx, CodesTaken, event, pq.Array(plains))
 	if err != nil {

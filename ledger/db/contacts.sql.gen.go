@@ -53,8 +53,9 @@ SELECT c.id, o.event, c.sealed, c.addressed, nullif(c.words, '{}')::bigint[], o.
 ON CONFLICT DO NOTHING
 `
 
-// The buyers of orders. Each OFFSET 0 keeps a look-up by key.
-// The first contact of an order stays. An erased order has no pseudonym, and gets none. words are array literals.
+// Contact details of buyers. OFFSET 0 forces a lookup by key.
+// Skips orders that have a contact, and erased orders, which have no pseudonym. Each entry of words is an array
+// literal.
 func (q *Queries) ContactsInsert(ctx context.Context, orders []uuid.UUID, sealed [][]byte, addressed []bool, words []string) error {
 	_, err := q.db.ExecContext(ctx, ContactsInsert,
 		pq.Array(orders),

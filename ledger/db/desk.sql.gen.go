@@ -84,7 +84,7 @@ type FreePlacesRow struct {
 	Places  int32
 }
 
-// What is free of an allocation in each segment: seats, or a number of places of an area.
+// Returns an allocation's free seats in each segment, or for an area the number of free units.
 func (q *Queries) FreePlaces(ctx context.Context, allocation int16, event stock.EventID) ([]FreePlacesRow, error) {
 	rows, err := q.db.QueryContext(ctx, FreePlaces, allocation, event)
 	if err != nil {
@@ -149,7 +149,7 @@ type GuestsRow struct {
 	Waiting     []uuid.UUID
 }
 
-// The guests of an event with the seats that they still have. waiting: their tickets that are not checked in.
+// Returns an event's guests with their remaining seats. waiting lists their tickets that are not checked in.
 func (q *Queries) Guests(ctx context.Context, event stock.EventID) ([]GuestsRow, error) {
 	rows, err := q.db.QueryContext(ctx, Guests, event)
 	if err != nil {
@@ -216,7 +216,7 @@ const GuestsLock = `-- name: GuestsLock :exec
 SELECT pg_advisory_xact_lock(hashtextextended('ticketrush/guests', $1::bigint))
 `
 
-// Guest lists of an event commit one after the other.
+// Serializes the commits of an event's guest lists.
 func (q *Queries) GuestsLock(ctx context.Context, event int64) error {
 	_, err := q.db.ExecContext(ctx, GuestsLock, event)
 	return err
@@ -227,7 +227,7 @@ const OrdersLock = `-- name: OrdersLock :many
 SELECT state FROM ledger.orders WHERE id = ANY ($1::uuid[]) ORDER BY id FOR NO KEY UPDATE
 `
 
-// The box office: payments at the desk, tills and guests. Each OFFSET 0 keeps a look-up by key.
+// The box office: payments, tills and guest lists. OFFSET 0 forces a lookup by key.
 func (q *Queries) OrdersLock(ctx context.Context, ids []uuid.UUID) ([]int16, error) {
 	rows, err := q.db.QueryContext(ctx, OrdersLock, pq.Array(ids))
 	if err != nil {
@@ -265,7 +265,7 @@ SELECT count(*) FILTER (WHERE ledger.payment_begin(o.id, 1, $1::timestamptz, $2:
   FROM (SELECT unnest($3::uuid[]) AS id ORDER BY 1) o
 `
 
-// Begins the first attempt of each order, and counts those that have begun.
+// Starts the first payment attempt of each order, and returns the number started.
 func (q *Queries) PaymentsBegin(ctx context.Context, until time.Time, now time.Time, ids []uuid.UUID) (int32, error) {
 	row := q.db.QueryRowContext(ctx, PaymentsBegin, until, now, pq.Array(ids))
 	var column_1 int32
@@ -346,8 +346,8 @@ type TillEntriesRow struct {
 	Posted    int64
 }
 
-// Sales and refunds of the desk, each with its postings on the desk's account. A refund has negative numbers, and is
-// of the person whose key decided it.
+// Returns box office sales and refunds, each with its total on the box office account. A refund has negative figures,
+// and is attributed to the person whose API key decided it.
 func (q *Queries) TillEntries(ctx context.Context, begins time.Time, ends time.Time) ([]TillEntriesRow, error) {
 	rows, err := q.db.QueryContext(ctx, TillEntries, begins, ends)
 	if err != nil {

@@ -28,7 +28,7 @@ type EventAsOrderedRow struct {
 	Name string
 }
 
-// The event of an order, with the name that it had when the order was opened.
+// Returns an order's event, with the name that it had when the order was opened.
 func (q *Queries) EventAsOrdered(ctx context.Context, orderID uuid.UUID) (EventAsOrderedRow, error) {
 	row := q.db.QueryRowContext(ctx, EventAsOrdered, orderID)
 	var i EventAsOrderedRow
@@ -206,7 +206,7 @@ const TermsEnd = `-- name: TermsEnd :exec
 SELECT ledger.terms_end($1::int, $2::int)
 `
 
-// Changes of an event on sale.
+// Changes to existing events.
 func (q *Queries) TermsEnd(ctx context.Context, event int32, ver int32) error {
 	_, err := q.db.ExecContext(ctx, TermsEnd, event, ver)
 	return err

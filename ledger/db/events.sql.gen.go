@@ -27,7 +27,7 @@ type EventBySlugRow struct {
 	Organiser string
 }
 
-// The organiser is empty for the house.
+// The organiser is empty for the operator's own events.
 func (q *Queries) EventBySlug(ctx context.Context, slug string) (EventBySlugRow, error) {
 	row := q.db.QueryRowContext(ctx, EventBySlug, slug)
 	var i EventBySlugRow
@@ -47,7 +47,7 @@ SELECT ledger.event_cancel($1::int, $2::uuid, $3::text, $4::text,
     $5::timestamptz)::int
 `
 
-// How an event ends. Functions are in ledger/functions/event_end.sql.
+// Cancellation, postponement, revenue recognition and payouts. Functions are in ledger/functions/event_end.sql.
 func (q *Queries) EventCancel(ctx context.Context, event int32, mass uuid.UUID, reason string, actor string, now time.Time) (int32, error) {
 	row := q.db.QueryRowContext(ctx, EventCancel,
 		event,
@@ -121,8 +121,8 @@ type MassRefundGetRow struct {
 	Rejected   int64
 }
 
-// How far the mass refund of an event is. open: orders that are paid, or may be, or whose money is on its way; failed:
-// refunds that their provider could not send, including the rejected ones, which are not retried.
+// Returns the progress of an event's mass refund. open counts orders that are paid, can still be paid or are being
+// refunded. failed counts refunds that the provider could not send, including rejected ones, which are not retried.
 func (q *Queries) MassRefundGet(ctx context.Context, event stock.EventID) (MassRefundGetRow, error) {
 	row := q.db.QueryRowContext(ctx, MassRefundGet, event)
 	var i MassRefundGetRow
@@ -149,8 +149,8 @@ SELECT coalesce(ledger.mass_refund_step($1::uuid, $2::uuid, $3::int,
     $4::timestamptz), '00000000-0000-0000-0000-000000000000')::uuid
 `
 
-// Decides the refunds of the next orders, in one transaction, and returns where it stopped; the zero id: there are no
-// more, or another process decides some.
+// Decides the refunds of the next orders in one transaction, and returns the last order's ID. The zero ID means that
+// none is left or another process is running this step.
 func (q *Queries) MassRefundStep(ctx context.Context, mass uuid.UUID, after uuid.UUID, count int32, now time.Time) (uuid.UUID, error) {
 	row := q.db.QueryRowContext(ctx, MassRefundStep,
 		mass,
@@ -167,7 +167,7 @@ const MassRefundsOpen = `-- name: MassRefundsOpen :many
 SELECT id FROM ledger.mass_refunds WHERE finished_at IS NULL ORDER BY begun_at
 `
 
-// The mass refunds that have not finished.
+// Returns the unfinished mass refunds.
 func (q *Queries) MassRefundsOpen(ctx context.Context) ([]uuid.UUID, error) {
 	rows, err := q.db.QueryContext(ctx, MassRefundsOpen)
 	if err != nil {

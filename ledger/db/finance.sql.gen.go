@@ -63,7 +63,7 @@ SELECT $1::date, coalesce(b.account, m.account), coalesce(b.currency, m.currency
                          AND m.currency = b.currency
 `
 
-// The balances of a day: what the accounts had after the last signed day, and what the day moved.
+// Stores a day's balances: the closing balances of the last signed day plus this day's postings.
 func (q *Queries) BalancesInsert(ctx context.Context, day time.Time) error {
 	_, err := q.db.ExecContext(ctx, BalancesInsert, day)
 	return err
@@ -93,8 +93,7 @@ type BusinessDayEndsRow struct {
 	SetAt    time.Time
 }
 
-// When business days end, as it holds on each day from which it changes; without the settings that a later one for the
-// same day replaces.
+// Returns the history of the day-end setting. Of several settings with the same first day, only the latest counts.
 func (q *Queries) BusinessDayEnds(ctx context.Context) ([]BusinessDayEndsRow, error) {
 	rows, err := q.db.QueryContext(ctx, BusinessDayEnds)
 	if err != nil {
@@ -165,7 +164,7 @@ type BusinessDaysRow struct {
 	EndsAt     time.Time
 }
 
-// Days, in order, with what is signed of them.
+// Returns all business days in order, with their signed closings.
 func (q *Queries) BusinessDays(ctx context.Context) ([]BusinessDaysRow, error) {
 	rows, err := q.db.QueryContext(ctx, BusinessDays)
 	if err != nil {
@@ -208,7 +207,7 @@ SELECT coalesce((SELECT r.time_zone FROM ledger.business_day_ends r
     ORDER BY r.first_day DESC, r.id DESC LIMIT 1), 'UTC')::text
 `
 
-// The time zone of the business on a day.
+// Returns the business time zone that applies at a given time.
 func (q *Queries) BusinessZone(ctx context.Context, now time.Time) (string, error) {
 	row := q.db.QueryRowContext(ctx, BusinessZone, now)
 	var column_1 string
@@ -272,7 +271,7 @@ type ClearingUnknownRow struct {
 	Amount   int64
 }
 
-// Postings on a clearing account that are about no payment and no settlement.
+// Returns the postings on clearing accounts that belong to no payment and no settlement.
 func (q *Queries) ClearingUnknown(ctx context.Context, count int32) ([]ClearingUnknownRow, error) {
 	rows, err := q.db.QueryContext(ctx, ClearingUnknown, count)
 	if err != nil {
@@ -339,7 +338,7 @@ type ClosedBalanceBreaksRow struct {
 	SumCredits int64
 }
 
-// Balances of closed days that are not the sums of the day's transfers.
+// Returns the balances of closed days that differ from the sums of their transfers.
 func (q *Queries) ClosedBalanceBreaks(ctx context.Context, count int32) ([]ClosedBalanceBreaksRow, error) {
 	rows, err := q.db.QueryContext(ctx, ClosedBalanceBreaks, count)
 	if err != nil {
@@ -384,7 +383,7 @@ type ClosedPartBreaksRow struct {
 	Seq  int64
 }
 
-// Partitions whose chain is not the one that was signed at the last closing.
+// Returns the partitions whose hash chain differs from the one signed at the last closing.
 func (q *Queries) ClosedPartBreaks(ctx context.Context, count int32) ([]ClosedPartBreaksRow, error) {
 	rows, err := q.db.QueryContext(ctx, ClosedPartBreaks, count)
 	if err != nil {
@@ -425,8 +424,7 @@ type ClosedTransferBreaksRow struct {
 	Leaf int64
 }
 
-// What closed days differ in from what was kept of each of their transfers: rows that were changed, added or taken away
-// since.
+// Returns the transfers of closed days that were changed, added or removed since their leaf hashes were stored.
 func (q *Queries) ClosedTransferBreaks(ctx context.Context, count int32) ([]ClosedTransferBreaksRow, error) {
 	rows, err := q.db.QueryContext(ctx, ClosedTransferBreaks, count)
 	if err != nil {
@@ -525,7 +523,7 @@ const ClosingLock = `-- name: ClosingLock :exec
 SELECT pg_advisory_xact_lock(hashtextextended('ticketrush/closing', 0))
 `
 
-// Keeps two closings apart.
+// Serializes closings.
 func (q *Queries) ClosingLock(ctx context.Context) error {
 	_, err := q.db.ExecContext(ctx, ClosingLock)
 	return err
@@ -1019,7 +1017,7 @@ type DetailSeriesRow struct {
 	Detail   interface{}
 }
 
-// The documents beside what is missing of a series, and its last ones.
+// Returns the documents next to the gaps in a series, then its latest ones.
 func (q *Queries) DetailSeries(ctx context.Context, series string, organiser string, count int32) ([]DetailSeriesRow, error) {
 	rows, err := q.db.QueryContext(ctx, DetailSeries, series, organiser, count)
 	if err != nil {
@@ -1229,8 +1227,8 @@ type ExportInvoicesRow struct {
 	Issuer   string
 }
 
-// Credit notes are negative. The rate is that of all lines which the document is about; NULL where they have several,
-// or the amounts do not tell it.
+// Credit notes are negative. The tax rate is null if the document's lines have different rates, or if the amounts do
+// not determine it.
 func (q *Queries) ExportInvoices(ctx context.Context, firstDay time.Time, lastDay time.Time, event int32, organiser string) ([]ExportInvoicesRow, error) {
 	rows, err := q.db.QueryContext(ctx, ExportInvoices,
 		firstDay,
@@ -1530,9 +1528,8 @@ type ExportTransfersRow struct {
 	TReverses    string
 }
 
-// Exports are streamed row by row, so their callers use these texts and not the generated methods. Everything is text,
-// for nobody needs it as anything else; times are in the session's zone, UTC. The columns are those of
-// ledger/finance/export_kinds.go.
+// Exports are streamed, so callers use the query text instead of the generated methods. All columns are text, and times
+// are in the session's zone, UTC. The columns match ledger/finance/export_kinds.go.
 func (q *Queries) ExportTransfers(ctx context.Context, firstDay time.Time, lastDay time.Time, event int32, organiser string) ([]ExportTransfersRow, error) {
 	rows, err := q.db.QueryContext(ctx, ExportTransfers,
 		firstDay,
@@ -1643,8 +1640,8 @@ type FinanceDaysRow struct {
 	EndsAt   string
 }
 
-// Tables of the finance page. They are read as text, column by column; a column whose name ends in _minor is shown in
-// major units of the row's currency, and what is in the column detail is where a row leads to.
+// The tables of the finance page. All columns are text. A column whose name ends in _minor is shown in major units of
+// the row's currency, and the column detail is the row's link target.
 func (q *Queries) FinanceDays(ctx context.Context, count int32) ([]FinanceDaysRow, error) {
 	rows, err := q.db.QueryContext(ctx, FinanceDays, count)
 	if err != nil {
@@ -1747,9 +1744,9 @@ type FinanceFindRow struct {
 	Detail     interface{}
 }
 
-// What has a number that somebody reads from a page, a paper or a provider's list. hex is the end of an id without
-// dashes, or all of it; text is in small letters. Ids are compared row by row on purpose: an index on their ends would
-// cost each sale more than all questions of finance.
+// Searches for an identifier from a page, a printout or a provider's report. hex is an ID without dashes, or its
+// suffix; text is in lower case. IDs are scanned on purpose: a suffix index would cost sales more than it saves
+// finance.
 func (q *Queries) FinanceFind(ctx context.Context, arg FinanceFindParams) ([]FinanceFindRow, error) {
 	rows, err := q.db.QueryContext(ctx, FinanceFind,
 		arg.Hex,
@@ -1969,7 +1966,7 @@ type FinanceOrganiserRow struct {
 	OwedMinor          string
 }
 
-// What became an organiser's own, and what of it they still get.
+// Returns an organiser's recognised revenue and outstanding balance.
 func (q *Queries) FinanceOrganiser(ctx context.Context, organiser string) ([]FinanceOrganiserRow, error) {
 	rows, err := q.db.QueryContext(ctx, FinanceOrganiser, organiser)
 	if err != nil {
@@ -2117,7 +2114,7 @@ type FinanceSalesRow struct {
 	Refunded int64
 }
 
-// What orders brought and what went back, over time; width in seconds.
+// Returns sales and refunds over time, in buckets of width seconds.
 func (q *Queries) FinanceSales(ctx context.Context, width int64, organiser string) ([]FinanceSalesRow, error) {
 	rows, err := q.db.QueryContext(ctx, FinanceSales, width, organiser)
 	if err != nil {
@@ -2162,7 +2159,7 @@ type FinanceSalesByDayRow struct {
 	Refunded int64
 }
 
-// The same by business day: at is when the day began.
+// Like FinanceSales, by business day. at is the start of the day.
 func (q *Queries) FinanceSalesByDay(ctx context.Context, organiser string) ([]FinanceSalesByDayRow, error) {
 	rows, err := q.db.QueryContext(ctx, FinanceSalesByDay, organiser)
 	if err != nil {
@@ -2431,8 +2428,8 @@ SELECT (EXISTS (SELECT 1 FROM ledger.payments WHERE provider < 'free')
          OR EXISTS (SELECT 1 FROM ledger.settlement_files WHERE provider <> 'sandbox'))::boolean
 `
 
-// Whether other payments than the sandbox's were made or settled. Free orders have payments that nobody settles. Each
-// EXISTS reads one row of an index.
+// Reports whether a provider other than the sandbox has payments or settlements. Free orders do not count. Each EXISTS
+// reads one index entry.
 func (q *Queries) OtherProviders(ctx context.Context) (bool, error) {
 	row := q.db.QueryRowContext(ctx, OtherProviders)
 	var column_1 bool
@@ -2460,7 +2457,7 @@ SELECT (EXISTS (SELECT 1 FROM ledger.payments p WHERE p.provider = $1 AND p.prov
   FROM unnest($2::text[]) WITH ORDINALITY r(name, i) ORDER BY r.i
 `
 
-// Whether the ledger has payments, in the order of their names at the provider.
+// Reports for each provider reference, in order, whether the ledger has the payment.
 func (q *Queries) PaymentsKnown(ctx context.Context, provider string, refs []string) ([]bool, error) {
 	rows, err := q.db.QueryContext(ctx, PaymentsKnown, provider, pq.Array(refs))
 	if err != nil {
@@ -2505,8 +2502,8 @@ type PayoutBreaksRow struct {
 	Net      int64
 }
 
-// What a provider says it paid out together is what it paid out, unless the payout came back, or the corrected file of
-// one of its lines is awaited.
+// Returns payouts that differ from the sum of their lines. It skips returned payouts, and those with a line that awaits
+// a corrected file.
 func (q *Queries) PayoutBreaks(ctx context.Context, count int32) ([]PayoutBreaksRow, error) {
 	rows, err := q.db.QueryContext(ctx, PayoutBreaks, count)
 	if err != nil {
@@ -2564,7 +2561,7 @@ type SandboxSettlementRow struct {
 	At       time.Time
 }
 
-// What the sandbox bank has settled, streamed as exports are. It takes 1.4 % of each payment.
+// Returns the sandbox's settlement lines, streamed like exports. Its fee is 1.4% of each payment.
 func (q *Queries) SandboxSettlement(ctx context.Context) ([]SandboxSettlementRow, error) {
 	rows, err := q.db.QueryContext(ctx, SandboxSettlement)
 	if err != nil {
@@ -2707,7 +2704,7 @@ type SettlementBreaksRow struct {
 	Lines           string
 }
 
-// lines are where the files have them.
+// Returns the payments that disagree with their settlement. lines lists their files and line numbers.
 func (q *Queries) SettlementBreaks(ctx context.Context, event int32, count int32) ([]SettlementBreaksRow, error) {
 	rows, err := q.db.QueryContext(ctx, SettlementBreaks, event, count)
 	if err != nil {
@@ -2751,9 +2748,9 @@ SELECT coalesce(ledger.settlement_file($1::text, $2::text, $3::bytea,
     $4::int, $5::text), 0)::bigint AS id
 `
 
-// Settlements, closed days, and what finance reads. Functions are in ledger/functions/settlement.sql and posting.sql,
+// Settlements, daily closings and finance reports. Functions are in ledger/functions/settlement.sql and posting.sql,
 // views in ledger/migrations/00009_finance.sql.
-// No row: this file was imported before.
+// Registers a file and returns its ID, or 0 if it is already imported.
 func (q *Queries) SettlementFile(ctx context.Context, provider string, name string, sha256 []byte, lines int32, by string) (int64, error) {
 	row := q.db.QueryRowContext(ctx, SettlementFile,
 		provider,
@@ -2806,7 +2803,7 @@ type SettlementFileLinesRow struct {
 	Net      int64
 }
 
-// What a file brought, by category and currency.
+// Returns the totals of a file's lines by category and currency.
 func (q *Queries) SettlementFileLines(ctx context.Context, file int64) ([]SettlementFileLinesRow, error) {
 	rows, err := q.db.QueryContext(ctx, SettlementFileLines, file)
 	if err != nil {
@@ -2925,7 +2922,7 @@ type SettlementSumsRow struct {
 	Open     int64
 }
 
-// Payments by verdict: how many, and what of them the provider has not settled.
+// Returns the number of payments and their unsettled amount, by verdict.
 func (q *Queries) SettlementSums(ctx context.Context) ([]SettlementSumsRow, error) {
 	rows, err := q.db.QueryContext(ctx, SettlementSums)
 	if err != nil {
@@ -2965,7 +2962,7 @@ type SettlementWithdrawRow struct {
 	Kept  int64
 }
 
-// No row: there is no such file, or it was withdrawn before.
+// Returns no row if the file is unknown or already withdrawn.
 func (q *Queries) SettlementWithdraw(ctx context.Context, file int64, reason string, by string) (SettlementWithdrawRow, error) {
 	row := q.db.QueryRowContext(ctx, SettlementWithdraw, file, reason, by)
 	var i SettlementWithdrawRow
@@ -3023,7 +3020,7 @@ type TransferLeavesRow struct {
 	Hash []byte
 }
 
-// Hashes of the leaves of a day, in order of id.
+// Returns the Merkle leaf hashes of a day's transfers, sorted by ID.
 func (q *Queries) TransferLeaves(ctx context.Context, day time.Time, after int64, count int32) ([]TransferLeavesRow, error) {
 	rows, err := q.db.QueryContext(ctx, TransferLeaves, day, after, count)
 	if err != nil {
@@ -3051,7 +3048,7 @@ const TransferPlace = `-- name: TransferPlace :one
 SELECT count(*)::bigint FROM ledger.transfers WHERE day = $1 AND id < $2
 `
 
-// Where a transfer stands among those of its day, from 0.
+// Returns the zero-based index of a transfer within its day.
 func (q *Queries) TransferPlace(ctx context.Context, day time.Time, iD int64) (int64, error) {
 	row := q.db.QueryRowContext(ctx, TransferPlace, day, iD)
 	var column_1 int64

@@ -108,7 +108,7 @@ type FlushParams struct {
 	TOp          []int32
 }
 
-// Ownership and the flush. The time of a session is the database's own: a node's clock decides nothing here.
+// Partition ownership and the flush. Sessions expire by the database's clock, never by a node's.
 func (q *Queries) Flush(ctx context.Context, arg FlushParams) ([]byte, error) {
 	row := q.db.QueryRowContext(ctx, Flush,
 		arg.Session,
@@ -201,8 +201,8 @@ type PartClaimRow struct {
 	AppliedSeq int64
 }
 
-// Rows that are free, whose session is over, or whose session's node is the caller itself: so a restart takes its own
-// back at once.
+// Claims partitions that are unowned, have an expired session, or belong to the same node, so that a restarted node
+// gets its partitions back at once.
 func (q *Queries) PartClaim(ctx context.Context, session int64, parts []int32, node string) ([]PartClaimRow, error) {
 	rows, err := q.db.QueryContext(ctx, PartClaim, session, pq.Array(parts), node)
 	if err != nil {
@@ -243,9 +243,9 @@ SELECT p.part FROM ledger.part p WHERE p.part = ANY($1::int[])
     ORDER BY p.part FOR NO KEY UPDATE OF p SKIP LOCKED
 `
 
-// A claim locks first and decides in a statement of its own. In one statement, a row that another node claimed while
-// this one waited would be judged by the new session's number and the old session's row, and taken from a live owner.
-// Rows that a flush has locked are left for the next claim.
+// A claim locks first and decides in a separate statement. With a single statement, a partition that another node
+// claimed in the meantime would be checked against a stale snapshot of the sessions, and taken from a live owner. Rows
+// that a flush has locked are left for the next claim.
 func (q *Queries) PartLock(ctx context.Context, parts []int32) ([]int32, error) {
 	rows, err := q.db.QueryContext(ctx, PartLock, pq.Array(parts))
 	if err != nil {
@@ -334,10 +334,10 @@ told AS (
 SELECT part FROM released, told ORDER BY part
 `
 
-// A planned hand-off: the end of ownership, and the remaining life of the holds that have another deadline than their
-// row, in one statement, under the epoch. The commit notifies the nodes that wait for one of the partitions. The
-// conditions on holds are written so that the planner has one way only: to look each hold up by its id. With "h.id =
-// l.id" it may compare all holds with all ids, and without "+ 0" read the live holds of each partition.
+// Planned handover. One statement, fenced by the epoch, releases the partitions and stores the remaining TTL of holds
+// whose deadline differs from their row's. The commit notifies waiting nodes. The conditions on holds force a lookup by
+// ID: with "h.id = l.id" the planner may compare all holds with all IDs, and without "+ 0" it may read each partition's
+// active holds.
 func (q *Queries) PartRelease(ctx context.Context, session int64, parts []int32, epochs []int64, holds []uuid.UUID, remaining []int64) ([]int32, error) {
 	rows, err := q.db.QueryContext(ctx, PartRelease,
 		session,
@@ -426,8 +426,8 @@ type SessionRenewRow struct {
 	Alive    bool
 }
 
-// A session that is over is not extended, but its row is still written: the commit proves that all earlier commits are
-// replicated. A row that lacks acknowledged renewals stays as it is, so that other nodes can detect the loss too.
+// An expired session is not extended, but its row is still written: the commit proves that all earlier commits are
+// replicated. A row that lacks acknowledged renewals is not changed, so that other nodes can detect the loss too.
 func (q *Queries) SessionRenew(ctx context.Context, ttlMs int64, iD int64, run uuid.NullUUID, acknowledged int64) (SessionRenewRow, error) {
 	row := q.db.QueryRowContext(ctx, SessionRenew,
 		ttlMs,

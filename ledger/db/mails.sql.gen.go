@@ -136,8 +136,8 @@ type MailLeaseRow struct {
 	Rush         bool
 }
 
-// Leases the most urgent mail that is due. outdated: its event has a later notice. rush: fifty orders have queued
-// their tickets within ten seconds.
+// Leases the most urgent due mail. outdated is true if its event has a later notice, and rush if 50 orders have queued
+// their tickets in the last ten seconds.
 func (q *Queries) MailLease(ctx context.Context, seconds float64) (MailLeaseRow, error) {
 	row := q.db.QueryRowContext(ctx, MailLease, seconds)
 	var i MailLeaseRow
@@ -160,7 +160,7 @@ const MailLeased = `-- name: MailLeased :one
 SELECT coalesce((SELECT m.state = 'queued' AND m.tries = $1 FROM ledger.mails m WHERE m.id = $2), false)::boolean
 `
 
-// False after an erasure, a newer mail, or a later lease.
+// Reports whether a lease is still valid. An erasure, a newer mail or a later lease ends it.
 func (q *Queries) MailLeased(ctx context.Context, tries int32, iD uuid.UUID) (bool, error) {
 	row := q.db.QueryRowContext(ctx, MailLeased, tries, iD)
 	var column_1 bool
@@ -189,7 +189,7 @@ type MailOfOrderRow struct {
 	Reason string
 }
 
-// The latest mail with an order's tickets.
+// Returns the latest mail with an order's tickets.
 func (q *Queries) MailOfOrder(ctx context.Context, orderID uuid.UUID) (MailOfOrderRow, error) {
 	row := q.db.QueryRowContext(ctx, MailOfOrder, orderID)
 	var i MailOfOrderRow
@@ -219,7 +219,7 @@ const MailSwitchOn = `-- name: MailSwitchOn :exec
 UPDATE ledger.mail_switch SET on_until = now() + make_interval(secs => $1::float8) WHERE one
 `
 
-// The outbox of mails. Functions are in ledger/functions/mail.sql. All times are the database's.
+// The mail outbox. Functions are in ledger/functions/mail.sql. All times use the database's clock.
 func (q *Queries) MailSwitchOn(ctx context.Context, seconds float64) error {
 	_, err := q.db.ExecContext(ctx, MailSwitchOn, seconds)
 	return err

@@ -32,7 +32,7 @@ type BreaksOfChargebacksRow struct {
 	Posted   int64
 }
 
-// Disputes whose reversal postings differ from the lines that they have ended.
+// The reversal postings of a dispute equal the lines that it has ended.
 func (q *Queries) BreaksOfChargebacks(ctx context.Context, event int32, count int32) ([]BreaksOfChargebacksRow, error) {
 	rows, err := q.db.QueryContext(ctx, BreaksOfChargebacks, event, count)
 	if err != nil {
@@ -83,7 +83,8 @@ type BreaksOfInvoicesRow struct {
 	LinesTax int64
 }
 
-// Numbers are of a series, which events share: their gaps belong to no event.
+// Returns gaps in invoice series, and documents that differ from their lines. Events share series, so a gap has no
+// event.
 func (q *Queries) BreaksOfInvoices(ctx context.Context, event int32, count int32) ([]BreaksOfInvoicesRow, error) {
 	rows, err := q.db.QueryContext(ctx, BreaksOfInvoices, event, count)
 	if err != nil {
@@ -138,8 +139,7 @@ type BreaksOfLooseMoneyRow struct {
 	Amount   int64
 }
 
-// Money that is with a payment and belongs to nothing: authorised or captured, not placed, while no call to give it
-// back is on its way.
+// An authorised or captured payment that pays no order has a void or refund job, or is waiting for seats or adoption.
 func (q *Queries) BreaksOfLooseMoney(ctx context.Context, event int32) ([]BreaksOfLooseMoneyRow, error) {
 	rows, err := q.db.QueryContext(ctx, BreaksOfLooseMoney, event)
 	if err != nil {
@@ -187,7 +187,8 @@ type BreaksOfPaidOrdersRow struct {
 	SeatState int16
 }
 
-// A paid order's seat is sold, or pinned by it for seconds at most; the seat of an issued order's live line is sold.
+// A paid order's seats are sold, or were pinned only recently. The seats of an issued order's unrefunded lines are
+// sold.
 func (q *Queries) BreaksOfPaidOrders(ctx context.Context, event int32, before time.Time) ([]BreaksOfPaidOrdersRow, error) {
 	rows, err := q.db.QueryContext(ctx, BreaksOfPaidOrders, event, before)
 	if err != nil {
@@ -232,7 +233,7 @@ type BreaksOfPinsRow struct {
 	State   int16
 }
 
-// A pin belongs to an order that is paying or was just decided, or has ended and its seats are being freed.
+// A pin belongs to an order that is paying, or that changed state only recently.
 func (q *Queries) BreaksOfPins(ctx context.Context, event int32, before time.Time) ([]BreaksOfPinsRow, error) {
 	rows, err := q.db.QueryContext(ctx, BreaksOfPins, event, before)
 	if err != nil {
@@ -299,8 +300,8 @@ type BreaksOfPostingsRow struct {
 	Refunded   int64
 }
 
-// Postings of an order: what was recognised is its total when it was ever paid, and nothing else; what was captured is
-// posted; what is owed back is its lines that were refunded.
+// An order's postings match its rows: the receivable equals the total if it was ever paid, captures equal the captured
+// amount, and refunds payable equal the refunded lines.
 func (q *Queries) BreaksOfPostings(ctx context.Context, event int32) ([]BreaksOfPostingsRow, error) {
 	rows, err := q.db.QueryContext(ctx, BreaksOfPostings, event)
 	if err != nil {
@@ -415,8 +416,9 @@ type BreaksOfSoldOrdersRow struct {
 	State   int16
 }
 
-// Orders, sales, tickets, payments and postings against each other. Each query returns the rows that do not fit.
-// A sold seat belongs to an order that has a live line for it, or to one whose job to free it is under way.
+// Consistency checks between orders, sales, tickets, payments and postings. A Breaks query returns the rows that
+// violate the rule in its comment.
+// A sold seat belongs to an order with an unrefunded line for it, or with a pending job that frees it.
 func (q *Queries) BreaksOfSoldOrders(ctx context.Context, event int32) ([]BreaksOfSoldOrdersRow, error) {
 	rows, err := q.db.QueryContext(ctx, BreaksOfSoldOrders, event)
 	if err != nil {
@@ -472,8 +474,7 @@ type BreaksOfSuspenseRow struct {
 	Pending  int64
 }
 
-// What is owed for orphans and second payments (2900) and to buyers (2500) is zero but for refunds that are on their
-// way.
+// The balances of suspense (2900) and refunds payable (2500) equal the refunds in progress.
 func (q *Queries) BreaksOfSuspense(ctx context.Context) ([]BreaksOfSuspenseRow, error) {
 	rows, err := q.db.QueryContext(ctx, BreaksOfSuspense)
 	if err != nil {
@@ -523,7 +524,7 @@ type BreaksOfTicketsRow struct {
 	HasTicket bool
 }
 
-// A live ticket for each live line of an order that was issued, and no other.
+// Each unrefunded line of an issued order has a valid ticket, and there are no other valid tickets.
 func (q *Queries) BreaksOfTickets(ctx context.Context, event int32) ([]BreaksOfTicketsRow, error) {
 	rows, err := q.db.QueryContext(ctx, BreaksOfTickets, event)
 	if err != nil {
@@ -574,8 +575,8 @@ type BreaksOfTotalsRow struct {
 	Captured int64
 }
 
-// An order's total is its lines; a paid one has one placed payment of that amount; an issued one is captured in full.
-// What was sent back of a payment is its refunds.
+// An order's total is the sum of its lines. A paid order has a payment of that amount, and an issued one is fully
+// captured. A payment's refunded amount is the sum of its sent refunds.
 func (q *Queries) BreaksOfTotals(ctx context.Context, event int32) ([]BreaksOfTotalsRow, error) {
 	rows, err := q.db.QueryContext(ctx, BreaksOfTotals, event)
 	if err != nil {
@@ -740,7 +741,7 @@ type TrialBalanceRow struct {
 	Credits  int64
 }
 
-// What each account has, by currency; debits and credits add up to the same by construction, so this is for people.
+// Returns the debits and credits of each account by currency. They balance by construction, so this is only a report.
 func (q *Queries) TrialBalance(ctx context.Context) ([]TrialBalanceRow, error) {
 	rows, err := q.db.QueryContext(ctx, TrialBalance)
 	if err != nil {

@@ -20,8 +20,8 @@ SELECT ledger.capture_fail($1::uuid, $2::uuid, $3::text,
     $4::timestamptz)::boolean
 `
 
-// Ends a paid order whose provider refuses to capture: its postings are reversed, and the outbox gets a job "unsell"
-// for it. False: the order is not paid.
+// Cancels a paid order whose capture has failed permanently, reverses its postings and enqueues an "unsell" job.
+// Returns false if the order is not paid.
 func (q *Queries) CaptureFail(ctx context.Context, iD uuid.UUID, payment uuid.UUID, reason string, now time.Time) (bool, error) {
 	row := q.db.QueryRowContext(ctx, CaptureFail,
 		iD,
@@ -70,7 +70,7 @@ UPDATE ledger.orders SET ask_at = $1::timestamptz WHERE id = $2
     AND state = ledger.order_state('stuck')
 `
 
-// When the provider of a stuck order is asked again.
+// Sets the time at which the provider of a stuck order is next polled.
 func (q *Queries) OrderAskAt(ctx context.Context, at time.Time, iD uuid.UUID) error {
 	_, err := q.db.ExecContext(ctx, OrderAskAt, at, iD)
 	return err
@@ -121,7 +121,7 @@ type OrderGetRow struct {
 	UpdatedAt    time.Time
 }
 
-// Orders and what becomes of them. Functions are in ledger/functions/order_*.sql and payment.sql.
+// Orders. Functions are in ledger/functions/order_*.sql and payment.sql.
 func (q *Queries) OrderGet(ctx context.Context, id uuid.UUID) (OrderGetRow, error) {
 	row := q.db.QueryRowContext(ctx, OrderGet, id)
 	var i OrderGetRow
@@ -165,8 +165,8 @@ type OrderLinesRow struct {
 	Category int16
 }
 
-// The lines of an order with their seats' labels. OFFSET 0 keeps a look-up by key for each line: a planner that does
-// not know the tables yet would rather read the event's whole hall.
+// Returns an order's lines with their seat labels. OFFSET 0 forces a lookup by key; without statistics, the planner
+// would scan all seats of the event.
 func (q *Queries) OrderLines(ctx context.Context, event stock.EventID, iD uuid.UUID) ([]OrderLinesRow, error) {
 	rows, err := q.db.QueryContext(ctx, OrderLines, event, iD)
 	if err != nil {
@@ -253,7 +253,7 @@ type OrdersKnownRow struct {
 	Offered   bool
 }
 
-// What a list shows of some orders, the newest first. OFFSET 0 keeps a look-up by key for each.
+// Returns summaries of the given orders, newest first. OFFSET 0 forces lookups by key.
 func (q *Queries) OrdersKnown(ctx context.Context, ids []uuid.UUID) ([]OrdersKnownRow, error) {
 	rows, err := q.db.QueryContext(ctx, OrdersKnown, pq.Array(ids))
 	if err != nil {
@@ -294,8 +294,8 @@ SELECT o.id FROM ledger.orders o
  ORDER BY random() LIMIT $3
 `
 
-// Orders whose payment has taken too long, or whose provider does not say what became of it: those are asked about
-// later each time, and at the end.
+// Returns paying orders that are past their deadline, and stuck orders whose provider is due to be polled. Stuck orders
+// are polled with backoff, and once more at the deadline.
 func (q *Queries) OrdersOverdue(ctx context.Context, now time.Time, stuck bool, count int32) ([]uuid.UUID, error) {
 	rows, err := q.db.QueryContext(ctx, OrdersOverdue, now, stuck, count)
 	if err != nil {
@@ -353,8 +353,8 @@ type OrdersPaidRow struct {
 	Types       []int32
 }
 
-// What is to be known of paid orders to finish them, many in one round trip. OFFSET 0 keeps a look-up by key for each.
-// During a halt it returns no order, so that no payment is captured.
+// Returns the data needed to capture and issue paid orders, in one round trip. OFFSET 0 forces lookups by key. During a
+// halt it returns no order, so that no payment is captured.
 func (q *Queries) OrdersPaid(ctx context.Context, ids []uuid.UUID) ([]OrdersPaidRow, error) {
 	rows, err := q.db.QueryContext(ctx, OrdersPaid, pq.Array(ids))
 	if err != nil {
@@ -398,9 +398,9 @@ SELECT o.id FROM ledger.orders o WHERE o.state = ledger.order_state('paid')
     ORDER BY random() LIMIT $2
 `
 
-// Orders that are paid and not issued since a while: whoever should have followed has crashed, or is at it. In no
-// order, so that those that cannot be finished do not bar the way. An order whose seat is quarantined for another
-// order waits for the operator.
+// Returns orders that have been paid for a while but are not issued, for example after a crash. The order is random, so
+// that stuck orders do not starve the rest. An order whose seat is quarantined for another order waits for the
+// operator.
 func (q *Queries) OrdersToFollow(ctx context.Context, before time.Time, count int32) ([]uuid.UUID, error) {
 	rows, err := q.db.QueryContext(ctx, OrdersToFollow, before, count)
 	if err != nil {
@@ -464,8 +464,8 @@ type PaymentTakeParams struct {
 	Refunds    []uuid.UUID
 }
 
-// The bodies are kept in the same commit, apart from what is hashed, because they hold personal data and have an end.
-// Keeping them adds nothing to the answer.
+// Stores and applies payment events. Their raw bodies commit with them, but in a separate, unhashed table, because they
+// contain personal data and expire.
 func (q *Queries) PaymentTake(ctx context.Context, arg PaymentTakeParams) ([]byte, error) {
 	row := q.db.QueryRowContext(ctx, PaymentTake,
 		pq.Array(arg.Providers),
@@ -506,8 +506,8 @@ type PinsToFreeRow struct {
 	State   int16
 }
 
-// Pins whose order has ended, or waits for another attempt. Few holds are pinned, orders are many: each OFFSET 0 keeps
-// a look-up by key, and the seats are looked at last.
+// Returns pins whose order has ended or awaits a new attempt. There are few pinned holds but many orders, so OFFSET 0
+// forces lookups by key, and seats are checked last.
 func (q *Queries) PinsToFree(ctx context.Context, count int32) ([]PinsToFreeRow, error) {
 	rows, err := q.db.QueryContext(ctx, PinsToFree, count)
 	if err != nil {

@@ -25,7 +25,7 @@ type OutboxCountRow struct {
 	Dead    int64
 }
 
-// The calls that wait, and those that were given up.
+// Counts pending and abandoned jobs.
 func (q *Queries) OutboxCount(ctx context.Context) (OutboxCountRow, error) {
 	row := q.db.QueryRowContext(ctx, OutboxCount)
 	var i OutboxCountRow
@@ -38,8 +38,8 @@ UPDATE ledger.outbox SET done_at = $1::timestamptz, last_error = NULL
     WHERE id = $2 AND payload = $3::jsonb
 `
 
-// A call that was asked for anew meanwhile is another one, and stays: its refund failed after it was sent, and goes out
-// again under another key.
+// Marks a job as done, unless its payload has changed. That happens when a refund fails after it was sent, and must be
+// retried with a new key.
 func (q *Queries) OutboxDone(ctx context.Context, now time.Time, iD int64, payload json.RawMessage) error {
 	_, err := q.db.ExecContext(ctx, OutboxDone, now, iD, payload)
 	return err
@@ -61,7 +61,7 @@ UPDATE ledger.outbox SET last_error = $1::text, due_at = $2::timestamptz,
            WHERE id = $5
 `
 
-// After max_attempts a call is dead, and waits for people.
+// Records a failed attempt. After max_attempts the job is abandoned until the operator retries it.
 func (q *Queries) OutboxFailed(ctx context.Context, error string, again time.Time, maxAttempts int32, now time.Time, iD int64) error {
 	_, err := q.db.ExecContext(ctx, OutboxFailed,
 		error,
@@ -89,7 +89,7 @@ type OutboxListRow struct {
 	Error    string
 }
 
-// Calls that are not done, those that were given up first.
+// Returns unfinished jobs, abandoned ones first.
 func (q *Queries) OutboxList(ctx context.Context, deadOnly bool, count int32) ([]OutboxListRow, error) {
 	rows, err := q.db.QueryContext(ctx, OutboxList, deadOnly, count)
 	if err != nil {
@@ -127,7 +127,7 @@ UPDATE ledger.outbox SET last_error = $1::text, due_at = $2::timestamptz,
  WHERE id = $3 AND attempts > 0
 `
 
-// The provider took no calls, so that this was no attempt.
+// Postpones a job without counting the attempt, because the provider was unavailable.
 func (q *Queries) OutboxPutOff(ctx context.Context, error string, again time.Time, iD int64) error {
 	_, err := q.db.ExecContext(ctx, OutboxPutOff, error, again, iD)
 	return err
@@ -139,7 +139,7 @@ UPDATE ledger.outbox SET dead_at = NULL, attempts = 0, due_at = $1::timestamptz
      ELSE id = $2::bigint END
 `
 
-// One call that is not done is due at once and has all its tries again; without an id, all that were given up.
+// Makes an unfinished job due now and resets its attempts. ID 0 selects all abandoned jobs.
 func (q *Queries) OutboxRetry(ctx context.Context, now time.Time, iD int64) (int64, error) {
 	result, err := q.db.ExecContext(ctx, OutboxRetry, now, iD)
 	if err != nil {
@@ -166,9 +166,9 @@ type OutboxTakeRow struct {
 	Attempts int32
 }
 
-// Calls to make to providers after a commit, and the sandbox provider's own books.
-// Takes what is due and puts it off for longer than a call may take, so that nobody else takes it meanwhile and a crash
-// only delays it. Calls that move money wait for the end of a halt.
+// The outbox of provider calls, and the state of the sandbox provider.
+// Leases due jobs by postponing them for longer than a call may take, so a crash only delays them. Jobs that move money
+// wait until a halt has ended.
 func (q *Queries) OutboxTake(ctx context.Context, lease time.Time, now time.Time, count int32) ([]OutboxTakeRow, error) {
 	rows, err := q.db.QueryContext(ctx, OutboxTake, lease, now, count)
 	if err != nil {
@@ -236,7 +236,7 @@ type SandboxDecideParams struct {
 	DueAt     time.Time
 }
 
-// What the buyer said, and the message or the next step about it, in one commit: the bank never forgets to tell.
+// Stores the buyer's decision and enqueues its webhook or next step in one commit, so that neither is lost.
 func (q *Queries) SandboxDecide(ctx context.Context, arg SandboxDecideParams) (int64, error) {
 	row := q.db.QueryRowContext(ctx, SandboxDecide,
 		arg.ToState,
@@ -274,7 +274,7 @@ type SandboxDisputeParams struct {
 	DueAt       time.Time
 }
 
-// A dispute about captured money goes from one state to the next, with its message.
+// Changes the dispute state of a captured payment, and enqueues the webhook.
 func (q *Queries) SandboxDispute(ctx context.Context, arg SandboxDisputeParams) (int64, error) {
 	row := q.db.QueryRowContext(ctx, SandboxDispute,
 		arg.ToDispute,
@@ -368,7 +368,7 @@ UPDATE ledger.sandbox_payments SET state = $1, updated_at = clock_timestamp()
     WHERE ref = ANY($2::text[]) AND state = ANY($3::text[]) RETURNING ref
 `
 
-// Moves those of the payments that are in one of some states, and names them.
+// Changes the state of those payments that are in one of from_states, and returns their references.
 func (q *Queries) SandboxMove(ctx context.Context, toState string, refs []string, fromStates []string) ([]string, error) {
 	rows, err := q.db.QueryContext(ctx, SandboxMove, toState, pq.Array(refs), pq.Array(fromStates))
 	if err != nil {
@@ -427,7 +427,7 @@ UPDATE ledger.sandbox_payments SET refunds = $1, updated_at = clock_timestamp()
     WHERE ref = $2
 `
 
-// What becomes of the next refunds of a payment: send, refuse or fail.
+// Sets the result of a payment's future refunds: send, refuse or fail.
 func (q *Queries) SandboxRefundsAre(ctx context.Context, refunds string, ref string) error {
 	_, err := q.db.ExecContext(ctx, SandboxRefundsAre, refunds, ref)
 	return err

@@ -17,7 +17,7 @@ SELECT ledger.orphan_refunded($1::text, $2::text, $3::bigint,
     $4::text, $5::timestamptz)
 `
 
-// Posts that the captured money of a payment that we never knew went back.
+// Posts the refund of a captured, unmatched payment.
 func (q *Queries) OrphanRefunded(ctx context.Context, provider string, ref string, amount int64, currency string, now time.Time) error {
 	_, err := q.db.ExecContext(ctx, OrphanRefunded,
 		provider,
@@ -92,7 +92,7 @@ type PaymentInsertParams struct {
 	Currency    string
 }
 
-// Payments, and what providers tell.
+// Payments.
 func (q *Queries) PaymentInsert(ctx context.Context, arg PaymentInsertParams) error {
 	_, err := q.db.ExecContext(ctx, PaymentInsert,
 		arg.ID,
@@ -113,7 +113,7 @@ UPDATE ledger.payments SET state = $1, updated_at = $2
     WHERE id = $3 AND state IN ('created', 'authorized')
 `
 
-// A state that is final is not left again.
+// Sets a payment's state, unless it is already final.
 func (q *Queries) PaymentState(ctx context.Context, state string, now time.Time, iD uuid.UUID) error {
 	_, err := q.db.ExecContext(ctx, PaymentState, state, now, iD)
 	return err

@@ -88,7 +88,7 @@ type BreaksOfTillsRow struct {
 	Posted   int64
 }
 
-// Payments of the desk that are in no till, or with another amount, or whose postings are not the money that they keep.
+// Returns box office payments that have no till entry, differ from it, or whose postings differ from their net amount.
 func (q *Queries) BreaksOfTills(ctx context.Context, event int32, count int32) ([]BreaksOfTillsRow, error) {
 	rows, err := q.db.QueryContext(ctx, BreaksOfTills, event, count)
 	if err != nil {
@@ -144,8 +144,8 @@ SELECT coalesce(string_agg(int8send(m.part::bigint << 32 | m.row_no) || int8send
              AND (x.part, x.seq) <= ($3::int, $4::bigint) ORDER BY x.part, x.seq, x.row_no) m
 `
 
-// Movements after one batch, up to another, in their order. The columns are those of ledger/reconcile/record.go; small
-// numbers that are never negative share one, because each call of a function for each row counts.
+// Returns the movements in a range of batches, in order, encoded as ledger/reconcile/record.go expects. Small
+// non-negative numbers share a field, because each function call per row is costly.
 func (q *Queries) MovementPage(ctx context.Context, part int32, after int64, lastPart int32, lastSeq int64) ([]byte, error) {
 	row := q.db.QueryRowContext(ctx, MovementPage,
 		part,
@@ -187,8 +187,8 @@ type ReconcileAreaAllocationsRow struct {
 	Taken    int64
 }
 
-// The counters of areas against the steps of moves and the units. Allocation -1 is outside: it has what was added, with
-// the other sign. Allocation 0 stands for the counter of free places that are not public.
+// Compares the allocation counters of areas with move steps and units. Allocation -1 is the outside, which holds the
+// negated added capacity. Allocation 0 represents the counter of free non-public units.
 func (q *Queries) ReconcileAreaAllocations(ctx context.Context, maxRows int32, event int32) ([]ReconcileAreaAllocationsRow, error) {
 	rows, err := q.db.QueryContext(ctx, ReconcileAreaAllocations, maxRows, event)
 	if err != nil {
@@ -293,8 +293,8 @@ type ReconcileDocumentsRow struct {
 	Documents int64
 }
 
-// The seats of holds with documents for which not exactly one document stands: they would not give back what they took.
-// What was dropped, or is still being tried, gives back as a whole.
+// In a hold with documents, each seat has exactly one, or its refund would subtract the wrong amount. Dropped and
+// uncommitted holds are exempt, because they are subtracted as a whole.
 func (q *Queries) ReconcileDocuments(ctx context.Context, event int32, maxRows int32) ([]ReconcileDocumentsRow, error) {
 	rows, err := q.db.QueryContext(ctx, ReconcileDocuments, event, maxRows)
 	if err != nil {
@@ -344,7 +344,7 @@ type ReconcileGrantBatchesRow struct {
 	N       int32
 }
 
-// Each end of a grant was written by a batch that is there, in the partition of the segment at that end.
+// Each side of a capacity transfer was written by an existing batch in that segment's partition.
 func (q *Queries) ReconcileGrantBatches(ctx context.Context, event int32, maxRows int32) ([]ReconcileGrantBatchesRow, error) {
 	rows, err := q.db.QueryContext(ctx, ReconcileGrantBatches, event, maxRows)
 	if err != nil {
@@ -395,8 +395,8 @@ type ReconcileGrantsRow struct {
 	Moved    int64
 }
 
-// A segment's capacity is what it opened with, without what it gave, with what it took; and the capacities of an area
-// and its grants under way are what the area opened with.
+// A segment's capacity is its initial capacity plus its net transfers. An area's capacities and its transfers in
+// transit add up to its initial capacity.
 func (q *Queries) ReconcileGrants(ctx context.Context, event int32, maxRows int32) ([]ReconcileGrantsRow, error) {
 	rows, err := q.db.QueryContext(ctx, ReconcileGrants, event, maxRows)
 	if err != nil {
@@ -470,7 +470,7 @@ type ReconcileHoldsRow struct {
 	Sold     int64
 }
 
-// Hold rows against the seats that name them.
+// Compares hold rows with the seats that refer to them.
 func (q *Queries) ReconcileHolds(ctx context.Context, maxRows int32, event int32) ([]ReconcileHoldsRow, error) {
 	rows, err := q.db.QueryContext(ctx, ReconcileHolds, maxRows, event)
 	if err != nil {
@@ -545,7 +545,7 @@ type ReconcileMovesRow struct {
 	Wrong    int64
 }
 
-// Each step was asked for, has its batch and its movements, and a move that is done lacks none.
+// Each step matches its move and has a batch and movements. A finished move has all its steps.
 func (q *Queries) ReconcileMoves(ctx context.Context, event int32, maxRows int32) ([]ReconcileMovesRow, error) {
 	rows, err := q.db.QueryContext(ctx, ReconcileMoves, event, maxRows)
 	if err != nil {
@@ -605,7 +605,7 @@ type ReconcilePartsRow struct {
 	HeadHash   []byte
 }
 
-// Partitions that have a segment or a batch or a movement.
+// Returns the partitions that have a segment, a batch or a movement.
 func (q *Queries) ReconcileParts(ctx context.Context, event int32) ([]ReconcilePartsRow, error) {
 	rows, err := q.db.QueryContext(ctx, ReconcileParts, event)
 	if err != nil {
@@ -678,9 +678,9 @@ type ReconcileQuotaRow struct {
 	Due       int64
 }
 
-// A buyer's counter against their holds, pins and sales. A document counts its seat, the others the whole hold, without
-// what was sold of it and given back: the seats of a hold over several segments are sold one after the other, and some
-// may come back before the last is.
+// Compares each purchase limit counter with the buyer's holds, pins and sales. A document counts one seat, and other
+// dimensions the whole hold minus refunded seats. A multi-segment hold is sold one segment at a time, so some seats may
+// be refunded before the last is sold.
 func (q *Queries) ReconcileQuota(ctx context.Context, maxRows int32, event int32) ([]ReconcileQuotaRow, error) {
 	rows, err := q.db.QueryContext(ctx, ReconcileQuota, maxRows, event)
 	if err != nil {
@@ -743,7 +743,7 @@ type ReconcileSeatAllocationsRow struct {
 	Due        int16
 }
 
-// A seat is in the allocation that its last move has taken it to. Only events that have allocations are read.
+// A seat is in the target allocation of its last move. Only events with allocations are read.
 func (q *Queries) ReconcileSeatAllocations(ctx context.Context, event int32, maxRows int32) ([]ReconcileSeatAllocationsRow, error) {
 	rows, err := q.db.QueryContext(ctx, ReconcileSeatAllocations, event, maxRows)
 	if err != nil {
@@ -808,8 +808,8 @@ type ReconcileSegmentsRow struct {
 	SeatsSold      int64
 }
 
-// What must be true of the stock, asked of one snapshot. Each query returns the rows that are not as they should be;
-// event 0 means all.
+// Consistency checks of the stock, run on one snapshot. Each check returns the rows that violate it. Event 0 means all
+// events.
 func (q *Queries) ReconcileSegments(ctx context.Context, event int32, maxRows int32) ([]ReconcileSegmentsRow, error) {
 	rows, err := q.db.QueryContext(ctx, ReconcileSegments, event, maxRows)
 	if err != nil {
@@ -868,7 +868,7 @@ SELECT p.part, p.applied_seq, p.epoch, p.jumped, p.session, coalesce(b.n, 0)::bi
   FROM ledger.part p LEFT JOIN batches b ON b.part = p.part LEFT JOIN epochs e ON e.part = p.part
  WHERE p.applied_seq <> coalesce(b.last, 0) OR p.applied_seq <> coalesce(b.n, 0)
      OR p.epoch - p.jumped <> coalesce(e.n, 0)
-    -- after a restore nobody may have claimed it yet
+    -- a partition may still be unclaimed after a restore
     OR coalesce(e.last, 0) > p.epoch OR ((p.jumped = 0 OR p.session <> 0) AND coalesce(e.last, 0) <> p.epoch)
  ORDER BY p.part LIMIT $1
 `
@@ -1022,9 +1022,9 @@ type ReconcileWideRow struct {
 	Elsewhere int64
 }
 
-// The rows of holds over several segments against the seats that name them. Legs follow their row, so what does not fit
-// is allowed for a minute after the row was decided; a hold that is held has all of its seats at once, but for those
-// that were sold and given back while the others are being sold.
+// Compares multi-segment holds with the seats that refer to them. Sub-holds follow their row asynchronously, so a
+// mismatch is allowed for a minute after a decision. A committed hold has all its seats, except those that were sold
+// and refunded while the others were still being sold.
 func (q *Queries) ReconcileWide(ctx context.Context, maxRows int32, event int32) ([]ReconcileWideRow, error) {
 	rows, err := q.db.QueryContext(ctx, ReconcileWide, maxRows, event)
 	if err != nil {
@@ -1086,7 +1086,7 @@ SELECT coalesce(string_agg(int4send(s.event) || int8send(s.seat) || int2send(s.s
      AND (s.ver > 0 OR s.state <> ledger.seat_state('available'))
 `
 
-// Seats that were ever moved, of the segments of partitions.
+// Returns the encoded seats in a range of partitions that have ever changed state.
 func (q *Queries) SeatPage(ctx context.Context, firstPart int32, lastPart int32, event int32) ([]byte, error) {
 	row := q.db.QueryRowContext(ctx, SeatPage, firstPart, lastPart, event)
 	var seats []byte

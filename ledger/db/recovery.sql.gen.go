@@ -300,7 +300,7 @@ SELECT ledger.payment_apply(p.id, e.kind, p.amount, p.currency, 'payment_event:'
  ORDER BY p.order_id
 `
 
-// Applies the payments that payment_apply left alone while their orders awaited adoption.
+// Applies the payments that payment_apply skipped while their orders awaited adoption.
 func (q *Queries) PaymentsReapply(ctx context.Context, orders []uuid.UUID) error {
 	_, err := q.db.ExecContext(ctx, PaymentsReapply, pq.Array(orders))
 	return err

@@ -18,8 +18,7 @@ const LateAccept = `-- name: LateAccept :one
 SELECT ledger.late_accept($1::uuid, $2::timestamptz)::int
 `
 
-// Takes an offer for the buyer: the order has the offered seats from here on, held. The answer is a Late… of package
-// ledger.
+// Accepts an offer of replacement seats. The result is one of the Late constants of package ledger.
 func (q *Queries) LateAccept(ctx context.Context, orderID uuid.UUID, now time.Time) (int32, error) {
 	row := q.db.QueryRowContext(ctx, LateAccept, orderID, now)
 	var column_1 int32
@@ -62,9 +61,9 @@ SELECT t.category FROM ledger.price_tiers t
  GROUP BY t.category HAVING count(*) = min(p.types) ORDER BY min(t.face + t.fee + t.tax), t.category
 `
 
-// Categories in which a seat of each type that the order has costs at least what was paid for the dearest line of that
-// type, and what its seat costs now: a discount or a later price must not lead to worse seats. If that price was
-// removed, its last amount counts. Cheapest first.
+// Returns the categories that can replace an order's seats, cheapest first. For each ticket type in the order, the
+// category must cost at least the highest price paid and the current price of the original seats, so that a discount or
+// a price change never leads to worse seats. A removed price counts with its last amount.
 func (q *Queries) LateCategories(ctx context.Context, orderID uuid.UUID) ([]int16, error) {
 	rows, err := q.db.QueryContext(ctx, LateCategories, orderID)
 	if err != nil {
@@ -93,7 +92,7 @@ SELECT ledger.late_decide($1::uuid, $2::int, $3::uuid,
     $4::timestamptz)::smallint
 `
 
-// Decides an order that was paid late. The answer is a Fact… of package steps.
+// Decides an order that was paid late. The result is one of the Fact constants of package steps.
 func (q *Queries) LateDecide(ctx context.Context, orderID uuid.UUID, attempt int32, payment uuid.UUID, now time.Time) (int16, error) {
 	row := q.db.QueryRowContext(ctx, LateDecide,
 		orderID,
@@ -153,7 +152,7 @@ SELECT l.order_id FROM ledger.late_payments l
     ORDER BY random() LIMIT $2
 `
 
-// Late payments for which something is still to be done: those that are offered only when their time is over.
+// Returns the late payments that need processing. Those with an offer are returned only once it has expired.
 func (q *Queries) LateOpen(ctx context.Context, now time.Time, count int32) ([]uuid.UUID, error) {
 	rows, err := q.db.QueryContext(ctx, LateOpen, now, count)
 	if err != nil {
@@ -182,7 +181,8 @@ SELECT ledger.late_return($1::uuid, $2::int, $3::text,
     $4::timestamptz)::boolean
 `
 
-// Sends the money of a late payment back. False: its order does not look for seats any more.
+// Refunds a late payment. Returns false if its order is no longer waiting for seats, or must wait for a recovery's
+// pause.
 func (q *Queries) LateReturn(ctx context.Context, orderID uuid.UUID, attempt int32, reason string, now time.Time) (bool, error) {
 	row := q.db.QueryRowContext(ctx, LateReturn,
 		orderID,
@@ -202,7 +202,8 @@ SELECT o.id FROM (SELECT h.order_id FROM ledger.holds h
  WHERE o.state = ledger.order_state('disputed') LIMIT $1
 `
 
-// Orders in dispute that still have pins: who should have sold them has ended. Few holds are pinned.
+// Returns disputed orders that still have pins, because their sale was interrupted. It starts from the few pinned
+// holds.
 func (q *Queries) OrdersToSell(ctx context.Context, count int32) ([]uuid.UUID, error) {
 	rows, err := q.db.QueryContext(ctx, OrdersToSell, count)
 	if err != nil {
@@ -304,8 +305,7 @@ type RefundDecideParams struct {
 	Now         time.Time
 }
 
-// Refunds, disputes and what belongs to them. Functions are in ledger/functions/refund.sql, dispute.sql and
-// payment_late.sql.
+// Refunds, disputes and late payments. Functions are in ledger/functions/refund.sql, dispute.sql and payment_late.sql.
 func (q *Queries) RefundDecide(ctx context.Context, arg RefundDecideParams) (int32, error) {
 	row := q.db.QueryRowContext(ctx, RefundDecide,
 		arg.OrderID,
@@ -451,7 +451,7 @@ const RefundSent = `-- name: RefundSent :one
 SELECT ledger.refund_sent($1::uuid, $2::timestamptz)::boolean
 `
 
-// A refund was sent by its provider: it is posted. False: that was known.
+// Records and posts that the provider has sent a refund. Returns false if that was already recorded.
 func (q *Queries) RefundSent(ctx context.Context, iD uuid.UUID, now time.Time) (bool, error) {
 	row := q.db.QueryRowContext(ctx, RefundSent, iD, now)
 	var column_1 bool
@@ -478,8 +478,8 @@ const RefundVoided = `-- name: RefundVoided :one
 SELECT ledger.refund_voided($1::uuid, $2::timestamptz)::boolean
 `
 
-// The money of a refund had only been authorised, and the authorisation was given back. False: the refund was over, or
-// the money was taken.
+// Completes a refund whose payment was only authorised and has been voided. Returns false if the refund is already
+// complete or the payment was captured.
 func (q *Queries) RefundVoided(ctx context.Context, iD uuid.UUID, now time.Time) (bool, error) {
 	row := q.db.QueryRowContext(ctx, RefundVoided, iD, now)
 	var column_1 bool
@@ -506,7 +506,7 @@ type RefundsElsewhereRow struct {
 	At          time.Time
 }
 
-// Refunds that somebody made at a provider, and of which nobody has said what they were for.
+// Returns the unassigned refunds that were made directly at a provider.
 func (q *Queries) RefundsElsewhere(ctx context.Context) ([]RefundsElsewhereRow, error) {
 	rows, err := q.db.QueryContext(ctx, RefundsElsewhere)
 	if err != nil {
@@ -566,7 +566,7 @@ type RefundsOfOrderRow struct {
 	Rejected      bool
 }
 
-// In order of time.
+// Returns an order's refunds, oldest first.
 func (q *Queries) RefundsOfOrder(ctx context.Context, orderID uuid.UUID) ([]RefundsOfOrderRow, error) {
 	rows, err := q.db.QueryContext(ctx, RefundsOfOrder, orderID)
 	if err != nil {
@@ -646,7 +646,7 @@ type RefundsSettledRow struct {
 	At          time.Time
 }
 
-// Those of which only the provider's settlement tells: more went back than the ledger has sent.
+// Returns refunds that are known only from a settlement, which shows more refunded than the ledger has sent.
 func (q *Queries) RefundsSettled(ctx context.Context) ([]RefundsSettledRow, error) {
 	rows, err := q.db.QueryContext(ctx, RefundsSettled)
 	if err != nil {
@@ -780,7 +780,7 @@ type SeatsToUnsellRow struct {
 	State int16
 }
 
-// The seats that an order has, pinned or sold, whose lines have ended; all of them when the order has.
+// Returns an order's pinned or sold seats whose lines have ended, or all of them if the order is cancelled.
 func (q *Queries) SeatsToUnsell(ctx context.Context, id uuid.UUID) ([]SeatsToUnsellRow, error) {
 	rows, err := q.db.QueryContext(ctx, SeatsToUnsell, id)
 	if err != nil {

@@ -43,8 +43,8 @@ type AllocationSalesRow struct {
 	Amount     int64
 }
 
-// Reports of an event.
-// Places by allocation and by the category of seats, or by area.
+// Sales reports of an event.
+// Counts seats and units by allocation, and by category or area.
 func (q *Queries) AllocationSales(ctx context.Context, event stock.EventID) ([]AllocationSalesRow, error) {
 	rows, err := q.db.QueryContext(ctx, AllocationSales, event)
 	if err != nil {
@@ -93,7 +93,8 @@ type QuarterSalesRow struct {
 	Amount int64
 }
 
-// Sold places by the quarter of an hour in which their order was paid: the hours of every time zone consist of these.
+// Counts sold tickets by the 15-minute interval in which they were paid. These add up to whole hours in every time
+// zone.
 func (q *Queries) QuarterSales(ctx context.Context, event stock.EventID) ([]QuarterSalesRow, error) {
 	rows, err := q.db.QueryContext(ctx, QuarterSales, event)
 	if err != nil {

@@ -21,10 +21,9 @@ DELETE FROM ledger.payment_event_bodies b USING (
  WHERE b.provider = d.provider AND b.event_id = d.event_id
 `
 
-// What ends by itself, and what is erased when somebody asks for it: the only file in which rows are deleted. It
-// deletes from payment_event_bodies, idempotency, outbox and mails. None is hashed, chained or append-only, and no
-// check of a reconciliation counts their old rows. Deletions by age take a bounded number of rows and leave alone what
-// another node has taken.
+// Data retention and erasure. This is the only query file that deletes rows: from payment_event_bodies, idempotency,
+// outbox and mails. None of these is hashed, chained or append-only, and no reconciliation check counts their old rows.
+// Deletions by age are bounded, and skip rows that another node has locked.
 // @sqlc-vet-disable no-delete
 func (q *Queries) BodiesEnd(ctx context.Context, before time.Time, count int32) (int64, error) {
 	result, err := q.db.ExecContext(ctx, BodiesEnd, before, count)
@@ -88,7 +87,7 @@ UPDATE ledger.contacts SET sealed = NULL, addressed = false, words = NULL, opene
      WHERE greatest(e.starts_at, e.ends_at) < $2::timestamptz LIMIT $1))
 `
 
-// Contacts of events that were over before a time.
+// Erases the contacts of events that ended before the given time.
 func (q *Queries) ContactsExpire(ctx context.Context, count int32, before time.Time) (int64, error) {
 	result, err := q.db.ExecContext(ctx, ContactsExpire, count, before)
 	if err != nil {
@@ -109,7 +108,7 @@ UPDATE ledger.contacts c SET opened_at = NULL, (sealed, addressed, words) = (
 RETURNING (c.sealed IS NULL)::boolean AS ended
 `
 
-// Looks once at the contact of each order that was opened before a time, and ends it if nobody has paid.
+// Reviews the contact of each order opened before the given time, once, and erases it if the order is unpaid.
 func (q *Queries) ContactsReview(ctx context.Context, before time.Time, count int32) ([]bool, error) {
 	rows, err := q.db.QueryContext(ctx, ContactsReview, before, count)
 	if err != nil {
@@ -181,7 +180,7 @@ UPDATE ledger.guests g SET name = '', email = '', note = '' FROM (
  WHERE g.order_id = d.order_id
 `
 
-// Guests of events that began before a time.
+// Erases the guests of events that started before the given time.
 func (q *Queries) GuestsExpire(ctx context.Context, before time.Time, count int32) (int64, error) {
 	result, err := q.db.ExecContext(ctx, GuestsExpire, before, count)
 	if err != nil {
@@ -200,8 +199,8 @@ DELETE FROM ledger.idempotency i USING (
  WHERE i.scope = d.scope AND i.key = d.key
 `
 
-// Keys of requests whose time ended after since: the caller has dealt with the earlier ones. A key that made a hold or
-// an order stays with it: the same key would make the same id again, and that is taken.
+// Deletes idempotency keys that expired after since; the caller has handled earlier ones. A key that created a hold or
+// an order is kept, because reusing it would derive an ID that is taken.
 // @sqlc-vet-disable no-delete
 func (q *Queries) IdempotencyEnd(ctx context.Context, since time.Time, now time.Time, count int32) (int64, error) {
 	result, err := q.db.ExecContext(ctx, IdempotencyEnd, since, now, count)
@@ -263,7 +262,7 @@ type OrderToEraseRow struct {
 	StartsAt time.Time
 }
 
-// Locks the order first, as all do that change its tickets.
+// Locks the order first, like every transaction that changes its tickets.
 func (q *Queries) OrderToErase(ctx context.Context, id uuid.UUID) ([]OrderToEraseRow, error) {
 	rows, err := q.db.QueryContext(ctx, OrderToErase, id)
 	if err != nil {
@@ -291,7 +290,7 @@ const OrdersOfBuyer = `-- name: OrdersOfBuyer :many
 SELECT id FROM ledger.orders WHERE buyer_ref = $1 AND buyer_ref <> '' ORDER BY created_at
 `
 
-// The orders of a pseudonym.
+// Returns the orders of a buyer's pseudonym.
 func (q *Queries) OrdersOfBuyer(ctx context.Context, buyer string) ([]uuid.UUID, error) {
 	rows, err := q.db.QueryContext(ctx, OrdersOfBuyer, buyer)
 	if err != nil {
@@ -322,7 +321,7 @@ DELETE FROM ledger.outbox o USING (
  WHERE o.id = d.id
 `
 
-// Messages of the sandbox that were told.
+// Deletes delivered sandbox webhooks.
 // @sqlc-vet-disable no-delete
 func (q *Queries) OutboxMessagesEnd(ctx context.Context, before time.Time, count int32) (int64, error) {
 	result, err := q.db.ExecContext(ctx, OutboxMessagesEnd, before, count)
@@ -364,7 +363,7 @@ const OwnersForget = `-- name: OwnersForget :execrows
 UPDATE ledger.tickets SET owner_ref = '' WHERE order_id = $1 AND NOT transferred AND owner_ref <> ''
 `
 
-// Tickets that changed hands are somebody else's.
+// Skips transferred tickets, which belong to their recipients.
 func (q *Queries) OwnersForget(ctx context.Context, orderID uuid.UUID) (int64, error) {
 	result, err := q.db.ExecContext(ctx, OwnersForget, orderID)
 	if err != nil {
@@ -437,8 +436,7 @@ type TicketToEraseRow struct {
 	Live     bool
 }
 
-// A ticket with those before and after it that are the same owner's: live says that one of them lets somebody in. Locks
-// its order first.
+// Locks a ticket's order. live is true if the ticket, or a predecessor or successor with the same owner, is valid.
 func (q *Queries) TicketToErase(ctx context.Context, id uuid.UUID) ([]TicketToEraseRow, error) {
 	rows, err := q.db.QueryContext(ctx, TicketToErase, id)
 	if err != nil {
@@ -466,7 +464,7 @@ const TicketsOfOwner = `-- name: TicketsOfOwner :many
 SELECT id FROM ledger.tickets WHERE owner_ref = $1 AND owner_ref <> '' ORDER BY issued_at, id
 `
 
-// Tickets that were given to an account.
+// Returns the tickets that were transferred to an account.
 func (q *Queries) TicketsOfOwner(ctx context.Context, owner string) ([]uuid.UUID, error) {
 	rows, err := q.db.QueryContext(ctx, TicketsOfOwner, owner)
 	if err != nil {

@@ -50,8 +50,8 @@ type ReconcileRoomsRow struct {
 	Logged   int64
 }
 
-// Rooms whose rows do not fit together: batches after the snapshot without a gap, each under an epoch that was claimed,
-// and as much in lobby and log as was counted.
+// Returns inconsistent rooms. The batches after the snapshot must have no gap and a claimed epoch, and lobby and log
+// must match their counters.
 func (q *Queries) ReconcileRooms(ctx context.Context, maxRows int32) ([]ReconcileRoomsRow, error) {
 	rows, err := q.db.QueryContext(ctx, ReconcileRooms, maxRows)
 	if err != nil {
@@ -248,7 +248,7 @@ INSERT INTO ledger.rooms(room, number, part, settings)
 `
 
 // Waiting rooms. Functions are in ledger/functions/rooms.sql.
-// Enters a room, once.
+// Registers a room, unless it exists.
 func (q *Queries) RoomInsert(ctx context.Context, room string, number uint32, part int32, settings json.RawMessage) (int64, error) {
 	result, err := q.db.ExecContext(ctx, RoomInsert,
 		room,
@@ -311,7 +311,7 @@ type RoomLogRow struct {
 	Entry []byte
 }
 
-// Entries from number from_n on.
+// Returns log entries, starting at number from_n.
 func (q *Queries) RoomLog(ctx context.Context, room string, fromN int64, maxRows int32) ([]RoomLogRow, error) {
 	rows, err := q.db.QueryContext(ctx, RoomLog, room, fromN, maxRows)
 	if err != nil {

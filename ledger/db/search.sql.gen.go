@@ -34,7 +34,7 @@ type OrdersFoundRow struct {
 	Seats     []int64
 }
 
-// What a list shows of orders, the newest first. Seats that were refunded are left out.
+// Returns summaries of the given orders, newest first, without refunded seats.
 func (q *Queries) OrdersFound(ctx context.Context, ids []uuid.UUID, events []int32, most int32) ([]OrdersFoundRow, error) {
 	rows, err := q.db.QueryContext(ctx, OrdersFound, pq.Array(ids), pq.Array(events), most)
 	if err != nil {
@@ -73,8 +73,8 @@ SELECT o.id FROM (SELECT x.id, x.event, x.created_at FROM ledger.orders x
  WHERE o.event = ANY ($2::int[]) ORDER BY o.created_at DESC LIMIT $3
 `
 
-// How support finds orders: each query reads one index, and each OFFSET 0 keeps it so. events are those that the
-// search may see.
+// Order search for support staff. Each query reads one index, which OFFSET 0 enforces. events lists the events that the
+// caller may see.
 func (q *Queries) SearchBuyer(ctx context.Context, buyers []string, events []int32, most int32) ([]uuid.UUID, error) {
 	rows, err := q.db.QueryContext(ctx, SearchBuyer, pq.Array(buyers), pq.Array(events), most)
 	if err != nil {
@@ -260,7 +260,7 @@ SELECT s.order_id FROM (SELECT unnest($1::int[]) AS event, unnest($2::bigint[]) 
  LIMIT $3
 `
 
-// Each order that has or had one of the seats.
+// Returns each order that has or had one of the seats.
 func (q *Queries) SearchSeats(ctx context.Context, events []int32, seats []int64, most int32) ([]uuid.UUID, error) {
 	rows, err := q.db.QueryContext(ctx, SearchSeats, pq.Array(events), pq.Array(seats), most)
 	if err != nil {

@@ -26,8 +26,8 @@ type EventTotalsRow struct {
 	Sold   int64
 }
 
-// The stock of some events, for the history of the admin page. Capacities would lack what is under way between
-// the segments of an area.
+// Returns the stock totals of events, for the admin page's history. It avoids the capacity column, which omits capacity
+// in transit between an area's segments.
 func (q *Queries) EventTotals(ctx context.Context, events []int32) ([]EventTotalsRow, error) {
 	rows, err := q.db.QueryContext(ctx, EventTotals, pq.Array(events))
 	if err != nil {

@@ -26,7 +26,7 @@ type GrantsUntakenRow struct {
 	N       int32
 }
 
-// What was given and not taken: a crash came between, or it is on its way just now.
+// Returns capacity transfers that were sent but not received, because they are in flight or a node crashed.
 func (q *Queries) GrantsUntaken(ctx context.Context, maxRows int32) ([]GrantsUntakenRow, error) {
 	rows, err := q.db.QueryContext(ctx, GrantsUntaken, maxRows)
 	if err != nil {
@@ -99,7 +99,7 @@ type HoldsOfLegsRow struct {
 	LedgerHold LedgerHold
 }
 
-// The rows of holds over several segments, whatever their state: a leg that has not followed yet has to.
+// Returns multi-segment holds in any state, because a sub-hold may still have to follow its row.
 func (q *Queries) HoldsOfLegs(ctx context.Context, ids []uuid.UUID) ([]HoldsOfLegsRow, error) {
 	rows, err := q.db.QueryContext(ctx, HoldsOfLegs, pq.Array(ids))
 	if err != nil {
@@ -153,8 +153,8 @@ type HoldsOfSalesRow struct {
 	LedgerHold LedgerHold
 }
 
-// The holds of sold seats have ended, but for one over several segments, which is not sold everywhere yet; what they
-// count against limits is needed when the seats are refunded.
+// Returns the holds of sold seats, whose limit entries a refund needs. They have ended, except for multi-segment holds
+// that are not fully sold yet.
 func (q *Queries) HoldsOfSales(ctx context.Context, ids []uuid.UUID) ([]HoldsOfSalesRow, error) {
 	rows, err := q.db.QueryContext(ctx, HoldsOfSales, pq.Array(ids))
 	if err != nil {
@@ -269,7 +269,7 @@ type IdempotencyGetRow struct {
 	Outcomes    []byte
 }
 
-// What was written with the row of a hold over several segments is in no batch: its outcome is that it was applied.
+// A request on a multi-segment hold's row belongs to no batch, so its outcome is stored with the key.
 func (q *Queries) IdempotencyGet(ctx context.Context, scope uuid.UUID, key uuid.UUID) (IdempotencyGetRow, error) {
 	row := q.db.QueryRowContext(ctx, IdempotencyGet, scope, key)
 	var i IdempotencyGetRow
@@ -360,8 +360,8 @@ type SeatsOfSegmentsRow struct {
 	Allocation stock.Allocation
 }
 
-// Seats that were ever touched; the others are as the chart says. A unit of an area that is free again is spent, and
-// tells the counter.
+// Returns the seats that have ever changed; the others are as in the chart. Freed units of an area are included,
+// because their numbers are never reused.
 func (q *Queries) SeatsOfSegments(ctx context.Context, events []int32, segments []int64) ([]SeatsOfSegmentsRow, error) {
 	rows, err := q.db.QueryContext(ctx, SeatsOfSegments, pq.Array(events), pq.Array(segments))
 	if err != nil {
@@ -476,9 +476,9 @@ type SegmentsOfPartsRow struct {
 	Handed   bool
 }
 
-// What an owner loads, and reads about holds and requests.
-// The segments that are kept in memory: of events that are not over, and those of which something is held. handed says
-// that the last owner gave the partition up in order.
+// Queries with which an owner loads segments, holds and idempotency records.
+// Returns the segments that an owner keeps in memory: those of events that are not over, and those with holds or pins.
+// handed is true if the previous owner released the partition cleanly.
 func (q *Queries) SegmentsOfParts(ctx context.Context, parts []int32) ([]SegmentsOfPartsRow, error) {
 	rows, err := q.db.QueryContext(ctx, SegmentsOfParts, pq.Array(parts))
 	if err != nil {

@@ -58,7 +58,7 @@ type CheckinLockRow struct {
 	VoidReason string
 }
 
-// Locks tickets in order of id, so that of two gates at once one is first.
+// Locks tickets in ID order, which serializes concurrent scans.
 func (q *Queries) CheckinLock(ctx context.Context, tickets []uuid.UUID, event stock.EventID) ([]CheckinLockRow, error) {
 	rows, err := q.db.QueryContext(ctx, CheckinLock, pq.Array(tickets), event)
 	if err != nil {
@@ -105,7 +105,7 @@ type CheckinsOfSeatsRow struct {
 	Request uuid.NullUUID
 }
 
-// The scans of all tickets that some seats have or had. Each half of the union uses its own partial index.
+// Returns the scans of all current and former tickets for the seats. Each half of the union uses its own partial index.
 func (q *Queries) CheckinsOfSeats(ctx context.Context, seats []int64, event stock.EventID) ([]CheckinsOfSeatsRow, error) {
 	rows, err := q.db.QueryContext(ctx, CheckinsOfSeats, pq.Array(seats), event)
 	if err != nil {
@@ -147,7 +147,7 @@ type EventForTicketsRow struct {
 	ValidUntil time.Time
 }
 
-// valid_until, here and in OrdersPaid: an event without an end has tickets for a day.
+// Here and in OrdersPaid, the tickets of an event without an end time are valid until 24 hours after its start.
 func (q *Queries) EventForTickets(ctx context.Context, id stock.EventID) (EventForTicketsRow, error) {
 	row := q.db.QueryRowContext(ctx, EventForTickets, id)
 	var i EventForTicketsRow
@@ -226,8 +226,8 @@ const InvoicesMake = `-- name: InvoicesMake :one
 SELECT ledger.invoices_make($1::uuid, $2::timestamptz)::int AS made
 `
 
-// Makes the documents that an order lacks, and says how many they were. The number of each is taken in the transaction
-// that makes it.
+// Creates the missing invoice and credit notes of an order, and returns how many. Their numbers are assigned in the
+// same transaction.
 func (q *Queries) InvoicesMake(ctx context.Context, orderID uuid.UUID, now time.Time) (int32, error) {
 	row := q.db.QueryRowContext(ctx, InvoicesMake, orderID, now)
 	var made int32
@@ -342,8 +342,8 @@ type TicketAcceptParams struct {
 	Now     time.Time
 }
 
-// Accepts an offer: its ticket is void, and the new one belongs to the owner, a pseudonym. request stands for who
-// accepts and by which request.
+// Accepts an offer, which voids its ticket and issues a new one to owner, a pseudonym. request identifies the recipient
+// and the request.
 func (q *Queries) TicketAccept(ctx context.Context, arg TicketAcceptParams) (int32, error) {
 	row := q.db.QueryRowContext(ctx, TicketAccept,
 		arg.Offer,
@@ -370,7 +370,7 @@ type TicketChangesOfOrderRow struct {
 	Transferred int32
 }
 
-// How often each line of an order was renamed and changed hands.
+// Counts the name changes and transfers of each order line.
 func (q *Queries) TicketChangesOfOrder(ctx context.Context, orderID uuid.UUID) ([]TicketChangesOfOrderRow, error) {
 	rows, err := q.db.QueryContext(ctx, TicketChangesOfOrder, orderID)
 	if err != nil {
@@ -486,8 +486,7 @@ type TicketNameParams struct {
 	Now         time.Time
 }
 
-// Binds a ticket to somebody: it becomes void, and new_id takes its place. The answer, here and below, is a
-// ledger.TicketChange.
+// Sets a ticket's holder, which voids it and issues new_id. The result, here and below, is a ledger.TicketChange.
 func (q *Queries) TicketName(ctx context.Context, arg TicketNameParams) (int32, error) {
 	row := q.db.QueryRowContext(ctx, TicketName,
 		arg.Ticket,
@@ -528,7 +527,7 @@ type TicketOfferByCodeRow struct {
 	Changeable bool
 }
 
-// The offer of a code, and whether its ticket may change now, as ledger.ticket_lock has it.
+// Returns the offer with a given code, and whether its ticket may change, by the rules of ledger.ticket_lock.
 func (q *Queries) TicketOfferByCode(ctx context.Context, codeHash []byte) (TicketOfferByCodeRow, error) {
 	row := q.db.QueryRowContext(ctx, TicketOfferByCode, codeHash)
 	var i TicketOfferByCodeRow
@@ -590,7 +589,7 @@ SELECT ledger.ticket_offer($1::uuid, $2::uuid, $3::bytea,
     $4::timestamptz, $5::timestamptz)::int AS outcome
 `
 
-// Offers a ticket. Of the code only the SHA-256 is kept. The offer ends at the event's deadline at the latest.
+// Creates a transfer offer. Only the code's SHA-256 is stored. The offer expires by the event's deadline for changes.
 func (q *Queries) TicketOfferInsert(ctx context.Context, ticket uuid.UUID, offer uuid.UUID, codeHash []byte, expiresAt time.Time, now time.Time) (int32, error) {
 	row := q.db.QueryRowContext(ctx, TicketOfferInsert,
 		ticket,
@@ -674,7 +673,7 @@ type TicketsForGateRow struct {
 	Salt     []byte
 }
 
-// The tickets of an event that let somebody in, for its gates.
+// Returns the valid tickets of an event, for its gates.
 func (q *Queries) TicketsForGate(ctx context.Context, event stock.EventID) ([]TicketsForGateRow, error) {
 	rows, err := q.db.QueryContext(ctx, TicketsForGate, event)
 	if err != nil {
@@ -722,8 +721,8 @@ type TicketsKnownRow struct {
 	VoidReason string
 }
 
-// What a list shows of some tickets, the newest first. One that was reissued has another in its place, which has a
-// token of its own.
+// Returns summaries of the given tickets, newest first. It omits reissued tickets, whose replacements have their own
+// tokens.
 func (q *Queries) TicketsKnown(ctx context.Context, ids []uuid.UUID) ([]TicketsKnownRow, error) {
 	rows, err := q.db.QueryContext(ctx, TicketsKnown, pq.Array(ids))
 	if err != nil {
@@ -798,7 +797,7 @@ type TicketsOfOrderRow struct {
 	CheckedIn      bool
 }
 
-// Tickets: what lets somebody into an event.
+// Tickets, check-ins and invoices.
 func (q *Queries) TicketsOfOrder(ctx context.Context, orderID uuid.UUID) ([]TicketsOfOrderRow, error) {
 	rows, err := q.db.QueryContext(ctx, TicketsOfOrder, orderID)
 	if err != nil {
@@ -871,7 +870,7 @@ type TicketsOutsideRow struct {
 	OrderID  uuid.NullUUID
 }
 
-// Tickets that people hold, beside what the ledger has of them and of their seats.
+// Compares tickets presented by their holders with the ledger's ticket and seat rows.
 func (q *Queries) TicketsOutside(ctx context.Context, tickets []uuid.UUID, events []uuid.UUID, seats []int64) ([]TicketsOutsideRow, error) {
 	rows, err := q.db.QueryContext(ctx, TicketsOutside, pq.Array(tickets), pq.Array(events), pq.Array(seats))
 	if err != nil {
@@ -918,7 +917,7 @@ type TicketsRevokedRow struct {
 	Reason   string
 }
 
-// What was revoked after a place in the list: in order of time and id.
+// Returns the void tickets after a cursor, sorted by time and ID.
 func (q *Queries) TicketsRevoked(ctx context.Context, event stock.EventID, after time.Time, afterID uuid.UUID, count int32) ([]TicketsRevokedRow, error) {
 	rows, err := q.db.QueryContext(ctx, TicketsRevoked,
 		event,

@@ -38,7 +38,7 @@ type WideBeginParams struct {
 	Now         time.Time
 }
 
-// Holds over several segments. Functions are in ledger/functions/stock_wide.sql.
+// Multi-segment holds. Functions are in ledger/functions/stock_wide.sql.
 func (q *Queries) WideBegin(ctx context.Context, arg WideBeginParams) (int32, error) {
 	row := q.db.QueryRowContext(ctx, WideBegin,
 		arg.ID,
@@ -100,7 +100,7 @@ SELECT ledger.wide_drop($1::uuid, $2::int, $3::boolean,
     $4::timestamptz)::boolean
 `
 
-// Gives a try up; with overdue only if its time is over. False: the hold is not being tried with it, or has time.
+// Drops a try; with overdue, only after its deadline. Returns false if the try is not in progress or not yet overdue.
 func (q *Queries) WideDrop(ctx context.Context, iD uuid.UUID, try int32, overdue bool, now time.Time) (bool, error) {
 	row := q.db.QueryRowContext(ctx, WideDrop,
 		iD,
@@ -177,8 +177,8 @@ SELECT h.id FROM ledger.holds h WHERE h.state = ledger.hold_state('trying') AND 
     ORDER BY h.deadline LIMIT $1
 `
 
-// Holds that are being tried although their time is over: their coordinator has ended, perhaps before it took a leg, so
-// that no leg's owner asks for them. DB.WideFollow drops them.
+// Returns overdue tries. Their coordinator may have crashed before taking a sub-hold, in which case no owner polls
+// them. DB.WideFollow drops them.
 func (q *Queries) WideLost(ctx context.Context, maxRows int32) ([]uuid.UUID, error) {
 	rows, err := q.db.QueryContext(ctx, WideLost, maxRows)
 	if err != nil {
@@ -261,7 +261,7 @@ type WideRowsRow struct {
 	Due   bool
 }
 
-// What the rows say of holds, and whether the time that each has is over by the ledger's clock.
+// Returns the state of multi-segment holds, and whether each is past its deadline by the database's clock.
 func (q *Queries) WideRows(ctx context.Context, ids []uuid.UUID) ([]WideRowsRow, error) {
 	rows, err := q.db.QueryContext(ctx, WideRows, pq.Array(ids))
 	if err != nil {
