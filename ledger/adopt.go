@@ -33,7 +33,7 @@ type LostTicket struct {
 // LostSale is an order and the successful payment for it.
 type LostSale struct {
 	Event    uuid.UUID
-	Lines    []stock.OrderLine // in order of seat; nil if the ledger has the payment
+	Lines    []stock.OrderLine // sorted by seat; nil if the ledger has the payment
 	Payment  Payment           // ID, OrderID, Attempt, Provider, ProviderRef, Amount and Currency
 	Alias    string            // another reference of the payment, or empty
 	Captured bool              // if not, the nodes capture the payment and issue the tickets
@@ -46,7 +46,7 @@ type Adopted struct {
 	Order uuid.UUID
 	Seats []string // labels
 	Again bool     // the ledger already had it
-	// Placeholder is true if the order is a free one, because the ledger lacks the ticket's payment.
+	// Placeholder is true if the ticket got a free stand-in order, because the ledger lacks its payment.
 	Placeholder bool
 	Warnings    []string // what the operator must still do or check
 }
@@ -91,7 +91,7 @@ func (a *Adopter) Finish(ctx context.Context) error {
 	return a.DB.SessionsForget(ctx)
 }
 
-// adoption is the transaction that adopts one item.
+// adoption holds the state of the transaction that adopts one payment or ticket.
 type adoption struct {
 	*Adopter
 	tx       *sql.Tx
@@ -155,7 +155,7 @@ func (a *adoption) begin(ctx context.Context) (err error) {
 	return err
 }
 
-// Payment adopts a sale with all of its seats.
+// Payment adopts a lost sale, identified by its payment, with all of its seats.
 func (a *Adopter) Payment(ctx context.Context, sale LostSale) (Adopted, error) {
 	p := &sale.Payment
 	return a.run(ctx, sale.Event, "payment "+p.Provider+" "+p.ProviderRef, func(t *adoption) (Adopted, error) {

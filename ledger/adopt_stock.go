@@ -74,7 +74,7 @@ func (a *adoption) moveSeats(ctx context.Context, op stock.Op, seats []db.Ledger
 	return nil
 }
 
-// bySegment splits sorted seats into slices of the same array.
+// bySegment groups sorted seats by segment. The groups share the backing array of seats.
 func bySegment(seats []db.LedgerSeat) (groups [][]db.LedgerSeat) {
 	for len(seats) > 0 {
 		n := 1
@@ -140,7 +140,8 @@ func (a *adoption) endHold(ctx context.Context, id, payment uuid.UUID) error {
 	return a.moveSeats(ctx, op, seats, stock.Available)
 }
 
-// holdSeats holds the available seats of the lines. wide is true if they are in several segments.
+// holdSeats creates a hold on the lines' seats, which must be available. wide reports whether they span several
+// segments.
 func (a *adoption) holdSeats(ctx context.Context, lines []stock.OrderLine) (hold uuid.UUID, wide bool, err error) {
 	seats, err := a.seatsOf(ctx, lines)
 	if err != nil {

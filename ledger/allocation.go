@@ -15,7 +15,7 @@ import (
 type Allocation struct {
 	No     stock.Allocation
 	Name   string
-	Access string // everybody, code, key, nobody
+	Access string // "everybody", "code", "key" or "nobody"
 }
 
 // ErrAllocationsFull means that an event has the maximum number of allocations.

@@ -145,5 +145,5 @@ func (l *DB) CheckInLate(ctx context.Context, event stock.EventID, scans []Scan,
 // name or the name was erased.
 type GateTicket = db.TicketsForGateRow
 
-// RevokedTicket is a void ticket.
+// RevokedTicket is a void ticket in the revocation list for gates.
 type RevokedTicket = db.TicketsRevokedRow

@@ -17,12 +17,12 @@ type CodeTerms struct {
 	PerBuyer    int32          `json:"per_buyer,omitempty"` // tickets per buyer across the batch; 0: unlimited
 	From        time.Time      `json:"from,omitzero"`
 	Until       time.Time      `json:"until,omitzero"`
-	Allocations uint64         `json:"allocations,omitempty"` // mask
-	Types       uint32         `json:"types,omitempty"`       // mask
+	Allocations uint64         `json:"allocations,omitempty"` // bit mask
+	Types       uint32         `json:"types,omitempty"`       // bit mask
 	Presale     bool           `json:"presale,omitempty"`     // valid before the sale opens
 	Places      uint8          `json:"places,omitempty"`      // queue places with priority
 	Discount    stock.Discount `json:"discount,omitzero"`
-	// ByOperator means that the operator issued the places, so they are valid regardless of the room's owner.
+	// ByOperator is true if the operator issued the queue places, which are then valid regardless of the room's owner.
 	ByOperator bool `json:"by_operator,omitempty"`
 }
 
@@ -32,8 +32,8 @@ type CodeBatch struct {
 	Name           string
 	Terms          CodeTerms
 	CreatedAt      time.Time
-	Count, Revoked int32 // codes
-	Used           int32 // tickets
+	Count, Revoked int32 // numbers of codes
+	Used           int32 // number of tickets
 }
 
 // Code is a sale code with its terms and current usage.

@@ -32,7 +32,7 @@ func haltOf(row *db.IdentityGetRow) *Halt {
 	return &Halt{At: row.HaltedAt.Time, Reason: row.HaltReason}
 }
 
-// Evidence is a pinned or sold seat from a node's memory.
+// Evidence is a pinned or sold seat from a node's memory, used to find the sales that the ledger has lost.
 type Evidence struct {
 	EventUID uuid.UUID
 	stock.Sale

@@ -19,8 +19,8 @@ type NodeKeys struct {
 	Force   bool // accept the keys even if they do not match
 }
 
-// CheckKeys returns ErrKeysMismatch unless one of the keys is the limits key or belongs to the node that started last.
-// A ledger on which no node has started accepts any keys. CheckKeys does not write.
+// CheckKeys returns ErrKeysMismatch unless the node shares a key with the ledger: the key for purchase limits, or any
+// key of the node that started last. A ledger on which no node has started accepts any keys. CheckKeys does not write.
 func (l *DB) CheckKeys(ctx context.Context, keys NodeKeys) error {
 	_, err := l.matchKeys(ctx, keys)
 	return err

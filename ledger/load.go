@@ -202,7 +202,7 @@ func storedHold(h db.LedgerHold) owner.StoredHold {
 	return row
 }
 
-// HoldSeat is a seat of a hold.
+// HoldSeat is a seat of a hold, with its current state and label.
 type HoldSeat struct {
 	stock.HeldSeat
 	State stock.State

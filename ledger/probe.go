@@ -23,7 +23,7 @@ type Probe struct {
 	run     uuid.NullUUID
 }
 
-// Probe returns the probe of one run of a node.
+// Probe returns the probe for a node process. run is the unique ID of that process.
 func (l *DB) Probe(run uuid.UUID) Probe {
 	return Probe{queries: l.sessions, run: uuid.NullUUID{UUID: run, Valid: run != uuid.Nil}}
 }
@@ -55,13 +55,13 @@ func (p Probe) EndSession(ctx context.Context, id int64) error {
 type Snapshot struct {
 	witness.Ledger
 	Halt *Halt // nil unless Halted
-	// Server is the run of Postgres that a node last recorded. Verified is true once a node has consulted the witnesses
-	// for it. Timeline belongs to the last run that was verified, or else to the first that was recorded.
+	// Server identifies the Postgres process that a node last recorded. Verified is true once a node has checked it
+	// against the witnesses' marks. Timeline is that of the last verified server, or else of the first recorded one.
 	Server, Timeline string
 	Verified         bool
 }
 
-// Read returns the ledger's identity and the rows that marks refer to.
+// Read returns the ledger's identity, and the flush and session rows that the given commit marks refer to.
 func (p Probe) Read(ctx context.Context, marks []witness.Marks) (*Snapshot, error) {
 	var parts []int32
 	var seqs, sessions []int64
@@ -94,7 +94,8 @@ func (p Probe) Read(ctx context.Context, marks []witness.Marks) (*Snapshot, erro
 	return s, err
 }
 
-// Halt halts sales and updates s, unless they are halted already or a later generation than that of s has begun.
+// Halt halts sales, unless they are already halted or the ledger's generation is newer than that of s. It updates s
+// with the result.
 func (p Probe) Halt(ctx context.Context, s *Snapshot, reason string) error {
 	if err := p.queries.HaltBegin(ctx, reason, s.Generation); err != nil {
 		return err
@@ -107,8 +108,8 @@ func (p Probe) Halt(ctx context.Context, s *Snapshot, reason string) error {
 	return nil
 }
 
-// RecordServer records that the ledger is served by a new run of Postgres. Sessions that expire within window of the
-// newest one become its witnesses. Call it before writing a session row on that server.
+// RecordServer records that Postgres has restarted or failed over. Sessions that expire within window of the newest one
+// become the new server's witnesses. Call it before writing a session row on that server.
 func (p Probe) RecordServer(ctx context.Context, server, timeline string, window time.Duration) error {
 	return p.queries.ServerRecord(ctx, server, window.Milliseconds(), timeline)
 }
@@ -123,13 +124,13 @@ func (p Probe) Witnesses(ctx context.Context) ([]witness.Witness, error) {
 	return witnesses, err
 }
 
-// VerifyServer records that the witnesses of a run of Postgres were consulted.
+// VerifyServer records that a server was checked against the marks of all its witnesses.
 func (p Probe) VerifyServer(ctx context.Context, server, timeline string) error {
 	return p.queries.ServerVerify(ctx, timeline, server)
 }
 
-// MarkOf returns the mark of a flush, or false if all its works were fenced. The works commit together, so the mark is
-// that of the smallest, which is the cheapest to hash.
+// MarkOf returns the commit mark of a flush, which lets nodes detect its loss, or false if all its works were fenced.
+// The works commit together, so the mark covers only the smallest, which is the cheapest to hash.
 func MarkOf(batch *owner.Batch, results []owner.WorkResult) (witness.Flush, bool) {
 	var work *owner.Work
 	for i := range results {

@@ -108,7 +108,7 @@ type Recovery struct {
 }
 
 const (
-	// reportGrace is how long after a halt a running node may need to open a session, if the loss included its own.
+	// reportGrace is the time after a halt within which a running node reopens its session, if that was lost too.
 	reportGrace = 3 * time.Second
 	reportPoll  = 100 * time.Millisecond
 )

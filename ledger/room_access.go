@@ -28,7 +28,7 @@ func (a *RoomAccess) Allows(organiser string) bool {
 	return organiser == "" || organiser == a.Organiser || slices.Contains(a.OpenTo, organiser)
 }
 
-// RoomsAccess returns all rooms in order of name.
+// RoomsAccess returns the access settings of all rooms, sorted by name.
 func (l *DB) RoomsAccess(ctx context.Context) ([]RoomAccess, error) {
 	rows, err := l.RoomAccessList(ctx, "")
 	rooms := make([]RoomAccess, len(rows))
@@ -39,7 +39,7 @@ func (l *DB) RoomsAccess(ctx context.Context) ([]RoomAccess, error) {
 	return rooms, err
 }
 
-// RoomAccess returns one room. It returns ErrNotFound if the name is unused.
+// RoomAccess returns the access settings of a room, or ErrNotFound if the name is unused.
 func (l *DB) RoomAccess(ctx context.Context, room string) (RoomAccess, error) {
 	return readRoomAccess(ctx, l.Queries, room)
 }
