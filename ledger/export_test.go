@@ -108,7 +108,8 @@ func TestExport(t *testing.T) {
 	if got := c.exportRows(finance.ExportOptions{Kind: "orders", Format: "csv", Event: c.event + 1}); len(got) != 1 {
 		t.Errorf("%d orders of no event", len(got)-1)
 	}
-	if got := c.exportRows(finance.ExportOptions{Kind: "orders", Format: "csv", From: today.AddDate(0, 0, 2)}); len(got) != 1 {
+	if got := c.exportRows(finance.ExportOptions{Kind: "orders", Format: "csv",
+		From: today.AddDate(0, 0, 2)}); len(got) != 1 {
 		t.Errorf("%d orders of the future", len(got)-1)
 	}
 }

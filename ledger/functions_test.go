@@ -94,8 +94,8 @@ func TestMigrateReplacesFunctionsOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := []ledger.Migration{{Name: "functions"}}
-	if told := steps(ledger.MigrationsPending); !slices.Equal(told, want) {
-		t.Errorf("a dry run returns %v, want %v", told, want)
+	if pending := steps(ledger.MigrationsPending); !slices.Equal(pending, want) {
+		t.Errorf("a dry run returns %v, want %v", pending, want)
 	}
 	if done := steps(ledger.Migrate); !slices.Equal(done, want) ||
 		strings.Contains(functionBody(t, d.DSN, "ledger.server_identity"), "other") {

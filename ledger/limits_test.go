@@ -293,14 +293,14 @@ func TestLimitsKey(t *testing.T) {
 	for _, c := range []struct {
 		marks string
 		key   int
-		anew  bool
+		reset bool
 	}{{"a", 0, false}, {"ba", 1, false}, {"cab", 1, false}, {"cb", 0, true}, {"dc", 1, false}} {
 		var marks [][]byte
 		for _, m := range []byte(c.marks) {
 			marks = append(marks, mark(m))
 		}
-		if key, anew, err := b.db.LimitsKey(t.Context(), marks); err != nil || key != c.key || anew != c.anew {
-			t.Errorf("%s: key %d, reset %v, %v", c.marks, key, anew, err)
+		if key, reset, err := b.db.LimitsKey(t.Context(), marks); err != nil || key != c.key || reset != c.reset {
+			t.Errorf("%s: key %d, reset %v, %v", c.marks, key, reset, err)
 		}
 	}
 }

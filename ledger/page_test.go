@@ -197,7 +197,7 @@ func TestFinancePageIsScopedToOrganiser(t *testing.T) {
 		of := []string{"order " + order.String(), order.String(), "payment sandbox " + ref, ref, "series house"}
 		for _, of := range of {
 			if _, err := c.desk.Detail(t.Context(), of); theirs != (err == nil) {
-				t.Errorf("%s asks for %s: %v", organiser, of, err)
+				t.Errorf("%s requests %s: %v", organiser, of, err)
 			}
 		}
 		shared := finance.ExportOptions{Kind: "settlement", Format: "csv"}

@@ -123,7 +123,7 @@ func TestReconcileClean(t *testing.T) {
 	b.wantClean()
 	if other := b.reconcile(reconcile.Options{Event: b.event + 1}); other.Totals.Capacity != 0 ||
 		len(brokenStock(other)) > 0 {
-		t.Errorf("an event that is not there has %+v", other)
+		t.Errorf("an unknown event has %+v", other)
 	}
 }
 
@@ -266,7 +266,7 @@ func TestReport(t *testing.T) {
 	}
 	b.exec(`UPDATE ledger.holds SET state = 3 WHERE state = 1`)
 	if r = b.reconcile(reconcile.Options{MaxBreaks: 1}); !r.Checks[7].More || len(r.Checks[7].Breaks) != 1 {
-		t.Errorf("two breaks, one asked for: %+v", r.Checks[7])
+		t.Errorf("two discrepancies with a limit of one: %+v", r.Checks[7])
 	}
 }
 

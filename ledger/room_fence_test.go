@@ -54,7 +54,7 @@ func TestStaleRoomOwnerIsFenced(t *testing.T) {
 	b.wantBatches(0, 3)
 	if _, err := b.db.RoomOpen(t.Context(), ledger.RoomOwner{Room: "autumn", Part: testPart, Session: other,
 		Epoch: claimed[0].Epoch}); !errors.Is(err, ledger.ErrRoomLost) {
-		t.Errorf("a room that is not there is opened: %v", err)
+		t.Errorf("opening an unknown room: %v", err)
 	}
 }
 

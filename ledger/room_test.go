@@ -107,7 +107,7 @@ func TestRoomEnter(t *testing.T) {
 		t.Errorf("a second room of one number: %v", err)
 	}
 	if _, err := b.db.RoomByName(t.Context(), "winter"); !errors.Is(err, ledger.ErrNotFound) {
-		t.Errorf("a room that is not there: %v", err)
+		t.Errorf("an unknown room: %v", err)
 	}
 	if all, err := b.db.Rooms(t.Context()); err != nil || len(all) != 1 || all[0].Name != "spring" {
 		t.Errorf("all rooms: %+v, %v", all, err)

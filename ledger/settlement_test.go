@@ -258,8 +258,8 @@ func TestSettlementInTransitThenMissing(t *testing.T) {
 	if found := recent.verdicts(); len(found) != 0 {
 		t.Errorf("a payment of yesterday is %v", found)
 	}
-	if n := recent.queryInt("SELECT in_transit FROM ledger.v_clearing_accounts WHERE provider = 'sandbox' AND currency = " +
-		"'EUR'"); n != 5300 {
+	if n := recent.queryInt("SELECT in_transit FROM ledger.v_clearing_accounts WHERE provider = 'sandbox' " +
+		"AND currency = 'EUR'"); n != 5300 {
 		t.Errorf("%d are in transit, want 5300", n)
 	}
 	old := newTrade(t, database(t).DSN, 20*24*time.Hour)

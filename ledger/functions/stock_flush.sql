@@ -100,7 +100,7 @@ BEGIN
                 VALUES (v_orders[n], v_was.ver + 1, v_was.ver, v_was.state, v_to,
                     CASE o_kind[i] WHEN ledger.kind('release') THEN 'cancel' ELSE 'deadline' END, v_was.attempt, p_now);
             UPDATE ledger.orders SET state = v_to, ver = v_was.ver + 1, updated_at = p_now WHERE id = v_orders[n];
-        ELSIF NOT ledger.order_ended(v_was.state) THEN -- it still counts on its seats
+        ELSIF NOT ledger.order_ended(v_was.state) THEN -- the order still needs its seats
             v_out[i] := ledger.outcome('order_no');
         END IF;
     END LOOP;
