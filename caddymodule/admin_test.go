@@ -72,7 +72,7 @@ func TestAdminAPI(t *testing.T) {
 	}
 	for body, want := range map[string]string{
 		`{"rate":-3}`:          "rate -3: must be over 0",
-		`{"speed":3}`:          `the body: unknown field "speed"`,
+		`{"speed":3}`:          `invalid request body: unknown field "speed"`,
 		`{`:                    "invalid request body: the JSON is truncated",
 		`{"rate":5}{"rate":6}`: "unexpected data after the JSON object",
 		`[]`:                   "want one JSON object, not a JSON array",
