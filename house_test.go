@@ -74,6 +74,11 @@ var allowed = map[string][]string{
 		"stockd/table", "stockd/textfile", "stockd/stock"},
 	"ledger/pgdev":    {},
 	"internal/pgtest": {"ledger/pgdev", "test/freeport"},
+
+	"internal/testkit":            {"ledger/pgdev"},
+	"internal/testkit/ledgertest": {"internal/testkit", "ledger", "ledger/pgdev"},
+	"internal/testkit/nodetest":   {"client/transit", "internal/testkit", "pass", "stockd/node", "stockd/rooms"},
+
 	"stockd/textfile": {},
 	"stockd/locale":   {"ledger/money", "stockd/textfile"},
 	"stockd/table":    {"stockd/textfile"},

@@ -174,7 +174,7 @@ func TestAnySiteWithStockdOwner(t *testing.T) {
 	wantStatus(t, s.browser().get("/buy/"), http.StatusTooManyRequests)
 
 	pass := f.cookie("wr_demo_pass")
-	c.ownerOf(s.edge, "demo").kill()
+	c.ownerOf(s.edge, "demo").Crash()
 	s.until("the next owner has renewed the pass", func() bool {
 		wantSite(t, f.get("/buy/"))
 		return f.cookie("wr_demo_pass") != pass
@@ -199,7 +199,7 @@ func TestAnySiteWithReleasedOwner(t *testing.T) {
 	wantSite(t, provisional.get("/buy/"))
 	wantSite(t, s.inside().get("/buy/thanks"))
 
-	c.ownerOf(p.edge, "demo").kill()
+	c.ownerOf(p.edge, "demo").Crash()
 	c.startReleased(1)
 	p.until("the edge has met the released owner", func() bool {
 		s.cookieless().get("/buy/")

@@ -77,7 +77,7 @@ func TestRepeatingSaleStartsNewEdition(t *testing.T) {
 	second := p.b.inDraw()
 	p.a.until("the owner has counted the place", func() bool { return p.a.document()["lobby"] == 1.0 })
 	owner, told := p.nodes.ownerOf(p.a.edge, "demo"), p.a.document()
-	owner.kill()
+	owner.Crash()
 	if p.nodes.ownerOf(p.a.edge, "demo") == owner {
 		t.Fatal("the dead node owns the room")
 	}
@@ -127,7 +127,7 @@ func TestPassthroughAtStockd(t *testing.T) {
 	must(p.a, "passthrough")
 	p.untilBoth("every visitor is let through", through)
 	for _, n := range p.nodes.all {
-		n.kill()
+		n.Crash()
 	}
 	p.untilBoth("the owner is reported unavailable", func(e *process) bool { return e.state()["ready"] == false })
 	for _, e := range []*process{p.a, p.b} {

@@ -296,7 +296,7 @@ func TestRoomSurvivesOwnerFailure(t *testing.T) {
 	known := func() bool { return a.state()["joined"].(float64) >= 7 }
 	a.until("the owner knows seven places", known)
 	owner := p.nodes.ownerOf(a.edge, "demo")
-	owner.kill()
+	owner.Crash()
 	// The page and the frontier document are served without an owner.
 	for _, e := range []*process{a, b} {
 		if got := e.fan().navigate("/buy/"); got.StatusCode != 202 && got.StatusCode != 503 ||
@@ -334,7 +334,7 @@ func TestRoomSurvivesOwnerFailure(t *testing.T) {
 
 	// With all nodes down, no pass is granted, but existing passes still work.
 	last := b.place()
-	p.nodes.ownerOf(a.edge, "demo").kill()
+	p.nodes.ownerOf(a.edge, "demo").Crash()
 	if got := b.claimAt(last); got.StatusCode != http.StatusServiceUnavailable {
 		t.Errorf("a claim with all nodes down: %d %s", got.StatusCode, got.text)
 	}

@@ -26,7 +26,7 @@ func TestLocalPassthroughWhileOwnerIsUnreachable(t *testing.T) {
 	p.awaitHealth("", http.StatusOK)
 	inside := s.inside()
 
-	c.ownerOf(p.edge, "demo").kill()
+	c.ownerOf(p.edge, "demo").Crash()
 	p.awaitHealth("", http.StatusServiceUnavailable)
 	p.awaitHealth("?owner=optional", http.StatusOK)
 	wantSite(t, inside.get("/buy/"))

@@ -1,30 +1,22 @@
 package caddymodule
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
-	"net/http"
 	"strings"
 	"testing"
-	"time"
-
-	"github.com/prometheus/client_golang/prometheus"
 
 	"ticketrush/client"
 	"ticketrush/client/transit"
-	"ticketrush/ledger"
-	"ticketrush/ledger/pgdev"
+	"ticketrush/internal/testkit/ledgertest"
+	"ticketrush/internal/testkit/nodetest"
 	"ticketrush/ledger/reconcile"
 	"ticketrush/pass"
-	"ticketrush/stockd/node"
-	"ticketrush/stockd/rooms"
 )
 
-const nodesKey = "0123456789abcdef"
+const nodesKey = nodetest.InternalKey
 
 // nodes runs real stockd nodes in the test process on a real Postgres, and holds the files that edges need for them.
 type nodes struct {
@@ -33,26 +25,17 @@ type nodes struct {
 	keys     []byte
 	gossip   []string
 	internal []string
-	all      []*stockdNode
+	all      []*nodetest.Node
 
 	ca   string // path of the CA certificate; empty for plain HTTP
 	cert string // path of the nodes' certificate
 }
 
-type stockdNode struct {
-	*node.Node
-	server *http.Server
-	dead   bool
-}
-
 // newNodes prepares n nodes. Call start to run each.
 func newNodes(t *testing.T, n int) *nodes {
 	t.Helper()
-	c := &nodes{t: t, all: make([]*stockdNode, n)}
-	c.dsn = pgdev.Test(t, "edges", func(ctx context.Context, dsn string) error {
-		_, err := ledger.Migrate(ctx, dsn)
-		return err
-	}).DSN
+	c := &nodes{t: t, all: make([]*nodetest.Node, n)}
+	c.dsn = ledgertest.Database(t).DSN
 	var err error
 	if c.keys, err = pass.NewKeysFile(); err != nil {
 		t.Fatal(err)
@@ -76,71 +59,31 @@ func (c *nodes) global(e *edge, name string) string {
 
 func (c *nodes) start(i int) {
 	c.t.Helper()
-	listener, err := net.Listen("tcp", c.internal[i])
-	if err != nil {
-		c.t.Fatal(err)
-	}
 	keys, err := pass.ParseKeyring(c.keys)
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	registry, log := prometheus.NewRegistry(), slog.New(slog.DiscardHandler)
-	var trust *transit.Trust
+	cfg, options := nodetest.ClusterConfig(c.dsn, c.gossip, i), nodetest.Options{RoomKeys: keys}
+	cfg.InternalAddr = c.internal[i]
 	if c.ca != "" {
-		certificate, err := transit.OpenCertificate(c.cert, "", log)
-		if err != nil {
+		log := slog.New(slog.DiscardHandler)
+		cfg.TLS, cfg.TLSRequired = true, true
+		if options.Certificate, err = transit.OpenCertificate(c.cert, "", log); err != nil {
 			c.t.Fatal(err)
 		}
-		if trust, err = transit.OpenTrust(c.ca, log); err != nil {
+		if cfg.Trust, err = transit.OpenTrust(c.ca, log); err != nil {
 			c.t.Fatal(err)
 		}
-		listener = certificate.Listen(listener)
 	}
-	n := &stockdNode{}
-	n.Node, err = node.New(node.Config{
-		TLS: c.ca != "", Trust: trust, TLSRequired: c.ca != "",
-		NodeID: fmt.Sprintf("n%d", i), APIAddr: "127.0.0.1:9", InternalAddr: c.internal[i],
-		GossipAddr: c.gossip[i], Join: c.gossip,
-		GossipKey: bytes.Repeat([]byte{1}, 32), InternalKey: nodesKey, Postgres: c.dsn, AllowNoFsync: true,
-		BalanceAfter: 500 * time.Millisecond,
-		MoveCooldown: time.Second, Lanes: 1,
-	}, log, registry)
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	if err := n.Open(context.Background()); err != nil {
-		c.t.Fatal(err)
-	}
-	r, err := rooms.New(rooms.Config{Node: n.Node, Keys: keys, Log: log, Registry: registry})
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	n.Attach(r)
-	if err := n.Start(context.Background()); err != nil {
-		c.t.Fatal(err)
-	}
-	n.server = &http.Server{Handler: n.InternalHandler()}
-	transit.Mark(n.server, c.ca != "")
-	go func() { _ = n.server.Serve(listener) }()
-	c.all[i] = n
-	c.t.Cleanup(n.kill)
-}
-
-// kill simulates a crash of the node.
-func (n *stockdNode) kill() {
-	if !n.dead {
-		n.dead = true
-		n.server.Close()
-		n.Kill()
-	}
+	c.all[i] = nodetest.Start(c.t, cfg, options)
 }
 
 // ownerOf waits until a running node owns the room, and returns it.
-func (c *nodes) ownerOf(e *edge, name string) (owner *stockdNode) {
+func (c *nodes) ownerOf(e *edge, name string) (owner *nodetest.Node) {
 	c.t.Helper()
 	e.until("a node owns "+name, func() bool {
 		for _, n := range c.all {
-			if n != nil && !n.dead && n.Promising() && n.Local(client.PartitionOfRoom(name)) {
+			if n != nil && n.Running() && n.Promising() && n.Local(client.PartitionOfRoom(name)) {
 				owner = n
 				return true
 			}
@@ -153,7 +96,7 @@ func (c *nodes) ownerOf(e *edge, name string) (owner *stockdNode) {
 // reconcile returns the number of discrepancies in the ledger.
 func (c *nodes) reconcile() (discrepancies int, err error) {
 	for _, n := range c.all {
-		if n == nil || n.dead {
+		if n == nil || !n.Running() {
 			continue
 		}
 		report, err := reconcile.Run(context.Background(), n.Ledger(), reconcile.Options{})

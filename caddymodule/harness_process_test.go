@@ -61,7 +61,7 @@ const processGlobals = `{
 // newProcess prepares an edge. Call start to run it.
 func newProcess(t *testing.T) *process {
 	t.Helper()
-	return &process{edge: newEdge(t)}
+	return &process{edge: prepareEdge(t)}
 }
 
 // start runs the edge until kill is called or the test ends.

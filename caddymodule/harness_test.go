@@ -23,6 +23,9 @@ import (
 	"github.com/caddyserver/caddy/v2"
 	"github.com/caddyserver/caddy/v2/caddyconfig"
 	_ "github.com/caddyserver/caddy/v2/modules/standard"
+
+	"ticketrush/internal/testkit"
+	"ticketrush/test/freeport"
 )
 
 // edge runs a real Caddy in the test process. Caddy is a singleton, so tests that use it cannot run in parallel.
@@ -48,14 +51,22 @@ func freePort(t testing.TB) int {
 	return 0
 }
 
-// newEdge prepares a Caddy with the files of a static site. Call load to start it.
+// newEdge prepares a Caddy in the test process. Call load to start it.
 func newEdge(t testing.TB) *edge {
 	t.Helper()
-	e := &edge{t: t, dir: t.TempDir(), http: fmt.Sprintf("http://127.0.0.1:%d", freePort(t))}
+	e := prepareEdge(t)
+	t.Cleanup(func() { _ = caddy.Stop() })
+	return e
+}
+
+// prepareEdge chooses an edge's addresses and writes the files of a static site.
+func prepareEdge(t testing.TB) *edge {
+	t.Helper()
+	testkit.SkipIfShort(t, "runs a Caddy server")
+	e := &edge{t: t, dir: t.TempDir(), http: "http://" + freeport.Addr()}
 	e.admin = filepath.Join(e.dir, "admin.sock")
 	e.write("site/index.html", "the front page")
 	e.write("site/buy/index.html", "the shop")
-	t.Cleanup(func() { _ = caddy.Stop() })
 	return e
 }
 
@@ -147,17 +158,7 @@ func (e *edge) waitForNamedRoom(name string) {
 // until polls ok until it returns true, and fails the test after a timeout.
 func (e *edge) until(what string, ok func() bool) {
 	e.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
-	defer cancel()
-	tick := time.NewTicker(30 * time.Millisecond)
-	defer tick.Stop()
-	for !ok() {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			e.t.Fatalf("timed out waiting until %s", what)
-		}
-	}
+	testkit.Poller{Interval: 30 * time.Millisecond}.Until(e.t, what, ok)
 }
 
 // fan is a visitor: an HTTP client with a cookie jar.

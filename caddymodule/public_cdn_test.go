@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/caddyserver/caddy/v2"
+
+	"ticketrush/internal/testkit"
 )
 
 // cacheConfig configures nginx as a shared cache that follows Cache-Control, including stale-while-revalidate and
@@ -54,6 +56,7 @@ http {
 // nginx returns the path of the nginx binary, which scripts/need-nginx.sh installs.
 func nginx(t *testing.T) string {
 	t.Helper()
+	testkit.SkipIfShort(t, "needs nginx")
 	for _, name := range []string{"nginx", "/usr/sbin/nginx", "../bin/nginx"} {
 		if path, err := exec.LookPath(name); err == nil {
 			return path

@@ -13,6 +13,7 @@ import (
 	"github.com/caddyserver/caddy/v2"
 	"golang.org/x/mod/sumdb/note"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/room/draw"
 	"ticketrush/room/openlog"
 )
@@ -160,7 +161,7 @@ func checkLogReport(t *testing.T, r *openlog.Report) {
 func verifyDraw(t *testing.T, e *edge) {
 	t.Helper()
 	key := strings.TrimSpace(e.fan().get("/.wr/v1/demo/log/key").text)
-	out, err := exec.CommandContext(t.Context(), "go", "run", "ticketrush/stockd", "verify-draw", "--key", key,
+	out, err := exec.CommandContext(t.Context(), testkit.Stockd(t), "verify-draw", "--key", key,
 		e.http+"/.wr/v1/demo/").CombinedOutput()
 	if err != nil {
 		t.Errorf("verify-draw: %v", err)
@@ -254,7 +255,7 @@ func TestAuditLogSurvivesOwnerFailure(t *testing.T) {
 	header := runRoomLifecycle(t, p.a.edge, p.b.edge, func() {})
 	kept := log.checkpoint()
 	owner := p.nodes.ownerOf(p.a.edge, "demo")
-	owner.kill()
+	owner.Crash()
 	if got := p.a.fan().get("/.wr/v1/demo/log/" + openlog.EntriesPath(0, int(kept.Size))); got.StatusCode != 200 &&
 		got.StatusCode != 503 {
 		t.Errorf("the log without an owner: %d %s", got.StatusCode, got.text)

@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"github.com/google/uuid"
+
+	"ticketrush/internal/testkit"
 )
 
 // reportFields runs the commands that print JSON, and returns the fields of their output.
@@ -48,7 +50,7 @@ func (r *released) holdSeat(seat, ticketType string, header ...string) map[strin
 // TestDataOfTheLastReleaseSurvivesAnUpgrade runs a sale with the released stockd, replaces the program, and continues
 // with the same ledger, files, tokens and codes.
 func TestDataOfTheLastReleaseSurvivesAnUpgrade(t *testing.T) {
-	r, current := newReleased(t, releasedFile(t, "stockd")), currentStockd(t)
+	r, current := newReleased(t, releasedFile(t, "stockd")), testkit.Stockd(t)
 	r.http = r.localValues.Replace("http://10.0.0.11:7101")
 	r.env = append(r.env, "STOCKD_CONFIG=stockd.toml", "STOCKD_TLS_CA_FILE=ca.crt",
 		"STOCKD_URL="+r.localValues.Replace("https://10.0.0.11:7101"))

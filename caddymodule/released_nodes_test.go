@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 
+	"ticketrush/internal/testkit"
+	"ticketrush/internal/testkit/nodetest"
 	"ticketrush/ledger"
 	"ticketrush/ledger/pgdev"
 	"ticketrush/pass"
@@ -20,6 +22,7 @@ import (
 // call in a checkout builds the file from the git history.
 func releasedFile(t testing.TB, name string) string {
 	t.Helper()
+	testkit.SkipIfShort(t, "builds the last release")
 	return strings.TrimSpace(commandOutput(t, exec.CommandContext(t.Context(), "../scripts/released.sh", name)))
 }
 
@@ -38,12 +41,7 @@ func commandOutput(t testing.TB, cmd *exec.Cmd) string {
 // startPostgres runs a server with fsync on, which the stockd program requires, and returns its connection string.
 func startPostgres(t testing.TB) string {
 	t.Helper()
-	server, err := pgdev.Start(t.Context(), pgdev.Options{Durable: true})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = server.Stop() })
-	return server.DSN("postgres")
+	return testkit.StartPostgres(t, pgdev.Options{Durable: true}).DSN("postgres")
 }
 
 // mixedNodes is a cluster during a rolling upgrade. Each node runs either the current code (start) or the last release
@@ -56,7 +54,7 @@ type mixedNodes struct {
 // newMixedNodes prepares n nodes on a ledger that the last release created and the current code migrated.
 func newMixedNodes(t *testing.T, n int) *mixedNodes {
 	t.Helper()
-	c := &mixedNodes{nodes: &nodes{t: t, dsn: startPostgres(t), all: make([]*stockdNode, n)}}
+	c := &mixedNodes{nodes: &nodes{t: t, dsn: startPostgres(t), all: make([]*nodetest.Node, n)}}
 	migrate := exec.CommandContext(t.Context(), releasedFile(t, "stockd"), "migrate")
 	migrate.Env = []string{"STOCKD_POSTGRES=" + c.dsn}
 	commandOutput(t, migrate)
@@ -201,7 +199,7 @@ func TestRoomMovesBetweenReleasedAndCurrentNodes(t *testing.T) {
 	current := c.ownerOf(e, "demo")
 	visit("the current owner")
 
-	current.kill()
+	current.Crash()
 	c.startReleased(0)
 	visit("the released owner after the rollback")
 }

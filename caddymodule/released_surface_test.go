@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/pb33f/libopenapi"
+
+	"ticketrush/internal/testkit"
 )
 
 // surface is the set of things that a program offers, such as flags or JSON fields, each described by one string.
@@ -92,7 +94,7 @@ func commandLine(t *testing.T, stockd string) (offered surface, required map[str
 func TestReleasedCommandsFlagsAndSettingsRemain(t *testing.T) {
 	t.Parallel()
 	released, requiredBefore := commandLine(t, releasedFile(t, "stockd"))
-	current, required := commandLine(t, currentStockd(t))
+	current, required := commandLine(t, testkit.Stockd(t))
 	checkSuperset(t, released, current, "event codes create --count=", `gate fetch --out="gate.json"`, "gate check -f",
 		"serve $STOCKD_ROOM_KEYS", "setting mail_templates")
 	for command, before := range requiredBefore {
@@ -150,6 +152,6 @@ func TestReleasedAPIRemains(t *testing.T) {
 		s.addContract("components", root["components"])
 		return s
 	}
-	checkSuperset(t, contract(releasedFile(t, "stockd")), contract(currentStockd(t)),
+	checkSuperset(t, contract(releasedFile(t, "stockd")), contract(testkit.Stockd(t)),
 		"paths /v1/charts post operationId: importChart", "components schemas NewEvent properties description type: string")
 }

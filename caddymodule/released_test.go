@@ -12,6 +12,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"ticketrush/internal/testkit"
 )
 
 // released is a directory with a release's files and commands, as its manual showed them, copied from
@@ -20,17 +22,6 @@ type released struct {
 	*edge
 	env         []string
 	localValues *strings.Replacer // replaces the manual's addresses and paths with local ones
-}
-
-// currentStockd builds the stockd of this checkout, unless it is up to date, and returns its path.
-func currentStockd(t testing.TB) string {
-	t.Helper()
-	path, err := filepath.Abs("../bin/test/stockd")
-	if err != nil {
-		t.Fatal(err)
-	}
-	commandOutput(t, exec.CommandContext(t.Context(), "go", "build", "-buildvcs=false", "-o", path, "ticketrush/stockd"))
-	return path
 }
 
 // newReleased writes the files, starts Postgres and installs a stockd program.
@@ -163,7 +154,7 @@ func (f *fan) buy() string {
 // TestFirstReleaseSetupStillWorks sets up nodes, an edge and an event with the files and commands of the first release.
 // It then buys a ticket, changes the running room, and scans the ticket at the gate.
 func TestFirstReleaseSetupStillWorks(t *testing.T) {
-	r := newReleased(t, currentStockd(t))
+	r := newReleased(t, testkit.Stockd(t))
 	key := regexp.MustCompile(`trk_\S+`).FindString(r.shell("steps.sh"))
 	r.env = append(r.env, "STOCKD_API_KEY="+key, "STOCKD_URL="+r.localValues.Replace("http://10.0.0.11:7101"))
 	r.serve()

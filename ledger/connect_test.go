@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"ticketrush/internal/pgtest"
+	"ticketrush/internal/testkit"
 	"ticketrush/ledger"
 	"ticketrush/stockd/stock"
 )
@@ -55,6 +56,7 @@ func nodeUser(t *testing.T, dsn, name, attributes string) string {
 func TestLedgerWithStandby(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
+	testkit.NeedPostgres(t)
 	primary, err := pgtest.Start(ctx)
 	noError(t, err)
 	defer primary.Close()

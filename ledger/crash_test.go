@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/ledger"
 	"ticketrush/ledger/pgdev"
 	"ticketrush/stockd/owner"
@@ -18,6 +19,7 @@ import (
 // startDurableServer starts a dedicated server with fsync on, which the test may kill.
 func startDurableServer(t testing.TB) (*pgdev.Server, string) {
 	t.Helper()
+	testkit.NeedPostgres(t)
 	server, err := pgdev.Start(t.Context(), pgdev.Options{Durable: true})
 	if err != nil {
 		t.Fatal(err)

@@ -10,6 +10,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/lib/pq"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/ledger/pgdev"
 	"ticketrush/stockd/stock"
 )
@@ -37,11 +38,7 @@ const seatsPerOp = 2
 // with two seats, an idempotency key and a limit. Flushes alternate with bareFence on the same server, and x/fence is
 // the ratio of their times.
 func BenchmarkFlush(b *testing.B) {
-	server, err := pgdev.Start(b.Context(), pgdev.Options{Durable: true})
-	if err != nil {
-		b.Fatal(err)
-	}
-	b.Cleanup(func() { _ = server.Stop() })
+	server := testkit.StartPostgres(b, pgdev.Options{Durable: true})
 	if err := server.Exec(b.Context(), "postgres", "CREATE DATABASE bench"); err != nil {
 		b.Fatal(err)
 	}

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/ledger"
-	"ticketrush/ledger/pgdev"
 )
 
 var functionHead = regexp.MustCompile(`(?m)^CREATE (?:OR REPLACE )?FUNCTION (ledger\.\w+)`)
@@ -71,7 +71,7 @@ func functionBody(t *testing.T, dsn, name string) string {
 // upgrade finds its own set recorded, and keeps the newer functions.
 func TestMigrateReplacesFunctionsOnce(t *testing.T) {
 	t.Parallel()
-	d := pgdev.Test(t, "functions", migrated)
+	d := testkit.Database(t, "functions", migrated)
 	db := openPlain(t, d.DSN)
 	const other = "CREATE OR REPLACE FUNCTION ledger.server_identity() RETURNS text LANGUAGE sql STABLE AS $$ SELECT " +
 		"'other' $$"

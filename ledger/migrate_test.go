@@ -13,6 +13,7 @@ import (
 	"sync"
 	"testing"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/ledger"
 	"ticketrush/ledger/pgdev"
 )
@@ -20,7 +21,7 @@ import (
 // database returns a new, migrated database for the test.
 func database(t *testing.T) *pgdev.Database {
 	t.Helper()
-	return pgdev.Test(t, "ledger", migrated)
+	return testkit.Database(t, "ledger", migrated)
 }
 
 func migrated(ctx context.Context, dsn string) error {
@@ -42,7 +43,7 @@ func TestMigrateTwiceDoesNothing(t *testing.T) {
 // A dry run lists the pending steps and creates nothing, even in an empty database.
 func TestMigrationsPendingIsReadOnly(t *testing.T) {
 	t.Parallel()
-	d := pgdev.Test(t, "empty", func(context.Context, string) error { return nil })
+	d := testkit.EmptyDatabase(t)
 	steps, err := ledger.MigrationsPending(t.Context(), d.DSN)
 	if err != nil || len(steps) == 0 || steps[0].Name != "00001_core.sql" {
 		t.Fatalf("%v, %v", steps, err)
@@ -75,7 +76,7 @@ func openPlain(t *testing.T, dsn string) *sql.DB {
 // With concurrent migrations, each step is applied once and no call fails.
 func TestConcurrentMigrations(t *testing.T) {
 	t.Parallel()
-	d := pgdev.Test(t, "empty", func(context.Context, string) error { return nil })
+	d := testkit.EmptyDatabase(t)
 	want, err := ledger.MigrationsPending(t.Context(), d.DSN)
 	if err != nil {
 		t.Fatal(err)
@@ -110,7 +111,7 @@ func TestMigrateErrors(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	empty := pgdev.Test(t, "empty", func(context.Context, string) error { return nil })
+	empty := testkit.EmptyDatabase(t)
 	for name, c := range map[string]struct {
 		dsn  string
 		want error

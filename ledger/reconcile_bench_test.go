@@ -14,6 +14,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/ledger"
 	"ticketrush/ledger/pgdev"
 	"ticketrush/ledger/reconcile"
@@ -39,11 +40,7 @@ func BenchmarkReconcile(b *testing.B) {
 	if text := os.Getenv("BENCH_MOVEMENTS"); text != "" {
 		movements, _ = strconv.Atoi(text)
 	}
-	server, err := pgdev.Start(b.Context(), pgdev.Options{Dir: os.Getenv("BENCH_DIR")})
-	if err != nil {
-		b.Fatal(err)
-	}
-	b.Cleanup(func() { _ = server.Stop() })
+	server := testkit.StartPostgres(b, pgdev.Options{Dir: os.Getenv("BENCH_DIR")})
 	dsn := server.DSN("postgres")
 	if err := migrated(b.Context(), dsn); err != nil {
 		b.Fatal(err)

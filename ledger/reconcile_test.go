@@ -11,8 +11,8 @@ import (
 
 	"github.com/google/uuid"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/ledger"
-	"ticketrush/ledger/pgdev"
 	"ticketrush/ledger/reconcile"
 	"ticketrush/stockd/stock"
 )
@@ -53,7 +53,7 @@ func newPopulatedBench(t testing.TB, dsn string) *bench {
 // clonePopulatedBench returns a copy of a populated ledger. Cloning is faster than populating it again.
 func clonePopulatedBench(t *testing.T) *bench {
 	t.Helper()
-	copied := pgdev.Test(t, "busy", func(ctx context.Context, dsn string) error {
+	copied := testkit.Database(t, "busy", func(ctx context.Context, dsn string) error {
 		if err := migrated(ctx, dsn); err != nil {
 			return err
 		}

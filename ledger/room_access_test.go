@@ -1,14 +1,13 @@
 package ledger_test
 
 import (
-	"context"
 	"errors"
 	"testing"
 
 	"github.com/google/uuid"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/ledger"
-	"ticketrush/ledger/pgdev"
 )
 
 // storedAccess fills a ledger of schema 31. store_event inserts an event as a node of that release does, with a batch
@@ -56,7 +55,7 @@ SELECT md5(guest)::uuid, e.id, md5(list)::uuid, n, e.uid, '', '', ''
 func TestMigrationDerivesAccessFromStoredData(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
-	d := pgdev.Test(t, "empty", func(context.Context, string) error { return nil })
+	d := testkit.EmptyDatabase(t)
 	for version := range int64(31) {
 		if err := ledger.MigrateOnly(ctx, d.DSN, version+1); err != nil {
 			t.Fatal(err)

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/ledger"
 	"ticketrush/ledger/pgdev"
 	"ticketrush/stockd/stock"
@@ -15,11 +16,7 @@ import (
 // BenchmarkFlushBesideARoom measures single-operation flushes, first alone and then while a room in the same partition
 // appends continuously, faster than any real room. x/alone is the slowdown from the room's lock on the partition.
 func BenchmarkFlushBesideARoom(b *testing.B) {
-	server, err := pgdev.Start(b.Context(), pgdev.Options{Durable: true})
-	if err != nil {
-		b.Fatal(err)
-	}
-	b.Cleanup(func() { _ = server.Stop() })
+	server := testkit.StartPostgres(b, pgdev.Options{Durable: true})
 	if err := server.Exec(b.Context(), "postgres", "CREATE DATABASE bench"); err != nil {
 		b.Fatal(err)
 	}

@@ -1,7 +1,6 @@
 package ledger_test
 
 import (
-	"context"
 	"database/sql"
 	"errors"
 	"fmt"
@@ -16,9 +15,9 @@ import (
 	"github.com/pressly/goose/v3"
 	"pgregory.net/rapid"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/ledger"
 	"ticketrush/ledger/finance"
-	"ticketrush/ledger/pgdev"
 )
 
 // withdraw withdraws the named settlement file.
@@ -318,7 +317,7 @@ func importAsOldVersion(t *testing.T, db *sql.DB, name string) {
 // A file that an earlier version imported, before or after the migration, can be withdrawn too.
 func TestFilesOfEarlierVersions(t *testing.T) {
 	t.Parallel()
-	d := pgdev.Test(t, "empty", func(context.Context, string) error { return nil })
+	d := testkit.EmptyDatabase(t)
 	db := openPlain(t, d.DSN)
 	steps, err := goose.NewProvider(goose.DialectPostgres, db, os.DirFS("migrations"))
 	if err != nil {

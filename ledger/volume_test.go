@@ -18,6 +18,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/pressly/goose/v3"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/ledger"
 	"ticketrush/ledger/db"
 	"ticketrush/ledger/pgdev"
@@ -36,7 +37,7 @@ const volumesStep = 24
 // beforeVolumes returns a database with the current schema, except that its journal is still a single table.
 func beforeVolumes(t *testing.T) *pgdev.Database {
 	t.Helper()
-	return pgdev.Test(t, "before_volumes", func(ctx context.Context, dsn string) error {
+	return testkit.Database(t, "before_volumes", func(ctx context.Context, dsn string) error {
 		db, err := sql.Open("postgres", dsn)
 		if err != nil {
 			return err
@@ -173,7 +174,7 @@ func TestReleasedJournalsBecomeVolumes(t *testing.T) {
 	for _, path := range dumps {
 		t.Run(filepath.Base(path), func(t *testing.T) {
 			t.Parallel()
-			d := pgdev.Test(t, "empty", func(context.Context, string) error { return nil })
+			d := testkit.EmptyDatabase(t)
 			packed, err := os.ReadFile(path)
 			if err != nil {
 				t.Fatal(err)

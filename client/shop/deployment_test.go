@@ -3,6 +3,7 @@ package shop_test
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"log/slog"
 	"os"
@@ -62,6 +63,14 @@ func node(ctx context.Context, file string) error {
 }
 
 func withDeployment(ctx context.Context, m *testing.M) (code int, err error) {
+	flag.Parse()
+	if testing.Short() { // no deployment; the example needs one, and cannot skip itself
+		skip := flag.Lookup("test.skip").Value
+		if err := skip.Set(strings.TrimPrefix(skip.String()+"|^Example$", "|")); err != nil {
+			return 1, err
+		}
+		return m.Run(), nil
+	}
 	options := demo.Options{Executable: os.Args[0], Caddy: os.Args[0], Nodes: 1, Event: "concert", Setup: putOnSale}
 	other := options
 	other.NoEdge, other.Room, other.Event = true, "-", "opera" // its event has no room

@@ -4,10 +4,12 @@ import (
 	"testing"
 
 	"ticketrush/client/shop"
+	"ticketrush/internal/testkit"
 )
 
 // TestOneEdgeSellsFromTwoLedgers buys at both sites of one Caddy. Neither ledger knows the other's events.
 func TestOneEdgeSellsFromTwoLedgers(t *testing.T) {
+	testkit.NeedPostgres(t)
 	t.Parallel()
 	ctx := t.Context()
 	fan := shop.New(shop.Options{URL: otherSite})

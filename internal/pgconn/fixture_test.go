@@ -4,13 +4,14 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"fmt"
 	"testing"
 	"time"
 
 	"github.com/lib/pq"
 
 	"ticketrush/internal/pgtest"
-	"ticketrush/ledger/pgdev"
+	"ticketrush/internal/testkit"
 )
 
 const createTable = "CREATE TABLE t (n int)"
@@ -34,7 +35,7 @@ func within(t *testing.T, timeout time.Duration) context.Context {
 // database returns the connection string of a database with the table t, on a shared server.
 func database(t *testing.T) string {
 	t.Helper()
-	d := pgdev.Test(t, "pgconn", func(context.Context, string) error { return nil })
+	d := testkit.EmptyDatabase(t)
 	exec(t, plain(t, d.DSN), createTable)
 	return d.DSN
 }
@@ -42,6 +43,7 @@ func database(t *testing.T) string {
 // primary starts a server for one test, with the table t, and returns its connection string too.
 func primary(t *testing.T) (*pgtest.Server, string) {
 	t.Helper()
+	testkit.NeedPostgres(t)
 	server, err := pgtest.Start(t.Context())
 	must(t, err)
 	t.Cleanup(func() { server.Close() })
@@ -95,13 +97,9 @@ func backend(t *testing.T, pool *sql.DB) int {
 func awaitBackends(t *testing.T, observer *sql.DB, n int, condition string, args ...any) {
 	t.Helper()
 	query := "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND " + condition
-	poll := time.NewTicker(10 * time.Millisecond)
-	defer poll.Stop()
-	for end := time.Now().Add(patience); number(t, observer, query, args...) != n; <-poll.C {
-		if time.Now().After(end) {
-			t.Fatalf("there are never %d backends with %s", n, condition)
-		}
-	}
+	testkit.Poller{Timeout: patience}.Until(t, fmt.Sprintf("%d backends with %s", n, condition), func() bool {
+		return number(t, observer, query, args...) == n
+	})
 }
 
 func wantErrors(t *testing.T, err error, all ...error) {

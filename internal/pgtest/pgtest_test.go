@@ -3,6 +3,8 @@ package pgtest
 import (
 	"database/sql"
 	"testing"
+
+	"ticketrush/internal/testkit"
 )
 
 func must(t *testing.T, err error) {
@@ -14,6 +16,7 @@ func must(t *testing.T, err error) {
 
 func startPrimary(t *testing.T) *Server {
 	t.Helper()
+	testkit.NeedPostgres(t)
 	s, err := Start(t.Context())
 	must(t, err)
 	t.Cleanup(func() { must(t, s.Close()) })

@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/ledger"
 	"ticketrush/ledger/finance"
-	"ticketrush/ledger/pgdev"
 )
 
 const exportRows = 1_000_000
@@ -20,7 +20,7 @@ const exportRows = 1_000_000
 // reading matters.
 func filled(b *testing.B) *ledger.DB {
 	b.Helper()
-	database := pgdev.Test(b, "million", func(ctx context.Context, dsn string) error {
+	database := testkit.Database(b, "million", func(ctx context.Context, dsn string) error {
 		if _, err := ledger.Migrate(ctx, dsn); err != nil {
 			return err
 		}

@@ -11,8 +11,17 @@ import (
 	"testing"
 )
 
+// needPostgres skips the test under -short. Importing testkit would be a cycle.
+func needPostgres(t *testing.T) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("skipped by -short: the test needs Postgres")
+	}
+}
+
 func start(t *testing.T, options Options) *Server {
 	t.Helper()
+	needPostgres(t)
 	s, err := Start(t.Context(), options)
 	if err != nil {
 		t.Fatal(err)
@@ -146,6 +155,7 @@ func TestNoBinary(t *testing.T) {
 
 // A server that cannot start says why, in its own words, and leaves no folder behind.
 func TestBrokenCluster(t *testing.T) {
+	needPostgres(t)
 	t.Parallel()
 	dir := tempDir(t)
 	data := filepath.Join(dir, "data")
@@ -166,6 +176,7 @@ func TestBrokenCluster(t *testing.T) {
 }
 
 func TestForbiddenFolder(t *testing.T) {
+	needPostgres(t)
 	t.Parallel()
 	if os.Geteuid() != 0 {
 		return // only root gives the server another user
@@ -181,6 +192,7 @@ func TestForbiddenFolder(t *testing.T) {
 }
 
 func TestDatabasesOfTests(t *testing.T) {
+	needPostgres(t)
 	t.Parallel()
 	prepared := 0
 	prepare := func(ctx context.Context, dsn string) error {

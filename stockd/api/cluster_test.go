@@ -19,8 +19,9 @@ import (
 
 	"github.com/google/uuid"
 
+	"ticketrush/internal/testkit"
+	"ticketrush/internal/testkit/ledgertest"
 	"ticketrush/ledger"
-	"ticketrush/ledger/pgdev"
 	"ticketrush/ledger/reconcile"
 	"ticketrush/pass"
 	"ticketrush/test/freeport"
@@ -61,15 +62,7 @@ func (b *lockedBuffer) String() string {
 func newCluster(t testing.TB, nodes int, environ ...string) *cluster {
 	t.Helper()
 	ctx := context.Background()
-	server, err := pgdev.Start(ctx, pgdev.Options{Durable: true})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = server.Stop() })
-	c := &cluster{t: t, dsn: server.DSN("postgres")}
-	if _, err := ledger.Migrate(ctx, c.dsn); err != nil {
-		t.Fatal(err)
-	}
+	c := &cluster{t: t, dsn: ledgertest.StartServer(t).DSN("postgres")}
 	db, err := ledger.Open(ctx, c.dsn, ledger.Options{})
 	if err != nil {
 		t.Fatal(err)
@@ -80,11 +73,7 @@ func newCluster(t testing.TB, nodes int, environ ...string) *cluster {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	program := filepath.Join(dir, "stockd")
-	build := append(append([]string{"build"}, buildFlags...), "-o", program, "ticketrush/stockd")
-	if out, err := exec.CommandContext(ctx, "go", build...).CombinedOutput(); err != nil {
-		t.Fatalf("build: %v\n%s", err, out)
-	}
+	program := testkit.Stockd(t, buildFlags...)
 	rooms, secrets := keysFile(t, dir, "rooms"), keysFile(t, dir, "secrets")
 	if c.keys, err = pass.LoadKeyring(rooms); err != nil {
 		t.Fatal(err)
@@ -179,16 +168,7 @@ func (c *cluster) start(program string, environ ...string) *run {
 // until waits for something to become true.
 func (c *cluster) until(what string, ok func() bool) {
 	c.t.Helper()
-	tick := time.NewTicker(50 * time.Millisecond)
-	defer tick.Stop()
-	deadline := time.After(60 * time.Second)
-	for !ok() {
-		select {
-		case <-tick.C:
-		case <-deadline:
-			c.t.Fatalf("in vain: %s\n%s", what, c.output.String())
-		}
-	}
+	testkit.Poller{Timeout: time.Minute, Interval: 50 * time.Millisecond, Details: c.output.String}.Until(c.t, what, ok)
 }
 
 // do sends a request to a node. A 503, or a key in flight, is repeated with the same key, as clients do.

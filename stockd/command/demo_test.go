@@ -12,6 +12,7 @@ import (
 	"sync"
 	"testing"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/stockd/demo"
 )
 
@@ -38,6 +39,7 @@ func (s *readyWriter) Write(p []byte) (int, error) {
 // runDemo starts a demo without an edge. Cancelling ctx simulates Ctrl-C.
 func runDemo(ctx context.Context, t *testing.T) (ready chan demo.Ready, ended chan int, errs *bytes.Buffer) {
 	t.Helper()
+	testkit.NeedPostgres(t)
 	out := &readyWriter{line: make(chan demo.Ready, 1)}
 	errs, ended = new(bytes.Buffer), make(chan int, 1)
 	go func() { ended <- run(ctx, []string{"demo", "--no-edge", "--nodes", "2"}, console{out: out, err: errs}) }()
@@ -119,6 +121,7 @@ func TestConcurrentDemosCleanUp(t *testing.T) {
 }
 
 func TestDemoInterruptedDuringStartupCleansUp(t *testing.T) {
+	testkit.NeedPostgres(t)
 	short, err := os.MkdirTemp("", "early")
 	if err != nil {
 		t.Fatal(err)

@@ -7,22 +7,14 @@ import (
 	"testing"
 	"time"
 
-	"ticketrush/ledger"
-	"ticketrush/ledger/pgdev"
+	"ticketrush/internal/testkit/ledgertest"
 	"ticketrush/stockd/command/failure"
 )
 
 // financeLedger creates an empty ledger and points the commands at it.
 func financeLedger(t *testing.T) {
 	t.Helper()
-	server, err := pgdev.Start(t.Context(), pgdev.Options{Durable: true})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = server.Stop() })
-	if _, err := ledger.Migrate(t.Context(), server.DSN("postgres")); err != nil {
-		t.Fatal(err)
-	}
+	server := ledgertest.StartServer(t)
 	t.Setenv("STOCKD_POSTGRES", server.DSN("postgres"))
 }
 

@@ -17,8 +17,9 @@ import (
 
 	"github.com/google/uuid"
 
+	"ticketrush/internal/testkit"
+	"ticketrush/internal/testkit/ledgertest"
 	"ticketrush/ledger"
-	"ticketrush/ledger/pgdev"
 	"ticketrush/pass"
 	"ticketrush/stockd/config"
 	"ticketrush/stockd/serve"
@@ -37,15 +38,7 @@ const leakKey = "leak-key"
 
 func startInProcess(t *testing.T) *inProcess {
 	t.Helper()
-	server, err := pgdev.Start(t.Context(), pgdev.Options{Durable: true})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = server.Stop() })
-	dsn := server.DSN("postgres")
-	if _, err := ledger.Migrate(t.Context(), dsn); err != nil {
-		t.Fatal(err)
-	}
+	dsn := ledgertest.StartServer(t).DSN("postgres")
 	db, err := ledger.Open(t.Context(), dsn, ledger.Options{})
 	if err != nil {
 		t.Fatal(err)
@@ -86,18 +79,12 @@ func startInProcess(t *testing.T) *inProcess {
 // wait polls until ok returns true. On timeout it fails the test with a goroutine dump.
 func wait(t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	deadline := time.After(2 * time.Minute)
-	for !ok() {
-		select {
-		case <-tick.C:
-		case <-deadline:
-			var stacks bytes.Buffer
-			_ = pprof.Lookup("goroutine").WriteTo(&stacks, 1)
-			t.Fatalf("timed out waiting for: %s\n%s", what, stacks.String())
-		}
+	stacks := func() string {
+		var b bytes.Buffer
+		_ = pprof.Lookup("goroutine").WriteTo(&b, 1)
+		return b.String()
 	}
+	testkit.Poller{Interval: 20 * time.Millisecond, Details: stacks}.Until(t, what, ok)
 }
 
 func (p *inProcess) ask(ctx context.Context, method, path, body string) (*http.Response, error) {

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/ledger/pgdev"
 	"ticketrush/stockd/command/failure"
 )
@@ -12,11 +13,7 @@ import (
 // TestMigrateCommand checks that --dry-run lists pending migrations without applying them and signals them in its exit
 // code, and that errors include a remedy.
 func TestMigrateCommand(t *testing.T) {
-	server, err := pgdev.Start(t.Context(), pgdev.Options{Durable: true})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = server.Stop() })
+	server := testkit.StartPostgres(t, pgdev.Options{Durable: true})
 	exec := func(statement string) {
 		t.Helper()
 		if err := server.Exec(t.Context(), "postgres", statement); err != nil {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/ledger/pgdev"
 	"ticketrush/stockd/demo/mailbox"
 )
@@ -69,11 +70,7 @@ func TestMailTemplatesAndPreview(t *testing.T) {
 }
 
 func TestMailStatusAndRetry(t *testing.T) {
-	server, err := pgdev.Start(t.Context(), pgdev.Options{Durable: true})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer server.Stop()
+	server := testkit.StartPostgres(t, pgdev.Options{Durable: true})
 	t.Setenv("STOCKD_POSTGRES", server.DSN("postgres"))
 	expectExit(t, 0, "", "migrate")
 	if err := server.Exec(t.Context(), "postgres", `INSERT INTO ledger.mails(order_id, state, reason)

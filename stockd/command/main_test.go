@@ -10,8 +10,7 @@ import (
 	"syscall"
 	"testing"
 
-	"ticketrush/ledger"
-	"ticketrush/ledger/pgdev"
+	"ticketrush/internal/testkit/ledgertest"
 	"ticketrush/pass"
 	"ticketrush/stockd/command/failure"
 	"ticketrush/stockd/serve"
@@ -179,15 +178,7 @@ func TestErrorsNameCauseAndRemedy(t *testing.T) {
 
 func TestPortInUseErrorNamesSetting(t *testing.T) {
 	// A node opens its ports only after the ledger, so the test needs a real one.
-	server, err := pgdev.Start(t.Context(), pgdev.Options{Durable: true})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = server.Stop() })
-	dsn := server.DSN("postgres")
-	if _, err := ledger.Migrate(t.Context(), dsn); err != nil {
-		t.Fatal(err)
-	}
+	dsn := ledgertest.StartServer(t).DSN("postgres")
 	for _, setting := range []string{"api_addr", "internal_addr", "gossip_addr"} {
 		path := nodeConfig(t, "")
 		text, err := os.ReadFile(path)

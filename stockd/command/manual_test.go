@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/ledger/pgdev"
 	"ticketrush/test/freeport"
 )
@@ -48,11 +49,7 @@ func (m *manual) shell(commands string) string {
 
 // TestManual sets up a ledger and a node as docs/operate/install.md describes, and puts an event on sale.
 func TestManual(t *testing.T) {
-	server, err := pgdev.Start(t.Context(), pgdev.Options{Durable: true})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = server.Stop() })
+	server := testkit.StartPostgres(t, pgdev.Options{Durable: true})
 	text, err := os.ReadFile("../../docs/operate/install.md")
 	if err != nil {
 		t.Fatal(err)

@@ -7,23 +7,14 @@ import (
 	"strings"
 	"testing"
 
-	"ticketrush/ledger"
-	"ticketrush/ledger/pgdev"
+	"ticketrush/internal/testkit/ledgertest"
 	"ticketrush/stockd/web/admin"
 )
 
 // TestOutboxCommands lists and retries abandoned calls, and checks that usage errors include a remedy.
 func TestOutboxCommands(t *testing.T) {
 	t.Parallel()
-	server, err := pgdev.Start(t.Context(), pgdev.Options{Durable: true})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = server.Stop() })
-	dsn := server.DSN("postgres")
-	if _, err := ledger.Migrate(t.Context(), dsn); err != nil {
-		t.Fatal(err)
-	}
+	dsn := ledgertest.StartServer(t).DSN("postgres")
 	config := write(t, "stockd.toml", "postgres = \""+dsn+"\"\n")
 	outbox := func(code int, args ...string) string {
 		t.Helper()

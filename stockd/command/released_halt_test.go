@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"ticketrush/client/shop"
+	"ticketrush/internal/testkit"
 	"ticketrush/ledger"
 	"ticketrush/stockd/command/failure"
 )
@@ -20,6 +21,7 @@ import (
 // releasedStockd returns the path of the last release's program. The first call in a checkout builds it.
 func releasedStockd(t *testing.T) string {
 	t.Helper()
+	testkit.SkipIfShort(t, "builds the last release")
 	cmd := exec.CommandContext(t.Context(), "../../scripts/released.sh", "stockd")
 	cmd.Stderr = t.Output()
 	path, err := cmd.Output()

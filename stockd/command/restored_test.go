@@ -10,8 +10,7 @@ import (
 
 	"github.com/google/uuid"
 
-	"ticketrush/ledger"
-	"ticketrush/ledger/pgdev"
+	"ticketrush/internal/testkit/ledgertest"
 	"ticketrush/pass"
 	"ticketrush/stockd/command/failure"
 	"ticketrush/stockd/order"
@@ -21,14 +20,7 @@ import (
 // TestReconcileTicketsAndRestored checks that reconcile --tickets reports each invalid line and still checks the valid
 // codes.
 func TestReconcileTicketsAndRestored(t *testing.T) {
-	server, err := pgdev.Start(t.Context(), pgdev.Options{Durable: true})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = server.Stop() })
-	if _, err := ledger.Migrate(t.Context(), server.DSN("postgres")); err != nil {
-		t.Fatal(err)
-	}
+	server := ledgertest.StartServer(t)
 	keys := filepath.Join(t.TempDir(), "secrets.keys")
 	if code, _, errs := stockd(t, "keys", "new", "--out", keys); code != 0 {
 		t.Fatal(errs)

@@ -15,6 +15,7 @@ import (
 
 	"ticketrush/client/shop"
 	"ticketrush/internal/pgtest"
+	"ticketrush/internal/testkit"
 	"ticketrush/ledger"
 	"ticketrush/stockd/command/failure"
 	"ticketrush/stockd/payment/stripe/fake"
@@ -56,6 +57,7 @@ func newRecoverySite(t *testing.T) *recoverySite {
 	_, runbook, _ := strings.Cut(string(text), "\n## Recover from a halt\n")
 	runbook, _, _ = strings.Cut(runbook, "\n## ")
 	s := &recoverySite{manual: &manual{t: t, text: runbook, dir: t.TempDir()}, bank: &fake.Stripe{}}
+	testkit.NeedPostgres(t)
 	s.postgres, err = pgtest.Start(ctx)
 	check(t, err)
 	t.Cleanup(func() { _ = s.postgres.Close() })
@@ -130,13 +132,7 @@ func (s *recoverySite) wantOutput(out string, want ...string) {
 
 func (s *recoverySite) await(what string, done func() bool) {
 	s.t.Helper()
-	ctx, cancel := context.WithTimeout(s.t.Context(), 2*time.Minute)
-	defer cancel()
-	for !done() {
-		if shop.Sleep(ctx, 50*time.Millisecond) != nil {
-			s.t.Fatalf("timed out waiting until %s", what)
-		}
-	}
+	testkit.Poller{Interval: 50 * time.Millisecond}.Until(s.t, what, done)
 }
 
 func (s *recoverySite) awaitFree(want int) {

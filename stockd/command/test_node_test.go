@@ -9,8 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"ticketrush/ledger"
-	"ticketrush/ledger/pgdev"
+	"ticketrush/internal/testkit/ledgertest"
 	"ticketrush/test/freeport"
 )
 
@@ -30,14 +29,7 @@ type testNode struct {
 // newTestNode prepares a ledger, key files and an API key. It does not start the node.
 func newTestNode(t testing.TB) *testNode {
 	t.Helper()
-	server, err := pgdev.Start(t.Context(), pgdev.Options{Durable: true})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = server.Stop() })
-	if _, err := ledger.Migrate(t.Context(), server.DSN("postgres")); err != nil {
-		t.Fatal(err)
-	}
+	server := ledgertest.StartServer(t)
 	n := &testNode{t: t, dir: t.TempDir(), dsn: server.DSN("postgres"), addr: [3]string(freeport.Addrs(3))}
 	for kind, name := range map[string]string{"new": "secrets", "internal": "internal"} {
 		if code, _, errs := stockd(t, "keys", kind, "--out", n.file(name)); code != 0 {

@@ -12,6 +12,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"ticketrush/internal/testkit"
 )
 
 // TestMain lets the test binary play the children of a demo.
@@ -52,16 +54,10 @@ func testFolder(t *testing.T) folder {
 // awaitEnd waits for a process to be gone.
 func awaitEnd(t *testing.T, pid int) {
 	t.Helper()
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	for range 2000 {
-		if text, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat"); err != nil ||
-			strings.Contains(string(text), ") Z ") {
-			return
-		}
-		<-tick.C
-	}
-	t.Fatalf("process %d still lives", pid)
+	testkit.Poller{Timeout: 20 * time.Second}.Until(t, "the exit of process "+strconv.Itoa(pid), func() bool {
+		text, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
+		return err != nil || strings.Contains(string(text), ") Z ")
+	})
 }
 
 func TestTakenPortsAreReplacedByTheNextFreeOnes(t *testing.T) {

@@ -16,8 +16,8 @@ import (
 	"github.com/emersion/go-smtp"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"ticketrush/internal/testkit/ledgertest"
 	"ticketrush/ledger"
-	"ticketrush/ledger/pgdev"
 	"ticketrush/stockd/contact"
 	"ticketrush/stockd/locale"
 )
@@ -33,10 +33,7 @@ type office struct {
 
 func newOffice(t *testing.T, r *relay, mails int) *office {
 	t.Helper()
-	d := pgdev.Test(t, "mail", func(ctx context.Context, dsn string) error {
-		_, err := ledger.Migrate(ctx, dsn)
-		return err
-	})
+	d := ledgertest.Database(t)
 	o := joinOffice(t, r, must(ledger.Open(t.Context(), d.DSN, ledger.Options{AllowNoFsync: true})))
 	t.Cleanup(func() { _ = o.db.Close() })
 	o.sql(fmt.Sprintf("INSERT INTO ledger.mails(order_id) SELECT gen_random_uuid() FROM generate_series(1, %d)", mails))

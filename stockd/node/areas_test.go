@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/ledger/reconcile"
 	"ticketrush/stockd/chart"
 	"ticketrush/stockd/stock"
@@ -224,7 +225,7 @@ func TestAreaSegmentsAreRebalanced(t *testing.T) {
 	for range 15 {
 		g.mustDo(g.nodes[0], newHold(e, low, 64))
 	}
-	until(t, "the low segment gets half of the richest", func() bool { return free(g.nodes[0], e, home)[1] >= 500 })
+	testkit.Until(t, "the low segment gets half of the richest", func() bool { return free(g.nodes[0], e, home)[1] >= 500 })
 	left := stock.Command{Kind: stock.KindGrantOut, Event: e.Number, Segment: home.No, Hold: uuid.New(),
 		Other: home.Shares[2], Ask: stock.Ask{Quantity: 7}}
 	if a := g.mustDo(g.nodes[1], left); a.Granted != 7 {
@@ -233,7 +234,7 @@ func TestAreaSegmentsAreRebalanced(t *testing.T) {
 	if a := g.mustDo(g.nodes[2], left); a.Code != stock.CodeReplay { // a retry must not transfer twice
 		t.Errorf("%+v", a)
 	}
-	until(t, "the abandoned transfer is completed", func() bool {
+	testkit.Until(t, "the abandoned transfer is completed", func() bool {
 		untaken, err := g.nodes[0].Ledger().GrantsUntaken(t.Context(), 10)
 		return err == nil && len(untaken) == 0
 	})
@@ -250,13 +251,13 @@ func TestAreaSegmentsAreRebalanced(t *testing.T) {
 	atHome := func(n int32) func() bool {
 		return func() bool { f := free(g.nodes[0], e, home); return f[0] == n && f[1] == 0 && f[2] == 0 }
 	}
-	until(t, "the remaining units are in the primary segment", atHome(total))
+	testkit.Until(t, "the remaining units are in the primary segment", atHome(total))
 	at := slices.IndexFunc(held, func(h stock.HoldView) bool { return h.Segment != home.No })
 	if at < 0 {
 		t.Fatal("all holds are in the primary segment")
 	}
 	g.mustDo(g.nodes[0], stock.Command{Kind: stock.KindRelease, Hold: held[at].ID})
-	until(t, "freed units move to the primary segment", atHome(total+30))
+	testkit.Until(t, "freed units move to the primary segment", atHome(total+30))
 	g.reconcileAreas()
 	g.reconcile()
 }
@@ -267,12 +268,12 @@ func TestAreaSellsWhileOneOwnerIsDown(t *testing.T) {
 	g := newGang(t, database(t), 3)
 	e, home := g.putAreaOnSale("away", 300, 20)
 	m := g.nodes[0]
-	until(t, "the counts are known", func() bool {
+	testkit.Until(t, "the counts are known", func() bool {
 		sum, known := e.Area(home.No, func() map[stock.SegmentNo]stock.Counts { c, _, _ := m.Counts(e.Number); return c }())
 		return known && sum.Free == 300
 	})
 	g.nodes[2].kill()
-	until(t, "its end is known", func() bool { return len(m.routes.ids()) == 2 })
+	testkit.Until(t, "its end is known", func() bool { return len(m.routes.ids()) == 2 })
 	away := 0
 	for _, no := range home.Shares {
 		if !(areaWorld{m.Node}).Reachable(e.Segment(no).Part) {
@@ -305,7 +306,7 @@ func TestUnreachableAreaSegmentIsNotReportedAsHeld(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 3)
 	e, home := g.putAreaOnSale("put-off", 60, 5)
-	until(t, "the counts are known", func() bool {
+	testkit.Until(t, "the counts are known", func() bool {
 		sum, known := e.Area(home.No, func() map[stock.SegmentNo]stock.Counts {
 			c, _,
 				_ := g.nodes[0].Counts(e.Number)
@@ -325,7 +326,7 @@ func TestUnreachableAreaSegmentIsNotReportedAsHeld(t *testing.T) {
 		t.Fatal("one node owns the whole area, or its primary segment has no owner")
 	}
 	gone.kill()
-	until(t, "its end is known", func() bool { return len(owner.routes.ids()) == 2 })
+	testkit.Until(t, "its end is known", func() bool { return len(owner.routes.ids()) == 2 })
 	for i := range 12 {
 		if a := g.holdInArea(owner, e, 5); a.Code != stock.CodeOK {
 			t.Fatalf("party %d of 12: %v", i+1, a.Code)
@@ -362,11 +363,11 @@ func TestCapacityTransfersSurviveCrashes(t *testing.T) {
 		all.Wait()
 	}
 	g.settle(1)
-	until(t, "everything that was given is taken", func() bool {
+	testkit.Until(t, "everything that was given is taken", func() bool {
 		untaken, err := g.nodes[0].Ledger().GrantsUntaken(t.Context(), 10)
 		return err == nil && len(untaken) == 0
 	})
-	until(t, "the counts include all units", func() bool {
+	testkit.Until(t, "the counts include all units", func() bool {
 		sum, known := e.Area(home.No, func() map[stock.SegmentNo]stock.Counts {
 			c, _,
 				_ := g.nodes[0].Counts(e.Number)

@@ -9,8 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"ticketrush/ledger"
-	"ticketrush/ledger/pgdev"
+	"ticketrush/internal/testkit/ledgertest"
 	"ticketrush/stockd/stock"
 )
 
@@ -61,15 +60,7 @@ type benchSale struct {
 
 func newBenchSale(b *testing.B, nodes int) *benchSale {
 	b.Helper()
-	server, err := pgdev.Start(b.Context(), pgdev.Options{Durable: true})
-	if err != nil {
-		b.Fatal(err)
-	}
-	b.Cleanup(func() { _ = server.Stop() })
-	dsn := server.DSN("postgres")
-	if _, err := ledger.Migrate(b.Context(), dsn); err != nil {
-		b.Fatal(err)
-	}
+	dsn := ledgertest.StartServer(b).DSN("postgres")
 	// one lane, like the demo's nodes, which share a machine
 	g := startGang(&gang{t: b, dsn: dsn, lanes: 1}, nodes)
 	h := &benchSale{gang: g, event: g.putOnSale("bench", 60, 20, 25)} // 30,000 seats

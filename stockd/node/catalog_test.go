@@ -5,6 +5,8 @@ import (
 	"runtime"
 	"testing"
 	"weak"
+
+	"ticketrush/internal/testkit"
 )
 
 // Otherwise, with a thousand events on sale, each new event would cause all of them to be read.
@@ -29,7 +31,7 @@ func TestPastEventChartIsEvictedAndUnpacked(t *testing.T) {
 	n, number := g.nodes[0], g.putOnSale("past", 4, 2, 10).Number
 	find := func() *Event { e, _ := n.Catalog().ByNumber(number); return e }
 	over, seat := find().StartsAt.AddDate(0, 0, 2), find().Segments[1].Seats[3]
-	until(t, "the stock is loaded", func() bool { _, _, stale := n.Counts(number); return !stale })
+	testkit.Until(t, "the stock is loaded", func() bool { _, _, stale := n.Counts(number); return !stale })
 
 	n.catalog.EvictCharts(n.Now())
 	if n.Catalog().Events()[0].Chart == nil {
@@ -41,7 +43,7 @@ func TestPastEventChartIsEvictedAndUnpacked(t *testing.T) {
 			n.catalog.EvictCharts(over)
 		}
 		n.Counts(number) // as the admin page does
-		until(t, "the chart "+which+" is freed", func() bool { runtime.GC(); return seats.Value() == nil })
+		testkit.Until(t, "the chart "+which+" is freed", func() bool { runtime.GC(); return seats.Value() == nil })
 		packed := reflect.ValueOf(*n.Catalog().Events()[0]).FieldByName("packed").Elem() // unexported in catalog
 		if !packed.FieldByName("chart").IsNil() {
 			t.Error("the counts have unpacked the chart")

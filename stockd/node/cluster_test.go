@@ -16,8 +16,9 @@ import (
 	"github.com/google/uuid"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"ticketrush/internal/testkit"
+	"ticketrush/internal/testkit/ledgertest"
 	"ticketrush/ledger"
-	"ticketrush/ledger/pgdev"
 	"ticketrush/ledger/reconcile"
 	"ticketrush/stockd/chart"
 	"ticketrush/stockd/stock"
@@ -55,7 +56,7 @@ const (
 	// crash takes this long.
 	sessionTTL = 10 * time.Second
 	// waitTimeout is the timeout of all waits. It detects hangs and does not measure speed.
-	waitTimeout = 4 * time.Minute
+	waitTimeout = testkit.Timeout
 )
 
 // gang is an in-process test cluster.
@@ -79,10 +80,7 @@ type member struct {
 
 func database(t testing.TB) string {
 	t.Helper()
-	return pgdev.Test(t, "node", func(ctx context.Context, dsn string) error {
-		_, err := ledger.Migrate(ctx, dsn)
-		return err
-	}).DSN
+	return ledgertest.Database(t).DSN
 }
 
 func testLog() *slog.Logger {
@@ -181,26 +179,10 @@ func (g *gang) alive() []*member {
 	return alive
 }
 
-// until polls ok until it returns true, and fails the test on timeout.
-func until(t testing.TB, what string, ok func() bool) {
-	t.Helper()
-	deadline := time.NewTimer(waitTimeout)
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer deadline.Stop()
-	defer tick.Stop()
-	for !ok() {
-		select {
-		case <-tick.C:
-		case <-deadline.C:
-			t.Fatalf("%s did not happen within %v", what, waitTimeout)
-		}
-	}
-}
-
 // settle waits until all n live nodes see each other and own their share of partitions.
 func (g *gang) settle(n int) {
 	g.t.Helper()
-	until(g.t, "balance", func() bool {
+	testkit.Until(g.t, "balance", func() bool {
 		alive := g.alive()
 		served := 0
 		for _, m := range alive {

@@ -16,6 +16,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"ticketrush/internal/pgtest"
+	"ticketrush/internal/testkit"
 	"ticketrush/ledger"
 	"ticketrush/stockd/stock"
 	"ticketrush/test/freeport"
@@ -36,6 +37,7 @@ func noError(t *testing.T, errs ...error) {
 
 func newPrimary(t *testing.T) *pgtest.Server {
 	t.Helper()
+	testkit.NeedPostgres(t)
 	server, err := pgtest.Start(t.Context())
 	noError(t, err)
 	t.Cleanup(func() { server.Close() })
@@ -206,7 +208,7 @@ func TestSecondPrimaryHaltsSalesOnBoth(t *testing.T) {
 	noError(t, p.standby.Promote(t.Context()))
 	g.configure = func(c *Config) { c.Postgres = p.standby.DSN("postgres") }
 	newcomer := g.start("n1", freeport.Addr())
-	until(t, "the halt on both primaries", func() bool {
+	testkit.Until(t, "the halt on both primaries", func() bool {
 		return newcomer.LedgerHalt() != nil && g.nodes[0].LedgerHalt() != nil
 	})
 
@@ -235,7 +237,7 @@ func TestFailoverWithoutLossKeepsSelling(t *testing.T) {
 		}
 	}()
 	p.switchOver()
-	until(t, "a reload of the catalog", func() bool {
+	testkit.Until(t, "a reload of the catalog", func() bool {
 		again, ok := n.Catalog().ByNumber(e.Number)
 		return ok && again != e
 	})
@@ -309,7 +311,7 @@ func TestEvidenceAfterRecoveryHaltsSalesAgain(t *testing.T) {
 		p.standby.Exec(t.Context(), "postgres", "UPDATE ledger.identity SET generation = generation + 1"),
 		p.primary.Crash())
 	wantEvidence(t, p.standby, 1, lost)
-	until(t, "the halt", func() bool { return g.nodes[0].LedgerHalt() != nil })
+	testkit.Until(t, "the halt", func() bool { return g.nodes[0].LedgerHalt() != nil })
 }
 
 func TestEvidenceSurvivesATakeoverBeforeTheFailoverIsNoticed(t *testing.T) {
@@ -325,7 +327,7 @@ func TestEvidenceSurvivesATakeoverBeforeTheFailoverIsNoticed(t *testing.T) {
 		VALUES ('other', '', '', true, 'infinity') RETURNING id)
 		UPDATE ledger.part SET session = (SELECT id FROM other), epoch = epoch + 1 WHERE part = %d`, part)))
 	n.Fenced(part, n.local[part].Load())
-	until(t, "the loss of the partition", func() bool { return !n.Local(part) })
+	testkit.Until(t, "the loss of the partition", func() bool { return !n.Local(part) })
 	noError(t, p.primary.Crash(), p.standby.Promote(t.Context()))
 	wantEvidence(t, p.standby, 1, lost)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/ledger"
 	"ticketrush/ledger/pgdev"
 	"ticketrush/stockd/stock"
@@ -18,6 +19,7 @@ import (
 // ownServer starts a private Postgres that the test may stop or restart.
 func ownServer(t *testing.T) (*pgdev.Server, string) {
 	t.Helper()
+	testkit.NeedPostgres(t)
 	server, err := pgdev.Start(t.Context(), pgdev.Options{Durable: true})
 	if err != nil {
 		t.Fatal(err)
@@ -129,7 +131,7 @@ func (c *crowd) wantHoldsKept(m *member) {
 func (c *crowd) progress(t *testing.T, what string) {
 	t.Helper()
 	before := c.done.Load()
-	until(t, what, func() bool { return c.done.Load() > before+300 })
+	testkit.Until(t, what, func() bool { return c.done.Load() > before+300 })
 }
 
 func TestHoldsSurvivePostgresRestart(t *testing.T) {

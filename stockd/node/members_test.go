@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"ticketrush/client"
+	"ticketrush/internal/testkit"
 	"ticketrush/stockd/owner"
 	"ticketrush/stockd/stock"
 )
@@ -18,11 +19,11 @@ func TestMemberWithoutLedgerIsExcluded(t *testing.T) {
 	sees := func(m *member, members int) func() bool {
 		return func() bool { return len(m.Status().Members) == members && len(m.routes.ids()) == members }
 	}
-	until(t, "trust in the ledger", func() bool { return g.nodes[0].trusting.Load() && g.nodes[1].trusting.Load() })
+	testkit.Until(t, "trust in the ledger", func() bool { return g.nodes[0].trusting.Load() && g.nodes[1].trusting.Load() })
 	if err := g.nodes[2].gossip.SetAway(true); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "the others count it out", func() bool { return sees(g.nodes[0], 2)() && sees(g.nodes[1], 2)() })
+	testkit.Until(t, "the others count it out", func() bool { return sees(g.nodes[0], 2)() && sees(g.nodes[1], 2)() })
 	if !sees(g.nodes[2], 3)() {
 		t.Error("it counts itself out")
 	}
@@ -35,7 +36,7 @@ func TestMemberWithoutLedgerIsExcluded(t *testing.T) {
 	if err := g.nodes[2].gossip.SetAway(false); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "the others count it in", func() bool { return sees(g.nodes[0], 3)() && sees(g.nodes[1], 3)() })
+	testkit.Until(t, "the others count it in", func() bool { return sees(g.nodes[0], 3)() && sees(g.nodes[1], 3)() })
 }
 
 // Between HandOff and Stop, a node owns nothing but still forwards commands and reads the ledger.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/ledger"
 	"ticketrush/pass"
 	"ticketrush/stockd/chart"
@@ -161,7 +162,7 @@ func TestHoldsExpire(t *testing.T) {
 	cmd := newHold(e, 1, 4)
 	cmd.TTL, cmd.MaxTTL = 300, 300
 	g.mustDo(g.nodes[0], cmd)
-	until(t, "expiry", func() bool {
+	testkit.Until(t, "expiry", func() bool {
 		_, ok, err := g.nodes[0].Find(t.Context(), cmd.Hold)
 		return err == nil && !ok
 	})
@@ -178,7 +179,7 @@ func TestAvailabilityIsAggregatedAndReplicated(t *testing.T) {
 	g := newStableGang(t, database(t), 3)
 	e := g.putOnSale("counts", 4, 2, 10)
 	for _, m := range g.nodes { // the event node and the replicas
-		until(t, "first counts", func() bool {
+		testkit.Until(t, "first counts", func() bool {
 			counts, _, stale := m.Counts(e.Number)
 			return len(counts) == 5 && !stale && counts[1].Free == 20 && counts[5].Free == 50
 		})
@@ -227,7 +228,7 @@ func TestCatalogChangesReachAllNodes(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 2)
 	e := g.putOnSale("catalog", 1, 1, 4)
-	until(t, "the event at the other node", func() bool { _, ok := g.nodes[1].Catalog().BySlug("catalog"); return ok })
+	testkit.Until(t, "the event at the other node", func() bool { _, ok := g.nodes[1].Catalog().BySlug("catalog"); return ok })
 	other, ok := g.nodes[1].Catalog().BySlug("catalog")
 	if !ok || other.Label(stock.NewSeatID(1, 0)) == "" || other.Segment(2) == nil || other.Segment(3) != nil {
 		t.Fatalf("the other node's event: %+v", other)
@@ -244,7 +245,7 @@ func TestCatalogChangesReachAllNodes(t *testing.T) {
 	if _, err := g.nodes[1].UpdateEvent(t.Context(), &paused, ledger.EventChange{}); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "the change at the other node", func() bool {
+	testkit.Until(t, "the change at the other node", func() bool {
 		again, _ := g.nodes[0].Catalog().ByID(e.ID)
 		return again.State == "paused"
 	})
@@ -312,7 +313,7 @@ func TestBestSegmentsSkipsSingleSeatsForPair(t *testing.T) {
 		g.mustDo(g.nodes[0], newHold(e, 1, 2))
 	}
 	for _, m := range g.nodes {
-		until(t, "the reports", func() bool {
+		testkit.Until(t, "the reports", func() bool {
 			counts, _, stale := m.Counts(e.Number)
 			return !stale && counts[1].Free == 2
 		})
@@ -330,7 +331,7 @@ func TestBestSegmentsSkipsSingleSeatsForPair(t *testing.T) {
 	}
 	g.mustDo(g.nodes[1], newHold(e, 2, 2))
 	g.mustDo(g.nodes[1], newHold(e, 2, 2))
-	until(t, "the last reports", func() bool {
+	testkit.Until(t, "the last reports", func() bool {
 		counts, _, _ := g.nodes[0].Counts(e.Number)
 		return counts[2].Free == 2
 	})

@@ -10,6 +10,7 @@ import (
 
 	dto "github.com/prometheus/client_model/go"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/stockd/owner"
 	"ticketrush/stockd/stock"
 )
@@ -64,7 +65,7 @@ func TestPanicReloadsOnePartition(t *testing.T) {
 	}
 	fans.Wait()
 	// all requests for the partition may have finished before the panic
-	until(t, "the sick partition is back", func() bool { return n.local[sick].Load() != 0 })
+	testkit.Until(t, "the sick partition is back", func() bool { return n.local[sick].Load() != 0 })
 	for part, epoch := range epochs {
 		if now := n.local[part].Load(); (now > epoch) != (part == sick) {
 			t.Errorf("partition %d (the sick one is %d) went from epoch %d to %d", part, sick, epoch, now)

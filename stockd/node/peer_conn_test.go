@@ -18,6 +18,7 @@ import (
 
 	"ticketrush/client"
 	"ticketrush/client/transit"
+	"ticketrush/internal/testkit"
 	"ticketrush/stockd/stock"
 )
 
@@ -198,7 +199,7 @@ func TestBrokenPeerConnIsReplaced(t *testing.T) {
 	if _, err := s.roundTrip(t.Context(), other, commandDoc{}, waitTimeout); !errors.Is(err, errConnClosed) {
 		t.Errorf("%v, want errConnClosed", err)
 	}
-	until(t, "another connection", func() bool {
+	testkit.Until(t, "another connection", func() bool {
 		a, err := s.roundTrip(t.Context(), other, commandDoc{}, waitTimeout)
 		return err == nil && a.Answer.Seq == 7
 	})

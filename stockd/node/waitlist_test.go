@@ -5,6 +5,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/stockd/returns"
 	"ticketrush/stockd/stock"
 )
@@ -25,7 +26,7 @@ func TestWaitlistAcrossThreeNodes(t *testing.T) {
 		word := returns.Message{Say: say, Hold: hold, Asker: returns.Asker{
 			Tid: uuid.UUID{15: byte(rank)}, Edition: 1, Rank: rank, Wish: wish,
 		}}
-		until(t, "a response from the event node", func() (known bool) { // the request has a short timeout
+		testkit.Until(t, "a response from the event node", func() (known bool) { // the request has a short timeout
 			turn, known = m.Turn(t.Context(), e.Number, word)
 			return known
 		})
@@ -41,7 +42,7 @@ func TestWaitlistAcrossThreeNodes(t *testing.T) {
 		t.Errorf("the first: %+v", turn)
 	}
 	for _, m := range g.nodes {
-		until(t, "all nodes know what is waited for", func() bool { return m.Awaited(e.Number) == 1 })
+		testkit.Until(t, "all nodes know what is waited for", func() bool { return m.Awaited(e.Number) == 1 })
 	}
 	g.mustDo(g.nodes[1], releaseOf(holds[0]))
 	if turn := said(g.nodes[2], 2, returns.Asks, uuid.Nil); turn.Allowed || turn.Position != 2 {
@@ -57,7 +58,7 @@ func TestWaitlistAcrossThreeNodes(t *testing.T) {
 	if turn := said(g.nodes[1], 1, returns.Asks, uuid.Nil); turn.Allowed || turn.Position != 2 {
 		t.Errorf("a visitor who did not pay is not last: %+v", turn)
 	}
-	until(t, "the seats are the next one's", func() bool { return said(g.nodes[2], 2, returns.Asks, uuid.Nil).Allowed })
+	testkit.Until(t, "the seats are the next one's", func() bool { return said(g.nodes[2], 2, returns.Asks, uuid.Nil).Allowed })
 }
 
 // BenchmarkAwaited measures the overhead that the waitlist check adds to a hold while the waitlist is empty.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/stockd/owner"
 	"ticketrush/stockd/stock"
 )
@@ -45,7 +46,7 @@ func (g *gang) counters() (n int) {
 func (g *gang) wide(m *member, w owner.Wide) stock.Answer {
 	g.t.Helper()
 	var a stock.Answer
-	until(g.t, "a result for a multi-segment hold", func() bool {
+	testkit.Until(g.t, "a result for a multi-segment hold", func() bool {
 		var err error
 		a, err = m.HoldWide(g.t.Context(), w.Hold, w.Legs, time.Minute, time.Hour)
 		return err == nil && a.Code != stock.CodeBusy && a.Code != stock.CodeKeyInFlight && a.Code != stock.CodeLimitBusy
@@ -65,7 +66,7 @@ func (m *member) steps(t *testing.T, w *owner.Wide, n int) {
 		case step.Leg != nil:
 			var a stock.Answer
 			problem := owner.ProblemNone
-			until(t, "a result for a sub-hold", func() bool { // partitions may still move
+			testkit.Until(t, "a result for a sub-hold", func() bool { // partitions may still move
 				a, problem = m.holdLeg(t.Context(), step)
 				return problem != owner.ProblemMoving
 			})
@@ -101,7 +102,7 @@ func TestCoordinatorDiesAtEachStep(t *testing.T) {
 	}
 	one.kill()
 	for n, w := range wides[:held-1] {
-		until(t, "the seats of a hold whose coordinator has died are free", func() bool {
+		testkit.Until(t, "the seats of a hold whose coordinator has died are free", func() bool {
 			again := newWide(e, int32(3*n), 1, 2, 3)
 			return g.wide(other, again).Code == stock.CodeOK
 		})
@@ -121,7 +122,7 @@ func TestCoordinatorDiesAtEachStep(t *testing.T) {
 	if a, err := other.EndWide(t.Context(), view, stock.Request{}); err != nil || a.Code != stock.CodeOK {
 		t.Fatalf("%+v %v", a, err)
 	}
-	until(t, "the seats that were released are free", func() bool {
+	testkit.Until(t, "the seats that were released are free", func() bool {
 		return g.wide(g.nodes[2], newWide(e, 3*(held-1), 1, 2, 3)).Code == stock.CodeOK
 	})
 	if n := g.counters(); n != held*3 { // one live hold for each step
@@ -192,7 +193,7 @@ func TestWideHoldsAreAtomicUnderContention(t *testing.T) {
 	if mine > 6 || limited == 0 {
 		t.Errorf("one buyer has %d seats with a limit of 6; %d holds were rejected by the limit", mine, limited)
 	}
-	until(t, "the seats of rejected holds are free", func() bool {
+	testkit.Until(t, "the seats of rejected holds are free", func() bool {
 		held := int32(0)
 		for no := stock.SegmentNo(1); no <= 6; no++ {
 			a, err := g.nodes[0].Ledger().LoadSegments(t.Context(), e.Number, []stock.SegmentNo{no})

@@ -3,7 +3,6 @@ package order_test
 import (
 	"bytes"
 	"compress/gzip"
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -15,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/ledger"
 	"ticketrush/ledger/pgdev"
 	"ticketrush/ledger/reconcile"
@@ -112,7 +112,7 @@ func (w *world) restored(dump []byte, tickets []reconcile.OutsideTicket) {
 	t := w.t
 	t.Helper()
 	ctx := t.Context()
-	dsn := pgdev.Test(t, "nothing", func(context.Context, string) error { return nil }).DSN
+	dsn := testkit.EmptyDatabase(t).DSN
 	pgTool(t, dump, "psql", "--quiet", "--no-psqlrc", "--set=ON_ERROR_STOP=1", "--single-transaction", "--dbname="+dsn)
 	if _, err := ledger.Migrate(ctx, dsn); err != nil {
 		t.Fatal(err)

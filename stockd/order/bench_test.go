@@ -19,8 +19,8 @@ import (
 
 	"github.com/google/uuid"
 
+	"ticketrush/internal/testkit/ledgertest"
 	"ticketrush/ledger"
-	"ticketrush/ledger/pgdev"
 	"ticketrush/stockd/order"
 	"ticketrush/stockd/payment"
 	"ticketrush/stockd/payment/sandbox"
@@ -68,14 +68,7 @@ type till struct {
 
 func newTill(b *testing.B, seats int32) *till {
 	b.Helper()
-	server, err := pgdev.Start(b.Context(), pgdev.Options{Durable: true})
-	if err != nil {
-		b.Fatal(err)
-	}
-	b.Cleanup(func() { _ = server.Stop() })
-	if _, err := ledger.Migrate(b.Context(), server.DSN("postgres")); err != nil {
-		b.Fatal(err)
-	}
+	server := ledgertest.StartServer(b)
 	segments := (b.N*int(seats)+int(seats)*64)/testSeats + 4
 	t := &till{
 		world: newWorldAt(b, segments, server.DSN("postgres")), orders: make([]ledger.Order, b.N),
@@ -86,6 +79,7 @@ func newTill(b *testing.B, seats int32) *till {
 	payments := make([]ledger.Payment, b.N)
 	parallel(32, b.N, func(i int) {
 		t.orders[i] = t.openedIn(stock.SegmentNo(i%segments+1), seats, time.Hour)
+		var err error
 		if payments[i], _, err = t.service.StartPayment(b.Context(), t.orders[i].ID, uuid.New(), sandbox.Name,
 			"/"); err != nil {
 			b.Error(err)

@@ -9,6 +9,7 @@ import (
 	"github.com/google/uuid"
 
 	"ticketrush/internal/admission"
+	"ticketrush/internal/testkit"
 	"ticketrush/ledger"
 	"ticketrush/ledger/db"
 	"ticketrush/ledger/pgdev"
@@ -79,11 +80,7 @@ func TestCheckInAdmitsSeatOnce(t *testing.T) {
 
 func TestNodeRestoresLostCheckIns(t *testing.T) {
 	t.Parallel()
-	server, err := pgdev.Start(t.Context(), pgdev.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = server.Stop() })
+	server := testkit.StartPostgres(t, pgdev.Options{})
 	if _, err := ledger.Migrate(t.Context(), server.DSN("postgres")); err != nil {
 		t.Fatal(err)
 	}
@@ -106,6 +103,7 @@ func TestNodeRestoresLostCheckIns(t *testing.T) {
 		t.Helper()
 		var v ledger.CheckinVerdict
 		w.until("the ledger is reachable", func() bool {
+			var err error
 			v, err = s.CheckIn(t.Context(), w.event.Number, ticket, "south", uuid.New(), uuid.New())
 			return err == nil
 		})

@@ -1,7 +1,6 @@
 package order_test
 
 import (
-	"context"
 	"errors"
 	"slices"
 	"strings"
@@ -11,8 +10,8 @@ import (
 	"github.com/google/uuid"
 	"github.com/lib/pq"
 
+	"ticketrush/internal/testkit/ledgertest"
 	"ticketrush/ledger"
-	"ticketrush/ledger/pgdev"
 	"ticketrush/ledger/reconcile"
 	"ticketrush/stockd/order"
 	"ticketrush/stockd/order/steps"
@@ -53,10 +52,7 @@ func (w *world) deferred() int { return w.count(`SELECT count(*) FROM ledger.def
 
 func TestHaltDefersWebhookEvents(t *testing.T) {
 	t.Parallel()
-	d := pgdev.Test(t, "order", func(ctx context.Context, dsn string) error {
-		_, err := ledger.Migrate(ctx, dsn)
-		return err
-	})
+	d := ledgertest.Database(t)
 	w := newWorldAt(t, 1, loginWith(t, d, "ledger_stockd", "ledger_checkout"))
 	o, p := w.begun(2, time.Minute)
 	w.execSQL(beginHalt)

@@ -12,6 +12,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/lib/pq"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/ledger"
 	"ticketrush/stockd/node"
 	"ticketrush/stockd/order"
@@ -119,16 +120,7 @@ func (h *history) passes(d time.Duration) {
 
 // until waits for something that other goroutines bring about.
 func (h *history) until(what string, ok func() bool) {
-	deadline := time.After(20 * time.Second)
-	tick := time.NewTicker(2 * time.Millisecond)
-	defer tick.Stop()
-	for !ok() {
-		select {
-		case <-tick.C:
-		case <-deadline:
-			h.rt.Fatalf("waited in vain until %s:%s", what, h)
-		}
-	}
+	testkit.Poller{Timeout: patience, Interval: 2 * time.Millisecond, Details: h.String}.Until(h.rt, what, ok)
 }
 
 // step lets something happen, to an order or to all.

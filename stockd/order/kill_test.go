@@ -20,8 +20,8 @@ import (
 
 	"github.com/google/uuid"
 
+	"ticketrush/internal/testkit/ledgertest"
 	"ticketrush/ledger"
-	"ticketrush/ledger/pgdev"
 	"ticketrush/stockd/order"
 	"ticketrush/stockd/payment/stripe"
 	"ticketrush/stockd/payment/stripe/fake"
@@ -152,10 +152,7 @@ const recoverMax = 10 * time.Second
 // each order is issued, its money captured once, and the ledger reconciles.
 func TestKillAtEachStatement(t *testing.T) {
 	t.Parallel()
-	db := pgdev.Test(t, "order", func(ctx context.Context, dsn string) error {
-		_, err := ledger.Migrate(ctx, dsn)
-		return err
-	})
+	db := ledgertest.Database(t)
 	reap, dsn := startReaper(t, db.DSN)
 	bank := &fake.Stripe{}
 	server := httptest.NewServer(bank)

@@ -3,7 +3,6 @@ package order_test
 import (
 	"context"
 	"database/sql"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
@@ -12,10 +11,10 @@ import (
 
 	"github.com/google/uuid"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/ledger"
 	"ticketrush/ledger/pgdev"
 	"ticketrush/ledger/reconcile"
-	"ticketrush/stockd/node"
 	"ticketrush/stockd/order"
 	"ticketrush/stockd/payment/sandbox"
 	"ticketrush/stockd/stock"
@@ -255,12 +254,7 @@ func openFolder(t *testing.T) string {
 
 func startPostgres(t *testing.T, options pgdev.Options) *pgdev.Server {
 	t.Helper()
-	server, err := pgdev.Start(t.Context(), options)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = server.Stop() })
-	return server
+	return testkit.StartPostgres(t, options)
 }
 
 // issued is an order that was paid, with its tickets.
@@ -292,14 +286,7 @@ func (w *world) outside(tickets []ledger.Ticket) (list []reconcile.OutsideTicket
 // servesAgain starts a node on a restored ledger, whose routes have to win over those that were told before.
 func (w *world) servesAgain(dsn string, before int64) {
 	w.t.Helper()
-	n, err := node.New(node.Config{NodeID: "n1", APIAddr: free(w.t), InternalAddr: free(w.t), GossipAddr: free(w.t),
-		Postgres: dsn, AllowNoFsync: true}, slog.New(slog.DiscardHandler), nil)
-	if err != nil {
-		w.t.Fatal(err)
-	}
-	if err := n.Start(w.t.Context()); err != nil {
-		w.t.Fatal(err)
-	}
+	n := startLoneNode(w.t, dsn)
 	defer func() { _ = n.Stop(context.WithoutCancel(w.t.Context())) }()
 	w.until("the node serves", func() bool { return len(n.Ready()) == 0 })
 	if now, _ := n.Owner(stock.PartitionOf(w.event.Number, 1)); now.Epoch <= before {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"ticketrush/internal/testkit/ledgertest"
 	"ticketrush/ledger"
 	"ticketrush/ledger/pgdev"
 	"ticketrush/ledger/reconcile"
@@ -32,10 +33,7 @@ func loginWith(t *testing.T, d *pgdev.Database, roles ...string) string {
 // issues, gives back, tidies, and erases.
 func TestNodeSellsWithItsRolesOnly(t *testing.T) {
 	t.Parallel()
-	d := pgdev.Test(t, "order", func(ctx context.Context, dsn string) error {
-		_, err := ledger.Migrate(ctx, dsn)
-		return err
-	})
+	d := ledgertest.Database(t)
 	w := newWorldAt(t, 2, loginWith(t, d, "ledger_stockd", "ledger_checkout"))
 	o, p := w.begun(2, time.Minute)
 	w.buyer(p, "success")

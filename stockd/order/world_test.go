@@ -8,19 +8,19 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"sync"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/google/uuid"
 
+	"ticketrush/internal/testkit"
+	"ticketrush/internal/testkit/ledgertest"
+	"ticketrush/internal/testkit/nodetest"
 	"ticketrush/ledger"
-	"ticketrush/ledger/pgdev"
 	"ticketrush/ledger/reconcile"
 	"ticketrush/stockd/chart"
 	"ticketrush/stockd/contact"
@@ -30,6 +30,7 @@ import (
 	"ticketrush/stockd/payment/stripe"
 	"ticketrush/stockd/payment/stripe/fake"
 	"ticketrush/stockd/stock"
+	"ticketrush/test/freeport"
 )
 
 // The hall of the tests, one segment, and the price of each seat.
@@ -77,10 +78,7 @@ func newWorld(t testing.TB) *world {
 // newWorldOf is a world with an event of some segments.
 func newWorldOf(t testing.TB, segments int) *world {
 	t.Helper()
-	return newWorldAt(t, segments, pgdev.Test(t, "order", func(ctx context.Context, dsn string) error {
-		_, err := ledger.Migrate(ctx, dsn)
-		return err
-	}).DSN)
+	return newWorldAt(t, segments, ledgertest.Database(t).DSN)
 }
 
 // newWorldAt is a world on a ledger that is there.
@@ -150,16 +148,6 @@ func (w *world) set(clock time.Duration, drop bool) {
 	w.clock, w.drop = clock, drop
 }
 
-func free(t testing.TB) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
-}
-
 // startNode starts a node and puts an event on sale, unless the ledger has one: it was restored, or another node served
 // it.
 func (w *world) startNode(dsn string, segments int) {
@@ -174,43 +162,19 @@ func (w *world) startNode(dsn string, segments int) {
 	w.until("the node serves", func() bool { return len(w.node.Ready()) == 0 })
 }
 
-// runNode starts a node. A port that was free may be taken by another test before the node listens on it: then it tries
-// others.
+// runNode starts a node for the world, and stops it gracefully when the test ends.
 func (w *world) runNode(dsn string) {
 	w.t.Helper()
-	for {
-		err := w.tryNode(dsn)
-		if err == nil {
-			return
-		}
-		if !errors.Is(err, syscall.EADDRINUSE) {
-			w.t.Fatal(err)
-		}
-	}
+	n := startLoneNode(w.t, dsn)
+	w.t.Cleanup(func() { _ = n.Stop(context.Background()) })
+	w.node = n
 }
 
-func (w *world) tryNode(dsn string) error {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		return err
-	}
-	n, err := node.New(node.Config{NodeID: "n1", APIAddr: free(w.t), InternalAddr: listener.Addr().String(),
-		GossipAddr: free(w.t), Postgres: dsn, AllowNoFsync: true},
-		slog.New(slog.DiscardHandler), nil)
-	if err != nil {
-		return errors.Join(err, listener.Close())
-	}
-	server := &http.Server{Handler: n.InternalHandler(), ReadHeaderTimeout: time.Second}
-	go func() { _ = server.Serve(listener) }()
-	if err := n.Start(w.t.Context()); err != nil {
-		return errors.Join(err, server.Close())
-	}
-	w.t.Cleanup(func() {
-		_ = n.Stop(context.Background())
-		_ = server.Close()
-	})
-	w.node = n
-	return nil
+// startLoneNode starts a node with default settings and no peers.
+func startLoneNode(t testing.TB, dsn string) *node.Node {
+	t.Helper()
+	return nodetest.Start(t, node.Config{NodeID: "n1", APIAddr: freeport.Addr(), GossipAddr: freeport.Addr(),
+		Postgres: dsn, AllowNoFsync: true}, nodetest.Options{}).Node
 }
 
 // onSale puts an event of some segments on sale.
@@ -267,20 +231,19 @@ const patience = 20 * time.Second
 // until waits for something that other goroutines bring about.
 func (w *world) until(what string, ok func() bool) {
 	w.t.Helper()
-	deadline := time.After(patience)
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	retry := time.NewTicker(time.Second)
-	defer retry.Stop()
-	for !ok() {
-		select {
-		case <-tick.C:
-		case <-retry.C:
-			w.retryStock()
-		case <-deadline:
-			w.t.Fatalf("waited in vain until %s; calls that are not done: %s", what, w.undone())
+	details := func() string { return "pending calls: " + w.undone() }
+	retry := time.Tick(time.Second)
+	testkit.Poller{Timeout: patience, Interval: 5 * time.Millisecond, Details: details}.Until(w.t, what, func() bool {
+		if ok() {
+			return true
 		}
-	}
+		select {
+		case <-retry:
+			w.retryStock()
+		default:
+		}
+		return false
+	})
 }
 
 // retryStock wakes the outbox if a call to free seats has failed: a slow commit can keep their hold busy. In production

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"ticketrush/client"
+	"ticketrush/internal/testkit"
 	"ticketrush/room"
 	"ticketrush/room/host"
 )
@@ -88,8 +89,8 @@ func (g *gang) wantRooms(name string, inside int) {
 	g.t.Helper()
 	owner := g.ownerOf(name)
 	for _, m := range g.alive() {
-		until(g.t, "the list of "+m.ID(), func() bool {
-			all, err := m.rooms.List(g.t.Context())
+		testkit.Until(g.t, "the list of "+m.ID(), func() bool {
+			all, err := m.Rooms.List(g.t.Context())
 			return err == nil && len(all) == 1 && all[0].Room == name && all[0].Owner == owner.ID() && all[0].Inside == inside &&
 				all[0].NotReady == "" && len(all[0].Edges) == 2
 		})
@@ -190,7 +191,7 @@ func TestErrorsRoundTripToClient(t *testing.T) {
 	if err := r.Change(ctx, host.Change{Action: "pause", Reason: "test"}); err != nil {
 		t.Error(err)
 	}
-	until(t, "a pause", func() bool {
+	testkit.Until(t, "a pause", func() bool {
 		state, err := r.Describe(ctx)
 		return err == nil &&
 			state.Phase == room.PhasePaused

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"ticketrush/client"
+	"ticketrush/internal/testkit"
 	"ticketrush/ledger"
 	"ticketrush/room"
 )
@@ -49,7 +50,7 @@ func (c *crowd) end() {
 // waitForPasses waits until n visitors have received a pass.
 func (c *crowd) waitForPasses(n int) {
 	c.g.t.Helper()
-	until(c.g.t, fmt.Sprintf("%d answered grants", n), func() bool {
+	testkit.Until(c.g.t, fmt.Sprintf("%d answered grants", n), func() bool {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		return len(c.granted) >= n

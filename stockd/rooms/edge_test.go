@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/room"
 	"ticketrush/room/host"
 )
@@ -45,7 +46,7 @@ func newEdge(t testing.TB, name string, owner host.Owner) *edge {
 	e.stop = func() { stop(); <-e.done }
 	go e.run(ctx)
 	t.Cleanup(e.stop)
-	until(t, "the first sync of "+name, func() bool { e.mu.Lock(); defer e.mu.Unlock(); return e.edge.Ready() })
+	testkit.Until(t, "the first sync of "+name, func() bool { e.mu.Lock(); defer e.mu.Unlock(); return e.edge.Ready() })
 	return e
 }
 

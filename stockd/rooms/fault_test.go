@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"ticketrush/client"
+	"ticketrush/internal/testkit"
+	"ticketrush/internal/testkit/nodetest"
 	"ticketrush/ledger"
 	"ticketrush/room"
 	"ticketrush/room/host"
@@ -24,7 +26,7 @@ func TestOwnerIsKilled(t *testing.T) {
 	c := g.crowd(edges, 1, 2*most)
 	c.waitForPasses(most / 3)
 	dead := g.ownerOf("spring")
-	dead.kill()
+	dead.Crash()
 	began := time.Now()
 	c.waitForPasses(most - 5) // a stored grant whose response was lost is returned by the next claim
 	t.Logf("%d are inside %v after the owner died", most-5, time.Since(began).Round(time.Millisecond))
@@ -53,7 +55,7 @@ func TestOwnerIsStopped(t *testing.T) {
 	edges := []*edge{newEdge(t, "a", r), newEdge(t, "b", g.client().Room("spring"))}
 	c := g.crowd(edges, 1, 2*most)
 	c.waitForPasses(most / 3)
-	g.ownerOf("spring").stop(t)
+	g.ownerOf("spring").Shutdown(t)
 	c.waitForPasses(most)
 	c.end()
 	for _, e := range edges {
@@ -72,7 +74,7 @@ func TestOwnerIsStopped(t *testing.T) {
 // waitBlocked waits until a room's statement is blocked on a lock in the ledger.
 func (g *gang) waitBlocked() {
 	g.t.Helper()
-	until(g.t, "a batch that waits", func() bool {
+	testkit.Until(g.t, "a batch that waits", func() bool {
 		var n int
 		err := g.alive()[0].Ledger().SQL().QueryRow(
 			`SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'
@@ -87,7 +89,7 @@ func TestRoomIsStoredBeforeHandOff(t *testing.T) {
 	g := newGang(t, database(t), 2)
 	r := g.enter(g.client(), "spring", slow)
 	owner := g.ownerOf("spring")
-	var other *member
+	var other *nodetest.Node
 	for _, m := range g.nodes {
 		if m != owner {
 			other = m
@@ -106,7 +108,7 @@ func TestRoomIsStoredBeforeHandOff(t *testing.T) {
 		t.Fatal(err)
 	}
 	stopped := make(chan struct{})
-	go func() { owner.stop(t); close(stopped) }()
+	go func() { owner.Shutdown(t); close(stopped) }()
 	g.waitBlocked()
 	for range 20 {
 		var session int64
@@ -120,7 +122,7 @@ func TestRoomIsStoredBeforeHandOff(t *testing.T) {
 		t.Fatal(err)
 	}
 	<-stopped
-	until(t, "the next owner", func() bool {
+	testkit.Until(t, "the next owner", func() bool {
 		state, err := r.Describe(t.Context())
 		return err == nil && state.NotReady == "" && state.Owner == other.ID() && state.Phase == room.PhasePaused
 	})
@@ -182,7 +184,7 @@ func TestUnconfirmedOwnerRejectsRequests(t *testing.T) {
 	if err := server.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "the session's confirmation expires", func() bool { return !g.nodes[0].Promising() })
+	testkit.Until(t, "the session's confirmation expires", func() bool { return !g.nodes[0].Promising() })
 	ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
 	defer cancel()
 	if answer, err := r.Sync(ctx, &report); err == nil {
@@ -191,7 +193,7 @@ func TestUnconfirmedOwnerRejectsRequests(t *testing.T) {
 	if err := server.Resume(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "an answer again", func() bool { _, err := r.Sync(t.Context(), &report); return err == nil })
+	testkit.Until(t, "an answer again", func() bool { _, err := r.Sync(t.Context(), &report); return err == nil })
 }
 
 // Another node claims the partition and opens the room while the owner is paused. The old owner must not grant a pass.
@@ -272,7 +274,7 @@ func TestRoomFailureIsIsolated(t *testing.T) {
 	if err := broken.Change(ctx, host.Change{Action: "pause", Reason: "test"}); err == nil {
 		t.Error("a room that was lost is paused")
 	}
-	until(t, "the failure", func() bool {
+	testkit.Until(t, "the failure", func() bool {
 		state, err := broken.Describe(t.Context())
 		return err == nil && strings.Contains(state.NotReady, "snapshot")
 	})
@@ -283,7 +285,7 @@ func TestRoomFailureIsIsolated(t *testing.T) {
 		WHERE room = 'broken'; UPDATE ledger.rooms SET seq = 0 WHERE room = 'broken'`); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "the room again", func() bool {
+	testkit.Until(t, "the room again", func() bool {
 		state, err := broken.Describe(t.Context())
 		return err == nil && state.NotReady == "" && state.Phase == room.PhaseOpen
 	})
@@ -322,7 +324,7 @@ func TestNonOwnerRedirectsOrForwards(t *testing.T) {
 	for _, m := range g.alive() {
 		for _, direct := range []bool{false, true} {
 			req, err := http.NewRequestWithContext(t.Context(), http.MethodGet,
-				"http://"+m.internal+client.RoomsPath+"/spring", nil)
+				"http://"+m.InternalAddr+client.RoomsPath+"/spring", nil)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -340,13 +342,13 @@ func TestNonOwnerRedirectsOrForwards(t *testing.T) {
 				if resp.StatusCode != http.StatusOK {
 					t.Errorf("%s, direct %v: %s", m.ID(), direct, resp.Status)
 				}
-			case resp.StatusCode != http.StatusMisdirectedRequest || resp.Header.Get("X-Stockd-Owner") != owner.internal ||
+			case resp.StatusCode != http.StatusMisdirectedRequest || resp.Header.Get("X-Stockd-Owner") != owner.InternalAddr ||
 				resp.Header.Get("X-Stockd-Epoch") == "":
 				t.Errorf("%s: %s %v", m.ID(), resp.Status, resp.Header)
 			}
 		}
 	}
-	resp, err := http.Get("http://" + owner.internal + client.RoomsPath + "/spring")
+	resp, err := http.Get("http://" + owner.InternalAddr + client.RoomsPath + "/spring")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"ticketrush/client"
+	"ticketrush/internal/testkit"
 	"ticketrush/room"
 )
 
@@ -117,7 +118,7 @@ func TestTheLargestReportFits(t *testing.T) {
 	now := time.Now()
 	e := room.NewEdge("a", uint64(now.UnixNano()), now)
 	sync := func() {
-		until(t, "the report is taken", func() bool {
+		testkit.Until(t, "the report is taken", func() bool {
 			sent := time.Now()
 			report := e.Report(sent)
 			if text, err := json.Marshal(report); err != nil || len(text) > client.RoomReportMax {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"ticketrush/client"
+	"ticketrush/internal/testkit"
 	"ticketrush/room"
 	"ticketrush/room/host"
 )
@@ -24,7 +25,7 @@ func (g *gang) execSQL(statements string) {
 
 func (e *edge) waitPhase(want room.Phase) {
 	e.t.Helper()
-	until(e.t, "the edge sees the phase "+string(want), func() bool {
+	testkit.Until(e.t, "the edge sees the phase "+string(want), func() bool {
 		e.mu.Lock()
 		defer e.mu.Unlock()
 		return e.edge.Phase(time.Now()) == want
@@ -58,7 +59,7 @@ func TestHaltSuspendsAdmission(t *testing.T) {
 	g.execSQL(beginHalt)
 	e.waitPhase(room.PhasePaused)
 	waiting, waitingRank := e.join(2)
-	until(t, "a claim and a direct admission are rejected", func() bool {
+	testkit.Until(t, "a claim and a direct admission are rejected", func() bool {
 		claimed, claimErr := r.Claim(t.Context(), room.Claim{Tid: called, Rank: calledRank,
 			Until: time.Now().Add(time.Second)})
 		entered, admitErr := r.Admit(t.Context(), room.Entry{Tid: visitor(3), Presented: true})
@@ -78,7 +79,7 @@ func TestHaltSuspendsAdmission(t *testing.T) {
 func reopen(t *testing.T, r *client.Room, e *edge) {
 	t.Helper()
 	known := e.knownFence()
-	until(t, "the edge follows a new owner", func() bool {
+	testkit.Until(t, "the edge follows a new owner", func() bool {
 		_ = r.Change(t.Context(), host.Change{Action: "rate", Rate: 41, Reason: "test"})
 		return e.knownFence() > known
 	})

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/room"
 	"ticketrush/room/host"
 )
@@ -21,9 +22,9 @@ func TestHandoverSurvivesOwnerCrashes(t *testing.T) {
 	if left, err := phone.owner.Offer(t.Context(), place, code, false); err != nil || left <= 0 || left > room.OfferLife {
 		t.Fatalf("offer: %v, %v", left, err)
 	}
-	g.ownerOf("spring").kill()
+	g.ownerOf("spring").Crash()
 	handover := func(taker room.Digest) (p room.Place, err error) {
-		until(t, "an owner's word", func() bool {
+		testkit.Until(t, "an owner's word", func() bool {
 			p, err = laptop.owner.Handover(t.Context(), code, taker)
 			return !errors.Is(err, errNotReady)
 		})
@@ -34,7 +35,7 @@ func TestHandoverSurvivesOwnerCrashes(t *testing.T) {
 	if got, err := handover(taker); err != nil || got != want {
 		t.Fatalf("after a crash: %+v, %v", got, err)
 	}
-	g.ownerOf("spring").kill()
+	g.ownerOf("spring").Crash()
 	if got, err := handover(taker); err != nil || got != want {
 		t.Errorf("retry after another crash: %+v, %v", got, err)
 	}
@@ -48,7 +49,7 @@ func TestHandoverSurvivesOwnerCrashes(t *testing.T) {
 		t.Fatal("not called")
 	}
 	claim := func(e *edge, handed uint16) (claimed host.Claimed, err error) {
-		until(t, "a decision", func() bool {
+		testkit.Until(t, "a decision", func() bool {
 			claimed, err = e.owner.Claim(t.Context(), room.Claim{Tid: tid, Rank: rank, Until: time.Now().Add(2 * time.Second),
 				Handed: handed})
 			return claimed.Granted || err != nil && !errors.Is(err, errNotReady)

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/pass"
 	"ticketrush/room"
 	"ticketrush/room/host"
@@ -19,7 +20,7 @@ func (e *edge) pass(tid room.Tid, s room.Session) *pass.Token {
 // admit returns how many nodes accept a pass, and how many reject it.
 func (g *gang) admit(name string, p *pass.Token) (yes, no int) {
 	for _, m := range g.alive() {
-		if m.rooms.Admits(g.t.Context(), name, p) {
+		if m.Rooms.Admits(g.t.Context(), name, p) {
 			yes++
 		} else {
 			no++
@@ -75,9 +76,9 @@ func TestRevokedPassIsRejectedByAllNodes(t *testing.T) {
 	}
 
 	// A new owner also rejects the pass.
-	g.ownerOf("spring").kill()
+	g.ownerOf("spring").Crash()
 	g.settle(2)
-	until(t, "the word of a new owner", func() bool { yes, _ := g.admit("spring", left); return yes == 0 })
+	testkit.Until(t, "the word of a new owner", func() bool { yes, _ := g.admit("spring", left); return yes == 0 })
 	want("an admitted visitor, after a crash", stays, true)
 	if err := r.Change(t.Context(), host.Change{Action: "edition", Reason: "test"}); err != nil {
 		t.Fatal(err)
@@ -97,12 +98,12 @@ func TestPassesAreAcceptedWhileOwnerIsDown(t *testing.T) {
 		t.Fatal("no pass")
 	}
 	p := e.pass(tid, s)
-	g.ownerOf("spring").kill()
+	g.ownerOf("spring").Crash()
 	stranger := e.pass(visitor(2), s)
 	if yes, _ := g.admit("spring", stranger); yes != 1 {
 		t.Error("a pass was rejected although no owner reported its end")
 	}
-	until(t, "the word of a new owner", func() bool {
+	testkit.Until(t, "the word of a new owner", func() bool {
 		if yes, no := g.admit("spring", p); yes != 1 {
 			t.Fatalf("an admitted visitor is rejected: %d, %d", yes, no)
 		}

@@ -13,7 +13,7 @@ func TestEdgesFollowARestoredLedger(t *testing.T) {
 	g := newGang(t, database(t), 1)
 	r := g.enter(g.client(), "spring", slow)
 	e := newEdge(t, "a", r)
-	g.nodes[0].stop(t)
+	g.nodes[0].Shutdown(t)
 	db, err := ledger.Open(t.Context(), g.dsn, ledger.Options{AllowNoFsync: true})
 	if err != nil {
 		t.Fatal(err)
@@ -35,7 +35,7 @@ func TestEdgesFollowARestoredLedger(t *testing.T) {
 		t.Errorf("the owner after the restore is number %d, the one before was number %d, and there may have been more",
 			fence, met)
 	}
-	g.nodes[1].stop(t)
+	g.nodes[1].Shutdown(t)
 	g.start(0)
 	g.settle(1)
 	last := newEdge(t, "c", g.client().Room("spring"))

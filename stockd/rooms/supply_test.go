@@ -6,6 +6,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/room"
 	"ticketrush/stockd/chart"
 	"ticketrush/stockd/node"
@@ -48,14 +49,14 @@ func TestFrontierDocumentShowsHeldTickets(t *testing.T) {
 		Hold: stock.NewCoordinatedID(stock.PartitionOf(event.Number, 1), request.Scope, request.Key, "hold"),
 		Ask:  stock.Ask{Quantity: 2, Allocations: stock.AllAllocations},
 		TTL:  time.Hour.Milliseconds(), MaxTTL: time.Hour.Milliseconds()}
-	until(t, "the hold", func() bool {
+	testkit.Until(t, "the hold", func() bool {
 		answer, err := g.nodes[0].Do(t.Context(), hold)
 		return err == nil && answer.Hold != nil
 	})
 
 	var supply *room.Supply
 	edge := room.NewEdge("a", 1, time.Now())
-	until(t, "a document with three free tickets", func() bool {
+	testkit.Until(t, "a document with three free tickets", func() bool {
 		sent := time.Now()
 		report := edge.Report(sent)
 		answer, err := r.Sync(t.Context(), &report)

@@ -45,7 +45,7 @@ func BenchmarkSync(b *testing.B) {
 	for _, c := range []struct {
 		name, seed string
 		joins      int
-	}{{"peer=http", bare.URL, -1}, {"joins=0", g.nodes[0].internal, 0}, {"joins=500", g.nodes[0].internal, 500}} {
+	}{{"peer=http", bare.URL, -1}, {"joins=0", g.nodes[0].InternalAddr, 0}, {"joins=500", g.nodes[0].InternalAddr, 500}} {
 		b.Run(c.name, func(b *testing.B) {
 			defer startEdges(b, c.seed, c.joins)()
 			<-time.After(2 * time.Second) // the edges join the room
@@ -94,7 +94,7 @@ func cpuOf(f func()) float64 {
 func (g *gang) syncs() (n float64) {
 	g.t.Helper()
 	for _, m := range g.alive() {
-		families, err := m.registry.Gather()
+		families, err := m.Registry.Gather()
 		if err != nil {
 			g.t.Fatal(err)
 		}

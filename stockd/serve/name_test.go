@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/ledger"
 	"ticketrush/ledger/pgdev"
 )
@@ -14,11 +15,7 @@ import (
 // The starting node's database user has no monitoring rights, and the session belongs to another user.
 func TestAwaitFreeName(t *testing.T) {
 	t.Parallel()
-	server, err := pgdev.Start(t.Context(), pgdev.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = server.Stop() })
+	server := testkit.StartPostgres(t, pgdev.Options{})
 	dsn := server.DSN("postgres")
 	if _, err := ledger.Migrate(t.Context(), dsn); err != nil {
 		t.Fatal(err)

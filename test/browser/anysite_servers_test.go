@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/test/freeport"
 )
 
@@ -63,7 +64,7 @@ func writeFile(t *testing.T, dir, name, text string) string {
 // pollUntil calls done repeatedly until it returns true, for stepMax at most.
 func pollUntil(t *testing.T, what string, done func() bool) {
 	t.Helper()
-	(&edge{t: t}).until(what, done)
+	testkit.Poller{Timeout: stepMax, Interval: 100 * time.Millisecond}.Until(t, what, done)
 }
 
 // runServer runs a program in dir until the test ends, and waits until it listens on addr. It returns a function that

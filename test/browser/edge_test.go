@@ -101,16 +101,7 @@ func startEdge(t *testing.T, settings, stock string) *edge {
 
 func (e *edge) until(what string, ok func() bool) {
 	e.t.Helper()
-	end := time.After(stepMax)
-	tick := time.NewTicker(100 * time.Millisecond)
-	defer tick.Stop()
-	for !ok() {
-		select {
-		case <-tick.C:
-		case <-end:
-			e.t.Fatalf("waited in vain until %s", what)
-		}
-	}
+	pollUntil(e.t, what, ok)
 }
 
 // ops does an act of ops.

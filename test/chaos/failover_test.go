@@ -3,13 +3,15 @@ package chaos
 import (
 	"strings"
 	"testing"
+
+	"ticketrush/internal/testkit"
 )
 
 // TestFailover runs short versions of the faults with a real standby. How quickly sales resume depends on the machine,
 // so only `make chaos` compares that with its bound.
 func TestFailover(t *testing.T) {
 	t.Parallel()
-	stockd := build(t)
+	stockd := testkit.Stockd(t)
 	run := func(t *testing.T, faults ...string) *Report {
 		t.Helper()
 		t.Parallel()

@@ -2,29 +2,18 @@ package chaos
 
 import (
 	"bytes"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
-)
 
-// build makes the program of the nodes.
-func build(t *testing.T) string {
-	t.Helper()
-	program := filepath.Join(t.TempDir(), "stockd")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program,
-		"ticketrush/stockd").CombinedOutput(); err != nil {
-		t.Fatalf("build stockd: %v\n%s", err, out)
-	}
-	return program
-}
+	"ticketrush/internal/testkit"
+)
 
 // TestPromisesAreKeptThroughAKillAndAHandOff is a small chaos run of real programs. How long the gaps are depends on
 // the machine and is for `make chaos`; that no promise is broken does not.
 func TestPromisesAreKeptThroughAKillAndAHandOff(t *testing.T) {
 	t.Parallel()
 	var said bytes.Buffer
-	r, err := Run(t.Context(), Options{Stockd: build(t), Faults: []string{"kill", "handoff"}, Seconds: 1, Buyers: 16,
+	r, err := Run(t.Context(), Options{Stockd: testkit.Stockd(t), Faults: []string{"kill", "handoff"}, Seconds: 1, Buyers: 16,
 		Rate: 300, Gentle: 200, Out: &said})
 	if err != nil {
 		t.Fatalf("%v\n%s", err, &said)

@@ -13,9 +13,9 @@ import (
 	"github.com/google/uuid"
 	"pgregory.net/rapid"
 
+	"ticketrush/internal/testkit/ledgertest"
 	"ticketrush/internal/witness"
 	"ticketrush/ledger"
-	"ticketrush/ledger/pgdev"
 	"ticketrush/stockd/owner"
 	"ticketrush/stockd/stock"
 )
@@ -119,10 +119,7 @@ const roundsMax = 6
 
 // equal runs random sequences at both and wants that something was seen.
 func equal(t *testing.T, mostly sort, musts []string) {
-	database := pgdev.Test(t, "ledger", func(ctx context.Context, dsn string) error {
-		_, err := ledger.Migrate(ctx, dsn)
-		return err
-	})
+	database := ledgertest.Database(t)
 	db, err := ledger.Open(t.Context(), database.DSN, ledger.Options{AllowNoFsync: true})
 	if err != nil {
 		t.Fatal(err)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/stockd/payment/stripe"
 	"ticketrush/test/freeport"
 )
@@ -23,6 +24,7 @@ import (
 // examples.
 func startMock(t *testing.T) string {
 	t.Helper()
+	testkit.SkipIfShort(t, "builds stripe-mock")
 	build := exec.CommandContext(t.Context(), "go", "tool", "-n",
 		"-modfile="+filepath.Join("..", "..", "..", "scripts", "tools", "stripe-mock", "go.mod"), "stripe-mock")
 	build.Env = append(os.Environ(), "GOWORK=off")
@@ -41,19 +43,14 @@ func startMock(t *testing.T) string {
 		_ = mock.Process.Kill()
 		_ = mock.Wait()
 	})
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for deadline := time.After(30 * time.Second); ; {
-		if c, err := net.Dial("tcp", addr); err == nil {
+	testkit.Poller{Timeout: 30 * time.Second}.Until(t, "stripe-mock listens", func() bool {
+		c, err := net.Dial("tcp", addr)
+		if err == nil {
 			c.Close()
-			return "http://" + addr
 		}
-		select {
-		case <-tick.C:
-		case <-deadline:
-			t.Fatal("stripe-mock does not listen")
-		}
-	}
+		return err == nil
+	})
+	return "http://" + addr
 }
 
 // Every request has the shape that Stripe's description of its API wants. What stripe-mock answers is an example and
