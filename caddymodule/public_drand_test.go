@@ -135,7 +135,7 @@ func TestDrawByDrand(t *testing.T) {
 		fmt.Fprint(w, recordedAnswer)
 	})
 	fans := lobbyAtRound(t, e, liar.URL+" "+liar.URL+"/ "+honest.URL)
-	unreported := []string{"comes out at", "deadline exceeded", "not the JSON", "round 1000, asked was",
+	unreported := []string{"comes out at", "deadline exceeded", "not the expected JSON", "round 1000, want",
 		"not that of drand", "randomness", "404 Not Found"}
 	shown := false
 	e.until("the admin API has reported every failure", func() bool {
