@@ -15,60 +15,60 @@ import (
 	"ticketrush/client/transit"
 )
 
-// Config sets up a Client. The zero value of each optional setting means its default.
+// Config configures a Client. A zero field selects its default.
 type Config struct {
-	// Seeds are internal addresses of some nodes: https://host:port, http://host:port or host:port. At least one; the
-	// others are learnt from it. When all begin with https, nothing goes to any node in the clear. When some do, or with a
-	// CAFile, TLS is for those and for the nodes that say that they take it.
+	// Seeds are the internal addresses of one or more nodes, as https://host:port, http://host:port or host:port. The
+	// client discovers the other nodes from them. If all seeds use https, no node is contacted without TLS. If only some
+	// do, or CAFile is set, TLS is used for those and for nodes that advertise it.
 	Seeds []string
-	// CAFile has the certificates of the authorities that nodes' certificates are signed by, in PEM. It is read again when
-	// it changes. Default: the system's.
+	// CAFile is a PEM file with the authorities that sign the nodes' certificates. It is reloaded when it changes.
+	// Default: the system's authorities.
 	CAFile string
-	// InternalKey is the cluster's shared key for the internal listener, or the edges' key that follows from it
-	// (pass.EdgeKey). May be empty on loopback.
+	// InternalKey authenticates to the internal listener. It is the cluster's key or the edge key derived from it
+	// (pass.EdgeKey), and may be empty on loopback.
 	InternalKey string
-	// DialTimeout bounds a connection attempt. Default 100 ms: nodes are near.
+	// DialTimeout limits a connection attempt. Default: 100 ms, for nodes on the same network.
 	DialTimeout time.Duration
-	// ReadWait bounds the time to the first byte of a read's first try. Default 1 s; later tries get twice that. A short
-	// one loads a busy node with repeated reads.
+	// ReadWait is the response header timeout of a read's first attempt; retries get twice as long. A short value
+	// overloads a busy node with retries. Default: 1 s.
 	ReadWait time.Duration
-	// WriteWait is the same for writes, which may wait in their owner's queue. Default 5 s.
+	// WriteWait is the response header timeout of writes, which may be queued at their owner. Default: 5 s.
 	WriteWait time.Duration
-	// Budget bounds all tries of a request together, until its headers arrive. Default 12 s.
+	// Budget limits the total time of all attempts, until response headers arrive. Default: 12 s.
 	Budget time.Duration
-	// Tries is the most times that a request is sent. Default 64: while a partition moves it is asked for every 20 ms.
+	// Tries is the maximum number of attempts. Default: 64, because a moving partition is polled every 20 ms.
 	Tries int
-	// EjectFor is how long a node is left out after a failed dial or a reset. Default 1 s.
+	// EjectFor is how long a node is avoided after a failed dial or a reset connection. Default: 1 s.
 	EjectFor time.Duration
-	// Log gets what goes wrong with the routes. Default: nowhere.
+	// Log receives routing and TLS errors. Default: discard.
 	Log *slog.Logger
 }
 
-// BodyMax is the largest request body. Files of organisers may be larger: they flow through, and are not retried.
+// BodyMax is the maximum size of a request body. Organisers' uploads may be larger; they are streamed and not retried.
 const BodyMax = 64 << 10
 
 // KeyHeader carries the internal key.
 const KeyHeader = "X-Stockd-Internal-Key"
 
-// Client is an http.RoundTripper to the owners. It is safe for concurrent use.
+// Client is an http.RoundTripper that routes each request to the owning node. It is safe for concurrent use.
 type Client struct {
 	cfg       Config
 	transport *http.Transport
 	routes    *Routes
-	nodes     nodes
+	nodes     ejections
 
-	fetching sync.Mutex // one fetch of the routes outside the poll at a time
+	fetching sync.Mutex // serializes on-demand fetches of the routes
 	start    sync.Once
 	stop     context.CancelFunc
 	stopped  context.Context
 	done     sync.WaitGroup
 }
 
-// New makes a client. It dials nothing and starts nothing; Start begins to follow the routes.
+// New returns a client. It opens no connections and starts no goroutines; see Start.
 func New(cfg Config) (*Client, error) {
 	var problems []error
 	if len(cfg.Seeds) == 0 {
-		problems = append(problems, errors.New("no seeds: name the internal address of at least one node"))
+		problems = append(problems, errors.New("no seeds: configure the internal address of at least one node"))
 	}
 	cfg.Seeds = slices.Clone(cfg.Seeds)
 	var encrypted []string // seeds that begin with https
@@ -105,7 +105,7 @@ func New(cfg Config) (*Client, error) {
 	if len(encrypted) > 0 || cfg.CAFile != "" {
 		var err error
 		if dialer.Trust, err = transit.OpenTrust(cfg.CAFile, cfg.Log); err != nil {
-			problems = append(problems, fmt.Errorf("the authorities of nodes' certificates: %w", err))
+			problems = append(problems, fmt.Errorf("load the certificate authorities: %w", err))
 		}
 	}
 	if len(encrypted) < len(cfg.Seeds) {
@@ -118,26 +118,26 @@ func New(cfg Config) (*Client, error) {
 		DialContext:         dialer.DialContext,
 		MaxIdleConnsPerHost: 256,
 		IdleConnTimeout:     90 * time.Second,
-		DisableCompression:  true, // what the node sends is passed on as it is
+		DisableCompression:  true, // forward responses unchanged
 	}}
-	c.nodes.eject = cfg.EjectFor
+	c.nodes.duration = cfg.EjectFor
 	c.stopped, c.stop = context.WithCancel(context.Background())
 	return c, nil
 }
 
-// Start follows the routes until Close. Without it they are fetched when a request needs them.
+// Start polls the routes in the background until Close. Without it, they are fetched on first use.
 func (c *Client) Start() {
 	c.start.Do(func() {
-		c.done.Go(c.follow)
+		c.done.Go(c.pollRoutes)
 	})
 }
 
-// Close ends the following of routes and drops idle connections. Requests under way go on.
+// Close stops polling and closes idle connections. Requests in flight continue.
 func (c *Client) Close() {
 	c.stop()
 	c.done.Wait()
 	c.transport.CloseIdleConnections()
 }
 
-// Routes is what the client knows of the owners.
+// Routes returns the client's routing table.
 func (c *Client) Routes() *Routes { return c.routes }

@@ -19,14 +19,14 @@ import (
 	"ticketrush/test/freeport"
 )
 
-// cluster is some nodes, of which the first also serves the routes.
+// cluster is a set of fake nodes. The first also serves the routes.
 type cluster struct {
 	client *Client
 	doc    RoutesDocument
 	calls  []atomic.Int64
 }
 
-// newCluster makes a node of each handler. All partitions belong to node owner.
+// newCluster starts one node per handler. All partitions belong to the node with index owner.
 func newCluster(t *testing.T, owner int, cfg Config, handlers ...http.HandlerFunc) *cluster {
 	t.Helper()
 	c := &cluster{calls: make([]atomic.Int64, len(handlers))}
@@ -64,7 +64,7 @@ func newCluster(t *testing.T, owner int, cfg Config, handlers ...http.HandlerFun
 	return c
 }
 
-func answers(status int, text string) http.HandlerFunc {
+func respondWith(status int, text string) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("X-Stockd-Epoch", "7")
 		w.WriteHeader(status)
@@ -92,10 +92,10 @@ func (c *cluster) do(t *testing.T, method, path, body string, header ...string) 
 	return resp.StatusCode, string(text), resp.Header
 }
 
-func TestGoesToTheOwner(t *testing.T) {
+func TestRequestIsRoutedToOwner(t *testing.T) {
 	t.Parallel()
 	var seen http.Header
-	c := newCluster(t, 1, Config{}, answers(200, "wrong"), func(w http.ResponseWriter, r *http.Request) {
+	c := newCluster(t, 1, Config{}, respondWith(200, "wrong"), func(w http.ResponseWriter, r *http.Request) {
 		seen = r.Header.Clone()
 		body, _ := io.ReadAll(r.Body)
 		w.Header().Set("X-Stockd-Owner", "x")
@@ -115,7 +115,7 @@ func TestGoesToTheOwner(t *testing.T) {
 	}
 }
 
-func TestWrongNodeIsFollowedAndNeverPassedOn(t *testing.T) {
+func TestMisdirectedResponseIsFollowed(t *testing.T) {
 	t.Parallel()
 	var c *cluster
 	wrong := func(w http.ResponseWriter, _ *http.Request) {
@@ -123,7 +123,7 @@ func TestWrongNodeIsFollowedAndNeverPassedOn(t *testing.T) {
 		w.Header().Set("X-Stockd-Epoch", "5")
 		w.WriteHeader(http.StatusMisdirectedRequest)
 	}
-	c = newCluster(t, 0, Config{}, wrong, answers(200, "right"))
+	c = newCluster(t, 0, Config{}, wrong, respondWith(200, "right"))
 	for range 3 {
 		if status, text, _ := c.do(t, "DELETE", holdPath, ""); status != 200 || text != "right" {
 			t.Errorf("%d %s", status, text)
@@ -137,14 +137,14 @@ func TestWrongNodeIsFollowedAndNeverPassedOn(t *testing.T) {
 	if addr, epoch, _ := c.client.Owner(77); addr != c.doc.Nodes[1].API || epoch != 5 {
 		t.Errorf("owner %s at epoch %d", addr, epoch)
 	}
-	lost := newCluster(t, 0, Config{Budget: 200 * time.Millisecond}, answers(http.StatusMisdirectedRequest, ""))
+	lost := newCluster(t, 0, Config{Budget: 200 * time.Millisecond}, respondWith(http.StatusMisdirectedRequest, ""))
 	if status, text, header := lost.do(t, "GET", holdPath, ""); status != 503 ||
 		header.Get("Content-Type") != "application/problem+json" || !strings.Contains(text, "segment-moving") {
 		t.Errorf("%d %s", status, text)
 	}
 }
 
-func TestMovingIsTriedAgainInside(t *testing.T) {
+func TestMovingPartitionIsRetried(t *testing.T) {
 	t.Parallel()
 	var n atomic.Int64
 	moving := func(w http.ResponseWriter, _ *http.Request) {
@@ -166,24 +166,24 @@ func TestMovingIsTriedAgainInside(t *testing.T) {
 	}
 }
 
-func TestDeadNodeIsLeftOut(t *testing.T) {
+func TestUnreachableNodeIsEjected(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t, 0, Config{EjectFor: time.Minute}, nil, answers(200, "other"))
+	c := newCluster(t, 0, Config{EjectFor: time.Minute}, nil, respondWith(200, "other"))
 	for range 5 {
-		// not sent, so it may go elsewhere without a key
+		// The request was never sent, so it is retried elsewhere even without an idempotency key.
 		if status, text, _ := c.do(t, "POST", holdPath, "{}"); status != 200 || text != "other" {
 			t.Errorf("%d %s", status, text)
 		}
 	}
 	alone := newCluster(t, 0, Config{EjectFor: time.Minute, Budget: 300 * time.Millisecond}, nil)
-	for range 2 { // never are all left out: the only node is tried each time
+	for range 2 { // the only node is tried even while it is ejected
 		if status, _, header := alone.do(t, "GET", holdPath, ""); status != 503 || header.Get("Retry-After") == "" {
 			t.Errorf("all dead: %d", status)
 		}
 	}
 }
 
-func TestSlowNodeIsGivenUpOnlyWhenHarmless(t *testing.T) {
+func TestSlowRequestIsRetriedOnlyIfIdempotent(t *testing.T) {
 	t.Parallel()
 	release := make(chan struct{})
 	t.Cleanup(func() { close(release) })
@@ -201,14 +201,14 @@ func TestSlowNodeIsGivenUpOnlyWhenHarmless(t *testing.T) {
 	if status, _, _ := c.do(t, "POST", holdPath, "{}", "Idempotency-Key", "k"); status != 503 || c.calls[0].Load() < 3 {
 		t.Errorf("a write with a key: %d after %d tries", status, c.calls[0].Load())
 	}
-	if c.client.nodes.isOut(c.doc.Nodes[0].API, time.Now()) {
+	if c.client.nodes.isEjected(c.doc.Nodes[0].API, time.Now()) {
 		t.Error("a slow node was left out")
 	}
 }
 
-func TestLargeBodyIsRefused(t *testing.T) {
+func TestLargeBodyIsRejected(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t, 0, Config{}, answers(200, ""))
+	c := newCluster(t, 0, Config{}, respondWith(200, ""))
 	if status, text, _ := c.do(t, "POST", holdPath, strings.Repeat("x", BodyMax+1)); status != 413 ||
 		!strings.Contains(text, "64 KiB") || c.calls[0].Load() != 0 {
 		t.Errorf("%d %s", status, text)
@@ -218,7 +218,7 @@ func TestLargeBodyIsRefused(t *testing.T) {
 	}
 }
 
-func TestFilesOfOrganisersFlowThroughOnce(t *testing.T) {
+func TestUploadsAreStreamedWithoutRetry(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 0, Config{}, func(w http.ResponseWriter, r *http.Request) {
 		n, _ := io.Copy(io.Discard, r.Body)
@@ -261,16 +261,16 @@ func TestStreamIsNotCut(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	time.AfterFunc(1200*time.Millisecond, func() { close(next) }) // later than all limits of the headers
+	time.AfterFunc(1200*time.Millisecond, func() { close(next) }) // later than every header timeout
 	line, err := bufio.NewReader(resp.Body).ReadString('\n')
 	if err != nil || line != "data: late\n" {
 		t.Fatalf("%q %v", line, err)
 	}
 	resp.Body.Close()
-	<-ended // closing the body ends the call at the node
+	<-ended // closing the body cancels the request at the node
 }
 
-func TestCallerThatLeavesEndsTheCall(t *testing.T) {
+func TestCancellationReachesNode(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithCancel(context.Background())
 	c := newCluster(t, 0, Config{}, func(_ http.ResponseWriter, r *http.Request) {
@@ -286,7 +286,7 @@ func TestCallerThatLeavesEndsTheCall(t *testing.T) {
 
 func TestRoutesAreFollowed(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t, 0, Config{}, answers(200, ""))
+	c := newCluster(t, 0, Config{}, respondWith(200, ""))
 	c.client.Start()
 	deadline := time.Now().Add(5 * time.Second)
 	for len(c.client.Routes().Nodes()) == 0 {
@@ -328,12 +328,12 @@ func TestConfigIsChecked(t *testing.T) {
 	}
 }
 
-// A node that was left out and has claimed its stock again, under a newer epoch, is asked at once: a restart must not
-// cost the time of an ejection.
-func TestRestartedNodeIsAskedAgainAtOnce(t *testing.T) {
+// An ejected node that reclaims its partitions with a newer epoch is used again immediately, so that a restart does not
+// cost a whole ejection period.
+func TestNewEpochEndsEjection(t *testing.T) {
 	t.Parallel()
 	var c *cluster
-	c = newCluster(t, 0, Config{EjectFor: time.Minute}, answers(200, "owner"),
+	c = newCluster(t, 0, Config{EjectFor: time.Minute}, respondWith(200, "owner"),
 		func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("X-Stockd-Owner", c.doc.Nodes[0].API)
 			w.Header().Set("X-Stockd-Epoch", "2")
@@ -341,13 +341,13 @@ func TestRestartedNodeIsAskedAgainAtOnce(t *testing.T) {
 		})
 	c.do(t, "GET", holdPath, "")
 	owner := c.doc.Nodes[0].API
-	c.client.nodes.failed(owner, time.Now())
+	c.client.nodes.eject(owner, time.Now())
 	if status, text, _ := c.do(t, "PATCH", holdPath, "{}"); status != 200 || text != "owner" || c.calls[1].Load() != 1 {
 		t.Errorf("%d %s after %d hints", status, text, c.calls[1].Load())
 	}
-	c.client.nodes.failed(owner, time.Now())
-	c.client.routes.Merge(&c.doc) // nothing new: the epoch is older
-	if !c.client.nodes.isOut(owner, time.Now()) {
+	c.client.nodes.eject(owner, time.Now())
+	c.client.routes.Merge(&c.doc) // ignored, because the epoch is older
+	if !c.client.nodes.isEjected(owner, time.Now()) {
 		t.Error("old routes brought it back")
 	}
 	for i := range c.doc.Routes {
@@ -356,14 +356,13 @@ func TestRestartedNodeIsAskedAgainAtOnce(t *testing.T) {
 	if err := c.client.fetch(t.Context(), c.client.cfg.Seeds[1], "", 0); err != nil {
 		t.Fatal(err)
 	}
-	if c.client.nodes.isOut(owner, time.Now()) {
+	if c.client.nodes.isEjected(owner, time.Now()) {
 		t.Error("a node that has just claimed everything is left out")
 	}
 }
 
-// A frozen node holds a request for all of its time; once its stock has another owner, or it is counted out, the
-// request goes there.
-func TestRequestLeavesANodeThatWasOvertaken(t *testing.T) {
+// A request to a frozen node is retried as soon as its partition has a new owner or the node leaves the cluster.
+func TestRequestMovesToNewOwner(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		path, method string
@@ -381,12 +380,12 @@ func TestRequestLeavesANodeThatWasOvertaken(t *testing.T) {
 					_, _ = io.Copy(io.Discard, r.Body)
 					frozen <- struct{}{}
 					<-r.Context().Done()
-				}, answers(200, "other"))
+				}, respondWith(200, "other"))
 			g.client.routes.Merge(&g.doc)
-			g.client.nodes.failed(g.doc.Nodes[1].API, time.Now()) // so that the frozen one is asked first
+			g.client.nodes.eject(g.doc.Nodes[1].API, time.Now()) // makes the client try the frozen node first
 			go func() {
 				<-frozen
-				g.client.nodes.worked(g.doc.Nodes[1].API)
+				g.client.nodes.restore(g.doc.Nodes[1].API)
 				next := g.doc
 				c.change(&next)
 				g.client.routes.Merge(&next)
@@ -394,16 +393,15 @@ func TestRequestLeavesANodeThatWasOvertaken(t *testing.T) {
 			if status, text, _ := g.do(t, c.method, c.path, "{}", "Idempotency-Key", "k"); status != 200 || text != "other" {
 				t.Errorf("%d %s", status, text)
 			}
-			if g.client.nodes.isOut(g.doc.Nodes[0].API, time.Now()) {
+			if g.client.nodes.isEjected(g.doc.Nodes[0].API, time.Now()) {
 				t.Error("the node that was left is left out: it may be healthy")
 			}
 		})
 	}
 }
 
-// A node that the others have counted out may be frozen, or it sells what it owns and only they do not reach it: it is
-// asked, and not waited for.
-func TestANodeThatWasCountedOutIsAskedBriefly(t *testing.T) {
+// A node that has left the cluster may be frozen, or only partitioned from its peers. It is tried with a short timeout.
+func TestNonMemberGetsShortTimeout(t *testing.T) {
 	t.Parallel()
 	for _, frozen := range []bool{true, false} {
 		out := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

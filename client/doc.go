@@ -1,13 +1,13 @@
-// Package client sends API requests to the stockd node that owns what they are about.
+// Package client routes API requests to the stockd node that owns their resource.
 //
-// A Client is an http.RoundTripper. It learns the routes (partition → node, epoch) by a long poll on any node's
-// internal listener, reads the partition from the id in the path, and sends the request to the owner. Callers never see
-// what concerns the cluster only: the Client follows a 421 (wrong node), retries a 503 with X-Stockd-Retry-After-Ms
-// (moving), leaves a node out for a while that it cannot dial, and gives one that the others have counted out little
-// time.
+// A [Client] is an http.RoundTripper. It long-polls any node's internal listener for the routes (partition → node and
+// epoch), derives the partition from the ID in the request's path, and sends the request to the owner. It hides cluster
+// changes from the caller: it follows a 421 (wrong node), retries a 503 with X-Stockd-Retry-After-Ms (partition
+// moving), temporarily ejects unreachable nodes, and uses a short timeout for nodes that have left the cluster.
 //
-// It retries only where that is harmless: the request was not sent, reads, or has an Idempotency-Key. When all tries
-// fail it returns a 503 problem document. It returns an error only when the request's own context or body has ended.
+// A request is retried only if that is safe: it was never sent, it is a read, or it has an Idempotency-Key. If all
+// attempts fail, the client returns a 503 problem document. It returns an error only if the request's context is done
+// or its body cannot be read.
 //
-// The package may not import anything of a node.
+// The package must not import the node's packages.
 package client

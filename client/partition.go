@@ -10,8 +10,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// PartitionOf reads the partition that a request is about from the hold's or order's id in its path, or from
-// ?partition=. Requests about an event as a whole have none: any node takes them.
+// PartitionOf returns the partition of a request, from ?partition= or from the hold or order ID in its path. It returns
+// false for other requests, which any node can serve.
 func PartitionOf(req *http.Request) (stock.PartitionID, bool) {
 	if text := req.URL.Query().Get("partition"); text != "" {
 		if n, err := strconv.ParseUint(text, 10, 16); err == nil && n < stock.Partitions {
@@ -42,5 +42,5 @@ func PartitionOf(req *http.Request) (stock.PartitionID, bool) {
 	return stock.CoordinatorOf(parsed), true
 }
 
-// PartitionOf is the function of the same name.
+// PartitionOf calls the package-level [PartitionOf].
 func (c *Client) PartitionOf(req *http.Request) (stock.PartitionID, bool) { return PartitionOf(req) }

@@ -6,48 +6,48 @@ import (
 	"time"
 )
 
-// nodes remembers which nodes could not be reached.
-type nodes struct {
-	eject time.Duration
-	next  atomic.Uint32
-	mu    sync.Mutex
-	out   map[string]time.Time // until when
+// ejections tracks the nodes that are temporarily avoided because they were unreachable.
+type ejections struct {
+	duration time.Duration
+	next     atomic.Uint32
+	mu       sync.Mutex
+	until    map[string]time.Time // end of the ejection, by address
 }
 
-const outMax = 1024
+const ejectionsMax = 1024
 
-// failed leaves a node out for a while.
-func (n *nodes) failed(addr string, now time.Time) {
+// eject avoids a node for the configured duration.
+func (n *ejections) eject(addr string, now time.Time) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.out == nil || len(n.out) > outMax {
-		n.out = map[string]time.Time{}
+	if n.until == nil || len(n.until) > ejectionsMax {
+		n.until = map[string]time.Time{}
 	}
-	n.out[addr] = now.Add(n.eject)
+	n.until[addr] = now.Add(n.duration)
 }
 
-func (n *nodes) worked(addr string) {
+func (n *ejections) restore(addr string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	delete(n.out, addr)
+	delete(n.until, addr)
 }
 
-func (n *nodes) isOut(addr string, now time.Time) bool {
+func (n *ejections) isEjected(addr string, now time.Time) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	until, ok := n.out[addr]
+	until, ok := n.until[addr]
 	return ok && now.Before(until)
 }
 
-// pick is the address to try: the hint of a 421, the owner, else any living node in turn. Nodes that are left out come
-// last, but they do come: never are all left out.
+// pick returns the address for the next attempt: the hint from a 421, the owner, or else any live node in round-robin
+// order. An ejected node is used only if all are ejected.
 func (c *Client) pick(k *call, now time.Time) (string, bool) {
-	if k.hint != "" && !c.nodes.isOut(k.hint, now) {
+	if k.hint != "" && !c.nodes.isEjected(k.hint, now) {
 		return k.hint, true
 	}
 	if k.hasPart {
-		if node, _ := c.routes.owner(k.part); node.at(k.internal) != "" && !c.nodes.isOut(node.at(k.internal), now) {
-			return node.at(k.internal), true
+		if node, _ := c.routes.owner(k.part); node.address(k.internal) != "" && !c.nodes.isEjected(node.address(k.internal), now) {
+			return node.address(k.internal), true
 		}
 	}
 	living := c.routes.Nodes()
@@ -56,10 +56,10 @@ func (c *Client) pick(k *call, now time.Time) (string, bool) {
 	}
 	first := int(c.nodes.next.Add(1))
 	for i := range living {
-		if addr := living[(first+i)%len(living)].at(k.internal); addr != "" && !c.nodes.isOut(addr, now) {
+		if addr := living[(first+i)%len(living)].address(k.internal); addr != "" && !c.nodes.isEjected(addr, now) {
 			return addr, true
 		}
 	}
-	addr := living[first%len(living)].at(k.internal)
+	addr := living[first%len(living)].address(k.internal)
 	return addr, addr != ""
 }

@@ -13,57 +13,57 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Room is a waiting room of the cluster, and a host.Owner. It finds the owning node as a Client does. A call may reach
-// the owner twice; Change names the two actions for which that matters. A Room is safe for concurrent use.
+// Room is a host.Owner that forwards calls to the node that owns a waiting room. A call may reach the owner twice; see
+// Change for the two actions that are not idempotent. A Room is safe for concurrent use.
 type Room struct {
 	client *Client
 	name   string
 	part   stock.PartitionID
-	claims chan struct{} // permits
+	claims chan struct{} // semaphore
 }
 
 var _ host.Owner = (*Room)(nil)
 
-// Room returns the room of a name without a request. Keep it: it bounds how many claims wait at once.
+// Room returns a handle for the named room, without sending a request. Reuse it, because it limits concurrent claims.
 func (c *Client) Room(name string) *Room {
 	return &Room{client: c, name: name, part: PartitionOfRoom(name), claims: make(chan struct{}, claimsMax)}
 }
 
 const (
-	// syncWait bounds a sync: the next one says the same. It is longer than a take-over by another node takes.
-	syncWait = 5 * time.Second
-	// syncPatience is how long one node may take to answer it.
-	syncPatience = 2 * time.Second
-	// claimsMax bounds the claims of a Room that wait for their owner at once, each on a connection of its own. Further
-	// ones wait here, and are not granted when their time is over.
+	// syncTimeout limits a sync, which the next one repeats anyway. It is longer than a takeover by another node.
+	syncTimeout = 5 * time.Second
+	// syncHeaderTimeout limits one attempt of a sync.
+	syncHeaderTimeout = 2 * time.Second
+	// claimsMax limits a Room's claims in flight, each of which uses a connection. Further claims wait here, and are not
+	// granted if their deadline passes.
 	claimsMax = 128
-	// claimSpare is how long after its end the outcome of a claim may come.
-	claimSpare = time.Second
+	// claimGrace is how long after a claim's deadline its response may arrive.
+	claimGrace = time.Second
 )
 
-// post calls the owner; the call may reach it twice.
+// post sends an idempotent call to the owner.
 func (r *Room) post(ctx context.Context, path string, in, out any) error {
-	return r.ask(ctx, question{method: http.MethodPost, path: path, in: in, out: out})
+	return r.do(ctx, roomRequest{method: http.MethodPost, path: path, in: in, out: out})
 }
 
-// Enter asks for the room with these settings, and creates it when there is none. When it is there already nothing
-// changes: the answer has the settings in force, and what of those asked for differs.
+// Enter creates the room with the given settings if it does not exist. An existing room is not changed; the result has
+// its settings and their differences from set.
 func (r *Room) Enter(ctx context.Context, set room.Settings) (entered RoomEntered, err error) {
-	err = r.ask(ctx, question{method: http.MethodPut, in: RoomEnter{set}, out: &entered})
+	err = r.do(ctx, roomRequest{method: http.MethodPut, in: RoomEnter{set}, out: &entered})
 	return entered, err
 }
 
-// Describe returns the room's state, or ErrNoRoom when no edge ever entered it.
+// Describe returns the room's state, or ErrNoRoom if no edge has created it.
 func (r *Room) Describe(ctx context.Context) (state RoomState, err error) {
-	err = r.ask(ctx, question{method: http.MethodGet, out: &state})
+	err = r.do(ctx, roomRequest{method: http.MethodGet, out: &state})
 	return state, err
 }
 
 // Sync implements host.Owner.
 func (r *Room) Sync(ctx context.Context, report *room.Report) (*room.Answer, error) {
 	var a *room.Answer
-	err := r.ask(ctx, question{
-		method: http.MethodPost, path: "/sync", in: report, within: syncWait, patience: syncPatience,
+	err := r.do(ctx, roomRequest{
+		method: http.MethodPost, path: "/sync", in: report, timeout: syncTimeout, headerTimeout: syncHeaderTimeout,
 		read: func(text []byte) (err error) { a, err = DecodeSynced(text); return err },
 	})
 	return a, err
@@ -81,10 +81,10 @@ func (r *Room) Claim(ctx context.Context, claim room.Claim) (claimed host.Claime
 	case <-ctx.Done():
 		return claimed, context.Cause(ctx)
 	}
-	within := min(time.Until(claim.Until), RoomWaitMax) + claimSpare
-	err = r.ask(ctx, question{
-		method: http.MethodPost, path: "/claim", out: &claimed, within: within, patience: within,
-		anew: func() any {
+	within := min(time.Until(claim.Until), RoomWaitMax) + claimGrace
+	err = r.do(ctx, roomRequest{
+		method: http.MethodPost, path: "/claim", out: &claimed, timeout: within, headerTimeout: within,
+		buildBody: func() any {
 			return RoomClaim{claim.Tid, claim.Rank, claim.Handed, max(0, time.Until(claim.Until).Milliseconds())}
 		},
 	})
@@ -141,18 +141,18 @@ func (r *Room) Handover(ctx context.Context, code, taker room.Digest) (place roo
 	return place, err
 }
 
-// IssueCodes implements host.Owner. Each call takes new numbers: after host.ErrNotReady or an error of the context some
-// may stay unused.
+// IssueCodes implements host.Owner. Each call allocates new serial numbers, so some may be skipped after
+// host.ErrNotReady or a context error.
 func (r *Room) IssueCodes(ctx context.Context, n uint32, reason string) (uint32, error) {
 	var out RoomCodes
-	err := r.ask(ctx, question{method: http.MethodPost, path: "/codes", in: RoomIssue{n, reason}, out: &out, once: true})
+	err := r.do(ctx, roomRequest{method: http.MethodPost, path: "/codes", in: RoomIssue{n, reason}, out: &out, noRetry: true})
 	return out.First, err
 }
 
 // Receipt implements host.Owner.
 func (r *Room) Receipt(ctx context.Context, tid room.Tid) (*draw.Receipt, error) {
 	var out draw.Receipt
-	if err := r.ask(ctx, question{method: http.MethodGet,
+	if err := r.do(ctx, roomRequest{method: http.MethodGet,
 		path: "/receipt?" + url.Values{"tid": {tid.String()}}.Encode(), out: &out}); err != nil {
 		return nil, err
 	}
@@ -161,25 +161,25 @@ func (r *Room) Receipt(ctx context.Context, tid room.Tid) (*draw.Receipt, error)
 
 // Log implements host.Owner.
 func (r *Room) Log(ctx context.Context, path string) (part []byte, err error) {
-	err = r.ask(ctx, question{
+	err = r.do(ctx, roomRequest{
 		method: http.MethodGet, path: "/log/" + (&url.URL{Path: path}).EscapedPath(),
 		read: func(text []byte) error { part = text; return nil },
 	})
 	return part, err
 }
 
-// drawnWait bounds the reading of a whole draw: a million people are 33 MB.
-const drawnWait = 2 * time.Minute
+// drawTimeout limits the download of a draw, which has 33 MB per million visitors.
+const drawTimeout = 2 * time.Minute
 
-// Drawn implements host.Owner. When the node ends on the way w has a part of it.
+// Drawn implements host.Owner. If the node fails during the download, w has received partial output.
 func (r *Room) Drawn(ctx context.Context, w io.Writer) error {
-	return r.ask(ctx, question{method: http.MethodGet, path: "/draw", to: w, within: drawnWait,
-		patience: r.client.cfg.WriteWait})
+	return r.do(ctx, roomRequest{method: http.MethodGet, path: "/draw", to: w, timeout: drawTimeout,
+		headerTimeout: r.client.cfg.WriteWait})
 }
 
-// Change implements host.Owner. `frontier` and `edition` do more each time: after host.ErrNotReady or an error of the
-// context, check with Describe before a retry.
+// Change implements host.Owner. The actions "frontier" and "edition" are not idempotent: after host.ErrNotReady or a
+// context error, check with Describe before retrying.
 func (r *Room) Change(ctx context.Context, change host.Change) error {
 	once := change.Action == "frontier" || change.Action == "edition"
-	return r.ask(ctx, question{method: http.MethodPost, path: "/change", in: change, once: once})
+	return r.do(ctx, roomRequest{method: http.MethodPost, path: "/change", in: change, noRetry: once})
 }

@@ -13,40 +13,40 @@ import (
 	"ticketrush/room/host"
 )
 
-// roomAnswerMax bounds an answer, bytes.
-const roomAnswerMax = 8 << 20
+// roomResponseMax limits a response body, in bytes.
+const roomResponseMax = 8 << 20
 
-// question is what is asked about a room.
-type question struct {
-	method, path string
-	in           any                // nil: no body
-	anew         func() any         // in its place, made for each try; nil: in stays
-	out          any                // nil: nothing
-	read         func([]byte) error // in its place, for what is no JSON
-	to           io.Writer          // in its place, for what is long
-	within       time.Duration
-	patience     time.Duration // for one try; 0: the client's
-	once         bool          // it does something else each time
+// roomRequest describes one call to a room's owner.
+type roomRequest struct {
+	method, path  string
+	in            any                // JSON request body; may be nil
+	buildBody     func() any         // if set, replaces in and is called for each attempt
+	out           any                // receives the JSON response; may be nil
+	read          func([]byte) error // if set, replaces out and parses the response
+	to            io.Writer          // if set, replaces out and receives the response as a stream
+	timeout       time.Duration
+	headerTimeout time.Duration // per attempt; 0 selects the client's default
+	noRetry       bool          // the call is not idempotent
 }
 
-// ask asks the room's owner, wherever it is.
-func (r *Room) ask(ctx context.Context, q question) error {
-	if q.within <= 0 {
-		q.within = r.client.cfg.Budget
+// do sends q to the room's owner.
+func (r *Room) do(ctx context.Context, q roomRequest) error {
+	if q.timeout <= 0 {
+		q.timeout = r.client.cfg.Budget
 	}
-	bounded, cancel := context.WithTimeout(ctx, q.within)
+	bounded, cancel := context.WithTimeout(ctx, q.timeout)
 	defer cancel()
 	req, err := http.NewRequestWithContext(bounded, q.method,
 		"http://stockd"+RoomsPath+"/"+url.PathEscape(r.name)+q.path, nil)
 	if err != nil {
 		return err
 	}
-	k := &call{req: req, part: r.part, hasPart: true, repeatable: !q.once, internal: true, patience: q.patience,
-		deadline: time.Now().Add(q.within)}
-	if q.anew != nil {
-		q.in = q.anew()
-		k.remake = func() []byte {
-			text, _ := json.Marshal(q.anew()) // as the first one, which went well
+	k := &call{req: req, part: r.part, hasPart: true, idempotent: !q.noRetry, internal: true, headerTimeout: q.headerTimeout,
+		deadline: time.Now().Add(q.timeout)}
+	if q.buildBody != nil {
+		q.in = q.buildBody()
+		k.rebuildBody = func() []byte {
+			text, _ := json.Marshal(q.buildBody()) // cannot fail, because the first body of this type was encoded
 			return text
 		}
 	}
@@ -56,7 +56,7 @@ func (r *Room) ask(ctx context.Context, q question) error {
 			return err
 		}
 	}
-	resp, err := r.client.carry(k)
+	resp, err := r.client.doWithRetries(k)
 	if err != nil {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
@@ -64,7 +64,7 @@ func (r *Room) ask(ctx context.Context, q question) error {
 		return host.ErrNotReady
 	}
 	defer resp.Body.Close()
-	if err := answerOf(resp, q); err != nil {
+	if err := readRoomResponse(resp, q); err != nil {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
@@ -73,15 +73,15 @@ func (r *Room) ask(ctx context.Context, q question) error {
 	return nil
 }
 
-// answerOf reads an answer, or the refusal that stands in its place.
-func answerOf(resp *http.Response, q question) error {
+// readRoomResponse decodes a successful response as q specifies, and converts any other to an error.
+func readRoomResponse(resp *http.Response, q roomRequest) error {
 	if q.to != nil && resp.StatusCode == http.StatusOK {
 		_, err := io.Copy(q.to, resp.Body)
 		return err
 	}
-	text, err := io.ReadAll(io.LimitReader(resp.Body, roomAnswerMax))
+	text, err := io.ReadAll(io.LimitReader(resp.Body, roomResponseMax))
 	if err != nil {
-		return host.ErrNotReady // it broke off
+		return host.ErrNotReady // the response is truncated
 	}
 	if resp.StatusCode >= 300 {
 		var p RoomProblem
@@ -102,7 +102,7 @@ func answerOf(resp *http.Response, q question) error {
 		}
 	}
 	if err := q.read(text); err != nil {
-		return fmt.Errorf("%w: its answer is malformed: %w", ErrRoomRequest, err)
+		return fmt.Errorf("%w: malformed response: %w", ErrRoomRequest, err)
 	}
 	return nil
 }

@@ -13,8 +13,7 @@ import (
 	"ticketrush/room"
 )
 
-// However many people claim at once, so many connections wait and no more; who finds no place in time is told to ask
-// again.
+// Concurrent claims use a bounded number of connections. A claim that gets none before its deadline is not granted.
 func TestClaimsThatWaitAreBounded(t *testing.T) {
 	t.Parallel()
 	var now, most atomic.Int64

@@ -8,25 +8,25 @@ import (
 	"ticketrush/room/host"
 )
 
-// Refusals that concern a room as a whole.
+// Errors that apply to a room as a whole.
 var (
-	// ErrNoRoom means that no room of this name was ever entered.
+	// ErrNoRoom means that the room has not been created.
 	ErrNoRoom = errors.New("there is no waiting room of this name")
-	// ErrRoomSettings means that settings cannot work; the text says why.
-	ErrRoomSettings = errors.New("the settings of the waiting room are wrong")
-	// ErrRoomKeys means that the nodes have no keys for rooms: the setting room_keys_file.
-	ErrRoomKeys = errors.New("stockd has no room_keys_file, and runs no waiting rooms without")
-	// ErrRoomRequest means that stockd does not understand the request, perhaps because it has another version.
-	ErrRoomRequest = errors.New("stockd does not understand the request about a waiting room")
+	// ErrRoomSettings means that the settings are invalid. The wrapping error has the reason.
+	ErrRoomSettings = errors.New("invalid waiting room settings")
+	// ErrRoomKeys means that the nodes lack the room_keys_file setting.
+	ErrRoomKeys = errors.New("stockd has no room_keys_file, which waiting rooms require")
+	// ErrRoomRequest means that stockd rejected the request as invalid, for example because it runs another version.
+	ErrRoomRequest = errors.New("stockd rejected the waiting room request as invalid")
 )
 
-// RoomProblem is a refusal as it travels.
+// RoomProblem is the wire form of an error from a room's owner.
 type RoomProblem struct {
 	Code   string `json:"code"`
 	Detail string `json:"detail"`
 }
 
-// roomProblems are the codes of refusals. They never change their meaning.
+// roomProblems maps errors to their wire codes. The codes are stable across versions.
 var roomProblems = []struct {
 	code   string
 	status int
@@ -61,10 +61,10 @@ var roomProblems = []struct {
 // Codes of *host.InvalidChange.
 const (
 	codeChange = "change"
-	codeAction = "action" // Unknown
+	codeAction = "action" // InvalidChange.Unknown is set
 )
 
-// ProblemOf encodes an error of a room's owner. The other side reads an error that has no code as host.ErrNotReady.
+// ProblemOf encodes an error from a room's owner. An error without a code becomes host.ErrNotReady.
 func ProblemOf(err error) (status int, p RoomProblem) {
 	var change *host.InvalidChange
 	if errors.As(err, &change) {
@@ -82,17 +82,16 @@ func ProblemOf(err error) (status int, p RoomProblem) {
 	return http.StatusServiceUnavailable, RoomProblem{"not-ready", host.ErrNotReady.Error()}
 }
 
-// refusal is an error of the other side: it is what it was there, and says what was said there.
-type refusal struct {
+// remoteError has the owner's error message, and unwraps to the corresponding sentinel.
+type remoteError struct {
 	text string
 	is   error
 }
 
-func (e *refusal) Error() string { return e.text }
-func (e *refusal) Unwrap() error { return e.is }
+func (e *remoteError) Error() string { return e.text }
+func (e *remoteError) Unwrap() error { return e.is }
 
-// Err is the error that ProblemOf was given, as far as it travels: errors.Is and errors.As find the same. A code of a
-// later version is ErrRoomRequest.
+// Err reverses ProblemOf, preserving the results of errors.Is and errors.As. An unknown code becomes ErrRoomRequest.
 func (p RoomProblem) Err() error {
 	if p.Code == codeChange || p.Code == codeAction {
 		return &host.InvalidChange{Text: p.Detail, Unknown: p.Code == codeAction}
@@ -102,8 +101,8 @@ func (p RoomProblem) Err() error {
 			if p.Detail == "" || p.Detail == known.err.Error() {
 				return known.err
 			}
-			return &refusal{p.Detail, known.err}
+			return &remoteError{p.Detail, known.err}
 		}
 	}
-	return &refusal{ErrRoomRequest.Error() + ": " + p.Code + " " + p.Detail, ErrRoomRequest}
+	return &remoteError{ErrRoomRequest.Error() + ": " + p.Code + " " + p.Detail, ErrRoomRequest}
 }

@@ -14,8 +14,8 @@ import (
 	"ticketrush/room/host"
 )
 
-// Each refusal is the same error on the other side, with what was said of it.
-func TestRoomProblemsTravel(t *testing.T) {
+// Each error keeps its identity and its message on the wire.
+func TestRoomErrorsRoundTrip(t *testing.T) {
 	t.Parallel()
 	codes := map[string]bool{}
 	for _, known := range roomProblems {
@@ -60,7 +60,7 @@ func TestRoomProblemsTravel(t *testing.T) {
 	}
 }
 
-// Whatever a node answers, it is an answer or one of the errors that callers know.
+// Any response yields either a result or one of the documented errors.
 func FuzzRoomAnswer(f *testing.F) {
 	f.Add(200, []byte(`{"granted":true,"session":{"rank":7}}`))
 	f.Add(200, []byte(`{"granted":7}`))
@@ -71,7 +71,7 @@ func FuzzRoomAnswer(f *testing.F) {
 	f.Fuzz(func(t *testing.T, status int, body []byte) {
 		var claimed host.Claimed
 		resp := &http.Response{StatusCode: status, Status: fmt.Sprint(status), Body: io.NopCloser(bytes.NewReader(body))}
-		err := answerOf(resp, question{out: &claimed})
+		err := readRoomResponse(resp, roomRequest{out: &claimed})
 		if err == nil && status >= 300 {
 			t.Fatalf("a refusal with status %d is taken for an answer", status)
 		}
@@ -89,8 +89,8 @@ func FuzzRoomAnswer(f *testing.F) {
 	})
 }
 
-// What a node answers to a sync arrives as it was, with a document and without.
-func TestSyncedTravels(t *testing.T) {
+// A sync response survives encoding, with and without a document.
+func TestSyncResponseRoundTrips(t *testing.T) {
 	t.Parallel()
 	for _, document := range [][]byte{nil, []byte("{\"a\":1}"), []byte("two\nlines\n")} {
 		want := &room.Answer{Fence: 3, Now: 4, ID: 5, Edition: 6, Phase: room.PhaseOpen, Tag: "x", Document: document,
@@ -114,8 +114,7 @@ func TestSyncedTravels(t *testing.T) {
 	}
 }
 
-// FuzzSynced: whatever is answered to a sync, it is an answer that an edge can take, and that is the same again when it
-// is sent on, or the error that callers know.
+// Any sync response is either rejected with a documented error, or is valid and survives re-encoding.
 func FuzzSynced(f *testing.F) {
 	whole, err := EncodeSynced(&room.Answer{Fence: 3, Now: 4, ID: 5, Edition: 6, Phase: room.PhaseOpen, Tag: "x",
 		Document: []byte("{}\n"), Voids: []room.Void{{N: 7, Tid: room.Tid{8}}}})
@@ -129,7 +128,7 @@ func FuzzSynced(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text []byte) {
 		a, err := DecodeSynced(text)
 		resp := &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(bytes.NewReader(text))}
-		refused := answerOf(resp, question{read: func(text []byte) error { _, err := DecodeSynced(text); return err }})
+		refused := readRoomResponse(resp, roomRequest{read: func(text []byte) error { _, err := DecodeSynced(text); return err }})
 		if err != nil {
 			if !errors.Is(refused, ErrRoomRequest) {
 				t.Fatalf("%v comes to callers as %v", err, refused)
@@ -153,7 +152,7 @@ func FuzzSynced(f *testing.F) {
 	})
 }
 
-// Rooms spread over the partitions, and a name has the same one for ever.
+// Rooms are spread over the partitions, and the mapping is stable across versions.
 func TestPartitionOfRoom(t *testing.T) {
 	t.Parallel()
 	if part := PartitionOfRoom("spring"); part != 2446 {

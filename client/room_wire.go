@@ -12,7 +12,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// RoomsPath is where the internal listeners answer about waiting rooms. Below it, for one room:
+// RoomsPath is the path prefix of the internal waiting room API:
 //
 //	PUT  {room}          RoomEnter → RoomEntered     GET  {room}         → RoomState
 //	POST {room}/sync     room.Report → room.Answer   POST {room}/claim   RoomClaim → host.Claimed
@@ -25,45 +25,46 @@ import (
 //	GET  {room}/receipt?tid=  → draw.Receipt         GET  {room}/draw    → package draw's file
 //	GET  {room}/log/…         → a file of package openlog
 //
-// The answer to a sync is EncodeSynced's. GET of RoomsPath itself lists all rooms ([]RoomState), with ?here=1 those
-// that the node owns. A refusal is a RoomProblem.
+// A sync response is encoded by EncodeSynced. GET RoomsPath lists all rooms as []RoomState, or with ?here=1 only those
+// that the node owns. An error response is a RoomProblem.
 const RoomsPath = "/internal/v1/rooms"
 
-// Bounds of what is asked about a room, in bytes and milliseconds.
+// Limits of the internal waiting room API.
 const (
-	RoomReportMax = 4 << 20  // a report with all of its lines and 32,768 tids of the lobby has about 900 kB
-	RoomBodyMax   = 64 << 10 // of everything else
+	RoomReportMax = 4 << 20  // bytes of a sync report; the largest, with 32,768 lobby visitors, has about 900 kB
+	RoomBodyMax   = 64 << 10 // bytes of any other request
 	RoomWaitMax   = 30 * time.Second
 )
 
-// PartitionOfRoom is the partition whose owner owns a room.
+// PartitionOfRoom returns the partition that a room belongs to.
 func PartitionOfRoom(name string) stock.PartitionID {
 	return stock.PartitionID(xxhash.Sum64String("room/"+name) % stock.Partitions)
 }
 
-// RoomEnter asks for a room with these settings; it is created when there is none.
+// RoomEnter requests the creation of a room, unless it exists.
 type RoomEnter struct {
 	Settings room.Settings `json:"settings"`
 }
 
-// RoomEntered has the settings in force, and Differences to those that were asked for.
+// RoomEntered is the response to RoomEnter. It has the effective settings and their differences from the requested
+// ones.
 type RoomEntered struct {
 	Settings    room.Settings    `json:"settings"`
-	Number      uint32           `json:"number"` // what its passes carry
+	Number      uint32           `json:"number"` // identifies the room in tokens
 	Created     bool             `json:"created"`
 	Differences []RoomDifference `json:"differences,omitempty"`
 }
 
-// RoomDifference is a setting that is not as it was asked for; values as in the JSON of room.Settings, empty where
-// there is none.
+// RoomDifference is a setting whose effective value differs from the requested one. Values are as in the JSON of
+// room.Settings, and empty if unset.
 type RoomDifference struct {
 	Setting string `json:"setting"`
 	Asked   string `json:"asked"`
 	InForce string `json:"in_force"`
 }
 
-// EncodeSynced writes the answer to a sync: its JSON on one line, and after it the document as it is. Most answers in a
-// rush bring one, and inside the JSON it would be a third longer and be looked through byte by byte.
+// EncodeSynced encodes a sync response as one line of JSON, followed by the raw frontier document. Most responses
+// during a sale include the document, and embedding it in the JSON would make it a third longer and slower to parse.
 func EncodeSynced(a *room.Answer) ([]byte, error) {
 	head := *a
 	head.Document = nil
@@ -75,7 +76,7 @@ func EncodeSynced(a *room.Answer) ([]byte, error) {
 	return append(append(text, '\n'), a.Document...), nil
 }
 
-// DecodeSynced reads what EncodeSynced wrote. It returns room.ErrAnswer for values that no owner sends.
+// DecodeSynced decodes the output of EncodeSynced. It returns room.ErrAnswer for invalid values.
 func DecodeSynced(text []byte) (*room.Answer, error) {
 	head, document, _ := bytes.Cut(text, []byte("\n"))
 	var a room.Answer
@@ -91,7 +92,7 @@ func DecodeSynced(text []byte) (*room.Answer, error) {
 	return &a, nil
 }
 
-// RoomClaim is room.Claim with a duration in place of a deadline, since clocks differ.
+// RoomClaim is room.Claim with a duration instead of a deadline, because clocks differ.
 type RoomClaim struct {
 	Tid    room.Tid `json:"tid"`
 	Rank   uint64   `json:"rank"`
@@ -99,91 +100,91 @@ type RoomClaim struct {
 	WaitMs int64    `json:"wait_ms"`
 }
 
-// RoomRenew asks for a new life of a pass; LifeMs 0: of the usual one.
+// RoomRenew requests the renewal of a pass. A LifeMs of 0 selects the room's TTL.
 type RoomRenew struct {
 	Tid     room.Tid `json:"tid"`
 	Renewal uint16   `json:"renewal"`
 	LifeMs  int64    `json:"life_ms,omitempty"`
 
-	MoreTime bool `json:"more_time,omitempty"` // the turn lasts longer, once
+	MoreTime bool `json:"more_time,omitempty"` // extends the turn, once
 }
 
-// RoomLeave ends a pass.
+// RoomLeave invalidates a pass.
 type RoomLeave struct {
 	Tid     room.Tid `json:"tid"`
-	GivesUp bool     `json:"gives_up,omitempty"` // the place, too
+	GivesUp bool     `json:"gives_up,omitempty"` // also gives up the place
 }
 
-// RoomPasses asks which of these passes do not let their bearers in any more; RoomPassesMax at most.
+// RoomPasses queries which of up to RoomPassesMax passes are no longer valid.
 type RoomPasses struct {
 	Passes []room.Admission `json:"passes"`
 }
 
-// RoomPassesMax fits into RoomBodyMax.
+// RoomPassesMax is the number of passes that fit into RoomBodyMax.
 const RoomPassesMax = 500
 
-// RoomEnded has the indexes of those passes, in order.
+// RoomEnded is the response to RoomPasses. It has the indexes of the invalid passes, in order.
 type RoomEnded struct {
 	Ended []int `json:"ended"`
 }
 
-// RoomBan ends an admission, and refuses claims until a moment, Unix milliseconds.
+// RoomBan revokes an admission, and rejects the visitor's claims until Until, in Unix milliseconds.
 type RoomBan struct {
 	Tid   room.Tid `json:"tid"`
 	Until int64    `json:"until"`
 }
 
-// RoomRedeem asks for a place for an access code.
+// RoomRedeem exchanges an access code for a place.
 type RoomRedeem struct {
 	Tid    room.Tid `json:"tid"`
 	Serial uint32   `json:"serial"`
-	Uses   int      `json:"uses"` // as often as the code may be used
+	Uses   int      `json:"uses"` // the code's maximum number of uses
 }
 
-// RoomRedeemed is the place.
+// RoomRedeemed is the response to RoomRedeem.
 type RoomRedeemed struct {
 	Rank uint64 `json:"rank"`
 }
 
-// RoomOffer has a place wait for a code; with Look it only asks whether it does.
+// RoomOffer registers a handover code for a place. With Look, it only queries the code's status.
 type RoomOffer struct {
 	Place room.Place  `json:"place"`
 	Code  room.Digest `json:"code"`
 	Look  bool        `json:"look,omitempty"`
 }
 
-// RoomOffered says how long the code is good.
+// RoomOffered has the remaining TTL of a handover code.
 type RoomOffered struct {
 	LeftMs int64 `json:"left_ms"`
 }
 
-// RoomHandover asks for the place that waits for a code.
+// RoomHandover takes over the place that a handover code was registered for.
 type RoomHandover struct {
 	Code  room.Digest `json:"code"`
 	Taker room.Digest `json:"taker"`
 }
 
-// RoomIssue asks for serial numbers of access codes.
+// RoomIssue requests serial numbers for access codes.
 type RoomIssue struct {
 	Count  uint32 `json:"count"`
 	Reason string `json:"reason"`
 }
 
-// RoomCodes are the numbers from First on.
+// RoomCodes is the response to RoomIssue. The numbers are consecutive, starting at First.
 type RoomCodes struct {
 	First uint32 `json:"first"`
 }
 
-// RoomState is a room as its owner sees it. Without an owner only Room, Number and Partition are set.
+// RoomState is a room's state at its owner. Without an owner, only Room, Number and Partition are set.
 type RoomState struct {
 	Room      string        `json:"room"`
 	Number    uint32        `json:"number"`
 	Partition int32         `json:"partition"`
 	Owner     string        `json:"owner,omitempty"` // the node's id
 	Epoch     int64         `json:"epoch,omitempty"`
-	Since     time.Time     `json:"since,omitzero"`       // when that node began to own it
-	NotReady  string        `json:"not_ready,omitempty"`  // why it decides nothing just now
-	DrawWaits string        `json:"draw_waits,omitempty"` // for what the draw of its lobby waits
+	Since     time.Time     `json:"since,omitzero"`       // when that node became the owner
+	NotReady  string        `json:"not_ready,omitempty"`  // the reason why the room is unavailable
+	DrawWaits string        `json:"draw_waits,omitempty"` // the reason why the draw is delayed
 	Phase     room.Phase    `json:"phase,omitempty"`
 	Edition   uint16        `json:"edition,omitempty"`
 	Waiting   uint64        `json:"waiting"`
@@ -193,16 +194,16 @@ type RoomState struct {
 	ShowRate  float64       `json:"show_rate"`
 	Joined    uint64        `json:"joined"`
 	Granted   uint64        `json:"granted"`
-	Admitted  float64       `json:"admitted"` // passes issued per second, lately
-	Strain    float64       `json:"strain"`   // of its node, 0 to 1
+	Admitted  float64       `json:"admitted"` // recent passes per second
+	Strain    float64       `json:"strain"`   // the owner's load, from 0 to 1
 	Stock     *int64        `json:"stock,omitempty"`
 	Edges     []RoomEdge    `json:"edges,omitempty"`
 	Settings  room.Settings `json:"settings"`
 
-	TurnsEnded uint64 `json:"turns_ended,omitempty"` // since the node began to own it
+	TurnsEnded uint64 `json:"turns_ended,omitempty"` // since this node became the owner
 }
 
-// RoomEdge is an edge that has synced lately.
+// RoomEdge is an edge that has synced recently.
 type RoomEdge struct {
 	Edge        string `json:"edge"`
 	Incarnation uint64 `json:"incarnation"`

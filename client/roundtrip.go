@@ -14,27 +14,27 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// call is one request on its way.
+// call is the state of one request across its attempts.
 type call struct {
-	req        *http.Request
-	body       []byte
-	part       stock.PartitionID
-	hasPart    bool
-	repeatable bool
-	upload     bool          // the body is not kept: it flows from req, once
-	internal   bool          // to the internal listeners, with the key
-	patience   time.Duration // for the first byte of a try; 0: the configured one
-	remake     func() []byte // makes the body anew for each try; nil: it stays
-	hint       string
-	deadline   time.Time
-	tries      int
+	req           *http.Request
+	body          []byte
+	part          stock.PartitionID
+	hasPart       bool
+	idempotent    bool
+	upload        bool          // the body is streamed from req, and cannot be resent
+	internal      bool          // send to the internal listener, with the key
+	headerTimeout time.Duration // per attempt; 0 selects the configured timeout
+	rebuildBody   func() []byte // if set, builds the body for each attempt
+	hint          string
+	deadline      time.Time
+	tries         int
 }
 
-// RoundTrip carries a request to its owner. See the package comment for what it consumes and what it returns.
+// RoundTrip sends a request to its owner. The package comment describes its retries and errors.
 func (c *Client) RoundTrip(req *http.Request) (*http.Response, error) {
 	if isUpload(req) {
 		defer req.Body.Close()
-		return c.carry(&call{req: req, upload: true, patience: uploadWait, deadline: time.Now().Add(uploadWait)})
+		return c.doWithRetries(&call{req: req, upload: true, headerTimeout: uploadTimeout, deadline: time.Now().Add(uploadTimeout)})
 	}
 	k := &call{req: req, deadline: time.Now().Add(c.cfg.Budget)}
 	var err error
@@ -45,16 +45,16 @@ func (c *Client) RoundTrip(req *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	k.part, k.hasPart = PartitionOf(req)
-	k.repeatable = req.Method == http.MethodGet || req.Method == http.MethodHead || req.Method == http.MethodOptions ||
+	k.idempotent = req.Method == http.MethodGet || req.Method == http.MethodHead || req.Method == http.MethodOptions ||
 		req.Header.Get("Idempotency-Key") != ""
-	return c.carry(k)
+	return c.doWithRetries(k)
 }
 
-// uploadWait is how long an upload may take until its answer begins.
-const uploadWait = 3 * time.Minute
+// uploadTimeout limits the time from the start of an upload to its response headers.
+const uploadTimeout = 3 * time.Minute
 
-// isUpload reports whether a request brings a large file for a chart or an event, and an API key. The node checks the
-// key before it reads the body, and it bounds the size.
+// isUpload reports whether req is a large chart or event upload with an API key. The node checks the key before it
+// reads the body, and limits the size.
 func isUpload(req *http.Request) bool {
 	if req.ContentLength <= BodyMax {
 		return false
@@ -65,16 +65,16 @@ func isUpload(req *http.Request) bool {
 		(path == "/v1/charts" || strings.HasPrefix(path, "/v1/events") && !strings.HasSuffix(path, "/holds"))
 }
 
-// carry tries until there is an answer, or the time is up.
-func (c *Client) carry(k *call) (*http.Response, error) {
+// doWithRetries makes attempts until it has a final response, or runs out of attempts or time.
+func (c *Client) doWithRetries(k *call) (*http.Response, error) {
 	req := k.req
 	if len(c.routes.Nodes()) == 0 {
-		c.learn(req.Context())
+		c.ensureRoutes(req.Context())
 	}
 	for ; k.tries < c.cfg.Tries && time.Now().Before(k.deadline); k.tries++ {
 		addr, ok := c.pick(k, time.Now())
 		if !ok {
-			if c.learn(req.Context()); !k.pause(100 * time.Millisecond) {
+			if c.ensureRoutes(req.Context()); !k.pause(100 * time.Millisecond) {
 				break
 			}
 			continue
@@ -91,10 +91,10 @@ func (c *Client) carry(k *call) (*http.Response, error) {
 		return nil, context.Cause(req.Context())
 	}
 	return problem(req, http.StatusServiceUnavailable, "/problems/segment-moving",
-		"The box office for this cannot be reached just now. Nothing is lost: try again in a moment."), nil
+		"The node that owns this resource is temporarily unavailable. Retry in a moment."), nil
 }
 
-// try sends the request once. It returns an answer for the caller, or whether to try again.
+// try makes one attempt. It returns either a final response or whether to retry.
 func (c *Client) try(k *call, addr string) (resp *http.Response, again bool, err error) {
 	k.hint = ""
 	resp, err = c.send(k, addr)
@@ -102,24 +102,24 @@ func (c *Client) try(k *call, addr string) (resp *http.Response, again bool, err
 		return nil, false, context.Cause(ctx)
 	}
 	if err != nil {
-		// A node that is only slow, or was left for another, may be healthy: it is not left out, unless the others have
-		// counted it out.
-		if !errors.Is(err, errSlow) && !errors.Is(err, errOvertaken) || errors.Is(err, errSlow) &&
-			!c.routes.lives(addr, k.internal) {
-			c.nodes.failed(addr, time.Now())
+		// A timeout or an ownership change does not imply that the node is unhealthy. Eject it only for other errors, or if
+		// it timed out and has also left the cluster.
+		if !errors.Is(err, errSlow) && !errors.Is(err, errOwnerChanged) || errors.Is(err, errSlow) &&
+			!c.routes.isLive(addr, k.internal) {
+			c.nodes.eject(addr, time.Now())
 		}
-		again = (k.repeatable || notSent(err)) && k.pause(time.Duration(k.tries)*5*time.Millisecond)
+		again = (k.idempotent || notSent(err)) && k.pause(time.Duration(k.tries)*5*time.Millisecond)
 		return nil, again, nil
 	}
-	c.nodes.worked(addr)
+	c.nodes.restore(addr)
 	switch retry := resp.Header.Get("X-Stockd-Retry-After-Ms"); {
 	case resp.StatusCode == http.StatusMisdirectedRequest:
 		discard(resp)
 		return nil, c.follow421(k, addr, resp), nil
-	case resp.StatusCode == http.StatusServiceUnavailable && retry != "" && (k.repeatable || k.internal):
+	case resp.StatusCode == http.StatusServiceUnavailable && retry != "" && (k.idempotent || k.internal):
 		ms, _ := strconv.Atoi(retry)
 		wait := time.Duration(min(max(ms, 1), 1000)) * time.Millisecond
-		wait += rand.N(wait/2 + 1) // those who wait for the same partition come back apart
+		wait += rand.N(wait/2 + 1) // jitter
 		if time.Now().Add(wait).Before(k.deadline) && k.tries+1 < c.cfg.Tries {
 			discard(resp)
 			return nil, k.pause(wait), nil
@@ -129,21 +129,22 @@ func (c *Client) try(k *call, addr string) (resp *http.Response, again bool, err
 	return resp, false, nil
 }
 
-// follow421 notes what a wrong node said.
+// follow421 records the owner named in a 421 response, and backs off before the next attempt.
 func (c *Client) follow421(k *call, addr string, resp *http.Response) (again bool) {
 	owner := resp.Header.Get("X-Stockd-Owner")
 	epoch, _ := strconv.ParseInt(resp.Header.Get("X-Stockd-Epoch"), 10, 64)
 	if k.hasPart && c.routes.hint(k.part, owner, epoch, k.internal) {
-		c.nodes.worked(owner) // a restarted node has claimed its own again: it is left out no more
+		c.nodes.restore(owner) // a restarted node has reclaimed the partition, so end its ejection
 	}
 	if owner == "" || owner == addr {
 		return k.pause(20 * time.Millisecond)
 	}
 	k.hint = owner
-	return k.pause(time.Duration(max(k.tries-1, 0)) * 10 * time.Millisecond) // two nodes that name each other
+	// backoff, in case two nodes redirect to each other
+	return k.pause(time.Duration(max(k.tries-1, 0)) * 10 * time.Millisecond)
 }
 
-// pause waits, unless the request has ended or has no time left.
+// pause sleeps for d, or until the call's deadline. It returns false if the request is cancelled.
 func (k *call) pause(d time.Duration) bool {
 	if d <= 0 {
 		return k.req.Context().Err() == nil
@@ -181,7 +182,7 @@ func readBody(req *http.Request) ([]byte, error) {
 var hopHeaders = []string{"Connection", "Keep-Alive", "Proxy-Authenticate", "Proxy-Authorization", "Proxy-Connection",
 	"Te", "Trailer", "Transfer-Encoding", "Upgrade"}
 
-// stripHeaders removes what is between two neighbours only: hop-by-hop headers, and those of the cluster.
+// stripHeaders removes hop-by-hop headers and the cluster's X-Stockd-* headers.
 func stripHeaders(h http.Header) {
 	for _, line := range h.Values("Connection") {
 		for name := range strings.SplitSeq(line, ",") {
@@ -201,7 +202,7 @@ func stripHeaders(h http.Header) {
 }
 
 func discard(resp *http.Response) {
-	_, _ = io.CopyN(io.Discard, resp.Body, 4096) // so that the connection can be used again
+	_, _ = io.CopyN(io.Discard, resp.Body, 4096) // so that the connection can be reused
 	resp.Body.Close()
 }
 

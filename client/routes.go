@@ -16,36 +16,36 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Node is a node as others reach it.
+// Node holds a node's addresses and capabilities.
 type Node struct {
 	ID       string `json:"node"`
 	API      string `json:"api"`
 	Internal string `json:"internal"`
-	TLS      bool   `json:"tls,omitempty"`      // both addresses take TLS
-	Accounts bool   `json:"accounts,omitempty"` // it has the keys of the site's account tokens
+	TLS      bool   `json:"tls,omitempty"`      // both addresses accept TLS
+	Accounts bool   `json:"accounts,omitempty"` // the node can verify account tokens
 }
 
-// at is one of its addresses.
-func (n Node) at(internal bool) string {
+// address returns the internal or the API address.
+func (n Node) address(internal bool) string {
 	if internal {
 		return n.Internal
 	}
 	return n.API
 }
 
-// Route is one partition's owner: an index into the document's nodes.
+// Route assigns a partition to its owner. Node is an index into RoutesDocument.Nodes.
 type Route struct {
 	Part  stock.PartitionID
 	Epoch int64
 	Node  int
 }
 
-// MarshalJSON writes [partition, epoch, node]: there are thousands of them.
+// MarshalJSON encodes r compactly as [partition, epoch, node], because a document has thousands of routes.
 func (r Route) MarshalJSON() ([]byte, error) {
 	return json.Marshal([3]int64{int64(r.Part), r.Epoch, int64(r.Node)})
 }
 
-// UnmarshalJSON reads what MarshalJSON wrote.
+// UnmarshalJSON decodes the output of MarshalJSON.
 func (r *Route) UnmarshalJSON(b []byte) error {
 	var v [3]int64
 	if err := json.Unmarshal(b, &v); err != nil {
@@ -58,8 +58,8 @@ func (r *Route) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-// RoutesDocument is the answer of GET /internal/v1/routes?since=VERSION: the living nodes, and the routes that changed
-// after VERSION (all of them when the version is not known any more).
+// RoutesDocument is the response to GET /internal/v1/routes?since=VERSION. It has the live nodes and the routes that
+// changed after VERSION, or all routes if that version is unknown.
 type RoutesDocument struct {
 	Version string  `json:"version"`
 	Nodes   []Node  `json:"nodes"`
@@ -68,41 +68,41 @@ type RoutesDocument struct {
 
 const routesMax = 4 << 20 // bytes of a document
 
-// Routes is the table partition → owner. The higher epoch wins, so that late news never overwrites newer.
+// Routes maps partitions to their owners. The higher epoch wins, so a delayed update never overwrites a newer one.
 type Routes struct {
 	mu      sync.RWMutex
 	version string
-	nodes   []Node        // alive, in order of id
-	changed chan struct{} // closed at the next news
+	nodes   []Node        // live nodes, sorted by ID
+	changed chan struct{} // closed and replaced on each change
 	parts   [stock.Partitions]struct {
 		epoch int64
 		node  Node
 	}
 }
 
-// NewRoutes is an empty table.
+// NewRoutes returns an empty table.
 func NewRoutes() *Routes { return &Routes{changed: make(chan struct{})} }
 
-// news wakes those who watch. Called with mu held.
-func (r *Routes) news() {
+// notifyChange wakes the watchers. The caller holds mu.
+func (r *Routes) notifyChange() {
 	close(r.changed)
 	r.changed = make(chan struct{})
 }
 
-// overtaken reports whether a request that was sent to addr should go elsewhere: its partition has another owner by
-// now, or the node is not among the living any more. changed is closed when the answer may be another.
-func (r *Routes) overtaken(addr string, k *call) (yes bool, changed <-chan struct{}) {
+// isStale reports whether addr is no longer the right node for k, because the partition has a new owner or the node has
+// left the cluster. changed is closed when the result may have changed.
+func (r *Routes) isStale(addr string, k *call) (yes bool, changed <-chan struct{}) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	if k.hasPart {
-		if owner := r.parts[k.part].node.at(k.internal); owner != "" {
+		if owner := r.parts[k.part].node.address(k.internal); owner != "" {
 			return owner != addr, r.changed
 		}
 	}
-	return !slices.ContainsFunc(r.nodes, func(n Node) bool { return n.at(k.internal) == addr }), r.changed
+	return !slices.ContainsFunc(r.nodes, func(n Node) bool { return n.address(k.internal) == addr }), r.changed
 }
 
-// Owner is where a partition's owner answers the API.
+// Owner returns the API address and epoch of a partition's owner.
 func (r *Routes) Owner(part stock.PartitionID) (addr string, epoch int64, ok bool) {
 	if part >= stock.Partitions {
 		return "", 0, false
@@ -117,49 +117,49 @@ func (r *Routes) owner(part stock.PartitionID) (Node, int64) {
 	return r.parts[part].node, r.parts[part].epoch
 }
 
-// Nodes are the living nodes.
+// Nodes returns the live nodes.
 func (r *Routes) Nodes() []Node {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return slices.Clone(r.nodes)
 }
 
-// TakeAccounts reports whether all living nodes have the keys of the site's account tokens. A node without them rejects
-// such tokens.
+// TakeAccounts reports whether all live nodes can verify account tokens. A node without the keys rejects such tokens.
 func (c *Client) TakeAccounts(ctx context.Context) bool {
 	if len(c.routes.Nodes()) == 0 {
-		c.learn(ctx)
+		c.ensureRoutes(ctx)
 	}
 	return !slices.ContainsFunc(c.routes.Nodes(), func(n Node) bool { return !n.Accounts })
 }
 
-// takesTLS reports whether the node at an address has told that it does.
+// takesTLS reports whether the node at addr advertises TLS.
 func (r *Routes) takesTLS(addr string) bool {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return slices.ContainsFunc(r.nodes, func(n Node) bool { return n.TLS && (n.API == addr || n.Internal == addr) })
 }
 
-// lives reports whether a node is among the living.
-func (r *Routes) lives(addr string, internal bool) bool {
+// isLive reports whether the node at addr is a cluster member.
+func (r *Routes) isLive(addr string, internal bool) bool {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	return slices.ContainsFunc(r.nodes, func(n Node) bool { return n.at(internal) == addr })
+	return slices.ContainsFunc(r.nodes, func(n Node) bool { return n.address(internal) == addr })
 }
 
-// Version is the last document's.
+// Version returns the version of the last merged document.
 func (r *Routes) Version() string {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return r.version
 }
 
-// Merge takes a document over. It gives the API addresses of the nodes that have claimed something since.
+// Merge applies a routes document. It returns the API addresses of the nodes that have claimed a partition with a new
+// epoch.
 func (r *Routes) Merge(d *RoutesDocument) (claimed []string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.version, r.nodes = d.Version, slices.Clone(d.Nodes)
-	defer r.news()
+	defer r.notifyChange()
 	for _, route := range d.Routes {
 		p := &r.parts[route.Part]
 		if route.Node < 0 || route.Node >= len(d.Nodes) || route.Epoch < p.epoch {
@@ -173,42 +173,41 @@ func (r *Routes) Merge(d *RoutesDocument) (claimed []string) {
 	return claimed
 }
 
-// hint takes over what a node said about a partition's owner, and says whether that was news. Of a node that is not
-// known one address alone is known then; who needs the other asks any node.
+// hint applies the owner named in a 421 response, and reports whether the route changed. For an unknown node, only that
+// one address is recorded; requests for its other listener go to any node.
 func (r *Routes) hint(part stock.PartitionID, addr string, epoch int64, internal bool) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	p := &r.parts[part]
-	if addr == "" || epoch < p.epoch || epoch == p.epoch && p.node.at(internal) != "" {
+	if addr == "" || epoch < p.epoch || epoch == p.epoch && p.node.address(internal) != "" {
 		return false
 	}
 	node := Node{API: addr}
 	if internal {
 		node = Node{Internal: addr}
 	}
-	if i := slices.IndexFunc(r.nodes, func(n Node) bool { return n.at(internal) == addr }); i >= 0 {
+	if i := slices.IndexFunc(r.nodes, func(n Node) bool { return n.address(internal) == addr }); i >= 0 {
 		node = r.nodes[i]
 	}
 	p.epoch, p.node = epoch, node
-	r.news()
+	r.notifyChange()
 	return true
 }
 
-// Owner is where a partition's owner answers the API, as far as is known.
+// Owner returns the last known API address and epoch of a partition's owner.
 func (c *Client) Owner(part stock.PartitionID) (addr string, epoch int64, ok bool) {
 	return c.routes.Owner(part)
 }
 
-// pollWait is how long a node may hold a poll when there is no news, and pollGrace how much later its answer may come.
-// Together they are well under the life of a session: the node that is followed may be the one that freezes, and its
-// stock has another owner then.
+// pollWait is the duration of a long poll, and pollGrace the extra time allowed for its response. Their sum is well
+// below the session TTL, so that the client finds the new owners even if the polled node freezes.
 const (
 	pollWait  = time.Second
 	pollGrace = 500 * time.Millisecond
 )
 
-// follow keeps the routes up to date by a long poll on any node that answers.
-func (c *Client) follow() {
+// pollRoutes keeps the routes current by long-polling one node, and switches to another on errors.
+func (c *Client) pollRoutes() {
 	for at := 0; c.stopped.Err() == nil; {
 		sources := c.sources()
 		ctx, cancel := context.WithTimeout(c.stopped, pollWait+pollGrace)
@@ -217,12 +216,12 @@ func (c *Client) follow() {
 		cancel()
 		wait := time.Duration(0)
 		if err != nil && c.stopped.Err() == nil {
-			c.cfg.Log.Warn("the routes of stockd could not be fetched", "from", sources[at%len(sources)], "error", err)
+			c.cfg.Log.Warn("cannot fetch the routes from stockd", "from", sources[at%len(sources)], "error", err)
 			if at++; at%len(sources) == 0 {
 				wait = 200 * time.Millisecond
 			}
 		} else if c.routes.Version() == since {
-			wait = 20 * time.Millisecond // a node that does not hold the poll must not be asked in a spin
+			wait = 20 * time.Millisecond // avoids a busy loop if the node returns immediately
 		}
 		select {
 		case <-c.stopped.Done():
@@ -231,7 +230,7 @@ func (c *Client) follow() {
 	}
 }
 
-// sources are the internal addresses to learn from: the seeds, and the living nodes.
+// sources returns the internal addresses of the seeds and the live nodes.
 func (c *Client) sources() []string {
 	sources := slices.Clone(c.cfg.Seeds)
 	for _, n := range c.routes.Nodes() {
@@ -242,8 +241,8 @@ func (c *Client) sources() []string {
 	return sources
 }
 
-// learn fetches the routes once, from any node that answers.
-func (c *Client) learn(ctx context.Context) {
+// ensureRoutes fetches the routes from the first node that responds, unless they are already known.
+func (c *Client) ensureRoutes(ctx context.Context) {
 	c.fetching.Lock()
 	defer c.fetching.Unlock()
 	if len(c.routes.Nodes()) > 0 {
@@ -274,7 +273,7 @@ func (c *Client) fetch(ctx context.Context, source, since string, wait time.Dura
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
 		why, _ := io.ReadAll(io.LimitReader(resp.Body, 200))
-		return fmt.Errorf("the node answered %s: %s", resp.Status, strings.TrimSpace(string(why)))
+		return fmt.Errorf("the node responded with %s: %s", resp.Status, strings.TrimSpace(string(why)))
 	}
 	body, err := io.ReadAll(io.LimitReader(resp.Body, routesMax+1))
 	if err != nil {
@@ -288,7 +287,7 @@ func (c *Client) fetch(ctx context.Context, source, since string, wait time.Dura
 		return fmt.Errorf("read the routes: %w", err)
 	}
 	for _, addr := range c.routes.Merge(&d) {
-		c.nodes.worked(addr) // it lives: it has just claimed something
+		c.nodes.restore(addr) // a node that has just claimed a partition is reachable
 	}
 	return nil
 }

@@ -13,19 +13,18 @@ import (
 	"ticketrush/pass"
 )
 
-// errSlow ends a try whose first byte did not come in time. The node may be busy and healthy: it is not left out.
-var errSlow = errors.New("the node did not answer in time")
+// errSlow cancels an attempt whose response headers are late. It does not eject the node, which may only be busy.
+var errSlow = errors.New("the node did not respond in time")
 
-// errOvertaken cancels a try when the partition has another owner by now, or the node has left the cluster. Such a node
-// may be frozen, and would use up the whole time.
-var errOvertaken = errors.New("another node has taken over")
+// errOwnerChanged cancels an attempt when the partition has a new owner or the node has left the cluster. Such a node
+// may be frozen, and would otherwise use up the whole timeout.
+var errOwnerChanged = errors.New("another node has taken over")
 
-// send is one try. The time limit ends when the headers arrive; from then on the body may take as long as it likes
-// (event streams).
+// send makes one HTTP request. Its timeout covers only the response headers, so that event streams can stay open.
 func (c *Client) send(k *call, addr string) (*http.Response, error) {
 	ctx, cancel := context.WithCancelCause(k.req.Context())
 	out := k.req.Clone(ctx)
-	out.URL.Scheme, out.URL.Host = "http", addr // the dialer encrypts
+	out.URL.Scheme, out.URL.Host = "http", addr // the dialer adds TLS
 	out.RequestURI = ""
 	stripHeaders(out.Header)
 	out.Header.Set("X-Stockd-Direct", "1")
@@ -34,15 +33,15 @@ func (c *Client) send(k *call, addr string) (*http.Response, error) {
 	} else {
 		pass.Vouch(c.cfg.InternalKey, out.Header, time.Now())
 	}
-	if k.remake != nil {
-		k.body = k.remake()
+	if k.rebuildBody != nil {
+		k.body = k.rebuildBody()
 	}
 	out.Body, out.ContentLength, out.TransferEncoding = bodyReader(k.body), int64(len(k.body)), nil
 	out.GetBody = func() (io.ReadCloser, error) { return bodyReader(k.body), nil }
-	if k.upload { // it stays open for the next node when this one cannot be dialled
+	if k.upload { // keep the body open for the next node, in case this dial fails
 		out.Body, out.ContentLength, out.GetBody = io.NopCloser(k.req.Body), k.req.ContentLength, nil
 	}
-	timer := time.AfterFunc(c.wait(k, addr), func() { cancel(errSlow) })
+	timer := time.AfterFunc(c.headerTimeout(k, addr), func() { cancel(errSlow) })
 	unwatch := c.watch(k, addr, cancel)
 	resp, err := c.transport.RoundTrip(out)
 	if inTime, same := timer.Stop(), unwatch(); err == nil && (!inTime || !same) {
@@ -50,7 +49,7 @@ func (c *Client) send(k *call, addr string) (*http.Response, error) {
 		err = context.Cause(ctx)
 	}
 	if err != nil {
-		if cause := context.Cause(ctx); errors.Is(cause, errSlow) || errors.Is(cause, errOvertaken) {
+		if cause := context.Cause(ctx); errors.Is(cause, errSlow) || errors.Is(cause, errOwnerChanged) {
 			err = cause
 		}
 		cancel(err)
@@ -61,17 +60,18 @@ func (c *Client) send(k *call, addr string) (*http.Response, error) {
 	return resp, nil
 }
 
-// watch cancels a repeatable try once the routes name another node. The retry finds by its key what the try did. The
-// returned function ends the watch, and reports whether the try was left alone.
+// watch cancels an idempotent attempt as soon as the routes point to another node. The retry then finds the first
+// attempt's outcome by its idempotency key. The returned function stops watching, and returns false if the attempt was
+// cancelled.
 func (c *Client) watch(k *call, addr string, cancel context.CancelCauseFunc) (end func() bool) {
-	before, changed := c.routes.overtaken(addr, k)
-	if !k.repeatable || before { // it was sent here knowing better, as to the last node there is
+	before, changed := c.routes.isStale(addr, k)
+	if !k.idempotent || before { // before means that the node was chosen as a last resort
 		return func() bool { return true }
 	}
 	done := make(chan struct{})
 	var ended atomic.Bool
 	go func() {
-		for overtaken := false; !overtaken; overtaken, changed = c.routes.overtaken(addr, k) {
+		for overtaken := false; !overtaken; overtaken, changed = c.routes.isStale(addr, k) {
 			select {
 			case <-changed:
 			case <-done:
@@ -79,7 +79,7 @@ func (c *Client) watch(k *call, addr string, cancel context.CancelCauseFunc) (en
 			}
 		}
 		if !ended.Swap(true) {
-			cancel(errOvertaken)
+			cancel(errOwnerChanged)
 		}
 	}()
 	return func() bool {
@@ -88,14 +88,14 @@ func (c *Client) watch(k *call, addr string, cancel context.CancelCauseFunc) (en
 	}
 }
 
-// countedOutWait bounds a try at a node that the others have counted out. It may be frozen, and it may be that only the
-// others do not reach it while it sells what it owns.
-const countedOutWait = 300 * time.Millisecond
+// nonMemberTimeout limits an attempt at a node that has left the cluster. It may be frozen, or only partitioned from
+// its peers and still selling.
+const nonMemberTimeout = 300 * time.Millisecond
 
-// wait is the time to the first byte of the next try.
-func (c *Client) wait(k *call, addr string) time.Duration {
-	if k.repeatable && !c.routes.lives(addr, k.internal) {
-		return min(countedOutWait, max(time.Until(k.deadline), time.Millisecond))
+// headerTimeout returns the response header timeout for the next attempt.
+func (c *Client) headerTimeout(k *call, addr string) time.Duration {
+	if k.idempotent && !c.routes.isLive(addr, k.internal) {
+		return min(nonMemberTimeout, max(time.Until(k.deadline), time.Millisecond))
 	}
 	wait := c.cfg.WriteWait
 	if k.req.Method == http.MethodGet || k.req.Method == http.MethodHead {
@@ -104,13 +104,13 @@ func (c *Client) wait(k *call, addr string) time.Duration {
 			wait *= 2
 		}
 	}
-	if k.patience > 0 {
-		wait = k.patience
+	if k.headerTimeout > 0 {
+		wait = k.headerTimeout
 	}
 	return min(wait, max(time.Until(k.deadline), time.Millisecond))
 }
 
-// body ends its try's context when it is closed.
+// body cancels its attempt's context when it is closed.
 type body struct {
 	io.ReadCloser
 	cancel context.CancelCauseFunc
@@ -128,11 +128,11 @@ func notSent(err error) bool {
 	return errors.As(err, &op) && op.Op == "dial"
 }
 
-// problem is an answer of the client's own (RFC 9457).
+// problem builds an RFC 9457 error response for a failure in the client.
 func problem(req *http.Request, status int, kind, title string) *http.Response {
 	text, err := json.Marshal(map[string]any{"type": kind, "title": title, "status": status})
 	if err != nil {
-		panic(err) // strings and a number
+		panic(err) // impossible: the map has only strings and a number
 	}
 	resp := &http.Response{
 		Status: http.StatusText(status), StatusCode: status, Proto: "HTTP/1.1", ProtoMajor: 1, ProtoMinor: 1, Request: req,

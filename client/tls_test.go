@@ -14,9 +14,8 @@ import (
 	"ticketrush/client/transit"
 )
 
-// TestWhoIsCalledByTLS: the seeds that say so, and the nodes that do. Only a client whose seeds all begin with
-// https refuses to call the others.
-func TestWhoIsCalledByTLS(t *testing.T) {
+// TLS is used for https seeds and for nodes that advertise it. Plain HTTP is disabled only if all seeds use https.
+func TestTLSSelection(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	file := func(name string, text []byte, err error) string {
@@ -78,10 +77,10 @@ func TestWhoIsCalledByTLS(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		client.learn(t.Context())
+		client.ensureRoutes(t.Context())
 		for i, addr := range addrs {
 			r, _ := http.NewRequestWithContext(t.Context(), "GET", "http://cluster/v1/events", nil)
-			answer, _, _ := client.try(&call{req: r, repeatable: true, deadline: time.Now().Add(time.Minute)}, addr)
+			answer, _, _ := client.try(&call{req: r, idempotent: true, deadline: time.Now().Add(time.Minute)}, addr)
 			status := 503
 			if answer != nil {
 				status = answer.StatusCode

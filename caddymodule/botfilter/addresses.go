@@ -6,23 +6,24 @@ import (
 	"time"
 )
 
-// Waits run in parallel, and a native solver is many times faster than a phone, so neither patience nor work limits
-// the places of one address. A schedule does: beyond the address's allowance, each place is due later than the previous
-// one, by an interval that grows. A place does not count before it is due, and only then does its patience start.
+// Delays run in parallel, and a native solver is many times faster than a phone, so neither a delay nor a proof of work
+// limits the places of one address. A schedule does: above the address's allowance, each place is due later than the
+// previous one, by a growing interval. The Patience delay starts only when the place is due.
 
 const (
 	addressesMax = 16384
 	bookingsMax  = 8192
 
-	intervalStep  = 250 * time.Millisecond // added to the interval by each place beyond the allowance
-	countHalfLife = 30 * time.Minute       // of an address's count, which has no reset that a client could aim for
-	bookingRange  = time.Hour              // no place is due further ahead
-	quietInterval = time.Second            // between the places of an address that count because no visitor waits
+	intervalStep = 250 * time.Millisecond // added to the interval by each place above the allowance
+	// an address's count decays, so that there is no reset time that a client could exploit
+	countHalfLife = 30 * time.Minute
+	bookingRange  = time.Hour   // no place is due further ahead
+	quietInterval = time.Second // between an address's unchallenged places while the queue is empty
 )
 
 // Pending is the progress of a place that does not count yet. The place's token stores it.
 type Pending struct {
-	Since time.Time // the start of its patience; in the future while it is not due
+	Since time.Time // the start of the Patience delay; in the future until the place is due
 	Due   time.Time // the earliest time at which it counts; zero until it is booked
 }
 
@@ -34,7 +35,7 @@ type Booking struct {
 	Edition uint16
 
 	Free     int       // Limits.Free; more than the default raises the allowance
-	Trusted  bool      // the visitor matches a rule of trust
+	Trusted  bool      // the visitor matches a trust rule
 	Edges    int       // how many edges share the address's limit; 0 counts as 1
 	Deadline time.Time // when the lobby closes; zero for a place that has a rank
 	Preview  bool      // report the delay without using up a place of the address
@@ -43,8 +44,8 @@ type Booking struct {
 // address is the schedule of an IPv4 address or an IPv6 /64. Times are Unix milliseconds.
 type address struct {
 	last   int64   // the latest due time
-	places float64 // booked up to last, decayed by countHalfLife
-	quiet  int64   // when the quiet allowance is whole again
+	places float64 // places booked up to last, decayed by countHalfLife
+	quiet  int64   // when the allowance for an empty queue is fully restored
 }
 
 // bookingKey identifies a place at an address, so that a client that retries without its token keeps its due time.
@@ -74,13 +75,14 @@ func (n *Networks) Schedule(now time.Time, b Booking, p *Pending, f *Facts) {
 		waited = Patience
 	}
 	if !p.Due.IsZero() {
-		waited = max(waited, start.Sub(p.Due)) // a client without its token has waited, too
+		waited = max(waited, start.Sub(p.Due)) // also credits the wait of a client that lost its token
 	}
 	p.Since = start.Add(-min(waited, Patience))
 	f.Delay, f.Waited = max(0, due.Sub(now)), waited
 }
 
-// book returns the due time of a place, and whether the place has it. held is the due time that it had before, or zero.
+// book returns the due time of a place, and whether that time is now reserved for it. held is its previous due time, or
+// zero.
 func (n *Networks) book(now time.Time, b *Booking, held time.Time) (due time.Time, booked bool) {
 	key := bookingKey{n.addressKey(b.Address), b.Tid, b.Rank, b.Edition}
 	if key.address == 0 {
@@ -104,7 +106,7 @@ func (n *Networks) book(now time.Time, b *Booking, held time.Time) (due time.Tim
 	}
 	a.places, a.last = a.count(due)+1, max(a.last, due.UnixMilli())
 	n.addresses.Add(key.address, a)
-	if known { // most addresses have one place, and a retry of it costs them nothing that they need
+	if known { // most addresses have one place, and their retries fit within the allowance
 		n.bookings.Add(key, due.UnixMilli())
 	}
 	return due, true
@@ -121,7 +123,7 @@ func (a address) next(now time.Time, b *Booking) time.Time {
 	edges := float64(max(1, b.Edges))
 	interval := min(excess*edges*edges*float64(intervalStep), float64(bookingRange))
 	if b.Trusted {
-		interval /= trustedTimes
+		interval /= trustFactor
 	}
 	return latest(now, time.UnixMilli(a.last+time.Duration(interval).Milliseconds()))
 }
@@ -138,7 +140,7 @@ func (a address) count(at time.Time) float64 {
 func (b *Booking) allowance() float64 {
 	places := float64(max(b.Free, FreePlaces))
 	if b.Trusted {
-		places *= trustedTimes
+		places *= trustFactor
 	}
 	return places * min(1, max(0.5, 1.5/float64(max(1, b.Edges))))
 }

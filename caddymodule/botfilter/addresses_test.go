@@ -20,7 +20,7 @@ type filterSim struct {
 	drawn       map[[16]byte]bool
 }
 
-// keptToken is what a client keeps of a place. Copies of it are replays.
+// keptToken is the token that a client stores for a place. Presenting a copy of it is a replay.
 type keptToken struct {
 	tid     [16]byte
 	pending Pending
@@ -63,7 +63,7 @@ func (l *filterSim) run(step func(second int)) {
 	}
 }
 
-// stuffingPlan is a strategy of one client. Its solver takes no time at all.
+// stuffingPlan is one client's strategy for getting many places. Its solver takes no time.
 type stuffingPlan struct {
 	burst, perSecond int  // new places in the first second, and in each later one
 	solves           bool // presents a solution with each request

@@ -3,24 +3,24 @@ package botfilter
 import "time"
 
 const (
-	// FreePlaces is how many places a network gets in an hour for nothing, unless the configuration says otherwise.
+	// FreePlaces is the default number of unchallenged places per network and hour.
 	FreePlaces = 32
-	// Patience is how long after its first request a place counts without any other proof.
+	// Patience is the delay after which a place counts without a proof of work.
 	Patience = 45 * time.Second
 
-	trustedTimes = 100 // a trusted network has this many times the free places, and the ceiling, of others
+	trustFactor = 100 // multiplies a trusted network's quota and ceiling
 
-	// An IPv6 /32 has 1,000 free places for the 32 of each /48 in it.
+	// An IPv6 /32 gets 1,000 free places for every 32 that a /48 gets.
 	wideFree, narrowFree = 1000, 32
 )
 
-// Facts is what the edge knows about a visitor whose place does not count yet.
+// Facts describes a visitor whose place is not settled yet. It is the input of Decide.
 type Facts struct {
 	Account bool // signed in at the site
 	Code    bool // has an access code
-	Trusted bool // matches a rule of trust
-	Suspect bool // matches a rule of suspicion: free places do not count, not even those of a trusted network
-	Solved  bool // solved the challenge for this place
+	Trusted bool // matches a trust rule
+	Suspect bool // matches a suspect rule, which disables free places even on a trusted network
+	Solved  bool // solved the proof of work for this place
 	Captcha bool // the CAPTCHA provider confirmed the visitor
 
 	Used   Usage         // places counted from the visitor's network before this one
@@ -28,25 +28,25 @@ type Facts struct {
 	Delay  time.Duration // until the place is due in the schedule of its address
 }
 
-// Limits is what the site's configuration and its operators say.
+// Limits is the filter's configuration, including operator overrides.
 type Limits struct {
-	Free     int  // places an hour that a network gets for nothing
-	Ceiling  int  // places an hour beyond which a network's places are in the slow lane; 0 is no ceiling
+	Free     int  // unchallenged places per network and hour
+	Ceiling  int  // places per network and hour above which they go to the slow lane; 0 means no ceiling
 	Accounts bool // an account is required
 }
 
-// Verdict says whether a place counts, and if not, what would make it count.
+// Verdict reports whether a place counts and, if not, how the visitor can settle it.
 type Verdict struct {
-	By     string        // account, code, trusted, free, work, captcha or waited: what settled the place; "" while open
+	By     string        // how the place was settled: account, code, trusted, free, work, captcha or waited
 	Open   bool          // the place does not count yet
 	SignIn bool          // only signing in helps
-	Work   bool          // solving the challenge helps
-	Slow   bool          // the network is beyond the ceiling
+	Work   bool          // a proof of work shortens the wait
+	Slow   bool          // the network is above the ceiling
 	Wait   time.Duration // the place counts after this time
-	Delay  time.Duration // the part of Wait that solving the challenge does not shorten
+	Delay  time.Duration // the part of Wait that a proof of work does not shorten
 }
 
-// Decide returns the verdict about one place.
+// Decide returns the verdict for one place.
 func Decide(f Facts, l Limits) Verdict {
 	if l.Accounts && !f.Account {
 		return Verdict{Open: true, SignIn: true}
@@ -82,20 +82,20 @@ func Decide(f Facts, l Limits) Verdict {
 	return v
 }
 
-// network is how many places of the network's limits are used. It divides the count instead of multiplying the
-// limits, so that no configured number overflows.
+// network returns the network's usage, scaled for comparison with the limits. It divides the count instead of
+// multiplying the limits, so that no configured number overflows.
 func (f Facts) network() int {
 	if f.Trusted {
-		return f.Used.Network / trustedTimes
+		return f.Used.Network / trustFactor
 	}
 	return f.Used.Network
 }
 
-// wide is what the use of an IPv6 /32 means for the free places of a /48.
+// wide returns the usage of the IPv6 /32, scaled for comparison with the quota of a /48.
 func (f Facts) wide() int {
 	used := f.Used.Wide * narrowFree / wideFree
 	if f.Trusted {
-		return used / trustedTimes
+		return used / trustFactor
 	}
 	return used
 }

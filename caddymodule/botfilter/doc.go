@@ -1,10 +1,11 @@
-// Package botfilter decides what a visitor has to show before a place in the line counts. While the visitor's network
-// has free places, coming back for it is enough. Beyond those a place costs 45 seconds of patience, or a few seconds of
-// calculation by the browser. Beyond the allowance of one address, each place is also delayed, by a time that grows
-// and that no calculation shortens: see [Networks.Schedule].
+// Package botfilter decides when a visitor's place in the queue starts to count.
 //
-// The package refuses nobody. Each [Verdict] names every way that is open to the visitor. Waiting is always one of
-// them, unless the site requires accounts.
+// While the visitor's network has free places, the client only has to present its place again. Further places cost a
+// 45-second delay or a proof of work. Above the allowance of one address, places are also delayed by a growing interval
+// that no proof of work shortens; see [Networks.Schedule].
 //
-// The package reads no clock and reaches no network: callers pass the time.
+// The filter never rejects a visitor. Each [Verdict] lists the ways to settle the place, and waiting is always one of
+// them unless the site requires accounts.
+//
+// The package does no I/O and reads no clock; callers pass the time.
 package botfilter

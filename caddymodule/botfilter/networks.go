@@ -21,7 +21,7 @@ const (
 	hourSeconds = 3600
 )
 
-// Usage is how many places of a visitor's networks were counted within the hour.
+// Usage is the number of places counted for a visitor's networks in the current hour.
 type Usage struct {
 	Network int // of the IPv4 /24 or IPv6 /48
 	Wide    int // of the IPv6 /32; 0 for IPv4
@@ -29,15 +29,14 @@ type Usage struct {
 
 // Network is one entry of [Networks.Largest].
 type Network struct {
-	Ref    string `json:"ref"`    // the same at every edge with the same key; tells nobody else the address
+	Ref    string `json:"ref"`    // a keyed hash of the network, equal at all edges with the same key
 	Prefix int    `json:"prefix"` // 24 is an IPv4 network; 48 and 32 are IPv6 networks
 	Places int    `json:"places"`
 }
 
-// Networks counts the places of each network. An hour begins with the network's first place, and the next hour with
-// the first place after that one. Networks keeps no addresses but keyed hashes of them, each for an hour after its last
-// place. When there are more than 65,536, it forgets the one that was idle for longest. It keeps the schedules of
-// up to 16,384 single addresses in the same way: see [Networks.Schedule].
+// Networks counts places per network in fixed one-hour windows, each of which starts with a place. It stores only keyed
+// hashes, each for an hour after its last place, and evicts the least recently used above 65,536 networks. It stores
+// the schedules of up to 16,384 single addresses in the same way; see [Networks.Schedule].
 //
 // It is safe for concurrent use.
 type Networks struct {
@@ -56,7 +55,7 @@ type places struct {
 	count       uint32
 }
 
-// NewNetworks returns an empty count. Edges with the same key have the same references for a network.
+// NewNetworks returns empty counters. Edges with the same key compute the same references for a network.
 func NewNetworks(key []byte) *Networks {
 	secret := sha256.Sum256(key)
 	hash, errHash := aes.NewCipher(secret[:])
@@ -64,18 +63,18 @@ func NewNetworks(key []byte) *Networks {
 	addresses, errAddresses := simplelru.NewLRU[networkKey, address](addressesMax, nil)
 	bookings, errBookings := simplelru.NewLRU[bookingKey, int64](bookingsMax, nil)
 	if err := errors.Join(errHash, errUsed, errAddresses, errBookings); err != nil {
-		panic(err) // only for a key of another length, or a size below 1
+		panic(err) // impossible: the key length and cache sizes are constants
 	}
 	return &Networks{hash: hash, used: used, addresses: addresses, bookings: bookings}
 }
 
-// Local says that an address stands for no network of visitors: it is loopback, private, link-local or unknown.
+// Local reports whether addr is loopback, private, link-local or unknown, and so does not identify a visitor's network.
 func Local(addr netip.Addr) bool {
 	addr = addr.Unmap()
 	return !addr.IsValid() || addr.IsUnspecified() || addr.IsLoopback() || addr.IsPrivate() || addr.IsLinkLocalUnicast()
 }
 
-// Used returns how many places the networks of addr have had within their hour.
+// Used returns the current usage of the networks of addr.
 func (n *Networks) Used(now time.Time, addr netip.Addr) Usage {
 	network, wide := n.keys(addr)
 	n.lock.Lock()
@@ -93,8 +92,8 @@ func (n *Networks) Add(now time.Time, addr netip.Addr) {
 	n.add(now, wide)
 }
 
-// AddAfter is Add, unless another place was counted since Used returned seen: then it counts nothing and returns false,
-// and the caller decides again.
+// AddAfter is a compare-and-swap form of Add. If the usage has grown beyond seen, it counts nothing and returns false,
+// and the caller must decide again.
 func (n *Networks) AddAfter(now time.Time, addr netip.Addr, seen Usage) bool {
 	network, wide := n.keys(addr)
 	n.lock.Lock()
@@ -108,15 +107,15 @@ func (n *Networks) AddAfter(now time.Time, addr netip.Addr, seen Usage) bool {
 	return true
 }
 
-// Mark returns the beginning of the reference of addr's network: the first 8 of its 14 digits. It stands in the tokens
-// of places, and in what people quote to the organiser.
+// Mark returns the first 8 of the 14 hex digits of the reference of addr's network. It is stored in place tokens, and
+// is part of the reference code that visitors give to the organiser.
 func (n *Networks) Mark(addr netip.Addr) (mark [4]byte) {
 	network, _ := n.keys(addr)
 	binary.BigEndian.PutUint32(mark[:], uint32(network>>32))
 	return mark
 }
 
-// Marked returns the network that a mark stands for, if it had places within its hour.
+// Marked returns the network with the given mark, if it has places in its current hour.
 func (n *Networks) Marked(now time.Time, mark [4]byte) (network Network, ok bool) {
 	n.lock.Lock()
 	defer n.lock.Unlock()
@@ -157,7 +156,7 @@ func (n *Networks) Largest(now time.Time, k int) []Network {
 	return slices.Clone(all[:max(0, min(k, len(all)))])
 }
 
-// keys returns the keys of the networks that addr is in; 0 is no network.
+// keys returns the keys of the networks that contain addr. A missing network has the key 0.
 func (n *Networks) keys(addr netip.Addr) (network, wide networkKey) {
 	switch addr = addr.Unmap(); {
 	case addr.Is4():
@@ -168,15 +167,15 @@ func (n *Networks) keys(addr netip.Addr) (network, wide networkKey) {
 	return 0, 0
 }
 
-// keyOf encrypts the network's address, which is one block long, and keeps half of it.
+// keyOf returns a keyed hash of a network: the first half of its AES-encrypted address.
 func (n *Networks) keyOf(addr netip.Addr, bits int) networkKey {
 	prefix, err := addr.Prefix(bits)
 	if err != nil {
-		panic(err) // only for a length that the address family does not have
+		panic(err) // impossible: callers pass a valid prefix length
 	}
 	block := prefix.Addr().As16()
 	if !addr.Is4() || bits < 32 {
-		block[15] = byte(bits) // the network's own bits end before
+		block[15] = byte(bits) // this byte is beyond the prefix
 	} else {
 		block[9] = byte(bits) // zero in every IPv4-mapped address
 	}
@@ -184,7 +183,7 @@ func (n *Networks) keyOf(addr netip.Addr, bits int) networkKey {
 	return networkKey(binary.BigEndian.Uint64(block[:])&^0xff | uint64(bits))
 }
 
-// count returns the places of one network whose hour has not passed.
+// count returns a network's places in its current hour.
 func (n *Networks) count(now time.Time, key networkKey) int {
 	if p, ok := n.used.Peek(key); ok && within(now, p.first) {
 		return int(p.count)
@@ -215,7 +214,8 @@ func (n *Networks) forget(now time.Time) {
 	}
 }
 
-// within reports whether a time is less than an hour away. A clock that is set back by more starts over.
+// within reports whether second is less than an hour from now, in either direction, so that counts reset if the clock
+// steps back further.
 func within(now time.Time, second uint32) bool {
 	passed := now.Unix() - int64(second)
 	return -hourSeconds < passed && passed < hourSeconds

@@ -33,7 +33,7 @@ func TestNetworksCount(t *testing.T) {
 	}
 }
 
-func TestNetworksCountOnceWhatWasSeen(t *testing.T) {
+func TestAddAfterRejectsStaleUsage(t *testing.T) {
 	t.Parallel()
 	n := NewNetworks(nil)
 	for _, c := range []struct {
@@ -43,7 +43,7 @@ func TestNetworksCountOnceWhatWasSeen(t *testing.T) {
 	}{
 		{"2001:db8:1::1", Usage{}, true}, {"2001:db8:1::2", Usage{}, false}, {"2001:db8:2::1", Usage{}, false},
 		{"2001:db8:1::2", Usage{1, 1}, true}, {"192.0.2.1", Usage{}, true}, {"192.0.2.2", Usage{}, false},
-		{"192.0.2.2", Usage{Network: 5}, true}, // an hour ended since
+		{"192.0.2.2", Usage{Network: 5}, true}, // the hour has ended since the usage was read
 	} {
 		if got := n.AddAfter(opening, netip.MustParseAddr(c.addr), c.seen); got != c.want {
 			t.Errorf("%s after %v: got %v", c.addr, c.seen, got)
@@ -138,7 +138,7 @@ func TestNetworksMemory(t *testing.T) {
 	}
 }
 
-func TestNetworksTogether(t *testing.T) {
+func TestNetworksConcurrentUse(t *testing.T) {
 	t.Parallel()
 	n, addr := NewNetworks(nil), netip.MustParseAddr("2001:db8::1")
 	var all sync.WaitGroup
@@ -157,7 +157,7 @@ func TestNetworksTogether(t *testing.T) {
 	}
 }
 
-// BenchmarkNetworks is a join from a network that was not seen before, with the question before it.
+// BenchmarkNetworks measures a lookup and an insertion for a new network, as a join does.
 func BenchmarkNetworks(b *testing.B) {
 	n := NewNetworks([]byte("key"))
 	for i := range b.N {

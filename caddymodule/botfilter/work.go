@@ -14,17 +14,17 @@ import (
 )
 
 const (
-	// WorkCost is the default of NewWork's cost: about a second of a laptop, and a few of a phone.
+	// WorkCost is the default cost for NewWork. It takes about a second on a laptop, and a few on a phone.
 	WorkCost = 10000
 
-	workLife       = 10 * time.Minute // a challenge ends after one to two of these
-	workIterations = 250              // in each attempt: few, for the edge makes one attempt for each challenge
+	workTTL        = 10 * time.Minute // a challenge expires after one to two of these periods
+	workIterations = 250              // per attempt; low, because the edge computes one attempt per challenge
 	workKeyBytes   = 32
 	payloadMax     = 4096
 )
 
-// work is a challenge in the format of ALTCHA, version 2: find the counter for which PBKDF2 of nonce and counter begins
-// with keyPrefix. The format's optional signature is left out, because CheckWork computes the challenge anew.
+// work is an ALTCHA version 2 challenge: find the counter for which PBKDF2 of the nonce and the counter starts with
+// keyPrefix. It omits the optional signature, because CheckWork recomputes the challenge.
 type work struct {
 	Parameters workParameters `json:"parameters"`
 
@@ -42,23 +42,23 @@ type workParameters struct {
 	Salt      string `json:"salt"`
 }
 
-// NewWork returns a challenge for one place in the line as JSON, in the format of ALTCHA. Solving it takes at most cost
-// attempts, and half as many on average; making it takes one, about 50 µs. Within ten minutes a place gets the same
-// challenge again, from each edge with the same key.
+// NewWork returns a proof-of-work challenge for one place, as ALTCHA JSON. Solving it takes at most cost attempts, and
+// half as many on average; creating it takes one, about 50 µs. For ten minutes, all edges with the same key return the
+// same challenge for a place.
 func NewWork(
 	key []byte, tid [16]byte, rank uint64, edition uint16, room string, now time.Time, cost int,
 ) json.RawMessage {
-	w := workOf(key, tid, rank, edition, room, now.Truncate(workLife).Add(2*workLife).Unix(), cost)
+	w := deriveWork(key, tid, rank, edition, room, now.Truncate(workTTL).Add(2*workTTL).Unix(), cost)
 	w.Parameters.KeyPrefix = w.solve()[:workKeyBytes] // half of the key, in hex
 	text, err := json.Marshal(w)
 	if err != nil {
-		panic(err) // only for types that JSON does not have
+		panic(err) // impossible: all fields can be encoded
 	}
 	return text
 }
 
-// CheckWork reports whether payload, an ALTCHA payload, solves a challenge that NewWork gave for the same place and
-// cost, and that has not expired. It remembers nothing: the same payload solves the same place again.
+// CheckWork reports whether an ALTCHA payload solves an unexpired challenge that NewWork issued for the same place and
+// cost. It is stateless, so a payload can be reused for the same place.
 func CheckWork(
 	key []byte, tid [16]byte, rank uint64, edition uint16, room string, now time.Time, cost int, payload string,
 ) bool {
@@ -74,16 +74,16 @@ func CheckWork(
 		return false
 	}
 	end := p.Challenge.Parameters.ExpiresAt
-	if end <= now.Unix() || end > now.Add(2*workLife).Unix() {
+	if end <= now.Unix() || end > now.Add(2*workTTL).Unix() {
 		return false
 	}
-	w := workOf(key, tid, rank, edition, room, end, cost)
+	w := deriveWork(key, tid, rank, edition, room, end, cost)
 	return p.Challenge.Parameters.Nonce == w.Parameters.Nonce && p.Solution.Counter == w.counter &&
-		p.Solution.DerivedKey == w.solve() // the key shows that the counter was calculated and not guessed
+		p.Solution.DerivedKey == w.solve() // proves that the counter was computed rather than guessed
 }
 
-// workOf derives everything random in a challenge from the key and the place.
-func workOf(key []byte, tid [16]byte, rank uint64, edition uint16, room string, end int64, cost int) *work {
+// deriveWork derives a challenge's nonce, salt and solution from the key and the place.
+func deriveWork(key []byte, tid [16]byte, rank uint64, edition uint16, room string, end int64, cost int) *work {
 	place := append([]byte("work"), tid[:]...)
 	place = binary.BigEndian.AppendUint64(place, rank)
 	place = binary.BigEndian.AppendUint16(place, edition)
@@ -106,7 +106,7 @@ func (w *work) solve() string {
 	password := binary.BigEndian.AppendUint32(w.nonce, w.counter)
 	key, err := pbkdf2.Key(sha256.New, string(password), w.salt, workIterations, workKeyBytes)
 	if err != nil {
-		panic(err) // only for an impossible length of the key
+		panic(err) // impossible: the key length is a valid constant
 	}
 	return hex.EncodeToString(key)
 }

@@ -26,7 +26,7 @@ const (
 	librarySolution = `{"counter":137,"derivedKey":"8ad2d438b2de6321810adc169f50c5a03f21adbbf1756631e0204ac5843255f9"}`
 )
 
-// ourChallenge is what newWork gives for its place, and ourSolution is what altcha-lib's solveChallenge found for it.
+// ourChallenge is the output of newWork, and ourSolution is altcha-lib's solution for it.
 const (
 	ourChallenge = `{"parameters":{"algorithm":"PBKDF2/SHA-256","cost":250,"expiresAt":1796120400,"keyLength":32,` +
 		`"keyPrefix":"723fb5882cb6cff67b1dfb7503ce0070","nonce":"694c508e41c0ef17814fd17678b96234",` +
@@ -34,7 +34,7 @@ const (
 	ourSolution = `{"counter":4,"derivedKey":"723fb5882cb6cff67b1dfb7503ce0070b77bc9cc794274072b4866d08112f960"}`
 )
 
-// place is what a challenge is for.
+// place identifies the place that a challenge is bound to.
 type place struct {
 	key     string
 	tid     [16]byte
@@ -54,7 +54,7 @@ func (p place) check(now time.Time, payload string) bool {
 	return CheckWork([]byte(p.key), p.tid, p.rank, p.edition, p.room, now, p.cost, payload)
 }
 
-// solve tries one counter after the other, as browsers do, and returns the solution in JSON.
+// solve tries each counter in turn, as browsers do, and returns the solution as JSON.
 func solve(t *testing.T, challenge string) string {
 	t.Helper()
 	var w work
@@ -114,7 +114,7 @@ func TestWorkIsForOnePlace(t *testing.T) {
 	}
 }
 
-func TestWorkEnds(t *testing.T) {
+func TestWorkExpires(t *testing.T) {
 	t.Parallel()
 	late := opening.Add(9*time.Minute + 59*time.Second)
 	if first.work(late) != ourChallenge || first.work(late.Add(time.Second)) == ourChallenge {
@@ -130,7 +130,7 @@ func TestWorkEnds(t *testing.T) {
 	}
 }
 
-func TestWorkHasToBeDone(t *testing.T) {
+func TestWorkRejectsGuessedSolutions(t *testing.T) {
 	t.Parallel()
 	for name, wrong := range map[string]string{
 		"nothing":                      "",
@@ -151,13 +151,12 @@ func TestWorkHasToBeDone(t *testing.T) {
 	}
 }
 
-// TestWorkPrice solves challenges of many places within the attempts that they cost.
-func TestWorkPrice(t *testing.T) {
+func TestWorkIsSolvableWithinCost(t *testing.T) {
 	t.Parallel()
 	p, sum := first, 0
 	const places = 2000
 	for p.rank = range uint64(places) {
-		w := workOf([]byte(p.key), p.tid, p.rank, p.edition, p.room, opening.Unix(), p.cost)
+		w := deriveWork([]byte(p.key), p.tid, p.rank, p.edition, p.room, opening.Unix(), p.cost)
 		if w.counter >= attempts {
 			t.Fatalf("rank %d takes %d attempts", p.rank, w.counter+1)
 		}

@@ -1,4 +1,4 @@
-// Package directive reads the arguments of Caddyfile directives, for all parts of this module.
+// Package directive parses the blocks and arguments of the module's Caddyfile directives.
 package directive
 
 import (
@@ -9,16 +9,16 @@ import (
 	"github.com/caddyserver/caddy/v2/caddyconfig/caddyfile"
 )
 
-// Reader reads the arguments of a subdirective.
+// Reader parses the arguments of a subdirective.
 type Reader = func(d *caddyfile.Dispenser) error
 
-// Block reads the block of a directive. A subdirective may be there once, except those in repeated.
+// Block parses the block of the directive named of. Only the subdirectives in repeated may occur more than once.
 func Block(d *caddyfile.Dispenser, of string, readers map[string]Reader, repeated ...string) error {
 	seen := map[string]bool{}
 	for nesting := d.Nesting(); d.NextBlock(nesting); {
 		name := d.Val()
 		if seen[name] && !slices.Contains(repeated, name) {
-			return d.Errf("%s is there twice", name)
+			return d.Errf("%s is specified twice", name)
 		}
 		seen[name] = true
 		read, ok := readers[name]
@@ -35,7 +35,7 @@ func Block(d *caddyfile.Dispenser, of string, readers map[string]Reader, repeate
 	return nil
 }
 
-// Flag reads a subdirective without arguments.
+// Flag returns a Reader for a subdirective without arguments.
 func Flag(into *bool) Reader {
 	return func(d *caddyfile.Dispenser) error {
 		if *into = true; d.NextArg() {
@@ -45,20 +45,20 @@ func Flag(into *bool) Reader {
 	}
 }
 
-// Text reads exactly one argument.
+// Text returns a Reader for exactly one non-empty argument.
 func Text(into *string) Reader {
 	return func(d *caddyfile.Dispenser) error {
 		name := d.Val()
 		args := d.RemainingArgs()
 		if len(args) != 1 || args[0] == "" {
-			return d.Errf("%s takes one argument, and it may not be empty; got %d", name, len(args))
+			return d.Errf("%s takes one argument, which must not be empty; got %d", name, len(args))
 		}
 		*into = args[0]
 		return nil
 	}
 }
 
-// Parsed reads one argument that parse takes; want says what that is.
+// Parsed returns a Reader for one argument that parse accepts. want describes valid values for the error message.
 func Parsed(want string, parse func(text string) (ok bool)) Reader {
 	return func(d *caddyfile.Dispenser) error {
 		var text string
@@ -73,7 +73,7 @@ func Parsed(want string, parse func(text string) (ok bool)) Reader {
 	}
 }
 
-// Number reads a number over 0.
+// Number returns a Reader for a non-zero number.
 func Number[V comparable](into *V, parse func(string) (V, error)) Reader {
 	return Parsed("a number over 0", func(text string) bool {
 		v, err := parse(text)
@@ -83,7 +83,7 @@ func Number[V comparable](into *V, parse func(string) (V, error)) Reader {
 	})
 }
 
-// Duration reads a duration over 0.
+// Duration returns a Reader for a positive duration.
 func Duration(into *caddy.Duration) Reader {
 	return Parsed("a duration such as 90s, 10m or 2h", func(text string) bool {
 		v, err := caddy.ParseDuration(text)
@@ -92,7 +92,7 @@ func Duration(into *caddy.Duration) Reader {
 	})
 }
 
-// Moment reads a time with its zone.
+// Moment returns a Reader for an RFC 3339 time.
 func Moment(into **time.Time) Reader {
 	return Parsed("a time with its zone, such as 2026-12-01T10:00:00+01:00", func(text string) bool {
 		at, err := time.Parse(time.RFC3339, text)

@@ -7,11 +7,11 @@ import (
 	"ticketrush/room"
 )
 
-// Event returns the event that the room's owner names, or nil. The address changes only when the event does.
-func (k *Keeper) Event() *page.Event { return k.event.Load() }
+// Event returns the room's event as reported by the owner, or nil. The pointer changes only when the event does.
+func (k *Room) Event() *page.Event { return k.event.Load() }
 
-// learnEvent takes the event of a sync's answer. The caller holds the lock.
-func (k *Keeper) learnEvent(about room.About) {
+// setEvent stores the event from a sync response. The caller holds the lock.
+func (k *Room) setEvent(about room.About) {
 	if about == k.about {
 		return
 	}

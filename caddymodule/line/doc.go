@@ -1,9 +1,8 @@
-// Package line is one edge's view of a room, and its way to the room's owner.
+// Package line holds one edge's state of each waiting room, and synchronizes it with the room's owner.
 //
-// A Keeper stamps arrivals and checks passes by itself, with package room's Edge, and syncs with the owner four times a
-// second. The owner is in this process, with its journal in Caddy's storage, or a node of stockd. Keepers outlive
-// reloads of the configuration: Rooms has them by name.
+// A [Room] issues places and checks passes locally, using room.Edge, and syncs with the owner four times a second. The
+// owner is either this process, which stores a [Journal] in Caddy's storage, or a stockd node. [Rooms] keeps each Room
+// across configuration reloads.
 //
-// Locks: a Keeper has one mutex around what the edge knows. Nobody holds it while storage is written or while waiting
-// for the owner.
+// One mutex guards a Room's state. It is never held during a storage write or a call to the owner.
 package line

@@ -4,5 +4,5 @@ package line
 
 import "os"
 
-// flock cannot tell here.
+// flock always fails on systems without file locks.
 func flock(*os.File) bool { return false }

@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-// flock takes a file for this process alone, until it is closed or the process ends. False: another one has it.
+// flock locks file until it is closed or the process exits. It returns false if another process holds the lock.
 func flock(file *os.File) bool {
 	return syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) == nil
 }

@@ -9,11 +9,11 @@ import (
 	"ticketrush/room"
 )
 
-// Frontier is the room's public document, ready to be sent.
+// Frontier is the room's public frontier document, encoded for HTTP responses.
 type Frontier struct {
 	Body, Gzip []byte
 	Etag       string
-	Key        string // base64 of the public key that it is signed with
+	Key        string // the public key that verifies its signature, in base64
 	Room       *room.Document
 
 	tag string
@@ -34,5 +34,5 @@ func newFrontier(body []byte, tag string, key ed25519.PublicKey, state *room.Doc
 	}, nil
 }
 
-// Frontier returns the room's present document; nil before the owner was met.
-func (k *Keeper) Frontier() *Frontier { return k.doc.Load() }
+// Frontier returns the current document, or nil before the first successful sync.
+func (k *Room) Frontier() *Frontier { return k.doc.Load() }

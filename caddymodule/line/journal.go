@@ -18,27 +18,27 @@ import (
 	"ticketrush/room/host"
 )
 
-// journal is a room's log in Caddy's storage: a snapshot, one value per batch after it, the lobby's list, and the
-// transparency log. All of it is under the storage lock of the room.
+// Journal is a host.Store in Caddy's storage. It holds a snapshot, the batches since that snapshot, the lobby's list
+// and the transparency log. The caller must hold the room's storage lock.
 //
 //	waiting_room/‹room›/snapshot.json
 //	waiting_room/‹room›/log/‹batch›.json
-//	waiting_room/‹room›/lobby/‹edition›/‹batch›.txt   the tids of the batches up to this one
-//	waiting_room/‹room›/open/‹first›.jsonl            the transparency log from this entry on, up to the next part, an entry a line
-//	waiting_room/‹room›/owner                         of file storage: since when its living process has the lock
+//	waiting_room/‹room›/lobby/‹edition›/‹batch›.txt   visitor IDs of the batches up to this one
+//	waiting_room/‹room›/open/‹first›.jsonl            part of the transparency log, one entry per line
+//	waiting_room/‹room›/owner                         file storage only: creation time of the owner's lock
 type Journal struct {
-	storage certmagic.Storage
-	dir     string
-	batches int          // stored since the last snapshot
-	lobby   []loggedTids // of these batches
-	open    openParts
+	storage   certmagic.Storage
+	dir       string
+	batches   int          // stored since the last snapshot
+	lobby     []loggedTids // lobby visitors in those batches
+	publicLog publicLogIndex
 
-	packed bool
-	files  map[string][]byte // on their way to another storage
-	mark   *os.File          // held while this process lives; nil: none is to be had
+	packed    bool
+	files     map[string][]byte // values that pack has read for a move to another storage
+	ownerFile *os.File          // locked until this process exits; nil if unavailable
 }
 
-// entry is one value of the log.
+// entry is the stored form of a batch.
 type entry struct {
 	room.Batch
 	Edition uint16 `json:"edition"`
@@ -49,8 +49,8 @@ type loggedTids struct {
 	tids    room.Tids
 }
 
-// snapshotEvery is how many batches are stored before they are folded into a snapshot: recovery reads so many values at
-// most, and some more where a crash came between.
+// snapshotEvery is the number of batches between snapshots. It bounds the values that recovery reads, unless a crash
+// interrupted a compaction.
 const snapshotEvery = 500
 
 func NewJournal(storage certmagic.Storage, name string) *Journal {
@@ -71,13 +71,13 @@ func (j *Journal) lobbyKey(edition uint16, seq uint64) string {
 	return path.Join(j.lobbyDir(), fmt.Sprintf("%05d", edition), fmt.Sprintf("%016x.txt", seq))
 }
 
-// list returns all keys below a folder, sorted; none for one that is not there.
+// list returns the sorted keys below dir. A missing directory is not an error.
 func (j *Journal) list(ctx context.Context, dir string) ([]string, error) {
 	keys, err := j.storage.List(ctx, dir, true)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("list %s: %w", dir, err)
 	}
-	// Some storages list folders too.
+	// Some storage modules also list directories.
 	keys = slices.DeleteFunc(keys, func(key string) bool { return path.Ext(key) == "" })
 	slices.Sort(keys)
 	return keys, nil
@@ -110,7 +110,7 @@ func (j *Journal) load(ctx context.Context) (snapshot room.State, batches []room
 		}
 	}
 	j.batches = len(batches)
-	return snapshot, batches, true, j.loadOpen(ctx, snapshot.Log.Size, batches)
+	return snapshot, batches, true, j.loadPublicLog(ctx, snapshot.Log.Size, batches)
 }
 
 func (j *Journal) entries(ctx context.Context) (entries []entry, err error) {
@@ -137,7 +137,7 @@ func (j *Journal) LoadLobby(ctx context.Context, edition uint16, each func(room.
 	if err != nil {
 		return err
 	}
-	folded := j.batchKey(0) // the last batch whose tids are in the list
+	folded := j.batchKey(0) // key of the last batch whose visitors were compacted into the list
 	for _, key := range keys {
 		var tids room.Tids
 		text, err := j.storage.Load(ctx, key)
@@ -178,13 +178,13 @@ func (j *Journal) Append(ctx context.Context, edition uint16, b *room.Batch) err
 	if len(b.Lobby) > 0 {
 		j.lobby = append(j.lobby, loggedTids{edition, b.Lobby})
 	}
-	j.open.add(b.Log)
+	j.publicLog.add(b.Log)
 	return nil
 }
 
 func (j *Journal) Due() bool { return j.batches >= snapshotEvery }
 
-// Compact implements host.Store: it stores the lobby's new part and a snapshot, and deletes the batches that they hold.
+// Compact stores the new part of the lobby's list and a snapshot, and deletes the batches that they replace.
 func (j *Journal) Compact(ctx context.Context, snapshot *room.State) error {
 	for _, edition := range []uint16{snapshot.Edition - 1, snapshot.Edition} {
 		var part room.Tids
@@ -204,7 +204,7 @@ func (j *Journal) Compact(ctx context.Context, snapshot *room.State) error {
 			return err
 		}
 	}
-	if err := j.foldOpen(ctx); err != nil {
+	if err := j.compactPublicLog(ctx); err != nil {
 		return err
 	}
 	text, err := json.Marshal(snapshot)
@@ -230,8 +230,7 @@ func (j *Journal) Compact(ctx context.Context, snapshot *room.State) error {
 	return nil
 }
 
-// store writes a value so that it outlives a crash of the machine. Caddy's file storage syncs the file, but not the
-// directory that names it.
+// store writes a value durably. Caddy's file storage syncs the file but not its directory, so store does that.
 func (j *Journal) store(ctx context.Context, key string, value []byte) error {
 	if err := j.storage.Store(ctx, key, value); err != nil {
 		return err

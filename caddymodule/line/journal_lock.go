@@ -11,36 +11,37 @@ import (
 	"github.com/caddyserver/certmagic"
 )
 
-// lockName is the storage lock that the owner of a room holds.
+// lockName returns the name of the storage lock that a room's owner holds.
 func (j *Journal) lockName() string { return "waiting_room_" + filepath.Base(j.dir) }
 
-// lock waits for the room's lock. Caddy's file storage takes up to 10 s to see that the lock of a process that was
-// killed is stale. Here the system tells at once: it has released the mark.
+// lock acquires the room's storage lock, and calls slow if that takes over two seconds. Caddy's file storage needs up
+// to 10 s to detect a stale lock. To recover faster, the owner also holds an flock on the owner file, which the kernel
+// releases when the process dies.
 func (j *Journal) lock(ctx context.Context, slow func()) error {
 	timer := time.AfterFunc(2*time.Second, slow)
 	defer timer.Stop()
 	files, ok := j.storage.(*certmagic.FileStorage)
 	if ok {
-		j.mark = takeMark(files.Filename(filepath.Join(j.dir, "owner")))
-		if held := j.lockHeld(files); j.mark != nil && held != "" && held == readMark(j.mark) {
+		j.ownerFile = lockOwnerFile(files.Filename(filepath.Join(j.dir, "owner")))
+		if held := j.lockCreated(files); j.ownerFile != nil && held != "" && held == readOwnerFile(j.ownerFile) {
 			if err := j.unlockStorage(); err != nil {
 				return err
 			}
 		}
 	}
 	if err := j.storage.Lock(ctx, j.lockName()); err != nil {
-		j.dropMark()
+		j.closeOwnerFile()
 		return err
 	}
-	if j.mark != nil {
-		_ = j.mark.Truncate(0) // without a mark the next start waits, and that is all
-		_, _ = j.mark.WriteAt([]byte(j.lockHeld(files)), 0)
+	if j.ownerFile != nil {
+		_ = j.ownerFile.Truncate(0) // a failed write only delays the next start
+		_, _ = j.ownerFile.WriteAt([]byte(j.lockCreated(files)), 0)
 	}
 	return nil
 }
 
 func (j *Journal) unlock() error {
-	defer j.dropMark()
+	defer j.closeOwnerFile()
 	return j.unlockStorage()
 }
 
@@ -50,8 +51,8 @@ func (j *Journal) unlockStorage() error {
 	return j.storage.Unlock(ctx, j.lockName())
 }
 
-// lockHeld returns when the lock was taken that somebody has; empty when nobody does.
-func (j *Journal) lockHeld(files *certmagic.FileStorage) string {
+// lockCreated returns the creation time of the storage lock, or "" if it is not held.
+func (j *Journal) lockCreated(files *certmagic.FileStorage) string {
 	text, err := os.ReadFile(filepath.Join(files.Path, "locks", certmagic.StorageKeys.Safe(j.lockName())+".lock"))
 	var lock struct {
 		Created string `json:"created"`
@@ -62,8 +63,8 @@ func (j *Journal) lockHeld(files *certmagic.FileStorage) string {
 	return lock.Created
 }
 
-// takeMark opens a file that only one living process has; nil when another one has it.
-func takeMark(name string) *os.File {
+// lockOwnerFile opens and locks the named file. It returns nil if another process holds the lock.
+func lockOwnerFile(name string) *os.File {
 	if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
 		return nil
 	}
@@ -78,14 +79,14 @@ func takeMark(name string) *os.File {
 	return file
 }
 
-func readMark(file *os.File) string {
+func readOwnerFile(file *os.File) string {
 	text, _ := io.ReadAll(io.LimitReader(file, 100))
 	return string(text)
 }
 
-func (j *Journal) dropMark() {
-	if j.mark != nil {
-		j.mark.Close()
-		j.mark = nil
+func (j *Journal) closeOwnerFile() {
+	if j.ownerFile != nil {
+		j.ownerFile.Close()
+		j.ownerFile = nil
 	}
 }

@@ -7,8 +7,8 @@ import (
 	"io/fs"
 )
 
-// pack reads a room's log, to bring it to another storage, before Caddy closes this one. Where that is the same place,
-// reached by another client, there is nothing to bring.
+// pack reads the journal into memory for a move to another storage, before Caddy closes this one. It reads nothing if
+// both storages have the same snapshot, which means that they are the same backend.
 func (j *Journal) pack(ctx context.Context, to *Journal) error {
 	j.packed = true
 	snapshot, err := j.storage.Load(ctx, j.snapshotKey())
@@ -32,19 +32,19 @@ func (j *Journal) pack(ctx context.Context, to *Journal) error {
 	return nil
 }
 
-// has reports whether the last snapshot is this one.
+// has reports whether the stored snapshot equals the given one.
 func (j *Journal) has(ctx context.Context, snapshot []byte) bool {
 	mine, err := j.storage.Load(ctx, j.snapshotKey())
 	return err == nil && bytes.Equal(mine, snapshot)
 }
 
-// unpack stores what pack has read. The snapshot comes last: without it there is no room.
+// unpack stores the values that pack has read. It writes the snapshot last, so that a partial copy is never loaded.
 func (j *Journal) unpack(ctx context.Context, files map[string][]byte) error {
 	snapshot := j.snapshotKey()
 	if len(files) == 0 || j.has(ctx, files[snapshot]) {
 		return nil
 	}
-	old, err := j.list(ctx, j.dir) // of a room that was kept here before
+	old, err := j.list(ctx, j.dir) // left over from an earlier room of this name
 	if err != nil {
 		return err
 	}

@@ -13,54 +13,54 @@ import (
 	"ticketrush/room"
 )
 
-// openParts is the transparency log as the journal has it: parts in storage, and the entries of the batches since the
-// last snapshot. Visitors read it while the room's host appends.
-type openParts struct {
+// publicLogIndex locates the entries of the transparency log: older ones in stored parts, and those since the last
+// snapshot in memory. It is read concurrently with appends.
+type publicLogIndex struct {
 	mu     sync.RWMutex
-	firsts []int64  // of each part in storage, the index of its first entry
-	folded int64    // entries in parts
-	tail   [][]byte // those after them
+	firsts []int64  // index of the first entry of each stored part
+	folded int64    // number of entries in stored parts
+	tail   [][]byte // later entries
 }
 
-func (o *openParts) add(entries [][]byte) {
+func (o *publicLogIndex) add(entries [][]byte) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.tail = append(o.tail, entries...)
 }
 
-func (j *Journal) openDir() string { return path.Join(j.dir, "open") }
+func (j *Journal) publicLogDir() string { return path.Join(j.dir, "open") }
 
-func (j *Journal) openKey(first int64) string {
-	return path.Join(j.openDir(), fmt.Sprintf("%016x.jsonl", first))
+func (j *Journal) partKey(first int64) string {
+	return path.Join(j.publicLogDir(), fmt.Sprintf("%016x.jsonl", first))
 }
 
-// loadOpen finds out what there is of the log: the snapshot was made with so many entries, and the batches have those
-// after them. A crash may have come between a part and its snapshot: then the batches have the part's entries as well.
-func (j *Journal) loadOpen(ctx context.Context, size int64, batches []room.Batch) error {
-	o := &j.open
+// loadPublicLog rebuilds the index. size is the number of entries at the snapshot, and batches hold the later ones.
+// After a crash between writing a part and its snapshot, the batches repeat that part's entries.
+func (j *Journal) loadPublicLog(ctx context.Context, size int64, batches []room.Batch) error {
+	o := &j.publicLog
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.firsts, o.tail, o.folded = nil, nil, 0
-	keys, err := j.list(ctx, j.openDir())
+	keys, err := j.list(ctx, j.publicLogDir())
 	if err != nil {
 		return err
 	}
 	for _, key := range keys {
 		first, err := strconv.ParseInt(strings.TrimSuffix(path.Base(key), ".jsonl"), 16, 64)
 		if err != nil {
-			return fmt.Errorf("%s is no part of a room's log: %w", key, err)
+			return fmt.Errorf("%s is not a part of the room's public log: %w", key, err)
 		}
 		o.firsts = append(o.firsts, first)
 	}
 	if n := len(o.firsts); n > 0 {
-		last, err := j.openPart(ctx, o.firsts[n-1])
+		last, err := j.readPart(ctx, o.firsts[n-1])
 		if err != nil {
 			return err
 		}
 		o.folded = o.firsts[n-1] + int64(len(last))
 	}
 	if o.folded < size {
-		return fmt.Errorf("the room's log has %d entries in its parts, and %d when the snapshot was made", o.folded, size)
+		return fmt.Errorf("the stored public log has %d entries, but the snapshot expects %d", o.folded, size)
 	}
 	for i := range batches {
 		for _, e := range batches[i].Log {
@@ -72,25 +72,25 @@ func (j *Journal) loadOpen(ctx context.Context, size int64, batches []room.Batch
 	return nil
 }
 
-// openPart reads a part.
-func (j *Journal) openPart(ctx context.Context, first int64) ([][]byte, error) {
-	text, err := j.storage.Load(ctx, j.openKey(first))
+// readPart returns the entries of the part that starts at index first.
+func (j *Journal) readPart(ctx context.Context, first int64) ([][]byte, error) {
+	text, err := j.storage.Load(ctx, j.partKey(first))
 	if err != nil {
-		return nil, fmt.Errorf("read %s: %w", j.openKey(first), err)
+		return nil, fmt.Errorf("read %s: %w", j.partKey(first), err)
 	}
 	return bytes.Split(bytes.TrimSuffix(text, []byte("\n")), []byte("\n")), nil
 }
 
-// foldOpen stores the entries since the last part as a part.
-func (j *Journal) foldOpen(ctx context.Context) error {
-	o := &j.open
+// compactPublicLog stores the in-memory entries as a new part.
+func (j *Journal) compactPublicLog(ctx context.Context) error {
+	o := &j.publicLog
 	o.mu.RLock()
 	first, tail := o.folded, o.tail
 	o.mu.RUnlock()
 	if len(tail) == 0 {
 		return nil
 	}
-	if err := j.store(ctx, j.openKey(first), append(bytes.Join(tail, []byte("\n")), '\n')); err != nil {
+	if err := j.store(ctx, j.partKey(first), append(bytes.Join(tail, []byte("\n")), '\n')); err != nil {
 		return err
 	}
 	o.mu.Lock()
@@ -102,14 +102,14 @@ func (j *Journal) foldOpen(ctx context.Context) error {
 }
 
 func (j *Journal) ReadLog(ctx context.Context, from, to int64) (entries [][]byte, err error) {
-	o := &j.open
+	o := &j.publicLog
 	o.mu.RLock()
 	firsts, folded, tail := o.firsts, o.folded, o.tail
 	o.mu.RUnlock()
 	to = min(to, folded+int64(len(tail)))
 	for i := max(0, sort.Search(len(firsts), func(i int) bool { return firsts[i] > from })-1); i < len(firsts) &&
 		firsts[i] < to; i++ {
-		part, err := j.openPart(ctx, firsts[i])
+		part, err := j.readPart(ctx, firsts[i])
 		if err != nil {
 			return nil, err
 		}

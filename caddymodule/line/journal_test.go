@@ -8,8 +8,8 @@ import (
 	"github.com/caddyserver/certmagic"
 )
 
-// TestALockOfTheDeadIsTaken at once, and that of a living process is not.
-func TestALockOfTheDeadIsTaken(t *testing.T) {
+// The lock of a dead process is taken over immediately, and that of a running process is not.
+func TestLockOfDeadProcessIsTakenOver(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	first, second := NewJournal(&certmagic.FileStorage{Path: dir}, "demo"),
@@ -22,7 +22,7 @@ func TestALockOfTheDeadIsTaken(t *testing.T) {
 	if err := second.lock(soon, func() {}); err == nil {
 		t.Fatal("the lock of a living process was taken")
 	}
-	first.mark.Close() // as the system does for a process that was killed; the lock stays, and is kept fresh
+	first.ownerFile.Close() // simulates a kill: the flock is released, while the storage lock still looks fresh
 	later, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	if err := second.lock(later, func() {}); err != nil {

@@ -20,56 +20,56 @@ import (
 	"ticketrush/room/host"
 )
 
-// Rooms holds the rooms of this process by name; they survive a reload of the configuration.
+// Rooms holds this process's rooms by name, so that they survive configuration reloads.
 var Rooms = caddy.NewUsagePool()
 
-// Keeper is this edge of one room. It stamps arrivals and checks passes by itself, reports to the owner four times a
-// second, and asks it for everything else. The owner is in this process, or a stockd node.
-type Keeper struct {
-	Name     string              // of the room
-	EdgeName string              // of this edge, among those of the room
-	Number   uint32              // the room's in tokens
-	Streams  atomic.Int64        // open event streams; whoever serves them counts them
-	Networks *botfilter.Networks // that places came from; nil until the first start
+// Room is this edge's state of one waiting room. It issues places and checks passes locally, syncs with the owner four
+// times a second, and forwards all other decisions to it. The owner is this process or a stockd node.
+type Room struct {
+	Name     string              // the room's name
+	EdgeName string              // this edge's name, unique within the room
+	Number   uint32              // identifies the room in tokens
+	Streams  atomic.Int64        // open event streams, counted by their handlers
+	Networks *botfilter.Networks // place counts per network; nil before Start
 
-	keys      atomic.Pointer[pass.Keyring] // nil until the first start
-	doc       servedFrontier               // nil until the owner was met
-	through   atomic.Bool                  // ops hold nobody back
-	open      openPlaces
-	latency   latency              // of the site's answers here
-	rehearsed atomic.Int64         // claims of a room in shadow mode that are under way
-	ahead     atomic.Int64         // what the owner's clock is ahead of ours, nanoseconds
-	lots      atomic.Pointer[lots] // ranks the places of the lobby; nil before the draw
-	event     atomic.Pointer[page.Event]
+	keys         atomic.Pointer[pass.Keyring] // nil before Start
+	doc          servedFrontier               // nil before the first successful sync
+	passthrough  atomic.Bool                  // set by an operator
+	unsettled    unsettledCounter
+	latency      latency                     // the site's response times at this edge
+	shadowClaims atomic.Int64                // background claims in flight
+	clockOffset  atomic.Int64                // the owner's clock minus the local clock, in nanoseconds
+	ranker       atomic.Pointer[lobbyRanker] // ranks the places of the lobby; nil before the draw
+	event        atomic.Pointer[page.Event]
 
-	mu     sync.RWMutex
-	edge   *room.Edge
-	log    *zap.Logger
-	synced chan struct{}      // closed and replaced at each answer of the owner
-	begun  uint64             // syncs
-	ended  uint64             // the last of them that was answered
-	failed error              // why the last sync brought nothing; for the admin API
-	told   bool               // the log has that the owner is away
-	owner  roomOwner          // nil until started
-	retire context.CancelFunc // ends the present owner
-	stop   context.CancelFunc
-	done   chan struct{} // nil until started
+	mu           sync.RWMutex
+	edge         *room.Edge
+	log          *zap.Logger
+	synced       chan struct{}      // closed and replaced after each successful sync
+	syncsStarted uint64             // number of syncs started
+	lastSync     uint64             // number of the last successful sync
+	syncErr      error              // error of the last sync, for the admin API
+	outageLogged bool               // the current outage of the owner has been logged
+	owner        roomOwner          // nil before Start
+	stopOwner    context.CancelFunc // stops the current owner
+	stop         context.CancelFunc
+	done         chan struct{} // nil before Start
 
-	turnsEnded uint64     // of the last document
-	about      room.About // of the last answer
+	turnsEnded uint64     // value in the last document
+	about      room.About // value in the last sync response
 
 	sessions *sessions
 	local    localMode
 
-	crier   crier
-	wake    chan struct{}
-	openLog *openLog
-	draws   chan struct{}  // permits
-	owners  sync.WaitGroup // the present one, and those before it that still store what they decided; and the crier
+	events    eventQueue
+	wake      chan struct{}
+	publicLog *publicLogCache
+	draws     chan struct{}  // semaphore
+	owners    sync.WaitGroup // waits for the current owner, replaced owners that are still flushing, and the event queue
 }
 
-// servedFrontier holds the frontier document and records that visitors poll it, which tells the owner that they can
-// reach this edge.
+// servedFrontier holds the frontier document and records whether it was polled, so that the owner can detect an outage
+// in front of this edge.
 type servedFrontier struct {
 	atomic.Pointer[Frontier]
 	polled atomic.Bool // since the last sync
@@ -83,61 +83,61 @@ func (s *servedFrontier) Load() *Frontier {
 	return s.Pointer.Load()
 }
 
-// Keeping is how a configuration has a room kept.
-type Keeping struct {
+// RoomConfig is the configuration of a Room.
+type RoomConfig struct {
 	Settings room.Settings
-	Given    bool              // the settings are the configuration's own, not defaults
-	Stockd   *upstream.Cluster // that owns the room; nil: this edge does
+	Given    bool              // Settings were configured explicitly, rather than being defaults
+	Stockd   *upstream.Cluster // the cluster that owns the room; nil if this edge does
 	Storage  certmagic.Storage
-	Supply   func() *room.Supply // what is left of the room's event; nil when no event is named
+	Supply   func() *room.Supply // returns the event's remaining tickets; nil if no event is configured
 }
 
-// owner makes the owner that a configuration wants.
-func (u *Keeping) owner(k *Keeper) roomOwner {
-	if u.Stockd != nil {
-		return newRemote(k, u.Stockd)
+// owner creates the local or remote owner that the configuration selects.
+func (config *RoomConfig) owner(k *Room) roomOwner {
+	if config.Stockd != nil {
+		return newRemote(k, config.Stockd)
 	}
 	return &local{k: k}
 }
 
-// lots has the ranks that were drawn.
-type lots struct {
+// lobbyRanker computes the ranks of a draw from its seed.
+type lobbyRanker struct {
 	seed draw.Hash
 	*draw.Ranker
 }
 
-// roomOwner is an owner that lives as long as its keeper.
+// roomOwner manages the connection to a room's owner, which is local or remote.
 type roomOwner interface {
-	// owner decides; it may be another one each time.
+	// owner returns the current host.Owner, which may change between calls.
 	owner() host.Owner
-	// serves reports whether a configuration is content with this owner.
-	serves(u *Keeping) bool
-	// here reports whether the room is decided in this process.
-	here() bool
-	// gather is how long nudges are collected before the next sync.
-	gather() time.Duration
-	// configure takes what a reload brings.
-	configure(u Keeping, log *zap.Logger)
-	// describe returns why the owner does not work, as far as this process sees it.
-	describe() error
-	// run works until ctx ends.
+	// matches reports whether this owner can be kept for a new configuration.
+	matches(u *RoomConfig) bool
+	// isLocal reports whether this process owns the room.
+	isLocal() bool
+	// minSyncInterval returns the minimum time between syncs, during which sync requests are coalesced.
+	minSyncInterval() time.Duration
+	// configure applies a new configuration.
+	configure(u RoomConfig, log *zap.Logger)
+	// lastError returns the reason why the owner is not working, or nil.
+	lastError() error
+	// run blocks until ctx is done.
 	run(ctx context.Context)
 }
 
-// New makes the keeper of a room at an edge of that name. The present time is the edge's incarnation.
-func New(name, edge string) *Keeper {
+// New returns the named room for the named edge. The current time becomes the edge's incarnation number.
+func New(name, edge string) *Room {
 	now := time.Now()
-	return &Keeper{
+	return &Room{
 		Name: name, EdgeName: edge, Number: pass.RoomNumber(name), edge: room.NewEdge(edge, uint64(now.UnixNano()), now),
 		synced: make(chan struct{}),
-		wake:   make(chan struct{}, 1), log: zap.NewNop(), openLog: newOpenLog(), draws: make(chan struct{}, drawsAtOnce),
-		crier: crier{queue: make(chan news, newsMax)}, sessions: newSessions(),
+		wake:   make(chan struct{}, 1), log: zap.NewNop(), publicLog: newPublicLogCache(), draws: make(chan struct{}, drawStreamsMax),
+		events: eventQueue{queue: make(chan queuedEvent, eventQueueMax)}, sessions: newSessions(),
 	}
 }
 
-// Start begins to keep the room, or takes over the settings of a new configuration.
-func (k *Keeper) Start(u Keeping, keys *pass.Keyring, log *zap.Logger) {
-	if err := k.local.useStorage(u.Storage, k.EdgeName, k.Name); err != nil {
+// Start starts syncing the room. If it is already started, Start applies the new configuration.
+func (k *Room) Start(config RoomConfig, keys *pass.Keyring, log *zap.Logger) {
+	if err := k.local.useStorage(config.Storage, k.EdgeName, k.Name); err != nil {
 		log.Warn("the stored local mode is unavailable", zap.String("room", k.Name), zap.Error(err))
 	}
 	k.mu.Lock()
@@ -146,16 +146,16 @@ func (k *Keeper) Start(u Keeping, keys *pass.Keyring, log *zap.Logger) {
 	if k.Networks == nil {
 		k.Networks = botfilter.NewNetworks(keys.Lasting("networks/"+k.Name, 32))
 	}
-	k.keys.Store(keys) // the owner needs them; who asks it waits for the lock
-	if k.owner == nil || !k.owner.serves(&u) {
-		next := u.owner(k)
-		next.configure(u, k.log)
-		k.appoint(next)
+	k.keys.Store(keys) // before the owner starts, because it needs them
+	if k.owner == nil || !k.owner.matches(&config) {
+		next := config.owner(k)
+		next.configure(config, k.log)
+		k.setOwner(next)
 	} else {
-		k.owner.configure(u, k.log)
+		k.owner.configure(config, k.log)
 	}
 	if k.done != nil {
-		k.Nudge()
+		k.RequestSync()
 		return
 	}
 	var ctx context.Context
@@ -164,73 +164,73 @@ func (k *Keeper) Start(u Keeping, keys *pass.Keyring, log *zap.Logger) {
 	go k.run(ctx)
 }
 
-// Now returns the time by the owner's clock, which all tokens of the room go by.
-func (k *Keeper) Now() time.Time { return time.Now().Add(time.Duration(k.ahead.Load())) }
+// Now returns the current time by the owner's clock, which all of the room's tokens use.
+func (k *Room) Now() time.Time { return time.Now().Add(time.Duration(k.clockOffset.Load())) }
 
-// Until returns how long it is until a moment of the owner's time.
-func (k *Keeper) Until(moment int64) time.Duration {
+// Until returns the duration until moment, which is in Unix milliseconds by the owner's clock.
+func (k *Room) Until(moment int64) time.Duration {
 	k.mu.RLock()
 	defer k.mu.RUnlock()
 	return time.Duration(moment-k.edge.Time(time.Now())) * time.Millisecond
 }
 
-// Lets reports whether this edge lets anybody in.
-func (k *Keeper) Lets() bool {
+// AcceptsPasses reports whether this edge has synced recently enough to accept passes.
+func (k *Room) AcceptsPasses() bool {
 	k.mu.RLock()
 	defer k.mu.RUnlock()
-	return !k.away()
+	return !k.ownerUnavailable()
 }
 
-// away is the opposite of Lets. The caller holds the lock.
-func (k *Keeper) away() bool {
+// ownerUnavailable is the negation of AcceptsPasses. The caller holds the lock.
+func (k *Room) ownerUnavailable() bool {
 	now := time.Now()
 	issued := time.UnixMilli(k.edge.Time(now))
 	return errors.Is(k.edge.Alive(now, room.Tid{}, issued, issued.Add(time.Hour)), room.ErrAway)
 }
 
-// Runs reports whether a configuration has started the keeper.
-func (k *Keeper) Runs() bool {
+// Started reports whether Start has been called.
+func (k *Room) Started() bool {
 	k.mu.RLock()
 	defer k.mu.RUnlock()
 	return k.done != nil
 }
 
-// Moved waits until a room that is kept here has left the storage of the last configuration.
-func (k *Keeper) Moved() {
+// WaitForStorageMove blocks until a locally owned room has stopped using the previous configuration's storage.
+func (k *Room) WaitForStorageMove() {
 	k.mu.RLock()
 	owner := k.owner
 	k.mu.RUnlock()
 	if l, here := owner.(*local); here {
-		l.moved()
+		l.waitForMove()
 	}
 }
 
-// appoint makes an owner that is configured the room's. The caller holds the lock.
-func (k *Keeper) appoint(next roomOwner) {
+// setOwner stops the current owner and starts next, which must be configured. The caller holds the lock.
+func (k *Room) setOwner(next roomOwner) {
 	if last := k.owner; last != nil {
-		k.retire()
-		if last.here() != next.here() {
-			// It is another room from now on, with fences and counts of its own.
+		k.stopOwner()
+		if last.isLocal() != next.isLocal() {
+			// Local and remote owners share no state, so start over.
 			now := time.Now()
 			k.edge = room.NewEdge(k.EdgeName, uint64(now.UnixNano()), now)
 			k.doc.Store(nil)
-			k.lots.Store(nil)
-			k.through.Store(false)
-			k.crier.last = aspect{}
-			k.openLog.tiles.Purge()
-			k.hideGauges()
-			k.log.Warn("the room has another owner from now on, who knows neither who waits nor who is inside; begin a new " +
-				"edition to void what was given before")
+			k.ranker.Store(nil)
+			k.passthrough.Store(false)
+			k.events.last = eventState{}
+			k.publicLog.tiles.Purge()
+			k.deleteGauges()
+			k.log.Warn("the room has a new owner, which has none of its places or admissions; start a new edition to " +
+				"invalidate the old ones")
 		}
 	}
 	var ctx context.Context
-	ctx, k.retire = context.WithCancel(context.Background())
+	ctx, k.stopOwner = context.WithCancel(context.Background())
 	k.owner = next
 	k.owners.Go(func() { next.run(ctx) })
 }
 
-// Owner returns the room's owner; nil until a configuration has started. It is there once Keys are.
-func (k *Keeper) Owner() host.Owner {
+// Owner returns the room's owner. Like Keys, it returns nil before Start.
+func (k *Room) Owner() host.Owner {
 	k.mu.RLock()
 	defer k.mu.RUnlock()
 	if k.owner == nil {
@@ -239,9 +239,9 @@ func (k *Keeper) Owner() host.Owner {
 	return k.owner.owner()
 }
 
-// Destruct ends the keeper when no configuration uses it any more: what is decided is stored. Requests that are still
-// under way find a room that answers "not ready".
-func (k *Keeper) Destruct() error {
+// Destruct stops the room and flushes its state. Caddy calls it when no configuration uses the room. Requests that are
+// still in flight get host.ErrNotReady.
+func (k *Room) Destruct() error {
 	k.mu.Lock()
 	stop, done := k.stop, k.done
 	k.mu.Unlock()
@@ -257,29 +257,28 @@ func (k *Keeper) Destruct() error {
 	}
 }
 
-// logger returns the present configuration's logger.
-func (k *Keeper) logger() *zap.Logger {
+// logger returns the current configuration's logger.
+func (k *Room) logger() *zap.Logger {
 	k.mu.RLock()
 	defer k.mu.RUnlock()
 	return k.log
 }
 
-// Nudge asks for a sync at once.
-func (k *Keeper) Nudge() {
+// RequestSync triggers a sync as soon as the minimum interval allows. It does not block.
+func (k *Room) RequestSync() {
 	select {
 	case k.wake <- struct{}{}:
 	default:
 	}
 }
 
-// syncPatience bounds one sync.
-const syncPatience = 3 * time.Second
+const syncTimeout = 3 * time.Second
 
-func (k *Keeper) run(ctx context.Context) {
+func (k *Room) run(ctx context.Context) {
 	defer close(k.done)
 	defer k.owners.Wait()
-	defer k.leaveOwner() // after the last sync
-	k.owners.Go(func() { k.crier.run(ctx) })
+	defer k.stopCurrentOwner() // after the last sync
+	k.owners.Go(func() { k.events.run(ctx) })
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	pause := time.NewTimer(0)
@@ -295,7 +294,7 @@ func (k *Keeper) run(ctx context.Context) {
 			return
 		}
 		k.sync(ctx)
-		next, gather := k.pace()
+		next, gather := k.nextSync()
 		timer.Reset(next)
 		pause.Reset(gather)
 		select {
@@ -305,28 +304,27 @@ func (k *Keeper) run(ctx context.Context) {
 	}
 }
 
-// pace returns when to sync again, and for how long nudges gather.
-func (k *Keeper) pace() (next, gather time.Duration) {
+// nextSync returns the time until the next regular sync, and the minimum time until a requested one.
+func (k *Room) nextSync() (next, gather time.Duration) {
 	k.mu.RLock()
 	defer k.mu.RUnlock()
-	return k.edge.NextSync(time.Now()), k.owner.gather()
+	return k.edge.NextSync(time.Now()), k.owner.minSyncInterval()
 }
 
-// leaveOwner ends the present owner.
-func (k *Keeper) leaveOwner() {
+func (k *Room) stopCurrentOwner() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.retire()
+	k.stopOwner()
 }
 
-// sync reports to the owner, and applies the answer.
-func (k *Keeper) sync(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, syncPatience)
+// sync sends this edge's report to the owner and applies the response.
+func (k *Room) sync(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()
 	k.Networks.Forget(k.Now())
 	k.mu.Lock()
-	k.begun++
-	round, sent := k.begun, time.Now()
+	k.syncsStarted++
+	round, sent := k.syncsStarted, time.Now()
 	p99 := k.latency.p99(sent)
 	k.edge.Answered(p99)
 	metrics.siteP99.WithLabelValues(k.Name).Set(p99.Seconds())
@@ -345,73 +343,73 @@ func (k *Keeper) sync(ctx context.Context) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if owner != k.owner {
-		return // what another one says counts from now on
+		return // the owner was replaced during the call
 	}
-	k.note(err, received)
+	k.recordSyncResult(err, received)
 	if err != nil {
-		k.look(received, true)
+		k.emitChanges(received, true)
 		return
 	}
 	if answer.Fence != report.Fence {
-		k.openLog.tiles.Purge() // after a restore of the ledger to an earlier time the log goes on differently
+		k.publicLog.tiles.Purge() // the log may have diverged, if the ledger was restored to an earlier time
 	}
 	k.edge.Took(sent, received, &report, answer)
-	k.ahead.Store(int64(time.UnixMilli(k.edge.Time(received)).Sub(received)))
-	k.through.Store(k.edge.Through())
+	k.clockOffset.Store(int64(time.UnixMilli(k.edge.Time(received)).Sub(received)))
+	k.passthrough.Store(k.edge.Through())
 	k.rankLobby()
-	k.learnEvent(answer.About)
-	k.ended = round
+	k.setEvent(answer.About)
+	k.lastSync = round
 	close(k.synced)
 	k.synced = make(chan struct{})
 	body, tag := k.edge.Body()
 	if doc := k.doc.Pointer.Load(); tag != "" && (doc == nil || doc.tag != tag) {
 		k.publish(body, tag)
 	}
-	k.look(received, false)
+	k.emitChanges(received, false)
 }
 
-// rankLobby learns the seed of the draw. The caller holds the lock.
-func (k *Keeper) rankLobby() {
-	d, known := k.edge.Draw(), k.lots.Load()
+// rankLobby updates the ranker when the draw's seed changes. The caller holds the lock.
+func (k *Room) rankLobby() {
+	d, known := k.edge.Draw(), k.ranker.Load()
 	switch {
 	case d == nil || d.Drawn == nil:
-		k.lots.Store(nil)
+		k.ranker.Store(nil)
 	case known == nil || known.seed != d.Drawn.Seed:
-		k.lots.Store(&lots{d.Drawn.Seed, draw.NewRanker(d.Drawn.Seed)})
+		k.ranker.Store(&lobbyRanker{d.Drawn.Seed, draw.NewRanker(d.Drawn.Seed)})
 	}
 }
 
-// note logs when the owner goes away and when it is back.
-func (k *Keeper) note(err error, now time.Time) {
+// recordSyncResult updates the sync metrics, and logs the start and end of an owner's outage.
+func (k *Room) recordSyncResult(err error, now time.Time) {
 	metrics.clockBound.WithLabelValues(k.Name).Set(k.edge.Bound(now) / 1000)
 	if err != nil {
 		metrics.syncErrors.WithLabelValues(k.Name).Inc()
-		// One that was never met is about to come, unless it says something else.
-		if !k.told && (k.edge.Ready() || !errors.Is(err, host.ErrNotReady)) {
-			k.log.Error("the room's owner does not answer; nobody is let in until it does",
+		// ErrNotReady is normal while the owner starts.
+		if !k.outageLogged && (k.edge.Ready() || !errors.Is(err, host.ErrNotReady)) {
+			k.log.Error("the room's owner is unreachable; admission has stopped",
 				zap.String("edge", k.EdgeName), zap.Error(err))
-			k.told = true
+			k.outageLogged = true
 		}
-	} else if k.told {
-		k.log.Info("the room's owner answers")
-		k.told = false
+	} else if k.outageLogged {
+		k.log.Info("the room's owner is reachable again")
+		k.outageLogged = false
 	}
-	k.failed = err
+	k.syncErr = err
 }
 
-// whenSynced waits until ok holds after an answer of the owner.
-func (k *Keeper) whenSynced(ctx context.Context, ok func(*room.Edge) bool) bool {
+// whenSynced requests syncs until ok returns true. It returns false if ctx is done or the room stops first.
+func (k *Room) whenSynced(ctx context.Context, ok func(*room.Edge) bool) bool {
 	for {
 		k.mu.RLock()
 		done, synced, ended := ok(k.edge), k.synced, k.done
 		k.mu.RUnlock()
 		if ended == nil {
-			return false // nothing syncs yet
+			return false // not started
 		}
 		if done {
 			return true
 		}
-		k.Nudge()
+		k.RequestSync()
 		select {
 		case <-synced:
 		case <-ctx.Done():
@@ -422,21 +420,21 @@ func (k *Keeper) whenSynced(ctx context.Context, ok func(*room.Edge) bool) bool 
 	}
 }
 
-// Refresh waits for the answer to a report that is made from now on.
-func (k *Keeper) Refresh(ctx context.Context) {
+// Refresh blocks until a sync that starts after this call has succeeded, or ctx is done.
+func (k *Room) Refresh(ctx context.Context) {
 	k.mu.RLock()
-	begun := k.begun
+	begun := k.syncsStarted
 	k.mu.RUnlock()
-	k.whenSynced(ctx, func(*room.Edge) bool { return k.ended > begun })
+	k.whenSynced(ctx, func(*room.Edge) bool { return k.lastSync > begun })
 }
 
-// publish makes a new document ready to be sent. The caller holds the lock.
-func (k *Keeper) publish(body []byte, tag string) {
+// publish encodes and stores a new frontier document. The caller holds the lock.
+func (k *Room) publish(body []byte, tag string) {
 	doc, err := newFrontier(body, tag, host.FrontierSigner(k.keys.Load(), body), k.edge.Document())
 	if err != nil {
 		k.log.Error("compress the frontier document", zap.Error(err))
 		return
 	}
 	k.doc.Store(doc)
-	k.showGauges(doc.Room)
+	k.updateGauges(doc.Room)
 }

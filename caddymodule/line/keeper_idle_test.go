@@ -9,7 +9,7 @@ import (
 	"ticketrush/room/host"
 )
 
-// reportRecorder keeps the last report and answers none.
+// reportRecorder records the last report, and fails every sync.
 type reportRecorder struct {
 	roomOwner
 	host.Owner

@@ -7,32 +7,32 @@ import (
 )
 
 const (
-	latencySlot    = 250 * time.Millisecond
-	latencyWindow  = 20  // slots that are looked at: 5 s
-	latencyOpen    = 240 // slots that requests under way are told apart by: 1 min; older ones count as that old
-	latencyLeast   = 20  // answers below which nothing is said
-	latencyOctave  = 8   // buckets from one duration to twice of it: a bucket is 9 % wide
-	latencyBuckets = 17 * latencyOctave
+	latencySlot         = 250 * time.Millisecond
+	latencyWindow       = 20  // slots in the percentile window: 5 s
+	latencyPendingSlots = 240 // slots that track pending requests: 1 min; older requests count as that old
+	latencyMinSamples   = 20  // below this, p99 returns 0
+	latencyOctave       = 8   // buckets per doubling, which makes each 9% wide
+	latencyBuckets      = 17 * latencyOctave
 )
 
-// latency keeps how long the site takes to answer, from the request on to the answer's headers, in fixed memory.
-// Requests that it has not answered yet count with their age, so that a site that hangs does not look well.
+// latency is a fixed-size histogram of the site's time to response headers. Pending requests count with their age, so
+// that a site that hangs does not appear healthy.
 type latency struct {
-	mu       sync.Mutex
-	origin   time.Time // of slot 0
-	answered [latencyWindow]struct {
+	mu        sync.Mutex
+	origin    time.Time // start of the first slot
+	completed [latencyWindow]struct {
 		slot  int64
 		count [latencyBuckets]uint32
 	}
-	open [latencyOpen]struct {
+	pending [latencyPendingSlots]struct {
 		slot  int64
 		count uint32
 	}
-	oldest int64 // slot up to which requests under way are in old
+	oldest int64 // pending requests up to this slot are counted in old
 	old    uint32
 }
 
-// begin notes a request, and gives what end wants.
+// begin records the start of a request, and returns the slot to pass to end.
 func (l *latency) begin(now time.Time) (slot int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -40,7 +40,7 @@ func (l *latency) begin(now time.Time) (slot int64) {
 		l.origin = now
 	}
 	slot = l.slot(now)
-	o := &l.open[slot%latencyOpen]
+	o := &l.pending[slot%latencyPendingSlots]
 	if o.slot < slot {
 		l.old += o.count
 		l.oldest = max(l.oldest, o.slot)
@@ -50,17 +50,17 @@ func (l *latency) begin(now time.Time) (slot int64) {
 	return slot
 }
 
-// end notes that the site has answered.
+// end records the response to a request that began in slot.
 func (l *latency) end(slot int64, took time.Duration, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if o := &l.open[slot%latencyOpen]; o.slot == slot {
+	if o := &l.pending[slot%latencyPendingSlots]; o.slot == slot {
 		o.count--
 	} else {
 		l.old--
 	}
 	at := l.slot(now)
-	a := &l.answered[at%latencyWindow]
+	a := &l.completed[at%latencyWindow]
 	if a.slot != at {
 		a.slot = at
 		clear(a.count[:])
@@ -68,10 +68,10 @@ func (l *latency) end(slot int64, took time.Duration, now time.Time) {
 	a.count[bucket(took)]++
 }
 
-// slot begins with 1, so that a slot that was never used is older than all.
+// slot returns the slot number of now. Numbers start at 1, so that an unused slot is older than all others.
 func (l *latency) slot(now time.Time) int64 { return 1 + int64(max(0, now.Sub(l.origin))/latencySlot) }
 
-// bucket finds where a duration is counted; a millisecond and less is the first.
+// bucket returns the histogram bucket of d. Bucket 0 holds durations of up to a millisecond.
 func bucket(d time.Duration) int {
 	ms := float64(d) / float64(time.Millisecond)
 	if ms <= 1 {
@@ -80,8 +80,8 @@ func bucket(d time.Duration) int {
 	return min(latencyBuckets-1, int(math.Ceil(latencyOctave*math.Log2(ms))))
 }
 
-// p99 returns what 99 of 100 answers of the last 5 s took at most, within 10 %, never less; 0 when there were too few
-// to say.
+// p99 returns the 99th percentile of the last 5 s, rounded up by at most 10%. It returns 0 if there are too few
+// samples.
 func (l *latency) p99(now time.Time) time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -90,39 +90,38 @@ func (l *latency) p99(now time.Time) time.Duration {
 	}
 	var all [latencyBuckets]uint32
 	at := l.slot(now)
-	for i := range l.answered {
-		if a := &l.answered[i]; a.slot > at-latencyWindow && a.slot <= at && a.slot > 0 {
+	for i := range l.completed {
+		if a := &l.completed[i]; a.slot > at-latencyWindow && a.slot <= at && a.slot > 0 {
 			for b, n := range a.count {
 				all[b] += n
 			}
 		}
 	}
-	// One that is under way says something only when it is already slower than most: a young one may still become
-	// anything.
+	// Count a pending request only once it is slower than the percentile. A younger one carries no information.
 	usual, _ := percentile(&all)
-	for i := range l.open {
-		if o := &l.open[i]; o.count > 0 {
+	for i := range l.pending {
+		if o := &l.pending[i]; o.count > 0 {
 			if b := bucket(time.Duration(at-o.slot-1) * latencySlot); b > usual {
 				all[b] += o.count
 			}
 		}
 	}
-	if b := bucket(latencyOpen * latencySlot); b > usual {
+	if b := bucket(latencyPendingSlots * latencySlot); b > usual {
 		all[b] += l.old
 	}
 	b, n := percentile(&all)
-	if n < latencyLeast {
+	if n < latencyMinSamples {
 		return 0
 	}
 	return time.Duration(math.Exp2(float64(b)/latencyOctave) * float64(time.Millisecond))
 }
 
-// percentile returns the bucket that the 99th of 100 falls into, and how many are counted.
+// percentile returns the bucket of the 99th percentile, and the number of samples.
 func percentile(all *[latencyBuckets]uint32) (at int, n uint64) {
 	for _, c := range all {
 		n += uint64(c)
 	}
-	left := n / 100 // so many may be slower
+	left := n / 100 // samples allowed above the percentile
 	for at = latencyBuckets - 1; at > 0; at-- {
 		if uint64(all[at]) > left {
 			break
@@ -132,8 +131,8 @@ func percentile(all *[latencyBuckets]uint32) (at int, n uint64) {
 	return at, n
 }
 
-// Timed starts to measure an answer of the site. Call answered when the site has answered; further calls do nothing.
-func (k *Keeper) Timed() (answered func()) {
+// StartTimer starts measuring a site response. Call done when the headers arrive; further calls have no effect.
+func (k *Room) StartTimer() (done func()) {
 	l, began := &k.latency, time.Now()
 	slot := l.begin(began)
 	return sync.OnceFunc(func() {

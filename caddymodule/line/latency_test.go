@@ -10,14 +10,13 @@ import (
 
 var epoch = time.Date(2026, 12, 1, 9, 0, 0, 0, time.UTC)
 
-// TestP99IsThatOfTheLastSeconds compares with the sorted list, whatever the answers took.
-func TestP99IsThatOfTheLastSeconds(t *testing.T) {
+func TestP99MatchesSortedSamples(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		var l latency
 		now := epoch
 		var took []time.Duration
-		for range rapid.IntRange(latencyLeast, 400).Draw(t, "n") {
+		for range rapid.IntRange(latencyMinSamples, 400).Draw(t, "n") {
 			d := time.Duration(rapid.Int64Range(1, 20_000).Draw(t, "ms")) * time.Millisecond
 			l.end(l.begin(now), d, now)
 			took = append(took, d)
@@ -26,7 +25,7 @@ func TestP99IsThatOfTheLastSeconds(t *testing.T) {
 		slices.Sort(took)
 		want := took[len(took)-1-len(took)/100]
 		if got := l.p99(now); got < want || float64(got) > 1.1*float64(want) {
-			t.Fatalf("%v of %d answers, the list says %v", got, len(took), want)
+			t.Fatalf("p99 = %v for %d samples, want %v", got, len(took), want)
 		}
 		if got := l.p99(now.Add(6 * time.Second)); got != 0 {
 			t.Fatalf("%v six seconds later", got)
@@ -34,8 +33,8 @@ func TestP99IsThatOfTheLastSeconds(t *testing.T) {
 	})
 }
 
-// TestASiteThatHangsIsSlow: what it has not answered counts with its age, also when that is beyond what is told apart.
-func TestASiteThatHangsIsSlow(t *testing.T) {
+// Pending requests count with their age, even when they are older than the tracked slots.
+func TestP99CountsPendingRequests(t *testing.T) {
 	t.Parallel()
 	var l latency
 	var slots []int64
@@ -49,7 +48,7 @@ func TestASiteThatHangsIsSlow(t *testing.T) {
 		}
 	}
 	later := epoch.Add(5 * time.Minute)
-	for range 2 * latencyOpen { // time goes on, and the slots are used again
+	for range 2 * latencyPendingSlots { // long enough to reuse every slot
 		later = later.Add(latencySlot)
 		l.end(l.begin(later), time.Millisecond, later)
 	}
@@ -60,6 +59,6 @@ func TestASiteThatHangsIsSlow(t *testing.T) {
 		l.end(slot, later.Sub(epoch), later)
 	}
 	if got := l.p99(later.Add(6 * time.Second)); got != 0 || l.old != 0 {
-		t.Errorf("all is answered: %v, %d", got, l.old)
+		t.Errorf("after all responses: p99 = %v, old = %d, want 0 and 0", got, l.old)
 	}
 }

@@ -15,60 +15,59 @@ import (
 	"ticketrush/room/host"
 )
 
-// OwnersNow is the clock of the rooms that are kept here. The test of a draw with a recorded round of drand sets it
-// back to that round.
+// OwnersNow is the clock of locally owned rooms. A test replaces it to replay a recorded drand round.
 var OwnersNow = time.Now
 
-// local owns a room in this process, with its log in Caddy's storage, under the storage's lock.
+// local owns a room in this process. It keeps the journal in Caddy's storage and holds the storage lock.
 type local struct {
-	k    *Keeper
-	host atomic.Pointer[host.Host] // nil while the lock or the log is waited for
-	// not under mu: the host asks with its own lock held, which is taken inside of mu elsewhere
-	left    atomic.Pointer[func() *room.Supply]
-	mu      sync.Mutex
-	use     Keeping
-	failed  error
-	renewed context.CancelFunc // ends the present host: the storage is another one
-	moving  chan struct{}      // closed once the room is kept in the present storage, or cannot be; nil: it is
+	k    *Room
+	host atomic.Pointer[host.Host] // nil until the lock is acquired and the journal is loaded
+	// Not guarded by mu: the host calls it while holding its own lock, which other code takes inside mu.
+	supplyFunc atomic.Pointer[func() *room.Supply]
+	mu         sync.Mutex
+	config     RoomConfig
+	failed     error
+	stopHost   context.CancelFunc // stops the current host when the storage changes
+	moving     chan struct{}      // closed when a storage move has finished or failed; nil if none is in progress
 }
 
-func (*local) serves(u *Keeping) bool { return u.Stockd == nil }
+func (*local) matches(config *RoomConfig) bool { return config.Stockd == nil }
 
-func (*local) here() bool { return true }
+func (*local) isLocal() bool { return true }
 
-// The owner is near, so the first visitor of an empty line need not wait.
-func (*local) gather() time.Duration { return 10 * time.Millisecond }
+// minSyncInterval is short, because a local sync is cheap and admits the first visitor sooner.
+func (*local) minSyncInterval() time.Duration { return 10 * time.Millisecond }
 
-func (l *local) configure(u Keeping, _ *zap.Logger) {
+func (l *local) configure(config RoomConfig, _ *zap.Logger) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	moves := l.renewed != nil && !sameFiles(l.use.Storage, u.Storage)
-	l.use = u
-	l.left.Store(&u.Supply)
+	moves := l.stopHost != nil && !sameFiles(l.config.Storage, config.Storage)
+	l.config = config
+	l.supplyFunc.Store(&config.Supply)
 	if h := l.host.Load(); h != nil {
-		h.Configure(u.Settings)
+		h.Configure(config.Settings)
 	}
 	if moves {
 		if l.moving == nil {
 			l.moving = make(chan struct{})
 		}
-		l.renewed()
+		l.stopHost()
 	}
 }
 
-// sameFiles says that two storages are one folder. Of others a new configuration has a client of its own, and Caddy
-// closes the old one.
+// sameFiles reports whether a and b are the same directory. Other storage modules never count as the same, because each
+// configuration has its own client, and Caddy closes the old one.
 func sameFiles(a, b certmagic.Storage) bool {
 	one, ok := a.(*certmagic.FileStorage)
 	other, too := b.(*certmagic.FileStorage)
 	return ok && too && one.Path == other.Path
 }
 
-// movePatience is how long a reload waits for a room to leave the storage of the last configuration.
-const movePatience = 10 * time.Second
+// storageMoveTimeout limits how long a reload waits for a room to move to the new storage.
+const storageMoveTimeout = 10 * time.Second
 
-// Moved waits until the room is kept in the present configuration's storage.
-func (l *local) moved() {
+// waitForMove blocks until the room uses the current configuration's storage.
+func (l *local) waitForMove() {
 	l.mu.Lock()
 	moving := l.moving
 	l.mu.Unlock()
@@ -77,13 +76,13 @@ func (l *local) moved() {
 	}
 	select {
 	case <-moving:
-	case <-time.After(movePatience):
-		l.k.logger().Error("the room has not left the last configuration's storage in time")
+	case <-time.After(storageMoveTimeout):
+		l.k.logger().Error("timed out moving the room to the new storage")
 	}
 }
 
-// settled lets a reload go on, unless there is yet another storage, for which serving ended.
-func (l *local) settled(serving context.Context) {
+// finishMove unblocks waitForMove, unless serving was cancelled by another storage change.
+func (l *local) finishMove(serving context.Context) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.moving != nil && serving.Err() == nil {
@@ -92,7 +91,7 @@ func (l *local) settled(serving context.Context) {
 	}
 }
 
-func (l *local) describe() error {
+func (l *local) lastError() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if h := l.host.Load(); h != nil {
@@ -102,7 +101,7 @@ func (l *local) describe() error {
 	return l.failed
 }
 
-// drawWaits says for what the draw of a room that is kept here waits; "" when it waits for nothing.
+// drawWaits returns the reason why a locally owned room's draw is delayed, or "".
 func drawWaits(owner roomOwner) string {
 	if l, here := owner.(*local); here {
 		if h := l.host.Load(); h != nil {
@@ -112,11 +111,11 @@ func drawWaits(owner roomOwner) string {
 	return ""
 }
 
-// lockPause is how long the next attempt at lock and log waits after one that failed.
-const lockPause = 5 * time.Second
+// lockRetryDelay is the delay after a failure to lock or load the journal.
+const lockRetryDelay = 5 * time.Second
 
 func (l *local) run(ctx context.Context) {
-	defer l.settled(context.Background())
+	defer l.finishMove(context.Background())
 	var last *Journal
 	for {
 		j, err := l.serve(ctx, last)
@@ -127,34 +126,34 @@ func (l *local) run(ctx context.Context) {
 			return
 		}
 		if err == nil {
-			continue // the storage is another one
+			continue // the storage has changed
 		}
 		l.mu.Lock()
 		l.failed = err
 		l.mu.Unlock()
-		l.k.logger().Error("the room cannot be kept here; nobody is let in", zap.Error(err))
+		l.k.logger().Error("cannot run the room at this edge; admission has stopped", zap.Error(err))
 		select {
-		case <-time.After(lockPause):
+		case <-time.After(lockRetryDelay):
 		case <-ctx.Done():
 			return
 		}
 	}
 }
 
-// serve keeps the room in the present storage until that is replaced, or fails. It gives the log that it used.
+// serve runs the room on the current storage until that is replaced or fails. It returns the journal that it used.
 func (l *local) serve(ctx context.Context, last *Journal) (*Journal, error) {
 	l.mu.Lock()
-	u := l.use
+	config := l.config
 	here, cancel := context.WithCancel(ctx)
-	l.renewed = cancel
+	l.stopHost = cancel
 	l.mu.Unlock()
 	defer cancel()
-	defer func() { l.settled(here) }() // when it fails
+	defer func() { l.finishMove(here) }() // covers the error returns
 	log := LastingLog().With(zap.String("room", l.k.Name))
-	j := NewJournal(u.Storage, l.k.Name)
+	j := NewJournal(config.Storage, l.k.Name)
 	if last != nil && !last.packed {
 		if err := last.pack(here, j); err != nil {
-			log.Error("the storage of the last configuration cannot be read; the room goes on with what the new one has",
+			log.Error("cannot read the previous configuration's storage; continuing with the state in the new one",
 				zap.Error(err))
 		}
 	}
@@ -163,7 +162,7 @@ func (l *local) serve(ctx context.Context, last *Journal) (*Journal, error) {
 	})
 	if err != nil {
 		if here.Err() != nil && ctx.Err() == nil {
-			return nil, nil // yet another storage
+			return nil, nil // the storage changed again
 		}
 		return nil, fmt.Errorf("take the room's lock: %w", err)
 	}
@@ -174,14 +173,15 @@ func (l *local) serve(ctx context.Context, last *Journal) (*Journal, error) {
 	}()
 	if last != nil {
 		if err := j.unpack(here, last.files); err != nil {
-			return nil, fmt.Errorf("bring the room's log to the new storage: %w", err)
+			return nil, fmt.Errorf("move the room's journal to the new storage: %w", err)
 		}
 		last.files = nil
 	}
-	l.settled(here)
+	l.finishMove(here)
 	h := host.New(host.Options{
-		Name: l.k.Name, Settings: u.Settings, Key: host.FrontierKey(l.k.keys.Load()), LogKey: host.LogKey(l.k.keys.Load()),
-		Store: j, Log: LastingSlog(), Supply: l.supply,
+		Name: l.k.Name, Settings: config.Settings, Key: host.FrontierKey(l.k.keys.Load()),
+		LogKey: host.LogKey(l.k.keys.Load()),
+		Store:  j, Log: LastingSlog(), Supply: l.supply,
 		Now: OwnersNow,
 		Seconds: func(took time.Duration, err error) {
 			metrics.storeSeconds.WithLabelValues(l.k.Name).Observe(took.Seconds())
@@ -191,7 +191,7 @@ func (l *local) serve(ctx context.Context, last *Journal) (*Journal, error) {
 		},
 	})
 	l.mu.Lock()
-	h.Configure(l.use.Settings) // a reload may have come in between
+	h.Configure(l.config.Settings) // a reload may have changed the settings
 	l.host.Store(h)
 	l.failed = nil
 	l.mu.Unlock()
@@ -199,23 +199,23 @@ func (l *local) serve(ctx context.Context, last *Journal) (*Journal, error) {
 	return j, h.Run(here)
 }
 
-// supply returns what is left of the room's event, as the edge learns it from stockd's answers.
+// supply returns the remaining tickets of the room's event, from the edge's availability cache.
 func (l *local) supply() *room.Supply {
-	supply := l.left.Load()
+	supply := l.supplyFunc.Load()
 	if supply == nil || *supply == nil {
 		return nil
 	}
 	return (*supply)()
 }
 
-// absent is a host that does not run: it answers "not ready" to everything.
-var absent = host.New(host.Options{Log: slog.New(slog.DiscardHandler)})
+// notReadyHost is never run, so all of its calls return host.ErrNotReady.
+var notReadyHost = host.New(host.Options{Log: slog.New(slog.DiscardHandler)})
 
 func (l *local) owner() host.Owner {
 	if h := l.host.Load(); h != nil {
 		return h
 	}
-	return absent
+	return notReadyHost
 }
 
 var _ roomOwner = (*local)(nil)

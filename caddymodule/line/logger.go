@@ -10,41 +10,41 @@ import (
 	"go.uber.org/zap/zapcore"
 )
 
-// PresentLog is the logger of the configuration in force. Caddy closes the files of the one before.
+// PresentLog is the current configuration's logger. Caddy closes the log files of earlier configurations.
 var PresentLog atomic.Pointer[zap.Logger]
 
-// following writes to PresentLog. It is the logger of all that outlives a reload.
-type following struct{ fields []zap.Field }
+// currentCore is a zapcore.Core that forwards to PresentLog.
+type currentCore struct{ fields []zap.Field }
 
-// LastingLog returns a logger for what outlives a reload.
-func LastingLog() *zap.Logger { return zap.New(following{}) }
+// LastingLog returns a logger that stays valid across configuration reloads.
+func LastingLog() *zap.Logger { return zap.New(currentCore{}) }
 
-// LastingSlog is the same for packages that know no zap.
+// LastingSlog is like LastingLog, for packages that use log/slog.
 func LastingSlog() *slog.Logger {
-	return slog.New(zapslog.NewHandler(following{}, zapslog.AddStacktraceAt(slog.Level(127)))) // never
+	return slog.New(zapslog.NewHandler(currentCore{}, zapslog.AddStacktraceAt(slog.Level(127)))) // disables stack traces
 }
 
-func (following) core() zapcore.Core {
+func (currentCore) core() zapcore.Core {
 	if log := PresentLog.Load(); log != nil {
 		return log.Core()
 	}
 	return zapcore.NewNopCore()
 }
 
-func (f following) Enabled(level zapcore.Level) bool { return f.core().Enabled(level) }
+func (f currentCore) Enabled(level zapcore.Level) bool { return f.core().Enabled(level) }
 
-func (f following) With(fields []zap.Field) zapcore.Core {
-	return following{append(slices.Clip(f.fields), fields...)}
+func (f currentCore) With(fields []zap.Field) zapcore.Core {
+	return currentCore{append(slices.Clip(f.fields), fields...)}
 }
 
-func (f following) Check(e zapcore.Entry, to *zapcore.CheckedEntry) *zapcore.CheckedEntry {
+func (f currentCore) Check(e zapcore.Entry, to *zapcore.CheckedEntry) *zapcore.CheckedEntry {
 	if !f.Enabled(e.Level) {
 		return to
 	}
 	return to.AddCore(e, f)
 }
 
-func (f following) Write(e zapcore.Entry, fields []zap.Field) error {
+func (f currentCore) Write(e zapcore.Entry, fields []zap.Field) error {
 	e.LoggerName = "waiting_room"
 	if to := f.core().Check(e, nil); to != nil {
 		to.Write(append(slices.Clip(f.fields), fields...)...)
@@ -52,4 +52,4 @@ func (f following) Write(e zapcore.Entry, fields []zap.Field) error {
 	return nil
 }
 
-func (f following) Sync() error { return f.core().Sync() }
+func (f currentCore) Sync() error { return f.core().Sync() }

@@ -7,18 +7,17 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 )
 
-// TestWhatOutlivesAReloadLogsToTheNewFile, by zap and by slog, with its fields.
-func TestWhatOutlivesAReloadLogsToTheNewFile(t *testing.T) {
+func TestLastingLoggersFollowReload(t *testing.T) {
 	before := PresentLog.Load()
 	t.Cleanup(func() { PresentLog.Store(before) })
 	log, plain := LastingLog().With(zap.String("room", "demo")), LastingSlog().With("room", "demo")
 	for range 2 {
-		core, told := observer.New(zap.InfoLevel)
+		core, got := observer.New(zap.InfoLevel)
 		PresentLog.Store(zap.New(core))
 		log.Debug("too much")
 		log.Info("by zap", zap.Int("n", 1))
 		plain.Info("by slog", "n", 1)
-		all := told.All()
+		all := got.All()
 		if len(all) != 2 {
 			t.Fatalf("%+v", all)
 		}

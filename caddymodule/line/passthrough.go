@@ -26,7 +26,7 @@ const localStorageTimeout = 2 * time.Second
 type localMode struct {
 	on atomic.Bool
 
-	mu      sync.Mutex // held while the storage is accessed; never taken under the Keeper's lock
+	mu      sync.Mutex // held during storage calls; never taken while holding Room.mu
 	storage certmagic.Storage
 	key     string
 	state   localState
@@ -89,11 +89,11 @@ func (m *localMode) reported(n int) {
 	_ = m.store() // the owner ignores a switch that it receives twice
 }
 
-// LocalPassthrough reports whether this edge alone holds no visitor back.
-func (k *Keeper) LocalPassthrough() bool { return k.local.on.Load() }
+// LocalPassthrough reports whether passthrough mode is on at this edge only.
+func (k *Room) LocalPassthrough() bool { return k.local.on.Load() }
 
 // SwitchLocal turns the local passthrough on or off. The owner receives the change with the next sync.
-func (k *Keeper) SwitchLocal(passthrough bool, reason string) {
+func (k *Room) SwitchLocal(passthrough bool, reason string) {
 	m := &k.local
 	m.mu.Lock()
 	var err error
@@ -107,10 +107,10 @@ func (k *Keeper) SwitchLocal(passthrough bool, reason string) {
 	if err != nil {
 		k.logger().Warn("the local mode was not stored, and will not survive a restart", zap.Error(err))
 	}
-	k.Nudge()
+	k.RequestSync()
 }
 
-// Health is what an edge can do for a room.
+// Health describes this edge's ability to serve a room.
 type Health struct {
 	// OwnerReachable means that the owner has responded within ownerSilenceMax, so new visitors can enter.
 	OwnerReachable bool
@@ -122,8 +122,8 @@ type Health struct {
 const ownerSilenceMax = 5 * time.Second
 
 // Health returns the state of this edge without a call to the owner.
-func (k *Keeper) Health() Health {
+func (k *Room) Health() Health {
 	k.mu.RLock()
 	defer k.mu.RUnlock()
-	return Health{OwnerReachable: k.edge.Away(time.Now()) <= ownerSilenceMax, AcceptsPasses: !k.away()}
+	return Health{OwnerReachable: k.edge.Away(time.Now()) <= ownerSilenceMax, AcceptsPasses: !k.ownerUnavailable()}
 }

@@ -11,53 +11,51 @@ import (
 )
 
 const (
-	// tilesMax bounds the tiles that are kept: a full one of entries has about 45 kB.
-	tilesMax = 256
-	// checkpointFor is how long a checkpoint is cached.
-	checkpointFor = time.Second
-	// logAsks bounds the questions to the owner about the log at once: nobody can make a crowd of them.
-	logAsks = 4
+	// tilesMax limits the cached tiles. A full tile of entries has about 45 kB.
+	tilesMax      = 256
+	checkpointTTL = time.Second
+	// logRequestsMax limits concurrent tile requests to the owner, so that visitors cannot overload it.
+	logRequestsMax = 4
 )
 
-// openLog is the room's transparency log as this edge gives it out: what never changes is kept, and of the rest one
-// answer a second.
-type openLog struct {
-	tiles *lru.Cache[string, []byte]
-	asks  chan struct{} // permits
+// publicLogCache caches the room's transparency log at this edge. Tiles are immutable, and the checkpoint is cached for
+// checkpointTTL.
+type publicLogCache struct {
+	tiles    *lru.Cache[string, []byte]
+	requests chan struct{} // semaphore
 
-	mu         sync.Mutex // guards what follows, and is held while the owner is asked for a checkpoint
+	mu         sync.Mutex // guards the fields below, and is held while the checkpoint is fetched
 	checkpoint []byte
 	at         time.Time
 }
 
-func newOpenLog() *openLog {
-	tiles, _ := lru.New[string, []byte](tilesMax) // fails for a size under 1 only
-	return &openLog{tiles: tiles, asks: make(chan struct{}, logAsks)}
+func newPublicLogCache() *publicLogCache {
+	tiles, _ := lru.New[string, []byte](tilesMax) // fails only for a size below 1
+	return &publicLogCache{tiles: tiles, requests: make(chan struct{}, logRequestsMax)}
 }
 
-// head returns the checkpoint.
-func (l *openLog) head(ctx context.Context, owner host.Owner) ([]byte, error) {
+func (l *publicLogCache) currentCheckpoint(ctx context.Context, owner host.Owner) ([]byte, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.checkpoint != nil && time.Since(l.at) < checkpointFor {
+	if l.checkpoint != nil && time.Since(l.at) < checkpointTTL {
 		return l.checkpoint, nil
 	}
-	asked := time.Now()
+	started := time.Now()
 	text, err := owner.Log(ctx, "checkpoint")
 	if err == nil {
-		l.checkpoint, l.at = text, asked
+		l.checkpoint, l.at = text, started
 	}
 	return text, err
 }
 
 // tile returns a tile or a bundle of entries.
-func (l *openLog) tile(ctx context.Context, owner host.Owner, path string) ([]byte, error) {
+func (l *publicLogCache) tile(ctx context.Context, owner host.Owner, path string) ([]byte, error) {
 	if part, ok := l.tiles.Get(path); ok {
 		return part, nil
 	}
 	select {
-	case l.asks <- struct{}{}:
-		defer func() { <-l.asks }()
+	case l.requests <- struct{}{}:
+		defer func() { <-l.requests }()
 	case <-ctx.Done():
 		return nil, host.ErrNotReady
 	}

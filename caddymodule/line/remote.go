@@ -15,82 +15,83 @@ import (
 	"ticketrush/room/host"
 )
 
-// remote is a room that stockd owns; client.Room finds the node that does. The room's row in stockd's ledger is the
-// truth: the configuration creates it, and where it says something else afterwards that is a warning.
+// remote connects to a room that stockd owns; client.Room routes calls to the owning node. The configuration only
+// creates the room. After that, the settings in the ledger apply, and differences are logged as warnings.
 type remote struct {
 	*client.Room
-	k     *Keeper
-	at    *upstream.Cluster
-	again chan struct{} // asks for the room to be entered
-	known atomic.Uint64 // the fence of an owner that is known to have the edge's keys
+	k             *Room
+	cluster       *upstream.Cluster
+	register      chan struct{} // triggers a registration of the room
+	verifiedFence atomic.Uint64 // fence of the last owner that was verified to share the edge's keys
 
-	mu     sync.Mutex // guards what follows
-	use    Keeping
-	log    *zap.Logger
-	failed error  // why the room is not entered
-	told   string // what the log has of that
+	mu          sync.Mutex // guards the fields below
+	config      RoomConfig
+	log         *zap.Logger
+	failed      error  // error of the last registration
+	loggedError string // last error that was logged
 }
 
 var (
-	// errKeys means that edge and stockd do not sign with the same keys.
-	errKeys = errors.New("stockd has other keys than this edge: give the same file to both, as `keys` and as " +
-		"room_keys_file")
-	// errEntering means that stockd was not reached yet.
-	errEntering = errors.New("stockd did not answer yet; the edge retries")
+	// errKeys is returned if the edge and stockd share no signing key.
+	errKeys = errors.New("stockd and this edge have different keys: use the same file for the edge's `keys` and the " +
+		"nodes' room_keys_file")
+	// errNotRegistered is the room's status until stockd has responded.
+	errNotRegistered = errors.New("stockd has not responded yet; retrying")
 )
 
-func newRemote(k *Keeper, at *upstream.Cluster) *remote {
-	return &remote{Room: at.Room(k.Name), k: k, at: at, again: make(chan struct{}, 1), failed: errEntering}
+func newRemote(k *Room, at *upstream.Cluster) *remote {
+	return &remote{Room: at.Room(k.Name), k: k, cluster: at, register: make(chan struct{}, 1), failed: errNotRegistered}
 }
 
-func (r *remote) serves(u *Keeping) bool { return u.Stockd != nil && u.Stockd.ID == r.at.ID }
+func (r *remote) matches(config *RoomConfig) bool {
+	return config.Stockd != nil && config.Stockd.ID == r.cluster.ID
+}
 
 func (r *remote) owner() host.Owner { return r }
 
-func (*remote) here() bool { return false }
+func (*remote) isLocal() bool { return false }
 
-// gather implements roomOwner. All edges sync four times a second, at the same moment; what cannot wait for that must
-// not cost the owner a commit per visitor.
-func (*remote) gather() time.Duration { return 100 * time.Millisecond }
+// minSyncInterval limits extra syncs, so that they do not cost the owner a commit per visitor.
+func (*remote) minSyncInterval() time.Duration { return 100 * time.Millisecond }
 
-func (r *remote) configure(u Keeping, log *zap.Logger) {
+func (r *remote) configure(config RoomConfig, log *zap.Logger) {
 	r.mu.Lock()
-	same := r.use.Stockd != nil && r.use.Settings == u.Settings && r.use.Given == u.Given
-	r.use, r.log = u, log
+	same := r.config.Stockd != nil && r.config.Settings == config.Settings && r.config.Given == config.Given
+	r.config, r.log = config, log
 	r.mu.Unlock()
 	if !same {
-		r.enterAgain()
+		r.requestRegistration()
 	}
 }
 
-func (r *remote) describe() error {
+func (r *remote) lastError() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.failed
 }
 
-func (r *remote) enterAgain() {
+func (r *remote) requestRegistration() {
 	select {
-	case r.again <- struct{}{}:
+	case r.register <- struct{}{}:
 	default:
 	}
 }
 
-// How long the next attempt to enter the room waits after one that failed.
+// Bounds of the backoff between registration attempts.
 const (
-	enterFirst = 250 * time.Millisecond
-	enterMax   = 5 * time.Second
+	registerBackoffMin = 250 * time.Millisecond
+	registerBackoffMax = 5 * time.Second
 )
 
-// run implements roomOwner: it enters the room, and again whenever that is asked for.
+// run registers the room with stockd on each request, and retries with backoff until that succeeds.
 func (r *remote) run(ctx context.Context) {
 	for {
 		select {
-		case <-r.again:
+		case <-r.register:
 		case <-ctx.Done():
 			return
 		}
-		for pause := enterFirst; !r.enter(ctx); pause = min(2*pause, enterMax) {
+		for pause := registerBackoffMin; !r.tryRegister(ctx); pause = min(2*pause, registerBackoffMax) {
 			select {
 			case <-time.After(pause):
 			case <-ctx.Done():
@@ -100,77 +101,78 @@ func (r *remote) run(ctx context.Context) {
 	}
 }
 
-// enter asks for the room with the configuration's settings, and tells ops where stockd has others.
-func (r *remote) enter(ctx context.Context) (ok bool) {
+// tryRegister creates the room in stockd if necessary, and logs each setting whose stored value differs.
+func (r *remote) tryRegister(ctx context.Context) (ok bool) {
 	r.mu.Lock()
-	u, log := r.use, r.log
+	config, log := r.config, r.log
 	r.mu.Unlock()
-	entered, err := r.Enter(ctx, u.Settings)
+	entered, err := r.Enter(ctx, config.Settings)
 	if ctx.Err() != nil {
 		return false
 	}
-	text := r.note(err)
+	text := r.recordResult(err)
 	if err == nil {
-		r.k.Nudge()
+		r.k.RequestSync()
 	} else if text != "" {
-		log.Error("the room is not entered at stockd yet; nobody is let in until it is", zap.String("why", text))
+		log.Error("the room is not registered with stockd yet; admission has not started", zap.String("why", text))
 	}
 	if err != nil {
 		return false
 	}
 	if entered.Created {
-		log.Info("the room was created at stockd")
+		log.Info("created the room in stockd")
 	}
 	for _, d := range entered.Differences {
-		if u.Given {
-			log.Warn("stockd has another value for a setting of this room, and that one holds",
+		if config.Given {
+			log.Warn("stockd has a different value for a setting of this room; using stockd's value",
 				zap.String("setting", d.Setting), zap.String("here", d.Asked), zap.String("in_force", d.InForce))
 		}
 	}
 	return true
 }
 
-// note keeps what came of entering, and gives what is new to the log.
-func (r *remote) note(err error) (news string) {
+// recordResult stores the result of a registration. It returns the error's text if that has not been logged yet.
+func (r *remote) recordResult(err error) (news string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if errors.Is(err, host.ErrNotReady) {
-		err = errEntering
+		err = errNotRegistered
 	}
 	if r.failed = err; err != nil {
 		news = err.Error()
 	}
-	if news == r.told {
+	if news == r.loggedError {
 		return ""
 	}
-	r.told = news
+	r.loggedError = news
 	return news
 }
 
 func (r *remote) Sync(ctx context.Context, report *room.Report) (*room.Answer, error) {
 	answer, err := r.Room.Sync(ctx, report)
 	if errors.Is(err, client.ErrNoRoom) {
-		r.enterAgain() // it was never entered, or the ledger is an earlier one
+		r.requestRegistration() // the room was never registered, or the ledger was restored
 	}
 	if err != nil {
 		return nil, err
 	}
-	if answer.Tag != "" && r.known.Load() != answer.Fence {
-		// A node of the version before tells no marks.
+	if answer.Tag != "" && r.verifiedFence.Load() != answer.Fence {
+		// Nodes of the previous release send no key fingerprints, so also accept a valid document signature.
 		keys := r.k.keys.Load()
 		if keys == nil || !keys.Shares(answer.Keys) && host.FrontierSigner(keys, answer.Document) == nil {
 			return nil, errKeys
 		}
-		r.known.Store(answer.Fence)
+		r.verifiedFence.Store(answer.Fence)
 	}
 	return answer, nil
 }
 
-// Unfit reports errors that mean that stockd cannot serve this edge. To visitors that is a room that is not ready.
-func Unfit(err error) bool {
-	for _, unfit := range []error{client.ErrNoRoom, client.ErrRoomSettings, client.ErrRoomKeys,
+// IsIncompatible reports whether err means that stockd cannot serve this edge's configuration. Visitors see such a room
+// as not ready.
+func IsIncompatible(err error) bool {
+	for _, target := range []error{client.ErrNoRoom, client.ErrRoomSettings, client.ErrRoomKeys,
 		client.ErrRoomRequest, errKeys} {
-		if errors.Is(err, unfit) {
+		if errors.Is(err, target) {
 			return true
 		}
 	}

@@ -30,9 +30,9 @@ const (
 // ErrOldOwner means that the room's owner runs a version without direct admission, refresh and delayed release.
 var ErrOldOwner = errors.New("the room's owner runs an older version of stockd")
 
-// sessions is the state of a Keeper's calls to a host.SessionOwner.
+// sessions is the state of a Room's calls to a host.SessionOwner.
 type sessions struct {
-	admitting, refreshing chan struct{} // permits
+	admitting, refreshing chan struct{} // semaphores
 	cookieUntil           atomic.Pointer[time.Time]
 	warnOldOwner          sync.Once
 
@@ -49,10 +49,10 @@ func newSessions() *sessions {
 }
 
 // sessionOwner returns the owner if it responded to the last sync and supports the calls of this file.
-func (k *Keeper) sessionOwner() (host.SessionOwner, error) {
+func (k *Room) sessionOwner() (host.SessionOwner, error) {
 	k.mu.RLock()
 	defer k.mu.RUnlock()
-	if !k.edge.Ready() || k.failed != nil {
+	if !k.edge.Ready() || k.syncErr != nil {
 		return nil, host.ErrNotReady
 	}
 	owner, ok := k.owner.owner().(host.SessionOwner)
@@ -67,7 +67,7 @@ func (k *Keeper) sessionOwner() (host.SessionOwner, error) {
 }
 
 // Admit requests a direct admission; see room.Room.Admit. While the room has a queue it does not call the owner.
-func (k *Keeper) Admit(ctx context.Context, entry room.Entry) (room.Entered, error) {
+func (k *Room) Admit(ctx context.Context, entry room.Entry) (room.Entered, error) {
 	ctx, cancel := context.WithTimeout(ctx, sessionTimeout)
 	defer cancel()
 	owner, err := k.sessionOwner()
@@ -97,11 +97,11 @@ func (k *Keeper) Admit(ctx context.Context, entry room.Entry) (room.Entered, err
 
 // idle reports whether the room is open and has no queue. It first reports this edge's latest places to the owner, so
 // that no newcomer overtakes them.
-func (k *Keeper) idle(ctx context.Context) bool {
+func (k *Room) idle(ctx context.Context) bool {
 	state := func() (idle, unreported bool) {
 		k.mu.RLock()
 		defer k.mu.RUnlock()
-		return k.edge.Idle(time.Now()) && !k.away(), k.edge.Unreported()
+		return k.edge.Idle(time.Now()) && !k.ownerUnavailable(), k.edge.Unreported()
 	}
 	idle, unreported := state()
 	if idle && unreported {
@@ -147,12 +147,13 @@ func (c *refreshCall) reusable(now time.Time) bool {
 
 // RefreshPass returns the current session of a pass; see room.Room.Refresh. Concurrent requests with the same pass
 // share one call, which continues when they stop waiting.
-func (k *Keeper) RefreshPass(ctx context.Context, p PassRefresh) (room.Session, error) {
+func (k *Room) RefreshPass(ctx context.Context, p PassRefresh) (room.Session, error) {
 	s := k.sessions
 	s.mu.Lock()
 	call, ok := s.refreshes.Get(p.Refresh)
 	if !ok || !call.reusable(k.Now()) {
-		if p.Wait > 0 && len(s.refreshing) == sessionCallsMax { // the request can do without; others cannot
+		// optional refreshes are dropped; required ones wait for a permit
+		if p.Wait > 0 && len(s.refreshing) == sessionCallsMax {
 			s.mu.Unlock()
 			return room.Session{}, host.ErrNotReady
 		}
@@ -182,7 +183,7 @@ func (k *Keeper) RefreshPass(ctx context.Context, p PassRefresh) (room.Session, 
 	}
 }
 
-func (k *Keeper) callRefresh(p PassRefresh) (room.Session, error) {
+func (k *Room) callRefresh(p PassRefresh) (room.Session, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), sessionTimeout)
 	defer cancel()
 	select {
@@ -206,9 +207,9 @@ func (k *Keeper) callRefresh(p PassRefresh) (room.Session, error) {
 	return grant.Session, err
 }
 
-// Release ends a visitor's session after room.ReleaseLinger, or at once with an owner of an older version, which does
-// not say until when the visitor may reload the last page.
-func (k *Keeper) Release(ctx context.Context, tid room.Tid) (released room.Released, err error) {
+// Release ends a visitor's session after room.ReleaseLinger. An owner of an older version ends it immediately, and
+// reports no deadline for reloading the last page.
+func (k *Room) Release(ctx context.Context, tid room.Tid) (released room.Released, err error) {
 	ctx, cancel := context.WithTimeout(ctx, sessionTimeout)
 	defer cancel()
 	owner, err := k.sessionOwner()

@@ -28,7 +28,7 @@ func (o *slowOwner) Refresh(context.Context, room.Refresh) (room.Grant, error) {
 	return room.Grant{Session: room.Session{Expires: 60_000}, Confirmed: true}, nil
 }
 
-func keeperOf(owner *slowOwner) *Keeper {
+func newTestRoom(owner *slowOwner) *Room {
 	k, now := New("demo", "edge"), time.Now()
 	k.owner = owner
 	k.edge.Took(now, now, &room.Report{}, &room.Answer{Fence: 1, Now: now.UnixMilli(), Sessions: true})
@@ -39,7 +39,7 @@ func keeperOf(owner *slowOwner) *Keeper {
 func TestRequiredRefreshesWaitForAPermit(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		k := keeperOf(&slowOwner{})
+		k := newTestRoom(&slowOwner{})
 		var requests sync.WaitGroup
 		for n := range 2 * sessionCallsMax {
 			requests.Go(func() {
@@ -56,7 +56,7 @@ func TestRequestsShareOneRefreshAndDoNotWaitForASlowOwner(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		owner, began := &slowOwner{}, time.Now()
-		k := keeperOf(owner)
+		k := newTestRoom(owner)
 		var confirmed atomic.Int64
 		p := PassRefresh{Wait: 250 * time.Millisecond, OnConfirm: func() { confirmed.Add(1) }}
 		var requests sync.WaitGroup

@@ -5,18 +5,18 @@ import (
 	"time"
 )
 
-// OpenLife is how long a place lives that does not count. A visitor who comes back later gets a new rank.
+// OpenLife is the TTL of an unsettled place. A visitor who returns later gets a new rank.
 const OpenLife = 10 * time.Minute
 
-// openPlaces counts the places that were stamped within OpenLife and do not count yet, by their minute: that they end
-// takes no timer, and nothing is kept of each.
-type openPlaces struct {
+// unsettledCounter counts unsettled places by the minute in which they were issued, so that it needs neither timers nor
+// state per place.
+type unsettledCounter struct {
 	mu      sync.Mutex
 	minutes [OpenLife/time.Minute + 1]struct{ at, n int64 }
 }
 
-// add changes how many were stamped at a time.
-func (o *openPlaces) add(stamped time.Time, n int64) {
+// add adjusts the count of the places issued at stamped by n.
+func (o *unsettledCounter) add(stamped time.Time, n int64) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	at := stamped.Unix() / 60
@@ -29,8 +29,8 @@ func (o *openPlaces) add(stamped time.Time, n int64) {
 	}
 }
 
-// count returns how many there are.
-func (o *openPlaces) count(now time.Time) (n int64) {
+// count returns the number of unsettled places that have not expired.
+func (o *unsettledCounter) count(now time.Time) (n int64) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, m := range o.minutes {
@@ -41,16 +41,16 @@ func (o *openPlaces) count(now time.Time) (n int64) {
 	return n
 }
 
-// Opened notes a place that does not count yet, and Closed that it does from now on, or that its visitor has another.
-func (k *Keeper) Opened(stamped time.Time) { k.open.add(stamped, 1) }
+// Opened records an unsettled place that was issued at stamped.
+func (k *Room) Opened(stamped time.Time) { k.unsettled.add(stamped, 1) }
 
-// Closed ends Opened.
-func (k *Keeper) Closed(stamped time.Time) {
+// Closed reverses Opened, when the place is settled or replaced.
+func (k *Room) Closed(stamped time.Time) {
 	if now := k.Now(); stamped.After(now) { // a delayed place; a future minute would displace a current one
 		stamped = now
 	}
-	k.open.add(stamped, -1)
+	k.unsettled.add(stamped, -1)
 }
 
-// OpenPlaces returns how many places do not count yet.
-func (k *Keeper) OpenPlaces() int64 { return k.open.count(k.Now()) }
+// OpenPlaces returns the number of unsettled places.
+func (k *Room) OpenPlaces() int64 { return k.unsettled.count(k.Now()) }

@@ -24,8 +24,8 @@ import (
 //go:embed static locales
 var embedded embed.FS
 
-// assetTypes lists every file that the page may load, with its content type. Nothing else is ever served, whatever lies
-// in the directory.
+// assetTypes maps every file that the page may load to its content type. Other files in an override directory are never
+// served.
 var assetTypes = map[string]string{
 	"page.css":    "text/css; charset=utf-8",
 	"brand.css":   "text/css; charset=utf-8",
@@ -44,7 +44,7 @@ var assetTypes = map[string]string{
 	"logo.svg":    "image/svg+xml",
 }
 
-// verifyName is the asset that comes from elsewhere: see New.
+// verifyName is the one asset that is not embedded here, but passed to New.
 const verifyName = "verify.js"
 
 type asset struct {
@@ -53,16 +53,16 @@ type asset struct {
 	etag        string
 }
 
-// Asset returns a file of the page: as it is, compressed by gzip, its content type and its ETag. The ETag is weak,
-// since it is the same for both encodings, and never ends in a coding's name. body and gz are shared: do not change
-// them. ok is false for an unknown name.
+// Asset returns a file's plain and gzip-compressed content, its content type and its ETag. The ETag is weak, because
+// both encodings share it, and never ends in an encoding's name. The caller must not modify body or gz. ok is false for
+// an unknown name.
 func (p *Page) Asset(name string) (body, gz []byte, contentType, etag string, ok bool) {
 	a, ok := p.assets[name]
 	return a.body, a.gz, a.contentType, a.etag, ok
 }
 
-// assetPath puts the version of all assets before the name of one. Modules import each other by relative addresses, so
-// that those of a page are of one version, or missing.
+// assetPath prefixes an asset's name with the page's version. Modules use relative imports, so a browser never mixes
+// versions.
 func (p *Page) assetPath(name string) (string, error) {
 	if _, ok := p.assets[name]; !ok {
 		return "", fmt.Errorf("page.html names the unknown asset %q", name)
@@ -70,7 +70,7 @@ func (p *Page) assetPath(name string) (string, error) {
 	return p.version + "/" + name, nil
 }
 
-// Version sums up all assets: two pages have the same one only if each of their files is the same.
+// Version returns a hash of all assets.
 func (p *Page) Version() string { return p.version }
 
 func versionOf(assets map[string]asset) string {
@@ -81,27 +81,26 @@ func versionOf(assets map[string]asset) string {
 	return base64.RawURLEncoding.EncodeToString(sum.Sum(nil)[:6])
 }
 
-// FileVersion is the part of an asset's ETag that may stand after its plain name, as `?v=`.
+// FileVersion returns the part of an asset's ETag that may be appended to its unversioned URL as `?v=`.
 func FileVersion(etag string) string { return etag[3:11] }
 
-// textName is the module with the texts of a language. It is no part of the document, so that what is the same for
-// everybody is compressed once.
+// textName returns the name of the module with a language's messages. They are separate from the HTML so that they are
+// compressed only once.
 func textName(lang string) string { return "text." + lang + ".js" }
 
-// laterName is the module with those texts of a language that only handover.js shows. It is loaded with that, when
-// somebody moves their place.
-func laterName(lang string) string { return "hand." + lang + ".js" }
+// handoverTextName returns the name of the module with the messages that only handover.js uses. It is loaded on demand.
+func handoverTextName(lang string) string { return "hand." + lang + ".js" }
 
-func isLater(key string) bool {
+func isHandoverText(key string) bool {
 	return strings.HasPrefix(key, "hand_") || key == "h_code" || key == "p_code"
 }
 
-// documentOnly finds the keys of texts that no shipped script shows. An operator's scripts get them all the same.
+// documentOnly matches the message keys that no built-in script uses. Custom scripts still receive them.
 var documentOnly = regexp.MustCompile(`^((auto|by|how|leave|valid)_.*|frame|late|options|honest|needs_js|progress|` +
 	`stock_left|lobby_count|reference|leave|check|enter|sound|notify|have|proof|verify|drawn|dir|group)$`)
 
-// ownScripts reports whether the operator's directory may bring scripts.
-func (s source) ownScripts() bool {
+// hasCustomScripts reports whether the override directory replaces a script or the template.
+func (s source) hasCustomScripts() bool {
 	for name := range assetTypes {
 		if path.Ext(name) == ".js" && s.replaces(name) {
 			return true
@@ -112,23 +111,23 @@ func (s source) ownScripts() bool {
 
 func loadAssets(files source, locales map[string]locale) (map[string]asset, error) {
 	out := make(map[string]asset, len(assetTypes)+len(locales))
-	shipped := !files.ownScripts()
+	shipped := !files.hasCustomScripts()
 	for lang, l := range locales {
 		first, later := locale{}, locale{}
 		for key, text := range l {
 			if shipped && documentOnly.MatchString(key) {
 				continue
 			}
-			if isLater(key) {
+			if isHandoverText(key) {
 				later[key] = text
 			} else {
 				first[key] = text
 			}
 		}
-		for name, texts := range map[string]locale{textName(lang): first, laterName(lang): later} {
+		for name, texts := range map[string]locale{textName(lang): first, handoverTextName(lang): later} {
 			text, err := json.Marshal(texts)
 			if err != nil {
-				return nil, fmt.Errorf("write the texts of %s: %w", lang, err)
+				return nil, fmt.Errorf("encode the messages of %s: %w", lang, err)
 			}
 			if out[name], err = newAsset(fmt.Appendf(nil, "export default %s;\n", text), assetTypes["page.js"]); err != nil {
 				return nil, err
@@ -172,16 +171,16 @@ func compress(body []byte) ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// source reads a file from the operator's directory when it is there, else the embedded one.
+// source reads files from the override directory, and falls back to the embedded ones.
 type source struct {
 	dir    string
 	verify []byte
 }
 
-// overrideMax bounds one file of an operator's directory: the page must stay small to survive the rush it is made for.
+// overrideMax limits the size of an override file, because the page must stay cheap to serve under load.
 const overrideMax = 1 << 20
 
-// replaces reports whether the operator's directory has a file of that name.
+// replaces reports whether the override directory has the named file.
 func (s source) replaces(name string) bool {
 	if s.dir == "" {
 		return false
@@ -190,7 +189,7 @@ func (s source) replaces(name string) bool {
 	return err == nil
 }
 
-// Unused says why nothing of an operator's directory is on the page; empty means that something is.
+// Unused returns the reason why an override directory has no effect, or "" if it replaces at least one file.
 func Unused(dir string) string {
 	if _, err := os.Stat(dir); err != nil {
 		return err.Error()
@@ -202,7 +201,7 @@ func Unused(dir string) string {
 	if slices.ContainsFunc(names, source{dir: dir}.replaces) {
 		return ""
 	}
-	return "it has no file with a name that the page knows, such as brand.css or locales/en.json"
+	return "it contains none of the page's files, such as brand.css or locales/en.json"
 }
 
 func (s source) read(name string) ([]byte, error) {
@@ -230,8 +229,8 @@ func (s source) read(name string) ([]byte, error) {
 	return minify(name, body)
 }
 
-// decode reads what an editor has saved. An unreadable language file is refused; other files go to the browser as they
-// are.
+// decode converts an override file to UTF-8. A locale file that cannot be decoded is an error; other such files are
+// served unchanged.
 func decode(name string, body []byte) ([]byte, error) {
 	text, err := textfile.Decode(body)
 	switch {

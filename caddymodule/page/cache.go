@@ -7,81 +7,81 @@ import (
 	"strconv"
 )
 
-// A page costs far more to render than to send, and in a rush most visitors see the same: positions and waits are shown
-// in bands. So rendered pages are cached. Only the time of the first poll, and in the slow lane the reference, differ,
-// and are inserted.
+// Rendering a page costs far more than sending it, and most visitors see the same page, because positions and waits are
+// rounded. Rendered pages are therefore cached. Only the first poll delay and the slow lane's reference differ, and are
+// inserted for each request.
 
 const (
-	// sheetsMax bounds the pages that are kept: with ten languages and a few paths this covers the bands that a line moves
-	// through.
-	sheetsMax = 512
-	// sheetReturnMax bounds the path in a page that is kept, which is the visitor's to choose, so that they bound the
-	// memory: 512 of at most 16 KB.
-	sheetReturnMax = 256
+	// cachedPagesMax limits the cached pages. It covers the rounded positions of a queue in ten languages and a few paths.
+	cachedPagesMax = 512
+	// cachedReturnMax limits the length of a cached page's return path, which the client controls. That bounds a cached
+	// page to 16 KB.
+	cachedReturnMax = 256
 )
 
-// sheet is a page around its first poll and its reference; last is nil where it shows none.
-type sheet struct {
+// cachedPage is a rendered page, split at the first poll delay and the reference. last is nil if it has no reference.
+type cachedPage struct {
 	before, after, last []byte
 	deflated            deflated
 }
 
 const (
-	// firstPollMark stands where the first poll is put: no wait is that long.
-	firstPollMark = 8640000000000077
-	// referenceMark stands where the reference is put.
-	referenceMark = "8640000000000078"
+	// firstPollPlaceholder marks the position of the first poll delay. No real delay is this long.
+	firstPollPlaceholder = 8640000000000077
+	// referencePlaceholder marks the position of the reference.
+	referencePlaceholder = "8640000000000078"
 )
 
-// sheetKey is equal for visitors who see the same page.
-type sheetKey struct {
-	Data        // with its numbers rounded as the shipped template shows them
-	stock int64 // -1: not known
-	short bool  // the tickets may not last
+// cacheKey is equal for visitors who see the same page.
+type cacheKey struct {
+	Data        // with numbers rounded as the built-in template shows them
+	stock int64 // -1 if unknown
+	short bool  // the tickets may sell out before the visitor is admitted
 }
 
-func sheetKeyOf(d *Data) sheetKey {
-	k := sheetKey{Data: *d, stock: -1}
-	k.StockHeld = roughly(d.StockHeld)
+func cacheKeyOf(d *Data) cacheKey {
+	k := cacheKey{Data: *d, stock: -1}
+	k.StockHeld = roundCount(d.StockHeld)
 	if d.Position > 0 {
-		k.Position = roughly(d.Position-1) + 1
+		k.Position = roundCount(d.Position-1) + 1
 	}
 	if d.StockLeft != nil {
-		k.stock, k.short = roughly(max(*d.StockLeft, 0)), d.ticketsMayRunOut()
+		k.stock, k.short = roundCount(max(*d.StockLeft, 0)), d.ticketsMayRunOut()
 	}
-	k.WaitSeconds, k.BeginsS, k.SettleWaitS = roughWait(d.WaitSeconds), roughWait(d.BeginsS), int64(d.settleSeconds())
+	k.WaitSeconds, k.BeginsS, k.SettleWaitS = roundWait(d.WaitSeconds), roundWait(d.BeginsS), int64(d.settleSeconds())
 	k.NextPollMs, k.Reference, k.StockLeft, k.Captcha, k.TicketsPerPlace = 0, "", nil, nil, 0
 	return k
 }
 
-// newSheet renders a page around its marks. It returns nil when that fails, or somebody has a mark in their path.
-func (p *Page) newSheet(d Data) *sheet {
-	d.NextPollMs, d.Reference = firstPollMark, ""
-	mark, references := []byte(strconv.Itoa(firstPollMark)), 0
+// renderCached renders a page and splits it at the placeholders. It returns nil if rendering fails, or if the visitor's
+// data contains a placeholder.
+func (p *Page) renderCached(d Data) *cachedPage {
+	d.NextPollMs, d.Reference = firstPollPlaceholder, ""
+	mark, references := []byte(strconv.Itoa(firstPollPlaceholder)), 0
 	if d.Slow {
-		d.Reference, references = referenceMark, 1
+		d.Reference, references = referencePlaceholder, 1
 	}
 	var b bytes.Buffer
 	if err := p.execute(&b, d); err != nil {
 		return nil
 	}
-	if bytes.Count(b.Bytes(), mark) != 1 || bytes.Count(b.Bytes(), []byte(referenceMark)) != references {
+	if bytes.Count(b.Bytes(), mark) != 1 || bytes.Count(b.Bytes(), []byte(referencePlaceholder)) != references {
 		return nil
 	}
 	before, rest, _ := bytes.Cut(b.Bytes(), mark)
-	after, last, _ := bytes.Cut(rest, []byte(referenceMark)) // nil where there is none
-	return &sheet{before: bytes.Clone(before), after: bytes.Clone(after), last: bytes.Clone(last)}
+	after, last, _ := bytes.Cut(rest, []byte(referencePlaceholder)) // last is nil without a reference
+	return &cachedPage{before: bytes.Clone(before), after: bytes.Clone(after), last: bytes.Clone(last)}
 }
 
 // Render writes the page for one visitor. The output is a whole document in UTF-8.
 func (p *Page) Render(w io.Writer, d Data) error {
-	if p.rendered == nil || len(d.Return) > sheetReturnMax {
+	if p.rendered == nil || len(d.Return) > cachedReturnMax {
 		return p.execute(w, d)
 	}
-	key := sheetKeyOf(&d)
+	key := cacheKeyOf(&d)
 	s, ok := p.rendered.Get(key)
 	if !ok {
-		if s = p.newSheet(d); s == nil {
+		if s = p.renderCached(d); s == nil {
 			return p.execute(w, d)
 		}
 		p.rendered.Add(key, s)

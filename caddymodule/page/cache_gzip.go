@@ -9,29 +9,30 @@ import (
 	"sync"
 )
 
-// gzipHeader begins a member without a name or a time (RFC 1952).
+// gzipHeader is a gzip header without a file name or time (RFC 1952).
 const gzipHeader = "\x1f\x8b\x08\x00\x00\x00\x00\x00\x00\xff"
 
-// deflaters are reused: each has a megabyte of tables.
+// deflaters pools the compressors, because each allocates a megabyte of tables.
 var deflaters = sync.Pool{New: func() any {
 	w, _ := flate.NewWriter(nil, flate.DefaultCompression) // fails for an unknown level only
 	return w
 }}
 
-// deflated has both halves of a sheet, compressed apart, so that a stored block fits between them (RFC 1951, 3.2.4).
+// deflated holds the two halves of a cachedPage, compressed separately so that an uncompressed block can be inserted
+// between them (RFC 1951, 3.2.4).
 type deflated struct {
 	once          sync.Once
 	before, after []byte
 	sum           uint32 // CRC-32 of the first half
 }
 
-// Gzip writes the page of Render in gzip. It returns false, and writes nothing, unless Render has cached that page: the
-// edge compresses a page once, and only if a second visitor sees it.
+// Gzip writes the output of Render, compressed with gzip. It returns false and writes nothing unless Render has cached
+// that page, so a page is compressed once, and only if a second visitor requests it.
 func (p *Page) Gzip(to *bytes.Buffer, d Data) bool {
 	if p.rendered == nil {
 		return false
 	}
-	s, ok := p.rendered.Get(sheetKeyOf(&d))
+	s, ok := p.rendered.Get(cacheKeyOf(&d))
 	if !ok || s.last != nil {
 		return false
 	}
@@ -43,7 +44,8 @@ func (p *Page) Gzip(to *bytes.Buffer, d Data) bool {
 	poll := strconv.AppendInt(nil, d.NextPollMs, 10)
 	to.WriteString(gzipHeader)
 	to.Write(z.before)
-	to.Write([]byte{0, byte(len(poll)), 0, ^byte(len(poll)), 0xff}) // a stored block: its length, and the complement
+	// header of an uncompressed block: the length and its complement
+	to.Write([]byte{0, byte(len(poll)), 0, ^byte(len(poll)), 0xff})
 	to.Write(poll)
 	to.Write(z.after)
 	sum := crc32.Update(crc32.Update(z.sum, crc32.IEEETable, poll), crc32.IEEETable, s.after)
@@ -52,7 +54,7 @@ func (p *Page) Gzip(to *bytes.Buffer, d Data) bool {
 	return true
 }
 
-// deflate compresses text. end is Flush, which stops at a byte's boundary, or Close, which ends the stream.
+// deflate compresses text. end is Flush, which aligns the output to a byte boundary, or Close, which ends the stream.
 func deflate(text []byte, end func(*flate.Writer) error) []byte {
 	var out bytes.Buffer
 	w := deflaters.Get().(*flate.Writer)

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestOnlyACaptchaOpensThePolicy: no other page may load anything from elsewhere.
-func TestOnlyACaptchaOpensThePolicy(t *testing.T) {
+// A page without a CAPTCHA must not allow any other origin.
+func TestOnlyCaptchaExtendsCSP(t *testing.T) {
 	t.Parallel()
 	if got := (&Data{Settle: "wait"}).CSP(); got != CSP {
 		t.Errorf("the policy without a CAPTCHA is %q", got)

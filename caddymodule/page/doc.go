@@ -1,18 +1,15 @@
-// Package page is the waiting-room page: HTML, CSS, JavaScript and ten languages, embedded.
+// Package page renders the waiting page and serves its embedded assets, in ten languages. It is independent of Caddy,
+// tokens and the queue.
 //
-// It renders one document per visitor and hands out its assets; it knows nothing of Caddy, of tokens or of the line
-// itself. All that it promises:
+// The page has these properties:
 //
-//   - no third party, no inline script or style, no event handler attribute: the page works under [CSP];
-//   - everything together stays under 30 KB compressed, and a test weighs it;
-//   - the same document works without JavaScript, by forms and a refresh that can be switched off;
-//   - an operator's directory replaces any file by name: page.html, page.css, brand.css, logo.svg, the scripts,
-//     locales/<lang>.json. Most brands need brand.css alone: the variables at the top of page.css are meant to be set
-//     there.
+//   - It uses no third-party resources, inline scripts or styles, or event handler attributes, so it works under
+//     [CSP].
+//   - All of its files together are under 30 KB compressed, which a test checks.
+//   - It works without JavaScript, using forms and an automatic refresh that can be disabled.
+//   - An override directory replaces any file by name: page.html, page.css, brand.css, logo.svg, the scripts and
+//     locales/<lang>.json. Most brands need only brand.css, to set the variables at the top of page.css.
 //
-// The scripts poll the room's frontier document, which is the same for everybody, and compute position and wait from it
-// and from the visitor's own rank. They never trust that for anything: only a claim, decided by the room's owner, lets
-// anybody in.
-//
-// It may import nothing of this module.
+// The scripts poll the room's public frontier document, and compute the position and wait from it and the visitor's
+// rank. That is for display only: admission always requires a claim that the room's owner grants.
 package page

@@ -7,12 +7,12 @@ import (
 	languages "ticketrush/stockd/locale"
 )
 
-// Event is what visitors wait for. Cached pages are found by its address, so a change needs a new Event.
+// Event is the event that visitors wait for. It must not be modified, because the page cache is keyed by its pointer.
 type Event struct {
 	Name, Venue string
 	// Image is a URL or a path, for link previews.
 	Image string
-	// Starts is in the venue's time zone. Zero times are not known.
+	// Starts is in the venue's time zone. A zero time means unknown.
 	Starts, Ends time.Time
 }
 
@@ -24,7 +24,7 @@ func (d Data) Title() string {
 	return cmp.Or(d.RoomTitle, d.Room)
 }
 
-// When returns the event's date in the visitor's language, or nothing.
+// When returns the event's date in the visitor's language, or "" if it is unknown.
 func (d Data) When() string {
 	if d.Event == nil || d.Event.Starts.IsZero() {
 		return ""

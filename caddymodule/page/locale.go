@@ -13,7 +13,7 @@ import (
 	languages "ticketrush/stockd/locale"
 )
 
-// DefaultLocale is for visitors who accept no other language of the page.
+// DefaultLocale is used if the visitor accepts none of Locales.
 const DefaultLocale = "en"
 
 // Locales are the languages of the page, the default first.
@@ -24,9 +24,9 @@ var Locales = func() (names []string) {
 	return names
 }()
 
-// picked remembers what Accept-Language headers lead to: reading one costs as much as the rest of a page that is kept,
-// and a crowd sends few different ones. It is bounded, since they are the visitors' to choose.
-var picked = sync.OnceValue(func() *lru.Cache[string, string] {
+// localeCache maps Accept-Language headers to locales. Parsing one costs as much as serving a cached page, and visitors
+// send few distinct values. The cache is bounded because clients control its keys.
+var localeCache = sync.OnceValue(func() *lru.Cache[string, string] {
 	c, err := lru.New[string, string](256)
 	if err != nil {
 		panic(err) // only for a size below 1
@@ -34,26 +34,27 @@ var picked = sync.OnceValue(func() *lru.Cache[string, string] {
 	return c
 })
 
-// PickLocale chooses one of Locales by an Accept-Language header. A malformed or overlong header gives DefaultLocale.
+// PickLocale returns the best match in Locales for an Accept-Language header, or DefaultLocale if the header is
+// malformed or too long.
 func PickLocale(header string) string {
 	if header == "" || len(header) > languages.WishMax {
 		return DefaultLocale
 	}
-	name, ok := picked().Get(header)
+	name, ok := localeCache().Get(header)
 	if !ok {
 		name = string(languages.Match(header))
-		picked().Add(header, name)
+		localeCache().Add(header, name)
 	}
 	return name
 }
 
-// locale maps the keys of locales/en.json to texts.
+// locale maps the keys of locales/en.json to translated messages.
 type locale map[string]string
 
 func loadLocales(files source) (map[string]locale, error) {
 	out := make(map[string]locale, len(Locales))
 	for _, name := range Locales {
-		// An operator's locale may be partial: what it leaves out is as shipped.
+		// An override may be partial, so merge it over the built-in messages.
 		l := locale{}
 		for _, from := range []source{{}, files} {
 			body, err := from.read("locales/" + name + ".json")
@@ -71,7 +72,7 @@ func loadLocales(files source) (map[string]locale, error) {
 	return out, nil
 }
 
-// number writes n with the language's grouping sign.
+// number formats n with the language's thousands separator.
 func (l locale) number(n int64) string {
 	digits := strconv.FormatInt(n, 10)
 	var b strings.Builder
@@ -84,8 +85,7 @@ func (l locale) number(n int64) string {
 	return b.String()
 }
 
-// wait says a wait in a band rather than to the second: an estimate should not look like a promise. page/static/line.js
-// has the same rules.
+// wait formats an estimated wait as a range, so that it does not look exact. static/line.js uses the same rules.
 func (l locale) wait(seconds int64) string {
 	switch {
 	case seconds <= 0:
@@ -99,7 +99,7 @@ func (l locale) wait(seconds int64) string {
 	return strings.NewReplacer("{a}", l.number(low), "{b}", l.number(high)).Replace(l["wait_band"])
 }
 
-// valid says for how long a place is valid, rounded down.
+// valid formats the TTL of a place, rounded down.
 func (l locale) valid(seconds int64) string {
 	if seconds < 2*3600 {
 		return strings.ReplaceAll(l["valid_minutes"], "{n}", l.number(seconds/60))
@@ -107,8 +107,8 @@ func (l locale) valid(seconds int64) string {
 	return strings.ReplaceAll(l["valid_hours"], "{n}", l.number(seconds/3600))
 }
 
-// roughWait returns the shortest wait that reads like this one.
-func roughWait(seconds int64) int64 {
+// roundWait returns the shortest wait that is displayed in the same way as seconds.
+func roundWait(seconds int64) int64 {
 	switch {
 	case seconds < 60:
 		return min(max(seconds, 0), 1)
@@ -119,7 +119,7 @@ func roughWait(seconds int64) int64 {
 	return low * 60
 }
 
-// waitBand returns the minutes between which a wait lies: wider the longer it is.
+// waitBand returns the range of minutes that contains a wait. Longer waits get wider ranges.
 func waitBand(seconds int64) (low, high int64) {
 	minutes := seconds / 60
 	step := int64(2)
@@ -133,8 +133,8 @@ func waitBand(seconds int64) (low, high int64) {
 	return max(low, 1), low + step
 }
 
-// roughly keeps the two or three leading digits from 200 on: an exact number would look like a promise.
-func roughly(n int64) int64 {
+// roundCount rounds numbers from 200 down to their two or three leading digits, so that they do not look exact.
+func roundCount(n int64) int64 {
 	unit := int64(1)
 	for n/unit >= 200 {
 		unit *= 10

@@ -7,8 +7,8 @@ import (
 	languages "ticketrush/stockd/locale"
 )
 
-// TestEveryLanguageSaysEverything compares the files themselves, since loading fills gaps.
-func TestEveryLanguageSaysEverything(t *testing.T) {
+// The test reads the files directly, because loading falls back for missing keys.
+func TestEveryLocaleHasAllKeys(t *testing.T) {
 	t.Parallel()
 	if err := languages.MustLoad(embedded, "locales/LANG.json").Check(); err != nil {
 		t.Error(err)
@@ -63,10 +63,10 @@ func TestWaitInBands(t *testing.T) {
 	}
 }
 
-func TestRoughly(t *testing.T) {
+func TestRoundCount(t *testing.T) {
 	t.Parallel()
 	for n, want := range map[int64]int64{0: 0, 199: 199, 201: 200, 1234: 1230, 2999: 2900, 12345: 12300, 812004: 810000} {
-		if got := roughly(n); got != want {
+		if got := roundCount(n); got != want {
 			t.Errorf("roughly(%d) = %d, want %d", n, got, want)
 		}
 	}

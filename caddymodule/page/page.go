@@ -14,74 +14,74 @@ import (
 	lru "github.com/hashicorp/golang-lru/v2"
 )
 
-// CSP is the Content-Security-Policy that the page and its assets are written for. Every answer with a picture of it
-// carries CSP; one with the page carries Data.CSP.
+// CSP is the Content-Security-Policy for the page's assets. Serve the page itself with [Data.CSP].
 const CSP = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; " +
 	"form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 
-// Data is what one rendering of the page needs. The zero value of each field is allowed.
+// Data is the input for rendering the page for one visitor. Every field may be zero.
 type Data struct {
-	// Room is the room's name, RoomTitle what people read; empty means the room's name.
+	// Room is the room's name. RoomTitle is its display name, and defaults to Room.
 	Room, RoomTitle string
-	// Base is the path of the room's endpoints without a slash at the end, for example "/.wr/v1/demo".
+	// Base is the path prefix of the room's endpoints, without a trailing slash, for example "/.wr/v1/demo".
 	Base string
-	// Return is the path, with query, that the visitor asked for and goes to when admitted. Anything but a local path
-	// becomes "/". A query parameter refresh=0 in it switches the refresh without JavaScript off.
+	// Return is the requested path and query, where the visitor goes when admitted. A value that is not a local path
+	// becomes "/". The query parameter refresh=0 disables the automatic refresh without JavaScript.
 	Return string
-	// State is announced, lobby, drawing, queued, next, eligible, admitted, soldout, paused or ended; moved, when another
-	// device has the place now, and code, when Code is all that is asked for; in the lobby "lobby-new", and elsewhere
-	// empty, when the visitor has no place yet.
+	// State is announced, lobby, drawing, queued, next, eligible, admitted, soldout, paused or ended. It is "moved" if the
+	// place is on another device, and "code" to show only Code. For a visitor without a place, it is "lobby-new" in the
+	// lobby and empty otherwise.
 	State string
-	// Position is the visitor's number in the line from 1 on; 0 means not known.
+	// Position is the visitor's position in the queue, starting at 1; 0 means unknown.
 	Position int64
-	// WaitSeconds is the estimated wait, rounded up; 0 with a Position means not known.
+	// WaitSeconds is the estimated wait, rounded up; 0 with a Position means unknown.
 	WaitSeconds int64
-	// BeginsS is how many seconds it is until the lobby opens (announced) or the sale does (lobby, drawing); 0 means not
-	// known.
+	// BeginsS is the number of seconds until the lobby opens (state announced) or the sale opens (lobby, drawing); 0 means
+	// unknown.
 	BeginsS int64
-	// InDraw is whether the room's owner has stored that this place will be drawn, Drawn whether it was.
+	// InDraw reports whether the owner has stored the place in the lobby's list, and Drawn whether the draw has taken
+	// place.
 	InDraw, Drawn bool
-	// Bound is whether the place is bound to this browser's key, so that only its scripts can claim it.
+	// Bound reports whether the place is bound to this browser's key, so that only its scripts can claim it.
 	Bound bool
-	// Code moves the place to another device.
+	// Code is the handover code that moves the place to another device.
 	Code string
-	// Trouble is the key of a text that says what went wrong; empty means nothing did.
+	// Trouble is the key of an error message to show, or empty.
 	Trouble string
-	// NextPollMs is when the page should ask for the first time; 0 means at once.
+	// NextPollMs is the delay before the page's first poll, in milliseconds.
 	NextPollMs int64
-	// Lang is one of Locales, usually from PickLocale; anything else becomes "en". Dir is "ltr" or "rtl"; empty means the
-	// language's own.
+	// Lang is one of Locales, usually from PickLocale; other values become "en". Dir is "ltr" or "rtl", and defaults to
+	// the language's direction.
 	Lang, Dir string
-	// NoJSRefreshSeconds is how often the page reloads itself where its scripts do not run; 0 means never.
+	// NoJSRefreshSeconds is the reload interval without JavaScript; 0 disables reloading.
 	NoJSRefreshSeconds int
-	// StockLeft is how many tickets are left; nil means not known, which is shown as nothing, never as 0.
+	// StockLeft is the number of available tickets. If it is nil, the page shows no number.
 	StockLeft *int64
-	// StockHeld is how many more tickets are held or being paid, and may come back.
+	// StockHeld is the number of tickets that are held or being paid, and may be released.
 	StockHeld int64
-	// TicketsPerPlace is how many tickets each visitor ahead is expected to take; less than 1 counts as 1.
+	// TicketsPerPlace is the expected number of tickets per visitor ahead; values below 1 count as 1.
 	TicketsPerPlace float64
-	// Settle says what a place that is not counted yet needs: "wait" or "sign-in". Empty means that it is counted.
+	// Settle is the requirement of an unsettled place: "wait" or "sign-in". It is empty for a settled place.
 	Settle string
-	// SettleWaitS is how many seconds "wait" takes. Without JavaScript the page reloads itself then.
+	// SettleWaitS is the duration of "wait" in seconds. Without JavaScript, the page reloads after it.
 	SettleWaitS int64
-	// MissesDraw is whether the lobby closes before "wait" is over. SettleWaitS then ends with the lobby.
+	// MissesDraw reports whether the lobby closes before "wait" is over. SettleWaitS then ends with the lobby.
 	MissesDraw bool
-	// SignIn is the address that signs the visitor in and leads back here; empty where that would not help. The page
-	// shows it in the states announced and "sign-in", and to others whose place is not counted yet or slow.
+	// SignIn is the URL that signs the visitor in and returns here, or empty if that would not help. The page shows it in
+	// the announced state, for unsettled places and in the slow lane.
 	SignIn string
-	// TooNew is whether the visitor is signed in with an account that may not join. It belongs to "sign-in".
+	// TooNew reports, with Settle "sign-in", that the visitor's account is too recent to join.
 	TooNew bool
-	// Slow says that the place is in the slow lane because its network has too many. Reference names the place to the
-	// organiser then.
+	// Slow reports that the place is in the slow lane because its network has too many. Reference is then the code that
+	// the visitor can give to the organiser.
 	Slow      bool
 	Reference string
-	// TurnOver is whether the place has a new rank, because its visitor's time inside was over while others waited.
+	// TurnOver reports that the place has a new rank because the visitor's turn expired.
 	TurnOver bool
-	// Captcha is set wherever the room has a provider, so that CSP lets the page load its script.
+	// Captcha must be set if the room has a provider, so that CSP allows its script.
 	Captcha *Captcha
-	// Event is what the visitor waits for; nil means not known.
+	// Event is the event that the visitor waits for, or nil if it is unknown.
 	Event *Event
-	// PlaceSeconds is for how long a place is valid at least; 0 means not known.
+	// PlaceSeconds is the minimum TTL of a place; 0 means unknown.
 	PlaceSeconds int64
 }
 
@@ -93,15 +93,15 @@ func (d *Data) ticketsMayRunOut() bool {
 // Page holds the parsed template, the locales and the compressed assets. It is read only after New and safe for
 // concurrent use.
 type Page struct {
-	templates map[string]*template.Template // by language, with its texts already in place
+	templates map[string]*template.Template // by language, with the messages inserted
 	locales   map[string]locale
 	assets    map[string]asset
-	version   string                       // of the assets, all together
-	rendered  *lru.Cache[sheetKey, *sheet] // nil when page.html is an operator's own, which may show anything of a visitor
+	version   string                            // hash of all assets
+	rendered  *lru.Cache[cacheKey, *cachedPage] // nil with a custom page.html, which may show any field of Data
 }
 
-// New loads the embedded page; files in overrideDir, when that is not empty, replace the embedded ones of the same
-// name. verifyScript is the module verify.js, which checks a receipt of the draw; it belongs to the draw's own package.
+// New loads the page. If overrideDir is not empty, its files replace the embedded ones of the same name. verifyScript
+// is the module verify.js from package draw, which verifies a receipt in the browser.
 func New(overrideDir string, verifyScript []byte) (*Page, error) {
 	files := source{dir: overrideDir, verify: verifyScript}
 	p := &Page{templates: map[string]*template.Template{}}
@@ -114,7 +114,7 @@ func New(overrideDir string, verifyScript []byte) (*Page, error) {
 	}
 	p.version = versionOf(p.assets)
 	if !files.replaces("page.html") {
-		if p.rendered, err = lru.New[sheetKey, *sheet](sheetsMax); err != nil {
+		if p.rendered, err = lru.New[cacheKey, *cachedPage](cachedPagesMax); err != nil {
 			return nil, err
 		}
 	}
@@ -131,8 +131,8 @@ func New(overrideDir string, verifyScript []byte) (*Page, error) {
 	return p, errors.Join(errs...)
 }
 
-// compile puts the texts of one language into the template, once, so that a request pays only for what is the visitor's
-// own. The first pass uses [[ ]] and leaves {{ }} to the second; both escape for the place they are in.
+// compile inserts one language's messages into the template, so that a request renders only the visitor's data. This
+// first pass uses [[ ]] and leaves {{ }} to the second. Both passes apply contextual escaping.
 func (p *Page) compile(text, lang string, l locale) (*template.Template, error) {
 	fixed, err := template.New("page.html").Delims("[[", "]]").Funcs(template.FuncMap{"asset": p.assetPath}).Parse(text)
 	if err != nil {
@@ -145,10 +145,10 @@ func (p *Page) compile(text, lang string, l locale) (*template.Template, error) 
 	}
 	if err := fixed.Execute(&b, map[string]any{
 		"T": map[string]string(l), "Lang": lang, "Modules": modules,
-		// watch.js looks for what page.js does to the actions. A script of the operator's own may leave them alone.
+		// watch.js detects a failed page.js by the hidden actions element, which a custom script may never show.
 		"Watch": bytes.Contains(p.assets["page.js"].body, []byte("actions")),
 	}); err != nil {
-		return nil, fmt.Errorf("fill page.html with the texts of %s: %w", lang, err)
+		return nil, fmt.Errorf("render page.html with the messages of %s: %w", lang, err)
 	}
 	t, err := template.New("page.html").Parse(b.String())
 	if err != nil {
@@ -157,26 +157,27 @@ func (p *Page) compile(text, lang string, l locale) (*template.Template, error) 
 	return t, nil
 }
 
-// view is what the template sees.
+// view is the data of page.html.
 type view struct {
 	Data
 	Heading, Lead, AheadLabel, Ahead, WaitLabel, Wait, Stock, Auto string
-	Words                                                          bool // Ahead is a time in words
-	Short                                                          bool // the tickets may not last
-	InLine                                                         bool // the visitor has a number in the line
-	Tab, Valid                                                     string
-	Now, Stop, Resume                                              string
-	Script                                                         script
+	Words                                                          bool // Ahead is text rather than a number
+	// the tickets may sell out before the visitor is admitted
+	Short             bool
+	InLine            bool // the visitor has a position in the queue
+	Tab, Valid        string
+	Now, Stop, Resume string
+	Script            script
 }
 
-// script is what the page's scripts begin with.
+// script is the initial state that is embedded for the page's scripts.
 type script struct {
 	Room        string `json:"room"`
 	Title       string `json:"title"`
 	Base        string `json:"base"`
 	Return      string `json:"return"`
 	FirstPollMs int64  `json:"first_poll_ms"`
-	AgainS      int    `json:"again_s"` // when to load the page again where the others do not run; 0: never
+	AgainS      int    `json:"again_s"` // reload interval if the scripts fail to run; 0 disables it
 	SignIn      string `json:"sign_in,omitempty"`
 	TurnOver    bool   `json:"turn_over,omitempty"`
 }
@@ -194,8 +195,8 @@ func (p *Page) execute(w io.Writer, d Data) error {
 	v := view{Data: d}
 	v.setReturn(d.Return)
 	v.setTexts(l)
-	// The page joins by itself, so the script needs only the room and the way back. The document has what people see until
-	// the first answer.
+	// The script joins by itself, so it needs only the room and the return path. The HTML covers the time until its first
+	// response.
 	v.Script = script{Room: d.Room, Title: d.Title(), Base: d.Base, Return: v.Now, FirstPollMs: d.NextPollMs,
 		AgainS: v.NoJSRefreshSeconds, SignIn: d.SignIn, TurnOver: d.TurnOver}
 	return p.templates[v.Lang].Execute(w, v)
@@ -221,22 +222,22 @@ func (v *view) setTexts(l locale) {
 	case v.Code != "":
 		v.AheadLabel, v.Ahead, v.Words = l["hand_code"], v.Code, true
 	case v.Position > 0:
-		v.AheadLabel, v.Ahead = l["ahead"], l.number(roughly(ahead))
+		v.AheadLabel, v.Ahead = l["ahead"], l.number(roundCount(ahead))
 		v.WaitLabel, v.Wait = l["wait"], l.wait(v.WaitSeconds)
 	case v.BeginsS > 0:
 		v.setOpening(l)
 	}
 	if v.Tab = v.Heading; state == "queued" && ahead > 0 {
-		v.Tab = strings.ReplaceAll(l["tab_ahead"], "{n}", l.number(roughly(ahead)))
+		v.Tab = strings.ReplaceAll(l["tab_ahead"], "{n}", l.number(roundCount(ahead)))
 	}
 	if v.PlaceSeconds > 0 {
 		v.Valid = l.valid(v.PlaceSeconds)
 	}
 	v.InLine = slices.Contains([]string{"queued", "next", "paused", "soldout"}, state)
 	if v.StockLeft != nil {
-		v.Stock = l.number(roughly(max(*v.StockLeft, 0)))
+		v.Stock = l.number(roundCount(max(*v.StockLeft, 0)))
 		if v.StockHeld > 0 {
-			v.Stock += " " + strings.ReplaceAll(l["stock_held"], "{n}", l.number(roughly(v.StockHeld)))
+			v.Stock += " " + strings.ReplaceAll(l["stock_held"], "{n}", l.number(roundCount(v.StockHeld)))
 		}
 		v.Short = (state == "queued" || state == "next") && v.ticketsMayRunOut()
 	}
@@ -246,7 +247,7 @@ func (v *view) setTexts(l locale) {
 	v.setReason(l)
 }
 
-// setOpening says how long it is until something begins, and whether the visitor is in the draw.
+// setOpening sets the countdown to the lobby or the sale, and the visitor's status in the draw.
 func (v *view) setOpening(l locale) {
 	v.Ahead, v.Words = l.wait(v.BeginsS), true
 	if v.State == "announced" {
@@ -263,8 +264,8 @@ func (v *view) setOpening(l locale) {
 	}
 }
 
-// isPlainPath reports whether text is a local path that needs no escaping and has no query: one slash between names of
-// letters, digits, ".", "_", "~", "-".
+// isPlainPath reports whether text is a local path without a query that needs no escaping: segments of letters, digits,
+// ".", "_", "~" and "-", separated by single slashes.
 func isPlainPath(text string) bool {
 	if len(text) < 2 || text[0] != '/' {
 		return false
@@ -280,9 +281,9 @@ func isPlainPath(text string) bool {
 	return true
 }
 
-// setReturn derives the three links of the page without JavaScript from the URL that the visitor asked for.
+// setReturn derives the links of the page without JavaScript from the requested URL.
 func (v *view) setReturn(text string) {
-	if isPlainPath(text) { // as most are
+	if isPlainPath(text) { // fast path for the common case
 		v.Return, v.Now, v.Resume, v.Stop = text, text, text, text+"?refresh=0"
 		return
 	}
@@ -306,8 +307,8 @@ func (v *view) setReturn(text string) {
 	v.Return, v.Now = v.Resume, v.Resume
 }
 
-// localPath returns text if it is a path of this very site, and "/" for everything else: a page that everybody trusts
-// must not be a springboard to another host. Browsers read a backslash as a slash and drop control characters.
+// localPath returns text if it is a path on this site, and "/" otherwise, which prevents open redirects. It also
+// rejects backslashes and control characters, because browsers convert or drop them.
 func localPath(text string) string {
 	if !strings.HasPrefix(text, "/") || strings.HasPrefix(text, "//") || strings.ContainsAny(text, "\\") {
 		return "/"

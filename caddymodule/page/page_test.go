@@ -102,7 +102,7 @@ func TestReturnIsALocalPath(t *testing.T) {
 	}
 }
 
-func TestNothingOfTheVisitorIsMarkup(t *testing.T) {
+func TestVisitorInputIsEscaped(t *testing.T) {
 	t.Parallel()
 	d := queued()
 	d.RoomTitle, d.Return = `</title><script>alert(1)</script>`, `/"><script>alert(2)</script>`
@@ -111,7 +111,8 @@ func TestNothingOfTheVisitorIsMarkup(t *testing.T) {
 	}
 }
 
-// TestWorksUnderCSP refuses what the policy would block: inline handlers, inline styles and scripts, foreign addresses.
+// TestWorksUnderCSP fails on anything that the policy would block: inline handlers, styles and scripts, and other
+// origins.
 func TestWorksUnderCSP(t *testing.T) {
 	t.Parallel()
 	p := newPage(t)
@@ -147,9 +148,9 @@ func TestStaysSmallOnTheWire(t *testing.T) {
 	for _, lang := range Locales {
 		d := queued()
 		d.Lang, d.Event = lang, &Event{Name: "Northern Lights", Venue: "Harbour Arena", Starts: time.Unix(18e8, 0)}
-		doc := len(render(t, p, d)) // as it goes out: it is each visitor's own
+		doc := len(render(t, p, d)) // uncompressed, because the document differs per visitor
 		total := doc
-		for _, name := range append(slices.Collect(maps.Keys(assetTypes)), textName(lang), laterName(lang)) {
+		for _, name := range append(slices.Collect(maps.Keys(assetTypes)), textName(lang), handoverTextName(lang)) {
 			_, gz, _, _, _ := p.Asset(name)
 			total += len(gz)
 		}
@@ -160,8 +161,8 @@ func TestStaysSmallOnTheWire(t *testing.T) {
 	}
 }
 
-// TestCommentsStayHere: our scripts go out without the lines that only explain them, an operator's as they are.
-func TestCommentsStayHere(t *testing.T) {
+// Built-in scripts are served without comments, and custom scripts unchanged.
+func TestOnlyBuiltInScriptsAreMinified(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	const own = "// mine\nexport const line = 1;\n"
@@ -198,7 +199,7 @@ func TestCommentsStayHere(t *testing.T) {
 func TestScriptsGetTheirTexts(t *testing.T) {
 	t.Parallel()
 	p := newPage(t)
-	texts := string(p.assets[textName("en")].body) + string(p.assets[laterName("en")].body)
+	texts := string(p.assets[textName("en")].body) + string(p.assets[handoverTextName("en")].body)
 	for name := range assetTypes {
 		for _, m := range regexp.MustCompile(`\bt\.(\w+)`).FindAllStringSubmatch(string(p.assets[name].body), -1) {
 			if !strings.Contains(texts, `"`+m[1]+`":`) {
@@ -288,8 +289,8 @@ func BenchmarkRender(b *testing.B) {
 	}
 }
 
-// TestTheNextInLineOfAFullHouseIsToldSo: an unknown wait is not shown as a short one.
-func TestTheNextInLineOfAFullHouseIsToldSo(t *testing.T) {
+// An unknown wait must not be displayed as a short one.
+func TestUnknownWaitIsShownWhenRoomIsFull(t *testing.T) {
 	t.Parallel()
 	p := newPage(t)
 	html := render(t, p, Data{Room: "demo", State: "next", Position: 1, Lang: "en"})
@@ -305,9 +306,7 @@ func TestTheNextInLineOfAFullHouseIsToldSo(t *testing.T) {
 	}
 }
 
-// TestWhatComesFirstIsSaid: how long it is until the lobby and the sale, and the truth about the draw, without a
-// script.
-func TestWhatComesFirstIsSaid(t *testing.T) {
+func TestCountdownAndDrawStatusWithoutScripts(t *testing.T) {
 	t.Parallel()
 	p := newPage(t)
 	for _, c := range []struct {

@@ -39,7 +39,7 @@ func (p *Page) RenderPreview(w io.Writer, preview Preview) error {
 		Preview
 		Description string
 	}{preview, description}); err != nil {
-		return fmt.Errorf("fill preview.html: %w", err)
+		return fmt.Errorf("render preview.html: %w", err)
 	}
 	return nil
 }

@@ -6,14 +6,14 @@ import (
 	"strings"
 )
 
-// SettleStep rounds the seconds that people read, up: the same few pages serve everybody.
+// SettleStep is the number of seconds to which a displayed delay is rounded up, so that visitors share cached pages.
 const SettleStep = 5
 
 // longSettle is the wait, in seconds, beyond which the page shows minutes, and reloads before the wait is over.
 const longSettle = 60
 
-// setSettle chooses the state and the refresh of a place that is not counted yet. It uses nothing but what a page.html
-// of earlier versions shows, too.
+// setSettle sets the state and refresh interval of an unsettled place. It uses only fields that custom templates
+// written for earlier releases also display.
 func (v *view) setSettle() {
 	if v.State != "announced" && v.Settle == "" && !v.Slow {
 		v.SignIn = ""
@@ -23,7 +23,7 @@ func (v *view) setSettle() {
 		if slices.Contains([]string{"announced", "admitted", "moved", "code", "ended"}, v.State) {
 			return
 		}
-		// Without a refresh the page's one link leads to Stop.
+		// Without a refresh, the page's only link points to Stop.
 		v.State, v.Position, v.Bound, v.NoJSRefreshSeconds, v.Stop = "signin", 0, false, 0, v.SignIn
 	case "wait":
 		if v.State == "next" || v.State == "eligible" {
@@ -43,7 +43,7 @@ func (d *Data) settleSeconds() int {
 	return int(max(d.SettleWaitS+step-1, step) / step * step)
 }
 
-// setReason says why this place is not like others.
+// setReason replaces the lead text if the place is delayed, requeued or in the slow lane.
 func (v *view) setReason(l locale) {
 	if v.State == "signin" && v.TooNew {
 		v.Lead = l["too_new"]

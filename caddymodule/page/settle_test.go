@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// settling are pages of places that are not counted yet, or slow, and what stands on them without JavaScript.
+// settling lists unsettled and slow-lane places, with the text that their page shows without JavaScript.
 var settling = []struct {
 	name         string
 	data         Data
@@ -63,7 +63,7 @@ var settling = []struct {
 		[]string{`href="/login"`}},
 }
 
-func TestUncountedAndSlowPlacesAreTold(t *testing.T) {
+func TestUnsettledAndSlowPlacesAreExplained(t *testing.T) {
 	t.Parallel()
 	p := newPage(t)
 	dialog := regexp.MustCompile(`(?s)<dialog.*</dialog>`)
@@ -87,8 +87,8 @@ func TestUncountedAndSlowPlacesAreTold(t *testing.T) {
 	}
 }
 
-// TestEarlierTemplatesGoOn: a page.html that knows nothing of uncounted places says what they need, and leads there.
-func TestEarlierTemplatesGoOn(t *testing.T) {
+// A page.html that predates unsettled places still shows their requirement and its link.
+func TestOlderTemplatesShowUnsettledPlaces(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	const own = `{{if .NoJSRefreshSeconds}}<meta http-equiv="refresh" content="{{.NoJSRefreshSeconds}};url={{.Now}}">{{end}}

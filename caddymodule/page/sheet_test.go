@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// fresh renders a page without what is kept.
+// fresh renders a page without the cache.
 func fresh(t *testing.T, p *Page, d Data) string {
 	t.Helper()
 	anew := *p
@@ -17,9 +17,8 @@ func fresh(t *testing.T, p *Page, d Data) string {
 	return render(t, &anew, d)
 }
 
-// TestKeptPagesAreTheVisitorsOwn renders pages that share what is kept, in an order in which a field that was forgotten
-// would show another's.
-func TestKeptPagesAreTheVisitorsOwn(t *testing.T) {
+// The pages are rendered in an order in which a field missing from the cache key would show another visitor's data.
+func TestCachedPagesMatchUncached(t *testing.T) {
 	t.Parallel()
 	p := newPage(t)
 	one, many, edge := int64(1), int64(5000), int64(5010)
@@ -60,17 +59,17 @@ func TestKeptPagesAreTheVisitorsOwn(t *testing.T) {
 			}
 		}
 	}
-	if n := p.rendered.Len(); n < 50 || n > sheetsMax {
+	if n := p.rendered.Len(); n < 50 || n > cachedPagesMax {
 		t.Errorf("%d pages are kept", n)
 	}
 }
 
-func TestKeptPagesCannotBePoisoned(t *testing.T) {
+func TestCacheCannotBePoisoned(t *testing.T) {
 	t.Parallel()
 	p := newPage(t)
 	d := queued()
 	d.Reference = "ABCD-0001"
-	for _, mark := range []string{strconv.Itoa(firstPollMark), referenceMark, referenceMark} {
+	for _, mark := range []string{strconv.Itoa(firstPollPlaceholder), referencePlaceholder, referencePlaceholder} {
 		d.Return = "/buy?seat=" + mark
 		for range 2 {
 			if got := render(t, p, d); got != fresh(t, p, d) {
@@ -79,7 +78,7 @@ func TestKeptPagesCannotBePoisoned(t *testing.T) {
 		}
 		d.Slow = true
 	}
-	d.Return = "/" + strings.Repeat("a", 2*sheetReturnMax)
+	d.Return = "/" + strings.Repeat("a", 2*cachedReturnMax)
 	before := p.rendered.Len()
 	if got := render(t, p, d); got != fresh(t, p, d) || p.rendered.Len() != before {
 		t.Error("a page with a long path is kept, or wrong")
@@ -105,10 +104,10 @@ func TestOwnTemplateIsRenderedForEachVisitor(t *testing.T) {
 	}
 }
 
-func TestWaitsShareASheetExactlyWhenTheyReadAlike(t *testing.T) {
+func TestWaitsShareCacheEntryOnlyIfDisplayedAlike(t *testing.T) {
 	l := locale{"wait_unknown": "?", "wait_short": "soon", "wait_hours": "{n} h", "wait_band": "{a} to {b} min"}
 	for s := range int64(4 * 3600) {
-		if shared, alike := roughWait(s) == roughWait(s-1), l.wait(s) == l.wait(s-1); shared != alike {
+		if shared, alike := roundWait(s) == roundWait(s-1), l.wait(s) == l.wait(s-1); shared != alike {
 			t.Fatalf("%d s read %q, one less %q; they share a sheet: %v", s, l.wait(s), l.wait(s-1), shared)
 		}
 	}

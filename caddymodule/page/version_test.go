@@ -9,8 +9,7 @@ import (
 	"testing"
 )
 
-// TestFilesOfAPageAreOfOneVersion: the document names each file with the version of all, and modules name each other by
-// relative addresses, so that they inherit it.
+// The HTML refers to each file with the page's version, and modules inherit it through relative imports.
 func TestFilesOfAPageAreOfOneVersion(t *testing.T) {
 	t.Parallel()
 	p := newPage(t)
@@ -50,7 +49,7 @@ func TestFilesOfAPageAreOfOneVersion(t *testing.T) {
 	}
 }
 
-// TestOldBrowsers looks for what Safari 15.0, Chrome 96 and Firefox 95 do not have.
+// TestOldBrowsers searches the scripts for features that Safari 15.0, Chrome 96 or Firefox 95 lack.
 func TestOldBrowsers(t *testing.T) {
 	t.Parallel()
 	newer := regexp.MustCompile(`\.at\(|\.findLast|\.toSorted|\.toReversed|\.with\(|hasOwn\(|structuredClone|groupBy|w` +
@@ -69,7 +68,7 @@ func TestOldBrowsers(t *testing.T) {
 	}
 }
 
-// TestOwnScriptIsNotWatched: watch.js would load the page again and again beside a script that never shows the actions.
+// With a custom script that never shows the actions element, watch.js would reload the page endlessly.
 func TestOwnScriptIsNotWatched(t *testing.T) {
 	t.Parallel()
 	if html := render(t, newPage(t), queued()); !strings.Contains(html, "/watch.js") ||

@@ -1,4 +1,4 @@
-// Package program is Caddy with the waiting room as one function, for tests that run a whole deployment.
+// Package program exposes Caddy with the waiting room module as a function, for tests that run a whole deployment.
 package program
 
 import (
@@ -8,5 +8,5 @@ import (
 	_ "ticketrush/caddymodule" // the module itself
 )
 
-// Main runs the command line of the process, as `caddy` does.
+// Main runs Caddy's command line with the process's arguments.
 func Main() { caddycmd.Main() }

@@ -10,7 +10,7 @@ import (
 	"ticketrush/caddymodule/directive"
 )
 
-// Unmarshal reads the nodes and the block after them.
+// Unmarshal parses the node URLs and the optional block after them.
 func (n *StockdNodes) Unmarshal(d *caddyfile.Dispenser) error {
 	n.Nodes = d.RemainingArgs()
 	if err := directive.Block(d, "stockd",
@@ -25,8 +25,8 @@ func (n *StockdNodes) Unmarshal(d *caddyfile.Dispenser) error {
 	return nil
 }
 
-// UnmarshalCaddyfile reads the transport of a reverse_proxy, for what the directive stockd has no words for. Without
-// URLs the nodes of the global option hold.
+// UnmarshalCaddyfile parses the stockd transport of a reverse_proxy. Use it for proxy options that the stockd directive
+// lacks. Without URLs, it uses the nodes of the global option.
 //
 //	reverse_proxy stockd:80 {
 //		transport stockd [<url...>] {
@@ -39,9 +39,9 @@ func (t *Transport) UnmarshalCaddyfile(d *caddyfile.Dispenser) error {
 	return t.Unmarshal(d)
 }
 
-// UnmarshalCaddyfile reads the directive; the path may be left out:
+// UnmarshalCaddyfile parses the directive:
 //
-//	stock_counts [<path with * for the event>] [<how long>]
+//	stock_counts [<path with * for the event>] [<duration>]
 func (c *StockCounts) UnmarshalCaddyfile(d *caddyfile.Dispenser) error {
 	d.Next()
 	args := d.RemainingArgs()
@@ -55,13 +55,13 @@ func (c *StockCounts) UnmarshalCaddyfile(d *caddyfile.Dispenser) error {
 		}
 	}
 	if len(args) > 1 {
-		return d.Errf("stock_counts: %q is no duration such as 2s", args[1])
+		return d.Errf("stock_counts: %q is not a duration such as 2s", args[1])
 	}
 	if len(args) == 1 {
 		c.Paths = caddyhttp.MatchPath(args)
 	}
 	if d.NextBlock(d.Nesting()) {
-		return d.Err("stock_counts has no block")
+		return d.Err("stock_counts takes no block")
 	}
 	return nil
 }

@@ -11,19 +11,19 @@ import (
 	"ticketrush/room"
 )
 
-// countsMax bounds the answers that are kept. Keys are only events that stockd answered for, so nobody can flush the
-// cache with made-up ones.
+// countsMax limits the cached responses. Only existing events are cached, so clients cannot evict entries with invented
+// names.
 const countsMax = 1024
 
-// countsTooOld is when what was left says nothing any more: it is then unknown, never 0.
-const countsTooOld = 60 * time.Second
+// supplyTTL is the age after which an event's availability is treated as unknown, rather than as zero.
+const supplyTTL = 60 * time.Second
 
-// shared lets the one cache of the process survive a reload.
+// shared keeps the process's cache across configuration reloads.
 var shared = caddy.NewUsagePool()
 
 const sharedKey = "counts"
 
-// SharedCounts returns the cache of this process, until Release.
+// SharedCounts returns the process's cache. The caller must call Release.
 func SharedCounts() (*Counts, error) {
 	value, _, err := shared.LoadOrNew(sharedKey, func() (caddy.Destructor, error) { return newCounts() })
 	if err != nil {
@@ -32,29 +32,29 @@ func SharedCounts() (*Counts, error) {
 	return value.(*Counts), nil
 }
 
-// Release releases the cache.
+// Release drops the reference that SharedCounts acquired.
 func (*Counts) Release() error {
 	_, err := shared.Delete(sharedKey)
 	return err
 }
 
-// Counts keeps answers about what is left, in a plain LRU with the time in the value: the expiring kind would leak a
+// Counts caches availability responses. It uses a plain LRU with timestamps, because the expirable LRU would leak a
 // goroutine per reload.
 type Counts struct {
-	answers *lru.Cache[string, *countsAnswer]
-	events  *lru.Cache[string, leftOf]
-	flights flights // one request per key goes to stockd at a time
+	responses *lru.Cache[string, *cachedResponse]
+	events    *lru.Cache[string, availability]
+	flights   flights // coalesces concurrent requests for the same key
 }
 
-// countsAnswer is a kept answer; it is not changed after it was made.
-type countsAnswer struct {
+// cachedResponse is an immutable cached availability response.
+type cachedResponse struct {
 	at          time.Time
 	contentType string
 	etag        string
 	body        []byte
 }
 
-type leftOf struct {
+type availability struct {
 	at         time.Time
 	supply     room.Supply
 	sections   []Left
@@ -63,40 +63,40 @@ type leftOf struct {
 	heldBySection, heldByCategory map[string]int64
 }
 
-// Left is what is left of a section or an area of an event, or of a price category.
+// Left is the number of available tickets in a section, an area or a price category.
 type Left struct {
 	Name string `json:"name"`
 	Left int64  `json:"left"`
 }
 
-// sectionsMax bounds the sections, and the categories, that are cached of an event and shown to visitors who wait.
+// sectionsMax limits the sections, and separately the categories, that the waiting page shows for an event.
 const sectionsMax = 200
 
 func newCounts() (*Counts, error) {
-	answers, err := lru.New[string, *countsAnswer](countsMax)
+	answers, err := lru.New[string, *cachedResponse](countsMax)
 	if err != nil {
 		return nil, err
 	}
-	events, err := lru.New[string, leftOf](countsMax)
+	events, err := lru.New[string, availability](countsMax)
 	if err != nil {
 		return nil, err
 	}
-	return &Counts{answers: answers, events: events}, nil
+	return &Counts{responses: answers, events: events}, nil
 }
 
 // Destruct implements caddy.Destructor; there is nothing to close.
 func (*Counts) Destruct() error { return nil }
 
-// Supply returns what is left of an event, nil when that is not known.
+// Supply returns an event's remaining tickets, or nil if they are unknown.
 func (c *Counts) Supply(event string) *room.Supply {
 	l, ok := c.events.Get(event)
-	if !ok || time.Since(l.at) > countsTooOld {
+	if !ok || time.Since(l.at) > supplyTTL {
 		return nil
 	}
 	return &l.supply
 }
 
-// Left is the number of tickets that are left of an event, nil when that is not known.
+// Left returns an event's number of available tickets, or nil if it is unknown.
 func (c *Counts) Left(event string) *int64 {
 	if s := c.Supply(event); s != nil {
 		return &s.Left
@@ -104,7 +104,7 @@ func (c *Counts) Left(event string) *int64 {
 	return nil
 }
 
-// Parts returns what is left of an event by section and by price category; nil when that is not known.
+// Parts returns an event's available tickets by section and by price category, or nil if they are unknown.
 func (c *Counts) Parts(event string) (sections, categories []Left) {
 	if c.Supply(event) == nil {
 		return nil, nil
@@ -123,7 +123,7 @@ func (c *Counts) HeldParts(event string) (sections, categories map[string]int64)
 }
 
 // add counts a segment's free and held seats; a section may have several segments.
-func (l *leftOf) add(section string, free, held int64) {
+func (l *availability) add(section string, free, held int64) {
 	if i := slices.IndexFunc(l.sections, func(s Left) bool { return s.Name == section }); i >= 0 {
 		l.sections[i].Left += free
 	} else if section != "" && len(l.sections) < sectionsMax {
@@ -136,11 +136,11 @@ func (l *leftOf) add(section string, free, held int64) {
 	}
 }
 
-// returnsShare is how much of what is in holds is taken as about to come back, where nobody says when holds end.
-const returnsShare = 10
+// releasedOneIn estimates how many held tickets will be released: one in this many.
+const releasedOneIn = 10
 
-// learn reads what is left from an availability answer.
-func (c *Counts) learn(event string, body []byte, at time.Time) {
+// recordAvailability updates an event's counts from the body of an availability response.
+func (c *Counts) recordAvailability(event string, body []byte, at time.Time) {
 	var doc struct {
 		State    string `json:"state"`
 		WithCode int64  `json:"with_code"`
@@ -164,14 +164,14 @@ func (c *Counts) learn(event string, body []byte, at time.Time) {
 	if json.Unmarshal(body, &doc) != nil {
 		return
 	}
-	if doc.State == "closed" { // nothing of it is to be had any more, whatever is free
+	if doc.State == "closed" { // free seats of a closed event cannot be bought
 		c.events.Remove(event)
 		return
 	}
 	if doc.Totals.Free != nil {
 		t := doc.Totals
-		l := leftOf{at: at, supply: room.Supply{
-			Left: *t.Free, Held: t.Held, Returning: (t.Held + returnsShare - 1) / returnsShare,
+		l := availability{at: at, supply: room.Supply{
+			Left: *t.Free, Held: t.Held, Returning: (t.Held + releasedOneIn - 1) / releasedOneIn,
 			SoldOut: t.Capacity > 0 && t.Sold == t.Capacity && doc.WithCode == 0, WithCode: doc.WithCode,
 		}, heldBySection: map[string]int64{}, heldByCategory: map[string]int64{}}
 		for _, s := range doc.Segments {

@@ -1,17 +1,17 @@
-// Package upstream is the edge's way to stockd: the client that all rooms and routes of a configuration share, the
-// transport of Caddy's reverse_proxy, and a cache of the tickets that are left.
+// Package upstream connects the edge to stockd. It provides the client that a configuration's rooms and routes share,
+// the reverse_proxy transport, and the availability cache.
 package upstream
 
 import "github.com/caddyserver/caddy/v2"
 
-// App is what the transport and the counts need of the module's app, which Caddy knows as "waiting_room".
+// App is the part of the "waiting_room" Caddy app that Transport and StockCounts use.
 type App interface {
 	caddy.App
-	// Cluster returns the client of the nodes; of those that the app names, where there are none.
+	// Cluster returns the client for the given nodes, or for the app's own nodes if none are given.
 	Cluster(nodes StockdNodes) (*Cluster, error)
-	// Counts returns what is known of tickets.
+	// Counts returns the availability cache.
 	Counts() *Counts
 }
 
-// RoomVar is the request variable that names the last room that the request went through.
+// RoomVar is the request variable with the name of the last room that handled the request.
 const RoomVar = "waiting_room.room"

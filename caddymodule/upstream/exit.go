@@ -7,14 +7,14 @@ import (
 	"strings"
 )
 
-// exiting ends when Caddy begins to exit. Caddy waits for open requests then, and browsers keep event streams open for
-// hours: those of a room and of stockd end by themselves, also those of earlier configurations.
+// exiting is cancelled when Caddy starts to exit. Caddy waits for open requests, and browsers keep event streams open
+// for hours, so all streams stop on this signal, including those of earlier configurations.
 var exiting, exit = context.WithCancel(context.Background())
 
-// Exiting ends when Caddy begins to exit.
+// Exiting returns a context that is cancelled when Caddy starts to exit.
 func Exiting() context.Context { return exiting }
 
-// Exit ends all streams.
+// Exit cancels the Exiting context, which closes all event streams.
 func Exit() { exit() }
 
 // stream is the body of an event stream.
@@ -23,15 +23,15 @@ type stream struct {
 	release func() bool
 }
 
-// endWithCaddy lets the answer end when Caddy exits, if it is an event stream.
-func endWithCaddy(answer *http.Response) {
-	if strings.HasPrefix(answer.Header.Get("Content-Type"), "text/event-stream") {
-		body := answer.Body
-		answer.Body = &stream{body, context.AfterFunc(exiting, func() { _ = body.Close() })}
+// closeOnExit makes an event stream response end when Caddy exits. It leaves other responses unchanged.
+func closeOnExit(resp *http.Response) {
+	if strings.HasPrefix(resp.Header.Get("Content-Type"), "text/event-stream") {
+		body := resp.Body
+		resp.Body = &stream{body, context.AfterFunc(exiting, func() { _ = body.Close() })}
 	}
 }
 
-// Read returns io.EOF where closing the body makes an error.
+// Read reports io.EOF instead of the error caused by closing the body on exit.
 func (s *stream) Read(p []byte) (int, error) {
 	n, err := s.ReadCloser.Read(p)
 	if err != nil && exiting.Err() != nil {

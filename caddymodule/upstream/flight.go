@@ -9,74 +9,73 @@ import (
 	"github.com/caddyserver/caddy/v2/modules/caddyhttp"
 )
 
-// flight is one request to stockd for all who ask for the same thing meanwhile. They share what comes of it, errors
-// too.
+// flight is one request to stockd, whose response or error is shared by all concurrent callers with the same key.
 type flight struct {
-	done   chan struct{}
-	answer *countsAnswer // nil: the answer is none that is kept
-	reply  *reply        // as it came
-	err    error
-	aboard int // who share it
+	done    chan struct{}
+	cached  *cachedResponse   // nil if the response is not cacheable
+	reply   *bufferedResponse // the raw response
+	err     error
+	waiters int // number of callers that share the request
 }
 
-// flights are those that are under way.
+// flights tracks the requests in flight by key.
 type flights struct {
 	mu  sync.Mutex
 	all map[string]*flight
 }
 
-// board returns the flight for key; first says that the caller has to fly it, and to land it.
-func (f *flights) board(key string) (on *flight, first bool) {
+// join returns the flight for key. If first is true, the caller must send the request and call finish.
+func (f *flights) join(key string) (call *flight, first bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if on = f.all[key]; on != nil {
-		on.aboard++
-		return on, false
+	if call = f.all[key]; call != nil {
+		call.waiters++
+		return call, false
 	}
 	if f.all == nil {
 		f.all = map[string]*flight{}
 	}
-	// The error holds when the flight ends by a panic, as Caddy's proxy does when an answer breaks off.
-	on = &flight{done: make(chan struct{}), aboard: 1, err: caddyhttp.Error(http.StatusBadGateway, nil)}
-	f.all[key] = on
-	return on, true
+	// The initial error remains if the request panics, as Caddy's proxy does for a truncated response.
+	call = &flight{done: make(chan struct{}), waiters: 1, err: caddyhttp.Error(http.StatusBadGateway, nil)}
+	f.all[key] = call
+	return call, true
 }
 
-func (f *flights) land(key string) {
+func (f *flights) finish(key string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	close(f.all[key].done)
 	delete(f.all, key)
 }
 
-// reply is an answer that is not sent yet.
-type reply struct {
+// bufferedResponse is an http.ResponseWriter that stores the response in memory.
+type bufferedResponse struct {
 	header http.Header
 	status int
 	body   bytes.Buffer
 }
 
-func (r *reply) Header() http.Header { return r.header }
+func (r *bufferedResponse) Header() http.Header { return r.header }
 
-func (r *reply) WriteHeader(status int) {
+func (r *bufferedResponse) WriteHeader(status int) {
 	if r.status == 0 && status >= 200 {
 		r.status = status
 	}
 }
 
-func (r *reply) Write(b []byte) (int, error) {
+func (r *bufferedResponse) Write(b []byte) (int, error) {
 	r.WriteHeader(http.StatusOK)
 	return r.body.Write(b)
 }
 
-// forAll reports whether the answer would be the same for everybody.
-func (r *reply) forAll() bool {
+// shareable reports whether an uncacheable response would be the same for every caller.
+func (r *bufferedResponse) shareable() bool {
 	return r.header.Get("Set-Cookie") == "" && (r.status == http.StatusNotFound || r.status == http.StatusGone ||
 		r.status >= 500)
 }
 
-// send sends the answer, beside the headers that are there.
-func (r *reply) send(w http.ResponseWriter) error {
+// send writes the response to w, merging its headers with those already set.
+func (r *bufferedResponse) send(w http.ResponseWriter) error {
 	r.WriteHeader(http.StatusOK)
 	vary := w.Header()["Vary"]
 	maps.Copy(w.Header(), r.header.Clone())

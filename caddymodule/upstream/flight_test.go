@@ -16,22 +16,22 @@ import (
 	"github.com/caddyserver/caddy/v2/modules/caddyhttp"
 )
 
-// TestACrowdSharesWhatStockdSays: good and bad answers, and none, also those that are old when they come.
-func TestACrowdSharesWhatStockdSays(t *testing.T) {
+// Concurrent requests share one upstream call, whether it succeeds, fails, is truncated or outlasts the TTL.
+func TestConcurrentRequestsAreCoalesced(t *testing.T) {
 	t.Parallel()
 	const crowd = 30
-	var asked atomic.Int64
+	var started atomic.Int64
 	var say string
 	var came sync.WaitGroup
 	stockd := caddyhttp.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) error {
-		asked.Add(1)
-		came.Wait() // until everybody asks
+		started.Add(1)
+		came.Wait() // until all requests have arrived
 		switch say {
 		case "404":
 			w.WriteHeader(http.StatusNotFound)
 		case "503":
 			w.WriteHeader(http.StatusServiceUnavailable)
-		case "cut": // as Caddy's proxy does when an answer breaks off
+		case "cut": // as Caddy's proxy does for a truncated response
 			panic(http.ErrAbortHandler)
 		default:
 			w.Header().Set("Content-Type", "application/json")
@@ -66,7 +66,7 @@ func TestACrowdSharesWhatStockdSays(t *testing.T) {
 		{"hall", "503", "503  "}, {"arena", "cut", `200 1 {"totals":{"free":7}}`}, {"hall", "cut", "502  "},
 	} {
 		say = is.say
-		asked.Store(0)
+		started.Store(0)
 		came.Add(1)
 		var g sync.WaitGroup
 		for range crowd {
@@ -82,14 +82,14 @@ func TestACrowdSharesWhatStockdSays(t *testing.T) {
 		}
 		for aboard := 0; aboard < crowd; runtime.Gosched() {
 			cache.flights.mu.Lock()
-			if on := cache.flights.all["/v1/events/"+is.event+"/availability?"]; on != nil {
-				aboard = on.aboard
+			if call := cache.flights.all["/v1/events/"+is.event+"/availability?"]; call != nil {
+				aboard = call.waiters
 			}
 			cache.flights.mu.Unlock()
 		}
 		came.Done()
 		g.Wait()
-		if n := asked.Load(); n != 1 {
+		if n := started.Load(); n != 1 {
 			t.Errorf("stockd says %s of %s: a crowd costs %d requests", is.say, is.event, n)
 		}
 	}

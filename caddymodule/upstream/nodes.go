@@ -15,21 +15,21 @@ import (
 	"ticketrush/stockd/textfile"
 )
 
-// StockdNodes says where stockd is and how to speak to it.
+// StockdNodes configures the addresses of stockd and the credentials for them.
 type StockdNodes struct {
-	// Nodes are internal addresses as URLs, for example https://10.0.0.11:7301. One that lives is enough: it names the
-	// others. When all of them begin with https, nothing goes to any node in the clear.
+	// Nodes are the URLs of internal listeners, for example https://10.0.0.11:7301. One reachable node is enough to
+	// discover the others. If all URLs use https, no node is contacted without TLS.
 	Nodes []string `json:"nodes,omitempty"`
-	// CA is the path of a PEM file with the certificates of the authorities that nodes' certificates are signed by. It is
-	// read again when it changes. Default: those that the system trusts.
+	// CA is the path of a PEM file with the authorities that sign the nodes' certificates. It is reloaded when it changes.
+	// Default: the system's authorities.
 	CA string `json:"ca,omitempty"`
-	// Key is the path of the edge key's file (`stockd keys edge`), or a placeholder for its text such as
-	// `{file./etc/ticketrush/edge.key}`. The internal key is good, too.
+	// Key is the path of the edge key file (`stockd keys edge`), or a placeholder for its content such as
+	// `{file./etc/ticketrush/edge.key}`. The internal key also works.
 	Key string `json:"key,omitempty"`
 }
 
-// Secret returns the text of a secret that is named by a path, or is what one placeholder stands for. That is never
-// taken for a path: one key in 64 begins with a slash. A missing or empty one is an error: it would be an empty key.
+// Secret resolves a secret that is given as a file path or as a single placeholder. A placeholder's value is never
+// treated as a path, because one key in 64 starts with a slash. A missing or empty secret is an error.
 func Secret(value string) (string, error) {
 	text, err := caddy.NewReplacer().ReplaceOrErr(value, true, true)
 	if err != nil {
@@ -54,31 +54,32 @@ func Secret(value string) (string, error) {
 	return text, nil
 }
 
-// pool holds the clients of stockd by their configuration, so that routes and connections survive a reload.
+// pool holds the stockd clients by configuration, so that routes and connections survive reloads.
 var pool = caddy.NewUsagePool()
 
-// pooled ends with the last configuration that uses it.
+// pooled adapts a client to caddy.Destructor.
 type pooled struct{ *client.Client }
 
-// Destruct ends the client; requests under way end by themselves.
+// Destruct closes the client. Requests in flight still complete.
 func (c pooled) Destruct() error {
 	c.Close()
 	return nil
 }
 
-// Cluster is stockd as a configuration names it.
+// Cluster is a reference to a pooled stockd client.
 type Cluster struct {
 	*client.Client
-	ID string // the same for the same nodes and key; it does not hold the secret
+	ID string // a hash of the nodes and credentials
 }
 
-// Release releases the client, which ends when no configuration uses it any more.
+// Release drops the reference. The client is closed when no configuration uses it.
 func (c *Cluster) Release() error {
 	_, err := pool.Delete(c.ID)
 	return err
 }
 
-// Connect returns the client of some nodes, until its Release. It dials nothing: the client does from its Start on.
+// Connect returns the pooled client for nodes. The caller must call Release. The client dials only after its Start
+// method is called.
 func Connect(nodes StockdNodes, log *slog.Logger) (*Cluster, error) {
 	config, err := nodes.resolve()
 	if err != nil {

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// A key is random: it may look like a path, which it was taken for.
-func TestASecretThatLooksLikeAPathIsASecret(t *testing.T) {
+// A random key can start with a slash, and must not be opened as a file.
+func TestPlaceholderValueIsNotReadAsPath(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "key")
 	const key = "/HgoaKo5xAdeAMjy301f/xH+7hFXkRUsoDucVTxtLeE="
 	if err := os.WriteFile(path, []byte("\xef\xbb\xbf"+key+"\r\n"), 0o600); err != nil {

@@ -18,30 +18,30 @@ func init() {
 	caddy.RegisterModule(new(StockCounts))
 }
 
-// StockCounts keeps the answers about what is left for a moment, so that a crowd that looks costs stockd one request
-// per event and moment. It keeps only JSON answers with status 200, so only events that exist. With stockd away an
-// older answer is given, for at most 30 s, with `Wr-Stale: 1`; after that what is left is unknown, never 0.
+// StockCounts caches availability responses briefly, so that stockd receives one request per event and period
+// regardless of traffic. It caches only JSON responses with status 200. If stockd is unavailable, it serves a response
+// up to 30 s old with `Wr-Stale: 1`.
 type StockCounts struct {
-	// Paths of availability documents; the part that `*` stands for names the event. Default: /v1/events/*/availability.
+	// Paths match the availability URLs, with `*` for the event. Default: /v1/events/*/availability.
 	Paths caddyhttp.MatchPath `json:"paths,omitempty"`
-	// For is how long an answer is kept. Default: 2s.
+	// For is the cache's TTL. Default: 2s.
 	For caddy.Duration `json:"for,omitempty"`
 
 	counts *Counts
 }
 
-// staleMax is how old an answer may be that is given because stockd has none.
+// staleMax is the maximum age of a response that is served while stockd is unavailable.
 const staleMax = 30 * time.Second
 
-// answerMax bounds an answer that is kept.
-const answerMax = 4 << 20
+// responseMax is the size of the largest cached response.
+const responseMax = 4 << 20
 
 // CaddyModule returns the Caddy module information.
 func (*StockCounts) CaddyModule() caddy.ModuleInfo {
 	return caddy.ModuleInfo{ID: "http.handlers.stock_counts", New: func() caddy.Module { return new(StockCounts) }}
 }
 
-// Provision finds the cache, which survives reloads.
+// Provision applies the defaults and obtains the shared cache.
 func (c *StockCounts) Provision(ctx caddy.Context) error {
 	if len(c.Paths) == 0 {
 		c.Paths = caddyhttp.MatchPath{"/v1/events/*/availability"}
@@ -55,7 +55,7 @@ func (c *StockCounts) Provision(ctx caddy.Context) error {
 	return c.Paths.Provision(ctx)
 }
 
-// Validate checks how long answers are kept.
+// Validate checks the TTL.
 func (c *StockCounts) Validate() error {
 	if d := time.Duration(c.For); d < 100*time.Millisecond || d > staleMax {
 		return fmt.Errorf("stock_counts %v: want 100ms to %v", d, staleMax)
@@ -63,7 +63,7 @@ func (c *StockCounts) Validate() error {
 	return nil
 }
 
-// ServeHTTP answers from the cache, or asks and keeps the answer.
+// ServeHTTP responds from the cache, and fills it from the next handler on a miss.
 func (c *StockCounts) ServeHTTP(w http.ResponseWriter, r *http.Request, next caddyhttp.Handler) error {
 	match, err := c.Paths.MatchWithError(r)
 	seats := r.URL.RawQuery == "seats=1"
@@ -76,94 +76,95 @@ func (c *StockCounts) ServeHTTP(w http.ResponseWriter, r *http.Request, next cad
 		a.write(w, r, false)
 		return nil
 	}
-	on, first := c.counts.flights.board(key)
+	call, first := c.counts.flights.join(key)
 	if first {
-		c.fly(on, r, next, key)
+		c.fetch(call, r, next, key)
 	}
 	select {
-	case <-on.done:
+	case <-call.done:
 	case <-r.Context().Done():
 		return nil
 	}
-	return c.share(on, first, w, r, next, key)
+	return c.respond(call, first, w, r, next, key)
 }
 
-func (c *StockCounts) fresh(key string) *countsAnswer {
-	if a, ok := c.counts.answers.Get(key); ok && time.Since(a.at) < time.Duration(c.For) {
+func (c *StockCounts) fresh(key string) *cachedResponse {
+	if a, ok := c.counts.responses.Get(key); ok && time.Since(a.at) < time.Duration(c.For) {
 		return a
 	}
 	return nil
 }
 
-// fly gets the answer from the handlers after this one. The client's conditions stay out of it, and so does its
-// patience: what comes is for all who wait.
-func (c *StockCounts) fly(on *flight, r *http.Request, next caddyhttp.Handler, key string) {
-	defer c.counts.flights.land(key)
+// fetch calls the next handler and caches its response. The result is shared, so fetch ignores the client's conditional
+// headers and its cancellation.
+func (c *StockCounts) fetch(call *flight, r *http.Request, next caddyhttp.Handler, key string) {
+	defer c.counts.flights.finish(key)
 	defer func() {
-		if broken := recover(); broken != nil && broken != http.ErrAbortHandler { //nolint:errorlint // it is thrown as it is
-			panic(broken)
-		} // an answer that broke off is none
+		//nolint:errorlint // net/http panics with this exact value
+		if recovered := recover(); recovered != nil && recovered != http.ErrAbortHandler {
+			panic(recovered)
+		} // a truncated response leaves the flight's initial error
 	}()
-	if on.answer = c.fresh(key); on.answer != nil { // of a flight that has just landed
+	if call.cached = c.fresh(key); call.cached != nil { // a previous flight has just filled the cache
 		return
 	}
-	asked := time.Now()
+	started := time.Now()
 	inner := r.Clone(context.WithoutCancel(r.Context()))
 	for _, name := range []string{"If-None-Match", "If-Modified-Since", "Accept-Encoding", "Range"} {
 		inner.Header.Del(name)
 	}
-	to := &reply{header: http.Header{}}
-	if on.err = next.ServeHTTP(to, inner); on.err != nil {
+	to := &bufferedResponse{header: http.Header{}}
+	if call.err = next.ServeHTTP(to, inner); call.err != nil {
 		return
 	}
-	on.reply = to
+	call.reply = to
 	kind := to.header.Get("Content-Type")
-	if to.status != http.StatusOK || !strings.HasPrefix(kind, "application/json") || to.body.Len() > answerMax ||
+	if to.status != http.StatusOK || !strings.HasPrefix(kind, "application/json") || to.body.Len() > responseMax ||
 		to.header.Get("Set-Cookie") != "" {
 		return
 	}
-	on.answer = &countsAnswer{at: asked, contentType: kind, etag: to.header.Get("ETag"), body: to.body.Bytes()}
-	c.counts.answers.Add(key, on.answer)
-	c.counts.learn(c.event(r.URL.Path), on.answer.body, asked)
+	call.cached = &cachedResponse{at: started, contentType: kind, etag: to.header.Get("ETag"), body: to.body.Bytes()}
+	c.counts.responses.Add(key, call.cached)
+	c.counts.recordAvailability(c.event(r.URL.Path), call.cached.body, started)
 }
 
-// share answers one of the requests that waited for a flight.
-func (c *StockCounts) share(on *flight, first bool, w http.ResponseWriter, r *http.Request,
+// respond writes a flight's result for one of its callers.
+func (c *StockCounts) respond(call *flight, first bool, w http.ResponseWriter, r *http.Request,
 	next caddyhttp.Handler, key string) error {
 	switch {
-	case on.answer != nil:
-		on.answer.write(w, r, false)
+	case call.cached != nil:
+		call.cached.write(w, r, false)
 		return nil
-	case on.err != nil || on.reply.status >= 500:
-		if a, ok := c.counts.answers.Get(key); ok && time.Since(a.at) < staleMax {
+	case call.err != nil || call.reply.status >= 500:
+		if a, ok := c.counts.responses.Get(key); ok && time.Since(a.at) < staleMax {
 			a.write(w, r, true)
 			return nil
 		}
-		if on.err != nil {
-			return on.err
+		if call.err != nil {
+			return call.err
 		}
-	case !first && !on.reply.forAll():
+	case !first && !call.reply.shareable():
 		return next.ServeHTTP(w, r)
 	}
-	return on.reply.send(w)
+	return call.reply.send(w)
 }
 
-// event returns what `*` stands for in the first path that fits.
+// event returns the part of path that matches `*` in the first matching pattern.
 func (c *StockCounts) event(path string) string {
 	for _, pattern := range c.Paths {
 		before, after, _ := strings.Cut(pattern, "*")
 		name, ok := strings.CutPrefix(path, before)
-		if name, fits := strings.CutSuffix(name, after); ok && fits && !strings.Contains(name, "/") {
+		if name, matches := strings.CutSuffix(name, after); ok && matches && !strings.Contains(name, "/") {
 			return name
 		}
 	}
 	return ""
 }
 
-func (a *countsAnswer) write(w http.ResponseWriter, r *http.Request, stale bool) {
+func (a *cachedResponse) write(w http.ResponseWriter, r *http.Request, stale bool) {
 	h := w.Header()
 	h.Set("Content-Type", a.contentType)
-	// from now on: with an Age, caches would take it for old at once
+	// No Age header is sent, because downstream caches would then treat the response as already stale.
 	h.Set("Cache-Control", "public, max-age=1, s-maxage=1")
 	h.Add("Vary", "Accept")
 	if stale {

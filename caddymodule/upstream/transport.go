@@ -19,23 +19,23 @@ func init() {
 	caddy.RegisterModule(new(Transport))
 }
 
-// Transport sends each request to the node of stockd that owns what it is about. It follows changes of owners, tries
-// again where that is harmless, and never shows a visitor which node it was: when all tries fail the answer is a
-// problem document with status 503. A body may have 64 KiB; above that the answer is 413.
+// Transport routes each request to the stockd node that owns its resource. It follows ownership changes, retries where
+// that is safe, and hides the node's identity. If all attempts fail, it responds with a 503 problem document. A body
+// over 64 KiB gets 413.
 type Transport struct {
-	// Nodes, CA and Key replace those of the app.
+	// Nodes, CA and Key override those of the app.
 	StockdNodes
 
-	client  *client.Client
-	log     *zap.Logger
-	keyless sync.Once // says that nodes have no keys for account tokens
+	client     *client.Client
+	log        *zap.Logger
+	warnNoKeys sync.Once // logs once that the nodes cannot verify account tokens
 }
 
 const (
 	// AccountHeader carries the site's token of the visitor's account.
 	AccountHeader = "X-Account-Token"
-	// AccountVar is the request variable that has a func() string: it gives the account token that the visitor's browser
-	// keeps for the site, or nothing.
+	// AccountVar is the request variable that holds a func() string, which returns the account token from the visitor's
+	// cookie, or "".
 	AccountVar = "waiting_room_account"
 )
 
@@ -44,7 +44,7 @@ func (*Transport) CaddyModule() caddy.ModuleInfo {
 	return caddy.ModuleInfo{ID: "http.reverse_proxy.transport.stockd", New: func() caddy.Module { return new(Transport) }}
 }
 
-// Provision finds out where stockd is. It dials nothing: the client does from the app's start on.
+// Provision obtains the stockd client. It does not dial; the client starts with the app.
 func (t *Transport) Provision(ctx caddy.Context) error {
 	app, err := ctx.App("waiting_room")
 	if err != nil {
@@ -58,14 +58,14 @@ func (t *Transport) Provision(ctx caddy.Context) error {
 	return nil
 }
 
-// resolve returns the configuration of a client of the nodes.
+// resolve expands placeholders, reads the key, and returns the client's configuration.
 func (n StockdNodes) resolve() (c client.Config, err error) {
 	if len(n.Nodes) == 0 {
-		return c, errors.New("stockd: no node is named; write `waiting_room { stockd http://… { key … } }` into the global " +
-			"options")
+		return c, errors.New("stockd: no nodes are configured; add `waiting_room { stockd http://… { key … } }` to the " +
+			"global options")
 	}
 	if n.Key == "" {
-		return c, errors.New("stockd: no key is named; write `stockd http://… { key {file./path/to/edge.key} }` into the " +
+		return c, errors.New("stockd: no key is configured; add `stockd http://… { key {file./path/to/edge.key} }` to the " +
 			"global options")
 	}
 	if c.InternalKey, err = Secret(n.Key); err != nil {
@@ -73,7 +73,7 @@ func (n StockdNodes) resolve() (c client.Config, err error) {
 	}
 	c.InternalKey = strings.TrimSpace(c.InternalKey)
 	if strings.ContainsAny(c.InternalKey, "\r\n") {
-		return c, fmt.Errorf("stockd key %s: a key is one line; name the file that `stockd keys edge` has written", n.Key)
+		return c, fmt.Errorf("stockd key %s: a key is one line; use the file that `stockd keys edge` writes", n.Key)
 	}
 	replacer := caddy.NewReplacer()
 	if c.CAFile, err = replacer.ReplaceOrErr(n.CA, true, true); err != nil {
@@ -93,8 +93,8 @@ func (n StockdNodes) resolve() (c client.Config, err error) {
 	return c, nil
 }
 
-// RoundTrip passes the request to the client, with one address of the visitor: that which Caddy has found, also behind
-// proxies that it trusts. Headers about the room are there only if the request went through one.
+// RoundTrip forwards the request with the client IP that Caddy has determined, including behind trusted proxies. It
+// removes X-Wr-Tid unless a room has handled the request.
 func (t *Transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	r = r.Clone(r.Context())
 	if ip, ok := caddyhttp.GetVar(r.Context(), caddyhttp.ClientIPVarKey).(string); ok && ip != "" {
@@ -103,23 +103,23 @@ func (t *Transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if caddyhttp.GetVar(r.Context(), RoomVar) == nil {
 		r.Header.Del("X-Wr-Tid")
 	}
-	t.handAccount(r)
-	answer, err := t.client.RoundTrip(r)
+	t.forwardAccount(r)
+	resp, err := t.client.RoundTrip(r)
 	if err == nil {
-		endWithCaddy(answer)
+		closeOnExit(resp)
 	}
-	return answer, err
+	return resp, err
 }
 
-// handAccount tells the nodes the visitor's account, unless the request names one, or nodes could not believe it.
-func (t *Transport) handAccount(r *http.Request) {
+// forwardAccount adds the visitor's account token, unless the request already has one or the nodes cannot verify it.
+func (t *Transport) forwardAccount(r *http.Request) {
 	token, ok := caddyhttp.GetVar(r.Context(), AccountVar).(func() string)
 	if !ok || len(r.Header.Values(AccountHeader)) > 0 {
 		return
 	}
 	if !t.client.TakeAccounts(r.Context()) {
-		t.keyless.Do(func() {
-			t.log.Warn("nodes of stockd have no account_keys_file: purchase limits per account count per visitor")
+		t.warnNoKeys.Do(func() {
+			t.log.Warn("the stockd nodes have no account_keys_file, so purchase limits per account apply per visitor")
 		})
 		return
 	}

@@ -13,7 +13,7 @@ import (
 	"ticketrush/client"
 )
 
-// fakeNode is a node whose API is a handler; it gives the internal address.
+// fakeNode starts a node whose API is the given handler, and returns its internal address.
 func fakeNode(t *testing.T, api http.HandlerFunc) (internal string) {
 	t.Helper()
 	public := httptest.NewServer(api)
@@ -26,9 +26,8 @@ func fakeNode(t *testing.T, api http.HandlerFunc) (internal string) {
 	return routes.Listener.Addr().String()
 }
 
-// TestTransportTellsWhatTheEdgeKnows: nodes believe the edge, so what a visitor claims about a place in a room stays
-// here.
-func TestTransportTellsWhatTheEdgeKnows(t *testing.T) {
+// Nodes trust the edge's headers, so the transport must not forward a visitor's own copies.
+func TestTransportDropsForgedVisitorHeaders(t *testing.T) {
 	t.Parallel()
 	internal := fakeNode(t, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Heard", strings.TrimSpace(r.Header.Get("X-Wr-Tid")+" "+r.Header.Get("X-Forwarded-For")))
@@ -46,12 +45,12 @@ func TestTransportTellsWhatTheEdgeKnows(t *testing.T) {
 		r := httptest.NewRequestWithContext(ctx, http.MethodGet, "http://stockd/v1/events/a", nil)
 		r.Header.Set("X-Wr-Tid", "tid")
 		r.Header.Set("X-Forwarded-For", "203.0.113.1, 10.0.0.1")
-		answer, err := (&Transport{client: nodes}).RoundTrip(r)
+		resp, err := (&Transport{client: nodes}).RoundTrip(r)
 		if err != nil {
 			t.Fatal(err)
 		}
-		answer.Body.Close()
-		if heard := answer.Header.Get("Heard"); heard != want {
+		resp.Body.Close()
+		if heard := resp.Header.Get("Heard"); heard != want {
 			t.Errorf("the node hears %q, want %q", heard, want)
 		}
 	}

@@ -8,20 +8,20 @@ import (
 	"time"
 )
 
-// Allocation is a part of an event's stock.
+// Allocation is a named share of an event's stock.
 type Allocation struct {
 	Name, Access               string
 	Capacity, Free, Held, Sold int
-	Seats                      []string // when they were asked for; none for public
+	Seats                      []string // only if requested, and never for the public allocation
 	Areas                      []struct {
 		Area                       string
 		Capacity, Free, Held, Sold int
 	}
 }
 
-// MoveWish says what is to move; docs/storefront/allocations.md explains the members. Only nil leaves one out: an empty list
-// selects nothing, and never everything.
-type MoveWish struct {
+// MoveRequest selects the stock to move; see docs/storefront/allocations.md. Only a nil field is omitted: an empty list
+// selects nothing.
+type MoveRequest struct {
 	To         string    `json:"to"`
 	From       *string   `json:"from,omitzero"`
 	Seats      []string  `json:"seats,omitzero"`
@@ -41,13 +41,13 @@ type Move struct {
 	Warnings                            []string
 }
 
-// changeStock sends a write that may be a dry run. path ends with ? or &.
+// changeStock sends a write, optionally as a dry run. path must end with ? or &.
 func changeStock[T any](ctx context.Context, c *Client, method, path string, body any, dry bool) (into T, err error) {
 	_, _, err = c.Do(ctx, Call{Method: method, Path: path + "dry_run=" + strconv.FormatBool(dry), Body: body, Into: &into})
 	return into, err
 }
 
-// Allocations reads the allocations of an event, public first.
+// Allocations returns an event's allocations, public first. If seats is true, it includes their seats.
 func (c *Client) Allocations(ctx context.Context, event string, seats bool) ([]Allocation, error) {
 	path := EventPath(event) + "/allocations"
 	if seats {
@@ -57,24 +57,24 @@ func (c *Client) Allocations(ctx context.Context, event string, seats bool) ([]A
 	return doc.Allocations, err
 }
 
-// SetAllocation makes an allocation, or changes who may buy from it.
+// SetAllocation creates an allocation, or changes who can buy from it.
 func (c *Client) SetAllocation(ctx context.Context, event, name, access, reason string, dry bool) (Allocation, error) {
 	return changeStock[Allocation](ctx, c, http.MethodPut, EventPath(event)+"/allocations/"+url.PathEscape(name)+"?",
 		map[string]string{"access": access, "reason": reason}, dry)
 }
 
-// Move takes free places to another allocation.
-func (c *Client) Move(ctx context.Context, event string, wish MoveWish, dry bool) (Move, error) {
-	return changeStock[Move](ctx, c, http.MethodPost, EventPath(event)+"/moves?", wish, dry)
+// Move moves available stock to another allocation.
+func (c *Client) Move(ctx context.Context, event string, request MoveRequest, dry bool) (Move, error) {
+	return changeStock[Move](ctx, c, http.MethodPost, EventPath(event)+"/moves?", request, dry)
 }
 
-// Moves reads the moves of an event: those to come, then the newest.
+// Moves returns an event's moves: scheduled ones first, then the others, newest first.
 func (c *Client) Moves(ctx context.Context, event string) ([]Move, error) {
 	doc, err := get[struct{ Moves []Move }](ctx, c, EventPath(event)+"/moves", nil)
 	return doc.Moves, err
 }
 
-// CancelMove cancels a planned move.
+// CancelMove cancels a scheduled move.
 func (c *Client) CancelMove(ctx context.Context, event, id, reason string, dry bool) (Move, error) {
 	return changeStock[Move](ctx, c, http.MethodDelete,
 		EventPath(event)+"/moves/"+url.PathEscape(id)+"?reason="+url.QueryEscape(reason)+"&", nil, dry)

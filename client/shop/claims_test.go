@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 )
 
-// parked takes requests and answers none.
+// parked is a transport that never responds.
 type parked chan struct{}
 
 func (p parked) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -15,11 +15,11 @@ func (p parked) RoundTrip(r *http.Request) (*http.Response, error) {
 	return nil, r.Context().Err()
 }
 
-func TestClaimsTakeTurns(t *testing.T) {
+func TestClaimsAreLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		sent, turns := make(parked, 64), make(chan struct{}, 2)
+		sent, semaphore := make(parked, 64), make(chan struct{}, 2)
 		for range 5 {
-			go New(Options{URL: "http://127.0.0.1", Transport: sent, Claims: turns}).Claim(t.Context(), "demo")
+			go New(Options{URL: "http://127.0.0.1", Transport: sent, Claims: semaphore}).Claim(t.Context(), "demo")
 		}
 		if synctest.Wait(); len(sent) != 2 {
 			t.Errorf("%d claims are under way, want 2", len(sent))

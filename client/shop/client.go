@@ -16,47 +16,48 @@ import (
 	"github.com/google/uuid"
 )
 
-// Options say where a client calls, and as whom. Zero values mean the defaults that are named.
+// Options configures a Client's address and credentials. A zero field selects its default.
 type Options struct {
-	// URL is an edge or a node, without a slash at its end. Needed.
+	// URL is the base URL of an edge or a node. Required.
 	URL string
-	// Key is an API key. Calls with the token of a hold or an order do without it. Default: none.
+	// Key is an API key. It is not sent with calls that have a hold or order token. Default: none.
 	Key string
-	// Pass is the pass of a waiting room, for a program that sells to a visitor who has one. With Key, the key acts
-	// for that visitor. Default: that of Enter.
+	// Pass is a visitor's waiting room pass, for a program that sells on their behalf. With Key, the key acts for that
+	// visitor. Default: the pass that Enter obtains.
 	Pass string
-	// Account is the site's token of an account that is logged in. Default: none.
+	// Account is the site's token for a signed-in account. Default: none.
 	Account string
 	// Code is a sale code. Default: none.
 	Code string
-	// Transport has the connections; clients may share it. Default: http.DefaultTransport.
+	// Transport sends the requests, and may be shared between clients. Default: http.DefaultTransport.
 	Transport http.RoundTripper
-	// Claims bounds by its capacity the claims of clients that share few connections. A claim waits at the edge for a free
-	// slot, and buyers need connections to free one. Default: no bound.
+	// Claims is a semaphore that limits the concurrent claims of clients that share a connection pool. A claim blocks at
+	// the edge until a slot is free, and could otherwise starve the buyers who would free one. Default: no limit.
 	Claims chan struct{}
-	// Timeout bounds each try of a call. Default: 30s.
+	// Timeout limits each attempt of a call. Default: 30s.
 	Timeout time.Duration
-	// Retry decides after each try whether the call is sent again, and after how long. Default: Retry; Once switches
-	// retries off.
+	// Retry decides after each failed attempt whether to retry, and after what delay. Default: Retry. Use Once to disable
+	// retries.
 	Retry func(Answer) (wait time.Duration, again bool)
-	// Seen gets what came of each try, before Retry decides. Clients that share it call it at the same time.
+	// Seen is called with the result of each attempt, before Retry. If clients share it, it must be safe for concurrent
+	// use.
 	Seen func(Answer)
-	// Solves has Enter calculate where that makes a place count, as the page's script does. Else it waits.
+	// Solves makes Enter solve proofs of work, as the waiting page does. Otherwise Enter waits out the delay.
 	Solves bool
 }
 
-// Client calls the API as one browser or one program: it keeps cookies. It is for one goroutine.
+// Client calls the API as one browser or program, with its own cookies. It is not safe for concurrent use.
 type Client struct {
 	options Options
 	http    *http.Client
 	cost    Cost
 }
 
-// New returns a client without cookies.
+// New returns a client with an empty cookie jar.
 func New(o Options) *Client {
 	jar, err := cookiejar.New(nil)
 	if err != nil {
-		panic(err) // never, without options
+		panic(err) // impossible without options
 	}
 	o.URL = strings.TrimSuffix(o.URL, "/")
 	o.Timeout = cmp.Or(o.Timeout, 30*time.Second)
@@ -72,19 +73,20 @@ func New(o Options) *Client {
 // Call is one request.
 type Call struct {
 	Method string
-	Path   string // from the root, or a whole URL
+	Path   string // an absolute path or a complete URL
 	Header map[string]string
-	Body   any // sent as JSON, a []byte as it is; nil: none
-	Into   any // what the answer's JSON is read into, a *[]byte takes it as it is; nil: it is not read
+	Body   any // encoded as JSON, unless it is a []byte; may be nil
+	Into   any // receives the decoded JSON response, or the raw body if it is a *[]byte; may be nil
 
-	keyless bool // it has no idempotency key
+	noIdempotencyKey bool
 }
 
-// answerMax bounds an answer: the map of a large arena has some megabytes.
-const answerMax = 64 << 20
+// responseMax limits a response body. The map of a large arena has several megabytes.
+const responseMax = 64 << 20
 
-// Do sends a call, again while Options.Retry says so. All tries have the same idempotency key, so that nothing happens
-// twice. An error wraps the *Problem of a refusal, or is an *Unanswered. The status is 0 where no answer came.
+// Do sends a call, and retries it as Options.Retry decides. All attempts use the same idempotency key, so the call
+// takes effect at most once. For an error response, err wraps a *Problem. If there was no response, err is an
+// *Unanswered and status is 0.
 func (c *Client) Do(ctx context.Context, call Call) (status int, header http.Header, err error) {
 	body, raw := call.Body.([]byte)
 	if call.Body != nil && !raw {
@@ -93,11 +95,11 @@ func (c *Client) Do(ctx context.Context, call Call) (status int, header http.Hea
 		}
 	}
 	key, begin := uuid.NewString(), time.Now()
-	var last error // why the call was sent again
+	var last error // error of the previous attempt
 	ended := func() error {
 		err := ctx.Err()
 		if last != nil {
-			err = fmt.Errorf("%w; the last answer: %s", err, last.Error())
+			err = fmt.Errorf("%w; last response: %s", err, last.Error())
 		}
 		return &Unanswered{c.options.URL, err}
 	}
@@ -132,7 +134,7 @@ func (c *Client) url(path string) string {
 	return path
 }
 
-// once sends a call a single time.
+// once makes a single attempt.
 func (c *Client) once(ctx context.Context, call Call, body []byte, key string) (int, http.Header, error) {
 	r, err := http.NewRequestWithContext(ctx, call.Method, c.url(call.Path), bytes.NewReader(body))
 	if err != nil {
@@ -143,7 +145,7 @@ func (c *Client) once(ctx context.Context, call Call, body []byte, key string) (
 	if body != nil {
 		r.Header.Set("Content-Type", "application/json")
 	}
-	if call.Method != http.MethodGet && !call.keyless {
+	if call.Method != http.MethodGet && !call.noIdempotencyKey {
 		r.Header.Set("Idempotency-Key", key)
 	}
 	if c.options.Code != "" {
@@ -170,9 +172,9 @@ func (c *Client) once(ctx context.Context, call Call, body []byte, key string) (
 		return 0, nil, &Unanswered{c.options.URL, err}
 	}
 	defer resp.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(resp.Body, answerMax))
+	text, err := io.ReadAll(io.LimitReader(resp.Body, responseMax))
 	if err != nil {
-		return 0, nil, &Unanswered{c.options.URL, fmt.Errorf("read the answer: %w", err)}
+		return 0, nil, &Unanswered{c.options.URL, fmt.Errorf("read the response: %w", err)}
 	}
 	if resp.StatusCode >= 400 {
 		return resp.StatusCode, resp.Header, readProblem(resp, text)
@@ -181,15 +183,15 @@ func (c *Client) once(ctx context.Context, call Call, body []byte, key string) (
 		*plain = text
 	} else if call.Into != nil && len(text) > 0 {
 		if err := json.Unmarshal(text, call.Into); err != nil {
-			return resp.StatusCode, resp.Header, fmt.Errorf("the API's answer cannot be read: %w", err)
+			return resp.StatusCode, resp.Header, fmt.Errorf("decode the API's response: %w", err)
 		}
 	}
 	return resp.StatusCode, resp.Header, nil
 }
 
-// Unanswered is the error of a call that got no answer.
+// Unanswered is the error of a call that received no response.
 type Unanswered struct {
-	URL string // as in Options
+	URL string // Options.URL
 	Err error
 }
 
@@ -197,12 +199,12 @@ func (u *Unanswered) Error() string { return "call the API: " + u.Err.Error() }
 
 func (u *Unanswered) Unwrap() error { return u.Err }
 
-// Jitter spreads a wait by a quarter.
+// Jitter returns a random duration within 25% of d.
 func Jitter(d time.Duration) time.Duration {
 	return time.Duration(float64(d) * (0.75 + rand.Float64()/2))
 }
 
-// Sleep waits, or returns early with the error of ctx.
+// Sleep waits for d. If ctx is done first, it returns ctx's error.
 func Sleep(ctx context.Context, d time.Duration) error {
 	timer := time.NewTimer(d)
 	defer timer.Stop()

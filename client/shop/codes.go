@@ -7,27 +7,27 @@ import (
 	"time"
 )
 
-// CodeTerms are what each sale code of a batch is good for.
+// CodeTerms describes what each sale code of a batch grants.
 type CodeTerms struct {
-	Uses        *int      `json:"uses,omitempty"` // tickets; nil: 1; 0: any number
+	Uses        *int      `json:"uses,omitempty"` // tickets per code; nil means 1, and 0 means unlimited
 	PerBuyer    int       `json:"per_buyer,omitempty"`
 	ValidFrom   time.Time `json:"valid_from,omitzero"`
 	ValidUntil  time.Time `json:"valid_until,omitzero"`
 	Allocations []string  `json:"allocations,omitempty"`
 	Types       []string  `json:"types,omitempty"`
 	Presale     bool      `json:"presale,omitempty"`
-	Places      int       `json:"places,omitempty"` // before the line
+	Places      int       `json:"places,omitempty"` // places at the front of the queue
 	Discount    *Discount `json:"discount,omitempty"`
 }
 
-// Discount takes a share or an amount off each ticket.
+// Discount takes a percentage or an amount off each ticket.
 type Discount struct {
 	Percent int      `json:"percent,omitempty"`
 	Amount  int64    `json:"amount,omitempty"` // minor units
 	Types   []string `json:"types,omitempty"`  // nil: all
 }
 
-// NewCodes asks for Count random sale codes, or for Codes.
+// NewCodes requests a batch of Count random sale codes, or of the given Codes.
 type NewCodes struct {
 	Name   string    `json:"name"`
 	Count  int       `json:"count,omitempty"`
@@ -36,7 +36,7 @@ type NewCodes struct {
 	Reason string    `json:"reason,omitempty"`
 }
 
-// CodeBatch is sale codes that were made together.
+// CodeBatch is a set of sale codes that were created together.
 type CodeBatch struct {
 	Name           string
 	Terms          CodeTerms
@@ -46,17 +46,17 @@ type CodeBatch struct {
 	Codes          []struct{ Code string }
 }
 
-// CodesPath is the path of a batch of sale codes.
+// CodesPath returns the API path of a batch of sale codes.
 func CodesPath(event, batch string) string {
 	return EventPath(event) + "/codes/" + url.PathEscape(batch)
 }
 
-// CreateCodes makes a batch of sale codes; with dry it only checks it. It needs an API key.
+// CreateCodes creates a batch of sale codes, or only validates it if dry is true. It requires an API key.
 func (c *Client) CreateCodes(ctx context.Context, event string, want NewCodes, dry bool) (CodeBatch, error) {
 	return post[CodeBatch](ctx, c, EventPath(event)+"/codes?dry_run="+strconv.FormatBool(dry), nil, want)
 }
 
-// CodeBatches reads the batches of an event, without their codes. It needs an API key.
+// CodeBatches returns an event's batches, without their codes. It requires an API key.
 func (c *Client) CodeBatches(ctx context.Context, event string) ([]CodeBatch, error) {
 	list, err := get[struct{ Batches []CodeBatch }](ctx, c, EventPath(event)+"/codes", nil)
 	return list.Batches, err

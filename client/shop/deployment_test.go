@@ -22,11 +22,11 @@ import (
 	"ticketrush/stockd/serve"
 )
 
-// site is the edge of a real deployment: Postgres, a node and Caddy. At otherSite the same Caddy serves the events of
-// another ledger.
+// site is the edge URL of a real deployment with Postgres, a node and Caddy. At otherSite, the same Caddy serves the
+// events of a second ledger.
 var site, otherSite string
 
-// TestMain runs the demo, whose processes are this test again: a node, Caddy, and what tidies up.
+// TestMain starts the demo. The test binary also acts as the demo's child processes: the node, Caddy and the cleanup.
 func TestMain(m *testing.M) {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
@@ -79,12 +79,12 @@ func withDeployment(ctx context.Context, m *testing.M) (code int, err error) {
 		return 1, err
 	}
 	defer func() { err = errors.Join(err, o.Stop()) }()
-	folder, err := os.MkdirTemp("", "ledgers")
+	dir, err := os.MkdirTemp("", "ledgers")
 	if err != nil {
 		return 1, err
 	}
-	defer os.RemoveAll(folder)
-	if options.Caddyfile, err = withOtherLedger(o, folder); err != nil {
+	defer os.RemoveAll(dir)
+	if options.Caddyfile, err = withOtherLedger(o, dir); err != nil {
 		return 1, err
 	}
 	d, err := demo.Start(ctx, options)
@@ -96,13 +96,13 @@ func withDeployment(ctx context.Context, m *testing.M) (code int, err error) {
 	return code, d.Stop()
 }
 
-// withOtherLedger is the demo's Caddyfile with one more site, whose events are in another ledger.
-func withOtherLedger(o *demo.Demo, folder string) (path string, err error) {
+// withOtherLedger writes the demo's Caddyfile with an additional site for the second ledger.
+func withOtherLedger(o *demo.Demo, dir string) (path string, err error) {
 	nodes, err := o.Client()
 	if err != nil {
 		return "", err
 	}
-	key, path := filepath.Join(folder, "other.key"), filepath.Join(folder, "Caddyfile")
+	key, path := filepath.Join(dir, "other.key"), filepath.Join(dir, "Caddyfile")
 	site := fmt.Sprintf(`
 http://127.0.0.2:{$HTTP_PORT} {
 	bind 127.0.0.2

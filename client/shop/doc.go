@@ -1,11 +1,11 @@
-// Package shop is the Go client of ticketrush: of the public API, of the waiting room in front of it, and of what
-// operators do with an API key. A visitor's Client keeps cookies as a browser does, so that after Enter it may hold
-// seats. The example goes from the line to the tickets; docs/own-shop/api.md describes the API itself.
+// Package shop is the Go client for ticketrush's HTTP API and waiting room. A Client stores cookies like a browser, so
+// it can hold seats after Enter. With an API key, it also makes operator calls. The example goes from the queue to the
+// tickets; docs/own-shop/api.md describes the API.
 //
-// Each method is one request of the API, and Do sends those that have no method. When the server says "not now" or the
-// connection breaks, the client sends the request again with the same idempotency key, so nothing happens twice;
-// Options.Retry changes that. A refusal is a *Problem, and Is tells its kind:
+// Most methods send one API request, and Do sends any other. The client retries temporary errors and broken connections
+// with the same idempotency key, so no call takes effect twice; see Options.Retry. An error response is a *Problem, and
+// Is checks its type:
 //
-//	hold, err := c.Hold(ctx, "concert", wish)
+//	hold, err := c.Hold(ctx, "concert", request)
 //	if shop.Is(err, "sold-out") {
 package shop

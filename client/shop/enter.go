@@ -6,23 +6,24 @@ import (
 	"time"
 )
 
-// ErrEnded is the error of Enter when the waiting room has closed.
+// ErrEnded is returned by Enter if the waiting room has closed.
 var ErrEnded = errors.New("the room has ended")
 
-// Cost is what it took until a visitor's place counted; zero where it counted at once.
+// Cost is the time that a visitor spent on the bot filter's proof of work and delay. It is zero if the place counted
+// immediately.
 type Cost struct {
 	Worked, Waited time.Duration
 }
 
-// Cost returns what the place of the last Enter has cost so far.
+// Cost returns the cost of the latest Enter so far.
 func (c *Client) Cost() Cost { return c.cost }
 
-// Enter joins the line of a waiting room, waits for its turn and claims a pass, which the client's cookies then have.
-// It calls rest to wait; an error of rest ends it. Without rest it sleeps until ctx ends.
-func (c *Client) Enter(ctx context.Context, room string, rest func(time.Duration) error) error {
+// Enter joins a waiting room, waits until the visitor is called, and claims a pass, which it stores in the client's
+// cookies. It calls sleep between polls, and returns sleep's error. If sleep is nil, it uses Sleep with ctx.
+func (c *Client) Enter(ctx context.Context, room string, sleep func(time.Duration) error) error {
 	c.cost = Cost{}
-	if rest == nil {
-		rest = func(d time.Duration) error { return Sleep(ctx, d) }
+	if sleep == nil {
+		sleep = func(d time.Duration) error { return Sleep(ctx, d) }
 	}
 	joined := time.Now()
 	at, err := c.Join(ctx, room)
@@ -44,9 +45,9 @@ func (c *Client) Enter(ctx context.Context, room string, rest func(time.Duration
 		if at.Settle != nil {
 			c.cost.Waited = time.Since(joined)
 		}
-		switch err = rest(at.Next()); {
+		switch err = sleep(at.Next()); {
 		case err != nil || at.Called():
-		case at.Settle != nil: // an unsettled place ends with the lobby, and Join then takes a new one
+		case at.Settle != nil: // an unsettled place expires with the lobby, and Join then takes a new one
 			at, err = c.Join(ctx, room)
 		default:
 			at, err = c.Place(ctx, room)
@@ -55,7 +56,7 @@ func (c *Client) Enter(ctx context.Context, room string, rest func(time.Duration
 	return err
 }
 
-// settle calculates, where the room offers that and the visitor does it, so that the place counts.
+// settle solves the place's proof of work, if the room offers one and Options.Solves is set.
 func (c *Client) settle(ctx context.Context, room string, at Standing) (Standing, error) {
 	if !c.options.Solves || at.Settle.Work == nil {
 		return at, nil

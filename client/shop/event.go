@@ -13,9 +13,9 @@ type Event struct {
 	Name     string  `json:"name"`
 	State    string  `json:"state"`
 	Version  int     `json:"version"`
-	Room     string  `json:"room"` // its waiting room; empty: none
+	Room     string  `json:"room"` // its waiting room, if any
 	Capacity int     `json:"capacity"`
-	Unsold   int     `json:"unsold"` // places whose category has no price
+	Unsold   int     `json:"unsold"` // seats and units whose category has no price
 	Currency string  `json:"currency"`
 	Prices   []Price `json:"prices"`
 	TimeZone string  `json:"time_zone"`
@@ -26,35 +26,35 @@ type Event struct {
 	SalesUntil   string `json:"sales_until"`
 	RefundsUntil string `json:"refunds_until"`
 
-	// The box office sells beyond SalesUntil, so it has a state and an end of its own.
+	// The box office sells after SalesUntil, so it has its own state and end.
 	BoxOfficeState string `json:"box_office_state"`
 	BoxOfficeUntil string `json:"box_office_until"`
 
 	Warnings []string `json:"warnings"`
 	Limits   struct {
-		Tid int `json:"tid"` // tickets for each visitor; 0: no limit
+		Tid int `json:"tid"` // tickets per visitor; 0 means no limit
 	} `json:"limits"`
 
 	Venue       string       `json:"venue"`
 	Description string       `json:"description"`
-	Picture     string       `json:"picture"` // its path
+	Picture     string       `json:"picture"` // URL path
 	DoorsAt     string       `json:"doors_at"`
 	Categories  []string     `json:"categories"`
-	Types       []string     `json:"types"`  // of tickets; the first is the default
-	Access      []TypeAccess `json:"access"` // for API keys: the types that are not open to everybody
-	// Changes are what ChangeEvent has changed.
+	Types       []string     `json:"types"`  // ticket types; the first is the default
+	Access      []TypeAccess `json:"access"` // the restricted ticket types; only for API keys
+	// Changes lists the fields that ChangeEvent has changed.
 	Changes []struct{ Member, From, To string } `json:"changes"`
 
 	etag string
 }
 
-// TypeAccess says who buys a ticket type: everybody, code, key or nobody.
+// TypeAccess restricts who can buy a ticket type. Access is "everybody", "code", "key" or "nobody".
 type TypeAccess struct {
 	Type   string `json:"type"`
 	Access string `json:"access"`
 }
 
-// Price is what a ticket costs, in minor units.
+// Price is the price of one ticket type in one category, in minor units.
 type Price struct {
 	Category string `json:"category"`
 	Type     string `json:"type"`
@@ -72,10 +72,10 @@ type Chart struct {
 	Sections   int      `json:"sections"`
 	Segments   int      `json:"segments"`
 	Warnings   []string `json:"warnings"`
-	Categories []string `json:"categories"` // which the event's prices name
+	Categories []string `json:"categories"` // price categories
 }
 
-// SeatMap has the seats of an event by segment, in their order, and its areas.
+// SeatMap lists an event's areas, and its seats in order by segment.
 type SeatMap struct {
 	Segments []struct {
 		No      int    `json:"segment"`
@@ -90,45 +90,45 @@ type SeatMap struct {
 	} `json:"areas"`
 }
 
-// Availability are the counts of an event.
+// Availability holds an event's ticket counts.
 type Availability struct {
 	Capacity, Free, Held, Sold int
 	AreaFree                   map[string]int // by area
-	Stale                      bool           // a node could not be asked
+	Stale                      bool           // a node was unreachable, so the counts may be outdated
 }
 
-// get reads a document.
+// get sends a GET request and decodes the response.
 func get[T any](ctx context.Context, c *Client, path string, header map[string]string) (into T, err error) {
 	_, _, err = c.Do(ctx, Call{Method: http.MethodGet, Path: path, Header: header, Into: &into})
 	return into, err
 }
 
-// post sends a document and reads the answer.
+// post sends a JSON body and decodes the response.
 func post[T any](ctx context.Context, c *Client, path string, header map[string]string, body any) (into T, err error) {
 	_, _, err = c.Do(ctx, Call{Method: http.MethodPost, Path: path, Header: header, Body: body, Into: &into})
 	return into, err
 }
 
-// EventPath is the path of an event, by its slug or id, in calls that have no method here.
+// EventPath returns the API path of an event, given its slug or ID, for use with Do.
 func EventPath(event string) string { return "/v1/events/" + url.PathEscape(event) }
 
-// Event reads an event by its slug or id.
+// Event returns an event by its slug or ID.
 func (c *Client) Event(ctx context.Context, event string) (e Event, err error) {
 	_, header, err := c.Do(ctx, Call{Method: http.MethodGet, Path: EventPath(event), Into: &e})
 	e.etag = header.Get("ETag")
 	return e, err
 }
 
-// ImportChart uploads a seat map. The query says what the file does not: format, name, stage. It needs an API key.
-func (c *Client) ImportChart(ctx context.Context, file []byte, query url.Values) (made Chart, err error) {
-	_, _, err = c.Do(ctx, chartCall(file, query, &made))
-	return made, err
+// ImportChart uploads a seating chart. The query may set its format, name and stage. It requires an API key.
+func (c *Client) ImportChart(ctx context.Context, file []byte, query url.Values) (created Chart, err error) {
+	_, _, err = c.Do(ctx, chartCall(file, query, &created))
+	return created, err
 }
 
-// CheckChart returns what ImportChart would, and stores nothing.
-func (c *Client) CheckChart(ctx context.Context, file []byte, query url.Values) (made Chart, err error) {
-	_, _, err = c.Check(ctx, chartCall(file, query, &made))
-	return made, err
+// CheckChart is a dry run of ImportChart.
+func (c *Client) CheckChart(ctx context.Context, file []byte, query url.Values) (created Chart, err error) {
+	_, _, err = c.Check(ctx, chartCall(file, query, &created))
+	return created, err
 }
 
 func chartCall(file []byte, query url.Values, into *Chart) Call {
@@ -139,23 +139,23 @@ func chartCall(file []byte, query url.Values, into *Chart) Call {
 	return call
 }
 
-// CheckEvent returns what CreateEvent would, and stores nothing.
-func (c *Client) CheckEvent(ctx context.Context, event any) (made Event, err error) {
-	_, _, err = c.Check(ctx, Call{Method: http.MethodPost, Path: "/v1/events", Body: event, Into: &made})
-	return made, err
+// CheckEvent is a dry run of CreateEvent.
+func (c *Client) CheckEvent(ctx context.Context, event any) (created Event, err error) {
+	_, _, err = c.Check(ctx, Call{Method: http.MethodPost, Path: "/v1/events", Body: event, Into: &created})
+	return created, err
 }
 
-// CreateEvent creates an event from the document that the contract calls NewEvent. It needs an API key.
+// CreateEvent creates an event from a value that encodes as the OpenAPI schema NewEvent. It requires an API key.
 func (c *Client) CreateEvent(ctx context.Context, event any) (Event, error) {
 	return post[Event](ctx, c, "/v1/events", nil, event)
 }
 
-// ChangeEvent changes members of an event, unless somebody else has changed it since it was read. It needs an API key.
+// ChangeEvent changes fields of e. It fails if the event has changed since e was read. It requires an API key.
 func (c *Client) ChangeEvent(ctx context.Context, e Event, change any) (Event, error) {
 	return c.patchEvent(ctx, &e, "", change)
 }
 
-// CheckEventChange returns what ChangeEvent would, and changes nothing.
+// CheckEventChange is a dry run of ChangeEvent.
 func (c *Client) CheckEventChange(ctx context.Context, e Event, change any) (Event, error) {
 	return c.patchEvent(ctx, &e, "?dry_run=true", change)
 }
@@ -167,7 +167,7 @@ func (c *Client) patchEvent(ctx context.Context, e *Event, query string, change 
 	return next, err
 }
 
-// Events reads the events that are on sale; with an API key all of its events.
+// Events returns the events that are on sale or, with an API key, all of the key's events.
 func (c *Client) Events(ctx context.Context) (all []Event, err error) {
 	for after := ""; ; {
 		page, err := get[struct {
@@ -180,12 +180,12 @@ func (c *Client) Events(ctx context.Context) (all []Event, err error) {
 	}
 }
 
-// Map reads an event's seat map.
+// Map returns an event's seat map.
 func (c *Client) Map(ctx context.Context, event string) (SeatMap, error) {
 	return get[SeatMap](ctx, c, EventPath(event)+"/map", nil)
 }
 
-// Availability reads the counts of an event.
+// Availability returns an event's ticket counts.
 func (c *Client) Availability(ctx context.Context, event string) (a Availability, err error) {
 	type document struct {
 		Stale  bool                                     `json:"stale"`

@@ -7,15 +7,15 @@ import (
 	"ticketrush/client/shop"
 )
 
-// buy goes through the waiting room and buys two seats.
+// buy waits in the queue and buys two seats.
 func buy(ctx context.Context, site string) ([]shop.Ticket, error) {
 	fan := shop.New(shop.Options{URL: site})
-	if err := fan.Enter(ctx, "demo", nil); err != nil { // joins the line, waits for the turn, claims a pass
+	if err := fan.Enter(ctx, "demo", nil); err != nil { // joins the queue, waits, and claims a pass
 		return nil, err
 	}
-	hold, err := fan.Hold(ctx, "concert", shop.Wish{Items: []shop.WishItem{{Seat: "N-1-1"}, {Seat: "N-1-2"}}})
+	hold, err := fan.Hold(ctx, "concert", shop.HoldRequest{Items: []shop.HoldItem{{Seat: "N-1-1"}, {Seat: "N-1-2"}}})
 	if shop.Is(err, "seat-taken") {
-		return nil, fmt.Errorf("somebody was faster: %w", err)
+		return nil, fmt.Errorf("another buyer has these seats: %w", err)
 	} else if err != nil {
 		return nil, err
 	}
@@ -27,7 +27,7 @@ func buy(ctx context.Context, site string) ([]shop.Ticket, error) {
 	if err != nil {
 		return nil, err
 	}
-	// A person pays at payment.PayURL. The page of the sandbox has buttons instead.
+	// A real buyer pays at payment.PayURL. The sandbox lets a program do that.
 	if _, err := fan.Press(ctx, payment, "success"); err != nil {
 		return nil, err
 	}

@@ -13,7 +13,7 @@ func TestOneEdgeSellsFromTwoLedgers(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
 	fan := shop.New(shop.Options{URL: otherSite})
-	hold, err := fan.Hold(ctx, "opera", shop.Wish{Items: []shop.WishItem{{Seat: "N-1-1"}}})
+	hold, err := fan.Hold(ctx, "opera", shop.HoldRequest{Items: []shop.HoldItem{{Seat: "N-1-1"}}})
 	if err != nil {
 		t.Fatal(err)
 	}

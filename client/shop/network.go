@@ -6,11 +6,11 @@ import (
 	"time"
 )
 
-// Network returns connections from the n-th network of 127.0.0.0/8, for n up to 65,000. A server on this machine takes
-// each for another household; no other machine is within their reach.
+// Network returns a transport whose source address is in the n-th /24 of 127.0.0.0/8, for n up to 65,000. A local
+// server sees each n as a different network. The transport cannot reach other machines.
 func Network(n, connections int) *http.Transport { return Host(n, 0, connections) }
 
-// Host is Network for one of the 254 addresses of the n-th network. Host 0 has the address that Network uses.
+// Host is like Network, but selects one of the network's 254 addresses. Network uses host 0.
 func Host(n, host, connections int) *http.Transport {
 	from := &net.TCPAddr{IP: net.IPv4(127, byte(1+n/256), byte(n%256), byte(1+host%254))}
 	return &http.Transport{

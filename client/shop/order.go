@@ -7,14 +7,14 @@ import (
 	"time"
 )
 
-// Line is a seat of a hold or an order, or a unit of an area.
+// Line is one item of a hold or an order: a seat, or a unit of an area.
 type Line struct {
 	Seat string `json:"seat,omitempty"`
 	Area string `json:"area,omitempty"`
 	Unit int    `json:"unit,omitempty"`
 }
 
-// Label is the seat's name, or the area's with the number of the unit.
+// Label returns the seat's name, or the area's name and the unit's number.
 func (l Line) Label() string {
 	if l.Seat != "" {
 		return l.Seat
@@ -22,7 +22,7 @@ func (l Line) Label() string {
 	return fmt.Sprintf("%s %d", l.Area, l.Unit)
 }
 
-// Labels are the names of all lines.
+// Labels returns the label of each line.
 func Labels(lines []Line) (all []string) {
 	for _, l := range lines {
 		all = append(all, l.Label())
@@ -30,10 +30,10 @@ func Labels(lines []Line) (all []string) {
 	return all
 }
 
-// Hold keeps places for a buyer until it expires.
+// Hold is a reservation with a deadline.
 type Hold struct {
 	ID         string `json:"id"`
-	Token      string `json:"token"` // opens the hold to whoever has it
+	Token      string `json:"token"` // a secret that grants access to the hold
 	State      string `json:"state"`
 	ExpiresInS int    `json:"expires_in_s"`
 	Items      []Line `json:"items"`
@@ -41,10 +41,10 @@ type Hold struct {
 	Warnings []string `json:"warnings"`
 }
 
-// Order is the order of a hold.
+// Order is the purchase of a hold.
 type Order struct {
 	ID      string `json:"id"`
-	Token   string `json:"token"` // opens the order and its tickets to whoever has it
+	Token   string `json:"token"` // a secret that grants access to the order and its tickets
 	Hold    string `json:"hold"`
 	State   string `json:"state"`
 	Total   int64  `json:"total"` // in minor units
@@ -53,56 +53,56 @@ type Order struct {
 		State  string `json:"state"`
 		Amount int64  `json:"amount"`
 	} `json:"refunds"`
-	// Offer is there while an order that was paid too late may have other seats.
+	// Offer is non-nil while replacement seats are offered for a late payment.
 	Offer *struct{} `json:"offer"`
 }
 
-// Payment is a payment that was started.
+// Payment is one payment attempt.
 type Payment struct {
 	ID     string `json:"id"`
 	State  string `json:"state"`
 	PayURL string `json:"pay_url"` // the provider's page
 }
 
-// Ticket is a ticket that was issued.
+// Ticket is an issued ticket.
 type Ticket struct {
 	ID   string `json:"id"`
 	Seat string `json:"seat"`
-	Code string `json:"code"` // what the gate scans
+	Code string `json:"code"` // the content of the barcode
 }
 
-// Wish is what a hold is to have: Items, or the Best seats.
-type Wish struct {
-	Items      []WishItem `json:"items,omitempty"`
-	Best       *WishBest  `json:"best_available,omitempty"`
-	OnConflict string     `json:"on_conflict,omitempty"` // "nearest" takes seats nearby when somebody else has these
-	TTL        int        `json:"ttl_s,omitempty"`
+// HoldRequest requests either specific Items or the Best available seats.
+type HoldRequest struct {
+	Items      []HoldItem     `json:"items,omitempty"`
+	Best       *BestAvailable `json:"best_available,omitempty"`
+	OnConflict string         `json:"on_conflict,omitempty"` // "nearest" substitutes nearby seats for taken ones
+	TTL        int            `json:"ttl_s,omitempty"`
 }
 
-// WishItem is a seat, or places of an area.
-type WishItem struct {
+// HoldItem is a seat, or a quantity of units of an area.
+type HoldItem struct {
 	Seat     string `json:"seat,omitempty"`
 	Area     string `json:"area,omitempty"`
 	Quantity int    `json:"quantity,omitempty"`
 }
 
-// WishBest leaves the choice of seats to the server.
-type WishBest struct {
+// BestAvailable lets the server choose the seats.
+type BestAvailable struct {
 	Quantity   int    `json:"quantity"`
 	Together   string `json:"together,omitempty"`
 	Accessible int    `json:"accessible,omitempty"`
 }
 
-// Buyer is who pays.
+// Buyer is the contact of an order.
 type Buyer struct {
 	Name  string `json:"name,omitempty"`
 	Email string `json:"email,omitempty"`
-	// Language is that of the mails, such as "de".
+	// Language selects the language of mails, such as "de".
 	Language string `json:"language,omitempty"`
 }
 
-// Hold takes places. It needs the pass of the event's waiting room, or an API key.
-func (c *Client) Hold(ctx context.Context, event string, w Wish) (Hold, error) {
+// Hold reserves seats or units. It requires a pass for the event's waiting room, or an API key.
+func (c *Client) Hold(ctx context.Context, event string, w HoldRequest) (Hold, error) {
 	return post[Hold](ctx, c, EventPath(event)+"/holds", nil, w)
 }
 
@@ -110,36 +110,36 @@ func holdToken(h Hold) map[string]string { return map[string]string{"X-Hold-Toke
 
 func orderToken(token string) map[string]string { return map[string]string{"X-Order-Token": token} }
 
-// Extend prolongs a hold.
+// Extend moves a hold's deadline.
 func (c *Client) Extend(ctx context.Context, h Hold) error {
 	_, _, err := c.Do(ctx, Call{Method: http.MethodPatch, Path: "/v1/holds/" + h.ID, Header: holdToken(h),
 		Body: map[string]bool{"extend": true}})
 	return err
 }
 
-// Release frees the places of a hold.
+// Release cancels a hold and frees its seats.
 func (c *Client) Release(ctx context.Context, h Hold) error {
 	_, _, err := c.Do(ctx, Call{Method: http.MethodDelete, Path: "/v1/holds/" + h.ID, Header: holdToken(h)})
 	return err
 }
 
-// Order opens the order of a hold.
+// Order opens an order for a hold.
 func (c *Client) Order(ctx context.Context, h Hold, b Buyer) (Order, error) {
 	return post[Order](ctx, c, "/v1/holds/"+h.ID+"/order", holdToken(h), map[string]Buyer{"buyer": b})
 }
 
-// ReadOrder reads an order.
+// ReadOrder returns an order's current state.
 func (c *Client) ReadOrder(ctx context.Context, id, token string) (Order, error) {
 	return get[Order](ctx, c, "/v1/orders/"+id, orderToken(token))
 }
 
-// Cancel ends an order that was not paid.
+// Cancel cancels an unpaid order.
 func (c *Client) Cancel(ctx context.Context, o Order) error {
 	_, err := post[Order](ctx, c, "/v1/orders/"+o.ID+"/cancel", orderToken(o.Token), struct{}{})
 	return err
 }
 
-// Refund asks for the money of some lines of a paid order back.
+// Refund refunds the given lines of a paid order.
 func (c *Client) Refund(ctx context.Context, o Order, lines []Line) error {
 	_, err := post[Order](ctx, c, "/v1/orders/"+o.ID+"/refunds", orderToken(o.Token), map[string][]Line{"items": lines})
 	return err
@@ -152,19 +152,19 @@ func (c *Client) RecordRefundPayment(ctx context.Context, order, refund, referen
 		map[string]string{"reference": reference})
 }
 
-// AnswerOffer takes the seats that an order was offered which was paid too late, or asks for its money.
+// AnswerOffer accepts the replacement seats that were offered for a late payment, or declines them for a refund.
 func (c *Client) AnswerOffer(ctx context.Context, o Order, accept bool) error {
 	_, err := post[Order](ctx, c, "/v1/orders/"+o.ID+"/offer", orderToken(o.Token), map[string]bool{"accept": accept})
 	return err
 }
 
-// Pay starts a payment. The buyer pays at its PayURL, which leads back to a path of the site.
-func (c *Client) Pay(ctx context.Context, o Order, provider, back string) (Payment, error) {
+// Pay starts a payment. The buyer pays at its PayURL, and then returns to returnURL, a path of the site.
+func (c *Client) Pay(ctx context.Context, o Order, provider, returnURL string) (Payment, error) {
 	return post[Payment](ctx, c, "/v1/orders/"+o.ID+"/payments", orderToken(o.Token),
-		map[string]string{"provider": provider, "return_url": back})
+		map[string]string{"provider": provider, "return_url": returnURL})
 }
 
-// Press presses a button of the sandbox provider's page: success, decline and others.
+// Press triggers an action on the sandbox provider's payment page, such as "success" or "decline".
 func (c *Client) Press(ctx context.Context, p Payment, button string) (Payment, error) {
 	return post[Payment](ctx, c, p.PayURL, nil, map[string]string{"action": button})
 }

@@ -11,28 +11,28 @@ import (
 	"time"
 )
 
-// Problem is a refusal: the problem document of an answer.
+// Problem is an RFC 9457 error response.
 type Problem struct {
 	Type   string `json:"type"`
 	Title  string `json:"title"`
 	Status int    `json:"status"`
 	Detail string `json:"detail"`
-	// Errors say what is wrong with which part of the request.
+	// Errors lists the invalid fields of the request.
 	Errors []struct {
 		Pointer string `json:"pointer"`
 		Detail  string `json:"detail"`
 	} `json:"errors"`
 	NextPollMs int64    `json:"next_poll_ms"`
-	LargestRun int      `json:"largest_run"` // seats side by side that are free
-	Position   int      `json:"position"`    // among those who ask for returned tickets
-	NextAskS   int      `json:"next_ask_s"`  // after how many seconds to send the hold again; 0: unknown
-	Conflicts  []string `json:"conflicts"`   // seats that others have
+	LargestRun int      `json:"largest_run"` // longest run of adjacent free seats
+	Position   int      `json:"position"`    // position on the waitlist
+	NextAskS   int      `json:"next_ask_s"`  // seconds until the hold should be retried; 0 if unknown
+	Conflicts  []string `json:"conflicts"`   // seats that are already taken
 
-	Tries      int `json:"-"` // how often the call was sent
+	Tries      int `json:"-"` // number of attempts made
 	retryAfter time.Duration
 }
 
-// Error has all that the API said, one line for each of Errors.
+// Error returns the title, status, type and detail, followed by one line per field error.
 func (p *Problem) Error() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s (%d %s)", p.Title, p.Status, p.Kind())
@@ -42,7 +42,7 @@ func (p *Problem) Error() string {
 	for _, e := range p.Errors {
 		place := e.Pointer
 		if place == "" && e.Detail == p.Detail {
-			continue // of the whole body, and said above
+			continue // already printed as the detail
 		}
 		if line, ok := strings.CutPrefix(place, "/line/"); ok {
 			place = "line " + line
@@ -52,10 +52,10 @@ func (p *Problem) Error() string {
 	return b.String()
 }
 
-// Kind is the last part of the type, such as sold-out; none for an answer without a problem document.
+// Kind returns the type without its prefix, such as "sold-out". It is "none" if the response had no problem document.
 func (p *Problem) Kind() string { return strings.TrimPrefix(p.Type, "/problems/") }
 
-// Is reports whether an error is a problem of one of the kinds.
+// Is reports whether err wraps a *Problem of one of the given kinds.
 func Is(err error, kinds ...string) bool {
 	p, ok := errors.AsType[*Problem](err)
 	return ok && slices.Contains(kinds, p.Kind())
@@ -63,12 +63,12 @@ func Is(err error, kinds ...string) bool {
 
 func readProblem(resp *http.Response, text []byte) *Problem {
 	p := &Problem{Type: "none", Title: http.StatusText(resp.StatusCode)}
-	_ = json.Unmarshal(text, p) // without a document the status stands alone
+	_ = json.Unmarshal(text, p) // the body need not be a problem document
 	p.Status, p.retryAfter = resp.StatusCode, retryAfter(resp.Header)
 	return p
 }
 
-// retryAfter is how long the server wants no further request; 0: it does not say.
+// retryAfter returns the delay that the server requested, or 0.
 func retryAfter(h http.Header) time.Duration {
 	if ms, err := strconv.Atoi(h.Get("X-Stockd-Retry-After-Ms")); err == nil {
 		return time.Duration(ms) * time.Millisecond
@@ -79,16 +79,16 @@ func retryAfter(h http.Header) time.Duration {
 	return 0
 }
 
-// Answer is what came of one try of a call.
+// Answer is the result of one attempt of a call.
 type Answer struct {
 	Call   Call
-	Status int           // 0: no answer
-	Err    error         // a *Problem, an *Unanswered, or that the answer cannot be read; nil: success
-	Try    int           // 1 for the first
-	Took   time.Duration // since the first try began
+	Status int           // 0 if there was no response
+	Err    error         // a *Problem, an *Unanswered or a decoding error; nil on success
+	Try    int           // attempt number, starting at 1
+	Took   time.Duration // since the first attempt started
 }
 
-// Problem returns the refusal, or nil.
+// Problem returns the error response, or nil.
 func (a *Answer) Problem() *Problem {
 	p, _ := errors.AsType[*Problem](a.Err)
 	return p
@@ -100,8 +100,9 @@ const (
 	backoffMax = 2 * time.Second
 )
 
-// Retry sends a call again for up to 20 seconds when there was no answer, or one that says "not now": 429, 503, 502,
-// 504, 421, 425, or an idempotency key whose first request is still under way. It waits as long as the server asks for.
+// Retry is the default retry policy. For up to 20 seconds, it retries network errors, the statuses 421, 425, 429, 502,
+// 503 and 504, and an idempotency key whose first request is still in flight. It honours the server's Retry-After, and
+// otherwise backs off exponentially.
 func Retry(a Answer) (wait time.Duration, again bool) {
 	wait = min(backoffMin<<min(a.Try, 10), backoffMax)
 	p := a.Problem()
@@ -109,7 +110,7 @@ func Retry(a Answer) (wait time.Duration, again bool) {
 	case p == nil:
 		return wait, a.Status == 0 && a.Took+wait < retryMax
 	case p.Kind() == "queued" || p.Kind() == "no-place":
-		return 0, false // the waiting room's own answers
+		return 0, false // the waiting room's 429 means "queued", not "overloaded"
 	case p.Status == http.StatusServiceUnavailable, p.Status == http.StatusTooManyRequests,
 		p.Status == http.StatusTooEarly, p.Kind() == "key-in-flight":
 		wait = max(p.retryAfter, backoffMin/2)
@@ -120,5 +121,5 @@ func Retry(a Answer) (wait time.Duration, again bool) {
 	return wait, a.Took+wait < retryMax
 }
 
-// Once sends each call a single time.
+// Once is a retry policy that never retries.
 func Once(Answer) (wait time.Duration, again bool) { return 0, false }

@@ -12,7 +12,7 @@ import (
 	"ticketrush/client/shop"
 )
 
-// TestRetry sends one hold to a server that answers with these statuses, one after the other.
+// TestRetry sends one hold to a server that responds with a sequence of statuses.
 func TestRetry(t *testing.T) {
 	t.Parallel()
 	never := func(shop.Answer) (time.Duration, bool) { return 0, false }
@@ -55,7 +55,7 @@ func TestRetry(t *testing.T) {
 			var seen []int
 			fan := shop.New(shop.Options{URL: server.URL + "/", Retry: c.retry,
 				Seen: func(a shop.Answer) { seen = append(seen, a.Status) }})
-			hold, err := fan.Hold(t.Context(), "a b", shop.Wish{Best: &shop.WishBest{Quantity: 2}})
+			hold, err := fan.Hold(t.Context(), "a b", shop.HoldRequest{Best: &shop.BestAvailable{Quantity: 2}})
 			if len(keys) != c.sent || len(seen) != c.sent || len(slices.Compact(keys)) != 1 || keys[0] == "" ||
 				len(slices.Compact(bodies)) != 1 {
 				t.Errorf("sent %d times, seen %v, with the keys %q and bodies %q", len(keys), seen, keys, bodies)
@@ -69,8 +69,7 @@ func TestRetry(t *testing.T) {
 	}
 }
 
-// TestNobodyAnswers: an address at which nothing listens.
-func TestNobodyAnswers(t *testing.T) {
+func TestConnectionRefused(t *testing.T) {
 	t.Parallel()
 	server := httptest.NewServer(http.NotFoundHandler())
 	server.Close()

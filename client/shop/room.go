@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Standing is what a waiting room says of a visitor.
+// Standing is a visitor's status in a waiting room.
 type Standing struct {
 	Tid        string `json:"tid"`
 	Rank       string `json:"rank"`
@@ -15,14 +15,14 @@ type Standing struct {
 	Position   int64  `json:"position"`
 	WaitS      int64  `json:"wait_s"`
 	NextPollMs int64  `json:"next_poll_ms"`
-	Pass       string `json:"pass"` // of somebody inside; cookies have it too
+	Pass       string `json:"pass"` // set on admission, and also stored as a cookie
 	ExpiresInS int64  `json:"expires_in_s"`
-	// Settled is whether the place counts. While it does not, Settle says what would make it count.
+	// Settled reports whether the place counts in the queue. If it does not, Settle has the requirements.
 	Settled bool    `json:"settled"`
 	Settle  *Settle `json:"settle"`
 }
 
-// Settle says how a place comes to count: after a wait, by a calculation, or by a sign-in.
+// Settle lists the ways to make a place count: waiting, a proof of work, or signing in.
 type Settle struct {
 	WaitS  int64           `json:"wait_s"`
 	Work   json.RawMessage `json:"work"`
@@ -34,83 +34,83 @@ type Settle struct {
 	LobbyS     int64 `json:"lobby_s"`
 }
 
-// Next is how long to wait before the next request, at least 100 ms.
+// Next returns the delay before the next poll, which is at least 100 ms.
 func (s *Standing) Next() time.Duration {
 	return max(time.Duration(s.NextPollMs)*time.Millisecond, 100*time.Millisecond)
 }
 
-// Called reports whether a claim may get a pass now.
+// Called reports whether the visitor may claim a pass now.
 func (s *Standing) Called() bool { return s.State == "eligible" || s.State == "admitted" }
 
-// ask posts to an endpoint of a room. The status tells a pass from a place.
-func (c *Client) ask(ctx context.Context, room, what string, body any) (s Standing, status int, err error) {
-	status, header, err := c.Do(ctx, Call{Method: http.MethodPost, Path: roomPath(room, what), Body: body, Into: &s})
+// postRoom posts to one of a room's endpoints. Status 201 means that a pass was issued.
+func (c *Client) postRoom(ctx context.Context, room, endpoint string, body any) (s Standing, status int, err error) {
+	status, header, err := c.Do(ctx, Call{Method: http.MethodPost, Path: roomPath(room, endpoint), Body: body, Into: &s})
 	if s.NextPollMs == 0 && err == nil {
 		s.NextPollMs = retryAfter(header).Milliseconds()
 	}
 	return s, status, err
 }
 
-func roomPath(room, what string) string { return "/.wr/v1/" + room + "/" + what }
+func roomPath(room, endpoint string) string { return "/.wr/v1/" + room + "/" + endpoint }
 
-// Open requests a page once, as a browser's navigation does, and returns the status. Before a waiting room that is a
-// visitor's first request.
+// Open requests a page once, as a browser navigation, and returns the status. Use it to simulate a visitor's first
+// request.
 func (c *Client) Open(ctx context.Context, path string) (status int, err error) {
 	page := map[string]string{"Accept": "text/html", "Sec-Fetch-Mode": "navigate", "Sec-Fetch-Dest": "document"}
 	status, _, err = c.once(ctx, Call{Method: http.MethodGet, Path: path, Header: page}, nil, "")
 	return status, err
 }
 
-// Join takes a place in the line, or finds the one that the visitor has.
+// Join takes a place in the queue, or returns the visitor's existing place.
 func (c *Client) Join(ctx context.Context, room string) (Standing, error) {
-	s, _, err := c.ask(ctx, room, "join", struct{}{})
+	s, _, err := c.postRoom(ctx, room, "join", struct{}{})
 	return s, err
 }
 
-// Redeem joins with an access code, which leads past the line.
+// Redeem joins with an access code, which skips the queue.
 func (c *Client) Redeem(ctx context.Context, room, code string) (Standing, error) {
-	s, _, err := c.ask(ctx, room, "join", map[string]string{"code": code})
+	s, _, err := c.postRoom(ctx, room, "join", map[string]string{"code": code})
 	return s, err
 }
 
-// Prove joins with the solution of a challenge, so that the visitor's place counts.
+// Prove joins with the solution of a proof of work, which settles the visitor's place.
 func (c *Client) Prove(ctx context.Context, room, solution string) (Standing, error) {
-	s, _, err := c.ask(ctx, room, "join", map[string]string{"work": solution})
+	s, _, err := c.postRoom(ctx, room, "join", map[string]string{"work": solution})
 	return s, err
 }
 
-// Place reads the visitor's place.
+// Place returns the visitor's current status.
 func (c *Client) Place(ctx context.Context, room string) (Standing, error) {
 	return get[Standing](ctx, c, roomPath(room, "place"), nil)
 }
 
-// Claim asks for a pass. Until the visitor is inside, the standing says when to ask again.
+// Claim requests a pass. If inside is false, the visitor must claim again after s.Next().
 func (c *Client) Claim(ctx context.Context, room string) (s Standing, inside bool, err error) {
-	if turns := c.options.Claims; turns != nil {
+	if semaphore := c.options.Claims; semaphore != nil {
 		select {
-		case turns <- struct{}{}:
-			defer func() { <-turns }()
+		case semaphore <- struct{}{}:
+			defer func() { <-semaphore }()
 		case <-ctx.Done():
 			return s, false, ctx.Err()
 		}
 	}
-	s, status, err := c.ask(ctx, room, "claim", struct{}{})
+	s, status, err := c.postRoom(ctx, room, "claim", struct{}{})
 	return s, status == http.StatusCreated, err
 }
 
-// Renew prolongs the visitor's pass.
+// Renew extends the visitor's pass.
 func (c *Client) Renew(ctx context.Context, room string) (Standing, error) {
-	s, _, err := c.ask(ctx, room, "renew", struct{}{})
+	s, _, err := c.postRoom(ctx, room, "renew", struct{}{})
 	return s, err
 }
 
-// Leave returns the pass, so that the next visitor may enter.
+// Leave gives up the pass and frees its slot.
 func (c *Client) Leave(ctx context.Context, room string) error {
-	_, _, err := c.ask(ctx, room, "leave", struct{}{})
+	_, _, err := c.postRoom(ctx, room, "leave", struct{}{})
 	return err
 }
 
-// Frontier is the room's public document, in part.
+// Frontier is a subset of a room's public frontier document.
 type Frontier struct {
 	Rate      float64 `json:"rate"`
 	Inside    int     `json:"inside"`
@@ -121,12 +121,12 @@ type Frontier struct {
 	State     string  `json:"state"`
 	Draw      struct {
 		Sealed struct {
-			Count int `json:"count"` // places that are drawn
+			Count int `json:"count"` // places in the draw
 		} `json:"sealed"`
 	} `json:"draw"`
 }
 
-// Frontier reads the room's public document, which all waiting browsers poll.
+// Frontier returns the room's public document, which waiting pages poll.
 func (c *Client) Frontier(ctx context.Context, room string) (Frontier, error) {
 	return get[Frontier](ctx, c, roomPath(room, "frontier"), nil)
 }

@@ -12,10 +12,10 @@ import (
 	"strings"
 )
 
-// triesOfWork bounds what a challenge may cost.
-const triesOfWork = 10_000_000
+// workAttemptsMax limits the work that Solve spends on a challenge.
+const workAttemptsMax = 10_000_000
 
-// Solve does the calculation that makes a place count, as the page's script does, and gives what Prove sends.
+// Solve computes the proof of work for a challenge, and returns the solution to pass to Prove.
 func Solve(challenge json.RawMessage) (string, error) {
 	var c struct {
 		Parameters struct {
@@ -24,15 +24,15 @@ func Solve(challenge json.RawMessage) (string, error) {
 		}
 	}
 	if err := json.Unmarshal(challenge, &c); err != nil {
-		return "", fmt.Errorf("the challenge: %w", err)
+		return "", fmt.Errorf("decode the challenge: %w", err)
 	}
 	p := c.Parameters
 	nonce, errNonce := hex.DecodeString(p.Nonce)
 	salt, errSalt := hex.DecodeString(p.Salt)
 	if err := errors.Join(errNonce, errSalt); err != nil || p.Algorithm != "PBKDF2/SHA-256" {
-		return "", fmt.Errorf("the challenge asks for %q: %w", p.Algorithm, err)
+		return "", fmt.Errorf("invalid challenge with algorithm %q: %w", p.Algorithm, err)
 	}
-	for counter := range uint32(triesOfWork) {
+	for counter := range uint32(workAttemptsMax) {
 		password := binary.BigEndian.AppendUint32(nonce[:len(nonce):len(nonce)], counter)
 		key, err := pbkdf2.Key(sha256.New, string(password), salt, p.Cost, p.KeyLength)
 		if err != nil {

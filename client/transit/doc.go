@@ -1,7 +1,7 @@
 // Package transit encrypts connections between machines: from edges to nodes, and from node to node.
 //
-// A node with a certificate accepts TLS and plain HTTP on the same port, distinguished by the first byte, and tells
-// the others that it speaks TLS. So a running cluster can change to TLS node by node. Guarantees:
+// A node with a certificate accepts TLS and plain HTTP on the same port, distinguished by the first byte, and announces
+// its TLS support to the others. A running cluster can therefore enable TLS node by node. Guarantees:
 //
 //   - A client that trusts an authority never sends plain text to a node that is known to speak TLS, not even after a
 //     failed handshake.

@@ -19,32 +19,33 @@ import (
 	"time"
 )
 
-// early is how long before its creation a certificate becomes valid: the clocks of machines differ.
-const early = 24 * time.Hour
+// backdate is how long before its creation a certificate becomes valid, to tolerate clock skew.
+const backdate = 24 * time.Hour
 
-// NewAuthority makes an authority that signs the certificates of nodes. secret has its key and certificate, public
-// only the certificate.
-func NewAuthority(life time.Duration) (secret, public []byte, ends time.Time, err error) {
+// NewAuthority creates a certificate authority for node certificates. secret holds its key and certificate in PEM, and
+// public only the certificate.
+func NewAuthority(validity time.Duration) (secret, public []byte, ends time.Time, err error) {
 	serial, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 127))
 	if err != nil {
 		return nil, nil, ends, err
 	}
-	ends = time.Now().Add(life)
+	ends = time.Now().Add(validity)
 	template := &x509.Certificate{
 		SerialNumber: serial,
 		Subject:      pkix.Name{CommonName: fmt.Sprintf("ticketrush authority %.8s", serial.Text(16))},
-		NotBefore:    time.Now().Add(-early), NotAfter: ends,
+		NotBefore:    time.Now().Add(-backdate), NotAfter: ends,
 		IsCA: true, BasicConstraintsValid: true, MaxPathLenZero: true, KeyUsage: x509.KeyUsageCertSign,
 	}
 	secret, public, err = issue(template, nil, nil)
 	return append(secret, public...), public, ends, err
 }
 
-// Issue makes a certificate for a node with these host names and addresses. text has the certificate and its key.
-func Issue(authorityFile string, names []string, life time.Duration) (text []byte, ends time.Time, err error) {
+// Issue creates a node certificate for the given host names and addresses. text holds the certificate and its key in
+// PEM.
+func Issue(authorityFile string, names []string, validity time.Duration) (text []byte, ends time.Time, err error) {
 	authority, err := readCertificate(authorityFile)
 	if err == nil && !authority.Leaf.IsCA {
-		err = fmt.Errorf("%s: the certificate is that of a node", authorityFile)
+		err = fmt.Errorf("%s: the certificate belongs to a node", authorityFile)
 	}
 	if err != nil {
 		return nil, ends, fmt.Errorf("%w; name the authority's secret file, as `stockd keys authority` writes it", err)
@@ -53,12 +54,12 @@ func Issue(authorityFile string, names []string, life time.Duration) (text []byt
 	if err != nil {
 		return nil, ends, err
 	}
-	ends = time.Now().Add(life)
+	ends = time.Now().Add(validity)
 	if authority.Leaf.NotAfter.Before(ends) {
-		ends = authority.Leaf.NotAfter // nobody accepts it any longer
+		ends = authority.Leaf.NotAfter // a certificate is useless after its authority expires
 	}
 	template := &x509.Certificate{
-		SerialNumber: serial, NotBefore: time.Now().Add(-early), NotAfter: ends,
+		SerialNumber: serial, NotBefore: time.Now().Add(-backdate), NotAfter: ends,
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
 	}
 	if err := addNames(template, names); err != nil {
@@ -90,7 +91,7 @@ func namesOf(c *x509.Certificate) []string {
 	return list
 }
 
-// hostName matches the host names that a certificate may have and clients can find in an address.
+// hostName matches the host names that are valid in a certificate.
 var hostName = regexp.MustCompile(`^(\*\.)?(\w([\w-]*\w)?\.)*\w([\w-]*\w)?$`)
 
 // addNames adds names and addresses to a certificate. It also accepts URLs and takes the host.
@@ -109,7 +110,7 @@ func addNames(template *x509.Certificate, names []string) error {
 		ip := net.ParseIP(host)
 		switch {
 		case ip != nil && ip.IsUnspecified():
-			return fmt.Errorf("%q stands for all addresses of a machine; name the one by which others reach it", name)
+			return fmt.Errorf("%q means all addresses of a machine; use the one by which others reach it", name)
 		case ip != nil:
 			template.IPAddresses = append(template.IPAddresses, ip)
 		case hostName.MatchString(host):
@@ -122,7 +123,7 @@ func addNames(template *x509.Certificate, names []string) error {
 	return nil
 }
 
-// issue makes a key and a certificate for it, self-signed if parent is nil.
+// issue generates a key and a certificate for it, self-signed if parent is nil.
 func issue(template, parent *x509.Certificate, signer crypto.PrivateKey) (key, certificate []byte, err error) {
 	own, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {

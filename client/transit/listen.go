@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-// Certificate proves this machine's identity.
+// Certificate is a node's TLS certificate, which is reloaded when its files change.
 type Certificate struct {
 	pair   *watched[*tls.Certificate]
 	config *tls.Config
@@ -42,24 +42,24 @@ func OpenCertificate(certFile, keyFile string, log *slog.Logger) (*Certificate, 
 	return c, nil
 }
 
-// Ends returns the end of the certificate's validity.
+// Ends returns the certificate's expiry time.
 func (c *Certificate) Ends() time.Time { return c.pair.get().Leaf.NotAfter }
 
-// Check reports whether a client with this trust accepts the certificate at some addresses, host:port. It returns an
-// error for each that fails.
+// Check verifies that a client with trust t would accept the certificate at each host:port address. It joins the errors
+// of all addresses that fail.
 func (c *Certificate) Check(t *Trust, addrs ...string) error {
 	pair := c.pair.get()
-	between := x509.NewCertPool()
+	intermediates := x509.NewCertPool()
 	for _, der := range pair.Certificate[1:] {
 		if other, err := x509.ParseCertificate(der); err == nil {
-			between.AddCert(other)
+			intermediates.AddCert(other)
 		}
 	}
 	var errs []error
 	for _, addr := range addrs {
 		host, _, err := net.SplitHostPort(addr)
 		if err == nil {
-			_, err = pair.Leaf.Verify(x509.VerifyOptions{DNSName: host, Roots: t.pool(), Intermediates: between})
+			_, err = pair.Leaf.Verify(x509.VerifyOptions{DNSName: host, Roots: t.pool(), Intermediates: intermediates})
 		}
 		if err != nil {
 			errs = append(errs, t.explain(err, host))
@@ -85,12 +85,12 @@ func (l *listener) Accept() (net.Conn, error) {
 	return &conn{Conn: raw, config: l.config}, nil
 }
 
-// conn is a TLS connection if its first byte says so. Close sends no TLS closing alert, so that it never waits for a
-// slow client: HTTP marks the end of an answer itself.
+// conn detects from the first byte whether a connection uses TLS. Close sends no TLS close alert, so that it never
+// blocks on a slow client; HTTP delimits its responses itself.
 type conn struct {
 	net.Conn
 	config *tls.Config
-	begun  bool // one goroutine reads or writes first
+	begun  bool // the protocol is decided; only one goroutine does the first I/O
 	tls    atomic.Pointer[tls.Conn]
 	state  tls.ConnectionState // after the handshake
 }
@@ -111,7 +111,7 @@ func (c *conn) Read(b []byte) (int, error) {
 	if b[0] != handshakeByte {
 		return n, err
 	}
-	secure := tls.Server(&unread{c.Conn, io.MultiReader(bytes.NewReader(bytes.Clone(b[:n])), c.Conn)}, c.config)
+	secure := tls.Server(&replayConn{c.Conn, io.MultiReader(bytes.NewReader(bytes.Clone(b[:n])), c.Conn)}, c.config)
 	if err := secure.HandshakeContext(context.Background()); err != nil { // the connection has a deadline
 		return 0, err
 	}
@@ -120,7 +120,7 @@ func (c *conn) Read(b []byte) (int, error) {
 	return secure.Read(b)
 }
 
-// Write sends plain text before the first Read: the answer to a refused connection.
+// Write sends plain text if nothing has been read yet, which happens when the server rejects a connection.
 func (c *conn) Write(b []byte) (int, error) {
 	if secure := c.tls.Load(); secure != nil {
 		return secure.Write(b)
@@ -131,7 +131,7 @@ func (c *conn) Write(b []byte) (int, error) {
 	return c.Conn.Write(b)
 }
 
-// CloseWrite ends the sending side.
+// CloseWrite shuts down the sending side of the connection.
 func (c *conn) CloseWrite() error {
 	if tcp, ok := c.Conn.(*net.TCPConn); ok {
 		return tcp.CloseWrite()
@@ -139,13 +139,13 @@ func (c *conn) CloseWrite() error {
 	return nil
 }
 
-// unread is a connection that returns bytes again that were read from it.
-type unread struct {
+// replayConn is a connection that first returns bytes that were already read from it.
+type replayConn struct {
 	net.Conn
 	all io.Reader
 }
 
-func (u *unread) Read(b []byte) (int, error) { return u.all.Read(b) }
+func (u *replayConn) Read(b []byte) (int, error) { return u.all.Read(b) }
 
 type connKey struct{}
 
@@ -172,7 +172,7 @@ func Mark(server *http.Server, only bool) {
 			w.Header().Set("Content-Type", "application/problem+json")
 			w.WriteHeader(http.StatusMisdirectedRequest)
 			_, _ = io.WriteString(w, `{"type":"about:blank","status":421,`+
-				`"title":"This node takes encrypted connections only","detail":"Call it with https:// (tls_required)."}`)
+				`"title":"This node accepts encrypted connections only","detail":"Call it with https:// (tls_required)."}`)
 			return
 		}
 		handler.ServeHTTP(w, r)

@@ -14,13 +14,13 @@ import (
 	"ticketrush/stockd/textfile"
 )
 
-// blocks has the parts of PEM files.
+// blocks holds the certificates and keys found in PEM files.
 type blocks struct {
 	certificates []*x509.Certificate
 	keys         []*pem.Block
 }
 
-// readPEM reads PEM files with their parts in any order.
+// readPEM reads PEM files, whose blocks may be in any order.
 func readPEM(files ...string) (all blocks, err error) {
 	for _, file := range files {
 		text, err := os.ReadFile(file)
@@ -41,11 +41,11 @@ func readPEM(files ...string) (all blocks, err error) {
 	return all, nil
 }
 
-// add adds the parts of one file.
+// add parses the blocks of one file.
 func (all *blocks) add(text []byte) error {
 	lines := bytes.Split(text, []byte("\n"))
 	for i := range lines {
-		lines[i] = bytes.TrimSpace(lines[i]) // they may come from an indented file
+		lines[i] = bytes.TrimSpace(lines[i]) // the PEM text may have been pasted with indentation
 	}
 	found := false
 	for block, rest := pem.Decode(bytes.Join(lines, []byte("\n"))); block != nil; block, rest = pem.Decode(rest) {
@@ -58,8 +58,8 @@ func (all *blocks) add(text []byte) error {
 			}
 			all.certificates = append(all.certificates, certificate)
 		case block.Type == "ENCRYPTED PRIVATE KEY" || block.Headers["DEK-Info"] != "":
-			return errors.New("the private key has a passphrase, which nobody can type when the program starts; " +
-				"write it without one: openssl pkey -in FILE -out NEW")
+			return errors.New("the private key has a passphrase, which is not supported; remove it with: openssl pkey -in " +
+				"FILE -out NEW")
 		case strings.HasSuffix(block.Type, "PRIVATE KEY"):
 			all.keys = append(all.keys, block)
 		}
@@ -95,24 +95,24 @@ func readCertificate(files ...string) (*tls.Certificate, error) {
 			}
 			var pair tls.Certificate
 			if pair, err = tls.X509KeyPair(text, pem.EncodeToMemory(key)); err == nil {
-				return &pair, valid(own, where)
+				return &pair, checkValidity(own, where)
 			}
 		}
 	}
 	return nil, fmt.Errorf("%s: the certificate and the private key do not belong together: %w", where, err)
 }
 
-// valid returns an error if a certificate is not valid now.
-func valid(c *x509.Certificate, where string) error {
+// checkValidity returns an error if a certificate is not valid now.
+func checkValidity(c *x509.Certificate, where string) error {
 	now := time.Now()
 	if now.After(c.NotAfter) {
-		return fmt.Errorf("%s: the certificate ended on %s", where, day(c.NotAfter))
+		return fmt.Errorf("%s: the certificate expired on %s", where, formatTime(c.NotAfter))
 	}
 	if now.Before(c.NotBefore) {
-		return fmt.Errorf("%s: the certificate is valid from %s on, but this machine's clock says %s; set the clock",
-			where, day(c.NotBefore), day(now))
+		return fmt.Errorf("%s: the certificate is valid from %s, but this machine's clock shows %s; set the clock",
+			where, formatTime(c.NotBefore), formatTime(now))
 	}
 	return nil
 }
 
-func day(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }
+func formatTime(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }

@@ -19,7 +19,7 @@ import (
 	"time"
 )
 
-// files makes an authority and a certificate signed by it.
+// files creates a certificate authority and a certificate that it has signed.
 func files(t *testing.T, names ...string) (dir string) {
 	t.Helper()
 	dir = t.TempDir()
@@ -42,9 +42,9 @@ func put(t *testing.T, dir, name string, text []byte) string {
 	return path
 }
 
-func renew(t *testing.T, dir string, life time.Duration, names ...string) {
+func renew(t *testing.T, dir string, validity time.Duration, names ...string) {
 	t.Helper()
-	text, _, err := Issue(filepath.Join(dir, "ca.key"), names, life)
+	text, _, err := Issue(filepath.Join(dir, "ca.key"), names, validity)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -53,7 +53,7 @@ func renew(t *testing.T, dir string, life time.Duration, names ...string) {
 
 var quiet = slog.New(slog.DiscardHandler)
 
-// serve starts a server whose answers describe the connection.
+// serve starts a server whose responses describe the connection.
 func serve(t *testing.T, dir string, only bool) (addr string, connections *atomic.Int64) {
 	t.Helper()
 	certificate, err := OpenCertificate(filepath.Join(dir, "node.pem"), "", quiet)
@@ -108,8 +108,8 @@ func post(t *testing.T, c *http.Client, url string, size int) (status int, text 
 	return answer.StatusCode, string(said)
 }
 
-// TestOnePortTakesBoth: TLS and plain HTTP/1.1 on one port, and one handshake for many requests.
-func TestOnePortTakesBoth(t *testing.T) {
+// One port serves TLS and plain HTTP/1.1, and many requests share one handshake.
+func TestPortAcceptsTLSAndPlainHTTP(t *testing.T) {
 	t.Parallel()
 	dir := files(t, "127.0.0.1")
 	addr, connections := serve(t, dir, false)
@@ -137,7 +137,7 @@ func TestOnePortTakesBoth(t *testing.T) {
 	}
 }
 
-// TestAStreamOverTLS: the answer arrives in parts, and the handler notices when the client leaves.
+// The response is streamed, and the handler detects a disconnected client.
 func TestAStreamOverTLS(t *testing.T) {
 	t.Parallel()
 	dir := files(t, "127.0.0.1")
@@ -171,8 +171,8 @@ func TestAStreamOverTLS(t *testing.T) {
 	<-left
 }
 
-// TestARenewedCertificateIsTaken: a new certificate counts without a restart, and an unusable file changes nothing.
-func TestARenewedCertificateIsTaken(t *testing.T) {
+// A new certificate takes effect without a restart, and an unusable file is ignored.
+func TestRenewedCertificateIsReloaded(t *testing.T) {
 	t.Parallel()
 	dir := files(t, "127.0.0.1")
 	addr, _ := serve(t, dir, false)
@@ -214,8 +214,8 @@ func TestARenewedCertificateIsTaken(t *testing.T) {
 	}
 }
 
-// TestWhoIsNotTrusted: each failed handshake is a dial error that names the remedy, and nothing is sent in plain text.
-func TestWhoIsNotTrusted(t *testing.T) {
+// Each failed handshake is a dial error that names the remedy, and nothing is sent in plain text.
+func TestFailedHandshakeIsDialError(t *testing.T) {
 	t.Parallel()
 	dir, other := files(t, "127.0.0.1", "n1.example.org"), files(t, "10.0.0.1")
 	good, _ := serve(t, dir, false)
@@ -268,9 +268,8 @@ func TestWhoIsNotTrusted(t *testing.T) {
 	}
 }
 
-// TestFilesAsPeopleHaveThem reads certificates as editors and tools save them, and reports what is wrong with the
-// others.
-func TestFilesAsPeopleHaveThem(t *testing.T) {
+// Certificates are accepted as editors and tools save them, and unusable files give an error that names the cause.
+func TestCertificateFileVariants(t *testing.T) {
 	t.Parallel()
 	dir, other := files(t, "127.0.0.1"), files(t, "127.0.0.1")
 	text, err := os.ReadFile(filepath.Join(dir, "node.pem"))

@@ -14,13 +14,13 @@ import (
 	"time"
 )
 
-// Trust has the authorities whose certificates a client accepts.
+// Trust is the set of certificate authorities that a client accepts.
 type Trust struct {
 	file  string
 	roots *watched[*x509.CertPool]
 }
 
-// OpenTrust reads the certificates of authorities from a PEM file. An empty name means those that the system trusts.
+// OpenTrust reads certificate authorities from a PEM file. An empty name selects the system's authorities.
 func OpenTrust(file string, log *slog.Logger) (*Trust, error) {
 	t := &Trust{file: file}
 	var err error
@@ -56,7 +56,7 @@ func readRoots(pool *x509.CertPool, file string) (*x509.CertPool, error) {
 	}
 	good := 0
 	for _, c := range all.certificates {
-		if err = valid(c, file); err == nil {
+		if err = checkValidity(c, file); err == nil {
 			pool.AddCert(c)
 			good++
 		}
@@ -69,7 +69,7 @@ func readRoots(pool *x509.CertPool, file string) (*x509.CertPool, error) {
 
 func (t *Trust) pool() *x509.CertPool {
 	if t.roots == nil {
-		return nil // the system's
+		return nil // selects the system's authorities
 	}
 	return t.roots.get()
 }
@@ -78,18 +78,18 @@ func (t *Trust) pool() *x509.CertPool {
 type Dialer struct {
 	// Within is the timeout for connecting, without the handshake.
 	Within time.Duration
-	// Trust has the accepted authorities. Nil: no TLS.
+	// Trust holds the accepted authorities. Nil disables TLS.
 	Trust *Trust
-	// Speaks reports whether the node at an address speaks TLS. Nil: all do.
+	// Speaks reports whether the node at addr supports TLS. Nil means that all nodes do.
 	Speaks func(addr string) bool
-	// Log gets each fault of a certificate once.
+	// Log receives each distinct handshake error once.
 	Log *slog.Logger
 
-	told sync.Map // address → last logged fault
+	logged sync.Map // address → last logged error
 }
 
-// handshakeWait is the timeout of a handshake, which takes a busy node longer than accepting a connection.
-const handshakeWait = 5 * time.Second
+// handshakeTimeout is longer than a dial timeout, because a handshake needs CPU time on a busy node.
+const handshakeTimeout = 5 * time.Second
 
 // DialContext is for http.Transport. The URLs must begin with http: the dialer encrypts below HTTP, and HTTP/2 stays
 // off.
@@ -102,18 +102,18 @@ func (d *Dialer) DialContext(ctx context.Context, network, addr string) (net.Con
 	if err != nil {
 		return nil, errors.Join(err, raw.Close())
 	}
-	ctx, cancel := context.WithTimeout(ctx, handshakeWait)
+	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
 	conn := tls.Client(raw, &tls.Config{RootCAs: d.Trust.pool(), ServerName: host, MinVersion: tls.VersionTLS12})
 	if err := conn.HandshakeContext(ctx); err != nil {
 		raw.Close()
 		err = d.Trust.explain(err, host)
-		if told, _ := d.told.Swap(addr, err.Error()); told != err.Error() && d.Log != nil && ctx.Err() == nil {
+		if told, _ := d.logged.Swap(addr, err.Error()); told != err.Error() && d.Log != nil && ctx.Err() == nil {
 			d.Log.Warn("no encrypted connection to a node", "addr", addr, "error", err)
 		}
 		return nil, &net.OpError{Op: "dial", Net: network, Addr: raw.RemoteAddr(), Err: err}
 	}
-	d.told.Delete(addr)
+	d.logged.Delete(addr)
 	return conn, nil
 }
 
@@ -135,7 +135,7 @@ func (t *Trust) explain(err error, host string) error {
 			strings.Join(namesOf(name.Certificate), ", "), host, err)
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
 		return fmt.Errorf("the certificate is valid from %s to %s; renew it, or set this machine's clock: %w",
-			day(invalid.Cert.NotBefore), day(invalid.Cert.NotAfter), err)
+			formatTime(invalid.Cert.NotBefore), formatTime(invalid.Cert.NotAfter), err)
 	case errors.As(err, &record):
 		return fmt.Errorf("the other side does not speak TLS; give the node a certificate (tls_cert_file): %w", err)
 	}

@@ -9,33 +9,33 @@ import (
 	"time"
 )
 
-// lookEvery is the least time between two checks of the files.
-const lookEvery = time.Second
+// checkInterval is the minimum time between two checks of the files.
+const checkInterval = time.Second
 
-// watched is a value read from files. It is read again after they change; if that fails, the old value stays.
+// watched is a value that is loaded from files and reloaded when they change. A failed reload keeps the old value.
 type watched[T any] struct {
 	files []string
 	read  func() (T, error)
 	log   *slog.Logger
 
-	mu     sync.Mutex // guards what follows
+	mu     sync.Mutex // guards the fields below
 	value  T
-	stamp  string // describes the files from which value was read
+	stamp  string // fingerprint of the files from which value was read
 	next   time.Time
-	failed string // logged reason why the changed files are not used
+	failed string // last reload error that was logged
 }
 
-// watch reads the files for the first time.
+// watch loads the initial value.
 func watch[T any](log *slog.Logger, read func() (T, error), files ...string) (*watched[T], error) {
-	w := &watched[T]{files: files, read: read, log: log, next: time.Now().Add(lookEvery)}
-	w.stamp = w.look()
+	w := &watched[T]{files: files, read: read, log: log, next: time.Now().Add(checkInterval)}
+	w.stamp = w.fingerprint()
 	var err error
 	w.value, err = read()
 	return w, err
 }
 
-// look returns a text that changes with the files.
-func (w *watched[T]) look() string {
+// fingerprint returns a string that changes when a file's size or modification time does.
+func (w *watched[T]) fingerprint() string {
 	var b strings.Builder
 	for _, file := range w.files {
 		if info, err := os.Stat(file); err == nil {
@@ -52,8 +52,8 @@ func (w *watched[T]) get() T {
 	if now.Before(w.next) {
 		return w.value
 	}
-	w.next = now.Add(lookEvery)
-	stamp := w.look()
+	w.next = now.Add(checkInterval)
+	stamp := w.fingerprint()
 	if stamp == w.stamp {
 		return w.value
 	}
