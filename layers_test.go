@@ -21,8 +21,9 @@ func (l layer) String() string { return [...]string{"core", "checkout", "storefr
 
 // layers assigns directories, with their subdirectories, to layers. All other directories belong to the core.
 var layers = map[string]layer{
-	"stockd/order/steps": core, // pure functions that the ledger and the simulator share
-	"test/freeport":      core,
+	"stockd/order/steps":      core, // pure functions that the ledger and the simulator share
+	"stockd/internal/catalog": core,
+	"test/freeport":           core,
 
 	"stockd/contact": checkout,
 	"stockd/order":   checkout,
@@ -34,12 +35,12 @@ var layers = map[string]layer{
 	"stockd/ticket": storefront,
 	"stockd/web":    storefront,
 
-	"stockd/api":           wiring,
-	"stockd/command":       wiring,
-	"stockd/config":        wiring,
-	"stockd/internal/rest": wiring,
-	"stockd/serve":         wiring,
-	"test":                 wiring,
+	"stockd/api":      wiring,
+	"stockd/command":  wiring,
+	"stockd/config":   wiring,
+	"stockd/internal": wiring,
+	"stockd/serve":    wiring,
+	"test":            wiring,
 }
 
 func layerOf(dir string) layer {

@@ -30,7 +30,7 @@ func projectFiles(t *testing.T, root string, patterns ...string) []string {
 			return fs.SkipDir
 		}
 		for _, pattern := range patterns {
-			if matches, _ := path.Match(pattern, d.Name()); matches {
+			if matches, _ := path.Match(pattern, d.Name()); matches && !d.IsDir() {
 				files = append(files, file)
 			}
 		}

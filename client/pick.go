@@ -46,8 +46,9 @@ func (c *Client) pick(k *call, now time.Time) (string, bool) {
 		return k.hint, true
 	}
 	if k.hasPart {
-		if node, _ := c.routes.owner(k.part); node.address(k.internal) != "" && !c.nodes.isEjected(node.address(k.internal), now) {
-			return node.address(k.internal), true
+		node, _ := c.routes.owner(k.part)
+		if addr := node.address(k.internal); addr != "" && !c.nodes.isEjected(addr, now) {
+			return addr, true
 		}
 	}
 	living := c.routes.Nodes()

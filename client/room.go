@@ -145,7 +145,8 @@ func (r *Room) Handover(ctx context.Context, code, taker room.Digest) (place roo
 // host.ErrNotReady or a context error.
 func (r *Room) IssueCodes(ctx context.Context, n uint32, reason string) (uint32, error) {
 	var out RoomCodes
-	err := r.do(ctx, roomRequest{method: http.MethodPost, path: "/codes", in: RoomIssue{n, reason}, out: &out, noRetry: true})
+	err := r.do(ctx, roomRequest{method: http.MethodPost, path: "/codes", in: RoomIssue{n, reason}, out: &out,
+		noRetry: true})
 	return out.First, err
 }
 

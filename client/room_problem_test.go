@@ -128,7 +128,8 @@ func FuzzSynced(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text []byte) {
 		a, err := DecodeSynced(text)
 		resp := &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(bytes.NewReader(text))}
-		refused := readRoomResponse(resp, roomRequest{read: func(text []byte) error { _, err := DecodeSynced(text); return err }})
+		decode := func(text []byte) error { _, err := DecodeSynced(text); return err }
+		refused := readRoomResponse(resp, roomRequest{read: decode})
 		if err != nil {
 			if !errors.Is(refused, ErrRoomRequest) {
 				t.Fatalf("%v comes to callers as %v", err, refused)

@@ -41,8 +41,8 @@ func (r *Room) do(ctx context.Context, q roomRequest) error {
 	if err != nil {
 		return err
 	}
-	k := &call{req: req, part: r.part, hasPart: true, idempotent: !q.noRetry, internal: true, headerTimeout: q.headerTimeout,
-		deadline: time.Now().Add(q.timeout)}
+	k := &call{req: req, part: r.part, hasPart: true, idempotent: !q.noRetry, internal: true,
+		headerTimeout: q.headerTimeout, deadline: time.Now().Add(q.timeout)}
 	if q.buildBody != nil {
 		q.in = q.buildBody()
 		k.rebuildBody = func() []byte {

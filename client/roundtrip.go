@@ -34,7 +34,8 @@ type call struct {
 func (c *Client) RoundTrip(req *http.Request) (*http.Response, error) {
 	if isUpload(req) {
 		defer req.Body.Close()
-		return c.doWithRetries(&call{req: req, upload: true, headerTimeout: uploadTimeout, deadline: time.Now().Add(uploadTimeout)})
+		return c.doWithRetries(&call{req: req, upload: true, headerTimeout: uploadTimeout,
+			deadline: time.Now().Add(uploadTimeout)})
 	}
 	k := &call{req: req, deadline: time.Now().Add(c.cfg.Budget)}
 	var err error

@@ -130,7 +130,8 @@ func New(name, edge string) *Room {
 	return &Room{
 		Name: name, EdgeName: edge, Number: pass.RoomNumber(name), edge: room.NewEdge(edge, uint64(now.UnixNano()), now),
 		synced: make(chan struct{}),
-		wake:   make(chan struct{}, 1), log: zap.NewNop(), publicLog: newPublicLogCache(), draws: make(chan struct{}, drawStreamsMax),
+		wake:   make(chan struct{}, 1), log: zap.NewNop(), publicLog: newPublicLogCache(),
+		draws:  make(chan struct{}, drawStreamsMax),
 		events: eventQueue{queue: make(chan queuedEvent, eventQueueMax)}, sessions: newSessions(),
 	}
 }

@@ -308,7 +308,7 @@ func TestCertificateFileVariants(t *testing.T) {
 		"a key of another":        {certificate, foreignKey, "do not belong together"},
 		"no key":                  {certificate, nil, "tls_key_file"},
 		"no certificate":          {key, nil, "no certificate"},
-		"ended":                   {ended, nil, "the certificate ended on 2"},
+		"ended":                   {ended, nil, "the certificate expired on 2"},
 		"another sort of file":    {[]byte("current 1 AAAA\n"), nil, "want PEM"},
 		"binary":                  {block.Bytes, nil, "DER"},
 		"a key with a passphrase": {certificate, pem.EncodeToMemory(&pem.Block{Type: "ENCRYPTED PRIVATE KEY"}), "passphrase"},
