@@ -8,11 +8,25 @@ export GOWORK=off
 # methods that ledger.DB promotes from ledger/db under ledger/db.
 exempt='^- (\./|package ticketrush/)(ledger/db[.:]|(test|scripts)/)|^Ignoring internal package '
 
-released=$(scripts/released.sh api)
+# These types are declared in stockd/internal/catalog, and stockd/node has aliases of the same names. Programs still
+# compile, but apidiff reports each alias and each unchanged signature that mentions one. Those lines are dropped, and
+# the fields and methods of the types are compared in their new package instead.
+moved='Catalog|ChartInfo|Event|FormerTerms|NewEvent|Segment|Tier'
+aliases="^- \./stockd/node\.($moved): changed from \1 to ticketrush/stockd/internal/catalog\.\1$"
+signatures="^- \./stockd/(api|node)\.[^:]+: changed from (.*\b($moved)\b.*) to \2$"
+
 apidiff=$(go tool -n -modfile=scripts/tools/apidiff/go.mod apidiff)
 # apidiff exits with 0 whether or not it finds changes.
-report=$("$apidiff" -m -incompatible "$released" ticketrush 2>&1) || { echo "$report" >&2; exit 1; }
-if grep -Ev "$exempt|^$" <<<"$report" >&2; then
+compare() { "$apidiff" -incompatible "$@" 2>&1; }
+module=$(compare -m "$(scripts/released.sh api)" ticketrush) || { echo "$module" >&2; exit 1; }
+catalog=$(compare -allow-internal "$(scripts/released.sh api-node)" ticketrush/stockd/internal/catalog) ||
+	{ echo "$catalog" >&2; exit 1; }
+report=$(
+	grep -Ev -e "$exempt" -e "$aliases" -e "$signatures" <<<"$module" || true
+	grep -E "^- \(?\*?($moved)[.:)]" <<<"$catalog" || true
+)
+if [ -n "$report" ]; then
+	echo "$report" >&2
 	echo "These changes break programs that import the last release. Keep a renamed identifier as a deprecated" >&2
 	echo "alias, put a new method into a new interface, and keep comparable structs comparable." >&2
 	exit 1

@@ -5,6 +5,7 @@
 #	scripts/released.sh caddy    Caddy with the waiting room
 #	scripts/released.sh source   the source tree, as a zip archive
 #	scripts/released.sh api      the exported Go API, in apidiff's format
+#	scripts/released.sh api-node the same for package stockd/node alone
 set -euo pipefail
 cd "$(dirname "$0")/.."
 export GOWORK=off
@@ -30,13 +31,15 @@ source)
 	file=$cache/source.zip
 	build() { git -C "$root" archive --format=zip -o "$1" "$commit"; }
 	;;
-api)
+api | api-node)
+	scope=(-m ticketrush)
+	[ "$1" = api ] || scope=(-m=false ticketrush/stockd/node)
 	# The format depends on the versions of Go and apidiff.
-	file=$cache/api-$({ go version && cat scripts/tools/apidiff/go.mod; } | cksum | cut -d' ' -f1)
-	build() { "$(go -C "$root" tool -n -modfile=scripts/tools/apidiff/go.mod apidiff)" -m -w "$1" ticketrush; }
+	file=$cache/$1-$({ go version && cat scripts/tools/apidiff/go.mod; } | cksum | cut -d' ' -f1)
+	build() { "$(go -C "$root" tool -n -modfile=scripts/tools/apidiff/go.mod apidiff)" -w "$1" "${scope[@]}"; }
 	;;
 *)
-	echo "usage: $0 stockd|caddy|source|api" >&2
+	echo "usage: $0 stockd|caddy|source|api|api-node" >&2
 	exit 2
 	;;
 esac
