@@ -217,7 +217,7 @@ func (s stockOf) later() {
 	tomorrow := fmt.Sprintf(`,"at":%q}`, rest.FormatTime(time.Now().Add(24*time.Hour)))
 	s.move(`{"to":"sponsor","from":"public"`+tomorrow, 0)
 	second := s.move(`{"to":"public","from":"sponsor","area":"floor","quantity":60`+tomorrow, 0)
-	s.says(second, "planned", "would be refused now")
+	s.says(second, "planned", "would be rejected now")
 	never := "/moves/" + s.move(`{"to":"public","rows":["N-1"]`+tomorrow, 0).string("id")
 	s.ask("DELETE", "/moves/"+second.string("id")+"?dry_run=true", "").want(s, 200, "")
 	for range 2 {
@@ -257,19 +257,19 @@ func (s stockOf) capacity() {
 
 func (s stockOf) refusals() {
 	for body, why := range map[string]string{
-		`{"to":"sponsr","rows":["N-1"]}`:                            "Make it first",
-		`{"to":"sponsor"}`:                                          "Say what is to move",
-		`{"to":"sponsor","from":"public","seats":[]}`:               "No place",
-		`{"to":"sponsor","from":"public","categories":[]}`:          "No place",
+		`{"to":"sponsr","rows":["N-1"]}`:                            "Create it first",
+		`{"to":"sponsor"}`:                                          "Select what to move",
+		`{"to":"sponsor","from":"public","seats":[]}`:               "no seat or unit",
+		`{"to":"sponsor","from":"public","categories":[]}`:          "no seat or unit",
 		`{"to":"sponsor","from":"sponsor"}`:                         "the same",
 		`{"to":"sponsor","from":"x"}`:                               "no allocation",
-		`{"to":"public","area":"floor"}`:                            "come from",
+		`{"to":"public","area":"floor"}`:                            "comes from",
 		`{"to":"sponsor","rows":["N-1","1"]}`:                       "/rows/1",
 		`{"to":"sponsor","seats":["N-1-1","N-9-9"]}`:                "/seats/1",
 		`{"to":"sponsor","sections":["N","X"]}`:                     "/sections/1",
 		`{"to":"sponsor","categories":["A","Z"]}`:                   "/categories/1",
 		`{"to":"sponsor","area":"N"}`:                               "no area",
-		`{"to":"sponsor","area":"floor","quantity":0}`:              "At least 1",
+		`{"to":"sponsor","area":"floor","quantity":0}`:              "at least 1",
 		`{"to":"sponsor","quantity":1,"at":"2020-01-01T00:00:00Z"}`: "has passed",
 		`{"to":"sponsor","quantity":1,"at":"2999-01-01T00:00:00Z"}`: "is over",
 	} {

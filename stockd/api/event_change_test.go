@@ -117,23 +117,23 @@ func refusesChanges(t *testing.T, c *cluster) {
 		return `"picture":"data:image/png;base64,` + base64.StdEncoding.EncodeToString([]byte(text)) + `"`
 	}
 	for _, tc := range [][2]string{
-		{`"name":""`, "1 to 200 letters"},
-		{`"description":"` + strings.Repeat("ä", 4001) + `"`, "0 to 4000 letters"},
+		{`"name":""`, "1 to 200 characters"},
+		{`"description":"` + strings.Repeat("ä", 4001) + `"`, "0 to 4000 characters"},
 		{`"picture":"poster.jpg"`, "as a data URL"},
-		{file(`<svg onload="x()"/>`), "no JPEG, PNG or WebP"},
+		{file(`<svg onload="x()"/>`), "not a JPEG, PNG or WebP"},
 		{file(strings.Repeat("x", events.PictureMax+1)), "has 1025 kB"},
 		{`"doors_at":"2035-12-24T20:00:00Z"`, "before the start"},
 		{`"opens_at":"tomorrow"`, "offset from UTC"},
 		{`"starts_at":"2035-12-24T20:00:00Z"`, "postponement"},
 		{`"refunds_until":"2036-01-01T00:00:00Z"`, "after the event"},
-		{`"limits":{"document":1}`, "Only a draft"},
+		{`"limits":{"document":1}`, "only in a draft"},
 		{`"types":["child"]`, "has no price"},
 		{`"access":[{"type":"adlut","access":"code"}]`, "no ticket type"},
 		{`"access":[{"type":"adult","access":"friends"}]`, "everybody, code"},
 		{`"prices":[{"category":"Z","type":"adult","face":1}]`, "no category"},
 		{`"prices":[{"category":"A","type":"adult","face":"50"}]`, "two amounts"},
-		{`"prices":[{"category":"B","type":"insider"}]`, "what the ticket costs"},
-		{`"remove_prices":[{"category":"B","type":"adult"}]`, "has to keep a price"},
+		{`"prices":[{"category":"B","type":"insider"}]`, "face value is required"},
+		{`"remove_prices":[{"category":"B","type":"adult"}]`, "must keep a price"},
 	} {
 		c.change("bad", `{"venue":"Hall",`+tc[0]+`}`).want(t, 422, "invalid").shows(t, tc[1])
 	}

@@ -100,9 +100,9 @@ func TestAmountsOfAnEvent(t *testing.T) {
 		{"EUR", `1000000000001`, 0, "0 to 1000000000000"},
 		{"EUR", `99999999999999999999`, 0, "This is not an amount"},
 		{"JPY", `50.00`, 0, `5000 and \"5000\" are both 5000 JPY`},
-		{"EUR", `true`, 0, "do not fit here"},
-		{"EUR", `[5000]`, 0, "does not fit"},
-		{"EUR", `null`, 0, "null is not a value"},
+		{"EUR", `true`, 0, "boolean is not allowed"},
+		{"EUR", `[5000]`, 0, "array is not allowed"},
+		{"EUR", `null`, 0, "null is not allowed"},
 	} {
 		w := newWorld(t)
 		body := strings.NewReplacer("5000", c.face, `"EUR"`, `"`+c.currency+`"`).Replace(w.gala(t))
@@ -202,14 +202,14 @@ func TestWarningsOfANewEvent(t *testing.T) {
 		{`"currency"`, `"room":"demo","currency"`, ""},
 		{`"currency"`, `"limits":{"account":1},"currency"`, "account_keys_file"},
 		{`"currency"`, `"max_hold_ttl_s":60,"currency"`, "holds last 600 seconds"},
-		{`"currency"`, `"sales_until":"2026-11-24T00:00:00Z","currency"`, "nobody can buy since 2026-11-24 00:00 UTC"},
-		{`"currency"`, `"refunds_until":"2026-11-24T00:00:00Z","currency"`, "give tickets back until 2026-11-24 00:00 UTC"},
+		{`"currency"`, `"sales_until":"2026-11-24T00:00:00Z","currency"`, "since 2026-11-24 00:00 UTC, only the box"},
+		{`"currency"`, `"refunds_until":"2026-11-24T00:00:00Z","currency"`, "return tickets until 2026-11-24 00:00 UTC"},
 		{`19:00:00Z"`, `20:00:00+01:00"`, "its tickets say 2026-12-24 19:00 UTC"},
 		{`19:00:00Z"`, `20:00:00+01:00","time_zone":"Europe/Berlin"`, ""},
 		{`19:00:00Z"`, `20:00:00+02:00","time_zone":"Europe/Berlin"`, "that is 2026-12-24 19:00 CET at the venue"},
 		{`5000`, `50`, `No ticket costs more than 0.50 EUR. If you mean 50.00 EUR, write 5000, or \"50.00\" in quotes.`},
 		{`5000`, `"0.50"`, ""},
-		{`,{"category":"B","type":"adult","face":0}`, ``, `Category \"B\" has no price: its places are not sold.`},
+		{`,{"category":"B","type":"adult","face":0}`, ``, `Category \"B\" has no price, so it is not for sale.`},
 	} {
 		w := newWorld(t)
 		r := w.do("POST", "/v1/events", strings.Replace(w.gala(t), c.from, c.to, 1), bearerKey(opsKey)).want(t, 201, "")

@@ -95,7 +95,7 @@ func TestPaymentsThatHaveToWait(t *testing.T) {
 	w.orders.fail = order.ErrNoPayments
 	r := w.do("POST", "/v1/orders/"+o.string("id")+"/payments", `{"provider":"stripe"}`,
 		orderToken(o)).want(t, 503, "overloaded")
-	if r.header.Get("Retry-After") == "" || !strings.Contains(r.string("detail"), "seats stay yours: try again") {
+	if r.header.Get("Retry-After") == "" || !strings.Contains(r.string("detail"), "seats remain held: retry") {
 		t.Errorf("%v %s", r.header, r.text)
 	}
 }

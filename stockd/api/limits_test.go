@@ -83,7 +83,7 @@ func TestLimitPerAccount(t *testing.T) {
 	k := key(uuid.NewString())
 	r := w.do("POST", holdsOfDemo, best(1, ""), w.admitted(3), w.logged("u_812"), k)
 	r.wantLimit(t, "account", 4, 4)
-	if r.string("detail") != "Your account has 4 of at most 4. Tickets that are held, being paid and bought count "+
+	if r.string("detail") != "Your account has 4 of at most 4. Held and sold tickets, and those being paid for, count "+
 		"together." {
 		t.Errorf("%s", r.text)
 	}
@@ -101,7 +101,7 @@ func TestLimitPerAccountWithoutOne(t *testing.T) {
 	w := limited(t, 6, 2, 0)
 	r := w.do("POST", holdsOfDemo, best(3, ""), w.admitted(1))
 	r.wantLimit(t, "tid", 2, 0)
-	if !strings.HasPrefix(r.string("detail"), "At most 2 tickets per visitor are possible.") {
+	if !strings.HasPrefix(r.string("detail"), "At most 2 tickets per visitor are allowed.") {
 		t.Errorf("%s", r.text)
 	}
 	w.do("POST", holdsOfDemo, best(1, ""), w.admitted(1)).want(t, 201, "")

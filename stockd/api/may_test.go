@@ -209,7 +209,7 @@ func TestWhoMayDoWhat(t *testing.T) {
 		t.Errorf("whoMay has %s, which is no operation of the contract", operation)
 	}
 	ended := c.do(0, "GET", "/admin/status", "", as["ended"]...).want(t, 401, "unauthorized")
-	if !strings.Contains(ended.string("detail"), "The API key ended ended at ") {
+	if !strings.Contains(ended.string("detail"), "The API key ended expired at ") {
 		t.Errorf("%s", ended.text)
 	}
 	t.Run("organisers", func(t *testing.T) { organisersApart(t, c, as["arts"][0], as["other"][0]) })

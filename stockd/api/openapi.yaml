@@ -2206,13 +2206,13 @@ components:
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
-          example: {type: /problems/account-token, title: The account's token is missing or not accepted, status: 401, reason: expired, detail: The token has expired. Get a fresh one from the site.}
+          example: {type: /problems/account-token, title: The account token is missing or invalid, status: 401, reason: expired, detail: The token has expired. Get a fresh one from the site.}
     Forbidden:
       description: admission-required, hold-not-yours, forbidden.
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
-          example: {type: /problems/admission-required, title: A pass of the waiting room is needed, status: 403, detail: The pass has expired., join: /.wr/v1/demo/join}
+          example: {type: /problems/admission-required, title: A waiting room pass is required, status: 403, detail: The pass has expired., join: /.wr/v1/demo/join}
     NotFound:
       description: not-found.
       content: {application/problem+json: {schema: {$ref: '#/components/schemas/Problem'}}}
@@ -2227,7 +2227,7 @@ components:
             taken: {value: {type: /problems/seat-taken, title: A seat is no longer free, status: 409, conflicts: [N-12-7], alternatives: [N-12-3]}}
             early: {value: {type: /problems/not-on-sale, title: The event is not on sale, status: 409, state: on_sale, opens_at: '2026-12-01T09:00:00Z', opens_in_s: 3600}}
             over: {value: {type: /problems/not-on-sale, title: The event is not on sale, status: 409, state: closed, sales_until: '2026-12-24T19:00:00Z'}}
-            limit: {value: {type: /problems/limit-reached, title: The limit per buyer is reached, status: 409, dimension: tid, limit: 6, used: 4, detail: 'You have 4 of at most 6. Tickets that are held, being paid and bought count together.'}}
+            limit: {value: {type: /problems/limit-reached, title: The purchase limit is reached, status: 409, dimension: tid, limit: 6, used: 4, detail: 'You have 4 of at most 6. Held and sold tickets, and those being paid for, count together.'}}
     Gone:
       description: |
         hold-expired; access-ended: the event was long ago, and the tokens of its orders and tickets have ended.

@@ -44,7 +44,7 @@ func countsCodeUsesPerAccount(t *testing.T, c *cluster) {
 			append(who, code)...)
 	}
 	account := func(name string) option { return accountToken(t, name, time.Now(), 10*time.Minute) }
-	take().shows(t, `"reason":"missing"`, "counted per account")
+	take().shows(t, `"reason":"missing"`, "limited per account")
 	take(account("a")).want(t, 201, "")
 	take(account("a")).wantLimit(t, "code_buyer", 1, 1)
 	take(account("b")).want(t, 201, "")
@@ -61,7 +61,7 @@ func warnsOfFirstPrice(t *testing.T, c *cluster) {
 		shows(t, `Category \"B\" has no price`)
 	for _, query := range []string{"?dry_run=true", ""} {
 		c.change("unpriced"+query, `{"prices":[{"category":"B","type":"adult","face":4000}]}`).want(t, 200, "").
-			shows(t, `Category \"B\" had no price`, "are public now")
+			shows(t, `Category \"B\" had no price`, "is public now")
 	}
 	c.change("unpriced", `{"prices":[{"category":"B","type":"insider","face":3000}]}`).shows(t, "!had no price")
 }
@@ -86,7 +86,7 @@ func limitsGuestTickets(t *testing.T, c *cluster) {
 		return c.do(0, "POST", "/v1/events/many/guests?dry_run=true&type=adult", strings.Join(list, "\n"),
 			bearerKey(opsKey), header("Content-Type", "text/csv"))
 	}
-	invite(200).shows(t, "!A list has at most")
+	invite(200).shows(t, "!A list can have at most")
 	invite(201).want(t, 422, "invalid").shows(t, "at most 10000 tickets, and this one has 10050")
 }
 

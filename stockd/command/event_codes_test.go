@@ -55,7 +55,7 @@ func TestChangesAndCodesByCommand(t *testing.T) {
 		{0, "change gala --doors-at=", `18:00 UTC" → ""`},
 		{2, "change gala --price A/B/adult=1,000", "write it as 1250.00"},
 		{2, "change gala --price 60", "as A/adult=89.50"},
-		{1, "change gala --picture " + list, "no JPEG"},
+		{1, "change gala --picture " + list, "not a JPEG"},
 		{0, "change gala --add-type member --price A/B/member=30+2 --access member=code", "open to: code"},
 		{0, "codes create gala club --count 3 --type member --dry-run", "nothing was changed"},
 		{0, "codes create gala club --type member --discount 10% --file " + list, "k7qx-93mz-aa\nP4TT8WWE21\n"},

@@ -50,7 +50,7 @@ func TestBoxOfficeCommands(t *testing.T) {
 	event(2, "refunded before", "refund --seats N-1-3 "+order)
 	event(0, "a test cash EUR", "till")
 
-	event(0, "except at the box office", "change gala --sales-until 2020-05-01T20:00:00Z")
+	event(0, "only the box office can sell", "change gala --sales-until 2020-05-01T20:00:00Z")
 	event(0, "20.00 EUR; dry run", sell+" --area floor --dry-run")
 	event(0, "20.00 EUR, cash", sell+" --area floor")
 	event(0, "its box office is paused until", "pause gala")

@@ -59,7 +59,7 @@ func TestEventFromASheetWithDryRuns(t *testing.T) {
 		"the hall has Gold, Steh/Tanz":       create(),
 		"--price: The chart has no category": create("--price", "Silber=5"),
 		"is not an amount":                   create("--price", "Gold=1,200"),
-		"--ends-at: The event has to end":    create("--price", "Gold=5", "--ends-at", "2033-07-24 19:00"),
+		"--ends-at: The event must end":      create("--price", "Gold=5", "--ends-at", "2033-07-24 19:00"),
 		"change at 2033-10-30 02:30":         create("--price", "Gold=5", "--ends-at", "2033-10-30 02:30"),
 		"change at 2033-03-27 02:30":         create("--price", "Gold=5", "--opens-at", "2033-03-27 02:30"),
 		"is not a time":                      create("--price", "Gold=5", "--ends-at", "01/02/2033"),
@@ -70,7 +70,7 @@ func TestEventFromASheetWithDryRuns(t *testing.T) {
 	good := create("--price", "Gold=50+2,50", "--price", "Gold/child=25", "--price", "Steh/Tanz=20")
 	both("52.50 EUR", slug+": Großes Fest für alle, 202 places, draft", good...)
 	event(true, false, "Sun 2033-07-24 20:00 CEST", good...)
-	event(false, false, "another event's", create("--price", "Gold=51", "--dry-run")...)
+	event(false, false, "belongs to another event", create("--price", "Gold=51", "--dry-run")...)
 
 	id, _, _ := strings.Cut(both("2 seats, 1 areas", "cht_", "import", sheet, "--name", "Hall"), " ")
 	both("two: Two, 2 places", "evt_", "create", "--chart", id, write(t, "two.json", `{"slug":"two","name":"Two",

@@ -48,7 +48,7 @@ func TestOrganisersDay(t *testing.T) {
 	ben.sellsForCash()
 	ada.press("Revoke counter", "Revoke")
 	ada.says("#note", "counter is revoked")
-	ben.says("#sign-error", "withdrawn") // by the next reading of the map, at the other node
+	ben.says("#sign-error", "revoked") // by the next reading of the map, at the other node
 	ben.has("#board *")
 
 	for role, tab := range map[string]string{"gate": "Guests", "support": "Guests", "finance": "Reports"} {
@@ -92,7 +92,7 @@ func (s *staff) createsTheEvent() {
 	s.says(".faults", "Start: The clocks in Europe/Berlin skip this time")
 	s.fills("Start", "2033-07-24T20:00", "End", "2033-07-24T19:00")
 	s.press("Create the draft")
-	s.says(".faults", "End: The event has to end after its start")
+	s.says(".faults", "End: The event must end after its start")
 	s.audited("new event")
 	s.fills("End", "2033-07-24T23:00")
 	s.press("Create the draft")

@@ -12,16 +12,16 @@ import (
 	"ticketrush/stockd/order"
 )
 
-// DefaultKeepAccess is how long after an event its buyers reach their orders. It covers a year's books, and browsers
-// keep no cookie for longer.
+// DefaultKeepAccess is how long buyers can open their orders after an event. It covers one financial year, and is the
+// longest cookie lifetime that browsers allow.
 const DefaultKeepAccess = 400 * 24 * time.Hour
 
 // AccessExpiry returns the time at which the tokens of an event's orders and tickets expire. It moves with the event,
 // because the tokens carry no expiry of their own.
 func (s *Shared) AccessExpiry(ev *Event) time.Time { return ev.TicketsExpireAt().Add(s.KeepAccess) }
 
-// checkOrderToken accepts the token of an order, and a link to it: after AccessExpiry only a new link opens the order.
-// It does not read the ledger, so the caller must pass a bound token to CheckCredential.
+// checkOrderToken verifies an order token or an order link. After AccessExpiry, only a new link opens the order. It
+// does not read the ledger, so the caller must pass a bound token to CheckCredential.
 func (s *Shared) checkOrderToken(text string, id uuid.UUID) error {
 	err := s.Tokens.Check(order.PurposeOrder, text, id)
 	if err == nil || s.IsBoundToken(order.PurposeOrder, text, id) {
@@ -30,11 +30,11 @@ func (s *Shared) checkOrderToken(text string, id uuid.UUID) error {
 	of, _, linkErr := s.Tokens.OpenLink(text, s.Now())
 	switch {
 	case errors.Is(linkErr, order.ErrLinkOver):
-		return problem.New(problem.AccessEnded, "The link to this order has ended. "+NewLinkAdvice).WithCause(linkErr)
+		return problem.New(problem.AccessEnded, "The link to this order has expired. "+NewLinkAdvice).WithCause(linkErr)
 	case linkErr == nil && of == id:
 		return nil
 	}
-	return problem.New(problem.NotYours, "The token is not of this order.").WithCause(err)
+	return problem.New(problem.NotYours, "The token does not belong to this order.").WithCause(err)
 }
 
 // IsValidToken reports whether text is a valid token of an order or ticket.
@@ -52,11 +52,11 @@ func (s *Shared) IsValidToken(ctx context.Context, purpose, text string, id uuid
 	return err == nil, err
 }
 
-// NewLinkAdvice ends the message about an expired order token or link.
+// NewLinkAdvice is appended to errors about an expired order token or link.
 const NewLinkAdvice = "Ask whoever sold the tickets for a new link to the order."
 
-// RenewOrderToken returns the token that opens an order from now on, and until when. sent is the token, or the link, of
-// the request.
+// RenewOrderToken returns the token for future requests about an order, and its expiry. sent is the token or link of
+// the current request.
 func (s *Shared) RenewOrderToken(ev *Event, id uuid.UUID, sent string) (token string, until time.Time) {
 	ends := s.AccessExpiry(ev)
 	if b, ok := s.Tokens.OpenBound(order.PurposeOrder, sent); ok && b.ID == id {
@@ -73,7 +73,7 @@ func (s *Shared) RenewOrderToken(ev *Event, id uuid.UUID, sent string) (token st
 	return s.Tokens.New(order.PurposeOrder, id), ends
 }
 
-// RequireAccess refuses a token that has ended with its event.
+// RequireAccess returns a problem if the request's access to an order has expired. See AccessExpiry.
 func (s *Shared) RequireAccess(r *http.Request, ev *Event, order uuid.UUID) error {
 	if s.Now().Before(s.AccessExpiry(ev)) {
 		return nil

@@ -9,17 +9,17 @@ import (
 	"ticketrush/ledger/money"
 )
 
-// Amount is money in a body, as its JSON has it: a number of whole minor units, or a string in major units with all
-// decimals of the currency, such as "50.00". Anything that could mean two amounts is refused.
+// Amount is the raw JSON of a money amount in a request body: either an integer in minor units, or a string in major
+// units with all decimals of the currency, such as "50.00". MinorUnits rejects ambiguous values.
 type Amount string
 
-// UnmarshalJSON keeps the value as it is written: its currency is another member.
+// UnmarshalJSON stores the value unparsed, because its currency is in another field.
 func (a *Amount) UnmarshalJSON(raw []byte) error {
 	*a = Amount(raw)
 	return nil
 }
 
-// MarshalJSON gives the value as it was written.
+// MarshalJSON returns the original JSON, or 0 if the amount is unset.
 func (a Amount) MarshalJSON() ([]byte, error) {
 	if a == "" {
 		return []byte("0"), nil
@@ -27,37 +27,38 @@ func (a Amount) MarshalJSON() ([]byte, error) {
 	return []byte(a), nil
 }
 
-// MinorUnits is the amount in minor units of the currency; wrong says how to write it, when it is not one exact amount.
-func (a Amount) MinorUnits(currency string) (n int64, wrong string) {
+// MinorUnits converts the amount to minor units of the currency. If the amount is invalid or ambiguous, msg explains
+// how to write it.
+func (a Amount) MinorUnits(currency string) (n int64, msg string) {
 	var quoted string
 	switch {
 	case a == "":
 		return 0, ""
 	case json.Unmarshal([]byte(a), &quoted) == nil:
-		return quotedMinor(quoted, currency)
+		return parseQuotedAmount(quoted, currency)
 	}
 	n, err := strconv.ParseInt(string(a), 10, 64)
 	if err == nil && n >= 0 && n <= amountMax {
 		return n, ""
 	}
 	if err == nil {
-		return 0, fmt.Sprintf("0 to %d in minor units.", int64(amountMax))
+		return 0, fmt.Sprintf("Must be 0 to %d in minor units.", int64(amountMax))
 	}
 	if n, err := money.Parse(string(a), currency); err == nil && n >= 0 {
 		if n == 0 {
-			return 0, "" // in cents and in euros
+			return 0, "" // zero is the same in minor and major units
 		}
 		exact := money.Format(n, currency)
 		return 0, fmt.Sprintf("%s is not a whole number of minor units. For %s %s write %d, or %q in quotes.", a,
 			exact, currency, n, exact)
 	}
-	return 0, howToWrite(currency)
+	return 0, amountFormatHint(currency)
 }
 
-func quotedMinor(text, currency string) (n int64, wrong string) {
+func parseQuotedAmount(text, currency string) (n int64, msg string) {
 	n, err := money.Parse(strings.Replace(text, ",", ".", 1), currency)
 	if err != nil || n < 0 || n > amountMax {
-		return 0, howToWrite(currency)
+		return 0, amountFormatHint(currency)
 	}
 	exact := money.Format(n, currency)
 	if text == exact || n == 0 {
@@ -70,7 +71,7 @@ func quotedMinor(text, currency string) (n int64, wrong string) {
 	return 0, fmt.Sprintf("Write %q for %s %s.", exact, exact, currency)
 }
 
-func howToWrite(currency string) string {
+func amountFormatHint(currency string) string {
 	if _, err := money.Exponent(currency); err != nil {
 		return "Write whole minor units as a number, for example 5000 for 50.00 EUR."
 	}

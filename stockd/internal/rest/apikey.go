@@ -17,17 +17,17 @@ import (
 
 // Scopes of API keys.
 const (
-	ScopeOps       = "ops"        // everything
-	ScopeOrganiser = "organiser"  // events with their stock, codes, guests and reports
-	ScopeBoxOffice = "box_office" // sells, takes money at the desk, prints
-	ScopeSupport   = "support"    // finds orders, sends their links again, refunds
-	ScopeSell      = "sell"       // holds without a room
-	ScopeGate      = "gate"       // check-in, and what gates take along
-	ScopeFinance   = "finance"    // reads the books, and nothing else
+	ScopeOps       = "ops"        // all operations
+	ScopeOrganiser = "organiser"  // manage events, their stock, codes, guests and reports
+	ScopeBoxOffice = "box_office" // sell, take box office payments and print tickets
+	ScopeSupport   = "support"    // search orders, resend their links and refund them
+	ScopeSell      = "sell"       // create holds without a waiting room pass
+	ScopeGate      = "gate"       // check tickets in and download gate bundles
+	ScopeFinance   = "finance"    // read the accounts only
 )
 
-// implied are the scopes that a scope includes.
-var implied = map[string][]string{
+// impliedScopes maps a scope to the scopes that it includes.
+var impliedScopes = map[string][]string{
 	ScopeOps:       {ScopeOrganiser, ScopeBoxOffice, ScopeSupport, ScopeSell, ScopeGate, ScopeFinance},
 	ScopeOrganiser: {ScopeBoxOffice, ScopeSupport, ScopeSell, ScopeGate},
 	ScopeBoxOffice: {ScopeSupport, ScopeSell},
@@ -40,7 +40,7 @@ type Key ledger.APIKey
 func (k Key) HasScope(scopes ...string) bool {
 	return slices.ContainsFunc(k.Scopes, func(has string) bool {
 		return slices.ContainsFunc(scopes, func(want string) bool {
-			return has == want || slices.Contains(implied[has], want)
+			return has == want || slices.Contains(impliedScopes[has], want)
 		})
 	})
 }
@@ -53,17 +53,17 @@ func (k Key) RequireScope(scopes ...string) error {
 	return problem.New(problem.Forbidden, "The API key "+k.Name+" lacks the scope "+strings.Join(scopes, " or ")+".")
 }
 
-// CoversEvent reports whether the key is good for an event, and for all that belongs to the event.
+// CoversEvent reports whether the key may access an event, including its holds, orders and tickets.
 func (k Key) CoversEvent(ev *Event) bool { return k.Organiser == "" || k.Organiser == ev.Organiser }
 
-// CanUseChart reports whether events of the key may have a chart.
+// CanUseChart reports whether the key may create events with a chart.
 func (k Key) CanUseChart(c *node.ChartInfo) bool {
 	return k.Organiser == "" || c.Organisers == nil || slices.Contains(c.Organisers, k.Organiser)
 }
 
 // WrongOrganiser returns the problem for a key that is used on another organiser's event.
 func (k Key) WrongOrganiser() *problem.Problem {
-	return problem.New(problem.Forbidden, fmt.Sprintf("The API key %s is for events of %s, and this is none of them.",
+	return problem.New(problem.Forbidden, fmt.Sprintf("The API key %s is for events of %s, and this is not one of them.",
 		k.Name,
 		k.Organiser))
 }
@@ -91,7 +91,7 @@ func (s *Shared) LookupKey(r *http.Request) (key Key, ok bool, err error) {
 	found, err := s.Node.APIKeyFind(r.Context(), text)
 	if errors.Is(err, ledger.ErrNotFound) {
 		s.KnownKeys.Remove(sum)
-		return Key{}, true, unauthorized("The API key is not known, or was withdrawn.")
+		return Key{}, true, unauthorized("The API key is unknown or was revoked.")
 	}
 	if err != nil {
 		return Key{}, true, err
@@ -99,15 +99,15 @@ func (s *Shared) LookupKey(r *http.Request) (key Key, ok bool, err error) {
 	key = Key(found)
 	if !key.EndsAt.IsZero() && !s.Now().Before(key.EndsAt) {
 		s.KnownKeys.Remove(sum)
-		return Key{}, true, unauthorized(fmt.Sprintf("The API key %s ended at %s. Whoever runs the nodes can make "+
-			"a new one.", key.Name, key.EndsAt.UTC().Format("2006-01-02 15:04 MST")))
+		return Key{}, true, unauthorized(fmt.Sprintf("The API key %s expired at %s. Ask the operator for a new one.",
+			key.Name, key.EndsAt.UTC().Format("2006-01-02 15:04 MST")))
 	}
 	s.KnownKeys.Add(sum, struct{}{})
 	return key, true, nil
 }
 
-// RequireKey requires an API key with one of the scopes. It may be an organiser's: the caller restricts it to their
-// events.
+// RequireKey returns the request's API key if it has one of the scopes. The key may belong to an organiser, so the
+// caller must restrict it to that organiser's events.
 func (s *Shared) RequireKey(r *http.Request, scopes ...string) (Key, error) {
 	key, ok, err := s.LookupKey(r)
 	if err != nil {
@@ -119,18 +119,19 @@ func (s *Shared) RequireKey(r *http.Request, scopes ...string) (Key, error) {
 	return key, key.RequireScope(scopes...)
 }
 
-// RequireOperatorKey requires an API key with a scope that is good for the events of all organisers.
+// RequireOperatorKey is like RequireKey, but rejects a key that is restricted to one organiser.
 func (s *Shared) RequireOperatorKey(r *http.Request, scope string) (Key, error) {
 	key, err := s.RequireKey(r, scope)
 	if err == nil && key.Organiser != "" {
 		return Key{},
-			problem.New(problem.Forbidden, fmt.Sprintf("This concerns the events of all organisers, and the API key "+
-				"%s is for those of %s only. Ask whoever runs the nodes.", key.Name, key.Organiser))
+			problem.New(problem.Forbidden, fmt.Sprintf("This request affects the events of all organisers, but the API key "+
+				"%s is restricted to %s. Ask the operator.", key.Name, key.Organiser))
 	}
 	return key, err
 }
 
-// EventForKey finds the event of a path for an API key with one of the scopes.
+// EventForKey returns the event in the request's path and the request's API key. The key must have one of the scopes
+// and cover the event.
 func (s *Shared) EventForKey(r *http.Request, scopes ...string) (*Event, Key, error) {
 	key, err := s.RequireKey(r, scopes...)
 	if err != nil {
@@ -146,7 +147,7 @@ func (s *Shared) EventForKey(r *http.Request, scopes ...string) (*Event, Key, er
 	return ev, key, nil
 }
 
-// AuditDetail is the detail of an entry of the audit log.
+// AuditDetail is the JSON detail of an audit log entry.
 type AuditDetail struct {
 	Key    string `json:"key"`
 	Detail string `json:"detail"`
@@ -154,13 +155,13 @@ type AuditDetail struct {
 
 // Audit records an action of an API key in the audit log. A failure is logged and does not fail the request.
 func (s *Shared) Audit(r *http.Request, key Key, action, target, detail string) {
-	from, _ := netip.ParseAddr(s.ClientIP(r)) // an unknown address is left out
+	from, _ := netip.ParseAddr(s.ClientIP(r)) // an unknown address is omitted
 	text, err := json.Marshal(AuditDetail{Key: key.Name, Detail: detail})
 	if err == nil {
 		err = s.Node.Audit(r.Context(), key.Person, action, target, text, from)
 	}
 	if err != nil {
-		s.Log.Error("audit entry was not written", "key", key.Name, "person", key.Person, "action", action,
+		s.Log.Error("failed to write audit entry", "key", key.Name, "person", key.Person, "action", action,
 			"target", target, "error", err)
 	}
 }

@@ -16,7 +16,8 @@ import (
 	"ticketrush/stockd/internal/rest/problem"
 )
 
-// HashID derives a UUID from data that must not be stored or is not a UUID. domain separates the uses.
+// HashID derives a UUID by hashing parts, for data that must not be stored or is not a UUID. Each use has its own
+// domain, so that equal inputs do not collide.
 func HashID(domain string, parts ...[]byte) uuid.UUID {
 	h := sha256.New()
 	h.Write([]byte("ticketrush/api/v1/" + domain))
@@ -42,7 +43,7 @@ func RawPass(r *http.Request) string {
 	return ""
 }
 
-func needPass(room, detail string) *problem.Problem {
+func passProblem(room, detail string) *problem.Problem {
 	return problem.New(problem.AdmissionRequired, detail).With("join", "/.wr/v1/"+room+"/join")
 }
 
@@ -50,45 +51,45 @@ func needPass(room, detail string) *problem.Problem {
 func (s *Shared) VerifyPass(r *http.Request, room string) (token pass.Token, err error) {
 	text := RawPass(r)
 	if text == "" {
-		return token, needPass(room, "Send the pass of the room "+room+": Authorization: WaitingRoom <pass>.")
+		return token, passProblem(room, "Send the pass of the room "+room+": Authorization: WaitingRoom <pass>.")
 	}
 	if s.RoomKeys == nil {
-		return token, needPass(room, "This node has no keys to check passes with.")
+		return token, passProblem(room, "This node has no keys for verifying passes.")
 	}
 	switch err := s.RoomKeys.Verify(text, pass.Pass, pass.RoomNumber(room), s.Now(), &token); {
 	case err == nil:
 		return token, nil
 	case errors.Is(err, pass.ErrExpired):
-		return token, needPass(room, "The pass has expired.")
+		return token, passProblem(room, "The pass has expired.")
 	case errors.Is(err, pass.ErrWrongRoom):
-		return token, needPass(room, "The pass is for another room.")
+		return token, passProblem(room, "The pass is for another room.")
 	case errors.Is(err, pass.ErrWrongType):
-		return token, needPass(room, "This is a place in the line, and not yet a pass.")
+		return token, passProblem(room, "The token is a place in the queue, not a pass.")
 	default:
-		return token, needPass(room, "The pass is not valid.")
+		return token, passProblem(room, "The pass is not valid.")
 	}
 }
 
 // RequireLivePass verifies the pass for a room, and rejects one that was released or revoked.
 func (s *Shared) RequireLivePass(r *http.Request, room string) (pass.Token, error) {
 	token, err := s.VerifyPass(r, room)
-	if err == nil && !s.admits(r, room, &token) {
-		err = needPass(room, "The pass has ended: it was given back or revoked, or the line began anew.")
+	if err == nil && !s.isPassLive(r, room, &token) {
+		err = passProblem(room, "The pass is no longer valid: it was released or revoked, or the queue was reset.")
 	}
 	return token, err
 }
 
-// admits is whether a pass that verifies still lets its bearer in. An edge that signed the pass's visitor has looked
-// just now; else the owner of the room is asked.
-func (s *Shared) admits(r *http.Request, room string, token *pass.Token) bool {
+// isPassLive reports whether a verified pass has been neither released nor revoked. If an edge has signed the request
+// for the pass's visitor, that edge has just checked it. Otherwise isPassLive queries the room's owner.
+func (s *Shared) isPassLive(r *http.Request, room string, token *pass.Token) bool {
 	if r.Header.Get("X-Wr-Tid") == hex.EncodeToString(token.Tid[:]) && pass.Vouched(s.InternalKey, r.Header, s.Now()) {
 		return true
 	}
 	return s.Admits == nil || s.Admits(r.Context(), room, token)
 }
 
-// TrustedPeer reports whether the request's headers about the visitor are believed: it comes from one of our proxies,
-// or an edge has signed them.
+// TrustedPeer returns the peer's address and reports whether its forwarding headers are trusted: either the peer is a
+// trusted proxy, or an edge has signed the headers.
 func (s *Shared) TrustedPeer(r *http.Request) (netip.Addr, bool) {
 	host, _, err := net.SplitHostPort(r.RemoteAddr)
 	if err != nil {
@@ -101,8 +102,8 @@ func (s *Shared) TrustedPeer(r *http.Request) (netip.Addr, bool) {
 		pass.Vouched(s.InternalKey, r.Header, s.Now())
 }
 
-// ClientIP is the address of the visitor: the last one that a trusted proxy added, else the peer's; empty when there is
-// none.
+// ClientIP returns the client's address: the last X-Forwarded-For entry if the peer is trusted, and otherwise the
+// peer's address. It returns "" if neither is known.
 func (s *Shared) ClientIP(r *http.Request) string {
 	addr, trusted := s.TrustedPeer(r)
 	if trusted {
@@ -117,8 +118,8 @@ func (s *Shared) ClientIP(r *http.Request) string {
 	return addr.String()
 }
 
-// IsSecure is whether the visitor's connection is encrypted, so that cookies can say so. An edge's own connection to
-// this node may be encrypted when the visitor's to the edge is not.
+// IsSecure reports whether the client's connection uses TLS, which decides the Secure attribute of cookies. It prefers
+// a trusted X-Forwarded-Proto, because an edge may use TLS to this node for a plain HTTP client.
 func (s *Shared) IsSecure(r *http.Request) bool {
 	if _, trusted := s.TrustedPeer(r); trusted && r.Header.Get("X-Forwarded-Proto") != "" {
 		return r.Header.Get("X-Forwarded-Proto") == "https"

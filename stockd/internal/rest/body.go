@@ -11,19 +11,19 @@ import (
 	"ticketrush/stockd/internal/rest/problem"
 )
 
-// Limits of what one connection may keep busy.
+// Limits on the time and memory that one request body may use.
 const (
-	BodyTimeout     = 10 * time.Second // for a body to arrive
-	chartBodyWithin = 2 * time.Minute  // the same, for a chart of somebody whom we know
-	// SmallBodySize is the size up to which every connection may send a body; a hold has some hundred bytes.
-	// MaxLargeBodies is how many larger ones, up to BodyMax, are read at the same time. So 50,000 connections with small
-	// bodies take 400 MB, and all larger bodies together 16 MB.
+	BodyTimeout   = 10 * time.Second // for reading a body
+	uploadTimeout = 2 * time.Minute  // for reading an authenticated upload, such as a chart
+	// SmallBodySize is the largest body that is read without a concurrency limit; a hold request has a few hundred bytes.
+	// MaxLargeBodies limits concurrent reads of larger bodies, up to BodyMax. So 50,000 connections with small bodies use
+	// 400 MB, and all larger bodies together 16 MB.
 	SmallBodySize  = 8 << 10
 	MaxLargeBodies = 256
 )
 
-// SetReadTimeout bounds how long the rest of a request may take to arrive; 0: as long as it likes. Not every writer has
-// deadlines (tests).
+// SetReadTimeout limits the time for reading the rest of a request. Zero removes the limit. It does nothing if w does
+// not support deadlines, as in tests.
 func SetReadTimeout(w http.ResponseWriter, d time.Duration) {
 	until := time.Time{}
 	if d > 0 {
@@ -32,7 +32,7 @@ func SetReadTimeout(w http.ResponseWriter, d time.Duration) {
 	_ = http.NewResponseController(w).SetReadDeadline(until)
 }
 
-// bufferedBody is a body that is in memory.
+// bufferedBody is a request body that BufferBody has read into memory.
 type bufferedBody struct {
 	io.ReadCloser
 	text []byte
@@ -53,7 +53,7 @@ func (s *Shared) BufferBody(w http.ResponseWriter, r *http.Request) error {
 		case s.LargeBodies <- struct{}{}:
 			defer func() { <-s.LargeBodies }()
 		default:
-			return problem.New(problem.Overloaded, "Too many large bodies at once. Repeat the request with the same key.").
+			return problem.New(problem.Overloaded, "Too many large request bodies are being read. Retry with the same key.").
 				WithRetryAfter(
 					problem.Jitter(problem.OverloadRetry))
 		}
@@ -63,20 +63,20 @@ func (s *Shared) BufferBody(w http.ResponseWriter, r *http.Request) error {
 	}
 	switch {
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		return problem.New(problem.Malformed, fmt.Sprintf("The body did not arrive within %v.", BodyTimeout)).
+		return problem.New(problem.Malformed, fmt.Sprintf("The request body did not arrive within %v.", BodyTimeout)).
 			WithHeader("Connection",
 				"close").WithCause(err)
 	case err != nil:
-		return problem.New(problem.Malformed, "The body ended before its end.").WithCause(err)
+		return problem.New(problem.Malformed, "The request body is truncated.").WithCause(err)
 	case len(body) > BodyMax:
 		return bodyTooLarge()
 	}
-	SetReadTimeout(w, 0) // the connection is watched on, without a limit, for the client going away
+	SetReadTimeout(w, 0) // net/http keeps reading to detect a disconnect, which must not time out
 	r.Body = &bufferedBody{http.NoBody, body}
 	return nil
 }
 
 func bodyTooLarge() *problem.Problem {
-	return problem.New(problem.TooLarge, fmt.Sprintf("At most %d bytes are read here.", BodyMax)).
+	return problem.New(problem.TooLarge, fmt.Sprintf("The request body exceeds the limit of %d bytes.", BodyMax)).
 		WithHeader("Connection", "close")
 }

@@ -13,7 +13,8 @@ import (
 	"ticketrush/stockd/order"
 )
 
-// Credential is what opened a hold, an order or a ticket: an API key, a bound token, or neither for a buyer's token.
+// Credential records how a request for a hold, order or ticket was authenticated: with an API key, or with a token
+// bound to an API key. The zero value represents the buyer's own token.
 type Credential struct {
 	Key   *Key
 	bound *order.BoundToken
@@ -30,18 +31,18 @@ func (s *Shared) newCredential(key *Key, purpose, token string, id uuid.UUID) Cr
 	return Credential{}
 }
 
-// HoldCredential describes a request that the method holder has accepted.
+// HoldCredential returns the credential of a request that AuthorizeHold has accepted.
 func (s *Shared) HoldCredential(r *http.Request, key *Key) Credential {
 	id, _ := ParseID(r.PathValue("id"), PrefixHold)
 	return s.newCredential(key, order.PurposeHold, tokenOf(r, "X-Hold-Token", r.PathValue("id")), id)
 }
 
-// OrderCredential describes a request that the method order has accepted.
+// OrderCredential returns the credential of a request that AuthorizeOrder has accepted.
 func (s *Shared) OrderCredential(r *http.Request, key *Key, id uuid.UUID) Credential {
 	return s.newCredential(key, order.PurposeOrder, OrderToken(r, id), id)
 }
 
-// TicketCredential describes a request that the method ticket has accepted.
+// TicketCredential returns the credential of a request that is authorized for the ticket t.
 func (s *Shared) TicketCredential(r *http.Request, key *Key, t *ledger.Ticket) Credential {
 	if t.Transferred {
 		return s.newCredential(key, order.PurposeTicket, TicketToken(r, t.ID), t.ID)
@@ -60,13 +61,13 @@ func (c Credential) KeyID() uuid.UUID {
 	return NilID
 }
 
-// BindsToKey reports whether the tokens, links and offers that a credential obtains end with its API key.
+// BindsToKey reports whether tokens, links and offers issued to c become invalid when its API key does.
 func (s *Shared) BindsToKey(c Credential) bool {
 	return c.KeyID() != NilID && !c.Buyer && s.Access != nil
 }
 
-// IssueToken returns a token for the holder of a credential, and its expiry. It outlasts neither a bound token nor a
-// key.
+// IssueToken returns a token for the holder of c, and its expiry. If c binds to a key, the token expires no later than
+// that key or c's own bound token.
 func (s *Shared) IssueToken(c Credential, purpose string, id uuid.UUID, until time.Time) (string, time.Time) {
 	switch {
 	case !s.BindsToKey(c):
@@ -169,7 +170,7 @@ func (s *Shared) AuditStaff(r *http.Request, c Credential, action, subject, deta
 	case c.bound != nil:
 		key, err := s.Access.APIKeyByID(r.Context(), c.bound.Key)
 		if err != nil {
-			s.Log.Error("audit entry was not written", "key", c.bound.Key, "action", action, "target", subject, "error", err)
+			s.Log.Error("failed to write audit entry", "key", c.bound.Key, "action", action, "target", subject, "error", err)
 			return
 		}
 		if detail != "" {
@@ -179,7 +180,8 @@ func (s *Shared) AuditStaff(r *http.Request, c Credential, action, subject, deta
 	}
 }
 
-// newReadAuditLimit bounds identical audit entries of reads, because pages poll and the log is append-only.
+// newReadAuditLimit returns the rate limiter for identical audit entries about reads. It is needed because pages poll
+// and the audit log is append-only.
 func newReadAuditLimit() *RateLimiter {
 	return NewBurstLimiter(1.0/600, 20)
 }

@@ -21,15 +21,15 @@ import (
 	"ticketrush/stockd/internal/rest/problem"
 )
 
-// Limits of bodies.
+// Limits on the size and nesting depth of request bodies.
 const (
 	BodyMax      = 64 << 10
 	ChartBodyMax = chart.BodyMax
 	depthMax     = 16
 )
 
-// ReadBody reads at most limit bytes of a body of one of the types; JSON is the first of them. One that BufferBody has
-// read may be read again.
+// ReadBody reads a request body of at most limit bytes and checks that its media type is one of types. A body that
+// BufferBody has buffered can be read repeatedly.
 func ReadBody(w http.ResponseWriter, r *http.Request, limit int64,
 	types ...string) (body []byte, contentType string, err error) {
 	if taken, ok := r.Body.(*bufferedBody); ok {
@@ -37,13 +37,13 @@ func ReadBody(w http.ResponseWriter, r *http.Request, limit int64,
 	} else if body, err = io.ReadAll(http.MaxBytesReader(w, r.Body, limit)); err != nil {
 		var tooLarge *http.MaxBytesError
 		if errors.As(err, &tooLarge) {
-			return nil, "", problem.New(problem.TooLarge, fmt.Sprintf("At most %d bytes are read here.", limit))
+			return nil, "", problem.New(problem.TooLarge, fmt.Sprintf("The request body exceeds the limit of %d bytes.", limit))
 		}
-		return nil, "", problem.New(problem.Malformed, "The body ended before its end.").WithCause(err)
+		return nil, "", problem.New(problem.Malformed, "The request body is truncated.").WithCause(err)
 	}
 	if bytes.HasPrefix(body, []byte("\x1f\x8b")) && r.Header.Get("Content-Encoding") != "" {
 		return nil, "", problem.New(problem.UnsupportedMediaType,
-			"Compressed bodies are not read. Send the body without Content-Encoding.")
+			"Compressed bodies are not supported. Send the body without Content-Encoding.")
 	}
 	text := r.Header.Get("Content-Type")
 	if text == "" && len(body) == 0 || slices.Contains(types, text) {
@@ -63,8 +63,8 @@ func ReadBody(w http.ResponseWriter, r *http.Request, limit int64,
 			strings.Join(types, ", "))
 }
 
-// DecodeBody reads a JSON body into to, a pointer to a struct. Only an optional body may be left out; then to stays as
-// it is.
+// DecodeBody decodes a JSON request body into to, which must be a pointer to a struct. If optional is true, an empty
+// body is accepted and leaves to unchanged.
 func DecodeBody(w http.ResponseWriter, r *http.Request, to any, optional bool) error {
 	body, _, err := ReadBody(w, r, BodyMax, "application/json")
 	if err != nil {
@@ -74,14 +74,14 @@ func DecodeBody(w http.ResponseWriter, r *http.Request, to any, optional bool) e
 		if optional {
 			return nil
 		}
-		return problem.New(problem.Malformed, "The body is empty.")
+		return problem.New(problem.Malformed, "The request body is empty.")
 	}
 	return DecodeJSON(body, to)
 }
 
-// DecodeJSON is stricter than encoding/json: names are exact, known and not repeated, and nothing follows the value.
-// Its errors name each fault by a JSON pointer. With a *InvalidTextError error the body was read all the same; with
-// others to has any value.
+// DecodeJSON decodes body into to. Unlike encoding/json, it rejects unknown and duplicate fields and matches names
+// case-sensitively. Its errors identify each invalid field by a JSON pointer. After an *InvalidTextError, to is fully
+// decoded; after any other error its contents are undefined.
 func DecodeJSON(body []byte, to any) error {
 	if err := checkShape(body); err != nil {
 		return err
@@ -91,35 +91,35 @@ func DecodeJSON(body []byte, to any) error {
 	}
 	err := json.Unmarshal(body, to)
 	if _, broken := errors.AsType[*json.SyntaxError](err); broken {
-		return notJSON(body)
+		return syntaxProblem(body)
 	}
 	c := checker{rest: body}
 	if err := c.value(c.token(), reflect.TypeOf(to).Elem(), "", 0); err != nil {
 		return err
 	}
-	if len(c.faults) > 0 {
-		return problem.Validation(c.faults...)
+	if len(c.errs) > 0 {
+		return problem.Validation(c.errs...)
 	}
-	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		return problem.InvalidField("/"+strings.ReplaceAll(wrong.Field, ".", "/"),
-			"This does not fit here: "+wrong.Value+".")
+	if msg, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		return problem.InvalidField("/"+strings.ReplaceAll(msg.Field, ".", "/"),
+			"Invalid value for this field: "+msg.Value+".")
 	}
 	if err != nil {
 		return problem.InvalidField("", err.Error())
 	}
-	if len(c.texts) > 0 {
-		return &InvalidTextError{problem.Validation(c.texts...)}
+	if len(c.textErrs) > 0 {
+		return &InvalidTextError{problem.Validation(c.textErrs...)}
 	}
 	return nil
 }
 
-// notJSON says where a body is not JSON.
-func notJSON(body []byte) *problem.Problem {
+// syntaxProblem returns the problem for a body that is not valid JSON, with the offset of the error.
+func syntaxProblem(body []byte) *problem.Problem {
 	d := json.NewDecoder(bytes.NewReader(body))
 	for depth := 0; ; {
 		token, err := d.Token()
 		if err != nil {
-			return problem.New(problem.Malformed, fmt.Sprintf("This is not JSON, near byte %d.", d.InputOffset())).WithCause(err)
+			return problem.New(problem.Malformed, fmt.Sprintf("Invalid JSON near byte %d.", d.InputOffset())).WithCause(err)
 		}
 		switch token {
 		case json.Delim('{'), json.Delim('['):
@@ -128,30 +128,30 @@ func notJSON(body []byte) *problem.Problem {
 			depth--
 		}
 		if depth == 0 {
-			return problem.New(problem.Malformed, "Something follows the JSON value.")
+			return problem.New(problem.Malformed, "Unexpected data after the JSON value.")
 		}
 		if depth > depthMax+1 {
-			return tooDeep()
+			return depthProblem()
 		}
 	}
 }
 
-func tooDeep() *problem.Problem {
-	return problem.New(problem.Malformed, fmt.Sprintf("The JSON is nested deeper than %d.", depthMax))
+func depthProblem() *problem.Problem {
+	return problem.New(problem.Malformed, fmt.Sprintf("The JSON is nested deeper than %d levels.", depthMax))
 }
 
-// checker compares JSON, which has to be valid, with a type.
+// checker validates syntactically valid JSON against a Go type.
 type checker struct {
-	rest   []byte // of the JSON, after the last token
-	faults problem.FieldErrors
-	texts  problem.FieldErrors // strings that cannot be stored
+	rest     []byte // unread input
+	errs     problem.FieldErrors
+	textErrs problem.FieldErrors // strings that cannot be stored
 
-	local []localTime // times without an offset from UTC
+	local []localTime // times without a UTC offset
 }
 
-func (c *checker) fault(pointer, detail string) { c.faults.Add(pointer, "%s", detail) }
+func (c *checker) addError(pointer, detail string) { c.errs.Add(pointer, "%s", detail) }
 
-// token returns the next string with its quotes, number, word or bracket. It skips what separates tokens.
+// token returns the next quoted string, number, literal or bracket. It skips white space, commas and colons.
 func (c *checker) token() []byte {
 	text := bytes.TrimLeft(c.rest, " \t\r\n,:")
 	end := 1
@@ -173,20 +173,20 @@ func (c *checker) token() []byte {
 	return text[:end]
 }
 
-// unquoted is the text of a JSON string.
+// unquoted decodes a JSON string token.
 func unquoted(token []byte) (text string) {
 	if inside := token[1 : len(token)-1]; bytes.IndexByte(inside, '\\') < 0 && utf8.Valid(inside) {
 		return string(inside)
 	}
-	_ = json.Unmarshal(token, &text) // it is valid
+	_ = json.Unmarshal(token, &text) // the syntax was already checked
 	return text
 }
 
-// value checks the value that begins with a token. A nil type takes anything: what is inside an unknown member is only
-// read.
+// value checks the JSON value that starts with token against t. A nil t accepts any value, which is how the contents of
+// an unknown field are skipped.
 func (c *checker) value(token []byte, t reflect.Type, pointer string, depth int) error {
 	if depth > depthMax {
-		return tooDeep()
+		return depthProblem()
 	}
 	for t != nil && t.Kind() == reflect.Pointer {
 		t = t.Elem()
@@ -198,14 +198,14 @@ func (c *checker) value(token []byte, t reflect.Type, pointer string, depth int)
 		return c.object(t, pointer, depth)
 	case 'n':
 		if t != nil {
-			c.fault(pointer, "null is not a value here; leave the member out.")
+			c.addError(pointer, "null is not allowed; omit the field instead.")
 		}
 	case '"':
 		text := unquoted(token)
-		if wrong := CheckText(text, token); wrong != "" {
-			c.texts.Add(pointer, "%s", wrong)
+		if msg := CheckText(text, token); msg != "" {
+			c.textErrs.Add(pointer, "%s", msg)
 		}
-		if (t == timeType || t == timeOrNoneType) && venuetime.IsLocal(text) {
+		if (t == timeType || t == optionalTimeType) && venuetime.IsLocal(text) {
 			c.local = append(c.local, localTime{text: text, pointer: pointer, size: len(token), rest: len(c.rest)})
 		}
 		c.text(text, t, pointer)
@@ -221,7 +221,7 @@ func (c *checker) array(t reflect.Type, pointer string, depth int) error {
 		if t.Kind() == reflect.Slice {
 			element = t.Elem()
 		} else {
-			c.fault(pointer, "An array does not fit here.")
+			c.addError(pointer, "An array is not allowed here.")
 		}
 	}
 	i := 0
@@ -240,7 +240,7 @@ func (c *checker) object(t reflect.Type, pointer string, depth int) error {
 		if t.Kind() == reflect.Struct && t != timeType {
 			known = fieldsOf(t)
 		} else {
-			c.fault(pointer, "An object does not fit here.")
+			c.addError(pointer, "An object is not allowed here.")
 			t = nil
 		}
 	}
@@ -250,10 +250,10 @@ func (c *checker) object(t reflect.Type, pointer string, depth int) error {
 		at := pointer + "/" + pointerEscape.Replace(name)
 		field, ok := known[name]
 		if t != nil && !ok {
-			c.fault(at, "There is no such member.")
+			c.addError(at, "Unknown field.")
 		}
 		if seen[name] {
-			c.fault(at, "The member is there twice.")
+			c.addError(at, "Duplicate field.")
 		}
 		seen[name] = true
 		if err := c.value(c.token(), field, at, depth+1); err != nil {
@@ -268,32 +268,31 @@ func (c *checker) text(text string, t reflect.Type, pointer string) {
 	case t == nil:
 	case t == timeType:
 		if _, err := time.Parse(time.RFC3339, text); err != nil {
-			c.fault(pointer, "This is not a time with its offset from UTC. Write it as 2026-12-24T20:00:00+01:00, or as "+
-				"2026-12-24T19:00:00Z.")
+			c.addError(pointer, "Must be a time with a UTC offset, such as 2026-12-24T20:00:00+01:00 or 2026-12-24T19:00:00Z.")
 		}
 	case t.Kind() != reflect.String:
-		c.fault(pointer, "A string does not fit here.")
+		c.addError(pointer, "A string is not allowed here.")
 	}
 }
 
-// scalar checks a number, true or false.
+// scalar checks a number or boolean against t.
 func (c *checker) scalar(token []byte, t reflect.Type, pointer string) {
 	switch {
 	case t == nil:
 	case token[0] == 't' || token[0] == 'f':
 		if t.Kind() != reflect.Bool {
-			c.fault(pointer, "true and false do not fit here.")
+			c.addError(pointer, "A boolean is not allowed here.")
 		}
-	case t == amountType: // amount.minor checks it: that takes the currency
+	case t == amountType: // validated by Amount.MinorUnits, which needs the currency
 	case t.Kind() == reflect.Float64:
 		if _, err := strconv.ParseFloat(string(token), 64); err != nil {
-			c.fault(pointer, "Such a large number does not fit here.")
+			c.addError(pointer, "The number is too large.")
 		}
-	case t.Kind() < reflect.Int || t.Kind() > reflect.Int64: // bodies have no unsigned members
-		c.fault(pointer, "A number does not fit here.")
+	case t.Kind() < reflect.Int || t.Kind() > reflect.Int64: // bodies have no unsigned fields
+		c.addError(pointer, "A number is not allowed here.")
 	default:
 		if _, err := strconv.ParseInt(string(token), 10, t.Bits()); err != nil {
-			c.fault(pointer, "Only a whole number, and not such a large one, fits here.")
+			c.addError(pointer, "Must be a whole number within the field's range.")
 		}
 	}
 }
@@ -302,12 +301,12 @@ var amountType = reflect.TypeFor[Amount]()
 
 var pointerEscape = strings.NewReplacer("~", "~0", "/", "~1")
 
-// membersOf has the JSON members of the structs of bodies: a map[string]reflect.Type for each reflect.Type.
-var membersOf sync.Map
+// fieldCache caches the results of fieldsOf. It maps reflect.Type to map[string]reflect.Type.
+var fieldCache sync.Map
 
-// fieldsOf is the JSON members of a struct.
+// fieldsOf returns the types of a struct's fields by JSON name.
 func fieldsOf(t reflect.Type) map[string]reflect.Type {
-	if found, ok := membersOf.Load(t); ok {
+	if found, ok := fieldCache.Load(t); ok {
 		return found.(map[string]reflect.Type)
 	}
 	members := make(map[string]reflect.Type, t.NumField())
@@ -316,6 +315,6 @@ func fieldsOf(t reflect.Type) map[string]reflect.Type {
 			members[name] = f.Type
 		}
 	}
-	membersOf.Store(t, members)
+	fieldCache.Store(t, members)
 	return members
 }

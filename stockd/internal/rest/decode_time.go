@@ -10,15 +10,16 @@ import (
 	"ticketrush/stockd/internal/rest/problem"
 )
 
-var timeOrNoneType = reflect.TypeFor[OptionalTime]()
+var optionalTimeType = reflect.TypeFor[OptionalTime]()
 
 // VenueBody is a target of DecodeJSON whose times may also be local times at the venue, such as "2027-07-24 20:00".
 type VenueBody struct {
 	To   any
-	Zone string // of the event; a field time_zone in the body overrides it
+	Zone string // the event's time zone; a time_zone field in the body overrides it
 }
 
-// localTime is a string token with a local time. It has size bytes, and rest bytes of the body follow it.
+// localTime locates a JSON string that holds a time without a UTC offset. The token is size bytes long, and is followed
+// by rest bytes of the body.
 type localTime struct {
 	text, pointer string
 	size, rest    int
@@ -32,7 +33,7 @@ func (v VenueBody) decode(body []byte) error {
 	c := checker{rest: body}
 	if json.Unmarshal(body, &named) != nil || c.value(c.token(), reflect.TypeOf(v.To).Elem(), "", 0) != nil ||
 		len(c.local) == 0 {
-		return DecodeJSON(body, v.To) // it reports any error
+		return DecodeJSON(body, v.To) // DecodeJSON reports any error
 	}
 	var f problem.FieldErrors
 	var rewritten []byte
@@ -40,7 +41,7 @@ func (v VenueBody) decode(body []byte) error {
 	for _, local := range c.local[:min(len(c.local), problem.MaxFieldErrors)] {
 		at, err := venuetime.Parse(local.text, cmp.Or(named.Zone, v.Zone))
 		if err != nil {
-			f.Add(local.pointer, "This time cannot be used: %v.", err)
+			f.Add(local.pointer, "Invalid time: %v.", err)
 		}
 		end := len(body) - local.rest
 		rewritten = append(append(rewritten, body[from:end-local.size]...), `"`+at.Format(time.RFC3339)+`"`...)
@@ -55,7 +56,7 @@ func (v VenueBody) decode(body []byte) error {
 // OptionalTime is a time in a request body. The empty string clears the stored value.
 type OptionalTime string
 
-// Or returns the time, and the old one when the member was left out.
+// Or parses the time, or returns old if the field was omitted. It adds a parse error to f.
 func (t *OptionalTime) Or(old time.Time, pointer string, f *problem.FieldErrors) time.Time {
 	if t == nil {
 		return old

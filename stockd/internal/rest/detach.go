@@ -5,13 +5,14 @@ import (
 	"time"
 )
 
-// requestMax bounds the time of a request, whatever its client does.
-const requestMax = 30 * time.Second
+// requestTimeout limits the duration of a detached request.
+const requestTimeout = 30 * time.Second
 
-// DetachContext lets a request finish although its client has gone away. A client that is out of patience comes back
-// with the same request; a query that is cancelled under way costs its connection to Postgres, and making a new one
-// costs more than the answer: with impatient clients in front that alone can bring a node down. Who still waits for a
-// place, and streams, end with their client.
+// DetachContext returns a context that is not cancelled when the client disconnects, and expires after requestTimeout.
+//
+// A client that times out retries the same request. Cancelling a query in flight closes its Postgres connection, and
+// reconnecting costs more than finishing the query, so impatient clients alone could overload a node. Streams and
+// requests that still wait for admission are not detached.
 func DetachContext(ctx context.Context) (context.Context, context.CancelFunc) {
-	return context.WithTimeout(context.WithoutCancel(ctx), requestMax)
+	return context.WithTimeout(context.WithoutCancel(ctx), requestTimeout)
 }

@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// exportTypes are the media types of exports, by format.
+// exportTypes maps export formats to their media types.
 var exportTypes = map[string]string{
 	"csv": "text/csv; charset=utf-8", "jsonl": "application/jsonl",
 	"xlsx": "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet",
@@ -17,7 +17,7 @@ var exportTypes = map[string]string{
 type Download struct {
 	w            http.ResponseWriter
 	kind, format string
-	begun        bool
+	started      bool
 }
 
 // NewDownload returns a writer for the attachment kind.format.
@@ -25,11 +25,11 @@ func NewDownload(w http.ResponseWriter, kind, format string) *Download {
 	return &Download{w: w, kind: kind, format: format}
 }
 
-func (l *Download) begin() {
-	if l.begun {
+func (l *Download) writeHeader() {
+	if l.started {
 		return
 	}
-	l.begun = true
+	l.started = true
 	h := l.w.Header()
 	h.Set("Cache-Control", "no-store")
 	h.Set("Content-Disposition", `attachment; filename="`+l.kind+"."+l.format+`"`)
@@ -37,12 +37,13 @@ func (l *Download) begin() {
 	l.w.WriteHeader(http.StatusOK)
 }
 
-// flowPiece is how much is written at a time: a client that takes so much within answerWriteMax is not stalled.
-const flowPiece = 8 << 10
+// writeChunkSize is the size of each write. The write timeout applies per write, so a slow client stays connected as
+// long as it reads one chunk in that time.
+const writeChunkSize = 8 << 10
 
 func (l *Download) Write(b []byte) (n int, err error) {
-	l.begin()
-	for piece := range slices.Chunk(b, flowPiece) {
+	l.writeHeader()
+	for piece := range slices.Chunk(b, writeChunkSize) {
 		written, err := l.w.Write(piece)
 		if n += written; err != nil {
 			return n, err
@@ -53,7 +54,7 @@ func (l *Download) Write(b []byte) (n int, err error) {
 
 // Finish sends the header if necessary and flushes the response.
 func (l *Download) Finish() error {
-	l.begin()
+	l.writeHeader()
 	_, _ = l.w.Write(nil)
 	err := http.NewResponseController(l.w).Flush()
 	_, _ = l.w.Write(nil)
@@ -64,4 +65,4 @@ func (l *Download) Finish() error {
 }
 
 // Started reports whether the response header was sent.
-func (l *Download) Started() bool { return l.begun }
+func (l *Download) Started() bool { return l.started }

@@ -6,10 +6,11 @@ import (
 	"ticketrush/stockd/internal/rest/problem"
 )
 
-// ReasonMax is the most letters of the reason for a change.
+// ReasonMax is the maximum length of the reason for a change, in characters.
 const ReasonMax = 500
 
-// IsDryRun reports whether a write is only to be checked and answered. A mistyped value is refused: it must not write.
+// IsDryRun reports whether the dry_run query parameter is set. It rejects an unrecognized value, so that a typo cannot
+// cause a write.
 func IsDryRun(r *http.Request) (bool, error) {
 	switch values := r.URL.Query()["dry_run"]; {
 	case len(values) == 0, len(values) == 1 && (values[0] == "false" || values[0] == "0"):
@@ -17,10 +18,10 @@ func IsDryRun(r *http.Request) (bool, error) {
 	case len(values) == 1 && (values[0] == "true" || values[0] == "1"):
 		return true, nil
 	}
-	return false, problem.InvalidField("dry_run", "true or false.")
+	return false, problem.InvalidField("dry_run", "Must be true or false.")
 }
 
-// WithReason is the detail of an entry of the audit log, with the reason that its request gave.
+// WithReason appends the request's reason, if any, to the detail of an audit entry.
 func WithReason(detail string, reason Text) string {
 	if reason == "" {
 		return detail

@@ -12,41 +12,41 @@ import (
 
 // Entitlement describes the allocations and ticket types that a caller may buy.
 type Entitlement struct {
-	Allocations uint64       // mask
-	Code        *ledger.Code // their sale code; nil: none
+	Allocations uint64       // bit mask
+	Code        *ledger.Code // the caller's sale code, or nil
 }
 
 // Entitlement returns the caller's entitlement for a request that names no allocation.
-func (s *Shared) Entitlement(r *http.Request, ev *Event) (may Entitlement, err error) {
-	may.Allocations = ev.NodeEvent().Open()
+func (s *Shared) Entitlement(r *http.Request, ev *Event) (e Entitlement, err error) {
+	e.Allocations = ev.NodeEvent().Open()
 	if r.Header.Get(SaleCodeHeader) == "" {
-		return may, nil
+		return e, nil
 	}
-	if may.Code, err = s.RequireSaleCode(r, ev); err == nil {
-		may.Allocations |= may.Code.Terms.Allocations & ev.NodeEvent().OpenTo(node.AccessCode)
+	if e.Code, err = s.RequireSaleCode(r, ev); err == nil {
+		e.Allocations |= e.Code.Terms.Allocations & ev.NodeEvent().OpenTo(node.AccessCode)
 	}
-	return may, err
+	return e, err
 }
 
-// Restrict narrows the reach to the allocation that a request names at pointer; "" leaves it. An API key that may sell
-// reaches each allocation that is on sale. Others do not learn which ones there are.
-func (may Entitlement) Restrict(ev *Event, name, pointer string, key *Key) (Entitlement, error) {
+// Restrict narrows the entitlement to the named allocation; an empty name leaves it unchanged. pointer identifies the
+// request field in errors. An API key may select any allocation that is on sale. Errors for other callers do not reveal
+// which allocations exist.
+func (e Entitlement) Restrict(ev *Event, name, pointer string, key *Key) (Entitlement, error) {
 	if name == "" {
-		return may, nil
+		return e, nil
 	}
 	a, found := ev.FindAllocation(name)
 	switch {
-	case key == nil && (!found || !a.No.In(may.Allocations)):
-		return may, problem.InvalidField(pointer, fmt.Sprintf("No allocation %q is open to you.", name))
+	case key == nil && (!found || !a.No.In(e.Allocations)):
+		return e, problem.InvalidField(pointer, fmt.Sprintf("No allocation %q is open to you.", name))
 	case !found:
-		return may, problem.InvalidField(pointer, ev.UnknownAllocation(name))
+		return e, problem.InvalidField(pointer, ev.UnknownAllocation(name))
 	case a.Access == node.AccessNobody:
-		return may, problem.New(problem.Forbidden,
-			fmt.Sprintf("Nobody may buy from the allocation %q. Set its access to key, or "+
-				"move the places.", a.Name))
+		return e, problem.New(problem.Forbidden,
+			fmt.Sprintf("The allocation %q is off sale. Set its access to key, or move its stock.", a.Name))
 	}
-	may.Allocations = a.No.Mask()
-	return may, nil
+	e.Allocations = a.No.Mask()
+	return e, nil
 }
 
 // FindAllocation returns the allocation with the given name, ignoring case.

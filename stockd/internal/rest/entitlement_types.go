@@ -6,12 +6,12 @@ import (
 	"ticketrush/stockd/node"
 )
 
-// FilterTypes returns the event with the ticket types that a caller may buy. A code counts before an API key: a shop
-// that sells with its key sends its buyer's code.
-func (may Entitlement) FilterTypes(ev *Event, key *Key) *Event {
+// FilterTypes returns the event with only the ticket types that the caller may buy. A sale code takes precedence over
+// an API key, because a shop that sells with its key forwards its buyer's code.
+func (e Entitlement) FilterTypes(ev *Event, key *Key) *Event {
 	switch {
-	case may.Code != nil:
-		return ev.WithoutTypes(ev.HiddenTypes() &^ (may.Code.Terms.Types & ev.TypesWithAccess(node.AccessCode)))
+	case e.Code != nil:
+		return ev.WithoutTypes(ev.HiddenTypes() &^ (e.Code.Terms.Types & ev.TypesWithAccess(node.AccessCode)))
 	case len(ev.TypeAccess) == 0:
 		return ev
 	case key != nil:
@@ -20,9 +20,9 @@ func (may Entitlement) FilterTypes(ev *Event, key *Key) *Event {
 	return ev.WithoutTypes(ev.HiddenTypes())
 }
 
-// ApplyPresale returns the event without its opening time for a code of the presale.
-func (may Entitlement) ApplyPresale(ev *Event) *Event {
-	if may.Code != nil && may.Code.Terms.Presale && ev.State != StateDraft {
+// ApplyPresale returns the event without its opening time if the caller has a presale code.
+func (e Entitlement) ApplyPresale(ev *Event) *Event {
+	if e.Code != nil && e.Code.Terms.Presale && ev.State != StateDraft {
 		ev = new(*ev)
 		ev.OpensAt = time.Time{}
 	}

@@ -19,7 +19,7 @@ import (
 // NilID is the zero UUID.
 var NilID uuid.UUID
 
-// The states of an event.
+// Event states.
 const (
 	StateDraft  = "draft"
 	StateOnSale = "on_sale"
@@ -27,20 +27,20 @@ const (
 	StateClosed = "closed"
 )
 
-// Event is an event of the catalog, with what the API says about it. To clients an area is one segment, its home,
-// however many owners sell it.
+// Event is a catalog event with the methods that the API needs. Clients see an area as a single segment, its primary
+// segment, even if it is sharded across several owners.
 type Event node.Event
 
 // NodeEvent returns ev as the catalog's type.
 func (ev *Event) NodeEvent() *node.Event { return (*node.Event)(ev) }
 
-// EventByNumber finds an event by the ledger's number.
+// EventByNumber looks up an event by its number in the ledger.
 func (s *Shared) EventByNumber(number stock.EventID) (*Event, bool) {
 	e, ok := s.Node.Catalog().ByNumber(number)
 	return (*Event)(e), ok
 }
 
-// EventID reads an evt_ id.
+// EventID parses an event ID with the evt_ prefix.
 func EventID(name string) (uuid.UUID, bool) {
 	text, ok := strings.CutPrefix(name, PrefixEvent)
 	id, err := uuid.Parse(text)
@@ -48,9 +48,9 @@ func EventID(name string) (uuid.UUID, bool) {
 }
 
 // ErrCatalogStale reports that an event is newer than this node's catalog.
-var ErrCatalogStale = fmt.Errorf("the catalog of this node lacks the event: %w", &node.ErrMoving{})
+var ErrCatalogStale = fmt.Errorf("event is not in this node's catalog yet: %w", &node.ErrMoving{})
 
-// EventByName finds an event by its evt_ id or its slug.
+// EventByName looks up an event by its ID or slug.
 func (s *Shared) EventByName(name string) (*Event, bool) {
 	c := s.Node.Catalog()
 	if id, ok := EventID(name); ok {
@@ -105,8 +105,8 @@ func (ev *Event) SeatLabel(id stock.SeatID) string {
 	return ev.NodeEvent().Label(id)
 }
 
-// Unit is the number of a place of an area. Its segments count each by itself, so they take turns: no number is given
-// twice.
+// Unit returns the number of a unit within its area. Each segment of an area numbers its units independently, so Unit
+// interleaves them to make the numbers unique.
 func Unit(seg *node.Segment, id stock.SeatID) int32 {
 	k := int32(len(seg.Shares))
 	if k == 0 {
@@ -124,12 +124,12 @@ func (ev *Event) SeatLabels(ids []stock.SeatID) []string {
 	return labels
 }
 
-// SellsCategory reports whether a category has a price. The places of the others are not sold.
+// SellsCategory reports whether a category has a price. Categories without one are not for sale.
 func (ev *Event) SellsCategory(category int16) bool {
 	return slices.ContainsFunc(ev.Tiers, func(t node.Tier) bool { return t.Category == category })
 }
 
-// TypeIndex of a ticket type; the first one when no name is given.
+// TypeIndex returns the index of the named ticket type, or of the default type if name is empty.
 func (ev *Event) TypeIndex(name string) (int16, bool) {
 	if name == "" {
 		return ev.DefaultType(), true
@@ -159,7 +159,7 @@ type SeatNamesDoc struct {
 	SectionName string `json:"section_name,omitempty"`
 	Row         string `json:"row,omitempty"`
 	Number      string `json:"number,omitempty"`
-	Space       string `json:"space,omitempty"` // of seats for wheelchair users and who is with them
+	Space       string `json:"space,omitempty"` // set for wheelchair and companion seats
 }
 
 // Values of SeatNamesDoc.Space.
@@ -203,7 +203,7 @@ type ItemDoc struct {
 	Category string   `json:"category"`
 	Type     string   `json:"type"`
 	Price    PriceDoc `json:"price"`
-	State    string   `json:"state,omitempty"` // of an order's line that has ended
+	State    string   `json:"state,omitempty"` // set for an order line that was refunded or charged back
 }
 
 // Item returns the JSON form of a seat or unit.
@@ -222,8 +222,8 @@ func (ev *Event) Item(id stock.SeatID, typ int16, price PriceDoc) ItemDoc {
 	return doc
 }
 
-// Announced reports whether the event is there for everybody. A draft without an opening time is there for the API keys
-// of its organiser and of the house.
+// Announced reports whether the event is publicly visible. A draft without an opening time is visible only to the API
+// keys of its organiser and of the operator.
 func (ev *Event) Announced() bool { return ev.State != StateDraft || !ev.OpensAt.IsZero() }
 
 // EventNotFound returns the problem for an unknown event in the request's path.
@@ -247,7 +247,7 @@ func (s *Shared) Event(r *http.Request) (*Event, error) {
 	return ev, nil
 }
 
-// FindSection returns the first segment of a section, or an area, by its id; nil when there is none.
+// FindSection returns the first segment of the section or area with the given ID, or nil if there is none.
 func (ev *Event) FindSection(section string, area bool) *node.Segment {
 	for seg := range ev.PrimarySegments() {
 		if seg.Area == area && SameText(seg.Section, section) {

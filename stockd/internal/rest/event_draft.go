@@ -11,8 +11,8 @@ import (
 	"ticketrush/stockd/order"
 )
 
-// EventForHolder finds the event of a path. Unlike the method event, it also finds a draft for the holder of one of its
-// orders, tickets or ticket offers: guests can have tickets before the event is announced.
+// EventForHolder is like Event, but also returns a draft to the holder of one of its orders, tickets or ticket offers.
+// Guests can have tickets before the event is announced.
 func (s *Shared) EventForHolder(r *http.Request) (*Event, error) {
 	if ev, ok := s.EventByName(r.PathValue("ev")); ok && !ev.Announced() {
 		if holds, err := s.holdsTicket(r, ev); holds || err != nil {
@@ -24,11 +24,11 @@ func (s *Shared) EventForHolder(r *http.Request) (*Event, error) {
 
 // holdsTicket reports whether the request has a valid token of an order or ticket of the event, or an offer's cookie.
 func (s *Shared) holdsTicket(r *http.Request, ev *Event) (bool, error) {
-	orders, err := s.openedBy(r, order.PurposeOrder, SentTokens(r, "X-Order-Token", "order_"))
+	orders, err := s.validSubjects(r, order.PurposeOrder, SentTokens(r, "X-Order-Token", "order_"))
 	if err != nil {
 		return false, err
 	}
-	tickets, err := s.openedBy(r, order.PurposeTicket, SentTokens(r, "X-Ticket-Token", PrefixTicket))
+	tickets, err := s.validSubjects(r, order.PurposeTicket, SentTokens(r, "X-Ticket-Token", PrefixTicket))
 	if err != nil {
 		return false, err
 	}
@@ -57,8 +57,9 @@ func (s *Shared) holdsOffer(r *http.Request, ev *Event) (bool, error) {
 	return err == nil && offer.Event == ev.Number, err
 }
 
-// openedBy returns the orders or tickets that valid tokens open. It reads the last KnownMax tokens.
-func (s *Shared) openedBy(r *http.Request, purpose string, tokens []string) (ids []uuid.UUID, err error) {
+// validSubjects returns the IDs of the orders or tickets whose tokens are valid. It checks only the last KnownMax
+// tokens.
+func (s *Shared) validSubjects(r *http.Request, purpose string, tokens []string) (ids []uuid.UUID, err error) {
 	for _, text := range tokens[max(0, len(tokens)-KnownMax):] {
 		id, ok := s.TokenSubject(purpose, text)
 		if !ok {
@@ -73,7 +74,7 @@ func (s *Shared) openedBy(r *http.Request, purpose string, tokens []string) (ids
 	return ids, nil
 }
 
-// CacheControl is the Cache-Control header of a document that describes the event. No cache may store a draft.
+// CacheControl returns the Cache-Control header for a response about the event. Unannounced events must not be cached.
 func (ev *Event) CacheControl() string {
 	if ev.Announced() {
 		return "public, max-age=1"

@@ -7,19 +7,20 @@ import (
 	"ticketrush/stockd/order"
 )
 
-// zoneText leaves out what some systems keep beside the zones, such as "localtime" and "posix/…".
-var zoneText = regexp.MustCompile(`^[A-Z][A-Za-z0-9_+-]*(/[A-Za-z0-9_+-]+)*$`)
+// zonePattern matches IANA zone names. It excludes other entries of the system's zone directory, such as "localtime"
+// and "posix/…".
+var zonePattern = regexp.MustCompile(`^[A-Z][A-Za-z0-9_+-]*(/[A-Za-z0-9_+-]+)*$`)
 
-// IsTimeZone reports whether name is a time zone of IANA's, or empty for none.
+// IsTimeZone reports whether name is an IANA time zone or empty.
 func IsTimeZone(name string) bool {
 	if name == "" {
 		return true
 	}
 	_, err := time.LoadLocation(name)
-	return err == nil && name != "Local" && zoneText.MatchString(name)
+	return err == nil && name != "Local" && zonePattern.MatchString(name)
 }
 
-// Location is the time zone of the event's venue, UTC where none is set.
+// Location returns the time zone of the event's venue, or UTC if none is set.
 func (ev *Event) Location() *time.Location {
 	location, err := time.LoadLocation(ev.TimeZone)
 	if err != nil {

@@ -6,7 +6,7 @@ import (
 	"ticketrush/stockd/node"
 )
 
-// TypeAccess says who sees and buys a ticket type.
+// TypeAccess is the JSON form of a ticket type's access level, which controls who can see and buy it.
 type TypeAccess struct {
 	Type   Text   `json:"type"`
 	Access string `json:"access"`
@@ -30,13 +30,13 @@ func (ev *Event) TypesWithAccess(access ...string) (mask uint32) {
 	return mask
 }
 
-// HiddenTypes is the mask of the types that are not open to everybody.
+// HiddenTypes returns the mask of the ticket types that are not public.
 func (ev *Event) HiddenTypes() uint32 {
 	return ev.TypesWithAccess(node.AccessCode, node.AccessKey, node.AccessNobody)
 }
 
-// WithoutTypes returns a copy of the event that knows nothing of some types. Their names are empty, so that the others
-// keep their indexes.
+// WithoutTypes returns a copy of the event without the ticket types in the mask hidden and their prices. It blanks
+// their names instead of removing them, so that the other types keep their indexes.
 func (ev *Event) WithoutTypes(hidden uint32) *Event {
 	seen := *ev
 	seen.TypeAccess, seen.Types = nil, slices.Clone(ev.Types)
@@ -49,12 +49,12 @@ func (ev *Event) WithoutTypes(hidden uint32) *Event {
 	return &seen
 }
 
-// TypeNames are the names that WithoutTypes has left.
+// TypeNames returns the names of the ticket types, except those that WithoutTypes has removed.
 func (ev *Event) TypeNames() []string {
 	return slices.DeleteFunc(slices.Clone(ev.Types), func(name string) bool { return name == "" })
 }
 
-// DefaultType is the first type that WithoutTypes has left; -1: there is none.
+// DefaultType returns the index of the first ticket type that WithoutTypes has not removed, or -1 if there is none.
 func (ev *Event) DefaultType() int16 {
 	return int16(slices.IndexFunc(ev.Types, func(name string) bool { return name != "" }))
 }

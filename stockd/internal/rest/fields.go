@@ -16,16 +16,16 @@ func ValueOr[T any](p *T, otherwise T) T {
 	return *p
 }
 
-// CheckLength returns the composed text, and checks its length.
-func (t Text) CheckLength(pointer string, least, most int, f *problem.FieldErrors) string {
-	if n := t.Length(); n < least || n > most {
-		f.Add(pointer, "%d to %d letters.", least, most)
+// CheckLength returns the text in NFC. It adds an error to f unless the text has lo to hi characters.
+func (t Text) CheckLength(pointer string, lo, hi int, f *problem.FieldErrors) string {
+	if n := t.Length(); n < lo || n > hi {
+		f.Add(pointer, "Must have %d to %d characters.", lo, hi)
 	}
 	return t.String()
 }
 
-// IsSlug reports whether an event or an organiser may be called so.
-func IsSlug(text string) bool { return slugText.MatchString(text) }
+// IsSlug reports whether text is a valid slug for an event or organiser.
+func IsSlug(text string) bool { return slugPattern.MatchString(text) }
 
 // OperatorSeries is the invoice series of events without an organiser. Other series have their organiser's name.
 const OperatorSeries = "house"
@@ -45,7 +45,7 @@ const amountMax = 1_000_000_000_000
 // NameMax is the maximum length of a name, in characters.
 const NameMax = 200
 
-var slugText = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,62}$`)
+var slugPattern = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,62}$`)
 
 // RoomNamePattern matches the name of a waiting room, or the empty string.
 var RoomNamePattern = regexp.MustCompile(`^([a-z0-9][a-z0-9-]{0,31})?$`)

@@ -8,15 +8,15 @@ import (
 	"ticketrush/stockd/internal/rest/problem"
 )
 
-// haltSource is an optional interface of a Node.
+// haltSource is optionally implemented by a Node that can report whether the ledger is halted.
 type haltSource interface {
 	// LedgerHalt returns the halt that the node last read, or nil. It can be one session renewal behind.
 	LedgerHalt() *ledger.Halt
-	// Halted queries the ledger.
+	// Halted queries the ledger for its current state.
 	Halted(ctx context.Context) (bool, error)
 }
 
-// CheckHalt returns ledger.ErrHalted if the node knows of a halt.
+// CheckHalt returns ledger.ErrHalted if the node's cached state shows a halt.
 func (s *Shared) CheckHalt() error {
 	if source, ok := s.Node.(haltSource); ok && source.LedgerHalt() != nil {
 		return ledger.ErrHalted
@@ -24,8 +24,8 @@ func (s *Shared) CheckHalt() error {
 	return nil
 }
 
-// ExplainBusy replaces a "busy" problem that a halt has caused. The flush rejects holds and orders with these outcomes
-// until their owner has noticed the halt.
+// ExplainBusy replaces a LimitBusy or KeyInFlight problem with SalesHalted if the ledger is halted. During a halt,
+// flushes reject holds and orders with those outcomes until the owner has noticed the halt.
 func (s *Shared) ExplainBusy(ctx context.Context, p *problem.Problem) *problem.Problem {
 	source, ok := s.Node.(haltSource)
 	if !ok || p.Type != problem.LimitBusy && p.Type != problem.KeyInFlight {

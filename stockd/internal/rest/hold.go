@@ -12,12 +12,13 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// AuthorizeHold reads the hold's id and checks that the bearer made the hold, or works at the box office.
+// AuthorizeHold parses the hold ID in the request's path. It requires the hold's token, or an API key with the
+// box_office scope, which it returns.
 func (s *Shared) AuthorizeHold(r *http.Request) (uuid.UUID, *Key, error) {
 	text := r.PathValue("id")
 	id, ok := ParseID(text, PrefixHold)
 	if !ok {
-		return NilID, nil, problem.New(problem.NotFound, "This is not the id of a hold.")
+		return NilID, nil, problem.New(problem.NotFound, "Invalid hold ID.")
 	}
 	if key, ok, err := s.LookupKey(r); ok || err != nil {
 		if err == nil && !key.HasScope(ScopeBoxOffice) && r.Header.Get("X-Hold-Token") == "" {
@@ -33,23 +34,26 @@ func (s *Shared) AuthorizeHold(r *http.Request) (uuid.UUID, *Key, error) {
 		return NilID, nil, problem.New(problem.NotYours, "Send the token that came with the hold: X-Hold-Token.")
 	}
 	if err := s.Tokens.Check(order.PurposeHold, token, id); err != nil && !s.IsBoundToken(order.PurposeHold, token, id) {
-		return NilID, nil, problem.New(problem.NotYours, "The token is not of this hold.").WithCause(err)
+		return NilID, nil, problem.New(problem.NotYours, "The token does not belong to this hold.").WithCause(err)
 	}
 	return id, nil, nil
 }
 
-// HoldGone is the answer when there is no such hold: its maker knows that there was one.
+// HoldGone returns the problem for a hold that does not exist. Without an API key it is HoldExpired, because the
+// caller's token proves that the hold once existed.
 func HoldGone(key *Key) *problem.Problem {
 	if key != nil {
-		return problem.New(problem.NotFound, "There is no such hold, or it is over.")
+		return problem.New(problem.NotFound, "The hold does not exist or has expired.")
 	}
-	return problem.New(problem.HoldExpired, "The hold is over: its deadline has passed, or it was released.")
+	return problem.New(problem.HoldExpired, "The hold has expired or was released.")
 }
 
-// HoldScope is the scope of the keys of those who have the hold's token: a pass may have expired since.
+// HoldScope returns the idempotency scope of requests about a hold. It depends on the hold instead of the visitor,
+// whose pass may have expired.
 func HoldScope(id uuid.UUID) uuid.UUID { return HashID("scope/hold", id[:]) }
 
-// FindHold finds the hold, and its event with the hold's prices.
+// FindHold authorizes the request and returns the hold in its path, the event with the hold's prices, and the API key,
+// if any.
 func (s *Shared) FindHold(r *http.Request) (stock.HoldView, *Event, *Key, error) {
 	id, key, err := s.AuthorizeHold(r)
 	if err != nil {
@@ -107,7 +111,8 @@ func (s *Shared) CheckOwner(r *http.Request, part stock.PartitionID) error {
 	if owner.NodeID == s.Node.ID() {
 		return nil
 	}
-	return problem.New(problem.WrongNode, "Ask the owner.").WithHeader("X-Stockd-Owner", owner.APIAddr).
+	return problem.New(problem.WrongNode,
+		"Send the request to the node in X-Stockd-Owner.").WithHeader("X-Stockd-Owner", owner.APIAddr).
 		WithHeader("X-Stockd-Epoch",
 			strconv.FormatInt(owner.Epoch, 10))
 }

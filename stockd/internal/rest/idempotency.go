@@ -13,25 +13,25 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// keyLengths of an Idempotency-Key.
+// Length limits of an Idempotency-Key.
 const (
 	keyLengthMin = 8
 	keyLengthMax = 200
 )
 
-// IdempotencyKey reads the key. A UUID stays itself, so that people find it in the ledger; anything else is hashed to
-// one. Quotes around it are allowed, as the draft of the header has them.
+// IdempotencyKey parses the Idempotency-Key header. A UUID is used as is, so that operators can find it in the ledger;
+// any other value is hashed. The value may be quoted, as in the IETF draft.
 func IdempotencyKey(r *http.Request) (uuid.UUID, error) {
 	values := r.Header.Values("Idempotency-Key")
 	if len(values) == 0 {
 		return uuid.UUID{}, problem.New(problem.KeyMissing,
-			"Send Idempotency-Key: a fresh random UUID for each thing that is wanted, and the same one for each repetition.")
+			"Send Idempotency-Key: a new random UUID for each operation, and the same one for each retry.")
 	}
 	text := values[0]
 	if len(values) > 1 || len(text) < keyLengthMin || len(text) > keyLengthMax ||
 		strings.ContainsFunc(text, func(c rune) bool { return c < '!' || c > '~' }) {
 		return uuid.UUID{}, problem.New(problem.KeyMissing,
-			fmt.Sprintf("Idempotency-Key has to be one value of %d to %d visible ASCII characters; a UUID is best.",
+			fmt.Sprintf("Idempotency-Key must be one value of %d to %d visible ASCII characters, preferably a UUID.",
 				keyLengthMin, keyLengthMax))
 	}
 	if len(text) > 2 && text[0] == '"' && text[len(text)-1] == '"' {
@@ -43,8 +43,8 @@ func IdempotencyKey(r *http.Request) (uuid.UUID, error) {
 	return HashID("key", []byte(text)), nil
 }
 
-// fingerprint is a hash of a request: the operation, its target, and the decoded body, so that spaces and the order of
-// members do not matter.
+// fingerprint hashes a request's operation, target and decoded body. White space and field order in the original JSON
+// do not affect it.
 func fingerprint(operation, target string, body any) (uuid.UUID, error) {
 	text, err := json.Marshal(body)
 	if err != nil {
@@ -63,7 +63,7 @@ func IdempotentRequest(r *http.Request, scope uuid.UUID, operation, target strin
 	return stock.Request{Scope: scope, Key: key, Fingerprint: sum}, err
 }
 
-// RequestID is one id for a request: of its scope and its key.
+// RequestID derives a UUID from a request's idempotency scope and key.
 func RequestID(r stock.Request) uuid.UUID {
 	h := sha256.New()
 	h.Write(r.Scope[:])

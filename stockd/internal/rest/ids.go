@@ -6,7 +6,7 @@ import (
 	"github.com/google/uuid"
 )
 
-// Prefixes of ids.
+// Prefixes of resource IDs.
 const (
 	PrefixChart   = "cht_"
 	PrefixEvent   = "evt_"
@@ -19,7 +19,7 @@ const (
 	PrefixOffer   = "off_"
 )
 
-// ParseID reads an id in its one form: prefix, lower case, dashes.
+// ParseID parses an ID in canonical form: the prefix, then a lower-case UUID with dashes.
 func ParseID(text, prefix string) (uuid.UUID, bool) {
 	rest, ok := strings.CutPrefix(text, prefix)
 	if !ok || len(rest) != 36 {
@@ -29,7 +29,7 @@ func ParseID(text, prefix string) (uuid.UUID, bool) {
 	return id, err == nil && id.String() == rest
 }
 
-// AsUUIDv8 makes a hash a UUID of version 8 (RFC 9562).
+// AsUUIDv8 sets the version and variant bits of a hash to make it a version 8 UUID (RFC 9562).
 func AsUUIDv8(id uuid.UUID) uuid.UUID {
 	id[6] = 0x80 | id[6]&0x0f
 	id[8] = 0x80 | id[8]&0x3f

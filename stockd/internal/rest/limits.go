@@ -19,34 +19,35 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// AccountHeader carries the JWT of the organiser's site that says who is logged in there.
+// AccountHeader carries a JWT from the organiser's site that identifies the logged-in buyer.
 const AccountHeader = "X-Account-Token"
 
-// Limits of what a buyer may be called.
+// Length limits of identity document numbers.
 const (
-	documentTextMax = 200 // letters, as it is typed
-	documentMin     = 4   // letters and digits: less is no document, but a field that was filled in to get on
-	DocumentMax     = 100 // likewise
+	documentTextMax = 200 // characters before normalization
+	documentMin     = 4   // letters and digits; a shorter value is a placeholder
+	DocumentMax     = 100 // letters and digits
 )
 
 // DimensionNames maps the dimensions of purchase limits to their names in the API.
 var DimensionNames = map[stock.Dimension]string{stock.DimensionTid: "tid", stock.DimensionAccount: "account",
 	stock.DimensionDocument: "document", stock.DimensionCode: "code", stock.DimensionCodeBuyer: "code_buyer"}
 
-// limitOwners begin the sentence that says how far a limit is used up.
-var limitOwners = map[stock.Dimension]string{stock.DimensionTid: "You have", stock.DimensionAccount: "Your account has",
+// limitSubjects holds, for each dimension, the start of the message about a partly used limit.
+var limitSubjects = map[stock.Dimension]string{stock.DimensionTid: "You have",
+	stock.DimensionAccount:  "Your account has",
 	stock.DimensionDocument: "One of the documents has", stock.DimensionCode: "This code was used for",
 	stock.DimensionCodeBuyer: "With such codes you have"}
 
-// limitUnits say what a limit is for, where nothing of it is used up.
+// limitUnits holds, for each dimension, the unit for messages that state only the limit.
 var limitUnits = map[stock.Dimension]string{
 	stock.DimensionTid: "tickets per visitor", stock.DimensionAccount: "tickets per account",
 	stock.DimensionDocument: "tickets per document", stock.DimensionCode: "tickets with this code",
 	stock.DimensionCodeBuyer: "tickets per buyer with such codes",
 }
 
-// Pseudonym is a key of a counter: the same for the same person at the same event, and meaningless without the nodes'
-// secret. A plain hash would not do: numbers of documents are few enough to try them all.
+// Pseudonym returns the key of a purchase limit counter. It is stable for one name at one event. It is an HMAC under
+// the nodes' secret, because a plain hash of a document number could be reversed by brute force.
 func (s *Shared) Pseudonym(domain string, ev *Event, name string) uuid.UUID {
 	mac := hmac.New(sha256.New, s.Pseudonyms)
 	for _, part := range [][]byte{[]byte("ticketrush/api/v1/" + domain), ev.ID[:], []byte(name)} {
@@ -58,18 +59,18 @@ func (s *Shared) Pseudonym(domain string, ev *Event, name string) uuid.UUID {
 	return id
 }
 
-// AccountName is the account that the request's token names, empty without one.
+// AccountName verifies the request's account token and returns its account, or "" if there is no token.
 func (s *Shared) AccountName(r *http.Request) (string, error) {
 	values := r.Header.Values(AccountHeader)
 	switch {
 	case len(values) == 0:
 		return "", nil
 	case len(values) > 1:
-		return "", AccountProblem("malformed", AccountHeader+" is there several times.")
+		return "", AccountProblem("malformed", AccountHeader+" was sent more than once.")
 	case s.Accounts == nil:
 		return "", AccountProblem("not-configured",
-			"The nodes have no keys to check account tokens with; whoever runs them sets account_keys_file. Without the "+
-				"header limits count per visitor.")
+			"Account tokens cannot be verified: the operator must set account_keys_file. Without the header, limits apply "+
+				"per visitor.")
 	}
 	name, err := s.Accounts.Account(values[0], s.Now())
 	var fault *account.Fault
@@ -84,18 +85,19 @@ func AccountProblem(reason, detail string) *problem.Problem {
 	return problem.New(problem.AccountToken, detail).With("reason", reason).WithHeader("WWW-Authenticate", AccountHeader)
 }
 
-// NormalizeDocuments reads numbers of documents as people write them: compatibility forms are made plain (NFKC),
-// letters large, look-alikes ASCII, and everything that is neither letter nor digit is left out.
+// NormalizeDocuments converts identity document numbers to a canonical form and validates their length. It applies
+// NFKC, converts to upper case, maps look-alike characters to ASCII, and drops everything except letters and digits.
 func NormalizeDocuments(texts []string) (documents []string, f problem.FieldErrors) {
 	if len(texts) > stock.QuantityMax {
-		f.Add("/buyer/documents", "At most %d.", stock.QuantityMax)
+		f.Add("/buyer/documents", "At most %d documents are allowed.", stock.QuantityMax)
 		return nil, f
 	}
 	for i, text := range texts {
 		plain := normalizedDocument(text)
 		if n := utf8.RuneCountInString(plain); utf8.RuneCountInString(text) > documentTextMax ||
 			n < documentMin || n > DocumentMax {
-			f.Add("/buyer/documents/"+strconv.Itoa(i), "%d to %d letters and digits, at most %d characters.", documentMin,
+			f.Add("/buyer/documents/"+strconv.Itoa(i),
+				"Must have %d to %d letters and digits, and at most %d characters.", documentMin,
 				DocumentMax, documentTextMax)
 		}
 		documents = append(documents, plain)
@@ -104,7 +106,7 @@ func NormalizeDocuments(texts []string) (documents []string, f problem.FieldErro
 }
 
 func normalizedDocument(text string) string {
-	text = strings.ToValidUTF8(text, "\ufffd") // else NFKC leaves what follows a broken byte as it is
+	text = strings.ToValidUTF8(text, "\ufffd") // otherwise NFKC skips the text after an invalid byte
 	return strings.Map(func(c rune) rune {
 		switch {
 		case unicode.IsDigit(c):

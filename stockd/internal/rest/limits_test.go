@@ -18,7 +18,7 @@ func TestDocumentLookalikesAreNormalized(t *testing.T) {
 	}
 }
 
-// FuzzDocument: a document that is written down once more in its plain form is the same.
+// FuzzDocument checks that normalizedDocument is idempotent and returns valid UTF-8.
 func FuzzDocument(f *testing.F) {
 	for _, seed := range []string{"X-123 4567", "p987", "Ｘ１２３", "ß", "ŉabc", "١٢٣٤", "\xff", "",
 		"\u0345", "ﬁnal", "K1234"} {
@@ -27,7 +27,7 @@ func FuzzDocument(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		plain := normalizedDocument(text)
 		if again := normalizedDocument(plain); again != plain || !utf8.ValidString(plain) {
-			t.Fatalf("%q is %q, and that is %q", text, plain, again)
+			t.Fatalf("%q is normalized to %q, and then to %q", text, plain, again)
 		}
 	})
 }

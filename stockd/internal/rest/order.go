@@ -18,8 +18,8 @@ type BuyerDoc struct {
 	Unreadable bool `json:"unreadable,omitempty"`
 }
 
-// KnownMax bounds how many orders, and how many tickets, one list reads. Browsers send the cookies that are set last at
-// the end.
+// KnownMax limits how many order tokens, and how many ticket tokens, are read from one request. The last ones are used,
+// because browsers send the newest cookies last.
 const KnownMax = 100
 
 // EventSummary identifies an event in a list. It is empty if this node does not know the event yet.
@@ -38,7 +38,7 @@ func (s *Shared) SummarizeEvent(number stock.EventID) (*Event, EventSummary) {
 	return ev, EventSummary{Event: PrefixEvent + ev.ID.String(), EventName: ev.Name, StartsAt: FormatTime(ev.StartsAt)}
 }
 
-// OrderNumber is the short number of an order, by which buyers and support call it.
+// OrderNumber returns the short order number that buyers and support staff use.
 func OrderNumber(id uuid.UUID) string { return order.Number(id) }
 
 // OrderLines returns the order lines, with current prices, for held seats.
@@ -52,7 +52,8 @@ func (ev *Event) OrderLines(seats []stock.HeldSeat) []stock.OrderLine {
 	return lines
 }
 
-// Order finds the order of a path. It requires the order's token, or an API key with a scope.
+// Order returns the order in the request's path, its event, and the API key, if any. It requires the order's token, or
+// an API key with the scope.
 func (s *Shared) Order(r *http.Request, scope string) (*ledger.Order, *Event, *Key, error) {
 	id, err := PathOrderID(r)
 	if err != nil {
@@ -86,12 +87,12 @@ func (s *Shared) Order(r *http.Request, scope string) (*ledger.Order, *Event, *K
 func PathOrderID(r *http.Request) (uuid.UUID, error) {
 	id, ok := ParseID(r.PathValue("id"), PrefixOrder)
 	if !ok {
-		return id, problem.New(problem.NotFound, "This is not the id of an order.")
+		return id, problem.New(problem.NotFound, "Invalid order ID.")
 	}
 	return id, nil
 }
 
-// AuthorizeOrder checks the token of an order, or the API key.
+// AuthorizeOrder requires the order's token, or an API key with the scope, which it returns.
 func (s *Shared) AuthorizeOrder(r *http.Request, id uuid.UUID, scope string) (*Key, error) {
 	if key, ok, err := s.LookupKey(r); ok || err != nil {
 		if err != nil || key.HasScope(scope) {
@@ -108,8 +109,8 @@ func (s *Shared) AuthorizeOrder(r *http.Request, id uuid.UUID, scope string) (*K
 // OrderScope returns the idempotency scope of requests about an order.
 func OrderScope(id uuid.UUID) uuid.UUID { return HashID("scope/order", id[:]) }
 
-// Limits of a refund's wish.
+// Limits of a refund request.
 const (
 	RefundItemsMax  = 1000
-	RefundReasonMax = 200 // letters
+	RefundReasonMax = 200 // characters
 )

@@ -12,15 +12,15 @@ import (
 	"ticketrush/stockd/ticket/paper"
 )
 
-// kinds of codes that a client may ask for.
+// symbologies lists the barcode types that a client may request.
 var symbologies = []paper.Symbology{paper.QR, paper.Aztec}
 
 // PrintOptions holds the language, barcode type, time zone and format of a printed document.
 type PrintOptions struct {
 	Code   paper.Symbology
 	Lang   locale.Language
-	zone   *time.Location // nil: the venue's
-	Format string         // the query, to be carried on
+	zone   *time.Location // nil means the venue's time zone
+	Format string         // the query string, for links to other formats
 }
 
 // Text returns a translated string for a printed document.
@@ -37,12 +37,12 @@ func ParsePrintOptions(r *http.Request) (PrintOptions, error) {
 		p.Code = paper.Symbology(text)
 	}
 	if !slices.Contains(symbologies, p.Code) {
-		f.Add("code", "A code is drawn as qr or aztec.")
+		f.Add("code", "Must be qr or aztec.")
 	}
 	if name := query.Get("tz"); name != "" {
 		zone, err := time.LoadLocation(name)
 		if err != nil || !IsTimeZone(name) {
-			f.Add("tz", "This time zone is not known. Give a name of the IANA database, such as Europe/Berlin.")
+			f.Add("tz", "Unknown time zone. Use an IANA name, such as Europe/Berlin.")
 		}
 		p.zone = zone
 	}
@@ -55,7 +55,8 @@ func ParsePrintOptions(r *http.Request) (PrintOptions, error) {
 	return p, nil
 }
 
-// WriteDocument answers with something to print. It has codes and names in it: no cache may keep it.
+// WriteDocument sends a printable document, or returns err if it is not nil. It forbids caching, because documents
+// contain ticket codes and names.
 func WriteDocument(w http.ResponseWriter, contentType, name string, body []byte, err error) error {
 	if err != nil {
 		return err
@@ -72,7 +73,7 @@ func WriteDocument(w http.ResponseWriter, contentType, name string, body []byte,
 	return nil
 }
 
-// PrintedTime returns a time in the zone that p asks for, or else in the venue's.
+// PrintedTime converts at to the time zone in p, which defaults to the venue's.
 func (ev *Event) PrintedTime(at time.Time, p PrintOptions) time.Time {
 	return at.In(cmp.Or(p.zone, ev.Location()))
 }

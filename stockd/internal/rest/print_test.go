@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestPrintedTimeIsTheVenues(t *testing.T) {
+func TestPrintedDateDefaultsToVenueZone(t *testing.T) {
 	t.Parallel()
 	start := time.Date(2027, 6, 11, 18, 0, 0, 0, time.UTC)
 	tokyo, err := time.LoadLocation("Asia/Tokyo")
@@ -14,7 +14,7 @@ func TestPrintedTimeIsTheVenues(t *testing.T) {
 	}
 	for _, c := range []struct {
 		zone  string
-		hours int // until it ends; 0: not known
+		hours int // duration of the event; 0 if unknown
 		asked *time.Location
 		want  string
 	}{

@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// RateLimiter bounds the requests of one client, so that scraping and floods do not cost the sale. Its memory is
-// bounded: clients share a fixed table of cells, and a client that takes a cell from another starts with a full bucket.
-// So a flood of clients can only make the limit milder, and never locks anybody out.
+// RateLimiter is a per-client token bucket that protects the sale from scraping and request floods. It uses constant
+// memory: clients are hashed into a fixed table, and a client that evicts another starts with a full bucket. A flood of
+// distinct clients can therefore only weaken the limit, and never locks a client out.
 type RateLimiter struct {
 	perSecond, burst float64
 	seed             maphash.Seed
@@ -25,11 +25,12 @@ type limitShard struct {
 
 type limitCell struct {
 	client uint64
-	left   float64
+	tokens float64
 	at     time.Time
 }
 
-// NewRateLimiter allows bursts of twice the rate. Nil, for a rate below 0, allows everything.
+// NewRateLimiter returns a limiter with a burst size of twice the rate. For a negative rate it returns nil, which
+// allows every request.
 func NewRateLimiter(perSecond float64) *RateLimiter {
 	if perSecond < 0 {
 		return nil
@@ -53,18 +54,18 @@ func (l *RateLimiter) Allow(client string, weight float64, now time.Time) (time.
 	defer shard.mu.Unlock()
 	burst, rate := l.burst*weight, l.perSecond*weight
 	if cell.client != h {
-		*cell = limitCell{client: h, left: burst, at: now}
+		*cell = limitCell{client: h, tokens: burst, at: now}
 	}
-	cell.left = math.Min(burst, cell.left+rate*now.Sub(cell.at).Seconds())
+	cell.tokens = math.Min(burst, cell.tokens+rate*now.Sub(cell.at).Seconds())
 	cell.at = now
-	if cell.left < 1 {
-		return time.Duration((1 - cell.left) / rate * float64(time.Second)), false
+	if cell.tokens < 1 {
+		return time.Duration((1 - cell.tokens) / rate * float64(time.Second)), false
 	}
-	cell.left--
+	cell.tokens--
 	return 0, true
 }
 
-// Refund returns the token that Allow took.
+// Refund puts the token that Allow took back into the client's bucket.
 func (l *RateLimiter) Refund(client string) {
 	if l == nil {
 		return
@@ -73,7 +74,7 @@ func (l *RateLimiter) Refund(client string) {
 	shard.mu.Lock()
 	defer shard.mu.Unlock()
 	if cell.client == h {
-		cell.left++
+		cell.tokens++
 	}
 }
 
@@ -84,11 +85,11 @@ func (l *RateLimiter) find(client string) (hash uint64, shard *limitShard, cell 
 }
 
 // AddressKey returns the rate-limit key of the client's address, and its weight. An IPv6 /64 counts as one address.
-func (s *Shared) AddressKey(r *http.Request, behind float64) (name string, weight float64) {
+func (s *Shared) AddressKey(r *http.Request, scale float64) (name string, weight float64) {
 	ip := s.ClientIP(r)
 	if addr, err := netip.ParseAddr(ip); err == nil && addr.Is6() {
-		line, _ := addr.Prefix(64) // fails for longer ones than an address has
-		ip = line.String()
+		prefix, _ := addr.Prefix(64) // cannot fail for an IPv6 address
+		ip = prefix.String()
 	}
-	return "ip " + ip, behind
+	return "ip " + ip, scale
 }

@@ -20,8 +20,8 @@ func FormatTime(t time.Time) string {
 	return t.UTC().Truncate(time.Millisecond).Format(time.RFC3339Nano)
 }
 
-// SecondsUntil is for the members named …_in_s: whole seconds, rounded down so that nobody is promised more than there
-// is, never negative.
+// SecondsUntil returns the whole seconds from now until t, for JSON fields named …_in_s. It rounds down, so that it
+// never overstates the remaining time, and is never negative.
 func SecondsUntil(t, now time.Time) int64 { return max(0, int64(t.Sub(now)/time.Second)) }
 
 // WriteJSON sends body as a JSON response. It forbids caching unless the handler has set Cache-Control.
@@ -44,13 +44,14 @@ func WriteJSON(w http.ResponseWriter, status int, body any) error {
 // MarkReplayed marks the response as the replay of an earlier request with the same idempotency key.
 func MarkReplayed(w http.ResponseWriter) { w.Header().Set("Idempotency-Replayed", "true") }
 
-// EntityTag is a strong tag of some bytes.
+// EntityTag returns a strong ETag for body.
 func EntityTag(body []byte) string {
 	sum := sha256.Sum256(body)
 	return `"` + base64.RawURLEncoding.EncodeToString(sum[:12]) + `"`
 }
 
-// NotModified sets the tag and, when the client has it already, answers 304. Comparison is weak (RFC 9110, 13.1.2).
+// NotModified sets the ETag header. If If-None-Match has the tag, it sends 304 and returns true. It uses weak
+// comparison (RFC 9110, 13.1.2).
 func NotModified(w http.ResponseWriter, r *http.Request, tag string) bool {
 	w.Header().Set("ETag", tag)
 	if !tagMatches(r.Header.Get("If-None-Match"), strings.TrimPrefix(tag, "W/")) {
@@ -60,7 +61,7 @@ func NotModified(w http.ResponseWriter, r *http.Request, tag string) bool {
 	return true
 }
 
-// tagMatches is whether a list of tags, or *, has the tag.
+// tagMatches reports whether an If-None-Match list contains tag or "*".
 func tagMatches(list, tag string) bool {
 	for one := range strings.SplitSeq(list, ",") {
 		if one = strings.TrimPrefix(strings.TrimSpace(one), "W/"); one == tag || one == "*" {
@@ -72,5 +73,5 @@ func tagMatches(list, tag string) bool {
 
 // UnknownPath returns the problem for a path that is not part of the API.
 func UnknownPath(http.ResponseWriter, *http.Request) error {
-	return problem.New(problem.NotFound, "The paths of the API are in /v1/openapi.yaml.")
+	return problem.New(problem.NotFound, "Unknown path. /v1/openapi.yaml lists the paths of the API.")
 }

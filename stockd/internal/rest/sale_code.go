@@ -12,7 +12,7 @@ import (
 // SaleCodeHeader carries a buyer's sale code.
 const SaleCodeHeader = "X-Sale-Code"
 
-// Lengths of a sale code, in letters and digits. Ten random ones are harder to guess than an access code.
+// Length limits of a sale code, in letters and digits. Ten random characters are harder to guess than an access code.
 const (
 	SaleCodeMin = 10
 	SaleCodeMax = 40
@@ -23,7 +23,7 @@ func CodeRejected(reason, detail string) *problem.Problem {
 	return problem.New(problem.CodeRefused, detail).With("reason", reason)
 }
 
-// NormalizeSaleCode is the form in which the ledger finds a code; ok is false for a text that cannot be one.
+// NormalizeSaleCode returns the form in which the ledger looks up a sale code. ok is false if its length is invalid.
 func NormalizeSaleCode(text string) (plain string, ok bool) {
 	if len(text) > 4*SaleCodeMax {
 		return "", false
@@ -32,8 +32,8 @@ func NormalizeSaleCode(text string) (plain string, ok bool) {
 	return plain, len(plain) >= SaleCodeMin && len(plain) <= SaleCodeMax
 }
 
-// RequireSaleCode requires a sale code that is good now. It asks the ledger each time, so that a revocation counts at
-// once.
+// RequireSaleCode returns the request's sale code if it is currently valid. It always queries the ledger, so that a
+// revocation takes effect immediately.
 func (s *Shared) RequireSaleCode(r *http.Request, ev *Event) (code *ledger.Code, err error) {
 	text := r.Header.Get(SaleCodeHeader)
 	if text == "" {

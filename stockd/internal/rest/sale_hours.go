@@ -18,7 +18,7 @@ func (ev *Event) ForBoxOffice() *Event {
 	return &later
 }
 
-// OnSale is whether new holds may be made now.
+// OnSale returns a NotOnSale problem unless the event accepts new holds at the time now.
 func (ev *Event) OnSale(now time.Time) error {
 	over := ev.NodeEvent().SalesOver(now)
 	if ev.State == StateOnSale && !ev.OpensAt.After(now) && !over {
@@ -33,12 +33,12 @@ func (ev *Event) OnSale(now time.Time) error {
 	case !ev.CancelledAt.IsZero():
 		p.Detail = "The event was cancelled."
 	case ev.State == StateOnSale, ev.State == StateDraft && ev.OpensAt.After(now):
-		p.Detail = "It has not opened yet."
+		p.Detail = "The sale has not opened yet."
 		return p.With("opens_at", FormatTime(ev.OpensAt)).With("opens_in_s", SecondsUntil(ev.OpensAt, now))
 	case ev.State == StatePaused:
-		p.Detail = "The sale is paused; it goes on."
+		p.Detail = "The sale is paused and will resume."
 	case ev.State == StateDraft:
-		p.Detail = "It is not open yet."
+		p.Detail = "The sale is not open yet."
 	default:
 		p.Detail = "The sale has ended."
 	}

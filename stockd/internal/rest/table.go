@@ -7,8 +7,8 @@ import (
 	"ticketrush/stockd/internal/rest/problem"
 )
 
-// WriteTable answers with a JSON document, or with a table where ?format= is csv or xlsx. A CSV file takes ?locale=.
-// The table's name is that of the file.
+// WriteTable sends doc as JSON or, if the format parameter is csv or xlsx, the result of table as a download named
+// after the table. The locale parameter selects the CSV dialect.
 func WriteTable(w http.ResponseWriter, r *http.Request, doc any, table func() *finance.Spreadsheet) (err error) {
 	format := r.URL.Query().Get("format")
 	if format == "" || format == "json" {
@@ -26,8 +26,8 @@ func WriteTable(w http.ResponseWriter, r *http.Request, doc any, table func() *f
 			return err
 		}
 	default:
-		return problem.New(problem.Malformed, "The format is json, csv or xlsx.")
+		return problem.New(problem.Malformed, "The format must be json, csv or xlsx.")
 	}
-	_, _ = NewDownload(w, t.Name, format).Write(file) // fails when the client has gone
+	_, _ = NewDownload(w, t.Name, format).Write(file) // fails only if the client has disconnected
 	return nil
 }

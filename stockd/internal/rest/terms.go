@@ -36,8 +36,8 @@ func (ev *Event) WithDiscount(d stock.Discount) *Event {
 	return ev
 }
 
-// RefundsUntil returns the deadline for the buyer's own refund of an order; zero: there is none. It is the latest of
-// the hold's terms and all later ones, but not after the event's current end.
+// RefundsUntil returns the deadline until which the buyer may refund an order, or zero if they may not. It is the
+// latest deadline among the hold's terms and all later terms, capped at the event's current end.
 func (s *Shared) RefundsUntil(ctx context.Context, ev *Event, o *ledger.Order) (time.Time, error) {
 	until := ev.RefundsUntil
 	longer := func(f node.FormerTerms) bool { return f.RefundsUntil.After(until) }

@@ -10,14 +10,14 @@ import (
 	"ticketrush/stockd/internal/rest/problem"
 )
 
-// Text is written by a person, in a body. As JSON it stays as it was sent, so that a repeated request keeps its
-// fingerprint. The ledger gets its composed form.
+// Text is free text in a request body. It marshals exactly as it was sent, so that a retry keeps its fingerprint.
+// String returns the normalized form that the ledger stores.
 type Text string
 
-// String is the composed form (NFC), in which texts are stored.
+// String returns the text in Unicode normalization form NFC.
 func (t Text) String() string { return norm.NFC.String(string(t)) }
 
-// Length returns the length in characters, as the limits of the contract count them.
+// Length returns the number of code points after normalization, which is the unit of the API's length limits.
 func (t Text) Length() int { return utf8.RuneCountInString(t.String()) }
 
 // ComposeAll returns the NFC form of each text.
@@ -29,11 +29,10 @@ func ComposeAll(texts []Text) []string {
 	return out
 }
 
-// SameText reports whether two texts differ in nothing but the form of their letters. Old charts and events have
-// other forms than NFC.
+// SameText reports whether a and b are equal after NFC normalization. Older charts and events were stored unnormalized.
 func SameText(a, b string) bool { return a == b || norm.NFC.String(a) == norm.NFC.String(b) }
 
-// IndexText finds a text in a list, as it is written or else in another form of its letters; -1: it is not there.
+// IndexText returns the index of name in list, or -1. It prefers an exact match to one by SameText.
 func IndexText(list []string, name string) int {
 	other := -1
 	for i, s := range list {
@@ -47,23 +46,23 @@ func IndexText(list []string, name string) int {
 	return other
 }
 
-// InvalidTextError is an otherwise valid body with texts that cannot be stored. The body was read, with U+FFFD in their
-// place.
+// InvalidTextError reports strings that cannot be stored in an otherwise valid body. The body was still decoded, with
+// U+FFFD in place of invalid characters.
 type InvalidTextError struct{ *problem.Problem }
 
 func (b *InvalidTextError) Unwrap() error { return b.Problem }
 
-// CheckText says why a string of a JSON body cannot be stored; empty when it can. raw is the string as it was sent.
+// CheckText returns an error message if the JSON string s cannot be stored, and otherwise "". raw is the string before
+// decoding.
 func CheckText(s string, raw []byte) string {
 	switch {
 	case strings.Contains(s, "\x00"):
-		return "The text has a NUL character (\\u0000), which cannot be stored. Leave it out."
+		return "The text contains a NUL character (\\u0000), which cannot be stored. Remove it."
 	case !utf8.Valid(raw):
 		return "The text is not UTF-8. Save the file as UTF-8, or set your program to send UTF-8."
 	case strings.ContainsRune(s, utf8.RuneError) && !bytes.ContainsRune(raw, utf8.RuneError) &&
 		!bytes.Contains(bytes.ToLower(raw), []byte(`\ufffd`)):
-		return "The text has half of a surrogate pair, which is no character. Send both halves, or the character " +
-			"itself."
+		return "The text contains half of a surrogate pair. Send both halves, or the character itself."
 	}
 	return ""
 }

@@ -14,7 +14,7 @@ import (
 	"ticketrush/stockd/order"
 )
 
-// HolderNameMax is the length of a name, in letters.
+// HolderNameMax is the maximum length of a ticket holder's name, in characters.
 const HolderNameMax = 200
 
 // States of a ticket.
@@ -26,8 +26,7 @@ const (
 // IsVoid reports whether a ticket was voided.
 func IsVoid(t *ledger.Ticket) bool { return !t.VoidedAt.IsZero() }
 
-// HasTicketToken says whether the request carries the token of a ticket that changed hands, in one of its headers or as
-// a cookie.
+// HasTicketToken reports whether the request has the token of a transferred ticket, in a header or a cookie.
 func (s *Shared) HasTicketToken(r *http.Request, id uuid.UUID) bool {
 	texts := r.Header.Values("X-Ticket-Token")
 	if cookie, err := r.Cookie(CookieName(PrefixTicket + id.String())); err == nil {
@@ -41,7 +40,7 @@ func (s *Shared) CheckTicketToken(text string, id uuid.UUID) error {
 	return s.Tokens.Check(order.PurposeTicket, text, id)
 }
 
-// Whether tickets carry names.
+// Values of the ticket rule for holder names.
 const (
 	NamesNone     = "none"
 	NamesOptional = "optional"
@@ -53,32 +52,33 @@ type TTLBody struct {
 	TTL *int64 `json:"ttl_s,omitempty"`
 }
 
-// FindOffer returns the offer of a code, and the API key that it is bound to, if any. An open offer ends with its key.
-// Like Orders.ShowOffer, it returns an offer that cannot be accepted together with an order.TicketRefused.
+// FindOffer returns the ticket offer with the given code, and the API key that it is bound to, if any. An open offer is
+// valid only as long as that key. Like Orders.ShowOffer, FindOffer returns an offer that cannot be accepted together
+// with an order.TicketRefused.
 func (s *Shared) FindOffer(ctx context.Context, code string) (ledger.TicketOffer, *Key, error) {
-	offer, refused := s.Orders.ShowOffer(ctx, code)
-	if _, found := errors.AsType[*order.TicketRefused](refused); refused != nil && !found {
-		return offer, nil, refused
+	offer, rejection := s.Orders.ShowOffer(ctx, code)
+	if _, found := errors.AsType[*order.TicketRefused](rejection); rejection != nil && !found {
+		return offer, nil, rejection
 	}
 	origin, err := s.OriginKey(ctx, offer.ID)
 	if err != nil || origin == NilID {
-		return offer, nil, cmp.Or(err, refused)
+		return offer, nil, cmp.Or(err, rejection)
 	}
 	key, err := s.validKey(ctx, origin)
 	if err == nil && key == nil && offer.State != "accepted" {
 		err = ErrOfferKeyInvalid
 	}
-	return offer, key, cmp.Or(err, refused)
+	return offer, key, cmp.Or(err, rejection)
 }
 
 // ErrOfferKeyInvalid rejects an offer whose API key was revoked or has expired.
 var ErrOfferKeyInvalid error = &order.TicketRefused{Why: ledger.ChangeOfferOver}
 
 const (
-	// OfferCodeMax bounds a code as people type it, with spaces and dashes.
+	// OfferCodeMax is the maximum length of an offer code, including spaces and dashes.
 	OfferCodeMax = 64
-	// OfferCookie keeps the code that a browser was shown last, for OfferCookieFor: until its page is loaded again, or
-	// somebody comes back from signing in.
+	// OfferCookie stores the offer code that a browser last viewed, so that the code survives a reload or a sign-in. It
+	// expires after OfferCookieFor.
 	OfferCookie    = "offer"
 	OfferCookieFor = time.Hour
 )

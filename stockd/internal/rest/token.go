@@ -12,7 +12,7 @@ import (
 	"ticketrush/stockd/order"
 )
 
-// tokenOf is the token of a hold or an order: from its header, or else from the cookie that is named as its id.
+// tokenOf returns the token in the given header, or else in the cookie for the resource id.
 func tokenOf(r *http.Request, header, id string) string {
 	if text := r.Header.Get(header); text != "" {
 		return text
@@ -45,7 +45,7 @@ func SentTokens(r *http.Request, header, prefix string) []string {
 	return texts
 }
 
-// CookieName is hold_<uuid>, order_<uuid> or tkt_<uuid>.
+// CookieName returns the name of the token cookie for a resource ID: hold_<uuid>, order_<uuid> or tkt_<uuid>.
 func CookieName(id string) string {
 	if rest, ok := strings.CutPrefix(id, PrefixOrder); ok {
 		return "order_" + rest
@@ -53,8 +53,8 @@ func CookieName(id string) string {
 	return id
 }
 
-// SetTokenCookie gives a browser the token, out of reach for scripts. Lax, because the way back from the bank is a
-// navigation from another site.
+// SetTokenCookie stores a token in an HttpOnly cookie. It uses SameSite=Lax, because the return from the payment
+// provider is a cross-site navigation.
 func (s *Shared) SetTokenCookie(w http.ResponseWriter, r *http.Request, id, token string, until time.Time) {
 	http.SetCookie(w, &http.Cookie{
 		Name: CookieName(id), Value: token, Path: "/v1/", HttpOnly: true, Secure: s.IsSecure(r),

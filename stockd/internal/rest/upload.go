@@ -16,9 +16,9 @@ import (
 
 // Limits of the uploads of one node: charts, guest lists, code lists and event changes.
 const (
-	UploadBytesMax  = 4 * ChartBodyMax // of all bodies in memory
-	UploadsParsed   = 2                // at the same time
-	UploadQueueTime = 5 * time.Second  // that a request waits for either limit
+	UploadBytesMax  = 4 * ChartBodyMax // total size of the bodies in memory
+	UploadsParsed   = 2                // concurrent parsers
+	UploadQueueTime = 5 * time.Second  // longest wait for either limit
 )
 
 var (
@@ -52,7 +52,7 @@ func (u *Uploads) Parse(w http.ResponseWriter, r *http.Request, limit int64, typ
 		}
 		defer u.Bytes.Release(size)
 	}
-	SetReadTimeout(w, chartBodyWithin)
+	SetReadTimeout(w, uploadTimeout)
 	body, contentType, err := ReadBody(w, r, limit, types...)
 	if err != nil {
 		return err
@@ -88,7 +88,7 @@ func checkShape(body []byte) error {
 	}
 	switch err := jsonLimits.Check(body); {
 	case errors.Is(err, jsonscan.ErrDepth):
-		return tooDeep()
+		return depthProblem()
 	case err != nil:
 		return problem.InvalidField("", fmt.Sprintf("The body exceeds a limit: %v.", err))
 	}

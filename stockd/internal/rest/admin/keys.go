@@ -15,17 +15,17 @@ import (
 	"ticketrush/stockd/internal/rest/problem"
 )
 
-// Roles are the scopes that a key may have, the widest first.
+// Roles returns the scopes that an API key may have, broadest first.
 func Roles() []string {
 	return []string{rest.ScopeOps, rest.ScopeOrganiser, rest.ScopeBoxOffice, rest.ScopeSupport, rest.ScopeSell,
 		rest.ScopeGate, rest.ScopeFinance}
 }
 
-// keyNameMax bounds the name of a key and that of its person, in letters.
+// keyNameMax is the maximum length of a key's name and of its person's name, in characters.
 const keyNameMax = 100
 
-// objectID matches the ID of an event, order, hold or ticket. A key's name is the subject of audit entries, so an ID
-// as the name would put them into the journal of another organiser's event.
+// objectID matches the ID of an event, order, hold or ticket. Such names are rejected for keys: a key's name is the
+// subject of audit entries, which would then appear in the audit log of another organiser's event.
 var objectID = regexp.MustCompile(`^(evt|ord|hold|tkt)_[0-9a-f-]{36}$`)
 
 type newKeyBody struct {
@@ -44,16 +44,16 @@ type keyDoc struct {
 	CreatedAt string   `json:"created_at"`
 	EndsAt    string   `json:"ends_at,omitempty"`
 	RevokedAt string   `json:"revoked_at,omitempty"`
-	// Yours is set on the key of the request, and Revocable on those that it may revoke.
+	// Yours marks the caller's own key, and Revocable the keys that the caller may revoke.
 	Yours     bool `json:"yours"`
 	Revocable bool `json:"revocable"`
-	// Key is the key itself, in the answer that makes it and in no other.
+	// Key is the secret. It is returned only in the response that creates it.
 	Key string `json:"key,omitempty"`
 }
 
 type keysDoc struct {
 	Keys []keyDoc `json:"keys"`
-	// Roles are those that the key of the request may give.
+	// Roles lists the roles that the caller may grant.
 	Roles     []string `json:"roles"`
 	Organiser string   `json:"organiser,omitempty"`
 }
@@ -70,14 +70,14 @@ func keyDocOf(k *ledger.APIKey) keyDoc {
 	return doc
 }
 
-// canGrant reports whether the key may make, and revoke, one with these scopes for an organiser: nobody gives more than
-// they have.
+// canGrant reports whether k may create or revoke a key with the given scopes and organiser. A key cannot grant more
+// than its own permissions.
 func canGrant(k rest.Key, scopes []string, organiser string) bool {
 	return (k.Organiser == "" || k.Organiser == organiser) &&
 		!slices.ContainsFunc(scopes, func(scope string) bool { return !k.HasScope(scope) })
 }
 
-// rolesOf are those of the key, and those that they include.
+// rolesOf returns the key's roles, including implied ones.
 func rolesOf(k rest.Key) []string {
 	return slices.DeleteFunc(Roles(), func(role string) bool { return !k.HasScope(role) })
 }
@@ -89,8 +89,7 @@ type meDoc struct {
 	Organiser string   `json:"organiser,omitempty"`
 }
 
-// GetMe handles GET /v1/me.
-// It describes the key of the request.
+// GetMe handles GET /v1/me. It describes the caller's API key.
 func (s *Server) GetMe(w http.ResponseWriter, r *http.Request) error {
 	key, err := s.RequireKey(r, Roles()...)
 	if err != nil {
@@ -100,8 +99,7 @@ func (s *Server) GetMe(w http.ResponseWriter, r *http.Request) error {
 	return rest.WriteJSON(w, http.StatusOK, meDoc{key.Name, key.Person, rolesOf(key), key.Organiser})
 }
 
-// ListKeys handles GET /v1/keys.
-// It lists the keys that are good for the events of the request's key.
+// ListKeys handles GET /v1/keys. An organiser's key sees only the keys of that organiser.
 func (s *Server) ListKeys(w http.ResponseWriter, r *http.Request) error {
 	key, err := s.RequireKey(r, rest.ScopeOrganiser)
 	if err != nil {
@@ -125,33 +123,33 @@ func (s *Server) ListKeys(w http.ResponseWriter, r *http.Request) error {
 	return rest.WriteJSON(w, http.StatusOK, doc)
 }
 
-// check says everything that is wrong with a new key, as far as its maker does not matter.
+// check validates the fields of a new key. buildKey checks the caller's permissions.
 func (b *newKeyBody) check(now time.Time) error {
 	var f problem.FieldErrors
 	for pointer, t := range map[string]rest.Text{"/name": b.Name, "/person": b.Person} {
 		if n := t.Length(); n == 0 || n > keyNameMax {
-			f.Add(pointer, "1 to %d letters.", keyNameMax)
+			f.Add(pointer, "Must have 1 to %d characters.", keyNameMax)
 		}
 	}
 	if objectID.MatchString(b.Name.String()) {
 		f.Add("/name", "This has the form of an ID. Name the key after its purpose, such as counter-1.")
 	}
 	if len(b.Roles) == 0 {
-		f.Add("/roles", "Say what the key may do: one or more of %q.", Roles())
+		f.Add("/roles", "Send one or more of the roles %q.", Roles())
 	}
 	for i, role := range b.Roles {
 		switch {
 		case !slices.Contains(Roles(), role):
 			f.Add(fmt.Sprintf("/roles/%d", i), "There is no role %q; there are %q.", role, Roles())
 		case slices.Contains(b.Roles[:i], role):
-			f.Add(fmt.Sprintf("/roles/%d", i), "%s is there twice.", role)
+			f.Add(fmt.Sprintf("/roles/%d", i), "%s is listed twice.", role)
 		}
 	}
 	if b.Organiser != nil && !rest.IsSlug(*b.Organiser) {
-		f.Add("/organiser", "Lower case letters, digits and dashes, at most 63; leave it out for all events.")
+		f.Add("/organiser", "Use up to 63 lower case letters, digits and dashes, or omit it for all events.")
 	}
 	if b.EndsAt != nil && !b.EndsAt.After(now) {
-		f.Add("/ends_at", "This is over: the key would never be good.")
+		f.Add("/ends_at", "Must be in the future.")
 	}
 	if len(f) > 0 {
 		return problem.Validation(f...)
@@ -159,9 +157,9 @@ func (b *newKeyBody) check(now time.Time) error {
 	return nil
 }
 
-// made is the key that the body asks for, made by another one: it may do no more, is for the same organiser, and ends
-// no later.
-func (b *newKeyBody) made(by rest.Key) (ledger.APIKey, error) {
+// buildKey returns the requested key. It returns an error if that key would exceed the creating key by in its roles,
+// organiser or expiry.
+func (b *newKeyBody) buildKey(by rest.Key) (ledger.APIKey, error) {
 	k := ledger.APIKey{ID: uuid.New(), Name: b.Name.String(), Person: b.Person.String(), Scopes: b.Roles,
 		Organiser: rest.ValueOr(b.Organiser, by.Organiser), EndsAt: rest.ValueOr(b.EndsAt, by.EndsAt)}
 	if by.Organiser != "" && k.Organiser != by.Organiser {
@@ -170,20 +168,19 @@ func (b *newKeyBody) made(by rest.Key) (ledger.APIKey, error) {
 	for _, role := range b.Roles {
 		if !by.HasScope(role) {
 			return k, problem.New(problem.Forbidden,
-				fmt.Sprintf("The API key %s may not do everything that %s may, so it cannot "+
-					"give that role. Ask somebody whose key has it.", by.Name, role))
+				fmt.Sprintf("The API key %s lacks the role %s, so it cannot grant it. Use a key that has the role.", by.Name, role))
 		}
 	}
 	if !by.EndsAt.IsZero() && k.EndsAt.After(by.EndsAt) {
-		return k, problem.New(problem.Forbidden, fmt.Sprintf("The API key %s ends at %s, and so do those that it makes.",
+		return k, problem.New(problem.Forbidden, fmt.Sprintf("The API key %s expires at %s, and cannot create a key that "+
+			"expires later.",
 			by.Name,
 			rest.FormatTime(by.EndsAt)))
 	}
 	return k, nil
 }
 
-// CreateKey handles POST /v1/keys.
-// It makes a key. The answer is the only place where it is ever shown, so a repeated request finds the name taken.
+// CreateKey handles POST /v1/keys. The secret is returned only once, so a retry fails with NameTaken.
 func (s *Server) CreateKey(w http.ResponseWriter, r *http.Request) error {
 	by, err := s.RequireKey(r, rest.ScopeOrganiser)
 	if err != nil {
@@ -200,7 +197,7 @@ func (s *Server) CreateKey(w http.ResponseWriter, r *http.Request) error {
 	if s.CheckOrganiser(by, rest.StringValue(body.Organiser), &f); len(f) > 0 {
 		return problem.Validation(f...)
 	}
-	k, err := body.made(by)
+	k, err := body.buildKey(by)
 	if err != nil {
 		return err
 	}
@@ -208,8 +205,8 @@ func (s *Server) CreateKey(w http.ResponseWriter, r *http.Request) error {
 	switch err := s.Node.APIKeyInsert(r.Context(), k, text); {
 	case errors.Is(err, ledger.ErrExists):
 		return problem.New(problem.NameTaken,
-			fmt.Sprintf("There is, or was, a key named %q. Choose another name; if the first "+
-				"answer was lost, revoke the key that it had.", k.Name))
+			fmt.Sprintf("A key named %q exists or existed. Choose another name; if an earlier response was lost, revoke that "+
+				"key.", k.Name))
 	case err != nil:
 		return err
 	}
@@ -221,8 +218,8 @@ func (s *Server) CreateKey(w http.ResponseWriter, r *http.Request) error {
 	return rest.WriteJSON(w, http.StatusCreated, doc)
 }
 
-// RevokeKey handles DELETE /v1/keys/{name}.
-// It revokes a key. Nodes look keys up for each request, so it counts at once on all of them.
+// RevokeKey handles DELETE /v1/keys/{name}. Nodes look up the key of every request, so the revocation takes effect on
+// all of them immediately.
 func (s *Server) RevokeKey(w http.ResponseWriter, r *http.Request) error {
 	by, err := s.RequireKey(r, rest.ScopeOrganiser)
 	if err != nil {
@@ -240,7 +237,8 @@ func (s *Server) RevokeKey(w http.ResponseWriter, r *http.Request) error {
 	case i < 0:
 		return problem.New(problem.NotFound, "There is no such key; GET /v1/keys lists them.")
 	case !canGrant(by, keys[i].Scopes, keys[i].Organiser):
-		return problem.New(problem.Forbidden, fmt.Sprintf("The API key %s may do less than %s, so it cannot revoke it.",
+		return problem.New(problem.Forbidden, fmt.Sprintf("The API key %s lacks permissions that %s has, so it cannot "+
+			"revoke it.",
 			by.Name,
 			name))
 	}

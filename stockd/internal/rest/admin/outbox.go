@@ -17,9 +17,8 @@ type retryDoc struct {
 	Due int64 `json:"due"`
 }
 
-// RetryOutbox handles POST /admin/outbox/retry.
-// It makes calls that were given up due again. Doing it twice does no harm, so it needs no
-// Idempotency-Key.
+// RetryOutbox handles POST /admin/outbox/retry. It reschedules outbox calls that have exhausted their retries. It is
+// idempotent, so it needs no Idempotency-Key.
 func (s *Server) RetryOutbox(w http.ResponseWriter, r *http.Request) error {
 	key, err := s.RequireOperatorKey(r, rest.ScopeOps)
 	if err != nil {
@@ -31,7 +30,7 @@ func (s *Server) RetryOutbox(w http.ResponseWriter, r *http.Request) error {
 	}
 	if (body.ID == nil) != body.All || body.ID != nil && *body.ID <= 0 {
 		var f problem.FieldErrors
-		f.Add("/id", "The number of one call, at least 1; or all: true instead.")
+		f.Add("/id", "Send either the positive ID of one call, or all: true.")
 		return problem.Validation(f...)
 	}
 	id, name := int64(0), "all"
@@ -43,7 +42,7 @@ func (s *Server) RetryOutbox(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	if n == 0 && id != 0 {
-		return problem.New(problem.NotFound, "No call with this number waits: it is done, or never was.")
+		return problem.New(problem.NotFound, "No pending call has this ID: it has completed or never existed.")
 	}
 	s.Audit(r, key, "outbox.retry", name, strconv.FormatInt(n, 10)+" calls")
 	return rest.WriteJSON(w, http.StatusOK, retryDoc{Due: n})

@@ -12,7 +12,7 @@ import (
 	"ticketrush/stockd/internal/rest/problem"
 )
 
-// roomOrganisersMax bounds the organisers that one request opens a room to, or withdraws it from.
+// roomOrganisersMax is the maximum number of organisers in one request to change a room's access.
 const roomOrganisersMax = 100
 
 type roomDoc struct {
@@ -24,7 +24,7 @@ type roomDoc struct {
 	Warnings  []string `json:"warnings,omitempty"`
 }
 
-// roomDoc describes a room to the operator.
+// roomDoc returns the operator's view of a room, with a warning for each event whose organiser has no access to it.
 func (s *Server) roomDoc(a *ledger.RoomAccess) roomDoc {
 	doc := roomDoc{Name: a.Room, Organiser: a.Organiser, OpenTo: append([]string{}, a.OpenTo...), Assigned: a.Assigned,
 		Served: a.Served}
@@ -146,7 +146,7 @@ func (s *Server) ChangeRoomAccess(w http.ResponseWriter, r *http.Request) error 
 	return rest.WriteJSON(w, http.StatusOK, doc)
 }
 
-// warnings describes the parts of a change that suggest a mistyped name.
+// warnings returns warnings for the parts of a change that suggest a mistyped name.
 func (b *roomAccessBody) warnings(before, after *ledger.RoomAccess) (list []string) {
 	if before == nil {
 		return []string{fmt.Sprintf("The room %q is new: no event or edge has used this name.", after.Room)}

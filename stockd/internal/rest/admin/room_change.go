@@ -8,7 +8,7 @@ import (
 	"ticketrush/stockd/internal/rest/problem"
 )
 
-// Limits of a change of a waiting room, as its owner has them.
+// Limits of a waiting room change. They match those that the room's owner enforces.
 const (
 	roomRateMax   = 100_000
 	roomInsideMax = 1_000_000
@@ -26,16 +26,16 @@ func (b *roomChangeBody) check() error {
 	var f problem.FieldErrors
 	limits := b.Rate != nil || b.MaxActive != nil
 	if limits && b.Action != "rate" || !limits && b.Action != "pause" && b.Action != "resume" {
-		f.Add("/action", "pause, resume, or rate with rate or max_active.")
+		f.Add("/action", "Must be pause, resume, or rate with rate or max_active.")
 	}
 	if rate := rest.ValueOr(b.Rate, 1); rate <= 0 || rate > roomRateMax {
-		f.Add("/rate", "Over 0 and at most %d people a second. Pause the line to let nobody in.", roomRateMax)
+		f.Add("/rate", "Must be above 0 and at most %d visitors per second. Pause the room to stop admissions.", roomRateMax)
 	}
-	if most := rest.ValueOr(b.MaxActive, 1); most < 1 || most > roomInsideMax {
-		f.Add("/max_active", "1 to %d people.", roomInsideMax)
+	if limit := rest.ValueOr(b.MaxActive, 1); limit < 1 || limit > roomInsideMax {
+		f.Add("/max_active", "Must be 1 to %d visitors.", roomInsideMax)
 	}
 	if n := len(b.Reason.String()); n == 0 || n > roomReasonMax {
-		f.Add("/reason", "Say why, in 1 to %d bytes: the room's log publishes it.", roomReasonMax)
+		f.Add("/reason", "Give a reason of 1 to %d bytes. It is published in the room's log.", roomReasonMax)
 	}
 	if len(f) > 0 {
 		return problem.Validation(f...)
@@ -43,8 +43,8 @@ func (b *roomChangeBody) check() error {
 	return nil
 }
 
-// ChangeRoom handles POST /v1/rooms/{room}/changes.
-// It steers a waiting room. It needs a key of the operator or of the room's owner.
+// ChangeRoom handles POST /v1/rooms/{room}/changes. It pauses or resumes a waiting room, or sets its admission limits.
+// It requires a key of the operator or of the room's owner.
 func (s *Server) ChangeRoom(w http.ResponseWriter, r *http.Request) error {
 	key, err := s.RequireKey(r, rest.ScopeOps)
 	if err != nil {
@@ -69,15 +69,15 @@ func (s *Server) ChangeRoom(w http.ResponseWriter, r *http.Request) error {
 	if !known {
 		return problem.New(problem.NotFound, fmt.Sprintf("No edge has served the room %q.", room))
 	}
-	reason, rate, most := body.Reason.String(), rest.ValueOr(body.Rate, 0), rest.ValueOr(body.MaxActive, 0)
-	if err := s.SteerRoom(r.Context(), room, body.Action, reason, rate, most); err != nil {
+	reason, rate, limit := body.Reason.String(), rest.ValueOr(body.Rate, 0), rest.ValueOr(body.MaxActive, 0)
+	if err := s.SteerRoom(r.Context(), room, body.Action, reason, rate, limit); err != nil {
 		return err
 	}
 	if rate > 0 {
 		reason += fmt.Sprintf(", rate %v", rate)
 	}
-	if most > 0 {
-		reason += fmt.Sprintf(", max_active %d", most)
+	if limit > 0 {
+		reason += fmt.Sprintf(", max_active %d", limit)
 	}
 	s.Audit(r, key, "room."+body.Action, room, reason)
 	w.WriteHeader(http.StatusNoContent)

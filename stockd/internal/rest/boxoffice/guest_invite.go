@@ -24,9 +24,9 @@ import (
 )
 
 const (
-	inviteWithin = 50 * time.Second // less than order.GuestHold, and than the patience of the commands
-	inviteRetry  = 2 * time.Second
-	inviteRounds = 8 // how often guests are placed anew whose places buyers have taken
+	inviteTimeout = 50 * time.Second // shorter than order.GuestHold and the timeout of the stockd commands
+	inviteRetry   = 2 * time.Second
+	inviteRounds  = 8 // attempts to seat guests whose planned seats were taken by buyers
 )
 
 // invitation is a request that turns a guest list into tickets.
@@ -39,7 +39,7 @@ type invitation struct {
 	again, dry        bool
 	list              ledger.GuestList
 	tickets           int
-	language          string // of the mails
+	language          string // for the guests' mails
 }
 
 // InviteGuests handles POST /v1/events/{ev}/guests.
@@ -48,11 +48,11 @@ func (s *Server) InviteGuests(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), inviteWithin)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), inviteTimeout)
 	defer cancel()
 	release, err := s.Node.GuestListClaim(ctx, in.list.ID)
 	if errors.Is(err, ledger.ErrListBusy) {
-		return problem.New(problem.KeyInFlight, "Tickets for guests are being made. Repeat the request with the same key.").
+		return problem.New(problem.KeyInFlight, "Guest tickets are being issued. Retry the request with the same key.").
 			WithRetryAfter(inviteRetry)
 	} else if err != nil {
 		return err
@@ -61,19 +61,19 @@ func (s *Server) InviteGuests(w http.ResponseWriter, r *http.Request) error {
 	return s.invite(w, r.WithContext(ctx), in)
 }
 
-// invite checks the list, holds its places and commits it, unless the same request has done so before.
+// invite validates a guest list, holds its seats and commits it. For a retry, it replays the result.
 func (s *Server) invite(w http.ResponseWriter, r *http.Request, in *invitation) error {
 	ctx := r.Context()
 	present, err := s.Node.Guests(ctx, in.ev.Number)
 	if err != nil {
 		return err
 	}
-	if before := in.own(present); len(before) > 0 && !in.dry {
+	if before := in.ownGuests(present); len(before) > 0 && !in.dry {
 		if before[0].Fingerprint != in.list.Fingerprint {
-			return problem.New(problem.KeyReused, "Use a fresh key for another list.")
+			return problem.New(problem.KeyReused, "Use a new key for a different list.")
 		}
 		rest.MarkReplayed(w)
-		return s.answerInvited(ctx, w, in, http.StatusOK)
+		return s.writeInvited(ctx, w, in, http.StatusOK)
 	}
 	if !in.ev.CancelledAt.IsZero() || s.Now().After(in.ev.TicketsExpireAt()) {
 		return problem.New(problem.NotOnSale, "The event is over, or was cancelled. If it lasts longer, change its ends_at.").
@@ -97,10 +97,10 @@ func (s *Server) invite(w http.ResponseWriter, r *http.Request, in *invitation) 
 	}
 	s.Audit(r, in.key, "guests.add", rest.PrefixEvent+in.ev.ID.String(), rest.WithReason(
 		fmt.Sprintf("%d guests, %d tickets from %s", len(in.guests), in.tickets, in.allocation.Name), rest.Text(in.reason)))
-	return s.answerInvited(ctx, w, in, http.StatusCreated)
+	return s.writeInvited(ctx, w, in, http.StatusCreated)
 }
 
-// invitation reads the request.
+// invitation authorizes and parses a request to invite guests.
 func (s *Server) invitation(w http.ResponseWriter, r *http.Request) (in *invitation, err error) {
 	in = &invitation{language: string(locale.Match(r.Header.Get("Accept-Language")))}
 	if in.ev, in.key, err = s.EventForKey(r, rest.ScopeBoxOffice); err != nil {
@@ -134,7 +134,7 @@ func (in *invitation) readQuery(r *http.Request) (err error) {
 	case indexFolded(in.ev.Types, in.typ) < 0:
 		return problem.InvalidField("type", fmt.Sprintf("There is no ticket type %.80q; there are %q.", in.typ, in.ev.Types))
 	case rest.Text(in.reason).Length() > rest.ReasonMax:
-		return problem.InvalidField("reason", fmt.Sprintf("At most %d letters.", rest.ReasonMax))
+		return problem.InvalidField("reason", fmt.Sprintf("Must have at most %d characters.", rest.ReasonMax))
 	}
 	if in.site, err = siteOf(r); err != nil {
 		return err
@@ -143,31 +143,31 @@ func (in *invitation) readQuery(r *http.Request) (err error) {
 	return err
 }
 
-// own returns the guests that this request has made.
-func (in *invitation) own(all []ledger.Guest) []ledger.Guest {
+// ownGuests returns the guests that this request, or an earlier attempt of it, has created.
+func (in *invitation) ownGuests(all []ledger.Guest) []ledger.Guest {
 	return slices.DeleteFunc(slices.Clone(all), func(g ledger.Guest) bool { return g.List != in.list.ID })
 }
 
 func guestKey(name, email string) string { return strings.ToLower(name + "\n" + email) }
 
-// check collects the faults that the lines have by themselves.
+// check validates each guest and the total number of tickets. It does not consult the stock.
 func (in *invitation) check() {
 	lines := map[string]int{}
 	for _, g := range in.guests {
 		g.checkPerson(&in.Errors)
 		g.resolve(in.ev, in.typ, &in.Errors)
 		in.tickets += int(g.quantity)
-		who := guestKey(string(g.Name), g.Email)
-		if lines[who]++; lines[who] == 2 && len(in.warnings) < problem.MaxFieldErrors {
+		key := guestKey(string(g.Name), g.Email)
+		if lines[key]++; lines[key] == 2 && len(in.warnings) < problem.MaxFieldErrors {
 			in.warnings = append(in.warnings, fmt.Sprintf("%s is in several lines, and gets the tickets of each.", g.Name))
 		}
 	}
 	if in.tickets > guestTicketsMax {
-		in.Errors.Add("", "A list has at most %d tickets, and this one has %d. Divide it.", guestTicketsMax, in.tickets)
+		in.Errors.Add("", "A list can have at most %d tickets, and this one has %d. Split it.", guestTicketsMax, in.tickets)
 	}
 }
 
-// findRepeats collects the guests who have tickets from an earlier list.
+// findRepeats adds an error for each guest who has tickets from an earlier list, unless the request sets again.
 func (in *invitation) findRepeats(present []ledger.Guest) {
 	listed := map[string]bool{}
 	for _, g := range present {
@@ -183,8 +183,8 @@ func (in *invitation) findRepeats(present []ledger.Guest) {
 	}
 }
 
-// refusal has all faults so far, in the order of their lines; nil without any.
-func (in *invitation) refusal() error {
+// err returns the validation errors so far, sorted by line, or nil if there are none.
+func (in *invitation) err() error {
 	if len(in.Errors) == 0 {
 		return nil
 	}
@@ -194,11 +194,11 @@ func (in *invitation) refusal() error {
 	return problem.Validation(in.Errors...)
 }
 
-// planGuests plans places for the guests who have no hold yet, and returns them, those with named seats first.
+// planGuests plans seats for the guests who have no hold yet. It returns these guests, those with named seats first.
 func (s *Server) planGuests(ctx context.Context, in *invitation) ([]*guest, error) {
 	waiting := slices.DeleteFunc(slices.Clone(in.guests), func(g *guest) bool { return g.hold != nil })
 	if len(waiting) == 0 {
-		return nil, in.refusal()
+		return nil, in.err()
 	}
 	free, err := s.Node.FreePlaces(ctx, int16(in.allocation.No), in.ev.Number)
 	if err != nil {
@@ -209,15 +209,17 @@ func (s *Server) planGuests(ctx context.Context, in *invitation) ([]*guest, erro
 	for _, g := range waiting {
 		plan.place(g, &in.Errors)
 	}
-	return waiting, in.refusal()
+	return waiting, in.err()
 }
 
-// fresh names a step that is never repeated: a retry of the list begins anew.
-func (in *invitation) fresh() stock.Request {
+// newRequest returns a random idempotency key for one step. Steps are never replayed, because a retry of the list
+// starts over.
+func (in *invitation) newRequest() stock.Request {
 	return stock.Request{Scope: in.list.ID, Key: uuid.New(), Fingerprint: in.list.ID}
 }
 
-// holdGuests holds the planned places, and plans again where a buyer was faster.
+// holdGuests holds the planned seats. It plans again for guests whose seats a buyer took first, up to inviteRounds
+// times.
 func (s *Server) holdGuests(ctx context.Context, in *invitation, waiting []*guest) (err error) {
 	for range inviteRounds {
 		named := 0
@@ -234,20 +236,20 @@ func (s *Server) holdGuests(ctx context.Context, in *invitation, waiting []*gues
 		}
 	}
 	for _, g := range waiting {
-		g.fail(&in.Errors, "Buyers took the places for this guest first. Send the list again, or hold places back for it.")
+		g.fail(&in.Errors, "Buyers took this guest's seats first. Resend the list, or hold seats back for it.")
 	}
-	return in.refusal()
+	return in.err()
 }
 
 func (s *Server) holdGuest(ctx context.Context, in *invitation, g *guest) (err error) {
 	want := placement.Request{TTL: min(order.GuestHold, in.ev.MaxTTL)}
 	want.SetParts(g.parts)
 	want.SetAllocations(in.allocation.No.Mask())
-	a, err := s.Placer.PlaceExact(ctx, holds.PlacementEvent(in.ev), want, placement.Caller{Idempotency: in.fresh()})
+	a, err := s.Placer.PlaceExact(ctx, holds.PlacementEvent(in.ev), want, placement.Caller{Idempotency: in.newRequest()})
 	if err == nil && (a.Code == stock.CodeOK || a.Code == stock.CodeReplay) {
 		g.hold = a.Hold
 	}
-	if err == nil && a.Code == stock.CodeLimitBusy { // guests have no limits, so this is a halt or a recovery
+	if err == nil && a.Code == stock.CodeLimitBusy { // guests have no limits, so the ledger is halted or recovering
 		return rest.StockProblem(in.ev, a, "hold")
 	}
 	return err
@@ -257,37 +259,39 @@ func (g *guest) orderID() uuid.UUID {
 	return stock.NewCoordinatedID(stock.CoordinatorOf(g.hold.ID), g.hold.ID, g.hold.ID, "order")
 }
 
-// orderGuests commits the list.
+// orderGuests commits the list, with one order per guest.
 func (s *Server) orderGuests(ctx context.Context, in *invitation) error {
 	list := &in.list
 	list.Check = func(present []ledger.Guest) error {
 		in.findRepeats(s.Contacts.OpenGuests(present))
-		return in.refusal()
+		return in.err()
 	}
 	open := make([]order.OpenRequest, len(in.guests))
 	for i, g := range in.guests {
 		list.Names, list.Notes = append(list.Names, string(g.Name)), append(list.Notes, string(g.Note))
-		open[i] = order.OpenRequest{ID: g.orderID(), Request: in.fresh(), Hold: *g.hold,
+		open[i] = order.OpenRequest{ID: g.orderID(), Request: in.newRequest(), Hold: *g.hold,
 			Lines:    in.ev.OrderLines(g.hold.Seats),
 			Currency: in.ev.Currency, Name: string(g.Name), Email: g.Email, Language: in.language}
 	}
 	return s.Orders.Invite(ctx, list, open, in.key.Person)
 }
 
-// withdrawGuests frees the places of a list that has failed. Holds and orders that it cannot reach expire.
+// withdrawGuests releases the holds and orders of a failed list. It ignores errors, because they expire anyway.
 func (s *Server) withdrawGuests(r *http.Request, in *invitation) {
 	ctx, cancel := rest.DetachContext(r.Context())
 	defer cancel()
 	_ = order.EachGuest(ctx, len(in.guests), func(i int) error {
-		if g := in.guests[i]; g.hold != nil && errors.Is(s.Orders.Withdraw(ctx, g.orderID(), in.fresh()), order.ErrNotFound) {
-			_, _ = s.Release(r.WithContext(ctx), *g.hold, in.fresh())
+		if g := in.guests[i]; g.hold != nil &&
+			errors.Is(s.Orders.Withdraw(ctx, g.orderID(), in.newRequest()), order.ErrNotFound) {
+			_, _ = s.Release(r.WithContext(ctx), *g.hold, in.newRequest())
 		}
 		return nil
 	})
 }
 
-// answerInvited issues the tickets of a committed list and answers with its guests. A retry goes on after an error.
-func (s *Server) answerInvited(ctx context.Context, w http.ResponseWriter, in *invitation, status int) error {
+// writeInvited issues the tickets of a committed list and sends its guests. After an error, a retry issues the
+// remaining tickets.
+func (s *Server) writeInvited(ctx context.Context, w http.ResponseWriter, in *invitation, status int) error {
 	rules, err := s.Orders.TicketRules(ctx, in.ev.Number)
 	if err != nil {
 		return err
@@ -296,13 +300,13 @@ func (s *Server) answerInvited(ctx context.Context, w http.ResponseWriter, in *i
 	if err != nil {
 		return err
 	}
-	own := in.own(all)
+	own := in.ownGuests(all)
 	named := rules.Names != "none" && in.ev.Limits[stock.DimensionDocument] == 0
 	err = order.EachGuest(ctx, len(own), func(i int) error { return s.Orders.IssueGuest(ctx, &own[i], named) })
 	if err != nil {
 		return problem.New(problem.SegmentMoving,
-			"The guests are on the list, and their tickets are being issued. Repeat the request "+
-				"with the same key.").WithRetryAfter(problem.UnavailableRetry).WithCause(err)
+			"The guests are on the list, and their tickets are being issued. Retry the request with the same key.").
+			WithRetryAfter(problem.UnavailableRetry).WithCause(err)
 	}
 	if all, err = s.Node.Guests(ctx, in.ev.Number); err != nil {
 		return err
@@ -310,7 +314,7 @@ func (s *Server) answerInvited(ctx context.Context, w http.ResponseWriter, in *i
 	if err := s.RecordOrigin(ctx, in.list.ID, in.key.ID); err != nil {
 		return err
 	}
-	doc := s.guestsDoc(in.ev, in.own(all), in.site, false, rest.Credential{})
+	doc := s.guestsDoc(in.ev, in.ownGuests(all), in.site, false, rest.Credential{})
 	doc.Warnings = in.warnings
 	if rules.Names == rest.NamesRequired && (!named || doc.Tickets > len(doc.Guests)) {
 		doc.Warnings = append(doc.Warnings, "Some tickets still need a name. Guests enter it on the page of their link.")
@@ -318,7 +322,7 @@ func (s *Server) answerInvited(ctx context.Context, w http.ResponseWriter, in *i
 	return rest.WriteJSON(w, status, doc)
 }
 
-// preview is the answer of a dry run.
+// preview returns the response to a dry run.
 func (in *invitation) preview() GuestsDoc {
 	doc := GuestsDoc{Event: rest.PrefixEvent + in.ev.ID.String(), DryRun: true, Tickets: in.tickets, Warnings: in.warnings}
 	for _, g := range in.guests {

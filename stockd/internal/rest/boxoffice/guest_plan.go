@@ -13,16 +13,16 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// seating shares the free places of an allocation out among guests, by counts. So a list that does not fit takes
-// nothing from buyers. The owners of the segments choose the seats later.
+// seating plans how an allocation's free stock is divided among guests. It works on counts before anything is held, so
+// a list that does not fit takes no stock from buyers. The segment owners choose the actual seats later.
 type seating struct {
 	ev         *rest.Event
 	allocation string
-	pools      []*pool                // the best first
-	free       map[stock.SeatID]*pool // nil for a wheelchair's or companion's place, which a line has to name
+	pools      []*pool                // best first
+	free       map[stock.SeatID]*pool // nil for wheelchair and companion seats, which must be requested by name
 }
 
-// pool counts the free places of one category in a segment, or those of an area.
+// pool counts the free seats of one category in a segment, or the free units of an area.
 type pool struct {
 	segment  *node.Segment
 	category int16
@@ -70,13 +70,13 @@ func falseFirst(a, b bool) int {
 	return 1
 }
 
-// byChoice sorts guests with less choice first, so that the others do not take their places.
+// byChoice orders the most constrained guests first, so that other guests do not take their seats.
 func byChoice(a, b *guest) int {
 	return cmp.Or(falseFirst(len(a.Seats) == 0, len(b.Seats) == 0), falseFirst(a.Section == "", b.Section == ""),
 		bits.OnesCount64(a.categories)-bits.OnesCount64(b.categories))
 }
 
-// place plans the parts of a guest's hold.
+// place plans the parts of a guest's hold, and subtracts them from the free stock.
 func (s *seating) place(g *guest, f *problem.FieldErrors) {
 	var planned placement.PartList
 	for _, id := range g.seats {
@@ -94,7 +94,7 @@ func (s *seating) place(g *guest, f *problem.FieldErrors) {
 	for need := g.quantity; len(g.Seats) == 0 && need > 0; {
 		from := s.best(g, need)
 		if from == nil {
-			g.fail(f, "The allocation %q has too few free places for this guest: %d of %d are missing. Move more places "+
+			g.fail(f, "The allocation %q has too little free stock for this guest: %d of %d are missing. Move more stock "+
 				"there, or shorten the list.", s.allocation, need, g.quantity)
 			break
 		}
@@ -107,7 +107,8 @@ func (s *seating) place(g *guest, f *problem.FieldErrors) {
 	g.parts = planned.Parts
 }
 
-// best returns the best pool with room for a party, or else the largest; nil when nothing that fits is left.
+// best returns the best matching pool that fits the whole party, or else the largest matching one. It returns nil if
+// all of them are empty.
 func (s *seating) best(g *guest, party int32) (largest *pool) {
 	for _, p := range s.pools {
 		switch {

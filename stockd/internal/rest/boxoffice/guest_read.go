@@ -26,7 +26,7 @@ const (
 	guestTicketsMax = 10_000
 )
 
-// guestBody is a line of a guest list as it was sent.
+// guestBody is one entry of a guest list in a request.
 type guestBody struct {
 	Name     rest.Text `json:"name"`
 	Email    string    `json:"email,omitempty"`
@@ -38,21 +38,21 @@ type guestBody struct {
 	Note     rest.Text `json:"note,omitempty"`
 }
 
-// guest is a line of a guest list on its way to tickets.
+// guest is one entry of a guest list, with the state of its validation, planning and hold.
 type guest struct {
 	guestBody
-	line       int    // in the table; 0 in JSON
-	index      int    // among the guests
-	Row        string // of Seats, where the table has such a column
+	line       int    // line number in a table; 0 for JSON
+	index      int    // position in a JSON list
+	Row        string // row of Seats, if the table has a row column
 	quantity   int32
 	typ        int16
-	categories uint64 // mask of those that fit
+	categories uint64 // mask of the acceptable categories
 	seats      []stock.SeatID
-	parts      []placement.Part // planned
-	hold       *stock.HoldView  // nil: not held yet
+	parts      []placement.Part // set by seating.place
+	hold       *stock.HoldView  // nil until the seats are held
 }
 
-// fail reports a fault of the guest's line.
+// fail adds a field error that points to the guest's line or JSON entry.
 func (g *guest) fail(f *problem.FieldErrors, format string, args ...any) {
 	if g.line == 0 {
 		f.Add(fmt.Sprintf("/guests/%d", g.index), format, args...)
@@ -61,14 +61,15 @@ func (g *guest) fail(f *problem.FieldErrors, format string, args ...any) {
 	f.Add(fmt.Sprintf("/line/%d", g.line), format, args...)
 }
 
-// guestFile is what was read of a body.
+// guestFile is a parsed guest list.
 type guestFile struct {
 	guests   []*guest
 	warnings []string
 	Errors   problem.FieldErrors
 }
 
-// ReadGuests reads a table or JSON. Faults of single lines are in the file, so that later checks can add theirs.
+// ReadGuests parses a guest list from a table or JSON. It collects errors about single lines in the result, so that
+// later checks can add to them.
 func (s *Server) ReadGuests(w http.ResponseWriter, r *http.Request) (*guestFile, error) {
 	file := &guestFile{}
 	err := s.Uploads.Parse(w, r, guestBytesMax, rest.TableTypes, func(body []byte, contentType string) error {
@@ -81,7 +82,7 @@ func (s *Server) ReadGuests(w http.ResponseWriter, r *http.Request) (*guestFile,
 	case err != nil:
 		return nil, err
 	case len(file.guests) > guestLinesMax:
-		return nil, problem.InvalidField("", fmt.Sprintf("A list has at most %d guests. Divide it.", guestLinesMax))
+		return nil, problem.InvalidField("", fmt.Sprintf("A list can have at most %d guests. Split it.", guestLinesMax))
 	case len(file.guests) == 0 && len(file.Errors) == 0:
 		return nil, problem.InvalidField("", strings.Join(append([]string{"The list has no guests."}, file.warnings...), " "))
 	}
@@ -101,14 +102,14 @@ func (file *guestFile) fromJSON(body []byte) error {
 
 func oneLine(t rest.Text) rest.Text { return rest.Text(strings.Join(strings.Fields(t.String()), " ")) }
 
-// checkPerson tidies and checks who the guest is.
+// checkPerson normalizes and validates the guest's name, note and e-mail address.
 func (g *guest) checkPerson(f *problem.FieldErrors) {
 	g.Name, g.Note = oneLine(g.Name), oneLine(g.Note)
 	if !strings.ContainsFunc(string(g.Name), unicode.IsLetter) || g.Name.Length() > rest.HolderNameMax {
-		g.fail(f, "The guest needs a name of 1 to %d letters.", rest.HolderNameMax)
+		g.fail(f, "The guest needs a name of 1 to %d characters.", rest.HolderNameMax)
 	}
 	if g.Note.Length() > rest.HolderNameMax {
-		g.fail(f, "A note has at most %d letters.", rest.HolderNameMax)
+		g.fail(f, "A note can have at most %d characters.", rest.HolderNameMax)
 	}
 	if strings.ContainsFunc(string(g.Name+g.Note), unicode.IsControl) {
 		g.fail(f, "The name or the note has a control character. Type it again.")
@@ -119,11 +120,11 @@ func (g *guest) checkPerson(f *problem.FieldErrors) {
 	if a, err := mail.ParseAddress(strings.TrimPrefix(g.Email, "mailto:")); err == nil && len(a.Address) <= 254 {
 		g.Email = a.Address
 	} else {
-		g.fail(f, "%.80q is not one e-mail address. Correct it, or leave it out.", g.Email)
+		g.fail(f, "%.80q is not a single e-mail address. Correct it, or leave it out.", g.Email)
 	}
 }
 
-// indexFolded is IndexText that also finds a name in another case or character width.
+// indexFolded is like rest.IndexText, but falls back to ignoring case and character width.
 func indexFolded(names []string, name string) int {
 	if i := rest.IndexText(names, name); i >= 0 {
 		return i
@@ -134,7 +135,7 @@ func indexFolded(names []string, name string) int {
 	})
 }
 
-// resolve finds the guest's type, categories and section in the event.
+// resolve looks up the guest's ticket type, categories, section and seats in the event.
 func (g *guest) resolve(ev *rest.Event, defaultType string, f *problem.FieldErrors) {
 	g.typ = int16(indexFolded(ev.Types, cmp.Or(g.Type, defaultType)))
 	category := indexFolded(ev.Categories, g.Category)
@@ -161,7 +162,7 @@ func (g *guest) resolve(ev *rest.Event, defaultType string, f *problem.FieldErro
 	case len(g.Seats) > 0 && int64(len(g.Seats)) != tickets:
 		g.fail(f, "The guest has %d tickets and %d seats. Name a seat for each ticket, or none.", tickets, len(g.Seats))
 	case g.Row != "" && (len(g.Seats) == 0 || section == ""):
-		g.fail(f, "A row needs a section and seats beside it.")
+		g.fail(f, "A row also needs a section and seats.")
 	default:
 		g.Section, g.quantity = section, int32(tickets)
 		g.resolveSeats(ev, f)
@@ -191,7 +192,7 @@ func (g *guest) resolveSeats(ev *rest.Event, f *problem.FieldErrors) {
 	}
 }
 
-// sectionID finds a section or an area by its id, or else by its name. "" stays "".
+// sectionID returns the ID of the section or area with the given ID or name. It accepts an empty name and returns "".
 func sectionID(ev *rest.Event, name string) (id string, found bool) {
 	if name == "" {
 		return "", true

@@ -22,11 +22,11 @@ const (
 	statusYes
 	statusNo
 	statusComing
-	statusUndecided // not confirmed yet; the word also has other uses
+	statusUndecided // not confirmed yet; these words also occur in other columns
 	statusAbsent    // declined, on the waitlist, refunded or cancelled
 )
 
-// statusPhrases has the values of status columns in the product's languages, separated by commas.
+// statusPhrases lists the known values of status columns in all supported languages, separated by commas.
 var statusPhrases = map[guestStatus]string{
 	statusYes: "yes, y, true, 1, x, ✓, ✔, ✅, ja, j, wahr, oui, vrai, sí, verdadero, vero, sim, tak, はい, ○, 〇, نعم",
 	statusNo: "no, n, false, 0, none, ✗, ❌, nein, falsch, non, faux, falso, não, nee, nie, いいえ, ×, لا, not refunded, " +
@@ -78,7 +78,7 @@ var statusByPhrase = func() map[string]guestStatus {
 	return byPhrase
 }()
 
-// statusBytesMax is longer than any phrase.
+// statusBytesMax is the longest cell that is compared with statusPhrases. It exceeds the length of every phrase.
 const statusBytesMax = 100
 
 var zeroAmount = regexp.MustCompile(`^0[.,]0+$`)
@@ -89,14 +89,14 @@ func statusOf(cell string) guestStatus {
 		return statusUnknown
 	case zeroAmount.MatchString(cell):
 		return statusNo
-	case unicode.IsDigit(rune(cell[len(cell)-1])) && len(cell) > 1: // -1 is not 1
+	case unicode.IsDigit(rune(cell[len(cell)-1])) && len(cell) > 1: // otherwise "-1" would match "1"
 		return statusUnknown
 	}
 	return statusByPhrase[phraseKey(cell)]
 }
 
-// replyStatus is statusOf for a cell of a status column, which may be a sentence such as "Yes, I'll be there". A
-// reply with a reservation is unknown.
+// replyStatus is like statusOf, but also accepts a sentence such as "Yes, I'll be there". A qualified reply such as
+// "Yes, but…" is unknown.
 func replyStatus(cell string) guestStatus {
 	if i := strings.IndexAny(cell, ",!"); i > 1 && len(cell) <= statusBytesMax &&
 		!slices.Contains(phraseWords(cell), "but") {
@@ -123,17 +123,17 @@ func phraseKey(phrase string) string {
 	return cmp.Or(strings.Join(phraseWords(phrase), ""), strings.TrimSuffix(phrase, "\ufe0f"))
 }
 
-// statusRole is what a column means for attendance.
+// statusRole classifies a column by how it affects attendance.
 type statusRole int
 
 const (
 	roleOther   statusRole = iota
-	roleStatus             // "Status", "Approved": yes means that the guest comes
+	roleStatus             // "Status", "Approved": yes means that the guest attends
 	roleReply              // "RSVP", "Attending": like roleStatus, but a list may have one for each of several occasions
-	roleAbsence            // "Cancelled", "Refund status": yes means that the guest does not
+	roleAbsence            // "Cancelled", "Refund status": yes means that the guest is absent
 )
 
-// These match the phraseWords of a heading, joined by spaces.
+// These patterns match the phraseWords of a column heading, joined by spaces.
 var (
 	questionHeading = regexp.MustCompile(`^(will|can|are|do) you (be |able to |going to |plan to |planning to )*` +
 		`(attend|attending|come|coming|join us|joining us|make it|there)\b|^(kommst du|kommen sie)( zu.*)?$|` +
@@ -169,16 +169,17 @@ func roleOf(heading string) statusRole {
 	return roleStatus
 }
 
-// guestStatuses decides by their status which lines of a guest list get tickets.
+// guestStatuses filters the lines of a guest list by their status columns.
 type guestStatuses struct {
-	leftOut  map[string][]int // lines by column and value
-	count    int              // of those lines
+	leftOut  map[string][]int // skipped lines, by column and value
+	count    int              // number of skipped lines
 	blank    []int            // lines that were admitted without any status
-	stated   bool             // a line was admitted for its status
-	reported map[string]bool  // columns and values that have an error
+	stated   bool             // at least one line has a positive status
+	reported map[string]bool  // columns and values that were already reported as errors
 }
 
-// admit reports whether a line gets tickets. It rejects the table when a cell's meaning is not certain.
+// admit reports whether a line gets tickets. It records an error, which fails the whole table, if a status is
+// ambiguous.
 func (s *guestStatuses) admit(row *table.Row, columns []*otherColumn, cells []table.Cell) bool {
 	if s.leftOut == nil {
 		s.leftOut, s.reported = map[string][]int{}, map[string]bool{}
@@ -232,7 +233,7 @@ func (s *guestStatuses) leaveOut(row *table.Row, c table.Cell) {
 	s.count++
 }
 
-// reject reports the first line with a value in a column.
+// reject records an error for a cell, once per column and value.
 func (s *guestStatuses) reject(row *table.Row, c table.Cell, why string) {
 	if cell := fmt.Sprintf("column %.40s: %.80q", c.Heading, c.Text); !s.reported[cell] {
 		s.reported[cell] = true

@@ -15,7 +15,7 @@ import (
 	"ticketrush/stockd/table"
 )
 
-// guestHeadings has the column names that organisers use in guest lists.
+// guestHeadings maps each column of a guest list to its alternative headings.
 var guestHeadings = map[string][]string{
 	"name": {"full name", "attendee name", "participant name", "guest name", "nom", "nombre", "nome", "naam", "namn",
 		"navn", "nom complet", "nombre completo", "nome completo", "imię i nazwisko", "氏名", "名前", "お名前", "الاسم",
@@ -40,13 +40,13 @@ var guestHeadings = map[string][]string{
 	"note":     {"notes", "comment", "remark", "notiz", "bemerkung", "company", "organisation", "firma"},
 }
 
-// ambiguousHeadings also occur as a role or a name in the lines of a guest list.
+// ambiguousHeadings lists headings that can also be cell values, such as a role or a name.
 var ambiguousHeadings = map[string][]string{
 	"name":      {"attendee", "participant", "teilnehmer", "guest", "gast"},
 	"last name": {"last"},
 }
 
-// guestLayouts need a name or a last name.
+// guestLayouts lists the accepted table layouts: one requires a name column, the other a last name column.
 var guestLayouts = []table.Layout{guestLayout("name"), guestLayout("last name")}
 
 func guestLayout(required string) table.Layout {
@@ -58,17 +58,17 @@ func guestLayout(required string) table.Layout {
 	return l
 }
 
-// guestTable is the state of reading a guest list from a table.
+// guestTable holds the parser state for a guest list in a table.
 type guestTable struct {
 	*guestFile
-	lines    int            // of guests, including those left out for their status
+	lines    int            // guest lines, including those skipped for their status
 	others   []*otherColumn // the columns that are not in the layout
-	hasEmail bool           // a heading names the column of addresses
+	hasEmail bool           // the table has an e-mail heading
 	statuses guestStatuses
 
 	nameHeading string
 	overruled   []int // lines whose name column disagrees with their first and last name
-	nameOnly    []int // lines that have only the name column beside empty first and last names
+	nameOnly    []int // lines with a name but empty first and last name columns
 	notedAbsent []int // lines whose note is a status such as "cancelled"
 	plusIgnored []int // lines whose companions do not match their tickets
 }
@@ -77,14 +77,14 @@ type guestTable struct {
 type otherColumn struct {
 	heading   string
 	role      statusRole
-	filled    int            // the number of guests' cells with content
-	addresses int            // the number of those that look like an e-mail address
-	cells     map[int]string // by line: the addresses, and the first other texts, which are errors among addresses
+	filled    int            // number of non-empty cells
+	addresses int            // number of cells that look like an e-mail address
+	cells     map[int]string // by line: all addresses, and the first few other values for error messages
 	read      bool
 }
 
-// otherColumns returns the columns of a row's unread cells. "Yes" and "No" are a status only as a pair, because "No"
-// alone is a running number.
+// otherColumns returns the columns of a row's unread cells. The headings "Yes" and "No" are status columns only as a
+// pair, because "No" alone is a serial number.
 func otherColumns(cells []table.Cell) (columns []*otherColumn) {
 	var yes, no *otherColumn
 	for _, c := range cells {
@@ -145,7 +145,7 @@ func (t *guestTable) warn(format string, args ...any) {
 
 func (t *guestTable) add(row *table.Row) {
 	if t.lines > guestLinesMax {
-		row.Fail("", "is one too many") // ends the reading
+		row.Fail("", "is one too many") // stops the reader
 		return
 	}
 	name := fullName(row.Text("first name"), row.Text("name"), row.Text("last name"))
@@ -178,7 +178,7 @@ func (t *guestTable) add(row *table.Row) {
 	}})
 }
 
-// halfNameHeadings can head one half of a name, as in "Vorname, Name" or "Nombre, Apellidos".
+// halfNameHeadings lists headings that can mean one half of a name, as in "Vorname, Name" or "Nombre, Apellidos".
 var halfNameHeadings = []string{"name", "nom", "nombre", "nome", "naam", "namn", "navn", "名前", "الاسم"}
 
 // name returns the guest's name. First and last name take precedence over a column that disagrees with them, which
@@ -192,7 +192,7 @@ func (t *guestTable) name(row *table.Row) rest.Text {
 	case whole == "":
 	case first == "" && last == "":
 		if ambiguous && (status == statusYes || status == statusNo) {
-			row.Fail("name", "is no name: give the column of the guests' names the heading name")
+			row.Fail("name", "is not a name: give the column of the guests' names the heading name")
 		} else if split {
 			t.nameOnly = append(t.nameOnly, row.Line())
 		}
@@ -220,7 +220,7 @@ func containsName(whole, first, last string) bool {
 		!slices.ContainsFunc(phraseWords(first+" "+last), func(word string) bool { return !slices.Contains(has, word) })
 }
 
-// fullName joins the columns of a name. Beside one of the others, name is the other half, or the whole.
+// fullName joins the name columns. Next to first or last, name may be either the other half or the full name.
 func fullName(first, name, last string) rest.Text {
 	if name != "" && (first != "" && strings.HasPrefix(name, first+" ") ||
 		last != "" && strings.HasSuffix(name, " "+last)) {
@@ -229,7 +229,7 @@ func fullName(first, name, last string) rest.Text {
 	return oneLine(rest.Text(first + " " + name + " " + last))
 }
 
-// tickets returns the number of tickets of a line; nil if it has none. The column tickets includes companions.
+// tickets returns a line's number of tickets, or nil if it gives none. The tickets column includes companions.
 func (t *guestTable) tickets(row *table.Row) *int64 {
 	plus := table.Digits(row.Text("plus"))
 	switch statusOf(plus) {
@@ -255,7 +255,7 @@ func (t *guestTable) tickets(row *table.Row) *int64 {
 	return new(int64(companions) + 1)
 }
 
-// finish does what needs all lines, and adds the warnings about the whole table.
+// finish runs the checks that need all lines, and adds the warnings about the whole table.
 func (t *guestTable) finish() {
 	for _, warning := range t.statuses.warnings() {
 		t.warn("%s", warning)
@@ -296,8 +296,8 @@ var (
 		`gastgeber|ansprechpartner|begleit\w*)\b`)
 )
 
-// findAddresses reads the only column of e-mail addresses when no heading names one. Where that is not certain it only
-// warns, because the address receives the tickets.
+// findAddresses detects the e-mail column by its content if no heading names one. If the choice is ambiguous it only
+// warns, because tickets are mailed to these addresses.
 func (t *guestTable) findAddresses() {
 	if slices.ContainsFunc(t.guests, func(g *guest) bool { return g.Email != "" }) {
 		return

@@ -14,7 +14,7 @@ func TestGuestTable(t *testing.T) {
 			"Ann A; Cy C; Di D; Ed E", `"Guest" does not agree with the first and last name in lines 2, 3`},
 		"companion alone": {"First Name,Last Name,Guest Name\nAnn,A,Bob A\n,,Cy C", "rejected", "/line/3"},
 		"half and guest":  {"Last Name,Guest\nA,Bob B", "rejected", `column Guest: "Bob B" does not contain "A"`},
-		"yes as a name":   {"Who,Guest\nAnn A,yes", "rejected", `"yes" is no name`},
+		"yes as a name":   {"Who,Guest\nAnn A,yes", "rejected", `"yes" is not a name`},
 		"name agrees":     {"First Name,Last Name,Name\nAnn,A,Dr. Ann A", "Dr. Ann A", ""},
 		"name is a half":  {"Vorname,Name\nAnn,A", "Ann A", ""},
 		"all quoted":      {`"Attendee name","E-mail"` + "\n" + `"Ann A","a@example.org"`, "Ann A a@example.org", ""},

@@ -34,7 +34,7 @@ type ReportRow struct {
 	Amount int64  `json:"amount"`
 }
 
-// report adds up by key, in the order in which keys come.
+// report sums rows by key, and keeps the keys in order of first appearance.
 type report struct {
 	rows []ReportRow
 	at   map[string]int
@@ -70,7 +70,8 @@ func (s *Server) ReportEvent(w http.ResponseWriter, r *http.Request) error {
 	case "hour":
 		err = s.reportHours(r.Context(), ev, &sums)
 	default:
-		err = problem.New(problem.Malformed, "A report is by status, category, type, allocation, hour, section or segment.")
+		err = problem.New(problem.Malformed,
+			"The parameter by must be status, category, type, allocation, hour, section or segment.")
 	}
 	if err != nil {
 		return err
@@ -87,7 +88,7 @@ func (doc *ReportDoc) sheet() *finance.Spreadsheet {
 	for _, row := range doc.Rows {
 		var key any = row.Key
 		if doc.By == "hour" {
-			key, _ = time.Parse(time.RFC3339, row.Key) // as reportHours wrote it
+			key, _ = time.Parse(time.RFC3339, row.Key) // cannot fail: reportHours formatted it
 		}
 		t.Add(key, row.Seats, row.Held, row.Paying, row.Sold, finance.Money{Minor: row.Amount, Currency: doc.Currency},
 			doc.Currency)
@@ -126,7 +127,7 @@ func (s *Server) reportTariffs(ctx context.Context, ev *rest.Event, by string, s
 	for _, name := range names {
 		sums.add(ReportRow{Key: name})
 	}
-	for _, t := range tariffs { // what is free has no type yet
+	for _, t := range tariffs { // free stock has no ticket type, so it is not counted
 		sums.add(ReportRow{Key: rest.NameAt(names, of(t)), Seats: t.Held + t.Paying + t.Sold, Held: t.Held, Paying: t.Paying,
 			Sold: t.Sold, Amount: t.Amount})
 	}

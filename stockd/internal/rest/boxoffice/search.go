@@ -51,16 +51,15 @@ type FoundDoc struct {
 	More   bool            `json:"more"`
 }
 
-// search is one text that support has typed. It is looked up as everything that it could be.
+// search is one order search. Its text is tried as an e-mail address, order number, invoice, payment, seat and name.
 type search struct {
 	*Server
-	text   string
-	events []int32       // in which orders are found
-	halls  []*rest.Event // in which seats are found
+	text       string
+	events     []int32       // events whose orders are searched
+	seatEvents []*rest.Event // events whose seats are searched
 }
 
-// FindOrders handles POST /v1/order-searches.
-// It finds orders. It is a POST so that the text is in no URL.
+// FindOrders handles POST /v1/order-searches. It uses POST to keep the search text out of URLs.
 func (s *Server) FindOrders(w http.ResponseWriter, r *http.Request) error {
 	key, err := s.RequireKey(r, rest.ScopeSupport)
 	if err != nil {
@@ -78,7 +77,8 @@ func (s *Server) FindOrders(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	// Each event's journal has which of its orders were shown. The text is personal, and the log cannot be erased.
+	// Record in each event's audit log which orders were shown. Omit the search text: it is personal data, and the audit
+	// log cannot be erased.
 	shown := map[string][]string{}
 	for _, o := range doc.Orders {
 		shown[o.Event] = append(shown[o.Event], o.Number+" by "+o.FoundBy)
@@ -97,21 +97,21 @@ func (s *Server) newSearch(key rest.Key, body SearchBody) (*search, error) {
 	if q.text == "" || rest.Text(q.text).Length() > searchTextMax {
 		return nil, problem.InvalidField("/text",
 			"Write an e-mail address, a name, an order number, a seat or a payment, in "+
-				strconv.Itoa(searchTextMax)+" letters at most.")
+				strconv.Itoa(searchTextMax)+" characters at most.")
 	}
 	if body.Event != "" {
 		ev, ok := s.EventByName(body.Event)
 		if !ok || !key.CoversEvent(ev) {
 			return nil, problem.InvalidField("/event", "The API key has no such event. Name its slug or id, or leave it out.")
 		}
-		q.events, q.halls = []int32{int32(ev.Number)}, []*rest.Event{ev}
+		q.events, q.seatEvents = []int32{int32(ev.Number)}, []*rest.Event{ev}
 		return q, nil
 	}
 	for _, e := range s.Node.Catalog().Events() {
 		if ev := (*rest.Event)(e); key.CoversEvent(ev) {
 			q.events = append(q.events, int32(ev.Number))
 			if !e.Over(s.Now()) { // charts of past events are not in memory
-				q.halls = append(q.halls, ev)
+				q.seatEvents = append(q.seatEvents, ev)
 			}
 		}
 	}
@@ -171,18 +171,18 @@ var (
 	numberTitle = regexp.MustCompile(`(?i)^(?:(?:order|ticket|payment|refund|invoice|credit note|number|no)\b[ .:]*|# ?)*`)
 	wholeID     = regexp.MustCompile(`(?i)[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
 	invoiceText = regexp.MustCompile(`^([a-z0-9-]*[a-z0-9])[ -]+([0-9oil]{1,18})$`)
-	// misread are letters that people take digits for.
-	misread = strings.NewReplacer("o", "0", "i", "1", "l", "1")
+	// digitLookalikes replaces letters that are commonly mistaken for digits.
+	digitLookalikes = strings.NewReplacer("o", "0", "i", "1", "l", "1")
 )
 
-// number is the text without words such as "Order no." before it.
+// number returns the search text without a prefix such as "Order no.".
 func (q *search) number() string { return numberTitle.ReplaceAllString(q.text, "") }
 
-// byNumber reads a short number, or the id of an order, a ticket, a payment or a refund anywhere in the text.
+// byNumber searches by short number, or by an order, ticket, payment or refund ID anywhere in the text.
 func (q *search) byNumber(ctx context.Context) ([]uuid.UUID, error) {
 	typed := cmp.Or(wholeID.FindString(q.text), q.number())
 	typed = typed[strings.LastIndex(typed, "_")+1:]
-	number, err := hex.DecodeString(misread.Replace(strings.Join(contact.Words(typed), "")))
+	number, err := hex.DecodeString(digitLookalikes.Replace(strings.Join(contact.Words(typed), "")))
 	switch {
 	case err == nil && len(number) == len(rest.NilID):
 		return q.Node.SearchID(ctx, uuid.UUID(number))
@@ -197,7 +197,7 @@ func (q *search) byInvoice(ctx context.Context) ([]uuid.UUID, error) {
 	if parts == nil {
 		return nil, nil
 	}
-	number, _ := strconv.ParseInt(misread.Replace(parts[2]), 10, 64) // at most 18 digits
+	number, _ := strconv.ParseInt(digitLookalikes.Replace(parts[2]), 10, 64) // at most 18 digits
 	return q.Node.SearchInvoice(ctx, parts[1], number)
 }
 

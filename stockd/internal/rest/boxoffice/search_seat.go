@@ -16,7 +16,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// The words that stand before the parts of a place, without accents.
+// Words that introduce a section, row or seat number, without accents.
 var (
 	sectionTitles = strings.Fields("section sec block bereich bloc seccion settore sector setor vak sektor in")
 	rowTitles     = strings.Fields("row reihe rang rangee fila rij rzad")
@@ -24,15 +24,15 @@ var (
 	placeTitles   = slices.Concat(sectionTitles, rowTitles, seatTitles)
 )
 
-var placePart = regexp.MustCompile(`[0-9][0-9o]*|[^0-9]+`)
+var seatPart = regexp.MustCompile(`[0-9][0-9o]*|[^0-9]+`)
 
-// placeKey is the one spelling of a place or of a part of it: "Block F03" and "f 3" are both "f 3 ".
-func placeKey(words []string) string {
+// seatKey normalizes a seat description, or a part of one, for comparison: "Block F03" and "f 3" both become "f 3 ".
+func seatKey(words []string) string {
 	var key strings.Builder
 	for _, word := range words {
-		for _, part := range placePart.FindAllString(word, -1) {
+		for _, part := range seatPart.FindAllString(word, -1) {
 			if part[0] <= '9' {
-				part = cmp.Or(strings.TrimLeft(misread.Replace(part), "0"), "0")
+				part = cmp.Or(strings.TrimLeft(digitLookalikes.Replace(part), "0"), "0")
 			}
 			if !slices.Contains(placeTitles, part) {
 				key.WriteString(part + " ")
@@ -42,17 +42,18 @@ func placeKey(words []string) string {
 	return key.String()
 }
 
-// typedPlace is a text read as a place.
-type typedPlace struct {
-	readings []string          // keys of section, row and seat
-	anywhere string            // key of row and seat, if the text has them and no section
-	keys     map[string]string // of the names in charts, which repeat
+// seatQuery is a search text parsed as a seat description.
+type seatQuery struct {
+	readings []string          // candidate keys of section, row and seat
+	anywhere string            // key of row and seat, if the text names no section
+	keys     map[string]string // cached keys of the names in charts
 }
 
-// readPlace reads the words in their order, and also sorted by their titles: "seat 1, row 4, stalls".
-func readPlace(typed string) *typedPlace {
+// parseSeatQuery parses a seat description. It tries the words in their given order, and also reordered by their
+// labels, to match a text such as "seat 1, row 4, stalls".
+func parseSeatQuery(typed string) *seatQuery {
 	words := contact.Words(typed)
-	p := &typedPlace{readings: []string{placeKey(words)}, keys: map[string]string{}}
+	p := &seatQuery{readings: []string{seatKey(words)}, keys: map[string]string{}}
 	var inSection []string
 	for _, titles := range [][]string{rowTitles, seatTitles} {
 		i := slices.IndexFunc(words, func(word string) bool { return slices.Contains(titles, word) })
@@ -63,23 +64,23 @@ func readPlace(typed string) *typedPlace {
 		words = slices.Delete(words, i, i+2)
 	}
 	if len(words) == 0 {
-		p.anywhere = placeKey(inSection)
+		p.anywhere = seatKey(inSection)
 	}
-	p.readings = append(p.readings, placeKey(words)+placeKey(inSection))
+	p.readings = append(p.readings, seatKey(words)+seatKey(inSection))
 	return p
 }
 
-func (p *typedPlace) key(name string) string {
+func (p *seatQuery) key(name string) string {
 	key, ok := p.keys[name]
 	if !ok {
-		key = placeKey(contact.Words(name))
+		key = seatKey(contact.Words(name))
 		p.keys[name] = key
 	}
 	return key
 }
 
-// within returns what the text may say after the id or the name of a segment's section.
-func (p *typedPlace) within(seg *node.Segment) (rests []string) {
+// within returns the remainder of each reading that starts with the ID or name of the segment's section.
+func (p *seatQuery) within(seg *node.Segment) (rests []string) {
 	if p.anywhere != "" {
 		return []string{p.anywhere}
 	}
@@ -93,12 +94,12 @@ func (p *typedPlace) within(seg *node.Segment) (rests []string) {
 	return rests
 }
 
-// seats returns the places of an event that the text may mean.
-func (p *typedPlace) seats(ev *rest.Event) (seats []stock.SeatID) {
+// seats returns the event's seats and units that match the query.
+func (p *seatQuery) seats(ev *rest.Event) (seats []stock.SeatID) {
 	for seg := range ev.PrimarySegments() {
 		for _, rest := range p.within(seg) {
 			if n, _ := strconv.Atoi(strings.TrimSpace(rest)); seg.Area && n > 0 && n <= stock.MaxIndex {
-				seats = append(seats, unitPlace(seg, int32(n)))
+				seats = append(seats, unitSeatID(seg, int32(n)))
 			}
 			for i := range seg.Seats {
 				id := stock.NewSeatID(seg.No, int32(i))
@@ -112,8 +113,8 @@ func (p *typedPlace) seats(ev *rest.Event) (seats []stock.SeatID) {
 	return seats
 }
 
-// unitPlace is the reverse of unit.
-func unitPlace(seg *node.Segment, n int32) stock.SeatID {
+// unitSeatID is the inverse of rest.Unit.
+func unitSeatID(seg *node.Segment, n int32) stock.SeatID {
 	if k := int32(len(seg.Shares)); k > 0 {
 		return stock.NewSeatID(seg.Shares[(n-1)%k], (n-1)/k+1)
 	}
@@ -123,8 +124,8 @@ func unitPlace(seg *node.Segment, n int32) stock.SeatID {
 func (q *search) bySeat(ctx context.Context) ([]uuid.UUID, error) {
 	var events []int32
 	var seats []int64
-	place := readPlace(q.text)
-	for _, ev := range q.halls {
+	place := parseSeatQuery(q.text)
+	for _, ev := range q.seatEvents {
 		for _, seat := range place.seats(ev) {
 			events, seats = append(events, int32(ev.Number)), append(seats, int64(seat))
 		}

@@ -22,15 +22,15 @@ type TillDoc struct {
 	Rows       []tillRow `json:"rows"`
 }
 
-// drawer is what a till report adds up by.
-type drawer struct {
+// tillKey is the grouping key of a till report.
+type tillKey struct {
 	Person   string `json:"person"`
 	Method   string `json:"method"`
 	Currency string `json:"currency"`
 }
 
 type tillRow struct {
-	drawer
+	tillKey
 	Tickets  int64 `json:"tickets"`
 	Returned int64 `json:"returned"`
 	Taken    int64 `json:"taken"`
@@ -39,7 +39,7 @@ type tillRow struct {
 	Posted   int64 `json:"posted"`
 	Waived   int64 `json:"waived"`
 
-	At        time.Time `json:"at,omitzero"` // at the venue
+	At        time.Time `json:"at,omitzero"` // in the venue's time zone
 	Event     string    `json:"event,omitempty"`
 	Order     string    `json:"order,omitempty"`
 	Number    string    `json:"number,omitempty"`
@@ -52,12 +52,12 @@ func (t *tillRow) add(e *ledger.TillEntry) {
 	t.Net, t.Posted, t.Waived = t.Net+e.Amount, t.Posted+e.Posted, t.Waived+e.Waived
 }
 
-// tillQuery is which till a request asks for.
+// tillQuery holds the parameters of a till report.
 type tillQuery struct {
 	key     rest.Key
 	day     time.Time
-	person  string      // "": everybody
-	event   *rest.Event // nil: all of the key
+	person  string      // empty for all staff
+	event   *rest.Event // nil for all events that the key covers
 	byOrder bool
 }
 
@@ -69,13 +69,13 @@ func (s *Server) tillQuery(r *http.Request) (q tillQuery, err error) {
 	q.person = query.Get("person")
 	if !q.key.HasScope(rest.ScopeOrganiser, rest.ScopeFinance) {
 		if q.person != "" && !rest.SameText(q.person, q.key.Person) {
-			return q, problem.New(problem.Forbidden, "This API key reads the till of "+q.key.Person+" only.")
+			return q, problem.New(problem.Forbidden, "This API key can read the till of "+q.key.Person+" only.")
 		}
 		q.person = q.key.Person
 	}
 	by := cmp.Or(query.Get("by"), "person")
 	if q.byOrder = by == "order"; !q.byOrder && by != "person" {
-		return q, problem.New(problem.Malformed, "A till report is by person or order.")
+		return q, problem.New(problem.Malformed, "The parameter by must be person or order.")
 	}
 	if name := query.Get("event"); name != "" {
 		var ok bool
@@ -91,7 +91,7 @@ func (s *Server) tillQuery(r *http.Request) (q tillQuery, err error) {
 	return q, err
 }
 
-func (q *tillQuery) wants(ev *rest.Event, e *ledger.TillEntry) bool {
+func (q *tillQuery) matches(ev *rest.Event, e *ledger.TillEntry) bool {
 	return q.key.CoversEvent(ev) && (q.event == nil || q.event.Number == ev.Number) &&
 		(q.person == "" || rest.SameText(q.person, e.Person))
 }
@@ -113,24 +113,24 @@ func (s *Server) GetTill(w http.ResponseWriter, r *http.Request) error {
 	doc := TillDoc{Day: q.day.Format(time.DateOnly), From: rest.FormatTime(span.Begins), Until: rest.FormatTime(span.Ends),
 		Reconciled: true,
 		Rows:       []tillRow{}}
-	at := map[drawer]int{}
+	at := map[tillKey]int{}
 	for _, e := range entries {
 		ev, ok := s.EventByNumber(e.Event)
 		if !ok {
 			return rest.ErrCatalogStale
 		}
-		if !q.wants(ev, &e) {
+		if !q.matches(ev, &e) {
 			continue
 		}
-		row := tillRow{drawer: drawer{e.Person, e.Method, e.Currency}}
+		row := tillRow{tillKey: tillKey{e.Person, e.Method, e.Currency}}
 		if q.byOrder {
 			row.At, row.Event, row.Reference = e.At.In(ev.Location()).Truncate(time.Second), ev.Slug, e.Reference
 			row.Order, row.Number = rest.PrefixOrder+e.OrderID.String(), rest.OrderNumber(e.OrderID)
 		}
-		if _, known := at[row.drawer]; !known || q.byOrder {
-			at[row.drawer], doc.Rows = len(doc.Rows), append(doc.Rows, row)
+		if _, known := at[row.tillKey]; !known || q.byOrder {
+			at[row.tillKey], doc.Rows = len(doc.Rows), append(doc.Rows, row)
 		}
-		doc.Rows[at[row.drawer]].add(&e)
+		doc.Rows[at[row.tillKey]].add(&e)
 		doc.Reconciled = doc.Reconciled && e.Posted == e.Amount
 	}
 	if !q.byOrder {

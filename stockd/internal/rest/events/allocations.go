@@ -18,7 +18,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// allocationNameMax is the most letters of an allocation's name.
+// allocationNameMax is the maximum length of an allocation's name, in characters.
 const allocationNameMax = 60
 
 type areaCounts struct {
@@ -52,7 +52,7 @@ func newAllocationDoc(ev *rest.Event, a node.Allocation, all ledger.Stock) alloc
 	return doc
 }
 
-// addSeats names the seats of each allocation but the public one, and adds the states of all.
+// addSeats adds the seat labels of every allocation except public, and the states of all seats.
 func (doc *AllocationsDoc) addSeats(ev *rest.Event, all ledger.Stock) {
 	doc.Seats = map[string]string{}
 	for i := 1; i < len(doc.Allocations); i++ {
@@ -79,7 +79,7 @@ func (s *Server) ListAllocations(w http.ResponseWriter, r *http.Request) error {
 	}
 	seats := r.URL.Query().Get("seats")
 	if seats != "" && seats != "0" && seats != "1" {
-		return problem.InvalidField("seats", "0 or 1.")
+		return problem.InvalidField("seats", "Must be 0 or 1.")
 	}
 	all, err := s.Node.StockOf(r.Context(), ev.Number, ev.NodeEvent().SegmentNumbers(), seats == "1" ||
 		len(ev.Allocations) > 0)
@@ -102,25 +102,25 @@ type allocationBody struct {
 }
 
 var errAllocationsFull = problem.FieldError{Pointer: "name",
-	Detail: fmt.Sprintf("An event has %d allocations at most beside public. Use one of "+
-		"those that it has.", stock.AllocationsMax-1)}
+	Detail: fmt.Sprintf("An event can have at most %d allocations besides public. Use an existing one.",
+		stock.AllocationsMax-1)}
 
-// resolve returns the allocation as it is; a new one has no access yet.
+// resolve validates the body and returns the named allocation before the change. Access is empty for a new allocation.
 func (b *allocationBody) resolve(ev *rest.Event, name rest.Text) (node.Allocation, error) {
-	f := reasonFaults(b.Reason)
+	f := checkReason(b.Reason)
 	a, found := ev.FindAllocation(name.String())
 	if !found {
 		a = node.Allocation{No: stock.Allocation(len(ev.Allocations) + 1), Name: name.String()}
 	}
 	if name == "" || name.Length() > allocationNameMax || !utf8.ValidString(a.Name) ||
 		strings.ContainsFunc(a.Name, unicode.IsControl) {
-		f.Add("name", "1 to %d characters in UTF-8, on one line.", allocationNameMax)
+		f.Add("name", "Must be one line of 1 to %d characters in UTF-8.", allocationNameMax)
 	}
 	switch {
 	case !slices.Contains([]string{node.AccessEverybody, node.AccessCode, node.AccessKey, node.AccessNobody}, b.Access):
-		f.Add("/access", "everybody, code, key or nobody.")
+		f.Add("/access", "Must be everybody, code, key or nobody.")
 	case a.No == stock.Public && b.Access != a.Access:
-		f.Add("/access", "public is always open to everybody. Move its places to another allocation.")
+		f.Add("/access", "public is always open to everybody. Move its stock to another allocation.")
 	case a.No >= stock.AllocationsMax:
 		f = append(f, errAllocationsFull)
 	}
@@ -133,7 +133,7 @@ func (b *allocationBody) resolve(ev *rest.Event, name rest.Text) (node.Allocatio
 // SetAllocation handles PUT /v1/events/{ev}/allocations/{name}.
 func (s *Server) SetAllocation(w http.ResponseWriter, r *http.Request) error {
 	var body allocationBody
-	ev, key, dry, err := s.stockChange(w, r, &body)
+	ev, key, dry, err := s.readStockChange(w, r, &body)
 	if err != nil {
 		return err
 	}
@@ -162,8 +162,8 @@ func (s *Server) SetAllocation(w http.ResponseWriter, r *http.Request) error {
 	return rest.WriteJSON(w, http.StatusOK, newAllocationDoc(ev, a, all))
 }
 
-// stockChange reads an organiser's request that changes the stock of an event.
-func (s *Server) stockChange(w http.ResponseWriter, r *http.Request,
+// readStockChange authorizes an organiser's request to change an event's stock, and decodes its body.
+func (s *Server) readStockChange(w http.ResponseWriter, r *http.Request,
 	body any) (ev *rest.Event, key rest.Key, dry bool, err error) {
 	if ev, key, err = s.EventForKey(r, rest.ScopeOrganiser); err != nil {
 		return nil, key, false, err
@@ -177,9 +177,9 @@ func (s *Server) stockChange(w http.ResponseWriter, r *http.Request,
 	return ev, key, dry, rest.DecodeBody(w, r, rest.VenueBody{To: body, Zone: ev.TimeZone}, false)
 }
 
-func reasonFaults(reason rest.Text) (f problem.FieldErrors) {
+func checkReason(reason rest.Text) (f problem.FieldErrors) {
 	if reason.Length() > rest.ReasonMax {
-		f.Add("/reason", "At most %d characters.", rest.ReasonMax)
+		f.Add("/reason", "Must have at most %d characters.", rest.ReasonMax)
 	}
 	return f
 }

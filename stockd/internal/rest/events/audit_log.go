@@ -9,7 +9,7 @@ import (
 	"ticketrush/stockd/internal/rest/problem"
 )
 
-// ChangesAtOnce is how many entries of the audit log are in one answer.
+// ChangesAtOnce is the page size of an event's audit log.
 const ChangesAtOnce = 200
 
 // ChangeDoc is one entry of the audit log.
@@ -40,7 +40,8 @@ func (s *Server) ListChanges(w http.ResponseWriter, r *http.Request) error {
 	var after int64
 	if text := r.URL.Query().Get("after"); text != "" {
 		if after, err = strconv.ParseInt(text, 10, 64); err != nil || after < 0 {
-			return problem.New(problem.Malformed, "The parameter after is no number of an entry: send next of the last answer.")
+			return problem.New(problem.Malformed,
+				"The parameter after must be an entry ID: use next from the previous response.")
 		}
 	}
 	changes, err := s.Node.AuditOf(r.Context(), ev.Number, after, ChangesAtOnce+1)
@@ -50,10 +51,10 @@ func (s *Server) ListChanges(w http.ResponseWriter, r *http.Request) error {
 	doc := ChangesDoc{Changes: []ChangeDoc{}, Next: after, More: len(changes) > ChangesAtOnce}
 	for _, c := range changes[:min(len(changes), ChangesAtOnce)] {
 		doc.Next = c.ID
-		var said rest.AuditDetail
-		_ = json.Unmarshal(c.Detail, &said) // other programs wrote something else, and name no key
-		doc.Changes = append(doc.Changes, ChangeDoc{ID: c.ID, At: rest.FormatTime(c.At), Actor: c.Actor, Key: said.Key,
-			Action: c.Action, Subject: c.Subject, Detail: said.Detail, Address: c.From})
+		var detail rest.AuditDetail
+		_ = json.Unmarshal(c.Detail, &detail) // entries from other programs have another format and no key
+		doc.Changes = append(doc.Changes, ChangeDoc{ID: c.ID, At: rest.FormatTime(c.At), Actor: c.Actor, Key: detail.Key,
+			Action: c.Action, Subject: c.Subject, Detail: detail.Detail, Address: c.From})
 	}
 	return rest.WriteJSON(w, http.StatusOK, doc)
 }

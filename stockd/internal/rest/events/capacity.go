@@ -23,7 +23,7 @@ type capacityBody struct {
 // SetCapacity handles PUT /v1/events/{ev}/areas/{area}.
 func (s *Server) SetCapacity(w http.ResponseWriter, r *http.Request) error {
 	var body capacityBody
-	ev, key, dry, err := s.stockChange(w, r, &body)
+	ev, key, dry, err := s.readStockChange(w, r, &body)
 	if err != nil {
 		return err
 	}
@@ -31,9 +31,9 @@ func (s *Server) SetCapacity(w http.ResponseWriter, r *http.Request) error {
 	if area == nil {
 		return problem.New(problem.NotFound, fmt.Sprintf("The event has no area %q.", r.PathValue("area")))
 	}
-	f, capacity := reasonFaults(body.Reason), rest.ValueOr(body.Capacity, -1)
+	f, capacity := checkReason(body.Reason), rest.ValueOr(body.Capacity, -1)
 	if capacity < 0 || capacity > chart.CapacityMax {
-		f.Add("/capacity", "0 to %d.", chart.CapacityMax)
+		f.Add("/capacity", "Must be 0 to %d.", chart.CapacityMax)
 	}
 	if len(f) > 0 {
 		return problem.Validation(f...)
@@ -48,7 +48,7 @@ func (s *Server) SetCapacity(w http.ResponseWriter, r *http.Request) error {
 	m, err := s.startMove(r, ev, key, &newMove{Move: owner.Move{ID: uuid.New(), Event: ev.Number, Steps: steps},
 		free: change, moveRecord: moveRecord{Reason: body.Reason.String(), Expected: change,
 			What: fmt.Sprintf("capacity of area %s from %d to %d", area.Section, had, capacity)}}, dry)
-	if err == nil && m.State == ledger.MoveDone && m.Moved < change { // buyers may have been faster
+	if err == nil && m.State == ledger.MoveDone && m.Moved < change { // buyers may have taken units since the check
 		err = s.checkCapacity(r.Context(), ev, steps, capacity)
 	}
 	if err != nil {
@@ -57,7 +57,7 @@ func (s *Server) SetCapacity(w http.ResponseWriter, r *http.Request) error {
 	return rest.WriteJSON(w, http.StatusOK, newMoveDoc(&m))
 }
 
-// checkCapacity refuses a capacity for which too few public places of an area are free.
+// checkCapacity rejects an area capacity below the number of units that are held, sold or in non-public allocations.
 func (s *Server) checkCapacity(ctx context.Context, ev *rest.Event, steps []owner.MoveStep, capacity int32) error {
 	all, err := s.stockFor(ctx, ev, steps)
 	if err != nil {

@@ -25,7 +25,7 @@ type chartDoc struct {
 	Categories []string `json:"categories"`
 	Warnings   []string `json:"warnings"`
 
-	Chart *chart.Chart `json:"chart,omitempty"` // with preview
+	Chart *chart.Chart `json:"chart,omitempty"` // set if preview=true
 }
 
 // ImportChart handles POST /v1/charts.
@@ -78,12 +78,12 @@ func (s *Server) ImportChart(w http.ResponseWriter, r *http.Request) error {
 	return rest.WriteJSON(w, http.StatusCreated, doc)
 }
 
-// chartOptions reads what the request says about a chart beside its body.
+// chartOptions parses the import options from the query and the content type.
 func chartOptions(query url.Values, contentType string) (chart.Options, error) {
 	var f problem.FieldErrors
 	stage, ok := chart.ParseStage(query.Get("stage"))
 	if !ok {
-		f.Add("stage", "top, bottom, left, right, or a point of the map as 350,20.")
+		f.Add("stage", "Must be top, bottom, left, right, or a map point such as 350,20.")
 	}
 	want := chart.Options{Format: query.Get("format"), Name: query.Get("name"), Stage: stage}
 	if contentType != "application/json" {
@@ -94,11 +94,11 @@ func chartOptions(query url.Values, contentType string) (chart.Options, error) {
 		want.Format = ""
 	case "", chart.FormatOwn, chart.FormatPretix, chart.FormatList:
 	default:
-		f.Add("format", "auto, ticketrush, pretix or csv.")
+		f.Add("format", "Must be auto, ticketrush, pretix or csv.")
 	}
 	if utf8.RuneCountInString(want.Name) > rest.NameMax || !utf8.ValidString(want.Name) ||
 		strings.ContainsFunc(want.Name, unicode.IsControl) {
-		f.Add("name", "At most %d letters in UTF-8, without control characters.", rest.NameMax)
+		f.Add("name", "Must have at most %d characters in UTF-8, and no control characters.", rest.NameMax)
 	}
 	if len(f) > 0 {
 		return want, problem.Validation(f...)

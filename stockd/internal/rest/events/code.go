@@ -10,7 +10,7 @@ import (
 	"ticketrush/stockd/node"
 )
 
-// eventWithCode finds the event of a path, and requires a sale code of it.
+// eventWithCode returns the event in the request's path, and the request's sale code, which must be valid for it.
 func (s *Server) eventWithCode(r *http.Request) (*rest.Event, *ledger.Code, error) {
 	ev, err := s.Event(r)
 	if err != nil {
@@ -20,7 +20,7 @@ func (s *Server) eventWithCode(r *http.Request) (*rest.Event, *ledger.Code, erro
 	return ev, code, err
 }
 
-type openedDoc struct {
+type codeInfoDoc struct {
 	Terms    codeTerms `json:"terms"`
 	Currency string    `json:"currency"`
 	Left     *int32    `json:"left,omitempty"`
@@ -35,15 +35,15 @@ func (s *Server) GetCode(w http.ResponseWriter, r *http.Request) error {
 	terms := code.Terms
 	terms.Types &= ev.TypesWithAccess(node.AccessCode)
 	terms.Allocations &= ev.NodeEvent().OpenTo(node.AccessCode)
-	doc := openedDoc{Terms: newCodeTerms(ev.WithoutTypes(ev.HiddenTypes()&^terms.Types), &terms), Currency: ev.Currency}
+	doc := codeInfoDoc{Terms: newCodeTerms(ev.WithoutTypes(ev.HiddenTypes()&^terms.Types), &terms), Currency: ev.Currency}
 	if terms.Uses > 0 {
 		doc.Left = new(max(0, terms.Uses-code.Used))
 	}
 	return rest.WriteJSON(w, http.StatusOK, doc)
 }
 
-// GetCodePlace handles POST /v1/events/{ev}/code/place.
-// It exchanges a sale code for an access code of the room's present edition. The room counts its places.
+// GetCodePlace handles POST /v1/events/{ev}/code/place. It exchanges a sale code for an access code to the room's
+// current edition. The room limits how many places the access code grants.
 func (s *Server) GetCodePlace(w http.ResponseWriter, r *http.Request) error {
 	ev, code, err := s.eventWithCode(r)
 	if err != nil {
@@ -51,7 +51,7 @@ func (s *Server) GetCodePlace(w http.ResponseWriter, r *http.Request) error {
 	}
 	if code.Terms.Places == 0 {
 		return rest.CodeRejected("no-place",
-			"This code opens no place before the line. Join the line, and use it in the shop.")
+			"This code does not skip the queue. Join the queue, and use the code in the shop.")
 	}
 	if err := s.requirePlaces(r.Context(), ev, code); err != nil {
 		return err
@@ -66,7 +66,7 @@ func (s *Server) GetCodePlace(w http.ResponseWriter, r *http.Request) error {
 	if code.Edition < room.Edition {
 		serial, err := s.IssueCode(r.Context(), ev.Room, "sale code")
 		if err != nil {
-			return problem.New(problem.SegmentMoving, "The waiting room does not answer. Repeat the request.").
+			return problem.New(problem.SegmentMoving, "The waiting room is unavailable. Retry the request.").
 				WithRetryAfter(problem.Jitter(problem.OverloadRetry)).WithCause(err)
 		}
 		access := s.RoomKeys.AccessCodes(ev.Room, uint16(room.Edition)).Write(serial, code.Terms.Places)

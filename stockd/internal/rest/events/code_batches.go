@@ -52,7 +52,7 @@ func (s *Server) ListCodeBatches(w http.ResponseWriter, r *http.Request) error {
 	return rest.WriteJSON(w, http.StatusOK, map[string][]BatchDoc{"batches": docs})
 }
 
-// batchForKey finds the batch of a path for its organiser.
+// batchForKey returns the code batch in the request's path. It requires an API key of the event's organiser.
 func (s *Server) batchForKey(r *http.Request) (*ledger.CodeBatch, *rest.Event, rest.Key, error) {
 	ev, key, err := s.EventForKey(r, rest.ScopeOrganiser)
 	name := r.PathValue("batch")
@@ -75,10 +75,10 @@ func (s *Server) GetCodes(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	return s.answerCodes(w, r, ev, batch)
+	return s.writeCodes(w, r, ev, batch)
 }
 
-func (s *Server) answerCodes(w http.ResponseWriter, r *http.Request, ev *rest.Event, b *ledger.CodeBatch) error {
+func (s *Server) writeCodes(w http.ResponseWriter, r *http.Request, ev *rest.Event, b *ledger.CodeBatch) error {
 	codes, err := s.Node.CodeList(r.Context(), b.ID)
 	if err != nil {
 		return err
@@ -118,7 +118,7 @@ func (s *Server) RevokeCodes(w http.ResponseWriter, r *http.Request) error {
 	if reason.CheckLength("reason", 0, rest.ReasonMax, &f); len(f) > 0 {
 		return problem.Validation(f...)
 	}
-	plain, n, err := s.toRevoke(r, ev, batch)
+	plain, n, err := s.selectRevocation(r, ev, batch)
 	if err != nil {
 		return err
 	}
@@ -132,9 +132,10 @@ func (s *Server) RevokeCodes(w http.ResponseWriter, r *http.Request) error {
 	return rest.WriteJSON(w, http.StatusOK, map[string]int64{"revoked": n})
 }
 
-// toRevoke returns the plain form of the code that a request names, empty for the whole batch, and how many good codes
-// that is.
-func (s *Server) toRevoke(r *http.Request, ev *rest.Event, batch *ledger.CodeBatch) (plain string, n int64, err error) {
+// selectRevocation returns the normalized code that the request names, or "" for the whole batch, and the number of
+// codes that would be revoked.
+func (s *Server) selectRevocation(r *http.Request, ev *rest.Event, batch *ledger.CodeBatch) (plain string, n int64,
+	err error) {
 	if !r.URL.Query().Has("code") {
 		return "", int64(batch.Count - batch.Revoked), nil
 	}

@@ -16,7 +16,7 @@ import (
 	"ticketrush/stockd/internal/rest/problem"
 )
 
-// batchCodesMax is the most codes of one batch.
+// batchCodesMax is the maximum number of codes in a batch.
 const batchCodesMax = 50_000
 
 type codesBody struct {
@@ -27,7 +27,7 @@ type codesBody struct {
 	Reason rest.Text `json:"reason,omitempty"`
 }
 
-// newBatch is a batch that is to be made. plains are the plain forms of its codes.
+// newBatch is a validated code batch that is not stored yet. plains holds the normalized form of each code.
 type newBatch struct {
 	ledger.CodeBatch
 	codes, plains []string
@@ -60,7 +60,7 @@ func (s *Server) CreateCodes(w http.ResponseWriter, r *http.Request) error {
 		return err
 	case len(before) > 0 && before[0].ID == id:
 		rest.MarkReplayed(w)
-		return s.answerCodes(w, r, ev, &before[0])
+		return s.writeCodes(w, r, ev, &before[0])
 	case len(before) > 0:
 		return problem.New(problem.NameTaken, fmt.Sprintf("The event has a batch %q. Choose another name.", body.Name))
 	}
@@ -78,7 +78,7 @@ func (s *Server) CreateCodes(w http.ResponseWriter, r *http.Request) error {
 		if err := s.storeBatch(r.Context(), ev, batch); err != nil {
 			return err
 		}
-		terms, _ := json.Marshal(newCodeTerms(ev, &batch.Terms)) // the body had them
+		terms, _ := json.Marshal(newCodeTerms(ev, &batch.Terms)) // cannot fail: the terms were decoded from JSON
 		s.Audit(r, key, "codes.create", rest.PrefixEvent+ev.ID.String(),
 			rest.WithReason(fmt.Sprintf("%s: %d codes, %s", batch.Name, batch.Count, terms), body.Reason))
 	}
@@ -90,7 +90,7 @@ func (s *Server) CreateCodes(w http.ResponseWriter, r *http.Request) error {
 	return rest.WriteJSON(w, http.StatusCreated, doc)
 }
 
-// newBatch checks a body against the event and the codes that it has. Random codes are not drawn yet.
+// newBatch validates a body against the event and its existing codes. storeBatch generates the random codes.
 func (s *Server) newBatch(ctx context.Context, ev *rest.Event, b *codesBody) (*newBatch, error) {
 	if !ev.CancelledAt.IsZero() {
 		return nil, endProblem(ledger.ErrEventCancelled, "codes")
@@ -103,7 +103,7 @@ func (s *Server) newBatch(ctx context.Context, ev *rest.Event, b *codesBody) (*n
 	case (b.Count == 0) == (len(b.Codes) == 0):
 		f.Add("/count", "Send either count, for random codes, or your own codes.")
 	case batch.Count < 1 || batch.Count > batchCodesMax:
-		f.Add("/count", "A batch has 1 to %d codes. Make several for more.", batchCodesMax)
+		f.Add("/count", "A batch has 1 to %d codes. Create several batches for more.", batchCodesMax)
 	default:
 		batch.addOwn(b.Codes, &f)
 	}
@@ -123,14 +123,14 @@ func (s *Server) newBatch(ctx context.Context, ev *rest.Event, b *codesBody) (*n
 	return batch, nil
 }
 
-// addOwn takes the codes that the organiser has chosen.
+// addOwn validates and adds the codes that the organiser supplied.
 func (b *newBatch) addOwn(codes []string, f *problem.FieldErrors) {
 	seen := make(map[string]string, len(codes))
 	for i, code := range codes {
 		plain, ok := rest.NormalizeSaleCode(code)
 		if first, twice := seen[plain]; !ok {
-			f.Add("/codes/"+strconv.Itoa(i), "%.60q is no code: use %d to %d of the letters A to Z and digits. Shorter "+
-				"ones could be guessed.", code, rest.SaleCodeMin, rest.SaleCodeMax)
+			f.Add("/codes/"+strconv.Itoa(i), "%.60q is not a valid code: use %d to %d of the letters A to Z and digits. "+
+				"Shorter codes could be guessed.", code, rest.SaleCodeMin, rest.SaleCodeMax)
 		} else if twice {
 			f.Add("/codes/"+strconv.Itoa(i), "%q is the same code as %q: case, spaces and dashes do not count, O is 0, "+
 				"and I and L are 1.", code, first)
@@ -147,9 +147,9 @@ func (s *Server) storeBatch(ctx context.Context, ev *rest.Event, b *newBatch) er
 		b.codes, b.plains = append(b.codes, code), append(b.plains, pass.PlainSaleCode(code))
 	}
 	err := s.Node.CodesInsert(ctx, ev.Number, b.CodeBatch, b.codes, b.plains)
-	if errors.Is(err, ledger.ErrExists) { // the repetition says which name or code
-		return problem.New(problem.KeyInFlight, "Another request has made codes at the same moment. Repeat the request with "+
-			"the same key.").WithRetryAfter(problem.Jitter(problem.BusyRetry))
+	if errors.Is(err, ledger.ErrExists) { // the retry reports the conflicting name or code
+		return problem.New(problem.KeyInFlight, "Another request created codes concurrently. Retry the request with the "+
+			"same key.").WithRetryAfter(problem.Jitter(problem.BusyRetry))
 	}
 	return err
 }
@@ -159,15 +159,15 @@ func (s *Server) batchWarnings(ctx context.Context, ev *rest.Event, b *codesBody
 		list = append(list, "Words and serial numbers can be guessed. Use random codes for anything of value.")
 	}
 	if len(b.Codes) == 1 && b.Terms.Uses == nil {
-		list = append(list, "The code is good for one ticket. Set uses for more; 0 is no limit.")
+		list = append(list, "The code is valid for one ticket. Set uses for more; 0 is no limit.")
 	}
 	if b.Terms.Presale && ev.State == rest.StateDraft {
 		list = append(list, "The event is a draft, so nobody can buy. Open it: others still wait for opens_at.")
 	}
 	if b.Terms.Places > 0 {
 		if known, err := s.Node.RoomKnown(ctx, ev.Room); err == nil && !known {
-			list = append(list, fmt.Sprintf("No edge has shared the room %q with the nodes yet. Until one does, the "+
-				"codes open no places.", ev.Room))
+			list = append(list, fmt.Sprintf("No edge has shared the room %q with the nodes yet. Until one does, the codes "+
+				"cannot skip the queue.", ev.Room))
 		}
 	}
 	return list

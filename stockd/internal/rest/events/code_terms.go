@@ -14,7 +14,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// newCodeTerms are what a sale code is good for, in requests and answers.
+// codeTerms is the JSON form of a sale code's limits and benefits, in requests and responses.
 type codeTerms struct {
 	Uses        *int32        `json:"uses,omitempty"`
 	PerBuyer    int32         `json:"per_buyer,omitempty"`
@@ -33,7 +33,7 @@ type codeDiscount struct {
 	Types   []string    `json:"types,omitempty"`
 }
 
-// newCodeTerms names what stored terms have as numbers.
+// newCodeTerms converts stored terms to their JSON form, replacing bit masks with names.
 func newCodeTerms(ev *rest.Event, t *ledger.CodeTerms) codeTerms {
 	doc := codeTerms{Uses: &t.Uses, PerBuyer: t.PerBuyer, From: t.From, Until: t.Until, Presale: t.Presale,
 		Places: int32(t.Places), Types: ev.WithoutTypes(^t.Types).TypeNames()}
@@ -52,7 +52,7 @@ func newCodeTerms(ev *rest.Event, t *ledger.CodeTerms) codeTerms {
 	return doc
 }
 
-// readCodeTerms checks the terms of a new batch against the event.
+// readCodeTerms validates the terms of a new batch against the event, and converts them to their stored form.
 func (s *Server) readCodeTerms(b *codeTerms, ev *rest.Event, f *problem.FieldErrors) ledger.CodeTerms {
 	t := ledger.CodeTerms{Uses: rest.ValueOr(b.Uses, 1), PerBuyer: b.PerBuyer, From: b.From.UTC(), Until: b.Until.UTC(),
 		Presale: b.Presale, Places: uint8(b.Places), Allocations: b.allocations(ev, f),
@@ -67,14 +67,14 @@ func (s *Server) readCodeTerms(b *codeTerms, ev *rest.Event, f *problem.FieldErr
 	s.checkCodeLimits(b, ev, f)
 	b.checkTimes(ev, s.Now(), f)
 	if len(b.Allocations)+len(b.Types) == 0 && !b.Presale && b.Places == 0 && b.Discount == nil {
-		f.Add("/terms", "Say what the codes are good for: allocations, types, discount, presale or places.")
+		f.Add("/terms", "Set at least one of allocations, types, discount, presale or places.")
 	}
 	return t
 }
 
 // belowMinimum returns an error for each ticket that a code would make cheaper than the providers' minimum payment.
 func (s *Server) belowMinimum(ev *rest.Event, t *ledger.CodeTerms, pointer string) (f problem.FieldErrors) {
-	s.checkLeast(ev.WithoutTypes(ev.HiddenTypes()&^t.Types).WithDiscount(t.Discount), pointer, &f)
+	s.checkMinimum(ev.WithoutTypes(ev.HiddenTypes()&^t.Types).WithDiscount(t.Discount), pointer, &f)
 	return f
 }
 
@@ -108,19 +108,19 @@ func (s *Server) checkDiscounts(ctx context.Context, ev, next *rest.Event) error
 
 func (s *Server) checkCodeLimits(b *codeTerms, ev *rest.Event, f *problem.FieldErrors) {
 	if uses := rest.ValueOr(b.Uses, 1); uses < 0 || uses > limitMax {
-		f.Add("/terms/uses", "0 to %d; 0 is no limit.", limitMax)
+		f.Add("/terms/uses", "Must be 0 to %d; 0 is no limit.", limitMax)
 	}
 	if b.PerBuyer < 0 || b.PerBuyer > limitMax {
-		f.Add("/terms/per_buyer", "0 to %d; 0 is no limit.", limitMax)
+		f.Add("/terms/per_buyer", "Must be 0 to %d; 0 is no limit.", limitMax)
 	}
 	if b.PerBuyer > 0 && ev.Room == "" && s.Accounts == nil {
-		f.Add("/terms/per_buyer", "Without a room or accounts nothing tells buyers apart. Give each buyer a code.")
+		f.Add("/terms/per_buyer", "Buyers cannot be identified without a room or accounts. Give each buyer a code.")
 	}
 	if b.Places < 0 || b.Places > math.MaxUint8 {
-		f.Add("/terms/places", "0 to %d.", math.MaxUint8)
+		f.Add("/terms/places", "Must be 0 to %d.", math.MaxUint8)
 	}
 	if b.Places > 0 && ev.Room == "" {
-		f.Add("/terms/places", "The event has no waiting room, so there is no line. Leave it out.")
+		f.Add("/terms/places", "The event has no waiting room, so there is no queue to skip. Omit places.")
 	}
 }
 
@@ -132,7 +132,7 @@ func (b *codeTerms) checkTimes(ev *rest.Event, now time.Time, f *problem.FieldEr
 	case !b.Until.After(b.From):
 		f.Add("/terms/valid_until", "Choose a time after valid_from, %s.", ev.FormatLocal(b.From))
 	case !b.Until.After(ev.OpensAt) && !b.Presale:
-		f.Add("/terms/valid_until", "The codes would end before the sale opens, %s. Choose a later time, or set presale.",
+		f.Add("/terms/valid_until", "The codes would expire before the sale opens, %s. Choose a later time, or set presale.",
 			ev.FormatLocal(ev.OpensAt))
 	}
 	if ev.NodeEvent().SalesOver(b.From) {
@@ -175,7 +175,7 @@ func (b *codeDiscount) read(ev *rest.Event, f *problem.FieldErrors) stock.Discou
 	case (b.Percent == 0) == (off == 0):
 		f.Add(at, "Send either percent or amount, above 0.")
 	case b.Percent < 0 || b.Percent > 100:
-		f.Add(at+"/percent", "1 to 100.")
+		f.Add(at+"/percent", "Must be 1 to 100.")
 	default:
 		return stock.Discount{Percent: uint8(b.Percent), Amount: off, Types: typeMask(ev, b.Types, at+"/types", f)}
 	}

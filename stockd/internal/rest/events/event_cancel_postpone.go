@@ -24,7 +24,7 @@ type postponementBody struct {
 	Reason       rest.Text  `json:"reason,omitempty"`
 }
 
-// CancellationDoc is a cancelled event and how far its mass refund is.
+// CancellationDoc is the JSON form of an event's cancellation and the progress of its mass refund.
 type CancellationDoc struct {
 	Event      string `json:"event"`
 	Reason     string `json:"reason"`
@@ -41,8 +41,9 @@ type CancellationDoc struct {
 	Currency   string `json:"currency"`
 }
 
-// endProblem says why an event cannot end as it is asked to.
-func endProblem(err error, asked string) error {
+// endProblem returns an IllegalTransition problem if err reports that the event is cancelled or its revenue is
+// recognised. It returns other errors unchanged.
+func endProblem(err error, action string) error {
 	var from string
 	switch {
 	case errors.Is(err, ledger.ErrEventCancelled):
@@ -53,7 +54,7 @@ func endProblem(err error, asked string) error {
 		return err
 	}
 	return problem.New(problem.IllegalTransition, "The event is "+from+".").With("from", from).With("event",
-		asked).With("allowed", []string{}).WithCause(err)
+		action).With("allowed", []string{}).WithCause(err)
 }
 
 // CancelEvent handles POST /v1/events/{ev}/cancellation.
@@ -67,14 +68,14 @@ func (s *Server) CancelEvent(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	if n := body.Reason.Length(); n == 0 || n > rest.RefundReasonMax {
-		return problem.InvalidField("/reason", "Say why, in 1 to 200 letters: buyers and finance read it.")
+		return problem.InvalidField("/reason", "Give a reason of 1 to 200 characters. Buyers and finance will see it.")
 	}
 	dry, err := dryOrKeyed(r)
 	if err != nil {
 		return err
 	}
 	if dry {
-		return s.tryCancellation(w, r, ev, key, body.Reason.String())
+		return s.dryRunCancellation(w, r, ev, key, body.Reason.String())
 	}
 	cancelled, again, err := s.Node.CancelEvent(r.Context(), ev.Number, body.Reason.String(), key.Name)
 	if err != nil {
@@ -122,9 +123,9 @@ func (s *Server) cancellation(r *http.Request, ev *rest.Event) (CancellationDoc,
 	return doc, err
 }
 
-// wasPostponed is the event with new times. Its end and its end of sale move as far as the start, unless they are
-// given.
-func wasPostponed(ev *rest.Event, to node.EventTimes) rest.Event {
+// withNewTimes returns the event after a postponement. Unless to sets them, its end and its end of sale shift by the
+// same amount as its start.
+func withNewTimes(ev *rest.Event, to node.EventTimes) rest.Event {
 	moved := func(sent, old time.Time) time.Time {
 		if sent.IsZero() && !old.IsZero() {
 			return old.Add(to.StartsAt.Sub(ev.StartsAt))
@@ -137,7 +138,7 @@ func wasPostponed(ev *rest.Event, to node.EventTimes) rest.Event {
 	return next
 }
 
-// planPostponement validates a postponement like any other change. next is the event after it.
+// planPostponement validates a postponement like any other change, and returns the new times and the postponed event.
 func (s *Server) planPostponement(ev *rest.Event,
 	b *postponementBody) (to node.EventTimes, next rest.Event, err error) {
 	switch {
@@ -149,7 +150,7 @@ func (s *Server) planPostponement(ev *rest.Event,
 	to = node.EventTimes{StartsAt: *b.StartsAt, EndsAt: rest.ValueOr(b.EndsAt, time.Time{}),
 		SalesUntil:   rest.ValueOr(b.SalesUntil, time.Time{}),
 		RefundsUntil: rest.ValueOr(b.RefundsUntil, time.Time{})}
-	next = wasPostponed(ev, to)
+	next = withNewTimes(ev, to)
 	f := s.checkChange(ev, &next)
 	for i := range f {
 		switch {
@@ -176,9 +177,9 @@ func (s *Server) PostponeEvent(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	if body.StartsAt == nil || !body.StartsAt.After(s.Now()) {
-		return problem.InvalidField("/starts_at", "Say when it takes place instead: a time to come.")
+		return problem.InvalidField("/starts_at", "Send the new start, which must be in the future.")
 	}
-	if ev, err = s.current(r.Context(), ev); err != nil {
+	if ev, err = s.reloadEvent(r.Context(), ev); err != nil {
 		return err
 	}
 	to, next, err := s.planPostponement(ev, &body)
@@ -191,7 +192,7 @@ func (s *Server) PostponeEvent(w http.ResponseWriter, r *http.Request) error {
 	}
 	warnings := s.changeWarnings(ev, &next, &EventChangeBody{StartsAt: body.StartsAt})
 	if dry {
-		return s.answerChange(w, &next, nil, warnings)
+		return s.writeChange(w, &next, nil, warnings)
 	}
 	made, again, err := s.Node.PostponeEvent(r.Context(), ev.Number, to)
 	if err != nil {
@@ -203,5 +204,5 @@ func (s *Server) PostponeEvent(w http.ResponseWriter, r *http.Request) error {
 		s.Audit(r, key, "event.postpone", rest.PrefixEvent+ev.ID.String(),
 			rest.WithReason(rest.FormatTime(*body.StartsAt), body.Reason))
 	}
-	return s.answerChange(w, (*rest.Event)(made), nil, warnings)
+	return s.writeChange(w, (*rest.Event)(made), nil, warnings)
 }

@@ -13,10 +13,10 @@ import (
 	"ticketrush/stockd/internal/rest/problem"
 )
 
-// differencesTold bounds the differences that one sentence names.
-const differencesTold = 40
+// differencesMax is the maximum number of differences listed in the detail of a StaleVersion problem.
+const differencesMax = 40
 
-// differenceDoc is a difference with the person who made it.
+// differenceDoc is the JSON form of a changed field and the person who changed it.
 type differenceDoc struct {
 	ledger.Difference
 	By string `json:"by"`
@@ -32,7 +32,7 @@ func (s *Server) ChangeEvent(w http.ResponseWriter, r *http.Request) error {
 	if err := s.decodeLarge(w, r, rest.VenueBody{To: &body, Zone: ev.TimeZone}); err != nil {
 		return err
 	}
-	if ev, err = s.current(r.Context(), ev); err != nil {
+	if ev, err = s.reloadEvent(r.Context(), ev); err != nil {
 		return err
 	}
 	next, change, wrong := s.planChange(ev, &body)
@@ -43,17 +43,17 @@ func (s *Server) ChangeEvent(w http.ResponseWriter, r *http.Request) error {
 	}
 	change.Request, change.Actor = rest.HashID("change", req.Scope[:], req.Key[:], req.Fingerprint[:]), key.Person
 	switch {
-	case wrong != nil && (err != nil || version == ev.Version): // on another version the conflict explains more
+	case wrong != nil && (err != nil || version == ev.Version): // if the version is stale, report the conflict instead
 		return wrong
 	case err != nil:
 		return err
 	case !ev.CancelledAt.IsZero():
 		return endProblem(ledger.ErrEventCancelled, rest.ValueOr(body.State, "change"))
-	case version+1 == ev.Version && wrong == nil && len(change.Differences) == 0: // this very change was made before
+	case version+1 == ev.Version && wrong == nil && len(change.Differences) == 0: // a retry of the latest change
 		rest.MarkReplayed(w)
-		return s.answerChange(w, ev, nil, nil)
+		return s.writeChange(w, ev, nil, nil)
 	case version != ev.Version:
-		return s.changedSince(w, r, ev, version, &change)
+		return s.replayOrConflict(w, r, ev, version, &change)
 	}
 	dry, err := rest.IsDryRun(r)
 	if err != nil {
@@ -64,35 +64,36 @@ func (s *Server) ChangeEvent(w http.ResponseWriter, r *http.Request) error {
 	}
 	warnings := s.changeWarnings(ev, next, &body)
 	if dry {
-		return s.answerChange(w, next, change.Differences, warnings)
+		return s.writeChange(w, next, change.Differences, warnings)
 	}
 	made, err := s.Node.UpdateEvent(r.Context(), next.NodeEvent(), change)
 	if errors.Is(err, ledger.ErrStale) {
-		return s.changedSince(w, r, ev, version, &change)
+		return s.replayOrConflict(w, r, ev, version, &change)
 	}
 	if err != nil {
 		return err
 	}
 	s.Audit(r, key, "event.change", rest.PrefixEvent+ev.ID.String(),
 		rest.WithReason(changeDetail(change.Differences), body.Reason))
-	return s.answerChange(w, (*rest.Event)(made), change.Differences, warnings)
+	return s.writeChange(w, (*rest.Event)(made), change.Differences, warnings)
 }
 
-// decodeLarge reads a JSON body that may have a picture or a list of codes. The caller has checked the API key.
+// decodeLarge decodes a JSON body that may contain an image or a list of codes. The caller must have checked the API
+// key.
 func (s *Server) decodeLarge(w http.ResponseWriter, r *http.Request, to any) error {
-	const most = 4 << 20
-	return s.Uploads.Parse(w, r, most, []string{"application/json"}, func(body []byte, _ string) error {
+	const limit = 4 << 20
+	return s.Uploads.Parse(w, r, limit, []string{"application/json"}, func(body []byte, _ string) error {
 		return rest.DecodeJSON(body, to)
 	})
 }
 
-// current is the event as the ledger has it now.
-func (s *Server) current(ctx context.Context, ev *rest.Event) (*rest.Event, error) {
+// reloadEvent reads the event from the ledger, bypassing the catalog.
+func (s *Server) reloadEvent(ctx context.Context, ev *rest.Event) (*rest.Event, error) {
 	e, err := s.Node.CurrentEvent(ctx, ev.Number)
 	return (*rest.Event)(e), err
 }
 
-func (s *Server) answerChange(w http.ResponseWriter, ev *rest.Event, changes []ledger.Difference,
+func (s *Server) writeChange(w http.ResponseWriter, ev *rest.Event, changes []ledger.Difference,
 	warnings []string) error {
 	doc := s.eventDoc(ev)
 	doc.Changes, doc.Warnings = changes, warnings
@@ -100,37 +101,37 @@ func (s *Server) answerChange(w http.ResponseWriter, ev *rest.Event, changes []l
 	return rest.WriteJSON(w, http.StatusOK, doc)
 }
 
-// changedSince answers a change that was decided on an earlier version: as a replay if it is among the later changes,
-// else with those.
-func (s *Server) changedSince(w http.ResponseWriter, r *http.Request, ev *rest.Event, version int32,
+// replayOrConflict handles a change that is based on an old version of the event. If the same request made one of the
+// later changes, it replays that response. Otherwise it returns a StaleVersion problem that lists those changes.
+func (s *Server) replayOrConflict(w http.ResponseWriter, r *http.Request, ev *rest.Event, version int32,
 	mine *ledger.EventChange) error {
 	changes, err := s.Node.EventChanges(r.Context(), ev.Number, version)
 	if err != nil {
 		return err
 	}
-	if ev, err = s.current(r.Context(), ev); err != nil {
+	if ev, err = s.reloadEvent(r.Context(), ev); err != nil {
 		return err
 	}
 	docs, words := []differenceDoc{}, []string{}
 	for _, c := range changes {
 		if c.Request == mine.Request {
 			rest.MarkReplayed(w)
-			return s.answerChange(w, ev, c.Differences, nil)
+			return s.writeChange(w, ev, c.Differences, nil)
 		}
 		for _, d := range c.Differences {
-			if docs = append(docs, differenceDoc{d, c.Actor}); len(words) < differencesTold {
+			if docs = append(docs, differenceDoc{d, c.Actor}); len(words) < differencesMax {
 				words = append(words, fmt.Sprintf("%s changed %s from %.60q to %.60q.", c.Actor, d.Member, d.From, d.To))
 			}
 		}
 	}
 	if int(ev.Version-version) > len(changes) {
-		words = append(words, "Its date or its stock has changed: see its list of changes.")
+		words = append(words, "The event's date or stock has changed: see its list of changes.")
 	}
-	return problem.New(problem.StaleVersion, strings.Join(append(words, "Read the event again and decide anew."), " ")).
+	return problem.New(problem.StaleVersion, strings.Join(append(words, "Reload the event and review your change."), " ")).
 		With("version", ev.Version).With("changes", docs)
 }
 
-// changeDetail is what the audit log says of a change.
+// changeDetail summarizes a change for the audit log.
 func changeDetail(differences []ledger.Difference) string {
 	var words []string
 	for _, d := range differences {
@@ -146,7 +147,7 @@ func changeDetail(differences []ledger.Difference) string {
 	return strings.Join(words, ", ")
 }
 
-// sameAsCreated reports whether the event was created by the same request as want, before it was changed.
+// sameAsCreated reports whether want matches the event as it was created, before any later changes.
 func (s *Server) sameAsCreated(ctx context.Context, ev *rest.Event, want *newEvent) (bool, error) {
 	if sameEvent(ev, want) {
 		return true, nil
@@ -162,7 +163,7 @@ func (s *Server) sameAsCreated(ctx context.Context, ev *rest.Event, want *newEve
 		}
 	}
 	for d, n := range want.limits.all() {
-		if name := "limits/" + rest.DimensionNames[d]; n == nil { // as in limitsBody.allow: the default may have been another
+		if name := "limits/" + rest.DimensionNames[d]; n == nil { // see limitsBody.matches: the default may have differed
 			sent[name] = first[name]
 		}
 	}

@@ -15,14 +15,14 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Limits of changes.
+// Limits of event changes.
 const (
-	descriptionMax = 4000 // letters
+	descriptionMax = 4000 // characters
 	doorsMax       = 7 * 24 * time.Hour
-	termsMax       = 1000 // changes of prices: nodes keep all former ones in memory
+	termsMax       = 1000 // price changes; nodes keep all earlier prices in memory
 )
 
-// EventChangeBody has the members of an event that can be changed. Members that are left out stay.
+// EventChangeBody is the body of a request that changes an event. Omitted fields keep their values.
 type EventChangeBody struct {
 	State        *string            `json:"state,omitempty"`
 	Name         *rest.Text         `json:"name,omitempty"`
@@ -30,7 +30,7 @@ type EventChangeBody struct {
 	Description  *rest.Text         `json:"description,omitempty"`
 	Picture      *string            `json:"picture,omitempty"`
 	TimeZone     *string            `json:"time_zone,omitempty"`
-	StartsAt     *time.Time         `json:"starts_at,omitempty"` // only to say where it is changed
+	StartsAt     *time.Time         `json:"starts_at,omitempty"` // always rejected, with a hint to postpone
 	EndsAt       *time.Time         `json:"ends_at,omitempty"`
 	SalesUntil   *time.Time         `json:"sales_until,omitempty"`
 	DoorsAt      *rest.OptionalTime `json:"doors_at,omitempty"`
@@ -46,15 +46,15 @@ type EventChangeBody struct {
 	Reason       rest.Text          `json:"reason,omitempty"`
 }
 
-// planChange checks a body against the event. next is the event after the change.
+// planChange validates a body against the event, and returns the changed event and the record of the change.
 func (s *Server) planChange(ev *rest.Event,
 	b *EventChangeBody) (next *rest.Event, change ledger.EventChange, err error) {
 	var f problem.FieldErrors
 	if reflect.DeepEqual(b, &EventChangeBody{Reason: b.Reason}) {
-		f.Add("", "Send what is to change, for example state, name, prices or sales_until.")
+		f.Add("", "Send at least one field to change, such as state, name, prices or sales_until.")
 	}
 	next = new(*ev)
-	b.changeLimits(next, &f) // by the state before the change
+	b.changeLimits(next, &f) // first, because it depends on the state before the change
 	b.changeTexts(next, &f)
 	b.changeTimes(next, &f)
 	b.changePrices(next, &f)
@@ -82,7 +82,7 @@ func startsNewTerms(ev, next *rest.Event) bool {
 // already had, but never in a new refunds_until.
 func (s *Server) checkChange(ev, next *rest.Event) (f problem.FieldErrors) {
 	if startsNewTerms(ev, next) && len(ev.Former) >= termsMax {
-		f.Add("/prices", "The prices and refunds of an event can change %d times, and these have.", termsMax)
+		f.Add("/prices", "The event has reached the limit of %d changes to its prices and refund terms.", termsMax)
 		return f
 	}
 	of := func(e rest.Event) problem.FieldErrors {
@@ -102,12 +102,12 @@ func (s *Server) checkChange(ev, next *rest.Event) (f problem.FieldErrors) {
 
 func (b *EventChangeBody) changeTexts(ev *rest.Event, f *problem.FieldErrors) {
 	if b.State != nil && !slices.Contains([]string{rest.StateOnSale, rest.StatePaused, rest.StateClosed}, *b.State) {
-		f.Add("/state", "on_sale, paused or closed.")
+		f.Add("/state", "Must be on_sale, paused or closed.")
 	}
 	ev.State = rest.ValueOr(b.State, ev.State)
-	set := func(into *string, pointer string, t *rest.Text, least, most int) {
+	set := func(into *string, pointer string, t *rest.Text, least, limit int) {
 		if t != nil {
-			*into = t.CheckLength(pointer, least, most, f)
+			*into = t.CheckLength(pointer, least, limit, f)
 		}
 	}
 	set(&ev.Name, "/name", b.Name, 1, rest.NameMax)
@@ -118,13 +118,13 @@ func (b *EventChangeBody) changeTexts(ev *rest.Event, f *problem.FieldErrors) {
 
 func (b *EventChangeBody) changeTimes(ev *rest.Event, f *problem.FieldErrors) {
 	if b.TimeZone != nil && (*b.TimeZone == "" || !rest.IsTimeZone(*b.TimeZone)) {
-		f.Add("/time_zone", noZone, *b.TimeZone)
+		f.Add("/time_zone", unknownZone, *b.TimeZone)
 	}
 	if b.StartsAt != nil {
-		f.Add("/starts_at", "Another start is a postponement: POST /v1/events/%s/postponement.", ev.Slug)
+		f.Add("/starts_at", "To change the start, postpone the event: POST /v1/events/%s/postponement.", ev.Slug)
 	}
 	if b.EndsAt != nil && !ev.EndsAt.IsZero() && ev.NodeEvent().SaleEnds().Equal(ev.EndsAt) {
-		ev.SalesUntil = *b.EndsAt // the event is sold to its end
+		ev.SalesUntil = *b.EndsAt // the sale still lasts until the event ends
 	}
 	ev.TimeZone = rest.ValueOr(b.TimeZone, ev.TimeZone)
 	ev.EndsAt, ev.SalesUntil = rest.ValueOr(b.EndsAt, ev.EndsAt), rest.ValueOr(b.SalesUntil, ev.SalesUntil)
@@ -133,7 +133,7 @@ func (b *EventChangeBody) changeTimes(ev *rest.Event, f *problem.FieldErrors) {
 	setDoors(ev, b.DoorsAt.Or(doorsAt(ev), "/doors_at", f), f)
 }
 
-// doorsAt is when the doors open; zero when that is not known.
+// doorsAt returns the time at which the doors open, or zero if it is not set.
 func doorsAt(ev *rest.Event) time.Time {
 	if ev.About.DoorsBefore == 0 {
 		return time.Time{}
@@ -147,13 +147,13 @@ func setDoors(ev *rest.Event, at time.Time, f *problem.FieldErrors) {
 	}
 	ev.About.DoorsBefore = ev.StartsAt.Sub(at).Truncate(time.Second)
 	if ev.About.DoorsBefore <= 0 || ev.About.DoorsBefore > doorsMax {
-		f.Add("/doors_at", "The doors have to open in the week before the start, %s.", ev.FormatLocal(ev.StartsAt))
+		f.Add("/doors_at", "The doors must open in the week before the start, %s.", ev.FormatLocal(ev.StartsAt))
 	}
 }
 
 func (b *EventChangeBody) changeLimits(ev *rest.Event, f *problem.FieldErrors) {
-	between(f, "/hold_ttl_s", b.HoldTTL, TtlMin, holdTTLMax)
-	between(f, "/max_hold_ttl_s", b.MaxTTL, TtlMin, maxTTLMax)
+	checkSeconds(f, "/hold_ttl_s", b.HoldTTL, TtlMin, holdTTLMax)
+	checkSeconds(f, "/max_hold_ttl_s", b.MaxTTL, TtlMin, maxTTLMax)
 	ev.HoldTTL = seconds(b.HoldTTL, int64(ev.HoldTTL/time.Second))
 	ev.MaxTTL = max(seconds(b.MaxTTL, int64(ev.MaxTTL/time.Second)), ev.HoldTTL)
 	if b.Limits == nil {
@@ -162,14 +162,14 @@ func (b *EventChangeBody) changeLimits(ev *rest.Event, f *problem.FieldErrors) {
 	b.Limits.check(f)
 	if n := b.Limits.Document; n != nil && (*n > 0) != (ev.Limits[stock.DimensionDocument] > 0) &&
 		ev.State != rest.StateDraft {
-		f.Add("/limits/document", "Only a draft can begin or cease to be sold by name: tickets keep their terms.")
+		f.Add("/limits/document", "The document limit can be added or removed only in a draft: tickets keep their terms.")
 	}
 	for d, n := range b.Limits.all() {
 		ev.Limits[d] = rest.ValueOr(n, ev.Limits[d])
 	}
 }
 
-// auditFields are the values that a change can reach, for people.
+// auditFields returns the event's changeable fields as human-readable strings, by name.
 func auditFields(ev *rest.Event) map[string]string {
 	m := map[string]string{
 		"state": ev.State, "name": ev.Name, "venue": ev.Venue, "description": ev.About.Description,
@@ -201,7 +201,7 @@ func auditFields(ev *rest.Event) map[string]string {
 	return m
 }
 
-// differences compares the members of two events, in order of their names.
+// differences compares two results of auditFields and returns the changed fields, sorted by name.
 func differences(from, to map[string]string) (list []ledger.Difference) {
 	all := maps.Clone(from)
 	maps.Copy(all, to)
@@ -213,7 +213,7 @@ func differences(from, to map[string]string) (list []ledger.Difference) {
 	return list
 }
 
-// changeWarnings say what a change does that is probably not meant.
+// changeWarnings returns warnings about effects of a change that are probably unintended.
 func (s *Server) changeWarnings(ev, next *rest.Event, b *EventChangeBody) (list []string) {
 	warn := func(format string, args ...any) { list = append(list, fmt.Sprintf(format, args...)) }
 	if b.StartsAt != nil || b.SalesUntil != nil || b.RefundsUntil != nil {
@@ -223,12 +223,12 @@ func (s *Server) changeWarnings(ev, next *rest.Event, b *EventChangeBody) (list 
 		warnOfRefundWindow(next, s.Now(), s.RefundWindow, warn)
 	}
 	if b.OpensAt != nil && ev.OnSale(s.Now()) == nil && next.OpensAt.After(s.Now()) {
-		warn("The sale was open, and now rests until %s.", next.FormatLocal(next.OpensAt))
+		warn("The sale was open, and is now suspended until %s.", next.FormatLocal(next.OpensAt))
 	}
 	for d, limit := range next.Limits {
 		counted := ev.Limits[d] > 0 || stock.Dimension(d) == stock.DimensionTid && ev.Limits[stock.DimensionAccount] > 0
 		if limit > 0 && !counted && ev.State != rest.StateDraft {
-			warn("limits.%s does not count tickets that were taken without it.", rest.DimensionNames[stock.Dimension(d)])
+			warn("limits.%s does not count tickets that were taken before it was set.", rest.DimensionNames[stock.Dimension(d)])
 		}
 	}
 	if b.Limits != nil && next.Room == "" && next.Limits[stock.DimensionAccount] > 0 && s.Accounts == nil {
@@ -243,8 +243,8 @@ func (s *Server) changeWarnings(ev, next *rest.Event, b *EventChangeBody) (list 
 	}
 	for i, name := range next.Categories {
 		if !ev.SellsCategory(int16(i)) && next.SellsCategory(int16(i)) {
-			warn("Category %q had no price, so moves left its places out. Those in no allocation are public now. "+
-				"To hold them back, move them to an allocation.", name)
+			warn("Category %q had no price, so moves skipped its stock. Stock in no allocation is public now. To hold it "+
+				"back, move it to an allocation.", name)
 		}
 	}
 	if b.Access != nil || b.Prices != nil || b.RemovePrices != nil {

@@ -19,29 +19,30 @@ func dryOrKeyed(r *http.Request) (dry bool, err error) {
 	return dry, err
 }
 
-// checkCategories allows a dry run to name categories in place of a chart that is not imported yet.
+// checkCategories rejects the categories field unless a dry run uses it in place of a chart that is not imported yet.
 func (b *EventBody) checkCategories(dry bool) error {
 	if b.Categories != nil && (!dry || b.Chart != "" || len(b.Categories) > stock.CategoriesMax) {
-		return problem.InvalidField("/categories", "For a dry run only, in place of chart: those of a chart's dry run.")
+		return problem.InvalidField("/categories",
+			"Allowed only in a dry run, in place of chart. Send the categories from the chart's dry run.")
 	}
 	return nil
 }
 
-// tryEvent answers the dry run of a new event.
-func (s *Server) tryEvent(w http.ResponseWriter, r *http.Request, want *newEvent, body *EventBody,
+// dryRunEvent responds with the event that a request would create, without storing it.
+func (s *Server) dryRunEvent(w http.ResponseWriter, r *http.Request, want *newEvent, body *EventBody,
 	room *ledger.RoomAccess) error {
 	warnings := s.warnings(r.Context(), &want.Event, body)
 	if there, ok := s.EventByName(want.Slug); ok {
 		want.ChartID = cmp.Or(want.ChartID, there.ChartID)
-		return s.eventAgain(w, r, want, warnings)
+		return s.replayEvent(w, r, want, warnings)
 	}
 	if want.byOrganiser && room != nil && !room.Allows(want.Organiser) {
 		return errForeignRoom(want.Room, want.Organiser)
 	}
 	ev := &want.Event
-	if ev.Version = 1; want.hall != nil {
-		wanted := want.wanted()
-		planned, err := wanted.Plan(0, want.hall)
+	if ev.Version = 1; want.chart != nil {
+		wanted := want.nodeRequest()
+		planned, err := wanted.Plan(0, want.chart)
 		if err != nil {
 			return err
 		}
@@ -53,8 +54,8 @@ func (s *Server) tryEvent(w http.ResponseWriter, r *http.Request, want *newEvent
 	return rest.WriteJSON(w, http.StatusOK, doc)
 }
 
-// tryCancellation answers the dry run of a cancellation. Its amount is what the sold tickets cost.
-func (s *Server) tryCancellation(w http.ResponseWriter, r *http.Request, ev *rest.Event, key rest.Key,
+// dryRunCancellation responds with a preview of a cancellation. Its amount is the total price of the sold tickets.
+func (s *Server) dryRunCancellation(w http.ResponseWriter, r *http.Request, ev *rest.Event, key rest.Key,
 	reason string) error {
 	if !ev.CancelledAt.IsZero() {
 		rest.MarkReplayed(w)

@@ -10,8 +10,8 @@ import (
 	"ticketrush/stockd/internal/rest/problem"
 )
 
-// eventsAtOnce is how many events are in one answer.
-const eventsAtOnce = 100
+// eventsPerPage is the page size of the event list.
+const eventsPerPage = 100
 
 // EventsDoc is one page of the event list.
 type EventsDoc struct {
@@ -19,7 +19,7 @@ type EventsDoc struct {
 	Next   string     `json:"next,omitempty"`
 }
 
-// isListed reports whether everybody finds the event in the list: it is on sale, or will be.
+// isListed reports whether the event appears in the public list: it is announced, and neither closed nor over.
 func isListed(ev *rest.Event, now time.Time) bool {
 	return ev.Announced() && ev.SaleState(now) != rest.StateClosed && !ev.NodeEvent().Over(now)
 }
@@ -36,9 +36,9 @@ func (s *Server) ListEvents(w http.ResponseWriter, r *http.Request) error {
 	}
 	var after *rest.Event
 	if text := r.URL.Query().Get("after"); text != "" {
-		_, isID := rest.EventID(text) // a slug would tell which drafts there are
+		_, isID := rest.EventID(text) // accepting slugs would reveal which drafts exist
 		if after, _ = s.EventByName(text); after == nil || !isID {
-			return problem.InvalidField("after", "Send next of the last answer.")
+			return problem.InvalidField("after", "Use next from the previous response.")
 		}
 	}
 	var list []*rest.Event
@@ -51,14 +51,14 @@ func (s *Server) ListEvents(w http.ResponseWriter, r *http.Request) error {
 	}
 	slices.SortFunc(list, byStart)
 	doc := EventsDoc{Events: []eventDoc{}}
-	for _, ev := range list[:min(len(list), eventsAtOnce)] {
+	for _, ev := range list[:min(len(list), eventsPerPage)] {
 		if !keyed {
 			ev = ev.WithoutTypes(ev.HiddenTypes())
 		}
 		doc.Events = append(doc.Events, s.eventDoc(ev))
 	}
-	if len(list) > eventsAtOnce {
-		doc.Next = doc.Events[eventsAtOnce-1].ID
+	if len(list) > eventsPerPage {
+		doc.Next = doc.Events[eventsPerPage-1].ID
 	}
 	if w.Header().Set("Vary", "Authorization"); !keyed {
 		w.Header().Set("Cache-Control", "public, max-age=1")

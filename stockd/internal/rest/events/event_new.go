@@ -44,7 +44,7 @@ type EventBody struct {
 	Description rest.Text         `json:"description,omitempty"`
 	DoorsAt     time.Time         `json:"doors_at,omitzero"`
 	Access      []rest.TypeAccess `json:"access,omitempty"`
-	Categories  []rest.Text       `json:"categories,omitempty"` // of a dry run, in place of Chart
+	Categories  []rest.Text       `json:"categories,omitempty"` // replaces Chart in a dry run
 }
 
 // Limits of an event's settings.
@@ -58,39 +58,39 @@ const (
 	shareMax       = stock.MaxIndex
 	typesMax       = 32
 	pricesMax      = 2048
-	yearsAhead     = 10 // an event that starts later has a warning: the year may be mistyped
+	yearsAhead     = 10 // a later start causes a warning, because the year may be mistyped
 )
 
 var (
-	currencyText = regexp.MustCompile(`^[A-Z]{3}$`)
+	currencyPattern = regexp.MustCompile(`^[A-Z]{3}$`)
 )
 
-// belongTo makes the event the organiser's whose key it is.
-func (b *EventBody) belongTo(key rest.Key) error {
+// setOrganiser assigns the event to the key's organiser, if it has one. It rejects a body that names another.
+func (b *EventBody) setOrganiser(key rest.Key) error {
 	if key.Organiser == "" || b.Organiser == key.Organiser {
 		return nil
 	}
 	if b.Organiser != "" {
 		return problem.New(problem.Forbidden,
-			fmt.Sprintf("The API key %s makes events of %s, and organiser is %q. Leave it out.",
+			fmt.Sprintf("The API key %s can only create events of %s, but organiser is %q. Omit it.",
 				key.Name, key.Organiser, b.Organiser))
 	}
 	b.Organiser = key.Organiser
 	return nil
 }
 
-// newEvent is an event that is to be made.
+// newEvent is a validated request to create an event.
 type newEvent struct {
 	rest.Event
-	share  int32        // the most places of one segment of an area; 0: the default
-	limits limitsBody   // as they were asked for
-	hall   *chart.Chart // nil in a dry run without a chart
+	share  int32        // maximum units per segment of an area; 0 means the default
+	limits limitsBody   // as requested, without defaults
+	chart  *chart.Chart // nil in a dry run without a chart
 
 	byOrganiser bool // the request has an organiser's API key
 }
 
-// wanted is the event as the node makes it.
-func (want *newEvent) wanted() node.NewEvent {
+// nodeRequest returns the argument for Node.CreateEvent.
+func (want *newEvent) nodeRequest() node.NewEvent {
 	return node.NewEvent{
 		ID: want.ID, ChartID: want.ChartID, Slug: want.Slug, Name: want.Name, Venue: want.Venue, OpensAt: want.OpensAt,
 		StartsAt: want.StartsAt, EndsAt: want.EndsAt, SalesUntil: want.SalesUntil, TimeZone: want.TimeZone,
@@ -102,14 +102,14 @@ func (want *newEvent) wanted() node.NewEvent {
 	}
 }
 
-// newEvent checks the body against the chart.
+// newEvent validates the body against its chart and applies the defaults.
 func (s *Server) newEvent(r *http.Request, key rest.Key, b *EventBody) (want newEvent, err error) {
 	var f problem.FieldErrors
 	b.check(&f)
 	s.CheckOrganiser(key, b.Organiser, &f)
 	id, ok := rest.ParseID(b.Chart, rest.PrefixChart)
 	if !ok && b.Categories == nil {
-		f.Add("/chart", "Name a chart by its cht_ id.")
+		f.Add("/chart", "Must be a chart ID, which starts with cht_.")
 	}
 	if len(f) > 0 {
 		return want, problem.Validation(f...)
@@ -126,7 +126,7 @@ func (s *Server) newEvent(r *http.Request, key rest.Key, b *EventBody) (want new
 		}
 		hall, categories = info.Chart, info.Compiled.Categories
 	}
-	ev := newEvent{hall: hall, byOrganiser: key.Organiser != "", Event: rest.Event{
+	ev := newEvent{chart: hall, byOrganiser: key.Organiser != "", Event: rest.Event{
 		ChartID: id, Slug: b.Slug, Name: b.Name.String(), Venue: b.Venue.String(), State: rest.StateDraft,
 		StartsAt: *b.StartsAt, SalesUntil: *b.StartsAt, TimeZone: b.TimeZone, Currency: b.Currency, Room: b.Room,
 		Organiser: b.Organiser, HoldTTL: seconds(b.HoldTTL, holdTTLDefault),
@@ -149,7 +149,7 @@ func (s *Server) newEvent(r *http.Request, key rest.Key, b *EventBody) (want new
 	if b.Limits != nil {
 		ev.limits = *b.Limits
 	}
-	ev.Limits = ev.limits.of(ev.Room)
+	ev.Limits = ev.limits.resolve(ev.Room)
 	if len(ev.Types) == 0 {
 		ev.Types = []string{"adult"}
 	}
@@ -166,30 +166,30 @@ func (s *Server) newEvent(r *http.Request, key rest.Key, b *EventBody) (want new
 func (b *EventBody) check(f *problem.FieldErrors) {
 	b.checkTexts(f)
 	if !rest.IsSlug(b.Slug) {
-		f.Add("/slug", "Lower case letters, digits and dashes, at most 63.")
+		f.Add("/slug", "Use up to 63 lower case letters, digits and dashes.")
 	}
 	if !rest.RoomNamePattern.MatchString(b.Room) {
-		f.Add("/room", "Lower case letters, digits and dashes, at most 32; empty for no room.")
+		f.Add("/room", "Use up to 32 lower case letters, digits and dashes, or omit it for no room.")
 	}
 	if b.Organiser != "" && !rest.IsSlug(b.Organiser) {
-		f.Add("/organiser", "Lower case letters, digits and dashes, at most 63.")
+		f.Add("/organiser", "Use up to 63 lower case letters, digits and dashes.")
 	}
-	if !currencyText.MatchString(b.Currency) {
-		f.Add("/currency", "Three capital letters (ISO 4217).")
+	if !currencyPattern.MatchString(b.Currency) {
+		f.Add("/currency", "Must be three capital letters (ISO 4217).")
 	}
 	if b.StartsAt == nil {
-		f.Add("/starts_at", "Say when it starts.")
+		f.Add("/starts_at", "The start time is required.")
 	}
 	if !rest.IsTimeZone(b.TimeZone) {
-		f.Add("/time_zone", noZone, b.TimeZone)
+		f.Add("/time_zone", unknownZone, b.TimeZone)
 	}
 	if len(b.Prices) == 0 || len(b.Prices) > pricesMax {
-		f.Add("/prices", "1 to %d prices.", pricesMax)
+		f.Add("/prices", "Must have 1 to %d prices.", pricesMax)
 	}
-	between(f, "/hold_ttl_s", b.HoldTTL, TtlMin, holdTTLMax)
-	between(f, "/max_hold_ttl_s", b.MaxTTL, TtlMin, maxTTLMax)
+	checkSeconds(f, "/hold_ttl_s", b.HoldTTL, TtlMin, holdTTLMax)
+	checkSeconds(f, "/max_hold_ttl_s", b.MaxTTL, TtlMin, maxTTLMax)
 	if b.Share != nil && (*b.Share < 1 || *b.Share > shareMax) {
-		f.Add("/area_share", "1 to %d places.", shareMax)
+		f.Add("/area_share", "Must be 1 to %d units.", shareMax)
 	}
 	if b.Limits != nil {
 		b.Limits.check(f)
@@ -200,20 +200,20 @@ func (b *EventBody) checkTexts(f *problem.FieldErrors) {
 	b.Name.CheckLength("/name", 1, rest.NameMax, f)
 	b.Venue.CheckLength("/venue", 0, rest.NameMax, f)
 	if len(b.Types) > typesMax {
-		f.Add("/types", "At most %d.", typesMax)
+		f.Add("/types", "At most %d types are allowed.", typesMax)
 	}
 	names := rest.ComposeAll(b.Types)
 	for i, t := range b.Types {
 		t.CheckLength("/types/"+strconv.Itoa(i), 1, rest.NameMax, f)
 		if slices.Index(names, names[i]) != i {
-			f.Add("/types/"+strconv.Itoa(i), "The type is there twice.")
+			f.Add("/types/"+strconv.Itoa(i), "The type is listed twice.")
 		}
 	}
 }
 
-func between(f *problem.FieldErrors, pointer string, n *int64, least, most int64) {
-	if n != nil && (*n < least || *n > most) {
-		f.Add(pointer, "%d to %d seconds.", least, most)
+func checkSeconds(f *problem.FieldErrors, pointer string, n *int64, least, limit int64) {
+	if n != nil && (*n < least || *n > limit) {
+		f.Add(pointer, "Must be %d to %d seconds.", least, limit)
 	}
 }
 
@@ -224,24 +224,24 @@ func seconds(n *int64, otherwise int64) time.Duration {
 	return time.Duration(*n) * time.Second
 }
 
-// contradictions are what no new event may have. Events of earlier versions may have them, so they do not count when
-// the same event is sent again.
+// contradictions returns the errors in settings that conflict with each other. Events created by earlier versions may
+// have such settings, so callers ignore them when an existing event is sent again.
 func (s *Server) contradictions(ev *rest.Event) (f problem.FieldErrors) {
 	checkTimes(ev, &f)
 	if ev.Limits[stock.DimensionTid] > 0 && ev.Room == "" {
-		f.Add("/limits/tid", "Without a room nothing tells visitors apart, so this limit has no effect. Name a "+
-			"room, or limit per account or document.")
+		f.Add("/limits/tid", "Visitors cannot be identified without a room, so this limit has no effect. Name a room, or "+
+			"limit per account or document.")
 	}
 	if _, err := money.Exponent(ev.Currency); err != nil {
-		f.Add("/currency", "%q is not a currency of ISO 4217 that people pay in.", ev.Currency)
+		f.Add("/currency", "%q is not an ISO 4217 currency that is used for payments.", ev.Currency)
 		return f
 	}
-	s.checkLeast(ev, "/prices", &f)
+	s.checkMinimum(ev, "/prices", &f)
 	return f
 }
 
-// checkLeast finds prices that no provider takes.
-func (s *Server) checkLeast(ev *rest.Event, pointer string, f *problem.FieldErrors) {
+// checkMinimum adds an error for each non-zero price below the minimum payment of all providers.
+func (s *Server) checkMinimum(ev *rest.Event, pointer string, f *problem.FieldErrors) {
 	least, provider := s.Orders.LeastPayment(ev.Currency)
 	for _, t := range ev.Tiers {
 		if total := t.Face + t.Fee + t.Tax; total > 0 && total < least {
@@ -254,28 +254,28 @@ func (s *Server) checkLeast(ev *rest.Event, pointer string, f *problem.FieldErro
 	}
 }
 
-// warnOfCents finds prices that were written as a number of euros.
+// warnOfCents warns if the prices are so low that major units were probably sent as minor units.
 func (b *EventBody) warnOfCents(ev *rest.Event, warn func(string, ...any)) {
-	var dearest int64
+	var highest int64
 	for i, t := range ev.Tiers {
 		if strings.HasPrefix(string(b.Prices[i].Face), `"`) {
-			return // with its decimals it is certain
+			return // a quoted amount is unambiguous
 		}
-		dearest = max(dearest, t.Face)
+		highest = max(highest, t.Face)
 	}
 	one, err := money.Parse("1", ev.Currency)
-	if err != nil || one == 1 || dearest == 0 || dearest >= 2*one {
+	if err != nil || one == 1 || highest == 0 || highest >= 2*one {
 		return
 	}
-	meant := money.Format(dearest*one, ev.Currency)
+	meant := money.Format(highest*one, ev.Currency)
 	warn("No ticket costs more than %s %s. If you mean %s %s, write %d, or %q in quotes.",
-		money.Format(dearest, ev.Currency), ev.Currency, meant, ev.Currency, dearest*one, meant)
+		money.Format(highest, ev.Currency), ev.Currency, meant, ev.Currency, highest*one, meant)
 }
 
-const noAccountKeys = "limits.account needs account tokens, and the nodes have no keys to check them with " +
-	"(account_keys_file): nobody but API keys can buy."
+const noAccountKeys = "limits.account needs account tokens, but the nodes have no keys to verify them " +
+	"(account_keys_file): only API keys can buy."
 
-// warnings say what is possible, and probably not meant.
+// warnings returns warnings about settings of a new event that are valid but probably unintended.
 func (s *Server) warnings(ctx context.Context, ev *rest.Event, b *EventBody) (list []string) {
 	warn := func(format string, args ...any) { list = append(list, fmt.Sprintf(format, args...)) }
 	warnOfTimes(ev, s.Now(), warn)
@@ -297,7 +297,7 @@ func (s *Server) warnings(ctx context.Context, ev *rest.Event, b *EventBody) (li
 	}
 	for i, name := range ev.Categories {
 		if !ev.SellsCategory(int16(i)) {
-			warn("Category %q has no price: its places are not sold.", name)
+			warn("Category %q has no price, so it is not for sale.", name)
 		}
 	}
 	return list

@@ -23,15 +23,15 @@ import (
 
 const (
 	PictureMax  = 1 << 20 // bytes
-	picturesMax = 32      // in a node's memory
+	picturesMax = 32      // cached per node
 
-	// A node never decodes a picture, but each buyer's browser does, at four bytes per pixel.
+	// Nodes never decode an image, but every buyer's browser does, at four bytes per pixel.
 	pictureSideMax   = 16_384
 	picturePixelsMax = 50_000_000
 )
 
-// readPicture reads a data URL; the empty text is no picture. The bytes decide the type, and none of the types can
-// have scripts.
+// readPicture decodes and validates an image data URL; an empty url means no image. It detects the type from the
+// content, and accepts only types that cannot contain scripts.
 func readPicture(url string, f *problem.FieldErrors) (body []byte, digest string) {
 	if url == "" {
 		return []byte{}, ""
@@ -42,10 +42,10 @@ func readPicture(url string, f *problem.FieldErrors) (body []byte, digest string
 	case !found || err != nil || !strings.HasPrefix(url, "data:"):
 		f.Add("/picture", "Send the file itself, as a data URL: data:image/jpeg;base64,….")
 	case len(body) > PictureMax:
-		f.Add("/picture", "The picture has %d kB, and %d kB are possible. Save it as a JPEG of about 1600 pixels' width.",
+		f.Add("/picture", "The image has %d kB; the limit is %d kB. Save it as a JPEG about 1600 pixels wide.",
 			(len(body)+1023)>>10, PictureMax>>10)
 	case !slices.Contains([]string{"image/jpeg", "image/png", "image/webp"}, http.DetectContentType(body)):
-		f.Add("/picture", "This file is no JPEG, PNG or WebP. Save the picture as one of these.")
+		f.Add("/picture", "The file is not a JPEG, PNG or WebP image. Save it in one of these formats.")
 	default:
 		width, height := imageSize(body)
 		if max(width, height) > pictureSideMax || width*height > picturePixelsMax {
@@ -74,7 +74,7 @@ func imageSize(file []byte) (width, height int64) {
 	return int64(header.Width), int64(header.Height)
 }
 
-// picturePath is where the event's picture is; empty without one.
+// picturePath returns the URL path of the event's image, or "" if it has none.
 func picturePath(ev *rest.Event) string {
 	if ev.About.Picture == "" {
 		return ""
@@ -82,13 +82,14 @@ func picturePath(ev *rest.Event) string {
 	return "/v1/events/" + rest.PrefixEvent + ev.ID.String() + "/picture?v=" + ev.About.Picture
 }
 
-// pictureCache keeps pictures by their digest.
+// pictureCache caches event images by digest.
 type pictureCache struct {
 	mu  sync.Mutex
 	all map[string][]byte // guarded by mu
 }
 
-// picture reads the ledger under the lock, so that a crowd reads it once.
+// picture returns the event's image. It holds the cache's lock while it queries the ledger, so that concurrent requests
+// cause one query.
 func (s *Server) picture(ctx context.Context, ev *rest.Event) ([]byte, error) {
 	c := &s.pictures
 	c.mu.Lock()
@@ -98,7 +99,7 @@ func (s *Server) picture(ctx context.Context, ev *rest.Event) ([]byte, error) {
 	}
 	body, err := s.Node.PictureGet(ctx, ev.Number, ev.About.Picture)
 	if errors.Is(err, ledger.ErrNotFound) {
-		return nil, rest.ErrCatalogStale // it was replaced just now
+		return nil, rest.ErrCatalogStale // the image has just been replaced
 	}
 	if err != nil {
 		return nil, err

@@ -10,7 +10,7 @@ import (
 	"ticketrush/stockd/node"
 )
 
-// priceBody is a price as it is sent; priceRow is one that is known.
+// priceBody is a price in a request. Responses use priceRow.
 type priceBody struct {
 	Category rest.Text   `json:"category"`
 	Type     rest.Text   `json:"type"`
@@ -19,13 +19,14 @@ type priceBody struct {
 	Tax      rest.Amount `json:"tax"`
 }
 
-// priceName says which price is meant.
+// priceName identifies a price by category and ticket type.
 type priceName struct {
 	Category rest.Text `json:"category"`
 	Type     rest.Text `json:"type"`
 }
 
-// find returns the price as the event has it, or else with amounts of 0.
+// find returns the event's price with this name, or one with zero amounts if there is none. It adds an error to f for
+// an unknown category or type.
 func (p priceName) find(ev *rest.Event, at string, f *problem.FieldErrors) node.Tier {
 	category, typ := rest.IndexText(ev.Categories, string(p.Category)), rest.IndexText(ev.Types, string(p.Type))
 	if category < 0 {
@@ -45,7 +46,8 @@ func hasTier(list []node.Tier, tier node.Tier) bool {
 	return slices.ContainsFunc(list, func(t node.Tier) bool { return compareTiers(t, tier) == 0 })
 }
 
-// readPrices turns names into indexes, and amounts into minor units. An amount that is left out is the event's.
+// readPrices converts prices to tiers, with indexes for names and amounts in minor units. An omitted amount keeps the
+// event's current value.
 func readPrices(ev *rest.Event, prices []priceBody, f *problem.FieldErrors) (tiers []node.Tier) {
 	for i, p := range prices {
 		at := "/prices/" + strconv.Itoa(i)
@@ -62,14 +64,14 @@ func readPrices(ev *rest.Event, prices []priceBody, f *problem.FieldErrors) (tie
 			}
 		}
 		if hasTier(tiers, tier) {
-			f.Add(at, "The price is there twice.")
+			f.Add(at, "The price is listed twice.")
 		}
 		tiers = append(tiers, tier)
 	}
 	return tiers
 }
 
-// checkPriced finds ticket types without a price.
+// checkPriced adds an error for each ticket type without a price.
 func checkPriced(ev *rest.Event, f *problem.FieldErrors) {
 	for i, name := range ev.Types {
 		if !slices.ContainsFunc(ev.Tiers, func(t node.Tier) bool { return int(t.Type) == i }) {
@@ -78,23 +80,24 @@ func checkPriced(ev *rest.Event, f *problem.FieldErrors) {
 	}
 }
 
-// faceless are the prices that do not say what a ticket costs.
-func faceless(prices []priceBody) (f problem.FieldErrors) {
+// checkFaceValues returns an error for each price without a face value.
+func checkFaceValues(prices []priceBody) (f problem.FieldErrors) {
 	for i, p := range prices {
 		if p.Face == "" {
-			f.Add("/prices/"+strconv.Itoa(i)+"/face", "Say what the ticket costs; 0 if it is free.")
+			f.Add("/prices/"+strconv.Itoa(i)+"/face", "The face value is required; use 0 for a free ticket.")
 		}
 	}
 	return f
 }
 
-// changePrices adds ticket types, and sets and removes prices. Types keep their indexes: tickets have them.
+// changePrices adds ticket types, and sets and removes prices. Existing types keep their indexes, because tickets refer
+// to them.
 func (b *EventChangeBody) changePrices(ev *rest.Event, f *problem.FieldErrors) {
 	if b.Types == nil && b.Prices == nil && b.RemovePrices == nil {
 		return
 	}
 	if len(b.Prices)+len(b.RemovePrices) > pricesMax {
-		f.Add("/prices", "At most %d prices.", pricesMax)
+		f.Add("/prices", "At most %d prices are allowed.", pricesMax)
 		return
 	}
 	for i, t := range b.Types {
@@ -102,11 +105,11 @@ func (b *EventChangeBody) changePrices(ev *rest.Event, f *problem.FieldErrors) {
 			ev.Types = append(slices.Clip(ev.Types), name)
 		}
 		if len(ev.Types) > typesMax {
-			f.Add("/types", "An event has at most %d.", typesMax)
+			f.Add("/types", "An event can have at most %d types.", typesMax)
 			return
 		}
 	}
-	*f = append(*f, faceless(b.Prices)...)
+	*f = append(*f, checkFaceValues(b.Prices)...)
 	tiers := readPrices(ev, b.Prices, f)
 	var removed []node.Tier
 	for i, p := range b.RemovePrices {
@@ -126,8 +129,8 @@ func (b *EventChangeBody) changePrices(ev *rest.Event, f *problem.FieldErrors) {
 	checkPriced(ev, f)
 	for i, name := range ev.Categories {
 		if before.SellsCategory(int16(i)) && !ev.SellsCategory(int16(i)) {
-			f.Add("/remove_prices", "Category %q has to keep a price. To take its seats off sale, move them to an "+
-				"allocation.", name)
+			f.Add("/remove_prices",
+				"Category %q must keep a price. To take its seats off sale, move them to an allocation.", name)
 		}
 	}
 }

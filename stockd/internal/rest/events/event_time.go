@@ -7,38 +7,38 @@ import (
 	"ticketrush/stockd/internal/rest/problem"
 )
 
-// noZone says how to write a time zone.
-const noZone = "There is no time zone %q. Write its IANA name, for example Europe/Berlin."
+// unknownZone is the format of the error for an invalid time zone.
+const unknownZone = "There is no time zone %q. Write its IANA name, for example Europe/Berlin."
 
-// checkTimes finds times in the wrong order.
+// checkTimes adds an error for each of the event's times that is out of order.
 func checkTimes(ev *rest.Event, f *problem.FieldErrors) {
 	if !ev.EndsAt.IsZero() && !ev.EndsAt.After(ev.StartsAt) {
-		f.Add("/ends_at", "The event has to end after its start, %s.", ev.FormatLocal(ev.StartsAt))
+		f.Add("/ends_at", "The event must end after its start, %s.", ev.FormatLocal(ev.StartsAt))
 		return
 	}
 	if !ev.SalesUntil.IsZero() {
 		if !ev.OpensAt.Before(ev.SalesUntil) {
-			f.Add("/opens_at", "Sales have to open before they end, %s.", ev.FormatLocal(ev.SalesUntil))
+			f.Add("/opens_at", "Sales must open before they end, %s.", ev.FormatLocal(ev.SalesUntil))
 		}
 		if end := ev.TicketsExpireAt(); ev.SalesUntil.After(end) {
-			f.Add("/sales_until", "Sales have to end while tickets are valid, by %s. A longer event needs a later "+
-				"ends_at.", ev.FormatLocal(end))
+			f.Add("/sales_until",
+				"Sales must end while tickets are valid, by %s. A longer event needs a later ends_at.", ev.FormatLocal(end))
 		}
 	}
 	if ev.RefundsUntil.IsZero() {
 		return
 	}
 	if end := ev.CapRefunds(ev.RefundsUntil); ev.RefundsUntil.After(end) {
-		f.Add("/refunds_until", "Buyers cannot give tickets back after the event: choose a time up to %s.",
+		f.Add("/refunds_until", "Buyers cannot return tickets after the event: choose a time up to %s.",
 			ev.FormatLocal(end))
 	}
 	if !ev.OpensAt.IsZero() && !ev.RefundsUntil.After(ev.OpensAt) {
-		f.Add("/refunds_until", "Choose a time after sales open, %s: nobody has a ticket to give back before.",
+		f.Add("/refunds_until", "Choose a time after sales open, %s: there are no tickets to refund before then.",
 			ev.FormatLocal(ev.OpensAt))
 	}
 }
 
-// warnOfTimes finds times that are probably mistyped.
+// warnOfTimes warns about times that are probably mistyped.
 func warnOfTimes(ev *rest.Event, now time.Time, warn func(string, ...any)) {
 	switch {
 	case !ev.StartsAt.After(now):
@@ -49,15 +49,15 @@ func warnOfTimes(ev *rest.Event, now time.Time, warn func(string, ...any)) {
 			ev.FormatLocal(ev.StartsAt))
 	}
 	if ev.NodeEvent().SalesOver(now) {
-		warn("sales_until is in the past: nobody can buy since %s, except at the box office.", ev.FormatLocal(ev.SalesUntil))
+		warn("sales_until is in the past: since %s, only the box office can sell.", ev.FormatLocal(ev.SalesUntil))
 	}
 	if !ev.RefundsUntil.IsZero() && !ev.RefundsUntil.After(now) {
-		warn("refunds_until is in the past: buyers could give tickets back until %s.", ev.FormatLocal(ev.RefundsUntil))
+		warn("refunds_until is in the past: buyers could return tickets until %s.", ev.FormatLocal(ev.RefundsUntil))
 	}
 }
 
-// warnOfOffsets finds times whose offset from UTC is not the one of the venue on that day, as after the clocks change.
-// Times in UTC are certain.
+// warnOfOffsets warns about times whose UTC offset differs from the venue's on that day, for example because of
+// daylight saving time. It assumes that times in UTC are intentional.
 func (b *EventBody) warnOfOffsets(ev *rest.Event, warn func(string, ...any)) {
 	for _, t := range []struct {
 		name string
@@ -82,9 +82,9 @@ func (b *EventBody) warnOfOffsets(ev *rest.Event, warn func(string, ...any)) {
 	}
 }
 
-// keptTimes says which times an event has kept that was sent again with others. They may be changed after it was made,
-// so they do not make it another event.
-func keptTimes(ev *rest.Event, sent *rest.Event) (list []string) {
+// keptTimeWarnings returns a warning for each time in a repeated create request that differs from the stored event.
+// These times can be edited after creation, so a difference does not make it another event.
+func keptTimeWarnings(ev *rest.Event, sent *rest.Event) (list []string) {
 	for _, m := range []struct {
 		name      string
 		has, sent time.Time
@@ -96,15 +96,15 @@ func keptTimes(ev *rest.Event, sent *rest.Event) (list []string) {
 		if m.sent.IsZero() || m.sent.Equal(m.has) || m.name == "sales_until" && m.sent.Equal(sent.StartsAt) {
 			continue
 		}
-		has := "without one"
+		has := "unset"
 		if !m.has.IsZero() {
 			has = "at " + ev.FormatLocal(m.has)
 		}
-		list = append(list, "The event was there before, and its "+m.name+" stays "+has+". `stockd event change` "+
+		list = append(list, "The event already exists, and its "+m.name+" stays "+has+". `stockd event change` "+
 			"changes it.")
 	}
 	if sent.TimeZone != "" && sent.TimeZone != ev.TimeZone {
-		list = append(list, "The event was there before, and stays in the time zone "+ev.Location().String()+". "+
+		list = append(list, "The event already exists, and stays in the time zone "+ev.Location().String()+". "+
 			"`stockd event change` changes it.")
 	}
 	return list

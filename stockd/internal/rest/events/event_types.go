@@ -10,7 +10,7 @@ import (
 	"ticketrush/stockd/node"
 )
 
-// setAccess changes the access of some types. An event without hidden types has an empty list.
+// setAccess sets the access levels of the listed ticket types. It leaves ev.TypeAccess nil if all types are public.
 func setAccess(ev *rest.Event, list []rest.TypeAccess, f *problem.FieldErrors) {
 	access, named := make([]string, len(ev.Types)), map[int]bool{}
 	for typ := range access {
@@ -22,9 +22,9 @@ func setAccess(ev *rest.Event, list []rest.TypeAccess, f *problem.FieldErrors) {
 		case typ < 0:
 			f.Add(at+"/type", "There is no ticket type %q; there are %q.", a.Type, ev.Types)
 		case named[typ]:
-			f.Add(at, "The type is there twice.")
+			f.Add(at, "The type is listed twice.")
 		case !slices.Contains([]string{node.AccessEverybody, node.AccessCode, node.AccessKey, node.AccessNobody}, a.Access):
-			f.Add(at+"/access", "everybody, code, key or nobody.")
+			f.Add(at+"/access", "Must be everybody, code, key or nobody.")
 		default:
 			access[typ], named[typ] = a.Access, true
 		}
@@ -34,7 +34,7 @@ func setAccess(ev *rest.Event, list []rest.TypeAccess, f *problem.FieldErrors) {
 	}
 }
 
-// accessDocs lists the types that are not open to everybody.
+// accessDocs returns the access levels of the ticket types that are not public.
 func accessDocs(ev *rest.Event) (docs []rest.TypeAccess) {
 	for typ, access := range ev.TypeAccess {
 		if access != node.AccessEverybody {
@@ -44,20 +44,20 @@ func accessDocs(ev *rest.Event) (docs []rest.TypeAccess) {
 	return docs
 }
 
-// warnOfHidden finds categories that only hidden types can buy.
+// warnOfHidden warns about categories that have prices only for hidden ticket types.
 func warnOfHidden(ev *rest.Event, warn func(string, ...any)) {
 	public := ev.WithoutTypes(ev.HiddenTypes())
 	for i, name := range ev.Categories {
 		if ev.SellsCategory(int16(i)) && !public.SellsCategory(int16(i)) {
-			warn("Category %q has no price that is open to everybody. Its places count as tickets left unless you "+
-				"move them to an allocation.", name)
+			warn("Category %q has no price that is open to everybody. Its stock counts as tickets left unless you move it to "+
+				"an allocation.", name)
 		}
 	}
 }
 
-// shown returns the event as the caller may see it, and sets the headers for caches. shared reports whether everybody
-// sees the same: only then the answer gets the Cache-Control that is passed.
-func (s *Server) shown(w http.ResponseWriter, r *http.Request, ev *rest.Event,
+// visibleEvent returns the event as the caller may see it, and sets the caching headers. shared reports whether this is
+// the public view. Only that view is sent with cache as its Cache-Control; others get no-store.
+func (s *Server) visibleEvent(w http.ResponseWriter, r *http.Request, ev *rest.Event,
 	cache string) (_ *rest.Event, shared bool,
 	err error) {
 	may, err := s.Entitlement(r, ev)
@@ -73,7 +73,7 @@ func (s *Server) shown(w http.ResponseWriter, r *http.Request, ev *rest.Event,
 	if len(ev.TypeAccess) > 0 || !ev.Announced() {
 		h.Add("Vary", "Authorization")
 		key, sent, err := s.LookupKey(r)
-		if err != nil && problem.From(err).Type != problem.Unauthorized { // a wrong key sees what everybody sees
+		if err != nil && problem.From(err).Type != problem.Unauthorized { // an invalid key gets the public view
 			return nil, false, err
 		}
 		if sent && err == nil && key.CoversEvent(ev) {

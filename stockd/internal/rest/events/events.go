@@ -50,7 +50,7 @@ type eventDoc struct {
 	RecognisedAt string     `json:"recognised_at,omitempty"`
 	Capacity     int        `json:"capacity"`
 	Unsold       int        `json:"unsold,omitempty"`
-	Warnings     []string   `json:"warnings,omitempty"` // of a request that was probably not meant like this
+	Warnings     []string   `json:"warnings,omitempty"` // about likely mistakes in the request
 
 	BoxOfficeState string `json:"box_office_state"`
 	BoxOfficeUntil string `json:"box_office_until,omitempty"`
@@ -60,7 +60,7 @@ type eventDoc struct {
 	Picture     string              `json:"picture,omitempty"`
 	DoorsAt     string              `json:"doors_at,omitempty"`
 	Access      []rest.TypeAccess   `json:"access,omitempty"`
-	Changes     []ledger.Difference `json:"changes,omitempty"` // of a request that changed the event
+	Changes     []ledger.Difference `json:"changes,omitempty"` // set in the response to a change
 }
 
 func (s *Server) eventDoc(ev *rest.Event) eventDoc {
@@ -105,11 +105,12 @@ func (s *Server) GetEvent(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	ev, shared, err := s.shown(w, r, ev, ev.CacheControl())
+	ev, shared, err := s.visibleEvent(w, r, ev, ev.CacheControl())
 	if err != nil {
 		return err
 	}
-	// The end of sale changes the document, and not the version: changes are still decided on it.
+	// The end of the sale changes the response but not the version, so never send 304 after it. The ETag is still needed
+	// for If-Match.
 	if shared && !ev.NodeEvent().SalesOver(s.Now()) && rest.NotModified(w, r, versionTag(ev)) {
 		return nil
 	}
@@ -124,11 +125,11 @@ func (s *Server) CreateEvent(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	var body EventBody
-	var broken *rest.InvalidTextError
-	if err := rest.DecodeBody(w, r, rest.VenueBody{To: &body}, false); err != nil && !errors.As(err, &broken) {
+	var badText *rest.InvalidTextError
+	if err := rest.DecodeBody(w, r, rest.VenueBody{To: &body}, false); err != nil && !errors.As(err, &badText) {
 		return err
 	}
-	if err := body.belongTo(key); err != nil {
+	if err := body.setOrganiser(key); err != nil {
 		return err
 	}
 	dry, err := dryOrKeyed(r)
@@ -139,10 +140,10 @@ func (s *Server) CreateEvent(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	want, err := s.newEvent(r, key, &body)
-	if err != nil && broken == nil {
+	if err != nil && badText == nil {
 		return err
 	}
-	if err := s.mayCreate(&want, &body, broken); err != nil {
+	if err := s.checkCreate(&want, &body, badText); err != nil {
 		return err
 	}
 	room, err := s.RoomAccess(r.Context(), want.Room)
@@ -150,17 +151,17 @@ func (s *Server) CreateEvent(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	if dry {
-		return s.tryEvent(w, r, &want, &body, room)
+		return s.dryRunEvent(w, r, &want, &body, room)
 	}
 	req, err := rest.IdempotentRequest(r, rest.HashID("scope/key", key.ID[:]), "event.create", "", body)
 	if err != nil {
 		return err
 	}
-	// The key gives the id, so that a repetition finds the event that the first try made.
+	// Derive the ID from the idempotency key, so that a retry finds the event that the first attempt created.
 	want.ID = rest.AsUUIDv8(rest.HashID("event", req.Scope[:], req.Key[:]))
-	made, err := s.Node.CreateEvent(r.Context(), want.wanted())
+	made, err := s.Node.CreateEvent(r.Context(), want.nodeRequest())
 	if errors.Is(err, ledger.ErrExists) {
-		return s.eventAgain(w, r, &want, s.warnings(r.Context(), &want.Event, &body))
+		return s.replayEvent(w, r, &want, s.warnings(r.Context(), &want.Event, &body))
 	}
 	if errors.Is(err, ledger.ErrForeignRoom) {
 		return errForeignRoom(want.Room, want.Organiser)
@@ -178,25 +179,25 @@ func (s *Server) CreateEvent(w http.ResponseWriter, r *http.Request) error {
 	return rest.WriteJSON(w, http.StatusCreated, doc)
 }
 
-// mayCreate refuses an event that contradicts itself, or has texts that cannot be stored, unless it is there already:
-// then this is a repetition.
-func (s *Server) mayCreate(want *newEvent, body *EventBody, broken *rest.InvalidTextError) error {
-	f := append(faceless(body.Prices), s.contradictions(&want.Event)...)
-	if broken == nil && len(f) == 0 {
+// checkCreate rejects an event with conflicting settings or strings that cannot be stored. It accepts them if the same
+// event already exists, because then the request is a retry.
+func (s *Server) checkCreate(want *newEvent, body *EventBody, badText *rest.InvalidTextError) error {
+	f := append(checkFaceValues(body.Prices), s.contradictions(&want.Event)...)
+	if badText == nil && len(f) == 0 {
 		return nil
 	}
 	if ev, ok := s.EventByName(want.Slug); ok && sameEvent(ev, want) {
 		return nil
 	}
-	if broken != nil {
-		return broken
+	if badText != nil {
+		return badText
 	}
 	return problem.Validation(f...)
 }
 
-// eventAgain answers when the slug or the id is there already. The same event again is a replay; another one is
-// somebody else's slug, or a key that was used before.
-func (s *Server) eventAgain(w http.ResponseWriter, r *http.Request, want *newEvent, warnings []string) error {
+// replayEvent handles a create request whose slug or ID exists. If the stored event matches, it replays the response.
+// Otherwise it returns a KeyReused or SlugTaken problem.
+func (s *Server) replayEvent(w http.ResponseWriter, r *http.Request, want *newEvent, warnings []string) error {
 	ev, mine := s.EventByName(rest.PrefixEvent + want.ID.String())
 	if !mine {
 		var ok bool
@@ -211,40 +212,40 @@ func (s *Server) eventAgain(w http.ResponseWriter, r *http.Request, want *newEve
 		w.Header().Set("ETag", versionTag(ev))
 		rest.MarkReplayed(w)
 		doc := s.eventDoc(ev)
-		doc.Warnings = append(warnings, keptTimes(ev, &want.Event)...)
+		doc.Warnings = append(warnings, keptTimeWarnings(ev, &want.Event)...)
 		return rest.WriteJSON(w, http.StatusOK, doc)
 	case mine:
-		return problem.New(problem.KeyReused, "Use a fresh key for another event.")
+		return problem.New(problem.KeyReused, "Use a new key for a different event.")
 	default:
-		return problem.New(problem.SlugTaken, fmt.Sprintf("The slug %q is another event's.", want.Slug))
+		return problem.New(problem.SlugTaken, fmt.Sprintf("The slug %q belongs to another event.", want.Slug))
 	}
 }
 
-// sameEvent reports whether the event is what the request o asks for, its state and later times aside.
+// sameEvent reports whether the event matches the request o. It ignores the state and the times after the start.
 func sameEvent(ev *rest.Event, o *newEvent) bool {
-	at := func(t time.Time) int64 { return t.UnixMicro() } // as the ledger keeps it
+	at := func(t time.Time) int64 { return t.UnixMicro() } // the ledger's precision
 	tiers := func(list []node.Tier) []node.Tier { return slices.SortedFunc(slices.Values(list), compareTiers) }
 	return ev.Slug == o.Slug && rest.SameText(ev.Name, o.Name) && rest.SameText(ev.Venue, o.Venue) &&
 		ev.ChartID == o.ChartID &&
 		ev.Currency == o.Currency && ev.Room == o.Room &&
 		at(ev.StartsAt) == at(o.StartsAt) && at(ev.OpensAt) == at(o.OpensAt) && ev.Organiser == o.Organiser &&
 		ev.HoldTTL == o.HoldTTL && ev.MaxTTL == o.MaxTTL &&
-		o.limits.allow(ev) && slices.Equal(ev.TypeAccess, o.TypeAccess) &&
+		o.limits.matches(ev) && slices.Equal(ev.TypeAccess, o.TypeAccess) &&
 		slices.EqualFunc(ev.Types, o.Types, rest.SameText) && slices.Equal(tiers(ev.Tiers), tiers(o.Tiers))
 }
 
-// ifMatch reads the version that a change was decided on. It may be newer than what this node has read of the catalog.
+// ifMatch returns the event version in the If-Match header. It may be newer than this node's catalog.
 func ifMatch(r *http.Request, ev *rest.Event) (int32, error) {
 	text := r.Header.Get("If-Match")
 	if text == "" {
 		return 0, problem.New(problem.PreconditionRequired,
-			"Send If-Match with the ETag of the event that the change was decided on.")
+			"Send If-Match with the ETag of the event that the change is based on.")
 	}
 	if text == "*" {
 		return ev.Version, nil
 	}
 	if len(text) < 3 || text[0] != '"' || text[len(text)-1] != '"' {
-		return 0, problem.New(problem.Malformed, "If-Match has to be an ETag in quotes, for example "+versionTag(ev)+".")
+		return 0, problem.New(problem.Malformed, "If-Match must be an ETag in quotes, for example "+versionTag(ev)+".")
 	}
 	version, err := strconv.ParseInt(text[1:len(text)-1], 10, 32)
 	if err != nil {
@@ -253,7 +254,7 @@ func ifMatch(r *http.Request, ev *rest.Event) (int32, error) {
 	return int32(version), nil
 }
 
-// totalCapacity are the places that are sold, and those of categories without a price, which are not.
+// totalCapacity returns the event's capacity that is for sale, and the capacity of the categories without a price.
 func totalCapacity(ev *rest.Event) (sold, unsold int) {
 	for _, s := range ev.Segments {
 		sold, unsold = sold+int(s.Capacity-s.Unsold), unsold+int(s.Unsold)
@@ -261,5 +262,5 @@ func totalCapacity(ev *rest.Event) (sold, unsold int) {
 	return sold, unsold
 }
 
-// versionTag is the entity tag of the event.
+// versionTag returns the event's ETag, which is its quoted version.
 func versionTag(ev *rest.Event) string { return `"` + strconv.Itoa(int(ev.Version)) + `"` }

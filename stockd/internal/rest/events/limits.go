@@ -6,20 +6,20 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// limitDefault is the most tickets per visitor of an event with a waiting room that was created without such a
-// limit, so that one pass does not buy all of them.
+// limitDefault is the default ticket limit per visitor for an event with a waiting room. It prevents one pass from
+// buying all tickets.
 const limitDefault = 8
 
-// limitsBody are the limits of a new event as they are sent: 0 is none, nil was left out.
+// limitsBody holds the purchase limits in a request. Zero means no limit, and nil that the field was omitted.
 type limitsBody struct {
 	Tid      *int32 `json:"tid,omitempty"`
 	Account  *int32 `json:"account,omitempty"`
 	Document *int32 `json:"document,omitempty"`
 }
 
-// limitsDoc are the limits of an event as the API tells them.
+// limitsDoc holds an event's purchase limits in a response. Zero means no limit.
 type limitsDoc struct {
-	Tid      int32 `json:"tid"` // 0: none, as the others
+	Tid      int32 `json:"tid"` // per visitor
 	Account  int32 `json:"account"`
 	Document int32 `json:"document"`
 }
@@ -28,7 +28,7 @@ func limitsOf(ev *rest.Event) limitsDoc {
 	return limitsDoc{ev.Limits[stock.DimensionTid], ev.Limits[stock.DimensionAccount], ev.Limits[stock.DimensionDocument]}
 }
 
-// all are the limits by their dimension.
+// all returns the limits by dimension.
 func (b *limitsBody) all() map[stock.Dimension]*int32 {
 	return map[stock.Dimension]*int32{stock.DimensionTid: b.Tid, stock.DimensionAccount: b.Account,
 		stock.DimensionDocument: b.Document}
@@ -37,14 +37,14 @@ func (b *limitsBody) all() map[stock.Dimension]*int32 {
 func (b *limitsBody) check(f *problem.FieldErrors) {
 	for d, n := range b.all() {
 		if n != nil && (*n < 0 || *n > limitMax) {
-			f.Add("/limits/"+rest.DimensionNames[d], "0 to %d; 0 is no limit.", limitMax)
+			f.Add("/limits/"+rest.DimensionNames[d], "Must be 0 to %d; 0 is no limit.", limitMax)
 		}
 	}
 }
 
-// of returns the limits of a new event with this waiting room. A limit per account also counts per visitor, so it
-// replaces the default, unless there is also a limit per document.
-func (b *limitsBody) of(room string) (limits stock.Limits) {
+// resolve returns the limits of a new event with the given waiting room, including the default per visitor. A limit per
+// account also counts per visitor, so it replaces the default, unless there is also a limit per document.
+func (b *limitsBody) resolve(room string) (limits stock.Limits) {
 	for d, n := range b.all() {
 		limits[d] = rest.ValueOr(n, 0)
 	}
@@ -54,9 +54,9 @@ func (b *limitsBody) of(room string) (limits stock.Limits) {
 	return limits
 }
 
-// allow reports whether a stored event has these limits. One that was left out may be anything: so the same request
-// stays the same event, also where an earlier version stored it without a limit.
-func (b *limitsBody) allow(ev *rest.Event) bool {
+// matches reports whether a stored event has these limits. An omitted limit matches any value, so that a retry also
+// matches an event that an earlier version stored without the default.
+func (b *limitsBody) matches(ev *rest.Event) bool {
 	for d, n := range b.all() {
 		if n != nil && *n != ev.Limits[d] {
 			return false

@@ -83,24 +83,25 @@ type mapArea struct {
 	Polygon  [][2]float64      `json:"polygon"`
 }
 
-// mapView is the map of an event's version, compressed once: 200,000 seats are 10 MB of JSON and 0.7 MB of gzip.
+// mapView is the compressed seat map of one version of an event. 200,000 seats take 10 MB as JSON and 0.7 MB with gzip.
 type mapView struct {
 	version int32
 	zipped  []byte
 	tag     string
 }
 
-// mapsMax bounds the cache: a map of 20,000 seats takes 70 kB.
+// mapsMax is the maximum number of cached seat maps. A map of 20,000 seats takes 70 kB.
 const mapsMax = 64
 
-// mapCache keeps the views of events.
+// mapCache caches the seat maps of events.
 type mapCache struct {
 	mu    sync.Mutex
 	views map[uuid.UUID]*mapView // guarded by mu
 }
 
-// of returns the map of an event. It is made under the lock, so that a crowd at the start of a sale makes it once.
-func (c *mapCache) of(ev *rest.Event, shared bool) (*mapView, error) {
+// get returns an event's seat map. It builds a missing map under the lock, so that the burst of requests at the start
+// of a sale builds it once.
+func (c *mapCache) get(ev *rest.Event, shared bool) (*mapView, error) {
 	key := ev.ID
 	if !shared { // callers with the same prices have the same map
 		key = rest.HashID("map", ev.ID[:], fmt.Append(nil, ev.Tiers))
@@ -130,7 +131,7 @@ func (c *mapCache) of(ev *rest.Event, shared bool) (*mapView, error) {
 		if len(c.views) < mapsMax {
 			break
 		}
-		delete(c.views, id) // any one will do: it is made again when it is asked for
+		delete(c.views, id) // evict an arbitrary entry; it is rebuilt on demand
 	}
 	c.views[key] = v
 	return v, nil
@@ -146,7 +147,7 @@ func newMapDoc(ev *rest.Event) mapDoc {
 	for i, name := range ev.Categories {
 		doc.Categories = append(doc.Categories, mapCategory{i, name, ev.Chart.Categories[i].Color})
 	}
-	types := ev.TypeNames() // numbered anew: a gap would tell of a hidden one
+	types := ev.TypeNames() // renumbered, because a gap would reveal a hidden type
 	for i, name := range types {
 		doc.Types = append(doc.Types, mapType{i, name})
 	}
@@ -161,7 +162,7 @@ func newMapDoc(ev *rest.Event) mapDoc {
 	return doc
 }
 
-// add puts a segment into its section or area.
+// add appends a segment to its section or area.
 func (doc *mapDoc) add(ev *rest.Event, seg *node.Segment) {
 	at := slices.IndexFunc(doc.Sections, func(s mapSection) bool { return s.ID == seg.Section && s.Area == seg.Area })
 	if at < 0 {
@@ -198,18 +199,18 @@ func (s *Server) GetMap(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	ev, shared, err := s.shown(w, r, ev, "public, max-age=60")
+	ev, shared, err := s.visibleEvent(w, r, ev, "public, max-age=60")
 	if err != nil {
 		return err
 	}
-	view, err := s.maps.of(ev, shared)
+	view, err := s.maps.get(ev, shared)
 	if err != nil {
 		return err
 	}
 	w.Header().Add("Vary", "Accept-Encoding")
 	zipped, tag := acceptsGzip(r), view.tag
 	if zipped {
-		tag = "W/" + tag // the same map in other bytes
+		tag = "W/" + tag // a weak tag, because only the encoding differs
 	}
 	if rest.NotModified(w, r, tag) {
 		return nil
@@ -227,7 +228,7 @@ func (s *Server) GetMap(w http.ResponseWriter, r *http.Request) error {
 	return err
 }
 
-// acceptsGzip reports whether the client reads gzip (RFC 9110, 12.5.3).
+// acceptsGzip reports whether the Accept-Encoding header allows gzip (RFC 9110, 12.5.3).
 func acceptsGzip(r *http.Request) bool {
 	for coding := range strings.SplitSeq(strings.Join(r.Header.Values("Accept-Encoding"), ","), ",") {
 		name, weight, _ := strings.Cut(strings.ReplaceAll(coding, " ", ""), ";q=")

@@ -16,7 +16,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// moveBody is the body of POST moves.
+// moveBody is the body of a request that moves stock between allocations.
 type moveBody struct {
 	To         string      `json:"to"`
 	From       *string     `json:"from,omitempty"`
@@ -30,26 +30,26 @@ type moveBody struct {
 	Reason     rest.Text   `json:"reason,omitempty"`
 }
 
-// selection is a move as it was requested, in the engine's terms.
+// selection describes the stock that a move request selects, with its names resolved.
 type selection struct {
 	to         node.Allocation
-	from       uint64 // mask
-	fromName   string // "": any
-	quantity   int32  // 0: all
-	categories uint64 // mask; without those that have no price
-	unpriced   uint64 // mask of the categories that are left out because they have no price
-	whole      bool   // no place is named: the event is meant
+	from       uint64 // mask of the source allocations
+	fromName   string // empty for any allocation
+	quantity   int32  // 0 for all
+	categories uint64 // mask of the selected categories that have a price
+	unpriced   uint64 // mask of the categories that are skipped because they have no price
+	whole      bool   // the request names no seats, rows, sections or area
 	seats      map[stock.SeatID]bool
-	// rows and sections say of each name whether the event has it, once steps has looked.
+	// rows and sections hold the requested names. The steps method sets those that the event has to true.
 	rows, sections map[string]bool
 }
 
-// resolve turns the body into the steps of a move, or says everything that is wrong with it.
+// resolve converts the body to the steps of a move, or returns all of its validation errors.
 func (b *moveBody) resolve(ev *rest.Event, now time.Time) (*selection, []owner.MoveStep, error) {
-	f := reasonFaults(b.Reason)
+	f := checkReason(b.Reason)
 	sel := &selection{quantity: rest.ValueOr(b.Quantity, 0)}
 	if b.Quantity != nil && sel.quantity < 1 {
-		f.Add("/quantity", "At least 1. Leave it out to move all that is free.")
+		f.Add("/quantity", "Must be at least 1. Omit it to move all free stock.")
 	}
 	switch {
 	case b.At == nil:
@@ -68,16 +68,16 @@ func (b *moveBody) resolve(ev *rest.Event, now time.Time) (*selection, []owner.M
 			}
 		}
 	}
-	unknown("/rows/", b.Rows, sel.rows, "There is no row %q. Write section and row as a seat's label begins.")
+	unknown("/rows/", b.Rows, sel.rows, "There is no row %q. Write section and row as in a seat's label.")
 	unknown("/sections/", b.Sections, sel.sections, "There is no section %q.")
 	switch {
 	case len(f) > 0:
 	case len(steps) == 0:
-		f.Add("", "No place with a price is among these.")
+		f.Add("", "The selection has no seat or unit with a price.")
 	case sel.fromName == "" && (sel.whole || ev.PrimarySegment(steps[len(steps)-1].Segment).Area):
-		f.Add("/from", "Say which allocation the places come from.")
+		f.Add("/from", "Name the allocation that the stock comes from.")
 	case sel.whole && b.From == nil && b.Categories == nil && b.Quantity == nil:
-		f.Add("", "Say what is to move: seats, rows, sections, categories, an area or a quantity; from alone moves all.")
+		f.Add("", "Select what to move: seats, rows, sections, categories, an area or a quantity; from alone moves all.")
 	}
 	if len(f) > 0 {
 		return nil, nil, problem.Validation(f...)
@@ -88,7 +88,7 @@ func (b *moveBody) resolve(ev *rest.Event, now time.Time) (*selection, []owner.M
 func (b *moveBody) resolveAllocations(ev *rest.Event, sel *selection, f *problem.FieldErrors) {
 	var found bool
 	if sel.to, found = ev.FindAllocation(b.To); !found {
-		f.Add("/to", "%s Make it first.", ev.UnknownAllocation(b.To))
+		f.Add("/to", "%s Create it first.", ev.UnknownAllocation(b.To))
 	}
 	onlySeats := !sel.whole && len(sel.rows)+len(sel.sections) == 0
 	if b.From == nil && (onlySeats || sel.to.No == stock.Public) {
@@ -99,13 +99,13 @@ func (b *moveBody) resolveAllocations(ev *rest.Event, sel *selection, f *problem
 	if !known {
 		f.Add("/from", "%s", ev.UnknownAllocation(*b.From))
 	} else if found && from.No == sel.to.No {
-		f.Add("/from", "It is the same allocation as to.")
+		f.Add("/from", "Must not be the same allocation as to.")
 	}
 	sel.from, sel.fromName = from.No.Mask(), from.Name
 }
 
 func (b *moveBody) resolvePlaces(ev *rest.Event, sel *selection, f *problem.FieldErrors) {
-	sel.whole = b.Seats == nil && b.Rows == nil && b.Sections == nil && b.Area == nil // an empty list means no place
+	sel.whole = b.Seats == nil && b.Rows == nil && b.Sections == nil && b.Area == nil // an empty list selects nothing
 	sel.seats, sel.rows, sel.sections = map[stock.SeatID]bool{}, map[string]bool{}, map[string]bool{}
 	for i, label := range b.Seats {
 		id, ok := ev.NodeEvent().SeatByLabel(string(label))
@@ -144,8 +144,8 @@ func (b *moveBody) resolvePlaces(ev *rest.Event, sel *selection, f *problem.Fiel
 	}
 }
 
-// seen reports whether a name is one of some, and notes that the event has it.
-func seen(names map[string]bool, name string) bool {
+// markFound reports whether name is a key of names, and if so sets its value to true.
+func markFound(names map[string]bool, name string) bool {
 	name = rest.Text(name).String()
 	_, ok := names[name]
 	if ok {
@@ -154,17 +154,18 @@ func seen(names map[string]bool, name string) bool {
 	return ok
 }
 
-// steps are the segments that have something of the selection: the best first, and areas last.
+// steps returns a move step for each segment with selected stock. Seated segments come before areas, and both are
+// sorted best first.
 func (sel *selection) steps(ev *rest.Event) []owner.MoveStep {
 	var seated, areas []owner.MoveStep
-	var named uint64 // mask of the categories of the named places
+	var named uint64 // mask of the categories of the selected seats and areas
 	best := func(a, b *node.Segment) int { return cmp.Compare(b.Score, a.Score) }
 	for _, seg := range slices.SortedStableFunc(ev.PrimarySegments(), best) {
 		step := owner.MoveStep{Segment: seg.No, Shares: seg.Shares, Allot: stock.Allot{To: sel.to.No, From: sel.from}}
-		all := seen(sel.sections, seg.Section) || sel.whole
+		all := markFound(sel.sections, seg.Section) || sel.whole
 		for i := range seg.Seats {
 			seat := &seg.Seats[i]
-			inRow := len(sel.rows) > 0 && seen(sel.rows, seat.Label[:seat.NameAt-1])
+			inRow := len(sel.rows) > 0 && markFound(sel.rows, seat.Label[:seat.NameAt-1])
 			if !all && !inRow && !sel.seats[seat.ID] {
 				continue
 			}
@@ -185,10 +186,10 @@ func (sel *selection) steps(ev *rest.Event) []owner.MoveStep {
 	return append(seated, areas...)
 }
 
-// survey is what a selection finds in the stock.
+// survey is the result of comparing a selection with the current stock.
 type survey struct {
-	steps []owner.MoveStep // those that have something free
-	// places that can move, that are held or sold, that are in a third allocation, and that are where they should go
+	steps []owner.MoveStep // the steps that have free stock
+	// Counts of the selected stock that is movable, held or sold, in a third allocation, or already in the target.
 	free, taken, elsewhere, there int32
 	conflicts                     []stock.SeatID // named seats that cannot move
 }
@@ -229,16 +230,16 @@ func (sel *selection) survey(ev *rest.Event, steps []owner.MoveStep, all ledger.
 	return v
 }
 
-// refusal says why the selection cannot move now; nil when it can.
-func (sel *selection) refusal(ev *rest.Event, v *survey) *problem.Problem {
+// rejection returns the problem that prevents the move now, or nil.
+func (sel *selection) rejection(ev *rest.Event, v *survey) *problem.Problem {
 	switch {
 	case len(v.conflicts) > 0:
 		labels, why := ev.SeatLabels(v.conflicts), "Held or sold"
 		if v.elsewhere > 0 {
 			why = "Held, sold or not in " + sel.fromName
 		}
-		return problem.New(problem.SeatTaken, fmt.Sprintf("%s: %s. Only free seats move: leave these out.", why,
-			firstOf(labels))).
+		return problem.New(problem.SeatTaken, fmt.Sprintf("%s: %s. Only free seats can move: omit these.", why,
+			abbreviate(labels))).
 			With("conflicts", labels).With("alternatives", []string{})
 	case v.free < max(sel.quantity, 1):
 		return problem.New(problem.NotEnough,
@@ -248,7 +249,7 @@ func (sel *selection) refusal(ev *rest.Event, v *survey) *problem.Problem {
 	return nil
 }
 
-// warnings say what a move of everything leaves behind.
+// warnings describes the selected stock that a move without a quantity leaves behind.
 func (sel *selection) warnings(ev *rest.Event, v *survey) (list []string) {
 	for i, name := range ev.Categories {
 		if sel.quantity == 0 && sel.unpriced>>i&1 != 0 {
@@ -265,12 +266,12 @@ func (sel *selection) warnings(ev *rest.Event, v *survey) (list []string) {
 	return list
 }
 
-// words say what is to move where.
-func (b *moveBody) words(sel *selection) string {
+// describe summarizes the move for responses and the audit log.
+func (b *moveBody) describe(sel *selection) string {
 	var parts []string
 	for i, names := range [][]rest.Text{b.Seats, b.Rows, b.Sections} {
 		if len(names) > 0 {
-			parts = append(parts, []string{"seats ", "rows ", "sections "}[i]+firstOf(rest.ComposeAll(names)))
+			parts = append(parts, []string{"seats ", "rows ", "sections "}[i]+abbreviate(rest.ComposeAll(names)))
 		}
 	}
 	if b.Area != nil {
@@ -278,7 +279,7 @@ func (b *moveBody) words(sel *selection) string {
 	}
 	what := cmp.Or(strings.Join(parts, " and "), "all places")
 	if len(b.Categories) > 0 {
-		what += " in categories " + firstOf(rest.ComposeAll(b.Categories))
+		what += " in categories " + abbreviate(rest.ComposeAll(b.Categories))
 	}
 	if sel.quantity > 0 {
 		what = fmt.Sprintf("%d of %s", sel.quantity, what)
@@ -289,11 +290,11 @@ func (b *moveBody) words(sel *selection) string {
 	return what + " to " + sel.to.Name
 }
 
-// firstOf lists the first of some names.
-func firstOf(names []string) string {
-	const most = 10
-	if len(names) <= most {
+// abbreviate joins the first ten names, followed by the number of remaining ones.
+func abbreviate(names []string) string {
+	const limit = 10
+	if len(names) <= limit {
 		return strings.Join(names, ", ")
 	}
-	return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+	return fmt.Sprintf("%s and %d more", strings.Join(names[:limit], ", "), len(names)-limit)
 }

@@ -20,17 +20,17 @@ import (
 )
 
 const (
-	movesAtOnce = 500
-	moveWait    = 4 * time.Second // then the answer says that the move is running; edges retry a write after 5 s
+	movesMax = 500
+	moveWait = 4 * time.Second // a longer move is reported as running; edges retry a write after 5 s
 )
 
-// moveRecord is what the ledger keeps of a request for a move.
+// moveRecord is the part of a move request that the ledger stores.
 type moveRecord struct {
 	Fingerprint uuid.UUID `json:"fingerprint"`
 	What        string    `json:"what"`
 	To          string    `json:"to,omitempty"`
 	Reason      string    `json:"reason,omitempty"`
-	Expected    int32     `json:"expected"` // places; 0: whatever is free
+	Expected    int32     `json:"expected"` // seats and units; 0 means all that are free
 	Warnings    []string  `json:"warnings,omitempty"`
 }
 
@@ -47,7 +47,7 @@ type moveDoc struct {
 }
 
 func recordOf(m *ledger.Move) (record moveRecord) {
-	_ = json.Unmarshal(m.Request, &record) // only startMove writes it
+	_ = json.Unmarshal(m.Request, &record) // cannot fail: only startMove writes it
 	return record
 }
 
@@ -56,24 +56,24 @@ func newMoveDoc(m *ledger.Move) moveDoc {
 	doc := moveDoc{ID: rest.PrefixMove + m.ID.String(), State: m.State, What: record.What, To: record.To, Moved: m.Moved,
 		At: rest.FormatTime(m.DueAt), Person: m.Person, Reason: record.Reason, Warnings: record.Warnings}
 	if m.State == ledger.MoveDone && m.Moved < record.Expected {
-		doc.Warnings = append(doc.Warnings, fmt.Sprintf("Only %d of %d places have moved: too few were free by then.",
+		doc.Warnings = append(doc.Warnings, fmt.Sprintf("Only %d of %d seats or units were moved: too few were free by then.",
 			m.Moved, record.Expected))
 	}
 	return doc
 }
 
-// newMove is a move that has passed its checks.
+// newMove is a validated allocation move.
 type newMove struct {
 	owner.Move
 	moveRecord
-	at   *time.Time // nil: now
-	free int32      // what would move now
+	at   *time.Time // nil for an immediate move
+	free int32      // the seats and units that would move now
 }
 
 // MoveStock handles POST /v1/events/{ev}/moves.
 func (s *Server) MoveStock(w http.ResponseWriter, r *http.Request) error {
 	var body moveBody
-	ev, key, dry, err := s.stockChange(w, r, &body)
+	ev, key, dry, err := s.readStockChange(w, r, &body)
 	if err != nil {
 		return err
 	}
@@ -83,7 +83,7 @@ func (s *Server) MoveStock(w http.ResponseWriter, r *http.Request) error {
 	}
 	id := rest.AsUUIDv8(rest.RequestID(req))
 	var m ledger.Move
-	var now []string // warnings about a planned move, which are of this moment only
+	var now []string // warnings about a scheduled move; they describe the current stock and are not stored
 	made, err := s.planMove(r.Context(), ev, &body)
 	if err == nil {
 		if made.ID, made.Fingerprint = id, req.Fingerprint; body.At != nil {
@@ -91,7 +91,7 @@ func (s *Server) MoveStock(w http.ResponseWriter, r *http.Request) error {
 		}
 		m, err = s.startMove(r, ev, key, made, dry)
 	}
-	if err != nil { // a repetition finds its id taken, its seats moved or its time past
+	if err != nil { // may be a retry, which fails because its ID exists, its seats have moved or its time has passed
 		var lookErr error
 		switch m, lookErr = s.Node.MoveOf(r.Context(), ev.Number, id); {
 		case errors.Is(lookErr, ledger.ErrNotFound):
@@ -99,7 +99,7 @@ func (s *Server) MoveStock(w http.ResponseWriter, r *http.Request) error {
 		case lookErr != nil:
 			return lookErr
 		case recordOf(&m).Fingerprint != req.Fingerprint:
-			return problem.New(problem.KeyReused, "Use a fresh key for another request.")
+			return problem.New(problem.KeyReused, "Use a new key for a different request.")
 		}
 		rest.MarkReplayed(w)
 	}
@@ -108,7 +108,8 @@ func (s *Server) MoveStock(w http.ResponseWriter, r *http.Request) error {
 	return rest.WriteJSON(w, http.StatusCreated, doc)
 }
 
-// planMove compares a request with the stock. What refuses a move now only warns of a later one.
+// planMove checks a move request against the current stock. A conflict is an error for an immediate move, but only a
+// warning for a scheduled one.
 func (s *Server) planMove(ctx context.Context, ev *rest.Event, body *moveBody) (*newMove, error) {
 	sel, steps, err := body.resolve(ev, s.Now())
 	if err != nil {
@@ -120,20 +121,21 @@ func (s *Server) planMove(ctx context.Context, ev *rest.Event, body *moveBody) (
 	}
 	v := sel.survey(ev, steps, all)
 	m := &newMove{Move: owner.Move{Event: ev.Number, Quantity: sel.quantity, Steps: steps}, at: body.At,
-		free:       min(cmp.Or(sel.quantity, v.free), v.free),
-		moveRecord: moveRecord{What: body.words(sel), To: sel.to.Name, Reason: body.Reason.String(), Expected: sel.quantity}}
-	switch refused := sel.refusal(ev, &v); {
-	case refused != nil && body.At == nil:
-		return nil, refused
-	case refused != nil:
-		m.Warnings = []string{"The move would be refused now. " + refused.Detail}
+		free: min(cmp.Or(sel.quantity, v.free), v.free),
+		moveRecord: moveRecord{What: body.describe(sel), To: sel.to.Name, Reason: body.Reason.String(),
+			Expected: sel.quantity}}
+	switch rejection := sel.rejection(ev, &v); {
+	case rejection != nil && body.At == nil:
+		return nil, rejection
+	case rejection != nil:
+		m.Warnings = []string{"The move would be rejected now. " + rejection.Detail}
 	case body.At == nil:
 		m.Steps, m.Expected, m.Warnings = v.steps, m.free, sel.warnings(ev, &v)
 	}
 	return m, nil
 }
 
-// stockFor reads the segments of some steps, after the moves that were accepted before.
+// stockFor finishes the event's running moves, and then returns the stock of the segments in steps.
 func (s *Server) stockFor(ctx context.Context, ev *rest.Event, steps []owner.MoveStep) (ledger.Stock, error) {
 	if err := s.Node.FinishMoves(ctx, ev.Number); err != nil {
 		return nil, err
@@ -145,7 +147,7 @@ func (s *Server) stockFor(ctx context.Context, ev *rest.Event, steps []owner.Mov
 	return s.Node.StockOf(ctx, ev.Number, segments, true)
 }
 
-// startMove writes a move down, and carries it out unless it is for later.
+// startMove stores a move, and runs it unless it is scheduled for later. A dry run only returns the expected result.
 func (s *Server) startMove(r *http.Request, ev *rest.Event, key rest.Key, made *newMove,
 	dry bool) (m ledger.Move, err error) {
 	ctx := r.Context()
@@ -154,7 +156,7 @@ func (s *Server) startMove(r *http.Request, ev *rest.Event, key rest.Key, made *
 		return m, err
 	}
 	if len(old) > 0 {
-		return m, notNow("upgrading", "move", fmt.Sprintf("These nodes run a version that knows no allocations: %s. "+
+		return m, stateProblem("upgrading", "move", fmt.Sprintf("These nodes run a version without allocations: %s. "+
 			"Upgrade them first.", strings.Join(old, ", ")))
 	}
 	m = ledger.Move{ID: made.ID, State: ledger.MoveRunning, Person: key.Person, DueAt: s.Now()}
@@ -171,24 +173,24 @@ func (s *Server) startMove(r *http.Request, ev *rest.Event, key rest.Key, made *
 		}
 		return m, err
 	}
-	sure := r.WithContext(context.WithoutCancel(ctx)) // no move without its entry because the client has gone
-	if err := s.Node.MoveInsert(sure.Context(), m, made.Move); err != nil {
+	detached := r.WithContext(context.WithoutCancel(ctx)) // a disconnect must not prevent the audit entry
+	if err := s.Node.MoveInsert(detached.Context(), m, made.Move); err != nil {
 		return m, err
 	}
-	s.Audit(sure, key, action, rest.PrefixEvent+ev.ID.String(), rest.WithReason(detail, rest.Text(made.Reason)))
+	s.Audit(detached, key, action, rest.PrefixEvent+ev.ID.String(), rest.WithReason(detail, rest.Text(made.Reason)))
 	if made.at != nil {
 		return m, nil
 	}
 	within, cancel := context.WithTimeout(ctx, moveWait)
 	defer cancel()
 	if err := s.Node.RunMove(within, m.ID); err != nil {
-		s.Log.Info("a move goes on after its answer", "move", m.ID, "error", err)
+		s.Log.Info("move continues in the background", "move", m.ID, "error", err)
 	}
 	return s.Node.MoveOf(ctx, ev.Number, m.ID)
 }
 
-// notNow refuses what the state of a move, or of the cluster, does not allow.
-func notNow(state, wanted, detail string) *problem.Problem {
+// stateProblem returns the IllegalTransition problem for an action that the state of a move or of the cluster forbids.
+func stateProblem(state, wanted, detail string) *problem.Problem {
 	return problem.New(problem.IllegalTransition, detail).With("from", state).With("event", wanted).
 		With("allowed", []string{})
 }
@@ -199,7 +201,7 @@ func (s *Server) ListMoves(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	moves, err := s.Node.MovesOf(r.Context(), ev.Number, movesAtOnce)
+	moves, err := s.Node.MovesOf(r.Context(), ev.Number, movesMax)
 	if err != nil {
 		return err
 	}
@@ -222,7 +224,7 @@ func (s *Server) CancelMove(w http.ResponseWriter, r *http.Request) error {
 	}
 	reason := rest.Text(r.URL.Query().Get("reason"))
 	if reason.Length() > rest.ReasonMax || rest.CheckText(string(reason), []byte(reason)) != "" {
-		return problem.InvalidField("reason", fmt.Sprintf("At most %d characters in UTF-8.", rest.ReasonMax))
+		return problem.InvalidField("reason", fmt.Sprintf("Must have at most %d characters in UTF-8.", rest.ReasonMax))
 	}
 	id, _ := rest.ParseID(r.PathValue("id"), rest.PrefixMove)
 	m, err := s.Node.MoveOf(r.Context(), ev.Number, id)
@@ -241,7 +243,7 @@ func (s *Server) CancelMove(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	if m.State != ledger.MovePlanned && m.State != ledger.MoveCancelled {
-		return notNow(m.State, "cancel", "The move has begun. Move the places back instead.")
+		return stateProblem(m.State, "cancel", "The move has already started. Move the stock back instead.")
 	}
 	m.State = ledger.MoveCancelled
 	return rest.WriteJSON(w, http.StatusOK, newMoveDoc(&m))

@@ -12,7 +12,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// storedBatches supplies code batches to a server whose provider has a minimum payment, which the sandbox lacks.
+// storedBatches is a Node stub that returns fixed code batches.
 type storedBatches struct {
 	Node
 	batches []ledger.CodeBatch
@@ -69,7 +69,7 @@ func TestPricesChangeAtMost1000Times(t *testing.T) {
 	}
 }
 
-// minimumPayment is a payment provider that accepts no smaller amount.
+// minimumPayment is an Orders stub with a minimum payment, which the sandbox provider lacks.
 type minimumPayment struct {
 	Orders
 	amount int64

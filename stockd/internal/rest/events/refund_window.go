@@ -8,7 +8,7 @@ import (
 	"ticketrush/stockd/node"
 )
 
-// warnOfRefundWindow warns if tickets can be bought so early that their payment is no longer refundable at the start.
+// warnOfRefundWindow warns if the sale opens so early that the provider's refund window closes before the event starts.
 func warnOfRefundWindow(ev *rest.Event, now time.Time, window time.Duration, warn func(string, ...any)) {
 	if ev.OpensAt.After(now) {
 		now = ev.OpensAt

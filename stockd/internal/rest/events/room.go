@@ -12,7 +12,7 @@ import (
 	"ticketrush/stockd/node"
 )
 
-// errForeignRoom does not reveal the room's owner.
+// errForeignRoom returns the problem for a room that the organiser may not use. It does not reveal the room's owner.
 func errForeignRoom(room, organiser string) error {
 	return problem.New(problem.Forbidden,
 		fmt.Sprintf("The waiting room %q does not belong to %s and is not open to it. The "+
@@ -43,7 +43,8 @@ func (s *Server) requirePlaces(ctx context.Context, ev *rest.Event, code *ledger
 	return nil
 }
 
-// roomWarnings describes the effects of an event that the operator attaches to a room, given the room's previous state.
+// roomWarnings returns warnings about the effects on room access when the operator attaches an event to a room. before
+// is the room's previous state.
 func (s *Server) roomWarnings(want *newEvent, before *ledger.RoomAccess) (list []string) {
 	if before == nil || want.byOrganiser {
 		return nil
@@ -69,11 +70,11 @@ func (s *Server) roomWarnings(want *newEvent, before *ledger.RoomAccess) (list [
 	return list
 }
 
-// auditRoomClaim records that a new event has given its room an owner, or another one.
+// auditRoomClaim writes an audit entry if creating an event has set or changed the owner of its room.
 func (s *Server) auditRoomClaim(r *http.Request, key rest.Key, before *ledger.RoomAccess, ev *rest.Event) {
 	after, err := s.RoomAccess(r.Context(), ev.Room)
 	if err != nil {
-		s.Log.Error("audit entry was not written", "key", key.Name, "action", "room.claim", "target", ev.Room, "error", err)
+		s.Log.Error("failed to write audit entry", "key", key.Name, "action", "room.claim", "target", ev.Room, "error", err)
 	} else if after != nil && (before == nil || before.Organiser != after.Organiser) {
 		s.Audit(r, key, "room.claim", ev.Room, fmt.Sprintf("owner %s, by the event %s", rest.RoomOwnerName(after), ev.Slug))
 	}

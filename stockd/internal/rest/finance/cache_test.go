@@ -10,14 +10,14 @@ import (
 	"ticketrush/ledger/finance"
 )
 
-// TestReadersShareOneLook: reading a large ledger takes longer than a request may wait. Requests that give up do not
-// begin it anew, and the next one finds its result.
-func TestReadersShareOneLook(t *testing.T) {
+// Loading the overview of a large ledger outlasts a request's timeout. Requests that time out must not restart the
+// load, and the next request must get its result.
+func TestConcurrentRequestsShareOneLoad(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		looks := 0
+		loads := 0
 		b := &Reports{ReadOverview: func(ctx context.Context, at time.Time) (*finance.Overview, error) {
-			looks++
+			loads++
 			select {
 			case <-time.After(time.Minute):
 				return &finance.Overview{At: at}, nil
@@ -25,26 +25,26 @@ func TestReadersShareOneLook(t *testing.T) {
 				return nil, ctx.Err()
 			}
 		}}
-		answers := make(chan error)
+		results := make(chan error)
 		for range 5 {
 			go func() {
 				ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 				defer cancel()
 				_, err := b.overview(ctx)
-				answers <- err
+				results <- err
 			}()
 		}
 		for range 5 {
-			if err := <-answers; !errors.Is(err, context.DeadlineExceeded) {
-				t.Errorf("a request that waits for half a minute: %v", err)
+			if err := <-results; !errors.Is(err, context.DeadlineExceeded) {
+				t.Errorf("request with a 30s timeout: got %v, want DeadlineExceeded", err)
 			}
 		}
-		if _, err := b.overview(t.Context()); err != nil || looks != 1 {
-			t.Errorf("%v after %d looks at the ledger, want 1", err, looks)
+		if _, err := b.overview(t.Context()); err != nil || loads != 1 {
+			t.Errorf("got error %v after %d loads, want 1 load", err, loads)
 		}
-		<-time.After(overviewFor)
-		if _, err := b.overview(t.Context()); err != nil || looks != 2 {
-			t.Errorf("%v after %d looks at the ledger, want another one when the last is old", err, looks)
+		<-time.After(overviewTTL)
+		if _, err := b.overview(t.Context()); err != nil || loads != 2 {
+			t.Errorf("got error %v after %d loads, want a second load after the TTL", err, loads)
 		}
 	})
 }

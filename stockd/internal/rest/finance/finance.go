@@ -11,26 +11,25 @@ import (
 	"ticketrush/stockd/internal/rest/problem"
 )
 
-// requireFinanceKey fails unless the request has a key with the finance scope. It returns the books that the key may
-// read.
+// requireFinanceKey requires an API key with the finance scope, and returns the reports that the key may read.
 func (s *Server) requireFinanceKey(r *http.Request) (*Reports, error) {
 	key, err := s.RequireKey(r, rest.ScopeFinance)
 	if err != nil {
 		return nil, err
 	}
 	if s.Reports == nil {
-		return nil, problem.New(problem.NotFound, "This node keeps no books.")
+		return nil, problem.New(problem.NotFound, "This node does not serve financial reports.")
 	}
-	return s.Reports.of(key.Organiser), nil
+	return s.Reports.forOrganiser(key.Organiser), nil
 }
 
 // GetOverview handles GET /admin/finance/overview.
 func (s *Server) GetOverview(w http.ResponseWriter, r *http.Request) error {
-	books, err := s.requireFinanceKey(r)
+	reports, err := s.requireFinanceKey(r)
 	if err != nil {
 		return err
 	}
-	overview, err := books.overview(r.Context())
+	overview, err := reports.overview(r.Context())
 	if err != nil {
 		return err
 	}
@@ -39,16 +38,15 @@ func (s *Server) GetOverview(w http.ResponseWriter, r *http.Request) error {
 
 // GetDetail handles GET /admin/finance/detail.
 func (s *Server) GetDetail(w http.ResponseWriter, r *http.Request) error {
-	books, err := s.requireFinanceKey(r)
+	reports, err := s.requireFinanceKey(r)
 	if err != nil {
 		return err
 	}
 	of := r.URL.Query().Get("of")
-	detail, err := books.ReadDetail(r.Context(), of)
+	detail, err := reports.ReadDetail(r.Context(), of)
 	if errors.Is(err, finance.ErrNoDetail) {
 		return problem.New(problem.NotFound,
-			"Nothing has this number. Ask with the number of an order, a ticket, a payment or an "+
-				"invoice.").WithCause(err)
+			"No order, ticket, payment or invoice has this number.").WithCause(err)
 	}
 	if err != nil {
 		return err
@@ -58,7 +56,7 @@ func (s *Server) GetDetail(w http.ResponseWriter, r *http.Request) error {
 
 // Export handles GET /admin/finance/exports/{kind}.
 func (s *Server) Export(w http.ResponseWriter, r *http.Request) error {
-	books, err := s.requireFinanceKey(r)
+	reports, err := s.requireFinanceKey(r)
 	if err != nil {
 		return err
 	}
@@ -67,21 +65,21 @@ func (s *Server) Export(w http.ResponseWriter, r *http.Request) error {
 	for name, to := range map[string]*time.Time{"from": &of.From, "to": &of.To} {
 		if text := q.Get(name); text != "" {
 			if *to, err = time.Parse(time.DateOnly, text); err != nil {
-				return problem.New(problem.Malformed, "The parameter "+name+" is no date; write it as 2026-12-31.")
+				return problem.New(problem.Malformed, "The parameter "+name+" must be a date such as 2026-12-31.")
 			}
 		}
 	}
 	out := rest.NewDownload(w, of.Kind, of.Format)
-	_, err = books.Export(r.Context(), of, out)
+	_, err = reports.Export(r.Context(), of, out)
 	switch {
 	case err != nil && out.Started():
-		// The status is sent: cut the connection, so that the client does not take a part for the whole.
-		s.Log.Error("an export broke off", "kind", of.Kind, "err", err)
+		// The status was already sent. Abort the connection, so that the client notices the truncation.
+		s.Log.Error("export failed after the response started", "kind", of.Kind, "err", err)
 		panic(http.ErrAbortHandler)
 	case errors.Is(err, finance.ErrShared):
 		return problem.New(problem.Forbidden,
-			"The rows of "+of.Kind+" are of all organisers together, and the API key is for "+
-				"the events of one. Ask whoever runs the nodes.").WithCause(err)
+			"The export "+of.Kind+" covers all organisers, but the API key "+
+				"is restricted to one. Ask the operator.").WithCause(err)
 	case errors.Is(err, finance.ErrExport):
 		return problem.New(problem.Malformed, err.Error()+".").WithCause(err)
 	case err != nil:

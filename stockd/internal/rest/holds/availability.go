@@ -18,11 +18,12 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// AvailabilityType is the binary form of availability.
+// AvailabilityType is the media type of the binary availability format.
 const AvailabilityType = "application/vnd.ticketrush.avail"
 
-// availabilityFor is how long an answer is kept: a crowd that polls costs the owners five questions a second.
-const availabilityFor = 200 * time.Millisecond
+// snapshotTTL is how long a snapshot is cached. Any number of polling clients cause at most five queries per second to
+// the owners.
+const snapshotTTL = 200 * time.Millisecond
 
 type segmentCounts struct {
 	Segment stock.SegmentNo `json:"segment"`
@@ -44,26 +45,27 @@ type AvailabilityDoc struct {
 	State    string          `json:"state"`
 	Segments []segmentCounts `json:"segments"`
 	Totals   rest.CountsDoc  `json:"totals"`
-	// Categories are what is free by price category, in the chart's order.
+	// Categories counts the free tickets of each price category, in the chart's order.
 	Categories []categoryFree    `json:"categories,omitempty"`
 	Seats      map[string]string `json:"seats,omitempty"`
 	// HeldByCategory counts the held tickets of the categories that have any.
 	HeldByCategory map[string]int32 `json:"held_by_category,omitempty"`
-	// WithCode are the free places that a code opens: the waiting room of a lone edge lets people in for them too.
+	// WithCode counts the free tickets that require a sale code. A standalone edge admits visitors for them too.
 	WithCode int32 `json:"with_code,omitempty"`
 }
 
-// snapshot is an event's availability at a moment.
+// snapshot is an event's availability at one point in time.
 type snapshot struct {
 	at    time.Time // when it was taken, by this node's clock
 	doc   AvailabilityDoc
 	asOf  time.Time
-	seats map[stock.SegmentNo][]byte // two bits per seat; nil when only counts were asked for
-	count map[stock.SegmentNo]int    // seats of a segment
+	seats map[stock.SegmentNo][]byte // two bits per seat; nil if only counts were requested
+	count map[stock.SegmentNo]int    // number of seats per segment
 }
 
-// snapshots keeps the last snapshot of each event and reach. Only organisers add to either.
-type snapshots struct {
+// snapshotCache holds the latest snapshot for each event and set of allocations. It needs no eviction, because only
+// organisers can create either.
+type snapshotCache struct {
 	mu  sync.Mutex
 	all map[snapshotKey]*snapshotCell // guarded by mu
 }
@@ -79,7 +81,7 @@ type snapshotCell struct {
 	last *snapshot // guarded by mu
 }
 
-func (c *snapshots) cell(key snapshotKey) *snapshotCell {
+func (c *snapshotCache) cell(key snapshotKey) *snapshotCell {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.all == nil {
@@ -91,13 +93,12 @@ func (c *snapshots) cell(key snapshotKey) *snapshotCell {
 	return c.all[key]
 }
 
-// snapshot returns the availability, at most availabilityFor old. Requests that arrive while it is taken wait for it
-// and share it.
+// snapshot returns the event's availability, cached for snapshotTTL. Concurrent requests share one refresh.
 func (s *Server) snapshot(ctx context.Context, ev *rest.Event, seats bool, allocations uint64) (*snapshot, error) {
 	cell := s.snaps.cell(snapshotKey{ev.Number, seats, allocations})
 	cell.mu.Lock()
 	defer cell.mu.Unlock()
-	if now := s.Now(); cell.last != nil && now.Sub(cell.last.at) < availabilityFor &&
+	if now := s.Now(); cell.last != nil && now.Sub(cell.last.at) < snapshotTTL &&
 		cell.last.doc.State == ev.SaleState(now) {
 		return cell.last, nil
 	}
@@ -123,7 +124,7 @@ func (s *Server) takeSnapshot(ctx context.Context, ev *rest.Event, seats bool, a
 	}
 	for seg := range ev.PrimarySegments() {
 		c, known := counts[seg.No]
-		if !known { // nobody has said anything of it yet
+		if !known { // no owner has reported counts yet
 			capacity, unsold := ev.SegmentSize(seg)
 			c = stock.Counts{Capacity: capacity - unsold, Free: capacity - unsold}
 			snap.doc.Stale = true
@@ -134,7 +135,7 @@ func (s *Server) takeSnapshot(ctx context.Context, ev *rest.Event, seats bool, a
 		snap.count[seg.No] = len(seg.Seats)
 		alike := bits.OnesCount64(seg.Categories) == 1
 		if alike {
-			snap.doc.count(seg.Category(), one.Free, one.Held)
+			snap.doc.addToCategory(seg.Category(), one.Free, one.Held)
 		}
 		if seg.Area || !seats && alike {
 			continue
@@ -144,16 +145,16 @@ func (s *Server) takeSnapshot(ctx context.Context, ev *rest.Event, seats bool, a
 			if ctx.Err() != nil {
 				return nil, err
 			}
-			snap.doc.Stale = true // a reader is better off with the other segments than with nothing
+			snap.doc.Stale = true // a partial result is more useful than an error
 			states = make([]stock.State, len(seg.Seats))
 		}
 		markUnpriced(ev, seg, states)
 		if err == nil && !alike {
 			for i, state := range states {
 				if state == stock.Available {
-					snap.doc.count(seg.Seats[i].Category, 1, 0)
+					snap.doc.addToCategory(seg.Seats[i].Category, 1, 0)
 				} else if state != stock.Sold {
-					snap.doc.count(seg.Seats[i].Category, 0, 1)
+					snap.doc.addToCategory(seg.Seats[i].Category, 0, 1)
 				}
 			}
 		}
@@ -167,7 +168,7 @@ func (s *Server) takeSnapshot(ctx context.Context, ev *rest.Event, seats bool, a
 	return snap, nil
 }
 
-// markUnpriced marks the seats that are not sold as gone, so that no map offers them.
+// markUnpriced marks the seats of categories without a price as sold, so that seat maps do not offer them.
 func markUnpriced(ev *rest.Event, seg *node.Segment, states []stock.State) {
 	if seg.Unsold == 0 {
 		return
@@ -179,8 +180,8 @@ func markUnpriced(ev *rest.Event, seg *node.Segment, states []stock.State) {
 	}
 }
 
-// count adds free and held tickets to a category.
-func (d *AvailabilityDoc) count(category int16, free, held int32) {
+// addToCategory adds free and held tickets to a category's counts.
+func (d *AvailabilityDoc) addToCategory(category int16, free, held int32) {
 	if int(category) >= len(d.Categories) {
 		return
 	}
@@ -190,8 +191,8 @@ func (d *AvailabilityDoc) count(category int16, free, held int32) {
 	}
 }
 
-// only narrows a snapshot to one segment.
-func (snap *snapshot) only(no stock.SegmentNo) *snapshot {
+// forSegment returns a copy of the snapshot that is restricted to one segment.
+func (snap *snapshot) forSegment(no stock.SegmentNo) *snapshot {
 	one := *snap
 	one.doc.Segments, one.doc.Categories, one.doc.HeldByCategory = nil, nil, nil
 	for _, seg := range snap.doc.Segments {
@@ -208,7 +209,7 @@ func (snap *snapshot) only(no stock.SegmentNo) *snapshot {
 	return &one
 }
 
-// tag is an entity tag of the counts and seats, without the time.
+// tag returns the ETag of the snapshot in the given format. It does not depend on the snapshot's time.
 func (snap *snapshot) tag(form string) (string, error) {
 	doc := snap.doc
 	doc.AsOf = form
@@ -216,7 +217,7 @@ func (snap *snapshot) tag(form string) (string, error) {
 	return rest.EntityTag(body), err
 }
 
-// binary is the form that openapi.yaml describes.
+// binary encodes the snapshot in the binary format that openapi.yaml describes.
 func (snap *snapshot) binary() []byte {
 	b := []byte("TRA1")
 	flags := uint32(0)
@@ -236,12 +237,12 @@ func (snap *snapshot) binary() []byte {
 	return b
 }
 
-// counted is the mask of the allocations whose availability a request gets.
-func (s *Server) counted(r *http.Request, ev *rest.Event) (uint64, error) {
-	may, err := s.Entitlement(r, ev)
+// visibleAllocations returns the mask of the allocations that count toward the availability shown to a request.
+func (s *Server) visibleAllocations(r *http.Request, ev *rest.Event) (uint64, error) {
+	ent, err := s.Entitlement(r, ev)
 	name := r.URL.Query().Get("allocation")
 	if err != nil || name == "" {
-		return may.Allocations, err
+		return ent.Allocations, err
 	}
 	var seller *rest.Key
 	if _, sent := rest.BearerToken(r); sent {
@@ -251,8 +252,8 @@ func (s *Server) counted(r *http.Request, ev *rest.Event) (uint64, error) {
 		}
 		seller = &key
 	}
-	may, err = may.Restrict(ev, name, "allocation", seller)
-	return may.Allocations, err
+	ent, err = ent.Restrict(ev, name, "allocation", seller)
+	return ent.Allocations, err
 }
 
 // GetAvailability handles GET /v1/events/{ev}/availability.
@@ -261,7 +262,7 @@ func (s *Server) GetAvailability(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	allocations, err := s.counted(r, ev)
+	allocations, err := s.visibleAllocations(r, ev)
 	if err != nil {
 		return err
 	}
@@ -272,7 +273,7 @@ func (s *Server) GetAvailability(w http.ResponseWriter, r *http.Request) error {
 	query := r.URL.Query()
 	seats := query.Get("seats") == "1" || binaryForm
 	if text := query.Get("seats"); text != "" && text != "0" && text != "1" {
-		return problem.InvalidField("seats", "0 or 1.")
+		return problem.InvalidField("seats", "Must be 0 or 1.")
 	}
 	var only *node.Segment
 	if text := query.Get("segment"); text != "" {
@@ -287,16 +288,16 @@ func (s *Server) GetAvailability(w http.ResponseWriter, r *http.Request) error {
 			return err
 		}
 		if only != nil {
-			snap = snap.only(only.No)
+			snap = snap.forSegment(only.No)
 		}
 		if w.Header().Set("Cache-Control", "no-cache"); allocations != ev.NodeEvent().Open() {
 			w.Header().Set("Cache-Control", "private, no-cache")
 		}
-		return snap.answer(w, r, binaryForm)
+		return snap.write(w, r, binaryForm)
 	})
 }
 
-func (snap *snapshot) answer(w http.ResponseWriter, r *http.Request, binaryForm bool) error {
+func (snap *snapshot) write(w http.ResponseWriter, r *http.Request, binaryForm bool) error {
 	form := "json"
 	if binaryForm {
 		form = "binary"
@@ -317,7 +318,8 @@ func (snap *snapshot) answer(w http.ResponseWriter, r *http.Request, binaryForm 
 	return nil
 }
 
-// wantsBinary reads Accept: the binary form when it is named, JSON when that is acceptable.
+// wantsBinary reports whether the Accept header names the binary format. It returns an error if the header allows
+// neither that nor JSON.
 func wantsBinary(r *http.Request) (bool, error) {
 	accept := r.Header.Get("Accept")
 	if strings.Contains(accept, AvailabilityType) {
@@ -327,10 +329,10 @@ func wantsBinary(r *http.Request) (bool, error) {
 		strings.Contains(accept, "application/*") {
 		return false, nil
 	}
-	return false, problem.New(problem.NotAcceptable, "application/json or "+AvailabilityType+".")
+	return false, problem.New(problem.NotAcceptable, "Accept application/json or "+AvailabilityType+".")
 }
 
-// counts returns the counts of some allocations by segment, their time, and whether they are too old to rely on.
+// counts returns the counts of the given allocations by segment, when they were taken, and whether they are stale.
 func (s *Server) counts(ev *rest.Event,
 	allocations uint64) (counts map[stock.SegmentNo]stock.Counts, asOf time.Time, stale bool) {
 	counts, asOf, stale = s.Node.CountsIn(ev.Number, allocations)

@@ -20,7 +20,7 @@ func (s *Server) CreateHold(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	who, err := s.identifyCaller(r, ev)
+	c, err := s.identifyCaller(r, ev)
 	if err != nil {
 		return err
 	}
@@ -28,47 +28,48 @@ func (s *Server) CreateHold(w http.ResponseWriter, r *http.Request) error {
 	if err := rest.DecodeBody(w, r, &body, false); err != nil {
 		return err
 	}
-	want, may, err := s.wishWithin(r, ev, &body, who.key)
+	want, ent, err := s.resolveRequest(r, ev, &body, c.key)
 	if err != nil {
-		return s.replayOrReject(w, r, ev, who, body, err)
+		return s.replayOrReject(w, r, ev, c, body, err)
 	}
-	if err := s.buyer(r, &who, ev, &body, want.Tickets()); err != nil {
+	if err := s.addBuyer(r, &c, ev, &body, want.Tickets()); err != nil {
 		return err
 	}
-	if err := who.addCode(may.Code); err != nil {
+	if err := c.addCode(ent.Code); err != nil {
 		return err
 	}
-	req, err := rest.IdempotentRequest(r, who.scope, "hold", ev.ID.String(), body)
-	if err != nil {
-		return err
-	}
-	if err := s.narrow(r, ev, &want); err != nil {
-		return err
-	}
-	done, err := s.placeHold(r.Context(), may.ApplyPresale(ev), want, req, who)
+	req, err := rest.IdempotentRequest(r, c.scope, "hold", ev.ID.String(), body)
 	if err != nil {
 		return err
 	}
-	if most := int64(ev.HoldTTL / time.Second); body.TTL != nil && *body.TTL > most {
-		done.warnings = []string{fmt.Sprintf("ttl_s is %d, and holds of this event last %d seconds at most: so does this "+
-			"one.", *body.TTL, most)}
+	if err := s.applySegment(r, ev, &want); err != nil {
+		return err
 	}
-	done.warnings = append(done.warnings, who.limitWarnings(ev, may.Code)...)
-	if who.key != nil {
-		s.Audit(r, *who.key, "hold.create", rest.PrefixHold+done.answer.Hold.ID.String(), "")
+	done, err := s.placeHold(r.Context(), ent.ApplyPresale(ev), want, req, c)
+	if err != nil {
+		return err
 	}
-	return s.answerHold(w, r, ev, done)
+	if limit := int64(ev.HoldTTL / time.Second); body.TTL != nil && *body.TTL > limit {
+		done.warnings = []string{fmt.Sprintf("ttl_s is %d, but was reduced to this event's maximum of %d seconds.",
+			*body.TTL, limit)}
+	}
+	done.warnings = append(done.warnings, c.limitWarnings(ev, ent.Code)...)
+	if c.key != nil {
+		s.Audit(r, *c.key, "hold.create", rest.PrefixHold+done.answer.Hold.ID.String(), "")
+	}
+	return s.writeHold(w, r, ev, done)
 }
 
-// narrow takes ?segment= into account, and sends a direct client that is at the wrong node to the right one.
-func (s *Server) narrow(r *http.Request, ev *rest.Event, want *placement.Request) error {
+// applySegment restricts the request to the segment in the query, if any. It returns a WrongNode problem if a direct
+// client should have called another node.
+func (s *Server) applySegment(r *http.Request, ev *rest.Event, want *placement.Request) error {
 	text := r.URL.Query().Get("segment")
 	if text != "" {
 		n, err := strconv.ParseInt(text, 10, 32)
 		no := stock.SegmentNo(n)
 		seg := ev.PrimarySegment(no)
 		if err != nil || seg == nil || want.Segments == nil && len(want.Parts) == 0 && seg.Area {
-			return problem.InvalidField("segment", "There is no such segment for this.")
+			return problem.InvalidField("segment", "No such segment can serve this request.")
 		}
 		if len(want.Parts) > 0 {
 			if !slices.ContainsFunc(want.Parts, func(p placement.Part) bool { return p.Segment == no }) {
@@ -81,65 +82,65 @@ func (s *Server) narrow(r *http.Request, ev *rest.Event, want *placement.Request
 		}
 		want.Segments = []stock.SegmentNo{no}
 	}
-	// any node finds its way in an area with several owners
+	// Any node can route a request for an area with several owners.
 	if len(want.Segments) == 1 && len(ev.PrimarySegment(want.Segments[0]).Shares) == 0 {
 		return s.CheckOwner(r, stock.PartitionOf(ev.Number, want.Segments[0]))
 	}
 	return nil
 }
 
-// held is a hold that was made, now or by an earlier request with the same key.
-type held struct {
+// holdResult is a hold that was created by this request or, if replay is set, by an earlier one with the same key.
+type holdResult struct {
 	answer   stock.Answer
 	replay   bool
-	warnings []string // of a request that was probably not meant like this
+	warnings []string // about likely mistakes in the request
 }
 
 // placeHold creates a hold, or replays the result of an earlier request with the same idempotency key.
 func (s *Server) placeHold(ctx context.Context, ev *rest.Event, want placement.Request, req stock.Request,
-	who caller) (held, error) {
-	who.addTerms(ev, req)
-	err := who.maySell(ev, s.Now())
+	c caller) (holdResult, error) {
+	c.addTerms(ev, req)
+	err := c.maySell(ev, s.Now())
 	if err == nil {
-		err = s.CheckHalt() // before the counts can report "sold out"
+		err = s.CheckHalt() // checked first, because the counts could report "sold out"
 	}
 	if err != nil {
-		return s.replayHold(ctx, ev, who.placementCaller(req), err)
+		return s.replayHold(ctx, ev, c.placementCaller(req), err)
 	}
-	result, err := s.placer.Place(ctx, PlacementEvent(ev), want, who.placementCaller(req))
+	result, err := s.placer.Place(ctx, PlacementEvent(ev), want, c.placementCaller(req))
 	if err != nil {
-		return held{}, err
+		return holdResult{}, err
 	}
 	return heldOrProblem(ev, result)
 }
 
 // replayHold returns the result of an earlier request with the caller's idempotency key, or rejection if there is none.
 func (s *Server) replayHold(ctx context.Context, ev *rest.Event, caller placement.Caller,
-	rejection error) (held, error) {
+	rejection error) (holdResult, error) {
 	result, found, err := s.placer.Replay(ctx, PlacementEvent(ev), caller)
 	if err != nil {
-		return held{}, err
+		return holdResult{}, err
 	}
 	if !found {
-		return held{}, rejection
+		return holdResult{}, rejection
 	}
 	return heldOrProblem(ev, result)
 }
 
 // heldOrProblem returns the hold in result, or the problem document for its rejection.
-func heldOrProblem(ev *rest.Event, result placement.Result) (held, error) {
+func heldOrProblem(ev *rest.Event, result placement.Result) (holdResult, error) {
 	if result.Held() {
-		return held{answer: result.Answer, replay: result.Answer.Code == stock.CodeReplay}, nil
+		return holdResult{answer: result.Answer, replay: result.Answer.Code == stock.CodeReplay}, nil
 	}
 	if result.Expired {
-		return held{}, problem.New(problem.HoldExpired, "The hold that this key made is over.")
+		return holdResult{}, problem.New(problem.HoldExpired, "The hold created with this key has expired or was released.")
 	}
 	p := rest.StockProblem(ev, result.Answer, "hold")
 	if result.Waiting {
 		p = p.With("position", result.Turn.Position).With("next_ask_s", result.Turn.NextAsk)
 	}
 	if result.Yielded {
-		p.Detail = "What is free now goes to visitors before you, who are waiting for it. Some may come back."
+		p.Detail = "The free tickets are reserved for visitors ahead of you on the waitlist. More may be released."
 	}
-	return held{}, p
+	return holdResult{}, p
 }

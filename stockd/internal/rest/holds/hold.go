@@ -52,26 +52,26 @@ func (s *Server) holdDoc(ev *rest.Event, h *stock.HoldView) holdDoc {
 	return doc
 }
 
-// holdCookieMore is for how long a browser keeps the cookie of a hold after its last deadline: while the order is being
-// paid, the shop leads back to it.
-const holdCookieMore = time.Hour
+// holdCookieGrace is how long a hold's cookie outlasts its maximum deadline, because the shop returns to the hold while
+// the order is being paid.
+const holdCookieGrace = time.Hour
 
-// rungTogether is the last rung of the ladder on which a party sits side by side: 1 leaves no single seat, 2 leaves
-// one.
+// rungTogether is the last rung (fallback level) of the best-available search that yields adjacent seats. Rung 1 leaves
+// no single seat empty, and rung 2 leaves one.
 const rungTogether = 2
 
-// answerHold answers with a hold, new or replayed.
-func (s *Server) answerHold(w http.ResponseWriter, r *http.Request, ev *rest.Event, done held) error {
+// writeHold sends a new or replayed hold and sets its token cookie.
+func (s *Server) writeHold(w http.ResponseWriter, r *http.Request, ev *rest.Event, done holdResult) error {
 	ev, err := ev.WithTerms(done.answer.Hold.Terms)
 	if err != nil {
 		return err
 	}
 	doc := s.holdDoc(ev, done.answer.Hold)
-	together := s.sideBySide(ev, done.answer)
+	together := s.seatsAdjacent(ev, done.answer)
 	doc.Together, doc.Substituted, doc.Rung, doc.Sequence = &together, &done.answer.Substituted,
 		&done.answer.Rung, done.answer.Seq
 	doc.Warnings = done.warnings
-	s.SetTokenCookie(w, r, doc.ID, doc.Token, time.UnixMilli(done.answer.Hold.MaxExpires).Add(holdCookieMore))
+	s.SetTokenCookie(w, r, doc.ID, doc.Token, time.UnixMilli(done.answer.Hold.MaxExpires).Add(holdCookieGrace))
 	w.Header().Set("Location", "/v1/holds/"+doc.ID)
 	if done.replay {
 		rest.MarkReplayed(w)
@@ -80,9 +80,9 @@ func (s *Server) answerHold(w http.ResponseWriter, r *http.Request, ev *rest.Eve
 	return rest.WriteJSON(w, http.StatusCreated, doc)
 }
 
-// sideBySide is whether the seats are neighbours: as the ladder says, or, for named seats, when their indexes follow
-// each other.
-func (s *Server) sideBySide(ev *rest.Event, a stock.Answer) bool {
+// seatsAdjacent reports whether a hold's seats are side by side. It uses the rung for best-available seats, and checks
+// for consecutive indexes for named seats.
+func (s *Server) seatsAdjacent(ev *rest.Event, a stock.Answer) bool {
 	if a.Hold.Wide() {
 		return false
 	}
@@ -106,7 +106,7 @@ func (s *Server) GetHold(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	if view.State == stock.Held && view.Deadline <= s.Now().UnixMilli() {
-		return problem.New(problem.HoldExpired, "Its deadline has passed; the seats are free for others.")
+		return problem.New(problem.HoldExpired, "The hold's deadline has passed and its seats were released.")
 	}
 	doc := s.holdDoc(ev, &view)
 	doc.Token, _ = s.IssueToken(s.HoldCredential(r, key), order.PurposeHold, view.ID, s.AccessExpiry(ev))
@@ -129,7 +129,7 @@ func (s *Server) ChangeHold(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	if body.Extend == nil || !*body.Extend {
-		return problem.InvalidField("/extend", "true is the only change in this release.")
+		return problem.InvalidField("/extend", "Must be true: extending is the only supported change.")
 	}
 	req, err := rest.IdempotentRequest(r, rest.HoldScope(view.ID), "hold.change", view.ID.String(), body)
 	if err != nil {
@@ -176,8 +176,8 @@ func (s *Server) ReleaseHold(w http.ResponseWriter, r *http.Request) error {
 	if reqErr != nil {
 		return reqErr
 	}
-	if err != nil { // it is over; was it this request that ended it?
-		return s.releasedBefore(w, r, req, err)
+	if err != nil { // the hold is gone, so this may be a retry of its release
+		return s.replayRelease(w, r, req, err)
 	}
 	a, err := s.Release(r, view, req)
 	if err != nil {
@@ -196,7 +196,7 @@ func (s *Server) ReleaseHold(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-func (s *Server) releasedBefore(w http.ResponseWriter, r *http.Request, req stock.Request, otherwise error) error {
+func (s *Server) replayRelease(w http.ResponseWriter, r *http.Request, req stock.Request, otherwise error) error {
 	before, err := s.Node.Replayed(r.Context(), req.Scope, req.Key)
 	switch {
 	case errors.Is(err, ledger.ErrNotFound):

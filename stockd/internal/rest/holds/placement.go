@@ -100,8 +100,8 @@ func (l eventLayout) Seat(id stock.SeatID) (category int16, wheelchair bool) {
 	return e.Category(id), ok && stock.SeatFlags(seat.Flags)&stock.SeatAccessible != 0
 }
 
-// placementCaller returns the caller of req as package placement represents it.
-func (who *caller) placementCaller(req stock.Request) placement.Caller {
-	return placement.Caller{Idempotency: req, Quotas: who.quotas, Admitted: who.admitted, Tid: who.tid,
-		Edition: who.edition, Rank: who.rank}
+// placementCaller converts c and req to the type that package placement uses.
+func (c *caller) placementCaller(req stock.Request) placement.Caller {
+	return placement.Caller{Idempotency: req, Quotas: c.quotas, Admitted: c.admitted, Tid: c.tid,
+		Edition: c.edition, Rank: c.rank}
 }

@@ -12,7 +12,7 @@ import (
 	"ticketrush/stockd/internal/rest"
 )
 
-// proxy hands reads on to the node that merges an event's availability.
+// proxy forwards availability requests to the node that aggregates an event's availability.
 type proxy struct {
 	transport *http.Transport
 }
@@ -26,17 +26,17 @@ func newProxy(dial func(ctx context.Context, network, addr string) (net.Conn, er
 	}}
 }
 
-// atEventNode answers a read where the event's changes come together. When that node cannot be reached, what is known
-// here has to do.
-func (s *Server) atEventNode(w http.ResponseWriter, r *http.Request, ev *rest.Event, here func() error) error {
+// atEventNode proxies a read to the node that aggregates the event's availability. It calls local instead if that is
+// this node, if the request was already forwarded, or if that node is unreachable.
+func (s *Server) atEventNode(w http.ResponseWriter, r *http.Request, ev *rest.Event, local func() error) error {
 	owner, self := s.Node.EventNode(ev.Number)
 	if self || owner.APIAddr == "" || r.Header.Get("X-Stockd-Hop") != "" {
-		return here()
+		return local()
 	}
 	failed := false
 	reverse := &httputil.ReverseProxy{
 		Transport:     s.proxy.transport,
-		FlushInterval: -1, // streams
+		FlushInterval: -1, // flush immediately, for streams
 		Rewrite: func(p *httputil.ProxyRequest) {
 			p.SetURL(&url.URL{Scheme: "http", Host: owner.APIAddr})
 			p.Out.Host = p.In.Host
@@ -45,17 +45,17 @@ func (s *Server) atEventNode(w http.ResponseWriter, r *http.Request, ev *rest.Ev
 		},
 		ErrorHandler: func(_ http.ResponseWriter, _ *http.Request, err error) {
 			failed = true
-			s.Log.Debug("event node did not answer", "addr", owner.APIAddr, "error", err)
+			s.Log.Debug("request to event node failed", "addr", owner.APIAddr, "error", err)
 		},
 	}
 	reverse.ServeHTTP(w, r)
 	if failed && r.Context().Err() == nil {
-		return here()
+		return local()
 	}
 	return nil
 }
 
-// setForwardedHeaders passes the address and the id of the visitor on to the other node.
+// setForwardedHeaders sets and signs the headers that pass the visitor's address and ID to the other node.
 func (s *Server) setForwardedHeaders(p *httputil.ProxyRequest) {
 	p.Out.Header.Set("X-Forwarded-For", s.ClientIP(p.In))
 	p.Out.Header.Set("X-Forwarded-Proto", "http")

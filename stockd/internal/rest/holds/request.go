@@ -14,7 +14,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// HoldBody is the body of POST holds.
+// HoldBody is the body of a request that creates a hold.
 type HoldBody struct {
 	Buyer      *buyerBody `json:"buyer,omitempty"`
 	Items      []itemBody `json:"items,omitempty"`
@@ -47,25 +47,25 @@ type bestBody struct {
 }
 
 var (
-	togetherWords = map[string]stock.Together{"": stock.TogetherPreferred, "preferred": stock.TogetherPreferred,
+	togetherValues = map[string]stock.Together{"": stock.TogetherPreferred, "preferred": stock.TogetherPreferred,
 		"required": stock.TogetherRequired, "any": stock.TogetherAny}
-	orphanWords = map[string]stock.Orphans{"": stock.OrphansAvoid, "avoid": stock.OrphansAvoid,
+	orphanValues = map[string]stock.Orphans{"": stock.OrphansAvoid, "avoid": stock.OrphansAvoid,
 		"never": stock.OrphansNever, "allow": stock.OrphansAllow}
 )
 
-// Resolve turns the body into a wish, or says everything that is wrong with it.
+// Resolve converts the body to a placement request, or returns all of its validation errors.
 func (b *HoldBody) Resolve(ev *rest.Event) (placement.Request, error) {
 	var f problem.FieldErrors
 	w := placement.Request{TTL: ev.HoldTTL}
 	if b.TTL != nil {
 		if *b.TTL < 1 || *b.TTL > 86400 {
-			f.Add("/ttl_s", "1 to 86400 seconds are possible.")
+			f.Add("/ttl_s", "Must be 1 to 86400 seconds.")
 		} else {
 			w.TTL = min(ev.HoldTTL, time.Duration(*b.TTL)*time.Second)
 		}
 	}
 	if b.OnConflict != "" && b.OnConflict != "fail" && b.OnConflict != "nearest" {
-		f.Add("/on_conflict", "fail or nearest.")
+		f.Add("/on_conflict", "Must be fail or nearest.")
 	}
 	w.Ask.Nearest = b.OnConflict == "nearest"
 	switch {
@@ -74,7 +74,7 @@ func (b *HoldBody) Resolve(ev *rest.Event) (placement.Request, error) {
 	case b.Best != nil:
 		b.Best.resolve(ev, &w, &f)
 	case len(b.Items) == 0 || len(b.Items) > stock.QuantityMax:
-		f.Add("/items", "1 to %d items are possible.", stock.QuantityMax)
+		f.Add("/items", "Must have 1 to %d items.", stock.QuantityMax)
 	default:
 		resolveItems(b.Items, ev, &w, &f)
 	}
@@ -84,7 +84,7 @@ func (b *HoldBody) Resolve(ev *rest.Event) (placement.Request, error) {
 	return w, nil
 }
 
-// resolveItems finds the seats or the area.
+// resolveItems adds the named seats and area units to w.
 func resolveItems(items []itemBody, ev *rest.Event, w *placement.Request, f *problem.FieldErrors) {
 	var p placement.PartList
 	units := int32(0)
@@ -104,7 +104,7 @@ func resolveItems(items []itemBody, ev *rest.Event, w *placement.Request, f *pro
 		}
 	}
 	if p.Tickets > stock.QuantityMax {
-		f.Add("/items", "At most %d seats and places are possible in one hold.", stock.QuantityMax)
+		f.Add("/items", "A hold can have at most %d seats and units.", stock.QuantityMax)
 	}
 	if len(*f) == 0 {
 		w.SetParts(p.Parts)
@@ -113,7 +113,7 @@ func resolveItems(items []itemBody, ev *rest.Event, w *placement.Request, f *pro
 
 func resolveSeat(it *itemBody, at string, typ int16, ev *rest.Event, all *placement.PartList, f *problem.FieldErrors) {
 	if it.Quantity != nil {
-		f.Add(at+"/quantity", "A seat is for one.")
+		f.Add(at+"/quantity", "A seat cannot have a quantity.")
 	}
 	id, ok := ev.NodeEvent().SeatByLabel(*it.Seat)
 	if !ok {
@@ -122,7 +122,7 @@ func resolveSeat(it *itemBody, at string, typ int16, ev *rest.Event, all *placem
 	}
 	p := all.Add(id.Segment(), 1)
 	if slices.ContainsFunc(p.Ask.Seats, func(s stock.SeatAsk) bool { return s.Seat == id }) {
-		f.Add(at+"/seat", "The seat is there twice.")
+		f.Add(at+"/seat", "The seat is listed twice.")
 	}
 	if _, sold := ev.NodeEvent().Price(ev.NodeEvent().Category(id), typ); !sold {
 		f.Add(at, "Category %s is not sold for the type %q.", rest.NameAt(ev.Categories, ev.NodeEvent().Category(id)),
@@ -131,7 +131,7 @@ func resolveSeat(it *itemBody, at string, typ int16, ev *rest.Event, all *placem
 	p.Ask.Seats = append(p.Ask.Seats, stock.SeatAsk{Seat: id, Type: typ})
 }
 
-// resolveUnits adds places of an area to the wish.
+// resolveUnits adds an item's area units to all, and counts them in units.
 func resolveUnits(it *itemBody, at string, typ int16, ev *rest.Event, all *placement.PartList, units *int32,
 	f *problem.FieldErrors) {
 	area := ev.FindSection(*it.Area, true)
@@ -144,7 +144,7 @@ func resolveUnits(it *itemBody, at string, typ int16, ev *rest.Event, all *place
 		quantity = *it.Quantity
 	}
 	if quantity < 1 || quantity > stock.QuantityMax-*units {
-		f.Add(at+"/quantity", "1 to %d in one hold.", stock.QuantityMax)
+		f.Add(at+"/quantity", "A hold can have 1 to %d units.", stock.QuantityMax)
 		return
 	}
 	*units += quantity
@@ -158,7 +158,7 @@ func resolveUnits(it *itemBody, at string, typ int16, ev *rest.Event, all *place
 	p.Ask.Types = append(p.Ask.Types, slices.Repeat([]int16{typ}, int(quantity))...)
 }
 
-// resolve fills in a best-available wish.
+// resolve validates a best-available request and stores it in w.
 func (b *bestBody) resolve(ev *rest.Event, w *placement.Request, f *problem.FieldErrors) {
 	const at = "/best_available"
 	quantity := int32(0)
@@ -166,19 +166,19 @@ func (b *bestBody) resolve(ev *rest.Event, w *placement.Request, f *problem.Fiel
 		quantity = *b.Quantity
 	}
 	if quantity < 1 || quantity > stock.QuantityMax {
-		f.Add(at+"/quantity", "1 to %d are possible.", stock.QuantityMax)
+		f.Add(at+"/quantity", "Must be 1 to %d.", stock.QuantityMax)
 	}
 	var ok bool
-	if w.Ask.Together, ok = togetherWords[b.Together]; !ok {
-		f.Add(at+"/together", "required, preferred or any.")
+	if w.Ask.Together, ok = togetherValues[b.Together]; !ok {
+		f.Add(at+"/together", "Must be required, preferred or any.")
 	}
-	if w.Ask.Orphans, ok = orphanWords[b.Orphans]; !ok {
-		f.Add(at+"/orphans", "avoid, never or allow.")
+	if w.Ask.Orphans, ok = orphanValues[b.Orphans]; !ok {
+		f.Add(at+"/orphans", "Must be avoid, never or allow.")
 	}
 	if b.Accessible != nil {
 		w.Ask.Accessible = *b.Accessible
 		if *b.Accessible < 0 || *b.Accessible > quantity {
-			f.Add(at+"/accessible", "0 to quantity.")
+			f.Add(at+"/accessible", "Must be 0 to quantity.")
 		}
 	}
 	w.Ask.Quantity = quantity
@@ -214,8 +214,8 @@ func (b *bestBody) resolveTypes(ev *rest.Event, quantity int32, w *placement.Req
 	}
 }
 
-// categories is the mask of the wanted categories that have a price for all wanted types. So nothing is ever held that
-// cannot be sold.
+// categories returns the mask of the requested categories that have a price for all requested ticket types, so that a
+// hold never contains a seat that cannot be sold.
 func (b *bestBody) categories(ev *rest.Event, types []int16, f *problem.FieldErrors) uint64 {
 	wanted := uint64(math.MaxUint64)
 	if len(b.Categories) > 0 {
@@ -245,22 +245,22 @@ func (b *bestBody) categories(ev *rest.Event, types []int16, f *problem.FieldErr
 	return mask
 }
 
-// wishWithin turns the body of a hold into a wish for what its sender may buy.
-func (s *Server) wishWithin(r *http.Request, ev *rest.Event, body *HoldBody,
+// resolveRequest converts a hold's body to a placement request that is restricted to the caller's entitlement.
+func (s *Server) resolveRequest(r *http.Request, ev *rest.Event, body *HoldBody,
 	key *rest.Key) (placement.Request, rest.Entitlement, error) {
-	may, err := s.Entitlement(r, ev)
+	ent, err := s.Entitlement(r, ev)
 	if err == nil {
-		may, err = may.Restrict(ev, body.Allocation, "/allocation", key)
+		ent, err = ent.Restrict(ev, body.Allocation, "/allocation", key)
 	}
 	if err != nil {
-		return placement.Request{}, may, err
+		return placement.Request{}, ent, err
 	}
-	offer := may.FilterTypes(ev, key)
+	offer := ent.FilterTypes(ev, key)
 	if offer.DefaultType() < 0 {
-		return placement.Request{}, may,
-			rest.CodeRejected("missing", "No ticket type is open to you. Tickets need a code that opens one.")
+		return placement.Request{}, ent,
+			rest.CodeRejected("missing", "No ticket type is open to you. Send a sale code that unlocks one.")
 	}
 	want, err := body.Resolve(offer)
-	want.SetAllocations(may.Allocations)
-	return want, may, err
+	want.SetAllocations(ent.Allocations)
+	return want, ent, err
 }

@@ -34,7 +34,7 @@ type Server struct {
 	openStreams prometheus.Gauge
 	placer      *placement.Placer
 	proxy       *proxy
-	snaps       snapshots
+	snaps       snapshotCache
 }
 
 // New returns a Server and registers its metrics.

@@ -12,23 +12,23 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// heartbeat is how often a silent stream says that it lives: proxies cut what is silent for a minute.
+// heartbeat is the interval of keep-alive comments on a stream. Proxies close connections that are idle for a minute.
 const heartbeat = 20 * time.Second
 
-// StreamWriteMax is how long a write to a slow reader may take before the stream is cut.
+// StreamWriteMax is the timeout for one write to a stream, after which a slow client is disconnected.
 const StreamWriteMax = 10 * time.Second
 
-// stateEvery is how soon a stream tells that sales were paused, opened or closed. It costs one look into memory.
-const stateEvery = time.Second
+// statePollInterval is how often a stream checks the in-memory catalog for a paused, opened or closed sale.
+const statePollInterval = time.Second
 
 type seatChanges struct {
 	Segment stock.SegmentNo `json:"segment"`
-	Seats   [][2]int32      `json:"seats"` // index in the segment, state
+	Seats   [][2]int32      `json:"seats"` // pairs of seat index and state
 }
 
-// deltaDoc is a change of availability. Counts are of the segments that changed.
+// deltaDoc is the JSON form of an availability change. It includes only the segments that changed.
 type deltaDoc struct {
-	State    string          `json:"state,omitempty"` // of the event, when it has changed
+	State    string          `json:"state,omitempty"` // the event's sale state, if it changed
 	Segments []segmentCounts `json:"segments,omitempty"`
 	Changes  []seatChanges   `json:"changes,omitempty"`
 }
@@ -39,7 +39,7 @@ func (s *Server) StreamAvailability(w http.ResponseWriter, r *http.Request) erro
 	if err != nil {
 		return err
 	}
-	allocations, err := s.counted(r, ev)
+	allocations, err := s.visibleAllocations(r, ev)
 	if err != nil {
 		return err
 	}
@@ -47,7 +47,7 @@ func (s *Server) StreamAvailability(w http.ResponseWriter, r *http.Request) erro
 		select {
 		case s.Streams <- struct{}{}:
 		default:
-			return problem.New(problem.Overloaded, "Too many streams here: ask for availability now and then.").
+			return problem.New(problem.Overloaded, "Too many streams are open. Poll the availability instead.").
 				WithRetryAfter(problem.Jitter(problem.StreamRetry))
 		}
 		s.openStreams.Inc()
@@ -59,8 +59,8 @@ func (s *Server) StreamAvailability(w http.ResponseWriter, r *http.Request) erro
 	})
 }
 
-// stream writes until the reader goes away, or is too slow; then the connection ends and the browser comes back with
-// the id of the last event.
+// stream sends server-sent events until the client disconnects or falls behind. A browser then reconnects with the ID
+// of the last event.
 func (s *Server) stream(w http.ResponseWriter, r *http.Request, ev *rest.Event, allocations uint64) error {
 	deltas, cancel := s.Node.Subscribe(ev.Number, r.Header.Get("Last-Event-ID"))
 	defer cancel()
@@ -72,7 +72,7 @@ func (s *Server) stream(w http.ResponseWriter, r *http.Request, ev *rest.Event, 
 	out := streamWriter{w: w, control: http.NewResponseController(w), allocations: allocations}
 	beat := time.NewTicker(heartbeat)
 	defer beat.Stop()
-	watch := time.NewTicker(stateEvery)
+	watch := time.NewTicker(statePollInterval)
 	defer watch.Stop()
 	state := ev.SaleState(s.Now())
 	for {
@@ -88,7 +88,7 @@ func (s *Server) stream(w http.ResponseWriter, r *http.Request, ev *rest.Event, 
 				continue
 			}
 			if now.Version != ev.Version && !sameStock(now, ev) {
-				if out.allocations, err = s.counted(r, now); err == nil {
+				if out.allocations, err = s.visibleAllocations(r, now); err == nil {
 					err = s.writeSnapshot(r, &out, now, "")
 				}
 			}
@@ -108,7 +108,7 @@ func (s *Server) stream(w http.ResponseWriter, r *http.Request, ev *rest.Event, 
 	}
 }
 
-// sameStock reports whether two versions of an event have the same places on sale, to the same people.
+// sameStock reports whether two versions of an event have the same allocations and segment capacities.
 func sameStock(ev *rest.Event, o *rest.Event) bool {
 	return slices.Equal(ev.Allocations, o.Allocations) && slices.EqualFunc(ev.Segments, o.Segments,
 		func(a, b node.Segment) bool { return a.Capacity == b.Capacity && a.Unsold == b.Unsold })
@@ -120,7 +120,7 @@ func (s *Server) writeDelta(r *http.Request, out *streamWriter, ev *rest.Event, 
 	}
 	doc, kind := deltaDoc{}, "counts"
 	all, _, _ := s.Node.CountsIn(ev.Number, out.allocations)
-	changed := d.Counts // of all allocations
+	changed := d.Counts // across all allocations
 	if len(ev.Allocations) > 0 {
 		changed = make(map[stock.SegmentNo]stock.Counts, len(d.Counts))
 		for no := range d.Counts {
@@ -149,8 +149,8 @@ func (s *Server) writeDelta(r *http.Request, out *streamWriter, ev *rest.Event, 
 	return out.event(kind, d.ID, doc)
 }
 
-// writeSnapshot sends everything. It is taken after the subscription began, so nothing falls between; what is sent
-// twice says the same.
+// writeSnapshot sends the full availability. The snapshot is taken after subscribing, so no change is missed, and a
+// change that is sent twice is harmless.
 func (s *Server) writeSnapshot(r *http.Request, out *streamWriter, ev *rest.Event, id string) error {
 	snap, err := s.takeSnapshot(r.Context(), ev, true, out.allocations)
 	if err != nil {
@@ -159,11 +159,11 @@ func (s *Server) writeSnapshot(r *http.Request, out *streamWriter, ev *rest.Even
 	return out.event("snapshot", id, snap.doc)
 }
 
-// streamWriter writes server-sent events. How long a write may take is bounded by guard.
+// streamWriter writes server-sent events. Package api sets the write deadlines.
 type streamWriter struct {
 	w           http.ResponseWriter
 	control     *http.ResponseController
-	allocations uint64 // the mask of those that its reader sees
+	allocations uint64 // mask of the allocations that the client may see
 }
 
 func (o *streamWriter) event(kind, id string, doc any) error {

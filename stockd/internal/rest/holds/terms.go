@@ -10,59 +10,60 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// addTerms makes a new hold keep the prices of this moment. The first prices of an event need no record.
-func (who *caller) addTerms(ev *rest.Event, req stock.Request) {
-	if terms := (stock.Terms{Version: uint16(len(ev.Former)), Discount: who.discount}); terms != (stock.Terms{}) {
-		who.quotas = append(slices.Clip(who.quotas), terms.Quota(req))
+// addTerms records the current price version and discount with a new hold, so that the hold keeps its prices. The
+// event's initial prices without a discount need no record.
+func (c *caller) addTerms(ev *rest.Event, req stock.Request) {
+	if terms := (stock.Terms{Version: uint16(len(ev.Former)), Discount: c.discount}); terms != (stock.Terms{}) {
+		c.quotas = append(slices.Clip(c.quotas), terms.Quota(req))
 	}
 }
 
-// addCode makes a hold count against the limits of its sale code, and gives it the code's discount.
-func (who *caller) addCode(code *ledger.Code) error {
+// addCode applies a sale code's usage limits and discount to the hold. code may be nil.
+func (c *caller) addCode(code *ledger.Code) error {
 	if code == nil {
 		return nil
 	}
-	who.discount = code.Terms.Discount
-	who.quotas = append(who.quotas, stock.Quota{Dimension: stock.DimensionCode, Key: code.ID,
+	c.discount = code.Terms.Discount
+	c.quotas = append(c.quotas, stock.Quota{Dimension: stock.DimensionCode, Key: code.ID,
 		Limit: cmp.Or(code.Terms.Uses, stock.Unlimited)})
 	if code.Terms.PerBuyer == 0 {
 		return nil
 	}
-	if !who.admitted && who.account == "" && who.key == nil {
-		return rest.AccountProblem("missing", "Tickets with this code are counted per account: log in at the shop and send "+
-			"the token that it gives as "+rest.AccountHeader+".")
+	if !c.admitted && c.account == "" && c.key == nil {
+		return rest.AccountProblem("missing",
+			"Tickets with this code are limited per account: log in at the shop and send its token as "+rest.AccountHeader+".")
 	}
 	count := func(buyer [16]byte) {
-		who.quotas = append(who.quotas, stock.Quota{Dimension: stock.DimensionCodeBuyer,
+		c.quotas = append(c.quotas, stock.Quota{Dimension: stock.DimensionCodeBuyer,
 			Key: rest.HashID("quota/code", code.Batch[:], buyer[:]), Limit: code.Terms.PerBuyer})
 	}
-	if who.admitted {
-		count(who.tid)
+	if c.admitted {
+		count(c.tid)
 	}
-	if who.account != "" {
-		count(who.accountKey)
+	if c.account != "" {
+		count(c.accountKey)
 	}
 	return nil
 }
 
-// replayOrReject answers a request for a hold that the event's terms refuse now. A repetition of a request from before
-// they changed gets the first answer.
-func (s *Server) replayOrReject(w http.ResponseWriter, r *http.Request, ev *rest.Event, who caller, body HoldBody,
-	refused error) error {
+// replayOrReject handles a hold request that is invalid under the event's current terms. If it is a retry of a request
+// from before the terms changed, it gets the original response; otherwise it fails with rejection.
+func (s *Server) replayOrReject(w http.ResponseWriter, r *http.Request, ev *rest.Event, c caller, body HoldBody,
+	rejection error) error {
 	if len(ev.Former) == 0 && len(ev.TypeAccess) == 0 && r.Header.Get(rest.SaleCodeHeader) == "" {
-		return refused
+		return rejection
 	}
-	if s.buyer(r, &who, ev, &body, len(rest.ValueOr(body.Buyer, buyerBody{}).Documents)) != nil {
-		return refused
+	if s.addBuyer(r, &c, ev, &body, len(rest.ValueOr(body.Buyer, buyerBody{}).Documents)) != nil {
+		return rejection
 	}
-	req, err := rest.IdempotentRequest(r, who.scope, "hold", ev.ID.String(), body)
+	req, err := rest.IdempotentRequest(r, c.scope, "hold", ev.ID.String(), body)
 	if err != nil {
-		return refused
+		return rejection
 	}
-	done, err := s.replayHold(r.Context(), ev, who.placementCaller(req), refused)
+	done, err := s.replayHold(r.Context(), ev, c.placementCaller(req), rejection)
 	if err != nil {
 		return err
 	}
-	done.warnings = who.limitWarnings(ev, nil)
-	return s.answerHold(w, r, ev, done)
+	done.warnings = c.limitWarnings(ev, nil)
+	return s.writeHold(w, r, ev, done)
 }

@@ -17,10 +17,10 @@ import (
 	"ticketrush/stockd/order"
 )
 
-// deskMethods are the ways to pay at the desk. Receipts have a text for each.
+// deskMethods lists the box office payment methods. Each needs a translation for receipts.
 var deskMethods = []string{"cash", "card", "invoice", order.MethodFree}
 
-const referenceMax = 64 // letters
+const referenceMax = 64 // characters
 
 func (b *PaymentBody) checkDesk(f *problem.FieldErrors) {
 	if rest.StringValue(b.Provider) != order.Desk {
@@ -30,30 +30,30 @@ func (b *PaymentBody) checkDesk(f *problem.FieldErrors) {
 		return
 	}
 	if !slices.Contains(deskMethods, b.Method) {
-		f.Add("/method", "cash, card, invoice or free.")
+		f.Add("/method", "Must be cash, card, invoice or free.")
 	}
 	if b.Reference.Length() > referenceMax || strings.ContainsFunc(string(b.Reference), unicode.IsControl) {
-		f.Add("/reference", "At most %d letters, in one line.", referenceMax)
+		f.Add("/reference", "Must be one line of at most %d characters.", referenceMax)
 	}
 	if b.Reason.Length() > rest.ReasonMax {
-		f.Add("/reason", "At most %d letters.", rest.ReasonMax)
+		f.Add("/reason", "Must have at most %d characters.", rest.ReasonMax)
 	}
 }
 
-// payAtDesk pays an order with what the person of a key has taken. key is nil for a buyer.
+// payAtDesk records a box office payment that the key's person has taken. It rejects buyers, whose key is nil.
 func (s *Server) payAtDesk(w http.ResponseWriter, r *http.Request, o *ledger.Order, key *rest.Key, body *PaymentBody,
 	request uuid.UUID, dry bool) error {
 	if key == nil {
-		return problem.New(problem.Forbidden, "Only an API key with the role box_office takes payments at the desk.")
+		return problem.New(problem.Forbidden, "Box office payments require an API key with the role box_office.")
 	}
-	pay, again, err := s.Orders.PayAtDesk(r.Context(), o, request,
+	pay, replay, err := s.Orders.PayAtDesk(r.Context(), o, request,
 		ledger.Taking{Person: key.Person, Method: body.Method, Reference: body.Reference.String()}, dry)
 	switch {
 	case errors.Is(err, order.ErrKeyReused):
-		return problem.New(problem.KeyReused, "This key has made another payment of the order.")
+		return problem.New(problem.KeyReused, "This key was used for a different payment of the order.")
 	case err != nil:
 		return err
-	case again:
+	case replay:
 		rest.MarkReplayed(w)
 	case !dry:
 		s.Audit(r, *key, "payment.desk", rest.PrefixOrder+o.ID.String(), rest.WithReason(
@@ -67,7 +67,8 @@ func paidAtDesk(o *ledger.Order) bool {
 	return slices.ContainsFunc(o.Payments, func(p ledger.Payment) bool { return p.Provider == order.Desk })
 }
 
-// requireTill refuses to refund money of the desk unless the caller has a till to pay it from.
+// requireTill rejects the refund of an order that was paid at the box office unless the key has the box_office scope,
+// because the money is paid out of a till.
 func (s *Server) requireTill(ctx context.Context, key *rest.Key, id uuid.UUID) error {
 	if key != nil && key.HasScope(rest.ScopeBoxOffice) {
 		return nil
@@ -75,7 +76,7 @@ func (s *Server) requireTill(ctx context.Context, key *rest.Key, id uuid.UUID) e
 	o, err := s.Orders.Get(ctx, id)
 	if paidAtDesk(&o) {
 		return problem.New(problem.Forbidden,
-			"The order was paid at the box office, and only the box office can pay it back.")
+			"The order was paid at the box office, so only the box office can refund it.")
 	}
 	return err
 }

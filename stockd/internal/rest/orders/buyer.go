@@ -36,7 +36,7 @@ func (s *Server) CorrectAddress(w http.ResponseWriter, r *http.Request) error {
 	return rest.WriteJSON(w, http.StatusOK, rest.BuyerDoc{Contact: buyer})
 }
 
-// correctAddress gives an order another address. The audit log has who did it, and neither address.
+// correctAddress changes an order's e-mail address. The audit entry records who changed it, but neither address.
 func (s *Server) correctAddress(r *http.Request, key rest.Key, order uuid.UUID, email string) error {
 	email, ok := contact.Address(email)
 	if !ok {
@@ -45,7 +45,7 @@ func (s *Server) correctAddress(r *http.Request, key rest.Key, order uuid.UUID, 
 	if now, err := s.Contacts.Get(r.Context(), order); err == nil && now.Email == email {
 		return nil
 	}
-	ctx, cancel := rest.DetachContext(r.Context()) // a client that leaves must not cut off the audit entry
+	ctx, cancel := rest.DetachContext(r.Context()) // a disconnect must not prevent the audit entry
 	defer cancel()
 	if err := s.Contacts.Correct(ctx, order, email); err != nil {
 		return err

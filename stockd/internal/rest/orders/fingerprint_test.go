@@ -7,8 +7,8 @@ import (
 	"ticketrush/stockd/internal/rest"
 )
 
-// Fingerprints are made of the JSON of a body. Requests that an earlier version has seen keep theirs: texts stay as
-// they were sent, also in another form than the one that is stored.
+// A fingerprint hashes the re-encoded body. Text must marshal as it was sent, not in its normalized form, so that
+// requests from earlier versions keep their fingerprints.
 func TestTextKeepsFingerprints(t *testing.T) {
 	t.Parallel()
 	const sent, stored = "Cafe\u0301", "Caf\u00e9"
@@ -26,6 +26,6 @@ func TestTextKeepsFingerprints(t *testing.T) {
 		}
 	}
 	if rest.Text(sent).String() != stored || rest.Text(sent).Length() != 4 {
-		t.Errorf("%q is stored as %q and has %d letters", sent, rest.Text(sent), rest.Text(sent).Length())
+		t.Errorf("%q is stored as %q and has %d characters", sent, rest.Text(sent), rest.Text(sent).Length())
 	}
 }

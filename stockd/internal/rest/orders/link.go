@@ -12,7 +12,7 @@ import (
 	"ticketrush/stockd/order"
 )
 
-// How long an order's link opens it, in seconds.
+// TTL of an order link, in seconds.
 const (
 	linkTTLDefault = 7 * 24 * 3600
 	linkTTLMin     = 60
@@ -25,9 +25,8 @@ type linkDoc struct {
 	ExpiresIn int64  `json:"expires_in_s"`
 }
 
-// LinkOrder handles POST /v1/orders/{id}/links.
-// It makes the link that opens an order on another device. It is computed, so that the same request gets one as
-// good.
+// LinkOrder handles POST /v1/orders/{id}/links. It returns a link that opens the order on another device. Links are
+// signed instead of stored, so a retry returns an equivalent one.
 func (s *Server) LinkOrder(w http.ResponseWriter, r *http.Request) error {
 	o, ev, key, err := s.Order(r, rest.ScopeSupport)
 	if err != nil {
@@ -44,14 +43,14 @@ func (s *Server) LinkOrder(w http.ResponseWriter, r *http.Request) error {
 	if body.TTL != nil {
 		if ttl = *body.TTL; ttl < linkTTLMin || ttl > linkTTLMax {
 			var f problem.FieldErrors
-			f.Add("/ttl_s", "%d to %d seconds.", linkTTLMin, linkTTLMax)
+			f.Add("/ttl_s", "Must be %d to %d seconds.", linkTTLMin, linkTTLMax)
 			return problem.Validation(f...)
 		}
 	}
 	now := s.Now()
 	until := now.Add(time.Duration(ttl) * time.Second)
 	if _, ends := s.RenewOrderToken(ev, o.ID, rest.OrderToken(r, o.ID)); key == nil && until.After(ends) {
-		until = ends // a buyer's link opens the order for no longer than the buyer can
+		until = ends // a buyer's link must not outlast the buyer's own access
 	}
 	by := s.OrderCredential(r, key, o.ID)
 	s.AuditStaff(r, by, "order.link", rest.PrefixOrder+o.ID.String(), "")
@@ -59,7 +58,7 @@ func (s *Server) LinkOrder(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	link, until := s.IssueLink(by, o.ID, until)
-	// Behind the #: browsers do not send that part, so no server and no proxy has it in its log.
+	// The secret is in the URL fragment, which browsers do not send, so it stays out of server and proxy logs.
 	return rest.WriteJSON(w, http.StatusCreated, linkDoc{URL: "/o/#" + link,
 		ExpiresAt: rest.FormatTime(until), ExpiresIn: rest.SecondsUntil(until, now)})
 }
@@ -83,14 +82,13 @@ func (s *Server) VerifyLink(link string) (uuid.UUID, error) {
 			"The link has expired. Make a new one on the device where the order is open, or "+
 				"ask whoever sold the tickets.").WithCause(err)
 	case err != nil:
-		return id, problem.New(problem.NotYours, "This is not a link of an order, or only a part of one. Copy the whole of "+
-			"it.").WithCause(err)
+		return id, problem.New(problem.NotYours,
+			"The order link is invalid or incomplete. Copy the whole link.").WithCause(err)
 	}
 	return id, nil
 }
 
-// OpenOrderLink handles POST /v1/order-links.
-// It opens an order by its link: the browser gets the order's cookie.
+// OpenOrderLink handles POST /v1/order-links. It exchanges an order link for the order and its token cookie.
 func (s *Server) OpenOrderLink(w http.ResponseWriter, r *http.Request) error {
 	var body OpenLinkBody
 	if err := rest.DecodeBody(w, r, &body, false); err != nil {

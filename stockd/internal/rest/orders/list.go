@@ -39,14 +39,14 @@ type knownDoc struct {
 	Tickets []knownTicketDoc `json:"tickets"`
 }
 
-// ListOrders handles GET /v1/orders.
-// It lists what the cookies of the request open: orders, and tickets that changed hands.
+// ListOrders handles GET /v1/orders. It lists the orders and transferred tickets for which the request has token
+// cookies.
 func (s *Server) ListOrders(w http.ResponseWriter, r *http.Request) error {
-	orders, err := s.openedByCookies(r, order.PurposeOrder, "order_")
+	orders, err := s.idsFromCookies(r, order.PurposeOrder, "order_")
 	if err != nil {
 		return err
 	}
-	tickets, err := s.openedByCookies(r, order.PurposeTicket, rest.PrefixTicket)
+	tickets, err := s.idsFromCookies(r, order.PurposeTicket, rest.PrefixTicket)
 	if err != nil {
 		return err
 	}
@@ -92,8 +92,8 @@ func (s *Server) ListOrders(w http.ResponseWriter, r *http.Request) error {
 	return rest.WriteJSON(w, http.StatusOK, doc)
 }
 
-// openedByCookies returns the ids whose cookies have valid tokens, the last KnownMax at most.
-func (s *Server) openedByCookies(r *http.Request, purpose, prefix string) (ids []uuid.UUID, _ error) {
+// idsFromCookies returns the IDs from the last KnownMax cookies that hold valid tokens.
+func (s *Server) idsFromCookies(r *http.Request, purpose, prefix string) (ids []uuid.UUID, _ error) {
 	cookies := r.Cookies()
 	for i := len(cookies) - 1; i >= 0 && len(ids) < rest.KnownMax; i-- {
 		name, ok := strings.CutPrefix(cookies[i].Name, prefix)

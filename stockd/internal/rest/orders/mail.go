@@ -19,7 +19,7 @@ type mailBody struct {
 	Email *string `json:"email,omitempty"`
 }
 
-// errNoMail says why nothing can be mailed.
+// errNoMail returns the MailRefused problem with the given reason.
 func errNoMail(why string) error {
 	return problem.New(problem.MailRefused, map[string]string{
 		"off":        "This shop sends no mail. Save the tickets from the order's page.",
@@ -28,8 +28,7 @@ func errNoMail(why string) error {
 	}[why]).With("reason", why)
 }
 
-// MailOrder handles POST /v1/orders/{id}/mails.
-// It sends an order's tickets again.
+// MailOrder handles POST /v1/orders/{id}/mails. It resends an order's tickets.
 func (s *Server) MailOrder(w http.ResponseWriter, r *http.Request) error {
 	o, _, key, err := s.Order(r, rest.ScopeSupport)
 	if err != nil {
@@ -40,7 +39,7 @@ func (s *Server) MailOrder(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	id, err := rest.IdempotencyKey(r)
-	// The address is part of the request: a key that is reused for another one must not leave that without mail.
+	// Include the address in the ID, so that reusing a key with another address still sends a mail.
 	id = rest.HashID("mail", s.Pseudonyms, id[:], []byte(rest.StringValue(body.Email)))
 	switch {
 	case err != nil:
@@ -49,7 +48,7 @@ func (s *Server) MailOrder(w http.ResponseWriter, r *http.Request) error {
 	case body.Email != nil && key == nil:
 		err = problem.New(problem.Forbidden, "Only support can change the address of an order.")
 	case body.Email != nil:
-		var repeated bool // then a later correction may stand
+		var repeated bool // a retry must not undo a later correction
 		if repeated, err = s.Mail.Queued(r.Context(), id, o.ID); err == nil && !repeated {
 			err = s.correctAddress(r, *key, o.ID, *body.Email)
 		}
@@ -86,7 +85,7 @@ func (s *Server) MailOrder(w http.ResponseWriter, r *http.Request) error {
 	return rest.WriteJSON(w, http.StatusAccepted, status)
 }
 
-// mailOf is the state of an order's mail. Only staff read why it waits.
+// mailOf returns the delivery status of an order's mail, or nil. Only staff see the reason for a delay.
 func (s *Server) mailOf(ctx context.Context, o *ledger.Order, key *rest.Key) (status *mail.Status, err error) {
 	if s.Mail != nil && (o.State == order.Issued || o.State == order.Refunding || o.State == order.Disputed) {
 		status, err = s.Mail.Status(ctx, o.ID)
@@ -97,13 +96,14 @@ func (s *Server) mailOf(ctx context.Context, o *ledger.Order, key *rest.Key) (st
 	return status, err
 }
 
-// newLostLimit bounds how often a network address asks for lost tickets. A venue's wireless network is one address.
+// newLostLimit returns the per-address rate limiter for lost-ticket requests. The burst is large because a venue's
+// Wi-Fi shares one IP address.
 func newLostLimit() *rest.RateLimiter {
 	return rest.NewBurstLimiter(0.5, 30)
 }
 
-// MailLostTickets handles POST /v1/events/{ev}/lost-tickets.
-// It gives the same answer for addresses with and without orders.
+// MailLostTickets handles POST /v1/events/{ev}/lost-tickets. The response does not reveal whether the e-mail address
+// has orders.
 func (s *Server) MailLostTickets(w http.ResponseWriter, r *http.Request) error {
 	ev, err := s.EventForHolder(r)
 	if err != nil {

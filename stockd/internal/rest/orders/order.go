@@ -34,7 +34,7 @@ type OrderDoc struct {
 	State         string         `json:"state"`
 	Version       int32          `json:"version"`
 	Attempt       int32          `json:"attempt"`
-	AttemptsLeft  *int32         `json:"attempts_left,omitempty"` // while it may still be paid
+	AttemptsLeft  *int32         `json:"attempts_left,omitempty"` // set while the order can be paid
 	Total         int64          `json:"total"`
 	Currency      string         `json:"currency"`
 	Lines         []rest.ItemDoc `json:"lines"`
@@ -53,8 +53,8 @@ func paymentOf(p *ledger.Payment) paymentDoc {
 	return paymentDoc{rest.PrefixPayment + p.ID.String(), p.Provider, p.State, p.Attempt, p.PayUrl}
 }
 
-// OrderDoc is an order as its buyer sees it, with its refunds and the other seats that are offered. The caller adds
-// the token.
+// orderDoc returns the buyer's view of an order, including its refunds and any offer of replacement seats. The caller
+// adds the token.
 func (s *Server) orderDoc(ctx context.Context, ev *rest.Event, o *ledger.Order) (OrderDoc, error) {
 	now, state := s.Now(), o.State
 	doc := OrderDoc{
@@ -69,7 +69,7 @@ func (s *Server) orderDoc(ctx context.Context, ev *rest.Event, o *ledger.Order) 
 	}
 	for _, l := range o.Lines {
 		item := ev.Item(l.Seat, l.Type, rest.PriceDoc{Face: l.Face, Fee: l.Fee, Tax: l.Tax, Currency: o.Currency})
-		item.State = ended(l, refunds)
+		item.State = lineState(l, refunds)
 		doc.Lines = append(doc.Lines, item)
 	}
 	for i := range o.Payments {
@@ -103,8 +103,8 @@ func (s *Server) orderDoc(ctx context.Context, ev *rest.Event, o *ledger.Order) 
 	return doc, nil
 }
 
-// answerOrder answers with an order.
-func (s *Server) answerOrder(w http.ResponseWriter, r *http.Request, key *rest.Key, ev *rest.Event, o *ledger.Order,
+// writeOrder sends an order with a token for the caller.
+func (s *Server) writeOrder(w http.ResponseWriter, r *http.Request, key *rest.Key, ev *rest.Event, o *ledger.Order,
 	status int) error {
 	doc, err := s.orderDoc(r.Context(), ev, o)
 	if err != nil {
@@ -131,7 +131,7 @@ func (b *OrderBody) check() error {
 	}
 	var f problem.FieldErrors
 	if rest.ValueOr(b.Buyer.Name, "").Length() > rest.NameMax {
-		f.Add("/buyer/name", "At most %d letters.", rest.NameMax)
+		f.Add("/buyer/name", "Must have at most %d characters.", rest.NameMax)
 	}
 	if email := rest.StringValue(b.Buyer.Email); email != "" {
 		if a, err := mail.ParseAddress(email); err != nil || a.Address != email || len(email) > 254 {
@@ -158,7 +158,7 @@ func (s *Server) OpenOrder(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	var language string
-	if body.Buyer != nil { // no part of the fingerprint: a retry may come from a page in another language
+	if body.Buyer != nil { // not fingerprinted, because a retry may come from a page in another language
 		language, body.Buyer.Language = rest.StringValue(body.Buyer.Language), nil
 	}
 	req, err := rest.IdempotentRequest(r, rest.HoldScope(view.ID), "order.open", view.ID.String(), body)
@@ -174,7 +174,7 @@ func (s *Server) OpenOrder(w http.ResponseWriter, r *http.Request) error {
 		open.Language = string(locale.Match(language, r.Header.Get("Accept-Language")))
 	}
 	by := s.HoldCredential(r, key)
-	// The origin comes first, so that the retry of an interrupted request finds it.
+	// Record the origin first, so that the retry of an interrupted request finds it.
 	if err := s.RecordOrigin(r.Context(), open.ID, by.KeyID()); err != nil {
 		return err
 	}
@@ -224,7 +224,7 @@ func (s *Server) GetOrder(w http.ResponseWriter, r *http.Request) error {
 	if doc.Token, until, err = s.orderToken(r, key, ev, o.ID); err != nil {
 		return err
 	}
-	// the event may have moved since the cookie was set
+	// Renew the cookie, because the event may have been postponed since it was set.
 	if key == nil && len(r.CookiesNamed(rest.CookieName(doc.ID))) > 0 {
 		s.SetTokenCookie(w, r, doc.ID, doc.Token, until)
 	}
@@ -249,8 +249,8 @@ func (s *Server) CancelOrder(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	// With stop_payment only an unpaid order is cancelled. The payment may have been faster than this request; then it
-	// must not give tickets back.
+	// With stop_payment, only an unpaid order is cancelled: if the payment completed first, the tickets must not be
+	// refunded.
 	if state := o.State; !body.StopPayment && (state == order.Paid || state == order.Issued) {
 		return s.refund(w, r, ev, o, key, &ledger.RefundWish{ID: refundID(req), Fingerprint: req.Fingerprint, Order: o.ID,
 			Reason: "cancelled"}, http.StatusOK)
@@ -274,10 +274,11 @@ func (s *Server) CancelOrder(w http.ResponseWriter, r *http.Request) error {
 	if after.State == order.Stuck {
 		status = http.StatusAccepted
 	}
-	return s.answerOrder(w, r, key, ev, &after, status)
+	return s.writeOrder(w, r, key, ev, &after, status)
 }
 
-// orderToken returns the token for a response about an order, and its expiry. key is nil if a token opened the order.
+// orderToken returns the token for a response about an order, and its expiry. key is nil if the request was
+// authenticated by a token.
 func (s *Server) orderToken(r *http.Request, key *rest.Key, ev *rest.Event, id uuid.UUID) (string, time.Time, error) {
 	if key == nil {
 		token, until := s.RenewOrderToken(ev, id, rest.OrderToken(r, id))

@@ -21,8 +21,8 @@ type PaymentBody struct {
 
 var (
 	ProviderNamePattern = regexp.MustCompile(`^[a-z][a-z0-9_-]{0,31}$`)
-	// localPath is a path on the shop's own site: // and /\ would be another host for a browser, which leaves control
-	// characters out before it reads an address.
+	// localPath matches a path on the shop's own site, to prevent open redirects. Browsers treat a leading // or /\ as
+	// another host, and strip control characters before parsing a URL.
 	localPath = regexp.MustCompile(`^/([^/\\[:cntrl:]][^[:cntrl:]]*)?$`)
 )
 
@@ -32,7 +32,7 @@ func (b *PaymentBody) check() error {
 		f.Add("/provider", "Name a payment provider, for example sandbox.")
 	}
 	if u := rest.StringValue(b.ReturnURL); b.ReturnURL != nil && (len(u) > 500 || !localPath.MatchString(u)) {
-		f.Add("/return_url", "A path on the shop's own site, at most 500 bytes.")
+		f.Add("/return_url", "Must be a path on the shop's own site, of at most 500 bytes.")
 	}
 	b.checkDesk(&f)
 	if len(f) > 0 {
@@ -43,7 +43,7 @@ func (b *PaymentBody) check() error {
 
 // StartPayment handles POST /v1/orders/{id}/payments.
 func (s *Server) StartPayment(w http.ResponseWriter, r *http.Request) error {
-	asked := s.Now()
+	start := s.Now()
 	o, _, key, err := s.Order(r, rest.ScopeBoxOffice)
 	if err != nil {
 		return err
@@ -70,15 +70,15 @@ func (s *Server) StartPayment(w http.ResponseWriter, r *http.Request) error {
 	case dry:
 		return problem.InvalidField("dry_run", "Only the provider desk has a dry run.")
 	}
-	if s.Now().Sub(asked) > order.AskedMax {
+	if s.Now().Sub(start) > order.AskedMax {
 		return order.ErrBusy
 	}
-	pay, again, err := s.Orders.StartPayment(r.Context(), o.ID, req.Key, *body.Provider, rest.StringValue(body.ReturnURL))
+	pay, replay, err := s.Orders.StartPayment(r.Context(), o.ID, req.Key, *body.Provider, rest.StringValue(body.ReturnURL))
 	if err != nil {
 		return err
 	}
 	s.AuditStaff(r, s.OrderCredential(r, key, o.ID), "payment.start", rest.PrefixOrder+o.ID.String(), pay.Provider)
-	if again {
+	if replay {
 		rest.MarkReplayed(w)
 		return rest.WriteJSON(w, http.StatusOK, paymentOf(&pay))
 	}

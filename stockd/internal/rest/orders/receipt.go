@@ -54,12 +54,12 @@ type ReceiptDoc struct {
 	PDF       string           `json:"pdf"`
 }
 
-// invoiceNumber is a document's number as people write it.
+// invoiceNumber formats the number of an invoice or credit note, such as HOUSE-000042.
 func invoiceNumber(i *ledger.Invoice) string {
 	return fmt.Sprintf("%s-%06d", strings.ToUpper(i.Series), i.Number)
 }
 
-// receipt is an order with its refunds and documents.
+// receipt is an order with its refunds, invoices and credit notes.
 type receipt struct {
 	*ledger.Order
 	ev       *rest.Event
@@ -92,7 +92,7 @@ func (s *Server) GetReceipt(w http.ResponseWriter, r *http.Request) error {
 	for _, l := range o.Lines {
 		seat := l.Seat
 		doc.Lines = append(doc.Lines, receiptLineDoc{ev.SeatLabel(seat), ev.SeatNames(seat), rest.NameAt(ev.Types, l.Type),
-			l.Face, l.Fee, l.Tax, cmp.Or(ended(l, o.refunds), "live")})
+			l.Face, l.Fee, l.Tax, cmp.Or(lineState(l, o.refunds), "live")})
 		doc.Net, doc.Tax = doc.Net+l.Face+l.Fee, doc.Tax+l.Tax
 	}
 	for i := range o.invoices {
@@ -100,7 +100,7 @@ func (s *Server) GetReceipt(w http.ResponseWriter, r *http.Request) error {
 		one := DocumentDoc{Kind: n.Kind, Number: invoiceNumber(n), Currency: n.Currency, Net: n.Net, Tax: n.Tax,
 			Total: n.Net + n.Tax, Issuer: n.Issuer, At: rest.FormatTime(n.At)}
 		if n.Kind == kindCreditNote {
-			if one.ChargedBack = ended(ledger.Line{Refund: n.Refund}, o.refunds) == "charged_back"; !one.ChargedBack {
+			if one.ChargedBack = lineState(ledger.Line{Refund: n.Refund}, o.refunds) == "charged_back"; !one.ChargedBack {
 				one.Refund = rest.PrefixRefund + n.Refund.String()
 			}
 			for _, seat := range n.Seats {
@@ -145,14 +145,14 @@ func (s *Server) printReceipt(w http.ResponseWriter, r *http.Request, form strin
 	return rest.WriteDocument(w, "text/html; charset=utf-8", "", body, err)
 }
 
-// paidWith names the provider whose payment was taken; free orders have none.
+// paidWith returns the translated description of how an order was paid, or "" if no payment was captured.
 func paidWith(o *ledger.Order, as rest.PrintOptions, titles map[string]string) string {
 	for _, p := range o.Payments {
 		if p.State == "captured" || p.State == "refunded" {
 			if p.Provider == order.Desk {
 				return as.Text("paid." + order.DeskMethod(&p))
 			}
-			if key := "paid.with." + p.Provider; paper.Texts[as.Lang][key] != nil { // a title that is no brand name
+			if key := "paid.with." + p.Provider; paper.Texts[as.Lang][key] != nil { // a generic name, which is translated
 				return as.Text(key)
 			}
 			return as.Text("paid.with", "provider", cmp.Or(titles[p.Provider], p.Provider))
@@ -161,20 +161,20 @@ func paidWith(o *ledger.Order, as rest.PrintOptions, titles map[string]string) s
 	return ""
 }
 
-// paper is the receipt to print.
+// paper returns the printable form of the receipt.
 func (o receipt) paper(p rest.PrintOptions, titles map[string]string) *paper.Receipt {
 	ev := o.ev
 	amount := func(minor int64) string { return p.Lang.Money(minor, o.Currency) }
 	doc := &paper.Receipt{Order: rest.OrderNumber(o.ID), Event: ev.Name, Venue: ev.Venue, When: ev.PrintedDate(p),
 		Language: p.Lang,
 		State:    o.State.String(), Total: amount(o.Total), Paid: paidWith(o.Order, p, titles), Currency: o.Currency}
-	var net, tax, back int64
+	var net, tax, credited int64
 	for _, l := range o.Lines {
 		net, tax = net+l.Face+l.Fee, tax+l.Tax
 		line := paper.ReceiptLine{Place: ev.PrintedSeat(l.Seat).Line(p.Lang),
 			Type: paper.TypeName(p.Lang, rest.NameAt(ev.Types, l.Type)),
 			Face: amount(l.Face), Fee: amount(l.Fee), Tax: amount(l.Tax), Total: amount(l.Face + l.Fee + l.Tax)}
-		if state := ended(l, o.refunds); state != "" {
+		if state := lineState(l, o.refunds); state != "" {
 			line.Note = p.Text("line." + state)
 		}
 		doc.Lines = append(doc.Lines, line)
@@ -186,7 +186,7 @@ func (o receipt) paper(p rest.PrintOptions, titles map[string]string) *paper.Rec
 			At: p.Lang.Date(ev.PrintedTime(n.At, p)), Issuer: n.Issuer, Net: amount(n.Net),
 			Tax: amount(n.Tax), Total: amount(n.Net + n.Tax)}
 		if n.Kind == kindCreditNote {
-			one.Title, back = p.Text("credit_note"), back+n.Net+n.Tax
+			one.Title, credited = p.Text("credit_note"), credited+n.Net+n.Tax
 			places := make([]string, 0, len(n.Seats))
 			for _, seat := range n.Seats {
 				places = append(places, ev.PrintedSeat(seat).Line(p.Lang))
@@ -196,8 +196,8 @@ func (o receipt) paper(p rest.PrintOptions, titles map[string]string) *paper.Rec
 		doc.Documents = append(doc.Documents, one)
 	}
 	doc.Net, doc.Tax = amount(net), amount(tax)
-	if back > 0 {
-		doc.Back = amount(back)
+	if credited > 0 {
+		doc.Back = amount(credited)
 	}
 	return doc
 }

@@ -6,7 +6,7 @@ import (
 	"ticketrush/stockd/ticket/paper"
 )
 
-func TestPaperHasTheTextsThatTheAPINames(t *testing.T) {
+func TestPrintTranslationsExist(t *testing.T) {
 	t.Parallel()
 	keys := []string{"void", "needs_name", "line.charged_back", "paid.with"}
 	for _, method := range deskMethods {
@@ -14,7 +14,7 @@ func TestPaperHasTheTextsThatTheAPINames(t *testing.T) {
 	}
 	for _, key := range keys {
 		if paper.Texts["en"][key] == nil {
-			t.Errorf("there is no text %s", key)
+			t.Errorf("missing translation %s", key)
 		}
 	}
 }

@@ -33,7 +33,7 @@ type RefundDoc struct {
 	ChargedBack   int64  `json:"charged_back,omitempty"`
 }
 
-// refundsOf reads the refunds of an order. Most orders have none: those that cannot have any are not looked up.
+// refundsOf returns an order's refunds. It skips the query if the order cannot have any, which is the common case.
 func (s *Server) refundsOf(ctx context.Context, o *ledger.Order) ([]ledger.Refund, error) {
 	live := !slices.ContainsFunc(o.Lines, func(l ledger.Line) bool { return l.Refund != rest.NilID })
 	if live && o.State != order.Expired && o.State != order.Cancelled {
@@ -55,8 +55,8 @@ func refundOf(ev *rest.Event, o *ledger.Order, r *ledger.Refund) RefundDoc {
 	return doc
 }
 
-// ended says how a line of an order has ended: refunded, or else charged_back; "" while it is live.
-func ended(l ledger.Line, refunds []ledger.Refund) string {
+// lineState returns "refunded" or "charged_back" for a reversed order line, and otherwise "".
+func lineState(l ledger.Line, refunds []ledger.Refund) string {
 	switch {
 	case l.Refund == rest.NilID:
 		return ""
@@ -77,14 +77,14 @@ type refundBody struct {
 	Reason rest.Text    `json:"reason,omitempty"`
 }
 
-// seats finds the lines that are meant.
+// seats validates the body and returns the seats of the order lines that it names.
 func (b *refundBody) seats(ev *rest.Event, o *ledger.Order) ([]stock.SeatID, error) {
 	var f problem.FieldErrors
 	if len(b.Items) > rest.RefundItemsMax {
-		f.Add("/items", "At most %d.", rest.RefundItemsMax)
+		f.Add("/items", "At most %d items are allowed.", rest.RefundItemsMax)
 	}
 	if b.Reason.Length() > rest.RefundReasonMax {
-		f.Add("/reason", "At most %d letters.", rest.RefundReasonMax)
+		f.Add("/reason", "Must have at most %d characters.", rest.RefundReasonMax)
 	}
 	byName := map[refundItem]stock.SeatID{}
 	for _, l := range o.Lines {
@@ -97,7 +97,7 @@ func (b *refundBody) seats(ev *rest.Event, o *ledger.Order) ([]stock.SeatID, err
 		if !ok {
 			f.Add("/items/"+strconv.Itoa(i), "The order has no such line. Name a line by its seat, or by its area and unit.")
 		}
-		delete(byName, item) // named twice it is a fault as well
+		delete(byName, item) // so that a duplicate item is an error
 		seats = append(seats, seat)
 	}
 	if len(f) > 0 {
@@ -106,7 +106,7 @@ func (b *refundBody) seats(ev *rest.Event, o *ledger.Order) ([]stock.SeatID, err
 	return seats, nil
 }
 
-// refundID makes the same wish, sent twice, the same refund.
+// refundID derives a refund's ID from the idempotency key, so that a retry refers to the same refund.
 func refundID(req stock.Request) uuid.UUID {
 	return rest.AsUUIDv8(rest.HashID("refund", req.Scope[:], req.Key[:]))
 }
@@ -133,30 +133,31 @@ func (s *Server) RefundOrder(w http.ResponseWriter, r *http.Request) error {
 		Seats: seats, Reason: body.Reason.String()}, http.StatusCreated)
 }
 
-// refund decides a refund for ops, or for the buyer as long as the event lets them.
+// refund requests a refund and sends the updated order. Staff can refund at any time, and buyers until the event's
+// refund deadline.
 func (s *Server) refund(w http.ResponseWriter, r *http.Request, ev *rest.Event, of *ledger.Order, key *rest.Key,
-	wish *ledger.RefundWish, status int) error {
-	wish.Void, wish.Actor, wish.Own = order.VoidRefunded, "buyer", key == nil
+	req *ledger.RefundWish, status int) error {
+	req.Void, req.Actor, req.Own = order.VoidRefunded, "buyer", key == nil
 	switch until, err := s.RefundsUntil(r.Context(), ev, of); {
 	case err != nil:
 		return err
 	case key != nil:
-		wish.Actor = key.Name
+		req.Actor = key.Name
 	case until.IsZero():
-		return problem.New(problem.Forbidden, "Tickets of this event are not taken back. Ask its organiser.")
+		return problem.New(problem.Forbidden, "Tickets of this event are not refundable. Ask its organiser.")
 	case !s.Now().Before(until):
 		return problem.New(problem.Forbidden,
-			fmt.Sprintf("Tickets of this event were taken back until %s. Ask its organiser.",
+			fmt.Sprintf("Tickets of this event were refundable until %s. Ask its organiser.",
 				rest.FormatTime(until)))
 	}
-	if err := s.requireTill(r.Context(), key, wish.Order); err != nil {
+	if err := s.requireTill(r.Context(), key, req.Order); err != nil {
 		return err
 	}
-	given, err := s.passedOn(r, ev, wish)
+	given, err := s.checkTransfers(r, ev, req)
 	if err != nil {
 		return err
 	}
-	again, err := s.Orders.Refund(r.Context(), wish)
+	replay, err := s.Orders.Refund(r.Context(), req)
 	if errors.Is(err, order.ErrPassedOn) {
 		return problem.From(err).With("conflicts", given)
 	}
@@ -166,18 +167,18 @@ func (s *Server) refund(w http.ResponseWriter, r *http.Request, ev *rest.Event, 
 	if err != nil {
 		return err
 	}
-	o, err := s.Orders.Get(r.Context(), wish.Order)
+	o, err := s.Orders.Get(r.Context(), req.Order)
 	if err != nil {
 		return err
 	}
 	// The reason may be the buyer's text, so it is stored only with the refund, where it can be erased.
 	s.AuditStaff(r, s.OrderCredential(r, key, o.ID), "order.refund", rest.PrefixOrder+o.ID.String(),
-		rest.PrefixRefund+wish.ID.String())
-	if again {
+		rest.PrefixRefund+req.ID.String())
+	if replay {
 		rest.MarkReplayed(w)
 		status = http.StatusOK
 	}
-	return s.answerOrder(w, r, key, ev, &o, status)
+	return s.writeOrder(w, r, key, ev, &o, status)
 }
 
 func checkedInProblem(ev *rest.Event, seats []stock.SeatID) *problem.Problem {
@@ -189,19 +190,19 @@ func checkedInProblem(ev *rest.Event, seats []stock.SeatID) *problem.Problem {
 		"tickets in items to refund them.").With("reason", problem.ReasonCheckedIn).With("conflicts", labels)
 }
 
-// passedOn completes a buyer's wish with the tickets that changed hands and whose tokens the request carries: those are
-// the buyer's again. It returns the places whose tickets somebody else has, of those that are wished for.
-func (s *Server) passedOn(r *http.Request, ev *rest.Event, wish *ledger.RefundWish) (given []string, err error) {
-	if !wish.Own {
+// checkTransfers adds to a buyer's refund request the transferred tickets that the buyer has received back, as proven
+// by their tokens. It returns the labels of the requested seats whose tickets have another holder.
+func (s *Server) checkTransfers(r *http.Request, ev *rest.Event, req *ledger.RefundWish) (given []string, err error) {
+	if !req.Own {
 		return nil, nil
 	}
-	tickets, err := s.Orders.Tickets(r.Context(), wish.Order)
+	tickets, err := s.Orders.Tickets(r.Context(), req.Order)
 	for i := range tickets {
 		switch t := &tickets[i]; {
 		case !t.Transferred || rest.IsVoid(t):
 		case s.HasTicketToken(r, t.ID):
-			wish.Tickets = append(wish.Tickets, t.ID)
-		case len(wish.Seats) == 0 || slices.Contains(wish.Seats, t.Seat):
+			req.Tickets = append(req.Tickets, t.ID)
+		case len(req.Seats) == 0 || slices.Contains(req.Seats, t.Seat):
 			given = append(given, ev.SeatLabel(t.Seat))
 		}
 	}

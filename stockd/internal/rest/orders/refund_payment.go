@@ -16,14 +16,13 @@ type refundPaymentBody struct {
 	Reference rest.Text `json:"reference"`
 }
 
-// refundPayer is the optional part of Orders that records refunds as paid by other means.
+// refundPayer is optionally implemented by Orders to record refunds that were paid outside the payment provider.
 type refundPayer interface {
 	RecordRefundPayment(ctx context.Context, p ledger.RefundPayment) (again bool, err error)
 }
 
-// RecordRefundPayment handles POST /v1/orders/{id}/refunds/{refund}/payment.
-// It records that a refund was paid from the operator's bank account. The reference identifies a retry,
-// so it needs no Idempotency-Key.
+// RecordRefundPayment handles POST /v1/orders/{id}/refunds/{refund}/payment. It records that a refund was paid from the
+// operator's bank account. The reference identifies a retry, so the request needs no Idempotency-Key.
 func (s *Server) RecordRefundPayment(w http.ResponseWriter, r *http.Request) error {
 	key, err := s.RequireOperatorKey(r, rest.ScopeOps)
 	if err != nil {
@@ -48,7 +47,7 @@ func (s *Server) RecordRefundPayment(w http.ResponseWriter, r *http.Request) err
 		return problem.New(problem.NotFound, "The order has no such refund.")
 	}
 	from, _ := netip.ParseAddr(s.ClientIP(r)) // an unknown address is omitted
-	again, err := payer.RecordRefundPayment(r.Context(), ledger.RefundPayment{Refund: id,
+	replay, err := payer.RecordRefundPayment(r.Context(), ledger.RefundPayment{Refund: id,
 		Reference: body.Reference.String(), Actor: key.Person, KeyName: key.Name, From: from})
 	switch {
 	case errors.Is(err, ledger.ErrRefundReference):
@@ -65,9 +64,9 @@ func (s *Server) RecordRefundPayment(w http.ResponseWriter, r *http.Request) err
 		return err
 	}
 	status := http.StatusCreated
-	if again {
+	if replay {
 		rest.MarkReplayed(w)
 		status = http.StatusOK
 	}
-	return s.answerOrder(w, r, &key, ev, &paid, status)
+	return s.writeOrder(w, r, &key, ev, &paid, status)
 }

@@ -9,7 +9,8 @@ import (
 	"ticketrush/stockd/internal/rest/problem"
 )
 
-// seatOfferDoc are other seats for a buyer who paid when the order had ended.
+// seatOfferDoc is the JSON form of the replacement seats offered to a buyer whose payment arrived after the order had
+// ended.
 type seatOfferDoc struct {
 	Items   []rest.ItemDoc `json:"items"`
 	Until   string         `json:"until"`
@@ -29,28 +30,28 @@ func (s *Server) seatOfferOf(ctx context.Context, ev *rest.Event, o *ledger.Orde
 	return doc, nil
 }
 
-type seatAnswer struct {
+type seatOfferBody struct {
 	Accept *bool `json:"accept"`
 }
 
-// AnswerSeatOffer handles POST /v1/orders/{id}/offer.
-// It is the buyer's yes or no. A yes after a yes is a replay, whatever its key.
+// AnswerSeatOffer handles POST /v1/orders/{id}/offer. It accepts or declines the replacement seats. A second acceptance
+// is a replay, whatever its idempotency key.
 func (s *Server) AnswerSeatOffer(w http.ResponseWriter, r *http.Request) error {
 	o, ev, key, err := s.Order(r, rest.ScopeBoxOffice)
 	if err != nil {
 		return err
 	}
-	var body seatAnswer
+	var body seatOfferBody
 	if err := rest.DecodeBody(w, r, &body, false); err != nil {
 		return err
 	}
 	if body.Accept == nil {
-		return problem.InvalidField("/accept", "Say true or false.")
+		return problem.InvalidField("/accept", "Must be true or false.")
 	}
 	if _, err := rest.IdempotencyKey(r); err != nil {
 		return err
 	}
-	again, err := s.Orders.AnswerOffer(r.Context(), o.ID, *body.Accept)
+	replay, err := s.Orders.AnswerOffer(r.Context(), o.ID, *body.Accept)
 	if err != nil {
 		return err
 	}
@@ -60,8 +61,8 @@ func (s *Server) AnswerSeatOffer(w http.ResponseWriter, r *http.Request) error {
 	}
 	s.AuditStaff(r, s.OrderCredential(r, key, o.ID), "order.offer", rest.PrefixOrder+o.ID.String(),
 		map[bool]string{true: "accepted", false: "declined"}[*body.Accept])
-	if again {
+	if replay {
 		rest.MarkReplayed(w)
 	}
-	return s.answerOrder(w, r, key, ev, &after, http.StatusOK)
+	return s.writeOrder(w, r, key, ev, &after, http.StatusOK)
 }

@@ -22,12 +22,12 @@ type FieldError struct {
 }
 
 // Validation returns the problem for a well-formed request with invalid fields.
-func Validation(faults ...FieldError) *Problem {
+func Validation(errs ...FieldError) *Problem {
 	p := New(Invalid, "")
-	if len(faults) > 0 {
-		p.Detail = faults[0].Detail
+	if len(errs) > 0 {
+		p.Detail = errs[0].Detail
 	}
-	return p.With("errors", faults)
+	return p.With("errors", errs)
 }
 
 // InvalidField returns a validation problem for one field or query parameter.

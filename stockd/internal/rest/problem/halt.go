@@ -14,6 +14,6 @@ func SalesHalted() *Problem {
 		WithHeader("Retry-After", strconv.Itoa(int(retry.Seconds())))
 }
 
-// haltRetry is the least Retry-After during a halt. Only an operator ends one, so it is longer than the shop and the
-// Go client wait before they report a failure.
+// haltRetry is the minimum Retry-After during a halt. Only an operator can lift a halt, so the delay exceeds the time
+// for which the shop and the Go client retry before they report a failure.
 const haltRetry = 30 * time.Second

@@ -9,12 +9,12 @@ import (
 
 // Problem is an error that is sent to the client as a problem document (RFC 9457). Its cause is only logged.
 type Problem struct {
-	Type    Type
-	Detail  string
-	members map[string]any
-	retry   time.Duration // sent as Retry-After and X-Stockd-Retry-After-Ms
-	header  http.Header
-	Cause   error
+	Type   Type
+	Detail string
+	fields map[string]any
+	retry  time.Duration // sent as Retry-After and X-Stockd-Retry-After-Ms
+	header http.Header
+	Cause  error
 }
 
 func (p *Problem) Error() string {
@@ -32,10 +32,10 @@ func New(k Type, detail string) *Problem { return &Problem{Type: k, Detail: deta
 
 // With adds an extension field to the document.
 func (p *Problem) With(name string, value any) *Problem {
-	if p.members == nil {
-		p.members = map[string]any{}
+	if p.fields == nil {
+		p.fields = map[string]any{}
 	}
-	p.members[name] = value
+	p.fields[name] = value
 	return p
 }
 
@@ -63,14 +63,14 @@ func (p *Problem) WithHeader(name, value string) *Problem {
 // Write sends the problem as the response.
 func (p *Problem) Write(w http.ResponseWriter) {
 	body := map[string]any{"type": "/problems/" + p.Type.Name, "title": p.Type.Title, "status": p.Type.Status}
-	for name, value := range p.members {
+	for name, value := range p.fields {
 		body[name] = value
 	}
 	if p.Detail != "" {
 		body["detail"] = p.Detail
 	}
 	text, err := json.Marshal(body)
-	if err != nil { // a member that cannot be JSON is a bug; the type is still worth telling
+	if err != nil { // an unmarshalable field is a bug, but the client can still use the type
 		text = []byte(`{"type":"/problems/` + p.Type.Name + `","title":"` + p.Type.Title + `","status":` +
 			strconv.Itoa(p.Type.Status) + `}`)
 	}

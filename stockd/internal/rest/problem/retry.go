@@ -5,18 +5,19 @@ import (
 	"time"
 )
 
-// Jitter spreads retries over half to one and a half of d, so that those who were refused together do not come back
-// together.
+// Jitter returns a random duration between 0.5 and 1.5 times d, so that clients that were rejected together do not
+// retry together.
 func Jitter(d time.Duration) time.Duration {
 	return d/2 + time.Duration(rand.Int64N(int64(d)))
 }
 
-// When to ask again.
+// Retry-After delays.
 const (
 	movingRetry   = 20 * time.Millisecond
 	BusyRetry     = 50 * time.Millisecond
 	OverloadRetry = 500 * time.Millisecond
-	// the request has waited in the owner's queue already; when the ledger is back it should be asked at once
+	// UnavailableRetry is short because the request has already waited in the owner's queue, and should be retried as soon
+	// as the ledger recovers.
 	UnavailableRetry = 200 * time.Millisecond
 	StreamRetry      = 2 * time.Second
 	paymentRetry     = 2 * time.Second

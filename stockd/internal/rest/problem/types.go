@@ -5,62 +5,63 @@ import (
 	"slices"
 )
 
-// Type is a problem type. Its name, status and title are part of the API and never change.
+// Type is a problem type. Its name and status are part of the API and never change. The title is a human-readable
+// summary.
 type Type struct {
 	Name   string
 	Status int
 	Title  string
 }
 
-// The types of problems, in order of status. openapi.yaml lists them too; a test compares.
+// Problem types, roughly in order of status. A test checks that openapi.yaml lists the same types.
 var (
-	Malformed         = define("malformed", http.StatusBadRequest, "The request cannot be read")
+	Malformed         = define("malformed", http.StatusBadRequest, "The request is malformed")
 	Invalid           = define("invalid", http.StatusUnprocessableEntity, "The request is not valid")
 	KeyMissing        = define("key-missing", http.StatusBadRequest, "The request needs an Idempotency-Key")
-	Unauthorized      = define("unauthorized", http.StatusUnauthorized, "Who asks is not known")
-	AccountToken      = define("account-token", http.StatusUnauthorized, "The account's token is missing or not accepted")
-	CodeRefused       = define("code-refused", http.StatusForbidden, "The sale code is missing or not accepted")
-	Forbidden         = define("forbidden", http.StatusForbidden, "This is not allowed")
-	AdmissionRequired = define("admission-required", http.StatusForbidden, "A pass of the waiting room is needed")
+	Unauthorized      = define("unauthorized", http.StatusUnauthorized, "Authentication failed")
+	AccountToken      = define("account-token", http.StatusUnauthorized, "The account token is missing or invalid")
+	CodeRefused       = define("code-refused", http.StatusForbidden, "The sale code is missing or invalid")
+	Forbidden         = define("forbidden", http.StatusForbidden, "Permission denied")
+	AdmissionRequired = define("admission-required", http.StatusForbidden, "A waiting room pass is required")
 	NotYours          = define("hold-not-yours", http.StatusForbidden, "The token does not grant access")
-	NotFound          = define("not-found", http.StatusNotFound, "There is no such thing")
-	MethodNotAllowed  = define("method-not-allowed", http.StatusMethodNotAllowed, "The method is not possible here")
-	NotAcceptable     = define("not-acceptable", http.StatusNotAcceptable, "No answer of the wanted type")
+	NotFound          = define("not-found", http.StatusNotFound, "Not found")
+	MethodNotAllowed  = define("method-not-allowed", http.StatusMethodNotAllowed, "Method not allowed")
+	NotAcceptable     = define("not-acceptable", http.StatusNotAcceptable, "The requested media type is not available")
 	SeatTaken         = define("seat-taken", http.StatusConflict, "A seat is no longer free")
-	AllHeld           = define("all-held", http.StatusConflict, "Everything is held at the moment")
+	AllHeld           = define("all-held", http.StatusConflict, "All remaining tickets are held")
 	SoldOut           = define("sold-out", http.StatusConflict, "Sold out")
-	NotEnough         = define("not-enough", http.StatusConflict, "Too few places are free")
+	NotEnough         = define("not-enough", http.StatusConflict, "Not enough stock is free")
 	NotTogether       = define("not-together", http.StatusConflict, "No seats together for a party of this size")
 	WouldOrphan       = define("would-orphan", http.StatusConflict, "The choice would leave a single seat")
-	LimitReached      = define("limit-reached", http.StatusConflict, "The limit per buyer is reached")
-	IllegalTransition = define("illegal-transition", http.StatusConflict, "Not possible in the present state")
+	LimitReached      = define("limit-reached", http.StatusConflict, "The purchase limit is reached")
+	IllegalTransition = define("illegal-transition", http.StatusConflict, "Not allowed in the current state")
 	NotOnSale         = define("not-on-sale", http.StatusConflict, "The event is not on sale")
-	SlugTaken         = define("slug-taken", http.StatusConflict, "The slug is another event's")
+	SlugTaken         = define("slug-taken", http.StatusConflict, "The slug is in use")
 	NameTaken         = define("name-taken", http.StatusConflict, "The name is in use")
-	PaymentMismatch   = define("payment-mismatch", http.StatusConflict, "The payment does not fit the order")
+	PaymentMismatch   = define("payment-mismatch", http.StatusConflict, "The payment does not match the order")
 	TooManyAttempts   = define("too-many-attempts", http.StatusConflict,
-		"The order was tried to be paid as often as it may")
-	TicketRefused        = define("ticket-refused", http.StatusConflict, "The ticket stays as it is")
+		"Too many payment attempts")
+	TicketRefused        = define("ticket-refused", http.StatusConflict, "The ticket cannot be changed")
 	NameMissing          = define("name-missing", http.StatusConflict, "The ticket needs a name first")
-	MailRefused          = define("mail-refused", http.StatusConflict, "Nothing can be mailed")
+	MailRefused          = define("mail-refused", http.StatusConflict, "The mail cannot be sent")
 	KeyInFlight          = define("key-in-flight", http.StatusConflict, "The first request with this key is still running")
 	HoldExpired          = define("hold-expired", http.StatusGone, "The hold has expired")
-	AccessEnded          = define("access-ended", http.StatusGone, "The link to this has ended")
-	StaleVersion         = define("stale-version", http.StatusPreconditionFailed, "It has changed since")
-	TooLarge             = define("too-large", http.StatusRequestEntityTooLarge, "The body is too large")
+	AccessEnded          = define("access-ended", http.StatusGone, "Access has expired")
+	StaleVersion         = define("stale-version", http.StatusPreconditionFailed, "The resource has changed")
+	TooLarge             = define("too-large", http.StatusRequestEntityTooLarge, "The request body is too large")
 	UnsupportedMediaType = define("unsupported-media-type", http.StatusUnsupportedMediaType,
-		"The body is of a type that is not understood")
-	WrongNode            = define("wrong-node", http.StatusMisdirectedRequest, "Another node owns it")
+		"Unsupported media type")
+	WrongNode            = define("wrong-node", http.StatusMisdirectedRequest, "Another node owns the resource")
 	KeyReused            = define("key-reused", http.StatusUnprocessableEntity, "The key was used with another payload")
 	PreconditionRequired = define("precondition-required", http.StatusPreconditionRequired, "The request needs If-Match")
 	RateLimited          = define("rate-limited", http.StatusTooManyRequests, "Too many requests")
-	Internal             = define("internal", http.StatusInternalServerError, "Something went wrong here")
-	SegmentMoving        = define("segment-moving", http.StatusServiceUnavailable, "Its owner is changing")
-	LedgerUnavailable    = define("ledger-unavailable", http.StatusServiceUnavailable, "The ledger cannot be reached")
+	Internal             = define("internal", http.StatusInternalServerError, "Internal server error")
+	SegmentMoving        = define("segment-moving", http.StatusServiceUnavailable, "The segment is moving to another node")
+	LedgerUnavailable    = define("ledger-unavailable", http.StatusServiceUnavailable, "The ledger is unavailable")
 	LedgerHalted         = define("ledger-halted", http.StatusServiceUnavailable, "Sales are halted")
-	Overloaded           = define("overloaded", http.StatusServiceUnavailable, "Too much at once")
+	Overloaded           = define("overloaded", http.StatusServiceUnavailable, "The server is overloaded")
 	LimitBusy            = define("limit-busy", http.StatusServiceUnavailable,
-		"Other holds of the same buyer are being decided")
+		"Other holds of the same buyer are in flight")
 )
 
 // defined holds every problem type. Only define appends to it, during initialization.

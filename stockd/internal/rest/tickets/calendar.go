@@ -27,13 +27,13 @@ func (s *Server) GetCalendar(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	tickets, err := s.Orders.Tickets(r.Context(), o.ID)
-	own, _ := kept(tickets)
+	own, _ := ownTickets(tickets)
 	entry := s.calendarOf(ev, o.ID, own, p.Lang)
 	return rest.WriteDocument(w, entry.Type, entry.Name, entry.Body, err)
 }
 
-// calendarOf is the calendar entry for some tickets of an order. All have the order's UID, so that a calendar has the
-// event once, and a notice updates it.
+// calendarOf returns the iCalendar file for tickets of an order. The UID derives from the order, so that a calendar
+// shows the event once and later notices update it.
 func (s *Server) calendarOf(ev *rest.Event, order uuid.UUID, tickets []ledger.Ticket, l locale.Language) mail.File {
 	places := make([]string, 0, len(tickets))
 	for _, t := range tickets {

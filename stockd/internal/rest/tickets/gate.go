@@ -23,14 +23,15 @@ import (
 )
 
 const (
-	RevokedPage = 5000 // tickets in one answer
-	// revokedOverlap: a ticket's time is decided before its commit, so the end of the list is read again by that much.
+	RevokedPage = 5000 // revocations per page
+	// revokedOverlap is how far the final cursor lags behind the clock. A revocation is timestamped before it commits, so
+	// the end of the list must be read again.
 	revokedOverlap = time.Minute
 	lateScansMax   = 500
 	gateNameMax    = 64
 )
 
-// bundle is what a gate needs to check tickets without a network, apart from the tickets.
+// bundle returns a gate bundle for offline ticket checks, with the event's data and keys but no tickets yet.
 func (s *Server) bundle(r *http.Request, ev *rest.Event) (*gate.Bundle, error) {
 	rules, err := s.Orders.TicketRules(r.Context(), ev.Number)
 	if err != nil {
@@ -48,8 +49,8 @@ func (s *Server) bundle(r *http.Request, ev *rest.Event) (*gate.Bundle, error) {
 	return b, nil
 }
 
-// takeSeats puts a ticket into a bundle.
-func takeSeats(ev *rest.Event, b *gate.Bundle, t *ledger.GateTicket) {
+// addToBundle adds a ticket's seat label, encrypted holder and, if keys were withdrawn, code hash to a bundle.
+func addToBundle(ev *rest.Event, b *gate.Bundle, t *ledger.GateTicket) {
 	b.Seats[strconv.FormatInt(int64(t.Seat), 10)] = ev.SeatLabel(t.Seat)
 	if t.Holder != "" {
 		b.Holders[t.ID] = gate.Seal(t.Code, t.Salt, t.Holder, t.Document)
@@ -69,25 +70,25 @@ func (s *Server) GetGateBundle(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	place := revokedPlace{}
+	cursor := revokedCursor{}
 	for more := true; more; {
 		var list []ledger.RevokedTicket
-		if list, place, more, err = s.revoked(r, ev, place); err != nil {
+		if list, cursor, more, err = s.readRevoked(r, ev, cursor); err != nil {
 			return err
 		}
 		for _, t := range list {
 			b.Revoked[t.ID] = t.Reason
 		}
 	}
-	b.Since = place.String()
-	// A ticket that is replaced between the two reads is in neither list, and shows amber.
+	b.Since = cursor.String()
+	// A ticket that is replaced between the two queries is in neither list, so the gate shows it as amber.
 	tickets, err := s.Orders.TicketsForGate(r.Context(), ev.Number)
 	if err != nil {
 		return err
 	}
 	ids := make([]uuid.UUID, len(tickets))
 	for i := range tickets {
-		takeSeats(ev, b, &tickets[i])
+		addToBundle(ev, b, &tickets[i])
 		ids[i] = tickets[i].ID
 	}
 	var lastLoss time.Time
@@ -100,40 +101,41 @@ func (s *Server) GetGateBundle(w http.ResponseWriter, r *http.Request) error {
 	return rest.WriteJSON(w, http.StatusOK, b)
 }
 
-// lossReporter is the optional part of Orders that reports until when the ledger may have lost tickets.
+// lossReporter is optionally implemented by Orders to report the latest time up to which the ledger may have lost
+// tickets.
 type lossReporter interface {
 	LastLoss(ctx context.Context) (time.Time, error)
 }
 
 var _ lossReporter = (*order.Service)(nil)
 
-// revokedPlace is a place in the list of revoked tickets.
-type revokedPlace struct {
+// revokedCursor is a pagination cursor in the list of revoked tickets.
+type revokedCursor struct {
 	at time.Time
 	id uuid.UUID
 }
 
-// String is the place as clients keep it.
-func (p revokedPlace) String() string {
+// String encodes the cursor for clients.
+func (p revokedCursor) String() string {
 	return base64.RawURLEncoding.EncodeToString(append(binary.BigEndian.AppendUint64(nil, uint64(p.at.UnixMicro())),
 		p.id[:]...))
 }
 
-func parseRevokedPlace(text string) (p revokedPlace, err error) {
+func parseRevokedCursor(text string) (p revokedCursor, err error) {
 	if text == "" {
 		return p, nil
 	}
 	b, err := base64.RawURLEncoding.DecodeString(text)
 	if err != nil || len(b) != 8+len(p.id) {
-		return p, problem.InvalidField("since", "Take it from the last answer, or leave it out to begin at the beginning.")
+		return p, problem.InvalidField("since", "Use the cursor from the previous response, or omit it to start over.")
 	}
 	p.at, p.id = time.UnixMicro(int64(binary.BigEndian.Uint64(b))), uuid.UUID(b[8:])
 	return p, nil
 }
 
-// revoked reads a page of the list, and the place where the next one begins.
-func (s *Server) revoked(r *http.Request, ev *rest.Event,
-	from revokedPlace) (list []ledger.RevokedTicket, next revokedPlace, more bool, err error) {
+// readRevoked returns one page of revoked tickets and the cursor of the next page.
+func (s *Server) readRevoked(r *http.Request, ev *rest.Event,
+	from revokedCursor) (list []ledger.RevokedTicket, next revokedCursor, more bool, err error) {
 	now := s.Now()
 	list, err = s.Orders.TicketsRevoked(r.Context(), ev.Number, from.at, from.id, RevokedPage)
 	if err != nil {
@@ -141,11 +143,11 @@ func (s *Server) revoked(r *http.Request, ev *rest.Event,
 	}
 	if len(list) == RevokedPage {
 		last := list[len(list)-1]
-		return list, revokedPlace{last.VoidedAt, last.ID}, true, nil
+		return list, revokedCursor{last.VoidedAt, last.ID}, true, nil
 	}
 	next = from
 	if end := now.Add(-revokedOverlap); end.After(from.at) {
-		next = revokedPlace{at: end}
+		next = revokedCursor{at: end}
 	}
 	return list, next, false, nil
 }
@@ -162,11 +164,11 @@ func (s *Server) ListRevocations(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	from, err := parseRevokedPlace(r.URL.Query().Get("since"))
+	from, err := parseRevokedCursor(r.URL.Query().Get("since"))
 	if err != nil {
 		return err
 	}
-	list, next, more, err := s.revoked(r, ev, from)
+	list, next, more, err := s.readRevoked(r, ev, from)
 	if err != nil {
 		return err
 	}
@@ -216,8 +218,7 @@ func verdictOf(v gate.Verdict) verdictDoc {
 	return doc
 }
 
-// CheckIn handles POST /v1/events/{ev}/checkins.
-// It takes one code that is scanned now, or scans that a gate made without a network.
+// CheckIn handles POST /v1/events/{ev}/checkins. It accepts either one live scan or a batch of offline scans.
 func (s *Server) CheckIn(w http.ResponseWriter, r *http.Request) error {
 	ev, key, err := s.EventForKey(r, rest.ScopeGate)
 	if err != nil {
@@ -242,8 +243,8 @@ func (s *Server) CheckIn(w http.ResponseWriter, r *http.Request) error {
 		}
 		docs := make([]verdictDoc, 0, len(verdicts))
 		for i, v := range verdicts {
-			docs = append(docs, verdictOf(told(gate.Verdict{Result: gate.OK, Colour: gate.OK.Colour(), Text: "Written down.",
-				Ticket: scans[i].Ticket}, v, ev)))
+			docs = append(docs, verdictOf(applyCheckin(gate.Verdict{Result: gate.OK, Colour: gate.OK.Colour(),
+				Text: "Written down.", Ticket: scans[i].Ticket}, v, ev)))
 		}
 		return rest.WriteJSON(w, http.StatusOK, map[string]any{"results": docs})
 	}
@@ -256,13 +257,13 @@ func (s *Server) CheckIn(w http.ResponseWriter, r *http.Request) error {
 		if err != nil {
 			return err
 		}
-		v = told(v, found, ev)
+		v = applyCheckin(v, found, ev)
 	}
 	return rest.WriteJSON(w, http.StatusOK, map[string]any{"results": []verdictDoc{verdictOf(v)}})
 }
 
-// told adds to a verdict what the ledger knows of the ticket.
-func told(v gate.Verdict, found ledger.CheckinVerdict, ev *rest.Event) gate.Verdict {
+// applyCheckin updates a verdict with the result of the check-in in the ledger.
+func applyCheckin(v gate.Verdict, found ledger.CheckinVerdict, ev *rest.Event) gate.Verdict {
 	switch {
 	case !found.Known:
 		v.Result, v.Text = gate.Revoked, "The ledger does not know this ticket for this event. "+
@@ -277,7 +278,7 @@ func told(v gate.Verdict, found ledger.CheckinVerdict, ev *rest.Event) gate.Verd
 	return v
 }
 
-// verifyTicketCode checks a code as a gate would that has just fetched its bundle.
+// verifyTicketCode checks a ticket code as a gate with an up-to-date bundle would.
 func (s *Server) verifyTicketCode(r *http.Request, ev *rest.Event, code string) (gate.Verdict, error) {
 	b, err := s.bundle(r, ev)
 	if err != nil {
@@ -287,13 +288,13 @@ func (s *Server) verifyTicketCode(r *http.Request, ev *rest.Event, code string) 
 	if err == nil && parsed.Event == ev.ID {
 		t, err := s.Orders.Ticket(r.Context(), parsed.Ticket)
 		switch {
-		case errors.Is(err, order.ErrNotFound): // the check-in says so
+		case errors.Is(err, order.ErrNotFound): // the check-in reports an unknown ticket
 		case err != nil:
 			return gate.Verdict{}, err
 		case rest.IsVoid(&t):
 			b.Revoked[t.ID] = t.VoidReason
 		default:
-			takeSeats(ev, b, &ledger.GateTicket{ID: t.ID, Seat: t.Seat, Code: t.Code, Holder: t.Holder, Document: t.Document,
+			addToBundle(ev, b, &ledger.GateTicket{ID: t.ID, Seat: t.Seat, Code: t.Code, Holder: t.Holder, Document: t.Document,
 				Salt: t.Salt})
 		}
 	}
@@ -305,32 +306,32 @@ func (b *checkinsBody) check() (scans []ledger.Scan, err error) {
 	name := func(pointer, text string) {
 		if text == "" || utf8.RuneCountInString(text) > gateNameMax || strings.TrimSpace(text) != text ||
 			strings.ContainsFunc(text, func(c rune) bool { return !unicode.IsPrint(c) }) {
-			f.Add(pointer, "The gate's name: 1 to %d visible letters.", gateNameMax)
+			f.Add(pointer, "The gate's name must have 1 to %d printable characters.", gateNameMax)
 		}
 	}
 	switch {
 	case (b.Code == "") == (len(b.Scans) == 0):
-		f.Add("", "Either a code that is scanned now, or scans that were made without a network.")
+		f.Add("", "Send either code, for a live scan, or scans that were made offline.")
 	case b.Code != "":
 		name("/gate", b.Gate)
 		if utf8.RuneCountInString(b.Code) > 1000 {
-			f.Add("/code", "At most 1000 letters.")
+			f.Add("/code", "Must have at most 1000 characters.")
 		}
 	case len(b.Scans) > lateScansMax:
-		f.Add("/scans", "At most %d at once.", lateScansMax)
+		f.Add("/scans", "At most %d scans are allowed per request.", lateScansMax)
 	}
 	for i, one := range b.Scans[:min(len(b.Scans), lateScansMax)] {
 		at := fmt.Sprintf("/scans/%d", i)
 		id, ok := rest.ParseID(one.Ticket, rest.PrefixTicket)
 		if !ok {
-			f.Add(at+"/ticket", "This is not the id of a ticket.")
+			f.Add(at+"/ticket", "Invalid ticket ID.")
 		}
 		if one.Gate == "" {
 			one.Gate = b.Gate
 		}
 		name(at+"/gate", one.Gate)
 		if one.At == nil || one.At.Year() < 2000 || one.At.Year() > 2100 {
-			f.Add(at+"/at", "When it was scanned, in this century.")
+			f.Add(at+"/at", "Must be the time of the scan, in this century.")
 			continue
 		}
 		scans = append(scans, ledger.Scan{Ticket: id, Gate: one.Gate, At: one.At.UTC().Truncate(time.Microsecond)})

@@ -19,15 +19,15 @@ type holderBody struct {
 	Document *string `json:"document,omitempty"`
 }
 
-// check returns the name as it is stored: composed (NFC), without spaces around it or in a row.
+// check validates the body. It returns the name in NFC with white space collapsed, and the normalized document number.
 func (b *holderBody) check(ev *rest.Event) (name string, document string, err error) {
 	var f problem.FieldErrors
 	name = strings.Join(strings.Fields(norm.NFC.String(rest.StringValue(b.Name))), " ")
 	switch n := utf8.RuneCountInString(name); {
 	case n == 0 || n > rest.HolderNameMax:
-		f.Add("/name", "1 to %d letters.", rest.HolderNameMax)
+		f.Add("/name", "Must have 1 to %d characters.", rest.HolderNameMax)
 	case strings.ContainsFunc(name, unicode.IsControl) || !strings.ContainsFunc(name, unicode.IsLetter):
-		f.Add("/name", "A name has letters, and no control characters.")
+		f.Add("/name", "A name must contain a letter and no control characters.")
 	}
 	switch {
 	case b.Document != nil:
@@ -39,7 +39,7 @@ func (b *holderBody) check(ev *rest.Event) (name string, document string, err er
 			document = documents[0]
 		}
 	case ev.Limits[stock.DimensionDocument] > 0:
-		f.Add("/document", "Tickets of this event are limited per document: give the number of one.")
+		f.Add("/document", "Tickets of this event are limited per document: send a document number.")
 	}
 	if len(f) > 0 {
 		return "", "", problem.Validation(f...)
@@ -47,15 +47,15 @@ func (b *holderBody) check(ev *rest.Event) (name string, document string, err er
 	return name, document, nil
 }
 
-// NameTicket handles PUT /v1/orders/{id}/tickets/{ticket}/holder and PUT /v1/tickets/{ticket}/holder.
-// It binds a ticket to somebody. The ticket is void from then on, and the answer is the one in its place.
+// NameTicket handles PUT /v1/orders/{id}/tickets/{ticket}/holder and PUT /v1/tickets/{ticket}/holder. It voids the
+// ticket and returns a replacement with the holder's name.
 func (s *Server) NameTicket(w http.ResponseWriter, r *http.Request) error {
 	t, ev, key, err := s.ticket(r, r.PathValue("ticket"))
 	if err != nil {
 		return err
 	}
 	if of := r.PathValue("id"); of != "" && of != rest.PrefixOrder+t.OrderID.String() {
-		return problem.New(problem.NotFound, "The ticket is not of this order.")
+		return problem.New(problem.NotFound, "The ticket does not belong to this order.")
 	}
 	var body holderBody
 	if err := rest.DecodeBody(w, r, &body, false); err != nil {
@@ -65,26 +65,26 @@ func (s *Server) NameTicket(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	wish := order.NameWish{Ticket: t.ID, Name: name, DocumentMax: ev.Limits[stock.DimensionDocument], Force: key != nil}
+	change := order.NameWish{Ticket: t.ID, Name: name, DocumentMax: ev.Limits[stock.DimensionDocument], Force: key != nil}
 	kept := holderBody{Name: &name}
 	if document != "" {
 		pseudonym := s.Pseudonym("document", ev, document)
 		text := pseudonym.String()
-		wish.Document, kept.Document = pseudonym[:], &text // its fingerprint goes to the ledger
+		change.Document, kept.Document = pseudonym[:], &text // the stored fingerprint uses the pseudonym
 	}
 	req, err := rest.IdempotentRequest(r, rest.OrderScope(t.OrderID), "ticket.name", t.ID.String(), kept)
 	if err != nil {
 		return err
 	}
-	wish.Request, wish.Fingerprint = rest.RequestID(req), req.Fingerprint
-	after, again, err := s.Orders.NameTicket(r.Context(), wish)
+	change.Request, change.Fingerprint = rest.RequestID(req), req.Fingerprint
+	after, replay, err := s.Orders.NameTicket(r.Context(), change)
 	if err != nil {
 		return problem.NameNotFound(err, "ticket")
 	}
-	if again {
+	if replay {
 		rest.MarkReplayed(w)
 	}
 	by := s.TicketCredential(r, key, t)
 	s.AuditStaff(r, by, "ticket.name", rest.PrefixTicket+t.ID.String(), "")
-	return s.answerTicket(w, r, by, ev, &after, http.StatusOK)
+	return s.writeTicket(w, r, by, ev, &after, http.StatusOK)
 }

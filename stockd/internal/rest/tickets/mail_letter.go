@@ -22,13 +22,13 @@ func (s *Server) Letter(ctx context.Context, m *ledger.Mail) (*mail.Letter, erro
 	if err != nil {
 		return nil, err
 	}
-	current, err := s.Node.CurrentEvent(ctx, o.Event) // the catalog may not have the change yet that the mail is about
+	current, err := s.Node.CurrentEvent(ctx, o.Event) // the catalog may not yet have the change that the mail announces
 	if err != nil {
 		return nil, err
 	}
 	ev := (*rest.Event)(current)
 	tickets, err := s.Orders.Tickets(ctx, o.ID)
-	own, given := kept(tickets)
+	own, given := ownTickets(tickets)
 	gone := len(tickets) > 0 && len(own)+given == 0 || !ev.CancelledAt.IsZero()
 	if err != nil || gone && m.Kind != mail.Cancelled {
 		return nil, err
@@ -59,9 +59,9 @@ func (s *Server) Letter(ctx context.Context, m *ledger.Mail) (*mail.Letter, erro
 	return l, err
 }
 
-// kept returns the tickets that an order's buyer has, and counts those that others have. Tickets of a cancelled event
-// stay with whoever had them last.
-func kept(tickets []ledger.Ticket) (own []ledger.Ticket, given int) {
+// ownTickets returns the tickets that the buyer still holds, and the number of transferred ones. Tickets that were
+// voided by the event's cancellation count for their last holder.
+func ownTickets(tickets []ledger.Ticket) (own []ledger.Ticket, given int) {
 	for _, t := range tickets {
 		switch {
 		case rest.IsVoid(&t) && t.VoidReason != "cancelled":
@@ -74,7 +74,7 @@ func kept(tickets []ledger.Ticket) (own []ledger.Ticket, given int) {
 	return own, given
 }
 
-// attachTickets attaches those tickets that have a code.
+// attachTickets attaches a PDF of the tickets, except those that still need a holder name.
 func (s *Server) attachTickets(ctx context.Context, l *mail.Letter, ev *rest.Event, own []ledger.Ticket,
 	p rest.PrintOptions) error {
 	rules, err := s.Orders.TicketRules(ctx, ev.Number)

@@ -12,7 +12,7 @@ import (
 	"ticketrush/stockd/ticket/paper"
 )
 
-// FilePattern is the last part of the path of a ticket, its picture or its document.
+// FilePattern matches the last path element of a ticket URL: the ticket ID with an optional file extension.
 var FilePattern = regexp.MustCompile(`^(tkt_[0-9a-f-]{36})(?:\.(svg|png|pdf|html|ics))?$`)
 
 // GetTicketFile handles GET /v1/tickets/{file}.
@@ -20,7 +20,7 @@ func (s *Server) GetTicketFile(w http.ResponseWriter, r *http.Request) error {
 	m := FilePattern.FindStringSubmatch(r.PathValue("file"))
 	if m == nil {
 		return problem.New(problem.NotFound,
-			"A ticket's picture is its id with .svg or .png, the ticket to print with .html or .pdf.")
+			"Use a ticket ID, with .svg or .png for its barcode, or .html or .pdf to print it.")
 	}
 	p, err := rest.ParsePrintOptions(r)
 	if err != nil {
@@ -33,7 +33,7 @@ func (s *Server) GetTicketFile(w http.ResponseWriter, r *http.Request) error {
 	by := s.TicketCredential(r, key, ticket)
 	if m[2] == "" {
 		s.AuditRead(r, by, "ticket.read", m[1], "")
-		return s.answerTicket(w, r, by, ev, ticket, http.StatusOK)
+		return s.writeTicket(w, r, by, ev, ticket, http.StatusOK)
 	}
 	if m[2] == "ics" {
 		entry := s.calendarOf(ev, ticket.OrderID, []ledger.Ticket{*ticket}, p.Lang)
@@ -141,7 +141,8 @@ func Printout(ev *rest.Event, rules ledger.TicketRules, tickets []ledger.Ticket,
 	return doc
 }
 
-// doorsText says when the doors open, with the date if that is on an earlier day; nothing when it is not known.
+// doorsText returns the translated door time, with the date if it is before the day of the start. It returns "" if the
+// time is not set.
 func doorsText(ev *rest.Event, p rest.PrintOptions) string {
 	if ev.About.DoorsBefore == 0 {
 		return ""

@@ -10,7 +10,7 @@ import (
 	"ticketrush/stockd/internal/rest/problem"
 )
 
-// Limits of the rules.
+// Limits of an event's ticket rules.
 const (
 	changesMax    = 100
 	changesEndMax = 365 * 24 * 3600 // seconds
@@ -31,7 +31,7 @@ type rulesBody struct {
 	ChangesEnd  *int64  `json:"changes_end_s,omitempty"`
 }
 
-// changesEnd is when names and owners of an event's tickets cannot be changed any more.
+// changesEnd returns the deadline for renaming and transferring an event's tickets.
 func changesEnd(ev *rest.Event, rules ledger.TicketRules) time.Time {
 	return ev.StartsAt.Add(-rules.ChangesEnd)
 }
@@ -41,26 +41,26 @@ func rulesOf(ev *rest.Event, r ledger.TicketRules) rulesDoc {
 		ChangesEnd: int64(r.ChangesEnd / time.Second), ChangesUntil: rest.FormatTime(changesEnd(ev, r))}
 }
 
-// rules checks a body and puts it over the rules that hold now.
-func (b *rulesBody) rules(now ledger.TicketRules) (ledger.TicketRules, error) {
+// apply validates the body and returns the current rules with its changes.
+func (b *rulesBody) apply(now ledger.TicketRules) (ledger.TicketRules, error) {
 	var f problem.FieldErrors
 	now.Names = rest.StringValue(b.Names)
 	if !slices.Contains([]string{rest.NamesNone, rest.NamesOptional, rest.NamesRequired}, now.Names) {
-		f.Add("/names", "none, optional or required.")
+		f.Add("/names", "Must be none, optional or required.")
 	}
 	count := func(pointer string, from *int32, to *int32) {
 		if from == nil {
 			return
 		}
 		if *to = *from; *to < 0 || *to > changesMax {
-			f.Add(pointer, "0 to %d.", changesMax)
+			f.Add(pointer, "Must be 0 to %d.", changesMax)
 		}
 	}
 	count("/name_changes", b.NameChanges, &now.NameChanges)
 	count("/transfers", b.Transfers, &now.Transfers)
 	if b.ChangesEnd != nil {
 		if *b.ChangesEnd < 0 || *b.ChangesEnd > changesEndMax {
-			f.Add("/changes_end_s", "0 to %d seconds before the event begins.", changesEndMax)
+			f.Add("/changes_end_s", "Must be 0 to %d seconds before the event starts.", changesEndMax)
 		}
 		now.ChangesEnd = time.Duration(*b.ChangesEnd) * time.Second
 	}
@@ -84,8 +84,8 @@ func (s *Server) GetTicketRules(w http.ResponseWriter, r *http.Request) error {
 	return rest.WriteJSON(w, http.StatusOK, rulesOf(ev, rules))
 }
 
-// SetTicketRules handles PUT /v1/events/{ev}/ticket-rules.
-// It needs no memory of its key: the same rules again are the same rules.
+// SetTicketRules handles PUT /v1/events/{ev}/ticket-rules. The operation is idempotent, so its Idempotency-Key is not
+// stored.
 func (s *Server) SetTicketRules(w http.ResponseWriter, r *http.Request) error {
 	ev, key, err := s.EventForKey(r, rest.ScopeOrganiser)
 	if err != nil {
@@ -102,7 +102,7 @@ func (s *Server) SetTicketRules(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	rules, err := body.rules(before)
+	rules, err := body.apply(before)
 	if err != nil {
 		return err
 	}

@@ -31,7 +31,7 @@ type TicketDoc struct {
 	Offer      *offerDoc `json:"offer,omitempty"`
 	Token      string    `json:"token,omitempty"`
 	Event      string    `json:"event"`
-	// What may still be done with it.
+	// The remaining changes, and the ticket's URLs.
 	NameChangesLeft int32  `json:"name_changes_left"`
 	TransfersLeft   int32  `json:"transfers_left"`
 	SVG             string `json:"svg"`
@@ -85,8 +85,9 @@ func (s *Server) ticketDoc(ev *rest.Event, rules ledger.TicketRules, t *ledger.T
 	return doc
 }
 
-// addSecrets gives a ticket's document the token that the credential is entitled to, and returns the token's expiry.
-// Staff see the code only of their own offer: accepting another would transfer the ticket without an audit entry.
+// addSecrets adds the ticket token that the credential is entitled to, and returns its expiry. It removes the offer
+// code unless staff created the offer with the same key, because accepting another's offer would transfer the ticket
+// without an audit entry.
 func (s *Server) addSecrets(ctx context.Context, by rest.Credential, ev *rest.Event, t *ledger.Ticket,
 	doc *TicketDoc) (until time.Time, err error) {
 	if t.Transferred {
@@ -95,7 +96,7 @@ func (s *Server) addSecrets(ctx context.Context, by rest.Credential, ev *rest.Ev
 	if doc.Offer == nil {
 		return until, nil
 	}
-	if by, err = s.offeringFor(ctx, by, t); err != nil || by.KeyID() == rest.NilID {
+	if by, err = s.offerCredential(ctx, by, t); err != nil || by.KeyID() == rest.NilID {
 		return until, err
 	}
 	origin, err := s.OriginKey(ctx, t.Offer)
@@ -138,7 +139,7 @@ func (s *Server) ListTickets(w http.ResponseWriter, r *http.Request) error {
 		s.AuditRead(r, by, "ticket.read", rest.PrefixOrder+o.ID.String(), "")
 	}
 	switch o.State {
-	case order.PendingPayment, order.Paying, order.Paid, order.Stuck: // it may still get tickets
+	case order.PendingPayment, order.Paying, order.Paid, order.Stuck: // tickets may still be issued
 		if len(tickets) == 0 {
 			w.Header().Set("Retry-After", "1")
 			return rest.WriteJSON(w, http.StatusAccepted, doc)
@@ -147,15 +148,14 @@ func (s *Server) ListTickets(w http.ResponseWriter, r *http.Request) error {
 	return rest.WriteJSON(w, http.StatusOK, doc)
 }
 
-// ticketsOf are the tickets that an order's bearer is shown, one for each place: not those that others have now, nor
-// those with another in their place. A ticket that changed hands and came back is shown when the request carries its
-// token.
+// ticketsOf returns the tickets that an order's holder sees, one per seat. It omits replaced tickets, and transferred
+// tickets unless the request has their token.
 func (s *Server) ticketsOf(r *http.Request, id uuid.UUID) ([]ledger.Ticket, error) {
 	tickets, err := s.Orders.Tickets(r.Context(), id)
 	tickets = slices.DeleteFunc(tickets, func(t ledger.Ticket) bool {
 		return t.VoidReason == "reissued" || t.Transferred && !s.HasTicketToken(r, t.ID)
 	})
-	// They are in order of seat and time: of each place the last one counts.
+	// Tickets are sorted by seat and time. Keep the latest one of each seat.
 	slices.Reverse(tickets)
 	tickets = slices.CompactFunc(tickets, func(a, b ledger.Ticket) bool { return a.Seat == b.Seat })
 	slices.Reverse(tickets)
@@ -166,7 +166,7 @@ func (s *Server) ticketsOf(r *http.Request, id uuid.UUID) ([]ledger.Ticket, erro
 func ParseID(text string) (uuid.UUID, error) {
 	id, ok := rest.ParseID(text, rest.PrefixTicket)
 	if !ok {
-		return id, problem.New(problem.NotFound, "This is not the id of a ticket.")
+		return id, problem.New(problem.NotFound, "Invalid ticket ID.")
 	}
 	return id, nil
 }
@@ -176,14 +176,14 @@ func NotYours() error {
 	return problem.New(problem.NotYours, "Send the token of the ticket's order: X-Order-Token.")
 }
 
-// ticket reads a ticket that the bearer of the request may see: by the token of its order, or, once it changed hands,
-// by its own.
+// ticket returns the ticket with the ID text, its event, and the API key, if any. It requires a box office key, the
+// order's token or, after a transfer, the ticket's own token.
 func (s *Server) ticket(r *http.Request, text string) (*ledger.Ticket, *rest.Event, *rest.Key, error) {
 	id, err := ParseID(text)
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	// Without a token, and with the key of another organiser, the answer does not show whether there is such a ticket.
+	// Do not reveal whether the ticket exists to a caller without a token, or with another organiser's key.
 	none := NotYours()
 	ticket, err := s.Orders.Ticket(r.Context(), id)
 	if errors.Is(err, order.ErrNotFound) {
@@ -192,7 +192,7 @@ func (s *Server) ticket(r *http.Request, text string) (*ledger.Ticket, *rest.Eve
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	key, err := s.mayTicket(r, &ticket)
+	key, err := s.authorizeTicket(r, &ticket)
 	if err != nil {
 		return nil, nil, nil, err
 	}
@@ -212,7 +212,7 @@ func (s *Server) ticket(r *http.Request, text string) (*ledger.Ticket, *rest.Eve
 	return &ticket, ev, key, err
 }
 
-func (s *Server) mayTicket(r *http.Request, t *ledger.Ticket) (*rest.Key, error) {
+func (s *Server) authorizeTicket(r *http.Request, t *ledger.Ticket) (*rest.Key, error) {
 	if !t.Transferred {
 		return s.AuthorizeOrder(r, t.OrderID, rest.ScopeBoxOffice)
 	}
@@ -224,16 +224,16 @@ func (s *Server) mayTicket(r *http.Request, t *ledger.Ticket) (*rest.Key, error)
 	token := rest.TicketToken(r, t.ID)
 	if token == "" {
 		return nil, problem.New(problem.NotYours,
-			"The ticket changed hands. Send the token that came with it: X-Ticket-Token.")
+			"The ticket was transferred. Send the token that came with it: X-Ticket-Token.")
 	}
 	if err := s.CheckTicketToken(token, t.ID); err != nil && !s.IsBoundToken(order.PurposeTicket, token, t.ID) {
-		return nil, problem.New(problem.NotYours, "The token is not of this ticket.").WithCause(err)
+		return nil, problem.New(problem.NotYours, "The token does not belong to this ticket.").WithCause(err)
 	}
 	return nil, nil
 }
 
-// answerTicket answers with a ticket; a browser gets the token of one that changed hands.
-func (s *Server) answerTicket(w http.ResponseWriter, r *http.Request, by rest.Credential, ev *rest.Event,
+// writeTicket sends a ticket. For a transferred ticket it also sets the token cookie.
+func (s *Server) writeTicket(w http.ResponseWriter, r *http.Request, by rest.Credential, ev *rest.Event,
 	t *ledger.Ticket,
 	status int) error {
 	rules, err := s.Orders.TicketRules(r.Context(), ev.Number)
@@ -249,7 +249,7 @@ func (s *Server) answerTicket(w http.ResponseWriter, r *http.Request, by rest.Cr
 	if err != nil {
 		return err
 	}
-	// a bound token must not replace the holder's
+	// A bound token must not replace the holder's own cookie.
 	if doc.Token != "" && (!s.BindsToKey(by) || !s.HasTicketToken(r, t.ID)) {
 		s.SetTokenCookie(w, r, doc.ID, doc.Token, until)
 	}

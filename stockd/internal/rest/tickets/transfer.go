@@ -12,7 +12,7 @@ import (
 	"ticketrush/stockd/order"
 )
 
-// How long an offer may be open, in seconds.
+// TTL of a ticket offer, in seconds.
 const (
 	offerTTLDefault = 3 * 24 * 3600
 	offerTTLMin     = 60
@@ -33,8 +33,8 @@ func (s *Server) offerDoc(o *ledger.TicketOffer, code string) *offerDoc {
 		ExpiresIn: rest.SecondsUntil(o.ExpiresAt, s.Now())}
 }
 
-// OfferTicket handles POST /v1/tickets/{ticket}/offers.
-// It offers a ticket. The code in the answer accepts it.
+// OfferTicket handles POST /v1/tickets/{ticket}/offers. It starts a transfer, and returns the code with which the
+// recipient accepts it.
 func (s *Server) OfferTicket(w http.ResponseWriter, r *http.Request) error {
 	t, _, key, err := s.ticket(r, r.PathValue("ticket"))
 	if err != nil {
@@ -48,12 +48,12 @@ func (s *Server) OfferTicket(w http.ResponseWriter, r *http.Request) error {
 	if body.TTL != nil {
 		if ttl = *body.TTL; ttl < offerTTLMin || ttl > offerTTLMax {
 			var f problem.FieldErrors
-			f.Add("/ttl_s", "%d to %d seconds.", offerTTLMin, offerTTLMax)
+			f.Add("/ttl_s", "Must be %d to %d seconds.", offerTTLMin, offerTTLMax)
 			return problem.Validation(f...)
 		}
 	}
 	by := s.TicketCredential(r, key, t)
-	giver, err := s.offeringFor(r.Context(), by, t)
+	giver, err := s.offerCredential(r.Context(), by, t)
 	if err != nil {
 		return err
 	}
@@ -65,7 +65,7 @@ func (s *Server) OfferTicket(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	offer, again, err := s.Orders.OfferTicket(r.Context(), t.ID, rest.RequestID(req),
+	offer, replay, err := s.Orders.OfferTicket(r.Context(), t.ID, rest.RequestID(req),
 		s.Now().Add(time.Duration(ttl)*time.Second))
 	if err != nil {
 		return problem.NameNotFound(err, "ticket")
@@ -74,16 +74,16 @@ func (s *Server) OfferTicket(w http.ResponseWriter, r *http.Request) error {
 	if err := s.RecordOrigin(r.Context(), offer.ID, staff); err != nil {
 		return err
 	}
-	if again {
+	if replay {
 		rest.MarkReplayed(w)
 		return rest.WriteJSON(w, http.StatusOK, s.offerDoc(&offer.TicketOffer, offer.Code))
 	}
 	return rest.WriteJSON(w, http.StatusCreated, s.offerDoc(&offer.TicketOffer, offer.Code))
 }
 
-// offeringFor returns the credential that a ticket's offer is bound to. The key that opened the order acts for the
+// offerCredential returns the credential that a ticket's offer is bound to. The key that opened the order acts for the
 // buyer, but not for the recipient of a transfer.
-func (s *Server) offeringFor(ctx context.Context, by rest.Credential, t *ledger.Ticket) (rest.Credential, error) {
+func (s *Server) offerCredential(ctx context.Context, by rest.Credential, t *ledger.Ticket) (rest.Credential, error) {
 	if t.Transferred && s.BindsToKey(by) {
 		return by, nil
 	}
@@ -98,16 +98,16 @@ func (s *Server) CancelOffer(w http.ResponseWriter, r *http.Request) error {
 	}
 	id, ok := rest.ParseID(r.PathValue("offer"), rest.PrefixOffer)
 	if !ok {
-		return problem.New(problem.NotFound, "This is not the id of an offer.")
+		return problem.New(problem.NotFound, "Invalid offer ID.")
 	}
 	if _, err := rest.IdempotencyKey(r); err != nil {
 		return err
 	}
-	again, err := s.Orders.CancelOffer(r.Context(), t.ID, id)
+	replay, err := s.Orders.CancelOffer(r.Context(), t.ID, id)
 	if err != nil {
 		return problem.NameNotFound(err, "offer")
 	}
-	if again {
+	if replay {
 		rest.MarkReplayed(w)
 	}
 	s.AuditStaff(r, s.TicketCredential(r, key, t), "ticket.offer.cancel", rest.PrefixTicket+t.ID.String(), "")
@@ -119,7 +119,8 @@ type transferBody struct {
 	Code *string `json:"code"`
 }
 
-// readOfferCode reads the code of the body, or else the one that the browser keeps.
+// readOfferCode returns the offer code from the body or, if the body has none, from the cookie. kept reports the
+// latter.
 func readOfferCode(w http.ResponseWriter, r *http.Request) (code string, kept bool, err error) {
 	var body transferBody
 	if err := rest.DecodeBody(w, r, &body, false); err != nil {
@@ -131,7 +132,7 @@ func readOfferCode(w http.ResponseWriter, r *http.Request) (code string, kept bo
 	}
 	if code == "" || len(code) > rest.OfferCodeMax {
 		var f problem.FieldErrors
-		f.Add("/code", "The code that the ticket's owner was given, at most %d letters.", rest.OfferCodeMax)
+		f.Add("/code", "Send the offer's code, of at most %d characters.", rest.OfferCodeMax)
 		return "", false, problem.Validation(f...)
 	}
 	return code, kept, nil
@@ -148,8 +149,8 @@ type offeredDoc struct {
 	NeedsAccount bool   `json:"needs_account"`
 }
 
-// ShowOffer handles POST /v1/ticket-offers.
-// It returns the offer of a code. It is a POST because servers log the addresses of GETs.
+// ShowOffer handles POST /v1/ticket-offers. It returns the offer with a given code. It uses POST to keep the code out
+// of access logs.
 func (s *Server) ShowOffer(w http.ResponseWriter, r *http.Request) error {
 	code, kept, err := readOfferCode(w, r)
 	if err != nil {
@@ -175,14 +176,14 @@ func (s *Server) ShowOffer(w http.ResponseWriter, r *http.Request) error {
 		doc.Section, doc.SeatNamesDoc = seg.Section, ev.SeatNames(seat)
 	}
 	if kept {
-		doc.Offer.Code = code // what the page then accepts is what it shows, whatever other tabs have looked at
+		doc.Offer.Code = code // so that the page accepts the offer it shows, even if another tab changes the cookie
 	}
 	s.SetTokenCookie(w, r, rest.OfferCookie, code, s.Now().Add(rest.OfferCookieFor))
 	return rest.WriteJSON(w, http.StatusOK, doc)
 }
 
-// AcceptTicket handles POST /v1/ticket-transfers.
-// It accepts an offer. Where the organiser's site has accounts, the recipient has to be one.
+// AcceptTicket handles POST /v1/ticket-transfers. It accepts a ticket offer. If accounts are configured, the recipient
+// must have one.
 func (s *Server) AcceptTicket(w http.ResponseWriter, r *http.Request) error {
 	code, _, err := readOfferCode(w, r)
 	if err != nil {
@@ -194,21 +195,21 @@ func (s *Server) AcceptTicket(w http.ResponseWriter, r *http.Request) error {
 	}
 	if account == "" && s.Accounts != nil {
 		return rest.AccountProblem("missing",
-			"A ticket goes from one account to another: send the account of the site as "+rest.AccountHeader+".")
+			"A transfer requires an account: send the recipient's account token as "+rest.AccountHeader+".")
 	}
-	// Another account is another requester, under whatever key.
+	// Each account has its own idempotency scope.
 	scope := rest.HashID("scope/transfer", []byte(code), []byte(account))
 	req, err := rest.IdempotentRequest(r, scope, "ticket.accept", "", nil)
 	if err != nil {
 		return err
 	}
-	// AcceptOffer decides about an offer that has ended, because this request may be the retry of its acceptance.
+	// Leave an ended offer to AcceptOffer, because this request may be a retry of its acceptance.
 	_, key, err := s.FindOffer(r.Context(), code)
 	if _, ended := errors.AsType[*order.TicketRefused](err); err != nil && !ended ||
 		errors.Is(err, rest.ErrOfferKeyInvalid) {
 		return problem.NameNotFound(err, "offer; check the code")
 	}
-	t, again, err := s.Orders.AcceptOffer(r.Context(), code, account, rest.RequestID(req))
+	t, replay, err := s.Orders.AcceptOffer(r.Context(), code, account, rest.RequestID(req))
 	if err != nil {
 		return problem.NameNotFound(err, "offer; check the code")
 	}
@@ -218,11 +219,11 @@ func (s *Server) AcceptTicket(w http.ResponseWriter, r *http.Request) error {
 	}
 	s.ClearTokenCookie(w, r, rest.OfferCookie)
 	w.Header().Set("Location", "/v1/tickets/"+rest.PrefixTicket+t.ID.String())
-	if again {
+	if replay {
 		rest.MarkReplayed(w)
-		return s.answerTicket(w, r, rest.Credential{}, ev, &t, http.StatusOK)
+		return s.writeTicket(w, r, rest.Credential{}, ev, &t, http.StatusOK)
 	}
 	s.AuditStaff(r, rest.Credential{Key: key}, "ticket.transfer", rest.PrefixTicket+t.ID.String(),
 		"an offer of this key was accepted")
-	return s.answerTicket(w, r, rest.Credential{}, ev, &t, http.StatusCreated)
+	return s.writeTicket(w, r, rest.Credential{}, ev, &t, http.StatusCreated)
 }
