@@ -237,11 +237,11 @@ var table = []mutant{
 		new: "	if errors.Is(err, ErrNotFound) {\n		_, err = s.CaptureFail(",
 	},
 	{
-		name: "known-orphan-goes-back", file: "stockd/order/steps/back.go", // although it may have paid its order
+		name: "known-orphan-goes-back", file: "stockd/order/steps/reversal.go", // although it may have paid its order
 		old: "	case p != nil:\n", new: "	case p != nil && !b.Posted:\n",
 	},
 	{
-		name: "refund-only-written-down", file: "stockd/order/steps/back.go",
+		name: "refund-only-written-down", file: "stockd/order/steps/reversal.go",
 		old: "	if err := from.Refund(ctx, b.Ref, key, b.Amount); err != nil {\n		return refundError(err)\n	}\n",
 		new: "	_ = key\n",
 	},
