@@ -12,26 +12,26 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Contact is the buyer of an order. Each field may be empty. Its JSON is stored.
+// Contact holds the details of an order's buyer. All fields are optional. It is stored as encrypted JSON.
 type Contact struct {
 	Email    string `json:"email,omitempty"`
 	Name     string `json:"name,omitempty"`
 	Language string `json:"language,omitempty"`
 }
 
-// ErrNoKey says that none of the keys opens a contact.
+// ErrNoKey means that none of the configured keys can decrypt a contact.
 var ErrNoKey = errors.New("the buyer's contact was encrypted with a key that is not in the secrets file")
 
 const batchMax = 256
 
-// Book stores, reads and finds contacts. It is safe for concurrent use.
+// Book stores, reads and searches encrypted contacts. It is safe for concurrent use.
 type Book struct {
-	ledger *ledger.DB
+	ledger store
 	keys   []Key
 	puts   *batch.Batcher[ledger.Contact, struct{}]
 }
 
-// NewBook writes with the current key, and reads with the others too.
+// NewBook returns a Book that encrypts with the current key, and decrypts and searches with all keys.
 func NewBook(l *ledger.DB, current Key, others ...Key) *Book {
 	return &Book{ledger: l, keys: append([]Key{current}, others...),
 		puts: batch.New(batchMax, func(ctx context.Context, all []ledger.Contact) ([]struct{}, error) {
@@ -39,12 +39,12 @@ func NewBook(l *ledger.DB, current Key, others ...Key) *Book {
 		})}
 }
 
-// Rest waits for the writes that are under way.
+// Rest blocks until all pending writes have completed.
 func (b *Book) Rest() { b.puts.Rest() }
 
 func (b *Book) seal(order uuid.UUID, c Contact) ledger.Contact {
 	return ledger.Contact{Order: order, Sealed: b.keys[0].seal(order, c), Addressed: c.Email != "",
-		Words: b.keys[0].hashes(indexed(c.Name))}
+		Words: b.keys[0].hashWords(indexTerms(c.Name))}
 }
 
 func (b *Book) open(order uuid.UUID, sealed []byte) (Contact, error) {
@@ -59,8 +59,8 @@ func (b *Book) open(order uuid.UUID, sealed []byte) (Contact, error) {
 	return Contact{}, ErrNoKey
 }
 
-// Put stores the first contact of an order that is in the ledger, and returns after the commit. Concurrent calls
-// share a commit. A buyer without address and name is not stored.
+// Put stores the contact of an existing order, unless it already has one, and returns after the commit. Concurrent
+// calls are batched. A contact with neither address nor name is not stored.
 func (b *Book) Put(ctx context.Context, order uuid.UUID, c Contact) (err error) {
 	if c.Email != "" || c.Name != "" {
 		_, err = b.puts.Do(ctx, b.seal(order, c))
@@ -68,7 +68,8 @@ func (b *Book) Put(ctx context.Context, order uuid.UUID, c Contact) (err error) 
 	return err
 }
 
-// Get returns the contact of an order, or ErrNoKey. It is zero if the order has none, or no longer.
+// Get returns the contact of an order, or the zero Contact if it has none or it was erased. It returns ErrNoKey if the
+// contact cannot be decrypted.
 func (b *Book) Get(ctx context.Context, order uuid.UUID) (Contact, error) {
 	sealed, err := b.ledger.ContactGet(ctx, order)
 	if err != nil && !errors.Is(err, ledger.ErrNotFound) {
@@ -77,23 +78,24 @@ func (b *Book) Get(ctx context.Context, order uuid.UUID) (Contact, error) {
 	return b.open(order, sealed)
 }
 
-// Correct gives an order another address. The former one no longer finds it.
+// Correct replaces the e-mail address of an order. Searches for the old address no longer find the order.
 func (b *Book) Correct(ctx context.Context, order uuid.UUID, email string) error {
 	return b.ledger.ContactChange(ctx, order, b.keys[0].Buyer(email, ""), func(sealed []byte) ledger.Contact {
-		c, _ := b.open(order, sealed) // without its key the name is lost already
+		c, _ := b.open(order, sealed) // if the key is gone, the name cannot be preserved
 		c.Email = email
 		return b.seal(order, c)
 	})
 }
 
-// OrdersOf returns the newest orders of an address at an event, in any state, with a contact or without.
-func (b *Book) OrdersOf(ctx context.Context, email string, event stock.EventID, most int32) ([]uuid.UUID, error) {
-	return b.ByAddress(ctx, email, []int32{int32(event)}, most)
+// OrdersOf returns up to limit of the newest orders of an e-mail address for an event. It includes orders in any state
+// and orders without a stored contact.
+func (b *Book) OrdersOf(ctx context.Context, email string, event stock.EventID, limit int32) ([]uuid.UUID, error) {
+	return b.ByAddress(ctx, email, []int32{int32(event)}, limit)
 }
 
-// ByAddress is OrdersOf for several events.
-func (b *Book) ByAddress(ctx context.Context, email string, events []int32, most int32) ([]uuid.UUID, error) {
-	return b.ledger.SearchBuyer(ctx, b.pseudonyms(email, ""), events, most)
+// ByAddress is like OrdersOf but searches several events.
+func (b *Book) ByAddress(ctx context.Context, email string, events []int32, limit int32) ([]uuid.UUID, error) {
+	return b.ledger.SearchBuyer(ctx, b.pseudonyms(email, ""), events, limit)
 }
 
 func (b *Book) pseudonyms(email, name string) (all []string) {
@@ -103,21 +105,21 @@ func (b *Book) pseudonyms(email, name string) (all []string) {
 	return all
 }
 
-// ByName returns orders whose buyer's name has all the words of name. most bounds each of several look-ups, and an
-// order may be returned twice.
-func (b *Book) ByName(ctx context.Context, name string, events []int32, most int32) ([]uuid.UUID, error) {
+// ByName returns the orders whose buyer's name contains all words of name. It runs several queries and applies limit to
+// each, so the result may be longer than limit and contain duplicates.
+func (b *Book) ByName(ctx context.Context, name string, events []int32, limit int32) ([]uuid.UUID, error) {
 	words := nameWords(name)
 	if len(words) == 0 {
 		return nil, nil
 	}
 	// An order without an address has the pseudonym of its exact name, even if it has no contact.
-	orders, err := b.ledger.SearchBuyer(ctx, b.pseudonyms("", name), events, most)
+	orders, err := b.ledger.SearchBuyer(ctx, b.pseudonyms("", name), events, limit)
 	if err != nil {
 		return nil, err
 	}
 	for _, key := range b.keys {
 		for _, spelling := range [][]string{words, {strings.Join(words, "")}}[:min(2, len(words))] {
-			found, err := b.ledger.SearchName(ctx, key.hashes(spelling), events, most)
+			found, err := b.ledger.SearchName(ctx, key.hashWords(spelling), events, limit)
 			if err != nil {
 				return nil, err
 			}
@@ -127,7 +129,7 @@ func (b *Book) ByName(ctx context.Context, name string, events []int32, most int
 	return orders, nil
 }
 
-// OpenGuests fills in the addresses of guests. A guest whose key is gone stays without one.
+// OpenGuests decrypts the guests' e-mail addresses in place. It skips those for which no key is configured.
 func (b *Book) OpenGuests(guests []ledger.Guest) []ledger.Guest {
 	for i, g := range guests {
 		if c, err := b.open(g.OrderID, g.Contact); err == nil && c.Email != "" {
@@ -137,7 +139,7 @@ func (b *Book) OpenGuests(guests []ledger.Guest) []ledger.Guest {
 	return guests
 }
 
-// SealGuests moves the addresses that earlier versions stored in plain into contacts.
+// SealGuests encrypts the guest addresses that earlier versions stored in plaintext.
 func (b *Book) SealGuests(ctx context.Context) error {
 	for {
 		guests, err := b.ledger.GuestsPlain(ctx, batchMax)

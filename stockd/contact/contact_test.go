@@ -16,19 +16,19 @@ func TestNamesAsTyped(t *testing.T) {
 		"أَحْمَد زويل":           {"احمد"},
 		"Αρχιμήδης":              {"ΑΡΧΙΜΗΔΗΣ"},
 	} {
-		for _, typed := range texts {
-			words := nameWords(typed)
-			if len(words) == 0 || slices.ContainsFunc(words, func(w string) bool { return !slices.Contains(indexed(name), w) }) {
-				t.Errorf("%q does not find %q", words, indexed(name))
+		for _, input := range texts {
+			words := nameWords(input)
+			if len(words) == 0 || slices.ContainsFunc(words, func(w string) bool { return !slices.Contains(indexTerms(name), w) }) {
+				t.Errorf("%q does not find %q", words, indexTerms(name))
 			}
 		}
 	}
 }
 
 func TestAddressIsOne(t *testing.T) {
-	for _, typed := range []string{"", "ada", "a@x.org b@x.org", "<a@x.org>, <b@x.org>", "a@x.org\r\nBcc: b@x.org"} {
-		if got, ok := Address(typed); ok {
-			t.Errorf("%q is the address %q", typed, got)
+	for _, input := range []string{"", "ada", "a@x.org b@x.org", "<a@x.org>, <b@x.org>", "a@x.org\r\nBcc: b@x.org"} {
+		if got, ok := Address(input); ok {
+			t.Errorf("%q is the address %q", input, got)
 		}
 	}
 }
@@ -38,9 +38,9 @@ func TestBothSpellingsOfADomainFindTheBuyer(t *testing.T) {
 	key := Key("a key")
 	spellings := []string{"ada@bücher.example", "Ada@xn--bcher-kva.example", " ADA@BÜCHER.example "}
 	for _, stored := range spellings {
-		for _, typed := range spellings {
-			if !slices.Contains(key.Buyers(typed, ""), key.Buyer(stored, "")) {
-				t.Errorf("%s does not find %s", typed, stored)
+		for _, input := range spellings {
+			if !slices.Contains(key.Buyers(input, ""), key.Buyer(stored, "")) {
+				t.Errorf("%s does not find %s", input, stored)
 			}
 		}
 	}

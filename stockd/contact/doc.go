@@ -1,5 +1,6 @@
-// Package contact keeps the buyer of each order: address, name and language.
+// Package contact stores the e-mail address, name and language of each order's buyer.
 //
-// The ledger has a contact encrypted and bound to its order. It finds an address by the order's pseudonym, and a name
-// by keyed hashes of its words. Retention and erasure need no key; they are in package ledger.
+// Contacts are encrypted in the ledger with a key derived for their order. Searches by address use the order's
+// pseudonym, and searches by name use keyed hashes of the name's words. Retention and erasure need no key and are
+// implemented in package ledger.
 package contact

@@ -18,20 +18,20 @@ import (
 	"golang.org/x/net/idna"
 )
 
-// Key makes what the ledger has instead of buyers and of the accounts that own tickets. The same person has the same
-// pseudonym; without the key a pseudonym says nothing.
+// Key is the secret that encrypts contacts and derives the pseudonyms of buyers and ticket owners. Pseudonyms are
+// deterministic, and reveal nothing without the key.
 type Key []byte
 
-// Buyer is the pseudonym of an e-mail address, or of a name where there is no address; "" without either.
+// Buyer returns the pseudonym of email, or of name if email is empty. It returns "" if both are empty.
 func (k Key) Buyer(email, name string) string {
-	who := strings.ToLower(strings.TrimSpace(email))
-	if who == "" {
-		who = strings.TrimSpace(name)
+	identity := strings.ToLower(strings.TrimSpace(email))
+	if identity == "" {
+		identity = strings.TrimSpace(name)
 	}
-	return k.pseudonym("b_", "", who)
+	return k.pseudonym("b_", "", identity)
 }
 
-// Buyers are the pseudonyms to look for: Buyer for each spelling of an international domain. Browsers send
+// Buyers returns the pseudonyms to search for, one for each encoding of an internationalised domain. Browsers send
 // ada@bücher.example as ada@xn--bcher-kva.example.
 func (k Key) Buyers(email, name string) []string {
 	all := []string{k.Buyer(email, name)}
@@ -48,18 +48,18 @@ func (k Key) Buyers(email, name string) []string {
 
 var pseudonymForm = regexp.MustCompile(`^[ab]_[0-9a-f]{32}$`)
 
-// IsPseudonym reports whether a text has the form of what Buyer and Owner return.
+// IsPseudonym reports whether text has the format of a pseudonym from Buyer or Owner.
 func IsPseudonym(text string) bool { return pseudonymForm.MatchString(text) }
 
-// Owner is the pseudonym of an account; "" without one.
+// Owner returns the pseudonym of an account, or "" if account is empty.
 func (k Key) Owner(account string) string { return k.pseudonym("a_", "account\x00", account) }
 
-func (k Key) pseudonym(prefix, domain, who string) string {
-	if who == "" {
+func (k Key) pseudonym(prefix, domain, identity string) string {
+	if identity == "" {
 		return ""
 	}
 	mac := hmac.New(sha256.New, k)
-	mac.Write([]byte(domain + who))
+	mac.Write([]byte(domain + identity))
 	return prefix + hex.EncodeToString(mac.Sum(nil)[:16])
 }
 
@@ -67,12 +67,12 @@ func (k Key) derive(use string) []byte {
 	return must(hkdf.Key(sha256.New, k, nil, "ticketrush/contact/v1/"+use, sha256.Size))
 }
 
-// cipher is AES-256-GCM with a key for this order alone, so a contact opens for no other order.
+// cipher returns AES-256-GCM with a per-order key, so that a contact cannot be decrypted for another order.
 func (k Key) cipher(order uuid.UUID) cipher.AEAD {
 	return must(cipher.NewGCMWithRandomNonce(must(aes.NewCipher(k.derive("seal/" + order.String())))))
 }
 
-// padTo hides the length of an address and a name.
+// padTo is the block size to which contacts are padded, to hide the length of the address and name.
 const padTo = 64
 
 func (k Key) seal(order uuid.UUID, c Contact) []byte {
@@ -87,7 +87,7 @@ func (k Key) open(order uuid.UUID, sealed []byte) (c Contact, ok bool) {
 	return c, ok
 }
 
-func (k Key) hashes(words []string) []int64 {
+func (k Key) hashWords(words []string) []int64 {
 	mac, hashes := hmac.New(sha256.New, k.derive("words")), make([]int64, len(words))
 	for i, word := range words {
 		mac.Reset()
@@ -97,7 +97,7 @@ func (k Key) hashes(words []string) []int64 {
 	return hashes
 }
 
-// must is for calls that fail only for a wrong size or type.
+// must panics if err is not nil. It wraps calls that can fail only through a programming error.
 func must[T any](v T, err error) T {
 	if err != nil {
 		panic(err)

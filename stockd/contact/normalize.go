@@ -11,39 +11,40 @@ import (
 
 const (
 	addressMax = 254
-	wordsMax   = 12 // of a name that are indexed
+	wordsMax   = 12 // maximum number of indexed words per name
 )
 
-// Clean returns a pasted text without invisible marks, full-width forms and repeated blanks.
-func Clean(typed string) string {
+// Clean normalises user input: it removes invisible characters, applies NFKC and collapses white space.
+func Clean(input string) string {
 	return strings.Join(strings.Fields(strings.Map(func(r rune) rune {
 		if unicode.IsPrint(r) || unicode.IsSpace(r) {
 			return r
 		}
 		return -1
-	}, norm.NFKC.String(typed))), " ")
+	}, norm.NFKC.String(input))), " ")
 }
 
-// Address returns the one e-mail address in a text such as "Ada <ada@example.org>" or "mailto:ada@example.org".
-func Address(typed string) (string, bool) {
-	typed = Clean(typed)
-	if strings.Count(typed, "<") == 1 {
-		_, typed, _ = strings.Cut(typed, "<")
+// Address extracts the e-mail address from input such as "Ada <ada@example.org>" or "mailto:ada@example.org". It
+// reports whether input contains exactly one valid address.
+func Address(input string) (string, bool) {
+	input = Clean(input)
+	if strings.Count(input, "<") == 1 {
+		_, input, _ = strings.Cut(input, "<")
 	}
-	typed = strings.TrimPrefix(strings.Trim(typed, ` >",;.`), "mailto:")
-	a, err := mail.ParseAddress(typed)
-	return typed, err == nil && a.Address == typed && len(typed) <= addressMax
+	input = strings.TrimPrefix(strings.Trim(input, ` >",;.`), "mailto:")
+	a, err := mail.ParseAddress(input)
+	return input, err == nil && a.Address == input && len(input) <= addressMax
 }
 
 var (
-	// plainLetters are for letters that Unicode does not split into a base and a mark.
+	// plainLetters folds the letters that Unicode does not decompose into a base letter and a mark.
 	plainLetters = strings.NewReplacer("ø", "o", "ł", "l", "đ", "d", "ð", "d", "þ", "th", "æ", "a", "œ", "o", "ı", "i",
 		"ħ", "h", "ʼ", " ", "ى", "ي", "ة", "ه", "ـ", "")
-	// spelledOut makes Mueller the same as Müller.
-	spelledOut = strings.NewReplacer("ae", "a", "oe", "o", "ue", "u", "aa", "a")
+	// digraphs folds transliterated vowels, so that Mueller matches Müller.
+	digraphs = strings.NewReplacer("ae", "a", "oe", "o", "ue", "u", "aa", "a")
 )
 
-// Words splits a text into words without case and accents. In scripts without blanks each character is a word.
+// Words splits text into case-folded words without accents. Each Han or kana character is a separate word.
 func Words(text string) []string {
 	var b strings.Builder
 	for _, r := range plainLetters.Replace(cases.Fold().String(norm.NFKD.String(text))) {
@@ -60,17 +61,18 @@ func Words(text string) []string {
 	return strings.Fields(b.String())
 }
 
-// nameWords are the last words of a name, in one spelling.
+// nameWords returns the last wordsMax words of a name in normalised spelling.
 func nameWords(name string) []string {
 	words := Words(name)
 	for i := range words {
-		words[i] = spelledOut.Replace(words[i])
+		words[i] = digraphs.Replace(words[i])
 	}
 	return words[max(0, len(words)-wordsMax):]
 }
 
-// indexed are the words that find a name: its own, and its endings without blanks, so that "obrien" finds O'Brien.
-func indexed(name string) []string {
+// indexTerms returns the search terms of a name: its words, and each run of trailing words joined together, so that
+// "obrien" matches O'Brien.
+func indexTerms(name string) []string {
 	words := nameWords(name)
 	n := len(words)
 	for i := range n - 1 {

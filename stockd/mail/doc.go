@@ -1,9 +1,9 @@
-// Package mail sends buyers their tickets, and tells them when an event is postponed or cancelled.
+// Package mail sends buyers their tickets, and notifies them when an event is postponed or cancelled.
 //
-// The ledger queues a mail in the transaction that causes it (ledger/functions/mail.sql). The row names an order and
-// no address. An Outbox on any node leases the row, asks its Source for the Letter as the order is now, fills the
-// Templates, and hands the message to the Server.
+// The ledger queues a mail in the transaction that causes it (ledger/functions/mail.sql). The row refers to an order
+// and contains no address. An Outbox on any node leases the row, gets a Letter with the order's current data from its
+// Source, renders the Templates and submits the message to the SMTP Server.
 //
-// Delivery is at least once: if a node dies after the server has accepted a message, another sends it again, with the
-// same Message-ID.
+// Delivery is at least once: if a node crashes after the server has accepted a message, another node resends it with
+// the same Message-ID.
 package mail

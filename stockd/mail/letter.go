@@ -14,30 +14,31 @@ const (
 	Cancelled = "cancelled"
 )
 
-// Kinds lists them.
+// Kinds lists all kinds of letters.
 var Kinds = []string{Tickets, Postponed, Cancelled}
 
-// Letter is what a mail has to say. Its texts are in its Language. Organisers' templates use the names of its fields.
+// Letter is the data from which a mail is rendered. Its strings are already localised. Organisers' templates refer to
+// its fields by name.
 type Letter struct {
 	Kind     string
 	Language locale.Language
-	To, Name string // of the buyer
-	Number   string // of the order
-	Secret   string // of the link to the order
+	To, Name string // the buyer's address and name
+	Number   string // the order number
+	Secret   string // the secret part of the order link
 	Total    string // empty for a free order
-	Desk     bool   // the box office took the money
+	Desk     bool   // the order was paid at the box office
 
 	Event, Organiser, Venue, When, Doors string
-	RefundsUntil                         string // empty: the buyer cannot return tickets
-	Reason                               string // of a cancellation
+	RefundsUntil                         string // empty if the buyer cannot request a refund
+	Reason                               string // why the event was cancelled
 
-	Seats   []Seat // that the buyer has
-	Unnamed int    // seats that have no code before they have a name
-	Given   int    // tickets that friends have
+	Seats   []Seat // the seats that the buyer still has
+	Unnamed int    // number of seats that need a holder's name before they get a code
+	Given   int    // number of tickets transferred to others
 	Files   []File
 }
 
-// Seat is the place of a ticket, and the name on it.
+// Seat holds the seat label and the holder's name of one ticket.
 type Seat struct{ Place, Holder string }
 
 // File is an attachment.
@@ -46,7 +47,7 @@ type File struct {
 	Body       []byte
 }
 
-// Sample returns a letter about no real order, without files.
+// Sample returns a letter for a fictitious order, without attachments.
 func Sample(kind string, l locale.Language) *Letter {
 	starts := time.Date(2030, time.June, 21, 20, 0, 0, 0, time.UTC)
 	seat := func(number string) string { return paper.Place{Section: "A", Row: "12", Number: number}.Line(l) }
@@ -59,24 +60,24 @@ func Sample(kind string, l locale.Language) *Letter {
 	}
 }
 
-// view is what a template gets: a letter, and the sentences that fit it.
+// view is the data passed to a template: a letter and the translated sentences that apply to it.
 type view struct {
 	*Letter
 	Sender, Shop, Link              string
 	Subject, Heading, Intro, Button string
-	Notes, Hints                    []string // what the buyer must know, and the small print
+	Notes, Hints                    []string // important notices, and the small print
 }
 
 // translate returns the text of a key in a letter's language.
 type translate func(key string, pairs ...any) string
 
-func (v *view) note(applies bool, text string) {
+func (v *view) addNote(applies bool, text string) {
 	if applies {
 		v.Notes = append(v.Notes, text)
 	}
 }
 
-func (v *view) word(t translate) {
+func (v *view) setTexts(t translate) {
 	v.Subject, v.Heading = t(v.Kind+".subject", "n", len(v.Seats)), t(v.Kind+".heading")
 	v.Button, v.Hints = t("button.order"), []string{t("calendar.update"), t("private")}
 	switch v.Kind {
@@ -89,17 +90,17 @@ func (v *view) word(t translate) {
 		if v.Unnamed > 0 {
 			v.Button = t("button.names")
 		}
-		v.note(v.Unnamed > 0, t("tickets.unnamed", "n", v.Unnamed))
-		v.note(v.Given > 0, t("tickets.given"))
+		v.addNote(v.Unnamed > 0, t("tickets.unnamed", "n", v.Unnamed))
+		v.addNote(v.Given > 0, t("tickets.given"))
 	case Postponed:
 		v.Intro = t("postponed.intro")
-		v.note(v.RefundsUntil != "", t("postponed.refund", "date", v.RefundsUntil))
-		v.note(v.Given > 0, t("tell_friends"))
+		v.addNote(v.RefundsUntil != "", t("postponed.refund", "date", v.RefundsUntil))
+		v.addNote(v.Given > 0, t("tell_friends"))
 	case Cancelled:
 		v.Intro, v.Seats, v.Doors = t("cancelled.intro"), nil, ""
-		v.note(v.Reason != "", t("cancelled.reason", "reason", v.Reason))
-		v.note(v.Total != "" && !v.Desk, t("cancelled.refund"))
-		v.note(v.Total != "" && v.Desk, t("cancelled.refund_desk"))
-		v.note(v.Given > 0, t("tell_friends"))
+		v.addNote(v.Reason != "", t("cancelled.reason", "reason", v.Reason))
+		v.addNote(v.Total != "" && !v.Desk, t("cancelled.refund"))
+		v.addNote(v.Total != "" && v.Desk, t("cancelled.refund_desk"))
+		v.addNote(v.Given > 0, t("tell_friends"))
 	}
 }

@@ -13,36 +13,36 @@ import (
 const (
 	measureEvery = 15 * time.Second
 	lateAfter    = time.Hour
-	// outagesMax is how many tries in a row may find no server before that is an alarm.
+	// outagesMax is the number of consecutive attempts with an unavailable server that raises the alarm.
 	outagesMax = 3
-	// refusedMax is how many mails in a row the server may refuse before that is more than typing mistakes.
-	refusedMax = 10
+	// rejectionsMax is the number of consecutive rejections that mistyped addresses no longer explain.
+	rejectionsMax = 10
 )
 
-// watch is what ops see of the outbox.
-type watch struct {
+// metrics holds the outbox's Prometheus metrics.
+type metrics struct {
 	tries          *prometheus.CounterVec
-	queued, oldest atomic.Int64 // mails of all nodes, and the age of the oldest in seconds
+	queued, oldest atomic.Int64 // the cluster's queue length, and the age of its oldest mail in seconds
 }
 
-func newWatch(registry prometheus.Registerer) *watch {
-	metrics := promauto.With(registry)
-	w := &watch{tries: metrics.NewCounterVec(prometheus.CounterOpts{Name: "ticketrush_mail_tries_total",
-		Help: "Tries to send a mail, by the state that they left it in."}, []string{"kind", "state"})}
+func newMetrics(registry prometheus.Registerer) *metrics {
+	factory := promauto.With(registry)
+	w := &metrics{tries: factory.NewCounterVec(prometheus.CounterOpts{Name: "ticketrush_mail_tries_total",
+		Help: "Delivery attempts, by kind of mail and resulting state."}, []string{"kind", "state"})}
 	for _, kind := range Kinds {
 		for _, state := range []string{Queued, Sent, Failed, Dropped} {
 			w.tries.WithLabelValues(kind, state)
 		}
 	}
-	metrics.NewGaugeFunc(prometheus.GaugeOpts{Name: "ticketrush_mail_queued", Help: "Mails that wait in the ledger."},
+	factory.NewGaugeFunc(prometheus.GaugeOpts{Name: "ticketrush_mail_queued", Help: "Mails queued in the ledger."},
 		func() float64 { return float64(w.queued.Load()) })
-	metrics.NewGaugeFunc(prometheus.GaugeOpts{Name: "ticketrush_mail_oldest_seconds",
-		Help: "How long the oldest mail has waited."}, func() float64 { return float64(w.oldest.Load()) })
+	factory.NewGaugeFunc(prometheus.GaugeOpts{Name: "ticketrush_mail_oldest_seconds",
+		Help: "Age of the oldest queued mail."}, func() float64 { return float64(w.oldest.Load()) })
 	return w
 }
 
-func (o *Outbox) measure(ctx context.Context) error {
-	backlog, err := o.config.Ledger.MailBacklog(ctx)
+func (o *Outbox) updateBacklog(ctx context.Context) error {
+	backlog, err := o.ledger.MailBacklog(ctx)
 	if err == nil {
 		o.queued.Store(backlog.Queued)
 		o.oldest.Store(int64(backlog.OldestSeconds))
@@ -50,13 +50,14 @@ func (o *Outbox) measure(ctx context.Context) error {
 	return err
 }
 
-// Alarm says what is wrong, or "", and how long the oldest mail has waited. A nil Outbox has no alarm.
+// Alarm returns a description of the current delivery problem, or "" if there is none, and the age of the oldest queued
+// mail. It may be called on a nil Outbox.
 func (o *Outbox) Alarm() (text string, waited time.Duration) {
 	if o == nil {
 		return "", 0
 	}
 	switch waited = time.Duration(o.oldest.Load()) * time.Second; {
-	case o.refused.Load() >= refusedMax:
+	case o.rejections.Load() >= rejectionsMax:
 		return "The mail server refuses one mail after the other. See `stockd mail status`.", waited
 	case o.queued.Load() == 0:
 		return "", 0

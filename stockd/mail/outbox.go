@@ -21,87 +21,90 @@ import (
 // States of a mail.
 const (
 	Queued  = "queued"
-	Sent    = "sent" // the server has accepted it
+	Sent    = "sent" // accepted by the SMTP server
 	Failed  = "failed"
-	Dropped = "dropped" // nothing is left to say, or nobody to say it to
+	Dropped = "dropped" // obsolete, or without a recipient
 )
 
 const (
-	connections = 4 // the default of Server.Connections
-	lease       = 2 * sendMax
-	// life is how long a mail is tried. For as long the ledger queues mails after the last sender has gone.
-	life        = 4 * 24 * time.Hour
-	noticeBatch = 500         // orders a second
-	rest        = time.Second // when no mail is due, and between mails while the node sells
-	dropRest    = 2 * time.Millisecond
-	stopMax     = 3 * time.Second
-	pauseMax    = 30 * time.Second // between attempts while the queue is paused
-	// rushRest is the time between mails in a rush, with one processor: a PDF costs more than its order did.
-	rushRest = 20 * time.Second
+	defaultConnections = 4 // the default of Server.Connections
+	lease              = 2 * sendTimeout
+	// maxAge is how long a mail is retried. It is also how long the ledger keeps queueing mails after the last sending
+	// node has stopped.
+	maxAge        = 4 * 24 * time.Hour
+	noticeBatch   = 500         // orders per second for which event notices are queued
+	idleDelay     = time.Second // poll interval, and minimum delay between mails while the node is selling
+	dropDelay     = 2 * time.Millisecond
+	shutdownGrace = 3 * time.Second
+	pauseMax      = 30 * time.Second // delay between attempts while the queue is paused
+	// rushDelay, divided by GOMAXPROCS, is the delay between mails during a sales peak. Rendering a PDF costs more CPU
+	// than processing its order.
+	rushDelay = 20 * time.Second
 )
 
-// Source returns the letter of a mail, as its order is now; nil when there is nothing to send.
+// Source builds the letter for a mail from the order's current state. It returns nil if there is nothing to send.
 type Source func(ctx context.Context, m *ledger.Mail) (*Letter, error)
 
-// Config is what an Outbox needs.
+// Config configures an Outbox.
 type Config struct {
 	Sender    *Sender
 	Ledger    *ledger.DB
 	Contacts  *contact.Book
 	Source    Source
-	PerSecond float64     // mails of this node, at most
-	Busy      func() bool // whether the node is selling at this moment
+	PerSecond float64     // maximum send rate of this node
+	Busy      func() bool // reports whether the node is currently selling
 	Log       *slog.Logger
 	Registry  prometheus.Registerer
 }
 
-// Outbox is one node's part in sending the ledger's mails.
+// Outbox sends the mails that are queued in the ledger. Each sending node runs one.
 type Outbox struct {
-	config  Config
-	lost    chan lostTickets
-	writing sync.Mutex   // letters are written one at a time, so PDFs take one processor at most
-	outages atomic.Int32 // tries in a row that the server did not serve
-	refused atomic.Int32 // mails in a row that it refused
-	streak  streak
-	*watch
+	config     Config
+	ledger     store
+	lost       chan lostTickets
+	writing    sync.Mutex   // serialises Source calls, so that PDF rendering uses at most one CPU
+	outages    atomic.Int32 // consecutive attempts that found the server unavailable
+	rejections atomic.Int32 // consecutive mails that the server rejected
+	streak     streak
+	*metrics
 }
 
-// Open makes the ledger queue mails from now on. Run sends them.
+// Open enables the queueing of mails in the ledger and returns an Outbox. Call Run to send them.
 func Open(ctx context.Context, c Config) (*Outbox, error) {
-	return &Outbox{config: c, lost: make(chan lostTickets, lostMax), watch: newWatch(c.Registry)},
-		c.Ledger.MailSwitchOn(ctx, life.Seconds())
+	return &Outbox{config: c, ledger: c.Ledger, lost: make(chan lostTickets, lostMax), metrics: newMetrics(c.Registry)},
+		c.Ledger.MailSwitchOn(ctx, maxAge.Seconds())
 }
 
-// Run sends mails until ctx ends. Mails that are under way then get stopMax to finish.
+// Run sends mails until ctx is cancelled. Mails in flight then have up to three seconds to finish.
 func (o *Outbox) Run(ctx context.Context) {
 	var workers sync.WaitGroup
 	every := func(d time.Duration, do func(context.Context) error) {
 		workers.Go(func() {
-			for going := true; going; going = pause(ctx, d) {
+			for going := true; going; going = sleep(ctx, d) {
 				o.warn(ctx, do(ctx))
 			}
 		})
 	}
-	every(time.Hour, func(ctx context.Context) error { return o.config.Ledger.MailSwitchOn(ctx, life.Seconds()) })
-	every(measureEvery, o.measure)
+	every(time.Hour, func(ctx context.Context) error { return o.ledger.MailSwitchOn(ctx, maxAge.Seconds()) })
+	every(measureEvery, o.updateBacklog)
 	every(lostEvery, o.findLost)
 	every(time.Second, func(ctx context.Context) error {
-		_, err := o.config.Ledger.MailNoticeStep(ctx, noticeBatch)
+		_, err := o.ledger.MailNoticeStep(ctx, noticeBatch)
 		return err
 	})
 	o.dispatch(ctx)
 	workers.Wait()
 }
 
-// warn logs an error of the ledger. The node itself reports a ledger that is away.
+// warn logs a ledger error. It omits unavailability, which the node already reports.
 func (o *Outbox) warn(ctx context.Context, err error) {
 	if err != nil && ctx.Err() == nil && !errors.Is(err, ledger.ErrUnavailable) && !errors.Is(err, ledger.ErrNotFound) {
-		o.config.Log.Warn("the outbox of mails could not use the ledger", "error", err)
+		o.config.Log.Warn("mail outbox: ledger operation failed", "error", err)
 	}
 }
 
-// pause returns false if ctx ends first.
-func pause(ctx context.Context, d time.Duration) bool {
+// sleep waits for d. It returns false if ctx is cancelled.
+func sleep(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-ctx.Done():
 	case <-time.After(d):
@@ -109,27 +112,27 @@ func pause(ctx context.Context, d time.Duration) bool {
 	return ctx.Err() == nil
 }
 
-// dispatch leases a mail whenever a connection is free and the pace allows it.
+// dispatch leases and sends a mail whenever a connection is free and the rate limit allows it.
 func (o *Outbox) dispatch(ctx context.Context) {
 	sending, abort := context.WithCancel(context.WithoutCancel(ctx))
 	defer abort()
-	context.AfterFunc(ctx, func() { time.AfterFunc(stopMax, abort) })
-	size := cmp.Or(o.config.Sender.Server.Connections, connections)
+	context.AfterFunc(ctx, func() { time.AfterFunc(shutdownGrace, abort) })
+	size := cmp.Or(o.config.Sender.Server.Connections, defaultConnections)
 	free := make(chan *connection, size)
 	for range size {
 		free <- &connection{server: &o.config.Sender.Server}
 	}
-	for wait := time.Duration(0); pause(ctx, wait); {
+	for wait := time.Duration(0); sleep(ctx, wait); {
 		c := <-free
-		m, err := o.config.Ledger.MailLease(ctx, lease.Seconds())
+		m, err := o.ledger.MailLease(ctx, lease.Seconds())
 		if err != nil {
 			o.warn(ctx, err)
 			c.close()
 			free <- c
-			wait = rest
+			wait = idleDelay
 			continue
 		}
-		wait = o.pace(&m)
+		wait = o.nextDelay(&m)
 		go func() {
 			o.settle(sending, &m, o.deliver(sending, c, &m))
 			free <- c
@@ -140,51 +143,51 @@ func (o *Outbox) dispatch(ctx context.Context) {
 	}
 }
 
-// pace is the time from one mail to the next.
-func (o *Outbox) pace(m *ledger.Mail) time.Duration {
-	if m.Outdated { // the server never sees it, and the notice that replaces it waits behind it
-		return dropRest
+// nextDelay returns how long to wait after m before leasing the next mail.
+func (o *Outbox) nextDelay(m *ledger.Mail) time.Duration {
+	if m.Outdated { // it is dropped unsent, and the notice that replaces it is queued behind it
+		return dropDelay
 	}
 	wait := time.Duration(float64(time.Second) / o.config.PerSecond)
 	if m.Rush && !m.Asked {
-		wait = max(wait, rushRest/time.Duration(runtime.GOMAXPROCS(0)))
+		wait = max(wait, rushDelay/time.Duration(runtime.GOMAXPROCS(0)))
 	}
 	if m.Rush || o.config.Busy() {
-		wait = max(wait, rest)
+		wait = max(wait, idleDelay)
 	}
-	if o.streak.length.Load() >= refusedMax {
+	if o.streak.length.Load() >= rejectionsMax {
 		return max(wait, pauseMax)
 	}
 	return max(wait, min(time.Duration(o.outages.Load())*time.Second, pauseMax))
 }
 
-// verdict is how a try has ended.
+// verdict is the outcome of one delivery attempt.
 type verdict struct {
-	state   string
-	reason  string // without an address
-	outage  bool   // other mails would fare no better
-	refused bool   // by the server
-	address bool   // the server clearly blames the recipient's address
+	state    string
+	reason   string // never contains an address
+	outage   bool   // the failure would affect all mails
+	rejected bool   // the server rejected the mail
+	address  bool   // the rejection clearly concerns the recipient's address
 }
 
-// deliver connects before it writes the letter: a server that is away costs no PDF.
+// deliver makes one attempt to send a mail. It connects first, so that no PDF is rendered while the server is down.
 func (o *Outbox) deliver(ctx context.Context, c *connection, m *ledger.Mail) verdict {
-	ctx, cancel := context.WithTimeout(ctx, sendMax)
+	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
 	defer cancel()
 	switch {
 	case m.Outdated:
 		return verdict{state: Dropped}
-	case m.AgeSeconds > life.Seconds():
+	case m.AgeSeconds > maxAge.Seconds():
 		return verdict{state: Failed, reason: strings.TrimSuffix("not sent within four days: "+m.Reason, ": ")}
 	}
 	if err := c.open(ctx); err != nil {
-		return verdict{state: Queued, reason: "connect to the mail server: " + cause(err), outage: true}
+		return verdict{state: Queued, reason: "connect to the mail server: " + redactError(err), outage: true}
 	}
-	letter, err := o.write(ctx, m)
+	letter, err := o.buildLetter(ctx, m)
 	if errors.Is(err, contact.ErrNoKey) {
 		return verdict{state: Failed, reason: "the key of the address is no longer in the secrets file"}
 	} else if err != nil {
-		return verdict{state: Queued, reason: "write the mail: " + cause(err)}
+		return verdict{state: Queued, reason: "write the mail: " + redactError(err)}
 	} else if letter == nil {
 		return verdict{state: Dropped}
 	}
@@ -192,18 +195,19 @@ func (o *Outbox) deliver(ctx context.Context, c *connection, m *ledger.Mail) ver
 	if errors.Is(err, ErrAddress) {
 		return verdict{state: Failed, reason: "the address is not valid"}
 	} else if err != nil {
-		return verdict{state: Queued, reason: cause(err)}
+		return verdict{state: Queued, reason: redactError(err)}
 	}
-	if leased, err := o.config.Ledger.MailLeased(ctx, m.Tries, m.ID); err != nil {
-		return verdict{state: Queued, reason: "confirm the lease: " + cause(err)}
+	if leased, err := o.ledger.MailLeased(ctx, m.Tries, m.ID); err != nil {
+		return verdict{state: Queued, reason: "confirm the lease: " + redactError(err)}
 	} else if !leased {
 		return verdict{state: Dropped}
 	}
 	return verdictOf(c.send(ctx, message))
 }
 
-// write turns a panic into an error. PDFs have buyers' texts, and a mail that ended one node would go on to the next.
-func (o *Outbox) write(ctx context.Context, m *ledger.Mail) (_ *Letter, err error) {
+// buildLetter calls the Source and converts a panic to an error. PDFs contain buyer input, and a mail that crashed one
+// node would be leased by the next and crash it too.
+func (o *Outbox) buildLetter(ctx context.Context, m *ledger.Mail) (_ *Letter, err error) {
 	o.writing.Lock()
 	defer o.writing.Unlock()
 	defer func() {
@@ -214,7 +218,7 @@ func (o *Outbox) write(ctx context.Context, m *ledger.Mail) (_ *Letter, err erro
 	return o.config.Source(ctx, m)
 }
 
-// backoff is the time after a failed try: 15 s, doubled up to half an hour.
+// backoff returns the delay after a failed attempt. It starts at 15 seconds and doubles up to 30 minutes.
 func backoff(tries int32) time.Duration { return min(15*time.Second<<min(tries-1, 7), 30*time.Minute) }
 
 // settle records a verdict, and updates the counters that pause the queue.
@@ -222,7 +226,7 @@ func (o *Outbox) settle(ctx context.Context, m *ledger.Mail, v verdict) {
 	if v.outage {
 		o.outages.Add(1)
 	}
-	if v.refused {
+	if v.rejected {
 		o.settleRejection(ctx, m, v)
 		return
 	}
@@ -240,11 +244,11 @@ func (o *Outbox) store(ctx context.Context, m *ledger.Mail, v verdict) {
 		o.config.Log.Warn("a mail was not sent", "order", "ord_"+m.OrderID.String(), "kind", m.Kind, "try", m.Tries,
 			"state", v.state, "reason", v.reason)
 	}
-	for range lease / rest {
-		once, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopMax)
-		err := o.config.Ledger.MailSettle(once, v.state, v.reason, backoff(m.Tries).Seconds(), m.ID, m.Tries)
+	for range lease / idleDelay {
+		once, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownGrace)
+		err := o.ledger.MailSettle(once, v.state, v.reason, backoff(m.Tries).Seconds(), m.ID, m.Tries)
 		cancel()
-		if o.warn(ctx, err); err == nil || !pause(ctx, rest) {
+		if o.warn(ctx, err); err == nil || !sleep(ctx, idleDelay) {
 			return
 		}
 	}

@@ -108,7 +108,7 @@ func TestServerThatIsDown(t *testing.T) {
 	o.try()
 	_ = down.server.Close()
 	alarm := func() string {
-		_ = o.measure(t.Context())
+		_ = o.updateBacklog(t.Context())
 		text, _ := o.Alarm()
 		return text
 	}
@@ -117,8 +117,8 @@ func TestServerThatIsDown(t *testing.T) {
 			t.Fatal(early, got)
 		}
 	}
-	if alarm() != "The mail server takes no mail. Mails that wait: 1." || o.letters != 1 || o.pace(calm) < time.Second {
-		t.Errorf("%q, %d letters, pace %v", alarm(), o.letters, o.pace(calm))
+	if alarm() != "The mail server takes no mail. Mails that wait: 1." || o.letters != 1 || o.nextDelay(calm) < time.Second {
+		t.Errorf("%q, %d letters, pace %v", alarm(), o.letters, o.nextDelay(calm))
 	}
 	o.sql("UPDATE ledger.mails SET queued_at = now() - interval '97 hours'")
 	o.config.Sender = newRelay(t, NoTLS, nil).sender
@@ -127,11 +127,11 @@ func TestServerThatIsDown(t *testing.T) {
 		t.Fatal(late, got)
 	}
 	must(o.db.MailsRetry(t.Context()))
-	if got := o.try(); got != "sent " || alarm() != "" || o.pace(calm) != time.Millisecond {
-		t.Errorf("%s, %q, pace %v", got, alarm(), o.pace(calm))
+	if got := o.try(); got != "sent " || alarm() != "" || o.nextDelay(calm) != time.Millisecond {
+		t.Errorf("%s, %q, pace %v", got, alarm(), o.nextDelay(calm))
 	}
-	if o.config.Busy = func() bool { return true }; o.pace(calm) != time.Second {
-		t.Errorf("a node that sells waits %v", o.pace(calm))
+	if o.config.Busy = func() bool { return true }; o.nextDelay(calm) != time.Second {
+		t.Errorf("a node that sells waits %v", o.nextDelay(calm))
 	}
 }
 
@@ -147,12 +147,12 @@ func TestTwoNodesSendEachMailOnce(t *testing.T) {
 		nodes.Go(func() { o.Run(ctx) })
 	}
 	for going := true; going && must(one.db.MailBacklog(t.Context())).Queued > 0; {
-		going = pause(ctx, 20*time.Millisecond)
+		going = sleep(ctx, 20*time.Millisecond)
 	}
 	stop()
 	nodes.Wait()
 	once := one.sql("SELECT FROM ledger.mails WHERE state = 'sent' AND tries = 1")
-	if r.Received() != mails || once != mails || r.sessions.Load() > 2*connections {
+	if r.Received() != mails || once != mails || r.sessions.Load() > 2*defaultConnections {
 		t.Errorf("%d arrived, %d at the first try, over %d connections", r.Received(), once, r.sessions.Load())
 	}
 }
@@ -170,7 +170,7 @@ func TestMailsWaitForARush(t *testing.T) {
 		{"asker = NULL, notice = 1", time.Millisecond},
 	} {
 		o.sql("UPDATE ledger.mails SET " + c.set)
-		if got := o.pace(o.lease()); got != c.want {
+		if got := o.nextDelay(o.lease()); got != c.want {
 			t.Errorf("%s: %v, want %v", c.set, got, c.want)
 		}
 	}
@@ -252,10 +252,10 @@ func TestRefusalsInARowAreAnAlarm(t *testing.T) {
 			return &smtp.SMTPError{Code: 550, EnhancedCode: smtp.EnhancedCode{5, 4, 5}, Message: "over quota"}
 		}
 		return nil
-	}), refusedMax)
-	for i := range refusedMax {
+	}), rejectionsMax)
+	for i := range rejectionsMax {
 		o.try()
-		if text, _ := o.Alarm(); (text != "") != (i == refusedMax-1) {
+		if text, _ := o.Alarm(); (text != "") != (i == rejectionsMax-1) {
 			t.Fatalf("after %d refusals: %q", i+1, text)
 		}
 	}
@@ -270,7 +270,7 @@ func TestRefusalsInARowAreAnAlarm(t *testing.T) {
 func TestAReplacedNoticeDoesNotDelayTheNext(t *testing.T) {
 	t.Parallel()
 	o := &Outbox{config: Config{PerSecond: 0.01, Busy: func() bool { return true }}}
-	if wait := o.pace(&ledger.Mail{Outdated: true}); wait != dropRest {
+	if wait := o.nextDelay(&ledger.Mail{Outdated: true}); wait != dropDelay {
 		t.Errorf("it takes %v", wait)
 	}
 }

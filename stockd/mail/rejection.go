@@ -18,7 +18,7 @@ import (
 )
 
 var (
-	// enhancedCode finds the status code of RFC 3463. The library reads it only from servers that announce it.
+	// enhancedCode matches an RFC 3463 status code. go-mail parses it only if the server announces the extension.
 	enhancedCode = regexp.MustCompile(`\b[45]\d\d[ -]"?([45]\.\d{1,3}\.\d{1,3})\b`)
 	// accountProblem matches the text of a response that concerns the sender although its codes are unspecific.
 	accountProblem = regexp.MustCompile(`(?i)\b(sender|sending|relay|relaying|daily|authenticat\w+)\b`)
@@ -37,11 +37,11 @@ func verdictOf(err error) verdict {
 	}
 	r := response{code: rejection.ErrorCode(), toRecipient: rejection.Reason == gomail.ErrSMTPRcptTo,
 		text: addressLike.ReplaceAllString(rejection.Error(), "")}
-	_, r.text, _ = strings.Cut(r.text, ":") // the library's own words come first
+	_, r.text, _ = strings.Cut(r.text, ":") // strip go-mail's prefix
 	if found := enhancedCode.FindStringSubmatch(rejection.Error()); found != nil {
 		r.status = found[1]
 	}
-	v, what := verdict{state: Queued, refused: true}, "message"
+	v, what := verdict{state: Queued, rejected: true}, "message"
 	if r.toRecipient {
 		what = "recipient"
 	}
@@ -66,7 +66,7 @@ type response struct {
 	code        int
 	status      string // the enhanced status code, if any
 	text        string
-	toRecipient bool // it responds to RCPT TO
+	toRecipient bool // the response is to RCPT TO
 }
 
 func (r response) hasStatus(list ...string) bool { return slices.Contains(list, r.status) }
@@ -110,7 +110,7 @@ type streak struct {
 	length   atomic.Int32
 	mu       sync.Mutex  // held until a rejection is stored, so that a mail is not requeued before it has failed
 	accepted time.Time   // when the server last accepted a mail
-	failed   []uuid.UUID // the mails that these rejections have failed
+	failed   []uuid.UUID // the mails that failed during this streak
 }
 
 func (o *Outbox) endStreak() {
@@ -118,27 +118,27 @@ func (o *Outbox) endStreak() {
 	defer o.streak.mu.Unlock()
 	o.streak.accepted, o.streak.failed = time.Now(), nil
 	o.streak.length.Store(0)
-	o.refused.Store(0)
+	o.rejections.Store(0)
 }
 
-// settleRejection records a rejection. After refusedMax in a row the server is more likely wrong than the addresses, so
-// the mails of the streak stay queued, including those that have already failed. Such a mail fails when it is rejected
-// again although the server has accepted another mail in between. Invalid addresses count only for the alarm.
+// settleRejection records a rejection. After rejectionsMax in a row, a server problem is more likely than bad
+// addresses, so the mails of the streak stay queued and those that already failed are requeued. Such a mail fails if it
+// is rejected again after the server has accepted another mail. Invalid addresses count only towards the alarm.
 func (o *Outbox) settleRejection(ctx context.Context, m *ledger.Mail, v verdict) {
 	s := &o.streak
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if v.state == Failed && m.Tries > 1 && m.Reason == v.reason && time.Since(s.accepted) < 2*backoff(m.Tries-1) &&
-		s.length.Load() < refusedMax {
+		s.length.Load() < rejectionsMax {
 		o.store(ctx, m, v)
 		return
 	}
-	o.refused.Add(1)
+	o.rejections.Add(1)
 	if v.address {
 		o.store(ctx, m, v)
 		return
 	}
-	if s.length.Add(1) < refusedMax {
+	if s.length.Add(1) < rejectionsMax {
 		if v.state == Failed {
 			s.failed = append(s.failed, m.ID)
 		}
@@ -148,7 +148,7 @@ func (o *Outbox) settleRejection(ctx context.Context, m *ledger.Mail, v verdict)
 	v.state = Queued
 	o.store(ctx, m, v)
 	if len(s.failed) > 0 {
-		err := o.config.Ledger.MailsRequeue(ctx, s.failed)
+		err := o.ledger.MailsRequeue(ctx, s.failed)
 		if o.warn(ctx, err); err == nil {
 			s.failed = nil
 		}

@@ -45,7 +45,7 @@ func TestOnlyRecipientAndSizeRejectionsAreFinal(t *testing.T) {
 			return &smtp.SMTPError{Code: c.code, EnhancedCode: smtp.NoEnhancedCode, Message: c.text}
 		})
 		v := verdictOf(r.sender.Send(t.Context(), Sample(Tickets, locale.English)))
-		if !v.refused || (v.state == Failed) != (c.want == "fail") || v.outage != (c.want == "pause") {
+		if !v.rejected || (v.state == Failed) != (c.want == "fail") || v.outage != (c.want == "pause") {
 			t.Errorf("%+v: got %+v", c, v)
 		}
 	}
@@ -54,7 +54,7 @@ func TestOnlyRecipientAndSizeRejectionsAreFinal(t *testing.T) {
 func TestTenRejectionsPauseTheQueueAndLoseNothing(t *testing.T) {
 	t.Parallel()
 	var accepting atomic.Bool
-	const mails = refusedMax + 2
+	const mails = rejectionsMax + 2
 	o := newOffice(t, newRelay(t, NoTLS, func(step string) error {
 		if step == "RCPT" && !accepting.Load() {
 			return &smtp.SMTPError{Code: 550, EnhancedCode: smtp.NoEnhancedCode, Message: "unknown"}
@@ -62,15 +62,15 @@ func TestTenRejectionsPauseTheQueueAndLoseNothing(t *testing.T) {
 		return nil
 	}), mails)
 	queued := func() int64 { return must(o.db.MailBacklog(t.Context())).Queued }
-	for range refusedMax + 1 {
+	for range rejectionsMax + 1 {
 		o.try()
 	}
-	if wait := o.pace(&ledger.Mail{}); wait != pauseMax || queued() != mails {
+	if wait := o.nextDelay(&ledger.Mail{}); wait != pauseMax || queued() != mails {
 		t.Fatalf("the pause is %v, and %d of %d mails are queued", wait, queued(), mails)
 	}
 	accepting.Store(true)
-	if got := o.try(); got != "sent " || o.pace(&ledger.Mail{}) != time.Millisecond {
-		t.Fatalf("after the server has recovered: %q, pause %v", got, o.pace(&ledger.Mail{}))
+	if got := o.try(); got != "sent " || o.nextDelay(&ledger.Mail{}) != time.Millisecond {
+		t.Fatalf("after the server has recovered: %q, pause %v", got, o.nextDelay(&ledger.Mail{}))
 	}
 	// The server works, so addresses that it rejects again are invalid and must not pause the queue a second time.
 	accepting.Store(false)
@@ -79,14 +79,14 @@ func TestTenRejectionsPauseTheQueueAndLoseNothing(t *testing.T) {
 			t.Fatalf("an invalid address: %q", got)
 		}
 	}
-	if wait := o.pace(&ledger.Mail{}); wait != time.Millisecond || queued() != 0 {
+	if wait := o.nextDelay(&ledger.Mail{}); wait != time.Millisecond || queued() != 0 {
 		t.Errorf("the pause is %v, and %d mails are queued", wait, queued())
 	}
 }
 
 func TestInvalidAddressesDoNotPauseTheQueue(t *testing.T) {
 	t.Parallel()
-	const mails = refusedMax + 1
+	const mails = rejectionsMax + 1
 	for _, c := range []struct {
 		code   int
 		text   string
@@ -106,7 +106,7 @@ func TestInvalidAddressesDoNotPauseTheQueue(t *testing.T) {
 			o.try()
 		}
 		alarm, _ := o.Alarm()
-		wait, queued := o.pace(&ledger.Mail{}), must(o.db.MailBacklog(t.Context())).Queued
+		wait, queued := o.nextDelay(&ledger.Mail{}), must(o.db.MailBacklog(t.Context())).Queued
 		if wait != time.Millisecond || queued != c.queued || alarm == "" {
 			t.Errorf("%+v: the pause is %v, %d mails are queued, and the alarm is %q", c, wait, queued, alarm)
 		}
@@ -121,7 +121,7 @@ func TestConnectionLimitAndEHLOName(t *testing.T) {
 	ctx, stop := context.WithTimeout(t.Context(), time.Minute)
 	defer stop()
 	go func() {
-		for r.Received() < 5 && pause(ctx, 5*time.Millisecond) {
+		for r.Received() < 5 && sleep(ctx, 5*time.Millisecond) {
 			continue
 		}
 		stop()

@@ -13,25 +13,26 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Asker is who wants an order's tickets mailed again. Each has its own limits, so strangers cannot use up a buyer's.
-type Asker struct {
+// Requester is the kind of caller that requests a resend of an order's tickets. Each kind has its own rate limits, so
+// anonymous requests cannot exhaust the buyer's.
+type Requester struct {
 	name       string
-	orderMax   int32 // mails for one order
+	orderMax   int32 // maximum mails per order in the period within
 	within     time.Duration
-	mailboxMax int32 // mails a day for one address
+	mailboxMax int32 // maximum mails per address and day
 }
 
-// The askers.
+// The kinds of requester.
 var (
-	Buyer    = Asker{"buyer", 3, time.Hour, 10}
-	Staff    = Asker{"staff", 5, time.Hour, 30}
-	stranger = Asker{"stranger", 2, 24 * time.Hour, 10}
+	Buyer    = Requester{"buyer", 3, time.Hour, 10}
+	Staff    = Requester{"staff", 5, time.Hour, 30}
+	stranger = Requester{"stranger", 2, 24 * time.Hour, 10}
 )
 
-// Answer says what became of a wish to send again.
+// Answer is the result of a resend request.
 type Answer int32
 
-// The answers of ledger.mail_again. One above Accepted is a number of seconds: see Wait.
+// Results of ledger.mail_again. A positive Answer means that the request was rate limited; see Wait.
 const (
 	Accepted Answer = -iota
 	Repeated
@@ -39,27 +40,27 @@ const (
 	NoTickets
 )
 
-// Wait is how long a limit refuses the wish, or 0.
+// Wait returns the time until a rate-limited request may be retried, or 0 if it was not rate limited.
 func (a Answer) Wait() time.Duration { return time.Duration(max(a, 0)) * time.Second }
 
-// Again queues an order's tickets ahead of other mails. The same request twice is one mail.
-func (o *Outbox) Again(ctx context.Context, request, order uuid.UUID, by Asker) (Answer, error) {
-	code, err := o.config.Ledger.MailAgain(ctx, ledger.MailWish{ID: mailID(request, order), OrderID: order,
+// Again queues a resend of an order's tickets ahead of other mails. It is idempotent for a request ID.
+func (o *Outbox) Again(ctx context.Context, request, order uuid.UUID, by Requester) (Answer, error) {
+	code, err := o.ledger.MailAgain(ctx, ledger.MailWish{ID: mailID(request, order), OrderID: order,
 		Asker: by.name, OrderMax: by.orderMax, WithinSeconds: by.within.Seconds(), MailboxMax: by.mailboxMax})
 	return Answer(code), err
 }
 
 // Queued reports whether Again has accepted this request before.
 func (o *Outbox) Queued(ctx context.Context, request, order uuid.UUID) (bool, error) {
-	return o.config.Ledger.MailKnown(ctx, mailID(request, order))
+	return o.ledger.MailKnown(ctx, mailID(request, order))
 }
 
 func mailID(request, order uuid.UUID) uuid.UUID { return uuid.NewSHA1(order, request[:]) }
 
 const (
-	lostMax    = 1024 // requests that wait
+	lostMax    = 1024 // capacity of the queue of Lost requests
 	lostEvery  = 20 * time.Millisecond
-	lostOrders = 50 // the newest of an address, paid or not
+	lostOrders = 50 // how many of an address's newest orders are checked, paid or not
 )
 
 type lostTickets struct {
@@ -68,8 +69,9 @@ type lostTickets struct {
 	email   string
 }
 
-// Lost mails an address the tickets that it has for an event. It returns before it looks, so that not even its time
-// tells whether there are any; a crash loses the request. False: too many requests wait.
+// Lost requests a resend of all tickets that an address has for an event. The lookup is asynchronous, so that the
+// response time does not reveal whether there are any; a crash loses the request. Lost returns false if the queue is
+// full.
 func (o *Outbox) Lost(request uuid.UUID, event stock.EventID, email string) bool {
 	select {
 	case o.lost <- lostTickets{request, event, email}:
@@ -79,7 +81,7 @@ func (o *Outbox) Lost(request uuid.UUID, event stock.EventID, email string) bool
 	}
 }
 
-// findLost waits for one request of Lost, and serves it.
+// findLost waits for the next Lost request and queues its mails.
 func (o *Outbox) findLost(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
@@ -93,21 +95,21 @@ func (o *Outbox) findLost(ctx context.Context) error {
 	}
 }
 
-// Status is how far the latest mail with an order's tickets is.
+// Status is the delivery status of an order's latest ticket mail.
 type Status struct {
-	State  string `json:"state,omitempty"` // empty: the outbox has none
-	To     string `json:"to"`              // such as a•••@example.org
+	State  string `json:"state,omitempty"` // empty if the outbox has no such mail
+	To     string `json:"to"`              // the masked address, such as a•••@example.org
 	Reason string `json:"reason,omitempty"`
 }
 
-// Status returns nil for an order without an address.
+// Status returns the delivery status of an order's tickets, or nil if the order has no e-mail address.
 func (o *Outbox) Status(ctx context.Context, order uuid.UUID) (status *Status, err error) {
 	buyer, err := o.config.Contacts.Get(ctx, order)
 	if err != nil && !errors.Is(err, contact.ErrNoKey) {
 		return nil, err
 	}
 	if at := strings.LastIndexByte(buyer.Email, '@'); at > 0 {
-		last, err := o.config.Ledger.MailOfOrder(ctx, order)
+		last, err := o.ledger.MailOfOrder(ctx, order)
 		if err != nil && !errors.Is(err, ledger.ErrNotFound) {
 			return nil, err
 		}

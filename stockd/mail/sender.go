@@ -16,19 +16,19 @@ import (
 	"golang.org/x/net/idna"
 )
 
-// Sender is what a deployment says about its mails.
+// Sender holds a deployment's mail settings and builds its messages.
 type Sender struct {
 	Server    Server
 	From      *mail.Address
-	ReplyTo   *mail.Address // nil: From
-	Shop      string        // where links lead, such as https://tickets.example.org
+	ReplyTo   *mail.Address // if nil, replies go to From
+	Shop      string        // base URL of links, such as https://tickets.example.org
 	Templates *Templates
 }
 
-// ErrAddress says that a text is not one e-mail address.
+// ErrAddress means that a string is not a single valid e-mail address.
 var ErrAddress = errors.New("this is not an e-mail address")
 
-// ParseAddress reads one address, with or without a name, and spells its domain in ASCII.
+// ParseAddress parses one address, with an optional display name, and converts its domain to ASCII.
 func ParseAddress(text string) (*mail.Address, error) {
 	text = strings.TrimSpace(text)
 	a, err := mail.ParseAddress(text)
@@ -43,7 +43,7 @@ func ParseAddress(text string) (*mail.Address, error) {
 	return a, nil
 }
 
-// message makes a letter ready to send. The same id gives the same Message-ID, which a server may replace.
+// message renders a letter as a MIME message. The Message-ID is derived from id, although a server may replace it.
 func (s *Sender) message(id uuid.UUID, l *Letter) (*gomail.Msg, error) {
 	to, err := ParseAddress(l.To)
 	if err != nil {
@@ -57,7 +57,7 @@ func (s *Sender) message(id uuid.UUID, l *Letter) (*gomail.Msg, error) {
 	m.FromMailAddress(s.From)
 	m.ToMailAddress(to)
 	m.ReplyToMailAddress(s.ReplyTo)
-	m.Subject(literal(content.Subject))
+	m.Subject(escapeEncodedWords(content.Subject))
 	m.SetMessageIDWithValue(id.String() + s.From.Address[strings.LastIndexByte(s.From.Address, '@'):])
 	m.SetGenHeader("Auto-Submitted", "auto-generated")
 	m.SetGenHeader(gomail.HeaderContentLang, string(l.Language))
@@ -69,8 +69,9 @@ func (s *Sender) message(id uuid.UUID, l *Letter) (*gomail.Msg, error) {
 	return m, nil
 }
 
-// literal encodes a header that only looks encoded. The library would pass it on, and mail programs would decode it.
-func literal(text string) string {
+// escapeEncodedWords encodes a header value that contains "=?". Otherwise go-mail would pass it through unchanged, and
+// mail clients would decode it as an RFC 2047 encoded word.
+func escapeEncodedWords(text string) string {
 	if !strings.Contains(text, "=?") {
 		return text
 	}
@@ -81,9 +82,10 @@ func literal(text string) string {
 	return strings.Join(words, " ")
 }
 
-// Send sends one letter past the outbox. Its error has the server's own words, which may quote the address.
+// Send sends a letter immediately, bypassing the outbox. Its error includes the server's response, which may contain
+// the address.
 func (s *Sender) Send(ctx context.Context, l *Letter) error {
-	ctx, cancel := context.WithTimeout(ctx, sendMax)
+	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
 	defer cancel()
 	message, err := s.message(uuid.New(), l)
 	if err != nil {
@@ -97,10 +99,10 @@ func (s *Sender) Send(ctx context.Context, l *Letter) error {
 	return c.send(ctx, message)
 }
 
-// Remedy names the settings to look at after an error of Send.
+// Remedy returns advice on which settings to check after an error from Send.
 func Remedy(err error) string {
 	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
-		return "use the name on its certificate in mail_server, or name its authority in mail_ca_file"
+		return "set mail_server to the name on its certificate, or set mail_ca_file to its certificate authority"
 	}
 	if _, ok := errors.AsType[*gomail.SendError](err); ok {
 		return "check the recipient, and that mail_user may send as mail_from"

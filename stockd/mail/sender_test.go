@@ -48,7 +48,7 @@ func TestServerThatHangs(t *testing.T) {
 			return nil
 		})
 		err := r.sender.Send(ctx, Sample(Tickets, locale.English))
-		if v := verdictOf(err); !errors.Is(err, errSilent) || v.state != Queued || !v.outage {
+		if v := verdictOf(err); !errors.Is(err, errTimeout) || v.state != Queued || !v.outage {
 			t.Errorf("%s: %v, %+v", step, err, v)
 		}
 	}

@@ -15,38 +15,38 @@ import (
 	"github.com/wneessen/go-mail/smtp"
 )
 
-// How a connection to the server is encrypted.
+// Encryption modes of the SMTP connection.
 const (
 	StartTLS    = "starttls"
 	ImplicitTLS = "implicit"
 	NoTLS       = "none"
 )
 
-// sendMax bounds all that is done for one mail.
-const sendMax = time.Minute
+// sendTimeout limits the total time to connect, render and send one mail.
+const sendTimeout = time.Minute
 
-// Server is the SMTP server that takes all mails.
+// Server describes the SMTP server to which all mails are submitted.
 type Server struct {
 	Addr           string         // host:port
 	TLS            string         // anything but ImplicitTLS and NoTLS requires STARTTLS
-	Roots          *x509.CertPool // nil: the system's
-	User, Password string         // empty: no login
-	EHLOName       string         // empty: the machine's host name
-	Connections    int            // concurrent connections of an Outbox; 0: four
+	Roots          *x509.CertPool // if nil, the system roots are used
+	User, Password string         // if empty, no authentication is used
+	EHLOName       string         // defaults to the host name
+	Connections    int            // concurrent connections of an Outbox; defaults to 4
 }
 
-// connection carries one mail after the other. It owns the socket, because the library neither closes that after a
-// failed greeting nor follows a context.
+// connection is a reusable SMTP connection. It manages the socket itself, because go-mail neither closes it after a
+// failed greeting nor honours context cancellation.
 type connection struct {
 	server  *Server
-	socket  net.Conn // nil: closed
+	socket  net.Conn // nil if closed
 	client  *gomail.Client
 	session *smtp.Client
 }
 
-// open connects and logs in, unless the connection still answers.
+// open connects and authenticates, unless the existing connection still responds to NOOP.
 func (c *connection) open(ctx context.Context) (err error) {
-	if c.socket != nil && c.within(ctx, func() error { return c.session.Noop() }) == nil {
+	if c.socket != nil && c.withContext(ctx, func() error { return c.session.Noop() }) == nil {
 		return nil
 	}
 	host, _, err := net.SplitHostPort(c.server.Addr)
@@ -64,7 +64,7 @@ func (c *connection) open(ctx context.Context) (err error) {
 	case NoTLS:
 		policy = gomail.NoTLS
 	}
-	options := []gomail.Option{gomail.WithTLSConfig(secure), gomail.WithTLSPolicy(policy), gomail.WithTimeout(sendMax),
+	options := []gomail.Option{gomail.WithTLSConfig(secure), gomail.WithTLSPolicy(policy), gomail.WithTimeout(sendTimeout),
 		gomail.WithoutNoop(), gomail.WithoutRset(),
 		gomail.WithDialContextFunc(func(context.Context, string, string) (net.Conn, error) { return wire, nil })}
 	if c.server.EHLOName != "" {
@@ -74,7 +74,7 @@ func (c *connection) open(ctx context.Context) (err error) {
 		options = append(options, gomail.WithUsername(c.server.User), gomail.WithPassword(c.server.Password),
 			gomail.WithOpportunisticSMTPAuth(gomail.SMTPAuthPlain, gomail.SMTPAuthLogin))
 	}
-	return c.within(ctx, func() (err error) {
+	return c.withContext(ctx, func() (err error) {
 		if c.client, err = gomail.NewClient(host, options...); err == nil {
 			c.session, err = c.client.DialToSMTPClientWithContext(ctx)
 		}
@@ -84,11 +84,11 @@ func (c *connection) open(ctx context.Context) (err error) {
 
 // send returns nil once the server has accepted the message. Its errors may quote the recipient: see verdictOf.
 func (c *connection) send(ctx context.Context, message *gomail.Msg) error {
-	return c.within(ctx, func() error { return c.client.SendWithSMTPClient(c.session, message) })
+	return c.withContext(ctx, func() error { return c.client.SendWithSMTPClient(c.session, message) })
 }
 
-// within runs an exchange until ctx ends. It closes the connection after any error.
-func (c *connection) within(ctx context.Context, exchange func() error) error {
+// withContext runs an SMTP exchange and aborts it if ctx is cancelled. It closes the connection after any error.
+func (c *connection) withContext(ctx context.Context, exchange func() error) error {
 	socket := c.socket
 	defer context.AfterFunc(ctx, func() { _ = socket.Close() })()
 	err := exchange()
@@ -97,25 +97,26 @@ func (c *connection) within(ctx context.Context, exchange func() error) error {
 	}
 	_, c.socket = socket.Close(), nil
 	if ctx.Err() != nil {
-		return errSilent
+		return errTimeout
 	}
 	return err
 }
 
-var errSilent = errors.New("the mail server did not answer in time")
+var errTimeout = errors.New("the mail server did not answer in time")
 
 func (c *connection) close() {
 	if c.socket == nil {
 		return
 	}
 	_ = c.socket.SetDeadline(time.Now().Add(time.Second / 4))
-	_ = c.session.Quit() // a courtesy
+	_ = c.session.Quit() // best effort
 	_, c.socket = c.socket.Close(), nil
 }
 
 var addressLike = regexp.MustCompile(`\S+@\S+|[[:cntrl:]]`)
 
-// cause is an error as the ledger and the log may have it: a short line of UTF-8 without addresses.
-func cause(err error) string {
+// redactError formats an error for the ledger and the log: one line of valid UTF-8, at most 300 characters long,
+// without e-mail addresses.
+func redactError(err error) string {
 	return fmt.Sprintf("%.300s", addressLike.ReplaceAllString(strings.ToValidUTF8(err.Error(), "?"), "…"))
 }

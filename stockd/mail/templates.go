@@ -18,43 +18,43 @@ import (
 //go:embed templates
 var embedded embed.FS
 
-// BuiltIn has the files that a folder of templates may replace.
+// BuiltIn contains the default templates, which a template directory may override.
 var BuiltIn, _ = fs.Sub(embedded, "templates")
 
-// The layouts.
+// File names of the layouts.
 const (
 	htmlFile = "mail.html"
 	textFile = "mail.txt"
 )
 
-// Templates turn letters into subject, text and HTML. They are safe for concurrent use.
+// Templates renders letters as a subject, a text body and an HTML body. It is safe for concurrent use.
 type Templates struct {
 	texts   locale.Catalog
-	layouts map[string]string // by the name of their file
+	layouts map[string]string // by file name
 }
 
-// Content is a letter as people read it.
+// Content is a rendered letter.
 type Content struct{ Subject, Text, HTML string }
 
-// Render fills the templates. sender is a name, and shop the URL that links begin with.
+// Render renders a letter. sender is the sender's display name, and shop is the base URL of links.
 func (t *Templates) Render(l *Letter, sender, shop string) (c Content, err error) {
 	v := t.view(*l, sender, shop)
 	c.Subject = v.Subject
-	if c.Text, err = t.fill(textFile, v); err == nil {
-		c.HTML, err = t.fill(htmlFile, v)
+	if c.Text, err = t.execute(textFile, v); err == nil {
+		c.HTML, err = t.execute(htmlFile, v)
 	}
 	return c, err
 }
 
 func (t *Templates) view(l Letter, sender, shop string) *view {
 	v := &view{Letter: &l, Sender: sender, Shop: shop, Link: shop + "/o/?lang=" + string(l.Language) + "#" + l.Secret}
-	v.word(t.translator(&l))
+	v.setTexts(t.translator(&l))
 	v.Subject = strings.Join(strings.Fields(v.Subject), " ")
 	return v
 }
 
-// everywhere are the placeholders that any text may have.
-const everywhere = "{event} {name} {number}"
+// commonPlaceholders lists the placeholders that are allowed in every text.
+const commonPlaceholders = "{event} {name} {number}"
 
 func (t *Templates) translator(l *Letter) translate {
 	return func(key string, pairs ...any) string {
@@ -62,8 +62,8 @@ func (t *Templates) translator(l *Letter) translate {
 	}
 }
 
-// fill parses a layout for each letter, because its function t belongs to the letter.
-func (t *Templates) fill(name string, v *view) (_ string, err error) {
+// execute renders a layout. It parses the layout on every call, because the template function t is bound to the letter.
+func (t *Templates) execute(name string, v *view) (_ string, err error) {
 	funcs := text.FuncMap{"t": func(key string, pairs ...any) (string, error) {
 		if t.texts[locale.English][key] == nil {
 			return "", fmt.Errorf("en.json has no text %q", key)
@@ -84,15 +84,15 @@ func (t *Templates) fill(name string, v *view) (_ string, err error) {
 	return out.String(), err
 }
 
-// organisersMax bounds the organisers for which a layout is tried.
+// organisersMax limits the number of organisers for which a layout is validated.
 const organisersMax = 200
 
-// quotedText finds the texts that a layout may compare .Organiser with.
+// quotedText matches string literals, which a layout may compare with .Organiser.
 var quotedText = regexp.MustCompile(`"([^"\n]*)"|` + "`([^`\n]*)`")
 
-// try fills a layout with a bare and a full letter of each kind and language, and in English for each organiser that
-// it may name.
-func (t *Templates) try(name string) error {
+// validateLayout renders a layout with a minimal and a complete letter of each kind and language. It also renders it in
+// English for each organiser that the layout may refer to.
+func (t *Templates) validateLayout(name string) error {
 	var organisers []string
 	for _, action := range regexp.MustCompile(`(?s){{.*?}}`).FindAllString(t.layouts[name], -1) {
 		for _, found := range quotedText.FindAllStringSubmatch(action, -1) {
@@ -111,12 +111,12 @@ func (t *Templates) try(name string) error {
 				letters = append(letters, full)
 			}
 			for _, l := range letters {
-				out, err := t.fill(name, t.view(l, l.Organiser, "https://example.org"))
+				out, err := t.execute(name, t.view(l, l.Organiser, "https://example.org"))
 				if err != nil {
 					return err
 				}
 				if kind == Tickets && !strings.Contains(out, "#"+l.Secret) {
-					return errors.New("it lacks {{.Link}}, by which buyers open their order")
+					return errors.New("it lacks {{.Link}}, which buyers need to open their order")
 				}
 			}
 		}

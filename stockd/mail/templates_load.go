@@ -19,23 +19,23 @@ import (
 
 const fileMax = 256 << 10
 
-// LoadTemplates returns the built-in templates, with the files of a folder in their place. dir may be empty. A file of
-// texts needs only those that it changes. Errors name file, cause and remedy.
+// LoadTemplates returns the built-in templates, overridden by the files in dir if dir is not empty. A translation file
+// needs to contain only the texts that it changes. Errors include the file, the cause and the remedy.
 func LoadTemplates(dir string) (*Templates, error) {
 	t := &Templates{texts: locale.MustLoad(BuiltIn, "LANG.json"), layouts: map[string]string{}}
 	for _, name := range []string{htmlFile, textFile} {
-		body, _ := fs.ReadFile(BuiltIn, name) // embedded
+		body, _ := fs.ReadFile(BuiltIn, name) // embedded, so it cannot fail
 		t.layouts[name] = string(body)
 	}
 	if dir == "" {
 		return t, nil
 	}
-	paths, err := replacements(dir)
+	paths, err := findOverrides(dir)
 	if err != nil {
 		return nil, err
 	}
 	builtIn := maps.Clone(t.texts[locale.English])
-	// Texts come first: layouts may use new ones.
+	// Load translations first, because layouts may use keys that they add.
 	for _, ext := range []string{".json", ".html", ".txt"} {
 		for _, name := range slices.Sorted(maps.Keys(paths)) {
 			if filepath.Ext(name) != ext {
@@ -49,14 +49,14 @@ func LoadTemplates(dir string) (*Templates, error) {
 	return t, nil
 }
 
-// meant matches the names of files that somebody may have meant as templates.
-var meant = regexp.MustCompile(`^[^.~#].*\.(json|html?|txt)$`)
+// templateLike matches file names that were probably intended as templates.
+var templateLike = regexp.MustCompile(`^[^.~#].*\.(json|html?|txt)$`)
 
-// replacements returns the paths of a folder's templates, by their built-in names.
-func replacements(dir string) (map[string]string, error) {
+// findOverrides returns the paths of the templates in dir, keyed by their built-in names.
+func findOverrides(dir string) (map[string]string, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
-		return nil, fmt.Errorf("%w; `stockd mail templates DIR` makes such a folder", err)
+		return nil, fmt.Errorf("%w; `stockd mail templates DIR` creates a template directory", err)
 	}
 	known, _ := fs.Glob(BuiltIn, "*") // the pattern is valid
 	paths := map[string]string{}
@@ -66,7 +66,7 @@ func replacements(dir string) (map[string]string, error) {
 			return nil, fmt.Errorf("%s and %s are the same template; remove one", paths[name], path)
 		case slices.Contains(known, name):
 			paths[name] = path
-		case meant.MatchString(name) && name != "readme.txt":
+		case templateLike.MatchString(name) && name != "readme.txt":
 			return nil, fmt.Errorf("%s: no template has this name; remove the file, or rename it to one of %s", path,
 				strings.Join(known, ", "))
 		}
@@ -88,7 +88,7 @@ func (t *Templates) replace(name, path string, builtIn map[string]locale.Text) e
 	language, isTexts := strings.CutSuffix(name, ".json")
 	if !isTexts {
 		t.layouts[name] = string(body)
-		return t.try(name)
+		return t.validateLayout(name)
 	}
 	var texts map[string]locale.Text
 	err = json.Unmarshal(body, &texts)
@@ -108,12 +108,12 @@ func (t *Templates) replace(name, path string, builtIn map[string]locale.Text) e
 
 var placeholder = regexp.MustCompile(`\{+[^{}]*\}+`)
 
-// checkText refuses a text that no mail would show, or that would show a placeholder unfilled.
+// checkText rejects a translation that is unused or empty, or has an unknown plural form or placeholder.
 func checkText(key string, text, builtIn locale.Text) error {
 	if builtIn == nil && !strings.HasPrefix(key, "own.") {
 		return fmt.Errorf(`mails have no text %q (keys of your own begin with "own.")`, key)
 	}
-	allowed := placeholder.FindAllString(everywhere+builtIn["other"], -1)
+	allowed := placeholder.FindAllString(commonPlaceholders+builtIn["other"], -1)
 	if len(builtIn) > 1 {
 		allowed = append(allowed, "{n}")
 	}

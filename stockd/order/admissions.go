@@ -26,9 +26,9 @@ func scanOf(e admission.Entry) ledger.Scan {
 	return ledger.Scan{Ticket: e.Ticket, Gate: e.Gate, At: e.At}
 }
 
-// admissionsWorker returns the periodic job that restores lost admissions. Commits can only be lost when another run
-// of Postgres takes over, so the job compares all admissions then. It keeps retrying those whose ticket is lost too,
-// because the ticket may be issued again or adopted.
+// admissionsWorker returns the periodic job that restores lost admissions. Commits can be lost only when Postgres
+// restarts or fails over, so the job then compares all admissions with the ledger. It keeps retrying those whose ticket
+// was lost too, because the ticket may be reissued or adopted.
 func (s *Service) admissionsWorker() func(context.Context) error {
 	var postgresStart, nextExpiry time.Time
 	var pending []admission.Entry

@@ -20,7 +20,7 @@ type Sale struct {
 	Event   uuid.UUID
 	Order   uuid.UUID
 	Attempt int32
-	Lines   []stock.OrderLine // in order of seat
+	Lines   []stock.OrderLine // sorted by seat
 }
 
 // ErrNoSale means that a provider has no Sale for a payment.
@@ -101,7 +101,7 @@ func FindLostSale(ctx context.Context, l *ledger.DB, from Provider, ref string) 
 }
 
 // survivingPayment returns a payment of the ledger and the UID of its event.
-func survivingPayment(ctx context.Context, l *ledger.DB, provider, ref string) (ledger.Payment, uuid.UUID, error) {
+func survivingPayment(ctx context.Context, l paymentReader, provider, ref string) (ledger.Payment, uuid.UUID, error) {
 	p, err := l.PaymentByRef(ctx, provider, ref)
 	if err != nil {
 		return p, uuid.Nil, err
@@ -129,11 +129,11 @@ func (e awaitsAdoptionError) Error() string {
 }
 
 func (awaitsAdoptionError) Is(target error) bool      { return target == ErrLimited }
-func (awaitsAdoptionError) RetryAfter() time.Duration { return callPauseMax }
+func (awaitsAdoptionError) RetryAfter() time.Duration { return callBackoffMax }
 
 // checkOrphan returns an error if an unmatched payment may belong to a lost sale whose seats are quarantined or whose
 // tickets were adopted.
-func (s *Service) checkOrphan(ctx context.Context, back *steps.Back) error {
+func (s *Service) checkOrphan(ctx context.Context, back *steps.Reversal) error {
 	if needed, err := s.ledger.OrphanNeedsCheck(ctx, back.Provider, back.Ref); err != nil || !needed {
 		return err
 	}

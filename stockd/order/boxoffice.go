@@ -11,23 +11,24 @@ import (
 	"ticketrush/stockd/order/steps"
 )
 
-// Desk is the provider of the box office. StartPayment does not know it: only PayAtDesk makes its payments.
+// Desk is the provider name of the box office. Only PayAtDesk creates its payments; StartPayment rejects it.
 const Desk = steps.Desk
 
-// MethodFree is the method of the desk that sets an order's prices to 0.
+// MethodFree is the box office payment method that waives an order's price.
 const MethodFree = "free"
 
-// desk has the money in hand when its payment is committed, and staff pay refunds out.
-type desk struct{ free }
+// boxOfficeProvider is the Provider for box office payments. They count as captured immediately, and staff pay out
+// refunds by hand.
+type boxOfficeProvider struct{ freeProvider }
 
-func (desk) Name() string                       { return Desk }
-func (desk) Void(context.Context, string) error { return ErrDeclined }
+func (boxOfficeProvider) Name() string                       { return Desk }
+func (boxOfficeProvider) Void(context.Context, string) error { return ErrDeclined }
 
-func (desk) Status(context.Context, string) (Status, error) {
+func (boxOfficeProvider) Status(context.Context, string) (Status, error) {
 	return Status{State: PaymentCaptured}, nil
 }
 
-// DeskMethod returns how a payment was made at the desk; "" for other providers.
+// DeskMethod returns the method of a box office or free payment, or "" for other providers.
 func DeskMethod(p *ledger.Payment) string {
 	switch p.Provider {
 	case Desk:
@@ -39,8 +40,8 @@ func DeskMethod(p *ledger.Payment) string {
 	return ""
 }
 
-// deskPayment is the payment of an order's open or next attempt. Payments of 0 are those of the provider free.
-func deskPayment(o *ledger.Order, key uuid.UUID, method string) ledger.Payment {
+// boxOfficePayment builds the payment for an order's open or next attempt. MethodFree uses the free provider.
+func boxOfficePayment(o *ledger.Order, key uuid.UUID, method string) ledger.Payment {
 	attempt := o.Attempt
 	if o.State == PendingPayment {
 		attempt++
@@ -54,30 +55,30 @@ func deskPayment(o *ledger.Order, key uuid.UUID, method string) ledger.Payment {
 		ProviderRef: prefix + "-" + id.String(), Currency: o.Currency, State: PaymentAuthorized}
 }
 
-// PayAtDesk pays an order with money that a person has taken. The same key again returns the same payment (again). A
-// dry run changes nothing. Errors: ErrKeyReused and those of StartPayment.
-func (s *Service) PayAtDesk(ctx context.Context, o *ledger.Order, key uuid.UUID, how ledger.Taking,
+// PayAtDesk pays an order with money that box office staff have collected. A repeated key returns the original payment
+// and sets again. If dry is set, it only validates the request. Errors: ErrKeyReused and those of StartPayment.
+func (s *Service) PayAtDesk(ctx context.Context, o *ledger.Order, key uuid.UUID, taking ledger.Taking,
 	dry bool) (p ledger.Payment, again bool, err error) {
 	if o.Total == 0 {
-		how.Method = MethodFree
+		taking.Method = MethodFree
 	}
 	for _, p := range o.Payments {
-		if p.Key == key && DeskMethod(&p) != how.Method {
+		if p.Key == key && DeskMethod(&p) != taking.Method {
 			return p, false, ErrKeyReused
 		} else if p.Key == key {
 			return p, true, nil
 		}
 	}
-	p = deskPayment(o, key, how.Method)
+	p = boxOfficePayment(o, key, taking.Method)
 	if dry {
 		return p, false, s.steps.MayReserve(ctx, o)
 	}
 	if err := s.steps.Reserve(ctx, o); err != nil {
 		return p, false, err
 	}
-	err = s.ledger.DeskSell(ctx, &ledger.DeskSale{Taking: how, Payments: []ledger.Payment{p},
+	err = s.ledger.DeskSell(ctx, &ledger.DeskSale{Taking: taking, Payments: []ledger.Payment{p},
 		Waived: []int64{o.Total - p.Amount}}, s.config.Now())
-	if errors.Is(err, ledger.ErrNotPaid) { // the retry finds out what has happened to the order
+	if errors.Is(err, ledger.ErrNotPaid) { // the caller's retry sees the order's new state
 		err = errors.Join(ErrBusy, s.steps.Unreserve(ctx, o))
 	}
 	if err != nil {

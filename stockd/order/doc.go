@@ -1,10 +1,10 @@
-// Package order is what happens between a hold and a ticket: the order service, payment providers, and the issuing of
-// tickets. Package steps decides what is done next for an order; this package does it, for many orders at a time, and
-// has the workers that go on with what a crash has left.
+// Package order implements checkout, from a hold to its tickets: orders, payments, refunds and ticket issuing. Package
+// steps contains the workflows. This package provides their I/O, batches it across orders, and runs the background
+// workers that resume interrupted workflows.
 //
-// A sale is pin, decide, follow. The order turns paying and its seats are pinned; the provider's word turns it paid,
-// under the order's lock and with every seat pinned: that is the commit point. Then the pins become sales, the payment
-// is captured, and tickets are issued.
+// A sale has three phases: pin, decide and follow. First the order becomes paying and its seats are pinned. Then a
+// payment event marks it paid, under the order's lock and only if every seat is pinned; this is the commit point.
+// Finally the order is followed up: its seats are sold, the payment is captured and the tickets are issued.
 //
 //	pending_payment ──pay_start──► paying ──pay_ok──► paid ──issue──► issued
 //	      │    ▲                     │ │ │              │
@@ -12,17 +12,17 @@
 //	or cancel            provider silent             ▼
 //	                          stuck ──deadline──► expired
 //
-// An order of 0 takes the same steps with a provider of its own, which needs no bank. A buyer who does not want to pay
-// after all leaves: the payment is voided at its provider, which is a pay_fail, and then the order is cancelled.
+// A free order takes the same steps with a built-in provider. If a buyer abandons a payment, it is voided at the
+// provider, which counts as pay_fail, and the order is cancelled.
 //
-// From paid or issued, money may go back: refunding until it is sent, for all lines or some; disputed while the buyer's
-// bank asks for it. docs/own-shop/orders.md has every state, what may follow, and the postings.
+// A paid or issued order is refunding while a full or partial refund is in flight, and disputed during a chargeback.
+// docs/own-shop/orders.md lists all states, transitions and postings.
 //
-// What a provider tells is a fact: it is kept, applied once, and has its result, all in one transaction with the
-// order's move, the postings and the call that gives money back. Those calls are made from the outbox: by any node,
-// repeated with growing pauses, at last given up to people, who find them in ledger.outbox by dead_at.
+// Each payment event (a "fact") is stored and applied exactly once, in one transaction with the state change, the
+// postings and any outbox job that reverses the payment. Any node runs outbox jobs and retries them with exponential
+// backoff. Jobs that exhaust their attempts stay in ledger.outbox, with dead_at set, for an operator.
 //
-// What it promises: "paid" is said after its commit only; money that pays nothing is given back, by itself; every call
-// to a provider may be repeated. It knows stock only by the commands of a Stock, and Postgres only by the ledger
-// package.
+// The package guarantees that an order is reported as paid only after the commit, and that a payment that pays for no
+// order is reversed automatically. Provider calls must be idempotent. It accesses inventory only through a Stock, and
+// Postgres only through package ledger.
 package order

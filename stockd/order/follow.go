@@ -11,8 +11,8 @@ import (
 	"ticketrush/stockd/order/steps"
 )
 
-// followSoon has an order followed by a goroutine of its own, unless one does. When too many are followed already, the
-// worker that looks every second finds it.
+// followSoon runs Follow for an order in the background, unless it is already running. If followMax orders are in
+// flight, it leaves the order to the periodic sweep.
 func (s *Service) followSoon(id uuid.UUID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -33,13 +33,12 @@ func (s *Service) followOnce(ctx context.Context, id uuid.UUID) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	if err := s.Follow(ctx, id); err != nil && !errors.Is(err, context.Canceled) {
-		s.log.Warn("a paid order is not finished yet; it is tried again", "order", id, "error", err)
+		s.log.Warn("failed to complete a paid order; will retry", "order", id, "error", err)
 	}
 }
 
-// Follow finishes a paid order: its pins become sales, its payment is captured, its tickets are issued. It may be
-// called again at any time, by any node, and does nothing more once the order is issued. What many ask of the ledger at
-// the same time is asked in one call: sales by the lanes of their owners, reads and issues here.
+// Follow fulfils a paid order: it sells the pinned seats, captures the payment and issues the tickets. It is
+// idempotent, and any node may call it at any time. The ledger operations of concurrent calls are batched.
 func (s *Service) Follow(ctx context.Context, id uuid.UUID) error {
 	o, err := s.paid.Do(ctx, id)
 	if err != nil || o == nil {
@@ -47,12 +46,12 @@ func (s *Service) Follow(ctx context.Context, id uuid.UUID) error {
 	}
 	by := &o.Payments[0]
 	if by.ID == uuid.Nil {
-		return fmt.Errorf("order %s is paid without a payment: an alarm", id)
+		return fmt.Errorf("invariant violated: order %s is paid but has no payment", id)
 	}
 	return s.steps.Finish(ctx, &o.Order, by, func() error { return s.issue(ctx, o) })
 }
 
-// readPaid reads what is to be known of paid orders; nil for one that is not paid, or issued.
+// readPaid loads a batch of orders for Follow. The entry is nil for an order that is not in the state Paid.
 func (s *Service) readPaid(ctx context.Context, ids []uuid.UUID) ([]*ledger.PaidOrder, error) {
 	found, err := s.ledger.OrdersPaid(ctx, ids)
 	out := make([]*ledger.PaidOrder, len(ids))
@@ -64,7 +63,7 @@ func (s *Service) readPaid(ctx context.Context, ids []uuid.UUID) ([]*ledger.Paid
 	return out, err
 }
 
-// issue signs the tickets of an order and has them committed.
+// issue signs and commits the tickets of an order.
 func (s *Service) issue(ctx context.Context, o *ledger.PaidOrder) error {
 	now := s.config.Now()
 	n := ledger.NewIssue{Order: o.ID, Payment: o.Payments[0].ID}
@@ -81,7 +80,7 @@ func (s *Service) issue(ctx context.Context, o *ledger.PaidOrder) error {
 	return err
 }
 
-// issueAll commits the tickets of orders, a group in one transaction.
+// issueAll commits the tickets of a batch of orders in one transaction.
 func (s *Service) issueAll(ctx context.Context, orders []ledger.NewIssue) ([]int32, error) {
 	found, err := s.ledger.Issue(ctx, orders, s.config.Now())
 	for i, f := range found {
@@ -93,12 +92,12 @@ func (s *Service) issueAll(ctx context.Context, orders []ledger.NewIssue) ([]int
 	return found, err
 }
 
-// Tickets are the tickets of an order; none before it is issued.
+// Tickets returns the tickets of an order. It returns none before the order is issued.
 func (s *Service) Tickets(ctx context.Context, order uuid.UUID) ([]ledger.Ticket, error) {
 	return s.ledger.TicketsOfOrder(ctx, order)
 }
 
-// Ticket reads one ticket; ErrNotFound when there is none.
+// Ticket returns a ticket, or ErrNotFound.
 func (s *Service) Ticket(ctx context.Context, id uuid.UUID) (ledger.Ticket, error) {
 	t, err := s.ledger.TicketGet(ctx, id)
 	if errors.Is(err, ledger.ErrNotFound) {
@@ -107,7 +106,7 @@ func (s *Service) Ticket(ctx context.Context, id uuid.UUID) (ledger.Ticket, erro
 	return t, err
 }
 
-// Known reads orders and tickets as a list shows them, the newest first; ids that are none are left out.
+// Known returns summaries of the given orders and tickets, newest first. Unknown IDs are omitted.
 func (s *Service) Known(ctx context.Context, orders,
 	tickets []uuid.UUID) (o []ledger.OrderSummary, t []ledger.TicketSummary, err error) {
 	if len(orders) > 0 {
@@ -121,8 +120,8 @@ func (s *Service) Known(ctx context.Context, orders,
 	return o, t, err
 }
 
-// Invoices are an order's invoice and credit notes, made now where they are missing; none before its tickets were
-// issued.
+// Invoices returns an order's invoice and credit notes, creating any that are missing. It returns none before the
+// tickets are issued.
 func (s *Service) Invoices(ctx context.Context, order uuid.UUID) ([]ledger.Invoice, error) {
 	if _, err := s.ledger.InvoicesMake(ctx, order, s.config.Now()); err != nil {
 		return nil, err
@@ -130,8 +129,8 @@ func (s *Service) Invoices(ctx context.Context, order uuid.UUID) ([]ledger.Invoi
 	return s.ledger.InvoicesOfOrder(ctx, order)
 }
 
-// MakeInvoices makes once the documents that are missing, and says how many it made. Where another node is at it, it
-// leaves it to that one.
+// MakeInvoices creates missing invoices and credit notes and returns their number. It yields without an error if
+// another node is already doing so.
 func (s *Service) MakeInvoices(ctx context.Context) (int, error) {
 	made, err := s.ledger.InvoicesDue(ctx, false, s.config.Now())
 	s.metrics.invoiced.Add(float64(made))

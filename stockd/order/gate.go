@@ -11,19 +11,19 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Doors are open from so long before an event's start until its end, or so long after its start where the end is not
-// known.
+// Gates admit tickets from DoorsBefore before an event starts until it ends, or until DoorsAfter after its start if it
+// has no end time.
 const (
 	DoorsBefore = 24 * time.Hour
 	DoorsAfter  = 24 * time.Hour
 )
 
-// TicketsForGate are the valid tickets of an event.
+// TicketsForGate returns the valid tickets of an event.
 func (s *Service) TicketsForGate(ctx context.Context, event stock.EventID) ([]ledger.GateTicket, error) {
 	return s.ledger.TicketsForGate(ctx, event)
 }
 
-// TicketsRevoked are at most count void tickets of an event, after a place in the list.
+// TicketsRevoked returns up to count void tickets of an event, starting after the cursor (after, afterID).
 func (s *Service) TicketsRevoked(ctx context.Context, event stock.EventID, after time.Time, afterID uuid.UUID,
 	count int32) ([]ledger.RevokedTicket, error) {
 	return s.ledger.TicketsRevoked(ctx, event, after, afterID, count)
@@ -39,7 +39,7 @@ func (s *Service) LastLoss(ctx context.Context) (time.Time, error) {
 	return time.UnixMicro(identity.Generation), err
 }
 
-// CheckIn stores a scan that is made now. Of concurrent scans for one seat, exactly one is the first, or at most
+// CheckIn records an online scan. Of concurrent scans for one seat, exactly one is reported as the first, or at most
 // one if they reach different primaries. A repeated request gets the same verdict.
 func (s *Service) CheckIn(ctx context.Context, event stock.EventID, ticket uuid.UUID, gate string, apiKey,
 	request uuid.UUID) (ledger.CheckinVerdict, error) {

@@ -14,16 +14,16 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// GuestHold is how long the places of a guest list need to be held.
+// GuestHold is the TTL that the holds for a guest list need.
 const GuestHold = steps.DeskFor
 
-// guestsAtOnce is enough to fill the batches of the ledger, and leaves room for buyers.
-const guestsAtOnce = 128
+// guestConcurrency is high enough to fill the ledger's batches and low enough to leave capacity for buyers.
+const guestConcurrency = 128
 
-// EachGuest calls do for 0 to n-1, some at a time. After the first error it begins no more calls.
+// EachGuest calls do for each i in [0, n) with bounded concurrency. It starts no more calls after the first error.
 func EachGuest(ctx context.Context, n int, do func(i int) error) error {
 	g, going := errgroup.WithContext(ctx)
-	g.SetLimit(guestsAtOnce)
+	g.SetLimit(guestConcurrency)
 	for i := 0; i < n && going.Err() == nil; i++ {
 		g.Go(func() error { return do(i) })
 	}
@@ -33,9 +33,9 @@ func EachGuest(ctx context.Context, n int, do func(i int) error) error {
 	return ctx.Err()
 }
 
-// Invite turns holds into free orders, one for each guest of the list. It pins all seats, and then one commit pays all
-// orders. A crash before that commit lets them all expire; after it the workers issue the tickets. After an error the
-// caller passes each order to Withdraw.
+// Invite converts holds to free orders, one per guest. It pins all seats and then pays all orders in one commit. After
+// a crash before that commit, all orders expire; after it, the workers issue the tickets. If Invite fails, the caller
+// must pass each order to Withdraw.
 func (s *Service) Invite(ctx context.Context, list *ledger.GuestList, open []OpenRequest, person string) error {
 	n := len(open)
 	orders := make([]ledger.Order, n)
@@ -46,7 +46,7 @@ func (s *Service) Invite(ctx context.Context, list *ledger.GuestList, open []Ope
 		if err == nil && o.ID == uuid.Nil {
 			return ErrBusy
 		}
-		orders[i], sale.Payments[i], sale.Waived[i] = o, deskPayment(&o, list.ID, MethodFree), o.Total
+		orders[i], sale.Payments[i], sale.Waived[i] = o, boxOfficePayment(&o, list.ID, MethodFree), o.Total
 		return err
 	}); err != nil {
 		return err
@@ -68,7 +68,8 @@ func (s *Service) Invite(ctx context.Context, list *ledger.GuestList, open []Ope
 	return err
 }
 
-// openGuest is Open that does not read an order of one segment back. After a refusal the order is zero.
+// openGuest is like Open but avoids reading back a single-segment order. It returns a zero order if the owner rejects
+// it.
 func (s *Service) openGuest(ctx context.Context, r *OpenRequest) (o ledger.Order, err error) {
 	if r.Hold.Wide() {
 		o, _, err = s.Open(ctx, *r)
@@ -86,8 +87,8 @@ func (s *Service) openGuest(ctx context.Context, r *OpenRequest) (o ledger.Order
 	return o, s.contacts.Put(ctx, o.ID, r.contact())
 }
 
-// Withdraw cancels an order of a failed Invite and frees its seats. A paid order stays: the list was committed after
-// all. ErrNotFound says that the order was never opened.
+// Withdraw cancels an order of a failed Invite and releases its seats. It does not cancel a paid order, whose list was
+// committed despite the error. It returns ErrNotFound if the order was never opened.
 func (s *Service) Withdraw(ctx context.Context, id uuid.UUID, request stock.Request) error {
 	o, err := s.Get(ctx, id)
 	if err == nil && o.State == Paying {
@@ -99,8 +100,8 @@ func (s *Service) Withdraw(ctx context.Context, id uuid.UUID, request stock.Requ
 	return err
 }
 
-// IssueGuest issues the tickets of an invited guest. With named, it binds the first of them to the guest's name. It may
-// be called again.
+// IssueGuest issues the tickets of an invited guest. If named is set, it binds the first ticket to the guest's name. It
+// is idempotent.
 func (s *Service) IssueGuest(ctx context.Context, g *ledger.Guest, named bool) error {
 	if err := s.Follow(ctx, g.OrderID); err != nil || !named || g.Name == "" {
 		return err
@@ -110,7 +111,7 @@ func (s *Service) IssueGuest(ctx context.Context, g *ledger.Guest, named bool) e
 	if err != nil || len(tickets) == 0 || slices.ContainsFunc(tickets, changed) {
 		return err
 	}
-	_, _, err = s.NameTicket(ctx, NameWish{Ticket: tickets[0].ID, Request: g.List, Fingerprint: g.List, Name: g.Name,
+	_, _, err = s.NameTicket(ctx, NameRequest{Ticket: tickets[0].ID, Request: g.List, Fingerprint: g.List, Name: g.Name,
 		Force: true})
 	return err
 }

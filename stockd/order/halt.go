@@ -39,7 +39,7 @@ func (s *Service) applyEvents(ctx context.Context, events []ledger.DeferredEvent
 		for _, e := range events {
 			if v, applied := verdicts[e.N]; applied {
 				s.metrics.decided.WithLabelValues(factNames[v.Code]).Inc()
-				s.react(ctx, &ledger.PaymentFact{Provider: e.Provider, Ref: e.ProviderRef, Refund: e.Refund}, v)
+				s.handleVerdict(ctx, &ledger.PaymentFact{Provider: e.Provider, Ref: e.ProviderRef, Refund: e.Refund}, v)
 			}
 		}
 		return nil

@@ -19,9 +19,9 @@ const (
 	saltBytes    = 16
 )
 
-// HolderHash is what a ticket's code says of whom it is bound to: a truncated hash over a salt, their name and the
-// keyed hash of their document (nil: none). The salt is kept beside the name, so that nothing can be tried against a
-// code once both are erased.
+// HolderHash returns the value that binds a ticket code to its holder: a truncated hash of a salt, the holder's name
+// and the keyed hash of an optional identity document. The salt is stored and erased with the name, so an erased name
+// cannot be guessed from the code.
 func HolderHash(salt []byte, name string, document []byte) (short [8]byte) {
 	h := sha256.New()
 	h.Write([]byte(holderDomain))
@@ -30,19 +30,22 @@ func HolderHash(salt []byte, name string, document []byte) (short [8]byte) {
 		h.Write(part)
 	}
 	copy(short[:], h.Sum(nil))
-	if short == ([8]byte{}) { // means that there is no name
+	if short == ([8]byte{}) { // zero is reserved for tickets without a name
 		short[0] = 1
 	}
 	return short
 }
 
-// TicketRefused says why a ticket stays as it is.
+// TicketRefused is the error for a ticket change that the ledger rejected.
 type TicketRefused struct{ Why ledger.TicketChange }
 
-func (e *TicketRefused) Error() string { return fmt.Sprintf("the ticket stays as it is (%d)", e.Why) }
+func (e *TicketRefused) Error() string {
+	return fmt.Sprintf("the ticket change was rejected (%d)", e.Why)
+}
 
-// changed turns what the ledger said into an error; again says that it was done before.
-func changed(answer int32, err error) (again bool, _ error) {
+// changeResult converts the ledger's result code for a ticket change to an error. again reports that the change had
+// already been made.
+func changeResult(answer int32, err error) (again bool, _ error) {
 	switch out := ledger.TicketChange(answer); {
 	case err != nil:
 		return false, err
@@ -56,19 +59,21 @@ func changed(answer int32, err error) (again bool, _ error) {
 	return false, &TicketRefused{Why: ledger.TicketChange(answer)}
 }
 
-// ticketChanged is changed for an operation that a check-in prevents. The ledger reports that as ChangeTooLate.
-func (s *Service) ticketChanged(ctx context.Context, ticket uuid.UUID, outcome int32, err error) (again bool, _ error) {
+// ticketChangeResult is like changeResult for operations that a check-in prevents. The ledger reports a check-in as
+// ChangeTooLate, which is refined to ChangeCheckedIn here.
+func (s *Service) ticketChangeResult(ctx context.Context, ticket uuid.UUID, outcome int32,
+	err error) (again bool, _ error) {
 	if err == nil && outcome == int32(ledger.ChangeTooLate) {
 		var t ledger.Ticket
 		if t, err = s.Ticket(ctx, ticket); t.CheckedIn {
 			outcome = int32(ledger.ChangeCheckedIn)
 		}
 	}
-	return changed(outcome, err)
+	return changeResult(outcome, err)
 }
 
-// sign makes the code of a ticket.
-func (s *Service) sign(ctx context.Context, event stock.EventID, id uuid.UUID, seat stock.SeatID, typ int16,
+// signTicket returns the signed code of a ticket.
+func (s *Service) signTicket(ctx context.Context, event stock.EventID, id uuid.UUID, seat stock.SeatID, typ int16,
 	holder [8]byte) (string, error) {
 	e, err := s.ledger.EventForTickets(ctx, event)
 	if err != nil {
@@ -78,36 +83,35 @@ func (s *Service) sign(ctx context.Context, event stock.EventID, id uuid.UUID, s
 		ValidUntil: e.ValidUntil, Holder: holder}.Sign(s.config.TicketKeys[0]), nil
 }
 
-// NameWish binds a ticket to somebody.
-type NameWish struct {
+// NameRequest is a request to bind a ticket to a named holder.
+type NameRequest struct {
 	Ticket      uuid.UUID
-	Request     uuid.UUID // names the request: the same one again is answered with the same ticket
+	Request     uuid.UUID // the idempotency key; a retry returns the same ticket
 	Fingerprint uuid.UUID
 	Name        string
-	Document    []byte // a keyed hash of 16 bytes; nil: none
-	DocumentMax int32  // tickets of the event for one document; 0: any number
-	Force       bool   // without deadline and limit
+	Document    []byte // 16-byte keyed hash of an identity document, or nil
+	DocumentMax int32  // maximum tickets per document for the event; 0 is unlimited
+	Force       bool   // ignore the deadline and the limit
 }
 
-// NameTicket carries out the wish: the ticket becomes void and another one, whose code is bound to the name, takes its
-// place. again says that this was done before, or that the ticket has this name already. TicketRefused when it may not
-// be, ErrNotFound when there is no such ticket.
-func (s *Service) NameTicket(ctx context.Context, w NameWish) (t ledger.Ticket, again bool, err error) {
+// NameTicket voids a ticket and issues a replacement whose code is bound to the name. again reports that the request is
+// a replay or that the ticket already has this name. Errors: TicketRefused, ErrNotFound.
+func (s *Service) NameTicket(ctx context.Context, w NameRequest) (t ledger.Ticket, again bool, err error) {
 	old, err := s.Ticket(ctx, w.Ticket)
 	if err != nil {
 		return t, false, err
 	}
 	salt := make([]byte, saltBytes)
 	_, _ = rand.Read(salt) // never fails
-	id := derived("ticket.name", w.Ticket, w.Request)
-	code, err := s.sign(ctx, old.Event, id, old.Seat, old.Type, HolderHash(salt, w.Name, w.Document))
+	id := deriveID("ticket.name", w.Ticket, w.Request)
+	code, err := s.signTicket(ctx, old.Event, id, old.Seat, old.Type, HolderHash(salt, w.Name, w.Document))
 	if err != nil {
 		return t, false, err
 	}
 	out, err := s.ledger.TicketName(ctx, ledger.TicketName{Ticket: w.Ticket, NewID: id, Code: code, Name: w.Name,
 		Document: w.Document, Salt: salt,
 		DocumentMax: w.DocumentMax, Force: w.Force, Fingerprint: w.Fingerprint, Now: s.config.Now()})
-	if again, err = s.ticketChanged(ctx, w.Ticket, out, err); err != nil {
+	if again, err = s.ticketChangeResult(ctx, w.Ticket, out, err); err != nil {
 		return t, false, err
 	}
 	if out == int32(ledger.ChangeSame) {
@@ -117,8 +121,8 @@ func (s *Service) NameTicket(ctx context.Context, w NameWish) (t ledger.Ticket, 
 	return t, again, err
 }
 
-// derived is the id of what a request makes, so that the same request makes the same thing.
-func derived(what string, of, request uuid.UUID) uuid.UUID {
+// deriveID returns a deterministic ID for the object that a request creates, which makes the request idempotent.
+func deriveID(what string, of, request uuid.UUID) uuid.UUID {
 	h := sha256.New()
 	h.Write([]byte("ticketrush/order/v1/" + what + "\x00"))
 	h.Write(of[:])
@@ -128,7 +132,7 @@ func derived(what string, of, request uuid.UUID) uuid.UUID {
 	return id
 }
 
-// TicketRules are what holds for the tickets of an event.
+// TicketRules returns an event's rules for naming and transferring tickets, or ErrNotFound.
 func (s *Service) TicketRules(ctx context.Context, event stock.EventID) (ledger.TicketRules, error) {
 	r, err := s.ledger.TicketRules(ctx, event)
 	if errors.Is(err, ledger.ErrNotFound) {
@@ -137,12 +141,12 @@ func (s *Service) TicketRules(ctx context.Context, event stock.EventID) (ledger.
 	return r, err
 }
 
-// SetTicketRules writes them.
+// SetTicketRules replaces an event's rules for naming and transferring tickets.
 func (s *Service) SetTicketRules(ctx context.Context, event stock.EventID, r ledger.TicketRules) error {
 	return s.ledger.TicketRulesSet(ctx, event, r, s.config.Now())
 }
 
-// TicketChanges are how often the tickets of an order's lines were renamed and given away, by seat.
+// TicketChanges returns, for each seat of an order, how often its ticket was renamed and transferred.
 func (s *Service) TicketChanges(ctx context.Context, order uuid.UUID) (map[stock.SeatID]ledger.LineChanges, error) {
 	return s.ledger.TicketChanges(ctx, order)
 }

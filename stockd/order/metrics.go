@@ -5,19 +5,19 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 )
 
-// metrics are the counters of the service.
+// metrics holds the service's Prometheus metrics.
 type metrics struct {
-	decided        *prometheus.CounterVec // by what was decided
+	decided        *prometheus.CounterVec // payment events, by outcome
 	decidedRefunds prometheus.Counter
-	late           *prometheus.CounterVec // by what was done
+	late           *prometheus.CounterVec // late payments, by outcome
 	issued         prometheus.Counter
 	voided         prometheus.Counter
 	refunded       prometheus.Counter
 	stuck          prometheus.Counter
-	ended          *prometheus.CounterVec // by kind
+	ended          *prometheus.CounterVec // rows removed by retention, by kind
 	invoiced       prometheus.Counter
 	dead           prometheus.Counter
-	calls          *prometheus.GaugeVec // calls that are not done, by whether they wait or were given up
+	calls          *prometheus.GaugeVec // unfinished outbox jobs, by state
 }
 
 func newMetrics(reg prometheus.Registerer) *metrics {
@@ -29,19 +29,20 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 		return auto.NewCounterVec(prometheus.CounterOpts{Name: "ticketrush_" + name, Help: help}, []string{label})
 	}
 	return &metrics{
-		decided: counters("order_decisions_total", "outcome", "Facts told by payment providers, by what became of them."),
+		decided: counters("order_decisions_total", "outcome", "Payment events from providers, by outcome."),
 		issued:  counter("issued_total", "Orders whose tickets were issued by this node."),
-		voided:  counter("voided_total", "Payments that paid nothing and were given back."),
+		voided:  counter("voided_total", "Payments that were voided because they paid for no order."),
 		late: counters("order_late_total", "outcome",
-			"Payments that came when their order had ended, by what was done: placed, offered other seats, returned."),
-		decidedRefunds: counter("refunds_decided_total", "Refunds of orders, or of parts of them, that were decided."),
-		refunded:       counter("refunded_total", "Refunds that were sent."),
-		stuck:          counter("stuck_total", "Orders whose provider did not answer at the end of an attempt: an alarm."),
-		invoiced:       counter("invoiced_total", "Invoices and credit notes that this node made by itself."),
-		dead:           counter("outbox_dead_total", "Calls to providers that were given up; people must look at them."),
+			"Payments that arrived after their order had ended, by outcome: placed, offered or returned."),
+		decidedRefunds: counter("refunds_decided_total", "Full and partial refunds that were committed."),
+		refunded:       counter("refunded_total", "Refunds sent to payment providers."),
+		stuck: counter("stuck_total",
+			"Orders whose provider was unresponsive at the payment deadline. Alert on this."),
+		invoiced: counter("invoiced_total", "Invoices and credit notes that this node created in the background."),
+		dead:     counter("outbox_dead_total", "Outbox jobs that failed permanently and need an operator."),
 		calls: auto.NewGaugeVec(prometheus.GaugeOpts{Name: "ticketrush_order_outbox_calls",
-			Help: "Calls of the whole cluster that are not done: waiting, or dead, which is an alarm."}, []string{"state"}),
+			Help: "Unfinished outbox jobs in the cluster, by state: waiting or dead. Alert on dead jobs."}, []string{"state"}),
 		ended: counters("retention_ended_total", "kind",
-			"Rows whose time was over and that this node deleted, or emptied of personal data, by kind."),
+			"Rows that this node deleted or anonymised after their retention period, by kind."),
 	}
 }

@@ -12,14 +12,14 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// OpenRequest asks for an order on a hold. The id carries the hold's partition; prices are fixed by the lines.
+// OpenRequest is a request to create an order from a hold. ID encodes the hold's partition, and Lines fix the prices.
 type OpenRequest struct {
 	ID          uuid.UUID
 	Request     stock.Request
 	Hold        stock.HoldView
 	Lines       []stock.OrderLine
 	Currency    string
-	Email, Name string // of the buyer; the ledger gets a pseudonym, and an encrypted contact
+	Email, Name string // the buyer's; stored only as a pseudonym and an encrypted contact
 	Language    string
 	ClientIP    string
 }
@@ -28,10 +28,10 @@ func (r *OpenRequest) contact() contact.Contact {
 	return contact.Contact{Email: r.Email, Name: r.Name, Language: r.Language}
 }
 
-// Number is the short number by which buyers and support call an order: the last 12 digits of its id.
+// Number returns the short order number for buyers and support: the last 12 hex digits of the ID.
 func Number(id uuid.UUID) string { return id.String()[24:] }
 
-// command opens the order of a hold in one segment.
+// command returns the stock command that opens an order on a single-segment hold.
 func (r *OpenRequest) command(buyer string) stock.Command {
 	return stock.Command{
 		Kind: stock.KindOrder, Event: r.Hold.Event, Segment: r.Hold.Segment, Hold: r.Hold.ID, Request: r.Request, Order: r.ID,
@@ -39,8 +39,8 @@ func (r *OpenRequest) command(buyer string) stock.Command {
 	}
 }
 
-// Open opens the order, in the flush of the hold's owner. The answer's code is CodeOK, CodeReplay (the order is the one
-// that was opened before), or the refusal. The contact has a commit of its own; if that fails, a retry stores it.
+// Open creates an order in a flush of the hold's owner. The result code is CodeOK, CodeReplay if the order already
+// existed, or the reason for a rejection. The contact is committed separately; if that fails, a retry stores it.
 func (s *Service) Open(ctx context.Context, r OpenRequest) (ledger.Order, stock.Answer, error) {
 	o, answer, err := s.open(ctx, r)
 	if err == nil && o.ID != uuid.Nil {
@@ -68,8 +68,8 @@ func (s *Service) open(ctx context.Context, r OpenRequest) (ledger.Order, stock.
 	return o, answer, err
 }
 
-// Cancel ends an order that nobody has begun to pay, and frees its seats, in one commit. One that has ended, or whose
-// money goes back, stays as it is; one that is paid is for Refund.
+// Cancel cancels a pending order and releases its seats in one commit. An order that has ended, or is refunding or
+// disputed, is returned unchanged. Use Leave for a paying order and Refund for a paid one.
 func (s *Service) Cancel(ctx context.Context, id uuid.UUID, request stock.Request) (ledger.Order, error) {
 	o, err := s.Get(ctx, id)
 	if err != nil {
@@ -83,8 +83,8 @@ func (s *Service) Cancel(ctx context.Context, id uuid.UUID, request stock.Reques
 		return o, steps.Illegal(o.State, steps.EventCancel)
 	}
 	if o.Attempt > 0 {
-		// A payment has failed. Whoever should have given its pins back may be gone, and the refusal of a pinned seat would
-		// be remembered under the key.
+		// A failed attempt may have left its seats pinned after a crash. Unpin them first, or the release would be rejected
+		// and that rejection stored under the idempotency key.
 		if err := s.steps.UnpinOrder(ctx, id); err != nil {
 			return o, err
 		}
@@ -101,13 +101,13 @@ func (s *Service) Cancel(ctx context.Context, id uuid.UUID, request stock.Reques
 	if err != nil || after.State == Cancelled {
 		return after, err
 	}
-	if answer.Code == stock.CodeBusy || answer.Code == stock.CodeKeyInFlight { // such as this same request's first try
+	if answer.Code == stock.CodeBusy || answer.Code == stock.CodeKeyInFlight { // an earlier try may be in flight
 		return after, ErrBusy
 	}
 	return after, steps.Illegal(after.State, steps.EventCancel)
 }
 
-// openWide opens the order of a hold over several segments, in the call that locks the hold's row.
+// openWide opens an order on a multi-segment hold, in a transaction that locks the hold's row.
 func (s *Service) openWide(ctx context.Context, r OpenRequest, buyer string) (ledger.Order, stock.Answer, error) {
 	open := &stock.NewOrder{ID: r.ID, Buyer: buyer, Currency: r.Currency, ClientIP: r.ClientIP, Lines: r.Lines}
 	outcome, err := s.ledger.WideOrder(ctx, r.Hold.ID, open, r.Request, s.config.Now())
@@ -119,7 +119,7 @@ func (s *Service) openWide(ctx context.Context, r OpenRequest, buyer string) (le
 	return o, answer, err
 }
 
-// cancelWide ends a pending order with its hold, and has the seats freed.
+// cancelWide cancels a pending order and its multi-segment hold, and notifies the owners to release the seats.
 func (s *Service) cancelWide(ctx context.Context, o *ledger.Order, request stock.Request) (ledger.Order, error) {
 	outcome, err := s.ledger.WideEnd(ctx, o.Hold, o.ID, false, request, s.config.Now())
 	if err != nil {
@@ -138,16 +138,14 @@ func (s *Service) cancelWide(ctx context.Context, o *ledger.Order, request stock
 	return after, steps.Illegal(after.State, steps.EventCancel)
 }
 
-// Leave cancels an order whose buyer has begun to pay it and does not want to any more, and frees its seats. The
-// payment under way is voided at its provider first, so that nobody can pay for seats that are gone. The returned order
-// says how it ended:
+// Leave cancels an order whose buyer has abandoned the payment, and releases its seats. It voids the payment at the
+// provider first, so that the buyer cannot pay for released seats. The state of the returned order is:
 //
-//   - cancelled, or expired when its hold was over;
-//   - paid or issued: the payment had succeeded meanwhile, and nothing was cancelled;
-//   - stuck: the provider does not say whether the payment was stopped. It is asked again, and the order ends by
-//     itself.
+//   - cancelled, or expired if its hold had expired;
+//   - paid or issued if the payment succeeded first, in which case nothing is cancelled;
+//   - stuck if the provider did not confirm the void. The workers keep polling it until the order ends.
 //
-// An order that nobody is paying is cancelled as by Cancel.
+// For an order without an open payment attempt, Leave behaves like Cancel.
 func (s *Service) Leave(ctx context.Context, id uuid.UUID, request stock.Request) (ledger.Order, error) {
 	o, err := s.Get(ctx, id)
 	if err != nil {

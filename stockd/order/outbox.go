@@ -14,27 +14,26 @@ import (
 	"ticketrush/stockd/order/steps"
 )
 
-// How the outbox is worked off: how many calls at once, how long one is left to who took it (longer than a call may
-// take), how often it is tried before people must look at it, and how long at most between two tries. 12 tries take
-// about 40 minutes.
+// Limits of the outbox worker. A job's lease must outlast its timeout. After callAttemptsMax attempts, which take about
+// 40 minutes, the job is marked dead and left to an operator.
 const (
-	callsAtOnce     = 8
+	callConcurrency = 8
 	callTimeout     = 10 * time.Second
 	callLease       = 3 * callTimeout
 	callAttemptsMax = 12
-	callPauseMax    = 10 * time.Minute
+	callBackoffMax  = 10 * time.Minute
 )
 
-// callSoon wakes the worker of the outbox.
-func (s *Service) callSoon() {
+// wakeOutbox wakes the outbox worker without blocking.
+func (s *Service) wakeOutbox() {
 	select {
 	case s.calls <- struct{}{}:
-	default: // it is awake
+	default: // a wake-up is already pending
 	}
 }
 
-// outbox makes the calls that are due, at a steady pace and when it is woken.
-func (s *Service) outbox(ctx context.Context) {
+// runOutbox runs due jobs on every tick and wake-up until ctx is cancelled.
+func (s *Service) runOutbox(ctx context.Context) {
 	tick := time.NewTicker(s.config.Every)
 	defer tick.Stop()
 	for {
@@ -44,32 +43,32 @@ func (s *Service) outbox(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		if err := s.makeCalls(ctx); err != nil && ctx.Err() == nil {
-			s.log.Warn("some calls to providers failed; they are tried again", "error", err)
+		if err := s.drainOutbox(ctx); err != nil && ctx.Err() == nil {
+			s.log.Warn("some outbox jobs failed; will retry", "error", err)
 		}
 	}
 }
 
-// makeCalls makes the calls that are due.
-func (s *Service) makeCalls(ctx context.Context) error {
+// drainOutbox leases and runs due jobs in batches until none are left or a batch fails.
+func (s *Service) drainOutbox(ctx context.Context) error {
 	now := s.config.Now()
-	jobs, err := s.ledger.OutboxTake(ctx, now.Add(callLease), now, callsAtOnce)
+	jobs, err := s.ledger.OutboxTake(ctx, now.Add(callLease), now, callConcurrency)
 	for len(jobs) > 0 && err == nil {
 		var g group
 		for _, job := range jobs {
-			g.run(func() error { return s.work(ctx, job) })
+			g.run(func() error { return s.runJob(ctx, job) })
 		}
 		if err = g.wait(); err != nil {
 			break
 		}
-		jobs, err = s.ledger.OutboxTake(ctx, now.Add(callLease), now, callsAtOnce)
+		jobs, err = s.ledger.OutboxTake(ctx, now.Add(callLease), now, callConcurrency)
 	}
 	return err
 }
 
-// work makes one call and writes down what became of it.
-func (s *Service) work(ctx context.Context, job ledger.OutboxJob) error {
-	err := s.call(ctx, job)
+// runJob runs one outbox job and records its outcome.
+func (s *Service) runJob(ctx context.Context, job ledger.OutboxJob) error {
+	err := s.dispatchJob(ctx, job)
 	now := s.config.Now()
 	if err == nil {
 		return s.ledger.OutboxDone(ctx, now, job.ID, job.Payload)
@@ -79,22 +78,22 @@ func (s *Service) work(ctx context.Context, job ledger.OutboxJob) error {
 	}
 	if job.Attempts >= callAttemptsMax && !errors.Is(err, ErrLimited) {
 		s.metrics.dead.Inc()
-		s.log.Error("a call was given up; somebody must look at ledger.outbox", "id", job.ID,
+		s.log.Error("an outbox job exhausted its attempts; inspect it in ledger.outbox", "id", job.ID,
 			"topic", job.Topic, "error", err)
 	}
-	again := pause(job.Attempts)
+	again := backoff(job.Attempts)
 	var later interface{ RetryAfter() time.Duration }
-	if errors.As(err, &later) { // the provider has said for how long it wants to be left alone
-		again = max(again, min(later.RetryAfter(), callPauseMax))
+	if errors.As(err, &later) { // honour the provider's Retry-After
+		again = max(again, min(later.RetryAfter(), callBackoffMax))
 	}
-	if errors.Is(err, ErrLimited) { // it was no attempt: however long that lasts, the call is not given up
+	if errors.Is(err, ErrLimited) { // rate limiting does not count as an attempt, so the job never becomes dead
 		return errors.Join(err, s.ledger.OutboxPutOff(ctx, err.Error(), now.Add(again), job.ID))
 	}
 	return errors.Join(err, s.ledger.OutboxFailed(ctx, err.Error(), now.Add(again), callAttemptsMax, now, job.ID))
 }
 
-// countCalls tells the metrics how many calls wait, and how many were given up.
-func (s *Service) countCalls(ctx context.Context) error {
+// updateOutboxMetrics sets the gauges for waiting and dead jobs.
+func (s *Service) updateOutboxMetrics(ctx context.Context) error {
 	calls, err := s.ledger.OutboxCount(ctx)
 	if err != nil {
 		return err
@@ -104,20 +103,20 @@ func (s *Service) countCalls(ctx context.Context) error {
 	return nil
 }
 
-// pause is how long to wait after a number of failed attempts: doubled each time, and a random half of it, so that
-// calls that failed together do not come back together.
-func pause(attempts int32) time.Duration {
-	d := min(callPauseMax, time.Second<<min(attempts, 20))
+// backoff returns the delay after a number of failed attempts. It grows exponentially, with jitter so that jobs that
+// failed together are not retried together.
+func backoff(attempts int32) time.Duration {
+	d := min(callBackoffMax, time.Second<<min(attempts, 20))
 	return d/2 + rand.N(d/2)
 }
 
-// call makes one call of the outbox.
-func (s *Service) call(ctx context.Context, job ledger.OutboxJob) error {
+// dispatchJob passes an outbox job to the handler of its topic.
+func (s *Service) dispatchJob(ctx context.Context, job ledger.OutboxJob) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	switch job.Topic {
 	case steps.TopicVoid, steps.TopicRefund, steps.TopicOrphan, steps.TopicUnsell:
-		var back steps.Back
+		var back steps.Reversal
 		if err := json.Unmarshal(job.Payload, &back); err != nil {
 			return err
 		}
@@ -132,23 +131,24 @@ func (s *Service) call(ctx context.Context, job ledger.OutboxJob) error {
 	if p, ok := s.providers[name].(Deferring); ok {
 		return p.Deferred(ctx, job.Topic, job.Payload, s.config.Now())
 	}
-	return fmt.Errorf("nobody handles the outbox topic %q; if it is a payment provider's, turn the provider on", job.Topic)
+	return fmt.Errorf("no handler for the outbox topic %q; if it belongs to a payment provider, enable that provider",
+		job.Topic)
 }
 
 func (s *Service) provider(name string) (Provider, error) {
 	switch name {
 	case steps.Free:
-		return free{}, nil
+		return freeProvider{}, nil
 	case Desk:
-		return desk{}, nil
+		return boxOfficeProvider{}, nil
 	}
 	if p, ok := s.providers[name]; ok {
 		return p, nil
 	}
-	return nil, fmt.Errorf("the provider %q is not configured any more", name)
+	return nil, fmt.Errorf("the provider %q is no longer configured", name)
 }
 
-// group runs a few functions at once and joins their errors.
+// group runs up to callConcurrency functions concurrently and joins their errors.
 type group struct {
 	wg    sync.WaitGroup
 	slots chan struct{}
@@ -158,7 +158,7 @@ type group struct {
 
 func (g *group) run(f func() error) {
 	if g.slots == nil {
-		g.slots = make(chan struct{}, callsAtOnce)
+		g.slots = make(chan struct{}, callConcurrency)
 	}
 	g.slots <- struct{}{}
 	g.wg.Go(func() {

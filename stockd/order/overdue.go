@@ -16,14 +16,14 @@ const statusTimeout = callTimeout / 2
 
 var errUnresponsive = errors.New("the provider was not queried because its previous query timed out")
 
-// tidyOverdue ends the attempts whose time is up.
-func (s *Service) tidyOverdue(ctx context.Context, stuck bool) error {
-	ids, err := s.ledger.OrdersOverdue(ctx, s.config.Now(), stuck, tidyBatch)
+// sweepOverdue resolves the payment attempts whose deadline has passed.
+func (s *Service) sweepOverdue(ctx context.Context, stuck bool) error {
+	ids, err := s.ledger.OrdersOverdue(ctx, s.config.Now(), stuck, sweepBatch)
 	if err != nil {
 		return err
 	}
 	round := steps.Steps{World: &overdueRound{World: s.steps.World}, Rules: s.steps.Rules}
-	return s.each(ctx, ids, func(ctx context.Context, id uuid.UUID) error {
+	return s.forEachLocal(ctx, ids, func(ctx context.Context, id uuid.UUID) error {
 		ctx, cancel := context.WithTimeout(ctx, statusTimeout+callTimeout)
 		defer cancel()
 		return round.Overdue(ctx, id)

@@ -10,20 +10,18 @@ import (
 	"ticketrush/stockd/order/steps"
 )
 
-// StartPayment begins to pay an order, as steps.Pay does. While an attempt is open, it answers with that attempt's
-// payment and says so (again); the same after a crash in the middle.
+// StartPayment starts a payment attempt; see steps.Steps.Pay. If an attempt is already open, even one that a crash
+// interrupted, it returns that attempt's payment and true.
 //
-// key names the request: a copy of it that comes when its attempt has failed already, out of a network or a process
-// that had stopped, is answered with that attempt's payment.
+// key is the idempotency key. A delayed duplicate of a request returns the original payment, even if that attempt has
+// since failed.
 //
-// ErrNoPayments when the provider is over a limit, away or broken: the attempt stays open, and the same call goes on
-// with it.
-//
-// An order of 0 needs no provider: whichever is named, it is paid with the answer. TooLittle when the provider does not
-// take so small an amount.
+// StartPayment returns ErrNoPayments if the provider is rate limiting or unavailable. The attempt then stays open, and
+// a retry continues it. It returns TooLittle if the total is below the provider's minimum. A free order ignores
+// provider and is paid immediately.
 func (s *Service) StartPayment(ctx context.Context, id, key uuid.UUID, provider,
 	returnURL string) (ledger.Payment, bool, error) {
-	wish := steps.Wish{Provider: provider, Key: key, ReturnURL: returnURL, At: s.config.Now()}
+	req := steps.PayRequest{Provider: provider, Key: key, ReturnURL: returnURL, At: s.config.Now()}
 	o, err := s.Get(ctx, id)
 	if err != nil {
 		return ledger.Payment{}, false, err
@@ -34,16 +32,16 @@ func (s *Service) StartPayment(ctx context.Context, id, key uuid.UUID, provider,
 		}
 	}
 	if o.Total == 0 {
-		wish.Provider = steps.Free
-	} else if err := s.takes(provider, &o); err != nil {
+		req.Provider = steps.Free
+	} else if err := s.checkProvider(provider, &o); err != nil {
 		return ledger.Payment{}, false, err
 	}
-	p, again, err := s.steps.Pay(ctx, &o, &wish)
+	p, again, err := s.steps.Pay(ctx, &o, &req)
 	return p, again, err
 }
 
-// takes says why an order cannot be paid at a provider.
-func (s *Service) takes(provider string, o *ledger.Order) error {
+// checkProvider returns an error if the provider is unknown or the order's total is below its minimum.
+func (s *Service) checkProvider(provider string, o *ledger.Order) error {
 	from, ok := s.providers[provider]
 	if !ok {
 		return ErrNoProvider
@@ -56,13 +54,13 @@ func (s *Service) takes(provider string, o *ledger.Order) error {
 	return nil
 }
 
-// AttemptsLeft is how often an order may still be tried to be paid, after the attempt that is under way.
+// AttemptsLeft returns the number of payment attempts that an order has left after the current one.
 func (s *Service) AttemptsLeft(o *ledger.Order) int32 { return max(0, s.config.Attempts-o.Attempt) }
 
-// AskedMax is how old a request may be that begins an attempt.
+// AskedMax is the maximum age of a request that may begin a payment attempt.
 const AskedMax = steps.AskedMax
 
-// Offer is the offer that waits for the order's buyer; nil when there is none.
+// Offer returns the open offer of replacement seats for an order that was paid late, or nil if there is none.
 func (s *Service) Offer(ctx context.Context, o *ledger.Order) (*ledger.Late, error) {
 	if o.State != Paying {
 		return nil, nil
@@ -74,8 +72,8 @@ func (s *Service) Offer(ctx context.Context, o *ledger.Order) (*ledger.Late, err
 	return &l, err
 }
 
-// AnswerOffer is the buyer's yes or no to the seats that are offered. Yes: the order has them with the answer, and is
-// paid a moment later. No: the money goes back. The same answer twice is one. Errors: ErrNotFound, ErrNoOffer.
+// AnswerOffer accepts or declines the seats offered for a late payment; see steps.Steps.AnswerOffer. It is idempotent.
+// Errors: ErrNotFound, ErrNoOffer.
 func (s *Service) AnswerOffer(ctx context.Context, id uuid.UUID, yes bool) (again bool, err error) {
 	if _, err := s.Get(ctx, id); err != nil {
 		return false, err

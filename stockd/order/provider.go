@@ -15,35 +15,34 @@ import (
 	"ticketrush/stockd/order/steps"
 )
 
-// Why a provider's message is refused.
+// Errors returned by a Provider.
 var (
-	// ErrSignature: the message is not from the provider, or too old.
-	ErrSignature = errors.New("the signature of the payment provider's message does not fit")
-	// ErrMessage: the message is signed but cannot be read.
-	ErrMessage = errors.New("the payment provider's message cannot be read")
-	// ErrDeclined: the provider refuses for good; asking again gives the same answer. A Provider wraps it.
+	// ErrSignature means that a webhook's signature is invalid or too old.
+	ErrSignature = errors.New("the webhook's signature is invalid")
+	// ErrMessage means that a webhook has a valid signature but cannot be parsed.
+	ErrMessage = errors.New("the webhook's body cannot be parsed")
+	// ErrDeclined is wrapped by a Provider for a permanent rejection, which must not be retried.
 	ErrDeclined = steps.ErrDeclined
-	// ErrLimited: the provider takes no more calls just now; this one has to come again. A Provider wraps it.
+	// ErrLimited is wrapped by a Provider for a call that was rate limited and should be retried.
 	ErrLimited = steps.ErrLimited
 )
 
-// Intent is a payment to be created at a provider. ID is the idempotency key: the same intent twice is one payment.
+// Intent describes a payment to create at a provider. ID is the idempotency key.
 type Intent struct {
 	ID        uuid.UUID
 	Order     uuid.UUID
 	Attempt   int32
 	Amount    int64 // minor units of Currency
 	Currency  string
-	ReturnURL string    // where the buyer goes after paying
-	PayBy     time.Time // until when the order waits for this attempt; the same in each repetition
-	Last      bool      // the order is not tried to be paid again after this
+	ReturnURL string    // where the buyer is redirected after paying
+	PayBy     time.Time // the attempt's deadline; does not change on a retry
+	Last      bool      // this is the order's last permitted attempt
 	Sale      *Sale     // set for a SaleRecorder
 	// EventName and Language are for the provider's payment page. They are set with Sale, and do not change on a retry.
 	EventName, Language string
 }
 
-// CancelURL is where the buyer goes without paying: ReturnURL with payment=cancelled in its query, so that the shop
-// knows.
+// CancelURL returns the URL for a buyer who abandons the payment: ReturnURL with the query parameter payment=cancelled.
 func (i Intent) CancelURL() string {
 	u, err := url.Parse(cmp.Or(i.ReturnURL, "/"))
 	if err != nil {
@@ -55,14 +54,13 @@ func (i Intent) CancelURL() string {
 	return u.String()
 }
 
-// Created is a payment at its provider.
+// Created is the result of creating a payment at a provider.
 type Created struct {
-	Ref    string // the provider's name for it
-	PayURL string // where the buyer pays
+	Ref    string // the provider's reference for the payment
+	PayURL string // the provider's payment page
 }
 
-// Kinds of a provider's events, and states of a payment there. PaymentRefunded says that all of a payment has gone
-// back.
+// States of a payment at its provider, also used as Message.Kind. PaymentRefunded means fully refunded.
 const (
 	PaymentCreated    = steps.PaymentCreated
 	PaymentAuthorized = steps.PaymentAuthorized
@@ -72,8 +70,7 @@ const (
 	PaymentRefunded   = steps.PaymentRefunded
 )
 
-// Kinds of a provider's events that are no states of a payment: what became of one refund, and of a dispute. The amount
-// is the refund's, or what is disputed.
+// Values of Message.Kind for refunds and disputes. Message.Amount is then the refunded or disputed amount.
 const (
 	RefundSent    = "refund_sent"
 	RefundFailed  = "refund_failed"
@@ -82,60 +79,59 @@ const (
 	DisputeLost   = "dispute_lost"
 )
 
-// Status is a payment as its provider knows it.
+// Status is the state of a payment as reported by its provider.
 type Status = steps.Status
 
-// Message is one fact that a provider tells.
+// Message is a verified webhook event from a payment provider.
 type Message struct {
 	ID       string    // unique at the provider
-	Ref      string    // a name of the payment at the provider: Created.Ref, or another
-	Also     string    // one more name, which later messages may use; empty: none
-	Payment  uuid.UUID // our id of the payment, where the provider keeps it; else uuid.Nil
-	Shared   bool      // what names no payment of ours is somebody else's at the same account, and is left alone
-	Kind     string    // PaymentAuthorized … or RefundSent …
-	Refund   uuid.UUID // of RefundSent and RefundFailed: the refund that it is about; uuid.Nil when it was not made by us
+	Ref      string    // the provider's reference for the payment: Created.Ref or an alias
+	Also     string    // an optional alias that later messages may use as Ref
+	Payment  uuid.UUID // the ledger's payment ID if the provider stores it, otherwise uuid.Nil
+	Shared   bool      // other systems use the provider account too, so unknown payments are ignored
+	Kind     string    // a payment state, or a refund or dispute kind such as RefundSent
+	Refund   uuid.UUID // the refund's ID for RefundSent and RefundFailed; uuid.Nil for an external refund
 	Amount   int64     // minor units of Currency
 	Currency string
 	At       time.Time
 }
 
-// Provider takes payments: authorise, then capture once the seats are sold, so that money is taken for sold seats only.
-// Every call may be repeated with the same effect. An error that wraps ErrDeclined is final; any other means that the
-// outcome is not known.
+// Provider is a payment provider. Payments are authorised first and captured after the seats are sold, so that buyers
+// are charged only for sold seats. All methods must be idempotent. An error that wraps ErrDeclined is permanent; any
+// other error means that the outcome is unknown.
 //
 // A provider may also capture immediately. Such a payment pays its order like an authorised one, or is refunded.
 // Capture must then succeed without effect, and Void must fail.
 type Provider interface {
 	Name() string
 	Create(ctx context.Context, intent Intent) (Created, error)
-	// Capture takes the authorised amount.
+	// Capture captures the authorised amount.
 	Capture(ctx context.Context, ref string, amount int64) error
-	// Void gives an authorisation back; what was never authorised cannot be paid any more after it.
+	// Void cancels an authorisation. If the payment is not authorised yet, Void prevents it from being paid.
 	Void(ctx context.Context, ref string) error
-	// Refund sends back money that was captured; id is its idempotency key.
+	// Refund refunds a captured amount. id is the idempotency key.
 	Refund(ctx context.Context, ref string, id uuid.UUID, amount int64) error
-	// Status is what the provider knows of a payment.
+	// Status returns the current state of a payment.
 	Status(ctx context.Context, ref string) (Status, error)
-	// Verify checks the signature over the raw body and reads the messages in it. Errors: ErrSignature, ErrMessage.
+	// Verify checks the signature of a webhook's raw body and parses its events. Errors: ErrSignature, ErrMessage.
 	Verify(body []byte, header http.Header, now time.Time) ([]Message, error)
 }
 
-// Bounded is a provider that does not take every amount.
+// Bounded is implemented by providers that have a minimum payment amount.
 type Bounded interface {
-	// Least is the smallest amount that the provider takes in a currency, in minor units; 0 when there is no bound, or
-	// none is known.
+	// Least returns the minimum amount for a currency in minor units, or 0 if there is no known minimum.
 	Least(currency string) int64
 }
 
-// Deferring is a provider that puts calls of its own into the outbox, under topics that begin with its name and a
-// hyphen.
+// Deferring is implemented by providers that enqueue their own outbox jobs. The topics of these jobs start with the
+// provider's name and a hyphen.
 type Deferring interface {
-	// Deferred makes such a call. With an error it is made again.
+	// Deferred runs one of the provider's jobs. The job is retried if it returns an error.
 	Deferred(ctx context.Context, topic string, payload []byte, now time.Time) error
 }
 
-// LeastPayment is the smallest amount that every provider takes in a currency, in minor units, and the provider that
-// sets it; 0 when there is no bound. Orders of 0 need no provider.
+// LeastPayment returns the smallest amount, in minor units, that all providers accept in a currency, and the provider
+// that imposes it. The amount is 0 if there is no minimum. The minimum does not apply to free orders.
 func (s *Service) LeastPayment(currency string) (least int64, provider string) {
 	for name, p := range s.providers {
 		if b, ok := p.(Bounded); ok {
@@ -147,28 +143,29 @@ func (s *Service) LeastPayment(currency string) (least int64, provider string) {
 	return least, provider
 }
 
-// free pays orders of 0: no bank is asked, and each payment has succeeded when it is made. So free orders take every
-// other step that paid ones take.
-type free struct{}
+// freeProvider is the Provider for orders with a total of zero. Its payments succeed immediately, which lets free
+// orders use the same workflow as paid ones.
+type freeProvider struct{}
 
-func (free) Name() string { return steps.Free }
+func (freeProvider) Name() string { return steps.Free }
 
-// Create names the payment by its currency, so that Status needs no books. The buyer is sent where they would go after
-// paying.
-func (free) Create(_ context.Context, in Intent) (Created, error) {
+// Create encodes the currency in the reference, so that Status needs no storage. The payment URL is the return URL.
+func (freeProvider) Create(_ context.Context, in Intent) (Created, error) {
 	if in.Amount != 0 {
-		return Created{}, fmt.Errorf("%w: the order %s costs something", ErrDeclined, in.Order)
+		return Created{}, fmt.Errorf("%w: order %s is not free", ErrDeclined, in.Order)
 	}
 	return Created{Ref: in.Currency + "-" + in.ID.String(), PayURL: in.ReturnURL}, nil
 }
 
-func (free) Capture(context.Context, string, int64) error           { return nil }
-func (free) Void(context.Context, string) error                     { return nil }
-func (free) Refund(context.Context, string, uuid.UUID, int64) error { return nil }
+func (freeProvider) Capture(context.Context, string, int64) error           { return nil }
+func (freeProvider) Void(context.Context, string) error                     { return nil }
+func (freeProvider) Refund(context.Context, string, uuid.UUID, int64) error { return nil }
 
-func (free) Status(_ context.Context, ref string) (Status, error) {
+func (freeProvider) Status(_ context.Context, ref string) (Status, error) {
 	currency, _, _ := strings.Cut(ref, "-")
 	return Status{State: PaymentAuthorized, Currency: currency}, nil
 }
 
-func (free) Verify([]byte, http.Header, time.Time) ([]Message, error) { return nil, ErrSignature }
+func (freeProvider) Verify([]byte, http.Header, time.Time) ([]Message, error) {
+	return nil, ErrSignature
+}

@@ -13,17 +13,17 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// What the tickets of refunded seats say.
+// VoidRefunded is the void reason of tickets whose seats were refunded.
 const (
 	VoidRefunded = "refunded"
 )
 
-// Why a refund is not decided.
+// Errors returned by Refund.
 var (
-	ErrNoLine    = errors.New("a seat is not the order's, or not any more")
-	ErrKeyReused = errors.New("the id was used for another wish")
-	// ErrPassedOn: the buyer wants money for a ticket that somebody else has by now.
-	ErrPassedOn = errors.New("a ticket was passed on, and is its holder's")
+	ErrNoLine    = errors.New("a seat does not belong to the order, or no longer does")
+	ErrKeyReused = errors.New("the ID was already used for a different request")
+	// ErrPassedOn means that the buyer requested a refund for a ticket that was transferred.
+	ErrPassedOn = errors.New("a ticket was transferred and belongs to its new holder")
 )
 
 // CheckedInError rejects a buyer's own refund because it includes seats that are checked in.
@@ -31,13 +31,13 @@ type CheckedInError struct{ Seats []stock.SeatID }
 
 func (e *CheckedInError) Error() string { return fmt.Sprintf("the seats %d are checked in", e.Seats) }
 
-// Refund decides to give money back for seats of an order, or for all that it still has: its tickets are void with the
-// answer, the money and the seats follow by the workers. The same wish twice is one refund (again). Whether who asks
-// may have it is the caller's to know. Errors: ErrNotFound, ErrNoLine, ErrKeyReused, ErrPassedOn, ErrBusy,
-// CheckedInError, IllegalTransition.
-func (s *Service) Refund(ctx context.Context, wish *ledger.RefundWish) (again bool, err error) {
-	code, err := s.steps.Refund(ctx, wish.Order, func() (int32, error) {
-		return s.ledger.RefundDecide(ctx, wish, s.config.Now())
+// Refund commits a refund for some seats of an order, or for all that remain. The tickets are void when it returns; the
+// workers then send the money and release the seats. A repeated request has no effect and sets again. The caller is
+// responsible for authorisation. Errors: ErrNotFound, ErrNoLine, ErrKeyReused, ErrPassedOn, ErrBusy, CheckedInError,
+// IllegalTransition.
+func (s *Service) Refund(ctx context.Context, req *ledger.RefundWish) (again bool, err error) {
+	code, err := s.steps.Refund(ctx, req.Order, func() (int32, error) {
+		return s.ledger.RefundDecide(ctx, req, s.config.Now())
 	})
 	switch {
 	case errors.Is(err, ledger.ErrNotFound):
@@ -48,7 +48,7 @@ func (s *Service) Refund(ctx context.Context, wish *ledger.RefundWish) (again bo
 	switch code {
 	case ledger.RefundDecided:
 		s.metrics.decidedRefunds.Inc()
-		s.callSoon()
+		s.wakeOutbox()
 		return false, nil
 	case ledger.RefundReplay:
 		return true, nil
@@ -57,9 +57,9 @@ func (s *Service) Refund(ctx context.Context, wish *ledger.RefundWish) (again bo
 	case ledger.RefundIDReused:
 		return false, ErrKeyReused
 	case ledger.RefundPassedOn:
-		return false, s.ownRefundError(ctx, wish)
+		return false, s.ownRefundError(ctx, req)
 	case ledger.RefundState, ledger.RefundNothing:
-		o, err := s.Get(ctx, wish.Order)
+		o, err := s.Get(ctx, req.Order)
 		if err != nil {
 			return false, err
 		}
@@ -69,15 +69,15 @@ func (s *Service) Refund(ctx context.Context, wish *ledger.RefundWish) (again bo
 }
 
 // ownRefundError returns the cause of RefundPassedOn, which the ledger also reports for checked-in seats.
-func (s *Service) ownRefundError(ctx context.Context, wish *ledger.RefundWish) error {
-	tickets, err := s.Tickets(ctx, wish.Order)
+func (s *Service) ownRefundError(ctx context.Context, req *ledger.RefundWish) error {
+	tickets, err := s.Tickets(ctx, req.Order)
 	if err != nil {
 		return err
 	}
 	var seats []stock.SeatID
 	for _, t := range tickets {
-		own := !t.Transferred || slices.Contains(wish.Tickets, t.ID)
-		if t.CheckedIn && t.VoidedAt.IsZero() && own && (len(wish.Seats) == 0 || slices.Contains(wish.Seats, t.Seat)) {
+		own := !t.Transferred || slices.Contains(req.Tickets, t.ID)
+		if t.CheckedIn && t.VoidedAt.IsZero() && own && (len(req.Seats) == 0 || slices.Contains(req.Seats, t.Seat)) {
 			seats = append(seats, t.Seat)
 		}
 	}
@@ -87,16 +87,16 @@ func (s *Service) ownRefundError(ctx context.Context, wish *ledger.RefundWish) e
 	return &CheckedInError{Seats: seats}
 }
 
-// Refunds are the refunds of an order, in order of time.
+// Refunds returns the refunds of an order, oldest first.
 func (s *Service) Refunds(ctx context.Context, order uuid.UUID) ([]ledger.Refund, error) {
 	return s.ledger.RefundsOfOrder(ctx, order)
 }
 
-// tidyDisputed sells the pins of orders that came into dispute before their seats were sold.
-func (s *Service) tidyDisputed(ctx context.Context) error {
-	ids, err := s.ledger.OrdersToSell(ctx, tidyBatch)
+// sweepDisputed sells the pinned seats of orders that were disputed before their seats were sold.
+func (s *Service) sweepDisputed(ctx context.Context) error {
+	ids, err := s.ledger.OrdersToSell(ctx, sweepBatch)
 	if err != nil {
 		return err
 	}
-	return s.each(ctx, ids, s.steps.SellPins)
+	return s.forEachLocal(ctx, ids, s.steps.SellPins)
 }

@@ -11,7 +11,7 @@ import (
 
 // rejectRefund stops the retries of a refund that its provider has permanently rejected.
 func (s *Service) rejectRefund(ctx context.Context, job ledger.OutboxJob, cause error) error {
-	var b steps.Back
+	var b steps.Reversal
 	if err := json.Unmarshal(job.Payload, &b); err != nil {
 		return err
 	}

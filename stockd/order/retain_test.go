@@ -37,7 +37,7 @@ func (w *world) named() uuid.UUID {
 		w.t.Fatal(err)
 	}
 	w.rules(ledger.TicketRules{Names: "optional", NameChanges: 3, Transfers: 3})
-	if _, _, err := w.service.NameTicket(w.t.Context(), order.NameWish{Ticket: tickets[0].ID, Name: "Ada Lovelace",
+	if _, _, err := w.service.NameTicket(w.t.Context(), order.NameRequest{Ticket: tickets[0].ID, Name: "Ada Lovelace",
 		Request: uuid.New()}); err != nil {
 		w.t.Fatal(err)
 	}

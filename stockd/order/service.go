@@ -20,61 +20,63 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Stock runs commands at the owner of a segment, wherever that is, and answers after their commit.
+// Stock runs a command at the local or remote owner of its segment and returns after the commit.
 type Stock interface {
 	Do(ctx context.Context, cmd stock.Command) (stock.Answer, error)
 }
 
-// Config says how a Service works. The zero value of a field is its default.
+// Config configures a Service. Zero fields take their default values.
 type Config struct {
-	// TicketKeys: the first signs tickets, those of all are good. Required; the same on all nodes.
+	// TicketKeys are the keys whose ticket signatures are valid. The first signs new tickets. Required, and the same on
+	// all nodes.
 	TicketKeys []ed25519.PrivateKey
-	// WithdrawnKeys have leaked: a ticket that one of them signed is good where the ledger has its code.
+	// WithdrawnKeys are compromised keys. A ticket signed with one is valid only if its code is in the ledger.
 	WithdrawnKeys []ed25519.PrivateKey
-	// Pseudonyms is the key of the pseudonyms of buyers and ticket owners, and of contacts. Required.
+	// Pseudonyms is the key that encrypts contacts and derives the pseudonyms of buyers and ticket owners. Required.
 	Pseudonyms contact.Key
-	// OtherPseudonyms were that key, or are it on other nodes.
+	// OtherPseudonyms are previous keys, and keys that other nodes use during a rotation.
 	OtherPseudonyms []contact.Key
-	// PayFor is how long one attempt to pay may take; after it the provider is asked, and the order paid or expired.
-	// Default 10 minutes: longer keeps seats for people who have left, shorter cuts off slow banks. PayFor and StuckFor
-	// end early where the seats would be kept for more than five minutes beyond the hold's maximum.
+	// PayFor is the timeout of one payment attempt, after which the provider is queried and the order is paid or expires.
+	// Default 10 minutes: longer ties up seats of abandoned orders, and shorter cuts off slow banks. PayFor and StuckFor
+	// are shortened so that seats are never kept more than five minutes beyond the hold's maximum.
 	PayFor time.Duration
-	// Attempts is how often an order may be tried to be paid. Default 3.
+	// Attempts is the maximum number of payment attempts per order. Default 3.
 	Attempts int32
-	// StuckFor is how long a provider that does not answer at the end of an attempt is asked again before the order
-	// expires whatever it says. Default 10 minutes; the seats stay pinned as long.
+	// StuckFor is how long an unresponsive provider is polled after an attempt's deadline before the order expires. The
+	// seats stay pinned meanwhile. Default 10 minutes.
 	StuckFor time.Duration
-	// OfferFor is how long other seats are held for a buyer who paid when the order had ended and whose seats are gone;
-	// then their money goes back. Default 15 minutes: longer gives people time to look, and keeps seats from others.
+	// OfferFor is how long replacement seats are held for a buyer who paid late and lost the original seats. The payment
+	// is refunded afterwards. Default 15 minutes: longer gives the buyer more time but withholds the seats from others.
 	OfferFor time.Duration
-	// Mine says whether this node should follow the orders of a partition. Default: all. Two nodes that follow the same
-	// order do no harm.
+	// Mine reports whether this node's workers handle the orders of a partition. Default: all partitions. It is safe for
+	// two nodes to handle the same order.
 	Mine func(stock.PartitionID) bool
-	// Now is the clock. Default time.Now.
+	// Now returns the current time. Default time.Now.
 	Now func() time.Time
-	// CapturesAtOnce bounds the calls to providers that take money, on this node. Default 256: at 150 ms for each that is
-	// 1,700 per second. Lower it to what a provider allows.
+	// CapturesAtOnce limits this node's concurrent capture calls. Default 256, which allows 1,700 per second at 150 ms
+	// each. Lower it to match the provider's rate limit.
 	CapturesAtOnce int
-	// Issued is told each order whose tickets this node has just committed. It must not wait. Default: nobody is told.
+	// Issued, if set, is called after this node commits an order's tickets. It must not block.
 	Issued func(order uuid.UUID)
-	// Keep says how long personal data are kept. Default: 30 days client addresses and messages of the sandbox, 90 days
-	// what providers sent, 90 days after the event names of ticket holders. Longer helps with disputes, shorter is less to
-	// lose.
+	// Keep sets the retention periods of personal data. Defaults: 30 days for client IP addresses and sandbox messages, 90
+	// days for webhook bodies, and 90 days after the event for ticket holders' names. Longer periods help with disputes;
+	// shorter ones limit the impact of a breach.
 	Keep ledger.Retention
-	// InvoiceEvery is how often this node makes the invoices and credit notes that nobody has asked for. Default: never.
+	// InvoiceEvery is the interval at which this node creates missing invoices and credit notes. By default they are
+	// created only on request.
 	InvoiceEvery time.Duration
-	// Every is how often the workers look for what is left to do. Default 1 second.
+	// Every is the polling interval of the background workers. Default 1 second.
 	Every time.Duration
 	// Admissions holds the check-ins that the nodes share. Default: a memory without peers.
 	Admissions *admission.Memory
 }
 
-func (c *Config) fill() error {
+func (c *Config) setDefaults() error {
 	if len(c.TicketKeys) == 0 {
-		return errors.New("there is no key to sign tickets with")
+		return errors.New("no ticket signing key is configured")
 	}
 	if len(c.Pseudonyms) == 0 {
-		return errors.New("there is no key for the pseudonyms of buyers")
+		return errors.New("no pseudonym key is configured")
 	}
 	if c.PayFor <= 0 {
 		c.PayFor = 10 * time.Minute
@@ -103,22 +105,22 @@ func (c *Config) fill() error {
 	if c.Admissions == nil {
 		c.Admissions = &admission.Memory{}
 	}
-	c.Keep = kept(c.Keep)
+	c.Keep = retentionWithDefaults(c.Keep)
 	if c.Every <= 0 {
 		c.Every = time.Second
 	}
 	return nil
 }
 
-// Limits of what is under way at once.
+// Concurrency limit and batch sizes.
 const (
-	followMax = 1024 // more is left to the worker that looks every second
+	followMax = 1024 // further orders are left to the periodic sweep
 	decideMax = 64
 	issueMax  = 64
 	readMax   = 256
 )
 
-// lateHold is how long seats are held for an order that takes them over: longer than it looks for them.
+// lateHold is the TTL of a hold for a late payment. It exceeds the time spent searching for seats.
 const lateHold = 10 * time.Minute
 
 // payGrace is how long a payment may outlast its hold's maximum. The manual promises five minutes; the remainder is
@@ -128,7 +130,7 @@ const payGrace = 4*time.Minute + 30*time.Second
 // Service opens orders, takes payments and issues tickets. It is safe for concurrent use.
 type Service struct {
 	config    Config
-	ledger    *ledger.DB
+	ledger    store
 	stock     Stock
 	providers map[string]Provider
 	log       *slog.Logger
@@ -139,21 +141,21 @@ type Service struct {
 	facts    *batch.Batcher[ledger.PaymentFact, ledger.FactVerdict]
 	paid     *batch.Batcher[uuid.UUID, *ledger.PaidOrder]
 	issues   *batch.Batcher[ledger.NewIssue, int32]
-	captures chan struct{} // permits
-	calls    chan struct{} // wakes the worker of the outbox
+	captures chan struct{} // semaphore for concurrent captures
+	calls    chan struct{} // wakes the outbox worker
 
-	mu        sync.Mutex         // guards what follows
-	following map[uuid.UUID]bool // orders that some goroutine follows
-	running   context.Context    // of the workers; nil: they do not run
+	mu        sync.Mutex         // guards the fields below
+	following map[uuid.UUID]bool // orders for which Follow is running in the background
+	running   context.Context    // the workers' context; nil while they are stopped
 	stop      context.CancelFunc
 
 	done sync.WaitGroup
 }
 
-// New makes a Service; Start starts its workers. The registerer may be nil.
+// New returns a Service. Call Start to run its background workers. reg may be nil.
 func New(config Config, l *ledger.DB, st Stock, providers map[string]Provider, log *slog.Logger,
 	reg prometheus.Registerer) (*Service, error) {
-	if err := config.fill(); err != nil {
+	if err := config.setDefaults(); err != nil {
 		return nil, err
 	}
 	s := &Service{
@@ -163,40 +165,41 @@ func New(config Config, l *ledger.DB, st Stock, providers map[string]Provider, l
 	s.steps = steps.Steps{World: world{l, s}, Rules: steps.Rules{Attempts: config.Attempts, PayFor: config.PayFor,
 		StuckFor: config.StuckFor, OfferFor: config.OfferFor, LateHold: lateHold, PayGrace: payGrace}}
 	s.contacts = contact.NewBook(l, config.Pseudonyms, config.OtherPseudonyms...)
-	s.facts = batch.New(decideMax, s.decide)
+	s.facts = batch.New(decideMax, s.commitEvents)
 	s.paid = batch.New(readMax, s.readPaid)
 	s.issues = batch.New(issueMax, s.issueAll)
 	return s, nil
 }
 
-// Start starts the workers: those that follow what was decided, calls to providers, and the one that looks for what is
-// left to do.
+// Start starts the background workers: the outbox, the sweep for unfinished orders, the restoring of check-ins, data
+// retention and invoicing.
 func (s *Service) Start() {
 	ctx, cancel := context.WithCancel(context.Background())
 	s.mu.Lock()
 	s.running, s.stop = ctx, cancel
 	s.mu.Unlock()
-	s.done.Go(func() { s.outbox(ctx) })
-	s.every(ctx, s.config.Every, "some orders could not be tidied up", s.tidy())
-	s.every(ctx, s.config.Every, "check-ins could not be compared with the ledger", s.admissionsWorker())
-	s.every(ctx, retainEvery, "what is past its time could not all be ended", s.Retain)
-	s.every(ctx, retainEvery, "addresses of guests could not all be encrypted", s.contacts.SealGuests)
-	if s.config.InvoiceEvery > 0 { // the documents that nobody has asked for
-		s.every(ctx, s.config.InvoiceEvery, "invoices and credit notes could not all be made",
+	s.done.Go(func() { s.runOutbox(ctx) })
+	s.startWorker(ctx, s.config.Every, "failed to process some unfinished orders", s.sweepWorker())
+	s.startWorker(ctx, s.config.Every, "failed to compare check-ins with the ledger", s.admissionsWorker())
+	s.startWorker(ctx, retainEvery, "failed to remove data past its retention period", s.Retain)
+	s.startWorker(ctx, retainEvery, "failed to encrypt guest addresses", s.contacts.SealGuests)
+	if s.config.InvoiceEvery > 0 {
+		s.startWorker(ctx, s.config.InvoiceEvery, "failed to create invoices and credit notes",
 			func(ctx context.Context) error { _, err := s.MakeInvoices(ctx); return err })
 	}
 }
 
-// every starts a worker that works at a steady pace until ctx ends. fault says what an error means.
-func (s *Service) every(ctx context.Context, pace time.Duration, fault string, work func(context.Context) error) {
+// startWorker calls work at every interval until ctx is cancelled, and logs its errors with failureMsg.
+func (s *Service) startWorker(ctx context.Context, interval time.Duration, failureMsg string,
+	work func(context.Context) error) {
 	s.done.Go(func() {
-		tick := time.NewTicker(pace)
+		tick := time.NewTicker(interval)
 		defer tick.Stop()
 		for {
 			select {
 			case <-tick.C:
 				if err := work(ctx); err != nil && ctx.Err() == nil && !errors.Is(err, ledger.ErrHalted) {
-					s.log.Warn(fault+"; it is tried again", "error", err)
+					s.log.Warn(failureMsg+"; will retry", "error", err)
 				}
 			case <-ctx.Done():
 				return
@@ -205,8 +208,7 @@ func (s *Service) every(ctx context.Context, pace time.Duration, fault string, w
 	})
 }
 
-// Stop ends the workers and waits for them. What they had begun is finished by another node, or by this one after its
-// next start.
+// Stop stops the workers and waits for them. Another node, or this one after a restart, resumes their unfinished work.
 func (s *Service) Stop() {
 	s.mu.Lock()
 	if s.stop != nil {
@@ -221,15 +223,15 @@ func (s *Service) Stop() {
 	s.contacts.Rest()
 }
 
-// Contacts are the buyers of the orders.
+// Contacts returns the store of buyers' contact details.
 func (s *Service) Contacts() *contact.Book { return s.contacts }
 
-// TicketKeys are the public keys by which gates check this service's tickets.
+// TicketKeys returns the public keys with which gates verify this service's tickets.
 func (s *Service) TicketKeys() TicketKeys {
 	return TicketKeys{Good: PublicKeys(s.config.TicketKeys), Withdrawn: PublicKeys(s.config.WithdrawnKeys)}
 }
 
-// PublicKeys are the public halves of keys.
+// PublicKeys returns the public key of each private key.
 func PublicKeys(keys []ed25519.PrivateKey) []ed25519.PublicKey {
 	public := make([]ed25519.PublicKey, 0, len(keys))
 	for _, key := range keys {
@@ -238,21 +240,21 @@ func PublicKeys(keys []ed25519.PrivateKey) []ed25519.PublicKey {
 	return public
 }
 
-// ErrNoProvider: an order cannot be paid there.
-var ErrNoProvider = errors.New("there is no such payment provider")
+// ErrNoProvider means that the requested payment provider is not configured.
+var ErrNoProvider = errors.New("unknown payment provider")
 
-// TooLittle says that a provider does not take payments as small as an order's.
+// TooLittle is the error for an order whose total is below the provider's minimum amount.
 type TooLittle struct {
 	Provider, Currency string
 	Least, Total       int64 // minor units of Currency
 }
 
 func (e *TooLittle) Error() string {
-	return fmt.Sprintf("%s takes %d minor units of %s at least, and the order is %d", e.Provider,
+	return fmt.Sprintf("%s requires at least %d minor units of %s, but the order total is %d", e.Provider,
 		e.Least, e.Currency, e.Total)
 }
 
-// Get reads an order; ErrNotFound when there is none.
+// Get returns an order, or ErrNotFound.
 func (s *Service) Get(ctx context.Context, id uuid.UUID) (ledger.Order, error) {
 	o, err := s.ledger.OrderGet(ctx, id)
 	if errors.Is(err, ledger.ErrNotFound) {

@@ -5,7 +5,7 @@ import "ticketrush/stockd/order/steps"
 // State is the state of an order.
 type State = steps.State
 
-// The states of an order; package steps has what may follow what.
+// States and events of an order. Package steps defines the transitions.
 const (
 	PendingPayment = steps.PendingPayment
 	Paying         = steps.Paying
@@ -23,13 +23,13 @@ const (
 	EventCancel   = steps.EventCancel
 )
 
-// IllegalTransition says that an order is in a state in which what was asked cannot happen.
+// IllegalTransition is the error for an operation that the order's current state does not allow.
 type IllegalTransition = steps.IllegalTransition
 
-// Refused carries the answer of the stock that stopped something.
+// Refused is the error for a stock command that the owner rejected.
 type Refused = steps.Refused
 
-// Errors of the paths of an order.
+// Errors of the order workflows; see package steps.
 var (
 	ErrNotFound       = steps.ErrNotFound
 	ErrBusy           = steps.ErrBusy

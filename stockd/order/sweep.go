@@ -12,102 +12,103 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// How much a worker takes at once, how long it leaves a paid order to whoever decided it, and in how many rounds it
-// counts once the calls to be made.
+// sweepBatch is the number of orders per sweep query. followGrace is how long the sweep leaves a paid order to the node
+// that committed the payment. The outbox metrics are updated every countRounds sweeps.
 const (
-	tidyBatch   = 256
+	sweepBatch  = 256
 	followGrace = 2 * time.Second
 	countRounds = 15
 )
 
-// tidy returns the worker that looks for whatever a crash, a lost message or a silent provider has left undone.
-func (s *Service) tidy() func(context.Context) error {
+// sweepWorker returns the periodic job that resumes work interrupted by a crash, a lost webhook or an unresponsive
+// provider.
+func (s *Service) sweepWorker() func(context.Context) error {
 	round := 0
 	return func(ctx context.Context) error {
-		err := s.tidyOnce(ctx, false)
+		err := s.sweep(ctx, false)
 		if round++; round%countRounds == 1 {
-			err = errors.Join(err, s.countCalls(ctx))
+			err = errors.Join(err, s.updateOutboxMetrics(ctx))
 		}
 		return err
 	}
 }
 
-// Tidy does once what is left to do: ends overdue attempts, undoes loose pins, follows paid orders, refunds those of
-// cancelled events, makes the calls of the outbox.
+// Tidy runs one round of background work. It resolves overdue attempts, removes stale pins, fulfils paid orders,
+// refunds the orders of cancelled events and runs the outbox jobs.
 func (s *Service) Tidy(ctx context.Context) error {
-	return errors.Join(s.tidyOnce(ctx, true), s.makeCalls(ctx), s.countCalls(ctx))
+	return errors.Join(s.sweep(ctx, true), s.drainOutbox(ctx), s.updateOutboxMetrics(ctx))
 }
 
-func (s *Service) tidyOnce(ctx context.Context, stuck bool) error {
+func (s *Service) sweep(ctx context.Context, stuck bool) error {
 	if halted, err := s.ledger.Halted(ctx); err != nil {
 		return err
 	} else if halted {
-		return s.tidyPins(ctx)
+		return s.sweepPins(ctx)
 	}
 	// Stored events come first: they may pay orders that became overdue during a halt.
-	return errors.Join(s.applyDeferred(ctx), s.tidyOverdue(ctx, stuck), s.tidyPins(ctx), s.tidyPaid(ctx),
-		s.tidyMass(ctx), s.tidyDisputed(ctx), s.tidyLate(ctx))
+	return errors.Join(s.applyDeferred(ctx), s.sweepOverdue(ctx, stuck), s.sweepPins(ctx), s.sweepPaid(ctx),
+		s.sweepMassRefunds(ctx), s.sweepDisputed(ctx), s.sweepLate(ctx))
 }
 
-func (s *Service) mine(order uuid.UUID) bool { return s.config.Mine(stock.CoordinatorOf(order)) }
+func (s *Service) isLocal(order uuid.UUID) bool { return s.config.Mine(stock.CoordinatorOf(order)) }
 
-func (s *Service) tidyPins(ctx context.Context) error {
-	pins, err := s.ledger.LoosePins(ctx, tidyBatch)
+func (s *Service) sweepPins(ctx context.Context) error {
+	pins, err := s.ledger.LoosePins(ctx, sweepBatch)
 	if err != nil {
 		return err
 	}
 	var g group
 	for _, p := range pins {
-		if s.mine(p.ID) {
+		if s.isLocal(p.ID) {
 			g.run(func() error { return s.steps.Unpin(ctx, &p) })
 		}
 	}
 	return g.wait()
 }
 
-func (s *Service) tidyPaid(ctx context.Context) error {
-	ids, err := s.ledger.OrdersToFollow(ctx, s.config.Now().Add(-followGrace), tidyBatch)
+func (s *Service) sweepPaid(ctx context.Context) error {
+	ids, err := s.ledger.OrdersToFollow(ctx, s.config.Now().Add(-followGrace), sweepBatch)
 	if err != nil {
 		return err
 	}
 	for _, id := range ids {
-		if s.mine(id) {
+		if s.isLocal(id) {
 			s.followSoon(id)
 		}
 	}
 	return nil
 }
 
-// each does something for the orders of this node, a few at a time.
-func (s *Service) each(ctx context.Context, ids []uuid.UUID, do func(context.Context, uuid.UUID) error) error {
+// forEachLocal calls do, with bounded concurrency, for each of the orders that this node handles.
+func (s *Service) forEachLocal(ctx context.Context, ids []uuid.UUID, do func(context.Context, uuid.UUID) error) error {
 	var g group
 	for _, id := range ids {
-		if s.mine(id) {
+		if s.isLocal(id) {
 			g.run(func() error { return do(ctx, id) })
 		}
 	}
 	return g.wait()
 }
 
-// tidyLate goes on with late payments.
-func (s *Service) tidyLate(ctx context.Context) error {
-	ids, err := s.ledger.LateOpen(ctx, s.config.Now(), tidyBatch)
+// sweepLate advances the unresolved late payments.
+func (s *Service) sweepLate(ctx context.Context) error {
+	ids, err := s.ledger.LateOpen(ctx, s.config.Now(), sweepBatch)
 	if err != nil {
 		return err
 	}
-	return s.each(ctx, ids, s.steps.Late)
+	return s.forEachLocal(ctx, ids, s.steps.Late)
 }
 
-// massBatch is how many refunds of a cancelled event are decided in one commit; massSteps is how many commits one round
-// of the worker makes, so that a hall of a million does not keep it from its other work.
+// massBatch is the number of refunds per commit for a cancelled event. massSteps limits the commits per sweep, so that
+// a large event does not starve the sweep's other work.
 const (
 	massBatch = 64
 	massSteps = 32
 )
 
-// tidyMass goes on with the mass refunds of cancelled events. Where it stopped is in the ledger: an order that is still
-// to be refunded.
-func (s *Service) tidyMass(ctx context.Context) error {
+// sweepMassRefunds continues the mass refunds of cancelled events. It needs no checkpoint, because the ledger selects
+// the orders that have not been refunded yet.
+func (s *Service) sweepMassRefunds(ctx context.Context) error {
 	open, err := s.ledger.MassRefundsOpen(ctx)
 	for _, mass := range open {
 		err = errors.Join(err, s.massRefund(ctx, mass))
@@ -123,20 +124,20 @@ func (s *Service) massRefund(ctx context.Context, mass uuid.UUID) error {
 			return err
 		}
 		after = last
-		s.callSoon()
+		s.wakeOutbox()
 	}
 	return nil
 }
 
-// How often what is past its time is ended, how many rows of a kind at once, and in how many calls of a round: a
-// backlog of months must not keep the ledger from selling.
+// The retention job's interval, rows per kind and batch, and batches per run. The limits keep a large backlog from
+// slowing down sales.
 const (
 	retainEvery = time.Minute
 	retainMax   = 500
 	retainCalls = 20
 )
 
-// Retain ends once what is past its time, in bounded portions.
+// Retain deletes or anonymises data past its retention period, in a bounded number of batches.
 func (s *Service) Retain(ctx context.Context) error {
 	for range retainCalls {
 		ended, err := s.ledger.Retain(ctx, s.config.Keep, retainMax, s.config.Now())
@@ -152,9 +153,9 @@ func (s *Service) Retain(ctx context.Context) error {
 
 const day = 24 * time.Hour
 
-// kept fills in how long personal data are kept without another word. What providers sent is kept for longer than a
-// refund, or a first look at a dispute, takes.
-func kept(keep ledger.Retention) ledger.Retention {
+// retentionWithDefaults fills in the default retention periods. Webhook bodies are kept long enough to cover a refund
+// or the first review of a dispute.
+func retentionWithDefaults(keep ledger.Retention) ledger.Retention {
 	keep.ClientIP = cmp.Or(keep.ClientIP, 30*day)
 	keep.Names = cmp.Or(keep.Names, 90*day)
 	keep.Messages = cmp.Or(keep.Messages, 30*day)

@@ -69,8 +69,8 @@ func (w *world) live(id uuid.UUID, seat stock.SeatID) (found []ledger.Ticket) {
 	return found
 }
 
-func name(ticket uuid.UUID, who string) order.NameWish {
-	return order.NameWish{Ticket: ticket, Request: uuid.New(), Fingerprint: uuid.New(), Name: who}
+func name(ticket uuid.UUID, who string) order.NameRequest {
+	return order.NameRequest{Ticket: ticket, Request: uuid.New(), Fingerprint: uuid.New(), Name: who}
 }
 
 func TestTicketsChange(t *testing.T) {

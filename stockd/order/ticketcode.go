@@ -14,22 +14,22 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// ErrTicketCode says that a code is not a ticket that was signed with the key. The text tells why.
+// ErrTicketCode means that a ticket code is malformed or its signature is invalid. The wrapping error gives the cause.
 var ErrTicketCode = errors.New("not a valid ticket code")
 
-// ErrTicketSignature says why, where it matters to who stands at a gate; it is an ErrTicketCode too.
+// ErrTicketSignature is wrapped together with ErrTicketCode if no key verifies the signature.
 var ErrTicketSignature = errors.New("the signature is of none of the keys")
 
-// The layout of a ticket's code: version 1, a byte that is 1, event 16, ticket 16, seat 8, type 2, valid from 5, valid
-// until 5, holder 8; then the Ed25519 signature over a domain string and all that. Integers are big endian; times are
-// seconds since 1970. The whole is base64url.
+// A ticket code is the base64url encoding of these fields, with sizes in bytes: version (1), a constant 1 (1), event
+// (16), ticket (16), seat (8), type (2), valid from (5), valid until (5), holder (8), and an Ed25519 signature of
+// ticketDomain followed by the fields. Integers are big-endian, and times are Unix seconds.
 const (
 	ticketVersion = 1
 	ticketBytes   = 1 + 1 + 16 + 16 + 8 + 2 + 5 + 5 + 8
 	ticketDomain  = "ticketrush/ticket/v1"
 )
 
-// TicketCode is what a ticket's code says. A gate can check it with the public key alone.
+// TicketCode is the content of a ticket's signed code. A gate can verify it offline with the public key.
 type TicketCode struct {
 	Event      uuid.UUID
 	Ticket     uuid.UUID
@@ -37,13 +37,12 @@ type TicketCode struct {
 	Type       int16
 	ValidFrom  time.Time
 	ValidUntil time.Time
-	Holder     [8]byte // a truncated hash; zero when tickets carry no name
-	// Withdrawn says that the key that signed the code has leaked: then only a list of the codes that were issued proves
-	// it.
+	Holder     [8]byte // the HolderHash; zero if the ticket has no name
+	// Withdrawn is set if the signing key is compromised. The code must then be checked against the issued codes.
 	Withdrawn bool
 }
 
-// Sign is the text of a code.
+// Sign returns the encoded code, signed with key.
 func (c TicketCode) Sign(key ed25519.PrivateKey) string {
 	b := make([]byte, 0, ticketBytes+ed25519.SignatureSize)
 	b = append(b, ticketVersion, 1)
@@ -58,15 +57,13 @@ func (c TicketCode) Sign(key ed25519.PrivateKey) string {
 	return base64.RawURLEncoding.EncodeToString(b)
 }
 
-// TicketKeys are the public keys that tickets are checked with. They are few, so all are tried: a code does not say
-// which one signed it.
+// TicketKeys holds the public keys that verify tickets. A code has no key ID, so each key is tried in turn.
 type TicketKeys struct {
-	Good      []ed25519.PublicKey // the first is of the key that signs new tickets
-	Withdrawn []ed25519.PublicKey // of keys that have leaked
+	Good      []ed25519.PublicKey // the first belongs to the current signing key
+	Withdrawn []ed25519.PublicKey // compromised keys
 }
 
-// Parse reads and checks a code, whatever the time is. Whether the ticket was voided since is for the list of
-// revocations.
+// Parse decodes a code and verifies its signature. It checks neither the validity period nor revocation.
 func (k TicketKeys) Parse(text string) (TicketCode, error) {
 	b, err := decodeBase64URL(text)
 	if err != nil {
@@ -88,8 +85,8 @@ func (k TicketKeys) Parse(text string) (TicketCode, error) {
 	}
 	c := TicketCode{
 		Event: uuid.UUID(body[2:18]), Ticket: uuid.UUID(body[18:34]), Seat: stock.SeatID(binary.BigEndian.Uint64(body[34:])),
-		Type: int16(binary.BigEndian.Uint16(body[42:])), ValidFrom: seconds(body[44:]), ValidUntil: seconds(body[49:]),
-		Withdrawn: !good,
+		Type: int16(binary.BigEndian.Uint16(body[42:])), ValidFrom: decodeSeconds(body[44:]),
+		ValidUntil: decodeSeconds(body[49:]), Withdrawn: !good,
 	}
 	copy(c.Holder[:], body[54:])
 	return c, nil
@@ -100,6 +97,6 @@ func appendSeconds(b []byte, t time.Time) []byte {
 	return append(b, byte(s>>32), byte(s>>24), byte(s>>16), byte(s>>8), byte(s))
 }
 
-func seconds(b []byte) time.Time {
+func decodeSeconds(b []byte) time.Time {
 	return time.Unix(int64(b[0])<<32|int64(binary.BigEndian.Uint32(b[1:])), 0).UTC()
 }

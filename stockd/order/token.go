@@ -15,33 +15,33 @@ import (
 	"github.com/google/uuid"
 )
 
-// ErrToken says that a token is not one of ours for this thing. Why is not told to its bearer.
-var ErrToken = errors.New("the token does not fit")
+// ErrToken means that a token is invalid or belongs to another object. It deliberately does not reveal which.
+var ErrToken = errors.New("invalid token")
 
-// tokenStart is what a token begins with: its version, and a number that once named a key.
-const tokenStart = "sh1.1."
+// tokenPrefix consists of the format version and a former key ID that is now constant.
+const tokenPrefix = "sh1.1."
 
-// Purposes of a token: one for each kind of thing, so that a hold's token never opens an order.
+// Token purposes. The purpose is signed, so that a hold's token cannot be used for an order.
 const (
 	PurposeHold   = "hold"
 	PurposeOrder  = "order"
-	PurposeTicket = "ticket" // of a ticket that changed hands: its order's token does not open it
+	PurposeTicket = "ticket" // for a transferred ticket, to which the order's token gives no access
 )
 
-// Tokens makes and checks the bearer tokens of holds and orders: `sh1.1.payload.mac`. A token proves that its bearer
-// made the thing; it says nothing about what became of it. It is safe for concurrent use.
+// Tokens creates and verifies the bearer tokens of holds and orders, in the format `sh1.1.payload.mac`. A token proves
+// that its bearer created the object, and carries no state. Tokens is safe for concurrent use.
 type Tokens struct {
-	keys []*tokenKey // the first makes new ones
+	keys []*tokenKey // the first signs new tokens
 }
 
-// tokenKey keeps HMACs for reuse: setting one up costs more than signing a token.
+// tokenKey pools the HMACs of one key, because creating an HMAC costs more than signing a token.
 type tokenKey struct{ macs sync.Pool }
 
-// NewTokens uses keys of 32 bytes, the same on all nodes. The first makes tokens, those of all are accepted: an order's
-// token is shown again years later, and nodes change to another key one after the other.
+// NewTokens returns a Tokens for 32-byte keys, which must be the same on all nodes. The first key signs and all keys
+// verify, because order tokens are used for years and nodes rotate keys one at a time.
 func NewTokens(keys ...[]byte) (*Tokens, error) {
 	if len(keys) == 0 {
-		return nil, errors.New("there is no key for hold and order tokens")
+		return nil, errors.New("no key is configured for hold and order tokens")
 	}
 	t := &Tokens{}
 	for _, key := range keys {
@@ -53,12 +53,12 @@ func NewTokens(keys ...[]byte) (*Tokens, error) {
 	return t, nil
 }
 
-// New is the token of a thing.
+// New returns the token for a purpose and ID.
 func (t *Tokens) New(purpose string, id uuid.UUID) string {
-	return tokenStart + sealed(id[:], tokenMAC(t.keys[0], purpose, id[:]))
+	return tokenPrefix + encodeSigned(id[:], tokenMAC(t.keys[0], purpose, id[:]))
 }
 
-// Check says whether text is the token of a thing; ErrToken if not.
+// Check returns ErrToken unless text is a valid token for purpose and id.
 func (t *Tokens) Check(purpose, text string, id uuid.UUID) error {
 	got, err := t.Verify(purpose, text)
 	if err != nil || got != id {
@@ -67,9 +67,9 @@ func (t *Tokens) Check(purpose, text string, id uuid.UUID) error {
 	return nil
 }
 
-// Verify reads the id out of a token of the purpose; ErrToken if it is none of ours.
+// Verify returns the ID in a token, or ErrToken if the token is not valid for purpose.
 func (t *Tokens) Verify(purpose, text string) (id uuid.UUID, err error) {
-	payload, ok := t.open(tokenStart, text, len(id), func(key *tokenKey, payload []byte) []byte {
+	payload, ok := t.open(tokenPrefix, text, len(id), func(key *tokenKey, payload []byte) []byte {
 		return tokenMAC(key, purpose, payload)
 	})
 	if !ok {
@@ -78,13 +78,13 @@ func (t *Tokens) Verify(purpose, text string) (id uuid.UUID, err error) {
 	return uuid.UUID(payload), nil
 }
 
-func sealed(payload, mac []byte) string {
+func encodeSigned(payload, mac []byte) string {
 	return base64.RawURLEncoding.EncodeToString(payload) + "." + base64.RawURLEncoding.EncodeToString(mac)
 }
 
-// open reads what sealed wrote after start, if one of the keys made its MAC.
-func (t *Tokens) open(start, text string, size int, mac func(*tokenKey, []byte) []byte) (payload []byte, ok bool) {
-	rest, ours := strings.CutPrefix(text, start)
+// open decodes prefix followed by the output of encodeSigned, and reports whether any key verifies the MAC.
+func (t *Tokens) open(prefix, text string, size int, mac func(*tokenKey, []byte) []byte) (payload []byte, ok bool) {
+	rest, ours := strings.CutPrefix(text, prefix)
 	first, second, _ := strings.Cut(rest, ".")
 	payload, err1 := decodeBase64URL(first)
 	seal, err2 := decodeBase64URL(second)
@@ -103,45 +103,45 @@ func tokenMAC(key *tokenKey, purpose string, id []byte) []byte {
 	return h.Sum(nil)[:16]
 }
 
-// ErrLinkOver says that an order's link was one, and that its time is over.
-var ErrLinkOver = errors.New("the link's time is over")
+// ErrLinkOver means that an order link is authentic but has expired.
+var ErrLinkOver = errors.New("the link has expired")
 
 const (
-	linkStart   = "sl1.1."
+	linkPrefix  = "sl1.1."
 	linkPurpose = "link"
 	linkBytes   = 16 + 5
 )
 
-// Link is the signed text that opens an order on another device until a time: `sl1.1.payload.mac`. It stands behind the
-// # of an address, which browsers do not send: so it is in no log.
+// Link returns a signed string, `sl1.1.payload.mac`, that gives access to an order on another device until the given
+// time. It belongs in a URL fragment, which browsers do not send, so it appears in no log.
 func (t *Tokens) Link(id uuid.UUID, until time.Time) string {
 	payload := appendSeconds(id[:16:16], until)
-	return linkStart + sealed(payload, linkMAC(t.keys[0], payload))
+	return linkPrefix + encodeSigned(payload, linkMAC(t.keys[0], payload))
 }
 
-// OpenLink reads the order out of a link, and until when it opens it; ErrToken when it is none of ours, ErrLinkOver
-// when its time is over.
+// OpenLink verifies a link and returns its order ID and expiry. It returns ErrToken if the link is invalid and
+// ErrLinkOver if it has expired.
 func (t *Tokens) OpenLink(text string, now time.Time) (id uuid.UUID, until time.Time, err error) {
-	payload, ok := t.open(linkStart, text, linkBytes, linkMAC)
+	payload, ok := t.open(linkPrefix, text, linkBytes, linkMAC)
 	if !ok {
 		return id, until, ErrToken
 	}
-	if until = seconds(payload[16:]); now.After(until) {
+	if until = decodeSeconds(payload[16:]); now.After(until) {
 		return id, until, ErrLinkOver
 	}
 	return uuid.UUID(payload[:16]), until, nil
 }
 
-// linkMAC is over the id and the end together: two halves of one MAC'd id, so that a link is never a token of the
-// order, nor the other way round.
+// linkMAC authenticates the order ID and the expiry. It uses its own purpose, so that links and order tokens are not
+// interchangeable.
 func linkMAC(key *tokenKey, payload []byte) []byte {
 	return tokenMAC(key, linkPurpose+string(payload[16:]), payload[:16])
 }
 
 var errBase64URL = errors.New("it is not base64url")
 
-// decodeBase64URL reads base64url without padding in its one spelling. The decoder of the standard library skips line
-// breaks wherever they are, even when it is strict: one token would be many texts.
+// decodeBase64URL decodes canonical, unpadded base64url. It rejects line breaks, which the standard decoder skips even
+// in strict mode, so that each token has exactly one encoding.
 func decodeBase64URL(text string) ([]byte, error) {
 	if strings.ContainsAny(text, "\r\n") {
 		return nil, errBase64URL

@@ -9,26 +9,26 @@ import (
 // BoundToken is the content of a token that was issued to an API key. The caller must accept it only until its expiry,
 // and only while that key is valid.
 type BoundToken struct {
-	ID    uuid.UUID // of the hold, order or ticket
+	ID    uuid.UUID // the hold, order or ticket
 	Key   uuid.UUID
 	Until time.Time
 }
 
-// Bind returns the text of a bound token. It has the form of a link, and that of an order serves as one.
+// Bind returns a signed bound token. It has the format of a link, and a bound order token can be used as one.
 func (t *Tokens) Bind(purpose string, b BoundToken) string {
 	payload := append(appendSeconds(b.ID[:], b.Until), b.Key[:]...)
-	return linkStart + sealed(payload, boundMAC(t.keys[0], purpose, payload))
+	return linkPrefix + encodeSigned(payload, boundMAC(t.keys[0], purpose, payload))
 }
 
 // OpenBound verifies the signature of a bound token and returns its content. It does not check the expiry.
 func (t *Tokens) OpenBound(purpose, text string) (b BoundToken, ok bool) {
-	payload, ok := t.open(linkStart, text, linkBytes+len(b.Key), func(key *tokenKey, payload []byte) []byte {
+	payload, ok := t.open(linkPrefix, text, linkBytes+len(b.Key), func(key *tokenKey, payload []byte) []byte {
 		return boundMAC(key, purpose, payload)
 	})
 	if !ok {
 		return b, false
 	}
-	return BoundToken{ID: uuid.UUID(payload[:16]), Until: seconds(payload[16:linkBytes]),
+	return BoundToken{ID: uuid.UUID(payload[:16]), Until: decodeSeconds(payload[16:linkBytes]),
 		Key: uuid.UUID(payload[linkBytes:])}, true
 }
 

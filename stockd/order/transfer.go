@@ -17,31 +17,32 @@ import (
 	"ticketrush/ledger"
 )
 
-// offerCodeBytes is the length of an offer's code before it is written as text: 100 bits, which nobody guesses, and 20
-// characters to read out.
+// offerCodeBytes is the number of MAC bytes from which a transfer code is encoded. The code keeps 20 characters, or 100
+// bits: too many to guess, and few enough to read aloud.
 const offerCodeBytes = 13
 
 const offerCodeChars = 20
 
-// offerText writes codes without the letters that people take for others.
-var offerText = base32.NewEncoding("ABCDEFGHJKLMNPQRSTUVWXYZ23456789").WithPadding(base32.NoPadding)
+// offerEncoding is base32 without the easily confused characters I, O, 0 and 1.
+var offerEncoding = base32.NewEncoding("ABCDEFGHJKLMNPQRSTUVWXYZ23456789").WithPadding(base32.NoPadding)
 
-// Offer is an offer of a ticket. Code is its one-time code, for whoever has the ticket; it is computed, and kept
-// nowhere.
+// Offer is an offer to transfer a ticket. Code is the one-time code that the holder gives to the recipient. It is
+// derived on demand, and only its hash is stored.
 type Offer struct {
 	ledger.TicketOffer
 	Code string
 }
 
-// offerCode makes the code of an offer. It follows from a key of tickets, which all nodes have.
+// offerCode derives the code of an offer from a ticket signing key, so that every node can compute it.
 func offerCode(key ed25519.PrivateKey, offer uuid.UUID) string {
 	secret := sha256.Sum256(append([]byte("ticketrush/offers/v1"), key.Seed()...))
 	mac := hmac.New(sha256.New, secret[:])
 	mac.Write(offer[:])
-	return offerText.EncodeToString(mac.Sum(nil)[:offerCodeBytes])[:offerCodeChars]
+	return offerEncoding.EncodeToString(mac.Sum(nil)[:offerCodeBytes])[:offerCodeChars]
 }
 
-// OfferCode is the code of an offer, for whoever may see its ticket: the one that has the hash that the ledger keeps.
+// OfferCode returns the code of an offer whose stored hash is hash, or "" if no key produces it. Show it only to
+// callers with access to the ticket.
 func (s *Service) OfferCode(offer uuid.UUID, hash []byte) string {
 	for _, key := range slices.Concat(s.config.TicketKeys, s.config.WithdrawnKeys) {
 		code := offerCode(key, offer)
@@ -52,8 +53,8 @@ func (s *Service) OfferCode(offer uuid.UUID, hash []byte) string {
 	return ""
 }
 
-// plainCode reads a code as people type it: spaces and dashes do not matter, nor does the size of letters.
-func plainCode(text string) string {
+// normalizeCode converts a typed code to upper case and removes spaces and hyphens.
+func normalizeCode(text string) string {
 	return strings.Map(func(r rune) rune {
 		if r == '-' || r == ' ' {
 			return -1
@@ -62,15 +63,15 @@ func plainCode(text string) string {
 	}, strings.ToUpper(strings.TrimSpace(text)))
 }
 
-// OfferTicket offers a ticket to whoever has the code, until a time, or until the event's own deadline. again says that
-// the request has made it before. TicketRefused when it may not be, ErrNotFound when there is no such ticket.
+// OfferTicket creates a transfer offer that is valid until expires or the event's transfer deadline. again reports that
+// the request is a replay. Errors: TicketRefused, ErrNotFound.
 func (s *Service) OfferTicket(ctx context.Context, ticket, request uuid.UUID,
 	expires time.Time) (o Offer, again bool, err error) {
-	id := derived("ticket.offer", ticket, request)
+	id := deriveID("ticket.offer", ticket, request)
 	code := offerCode(s.config.TicketKeys[0], id)
 	sum := sha256.Sum256([]byte(code))
 	out, err := s.ledger.TicketOfferInsert(ctx, ticket, id, sum[:], expires, s.config.Now())
-	if again, err = s.ticketChanged(ctx, ticket, out, err); err != nil {
+	if again, err = s.ticketChangeResult(ctx, ticket, out, err); err != nil {
 		return o, false, err
 	}
 	found, err := s.ledger.TicketOfferGet(ctx, id)
@@ -78,13 +79,12 @@ func (s *Service) OfferTicket(ctx context.Context, ticket, request uuid.UUID,
 		State: found.State, ExpiresAt: found.ExpiresAt}}, again, err
 }
 
-// CancelOffer takes an offer back; again says that it had ended before.
+// CancelOffer withdraws a transfer offer. again reports that it had already ended.
 func (s *Service) CancelOffer(ctx context.Context, ticket, offer uuid.UUID) (again bool, err error) {
-	return changed(s.ledger.TicketOfferCancel(ctx, ticket, offer, s.config.Now()))
+	return changeResult(s.ledger.TicketOfferCancel(ctx, ticket, offer, s.config.Now()))
 }
 
-// ShowOffer finds the offer of a code, for whoever was given it. It refuses what AcceptOffer would refuse now, and
-// changes nothing.
+// ShowOffer returns the offer for a code without accepting it. It returns the errors that AcceptOffer would return.
 func (s *Service) ShowOffer(ctx context.Context, code string) (ledger.TicketOffer, error) {
 	offer, err := s.offerByCode(ctx, code)
 	switch {
@@ -105,7 +105,7 @@ func (s *Service) ShowOffer(ctx context.Context, code string) (ledger.TicketOffe
 }
 
 func (s *Service) offerByCode(ctx context.Context, code string) (ledger.TicketOffer, error) {
-	sum := sha256.Sum256([]byte(plainCode(code)))
+	sum := sha256.Sum256([]byte(normalizeCode(code)))
 	offer, err := s.ledger.TicketOfferByCode(ctx, sum[:])
 	if errors.Is(err, ledger.ErrNotFound) {
 		return offer, ErrNotFound
@@ -113,24 +113,24 @@ func (s *Service) offerByCode(ctx context.Context, code string) (ledger.TicketOf
 	return offer, err
 }
 
-// AcceptOffer gives the ticket of an offer to an account, "" where the site has none: the old ticket is void and a new
-// one issued. The ledger gets a pseudonym of the account. request names who accepts and by which request; the same one
-// again gets the same ticket. ErrNotFound when there is no such code, TicketRefused when it is of no use any more.
+// AcceptOffer completes a transfer: it voids the old ticket and issues a new one to account, which is "" if the site
+// has no accounts and is stored as a pseudonym. request identifies the recipient and the request; a retry returns the
+// same ticket. Errors: ErrNotFound for an unknown code, TicketRefused if the offer can no longer be accepted.
 func (s *Service) AcceptOffer(ctx context.Context, code, account string,
 	request uuid.UUID) (t ledger.Ticket, again bool, err error) {
 	offer, err := s.offerByCode(ctx, code)
 	if err != nil {
 		return t, false, err
 	}
-	id := derived("ticket.accept", offer.ID, request)
-	signed, err := s.sign(ctx, offer.Event, id, offer.Seat, offer.Type, [8]byte{})
+	id := deriveID("ticket.accept", offer.ID, request)
+	signed, err := s.signTicket(ctx, offer.Event, id, offer.Seat, offer.Type, [8]byte{})
 	if err != nil {
 		return t, false, err
 	}
 	owner := s.config.Pseudonyms.Owner(account)
 	out, err := s.ledger.TicketAccept(ctx, ledger.TicketAccept{Offer: offer.ID, NewID: id, Code: signed, Owner: owner,
 		Request: request, Now: s.config.Now()})
-	if again, err = s.ticketChanged(ctx, offer.Ticket, out, err); err != nil {
+	if again, err = s.ticketChangeResult(ctx, offer.Ticket, out, err); err != nil {
 		return t, false, err
 	}
 	t, err = s.Ticket(ctx, id)

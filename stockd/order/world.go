@@ -13,9 +13,9 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// world is the steps.World of a Service. Most transactions are those of the ledger as they are.
+// world implements steps.World for a Service. Most steps.Ledger methods are promoted from the ledger.
 type world struct {
-	*ledger.DB
+	workflowStore
 	*Service
 }
 
@@ -44,9 +44,9 @@ func (w world) Did(what steps.Deed) {
 		w.metrics.late.WithLabelValues("offered").Inc()
 	case steps.LateReturned:
 		w.metrics.late.WithLabelValues("returned").Inc()
-		w.callSoon()
+		w.wakeOutbox()
 	case steps.OrderExpired, steps.OrderUnsold:
-		w.callSoon()
+		w.wakeOutbox()
 	}
 }
 
@@ -58,8 +58,9 @@ func (w world) Do(ctx context.Context, cmd stock.Command) (stock.Answer, error) 
 	return w.stock.Do(ctx, cmd)
 }
 
-// hall finds and takes seats anywhere in an event, as a node does. A Stock that cannot finds none.
-type hall interface {
+// seatFinder is an optional interface of a Stock that finds and holds seats across segments. Without it, late payments
+// get no replacement seats and no multi-segment holds.
+type seatFinder interface {
 	BestSegments(event stock.EventID, ask stock.Ask) []stock.SegmentNo
 	HoldWide(ctx context.Context, hold stock.WideHold, legs []stock.Command, ttl,
 		maxTTL time.Duration) (stock.Answer, error)
@@ -67,14 +68,14 @@ type hall interface {
 
 func (w world) HoldWide(ctx context.Context, hold stock.WideHold, legs []stock.Command,
 	ttl time.Duration) (stock.Answer, error) {
-	if h, ok := w.stock.(hall); ok {
+	if h, ok := w.stock.(seatFinder); ok {
 		return h.HoldWide(ctx, hold, legs, ttl, ttl)
 	}
 	return stock.Answer{Code: stock.CodeAllHeld}, nil
 }
 
 func (w world) BestSegments(event stock.EventID, ask stock.Ask) []stock.SegmentNo {
-	if h, ok := w.stock.(hall); ok {
+	if h, ok := w.stock.(seatFinder); ok {
 		return h.BestSegments(event, ask)
 	}
 	return nil
@@ -99,7 +100,7 @@ func (w world) CreatePayment(ctx context.Context, o *steps.Order, p *steps.Payme
 	return err
 }
 
-// Capture makes a bounded number of calls at once.
+// Capture captures a payment, with at most Config.CapturesAtOnce calls in flight.
 func (w world) Capture(ctx context.Context, p *steps.Payment) error {
 	from, err := w.provider(p.Provider)
 	if err != nil {
@@ -113,7 +114,7 @@ func (w world) Capture(ctx context.Context, p *steps.Payment) error {
 	defer func() { <-w.captures }()
 	err = from.Capture(ctx, p.ProviderRef, p.Amount)
 	if errors.Is(err, ErrDeclined) {
-		w.log.Error("a provider refuses to capture what it had authorised; the order ends and its seats come back", "order",
+		w.log.Error("the provider declined to capture an authorised payment; cancelling the order", "order",
 			p.OrderID, "payment", p.ID, "error", err)
 	}
 	return err
@@ -124,7 +125,7 @@ func (w world) FollowSoon(order uuid.UUID) { w.followSoon(order) }
 func (w world) Hold(ctx context.Context, id uuid.UUID) (steps.Hold, error) {
 	row, seats, err := w.HoldByID(ctx, id)
 	hold := steps.Hold{Held: row.State == stock.HoldHeld, Quotas: row.Quotas}
-	for _, seat := range seats { // sold to its order only
+	for _, seat := range seats { // a seat of this hold can be sold only to its order
 		if seat.State == stock.Sold {
 			hold.Sold++
 		}
@@ -134,18 +135,18 @@ func (w world) Hold(ctx context.Context, id uuid.UUID) (steps.Hold, error) {
 
 func (w world) PaymentOf(ctx context.Context, provider, ref string) (*steps.Payment, error) {
 	p, err := w.PaymentByRef(ctx, provider, ref)
-	return found(&p, err)
+	return nilIfNotFound(&p, err)
 }
 
-// found is nil for what the ledger does not have.
-func found[T any](row *T, err error) (*T, error) {
+// nilIfNotFound converts ledger.ErrNotFound to a nil result.
+func nilIfNotFound[T any](row *T, err error) (*T, error) {
 	if errors.Is(err, ledger.ErrNotFound) {
 		return nil, nil
 	}
 	return row, err
 }
 
-// AskAgain waits for a random half of the time, so that what got stuck together is not asked about together.
+// AskAgain schedules the next status query with jitter, so that orders that got stuck together are not polled together.
 func (w world) AskAgain(ctx context.Context, id uuid.UUID, after time.Duration) error {
 	return w.OrderAskAt(ctx, w.Now().Add(after/2+rand.N(after/2)), id)
 }
@@ -157,5 +158,5 @@ func (w world) RefundOf(ctx context.Context, id uuid.UUID) (sent, captured bool,
 
 func (w world) LatePayment(ctx context.Context, order uuid.UUID) (*steps.LatePayment, error) {
 	l, err := w.LateGet(ctx, order)
-	return found(&l, err)
+	return nilIfNotFound(&l, err)
 }

@@ -12,33 +12,34 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// LatePayment is a payment that succeeded when its order had ended, and what is done for it. The order is then paying
-// once more, without seats.
+// LatePayment tracks a payment that succeeded after its order had ended. The order returns to the state Paying, without
+// seats, while the service tries to find some.
 type LatePayment struct {
 	Order    uuid.UUID
 	Attempt  int32
 	Payment  uuid.UUID
-	Captured bool // the money was taken already, by the provider's word
+	Captured bool // the provider reported the payment as captured
 	State    string
-	Hold     uuid.UUID      // of the offer
-	Seats    []stock.SeatID // the order's seats, in order, are these in the offer
-	Until    time.Time      // then the money goes back
+	Hold     uuid.UUID      // the hold of the offered seats
+	Seats    []stock.SeatID // the offered seats, one for each line of the order
+	Until    time.Time      // the deadline after which the payment is refunded
 }
 
 // States of a late payment.
 const (
 	LateIsLooking  = "looking"
-	LateIsOffered  = "offered" // other seats are held until the buyer says yes or no
+	LateIsOffered  = "offered" // other seats are held until the buyer accepts or declines them
 	LateIsAccepted = "accepted"
-	LateIsPlaced   = "placed"   // it has paid its order
-	LateIsReturned = "returned" // the money goes back
+	LateIsPlaced   = "placed"   // the payment has paid its order
+	LateIsReturned = "returned" // the payment is voided or refunded
 )
 
-// Open says that something is still to be done for the payment.
+// Open reports whether the late payment is still unresolved.
 func (l *LatePayment) Open() bool { return l.State != LateIsPlaced && l.State != LateIsReturned }
 
-// Late takes the next step for an order that was paid late: the same seats, still pinned or free again; else others at
-// least as good, which are held and offered until the buyer says yes or no; else the money goes back.
+// Late advances an order that was paid late. It first tries to get the original seats, which may still be pinned or be
+// free. Otherwise it holds seats that are at least as good and offers them to the buyer. If there are none, it refunds
+// the payment.
 func (s Steps) Late(ctx context.Context, id uuid.UUID) error {
 	o, err := s.Get(ctx, id)
 	if err != nil || o.State != Paying {
@@ -51,72 +52,72 @@ func (s Steps) Late(ctx context.Context, id uuid.UUID) error {
 	over := !l.Until.After(s.Now())
 	switch {
 	case l.State == LateIsOffered && !over:
-		return nil // the buyer's turn
+		return nil // waiting for the buyer's response
 	case l.State == LateIsOffered:
-		return s.lateReturn(ctx, l, "the other seats were not wanted in time")
+		return s.refundLate(ctx, l, "the other seats were not wanted in time")
 	case over:
-		return s.lateReturn(ctx, l, "no seats could be had in time")
+		return s.refundLate(ctx, l, "no seats could be had in time")
 	}
-	if gone, err := s.lateGone(ctx, &o, l); gone || err != nil {
+	if gone, err := s.latePaymentGone(ctx, &o, l); gone || err != nil {
 		return err
 	}
-	had, err := s.Hold(ctx, o.Hold)
+	original, err := s.Hold(ctx, o.Hold)
 	if err != nil {
 		return err
 	}
 	err = errNoSeats
-	if had.Held { // else its seats are being freed, leg by leg
-		err = s.latePin(ctx, &o, l)
+	if original.Held { // otherwise its seats are being released, one sub-hold at a time
+		err = s.pinAndDecideLate(ctx, &o, l)
 	}
 	if errors.Is(err, errNoSeats) && l.State == LateIsLooking {
 		var named int64
 		if named, err = s.LateAllocations(ctx, o.ID); err != nil {
 			return err
 		}
-		had.allocations = uint64(named) | stock.Public.Mask()
-		if err = s.lateSame(ctx, &o, l, &had); errors.Is(err, errNoSeats) {
-			err = s.lateOther(ctx, &o, &had)
+		original.allocations = uint64(named) | stock.Public.Mask()
+		if err = s.reholdOriginalSeats(ctx, &o, l, &original); errors.Is(err, errNoSeats) {
+			err = s.offerOtherSeats(ctx, &o, &original)
 		}
 	}
 	if errors.Is(err, errNoSeats) {
-		err = s.lateReturn(ctx, l, "no seats as good could be had")
+		err = s.refundLate(ctx, l, "no seats as good could be had")
 	}
 	return err
 }
 
-// lateGone asks the provider first: an authorisation may have been voided since it was told of. It says whether there
-// is nothing to be paid with.
-func (s Steps) lateGone(ctx context.Context, o *Order, l *LatePayment) (bool, error) {
+// latePaymentGone reports whether the late payment is no longer authorised or captured at its provider, for example
+// because it was voided after its webhook. If so, it records the new state.
+func (s Steps) latePaymentGone(ctx context.Context, o *Order, l *LatePayment) (bool, error) {
 	i := slices.IndexFunc(o.Payments, func(p Payment) bool { return p.ID == l.Payment })
 	if i < 0 {
-		return false, fmt.Errorf("order %s was paid late by a payment that it does not have: an alarm", o.ID)
+		return false, fmt.Errorf("invariant violated: the late payment of order %s is not among its payments", o.ID)
 	}
 	p := &o.Payments[i]
 	from, err := s.Provider(p.Provider)
 	if err != nil {
 		return false, err
 	}
-	is, err := from.Status(ctx, p.ProviderRef)
-	if err != nil || is.State == PaymentAuthorized || is.State == PaymentCaptured {
+	status, err := from.Status(ctx, p.ProviderRef)
+	if err != nil || status.State == PaymentAuthorized || status.State == PaymentCaptured {
 		return false, err
 	}
-	if is.State != PaymentFailed {
-		is.State = PaymentVoided
+	if status.State != PaymentFailed {
+		status.State = PaymentVoided
 	}
-	_, err = s.Tell(ctx, p, "late", Status{State: is.State, Amount: p.Amount, Currency: p.Currency})
+	_, err = s.Tell(ctx, p, "late", Status{State: status.State, Amount: p.Amount, Currency: p.Currency})
 	return true, err
 }
 
-// latePin pins the seats of the order's hold, which cannot end while the order is paying, and decides the order.
-// errNoSeats: it has them no more.
-func (s Steps) latePin(ctx context.Context, o *Order, l *LatePayment) error {
-	answer, err := s.each(ctx, stock.KindPin, o, true)
+// pinAndDecideLate pins the seats of the order's hold, which cannot expire while the order is paying, and marks the
+// order paid. It returns errNoSeats if the hold no longer has the seats.
+func (s Steps) pinAndDecideLate(ctx context.Context, o *Order, l *LatePayment) error {
+	answer, err := s.doPerSegment(ctx, stock.KindPin, o, true)
 	switch {
 	case err != nil:
 		return err
 	case answer.Code == stock.CodeBusy:
 		return ErrBusy
-	case !done(answer):
+	case !succeeded(answer):
 		return errNoSeats
 	}
 	fact, err := s.LateDecide(ctx, o.ID, o.Attempt, l.Payment, s.Now())
@@ -127,21 +128,21 @@ func (s Steps) latePin(ctx context.Context, o *Order, l *LatePayment) error {
 		s.Did(LatePlaced)
 		s.FollowSoon(o.ID)
 		return nil
-	case fact == FactNotPaying: // or the order has gone on, and then this does nothing
-		return s.lateReturn(ctx, l, "the event does not take place")
+	case fact == FactNotPaying: // refundLate does nothing if the order has changed in the meantime
+		return s.refundLate(ctx, l, "the event does not take place")
 	}
 	return errNoSeats
 }
 
-// lateSame takes the order's own seats anew, gives them to the order, and decides it. errNoSeats: somebody else has one
-// of them.
-func (s Steps) lateSame(ctx context.Context, o *Order, l *LatePayment, had *Hold) (err error) {
+// reholdOriginalSeats holds the order's original seats again, attaches the new hold to the order and marks the order
+// paid. It returns errNoSeats if any of the seats is unavailable.
+func (s Steps) reholdOriginalSeats(ctx context.Context, o *Order, l *LatePayment, original *Hold) (err error) {
 	var hold uuid.UUID
 	if segments := o.Segments(); len(segments) == 1 {
-		ask := stock.Ask{Seats: asksFor(o.Lines), Allocations: had.allocations}
-		hold, _, err = s.lateHold(ctx, o, segments[0], "same", ask, limitsOf(had, o.Lines), s.LateHold)
+		ask := stock.Ask{Seats: seatRequests(o.Lines), Allocations: original.allocations}
+		hold, _, err = s.holdInSegment(ctx, o, segments[0], "same", ask, quotasFor(original, o.Lines), s.LateHold)
 	} else {
-		hold, err = s.lateWide(ctx, o, segments, had)
+		hold, err = s.holdAcrossSegments(ctx, o, segments, original)
 	}
 	if err != nil {
 		return err
@@ -161,21 +162,22 @@ func (s Steps) lateSame(ctx context.Context, o *Order, l *LatePayment, had *Hold
 	if err != nil || now.State != Paying || now.Attempt != o.Attempt {
 		return err
 	}
-	return s.latePin(ctx, &now, l)
+	return s.pinAndDecideLate(ctx, &now, l)
 }
 
-// asksFor asks for the seats of lines.
-func asksFor(lines []Line) (seats []stock.SeatAsk) {
+// seatRequests returns a request for the seat and ticket type of each line.
+func seatRequests(lines []Line) (seats []stock.SeatAsk) {
 	for _, line := range lines {
 		seats = append(seats, stock.SeatAsk{Seat: line.Seat, Type: line.Type})
 	}
 	return seats
 }
 
-// limitsOf are the limits that an order's hold counted against, with the documents of some of its lines.
-func limitsOf(had *Hold, lines []Line) (limits []stock.Quota) {
+// quotasFor returns the purchase limits that the original hold counted against. Per-document limits are included only
+// for the given lines.
+func quotasFor(original *Hold, lines []Line) (limits []stock.Quota) {
 	documents := map[stock.SeatID]stock.Quota{}
-	for _, q := range had.Quotas {
+	for _, q := range original.Quotas {
 		seat := q.Seat
 		if q.Seat = 0; q.Dimension == stock.DimensionDocument {
 			documents[seat] = q
@@ -191,61 +193,64 @@ func limitsOf(had *Hold, lines []Line) (limits []stock.Quota) {
 	return limits
 }
 
-// lateID names what is taken for an order's attempt: the same wish after a crash is the same hold.
-func lateID(o *Order, no stock.SegmentNo, what string) (uuid.UUID, stock.Request) {
+// lateHoldID derives the ID and idempotency key of a replacement hold, so that a retry after a crash finds the same
+// hold.
+func lateHoldID(o *Order, no stock.SegmentNo, what string) (uuid.UUID, stock.Request) {
 	id := stock.NewCoordinatedID(stock.PartitionOf(o.Event, no), o.ID, attemptKey(o.Attempt),
 		fmt.Sprintf("late/%s/%d", what, no))
 	return id, stock.Request{Scope: o.ID, Key: id, Fingerprint: id}
 }
 
-// lateHold takes seats in one segment. errNoSeats: they cannot be had, or were had before and are gone.
-func (s Steps) lateHold(ctx context.Context, o *Order, no stock.SegmentNo, what string, ask stock.Ask,
+// holdInSegment holds replacement seats in one segment. It returns errNoSeats if they are unavailable, or if an earlier
+// call held them and that hold has ended.
+func (s Steps) holdInSegment(ctx context.Context, o *Order, no stock.SegmentNo, what string, ask stock.Ask,
 	limits []stock.Quota, ttl time.Duration) (uuid.UUID, []stock.HeldSeat, error) {
-	id, request := lateID(o, no, what)
-	answer, err := s.do(ctx, stock.Command{
+	id, request := lateHoldID(o, no, what)
+	answer, err := s.doWithRetry(ctx, stock.Command{
 		Kind: stock.KindHold, Event: o.Event, Segment: no, Hold: id, Request: request, Ask: ask,
 		TTL: ttl.Milliseconds(), MaxTTL: ttl.Milliseconds(), Quotas: limits,
 	})
-	if err = taken(answer, err); err != nil {
+	if err = holdError(answer, err); err != nil {
 		return id, nil, err
 	}
 	return id, answer.Hold.Seats, nil
 }
 
-// taken turns the answer to a hold into an error.
-func taken(answer stock.Answer, err error) error {
+// holdError converts the result of a hold command to ErrBusy, errNoSeats or nil.
+func holdError(answer stock.Answer, err error) error {
 	switch {
 	case err != nil:
 		return err
 	case answer.Code == stock.CodeBusy || answer.Code == stock.CodeLimitBusy || answer.Code == stock.CodeKeyInFlight:
 		return ErrBusy
-	case answer.Hold == nil || !done(answer):
+	case answer.Hold == nil || !succeeded(answer):
 		return errNoSeats
 	}
 	return nil
 }
 
-// lateWide takes seats in several segments, all or none.
-func (s Steps) lateWide(ctx context.Context, o *Order, segments []stock.SegmentNo, had *Hold) (uuid.UUID, error) {
-	id, request := lateID(o, segments[0], "legs")
+// holdAcrossSegments atomically holds the order's original seats in several segments.
+func (s Steps) holdAcrossSegments(ctx context.Context, o *Order, segments []stock.SegmentNo,
+	original *Hold) (uuid.UUID, error) {
+	id, request := lateHoldID(o, segments[0], "legs")
 	wide := stock.WideHold{ID: id, Event: o.Event, Segments: segments, Quantity: int32(len(o.Lines)), Request: request,
-		Quotas: limitsOf(had, o.Lines)}
+		Quotas: quotasFor(original, o.Lines)}
 	var legs []stock.Command
 	for _, no := range segments {
 		lines := slices.DeleteFunc(slices.Clone(o.Lines), func(l Line) bool { return l.Seat.Segment() != no })
 		legs = append(legs, stock.Command{Kind: stock.KindLeg, Event: o.Event, Segment: no, Hold: id,
-			Ask: stock.Ask{Seats: asksFor(lines), Allocations: had.allocations}, Quotas: limitsOf(had, lines)})
+			Ask: stock.Ask{Seats: seatRequests(lines), Allocations: original.allocations}, Quotas: quotasFor(original, lines)})
 	}
 	answer, err := s.HoldWide(ctx, wide, legs, s.LateHold)
 	if err == nil && answer.Code == stock.CodeReplay {
-		return id, nil // taken before; whether it is there still, its row says
+		return id, nil // an earlier call created the hold; the ledger checks that it is still valid
 	}
-	return id, taken(answer, err)
+	return id, holdError(answer, err)
 }
 
-// lateOther holds seats that are at least as good as those that the order had, together if that can be, and offers them
-// at the price that was paid.
-func (s Steps) lateOther(ctx context.Context, o *Order, had *Hold) error {
+// offerOtherSeats holds seats that are at least as good as the original ones, adjacent if possible, and offers them at
+// the price that was paid.
+func (s Steps) offerOtherSeats(ctx context.Context, o *Order, original *Hold) error {
 	categories, err := s.LateCategories(ctx, o.ID)
 	if err != nil {
 		return err
@@ -253,7 +258,7 @@ func (s Steps) lateOther(ctx context.Context, o *Order, had *Hold) error {
 	if len(categories) == 0 {
 		return errNoSeats
 	}
-	ask := stock.Ask{Quantity: int32(len(o.Lines)), Allocations: had.allocations}
+	ask := stock.Ask{Quantity: int32(len(o.Lines)), Allocations: original.allocations}
 	for _, c := range categories {
 		ask.Categories |= 1 << c
 	}
@@ -264,14 +269,14 @@ func (s Steps) lateOther(ctx context.Context, o *Order, had *Hold) error {
 	for _, together := range []stock.Together{stock.TogetherPreferred, stock.TogetherAny} {
 		ask.Together = together
 		for _, no := range s.BestSegments(o.Event, ask) {
-			hold, held, err := s.lateHold(ctx, o, no, "other", ask, limitsOf(had, o.Lines), s.OfferFor+s.LateHold)
+			hold, held, err := s.holdInSegment(ctx, o, no, "other", ask, quotasFor(original, o.Lines), s.OfferFor+s.LateHold)
 			if errors.Is(err, errNoSeats) {
 				continue
 			}
 			if err != nil {
 				return err
 			}
-			seats, fit := matched(o, held)
+			seats, fit := assignSeats(o, held)
 			if !fit {
 				continue
 			}
@@ -285,8 +290,8 @@ func (s Steps) lateOther(ctx context.Context, o *Order, had *Hold) error {
 	return errNoSeats
 }
 
-// matched gives each line of an order a held seat of the line's ticket type.
-func matched(o *Order, held []stock.HeldSeat) (seats []stock.SeatID, fit bool) {
+// assignSeats assigns to each order line a held seat of the same ticket type, and reports whether they all match.
+func assignSeats(o *Order, held []stock.HeldSeat) (seats []stock.SeatID, fit bool) {
 	byType := map[int16][]stock.SeatID{}
 	for _, seat := range held {
 		byType[seat.Type] = append(byType[seat.Type], seat.Seat)
@@ -301,15 +306,15 @@ func matched(o *Order, held []stock.HeldSeat) (seats []stock.SeatID, fit bool) {
 	return seats, len(seats) == len(held)
 }
 
-// What LateAccept found; the values are the ledger's.
+// Result codes of Ledger.LateAccept. The values are defined by the ledger.
 const (
 	LateYes       int32 = iota
-	LateYesBefore       // it was said before
+	LateYesBefore       // the offer had already been accepted
 )
 
-// AnswerOffer is the buyer's yes or no to the seats that are offered. Yes: the order has them with the answer, and is
-// paid a moment later. No: the money goes back. The same answer twice is one (again). ErrNoOffer when nothing is
-// offered.
+// AnswerOffer accepts or declines the seats offered for a late payment. Accepting assigns them to the order at once,
+// and the order becomes paid shortly afterwards. Declining refunds the payment. A repeated call has no effect and sets
+// again. AnswerOffer returns ErrNoOffer if there is no open offer.
 func (s Steps) AnswerOffer(ctx context.Context, id uuid.UUID, yes bool) (again bool, err error) {
 	l, err := s.LatePayment(ctx, id)
 	switch {
@@ -322,7 +327,7 @@ func (s Steps) AnswerOffer(ctx context.Context, id uuid.UUID, yes bool) (again b
 	case !yes && l.State != LateIsOffered:
 		return false, ErrNoOffer
 	case !yes:
-		return false, s.lateReturn(ctx, l, "the other seats were not wanted")
+		return false, s.refundLate(ctx, l, "the other seats were not wanted")
 	}
 	code, err := s.LateAccept(ctx, id, s.Now())
 	if err != nil {
@@ -332,13 +337,13 @@ func (s Steps) AnswerOffer(ctx context.Context, id uuid.UUID, yes bool) (again b
 		return false, ErrNoOffer
 	}
 	if err := s.Late(ctx, id); err != nil {
-		s.Warn("the seats of an offer are not pinned yet; it is tried again", id, err)
+		s.Warn("failed to pin the seats of an accepted offer; will retry", id, err)
 	}
 	return code == LateYesBefore, nil
 }
 
-// lateReturn sends the money back.
-func (s Steps) lateReturn(ctx context.Context, l *LatePayment, reason string) error {
+// refundLate gives up on finding seats and enqueues the reversal of the late payment.
+func (s Steps) refundLate(ctx context.Context, l *LatePayment, reason string) error {
 	returned, err := s.LateReturn(ctx, l.Order, l.Attempt, reason, s.Now())
 	if returned {
 		s.Did(LateReturned)

@@ -9,11 +9,11 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Order is an order as the ledger has it.
+// Order is an order as stored in the ledger.
 type Order struct {
 	ID          uuid.UUID
 	Event       stock.EventID
-	Segment     stock.SegmentNo // 0: its hold is over several segments
+	Segment     stock.SegmentNo // 0 for a multi-segment hold
 	Part        int32
 	Hold        uuid.UUID
 	State       State
@@ -25,25 +25,25 @@ type Order struct {
 	HoldUntil   time.Time
 	PayingUntil time.Time // zero unless paying
 	CreatedAt   time.Time
-	Lines       []Line // in order of their seats
+	Lines       []Line // sorted by seat
 	Payments    []Payment
 
 	HoldMaxUntil time.Time // the latest deadline that its hold can have, with all extensions; zero: unknown
 	UpdatedAt    time.Time // when its state last changed
 }
 
-// Line is one seat of an order with its price, and how people call the seat.
+// Line is one seat of an order, with its price and display label.
 type Line struct {
 	stock.OrderLine
-	Refund   uuid.UUID // zero while it is live: then the refund, or the dispute, that has ended it
+	Refund   uuid.UUID // the refund or dispute that ended the line; zero while the line is active
 	Label    string
 	Category int16
 }
 
-// Wide says that the order's hold is over several segments.
+// Wide reports whether the order has a multi-segment hold.
 func (o *Order) Wide() bool { return o.Segment == 0 }
 
-// Segments are those of the order's seats, in order.
+// Segments returns the segments of the order's seats in ascending order.
 func (o *Order) Segments() (all []stock.SegmentNo) {
 	if !o.Wide() {
 		return []stock.SegmentNo{o.Segment}
@@ -62,16 +62,16 @@ type Payment struct {
 	Provider    string
 	ProviderRef string
 	PayUrl      string
-	Key         uuid.UUID // of the request that began it
+	Key         uuid.UUID // the idempotency key of the request that created the payment
 	Amount      int64
 	Currency    string
 	State       string
-	Placed      bool // this payment pays its order
+	Placed      bool // this is the payment that paid the order
 	Captured    int64
 	Refunded    int64
 }
 
-// States of a payment. PaymentRefunded says that all of it has gone back.
+// States of a payment. PaymentRefunded means fully refunded.
 const (
 	PaymentCreated    = "created"
 	PaymentAuthorized = "authorized"
@@ -81,39 +81,40 @@ const (
 	PaymentRefunded   = "refunded"
 )
 
-// Status is a payment as its provider knows it.
+// Status is the state of a payment as reported by its provider.
 type Status struct {
-	State    string // PaymentCreated …
+	State    string // one of the payment states, such as PaymentCreated
 	Amount   int64  // minor units of Currency
 	Currency string
-	Also     string // another name by which the provider tells of this payment; empty: none
+	Also     string // an optional second reference that the provider uses for this payment
 	// Processing is set if the buyer has submitted the payment and its outcome is still unknown.
 	Processing bool
 }
 
-// What became of a fact.
+// Outcomes of applying a payment event (a "fact") to the ledger.
 const (
-	FactPaid         int16 = iota // the order is paid, now
-	FactAlready                   // the order was paid by this payment
-	FactNotPinned                 // a seat is not pinned to this attempt; the money goes back
-	FactNotPaying                 // the order does not wait for this attempt; the money goes back
-	FactOther                     // another payment paid the order; the money goes back
-	FactFailed                    // the attempt has failed: the order waits for another, or has expired with its hold
-	FactNothing                   // nothing follows
-	FactOrphan                    // no payment of ours has this reference; the money goes back
-	FactMismatch                  // another amount or currency than the order's; the money goes back
-	FactRefundFailed              // a refund has failed: an alarm; it is sent again
+	FactPaid         int16 = iota // the event paid the order
+	FactAlready                   // this payment had already paid the order
+	FactNotPinned                 // a seat is not pinned to this attempt; the payment is reversed
+	FactNotPaying                 // the order is not waiting for this attempt; the payment is reversed
+	FactOther                     // another payment paid the order; this one is reversed
+	FactFailed                    // the attempt failed; the order awaits another, or expired with its hold
+	FactNothing                   // the event has no effect
+	FactOrphan                    // the ledger has no payment with this reference; it is reversed
+	FactMismatch                  // the amount or currency differs from the order's; the payment is reversed
+	FactRefundFailed              // a refund failed; it raises an alarm and is retried
 	FactDisputed                  // a dispute was opened
-	FactDisputeWon                // the money is back
-	FactDisputeLost               // the money is gone, the tickets are void
+	FactDisputeWon                // the disputed amount was returned to the operator
+	FactDisputeLost               // the amount was charged back and the tickets are void
 	FactRefundSent                // a refund was sent
-	// a refund that we did not decide: an alarm; its money is in suspense until people say what it was for
+	// FactRefundUnknown is a refund that this service did not initiate. It raises an alarm, and the amount stays in the
+	// suspense account until an operator assigns it.
 	FactRefundUnknown
-	FactLate // its order had ended: seats are looked for, else the money goes back
+	FactLate // the order had already ended; see Steps.Late
 )
 
-// payment is that of the order's attempt at a provider, or at any.
-func (o *Order) payment(provider string) (Payment, bool) {
+// currentPayment returns the payment of the current attempt at provider, or at any provider if provider is empty.
+func (o *Order) currentPayment(provider string) (Payment, bool) {
 	i := slices.IndexFunc(o.Payments, func(p Payment) bool {
 		return p.Attempt == o.Attempt && (provider == "" || p.Provider == provider)
 	})
@@ -123,8 +124,8 @@ func (o *Order) payment(provider string) (Payment, bool) {
 	return o.Payments[i], true
 }
 
-// open are the payments of the order's attempt that may still succeed.
-func (o *Order) open() (all []*Payment) {
+// openPayments returns the payments of the current attempt that have not failed or been voided.
+func (o *Order) openPayments() (all []*Payment) {
 	for i := range o.Payments {
 		if p := &o.Payments[i]; p.Attempt == o.Attempt && p.State != PaymentFailed && p.State != PaymentVoided {
 			all = append(all, p)

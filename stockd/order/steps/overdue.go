@@ -7,9 +7,9 @@ import (
 	"github.com/google/uuid"
 )
 
-// Overdue ends an attempt whose time is up. It asks the provider about each payment of the attempt: a success pays the
-// order, else the order expires. A provider that does not answer makes the order stuck: it is asked again, and at the
-// end, Rules.PayGrace after its hold at the latest, the order expires whatever it says.
+// Overdue resolves a payment attempt whose deadline has passed. It queries the provider for each open payment: a
+// successful one pays the order, and otherwise the order expires. If a provider does not respond, the order becomes
+// stuck and is polled until it expires, at most Rules.PayGrace after its hold's maximum deadline.
 func (s Steps) Overdue(ctx context.Context, id uuid.UUID) error {
 	o, err := s.Get(ctx, id)
 	if err != nil {
@@ -20,43 +20,43 @@ func (s Steps) Overdue(ctx context.Context, id uuid.UUID) error {
 	if o.State != Stuck && (o.State != Paying || !over) {
 		return nil
 	}
-	if looks, err := s.looksForSeats(ctx, id); looks || err != nil {
+	if waiting, err := s.awaitsSeats(ctx, id); waiting || err != nil {
 		if err == nil {
-			err = s.Late(ctx, id) // it ends by itself
+			err = s.Late(ctx, id) // Late enforces its own deadline
 		}
 		return err
 	}
 	if o.Total == 0 {
 		return s.finishFree(ctx, &o)
 	}
-	silent := false
-	for _, p := range o.open() {
-		paid, err := s.ask(ctx, p)
+	unresponsive := false
+	for _, p := range o.openPayments() {
+		paid, err := s.pollPayment(ctx, p)
 		if paid {
 			return err
 		}
 		if err != nil {
-			silent = true
-			s.Warn("a payment provider does not say what became of a payment; it is asked again", id, err)
+			unresponsive = true
+			s.Warn("failed to get the status of a payment from its provider; will retry", id, err)
 		}
 	}
 	switch {
-	case silent && o.State == Paying && s.payDeadline(&o, now.Add(s.StuckFor)).After(now):
-		return s.stick(ctx, &o, "the provider does not answer")
-	case silent && !over:
-		return s.AskAgain(ctx, id, askAgain(now.Sub(o.UpdatedAt)))
+	case unresponsive && o.State == Paying && s.payDeadline(&o, now.Add(s.StuckFor)).After(now):
+		return s.markStuck(ctx, &o, "the provider does not answer")
+	case unresponsive && !over:
+		return s.AskAgain(ctx, id, pollDelay(now.Sub(o.UpdatedAt)))
 	}
 	return s.expire(ctx, &o)
 }
 
-// looksForSeats says that an order was paid late and waits for seats, not for money.
-func (s Steps) looksForSeats(ctx context.Context, id uuid.UUID) (bool, error) {
+// awaitsSeats reports whether the order has a late payment for which it has not obtained seats.
+func (s Steps) awaitsSeats(ctx context.Context, id uuid.UUID) (bool, error) {
 	late, err := s.LatePayment(ctx, id)
 	return late != nil && late.State != LateIsPlaced, err
 }
 
-// stick leaves a paying order whose provider does not answer to the workers.
-func (s Steps) stick(ctx context.Context, o *Order, reason string) error {
+// markStuck marks a paying order as stuck, so that the workers keep polling its unresponsive provider.
+func (s Steps) markStuck(ctx context.Context, o *Order, reason string) error {
 	if o.State == Stuck {
 		return nil
 	}
@@ -68,17 +68,19 @@ func (s Steps) stick(ctx context.Context, o *Order, reason string) error {
 	return err
 }
 
-// How soon a silent provider is asked again, at first and at most.
+// Bounds of the delay between status queries to an unresponsive provider.
 const (
-	askFirst = 5 * time.Second
-	askMost  = 2 * time.Minute
+	pollDelayMin = 5 * time.Second
+	pollDelayMax = 2 * time.Minute
 )
 
-// askAgain is how long to wait before a silent provider is asked again: as long as it has been silent, so that the
-// pauses double.
-func askAgain(silent time.Duration) time.Duration { return min(max(silent, askFirst), askMost) }
+// pollDelay returns the delay before the next status query. It equals the time for which the provider has been
+// unresponsive, within the bounds, which results in exponential backoff.
+func pollDelay(unresponsive time.Duration) time.Duration {
+	return min(max(unresponsive, pollDelayMin), pollDelayMax)
+}
 
-// expire ends an order whose payment took too long, has what may still come given back, and frees its seats.
+// expire expires an order that was not paid in time, enqueues voids for its payments and releases its seats.
 func (s Steps) expire(ctx context.Context, o *Order) error {
 	moved, err := s.OrderExpire(ctx, o.ID, o.State, o.Attempt, "not paid in time", s.Now())
 	if err != nil || !moved {
@@ -89,35 +91,35 @@ func (s Steps) expire(ctx context.Context, o *Order) error {
 	return s.Unpin(ctx, o)
 }
 
-// StopPayments voids the payments of an order's attempt, whose buyer does not want to pay any more, and ends the
-// attempt. A payment that has succeeded pays the order. When a provider does not answer the order is stuck. ErrBusy
-// while a payment is being made; IllegalTransition when the order was paid late: then its buyer answers the offer.
+// StopPayments voids the payments of the current attempt because the buyer has abandoned it. A payment that has already
+// succeeded pays the order instead, and an unresponsive provider makes the order stuck. StopPayments returns ErrBusy
+// while a payment is being created, and IllegalTransition for a late payment, whose buyer must respond to the offer.
 func (s Steps) StopPayments(ctx context.Context, o *Order) error {
-	if looks, err := s.looksForSeats(ctx, o.ID); err != nil {
+	if waiting, err := s.awaitsSeats(ctx, o.ID); err != nil {
 		return err
-	} else if looks {
+	} else if waiting {
 		return Illegal(Paying, EventCancel)
 	}
-	if _, made := o.payment(""); !made {
-		return ErrBusy // its name is not known yet
+	if _, made := o.currentPayment(""); !made {
+		return ErrBusy // the provider's reference is not known yet
 	}
-	for _, p := range o.open() {
+	for _, p := range o.openPayments() {
 		paid, err := s.stopPayment(ctx, p)
 		if paid {
 			return err
 		}
 		if err != nil {
-			s.Warn("a payment provider does not say whether a payment was stopped; it is asked again", o.ID, err)
-			return s.stick(ctx, o, "the buyer has left, and the provider does not answer")
+			s.Warn("failed to confirm with the provider that a payment was voided; will retry", o.ID, err)
+			return s.markStuck(ctx, o, "the buyer has left, and the provider does not answer")
 		}
 	}
 	return nil
 }
 
-// stopPayment voids a payment at its provider and keeps that as its failure. It says whether the payment has paid its
-// order before.
+// stopPayment voids a payment at its provider and records it as failed. It reports whether the payment had already paid
+// its order.
 func (s Steps) stopPayment(ctx context.Context, p *Payment) (paid bool, err error) {
-	if paid, err = s.ask(ctx, p); paid || err != nil {
+	if paid, err = s.pollPayment(ctx, p); paid || err != nil {
 		return paid, err
 	}
 	from, err := s.Provider(p.Provider)
@@ -125,7 +127,7 @@ func (s Steps) stopPayment(ctx context.Context, p *Payment) (paid bool, err erro
 		return false, err
 	}
 	if err := from.Void(ctx, p.ProviderRef); err != nil {
-		if paid, unknown := s.ask(ctx, p); paid { // the buyer was faster
+		if paid, unknown := s.pollPayment(ctx, p); paid { // the buyer paid before the void
 			return true, unknown
 		}
 		return false, err

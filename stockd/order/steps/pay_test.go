@@ -19,7 +19,7 @@ func (unreadableLate) LatePayment(context.Context, uuid.UUID) (*LatePayment, err
 
 func TestPayReturnsRetryableErrorIfLedgerReadFails(t *testing.T) {
 	t.Parallel()
-	_, _, err := Steps{World: unreadableLate{}}.Pay(t.Context(), &Order{State: Paying}, &Wish{Provider: "sandbox"})
+	_, _, err := Steps{World: unreadableLate{}}.Pay(t.Context(), &Order{State: Paying}, &PayRequest{Provider: "sandbox"})
 	if _, final := errors.AsType[*IllegalTransition](err); final || !errors.Is(err, errUnavailable) {
 		t.Errorf("got %v, want only the ledger's error", err)
 	}

@@ -11,29 +11,29 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Topics of the calls that the ledger notes with a commit: its outbox.
+// Topics of the outbox jobs that the ledger enqueues in the transaction that requires them.
 const (
-	TopicVoid   = "void"   // an authorisation that pays nothing
-	TopicRefund = "refund" // captured money that goes back
-	TopicOrphan = "orphan" // money of a payment that we do not know
-	TopicUnsell = "unsell" // seats of an order that has ended, or of lines of it
+	TopicVoid   = "void"   // void an authorisation that pays for no order
+	TopicRefund = "refund" // refund captured money
+	TopicOrphan = "orphan" // reverse a payment that the ledger does not know
+	TopicUnsell = "unsell" // release the seats of an ended order, or of its ended lines
 )
 
-// Back is what such a call gives back: money, or the seats of an order.
-type Back struct {
+// Reversal is the payload of an outbox job that voids or refunds a payment, or releases an order's seats.
+type Reversal struct {
 	Order    uuid.UUID `json:"order"`
 	Provider string    `json:"provider"`
 	Ref      string    `json:"ref"`
 	Payment  uuid.UUID `json:"payment"`
 	Refund   uuid.UUID `json:"refund"`
-	Key      uuid.UUID `json:"key"` // the provider's idempotency key of the refund; zero: the refund itself
+	Key      uuid.UUID `json:"key"` // the refund's idempotency key at the provider; if zero, Refund is used
 	Amount   int64     `json:"amount"`
 	Currency string    `json:"currency"`
-	Posted   bool      `json:"posted"` // an orphan's money was captured and is in the books
+	Posted   bool      `json:"posted"` // the orphan payment was captured and posted to the accounts
 }
 
-// GiveBack makes a call of the outbox. The caller retries after any error but ErrRefundRejected.
-func (s Steps) GiveBack(ctx context.Context, topic string, b *Back) error {
+// GiveBack runs an outbox job. The caller retries after any error except ErrRefundRejected.
+func (s Steps) GiveBack(ctx context.Context, topic string, b *Reversal) error {
 	if topic == TopicUnsell {
 		return s.unsell(ctx, b.Order)
 	}
@@ -46,24 +46,25 @@ func (s Steps) GiveBack(ctx context.Context, topic string, b *Back) error {
 	case topic == TopicRefund:
 		return s.sendRefund(ctx, from, b)
 	}
-	return s.returnOrphan(ctx, from, b)
+	return s.reverseOrphan(ctx, from, b)
 }
 
-// voidPayment gives an authorisation back. Where the provider has captured it meanwhile, that fact makes it a refund.
-func (s Steps) voidPayment(ctx context.Context, from Provider, b *Back) error {
+// voidPayment voids an authorisation. If the provider has already captured it, voidPayment records the capture, which
+// makes the ledger enqueue a refund.
+func (s Steps) voidPayment(ctx context.Context, from Provider, b *Reversal) error {
 	err := from.Void(ctx, b.Ref)
 	if err != nil && !errors.Is(err, ErrLimited) {
-		is, asked := from.Status(ctx, b.Ref)
-		if asked != nil {
+		status, statusErr := from.Status(ctx, b.Ref)
+		if statusErr != nil {
 			return err
 		}
-		if is.State == PaymentCaptured {
+		if status.State == PaymentCaptured {
 			if p, _ := s.PaymentOf(ctx, b.Provider, b.Ref); p != nil {
-				_, err = s.Tell(ctx, p, "asked", is)
+				_, err = s.Tell(ctx, p, "asked", status)
 			}
 			return err
 		}
-		if is.State == PaymentRefunded { // nothing of it is left
+		if status.State == PaymentRefunded { // already fully refunded
 			err = nil
 		}
 	}
@@ -74,11 +75,10 @@ func (s Steps) voidPayment(ctx context.Context, from Provider, b *Back) error {
 	return s.PaymentState(ctx, b.Payment, PaymentVoided, s.Now())
 }
 
-// returnOrphan gives back the money of a payment that was not written down when its provider told of it. When it is
-// written down by now it is a payment like any other: it pays its order, or goes back. What was captured was posted as
-// nobody's money; that ends with it.
-func (s Steps) returnOrphan(ctx context.Context, from Provider, b *Back) error {
-	is, err := from.Status(ctx, b.Ref)
+// reverseOrphan voids or refunds a payment that was not in the ledger when its webhook arrived. If the payment has been
+// recorded since, it is processed like any other. In both cases, the posting of a captured orphan is reversed.
+func (s Steps) reverseOrphan(ctx context.Context, from Provider, b *Reversal) error {
+	status, err := from.Status(ctx, b.Ref)
 	if err != nil {
 		return err
 	}
@@ -87,8 +87,8 @@ func (s Steps) returnOrphan(ctx context.Context, from Provider, b *Back) error {
 	case err != nil:
 		return err
 	case p != nil:
-		_, err = s.ask(ctx, p)
-	case is.State == PaymentCaptured || is.State == PaymentRefunded:
+		_, err = s.pollPayment(ctx, p)
+	case status.State == PaymentCaptured || status.State == PaymentRefunded:
 		id := uuid.NewSHA1(uuid.NameSpaceURL, []byte("ticketrush/orphan/"+b.Provider+"/"+b.Ref))
 		if err = from.Refund(ctx, b.Ref, id, b.Amount); err == nil {
 			s.Did(PaymentSentBack)
@@ -104,9 +104,8 @@ func (s Steps) returnOrphan(ctx context.Context, from Provider, b *Back) error {
 	return s.OrphanRefunded(ctx, b.Provider, b.Ref, b.Amount, b.Currency, s.Now())
 }
 
-// sendRefund sends captured money back. What was only authorised, as far as we know, is given back by a void; the
-// provider knows better.
-func (s Steps) sendRefund(ctx context.Context, from Provider, b *Back) error {
+// sendRefund refunds a payment. If the ledger has no record of a capture, it first tries to void the payment.
+func (s Steps) sendRefund(ctx context.Context, from Provider, b *Reversal) error {
 	sent, captured, err := s.RefundOf(ctx, b.Refund)
 	if err != nil || sent {
 		return err
@@ -138,27 +137,28 @@ func refundError(err error) error {
 	return err
 }
 
-// voidRefund gives back what was not taken yet. It says false when the money was taken: then it has to be sent.
-func (s Steps) voidRefund(ctx context.Context, from Provider, b *Back) (bool, error) {
+// voidRefund completes a refund by voiding the authorisation. It returns false if the provider has already captured the
+// payment, in which case the caller must send a real refund.
+func (s Steps) voidRefund(ctx context.Context, from Provider, b *Reversal) (bool, error) {
 	if err := from.Void(ctx, b.Ref); errors.Is(err, ErrLimited) {
 		return false, err
 	} else if err != nil {
-		is, asked := from.Status(ctx, b.Ref)
-		if asked == nil && (is.State == PaymentCaptured || is.State == PaymentRefunded) {
+		status, statusErr := from.Status(ctx, b.Ref)
+		if statusErr == nil && (status.State == PaymentCaptured || status.State == PaymentRefunded) {
 			return false, nil
 		}
-		return false, errors.Join(err, asked)
+		return false, errors.Join(err, statusErr)
 	}
 	s.Did(PaymentVoid)
 	_, err := s.RefundVoided(ctx, b.Refund, s.Now())
 	return true, err
 }
 
-// unsell frees the seats that an order still has although their lines, or the order, have ended: those that are sold
-// first, because what is left of the hold gives back what the sold seats do not.
+// unsell releases the seats that an order still has although their lines, or the whole order, have ended. Sold seats
+// are released first, because unpinning the hold then releases all that remain.
 //
-// A concurrent refund of the order may add seats, or free one first. The owner refuses a command that names a free
-// seat. So unsell repeats for as long as the remaining seats change.
+// A concurrent refund of the order may add seats or release one first, and the owner rejects a command that includes a
+// free seat. unsell therefore repeats for as long as the remaining seats change.
 func (s Steps) unsell(ctx context.Context, id uuid.UUID) error {
 	o, err := s.Get(ctx, id)
 	if err != nil {
@@ -177,7 +177,7 @@ func (s Steps) unsell(ctx context.Context, id uuid.UUID) error {
 			cmd.Ask.Seats = append(cmd.Ask.Seats, stock.SeatAsk{Seat: sold[0].Seat})
 			sold = sold[1:]
 		}
-		if answer, err = s.do(ctx, cmd); err != nil {
+		if answer, err = s.doWithRetry(ctx, cmd); err != nil {
 			return err
 		}
 	}
@@ -193,14 +193,14 @@ func (s Steps) unsell(ctx context.Context, id uuid.UUID) error {
 	case !slices.Equal(left, seats):
 		return s.unsell(ctx, id)
 	}
-	return fmt.Errorf("%d seats of order %s are still its (code %d)", len(left), id, answer.Code)
+	return fmt.Errorf("%d seats of order %s were not released (code %d)", len(left), id, answer.Code)
 }
 
-// RefundTooSoon is what the ledger says of a refund for a part of an order whose tickets are not issued yet.
+// RefundTooSoon is the ledger's result for a partial refund of an order whose tickets have not been issued yet.
 const RefundTooSoon int32 = 4
 
-// Refund has a refund decided. A part of an order is refunded when its tickets are there, so that each part knows its
-// own; they are a moment away.
+// Refund calls decide to commit a refund. A partial refund requires issued tickets, so on RefundTooSoon it issues them
+// and calls decide again.
 func (s Steps) Refund(ctx context.Context, order uuid.UUID, decide func() (int32, error)) (int32, error) {
 	code, err := decide()
 	if err != nil || code != RefundTooSoon {

@@ -1,11 +1,11 @@
 package steps
 
-// State is the state of an order. The values are the ledger's.
+// State is the state of an order. The values are stored in the ledger.
 type State int16
 
 // The states of an order.
 const (
-	None State = iota // before it is opened
+	None State = iota // the order does not exist yet
 	PendingPayment
 	Paying
 	Paid
@@ -18,17 +18,17 @@ const (
 	Stuck
 )
 
-var names = [...]string{"none", "pending_payment", "paying", "paid", "issued", "expired", "cancelled", "refunding",
+var stateNames = [...]string{"none", "pending_payment", "paying", "paid", "issued", "expired", "cancelled", "refunding",
 	"refunded", "disputed", "stuck"}
 
 func (s State) String() string {
-	if s < 0 || int(s) >= len(names) {
+	if s < 0 || int(s) >= len(stateNames) {
 		return "unknown"
 	}
-	return names[s]
+	return stateNames[s]
 }
 
-// What may happen to an order.
+// Events that change the state of an order.
 const (
 	EventOpen        = "open"
 	EventPayStart    = "pay_start"
@@ -39,22 +39,22 @@ const (
 	EventIssue       = "issue"
 	EventCaptureFail = "capture_fail"
 	EventRefundOK    = "refund_ok"
-	EventNoSeats     = "no_seats" // it was paid late
+	EventNoSeats     = "no_seats" // no seats were found for a late payment
 	EventDispute     = "dispute"
 	EventDisputeWon  = "dispute_won"
 	EventDisputeLost = "dispute_lost"
 )
 
-// step is one row of the table.
-type step struct {
+// transition is one edge of the order state machine.
+type transition struct {
 	from  State
 	event string
 	to    State
 }
 
-// table is every step that an order may take. The ledger has the same rows as data and refuses any other; a test
-// compares them.
-var table = []step{
+// transitions lists all legal state changes. The ledger stores the same table and rejects any other change; a test
+// compares the two.
+var transitions = []transition{
 	{None, EventOpen, PendingPayment},
 	{PendingPayment, EventPayStart, Paying}, {PendingPayment, EventDeadline, Expired},
 	{PendingPayment, EventCancel, Cancelled},
@@ -64,27 +64,27 @@ var table = []step{
 	{Paid, EventCaptureFail, Cancelled}, {Paid, EventCancel, Refunding}, {Paid, EventIssue, Issued},
 	{Paid, EventDispute, Disputed},
 	{Issued, EventCancel, Refunding}, {Issued, EventDispute, Disputed},
-	{Expired, EventPayOK, Paying}, {Cancelled, EventPayOK, Paying}, // late
-	// another part of it
+	{Expired, EventPayOK, Paying}, {Cancelled, EventPayOK, Paying}, // late payment
+	// A partial refund returns to Issued, and another one may start while it is in flight.
 	{Refunding, EventRefundOK, Refunded}, {Refunding, EventRefundOK, Issued}, {Refunding, EventCancel, Refunding},
 	{Disputed, EventDisputeWon, Paid}, {Disputed, EventDisputeWon, Issued}, {Disputed, EventDisputeLost, Refunded},
 	{Stuck, EventPayOK, Paid}, {Stuck, EventPayFail, Expired}, {Stuck, EventDeadline, Expired},
 }
 
-// May says whether an event may take an order from one state to another.
+// May reports whether event may move an order from one state to the other.
 func May(from State, event string, to State) bool {
-	for _, s := range table {
-		if s == (step{from, event, to}) {
+	for _, s := range transitions {
+		if s == (transition{from, event, to}) {
 			return true
 		}
 	}
 	return false
 }
 
-// Allowed are the events that may happen to an order in a state, in the order of the table.
+// Allowed returns the events that are legal in a state, in the order of the transition table.
 func Allowed(from State) (events []string) {
 	seen := map[string]bool{}
-	for _, s := range table {
+	for _, s := range transitions {
 		if s.from == from && !seen[s.event] {
 			seen[s.event] = true
 			events = append(events, s.event)

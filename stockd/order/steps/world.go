@@ -11,23 +11,23 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Hold is what the ledger has of an order's hold.
+// Hold summarises the ledger's record of an order's hold.
 type Hold struct {
-	Held   bool          // its seats are held or pinned; else they are free again, or sold
-	Sold   int           // how many of its seats are sold
-	Quotas []stock.Quota // the limits that it counts against; a document names its seat
+	Held   bool          // the seats are held or pinned, not released or sold
+	Sold   int           // the number of sold seats
+	Quotas []stock.Quota // the purchase limits that the hold counts against; per-document limits include the seat
 
-	allocations uint64 // the mask of those that a late payment may take seats from
+	allocations uint64 // mask of the allocations from which a late payment may take seats
 }
 
-// Deed is something that was done: for metrics, and to wake the workers that go on with it.
+// Deed identifies a completed action. It is passed to World.Did, which updates metrics and wakes workers.
 type Deed int
 
-// The deeds.
+// Actions reported to World.Did.
 const (
 	OrderExpired Deed = iota
 	OrderStuck
-	OrderUnsold // its capture was refused
+	OrderUnsold // the provider declined the capture
 	PaymentSentBack
 	PaymentVoid
 	LatePlaced
@@ -35,81 +35,81 @@ const (
 	LateReturned
 )
 
-// Provider is what the steps need of a payment provider. Every call may be repeated with the same effect.
+// Provider is the part of a payment provider that the workflows use. All methods are idempotent.
 type Provider interface {
 	Void(ctx context.Context, ref string) error
 	Refund(ctx context.Context, ref string, id uuid.UUID, amount int64) error
 	Status(ctx context.Context, ref string) (Status, error)
 }
 
-// World does what the steps say. Its calls wait for their outcome.
+// World provides all I/O for the workflows. Its methods are synchronous, except FollowSoon.
 type World interface {
 	Ledger
 	Now() time.Time
 	Wait(ctx context.Context, d time.Duration) error
 	Did(what Deed)
-	// Warn says that something of an order is left to the workers.
+	// Warn logs a failure that the background workers will retry.
 	Warn(what string, order uuid.UUID, err error)
 
-	// Do runs a command at the owner of its segment, once.
+	// Do runs a command at the owner of its segment, without retrying.
 	Do(ctx context.Context, cmd stock.Command) (stock.Answer, error)
-	// HoldWide makes a hold over several segments, all or none.
+	// HoldWide atomically creates a multi-segment hold.
 	HoldWide(ctx context.Context, hold stock.WideHold, legs []stock.Command, ttl time.Duration) (stock.Answer, error)
-	// BestSegments are the segments that may serve an ask, best first.
+	// BestSegments returns the segments that may satisfy a seat request, best first.
 	BestSegments(event stock.EventID, ask stock.Ask) []stock.SegmentNo
 
 	Provider(name string) (Provider, error)
-	// CreatePayment creates a payment at its provider, which gives it ProviderRef and PayUrl.
+	// CreatePayment creates p at its provider and sets p.ProviderRef and p.PayUrl.
 	CreatePayment(ctx context.Context, o *Order, p *Payment, returnURL string) error
-	// Capture takes the authorised money.
+	// Capture captures an authorised payment.
 	Capture(ctx context.Context, p *Payment) error
 
-	// Tell commits what a provider answered about a payment, and calls Told. how names the question: the same answer to
-	// it is one fact.
+	// Tell commits the result of a status query as a payment event and calls Steps.AfterPaymentEvent. Results are
+	// deduplicated by payment, state and how, which labels the reason for the query.
 	Tell(ctx context.Context, p *Payment, how string, is Status) (fact int16, err error)
-	// Follow finishes a paid order, as Finish does; FollowSoon does it beside the caller.
+	// Follow loads a paid order and runs Steps.Finish on it. FollowSoon does the same in the background.
 	Follow(ctx context.Context, order uuid.UUID) error
 	FollowSoon(order uuid.UUID)
 }
 
-// Ledger are the transactions about orders, each all or nothing. A bool says whether the row was as the caller
-// believed; if not, nothing has changed.
+// Ledger is the set of atomic database operations on orders. A bool result reports whether the row was in the expected
+// state; if it is false, nothing was changed.
 type Ledger interface {
-	// Get reads an order; ErrNotFound when there is none.
+	// Get returns an order, or ErrNotFound.
 	Get(ctx context.Context, id uuid.UUID) (Order, error)
 	Hold(ctx context.Context, id uuid.UUID) (Hold, error)
-	// PaymentBegin turns a pending order paying and returns the attempt. Errors: ErrBusy when the order is in another
-	// state, ErrAttempts, ErrEventCancelled, IllegalTransition when its hold has ended.
+	// PaymentBegin moves a pending order to Paying and returns the attempt number. Errors: ErrBusy if the order is in
+	// another state, ErrAttempts, ErrEventCancelled, IllegalTransition if its hold has ended.
 	PaymentBegin(ctx context.Context, id uuid.UUID, attempts int32, until, now time.Time) (int32, error)
 	PaymentInsert(ctx context.Context, p Payment) error
 	PaymentState(ctx context.Context, id uuid.UUID, state string, now time.Time) error
-	// PaymentOf finds a payment by its provider's name for it; nil when it is not ours.
+	// PaymentOf returns the payment with a provider's reference, or nil if there is none.
 	PaymentOf(ctx context.Context, provider, ref string) (*Payment, error)
 	OrderMove(ctx context.Context, id uuid.UUID, from, to State, event string, attempt int32, reason string,
 		now time.Time) (bool, error)
-	// OrderExpire ends an order that was not paid in time, and notes the calls that void its attempt's payments.
+	// OrderExpire expires an unpaid order and enqueues voids for the payments of its attempt.
 	OrderExpire(ctx context.Context, id uuid.UUID, from State, attempt int32, reason string, now time.Time) (bool, error)
 	OrderStuck(ctx context.Context, id uuid.UUID, attempt int32, reason string, until, now time.Time) (bool, error)
-	// AskAgain has the provider of a stuck order asked again after about as long.
+	// AskAgain schedules the next status query for a stuck order. The delay may be jittered.
 	AskAgain(ctx context.Context, id uuid.UUID, after time.Duration) error
-	// CaptureFail ends a paid order, and notes the call that frees its seats.
+	// CaptureFail cancels a paid order and enqueues the release of its seats.
 	CaptureFail(ctx context.Context, order, payment uuid.UUID, reason string, now time.Time) (bool, error)
-	// WideEnd ends a hold over several segments whose order has ended.
+	// WideEnd ends the multi-segment hold of an order that has ended.
 	WideEnd(ctx context.Context, hold, order uuid.UUID, expired bool, r stock.Request,
 		now time.Time) (stock.Outcome, error)
 
-	// RefundOf says whether a refund was sent, and whether its payment was captured, as far as we know.
+	// RefundOf reports whether the ledger records a refund as sent and its payment as captured.
 	RefundOf(ctx context.Context, id uuid.UUID) (sent, captured bool, err error)
 	RefundSent(ctx context.Context, id uuid.UUID, now time.Time) (bool, error)
 	RefundVoided(ctx context.Context, id uuid.UUID, now time.Time) (bool, error)
 	OrphanRefunded(ctx context.Context, provider, ref string, amount int64, currency string, now time.Time) error
-	// SeatsToUnsell are the seats that an order still has although their lines, or the order, have ended, in order.
+	// SeatsToUnsell returns, sorted, the seats that an order still has although it or their lines have ended.
 	SeatsToUnsell(ctx context.Context, order uuid.UUID) ([]stock.SeatRow, error)
 
-	// LatePayment is the late payment of an order's attempt; nil when the attempt has none.
+	// LatePayment returns the late payment of the order's current attempt, or nil if there is none.
 	LatePayment(ctx context.Context, order uuid.UUID) (*LatePayment, error)
 	LateCategories(ctx context.Context, order uuid.UUID) ([]int16, error)
-	// LateAllocations is the mask of the named allocations that the order's seats were in, and still are.
+	// LateAllocations returns the mask of the named allocations that contained the order's seats and still do.
 	LateAllocations(ctx context.Context, order uuid.UUID) (int64, error)
 	LateAdopt(ctx context.Context, order uuid.UUID, attempt int32, hold uuid.UUID, seats []stock.SeatID,
 		now time.Time) (bool, error)
@@ -120,13 +120,13 @@ type Ledger interface {
 	LateReturn(ctx context.Context, order uuid.UUID, attempt int32, reason string, now time.Time) (bool, error)
 }
 
-// Rules are the times and limits of a sale.
+// Rules holds the timeouts and limits of the payment workflows.
 type Rules struct {
-	Attempts int32         // how often an order may be tried to be paid
-	PayFor   time.Duration // how long one attempt may take
-	StuckFor time.Duration // how long a silent provider is asked again
-	OfferFor time.Duration // how long other seats are offered to a buyer who paid late
-	LateHold time.Duration // how long seats are held for an order that takes them over: longer than it looks for them
+	Attempts int32         // maximum number of payment attempts per order
+	PayFor   time.Duration // timeout of one attempt
+	StuckFor time.Duration // how long an unresponsive provider is polled
+	OfferFor time.Duration // how long replacement seats are offered after a late payment
+	LateHold time.Duration // TTL of a hold for a late payment; must exceed the time spent searching for seats
 	// PayGrace is how long after Order.HoldMaxUntil a payment may keep its seats, whatever PayFor and StuckFor allow.
 	// 0 is no bound.
 	PayGrace time.Duration
@@ -140,34 +140,34 @@ func (r Rules) payDeadline(o *Order, until time.Time) time.Time {
 	return until
 }
 
-// Steps are the paths of an order in a World.
+// Steps runs the order workflows against a World.
 type Steps struct {
 	World
 	Rules
 }
 
-// Errors of the paths.
+// Errors returned by the workflows.
 var (
-	ErrNotFound = errors.New("there is no such order")
-	// ErrBusy: something of the order is under way; ask again.
-	ErrBusy = errors.New("the order is busy just now")
-	// ErrNoPayments: the provider could not start a payment just now; the order and its seats wait for the next call.
-	ErrNoPayments = errors.New("the provider starts no payments just now")
-	// ErrAttempts: the order was tried to be paid as often as it may; it can be cancelled, or expires with its hold.
-	ErrAttempts = errors.New("the order was tried to be paid as often as it may")
-	// ErrEventCancelled: nobody can pay for an event that does not take place.
-	ErrEventCancelled = errors.New("the event does not take place")
-	// ErrDeclined: the provider refuses for good; asking again gives the same answer. A Provider wraps it.
-	ErrDeclined = errors.New("the payment provider refuses")
-	// ErrLimited: the provider takes no more calls just now; this one has to come again. A Provider wraps it.
-	ErrLimited = errors.New("the payment provider takes no more calls just now")
-	// ErrNoOffer: nothing is offered to the order's buyer, or not any more.
-	ErrNoOffer = errors.New("nothing is offered, or not any more")
+	ErrNotFound = errors.New("order not found")
+	// ErrBusy means that another operation on the order is in flight. The caller should retry.
+	ErrBusy = errors.New("another operation on the order is in progress")
+	// ErrNoPayments means that the provider is temporarily unable to create a payment. The attempt stays open for a retry.
+	ErrNoPayments = errors.New("the payment provider is temporarily unavailable")
+	// ErrAttempts means that the order has used all its payment attempts. It can be cancelled, or expires with its hold.
+	ErrAttempts = errors.New("the order has no payment attempts left")
+	// ErrEventCancelled means that the order cannot be paid because its event was cancelled.
+	ErrEventCancelled = errors.New("the event was cancelled")
+	// ErrDeclined is wrapped by a Provider for a permanent rejection, which must not be retried.
+	ErrDeclined = errors.New("the payment provider declined the request")
+	// ErrLimited is wrapped by a Provider for a call that was rate limited and should be retried.
+	ErrLimited = errors.New("the payment provider's rate limit was exceeded")
+	// ErrNoOffer means that the order has no open offer of replacement seats.
+	ErrNoOffer = errors.New("the order has no open offer")
 
-	errNoSeats = errors.New("the seats cannot be had")
+	errNoSeats = errors.New("the seats are unavailable")
 )
 
-// IllegalTransition says that an order is in a state in which what was asked cannot happen.
+// IllegalTransition is the error for an operation that the order's current state does not allow.
 type IllegalTransition struct {
 	From    State
 	Event   string
@@ -178,12 +178,14 @@ func (e *IllegalTransition) Error() string {
 	return fmt.Sprintf("the order is %s: %s is not possible", e.From, e.Event)
 }
 
-// Illegal is the IllegalTransition of an event.
+// Illegal returns an IllegalTransition for event in the state from.
 func Illegal(from State, event string) error {
 	return &IllegalTransition{From: from, Event: event, Allowed: Allowed(from)}
 }
 
-// Refused carries the answer of the stock that stopped something.
+// Refused is the error for a stock command that the owner rejected.
 type Refused struct{ Answer stock.Answer }
 
-func (e *Refused) Error() string { return fmt.Sprintf("the stock refused (code %d)", e.Answer.Code) }
+func (e *Refused) Error() string {
+	return fmt.Sprintf("the stock command was rejected (code %d)", e.Answer.Code)
+}

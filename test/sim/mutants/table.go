@@ -224,7 +224,7 @@ var table = []mutant{
 	},
 	{
 		name: "captured-before-it-is-sold", file: "stockd/order/steps/pay.go",
-		old: "	answer, err := s.each(ctx, stock.KindSell, o, false)\n",
+		old: "	answer, err := s.doPerSegment(ctx, stock.KindSell, o, false)\n",
 		new: "	answer, err := stock.Answer{Code: stock.CodeOK}, ctx.Err()\n",
 	},
 	{
@@ -237,7 +237,7 @@ var table = []mutant{
 		new: "	if errors.Is(err, ErrNotFound) {\n		_, err = s.CaptureFail(",
 	},
 	{
-		name: "known-orphan-goes-back", file: "stockd/order/steps/reversal.go", // although it may have paid its order
+		name: "known-orphan-goes-back", file: "stockd/order/steps/reversal.go", // may have paid its order
 		old: "	case p != nil:\n", new: "	case p != nil && !b.Posted:\n",
 	},
 	{
@@ -246,7 +246,7 @@ var table = []mutant{
 		new: "	_ = key\n",
 	},
 	{
-		name: "stopped-without-a-void", file: "stockd/order/steps/overdue.go", // who leaves can still pay
+		name: "stopped-without-a-void", file: "stockd/order/steps/overdue.go", // the buyer can still pay
 		old: "	if err := from.Void(ctx, p.ProviderRef); err != nil {", new: "	_ = from\n	if err := ctx.Err(); err != nil {",
 	},
 	{

@@ -1,0 +1,4 @@
+package mail
+
+// Deprecated: Use Requester.
+type Asker = Requester

@@ -1,0 +1,4 @@
+package order
+
+// Deprecated: Use NameRequest.
+type NameWish = NameRequest
