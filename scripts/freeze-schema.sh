@@ -9,7 +9,7 @@ if [ -f "$hashes" ]; then
 	(cd ledger/migrations && sha256sum --check --quiet released.sha256)
 fi
 newest=$(basename "$(find ledger/migrations -name '[0-9]*.sql' | sort | tail -1)" | cut -d_ -f1)
-FREEZE_SCHEMA="$newest" go test -count=1 -run 'TestReleasedLedgersRunForward' ./stockd/order
+FREEZE_SCHEMA="$newest" go test -count=1 -run 'TestReleasedSchemasMigrate' ./stockd/order
 (cd ledger/migrations && sha256sum [0-9]*.sql) >"$hashes"
 # A node of this release that starts beside a later one leaves the later one's functions alone: it finds its own in this list.
 cat ledger/functions/*.sql | sha256sum | cut -d ' ' -f 1 >>ledger/functions/released.sha256

@@ -18,14 +18,15 @@ func TestNamesAsTyped(t *testing.T) {
 	} {
 		for _, input := range texts {
 			words := nameWords(input)
-			if len(words) == 0 || slices.ContainsFunc(words, func(w string) bool { return !slices.Contains(indexTerms(name), w) }) {
+			if len(words) == 0 || slices.ContainsFunc(words,
+				func(w string) bool { return !slices.Contains(indexTerms(name), w) }) {
 				t.Errorf("%q does not find %q", words, indexTerms(name))
 			}
 		}
 	}
 }
 
-func TestAddressIsOne(t *testing.T) {
+func TestAddressRequiresExactlyOne(t *testing.T) {
 	for _, input := range []string{"", "ada", "a@x.org b@x.org", "<a@x.org>, <b@x.org>", "a@x.org\r\nBcc: b@x.org"} {
 		if got, ok := Address(input); ok {
 			t.Errorf("%q is the address %q", input, got)

@@ -22,8 +22,8 @@ import (
 	"ticketrush/stockd/locale"
 )
 
-// office is an outbox over Postgres, with samples as letters. Package api tests it with real orders.
-type office struct {
+// fixture is an Outbox on a real Postgres that sends sample letters. Package api tests it with real orders.
+type fixture struct {
 	*Outbox
 	t       *testing.T
 	db      *ledger.DB
@@ -31,17 +31,17 @@ type office struct {
 	letters int
 }
 
-func newOffice(t *testing.T, r *relay, mails int) *office {
+func newFixture(t *testing.T, r *relay, mails int) *fixture {
 	t.Helper()
 	d := ledgertest.Database(t)
-	o := joinOffice(t, r, must(ledger.Open(t.Context(), d.DSN, ledger.Options{AllowNoFsync: true})))
+	o := newFixtureOn(t, r, must(ledger.Open(t.Context(), d.DSN, ledger.Options{AllowNoFsync: true})))
 	t.Cleanup(func() { _ = o.db.Close() })
 	o.sql(fmt.Sprintf("INSERT INTO ledger.mails(order_id) SELECT gen_random_uuid() FROM generate_series(1, %d)", mails))
 	return o
 }
 
-func joinOffice(t *testing.T, r *relay, db *ledger.DB) *office {
-	o := &office{t: t, db: db}
+func newFixtureOn(t *testing.T, r *relay, db *ledger.DB) *fixture {
+	o := &fixture{t: t, db: db}
 	o.Outbox = must(Open(t.Context(), Config{Sender: r.sender, Ledger: db, PerSecond: 1000,
 		Busy: func() bool { return false }, Log: slog.New(slog.NewTextHandler(&o.log, nil)),
 		Registry: prometheus.NewRegistry(),
@@ -52,18 +52,18 @@ func joinOffice(t *testing.T, r *relay, db *ledger.DB) *office {
 	return o
 }
 
-// sql returns the number of rows.
-func (o *office) sql(statement string) int64 {
+// sql runs a statement and returns the number of rows that it selected or affected.
+func (o *fixture) sql(statement string) int64 {
 	return must(must(o.db.SQL().ExecContext(o.t.Context(), statement)).RowsAffected())
 }
 
-func (o *office) lease() *ledger.Mail {
+func (o *fixture) lease() *ledger.Mail {
 	o.sql("UPDATE ledger.mails SET due_at = now()")
 	return new(must(o.db.MailLease(o.t.Context(), lease.Seconds())))
 }
 
-// try makes one try at once, and returns state and reason.
-func (o *office) try() string {
+// try makes one delivery attempt immediately and returns the mail's state and reason.
+func (o *fixture) try() string {
 	c, m := &connection{server: &o.config.Sender.Server}, o.lease()
 	defer c.close()
 	o.settle(o.t.Context(), m, o.deliver(o.t.Context(), c, m))
@@ -71,7 +71,7 @@ func (o *office) try() string {
 	return row.State + " " + row.Reason
 }
 
-func TestRefusals(t *testing.T) {
+func TestRejectionsSetStateAndReason(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		step          string
@@ -85,7 +85,7 @@ func TestRefusals(t *testing.T) {
 		{"DATA", 552, 3, "failed the mail server refused the message: 552 5.3.1"},
 		{"HELO", 554, 3, "queued connect to the mail server: "},
 	} {
-		o := newOffice(t, newRelay(t, NoTLS, func(step string) error {
+		o := newFixture(t, newRelay(t, NoTLS, func(step string) error {
 			if step != c.step {
 				return nil
 			}
@@ -104,7 +104,7 @@ func TestRefusals(t *testing.T) {
 func TestServerThatIsDown(t *testing.T) {
 	t.Parallel()
 	down := newRelay(t, NoTLS, nil)
-	o, calm := newOffice(t, down, 2), &ledger.Mail{}
+	o, calm := newFixture(t, down, 2), &ledger.Mail{}
 	o.try()
 	_ = down.server.Close()
 	alarm := func() string {
@@ -117,7 +117,8 @@ func TestServerThatIsDown(t *testing.T) {
 			t.Fatal(early, got)
 		}
 	}
-	if alarm() != "The mail server takes no mail. Mails that wait: 1." || o.letters != 1 || o.nextDelay(calm) < time.Second {
+	if alarm() != "The mail server takes no mail. Mails that wait: 1." || o.letters != 1 ||
+		o.nextDelay(calm) < time.Second {
 		t.Errorf("%q, %d letters, pace %v", alarm(), o.letters, o.nextDelay(calm))
 	}
 	o.sql("UPDATE ledger.mails SET queued_at = now() - interval '97 hours'")
@@ -139,11 +140,11 @@ func TestTwoNodesSendEachMailOnce(t *testing.T) {
 	t.Parallel()
 	const mails = 200
 	r := newRelay(t, NoTLS, nil)
-	one := newOffice(t, r, mails)
+	one := newFixture(t, r, mails)
 	one.sql("UPDATE ledger.mails SET queued_at = now() - interval '1 minute'") // the rush is over
 	ctx, stop := context.WithTimeout(t.Context(), time.Minute)
 	var nodes sync.WaitGroup
-	for _, o := range []*office{one, joinOffice(t, r, one.db)} {
+	for _, o := range []*fixture{one, newFixtureOn(t, r, one.db)} {
 		nodes.Go(func() { o.Run(ctx) })
 	}
 	for going := true; going && must(one.db.MailBacklog(t.Context())).Queued > 0; {
@@ -159,7 +160,7 @@ func TestTwoNodesSendEachMailOnce(t *testing.T) {
 
 func TestMailsWaitForARush(t *testing.T) {
 	t.Parallel()
-	o := newOffice(t, newRelay(t, NoTLS, nil), 51)
+	o := newFixture(t, newRelay(t, NoTLS, nil), 51)
 	for _, c := range []struct {
 		set  string
 		want time.Duration
@@ -179,7 +180,7 @@ func TestMailsWaitForARush(t *testing.T) {
 func TestLostLeaseSendsNothing(t *testing.T) {
 	t.Parallel()
 	r := newRelay(t, NoTLS, nil)
-	o, c := newOffice(t, r, 1), &connection{server: &r.sender.Server}
+	o, c := newFixture(t, r, 1), &connection{server: &r.sender.Server}
 	defer c.close()
 	slow, next := o.lease(), o.lease()
 	if _, err := o.db.MailLease(t.Context(), 1); !errors.Is(err, ledger.ErrNotFound) {
@@ -197,10 +198,10 @@ func TestLostLeaseSendsNothing(t *testing.T) {
 
 func TestOrderOfMailsAndRetention(t *testing.T) {
 	t.Parallel()
-	o := newOffice(t, newRelay(t, NoTLS, nil), 50)
+	o := newFixture(t, newRelay(t, NoTLS, nil), 50)
 	o.sql("UPDATE ledger.mails SET asker = 'buyer', reason = 'asked', due_at = now() WHERE seq = 30")
 	if m := must(o.db.MailLease(t.Context(), 1)); m.Reason != "asked" {
-		t.Error("a buyer who asks waits behind the rush")
+		t.Error("a buyer's resend is queued behind the backlog")
 	}
 	for _, c := range [][2]int{{5, 0}, {8, 50}} {
 		ended := must(o.db.Retain(t.Context(), ledger.Retention{Messages: time.Hour}, 500, time.Now().AddDate(0, 0, c[0])))
@@ -210,9 +211,9 @@ func TestOrderOfMailsAndRetention(t *testing.T) {
 	}
 }
 
-func TestPanicEndsOneMail(t *testing.T) {
+func TestPanicAffectsOnlyOneAttempt(t *testing.T) {
 	t.Parallel()
-	o := newOffice(t, newRelay(t, NoTLS, nil), 1)
+	o := newFixture(t, newRelay(t, NoTLS, nil), 1)
 	source := o.config.Source
 	o.config.Source = func(context.Context, *ledger.Mail) (*Letter, error) { panic("a bad glyph") }
 	first := o.try()
@@ -221,7 +222,7 @@ func TestPanicEndsOneMail(t *testing.T) {
 	}
 }
 
-// Exim announces no enhanced codes, and operators write them into its messages all the same.
+// Exim does not announce enhanced status codes, but operators still put them in its responses.
 func TestPolicyOfAServerThatAnnouncesNoCodes(t *testing.T) {
 	t.Parallel()
 	l := must(net.Listen("tcp", "127.0.0.1:0"))
@@ -240,14 +241,14 @@ func TestPolicyOfAServerThatAnnouncesNoCodes(t *testing.T) {
 	}()
 	r := newRelay(t, NoTLS, nil)
 	r.sender.Server.Addr = l.Addr().String()
-	if got := newOffice(t, r, 1).try(); got != "queued the mail server refused the recipient: 554 5.7.1" {
+	if got := newFixture(t, r, 1).try(); got != "queued the mail server refused the recipient: 554 5.7.1" {
 		t.Error(got)
 	}
 }
 
-func TestRefusalsInARowAreAnAlarm(t *testing.T) {
+func TestConsecutiveRejectionsRaiseAlarm(t *testing.T) {
 	t.Parallel()
-	o := newOffice(t, newRelay(t, NoTLS, func(step string) error {
+	o := newFixture(t, newRelay(t, NoTLS, func(step string) error {
 		if step == "DATA" {
 			return &smtp.SMTPError{Code: 550, EnhancedCode: smtp.EnhancedCode{5, 4, 5}, Message: "over quota"}
 		}
@@ -277,7 +278,7 @@ func TestAReplacedNoticeDoesNotDelayTheNext(t *testing.T) {
 
 func TestAMailWhoseKeyIsGoneFailsAtOnce(t *testing.T) {
 	t.Parallel()
-	o := newOffice(t, newRelay(t, NoTLS, nil), 1)
+	o := newFixture(t, newRelay(t, NoTLS, nil), 1)
 	o.config.Source = func(context.Context, *ledger.Mail) (*Letter, error) { return nil, contact.ErrNoKey }
 	if got := o.try(); !strings.HasPrefix(got, "failed the key") {
 		t.Error(got)
@@ -286,7 +287,7 @@ func TestAMailWhoseKeyIsGoneFailsAtOnce(t *testing.T) {
 
 func TestHaltDelaysMail(t *testing.T) {
 	t.Parallel()
-	o := newOffice(t, newRelay(t, NoTLS, nil), 1)
+	o := newFixture(t, newRelay(t, NoTLS, nil), 1)
 	o.sql("UPDATE ledger.identity SET halted_at = now()")
 	if _, err := o.db.MailLease(t.Context(), 1); !errors.Is(err, ledger.ErrNotFound) {
 		t.Errorf("lease during a halt: %v", err)

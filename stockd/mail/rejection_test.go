@@ -55,7 +55,7 @@ func TestTenRejectionsPauseTheQueueAndLoseNothing(t *testing.T) {
 	t.Parallel()
 	var accepting atomic.Bool
 	const mails = rejectionsMax + 2
-	o := newOffice(t, newRelay(t, NoTLS, func(step string) error {
+	o := newFixture(t, newRelay(t, NoTLS, func(step string) error {
 		if step == "RCPT" && !accepting.Load() {
 			return &smtp.SMTPError{Code: 550, EnhancedCode: smtp.NoEnhancedCode, Message: "unknown"}
 		}
@@ -96,7 +96,7 @@ func TestInvalidAddressesDoNotPauseTheQueue(t *testing.T) {
 		{552, "5.2.2 Mailbox full", 0},
 		{450, "4.1.2 Recipient address rejected: Domain not found", mails},
 	} {
-		o := newOffice(t, newRelay(t, NoTLS, func(step string) error {
+		o := newFixture(t, newRelay(t, NoTLS, func(step string) error {
 			if step != "RCPT" {
 				return nil
 			}
@@ -117,7 +117,7 @@ func TestConnectionLimitAndEHLOName(t *testing.T) {
 	t.Parallel()
 	r := newRelay(t, NoTLS, nil)
 	r.sender.Server.Connections, r.sender.Server.EHLOName = 1, "node1.example.org"
-	o := newOffice(t, r, 5)
+	o := newFixture(t, r, 5)
 	ctx, stop := context.WithTimeout(t.Context(), time.Minute)
 	defer stop()
 	go func() {

@@ -9,12 +9,12 @@ import (
 	"ticketrush/stockd/locale"
 )
 
-func TestEncryptionAndLogin(t *testing.T) {
+func TestEncryptionAndAuthentication(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		server string
 		change func(*Server)
-		remedy string // empty: the mail arrives
+		remedy string // empty if delivery succeeds
 	}{
 		"starttls":            {StartTLS, func(*Server) {}, ""},
 		"implicit":            {ImplicitTLS, func(*Server) {}, ""},
@@ -54,7 +54,7 @@ func TestServerThatHangs(t *testing.T) {
 	}
 }
 
-func TestTextStaysText(t *testing.T) {
+func TestBuyerInputIsEscaped(t *testing.T) {
 	t.Parallel()
 	r, l := newRelay(t, NoTLS, nil), Sample(Cancelled, locale.English)
 	for _, text := range []string{

@@ -23,7 +23,7 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-// relay is an SMTP server on loopback, and a sender that fits it. With TLS it wants a login.
+// relay is an SMTP server on loopback with a matching Sender. With TLS it requires authentication.
 type relay struct {
 	mailbox.Box
 	sender   *Sender
@@ -32,7 +32,7 @@ type relay struct {
 	ehloName atomic.Value
 }
 
-// newRelay calls at, unless it is nil, before it answers HELO, MAIL, RCPT and DATA.
+// newRelay starts a relay. If at is not nil, it is called before each response to HELO, MAIL, RCPT and DATA.
 func newRelay(t testing.TB, mode string, at func(step string) error) *relay {
 	t.Helper()
 	l := must(net.Listen("tcp", "127.0.0.1:0"))
@@ -46,7 +46,7 @@ func newRelay(t testing.TB, mode string, at func(step string) error) *relay {
 	r.server.Backend = smtp.BackendFunc(func(c *smtp.Conn) (smtp.Session, error) {
 		r.sessions.Add(1)
 		r.ehloName.Store(c.Hostname())
-		return &visit{Session: must(box.NewSession(c)), at: at, known: mode == NoTLS}, at("HELO")
+		return &session{Session: must(box.NewSession(c)), at: at, known: mode == NoTLS}, at("HELO")
 	})
 	if mode != NoTLS {
 		web := httptest.NewTLSServer(nil) // for its certificate
@@ -64,15 +64,15 @@ func newRelay(t testing.TB, mode string, at func(step string) error) *relay {
 	return r
 }
 
-type visit struct {
+type session struct {
 	smtp.Session
 	at    func(step string) error
 	known bool
 }
 
-func (*visit) AuthMechanisms() []string { return []string{sasl.Plain} }
+func (*session) AuthMechanisms() []string { return []string{sasl.Plain} }
 
-func (v *visit) Auth(string) (sasl.Server, error) {
+func (v *session) Auth(string) (sasl.Server, error) {
 	return sasl.NewPlainServer(func(_, user, password string) error {
 		if v.known = user == "shop" && password == "sésame"; !v.known {
 			return smtp.ErrAuthFailed
@@ -81,19 +81,19 @@ func (v *visit) Auth(string) (sasl.Server, error) {
 	}), nil
 }
 
-func (v *visit) Mail(string, *smtp.MailOptions) error {
+func (v *session) Mail(string, *smtp.MailOptions) error {
 	if !v.known {
 		return smtp.ErrAuthRequired
 	}
 	return v.at("MAIL")
 }
 
-func (v *visit) Rcpt(to string, o *smtp.RcptOptions) error {
+func (v *session) Rcpt(to string, o *smtp.RcptOptions) error {
 	_ = v.Session.Rcpt(to, o)
 	return v.at("RCPT")
 }
 
-func (v *visit) Data(r io.Reader) error {
+func (v *session) Data(r io.Reader) error {
 	if err := v.at("DATA"); err != nil {
 		return err
 	}

@@ -15,10 +15,10 @@ type store interface {
 	MailBacklog(ctx context.Context) (db.MailBacklogRow, error)
 	MailKnown(ctx context.Context, id uuid.UUID) (bool, error)
 	MailLease(ctx context.Context, seconds float64) (ledger.Mail, error)
-	MailLeased(ctx context.Context, tries int32, iD uuid.UUID) (bool, error)
+	MailLeased(ctx context.Context, tries int32, id uuid.UUID) (bool, error)
 	MailNoticeStep(ctx context.Context, limit int32) (bool, error)
 	MailOfOrder(ctx context.Context, orderID uuid.UUID) (db.MailOfOrderRow, error)
-	MailSettle(ctx context.Context, state string, reason string, seconds float64, iD uuid.UUID, tries int32) error
+	MailSettle(ctx context.Context, state string, reason string, seconds float64, id uuid.UUID, tries int32) error
 	MailSwitchOn(ctx context.Context, seconds float64) error
 	MailsRequeue(ctx context.Context, ids []uuid.UUID) error
 }

@@ -14,7 +14,7 @@ import (
 
 func TestEachLanguageHasEachText(t *testing.T) {
 	t.Parallel()
-	templates := must(LoadTemplates("templates")) // as an organiser's folder, with all its checks
+	templates := must(LoadTemplates("templates")) // load as an override directory, to run its validation
 	if err := templates.texts.Check(); err != nil {
 		t.Error(err)
 	}
@@ -31,7 +31,7 @@ func TestEachLanguageHasEachText(t *testing.T) {
 	}
 }
 
-func folder(t *testing.T, files map[string]string) string {
+func templateDir(t *testing.T, files map[string]string) string {
 	t.Helper()
 	dir := t.TempDir()
 	for name, text := range files {
@@ -42,10 +42,10 @@ func folder(t *testing.T, files map[string]string) string {
 	return dir
 }
 
-func TestFilesAsPeopleSaveThem(t *testing.T) {
+func TestTemplatesTolerateEditorEncodings(t *testing.T) {
 	t.Parallel()
 	utf16 := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder()
-	templates := must(LoadTemplates(folder(t, map[string]string{
+	templates := must(LoadTemplates(templateDir(t, map[string]string{
 		"DE.json":   must(utf16.String("{\r\n\"tickets.subject\": \"Grüße, {name}\"}")),
 		"en.json":   "\ufeff" + `{"own.bags": "No bags"}`,
 		"Mail.TXT":  "\ufeff{{.Heading}}\r\n{{t \"own.bags\"}} {{.Link}}",
@@ -58,7 +58,7 @@ func TestFilesAsPeopleSaveThem(t *testing.T) {
 	}
 }
 
-func TestBrokenFilesAreRefused(t *testing.T) {
+func TestInvalidTemplatesAreRejected(t *testing.T) {
 	t.Parallel()
 	for _, c := range [][3]string{
 		{"mail.html", "{{.Link}}\n{{if}}", "mail.html:2"},
@@ -78,7 +78,7 @@ func TestBrokenFilesAreRefused(t *testing.T) {
 		{"de.json", `{"footer": "{date}"}`, "only {event} {name} {number}"},
 		{"de.json", `{"tickets.subject": {"eins": "x", "other": "y"}}`, "plural form"},
 	} {
-		_, err := LoadTemplates(folder(t, map[string]string{c[0]: c[1]}))
+		_, err := LoadTemplates(templateDir(t, map[string]string{c[0]: c[1]}))
 		for _, want := range []string{c[0], c[2], "remove"} {
 			if err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%s with %.60q: %v, want %q", c[0], c[1], err, want)

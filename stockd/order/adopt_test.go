@@ -11,7 +11,7 @@ import (
 	"ticketrush/stockd/order"
 )
 
-// The provider does not record seats, so any unmatched payment may be that of the adopted ticket.
+// The provider does not record seats, so any unmatched payment could belong to the adopted ticket.
 func TestUnmatchedPaymentWithoutSeatsWaitsForOperator(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
@@ -39,16 +39,16 @@ func TestUnmatchedPaymentWithoutSeatsWaitsForOperator(t *testing.T) {
 		amount int64
 		at     time.Time
 	}{"lost": {700, w.now()}, "unrelated": {50, w.now().AddDate(0, 0, 4)}} {
-		w.card.pays(ref, order.PaymentCaptured, p.amount)
-		w.told(ledger.PaymentFact{Provider: cardName, ID: ref, Ref: ref, Kind: order.PaymentCaptured, Amount: p.amount,
+		w.card.setState(ref, order.PaymentCaptured, p.amount)
+		w.applyEvent(ledger.PaymentFact{Provider: cardName, ID: ref, Ref: ref, Kind: order.PaymentCaptured, Amount: p.amount,
 			Currency: "EUR", At: p.at})
 	}
 	if _, err := w.ledger.ResumeRefunds(ctx, "ops"); err != nil {
 		t.Fatal(err)
 	}
-	w.later(time.Minute)
+	w.advanceClock(time.Minute)
 	_ = w.service.Tidy(ctx) // it returns the reason for the postponement
-	if got := w.card.sentBack(); got != 50 {
+	if got := w.card.refunded(); got != 50 {
 		t.Fatalf("refunded %d, want only the unrelated payment of 50", got)
 	}
 	waiting, err := w.ledger.OrphansWaiting(ctx)
@@ -59,7 +59,7 @@ func TestUnmatchedPaymentWithoutSeatsWaitsForOperator(t *testing.T) {
 		t.Fatal(err)
 	}
 	_ = w.service.Tidy(ctx) // the node may still be reloading its stock
-	if got := w.card.sentBack(); got != 750 {
+	if got := w.card.refunded(); got != 750 {
 		t.Errorf("refunded %d after the approval, want 750", got)
 	}
 }

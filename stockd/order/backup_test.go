@@ -21,28 +21,28 @@ import (
 	"ticketrush/stockd/order"
 )
 
-// A ledger is dumped while it is sold from, with the real pg_dump, and restored into another database as
-// docs/operate/backup.md says: it adds up, the tickets are there, and a node sells from it again.
+// Dumps a ledger with pg_dump during sales and restores it as docs/operate/backup.md describes. The copy must
+// reconcile, contain the tickets and support new sales.
 func TestBackupAndRestore(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	tickets := w.outside(w.traded())
+	tickets := w.outside(w.populateLedger())
 	dump := pgTool(t, nil, "pg_dump", "--format=plain", "--no-owner", "--no-privileges", "--dbname="+w.dsn)
-	w.restored(dump, tickets)
+	w.checkRestore(dump, tickets)
 }
 
-// The ledger of each released schema, with a trade in it, is brought to the newest: it adds up, and a node sells from
-// it. `make freeze-schema` adds the ledger of today's.
-func TestReleasedLedgersRunForward(t *testing.T) {
+// A populated ledger of each released schema migrates to the newest schema, reconciles and supports new sales. `make
+// freeze-schema` adds a dump of the current schema.
+func TestReleasedSchemasMigrate(t *testing.T) {
 	t.Parallel()
-	const folder = "../../ledger/testdata/released"
+	const dir = "../../ledger/testdata/released"
 	if to := os.Getenv("FREEZE_SCHEMA"); to != "" {
 		w := newWorld(t)
-		w.traded()
-		freeze(t, filepath.Join(folder, to+".sql.gz"), pgTool(t, nil, "pg_dump", "--format=plain", "--no-owner",
+		w.populateLedger()
+		freeze(t, filepath.Join(dir, to+".sql.gz"), pgTool(t, nil, "pg_dump", "--format=plain", "--no-owner",
 			"--no-privileges", "--dbname="+w.dsn))
 	}
-	dumps, _ := filepath.Glob(folder + "/*.sql.gz") // the only error is a bad pattern
+	dumps, _ := filepath.Glob(dir + "/*.sql.gz") // the only error is a bad pattern
 	for _, path := range dumps {
 		t.Run(filepath.Base(path), func(t *testing.T) {
 			t.Parallel()
@@ -59,12 +59,12 @@ func TestReleasedLedgersRunForward(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			(&world{t: t}).restored(dump, nil)
+			(&world{t: t}).checkRestore(dump, nil)
 		})
 	}
 }
 
-// freeze keeps a dump, without what psql knows since its newest versions only.
+// freeze saves a dump as test data, without the commands that only recent versions of psql support.
 func freeze(t *testing.T, path string, dump []byte) {
 	t.Helper()
 	dump = regexp.MustCompile(`(?m)^\\(un)?restrict .*\n`).ReplaceAll(dump, nil)
@@ -80,24 +80,25 @@ func freeze(t *testing.T, path string, dump []byte) {
 	}
 }
 
-// traded is a trade with a bit of everything: sold, declined, paid wrongly, held, being paid, partly given back, with
-// invoices. It gives the tickets that people hold, but for those of the order that was partly given back.
-func (w *world) traded() []ledger.Ticket {
+// populateLedger creates a mix of issued, declined, mispaid, held, paying and partly refunded orders, with invoices. It
+// returns the issued tickets, except those of the partly refunded order.
+func (w *world) populateLedger() []ledger.Ticket {
 	w.t.Helper()
 	tickets := append(w.issued(2), w.issued(1)...)
 	declined, p := w.begun(2, time.Minute)
 	w.buyer(p, "decline")
-	w.becomes(declined.ID, order.PendingPayment)
+	w.awaitState(declined.ID, order.PendingPayment)
 	o, late := w.begun(1, time.Minute)
-	w.told(fact("too much", order.PaymentCaptured, ledger.Payment{Provider: late.Provider, ProviderRef: late.ProviderRef,
-		Amount: late.Amount + 1, Currency: late.Currency}))
+	w.applyEvent(paymentEvent("too much", order.PaymentCaptured, ledger.Payment{Provider: late.Provider,
+		ProviderRef: late.ProviderRef,
+		Amount:      late.Amount + 1, Currency: late.Currency}))
 	w.held(1, 3, time.Minute)
 	w.begun(2, time.Minute)
 	back, paid := w.begun(3, time.Minute)
 	w.buyer(paid, "success")
-	w.becomes(back.ID, order.Issued)
-	w.refund(wish(back, back.Lines[0].Seat))
-	w.becomes(back.ID, order.Issued)
+	w.awaitState(back.ID, order.Issued)
+	w.refund(refundRequest(back, back.Lines[0].Seat))
+	w.awaitState(back.ID, order.Issued)
 	if _, err := w.service.MakeInvoices(w.t.Context()); err != nil {
 		w.t.Fatal(err)
 	}
@@ -107,8 +108,8 @@ func (w *world) traded() []ledger.Ticket {
 	return tickets
 }
 
-// restored puts a dump into a new database, brings it up to date, reconciles, and has a node sell from it.
-func (w *world) restored(dump []byte, tickets []reconcile.OutsideTicket) {
+// checkRestore loads a dump into a new database, migrates and reconciles it, and sells from it.
+func (w *world) checkRestore(dump []byte, tickets []reconcile.OutsideTicket) {
 	t := w.t
 	t.Helper()
 	ctx := t.Context()
@@ -123,7 +124,7 @@ func (w *world) restored(dump []byte, tickets []reconcile.OutsideTicket) {
 	}
 	defer db.Close()
 	check := &world{t: t, ledger: db}
-	check.until("the sessions of before are over", func() bool {
+	check.until("the old sessions have expired", func() bool {
 		_, err := db.Restored(ctx, "ops", "a test of the backup")
 		if err != nil && !errors.Is(err, ledger.ErrNodesRun) {
 			t.Fatal(err)
@@ -132,7 +133,7 @@ func (w *world) restored(dump []byte, tickets []reconcile.OutsideTicket) {
 	})
 	check.reconciles()
 	if outside, err := reconcile.Tickets(ctx, db, tickets); err != nil || len(outside.Breaks) > 0 {
-		t.Errorf("the tickets that people hold: %+v, %v", outside, err)
+		t.Errorf("issued tickets: %+v, %v", outside, err)
 	}
 	again := newWorldAt(t, 1, dsn)
 	if n := len(again.issued(2)); n != 2 {
@@ -141,7 +142,7 @@ func (w *world) restored(dump []byte, tickets []reconcile.OutsideTicket) {
 	again.reconciles()
 }
 
-// pgTool runs a program that comes with Postgres and gives what it prints.
+// pgTool runs a Postgres client program and returns its output.
 func pgTool(t testing.TB, in []byte, name string, args ...string) []byte {
 	t.Helper()
 	path, err := pgdev.Tool(name)

@@ -16,45 +16,45 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// cardName is the second provider of the tests: one that may be silent, refuse, or take money at once.
+// cardName is the name of the fake card provider.
 const cardName = "card"
 
-var errSilent = errors.New("the bank does not answer")
+var errUnavailable = errors.New("the provider is unavailable")
 
-// card is a provider whose behaviour a test sets. What it was asked is kept.
+// card is a fake provider that can be made to fail, decline or capture immediately. It records payments and refunds.
 type card struct {
-	mu      sync.Mutex
-	state   map[string]order.Status
-	silent  bool   // no call is answered
-	refuses bool   // create and capture are refused for good
-	voids   error  // what the next voids answer; nil: they are made
-	first   func() // happens before the next void
-	refunds map[uuid.UUID]int64
-	back    map[string]int64 // what went back of each payment
+	mu            sync.Mutex
+	state         map[string]order.Status
+	unavailable   bool   // every call fails
+	declines      bool   // Create and Capture return ErrDeclined
+	voidErr       error  // returned by Void if not nil
+	beforeVoid    func() // called before the next Void
+	refunds       map[uuid.UUID]int64
+	refundedByRef map[string]int64 // refunded amount by payment
 
 	hangs atomic.Bool  // Status blocks until its context ends
-	hung  atomic.Int32 // how many calls did
+	hung  atomic.Int32 // number of calls that blocked
 }
 
 func newCard() *card {
-	return &card{state: map[string]order.Status{}, refunds: map[uuid.UUID]int64{}, back: map[string]int64{}}
+	return &card{state: map[string]order.Status{}, refunds: map[uuid.UUID]int64{}, refundedByRef: map[string]int64{}}
 }
 
 func (c *card) Name() string { return cardName }
 
-func (c *card) answer(f func() error) error {
+func (c *card) respond(f func() error) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.silent {
-		return errSilent
+	if c.unavailable {
+		return errUnavailable
 	}
 	return f()
 }
 
 func (c *card) Create(_ context.Context, in order.Intent) (order.Created, error) {
 	ref := "card_" + in.ID.String()
-	return order.Created{Ref: ref, PayURL: "/card/" + ref}, c.answer(func() error {
-		if c.refuses {
+	return order.Created{Ref: ref, PayURL: "/card/" + ref}, c.respond(func() error {
+		if c.declines {
 			return fmt.Errorf("%w: no such currency", order.ErrDeclined)
 		}
 		if _, ok := c.state[ref]; !ok {
@@ -65,7 +65,7 @@ func (c *card) Create(_ context.Context, in order.Intent) (order.Created, error)
 }
 
 func (c *card) move(ref, to string, from ...string) error {
-	return c.answer(func() error {
+	return c.respond(func() error {
 		s := c.state[ref]
 		for _, f := range from {
 			if s.State == f {
@@ -80,7 +80,7 @@ func (c *card) move(ref, to string, from ...string) error {
 
 func (c *card) Capture(_ context.Context, ref string, _ int64) error {
 	c.mu.Lock()
-	refuses := c.refuses
+	refuses := c.declines
 	c.mu.Unlock()
 	if refuses {
 		return fmt.Errorf("%w: the card was stolen", order.ErrDeclined)
@@ -88,17 +88,17 @@ func (c *card) Capture(_ context.Context, ref string, _ int64) error {
 	return c.move(ref, order.PaymentCaptured, order.PaymentAuthorized, order.PaymentCaptured)
 }
 
-// setVoid says what voids answer.
+// setVoid sets the error that Void returns.
 func (c *card) setVoid(err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.voids = err
+	c.voidErr = err
 }
 
 func (c *card) Void(_ context.Context, ref string) error {
 	c.mu.Lock()
-	err, first := c.voids, c.first
-	c.first = nil
+	err, first := c.voidErr, c.beforeVoid
+	c.beforeVoid = nil
 	c.mu.Unlock()
 	if first != nil {
 		first()
@@ -111,13 +111,13 @@ func (c *card) Void(_ context.Context, ref string) error {
 }
 
 func (c *card) Refund(_ context.Context, ref string, id uuid.UUID, amount int64) error {
-	return c.answer(func() error {
+	return c.respond(func() error {
 		if _, again := c.refunds[id]; again {
 			return nil
 		}
 		c.refunds[id] = amount
-		c.back[ref] += amount
-		if s := c.state[ref]; c.back[ref] >= s.Amount {
+		c.refundedByRef[ref] += amount
+		if s := c.state[ref]; c.refundedByRef[ref] >= s.Amount {
 			s.State = order.PaymentRefunded
 			c.state[ref] = s
 		}
@@ -131,7 +131,7 @@ func (c *card) Status(ctx context.Context, ref string) (s order.Status, err erro
 		<-ctx.Done()
 		return s, ctx.Err()
 	}
-	err = c.answer(func() error {
+	err = c.respond(func() error {
 		s = c.state[ref]
 		return nil
 	})
@@ -142,8 +142,8 @@ func (c *card) Verify([]byte, http.Header, time.Time) ([]order.Message, error) {
 	return nil, order.ErrSignature
 }
 
-// pays sets what the buyer and the bank did, without telling the shop.
-func (c *card) pays(ref, state string, amount int64) {
+// setState changes a payment at the provider without sending a webhook.
+func (c *card) setState(ref, state string, amount int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.state[ref] = order.Status{State: state, Amount: amount, Currency: "EUR"}
@@ -152,28 +152,28 @@ func (c *card) pays(ref, state string, amount int64) {
 func (c *card) set(silent, refuses bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.silent, c.refuses = silent, refuses
+	c.unavailable, c.declines = silent, refuses
 }
 
-// is is the state of a payment at this bank.
-func (c *card) is(ref string) string {
+// stateOf returns the provider's state of a payment.
+func (c *card) stateOf(ref string) string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.state[ref].State
 }
 
-// kept is the money of a payment that is with this bank.
-func (c *card) kept(ref string) int64 {
+// balance returns the amount of a payment that has been charged and not refunded.
+func (c *card) balance(ref string) int64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if s := c.state[ref]; s.State == order.PaymentCaptured || s.State == order.PaymentRefunded {
-		return s.Amount - c.back[ref]
+		return s.Amount - c.refundedByRef[ref]
 	}
 	return 0
 }
 
-// sentBack is the money that was refunded.
-func (c *card) sentBack() (sum int64) {
+// refunded returns the total of all refunds.
+func (c *card) refunded() (sum int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, amount := range c.refunds {
@@ -182,8 +182,8 @@ func (c *card) sentBack() (sum int64) {
 	return sum
 }
 
-// byCard is an order that is to be paid at the card provider.
-func (w *world) byCard(quantity int32) (ledger.Order, ledger.Payment) {
+// cardOrder opens an order and starts its payment at the card provider.
+func (w *world) cardOrder(quantity int32) (ledger.Order, ledger.Payment) {
 	w.t.Helper()
 	o := w.opened(quantity, time.Minute)
 	p, _, err := w.service.StartPayment(w.t.Context(), o.ID, uuid.New(), cardName, "/tickets")
@@ -203,7 +203,7 @@ func (w *world) seats(state stock.State) (n int) {
 	return n
 }
 
-// outcome is what the ledger keeps of a fact.
+// outcome returns the result that the ledger stored for a payment event.
 func (w *world) outcome(provider, id string) string {
 	w.t.Helper()
 	var outcome string

@@ -27,30 +27,29 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// What the paid path has to reach on two cores with Postgres on the same machine.
+// Performance targets for the paid path, on two cores shared with Postgres.
 const (
 	boundPerSecond = 800.0
 	boundP99       = 200 * time.Millisecond
 )
 
-// BenchmarkPaid takes orders of two seats from the bank's signed message over HTTP to their tickets: verify, decide,
-// sell, capture, issue. The node with its flush lanes, the ledger on a durable Postgres and the sandbox's books are
-// real and share the machine with the clients. Holding, pinning and what the bank does before it tells are not in the
-// time. An order's time runs from when its message was to be sent until its tickets are committed.
+// BenchmarkPaid measures two-seat orders from the signed webhook to the committed tickets: verify, decide, sell,
+// capture, issue. The node, a durable Postgres and the sandbox provider are real and share the machine with the
+// clients. Holding, pinning and authorising are not timed. Latency is measured from a webhook's scheduled send time.
 //
-//   - closed: as fast as 64 messages at once are answered.
-//   - open: at random moments, in the mean as often as the bound asks for, however long the answers take.
+//   - closed: a closed loop with 64 concurrent webhooks.
+//   - open: random arrivals at the target rate, regardless of response times.
 //
 // go test ./stockd/order -run '^$' -bench Paid -benchtime 2000x
 func BenchmarkPaid(b *testing.B) {
 	for _, seats := range []int32{2, 4} {
-		b.Run(fmt.Sprintf("closed/seats=%d", seats), func(b *testing.B) { newTill(b, seats).closed(b, 64) })
+		b.Run(fmt.Sprintf("closed/seats=%d", seats), func(b *testing.B) { newPaidBench(b, seats).closed(b, 64) })
 	}
-	b.Run("open/seats=2/rate=800", func(b *testing.B) { newTill(b, 2).open(b, boundPerSecond) })
+	b.Run("open/seats=2/rate=800", func(b *testing.B) { newPaidBench(b, 2).open(b, boundPerSecond) })
 }
 
-// till is a world with orders that wait for the bank's word.
-type till struct {
+// paidBench is a world whose orders are waiting for their payment webhooks.
+type paidBench struct {
 	*world
 	orders []ledger.Order
 	bodies [][]byte
@@ -60,17 +59,17 @@ type till struct {
 	mu     sync.Mutex
 	index  map[uuid.UUID]int
 	took   []time.Duration
-	issued chan struct{} // closed when all are
+	issued chan struct{} // closed when all orders are issued
 
-	server string        // the process of Postgres
-	spent  time.Duration // processor time, until the messages begin
+	server string        // the PID of Postgres
+	spent  time.Duration // CPU time used before the first webhook
 }
 
-func newTill(b *testing.B, seats int32) *till {
+func newPaidBench(b *testing.B, seats int32) *paidBench {
 	b.Helper()
 	server := ledgertest.StartServer(b)
 	segments := (b.N*int(seats)+int(seats)*64)/testSeats + 4
-	t := &till{
+	t := &paidBench{
 		world: newWorldAt(b, segments, server.DSN("postgres")), orders: make([]ledger.Order, b.N),
 		bodies: make([][]byte, b.N), began: make([]time.Time, b.N),
 		client: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 256}}, index: map[uuid.UUID]int{},
@@ -101,7 +100,7 @@ func newTill(b *testing.B, seats int32) *till {
 	return t
 }
 
-func (t *till) done(id uuid.UUID) {
+func (t *paidBench) done(id uuid.UUID) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.took = append(t.took, time.Since(t.began[t.index[id]]))
@@ -110,8 +109,8 @@ func (t *till) done(id uuid.UUID) {
 	}
 }
 
-// tell sends the bank's message about an order.
-func (t *till) tell(i int, at time.Time) {
+// sendWebhook posts the payment webhook for order i.
+func (t *paidBench) sendWebhook(i int, at time.Time) {
 	t.mu.Lock()
 	t.began[i] = at
 	t.mu.Unlock()
@@ -129,40 +128,40 @@ func (t *till) tell(i int, at time.Time) {
 	}
 }
 
-func (t *till) closed(b *testing.B, atOnce int) {
-	t.spent = spent(t.server) + spent(strconv.Itoa(os.Getpid()))
+func (t *paidBench) closed(b *testing.B, atOnce int) {
+	t.spent = cpuTime(t.server) + cpuTime(strconv.Itoa(os.Getpid()))
 	b.ResetTimer()
-	parallel(atOnce, b.N, func(i int) { t.tell(i, time.Now()) })
+	parallel(atOnce, b.N, func(i int) { t.sendWebhook(i, time.Now()) })
 	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "paid/s")
 	t.report(b)
 }
 
-func (t *till) open(b *testing.B, perSecond float64) {
+func (t *paidBench) open(b *testing.B, perSecond float64) {
 	dice := rand.New(rand.NewPCG(1, 2))
 	var all sync.WaitGroup
-	t.spent = spent(t.server) + spent(strconv.Itoa(os.Getpid()))
+	t.spent = cpuTime(t.server) + cpuTime(strconv.Itoa(os.Getpid()))
 	b.ResetTimer()
 	at := time.Now()
 	for i := range b.N {
 		at = at.Add(time.Duration(dice.ExpFloat64() / perSecond * float64(time.Second)))
 		<-time.After(time.Until(at))
 		due := at
-		all.Go(func() { t.tell(i, due) })
+		all.Go(func() { t.sendWebhook(i, due) })
 	}
 	all.Wait()
 	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "paid/s")
 	t.report(b)
 }
 
-// report waits for the last ticket and prints what was reached.
-func (t *till) report(b *testing.B) {
+// report waits until all orders are issued and reports the results.
+func (t *paidBench) report(b *testing.B) {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	for done, until := false, time.After(time.Minute); !done; {
 		select {
 		case <-t.issued:
 			done = true
-		case <-tick.C: // what a burst left to the worker that looks every second
+		case <-tick.C: // sweep the orders that exceeded the concurrency limit
 			t.tidy(t.service)
 		case <-until:
 			b.Fatal("not all orders were issued")
@@ -170,7 +169,7 @@ func (t *till) report(b *testing.B) {
 	}
 	rate := float64(b.N) / b.Elapsed().Seconds()
 	b.StopTimer()
-	if cpu := spent(t.server) + spent(strconv.Itoa(os.Getpid())) - t.spent; cpu > 0 {
+	if cpu := cpuTime(t.server) + cpuTime(strconv.Itoa(os.Getpid())) - t.spent; cpu > 0 {
 		b.ReportMetric(float64(cpu.Microseconds())/1000/float64(b.N), "cpu-ms/order")
 	}
 	slices.Sort(t.took)
@@ -183,7 +182,7 @@ func (t *till) report(b *testing.B) {
 	t.reconciles()
 }
 
-// parallel does n things, some at once.
+// parallel calls do for each i in [0, n) on the given number of goroutines.
 func parallel(workers, n int, do func(i int)) {
 	var next atomic.Int64
 	var wg sync.WaitGroup
@@ -197,8 +196,8 @@ func parallel(workers, n int, do func(i int)) {
 	wg.Wait()
 }
 
-// spent is the processor time of a process and its children, as Linux counts it; 0 elsewhere.
-func spent(pid string) (sum time.Duration) {
+// cpuTime returns the CPU time of a process and its children on Linux, and 0 on other systems.
+func cpuTime(pid string) (sum time.Duration) {
 	processes, _ := filepath.Glob("/proc/[0-9]*/stat")
 	for _, path := range processes {
 		text, _ := os.ReadFile(path)

@@ -16,15 +16,15 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Facts that are told in one call are decided as those that are told one by one, and leave the same rows: successes, a
-// wrong amount, a wrong currency, one that was declined before in the same call, the same message twice, two payments
-// of an order, an order whose seats are not pinned.
-func TestFactsTogetherAreFactsAlone(t *testing.T) {
+// A batch of payment events yields the same verdicts and rows as the same events applied one at a time. The batch has
+// successes, a wrong amount, a wrong currency, a success after a decline, a duplicate, two payments for one order, and
+// an order without pins.
+func TestBatchedPaymentEventsMatchSingleOnes(t *testing.T) {
 	t.Parallel()
 	together, alone := newWorld(t), newWorld(t)
 	var rows, words [2]string
 	for i, w := range []*world{together, alone} {
-		facts := w.mixture()
+		facts := w.mixedEvents()
 		var verdicts []ledger.FactVerdict
 		if w == together {
 			var err error
@@ -33,7 +33,7 @@ func TestFactsTogetherAreFactsAlone(t *testing.T) {
 			}
 		} else {
 			for _, f := range facts {
-				verdicts = append(verdicts, w.told(f))
+				verdicts = append(verdicts, w.applyEvent(f))
 			}
 		}
 		for n, v := range verdicts {
@@ -65,12 +65,12 @@ func TestFactsTogetherAreFactsAlone(t *testing.T) {
 	}
 }
 
-// mixture is what a bank may tell at one moment. Nobody follows what is decided.
-func (w *world) mixture() []ledger.PaymentFact {
+// mixedEvents creates orders and returns a varied batch of payment events for them. No worker fulfils the orders.
+func (w *world) mixedEvents() []ledger.PaymentFact {
 	w.t.Helper()
 	var facts []ledger.PaymentFact
 	tell := func(id, kind string, p ledger.Payment) *ledger.PaymentFact {
-		facts = append(facts, fact(id, kind, p))
+		facts = append(facts, paymentEvent(id, kind, p))
 		return &facts[len(facts)-1]
 	}
 	pay := func() (ledger.Order, ledger.Payment) { return w.begun(2, time.Minute) }
@@ -109,7 +109,7 @@ func (w *world) mixture() []ledger.PaymentFact {
 	return facts
 }
 
-// rows is what the ledger has of orders and money, without ids and times.
+// rows returns the ledger's order and accounting rows as text, without IDs and timestamps.
 func (w *world) rows() string {
 	w.t.Helper()
 	var all []string
@@ -132,7 +132,7 @@ func (w *world) rows() string {
 	return strings.Join(all, "\n")
 }
 
-// lines are the rows of a query with one column.
+// lines returns the results of a single-column query.
 func (w *world) lines(query string) (lines []string) {
 	w.t.Helper()
 	found, err := w.ledger.SQL().QueryContext(w.t.Context(), query)
@@ -153,13 +153,13 @@ func (w *world) lines(query string) (lines []string) {
 	return lines
 }
 
-// Orders that are issued in one call are decided each by itself.
-func TestIssueTogether(t *testing.T) {
+// Each order in an Issue batch succeeds or fails independently.
+func TestBatchIssueHandlesOrdersIndependently(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	ready := func(sold bool) ledger.NewIssue {
 		o, p := w.begun(2, time.Minute)
-		w.told(fact("ok "+p.ProviderRef, order.PaymentAuthorized, p))
+		w.applyEvent(paymentEvent("ok "+p.ProviderRef, order.PaymentAuthorized, p))
 		n := ledger.NewIssue{Order: o.ID, Payment: p.ID}
 		for _, l := range o.Lines {
 			n.Tickets = append(n.Tickets, ledger.NewTicket{ID: uuid.New(), Seat: l.Seat, Code: "c"})

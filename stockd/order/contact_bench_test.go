@@ -9,7 +9,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// BenchmarkOpen opens orders, 128 at a time, of buyers who are stored and of buyers who give no name.
+// BenchmarkOpen opens 128 orders concurrently, with and without a buyer's contact.
 //
 // go test ./stockd/order -run '^$' -bench Open -benchtime 4000x
 func BenchmarkOpen(b *testing.B) {
@@ -17,12 +17,12 @@ func BenchmarkOpen(b *testing.B) {
 		b.Run(name, func(b *testing.B) {
 			segments := b.N/testSeats + 2
 			w, holds := newWorldOf(b, segments), make([]stock.HoldView, b.N)
-			w.succeeds(order.EachGuest(b.Context(), b.N, func(i int) error {
+			w.mustSucceed(order.EachGuest(b.Context(), b.N, func(i int) error {
 				holds[i] = w.held(stock.SegmentNo(i%segments+1), 1, time.Hour)
 				return nil
 			}))
 			b.ResetTimer()
-			w.succeeds(order.EachGuest(b.Context(), b.N, func(i int) error {
+			w.mustSucceed(order.EachGuest(b.Context(), b.N, func(i int) error {
 				_, _, err := w.service.Open(b.Context(), openFor(holds[i], buyer))
 				return err
 			}))

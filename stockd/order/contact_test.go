@@ -16,7 +16,7 @@ import (
 
 var emmy = contact.Contact{Email: "emmy@example.org", Name: "Emmy Noether", Language: "de"}
 
-// emmysOrder returns the id of an order, and sends its request each time that open is called.
+// emmysOrder returns an order ID and a function that sends the same Open request on every call.
 func (w *world) emmysOrder() (id uuid.UUID, open func() error) {
 	r := openFor(w.held(1, 1, time.Minute), emmy)
 	return r.ID, func() error {
@@ -32,17 +32,17 @@ func openFor(hold stock.HoldView, c contact.Contact) order.OpenRequest {
 		Language: c.Language}
 }
 
-func (w *world) succeeds(errs ...error) {
+func (w *world) mustSucceed(errs ...error) {
 	w.t.Helper()
 	if err := errors.Join(errs...); err != nil {
 		w.t.Fatal(err)
 	}
 }
 
-func (w *world) alters(statement string, args ...any) {
+func (w *world) mustExec(statement string, args ...any) {
 	w.t.Helper()
 	_, err := w.ledger.SQL().ExecContext(w.t.Context(), statement, args...)
-	w.succeeds(err)
+	w.mustSucceed(err)
 }
 
 func (w *world) hasContact(id uuid.UUID, want contact.Contact) {
@@ -62,25 +62,25 @@ func (w *world) dumpLacks(texts ...string) {
 	}
 }
 
-// A retry stores a contact that the first try could not, and undoes neither a correction nor an erasure.
+// A retry of Open stores a contact that the first call failed to store, but does not undo a correction or an erasure.
 func TestContactAndRetries(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	id, open := w.emmysOrder()
-	w.alters("ALTER TABLE ledger.contacts ADD CONSTRAINT broken CHECK (false)")
+	w.mustExec("ALTER TABLE ledger.contacts ADD CONSTRAINT broken CHECK (false)")
 	if open() == nil {
-		t.Error("the order was answered without its contact")
+		t.Error("Open succeeded without storing the contact")
 	}
-	w.alters("ALTER TABLE ledger.contacts DROP CONSTRAINT broken")
-	w.succeeds(open())
+	w.mustExec("ALTER TABLE ledger.contacts DROP CONSTRAINT broken")
+	w.mustSucceed(open())
 	w.hasContact(id, emmy)
 	w.dumpLacks("example.org", "oether")
 
-	w.succeeds(w.service.Contacts().Correct(t.Context(), id, "noether@example.org"), open())
+	w.mustSucceed(w.service.Contacts().Correct(t.Context(), id, "noether@example.org"), open())
 	w.hasContact(id, contact.Contact{Email: "noether@example.org", Name: emmy.Name, Language: "de"})
 
 	_, err := w.ledger.Erase(t.Context(), id, "ops", true, w.now())
-	w.succeeds(err, open())
+	w.mustSucceed(err, open())
 	w.hasContact(id, contact.Contact{})
 	w.reconciles()
 }
@@ -89,21 +89,21 @@ func TestContactKeys(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	id, open := w.emmysOrder()
-	w.succeeds(open())
+	w.mustSucceed(open())
 	rotated := contact.NewBook(w.ledger, contact.Key("next"), pseudonyms)
 	got, err := rotated.Get(t.Context(), id)
 	named, errName := rotated.ByName(t.Context(), "noether", []int32{int32(w.event.Number)}, 9)
 	addressed, errAddress := rotated.OrdersOf(t.Context(), "Emmy@Example.org", w.event.Number, 9)
-	if w.succeeds(err, errName, errAddress); got != emmy || len(named) != 1 || len(addressed) != 1 {
+	if w.mustSucceed(err, errName, errAddress); got != emmy || len(named) != 1 || len(addressed) != 1 {
 		t.Errorf("after a rotation: %v, by name %v, by address %v", got, named, addressed)
 	}
 	if _, err := contact.NewBook(w.ledger, contact.Key("next")).Get(t.Context(), id); !errors.Is(err, contact.ErrNoKey) {
 		t.Errorf("without the key: %v", err)
 	}
 	other := w.opened(1, time.Minute)
-	w.alters("UPDATE ledger.contacts SET sealed = (SELECT sealed FROM ledger.contacts WHERE order_id = $1)", id)
+	w.mustExec("UPDATE ledger.contacts SET sealed = (SELECT sealed FROM ledger.contacts WHERE order_id = $1)", id)
 	if got, err := rotated.Get(t.Context(), other.ID); err == nil {
-		t.Errorf("a contact opens for another order: %v", got)
+		t.Errorf("a contact can be decrypted for another order: %v", got)
 	}
 }
 
@@ -112,18 +112,18 @@ func TestContactRetention(t *testing.T) {
 	w := newWorld(t)
 	paid := w.named()
 	unpaid, open := w.emmysOrder()
-	w.succeeds(open())
+	w.mustSucceed(open())
 	ada, nobody := contact.Contact{Email: "ada@example.org"}, contact.Contact{}
 	after := func(days time.Duration, ofPaid, ofUnpaid contact.Contact) {
 		t.Helper()
 		w.set(days*24*time.Hour+time.Hour, false)
-		w.succeeds(w.service.Retain(t.Context()))
+		w.mustSucceed(w.service.Retain(t.Context()))
 		w.hasContact(paid, ofPaid)
 		w.hasContact(unpaid, ofUnpaid)
 	}
 	after(6, ada, emmy)
 	after(7, ada, nobody)
-	w.alters("UPDATE ledger.events SET starts_at = now() + '2400 hours', ends_at = now() + '2640 hours'")
+	w.mustExec("UPDATE ledger.events SET starts_at = now() + '2400 hours', ends_at = now() + '2640 hours'")
 	after(199, ada, nobody)
 	after(200, nobody, nobody)
 }
@@ -132,20 +132,21 @@ func TestContactsOfGuests(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	_, err := w.invite(nil)
-	w.succeeds(err)
+	w.mustSucceed(err)
 	readable := func() {
 		t.Helper()
 		guests, err := w.ledger.Guests(t.Context(), w.event.Number)
-		if w.succeeds(err); w.service.Contacts().OpenGuests(guests)[1].Email != "Meitner@example.org" {
+		if w.mustSucceed(err); w.service.Contacts().OpenGuests(guests)[1].Email != "Meitner@example.org" {
 			t.Errorf("the guests are %+v", guests)
 		}
 	}
 	readable()
 	w.dumpLacks("example.org")
 
-	w.alters("DELETE FROM ledger.contacts; UPDATE ledger.guests SET email = name || '@example.org'") // as stored before
+	// the old plaintext format
+	w.mustExec("DELETE FROM ledger.contacts; UPDATE ledger.guests SET email = name || '@example.org'")
 	readable()
-	w.succeeds(w.service.Contacts().SealGuests(t.Context()))
+	w.mustSucceed(w.service.Contacts().SealGuests(t.Context()))
 	readable()
 	w.dumpLacks("example.org")
 }

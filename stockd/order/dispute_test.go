@@ -14,54 +14,55 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// disputed is what the provider tells of a dispute, some seconds after the world began.
-func (w *world) disputed(p ledger.Payment, kind string, seconds int) ledger.FactVerdict {
+// applyDispute applies a dispute event whose timestamp is offset by the given number of seconds.
+func (w *world) applyDispute(p ledger.Payment, kind string, seconds int) ledger.FactVerdict {
 	w.t.Helper()
-	f := fact(fmt.Sprint(p.ProviderRef, kind, seconds), kind, p)
+	f := paymentEvent(fmt.Sprint(p.ProviderRef, kind, seconds), kind, p)
 	f.At = time.Unix(1_800_000_000+int64(seconds), 0)
-	return w.told(f)
+	return w.applyEvent(f)
 }
 
 func TestDisputeWon(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, p := w.sold(2)
-	if v := w.disputed(p, order.DisputeOpened, 1); v.Code != steps.FactDisputed || v.Order != o.ID {
+	if v := w.applyDispute(p, order.DisputeOpened, 1); v.Code != steps.FactDisputed || v.Order != o.ID {
 		t.Errorf("a dispute gives %+v", v)
 	}
-	if v := w.disputed(p, order.DisputeOpened, 2); v.Code != steps.FactNothing {
+	if v := w.applyDispute(p, order.DisputeOpened, 2); v.Code != steps.FactNothing {
 		t.Errorf("the same dispute in another message gives %+v", v)
 	}
 	if w.state(o.ID) != order.Disputed || w.valid(o) != 2 {
 		t.Errorf("the order is %s with %d valid tickets", w.state(o.ID), w.valid(o))
 	}
 	var illegal *order.IllegalTransition
-	if _, err := w.service.Refund(t.Context(), wish(o)); !errors.As(err, &illegal) || illegal.From != order.Disputed {
+	if _, err := w.service.Refund(t.Context(), refundRequest(o)); !errors.As(err, &illegal) ||
+		illegal.From != order.Disputed {
 		t.Errorf("a refund of what is disputed gives %v", err)
 	}
 	w.reconciles()
-	if v := w.disputed(p, order.DisputeWon, 3); v.Code != steps.FactDisputeWon {
+	if v := w.applyDispute(p, order.DisputeWon, 3); v.Code != steps.FactDisputeWon {
 		t.Errorf("the end of the dispute gives %+v", v)
 	}
 	if w.state(o.ID) != order.Issued || w.valid(o) != 2 {
 		t.Errorf("the order is %s with %d valid tickets", w.state(o.ID), w.valid(o))
 	}
 	w.reconciles()
-	w.refund(wish(o))
+	w.refund(refundRequest(o))
 	w.settled(o, order.Refunded)
 	if got := w.balances(); got != "" {
-		t.Errorf("what is left is %s", got)
+		t.Errorf("remaining balances: %s", got)
 	}
 	w.reconciles()
 }
 
-// The money is gone: the tickets are void, the seats are sold again.
+// A lost dispute voids the tickets and releases the seats.
 func TestDisputeLost(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, p := w.sold(2)
-	w.disputed(p, order.DisputeOpened, 1)
-	if v := w.disputed(p, order.DisputeLost, 2); v.Code != steps.FactDisputeLost {
+	w.applyDispute(p, order.DisputeOpened, 1)
+	if v := w.applyDispute(p, order.DisputeLost, 2); v.Code != steps.FactDisputeLost {
 		t.Errorf("the end of the dispute gives %+v", v)
 	}
 	if w.state(o.ID) != order.Refunded || w.valid(o) != 0 {
@@ -76,22 +77,22 @@ func TestDisputeLost(t *testing.T) {
 	w.reconciles()
 }
 
-// What ends is told before what begins it, or alone.
+// The event that closes a dispute may arrive before the one that opens it, or without it.
 func TestDisputesOutOfOrder(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, p := w.sold(1)
-	if v := w.disputed(p, order.DisputeWon, 5); v.Code != steps.FactDisputeWon {
+	if v := w.applyDispute(p, order.DisputeWon, 5); v.Code != steps.FactDisputeWon {
 		t.Errorf("an end without a beginning gives %+v", v)
 	}
-	if v := w.disputed(p, order.DisputeOpened, 4); v.Code != steps.FactNothing {
+	if v := w.applyDispute(p, order.DisputeOpened, 4); v.Code != steps.FactNothing {
 		t.Errorf("a beginning after its end gives %+v", v)
 	}
 	if w.state(o.ID) != order.Issued {
 		t.Errorf("the order is %s", w.state(o.ID))
 	}
 	w.reconciles()
-	if v := w.disputed(p, order.DisputeLost, 9); v.Code != steps.FactDisputeLost { // another one
+	if v := w.applyDispute(p, order.DisputeLost, 9); v.Code != steps.FactDisputeLost { // a second dispute
 		t.Errorf("a lost dispute gives %+v", v)
 	}
 	w.tidy(w.service)
@@ -99,29 +100,29 @@ func TestDisputesOutOfOrder(t *testing.T) {
 	w.reconciles()
 }
 
-// A dispute comes before the seats are sold, and while a part of the order goes back.
-func TestDisputesInTheMiddle(t *testing.T) {
+// A dispute may be opened before the seats are sold, or while a partial refund is in flight.
+func TestDisputeDuringSaleOrRefund(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	early, p := w.byCard(2)
+	early, p := w.cardOrder(2)
 	w.pay(p)
-	w.disputed(p, order.DisputeOpened, 1)
+	w.applyDispute(p, order.DisputeOpened, 1)
 	w.tidy(w.service) // sells the pins
 	if w.state(early.ID) != order.Disputed || w.seats(stock.Sold) != 2 {
 		t.Errorf("the order is %s with %d seats sold", w.state(early.ID), w.seats(stock.Sold))
 	}
 	w.reconciles()
-	w.disputed(p, order.DisputeWon, 2)
+	w.applyDispute(p, order.DisputeWon, 2)
 	w.follow(early)
 	w.reconciles()
 	part, q := w.sold(2)
 	w.card.set(true, false)
-	w.refund(wish(part, part.Lines[0].Seat))
-	w.disputed(q, order.DisputeOpened, 3)
+	w.refund(refundRequest(part, part.Lines[0].Seat))
+	w.applyDispute(q, order.DisputeOpened, 3)
 	if w.state(part.ID) != order.Refunding {
 		t.Errorf("the order is %s", w.state(part.ID))
 	}
-	w.disputed(q, order.DisputeLost, 4)
+	w.applyDispute(q, order.DisputeLost, 4)
 	w.reconciles()
 	w.card.set(false, false)
 	w.set(time.Minute, false)
@@ -133,13 +134,13 @@ func TestDisputesInTheMiddle(t *testing.T) {
 	w.reconciles()
 }
 
-// A dispute that is lost before anything was sold frees the pins.
+// A dispute that is lost before the seats are sold releases the pinned seats.
 func TestDisputeLostEarly(t *testing.T) {
 	t.Parallel()
 	w := newWorldOf(t, 2)
 	o, p := w.paying(2)
 	w.pay(p)
-	w.disputed(p, order.DisputeLost, 1)
+	w.applyDispute(p, order.DisputeLost, 1)
 	w.until("the seats are free", func() bool {
 		_ = w.service.Tidy(t.Context())
 		return w.seats(stock.Available) == 2*testSeats
@@ -150,7 +151,7 @@ func TestDisputeLostEarly(t *testing.T) {
 	w.reconciles()
 }
 
-// A lost dispute voids the ticket of its current holder, and the seat's next sale is the only one that is earned.
+// A lost dispute voids the current holder's ticket, and only the seat's next sale counts as revenue.
 func TestSeatIsEarnedOnceAfterLostDispute(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -169,7 +170,7 @@ func TestSeatIsEarnedOnceAfterLostDispute(t *testing.T) {
 	}
 	w.count(`INSERT INTO ledger.checkins(ticket, gate, at, offline, again, api_key, request)
 		VALUES ($1, 'north', now(), false, false, $1, $1) RETURNING 1`, tickets[1].ID)
-	w.disputed(p, order.DisputeLost, 1)
+	w.applyDispute(p, order.DisputeLost, 1)
 	w.until("the seats are free", func() bool {
 		_ = w.service.Tidy(ctx)
 		return w.seats(stock.Sold) == 0

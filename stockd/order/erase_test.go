@@ -12,13 +12,13 @@ import (
 	"ticketrush/ledger"
 )
 
-// A ticket was given to an account, and bound to a name there, and then to another: whichever of these tickets is
-// named, all that is the account's is erased, and what the buyer has of the same order stays, as do the codes.
+// A ticket is transferred to an account and then named twice. Erasing any ticket in that chain erases all of the
+// account's data, but keeps the buyer's data and the ticket codes.
 func TestEraseTicket(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
 	w := newWorld(t)
-	id := w.named() // the first of its tickets is Ada's
+	id := w.named() // its first ticket is named Ada
 	tickets, err := w.ledger.TicketsOfOrder(ctx, id)
 	if err != nil {
 		t.Fatal(err)
@@ -56,7 +56,7 @@ func TestEraseTicket(t *testing.T) {
 		t.Errorf("a ticket that is not there: %v", err)
 	}
 	if !strings.Contains(w.dumped(), "Grace") {
-		t.Fatal("the trade has no Grace: the test shows nothing")
+		t.Fatal("the fixture does not contain Grace, so the test proves nothing")
 	}
 	erased, err := w.ledger.EraseTicket(ctx, first.ID, "ops", false, w.now().Add(48*time.Hour)) // the day after the event
 	if err != nil || erased["ticket_holders"] != 2 || erased["tickets"] != 3 {
@@ -82,7 +82,7 @@ func TestEraseTicket(t *testing.T) {
 	}
 	if erased, err := w.ledger.EraseTicket(ctx, bought.ID, "ops", false, w.now()); err != nil ||
 		erased["ticket_holders"] != 1 || strings.Contains(w.dumped(), "Ada King") {
-		t.Errorf("a ticket that lets nobody in any more, before its event: %v, %v", erased, err)
+		t.Errorf("a void ticket before its event: %v, %v", erased, err)
 	}
 	var audit string
 	if err := w.ledger.SQL().QueryRowContext(ctx,

@@ -6,7 +6,7 @@ import (
 	"ticketrush/internal/admission"
 )
 
-// CallSoon wakes the worker of the outbox.
+// CallSoon wakes the outbox worker.
 func (s *Service) CallSoon() { s.wakeOutbox() }
 
 // AdmissionsWorker returns the job that restores lost check-ins.

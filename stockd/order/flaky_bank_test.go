@@ -15,54 +15,54 @@ import (
 	"ticketrush/stockd/order"
 )
 
-// moodyName is the provider of the run against a bank that misbehaves.
-const moodyName = "moody"
+// flakyName is the name of flakyProvider.
+const flakyName = "moody"
 
-var errMoody = errors.New("the bank answers 500")
+var errFlaky = errors.New("the bank answers 500")
 
-// moody is a bank that is slow, fails before or after it has done what it was asked for, or says nothing at all; its
-// messages get lost, come twice, or late. Its books are right all the same.
-type moody struct {
-	mu      sync.Mutex
-	rng     *rand.Rand
-	book    map[string]*moodyPayment
-	trouble float64 // of 100 calls, how many go wrong, in hundredths
-	silent  bool
-	count   map[string]int // what happened
+// flakyProvider is a provider whose calls may be slow, time out, or fail before or after taking effect. Its webhooks
+// may be lost, duplicated or delayed. Its own records are always correct.
+type flakyProvider struct {
+	mu          sync.Mutex
+	rng         *rand.Rand
+	book        map[string]*flakyPayment
+	failureRate float64 // fraction of calls that fail
+	silent      bool
+	count       map[string]int // statistics for the test log
 }
 
-type moodyPayment struct {
+type flakyPayment struct {
 	order.Status
 	order    uuid.UUID
 	refunded map[uuid.UUID]int64
-	sent     bool // a buyer was sent to its page: nobody can pay at one whose address was lost with an answer
-	decided  bool // the buyer has come to a decision, which may take its time
+	sent     bool // a buyer was redirected to its page; if the Create response was lost, it cannot be paid
+	decided  bool // the buyer has acted; the result may still be pending
 }
 
-func newMoody(seed uint64) *moody {
-	return &moody{rng: rand.New(rand.NewPCG(seed, 1)), book: map[string]*moodyPayment{}, count: map[string]int{}}
+func newFlakyProvider(seed uint64) *flakyProvider {
+	return &flakyProvider{rng: rand.New(rand.NewPCG(seed, 1)), book: map[string]*flakyPayment{}, count: map[string]int{}}
 }
 
-func (*moody) Name() string { return moodyName }
+func (*flakyProvider) Name() string { return flakyName }
 
-// call does something, or does not, or does it and says that it did not.
-func (m *moody) call(ctx context.Context, do func() error) error {
+// call runs do with random fault injection: it may skip do, or run it and still return an error.
+func (m *flakyProvider) call(ctx context.Context, do func() error) error {
 	m.mu.Lock()
 	mood, pause := m.rng.Float64(), time.Duration(0)
 	switch {
 	case m.silent:
 		m.count["calls without an answer"]++
 		m.mu.Unlock()
-		return errSilent
-	case mood < m.trouble*0.35:
+		return errUnavailable
+	case mood < m.failureRate*0.35:
 		m.count["calls that failed"]++
 		m.mu.Unlock()
-		return errMoody
-	case mood < m.trouble*0.7:
+		return errFlaky
+	case mood < m.failureRate*0.7:
 		m.count["calls that were done and said to have failed"]++
 		defer m.mu.Unlock()
-		return errors.Join(errMoody, drop(do()))
-	case mood < m.trouble:
+		return errors.Join(errFlaky, drop(do()))
+	case mood < m.failureRate:
 		m.count["slow calls"]++
 		pause = time.Duration(m.rng.IntN(20)) * time.Millisecond
 	}
@@ -79,21 +79,21 @@ func (m *moody) call(ctx context.Context, do func() error) error {
 	return do()
 }
 
-// drop forgets what a call would have answered: nobody heard it.
+// drop discards the result of a call whose response is lost.
 func drop(error) error { return nil }
 
-func (m *moody) Create(ctx context.Context, in order.Intent) (order.Created, error) {
+func (m *flakyProvider) Create(ctx context.Context, in order.Intent) (order.Created, error) {
 	ref := "moody_" + in.ID.String()
 	return order.Created{Ref: ref, PayURL: "/moody/" + ref}, m.call(ctx, func() error {
 		if m.book[ref] == nil {
-			m.book[ref] = &moodyPayment{Status: order.Status{State: order.PaymentCreated, Amount: in.Amount,
+			m.book[ref] = &flakyPayment{Status: order.Status{State: order.PaymentCreated, Amount: in.Amount,
 				Currency: in.Currency}, order: in.Order, refunded: map[uuid.UUID]int64{}}
 		}
 		return nil
 	})
 }
 
-func (m *moody) move(ctx context.Context, ref, to string, from ...string) error {
+func (m *flakyProvider) move(ctx context.Context, ref, to string, from ...string) error {
 	return m.call(ctx, func() error {
 		p := m.book[ref]
 		for _, f := range from {
@@ -106,16 +106,16 @@ func (m *moody) move(ctx context.Context, ref, to string, from ...string) error 
 	})
 }
 
-func (m *moody) Capture(ctx context.Context, ref string, _ int64) error {
+func (m *flakyProvider) Capture(ctx context.Context, ref string, _ int64) error {
 	return m.move(ctx, ref, order.PaymentCaptured, order.PaymentAuthorized, order.PaymentCaptured)
 }
 
-func (m *moody) Void(ctx context.Context, ref string) error {
+func (m *flakyProvider) Void(ctx context.Context, ref string) error {
 	return m.move(ctx, ref, order.PaymentVoided, order.PaymentCreated, order.PaymentAuthorized,
 		order.PaymentVoided, order.PaymentFailed)
 }
 
-func (m *moody) Refund(ctx context.Context, ref string, id uuid.UUID, amount int64) error {
+func (m *flakyProvider) Refund(ctx context.Context, ref string, id uuid.UUID, amount int64) error {
 	return m.call(ctx, func() error {
 		p := m.book[ref]
 		if p == nil || p.State != order.PaymentCaptured && p.State != order.PaymentRefunded {
@@ -127,7 +127,7 @@ func (m *moody) Refund(ctx context.Context, ref string, id uuid.UUID, amount int
 	})
 }
 
-func (m *moody) Status(ctx context.Context, ref string) (s order.Status, err error) {
+func (m *flakyProvider) Status(ctx context.Context, ref string) (s order.Status, err error) {
 	err = m.call(ctx, func() error {
 		if p := m.book[ref]; p != nil {
 			s = p.Status
@@ -137,8 +137,8 @@ func (m *moody) Status(ctx context.Context, ref string) (s order.Status, err err
 	return s, err
 }
 
-// Verify reads a message; this bank trusts the wire.
-func (*moody) Verify(body []byte, _ http.Header, _ time.Time) ([]order.Message, error) {
+// Verify parses a webhook without checking a signature.
+func (*flakyProvider) Verify(body []byte, _ http.Header, _ time.Time) ([]order.Message, error) {
 	var m order.Message
 	if err := json.Unmarshal(body, &m); err != nil {
 		return nil, order.ErrMessage
@@ -146,14 +146,14 @@ func (*moody) Verify(body []byte, _ http.Header, _ time.Time) ([]order.Message, 
 	return []order.Message{m}, nil
 }
 
-// post is a message on its way: copies come in these rounds.
-type post struct {
+// delivery is a pending webhook and the rounds in which its copies arrive.
+type delivery struct {
 	body   []byte
 	rounds []int
 }
 
-// buyers lets each buyer who has not come to a decision yet do so, or wait. It gives the messages about it.
-func (m *moody) buyers(round int) (out []post) {
+// advanceBuyers lets each undecided buyer act or keep waiting, and returns the resulting webhooks.
+func (m *flakyProvider) advanceBuyers(round int) (out []delivery) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for ref, p := range m.book {
@@ -177,13 +177,13 @@ func (m *moody) buyers(round int) (out []post) {
 		}
 		body, _ := json.Marshal(order.Message{ID: ref + ":" + p.State, Ref: ref, Kind: p.State,
 			Amount: p.Amount, Currency: p.Currency})
-		out = append(out, post{body: body, rounds: m.when(round)})
+		out = append(out, delivery{body: body, rounds: m.deliveryRounds(round)})
 	}
 	return out
 }
 
-// when says in which rounds the copies of a message come.
-func (m *moody) when(round int) []int {
+// deliveryRounds picks the rounds in which the copies of a webhook arrive.
+func (m *flakyProvider) deliveryRounds(round int) []int {
 	switch mood := m.rng.Float64(); {
 	case mood < 0.2:
 		m.count["messages that were lost"]++
@@ -198,22 +198,22 @@ func (m *moody) when(round int) []int {
 	return []int{round}
 }
 
-// mood sets how the bank is from now on.
-func (m *moody) mood(trouble float64, silent bool) {
+// setFaults sets the failure rate and whether the provider is unresponsive.
+func (m *flakyProvider) setFaults(trouble float64, silent bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.trouble, m.silent = trouble, silent
+	m.failureRate, m.silent = trouble, silent
 }
 
-// send sends a buyer to the page of a payment.
-func (m *moody) send(ref string) {
+// send marks a payment's page as visited by its buyer.
+func (m *flakyProvider) send(ref string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.book[ref].sent = true
 }
 
-// held is the money that the bank has of an order: payments that are captured, and those that may still be.
-func (m *moody) held(id uuid.UUID) (captured, loose int) {
+// held counts an order's payments that are captured, and those that can still be captured.
+func (m *flakyProvider) held(id uuid.UUID) (captured, loose int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, p := range m.book {

@@ -16,29 +16,28 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// How the run against a bank that misbehaves is sized. A round is roundTime of the shop's clock.
+// Parameters of TestFlakyProvider. Each round advances the service's clock by roundTime.
 const (
-	moodyOrders  = 60
-	moodyRounds  = 24
-	roundTime    = 20 * time.Second
-	moodyPayFor  = time.Minute
-	moodyStuck   = 2 * time.Minute
-	calmTime     = 2 * time.Minute
-	moodyTrouble = 0.5
+	moodyOrders      = 60
+	moodyRounds      = 24
+	roundTime        = 20 * time.Second
+	moodyPayFor      = time.Minute
+	moodyStuck       = 2 * time.Minute
+	calmTime         = 2 * time.Minute
+	flakyFailureRate = 0.5
 )
 
-// A run against a bank that is slow, silent, double, lost and late: no seat is kept for longer than an attempt and
-// stuck_max, and in the end each order that has its seats has its money at the bank, once; where there is money, there
-// are seats; everything else went back; the ledger reconciles.
-func TestABankThatMisbehaves(t *testing.T) {
+// With a flaky provider, no seat stays pinned for longer than one attempt plus the stuck timeout. In the end, exactly
+// the issued orders have one captured payment, all other payments are reversed, and the ledger reconciles.
+func TestFlakyProvider(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	bank := newMoody(7)
+	bank := newFlakyProvider(7)
 	var err error
 	w.service.Stop()
 	w.service, err = order.New(order.Config{TicketKeys: []ed25519.PrivateKey{w.key}, Pseudonyms: pseudonyms,
 		PayFor: moodyPayFor, StuckFor: moodyStuck, Now: w.now, Every: time.Hour}, w.ledger, w.node,
-		map[string]order.Provider{moodyName: bank}, slog.New(slog.DiscardHandler), nil)
+		map[string]order.Provider{flakyName: bank}, slog.New(slog.DiscardHandler), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -47,44 +46,44 @@ func TestABankThatMisbehaves(t *testing.T) {
 	for range moodyOrders {
 		orders = append(orders, w.opened(1, 10*time.Minute))
 	}
-	bank.mood(moodyTrouble, false)
-	var mail []post
+	bank.setFaults(flakyFailureRate, false)
+	var mail []delivery
 	for round := range moodyRounds {
-		bank.mood(moodyTrouble, round%8 >= 6) // silent for two rounds of eight
+		bank.setFaults(flakyFailureRate, round%8 >= 6) // unresponsive for two of every eight rounds
 		for _, o := range orders {
-			w.tries(bank, o.ID, round)
+			w.tryPayment(bank, o.ID, round)
 		}
-		mail = append(mail, bank.buyers(round)...)
-		mail = w.delivers(mail, round)
-		w.rounds(roundTime)
+		mail = append(mail, bank.advanceBuyers(round)...)
+		mail = w.deliverDue(mail, round)
+		w.runRound(roundTime)
 	}
-	bank.mood(0, false)
-	mail = w.delivers(mail, moodyRounds+100)
-	w.until("everything has come to its end", func() bool {
-		w.rounds(calmTime)
-		mail = w.delivers(mail, moodyRounds+100)
-		return len(mail) == 0 && w.quiet(bank, orders)
+	bank.setFaults(0, false)
+	mail = w.deliverDue(mail, moodyRounds+100)
+	w.until("all orders and payments are settled", func() bool {
+		w.runRound(calmTime)
+		mail = w.deliverDue(mail, moodyRounds+100)
+		return len(mail) == 0 && w.isIdle(bank, orders)
 	})
-	w.judge(bank, orders)
+	w.checkOutcome(bank, orders)
 	w.reconciles()
 }
 
-// tries lets a fan pay whose order waits for it; every third waits for some rounds first. What the bank refuses is
-// tried again in the next round.
-func (w *world) tries(bank *moody, id uuid.UUID, round int) {
+// tryPayment starts the payment of a pending order. Every third buyer waits a few rounds first. A failed call is
+// retried in the next round.
+func (w *world) tryPayment(bank *flakyProvider, id uuid.UUID, round int) {
 	if s := w.state(id); (s == order.PendingPayment || s == order.Paying) && (id[15]%3 != 0 || round > 4) {
-		if p, _, err := w.service.StartPayment(w.t.Context(), id, uuid.New(), moodyName, "/"); err == nil {
+		if p, _, err := w.service.StartPayment(w.t.Context(), id, uuid.New(), flakyName, "/"); err == nil {
 			bank.send(p.ProviderRef)
 		}
 	}
 }
 
-// delivers brings the messages that are due; one that was not taken comes again.
-func (w *world) delivers(mail []post, round int) (left []post) {
+// deliverDue delivers the webhooks that are due and returns the rest, including those that must be retried.
+func (w *world) deliverDue(mail []delivery, round int) (left []delivery) {
 	for _, p := range mail {
 		var later []int
 		for _, r := range p.rounds {
-			if r > round || w.service.Webhook(w.t.Context(), moodyName, p.body, nil) != nil {
+			if r > round || w.service.Webhook(w.t.Context(), flakyName, p.body, nil) != nil {
 				later = append(later, r)
 			}
 		}
@@ -95,13 +94,13 @@ func (w *world) delivers(mail []post, round int) (left []post) {
 	return left
 }
 
-// rounds lets the shop's clock go on, its workers work, and looks that no seat is kept for too long.
-func (w *world) rounds(d time.Duration) {
+// runRound advances the clock, runs the workers and checks that no seat has been pinned for too long.
+func (w *world) runRound(d time.Duration) {
 	w.t.Helper()
 	w.mu.Lock()
 	w.clock += d
 	w.mu.Unlock()
-	_ = w.service.Tidy(w.t.Context()) // what failed is tried again
+	_ = w.service.Tidy(w.t.Context()) // failures are retried in the next round
 	_ = w.service.Tidy(w.t.Context())
 	var kept int
 	if err := w.ledger.SQL().QueryRowContext(w.t.Context(),
@@ -115,8 +114,8 @@ func (w *world) rounds(d time.Duration) {
 	}
 }
 
-// quiet says that nothing is under way any more.
-func (w *world) quiet(bank *moody, orders []ledger.Order) bool {
+// isIdle reports whether no order or payment is in flight.
+func (w *world) isIdle(bank *flakyProvider, orders []ledger.Order) bool {
 	for _, o := range orders {
 		captured, loose := bank.held(o.ID)
 		if s := w.state(o.ID); loose > 0 || (captured > 0) != (s == order.Issued) || s == order.Paying || s == order.Paid ||
@@ -127,8 +126,8 @@ func (w *world) quiet(bank *moody, orders []ledger.Order) bool {
 	return w.seats(stock.Paying) == 0
 }
 
-// judge wants money where the seats are, seats where the money is, and prints what happened.
-func (w *world) judge(bank *moody, orders []ledger.Order) {
+// checkOutcome checks that exactly the issued orders were charged, and logs statistics.
+func (w *world) checkOutcome(bank *flakyProvider, orders []ledger.Order) {
 	w.t.Helper()
 	ends := map[string]int{}
 	for _, o := range orders {

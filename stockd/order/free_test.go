@@ -12,7 +12,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// An order of 0 is issued without a bank, whichever provider is named; it can be given back like any other.
+// A free order is issued without calling the requested provider, and can be refunded like any other.
 func TestFreeOrder(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -23,7 +23,7 @@ func TestFreeOrder(t *testing.T) {
 			p.State != order.PaymentAuthorized {
 			t.Fatalf("%s: %+v, again %v, %v", provider, p, again, err)
 		}
-		w.becomes(o.ID, order.Issued)
+		w.awaitState(o.ID, order.Issued)
 		if same, again, err := w.service.StartPayment(t.Context(), o.ID, key, provider, "/"); err != nil ||
 			!again || same.ID != p.ID {
 			t.Errorf("the same request again: %+v, again %v, %v", same, again, err)
@@ -32,9 +32,9 @@ func TestFreeOrder(t *testing.T) {
 			t.Errorf("it has %d tickets", n)
 		}
 		w.reconciles()
-		w.refund(wish(o, o.Lines[0].Seat))
+		w.refund(refundRequest(o, o.Lines[0].Seat))
 		w.settled(o, order.Issued)
-		w.refund(wish(o))
+		w.refund(refundRequest(o))
 		w.settled(o, order.Refunded)
 	}
 	if calls := w.bankS.Calls(); len(calls) > 0 {
@@ -44,8 +44,8 @@ func TestFreeOrder(t *testing.T) {
 	w.reconciles()
 }
 
-// A free ticket beside one that costs something: the buyer pays for that one.
-func TestFreeBesidePaid(t *testing.T) {
+// In an order with a free and a priced ticket, the buyer pays for the priced one.
+func TestOrderWithFreeAndPaidTickets(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o := w.pricedOrder(w.held(1, 2, time.Minute), stock.OrderLine{}, stock.OrderLine{Face: 5000})
@@ -53,15 +53,15 @@ func TestFreeBesidePaid(t *testing.T) {
 	if err != nil || p.Provider != stripe.Name || p.Amount != 5000 {
 		t.Fatalf("%+v, %v", p, err)
 	}
-	w.tells("payment_intent.amount_capturable_updated", w.bankS.Get(w.bankS.Pay(p.ProviderRef)))
-	w.becomes(o.ID, order.Issued)
-	w.refund(wish(o, o.Lines[0].Seat))
+	w.mustSendStripeWebhook("payment_intent.amount_capturable_updated", w.bankS.Get(w.bankS.Pay(p.ProviderRef)))
+	w.awaitState(o.ID, order.Issued)
+	w.refund(refundRequest(o, o.Lines[0].Seat))
 	w.settled(o, order.Issued)
 	w.reconciles()
 }
 
-// Whatever a crash leaves undone of a free order is done a little later: nothing, its payment, or its decision was
-// written.
+// The workers complete a free order after a crash at any point: before its payment is stored, after that, or after it
+// is marked paid.
 func TestFreeOrderAfterACrash(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -78,15 +78,15 @@ func TestFreeOrderAfterACrash(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		w.later(2 * time.Second)
+		w.advanceClock(2 * time.Second)
 		w.tidy(w.service)
-		w.becomes(o.ID, order.Issued)
+		w.awaitState(o.ID, order.Issued)
 	}
 	w.reconciles()
 }
 
-// A client that lost the answer repeats its request, and another process finishes what the first one had begun.
-func TestFreeOrderIsAskedForAgain(t *testing.T) {
+// A client retries after a lost response, and another process completes the payment that the first one began.
+func TestFreeOrderPaymentIsIdempotent(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o := w.pricedOrder(w.held(1, 1, time.Minute), stock.OrderLine{})
@@ -96,13 +96,12 @@ func TestFreeOrderIsAskedForAgain(t *testing.T) {
 	if _, again, err := w.service.StartPayment(t.Context(), o.ID, uuid.New(), "sandbox", "/"); err != nil || !again {
 		t.Fatalf("again %v, %v", again, err)
 	}
-	w.becomes(o.ID, order.Issued)
+	w.awaitState(o.ID, order.Issued)
 	w.reconciles()
 }
 
-// A total that the provider does not take is refused before anything of the order changes; at another one it can be
-// paid.
-func TestTooLittleForStripe(t *testing.T) {
+// A total below the provider's minimum is rejected without changing the order, which can still be paid elsewhere.
+func TestTotalBelowStripeMinimum(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o := w.pricedOrder(w.held(1, 1, time.Minute), stock.OrderLine{Face: 30})

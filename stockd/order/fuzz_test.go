@@ -59,7 +59,7 @@ func FuzzTicketCode(f *testing.F) {
 	})
 }
 
-func TestTicketCodeThatWasChanged(t *testing.T) {
+func TestTamperedTicketCodeIsInvalid(t *testing.T) {
 	t.Parallel()
 	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 	keys := order.TicketKeys{Good: order.PublicKeys([]ed25519.PrivateKey{key})}
@@ -87,7 +87,7 @@ func FuzzToken(f *testing.F) {
 	f.Add(good + "\r\n")
 	f.Fuzz(func(t *testing.T, text string) {
 		if err := tokens.Check(order.PurposeHold, text, id); err == nil && text != good {
-			t.Errorf("%q is taken", text)
+			t.Errorf("%q was accepted", text)
 		}
 		if tokens.Check(order.PurposeOrder, text, id) == nil {
 			t.Errorf("%q opens an order", text)
@@ -95,8 +95,8 @@ func FuzzToken(f *testing.F) {
 	})
 }
 
-// TestTokensOfSeveralKeys: another key signs, and the tokens and links of earlier keys are good as before.
-func TestTokensOfSeveralKeys(t *testing.T) {
+// After a key rotation, the new key signs and the tokens and links of earlier keys stay valid.
+func TestTokenKeyRotation(t *testing.T) {
 	t.Parallel()
 	key := func(b byte) []byte { return bytes.Repeat([]byte{b}, 32) }
 	tokens := func(keys ...[]byte) *order.Tokens {
@@ -126,12 +126,12 @@ func TestTokensOfSeveralKeys(t *testing.T) {
 	}
 	for _, keys := range [][][]byte{nil, {key(1)[:31]}, {key(1), nil}} {
 		if _, err := order.NewTokens(keys...); err == nil {
-			t.Errorf("%d keys are taken, of which one is too short", len(keys))
+			t.Errorf("%d keys were accepted although one is too short", len(keys))
 		}
 	}
 }
 
-// TestTicketKeys: a code is good by any of the keys, and whoever checks it learns that its key has leaked.
+// A code signed by any configured key verifies, and Parse reports whether that key was withdrawn.
 func TestTicketKeys(t *testing.T) {
 	t.Parallel()
 	key := func(b byte) ed25519.PrivateKey {
@@ -172,7 +172,7 @@ func FuzzSandboxWebhook(f *testing.F) {
 	f.Fuzz(func(t *testing.T, body []byte, signature string) {
 		if _, err := bank.Verify(body, http.Header{"Sandbox-Signature": {signature}},
 			time.Unix(1_800_000_000, 0)); err == nil {
-			t.Errorf("%q is taken with %q", body, signature)
+			t.Errorf("%q was accepted with signature %q", body, signature)
 		}
 	})
 }

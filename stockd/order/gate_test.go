@@ -258,7 +258,7 @@ func TestChangesWaitForConcurrentCheckIn(t *testing.T) {
 			t.Fatal(err)
 		}
 		if err := <-done; action != "refund" {
-			refused(t, err, ledger.ChangeCheckedIn)
+			wantRejection(t, err, ledger.ChangeCheckedIn)
 		} else if entered := new(order.CheckedInError); !errors.As(err, &entered) {
 			t.Errorf("refund: %v", err)
 		}

@@ -14,7 +14,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// invite invites Noether, whose seat has a price, and Meitner, whose seat has none. refusal stops their commit.
+// invite invites Noether, whose seat has a price, and Meitner, whose seat is free. A non-nil refusal makes the commit
+// fail.
 func (w *world) invite(refusal error) (open []order.OpenRequest, err error) {
 	list := &ledger.GuestList{ID: uuid.New(), Event: w.event.Number, Names: []string{"Noether", "Meitner"},
 		Notes: []string{"Noether's", "Meitner's"},
@@ -29,7 +30,7 @@ func (w *world) invite(refusal error) (open []order.OpenRequest, err error) {
 	return open, w.service.Invite(w.t.Context(), list, open, "Grace")
 }
 
-// Nobody withdraws or follows the orders, as after a crash just before or just after the commit.
+// The caller neither withdraws nor issues the orders, which simulates a crash just before or after the commit.
 func TestGuestsAfterACrash(t *testing.T) {
 	t.Parallel()
 	for want, crash := range map[order.State]error{order.Expired: errors.New("crash"), order.Issued: nil} {
@@ -38,10 +39,10 @@ func TestGuestsAfterACrash(t *testing.T) {
 		if !errors.Is(err, crash) {
 			t.Fatal(err)
 		}
-		w.later(order.GuestHold + time.Second)
+		w.advanceClock(order.GuestHold + time.Second)
 		w.tidy(w.service)
 		for _, o := range open {
-			w.becomes(o.ID, want)
+			w.awaitState(o.ID, want)
 		}
 		w.until("no seat is pinned", func() bool { return w.seats(stock.Paying) == 0 })
 		w.reconciles()
@@ -62,7 +63,7 @@ func TestEraseGuests(t *testing.T) {
 	if dump := w.dumped(); err != nil || strings.Contains(dump, "Noether") || !strings.Contains(dump, "Meitner") {
 		t.Errorf("the erasure did not take exactly one guest: %v", err)
 	}
-	w.later(100 * 24 * time.Hour)
+	w.advanceClock(100 * 24 * time.Hour)
 	if err := w.service.Retain(t.Context()); err != nil || strings.Contains(w.dumped(), "Meitner") {
 		t.Errorf("a guest is kept for too long: %v", err)
 	}
@@ -71,7 +72,7 @@ func TestEraseGuests(t *testing.T) {
 	}
 }
 
-// deskWithRoles invites guests, sells for cash and reads the till.
+// deskWithRoles invites guests, makes a cash sale and reads the till.
 func deskWithRoles(t *testing.T, w *world) {
 	t.Helper()
 	open, err := w.invite(nil)

@@ -34,12 +34,13 @@ func (w *world) execSQL(statement string, args ...any) {
 func (w *world) receive(f ledger.PaymentFact) {
 	w.t.Helper()
 	f.Body = []byte(f.ID)
-	if v := w.told(f); v.Code != steps.FactNothing || v.Again {
+	if v := w.applyEvent(f); v.Code != steps.FactNothing || v.Again {
 		w.t.Fatalf("event %s was not deferred: %+v", f.ID, v)
 	}
 }
 
-// tidyUntil runs the workers until the order has a state. They fail until the node has noticed the end of a halt.
+// tidyUntil runs the workers until the order reaches want. It ignores their errors, which continue until the node
+// notices the end of a halt.
 func (w *world) tidyUntil(id uuid.UUID, want order.State) {
 	w.t.Helper()
 	w.until("the order is "+want.String(), func() bool {
@@ -53,14 +54,14 @@ func (w *world) deferred() int { return w.count(`SELECT count(*) FROM ledger.def
 func TestHaltDefersWebhookEvents(t *testing.T) {
 	t.Parallel()
 	d := ledgertest.Database(t)
-	w := newWorldAt(t, 1, loginWith(t, d, "ledger_stockd", "ledger_checkout"))
+	w := newWorldAt(t, 1, createUser(t, d, "ledger_stockd", "ledger_checkout"))
 	o, p := w.begun(2, time.Minute)
 	w.execSQL(beginHalt)
 	w.buyer(p, "double")
 	if !slices.Equal(w.log, []string{"<nil>", "<nil>"}) {
 		t.Errorf("webhook results: %v", w.log)
 	}
-	w.later(2 * time.Minute) // the attempt is overdue
+	w.advanceClock(2 * time.Minute) // the attempt is overdue
 	w.tidy(w.service)
 	if state := w.state(o.ID); state != order.Paying || w.deferred() != 1 {
 		t.Fatalf("the order is %s, with %d deferred events", state, w.deferred())
@@ -76,7 +77,7 @@ func TestHaltDefersWebhookEvents(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.tidyUntil(o.ID, order.Paid)
-	w.later(3 * time.Second)
+	w.advanceClock(3 * time.Second)
 	w.tidyUntil(o.ID, order.Issued)
 	if w.deferred() != 0 || w.bankState(p) != order.PaymentCaptured {
 		t.Errorf("%d deferred events remain, and the payment is %s", w.deferred(), w.bankState(p))
@@ -87,14 +88,14 @@ func TestHaltDefersWebhookEvents(t *testing.T) {
 func TestDeferredEventsKeepTheirOrder(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o, p := w.byCard(1)
+	o, p := w.cardOrder(1)
 	w.execSQL(beginHalt)
 	// The IDs sort in the reverse order of arrival.
-	w.receive(fact("c", order.PaymentAuthorized, p))
-	w.receive(fact("b", order.DisputeOpened, p))
+	w.receive(paymentEvent("c", order.PaymentAuthorized, p))
+	w.receive(paymentEvent("b", order.DisputeOpened, p))
 	w.execSQL(endHalt)
-	w.receive(fact("a", order.DisputeWon, p))
-	if _, err := w.ledger.PaymentTake(t.Context(), []ledger.PaymentFact{fact("asked", order.PaymentFailed, p)},
+	w.receive(paymentEvent("a", order.DisputeWon, p))
+	if _, err := w.ledger.PaymentTake(t.Context(), []ledger.PaymentFact{paymentEvent("asked", order.PaymentFailed, p)},
 		w.now()); !errors.Is(err, ledger.ErrHalted) {
 		t.Errorf("a polled status overtook the deferred events: %v", err)
 	}
@@ -123,13 +124,13 @@ func TestDeferredEventsKeepTheirOrder(t *testing.T) {
 func TestFailingDeferredEventBlocksOnlyItsPayment(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	_, blocked := w.byCard(1)
-	_, other := w.byCard(1)
+	_, blocked := w.cardOrder(1)
+	_, other := w.cardOrder(1)
 	w.execSQL(`ALTER TABLE ledger.payment_event_results ADD CHECK (event_id <> 'broken')`)
 	w.execSQL(beginHalt)
-	w.receive(fact("broken", order.PaymentAuthorized, blocked))
-	w.receive(fact("behind", order.PaymentFailed, blocked))
-	w.receive(fact("other", order.PaymentAuthorized, other))
+	w.receive(paymentEvent("broken", order.PaymentAuthorized, blocked))
+	w.receive(paymentEvent("behind", order.PaymentFailed, blocked))
+	w.receive(paymentEvent("other", order.PaymentAuthorized, other))
 	w.execSQL(endHalt)
 	if err := w.service.Tidy(t.Context()); err == nil || !strings.Contains(err.Error(), "event broken of card") {
 		t.Errorf("Tidy: %v", err)
@@ -144,26 +145,27 @@ func TestHaltMovesNoMoney(t *testing.T) {
 	w := newWorld(t)
 	w.service.Stop() // only Tidy does the work
 	refunded, _ := w.sold(1)
-	w.refund(wish(refunded))
-	w.card.pays("orphan", order.PaymentCaptured, 700)
-	w.told(fact("orphan", order.PaymentCaptured, ledger.Payment{Provider: cardName, ProviderRef: "orphan", Amount: 700,
+	w.refund(refundRequest(refunded))
+	w.card.setState("orphan", order.PaymentCaptured, 700)
+	w.applyEvent(paymentEvent("orphan", order.PaymentCaptured, ledger.Payment{Provider: cardName,
+		ProviderRef: "orphan", Amount: 700,
 		Currency: "EUR"}))
-	paid, uncaptured := w.byCard(1)
+	paid, uncaptured := w.cardOrder(1)
 	w.pay(uncaptured)
 	w.do(stock.Command{Kind: stock.KindSell, Event: paid.Event, Segment: paid.Segment, Hold: paid.Hold, Order: paid.ID,
 		Attempt: 1})
-	overdue, open := w.byCard(1)
+	overdue, open := w.cardOrder(1)
 
 	w.execSQL(beginHalt)
-	w.later(2 * time.Minute)
+	w.advanceClock(2 * time.Minute)
 	w.tidy(w.service)
 	if err := w.service.Follow(t.Context(), paid.ID); err != nil {
 		t.Error(err)
 	}
-	if w.card.sentBack() != 0 || w.card.is(uncaptured.ProviderRef) != order.PaymentAuthorized ||
-		w.card.is(open.ProviderRef) != order.PaymentCreated || w.state(overdue.ID) != order.Paying {
-		t.Errorf("refunded %d; the payments are %s and %s; the overdue order is %s", w.card.sentBack(),
-			w.card.is(uncaptured.ProviderRef), w.card.is(open.ProviderRef), w.state(overdue.ID))
+	if w.card.refunded() != 0 || w.card.stateOf(uncaptured.ProviderRef) != order.PaymentAuthorized ||
+		w.card.stateOf(open.ProviderRef) != order.PaymentCreated || w.state(overdue.ID) != order.Paying {
+		t.Errorf("refunded %d; the payments are %s and %s; the overdue order is %s", w.card.refunded(),
+			w.card.stateOf(uncaptured.ProviderRef), w.card.stateOf(open.ProviderRef), w.state(overdue.ID))
 	}
 	// Older nodes lease calls without a condition on the halt.
 	if n := w.count(`WITH leased AS (UPDATE ledger.outbox SET attempts = attempts + 1
@@ -177,7 +179,7 @@ func TestHaltMovesNoMoney(t *testing.T) {
 		return w.service.Follow(t.Context(), paid.ID) == nil && w.state(paid.ID) == order.Issued
 	})
 	w.tidyUntil(overdue.ID, order.Expired)
-	if got := w.card.sentBack(); got != testPrice+700 {
+	if got := w.card.refunded(); got != testPrice+700 {
 		t.Errorf("refunded %d after the halt", got)
 	}
 }
@@ -197,8 +199,8 @@ func TestHaltRejectsSalesAndTicketChanges(t *testing.T) {
 		t.Fatal(err)
 	}
 	pending, gratis := w.opened(1, time.Minute), w.pricedOrder(w.held(1, 1, time.Minute), stock.OrderLine{})
-	paying, payment := w.byCard(1)
-	paid, placed := w.byCard(1)
+	paying, payment := w.cardOrder(1)
+	paid, placed := w.cardOrder(1)
 	w.pay(placed)
 	wide := w.wide(2, 1, time.Minute)
 	w.execSQL(beginHalt)
@@ -207,12 +209,13 @@ func TestHaltRejectsSalesAndTicketChanges(t *testing.T) {
 	second := func(_ any, err error) error { return err }
 	third := func(_, _ any, err error) error { return err }
 	for what, err := range map[string]error{
-		"payment":         third(s.StartPayment(ctx, pending.ID, key, cardName, "/")),
-		"free order":      third(s.StartPayment(ctx, gratis.ID, key, "", "/")),
-		"open payment":    third(s.StartPayment(ctx, paying.ID, key, cardName, "/")),
-		"leave":           second(s.Leave(ctx, paying.ID, request())),
-		"expiry":          second(l.OrderExpire(ctx, paying.ID, order.Paying, 1, "late", now)),
-		"polled status":   second(l.PaymentTake(ctx, []ledger.PaymentFact{fact("asked", "authorized", payment)}, now)),
+		"payment":      third(s.StartPayment(ctx, pending.ID, key, cardName, "/")),
+		"free order":   third(s.StartPayment(ctx, gratis.ID, key, "", "/")),
+		"open payment": third(s.StartPayment(ctx, paying.ID, key, cardName, "/")),
+		"leave":        second(s.Leave(ctx, paying.ID, request())),
+		"expiry":       second(l.OrderExpire(ctx, paying.ID, order.Paying, 1, "late", now)),
+		"polled status": second(l.PaymentTake(ctx, []ledger.PaymentFact{paymentEvent("asked", "authorized", payment)},
+			now)),
 		"box office":      third(s.PayAtDesk(ctx, &pending, key, ledger.Taking{Person: "Grace", Method: "cash"}, false)),
 		"guest list":      l.PaymentsWithhold(ctx, []ledger.Payment{{ID: key, OrderID: pending.ID}}, now, now),
 		"issue":           second(l.Issue(ctx, []ledger.NewIssue{{Order: paid.ID, Payment: placed.ID}}, now)),
@@ -220,7 +223,7 @@ func TestHaltRejectsSalesAndTicketChanges(t *testing.T) {
 		"accepted seats":  second(s.AnswerOffer(ctx, offered.ID, true)),
 		"declined seats":  second(s.AnswerOffer(ctx, offered.ID, false)),
 		"late decision":   second(l.LateDecide(ctx, offered.ID, offer.Attempt, offer.Payment, now)),
-		"refund":          second(s.Refund(ctx, wish(invoiced))),
+		"refund":          second(s.Refund(ctx, refundRequest(invoiced))),
 		"name":            third(s.NameTicket(ctx, name(tickets[0].ID, "Ada"))),
 		"transfer":        third(s.OfferTicket(ctx, tickets[0].ID, key, now.Add(time.Hour))),
 		"accepted ticket": third(s.AcceptOffer(ctx, transfer.Code, "", key)),
@@ -248,11 +251,11 @@ func TestHaltRejectsSalesAndTicketChanges(t *testing.T) {
 func TestWorkersSkipOrdersWithContestedSeats(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	paid, placed := w.byCard(1)
+	paid, placed := w.cardOrder(1)
 	w.pay(placed)
-	paying, open := w.byCard(1)
+	paying, open := w.cardOrder(1)
 	w.execSQL(beginHalt)
-	w.receive(fact("stored", order.PaymentAuthorized, open))
+	w.receive(paymentEvent("stored", order.PaymentAuthorized, open))
 	for _, o := range []ledger.Order{paid, paying} {
 		w.execSQL("UPDATE ledger.identity SET recovered_at = now()")
 		w.execSQL(`INSERT INTO ledger.quarantine(event, seat, order_id, attempt, state, hold, segment)
@@ -282,14 +285,14 @@ func TestWorkersSkipOrdersWithContestedSeats(t *testing.T) {
 func TestReconcileReportsOnlyTheHalt(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	paid, placed := w.byCard(1)
+	paid, placed := w.cardOrder(1)
 	w.pay(placed)
-	_, open := w.byCard(1)
+	_, open := w.cardOrder(1)
 	// The halt has kept the paid order's seat pinned for an hour.
 	w.execSQL(beginHalt)
 	w.execSQL(`UPDATE ledger.identity SET halted_at = now() - interval '1 hour'`)
 	w.execSQL(`UPDATE ledger.orders SET updated_at = now() - interval '1 hour' WHERE id = $1`, paid.ID)
-	w.receive(fact("stored", order.PaymentCaptured, open))
+	w.receive(paymentEvent("stored", order.PaymentCaptured, open))
 	report, err := reconcile.Run(t.Context(), w.ledger, reconcile.Options{})
 	if err != nil {
 		t.Fatal(err)

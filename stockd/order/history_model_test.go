@@ -19,41 +19,41 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// course is one order of a history.
-type course struct {
+// trackedOrder is an order in a history, together with its model.
+type trackedOrder struct {
 	ledger.Order
 	model
 	show     *show
-	free     bool // it costs nothing
+	free     bool // the total is zero
 	payments []ledger.Payment
 }
 
-// price is that of each of its lines.
-func (c *course) price() int64 {
+// price returns the price of each of the order's lines.
+func (c *trackedOrder) price() int64 {
 	if c.free {
 		return 0
 	}
 	return testPrice
 }
 
-// model is what is known of an order without asking the ledger.
+// model is the expected state of an order, tracked independently of the ledger.
 type model struct {
-	gone     int                   // lines that were refunded
-	charged  int                   // lines whose money the bank took back
-	lost     int64                 // what the bank has taken back in disputes
+	gone     int                   // refunded lines
+	charged  int                   // lines that were charged back
+	lost     int64                 // total amount charged back
 	lastLost int64                 // the amount of the latest dispute, if it is lost
 	disputed bool                  // a dispute is open
-	issued   bool                  // it has had its tickets: from there no way leads back
-	away     map[stock.SeatID]bool // seats whose tickets were passed on
-	walked   bool                  // its buyer has left a bank
-	friends  bool                  // a refund has left a ticket to whoever it was passed on to
+	issued   bool                  // the order has been issued at some point
+	away     map[stock.SeatID]bool // seats whose tickets were transferred
+	walked   bool                  // the buyer has abandoned a payment
+	friends  bool                  // a refund has skipped a transferred ticket
 }
 
-// left are the lines that the order still has.
-func (c *course) left() int { return len(c.Lines) - c.gone - c.charged }
+// left returns the number of lines that were neither refunded nor charged back.
+func (c *trackedOrder) left() int { return len(c.Lines) - c.gone - c.charged }
 
 // start begins a payment, at either provider.
-func (h *history) start(c *course) {
+func (h *history) start(c *trackedOrder) {
 	provider := rapid.SampledFrom([]string{sandbox.Name, cardName}).Draw(h.rt, "provider")
 	before := h.state(c.ID)
 	p, _, err := h.service.StartPayment(h.t.Context(), c.ID, uuid.New(), provider, "/")
@@ -68,8 +68,8 @@ func (h *history) start(c *course) {
 	}
 }
 
-// bank moves a payment at its bank, as far as banks go.
-func (h *history) bank(c *course) {
+// bank makes a random legal state change to a payment at its provider.
+func (h *history) bank(c *trackedOrder) {
 	p := rapid.SampledFrom(c.payments).Draw(h.rt, "payment")
 	to := rapid.SampledFrom([]string{order.PaymentAuthorized, order.PaymentFailed}).Draw(h.rt, "to")
 	if p.Provider == sandbox.Name {
@@ -79,50 +79,49 @@ func (h *history) bank(c *course) {
 		}
 		return
 	}
-	if h.card.is(p.ProviderRef) == order.PaymentCreated {
-		h.card.pays(p.ProviderRef, to, p.Amount)
+	if h.card.stateOf(p.ProviderRef) == order.PaymentCreated {
+		h.card.setState(p.ProviderRef, to, p.Amount)
 	}
 }
 
-// tell tells what a bank did, or did long ago, perhaps again.
-func (h *history) tell(c *course) {
+// deliverEvent delivers a current or outdated payment event, which may be a duplicate.
+func (h *history) deliverEvent(c *trackedOrder) {
 	p := rapid.SampledFrom(c.payments).Draw(h.rt, "payment")
 	state := h.atBank(p)
 	if state != order.PaymentAuthorized && state != order.PaymentFailed {
 		return
 	}
 	for range rapid.IntRange(1, 2).Draw(h.rt, "times") {
-		if v := h.told(fact(p.ProviderRef+state, state, p)); v.Order != c.ID {
+		if v := h.applyEvent(paymentEvent(p.ProviderRef+state, state, p)); v.Order != c.ID {
 			h.rt.Fatalf("a fact of a payment gives %+v", v)
 		}
 	}
 	if rapid.Bool().Draw(h.rt, "another message") {
 		h.facts++
-		h.told(fact(fmt.Sprintf("%s %d", p.ProviderRef, h.facts), state, p))
+		h.applyEvent(paymentEvent(fmt.Sprintf("%s %d", p.ProviderRef, h.facts), state, p))
 	}
 }
 
-// pays lets the buyer pay, and the bank tell it.
-func (h *history) pays(c *course) {
+// pays completes a payment at the provider and delivers its event.
+func (h *history) pays(c *trackedOrder) {
 	p := c.payments[len(c.payments)-1]
 	if p.Provider == sandbox.Name {
 		h.buyer(p, "success")
-	} else if h.card.is(p.ProviderRef) == order.PaymentCreated {
-		h.card.pays(p.ProviderRef, order.PaymentAuthorized, p.Amount)
-		h.told(fact("paid"+p.ProviderRef, order.PaymentAuthorized, p))
+	} else if h.card.stateOf(p.ProviderRef) == order.PaymentCreated {
+		h.card.setState(p.ProviderRef, order.PaymentAuthorized, p.Amount)
+		h.applyEvent(paymentEvent("paid"+p.ProviderRef, order.PaymentAuthorized, p))
 	}
 }
 
 func (h *history) atBank(p ledger.Payment) string {
 	if p.Provider == cardName {
-		return h.card.is(p.ProviderRef)
+		return h.card.stateOf(p.ProviderRef)
 	}
 	return h.bankState(p)
 }
 
-// leave is a buyer who does not want to pay after all. An order that was paid stays so; with a cancelled one nobody can
-// pay any more.
-func (h *history) leave(c *course) {
+// leave abandons the payment. It checks that a paid order stays paid and that a cancelled one can no longer be paid.
+func (h *history) leave(c *trackedOrder) {
 	before := h.state(c.ID)
 	o, err := h.service.Leave(h.t.Context(), c.ID, request())
 	if err != nil {
@@ -145,8 +144,8 @@ func (h *history) leave(c *course) {
 	}
 }
 
-// giveBackOwn asks for the money of what is still the buyer's: the tickets that were passed on stay.
-func (h *history) giveBackOwn(c *course) {
+// refundOwn requests the buyer's own refund, which must skip transferred tickets.
+func (h *history) refundOwn(c *trackedOrder) {
 	o, err := h.service.Get(h.t.Context(), c.ID)
 	if err != nil {
 		h.rt.Fatal(err)
@@ -161,7 +160,7 @@ func (h *history) giveBackOwn(c *course) {
 			mine++
 		}
 	}
-	r := wish(c.Order)
+	r := refundRequest(c.Order)
 	r.Own = true
 	_, err = h.service.Refund(h.t.Context(), r)
 	if errors.Is(err, order.ErrPassedOn) != (mine == 0 && away > 0) && !c.show.cancelled {
@@ -173,9 +172,9 @@ func (h *history) giveBackOwn(c *course) {
 	}
 }
 
-// giveBack asks for a refund, of some lines or of all that are left.
-func (h *history) giveBack(c *course, part bool) {
-	r := wish(c.Order)
+// requestRefund refunds some or all of the remaining lines.
+func (h *history) requestRefund(c *trackedOrder, part bool) {
+	r := refundRequest(c.Order)
 	if part {
 		o, err := h.service.Get(h.t.Context(), c.ID)
 		if err != nil {
@@ -204,8 +203,8 @@ func (h *history) giveBack(c *course, part bool) {
 	}
 }
 
-// dispute is what the bank tells of a dispute about the payment that has paid the order, in any order.
-func (h *history) dispute(c *course, kind string) {
+// dispute applies a dispute event to the payment that paid the order. Events may come in any order.
+func (h *history) dispute(c *trackedOrder, kind string) {
 	o, err := h.service.Get(h.t.Context(), c.ID)
 	if err != nil {
 		h.rt.Fatal(err)
@@ -214,7 +213,7 @@ func (h *history) dispute(c *course, kind string) {
 	if i < 0 {
 		return
 	}
-	live := 0 // in a cancelled event some lines are gone that nobody has asked to be
+	live := 0 // a mass refund may have ended lines without the model's knowledge
 	for _, l := range o.Lines {
 		if l.Refund == uuid.Nil {
 			live++
@@ -224,9 +223,9 @@ func (h *history) dispute(c *course, kind string) {
 		h.rt.Fatalf("an order that was paid has %d lines:%s", live, h)
 	}
 	h.facts++
-	f := fact(fmt.Sprint("dispute ", o.Payments[i].ProviderRef, h.facts), kind, o.Payments[i])
+	f := paymentEvent(fmt.Sprint("dispute ", o.Payments[i].ProviderRef, h.facts), kind, o.Payments[i])
 	f.At = time.Unix(1_800_000_000+int64(h.facts), 0)
-	v := h.told(f)
+	v := h.applyEvent(f)
 	if v.Code == steps.FactDisputeWon && !c.disputed { // without an open dispute, it overturns a lost one
 		c.lost -= c.lastLost
 	}
@@ -240,8 +239,8 @@ func (h *history) dispute(c *course, kind string) {
 	}
 }
 
-// changeTicket gives a ticket of the order a name, or to somebody else; it stays one ticket of one line.
-func (h *history) changeTicket(c *course, named bool) {
+// changeTicket names or transfers one of the order's tickets. Its line must still have exactly one ticket.
+func (h *history) changeTicket(c *trackedOrder, named bool) {
 	ctx := h.t.Context()
 	tickets, err := h.service.Tickets(ctx, c.ID)
 	if err != nil {
@@ -265,17 +264,17 @@ func (h *history) changeTicket(c *course, named bool) {
 			}
 		}
 	}
-	var no *order.TicketRefused // too often, or the event is cancelled
+	var no *order.TicketRefused // the limit is reached, or the event is cancelled
 	if err != nil && !errors.As(err, &no) {
 		h.rt.Fatal(err)
 	}
 }
 
-// kept is the money of the order that is with the banks.
-func (h *history) kept(c *course) (sum int64) {
+// kept returns the net amount that the providers have charged for the order.
+func (h *history) kept(c *trackedOrder) (sum int64) {
 	for _, p := range c.payments {
 		if p.Provider == cardName {
-			sum += h.card.kept(p.ProviderRef)
+			sum += h.card.balance(p.ProviderRef)
 			continue
 		}
 		sum += int64(h.count(`SELECT CASE WHEN state IN ('captured', 'refunded') THEN amount - refunded ELSE 0 END
@@ -284,9 +283,9 @@ func (h *history) kept(c *course) (sum int64) {
 	return sum
 }
 
-// watch looks at each order after each step: tickets are those of its lines, who has had them does not lose them for
-// nothing, and a mass refund that has finished has left nothing open.
-func (h *history) watch() {
+// checkInvariants checks every order after a step: valid tickets match its lines, an issued order never loses its
+// tickets without cause, and a completed mass refund has left no order open.
+func (h *history) checkInvariants() {
 	for _, s := range h.shows {
 		if s.cancelled && !s.returned {
 			m, err := h.node.MassRefund(h.t.Context(), s.Number)
@@ -308,9 +307,9 @@ func (h *history) watch() {
 		c.issued = c.issued || state == order.Issued
 		switch {
 		case c.show.returned && state != order.Expired && state != order.Cancelled && state != order.Refunded:
-			h.rt.Fatalf("everybody has their money back, it was said, and an order is %s:%s", state, h)
+			h.rt.Fatalf("the mass refund is complete, but an order is %s:%s", state, h)
 		case tickets > c.left(), c.issued && !c.show.cancelled && tickets != c.left():
-			h.rt.Fatalf("%d tickets let somebody in by an order that is %s:%s", tickets, state, h)
+			h.rt.Fatalf("%d tickets are valid for an order that is %s:%s", tickets, state, h)
 		case c.issued && state != order.Issued && state != order.Refunding &&
 			state != order.Disputed && state != order.Refunded:
 			h.rt.Fatalf("an order that was issued is %s:%s", state, h)
@@ -318,13 +317,13 @@ func (h *history) watch() {
 	}
 }
 
-// judge compares the end with the model, and counts what was seen.
-func (h *history) judge(seen map[string]int) {
-	h.watch()
+// checkModel compares the final state with the model and counts the outcomes in seen.
+func (h *history) checkModel(seen map[string]int) {
+	h.checkInvariants()
 	want := maps.Clone(h.books)
 	for _, c := range h.orders {
 		state := h.state(c.ID)
-		h.judgeOrder(c, state)
+		h.checkFinalState(c, state)
 		live := 0
 		if state == order.Issued {
 			live = c.left()
@@ -336,7 +335,7 @@ func (h *history) judge(seen map[string]int) {
 			h.rt.Fatalf("%d is with the banks for an order that is %s, with %d tickets, %d sold seats and %d sales; it has %d "+
 				"lines:%s", kept, state, h.valid(c.Order), sold, sales, live, h)
 		}
-		// Only live lines are earned. A chargeback costs the amount by which it exceeds the lines that it has ended.
+		// Only active lines count as revenue. A chargeback is a loss to the extent that it exceeds the lines that it ended.
 		earned, reversed := int64(live), c.price()*int64(c.charged)
 		if c.free {
 			earned = 0
@@ -365,13 +364,13 @@ func (h *history) judge(seen map[string]int) {
 	}
 }
 
-// judgeOrder says whether an order may end in a state.
-func (h *history) judgeOrder(c *course, state order.State) {
+// checkFinalState fails the test if state is not a valid final state for the order.
+func (h *history) checkFinalState(c *trackedOrder, state order.State) {
 	right := false
 	switch state {
 	case order.Issued:
 		right = c.left() > 0 && !c.show.cancelled
-	case order.Refunded: // nothing is left, or its event was cancelled, or it was paid late and got no seats
+	case order.Refunded: // fully refunded, event cancelled, or paid late without seats
 		right = c.left() == 0 || c.show.cancelled || !c.issued && c.gone+c.charged == 0
 	case order.Expired, order.Cancelled:
 		right = !c.issued && c.gone+c.charged == 0
@@ -381,8 +380,8 @@ func (h *history) judgeOrder(c *course, state order.State) {
 	}
 }
 
-// count counts how an order has ended.
-func (c *course) count(seen map[string]int, state order.State) {
+// count records the order's outcome in seen.
+func (c *trackedOrder) count(seen map[string]int, state order.State) {
 	seen[state.String()]++
 	if c.free {
 		seen["free "+state.String()]++
@@ -407,7 +406,7 @@ func (c *course) count(seen map[string]int, state order.State) {
 	}
 }
 
-// accounts are the balances that are not even, debits positive; the providers' clearing accounts together.
+// accounts returns the non-zero balances, with debits positive and the providers' clearing accounts combined.
 func (w *world) accounts() map[string]int64 {
 	w.t.Helper()
 	rows, err := w.ledger.SQL().QueryContext(w.t.Context(),

@@ -19,42 +19,42 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// The small halls of histories: so few seats that late orders find others in theirs, or none.
+// The halls are small, so that late payments often find their seats taken or the event sold out.
 const (
 	showSegments = 2
 	showRows     = 2
 	showRowSeats = 4
 )
 
-// historiesOfAWorld is how many histories one ledger has at most.
-const historiesOfAWorld = 50
+// historiesPerLedger is the number of histories after which a new ledger is used.
+const historiesPerLedger = 50
 
-// history is some orders of two events to which anything happens in any order: buyers, banks, clocks, crashes, ops who
-// postpone and cancel, messages that are lost, late or told twice.
+// history is a random sequence of actions on the orders of two events: payments, refunds, clock changes, crashes,
+// postponements, cancellations, and lost, delayed or duplicate webhooks.
 type history struct {
 	*world
 	rt     *rapid.T
 	shows  []*show
-	orders []*course
-	books  map[string]int64 // the accounts before it
+	orders []*trackedOrder
+	books  map[string]int64 // account balances at the start
 	facts  int
 	clock  time.Duration
 }
 
-// show is an event of a history.
+// show is one of a history's two events.
 type show struct {
 	*node.Event
 	cancelled bool
-	returned  bool // all of its money is back, the ledger says
+	returned  bool // the ledger reports its mass refund as complete
 }
 
-// newHistory puts two events on sale and opens some orders of them, of one or more seats, in one segment or over both.
+// newHistory puts two events on sale and opens orders of various sizes, in one segment or both.
 func newHistory(w *world, rt *rapid.T, house uuid.UUID) *history {
 	w.set(0, false)
 	w.card.set(false, false)
 	h := &history{world: w, rt: rt, books: w.accounts()}
 	for range 2 {
-		s := &show{Event: w.sells("e-"+uuid.NewString(), house)}
+		s := &show{Event: w.createEvent("e-"+uuid.NewString(), house)}
 		if err := w.service.SetTicketRules(w.t.Context(), s.Number,
 			ledger.TicketRules{Names: "optional", NameChanges: 3, Transfers: 3}); err != nil {
 			rt.Fatal(err)
@@ -63,7 +63,8 @@ func newHistory(w *world, rt *rapid.T, house uuid.UUID) *history {
 	}
 	h.until("the events are served", func() bool { return len(w.node.Ready()) == 0 })
 	for range rapid.IntRange(2, 4).Draw(rt, "orders") {
-		c := &course{show: rapid.SampledFrom(h.shows).Draw(rt, "event"), free: rapid.IntRange(0, 4).Draw(rt, "free") == 0}
+		c := &trackedOrder{show: rapid.SampledFrom(h.shows).Draw(rt, "event"), free: rapid.IntRange(0, 4).Draw(rt,
+			"free") == 0}
 		segments, each := rapid.IntRange(1, showSegments).Draw(rt, "segments"),
 			int32(rapid.IntRange(1, 2).Draw(rt, "seats of each"))
 		w.event = c.show.Event
@@ -81,13 +82,13 @@ func newHistory(w *world, rt *rapid.T, house uuid.UUID) *history {
 		h.orders = append(h.orders, c)
 	}
 	for _, c := range h.orders {
-		h.begins(c, rapid.SampledFrom([]string{"new", "issued", "issued", "late"}).Draw(rt, "begins"))
+		h.prepareOrder(c, rapid.SampledFrom([]string{"new", "issued", "issued", "late"}).Draw(rt, "begins"))
 	}
 	return h
 }
 
-// begins brings an order where it gets interesting: issued, or ended with a payment that has succeeded since.
-func (h *history) begins(c *course, at string) {
+// prepareOrder advances an order to an interesting starting point, such as issued, or ended and then paid late.
+func (h *history) prepareOrder(c *trackedOrder, at string) {
 	if at == "new" {
 		return
 	}
@@ -101,29 +102,29 @@ func (h *history) begins(c *course, at string) {
 	}
 	c.payments = append(c.payments, p)
 	if at == "late" {
-		h.passes(61 * time.Second)
+		h.advanceClock(61 * time.Second)
 		_ = h.service.Tidy(h.t.Context())
 	}
-	h.card.pays(p.ProviderRef, order.PaymentAuthorized, p.Amount)
+	h.card.setState(p.ProviderRef, order.PaymentAuthorized, p.Amount)
 	if at == "late" {
-		return // the bank has not told yet
+		return // the webhook has not arrived yet
 	}
-	h.told(fact("paid"+p.ProviderRef, order.PaymentAuthorized, p))
+	h.applyEvent(paymentEvent("paid"+p.ProviderRef, order.PaymentAuthorized, p))
 	_ = h.service.Follow(h.t.Context(), c.ID)
 }
 
-// passes lets time pass.
-func (h *history) passes(d time.Duration) {
+// advanceClock moves the service's clock forward by d.
+func (h *history) advanceClock(d time.Duration) {
 	h.clock += d
 	h.set(h.clock, false)
 }
 
-// until waits for something that other goroutines bring about.
+// until polls ok until it returns true, and fails the test on timeout.
 func (h *history) until(what string, ok func() bool) {
-	testkit.Poller{Timeout: patience, Interval: 2 * time.Millisecond, Details: h.String}.Until(h.rt, what, ok)
+	testkit.Poller{Timeout: waitTimeout, Interval: 2 * time.Millisecond, Details: h.String}.Until(h.rt, what, ok)
 }
 
-// step lets something happen, to an order or to all.
+// step performs one random action on an order or on the whole system.
 func (h *history) step() {
 	c := h.orders[rapid.IntRange(0, len(h.orders)-1).Draw(h.rt, "order")]
 	actions := []string{"start", "start", "tidy", "crash", "later", "cancel", "leave", "leave", "silent", "refuses",
@@ -139,52 +140,53 @@ func (h *history) step() {
 	case "bank":
 		h.bank(c)
 	case "tell":
-		h.tell(c)
+		h.deliverEvent(c)
 	case "pays":
 		h.pays(c)
 	case "tidy":
-		_ = h.service.Tidy(ctx) // what fails is tried again at the end
+		_ = h.service.Tidy(ctx) // failures are retried in settle
 	case "crash":
 		h.crash()
 	case "later":
-		h.passes(rapid.SampledFrom([]time.Duration{time.Second, 30 * time.Second, 61 * time.Second}).Draw(h.rt, "clock"))
+		h.advanceClock(rapid.SampledFrom([]time.Duration{time.Second, 30 * time.Second, 61 * time.Second}).Draw(h.rt,
+			"clock"))
 	case "cancel":
-		_, _ = h.service.Cancel(ctx, c.ID, request()) // refused while it is paid
+		_, _ = h.service.Cancel(ctx, c.ID, request()) // rejected while the order is paying or paid
 	case "leave":
 		h.leave(c)
 	case "refund", "part":
-		h.giveBack(c, action == "part")
+		h.requestRefund(c, action == "part")
 	case "own":
-		h.giveBackOwn(c)
+		h.refundOwn(c)
 	case "dispute":
 		h.dispute(c, rapid.SampledFrom([]string{order.DisputeOpened, order.DisputeWon, order.DisputeLost}).Draw(h.rt,
 			"dispute"))
 	case "elsewhere":
-		h.takeAway(c)
+		h.stealSeat(c)
 	case "yes", "no":
-		_, _ = h.service.AnswerOffer(ctx, c.ID, action == "yes") // refused while nothing is offered
+		_, _ = h.service.AnswerOffer(ctx, c.ID, action == "yes") // rejected if there is no offer
 	case "name", "transfer":
 		h.changeTicket(c, action == "name")
 	case "postpone":
 		h.postpone(c.show)
 	case "call off":
-		h.callOff(c.show)
+		h.cancelEvent(c.show)
 	case "silent":
 		h.card.set(rapid.Bool().Draw(h.rt, "silent"), false)
 	case "refuses":
 		h.card.set(false, rapid.Bool().Draw(h.rt, "refuses"))
 	}
-	h.watch()
+	h.checkInvariants()
 }
 
-// crash goes on with a service that knows nothing of what was before.
+// crash replaces the service with a new one, which discards all in-memory state.
 func (h *history) crash() {
 	h.service.Stop()
 	h.service = h.newService()
 	h.service.Start()
 }
 
-// postpone moves an event to a later day; nothing of what was sold changes.
+// postpone moves an event to a later day, which must not affect its orders.
 func (h *history) postpone(s *show) {
 	if _, _, err := h.node.PostponeEvent(h.t.Context(), s.Number,
 		node.EventTimes{StartsAt: s.StartsAt.Add(time.Duration(h.facts+1) * time.Hour)}); err != nil &&
@@ -193,10 +195,10 @@ func (h *history) postpone(s *show) {
 	}
 }
 
-// callOff cancels an event, and begins its mass refund: a few orders of it, before whoever does so is gone.
-func (h *history) callOff(s *show) {
+// cancelEvent cancels an event and runs the first steps of its mass refund, as if the node then crashed.
+func (h *history) cancelEvent(s *show) {
 	ctx := h.t.Context()
-	if rapid.IntRange(0, 2).Draw(h.rt, "not yet") > 0 { // else hardly an order would keep its seats
+	if rapid.IntRange(0, 2).Draw(h.rt, "not yet") > 0 { // keep cancellations rare, or few orders would keep their seats
 		return
 	}
 	if _, _, err := h.node.CancelEvent(ctx, s.Number, "the artist is ill", "ops"); err != nil {
@@ -219,8 +221,8 @@ func (h *history) callOff(s *show) {
 	h.crash()
 }
 
-// takeAway holds a seat that the order had, for a few seconds, if it is free.
-func (h *history) takeAway(c *course) {
+// stealSeat holds one of the order's seats for a few seconds, if it is free.
+func (h *history) stealSeat(c *trackedOrder) {
 	id, req := c.Lines[0].Seat, request()
 	_, _ = h.node.Do(h.t.Context(), stock.Command{
 		Kind: stock.KindHold, Event: c.show.Number, Segment: id.Segment(),
@@ -229,11 +231,11 @@ func (h *history) takeAway(c *course) {
 	})
 }
 
-// settle lets everything come to its end: banks answer, time passes, workers work.
+// settle delivers events, advances the clock and runs the workers until all orders reach a final state.
 func (h *history) settle() {
 	h.card.set(false, false)
-	h.until("each order has ended and all money is where it belongs", func() bool {
-		h.passes(time.Minute)
+	h.until("all orders and payments are settled", func() bool {
+		h.advanceClock(time.Minute)
 		_ = h.service.Tidy(h.t.Context())
 		all := true
 		for _, c := range h.orders {
@@ -245,8 +247,8 @@ func (h *history) settle() {
 	})
 }
 
-// end brings an order nearer to its end, and says whether it is there.
-func (h *history) end(c *course) bool {
+// end advances an order towards a final state and reports whether it has reached one.
+func (h *history) end(c *trackedOrder) bool {
 	state := h.state(c.ID)
 	if state == order.PendingPayment {
 		_, _ = h.service.Cancel(h.t.Context(), c.ID, request())
@@ -256,7 +258,7 @@ func (h *history) end(c *course) bool {
 	}
 	for _, p := range c.payments {
 		if s := h.atBank(p); s == order.PaymentAuthorized {
-			h.told(fact(p.ProviderRef+"last", s, p)) // a bank tells until it is heard
+			h.applyEvent(paymentEvent(p.ProviderRef+"last", s, p)) // providers retry webhooks until they are acknowledged
 			return false
 		}
 	}
@@ -264,20 +266,19 @@ func (h *history) end(c *course) bool {
 		state == order.Cancelled || state == order.Refunded)
 }
 
-// Whatever happens to some orders of two events in whatever order, payments that come late, refunds of parts, disputes
-// and events that are cancelled among it: each order ends as a small model says, the accounts are to the last unit what
-// follows from that, and the whole ledger reconciles.
-func TestAnyHistoryEndsRight(t *testing.T) {
+// For any sequence of actions, including late payments, partial refunds, disputes and event cancellations, each order
+// ends as the model predicts, the account balances match exactly, and the ledger reconciles.
+func TestRandomHistoriesMatchModel(t *testing.T) {
 	t.Parallel()
 	var w *world
 	var house uuid.UUID
 	seen, clean := map[string]int{}, 0
 	check := func(rt *rapid.T) {
-		// What a history that went wrong has left would make the next one wrong, and reconciling those of before takes longer
-		// each time.
-		if clean%historiesOfAWorld == 0 {
+		// Start a new ledger after a failure, whose leftovers would fail the next history, and periodically, because
+		// reconciling gets slower with every history.
+		if clean%historiesPerLedger == 0 {
 			w = newWorld(t)
-			house = w.house(showSegments, showRows, showRowSeats)
+			house = w.storeChart(showSegments, showRows, showRowSeats)
 		}
 		lived := clean
 		clean = 0
@@ -286,7 +287,7 @@ func TestAnyHistoryEndsRight(t *testing.T) {
 			h.step()
 		}
 		h.settle()
-		h.judge(seen)
+		h.checkModel(seen)
 		clean = lived + 1
 	}
 	unseen := func(must string) bool { return seen[must] == 0 }
@@ -299,14 +300,14 @@ func TestAnyHistoryEndsRight(t *testing.T) {
 	}
 }
 
-// mustBeSeen are the ends that histories have to come to: those without one of them have not tested it.
+// mustBeSeen lists the outcomes that a run must cover.
 var mustBeSeen = []string{
 	"issued", "expired", "cancelled", "refunded", "free issued", "free refunded", "left the bank", "kept by a friend",
 	"over segments issued", "over segments refunded", "issued in part",
 	"refunded by an event that is cancelled", "charged back",
 }
 
-// numbers are those of the history's events, for queries.
+// numbers returns the numbers of the history's events as a query argument.
 func (h *history) numbers() any {
 	var all []int64
 	for _, s := range h.shows {
@@ -315,7 +316,7 @@ func (h *history) numbers() any {
 	return pq.Array(all)
 }
 
-// String is where each order is.
+// String describes the state of each order, for failure messages.
 func (h *history) String() (text string) {
 	for i, c := range h.orders {
 		text += fmt.Sprintf("\n  order %d is %s, by the model: %+v, payments", i, h.state(c.ID), c.model)

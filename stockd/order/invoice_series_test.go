@@ -2,7 +2,7 @@ package order_test
 
 import "testing"
 
-// Each organiser has numbers of their own, without a gap; who has none shares those of the house.
+// Each organiser has its own gapless invoice series. Events without an organiser share the operator's.
 func TestInvoiceSeries(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

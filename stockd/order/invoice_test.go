@@ -27,7 +27,7 @@ func TestInvoices(t *testing.T) {
 	if err := w.ledger.InvoiceIssuerSet(t.Context(), "house", "The House\nVAT 1"); err != nil {
 		t.Fatal(err)
 	}
-	// Many at once, each asked for twice: numbers have no gap, and each order has one.
+	// Request each invoice twice, concurrently. Each order must get one, and the numbers must have no gaps.
 	var ids []uuid.UUID
 	for range 4 {
 		id, _ := w.ticketed(2)
@@ -66,8 +66,8 @@ func TestInvoices(t *testing.T) {
 	}
 }
 
-// Two nodes make what is missing, ops do, and buyers ask: each order has its documents once, and no number is missing.
-// A node does not wait for another one, nor for somebody who works on an order.
+// With two nodes, an operator and buyers creating invoices concurrently, each document is created once and no number is
+// skipped. A node waits neither for another node nor for a locked order.
 func TestInvoicesDue(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
@@ -121,7 +121,7 @@ func TestInvoicesDue(t *testing.T) {
 	}
 	all.Wait()
 	if n := w.rowsOf("invoices"); n != orders+orders/3-2 {
-		t.Errorf("%d documents while somebody works on an order of one refund, want %d", n, orders+orders/3-2)
+		t.Errorf("%d documents while an order with one refund is locked, want %d", n, orders+orders/3-2)
 	}
 	if err := tx.Commit(); err != nil {
 		t.Fatal(err)
@@ -132,8 +132,8 @@ func TestInvoicesDue(t *testing.T) {
 	w.reconciles()
 }
 
-// While one node makes invoices another one leaves them to it, at once; ops wait.
-func TestInvoicesAreMadeByOne(t *testing.T) {
+// While one node is creating invoices, a second node returns immediately and an operator's command waits.
+func TestOneNodeCreatesInvoicesAtATime(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
 	w := newWorld(t)
@@ -153,7 +153,7 @@ func TestInvoicesAreMadeByOne(t *testing.T) {
 		t.Errorf("a second node made %d, %v", made, err)
 	}
 	if _, err := w.ledger.InvoicesDue(ctx, false, w.now()); !errors.Is(err, ledger.ErrInvoicing) {
-		t.Errorf("it is told %v", err)
+		t.Errorf("got %v", err)
 	}
 	waited := make(chan error, 1)
 	go func() {
@@ -163,14 +163,14 @@ func TestInvoicesAreMadeByOne(t *testing.T) {
 		}
 		waited <- err
 	}()
-	w.until("ops wait", func() bool {
+	w.until("the operator's call is waiting", func() bool {
 		var n int
 		err := w.ledger.SQL().QueryRowContext(ctx,
 			"SELECT count(*) FROM pg_locks l JOIN pg_database d ON d.oid = l.database WHERE d.datname = current_database() "+
 				"AND l.locktype = 'advisory' AND NOT l.granted").Scan(&n)
 		return err == nil && n == 1
 	})
-	if err := tx.Rollback(); err != nil { // the node has crashed: nothing of it is left, no number is lost
+	if err := tx.Rollback(); err != nil { // simulates a crash, which must not consume a number
 		t.Fatal(err)
 	}
 	if err := <-waited; err != nil {
@@ -179,8 +179,8 @@ func TestInvoicesAreMadeByOne(t *testing.T) {
 	w.reconciles()
 }
 
-// A service that is told to makes invoices by itself.
-func TestInvoicesByThemselves(t *testing.T) {
+// With InvoiceEvery set, the service creates invoices in the background.
+func TestBackgroundInvoicing(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	id, _ := w.ticketed(1)
@@ -193,7 +193,7 @@ func TestInvoicesByThemselves(t *testing.T) {
 	})
 }
 
-// What somebody with too many rights does to invoices is named.
+// Reconcile detects invoices that a privileged database user has changed or deleted.
 func TestReconcileInvoices(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -245,8 +245,7 @@ func TestReconcileInvoices(t *testing.T) {
 	}
 }
 
-// creditNote: a ticket that changed hands is refunded: whoever has it, it is void, and the buyer gets a credit note for
-// that line.
+// creditNote checks that refunding a transferred ticket voids it and gives the buyer a credit note for its line.
 func creditNote(t *testing.T, w *world, id uuid.UUID) {
 	tickets, err := w.service.Tickets(t.Context(), id)
 	if err != nil {
@@ -266,7 +265,7 @@ func creditNote(t *testing.T, w *world, id uuid.UUID) {
 		t.Fatal(err)
 	}
 	if after, err := w.service.Ticket(t.Context(), given.ID); err != nil || after.VoidReason != "refunded" {
-		t.Errorf("the ticket of the new owner lives on: %+v %v", after, err)
+		t.Errorf("the new owner's ticket is still valid: %+v %v", after, err)
 	}
 	list, err := w.service.Invoices(t.Context(), id)
 	if err != nil || len(list) != 2 {

@@ -11,24 +11,24 @@ import (
 	"testing"
 )
 
-// reaper stands between a process and its ledger, and kills the process at a statement: before the ledger hears of it,
-// or when the ledger has answered and the process has not heard.
-type reaper struct {
-	socket string // of the server
+// killProxy is a Postgres proxy that kills its client process at a chosen statement, either before forwarding the
+// statement or before returning the response.
+type killProxy struct {
+	socket string // the server's socket
 
 	mu    sync.Mutex
 	kill  func()
-	at    int  // the statement to kill at, counted from arm; 0: none
-	after bool // kill when it has been answered
+	at    int  // the statement to kill at, counted from arm; 0 disables killing
+	after bool // kill after the server has responded
 	seen  int
 	fired bool
 }
 
-// startReaper listens in a folder of its own, and returns a connection string through it.
-func startReaper(t *testing.T, dsn string) (*reaper, string) {
+// startKillProxy starts a proxy on a socket in its own directory and returns a connection string for it.
+func startKillProxy(t *testing.T, dsn string) (*killProxy, string) {
 	t.Helper()
 	host := strings.TrimPrefix(strings.Fields(dsn)[0], "host=")
-	r := &reaper{socket: filepath.Join(host, ".s.PGSQL.5432")}
+	r := &killProxy{socket: filepath.Join(host, ".s.PGSQL.5432")}
 	dir := t.TempDir()
 	listener, err := net.Listen("unix", filepath.Join(dir, ".s.PGSQL.5432"))
 	if err != nil {
@@ -47,23 +47,23 @@ func startReaper(t *testing.T, dsn string) (*reaper, string) {
 	return r, strings.Replace(dsn, "host="+host, "host="+dir, 1)
 }
 
-// arm begins to count.
-func (r *reaper) arm(at int, after bool, kill func()) {
+// arm starts counting statements and schedules the kill.
+func (r *killProxy) arm(at int, after bool, kill func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.at, r.after, r.kill, r.seen, r.fired = at, after, kill, 0, false
 }
 
-// disarm stops it, and says whether it has killed, and how many statements it has seen.
-func (r *reaper) disarm() (fired bool, seen int) {
+// disarm cancels the kill. It returns whether the kill happened and the number of statements seen.
+func (r *killProxy) disarm() (fired bool, seen int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.at = 0
 	return r.fired, r.seen
 }
 
-// statement counts one. now: kill before it is sent; then: when it is answered.
-func (r *reaper) statement() (now, then bool) {
+// statement counts a statement and reports whether to kill before forwarding it (now) or on its response (then).
+func (r *killProxy) statement() (now, then bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.seen++
@@ -71,25 +71,25 @@ func (r *reaper) statement() (now, then bool) {
 	return due && !r.after, due && r.after
 }
 
-func (r *reaper) fire() {
+func (r *killProxy) fire() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.fired = true
 	r.kill()
 }
 
-func (r *reaper) serve(client net.Conn) {
+func (r *killProxy) serve(client net.Conn) {
 	defer client.Close()
 	server, err := net.Dial("unix", r.socket)
 	if err != nil {
 		return
 	}
 	defer server.Close()
-	var marked sync.Map // set while the answer of the statement to kill at is on its way
+	var marked sync.Map // set while the chosen statement is in flight
 	go func() {
 		defer client.Close()
 		_ = frames(bufio.NewReader(server), false, func(kind byte, frame []byte) error {
-			if _, due := marked.Load(true); due && kind == 'Z' { // ready for the next: the statement has been answered
+			if _, due := marked.Load(true); due && kind == 'Z' { // ReadyForQuery ends the response
 				r.fire()
 				return io.EOF
 			}
@@ -98,7 +98,7 @@ func (r *reaper) serve(client net.Conn) {
 		})
 	}()
 	_ = frames(bufio.NewReader(client), true, func(kind byte, frame []byte) error {
-		if kind == 'S' || kind == 'Q' { // the end of an extended query, or a simple one
+		if kind == 'S' || kind == 'Q' { // Sync or a simple Query
 			now, then := r.statement()
 			if now {
 				r.fire()
@@ -113,7 +113,7 @@ func (r *reaper) serve(client net.Conn) {
 	})
 }
 
-// frames reads the messages of Postgres's protocol; the first of a client has no kind.
+// frames reads Postgres protocol messages and calls each for them. A client's startup message has no type byte.
 func frames(from *bufio.Reader, client bool, each func(kind byte, frame []byte) error) error {
 	for first := client; ; first = false {
 		head := make([]byte, 5)

@@ -27,21 +27,21 @@ import (
 	"ticketrush/stockd/payment/stripe/fake"
 )
 
-// What makes the test binary a shop that may be killed: its ledger, and where Stripe is.
+// Settings that make the test binary run as the child process: its ledger and the URL of the fake Stripe.
 const (
 	childLedger = "TICKETRUSH_KILL_LEDGER"
 	childStripe = "TICKETRUSH_KILL_STRIPE"
 	childMark   = "the shop listens at "
 )
 
-// prepared is an order that waits for its payment.
+// prepared identifies an order that is waiting for its payment.
 type prepared struct {
 	Order uuid.UUID
-	Ref   string // of the payment at Stripe
+	Ref   string // Stripe's reference for the payment
 }
 
-// TestKillChild is the shop of TestKillAtEachStatement, in a process of its own: a node, an order service with its
-// workers, and the webhook.
+// TestKillChild is the child process of TestKillAtEachStatement. It runs a node, an order service and a webhook
+// endpoint.
 func TestKillChild(t *testing.T) {
 	dsn := os.Getenv(childLedger)
 	if dsn == "" {
@@ -80,7 +80,7 @@ func TestKillChild(t *testing.T) {
 	_ = http.Serve(l, mux) // until it is killed
 }
 
-// shopProcess is a running child.
+// shopProcess is a running child process.
 type shopProcess struct {
 	cmd  *exec.Cmd
 	url  string
@@ -120,13 +120,13 @@ func startShop(t *testing.T, dsn, stripeURL string) *shopProcess {
 	return p
 }
 
-// kill is SIGKILL.
+// kill sends SIGKILL to the process.
 func (p *shopProcess) kill() {
 	_ = p.cmd.Process.Kill()
 	<-p.gone
 }
 
-// post asks the shop for something; false when it did not say yes.
+// post sends a request to the child. It returns the response body and whether the request succeeded.
 func (p *shopProcess) post(path string, body []byte, signature string) ([]byte, bool) {
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 	defer cancel()
@@ -144,16 +144,16 @@ func (p *shopProcess) post(path string, body []byte, signature string) ([]byte, 
 	return answer, err == nil && resp.StatusCode == http.StatusOK
 }
 
-// recoverMax is how long after the start of a fresh process an order may take to its right state.
+// recoverMax is the time that a restarted process may take to complete an interrupted order.
 const recoverMax = 10 * time.Second
 
-// A shop is killed at each statement between the webhook and the ticket, before the ledger hears of it and when it has
-// answered. A fresh process and Stripe's own repetition of a webhook that was not acknowledged are all that follows:
-// each order is issued, its money captured once, and the ledger reconciles.
+// Kills the process before and after each statement between the webhook and the tickets. Recovery relies only on a
+// restart and on Stripe's retry of unacknowledged webhooks. Each order must be issued and captured once, and the ledger
+// must reconcile.
 func TestKillAtEachStatement(t *testing.T) {
 	t.Parallel()
 	db := ledgertest.Database(t)
-	reap, dsn := startReaper(t, db.DSN)
+	reap, dsn := startKillProxy(t, db.DSN)
 	bank := &fake.Stripe{}
 	server := httptest.NewServer(bank)
 	defer server.Close()
@@ -194,7 +194,7 @@ func TestKillAtEachStatement(t *testing.T) {
 			shop = startShop(t, dsn, server.URL)
 			if !acknowledged {
 				if _, ok := shop.post("/webhook", body, signature); !ok {
-					t.Errorf("statement %d: the webhook that is told again is refused", n)
+					t.Errorf("statement %d: the redelivered webhook was rejected", n)
 				}
 			}
 			w.until("the order is issued", func() bool { return w.stored(o.Order) == order.Issued })
@@ -217,7 +217,7 @@ func TestKillAtEachStatement(t *testing.T) {
 	w.reconciles()
 }
 
-// stored is the state of an order in the ledger.
+// stored returns an order's state from the ledger.
 func (w *world) stored(id uuid.UUID) order.State {
 	o, err := w.ledger.OrderGet(w.t.Context(), id)
 	if err != nil {

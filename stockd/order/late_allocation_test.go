@@ -27,18 +27,19 @@ func (w *world) holdBack() {
 	}
 }
 
-// A member who pays late gets the members' seats again. Others do not get seats that were held back meanwhile.
+// A member who pays late gets seats from the members' allocation again. Other late payers do not get seats that have
+// since moved to an allocation.
 func TestPaidLateInAnAllocation(t *testing.T) {
 	t.Parallel()
 	w := newWorldOf(t, 1)
 	public, first := w.expired(1)
 	w.holdBack()
-	w.late(public, first, order.PaymentAuthorized)
+	w.payLate(public, first, order.PaymentAuthorized)
 	w.settled(public, order.Refunded)
 
 	w = newWorldOf(t, 1)
 	w.holdBack()
 	member, second := w.expired(1)
-	w.late(member, second, order.PaymentAuthorized)
+	w.payLate(member, second, order.PaymentAuthorized)
 	w.settled(member, order.Issued)
 }

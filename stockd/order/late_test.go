@@ -16,12 +16,12 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// expired is an order over some segments, two seats in each, that was not paid in time; its seats are free again.
+// expired returns an expired order with two seats in each of the given number of segments. Its seats are free again.
 func (w *world) expired(segments int) (ledger.Order, ledger.Payment) {
 	w.t.Helper()
 	w.set(0, false)
 	o, p := w.paying(segments)
-	w.later(2 * time.Minute)
+	w.advanceClock(2 * time.Minute)
 	w.until("the order has expired", func() bool {
 		_ = w.service.Tidy(w.t.Context())
 		return w.state(o.ID) == order.Expired
@@ -30,56 +30,57 @@ func (w *world) expired(segments int) (ledger.Order, ledger.Payment) {
 		_ = w.service.Tidy(w.t.Context())
 		return w.count(`SELECT count(*) FROM ledger.seats WHERE order_id = $1`, o.ID) == 0
 	})
-	// The owner hears of a commit after others can see it. Until then it would offer other seats.
-	w.until("their owner knows", func() bool {
+	// A commit is visible in the ledger before the owner applies it. Until then, the owner would offer other seats.
+	w.until("the owner has released the seats", func() bool {
 		_, found, err := w.node.Find(w.t.Context(), o.Hold)
 		return err == nil && !found
 	})
-	w.card.pays(p.ProviderRef, order.PaymentAuthorized, p.Amount)
+	w.card.setState(p.ProviderRef, order.PaymentAuthorized, p.Amount)
 	return o, p
 }
 
-// later moves the clock.
-func (w *world) later(d time.Duration) {
+// advanceClock moves the service's clock forward by d.
+func (w *world) advanceClock(d time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.clock += d
 }
 
-// late tells of a success after the end, and lets the workers go on until the order is not paying any more.
-func (w *world) late(o ledger.Order, p ledger.Payment, kind string) {
+// payLate reports a successful payment for an ended order and runs the workers until the order is no longer paying.
+func (w *world) payLate(o ledger.Order, p ledger.Payment, kind string) {
 	w.t.Helper()
-	w.card.pays(p.ProviderRef, kind, p.Amount)
-	if v := w.told(fact("late "+p.ProviderRef, kind, p)); v.Code != steps.FactLate || v.Order != o.ID {
+	w.card.setState(p.ProviderRef, kind, p.Amount)
+	if v := w.applyEvent(paymentEvent("late "+p.ProviderRef, kind, p)); v.Code != steps.FactLate || v.Order != o.ID {
 		w.t.Fatalf("a late success gives %+v", v)
 	}
-	if v := w.told(fact("late again "+p.ProviderRef, kind, p)); v.Code != steps.FactNothing {
+	if v := w.applyEvent(paymentEvent("late again "+p.ProviderRef, kind, p)); v.Code != steps.FactNothing {
 		w.t.Errorf("the same in another message gives %+v", v)
 	}
 	w.reconciles()
 }
 
-// The same seats are free: the order has them back, in one segment or in several, authorised or captured.
+// If the original seats are still free, a late payment gets them back. This holds for one or several segments, and for
+// authorised or captured payments.
 func TestPaidLate(t *testing.T) {
 	t.Parallel()
 	for segments, kind := range map[int]string{1: order.PaymentAuthorized, 2: order.PaymentCaptured} {
 		w := newWorldOf(t, segments)
 		o, p := w.expired(segments)
-		w.late(o, p, kind)
+		w.payLate(o, p, kind)
 		w.settled(o, order.Issued)
 		after, err := w.service.Get(t.Context(), o.ID)
 		if err != nil || after.Hold == o.Hold || after.Attempt != 2 ||
 			!slices.EqualFunc(after.Lines, o.Lines, func(a, b steps.Line) bool { return a.Seat == b.Seat }) {
 			t.Errorf("the order is %+v, %v", after, err)
 		}
-		if w.valid(o) != len(o.Lines) || w.card.is(p.ProviderRef) != order.PaymentCaptured {
-			t.Errorf("%d valid tickets; the payment is %s", w.valid(o), w.card.is(p.ProviderRef))
+		if w.valid(o) != len(o.Lines) || w.card.stateOf(p.ProviderRef) != order.PaymentCaptured {
+			t.Errorf("%d valid tickets; the payment is %s", w.valid(o), w.card.stateOf(p.ProviderRef))
 		}
 		if n := w.count(`SELECT coalesce(sum(n), 0) FROM ledger.quota`); n != len(o.Lines) {
 			t.Errorf("the limits count %d, the order has %d seats", n, len(o.Lines))
 		}
 		w.reconciles()
-		w.refund(wish(after)) // the limits are the new hold's
+		w.refund(refundRequest(after)) // the new hold carries the purchase limits
 		w.settled(o, order.Refunded)
 		w.until("all is free", func() bool {
 			_ = w.service.Tidy(t.Context())
@@ -92,17 +93,17 @@ func TestPaidLate(t *testing.T) {
 	}
 }
 
-// The payment comes between the end of the order and the freeing of its pins: they are pinned for the next attempt as
-// they are.
-func TestPaidLateWithThePinsStillThere(t *testing.T) {
+// If the payment arrives after the order has expired but before its seats are unpinned, the pins carry over to the new
+// attempt.
+func TestPaidLateWhileStillPinned(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o, p := w.byCard(2)
+	o, p := w.cardOrder(2)
 	if moved, err := w.ledger.OrderExpire(t.Context(), o.ID, steps.Paying, 1, "not paid in time",
 		w.now()); err != nil || !moved {
 		t.Fatal(moved, err)
 	}
-	w.late(o, p, order.PaymentAuthorized)
+	w.payLate(o, p, order.PaymentAuthorized)
 	w.settled(o, order.Issued)
 	if after, err := w.service.Get(t.Context(), o.ID); err != nil || after.Hold != o.Hold {
 		t.Errorf("the hold is %s, %v", after.Hold, err)
@@ -110,9 +111,9 @@ func TestPaidLateWithThePinsStillThere(t *testing.T) {
 	w.reconciles()
 }
 
-// Found by the simulator: the payment comes when the hold over several segments has ended and its legs are not freed
-// yet. Pins of such a hold are no pins: their owners take them away from an order that is paid.
-func TestPaidLateWhileLegsAreFreed(t *testing.T) {
+// The payment arrives after the multi-segment hold has ended but before its sub-holds are released. Their pins must not
+// be reused, because the owners would later release the seats of a paid order.
+func TestPaidLateWhileSubHoldsAreReleased(t *testing.T) {
 	t.Parallel()
 	w := newWorldOf(t, 2)
 	o, p := w.paying(2)
@@ -124,7 +125,7 @@ func TestPaidLateWhileLegsAreFreed(t *testing.T) {
 		code != stock.OutcomeApplied {
 		t.Fatal(code, err)
 	}
-	w.late(o, p, order.PaymentAuthorized)
+	w.payLate(o, p, order.PaymentAuthorized)
 	w.until("the order has the same seats, or others", func() bool {
 		_ = w.service.Tidy(t.Context())
 		_, _ = w.service.AnswerOffer(t.Context(), o.ID, true)
@@ -136,25 +137,25 @@ func TestPaidLateWhileLegsAreFreed(t *testing.T) {
 	w.reconciles()
 }
 
-// Found by the simulator: the bank refuses to capture, and tells its success once more while the sold seats come back.
-// The order looks for no others, and forgets none of those.
-func TestToldAgainWhileSeatsComeBack(t *testing.T) {
+// The provider declines the capture and then repeats its success event while the seats are being released. The order
+// must not look for new seats, and all its seats must be released.
+func TestRepeatedSuccessAfterDeclinedCapture(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o, p := w.byCard(2)
+	o, p := w.cardOrder(2)
 	w.pay(p)
 	w.card.set(false, true)
 	if err := w.newService().Follow(t.Context(), o.ID); err != nil ||
 		w.state(o.ID) != order.Cancelled || w.seats(stock.Sold) != 2 {
 		t.Fatalf("the order is %s with %d seats sold, %v", w.state(o.ID), w.seats(stock.Sold), err)
 	}
-	if v := w.told(fact("again", order.PaymentAuthorized, p)); v.Code != steps.FactNotPaying {
+	if v := w.applyEvent(paymentEvent("again", order.PaymentAuthorized, p)); v.Code != steps.FactNotPaying {
 		t.Errorf("a success after a refused capture gives %+v", v)
 	}
 	w.tidy(w.service)
 	w.until("the seats are free and the money is back", func() bool {
 		return w.seats(stock.Sold) == 0 &&
-			w.card.is(p.ProviderRef) == order.PaymentVoided
+			w.card.stateOf(p.ProviderRef) == order.PaymentVoided
 	})
 	if w.state(o.ID) != order.Cancelled {
 		t.Errorf("the order is %s", w.state(o.ID))
@@ -162,8 +163,8 @@ func TestToldAgainWhileSeatsComeBack(t *testing.T) {
 	w.reconciles()
 }
 
-// elsewhere takes the seats of an order for somebody else.
-func (w *world) elsewhere(o ledger.Order) {
+// takeSeats holds an order's seats for another buyer.
+func (w *world) takeSeats(o ledger.Order) {
 	w.t.Helper()
 	for _, l := range o.Lines {
 		id := l.Seat
@@ -177,12 +178,12 @@ func (w *world) elsewhere(o ledger.Order) {
 	}
 }
 
-// offered is an order that was paid late and whose seats are gone: others are offered.
+// offered returns an order that was paid late, lost its seats and has an open offer of other seats.
 func (w *world) offered() (ledger.Order, ledger.Payment, *ledger.Late) {
 	w.t.Helper()
 	o, p := w.expired(1)
-	w.elsewhere(o)
-	w.late(o, p, order.PaymentAuthorized)
+	w.takeSeats(o)
+	w.payLate(o, p, order.PaymentAuthorized)
 	w.tidy(w.service)
 	o, err := w.service.Get(w.t.Context(), o.ID)
 	if err != nil {
@@ -196,7 +197,7 @@ func (w *world) offered() (ledger.Order, ledger.Payment, *ledger.Late) {
 	return o, p, offer
 }
 
-func TestAnOfferIsTaken(t *testing.T) {
+func TestLateOfferAccepted(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, p, offer := w.offered()
@@ -218,14 +219,14 @@ func TestAnOfferIsTaken(t *testing.T) {
 		func(l steps.Line, seat stock.SeatID) bool { return l.Seat == seat }) {
 		t.Errorf("the order is %+v, %v", after, err)
 	}
-	if w.valid(o) != 2 || w.card.is(p.ProviderRef) != order.PaymentCaptured {
-		t.Errorf("%d valid tickets; the payment is %s", w.valid(o), w.card.is(p.ProviderRef))
+	if w.valid(o) != 2 || w.card.stateOf(p.ProviderRef) != order.PaymentCaptured {
+		t.Errorf("%d valid tickets; the payment is %s", w.valid(o), w.card.stateOf(p.ProviderRef))
 	}
 	w.reconciles()
 }
 
-// No, or nothing until the end of the offer: the money goes back, and the offered seats with it.
-func TestAnOfferIsNotTaken(t *testing.T) {
+// If the offer is declined or expires, the payment is reversed and the offered seats are released.
+func TestLateOfferDeclinedOrExpired(t *testing.T) {
 	t.Parallel()
 	for _, says := range []bool{true, false} {
 		w := newWorld(t)
@@ -235,51 +236,51 @@ func TestAnOfferIsNotTaken(t *testing.T) {
 				t.Fatal(err)
 			}
 		} else {
-			w.later(20 * time.Minute)
+			w.advanceClock(20 * time.Minute)
 			if _, err := w.service.AnswerOffer(t.Context(), o.ID, true); !errors.Is(err, order.ErrNoOffer) {
-				t.Errorf("yes when its time is over, and nobody has ended it yet, gives %v", err)
+				t.Errorf("accepting an expired offer before the sweep gives %v", err)
 			}
 		}
 		w.settled(o, order.Refunded)
 		if _, err := w.service.AnswerOffer(t.Context(), o.ID, true); !errors.Is(err, order.ErrNoOffer) {
 			t.Errorf("yes after the end gives %v", err)
 		}
-		if w.card.is(p.ProviderRef) != order.PaymentVoided || w.balances() != "" {
-			t.Errorf("the payment is %s; what is left is %s", w.card.is(p.ProviderRef), w.balances())
+		if w.card.stateOf(p.ProviderRef) != order.PaymentVoided || w.balances() != "" {
+			t.Errorf("the payment is %s; remaining balances: %s", w.card.stateOf(p.ProviderRef), w.balances())
 		}
 		w.tidy(w.service)
 		w.reconciles()
 	}
 }
 
-// Nothing as good is left: the money goes back at once, also when the provider had taken it.
+// If no equivalent seats remain, a late payment is reversed at once, even if it was captured.
 func TestPaidLateWithoutSeats(t *testing.T) {
 	t.Parallel()
 	for _, kind := range []string{order.PaymentAuthorized, order.PaymentCaptured} {
 		w := newWorld(t)
 		o, p := w.expired(1)
-		w.elsewhere(o)
-		w.exec(`UPDATE ledger.price_tiers SET face = face - 1`) // what is left costs less than what was paid
-		w.late(o, p, kind)
+		w.takeSeats(o)
+		w.exec(`UPDATE ledger.price_tiers SET face = face - 1`) // the remaining seats are cheaper than the original ones
+		w.payLate(o, p, kind)
 		w.settled(o, order.Refunded)
 		want := map[string]string{order.PaymentAuthorized: order.PaymentVoided,
 			order.PaymentCaptured: order.PaymentRefunded}[kind]
-		if w.card.is(p.ProviderRef) != want || w.balances() != "" {
-			t.Errorf("the payment is %s; what is left is %s", w.card.is(p.ProviderRef), w.balances())
+		if w.card.stateOf(p.ProviderRef) != want || w.balances() != "" {
+			t.Errorf("the payment is %s; remaining balances: %s", w.card.stateOf(p.ProviderRef), w.balances())
 		}
 		w.tidy(w.service)
 		w.reconciles()
 	}
 }
 
-// What was captured late and goes back is owed from the moment on at which that is decided; what was only authorised
-// never is.
-func TestPaidLateIsOwed(t *testing.T) {
+// A captured late payment is posted as payable once its refund is decided. A payment that was only authorised is never
+// posted.
+func TestLateCaptureIsPostedAsPayable(t *testing.T) {
 	t.Parallel()
 	for kind, owed := range map[string]bool{order.PaymentAuthorized: false, order.PaymentCaptured: true} {
 		w := newWorld(t)
 		o, p := w.expired(1)
-		w.late(o, p, kind)
+		w.payLate(o, p, kind)
 		if returned, err := w.ledger.LateReturn(t.Context(), o.ID, 2, "a test", w.now()); err != nil || !returned {
 			t.Fatalf("%v, %v", returned, err)
 		}
@@ -293,56 +294,56 @@ func TestPaidLateIsOwed(t *testing.T) {
 		w.reconciles()
 		w.settled(o, order.Refunded)
 		if w.balances() != "" {
-			t.Errorf("what is left is %s", w.balances())
+			t.Errorf("remaining balances: %s", w.balances())
 		}
 		w.reconciles()
 	}
 }
 
-// The event is cancelled while the order looks for seats.
+// The event is cancelled while the late payment is waiting for seats.
 func TestPaidLateForACancelledEvent(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, p := w.expired(1)
-	w.late(o, p, order.PaymentAuthorized)
+	w.payLate(o, p, order.PaymentAuthorized)
 	w.exec(`UPDATE ledger.events SET cancelled_at = now(), state = 'closed'`)
 	w.settled(o, order.Refunded)
 	w.until("the seats are free", func() bool {
 		_ = w.service.Tidy(t.Context())
 		return w.seats(stock.Paying) == 0
 	})
-	if w.card.is(p.ProviderRef) != order.PaymentVoided || w.balances() != "" {
-		t.Errorf("the payment is %s; what is left is %s", w.card.is(p.ProviderRef), w.balances())
+	if w.card.stateOf(p.ProviderRef) != order.PaymentVoided || w.balances() != "" {
+		t.Errorf("the payment is %s; remaining balances: %s", w.card.stateOf(p.ProviderRef), w.balances())
 	}
 	w.reconciles()
 }
 
-// What was given back meanwhile pays nothing: the order has ended again. What comes late twice, or when the event has
-// begun, goes back.
-func TestLateAndGone(t *testing.T) {
+// A late payment that has since been voided does not pay the order. One that is late for a second time, or arrives
+// after the event has started, is reversed.
+func TestUnusableLatePaymentIsReversed(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, p := w.expired(1)
-	w.late(o, p, order.PaymentAuthorized)
-	w.card.pays(p.ProviderRef, order.PaymentVoided, p.Amount)
+	w.payLate(o, p, order.PaymentAuthorized)
+	w.card.setState(p.ProviderRef, order.PaymentVoided, p.Amount)
 	w.settled(o, order.Expired)
-	w.card.pays(p.ProviderRef, order.PaymentAuthorized, p.Amount)
-	if v := w.told(fact("once more", order.PaymentAuthorized, p)); v.Code != steps.FactNotPaying {
+	w.card.setState(p.ProviderRef, order.PaymentAuthorized, p.Amount)
+	if v := w.applyEvent(paymentEvent("once more", order.PaymentAuthorized, p)); v.Code != steps.FactNotPaying {
 		t.Errorf("a payment that comes late twice gives %+v", v)
 	}
 	w.until("it is voided", func() bool {
 		_ = w.service.Tidy(t.Context())
-		return w.card.is(p.ProviderRef) == order.PaymentVoided
+		return w.card.stateOf(p.ProviderRef) == order.PaymentVoided
 	})
 	w.reconciles()
 	o, p = w.expired(1)
 	w.exec(`UPDATE ledger.events SET starts_at = now() - interval '1 hour'`)
-	if v := w.told(fact("begun", order.PaymentAuthorized, p)); v.Code != steps.FactNotPaying {
+	if v := w.applyEvent(paymentEvent("begun", order.PaymentAuthorized, p)); v.Code != steps.FactNotPaying {
 		t.Errorf("a payment for what has begun gives %+v", v)
 	}
 	w.until("it is voided", func() bool {
 		_ = w.service.Tidy(t.Context())
-		return w.card.is(p.ProviderRef) == order.PaymentVoided
+		return w.card.stateOf(p.ProviderRef) == order.PaymentVoided
 	})
 	if w.state(o.ID) != order.Expired {
 		t.Errorf("the order is %s", w.state(o.ID))
@@ -350,15 +351,15 @@ func TestLateAndGone(t *testing.T) {
 	w.reconciles()
 }
 
-// The process ends after any of the steps: whoever comes next goes on, and nothing is taken twice.
+// After a crash at any step, another service resumes the late payment without holding seats twice.
 func TestLateAfterACrash(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	for step := range 4 {
 		o, p := w.expired(1)
-		w.late(o, p, order.PaymentAuthorized)
+		w.payLate(o, p, order.PaymentAuthorized)
 		ctx := t.Context()
-		hold, seats := w.takenFor(o, step)
+		hold, seats := w.holdReplacement(o, step)
 		if step > 1 {
 			if adopted, err := w.ledger.LateAdopt(ctx, o.ID, 2, hold, seats, w.now()); err != nil || !adopted {
 				t.Fatalf("step %d: adopted %v, %v", step, adopted, err)
@@ -373,8 +374,8 @@ func TestLateAfterACrash(t *testing.T) {
 	}
 }
 
-// takenFor takes an order's seats as the service does at its first step; nothing at step 0.
-func (w *world) takenFor(o ledger.Order, step int) (hold uuid.UUID, seats []stock.SeatID) {
+// holdReplacement holds an order's seats as the first step of Late does. It does nothing for step 0.
+func (w *world) holdReplacement(o ledger.Order, step int) (hold uuid.UUID, seats []stock.SeatID) {
 	w.t.Helper()
 	var ask stock.Ask
 	for _, l := range o.Lines {

@@ -16,7 +16,7 @@ import (
 
 func as[T error](err error, target *T) bool { return errors.As(err, target) }
 
-// leaves cancels an order that is being paid, and wants a state.
+// leaves calls Leave for an order and checks the resulting state.
 func (w *world) leaves(id uuid.UUID, want order.State) {
 	w.t.Helper()
 	if o, err := w.service.Leave(w.t.Context(), id, request()); err != nil || o.State != want {
@@ -24,8 +24,8 @@ func (w *world) leaves(id uuid.UUID, want order.State) {
 	}
 }
 
-// A buyer comes back from the bank without paying: the payment cannot be paid any more, and the seats are free at once.
-func TestLeaveTheBank(t *testing.T) {
+// When a buyer abandons the payment page, the payment is voided and the seats are released at once.
+func TestLeaveVoidsPaymentAndReleasesSeats(t *testing.T) {
 	t.Parallel()
 	w := newWorldOf(t, 2)
 	o, p := w.begun(2, time.Minute)
@@ -33,62 +33,62 @@ func TestLeaveTheBank(t *testing.T) {
 	if got := w.bankState(p); got != order.PaymentVoided {
 		t.Errorf("the payment is %s at the bank", got)
 	}
-	w.leaves(o.ID, order.Cancelled) // again
+	w.leaves(o.ID, order.Cancelled) // idempotent
 	o, p = w.byStripe(1)
 	w.leaves(o.ID, order.Cancelled)
 	if got := w.bankS.Get(p.ProviderRef)["status"]; got != "expired" {
 		t.Errorf("Stripe's page is %s", got)
 	}
-	w.tells("checkout.session.expired", w.bankS.Get(p.ProviderRef))
+	w.mustSendStripeWebhook("checkout.session.expired", w.bankS.Get(p.ProviderRef))
 	wide := w.orderOf(w.wide(2, 1, time.Minute))
 	if _, _, err := w.service.StartPayment(t.Context(), wide.ID, uuid.New(), cardName, "/"); err != nil {
 		t.Fatal(err)
 	}
 	w.leaves(wide.ID, order.Cancelled)
-	pending := w.opened(1, time.Minute) // nobody has begun to pay
+	pending := w.opened(1, time.Minute) // no payment was started
 	w.leaves(pending.ID, order.Cancelled)
 	w.until("all seats are free", func() bool { return w.seats(stock.Held)+w.seats(stock.Paying) == 0 })
 	w.reconciles()
 }
 
-// The buyer has paid in another window: the payment wins, whether the shop has heard of it or not, and a repetition of
-// the request gives nothing back.
+// If the buyer has paid in another window, the payment wins, whether or not its webhook has arrived. Repeating Leave
+// refunds nothing.
 func TestLeaveWhenItIsPaid(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o, p := w.byCard(1)
-	w.card.pays(p.ProviderRef, order.PaymentAuthorized, p.Amount)
+	o, p := w.cardOrder(1)
+	w.card.setState(p.ProviderRef, order.PaymentAuthorized, p.Amount)
 	w.leaves(o.ID, order.Paid)
-	w.becomes(o.ID, order.Issued)
+	w.awaitState(o.ID, order.Issued)
 	w.leaves(o.ID, order.Issued)
-	if got := w.card.kept(p.ProviderRef); got != p.Amount {
+	if got := w.card.balance(p.ProviderRef); got != p.Amount {
 		t.Errorf("the bank has %d", got)
 	}
 	w.reconciles()
 }
 
-// The buyer pays after the provider was asked and before the payment is voided: the payment wins.
+// If the buyer pays between the status query and the void, the payment wins.
 func TestPaidWhileLeaving(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o, p := w.byCard(1)
-	w.card.first = func() { w.card.pays(p.ProviderRef, order.PaymentCaptured, p.Amount) }
+	o, p := w.cardOrder(1)
+	w.card.beforeVoid = func() { w.card.setState(p.ProviderRef, order.PaymentCaptured, p.Amount) }
 	if o, err := w.service.Leave(t.Context(), o.ID, request()); err != nil || o.State != order.Paid {
 		t.Errorf("the order is %s, %v", o.State, err)
 	}
-	w.becomes(o.ID, order.Issued)
+	w.awaitState(o.ID, order.Issued)
 	w.reconciles()
 }
 
-// The provider does not answer: the order is stuck and keeps its seats until it does, and ends by itself.
-func TestLeaveASilentBank(t *testing.T) {
+// If the provider is unresponsive, the order becomes stuck and keeps its seats. The workers end it later.
+func TestLeaveWithUnresponsiveProvider(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	for _, paid := range []bool{false, true} {
 		w.card.set(false, false)
-		o, p := w.byCard(1)
+		o, p := w.cardOrder(1)
 		if paid {
-			w.card.pays(p.ProviderRef, order.PaymentAuthorized, p.Amount)
+			w.card.setState(p.ProviderRef, order.PaymentAuthorized, p.Amount)
 		}
 		w.card.set(true, false)
 		w.leaves(o.ID, order.Stuck)
@@ -99,22 +99,21 @@ func TestLeaveASilentBank(t *testing.T) {
 		w.card.set(false, false)
 		w.tidy(w.service)
 		if paid {
-			w.becomes(o.ID, order.Issued)
+			w.awaitState(o.ID, order.Issued)
 		} else {
-			w.becomes(o.ID, order.Expired)
-			w.until("the payment is void", func() bool { return w.card.is(p.ProviderRef) == order.PaymentVoided })
+			w.awaitState(o.ID, order.Expired)
+			w.until("the payment is void", func() bool { return w.card.stateOf(p.ProviderRef) == order.PaymentVoided })
 		}
 	}
 	w.reconciles()
 }
 
-// The provider has voided the payment, and the process ends before the ledger hears of it: the next request, or the
-// deadline, ends the attempt.
+// The process crashes after the void but before recording it. A retry or the deadline then ends the attempt.
 func TestLeaveAfterACrash(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	for _, asked := range []bool{true, false} {
-		o, p := w.byCard(1)
+		o, p := w.cardOrder(1)
 		if err := w.card.Void(t.Context(), p.ProviderRef); err != nil {
 			t.Fatal(err)
 		}
@@ -122,16 +121,16 @@ func TestLeaveAfterACrash(t *testing.T) {
 			w.leaves(o.ID, order.Cancelled)
 			continue
 		}
-		w.later(2 * time.Minute)
+		w.advanceClock(2 * time.Minute)
 		w.tidy(w.service)
-		w.becomes(o.ID, order.Expired)
+		w.awaitState(o.ID, order.Expired)
 	}
 	w.until("all seats are free", func() bool { return w.seats(stock.Held)+w.seats(stock.Paying) == 0 })
 	w.reconciles()
 }
 
-// Stripe authorises while its page is being closed: the authorisation is given back, whatever Stripe tells of it, and
-// in whatever order.
+// Stripe authorises the payment while its session is being closed. The authorisation is voided regardless of which
+// webhooks arrive and in what order.
 func TestPaidWhileLeavingStripe(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -139,26 +138,26 @@ func TestPaidWhileLeavingStripe(t *testing.T) {
 	pi := w.bankS.Pay(p.ProviderRef)
 	paid := w.bankS.Get(pi)
 	w.bankS.Set(p.ProviderRef, fake.Object{"status": "open", "payment_intent": nil})
-	// Between the question and the void.
+	// Pay between the status query and the void.
 	w.bankS.FailNext(fake.Fault{Pass: true,
 		Then: map[string]fake.Object{p.ProviderRef: {"status": "complete", "payment_intent": pi}}})
 	w.leaves(o.ID, order.Cancelled)
 	if got := w.bankS.Get(pi)["status"]; got != "canceled" {
 		t.Errorf("the authorisation is %s", got)
 	}
-	w.tells("payment_intent.amount_capturable_updated", paid)
-	w.tells("payment_intent.canceled", w.bankS.Get(pi))
+	w.mustSendStripeWebhook("payment_intent.amount_capturable_updated", paid)
+	w.mustSendStripeWebhook("payment_intent.canceled", w.bankS.Get(pi))
 	w.until("the order has ended", func() bool {
 		_ = w.service.Tidy(t.Context())
 		state := w.state(o.ID)
 		return state == order.Cancelled || state == order.Expired || state == order.Refunded
 	})
-	w.later(time.Hour)
+	w.advanceClock(time.Hour)
 	w.tidy(w.service)
 	w.reconciles()
 }
 
-// After the last attempt the order says so, and may be cancelled.
+// After the last attempt, AttemptsLeft is 0 and the order can still be cancelled.
 func TestAttemptsLeft(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -172,7 +171,7 @@ func TestAttemptsLeft(t *testing.T) {
 			t.Errorf("with %d attempts left the page is %s, %v", left, p.PayUrl, err)
 		}
 		w.buyer(p, "decline")
-		w.becomes(o.ID, order.PendingPayment)
+		w.awaitState(o.ID, order.PendingPayment)
 		if now, err := w.service.Get(t.Context(), o.ID); err != nil || w.service.AttemptsLeft(&now) != left {
 			t.Errorf("%d attempts are left, want %d (%v)", w.service.AttemptsLeft(&now), left, err)
 		}
@@ -186,7 +185,7 @@ func TestAttemptsLeft(t *testing.T) {
 	w.reconciles()
 }
 
-// Nobody can pay for an event that does not take place, and it is said why.
+// Paying for a cancelled event returns ErrEventCancelled.
 func TestPayForACancelledEvent(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -210,8 +209,8 @@ func TestCancelURL(t *testing.T) {
 	}
 }
 
-// A ticket that was passed on is its holder's: the buyer's refund leaves it alone, until it has come back.
-func TestRefundOfATicketThatWasPassedOn(t *testing.T) {
+// The buyer's own refund skips a transferred ticket until it is transferred back.
+func TestBuyerRefundSkipsTransferredTicket(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	id, tickets := w.ticketed(3)
@@ -220,11 +219,11 @@ func TestRefundOfATicketThatWasPassedOn(t *testing.T) {
 		t.Fatal(err)
 	}
 	own := func(back []uuid.UUID, seats ...stock.SeatID) *ledger.RefundWish {
-		r := wish(o, seats...)
+		r := refundRequest(o, seats...)
 		r.Own, r.Tickets = true, back
 		return r
 	}
-	friends := w.passOn(tickets[0].ID)
+	friends := w.transferTicket(tickets[0].ID)
 	for _, seats := range [][]stock.SeatID{{tickets[0].Seat}, {tickets[0].Seat, tickets[1].Seat}} {
 		if _, err := w.service.Refund(t.Context(), own(nil, seats...)); !errors.Is(err, order.ErrPassedOn) {
 			t.Errorf("a refund of %v gives %v", seats, err)
@@ -243,14 +242,14 @@ func TestRefundOfATicketThatWasPassedOn(t *testing.T) {
 	if _, err := w.service.Refund(t.Context(), own(nil)); !errors.Is(err, order.ErrPassedOn) {
 		t.Errorf("a refund of nothing that is the buyer's gives %v", err)
 	}
-	back := w.passOn(friends)
+	back := w.transferTicket(friends)
 	w.refund(own([]uuid.UUID{back}))
 	w.settled(o, order.Refunded)
 	w.reconciles()
 }
 
-// passOn gives a ticket to somebody, who has the one that it returns.
-func (w *world) passOn(ticket uuid.UUID) uuid.UUID {
+// transferTicket transfers a ticket and returns the ID of the recipient's new ticket.
+func (w *world) transferTicket(ticket uuid.UUID) uuid.UUID {
 	w.t.Helper()
 	offer, _, err := w.service.OfferTicket(w.t.Context(), ticket, uuid.New(), time.Now().Add(time.Hour))
 	if err != nil {

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestMain makes fewer random histories than rapid does by default, unless the command line says otherwise: they are
-// long, and each is lived through on a real server and reconciled.
+// TestMain lowers rapid's default number of checks, because each history runs against a real Postgres and is then
+// reconciled. The command line can override it.
 func TestMain(m *testing.M) {
 	flag.Parse()
 	if f := flag.Lookup("rapid.checks"); f.Value.String() == f.DefValue {

@@ -31,20 +31,20 @@ func (w *world) massRefund() ledger.MassRefund {
 	return m
 }
 
-// Whatever an order is doing when its event is cancelled, it ends without money and without a seat, and the mass refund
-// knows when that is so.
-func TestAnEventIsCancelled(t *testing.T) {
+// Cancelling an event reverses the payment and releases the seats of every order, whatever its state. The mass refund
+// completes only after that.
+func TestEventCancellationRefundsAllOrders(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	issued, _ := w.sold(2)
 	part, _ := w.sold(3)
-	w.refund(wish(part, part.Lines[0].Seat))
-	paid, pp := w.byCard(1)
-	w.pay(pp) // and nobody follows
-	paying, py := w.byCard(1)
+	w.refund(refundRequest(part, part.Lines[0].Seat))
+	paid, pp := w.cardOrder(1)
+	w.pay(pp) // paid but not issued
+	paying, py := w.cardOrder(1)
 	pending := w.opened(1, 5*time.Second)
 	_, disputed := w.sold(1)
-	if v := w.told(fact("dispute", order.DisputeOpened, disputed)); v.Code != steps.FactDisputed {
+	if v := w.applyEvent(paymentEvent("dispute", order.DisputeOpened, disputed)); v.Code != steps.FactDisputed {
 		t.Fatalf("the dispute gives %+v", v)
 	}
 	w.cancel()
@@ -60,9 +60,9 @@ func TestAnEventIsCancelled(t *testing.T) {
 		order.ErrEventCancelled) {
 		t.Errorf("to pay for a cancelled event gives %v", err)
 	}
-	// The bank says yes all the same.
-	w.card.pays(py.ProviderRef, order.PaymentAuthorized, py.Amount)
-	if v := w.told(fact("late", order.PaymentAuthorized, py)); v.Code != steps.FactNotPaying {
+	// The provider still authorises the open payment.
+	w.card.setState(py.ProviderRef, order.PaymentAuthorized, py.Amount)
+	if v := w.applyEvent(paymentEvent("late", order.PaymentAuthorized, py)); v.Code != steps.FactNotPaying {
 		t.Errorf("a payment after the cancellation gives %+v", v)
 	}
 	w.settled(issued, order.Refunded)
@@ -76,10 +76,10 @@ func TestAnEventIsCancelled(t *testing.T) {
 	w.set(3*time.Minute, false)
 	w.settled(paying, order.Expired)
 	w.settled(pending, order.Expired)
-	if v := w.told(fact("dispute won", order.DisputeWon, disputed)); v.Code != steps.FactDisputeWon {
+	if v := w.applyEvent(paymentEvent("dispute won", order.DisputeWon, disputed)); v.Code != steps.FactDisputeWon {
 		t.Errorf("the end of the dispute gives %+v", v)
 	}
-	w.until("everything has gone back", func() bool {
+	w.until("all orders are refunded", func() bool {
 		w.tidy(other)
 		return w.massRefund().FinishedAt.Valid
 	})
@@ -92,13 +92,13 @@ func TestAnEventIsCancelled(t *testing.T) {
 		t.Errorf("at the end it is %+v", m)
 	}
 	if got := w.balances(); got != "" {
-		t.Errorf("what is left is %s", got)
+		t.Errorf("remaining balances: %s", got)
 	}
 	w.reconciles()
 }
 
-// A mass refund is done in steps; whoever goes on does not begin anew, and refunds nothing twice.
-func TestAMassRefundGoesOnWhereItStopped(t *testing.T) {
+// An interrupted mass refund resumes where it stopped and refunds no order twice.
+func TestMassRefundResumes(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	var sum int64
@@ -115,19 +115,19 @@ func TestAMassRefundGoesOnWhereItStopped(t *testing.T) {
 			t.Fatalf("step to %d: stopped at %s, %v, %+v", n, after, err, w.massRefund())
 		}
 	}
-	w.until("everything has gone back", func() bool {
+	w.until("all orders are refunded", func() bool {
 		_ = w.newService().Tidy(t.Context())
 		return w.massRefund().FinishedAt.Valid
 	})
-	if m := w.massRefund(); m.Refunds != 5 || m.AmountSent != sum || w.card.sentBack() != sum {
-		t.Errorf("%d of %d went back: %+v", w.card.sentBack(), sum, m)
+	if m := w.massRefund(); m.Refunds != 5 || m.AmountSent != sum || w.card.refunded() != sum {
+		t.Errorf("%d of %d went back: %+v", w.card.refunded(), sum, m)
 	}
 	w.reconciles()
 }
 
-// What was earned is the organiser's once the event took place, never twice, and no more is paid out than that. A
-// refund after it is at their cost.
-func TestAnEventTookPlace(t *testing.T) {
+// After an event, its revenue is credited to the organiser exactly once, and payouts cannot exceed it. A later refund
+// is charged to the organiser.
+func TestRevenueRecognitionAndPayout(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, _ := w.sold(2)
@@ -167,7 +167,7 @@ func TestAnEventTookPlace(t *testing.T) {
 	payout(7000, "a", nil, true)
 	payout(7001, "a", ledger.ErrPayoutReused, false)
 	payout(3001, "b", ledger.ErrPayoutTooMuch, false)
-	w.refund(wish(o, o.Lines[0].Seat))
+	w.refund(refundRequest(o, o.Lines[0].Seat))
 	w.settled(o, order.Issued)
 	if got, want := w.balances(), "1000 EUR -7000, 1100:card EUR 5320, 2200:jazz-club EUR 2000, 2300 EUR -20, 4100 EUR "+
 		"-300"; got != want {

@@ -16,8 +16,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Two payments of one attempt succeed: the first is captured, the other goes back.
-func TestTwoSuccesses(t *testing.T) {
+// If two payments of one attempt succeed, the first is captured and the second is voided.
+func TestSecondSuccessfulPaymentIsVoided(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, p := w.begun(2, time.Minute)
@@ -25,14 +25,14 @@ func TestTwoSuccesses(t *testing.T) {
 	if err != nil || !again || q.ID == p.ID {
 		t.Fatalf("a payment at a second provider: %+v again %v, %v", q, again, err)
 	}
-	w.card.pays(q.ProviderRef, order.PaymentAuthorized, q.Amount)
+	w.card.setState(q.ProviderRef, order.PaymentAuthorized, q.Amount)
 	w.buyer(p, "success")
-	if v := w.told(fact("second", order.PaymentAuthorized, q)); v.Code != steps.FactOther {
+	if v := w.applyEvent(paymentEvent("second", order.PaymentAuthorized, q)); v.Code != steps.FactOther {
 		t.Errorf("a second success gives %+v", v)
 	}
-	w.becomes(o.ID, order.Issued)
+	w.awaitState(o.ID, order.Issued)
 	w.tidy(w.service)
-	w.until("the second payment is voided", func() bool { return w.card.is(q.ProviderRef) == order.PaymentVoided })
+	w.until("the second payment is voided", func() bool { return w.card.stateOf(q.ProviderRef) == order.PaymentVoided })
 	if got := w.bankState(p); got != order.PaymentCaptured {
 		t.Errorf("the first payment is %s", got)
 	}
@@ -42,7 +42,7 @@ func TestTwoSuccesses(t *testing.T) {
 	w.reconciles()
 }
 
-// A provider that takes the money at once: what pays nothing is posted as owed and sent back.
+// With a provider that captures immediately, a second payment is posted as payable and refunded.
 func TestCapturedSecondPaymentIsRefunded(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -52,54 +52,54 @@ func TestCapturedSecondPaymentIsRefunded(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.buyer(p, "success")
-	w.becomes(o.ID, order.Issued)
-	w.card.pays(q.ProviderRef, order.PaymentCaptured, q.Amount)
+	w.awaitState(o.ID, order.Issued)
+	w.card.setState(q.ProviderRef, order.PaymentCaptured, q.Amount)
 	w.card.set(true, false)
-	if v := w.told(fact("taken", order.PaymentCaptured, q)); v.Code != steps.FactOther {
+	if v := w.applyEvent(paymentEvent("taken", order.PaymentCaptured, q)); v.Code != steps.FactOther {
 		t.Errorf("a second success gives %+v", v)
 	}
-	if err := w.service.Tidy(t.Context()); !errors.Is(err, errSilent) {
+	if err := w.service.Tidy(t.Context()); !errors.Is(err, errUnavailable) {
 		t.Errorf("refunding at a silent bank gives %v", err)
 	}
-	w.reconciles() // the refund is on its way: no break
+	w.reconciles() // a refund in flight is not a discrepancy
 	w.card.set(false, false)
 	w.set(time.Minute, false)
 	w.tidy(w.service)
-	w.told(fact("taken again", order.PaymentCaptured, q))
+	w.applyEvent(paymentEvent("taken again", order.PaymentCaptured, q))
 	w.tidy(w.service)
-	w.until("the money is back", func() bool { return w.card.sentBack() == q.Amount })
+	w.until("the money is back", func() bool { return w.card.refunded() == q.Amount })
 	w.reconciles()
 }
 
-// A void that comes too late becomes a refund.
-func TestVoidOfWhatWasCaptured(t *testing.T) {
+// A void that arrives after the capture becomes a refund.
+func TestVoidOfCapturedPaymentBecomesRefund(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o, p := w.byCard(1)
+	o, p := w.cardOrder(1)
 	w.set(2*time.Minute, false)
-	w.card.pays(p.ProviderRef, order.PaymentCreated, p.Amount)
+	w.card.setState(p.ProviderRef, order.PaymentCreated, p.Amount)
 	w.tidy(w.service)
-	w.becomes(o.ID, order.Expired)
+	w.awaitState(o.ID, order.Expired)
 	w.exec(`UPDATE ledger.events SET starts_at = now() - interval '1 hour'`) // too late for seats
-	w.card.pays(p.ProviderRef, order.PaymentCaptured, p.Amount)
-	w.told(fact("late", order.PaymentAuthorized, p))
-	_ = w.service.Tidy(t.Context()) // the void is refused, because the money was taken
+	w.card.setState(p.ProviderRef, order.PaymentCaptured, p.Amount)
+	w.applyEvent(paymentEvent("late", order.PaymentAuthorized, p))
+	_ = w.service.Tidy(t.Context()) // the void fails because the payment is captured
 	w.set(4*time.Minute, false)
 	w.tidy(w.service)
-	w.until("the money is back", func() bool { return w.card.sentBack() == p.Amount })
+	w.until("the money is back", func() bool { return w.card.refunded() == p.Amount })
 	if w.seats(stock.Sold) != 0 {
 		t.Error("a seat is sold")
 	}
 	w.reconciles()
 }
 
-// The money of a payment that nobody knows goes back too.
+// Payments that the ledger does not know are voided or refunded.
 func TestOrphans(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	for ref, state := range map[string]string{"card_a": order.PaymentAuthorized, "card_c": order.PaymentCaptured} {
-		w.card.pays(ref, state, 700)
-		if v := w.told(ledger.PaymentFact{Provider: cardName, ID: ref, Ref: ref, Kind: state, Amount: 700,
+		w.card.setState(ref, state, 700)
+		if v := w.applyEvent(ledger.PaymentFact{Provider: cardName, ID: ref, Ref: ref, Kind: state, Amount: 700,
 			Currency: "EUR"}); v.Code != steps.FactOrphan || v.Order != uuid.Nil {
 			t.Errorf("%s gives %+v", ref, v)
 		}
@@ -108,38 +108,38 @@ func TestOrphans(t *testing.T) {
 	w.set(time.Minute, false)
 	w.tidy(w.service)
 	w.until("both are back", func() bool {
-		return w.card.is("card_a") == order.PaymentVoided &&
-			w.card.is("card_c") == order.PaymentRefunded && w.card.sentBack() == 700
+		return w.card.stateOf("card_a") == order.PaymentVoided &&
+			w.card.stateOf("card_c") == order.PaymentRefunded && w.card.refunded() == 700
 	})
 	w.reconciles()
 }
 
-// A payment that is told of before it was written down is no orphan any more when its time comes.
-func TestAnOrphanThatIsFound(t *testing.T) {
+// If a webhook arrives before its payment is stored, the orphan job finds the payment and does not reverse it.
+func TestOrphanRecordedLaterPaysOrder(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o, p := w.byCard(2)
+	o, p := w.cardOrder(2)
 	early := p
 	early.ProviderRef = "card_early"
-	w.card.pays(early.ProviderRef, order.PaymentAuthorized, p.Amount)
-	if v := w.told(fact("early", order.PaymentAuthorized, early)); v.Code != steps.FactOrphan {
+	w.card.setState(early.ProviderRef, order.PaymentAuthorized, p.Amount)
+	if v := w.applyEvent(paymentEvent("early", order.PaymentAuthorized, early)); v.Code != steps.FactOrphan {
 		t.Fatalf("an unknown payment gives %+v", v)
 	}
 	w.exec(`UPDATE ledger.payments SET provider_ref = $2 WHERE id = $1`, p.ID, early.ProviderRef)
 	w.set(45*time.Second, false)
 	w.tidy(w.service)
-	w.becomes(o.ID, order.Issued)
+	w.awaitState(o.ID, order.Issued)
 	w.reconciles()
 }
 
-// The bank refuses to capture what it had authorised: the sale is undone, in both journals.
-func TestCaptureRefused(t *testing.T) {
+// If the provider declines the capture, the sale is undone in both the stock journal and the accounts.
+func TestDeclinedCaptureUndoesSale(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o, p := w.byCard(3)
-	w.card.pays(p.ProviderRef, order.PaymentAuthorized, p.Amount)
+	o, p := w.cardOrder(3)
+	w.card.setState(p.ProviderRef, order.PaymentAuthorized, p.Amount)
 	w.card.set(false, true)
-	w.told(fact("ok", order.PaymentAuthorized, p))
+	w.applyEvent(paymentEvent("ok", order.PaymentAuthorized, p))
 	if w.state(o.ID) != order.Paid {
 		t.Fatalf("the order is %s", w.state(o.ID))
 	}
@@ -151,15 +151,16 @@ func TestCaptureRefused(t *testing.T) {
 	}
 	w.tidy(w.service)
 	w.until("no seat is sold", func() bool { return w.seats(stock.Sold) == 0 })
-	w.until("what was authorised is given back", func() bool { return w.card.is(p.ProviderRef) == order.PaymentVoided })
+	w.until("what was authorised is given back",
+		func() bool { return w.card.stateOf(p.ProviderRef) == order.PaymentVoided })
 	w.reconciles()
 	if tickets, err := w.service.Tickets(t.Context(), o.ID); err != nil || len(tickets) != 0 {
 		t.Errorf("%d tickets, %v", len(tickets), err)
 	}
-	w.opened(10, time.Minute) // the limit of the buyer and the seats are free again
+	w.opened(10, time.Minute) // the seats and the buyer's purchase limit were released
 }
 
-func TestCreateRefused(t *testing.T) {
+func TestDeclinedCreateFailsAttempt(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.card.set(false, true)
@@ -171,9 +172,9 @@ func TestCreateRefused(t *testing.T) {
 	if w.state(o.ID) != order.PendingPayment || w.seats(stock.Paying) != 0 {
 		t.Errorf("the order is %s with %d seats pinned", w.state(o.ID), w.seats(stock.Paying))
 	}
-	// One that is not answered stays open, and the next call goes on with it.
+	// If the provider is unavailable, the attempt stays open and a retry continues it.
 	w.card.set(true, false)
-	if _, _, err := w.service.StartPayment(t.Context(), o.ID, uuid.New(), cardName, "/"); !errors.Is(err, errSilent) {
+	if _, _, err := w.service.StartPayment(t.Context(), o.ID, uuid.New(), cardName, "/"); !errors.Is(err, errUnavailable) {
 		t.Errorf("a silent bank gives %v", err)
 	}
 	w.card.set(false, false)
@@ -184,95 +185,95 @@ func TestCreateRefused(t *testing.T) {
 	w.reconciles()
 }
 
-// A bank that does not answer cannot keep the seats for ever, and what it says too late is given back.
+// An unresponsive provider cannot keep seats pinned indefinitely. A success that it reports later is handled as a late
+// payment.
 func TestStuck(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	answered, p1 := w.byCard(1)
-	silent, p2 := w.byCard(1)
-	w.card.pays(p1.ProviderRef, order.PaymentAuthorized, p1.Amount)
+	answered, p1 := w.cardOrder(1)
+	silent, p2 := w.cardOrder(1)
+	w.card.setState(p1.ProviderRef, order.PaymentAuthorized, p1.Amount)
 	w.card.set(true, false)
 	w.set(2*time.Minute, false)
 	w.tidy(w.service)
-	w.becomes(answered.ID, order.Stuck)
-	w.becomes(silent.ID, order.Stuck)
+	w.awaitState(answered.ID, order.Stuck)
+	w.awaitState(silent.ID, order.Stuck)
 	w.tidy(w.service)
-	w.becomes(silent.ID, order.Stuck)
+	w.awaitState(silent.ID, order.Stuck)
 	w.reconciles()
 	w.exec(`UPDATE ledger.orders SET paying_until = now() + interval '1 hour' WHERE id = $1`, silent.ID)
 	w.card.set(false, false)
 	w.tidy(w.service)
-	w.becomes(answered.ID, order.Issued)
-	w.becomes(silent.ID, order.Expired) // the bank has answered: nobody paid
+	w.awaitState(answered.ID, order.Issued)
+	w.awaitState(silent.ID, order.Expired) // the provider now reports it as unpaid
 	if got := w.seats(stock.Paying); got != 0 {
 		t.Errorf("%d seats are pinned", got)
 	}
-	w.card.pays(p2.ProviderRef, order.PaymentAuthorized, p2.Amount)
-	if v := w.told(fact("late", order.PaymentAuthorized, p2)); v.Code != steps.FactLate {
+	w.card.setState(p2.ProviderRef, order.PaymentAuthorized, p2.Amount)
+	if v := w.applyEvent(paymentEvent("late", order.PaymentAuthorized, p2)); v.Code != steps.FactLate {
 		t.Errorf("a late success gives %+v", v)
 	}
 	w.settled(silent, order.Issued) // its seats were free
 	w.reconciles()
 }
 
-func TestStuckHasAnEnd(t *testing.T) {
+func TestStuckOrderExpires(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o, _ := w.byCard(2)
+	o, _ := w.cardOrder(2)
 	w.card.set(true, false)
 	w.set(2*time.Minute, false)
 	w.tidy(w.service)
-	w.becomes(o.ID, order.Stuck)
+	w.awaitState(o.ID, order.Stuck)
 	w.set(13*time.Minute, false)
-	_ = w.service.Tidy(t.Context()) // the void is still not answered
-	w.becomes(o.ID, order.Expired)
+	_ = w.service.Tidy(t.Context()) // the void still fails
+	w.awaitState(o.ID, order.Expired)
 	if got := w.seats(stock.Paying) + w.seats(stock.Held); got != 0 {
 		t.Errorf("%d seats are still taken", got)
 	}
 	w.reconciles()
 }
 
-// The failure of a payment is told after its success, or before it.
-func TestReorderedFacts(t *testing.T) {
+// A payment's failure and success events may arrive in either order.
+func TestReorderedPaymentEvents(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o, p := w.byCard(1)
-	w.card.pays(p.ProviderRef, order.PaymentAuthorized, p.Amount)
-	w.told(fact("ok", order.PaymentAuthorized, p))
-	if v := w.told(fact("no", order.PaymentFailed, p)); v.Code != steps.FactNothing {
+	o, p := w.cardOrder(1)
+	w.card.setState(p.ProviderRef, order.PaymentAuthorized, p.Amount)
+	w.applyEvent(paymentEvent("ok", order.PaymentAuthorized, p))
+	if v := w.applyEvent(paymentEvent("no", order.PaymentFailed, p)); v.Code != steps.FactNothing {
 		t.Errorf("a failure after the success gives %+v", v)
 	}
 	w.set(time.Minute, false)
 	w.tidy(w.service)
-	w.becomes(o.ID, order.Issued)
+	w.awaitState(o.ID, order.Issued)
 	w.set(0, false)
-	o, p = w.byCard(1)
-	w.card.pays(p.ProviderRef, order.PaymentAuthorized, p.Amount)
-	if v := w.told(fact("no 2", order.PaymentFailed, p)); v.Code != steps.FactFailed {
+	o, p = w.cardOrder(1)
+	w.card.setState(p.ProviderRef, order.PaymentAuthorized, p.Amount)
+	if v := w.applyEvent(paymentEvent("no 2", order.PaymentFailed, p)); v.Code != steps.FactFailed {
 		t.Errorf("a failure gives %+v", v)
 	}
-	if v := w.told(fact("ok 2", order.PaymentAuthorized, p)); v.Code != steps.FactNotPaying {
+	if v := w.applyEvent(paymentEvent("ok 2", order.PaymentAuthorized, p)); v.Code != steps.FactNotPaying {
 		t.Errorf("a success after the failure gives %+v", v)
 	}
 	w.set(2*time.Minute, false)
 	w.tidy(w.service)
-	w.until("the payment is voided", func() bool { return w.card.is(p.ProviderRef) == order.PaymentVoided })
+	w.until("the payment is voided", func() bool { return w.card.stateOf(p.ProviderRef) == order.PaymentVoided })
 	if s := w.state(o.ID); s != order.PendingPayment && s != order.Expired {
 		t.Errorf("the order is %s", s)
 	}
 	w.reconciles()
 }
 
-// A fact that the ledger refuses does not take the others of its group with it, and a group has its facts decided each
-// by itself.
-func TestAGroupOfFacts(t *testing.T) {
+// Each event in a batch gets its own verdict, and one that the ledger rejects does not fail the others.
+func TestBatchIsolatesPaymentEvents(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	var facts []ledger.PaymentFact
 	for range 4 {
-		_, p := w.byCard(1)
-		w.card.pays(p.ProviderRef, order.PaymentAuthorized, p.Amount)
-		facts = append(facts, fact("ok "+p.ProviderRef, order.PaymentAuthorized, p))
+		_, p := w.cardOrder(1)
+		w.card.setState(p.ProviderRef, order.PaymentAuthorized, p.Amount)
+		facts = append(facts, paymentEvent("ok "+p.ProviderRef, order.PaymentAuthorized, p))
 	}
 	facts[1].Amount++
 	facts = append(facts, facts[0], ledger.PaymentFact{Provider: cardName, ID: "?", Ref: "?", Kind: "other"})
@@ -291,8 +292,8 @@ func TestAGroupOfFacts(t *testing.T) {
 	w.until("three orders are issued", func() bool { return w.seats(stock.Sold) == 3 && w.seats(stock.Paying) == 1 })
 }
 
-// The bank's process ends after the buyer has paid and before it has told: the outbox tells.
-func TestTheBankCrashes(t *testing.T) {
+// If the sandbox crashes between the payment and its webhook, the outbox sends the webhook.
+func TestSandboxSendsWebhookAfterCrash(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, p := w.begun(1, time.Minute)
@@ -300,11 +301,11 @@ func TestTheBankCrashes(t *testing.T) {
 	w.buyer(p, "success")
 	w.set(20*time.Second, false)
 	w.tidy(w.service)
-	w.becomes(o.ID, order.Issued)
+	w.awaitState(o.ID, order.Issued)
 	w.reconciles()
 }
 
-func TestSecretsOfTheSandboxRotate(t *testing.T) {
+func TestSandboxSecretRotation(t *testing.T) {
 	t.Parallel()
 	old, next := []byte("the secret of last year"), []byte("the secret of this year")
 	verifier, err := sandbox.New(nil, next, "", old)
@@ -323,19 +324,19 @@ func TestSecretsOfTheSandboxRotate(t *testing.T) {
 		}
 	}
 	if _, err := sandbox.New(nil, next, "", []byte("short")); err == nil {
-		t.Error("a short secret is taken")
+		t.Error("a short secret was accepted")
 	}
 }
 
-// Workers of several nodes that follow the same orders at the same time do no harm, and none of them fails.
-func TestSeveralFollowers(t *testing.T) {
+// Several nodes can fulfil the same orders concurrently without errors.
+func TestConcurrentFollowIsSafe(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	var orders []uuid.UUID
 	for range 6 {
-		o, p := w.byCard(2)
-		w.card.pays(p.ProviderRef, order.PaymentAuthorized, p.Amount)
-		w.told(fact("ok "+p.ProviderRef, order.PaymentAuthorized, p))
+		o, p := w.cardOrder(2)
+		w.card.setState(p.ProviderRef, order.PaymentAuthorized, p.Amount)
+		w.applyEvent(paymentEvent("ok "+p.ProviderRef, order.PaymentAuthorized, p))
 		orders = append(orders, o.ID)
 	}
 	services := []*order.Service{w.newService(), w.newService(), w.newService()}
@@ -354,19 +355,19 @@ func TestSeveralFollowers(t *testing.T) {
 	w.reconciles()
 }
 
-// A silent provider is asked again later each time.
-func TestStuckIsAskedLaterEachTime(t *testing.T) {
+// The delay between status queries to an unresponsive provider grows.
+func TestStuckOrderIsPolledWithBackoff(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o := w.opened(1, 210*time.Second) // the bound on its payment ends only the last pause
+	o := w.opened(1, 210*time.Second) // long enough that the payment deadline shortens only the last delay
 	w.startCardPayment(o.ID)
 	w.card.set(true, false)
-	w.later(2 * time.Minute)
+	w.advanceClock(2 * time.Minute)
 	w.tidy(w.service)
-	w.becomes(o.ID, order.Stuck)
+	w.awaitState(o.ID, order.Stuck)
 	for _, c := range []struct{ after, least, most time.Duration }{{0, 2 * time.Second, 5 * time.Second},
 		{time.Minute, 29 * time.Second, 63 * time.Second}, {7 * time.Minute, 59 * time.Second, 2 * time.Minute}} {
-		w.later(c.after)
+		w.advanceClock(c.after)
 		w.tidy(w.service)
 		now := w.now()
 		for d, want := range map[time.Duration]int{c.least: 0, c.most + time.Second: 1} {
@@ -378,24 +379,23 @@ func TestStuckIsAskedLaterEachTime(t *testing.T) {
 	w.reconciles()
 }
 
-// The money of a payment that was captured and told of before it was written down pays the order, and is nobody's no
-// more.
-func TestACapturedOrphanThatIsFound(t *testing.T) {
+// A captured payment whose webhook arrived before it was stored pays its order and leaves the suspense account.
+func TestCapturedOrphanRecordedLaterPaysOrder(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o, p := w.byCard(2)
+	o, p := w.cardOrder(2)
 	early := p
 	early.ProviderRef = "card_early"
-	w.card.pays(early.ProviderRef, order.PaymentCaptured, p.Amount)
-	if v := w.told(fact("early", order.PaymentCaptured, early)); v.Code != steps.FactOrphan {
+	w.card.setState(early.ProviderRef, order.PaymentCaptured, p.Amount)
+	if v := w.applyEvent(paymentEvent("early", order.PaymentCaptured, early)); v.Code != steps.FactOrphan {
 		t.Fatalf("an unknown payment gives %+v", v)
 	}
 	w.exec(`UPDATE ledger.payments SET provider_ref = $2 WHERE id = $1`, p.ID, early.ProviderRef)
 	w.set(45*time.Second, false)
 	w.tidy(w.service)
-	w.becomes(o.ID, order.Issued)
+	w.awaitState(o.ID, order.Issued)
 	w.tidy(w.service)
-	if back := w.card.sentBack(); back != 0 {
+	if back := w.card.refunded(); back != 0 {
 		t.Errorf("%d of a paid order went back", back)
 	}
 	w.untilCallsAreDone()
@@ -405,22 +405,22 @@ func TestACapturedOrphanThatIsFound(t *testing.T) {
 	w.reconciles()
 }
 
-// An orphan's money is back when its payment is written down: the order expires, and no call is left.
-func TestAnOrphanThatIsFoundTooLate(t *testing.T) {
+// If an orphan is refunded before its payment is stored, the order expires and no outbox job remains.
+func TestOrphanRecordedAfterRefund(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o, p := w.byCard(1)
+	o, p := w.cardOrder(1)
 	early := p
 	early.ProviderRef = "card_early"
-	w.card.pays(early.ProviderRef, order.PaymentCaptured, p.Amount)
-	w.told(fact("early", order.PaymentCaptured, early))
+	w.card.setState(early.ProviderRef, order.PaymentCaptured, p.Amount)
+	w.applyEvent(paymentEvent("early", order.PaymentCaptured, early))
 	w.set(45*time.Second, false)
 	w.tidy(w.service)
-	w.until("the money is back", func() bool { return w.card.sentBack() == p.Amount })
+	w.until("the money is back", func() bool { return w.card.refunded() == p.Amount })
 	w.exec(`UPDATE ledger.payments SET provider_ref = $2 WHERE id = $1`, p.ID, early.ProviderRef)
-	w.later(2 * time.Minute)
+	w.advanceClock(2 * time.Minute)
 	w.tidy(w.service)
-	w.becomes(o.ID, order.Expired)
+	w.awaitState(o.ID, order.Expired)
 	w.tidy(w.service)
 	w.untilCallsAreDone()
 	w.reconciles()

@@ -9,22 +9,22 @@ import (
 	"ticketrush/stockd/order"
 )
 
-// A bank that is away for too long: the call is given up, waits for people, and is made when they say so.
+// During a long provider outage a job becomes dead. It runs again only when an operator retries it.
 func TestDeadLetters(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o, p := w.byCard(1)
-	w.card.pays(p.ProviderRef, order.PaymentCreated, p.Amount)
+	o, p := w.cardOrder(1)
+	w.card.setState(p.ProviderRef, order.PaymentCreated, p.Amount)
 	w.set(2*time.Minute, false)
-	w.card.setVoid(errSilent)
+	w.card.setVoid(errUnavailable)
 	_ = w.service.Tidy(t.Context())
-	w.becomes(o.ID, order.Expired)
+	w.awaitState(o.ID, order.Expired)
 	count := func() string {
 		calls, err := w.ledger.OutboxCount(t.Context())
 		return fmt.Sprint(calls.Waiting, calls.Dead, err)
 	}
 	at := 2 * time.Minute
-	w.until("the call is given up", func() bool {
+	w.until("the job is dead", func() bool {
 		at += 11 * time.Minute
 		w.set(at, false)
 		_ = w.service.Tidy(t.Context())
@@ -36,8 +36,8 @@ func TestDeadLetters(t *testing.T) {
 	}
 	w.card.setVoid(nil)
 	w.set(at+time.Hour, false)
-	w.tidy(w.service) // nobody makes it by itself
-	if got := w.card.is(p.ProviderRef); got != order.PaymentCreated || count() != "0 1 <nil>" {
+	w.tidy(w.service) // dead jobs are not retried automatically
+	if got := w.card.stateOf(p.ProviderRef); got != order.PaymentCreated || count() != "0 1 <nil>" {
 		t.Errorf("the payment is %s, the calls are %s", got, count())
 	}
 	for _, c := range []struct{ id, n int64 }{{list[0].ID + 1, 0}, {list[0].ID, 1}} {
@@ -47,30 +47,30 @@ func TestDeadLetters(t *testing.T) {
 	}
 	w.tidy(w.service)
 	w.until("the payment is voided", func() bool {
-		return w.card.is(p.ProviderRef) == order.PaymentVoided &&
+		return w.card.stateOf(p.ProviderRef) == order.PaymentVoided &&
 			count() == "0 0 <nil>"
 	})
 	if n, err := w.ledger.OutboxRetry(t.Context(), w.now(), 0); err != nil || n != 0 {
-		t.Errorf("to try all again that were given up gives %d, %v", n, err)
+		t.Errorf("retrying all dead jobs gives %d, %v", n, err)
 	}
 	w.reconciles()
 }
 
-// limited is a provider that wants to be left alone.
+// limited is a provider error with a Retry-After of five minutes.
 type limited struct{ error }
 
 func (limited) RetryAfter() time.Duration { return 5 * time.Minute }
 
-// A provider that says for how long it wants to be left alone is left alone.
-func TestOutboxLeavesABankAlone(t *testing.T) {
+// The outbox does not retry a job before the provider's Retry-After has elapsed.
+func TestOutboxHonoursRetryAfter(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	_, p := w.byCard(1)
-	w.card.pays(p.ProviderRef, order.PaymentCreated, p.Amount)
+	_, p := w.cardOrder(1)
+	w.card.setState(p.ProviderRef, order.PaymentCreated, p.Amount)
 	w.set(2*time.Minute, false)
 	w.card.setVoid(limited{errors.New("too many requests")})
 	_ = w.service.Tidy(t.Context())
-	w.until("the bank has said no", func() bool {
+	w.until("the provider has rejected the call", func() bool {
 		list, err := w.ledger.OutboxList(t.Context(), false, 10)
 		return err == nil && len(list) == 1 && list[0].Error != "" && list[0].Due.After(w.now().Add(4*time.Minute))
 	})

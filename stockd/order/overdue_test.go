@@ -12,7 +12,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// slowPayments replaces the service by one whose payments may take far longer than a hold.
+// slowPayments replaces the service with one whose payment timeouts far exceed a hold's TTL.
 func (w *world) slowPayments() {
 	w.service.Stop()
 	w.service = w.newServiceWith(func(c *order.Config) { c.PayFor, c.StuckFor = time.Hour, time.Hour })
@@ -58,7 +58,7 @@ func TestPaymentEndsFiveMinutesAfterHoldMaximum(t *testing.T) {
 	first := w.startCardPayment(o.ID)
 	w.wantWithinBound(o.ID, hold)
 
-	w.told(fact("declined", order.PaymentFailed, first))
+	w.applyEvent(paymentEvent("declined", order.PaymentFailed, first))
 	w.startCardPayment(o.ID)
 	w.wantWithinBound(o.ID, hold)
 
@@ -66,10 +66,10 @@ func TestPaymentEndsFiveMinutesAfterHoldMaximum(t *testing.T) {
 	if _, err := w.service.Leave(t.Context(), o.ID, request()); err != nil {
 		t.Fatal(err)
 	}
-	w.becomes(o.ID, order.Stuck)
+	w.awaitState(o.ID, order.Stuck)
 	w.wantWithinBound(o.ID, hold)
 	w.wantReleasedAtBound(hold)
-	w.becomes(o.ID, order.Expired)
+	w.awaitState(o.ID, order.Expired)
 }
 
 func TestHangingProviderDoesNotExtendPayments(t *testing.T) {
@@ -96,7 +96,7 @@ func TestStripePaymentAfterBoundIsRejectedOrRefunded(t *testing.T) {
 	w.slowPayments()
 	processing, p := w.byIDEAL()
 	idle, open := w.byStripe(1)
-	w.later(7 * time.Minute) // the holds' maximum is two minutes
+	w.advanceClock(7 * time.Minute) // the holds' maximum is two minutes
 	w.tidyIgnoringErrors("both orders have expired and the unused session is closed", func() bool {
 		return w.state(processing.ID) == order.Expired && w.state(idle.ID) == order.Expired &&
 			w.count(`SELECT count(*) FROM ledger.payments WHERE id = $1 AND state = 'voided'`, open.ID) == 1

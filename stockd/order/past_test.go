@@ -7,8 +7,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// over ends the event, and waits until its stock has left the node's memory.
-func (w *world) over() {
+// endEvent moves the event into the past and waits until the node has unloaded its stock.
+func (w *world) endEvent() {
 	w.t.Helper()
 	w.exec(`UPDATE ledger.events SET starts_at = now() - interval '3 hours', ends_at = now() - interval '1 hour'`)
 	w.until("the event's stock has left the memory", func() bool {
@@ -17,12 +17,12 @@ func (w *world) over() {
 	})
 }
 
-// A refund of an event that is over loads the stock that it changes.
+// A refund for a past event reloads the stock that it changes.
 func TestStockOfAPastEvent(t *testing.T) {
 	t.Parallel()
 	w := newWorldOf(t, 3)
 	o, p := w.sold(3)
-	w.over()
+	w.endEvent()
 	if counts, _, stale := w.node.Counts(w.event.Number); stale || counts[1].Sold+counts[2].Sold+counts[3].Sold != 3 {
 		t.Errorf("the counts of the event are %+v, stale: %v", counts, stale)
 	}
@@ -30,11 +30,11 @@ func TestStockOfAPastEvent(t *testing.T) {
 	if err != nil || len(states) != int(w.event.Segment(1).Capacity) {
 		t.Errorf("%d seats have a state, %v", len(states), err)
 	}
-	w.refund(wish(o))
+	w.refund(refundRequest(o))
 	w.settled(o, order.Refunded)
 	w.until("the seats are free", func() bool { return w.seats(stock.Sold) == 0 })
-	if w.card.sentBack() != p.Amount {
-		t.Errorf("%d of %d was sent back", w.card.sentBack(), p.Amount)
+	if w.card.refunded() != p.Amount {
+		t.Errorf("%d of %d was sent back", w.card.refunded(), p.Amount)
 	}
 	w.reconciles()
 }

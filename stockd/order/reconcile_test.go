@@ -9,21 +9,22 @@ import (
 	"ticketrush/stockd/order"
 )
 
-// Each way in which orders, tickets and money may drift apart is named by the check that is there for it. What the
-// database itself forbids is done with its triggers off, as somebody with too many rights would.
-func TestReconcileFindsEachBreak(t *testing.T) {
+// Each kind of inconsistency between orders, tickets and money is reported by the expected check. The test disables
+// triggers to bypass the database's own constraints.
+func TestReconcileFindsEachDiscrepancy(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, p := w.begun(2, time.Minute)
 	w.buyer(p, "success")
-	w.becomes(o.ID, order.Issued)
-	back, r := w.byCard(2)
+	w.awaitState(o.ID, order.Issued)
+	back, r := w.cardOrder(2)
 	w.pay(r)
 	w.follow(back)
-	if code, err := w.ledger.RefundDecide(t.Context(), wish(back), w.now()); err != nil || code != ledger.RefundDecided {
+	if code, err := w.ledger.RefundDecide(t.Context(), refundRequest(back), w.now()); err != nil ||
+		code != ledger.RefundDecided {
 		t.Fatalf("a refund gives %d, %v", code, err)
 	}
-	open, q := w.byCard(1)
+	open, q := w.cardOrder(1)
 	w.reconciles()
 	for name, c := range map[string]struct {
 		check, damage, repair string
@@ -75,8 +76,8 @@ func TestReconcileFindsEachBreak(t *testing.T) {
 			`DELETE FROM ledger.transfers WHERE source = 'by hand'`, nil},
 	} {
 		w.unguarded(c.damage, c.args...)
-		if !w.broken(c.check) {
-			t.Errorf("%s: the check %q says nothing", name, c.check)
+		if !w.hasDiscrepancy(c.check) {
+			t.Errorf("%s: the check %q found nothing", name, c.check)
 		}
 		w.unguarded(c.repair, c.args...)
 		w.reconciles()
@@ -102,8 +103,8 @@ func (w *world) unguarded(sql string, args ...any) {
 	}
 }
 
-// broken says whether a check of reconciling finds a break.
-func (w *world) broken(name string) bool {
+// hasDiscrepancy reports whether the named reconcile check finds a discrepancy.
+func (w *world) hasDiscrepancy(name string) bool {
 	w.t.Helper()
 	r, err := reconcile.Run(w.t.Context(), w.ledger, reconcile.Options{})
 	if err != nil {

@@ -16,15 +16,15 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// madeAtProvider is a refund that somebody makes at the card provider, by its name there.
+// madeAtProvider applies the event for a refund that was made directly at the card provider under the given reference.
 func (w *world) madeAtProvider(name, kind string, p ledger.Payment, amount int64) ledger.FactVerdict {
 	w.t.Helper()
-	f := fact(name+":"+kind, kind, p)
+	f := paymentEvent(name+":"+kind, kind, p)
 	f.Amount = amount
-	return w.told(f)
+	return w.applyEvent(f)
 }
 
-// unassigned are the refunds of which nobody has said what they were for.
+// unassigned returns the external refunds that no operator has assigned yet.
 func (w *world) unassigned(desk *finance.Desk) []finance.RefundElsewhere {
 	w.t.Helper()
 	list, err := desk.RefundsElsewhere(w.t.Context())
@@ -34,9 +34,9 @@ func (w *world) unassigned(desk *finance.Desk) []finance.RefundElsewhere {
 	return list
 }
 
-// One ticket of two is refunded at the provider. It stands in suspense until it is assigned; then the books are those
-// of a refund that was made here.
-func TestRefundElsewhereIsForATicket(t *testing.T) {
+// An external refund of one of two tickets stays in suspense until it is assigned. The accounts then match those of a
+// normal refund.
+func TestExternalRefundAssignedToTicket(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	desk := finance.New(w.ledger)
@@ -44,8 +44,8 @@ func TestRefundElsewhereIsForATicket(t *testing.T) {
 	if v := w.madeAtProvider("re_1", order.RefundSent, p, p.Amount/2); v.Code != steps.FactRefundUnknown {
 		t.Fatalf("told: %+v", v)
 	}
-	if !w.broken("suspense") {
-		t.Error("nobody asks what the refund was for")
+	if !w.hasDiscrepancy("suspense") {
+		t.Error("the unassigned refund is not reported")
 	}
 	list := w.unassigned(desk)
 	if len(list) != 1 || list[0].Refund != "re_1" || list[0].Order != "ord_"+o.ID.String() || len(list[0].Seats) != 2 {
@@ -72,8 +72,8 @@ func TestRefundElsewhereIsForATicket(t *testing.T) {
 	w.until("the seat is free", func() bool { return w.seats(stock.Sold) == 1 })
 	w.tidy(w.service)
 	w.reconciles()
-	if w.card.sentBack() != 0 {
-		t.Errorf("%d was sent back once more", w.card.sentBack())
+	if w.card.refunded() != 0 {
+		t.Errorf("%d was sent back once more", w.card.refunded())
 	}
 	if len(w.unassigned(desk)) != 0 {
 		t.Error("it is still to be assigned")
@@ -81,13 +81,13 @@ func TestRefundElsewhereIsForATicket(t *testing.T) {
 	if v := w.madeAtProvider("re_1", order.RefundFailed, p, p.Amount/2); v.Code != steps.FactRefundFailed {
 		t.Errorf("the refund fails days later: %+v", v)
 	}
-	w.later(time.Hour)
-	w.until("it is sent again", func() bool { w.tidy(w.service); return w.card.sentBack() == p.Amount/2 })
+	w.advanceClock(time.Hour)
+	w.until("it is sent again", func() bool { w.tidy(w.service); return w.card.refunded() == p.Amount/2 })
 	w.reconciles()
 }
 
-// Goodwill voids no ticket and is at the cost of the house. When the bank could not send it, nothing is left of it.
-func TestRefundElsewhereIsGoodwill(t *testing.T) {
+// A goodwill refund voids no ticket and is charged to the operator. If it later fails, its postings are reversed.
+func TestExternalRefundAssignedAsGoodwill(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	desk := finance.New(w.ledger)
@@ -101,7 +101,7 @@ func TestRefundElsewhereIsGoodwill(t *testing.T) {
 	w.reconciles()
 	if n := w.count("SELECT sum(amount) FROM ledger.transfers WHERE debit = '5300' AND credit = '2900'"); n != 1000 ||
 		w.valid(o) != 1 {
-		t.Errorf("%d is at the cost of the house, %d tickets are valid", n, w.valid(o))
+		t.Errorf("%d is charged to the operator, %d tickets are valid", n, w.valid(o))
 	}
 	if _, err := desk.AssignRefund(t.Context(), finance.Assignment{Refund: "re_1", Reason: "again", By: "finance"},
 		w.now()); !errors.Is(err, finance.ErrRefundAssign) {
@@ -114,9 +114,9 @@ func TestRefundElsewhereIsGoodwill(t *testing.T) {
 	}
 }
 
-// No message told of the refund: it is known from the provider's settlement alone, and assigned all the same. A message
-// that comes after all changes nothing.
-func TestRefundElsewhereThatOnlyTheSettlementTells(t *testing.T) {
+// An external refund that appears only in the provider's settlement can be assigned. A later webhook for it changes
+// nothing.
+func TestExternalRefundKnownOnlyFromSettlement(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	desk := finance.New(w.ledger)
@@ -132,8 +132,8 @@ func TestRefundElsewhereThatOnlyTheSettlementTells(t *testing.T) {
 			Formats: new(stripe.Settings).Settlement()}}); err != nil {
 		t.Fatal(err)
 	}
-	if !w.broken("settlement") {
-		t.Error("nobody misses the refund")
+	if !w.hasDiscrepancy("settlement") {
+		t.Error("the missing refund is not reported")
 	}
 	list := w.unassigned(desk)
 	if len(list) != 1 || list[0].Refund != "re_1" || list[0].Amount != p.Amount/2 {
@@ -154,9 +154,9 @@ func TestRefundElsewhereThatOnlyTheSettlementTells(t *testing.T) {
 	w.reconciles()
 }
 
-// Two parts are refunded at the provider, and with the second it tells that all is back: in any order it is one refund
-// of the whole order.
-func TestRefundsElsewhereOfAll(t *testing.T) {
+// The provider reports two partial external refunds and that the payment is fully refunded. In any order, these events
+// result in one refund of the whole order.
+func TestExternalRefundsOfWholeOrder(t *testing.T) {
 	t.Parallel()
 	for name, kinds := range map[string][]string{
 		"the parts first":      {"re_1", "re_2", "all"},
@@ -171,7 +171,7 @@ func TestRefundsElsewhereOfAll(t *testing.T) {
 			for _, k := range kinds {
 				switch k {
 				case "all":
-					w.told(fact("ch_1:refunded", order.PaymentRefunded, p))
+					w.applyEvent(paymentEvent("ch_1:refunded", order.PaymentRefunded, p))
 				case "goodwill":
 					if _, err := finance.New(w.ledger).AssignRefund(t.Context(),
 						finance.Assignment{Refund: "re_1", Reason: k, By: "finance"}, w.now()); err != nil {
@@ -187,16 +187,15 @@ func TestRefundsElsewhereOfAll(t *testing.T) {
 			w.until("the seats are free", func() bool { return w.seats(stock.Sold) == 0 })
 			w.tidy(w.service)
 			w.reconciles()
-			if left := w.balances(); left != "" || w.card.sentBack() != 0 {
-				t.Errorf("left is %s, %d was sent", left, w.card.sentBack())
+			if left := w.balances(); left != "" || w.card.refunded() != 0 {
+				t.Errorf("left is %s, %d was sent", left, w.card.refunded())
 			}
 		})
 	}
 }
 
-// A part was sent back at the provider, and the order is refunded here afterwards: what is left of the payment is sent,
-// and the books are those of one refund.
-func TestRefundAfterOneElsewhere(t *testing.T) {
+// If an order is refunded after a partial external refund, only the remainder is sent and the accounts show one refund.
+func TestRefundAfterExternalPartialRefund(t *testing.T) {
 	t.Parallel()
 	for name, reason := range map[string]string{"nobody has said what it was for": "", "it was goodwill": "goodwill"} {
 		t.Run(name, func(t *testing.T) {
@@ -210,18 +209,18 @@ func TestRefundAfterOneElsewhere(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			w.refund(wish(o, o.Lines[0].Seat))
+			w.refund(refundRequest(o, o.Lines[0].Seat))
 			w.settled(o, order.Issued)
-			if w.card.sentBack() != p.Amount/2 {
-				t.Errorf("%d was sent for the first ticket, want %d", w.card.sentBack(), p.Amount/2)
+			if w.card.refunded() != p.Amount/2 {
+				t.Errorf("%d was sent for the first ticket, want %d", w.card.refunded(), p.Amount/2)
 			}
-			w.refund(wish(o))
+			w.refund(refundRequest(o))
 			w.settled(o, order.Refunded)
 			w.until("the seats are free", func() bool { return w.seats(stock.Sold) == 0 })
 			w.tidy(w.service)
 			w.reconciles()
-			if left := w.balances(); left != "" || w.card.sentBack() != p.Amount-1000 {
-				t.Errorf("left is %s, %d was sent of %d", left, w.card.sentBack(), p.Amount)
+			if left := w.balances(); left != "" || w.card.refunded() != p.Amount-1000 {
+				t.Errorf("left is %s, %d was sent of %d", left, w.card.refunded(), p.Amount)
 			}
 		})
 	}

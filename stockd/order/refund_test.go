@@ -19,13 +19,13 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// wish is a refund of some seats of an order, or of all that it has.
-func wish(o ledger.Order, seats ...stock.SeatID) *ledger.RefundWish {
+// refundRequest returns a request to refund the given seats, or all remaining seats if none are given.
+func refundRequest(o ledger.Order, seats ...stock.SeatID) *ledger.RefundWish {
 	return &ledger.RefundWish{ID: uuid.New(), Order: o.ID, Seats: seats, Reason: "rain",
 		Void: order.VoidRefunded, Actor: "ops"}
 }
 
-// refund decides a refund that has to be possible.
+// refund commits a refund and fails the test on error.
 func (w *world) refund(r *ledger.RefundWish) {
 	w.t.Helper()
 	if again, err := w.service.Refund(w.t.Context(), r); err != nil || again {
@@ -33,20 +33,20 @@ func (w *world) refund(r *ledger.RefundWish) {
 	}
 }
 
-// sold is an order that is paid at the card provider and has its tickets.
+// sold returns an issued order that was paid at the card provider.
 func (w *world) sold(quantity int32) (ledger.Order, ledger.Payment) {
 	w.t.Helper()
-	o, p := w.byCard(quantity)
+	o, p := w.cardOrder(quantity)
 	w.pay(p)
 	w.follow(o)
 	return o, p
 }
 
-// pay is what the card provider does and tells when the buyer has paid.
+// pay authorises a payment at the card provider and applies its event.
 func (w *world) pay(p ledger.Payment) {
 	w.t.Helper()
-	w.card.pays(p.ProviderRef, order.PaymentAuthorized, p.Amount)
-	if v := w.told(fact("ok "+p.ProviderRef, order.PaymentAuthorized, p)); v.Code != steps.FactPaid {
+	w.card.setState(p.ProviderRef, order.PaymentAuthorized, p.Amount)
+	if v := w.applyEvent(paymentEvent("ok "+p.ProviderRef, order.PaymentAuthorized, p)); v.Code != steps.FactPaid {
 		w.t.Fatalf("the payment gives %+v", v)
 	}
 }
@@ -58,7 +58,7 @@ func (w *world) follow(o ledger.Order) {
 	}
 }
 
-// balances are the accounts that are not even, as "account currency balance", debits positive.
+// balances formats the non-zero balances as "account currency balance", with debits positive.
 func (w *world) balances() string {
 	w.t.Helper()
 	rows, err := w.ledger.SQL().QueryContext(w.t.Context(), `SELECT a, c, sum(n)
@@ -84,7 +84,7 @@ func (w *world) balances() string {
 	return strings.Join(all, ", ")
 }
 
-// valid counts the tickets of an order that let somebody in.
+// valid returns the number of an order's valid tickets.
 func (w *world) valid(o ledger.Order) (n int) {
 	w.t.Helper()
 	tickets, err := w.service.Tickets(w.t.Context(), o.ID)
@@ -99,7 +99,7 @@ func (w *world) valid(o ledger.Order) (n int) {
 	return n
 }
 
-// settled lets the workers finish, and time pass for calls that have to wait.
+// settled runs the workers and advances the clock until the order reaches want.
 func (w *world) settled(o ledger.Order, want order.State) {
 	w.t.Helper()
 	w.until("the order is "+want.String(), func() bool {
@@ -112,44 +112,45 @@ func TestRefundOfAnOrder(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, p := w.sold(3)
-	w.refund(wish(o))
+	w.refund(refundRequest(o))
 	if s := w.state(o.ID); s != order.Refunding || w.valid(o) != 0 {
 		t.Errorf("the order is %s with %d valid tickets", s, w.valid(o))
 	}
-	w.reconciles() // money and seats are on their way: no break
+	w.reconciles() // a refund in flight is not a discrepancy
 	w.settled(o, order.Refunded)
 	w.until("the seats are free", func() bool { return w.seats(stock.Sold) == 0 })
-	if w.card.sentBack() != p.Amount {
-		t.Errorf("%d of %d was sent back", w.card.sentBack(), p.Amount)
+	if w.card.refunded() != p.Amount {
+		t.Errorf("%d of %d was sent back", w.card.refunded(), p.Amount)
 	}
 	if got := w.balances(); got != "" {
-		t.Errorf("what is left is %s", got)
+		t.Errorf("remaining balances: %s", got)
 	}
 	w.tidy(w.service)
 	w.reconciles()
-	w.opened(10, time.Minute) // the limit of the buyer and the seats are free again
+	w.opened(10, time.Minute) // the seats and the buyer's purchase limit were released
 	var illegal *order.IllegalTransition
-	if _, err := w.service.Refund(t.Context(), wish(o)); !errors.As(err, &illegal) || illegal.From != order.Refunded {
+	if _, err := w.service.Refund(t.Context(), refundRequest(o)); !errors.As(err, &illegal) ||
+		illegal.From != order.Refunded {
 		t.Errorf("another refund gives %v", err)
 	}
 }
 
-func TestRefundOfAPart(t *testing.T) {
+func TestPartialRefund(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, p := w.sold(3)
-	first := wish(o, o.Lines[1].Seat)
+	first := refundRequest(o, o.Lines[1].Seat)
 	w.refund(first)
 	if again, err := w.service.Refund(t.Context(), first); err != nil || !again {
-		t.Errorf("the same wish gives again %v, %v", again, err)
+		t.Errorf("the same request gives again %v, %v", again, err)
 	}
 	other := *first
 	other.Fingerprint = uuid.New()
 	if _, err := w.service.Refund(t.Context(), &other); !errors.Is(err, order.ErrKeyReused) {
-		t.Errorf("another wish under the same id gives %v", err)
+		t.Errorf("a different request with the same ID gives %v", err)
 	}
-	for name, bad := range map[string]*ledger.RefundWish{"the same seat": wish(o, o.Lines[1].Seat),
-		"a foreign seat": wish(o, o.Lines[0].Seat, 5)} {
+	for name, bad := range map[string]*ledger.RefundWish{"the same seat": refundRequest(o, o.Lines[1].Seat),
+		"a foreign seat": refundRequest(o, o.Lines[0].Seat, 5)} {
 		if _, err := w.service.Refund(t.Context(), bad); !errors.Is(err, order.ErrNoLine) {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -157,57 +158,57 @@ func TestRefundOfAPart(t *testing.T) {
 	w.reconciles()
 	w.settled(o, order.Issued)
 	w.until("one seat is free", func() bool { return w.seats(stock.Sold) == 2 })
-	if w.valid(o) != 2 || w.card.sentBack() != p.Amount/3 {
-		t.Errorf("%d valid tickets, %d sent back", w.valid(o), w.card.sentBack())
+	if w.valid(o) != 2 || w.card.refunded() != p.Amount/3 {
+		t.Errorf("%d valid tickets, %d sent back", w.valid(o), w.card.refunded())
 	}
 	w.tidy(w.service)
 	w.reconciles()
-	w.refund(wish(o, o.Lines[0].Seat))
-	w.refund(wish(o)) // the rest, while a part is on its way
+	w.refund(refundRequest(o, o.Lines[0].Seat))
+	w.refund(refundRequest(o)) // the remainder, while a partial refund is in flight
 	w.reconciles()
 	w.settled(o, order.Refunded)
 	w.until("all is free", func() bool { return w.seats(stock.Sold) == 0 })
 	w.tidy(w.service)
-	if w.card.sentBack() != p.Amount || w.balances() != "" {
-		t.Errorf("%d was sent back; what is left is %s", w.card.sentBack(), w.balances())
+	if w.card.refunded() != p.Amount || w.balances() != "" {
+		t.Errorf("%d was refunded; remaining balances: %s", w.card.refunded(), w.balances())
 	}
 	w.reconciles()
 }
 
-// overtaken is a stock in which something else happens just before the first seats are freed.
-type overtaken struct {
-	patient
+// racingStock is a Stock that runs a callback just before the first seats are released.
+type racingStock struct {
+	retryingStock
 	once   sync.Once
 	before func(stock.Command)
 }
 
 // Do implements order.Stock.
-func (o *overtaken) Do(ctx context.Context, cmd stock.Command) (stock.Answer, error) {
+func (o *racingStock) Do(ctx context.Context, cmd stock.Command) (stock.Answer, error) {
 	if cmd.Kind == stock.KindRefund {
 		o.once.Do(func() { o.before(cmd) })
 	}
-	return o.patient.Do(ctx, cmd)
+	return o.retryingStock.Do(ctx, cmd)
 }
 
-// Each refund of an order has all of its refunded seats freed, so two get in each other's way. Neither fails for it.
-func TestRefundsThatMeet(t *testing.T) {
+// Each refund job releases all refunded seats of its order, so two jobs can race. Both must succeed.
+func TestOverlappingRefundsReleaseAllSeats(t *testing.T) {
 	t.Parallel()
 	for name, meanwhile := range map[string]func(*world, ledger.Order, stock.Command) error{
 		"the other has freed a seat": func(w *world, _ ledger.Order, cmd stock.Command) error {
 			cmd.Ask.Seats = cmd.Ask.Seats[:1]
-			_, err := patient{w.node}.Do(w.t.Context(), cmd)
+			_, err := retryingStock{w.node}.Do(w.t.Context(), cmd)
 			return err
 		},
 		"the other is decided": func(w *world, o ledger.Order, _ stock.Command) error {
-			_, err := w.service.Refund(w.t.Context(), wish(o, o.Lines[2].Seat))
+			_, err := w.service.Refund(w.t.Context(), refundRequest(o, o.Lines[2].Seat))
 			return err
 		},
 	} {
 		w := newWorld(t)
 		o, _ := w.sold(3)
 		w.service.Stop()
-		w.refund(wish(o, o.Lines[0].Seat, o.Lines[1].Seat))
-		st := &overtaken{patient: patient{w.node}, before: func(cmd stock.Command) {
+		w.refund(refundRequest(o, o.Lines[0].Seat, o.Lines[1].Seat))
+		st := &racingStock{retryingStock: retryingStock{w.node}, before: func(cmd stock.Command) {
 			if err := meanwhile(w, o, cmd); err != nil {
 				t.Errorf("%s: %v", name, err)
 			}
@@ -222,13 +223,13 @@ func TestRefundsThatMeet(t *testing.T) {
 	}
 }
 
-// A refund of a part may come between the sale and the tickets: each part then knows its own.
+// A partial refund of a paid order issues the tickets first, so that it can void the right ones.
 func TestRefundBeforeTheTickets(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o, p := w.byCard(2)
+	o, p := w.cardOrder(2)
 	w.pay(p)
-	w.refund(wish(o, o.Lines[0].Seat))
+	w.refund(refundRequest(o, o.Lines[0].Seat))
 	w.settled(o, order.Issued)
 	w.until("one seat is free", func() bool { return w.seats(stock.Sold) == 1 })
 	if w.valid(o) != 1 {
@@ -238,27 +239,26 @@ func TestRefundBeforeTheTickets(t *testing.T) {
 	w.reconciles()
 }
 
-// A whole order is refunded before anything was sold or captured: pins are freed, the authorisation is given back,
-// nothing is left in the books.
+// A full refund before the sale and capture releases the pins, voids the authorisation and leaves all balances at zero.
 func TestRefundBeforeTheSale(t *testing.T) {
 	t.Parallel()
 	for _, segments := range []int{1, 2} {
 		w := newWorldOf(t, segments)
 		o, p := w.paying(segments)
 		w.pay(p)
-		w.refund(wish(o))
+		w.refund(refundRequest(o))
 		w.reconciles()
 		w.settled(o, order.Refunded)
 		w.until("all is free", func() bool { return w.seats(stock.Available) == testSeats*segments })
-		if s := w.card.is(p.ProviderRef); s != order.PaymentVoided || w.balances() != "" {
-			t.Errorf("the payment is %s; what is left is %s", s, w.balances())
+		if s := w.card.stateOf(p.ProviderRef); s != order.PaymentVoided || w.balances() != "" {
+			t.Errorf("the payment is %s; remaining balances: %s", s, w.balances())
 		}
 		w.tidy(w.service)
 		w.reconciles()
 	}
 }
 
-// The same when one of two segments had been sold by then: what each gives back to the limits is exactly what it took.
+// If only one of two segments was sold before the refund, each releases exactly its share of the purchase limits.
 func TestRefundInTheMiddleOfTheSale(t *testing.T) {
 	t.Parallel()
 	w := newWorldOf(t, 2)
@@ -266,7 +266,7 @@ func TestRefundInTheMiddleOfTheSale(t *testing.T) {
 	w.pay(p)
 	w.do(stock.Command{Kind: stock.KindSell, Event: w.event.Number, Segment: 1, Hold: o.Hold,
 		Order: o.ID, Attempt: o.Attempt})
-	w.refund(wish(o))
+	w.refund(refundRequest(o))
 	w.reconciles()
 	w.settled(o, order.Refunded)
 	w.until("all is free", func() bool {
@@ -279,24 +279,25 @@ func TestRefundInTheMiddleOfTheSale(t *testing.T) {
 	w.reconciles()
 }
 
-// The provider took the money although we only know of an authorisation: it is sent back, and the books say both.
-func TestRefundOfACaptureThatWeMissed(t *testing.T) {
+// If the provider has captured a payment that the ledger records as authorised, it is refunded and both the capture and
+// the refund are posted.
+func TestRefundOfUnrecordedCapture(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o, p := w.byCard(1)
+	o, p := w.cardOrder(1)
 	w.pay(p)
-	w.card.pays(p.ProviderRef, order.PaymentCaptured, p.Amount)
-	w.refund(wish(o))
+	w.card.setState(p.ProviderRef, order.PaymentCaptured, p.Amount)
+	w.refund(refundRequest(o))
 	w.settled(o, order.Refunded)
-	if w.card.sentBack() != p.Amount || w.balances() != "" {
-		t.Errorf("%d was sent back; what is left is %s", w.card.sentBack(), w.balances())
+	if w.card.refunded() != p.Amount || w.balances() != "" {
+		t.Errorf("%d was refunded; remaining balances: %s", w.card.refunded(), w.balances())
 	}
 	w.until("all is free", func() bool { return w.seats(stock.Available) == testSeats })
 	w.tidy(w.service)
 	w.reconciles()
 }
 
-// 64 goroutines refund one order: one success, and the money goes back once.
+// Of 64 concurrent refunds of one order, one succeeds and the money is refunded once.
 func TestManyRefundsOfOneOrder(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -304,7 +305,7 @@ func TestManyRefundsOfOneOrder(t *testing.T) {
 	var decided atomic.Int32
 	parallel(64, 64, func(int) {
 		var illegal *order.IllegalTransition
-		again, err := w.service.Refund(t.Context(), wish(o))
+		again, err := w.service.Refund(t.Context(), refundRequest(o))
 		switch {
 		case err == nil && !again:
 			decided.Add(1)
@@ -317,19 +318,19 @@ func TestManyRefundsOfOneOrder(t *testing.T) {
 	}
 	w.settled(o, order.Refunded)
 	w.tidy(w.service)
-	if w.card.sentBack() != p.Amount {
-		t.Errorf("%d of %d was sent back", w.card.sentBack(), p.Amount)
+	if w.card.refunded() != p.Amount {
+		t.Errorf("%d of %d was sent back", w.card.refunded(), p.Amount)
 	}
 	w.reconciles()
 }
 
-// A bank says that a refund failed before the worker that sent it has written down that it did: the call that was asked
-// for anew is not the one that is done, and goes out.
-func TestRefundFailsWhileItsCallIsMade(t *testing.T) {
+// The provider reports a refund as failed before the worker has marked its job as done. Completing that job must not
+// cancel the retry.
+func TestRefundFailsWhileJobIsInFlight(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, p := w.sold(1)
-	r := wish(o)
+	r := refundRequest(o)
 	if code, err := w.ledger.RefundDecide(t.Context(), r, w.now()); err != nil || code != ledger.RefundDecided {
 		t.Fatalf("a refund gives %d, %v", code, err)
 	}
@@ -340,9 +341,9 @@ func TestRefundFailsWhileItsCallIsMade(t *testing.T) {
 	if _, err := w.ledger.RefundSent(t.Context(), r.ID, w.now()); err != nil {
 		t.Fatal(err)
 	}
-	f := fact("failed", order.RefundFailed, p)
+	f := paymentEvent("failed", order.RefundFailed, p)
 	f.Refund = r.ID
-	if v := w.told(f); v.Code != steps.FactRefundFailed {
+	if v := w.applyEvent(f); v.Code != steps.FactRefundFailed {
 		t.Errorf("a failure gives %+v", v)
 	}
 	for _, job := range jobs {
@@ -355,21 +356,21 @@ func TestRefundFailsWhileItsCallIsMade(t *testing.T) {
 	w.reconciles()
 	w.set(time.Minute, false)
 	w.tidy(w.service)
-	w.until("it was sent", func() bool { return w.card.sentBack() == p.Amount })
+	w.until("it was sent", func() bool { return w.card.refunded() == p.Amount })
 	w.until("nothing is left", func() bool { return w.balances() == "" })
 }
 
-// A refund that fails is an alarm and is sent again, under another key: before it was said to be sent, and after.
+// A failed refund raises an alarm and is retried with a new idempotency key, whether or not it was reported as sent.
 func TestRefundFails(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, p := w.sold(1)
-	r := wish(o)
+	r := refundRequest(o)
 	w.refund(r)
 	told := func(id, kind string) ledger.FactVerdict {
-		f := fact(id, kind, p)
+		f := paymentEvent(id, kind, p)
 		f.Refund = r.ID
-		return w.told(f)
+		return w.applyEvent(f)
 	}
 	w.settled(o, order.Refunded)
 	calls := func() (waiting []ledger.OutboxCall) {
@@ -403,7 +404,7 @@ func TestRefundFails(t *testing.T) {
 			t.Errorf("it is sent again in %v, want %v", in, pause)
 		}
 		_ = w.service.Tidy(t.Context())
-		if w.card.sentBack() != sent-p.Amount {
+		if w.card.refunded() != sent-p.Amount {
 			t.Errorf("it was sent at once")
 		}
 		w.mu.Lock()
@@ -411,7 +412,7 @@ func TestRefundFails(t *testing.T) {
 		w.mu.Unlock()
 		w.until("it was sent again", func() bool {
 			_ = w.service.Tidy(t.Context())
-			return w.card.sentBack() == sent && len(calls()) == 0 // each time under another key
+			return w.card.refunded() == sent && len(calls()) == 0 // each retry uses a new key
 		})
 	}
 	again(30*time.Second, 2*p.Amount)
@@ -426,32 +427,32 @@ func TestRefundFails(t *testing.T) {
 	w.reconciles()
 }
 
-// What somebody sends back at the provider's own desk is in the books: all of a payment is a refund of its order, a
-// part is for people to explain.
-func TestRefundsThatWeDidNotDecide(t *testing.T) {
+// Refunds made directly at the provider are posted. A full one refunds the order, and a partial one must be assigned by
+// an operator.
+func TestExternalRefundsArePosted(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, p := w.sold(2)
-	w.card.pays(p.ProviderRef, order.PaymentRefunded, p.Amount)
-	if v := w.told(fact("desk", order.PaymentRefunded, p)); v.Code != steps.FactRefundSent {
+	w.card.setState(p.ProviderRef, order.PaymentRefunded, p.Amount)
+	if v := w.applyEvent(paymentEvent("desk", order.PaymentRefunded, p)); v.Code != steps.FactRefundSent {
 		t.Errorf("all of it gives %+v", v)
 	}
 	w.settled(o, order.Refunded)
 	w.tidy(w.service)
 	w.until("the seats are free", func() bool { return w.seats(stock.Sold) == 0 })
-	if w.card.sentBack() != 0 || w.balances() != "" {
-		t.Errorf("%d was sent once more; what is left is %s", w.card.sentBack(), w.balances())
+	if w.card.refunded() != 0 || w.balances() != "" {
+		t.Errorf("%d was sent once more; what is left is %s", w.card.refunded(), w.balances())
 	}
 	w.reconciles()
 	o, p = w.sold(1)
-	f := fact("a part", order.RefundSent, p)
+	f := paymentEvent("a part", order.RefundSent, p)
 	f.Amount, f.Refund = 100, uuid.New()
-	if v := w.told(f); v.Code != steps.FactRefundUnknown {
+	if v := w.applyEvent(f); v.Code != steps.FactRefundUnknown {
 		t.Errorf("a part gives %+v", v)
 	}
 	r, err := reconcile.Run(t.Context(), w.ledger, reconcile.Options{})
 	if err != nil || r.OK {
-		t.Errorf("money that nobody can explain is no break: %v", err)
+		t.Errorf("an unassigned refund is not reported as a discrepancy: %v", err)
 	}
 	if w.state(o.ID) != order.Issued {
 		t.Errorf("the order is %s", w.state(o.ID))
@@ -466,7 +467,7 @@ func (w *world) count(sql string, args ...any) (n int) {
 	return n
 }
 
-// wide is a hold over the first segments, some seats in each.
+// wide returns a multi-segment hold with the same number of seats in each of the first segments.
 func (w *world) wide(segments int, each int32, ttl time.Duration) stock.HoldView {
 	w.t.Helper()
 	req := request()
@@ -488,11 +489,11 @@ func (w *world) wide(segments int, each int32, ttl time.Duration) stock.HoldView
 	return *a.Hold
 }
 
-// paying is an order over some segments, two seats in each, whose payment at the card provider was begun.
+// paying returns an order with two seats per segment and an open payment at the card provider.
 func (w *world) paying(segments int) (ledger.Order, ledger.Payment) {
 	w.t.Helper()
 	if segments == 1 {
-		return w.byCard(2)
+		return w.cardOrder(2)
 	}
 	o := w.orderOf(w.wide(segments, 2, time.Minute))
 	p, _, err := w.service.StartPayment(w.t.Context(), o.ID, uuid.New(), cardName, "/tickets")

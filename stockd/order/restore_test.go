@@ -20,13 +20,13 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// A ledger is restored to a time before a ticket was issued: the ticket is named, and what the edges know is older than
-// what the nodes say now.
-func TestALedgerThatIsRestoredToAnEarlierTime(t *testing.T) {
+// After a restore to a time before a ticket was issued, reconcile reports the ticket, and the nodes' new epochs exceed
+// those that the edges have cached.
+func TestPointInTimeRestore(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
-	folder, archive := openFolder(t), openFolder(t)
-	first, second := filepath.Join(folder, "a"), filepath.Join(folder, "b")
+	dir, archive := postgresDir(t), postgresDir(t)
+	first, second := filepath.Join(dir, "a"), filepath.Join(dir, "b")
 	server := startPostgres(t, pgdev.Options{Dir: first, Archive: archive})
 	if err := server.Copy(ctx, second, true); err == nil || !strings.Contains(err.Error(), "stop it first") {
 		t.Errorf("a running cluster was copied: %v", err)
@@ -75,7 +75,7 @@ func TestALedgerThatIsRestoredToAnEarlierTime(t *testing.T) {
 		!strings.Contains(check.Breaks[0].Row, lost[0].Ticket.String()) {
 		t.Errorf("%+v, %v", check, err)
 	}
-	w.until("the sessions of before are over", func() bool {
+	w.until("the old sessions have expired", func() bool {
 		parts, err := db.Restored(ctx, "ops", "to "+at.String())
 		return err == nil && parts == stock.Partitions
 	})
@@ -85,23 +85,23 @@ func TestALedgerThatIsRestoredToAnEarlierTime(t *testing.T) {
 	}
 }
 
-// A base backup is taken with the real pg_basebackup while tickets are sold, and the server is lost. Restored to the
-// end of the archive nothing is missing; restored to an earlier time, what was sold after it is named with what has
-// become of its seat. From both a node sells again.
+// Takes a backup with pg_basebackup during sales and then kills the server. A restore to the end of the WAL archive
+// loses nothing. After a restore to an earlier time, reconcile reports each lost ticket with the state of its seat.
+// Both copies support new sales.
 func TestBaseBackup(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
-	folder, archive := openFolder(t), openFolder(t)
-	server := startPostgres(t, pgdev.Options{Dir: filepath.Join(folder, "a"), Archive: archive})
+	dir, archive := postgresDir(t), postgresDir(t)
+	server := startPostgres(t, pgdev.Options{Dir: filepath.Join(dir, "a"), Archive: archive})
 	if _, err := ledger.Migrate(ctx, server.DSN("postgres")); err != nil {
 		t.Fatal(err)
 	}
 	w := newWorldAt(t, 1, server.DSN("postgres"))
-	kept := w.outside(w.traded())
+	kept := w.outside(w.populateLedger())
 	for _, to := range []string{"whole", "earlier"} {
-		kept = append(kept, w.soldDuring(func() error { return server.Backup(ctx, filepath.Join(folder, to)) })...)
+		kept = append(kept, w.soldDuring(func() error { return server.Backup(ctx, filepath.Join(dir, to)) })...)
 	}
-	kept = append(kept, w.outside(w.issued(1))...) // after the backups: it comes from the archive
+	kept = append(kept, w.outside(w.issued(1))...) // after the backups, so it is only in the WAL archive
 
 	held := w.opened(1, time.Hour)
 	paying, paid := w.begun(1, time.Hour)
@@ -116,7 +116,7 @@ func TestBaseBackup(t *testing.T) {
 	}
 	for _, p := range []ledger.Payment{later, paid} {
 		w.buyer(p, "success")
-		w.becomes(p.OrderID, order.Issued)
+		w.awaitState(p.OrderID, order.Issued)
 		tickets, err := w.ledger.TicketsOfOrder(ctx, p.OrderID)
 		if err != nil {
 			t.Fatal(err)
@@ -128,16 +128,16 @@ func TestBaseBackup(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.until("all is in the archive", func() bool { return w.archived(server) })
-	if err := server.Kill(); err != nil { // and its disk is lost
+	if err := server.Kill(); err != nil { // its data directory is not used again
 		t.Fatal(err)
 	}
 
-	whole := w.backFrom(pgdev.Options{Dir: filepath.Join(folder, "whole"), RestoreFrom: archive},
+	whole := w.checkRestoredCopy(pgdev.Options{Dir: filepath.Join(dir, "whole"), RestoreFrom: archive},
 		append(kept, lost...), before)
 	if len(whole) != 0 {
 		t.Errorf("restored to the end of the archive: %v", whole)
 	}
-	earlier := w.backFrom(pgdev.Options{Dir: filepath.Join(folder, "earlier"), RestoreFrom: archive, RestoreTo: at},
+	earlier := w.checkRestoredCopy(pgdev.Options{Dir: filepath.Join(dir, "earlier"), RestoreFrom: archive, RestoreTo: at},
 		append(kept, lost...), before)
 	for i, says := range []string{"is free: take it off sale for the holder of the ticket",
 		"is held by hold " + held.Hold.String(), "is being paid for by order " + paying.ID.String()} {
@@ -148,7 +148,7 @@ func TestBaseBackup(t *testing.T) {
 	}
 }
 
-// soldDuring sells one ticket after the other until something is done, a hundred at most.
+// soldDuring sells up to 100 tickets, one at a time, while do runs.
 func (w *world) soldDuring(do func() error) (list []reconcile.OutsideTicket) {
 	w.t.Helper()
 	done := make(chan error, 1)
@@ -170,7 +170,7 @@ func (w *world) soldDuring(do func() error) (list []reconcile.OutsideTicket) {
 	return list
 }
 
-// archived says whether the archive has all that the server wrote before the file that it writes to now.
+// archived reports whether all WAL segments before the current one have been archived.
 func (w *world) archived(server *pgdev.Server) bool {
 	db, err := sql.Open("postgres", server.DSN("postgres"))
 	if err != nil {
@@ -186,9 +186,10 @@ func (w *world) archived(server *pgdev.Server) bool {
 	return all
 }
 
-// backFrom starts a restored copy, asks it for the tickets that people hold, makes it fit for nodes, reconciles it, and
-// sells from it. It gives what is said about the tickets.
-func (w *world) backFrom(options pgdev.Options, tickets []reconcile.OutsideTicket, epoch int64) []reconcile.Break {
+// checkRestoredCopy starts a restored copy, checks the given tickets against it, marks it as restored, reconciles it
+// and sells from it. It returns the discrepancies for the tickets.
+func (w *world) checkRestoredCopy(options pgdev.Options, tickets []reconcile.OutsideTicket,
+	epoch int64) []reconcile.Break {
 	t, ctx := w.t.(*testing.T), w.t.Context()
 	t.Helper()
 	server := startPostgres(t, options)
@@ -204,7 +205,7 @@ func (w *world) backFrom(options pgdev.Options, tickets []reconcile.OutsideTicke
 	if err != nil || check.Rows != int64(len(tickets)) {
 		t.Fatalf("%+v, %v", check, err)
 	}
-	w.until("the sessions of before are over", func() bool {
+	w.until("the old sessions have expired", func() bool {
 		parts, err := db.Restored(ctx, "ops", "a base backup")
 		return err == nil && parts == stock.Partitions
 	})
@@ -219,8 +220,8 @@ func (w *world) backFrom(options pgdev.Options, tickets []reconcile.OutsideTicke
 	return check.Breaks
 }
 
-// lastEpoch ends service and node, after some starts in which the partition gets epochs that the restored ledger knows
-// nothing of; it gives the last.
+// lastEpoch restarts the node several times to raise the partition's epoch beyond that in the backup. It stops the
+// service and the node, and returns the last epoch.
 func (w *world) lastEpoch() int64 {
 	w.t.Helper()
 	w.service.Stop()
@@ -238,18 +239,18 @@ func (w *world) lastEpoch() int64 {
 	return last.Epoch
 }
 
-// openFolder is a folder that the user of a private Postgres can write to; its path is short, for sockets.
-func openFolder(t *testing.T) string {
+// postgresDir returns a directory that the Postgres process can write to, with a path short enough for sockets.
+func postgresDir(t *testing.T) string {
 	t.Helper()
-	folder, err := os.MkdirTemp("", "restore") //nolint:usetesting // the path of t.TempDir is too long for a socket
+	dir, err := os.MkdirTemp("", "restore") //nolint:usetesting // the path of t.TempDir is too long for a socket
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = os.RemoveAll(folder) })
-	if err := os.Chmod(folder, 0o777); err != nil { //nolint:gosec // another user's server writes there
+	t.Cleanup(func() { _ = os.RemoveAll(dir) })
+	if err := os.Chmod(dir, 0o777); err != nil { //nolint:gosec // another user's server writes there
 		t.Fatal(err)
 	}
-	return folder
+	return dir
 }
 
 func startPostgres(t *testing.T, options pgdev.Options) *pgdev.Server {
@@ -257,12 +258,12 @@ func startPostgres(t *testing.T, options pgdev.Options) *pgdev.Server {
 	return testkit.StartPostgres(t, options)
 }
 
-// issued is an order that was paid, with its tickets.
+// issued pays a new order and returns its tickets.
 func (w *world) issued(quantity int32) []ledger.Ticket {
 	w.t.Helper()
 	o, p := w.begun(quantity, time.Minute)
 	w.buyer(p, "success")
-	w.becomes(o.ID, order.Issued)
+	w.awaitState(o.ID, order.Issued)
 	tickets, err := w.ledger.TicketsOfOrder(w.t.Context(), o.ID)
 	if err != nil || len(tickets) != int(quantity) {
 		w.t.Fatalf("%d tickets, %v", len(tickets), err)
@@ -270,7 +271,7 @@ func (w *world) issued(quantity int32) []ledger.Ticket {
 	return tickets
 }
 
-// outside are tickets as their codes tell them.
+// outside converts tickets to the data that their codes contain.
 func (w *world) outside(tickets []ledger.Ticket) (list []reconcile.OutsideTicket) {
 	w.t.Helper()
 	for _, ticket := range tickets {
@@ -283,7 +284,7 @@ func (w *world) outside(tickets []ledger.Ticket) (list []reconcile.OutsideTicket
 	return list
 }
 
-// servesAgain starts a node on a restored ledger, whose routes have to win over those that were told before.
+// servesAgain starts a node on a restored ledger and checks that its epoch exceeds before, so that its routes win.
 func (w *world) servesAgain(dsn string, before int64) {
 	w.t.Helper()
 	n := startLoneNode(w.t, dsn)

@@ -18,11 +18,10 @@ import (
 	"ticketrush/stockd/payment/sandbox"
 )
 
-// What is personal in the trade of these tests: the client's address, the pseudonym, a holder's name, where the bank
-// sends the buyer back to.
+// The personal data in these tests: client IP address, pseudonym, holder's name and return URL.
 var personal = []string{"192.0.2.1", pseudonyms.Buyer("ada@example.org", ""), "Ada Lovelace", "/tickets/of-ada"}
 
-// named is an issued order of two seats with a holder's name.
+// named returns an issued order of two seats, one of which has a holder's name.
 func (w *world) named() uuid.UUID {
 	w.t.Helper()
 	o := w.opened(2, time.Minute)
@@ -31,7 +30,7 @@ func (w *world) named() uuid.UUID {
 		w.t.Fatal(err)
 	}
 	w.buyer(p, "success")
-	w.becomes(o.ID, order.Issued)
+	w.awaitState(o.ID, order.Issued)
 	tickets, err := w.ledger.TicketsOfOrder(w.t.Context(), o.ID)
 	if err != nil {
 		w.t.Fatal(err)
@@ -44,13 +43,13 @@ func (w *world) named() uuid.UUID {
 	return o.ID
 }
 
-// dumped is everything that the ledger has, as text.
+// dumped returns the entire content of the ledger as text.
 func (w *world) dumped() string {
 	w.t.Helper()
 	return string(pgTool(w.t, nil, "pg_dump", "--data-only", "--schema=ledger", "--dbname="+w.dsn))
 }
 
-// appendOnly are sums over all rows of the tables that nobody may change.
+// appendOnly returns a checksum of each append-only table.
 func (w *world) appendOnly() map[string]string {
 	w.t.Helper()
 	sums := map[string]string{}
@@ -67,15 +66,15 @@ func (w *world) appendOnly() map[string]string {
 	return sums
 }
 
-// After an erasure nothing personal of the order is anywhere in the ledger, what another buyer has is untouched, and so
-// is every row that is hashed or append-only: the chain and the books add up as before.
+// Erasure removes all personal data of an order. It changes neither other buyers' data nor hashed or append-only rows,
+// so the hash chain and the accounts still verify.
 func TestErase(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	id := w.named()
 	for _, text := range personal {
 		if !strings.Contains(w.dumped(), text) {
-			t.Fatalf("the trade has no %q: the test shows nothing", text)
+			t.Fatalf("the fixture does not contain %q, so the test proves nothing", text)
 		}
 	}
 	before := w.appendOnly()
@@ -116,8 +115,8 @@ func TestErase(t *testing.T) {
 	}
 }
 
-// What is past its time ends in bounded portions, and nothing else does; the key that made a hold stays with it, for it
-// would make the same hold again.
+// Retention removes only expired data, in bounded batches. It keeps the idempotency key of a hold, because a replay
+// would otherwise create the hold again.
 func TestRetention(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -162,7 +161,7 @@ func TestRetention(t *testing.T) {
 	w.reconciles()
 }
 
-// Each kind has a time of its own, and ends by it alone; without a word it is what docs/operate/privacy.md says.
+// Each kind of data expires according to its own retention period only.
 func TestRetentionTimes(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -193,7 +192,7 @@ func TestRetentionTimes(t *testing.T) {
 	}
 }
 
-// A service whose configuration says nothing keeps what it keeps as long as docs/operate/privacy.md says.
+// The default retention periods match docs/operate/privacy.md.
 func TestRetentionDefaults(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -238,7 +237,7 @@ func (w *world) rowsOf(table string) (n int) {
 	return n
 }
 
-// Rows are deleted in one file only, and from these tables only: none of them is hashed.
+// Only retention.sql deletes rows, and only from the listed tables, none of which is hashed.
 func TestOnlyRetentionDeletes(t *testing.T) {
 	t.Parallel()
 	may := []string{"idempotency", "mails", "outbox", "payment_event_bodies"}

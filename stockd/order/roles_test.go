@@ -15,8 +15,8 @@ import (
 	"ticketrush/stockd/order"
 )
 
-// loginWith makes a login with these roles and nothing else, and gives the connection string with it.
-func loginWith(t *testing.T, d *pgdev.Database, roles ...string) string {
+// createUser creates a database user with only the given roles and returns its connection string.
+func createUser(t *testing.T, d *pgdev.Database, roles ...string) string {
 	t.Helper()
 	name := "login_" + strings.ReplaceAll(uuid.NewString(), "-", "")
 	for _, statement := range []string{"CREATE ROLE " + name + " LOGIN",
@@ -29,12 +29,11 @@ func loginWith(t *testing.T, d *pgdev.Database, roles ...string) string {
 	return strings.Replace(d.DSN, "user=postgres", "user="+name, 1)
 }
 
-// TestNodeSellsWithItsRolesOnly: a node whose login has the roles of stock and checkout holds, takes money, sells,
-// issues, gives back, tidies, and erases.
+// The stock and checkout roles are sufficient for holds, payments, issuing, refunds, background work and erasure.
 func TestNodeSellsWithItsRolesOnly(t *testing.T) {
 	t.Parallel()
 	d := ledgertest.Database(t)
-	w := newWorldAt(t, 2, loginWith(t, d, "ledger_stockd", "ledger_checkout"))
+	w := newWorldAt(t, 2, createUser(t, d, "ledger_stockd", "ledger_checkout"))
 	o, p := w.begun(2, time.Minute)
 	w.buyer(p, "success")
 	w.isIssued(o.ID)
@@ -42,14 +41,14 @@ func TestNodeSellsWithItsRolesOnly(t *testing.T) {
 	deskWithRoles(t, w)
 	declined, p := w.begun(1, time.Minute)
 	w.buyer(p, "decline")
-	w.becomes(declined.ID, order.PendingPayment)
+	w.awaitState(declined.ID, order.PendingPayment)
 	back, _ := w.sold(2)
-	w.refund(wish(back))
+	w.refund(refundRequest(back))
 	w.tidy(w.service)
 	w.settled(back, order.Refunded)
 	w.set(400*24*time.Hour, false)
 	if err := w.service.Retain(t.Context()); err != nil {
-		t.Errorf("end what is past its time: %v", err)
+		t.Errorf("retention: %v", err)
 	}
 	if _, err := w.ledger.Erase(t.Context(), o.ID, "ops", true, w.now()); err != nil {
 		t.Errorf("erase: %v", err)
@@ -65,7 +64,7 @@ func TestNodeSellsWithItsRolesOnly(t *testing.T) {
 		t.Errorf("make invoices: %d, %v", made, err)
 	}
 	w.set(0, false)
-	auditor, err := ledger.Open(t.Context(), loginWith(t, d, "ledger_audit"), ledger.Options{AllowNoFsync: true})
+	auditor, err := ledger.Open(t.Context(), createUser(t, d, "ledger_audit"), ledger.Options{AllowNoFsync: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -88,7 +87,7 @@ func TestNodeSellsWithItsRolesOnly(t *testing.T) {
 	}
 }
 
-// ticketsWithRoles: names, transfers, check-ins and documents need no right beyond those.
+// ticketsWithRoles checks that naming, transfers, check-ins and invoices need no further privileges.
 func ticketsWithRoles(t *testing.T, w *world) {
 	t.Helper()
 	w.rules(ledger.TicketRules{Names: "optional", NameChanges: 1, Transfers: 1})

@@ -15,7 +15,7 @@ import (
 	"ticketrush/stockd/payment/sandbox"
 )
 
-// facts counts the facts of a kind that the ledger has of the sandbox's payments.
+// facts returns the number of stored sandbox events of a kind.
 func (w *world) facts(kind string) (n int) {
 	w.t.Helper()
 	if err := w.ledger.SQL().QueryRowContext(w.t.Context(),
@@ -25,7 +25,7 @@ func (w *world) facts(kind string) (n int) {
 	return n
 }
 
-// A bank that takes its time: it is not done before, and says so when it is. What it is at cannot be voided meanwhile.
+// A slow authorisation completes only after its delay and then sends a webhook. It cannot be voided in the meantime.
 func TestSlowBank(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -35,29 +35,29 @@ func TestSlowBank(t *testing.T) {
 		t.Errorf("the bank says %s at once", got)
 	}
 	if err := w.bank.Void(t.Context(), p.ProviderRef); err == nil || errors.Is(err, order.ErrDeclined) {
-		t.Errorf("the void of a payment that is being authorised gives %v: not a no for good", err)
+		t.Errorf("voiding a payment that is being authorised gives %v, want a retryable error", err)
 	}
-	w.buyer(p, paypage.ActionDecline) // too late: it is decided
+	w.buyer(p, paypage.ActionDecline) // ignored, because the buyer has already paid
 	w.tidy(w.service)
 	if got := w.state(o.ID); got != order.Paying {
 		t.Fatalf("the order is %s before the bank is done", got)
 	}
 	w.set(5*time.Second, false)
 	w.tidy(w.service)
-	w.becomes(o.ID, order.Issued)
+	w.awaitState(o.ID, order.Issued)
 	w.reconciles()
 }
 
-// A bank that is done after the shop's deadline: the shop expires the order, the void is not possible yet, and the
-// money does not stay.
+// If the authorisation completes after the deadline, the order expires and the void fails at first. The payment must
+// end up either reversed or with seats.
 func TestLateBank(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, p := w.begun(1, time.Minute)
 	w.buyer(p, paypage.ActionLate)
-	w.set(time.Minute+time.Second, false) // the attempt's time is over; the bank is not done
-	_ = w.service.Tidy(t.Context())       // the void is refused
-	w.becomes(o.ID, order.Expired)
+	w.set(time.Minute+time.Second, false) // past the deadline, but the authorisation is still pending
+	_ = w.service.Tidy(t.Context())       // the void fails
+	w.awaitState(o.ID, order.Expired)
 	w.set(2*time.Minute, false)
 	_ = w.service.Tidy(t.Context())
 	w.until("the bank tells that it was paid", func() bool { return w.facts(order.PaymentAuthorized) == 1 })
@@ -69,57 +69,58 @@ func TestLateBank(t *testing.T) {
 	w.reconciles()
 }
 
-// A bank that takes the money a second time, as a payment that the shop never made: that one goes back.
-func TestBankTakesTwice(t *testing.T) {
+// If the provider charges a second time under an unknown reference, that payment is refunded.
+func TestDuplicateChargeIsRefunded(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, p := w.begun(1, time.Minute)
 	w.buyer(p, paypage.ActionTwice)
-	w.becomes(o.ID, order.Issued)
+	w.awaitState(o.ID, order.Issued)
 	again := p
 	again.ProviderRef += "-again"
 	if got := w.bankState(again); got != order.PaymentCaptured {
 		t.Fatalf("the second payment is %s", got)
 	}
-	w.reconciles() // 2900 owes it
+	w.reconciles() // posted to the suspense account 2900
 	w.set(time.Minute, false)
 	w.tidy(w.service)
-	w.bankBecomes(again, order.PaymentRefunded)
+	w.awaitBankState(again, order.PaymentRefunded)
 	if got := w.bankState(p); got != order.PaymentCaptured {
 		t.Errorf("the first payment is %s", got)
 	}
 	w.reconciles()
 }
 
-// A bank that declines and changes its mind when the buyer has paid otherwise.
-func TestBankChangesItsMind(t *testing.T) {
+// A declined payment succeeds after the buyer has paid with another one.
+func TestDeclinedPaymentSucceedsLater(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, p := w.begun(1, time.Minute)
 	w.buyer(p, paypage.ActionDecline)
-	w.becomes(o.ID, order.PendingPayment)
+	w.awaitState(o.ID, order.PendingPayment)
 	q, _, err := w.service.StartPayment(t.Context(), o.ID, uuid.New(), sandbox.Name, "/tickets")
 	if err != nil {
 		t.Fatal(err)
 	}
 	w.buyer(q, paypage.ActionSuccess)
-	w.becomes(o.ID, order.Issued)
+	w.awaitState(o.ID, order.Issued)
 	w.buyer(p, paypage.ActionAfterAll)
 	w.tidy(w.service)
-	w.bankBecomes(p, order.PaymentVoided)
+	w.awaitBankState(p, order.PaymentVoided)
 	if got := w.bankState(q); got != order.PaymentCaptured {
 		t.Errorf("the payment that pays is %s", got)
 	}
 	w.reconciles()
 }
 
-// The sandbox's books of refunds: parts up to the whole, each once, refused or failed as its page was told.
+// The sandbox allows partial refunds up to the captured amount, deduplicates them, and declines or fails them as
+// selected on its page.
 func TestSandboxRefunds(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, p := w.begun(2, time.Minute)
 	w.buyer(p, paypage.ActionSuccess)
-	w.becomes(o.ID, order.Issued)
+	w.awaitState(o.ID, order.Issued)
 	refund := func(id uuid.UUID, amount int64, want error) {
 		t.Helper()
 		if err := w.bank.Refund(t.Context(), p.ProviderRef, id, amount); !wraps(err, want) {
@@ -134,9 +135,9 @@ func TestSandboxRefunds(t *testing.T) {
 	}
 	part, rest := uuid.New(), uuid.New()
 	refund(part, 5320, nil)
-	refund(part, 5320, nil) // the same
+	refund(part, 5320, nil) // a replay
 	refunded(5320)
-	refund(uuid.New(), 5321, order.ErrDeclined) // more than is left
+	refund(uuid.New(), 5321, order.ErrDeclined) // more than remains
 	refund(uuid.New(), 0, order.ErrDeclined)
 	w.buyer(p, paypage.ActionRefuseRefunds)
 	refund(rest, 5320, order.ErrDeclined)
@@ -144,7 +145,7 @@ func TestSandboxRefunds(t *testing.T) {
 	refund(rest, 5320, nil)
 	refunded(5320)
 	w.buyer(p, paypage.ActionSendRefunds)
-	refund(rest, 5320, nil) // the one that failed is tried anew
+	refund(rest, 5320, nil) // retry of the failed refund
 	refunded(10640)
 	if got := w.bankState(p); got != order.PaymentRefunded {
 		t.Errorf("the payment is %s", got)
@@ -160,14 +161,14 @@ func TestSandboxRefunds(t *testing.T) {
 	})
 }
 
-// A dispute is opened once, and decided once.
+// The sandbox opens and closes a dispute at most once.
 func TestSandboxDisputes(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, p := w.begun(1, time.Minute)
-	w.buyer(p, paypage.ActionDispute) // nothing was taken yet
+	w.buyer(p, paypage.ActionDispute) // not captured yet
 	w.buyer(p, paypage.ActionSuccess)
-	w.becomes(o.ID, order.Issued)
+	w.awaitState(o.ID, order.Issued)
 	w.buyer(p, paypage.ActionDisputeLost) // nothing is disputed yet
 	for range 2 {
 		w.buyer(p, paypage.ActionDispute)
@@ -181,13 +182,13 @@ func TestSandboxDisputes(t *testing.T) {
 	}
 }
 
-// The page shows what the bank may do with a payment, and stays when it is done.
-func TestPayPageOfATakenPayment(t *testing.T) {
+// The page of a captured payment offers the provider's actions, and an action redirects back to it.
+func TestPayPageOfCapturedPayment(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, p := w.begun(1, time.Minute)
 	w.buyer(p, paypage.ActionSuccess)
-	w.becomes(o.ID, order.Issued)
+	w.awaitState(o.ID, order.Issued)
 	if err := w.bank.Refund(t.Context(), p.ProviderRef, uuid.New(), 1234); err != nil {
 		t.Fatal(err)
 	}
@@ -207,7 +208,7 @@ func TestPayPageOfATakenPayment(t *testing.T) {
 	}
 }
 
-// wraps says whether an error is, or is none.
+// wraps reports whether err matches want, which may be nil.
 func wraps(err, want error) bool {
 	if want == nil {
 		return err == nil

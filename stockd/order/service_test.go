@@ -28,7 +28,7 @@ func TestFromHoldToTickets(t *testing.T) {
 		t.Fatal("an order with a payment is not paying")
 	}
 	w.buyer(p, "success")
-	w.becomes(o.ID, order.Issued)
+	w.awaitState(o.ID, order.Issued)
 	tickets, err := w.service.Tickets(t.Context(), o.ID)
 	if err != nil || len(tickets) != 3 {
 		t.Fatalf("%d tickets, %v", len(tickets), err)
@@ -60,30 +60,30 @@ func TestDeclineThenPay(t *testing.T) {
 	w := newWorld(t)
 	o, p := w.begun(2, time.Minute)
 	w.buyer(p, "decline")
-	w.becomes(o.ID, order.PendingPayment)
+	w.awaitState(o.ID, order.PendingPayment)
 	q, again, err := w.service.StartPayment(t.Context(), o.ID, uuid.New(), sandbox.Name, "/tickets")
 	if err != nil || again || q.ID == p.ID || q.Attempt != 2 {
 		t.Fatalf("second attempt: %+v again %v, %v", q, again, err)
 	}
 	w.buyer(q, "success")
-	w.becomes(o.ID, order.Issued)
+	w.awaitState(o.ID, order.Issued)
 	w.reconciles()
 }
 
-func TestThreeAttemptsAreEnough(t *testing.T) {
+func TestFourthAttemptIsRejected(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, p := w.begun(1, time.Minute)
 	for range 2 {
 		w.buyer(p, "decline")
-		w.becomes(o.ID, order.PendingPayment)
+		w.awaitState(o.ID, order.PendingPayment)
 		var err error
 		if p, _, err = w.service.StartPayment(t.Context(), o.ID, uuid.New(), sandbox.Name, "/"); err != nil {
 			t.Fatal(err)
 		}
 	}
 	w.buyer(p, "decline")
-	w.becomes(o.ID, order.PendingPayment)
+	w.awaitState(o.ID, order.PendingPayment)
 	_, _, err := w.service.StartPayment(t.Context(), o.ID, uuid.New(), sandbox.Name, "/")
 	if !errors.Is(err, order.ErrAttempts) {
 		t.Fatalf("a fourth attempt gives %v", err)
@@ -91,9 +91,9 @@ func TestThreeAttemptsAreEnough(t *testing.T) {
 	w.reconciles()
 }
 
-// Found by chaos: a node that was stopped for seconds carried out a request that its client had sent again to another
-// node long ago, whose attempt had failed by then. It began another attempt, and the client could not cancel.
-func TestALateCopyBeginsNoOtherAttempt(t *testing.T) {
+// A node that was paused processes a request that the client has already retried elsewhere, and whose attempt has
+// failed. It must not begin another attempt, which would keep the client from cancelling.
+func TestDelayedDuplicateBeginsNoAttempt(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o := w.opened(2, time.Minute)
@@ -103,7 +103,7 @@ func TestALateCopyBeginsNoOtherAttempt(t *testing.T) {
 		t.Fatalf("again %v, %v", again, err)
 	}
 	w.buyer(p, "decline")
-	w.becomes(o.ID, order.PendingPayment)
+	w.awaitState(o.ID, order.PendingPayment)
 	late, again, err := w.service.StartPayment(t.Context(), o.ID, key, sandbox.Name, "/")
 	if err != nil || !again || late.ID != p.ID || w.state(o.ID) != order.PendingPayment {
 		t.Errorf("%v, again %v, %v; the order is %v", late.ID, again, err, w.state(o.ID))
@@ -139,66 +139,66 @@ func TestCancelFreesTheSeats(t *testing.T) {
 	}
 }
 
-func TestTheHoldsEndEndsTheOrder(t *testing.T) {
+func TestOrderExpiresWithHold(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o := w.opened(2, 3*time.Second)
-	w.becomes(o.ID, order.Expired)
+	w.awaitState(o.ID, order.Expired)
 	w.reconciles()
 }
 
-// While an order is being paid its seats stay, however long ago the hold's deadline was.
+// Pinned seats stay reserved after the hold's deadline.
 func TestPinnedSeatsOutliveTheHold(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, p := w.begun(2, 3*time.Second)
-	other := w.opened(1, 3*time.Second) // expires in the meantime: so the deadline of the first has passed as well
-	w.becomes(other.ID, order.Expired)
+	other := w.opened(1, 3*time.Second) // when this one expires, the first hold's deadline has passed too
+	w.awaitState(other.ID, order.Expired)
 	w.buyer(p, "success")
-	w.becomes(o.ID, order.Issued)
+	w.awaitState(o.ID, order.Issued)
 	w.reconciles()
 }
 
-func TestPayingAfterTheEndGivesTheMoneyBack(t *testing.T) {
+func TestPaymentAfterExpiryIsReversed(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, p := w.begun(2, time.Minute)
-	w.set(0, true) // the bank's word is lost
+	w.set(0, true) // drop webhooks
 	w.buyer(p, "decline")
 	w.set(2*time.Minute, false)
 	w.tidy(w.service)
-	w.becomes(o.ID, order.Expired)
-	// Now the bank says that it was paid after all: a message for an order that has ended.
+	w.awaitState(o.ID, order.Expired)
+	// The provider now reports a success for the ended order.
 	body, _ := json.Marshal(map[string]any{"id": "late", "payment": p.ProviderRef, "type": "authorized",
 		"amount": p.Amount, "currency": "EUR", "at": w.now().Unix()})
 	if err := w.bank.Send(t.Context(), w.shop.URL, body, w.now()); err != nil {
 		t.Fatal(err)
 	}
 	w.tidy(w.service)
-	w.bankBecomes(p, order.PaymentVoided)
+	w.awaitBankState(p, order.PaymentVoided)
 	if w.state(o.ID) != order.Expired {
 		t.Errorf("the order is %s", w.state(o.ID))
 	}
 	w.reconciles()
 }
 
-func TestOverdueAsksTheBank(t *testing.T) {
+func TestOverduePollsProvider(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, p := w.begun(2, time.Minute)
 	w.set(0, true)
-	w.buyer(p, "success") // the bank has the money, the shop does not know
+	w.buyer(p, "success") // paid, but the webhook is dropped
 	if w.state(o.ID) != order.Paying {
 		t.Fatal("a lost message changed the order")
 	}
 	w.set(2*time.Minute, false)
 	w.tidy(w.service)
-	w.becomes(o.ID, order.Issued)
+	w.awaitState(o.ID, order.Issued)
 	w.reconciles()
 }
 
-// A buyer who has opened the pages of two banks may pay at either: at the end both are asked.
-func TestOverdueAsksEachBank(t *testing.T) {
+// A buyer may have open payments at two providers, so both are queried at the deadline.
+func TestOverduePollsEachProvider(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, p := w.begun(2, time.Minute)
@@ -206,24 +206,24 @@ func TestOverdueAsksEachBank(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.card.pays(second.ProviderRef, order.PaymentAuthorized, second.Amount) // and its message is lost
+	w.card.setState(second.ProviderRef, order.PaymentAuthorized, second.Amount) // no webhook is sent
 	w.set(2*time.Minute, false)
 	w.tidy(w.service)
-	w.becomes(o.ID, order.Issued)
-	if first, second := w.bankState(p), w.card.is(second.ProviderRef); first != order.PaymentCreated ||
+	w.awaitState(o.ID, order.Issued)
+	if first, second := w.bankState(p), w.card.stateOf(second.ProviderRef); first != order.PaymentCreated ||
 		second != order.PaymentCaptured {
 		t.Errorf("the first payment is %s, the second %s", first, second)
 	}
 	w.reconciles()
 }
 
-// The same message twice, at once and later, is one sale.
+// Duplicates of a webhook, concurrent or later, result in one sale.
 func TestDoubleWebhook(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, p := w.begun(1, time.Minute)
 	w.buyer(p, "double")
-	w.becomes(o.ID, order.Issued)
+	w.awaitState(o.ID, order.Issued)
 	w.reconciles()
 }
 
@@ -239,10 +239,10 @@ func TestForgedWebhooks(t *testing.T) {
 	body, _ := json.Marshal(map[string]any{"id": "x", "payment": p.ProviderRef, "type": "authorized", "amount": p.Amount,
 		"currency": "EUR", "at": now.Unix()})
 	if err := other.Send(t.Context(), w.shop.URL, body, now); err == nil {
-		t.Error("a message with another secret is taken")
+		t.Error("a webhook signed with another secret was accepted")
 	}
 	if err := w.bank.Send(t.Context(), w.shop.URL, body, now.Add(-time.Hour)); err == nil {
-		t.Error("a message of an hour ago is taken")
+		t.Error("an hour-old webhook was accepted")
 	}
 	for name, header := range map[string]string{"none": "", "no mac": "t=1", "not hex": "t=1,v1=zz",
 		"no number": "t=x,v1=00"} {
@@ -271,16 +271,16 @@ func TestWrongAmountAndUnknownPayments(t *testing.T) {
 			change(m)
 			body, _ := json.Marshal(m)
 			if err := w.bank.Send(t.Context(), w.shop.URL, body, time.Now()); err != nil {
-				t.Fatal("a signed fact is refused:", err)
+				t.Fatal("a signed event was rejected:", err)
 			}
 			w.tidy(w.service)
-			w.bankBecomes(p, order.PaymentVoided)
+			w.awaitBankState(p, order.PaymentVoided)
 			if w.state(o.ID) != order.Paying {
 				t.Errorf("the order is %s", w.state(o.ID))
 			}
 			w.set(2*time.Minute, false)
 			w.tidy(w.service)
-			w.becomes(o.ID, order.Expired)
+			w.awaitState(o.ID, order.Expired)
 			w.reconciles()
 		})
 	}
@@ -288,12 +288,12 @@ func TestWrongAmountAndUnknownPayments(t *testing.T) {
 	body := fmt.Appendf(nil, `{"id":"y","payment":"sbx_unknown","type":"authorized","amount":1,"currency":"EUR","at":%d}`,
 		time.Now().Unix())
 	if err := w.bank.Send(t.Context(), w.shop.URL, body, time.Now()); err != nil {
-		t.Error("a signed fact about an unknown payment is refused:", err)
+		t.Error("a signed event for an unknown payment was rejected:", err)
 	}
 }
 
-// A crash between any two steps: a service that knows nothing of what was begun finishes it.
-func TestAnotherServiceFinishes(t *testing.T) {
+// After a crash between any two steps, a new service completes the order.
+func TestNewServiceResumesAfterCrash(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	ctx := t.Context()
@@ -307,13 +307,13 @@ func TestAnotherServiceFinishes(t *testing.T) {
 	if err != nil || !again {
 		t.Fatalf("going on after pay_start: again %v, %v", again, err)
 	}
-	// After the decision, before anything follows: the first service is gone.
+	// After the order is marked paid, before the sale.
 	w.service.Stop()
 	w.set(0, true)
 	w.buyer(p, "success")
 	w.set(0, false)
 	second := w.newService()
-	if v := w.told(fact("first", order.PaymentAuthorized, p)); v.Code != steps.FactPaid || v.Order != o.ID {
+	if v := w.applyEvent(paymentEvent("first", order.PaymentAuthorized, p)); v.Code != steps.FactPaid || v.Order != o.ID {
 		t.Fatalf("the fact of a payment gives %+v", v)
 	}
 	if w.state(o.ID) != order.Paid {
@@ -332,8 +332,7 @@ func TestAnotherServiceFinishes(t *testing.T) {
 	w.reconciles()
 }
 
-// A payment has failed, and whoever should have given its pins back has crashed: a cancellation is not refused for
-// that, it gives them back itself.
+// A crash after a failed payment has left the seats pinned. Cancel unpins them and succeeds.
 func TestCancelWithLoosePins(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -349,21 +348,20 @@ func TestCancelWithLoosePins(t *testing.T) {
 	w.reconciles()
 }
 
-// A request to pay that was stuck for so long that its client has sent it again, and has seen that payment fail, begins
-// no attempt of its own.
-func TestALateRequestToPayBeginsNothing(t *testing.T) {
+// A request older than AskedMax begins no attempt, because its client may have retried it and seen that payment fail.
+func TestStalePayRequestBeginsNoAttempt(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o := w.opened(1, time.Minute)
 	w.mu.Lock()
-	w.limp = 3 * time.Second
+	w.clockStep = 3 * time.Second
 	w.mu.Unlock()
 	if _, _, err := w.service.StartPayment(t.Context(), o.ID, uuid.New(), sandbox.Name, "/"); !errors.Is(err,
 		order.ErrBusy) {
 		t.Errorf("a late request gives %v", err)
 	}
 	w.mu.Lock()
-	w.clock, w.limp = 0, 0
+	w.clock, w.clockStep = 0, 0
 	w.mu.Unlock()
 	if after, err := w.service.Get(t.Context(), o.ID); err != nil || after.Attempt != 0 {
 		t.Errorf("attempt %d, %v", after.Attempt, err)
@@ -371,8 +369,8 @@ func TestALateRequestToPayBeginsNothing(t *testing.T) {
 	w.reconciles()
 }
 
-// A pin that was left behind by a crash after pay_fail is undone.
-func TestLoosePinsAreUndone(t *testing.T) {
+// The sweep removes pins that a crash after pay_fail left behind.
+func TestStalePinsAreRemoved(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, _ := w.begun(2, time.Minute)
@@ -387,23 +385,22 @@ func TestLoosePinsAreUndone(t *testing.T) {
 	w.reconciles()
 }
 
-// A bank that does not wait says that it has the money before the seats are pinned: it goes back. When the bank is
-// asked again and has it still, with the seats pinned by now, it pays nothing any more, or the buyer would have seats
-// and the money too.
-func TestMoneyThatGoesBackPaysNothing(t *testing.T) {
+// A payment that is captured before the seats are pinned is refunded. It must not pay the order once the seats are
+// pinned, or the buyer would get both the seats and the refund.
+func TestReversedPaymentCannotPayOrder(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o, p := w.byCard(2)
+	o, p := w.cardOrder(2)
 	w.exec(`UPDATE ledger.seats SET attempt = 99 WHERE order_id = $1`, o.ID)
-	w.card.pays(p.ProviderRef, order.PaymentCaptured, p.Amount)
-	if v := w.told(fact("too early", order.PaymentCaptured, p)); v.Code != steps.FactNotPinned {
+	w.card.setState(p.ProviderRef, order.PaymentCaptured, p.Amount)
+	if v := w.applyEvent(paymentEvent("too early", order.PaymentCaptured, p)); v.Code != steps.FactNotPinned {
 		t.Fatalf("money before the pins gives %+v", v)
 	}
 	w.exec(`UPDATE ledger.seats SET attempt = 1 WHERE order_id = $1`, o.ID)
 	for name, facts := range map[string][]string{"alone": {"asked"}, "together": {"asked again", "and again"}} {
 		var list []ledger.PaymentFact
 		for _, id := range facts {
-			list = append(list, fact(id, order.PaymentCaptured, p))
+			list = append(list, paymentEvent(id, order.PaymentCaptured, p))
 		}
 		verdicts, err := w.ledger.PaymentTake(t.Context(), list, w.now())
 		if err != nil || verdicts[0].Code != steps.FactNotPaying {
@@ -415,7 +412,7 @@ func TestMoneyThatGoesBackPaysNothing(t *testing.T) {
 	}
 	w.set(time.Hour, false)
 	w.settled(o, order.Expired)
-	w.until("the money is back", func() bool { return w.card.kept(p.ProviderRef) == 0 })
+	w.until("the money is back", func() bool { return w.card.balance(p.ProviderRef) == 0 })
 	w.reconciles()
 }
 
@@ -433,10 +430,10 @@ func TestDecideNeedsEverySeatPinned(t *testing.T) {
 	if err := w.ledger.PaymentInsert(ctx, p); err != nil {
 		t.Fatal(err)
 	}
-	if v := w.told(fact("1", order.PaymentAuthorized, p)); v.Code != steps.FactNotPinned || v.Again {
+	if v := w.applyEvent(paymentEvent("1", order.PaymentAuthorized, p)); v.Code != steps.FactNotPinned || v.Again {
 		t.Fatalf("deciding without pins gives %+v", v)
 	}
-	if v := w.told(fact("1", order.PaymentAuthorized, p)); v.Code != steps.FactNotPinned || !v.Again {
+	if v := w.applyEvent(paymentEvent("1", order.PaymentAuthorized, p)); v.Code != steps.FactNotPinned || !v.Again {
 		t.Fatalf("the same fact again gives %+v", v)
 	}
 	if w.state(o.ID) != order.Paying {
@@ -444,20 +441,20 @@ func TestDecideNeedsEverySeatPinned(t *testing.T) {
 	}
 }
 
-// TestLostMessage: the bank has the money and never says so; the shop asks when the attempt's time is up.
+// If the success webhook is lost, the service queries the provider at the attempt's deadline.
 func TestLostMessage(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, p := w.begun(1, time.Minute)
 	w.buyer(p, "lost")
-	w.set(20*time.Second, false) // longer than the bank waits before it tells again
+	w.set(20*time.Second, false) // longer than the sandbox's redelivery delay
 	w.tidy(w.service)
 	if got := w.state(o.ID); got != order.Paying {
-		t.Fatalf("the order is %v: somebody told the shop", got)
+		t.Fatalf("the order is %v although the webhook was dropped", got)
 	}
 	w.set(2*time.Minute, false)
 	w.tidy(w.service)
-	w.becomes(o.ID, order.Issued)
+	w.awaitState(o.ID, order.Issued)
 	w.reconciles()
 }
 

@@ -15,8 +15,8 @@ var events = []string{steps.EventOpen, steps.EventPayStart, steps.EventPayOK, st
 	steps.EventCaptureFail, steps.EventRefundOK, steps.EventNoSeats, steps.EventDispute,
 	steps.EventDisputeWon, steps.EventDisputeLost}
 
-// The table in code and the table in the ledger are the same.
-func TestTheLedgerHasTheSameTable(t *testing.T) {
+// The transition table in package steps matches the one in the ledger.
+func TestTransitionTableMatchesLedger(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	for from := steps.None; from <= order.Stuck; from++ {
@@ -35,7 +35,7 @@ func TestTheLedgerHasTheSameTable(t *testing.T) {
 	}
 }
 
-// Whatever is asked in whatever order: the ledger makes exactly the moves of the table, and the history has no gap.
+// For any sequence of events, the ledger allows exactly the transitions in the table and keeps a gapless history.
 func TestAnyOrderOfEvents(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -58,15 +58,15 @@ func TestAnyOrderOfEvents(t *testing.T) {
 		if err != nil || o.State != state || o.Ver != ver {
 			rt.Fatalf("the order is %s at version %d, %v; want %s at %d", o.State, o.Ver, err, state, ver)
 		}
-		// The seat goes back, so that there is one for the next run.
+		// Release the seat for the next run.
 		w.exec(`UPDATE ledger.orders SET hold = gen_random_uuid() WHERE id = $1`, id)
 		w.exec(`UPDATE ledger.holds SET order_id = NULL WHERE id = $1`, hold.Hold)
 		w.release(hold)
 	})
 }
 
-// What the table does not have cannot be written, by whatever statement: no illegal step, no fork, no gap, no order
-// apart from its history, and no history that is changed later.
+// Database constraints reject illegal transitions, forks and gaps in the history, an order that differs from its
+// history, and changes to past events.
 func TestIllegalHistoriesCannotBeWritten(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

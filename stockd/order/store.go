@@ -45,7 +45,7 @@ type orderStore interface {
 	PaymentsWithhold(ctx context.Context, payments []ledger.Payment, until, now time.Time) error
 	RecordRefundPayment(ctx context.Context, p ledger.RefundPayment, now time.Time) (again bool, err error)
 	RefundDecide(ctx context.Context, w *ledger.RefundRequest, now time.Time) (int32, error)
-	RefundReject(ctx context.Context, iD uuid.UUID, key uuid.UUID, error string, now time.Time) error
+	RefundReject(ctx context.Context, id uuid.UUID, key uuid.UUID, reason string, now time.Time) error
 	RefundsOfOrder(ctx context.Context, orderID uuid.UUID) ([]ledger.Refund, error)
 	Retain(ctx context.Context, keep ledger.Retention, limit int32, now time.Time) (ledger.Ended, error)
 	WideEnd(ctx context.Context, id, order uuid.UUID, expire bool, r stock.Request,
@@ -84,9 +84,9 @@ type ticketStore interface {
 // outboxStore leases outbox jobs and records their outcomes.
 type outboxStore interface {
 	OutboxCount(ctx context.Context) (db.OutboxCountRow, error)
-	OutboxDone(ctx context.Context, now time.Time, iD int64, payload json.RawMessage) error
-	OutboxFailed(ctx context.Context, error string, again time.Time, maxAttempts int32, now time.Time, iD int64) error
-	OutboxPutOff(ctx context.Context, error string, again time.Time, iD int64) error
+	OutboxDone(ctx context.Context, now time.Time, id int64, payload json.RawMessage) error
+	OutboxFailed(ctx context.Context, reason string, again time.Time, maxAttempts int32, now time.Time, id int64) error
+	OutboxPutOff(ctx context.Context, reason string, again time.Time, id int64) error
 	OutboxTake(ctx context.Context, lease time.Time, now time.Time, count int32) ([]ledger.OutboxJob, error)
 }
 
@@ -105,7 +105,7 @@ type recoveryStore interface {
 
 // workflowStore is the part of the ledger from which world implements steps.Ledger.
 type workflowStore interface {
-	CaptureFail(ctx context.Context, iD uuid.UUID, payment uuid.UUID, reason string, now time.Time) (bool, error)
+	CaptureFail(ctx context.Context, id uuid.UUID, payment uuid.UUID, reason string, now time.Time) (bool, error)
 	HoldByID(ctx context.Context, id uuid.UUID) (ledger.HoldRow, []ledger.HoldSeat, error)
 	LateAccept(ctx context.Context, orderID uuid.UUID, now time.Time) (int32, error)
 	LateAdopt(ctx context.Context, order uuid.UUID, attempt int32, hold uuid.UUID, seats []stock.SeatID,
@@ -117,7 +117,7 @@ type workflowStore interface {
 	LateOffer(ctx context.Context, order uuid.UUID, attempt int32, hold uuid.UUID, seats []stock.SeatID,
 		until time.Time) (bool, error)
 	LateReturn(ctx context.Context, orderID uuid.UUID, attempt int32, reason string, now time.Time) (bool, error)
-	OrderAskAt(ctx context.Context, at time.Time, iD uuid.UUID) error
+	OrderAskAt(ctx context.Context, at time.Time, id uuid.UUID) error
 	OrderExpire(ctx context.Context, id uuid.UUID, from steps.State, attempt int32, reason string,
 		now time.Time) (bool, error)
 	OrderMove(ctx context.Context, id uuid.UUID, from, to steps.State, event string, attempt int32, reason string,
@@ -130,8 +130,8 @@ type workflowStore interface {
 	PaymentInsert(ctx context.Context, p ledger.Payment) error
 	PaymentState(ctx context.Context, id uuid.UUID, state string, now time.Time) error
 	RefundGet(ctx context.Context, id uuid.UUID) (db.RefundGetRow, error)
-	RefundSent(ctx context.Context, iD uuid.UUID, now time.Time) (bool, error)
-	RefundVoided(ctx context.Context, iD uuid.UUID, now time.Time) (bool, error)
+	RefundSent(ctx context.Context, id uuid.UUID, now time.Time) (bool, error)
+	RefundVoided(ctx context.Context, id uuid.UUID, now time.Time) (bool, error)
 	SeatsToUnsell(ctx context.Context, order uuid.UUID) ([]stock.SeatRow, error)
 	WideEnd(ctx context.Context, id, order uuid.UUID, expire bool, r stock.Request,
 		now time.Time) (stock.Outcome, error)

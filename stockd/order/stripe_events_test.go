@@ -16,10 +16,10 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// versions are those of webhook endpoints that have to work.
+// versions lists the supported API versions of webhook endpoints.
 var versions = []string{fake.OldVersion, fake.Version}
 
-// stripeSends delivers what Stripe has to tell, the last first if it is to be turned round, and all of it twice.
+// stripeSends delivers each pending Stripe event twice, in reverse order if turned is set.
 func (w *world) stripeSends(version string, turned bool) {
 	w.t.Helper()
 	list := w.bankS.Webhooks(version, w.now())
@@ -34,19 +34,19 @@ func (w *world) stripeSends(version string, turned bool) {
 	}
 }
 
-// soldByStripe is an order that was paid at Stripe and has its tickets.
+// soldByStripe returns an issued order that was paid at Stripe, and its PaymentIntent.
 func (w *world) soldByStripe(version string) (o ledger.Order, intent string) {
 	w.t.Helper()
 	o, p := w.byStripe(2)
 	intent = w.bankS.Pay(p.ProviderRef)
 	w.stripeSends(version, false)
-	w.becomes(o.ID, order.Issued)
+	w.awaitState(o.ID, order.Issued)
 	w.stripeSends(version, false)
 	return o, intent
 }
 
-// Somebody cancels a payment in Stripe's dashboard that was authorised and not captured yet. Stripe tells it as a
-// refund: nothing was taken, so the books have nothing of it, and the order ends.
+// An operator cancels an uncaptured payment in Stripe's dashboard, which Stripe reports as a refund. The order ends,
+// and nothing is posted because nothing was captured.
 func TestAuthorisationReleasedAtStripe(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -54,32 +54,33 @@ func TestAuthorisationReleasedAtStripe(t *testing.T) {
 		for _, turned := range []bool{false, true} {
 			o, p := w.byStripe(1)
 			pi := w.bankS.Pay(p.ProviderRef)
-			w.told(ledger.PaymentFact{Provider: stripe.Name, ID: "evt_" + pi, Ref: p.ProviderRef, Kind: order.PaymentAuthorized,
+			w.applyEvent(ledger.PaymentFact{Provider: stripe.Name, ID: "evt_" + pi, Ref: p.ProviderRef,
+				Kind:   order.PaymentAuthorized,
 				Amount: p.Amount, Currency: "EUR", At: w.now()})
 			if got := w.state(o.ID); got != order.Paid {
 				t.Fatalf("the order is %s", got)
 			}
 			w.bankS.Cancel(pi)
 			w.stripeSends(version, turned)
-			_ = w.newService().Follow(t.Context(), o.ID) // the workers may be at it
-			w.becomes(o.ID, order.Cancelled)
+			_ = w.newService().Follow(t.Context(), o.ID) // may race with the workers
+			w.awaitState(o.ID, order.Cancelled)
 			w.tidy(w.service)
 			w.until("no seat is sold", func() bool { return w.seats(stock.Sold) == 0 })
 			w.reconciles()
 			if taken := w.balances(); taken != "" {
-				t.Errorf("%s: the books have %s of money that was never taken", version, taken)
+				t.Errorf("%s: the accounts show %s for a payment that was never captured", version, taken)
 			}
 		}
 	}
 }
 
-// A bank sends the refund of a card back days later. The ledger learns of it, and the money goes out again.
+// A card refund that fails days later is recorded as failed and retried.
 func TestCardRefundThatFailsLater(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	for i, version := range versions {
 		o, _ := w.soldByStripe(version)
-		w.refund(wish(o))
+		w.refund(refundRequest(o))
 		w.settled(o, order.Refunded)
 		w.stripeSends(version, false)
 		sent := w.bankS.Refunds("succeeded")
@@ -91,12 +92,12 @@ func TestCardRefundThatFailsLater(t *testing.T) {
 			return len(w.bankS.Refunds("succeeded")) == len(sent)
 		})
 		w.stripeSends(version, false)
-		w.until("the books are even", func() bool { return w.balances() == "" })
+		w.until("all balances are zero", func() bool { return w.balances() == "" })
 		w.reconciles()
 	}
 }
 
-// Stripe prevents a dispute. Without money taken off, the order stays; with it, the cardholder has the money.
+// A prevented dispute leaves the order unchanged, unless Stripe has withdrawn the funds for the cardholder.
 func TestPreventedDisputeAtStripe(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -112,9 +113,9 @@ func TestPreventedDisputeAtStripe(t *testing.T) {
 	w.reconciles()
 }
 
-// Stripe takes no more requests: a buyer is told to try again and keeps the seats, the same call goes on later. What
-// the workers have to ask for waits, however long that lasts, and is done once Stripe takes it.
-func TestStripeOverItsLimit(t *testing.T) {
+// While Stripe is rate limiting, a buyer gets a retryable error and keeps the seats. Outbox jobs are postponed without
+// becoming dead, and complete afterwards.
+func TestStripeRateLimit(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, key := w.opened(2, time.Minute), uuid.New()
@@ -138,8 +139,8 @@ func TestStripeOverItsLimit(t *testing.T) {
 	if w.state(o.ID) != order.Paid || w.service.Follow(t.Context(), o.ID) == nil {
 		t.Errorf("the order is %s, and Stripe has captured nothing", w.state(o.ID))
 	}
-	w.refund(wish(o))
-	for day := range 15 { // more often than a call may fail
+	w.refund(refundRequest(o))
+	for day := range 15 { // more than callAttemptsMax
 		w.set(time.Duration(day+1)*24*time.Hour, false)
 		_ = w.service.Tidy(t.Context())
 	}

@@ -41,9 +41,9 @@ func TestImmediateCapturePaysTheOrder(t *testing.T) {
 		o, p := w.byIDEAL()
 		w.bankS.Settle(p.ProviderRef, true)
 		w.stripeSends(fake.Version, reversed)
-		w.becomes(o.ID, order.Issued)
+		w.awaitState(o.ID, order.Issued)
 		w.reconciles()
-		w.refund(wish(o))
+		w.refund(refundRequest(o))
 		w.settled(o, order.Refunded)
 	}
 	if refunds := w.bankS.Refunds("succeeded"); len(refunds) != 2 {
@@ -58,7 +58,7 @@ func TestProcessingPaymentKeepsItsSeatsAtTheDeadline(t *testing.T) {
 	w := newWorld(t)
 	for succeeds, want := range map[bool]order.State{true: order.Issued, false: order.Expired} {
 		o, p := w.byIDEAL()
-		w.later(2 * time.Minute)
+		w.advanceClock(2 * time.Minute)
 		w.tidy(w.service)
 		if got := w.state(o.ID); got != order.Stuck {
 			t.Fatalf("at the deadline the order is %s", got)
@@ -76,7 +76,7 @@ func TestLateImmediateCapture(t *testing.T) {
 		w := newWorld(t)
 		o, p := w.byIDEAL()
 		w.tidyIgnoringErrors("the order has expired", func() bool {
-			w.later(time.Minute)
+			w.advanceClock(time.Minute)
 			return w.state(o.ID) == order.Expired
 		})
 		if c.cancelled {
@@ -89,7 +89,7 @@ func TestLateImmediateCapture(t *testing.T) {
 		}
 		w.tidyIgnoringErrors("the payment is refunded, or has its tickets", func() bool {
 			if c.cancelled {
-				w.later(time.Second)
+				w.advanceClock(time.Second)
 				return w.count(`SELECT count(*) FROM ledger.refunds WHERE state = 'sent'`) == 1
 			}
 			_, _ = w.service.AnswerOffer(t.Context(), o.ID, true)
@@ -113,10 +113,10 @@ func TestRetriedSessionIgnoresARenamedEvent(t *testing.T) {
 		w.exec(`UPDATE ledger.events SET name = $1`, name)
 	}
 	rename(100, "Gala")
-	w.later(time.Second) // the order is later than the first rename on any clock
+	w.advanceClock(time.Second) // the order is later than the first rename on any clock
 	o := w.opened(1, time.Minute)
 	w.exec(`DELETE FROM ledger.contacts`)
-	w.succeeds(w.service.Contacts().Put(t.Context(), o.ID, contact.Contact{Name: "Ada", Language: "nl"}))
+	w.mustSucceed(w.service.Contacts().Put(t.Context(), o.ID, contact.Contact{Name: "Ada", Language: "nl"}))
 	lost := fake.Fault{After: true}
 	w.bankS.FailNext(lost, fake.Fault{}, fake.Fault{}, fake.Fault{})
 	if _, _, err := w.service.StartPayment(t.Context(), o.ID, uuid.New(), stripe.Name, "/tickets"); err == nil {

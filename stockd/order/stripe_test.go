@@ -15,7 +15,7 @@ import (
 	"ticketrush/stockd/payment/stripe/fake"
 )
 
-// startStripe gives the world a Stripe.
+// startStripe starts a fake Stripe server and adds it as a provider.
 func (w *world) startStripe() {
 	w.t.Helper()
 	w.bankS = &fake.Stripe{}
@@ -24,7 +24,7 @@ func (w *world) startStripe() {
 	w.useStripe(server.URL)
 }
 
-// useStripe makes the provider of a Stripe that runs.
+// useStripe configures the Stripe provider for a running server.
 func (w *world) useStripe(url string) {
 	w.t.Helper()
 	var err error
@@ -37,7 +37,7 @@ func (w *world) useStripe(url string) {
 	}
 }
 
-// byStripe is an order that is to be paid at Stripe.
+// byStripe opens an order and starts its payment at Stripe.
 func (w *world) byStripe(quantity int32) (ledger.Order, ledger.Payment) {
 	w.t.Helper()
 	o := w.opened(quantity, time.Minute)
@@ -48,22 +48,21 @@ func (w *world) byStripe(quantity int32) (ledger.Order, ledger.Payment) {
 	return o, p
 }
 
-// stripeTells sends a webhook about one of Stripe's objects.
-func (w *world) stripeTells(kind string, object fake.Object) error {
+// sendStripeWebhook delivers a webhook for a Stripe object.
+func (w *world) sendStripeWebhook(kind string, object fake.Object) error {
 	body, signature := w.bankS.Event(kind, object, w.now())
 	return w.service.Webhook(w.t.Context(), stripe.Name, body, http.Header{"Stripe-Signature": {signature}})
 }
 
-// tells is stripeTells where it has to be taken.
-func (w *world) tells(kind string, object fake.Object) {
+// mustSendStripeWebhook is like sendStripeWebhook but fails the test on error.
+func (w *world) mustSendStripeWebhook(kind string, object fake.Object) {
 	w.t.Helper()
-	if err := w.stripeTells(kind, object); err != nil {
+	if err := w.sendStripeWebhook(kind, object); err != nil {
 		w.t.Fatalf("%s: %v", kind, err)
 	}
 }
 
-// A sale by Stripe, with every event that it sends; and the books agree with its settlement, which names the
-// PaymentIntent.
+// A Stripe sale with all its webhooks issues the order and matches the settlement, which refers to the PaymentIntent.
 func TestSaleByStripe(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -72,16 +71,16 @@ func TestSaleByStripe(t *testing.T) {
 		t.Fatalf("the payment is %+v", p)
 	}
 	pi := w.bankS.Pay(p.ProviderRef)
-	w.tells("checkout.session.completed", w.bankS.Get(p.ProviderRef))
+	w.mustSendStripeWebhook("checkout.session.completed", w.bankS.Get(p.ProviderRef))
 	if got := w.state(o.ID); got != order.Paying {
 		t.Fatalf("the order is %s before the money was authorised", got)
 	}
-	w.tells("payment_intent.amount_capturable_updated", w.bankS.Get(pi))
-	w.becomes(o.ID, order.Issued)
+	w.mustSendStripeWebhook("payment_intent.amount_capturable_updated", w.bankS.Get(pi))
+	w.awaitState(o.ID, order.Issued)
 	if got := w.bankS.Get(pi)["status"]; got != "succeeded" {
 		t.Errorf("Stripe's payment is %s: it was not captured", got)
 	}
-	w.tells("payment_intent.succeeded", w.bankS.Get(pi))
+	w.mustSendStripeWebhook("payment_intent.succeeded", w.bankS.Get(pi))
 	w.reconciles()
 	w.exec(`INSERT INTO ledger.settlement_files(id, provider, sha256, name, lines, imported_by) OVERRIDING SYSTEM
 		VALUE VALUES (1, 'stripe', sha256('x'), 'june.csv', 1, 'a test')`)
@@ -96,35 +95,35 @@ func TestSaleByStripe(t *testing.T) {
 	}
 }
 
-// Stripe never tells: it is asked at the deadline, and its PaymentIntent is known from then on.
-func TestStripeNeverTells(t *testing.T) {
+// Without webhooks, Stripe is queried at the deadline and the PaymentIntent ID is stored.
+func TestStripeIsPolledWithoutWebhook(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, p := w.byStripe(1)
 	pi := w.bankS.Pay(p.ProviderRef)
 	w.set(2*time.Minute, false)
 	w.tidy(w.service)
-	w.becomes(o.ID, order.Issued)
+	w.awaitState(o.ID, order.Issued)
 	if ref, err := w.ledger.PaymentNamed(t.Context(), stripe.Name, pi, "", uuid.Nil); err != nil || ref != p.ProviderRef {
 		t.Errorf("%s is %q, %v", pi, ref, err)
 	}
 	w.reconciles()
 }
 
-// Nobody pays: the page at Stripe ends with the order.
-func TestNobodyPaysAtStripe(t *testing.T) {
+// The Checkout session expires together with an unpaid order.
+func TestUnpaidStripeSessionExpires(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, p := w.byStripe(1)
 	w.set(2*time.Minute, false)
 	w.tidy(w.service)
-	w.becomes(o.ID, order.Expired)
+	w.awaitState(o.ID, order.Expired)
 	w.until("the page at Stripe has ended", func() bool { return w.bankS.Get(p.ProviderRef)["status"] == "expired" })
-	w.tells("checkout.session.expired", w.bankS.Get(p.ProviderRef))
+	w.mustSendStripeWebhook("checkout.session.expired", w.bankS.Get(p.ProviderRef))
 	w.reconciles()
 }
 
-// One card is declined, the buyer tries another on the same page.
+// After a declined card, the buyer can try another in the same Checkout session.
 func TestAnotherCardAtStripe(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -132,11 +131,11 @@ func TestAnotherCardAtStripe(t *testing.T) {
 	pi := w.bankS.Pay(p.ProviderRef)
 	declined := w.bankS.Get(pi)
 	declined["status"] = "requires_payment_method"
-	w.tells("payment_intent.payment_failed", declined)
+	w.mustSendStripeWebhook("payment_intent.payment_failed", declined)
 	if got := w.state(o.ID); got != order.Paying {
 		t.Errorf("the order is %s after one card was declined", got)
 	}
-	w.tells("payment_intent.amount_capturable_updated", w.bankS.Get(pi))
-	w.becomes(o.ID, order.Issued)
+	w.mustSendStripeWebhook("payment_intent.amount_capturable_updated", w.bankS.Get(pi))
+	w.awaitState(o.ID, order.Issued)
 	w.reconciles()
 }

@@ -15,12 +15,12 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// ticketed is an order with tickets.
+// ticketed returns the ID and tickets of a new issued order.
 func (w *world) ticketed(quantity int32) (uuid.UUID, []ledger.Ticket) {
 	w.t.Helper()
 	o, p := w.begun(quantity, time.Minute)
 	w.buyer(p, "success")
-	w.becomes(o.ID, order.Issued)
+	w.awaitState(o.ID, order.Issued)
 	tickets, err := w.service.Tickets(w.t.Context(), o.ID)
 	if err != nil || len(tickets) != int(quantity) {
 		w.t.Fatalf("%d tickets, %v", len(tickets), err)
@@ -35,7 +35,7 @@ func (w *world) rules(r ledger.TicketRules) {
 	}
 }
 
-// code is what a ticket's code says.
+// code verifies and parses a ticket's code.
 func (w *world) code(t *ledger.Ticket) order.TicketCode {
 	w.t.Helper()
 	c, err := w.service.TicketKeys().Parse(t.Code)
@@ -45,16 +45,16 @@ func (w *world) code(t *ledger.Ticket) order.TicketCode {
 	return c
 }
 
-// refused checks why something was not done.
-func refused(t testing.TB, err error, want ledger.TicketChange) {
+// wantRejection checks that err is a TicketRefused with the given reason.
+func wantRejection(t testing.TB, err error, want ledger.TicketChange) {
 	t.Helper()
 	var r *order.TicketRefused
 	if !errors.As(err, &r) || r.Why != want {
-		t.Errorf("refused with %v, want %d", err, want)
+		t.Errorf("got %v, want rejection %d", err, want)
 	}
 }
 
-// live is the ticket of a line that lets somebody in.
+// live returns the valid tickets of an order's seat.
 func (w *world) live(id uuid.UUID, seat stock.SeatID) (found []ledger.Ticket) {
 	w.t.Helper()
 	all, err := w.service.Tickets(w.t.Context(), id)
@@ -94,7 +94,7 @@ func ticketNames(t *testing.T, w *world) {
 		t.Error("a ticket without a name has a holder in its code")
 	}
 	_, _, err := w.service.NameTicket(t.Context(), name(first.ID, "Ada"))
-	refused(t, err, ledger.ChangeNoNames)
+	wantRejection(t, err, ledger.ChangeNoNames)
 	w.rules(ledger.TicketRules{Names: "required", NameChanges: 1, Transfers: 1})
 	wish := name(first.ID, "Ada Lovelace")
 	named, again, err := w.service.NameTicket(t.Context(), wish)
@@ -111,13 +111,13 @@ func ticketNames(t *testing.T, w *world) {
 	}
 	wish.Fingerprint = uuid.New()
 	_, _, err = w.service.NameTicket(t.Context(), wish)
-	refused(t, err, ledger.ChangeOtherWish)
+	wantRejection(t, err, ledger.ChangeOtherWish)
 	if same, again, err := w.service.NameTicket(t.Context(), name(named.ID, "Ada Lovelace")); err != nil ||
 		!again || same.ID != named.ID {
 		t.Errorf("the same name again: %v %v", again, err)
 	}
 	_, _, err = w.service.NameTicket(t.Context(), name(first.ID, "Eve"))
-	refused(t, err, ledger.ChangeVoid)
+	wantRejection(t, err, ledger.ChangeVoid)
 	old, err := w.service.Ticket(t.Context(), first.ID)
 	if err != nil || old.VoidReason != "reissued" || old.VoidedAt.IsZero() {
 		t.Errorf("the old ticket: %+v %v", old, err)
@@ -127,7 +127,7 @@ func ticketNames(t *testing.T, w *world) {
 		t.Fatal(err)
 	}
 	_, _, err = w.service.NameTicket(t.Context(), name(second.ID, "Eve"))
-	refused(t, err, ledger.ChangeTooOften)
+	wantRejection(t, err, ledger.ChangeTooOften)
 	if live := w.live(id, first.Seat); len(live) != 1 || live[0].ID != second.ID {
 		t.Errorf("live: %+v", live)
 	}
@@ -138,16 +138,16 @@ func ticketNames(t *testing.T, w *world) {
 
 func ticketDeadline(t *testing.T, w *world) {
 	_, tickets := w.ticketed(1)
-	// the event begins in 24
+	// the event starts in 24 hours
 	w.rules(ledger.TicketRules{Names: "optional", NameChanges: 1, Transfers: 1, ChangesEnd: 25 * time.Hour})
 	_, _, err := w.service.NameTicket(t.Context(), name(tickets[0].ID, "Ada"))
-	refused(t, err, ledger.ChangeTooLate)
+	wantRejection(t, err, ledger.ChangeTooLate)
 	_, _, err = w.service.OfferTicket(t.Context(), tickets[0].ID, uuid.New(), time.Now().Add(time.Hour))
-	refused(t, err, ledger.ChangeTooLate)
+	wantRejection(t, err, ledger.ChangeTooLate)
 	wish := name(tickets[0].ID, "Ada")
 	wish.Force = true
 	if _, _, err := w.service.NameTicket(t.Context(), wish); err != nil {
-		t.Errorf("ops may: %v", err)
+		t.Errorf("a forced change: %v", err)
 	}
 }
 
@@ -163,13 +163,13 @@ func ticketDocuments(t *testing.T, w *world) {
 	}
 	wish.Ticket, wish.Request = tickets[1].ID, uuid.New()
 	_, _, err = w.service.NameTicket(t.Context(), wish)
-	refused(t, err, ledger.ChangeDocument)
-	// The same person with another spelling; the ticket itself does not count.
+	wantRejection(t, err, ledger.ChangeDocument)
+	// Respelling the name is allowed, because the replaced ticket does not count towards the limit.
 	wish.Ticket, wish.Request, wish.Name = first.ID, uuid.New(), "Ada King"
 	if _, _, err := w.service.NameTicket(t.Context(), wish); err != nil {
 		t.Error(err)
 	}
-	// Two tickets at once are counted one after the other.
+	// Concurrent requests are serialised, so only one fits within the limit.
 	_, tickets = w.ticketed(2)
 	other := uuid.New()
 	errs := make([]error, 2)
@@ -207,13 +207,13 @@ func ticketTransfer(t *testing.T, w *world) {
 		t.Errorf("the ticket does not show its offer: %v", err)
 	}
 	_, _, err = w.service.OfferTicket(t.Context(), mine.ID, uuid.New(), time.Now().Add(time.Hour))
-	refused(t, err, ledger.ChangeOfferOpen)
+	wantRejection(t, err, ledger.ChangeOfferOpen)
 	if _, _, err := w.service.AcceptOffer(t.Context(), "AAAAAAAAAAAAAAAAAAAA", "a_2", uuid.New()); !errors.Is(err,
 		order.ErrNotFound) {
-		t.Errorf("a code that is none: %v", err)
+		t.Errorf("an unknown code: %v", err)
 	}
 	if _, err := w.service.ShowOffer(t.Context(), "AAAAAAAAAAAAAAAAAAAA"); !errors.Is(err, order.ErrNotFound) {
-		t.Errorf("a code that is none: %v", err)
+		t.Errorf("an unknown code: %v", err)
 	}
 	if seen, err := w.service.ShowOffer(t.Context(), offer.Code); err != nil || seen.ID != offer.ID ||
 		seen.Seat != mine.Seat || seen.Event != mine.Event {
@@ -234,28 +234,28 @@ func ticketTransfer(t *testing.T, w *world) {
 		t.Errorf("the same request again: %v %v", again, err)
 	}
 	_, _, err = w.service.AcceptOffer(t.Context(), offer.Code, "a_3", uuid.New())
-	refused(t, err, ledger.ChangeOfferAccepted)
+	wantRejection(t, err, ledger.ChangeOfferAccepted)
 	_, err = w.service.ShowOffer(t.Context(), offer.Code)
-	refused(t, err, ledger.ChangeOfferAccepted)
+	wantRejection(t, err, ledger.ChangeOfferAccepted)
 	_, err = w.service.CancelOffer(t.Context(), mine.ID, offer.ID)
-	refused(t, err, ledger.ChangeOfferAccepted)
+	wantRejection(t, err, ledger.ChangeOfferAccepted)
 	if old, err := w.service.Ticket(t.Context(), mine.ID); err != nil || old.VoidReason != "transferred" {
 		t.Errorf("%+v %v", old, err)
 	}
-	// The first name of the new owner is no change; to pass it on is one too many.
+	// The new owner's first name does not count as a change, but another transfer exceeds the limit.
 	named, _, err := w.service.NameTicket(t.Context(), name(theirs.ID, "Grace"))
 	if err != nil || !named.Transferred || named.Owner != pseudonyms.Owner("a_2") {
 		t.Fatalf("%+v %v", named, err)
 	}
 	_, _, err = w.service.OfferTicket(t.Context(), named.ID, uuid.New(), time.Now().Add(time.Hour))
-	refused(t, err, ledger.ChangeTooOften)
+	wantRejection(t, err, ledger.ChangeTooOften)
 	if changes, err := w.service.TicketChanges(t.Context(), id); err != nil ||
 		changes[mine.Seat] != (ledger.LineChanges{Transferred: 1}) {
 		t.Errorf("%v %v", changes, err)
 	}
 }
 
-// ticketKeyChanges: after a change of the key, and after the old one leaked, tickets and the codes of offers go on.
+// ticketKeyChanges checks that tickets and transfer codes keep working after the key is rotated or withdrawn.
 func ticketKeyChanges(t *testing.T, w *world) {
 	_, tickets := w.ticketed(1)
 	w.rules(ledger.TicketRules{Names: "none", Transfers: 2})
@@ -310,16 +310,16 @@ func ticketOffers(t *testing.T, w *world) {
 		t.Errorf("%v", err)
 	}
 	_, _, err = w.service.AcceptOffer(t.Context(), offer.Code, "", uuid.New())
-	refused(t, err, ledger.ChangeOfferOver)
-	// One whose time is over is in nobody's way. It ends with the event's deadline, however long it was wanted.
+	wantRejection(t, err, ledger.ChangeOfferOver)
+	// An expired offer does not block a new one. An offer never outlasts the event's transfer deadline.
 	short, _, err := w.service.OfferTicket(t.Context(), ticket, uuid.New(), time.Now().Add(-time.Second))
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, _, err = w.service.AcceptOffer(t.Context(), short.Code, "", uuid.New())
-	refused(t, err, ledger.ChangeOfferOver)
+	wantRejection(t, err, ledger.ChangeOfferOver)
 	_, err = w.service.ShowOffer(t.Context(), short.Code)
-	refused(t, err, ledger.ChangeOfferOver)
+	wantRejection(t, err, ledger.ChangeOfferOver)
 	long, _, err := w.service.OfferTicket(t.Context(), ticket, uuid.New(), time.Now().Add(1000*time.Hour))
 	if err != nil || long.ExpiresAt.After(time.Now().Add(25*time.Hour)) {
 		t.Fatalf("%+v %v", long, err)
@@ -329,8 +329,8 @@ func ticketOffers(t *testing.T, w *world) {
 	}
 }
 
-// ticketOfferEnds: an open offer of a ticket that is under dispute, or was refunded, gives nobody anything, and says so
-// before anybody tries.
+// ticketOfferEnds checks that the offer of a disputed or refunded ticket cannot be accepted, and that ShowOffer reports
+// this.
 func ticketOfferEnds(t *testing.T, w *world) {
 	w.rules(ledger.TicketRules{Names: "none", Transfers: 2})
 	o, p := w.sold(1)
@@ -345,23 +345,23 @@ func ticketOfferEnds(t *testing.T, w *world) {
 	both := func(want ledger.TicketChange) {
 		t.Helper()
 		_, err := w.service.ShowOffer(t.Context(), offer.Code)
-		refused(t, err, want)
+		wantRejection(t, err, want)
 		_, _, err = w.service.AcceptOffer(t.Context(), offer.Code, "", uuid.New())
-		refused(t, err, want)
+		wantRejection(t, err, want)
 	}
-	w.disputed(p, order.DisputeOpened, 1)
+	w.applyDispute(p, order.DisputeOpened, 1)
 	both(ledger.ChangeOrder)
-	w.disputed(p, order.DisputeWon, 2)
+	w.applyDispute(p, order.DisputeWon, 2)
 	if _, err := w.service.ShowOffer(t.Context(), offer.Code); err != nil {
 		t.Errorf("the dispute was won: %v", err)
 	}
-	w.refund(wish(o))
+	w.refund(refundRequest(o))
 	both(ledger.ChangeVoid)
 	w.settled(o, order.Refunded)
 }
 
-// ticketRace: many who have the code, the owner who takes it back, and a new name: one of them wins, and one ticket is
-// live.
+// ticketRace runs several accepts, a cancellation and a rename concurrently. One must win, and one ticket must be
+// valid.
 func ticketRace(t *testing.T, w *world) {
 	w.rules(ledger.TicketRules{Names: "optional", NameChanges: 9, Transfers: 9})
 	for range 5 {

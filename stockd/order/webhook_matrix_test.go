@@ -23,27 +23,27 @@ import (
 	"ticketrush/stockd/payment/stripe/fake"
 )
 
-// bench is a world with one of the providers, whose messages a test writes itself.
-type bench struct {
+// webhookFixture is a world with one provider, whose webhooks the test builds itself.
+type webhookFixture struct {
 	*world
 	provider string
-	n        int // messages so far
+	n        int // number of webhooks built
 }
 
-// said is a message as it would come in.
-type said struct {
+// signedWebhook is the body and header of a webhook request.
+type signedWebhook struct {
 	body   []byte
 	header http.Header
 }
 
-// begins is an order that is being paid at the provider.
-func (b *bench) begins() (ledger.Order, ledger.Payment) {
+// startOrder opens an order and starts its payment at the provider.
+func (b *webhookFixture) startOrder() (ledger.Order, ledger.Payment) {
 	b.t.Helper()
 	o := b.opened(1, time.Minute)
 	return o, b.attempt(o)
 }
 
-func (b *bench) attempt(o ledger.Order) ledger.Payment {
+func (b *webhookFixture) attempt(o ledger.Order) ledger.Payment {
 	b.t.Helper()
 	p, _, err := b.service.StartPayment(b.t.Context(), o.ID, uuid.New(), b.provider, "/tickets")
 	if err != nil {
@@ -52,8 +52,8 @@ func (b *bench) attempt(o ledger.Order) ledger.Payment {
 	return p
 }
 
-// pays lets the buyer pay, of which the bank tells nothing, and gives the name by which it would.
-func (b *bench) pays(ref string) string {
+// pays completes a payment without sending a webhook, and returns the reference that its webhooks would use.
+func (b *webhookFixture) pays(ref string) string {
 	b.t.Helper()
 	if b.provider == stripe.Name {
 		return b.bankS.Pay(ref)
@@ -62,8 +62,8 @@ func (b *bench) pays(ref string) string {
 	return ref
 }
 
-// says writes a message about a payment. amount and currency are what it claims.
-func (b *bench) says(name, kind string, amount int64, currency string, at time.Time) said {
+// sign builds a signed webhook for a payment with the given amount and currency.
+func (b *webhookFixture) sign(name, kind string, amount int64, currency string, at time.Time) signedWebhook {
 	b.t.Helper()
 	b.n++
 	if b.provider == stripe.Name {
@@ -72,26 +72,27 @@ func (b *bench) says(name, kind string, amount int64, currency string, at time.T
 		event := map[string]string{order.PaymentAuthorized: "payment_intent.amount_capturable_updated",
 			order.PaymentFailed: "payment_intent.canceled"}[kind]
 		body, signature := b.bankS.Event(event, o, at)
-		return said{body, http.Header{"Stripe-Signature": {signature}}}
+		return signedWebhook{body, http.Header{"Stripe-Signature": {signature}}}
 	}
 	body, err := json.Marshal(map[string]any{"id": fmt.Sprintf("msg_%d", b.n), "payment": name, "type": kind,
 		"amount": amount, "currency": currency, "at": at.Unix()})
 	if err != nil {
 		b.t.Fatal(err)
 	}
-	return said{body, http.Header{"Sandbox-Signature": {payment.Signature([]byte("a secret of the sandbox"), body, at)}}}
+	return signedWebhook{body, http.Header{"Sandbox-Signature": {payment.Signature([]byte("a secret of the sandbox"),
+		body, at)}}}
 }
 
-// hears takes a message as the API does.
-func (b *bench) hears(s said) error {
+// deliver passes a webhook to the service, as the API does.
+func (b *webhookFixture) deliver(s signedWebhook) error {
 	return b.service.Webhook(b.t.Context(), b.provider, s.body, s.header)
 }
 
-// takes is hears where the fact is true: it has to be accepted, and its bytes kept.
-func (b *bench) takes(s said) {
+// mustDeliver delivers a webhook and checks that it is accepted and its body stored.
+func (b *webhookFixture) mustDeliver(s signedWebhook) {
 	b.t.Helper()
-	if err := b.hears(s); err != nil {
-		b.t.Fatalf("a true fact is refused: %v", err)
+	if err := b.deliver(s); err != nil {
+		b.t.Fatalf("a valid webhook was rejected: %v", err)
 	}
 	var kept []byte
 	if err := b.ledger.SQL().QueryRowContext(b.t.Context(),
@@ -102,7 +103,7 @@ func (b *bench) takes(s said) {
 	}
 }
 
-func (b *bench) bankHas(ref string) string {
+func (b *webhookFixture) bankHas(ref string) string {
 	b.t.Helper()
 	from := map[string]order.Provider{sandbox.Name: b.bank, stripe.Name: b.stripe}[b.provider]
 	s, err := from.Status(b.t.Context(), ref)
@@ -112,8 +113,8 @@ func (b *bench) bankHas(ref string) string {
 	return s.State
 }
 
-// later lets time pass until the bank has a payment in a state.
-func (b *bench) later(ref, want string) {
+// awaitProviderState advances the clock until a payment has the wanted state at the provider.
+func (b *webhookFixture) awaitProviderState(ref, want string) {
 	b.t.Helper()
 	b.mu.Lock()
 	b.clock += 45 * time.Second
@@ -124,10 +125,10 @@ func (b *bench) later(ref, want string) {
 	})
 }
 
-// whole wants that an order has its seats and the bank its money, once, and the ledger agrees.
-func (b *bench) whole(o ledger.Order, p ledger.Payment) {
+// wantIssued checks that the order is issued, its payment is captured once and the ledger reconciles.
+func (b *webhookFixture) wantIssued(o ledger.Order, p ledger.Payment) {
 	b.t.Helper()
-	b.becomes(o.ID, order.Issued)
+	b.awaitState(o.ID, order.Issued)
 	if got := b.bankHas(p.ProviderRef); got != order.PaymentCaptured {
 		b.t.Errorf("the payment is %s at the bank", got)
 	}
@@ -136,88 +137,88 @@ func (b *bench) whole(o ledger.Order, p ledger.Payment) {
 
 const authorized, failed = order.PaymentAuthorized, order.PaymentFailed
 
-// matrix is each way in which a message can be wrong, by the name of its row in docs/own-shop/payments.md.
-var matrix = map[string]func(b *bench){
-	"duplicated": func(b *bench) {
-		o, p := b.begins()
-		s := b.says(b.pays(p.ProviderRef), authorized, p.Amount, p.Currency, b.now())
+// matrix has a test for each kind of webhook anomaly, keyed by its row name in docs/own-shop/payments.md.
+var matrix = map[string]func(b *webhookFixture){
+	"duplicated": func(b *webhookFixture) {
+		o, p := b.startOrder()
+		s := b.sign(b.pays(p.ProviderRef), authorized, p.Amount, p.Currency, b.now())
 		for range 3 {
-			b.takes(s)
+			b.mustDeliver(s)
 		}
-		b.whole(o, p)
-		b.takes(s)
-		b.whole(o, p)
+		b.wantIssued(o, p)
+		b.mustDeliver(s)
+		b.wantIssued(o, p)
 	},
-	"reordered": func(b *bench) {
-		o, p := b.begins()
+	"reordered": func(b *webhookFixture) {
+		o, p := b.startOrder()
 		name := b.pays(p.ProviderRef)
-		ok, no := b.says(name, authorized, p.Amount, p.Currency, b.now()),
-			b.says(name, failed, p.Amount, p.Currency, b.now().Add(-time.Minute))
-		b.takes(ok)
-		b.takes(no) // told after the success that came after it
-		b.whole(o, p)
+		ok, no := b.sign(name, authorized, p.Amount, p.Currency, b.now()),
+			b.sign(name, failed, p.Amount, p.Currency, b.now().Add(-time.Minute))
+		b.mustDeliver(ok)
+		b.mustDeliver(no) // the earlier failure arrives after the success
+		b.wantIssued(o, p)
 	},
-	"delayed": func(b *bench) {
-		o, p := b.begins()
+	"delayed": func(b *webhookFixture) {
+		o, p := b.startOrder()
 		name := b.pays(p.ProviderRef)
-		b.set(2*time.Minute, false) // the bank is asked at the deadline, and has the money
+		b.set(2*time.Minute, false) // the query at the deadline finds the payment
 		b.tidy(b.service)
-		b.becomes(o.ID, order.Issued)
-		b.takes(b.says(name, authorized, p.Amount, p.Currency, b.now()))
-		b.whole(o, p)
+		b.awaitState(o.ID, order.Issued)
+		b.mustDeliver(b.sign(name, authorized, p.Amount, p.Currency, b.now()))
+		b.wantIssued(o, p)
 	},
-	"forged": func(b *bench) {
-		_, p := b.begins()
-		s := b.says(b.pays(p.ProviderRef), authorized, p.Amount, p.Currency, b.now())
+	"forged": func(b *webhookFixture) {
+		_, p := b.startOrder()
+		s := b.sign(b.pays(p.ProviderRef), authorized, p.Amount, p.Currency, b.now())
 		s.body = append(s.body, ' ')
-		b.refused(s, p)
+		b.wantRejected(s, p)
 	},
-	"too old": func(b *bench) {
-		_, p := b.begins()
+	"too old": func(b *webhookFixture) {
+		_, p := b.startOrder()
 		name := b.pays(p.ProviderRef)
 		for _, off := range []time.Duration{-302 * time.Second, 302 * time.Second} {
-			b.refused(b.says(name, authorized, p.Amount, p.Currency, b.now().Add(off)), p)
+			b.wantRejected(b.sign(name, authorized, p.Amount, p.Currency, b.now().Add(off)), p)
 		}
 	},
-	"unknown order": func(b *bench) {
+	"unknown order": func(b *webhookFixture) {
 		from := map[string]order.Provider{sandbox.Name: b.bank, stripe.Name: b.stripe}[b.provider]
 		c, err := from.Create(b.t.Context(), order.Intent{ID: uuid.New(), Order: uuid.New(), Amount: 700, Currency: "EUR",
 			ReturnURL: "/", PayBy: b.now().Add(time.Minute)})
 		if err != nil {
 			b.t.Fatal(err)
 		}
-		b.takes(b.says(b.pays(c.Ref), authorized, 700, "EUR", b.now()))
-		b.later(c.Ref, order.PaymentVoided)
+		b.mustDeliver(b.sign(b.pays(c.Ref), authorized, 700, "EUR", b.now()))
+		b.awaitProviderState(c.Ref, order.PaymentVoided)
 		b.reconciles()
 	},
-	"wrong amount": func(b *bench) {
-		_, p := b.begins()
-		b.takes(b.says(b.pays(p.ProviderRef), authorized, p.Amount-1, p.Currency, b.now()))
-		b.nothingPaid(p)
+	"wrong amount": func(b *webhookFixture) {
+		_, p := b.startOrder()
+		b.mustDeliver(b.sign(b.pays(p.ProviderRef), authorized, p.Amount-1, p.Currency, b.now()))
+		b.wantReversed(p)
 	},
-	"wrong currency": func(b *bench) {
-		_, p := b.begins()
-		b.takes(b.says(b.pays(p.ProviderRef), authorized, p.Amount, "USD", b.now()))
-		b.nothingPaid(p)
+	"wrong currency": func(b *webhookFixture) {
+		_, p := b.startOrder()
+		b.mustDeliver(b.sign(b.pays(p.ProviderRef), authorized, p.Amount, "USD", b.now()))
+		b.wantReversed(p)
 	},
-	"second payment": func(b *bench) {
-		o, first := b.begins()
+	"second payment": func(b *webhookFixture) {
+		o, first := b.startOrder()
 		name := b.pays(first.ProviderRef)
-		b.takes(b.says(name, failed, first.Amount, first.Currency, b.now()))
-		b.becomes(o.ID, order.PendingPayment)
+		b.mustDeliver(b.sign(name, failed, first.Amount, first.Currency, b.now()))
+		b.awaitState(o.ID, order.PendingPayment)
 		second := b.attempt(o)
-		b.takes(b.says(b.pays(second.ProviderRef), authorized, second.Amount, second.Currency, b.now()))
-		b.whole(o, second)
-		b.takes(b.says(name, authorized, first.Amount, first.Currency, b.now()))
-		b.later(first.ProviderRef, order.PaymentVoided)
-		b.whole(o, second)
+		b.mustDeliver(b.sign(b.pays(second.ProviderRef), authorized, second.Amount, second.Currency, b.now()))
+		b.wantIssued(o, second)
+		b.mustDeliver(b.sign(name, authorized, first.Amount, first.Currency, b.now()))
+		b.awaitProviderState(first.ProviderRef, order.PaymentVoided)
+		b.wantIssued(o, second)
 	},
 }
 
-// refused wants that a message is refused for its signature, and nothing of it stays.
-func (b *bench) refused(s said, p ledger.Payment) {
+// wantRejected checks that a webhook fails with ErrSignature and that nothing is stored.
+func (b *webhookFixture) wantRejected(s signedWebhook, p ledger.Payment) {
 	b.t.Helper()
-	if err := b.hears(s); !errors.Is(err, order.ErrSignature) {
+	if err := b.deliver(s); !errors.Is(err, order.ErrSignature) {
 		b.t.Errorf("it gives %v, want ErrSignature", err)
 	}
 	var n int
@@ -231,10 +232,10 @@ func (b *bench) refused(s said, p ledger.Payment) {
 	}
 }
 
-// nothingPaid wants that a payment has paid nothing and goes back.
-func (b *bench) nothingPaid(p ledger.Payment) {
+// wantReversed checks that a payment has not paid its order and is reversed.
+func (b *webhookFixture) wantReversed(p ledger.Payment) {
 	b.t.Helper()
-	b.later(p.ProviderRef, order.PaymentVoided)
+	b.awaitProviderState(p.ProviderRef, order.PaymentVoided)
 	if got := b.state(p.OrderID); got == order.Paid || got == order.Issued {
 		b.t.Errorf("the order is %s", got)
 	}
@@ -254,13 +255,13 @@ func TestWebhookMatrix(t *testing.T) {
 		for _, provider := range []string{sandbox.Name, stripe.Name} {
 			t.Run(provider+" "+name, func(t *testing.T) {
 				t.Parallel()
-				run(&bench{world: newWorld(t), provider: provider})
+				run(&webhookFixture{world: newWorld(t), provider: provider})
 			})
 		}
 	}
 }
 
-// What others do with the same account at Stripe is accepted and left alone.
+// Webhooks for other systems' payments on the same Stripe account are acknowledged and ignored.
 func TestForeignPaymentsAtStripe(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -274,9 +275,10 @@ func TestForeignPaymentsAtStripe(t *testing.T) {
 		"another cluster's": {"ticketrush_cluster": "staging", "ticketrush_payment": uuid.NewString()}} {
 		o := w.bankS.Get(pi)
 		o["metadata"] = meta
-		w.tells("payment_intent.amount_capturable_updated", o)
-		w.tells("charge.dispute.created", fake.Object{"id": "dp_" + name, "object": "dispute", "payment_intent": "pi_unknown",
-			"amount": 700, "currency": "eur", "status": "needs_response"})
+		w.mustSendStripeWebhook("payment_intent.amount_capturable_updated", o)
+		w.mustSendStripeWebhook("charge.dispute.created", fake.Object{"id": "dp_" + name, "object": "dispute",
+			"payment_intent": "pi_unknown",
+			"amount":         700, "currency": "eur", "status": "needs_response"})
 	}
 	w.set(time.Minute, false)
 	w.tidy(w.service)
@@ -290,16 +292,16 @@ func TestForeignPaymentsAtStripe(t *testing.T) {
 	}
 }
 
-// A failure that is told after the success that came after it changes nothing, also before the money was taken.
-func TestAFailureToldLate(t *testing.T) {
+// A failure event that arrives after a later success changes nothing, even before the capture.
+func TestDelayedFailureEventIsIgnored(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o, p := w.byCard(1)
-	w.card.pays(p.ProviderRef, order.PaymentAuthorized, p.Amount)
-	if v := w.told(fact("ok", authorized, p)); v.Code != steps.FactPaid {
+	o, p := w.cardOrder(1)
+	w.card.setState(p.ProviderRef, order.PaymentAuthorized, p.Amount)
+	if v := w.applyEvent(paymentEvent("ok", authorized, p)); v.Code != steps.FactPaid {
 		t.Fatalf("a success gives %+v", v)
 	}
-	if v := w.told(fact("no", failed, p)); v.Code != steps.FactNothing {
+	if v := w.applyEvent(paymentEvent("no", failed, p)); v.Code != steps.FactNothing {
 		t.Errorf("a failure told late gives %+v", v)
 	}
 	after, err := w.service.Get(t.Context(), o.ID)
@@ -307,6 +309,6 @@ func TestAFailureToldLate(t *testing.T) {
 		t.Errorf("the order is %s, its payment %+v, %v", after.State, after.Payments, err)
 	}
 	w.follow(after)
-	w.becomes(o.ID, order.Issued)
+	w.awaitState(o.ID, order.Issued)
 	w.reconciles()
 }

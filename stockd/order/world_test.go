@@ -33,7 +33,7 @@ import (
 	"ticketrush/test/freeport"
 )
 
-// The hall of the tests, one segment, and the price of each seat.
+// The size of each test segment and the price of each seat.
 const (
 	testSeats = 400
 	testRows  = 40
@@ -46,7 +46,8 @@ const (
 
 const sandboxSecret = "a secret of the sandbox"
 
-// world is a node, an event on sale, an order service and the sandbox bank: all real, on a Postgres of its own.
+// world is the test fixture: a real node, an event on sale, an order service and the sandbox provider, on a private
+// database.
 type world struct {
 	t       testing.TB
 	dsn     string
@@ -57,15 +58,15 @@ type world struct {
 	bank    *sandbox.Provider
 	card    *card
 	stripe  *stripe.Provider
-	bankS   *fake.Stripe     // where stripe asks
-	shop    *httptest.Server // where the bank's webhooks go
+	bankS   *fake.Stripe     // the fake server behind the stripe provider
+	shop    *httptest.Server // receives the sandbox's webhooks
 	key     ed25519.PrivateKey
 
-	mu    sync.Mutex
-	clock time.Duration // how far the service's clock is ahead
-	limp  time.Duration // how much further it is each time that it is read
-	drop  bool          // webhooks get lost
-	log   []string      // what the shop answered to webhooks
+	mu        sync.Mutex
+	clock     time.Duration // offset of the service's clock
+	clockStep time.Duration // added to the offset on each read of the clock
+	drop      bool          // drop webhooks
+	log       []string      // results of the received webhooks
 
 	onIssued func(uuid.UUID) // set before the first order is paid
 }
@@ -75,13 +76,13 @@ func newWorld(t testing.TB) *world {
 	return newWorldOf(t, 1)
 }
 
-// newWorldOf is a world with an event of some segments.
+// newWorldOf returns a world whose event has the given number of segments.
 func newWorldOf(t testing.TB, segments int) *world {
 	t.Helper()
 	return newWorldAt(t, segments, ledgertest.Database(t).DSN)
 }
 
-// newWorldAt is a world on a ledger that is there.
+// newWorldAt returns a world that uses an existing ledger.
 func newWorldAt(t testing.TB, segments int, dsn string) *world {
 	t.Helper()
 	w := &world{t: t, dsn: dsn, card: newCard(), key: ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))}
@@ -103,18 +104,18 @@ func newWorldAt(t testing.TB, segments int, dsn string) *world {
 	return w
 }
 
-// pseudonyms is the key of the tests.
+// pseudonyms is the contact key that the tests use.
 var pseudonyms = contact.Key("pseudonyms of the tests")
 
-// newService is a service as it is after a start, without its workers.
+// newService returns a new service whose workers are not started.
 func (w *world) newService() *order.Service { return w.newServiceWith(func(*order.Config) {}) }
 
-// newServiceWith is one with something else in its configuration.
+// newServiceWith is like newService but applies change to the configuration.
 func (w *world) newServiceWith(change func(*order.Config)) *order.Service {
-	return w.newServiceOn(patient{w.node}, change)
+	return w.newServiceOn(retryingStock{w.node}, change)
 }
 
-// newServiceOn is one with another way to the stock.
+// newServiceOn is like newServiceWith but uses st as its Stock.
 func (w *world) newServiceOn(st order.Stock, change func(*order.Config)) *order.Service {
 	w.t.Helper()
 	config := order.Config{TicketKeys: []ed25519.PrivateKey{w.key}, Pseudonyms: pseudonyms, PayFor: time.Minute,
@@ -138,7 +139,7 @@ func (w *world) isIssued(id uuid.UUID) {
 func (w *world) now() time.Time {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.clock += w.limp
+	w.clock += w.clockStep
 	return time.Now().Add(w.clock)
 }
 
@@ -148,8 +149,7 @@ func (w *world) set(clock time.Duration, drop bool) {
 	w.clock, w.drop = clock, drop
 }
 
-// startNode starts a node and puts an event on sale, unless the ledger has one: it was restored, or another node served
-// it.
+// startNode starts a node and puts an event on sale, unless the ledger already has one.
 func (w *world) startNode(dsn string, segments int) {
 	w.t.Helper()
 	w.runNode(dsn)
@@ -177,15 +177,15 @@ func startLoneNode(t testing.TB, dsn string) *node.Node {
 		Postgres: dsn, AllowNoFsync: true}, nodetest.Options{}).Node
 }
 
-// onSale puts an event of some segments on sale.
+// onSale puts an event with the given number of segments on sale.
 func (w *world) onSale(segments int) {
 	w.t.Helper()
-	w.event = w.sells("concert", w.house(segments, testRows, testSeats/testRows))
+	w.event = w.createEvent("concert", w.storeChart(segments, testRows, testSeats/testRows))
 	w.until("the node serves", func() bool { return len(w.node.Ready()) == 0 })
 }
 
-// house stores the chart of a hall of some sections, each a segment.
-func (w *world) house(segments, rows, rowSeats int) uuid.UUID {
+// storeChart stores a seating chart with one section per segment and returns its ID.
+func (w *world) storeChart(segments, rows, rowSeats int) uuid.UUID {
 	w.t.Helper()
 	var sections []chart.Section
 	for i := range segments {
@@ -211,8 +211,8 @@ func (w *world) house(segments, rows, rowSeats int) uuid.UUID {
 	return info.ID
 }
 
-// sells puts an event on sale.
-func (w *world) sells(slug string, house uuid.UUID) *node.Event {
+// createEvent puts an event on sale.
+func (w *world) createEvent(slug string, house uuid.UUID) *node.Event {
 	w.t.Helper()
 	event, err := w.node.CreateEvent(w.t.Context(), node.NewEvent{
 		ChartID: house, Slug: slug, Name: "Concert", StartsAt: time.Now().Add(24 * time.Hour), Currency: "EUR",
@@ -225,15 +225,15 @@ func (w *world) sells(slug string, house uuid.UUID) *node.Event {
 	return event
 }
 
-// patience is how long a test waits for something that takes a moment on a machine that is not busy.
-const patience = 20 * time.Second
+// waitTimeout is the timeout for conditions that are met almost at once on an idle machine.
+const waitTimeout = 20 * time.Second
 
-// until waits for something that other goroutines bring about.
+// until polls ok until it returns true, and fails the test on timeout.
 func (w *world) until(what string, ok func() bool) {
 	w.t.Helper()
-	details := func() string { return "pending calls: " + w.undone() }
+	details := func() string { return "pending calls: " + w.pendingJobs() }
 	retry := time.Tick(time.Second)
-	testkit.Poller{Timeout: patience, Interval: 5 * time.Millisecond, Details: details}.Until(w.t, what, func() bool {
+	testkit.Poller{Timeout: waitTimeout, Interval: 5 * time.Millisecond, Details: details}.Until(w.t, what, func() bool {
 		if ok() {
 			return true
 		}
@@ -246,8 +246,8 @@ func (w *world) until(what string, ok func() bool) {
 	})
 }
 
-// retryStock wakes the outbox if a call to free seats has failed: a slow commit can keep their hold busy. In production
-// a ticker retries the call. These tests turn the ticker off, to see that the service wakes its workers.
+// retryStock wakes the outbox if a job that releases seats has failed, which happens when a slow commit keeps the hold
+// busy. In production the ticker retries the job; these tests disable it to check that the service wakes its workers.
 func (w *world) retryStock() {
 	if w.service == nil {
 		return
@@ -259,8 +259,8 @@ func (w *world) retryStock() {
 	}
 }
 
-// undone tells of the calls in the outbox: one that has failed is the usual reason for a wait in vain.
-func (w *world) undone() (calls string) {
+// pendingJobs describes the unfinished outbox jobs. A failed job is the usual cause of a timeout.
+func (w *world) pendingJobs() (calls string) {
 	if w.ledger == nil {
 		return "none"
 	}
@@ -271,7 +271,7 @@ func (w *world) undone() (calls string) {
 	return calls
 }
 
-// untilCallsAreDone waits until the ledger has no call to a bank to make. A bank has a refund before the ledger knows.
+// untilCallsAreDone waits until the outbox is empty. A refund is visible at the provider before the ledger records it.
 func (w *world) untilCallsAreDone() {
 	w.t.Helper()
 	w.until("all calls are done", func() bool {
@@ -301,13 +301,13 @@ func request() stock.Request {
 	return stock.Request{Scope: uuid.New(), Key: uuid.New(), Fingerprint: uuid.New()}
 }
 
-// patient asks a node as all clients do: what is to be asked again is asked again, with the same key. A node refuses
-// what waits for two seconds, and on a busy machine something may.
-type patient struct{ *node.Node }
+// retryingStock retries temporary errors with the same idempotency key, as real clients do. A node rejects commands
+// that have waited for two seconds, which can happen on a busy machine.
+type retryingStock struct{ *node.Node }
 
 // Do implements order.Stock.
-func (p patient) Do(ctx context.Context, cmd stock.Command) (stock.Answer, error) {
-	for deadline := time.Now().Add(patience); ; {
+func (p retryingStock) Do(ctx context.Context, cmd stock.Command) (stock.Answer, error) {
+	for deadline := time.Now().Add(waitTimeout); ; {
 		a, err := p.Node.Do(ctx, cmd)
 		var moving *node.ErrMoving
 		if !errors.Is(err, node.ErrLedgerAway) && !errors.Is(err, node.ErrOverloaded) && !errors.As(err, &moving) ||
@@ -322,17 +322,17 @@ func (p patient) Do(ctx context.Context, cmd stock.Command) (stock.Answer, error
 	}
 }
 
-// do runs a command that has to succeed, or that an earlier try has carried out.
+// do runs a command and fails the test unless it succeeds or is a replay.
 func (w *world) do(cmd stock.Command) stock.Answer {
 	w.t.Helper()
-	a, err := patient{w.node}.Do(w.t.Context(), cmd)
+	a, err := retryingStock{w.node}.Do(w.t.Context(), cmd)
 	if err != nil || a.Code != stock.CodeOK && a.Code != stock.CodeReplay {
 		w.t.Fatalf("command %d: %+v %v", cmd.Kind, a, err)
 	}
 	return a
 }
 
-// held is a hold of some seats.
+// held returns a new hold of quantity seats.
 func (w *world) held(segment stock.SegmentNo, quantity int32, ttl time.Duration) stock.HoldView {
 	w.t.Helper()
 	part := stock.PartitionOf(w.event.Number, segment)
@@ -346,7 +346,7 @@ func (w *world) held(segment stock.SegmentNo, quantity int32, ttl time.Duration)
 	}).Hold
 }
 
-// opened is an order on a new hold.
+// opened returns a new order on a new hold.
 func (w *world) opened(quantity int32, ttl time.Duration) ledger.Order {
 	w.t.Helper()
 	return w.openedIn(1, quantity, ttl)
@@ -357,13 +357,13 @@ func (w *world) openedIn(segment stock.SegmentNo, quantity int32, ttl time.Durat
 	return w.orderOf(w.held(segment, quantity, ttl))
 }
 
-// orderOf is an order on a hold, at the price of the tests.
+// orderOf opens an order on a hold at the default test price.
 func (w *world) orderOf(hold stock.HoldView) ledger.Order {
 	w.t.Helper()
 	return w.pricedOrder(hold, stock.OrderLine{Face: testFace, Fee: testFee, Tax: testTax})
 }
 
-// pricedOrder is an order on a hold, with a price for each seat; the last one counts for the others too.
+// pricedOrder opens an order on a hold with one price per seat. The last price applies to any remaining seats.
 func (w *world) pricedOrder(hold stock.HoldView, prices ...stock.OrderLine) ledger.Order {
 	w.t.Helper()
 	req := request()
@@ -383,7 +383,7 @@ func (w *world) pricedOrder(hold stock.HoldView, prices ...stock.OrderLine) ledg
 	return o
 }
 
-// begun is an order whose payment was begun.
+// begun opens an order and starts its payment at the sandbox.
 func (w *world) begun(quantity int32, ttl time.Duration) (ledger.Order, ledger.Payment) {
 	w.t.Helper()
 	o := w.opened(quantity, ttl)
@@ -394,7 +394,7 @@ func (w *world) begun(quantity int32, ttl time.Duration) (ledger.Order, ledger.P
 	return o, p
 }
 
-// buyer says on the pay page what happens.
+// buyer submits an action on the sandbox's payment page.
 func (w *world) buyer(p ledger.Payment, action string) {
 	w.t.Helper()
 	r := httptest.NewRequest(http.MethodPost, p.PayUrl, strings.NewReader(`{"action":"`+action+`"}`))
@@ -415,8 +415,8 @@ func (w *world) state(id uuid.UUID) order.State {
 	return o.State
 }
 
-// becomes waits until an order has a state.
-func (w *world) becomes(id uuid.UUID, want order.State) {
+// awaitState waits until an order reaches want.
+func (w *world) awaitState(id uuid.UUID, want order.State) {
 	w.t.Helper()
 	w.until("the order is "+want.String(), func() bool { return w.state(id) == want })
 }
@@ -430,20 +430,20 @@ func (w *world) bankState(p ledger.Payment) string {
 	return s.State
 }
 
-// bankBecomes waits until a payment has a state at the bank: calls are made by workers.
-func (w *world) bankBecomes(p ledger.Payment, want string) {
+// awaitBankState waits until the workers have brought a sandbox payment to the wanted state.
+func (w *world) awaitBankState(p ledger.Payment, want string) {
 	w.t.Helper()
 	w.until("the payment is "+want+" at the bank", func() bool { return w.bankState(p) == want })
 }
 
-// fact is what the bank would tell of a payment.
-func fact(id, kind string, p ledger.Payment) ledger.PaymentFact {
+// paymentEvent builds a provider's event for a payment.
+func paymentEvent(id, kind string, p ledger.Payment) ledger.PaymentFact {
 	return ledger.PaymentFact{Provider: p.Provider, ID: id, Ref: p.ProviderRef, Kind: kind,
 		Amount: p.Amount, Currency: p.Currency}
 }
 
-// told is what the ledger makes of a fact, with no service in between.
-func (w *world) told(f ledger.PaymentFact) ledger.FactVerdict {
+// applyEvent applies a payment event directly to the ledger, bypassing the service, and returns the verdict.
+func (w *world) applyEvent(f ledger.PaymentFact) ledger.FactVerdict {
 	w.t.Helper()
 	v, err := w.ledger.PaymentTake(w.t.Context(), []ledger.PaymentFact{f}, w.now())
 	if err != nil {
@@ -459,7 +459,7 @@ func (w *world) tidy(s *order.Service) {
 	}
 }
 
-// reconciles checks the whole ledger.
+// reconciles fails the test if the ledger has any discrepancy.
 func (w *world) reconciles() {
 	w.t.Helper()
 	r, err := reconcile.Run(w.t.Context(), w.ledger, reconcile.Options{})
