@@ -28,9 +28,9 @@ linters:
         - (*database/sql.Rows).Close
         - (*database/sql.DB).Close
         - (*ticketrush/ledger.DB).Close
-        - (*ticketrush/ledger.Lane).Close # it is given up because it failed already
-        - (*database/sql.Tx).Rollback # after a commit it says that there is nothing to roll back
-        - (net/http.ResponseWriter).Write # the client is gone: nobody is left to tell
+        - (*ticketrush/ledger.Lane).Close # called only after the connection has failed
+        - (*database/sql.Tx).Rollback # always fails after a commit
+        - (net/http.ResponseWriter).Write # fails only when the client has disconnected
         - (*os.File).Close
         - (net.Conn).Close
         - (net.Listener).Close
@@ -48,4 +48,4 @@ linters:
       - path: stockd/internal/rest/boxoffice/guest_(status|table)\.go
         linters: [misspell] # headings and values in ten languages
       - path: _test\.go
-        linters: [noctx, bodyclose, errcheck, usestdlibvars] # tests end with their process; there a number reads better
+        linters: [noctx, bodyclose, errcheck, usestdlibvars] # tests are short-lived, and status numbers read better

@@ -1,4 +1,4 @@
-// Package ticketrush has the example of an edge for programs that run without this folder.
+// Package ticketrush embeds the demo's Caddyfile, for programs that run without the source tree.
 package ticketrush
 
 import _ "embed" // the Caddyfile

@@ -20,8 +20,7 @@ const (
 	functionLinesMax = 70
 )
 
-// allowed is the table of docs/internals/design.md: what each package may import of ours. A package that is not named may not
-// exist.
+// allowed lists the project packages that each package may import. Every package must have an entry.
 var allowed = map[string][]string{
 	"pass":         {"stockd/textfile"},
 	"pass/account": {},
@@ -177,31 +176,30 @@ var allowed = map[string][]string{
 	"test/sim/cmd":       {"test/sim", "test/sim/mutants"},
 }
 
-// provider is what a payment provider may import, unless allowed says more.
+// provider lists the imports of a payment provider that has no entry in allowed.
 var provider = []string{"stockd/order", "stockd/stock", "stockd/payment", "ledger/finance", "ledger/money"}
 
-// registry lists the payment providers. No other file needs to know that there is one.
+// registry is the only file that may import payment providers.
 const registry = "stockd/config/providers.go"
 
-// pure packages decide; they reach no network, no database and no clock, so that tests, recovery and the simulator run
-// them as they are.
+// pure packages use no network, database or clock, so that tests, recovery and the simulator can run them unchanged.
 var pure = []string{"pass", "pass/account", "room", "room/merkle", "room/draw", "room/openlog", "caddymodule/botfilter",
 	"ledger/journal", "stockd/stock", "stockd/chart", "stockd/owner", "stockd/order/steps", "stockd/returns",
 	"stockd/api/shed", "stockd/table", "stockd/textfile", "internal/jsonscan", "internal/witness", "internal/placement"}
 
-// forbidden is what a pure package may not import; prefixes. net/netip is allowed: it only has values.
+// forbidden lists the import prefixes that pure packages must not use. net/netip is exempt, because it does no I/O.
 var forbidden = []string{"net", "database/sql", "os/exec", "github.com/caddyserver",
 	"github.com/lib/pq", "ticketrush/ledger"}
 
 // source is one Go file of the project.
 type source struct {
-	path    string // slash-separated, from the root
-	dir     string
-	text    string
-	file    *ast.File
-	set     *token.FileSet
-	isTest  bool
-	machine bool // written by a generator
+	path      string // slash-separated, from the root
+	dir       string
+	text      string
+	file      *ast.File
+	set       *token.FileSet
+	isTest    bool
+	generated bool
 }
 
 func sources(t *testing.T) []source {
@@ -228,7 +226,7 @@ func sources(t *testing.T) []source {
 		}
 		all = append(all, source{
 			path: filepath.ToSlash(p), dir: path.Dir(filepath.ToSlash(p)), text: string(text), file: file, set: set,
-			isTest: strings.HasSuffix(p, "_test.go"), machine: ast.IsGenerated(file),
+			isTest: strings.HasSuffix(p, "_test.go"), generated: ast.IsGenerated(file),
 		})
 		return nil
 	})
@@ -238,11 +236,11 @@ func sources(t *testing.T) []source {
 	return all
 }
 
-// TestHouseSizes hints at what may have grown past one job. It fails nobody: some files have one long one.
+// TestHouseSizes logs long files and functions, which may have more than one job. It never fails.
 func TestHouseSizes(t *testing.T) {
 	t.Parallel()
 	for _, s := range sources(t) {
-		if s.machine {
+		if s.generated {
 			continue
 		}
 		if n := strings.Count(s.text, "\n"); n > fileLinesMax {
@@ -270,12 +268,11 @@ var (
 	figures = regexp.MustCompile(`^\s*//(\t|go:)`) // drawings, tables and directives in comments
 )
 
-// TestHouseColumns: lines end by column 120. Only what cannot be broken may be longer: a struct tag, a text or table
-// of several lines, a figure in a comment.
+// TestHouseColumns limits lines to 120 columns, except for struct tags, multi-line raw strings and figures in comments.
 func TestHouseColumns(t *testing.T) {
 	t.Parallel()
 	for _, s := range sources(t) {
-		if s.machine {
+		if s.generated {
 			continue
 		}
 		text := regexp.MustCompile("(?s)`[^`]*`").ReplaceAllStringFunc(s.text, func(raw string) string {
@@ -333,7 +330,7 @@ func TestHouseImports(t *testing.T) {
 			name := strings.Trim(spec.Path.Value, `"`)
 			if ours, ok := strings.CutPrefix(name, "ticketrush/"); ok && !s.isTest && ours != s.dir &&
 				!slices.Contains(may, ours) && !slices.Contains(may, "*") && (s.path != registry || !registered[ours]) {
-				t.Errorf("%s imports %s: dependencies run downward, see docs/internals/design.md", s.path, ours)
+				t.Errorf("%s imports %s: the table in house_test.go does not allow that", s.path, ours)
 			} else if ok && !s.isTest && registered[ours] && s.path != registry {
 				t.Errorf("%s imports %s: a payment provider is registered in %s, and nowhere else", s.path, ours, registry)
 			}
@@ -382,14 +379,14 @@ func TestHouseTestsDoNotSleep(t *testing.T) {
 	}
 }
 
-func TestHousePackagesSayWhatTheyAre(t *testing.T) {
+func TestHousePackageComments(t *testing.T) {
 	t.Parallel()
 	documented := map[string]bool{}
 	for _, s := range sources(t) {
 		if s.isTest && s.dir != "." {
 			continue
 		}
-		documented[s.dir] = documented[s.dir] || s.file.Doc != nil || s.machine
+		documented[s.dir] = documented[s.dir] || s.file.Doc != nil || s.generated
 	}
 	for dir, ok := range documented {
 		if !ok {

@@ -101,7 +101,7 @@ func TestHousePackageSizes(t *testing.T) {
 	t.Parallel()
 	lines := map[string]int{}
 	for _, s := range sources(t) {
-		if !s.isTest && !s.machine && !strings.HasPrefix(s.dir, "test/") {
+		if !s.isTest && !s.generated && !strings.HasPrefix(s.dir, "test/") {
 			lines[s.dir] += strings.Count(s.text, "\n")
 		}
 	}

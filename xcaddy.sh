@@ -13,7 +13,7 @@ for arg in "$@"; do
 		sed -n '2,4s/^# //p' "$(basename "$0")"
 		exit
 		;;
-	*=./* | *=../*) arg=${arg%%=*}=$from/${arg#*=} ;; # as seen from where the caller is
+	*=./* | *=../*) arg=${arg%%=*}=$from/${arg#*=} ;; # relative to the caller's directory
 	esac
 	more+=("$arg")
 done
@@ -30,11 +30,11 @@ modules=(
 	admin.api.waiting_room
 )
 
-# The module's name is ours alone: no proxy or checksum database is asked about it, and a go.work of somebody's does not interfere.
+# The module is private, so do not query a proxy or checksum database for it, and ignore any go.work file.
 export GOPRIVATE=ticketrush GOWORK=off
 mkdir -p "$(dirname "$output")"
 
-# `caddy version` says both versions. The other flags are those that xcaddy takes by itself.
+# Makes `caddy version` print both versions. The other flags are xcaddy's defaults.
 both=$version+ticketrush.$(scripts/version.sh | tr -d '()' | tr + .)
 flags="-ldflags='-w -s -X github.com/caddyserver/caddy/v2.CustomVersion=$both' -trimpath -tags=nobadger,nomysql,nopgx"
 export XCADDY_GO_BUILD_FLAGS=${XCADDY_GO_BUILD_FLAGS-$flags}

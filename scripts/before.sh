@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Build stockd as it was at a commit or tag, for the fault upgrade of make chaos: scripts/before.sh v0.1.0 writes bin/stockd-before.
+# Builds bin/stockd-before from a commit or tag, for the upgrade fault of make chaos: scripts/before.sh v0.1.0
 set -euo pipefail
 cd "$(dirname "$0")/.."
 ref=${1:?which commit or tag is the version before?}

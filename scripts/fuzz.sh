@@ -18,20 +18,21 @@ inputs=0 ran=0 execs= failed=()
 declare -A wanted
 for name in "$@"; do wanted[$name]=1; done
 
-# fuzz runs one target of the package whose test binary is built, in the folder of the package, for as long as its argument says.
+# fuzz runs one target of the prebuilt test binary in its package's directory, for the given duration.
 fuzz() {
 	local package=$1 target=$2 time=$3 out="$folder/out" status=0
 	(cd "$package" && "$folder/test" -test.run='^$' -test.fuzz="^$target\$" -test.fuzztime="$time" -test.fuzzminimizetime=1s \
 		-test.fuzzcachedir="$corpus/$module/$package") >"$out" 2>&1 || status=$?
 	execs=$(sed -nE 's/^fuzz: elapsed.* execs: ([0-9]+) .*/\1/p' "$out" | tail -1)
-	# Time that is over while Go looks for a shorter input is no finding, though Go fails with it; a finding has its input written down.
+	# Go also fails if the time runs out while it minimizes an input. Only a failure that saved an input is a finding.
 	if [ "$status" != 0 ] && grep -q '^    context deadline exceeded$' "$out" && ! grep -qE 'Failing input|terminated unexpectedly|panic:' "$out"; then
 		status=0
 	fi
 	return "$status"
 }
 
-# run fuzzes one target and says what came of it. Where FUZZTIME is over before the target's own examples were tried (its set-up may start servers), it gets LEAST inputs.
+# run fuzzes one target and prints the result. If FUZZTIME expires before the seed corpus has run, because set-up may
+# start servers, it runs LEAST inputs instead.
 run() {
 	local package=$1 target=$2 status=0
 	fuzz "$package" "$target" "$FUZZTIME" || status=$?

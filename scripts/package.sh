@@ -7,7 +7,7 @@ export GOWORK=off CGO_ENABLED=0
 
 version=$(scripts/version.sh)
 ARCH=$(go env GOARCH)
-# Before the release that it leads to, as Debian orders versions.
+# With ~, Debian sorts a pre-release before its release.
 DEB_VERSION=$(tr -d 'v()' <<<"$version" | sed 's/-/~/; s/-/./g; s/^devel/0.0.0~devel/')
 SOURCE_DATE_EPOCH=$(git log -1 --format=%ct 2>/dev/null || date +%s)
 export ARCH DEB_VERSION SOURCE_DATE_EPOCH

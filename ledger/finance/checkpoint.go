@@ -21,10 +21,11 @@ type Checkpoint struct {
 	Day      string // as 2006-01-02
 	PrevSize int64  // of the previous checkpoint
 	PrevRoot tlog.Hash
-	// SHA-256 over the heads of the stock journals (day_closing_parts): part, seq, head, big endian, in order of part
+	// Stock is the SHA-256 of the heads of the stock journals (day_closing_parts): partition, sequence number and head,
+	// big endian, in partition order.
 	Stock    tlog.Hash
-	Breaks   int    // found by reconcile
-	Accepted string // why it was signed despite the breaks
+	Breaks   int    // discrepancies that reconciliation found
+	Accepted string // the reason for signing despite discrepancies
 }
 
 // text returns the text to sign.
@@ -44,10 +45,10 @@ func (c *Checkpoint) sign(key note.Signer) (string, error) {
 	return string(signed), err
 }
 
-// ErrCheckpoint means that a text is no checkpoint with a valid signature of the given key.
+// ErrCheckpoint means that a note is malformed, or is not signed by the given key.
 var ErrCheckpoint = errors.New("not a checkpoint of this key")
 
-// OpenCheckpoint checks the signature of a note and reads it.
+// OpenCheckpoint verifies the signature of a note and parses it.
 func OpenCheckpoint(signed string, key note.Verifier) (*Checkpoint, error) {
 	n, err := note.Open([]byte(signed), note.VerifierList(key))
 	if err != nil {
@@ -63,7 +64,7 @@ func OpenCheckpoint(signed string, key note.Verifier) (*Checkpoint, error) {
 	return c, nil
 }
 
-// parseCheckpoint reads the text of a note. It accepts only what text writes.
+// parseCheckpoint parses the text of a note. It accepts only the canonical form that Checkpoint.text writes.
 func parseCheckpoint(text string) (*Checkpoint, error) {
 	lines := strings.Split(text, "\n")
 	if len(lines) < 8 {
@@ -74,7 +75,7 @@ func parseCheckpoint(text string) (*Checkpoint, error) {
 	hash := func(text string) (h tlog.Hash) {
 		raw, e := base64.StdEncoding.DecodeString(text)
 		if e != nil || len(raw) != len(h) {
-			err = fmt.Errorf("%q is no hash", text)
+			err = fmt.Errorf("%q is not a hash", text)
 		}
 		copy(h[:], raw)
 		return h
@@ -82,7 +83,7 @@ func parseCheckpoint(text string) (*Checkpoint, error) {
 	number := func(text string) int64 {
 		n, e := strconv.ParseInt(text, 10, 64)
 		if e != nil || n < 0 {
-			err = fmt.Errorf("%q is no number", text)
+			err = fmt.Errorf("%q is not a number", text)
 		}
 		return n
 	}
@@ -96,7 +97,7 @@ func parseCheckpoint(text string) (*Checkpoint, error) {
 	c.Size, c.Root = number(lines[1]), hash(lines[2])
 	c.Day = value(3, "day")
 	if _, e := time.Parse(day, c.Day); e != nil {
-		err = fmt.Errorf("%q is no day", c.Day)
+		err = fmt.Errorf("%q is not a date", c.Day)
 	}
 	size, root, _ := strings.Cut(value(4, "previous"), " ")
 	c.PrevSize, c.PrevRoot = number(size), hash(root)

@@ -23,18 +23,17 @@ import (
 var (
 	// ErrDay means that the named day cannot be closed, or that none was named and the open day has not ended.
 	ErrDay = errors.New("this business day cannot be closed")
-	// ErrBreaks means that the day is closed but not signed, because reconcile found breaks. Nothing more is posted to
-	// it.
+	// ErrBreaks means that the day is closed to postings but not signed, because reconciliation found discrepancies.
 	ErrBreaks = errors.New("there are breaks")
 )
 
 // CloseOptions selects the day to close.
 type CloseOptions struct {
-	// its date, at midnight UTC. Zero: the closed days without a signature, else the open day if it has ended
+	// Day is the date at midnight UTC. Zero selects the closed but unsigned days, or else the open day if it has ended.
 	Day    time.Time
 	Key    note.Signer
 	By     string // name of the person who closes
-	Accept string // why to sign despite breaks; one line
+	Accept string // one line with the reason for signing despite discrepancies
 	Now    time.Time
 }
 
@@ -44,12 +43,12 @@ type Closed struct {
 	Transfers  int64
 	Size       int64 // of the tree
 	Checkpoint string
-	Report     *reconcile.Report // nil: signed by an earlier call
+	Report     *reconcile.Report // nil if an earlier call signed the day
 }
 
-// Close closes the open business day and signs its postings. All steps are repeatable: a further call continues where
-// the last one failed. It signs days in order. With ErrBreaks it returns the report that has the breaks.
-func (d *Desk) Close(ctx context.Context, o CloseOptions) ([]Closed, *reconcile.Report, error) {
+// Close closes the open business day and signs all unsigned days in order. Every step is idempotent, so another call
+// resumes after a failure. With ErrBreaks, it returns the report that lists the discrepancies.
+func (d *Service) Close(ctx context.Context, o CloseOptions) ([]Closed, *reconcile.Report, error) {
 	if strings.ContainsFunc(o.Accept, unicode.IsControl) {
 		return nil, nil, fmt.Errorf("%w: the reason must be one line of text", ErrDay)
 	}
@@ -86,7 +85,7 @@ func (d *Desk) Close(ctx context.Context, o CloseOptions) ([]Closed, *reconcile.
 				return done, nil, err
 			}
 		}
-		report, err := reconcile.Run(ctx, d.ledger, reconcile.Options{})
+		report, err := d.reconcile(ctx)
 		if err != nil {
 			return done, nil, err
 		}
@@ -132,11 +131,11 @@ func (o CloseOptions) target(days []db.BusinessDaysRow, today time.Time, zone *t
 	return o.Day, nil
 }
 
-// closingTries limits the attempts to lock the postings. The lock waits for transactions in flight, and blocks new
+// closeAttempts limits the attempts to lock the postings. The lock waits for transactions in flight, and blocks new
 // ones meanwhile.
-const closingTries = 20
+const closeAttempts = 20
 
-func (d *Desk) closeDay(ctx context.Context, of, now time.Time) error {
+func (d *Service) closeDay(ctx context.Context, of, now time.Time) error {
 	for try := 1; ; try++ {
 		closed := false
 		err := d.inTx(ctx, nil, func(tx *sql.Tx) error {
@@ -148,12 +147,12 @@ func (d *Desk) closeDay(ctx context.Context, of, now time.Time) error {
 			return err
 		})
 		switch {
-		case pq.As(err, pqerror.LockNotAvailable) != nil && try < closingTries:
+		case pq.As(err, pqerror.LockNotAvailable) != nil && try < closeAttempts:
 			continue
 		case err != nil:
 			return fmt.Errorf("close %s: %w", of.Format(day), err)
 		case !closed:
-			return fmt.Errorf("%w: somebody else has closed it just now; run this again", ErrDay)
+			return fmt.Errorf("%w: another process has just closed it; run this again", ErrDay)
 		}
 		return nil
 	}
@@ -161,7 +160,7 @@ func (d *Desk) closeDay(ctx context.Context, of, now time.Time) error {
 
 // sign stores the balances, the tree and the checkpoint of a closed day in one transaction. The day no longer changes,
 // so sign blocks no writer.
-func (d *Desk) sign(ctx context.Context, of time.Time, report *reconcile.Report, o CloseOptions) (*Closed, error) {
+func (d *Service) sign(ctx context.Context, of time.Time, report *reconcile.Report, o CloseOptions) (*Closed, error) {
 	done := &Closed{Day: of.Format(day), Report: report}
 	err := d.inTx(ctx, nil, func(tx *sql.Tx) error {
 		if err := db.New(tx).ClosingLock(ctx); err != nil {

@@ -10,7 +10,7 @@ import (
 	"ticketrush/ledger/db"
 )
 
-// DayEnd sets when business days end, from a day on.
+// DayEnd sets the time at which business days end, starting with the day From.
 type DayEnd struct {
 	From  time.Time `json:"from"`      // midnight UTC of its first day; zero: the open day
 	Zone  string    `json:"time_zone"` // IANA
@@ -27,7 +27,7 @@ type OpenDay struct {
 
 // DayEnds returns the settings in order of their first day, and the open day. Without a setting days end at midnight
 // UTC.
-func (d *Desk) DayEnds(ctx context.Context) ([]DayEnd, OpenDay, error) {
+func (d *Service) DayEnds(ctx context.Context) ([]DayEnd, OpenDay, error) {
 	rows, err := d.ledger.BusinessDayEnds(ctx)
 	if err != nil {
 		return nil, OpenDay{}, err
@@ -49,7 +49,7 @@ func (d *Desk) DayEnds(ctx context.Context) ([]DayEnd, OpenDay, error) {
 	return all, OpenDay{Day: open.Format(day), Ends: ends.In(zone)}, nil
 }
 
-func (d *Desk) openDay(ctx context.Context, tx db.DBTX) (open, ends time.Time, err error) {
+func (d *Service) openDay(ctx context.Context, tx db.DBTX) (open, ends time.Time, err error) {
 	days, err := db.New(tx).BusinessDays(ctx)
 	for _, b := range days {
 		if !b.ClosedAt.Valid {
@@ -59,12 +59,12 @@ func (d *Desk) openDay(ctx context.Context, tx db.DBTX) (open, ends time.Time, e
 	return open, ends, errors.Join(err, errors.New("the ledger has no open business day"))
 }
 
-// SetDayEnd changes when business days end, from an open day on. The day before ends at its old time, so the first new
-// day is longer or shorter, and no moment is lost or counted twice. It returns an ErrDay if that is impossible.
-func (d *Desk) SetDayEnd(ctx context.Context, e DayEnd) error {
+// SetDayEnd changes the end of business days, starting with a day that is not closed. The previous day keeps its end,
+// so the first new day is longer or shorter and the days stay contiguous. Invalid settings return ErrDay.
+func (d *Service) SetDayEnd(ctx context.Context, e DayEnd) error {
 	at, err := time.Parse("15:04", e.At)
 	if err != nil && e.At != "24:00" {
-		return fmt.Errorf("%w: %q is no time of day; write it as 04:00", ErrDay, e.At)
+		return fmt.Errorf("%w: %q is not a time of day; write it as 04:00", ErrDay, e.At)
 	}
 	if _, err := time.LoadLocation(e.Zone); err != nil || e.Zone == "" || e.Zone == "Local" {
 		return fmt.Errorf("%w: there is no time zone %q; write it as Europe/Berlin", ErrDay, e.Zone)
@@ -91,11 +91,11 @@ func (d *Desk) SetDayEnd(ctx context.Context, e DayEnd) error {
 }
 
 // Zone returns the time zone of the business at a moment; UTC if none is set.
-func (d *Desk) Zone(ctx context.Context, at time.Time) (*time.Location, error) {
+func (d *Service) Zone(ctx context.Context, at time.Time) (*time.Location, error) {
 	return d.zone(ctx, d.pool, at)
 }
 
-func (d *Desk) zone(ctx context.Context, tx db.DBTX, at time.Time) (*time.Location, error) {
+func (d *Service) zone(ctx context.Context, tx db.DBTX, at time.Time) (*time.Location, error) {
 	name, err := db.New(tx).BusinessZone(ctx, at)
 	if err != nil {
 		return nil, err

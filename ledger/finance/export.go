@@ -24,9 +24,9 @@ import (
 type ExportOptions struct {
 	Kind   string // one of ExportKinds
 	Format string // csv, jsonl, xlsx
-	Locale string // of csv, as de-DE, for a spreadsheet with this setting; "": for programs
-	// first and last business day, at midnight UTC; zero: no limit. Transfers belong to the day that was open when
-	// they were posted
+	Locale string // formats CSV for a spreadsheet locale such as de-DE; "" is for programs
+	// From and To are the first and last business day, at midnight UTC; zero means no limit. A transfer belongs to the day
+	// that was open when it was posted.
 	From, To time.Time
 	Event    stock.EventID // 0: all
 	Slug     string        // of Event, for the name of the file
@@ -53,7 +53,7 @@ type Manifest struct {
 var (
 	ErrExport       = errors.New("this cannot be exported")
 	ErrExportExists = errors.New("the file exists already")
-	// ErrShared means that the rows of a kind do not belong to single organisers.
+	// ErrShared means that an export kind cannot be restricted to one organiser.
 	ErrShared = errors.New("these rows cannot be divided by organiser")
 )
 
@@ -110,9 +110,8 @@ func (o ExportOptions) plan() (*plan, error) {
 	return p, nil
 }
 
-// Export streams rows to w, in one snapshot and in a fixed order, and returns their number. Memory does not grow with
-// it.
-func (d *Desk) Export(ctx context.Context, o ExportOptions, w io.Writer) (rows int64, err error) {
+// Export streams rows from one snapshot to w, in a fixed order and in constant memory. It returns the number of rows.
+func (d *Service) Export(ctx context.Context, o ExportOptions, w io.Writer) (rows int64, err error) {
 	p, err := o.plan()
 	if err != nil {
 		return 0, err
@@ -151,7 +150,7 @@ type sink interface {
 	close()     // releases resources, also after an error
 }
 
-func (d *Desk) sink(ctx context.Context, tx *sql.Tx, o ExportOptions, p *plan, w io.Writer) (sink, error) {
+func (d *Service) sink(ctx context.Context, tx *sql.Tx, o ExportOptions, p *plan, w io.Writer) (sink, error) {
 	switch {
 	case o.Format == "jsonl":
 		return newLines(w, p.kind, nil, appendJSON), nil
@@ -200,7 +199,7 @@ func (l *lines) end() error {
 
 func (l *lines) close() {}
 
-func (p *plan) stream(ctx context.Context, tx *sql.Tx, take func(cells [][]byte) error, event stock.EventID,
+func (p *plan) stream(ctx context.Context, tx *sql.Tx, each func(cells [][]byte) error, event stock.EventID,
 	organiser string) (n int64, err error) {
 	found, err := tx.QueryContext(ctx, p.kind.query, p.first, p.end, event, organiser)
 	if err != nil {
@@ -220,16 +219,16 @@ func (p *plan) stream(ctx context.Context, tx *sql.Tx, take func(cells [][]byte)
 		for i := range raw {
 			cells[i] = raw[i]
 		}
-		if err := take(cells); err != nil {
+		if err := each(cells); err != nil {
 			return n, err
 		}
 	}
 	return n, found.Err()
 }
 
-// ExportFile exports into a folder: a file with the rows, and a manifest. The file appears when it is complete.
-// replace allows it to replace an existing one.
-func (d *Desk) ExportFile(ctx context.Context, o ExportOptions, folder string, replace bool) (*Manifest, error) {
+// ExportFile writes an export and its manifest to dir. The file is renamed into place when it is complete. An existing
+// file is overwritten only if replace is true.
+func (d *Service) ExportFile(ctx context.Context, o ExportOptions, dir string, replace bool) (*Manifest, error) {
 	m := &Manifest{Kind: o.Kind, Format: o.Format, Locale: o.Locale, Event: o.Event,
 		At: o.Now.UTC().Truncate(time.Second), File: o.file()}
 	if !o.From.IsZero() {
@@ -238,14 +237,14 @@ func (d *Desk) ExportFile(ctx context.Context, o ExportOptions, folder string, r
 	if !o.To.IsZero() {
 		m.To = o.To.Format(day)
 	}
-	if err := os.MkdirAll(folder, 0o750); err != nil {
+	if err := os.MkdirAll(dir, 0o750); err != nil {
 		return nil, err
 	}
-	path := filepath.Join(folder, m.File)
+	path := filepath.Join(dir, m.File)
 	if _, err := os.Stat(path); err == nil && !replace {
-		return nil, fmt.Errorf("%w: %s; name another folder, or replace it with --force", ErrExportExists, path)
+		return nil, fmt.Errorf("%w: %s; choose another directory, or replace it with --force", ErrExportExists, path)
 	}
-	f, err := os.CreateTemp(folder, m.File+".part-*")
+	f, err := os.CreateTemp(dir, m.File+".part-*")
 	if err != nil {
 		return nil, err
 	}

@@ -6,26 +6,27 @@ import (
 	"ticketrush/ledger/db"
 )
 
-// as is the format of a column.
-type as byte
+// columnFormat selects how a column's values are written.
+type columnFormat byte
 
 const (
-	asText   as = iota // quoted if necessary; formulas are made harmless
-	asDay              // a text; a date in sheets
-	asNamed            // a text: an account or an event's slug; in sheets its name follows
-	asNumber           // an unchanged number
-	// an amount in minor units of the row's currency; a column without _minor follows with major units
+	asText   columnFormat = iota // quoted if necessary, with formulas escaped
+	asDay                        // a string; a date in spreadsheets
+	asNamed                      // an account number or event slug; spreadsheets add a column with its name
+	asNumber                     // an unchanged number
+	// asMinor is an amount in minor units of the row's currency. A column in major units follows, without the suffix
+	// _minor.
 	asMinor
 	asTime // RFC 3339 in UTC; in sheets the time zone of the business
 )
 
 // column is one column of an export.
 type column struct {
-	name string
-	as   as
+	name   string
+	format columnFormat
 }
 
-// exportKind is a kind of rows.
+// exportKind describes the query and columns of one kind of export.
 type exportKind struct {
 	query   string
 	columns []column

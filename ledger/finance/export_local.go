@@ -8,14 +8,14 @@ import (
 	"time"
 )
 
-// locale is how a spreadsheet reads a CSV file that is opened by double click. With decimal points it separates fields
-// by commas, with decimal commas by semicolons.
+// locale is the CSV dialect that a spreadsheet expects when it opens a file. Locales with a decimal comma separate
+// fields with semicolons.
 type locale struct {
 	point, comma string
 	date         string // layout
 }
 
-// locales by language, or by language and country where a country differs.
+// locales is keyed by language, or by language and country where a country differs.
 var locales = func() map[string]locale {
 	m := map[string]locale{"de-ch": {".", ";", "02.01.2006"}, "de-li": {".", ";", "02.01.2006"}}
 	for names, layout := range map[string]string{
@@ -56,8 +56,9 @@ func findLocale(name string) (locale, error) {
 		name, strings.Join(known, ", "))
 }
 
-// notText matches texts that a spreadsheet would read as a formula, a number or a date: they get an apostrophe as
-// prefix. Japanese versions also accept the wide signs in formulas. Whole numbers look the same either way.
+// notText matches strings that a spreadsheet would read as a formula, number or date, and that need a leading
+// apostrophe. Japanese versions also start formulas with full-width signs. Whole numbers look the same either way, and
+// are exempt.
 var (
 	notText     = regexp.MustCompile(`^(?:[=+\-@\t\r＝＋－＠]|[0-9][0-9.,:/ eE+-]*$)`)
 	wholeNumber = regexp.MustCompile(`^[1-9][0-9]{0,14}$`)
@@ -96,7 +97,7 @@ func (l locale) appendRow(b []byte, cells []any) []byte {
 			b = append(b, strings.Replace(string(c), ".", l.point, 1)...)
 		case number:
 			b = append(b, strings.Replace(string(c), ".", l.point, 1)...)
-		case moment:
+		case localTime:
 			b = time.Time(c).AppendFormat(b, l.date+" 15:04:05")
 		case date:
 			b = time.Time(c).AppendFormat(b, l.date)

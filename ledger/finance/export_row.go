@@ -18,7 +18,7 @@ func appendCSV(b []byte, k *exportKind, cells [][]byte) []byte {
 		if i > 0 {
 			b = append(b, ',')
 		}
-		switch cell := cells[i]; c.as {
+		switch cell := cells[i]; c.format {
 		case asText, asDay, asNamed:
 			b = appendCell(b, cell)
 		case asNumber:
@@ -89,15 +89,15 @@ func appendJSON(b []byte, k *exportKind, cells [][]byte) []byte {
 		switch cell := cells[i]; {
 		case cell == nil:
 			b = append(b, "null"...)
-		case c.as <= asNamed:
+		case c.format <= asNamed:
 			text, _ := json.Marshal(string(cell)) // marshalling a string cannot fail
 			b = append(b, text...)
-		case c.as == asTime:
+		case c.format == asTime:
 			b = append(appendTime(append(b, '"'), cell), '"')
 		default:
 			b = append(b, cell...)
 		}
-		if c.as == asMinor && cells[i] != nil {
+		if c.format == asMinor && cells[i] != nil {
 			b = append(append(append(b, `,"`...), strings.TrimSuffix(c.name, "_minor")...), `":"`...)
 			b = append(appendAmount(b, cells[i], cells[k.currencyAt]), '"')
 		}
@@ -110,7 +110,7 @@ func csvHeader(k *exportKind) []byte {
 	var names []string
 	for _, c := range k.columns {
 		names = append(names, c.name)
-		if c.as == asMinor {
+		if c.format == asMinor {
 			names = append(names, strings.TrimSuffix(c.name, "_minor"))
 		}
 	}

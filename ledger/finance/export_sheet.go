@@ -12,24 +12,24 @@ import (
 	"ticketrush/ledger/db"
 )
 
-// sheet formats a kind of rows for people: amounts in major units, times in the time zone of the business, and names
-// beside numbers.
+// sheet formats rows for spreadsheets: amounts in major units, times in the business's time zone, and names next to
+// account numbers and slugs.
 type sheet struct {
 	kind  *exportKind
 	zone  *time.Location
 	names map[string]string // of accounts and events
 }
 
-// Types of cells beside string and nil. Numbers are exact decimal texts with a point.
+// Cell types other than string and nil. Numbers are exact decimal strings.
 type (
-	amount string
-	number string
-	moment time.Time // the clock time of the business, stored as UTC
-	date   time.Time
+	amount    string
+	number    string
+	localTime time.Time // wall-clock time in the business's zone, stored as UTC
+	date      time.Time
 )
 
 // newSheet loads the names of accounts and events.
-func (d *Desk) newSheet(ctx context.Context, tx *sql.Tx, k *exportKind, at time.Time) (*sheet, error) {
+func (d *Service) newSheet(ctx context.Context, tx *sql.Tx, k *exportKind, at time.Time) (*sheet, error) {
 	zone, err := d.zone(ctx, tx, at)
 	if err != nil {
 		return nil, err
@@ -54,11 +54,11 @@ func (s *sheet) head() []string {
 	var titles []string
 	for _, c := range s.kind.columns {
 		title := strings.ReplaceAll(strings.TrimSuffix(c.name, "_minor"), "_", " ")
-		if c.as == asTime {
+		if c.format == asTime {
 			title += " (" + s.zone.String() + ")"
 		}
 		titles = append(titles, title)
-		if c.as == asNamed {
+		if c.format == asNamed {
 			titles = append(titles, title+" name")
 		}
 	}
@@ -71,12 +71,12 @@ func (s *sheet) cells(to []any, row [][]byte) []any {
 		text := string(row[i])
 		if row[i] == nil {
 			to = append(to, nil)
-			if c.as == asNamed {
+			if c.format == asNamed {
 				to = append(to, nil)
 			}
 			continue
 		}
-		switch c.as {
+		switch c.format {
 		case asNumber:
 			to = append(to, number(text))
 		case asMinor:
@@ -104,8 +104,8 @@ func (s *sheet) cells(to []any, row [][]byte) []any {
 	return to
 }
 
-func wallClock(at time.Time) moment {
-	return moment(time.Date(at.Year(), at.Month(), at.Day(), at.Hour(), at.Minute(), at.Second(), 0, time.UTC))
+func wallClock(at time.Time) localTime {
+	return localTime(time.Date(at.Year(), at.Month(), at.Day(), at.Hour(), at.Minute(), at.Second(), 0, time.UTC))
 }
 
 // majorUnits converts an amount. For an unknown currency it returns a text with the minor units.

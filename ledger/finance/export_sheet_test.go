@@ -12,8 +12,8 @@ import (
 	"github.com/xuri/excelize/v2"
 )
 
-// people returns a sheet with a column of each type.
-func people(t *testing.T) *sheet {
+// sampleSheet returns a sheet with a column of each type.
+func sampleSheet(t *testing.T) *sheet {
 	t.Helper()
 	zone, err := time.LoadLocation("Europe/Berlin")
 	if err != nil {
@@ -27,7 +27,7 @@ func people(t *testing.T) *sheet {
 
 func TestCSVForALocale(t *testing.T) {
 	t.Parallel()
-	s := people(t)
+	s := sampleSheet(t)
 	for name, want := range map[string]string{
 		"de-DE":       "7;30.10.2026;Empore süd;gala;\"Frühlingsfest; Gala\";EUR;-1234,50;31.10.2026 00:30:00",
 		"de_CH.UTF-8": "7;30.10.2026;Empore süd;gala;\"Frühlingsfest; Gala\";EUR;-1234.50;31.10.2026 00:30:00",
@@ -61,7 +61,7 @@ func TestCSVForALocale(t *testing.T) {
 // TestTextStaysText: a spreadsheet does not read typed texts as formulas, numbers or dates.
 func TestTextStaysText(t *testing.T) {
 	t.Parallel()
-	s := people(t)
+	s := sampleSheet(t)
 	l, err := findLocale("de")
 	if err != nil {
 		t.Fatal(err)
@@ -87,12 +87,12 @@ func TestTextStaysText(t *testing.T) {
 func TestWorkbook(t *testing.T) {
 	t.Parallel()
 	var out bytes.Buffer
-	b, err := newWorkbook(people(t), "orders", &out)
+	b, err := newWorkbook(sampleSheet(t), "orders", &out)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer b.close()
-	b.most = 3
+	b.maxRows = 3
 	for _, amount := range []string{"-123450", "5", "9007199254740993"} {
 		if err := b.row(cells("7", "2026-10-30", "=1+1", "gala", "EUR", amount, "2026-10-30 23:30:00.5+00")); err != nil {
 			t.Fatal(err)

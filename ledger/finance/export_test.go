@@ -71,7 +71,7 @@ func TestRowOfJSON(t *testing.T) {
 
 // TestRowsAreReadAsTheyWere: readers of CSV and JSON get any text back unchanged, except for the apostrophe before a
 // formula.
-func TestRowsAreReadAsTheyWere(t *testing.T) {
+func TestRowsRoundTrip(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		text := rapid.StringOf(rapid.RuneFrom([]rune("aé,;\"\n\t=+-@' 東"))).Draw(t, "text")

@@ -11,10 +11,10 @@ import (
 	"github.com/xuri/excelize/v2"
 )
 
-// sheetRows is the most rows of a sheet. Further rows go to another one.
+// sheetRows is the maximum number of rows per sheet. Further rows start a new sheet.
 const sheetRows = excelize.TotalRows
 
-// numberDigits is how many digits of a number a spreadsheet keeps. Longer numbers are written as texts.
+// numberDigits is the precision of spreadsheet numbers. Longer numbers are written as strings.
 const numberDigits = 15
 
 // Built-in formats of spreadsheets. Those of dates follow the reader's settings.
@@ -26,19 +26,19 @@ const (
 // workbook writes rows to an xlsx file. Excelize keeps them in a temporary file until the end, so memory does not grow
 // with them.
 type workbook struct {
-	sheet  *sheet
-	titles []string
-	kind   string
-	file   *excelize.File
-	out    io.Writer
-	stream *excelize.StreamWriter
-	sheets int
-	at     int // the last row written
-	most   int // limit of rows in a sheet
-	cells  []any
+	sheet   *sheet
+	titles  []string
+	kind    string
+	file    *excelize.File
+	out     io.Writer
+	stream  *excelize.StreamWriter
+	sheets  int
+	at      int // the last row written
+	maxRows int // limit of rows in a sheet
+	cells   []any
 
-	bold, date, moment int
-	amounts            map[int]int // styles by decimals
+	bold, date, timeStyle int
+	amounts               map[int]int // styles by decimals
 }
 
 func newWorkbook(s *sheet, kind string, out io.Writer) (*workbook, error) {
@@ -49,14 +49,14 @@ func newWorkbook(s *sheet, kind string, out io.Writer) (*workbook, error) {
 	return b, err
 }
 
-// titledWorkbook returns a workbook that takes its rows by add.
+// titledWorkbook returns an empty workbook with the given column titles.
 func titledWorkbook(titles []string, kind string, out io.Writer) (*workbook, error) {
-	b := &workbook{titles: titles, kind: kind, file: excelize.NewFile(), out: out, most: sheetRows,
+	b := &workbook{titles: titles, kind: kind, file: excelize.NewFile(), out: out, maxRows: sheetRows,
 		amounts: map[int]int{}}
 	b.file.SetZipWriter(func(io.Writer) excelize.ZipWriter { return zip.NewWriter(out) }) // unbuffered
 	mills := formatMills
 	for to, style := range map[*int]*excelize.Style{
-		&b.bold: {Font: &excelize.Font{Bold: true}}, &b.date: {NumFmt: formatDate}, &b.moment: {NumFmt: formatMoment},
+		&b.bold: {Font: &excelize.Font{Bold: true}}, &b.date: {NumFmt: formatDate}, &b.timeStyle: {NumFmt: formatMoment},
 	} {
 		var err error
 		if *to, err = b.file.NewStyle(style); err != nil {
@@ -124,7 +124,7 @@ func (b *workbook) row(from [][]byte) error { return b.add(b.sheet.cells(b.cells
 // add writes a row, and overwrites its cells.
 func (b *workbook) add(cells []any) error {
 	b.cells = cells
-	if b.stream == nil || b.at == b.most {
+	if b.stream == nil || b.at == b.maxRows {
 		if err := b.next(b.cells); err != nil {
 			return err
 		}
@@ -137,8 +137,8 @@ func (b *workbook) add(cells []any) error {
 			b.cells[i] = excelize.Cell{StyleID: b.amounts[len(fraction)], Value: exactNumber(string(c))}
 		case number:
 			b.cells[i] = exactNumber(string(c))
-		case moment:
-			b.cells[i] = excelize.Cell{StyleID: b.moment, Value: time.Time(c)}
+		case localTime:
+			b.cells[i] = excelize.Cell{StyleID: b.timeStyle, Value: time.Time(c)}
 		case date:
 			b.cells[i] = excelize.Cell{StyleID: b.date, Value: time.Time(c)}
 		}
@@ -167,4 +167,4 @@ func (b *workbook) end() error {
 	return b.file.Write(b.out)
 }
 
-func (b *workbook) close() { _ = b.file.Close() } // removes the temporary files; if it fails, the system does
+func (b *workbook) close() { _ = b.file.Close() } // only removes temporary files, so an error is harmless

@@ -16,8 +16,8 @@ import (
 	"ticketrush/ledger/db"
 )
 
-// wanted is a parsed number that a person typed from a page, a receipt or a provider's list.
-type wanted struct {
+// searchKey is a parsed identifier that a user copied from a page, a receipt or a provider's list.
+type searchKey struct {
 	text   string // in lower case, trimmed
 	hex    string // an id without prefix and dashes, or its end; "": no id
 	series string // of an invoice; "": any
@@ -28,26 +28,26 @@ type wanted struct {
 const hexMin = 6
 
 var (
-	saidFirst   = regexp.MustCompile(`^(?:order|ticket|payment|refund|invoice|credit note|receipt)[ :#]+`)
+	labelPrefix = regexp.MustCompile(`^(?:order|ticket|payment|refund|invoice|credit note|receipt)[ :#]+`)
 	idText      = regexp.MustCompile(`^(?:[a-z]{3,4}_)?([0-9a-f]+)$`)
 	invoiceText = regexp.MustCompile(`^(?:([a-z0-9-]*[a-z0-9])[ -]+)?([0-9]{1,18})$`)
 )
 
-// readNumber parses an order's number as the shop shows it, ord_…, the id of a ticket, payment or refund with or
+// parseSearchKey parses an order's number as the shop shows it, ord_…, the id of a ticket, payment or refund with or
 // without its prefix, a payment's reference at its provider, or an invoice's number. It ignores case, spaces and a
 // word before the number that says what it is.
-func readNumber(typed string) wanted {
+func parseSearchKey(typed string) searchKey {
 	typed = strings.Map(func(r rune) rune {
 		switch {
 		case unicode.IsSpace(r):
 			return ' '
-		case !unicode.IsPrint(r): // invisible marks, which come along when people copy
+		case !unicode.IsPrint(r): // copied text often includes invisible characters
 			return -1
 		}
 		return unicode.ToLower(r)
 	}, typed)
-	n := wanted{text: strings.Trim(typed, " #")}
-	n.text = strings.TrimSpace(saidFirst.ReplaceAllString(n.text, ""))
+	n := searchKey{text: strings.Trim(typed, " #")}
+	n.text = strings.TrimSpace(labelPrefix.ReplaceAllString(n.text, ""))
 	if id := idText.FindStringSubmatch(strings.NewReplacer("-", "", " ", "").Replace(n.text)); id != nil &&
 		len(id[1]) >= hexMin && len(id[1]) <= 32 {
 		n.hex = id[1]
@@ -59,9 +59,9 @@ func readNumber(typed string) wanted {
 	return n
 }
 
-// find returns a table of everything with a number; nil if there is nothing.
-func (d *Desk) find(ctx context.Context, tx *sql.Tx, typed string) (*Table, error) {
-	n := readNumber(typed)
+// find returns a table of all records that match an identifier, or nil if there are none.
+func (d *Service) find(ctx context.Context, tx *sql.Tx, typed string) (*Table, error) {
+	n := parseSearchKey(typed)
 	if n.text == "" {
 		return nil, nil
 	}
@@ -78,7 +78,7 @@ var ErrManyOrders = errors.New("several orders have this number")
 
 // Order returns the order of a number; it accepts the same numbers as Detail. It returns ErrNoDetail if there is none,
 // and an ErrManyOrders that lists them if there are several.
-func (d *Desk) Order(ctx context.Context, typed string) (uuid.UUID, error) {
+func (d *Service) Order(ctx context.Context, typed string) (uuid.UUID, error) {
 	if !utf8.ValidString(typed) || strings.ContainsRune(typed, 0) {
 		return uuid.Nil, fmt.Errorf("%q: %w", typed, ErrNoDetail)
 	}

@@ -2,10 +2,10 @@ package finance
 
 import "testing"
 
-func TestReadNumber(t *testing.T) {
+func TestParseSearchKey(t *testing.T) {
 	t.Parallel()
 	const id = "0197a3b2000080008000be1aa0c6f2c4"
-	for typed, want := range map[string]wanted{
+	for typed, want := range map[string]searchKey{
 		"be1aa0c6f2c4":                             {text: "be1aa0c6f2c4", hex: "be1aa0c6f2c4"},
 		" BE1AA0C6F2C4\u00a0":                      {text: "be1aa0c6f2c4", hex: "be1aa0c6f2c4"},
 		"\u200eOrder  be1aa0c6f2c4\ufeff":          {text: "be1aa0c6f2c4", hex: "be1aa0c6f2c4"},
@@ -20,7 +20,7 @@ func TestReadNumber(t *testing.T) {
 		"":                                         {},
 		"  ":                                       {},
 	} {
-		if got := readNumber(typed); got != want {
+		if got := parseSearchKey(typed); got != want {
 			t.Errorf("%q is read as %+v, want %+v", typed, got, want)
 		}
 	}

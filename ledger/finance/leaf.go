@@ -20,7 +20,7 @@ type Transfer struct {
 	Credit      string    `json:"credit"`
 	Currency    string    `json:"currency"`
 	Minor       int64     `json:"amount_minor"` // minor units of Currency
-	Amount      string    `json:"amount"`       // the same, for people
+	Amount      string    `json:"amount"`       // the same amount in major units
 	Order       uuid.UUID `json:"order"`        // zero: none
 	Day         string    `json:"day"`          // the business day, as 2006-01-02
 	EffectiveAt time.Time `json:"effective_at"` // to the microsecond
@@ -28,8 +28,7 @@ type Transfer struct {
 	Reverses    int64     `json:"reverses,omitempty"`
 }
 
-// leafDomain is the prefix of each leaf. It keeps signed transfers apart from other signed data and from later
-// versions.
+// leafDomain prefixes each leaf, for domain separation from other signed data and later versions.
 const leafDomain = "ticketrush/transfer/v1\x00"
 
 // day is the layout of business days.
@@ -41,10 +40,10 @@ const day = time.DateOnly
 func (t *Transfer) Leaf() ([]byte, error) {
 	d, err := time.Parse(day, t.Day)
 	if err != nil {
-		return nil, fmt.Errorf("the business day %q is no date", t.Day)
+		return nil, fmt.Errorf("the business day %q is not a date", t.Day)
 	}
 	if len(t.Currency) != 3 {
-		return nil, fmt.Errorf("%q is no currency", t.Currency)
+		return nil, fmt.Errorf("%q is not a currency", t.Currency)
 	}
 	if t.Amount != money.Format(t.Minor, t.Currency) {
 		return nil, fmt.Errorf("the amount %q is not the amount in minor units, %d", t.Amount, t.Minor)

@@ -25,7 +25,7 @@ type Table struct {
 	Title   string     `json:"title"`
 	Columns []string   `json:"columns"`
 	Rows    [][]string `json:"rows"`
-	// for each row the argument of Detail: "order ID", "payment PROVIDER REF" or "series NAME"
+	// Leads has each row's argument for Detail: "order ID", "payment PROVIDER REF" or "series NAME".
 	Leads   []string `json:"leads,omitempty"`
 	More    bool     `json:"more,omitempty"`    // some rows are not shown
 	Amounts []int    `json:"amounts,omitempty"` // indexes of the columns with amounts
@@ -51,7 +51,7 @@ type Overview struct {
 // ErrNoDetail means that the ledger has nothing with this name or number.
 var ErrNoDetail = errors.New("no order, payment or series of invoices that the ledger knows")
 
-// pageRows is the most rows of a table on the page.
+// pageRows is the maximum number of rows in a table on the page.
 const pageRows = 100
 
 // overviewTable is a table of the overview, with its query and arguments.
@@ -61,29 +61,29 @@ type overviewTable struct {
 }
 
 // tables returns the tables of the overview. Most checks cover the whole ledger, so an organiser sees only two tables.
-func (d *Desk) tables() []overviewTable {
-	most := []any{pageRows + 1}
+func (d *Service) tables() []overviewTable {
+	limit := []any{pageRows + 1}
 	series := overviewTable{"series", "Invoices", db.FinanceInvoiceSeries, []any{d.organiser, pageRows + 1}}
 	if d.organiser != "" {
 		owed := overviewTable{"organiser", "What was earned, and what is owed", db.FinanceOrganiser, []any{d.organiser}}
 		return []overviewTable{owed, series}
 	}
 	return []overviewTable{
-		{"days", "Business days", db.FinanceDays, most},
-		{"settlement", "Settlement breaks", db.FinanceSettlementBreaks, most},
-		{"orders", "Payment mismatches", db.FinanceOrderBreaks, most},
-		{"elsewhere", "Refunds made at the provider: what were they for?", db.FinanceRefundsElsewhere, most},
-		{"unpaid", "Refunds that the provider has not sent", db.FinanceRefundsUnpaid, most},
-		{"seats", "Seat mismatches", db.FinanceSeatBreaks, most},
-		{"invoices", "Missing or mismatched invoices", db.FinanceInvoiceBreaks, most},
-		{"clearing", "Clearing accounts", db.FinanceClearing, most},
-		{"trial", "Trial balance", db.FinanceTrialBalance, most},
+		{"days", "Business days", db.FinanceDays, limit},
+		{"settlement", "Settlement breaks", db.FinanceSettlementBreaks, limit},
+		{"orders", "Payment mismatches", db.FinanceOrderBreaks, limit},
+		{"elsewhere", "Refunds made at the provider: what were they for?", db.FinanceRefundsElsewhere, limit},
+		{"unpaid", "Refunds that the provider has not sent", db.FinanceRefundsUnpaid, limit},
+		{"seats", "Seat mismatches", db.FinanceSeatBreaks, limit},
+		{"invoices", "Missing or mismatched invoices", db.FinanceInvoiceBreaks, limit},
+		{"clearing", "Clearing accounts", db.FinanceClearing, limit},
+		{"trial", "Trial balance", db.FinanceTrialBalance, limit},
 		series,
 	}
 }
 
 // Overview reads the content of the page in one snapshot. On a large ledger it takes seconds.
-func (d *Desk) Overview(ctx context.Context, now time.Time) (*Overview, error) {
+func (d *Service) Overview(ctx context.Context, now time.Time) (*Overview, error) {
 	o := &Overview{At: now.UTC(), Sales: []Sale{}, Exponents: map[string]int{}}
 	err := d.onSnapshot(ctx, func(tx *sql.Tx) error {
 		for _, t := range d.tables() {
@@ -112,7 +112,7 @@ func (d *Desk) Overview(ctx context.Context, now time.Time) (*Overview, error) {
 }
 
 // sales returns the sales by intervals of width seconds. Days are business days.
-func (d *Desk) sales(ctx context.Context, tx *sql.Tx, width int64) ([]db.FinanceSalesRow, error) {
+func (d *Service) sales(ctx context.Context, tx *sql.Tx, width int64) ([]db.FinanceSalesRow, error) {
 	if width < 24*3600 {
 		return db.New(tx).FinanceSales(ctx, width, d.organiser)
 	}
@@ -134,12 +134,13 @@ func saleWidth(span int64) int64 {
 	return 24 * 3600
 }
 
-// Detail returns the tables about one thing. For an order, or a payment and its order: history, seats, movements,
-// payments, invoices, the provider's messages, postings and settlement lines. For a series of invoices: the documents
-// around its gaps, and the last ones. of is one of Table.Leads, or any number that buyers or providers see, see find.
-// If several things have the number, the result is one table that lists them. It returns ErrNoDetail if nothing has
-// it.
-func (d *Desk) Detail(ctx context.Context, of string) (tables []Table, err error) {
+// Detail returns the tables for one record. For an order or a payment, they are its history, seats, movements,
+// payments, invoices, webhook events, postings and settlement lines. For an invoice series, they are the documents
+// around its gaps and the latest ones.
+//
+// of is one of Table.Leads, or any identifier that buyers or providers see. If several records match, the result is one
+// table that lists them. If none does, Detail returns ErrNoDetail.
+func (d *Service) Detail(ctx context.Context, of string) (tables []Table, err error) {
 	if !utf8.ValidString(of) || strings.ContainsRune(of, 0) {
 		return nil, ErrNoDetail
 	}
@@ -166,7 +167,7 @@ func (d *Desk) Detail(ctx context.Context, of string) (tables []Table, err error
 }
 
 // leadTables returns the tables for one of Table.Leads: "order ID", "payment PROVIDER REF" or "series NAME".
-func (d *Desk) leadTables(ctx context.Context, tx *sql.Tx, of string) (tables []Table, err error) {
+func (d *Service) leadTables(ctx context.Context, tx *sql.Tx, of string) (tables []Table, err error) {
 	words := strings.SplitN(of, " ", 3)
 	var order uuid.UUID
 	var provider, ref string
@@ -208,8 +209,8 @@ func (d *Desk) leadTables(ctx context.Context, tx *sql.Tx, of string) (tables []
 	return tables, nil
 }
 
-// covers reports whether the desk may show an order, or for uuid.Nil a payment without one.
-func (d *Desk) covers(ctx context.Context, tx *sql.Tx, order uuid.UUID) (bool, error) {
+// covers reports whether the service may show an order. uuid.Nil represents a payment without an order.
+func (d *Service) covers(ctx context.Context, tx *sql.Tx, order uuid.UUID) (bool, error) {
 	if d.organiser == "" {
 		return true, nil
 	}
@@ -229,7 +230,7 @@ func empty(tables []Table) bool {
 	return true
 }
 
-// freeProvider has the payments of free orders: it sends no messages and settles nothing.
+// freeProvider is the provider of free orders. It has no webhooks or settlements.
 const freeProvider = "free"
 
 // paymentsOf returns provider and reference of the payments in an order's tables, or else the given one.
@@ -248,7 +249,7 @@ func paymentsOf(tables []Table, provider, ref string) (all [][2]string) {
 	return slices.DeleteFunc(all, func(p [2]string) bool { return p[0] == freeProvider })
 }
 
-func (d *Desk) orderTables(ctx context.Context, tx *sql.Tx, order uuid.UUID) ([]Table, error) {
+func (d *Service) orderTables(ctx context.Context, tx *sql.Tx, order uuid.UUID) ([]Table, error) {
 	var tables []Table
 	for _, t := range []struct{ id, title, query string }{
 		{"order", "Order", db.DetailOrder}, {"history", "History", db.DetailHistory}, {"seats", "Seats", db.DetailSeats},
@@ -265,7 +266,7 @@ func (d *Desk) orderTables(ctx context.Context, tx *sql.Tx, order uuid.UUID) ([]
 	return tables, nil
 }
 
-func (d *Desk) paymentTables(ctx context.Context, tx *sql.Tx, provider, ref string, orphan bool) ([]Table, error) {
+func (d *Service) paymentTables(ctx context.Context, tx *sql.Tx, provider, ref string, orphan bool) ([]Table, error) {
 	var tables []Table
 	for _, t := range []struct{ id, title, query string }{
 		{"facts", "What " + provider + " told about " + ref, db.DetailFacts},
@@ -285,7 +286,7 @@ func (d *Desk) paymentTables(ctx context.Context, tx *sql.Tx, provider, ref stri
 }
 
 // onSnapshot runs f on one snapshot, with times in the time zone of the business.
-func (d *Desk) onSnapshot(ctx context.Context, f func(tx *sql.Tx) error) error {
+func (d *Service) onSnapshot(ctx context.Context, f func(tx *sql.Tx) error) error {
 	return d.inTx(ctx, &sql.TxOptions{Isolation: sql.LevelRepeatableRead, ReadOnly: true}, func(tx *sql.Tx) error {
 		zone, err := d.zone(ctx, tx, time.Now())
 		if err != nil {

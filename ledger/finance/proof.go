@@ -15,8 +15,8 @@ import (
 	"ticketrush/ledger/money"
 )
 
-// Proof proves without a database that a signed checkpoint covers a transfer, or that one checkpoint continues
-// another, so that nothing before it was changed.
+// Proof is a Merkle proof that can be verified offline. It shows that a signed checkpoint includes a transfer, or that
+// one checkpoint extends another.
 type Proof struct {
 	Transfer   *Transfer   `json:"transfer,omitempty"`
 	Leaf       int64       `json:"leaf,omitempty"`  // index of the transfer in the tree, from 0
@@ -32,11 +32,11 @@ var ErrProof = errors.New("the proof does not hold")
 var ErrNoTransfer = errors.New("the ledger has no such transfer")
 
 // Transfer returns a transfer, or ErrNoTransfer.
-func (d *Desk) Transfer(ctx context.Context, id int64) (*Transfer, error) {
+func (d *Service) Transfer(ctx context.Context, id int64) (*Transfer, error) {
 	return d.transfer(ctx, d.pool, id)
 }
 
-func (d *Desk) transfer(ctx context.Context, tx db.DBTX, id int64) (*Transfer, error) {
+func (d *Service) transfer(ctx context.Context, tx db.DBTX, id int64) (*Transfer, error) {
 	t, err := db.New(tx).TransferGet(ctx, id)
 	if errors.Is(err, sql.ErrNoRows) {
 		return nil, fmt.Errorf("%w: %d", ErrNoTransfer, id)
@@ -53,7 +53,7 @@ func (d *Desk) transfer(ctx context.Context, tx db.DBTX, id int64) (*Transfer, e
 }
 
 // Prove proves that the newest checkpoint covers a transfer.
-func (d *Desk) Prove(ctx context.Context, id int64) (*Proof, error) {
+func (d *Service) Prove(ctx context.Context, id int64) (*Proof, error) {
 	var p *Proof
 	err := d.inTx(ctx, &sql.TxOptions{Isolation: sql.LevelRepeatableRead, ReadOnly: true}, func(tx *sql.Tx) error {
 		t, err := d.transfer(ctx, tx, id)
@@ -88,7 +88,7 @@ func (d *Desk) Prove(ctx context.Context, id int64) (*Proof, error) {
 }
 
 // ProveConsistency proves that the checkpoint of a day continues that of an earlier one. Days are at midnight UTC.
-func (d *Desk) ProveConsistency(ctx context.Context, older, newer time.Time) (*Proof, error) {
+func (d *Service) ProveConsistency(ctx context.Context, older, newer time.Time) (*Proof, error) {
 	var p *Proof
 	err := d.inTx(ctx, &sql.TxOptions{Isolation: sql.LevelRepeatableRead, ReadOnly: true}, func(tx *sql.Tx) error {
 		a, errA := db.New(tx).ClosingGet(ctx, older)

@@ -9,8 +9,6 @@ import (
 	"io"
 	"os"
 
-	"ticketrush/ledger/reconcile"
-
 	"golang.org/x/mod/sumdb/note"
 )
 
@@ -31,7 +29,7 @@ const publishedMax = 64 << 20
 // Publish appends the missing checkpoints to a file, in order of days, and returns their number. Keep the file where
 // the administrators of the database cannot write. ErrPublished means that a checkpoint in the file differs from the
 // ledger's: one of the two was changed.
-func (d *Desk) Publish(ctx context.Context, path string) (int, error) {
+func (d *Service) Publish(ctx context.Context, path string) (int, error) {
 	closings, err := d.ledger.Closings(ctx)
 	if err != nil {
 		return 0, err
@@ -45,21 +43,21 @@ func (d *Desk) Publish(ctx context.Context, path string) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	there, err := ReadPublished(text)
+	published, err := ReadPublished(text)
 	if err != nil {
 		return 0, fmt.Errorf("%s: %w", path, err)
 	}
-	if len(there) > len(closings) {
-		return 0, fmt.Errorf("%w: %s has %d checkpoints, the ledger %d", ErrPublished, path, len(there), len(closings))
+	if len(published) > len(closings) {
+		return 0, fmt.Errorf("%w: %s has %d checkpoints, the ledger %d", ErrPublished, path, len(published), len(closings))
 	}
 	var more bytes.Buffer
 	if len(text) > 0 && text[len(text)-1] != '\n' {
-		more.WriteByte('\n') // ends a line that a crash has cut
+		more.WriteByte('\n') // terminates a line that a crash truncated
 	}
 	for i, c := range closings {
-		if i < len(there) {
-			if there[i].Checkpoint != c.Checkpoint {
-				return 0, fmt.Errorf("%w: the checkpoint of %s in %s is another one", ErrPublished, there[i].Day, path)
+		if i < len(published) {
+			if published[i].Checkpoint != c.Checkpoint {
+				return 0, fmt.Errorf("%w: the checkpoint of %s in %s is another one", ErrPublished, published[i].Day, path)
 			}
 			continue
 		}
@@ -72,10 +70,10 @@ func (d *Desk) Publish(ctx context.Context, path string) (int, error) {
 	if _, err := f.Write(more.Bytes()); err != nil {
 		return 0, err
 	}
-	return len(closings) - len(there), errors.Join(f.Sync(), f.Close())
+	return len(closings) - len(published), errors.Join(f.Sync(), f.Close())
 }
 
-// ReadPublished reads a file of checkpoints. It skips a line that a crash has cut, if the next line repeats it.
+// ReadPublished parses a file of checkpoints. It skips a truncated line if the next line repeats it.
 func ReadPublished(text []byte) ([]Published, error) {
 	var all []Published
 	var torn []byte
@@ -100,14 +98,14 @@ func ReadPublished(text []byte) ([]Published, error) {
 	return all, nil
 }
 
-// CheckPublished compares the ledger with the published checkpoints: each is signed with the key and continues the one
-// before, and the ledger's transfers give its tree. It returns the number of checkpoints.
-func (d *Desk) CheckPublished(ctx context.Context, text []byte, key note.Verifier) (int, error) {
+// CheckPublished verifies that each published checkpoint is signed with key, extends the previous one, and matches the
+// tree of the ledger's transfers. It returns the number of checkpoints.
+func (d *Service) CheckPublished(ctx context.Context, text []byte, key note.Verifier) (int, error) {
 	all, err := ReadPublished(text)
 	if err != nil {
 		return 0, err
 	}
-	roots, err := reconcile.ClosedRoots(ctx, d.ledger)
+	roots, err := d.closedRoots(ctx)
 	if err != nil {
 		return 0, err
 	}

@@ -16,10 +16,10 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// ErrRefundAssign is the reason why a refund was not assigned.
+// ErrRefundAssign is wrapped by the validation errors of AssignRefund.
 var ErrRefundAssign = errors.New("the refund was not assigned")
 
-// RefundElsewhere is a refund that somebody made at a provider and nobody has assigned yet.
+// RefundElsewhere is a refund that was made at the provider, and has not been assigned to seats or a reason.
 type RefundElsewhere struct {
 	Refund   string       `json:"refund"` // the provider's id, as re_1
 	Provider string       `json:"provider"`
@@ -29,10 +29,10 @@ type RefundElsewhere struct {
 	Currency string       `json:"currency"`
 	Amount   int64        `json:"amount_minor"`
 	At       time.Time    `json:"at"`
-	Seats    []RefundSeat `json:"seats"` // the order's remaining ones
+	Seats    []RefundSeat `json:"seats"` // the order's remaining seats
 	order    uuid.UUID
-	fact     string // id of the provider's message about it
-	settled  bool   // known only from the provider's settlement, without a message
+	eventID  string // ID of the provider's webhook event
+	settled  bool   // known only from a settlement file
 }
 
 // RefundSeat is a seat that an order still has.
@@ -43,7 +43,7 @@ type RefundSeat struct {
 }
 
 // RefundsElsewhere returns the unassigned refunds, in order of time.
-func (d *Desk) RefundsElsewhere(ctx context.Context) ([]RefundElsewhere, error) {
+func (d *Service) RefundsElsewhere(ctx context.Context) ([]RefundElsewhere, error) {
 	list := []RefundElsewhere{}
 	err := d.inTx(ctx, &sql.TxOptions{ReadOnly: true}, func(tx *sql.Tx) error {
 		rows, err := db.New(tx).RefundsElsewhere(ctx)
@@ -53,7 +53,7 @@ func (d *Desk) RefundsElsewhere(ctx context.Context) ([]RefundElsewhere, error) 
 		for _, r := range rows {
 			list = append(list, RefundElsewhere{
 				Refund: r.Refund, Provider: r.Provider, Payment: r.ProviderRef, Event: r.Slug, Currency: r.Currency,
-				Amount: r.Amount, At: r.At, order: r.OrderID, fact: r.EventID,
+				Amount: r.Amount, At: r.At, order: r.OrderID, eventID: r.EventID,
 			})
 		}
 		settled, err := db.New(tx).RefundsSettled(ctx)
@@ -64,7 +64,7 @@ func (d *Desk) RefundsElsewhere(ctx context.Context) ([]RefundElsewhere, error) 
 			list = append(list, RefundElsewhere{
 				Refund: r.Refund, Provider: r.Provider, Payment: r.ProviderRef, Event: r.Slug, Currency: r.Currency,
 				Amount: r.Amount, At: r.At, order: r.OrderID,
-				fact: r.Refund + ":refund_sent", settled: true, // the id that a late message would have
+				eventID: r.Refund + ":refund_sent", settled: true, // the ID that a late webhook event would have
 			})
 		}
 		for i := range list {
@@ -83,20 +83,20 @@ func (d *Desk) RefundsElsewhere(ctx context.Context) ([]RefundElsewhere, error) 
 	return list, err
 }
 
-// Assignment is the purpose of a refund that somebody made at a provider.
+// Assignment states the purpose of a refund that was made at the provider.
 type Assignment struct {
 	Refund string   // id as in RefundsElsewhere
-	Seats  []string // of its order; none: only the reason
+	Seats  []string // seats of its order; if empty, only Reason applies
 	Reason string
 	By     string
 	// Unpaid is a refund that the provider has not sent, and that this one pays in full or in part. It replaces Seats.
 	Unpaid uuid.UUID
 }
 
-// AssignRefund records the purpose of a refund. With seats, it voids their tickets and puts them on sale again; their
-// price must equal the refund. With only a reason, the tickets stay valid and the operator bears the cost. Its
-// ErrRefundAssign says what is wrong and lists the choices.
-func (d *Desk) AssignRefund(ctx context.Context, a Assignment, now time.Time) (*RefundElsewhere, error) {
+// AssignRefund records the purpose of a refund. With seats, whose price must equal the refund, it voids their tickets
+// and puts them back on sale. With only a reason, the tickets stay valid and the operator bears the cost. Validation
+// errors wrap ErrRefundAssign and list the choices.
+func (d *Service) AssignRefund(ctx context.Context, a Assignment, now time.Time) (*RefundElsewhere, error) {
 	list, err := d.RefundsElsewhere(ctx)
 	if err != nil {
 		return nil, err
@@ -113,18 +113,18 @@ func (d *Desk) AssignRefund(ctx context.Context, a Assignment, now time.Time) (*
 	}
 	return r, d.inTx(ctx, nil, func(tx *sql.Tx) error {
 		if r.settled {
-			if err := db.New(tx).RefundSettled(ctx, r.Provider, r.Payment, r.fact, now); err != nil {
+			if err := db.New(tx).RefundSettled(ctx, r.Provider, r.Payment, r.eventID, now); err != nil {
 				return err
 			}
 		}
 		var code int32
 		if a.Unpaid != uuid.Nil {
 			code, err = db.New(tx).RefundAssignUnpaid(ctx, db.RefundAssignUnpaidParams{
-				Provider: r.Provider, EventID: r.fact, Refund: a.Unpaid, Reason: a.Reason, Actor: a.By, Now: now,
+				Provider: r.Provider, EventID: r.eventID, Refund: a.Unpaid, Reason: a.Reason, Actor: a.By, Now: now,
 			})
 		} else {
 			code, err = db.New(tx).RefundAssign(ctx, db.RefundAssignParams{
-				Provider: r.Provider, EventID: r.fact, Refund: uuid.New(), Seats: seats, Reason: a.Reason, Actor: a.By,
+				Provider: r.Provider, EventID: r.eventID, Refund: uuid.New(), Seats: seats, Reason: a.Reason, Actor: a.By,
 				Now: now,
 			})
 		}
@@ -142,20 +142,20 @@ func (r *RefundElsewhere) pick(labels []string) ([]int64, error) {
 		i := slices.IndexFunc(r.Seats, func(s RefundSeat) bool { return strings.EqualFold(s.Seat, strings.TrimSpace(label)) })
 		if i < 0 || slices.Contains(seats, int64(r.Seats[i].id)) {
 			return nil, fmt.Errorf("%w: order %s does not have the seat %q, or no longer: it has %s", ErrRefundAssign,
-				r.Order, label, r.choice())
+				r.Order, label, r.describeSeats())
 		}
 		seats, price = append(seats, int64(r.Seats[i].id)), price+r.Seats[i].Price
 	}
 	if len(labels) > 0 && price != r.Amount {
 		return nil, fmt.Errorf("%w: the refund is %s %s, but these seats cost %s; the order has %s. Name seats for exactly "+
 			"this price, or only a --reason: then the tickets stay valid",
-			ErrRefundAssign, money.Format(r.Amount, r.Currency), r.Currency, money.Format(price, r.Currency), r.choice())
+			ErrRefundAssign, money.Format(r.Amount, r.Currency), r.Currency, money.Format(price, r.Currency), r.describeSeats())
 	}
 	return seats, nil
 }
 
-// choice lists the seats that an order still has, with their prices.
-func (r *RefundElsewhere) choice() string {
+// describeSeats lists the seats that an order still has, with their prices.
+func (r *RefundElsewhere) describeSeats() string {
 	if len(r.Seats) == 0 {
 		return "none"
 	}
@@ -171,7 +171,7 @@ func assignError(code int32, r *RefundElsewhere) error {
 	case 0:
 		return nil
 	case 4:
-		return fmt.Errorf("%w: the tickets of order %s are being made: try again in a moment", ErrRefundAssign, r.Order)
+		return fmt.Errorf("%w: the tickets of order %s are being issued: try again in a moment", ErrRefundAssign, r.Order)
 	case 2:
 		return fmt.Errorf("%w: order %s is disputed, or has ended: give a --reason without seats", ErrRefundAssign, r.Order)
 	case 9:

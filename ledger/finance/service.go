@@ -4,36 +4,63 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
+	"time"
 
 	"ticketrush/ledger"
+	"ticketrush/ledger/db"
+	"ticketrush/ledger/reconcile"
 )
 
-// Desk is the finance desk of a ledger. It is safe for concurrent use.
-type Desk struct {
-	ledger *ledger.DB
-	pool   *sql.DB
-
-	organiser string // limits it to one organiser's events; "": all events
+// store has the ledger queries that a Service runs outside a transaction.
+type store interface {
+	BusinessDayAt(ctx context.Context, now time.Time) (time.Time, error)
+	BusinessDayEnds(ctx context.Context) ([]db.BusinessDayEndsRow, error)
+	BusinessDays(ctx context.Context) ([]db.BusinessDaysRow, error)
+	Closings(ctx context.Context) ([]db.ClosingsRow, error)
+	LastClosing(ctx context.Context) (db.LastClosingRow, error)
+	OtherProviders(ctx context.Context) (bool, error)
 }
 
-// New returns the finance desk of an open ledger. Closing the ledger closes it.
-func New(l *ledger.DB) *Desk { return &Desk{ledger: l, pool: l.SQL()} }
+// Service performs finance operations on a ledger. It is safe for concurrent use.
+type Service struct {
+	ledger store
+	pool   *sql.DB
 
-// Of returns a desk whose Overview, Detail and Export are limited to the events of one organiser; "" means all.
-func (d *Desk) Of(organiser string) *Desk {
+	// The functions of package reconcile, bound to the ledger.
+	reconcile   func(context.Context) (*reconcile.Report, error)
+	closedRoots func(context.Context) (map[string]reconcile.ClosedRoot, error)
+
+	organiser string // restricts queries to one organiser's events; "" means all
+}
+
+// New returns the service for an open ledger. It is valid until the ledger is closed.
+func New(l *ledger.DB) *Service {
+	return &Service{
+		ledger: l, pool: l.SQL(),
+		reconcile: func(ctx context.Context) (*reconcile.Report, error) {
+			return reconcile.Run(ctx, l, reconcile.Options{})
+		},
+		closedRoots: func(ctx context.Context) (map[string]reconcile.ClosedRoot, error) {
+			return reconcile.ClosedRoots(ctx, l)
+		},
+	}
+}
+
+// Of returns a copy whose Overview, Detail and Export are restricted to one organiser's events; "" means all.
+func (d *Service) Of(organiser string) *Service {
 	of := *d
 	of.organiser = organiser
 	return &of
 }
 
-// inTx runs f in a transaction. Read-only ones see one snapshot.
-func (d *Desk) inTx(ctx context.Context, options *sql.TxOptions, f func(tx *sql.Tx) error) error {
+// inTx runs f in a transaction without a statement timeout.
+func (d *Service) inTx(ctx context.Context, options *sql.TxOptions, f func(tx *sql.Tx) error) error {
 	tx, err := d.pool.BeginTx(ledger.WithoutTimeout(ctx), options)
 	if err != nil {
 		return err
 	}
 	defer tx.Rollback()
-	// The pool's plans are for single rows. Work on whole days and files may need scans and other joins.
+	// The pool allows only index lookups, but queries over whole days and files need scans and other joins.
 	const whole = "SET LOCAL enable_seqscan = on; SET LOCAL enable_hashjoin = on; SET LOCAL enable_mergejoin = on; SET " +
 		"LOCAL plan_cache_mode = auto"
 	if _, err := tx.ExecContext(ctx, whole); err != nil {

@@ -56,14 +56,14 @@ type SettlementSum struct {
 	Gross, Fee, Net    int64
 }
 
-// takeAtOnce is how many lines go to the ledger in one call.
-const takeAtOnce = 5000
+// lineBatchSize is the number of lines stored per database call.
+const lineBatchSize = 5000
 
 // ImportSettlement imports a settlement file and posts its lines, in one transaction. Importing a file again does
 // nothing, and lines of several files count once. Errors: those of ReadSettlement, ErrSettlementProvider, and
 // ErrSettlementConflict, which names both lines. It reads the file twice, so that memory does not grow with it, and
 // bad lines are found before it locks anything.
-func (d *Desk) ImportSettlement(ctx context.Context, f SettlementFile) (*Imported, error) {
+func (d *Service) ImportSettlement(ctx context.Context, f SettlementFile) (*Imported, error) {
 	done, err := d.importSettlement(ctx, &f)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w; nothing was imported", f.Name, err)
@@ -71,13 +71,13 @@ func (d *Desk) ImportSettlement(ctx context.Context, f SettlementFile) (*Importe
 	return done, nil
 }
 
-func (d *Desk) importSettlement(ctx context.Context, f *SettlementFile) (*Imported, error) {
-	whose, lines, warnings, err := ReadSettlement(f.Source, f.SettlementOptions, func(*SettlementLine) {})
+func (d *Service) importSettlement(ctx context.Context, f *SettlementFile) (*Imported, error) {
+	provider, lines, warnings, err := ReadSettlement(f.Source, f.SettlementOptions, func(*SettlementLine) {})
 	if err != nil {
 		return nil, err
 	}
 	if f.Provider == "" {
-		if f.Provider, err = d.providerOf(ctx, whose, f); err != nil {
+		if f.Provider, err = d.providerOf(ctx, provider, f); err != nil {
 			return nil, err
 		}
 	}
@@ -96,7 +96,7 @@ func (d *Desk) importSettlement(ctx context.Context, f *SettlementFile) (*Import
 			done.Name, done.By, done.At = before.Name, before.ImportedBy, before.ImportedAt
 			return err
 		}
-		if done.Others, err = d.takeLines(ctx, tx, done.File, f); err != nil {
+		if done.Others, err = d.storeLines(ctx, tx, done.File, f); err != nil {
 			return err
 		}
 		if err := db.New(tx).SettlementPost(ctx, done.File); err != nil {
@@ -112,7 +112,7 @@ func (d *Desk) importSettlement(ctx context.Context, f *SettlementFile) (*Import
 }
 
 // providerOf returns the provider of a file without a named one. format is the provider of its format, or "".
-func (d *Desk) providerOf(ctx context.Context, format string, f *SettlementFile) (string, error) {
+func (d *Service) providerOf(ctx context.Context, format string, f *SettlementFile) (string, error) {
 	if format != "" {
 		return format, nil
 	}
@@ -130,8 +130,8 @@ func (d *Desk) providerOf(ctx context.Context, format string, f *SettlementFile)
 	return "sandbox", nil
 }
 
-// takeLines reads the file again and stores its lines. It returns how many are about other systems' payments.
-func (d *Desk) takeLines(ctx context.Context, tx *sql.Tx, file int64, f *SettlementFile) (others int, err error) {
+// storeLines reads the file again and stores its lines. It returns how many are about other systems' payments.
+func (d *Service) storeLines(ctx context.Context, tx *sql.Tx, file int64, f *SettlementFile) (others int, err error) {
 	var failed error
 	p := db.SettlementAddParams{File: file}
 	var elsewhere []int // indexes in p
@@ -139,7 +139,7 @@ func (d *Desk) takeLines(ctx context.Context, tx *sql.Tx, file int64, f *Settlem
 		if failed == nil && len(p.Numbers) > 0 {
 			var n int
 			if n, failed = d.adjustOthers(ctx, tx, f.Provider, &p, elsewhere); failed == nil {
-				failed = d.takeChunk(ctx, tx, p)
+				failed = d.storeBatch(ctx, tx, p)
 			}
 			others += n
 		}
@@ -170,7 +170,7 @@ func (d *Desk) takeLines(ctx context.Context, tx *sql.Tx, file int64, f *Settlem
 		p.Sold = append(p.Sold, l.Sold)
 		p.SoldCurrencies = append(p.SoldCurrencies, l.SoldCurrency)
 		p.Moments = append(p.Moments, l.At)
-		if len(p.Numbers) == takeAtOnce {
+		if len(p.Numbers) == lineBatchSize {
 			flush()
 		}
 	})
@@ -178,10 +178,10 @@ func (d *Desk) takeLines(ctx context.Context, tx *sql.Tx, file int64, f *Settlem
 	return others, errors.Join(failed, err)
 }
 
-// adjustOthers turns lines about other systems' payments in the same account into adjustments, because the provider
-// pays them out together with ours. A payment in the ledger is ours, whatever the file says. It returns the number of
-// these lines.
-func (d *Desk) adjustOthers(ctx context.Context, tx *sql.Tx, provider string, p *db.SettlementAddParams,
+// adjustOthers turns the lines of other systems that share the provider account into adjustments, because they are part
+// of our payouts. A payment that the ledger has is ours, regardless of the file. It returns the number of adjusted
+// lines.
+func (d *Service) adjustOthers(ctx context.Context, tx *sql.Tx, provider string, p *db.SettlementAddParams,
 	lines []int) (others int, err error) {
 	if len(lines) == 0 {
 		return 0, nil
@@ -200,7 +200,7 @@ func (d *Desk) adjustOthers(ctx context.Context, tx *sql.Tx, provider string, p 
 	return others, err
 }
 
-func (d *Desk) takeChunk(ctx context.Context, tx *sql.Tx, p db.SettlementAddParams) error {
+func (d *Service) storeBatch(ctx context.Context, tx *sql.Tx, p db.SettlementAddParams) error {
 	conflicts, err := db.New(tx).SettlementAdd(ctx, p)
 	if err != nil || len(conflicts) == 0 {
 		return err

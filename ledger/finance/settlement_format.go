@@ -9,10 +9,11 @@ import (
 // SettlementFormat is a kind of settlement file, recognised by the names of its columns.
 type SettlementFormat struct {
 	Name     string
-	Provider string // that writes such files
+	Provider string // the provider that writes this format
 	Title    string // its usual name, for example "an itemised report of Stripe's"
-	// Columns are "ours=heading", with a ? at the end if a file may lack it. Ours are txn, category, ref, source,
-	// payout, gross, fee, net, currency, sold, sold_currency, at, local (a time without a zone) and cluster.
+	// Columns maps our field names to the file's headings, as "field=heading", with a trailing ? if the column is
+	// optional. The fields are txn, category, ref, source, payout, gross, fee, net, currency, sold, sold_currency, at,
+	// local (a time without a zone) and cluster.
 	Columns []string
 	// Categories maps the provider's categories to ours: charge, refund, dispute, fee, payout, adjustment. All others
 	// are adjustments, with a warning unless Adjustments has them.
@@ -20,12 +21,11 @@ type SettlementFormat struct {
 	Adjustments []string
 	// Unsigned means that a payout's amounts have no sign: money that left the balance is positive.
 	Unsigned bool
-	// Wrong is set for formats that people download by mistake. It says why they cannot be imported, and which ones
-	// can.
+	// Wrong is the error message for a format that users download by mistake. It names the formats to use instead.
 	Wrong string
 }
 
-// ownFormat is the format in docs/finance/daily-close.md, for any provider.
+// ownFormat is the format in docs/finance/settlements.md, for any provider.
 var ownFormat = SettlementFormat{
 	Name: "ticketrush",
 	Columns: []string{"txn=txn", "category=category", "ref=ref", "gross=gross", "fee=fee", "currency=currency", "at=at",
@@ -46,13 +46,13 @@ func (f *SettlementFormat) layout() (layout table.Layout, headings map[string]st
 	return layout, headings
 }
 
-// anyFormat describes all known formats.
-func anyFormat(formats []SettlementFormat) string {
-	may := "a settlement file "
+// describeFormats lists the accepted formats, for an error message.
+func describeFormats(formats []SettlementFormat) string {
+	text := "a settlement file "
 	for _, f := range formats {
-		if f.Title != "" && !strings.Contains(may, f.Title) {
-			may += "is " + f.Title + ", or "
+		if f.Title != "" && !strings.Contains(text, f.Title) {
+			text += "is " + f.Title + ", or "
 		}
 	}
-	return may + "has the columns txn, category, ref, gross, fee, currency and at: see docs/finance/daily-close.md"
+	return text + "has the columns txn, category, ref, gross, fee, currency and at: see docs/finance/settlements.md"
 }

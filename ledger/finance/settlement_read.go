@@ -28,19 +28,20 @@ type SettlementLine struct {
 	Sold         int64
 	SoldCurrency string
 	At           time.Time // to the microsecond
-	// The file says that another system in the same account made the payment. For refunds that may be wrong.
+	// Elsewhere is true if the file attributes the payment to another system in the same account. For refunds, that may be
+	// wrong.
 	Elsewhere bool
 }
 
 const (
 	settlementTextMax   = 255     // bytes of an id
 	settlementAmountMax = 1 << 60 // sums of three cannot overflow
-	// Limits for times in the future: payouts have the date of their arrival.
+	// Limits for future times, which are normal for payouts, because they carry their arrival date.
 	settlementAheadWarn = 31 * 24 * time.Hour
 	settlementAheadMax  = 2 * 365 * 24 * time.Hour
 )
 
-// SettlementOptions has data that the file lacks.
+// SettlementOptions supplies the context that a settlement file lacks.
 type SettlementOptions struct {
 	Zone    *time.Location // of Stripe's columns created and effective_at; nil: UTC, with a warning
 	Cluster string         // ticketrush_cluster of our payments at Stripe; empty: unknown
@@ -58,11 +59,11 @@ type settlementReader struct {
 	warnings []string
 }
 
-// ReadSettlement calls take with each line of a settlement file, in order. It returns the provider of the format (""
-// for our own format), the number of lines, and warnings. The error is a *table.Error with the bad lines; then discard
-// all lines.
+// ReadSettlement calls each for every line of a settlement file, in order. It returns the format's provider ("" for the
+// generic format), the number of lines, and warnings. If it returns an error, such as a *table.Error with the invalid
+// lines, the caller must discard all lines.
 func ReadSettlement(src table.Source, o SettlementOptions,
-	take func(*SettlementLine)) (provider string, lines int, warnings []string, err error) {
+	each func(*SettlementLine)) (provider string, lines int, warnings []string, err error) {
 	r := &settlementReader{SettlementOptions: o, warned: map[string]bool{}}
 	formats := append([]SettlementFormat{ownFormat}, o.Formats...)
 	layouts, headings := make([]table.Layout, len(formats)), make([]map[string]string, len(formats))
@@ -82,7 +83,7 @@ func ReadSettlement(src table.Source, o SettlementOptions,
 		}
 		if l, ok := r.line(row); ok {
 			r.lines++
-			take(&l)
+			each(&l)
 		}
 	})
 	if err == nil && r.lines == 0 {
@@ -90,7 +91,7 @@ func ReadSettlement(src table.Source, o SettlementOptions,
 	}
 	var bad *table.Error
 	if errors.As(err, &bad) && r.format == nil {
-		err = fmt.Errorf("%w; %s", err, anyFormat(o.Formats))
+		err = fmt.Errorf("%w; %s", err, describeFormats(o.Formats))
 	}
 	if err != nil {
 		return "", 0, nil, err
@@ -148,13 +149,13 @@ func (r *settlementReader) line(row *table.Row) (l SettlementLine, ok bool) {
 	if l.Currency, ok = r.currency(row, "currency"); !ok {
 		return l, false
 	}
-	return l, r.amounts(row, &l) && r.sold(row, &l) && r.time(row, &l) && r.about(row, &l)
+	return l, r.amounts(row, &l) && r.sold(row, &l) && r.time(row, &l) && r.setReference(row, &l)
 }
 
 func (r *settlementReader) currency(row *table.Row, name string) (string, bool) {
 	code := strings.ToUpper(r.text(row, name))
 	if _, err := money.Exponent(code); err != nil {
-		return "", r.fail(row, name, "is no currency: write its code, as EUR")
+		return "", r.fail(row, name, "is not a currency: write its code, such as EUR")
 	}
 	return code, true
 }
@@ -177,8 +178,8 @@ func (r *settlementReader) category(row *table.Row) (string, bool) {
 	return "adjustment", true
 }
 
-// about sets the payment or payout of a line.
-func (r *settlementReader) about(row *table.Row, l *SettlementLine) bool {
+// setReference sets the payment or payout that a line refers to.
+func (r *settlementReader) setReference(row *table.Row, l *SettlementLine) bool {
 	switch l.Category {
 	case "fee", "adjustment":
 		l.Ref = ""
@@ -190,8 +191,8 @@ func (r *settlementReader) about(row *table.Row, l *SettlementLine) bool {
 		}
 	default:
 		if !r.has(row, "ref") {
-			return r.fail(row, "", "is a %s, and the file does not say of which payment: fetch the report again with the "+
-				"column %s ticked (docs/finance/daily-close.md)", l.Category, r.headings["ref"])
+			return r.fail(row, "", "is a %s, but the file does not identify its payment: fetch the report again with the "+
+				"column %s ticked (docs/finance/settlements.md)", l.Category, r.headings["ref"])
 		}
 		if l.Ref == "" {
 			l.Ref = l.Source
@@ -297,7 +298,7 @@ func (r *settlementReader) time(row *table.Row, l *SettlementLine) bool {
 	name, zone := "at", time.UTC
 	if !r.has(row, name) {
 		if name = "local"; !r.has(row, name) {
-			return r.fail(row, "", "has no time: fetch the report again with the column %s ticked (docs/finance/daily-close.md)",
+			return r.fail(row, "", "has no time: fetch the report again with the column %s ticked (docs/finance/settlements.md)",
 				r.headings["at"])
 		}
 		if zone = r.Zone; zone == nil {
@@ -313,11 +314,11 @@ func (r *settlementReader) time(row *table.Row, l *SettlementLine) bool {
 	l.At = at.UTC().Truncate(time.Microsecond)
 	switch ahead := l.At.Sub(r.Now); {
 	case l.At.Year() < 2000:
-		return r.fail(row, name, "is no time of a settlement: correct the year")
+		return r.fail(row, name, "is too early for a settlement: correct the year")
 	case ahead > settlementAheadMax:
 		return r.fail(row, name, "is years from now: correct the year")
 	case ahead > settlementAheadWarn:
-		r.warn("ahead", "line %d: %s is still to come: is the date right?", l.No, l.At.Format(time.DateOnly))
+		r.warn("ahead", "line %d: %s is in the future: is the date right?", l.No, l.At.Format(time.DateOnly))
 	}
 	return true
 }

@@ -87,7 +87,7 @@ func TestReadsBothConventions(t *testing.T) {
 	}
 }
 
-// An amount with three decimals may look like thousands. Its currency decides.
+// In an amount with three decimals, the point could be a thousands separator. The currency resolves that.
 func TestReadsThreeDecimals(t *testing.T) {
 	t.Parallel()
 	const file = "txn;category;ref;gross;fee;currency;at\nt1;charge;pi_1;28.823;1.100;%s;2026-06-01\n"
@@ -100,7 +100,7 @@ func TestReadsThreeDecimals(t *testing.T) {
 	}
 }
 
-func TestRefusesTheWholeFile(t *testing.T) {
+func TestInvalidLineRejectsWholeFile(t *testing.T) {
 	t.Parallel()
 	good := "t0,charge,pi_0,,1.00,0.10,0.90,EUR,2026-06-01\n"
 	for name, c := range map[string]struct{ text, says string }{
@@ -166,7 +166,7 @@ func TestRefusesTheWholeFile(t *testing.T) {
 	}
 }
 
-// All reports of Stripe whose columns differ from the full balance report: the result of their only line.
+// Each Stripe report whose columns differ from the full balance report is tested with one line.
 func TestReadsEachReportOfStripe(t *testing.T) {
 	t.Parallel()
 	const payouts = "payout_id,effective_at_utc,effective_at,currency,gross,fee,net,reporting_category," +
@@ -238,7 +238,7 @@ func TestReadsEachReportOfStripe(t *testing.T) {
 	}
 }
 
-// Files of Stripe after a spreadsheet has saved them, and an own one with an empty net.
+// The inputs are Stripe reports that a spreadsheet has saved, and a generic file with an empty net column.
 func TestReadsWhatSpreadsheetsSave(t *testing.T) {
 	t.Parallel()
 	const columns = "balance_transaction_id,created_utc,currency,gross,fee,net,reporting_category,source_id," +

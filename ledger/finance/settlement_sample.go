@@ -13,7 +13,7 @@ import (
 
 // SandboxSettlement writes the sandbox bank's settlements so far as a file in our own format, and returns the number
 // of lines. Repeated calls write the same lines.
-func (d *Desk) SandboxSettlement(ctx context.Context, w io.Writer) (lines int, err error) {
+func (d *Service) SandboxSettlement(ctx context.Context, w io.Writer) (lines int, err error) {
 	out := csv.NewWriter(w)
 	err = d.inTx(ctx, &sql.TxOptions{ReadOnly: true}, func(tx *sql.Tx) error {
 		rows, err := tx.QueryContext(ctx, db.SandboxSettlement)

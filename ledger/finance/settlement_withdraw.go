@@ -12,7 +12,7 @@ import (
 	"ticketrush/ledger/db"
 )
 
-// ErrNoSettlementFile means that a name fits no file, or several.
+// ErrNoSettlementFile means that a name matches no file, or several.
 var ErrNoSettlementFile = errors.New("no such settlement file")
 
 // ImportedFile is an imported settlement file.
@@ -38,7 +38,7 @@ type Withdrawn struct {
 }
 
 // SettlementFiles returns the imported files, in order of time.
-func (d *Desk) SettlementFiles(ctx context.Context) ([]ImportedFile, error) {
+func (d *Service) SettlementFiles(ctx context.Context) ([]ImportedFile, error) {
 	files := []ImportedFile{}
 	err := d.inTx(ctx, &sql.TxOptions{ReadOnly: true}, func(tx *sql.Tx) error {
 		rows, err := db.New(tx).SettlementFiles(ctx)
@@ -55,10 +55,10 @@ func (d *Desk) SettlementFiles(ctx context.Context) ([]ImportedFile, error) {
 	return files, err
 }
 
-// WithdrawSettlement withdraws a settlement file, by its id or name. Its lines no longer count, and their postings are
-// reversed on the open business day. Then the corrected file, or the same one, can be imported. Its
-// ErrNoSettlementFile says how to choose one.
-func (d *Desk) WithdrawSettlement(ctx context.Context, name, reason, by string) (*Withdrawn, error) {
+// WithdrawSettlement undoes the import of a settlement file, given its ID or name. Its lines no longer count, and their
+// postings are reversed on the open business day, so that a corrected file can be imported. An unknown or ambiguous
+// name returns ErrNoSettlementFile.
+func (d *Service) WithdrawSettlement(ctx context.Context, name, reason, by string) (*Withdrawn, error) {
 	files, err := d.SettlementFiles(ctx)
 	if err != nil {
 		return nil, err

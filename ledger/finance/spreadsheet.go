@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// Spreadsheet is a small table for people, written like the exports. Texts stay texts, whatever they begin with.
+// Spreadsheet is a small in-memory table that is formatted like the exports. Its strings are never interpreted as
+// formulas.
 type Spreadsheet struct {
 	Name   string // of the sheet
 	Titles []string
@@ -20,8 +21,8 @@ type Money struct {
 	Currency string
 }
 
-// Add appends a row. A cell is a string, a whole number, Money, nil, or a time.Time, which the file shows as the clock
-// of its location does. The zero time is an empty cell.
+// Add appends a row. A cell is a string, an integer, Money, nil, or a time.Time, which is shown in its own location.
+// The zero time is an empty cell.
 func (t *Spreadsheet) Add(cells ...any) {
 	row := make([]any, len(cells))
 	for i, cell := range cells {

@@ -14,8 +14,8 @@ import (
 	"ticketrush/ledger/db"
 )
 
-// leavesAtOnce is how many transfers are hashed and stored in one step.
-const leavesAtOnce = 20_000
+// leafBatchSize is the number of transfers that are hashed and stored in one step.
+const leafBatchSize = 20_000
 
 // emptyRoot is the root of the tree before the first closing.
 var emptyRoot, _ = tlog.TreeHash(0, nil)
@@ -60,7 +60,7 @@ func (g *growingTree) append(leaf tlog.Hash) ([]tlog.Hash, error) {
 func (g *growingTree) root() (tlog.Hash, error) { return tlog.TreeHash(g.size, g) }
 
 // loadTree loads the edge of the tree at a size.
-func (d *Desk) loadTree(ctx context.Context, tx db.DBTX, size int64) (*growingTree, error) {
+func (d *Service) loadTree(ctx context.Context, tx db.DBTX, size int64) (*growingTree, error) {
 	g := &growingTree{size: size}
 	for i := range g.last {
 		g.last[i].index = -1
@@ -83,7 +83,7 @@ func (d *Desk) loadTree(ctx context.Context, tx db.DBTX, size int64) (*growingTr
 }
 
 // hashes returns a reader of the stored hashes.
-func (d *Desk) hashes(ctx context.Context, tx db.DBTX) tlog.HashReader {
+func (d *Service) hashes(ctx context.Context, tx db.DBTX) tlog.HashReader {
 	return tlog.HashReaderFunc(func(indexes []int64) ([]tlog.Hash, error) {
 		rows, err := db.New(tx).MerkleGet(ctx, indexes)
 		if err != nil {
@@ -105,10 +105,10 @@ func (d *Desk) hashes(ctx context.Context, tx db.DBTX) tlog.HashReader {
 }
 
 // extend appends the transfers of a day to the tree and stores the hashes. It returns the number of transfers.
-func (d *Desk) extend(ctx context.Context, tx *sql.Tx, g *growingTree, day time.Time) (int64, error) {
+func (d *Service) extend(ctx context.Context, tx *sql.Tx, g *growingTree, day time.Time) (int64, error) {
 	before := g.size
 	for after := int64(0); ; {
-		leaves, err := db.New(tx).TransferLeaves(ctx, day, after, leavesAtOnce)
+		leaves, err := db.New(tx).TransferLeaves(ctx, day, after, leafBatchSize)
 		if err != nil {
 			return 0, err
 		}

@@ -8,15 +8,15 @@ import (
 	"strings"
 )
 
-// ErrAmount means that a text is no exact amount of its currency.
+// ErrAmount means that a string is not an exact amount in its currency.
 var ErrAmount = errors.New("not an amount")
 
 // textMax limits the input: the longest int64 has 20 characters, and leading zeros are allowed.
 const textMax = 40
 
-// Parse converts an amount in major units, as "12.34", "-0.5" or "1200", to minor units. It accepts a sign, requires a
-// digit before the point, and after a point at least one digit and at most as many as the currency has. It returns an
-// ErrAmount with the fault, or ErrCurrency for an unknown currency.
+// Parse converts an amount in major units, such as "12.34", "-0.5" or "1200", to minor units. It requires a digit
+// before the decimal point, and after it between one digit and the currency's number of decimals. It returns ErrAmount
+// for invalid input, and ErrCurrency for an unknown currency.
 func Parse(text, currency string) (minor int64, err error) {
 	exponent, err := Exponent(currency)
 	if err != nil {
@@ -58,8 +58,8 @@ func digits(s string) bool {
 	return s != ""
 }
 
-// Format converts minor units to major ones with all decimals of the currency, as Parse reads them: "12.30", "-0.05",
-// "1200". For an unknown currency it returns the minor units and says so.
+// Format formats minor units as major units with all of the currency's decimals: "12.30", "-0.05", "1200". For an
+// unknown currency, it returns the number followed by " minor units".
 func Format(minor int64, currency string) string { return string(Append(nil, minor, currency)) }
 
 // Append appends the result of Format.

@@ -6,12 +6,11 @@ import (
 	"strings"
 )
 
-// ErrCurrency means that a code is no currency for payments.
+// ErrCurrency means that a code is not an ISO 4217 payment currency.
 var ErrCurrency = errors.New("unknown currency")
 
-// The codes of ISO 4217 by the decimals of their minor unit. CLDR differs: it has the decimals that people like to see
-// (none for IQD or LBP), not those that banks use. Funds codes, metals and test codes are missing, because nobody pays
-// with them.
+// ISO 4217 codes by their number of decimals. CLDR differs, because it lists the decimals for display (none for IQD or
+// LBP) rather than those that banks use. Fund, metal and test codes are omitted.
 const (
 	codes0 = "BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX VND VUV XAF XOF XPF"
 	codes2 = "AED AFN ALL AMD ANG AOA ARS AUD AWG AZN BAM BBD BDT BGN BMD BND BOB BRL BSD BTN BWP BYN BZD CAD CDF CHF " +

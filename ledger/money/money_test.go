@@ -53,7 +53,7 @@ func TestParse(t *testing.T) {
 	}
 }
 
-func TestParseRefuses(t *testing.T) {
+func TestParseRejectsInvalidAmounts(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ text, currency, says string }{
 		{"", "EUR", "digits are needed"},

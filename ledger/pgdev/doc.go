@@ -1,7 +1,6 @@
-// Package pgdev runs a private Postgres server: for the demo, for tests, for trying things out. It needs the server's
-// binaries and nothing else: no port that is taken by default, no cluster of the system, no configuration. The server
-// listens on a Unix socket in its own folder, runs as an ordinary user even when the caller is root (Postgres refuses
-// root), and ends with its parent.
+// Package pgdev runs a private Postgres server for the demo and for tests. It needs only the server binaries, and by
+// default uses no TCP port, system cluster or configuration file. The server listens on a Unix socket in its own
+// directory, runs as an unprivileged user if the caller is root, and stops when its parent exits.
 //
-// It is not for production: there the ledger is a Postgres that somebody backs up.
+// It is not meant for production.
 package pgdev

@@ -10,13 +10,13 @@ import (
 	"strconv"
 )
 
-// ErrNoServer says that no Postgres server binary was found. Its text tells how to get one.
+// ErrNoServer means that no Postgres server binary was found. Its message explains how to install one.
 var ErrNoServer = errors.New("no Postgres server found: looked for initdb and postgres in $PGBIN, in PATH, in " +
 	"/usr/lib/postgresql/*/bin and in Homebrew's folders; " +
 	"install it (Debian: apt-get install postgresql; macOS: brew install postgresql) or set PGBIN to the folder of its " +
 	"binaries")
 
-// binaries is the folder with initdb and postgres.
+// binaries returns the directory that contains initdb and postgres.
 func binaries() (string, error) {
 	var candidates []string
 	if dir := os.Getenv("PGBIN"); dir != "" {
@@ -41,8 +41,7 @@ func binaries() (string, error) {
 	return "", ErrNoServer
 }
 
-// Tool is the path of a program that comes with the server, such as pg_dump or psql. The error says that it is not
-// there.
+// Tool returns the path of a program that is installed with the server, such as pg_dump or psql.
 func Tool(name string) (string, error) {
 	dir, err := binaries()
 	if err != nil {
@@ -64,7 +63,7 @@ func hasServer(dir string) bool {
 	return true
 }
 
-// newestFirst expands a pattern whose star is a version and orders by it, the highest first.
+// newestFirst expands a glob pattern whose star is a version number, and sorts the matches by descending version.
 func newestFirst(pattern string) []string {
 	dirs, _ := filepath.Glob(pattern) // the only error is a bad pattern
 	slices.SortFunc(dirs, func(a, b string) int { return version(b) - version(a) })
@@ -72,6 +71,6 @@ func newestFirst(pattern string) []string {
 }
 
 func version(dir string) int {
-	n, _ := strconv.Atoi(filepath.Base(filepath.Dir(dir))) // not a number counts as 0: last
+	n, _ := strconv.Atoi(filepath.Base(filepath.Dir(dir))) // a non-numeric name sorts last
 	return n
 }

@@ -2,8 +2,8 @@ package pgdev
 
 import "syscall"
 
-// processAttributes runs the server as cred, in a process group of its own, and ends it (fast shutdown) when we end in
-// any way.
+// processAttributes runs the server as cred in its own process group, and triggers a fast shutdown when this process
+// dies.
 func processAttributes(cred *syscall.Credential) *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Credential: cred, Setpgid: true, Pdeathsig: syscall.SIGINT}
 }

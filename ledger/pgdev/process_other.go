@@ -4,8 +4,8 @@ package pgdev
 
 import "syscall"
 
-// processAttributes runs the server as cred, in a process group of its own. Here nothing ends it when we are killed:
-// Stop does.
+// processAttributes runs the server as cred in its own process group. On these systems, the server survives if this
+// process is killed.
 func processAttributes(cred *syscall.Credential) *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Credential: cred, Setpgid: true}
 }

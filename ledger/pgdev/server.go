@@ -20,23 +20,22 @@ import (
 	_ "github.com/lib/pq" // the driver that readiness is asked with
 )
 
-// Options says where and how a server runs. The zero value is a fast throw-away server in a new temporary folder.
+// Options configures a server. The zero value is a fast, disposable server in a new temporary directory.
 type Options struct {
-	// Dir is the folder of the cluster and its socket; empty means a new temporary one, which Stop removes. A folder that
-	// holds a cluster already is used as it is. Keep the path short: a socket's path may have 107 bytes.
+	// Dir holds the cluster and its socket. If it is empty, Start creates a temporary directory, which Stop removes. An
+	// existing cluster in Dir is reused. Keep the path short, because a socket path is limited to 107 bytes.
 	Dir string
-	// Durable turns fsync on. Leave it off where a crash of the machine may lose everything anyway.
+	// Durable enables fsync.
 	Durable bool
-	// MaxConnections bounds the server's connections; 0 means 100.
+	// MaxConnections limits the server's connections; 0 means 100.
 	MaxConnections int
-	// Archive is a folder that gets each file of the server's log when it is full: with it and an older copy of the
-	// cluster the server can be restored to any time since. Empty: none.
+	// Archive, if set, is the directory to which completed write-ahead log files are copied, for point-in-time recovery.
 	Archive string
-	// RestoreFrom is the archive that a copy of a cluster is brought forward with when it starts, and RestoreTo the time
-	// at which that ends; zero: at the end of the archive. After it the server is a primary of a new timeline.
+	// RestoreFrom is the archive that a copied cluster replays at startup. RestoreTo is the recovery target; zero means
+	// the end of the archive. The server then becomes a primary on a new timeline.
 	RestoreFrom string
 	RestoreTo   time.Time
-	// Log gets what the server says; nil keeps only the last lines, for error messages.
+	// Log receives the server's output. If it is nil, only the last lines are kept, for error messages.
 	Log io.Writer
 	// Port, if not 0, makes the server listen on this TCP port of 127.0.0.1 as well. Every local user can then connect
 	// without a password, so use it for tests only.
@@ -48,19 +47,19 @@ type Server struct {
 	options Options
 	bin     string
 	dir     string
-	ours    bool // the folder is ours to remove
+	ours    bool // Start created the directory, so Stop removes it
 	cred    *syscall.Credential
 	tail    *tail
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	process *os.Process
-	done    chan struct{} // closed when the process has ended
+	done    chan struct{} // closed when the process has exited
 }
 
-// startTimeout bounds how long a server may take until it answers.
+// startTimeout limits the time until a server accepts connections.
 const startTimeout = 30 * time.Second
 
-// Start makes a cluster where there is none and starts its server. It returns when the server answers.
+// Start initializes a cluster if necessary, starts its server, and waits until that accepts connections.
 func Start(ctx context.Context, options Options) (*Server, error) {
 	bin, err := binaries()
 	if err != nil {
@@ -71,7 +70,7 @@ func Start(ctx context.Context, options Options) (*Server, error) {
 		return nil, err
 	}
 	if err := s.makeDir(); err != nil {
-		return nil, fmt.Errorf("make the folder of the private Postgres: %w", err)
+		return nil, fmt.Errorf("create the directory of the private Postgres: %w", err)
 	}
 	if _, err := os.Stat(filepath.Join(s.data(), "PG_VERSION")); err != nil {
 		if err := s.init(ctx); err != nil {
@@ -86,7 +85,8 @@ func Start(ctx context.Context, options Options) (*Server, error) {
 	return s, nil
 }
 
-// credential is the user to run as: when we are root, postgres or nobody, for Postgres refuses root.
+// credential returns the user to run as. Postgres does not run as root, so root uses the account "postgres" or
+// "nobody".
 func credential() (*syscall.Credential, error) {
 	if os.Geteuid() != 0 {
 		return nil, nil
@@ -124,7 +124,7 @@ func (s *Server) makeDir() error {
 	if s.cred == nil {
 		return nil
 	}
-	// The server's user owns the cluster and the socket's folder; the caller is root and may read both.
+	// The server's user must own the cluster and the socket's directory. The caller is root, and can still read both.
 	for _, dir := range []string{s.dir, s.data()} {
 		if err := os.Chown(dir, int(s.cred.Uid), int(s.cred.Gid)); err != nil {
 			return err
@@ -148,7 +148,7 @@ func (s *Server) init(ctx context.Context) error {
 	return nil
 }
 
-// forbidden explains why the server's user could not even start: it may not enter its own folder.
+// forbidden returns the error for a directory that the server's user cannot access.
 func (s *Server) forbidden() error {
 	return fmt.Errorf("the private Postgres does not run as root but as an ordinary user, who may not enter %s: give it "+
 		"a folder whose parents everybody may enter", s.dir)
@@ -183,7 +183,7 @@ func (s *Server) arguments() []string {
 	return args
 }
 
-// recovery are the settings of the archive and of a restore.
+// recovery returns the server settings for archiving and restoring.
 func (s *Server) recovery() (settings []string) {
 	if to := s.options.Archive; to != "" {
 		settings = append(settings, "archive_mode=on", "archive_command=cp %p "+filepath.Join(to, "%f"))
@@ -198,8 +198,8 @@ func (s *Server) recovery() (settings []string) {
 	return settings
 }
 
-// Copy copies the cluster of a stopped server to a folder that is not there yet, for Options.Dir of another one. With
-// restore it is the copy that Options.RestoreFrom brings forward.
+// Copy copies a stopped server's cluster to a new directory, for use as another server's Options.Dir. If restore is
+// true, it prepares the copy for Options.RestoreFrom.
 func (s *Server) Copy(ctx context.Context, to string, restore bool) error {
 	_, done := s.current()
 	select {
@@ -207,7 +207,8 @@ func (s *Server) Copy(ctx context.Context, to string, restore bool) error {
 	default:
 		return errors.New("copy the private Postgres: stop it first")
 	}
-	if text, err := exec.CommandContext(ctx, "cp", "-a", s.dir, to).CombinedOutput(); err != nil { // -a: with its owner
+	// -a preserves the owner
+	if text, err := exec.CommandContext(ctx, "cp", "-a", s.dir, to).CombinedOutput(); err != nil {
 		return fmt.Errorf("copy the private Postgres: %w: %s", err, text)
 	}
 	if !restore {
@@ -216,8 +217,8 @@ func (s *Server) Copy(ctx context.Context, to string, restore bool) error {
 	return s.toRestore(to)
 }
 
-// Backup copies the cluster of a running server with pg_basebackup, as docs/operate/backup.md has it, to a folder that is not
-// there yet: the copy that Options.RestoreFrom brings forward.
+// Backup copies a running server's cluster to a new directory with pg_basebackup, as docs/operate/backup.md describes,
+// and prepares the copy for Options.RestoreFrom.
 func (s *Server) Backup(ctx context.Context, to string) error {
 	if err := os.Mkdir(to, 0o711); err != nil {
 		return fmt.Errorf("back up the private Postgres: %w", err)
@@ -237,7 +238,7 @@ func (s *Server) Backup(ctx context.Context, to string) error {
 	return s.toRestore(to)
 }
 
-// toRestore has a copy be brought forward when it starts.
+// toRestore makes a copied cluster start in recovery mode.
 func (s *Server) toRestore(to string) error {
 	signal := filepath.Join(to, "data", "recovery.signal")
 	if err := os.WriteFile(signal, nil, 0o600); err != nil {
@@ -254,11 +255,11 @@ func (s *Server) start(ctx context.Context) error {
 	done := make(chan struct{})
 	var process *os.Process
 	go func() {
-		// Pdeathsig is sent when the thread that forked ends: this goroutine keeps its thread until the server has ended.
+		// Pdeathsig is sent when the forking thread exits, so this goroutine keeps its thread until the server has exited.
 		runtime.LockOSThread()
 		defer runtime.UnlockOSThread()
 		defer close(done)
-		// it outlives the start
+		// The server must outlive the context of Start.
 		cmd := exec.CommandContext(context.WithoutCancel(ctx), filepath.Join(s.bin, "postgres"), s.arguments()...)
 		cmd.SysProcAttr = processAttributes(s.cred)
 		cmd.Dir = s.dir
@@ -271,7 +272,7 @@ func (s *Server) start(ctx context.Context) error {
 		process = cmd.Process
 		started <- err
 		if err == nil {
-			_ = cmd.Wait() // how it ended is in the log
+			_ = cmd.Wait() // the log has the cause
 		}
 	}()
 	if err := <-started; err != nil {
@@ -291,7 +292,7 @@ func (s *Server) start(ctx context.Context) error {
 	return nil
 }
 
-// waitReady asks until the server answers or has ended.
+// waitReady polls until the server accepts connections or exits.
 func (s *Server) waitReady(ctx context.Context, done <-chan struct{}) error {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
@@ -308,15 +309,15 @@ func (s *Server) waitReady(ctx context.Context, done <-chan struct{}) error {
 		}
 		select {
 		case <-done:
-			return fmt.Errorf("the private Postgres in %s ended at its start; it said:\n%s", s.dir, s.tail)
+			return fmt.Errorf("the private Postgres in %s exited during startup; its output:\n%s", s.dir, s.tail)
 		case <-ctx.Done():
-			return fmt.Errorf("the private Postgres in %s does not answer: %w; it said:\n%s", s.dir, err, s.tail)
+			return fmt.Errorf("the private Postgres in %s does not respond: %w; its output:\n%s", s.dir, err, s.tail)
 		case <-tick.C:
 		}
 	}
 }
 
-// DSN is the connection string of a database of the server.
+// DSN returns the connection string for one of the server's databases.
 func (s *Server) DSN(database string) string {
 	host := s.dir
 	if s.options.Port != 0 {
@@ -325,7 +326,7 @@ func (s *Server) DSN(database string) string {
 	return fmt.Sprintf("host=%s user=postgres dbname=%s sslmode=disable connect_timeout=5", host, database)
 }
 
-// Pid returns the id of the server's first process; 0 when it does not run.
+// Pid returns the process ID of the postmaster, or 0 if it is not running.
 func (s *Server) Pid() int {
 	process, done := s.current()
 	if process == nil {
@@ -339,10 +340,10 @@ func (s *Server) Pid() int {
 	}
 }
 
-// Dir is the folder of the cluster and its socket.
+// Dir returns the directory of the cluster and its socket.
 func (s *Server) Dir() string { return s.dir }
 
-// Kill ends the server at once, as a crash would: every process of it, without a checkpoint.
+// Kill simulates a crash: it kills all of the server's processes without a checkpoint.
 func (s *Server) Kill() error {
 	process, done := s.current()
 	// The server leads its own process group; its children are in it.
@@ -353,7 +354,7 @@ func (s *Server) Kill() error {
 	return nil
 }
 
-// Stop ends the server in an orderly way (fast shutdown) and removes the folder where Start made it.
+// Stop does a fast shutdown, and removes the directory if Start created it.
 func (s *Server) Stop() error {
 	process, done := s.current()
 	err := process.Signal(syscall.SIGINT)
@@ -370,8 +371,7 @@ func (s *Server) Stop() error {
 	return err
 }
 
-// Restart ends the server (immediate shutdown: the next start recovers from the log, as after a crash) and starts it
-// again.
+// Restart does an immediate shutdown and starts the server again, which then runs crash recovery.
 func (s *Server) Restart(ctx context.Context) error {
 	process, done := s.current()
 	if err := process.Signal(syscall.SIGQUIT); err != nil && !errors.Is(err, os.ErrProcessDone) {
@@ -383,7 +383,7 @@ func (s *Server) Restart(ctx context.Context) error {
 
 // Resume starts the server again after Kill.
 func (s *Server) Resume(ctx context.Context) error {
-	// A killed server leaves its lock files; the socket's would make the next start wait for nothing.
+	// A killed server leaves lock files, and the socket's would block the next start.
 	_ = os.Remove(filepath.Join(s.data(), "postmaster.pid"))
 	return s.start(ctx)
 }

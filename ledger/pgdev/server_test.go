@@ -29,8 +29,7 @@ func start(t *testing.T, options Options) *Server {
 	return s
 }
 
-// tempDir is a folder that the server's user may enter; those of testing are closed to others, and too long for a
-// socket.
+// tempDir returns a directory that the server's user can access. t.TempDir is private, and too long for a socket path.
 func tempDir(t *testing.T) string {
 	t.Helper()
 	dir, err := os.MkdirTemp("", "pgdev")
@@ -57,7 +56,7 @@ func number(t *testing.T, s *Server, query string) (n int) {
 	return n
 }
 
-func TestStopLeavesNothing(t *testing.T) {
+func TestStopRemovesDirectory(t *testing.T) {
 	t.Parallel()
 	s := start(t, Options{})
 	pid, dir := s.process.Pid, s.Dir()
@@ -79,8 +78,8 @@ func alive(pid int) bool {
 	return syscall.Kill(pid, 0) == nil
 }
 
-// TestOthersStayOut: whoever may open the socket is a superuser.
-func TestOthersStayOut(t *testing.T) {
+// Any user who can open the socket is a superuser.
+func TestSocketIsPrivate(t *testing.T) {
 	t.Parallel()
 	s := start(t, Options{})
 	defer s.Stop()
@@ -93,8 +92,8 @@ func TestOthersStayOut(t *testing.T) {
 	}
 }
 
-// Two servers side by side, each with its own data; a folder that was given stays, with what is in it.
-func TestServersAreApart(t *testing.T) {
+// Two servers have separate data, and Stop keeps a directory that the caller supplied.
+func TestServersAreIsolated(t *testing.T) {
 	t.Parallel()
 	dir := tempDir(t)
 	other := start(t, Options{})
@@ -116,7 +115,7 @@ func TestServersAreApart(t *testing.T) {
 	}
 }
 
-// What was committed before a crash is there after it.
+// Committed data survives a crash.
 func TestKillAndResume(t *testing.T) {
 	t.Parallel()
 	s := start(t, Options{Durable: true})
@@ -153,7 +152,7 @@ func TestNoBinary(t *testing.T) {
 	}
 }
 
-// A server that cannot start says why, in its own words, and leaves no folder behind.
+// The error includes the server's output, and the directory is removed.
 func TestBrokenCluster(t *testing.T) {
 	needPostgres(t)
 	t.Parallel()
@@ -175,7 +174,7 @@ func TestBrokenCluster(t *testing.T) {
 	}
 }
 
-func TestForbiddenFolder(t *testing.T) {
+func TestInaccessibleDirectory(t *testing.T) {
 	needPostgres(t)
 	t.Parallel()
 	if os.Geteuid() != 0 {

@@ -5,7 +5,7 @@ import "sync"
 // tailBytes is how much of the server's output is kept for error messages.
 const tailBytes = 8 << 10
 
-// tail keeps the end of what was written to it.
+// tail is a writer that keeps only the last tailBytes.
 type tail struct {
 	mu   sync.Mutex
 	text []byte

@@ -16,7 +16,7 @@ type TB interface {
 	Cleanup(func())
 }
 
-// Database is a database of one test.
+// Database is one test's private database.
 type Database struct {
 	Server *Server
 	DSN    string
@@ -26,7 +26,7 @@ var shared struct {
 	once     sync.Once
 	server   *Server
 	err      error
-	clone    string   // how CREATE DATABASE should copy
+	clone    string   // STRATEGY clause for CREATE DATABASE
 	prepared sync.Map // migration key → *template
 	next     atomic.Int64
 }
@@ -36,9 +36,8 @@ type template struct {
 	err  error
 }
 
-// Test gives a test a database of its own on a server that the tests of the package share; the server ends with the
-// process. prepare is run once, on a template that all databases of the same key are cloned from; it is handed the
-// template's connection string.
+// Test creates a database for one test, on a server that the package's tests share and that stops with the process. The
+// database is cloned from a template. prepare runs once per key, with the template's connection string.
 func Test(t TB, key string, prepare func(ctx context.Context, dsn string) error) *Database {
 	t.Helper()
 	ctx := context.Background()
@@ -71,7 +70,7 @@ func Test(t TB, key string, prepare func(ctx context.Context, dsn string) error)
 	return &Database{Server: shared.server, DSN: shared.server.DSN(db)}
 }
 
-// Exec runs one statement on a database of the server, on a connection of its own.
+// Exec runs one statement in a database, on a new connection.
 func (s *Server) Exec(ctx context.Context, database, statement string) error {
 	db, err := sql.Open("postgres", s.DSN(database))
 	if err != nil {
@@ -82,8 +81,8 @@ func (s *Server) Exec(ctx context.Context, database, statement string) error {
 	return err
 }
 
-// cloneStrategy is the fastest way to clone a small database where nothing must survive a crash. From version 15 on the
-// default writes all pages to the log; before, files were always copied.
+// cloneStrategy returns the fastest way to clone a small database that need not survive a crash. From version 15, the
+// default writes every page to the log; earlier versions always copy files.
 func (s *Server) cloneStrategy(ctx context.Context) (string, error) {
 	db, err := sql.Open("postgres", s.DSN("postgres"))
 	if err != nil {
@@ -98,14 +97,14 @@ func (s *Server) cloneStrategy(ctx context.Context) (string, error) {
 	return " STRATEGY = FILE_COPY", nil
 }
 
-// watchdogScript waits for a process to end and then, for at most ten seconds, for the server to follow it; then it
-// removes the folder.
+// watchdogScript waits for a process to exit, waits up to ten seconds for the server to stop, and removes its
+// directory.
 const watchdogScript = `while kill -0 "$0" 2>/dev/null; do sleep 0.2; done
 i=0; while [ -e "$1/data/postmaster.pid" ] && [ $i -lt 100 ]; do sleep 0.1; i=$((i+1)); done
 rm -rf "$1"`
 
-// removeAtExit leaves no folder behind although a test binary has no end of its own to hook into: a shell waits for
-// this process to end.
+// removeAtExit starts a shell that removes the server's directory after this process exits, because a test binary has
+// no exit hook.
 func removeAtExit(s *Server) {
 	if s == nil {
 		return

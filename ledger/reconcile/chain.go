@@ -15,7 +15,7 @@ type chain struct {
 	*tally
 	parts []db.ReconcilePartsRow // the partitions left; the first is the current one
 	seq   int64                  // of the last batch seen
-	// its stored hash, so that after a break only that row is reported, not all that follow
+	// the last batch's stored hash, so that a mismatch is reported for one row rather than for all later ones
 	prev []byte
 }
 

@@ -13,8 +13,8 @@ import (
 	"ticketrush/room/merkle"
 )
 
-// closingChecks compare closed days with their signed statements. Somebody with the rights of the ledger's owner can
-// forge all of this. Only the published checkpoints reveal that (finance.Desk.CheckPublished).
+// closingChecks compare closed days with their signed statements. The schema owner could forge all of this data; only
+// the published checkpoints reveal that (finance.Service.CheckPublished).
 var closingChecks = []check{
 	{name: "closed days", about: "the postings of signed days are those that were signed",
 		run: checkClosedDays, whole: true},
@@ -24,7 +24,7 @@ var closingChecks = []check{
 		run: checkClosedParts, whole: true},
 }
 
-// leavesAtOnce is how many leaves are read in one query.
+// leafBatchSize is the number of leaves that one query reads.
 const leavesAtOnce = 50_000
 
 // ClosedRoot is the tree over the transfers of all days up to one, computed from the ledger.

@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// invoiceChecks compare invoices with each other and with the orders. An order without an invoice is no break: it gets
-// one on request.
+// invoiceChecks compare invoices with each other and with the orders. An order without an invoice is valid, because
+// invoices are issued on demand.
 var invoiceChecks = []check{
 	{name: "invoices", about: "their numbers have no gap, and each says what its order's lines say", run: checkInvoices},
 }

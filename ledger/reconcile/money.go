@@ -26,7 +26,7 @@ var moneyChecks = []check{
 		run: checkTrialBalance, whole: true},
 }
 
-// major formats an amount for people.
+// major formats an amount in major units.
 func major(minor int64, currency string) string {
 	return money.Format(minor, currency) + " " + currency
 }
@@ -169,8 +169,8 @@ func checkSuspense(ctx context.Context, r *reconciler) error {
 	return err
 }
 
-// checkTrialBalance adds up the sums of all accounts. Each transfer is one debit and one credit, so a difference means
-// that somebody changed a row past the constraints.
+// checkTrialBalance sums the balances of all accounts. Each transfer is one debit and one credit, so a difference means
+// that a row was changed with the constraints disabled.
 func checkTrialBalance(ctx context.Context, r *reconciler) error {
 	rows, err := r.q.TrialBalance(ctx)
 	r.rows(int64(len(rows)))

@@ -10,10 +10,10 @@ import (
 	"ticketrush/ledger/db"
 )
 
-// numbered matches the events and accounts that a break mentions by number.
+// numbered matches the event and account numbers in a discrepancy's text.
 var numbered = regexp.MustCompile(`\bevent [0-9]+\b|\baccount [0-9]{4}\b|\b[0-9]{4}:[^ ,;)]+`)
 
-// name adds to each break the names of the events and accounts in it, and loads the time zone of the business.
+// name adds the names of the events and accounts that each discrepancy mentions, and loads the business's time zone.
 func (r *Report) name(ctx context.Context, q *db.Queries) error {
 	zone, err := q.BusinessZone(ctx, r.At)
 	if err != nil {

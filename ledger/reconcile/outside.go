@@ -12,9 +12,9 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// OutsideTicket is a ticket in somebody's hands, as its code describes it.
+// OutsideTicket is a ticket as decoded from a code that a buyer holds.
 type OutsideTicket struct {
-	Where  string // where the code was found, for people: "line 7"
+	Where  string // the code's location in the input, such as "line 7"
 	Ticket uuid.UUID
 	Event  uuid.UUID
 	Seat   stock.SeatID
@@ -23,9 +23,9 @@ type OutsideTicket struct {
 // outsideChunk is how many tickets one query looks up.
 const outsideChunk = 1000
 
-// Tickets compares tickets that people hold with the ledger. Use it after a restore: tickets that were sold after the
-// time of the backup exist only in people's hands. It reports each ticket that the ledger lacks, has voided, or has
-// for another seat, and the current state of its seat.
+// Tickets compares buyers' tickets with the ledger. Use it after a restore, which loses the tickets sold since the
+// backup. It reports each ticket that is missing, void or recorded for another seat, with the current state of its
+// seat.
 func Tickets(ctx context.Context, l *ledger.DB, outside []OutsideTicket) (*Check, error) {
 	begin := time.Now()
 	check := &Check{Name: "outside", About: "the tickets that people hold are those of the ledger", Breaks: []Break{}}
@@ -53,7 +53,7 @@ func Tickets(ctx context.Context, l *ledger.DB, outside []OutsideTicket) (*Check
 	return check, nil
 }
 
-// outsideBreak returns what is wrong with a ticket; "" if it matches the ledger.
+// outsideBreak describes how a ticket differs from the ledger, or returns "" if it matches.
 func outsideBreak(r *db.TicketsOutsideRow) string {
 	seat := fmt.Sprintf("seat %s of event %s", r.Label.String, r.Slug.String)
 	switch {

@@ -19,12 +19,12 @@ type Options struct {
 	// Event limits the checks to one event; 0 means all. Events share partitions, so Run checks the partitions of the
 	// event as a whole. It skips checks that belong to no event, and lists them in a note.
 	Event stock.EventID
-	Slug  string // of Event, for people
-	// MaxBreaks is the most breaks that each check reports; 0 means 100. Check.More says that there are others.
+	Slug  string // the slug of Event, for the report
+	// MaxBreaks limits the discrepancies that each check reports; 0 means 100. Check.More is set if there are more.
 	MaxBreaks int32
 }
 
-// Report is the result of Run. OK means that no check found a break.
+// Report is the result of Run. OK means that no check found a discrepancy.
 type Report struct {
 	At     time.Time     `json:"at"` // the database's clock when the snapshot was taken
 	Event  stock.EventID `json:"event,omitempty"`
@@ -32,7 +32,7 @@ type Report struct {
 	OK     bool          `json:"ok"`
 	Totals Totals        `json:"totals"`
 	Checks []Check       `json:"checks"`
-	Notes  []string      `json:"notes,omitempty"` // to look at although everything adds up
+	Notes  []string      `json:"notes,omitempty"` // observations that are not discrepancies
 	Took   time.Duration `json:"took_ns"`
 
 	zone *time.Location // of the business
@@ -57,19 +57,20 @@ type Check struct {
 	Took   time.Duration `json:"took_ns"`
 }
 
-// Break is an inconsistency: the row, and what is wrong with it.
+// Break is a discrepancy: a row and a description of its inconsistency.
 type Break struct {
 	Row   string   `json:"row"`
 	Text  string   `json:"text"`
 	Names []string `json:"names,omitempty"` // names of the events and accounts that it mentions by number
 }
 
-// check is a check of Run.
+// check is one of the checks that Run performs.
 type check struct {
 	name  string
 	about string
-	run   func(ctx context.Context, r *reconciler) error // nil: found by shares of several checks, see shares
-	whole bool                                           // it concerns nothing that belongs to single events
+	// nil if its results come from shares that serve several checks; see shares
+	run   func(ctx context.Context, r *reconciler) error
+	whole bool // the check cannot be limited to one event
 }
 
 // checks has all checks in the order of the report.
@@ -81,9 +82,9 @@ func checksOf(event int32) []check {
 	return slices.DeleteFunc(slices.Clone(checks), func(c check) bool { return event != 0 && c.whole })
 }
 
-// reconciler is the state of a share: a read-only transaction on the common snapshot, and its results.
+// reconciler is the state of one share: a read-only transaction on the common snapshot, and its results.
 type reconciler struct {
-	*tally // of the share's first check
+	*tally // results of the share's first check
 	q      *db.Queries
 	at     time.Time // the database's time of the snapshot
 	event  int32     // 0: all
@@ -97,19 +98,19 @@ func (r *reconciler) of(name string) *tally {
 	return &tally{Check: &r.found[i], most: r.most}
 }
 
-// limit is the most rows for a query of breaks: one more than are reported, to detect others.
+// limit returns the row limit for a discrepancy query, which is one more than is reported, to detect truncation.
 func (r *reconciler) limit() int32 { return r.most + 1 }
 
 // tally collects the result of a check.
 type tally struct {
 	*Check
-	most int32 // breaks to report
+	most int32 // maximum number of discrepancies to report
 }
 
 // rows adds to the number of checked rows.
 func (t *tally) rows(n int64) { t.Rows += n }
 
-// broken reports a break, up to the limit.
+// broken records a discrepancy, unless the limit is reached.
 func (t *tally) broken(row, format string, args ...any) {
 	if len(t.Breaks) >= int(t.most) {
 		t.More = true

@@ -24,10 +24,10 @@ const (
 // postgresEpoch is the zero of Postgres's timestamps in Unix microseconds.
 var postgresEpoch = time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC).UnixMicro()
 
-// errRecord means that the database packs records differently.
+// errRecord means that a packed record does not have the expected width.
 var errRecord = errors.New("the database sent records that cannot be read")
 
-// record is the unread rest of a record.
+// record is the unread remainder of a packed record.
 type record []byte
 
 func (r *record) int16() int16 { return int16(binary.BigEndian.Uint16(r.next(2))) }
@@ -61,7 +61,7 @@ func readRecords(packed []byte, width int, take func(r record)) error {
 	return nil
 }
 
-// place is the position of a batch or a movement in the journal.
+// journalPosition is the position of a batch or a movement in the journal.
 type place struct {
 	part int32
 	seq  int64

@@ -28,7 +28,7 @@ type seatNow struct {
 	ver, attempt int32
 	hold, order  uuid.UUID
 	row          *seatRecord // its row in seats, after the comparison
-	live         bool        // sales has a live sale of it
+	live         bool        // the sales table has an active sale of this seat
 }
 
 // saleKey identifies a sale by its seat and the version that sold it.

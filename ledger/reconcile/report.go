@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// Breaks returns the number of reported breaks.
+// Breaks returns the number of reported discrepancies.
 func (r *Report) Breaks() int {
 	n := 0
 	for i := range r.Checks {
@@ -19,7 +19,7 @@ func (r *Report) Breaks() int {
 	return n
 }
 
-// WriteText writes the report for people: first the breaks, then a line for each check, money before stock.
+// WriteText writes a human-readable report: the discrepancies, then one line per check, with money before stock.
 func (r *Report) WriteText(w io.Writer) error {
 	e := &errWriter{w: w}
 	of := "all events"
@@ -88,7 +88,7 @@ func (c *Check) writeBreaks(e *errWriter) {
 	}
 }
 
-// WriteJSON writes the report for programs.
+// WriteJSON writes the report as JSON.
 func (r *Report) WriteJSON(w io.Writer) error {
 	encoder := json.NewEncoder(w)
 	encoder.SetIndent("", "  ")

@@ -8,8 +8,8 @@ import (
 	"ticketrush/ledger/db"
 )
 
-// settlementChecks compare the ledger with the providers' settlements. Providers know no events: with Options.Event
-// only the payments of its orders count.
+// settlementChecks compare the ledger with the providers' settlements. With Options.Event, only the payments of that
+// event's orders are compared.
 var settlementChecks = []check{
 	{name: "settlement", about: "what providers settled is what was captured, refunded and disputed, or is in transit"},
 	{name: "payouts", about: "what a provider paid out together adds up to its payout", run: checkPayouts, whole: true},
@@ -74,8 +74,8 @@ func nameSettlementBreaks(ctx context.Context, r *reconciler) error {
 	return err
 }
 
-// checkClearing explains the balance of each clearing account, like v_clearing_accounts: the amounts not yet settled,
-// those in breaks, and those settled but not paid out.
+// checkClearing verifies, like v_clearing_accounts, that each clearing account's balance is the sum of the unsettled
+// amounts, the discrepancies, and the amounts settled but not paid out.
 func checkClearing(ctx context.Context, r *reconciler, found *tally, sums []db.SettlementSumsRow) error {
 	accounts, err := r.q.ClearingBalances(ctx)
 	if err != nil {

@@ -15,8 +15,8 @@ import (
 	"ticketrush/ledger/db"
 )
 
-// readSettings are for transactions that read whole tables. There is a connection for each processor; parallel workers
-// would only build the same hash tables again.
+// readSettings configures transactions that read whole tables. Parallel workers are disabled, because there is already
+// a connection per CPU, and they would build the same hash tables again.
 const readSettings = "SET LOCAL plan_cache_mode = auto; SET LOCAL work_mem = '64MB'; SET LOCAL " +
 	"max_parallel_workers_per_gather = 0; " +
 	"SET LOCAL idle_in_transaction_session_timeout = 0; SET LOCAL statement_timeout = 0; "
@@ -40,7 +40,7 @@ func readAll(ctx context.Context, pool *sql.DB, snapshot string) (*sql.Tx, error
 	return tx, nil
 }
 
-// Plans for reading: any, or only along an index, which returns rows in its order without a sort.
+// Planner settings: unrestricted, or index scans only, which return rows in order without a sort.
 const (
 	anyPlan = "SET LOCAL enable_seqscan = on; SET LOCAL enable_hashjoin = on; SET LOCAL enable_mergejoin = on; SET " +
 		"LOCAL enable_bitmapscan = on"
@@ -48,9 +48,9 @@ const (
 		"LOCAL enable_bitmapscan = off"
 )
 
-// share is a part of the work for one connection: one check, or a part of the rows of several checks.
+// share is a unit of work for one connection: one check, or a subset of the rows of several checks.
 type share struct {
-	of    []string // checks
+	of    []string // names of the checks
 	plans string
 	run   func(context.Context, *reconciler) error
 	found []Check
@@ -71,8 +71,8 @@ func shares(event int32) (all []*share) {
 	return all
 }
 
-// runChecks runs all shares on one connection more than there are processors, because connections also wait. tx has
-// the snapshot that they share. like is the template of their state.
+// runChecks runs all shares, on one more connection than there are CPUs, because connections also wait for I/O. They
+// use the snapshot of tx, and copy their initial state from like.
 func runChecks(ctx context.Context, pool *sql.DB, tx *sql.Tx, like reconciler) ([]Check, error) {
 	var rows db.StockRowsRow
 	all := append(shares(like.event), &share{of: []string{"chain"}, plans: anyPlan,

@@ -142,7 +142,7 @@ func checkQuota(ctx context.Context, r *reconciler) error {
 	return err
 }
 
-// checkWide compares holds over several segments with their seats.
+// checkWide compares multi-segment holds with their seats.
 func checkWide(ctx context.Context, r *reconciler) error {
 	rows, err := r.q.ReconcileWide(ctx, r.limit(), r.event)
 	for _, h := range rows {

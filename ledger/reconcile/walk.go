@@ -15,11 +15,11 @@ import (
 var journalChecks = []string{"chain", "movements", "seats", "epochs", "sales"}
 
 const (
-	// walkShares is the number of shares of partitions, each with about as many batches, for as many connections.
+	// walkShares is the number of shares into which the partitions are divided, by number of batches.
 	walkShares = 4
 	// groupBatches is how many batches a group of partitions may have. Groups save queries for small partitions.
 	groupBatches = 2000
-	// pageBatches is the most batches whose movements are in memory at once.
+	// pageBatches limits the batches whose movements are in memory at once.
 	pageBatches = 500
 )
 
@@ -189,7 +189,7 @@ func (w *walk) compare(ctx context.Context, first, last int32) error {
 	return nil
 }
 
-// tenures has the epochs of partitions, with the sequence number after which each began.
+// tenures maps each partition to its epochs, with the sequence number after which each began.
 type tenures map[int32][]db.ReconcileTenuresRow
 
 func readTenures(ctx context.Context, r *reconciler, first, last int32) (tenures, error) {
@@ -222,7 +222,7 @@ func (t tenures) batch(found *tally, b *db.BatchPageRow) {
 	found.broken(batchRow(b.Part, b.Seq), "it was written under epoch %d, which nobody claimed", b.Epoch)
 }
 
-// seenBy has the check that reads all rows of a table.
+// seenBy maps each table to the check that reads all of its rows.
 var seenBy = []struct {
 	check, table string
 	rows         func(all *db.StockRowsRow) int64
@@ -233,7 +233,8 @@ var seenBy = []struct {
 	{"sales", "sales", func(all *db.StockRowsRow) int64 { return all.Sales }},
 }
 
-// checkSeen checks that the walks have seen all rows: no walk finds rows of missing partitions or segments.
+// checkSeen verifies that the walks have visited every row, because they cannot find rows whose partition or segment is
+// missing.
 func checkSeen(all *db.StockRowsRow, found []Check, event, most int32) {
 	for _, seen := range seenBy {
 		for i := range found {

@@ -8,12 +8,12 @@ import (
 	"golang.org/x/text/encoding/charmap"
 )
 
-// agreed has the letters that are the same in the code pages of western, central and northern Europe and of Turkey,
-// such as ä, ö, ü, ß and é.
-var agreed = func() (sure [256]rune) {
+// sharedLetters holds the letters that have the same byte in the western, central and northern European and Turkish
+// code pages, such as ä, ö, ü, ß and é.
+var sharedLetters = func() (sure [256]rune) {
 	for i := 0x80; i < 0x100; i++ {
 		r := charmap.Windows1252.DecodeByte(byte(i))
-		same := r != utf8.RuneError && r != '¤' // in ISO 8859-15 the euro sign
+		same := r != utf8.RuneError && r != '¤' // this byte is the euro sign in ISO 8859-15
 		for _, other := range []*charmap.Charmap{charmap.Windows1250, charmap.Windows1254, charmap.Windows1257} {
 			same = same && other.DecodeByte(byte(i)) == r
 		}
@@ -24,23 +24,23 @@ var agreed = func() (sure [256]rune) {
 	return sure
 }()
 
-// isWindows1252 reports whether a line is certainly in Windows-1252, the encoding of Excel's plain "CSV" in western
-// Europe and America. Files do not name their code page. So all letters beyond ASCII must be in agreed, and at most
-// two of them may follow each other within a Latin word.
+// isWindows1252 reports whether a line is certainly in Windows-1252, the encoding of Excel's plain CSV in western
+// Europe and America. Files do not declare their code page, so all non-ASCII letters must be in sharedLetters, and at
+// most two of them may be adjacent within a Latin word.
 func isWindows1252(line []byte) bool {
-	run := 0 // letters beyond ASCII, one after the other
+	run := 0 // consecutive non-ASCII letters
 	for i, b := range line {
 		if b < utf8.RuneSelf {
 			run = 0
 			continue
 		}
-		r := agreed[b]
+		r := sharedLetters[b]
 		if r == 0 {
 			return false
 		}
 		before, after := i > 0 && isLetter(line[i-1]), i+1 < len(line) && isLetter(line[i+1])
 		if !unicode.IsLetter(r) {
-			if before && after { // as the ß of a Mac, which is § here
+			if before && after { // a symbol inside a word, such as Mac Roman's ß, which decodes as §
 				return false
 			}
 			run = 0
@@ -53,9 +53,9 @@ func isWindows1252(line []byte) bool {
 	return true
 }
 
-// isLetter reports a Latin letter of ASCII, or any letter beyond it.
+// isLetter reports whether r is an ASCII letter or any non-ASCII letter.
 func isLetter(b byte) bool {
-	return b|0x20 >= 'a' && b|0x20 <= 'z' || b >= utf8.RuneSelf && unicode.IsLetter(agreed[b])
+	return b|0x20 >= 'a' && b|0x20 <= 'z' || b >= utf8.RuneSelf && unicode.IsLetter(sharedLetters[b])
 }
 
 func ascii(line []byte) bool {

@@ -8,8 +8,8 @@ import (
 	"unicode"
 )
 
-// moment matches a date with or without a time of day, as spreadsheets write them.
-var moment = regexp.MustCompile(`^(\d{1,4})([-./])(\d{1,2})([-./])(\d{1,4})` +
+// datePattern matches a date with or without a time of day, as spreadsheets write them.
+var datePattern = regexp.MustCompile(`^(\d{1,4})([-./])(\d{1,2})([-./])(\d{1,4})` +
 	`(?:(?:T|,? +)(\d{1,2}):(\d{2})(?::(\d{2})(?:[.,](\d{1,9}))?)?` +
 	`(?: ?([AaPp])\.?[Mm]\.?)?(?: ?(Z|UTC|GMT|[+-]\d{2}:?(?:\d{2})?))?)?$`)
 
@@ -22,15 +22,15 @@ const wantTime = "is no time: write it as 2026-06-03 10:00:00"
 type date struct {
 	year, month, day int
 	swap             bool
-	dayFirst         bool // certainly, by a day above 12
+	dayFirst         bool // certain, because the first number is above 12
 	monthFirst       bool
 	clock            [4]int         // hour, minute, second, nanosecond
 	zone             *time.Location // nil: not named
 }
 
-// parseDate parses a date without the rest of its column. why is empty on success, else the fault.
+// parseDate parses a date without the context of its column. why is the error message, or empty on success.
 func parseDate(text string) (d date, why string) {
-	m := moment.FindStringSubmatch(numbered(Digits(strings.TrimPrefix(text, dateMark))))
+	m := datePattern.FindStringSubmatch(numbered(Digits(strings.TrimPrefix(text, dateMark))))
 	if m == nil || m[2] != m[4] {
 		return d, wantTime
 	}
@@ -132,7 +132,7 @@ func (t *table) time(i int, text string, zone *time.Location) (at time.Time, why
 	if text == "" {
 		return at, "is empty: a time is needed"
 	}
-	if why := spoiled(text); why != "" && why != isDated {
+	if why := corruption(text); why != "" && why != isDated {
 		return at, why
 	}
 	d, why := parseDate(t.document.dated(text))

@@ -27,8 +27,8 @@ type header struct {
 
 	filled    int    // number of cells with content
 	ambiguous string // the heading of a required column, if it is one of Column.Ambiguous
-	hasValue  bool   // a cell that is no known heading is a number or an e-mail address
-	doubt     string // why the row may not be the header; it rejects the table
+	hasValue  bool   // a cell that is not a known heading is a number or an e-mail address
+	doubt     string // the reason why this may not be the header; if set, the table is rejected
 }
 
 // complete reports whether the row has all required columns.
@@ -125,7 +125,7 @@ func match(layout *Layout, line int, cells []string) *header {
 func (h *header) problem() error {
 	switch {
 	case h == nil:
-		return refuse("the table is empty")
+		return tableError("the table is empty")
 	case h.fits() && h.twice == "":
 		return nil
 	}

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// headerRowsMax is the most rows with content that are searched for the header.
+// headerRowsMax is the number of non-empty rows that are searched for the header.
 const headerRowsMax = 30
 
 // findHeader returns the header of a table, or the row that is closest to one. The header is the first row with all
@@ -86,7 +86,7 @@ func (h *header) replaces(above *header) bool {
 	return h.found == above.found && h.ambiguous == "" && (above.ambiguous != "" || h.width > above.width)
 }
 
-// mayHeadTable reports whether the lines below a replaced row may be data. A label such as "Name:" heads no table.
+// mayHeadTable reports whether the lines below a replaced row may be data. A label such as "Name:" is not a header.
 func (h *header) mayHeadTable(layout *Layout) bool {
 	isLabel := slices.ContainsFunc(h.names, func(name string) bool { return strings.HasSuffix(name, ":") })
 	return h.found > 1 && h.found == h.filled ||

@@ -94,7 +94,7 @@ func TestMillionRows(t *testing.T) {
 	}
 }
 
-func TestTablesBeyondTheLimitsAreRefusedEarly(t *testing.T) {
+func TestOversizedTablesAreRejectedEarly(t *testing.T) {
 	t.Parallel()
 	const lines = "id,at,gross\n"
 	for _, c := range []struct {
@@ -143,7 +143,7 @@ func (c *counting) ReadAt(p []byte, at int64) (int, error) {
 }
 
 // The reader rejects a workbook with too many rows at the first row too many, also when another sheet is short.
-func TestWorkbooksWithTooManyRowsAreRefusedEarly(t *testing.T) {
+func TestTooManyRowsAreRejectedEarly(t *testing.T) {
 	t.Parallel()
 	const row = "<row><c><v>1</v></c></row>"
 	file := &counting{Reader: book(t, []sheet{{name: "S"}, {name: "Short", rows: []string{texts("id", "gross", "at")}}},

@@ -37,7 +37,7 @@ type number struct {
 	decimal  byte // the mark that certainly separates decimals; else 0
 }
 
-// parseNumber parses a number without the rest of its column. why is empty on success, else the fault.
+// parseNumber parses a number without the context of its column. why is the error message, or empty on success.
 func parseNumber(text string) (n number, why string) {
 	text = signs.Replace(Digits(text))
 	text, n.negative = strings.CutPrefix(text, "-")
@@ -139,7 +139,7 @@ func (t *table) decimal(i int, text string, usual bool) (value, why string) {
 	if text == "" {
 		return "", "is empty: a number is needed"
 	}
-	if why := spoiled(text); why != "" {
+	if why := corruption(text); why != "" {
 		return "", why
 	}
 	n, why := parseNumber(text)

@@ -9,7 +9,7 @@ import (
 // open detects the kind of file and finds the header.
 func open(src Source, t *table) (document, error) {
 	if src.Size() > BytesMax {
-		return nil, refuse("the file has %d MB, at most %d are read: divide it", src.Size()>>20, BytesMax>>20)
+		return nil, tableError("the file has %d MB, at most %d are read: divide it", src.Size()>>20, BytesMax>>20)
 	}
 	head := make([]byte, min(256, src.Size()))
 	if _, err := src.ReadAt(head, 0); err != nil && !errors.Is(err, io.EOF) {
@@ -26,7 +26,7 @@ func open(src Source, t *table) (document, error) {
 		{"<", "a web page or XML"},
 	} {
 		if bytes.HasPrefix(text, []byte(f.begins)) {
-			return nil, refuse("the file is %s: open it in a spreadsheet and %s", f.what, saveAsCSV)
+			return nil, tableError("the file is %s: open it in a spreadsheet and %s", f.what, saveAsCSV)
 		}
 	}
 	return openText(src, t)

@@ -13,9 +13,9 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// Row is one row of a table. Its methods take the Name of a Column and panic for unknown names.
+// Row is one row of a table. Its methods take the Name of a Column, and panic for unknown names.
 //
-// The methods that return ok report a fault of the cell themselves, and return false with a zero value.
+// A method that returns ok records an invalid cell's error itself, and then returns a zero value and false.
 type Row struct {
 	table *table
 	line  int
@@ -84,7 +84,7 @@ func (r *Row) HasTotalIn(column string) bool {
 // reports errors and dates that a spreadsheet has put in place of a text.
 func (r *Row) Text(column string) string {
 	text := r.text(r.index(column))
-	if why := spoiled(text); why != "" {
+	if why := corruption(text); why != "" {
 		r.Fail(column, why)
 		return ""
 	}
@@ -159,8 +159,8 @@ func (r *Row) Time(column string, zone *time.Location) (at time.Time, ok bool) {
 	return at, why == ""
 }
 
-// Fail reports a fault of a cell, or of the whole row if column is empty; then Read rejects the table. why continues a
-// sentence after the cell's content: "must be a name of at most 64 letters".
+// Fail records an error for a cell, or for the whole row if column is empty, which makes Read reject the table. why
+// completes a sentence about the cell's content: "must be a name of at most 64 letters".
 func (r *Row) Fail(column, why string, args ...any) {
 	if len(args) > 0 {
 		why = fmt.Sprintf(why, args...)
@@ -205,8 +205,8 @@ const romanceMonth = `(?:janv?|févr?|feb|fev|mars?|avr|abr|apr|mai|may|mag|juin
 
 const month = `(Jan|Feb|M[aä]r|Mrz|Apr|Ma[iy]|Jun|Jul|Aug|Sep|O[ck]t|Nov|De[cz])`
 
-// spoiled returns how a spreadsheet has damaged a text; "" if it is sound.
-func spoiled(text string) string {
+// corruption describes how a spreadsheet has damaged a cell's text, or returns "" if it is intact.
+func corruption(text string) string {
 	switch {
 	case text == "":
 	case text == uncalculated:

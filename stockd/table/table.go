@@ -19,7 +19,7 @@ const (
 	BytesMax = 1 << 30
 	LinesMax = 2_000_000
 
-	faultsMax = 20 // reading stops after so many
+	errorsMax = 20 // reading stops after this many errors
 	notesMax  = 20
 )
 
@@ -75,7 +75,7 @@ func (f Fault) String() string {
 	return text + f.Why
 }
 
-// Error has the faults of a rejected table, at most faultsMax.
+// Error lists the first errors of a rejected table.
 type Error struct {
 	Faults []Fault
 }
@@ -88,18 +88,19 @@ func (e *Error) Error() string {
 	return strings.Join(lines, "; ")
 }
 
-// refuse returns an error about the whole table, refuseLine one about a line.
-func refuse(format string, args ...any) error { return refuseLine(0, format, args...) }
+// tableError returns an error about the whole table, and lineError one about a line.
+func tableError(format string, args ...any) error { return lineError(0, format, args...) }
 
-func refuseLine(line int, format string, args ...any) error {
+func lineError(line int, format string, args ...any) error {
 	return &Error{Faults: []Fault{{Line: line, Why: fmt.Sprintf(format, args...)}}}
 }
 
-// Read calls each for every row with content below the header. It looks for the header in the first 30 rows: the
-// first row that has all required columns of a layout and is no title. The row is valid during the call only.
+// Read calls each for every non-empty row below the header. The header is the first of the top 30 rows that has all
+// required columns of a layout and is not a title. A Row is valid only during the call.
 //
-// The error is an *Error with all faults, also those reported by Row.Fail, or an error of src. Read goes on after a
-// fault to find more, so after an error discard all rows. notes report all skipped lines with content.
+// The error is a read error of src, or an *Error that lists the invalid cells, including those from Row.Fail. Read
+// continues after an invalid cell to find more, so the caller must discard all rows on error. notes lists every
+// non-empty line that was skipped.
 func Read(src Source, layouts []Layout, each func(*Row)) (notes []Fault, err error) {
 	return Limits{}.Read(src, layouts, each)
 }
@@ -159,7 +160,7 @@ type table struct {
 
 func (t *table) read(r records, each func(*Row)) error {
 	row := &Row{table: t}
-	for len(t.faults) < faultsMax {
+	for len(t.faults) < errorsMax {
 		line, cells, err := r.next()
 		if errors.Is(err, io.EOF) {
 			return nil
@@ -183,7 +184,7 @@ func (t *table) read(r records, each func(*Row)) error {
 	return nil
 }
 
-// isLong reports a row with content beyond the last heading: its cells may be shifted.
+// isLong reports whether a row has content beyond the last heading, in which case its cells may be shifted.
 func (t *table) isLong(row *Row) bool {
 	width := t.header.width
 	if len(row.cells) <= width || empty(row.cells[width:]) {
@@ -197,7 +198,7 @@ func (t *table) isLong(row *Row) bool {
 	return true
 }
 
-// isAside reports whether a row is no data: a repeated header, or a total.
+// isAside reports whether a row is a repeated header or a total, rather than data.
 func (t *table) isAside(row *Row) bool {
 	switch {
 	case t.header.repeats(row.cells):
@@ -214,7 +215,7 @@ func (t *table) isAside(row *Row) bool {
 func (t *table) fail(f Fault) {
 	f.Sheet = t.header.sheet
 	sameCell := func(other Fault) bool { return f.Column != "" && other.Line == f.Line && other.Column == f.Column }
-	if len(t.faults) < faultsMax && !slices.ContainsFunc(t.faults, sameCell) {
+	if len(t.faults) < errorsMax && !slices.ContainsFunc(t.faults, sameCell) {
 		t.faults = append(t.faults, f)
 	}
 }

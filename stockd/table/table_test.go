@@ -86,7 +86,7 @@ func TestSeatLists(t *testing.T) {
 	}
 }
 
-func TestTotalsAreLeftOutAndNamed(t *testing.T) {
+func TestTotalsAreSkippedWithNote(t *testing.T) {
 	t.Parallel()
 	const header = "section;row;seat;category\n"
 	got, notes, err := list(t, header+"Total;1;1;A\n"+header+"N;1;2;A\n;;;\nSumme;;2;\n")
@@ -96,7 +96,7 @@ func TestTotalsAreLeftOutAndNamed(t *testing.T) {
 	}
 }
 
-func TestRefusals(t *testing.T) {
+func TestInvalidTablesAreRejected(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ file, want string }{
 		"a seat as a date": {
@@ -173,7 +173,7 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-func TestFaultsAreCollectedAndBounded(t *testing.T) {
+func TestErrorsAreCollectedUpToLimit(t *testing.T) {
 	t.Parallel()
 	_, _, err := list(t, "section,row,seat,category,x,y\n"+strings.Repeat("N,1,1,A,a,b\n", 100))
 	var e *table.Error

@@ -24,7 +24,7 @@ const (
 	saveAsCSV = "save it as CSV UTF-8, or as a workbook (.xlsx)"
 )
 
-// separators are the candidates; of equally good ones the first wins.
+// separators lists the candidate separators in order of preference.
 var separators = []rune{',', ';', '\t', '|'}
 
 // text is a table in a text file.
@@ -123,17 +123,17 @@ func (d *text) scan() error {
 		line, err := r.ReadSlice('\n')
 		switch {
 		case errors.Is(err, bufio.ErrBufferFull):
-			return refuseLine(no, "has more than %d bytes: this is no table", lineBytesMax)
+			return lineError(no, "has more than %d bytes: this is no table", lineBytesMax)
 		case err != nil && !errors.Is(err, io.EOF):
 			return err
 		case no > LinesMax && len(line) > 0:
-			return refuse("the table has more than %d lines: divide it", LinesMax)
+			return tableError("the table has more than %d lines: divide it", LinesMax)
 		case bytes.IndexByte(line, 0) >= 0:
-			return refuseLine(no, "has zero bytes, the file is no text: "+saveAsCSV)
+			return lineError(no, "has zero bytes, the file is no text: "+saveAsCSV)
 		}
 		if d.decode == charmap.Windows1252 || !utf8.Valid(line) {
 			if letters || !isWindows1252(line) {
-				return refuseLine(no, "has letters in an encoding that is not certain: "+saveAsCSV)
+				return lineError(no, "has letters in an encoding that is not certain: "+saveAsCSV)
 			}
 			d.decode = charmap.Windows1252
 		} else if !letters {
@@ -177,7 +177,7 @@ func (d *text) records() (records, error) {
 	return &textRecords{csv: c, in: in, skipped: skipped}, nil
 }
 
-// errLong ends a row that is too long: a quotation mark is open.
+// errLong means that a row is too long, usually because of an unclosed quotation mark.
 var errLong = errors.New("the row is too long")
 
 // bounded returns errLong after limit bytes of a row or an XML token.
@@ -213,15 +213,15 @@ func (r *textRecords) next() (int, []string, error) {
 		line, _ := r.csv.FieldPos(0)
 		r.line = line + r.skipped
 		if r.tooWide = len(cells) > columnsMax; r.tooWide {
-			return 0, nil, refuseLine(r.line, "has more than %d cells: delete the columns that are not needed", columnsMax)
+			return 0, nil, lineError(r.line, "has more than %d cells: delete the columns that are not needed", columnsMax)
 		}
 		return r.line, cells, nil
 	case errors.Is(err, io.EOF):
 		return 0, nil, io.EOF
 	case errors.Is(err, errLong):
-		return 0, nil, refuseLine(r.line+1, "a quotation mark opens a text that does not end: double it or delete it")
+		return 0, nil, lineError(r.line+1, "a quotation mark opens a text that does not end: double it or delete it")
 	case errors.As(err, &parse):
-		return 0, nil, refuseLine(parse.StartLine+r.skipped, "a quotation mark stands within a text or is not closed: "+
+		return 0, nil, lineError(parse.StartLine+r.skipped, "a quotation mark stands within a text or is not closed: "+
 			"put quotation marks around the whole text and double those in it")
 	}
 	return 0, nil, err

@@ -119,7 +119,7 @@ func (w *workbook) readSharedStrings(part *zip.File) error {
 		}
 		text, _, err := s.content()
 		if errors.Is(err, errCellSize) {
-			return refuse("%v", err)
+			return tableError("%v", err)
 		}
 		w.shared = append(w.shared, text)
 		return err
@@ -192,7 +192,7 @@ func (w *workbook) choose(sheets []worksheet, t *table) error {
 		fits = hidden
 	}
 	if len(fits) > 1 {
-		return refuse("the sheets %q and %q both have such a table: delete one of them in a copy of the file, "+
+		return tableError("the sheets %q and %q both have such a table: delete one of them in a copy of the file, "+
 			"or save the right one as CSV UTF-8", fits[0].sheet, fits[1].sheet)
 	}
 	if len(fits) == 1 {

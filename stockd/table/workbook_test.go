@@ -208,7 +208,7 @@ func TestStrayBlankFarBelow(t *testing.T) {
 	}
 }
 
-func TestWorkbooksThatAreRefused(t *testing.T) {
+func TestInvalidWorkbooksAreRejected(t *testing.T) {
 	t.Parallel()
 	header := texts("id", "gross", "at")
 	row := texts("txn_1", "1", "2026-06-03")

@@ -45,12 +45,12 @@ func (s *partScanner) convert(label string, r io.Reader) (io.Reader, error) {
 }
 
 func errDamaged(part string, cause error) error {
-	return refuse("the workbook is damaged: open it in a spreadsheet and save it again: %.80s: %.200v", part, cause)
+	return tableError("the workbook is damaged: open it in a spreadsheet and save it again: %.80s: %.200v", part, cause)
 }
 
 func (s *partScanner) errLimit(format string, args ...any) error {
 	s.limited = true
-	return refuse("the workbook's part %.80s has %s: open it in a spreadsheet and save it as CSV UTF-8", s.name,
+	return tableError("the workbook's part %.80s has %s: open it in a spreadsheet and save it as CSV UTF-8", s.name,
 		fmt.Sprintf(format, args...))
 }
 

@@ -39,17 +39,17 @@ func (m *meteredSource) ReadAt(p []byte, offset int64) (int, error) {
 // openArchive checks the declared sizes before anything is unpacked, and then the XML of each part.
 func openArchive(src Source, unpackedMax int64) (archive, error) {
 	if src.Size() > WorkbookBytesMax {
-		return nil, refuse("the workbook has %d MB, at most %d are read: save it as CSV UTF-8",
+		return nil, tableError("the workbook has %d MB, at most %d are read: save it as CSV UTF-8",
 			src.Size()>>20, WorkbookBytesMax>>20)
 	}
 	metered := &meteredSource{src, directoryMax} // zip.NewReader allocates for every entry
 	zipped, err := zip.NewReader(metered, src.Size())
 	if errors.Is(err, errDirectorySize) || err == nil && len(zipped.File) > partsMax {
-		return nil, refuse("the workbook has too many parts, at most %d are read: "+
+		return nil, tableError("the workbook has too many parts, at most %d are read: "+
 			"delete its pictures and other sheets, or save it as CSV UTF-8", partsMax)
 	}
 	if err != nil {
-		return nil, refuse("the workbook is damaged: save it again")
+		return nil, tableError("the workbook is damaged: save it again")
 	}
 	metered.remaining = math.MaxInt64
 	if err := checkSizes(zipped.File, uint64(unpackedMax)); err != nil {
@@ -61,7 +61,7 @@ func openArchive(src Source, unpackedMax int64) (archive, error) {
 		parts[name], known = part, known || workbookPart.MatchString(name)
 	}
 	if !known {
-		return nil, refuse("the file is no workbook of Excel (.xlsx): open it in a spreadsheet and %s", saveAsCSV)
+		return nil, tableError("the file is no workbook of Excel (.xlsx): open it in a spreadsheet and %s", saveAsCSV)
 	}
 	for _, part := range zipped.File {
 		if checkedPart.MatchString(partName(part.Name)) {
@@ -86,7 +86,7 @@ func checkSizes(parts []*zip.File, unpackedMax uint64) error {
 		}
 	}
 	if all > unpackedMax || others > otherPartsMax {
-		return refuse("the workbook is too large when it is unpacked (at most %d MB, of which %d MB outside its sheets): "+
+		return tableError("the workbook is too large when it is unpacked (at most %d MB, of which %d MB outside its sheets): "+
 			"delete its pictures and other sheets, or save it as CSV UTF-8", unpackedMax>>20,
 			min(unpackedMax, otherPartsMax)>>20)
 	}
@@ -94,7 +94,7 @@ func checkSizes(parts []*zip.File, unpackedMax uint64) error {
 }
 
 func errSharedStrings() error {
-	return refuse("the workbook has too many different texts: save it as CSV UTF-8")
+	return tableError("the workbook has too many different texts: save it as CSV UTF-8")
 }
 
 // checkXML rejects a part that is damaged or exceeds a limit, before the caller receives any row. It tolerates damage
@@ -126,7 +126,7 @@ func checkXML(part *zip.File) error {
 }
 
 func errRows() error {
-	return refuse("a sheet has more than %d rows: save the table as CSV UTF-8", WorkbookRowsMax)
+	return tableError("a sheet has more than %d rows: save the table as CSV UTF-8", WorkbookRowsMax)
 }
 
 // relationships are the parts that a part refers to.

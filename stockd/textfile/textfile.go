@@ -1,5 +1,5 @@
-// Package textfile reads text files that people edit: settings, keys, JSON, lists. Editors and shells save them in
-// several encodings. Callers get UTF-8 without a byte order mark, or an error that says how to save the file.
+// Package textfile reads hand-edited text files, such as settings, keys, JSON and lists, in the encodings that editors
+// and shells use. Callers get UTF-8 without a byte order mark, or an error that explains how to save the file.
 package textfile
 
 import (
@@ -85,8 +85,8 @@ func Decode(text []byte) ([]byte, error) {
 	return text, nil
 }
 
-// Lines reads a list line by line, also from a scanner that types or a spreadsheet. It reads UTF-8, and UTF-16 with a
-// byte order mark, with any line ends. It removes spaces, quotation marks and separators around each line.
+// Lines reads a list line by line, from a file, a spreadsheet export or a barcode scanner. It accepts UTF-8, and UTF-16
+// with a byte order mark, with any line endings. It trims spaces, quotation marks and separators from each line.
 func Lines(r io.Reader) *bufio.Scanner {
 	lines := bufio.NewScanner(transform.NewReader(r, unicode.BOMOverride(transform.Nop)))
 	returned := false // the last line ended with a carriage return: skip a line feed
@@ -142,7 +142,8 @@ func UTF16(head []byte) (unicode.Endianness, bool) {
 	return unicode.LittleEndian, false
 }
 
-// foreign returns the name of a format that is no plain text, and how to convert it; "" for text.
+// foreign detects a format other than plain text, and returns its name and how to convert it. It returns "" for plain
+// text.
 func foreign(text []byte) string {
 	for _, f := range []struct{ begins, what string }{
 		{"{\\rtf", "rich text: save it as plain text (TextEdit: Format, Make Plain Text)"},

@@ -1,0 +1,4 @@
+package finance
+
+// Deprecated: Use Service.
+type Desk = Service
