@@ -182,7 +182,7 @@ func TestAccountsConfiguration(t *testing.T) {
 		"sign_in //evil: want the": changed("sign_in /login?from=sale", "sign_in //evil"),
 		"such as: since created":   changed("required", "since created_at 01.11.2026"),
 		"since takes the name":     changed("required", "since 2026-11-01"),
-		"required is there twice":  changed("required", "required\nrequired"),
+		"required is specified twice":  changed("required", "required\nrequired"),
 		"unrecognized subdirect":   changed("required", "requires"),
 		"wrong argument count":     changed("required", "required yes"),
 	}

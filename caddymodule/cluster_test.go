@@ -117,12 +117,12 @@ func (p *edgePair) crowd(n, limit, times int) (passes []string) {
 func TestEdgesShareOneQueue(t *testing.T) {
 	p := newPair(t)
 	a, b := p.a, p.b
-	differs := func() int { return b.logged("another value", `"setting":"rate"`, `"here":"7"`, `"in_force":"200"`) }
+	differs := func() int { return b.logged("different value", `"setting":"rate"`, `"here":"7"`, `"in_force":"200"`) }
 	b.until("the setting that differs is in the log", func() bool { return differs() > 0 })
 	if n := differs(); n != 1 {
 		t.Errorf("the setting that differs is in the log %d times", n)
 	}
-	if n := a.logged("another value"); n != 0 {
+	if n := a.logged("different value"); n != 0 {
 		t.Errorf("%d settings differ at the edge that created the room", n)
 	}
 
@@ -347,7 +347,7 @@ func TestRoomSurvivesOwnerFailure(t *testing.T) {
 	}
 	a.until("the admin API reports the error",
 		func() bool { s := a.state(); return s["ready"] == false && s["error"] != "" })
-	if n := a.logged("the room's owner does not answer"); n == 0 {
+	if n := a.logged("the room's owner is unreachable"); n == 0 {
 		t.Error("the outage was not logged")
 	}
 	if got := a.fan().get("/.wr/v1/demo/frontier"); got.StatusCode != 200 {
@@ -422,7 +422,7 @@ func TestKeyMismatchIsReported(t *testing.T) {
 	p.write("room.keys", string(other.keys))
 	p.start(global, shared)
 	p.until("the admin API reports the error",
-		func() bool { return strings.Contains(fmt.Sprint(p.state()["error"]), "other keys") })
+		func() bool { return strings.Contains(fmt.Sprint(p.state()["error"]), "different keys") })
 	if got := p.fan().join(); got.StatusCode != 503 {
 		t.Errorf("a join: %d %s", got.StatusCode, got.text)
 	}

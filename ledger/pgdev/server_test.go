@@ -169,7 +169,7 @@ func TestBrokenCluster(t *testing.T) {
 		s.Stop()
 		t.Fatal("it starts")
 	}
-	if !strings.Contains(err.Error(), "ended at its start; it said:") {
+	if !strings.Contains(err.Error(), "exited during startup; its output:") {
 		t.Errorf("the message is %q", err)
 	}
 }

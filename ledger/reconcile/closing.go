@@ -25,7 +25,7 @@ var closingChecks = []check{
 }
 
 // leafBatchSize is the number of leaves that one query reads.
-const leavesAtOnce = 50_000
+const leafBatchSize = 50_000
 
 // ClosedRoot is the tree over the transfers of all days up to one, computed from the ledger.
 type ClosedRoot struct {
@@ -39,14 +39,14 @@ func closedRoots(ctx context.Context, q *db.Queries, days []db.ClosingsRow) ([]C
 	roots := make([]ClosedRoot, 0, len(days))
 	for _, d := range days {
 		for after := int64(0); ; {
-			leaves, err := q.TransferLeaves(ctx, d.Day, after, leavesAtOnce)
+			leaves, err := q.TransferLeaves(ctx, d.Day, after, leafBatchSize)
 			if err != nil {
 				return nil, err
 			}
 			for _, l := range leaves {
 				edge.Append(tlog.Hash(l.Hash))
 			}
-			if len(leaves) < leavesAtOnce {
+			if len(leaves) < leafBatchSize {
 				break
 			}
 			after = leaves[len(leaves)-1].ID

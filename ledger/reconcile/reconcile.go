@@ -95,16 +95,16 @@ type reconciler struct {
 // of returns the share's result for one of its checks.
 func (r *reconciler) of(name string) *tally {
 	i := slices.IndexFunc(r.found, func(c Check) bool { return c.Name == name })
-	return &tally{Check: &r.found[i], most: r.most}
+	return &tally{Check: &r.found[i], maxBreaks: r.maxBreaks}
 }
 
 // limit returns the row limit for a discrepancy query, which is one more than is reported, to detect truncation.
-func (r *reconciler) limit() int32 { return r.most + 1 }
+func (r *reconciler) limit() int32 { return r.maxBreaks + 1 }
 
 // tally collects the result of a check.
 type tally struct {
 	*Check
-	most int32 // maximum number of discrepancies to report
+	maxBreaks int32 // maximum number of discrepancies to report
 }
 
 // rows adds to the number of checked rows.
@@ -112,7 +112,7 @@ func (t *tally) rows(n int64) { t.Rows += n }
 
 // broken records a discrepancy, unless the limit is reached.
 func (t *tally) broken(row, format string, args ...any) {
-	if len(t.Breaks) >= int(t.most) {
+	if len(t.Breaks) >= int(t.maxBreaks) {
 		t.More = true
 		return
 	}
@@ -142,7 +142,7 @@ func Run(ctx context.Context, l *ledger.DB, options Options) (*Report, error) {
 			Paying: t.Paying, Sold: t.Sold},
 	}
 	if report.Checks, err = runChecks(ctx, l.SQL(), tx, reconciler{at: t.At, event: int32(options.Event),
-		tally: &tally{most: options.MaxBreaks}}); err != nil {
+		tally: &tally{maxBreaks: options.MaxBreaks}}); err != nil {
 		return nil, fmt.Errorf("reconcile %w", err)
 	}
 	for i := range report.Checks {

@@ -62,12 +62,14 @@ func readRecords(packed []byte, width int, take func(r record)) error {
 }
 
 // journalPosition is the position of a batch or a movement in the journal.
-type place struct {
+type journalPosition struct {
 	part int32
 	seq  int64
 }
 
-func (p place) before(q place) bool { return p.part < q.part || p.part == q.part && p.seq < q.seq }
+func (p journalPosition) before(q journalPosition) bool {
+	return p.part < q.part || p.part == q.part && p.seq < q.seq
+}
 
 // seatKey is a seat of an event.
 type seatKey struct {
@@ -81,7 +83,7 @@ func (k seatKey) compare(o seatKey) int {
 
 // journalRow is a movement with its position and price.
 type journalRow struct {
-	place
+	journalPosition
 	no    int32
 	epoch int64
 	price int64

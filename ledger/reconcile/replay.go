@@ -18,12 +18,12 @@ const stateSold = 3
 
 // replay is the state of some partitions after replaying their movements.
 type replay struct {
-	seats map[seatKey]seatNow
+	seats map[seatKey]seatState
 	sales map[saleKey]*saleRecord
 }
 
-// seatNow is a seat after its last movement.
-type seatNow struct {
+// seatState is a seat after its last movement.
+type seatState struct {
 	state        int16
 	ver, attempt int32
 	hold, order  uuid.UUID
@@ -38,7 +38,7 @@ type saleKey struct {
 }
 
 func newReplay() replay {
-	return replay{seats: map[seatKey]seatNow{}, sales: map[saleKey]*saleRecord{}}
+	return replay{seats: map[seatKey]seatState{}, sales: map[saleKey]*saleRecord{}}
 }
 
 func (y *replay) reset() {
@@ -60,7 +60,7 @@ func (y *replay) take(found *tally, m *journalRow) {
 		found.broken(movementRow(m), "event %d seat %d version %d is moved for hold %s, but belonged to hold %s", m.Event,
 			m.Seat, m.Ver, m.Hold, was.hold)
 	}
-	y.seats[m.key()] = seatNow{state: m.To, ver: m.Ver, attempt: m.Attempt, hold: m.Hold, order: m.Order}
+	y.seats[m.key()] = seatState{state: m.To, ver: m.Ver, attempt: m.Attempt, hold: m.Hold, order: m.Order}
 	switch m.Kind {
 	case moveSell:
 		y.sales[saleKey{m.key(), m.Ver}] = &saleRecord{seatKey: m.key(), ver: m.Ver, part: m.part, sold: m.seq,

@@ -34,7 +34,7 @@ func (r *Report) WriteText(w io.Writer) error {
 	e.printf("  stock: capacity %d = available %d + held %d + paying %d + sold %d\n", r.Totals.Capacity,
 		r.Totals.Available, r.Totals.Held, r.Totals.Paying, r.Totals.Sold)
 	inOrder := slices.Clone(r.Checks)
-	slices.SortStableFunc(inOrder, func(a, b Check) int { return cmp.Compare(ofStock(a.Name), ofStock(b.Name)) })
+	slices.SortStableFunc(inOrder, func(a, b Check) int { return cmp.Compare(sortGroup(a.Name), sortGroup(b.Name)) })
 	for i := range inOrder {
 		inOrder[i].writeBreaks(e)
 	}
@@ -54,8 +54,8 @@ func (r *Report) WriteText(w io.Writer) error {
 	return e.err
 }
 
-// ofStock returns 0 for checks of money, and 1 for those of seats, journals and rooms.
-func ofStock(name string) int {
+// sortGroup returns 0 for checks of money, and 1 for those of seats, journals and rooms.
+func sortGroup(name string) int {
 	named := func(c check) bool { return c.name == name }
 	if slices.ContainsFunc(stockChecks, named) || slices.ContainsFunc(roomChecks, named) {
 		return 1

@@ -92,11 +92,11 @@ func runChecks(ctx context.Context, pool *sql.DB, tx *sql.Tx, like reconciler) (
 	} else if err := runParallel(ctx, pool, tx, connections, all, like); err != nil {
 		return nil, err
 	}
-	found, err := mergeResults(all, checksOf(like.event), like.most)
+	found, err := mergeResults(all, checksOf(like.event), like.maxBreaks)
 	if err != nil {
 		return nil, err
 	}
-	checkSeen(&rows, found, like.event, like.most)
+	checkSeen(&rows, found, like.event, like.maxBreaks)
 	return found, nil
 }
 

@@ -92,15 +92,15 @@ func (w *walk) group(ctx context.Context, parts []db.ReconcilePartsRow) error {
 	w.replay.reset()
 	c := chain{tally: w.chain, parts: parts}
 	c.begin()
-	end := place{last, math.MaxInt64}
-	for after := (place{first, 0}); after.before(end); {
+	end := journalPosition{last, math.MaxInt64}
+	for after := (journalPosition{first, 0}); after.before(end); {
 		batches, err := w.r.q.BatchPage(ctx, after.part, after.seq, last, pageBatches)
 		if err != nil {
 			return err
 		}
 		to := end
 		if len(batches) == pageBatches {
-			to = place{batches[len(batches)-1].Part, batches[len(batches)-1].Seq}
+			to = journalPosition{batches[len(batches)-1].Part, batches[len(batches)-1].Seq}
 		}
 		packed, err := w.r.q.MovementPage(ctx, after.part, after.seq, to.part, to.seq)
 		if err != nil {
@@ -121,14 +121,14 @@ func (w *walk) page(c *chain, tenures tenures, batches []db.BatchPageRow) {
 	rows := w.rows
 	for i := range batches {
 		b := &batches[i]
-		at := place{b.Part, b.Seq}
+		at := journalPosition{b.Part, b.Seq}
 		n := 0
 		for n < len(rows) && rows[n].before(at) {
 			n++
 		}
 		w.orphans(rows[:n])
 		rows, n = rows[n:], 0
-		for n < len(rows) && rows[n].place == at {
+		for n < len(rows) && rows[n].journalPosition == at {
 			n++
 		}
 		c.batch(b)
@@ -243,7 +243,7 @@ func checkSeen(all *db.StockRowsRow, found []Check, event, most int32) {
 			if c.Name != seen.check || c.Rows == seen.rows(all) || seen.check == "chain" && event != 0 {
 				continue
 			}
-			t := tally{Check: c, most: most}
+			t := tally{Check: c, maxBreaks: most}
 			t.broken(seen.table, "it has %d rows, of which %d belong to a partition or segment that is there", seen.rows(all),
 				c.Rows)
 		}

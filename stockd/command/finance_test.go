@@ -40,7 +40,7 @@ func TestSettlementImport(t *testing.T) {
 		"june.csv was imported before, as june.csv by ", "nothing to do")
 	july := write(t, "july.csv", header+"t2,fee,,-1.50,0,EUR,2026-06-02\nt3,charge,pi_3,5.00,x,EUR,2026-07-01\n")
 	expectOutput(t, failure.Failed, []string{"settlement", "import", july},
-		`july.csv: line 3, column fee: "x" is no number`, "nothing was imported")
+		`july.csv: line 3, column fee: "x" is not a number`, "nothing was imported")
 	expectOutput(t, failure.Misused, []string{"settlement", "import", "/nowhere.csv"}, "/nowhere.csv")
 	expectOutput(t, failure.Misused, []string{"settlement", "import", june, "--provider", "paypal"}, "paypal")
 	expectOutput(t, failure.Failed, []string{"reconcile"},

@@ -14,7 +14,7 @@ var (
 	exponent = regexp.MustCompile(`^\d([.,]\d+)?[eE][+-]?\d{1,3}$`)
 )
 
-const wantNumber = "is no number: write it as 1234.50"
+const wantNumber = "is not a number: write it as 1234.50"
 
 // Digits replaces full-width, Arabic-Indic and Persian digits with ASCII digits.
 func Digits(text string) string {

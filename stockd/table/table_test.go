@@ -130,7 +130,7 @@ func TestInvalidTablesAreRejected(t *testing.T) {
 		},
 		"no number": {
 			"section,row,seat,category,x,y\nN,1,1,A,left,3\n",
-			`line 2, column x: "left" is no number: write it as 1234.50`,
+			`line 2, column x: "left" is not a number: write it as 1234.50`,
 		},
 		"thousands?": {
 			"section\trow\tseat\tcategory\tx\ty\nN\t1\t1\tA\t1.234\t3\n",
