@@ -18,7 +18,8 @@ func allotTo(s *Segment, to Allocation, in func(index int32) bool) *Op {
 			a.Select(i)
 		}
 	}
-	return s.Apply(Command{Kind: KindAllot, Event: testEvent, Segment: testSegment, Hold: testID('m', 1), Allot: &a}, 0).Op
+	return s.Apply(Command{Kind: KindAllot, Event: testEvent, Segment: testSegment, Hold: testID('m', 1), Allot: &a},
+		0).Op
 }
 
 func holdFor(s *Segment, n int, ask Ask) Answer {
@@ -43,24 +44,24 @@ func TestIneligibleSeatsAreTreatedAsTaken(t *testing.T) {
 		t.Fatal(err)
 	}
 	rapid.Check(t, func(t *rapid.T) {
-		var of []Allocation
-		for len(of) < seats {
+		var allocationOf []Allocation
+		for len(allocationOf) < seats {
 			a := Allocation(rapid.IntRange(0, 3).Draw(t, "allocation"))
-			of = append(of, slices.Repeat([]Allocation{a}, rapid.IntRange(1, 20).Draw(t, "run"))...)
+			allocationOf = append(allocationOf, slices.Repeat([]Allocation{a}, rapid.IntRange(1, 20).Draw(t, "run"))...)
 		}
 		divided, plain := NewSegment(layout, testEvent, testSegment), NewSegment(layout, testEvent, testSegment)
 		for a := Public + 1; a <= 3; a++ {
-			if op := allotTo(divided, a, func(i int32) bool { return of[i] == a }); a < 3 {
+			if op := allotTo(divided, a, func(i int32) bool { return allocationOf[i] == a }); a < 3 {
 				divided.Settle(op, OutcomeApplied, 0)
 			}
 		}
-		reach := rapid.Uint64Range(0, 15).Draw(t, "reach")
-		for i, a := range of[:seats] {
-			if a == 3 || !a.In(reach) {
+		mask := rapid.Uint64Range(0, 15).Draw(t, "reach")
+		for i, a := range allocationOf[:seats] {
+			if a == 3 || !a.In(mask) {
 				holdFor(plain, 1000+i, Ask{Seats: []SeatAsk{{Seat: NewSeatID(testSegment, int32(i))}}})
 			}
 		}
-		told := func(a Answer) []any {
+		selection := func(a Answer) []any {
 			if a.Hold != nil {
 				return []any{a.Hold.Seats, a.Rung}
 			}
@@ -73,10 +74,10 @@ func TestIneligibleSeatsAreTreatedAsTaken(t *testing.T) {
 				seat := NewSeatID(testSegment, rapid.Int32Range(0, seats-1).Draw(t, "seat"))
 				ask = Ask{Seats: []SeatAsk{{Seat: seat}}, Nearest: n%2 == 0}
 			}
-			want := told(holdFor(plain, n, ask))
-			ask.Allocations = reach
-			if got := told(holdFor(divided, n, ask)); !reflect.DeepEqual(got, want) {
-				t.Fatalf("%+v gets %v, want %v", ask, got, want)
+			want := selection(holdFor(plain, n, ask))
+			ask.Allocations = mask
+			if got := selection(holdFor(divided, n, ask)); !reflect.DeepEqual(got, want) {
+				t.Fatalf("%+v: got %v, want %v", ask, got, want)
 			}
 		}
 		if err := divided.Check(); err != nil {
@@ -109,14 +110,15 @@ func BenchmarkTenAllocations(b *testing.B) {
 		b.Run(name, func(b *testing.B) {
 			var without, with sellOut
 			for b.Loop() {
-				without.Segment, without.reaches = NewSegment(layout, testEvent, testSegment), []uint64{1}
+				without.Segment, without.masks = NewSegment(layout, testEvent, testSegment), []uint64{1}
 				with.Segment = NewSegment(layout, testEvent, testSegment)
 				for a := Public + 1; a < 10; a++ {
-					with.Settle(allotTo(with.Segment, a, func(i int32) bool { return i/250%18 == 2*int32(a)-1 }), OutcomeApplied, 0)
-					with.reaches = append(with.reaches, 1, a.Mask()|also)
+					with.Settle(allotTo(with.Segment, a, func(i int32) bool { return i/250%18 == 2*int32(a)-1 }), OutcomeApplied,
+						0)
+					with.masks = append(with.masks, 1, a.Mask()|also)
 				}
 				runtime.GC()
-				for len(without.reaches)+len(with.reaches) > 0 {
+				for len(without.masks)+len(with.masks) > 0 {
 					without.serveBatch()
 					with.serveBatch()
 				}
@@ -130,21 +132,21 @@ func BenchmarkTenAllocations(b *testing.B) {
 // sellOut runs best-available searches for several kinds of buyer until none finds seats.
 type sellOut struct {
 	*Segment
-	reaches []uint64
+	masks   []uint64
 	parties int
-	took    int64
+	cpuTime int64
 }
 
-func (s *sellOut) mean() float64 { return float64(s.took) / float64(s.parties) }
+func (s *sellOut) mean() float64 { return float64(s.cpuTime) / float64(s.parties) }
 
-// serveBatch serves a thousand parties.
+// serveBatch serves up to a thousand parties and adds the CPU time to s.cpuTime.
 func (s *sellOut) serveBatch() {
 	ask, seats, begin := Ask{Together: TogetherAny}, make([]heldSeat, 0, QuantityMax), processorTime()
-	for end := s.parties + 1000; s.parties < end && len(s.reaches) > 0; s.parties++ {
-		at := s.parties % len(s.reaches)
-		s.beginSearch(s.reaches[at])
-		if s.choose(party(s.parties), &ask, filter{}) == 0 && s.choose(1, &ask, filter{}) == 0 {
-			s.reaches = slices.Delete(s.reaches, at, at+1)
+	for end := s.parties + 1000; s.parties < end && len(s.masks) > 0; s.parties++ {
+		at := s.parties % len(s.masks)
+		s.beginSearch(s.masks[at])
+		if s.choose(partySize(s.parties), &ask, filter{}) == 0 && s.choose(1, &ask, filter{}) == 0 {
+			s.masks = slices.Delete(s.masks, at, at+1)
 		}
 		seats = seats[:0]
 		for _, index := range s.picked {
@@ -153,7 +155,7 @@ func (s *sellOut) serveBatch() {
 		}
 		s.reindex(seats)
 	}
-	s.took += processorTime() - begin
+	s.cpuTime += processorTime() - begin
 }
 
 // processorTime returns the CPU time used by this process, in nanoseconds.

@@ -63,7 +63,8 @@ func TestSaleEndToEnd(t *testing.T) {
 	}
 	view := step(Command{Kind: KindHold, Ask: Ask{Quantity: 2}}, CodeOK, Counts{Free: 6, Held: 2})
 	lines := []OrderLine{{Seat: view.Seats[1].Seat}, {Seat: view.Seats[0].Seat}}
-	step(Command{Kind: KindOrder, NewOrder: &NewOrder{ID: order, Lines: lines[:1]}}, CodeInvalid, Counts{Free: 6, Held: 2})
+	step(Command{Kind: KindOrder, NewOrder: &NewOrder{ID: order, Lines: lines[:1]}}, CodeInvalid,
+		Counts{Free: 6, Held: 2})
 	step(Command{Kind: KindOrder, NewOrder: &NewOrder{ID: order, Lines: lines}}, CodeOK, Counts{Free: 6, Held: 2})
 	step(Command{Kind: KindRelease}, CodeIllegal, Counts{Free: 6, Held: 2})
 	step(Command{Kind: KindSell, Order: order, Attempt: 1}, CodeIllegal, Counts{Free: 6, Held: 2})
@@ -80,12 +81,13 @@ func TestSaleEndToEnd(t *testing.T) {
 	step(Command{Kind: KindRefund, Order: order, Ask: Ask{Seats: []SeatAsk{{Seat: view.Seats[0].Seat}}}},
 		CodeOK, Counts{Free: 7, Sold: 1})
 	if left := step(Command{Kind: KindRefund, Order: order}, CodeOK, Counts{Free: 8}); left != nil {
-		t.Errorf("a refunded hold is shown: %+v", left)
+		t.Errorf("hold after a full refund = %+v, want nil", left)
 	}
 	step(Command{Kind: KindRefund, Order: order}, CodeNoHold, Counts{Free: 8})
 }
 
-// TestSoldOutIsNotAllHeld checks that CodeSoldOut requires all stock to be sold and is returned only after a commit.
+// TestSoldOutIsNotAllHeld checks that CodeSoldOut requires all stock to be sold, and is recorded in the ledger as a
+// note instead of being returned from memory.
 func TestSoldOutIsNotAllHeld(t *testing.T) {
 	t.Parallel()
 	for name, s := range map[string]*Segment{"seats": hall(t, "..."), "area": NewArea(testEvent, testSegment, 3)} {
@@ -127,13 +129,13 @@ func TestReleasedSeatIsNotOfferedBeforeCommit(t *testing.T) {
 	again.Kind, again.Hold, again.Ask = KindHold, testID('h', 2), Ask{Quantity: 1}
 	effect := s.Apply(release, 1000)
 	if other := s.Apply(again, 1000); other.Op != nil || other.Answer.Code != CodeAllHeld {
-		t.Errorf("the seat was offered: %+v", other)
+		t.Errorf("hold before the release is committed = %+v, want CodeAllHeld", other)
 	}
 	if answer := s.Settle(effect.Op, OutcomeFenced, 1000); answer.Code != CodeBusy || answer.Hold != nil {
 		t.Errorf("fenced: %+v", answer)
 	}
 	if view, ok := s.Hold(testID('h', 1)); !ok || view.State != Held {
-		t.Errorf("the hold is %+v", view)
+		t.Errorf("hold after a fenced release = %+v, want state Held", view)
 	}
 }
 
@@ -154,7 +156,7 @@ func TestTimersOverYears(t *testing.T) {
 		for _, id := range s.Due(now, 3) {
 			late := now - deadlines[id]
 			if late < 0 || late > 1500 {
-				t.Fatalf("hold %v is found %d ms after its deadline", id, late)
+				t.Fatalf("Due returned hold %v %d ms after its deadline, want 0 to 1500", id, late)
 			}
 			delete(deadlines, id)
 			cmd := Command{Kind: KindExpire, Hold: id, Event: testEvent, Segment: testSegment}

@@ -38,8 +38,8 @@ func stadiumLayout(tb testing.TB, n int) *Layout {
 	return layout
 }
 
-// party returns the size of the i-th party: 1 to 6, most often 2 or 4.
-func party(i int) int {
+// partySize returns the size of the i-th party: 1 to 6, most often 2 or 4.
+func partySize(i int) int {
 	return [...]int{2, 4, 2, 1, 3, 2, 4, 6, 2, 5, 2, 4, 1, 2, 3, 4}[i%16]
 }
 
@@ -60,9 +60,9 @@ func BenchmarkBestAvailable(b *testing.B) {
 			n = len(s.owner)
 			b.StartTimer()
 		}
-		k := min(party(i), n)
+		k := min(partySize(i), n)
 		if s.choose(k, &ask, filter{}) == 0 {
-			b.Fatalf("no %d seats, %d are left", k, n)
+			b.Fatalf("could not select %d of %d free seats", k, n)
 		}
 		seats = seats[:0]
 		for _, index := range s.picked {
@@ -87,7 +87,7 @@ func BenchmarkApplySettleHold(b *testing.B) {
 			n = len(s.owner)
 			b.StartTimer()
 		}
-		k := min(party(i), n)
+		k := min(partySize(i), n)
 		cmd := Command{
 			Kind: KindHold, Event: testEvent, Segment: testSegment, Hold: testID('h', i), TTL: testTTL, MaxTTL: testMaxTTL,
 			Ask: Ask{Quantity: int32(k), Together: TogetherAny},
@@ -95,13 +95,13 @@ func BenchmarkApplySettleHold(b *testing.B) {
 		now := int64(1_000_000 + i)
 		effect := s.Apply(cmd, now)
 		if effect.Op == nil || s.Settle(effect.Op, OutcomeApplied, now).Code != CodeOK {
-			b.Fatalf("no %d seats, %d are left: %+v", k, n, effect)
+			b.Fatalf("could not hold %d of %d free seats: %+v", k, n, effect)
 		}
 		n -= k
 	}
 }
 
-// BenchmarkHoldRelease measures a hold and its release in half-full segments of typical size.
+// BenchmarkHoldRelease measures a hold and its release in a segment of typical size that is about 60% full.
 func BenchmarkHoldRelease(b *testing.B) {
 	s := NewSegment(stadiumLayout(b, 512), testEvent, testSegment)
 	do := func(kind Kind, id, k int, now int64) {
@@ -114,25 +114,25 @@ func BenchmarkHoldRelease(b *testing.B) {
 		}
 	}
 	for i := range 100 {
-		do(KindHold, i, party(i), 1_000_000)
+		do(KindHold, i, partySize(i), 1_000_000)
 	}
 	b.ReportAllocs()
 	for i := 0; b.Loop(); i++ {
 		now := int64(1_000_000 + i/100)
-		do(KindHold, 100+i, party(i), now)
-		do(KindRelease, 100+i, party(i), now)
+		do(KindHold, 100+i, partySize(i), now)
+		do(KindRelease, 100+i, partySize(i), now)
 	}
 }
 
-// TestMemoryPerSeat checks that a segment without holds uses less than 30 bytes per seat, including its layout, both
-// for one large segment and for typical ones.
+// TestMemoryPerSeat checks that a segment without holds uses at most 30 bytes per seat, including its layout, both for
+// one large segment and for typical ones.
 func TestMemoryPerSeat(t *testing.T) {
 	for name, n := range map[string]int{"hall": 100_000, "segment": 500} {
 		// The median filters out the runtime's own allocations.
 		perSeat := slices.Sorted(slices.Values([]float64{bytesPerSeat(n), bytesPerSeat(n), bytesPerSeat(n)}))[1]
 		t.Logf("%s: %.2f bytes per seat", name, perSeat)
 		if perSeat > 30 {
-			t.Errorf("%s: %.2f bytes per seat, at most 30", name, perSeat)
+			t.Errorf("%s: %.2f bytes per seat, want at most 30", name, perSeat)
 		}
 	}
 }
@@ -140,8 +140,8 @@ func TestMemoryPerSeat(t *testing.T) {
 // bytesPerSeat returns the heap usage per seat for 100,000 seats in segments of n.
 func bytesPerSeat(n int) float64 {
 	specs := stadium(n)
-	many := 100_000 / n
-	layouts, segments := make([]*Layout, many), make([]*Segment, many)
+	count := 100_000 / n
+	layouts, segments := make([]*Layout, count), make([]*Segment, count)
 	var before, after runtime.MemStats
 	runtime.GC()
 	runtime.ReadMemStats(&before)
@@ -154,5 +154,5 @@ func bytesPerSeat(n int) float64 {
 	runtime.KeepAlive(layouts)
 	runtime.KeepAlive(segments)
 	runtime.KeepAlive(specs)
-	return float64(after.HeapAlloc-before.HeapAlloc) / float64(n*many)
+	return float64(after.HeapAlloc-before.HeapAlloc) / float64(n*count)
 }

@@ -19,17 +19,17 @@ func TestCoordinatedID(t *testing.T) {
 	}
 	id := NewCoordinatedID(5, scope, key, "hold")
 	if id != NewCoordinatedID(5, scope, key, "hold") {
-		t.Error("the same request has two ids")
+		t.Error("the same arguments produced different IDs")
 	}
 	for _, other := range []uuid.UUID{
 		NewCoordinatedID(5, scope, key, "order"), NewCoordinatedID(5, key, scope, "hold"),
 		NewCoordinatedID(5, scope, testID('k', 2), "hold"),
 	} {
 		if id == other {
-			t.Errorf("two requests have the id %v", id)
+			t.Errorf("different arguments produced the same ID %v", id)
 		}
 	}
-	// Stored IDs depend on these values, so they must never change.
+	// Stored IDs begin with the partition, so this prefix must never change.
 	if want := "bcd63ce1-5bd4-8c01-a96c-75131c3e4a43"; NewCoordinatedID(0xbcd, scope, key,
 		"hold").String()[:3] != want[:3] {
 		t.Error("the partition is not in the first three digits")
@@ -43,7 +43,7 @@ func TestSeatID(t *testing.T) {
 		index   int32
 	}{{0, 0}, {1, MaxIndex}, {1<<31 - 1, 7}} {
 		if id := NewSeatID(c.segment, c.index); id.Segment() != c.segment || id.Index() != c.index {
-			t.Errorf("seat %d of segment %d came back as %d of %d", c.index, c.segment, id.Index(), id.Segment())
+			t.Errorf("seat %d of segment %d decoded as seat %d of segment %d", c.index, c.segment, id.Index(), id.Segment())
 		}
 	}
 	if p := PartitionOf(1, 1); p >= Partitions || p == PartitionOf(1, 2) && p == PartitionOf(2, 1) {

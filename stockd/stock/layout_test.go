@@ -10,16 +10,16 @@ func TestNewLayoutRejectsInvalidSeats(t *testing.T) {
 	t.Parallel()
 	long := make([]SeatSpec, BlockSeatsMax+1)
 	for name, specs := range map[string][]SeatSpec{
-		"no seats":                    nil,
-		"a block too long":            long,
-		"a block in two rows":         {{Block: 1, Row: 1}, {Block: 1, Row: 2}},
-		"a block in two parts":        {{Block: 1}, {Block: 2}, {Block: 1}},
-		"a category too many":         {{Category: CategoriesMax}},
-		"no place":                    {{X: float32(math.NaN())}},
-		"no distance":                 {{Distance: float32(math.Inf(1))}},
-		"companions of an ordinary":   {{Companions: []int32{1}}, {Flags: SeatCompanion}},
-		"a companion that is none":    {{Flags: SeatAccessible, Companions: []int32{1}}, {}},
-		"a companion that is nowhere": {{Flags: SeatAccessible, Companions: []int32{7}}},
+		"no seats":                      nil,
+		"block too long":                long,
+		"block spans two rows":          {{Block: 1, Row: 1}, {Block: 1, Row: 2}},
+		"block not contiguous":          {{Block: 1}, {Block: 2}, {Block: 1}},
+		"category out of range":         {{Category: CategoriesMax}},
+		"NaN position":                  {{X: float32(math.NaN())}},
+		"infinite distance":             {{Distance: float32(math.Inf(1))}},
+		"ordinary seat with companions": {{Companions: []int32{1}}, {Flags: SeatCompanion}},
+		"companion without the flag":    {{Flags: SeatAccessible, Companions: []int32{1}}, {}},
+		"companion out of range":        {{Flags: SeatAccessible, Companions: []int32{7}}},
 	} {
 		if _, err := NewLayout(specs); !errors.Is(err, ErrLayout) {
 			t.Errorf("%s: %v", name, err)
@@ -43,11 +43,11 @@ func TestRowsAreAligned(t *testing.T) {
 		t.Fatal(err)
 	}
 	if front := layout.blocks[0]; front.behind != 1 || front.shift != -2 {
-		t.Errorf("block %d is behind with a shift of %d", front.behind, front.shift)
+		t.Errorf("behind = %d, shift = %d, want 1, -2", front.behind, front.shift)
 	}
 	s := NewSegment(layout, testEvent, testSegment)
 	if !s.pickTwoRows(4, true, filter{}) {
-		t.Fatal("no two rows")
+		t.Fatal("pickTwoRows found no seats")
 	}
 	if want := []int32{0, 1, 12, 13}; s.picked[0] != want[0] || s.picked[2] != want[2] {
 		t.Errorf("picked %v, want %v", s.picked, want)

@@ -8,14 +8,14 @@ import (
 	"pgregory.net/rapid"
 )
 
-// legModel is the expected, committed state of a leg.
+// legModel is the expected committed state of a leg, the sub-hold of a multi-segment hold in one segment.
 type legModel struct {
-	try   int32
-	state State
-	order uuid.UUID
-	at    int32 // attempt
-	seats []SeatID
-	names map[SeatID]uuid.UUID // document bound to each seat
+	try       int32
+	state     State
+	order     uuid.UUID
+	attempt   int32 // payment attempt
+	seats     []SeatID
+	documents map[SeatID]uuid.UUID // document bound to each seat
 }
 
 // TestLegsMatchLedger applies random commands and outcomes to legs. It checks that memory matches the ledger, that
@@ -40,15 +40,16 @@ func TestLegsMatchLedger(t *testing.T) {
 				Try:     rapid.Int32Range(1, 3).Draw(t, "try"), Ask: Ask{Quantity: rapid.Int32Range(1, 3).Draw(t, "n"),
 					Together: TogetherAny}, TTL: 1000,
 			}
-			cmd.Kind = rapid.SampledFrom([]Kind{KindLeg, KindLeg, KindUnleg, KindPin, KindPin, KindUnpin, KindSell, KindRefund,
+			cmd.Kind = rapid.SampledFrom([]Kind{KindLeg, KindLeg, KindUnleg, KindPin, KindPin, KindUnpin, KindSell,
+				KindRefund,
 				KindExtend, KindRelease, KindExpire, KindOrder}).Draw(t, "kind")
-			if cmd.Kind == KindLeg && rapid.Bool().Draw(t, "by name") {
-				cmd.Quotas = docs(rapid.SliceOfN(rapid.IntRange(1, 3), int(cmd.Ask.Quantity),
+			if cmd.Kind == KindLeg && rapid.Bool().Draw(t, "with documents") {
+				cmd.Quotas = documentQuotas(rapid.SliceOfN(rapid.IntRange(1, 3), int(cmd.Ask.Quantity),
 					int(cmd.Ask.Quantity)).Draw(t, "documents")...)
 			}
 			if cmd.Kind == KindRefund {
 				cmd.Ask = Ask{}
-				if m != nil && rapid.Bool().Draw(t, "one alone") {
+				if m != nil && rapid.Bool().Draw(t, "partial refund") {
 					cmd.Ask.Seats = []SeatAsk{{Seat: rapid.SampledFrom(m.seats).Draw(t, "which")}}
 				}
 			}
@@ -76,38 +77,38 @@ func TestLegsMatchLedger(t *testing.T) {
 	})
 }
 
-// checkLegOp verifies the hold, attempt number and seats of a leg's operation against the model.
+// checkLegOp verifies the generation, order and seat transitions of a leg's operation against the model.
 func checkLegOp(t *rapid.T, o *Op, m *legModel, ver map[SeatID]int32) {
 	if !o.Leg || len(o.Moves) == 0 || (o.Kind == KindLeg) != (m == nil) {
-		t.Fatalf("%+v of %+v", o, m)
+		t.Fatalf("op %+v does not match model %+v", o, m)
 	}
 	for _, move := range o.Moves {
 		if move.Ver != ver[move.Seat]+1 {
-			t.Fatalf("seat %d goes from version %d to %d", move.Seat, ver[move.Seat], move.Ver)
+			t.Fatalf("seat %d: version changes from %d to %d, want an increment of 1", move.Seat, ver[move.Seat], move.Ver)
 		}
 		if m != nil && (move.From != m.state || !slices.Contains(m.seats, move.Seat) || o.Generation != m.try) {
-			t.Fatalf("%+v of %+v", o, m)
+			t.Fatalf("op %+v does not match model %+v", o, m)
 		}
 	}
 	if m != nil && m.state != Held && (o.Order != m.order && o.Kind != KindUnleg) {
-		t.Fatalf("a leg of order %v is moved for order %v", m.order, o.Order)
+		t.Fatalf("leg of order %v was changed by order %v", m.order, o.Order)
 	}
 }
 
 // checkLegQuotas verifies that a new leg binds its documents to seats, and that only a refund returns quotas.
 func checkLegQuotas(t *rapid.T, o *Op, m *legModel, cmd *Command) {
-	names := map[SeatID]uuid.UUID{}
+	bound := map[SeatID]uuid.UUID{}
 	visitors := 0
 	for _, q := range o.Quotas {
 		if q.Dimension != DimensionDocument {
 			visitors++
 			continue
 		}
-		if _, twice := names[q.Seat]; twice || !slices.ContainsFunc(o.Moves,
+		if _, twice := bound[q.Seat]; twice || !slices.ContainsFunc(o.Moves,
 			func(move SeatTransition) bool { return move.Seat == q.Seat }) {
-			t.Fatalf("a document is bound to seat %d of %+v", q.Seat, o)
+			t.Fatalf("document bound to seat %d, which is duplicated or not in op %+v", q.Seat, o)
 		}
-		names[q.Seat] = q.Key
+		bound[q.Seat] = q.Key
 	}
 	switch o.Kind {
 	case KindLeg:
@@ -115,26 +116,26 @@ func checkLegQuotas(t *rapid.T, o *Op, m *legModel, cmd *Command) {
 		for _, q := range documentsOf(cmd.Quotas) {
 			sent = append(sent, q.Key.String())
 		}
-		for _, key := range names {
+		for _, key := range bound {
 			got = append(got, key.String())
 		}
 		slices.Sort(sent)
 		slices.Sort(got)
 		if !slices.Equal(sent, got) || visitors > 0 {
-			t.Fatalf("%v of %+v", o.Quotas, cmd.Quotas)
+			t.Fatalf("op quotas = %v, want only the documents of %+v", o.Quotas, cmd.Quotas)
 		}
 	case KindRefund:
 		for _, move := range o.Moves {
-			if names[move.Seat] != m.names[move.Seat] {
-				t.Fatalf("seat %d gives back %v, it took %v", move.Seat, names[move.Seat], m.names[move.Seat])
+			if bound[move.Seat] != m.documents[move.Seat] {
+				t.Fatalf("refund of seat %d releases document %v, want %v", move.Seat, bound[move.Seat], m.documents[move.Seat])
 			}
 		}
-		if len(m.names) > 0 && visitors != 1 {
+		if len(m.documents) > 0 && visitors != 1 {
 			t.Fatalf("%v", o.Quotas)
 		}
 	default:
 		if len(o.Quotas) > 0 {
-			t.Fatalf("kind %d counts %v", o.Kind, o.Quotas)
+			t.Fatalf("kind %d has quotas %v, want none", o.Kind, o.Quotas)
 		}
 	}
 }
@@ -142,10 +143,10 @@ func checkLegQuotas(t *rapid.T, o *Op, m *legModel, cmd *Command) {
 func applyLeg(legs map[uuid.UUID]*legModel, ver map[SeatID]int32, o *Op) {
 	m := legs[o.Hold]
 	if o.Kind == KindLeg {
-		m = &legModel{try: o.Generation, names: map[SeatID]uuid.UUID{}}
+		m = &legModel{try: o.Generation, documents: map[SeatID]uuid.UUID{}}
 		legs[o.Hold] = m
 		for _, q := range o.Quotas {
-			m.names[q.Seat] = q.Key
+			m.documents[q.Seat] = q.Key
 		}
 	}
 	state := Available
@@ -156,7 +157,7 @@ func applyLeg(legs map[uuid.UUID]*legModel, ver map[SeatID]int32, o *Op) {
 			m.seats = append(m.seats, move.Seat)
 		} else if move.To == Available {
 			m.seats = slices.DeleteFunc(m.seats, func(seat SeatID) bool { return seat == move.Seat })
-			delete(m.names, move.Seat)
+			delete(m.documents, move.Seat)
 		}
 	}
 	if state == Available && len(m.seats) > 0 {
@@ -164,7 +165,7 @@ func applyLeg(legs map[uuid.UUID]*legModel, ver map[SeatID]int32, o *Op) {
 	}
 	m.state = state
 	if m.state >= Paying {
-		m.order, m.at = o.Order, o.Attempt
+		m.order, m.attempt = o.Order, o.Attempt
 	}
 	if m.state == Available {
 		delete(legs, o.Hold)
@@ -182,11 +183,11 @@ func checkLegs(t *rapid.T, s *Segment, legs map[uuid.UUID]*legModel) {
 	for id, m := range legs {
 		n[m.state] += int32(len(m.seats))
 		if _, shown := s.Hold(id); shown {
-			t.Fatal("a leg is shown as a hold")
+			t.Fatal("Hold returned a leg")
 		}
 	}
 	if c := s.Counts(); c.Held != n[Held] || c.Paying != n[Paying] || c.Sold != n[Sold] {
-		t.Fatalf("%+v, the ledger has %v", c, n)
+		t.Fatalf("counts = %+v, want %v by state", c, n)
 	}
 }
 
@@ -220,7 +221,8 @@ func checkLegsDue(t *rapid.T, s *Segment, legs map[uuid.UUID]*legModel, now int6
 	}
 }
 
-// reloadLegs verifies that a segment loaded from the model's rows is identical and that its legs are due immediately.
+// reloadLegs loads a segment from the model's rows. It verifies that the counts match, that unsold legs are due within
+// one check interval, and that sold legs can be refunded.
 func reloadLegs(t *rapid.T, s *Segment, layout *Layout, legs map[uuid.UUID]*legModel, ver map[SeatID]int32) {
 	var rows []SeatRow
 	var holds []HoldRow
@@ -229,7 +231,7 @@ func reloadLegs(t *rapid.T, s *Segment, layout *Layout, legs map[uuid.UUID]*legM
 	for id, m := range legs {
 		row := HoldRow{ID: id, Generation: 0, Quantity: 9, Leg: true,
 			Quotas: []Quota{{Dimension: DimensionTid, Key: testID('t', 1)}}}
-		for seat, key := range m.names {
+		for seat, key := range m.documents {
 			row.Quotas = append(row.Quotas, Quota{Dimension: DimensionDocument, Key: key, Seat: seat})
 		}
 		// A document that is bound in another segment, or not bound yet.
@@ -242,7 +244,7 @@ func reloadLegs(t *rapid.T, s *Segment, layout *Layout, legs map[uuid.UUID]*legM
 		for _, seat := range m.seats {
 			row := SeatRow{Seat: seat, State: m.state, Ver: ver[seat], Hold: id, Generation: m.try}
 			if m.state >= Paying {
-				row.Order, row.Attempt = m.order, m.at
+				row.Order, row.Attempt = m.order, m.attempt
 			}
 			rows = append(rows, row)
 			taken[seat] = true
@@ -258,13 +260,13 @@ func reloadLegs(t *rapid.T, s *Segment, layout *Layout, legs map[uuid.UUID]*legM
 		t.Fatal(err)
 	}
 	if fresh.Counts() != s.Counts() || len(fresh.Legs(legCheckMs, 100)) != live {
-		t.Fatalf("loaded %+v, had %+v", fresh.Counts(), s.Counts())
+		t.Fatalf("counts after reload = %+v, want %+v and all unsold legs due", fresh.Counts(), s.Counts())
 	}
 	for id, m := range legs {
 		if m.state != Sold {
 			continue
 		}
-		cmd := Command{Kind: KindRefund, Event: 1, Segment: testSegment, Hold: id, Order: m.order, Attempt: m.at}
+		cmd := Command{Kind: KindRefund, Event: 1, Segment: testSegment, Hold: id, Order: m.order, Attempt: m.attempt}
 		effect := fresh.Apply(cmd, 0)
 		if effect.Op == nil || effect.Op.Kind != KindRefund {
 			t.Fatalf("%+v", effect)

@@ -20,8 +20,8 @@ func TestLoadRejectsInconsistentRows(t *testing.T) {
 	paying.Order, paying.Attempt = order, 1
 	other := seat(1, Paying, a)
 	other.Order, other.Attempt = order, 2
-	older := seat(1, Held, a)
-	older.Generation = 2
+	newer := seat(1, Held, a)
+	newer.Generation = 2
 	for name, c := range map[string]struct {
 		seats []SeatRow
 		holds []HoldRow
@@ -30,24 +30,24 @@ func TestLoadRejectsInconsistentRows(t *testing.T) {
 		"nothing":                  {nil, nil, true},
 		"held":                     {[]SeatRow{seat(0, Held, a)}, []HoldRow{hold(a, 1)}, true},
 		"sold, without its hold":   {[]SeatRow{seat(0, Sold, a)}, nil, true},
-		"sold in part":             {[]SeatRow{seat(0, Sold, a)}, []HoldRow{hold(a, 2)}, true},
+		"sold, partly refunded":    {[]SeatRow{seat(0, Sold, a)}, []HoldRow{hold(a, 2)}, true},
 		"available again":          {[]SeatRow{seat(0, Available, uuid.Nil)}, nil, true},
 		"held, without its hold":   {[]SeatRow{seat(0, Held, a)}, nil, false},
 		"paying, without its hold": {[]SeatRow{paying}, nil, false},
 		"a hold without seats":     {nil, []HoldRow{hold(a, 1)}, false},
-		"a seat too few":           {[]SeatRow{seat(0, Held, a)}, []HoldRow{hold(a, 2)}, false},
-		"a seat too many":          {[]SeatRow{seat(0, Held, a), seat(1, Held, a)}, []HoldRow{hold(a, 1)}, false},
-		"a seat twice": {[]SeatRow{seat(0, Held, a), seat(0, Held, b)},
+		"too few seats":            {[]SeatRow{seat(0, Held, a)}, []HoldRow{hold(a, 2)}, false},
+		"too many seats":           {[]SeatRow{seat(0, Held, a), seat(1, Held, a)}, []HoldRow{hold(a, 1)}, false},
+		"duplicate seat": {[]SeatRow{seat(0, Held, a), seat(0, Held, b)},
 			[]HoldRow{hold(a, 1), hold(b, 1)}, false},
-		"a hold twice":             {[]SeatRow{seat(0, Held, a)}, []HoldRow{hold(a, 1), hold(a, 1)}, false},
-		"taken by nobody":          {[]SeatRow{seat(0, Held, uuid.Nil)}, nil, false},
-		"two states":               {[]SeatRow{seat(0, Held, a), seat(1, Sold, a)}, []HoldRow{hold(a, 2)}, false},
-		"two attempts":             {[]SeatRow{paying, other}, []HoldRow{hold(a, 2)}, false},
-		"two generations":          {[]SeatRow{seat(0, Held, a), older}, []HoldRow{hold(a, 2)}, false},
-		"a seat that is not there": {[]SeatRow{seat(9, Held, a)}, []HoldRow{hold(a, 1)}, false},
+		"duplicate hold":          {[]SeatRow{seat(0, Held, a)}, []HoldRow{hold(a, 1), hold(a, 1)}, false},
+		"held with a nil hold ID": {[]SeatRow{seat(0, Held, uuid.Nil)}, nil, false},
+		"two states":              {[]SeatRow{seat(0, Held, a), seat(1, Sold, a)}, []HoldRow{hold(a, 2)}, false},
+		"two attempts":            {[]SeatRow{paying, other}, []HoldRow{hold(a, 2)}, false},
+		"two generations":         {[]SeatRow{seat(0, Held, a), newer}, []HoldRow{hold(a, 2)}, false},
+		"seat out of range":       {[]SeatRow{seat(9, Held, a)}, []HoldRow{hold(a, 1)}, false},
 		"a seat of another segment": {[]SeatRow{{Seat: NewSeatID(testSegment+1, 0), State: Held, Ver: 1, Hold: a}},
 			[]HoldRow{hold(a, 1)}, false},
-		"a state that is none": {[]SeatRow{seat(0, Sold+1, a)}, []HoldRow{hold(a, 1)}, false},
+		"invalid state": {[]SeatRow{seat(0, Sold+1, a)}, []HoldRow{hold(a, 1)}, false},
 	} {
 		s := hall(t, "...")
 		err := s.Load(c.seats, c.holds, AreaRow{NextUnit: 1})
@@ -117,7 +117,7 @@ func TestLoadPreservesRowOrder(t *testing.T) {
 		}
 		for i, id := range s.Due(60_000, 64) {
 			if id != holds[i].ID {
-				t.Fatalf("hold %d of %d that is due is %v, loaded was %v", i, len(holds), id, holds[i].ID)
+				t.Fatalf("due hold %d of %d = %v, want %v", i, len(holds), id, holds[i].ID)
 			}
 		}
 	}

@@ -19,16 +19,16 @@ func (mc *machine) holdNamed(t *rapid.T, cmd Command) {
 	}
 	ask.Nearest = rapid.Bool().Draw(t, "nearest")
 	effect := mc.s.Apply(cmd, mc.now)
-	orphan := ask.Orphans == OrphansNever && mc.m.leavesSingle(wanted, false)
+	orphan := ask.Orphans == OrphansNever && mc.m.leavesOrphan(wanted, false)
 	switch {
 	case effect.Op == nil && taken && effect.Answer.Code == CodeSeatTaken:
 		mc.checkAlternatives(t, ask, effect.Answer.Alternatives)
 		if ask.Nearest && len(effect.Answer.Alternatives) > 0 {
-			t.Fatalf("alternatives %v were not given", effect.Answer.Alternatives)
+			t.Fatalf("alternatives %v were not substituted despite Nearest", effect.Answer.Alternatives)
 		}
 	case effect.Op == nil && !taken && orphan && effect.Answer.Code == CodeWouldOrphan:
 	case effect.Op == nil:
-		t.Fatalf("taken=%v orphan=%v answered %d", taken, orphan, effect.Answer.Code)
+		t.Fatalf("taken=%v orphan=%v: unexpected code %d", taken, orphan, effect.Answer.Code)
 	case taken:
 		if !ask.Nearest {
 			t.Fatal("taken seats were substituted without Nearest")
@@ -42,11 +42,11 @@ func (mc *machine) holdNamed(t *rapid.T, cmd Command) {
 	default:
 		for _, m := range effect.Op.Moves {
 			if !wanted[int(m.Seat.Index())] {
-				t.Fatalf("seat %d was not asked for", m.Seat)
+				t.Fatalf("seat %d was not requested", m.Seat)
 			}
 		}
 	}
-	mc.admit(t, &cmd, effect)
+	mc.recordHold(t, &cmd, effect)
 }
 
 // checkAlternatives verifies that replacement seats are free and match the request in number and category.
@@ -62,20 +62,20 @@ func (mc *machine) checkAlternatives(t *rapid.T, ask *Ask, given []SeatID) {
 	for _, id := range given {
 		i := int(id.Index())
 		if seen[id] || !mc.m.free(i) {
-			t.Fatalf("alternative %d is not free, or twice", id)
+			t.Fatalf("alternative %d is taken or duplicated", id)
 		}
 		seen[id] = true
 		categories[mc.m.specs[i].Category]--
 	}
 	for c, n := range categories {
 		if n != 0 {
-			t.Fatalf("%d seats of category %d are missing among %v", n, c, given)
+			t.Fatalf("%d seats of category %d are missing from %v", n, c, given)
 		}
 	}
 }
 
-// checkBest verifies a best-available result by brute force: the best possible rung was used, an adjacent run is the
-// nearest one, other selections meet their rung's conditions, and a rejection is justified.
+// checkBest verifies a best-available result by brute force: the best possible strategy (rung) was used, an adjacent
+// run is the nearest one, other selections meet their strategy's conditions, and a rejection is justified.
 func (mc *machine) checkBest(t *rapid.T, cmd *Command, effect Effect) {
 	ask, k := &cmd.Ask, int(cmd.Ask.Quantity)
 	if ask.Accessible > 0 {
@@ -90,8 +90,8 @@ func (mc *machine) checkBest(t *rapid.T, cmd *Command, effect Effect) {
 	taken := map[int]bool{}
 	for _, seat := range h.seats {
 		i := int(seat.index)
-		if !mc.m.open(i, ask.Categories, true) {
-			t.Fatalf("seat %d is not for sale to this request", i)
+		if !mc.m.selectable(i, ask.Categories, true) {
+			t.Fatalf("seat %d is taken or ineligible", i)
 		}
 		taken[i] = true
 	}
@@ -105,17 +105,17 @@ func (mc *machine) checkBest(t *rapid.T, cmd *Command, effect Effect) {
 	}
 	switch {
 	case h.rung <= RungOrphan && !mc.adjacent(h.seats):
-		t.Fatalf("rung %d, and not adjacent: %v", h.rung, h.seats)
+		t.Fatalf("rung %d requires adjacent seats, got %v", h.rung, h.seats)
 	case ask.Orphans != OrphansAllow && isLegal && (h.rung != RungTogether || cost != legal):
-		t.Fatalf("rung %d at distance %v, a run without a single is at %v", h.rung, cost, legal)
+		t.Fatalf("got rung %d at distance %v, want the orphan-free run at %v", h.rung, cost, legal)
 	case ask.Orphans == OrphansAllow && isAdjacent && cost != adjacent,
 		ask.Orphans == OrphansAvoid && !isLegal && isAdjacent && (cost != adjacent || h.rung != RungOrphan):
-		t.Fatalf("rung %d at distance %v, a run is at %v", h.rung, cost, adjacent)
+		t.Fatalf("got rung %d at distance %v, want the run at %v", h.rung, cost, adjacent)
 	case h.rung > RungOrphan && ask.Together == TogetherRequired:
 		t.Fatalf("rung %d for a party that must sit together", h.rung)
 	case h.rung == RungScattered && ask.Together != TogetherAny:
 		t.Fatal("a party was scattered without TogetherAny")
-	case ask.Orphans == OrphansNever && mc.m.leavesSingle(taken, false) && mc.m.leavesSingle(taken, true):
+	case ask.Orphans == OrphansNever && mc.m.leavesOrphan(taken, false) && mc.m.leavesOrphan(taken, true):
 		t.Fatalf("selection %v leaves an orphan", h.seats)
 	case (h.rung == RungTwoRows || h.rung == RungNear) && mc.hasLoneSeat(taken):
 		t.Fatalf("selection has an isolated seat: %v", h.seats)
@@ -143,8 +143,8 @@ func (mc *machine) adjacent(seats []heldSeat) bool {
 func (mc *machine) hasLoneSeat(taken map[int]bool) bool {
 	for i := range taken {
 		block := mc.m.specs[i].Block
-		beside := func(j int) bool { return taken[j] && mc.m.specs[j].Block == block }
-		if !beside(i-1) && !beside(i+1) {
+		isNeighbour := func(j int) bool { return taken[j] && mc.m.specs[j].Block == block }
+		if !isNeighbour(i-1) && !isNeighbour(i+1) {
 			return true
 		}
 	}
@@ -154,7 +154,7 @@ func (mc *machine) hasLoneSeat(taken map[int]bool) bool {
 func (mc *machine) checkRejection(t *rapid.T, ask *Ask, effect Effect) {
 	k := int(ask.Quantity)
 	companions := ask.Together == TogetherAny
-	n := mc.m.openCount(ask.Categories, companions)
+	n := mc.m.selectableCount(ask.Categories, companions)
 	_, adjacent := mc.m.bestRun(k, false, ask.Categories, companions)
 	_, legal := mc.m.bestRun(k, true, ask.Categories, companions)
 	c := mc.m.counts()
@@ -176,7 +176,8 @@ func (mc *machine) checkRejection(t *rapid.T, ask *Ask, effect Effect) {
 	default:
 	}
 	if !ok {
-		t.Fatalf("refused with %d: asked %+v, %d open, adjacent %v, legal %v, counts %+v", code, ask, n, adjacent, legal, c)
+		t.Fatalf("unjustified code %d for %+v: %d selectable, adjacent run %v, orphan-free run %v, counts %+v",
+			code, ask, n, adjacent, legal, c)
 	}
 }
 
@@ -201,11 +202,11 @@ func (mc *machine) checkAccessible(t *rapid.T, cmd *Command, effect Effect) {
 		}
 		if !mc.m.free(int(m.Seat.Index())) || cmd.Ask.Categories != 0 && cmd.Ask.Categories>>s.Category&1 == 0 &&
 			s.Flags&SeatCompanion == 0 {
-			t.Fatalf("seat %d is not for this request", m.Seat)
+			t.Fatalf("seat %d is taken or ineligible", m.Seat)
 		}
 	}
 	if got != int(cmd.Ask.Accessible) {
-		t.Fatalf("%d accessible seats, asked %d", got, cmd.Ask.Accessible)
+		t.Fatalf("got %d accessible seats, want %d", got, cmd.Ask.Accessible)
 	}
 	mc.seen["accessible"]++
 }

@@ -32,7 +32,7 @@ func (mc *machine) Settle(t *rapid.T) {
 	h := mc.m.holds[o.Hold]
 	if o.Kind == KindNote {
 		if outcome == OutcomeApplied && answer.Code != o.Refused {
-			t.Fatalf("note of %d answered %d", o.Refused, answer.Code)
+			t.Fatalf("note with code %d settled with code %d", o.Refused, answer.Code)
 		}
 		return
 	}
@@ -40,21 +40,21 @@ func (mc *machine) Settle(t *rapid.T) {
 	mc.seen[fmt.Sprint("settled ", o.Kind, " ", outcome)]++
 	if outcome != OutcomeApplied {
 		if answer.Code == CodeOK {
-			t.Fatalf("outcome %d answered OK", outcome)
+			t.Fatalf("outcome %d settled with CodeOK, want a rejection", outcome)
 		}
 		if o.Kind == KindHold {
-			mc.end(o.Hold, o.Moves)
+			mc.freeSeats(o.Hold, o.Moves)
 		}
 		return
 	}
 	if answer.Code != CodeOK {
-		t.Fatalf("applied, answered %d", answer.Code)
+		t.Fatalf("applied operation settled with code %d, want CodeOK", answer.Code)
 	}
 	mc.commit(o, h)
 }
 
-// end frees seats in the model. The unit numbers of a rejected hold stay used, as in the engine.
-func (mc *machine) end(id uuid.UUID, moves []SeatTransition) {
+// freeSeats frees seats in the model. The unit numbers of a rejected hold stay used, as in the engine.
+func (mc *machine) freeSeats(id uuid.UUID, moves []SeatTransition) {
 	h := mc.m.holds[id]
 	for _, m := range moves {
 		seat := mc.m.seats[m.Seat.Index()]
@@ -87,12 +87,12 @@ func (mc *machine) commit(o *Op, h *modelHold) {
 		if len(o.Moves) < len(h.seats) {
 			h.state = Sold
 		}
-		mc.end(o.Hold, o.Moves)
+		mc.freeSeats(o.Hold, o.Moves)
 	}
 }
 
-// Time advances the clock, occasionally by a large amount.
-func (mc *machine) Time(t *rapid.T) {
+// AdvanceTime advances the clock, occasionally by a large amount.
+func (mc *machine) AdvanceTime(t *rapid.T) {
 	mc.now += int64(rapid.OneOf(rapid.IntRange(1, 3000), rapid.IntRange(1, 90_000), rapid.Just(9_000_000)).Draw(t, "ms"))
 }
 
@@ -109,20 +109,20 @@ func (mc *machine) Due(t *rapid.T) {
 	for range 2*len(mc.m.holds) + 2 {
 		for _, id := range mc.s.Due(mc.now, 2) {
 			if h := mc.m.holds[id]; h == nil || h.state != Held || h.deadline > mc.now || h.busy {
-				t.Fatalf("hold %v is not due: %+v", id, h)
+				t.Fatalf("Due returned hold %v, which has not expired: %+v", id, h)
 			}
 			found[id] = true
 		}
 	}
 	for id := range want {
 		if !found[id] && mc.s.at(mc.s.byID[id]).timerSecond <= mc.now/1000 { // a rejected expiry fires later
-			t.Fatalf("hold %v is due and was not found", id)
+			t.Fatalf("Due did not return expired hold %v", id)
 		}
 	}
 	for id := range found {
 		cmd := mc.command(KindExpire, id)
 		verdict := mc.m.expect(&cmd, mc.now)
-		mc.require(t, mc.s.Apply(cmd, mc.now), verdict)
+		mc.checkEffect(t, mc.s.Apply(cmd, mc.now), verdict)
 		mc.m.holds[id].busy = verdict.moves()
 	}
 }
@@ -130,7 +130,7 @@ func (mc *machine) Due(t *rapid.T) {
 // Reload discards uncommitted state and loads the segment from the model's rows.
 func (mc *machine) Reload(t *rapid.T) {
 	if rapid.IntRange(0, 5).Draw(t, "really") > 0 {
-		t.Skip("not now")
+		t.Skip("reload skipped")
 	}
 	stale := mc.pending
 	mc.pending = nil
@@ -187,7 +187,7 @@ func (mc *machine) Check(t *rapid.T) {
 		view, ok := mc.s.Hold(id)
 		h := mc.m.holds[id]
 		if ok != (h != nil && !h.tentative) {
-			t.Fatalf("hold %v is seen: %v, model has %+v", id, ok, h)
+			t.Fatalf("Hold(%v) found = %v, model has %+v", id, ok, h)
 		}
 		if !ok {
 			continue
@@ -201,7 +201,7 @@ func (mc *machine) Check(t *rapid.T) {
 		}
 		for _, seat := range view.Seats {
 			if typ, mine := h.seats[seat.Seat.Index()]; !mine || typ != seat.Type {
-				t.Fatalf("seat %+v of hold %+v", seat, h)
+				t.Fatalf("seat %+v does not match model hold %+v", seat, h)
 			}
 		}
 	}
@@ -218,22 +218,22 @@ func TestSegmentMatchesModel(t *testing.T) {
 			mc := newMachine(t)
 			mc.seen = seen
 			t.Repeat(map[string]func(*rapid.T){
-				"": mc.Check, "hold": mc.Hold, "hold more": mc.Hold, "again": mc.Again,
+				"": mc.Check, "hold": mc.Hold, "hold more": mc.Hold, "again": mc.Retry,
 				"change": mc.Change, "change more": mc.Change,
-				"settle": mc.Settle, "settle more": mc.Settle, "settle yet more": mc.Settle, "time": mc.Time, "due": mc.Due,
+				"settle": mc.Settle, "settle more": mc.Settle, "settle yet more": mc.Settle, "time": mc.AdvanceTime, "due": mc.Due,
 				"reload": mc.Reload, "grant": mc.Grant,
 			})
 		})
 	}
 	// Require coverage of every case. The rarest ones may need several runs.
-	musts := []string{
+	required := []string{
 		"rung 0", "rung 1", "rung 2", "rung 3", "rung 4", "rung 5", "refused 2", "refused 3", "refused 5", "refused 6",
 		"settled 1 0", "settled 2 0", "settled 3 0", "settled 4 0", "settled 5 0", "settled 6 0", "settled 7 0",
 		"settled 8 0", "settled 11 0",
 		"settled 9 0", "settled 9 99", "settled 10 0", "settled 10 50",
 	}
-	never := func() (list []string) {
-		for _, must := range musts {
+	uncovered := func() (list []string) {
+		for _, must := range required {
 			if seen[must] == 0 {
 				list = append(list, must)
 			}
@@ -242,11 +242,11 @@ func TestSegmentMatchesModel(t *testing.T) {
 	}
 	run()
 	for range 9 {
-		if len(never()) > 0 && !t.Failed() {
+		if len(uncovered()) > 0 && !t.Failed() {
 			run()
 		}
 	}
-	if list := never(); len(list) > 0 {
-		t.Errorf("never happened: %q in %v", list, seen)
+	if list := uncovered(); len(list) > 0 {
+		t.Errorf("cases not covered: %q; covered: %v", list, seen)
 	}
 }

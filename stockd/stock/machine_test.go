@@ -97,7 +97,7 @@ func (mc *machine) command(kind Kind, hold uuid.UUID) Command {
 	}
 }
 
-func (mc *machine) pick(t *rapid.T) uuid.UUID {
+func (mc *machine) pickHold(t *rapid.T) uuid.UUID {
 	if len(mc.known) == 0 || rapid.IntRange(0, 20).Draw(t, "unknown") == 0 {
 		return testID('u', rapid.IntRange(1, 3).Draw(t, "id"))
 	}
@@ -133,7 +133,7 @@ func (mc *machine) Hold(t *rapid.T) {
 	}
 	effect := mc.s.Apply(cmd, mc.now)
 	mc.checkBest(t, &cmd, effect)
-	mc.admit(t, &cmd, effect)
+	mc.recordHold(t, &cmd, effect)
 }
 
 func (mc *machine) holdUnits(t *rapid.T, cmd Command) {
@@ -142,17 +142,17 @@ func (mc *machine) holdUnits(t *rapid.T, cmd Command) {
 	sold := c.Sold == c.Capacity && mc.home == testSegment
 	switch fits := c.Free >= cmd.Ask.Quantity; {
 	case fits && effect.Op == nil:
-		t.Fatalf("%d free, asked %d, refused with %d", c.Free, cmd.Ask.Quantity, effect.Answer.Code)
+		t.Fatalf("%d free, %d requested: rejected with code %d", c.Free, cmd.Ask.Quantity, effect.Answer.Code)
 	case !fits && effect.Op == nil && (effect.Answer.Code != CodeAllHeld || sold):
-		t.Fatalf("refused with %d at %+v", effect.Answer.Code, c)
+		t.Fatalf("unexpected code %d with counts %+v", effect.Answer.Code, c)
 	case !fits && effect.Op != nil && (effect.Op.Refused != CodeSoldOut || !sold):
-		t.Fatalf("op %+v at %+v", effect.Op, c)
+		t.Fatalf("unexpected op %+v with counts %+v", effect.Op, c)
 	}
-	mc.admit(t, &cmd, effect)
+	mc.recordHold(t, &cmd, effect)
 }
 
-// admit verifies that a new hold takes only free seats, then adds it to the model.
-func (mc *machine) admit(t *rapid.T, cmd *Command, effect Effect) {
+// recordHold verifies that a new hold takes only free seats, then adds it to the model.
+func (mc *machine) recordHold(t *rapid.T, cmd *Command, effect Effect) {
 	o := effect.Op
 	if o == nil {
 		mc.seen[fmt.Sprint("refused ", effect.Answer.Code)]++
@@ -194,7 +194,7 @@ func (mc *machine) admit(t *rapid.T, cmd *Command, effect Effect) {
 	}
 	for _, want := range cmd.Ask.Types {
 		if types[want] != 1 {
-			t.Fatalf("types %v, asked %v", types, cmd.Ask.Types)
+			t.Fatalf("ticket types = %v, want %v", types, cmd.Ask.Types)
 		}
 	}
 	mc.m.holds[cmd.Hold] = h
@@ -202,8 +202,8 @@ func (mc *machine) admit(t *rapid.T, cmd *Command, effect Effect) {
 	mc.seen[fmt.Sprint("rung ", mc.s.at(mc.s.byID[cmd.Hold]).rung)]++
 }
 
-// Again retries a hold request with the same or a different payload.
-func (mc *machine) Again(t *rapid.T) {
+// Retry retries a hold request with the same or a different payload.
+func (mc *machine) Retry(t *rapid.T) {
 	if len(mc.known) == 0 {
 		t.Skip("no holds")
 	}
@@ -214,7 +214,7 @@ func (mc *machine) Again(t *rapid.T) {
 	}
 	cmd := mc.command(KindHold, id)
 	cmd.Ask.Quantity = 1
-	want := memory(CodeKeyReused)
+	want := rejection(CodeKeyReused)
 	if rapid.Bool().Draw(t, "same") {
 		cmd.Request.Fingerprint = h.fingerprint
 		want = note(CodeReplay)
@@ -223,13 +223,13 @@ func (mc *machine) Again(t *rapid.T) {
 		want = note(CodeReplay) // the ledger compares the payloads
 	}
 	if h.busy {
-		want = memory(CodeBusy)
+		want = rejection(CodeBusy)
 	}
-	mc.require(t, mc.s.Apply(cmd, mc.now), want)
+	mc.checkEffect(t, mc.s.Apply(cmd, mc.now), want)
 }
 
-func (mc *machine) require(t *rapid.T, effect Effect, want expectation) {
-	got := memory(effect.Answer.Code)
+func (mc *machine) checkEffect(t *rapid.T, effect Effect, want expectation) {
+	got := rejection(effect.Answer.Code)
 	if effect.Op != nil {
 		got = expectation{effect.Op.Kind, effect.Op.Refused}
 		mc.pending = append(mc.pending, effect.Op)
@@ -240,8 +240,8 @@ func (mc *machine) require(t *rapid.T, effect Effect, want expectation) {
 	}
 }
 
-// next returns the command kind that advances h in its life cycle.
-func next(h *modelHold) Kind {
+// nextKind returns the command kind that advances h in its life cycle.
+func nextKind(h *modelHold) Kind {
 	switch {
 	case h.state == Held && h.order == uuid.Nil:
 		return KindOrder
@@ -260,11 +260,11 @@ func next(h *modelHold) Kind {
 func (mc *machine) Change(t *rapid.T) {
 	kind := rapid.SampledFrom([]Kind{KindExtend, KindPin, KindUnpin, KindRelease, KindExpire, KindSell, KindSell,
 		KindRefund, KindOrder, KindOrder}).Draw(t, "kind")
-	id := mc.pick(t)
+	id := mc.pickHold(t)
 	h := mc.m.holds[id]
-	natural := h != nil && rapid.IntRange(0, 3).Draw(t, "natural") > 0
-	if natural {
-		kind = next(h)
+	inOrder := h != nil && rapid.IntRange(0, 3).Draw(t, "natural") > 0
+	if inOrder {
+		kind = nextKind(h)
 	}
 	cmd := mc.command(kind, id)
 	cmd.Attempt = int32(rapid.IntRange(0, 2).Draw(t, "attempt"))
@@ -275,7 +275,7 @@ func (mc *machine) Change(t *rapid.T) {
 		if rapid.IntRange(0, 9).Draw(t, "right order") > 0 {
 			cmd.Order = h.order
 		}
-		if natural {
+		if inOrder {
 			cmd.Order, cmd.Attempt = h.order, h.attempt
 			if kind == KindPin {
 				cmd.Attempt++
@@ -297,7 +297,7 @@ func (mc *machine) Change(t *rapid.T) {
 	}
 	want := mc.m.expect(&cmd, mc.now)
 	effect := mc.s.Apply(cmd, mc.now)
-	mc.require(t, effect, want)
+	mc.checkEffect(t, effect, want)
 	if want.moves() {
 		mc.checkOp(t, effect.Op, &cmd, h)
 		h.busy = true
@@ -320,8 +320,8 @@ func (mc *machine) checkOp(t *rapid.T, o *Op, cmd *Command, h *modelHold) {
 	}
 	if o.Kind == KindExtend || o.Kind == KindOrder {
 		n = 0
-	} else if gives := to == Available; gives != slices.Equal(o.Quotas, h.quotas) {
-		t.Fatalf("kind %d gives back quotas %v, hold has %v", o.Kind, o.Quotas, h.quotas)
+	} else if releases := to == Available; releases != slices.Equal(o.Quotas, h.quotas) {
+		t.Fatalf("kind %d releases quotas %v, hold has %v", o.Kind, o.Quotas, h.quotas)
 	}
 	if len(o.Moves) != n {
 		t.Fatalf("kind %d moves %d seats, want %d", o.Kind, len(o.Moves), n)

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestMain raises rapid's default number of state machine steps, unless it is set on the command line.
+// TestMain raises rapid's default numbers of checks and steps, unless they are set on the command line.
 func TestMain(m *testing.M) {
 	flag.Parse()
 	for name, value := range map[string]string{"rapid.checks": "300", "rapid.steps": "120"} {

@@ -65,23 +65,23 @@ type expectation struct {
 	code Code // code of the rejection or the note
 }
 
-func op(kind Kind) expectation     { return expectation{kind: kind} }
-func note(code Code) expectation   { return expectation{KindNote, code} }
-func memory(code Code) expectation { return expectation{0, code} }
-func (v expectation) moves() bool  { return v.kind != 0 && v.kind != KindNote }
-func (m *model) free(i int) bool   { return m.seats[int32(i)].state == Available }
+func op(kind Kind) expectation        { return expectation{kind: kind} }
+func note(code Code) expectation      { return expectation{KindNote, code} }
+func rejection(code Code) expectation { return expectation{0, code} }
+func (v expectation) moves() bool     { return v.kind != 0 && v.kind != KindNote }
+func (m *model) free(i int) bool      { return m.seats[int32(i)].state == Available }
 
 // expect returns the expected effect of a command on a hold.
 func (m *model) expect(cmd *Command, now int64) expectation {
 	h := m.holds[cmd.Hold]
 	if h == nil {
 		if cmd.Kind == KindExpire {
-			return memory(CodeNoHold)
+			return rejection(CodeNoHold)
 		}
 		return note(CodeNoHold)
 	}
 	if h.busy {
-		return memory(CodeBusy)
+		return rejection(CodeBusy)
 	}
 	expired := h.deadline <= now
 	mine := cmd.Order == h.order
@@ -111,7 +111,7 @@ func (m *model) expect(cmd *Command, now int64) expectation {
 		}
 	case KindExpire:
 		if h.state != Held || !expired {
-			return memory(CodeIllegal)
+			return rejection(CodeIllegal)
 		}
 	case KindPin:
 		switch {
@@ -150,22 +150,22 @@ func (m *model) expect(cmd *Command, now int64) expectation {
 	return op(cmd.Kind)
 }
 
-// ordinary reports whether seat i is eligible for a search that requests no accessible seats.
-func (m *model) ordinary(i int, cats uint64, companions bool) bool {
+// eligible reports whether seat i is eligible for a search that requests no accessible seats.
+func (m *model) eligible(i int, cats uint64, companions bool) bool {
 	s := m.specs[i]
 	return (cats == 0 || cats>>s.Category&1 != 0) && s.Flags&SeatAccessible == 0 &&
 		(companions || s.Flags&SeatCompanion == 0)
 }
 
-// open reports whether seat i is free and eligible.
-func (m *model) open(i int, cats uint64, companions bool) bool {
-	return i >= 0 && i < len(m.specs) && m.free(i) && m.ordinary(i, cats, companions)
+// selectable reports whether seat i is free and eligible.
+func (m *model) selectable(i int, cats uint64, companions bool) bool {
+	return i >= 0 && i < len(m.specs) && m.free(i) && m.eligible(i, cats, companions)
 }
 
 // isOrphan reports whether seat i would be a free seat with no free neighbour in block once taken is removed.
 func (m *model) isOrphan(i int, block int32, companions bool, taken map[int]bool) bool {
 	is := func(j int) bool {
-		return j >= 0 && j < len(m.specs) && m.specs[j].Block == block && !taken[j] && m.open(j, 0, companions)
+		return j >= 0 && j < len(m.specs) && m.specs[j].Block == block && !taken[j] && m.selectable(j, 0, companions)
 	}
 	return is(i) && !is(i-1) && !is(i+1)
 }
@@ -176,10 +176,10 @@ func (m *model) bestRun(k int, legal bool, cats uint64, companions bool) (float3
 	for from := 0; from+k <= len(m.specs); from++ {
 		fits, taken := true, map[int]bool{}
 		for i := from; i < from+k; i++ {
-			fits = fits && m.specs[i].Block == m.specs[from].Block && m.open(i, cats, companions)
+			fits = fits && m.specs[i].Block == m.specs[from].Block && m.selectable(i, cats, companions)
 			taken[i] = true
 		}
-		if !fits || legal && m.leavesSingle(taken, companions) {
+		if !fits || legal && m.leavesOrphan(taken, companions) {
 			continue
 		}
 		if cost := m.specs[from+(k-1)/2].Distance; !found || cost < best {
@@ -189,15 +189,16 @@ func (m *model) bestRun(k int, legal bool, cats uint64, companions bool) (float3
 	return best, found
 }
 
-// leavesSingle reports whether taking the seats would create a new orphan.
-func (m *model) leavesSingle(taken map[int]bool, companions bool) bool {
+// leavesOrphan reports whether taking the seats would create a new orphan.
+func (m *model) leavesOrphan(taken map[int]bool, companions bool) bool {
 	for i := range taken {
 		for _, j := range []int{i - 1, i + 1} {
 			if j < 0 || j >= len(m.specs) {
 				continue
 			}
 			block := m.specs[i].Block
-			if m.specs[j].Block == block && m.isOrphan(j, block, companions, taken) && !m.isOrphan(j, block, companions, nil) {
+			if m.specs[j].Block == block && m.isOrphan(j, block, companions, taken) && !m.isOrphan(j, block, companions,
+				nil) {
 				return true
 			}
 		}
@@ -205,11 +206,11 @@ func (m *model) leavesSingle(taken map[int]bool, companions bool) bool {
 	return false
 }
 
-// openCount returns the number of free, eligible seats.
-func (m *model) openCount(cats uint64, companions bool) int {
+// selectableCount returns the number of free, eligible seats.
+func (m *model) selectableCount(cats uint64, companions bool) int {
 	n := 0
 	for i := range m.specs {
-		if m.open(i, cats, companions) {
+		if m.selectable(i, cats, companions) {
 			n++
 		}
 	}

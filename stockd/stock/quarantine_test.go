@@ -35,7 +35,7 @@ func TestQuarantinedSeatsStayOffSale(t *testing.T) {
 		t.Errorf("best seats: %+v", answer)
 	}
 	if slices.Contains(s.Due(1<<40, 10), quarantineHold) {
-		t.Error("the quarantine expires")
+		t.Error("Due returned the quarantine hold, which must never expire")
 	}
 }
 
@@ -62,6 +62,6 @@ func TestQuarantinedUnitsAreCountedOnce(t *testing.T) {
 		}
 	}
 	if got := s.Counts(); got.Capacity != 2 || got.Held != 2 {
-		t.Errorf("the grant took reserved capacity: %+v", got)
+		t.Errorf("counts after the transfer = %+v, want the 2 quarantined units to remain", got)
 	}
 }

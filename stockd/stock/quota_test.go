@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func docs(numbers ...int) (quotas []Quota) {
+func documentQuotas(numbers ...int) (quotas []Quota) {
 	quotas = []Quota{{Dimension: DimensionTid, Key: testID('t', 1), Limit: 9}}
 	for _, n := range numbers {
 		quotas = append(quotas, Quota{Dimension: DimensionDocument, Key: testID('d', n), Limit: 2})
@@ -49,23 +49,24 @@ func TestDocumentsAreBoundToTicketSeats(t *testing.T) {
 		ask  Ask
 		want []int32
 	}{
-		"named, not in the order of the map": {hall(t, "......"), named(4, 1, 3), []int32{4, 1, 3}},
-		"best":                               {hall(t, "xx..xx"), Ask{Quantity: 2}, []int32{2, 3}},
-		"area":                               {NewArea(testEvent, testSegment, 9), Ask{Quantity: 3}, []int32{1, 2, 3}},
-		"in place of a seat that is gone":    {hall(t, "bbbb", "x...", "...."), nearest, []int32{9, 1, 5}},
+		"named seats, unsorted":       {hall(t, "......"), named(4, 1, 3), []int32{4, 1, 3}},
+		"best":                        {hall(t, "xx..xx"), Ask{Quantity: 2}, []int32{2, 3}},
+		"area":                        {NewArea(testEvent, testSegment, 9), Ask{Quantity: 3}, []int32{1, 2, 3}},
+		"substitute for a taken seat": {hall(t, "bbbb", "x...", "...."), nearest, []int32{9, 1, 5}},
 	} {
-		cmd := Command{Kind: KindHold, Event: testEvent, Segment: testSegment, Hold: testID('h', 1), TTL: testTTL, Ask: c.ask}
-		cmd.Quotas = docs(1, 2, 3)[:1+len(c.want)]
+		cmd := Command{Kind: KindHold, Event: testEvent, Segment: testSegment, Hold: testID('h', 1), TTL: testTTL,
+			Ask: c.ask}
+		cmd.Quotas = documentQuotas(1, 2, 3)[:1+len(c.want)]
 		before := slices.Clone(cmd.Quotas)
 		if got := seatsOf(t, c.s.Apply(cmd, 1000)); !slices.Equal(got, c.want) {
 			t.Errorf("%s: seats %v, want %v", name, got, c.want)
 		}
 		if !slices.Equal(before, cmd.Quotas) {
-			t.Errorf("%s: the command was changed", name)
+			t.Errorf("%s: Apply modified the command's quotas", name)
 		}
 	}
-	for name, quotas := range map[string][]Quota{"too few": docs(1), "too many": docs(1, 2, 3),
-		"a seat": {{Dimension: DimensionDocument, Seat: 1}, {Dimension: DimensionDocument}}} {
+	for name, quotas := range map[string][]Quota{"too few": documentQuotas(1), "too many": documentQuotas(1, 2, 3),
+		"seat already bound": {{Dimension: DimensionDocument, Seat: 1}, {Dimension: DimensionDocument}}} {
 		cmd := Command{Kind: KindHold, Event: testEvent, Segment: testSegment, Hold: testID('h', 1), TTL: testTTL,
 			Ask: Ask{Quantity: 2}, Quotas: quotas}
 		if e := hall(t, "....").Apply(cmd, 1000); e.Answer.Code != CodeInvalid {
@@ -74,7 +75,7 @@ func TestDocumentsAreBoundToTicketSeats(t *testing.T) {
 	}
 }
 
-// After any sequence of holds, rejections, reloads and partial refunds, the quota counts must match the sold seats.
+// After any sequence of holds, releases, reloads and partial refunds, the quota counts must match the sold seats.
 func TestDocumentQuotasMatchSoldSeats(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
@@ -115,7 +116,7 @@ func TestDocumentQuotasMatchSoldSeats(t *testing.T) {
 			for range party {
 				numbers = append(numbers, rapid.IntRange(1, 3).Draw(rt, "document"))
 			}
-			flush(Command{Kind: KindHold, Hold: id, Ask: Ask{Quantity: int32(party)}, Quotas: docs(numbers...)}, 1)
+			flush(Command{Kind: KindHold, Hold: id, Ask: Ask{Quantity: int32(party)}, Quotas: documentQuotas(numbers...)}, 1)
 			if rapid.Bool().Draw(rt, "released") {
 				flush(Command{Kind: KindRelease, Hold: id}, -1)
 				continue
@@ -129,10 +130,10 @@ func TestDocumentQuotasMatchSoldSeats(t *testing.T) {
 			flush(Command{Kind: KindPin, Hold: id, Order: order, Attempt: 1}, 0)
 			flush(Command{Kind: KindSell, Hold: id, Order: order, Attempt: 1}, 0)
 			for _, line := range lines {
-				if rapid.Bool().Draw(rt, "comes back") {
+				if rapid.Bool().Draw(rt, "refund") {
 					flush(Command{Kind: KindRefund, Hold: id, Order: order, Ask: Ask{Seats: []SeatAsk{{Seat: line.Seat}}}}, -1)
 				}
-				if rapid.IntRange(0, 3).Draw(rt, "taken over") == 0 {
+				if rapid.IntRange(0, 3).Draw(rt, "reload") == 0 {
 					s = reloadSegment(rt, s, rows)
 				}
 			}
@@ -145,7 +146,7 @@ func TestDocumentQuotasMatchSoldSeats(t *testing.T) {
 		}
 		for key, n := range counters {
 			if n != want[key] {
-				rt.Fatalf("the counter of %v is %d, its seats make %d", key, n, want[key])
+				rt.Fatalf("quota counter %v = %d, want %d", key, n, want[key])
 			}
 		}
 	})
@@ -164,8 +165,9 @@ func reloadSegment(rt *rapid.T, s *Segment, rows []HoldRow) *Segment {
 		row.Order, row.Attempt = view.Order, view.Attempt
 		holds = append(holds, row)
 		for _, seat := range view.Seats {
-			seats = append(seats, SeatRow{Seat: seat.Seat, State: view.State, Ver: 3, Hold: row.ID, Generation: row.Generation,
-				Order: view.Order, Attempt: view.Attempt})
+			seats = append(seats,
+				SeatRow{Seat: seat.Seat, State: view.State, Ver: 3, Hold: row.ID, Generation: row.Generation,
+					Order: view.Order, Attempt: view.Attempt})
 		}
 	}
 	if err := next.Load(seats, holds, AreaRow{NextUnit: 100}); err != nil {
@@ -191,7 +193,7 @@ func TestLimitOutcomes(t *testing.T) {
 	})
 	for _, o := range []Outcome{-1, OutcomeApplied, OutcomeLimitBusy, OutcomeNotSold, OutcomeFenced} {
 		if d, _ := o.Limit(); d != 0 {
-			t.Errorf("outcome %d is no limit", o)
+			t.Errorf("outcome %d decodes as a limit, want no dimension", o)
 		}
 	}
 }

@@ -67,8 +67,8 @@ func do(t *testing.T, s *Segment, cmd Command) Answer {
 	return answer
 }
 
-// drawn returns the drawing with the hold's seats marked 'O'.
-func drawn(rows []string, hold *HoldView) []string {
+// markSeats returns the drawing with the hold's seats marked 'O'.
+func markSeats(rows []string, hold *HoldView) []string {
 	mine := map[int32]bool{}
 	if hold != nil {
 		for _, seat := range hold.Seats {
@@ -102,45 +102,45 @@ func TestBestAvailableStrategies(t *testing.T) {
 		want []string
 	}{
 		"in the middle":                {[]string{"......."}, Ask{Quantity: 3}, CodeOK, 1, []string{"..OOO.."}},
-		"rather further than a single": {[]string{"x...xx....xx"}, Ask{Quantity: 2}, CodeOK, 1, []string{"x...xxOO..xx"}},
-		"never a single": {[]string{"x...x"},
+		"farther run avoids an orphan": {[]string{"x...xx....xx"}, Ask{Quantity: 2}, CodeOK, 1, []string{"x...xxOO..xx"}},
+		"OrphansNever rejects": {[]string{"x...x"},
 			Ask{Quantity: 2, Orphans: OrphansNever}, CodeWouldOrphan, 0, nil},
-		"a single rather than no sale": {[]string{"x...x"}, Ask{Quantity: 2}, CodeOK, 2, []string{"x.OOx"}},
-		"singles do not matter": {[]string{"x...x......"}, Ask{Quantity: 2, Orphans: OrphansAllow}, CodeOK,
+		"orphan as a fallback": {[]string{"x...x"}, Ask{Quantity: 2}, CodeOK, 2, []string{"x.OOx"}},
+		"OrphansAllow": {[]string{"x...x......"}, Ask{Quantity: 2, Orphans: OrphansAllow}, CodeOK,
 			1, []string{"x...xOO...."}},
-		"not over an aisle": {[]string{".. .."}, Ask{Quantity: 3}, CodeNotTogether, 0, nil},
+		"not across an aisle": {[]string{".. .."}, Ask{Quantity: 3}, CodeNotTogether, 0, nil},
 		"two rows": {[]string{"..xx..", "..xx.."}, Ask{Quantity: 4}, CodeOK, 3,
 			[]string{"..xxOO", "..xxOO"}},
 		"two rows, three before two": {[]string{"...x..", "...x.."}, Ask{Quantity: 5}, CodeOK, 3,
 			[]string{"OOOx..", "OO.x.."}},
 		"near": {[]string{"..xx..", "xxxxxx"}, Ask{Quantity: 4}, CodeOK, 4,
 			[]string{"OOxxOO", "xxxxxx"}},
-		"nobody alone": {[]string{"..xx.x", "xxxx.x"}, Ask{Quantity: 4}, CodeNotTogether, 0, nil},
-		"scattered when asked": {[]string{"..xx.x", "xxxx.x"}, Ask{Quantity: 4, Together: TogetherAny}, CodeOK, 5,
+		"no isolated seat": {[]string{"..xx.x", "xxxx.x"}, Ask{Quantity: 4}, CodeNotTogether, 0, nil},
+		"scattered with TogetherAny": {[]string{"..xx.x", "xxxx.x"}, Ask{Quantity: 4, Together: TogetherAny}, CodeOK, 5,
 			[]string{"OOxxOx", "xxxxOx"}},
-		"together or not at all": {[]string{"..xx..", "..xx.."},
+		"TogetherRequired rejects": {[]string{"..xx..", "..xx.."},
 			Ask{Quantity: 4, Together: TogetherRequired}, CodeNotTogether, 0, nil},
-		"a category": {[]string{"......", "..bbbb"}, Ask{Quantity: 2, Categories: 2}, CodeOK, 1,
+		"category filter": {[]string{"......", "..bbbb"}, Ask{Quantity: 2, Categories: 2}, CodeOK, 1,
 			[]string{"......", "..OObb"}},
-		"not a wheelchair place": {[]string{"xxwcx."}, Ask{Quantity: 1}, CodeOK, 1, []string{"xxwcxO"}},
-		"a companion seat last": {[]string{"xxwcxx"}, Ask{Quantity: 1, Together: TogetherAny},
+		"skips accessible seats": {[]string{"xxwcx."}, Ask{Quantity: 1}, CodeOK, 1, []string{"xxwcxO"}},
+		"companion seat as a fallback": {[]string{"xxwcxx"}, Ask{Quantity: 1, Together: TogetherAny},
 			CodeOK, 1, []string{"xxwOxx"}},
-		"no companion seat before":    {[]string{"xxwcxx"}, Ask{Quantity: 1}, CodeAllHeld, 0, nil},
-		"no wheelchair place unasked": {[]string{"xxwxxx"}, Ask{Quantity: 1}, CodeAllHeld, 0, nil},
+		"companion needs TogetherAny":   {[]string{"xxwcxx"}, Ask{Quantity: 1}, CodeAllHeld, 0, nil},
+		"accessible seat not requested": {[]string{"xxwxxx"}, Ask{Quantity: 1}, CodeAllHeld, 0, nil},
 		"with companion": {[]string{"..wc.", "....."}, Ask{Quantity: 2, Accessible: 1}, CodeOK, 1,
 			[]string{"..OO.", "....."}},
-		"with more than the companion": {[]string{"..wc.."}, Ask{Quantity: 3, Accessible: 1},
+		"companion and another seat": {[]string{"..wc.."}, Ask{Quantity: 3, Accessible: 1},
 			CodeOK, 2, []string{".OOO.."}},
 		"two wheelchairs": {[]string{"wc..wc"}, Ask{Quantity: 4, Accessible: 2},
 			CodeOK, 4, []string{"OO..OO"}},
 		"too many wheelchairs": {[]string{"wc....", "......"},
 			Ask{Quantity: 2, Accessible: 2}, CodeAllHeld, 0, nil},
-		"a wheelchair and nobody near":    {[]string{"wxxxxx"}, Ask{Quantity: 2, Accessible: 1}, CodeAllHeld, 0, nil},
-		"all held":                        {[]string{"xx."}, Ask{Quantity: 2}, CodeAllHeld, 0, nil},
-		"nonsense: nobody":                {[]string{"..."}, Ask{}, CodeInvalid, 0, nil},
-		"nonsense: a crowd":               {[]string{"..."}, Ask{Quantity: QuantityMax + 1}, CodeInvalid, 0, nil},
-		"nonsense: types":                 {[]string{"..."}, Ask{Quantity: 2, Types: []int16{1}}, CodeInvalid, 0, nil},
-		"nonsense: all but one in wheels": {[]string{"..."}, Ask{Quantity: 1, Accessible: 2}, CodeInvalid, 0, nil},
+		"accessible, no second seat":   {[]string{"wxxxxx"}, Ask{Quantity: 2, Accessible: 1}, CodeAllHeld, 0, nil},
+		"all held":                     {[]string{"xx."}, Ask{Quantity: 2}, CodeAllHeld, 0, nil},
+		"invalid: zero quantity":       {[]string{"..."}, Ask{}, CodeInvalid, 0, nil},
+		"invalid: quantity too large":  {[]string{"..."}, Ask{Quantity: QuantityMax + 1}, CodeInvalid, 0, nil},
+		"invalid: too few types":       {[]string{"..."}, Ask{Quantity: 2, Types: []int16{1}}, CodeInvalid, 0, nil},
+		"invalid: too many accessible": {[]string{"..."}, Ask{Quantity: 1, Accessible: 2}, CodeInvalid, 0, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -149,7 +149,7 @@ func TestBestAvailableStrategies(t *testing.T) {
 			if answer.Code != c.code || answer.Rung != c.rung {
 				t.Errorf("code %d rung %d, want %d %d", answer.Code, answer.Rung, c.code, c.rung)
 			}
-			got := drawn(c.rows, answer.Hold)
+			got := markSeats(c.rows, answer.Hold)
 			if c.want != nil && strings.Join(got, "\n") != strings.Join(c.want, "\n") {
 				t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(c.want, "\n"))
 			}
@@ -174,29 +174,29 @@ func TestNamedSeats(t *testing.T) {
 		alternatives int
 		want         []string
 	}{
-		"free":                       {[]string{"...."}, Ask{Seats: seats(2, 1)}, CodeOK, false, 0, []string{".OO."}},
-		"a wheelchair place by name": {[]string{"..w."}, Ask{Seats: seats(2)}, CodeOK, false, 0, []string{"..O."}},
-		"gone":                       {[]string{".x.."}, Ask{Seats: seats(1, 2)}, CodeSeatTaken, false, 2, nil},
-		"gone, beside": {[]string{".x..", "...."}, Ask{Seats: seats(1, 2), Nearest: true}, CodeOK, true,
+		"free":            {[]string{"...."}, Ask{Seats: seats(2, 1)}, CodeOK, false, 0, []string{".OO."}},
+		"accessible seat": {[]string{"..w."}, Ask{Seats: seats(2)}, CodeOK, false, 0, []string{"..O."}},
+		"taken":           {[]string{".x.."}, Ask{Seats: seats(1, 2)}, CodeSeatTaken, false, 2, nil},
+		"taken, same row": {[]string{".x..", "...."}, Ask{Seats: seats(1, 2), Nearest: true}, CodeOK, true,
 			0, []string{".xOO", "...."}},
-		"gone, in the next row": {[]string{"xxxx", "...."}, Ask{Seats: seats(0, 1), Nearest: true}, CodeOK, true,
+		"taken, next row": {[]string{"xxxx", "...."}, Ask{Seats: seats(0, 1), Nearest: true}, CodeOK, true,
 			0, []string{"xxxx", "..OO"}},
-		"gone, not another category": {[]string{"x...", "bbbb"}, Ask{Seats: seats(4), Nearest: true}, CodeOK, false,
+		"free in another category": {[]string{"x...", "bbbb"}, Ask{Seats: seats(4), Nearest: true}, CodeOK, false,
 			0, []string{"x...", "Obbb"}},
-		"all of the category gone": {[]string{"xxxx", "bbbb"}, Ask{Seats: seats(0), Nearest: true},
+		"whole category taken": {[]string{"xxxx", "bbbb"}, Ask{Seats: seats(0), Nearest: true},
 			CodeSeatTaken, false, 0, nil},
-		"two categories, one gone": {[]string{"..xX", "bbbb"}, Ask{Seats: seats(3, 1), Nearest: true}, CodeOK, true,
+		"two categories, one taken": {[]string{"..xX", "bbbb"}, Ask{Seats: seats(3, 1), Nearest: true}, CodeOK, true,
 			0, []string{".OxX", "Obbb"}},
-		"wheelchair place gone": {[]string{"x..w"}, Ask{Seats: seats(3), Nearest: true}, CodeOK,
+		"accessible seat with Nearest": {[]string{"x..w"}, Ask{Seats: seats(3), Nearest: true}, CodeOK,
 			false, 0, []string{"x..O"}},
-		"leaves a single": {[]string{"...."}, Ask{Seats: seats(1, 2), Orphans: OrphansNever},
+		"orphan rejected": {[]string{"...."}, Ask{Seats: seats(1, 2), Orphans: OrphansNever},
 			CodeWouldOrphan, false, 2, nil},
-		"leaves a single, allowed": {[]string{"...."}, Ask{Seats: seats(1, 2)}, CodeOK, false, 0, []string{".OO."}},
-		"unknown":                  {[]string{"...."}, Ask{Seats: seats(4)}, CodeUnknownSeat, false, 0, nil},
-		"twice":                    {[]string{"...."}, Ask{Seats: seats(1, 1)}, CodeInvalid, false, 0, nil},
+		"orphan allowed": {[]string{"...."}, Ask{Seats: seats(1, 2)}, CodeOK, false, 0, []string{".OO."}},
+		"unknown":        {[]string{"...."}, Ask{Seats: seats(4)}, CodeUnknownSeat, false, 0, nil},
+		"twice":          {[]string{"...."}, Ask{Seats: seats(1, 1)}, CodeInvalid, false, 0, nil},
 		"of another segment": {[]string{"...."}, Ask{Seats: []SeatAsk{{Seat: NewSeatID(testSegment+1, 0)}}},
 			CodeUnknownSeat, false, 0, nil},
-		"named and a number as well": {[]string{"...."}, Ask{Seats: seats(1), Quantity: 1}, CodeInvalid, false, 0, nil},
+		"both seats and quantity": {[]string{"...."}, Ask{Seats: seats(1), Quantity: 1}, CodeInvalid, false, 0, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -205,7 +205,7 @@ func TestNamedSeats(t *testing.T) {
 			if answer.Code != c.code || answer.Substituted != c.substituted || len(answer.Alternatives) != c.alternatives {
 				t.Errorf("answer %+v", answer)
 			}
-			got := drawn(c.rows, answer.Hold)
+			got := markSeats(c.rows, answer.Hold)
 			if c.want != nil && strings.Join(got, "\n") != strings.Join(c.want, "\n") {
 				t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(c.want, "\n"))
 			}

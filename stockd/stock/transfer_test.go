@@ -22,24 +22,24 @@ func (mc *machine) Grant(t *rapid.T) {
 	}
 	want := op(KindGrantOut)
 	if n == 0 {
-		want = memory(CodeAllHeld)
+		want = rejection(CodeAllHeld)
 	}
 	if rapid.Bool().Draw(t, "in") {
 		cmd.Kind, n, want = KindGrantIn, cmd.Ask.Quantity, op(KindGrantIn)
 		if n == 0 {
-			want = memory(CodeInvalid)
+			want = rejection(CodeInvalid)
 		}
 	}
 	if mc.layout != nil {
-		want = memory(CodeInvalid)
+		want = rejection(CodeInvalid)
 	}
 	effect := mc.s.Apply(cmd, mc.now)
-	mc.require(t, effect, want)
+	mc.checkEffect(t, effect, want)
 	if effect.Op == nil {
 		return
 	}
 	if o := effect.Op; o.Quantity != n || o.Other != cmd.Other || o.Hold != cmd.Hold || !o.Area || len(o.Moves) > 0 {
-		t.Fatalf("op %+v, want one of %d", o, n)
+		t.Fatalf("op = %+v, want a transfer of %d units", o, n)
 	}
 	if again := mc.s.Apply(cmd, mc.now); again.Answer.Code != CodeBusy {
 		t.Fatalf("retry of an in-flight transfer: %+v", again)
@@ -55,17 +55,18 @@ func (mc *machine) settleGrant(t *rapid.T, o *Op, outcome Outcome, answer Answer
 		mc.m.capacity += int(o.Quantity)
 	}
 	if (answer.Code == CodeOK) != (outcome == OutcomeApplied) || answer.Code == CodeOK && answer.Granted != o.Quantity {
-		t.Fatalf("outcome %d of a grant of %d was answered %+v", outcome, o.Quantity, answer)
+		t.Fatalf("outcome %d of a transfer of %d units settled as %+v", outcome, o.Quantity, answer)
 	}
 }
 
-// area is a state machine test for a sharded area, with a model of the ledger's capacities and pending transfers.
-type area struct {
-	opened     int32
+// areaMachine is a state machine test for a sharded area, with a model of the ledger's capacities and pending
+// transfers.
+type areaMachine struct {
+	total      int32
 	parts      []*Segment
 	capacity   []int32 // committed capacity per segment
-	untaken    map[uuid.UUID]Grant
-	taken      map[uuid.UUID]bool
+	sent       map[uuid.UUID]Grant
+	received   map[uuid.UUID]bool
 	inFlight   [][]*Op // per segment, in the order applied
 	holds      map[uuid.UUID]int
 	ids        int
@@ -73,37 +74,39 @@ type area struct {
 	violations []string // incorrect reports of in-flight transfers
 }
 
-func (a *area) id(kind byte) uuid.UUID { a.ids++; return testID(kind, a.ids) }
+func (a *areaMachine) id(kind byte) uuid.UUID { a.ids++; return testID(kind, a.ids) }
 
-func (a *area) draw(t *rapid.T) int { return rapid.IntRange(0, len(a.parts)-1).Draw(t, "segment") }
+func (a *areaMachine) draw(t *rapid.T) int {
+	return rapid.IntRange(0, len(a.parts)-1).Draw(t, "segment")
+}
 
 func isTransfer(o *Op) bool { return o.Kind == KindGrantOut || o.Kind == KindGrantIn }
 
-func (a *area) apply(i int, cmd Command) Answer {
+func (a *areaMachine) apply(i int, cmd Command) Answer {
 	cmd.Event, cmd.Segment = testEvent, SegmentNo(i+1)
 	effect := a.parts[i].Apply(cmd, 0)
 	if effect.Op != nil {
 		a.inFlight[i] = append(a.inFlight[i], effect.Op)
 	}
 	if effect.Op == nil && effect.Answer.Code == CodeAllHeld {
-		under := slices.ContainsFunc(a.inFlight[i], isTransfer)
-		if effect.Answer.Moving != under {
-			a.violations = append(a.violations, fmt.Sprintf("segment %d: moving %v, a grant is under way: %v", i+1,
-				effect.Answer.Moving, under))
+		transferring := slices.ContainsFunc(a.inFlight[i], isTransfer)
+		if effect.Answer.Moving != transferring {
+			a.violations = append(a.violations, fmt.Sprintf("segment %d: Moving = %v, want %v", i+1,
+				effect.Answer.Moving, transferring))
 		}
-		a.seen[fmt.Sprint("all held, moving ", under)]++
+		a.seen[fmt.Sprint("all held, moving ", transferring)]++
 	}
 	return effect.Answer
 }
 
-func (a *area) hold(t *rapid.T) {
+func (a *areaMachine) hold(t *rapid.T) {
 	i, id := a.draw(t), a.id('h')
 	a.holds[id] = i
 	a.apply(i, Command{Kind: KindHold, Hold: id, Ask: Ask{Quantity: int32(rapid.IntRange(1, 6).Draw(t, "party"))},
 		TTL: testTTL, MaxTTL: testTTL})
 }
 
-func (a *area) release(t *rapid.T) {
+func (a *areaMachine) release(t *rapid.T) {
 	ids := slices.SortedFunc(maps.Keys(a.holds), func(x, y uuid.UUID) int { return slices.Compare(x[:], y[:]) })
 	if len(ids) == 0 {
 		t.Skip("no holds")
@@ -113,33 +116,33 @@ func (a *area) release(t *rapid.T) {
 }
 
 // balance starts the transfer that Balance proposes, based on possibly stale counts.
-func (a *area) balance(t *rapid.T) {
+func (a *areaMachine) balance(t *rapid.T) {
 	i := a.draw(t)
 	var shares []Share
 	for _, s := range a.parts {
 		shares = append(shares, Share{s.no, max(0, s.Counts().Free+int32(rapid.IntRange(-2, 2).Draw(t, "stale")))})
 	}
-	if g, ok := Balance(a.parts[i].no, shares, a.opened); ok {
+	if g, ok := Balance(a.parts[i].no, shares, a.total); ok {
 		a.apply(int(g.From)-1, Command{Kind: KindGrantOut, Hold: a.id('g'), Other: g.To, Ask: Ask{Quantity: g.Quantity}})
 	}
 }
 
-// take receives a random transfer, which may be a duplicate.
-func (a *area) take(t *rapid.T) {
-	ids := slices.SortedFunc(maps.Keys(a.untaken), func(x, y uuid.UUID) int { return slices.Compare(x[:], y[:]) })
+// receive applies a random sent transfer to its target, possibly as a duplicate.
+func (a *areaMachine) receive(t *rapid.T) {
+	ids := slices.SortedFunc(maps.Keys(a.sent), func(x, y uuid.UUID) int { return slices.Compare(x[:], y[:]) })
 	if len(ids) == 0 {
 		t.Skip("no grants")
 	}
 	id := rapid.SampledFrom(ids).Draw(t, "grant")
-	g := a.untaken[id]
+	g := a.sent[id]
 	a.apply(int(g.To)-1, Command{Kind: KindGrantIn, Hold: id, Other: g.From, Ask: Ask{Quantity: g.Quantity}})
 }
 
 // settle commits or rejects a segment's oldest operation.
-func (a *area) settle(t *rapid.T) {
+func (a *areaMachine) settle(t *rapid.T) {
 	i := a.draw(t)
 	if len(a.inFlight[i]) == 0 {
-		t.Skip("nothing under way")
+		t.Skip("nothing in flight")
 	}
 	o := a.inFlight[i][0]
 	a.inFlight[i] = a.inFlight[i][1:]
@@ -149,21 +152,21 @@ func (a *area) settle(t *rapid.T) {
 		outcome = OutcomeFenced
 	case o.Kind == KindGrantOut:
 		a.capacity[i] -= o.Quantity
-		a.untaken[o.Hold] = Grant{SegmentNo(i + 1), o.Other, o.Quantity}
-	case o.Kind == KindGrantIn && a.taken[o.Hold]:
+		a.sent[o.Hold] = Grant{SegmentNo(i + 1), o.Other, o.Quantity}
+	case o.Kind == KindGrantIn && a.received[o.Hold]:
 		outcome = OutcomeGrantGone
 	case o.Kind == KindGrantIn:
 		a.capacity[i] += o.Quantity
-		a.taken[o.Hold] = true
+		a.received[o.Hold] = true
 	}
 	a.seen[fmt.Sprint(o.Kind, " ", outcome)]++
 	a.parts[i].Settle(o, outcome, 0)
 }
 
 // crashOwner discards a segment's in-flight operations and reloads it without holds.
-func (a *area) crashOwner(t *rapid.T) {
+func (a *areaMachine) crashOwner(t *rapid.T) {
 	if rapid.IntRange(0, 7).Draw(t, "really") > 0 {
-		t.Skip("not now")
+		t.Skip("crash skipped")
 	}
 	i := a.draw(t)
 	a.inFlight[i] = nil
@@ -171,33 +174,33 @@ func (a *area) crashOwner(t *rapid.T) {
 	maps.DeleteFunc(a.holds, func(_ uuid.UUID, at int) bool { return at == i })
 }
 
-func (a *area) check(t *rapid.T) {
+func (a *areaMachine) check(t *rapid.T) {
 	if len(a.violations) > 0 {
 		t.Fatal(a.violations)
 	}
-	var sum, under int32
+	var sum, inTransit int32
 	for i, s := range a.parts {
 		if err := s.Check(); err != nil {
 			t.Fatal(err)
 		}
 		sum += a.capacity[i]
-		given := int32(0)
+		sending := int32(0)
 		for _, o := range a.inFlight[i] {
 			if o.Kind == KindGrantOut {
-				given += o.Quantity
+				sending += o.Quantity
 			}
 		}
-		if got := s.Counts().Capacity; got+given != a.capacity[i] {
-			t.Fatalf("segment %d has %d and gives %d, the ledger has %d", i+1, got, given, a.capacity[i])
+		if got := s.Counts().Capacity; got+sending != a.capacity[i] {
+			t.Fatalf("segment %d: capacity %d + outgoing %d, want %d as in the ledger", i+1, got, sending, a.capacity[i])
 		}
 	}
-	for id, g := range a.untaken {
-		if !a.taken[id] {
-			under += g.Quantity
+	for id, g := range a.sent {
+		if !a.received[id] {
+			inTransit += g.Quantity
 		}
 	}
-	if sum+under != a.opened {
-		t.Fatalf("capacities %v and %d under way make %d, not %d", a.capacity, under, sum+under, a.opened)
+	if sum+inTransit != a.total {
+		t.Fatalf("capacities %v + %d in transit = %d, want %d", a.capacity, inTransit, sum+inTransit, a.total)
 	}
 }
 
@@ -209,7 +212,7 @@ func TestCapacityIsConservedOverSegments(t *testing.T) {
 	seen := map[string]int{}
 	rapid.Check(t, func(t *rapid.T) {
 		opened := int32(rapid.IntRange(2, 200).Draw(t, "opened"))
-		a := &area{opened: opened, untaken: map[uuid.UUID]Grant{}, taken: map[uuid.UUID]bool{},
+		a := &areaMachine{total: opened, sent: map[uuid.UUID]Grant{}, received: map[uuid.UUID]bool{},
 			holds: map[uuid.UUID]int{}, seen: seen}
 		a.capacity = SplitArea(opened, max(1, opened/int32(rapid.IntRange(2, 5).Draw(t, "segments"))))
 		for i, n := range a.capacity {
@@ -218,13 +221,13 @@ func TestCapacityIsConservedOverSegments(t *testing.T) {
 		a.inFlight = make([][]*Op, len(a.parts))
 		t.Repeat(map[string]func(*rapid.T){
 			"": a.check, "hold": a.hold, "hold more": a.hold, "release": a.release, "balance": a.balance,
-			"balance more": a.balance, "take": a.take,
+			"balance more": a.balance, "take": a.receive,
 			"settle": a.settle, "settle more": a.settle, "settle yet more": a.settle, "lose": a.crashOwner,
 		})
 	})
 	for _, must := range []string{"1 0", "9 0", "9 99", "10 0", "10 50", "10 99"} {
 		if seen[must] == 0 {
-			t.Errorf("%q was never seen: %v", must, seen)
+			t.Errorf("case %q not covered; covered: %v", must, seen)
 		}
 	}
 }
@@ -232,15 +235,15 @@ func TestCapacityIsConservedOverSegments(t *testing.T) {
 func TestSplitArea(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
-		capacity, most int32
-		want           []int32
+		capacity, limit int32
+		want            []int32
 	}{
 		{1500, 0, []int32{1500}}, {512, 512, []int32{512}}, {1500, 512, []int32{500, 500, 500}},
 		{7, 3, []int32{3, 2, 2}}, {1, 1, []int32{1}},
 		{100_000, 512, slices.Repeat([]int32{6250}, SharesMax)},
 	} {
-		if got := SplitArea(c.capacity, c.most); !slices.Equal(got, c.want) {
-			t.Errorf("%d places by %d: %v, want %v", c.capacity, c.most, got, c.want)
+		if got := SplitArea(c.capacity, c.limit); !slices.Equal(got, c.want) {
+			t.Errorf("SplitArea(%d, %d) = %v, want %v", c.capacity, c.limit, got, c.want)
 		}
 	}
 }
@@ -261,14 +264,14 @@ func TestBalance(t *testing.T) {
 		ok     bool
 	}{
 		{"even", 2, shares(500, 500, 500), Grant{}, false},
-		{"low asks the richest", 2, shares(500, 40, 700), Grant{3, 2, 0}, true},
-		{"the home asks too", 1, shares(10, 400, 700), Grant{3, 1, 0}, true},
-		{"the others leave it alone", 3, shares(10, 400, 700), Grant{}, false},
-		{"in between nothing is done", 3, shares(150, 150, 0), Grant{}, false},
-		{"in the tail all goes home", 3, shares(10, 20, 30), Grant{3, 1, All}, true},
-		{"the home keeps it", 1, shares(10, 20, 30), Grant{}, false},
+		{"low segment draws from the fullest", 2, shares(500, 40, 700), Grant{3, 2, 0}, true},
+		{"low primary draws from the fullest", 1, shares(10, 400, 700), Grant{3, 1, 0}, true},
+		{"only the low segment acts", 3, shares(10, 400, 700), Grant{}, false},
+		{"no transfer between thresholds", 3, shares(150, 150, 0), Grant{}, false},
+		{"last units go to the primary", 3, shares(10, 20, 30), Grant{3, 1, All}, true},
+		{"primary keeps the last units", 1, shares(10, 20, 30), Grant{}, false},
 		{"nothing to forward", 2, shares(10, 0, 30), Grant{}, false},
-		{"nothing at all", 2, shares(0, 0, 0), Grant{}, false},
+		{"no free units", 2, shares(0, 0, 0), Grant{}, false},
 	} {
 		if got, ok := Balance(c.self, c.shares, 1500); ok != c.ok || ok && got != c.want {
 			t.Errorf("%s: %+v, %v, want %+v, %v", c.name, got, ok, c.want, c.ok)
@@ -279,13 +282,13 @@ func TestBalance(t *testing.T) {
 // A secondary segment cannot report "sold out", because other segments may still have units.
 func TestOnlyPrimarySegmentReportsSoldOut(t *testing.T) {
 	t.Parallel()
-	wants := map[SegmentNo]expectation{testSegment: note(CodeSoldOut), testSegment - 1: memory(CodeAllHeld)}
+	wants := map[SegmentNo]expectation{testSegment: note(CodeSoldOut), testSegment - 1: rejection(CodeAllHeld)}
 	for home, want := range wants {
 		s := NewShare(testEvent, testSegment, home, 0) // all its capacity was transferred
 		effect := s.Apply(Command{Kind: KindHold, Event: testEvent, Segment: testSegment, Hold: testID('h', 1),
 			Ask: Ask{Quantity: 1}, TTL: 1}, 0)
 		if got := effect.Answer.Code; (effect.Op == nil) != (want.kind == 0) || effect.Op == nil && got != want.code {
-			t.Errorf("home %d: %+v", home, effect)
+			t.Errorf("primary segment %d: %+v", home, effect)
 		}
 		if effect.Op != nil {
 			if answer := s.Settle(effect.Op, OutcomeNotSold, 0); answer.Code != CodeAllHeld {
