@@ -10,7 +10,7 @@ import (
 // A segment of a past event is evicted once it has no active holds, and is reloaded on demand.
 func TestPastSegmentsAreEvictedAndReloaded(t *testing.T) {
 	t.Parallel()
-	w := started(t, 1)
+	w := newStartedWorld(t, 1)
 	n := w.owner(1)
 	hold := w.newHold(1, 2)
 	w.submit(n, hold)
@@ -33,7 +33,7 @@ func TestPastSegmentsAreEvictedAndReloaded(t *testing.T) {
 	}
 	w.run(w.now + 300*time.Millisecond)
 	if e := n.core.Engine(1, 1); e == nil || e.Counts().Held != 3 {
-		t.Errorf("three holds were asked for in a segment that was not in memory: %+v", n.core.Status())
+		t.Errorf("want 3 held seats in the reloaded segment; status %+v", n.core.Status())
 	}
 	check(t, w.checkQuiescent())
 }
@@ -41,10 +41,10 @@ func TestPastSegmentsAreEvictedAndReloaded(t *testing.T) {
 // The result of an earlier load is stale if the segment has since been loaded and evicted.
 func TestStaleSegmentLoadIsIgnored(t *testing.T) {
 	t.Parallel()
-	w := started(t, 1)
+	w := newStartedWorld(t, 1)
 	n := w.owner(1)
 	part := stock.PartitionOf(1, 1)
-	at := PartEpoch{part, n.on[part]}
+	at := PartEpoch{part, n.serving[part]}
 	w.run(w.now + 300*time.Millisecond)
 	w.deliver(n, Segments{})
 	old := w.ledger.load([]PartEpoch{at}, []SegmentRef{{1, 1, part}})

@@ -8,20 +8,20 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// claims records a core's claims, so that the test can respond to them.
-type claims struct {
-	core  *Core
-	mono  time.Duration
-	asked [][]stock.PartitionID
+// claimRecorder records a core's claims, so that the test can respond to them.
+type claimRecorder struct {
+	core   *Core
+	mono   time.Duration
+	claims [][]stock.PartitionID
 }
 
-func newClaims(t *testing.T, stocked ...stock.PartitionID) *claims {
+func newClaimRecorder(t *testing.T, stocked ...stock.PartitionID) *claimRecorder {
 	t.Helper()
 	core, err := New(Config{Node: "n1"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := &claims{core: core, mono: time.Second}
+	c := &claimRecorder{core: core, mono: time.Second}
 	refs := make([]SegmentRef, 0, len(stocked))
 	for i, p := range stocked {
 		refs = append(refs, SegmentRef{Event: 1, Segment: stock.SegmentNo(i + 1), Part: p})
@@ -33,17 +33,17 @@ func newClaims(t *testing.T, stocked ...stock.PartitionID) *claims {
 	return c
 }
 
-func (c *claims) step(in Input) {
+func (c *claimRecorder) step(in Input) {
 	for _, e := range c.core.Step(Now{c.mono, wallStart + c.mono.Milliseconds()}, in) {
 		if claim, ok := e.(ClaimParts); ok {
-			c.asked = append(c.asked, claim.Parts)
+			c.claims = append(c.claims, claim.Parts)
 		}
 	}
 }
 
 // denyLast responds to the last claim without granting any partition.
-func (c *claims) denyLast() {
-	c.step(Claimed{Session: 1, Asked: c.asked[len(c.asked)-1]})
+func (c *claimRecorder) denyLast() {
+	c.step(Claimed{Session: 1, Asked: c.claims[len(c.claims)-1]})
 	c.step(Tick{})
 }
 
@@ -51,40 +51,40 @@ func (c *claims) denyLast() {
 // event or waiting room.
 func TestClaimSkipsBusyPartition(t *testing.T) {
 	t.Parallel()
-	c := newClaims(t, 7, 9)
-	if len(c.asked) != 1 || !slices.Equal(c.asked[0], []stock.PartitionID{7, 9}) {
-		t.Fatalf("asked first for %v", c.asked)
+	c := newClaimRecorder(t, 7, 9)
+	if len(c.claims) != 1 || !slices.Equal(c.claims[0], []stock.PartitionID{7, 9}) {
+		t.Fatalf("claims = %v, want one for partitions 7 and 9", c.claims)
 	}
 	c.denyLast()
-	if len(c.asked) != 1 {
-		t.Fatalf("empty partitions were claimed without waiting for those with stock: %d claims", len(c.asked))
+	if len(c.claims) != 1 {
+		t.Fatalf("empty partitions were claimed without waiting for those with stock: %d claims", len(c.claims))
 	}
 	for range 20 {
 		c.mono += 100 * time.Millisecond
 		c.step(Tick{})
-		if len(c.asked[len(c.asked)-1]) > 2 {
+		if len(c.claims[len(c.claims)-1]) > 2 {
 			break
 		}
 		c.denyLast()
 	}
-	if len(c.asked[len(c.asked)-1]) != stock.Partitions-2 || c.mono < 2*time.Second {
-		t.Fatalf("%d claims after a denied one, the last for %d partitions", len(c.asked), len(c.asked[len(c.asked)-1]))
+	if len(c.claims[len(c.claims)-1]) != stock.Partitions-2 || c.mono < 2*time.Second {
+		t.Fatalf("%d claims after a denied one, the last for %d partitions", len(c.claims), len(c.claims[len(c.claims)-1]))
 	}
 	c.denyLast()
 	c.mono += time.Second
 	c.step(Tick{})
-	if last := c.asked[len(c.asked)-1]; !slices.Equal(last, []stock.PartitionID{7, 9}) {
-		t.Errorf("after a while asked for %d partitions: %v", len(last), last[:min(5, len(last))])
+	if last := c.claims[len(c.claims)-1]; !slices.Equal(last, []stock.PartitionID{7, 9}) {
+		t.Errorf("retry claimed %d partitions (%v), want 7 and 9", len(last), last[:min(5, len(last))])
 	}
 }
 
 // A release notification can arrive before the response to an earlier, unsuccessful claim.
 func TestReleaseDuringAClaimIsNotForgotten(t *testing.T) {
 	t.Parallel()
-	c := newClaims(t, 7, 9)
+	c := newClaimRecorder(t, 7, 9)
 	c.step(Nudged{[]stock.PartitionID{9, stock.Partitions}})
 	c.denyLast()
-	if last := c.asked[len(c.asked)-1]; !slices.Equal(last, []stock.PartitionID{9}) {
-		t.Errorf("after the release asked for %d partitions: %v", len(last), last[:min(5, len(last))])
+	if last := c.claims[len(c.claims)-1]; !slices.Equal(last, []stock.PartitionID{9}) {
+		t.Errorf("claimed %d partitions (%v) after the release, want only 9", len(last), last[:min(5, len(last))])
 	}
 }

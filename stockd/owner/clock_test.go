@@ -13,17 +13,17 @@ func TestClockErrorIsBounded(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		zero := time.Unix(1_700_000_000, 0) // ledger time at monotonic time 0
-		c := Clock{base: zero.Add(time.Duration(rapid.Int64Range(-1e12, 1e12).Draw(t, "this machine is wrong by")))}
+		c := Clock{base: zero.Add(time.Duration(rapid.Int64Range(-1e12, 1e12).Draw(t, "local clock offset")))}
 		var mono time.Duration
 		var last time.Time
 		for range rapid.IntRange(1, 30).Draw(t, "readings") {
 			trip := time.Duration(rapid.Int64Range(1e5, 3e9).Draw(t, "round trip"))
-			answered := time.Duration(rapid.Int64Range(0, int64(trip)).Draw(t, "answered after"))
-			c.Reading(mono, mono+trip, zero.Add(mono+answered))
+			readAfter := time.Duration(rapid.Int64Range(0, int64(trip)).Draw(t, "request latency"))
+			c.Reading(mono, mono+trip, zero.Add(mono+readAfter))
 			mono += trip
 			got := c.At(mono)
 			if off := got.Sub(zero.Add(mono)); off.Abs() > c.Error(mono) && !got.Equal(last) {
-				t.Fatalf("the clock is off by %v, the reading allows %v", off, c.Error(mono))
+				t.Fatalf("clock error = %v, want at most %v", off, c.Error(mono))
 			}
 			if got.Before(last) {
 				t.Fatalf("the clock went back by %v", last.Sub(got))
@@ -48,11 +48,11 @@ func TestClockFollowsAStep(t *testing.T) {
 		t.Errorf("a slow reading moved the clock by %v", moved)
 	}
 	if got := c.At(3 * time.Second); got.Sub(zero.Add(3*time.Second)).Abs() > time.Millisecond {
-		t.Errorf("after a slow reading the clock says %v", got)
+		t.Errorf("At = %v after a slow reading, want it unaffected", got)
 	}
 	ahead := zero.Add(30 * time.Second)
 	c.Reading(3*time.Second, 3*time.Second+400*time.Millisecond, ahead.Add(3*time.Second+200*time.Millisecond))
 	if got := c.At(4 * time.Second); got.Sub(ahead.Add(4*time.Second)).Abs() > time.Millisecond {
-		t.Errorf("after the ledger's clock was set the clock says %v, want %v", got, ahead.Add(4*time.Second))
+		t.Errorf("At = %v after a step of the ledger's clock, want %v", got, ahead.Add(4*time.Second))
 	}
 }

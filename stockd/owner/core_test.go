@@ -20,11 +20,11 @@ func check(t interface {
 	}
 }
 
-// started returns a world in which partition ownership has converged.
-func started(t *testing.T, nodes int) *world {
+// newStartedWorld returns a world in which partition ownership has converged.
+func newStartedWorld(t *testing.T, nodes int) *world {
 	t.Helper()
 	w := newWorld(1, nodes)
-	w.views()
+	w.broadcastView()
 	for _, n := range w.nodes {
 		w.deliver(n, Segments{w.ledger.segments})
 	}
@@ -35,7 +35,7 @@ func started(t *testing.T, nodes int) *world {
 
 func (w *world) owner(segment stock.SegmentNo) *simNode {
 	for _, n := range w.nodes {
-		if n.on[stock.PartitionOf(1, segment)] > 0 && !n.dead {
+		if n.serving[stock.PartitionOf(1, segment)] > 0 && !n.dead {
 			return n
 		}
 	}
@@ -44,7 +44,7 @@ func (w *world) owner(segment stock.SegmentNo) *simNode {
 
 func TestThreeNodesShareThePartitions(t *testing.T) {
 	t.Parallel()
-	w := started(t, 3)
+	w := newStartedWorld(t, 3)
 	for _, n := range w.nodes {
 		if s := n.core.Status(); !s.Balanced() || s.Serving < 1200 || s.Serving > 1503 {
 			t.Errorf("%s: %+v", n.id, s)
@@ -54,13 +54,13 @@ func TestThreeNodesShareThePartitions(t *testing.T) {
 
 func TestReplyWaitsForCommit(t *testing.T) {
 	t.Parallel()
-	w := started(t, 1)
-	w.slow = 50 * time.Millisecond
+	w := newStartedWorld(t, 1)
+	w.latency = 50 * time.Millisecond
 	w.submit(w.nodes[0], w.newHold(1, 2))
 	for w.codes[stock.CodeOK] == 0 {
 		w.run(w.now + time.Millisecond) // world.reply verifies the commit
 		if w.now > 6*time.Second {
-			t.Fatal("no answer")
+			t.Fatal("no reply within 3 s")
 		}
 	}
 	check(t, w.checkQuiescent())
@@ -68,7 +68,7 @@ func TestReplyWaitsForCommit(t *testing.T) {
 
 func TestCommandsForOneHoldAreSerialized(t *testing.T) {
 	t.Parallel()
-	w := started(t, 1)
+	w := newStartedWorld(t, 1)
 	hold := w.newHold(1, 2)
 	w.submit(w.nodes[0], hold)
 	w.submit(w.nodes[0], w.change(stock.KindExtend, hold))
@@ -77,14 +77,14 @@ func TestCommandsForOneHoldAreSerialized(t *testing.T) {
 	w.submit(w.nodes[0], w.change(stock.KindExtend, hold))
 	w.run(w.now + time.Second)
 	if w.codes[stock.CodeOK] != 3 || w.codes[stock.CodeReplay] != 1 || w.codes[stock.CodeNoHold] != 1 {
-		t.Errorf("answers by code: %v, problems %v", w.codes, w.replies)
+		t.Errorf("codes %v, problems %v, want 3 OK, 1 replay and 1 no-hold", w.codes, w.replies)
 	}
 	check(t, w.checkQuiescent())
 }
 
 func TestBatchWithUnknownOutcomeIsResent(t *testing.T) {
 	t.Parallel()
-	w := started(t, 1)
+	w := newStartedWorld(t, 1)
 	w.loseFlush = 0.8
 	for range 30 {
 		w.submit(w.nodes[0], w.newHold(1+stock.SegmentNo(w.order%6), 1))
@@ -100,7 +100,7 @@ func TestBatchWithUnknownOutcomeIsResent(t *testing.T) {
 
 func TestFencedBatchIsNotAcknowledged(t *testing.T) {
 	t.Parallel()
-	w := started(t, 2)
+	w := newStartedWorld(t, 2)
 	n := w.owner(1)
 	part := stock.PartitionOf(1, 1)
 	// Another node takes the partition while a batch is in flight.
@@ -110,46 +110,46 @@ func TestFencedBatchIsNotAcknowledged(t *testing.T) {
 	row.epoch++
 	w.run(w.now + 400*time.Millisecond)
 	if w.fencedSeen == 0 || w.codes[stock.CodeOK] != 0 {
-		t.Fatalf("fenced %d, answers %v", w.fencedSeen, w.codes)
+		t.Fatalf("%d fenced, codes %v, want a fenced batch and no CodeOK", w.fencedSeen, w.codes)
 	}
 	w.run(w.now + 4*time.Second) // the other node's session expires
 	if w.codes[stock.CodeOK] != 1 {
-		t.Errorf("answers %v, problems %v", w.codes, w.replies)
+		t.Errorf("codes %v, problems %v, want one CodeOK", w.codes, w.replies)
 	}
 	check(t, w.checkQuiescent())
 }
 
 func TestRecoveryAfterLedgerOutage(t *testing.T) {
 	t.Parallel()
-	w := started(t, 2)
+	w := newStartedWorld(t, 2)
 	w.ledgerDown = true
 	for range 20 {
 		w.submit(w.owner(1), w.newHold(1, 1))
 		w.run(w.now + 250*time.Millisecond)
 	}
 	if w.codes[stock.CodeOK] != 0 || w.replies[ProblemLedgerAway] == 0 {
-		t.Fatalf("while away: answers %v, problems %v", w.codes, w.replies)
+		t.Fatalf("during the outage: codes %v, problems %v, want ProblemLedgerAway and no CodeOK", w.codes, w.replies)
 	}
 	w.ledgerDown = false
 	w.run(w.now + 2*time.Second)
 	w.submit(w.owner(1), w.newHold(1, 1))
 	w.run(w.now + time.Second)
 	if w.codes[stock.CodeOK] == 0 {
-		t.Errorf("after: answers %v, problems %v", w.codes, w.replies)
+		t.Errorf("after the outage: codes %v, problems %v, want CodeOK", w.codes, w.replies)
 	}
 	check(t, w.checkQuiescent())
 }
 
 func TestQueueIsBounded(t *testing.T) {
 	t.Parallel()
-	w := started(t, 1)
+	w := newStartedWorld(t, 1)
 	w.ledgerDown = true
 	w.run(w.now + 4*time.Second)
 	for range 300 {
 		w.submit(w.nodes[0], w.newHold(1, 1))
 	}
 	if n := w.replies[ProblemLedgerAway]; n != 300-256 {
-		t.Errorf("%d requests were refused at once, want %d", n, 300-256)
+		t.Errorf("%d requests were rejected immediately, want %d", n, 300-256)
 	}
 	w.ledgerDown = false
 	w.run(w.now + 5*time.Second)
@@ -159,7 +159,7 @@ func TestQueueIsBounded(t *testing.T) {
 // A handover records the remaining TTL only for holds whose deadline differs from the ledger's.
 func TestHandoverPreservesHoldTTLs(t *testing.T) {
 	t.Parallel()
-	w := started(t, 2)
+	w := newStartedWorld(t, 2)
 	n := w.owner(1)
 	hold := w.newHold(1, 2)
 	hold.TTL, hold.MaxTTL = 60_000, 60_000
@@ -170,7 +170,7 @@ func TestHandoverPreservesHoldTTLs(t *testing.T) {
 	if !n.done {
 		t.Fatalf("not stopped: %+v", n.core.Status())
 	}
-	w.views()
+	w.broadcastView()
 	w.run(w.now + time.Second)
 	h := w.ledger.holds[hold.Hold]
 	if h.remaining != -1 {
@@ -178,24 +178,24 @@ func TestHandoverPreservesHoldTTLs(t *testing.T) {
 	}
 	other := w.owner(1)
 	if _, stale, ok := other.core.Hold(hold.Hold); other == n || !ok || stale {
-		t.Errorf("the hold is not at its new owner: %v %v", ok, stale)
+		t.Errorf("Hold on the new owner: found = %v, stale = %v, want true, false", ok, stale)
 	}
 	check(t, w.checkQuiescent())
 	w.deliver(other, Drain{}) // this owner has rearmed the hold
 	w.run(w.now + 100*time.Millisecond)
 	if h.remaining < 0 || h.remaining > 2000 {
-		t.Errorf("the hold was handed over with %d ms", h.remaining)
+		t.Errorf("remaining TTL after the second handover = %d ms, want 0 to 2000", h.remaining)
 	}
 }
 
 // Clients wait for partitions with stock, so these must not queue behind thousands of empty ones.
 func TestHandoverReleasesStockFirst(t *testing.T) {
 	t.Parallel()
-	w := started(t, 2)
+	w := newStartedWorld(t, 2)
 	n := w.owner(1)
 	stocked := 0
 	for _, ref := range w.ledger.segments {
-		if n.on[ref.Part] > 0 {
+		if n.serving[ref.Part] > 0 {
 			stocked++
 		}
 	}
@@ -211,7 +211,7 @@ func TestHandoverReleasesStockFirst(t *testing.T) {
 	step(Drain{})
 	step(Tick{})
 	if len(releases) != 1 {
-		t.Fatalf("%d releases before those with stock are done", len(releases))
+		t.Fatalf("got %d releases before the first completed, want 1", len(releases))
 	}
 	var done Released
 	for _, p := range releases[0].Parts {
@@ -219,7 +219,7 @@ func TestHandoverReleasesStockFirst(t *testing.T) {
 	}
 	step(done)
 	if len(releases) < 2 {
-		t.Fatal("the others are not released")
+		t.Fatal("the empty partitions were not released")
 	}
 	for _, p := range releases[0].Parts {
 		if !slices.ContainsFunc(w.ledger.segments, func(ref SegmentRef) bool { return ref.Part == p.Part }) {
@@ -233,40 +233,40 @@ func TestHandoverReleasesStockFirst(t *testing.T) {
 
 func TestFailoverWithinSessionTTL(t *testing.T) {
 	t.Parallel()
-	w := started(t, 3)
+	w := newStartedWorld(t, 3)
 	n := w.owner(1)
 	hold := w.newHold(1, 3)
 	hold.TTL, hold.MaxTTL = 60_000, 60_000
 	w.submit(n, hold)
 	w.run(w.now + time.Second)
 	n.dead = true
-	w.views()
+	w.broadcastView()
 	w.run(w.now + 3500*time.Millisecond)
 	if _, _, ok := w.owner(1).core.Hold(hold.Hold); !ok {
-		t.Error("the hold did not survive")
+		t.Error("the hold was lost in the failover")
 	}
 	check(t, w.checkQuiescent())
 }
 
 func TestRestartReclaimsPartitionsImmediately(t *testing.T) {
 	t.Parallel()
-	w := started(t, 1)
+	w := newStartedWorld(t, 1)
 	w.nodes[0].dead = true
 	again := w.boot("n0")
-	w.views()
+	w.broadcastView()
 	w.run(w.now + 200*time.Millisecond)
 	if s := again.core.Status(); s.Serving != stock.Partitions {
-		t.Errorf("%d partitions after 200 ms", s.Serving)
+		t.Errorf("serving %d partitions after 200 ms, want all", s.Serving)
 	}
 	check(t, w.checkQuiescent())
 }
 
 func TestRolledBackOperationsAreRetriedSeparately(t *testing.T) {
 	t.Parallel()
-	w := started(t, 1)
+	w := newStartedWorld(t, 1)
 	n := w.nodes[0]
 	poison := w.newHold(1, 1)
-	w.refuses = func(b *Batch) bool {
+	w.rejectBatch = func(b *Batch) bool {
 		return slices.ContainsFunc(b.Works, func(work Work) bool {
 			return slices.ContainsFunc(work.Ops, func(op *stock.Op) bool { return op.Hold == poison.Hold })
 		})
@@ -276,7 +276,7 @@ func TestRolledBackOperationsAreRetriedSeparately(t *testing.T) {
 	w.submit(n, w.newHold(1, 2))
 	w.run(w.now + 1400*time.Millisecond)
 	if w.codes[stock.CodeOK] != 2 || w.replies[ProblemFailed] != 1 {
-		t.Errorf("answers %v, problems %v, %v", w.codes, w.replies, w.problems)
+		t.Errorf("codes %v, problems %v, alarms %v, want 2 CodeOK and 1 ProblemFailed", w.codes, w.replies, w.problems)
 	}
 	if len(w.problems) != 2 {
 		t.Errorf("alarms: %v", w.problems)
@@ -287,7 +287,7 @@ func TestRolledBackOperationsAreRetriedSeparately(t *testing.T) {
 
 func TestNewSegmentsAreLoadedIntoOwnedPartitions(t *testing.T) {
 	t.Parallel()
-	w := started(t, 1)
+	w := newStartedWorld(t, 1)
 	ref := SegmentRef{Event: 2, Segment: 9, Part: stock.PartitionOf(2, 9)}
 	w.ledger.segments = append(w.ledger.segments, ref)
 	w.deliver(w.nodes[0], Segments{w.ledger.segments})
@@ -302,7 +302,7 @@ func TestRandomFaultInjection(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		w := newWorld(rapid.Uint64().Draw(t, "seed"), 3)
-		w.views()
+		w.broadcastView()
 		for _, n := range w.nodes {
 			w.deliver(n, Segments{w.ledger.segments})
 		}
@@ -310,7 +310,7 @@ func TestRandomFaultInjection(t *testing.T) {
 		var holds []stock.Command
 		for range rapid.IntRange(20, 200).Draw(t, "steps") {
 			w.injectFault()
-			holds = w.load(holds)
+			holds = w.submitRandom(holds)
 			w.run(w.now + time.Duration(w.rng.IntN(60))*time.Millisecond)
 			check(t, w.checkInvariants())
 		}
@@ -339,7 +339,7 @@ func (w *world) injectFault() {
 	case 7: // incorrect membership view
 		w.deliver(n, View{[]string{n.id}})
 	case 8:
-		w.views()
+		w.broadcastView()
 	case 9:
 		w.reboot(n)
 	case 10:
@@ -349,9 +349,9 @@ func (w *world) injectFault() {
 			w.reboot(n)
 		}
 	case 12:
-		w.slow = time.Duration(1+w.rng.IntN(200)) * time.Millisecond
+		w.latency = time.Duration(1+w.rng.IntN(200)) * time.Millisecond
 	case 13:
-		w.slow = 2 * time.Millisecond
+		w.latency = 2 * time.Millisecond
 	case 14: // sessions expire early in the ledger
 		for id := int64(1); id <= w.ledger.last; id++ {
 			if w.rng.IntN(2) == 0 {
@@ -366,12 +366,13 @@ func (w *world) reboot(n *simNode) {
 	if !n.dead {
 		n.dead = true
 		w.boot(n.id)
-		w.views()
+		w.broadcastView()
 	}
 }
 
-// load sends random commands to random nodes, including non-owners, which must reject them.
-func (w *world) load(holds []stock.Command) []stock.Command {
+// submitRandom sends random commands to owners and to random nodes, which must reject them unless they own the
+// partition. It returns holds with the new hold commands appended.
+func (w *world) submitRandom(holds []stock.Command) []stock.Command {
 	for range w.rng.IntN(6) {
 		n := w.nodes[w.rng.IntN(len(w.nodes))]
 		if len(holds) > 0 && w.rng.IntN(2) == 0 {
@@ -403,7 +404,7 @@ func (w *world) submitIfAlive(n *simNode, cmd stock.Command) {
 }
 
 func (w *world) heal() {
-	w.ledgerDown, w.loseFlush, w.slow = false, 0, 2*time.Millisecond
+	w.ledgerDown, w.loseFlush, w.latency = false, 0, 2*time.Millisecond
 	alive := 0
 	for _, n := range w.nodes {
 		if n.paused {
@@ -417,7 +418,7 @@ func (w *world) heal() {
 		w.boot("fresh")
 	}
 	w.run(w.now + time.Second)
-	w.views()
+	w.broadcastView()
 	for _, n := range w.nodes {
 		w.deliver(n, Segments{w.ledger.segments})
 	}

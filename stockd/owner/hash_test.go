@@ -8,7 +8,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-func names(n int) []string {
+func nodeNames(n int) []string {
 	var out []string
 	for i := range n {
 		out = append(out, fmt.Sprintf("node-%d", i))
@@ -19,21 +19,21 @@ func names(n int) []string {
 func TestProposeIsBalancedAndMovesLittle(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{1, 2, 3, 10, 100} {
-		table := Propose(names(n))
+		table := Propose(nodeNames(n))
 		load := map[string]int{}
 		for _, m := range table {
 			load[m]++
 		}
-		most := int(math.Ceil(1.10 * stock.Partitions / float64(n)))
+		limit := int(math.Ceil(1.10 * stock.Partitions / float64(n)))
 		for m, l := range load {
-			if l > most {
-				t.Errorf("n=%d: %s has %d, at most %d", n, m, l, most)
+			if l > limit {
+				t.Errorf("n=%d: %s has %d partitions, want at most %d", n, m, l, limit)
 			}
 		}
 		if n == 1 {
 			continue
 		}
-		less := Propose(names(n - 1))
+		less := Propose(nodeNames(n - 1))
 		needless := 0
 		for p := range table {
 			if table[p] != less[p] && table[p] != fmt.Sprintf("node-%d", n-1) {
@@ -45,7 +45,7 @@ func TestProposeIsBalancedAndMovesLittle(t *testing.T) {
 		}
 	}
 	if Propose(nil) != nil {
-		t.Error("a table without members")
+		t.Error("Propose(nil) != nil")
 	}
 }
 
@@ -60,7 +60,7 @@ func TestProposeIgnoresMemberOrder(t *testing.T) {
 }
 
 func BenchmarkPropose(b *testing.B) {
-	members := names(10)
+	members := nodeNames(10)
 	for b.Loop() {
 		Propose(members)
 	}

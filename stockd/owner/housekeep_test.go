@@ -30,18 +30,18 @@ func throttleEngine(w *world) *throttledEngine {
 // More frequent sweeps of idle segments would waste CPU on a node with thousands of events.
 func TestIdleSegmentIsSweptOncePerSecond(t *testing.T) {
 	t.Parallel()
-	w := started(t, 1)
+	w := newStartedWorld(t, 1)
 	w.run(w.now + time.Second/2)
 	e := throttleEngine(w)
 	w.run(w.now + 10*time.Second)
 	if e.sweeps != 10 {
-		t.Errorf("%d sweeps in ten seconds", e.sweeps)
+		t.Errorf("got %d sweeps in 10 s, want 10", e.sweeps)
 	}
 }
 
 func TestExpiryBacklogIsSweptWithoutDelay(t *testing.T) {
 	t.Parallel()
-	w := started(t, 1)
+	w := newStartedWorld(t, 1)
 	e := throttleEngine(w)
 	const wave = 10
 	for range wave {
@@ -49,7 +49,7 @@ func TestExpiryBacklogIsSweptWithoutDelay(t *testing.T) {
 	}
 	w.run(w.now + 1900*time.Millisecond)
 	if held := e.Counts().Held; held != wave {
-		t.Fatalf("%d seats are held", held)
+		t.Fatalf("%d seats are held before expiry, want all", held)
 	}
 	w.run(w.now + time.Second)
 	if held := e.Counts().Held; held != 0 {

@@ -25,8 +25,8 @@ type ledgerModel struct {
 	segments []SegmentRef
 	layout   *stock.Layout
 	// applied counts commits per operation, to detect duplicates.
-	applied map[string]int
-	broken  []string
+	applied    map[string]int
+	violations []string
 }
 
 type sessionRow struct {
@@ -82,7 +82,7 @@ func newLedgerModel(segments []SegmentRef) *ledgerModel {
 func (l *ledgerModel) wall() int64 { return wallStart + l.now.Milliseconds() }
 
 func (l *ledgerModel) recordViolation(format string, args ...any) {
-	l.broken = append(l.broken, fmt.Sprintf(format, args...))
+	l.violations = append(l.violations, fmt.Sprintf(format, args...))
 }
 
 func (l *ledgerModel) open(node string, ttl time.Duration) int64 {

@@ -11,59 +11,59 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// panickingEngine panics once, in the method named by bug. This simulates a bug that a reload clears.
+// panickingEngine panics in the method named by bug. A reload replaces the engine and so clears the bug.
 type panickingEngine struct {
 	Engine
-	bug string
-	hit int
+	bug    string
+	panics int
 }
 
-func (b *panickingEngine) at(method string) {
+func (b *panickingEngine) maybePanic(method string) {
 	if b.bug == method {
-		b.hit++
+		b.panics++
 		panic("a bug in " + method)
 	}
 }
 
 func (b *panickingEngine) Apply(cmd stock.Command, now int64) stock.Effect {
 	if cmd.Ask.Quantity == 3 || cmd.Kind == stock.KindExpire {
-		b.at("apply")
+		b.maybePanic("apply")
 	}
 	return b.Engine.Apply(cmd, now)
 }
 
 func (b *panickingEngine) Settle(op *stock.Op, outcome stock.Outcome, now int64) stock.Answer {
-	b.at("settle")
+	b.maybePanic("settle")
 	return b.Engine.Settle(op, outcome, now)
 }
 
 func (b *panickingEngine) Due(now int64, limit int) []uuid.UUID {
-	b.at("due")
+	b.maybePanic("due")
 	return b.Engine.Due(now, limit)
 }
 
 func (b *panickingEngine) Hold(id uuid.UUID) (stock.HoldView, bool) {
-	b.at("hold")
+	b.maybePanic("hold")
 	return b.Engine.Hold(id)
 }
 
 func (b *panickingEngine) Counts() stock.Counts {
-	b.at("counts")
+	b.maybePanic("counts")
 	return b.Engine.Counts()
 }
 
 func (b *panickingEngine) States(to []stock.State) []stock.State {
-	b.at("states")
+	b.maybePanic("states")
 	return b.Engine.States(to)
 }
 
 func (b *panickingEngine) Pins(olderThan int64) []stock.Pin {
-	b.at("pins")
+	b.maybePanic("pins")
 	return b.Engine.Pins(olderThan)
 }
 
 func (b *panickingEngine) Lives(now int64) []stock.Life {
-	b.at("lives")
+	b.maybePanic("lives")
 	return b.Engine.Lives(now)
 }
 
@@ -74,15 +74,15 @@ func TestPanicReloadsOnlyItsPartition(t *testing.T) {
 	for _, bug := range []string{"apply", "settle", "due", "hold", "counts", "states", "pins"} {
 		t.Run(bug, func(t *testing.T) {
 			t.Parallel()
-			w := started(t, 1)
-			n, c, sick := w.nodes[0], w.nodes[0].core, stock.PartitionOf(1, 1)
+			w := newStartedWorld(t, 1)
+			n, c, faulty := w.nodes[0], w.nodes[0].core, stock.PartitionOf(1, 1)
 			var tenures [stock.Partitions]*tenure
 			for p := range c.parts {
 				tenures[p] = c.parts[p].tenure
 			}
-			epoch := n.on[sick]
-			engine := &panickingEngine{Engine: tenures[sick].segments[0].engine, bug: bug}
-			tenures[sick].segments[0].engine = engine
+			epoch := n.serving[faulty]
+			engine := &panickingEngine{Engine: tenures[faulty].segments[0].engine, bug: bug}
+			tenures[faulty].segments[0].engine = engine
 			first := w.newHold(1, 1)
 			w.submit(n, first)
 			for s := range stock.SegmentNo(6) { // have requests in flight, pending and queued during the panic
@@ -92,19 +92,19 @@ func TestPanicReloadsOnlyItsPartition(t *testing.T) {
 			w.submit(n, w.newHold(1, 3))
 			w.triggerCall(n, first, bug)
 			w.run(w.now + 1200*time.Millisecond)
-			if engine.hit == 0 {
+			if engine.panics == 0 {
 				t.Fatal("the engine did not panic")
 			}
 			for p := range c.parts {
-				if part := stock.PartitionID(p); part != sick && c.parts[p].tenure != tenures[p] {
+				if part := stock.PartitionID(p); part != faulty && c.parts[p].tenure != tenures[p] {
 					t.Errorf("unaffected partition %d was reloaded", part)
 				}
 			}
-			if n.on[sick] <= epoch {
-				t.Errorf("partition %d is served under epoch %d, as before", sick, n.on[sick])
+			if n.serving[faulty] <= epoch {
+				t.Errorf("partition %d was not reloaded: epoch is %d", faulty, n.serving[faulty])
 			}
 			if len(w.problems) == 0 || slices.ContainsFunc(w.problems,
-				func(text string) bool { return text != alarmOf(sick, bug) }) {
+				func(text string) bool { return text != alarmOf(faulty, bug) }) {
 				t.Errorf("alarms: %v", w.problems)
 			}
 			w.problems = nil
@@ -112,7 +112,7 @@ func TestPanicReloadsOnlyItsPartition(t *testing.T) {
 			w.submit(n, again)
 			w.run(w.now + 500*time.Millisecond)
 			if _, _, ok := c.Hold(again.Hold); !ok {
-				t.Error("the partition does not sell again")
+				t.Error("the partition accepts no holds after the panic")
 			}
 			check(t, w.checkQuiescent())
 		})
@@ -144,9 +144,9 @@ func (w *world) triggerCall(n *simNode, hold stock.Command, bug string) {
 // The effects of an engine panic in a query such as Core.Hold must be returned by the next Step.
 func TestPanicInQueryIsReportedByNextStep(t *testing.T) {
 	t.Parallel()
-	w := started(t, 1)
-	c, sick := w.nodes[0].core, stock.PartitionOf(1, 1)
-	s := c.parts[sick].tenure.segments[0]
+	w := newStartedWorld(t, 1)
+	c, faulty := w.nodes[0].core, stock.PartitionOf(1, 1)
+	s := c.parts[faulty].tenure.segments[0]
 	s.engine = &panickingEngine{Engine: s.engine, bug: "counts"}
 	if _, ok := c.Segment(1, 1); ok {
 		t.Error("Segment returned a state despite the panic")
@@ -156,9 +156,9 @@ func TestPanicInQueryIsReportedByNextStep(t *testing.T) {
 	for _, e := range effects {
 		switch e := e.(type) {
 		case Alarm:
-			alarm = e.Part == sick && e.Kind == "panic"
+			alarm = e.Part == faulty && e.Kind == "panic"
 		case Serving:
-			off = off || !e.On && e.Parts[0].Part == sick
+			off = off || !e.On && e.Parts[0].Part == faulty
 		}
 	}
 	if !alarm || !off {
@@ -169,9 +169,9 @@ func TestPanicInQueryIsReportedByNextStep(t *testing.T) {
 // If the engine panics during a handover, the next owner must still get the partition promptly.
 func TestPanicDuringHandover(t *testing.T) {
 	t.Parallel()
-	w := started(t, 2)
-	n, sick := w.owner(1), stock.PartitionOf(1, 1)
-	s := n.core.parts[sick].tenure.segments[0]
+	w := newStartedWorld(t, 2)
+	n, faulty := w.owner(1), stock.PartitionOf(1, 1)
+	s := n.core.parts[faulty].tenure.segments[0]
 	engine := &panickingEngine{Engine: s.engine, bug: "lives"}
 	s.engine = engine
 	hold := w.newHold(1, 2)
@@ -184,15 +184,15 @@ func TestPanicDuringHandover(t *testing.T) {
 	}
 	w.deliver(n, Drain{})
 	w.run(w.now + time.Second)
-	if engine.hit != 1 || !n.done {
-		t.Errorf("the engine panicked %d times, handed over: %v", engine.hit, n.done)
+	if engine.panics != 1 || !n.done {
+		t.Errorf("the engine panicked %d times, handed over: %v", engine.panics, n.done)
 	}
-	if other := w.owner(1); other == n || other.on[sick] == 0 {
-		t.Errorf("partition %d has no owner", sick)
+	if other := w.owner(1); other == n || other.serving[faulty] == 0 {
+		t.Errorf("partition %d has no owner", faulty)
 	} else if _, _, ok := other.core.Hold(hold.Hold); !ok {
 		t.Error("the hold is lost")
 	}
-	if !slices.Equal(w.problems, []string{alarmOf(sick, "lives")}) {
+	if !slices.Equal(w.problems, []string{alarmOf(faulty, "lives")}) {
 		t.Errorf("alarms: %v", w.problems)
 	}
 	w.problems = nil

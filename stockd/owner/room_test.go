@@ -11,7 +11,7 @@ import (
 // A new node gets empty partitions quickly, but not those with waiting rooms, because a handover pauses admission.
 func TestWaitingRoomsAreRebalancedLikeStock(t *testing.T) {
 	t.Parallel()
-	w := started(t, 1)
+	w := newStartedWorld(t, 1)
 	stocked := map[stock.PartitionID]bool{}
 	for _, ref := range w.ledger.segments {
 		stocked[ref.Part] = true
@@ -27,15 +27,15 @@ func TestWaitingRoomsAreRebalancedLikeStock(t *testing.T) {
 		w.deliver(n, Segments{w.ledger.segments})
 		w.deliver(n, Rooms{[]stock.PartitionID{room}})
 	}
-	w.views()
+	w.broadcastView()
 	w.run(w.now + w.cfg.BalanceAfter - time.Millisecond)
-	if n := w.nodes[0]; n.on[room] == 0 || n.on[empty] > 0 {
+	if n := w.nodes[0]; n.serving[room] == 0 || n.serving[empty] > 0 {
 		t.Errorf("before membership is stable, the old node serves the room: %v, the empty partition: %v",
-			n.on[room] > 0, n.on[empty] > 0)
+			n.serving[room] > 0, n.serving[empty] > 0)
 	}
 	w.run(w.now + 3*time.Second)
-	if w.nodes[1].on[room] == 0 {
-		t.Error("the room stays where it was")
+	if w.nodes[1].serving[room] == 0 {
+		t.Error("the room's partition did not move to the new node")
 	}
 	check(t, w.checkQuiescent())
 }
@@ -43,12 +43,12 @@ func TestWaitingRoomsAreRebalancedLikeStock(t *testing.T) {
 // A starting node claims partitions with waiting rooms or stock before the empty ones.
 func TestWaitingRoomsAreClaimedFirst(t *testing.T) {
 	t.Parallel()
-	c := newClaims(t, 7, 9)
+	c := newClaimRecorder(t, 7, 9)
 	c.step(Rooms{[]stock.PartitionID{8}})
 	c.denyLast()
 	c.mono += 200 * time.Millisecond
 	c.step(Tick{})
-	if last := c.asked[len(c.asked)-1]; !slices.Equal(last, []stock.PartitionID{7, 8, 9}) {
-		t.Errorf("asked for %d partitions: %v", len(last), last[:min(5, len(last))])
+	if last := c.claims[len(c.claims)-1]; !slices.Equal(last, []stock.PartitionID{7, 8, 9}) {
+		t.Errorf("claimed %d partitions (%v), want 7, 8 and 9", len(last), last[:min(5, len(last))])
 	}
 }

@@ -20,9 +20,9 @@ func TestEnginesContainPanics(t *testing.T) {
 		return stock.NewArea(s.Event, s.Segment, 10), nil
 	}, func(*StoredSegment) []stock.HoldRow { return nil })
 	if err := loaded[0].Err; err == nil || !strings.Contains(err.Error(), "panic") || len(loaded[0].Segments) != 0 {
-		t.Errorf("the failing partition is %+v", loaded[0])
+		t.Errorf("failing partition = %+v, want a panic error and no segments", loaded[0])
 	}
 	if loaded[1].Err != nil || len(loaded[1].Segments) != 1 || loaded[1].Epoch != 5 {
-		t.Errorf("the other partition is %+v", loaded[1])
+		t.Errorf("other partition = %+v, want one segment at epoch 5", loaded[1])
 	}
 }

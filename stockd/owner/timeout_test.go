@@ -17,7 +17,7 @@ func (w *world) submitAfter(n *simNode, cmd stock.Command, waited time.Duration)
 // QueueWait is measured from a request's arrival at the cluster, not at this node, regardless of queue order.
 func TestEarlierWaitCountsTowardsTimeout(t *testing.T) {
 	t.Parallel()
-	w := started(t, 1)
+	w := newStartedWorld(t, 1)
 	w.ledgerDown = true
 	w.run(w.now + 4*time.Second)
 	n := w.nodes[0]
@@ -28,18 +28,18 @@ func TestEarlierWaitCountsTowardsTimeout(t *testing.T) {
 		t.Errorf("request that had already waited 2 s: %v", w.replies)
 	}
 	if oldest := n.core.OldestWait(); oldest != 0 {
-		t.Errorf("the oldest has waited %v", oldest)
+		t.Errorf("unexpected OldestWait %v", oldest)
 	}
 	w.run(w.now + 600*time.Millisecond)
 	if w.replies[ProblemLedgerAway] != 1 {
 		t.Errorf("after half a second: %v", w.replies)
 	}
 	if oldest := n.core.OldestWait(); oldest < 500*time.Millisecond || oldest > 700*time.Millisecond {
-		t.Errorf("the oldest has waited %v", oldest)
+		t.Errorf("unexpected OldestWait %v", oldest)
 	}
 	w.run(w.now + 1500*time.Millisecond)
 	if w.replies[ProblemLedgerAway] != 2 || n.core.OldestWait() != 0 {
-		t.Errorf("after two seconds: %v, the oldest %v", w.replies, n.core.OldestWait())
+		t.Errorf("after 2 s: replies %v, OldestWait %v, want 2 ProblemLedgerAway and 0", w.replies, n.core.OldestWait())
 	}
 	w.ledgerDown = false
 	w.run(w.now + 5*time.Second)

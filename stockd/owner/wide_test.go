@@ -22,7 +22,7 @@ func TestMultiSegmentHoldIsAtomic(t *testing.T) {
 		}
 		began, committed, dropped := false, false, false
 		try := int32(0)
-		var asked, taken []stock.SegmentNo
+		var requested, taken []stock.SegmentNo
 		for steps := 0; ; steps++ {
 			if steps > 100 {
 				t.Fatal("the state machine does not terminate")
@@ -41,17 +41,18 @@ func TestMultiSegmentHoldIsAtomic(t *testing.T) {
 				w.Took(stock.Answer{Code: stock.CodeNoHold}, ProblemNone)
 			case step.Leg != nil:
 				no := step.Leg.Segment
-				if step.Leg.Try != try || len(asked) > 0 && no < asked[len(asked)-1] || slices.Contains(taken, no) {
-					t.Fatalf("asks for %+v after %v", step.Leg, asked)
+				if step.Leg.Try != try || len(requested) > 0 && no < requested[len(requested)-1] || slices.Contains(taken, no) {
+					t.Fatalf("unexpected leg %+v after segments %v", step.Leg, requested)
 				}
-				asked = append(asked, no)
+				requested = append(requested, no)
 				a := stock.Answer{Code: rapid.SampledFrom([]stock.Code{
 					stock.CodeOK, stock.CodeOK, stock.CodeOK, stock.CodeReplay, stock.CodeBusy, stock.CodeSeatTaken,
 					stock.CodeIllegal, stock.CodeAllHeld,
 				}).Draw(t, "leg")}
-				problem := rapid.SampledFrom([]Problem{ProblemNone, ProblemNone, ProblemNone, ProblemNone, ProblemMoving}).Draw(t,
+				problem := rapid.SampledFrom([]Problem{ProblemNone, ProblemNone, ProblemNone, ProblemNone,
+					ProblemMoving}).Draw(t,
 					"problem")
-				generation := try - int32(rapid.IntRange(0, 9).Draw(t, "of an earlier try"))/9
+				generation := try - int32(rapid.IntRange(0, 9).Draw(t, "stale generation"))/9
 				if a.Code == stock.CodeOK || a.Code == stock.CodeReplay {
 					a.Hold = &stock.HoldView{Generation: generation, Seats: []stock.HeldSeat{{Seat: stock.NewSeatID(no, 1)}}}
 					if problem == ProblemNone && generation == try {
@@ -61,7 +62,7 @@ func TestMultiSegmentHoldIsAtomic(t *testing.T) {
 				w.Took(a, problem)
 			case step.Commit:
 				if len(taken) != n || len(step.View.Seats) != n || step.Try != try {
-					t.Fatalf("commits %+v with %v", step.View, taken)
+					t.Fatalf("commit of %+v with legs only in segments %v", step.View, taken)
 				}
 				code := rapid.SampledFrom([]int32{0, 0, 10, 11, 60, 62}).Draw(t, "commit")
 				known := rapid.IntRange(0, 3).Draw(t, "known") > 0
@@ -79,9 +80,9 @@ func TestMultiSegmentHoldIsAtomic(t *testing.T) {
 					t.Fatalf("result %+v, committed %v", step, committed)
 				}
 				if began && dropped == committed {
-					t.Fatalf("began, committed %v, dropped %v", committed, dropped)
+					t.Fatalf("committed = %v, dropped = %v, want exactly one", committed, dropped)
 				}
-				for _, no := range asked {
+				for _, no := range requested {
 					if !committed && !slices.ContainsFunc(step.Free, func(c stock.Command) bool {
 						return c.Segment == no &&
 							c.Kind == stock.KindUnleg

@@ -22,13 +22,13 @@ type world struct {
 	nodes  []*simNode
 	cfg    Config
 
-	ledgerDown bool
-	loseFlush  float64 // probability that a flush result is lost
-	slow       time.Duration
-	sent       map[uuid.UUID]string // content of each batch when first sent
-	resent     int
-	fencedSeen int
-	refuses    func(*Batch) bool // selects batches that violate a constraint
+	ledgerDown  bool
+	loseFlush   float64 // probability that a flush result is lost
+	latency     time.Duration
+	sent        map[uuid.UUID]string // content of each batch when first sent
+	resent      int
+	fencedSeen  int
+	rejectBatch func(*Batch) bool // selects batches that violate a constraint
 
 	requests map[uint64]*simRequest
 	lastID   uint64
@@ -38,13 +38,13 @@ type world struct {
 }
 
 type simNode struct {
-	id     string
-	core   *Core
-	dead   bool
-	paused bool
-	later  []func()
-	on     map[stock.PartitionID]int64
-	done   bool
+	id       string
+	core     *Core
+	dead     bool
+	paused   bool
+	deferred []func()
+	serving  map[stock.PartitionID]int64
+	done     bool
 }
 
 type simRequest struct {
@@ -81,7 +81,7 @@ func newWorld(seed uint64, nodes int) *world {
 	}
 	w := &world{
 		rng: rand.New(rand.NewPCG(seed, 1)), ledger: newLedgerModel(segments), sent: map[uuid.UUID]string{},
-		slow:     5 * time.Millisecond,
+		latency:  5 * time.Millisecond,
 		requests: map[uint64]*simRequest{}, replies: map[Problem]int{}, codes: map[stock.Code]int{},
 		cfg: Config{BalanceAfter: 500 * time.Millisecond, MoveCooldown: 300 * time.Millisecond},
 	}
@@ -98,7 +98,7 @@ func (w *world) boot(id string) *simNode {
 	if err != nil {
 		panic(err)
 	}
-	n := &simNode{id: id, core: core, on: map[stock.PartitionID]int64{}}
+	n := &simNode{id: id, core: core, serving: map[stock.PartitionID]int64{}}
 	w.nodes = append(w.nodes, n)
 	w.tick(n)
 	return n
@@ -109,8 +109,10 @@ func (w *world) after(d time.Duration, do func()) {
 	heap.Push(&w.events, event{w.now + d, w.order, do})
 }
 
-// randomDelay returns a random delay of up to twice w.slow.
-func (w *world) randomDelay() time.Duration { return time.Duration(w.rng.Int64N(int64(2*w.slow))) + 1 }
+// randomDelay returns a random delay of up to twice w.latency.
+func (w *world) randomDelay() time.Duration {
+	return time.Duration(w.rng.Int64N(int64(2*w.latency))) + 1
+}
 
 func (w *world) run(until time.Duration) {
 	for len(w.events) > 0 && w.events[0].at <= until {
@@ -128,19 +130,19 @@ func (w *world) deliver(n *simNode, in Input) {
 	switch {
 	case n.dead:
 	case n.paused:
-		n.later = append(n.later, func() { w.deliver(n, in) })
+		n.deferred = append(n.deferred, func() { w.deliver(n, in) })
 	default:
 		effects := n.core.Step(Now{w.now, wallStart + w.now.Milliseconds()}, in)
 		for _, e := range effects {
-			w.effect(n, e)
+			w.handleEffect(n, e)
 		}
 	}
 }
 
 func (w *world) resume(n *simNode) {
 	n.paused = false
-	later := n.later
-	n.later = nil
+	later := n.deferred
+	n.deferred = nil
 	for _, do := range later {
 		do()
 	}
@@ -154,7 +156,7 @@ func (w *world) tick(n *simNode) {
 	w.after(max(n.core.NextWake()-w.now, 100*time.Microsecond), func() { w.tick(n) })
 }
 
-func (w *world) views() {
+func (w *world) broadcastView() {
 	var members []string
 	for _, n := range w.nodes {
 		if !n.dead && !n.done {
@@ -179,13 +181,14 @@ func (w *world) call(n *simNode, do func() Input, failed Input) {
 	})
 }
 
-func (w *world) effect(n *simNode, e Effect) {
+func (w *world) handleEffect(n *simNode, e Effect) {
 	ttl := 3 * time.Second
 	switch e := e.(type) {
 	case OpenSession:
 		w.call(n, func() Input { return SessionOpened{w.ledger.open(n.id, ttl), e.Sent} }, SessionFailed{})
 	case Renew:
-		w.call(n, func() Input { return Renewed{e.Session, e.Sent, w.ledger.renew(e.Session, ttl)} }, RenewFailed{e.Session})
+		w.call(n, func() Input { return Renewed{e.Session, e.Sent, w.ledger.renew(e.Session, ttl)} },
+			RenewFailed{e.Session})
 	case EndSession:
 		w.call(n, func() Input { w.ledger.sessions[e.Session].dead = true; return nil }, nil)
 	case ClaimParts:
@@ -209,9 +212,9 @@ func (w *world) effect(n *simNode, e Effect) {
 	case Serving:
 		for _, p := range e.Parts {
 			if e.On {
-				n.on[p.Part] = p.Epoch
+				n.serving[p.Part] = p.Epoch
 			} else {
-				delete(n.on, p.Part)
+				delete(n.serving, p.Part)
 			}
 		}
 	case Nudge:
@@ -244,18 +247,18 @@ func (w *world) sendFlush(n *simNode, e SendFlush) {
 	if first, ok := w.sent[e.Batch.ID]; !ok {
 		w.sent[e.Batch.ID] = text
 	} else if first != text {
-		w.problems = append(w.problems, "a batch was sent again with other content")
+		w.problems = append(w.problems, "a batch was resent with different content")
 	} else {
 		w.resent++
 	}
 	if !slices.IsSortedFunc(e.Batch.Works, func(a, b Work) int { return int(a.Part) - int(b.Part) }) {
-		w.problems = append(w.problems, "the works of a batch are not in order")
+		w.problems = append(w.problems, "a batch is not sorted by partition")
 	}
 	unknown := FlushUnknown{e.Lane, e.Batch.ID}
 	w.after(w.randomDelay(), func() {
 		var in Input = unknown
 		switch lose := w.rng.Float64(); {
-		case w.refuses != nil && w.refuses(e.Batch):
+		case w.rejectBatch != nil && w.rejectBatch(e.Batch):
 			in = FlushRefused{e.Lane, e.Batch.ID, "refused"}
 		case w.ledgerDown, lose < w.loseFlush/2: // not committed, result lost
 		default:
@@ -284,7 +287,8 @@ func (w *world) reply(e Reply) {
 	}
 	w.codes[e.Answer.Code]++
 	if e.Answer.Code == stock.CodeOK && w.ledger.applied[fmt.Sprint(r.cmd.Kind, r.cmd.Hold, r.cmd.Request.Key)] != 1 {
-		w.problems = append(w.problems, fmt.Sprintf("request %d was acknowledged but is not in the ledger: %+v", e.ID, r.cmd))
+		w.problems = append(w.problems,
+			fmt.Sprintf("request %d was acknowledged but is not in the ledger: %+v", e.ID, r.cmd))
 	}
 	if final := e.Answer.Code == stock.CodeNoHold || e.Answer.Code == stock.CodeHoldExpired; final && e.Answer.Seq == 0 {
 		w.problems = append(w.problems, fmt.Sprintf("request %d got a final rejection without a commit", e.ID))
@@ -299,7 +303,7 @@ func (w *world) submit(n *simNode, cmd stock.Command) {
 	w.deliver(n, Request{ID: id, Part: stock.PartitionOf(cmd.Event, cmd.Segment), Command: cmd})
 }
 
-func number(kind byte, n uint64) uuid.UUID {
+func testID(kind byte, n uint64) uuid.UUID {
 	var id uuid.UUID
 	id[0] = kind
 	for i := range 8 {
@@ -312,7 +316,7 @@ func number(kind byte, n uint64) uuid.UUID {
 func (w *world) newHold(segment stock.SegmentNo, quantity int32) stock.Command {
 	w.order++
 	n := uint64(w.order)
-	request := stock.Request{Scope: number(1, 1), Key: number(2, n), Fingerprint: number(3, n)}
+	request := stock.Request{Scope: testID(1, 1), Key: testID(2, n), Fingerprint: testID(3, n)}
 	return stock.Command{
 		Kind: stock.KindHold, Event: 1, Segment: segment, Request: request,
 		Ask: stock.Ask{Quantity: quantity}, TTL: 1500, MaxTTL: 4000,
@@ -326,13 +330,13 @@ func (w *world) change(kind stock.Kind, hold stock.Command) stock.Command {
 	n := uint64(w.order)
 	return stock.Command{
 		Kind: kind, Event: hold.Event, Segment: hold.Segment, Hold: hold.Hold, TTL: 1500,
-		Request: stock.Request{Scope: number(1, 1), Key: number(2, n), Fingerprint: number(3, n)},
+		Request: stock.Request{Scope: testID(1, 1), Key: testID(2, n), Fingerprint: testID(3, n)},
 	}
 }
 
 // checkInvariants returns the violations of invariants that must always hold.
 func (w *world) checkInvariants() []string {
-	return append(slices.Clone(w.problems), w.ledger.broken...)
+	return append(slices.Clone(w.problems), w.ledger.violations...)
 }
 
 // checkQuiescent returns the violations of conditions that must hold in an idle, healthy cluster.
@@ -343,17 +347,18 @@ func (w *world) checkQuiescent() []string {
 		if n.dead || n.done {
 			continue
 		}
-		for p, epoch := range n.on {
+		for p, epoch := range n.serving {
 			if other, twice := owners[p]; twice {
 				out = append(out, fmt.Sprintf("partition %d is served by %s and %s", p, other, n.id))
 			}
 			if row := w.ledger.parts[p]; row.epoch != epoch || w.ledger.sessions[row.session].node != n.id {
-				out = append(out, fmt.Sprintf("partition %d is served by %s, its row says otherwise", p, n.id))
+				out = append(out,
+					fmt.Sprintf("partition %d is served by %s, but the ledger has another owner or epoch", p, n.id))
 			}
 			owners[p] = n.id
 		}
 		for _, ref := range w.ledger.segments {
-			if state, ok := n.core.Segment(ref.Event, ref.Segment); ok && n.on[ref.Part] > 0 {
+			if state, ok := n.core.Segment(ref.Event, ref.Segment); ok && n.serving[ref.Part] > 0 {
 				seats, _ := w.ledger.rows(ref)
 				states := make([]stock.State, w.ledger.layout.Capacity())
 				for _, s := range seats {
@@ -366,7 +371,7 @@ func (w *world) checkQuiescent() []string {
 		}
 	}
 	if len(owners) != stock.Partitions {
-		out = append(out, fmt.Sprintf("%d partitions have an owner", len(owners)))
+		out = append(out, fmt.Sprintf("only %d partitions have an owner", len(owners)))
 	}
 	for id, r := range w.requests {
 		if r.replies != 1 && !r.node.dead { // a dead node never replies
