@@ -69,7 +69,7 @@ func (g *gang) holdInArea(m *member, e *Event, quantity int32) stock.Answer {
 		case <-g.t.Context().Done():
 		}
 	}
-	g.t.Errorf("%s gave no answer", m.ID())
+	g.t.Errorf("%s: no result before the timeout", m.ID())
 	return stock.Answer{Code: stock.CodeBusy}
 }
 
@@ -115,16 +115,16 @@ func (g *gang) sell(hold *stock.HoldView) stock.Command {
 		NewOrder: &stock.NewOrder{ID: id, Buyer: "b", Currency: "EUR", Lines: lines}}
 	g.mustDo(m, cmd)
 	cmd.NewOrder, cmd.Order, cmd.Attempt = nil, id, 1
-	g.orderTo(id, "pay_start", 2)
+	g.setOrderState(id, "pay_start", 2)
 	cmd.Kind = stock.KindPin
 	g.mustDo(m, cmd)
-	g.orderTo(id, "pay_ok", 3)
+	g.setOrderState(id, "pay_ok", 3)
 	cmd.Kind = stock.KindSell
 	g.mustDo(m, cmd)
 	return cmd
 }
 
-func (g *gang) orderTo(id uuid.UUID, event string, state int) {
+func (g *gang) setOrderState(id uuid.UUID, event string, state int) {
 	g.t.Helper()
 	g.exec(`WITH o AS (SELECT * FROM ledger.orders WHERE id = $1), e AS (
 		INSERT INTO ledger.order_events(order_id, ver, prev_ver, from_state, to_state, event, attempt, at) SELECT id, ver+1,
@@ -170,18 +170,18 @@ func TestLastUnitOfAreaIsSoldOnce(t *testing.T) {
 		t.Fatalf("results by code: %v", codes)
 	}
 	if codes, _ = g.holdConcurrently(e, 30, 1); codes[stock.CodeAllHeld] != 30 { // the hold may still be released
-		t.Errorf("while it is held: %v", codes)
+		t.Errorf("while the unit is held: codes %v, want 30 CodeAllHeld", codes)
 	}
 	sale := g.sell(&holds[0])
 	if codes, _ = g.holdConcurrently(e, 30, 1); codes[stock.CodeSoldOut] != 30 {
-		t.Errorf("when it is sold: %v", codes)
+		t.Errorf("after the sale: codes %v, want 30 CodeSoldOut", codes)
 	}
 	g.reconcileAreas()
-	g.orderTo(sale.Order, "capture_fail", 6)
+	g.setOrderState(sale.Order, "capture_fail", 6)
 	sale.Kind = stock.KindRefund
 	g.mustDo(g.nodes[0], sale)
 	if codes, _ = g.holdConcurrently(e, 30, 1); codes[stock.CodeOK] != 1 || codes[stock.CodeAllHeld] != 29 {
-		t.Errorf("when it has come back: %v", codes)
+		t.Errorf("after the refund: codes %v, want 1 CodeOK and 29 CodeAllHeld", codes)
 	}
 	g.reconcileAreas()
 }
@@ -199,14 +199,14 @@ func TestAreaHoldConsolidatesScatteredUnits(t *testing.T) {
 		t.Errorf("nine holds of six units, with six units free: %v", codes)
 	}
 	if len(holds) == 1 && len(holds[0].Seats) != 6 {
-		t.Errorf("the hold has %d units", len(holds[0].Seats))
+		t.Errorf("the hold has %d units, want 6", len(holds[0].Seats))
 	}
 	g.reconcileAreas()
 	g.reconcile()
 }
 
-// free returns the free units of each segment of an area, from the node's counts.
-func free(m *member, e *Event, home *Segment) []int32 {
+// freeUnits returns the free units of each segment of an area, from the node's counts.
+func freeUnits(m *member, e *Event, home *Segment) []int32 {
 	counts, _, _ := m.Counts(e.Number)
 	var list []int32
 	for _, no := range home.Shares {
@@ -225,13 +225,14 @@ func TestAreaSegmentsAreRebalanced(t *testing.T) {
 	for range 15 {
 		g.mustDo(g.nodes[0], newHold(e, low, 64))
 	}
-	testkit.Until(t, "the low segment gets half of the richest", func() bool { return free(g.nodes[0], e, home)[1] >= 500 })
-	left := stock.Command{Kind: stock.KindGrantOut, Event: e.Number, Segment: home.No, Hold: uuid.New(),
+	testkit.Until(t,
+		"the low segment has at least 500 free units", func() bool { return freeUnits(g.nodes[0], e, home)[1] >= 500 })
+	abandoned := stock.Command{Kind: stock.KindGrantOut, Event: e.Number, Segment: home.No, Hold: uuid.New(),
 		Other: home.Shares[2], Ask: stock.Ask{Quantity: 7}}
-	if a := g.mustDo(g.nodes[1], left); a.Granted != 7 {
+	if a := g.mustDo(g.nodes[1], abandoned); a.Granted != 7 {
 		t.Errorf("%+v", a)
 	}
-	if a := g.mustDo(g.nodes[2], left); a.Code != stock.CodeReplay { // a retry must not transfer twice
+	if a := g.mustDo(g.nodes[2], abandoned); a.Code != stock.CodeReplay { // a retry must not transfer twice
 		t.Errorf("%+v", a)
 	}
 	testkit.Until(t, "the abandoned transfer is completed", func() bool {
@@ -249,7 +250,7 @@ func TestAreaSegmentsAreRebalanced(t *testing.T) {
 	}
 	// Wait for the full amount: during a transfer, units are in neither segment.
 	atHome := func(n int32) func() bool {
-		return func() bool { f := free(g.nodes[0], e, home); return f[0] == n && f[1] == 0 && f[2] == 0 }
+		return func() bool { f := freeUnits(g.nodes[0], e, home); return f[0] == n && f[1] == 0 && f[2] == 0 }
 	}
 	testkit.Until(t, "the remaining units are in the primary segment", atHome(total))
 	at := slices.IndexFunc(held, func(h stock.HoldView) bool { return h.Segment != home.No })
@@ -273,15 +274,15 @@ func TestAreaSellsWhileOneOwnerIsDown(t *testing.T) {
 		return known && sum.Free == 300
 	})
 	g.nodes[2].kill()
-	testkit.Until(t, "its end is known", func() bool { return len(m.routes.ids()) == 2 })
-	away := 0
+	testkit.Until(t, "the crash is detected", func() bool { return len(m.routes.ids()) == 2 })
+	unreachable := 0
 	for _, no := range home.Shares {
 		if !(areaWorld{m.Node}).Reachable(e.Segment(no).Part) {
-			away++
+			unreachable++
 		}
 	}
-	if away == 0 {
-		t.Error("the node that was killed had none of the area, or was replaced before its session was over")
+	if unreachable == 0 {
+		t.Error("no segment is unreachable: the killed node owned none, or was replaced before its session expired")
 	}
 	for range 20 {
 		request := stock.Request{Scope: uuid.New(), Key: uuid.New(), Fingerprint: uuid.New()}
@@ -292,7 +293,7 @@ func TestAreaSellsWhileOneOwnerIsDown(t *testing.T) {
 			return cmd
 		})
 		if err != nil || a.Code != stock.CodeOK {
-			t.Fatalf("with %d of %d segments unavailable: %+v, %v", away, len(home.Shares), a, err)
+			t.Fatalf("with %d of %d segments unavailable: %+v, %v", unreachable, len(home.Shares), a, err)
 		}
 	}
 	g.settle(2)
@@ -326,14 +327,14 @@ func TestUnreachableAreaSegmentIsNotReportedAsHeld(t *testing.T) {
 		t.Fatal("one node owns the whole area, or its primary segment has no owner")
 	}
 	gone.kill()
-	testkit.Until(t, "its end is known", func() bool { return len(owner.routes.ids()) == 2 })
+	testkit.Until(t, "the crash is detected", func() bool { return len(owner.routes.ids()) == 2 })
 	for i := range 12 {
 		if a := g.holdInArea(owner, e, 5); a.Code != stock.CodeOK {
-			t.Fatalf("party %d of 12: %v", i+1, a.Code)
+			t.Fatalf("hold %d of 12: code %v, want CodeOK", i+1, a.Code)
 		}
 	}
 	if a := g.holdInArea(owner, e, 1); a.Code != stock.CodeAllHeld {
-		t.Errorf("when all is held: %v", a.Code)
+		t.Errorf("with all units held: code %v, want CodeAllHeld", a.Code)
 	}
 	g.settle(2)
 	g.reconcileAreas()
@@ -363,7 +364,7 @@ func TestCapacityTransfersSurviveCrashes(t *testing.T) {
 		all.Wait()
 	}
 	g.settle(1)
-	testkit.Until(t, "everything that was given is taken", func() bool {
+	testkit.Until(t, "all capacity transfers are completed", func() bool {
 		untaken, err := g.nodes[0].Ledger().GrantsUntaken(t.Context(), 10)
 		return err == nil && len(untaken) == 0
 	})

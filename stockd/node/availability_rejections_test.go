@@ -20,13 +20,13 @@ func TestRejectingSegmentIsTriedLast(t *testing.T) {
 			t.Errorf("%s: %v, want %v", when, got, want)
 		}
 	}
-	answer := func(ask stock.Ask, code stock.Code) {
+	reject := func(ask stock.Ask, code stock.Code) {
 		n.recordRejection(&stock.Command{Kind: stock.KindHold, Event: 1, Segment: 1, Ask: ask}, code)
 	}
-	answer(pair, stock.CodeLimitReached)
-	answer(stock.Ask{Quantity: 2, Orphans: stock.OrphansNever}, stock.CodeNotTogether)
+	reject(pair, stock.CodeLimitReached)
+	reject(stock.Ask{Quantity: 2, Orphans: stock.OrphansNever}, stock.CodeNotTogether)
 	expect("after rejections that are specific to one buyer", pair, 1, 2, 3)
-	answer(pair, stock.CodeNotTogether)
+	reject(pair, stock.CodeNotTogether)
 	expect("after a rejection", pair, 2, 3, 1)
 	expect("for one seat", stock.Ask{Quantity: 1}, 1, 2, 3)
 	b.merge(nil, began)

@@ -22,7 +22,7 @@ func TestReportInvalidatesCachedAvailability(t *testing.T) {
 		report := owner.SegmentState{Event: 1, Segment: 1, Epoch: 1, Seq: seq, Counts: stock.Counts{Free: free}}
 		b.merge([]owner.SegmentState{report}, time.Now())
 		if counts, _, _ := b.counts(1, 0, time.Now()); counts[1].Free != free {
-			t.Errorf("%d are free, want %d", counts[1].Free, free)
+			t.Errorf("Free = %d, want %d", counts[1].Free, free)
 		}
 		first := stock.SegmentNo(10 * seq)
 		if got := []stock.SegmentNo{best(first), best(first + 1)}; !slices.Equal(got, []stock.SegmentNo{first, first}) {

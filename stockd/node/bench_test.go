@@ -44,8 +44,8 @@ func BenchmarkDurableFlatOut(b *testing.B) {
 	}
 }
 
-// BenchmarkDurableOpen applies an open-loop load with random arrivals, averaging 3,000 commands per second. Latency is
-// measured from each command's scheduled start.
+// BenchmarkDurableOpen applies an open-loop load with random arrivals, averaging 1,000 and 3,000 commands per second.
+// The latency of a hold is measured from its scheduled start.
 func BenchmarkDurableOpen(b *testing.B) {
 	for _, rate := range []float64{1000, 3000} {
 		b.Run(fmt.Sprintf("nodes=3/rate=%.0f", rate), func(b *testing.B) { newBenchSale(b, 3).runOpenLoop(b, rate) })
@@ -61,7 +61,7 @@ type benchSale struct {
 func newBenchSale(b *testing.B, nodes int) *benchSale {
 	b.Helper()
 	dsn := ledgertest.StartServer(b).DSN("postgres")
-	// one lane, like the demo's nodes, which share a machine
+	// One flush connection, like the demo's nodes, which share a machine.
 	g := startGang(&gang{t: b, dsn: dsn, lanes: 1}, nodes)
 	h := &benchSale{gang: g, event: g.putOnSale("bench", 60, 20, 25)} // 30,000 seats
 	b.Cleanup(func() {
@@ -134,13 +134,13 @@ func (h *benchSale) runClosedLoop(b *testing.B, fans int) float64 {
 
 // runOpenLoop starts holdAndRelease at random intervals. perSecond counts both holds and releases.
 func (h *benchSale) runOpenLoop(b *testing.B, perSecond float64) {
-	dice := rand.New(rand.NewPCG(1, 2))
+	rng := rand.New(rand.NewPCG(1, 2))
 	took := make([][2]time.Duration, b.N)
 	var all sync.WaitGroup
 	b.ResetTimer()
 	at := time.Now()
 	for no := range b.N {
-		at = at.Add(time.Duration(dice.ExpFloat64() * 2 / perSecond * float64(time.Second)))
+		at = at.Add(time.Duration(rng.ExpFloat64() * 2 / perSecond * float64(time.Second)))
 		<-time.After(time.Until(at))
 		all.Go(func() { took[no] = h.holdAndRelease(b, no, at) })
 	}
@@ -167,8 +167,8 @@ func report(b *testing.B, all []time.Duration, p50, p99 string) float64 {
 	return perSecond
 }
 
-// doUntilResponse retries a command until it gets a result. On a busy machine the ledger can stall for longer than a
-// command's timeout.
+// doUntilResponse retries a command until it gets a result, and reports whether it succeeded. On a busy machine the
+// ledger can stall for longer than a command's timeout.
 func doUntilResponse(m *member, cmd stock.Command) bool {
 	for {
 		a, err := m.Do(context.Background(), cmd)

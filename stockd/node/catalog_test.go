@@ -9,7 +9,7 @@ import (
 	"ticketrush/internal/testkit"
 )
 
-// Otherwise, with a thousand events on sale, each new event would cause all of them to be read.
+// Creating an event must not reload the unchanged ones, of which there may be thousands.
 func TestOnlyChangedEventsAreReloaded(t *testing.T) {
 	t.Parallel()
 	g := newStableGang(t, database(t), 1)
@@ -21,7 +21,7 @@ func TestOnlyChangedEventsAreReloaded(t *testing.T) {
 	g.putOnSale("third", 1, 1, 5)
 	events := n.Catalog().Events()
 	if len(events) != 3 || events[0].ID != first.ID || events[0].RecognisedAt.IsZero() || events[1] != second {
-		t.Errorf("want the first one changed, and the second one as it was read: %+v", events)
+		t.Errorf("events = %+v, want the first reloaded and the second reused", events)
 	}
 }
 
@@ -35,9 +35,9 @@ func TestPastEventChartIsEvictedAndUnpacked(t *testing.T) {
 
 	n.catalog.EvictCharts(n.Now())
 	if n.Catalog().Events()[0].Chart == nil {
-		t.Fatal("an event on sale has lost its chart")
+		t.Fatal("the chart of an event on sale was evicted")
 	}
-	for _, which := range []string{"as it was read", "as it was unpacked"} {
+	for _, which := range []string{"from the initial load", "unpacked on demand"} {
 		seats := weak.Make(&find().Segments[1].Seats[0])
 		for range 3 {
 			n.catalog.EvictCharts(over)
@@ -46,7 +46,7 @@ func TestPastEventChartIsEvictedAndUnpacked(t *testing.T) {
 		testkit.Until(t, "the chart "+which+" is freed", func() bool { runtime.GC(); return seats.Value() == nil })
 		packed := reflect.ValueOf(*n.Catalog().Events()[0]).FieldByName("packed").Elem() // unexported in catalog
 		if !packed.FieldByName("chart").IsNil() {
-			t.Error("the counts have unpacked the chart")
+			t.Error("Counts unpacked the chart")
 		}
 		if id, ok := find().SeatByLabel(seat.Label); !ok || id != seat.ID {
 			t.Errorf("seat %s is %v, want %v", seat.Label, id, seat.ID)

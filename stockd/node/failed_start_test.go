@@ -24,7 +24,7 @@ func TestFailedStartClosesLedger(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := n.Start(t.Context()); err == nil {
-		t.Fatal("a node gossips on another's port")
+		t.Fatal("Start succeeded although the gossip port is in use")
 	}
 	if _, err := n.Ledger().Rooms(t.Context()); err == nil {
 		t.Error("the ledger is still open after a failed start")

@@ -22,8 +22,8 @@ import (
 	"ticketrush/test/freeport"
 )
 
-// pair is a migrated primary with an asynchronous standby.
-type pair struct {
+// replicaPair is a migrated primary with an asynchronous standby.
+type replicaPair struct {
 	t                *testing.T
 	primary, standby *pgtest.Server
 }
@@ -46,9 +46,9 @@ func newPrimary(t *testing.T) *pgtest.Server {
 	return server
 }
 
-func newPair(t *testing.T) *pair {
+func newReplicaPair(t *testing.T) *replicaPair {
 	t.Helper()
-	p := &pair{t: t, primary: newPrimary(t)}
+	p := &replicaPair{t: t, primary: newPrimary(t)}
 	var err error
 	p.standby, err = p.primary.NewStandby(t.Context(), pgtest.Asynchronous)
 	noError(t, err)
@@ -56,22 +56,22 @@ func newPair(t *testing.T) *pair {
 	return p
 }
 
-func (p *pair) dsn() string { return pgtest.DSN("postgres", p.primary.Addr(), p.standby.Addr()) }
+func (p *replicaPair) dsn() string { return pgtest.DSN("postgres", p.primary.Addr(), p.standby.Addr()) }
 
 // lag makes the standby miss every later commit.
-func (p *pair) lag() {
+func (p *replicaPair) lag() {
 	p.t.Helper()
 	noError(p.t, p.standby.CatchUp(p.t.Context(), p.primary), p.standby.StopReplication(p.t.Context()))
 }
 
 // switchOver promotes the standby without losing a commit: a clean shutdown sends it the whole log.
-func (p *pair) switchOver() {
+func (p *replicaPair) switchOver() {
 	p.t.Helper()
 	noError(p.t, p.primary.Stop(), p.standby.Promote(p.t.Context()))
 }
 
-// forward returns an address that relays each new connection to the current target, as a DNS name or a proxy would.
-func forward(t *testing.T, target *atomic.Pointer[pgtest.Server]) string {
+// startProxy returns an address that relays each new connection to the current target, as a DNS name or a proxy would.
+func startProxy(t *testing.T, target *atomic.Pointer[pgtest.Server]) string {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	noError(t, err)
@@ -106,7 +106,8 @@ func (g *gang) wantHalted(m *member, hold stock.Command) {
 	}
 }
 
-// wantEvidence waits until a number of nodes have reported, and compares the stored seats with those of holds.
+// wantEvidence waits for loss reports from the given number of nodes, and checks that the sold seats in the evidence
+// are exactly those of holds.
 func wantEvidence(t *testing.T, server *pgtest.Server, nodes int, holds ...*stock.HoldView) {
 	t.Helper()
 	noError(t, server.Await(t.Context(), "SELECT count(*) = $1 FROM ledger.loss_reports", nodes))
@@ -134,8 +135,8 @@ func wantEvidence(t *testing.T, server *pgtest.Server, nodes int, holds ...*stoc
 	}
 }
 
-// sellSome holds and sells two seats or units of a segment.
-func (g *gang) sellSome(e *Event, segment stock.SegmentNo) *stock.HoldView {
+// sellTwo holds and sells two seats or units of a segment.
+func (g *gang) sellTwo(e *Event, segment stock.SegmentNo) *stock.HoldView {
 	g.t.Helper()
 	hold := g.mustDo(g.alive()[0], newHold(e, segment, 2)).Hold
 	g.sell(hold)
@@ -152,7 +153,7 @@ func TestLostCommitsHaltSales(t *testing.T) {
 	// all later commits.
 	for name, setUp := range map[string]func(*testing.T) (string, func(), func() *pgtest.Server){
 		"lagging standby": func(t *testing.T) (string, func(), func() *pgtest.Server) {
-			p := newPair(t)
+			p := newReplicaPair(t)
 			return p.dsn(), p.lag, func() *pgtest.Server {
 				noError(t, p.primary.Crash(), p.standby.Promote(t.Context()))
 				return p.standby
@@ -177,11 +178,11 @@ func TestLostCommitsHaltSales(t *testing.T) {
 			dsn, beginLoss, lose := setUp(t)
 			g := newStableGang(t, dsn, 2)
 			e := g.putOnSale("lost", 3, 2, 10)
-			g.sellSome(e, 1)
+			g.sellTwo(e, 1)
 			survivingHold := g.mustDo(g.nodes[0], newHold(e, 2, 2)).Hold
 			beginLoss()
 			g.sell(survivingHold)
-			lostSeats, lostUnits := g.sellSome(e, 1), g.sellSome(e, areaOf(e))
+			lostSeats, lostUnits := g.sellTwo(e, 1), g.sellTwo(e, areaOf(e))
 			server := lose()
 			for _, m := range g.nodes {
 				g.wantHalted(m, newHold(e, 1, 2))
@@ -198,13 +199,13 @@ func TestLostCommitsHaltSales(t *testing.T) {
 
 func TestSecondPrimaryHaltsSalesOnBoth(t *testing.T) {
 	t.Parallel()
-	p := newPair(t)
+	p := newReplicaPair(t)
 	var target atomic.Pointer[pgtest.Server]
 	target.Store(p.primary)
-	g := newStableGang(t, pgtest.DSN("postgres", forward(t, &target)), 1)
+	g := newStableGang(t, pgtest.DSN("postgres", startProxy(t, &target)), 1)
 	e := g.putOnSale("split", 1, 2, 10)
 	p.lag()
-	lost := g.sellSome(e, 1)
+	lost := g.sellTwo(e, 1)
 	noError(t, p.standby.Promote(t.Context()))
 	g.configure = func(c *Config) { c.Postgres = p.standby.DSN("postgres") }
 	newcomer := g.start("n1", freeport.Addr())
@@ -221,11 +222,11 @@ func TestSecondPrimaryHaltsSalesOnBoth(t *testing.T) {
 
 func TestFailoverWithoutLossKeepsSelling(t *testing.T) {
 	t.Parallel()
-	p := newPair(t)
+	p := newReplicaPair(t)
 	g := newStableGang(t, p.dsn(), 2)
 	e := g.putOnSale("promoted", 1, 2, 10)
 	n := g.nodes[0]
-	g.sellSome(e, 1)
+	g.sellTwo(e, 1)
 	var vanished, done atomic.Bool
 	defer done.Store(true)
 	go func() {
@@ -241,7 +242,7 @@ func TestFailoverWithoutLossKeepsSelling(t *testing.T) {
 		again, ok := n.Catalog().ByNumber(e.Number)
 		return ok && again != e
 	})
-	g.sellSome(e, 1)
+	g.sellTwo(e, 1)
 	if vanished.Load() {
 		t.Error("the event was missing from the catalog during the failover")
 	}
@@ -269,7 +270,7 @@ func TestSilentWitnessHaltsOnlyWithAsynchronousReplication(t *testing.T) {
 	for name, asynchronous := range map[string]bool{"synchronous": false, "asynchronous": true} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			p := newPair(t)
+			p := newReplicaPair(t)
 			g := startGang(&gang{t: t, dsn: p.dsn(), configure: func(c *Config) { c.AsynchronousLedger = asynchronous }}, 1)
 			e := g.putOnSale("silent", 1, 2, 10)
 			g.nodes[0].kill()
@@ -289,7 +290,7 @@ func TestSilentWitnessHaltsOnlyWithAsynchronousReplication(t *testing.T) {
 
 func TestOldCrashIsNoWitnessAfterACleanStop(t *testing.T) {
 	t.Parallel()
-	p := newPair(t)
+	p := newReplicaPair(t)
 	noError(t, p.primary.Exec(t.Context(), "postgres", `INSERT INTO ledger.sess(node, api_addr, internal_addr, run,
 		allots, expires_at) VALUES ('n0', '', '', gen_random_uuid(), true, now() - interval '1 day')`))
 	g := startGang(&gang{t: t, dsn: p.dsn(), configure: func(c *Config) { c.AsynchronousLedger = true }}, 1)
@@ -302,11 +303,11 @@ func TestOldCrashIsNoWitnessAfterACleanStop(t *testing.T) {
 // A node that was unreachable during the recovery is the only witness of its own sales.
 func TestEvidenceAfterRecoveryHaltsSalesAgain(t *testing.T) {
 	t.Parallel()
-	p := newPair(t)
+	p := newReplicaPair(t)
 	g := newStableGang(t, p.dsn(), 1)
 	e := g.putOnSale("late", 1, 2, 10)
 	p.lag()
-	lost := g.sellSome(e, 1)
+	lost := g.sellTwo(e, 1)
 	noError(t, p.standby.Promote(t.Context()),
 		p.standby.Exec(t.Context(), "postgres", "UPDATE ledger.identity SET generation = generation + 1"),
 		p.primary.Crash())
@@ -316,11 +317,11 @@ func TestEvidenceAfterRecoveryHaltsSalesAgain(t *testing.T) {
 
 func TestEvidenceSurvivesATakeoverBeforeTheFailoverIsNoticed(t *testing.T) {
 	t.Parallel()
-	p := newPair(t)
+	p := newReplicaPair(t)
 	g := newStableGang(t, p.dsn(), 1)
 	e := g.putOnSale("overtaken", 1, 2, 10)
 	p.lag()
-	lost, n, part := g.sellSome(e, 1), g.nodes[0], stock.PartitionOf(e.Number, 1)
+	lost, n, part := g.sellTwo(e, 1), g.nodes[0], stock.PartitionOf(e.Number, 1)
 	// The session of another node keeps the partition from being claimed and loaded again.
 	noError(t, p.primary.Exec(t.Context(), "postgres", fmt.Sprintf(`WITH other AS (
 		INSERT INTO ledger.sess(node, api_addr, internal_addr, allots, expires_at)

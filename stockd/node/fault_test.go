@@ -36,25 +36,25 @@ func ownServer(t *testing.T) (*pgdev.Server, string) {
 	return server, dsn
 }
 
-// crowd generates holds and releases through all nodes, and records the acknowledged holds.
-type crowd struct {
+// loadGenerator sends holds and releases through all nodes, and records the acknowledged holds.
+type loadGenerator struct {
 	g            *gang
 	e            *Event
 	acknowledged sync.Map // hold ID → segment, for holds that were acknowledged and not released
 	done         atomic.Int64
-	away         atomic.Int64
-	fans         sync.WaitGroup
+	retries      atomic.Int64
+	buyers       sync.WaitGroup
 	stop         chan struct{}
 }
 
-func (c *crowd) run(fans int) {
+func (c *loadGenerator) run(fans int) {
 	c.stop = make(chan struct{})
 	for i := range fans {
-		c.fans.Go(func() { c.fan(i) })
+		c.buyers.Go(func() { c.runBuyer(i) })
 	}
 }
 
-func (c *crowd) fan(i int) {
+func (c *loadGenerator) runBuyer(i int) {
 	for turn := 0; ; turn++ {
 		select {
 		case <-c.stop:
@@ -75,7 +75,7 @@ func (c *crowd) fan(i int) {
 }
 
 // retry resends a command with the same key until it gets a result, and reports whether it succeeded.
-func (c *crowd) retry(m *member, cmd stock.Command) bool {
+func (c *loadGenerator) retry(m *member, cmd stock.Command) bool {
 	for {
 		a, err := m.Do(context.Background(), cmd)
 		var moving *ErrMoving
@@ -86,9 +86,9 @@ func (c *crowd) retry(m *member, cmd stock.Command) bool {
 		case errors.Is(err, ErrStopped):
 			return false
 		case errors.As(err, &moving), errors.Is(err, ErrLedgerAway), errors.Is(err, ErrOverloaded):
-			c.away.Add(1)
+			c.retries.Add(1)
 		default:
-			c.g.t.Errorf("an answer that a client cannot use: %v", err)
+			c.g.t.Errorf("unexpected non-retryable error: %v", err)
 			return false
 		}
 		select {
@@ -99,13 +99,13 @@ func (c *crowd) retry(m *member, cmd stock.Command) bool {
 	}
 }
 
-func (c *crowd) end() {
+func (c *loadGenerator) end() {
 	close(c.stop)
-	c.fans.Wait()
+	c.buyers.Wait()
 }
 
 // wantHoldsKept checks that every acknowledged hold still exists exactly once.
-func (c *crowd) wantHoldsKept(m *member) {
+func (c *loadGenerator) wantHoldsKept(m *member) {
 	c.g.t.Helper()
 	seats := map[stock.SeatID]uuid.UUID{}
 	n := 0
@@ -125,10 +125,10 @@ func (c *crowd) wantHoldsKept(m *member) {
 		n++
 		return true
 	})
-	c.g.t.Logf("%d commands completed, %d retries, %d acknowledged holds kept", c.done.Load(), c.away.Load(), n)
+	c.g.t.Logf("%d commands completed, %d retries, %d acknowledged holds kept", c.done.Load(), c.retries.Load(), n)
 }
 
-func (c *crowd) progress(t *testing.T, what string) {
+func (c *loadGenerator) waitForProgress(t *testing.T, what string) {
 	t.Helper()
 	before := c.done.Load()
 	testkit.Until(t, what, func() bool { return c.done.Load() > before+300 })
@@ -138,23 +138,23 @@ func TestHoldsSurvivePostgresRestart(t *testing.T) {
 	t.Parallel()
 	server, dsn := ownServer(t)
 	g := newGang(t, dsn, 3)
-	c := &crowd{g: g, e: g.putOnSale("restart", 10, 10, 20)}
+	c := &loadGenerator{g: g, e: g.putOnSale("restart", 10, 10, 20)}
 	c.run(12)
-	c.progress(t, "work before")
+	c.waitForProgress(t, "progress before the first fault")
 	if err := server.Restart(t.Context()); err != nil { // an immediate shutdown aborts transactions in flight
 		t.Fatal(err)
 	}
-	c.progress(t, "work after a restart")
+	c.waitForProgress(t, "progress after a restart")
 	if err := server.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	away := time.NewTimer(sessionTTL + time.Second) // lets the sessions expire
-	defer away.Stop()
-	<-away.C
+	outage := time.NewTimer(sessionTTL + time.Second) // lets the sessions expire
+	defer outage.Stop()
+	<-outage.C
 	if err := server.Resume(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	c.progress(t, "work after the outage")
+	c.waitForProgress(t, "progress after the outage")
 	c.end()
 	g.settle(3)
 	c.wantHoldsKept(g.nodes[1])
@@ -164,13 +164,13 @@ func TestHoldsSurvivePostgresRestart(t *testing.T) {
 func TestHoldsSurviveMembershipChanges(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 3)
-	c := &crowd{g: g, e: g.putOnSale("come-and-go", 10, 10, 20)}
+	c := &loadGenerator{g: g, e: g.putOnSale("come-and-go", 10, 10, 20)}
 	c.run(12)
-	c.progress(t, "work before")
+	c.waitForProgress(t, "progress before the first fault")
 	g.nodes[1].stop(t)
-	c.progress(t, "work after a stop")
+	c.waitForProgress(t, "progress after a stop")
 	g.nodes[2].kill()
-	c.progress(t, "work after a kill")
+	c.waitForProgress(t, "progress after a kill")
 	c.end()
 	g.settle(1)
 	c.wantHoldsKept(g.nodes[0])

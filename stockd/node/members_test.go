@@ -19,24 +19,26 @@ func TestMemberWithoutLedgerIsExcluded(t *testing.T) {
 	sees := func(m *member, members int) func() bool {
 		return func() bool { return len(m.Status().Members) == members && len(m.routes.ids()) == members }
 	}
-	testkit.Until(t, "trust in the ledger", func() bool { return g.nodes[0].trusting.Load() && g.nodes[1].trusting.Load() })
+	testkit.Until(t,
+		"n0 and n1 can reach the ledger", func() bool { return g.nodes[0].trusting.Load() && g.nodes[1].trusting.Load() })
 	if err := g.nodes[2].gossip.SetAway(true); err != nil {
 		t.Fatal(err)
 	}
-	testkit.Until(t, "the others count it out", func() bool { return sees(g.nodes[0], 2)() && sees(g.nodes[1], 2)() })
+	testkit.Until(t, "the other nodes exclude n2", func() bool { return sees(g.nodes[0], 2)() && sees(g.nodes[1], 2)() })
 	if !sees(g.nodes[2], 3)() {
-		t.Error("it counts itself out")
+		t.Error("n2 excluded itself")
 	}
 	// If no node can reach the ledger, none is excluded, so each regains its partitions right after the outage.
 	g.nodes[0].trusting.Store(false)
 	g.nodes[0].updateMembers()
 	if ids := g.nodes[0].routes.ids(); len(ids) != 3 {
-		t.Errorf("without the ledger it sees %v", ids)
+		t.Errorf("members without the ledger = %v, want all 3", ids)
 	}
 	if err := g.nodes[2].gossip.SetAway(false); err != nil {
 		t.Fatal(err)
 	}
-	testkit.Until(t, "the others count it in", func() bool { return sees(g.nodes[0], 3)() && sees(g.nodes[1], 3)() })
+	testkit.Until(t,
+		"the other nodes include n2 again", func() bool { return sees(g.nodes[0], 3)() && sees(g.nodes[1], 3)() })
 }
 
 // Between HandOff and Stop, a node owns nothing but still forwards commands and reads the ledger.
@@ -73,10 +75,10 @@ func TestNodeForwardsAfterHandOff(t *testing.T) {
 	}
 	for _, cmd := range holds {
 		if leaving.Local(partOf(&cmd)) {
-			t.Errorf("partition %d is still here", partOf(&cmd))
+			t.Errorf("partition %d is still local after HandOff", partOf(&cmd))
 		}
 		if view, ok, err := leaving.Find(t.Context(), cmd.Hold); err != nil || !ok || view.State != stock.Held {
-			t.Errorf("the hold is %+v %v %v", view, ok, err)
+			t.Errorf("Find = %+v, %v, %v, want the hold", view, ok, err)
 		}
 		g.mustDo(leaving, releaseOf(cmd))
 	}
@@ -91,7 +93,7 @@ func TestLeavingNodeReceivesAnnouncements(t *testing.T) {
 	table := newRouteTable(node("a"))
 	table.setMembers([]client.Node{node("a"), node("b"), node("c")})
 	if got := table.recipients(time.Now()); len(got) != 2 {
-		t.Errorf("audience %v", got)
+		t.Errorf("recipients = %v, want 2", got)
 	}
 	table.setMembers([]client.Node{node("a"), node("c")})
 	if got := table.recipients(time.Now()); len(got) != 2 || got[1] != node("b") {
@@ -102,7 +104,7 @@ func TestLeavingNodeReceivesAnnouncements(t *testing.T) {
 	}
 	table.setMembers([]client.Node{node("a"), node("b"), node("c")})
 	if got := table.recipients(time.Now()); len(got) != 2 {
-		t.Errorf("after b has come back: %v", got)
+		t.Errorf("after b has rejoined: %v", got)
 	}
 }
 
@@ -118,7 +120,7 @@ func TestWaitEndsWhenAnotherNodeOwns(t *testing.T) {
 	}
 	select {
 	case <-overtaken:
-		t.Error("its own claim ends the wait")
+		t.Error("the watch fired for a claim by the same node")
 	case <-time.After(50 * time.Millisecond):
 	}
 	table.setOwner(node("b"), []owner.PartEpoch{{Part: 7, Epoch: 3}})

@@ -55,7 +55,7 @@ func (h *benchSale) move(b *testing.B, to stock.Allocation) time.Duration {
 		err = n.RunMove(b.Context(), m.ID)
 	}
 	if made, _ := n.Ledger().MoveOf(b.Context(), m.Event, m.ID); err != nil || made.Moved != m.Quantity {
-		b.Errorf("%d seats have moved: %v", made.Moved, err)
+		b.Errorf("moved %d seats, want 5000; error %v", made.Moved, err)
 	}
 	return time.Since(begin)
 }

@@ -41,13 +41,13 @@ func TestAnyNodeServesAnyPartition(t *testing.T) {
 			if s%2 == 0 {
 				g.mustDo(other, releaseOf(cmd)) // the command has the hold ID but no segment
 				if _, ok, err := m.Find(t.Context(), cmd.Hold); ok || err != nil {
-					t.Errorf("a released hold is found: %v %v", ok, err)
+					t.Errorf("Find after the release = %v, %v, want false, nil", ok, err)
 				}
 			}
 		}
 	}
 	if a, err := g.doWithRetry(g.nodes[0], releaseOf(newHold(e, 1, 1))); err != nil || a.Code != stock.CodeNoHold {
-		t.Errorf("release of nothing: %+v %v", a, err)
+		t.Errorf("release of an unknown hold = %+v, %v, want CodeNoHold", a, err)
 	}
 	g.reconcile()
 }
@@ -100,7 +100,7 @@ func TestHandOffKeepsDeadlines(t *testing.T) {
 	g := newStableGang(t, database(t), 3)
 	e := g.putOnSale("deadline", 1, 1, 4)
 	hold := newHold(e, 1, 2)
-	told := g.mustDo(g.nodes[0], hold).Hold.Deadline
+	deadline := g.mustDo(g.nodes[0], hold).Hold.Deadline
 	for left := 2; left > 0; left-- {
 		for _, m := range g.nodes {
 			if !m.dead && m.Local(stock.CoordinatorOf(hold.Hold)) {
@@ -113,8 +113,8 @@ func TestHandOffKeepsDeadlines(t *testing.T) {
 			if m.dead {
 				continue
 			}
-			if view, ok, err := m.Find(t.Context(), hold.Hold); !ok || err != nil || view.Deadline != told {
-				t.Errorf("with %d nodes left the hold ends at %d, its buyer was told %d: %v %v", left, view.Deadline, told, ok, err)
+			if view, ok, err := m.Find(t.Context(), hold.Hold); !ok || err != nil || view.Deadline != deadline {
+				t.Errorf("with %d nodes left: deadline = %d, want %d (found %v, error %v)", left, view.Deadline, deadline, ok, err)
 			}
 		}
 	}
@@ -139,7 +139,7 @@ func TestNoDoubleHoldUnderContention(t *testing.T) {
 			case a.Code == stock.CodeOK, a.Code == stock.CodeReplay: // a replay means that an earlier attempt timed out
 				held.Add(1)
 				if _, twice := seats.LoadOrStore(seat, true); twice {
-					t.Errorf("seat %d was given twice", seat)
+					t.Errorf("seat %d was held twice", seat)
 				}
 			case a.Code == stock.CodeSeatTaken:
 				taken.Add(1)
@@ -150,7 +150,7 @@ func TestNoDoubleHoldUnderContention(t *testing.T) {
 	}
 	fans.Wait()
 	if held.Load() != 40 || taken.Load() != 80 {
-		t.Errorf("%d held, %d rejected", held.Load(), taken.Load())
+		t.Errorf("%d held, %d rejected, want 40 and 80", held.Load(), taken.Load())
 	}
 	g.reconcile()
 }
@@ -208,7 +208,7 @@ func TestAvailabilityIsAggregatedAndReplicated(t *testing.T) {
 	more, cancel := g.nodes[0].Subscribe(e.Number, first.ID)
 	defer cancel()
 	if missed := <-more; missed.Reset || missed.ID != d.ID {
-		t.Errorf("what was missed: %+v, want %s", missed, d.ID)
+		t.Errorf("missed delta = %+v, want ID %s", missed, d.ID)
 	}
 	states, err := g.nodes[0].SeatStates(t.Context(), e.Number, 2, 0)
 	if err != nil || states[hold.Hold.Seats[0].Seat.Index()] != stock.Held {
@@ -220,7 +220,7 @@ func TestAvailabilityIsAggregatedAndReplicated(t *testing.T) {
 	}
 	if floor := g.nodes[0].BestSegments(e.Number, stock.Ask{Quantity: 4, Categories: 2}); len(floor) != 1 ||
 		floor[0] != 5 {
-		t.Errorf("the area's category: %v", floor)
+		t.Errorf("best segments for the area's category = %v, want [5]", floor)
 	}
 }
 
@@ -228,7 +228,8 @@ func TestCatalogChangesReachAllNodes(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 2)
 	e := g.putOnSale("catalog", 1, 1, 4)
-	testkit.Until(t, "the event at the other node", func() bool { _, ok := g.nodes[1].Catalog().BySlug("catalog"); return ok })
+	testkit.Until(t, "the event at the other node",
+		func() bool { _, ok := g.nodes[1].Catalog().BySlug("catalog"); return ok })
 	other, ok := g.nodes[1].Catalog().BySlug("catalog")
 	if !ok || other.Label(stock.NewSeatID(1, 0)) == "" || other.Segment(2) == nil || other.Segment(3) != nil {
 		t.Fatalf("the other node's event: %+v", other)
@@ -250,23 +251,23 @@ func TestCatalogChangesReachAllNodes(t *testing.T) {
 		return again.State == "paused"
 	})
 	if _, err := g.nodes[0].UpdateEvent(t.Context(), &paused, ledger.EventChange{}); err == nil {
-		t.Error("a stale version was taken")
+		t.Error("UpdateEvent accepted a stale version")
 	}
 	same, created, err := g.nodes[1].CreateChart(t.Context(),
 		chart.Options{Format: "ticketrush", Name: "catalog"}, hall(1, 1, 4), "")
 	if err != nil || created || same.ID != e.ChartID {
-		t.Errorf("the same chart again: %v %v %v", same.ID, created, err)
+		t.Errorf("duplicate CreateChart = %v, %v, %v, want the existing chart", same.ID, created, err)
 	}
 	if _, _, err := g.nodes[0].CreateChart(t.Context(), chart.Options{Format: "ticketrush"}, []byte("{"),
 		""); !errors.Is(err, ErrBadChart) {
-		t.Errorf("a broken chart: %v", err)
+		t.Errorf("malformed chart: got %v, want ErrBadChart", err)
 	}
 	if _, err := g.nodes[0].CreateEvent(t.Context(), NewEvent{ChartID: e.ChartID, Slug: "no-price", Name: "x",
 		Currency: "EUR", StartsAt: time.Now(), Types: []string{"adult"}}); !errors.Is(err, ErrBadEvent) {
-		t.Errorf("an event without prices: %v", err)
+		t.Errorf("event without prices: got %v, want ErrBadEvent", err)
 	}
 	if _, err := g.nodes[0].CreateEvent(t.Context(), NewEvent{ChartID: uuid.New(), Slug: "no-chart"}); err == nil {
-		t.Error("an event without a chart")
+		t.Error("CreateEvent accepted an unknown chart")
 	}
 }
 
@@ -313,7 +314,7 @@ func TestBestSegmentsSkipsSingleSeatsForPair(t *testing.T) {
 		g.mustDo(g.nodes[0], newHold(e, 1, 2))
 	}
 	for _, m := range g.nodes {
-		testkit.Until(t, "the reports", func() bool {
+		testkit.Until(t, "the counts include the holds in segment 1", func() bool {
 			counts, _, stale := m.Counts(e.Number)
 			return !stale && counts[1].Free == 2
 		})
@@ -331,7 +332,7 @@ func TestBestSegmentsSkipsSingleSeatsForPair(t *testing.T) {
 	}
 	g.mustDo(g.nodes[1], newHold(e, 2, 2))
 	g.mustDo(g.nodes[1], newHold(e, 2, 2))
-	testkit.Until(t, "the last reports", func() bool {
+	testkit.Until(t, "the counts include the holds in segment 2", func() bool {
 		counts, _, _ := g.nodes[0].Counts(e.Number)
 		return counts[2].Free == 2
 	})

@@ -30,7 +30,7 @@ func TestPanicReloadsOnePartition(t *testing.T) {
 	t.Parallel()
 	g := newStableGang(t, database(t), 1)
 	e := g.putOnSale("sick", 6, 10, 20)
-	n, sick := g.nodes[0], stock.PartitionOf(e.Number, 1)
+	n, faulty := g.nodes[0], stock.PartitionOf(e.Number, 1)
 	hold := newHold(e, 1, 2)
 	g.mustDo(n, hold)
 	epochs := map[stock.PartitionID]int64{}
@@ -45,10 +45,10 @@ func TestPanicReloadsOnePartition(t *testing.T) {
 		fans.Go(func() {
 			for turn := range 40 {
 				cmd := newHold(e, s+1, 1)
-				if stock.PartitionOf(e.Number, s+1) == sick {
+				if stock.PartitionOf(e.Number, s+1) == faulty {
 					g.mustDo(n, cmd) // retries while the partition reloads
 				} else if a, err := n.Do(t.Context(), cmd); err != nil || a.Code != stock.CodeOK {
-					t.Errorf("segment %d, which is not sick: %+v, %v", s+1, a, err)
+					t.Errorf("unaffected segment %d: got %+v, %v, want CodeOK", s+1, a, err)
 				}
 				served.Add(1)
 				if turn == 5 {
@@ -60,28 +60,29 @@ func TestPanicReloadsOnePartition(t *testing.T) {
 	for range 6 {
 		<-begun
 	}
-	if err := n.injectPanic(t.Context(), owner.PartEpoch{Part: sick, Epoch: epochs[sick]}); !errors.Is(err, ErrFailed) {
-		t.Errorf("the request that broke it got %v", err)
+	if err := n.injectPanic(t.Context(), owner.PartEpoch{Part: faulty, Epoch: epochs[faulty]}); !errors.Is(err,
+		ErrFailed) {
+		t.Errorf("the request that panicked returned %v, want ErrFailed", err)
 	}
 	fans.Wait()
 	// all requests for the partition may have finished before the panic
-	testkit.Until(t, "the sick partition is back", func() bool { return n.local[sick].Load() != 0 })
+	testkit.Until(t, "the faulty partition is reloaded", func() bool { return n.local[faulty].Load() != 0 })
 	for part, epoch := range epochs {
-		if now := n.local[part].Load(); (now > epoch) != (part == sick) {
-			t.Errorf("partition %d (the sick one is %d) went from epoch %d to %d", part, sick, epoch, now)
+		if now := n.local[part].Load(); (now > epoch) != (part == faulty) {
+			t.Errorf("partition %d (only %d should reload) went from epoch %d to %d", part, faulty, epoch, now)
 		}
 	}
 	if view, ok, err := n.Find(context.Background(), hold.Hold); !ok || err != nil || len(view.Seats) != 2 {
-		t.Errorf("the hold from before: %+v %v %v", view, ok, err)
+		t.Errorf("Find of the earlier hold = %+v, %v, %v, want 2 seats", view, ok, err)
 	}
 	alarms := n.Status().Alarms
-	if len(alarms) != 1 || alarms[0].Kind != "panic" || alarms[0].Part != sick ||
+	if len(alarms) != 1 || alarms[0].Kind != "panic" || alarms[0].Part != faulty ||
 		!strings.Contains(alarms[0].Text, "a bug") {
 		t.Errorf("alarms: %+v", alarms)
 	}
-	var told dto.Metric
-	if err := n.metrics.alarms.WithLabelValues("panic").Write(&told); err != nil || told.GetCounter().GetValue() != 1 {
-		t.Errorf("stockd_alarms_total{kind=panic}: %v %v", told.GetCounter(), err)
+	var metric dto.Metric
+	if err := n.metrics.alarms.WithLabelValues("panic").Write(&metric); err != nil || metric.GetCounter().GetValue() != 1 {
+		t.Errorf("stockd_alarms_total{kind=panic}: %v %v", metric.GetCounter(), err)
 	}
 	g.reconcile()
 }

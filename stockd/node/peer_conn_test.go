@@ -35,7 +35,7 @@ func fakePeer(t *testing.T, h http.Handler) (*peerConns, client.Node) {
 }
 
 // upgradeHandler accepts the protocol upgrade and passes each connection, with its sequence number, to serve.
-func upgradeHandler(serve func(nth int, far peerEnd)) http.Handler {
+func upgradeHandler(serve func(nth int, peer peerEnd)) http.Handler {
 	var mu sync.Mutex
 	count := 0
 	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -55,13 +55,13 @@ func upgradeHandler(serve func(nth int, far peerEnd)) http.Handler {
 
 // peerEnd is the remote end of a peerConn.
 type peerEnd struct {
-	commands *gob.Decoder
-	answers  *gob.Encoder
+	commands  *gob.Decoder
+	responses *gob.Encoder
 }
 
 // respond sends a response with the given Seq to command no.
 func (f peerEnd) respond(no uint64, seq int64) {
-	if err := f.answers.Encode(frame[commandAnswer]{no, commandAnswer{Answer: stock.Answer{Seq: seq}}}); err != nil {
+	if err := f.responses.Encode(frame[commandAnswer]{no, commandAnswer{Answer: stock.Answer{Seq: seq}}}); err != nil {
 		panic(err)
 	}
 }
@@ -74,37 +74,37 @@ func (f peerEnd) read() (c frame[commandDoc], ok bool) {
 func TestPeerConnMatchesOutOfOrderResponses(t *testing.T) {
 	t.Parallel()
 	const many = 50
-	s, other := fakePeer(t, upgradeHandler(func(_ int, far peerEnd) {
+	s, other := fakePeer(t, upgradeHandler(func(_ int, peer peerEnd) {
 		var all []frame[commandDoc]
 		for range many {
-			c, _ := far.read()
+			c, _ := peer.read()
 			all = append(all, c)
 		}
 		for i := range all {
 			c := all[len(all)-1-i]
-			far.respond(c.No, int64(c.Doc.Part))
+			peer.respond(c.No, int64(c.Doc.Part))
 		}
-		far.read()
+		peer.read()
 	}))
-	var asking sync.WaitGroup
+	var wg sync.WaitGroup
 	for i := range many {
-		asking.Go(func() {
+		wg.Go(func() {
 			a, err := s.roundTrip(t.Context(), other, commandDoc{Part: stock.PartitionID(i)}, waitTimeout)
 			if err != nil || a.Answer.Seq != int64(i) {
 				t.Errorf("command %d: %+v, %v", i, a, err)
 			}
 		})
 	}
-	asking.Wait()
+	wg.Wait()
 }
 
 func TestUnsupportedUpgradeIsTriedOnce(t *testing.T) {
 	t.Parallel()
 	// no upgrade support, or a different protocol
 	for _, status := range []int{http.StatusMethodNotAllowed, http.StatusUpgradeRequired} {
-		asked := 0
+		attempts := 0
 		s, other := fakePeer(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			asked++
+			attempts++
 			w.WriteHeader(status)
 		}))
 		for range 3 {
@@ -112,8 +112,8 @@ func TestUnsupportedUpgradeIsTriedOnce(t *testing.T) {
 				t.Errorf("%d: %v, want errUpgradeUnsupported", status, err)
 			}
 		}
-		if asked != 1 {
-			t.Errorf("%d: the upgrade was tried %d times", status, asked)
+		if attempts != 1 {
+			t.Errorf("%d: the upgrade was tried %d times", status, attempts)
 		}
 	}
 }
@@ -140,12 +140,12 @@ func checkGobMatchesJSON[T commandDoc | commandAnswer](t *testing.T, path string
 	t.Helper()
 	full, n := frame[T]{No: 7}, 0
 	fill(reflect.ValueOf(&full.Doc).Elem(), &n)
-	if got := slices.Collect(readFrames[T](stream(t, full, frame[T]{No: 8}))); len(got) != 2 ||
+	if got := slices.Collect(readFrames[T](gobEncode(t, full, frame[T]{No: 8}))); len(got) != 2 ||
 		!reflect.DeepEqual(*got[0], full) || !reflect.DeepEqual(*got[1], frame[T]{No: 8}) {
-		t.Errorf("%s: a full and an empty one arrive as %+v", path, got)
+		t.Errorf("%s: a full and an empty frame decode as %+v", path, got)
 	}
 	if *updateWire {
-		if err := os.WriteFile(path+".gob", stream(t, full).Bytes(), 0o600); err != nil {
+		if err := os.WriteFile(path+".gob", gobEncode(t, full).Bytes(), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -157,11 +157,11 @@ func checkGobMatchesJSON[T commandDoc | commandAnswer](t *testing.T, path string
 	}
 	if got := slices.Collect(readFrames[T](bytes.NewReader(hop))); len(got) != 1 ||
 		!reflect.DeepEqual(*got[0], frame[T]{7, want}) {
-		t.Errorf("%s: the version before is read as %+v, want %+v", path, got, want)
+		t.Errorf("%s: the previous version's frame decodes as %+v, want %+v", path, got, want)
 	}
 }
 
-func stream[T any](t *testing.T, values ...T) *bytes.Buffer {
+func gobEncode[T any](t *testing.T, values ...T) *bytes.Buffer {
 	t.Helper()
 	var b bytes.Buffer
 	encoder := gob.NewEncoder(&b)
@@ -179,7 +179,7 @@ func TestSizeLimitAppliesPerFrame(t *testing.T) {
 		return frame[commandDoc]{Doc: commandDoc{Command: stock.Command{Allot: &stock.Allot{Seats: make([]byte, size)}}}}
 	}
 	half := of(frameSizeMax / 2)
-	got := slices.Collect(readFrames[commandDoc](stream(t, half, half, half, of(2*frameSizeMax), half)))
+	got := slices.Collect(readFrames[commandDoc](gobEncode(t, half, half, half, of(2*frameSizeMax), half)))
 	if len(got) != 3 {
 		t.Errorf("%d values were read, want the three before the large one", len(got))
 	}
@@ -187,66 +187,66 @@ func TestSizeLimitAppliesPerFrame(t *testing.T) {
 
 func TestBrokenPeerConnIsReplaced(t *testing.T) {
 	t.Parallel()
-	s, other := fakePeer(t, upgradeHandler(func(nth int, far peerEnd) {
+	s, other := fakePeer(t, upgradeHandler(func(nth int, peer peerEnd) {
 		for {
-			c, ok := far.read()
+			c, ok := peer.read()
 			if !ok || nth == 1 {
 				return // close the connection with a command in flight
 			}
-			far.respond(c.No, 7)
+			peer.respond(c.No, 7)
 		}
 	}))
 	if _, err := s.roundTrip(t.Context(), other, commandDoc{}, waitTimeout); !errors.Is(err, errConnClosed) {
-		t.Errorf("%v, want errConnClosed", err)
+		t.Errorf("got %v, want errConnClosed", err)
 	}
-	testkit.Until(t, "another connection", func() bool {
+	testkit.Until(t, "a new connection", func() bool {
 		a, err := s.roundTrip(t.Context(), other, commandDoc{}, waitTimeout)
 		return err == nil && a.Answer.Seq == 7
 	})
 }
 
-// A command that times out retires its connection, because the peer may be frozen. Other commands in flight on it still
-// get their responses.
+// A command that is abandoned before its response retires its connection, because the peer may be frozen. Other
+// commands in flight on it still get their responses.
 func TestUnresponsivePeerConnIsRetired(t *testing.T) {
 	t.Parallel()
 	both, answered := make(chan struct{}), make(chan struct{})
-	s, other := fakePeer(t, upgradeHandler(func(nth int, far peerEnd) {
-		first, _ := far.read()
+	s, other := fakePeer(t, upgradeHandler(func(nth int, peer peerEnd) {
+		first, _ := peer.read()
 		if nth == 2 {
-			far.respond(first.No, 2)
+			peer.respond(first.No, 2)
 			close(answered)
-			far.read()
+			peer.read()
 			return
 		}
-		second, _ := far.read()
+		second, _ := peer.read()
 		close(both)
 		<-answered
 		for _, c := range []frame[commandDoc]{first, second} {
 			if c.Doc.Part == 1 {
-				far.respond(c.No, 1)
+				peer.respond(c.No, 1)
 			}
 		}
-		if _, ok := far.read(); ok {
-			t.Error("the connection was used on")
+		if _, ok := peer.read(); ok {
+			t.Error("the retired connection was reused")
 		}
 	}))
-	patient := make(chan error, 1)
+	slowResult := make(chan error, 1)
 	go func() {
 		a, err := s.roundTrip(t.Context(), other, commandDoc{Part: 1}, waitTimeout)
 		if err == nil && a.Answer.Seq != 1 {
-			err = fmt.Errorf("answered %+v", a)
+			err = fmt.Errorf("got %+v, want Seq 1", a)
 		}
-		patient <- err
+		slowResult <- err
 	}()
-	ctx, giveUp := context.WithCancel(t.Context())
-	go func() { <-both; giveUp() }()
+	ctx, cancel := context.WithCancel(t.Context())
+	go func() { <-both; cancel() }()
 	if _, err := s.roundTrip(ctx, other, commandDoc{Part: 2}, waitTimeout); !errors.Is(err, context.Canceled) {
-		t.Errorf("%v, want canceled", err)
+		t.Errorf("got %v, want context.Canceled", err)
 	}
 	if a, err := s.roundTrip(t.Context(), other, commandDoc{Part: 3}, waitTimeout); err != nil || a.Answer.Seq != 2 {
 		t.Errorf("%+v, %v", a, err)
 	}
-	if err := <-patient; err != nil {
+	if err := <-slowResult; err != nil {
 		t.Error(err)
 	}
 }

@@ -20,45 +20,46 @@ func TestWaitlistAcrossThreeNodes(t *testing.T) {
 		holds = append(holds, newHold(e, 1, 2))
 		g.mustDo(g.nodes[0], holds[len(holds)-1])
 	}
-	said := func(m *member, rank uint64, say returns.MessageKind, hold uuid.UUID) (turn returns.Turn) {
+	send := func(m *member, rank uint64, kind returns.MessageKind, hold uuid.UUID) (turn returns.Turn) {
 		t.Helper()
-		wish := returns.Request{Categories: 1, Quantity: 2, Together: true}
-		word := returns.Message{Say: say, Hold: hold, Asker: returns.Asker{
-			Tid: uuid.UUID{15: byte(rank)}, Edition: 1, Rank: rank, Wish: wish,
+		request := returns.Request{Categories: 1, Quantity: 2, Together: true}
+		msg := returns.Message{Say: kind, Hold: hold, Asker: returns.Asker{
+			Tid: uuid.UUID{15: byte(rank)}, Edition: 1, Rank: rank, Wish: request,
 		}}
 		testkit.Until(t, "a response from the event node", func() (known bool) { // the request has a short timeout
-			turn, known = m.Turn(t.Context(), e.Number, word)
+			turn, known = m.Turn(t.Context(), e.Number, msg)
 			return known
 		})
 		return turn
 	}
 	for _, m := range g.nodes {
 		if m.Awaited(e.Number) != 0 {
-			t.Error("nobody waits yet")
+			t.Error("Awaited != 0 with an empty waitlist")
 		}
 	}
-	said(g.nodes[0], 2, returns.Refused, uuid.Nil)
-	if turn := said(g.nodes[1], 1, returns.Refused, uuid.Nil); turn.Position != 1 || turn.NextAsk != 5 || turn.Allowed {
-		t.Errorf("the first: %+v", turn)
+	send(g.nodes[0], 2, returns.Refused, uuid.Nil)
+	if turn := send(g.nodes[1], 1, returns.Refused, uuid.Nil); turn.Position != 1 || turn.NextAsk != 5 || turn.Allowed {
+		t.Errorf("rank 1: got %+v, want position 1, not allowed", turn)
 	}
 	for _, m := range g.nodes {
-		testkit.Until(t, "all nodes know what is waited for", func() bool { return m.Awaited(e.Number) == 1 })
+		testkit.Until(t, "all nodes know the awaited category", func() bool { return m.Awaited(e.Number) == 1 })
 	}
 	g.mustDo(g.nodes[1], releaseOf(holds[0]))
-	if turn := said(g.nodes[2], 2, returns.Asks, uuid.Nil); turn.Allowed || turn.Position != 2 {
-		t.Errorf("the second comes first: %+v", turn)
+	if turn := send(g.nodes[2], 2, returns.Asks, uuid.Nil); turn.Allowed || turn.Position != 2 {
+		t.Errorf("rank 2: got %+v, want position 2, not allowed", turn)
 	}
-	if turn := said(g.nodes[0], 1, returns.Asks, uuid.Nil); !turn.Allowed {
-		t.Errorf("the first may not: %+v", turn)
+	if turn := send(g.nodes[0], 1, returns.Asks, uuid.Nil); !turn.Allowed {
+		t.Errorf("rank 1 after the release: got %+v, want allowed", turn)
 	}
 	mine := newHold(e, 1, 2)
 	g.mustDo(g.nodes[0], mine)
-	said(g.nodes[0], 1, returns.Got, mine.Hold)
+	send(g.nodes[0], 1, returns.Got, mine.Hold)
 	g.mustDo(g.nodes[2], releaseOf(mine)) // unpaid
-	if turn := said(g.nodes[1], 1, returns.Asks, uuid.Nil); turn.Allowed || turn.Position != 2 {
+	if turn := send(g.nodes[1], 1, returns.Asks, uuid.Nil); turn.Allowed || turn.Position != 2 {
 		t.Errorf("a visitor who did not pay is not last: %+v", turn)
 	}
-	testkit.Until(t, "the seats are the next one's", func() bool { return said(g.nodes[2], 2, returns.Asks, uuid.Nil).Allowed })
+	testkit.Until(t,
+		"the next visitor may hold the seats", func() bool { return send(g.nodes[2], 2, returns.Asks, uuid.Nil).Allowed })
 }
 
 // BenchmarkAwaited measures the overhead that the waitlist check adds to a hold while the waitlist is empty.
@@ -68,7 +69,7 @@ func BenchmarkAwaited(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		if g.nodes[0].Awaited(e.Number) != 0 {
-			b.Fatal("nobody waits")
+			b.Fatal("Awaited != 0 with an empty waitlist")
 		}
 	}
 }

@@ -32,8 +32,8 @@ func newWide(e *Event, index int32, segments ...stock.SegmentNo) owner.Wide {
 	return w
 }
 
-// counters returns the sum of all purchase-limit counters.
-func (g *gang) counters() (n int) {
+// quotaTotal returns the sum of all purchase-limit counters.
+func (g *gang) quotaTotal() (n int) {
 	g.t.Helper()
 	if err := g.nodes[len(g.nodes)-1].Ledger().SQL().QueryRowContext(g.t.Context(),
 		`SELECT coalesce(sum(n), 0) FROM ledger.quota`).Scan(&n); err != nil {
@@ -42,8 +42,8 @@ func (g *gang) counters() (n int) {
 	return n
 }
 
-// wide creates a multi-segment hold, and retries while partitions move.
-func (g *gang) wide(m *member, w owner.Wide) stock.Answer {
+// holdWide creates a multi-segment hold, and retries while partitions move.
+func (g *gang) holdWide(m *member, w owner.Wide) stock.Answer {
 	g.t.Helper()
 	var a stock.Answer
 	testkit.Until(g.t, "a result for a multi-segment hold", func() bool {
@@ -54,8 +54,8 @@ func (g *gang) wide(m *member, w owner.Wide) stock.Answer {
 	return a
 }
 
-// steps runs the first n steps of a coordinator and then abandons it.
-func (m *member) steps(t *testing.T, w *owner.Wide, n int) {
+// runWideSteps runs the first n steps of a coordinator and then abandons it.
+func (m *member) runWideSteps(t *testing.T, w *owner.Wide, n int) {
 	t.Helper()
 	for range n {
 		step := w.Next()
@@ -81,7 +81,7 @@ func (m *member) steps(t *testing.T, w *owner.Wide, n int) {
 				w.Hold.Request, now)
 			w.Committed(code, err == nil)
 		default:
-			t.Fatalf("the coordinator is at %+v", step)
+			t.Fatalf("unexpected coordinator step %+v", step)
 		}
 	}
 }
@@ -97,21 +97,21 @@ func TestCoordinatorDiesAtEachStep(t *testing.T) {
 	for n := range held {
 		w := newWide(e, int32(3*n), 1, 2, 3)
 		first := w
-		one.steps(t, &w, n+1)
+		one.runWideSteps(t, &w, n+1)
 		wides = append(wides, first)
 	}
 	one.kill()
 	for n, w := range wides[:held-1] {
 		testkit.Until(t, "the seats of a hold whose coordinator has died are free", func() bool {
 			again := newWide(e, int32(3*n), 1, 2, 3)
-			return g.wide(other, again).Code == stock.CodeOK
+			return g.holdWide(other, again).Code == stock.CodeOK
 		})
-		if a := g.wide(other, w); a.Code != stock.CodeSeatTaken {
+		if a := g.holdWide(other, w); a.Code != stock.CodeSeatTaken {
 			t.Errorf("after %d steps: a retry returned %+v", n+1, a)
 		}
 	}
 	w := wides[held-1]
-	if a := g.wide(other, w); a.Code != stock.CodeReplay {
+	if a := g.holdWide(other, w); a.Code != stock.CodeReplay {
 		t.Errorf("the retry of a committed hold returned %+v", a)
 	}
 	view, found, err := other.Find(t.Context(), w.Hold.ID)
@@ -123,10 +123,10 @@ func TestCoordinatorDiesAtEachStep(t *testing.T) {
 		t.Fatalf("%+v %v", a, err)
 	}
 	testkit.Until(t, "the seats that were released are free", func() bool {
-		return g.wide(g.nodes[2], newWide(e, 3*(held-1), 1, 2, 3)).Code == stock.CodeOK
+		return g.holdWide(g.nodes[2], newWide(e, 3*(held-1), 1, 2, 3)).Code == stock.CodeOK
 	})
-	if n := g.counters(); n != held*3 { // one live hold for each step
-		t.Errorf("the counters of documents add up to %d, the holds have %d seats", n, held*3)
+	if n := g.quotaTotal(); n != held*3 { // one live hold for each step
+		t.Errorf("document counters sum to %d, want %d", n, held*3)
 	}
 	g.reconcile()
 }
@@ -148,7 +148,7 @@ func TestWideHoldsAreAtomicUnderContention(t *testing.T) {
 			w.Hold.Quotas = append(w.Hold.Quotas, buyer...)
 		}
 		wg.Go(func() {
-			a := g.wide(g.nodes[i%3], w)
+			a := g.holdWide(g.nodes[i%3], w)
 			mu.Lock()
 			defer mu.Unlock()
 			switch a.Code {
@@ -179,7 +179,7 @@ func TestWideHoldsAreAtomicUnderContention(t *testing.T) {
 	for i := int32(0); i < 6 && limited == 0; i++ { // these seats are uncontended
 		w := newWide(e, i, 5, 6)
 		w.Hold.Quotas = append(w.Hold.Quotas, buyer...)
-		switch a := g.wide(g.nodes[i%3], w); a.Code {
+		switch a := g.holdWide(g.nodes[i%3], w); a.Code {
 		case stock.CodeOK:
 			mine += 2
 			seats[stock.NewSeatID(5, i)]++

@@ -67,7 +67,7 @@ func fill(v reflect.Value, n *int) {
 	}
 }
 
-func filled(of any) []byte {
+func filledJSON(of any) []byte {
 	v, n := reflect.New(reflect.TypeOf(of)), 0
 	fill(v.Elem(), &n)
 	text, err := json.MarshalIndent(v.Interface(), "", "  ")
@@ -114,7 +114,7 @@ func TestWireFormatIsCompatibleWithPreviousVersion(t *testing.T) {
 	for name, of := range wireDocs {
 		path := filepath.Join("testdata", "wire", name+".json")
 		if *updateWire {
-			if err := os.WriteFile(path, filled(of), 0o600); err != nil {
+			if err := os.WriteFile(path, filledJSON(of), 0o600); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -140,7 +140,7 @@ func TestWireFormatIsCompatibleWithPreviousVersion(t *testing.T) {
 		}
 		later := bytes.Replace(before, []byte("{"), []byte(`{"from_a_later_version": [1, {"x": 2}],`), 1)
 		if err := json.Unmarshal(later, reflect.New(reflect.TypeOf(of)).Interface()); err != nil {
-			t.Errorf("%s: what a later version adds disturbs: %v", name, err)
+			t.Errorf("%s: an unknown field breaks decoding: %v", name, err)
 		}
 	}
 }
