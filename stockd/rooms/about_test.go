@@ -22,13 +22,13 @@ func TestAboutRoom(t *testing.T) {
 			t.Errorf("%s: %+v, want %+v", what, got, want)
 		}
 	}
-	check("one sells", whole, event("Old", "", "closed"), tour, &node.Event{Room: "b", Name: "Other"})
-	check("its sale is over", whole, event("Tour", "Hall", "closed"))
-	check("a draft, and a cancelled one", room.About{}, event("Tour", "Hall", "draft"), cancelled)
-	check("two nights", room.About{Name: "Tour", Venue: "Hall"}, tour, event("Tour", "Hall", "paused"))
-	check("two towns", room.About{Name: "Tour"}, tour, event("Tour", "Club", "on_sale"))
+	check("one event on sale", whole, event("Old", "", "closed"), tour, &node.Event{Room: "b", Name: "Other"})
+	check("only a closed event", whole, event("Tour", "Hall", "closed"))
+	check("draft and cancelled events", room.About{}, event("Tour", "Hall", "draft"), cancelled)
+	check("two events at one venue", room.About{Name: "Tour", Venue: "Hall"}, tour, event("Tour", "Hall", "paused"))
+	check("different venues", room.About{Name: "Tour"}, tour, event("Tour", "Club", "on_sale"))
 	poster := event("Tour", "Hall", "on_sale")
 	poster.Slug, poster.About.Picture = "tour", "3f2a"
 	check("an image", room.About{Name: "Tour", Venue: "Hall", Image: "/v1/events/tour/picture?v=3f2a"}, poster, tour)
-	check("two acts", room.About{}, tour, event("Gala", "Hall", "on_sale"))
+	check("different names", room.About{}, tour, event("Gala", "Hall", "on_sale"))
 }

@@ -20,8 +20,8 @@ const (
 	latencyLimit = 50 * time.Millisecond
 )
 
-// open has a rate and slots that never limit admission, so that the benchmark measures only the owner's work.
-var open = room.Settings{Rate: 100_000, MaxActive: 1_000_000, PassLife: time.Hour}
+// unlimitedRoom has a rate and slots that never limit admission, so that the benchmark measures only the owner's work.
+var unlimitedRoom = room.Settings{Rate: 100_000, MaxActive: 1_000_000, PassLife: time.Hour}
 
 // benchRoom is a room on three nodes with a durable Postgres and one edge, all on this machine.
 type benchRoom struct {
@@ -40,7 +40,7 @@ func newBenchRoom(b *testing.B) *benchRoom {
 	b.Helper()
 	_, dsn := ownServer(b)
 	g := newGang(b, dsn, 3)
-	h := &benchRoom{gang: g, room: g.enter(g.client(), "rush", open)}
+	h := &benchRoom{gang: g, room: g.enter(g.client(), "rush", unlimitedRoom)}
 	h.edge = newEdge(b, "a", h.room)
 	return h
 }
@@ -52,8 +52,8 @@ func (h *benchRoom) enqueue(n int) []place {
 		h.next++
 		places[i].tid, places[i].rank = h.edge.join(h.next)
 	}
-	if !h.edge.called(context.Background(), places[n-1].rank) {
-		h.t.Fatal("not called")
+	if !h.edge.waitForFrontier(context.Background(), places[n-1].rank) {
+		h.t.Fatal("the frontier did not reach the visitor")
 	}
 	return places
 }
@@ -82,14 +82,14 @@ func (h *benchRoom) claimAndRenew(p place, from time.Time) (took [2]time.Duratio
 func BenchmarkClaims(b *testing.B) {
 	h := newBenchRoom(b)
 	places := h.enqueue(b.N)
-	dice := rand.New(rand.NewPCG(1, 2))
+	rng := rand.New(rand.NewPCG(1, 2))
 	claims, renewals := make([]time.Duration, b.N), make([]time.Duration, b.N)
 	var all sync.WaitGroup
 	b.ResetTimer()
 	began := time.Now()
 	at := began
 	for i, p := range places {
-		at = at.Add(time.Duration(dice.ExpFloat64() * 2 / callsLimit * float64(time.Second)))
+		at = at.Add(time.Duration(rng.ExpFloat64() * 2 / callsLimit * float64(time.Second)))
 		<-time.After(time.Until(at))
 		all.Go(func() {
 			took := h.claimAndRenew(p, at)

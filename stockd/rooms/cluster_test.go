@@ -24,30 +24,30 @@ func TestTwoEdgesShareAQueue(t *testing.T) {
 		rank uint64
 		at   *edge
 	}
-	var line []place
+	var queue []place
 	for i := range 12 {
 		e := edges[i%2]
 		tid, rank := e.join(i)
-		line = append(line, place{tid, rank, e})
+		queue = append(queue, place{tid, rank, e})
 		e.wait(2 * time.Millisecond) // fixes the order of arrival
 	}
 	inside := map[room.Tid]room.Session{}
-	for _, p := range line[:6] {
+	for _, p := range queue[:6] {
 		s, ok := p.at.claim(t.Context(), p.tid, p.rank)
 		if !ok || s.Rank != p.rank {
 			t.Fatalf("claim of %v: %+v, %v", p.tid, s, ok)
 		}
 		inside[p.tid] = s
 	}
-	for _, p := range line[6:] {
+	for _, p := range queue[6:] {
 		claimed, err := p.at.owner.Claim(t.Context(), room.Claim{Tid: p.tid, Rank: p.rank,
 			Until: time.Now().Add(50 * time.Millisecond)})
 		if err != nil || claimed.Granted {
-			t.Errorf("a seventh is let in: %+v, %v", claimed, err)
+			t.Errorf("claim with all 6 slots taken = %+v, %v, want no grant", claimed, err)
 		}
 	}
 	// A visitor claims again at the other edge, renews and leaves. The next visitor gets the slot.
-	first := line[0]
+	first := queue[0]
 	again, err := edges[1].owner.Claim(t.Context(), room.Claim{Tid: first.tid, Rank: first.rank,
 		Until: time.Now().Add(time.Second)})
 	same := inside[first.tid]
@@ -68,10 +68,10 @@ func TestTwoEdgesShareAQueue(t *testing.T) {
 		t.Error(err)
 	}
 	if _, err := r.Renew(t.Context(), first.tid, 1, 0); !errors.Is(err, room.ErrNotInside) {
-		t.Errorf("a pass that was given back is renewed: %v", err)
+		t.Errorf("Renew after Leave = %v, want ErrNotInside", err)
 	}
-	if _, ok := line[6].at.claim(t.Context(), line[6].tid, line[6].rank); !ok {
-		t.Error("the slot that is free again is not the next one's")
+	if _, ok := queue[6].at.claim(t.Context(), queue[6].tid, queue[6].rank); !ok {
+		t.Error("the next visitor did not get the freed slot")
 	}
 	g.wantRooms("spring", 6)
 }
@@ -89,7 +89,7 @@ func (g *gang) wantRooms(name string, inside int) {
 	g.t.Helper()
 	owner := g.ownerOf(name)
 	for _, m := range g.alive() {
-		testkit.Until(g.t, "the list of "+m.ID(), func() bool {
+		testkit.Until(g.t, "the room list on\x20 "+m.ID(), func() bool {
 			all, err := m.Rooms.List(g.t.Context())
 			return err == nil && len(all) == 1 && all[0].Room == name && all[0].Owner == owner.ID() && all[0].Inside == inside &&
 				all[0].NotReady == "" && len(all[0].Edges) == 2
@@ -116,19 +116,19 @@ func TestEnterReportsDifferingSettings(t *testing.T) {
 	want := client.RoomDifference{Setting: "rate", Asked: "6", InForce: "5"}
 	if err != nil || entered.Created || len(entered.Differences) != 1 || entered.Differences[0] != want ||
 		entered.Settings.Rate != 5 {
-		t.Errorf("entered again: %+v, %v; want the difference %+v", entered, err, want)
+		t.Errorf("second Enter = %+v, %v; want the difference %+v", entered, err, want)
 	}
-	for what, wrong := range map[string]room.Settings{"a rate below 0": {Rate: -1},
-		"a pass of a day and more": {PassLife: 25 * time.Hour}} {
+	for what, wrong := range map[string]room.Settings{"negative rate": {Rate: -1},
+		"pass TTL over a day": {PassLife: 25 * time.Hour}} {
 		if _, err := c.Room("summer").Enter(t.Context(), wrong); !errors.Is(err, client.ErrRoomSettings) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
 	if _, err := c.Room("not a name").Enter(t.Context(), first); !errors.Is(err, client.ErrRoomRequest) {
-		t.Errorf("a name that is none: %v", err)
+		t.Errorf("invalid room name: %v", err)
 	}
 	if _, err := c.Room("summer").Sync(t.Context(), &room.Report{Edge: "a"}); !errors.Is(err, client.ErrNoRoom) {
-		t.Errorf("a sync with a room that is not there: %v", err)
+		t.Errorf("sync with an unknown room: %v", err)
 	}
 }
 
@@ -153,7 +153,7 @@ func TestErrorsRoundTripToClient(t *testing.T) {
 		t.Errorf("renewal for a visitor who is not admitted: %v", err)
 	}
 	if _, err := r.Renew(ctx, tid, 7, 0); !errors.Is(err, room.ErrOldPass) {
-		t.Errorf("renewal of a pass that never was: %v", err)
+		t.Errorf("renewal with a wrong renewal number: %v", err)
 	}
 	if err := r.Ban(ctx, tid, time.Now().Add(time.Hour)); err != nil {
 		t.Error(err)
@@ -170,7 +170,7 @@ func TestErrorsRoundTripToClient(t *testing.T) {
 	}
 	place, err := r.Redeem(ctx, tid, 1, 1)
 	if again, err2 := r.Redeem(ctx, tid, 1, 1); err != nil || err2 != nil || place == 0 || again != place {
-		t.Errorf("a code gives %d and %d, %v, %v", place, again, err, err2)
+		t.Errorf("Redeem twice = %d and %d (errors %v, %v), want the same rank", place, again, err, err2)
 	}
 	if _, err := r.Redeem(ctx, visitor(3), 1, 1); !errors.Is(err, room.ErrCodeUsed) {
 		t.Errorf("a code that was used: %v", err)
@@ -179,14 +179,14 @@ func TestErrorsRoundTripToClient(t *testing.T) {
 		t.Errorf("a receipt without a draw: %v", err)
 	}
 	if err := r.Drawn(ctx, &failingWriter{t}); !errors.Is(err, host.ErrNoDraw) {
-		t.Errorf("a draw that never was: %v", err)
+		t.Errorf("Drawn without a draw: %v", err)
 	}
 	var change *host.InvalidChange
 	if err := r.Change(ctx, host.Change{Action: "dance", Reason: "test"}); !errors.As(err, &change) || !change.Unknown {
-		t.Errorf("an act that there is not: %v", err)
+		t.Errorf("unknown action: %v", err)
 	}
 	if err := r.Change(ctx, host.Change{Action: "pause"}); !errors.As(err, &change) || change.Unknown {
-		t.Errorf("an act without a reason: %v", err)
+		t.Errorf("action without a reason: %v", err)
 	}
 	if err := r.Change(ctx, host.Change{Action: "pause", Reason: "test"}); err != nil {
 		t.Error(err)
@@ -196,10 +196,10 @@ func TestErrorsRoundTripToClient(t *testing.T) {
 		return err == nil &&
 			state.Phase == room.PhasePaused
 	})
-	gone, cancel := context.WithCancel(ctx)
+	cancelled, cancel := context.WithCancel(ctx)
 	cancel()
-	if err := r.Leave(gone, tid); !errors.Is(err, context.Canceled) {
-		t.Errorf("a request that was given up: %v", err)
+	if err := r.Leave(cancelled, tid); !errors.Is(err, context.Canceled) {
+		t.Errorf("cancelled request: %v", err)
 	}
 }
 
@@ -207,6 +207,6 @@ func TestErrorsRoundTripToClient(t *testing.T) {
 type failingWriter struct{ t *testing.T }
 
 func (f *failingWriter) Write([]byte) (int, error) {
-	f.t.Error("something was written")
+	f.t.Error("unexpected write")
 	return 0, errors.New("no")
 }

@@ -23,8 +23,8 @@ type crowd struct {
 	granted map[room.Tid]room.Session
 }
 
-// crowd starts the visitors numbered first to last, spread round-robin over the edges.
-func (g *gang) crowd(edges []*edge, first, last int) *crowd {
+// startCrowd starts the visitors numbered first to last, spread round-robin over the edges.
+func (g *gang) startCrowd(edges []*edge, first, last int) *crowd {
 	ctx, stop := context.WithCancel(context.Background())
 	c := &crowd{g: g, stop: stop, granted: map[room.Tid]room.Session{}}
 	for n := first; n <= last; n++ {
@@ -50,7 +50,7 @@ func (c *crowd) end() {
 // waitForPasses waits until n visitors have received a pass.
 func (c *crowd) waitForPasses(n int) {
 	c.g.t.Helper()
-	testkit.Until(c.g.t, fmt.Sprintf("%d answered grants", n), func() bool {
+	testkit.Until(c.g.t, fmt.Sprintf("%d granted passes", n), func() bool {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		return len(c.granted) >= n
@@ -65,7 +65,7 @@ func (c *crowd) wantInside(r *client.Room) {
 	for tid, s := range c.granted {
 		now, err := r.Renew(c.g.t.Context(), tid, s.Renewal, 0)
 		if err != nil || now.Admitted != s.Admitted || now.Rank != s.Rank {
-			c.g.t.Errorf("%v was let in at %d and has now %+v, %v", tid, s.Admitted, now, err)
+			c.g.t.Errorf("%v was admitted at %d, but Renew returned %+v, %v", tid, s.Admitted, now, err)
 		}
 	}
 }
@@ -112,13 +112,13 @@ func (g *gang) grants(name string, limit int) (granted map[room.Tid]bool) {
 			}
 		}
 		if len(inside) > limit {
-			g.t.Fatalf("after batch %d there are %d inside, at most %d may be", b.Seq, len(inside), limit)
+			g.t.Fatalf("after batch %d: %d visitors admitted, want at most %d", b.Seq, len(inside), limit)
 		}
 	}
 	return granted
 }
 
-const most = 60
+const slotLimit = 60
 
-// slow configures a room that takes several seconds to fill its slots.
-var slow = room.Settings{Rate: 40, MaxActive: most, PassLife: 10 * time.Minute, Grace: time.Millisecond}
+// slowRoom configures a room that takes several seconds to fill its slots.
+var slowRoom = room.Settings{Rate: 40, MaxActive: slotLimit, PassLife: 10 * time.Minute, Grace: time.Millisecond}

@@ -26,11 +26,11 @@ func runEdges(seed string) {
 	var all sync.WaitGroup
 	for i := range edges {
 		all.Go(func() {
-			play := func() error { return runEdge(ctx, seed, i, float64(joins)/edges) }
+			run := func() error { return runEdge(ctx, seed, i, float64(joins)/edges) }
 			if joins < 0 {
-				play = func() error { return runPlainHTTP(ctx, seed) }
+				run = func() error { return runPlainHTTP(ctx, seed) }
 			}
-			if err := play(); err != nil && ctx.Err() == nil {
+			if err := run(); err != nil && ctx.Err() == nil {
 				fmt.Fprintf(os.Stderr, "edge %d: %v\n", i, err)
 			}
 		})
@@ -48,7 +48,7 @@ func runEdge(ctx context.Context, seed string, no int, joins float64) error {
 	r := c.Room("rush")
 	now := time.Now()
 	e := room.NewEdge(fmt.Sprintf("edge-%d-%v", no, joins), uint64(now.UnixNano()), now)
-	came := 0
+	joined := 0
 	for began := time.Now(); ; {
 		sent := time.Now()
 		report := e.Report(sent)
@@ -57,8 +57,8 @@ func runEdge(ctx context.Context, seed string, no int, joins float64) error {
 			return err
 		}
 		e.Took(sent, time.Now(), &report, answer)
-		for ; float64(came) < joins*time.Since(began).Seconds(); came++ {
-			if _, err := e.Join(time.Now(), visitor(no<<32+came), room.ClassArrival); err != nil {
+		for ; float64(joined) < joins*time.Since(began).Seconds(); joined++ {
+			if _, err := e.Join(time.Now(), visitor(no<<32+joined), room.ClassArrival); err != nil {
 				return err
 			}
 		}

@@ -24,12 +24,12 @@ type edge struct {
 
 	mu       sync.Mutex // guards the fields below
 	edge     *room.Edge
-	frontier [2]uint64 // the highest seen
+	frontier [2]uint64 // from the latest accepted response
 	fences   int       // number of owners seen
 	fence    uint64
 	edition  uint16
 	missed   int // failed syncs
-	answered time.Time
+	lastSync time.Time
 	gap      time.Duration // longest time between successful syncs
 	synced   chan struct{}
 }
@@ -98,10 +98,10 @@ func (e *edge) sync(ctx context.Context) {
 	e.fence, e.edition, e.frontier = answer.Fence, answer.Edition, answer.Frontier
 	now := time.Now()
 	e.edge.Took(sent, now, &report, answer)
-	if !e.answered.IsZero() {
-		e.gap = max(e.gap, now.Sub(e.answered))
+	if !e.lastSync.IsZero() {
+		e.gap = max(e.gap, now.Sub(e.lastSync))
 	}
-	e.answered = now
+	e.lastSync = now
 	close(e.synced)
 	e.synced = make(chan struct{})
 }
@@ -126,8 +126,8 @@ func visitor(n int) (tid room.Tid) {
 	return tid
 }
 
-// called waits until the frontier reaches rank.
-func (e *edge) called(ctx context.Context, rank uint64) bool {
+// waitForFrontier waits until the frontier reaches rank. It returns false if ctx is done first.
+func (e *edge) waitForFrontier(ctx context.Context, rank uint64) bool {
 	for {
 		e.mu.Lock()
 		frontier, synced := e.frontier[0], e.synced
@@ -146,7 +146,7 @@ func (e *edge) called(ctx context.Context, rank uint64) bool {
 // claim retries until the pass is granted, as a visitor's page does.
 func (e *edge) claim(ctx context.Context, tid room.Tid, rank uint64) (s room.Session, ok bool) {
 	for {
-		if !e.called(ctx, rank) {
+		if !e.waitForFrontier(ctx, rank) {
 			return s, false
 		}
 		claimed, err := e.owner.Claim(ctx, room.Claim{Tid: tid, Rank: rank, Until: time.Now().Add(2 * time.Second)})

@@ -21,24 +21,24 @@ import (
 func TestOwnerIsKilled(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 3)
-	r := g.enter(g.client(), "spring", slow)
+	r := g.enter(g.client(), "spring", slowRoom)
 	edges := []*edge{newEdge(t, "a", r), newEdge(t, "b", g.client().Room("spring"))}
-	c := g.crowd(edges, 1, 2*most)
-	c.waitForPasses(most / 3)
+	c := g.startCrowd(edges, 1, 2*slotLimit)
+	c.waitForPasses(slotLimit / 3)
 	dead := g.ownerOf("spring")
 	dead.Crash()
 	began := time.Now()
-	c.waitForPasses(most - 5) // a stored grant whose response was lost is returned by the next claim
-	t.Logf("%d are inside %v after the owner died", most-5, time.Since(began).Round(time.Millisecond))
-	c.waitForPasses(most)
+	c.waitForPasses(slotLimit - 5) // a stored grant whose response was lost is returned by the next claim
+	t.Logf("%d visitors admitted %v after the owner crashed", slotLimit-5, time.Since(began).Round(time.Millisecond))
+	c.waitForPasses(slotLimit)
 	c.end()
 	c.wantInside(r)
-	if granted := g.grants("spring", most); len(granted) != most {
-		t.Errorf("%d were let in, want %d", len(granted), most)
+	if granted := g.grants("spring", slotLimit); len(granted) != slotLimit {
+		t.Errorf("%d visitors were admitted, want %d", len(granted), slotLimit)
 	}
 	for _, e := range edges {
 		if e.mu.Lock(); e.fences < 2 {
-			t.Errorf("an edge has met %d owners, want 2 and more when the machine is busy", e.fences)
+			t.Errorf("an edge saw %d owners, want at least 2", e.fences)
 		}
 		e.mu.Unlock()
 	}
@@ -51,22 +51,22 @@ func TestOwnerIsKilled(t *testing.T) {
 func TestOwnerIsStopped(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 3)
-	r := g.enter(g.client(), "spring", slow)
+	r := g.enter(g.client(), "spring", slowRoom)
 	edges := []*edge{newEdge(t, "a", r), newEdge(t, "b", g.client().Room("spring"))}
-	c := g.crowd(edges, 1, 2*most)
-	c.waitForPasses(most / 3)
+	c := g.startCrowd(edges, 1, 2*slotLimit)
+	c.waitForPasses(slotLimit / 3)
 	g.ownerOf("spring").Shutdown(t)
-	c.waitForPasses(most)
+	c.waitForPasses(slotLimit)
 	c.end()
 	for _, e := range edges {
 		e.mu.Lock()
-		t.Logf("longest time between two answered syncs: %v, %d not answered; a sync every %v",
+		t.Logf("longest gap between successful syncs: %v; %d failed; sync interval %v",
 			e.gap.Round(time.Millisecond), e.missed, syncEvery)
 		e.mu.Unlock()
 	}
 	c.wantInside(r)
 	state, err := r.Describe(t.Context())
-	if err != nil || state.Inside != most || state.Joined != 2*most || state.Granted != most {
+	if err != nil || state.Inside != slotLimit || state.Joined != 2*slotLimit || state.Granted != slotLimit {
 		t.Errorf("the next owner returned %+v, %v", state, err)
 	}
 }
@@ -74,7 +74,7 @@ func TestOwnerIsStopped(t *testing.T) {
 // waitBlocked waits until a room's statement is blocked on a lock in the ledger.
 func (g *gang) waitBlocked() {
 	g.t.Helper()
-	testkit.Until(g.t, "a batch that waits", func() bool {
+	testkit.Until(g.t, "a batch is blocked on the lock", func() bool {
 		var n int
 		err := g.alive()[0].Ledger().SQL().QueryRow(
 			`SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'
@@ -87,7 +87,7 @@ func (g *gang) waitBlocked() {
 func TestRoomIsStoredBeforeHandOff(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 2)
-	r := g.enter(g.client(), "spring", slow)
+	r := g.enter(g.client(), "spring", slowRoom)
 	owner := g.ownerOf("spring")
 	var other *nodetest.Node
 	for _, m := range g.nodes {
@@ -132,11 +132,11 @@ func TestRoomIsStoredBeforeHandOff(t *testing.T) {
 func TestClaimRespondsAfterCommit(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 1)
-	r := g.enter(g.client(), "spring", slow)
+	r := g.enter(g.client(), "spring", slowRoom)
 	e := newEdge(t, "a", r)
 	tid, rank := e.join(1)
-	if !e.called(t.Context(), rank) {
-		t.Fatal("not called")
+	if !e.waitForFrontier(t.Context(), rank) {
+		t.Fatal("the frontier did not reach the visitor")
 	}
 	tx, err := g.nodes[0].Ledger().SQL().BeginTx(t.Context(), nil)
 	if err != nil {
@@ -164,7 +164,7 @@ func TestClaimRespondsAfterCommit(t *testing.T) {
 		t.Fatal(err)
 	}
 	if claimed := <-answered; !claimed.Granted {
-		t.Errorf("when it was stored: %+v", claimed)
+		t.Errorf("claim after the commit = %+v, want a grant", claimed)
 	}
 }
 
@@ -174,7 +174,7 @@ func TestUnconfirmedOwnerRejectsRequests(t *testing.T) {
 	t.Parallel()
 	server, dsn := ownServer(t)
 	g := newGang(t, dsn, 1)
-	r := g.enter(g.client(), "spring", slow)
+	r := g.enter(g.client(), "spring", slowRoom)
 	now := time.Now()
 	e := room.NewEdge("a", 1, now)
 	report := e.Report(now)
@@ -193,20 +193,20 @@ func TestUnconfirmedOwnerRejectsRequests(t *testing.T) {
 	if err := server.Resume(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	testkit.Until(t, "an answer again", func() bool { _, err := r.Sync(t.Context(), &report); return err == nil })
+	testkit.Until(t, "a successful sync", func() bool { _, err := r.Sync(t.Context(), &report); return err == nil })
 }
 
 // Another node claims the partition and opens the room while the owner is paused. The old owner must not grant a pass.
 func TestAPausedOwnerGrantsNothing(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 1)
-	r := g.enter(g.client(), "spring", slow)
+	r := g.enter(g.client(), "spring", slowRoom)
 	e := newEdge(t, "a", r)
-	c := g.crowd([]*edge{e}, 1, 5)
+	c := g.startCrowd([]*edge{e}, 1, 5)
 	c.waitForPasses(5)
 	tid, rank := e.join(6)
-	if !e.called(t.Context(), rank) {
-		t.Fatal("not called")
+	if !e.waitForFrontier(t.Context(), rank) {
+		t.Fatal("the frontier did not reach the visitor")
 	}
 
 	db := g.nodes[0].Ledger()
@@ -238,10 +238,10 @@ func TestAPausedOwnerGrantsNothing(t *testing.T) {
 		t.Errorf("a replaced owner admitted a visitor: %+v", claimed)
 	}
 	if err := r.Leave(ctx, visitor(1)); err == nil {
-		t.Error("a replaced owner revokes a pass")
+		t.Error("a replaced owner revoked a pass")
 	}
 	if after, err := db.RoomByName(t.Context(), "spring"); err != nil || after.Seq != row.Seq || after.Fence != row.Fence {
-		t.Errorf("it has written something: %+v, before %+v, %v", after, row, err)
+		t.Errorf("a replaced owner changed the room's row: got %+v, want %+v; error %v", after, row, err)
 	}
 
 	// The other node ends its session, and the original owner regains the partition with all its state.
@@ -249,10 +249,10 @@ func TestAPausedOwnerGrantsNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, ok := e.claim(t.Context(), tid, rank); !ok {
-		t.Error("not let in when the node owns the room again")
+		t.Error("the visitor was not admitted after the node regained the room")
 	}
 	c.wantInside(r)
-	g.grants("spring", most)
+	g.grants("spring", slotLimit)
 }
 
 // A room that fails to load does not affect the others, and starts as soon as it can be loaded.
@@ -260,7 +260,7 @@ func TestRoomFailureIsIsolated(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 1)
 	c := g.client()
-	broken, sound := g.enter(c, "broken", slow), g.enter(c, "sound", slow)
+	broken, healthy := g.enter(c, "broken", slowRoom), g.enter(c, "sound", slowRoom)
 	db := g.nodes[0].Ledger().SQL()
 	if _, err := db.Exec(`UPDATE ledger.room_snapshots SET body = 'not JSON' WHERE room = 'broken'`); err != nil {
 		t.Fatal(err)
@@ -272,20 +272,20 @@ func TestRoomFailureIsIsolated(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
 	if err := broken.Change(ctx, host.Change{Action: "pause", Reason: "test"}); err == nil {
-		t.Error("a room that was lost is paused")
+		t.Error("Change succeeded on a fenced room")
 	}
-	testkit.Until(t, "the failure", func() bool {
+	testkit.Until(t, "the room reports the bad snapshot", func() bool {
 		state, err := broken.Describe(t.Context())
 		return err == nil && strings.Contains(state.NotReady, "snapshot")
 	})
-	if err := sound.Change(t.Context(), host.Change{Action: "pause", Reason: "test"}); err != nil {
+	if err := healthy.Change(t.Context(), host.Change{Action: "pause", Reason: "test"}); err != nil {
 		t.Errorf("the other room: %v", err)
 	}
 	if _, err := db.Exec(`DELETE FROM ledger.room_snapshots WHERE room = 'broken'; DELETE FROM ledger.room_batches
 		WHERE room = 'broken'; UPDATE ledger.rooms SET seq = 0 WHERE room = 'broken'`); err != nil {
 		t.Fatal(err)
 	}
-	testkit.Until(t, "the room again", func() bool {
+	testkit.Until(t, "the room recovers", func() bool {
 		state, err := broken.Describe(t.Context())
 		return err == nil && state.NotReady == "" && state.Phase == room.PhaseOpen
 	})
@@ -296,30 +296,31 @@ func TestRoomSurvivesPostgresRestart(t *testing.T) {
 	t.Parallel()
 	server, dsn := ownServer(t)
 	g := newGang(t, dsn, 2)
-	r := g.enter(g.client(), "spring", slow)
+	r := g.enter(g.client(), "spring", slowRoom)
 	edges := []*edge{newEdge(t, "a", r)}
-	c := g.crowd(edges, 1, 2*most)
-	c.waitForPasses(most / 4)
+	c := g.startCrowd(edges, 1, 2*slotLimit)
+	c.waitForPasses(slotLimit / 4)
 	if err := server.Restart(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	c.waitForPasses(most / 2)
+	c.waitForPasses(slotLimit / 2)
 	if err := errors.Join(server.Kill(), server.Resume(t.Context())); err != nil {
 		t.Fatal(err)
 	}
-	c.waitForPasses(most)
+	c.waitForPasses(slotLimit)
 	c.end()
 	c.wantInside(r)
-	if granted := g.grants("spring", most); len(granted) != most {
-		t.Errorf("%d were let in, want %d", len(granted), most)
+	if granted := g.grants("spring", slotLimit); len(granted) != slotLimit {
+		t.Errorf("%d visitors were admitted, want %d", len(granted), slotLimit)
 	}
 }
 
 // A node that does not own the room returns the owner's address to direct clients, and forwards other requests.
+// Requests without the key get 401.
 func TestNonOwnerRedirectsOrForwards(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 3)
-	g.enter(g.client(), "spring", slow)
+	g.enter(g.client(), "spring", slowRoom)
 	owner := g.ownerOf("spring")
 	for _, m := range g.alive() {
 		for _, direct := range []bool{false, true} {

@@ -14,8 +14,8 @@ import (
 	"ticketrush/room"
 )
 
-// synced records a room's earlier sync responses, which later ones must not contradict.
-type synced struct {
+// syncHistory records a room's earlier sync responses, which later ones must not contradict.
+type syncHistory struct {
 	fence    uint64
 	edition  uint16
 	frontier [2]uint64
@@ -43,7 +43,7 @@ func FuzzSync(f *testing.F) {
 	} {
 		f.Add([]byte(reports))
 	}
-	said := &synced{ids: map[string]uint8{}}
+	history := &syncHistory{ids: map[string]uint8{}}
 	f.Fuzz(func(t *testing.T, body []byte) {
 		for i, report := range bytes.Split(body, []byte("\n")) {
 			if i == 5 {
@@ -55,18 +55,18 @@ func FuzzSync(f *testing.F) {
 			w := httptest.NewRecorder()
 			handler.ServeHTTP(w, req)
 			cancel()
-			said.check(t, report, w)
+			history.check(t, report, w)
 		}
 	})
 	f.Cleanup(func() {
 		state, err := r.Describe(context.Background())
 		if err != nil || state.NotReady != "" || len(state.Edges) > 255 || state.Inside > 10 {
-			f.Errorf("after all of it: %+v, %v", state, err)
+			f.Errorf("final state: %+v, %v", state, err)
 		}
 	})
 }
 
-func (s *synced) check(t *testing.T, report []byte, w *httptest.ResponseRecorder) {
+func (s *syncHistory) check(t *testing.T, report []byte, w *httptest.ResponseRecorder) {
 	if w.Code != http.StatusOK {
 		var p client.RoomProblem
 		if err := json.Unmarshal(w.Body.Bytes(), &p); err != nil || p.Detail == "" {
@@ -89,7 +89,7 @@ func (s *synced) check(t *testing.T, report []byte, w *httptest.ResponseRecorder
 		t.Fatalf("invalid report %s was accepted", report)
 	}
 	if a.Fence < s.fence || a.Edition < s.edition {
-		t.Fatalf("after fence %d and edition %d came %d and %d", s.fence, s.edition, a.Fence, a.Edition)
+		t.Fatalf("fence %d and edition %d went back to %d and %d", s.fence, s.edition, a.Fence, a.Edition)
 	}
 	for g := range a.Frontier {
 		if a.Edition == s.edition && a.Frontier[g] < s.frontier[g] {
@@ -97,7 +97,7 @@ func (s *synced) check(t *testing.T, report []byte, w *httptest.ResponseRecorder
 		}
 	}
 	if id := s.ids[p.Edge]; id != 0 && id != a.ID {
-		t.Fatalf("edge %q was number %d and is %d", p.Edge, id, a.ID)
+		t.Fatalf("the number of edge %q changed from %d to %d", p.Edge, id, a.ID)
 	}
 	s.fence, s.edition, s.frontier, s.ids[p.Edge] = a.Fence, a.Edition, a.Frontier, a.ID
 }

@@ -87,7 +87,7 @@ func FuzzRequests(f *testing.F) {
 	})
 	f.Cleanup(func() {
 		if state, err := r.Describe(context.Background()); err != nil || state.NotReady != "" {
-			f.Errorf("after all of it: %+v, %v", state, err)
+			f.Errorf("final state: %+v, %v", state, err)
 		}
 	})
 }
@@ -118,7 +118,7 @@ func TestTheLargestReportFits(t *testing.T) {
 	now := time.Now()
 	e := room.NewEdge("a", uint64(now.UnixNano()), now)
 	sync := func() {
-		testkit.Until(t, "the report is taken", func() bool {
+		testkit.Until(t, "the report is accepted", func() bool {
 			sent := time.Now()
 			report := e.Report(sent)
 			if text, err := json.Marshal(report); err != nil || len(text) > client.RoomReportMax {
@@ -135,8 +135,8 @@ func TestTheLargestReportFits(t *testing.T) {
 		})
 	}
 	sync()
-	const people = 40_000
-	for i := range people {
+	const visitors = 40_000
+	for i := range visitors {
 		if _, err := e.Join(time.Now(), visitor(i), room.ClassArrival); err != nil {
 			t.Fatal(err)
 		}
@@ -146,11 +146,11 @@ func TestTheLargestReportFits(t *testing.T) {
 	}
 	state, err := r.Describe(t.Context())
 	if err != nil || !e.InDraw(e.LobbyMark()) {
-		t.Errorf("not everybody is in the draw: %+v, %v", state, err)
+		t.Errorf("some visitors are missing from the draw: %+v, %v", state, err)
 	}
 	var stored int
 	if err := g.nodes[0].Ledger().RoomLobby(t.Context(), "spring", 1,
-		func(tids []byte) error { stored += len(tids) / 16; return nil }); err != nil || stored != people {
-		t.Errorf("%d tids are stored, %v; want %d", stored, err, people)
+		func(tids []byte) error { stored += len(tids) / 16; return nil }); err != nil || stored != visitors {
+		t.Errorf("%d tids are stored, %v; want %d", stored, err, visitors)
 	}
 }

@@ -126,7 +126,7 @@ func (g *gang) ownerOf(name string) *nodetest.Node {
 func (g *gang) enter(c *client.Client, name string, set room.Settings) *client.Room {
 	g.t.Helper()
 	r := c.Room(name)
-	testkit.Until(g.t, "the room "+name+" is entered", func() bool {
+	testkit.Until(g.t, "the room "+name+" is created", func() bool {
 		_, err := r.Enter(g.t.Context(), set)
 		if err != nil && !errors.Is(err, errNotReady) {
 			g.t.Fatal(err)

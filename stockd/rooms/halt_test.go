@@ -51,10 +51,10 @@ func (e *edge) wantAdmission(tid room.Tid, rank uint64) {
 func TestHaltSuspendsAdmission(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 1)
-	r := g.enter(g.client(), "spring", slow)
+	r := g.enter(g.client(), "spring", slowRoom)
 	e := newEdge(t, "a", r)
 	called, calledRank := e.join(1)
-	e.called(t.Context(), calledRank)
+	e.waitForFrontier(t.Context(), calledRank)
 
 	g.execSQL(beginHalt)
 	e.waitPhase(room.PhasePaused)
@@ -88,7 +88,7 @@ func reopen(t *testing.T, r *client.Room, e *edge) {
 func TestEdgesFollowARolledBackRoom(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 1)
-	r := g.enter(g.client(), "spring", slow)
+	r := g.enter(g.client(), "spring", slowRoom)
 	e := newEdge(t, "a", r)
 	g.execSQL(`CREATE TABLE public.backup AS SELECT * FROM ledger.rooms;
 		UPDATE ledger.rooms SET fence = fence + 500`)

@@ -15,7 +15,7 @@ import (
 func TestHandoverSurvivesOwnerCrashes(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 3)
-	r := g.enter(g.client(), "spring", slow)
+	r := g.enter(g.client(), "spring", slowRoom)
 	phone, laptop := newEdge(t, "a", r), newEdge(t, "b", g.client().Room("spring"))
 	tid, rank := phone.join(1)
 	place, code, taker := room.Place{Tid: tid, Rank: rank, Flags: 5, Risk: 6}, room.Digest{1}, room.Digest{2}
@@ -24,7 +24,7 @@ func TestHandoverSurvivesOwnerCrashes(t *testing.T) {
 	}
 	g.ownerOf("spring").Crash()
 	handover := func(taker room.Digest) (p room.Place, err error) {
-		testkit.Until(t, "an owner's word", func() bool {
+		testkit.Until(t, "a response from an owner", func() bool {
 			p, err = laptop.owner.Handover(t.Context(), code, taker)
 			return !errors.Is(err, errNotReady)
 		})
@@ -45,11 +45,11 @@ func TestHandoverSurvivesOwnerCrashes(t *testing.T) {
 	if _, err := phone.owner.Offer(t.Context(), place, code, true); !errors.Is(err, room.ErrHandedOver) {
 		t.Errorf("the old device checks its offer: %v", err)
 	}
-	if !phone.called(t.Context(), rank) {
-		t.Fatal("not called")
+	if !phone.waitForFrontier(t.Context(), rank) {
+		t.Fatal("the frontier did not reach the visitor")
 	}
 	claim := func(e *edge, handed uint16) (claimed host.Claimed, err error) {
-		testkit.Until(t, "a decision", func() bool {
+		testkit.Until(t, "a grant or a rejection", func() bool {
 			claimed, err = e.owner.Claim(t.Context(), room.Claim{Tid: tid, Rank: rank, Until: time.Now().Add(2 * time.Second),
 				Handed: handed})
 			return claimed.Granted || err != nil && !errors.Is(err, errNotReady)
@@ -74,7 +74,7 @@ func TestHandoverSurvivesOwnerCrashes(t *testing.T) {
 func TestHandoverIsReportedAfterCommit(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 1)
-	r := g.enter(g.client(), "spring", slow)
+	r := g.enter(g.client(), "spring", slowRoom)
 	e := newEdge(t, "a", r)
 	tid, rank := e.join(1)
 	if _, err := r.Offer(t.Context(), room.Place{Tid: tid, Rank: rank}, room.Digest{1}, false); err != nil {
@@ -88,7 +88,7 @@ func TestHandoverIsReportedAfterCommit(t *testing.T) {
 	if _, err := tx.Exec(`SELECT 1 FROM ledger.rooms WHERE room = 'spring' FOR UPDATE`); err != nil {
 		t.Fatal(err)
 	}
-	taken, refused := make(chan error, 1), make(chan error, 1)
+	taken, rejected := make(chan error, 1), make(chan error, 1)
 	go func() {
 		_, err := r.Handover(t.Context(), room.Digest{1}, room.Digest{2})
 		taken <- err
@@ -96,12 +96,12 @@ func TestHandoverIsReportedAfterCommit(t *testing.T) {
 	g.waitBlocked()
 	go func() {
 		_, err := r.Claim(t.Context(), room.Claim{Tid: tid, Rank: rank, Until: time.Now().Add(time.Minute)})
-		refused <- err
+		rejected <- err
 	}()
 	select {
 	case err := <-taken:
 		t.Fatalf("handed over before it was stored: %v", err)
-	case err := <-refused:
+	case err := <-rejected:
 		t.Fatalf("rejected before the commit: %v", err)
 	case <-time.After(100 * time.Millisecond):
 	}
@@ -111,7 +111,7 @@ func TestHandoverIsReportedAfterCommit(t *testing.T) {
 	if err := <-taken; err != nil {
 		t.Error(err)
 	}
-	if err := <-refused; !errors.Is(err, room.ErrHandedOver) {
+	if err := <-rejected; !errors.Is(err, room.ErrHandedOver) {
 		t.Errorf("the old device: %v", err)
 	}
 }

@@ -17,8 +17,8 @@ func (e *edge) pass(tid room.Tid, s room.Session) *pass.Token {
 	return &pass.Token{Type: pass.Pass, Tid: tid, Edition: e.edition, Renewal: s.Renewal}
 }
 
-// admit returns how many nodes accept a pass, and how many reject it.
-func (g *gang) admit(name string, p *pass.Token) (yes, no int) {
+// countAccepting returns how many nodes accept a pass, and how many reject it.
+func (g *gang) countAccepting(name string, p *pass.Token) (yes, no int) {
 	for _, m := range g.alive() {
 		if m.Rooms.Admits(g.t.Context(), name, p) {
 			yes++
@@ -47,9 +47,9 @@ func TestRevokedPassIsRejectedByAllNodes(t *testing.T) {
 	left, banned, renewed, stays := inside[0], inside[1], inside[2], inside[3]
 	want := func(what string, p *pass.Token, want bool) {
 		t.Helper()
-		yes, no := g.admit("spring", p)
+		yes, no := g.countAccepting("spring", p)
 		if want && no > 0 || !want && yes > 0 {
-			t.Errorf("%s: %d nodes let them in, %d do not", what, yes, no)
+			t.Errorf("%s: accepted by %d nodes, rejected by %d", what, yes, no)
 		}
 	}
 	for _, p := range inside {
@@ -67,23 +67,24 @@ func TestRevokedPassIsRejectedByAllNodes(t *testing.T) {
 	}
 	want("a visitor who left", left, false)
 	want("a removed visitor", banned, false)
-	want("the pass before a renewal, while both are good", renewed, true)
+	want("an unexpired pass from before a renewal", renewed, true)
 	want("a renewed pass", e.pass(renewed.Tid, s), true)
 	want("a visitor who stays", stays, true)
 	want("a visitor who was never admitted", e.pass(visitor(99), room.Session{}), false)
-	if yes, no := g.admit("summer", left); no > 0 {
-		t.Errorf("a room that an edge keeps alone: %d and %d", yes, no)
+	if yes, no := g.countAccepting("summer", left); no > 0 {
+		t.Errorf("room unknown to the cluster: accepted by %d nodes, rejected by %d, want no rejection", yes, no)
 	}
 
 	// A new owner also rejects the pass.
 	g.ownerOf("spring").Crash()
 	g.settle(2)
-	testkit.Until(t, "the word of a new owner", func() bool { yes, _ := g.admit("spring", left); return yes == 0 })
+	testkit.Until(t,
+		"the new owner rejects the pass", func() bool { yes, _ := g.countAccepting("spring", left); return yes == 0 })
 	want("an admitted visitor, after a crash", stays, true)
 	if err := r.Change(t.Context(), host.Change{Action: "edition", Reason: "test"}); err != nil {
 		t.Fatal(err)
 	}
-	want("a pass of the edition before", stays, false)
+	want("a pass of the previous edition", stays, false)
 }
 
 // While the room's owner is down, nodes accept valid passes. The new owner rejects visitors who are not admitted.
@@ -100,14 +101,14 @@ func TestPassesAreAcceptedWhileOwnerIsDown(t *testing.T) {
 	p := e.pass(tid, s)
 	g.ownerOf("spring").Crash()
 	stranger := e.pass(visitor(2), s)
-	if yes, _ := g.admit("spring", stranger); yes != 1 {
+	if yes, _ := g.countAccepting("spring", stranger); yes != 1 {
 		t.Error("a pass was rejected although no owner reported its end")
 	}
-	testkit.Until(t, "the word of a new owner", func() bool {
-		if yes, no := g.admit("spring", p); yes != 1 {
+	testkit.Until(t, "the new owner rejects the pass", func() bool {
+		if yes, no := g.countAccepting("spring", p); yes != 1 {
 			t.Fatalf("an admitted visitor is rejected: %d, %d", yes, no)
 		}
-		_, no := g.admit("spring", stranger)
+		_, no := g.countAccepting("spring", stranger)
 		return no == 1
 	})
 }

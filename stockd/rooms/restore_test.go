@@ -11,7 +11,7 @@ import (
 func TestEdgesFollowARestoredLedger(t *testing.T) {
 	t.Parallel()
 	g := newGang(t, database(t), 1)
-	r := g.enter(g.client(), "spring", slow)
+	r := g.enter(g.client(), "spring", slowRoom)
 	e := newEdge(t, "a", r)
 	g.nodes[0].Shutdown(t)
 	db, err := ledger.Open(t.Context(), g.dsn, ledger.Options{AllowNoFsync: true})
@@ -23,7 +23,7 @@ func TestEdgesFollowARestoredLedger(t *testing.T) {
 		t.Fatal(err)
 	}
 	e.mu.Lock()
-	met := e.fence
+	oldFence := e.fence
 	e.mu.Unlock()
 	g.start(0)
 	g.settle(1)
@@ -31,9 +31,9 @@ func TestEdgesFollowARestoredLedger(t *testing.T) {
 	again.mu.Lock()
 	fence := again.fence
 	again.mu.Unlock()
-	if fence < met+1<<19 {
-		t.Errorf("the owner after the restore is number %d, the one before was number %d, and there may have been more",
-			fence, met)
+	if fence < oldFence+1<<19 {
+		t.Errorf("fence after the restore = %d, want at least %d + 1<<19",
+			fence, oldFence)
 	}
 	g.nodes[1].Shutdown(t)
 	g.start(0)
@@ -42,6 +42,6 @@ func TestEdgesFollowARestoredLedger(t *testing.T) {
 	last.mu.Lock()
 	defer last.mu.Unlock()
 	if last.fence <= fence || last.fence > fence+1000 { // restarts on a busy machine may use more fences
-		t.Errorf("the next owner is number %d, after %d", last.fence, fence)
+		t.Errorf("fence after a restart = %d, want slightly above %d", last.fence, fence)
 	}
 }

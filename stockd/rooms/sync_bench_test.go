@@ -40,7 +40,7 @@ func BenchmarkSync(b *testing.B) {
 		_, _ = w.Write(make([]byte, 400))
 	}))
 	b.Cleanup(bare.Close)
-	rest := cpuOf(func() { <-time.After(4 * measured) }) / (4 * measured).Seconds()
+	idle := cpuOf(func() { <-time.After(4 * sampleTime) }) / (4 * sampleTime).Seconds()
 	http := 0.0
 	for _, c := range []struct {
 		name, seed string
@@ -53,14 +53,14 @@ func BenchmarkSync(b *testing.B) {
 			var cpu, seconds float64
 			for b.Loop() {
 				began := time.Now()
-				cpu += cpuOf(func() { <-time.After(measured) })
+				cpu += cpuOf(func() { <-time.After(sampleTime) })
 				seconds += time.Since(began).Seconds()
 			}
 			perSecond, want := (g.syncs()-before)/seconds, edges/room.SyncEvery.Seconds()
 			if c.joins >= 0 && perSecond < 0.9*want {
 				b.Errorf("%.0f syncs a second, want %.0f", perSecond, want)
 			}
-			cost := cpu/seconds - rest
+			cost := cpu/seconds - idle
 			if c.joins < 0 {
 				http = cost
 			}
@@ -73,8 +73,8 @@ func BenchmarkSync(b *testing.B) {
 	}
 }
 
-// measured is the duration of one benchmark iteration.
-const measured = 2 * time.Second
+// sampleTime is the duration of one benchmark iteration.
+const sampleTime = 2 * time.Second
 
 // cpuOf returns the CPU seconds that this process uses while f runs.
 func cpuOf(f func()) float64 {
