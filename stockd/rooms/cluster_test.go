@@ -89,7 +89,7 @@ func (g *gang) wantRooms(name string, inside int) {
 	g.t.Helper()
 	owner := g.ownerOf(name)
 	for _, m := range g.alive() {
-		testkit.Until(g.t, "the room list on\x20 "+m.ID(), func() bool {
+		testkit.Until(g.t, "the room list on "+m.ID(), func() bool {
 			all, err := m.Rooms.List(g.t.Context())
 			return err == nil && len(all) == 1 && all[0].Room == name && all[0].Owner == owner.ID() && all[0].Inside == inside &&
 				all[0].NotReady == "" && len(all[0].Edges) == 2
