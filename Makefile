@@ -7,7 +7,7 @@ SQLC := CGO_ENABLED=0 $(GO) tool -modfile=scripts/tools/go.mod sqlc
 
 TEST_FLAGS ?= -timeout 25m
 
-.PHONY: help demo test browser race check bench load sim sim-room mutants chaos bots fuzz generate build package clean postgres nginx dokuwiki freeze-schema
+.PHONY: help demo test browser browser-walk screenshot race check bench load sim sim-room mutants chaos bots fuzz generate build package clean postgres nginx dokuwiki freeze-schema
 
 help: ## Show the targets.
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  make %-9s %s\n", $$1, $$2}'
@@ -43,6 +43,13 @@ browser: postgres nginx dokuwiki build ## Test the demo, a third-party site and 
 	chromium=$$(scripts/need-chromium.sh) && axe=$$(scripts/need-axe.sh) && htmx=$$(scripts/need-htmx.sh) && \
 		traefik=$$(scripts/need-traefik.sh) && CHROMIUM="$$chromium" AXE="$$axe" HTMX="$$htmx" TRAEFIK="$$traefik" \
 		$(GO) test -tags browser -count=1 -timeout 60m $(BROWSER_FLAGS) ./test/browser
+
+browser-walk: postgres build ## Run one browser test, from the queue to the ticket. Needs only Postgres and Chromium.
+	chromium=$$(scripts/need-chromium.sh) && CHROMIUM="$$chromium" \
+		$(GO) test -tags browser -count=1 -run '^TestQueueToTicket$$' ./test/browser
+
+screenshot: ## Run the same test and write the README's image, docs/images/demo.png.
+	SCREENSHOT="$(CURDIR)/docs/images/demo.png" $(MAKE) browser-walk
 
 race: postgres nginx ## All tests under the race detector, the nodes of the cluster tests too.
 	$(GO) test -race $(TEST_FLAGS) ./...
