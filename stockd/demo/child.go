@@ -15,46 +15,46 @@ import (
 	"time"
 )
 
-// child is a process that the demo runs and watches.
+// child is a process that the demo has started and supervises.
 type child struct {
 	name    string
-	log     string // path of what it says
+	logPath string // receives stdout and stderr
 	process *os.Process
-	done    chan struct{} // closed when it has ended
-	state   error         // how it ended; read it after done
-	stopped atomic.Bool   // we asked it to end
+	done    chan struct{} // closed when the process has exited
+	waitErr error         // result of Wait; valid once done is closed
+	stopped atomic.Bool   // set if the demo stopped or killed the process
 }
 
-// spec says what a child runs.
-type spec struct {
+// childSpec describes how to start a child process.
+type childSpec struct {
 	name string
 	path string
 	args []string
-	env  []string // complete: nothing is inherited
+	env  []string // the whole environment; nothing is inherited
 }
 
-// start runs a child. Its output goes into the folder's log, its process id into the folder for the sweeper.
-func (f folder) start(s spec) (*child, error) {
+// start starts a child process. It writes the child's log, and its PID for the sweeper, to the directory.
+func (f workDir) start(s childSpec) (*child, error) {
 	log, err := os.OpenFile(f.path("log", s.name+".log"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
 	if err != nil {
 		return nil, err
 	}
-	c := &child{name: s.name, log: log.Name(), done: make(chan struct{})}
+	c := &child{name: s.name, logPath: log.Name(), done: make(chan struct{})}
 	started := make(chan error, 1)
 	go func() {
-		// The signal of the parent's death is sent when the thread that forked ends: this goroutine keeps its thread until
-		// the child has ended.
+		// Linux sends the parent-death signal when the thread that forked exits, so keep this thread alive until the child
+		// has exited.
 		runtime.LockOSThread()
 		defer runtime.UnlockOSThread()
 		defer close(c.done)
 		defer log.Close()
-		cmd := exec.Command(s.path, s.args...) //nolint:noctx // stop ends it, in the demo's order
-		cmd.Env, cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = s.env, string(f), log, log, attributes()
+		cmd := exec.Command(s.path, s.args...) //nolint:noctx // stop terminates it, in shutdown order
+		cmd.Env, cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = s.env, string(f), log, log, childAttributes()
 		err := cmd.Start()
 		c.process = cmd.Process
 		started <- err
 		if err == nil {
-			c.state = cmd.Wait()
+			c.waitErr = cmd.Wait()
 		}
 	}()
 	if err := <-started; err != nil {
@@ -67,16 +67,16 @@ func (f folder) start(s spec) (*child, error) {
 	return c, nil
 }
 
-// died describes an end that nobody asked for, with the last that the child said.
-func (c *child) died() error {
+// exitError describes an unexpected exit, with the last lines of the child's log.
+func (c *child) exitError() error {
 	how := "with exit code 0"
-	if c.state != nil {
-		how = c.state.Error()
+	if c.waitErr != nil {
+		how = c.waitErr.Error()
 	}
-	return fmt.Errorf("%s has ended by itself (%s); it said:\n%s", c.name, how, tail(c.log, tailLines))
+	return fmt.Errorf("%s exited unexpectedly (%s); last output:\n%s", c.name, how, tail(c.logPath, tailLines))
 }
 
-// stop asks a child to end, and ends it when it does not within grace.
+// stop sends SIGTERM and waits for the child to exit. After grace it kills the child and returns an error.
 func (c *child) stop(grace time.Duration) error {
 	c.stopped.Store(true)
 	if err := c.process.Signal(syscall.SIGTERM); err != nil && !errors.Is(err, os.ErrProcessDone) {
@@ -91,14 +91,15 @@ func (c *child) stop(grace time.Duration) error {
 	}
 	_ = c.process.Kill()
 	<-c.done
-	return fmt.Errorf("%s did not end within %v and was killed; it said:\n%s", c.name, grace, tail(c.log, tailLines))
+	return fmt.Errorf("%s did not exit within %v and was killed; last output:\n%s",
+		c.name, grace, tail(c.logPath, tailLines))
 }
 
-// stopAll ends children at once, each within stopMax.
+// stopAll stops the children concurrently, each with a grace period of stopTimeout.
 func stopAll(children []*child) error {
 	results := make(chan error, len(children))
 	for _, c := range children {
-		go func() { results <- c.stop(stopMax) }()
+		go func() { results <- c.stop(stopTimeout) }()
 	}
 	var errs []error
 	for range children {
@@ -120,7 +121,7 @@ func tail(path string, lines int) string {
 	}
 	defer f.Close()
 	if info, err := f.Stat(); err == nil && info.Size() > tailBytes {
-		_, _ = f.Seek(-tailBytes, io.SeekEnd) // from the start is good enough when this fails
+		_, _ = f.Seek(-tailBytes, io.SeekEnd) // on failure, read from the start
 	}
 	text, err := io.ReadAll(io.LimitReader(f, tailBytes))
 	if err != nil {
@@ -134,20 +135,19 @@ func tail(path string, lines int) string {
 	return string(bytes.Join(all[max(0, len(all)-lines):], []byte("\n")))
 }
 
-// folder is where a demo keeps everything.
-type folder string
+// workDir is the temporary directory that contains a demo's files.
+type workDir string
 
-// folderPrefix begins the name of every demo's folder; the sweeper removes nothing else.
-const folderPrefix = "ticketrush-demo-"
+// workDirPrefix starts the name of every workDir. The sweeper removes no other directory.
+const workDirPrefix = "ticketrush-demo-"
 
-// newFolder makes a folder. Others may pass through it, because Postgres may run as another user, and read nothing in
-// it.
-func newFolder() (folder, error) {
-	dir, err := os.MkdirTemp("", folderPrefix)
+// newWorkDir creates a workDir. Other users may traverse it but not list it, because Postgres may run as another user.
+func newWorkDir() (workDir, error) {
+	dir, err := os.MkdirTemp("", workDirPrefix)
 	if err != nil {
 		return "", err
 	}
-	f := folder(dir)
+	f := workDir(dir)
 	if err := os.Chmod(dir, 0o711); err != nil {
 		return "", errors.Join(err, f.remove())
 	}
@@ -159,8 +159,8 @@ func newFolder() (folder, error) {
 	return f, nil
 }
 
-func (f folder) path(parts ...string) string {
+func (f workDir) path(parts ...string) string {
 	return filepath.Join(append([]string{string(f)}, parts...)...)
 }
 
-func (f folder) remove() error { return os.RemoveAll(string(f)) }
+func (f workDir) remove() error { return os.RemoveAll(string(f)) }

@@ -16,7 +16,7 @@ import (
 	"ticketrush/internal/testkit"
 )
 
-// TestMain lets the test binary play the children of a demo.
+// TestMain lets the test binary act as the demo or its sweeper, as DEMO_TEST_PLAY selects.
 func TestMain(m *testing.M) {
 	switch os.Getenv("DEMO_TEST_PLAY") {
 	case "":
@@ -25,8 +25,8 @@ func TestMain(m *testing.M) {
 		if err := Sweep(os.Getenv("DEMO_TEST_DIR"), os.Stdin); err != nil {
 			panic(err)
 		}
-	case "parent": // starts a child in a folder, says so, and waits to be killed
-		f := folder(os.Getenv("DEMO_TEST_DIR"))
+	case "parent": // starts a child, prints "started", and waits to be killed
+		f := workDir(os.Getenv("DEMO_TEST_DIR"))
 		if _, err := f.start(shell("lasting", "exec sleep 60 # "+string(f))); err != nil {
 			panic(err)
 		}
@@ -37,13 +37,13 @@ func TestMain(m *testing.M) {
 	os.Exit(0)
 }
 
-func shell(name, script string) spec {
-	return spec{name: name, path: "/bin/sh", args: []string{"-c", script}, env: childEnv()}
+func shell(name, script string) childSpec {
+	return childSpec{name: name, path: "/bin/sh", args: []string{"-c", script}, env: childEnv()}
 }
 
-func testFolder(t *testing.T) folder {
+func testWorkDir(t *testing.T) workDir {
 	t.Helper()
-	f, err := newFolder()
+	f, err := newWorkDir()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -51,8 +51,8 @@ func testFolder(t *testing.T) folder {
 	return f
 }
 
-// awaitEnd waits for a process to be gone.
-func awaitEnd(t *testing.T, pid int) {
+// awaitExit waits until a process has exited.
+func awaitExit(t *testing.T, pid int) {
 	t.Helper()
 	testkit.Poller{Timeout: 20 * time.Second}.Until(t, "the exit of process "+strconv.Itoa(pid), func() bool {
 		text, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
@@ -60,7 +60,7 @@ func awaitEnd(t *testing.T, pid int) {
 	})
 }
 
-func TestTakenPortsAreReplacedByTheNextFreeOnes(t *testing.T) {
+func TestPickSkipsPortsInUse(t *testing.T) {
 	t.Parallel()
 	taken := map[int]bool{8080: true, 7102: true, 7301: true}
 	got, err := DefaultPorts(3).pick(func(port int) bool { return !taken[port] })
@@ -87,7 +87,7 @@ func TestTakenPortsAreReplacedByTheNextFreeOnes(t *testing.T) {
 	}
 }
 
-func TestAPortThatSomebodyListensOnIsNotFree(t *testing.T) {
+func TestIsFreeDetectsListeners(t *testing.T) {
 	t.Parallel()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -107,29 +107,29 @@ func TestAPortThatSomebodyListensOnIsNotFree(t *testing.T) {
 	}
 }
 
-func TestADeadChildIsToldWithWhatItSaidLast(t *testing.T) {
+func TestUnexpectedExitIsReportedWithLogTail(t *testing.T) {
 	t.Parallel()
-	d := &Demo{folder: testFolder(t), died: make(chan error, 1)}
-	c, err := d.folder.start(shell("node-1", "seq 1 100; echo the disk is on fire >&2; exit 7"))
+	d := &Demo{dir: testWorkDir(t), died: make(chan error, 1)}
+	c, err := d.dir.start(shell("node-1", "seq 1 100; echo the disk is on fire >&2; exit 7"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	d.watch(c)
 	err = <-d.Died()
-	for _, want := range []string{"node-1 has ended by itself", "exit status 7", "the disk is on fire", "100"} {
+	for _, want := range []string{"node-1 exited unexpectedly", "exit status 7", "the disk is on fire", "100"} {
 		if !strings.Contains(err.Error(), want) {
-			t.Errorf("%v does not say %q", err, want)
+			t.Errorf("%v does not contain %q", err, want)
 		}
 	}
 	if strings.Contains(err.Error(), "\n50\n") {
-		t.Error("it tells everything that the child ever said")
+		t.Error("the error contains more than the tail of the log")
 	}
 }
 
-func TestAChildThatIsStoppedIsNotTold(t *testing.T) {
+func TestStoppedChildIsNotReported(t *testing.T) {
 	t.Parallel()
-	d := &Demo{folder: testFolder(t), died: make(chan error, 1)}
-	c, err := d.folder.start(shell("caddy", "exec sleep 60"))
+	d := &Demo{dir: testWorkDir(t), died: make(chan error, 1)}
+	c, err := d.dir.start(shell("caddy", "exec sleep 60"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -140,7 +140,7 @@ func TestAChildThatIsStoppedIsNotTold(t *testing.T) {
 	d.watching.Wait()
 	select {
 	case err := <-d.Died():
-		t.Errorf("its end is told: %v", err)
+		t.Errorf("the exit was reported: %v", err)
 	default:
 	}
 	if err := c.stop(time.Second); err != nil {
@@ -148,27 +148,27 @@ func TestAChildThatIsStoppedIsNotTold(t *testing.T) {
 	}
 }
 
-func TestAStubbornChildIsKilled(t *testing.T) {
+func TestChildThatIgnoresSIGTERMIsKilled(t *testing.T) {
 	t.Parallel()
-	f := testFolder(t)
+	f := testWorkDir(t)
 	c, err := f.start(shell("node-2", "trap '' TERM; echo no >&2; while :; do sleep 0.05; done"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	tick := time.NewTicker(5 * time.Millisecond) // until the trap is set
 	defer tick.Stop()
-	for tail(c.log, 1) != "no" {
+	for tail(c.logPath, 1) != "no" {
 		<-tick.C
 	}
 	if err := c.stop(50 * time.Millisecond); err == nil || !strings.Contains(err.Error(), "was killed") {
 		t.Errorf("stop: %v", err)
 	}
-	awaitEnd(t, c.process.Pid)
+	awaitExit(t, c.process.Pid)
 }
 
-func TestAKilledDemoLeavesNeitherProcessNorFolder(t *testing.T) {
+func TestSweeperCleansUpAfterKilledDemo(t *testing.T) {
 	t.Parallel()
-	f := testFolder(t)
+	f := testWorkDir(t)
 	sweeper := exec.Command(os.Args[0])
 	sweeper.Env = append(os.Environ(), "DEMO_TEST_PLAY=sweep", "DEMO_TEST_DIR="+string(f))
 	life, err := sweeper.StdinPipe()
@@ -205,30 +205,30 @@ func TestAKilledDemoLeavesNeitherProcessNorFolder(t *testing.T) {
 	}
 	_ = parent.Process.Kill()
 	_ = parent.Wait()
-	_ = life.Close() // as the kernel does at the demo's end
+	_ = life.Close() // as the kernel does when the demo exits
 	if err := sweeper.Wait(); err != nil {
 		t.Error(err)
 	}
-	awaitEnd(t, pid)
+	awaitExit(t, pid)
 	if _, err := os.Stat(string(f)); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("the folder is still there: %v", err)
+		t.Errorf("the directory was not removed: %v", err)
 	}
 }
 
-func TestTheSweeperTouchesNothingElse(t *testing.T) {
+func TestSweeperIgnoresOtherDirectoriesAndProcesses(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "precious")
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
 	if err := Sweep(dir, strings.NewReader("")); err == nil {
-		t.Error("it sweeps any folder")
+		t.Error("Sweep accepted a directory that is not a demo's")
 	}
 	if _, err := os.Stat(dir); err != nil {
 		t.Error(err)
 	}
-	// A number in the folder that is somebody else's process by now stays alone: this one is ours.
-	f := testFolder(t)
+	// A PID that an unrelated process has reused must not be signalled. The test uses its own PID.
+	f := testWorkDir(t)
 	if err := os.WriteFile(f.path("pids", "node-1"), []byte(strconv.Itoa(os.Getpid())), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -237,15 +237,15 @@ func TestTheSweeperTouchesNothingElse(t *testing.T) {
 	}
 }
 
-func TestDemosTakeTurns(t *testing.T) {
+func TestPortLockIsExclusive(t *testing.T) {
 	t.Parallel()
-	release, err := turn(t.Context())
+	release, err := lockPorts(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
 	got := make(chan func())
 	go func() {
-		next, err := turn(t.Context())
+		next, err := lockPorts(t.Context())
 		if err != nil {
 			t.Error(err)
 		}
@@ -253,14 +253,14 @@ func TestDemosTakeTurns(t *testing.T) {
 	}()
 	select {
 	case <-got:
-		t.Error("two demos choose ports at the same time")
+		t.Error("two demos hold the port lock at the same time")
 	case <-time.After(200 * time.Millisecond):
 	}
 	release()
 	(<-got)()
 }
 
-func TestWhatIsMissingIsSaid(t *testing.T) {
+func TestStartReportsMissingCaddy(t *testing.T) {
 	t.Parallel()
 	_, err := Start(t.Context(), Options{Executable: os.Args[0], Caddy: "/nowhere/caddy", Caddyfile: "/nowhere/Caddyfile"})
 	if !errors.Is(err, ErrMissing) || !strings.Contains(err.Error(), "./xcaddy.sh") {

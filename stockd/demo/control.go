@@ -12,10 +12,10 @@ import (
 	"ticketrush/pass"
 )
 
-// Nodes is how many nodes the demo runs.
+// Nodes returns the number of nodes.
 func (d *Demo) Nodes() int { return d.options.Nodes }
 
-// KillNode ends a node at once, as a crash of its machine would. StartNode brings it back.
+// KillNode sends SIGKILL to node i, to simulate a crash, and waits for it to exit. StartNode restarts it.
 func (d *Demo) KillNode(i int) error {
 	c := d.node(i)
 	c.stopped.Store(true)
@@ -26,7 +26,7 @@ func (d *Demo) KillNode(i int) error {
 	return nil
 }
 
-// SignalNode sends a node a signal that does not end it: SIGSTOP, SIGCONT.
+// SignalNode sends node i a signal that does not terminate it, such as SIGSTOP or SIGCONT.
 func (d *Demo) SignalNode(i int, sig syscall.Signal) error {
 	c := d.node(i)
 	if err := c.process.Signal(sig); err != nil {
@@ -35,19 +35,19 @@ func (d *Demo) SignalNode(i int, sig syscall.Signal) error {
 	return nil
 }
 
-// StopNode asks a node to end, which hands its stock over, and waits until it has.
+// StopNode shuts node i down gracefully, so that it hands over its partitions, and waits for it to exit.
 func (d *Demo) StopNode(i int) error {
 	c := d.node(i)
-	if err := c.stop(stopMax); err != nil {
+	if err := c.stop(stopTimeout); err != nil {
 		return err
 	}
-	if c.state != nil {
-		return c.died()
+	if c.waitErr != nil {
+		return c.exitError()
 	}
 	return nil
 }
 
-// StartNode runs a node again that was killed or stopped. It does not wait until it is ready.
+// StartNode restarts a node that was killed or stopped. It does not wait for the node to be ready.
 func (d *Demo) StartNode(i int) error {
 	c, err := d.startNode(i)
 	if err != nil {
@@ -60,7 +60,7 @@ func (d *Demo) StartNode(i int) error {
 	return nil
 }
 
-// ChangeNode stops a node, starts it again, and waits until it is ready.
+// ChangeNode restarts node i gracefully and waits until it is ready.
 func (d *Demo) ChangeNode(ctx context.Context, i int) error {
 	if err := d.StopNode(i); err != nil {
 		return err
@@ -77,15 +77,15 @@ func (d *Demo) node(i int) *child {
 	return d.nodes[i]
 }
 
-// WaitNode waits until a node says that it should get traffic.
+// WaitNode waits until node i passes its readiness check.
 func (d *Demo) WaitNode(ctx context.Context, i int) error {
-	return answers(ctx, "http://"+d.at(i, d.ports.API)+"/readyz")
+	return pollUntilOK(ctx, "http://"+d.nodeAddr(i, d.ports.API)+"/readyz")
 }
 
-// Postgres is the ledger's server.
+// Postgres returns the ledger's database server, or nil if Options.Ledger is set.
 func (d *Demo) Postgres() *pgdev.Server { return d.postgres }
 
-// Processes returns the ids of the nodes and of Postgres.
+// Processes returns the process IDs of Postgres and the nodes.
 func (d *Demo) Processes() []int {
 	var pids []int
 	if d.postgres != nil {
@@ -97,17 +97,17 @@ func (d *Demo) Processes() []int {
 	return pids
 }
 
-// Client is the configuration of a client of the nodes, as the edge has it.
+// Client returns the configuration for a client of the nodes' internal API, like the edge's.
 func (d *Demo) Client() (client.Config, error) {
-	key, err := os.ReadFile(d.folder.path("keys", "internal.key"))
-	return client.Config{Seeds: d.addresses(d.ports.Internal), InternalKey: strings.TrimSpace(string(key))}, err
+	key, err := os.ReadFile(d.dir.path("keys", "internal.key"))
+	return client.Config{Seeds: d.nodeAddrs(d.ports.Internal), InternalKey: strings.TrimSpace(string(key))}, err
 }
 
-// RotateKeys takes room.keys and secrets.keys a step on, as `stockd keys rotate` does. Nodes read them when they start,
-// the edge when it reloads.
+// RotateKeys advances the key rotation of room.keys and secrets.keys by one step, like `stockd keys rotate`. Nodes read
+// the new keys on restart, and the edge on reload.
 func (d *Demo) RotateKeys() error {
 	for _, name := range []string{"room.keys", "secrets.keys"} {
-		path := d.folder.path("keys", name)
+		path := d.dir.path("keys", name)
 		text, err := os.ReadFile(path)
 		if err != nil {
 			return err

@@ -19,33 +19,33 @@ import (
 type Demo struct {
 	options  Options
 	ports    Ports
-	folder   folder
+	dir      workDir
 	apiKey   string
 	sweeper  *sweeper
 	postgres *pgdev.Server
 	pgLog    *os.File
-	mu       sync.Mutex // guards nodes: who breaks the demo replaces them
+	mu       sync.Mutex // guards nodes, whose elements StartNode replaces
 	nodes    []*child
 	caddies  []*child
 	site     *http.Server
-	post     postOffice
-	died     chan error // one error of a child that nobody asked to end
+	mail     mailServer
+	died     chan error // receives the first unexpected exit
 	watching sync.WaitGroup
 }
 
 const (
 	database = "ticketrush"
-	// readyMax bounds how long the nodes and Caddy may take.
-	readyMax = 60 * time.Second
-	// stopMax bounds how long a child may take to end.
-	stopMax = 15 * time.Second
+	// readyTimeout limits the wait for the nodes and Caddy to become ready.
+	readyTimeout = 60 * time.Second
+	// stopTimeout is the grace period between SIGTERM and SIGKILL.
+	stopTimeout = 15 * time.Second
 )
 
-// Start runs everything and returns when it is ready. When something fails, or ctx ends, it takes everything down
-// again.
+// Start starts the deployment and returns when it is ready. If a step fails or ctx is done first, Start stops
+// everything that it has started.
 func Start(ctx context.Context, o Options) (*Demo, error) {
 	o = o.withDefaults()
-	if err := o.check(); err != nil {
+	if err := o.checkFiles(); err != nil {
 		return nil, err
 	}
 	d := &Demo{options: o, died: make(chan error, 1)}
@@ -55,35 +55,37 @@ func Start(ctx context.Context, o Options) (*Demo, error) {
 	return d, nil
 }
 
-// start runs the parts in their order.
+// start starts the components in dependency order.
 func (d *Demo) start(ctx context.Context) error {
 	var err error
-	if d.folder, err = newFolder(); err != nil {
-		return fmt.Errorf("make the demo's folder: %w", err)
+	if d.dir, err = newWorkDir(); err != nil {
+		return fmt.Errorf("create the demo's directory: %w", err)
 	}
-	if d.sweeper, err = startSweeper(d.options.Executable, d.folder); err != nil {
+	if d.sweeper, err = startSweeper(d.options.Executable, d.dir); err != nil {
 		return err
 	}
 	if err := d.startPostgres(ctx); err != nil {
 		return err
 	}
 	if err := d.writeKeys(); err != nil {
-		return fmt.Errorf("make the keys: %w", err)
+		return fmt.Errorf("generate the keys: %w", err)
 	}
 	if err := d.startServers(ctx); err != nil {
 		return err
 	}
 	if d.options.Setup != nil {
-		d.say("putting the event on sale")
-		place := Place{API: "http://" + d.at(0, d.ports.API), APIKey: d.apiKey, Event: d.options.Event, Room: d.options.Room}
-		if err := d.unlessDied(ctx, func(ctx context.Context) error { return d.options.Setup(ctx, place) }); err != nil {
+		d.logStep("putting the event on sale")
+		target := SetupTarget{API: "http://" + d.nodeAddr(0, d.ports.API), APIKey: d.apiKey, Event: d.options.Event,
+			Room: d.options.Room}
+		setup := func(ctx context.Context) error { return d.options.Setup(ctx, target) }
+		if err := d.runUntilChildExits(ctx, setup); err != nil {
 			return fmt.Errorf("put the event on sale: %w", err)
 		}
 	}
 	return d.waitForEvent(ctx)
 }
 
-func (d *Demo) say(format string, args ...any) {
+func (d *Demo) logStep(format string, args ...any) {
 	fmt.Fprintf(d.options.Out, "· "+format+"\n", args...)
 }
 
@@ -91,13 +93,13 @@ func (d *Demo) startPostgres(ctx context.Context) error {
 	if d.options.Ledger != "" {
 		return d.migrate(ctx)
 	}
-	d.say("starting a private Postgres")
+	d.logStep("starting a private Postgres")
 	var err error
-	if d.pgLog, err = os.Create(d.folder.path("log", "postgres.log")); err != nil {
+	if d.pgLog, err = os.Create(d.dir.path("log", "postgres.log")); err != nil {
 		return err
 	}
 	dir := d.options.PostgresDir
-	dir = cmp.Or(dir, d.folder.path("pg"))
+	dir = cmp.Or(dir, d.dir.path("pg"))
 	d.postgres, err = pgdev.Start(ctx, pgdev.Options{Dir: dir, Durable: true, MaxConnections: 200, Log: d.pgLog})
 	if errors.Is(err, pgdev.ErrNoServer) {
 		return fmt.Errorf("%w: %w", ErrMissing, err)
@@ -111,9 +113,10 @@ func (d *Demo) startPostgres(ctx context.Context) error {
 	return d.migrate(ctx)
 }
 
-// startServers chooses the ports and starts what listens on them. Demos that start at the same time take turns.
+// startServers picks free ports and starts the servers on them. It holds the port lock, so that concurrent demos do not
+// pick the same ports.
 func (d *Demo) startServers(ctx context.Context) error {
-	release, err := turn(ctx)
+	release, err := lockPorts(ctx)
 	if err != nil {
 		return err
 	}
@@ -126,7 +129,7 @@ func (d *Demo) startServers(ctx context.Context) error {
 			return err
 		}
 	}
-	d.say("starting %d nodes", d.options.Nodes)
+	d.logStep("starting %d nodes", d.options.Nodes)
 	for i := range d.options.Nodes {
 		node, err := d.startNode(i)
 		if err != nil {
@@ -139,7 +142,7 @@ func (d *Demo) startServers(ctx context.Context) error {
 		return err
 	}
 	if !d.options.NoEdge {
-		d.say("starting Caddy")
+		d.logStep("starting Caddy")
 		if err := d.prepareCaddyfile(); err != nil {
 			return err
 		}
@@ -152,42 +155,42 @@ func (d *Demo) startServers(ctx context.Context) error {
 
 // startSite serves the shop from this process.
 func (d *Demo) startSite(ctx context.Context) error {
-	l, err := new(net.ListenConfig).Listen(ctx, "tcp", local(d.ports.Site))
+	l, err := new(net.ListenConfig).Listen(ctx, "tcp", loopbackAddr(d.ports.Site))
 	if err != nil {
-		return fmt.Errorf("the shop: %w", err)
+		return fmt.Errorf("start the shop: %w", err)
 	}
 	d.site = &http.Server{Handler: site.Handler(site.Config{Room: d.options.Room, Event: d.options.Event,
-		API: "http://" + d.at(0, d.ports.API)}), ReadHeaderTimeout: 10 * time.Second}
+		API: "http://" + d.nodeAddr(0, d.ports.API)}), ReadHeaderTimeout: 10 * time.Second}
 	d.watching.Go(func() {
 		if err := d.site.Serve(l); !errors.Is(err, http.ErrServerClosed) {
-			d.tell(fmt.Errorf("the shop has ended: %w", err))
+			d.reportFailure(fmt.Errorf("the shop's server stopped: %w", err))
 		}
 	})
 	return nil
 }
 
-// watch reports a child that ends without being asked to.
+// watch reports on the Died channel if the child exits unexpectedly.
 func (d *Demo) watch(c *child) {
 	d.watching.Go(func() {
 		<-c.done
 		if !c.stopped.Load() {
-			d.tell(c.died())
+			d.reportFailure(c.exitError())
 		}
 	})
 }
 
-// tell keeps the first death; those that follow from it say no more.
-func (d *Demo) tell(err error) {
+// reportFailure sends err on the Died channel. It drops err if an earlier failure, the likely cause, is still unread.
+func (d *Demo) reportFailure(err error) {
 	select {
 	case d.died <- err:
 	default:
 	}
 }
 
-// Died sends the error of a child that ended by itself, with its last output.
+// Died returns a channel that receives an error, with the last log lines, if a child process exits unexpectedly.
 func (d *Demo) Died() <-chan error { return d.died }
 
-// DSN is the ledger's connection string.
+// DSN returns the ledger's connection string.
 func (d *Demo) DSN() string {
 	if d.options.Ledger != "" {
 		return d.options.Ledger
@@ -195,28 +198,28 @@ func (d *Demo) DSN() string {
 	return d.postgres.DSN(database)
 }
 
-// URL is the edge, or the first node where there is none.
+// URL returns the base URL of the edge, or of the first node if Options.NoEdge is set.
 func (d *Demo) URL() string {
 	if d.options.NoEdge {
-		return "http://" + d.at(0, d.ports.API)
+		return "http://" + d.nodeAddr(0, d.ports.API)
 	}
-	return "http://" + local(d.ports.HTTP)
+	return "http://" + loopbackAddr(d.ports.HTTP)
 }
 
-// Stop ends everything in order, the edges first and Postgres last, and removes the folder. It may be called on a demo
-// that started half.
+// Stop shuts the deployment down, the edges first and Postgres last, and removes its directory. It also works on a
+// partially started demo.
 func (d *Demo) Stop() error {
 	errs := []error{stopAll(d.caddies)}
 	if d.site != nil {
 		errs = append(errs, d.site.Close())
 	}
-	// All at once: each hands its stock over, and the last one has nobody to hand it to.
+	// Stop the nodes concurrently. In sequence, each would needlessly hand its partitions over to the next.
 	d.mu.Lock()
 	nodes := d.nodes
 	d.mu.Unlock()
 	errs = append(errs, stopAll(nodes))
-	if d.post.close != nil {
-		errs = append(errs, d.post.close())
+	if d.mail.close != nil {
+		errs = append(errs, d.mail.close())
 	}
 	d.watching.Wait()
 	if d.postgres != nil {
@@ -225,8 +228,8 @@ func (d *Demo) Stop() error {
 	if d.pgLog != nil {
 		errs = append(errs, d.pgLog.Close())
 	}
-	if d.folder != "" {
-		errs = append(errs, d.folder.remove())
+	if d.dir != "" {
+		errs = append(errs, d.dir.remove())
 	}
 	if d.sweeper != nil {
 		errs = append(errs, d.sweeper.stop())

@@ -1,13 +1,13 @@
-// Package demo runs a whole deployment on one machine, to try and to test against: a private Postgres, some nodes,
-// Caddy with the waiting room in front, and the shop.
+// Package demo runs a complete deployment on one machine, for evaluation and tests: a private Postgres, several nodes,
+// Caddy with the waiting room, and the shop.
 //
 //	demo ─┬─ Postgres        (pgdev)
-//	      ├─ node-1 … node-3 (child processes: this program's own `serve`)
+//	      ├─ node-1 … node-3 (child processes that run `stockd serve`)
 //	      ├─ caddy           (child process)
 //	      ├─ the shop        (in this process)
-//	      └─ sweeper         (child process, a session of its own: waits for the demo to end and removes its folder)
+//	      └─ sweeper         (child process in its own session; cleans up after the demo exits)
 //
-// Everything lives in one temporary folder and on loopback, and nothing stays. A demo that is asked to stop ends its
-// children in order. After a kill the kernel ends them (Linux), and the sweeper removes the folder. Children have
-// process groups of their own, so that a Ctrl-C reaches only the demo.
+// The servers listen on loopback and keep their files in one temporary directory. Stop shuts them down in order and
+// removes the directory. If the demo is killed, the kernel terminates its children (on Linux) and the sweeper removes
+// the directory. Each child has its own process group, so Ctrl-C reaches only the demo.
 package demo

@@ -15,7 +15,7 @@ import (
 	"ticketrush/client/shop"
 )
 
-// edge is a Caddy of the demo. Its name is that of its folder, its log and its process.
+// edge describes one Caddy instance. Its directory, log and PID file are named after it.
 type edge struct {
 	name               string
 	http, https, admin int // ports
@@ -27,7 +27,8 @@ func (d *Demo) firstEdge() edge {
 
 var passOption = regexp.MustCompile(`(?m)^([ \t]*pass[ \t]+)\S+`)
 
-// prepareCaddyfile writes the project's Caddyfile if none was named, or a copy with the TTL of Options.Pass.
+// prepareCaddyfile writes the embedded Caddyfile to the demo's directory if Options.Caddyfile is empty. If Options.Pass
+// is set, it writes a copy with that TTL.
 func (d *Demo) prepareCaddyfile() (err error) {
 	o, text := &d.options, ticketrush.Caddyfile
 	if o.Caddyfile != "" {
@@ -40,20 +41,20 @@ func (d *Demo) prepareCaddyfile() (err error) {
 	}
 	if o.Pass != 0 {
 		if !passOption.Match(text) {
-			return fmt.Errorf("%w: %s has no option pass to replace; add one to its room", ErrMissing, o.Caddyfile)
+			return fmt.Errorf("%w: %s has no pass option to override; add one to its waiting room", ErrMissing, o.Caddyfile)
 		}
 		text = passOption.ReplaceAll(text, []byte("${1}"+o.Pass.String()))
 	}
-	o.Caddyfile = d.folder.path("Caddyfile")
+	o.Caddyfile = d.dir.path("Caddyfile")
 	return os.WriteFile(o.Caddyfile, text, 0o600)
 }
 
 // startCaddy runs a Caddy with the demo's Caddyfile.
 func (d *Demo) startCaddy(e edge) error {
-	c, err := d.folder.start(spec{
+	c, err := d.dir.start(childSpec{
 		name: e.name, path: d.options.Caddy, env: d.caddyEnv(e),
 		args: []string{"run", "--config", d.options.Caddyfile, "--adapter", "caddyfile", "--pidfile",
-			d.folder.path(e.name + ".pid")},
+			d.dir.path(e.name + ".pid")},
 	})
 	if err != nil {
 		return err
@@ -63,10 +64,10 @@ func (d *Demo) startCaddy(e edge) error {
 	return nil
 }
 
-// AddEdge runs one more Caddy in front of the same nodes, with the same Caddyfile on ports of its own. It waits until
-// the edge answers, and returns its URL.
+// AddEdge starts another Caddy in front of the same nodes, with the same Caddyfile and its own ports. It waits until
+// the edge is ready and returns its URL.
 func (d *Demo) AddEdge(ctx context.Context) (string, error) {
-	release, err := turn(ctx)
+	release, err := lockPorts(ctx)
 	if err != nil {
 		return "", err
 	}
@@ -76,35 +77,35 @@ func (d *Demo) AddEdge(ctx context.Context) (string, error) {
 		return "", err
 	}
 	e := edge{name: "caddy-" + strconv.Itoa(len(d.caddies)+1), http: p.HTTP, https: p.HTTPS, admin: p.Admin}
-	if err := os.Mkdir(d.folder.path(e.name), 0o700); err != nil {
+	if err := os.Mkdir(d.dir.path(e.name), 0o700); err != nil {
 		return "", err
 	}
 	if err := d.startCaddy(e); err != nil {
 		return "", err
 	}
-	url := "http://" + local(e.http)
+	url := "http://" + loopbackAddr(e.http)
 	return url, d.waitFor(ctx, map[string]string{e.name: url + "/.wr/v1/" + d.options.Room + "/frontier"})
 }
 
-// caddyEnv is the environment from which the Caddyfile takes its ports and files.
+// caddyEnv returns the environment variables that supply the Caddyfile's ports and paths.
 func (d *Demo) caddyEnv(e edge) []string {
 	var nodes []string
-	for _, addr := range d.addresses(d.ports.Internal) {
+	for _, addr := range d.nodeAddrs(d.ports.Internal) {
 		nodes = append(nodes, "http://"+addr)
 	}
-	home := d.folder.path(e.name)
+	home := d.dir.path(e.name)
 	return append(childEnv(),
 		"HOME="+home, "XDG_DATA_HOME="+home, "XDG_CONFIG_HOME="+home,
-		"CADDY_ADMIN=unix/"+d.folder.path(e.name, "admin.sock")+"|0220",
+		"CADDY_ADMIN=unix/"+d.dir.path(e.name, "admin.sock")+"|0220",
 		"HTTP_PORT="+strconv.Itoa(e.http), "HTTPS_PORT="+strconv.Itoa(e.https), "ADMIN_PORT="+strconv.Itoa(e.admin),
-		"ROOM_KEYS_FILE="+d.folder.path("keys", "room.keys"), "INTERNAL_KEY_FILE="+d.folder.path("keys", "internal.key"),
-		"SITE="+local(d.ports.Site), "STOCKD_NODES="+strings.Join(nodes, " "),
+		"ROOM_KEYS_FILE="+d.dir.path("keys", "room.keys"), "INTERNAL_KEY_FILE="+d.dir.path("keys", "internal.key"),
+		"SITE="+loopbackAddr(d.ports.Site), "STOCKD_NODES="+strings.Join(nodes, " "),
 		"ROOM_RATE="+strconv.Itoa(d.options.Rate), "ROOM_MAX_ACTIVE="+strconv.Itoa(d.options.MaxActive),
 		"ROOM_OPTIONS="+d.options.RoomOptions,
 	)
 }
 
-// ReloadEdge has the first Caddy read its configuration and its keys again.
+// ReloadEdge makes the first Caddy reload its configuration and keys.
 func (d *Demo) ReloadEdge(ctx context.Context) error {
 	cmd := exec.CommandContext(ctx, d.options.Caddy, "reload", "--force", "--config",
 		d.options.Caddyfile, "--adapter", "caddyfile")
@@ -120,7 +121,7 @@ func (d *Demo) Caddy() *shop.Client {
 	return shop.New(shop.Options{URL: "http://localhost", Retry: shop.Once, Transport: &http.Transport{
 		DisableKeepAlives: true,
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-			return new(net.Dialer).DialContext(ctx, "unix", d.folder.path("caddy", "admin.sock"))
+			return new(net.Dialer).DialContext(ctx, "unix", d.dir.path("caddy", "admin.sock"))
 		},
 	}})
 }

@@ -12,28 +12,28 @@ import (
 	"ticketrush/stockd/demo/mailbox"
 )
 
-// postOffice is the demo's mailbox at work. It is zero in a demo without mail.
-type postOffice struct {
+// mailServer is the demo's running mailbox. It is the zero value unless Options.Mail is set.
+type mailServer struct {
 	url      string
-	settings map[string]string // of the nodes
+	settings map[string]string // node settings that direct mail to it
 	close    func() error
 }
 
-// startMailbox serves SMTP and the page of mails from this process.
+// startMailbox starts the SMTP server and the mailbox's web page in this process.
 func (d *Demo) startMailbox(ctx context.Context) error {
-	pages, err := new(net.ListenConfig).Listen(ctx, "tcp", local(d.ports.Mailbox))
+	pages, err := new(net.ListenConfig).Listen(ctx, "tcp", loopbackAddr(d.ports.Mailbox))
 	if err != nil {
-		return fmt.Errorf("the mailbox: %w", err)
+		return fmt.Errorf("start the mailbox page: %w", err)
 	}
-	mails, err := new(net.ListenConfig).Listen(ctx, "tcp", local(0))
+	mails, err := new(net.ListenConfig).Listen(ctx, "tcp", loopbackAddr(0))
 	if err != nil {
-		return errors.Join(fmt.Errorf("the mail server: %w", err), pages.Close())
+		return errors.Join(fmt.Errorf("start the mail server: %w", err), pages.Close())
 	}
 	var box mailbox.Box
 	smtp, web := box.Server(), &http.Server{Handler: box.Handler(), ReadHeaderTimeout: 10 * time.Second}
-	d.watching.Go(func() { _ = smtp.Serve(mails) }) // both end with close
+	d.watching.Go(func() { _ = smtp.Serve(mails) }) // close stops both servers
 	d.watching.Go(func() { _ = web.Serve(pages) })
-	d.post = postOffice{
+	d.mail = mailServer{
 		url: "http://" + pages.Addr().String() + "/",
 		settings: map[string]string{
 			"mail_server": strconv.Quote(mails.Addr().String()), "mail_tls": `"none"`,

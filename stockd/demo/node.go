@@ -17,7 +17,7 @@ import (
 	"ticketrush/pass"
 )
 
-// migrate makes the schema, a seller for receipts, and an API key for ops.
+// migrate creates the ledger's schema, the seller that receipts name, and the operator's API key.
 func (d *Demo) migrate(ctx context.Context) error {
 	var err error
 	if d.options.Migrate != nil {
@@ -43,7 +43,7 @@ func (d *Demo) migrate(ctx context.Context) error {
 		Scopes: []string{"ops", "sell"}}, d.apiKey)
 }
 
-// writeKeys makes the files of keys and secrets that nodes and Caddy share.
+// writeKeys generates the key files of the nodes and Caddy.
 func (d *Demo) writeKeys() error {
 	random := func() ([]byte, error) {
 		var raw [32]byte
@@ -55,7 +55,7 @@ func (d *Demo) writeKeys() error {
 		"room.keys": pass.NewKeysFile, "secrets.keys": pass.NewKeysFile, "internal.key": random, "gossip.key": random,
 	} {
 		body, err := text()
-		errs = append(errs, err, os.WriteFile(d.folder.path("keys", name), body, 0o600))
+		errs = append(errs, err, os.WriteFile(d.dir.path("keys", name), body, 0o600))
 	}
 	return errors.Join(errs...)
 }
@@ -64,39 +64,41 @@ func (d *Demo) writeKeys() error {
 func (d *Demo) startNode(i int) (*child, error) {
 	name := "node-" + strconv.Itoa(i+1)
 	var join []string
-	for j, addr := range d.addresses(d.ports.Gossip) {
+	for j, addr := range d.nodeAddrs(d.ports.Gossip) {
 		if j != i {
 			join = append(join, strconv.Quote(addr))
 		}
 	}
 	quote := strconv.Quote
-	key := func(name string) string { return quote(d.folder.path("keys", name)) }
+	key := func(name string) string { return quote(d.dir.path("keys", name)) }
 	settings := map[string]string{
-		"node": quote(name), "api_addr": quote(d.at(i, d.ports.API)), "internal_addr": quote(d.at(i, d.ports.Internal)),
-		"gossip_addr": quote(d.at(i, d.ports.Gossip)), "join": "[" + strings.Join(join, ", ") + "]",
+		"node": quote(name), "api_addr": quote(d.nodeAddr(i, d.ports.API)),
+		"internal_addr": quote(d.nodeAddr(i, d.ports.Internal)),
+		"gossip_addr":   quote(d.nodeAddr(i, d.ports.Gossip)), "join": "[" + strings.Join(join, ", ") + "]",
 		"postgres":       quote(d.options.NodeDSN(i, d.DSN())),
 		"room_keys_file": key("room.keys"), "secrets_file": key("secrets.keys"), "internal_key_file": key("internal.key"),
 		"gossip_key_file": key("gossip.key"),
-		// Everybody pays with a click, and the crowd of a rush comes from one address.
-		"lanes":   "1", // three nodes, their ledger and the crowd share one machine: fewer and larger batches
+		// Enable sandbox payments, and raise the rate limits because all fans of a rush share one IP address.
+		"lanes":   "1", // fewer, larger batches, because everything shares one machine
 		"sandbox": "true", "reads_per_second": "1000.0", "writes_per_second": "1000.0", "payment_deadline": quote("5m"),
 	}
-	maps.Copy(settings, d.post.settings)
+	maps.Copy(settings, d.mail.settings)
 	maps.Copy(settings, d.options.NodeSettings(i))
 	maps.DeleteFunc(settings, func(_, value string) bool { return value == "" })
 	text := "# Written by stockd demo.\n"
 	for _, setting := range slices.Sorted(maps.Keys(settings)) {
 		text += setting + " = " + settings[setting] + "\n"
 	}
-	path := d.folder.path(name + ".toml")
+	path := d.dir.path(name + ".toml")
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		return nil, err
 	}
 	line := append(slices.Clone(d.options.NodePrefix(i)), d.options.NodeExecutable(i), "serve", "--config", path)
-	return d.folder.start(spec{name: name, path: line[0], args: line[1:], env: childEnv()})
+	return d.dir.start(childSpec{name: name, path: line[0], args: line[1:], env: childEnv()})
 }
 
-// childEnv is the environment of children: where programs are, and nothing that could change what they do.
+// childEnv returns the environment for child processes. It inherits only a few variables, so that the user's
+// environment cannot change their configuration.
 func childEnv() (env []string) {
 	for _, name := range []string{"PATH", "TMPDIR", "TZ", "GOMAXPROCS", "GOCOVERDIR"} {
 		if value, ok := os.LookupEnv(name); ok {

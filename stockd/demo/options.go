@@ -10,62 +10,62 @@ import (
 	"time"
 )
 
-// Options says what a demo runs.
+// Options configures a demo.
 type Options struct {
-	// Executable is this program: it runs as the nodes and as the sweeper. Needed.
+	// Executable is the path of stockd, which runs the nodes and the sweeper. Required.
 	Executable string
-	// Caddy is the binary that xcaddy.sh builds. Needed, unless NoEdge.
+	// Caddy is the path of the binary that xcaddy.sh builds. Required unless NoEdge is set.
 	Caddy string
-	// Caddyfile is its configuration. Default: the project's, which is in this program.
+	// Caddyfile is the path of Caddy's configuration. Default: the embedded Caddyfile.
 	Caddyfile string
-	// NoEdge leaves Caddy out: for tests of the rest.
+	// NoEdge runs the demo without Caddy.
 	NoEdge bool
-	// Mail adds a mailbox on loopback, to which the nodes send their mails.
+	// Mail starts a mailbox on loopback and configures the nodes to send mail to it.
 	Mail bool
-	// Ports are wishes; zero means DefaultPorts of Nodes.
+	// Ports are the preferred ports. Zero fields default to DefaultPorts(Nodes).
 	Ports Ports
 	// Nodes is the number of nodes. Default: 3.
 	Nodes int
-	// Rate is how many people the room lets in per second, MaxActive how many may be inside at once. Defaults: 60 and 600,
-	// what two cores bear that run everything at once, the crowd of a rush included.
+	// Rate is the room's admission rate per second, and MaxActive its number of slots. The defaults, 60 and 600, suit two
+	// cores that also run a rush.
 	Rate, MaxActive int
-	// Pass is the TTL of a pass. It replaces the option pass in a copy of the Caddyfile. Default: the Caddyfile's.
+	// Pass overrides the pass TTL of the Caddyfile, in a copy of that file. Zero keeps the Caddyfile's value.
 	Pass time.Duration
-	// RoomOptions are more options of the Caddyfile's room, as lines. Default: none.
+	// RoomOptions are additional lines for the Caddyfile's waiting_room block.
 	RoomOptions string
-	// Room and Event name what is on sale. Default: demo and arena, as in the Caddyfile.
+	// Room is the waiting room's name and Event the event's slug. Defaults: demo and arena, as in the Caddyfile.
 	Room, Event string
-	// NodeHosts are the addresses of the nodes, when they are not on this machine's loopback. Default: 127.0.0.1 for each.
+	// NodeHosts are the nodes' IP addresses. Default: 127.0.0.1 for each.
 	NodeHosts []string
-	// NodePrefix returns the words that run a node's command line, such as those that enter a network namespace. Default:
-	// none.
+	// NodePrefix returns a wrapper command to prepend to a node's command line, for example to enter a network namespace.
+	// Optional.
 	NodePrefix func(node int) []string
-	// NodeExecutable returns the program of a node each time that it starts. Default: Executable.
+	// NodeExecutable returns the binary to run, each time a node starts. Default: Executable.
 	NodeExecutable func(node int) string
-	// NodeDSN returns the connection string that a node gets; dsn is the ledger's own. Default: dsn.
+	// NodeDSN returns a node's connection string, given the ledger's. Default: dsn unchanged.
 	NodeDSN func(node int, dsn string) string
-	// NodeSettings returns settings of a node's configuration each time that it starts, written as TOML, that are not the
-	// demo's own. An empty one leaves the demo's out. Default: none.
+	// NodeSettings returns overrides for a node's configuration, each time it starts. Values are TOML; an empty value
+	// removes the demo's setting. Optional.
 	NodeSettings func(node int) map[string]string
-	// PostgresDir is the folder of Postgres, when it is not to be in the demo's. The demo does not remove it.
+	// PostgresDir places the files of Postgres outside the demo's directory. The demo does not remove it.
 	PostgresDir string
 	// Ledger is the connection string of an empty database to use instead of a private Postgres. Demo.Postgres then
 	// returns nil.
 	Ledger string
 	// Migrate creates the ledger's schema. Default: this version's migrations.
 	Migrate func(ctx context.Context, dsn string) error
-	// Setup puts the event on sale through the API, as ops would.
-	Setup func(ctx context.Context, place Place) error
-	// Out gets a line for each step. Default: nothing.
+	// Setup puts the event on sale through the API, once the nodes are ready. Optional.
+	Setup func(ctx context.Context, target SetupTarget) error
+	// Out receives a progress line for each step. Default: io.Discard.
 	Out io.Writer
 }
 
-// Place is what Setup needs.
-type Place struct {
+// SetupTarget gives Options.Setup the API's URL and key, and the names of the event and room to use.
+type SetupTarget struct {
 	API, APIKey, Event, Room string
 }
 
-// Ready is the last line that the demo prints when it is ready, as JSON.
+// Ready lists a running demo's addresses and API key. Print writes it as JSON on the last line.
 type Ready struct {
 	Ready      bool     `json:"ready"`
 	Site       string   `json:"site"`
@@ -80,19 +80,19 @@ type Ready struct {
 	Mailbox    string   `json:"mailbox,omitempty"`
 }
 
-// ErrMissing wraps what the demo needs and does not find.
+// ErrMissing is wrapped by errors that report a missing prerequisite, such as Caddy, Postgres or a free port.
 var ErrMissing = errors.New("the demo cannot start")
 
 func (o Options) withDefaults() Options {
 	o.Nodes = cmp.Or(o.Nodes, 3)
-	wish := DefaultPorts(o.Nodes)
-	o.Ports.HTTP = cmp.Or(o.Ports.HTTP, wish.HTTP)
-	o.Ports.HTTPS = cmp.Or(o.Ports.HTTPS, wish.HTTPS)
-	o.Ports.Admin = cmp.Or(o.Ports.Admin, wish.Admin)
-	o.Ports.Site = cmp.Or(o.Ports.Site, wish.Site)
-	o.Ports.Mailbox = cmp.Or(o.Ports.Mailbox, wish.Mailbox)
-	for _, l := range []struct{ have, want *[]int }{{&o.Ports.API, &wish.API}, {&o.Ports.Gossip, &wish.Gossip},
-		{&o.Ports.Internal, &wish.Internal}} {
+	defaults := DefaultPorts(o.Nodes)
+	o.Ports.HTTP = cmp.Or(o.Ports.HTTP, defaults.HTTP)
+	o.Ports.HTTPS = cmp.Or(o.Ports.HTTPS, defaults.HTTPS)
+	o.Ports.Admin = cmp.Or(o.Ports.Admin, defaults.Admin)
+	o.Ports.Site = cmp.Or(o.Ports.Site, defaults.Site)
+	o.Ports.Mailbox = cmp.Or(o.Ports.Mailbox, defaults.Mailbox)
+	for _, l := range []struct{ have, want *[]int }{{&o.Ports.API, &defaults.API}, {&o.Ports.Gossip, &defaults.Gossip},
+		{&o.Ports.Internal, &defaults.Internal}} {
 		if len(*l.have) != o.Nodes {
 			*l.have = *l.want
 		}
@@ -122,20 +122,20 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// check sees whether the files are there.
-func (o Options) check() error {
+// checkFiles returns an error if the Caddy binary or the Caddyfile does not exist.
+func (o Options) checkFiles() error {
 	if o.NoEdge {
 		return nil
 	}
 	if _, err := os.Stat(o.Caddy); err != nil {
-		return fmt.Errorf("%w: no Caddy at %s; put it beside stockd, build it with ./xcaddy.sh, or name it with --caddy",
+		return fmt.Errorf("%w: Caddy not found at %s; put it next to stockd, build it with ./xcaddy.sh, or set --caddy",
 			ErrMissing, o.Caddy)
 	}
 	if o.Caddyfile == "" {
 		return nil
 	}
 	if _, err := os.Stat(o.Caddyfile); err != nil {
-		return fmt.Errorf("%w: no Caddyfile at %s; leave --caddyfile out to take the demo's own", ErrMissing, o.Caddyfile)
+		return fmt.Errorf("%w: Caddyfile not found at %s; omit --caddyfile to use the built-in one", ErrMissing, o.Caddyfile)
 	}
 	return nil
 }

@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// turn waits until no other demo on this machine is between choosing its ports and listening on them. The lock is an
-// abstract socket: it has no file, and the kernel takes it back when its holder ends in any way.
-func turn(ctx context.Context) (release func(), err error) {
+// lockPorts acquires a machine-wide lock, which a demo holds from picking its ports until it listens on them. The lock
+// is an abstract Unix socket, so it leaves no file and the kernel releases it when the holder exits.
+func lockPorts(ctx context.Context) (release func(), err error) {
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
 	for {

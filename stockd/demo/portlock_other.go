@@ -4,5 +4,5 @@ package demo
 
 import "context"
 
-// turn does nothing here: two demos that start in the same second may want the same ports, and one of them says so.
+// lockPorts is a no-op on this platform. Two demos that start together may pick the same ports; one then fails.
 func turn(context.Context) (release func(), err error) { return func() {}, nil }

@@ -7,14 +7,14 @@ import (
 	"strconv"
 )
 
-// Ports are where everything listens. Start takes them as wishes: a taken one is replaced by the next that is free.
+// Ports are the demo's preferred listening ports. Start replaces a port that is in use with the next free one.
 type Ports struct {
 	HTTP, HTTPS, Admin    int   // Caddy
 	API, Gossip, Internal []int // one per node
 	Site, Mailbox         int
 }
 
-// DefaultPorts are the ports that the demo has where nothing else runs.
+// DefaultPorts returns the default ports for a demo with the given number of nodes.
 func DefaultPorts(nodes int) Ports {
 	run := func(first int) (list []int) {
 		for i := range nodes {
@@ -26,29 +26,29 @@ func DefaultPorts(nodes int) Ports {
 		Mailbox: 7601}
 }
 
-// portTries bounds the search for a free port.
+// portTries is the number of consecutive ports that pick tries.
 const portTries = 500
 
-// pick replaces every port that is taken. free says whether one can be had.
+// pick returns p with each unavailable port replaced by the next one for which free returns true.
 func (p Ports) pick(free func(port int) bool) (Ports, error) {
-	given := map[int]bool{}
+	assigned := map[int]bool{}
 	var failed error
-	next := func(wish int) int {
-		for port := wish; port < wish+portTries && port <= 65535; port++ {
-			if !given[port] && free(port) {
-				given[port] = true
+	next := func(preferred int) int {
+		for port := preferred; port < preferred+portTries && port <= 65535; port++ {
+			if !assigned[port] && free(port) {
+				assigned[port] = true
 				return port
 			}
 		}
 		if failed == nil {
-			failed = fmt.Errorf("no free port from %d to %d: end what listens there, or name other ports", wish,
-				min(wish+portTries, 65536)-1)
+			failed = fmt.Errorf("no free port from %d to %d: stop the programs that use them, or choose other ports", preferred,
+				min(preferred+portTries, 65536)-1)
 		}
 		return 0
 	}
 	each := func(list []int) (out []int) {
-		for _, wish := range list {
-			out = append(out, next(wish))
+		for _, preferred := range list {
+			out = append(out, next(preferred))
 		}
 		return out
 	}
@@ -57,7 +57,7 @@ func (p Ports) pick(free func(port int) bool) (Ports, error) {
 	return out, failed
 }
 
-// isFree reports whether nobody listens on a port, over TCP and UDP, on any address.
+// isFree reports whether a port can be bound for both TCP and UDP.
 func isFree(port int) bool {
 	var lc net.ListenConfig
 	ctx := context.Background()
@@ -78,18 +78,18 @@ func isFree(port int) bool {
 
 const loopback = "127.0.0.1"
 
-// local is a loopback address.
-func local(port int) string { return net.JoinHostPort(loopback, strconv.Itoa(port)) }
+// loopbackAddr returns the address of a port on 127.0.0.1.
+func loopbackAddr(port int) string { return net.JoinHostPort(loopback, strconv.Itoa(port)) }
 
-// at is the address of one of a node's ports.
-func (d *Demo) at(node int, ports []int) string {
+// nodeAddr returns a node's host:port address, given one port per node.
+func (d *Demo) nodeAddr(node int, ports []int) string {
 	return net.JoinHostPort(d.options.NodeHosts[node], strconv.Itoa(ports[node]))
 }
 
-// addresses are those of one kind of port, of all nodes.
-func (d *Demo) addresses(ports []int) (list []string) {
+// nodeAddrs returns the host:port addresses of all nodes, given one port per node.
+func (d *Demo) nodeAddrs(ports []int) (list []string) {
 	for node := range ports {
-		list = append(list, d.at(node, ports))
+		list = append(list, d.nodeAddr(node, ports))
 	}
 	return list
 }

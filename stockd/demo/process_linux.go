@@ -2,10 +2,10 @@ package demo
 
 import "syscall"
 
-// attributes puts a child into a process group of its own, and has it asked to end when this process ends in any way.
-func attributes() *syscall.SysProcAttr {
+// childAttributes gives a child its own process group, and makes the kernel send it SIGTERM when this process exits.
+func childAttributes() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGTERM}
 }
 
-// sessionAttributes puts a child into a session of its own, where no signal of a terminal reaches it.
+// sessionAttributes gives a child its own session, so that it receives no signals from the terminal.
 func sessionAttributes() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setsid: true} }

@@ -4,9 +4,9 @@ package demo
 
 import "syscall"
 
-// attributes puts a child into a process group of its own. Here nothing ends it when this process is killed; the
-// sweeper does.
+// childAttributes gives a child its own process group. This platform has no parent-death signal, so the sweeper
+// terminates the child if this process is killed.
 func attributes() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }
 
-// sessionAttributes puts a child into a session of its own, where no signal of a terminal reaches it.
+// sessionAttributes gives a child its own session, so that it receives no signals from the terminal.
 func sessionAttributes() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setsid: true} }

@@ -11,8 +11,8 @@ import (
 	"ticketrush/client/shop"
 )
 
-// unlessDied runs f and ends it when a child dies meanwhile.
-func (d *Demo) unlessDied(ctx context.Context, f func(context.Context) error) error {
+// runUntilChildExits runs f. If a child process exits unexpectedly first, it cancels f and returns the child's error.
+func (d *Demo) runUntilChildExits(ctx context.Context, f func(context.Context) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var result error
@@ -31,13 +31,13 @@ func (d *Demo) unlessDied(ctx context.Context, f func(context.Context) error) er
 	}
 }
 
-// waitReady waits until every node and the edge answer.
+// waitReady waits until the nodes, the shop and the edge respond.
 func (d *Demo) waitReady(ctx context.Context) error {
 	urls := map[string]string{}
-	for i, addr := range d.addresses(d.ports.API) {
+	for i, addr := range d.nodeAddrs(d.ports.API) {
 		urls[fmt.Sprintf("node %d", i+1)] = "http://" + addr + "/readyz"
 	}
-	urls["the shop"] = "http://" + local(d.ports.Site) + "/"
+	urls["the shop"] = "http://" + loopbackAddr(d.ports.Site) + "/"
 	if !d.options.NoEdge {
 		urls["Caddy's waiting room"] = d.URL() + "/.wr/v1/" + d.options.Room + "/frontier"
 		urls["the shop through Caddy"] = d.URL() + "/"
@@ -46,27 +46,28 @@ func (d *Demo) waitReady(ctx context.Context) error {
 	return d.waitFor(ctx, urls)
 }
 
-// waitForEvent waits until every node knows the event, and the edge serves its counts.
+// waitForEvent waits until every node serves the event and the edge serves its availability.
 func (d *Demo) waitForEvent(ctx context.Context) error {
 	if d.options.Setup == nil {
 		return nil
 	}
 	urls := map[string]string{}
-	for i, addr := range d.addresses(d.ports.API) {
+	for i, addr := range d.nodeAddrs(d.ports.API) {
 		urls[fmt.Sprintf("the event at node %d", i+1)] = "http://" + addr + "/v1/events/" + d.options.Event
-		urls[fmt.Sprintf("its counts at node %d", i+1)] = "http://" + addr + "/v1/events/" + d.options.Event + "/availability"
+		urls[fmt.Sprintf("the availability at node %d",
+			i+1)] = "http://" + addr + "/v1/events/" + d.options.Event + "/availability"
 	}
-	urls["its counts through Caddy"] = d.URL() + "/v1/events/" + d.options.Event + "/availability"
+	urls["the availability through Caddy"] = d.URL() + "/v1/events/" + d.options.Event + "/availability"
 	return d.waitFor(ctx, urls)
 }
 
-// waitFor asks each URL until it answers 200.
+// waitFor polls the URLs until each succeeds, for at most readyTimeout. The map's keys name them in errors.
 func (d *Demo) waitFor(ctx context.Context, urls map[string]string) error {
-	ctx, cancel := context.WithTimeout(ctx, readyMax)
+	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
-	return d.unlessDied(ctx, func(ctx context.Context) error {
+	return d.runUntilChildExits(ctx, func(ctx context.Context) error {
 		for what, url := range urls {
-			if err := answers(ctx, url); err != nil {
+			if err := pollUntilOK(ctx, url); err != nil {
 				return fmt.Errorf("%s is not ready: %w", what, err)
 			}
 		}
@@ -74,28 +75,28 @@ func (d *Demo) waitFor(ctx context.Context, urls map[string]string) error {
 	})
 }
 
-// answers asks until the answer is good. The error has the last one.
-func answers(ctx context.Context, url string) error {
+// pollUntilOK requests url until it succeeds or ctx is done. The error includes the last failure.
+func pollUntilOK(ctx context.Context, url string) error {
 	again := func(shop.Answer) (time.Duration, bool) { return 50 * time.Millisecond, true }
 	_, _, err := shop.New(shop.Options{Timeout: 5 * time.Second, Retry: again}).Do(ctx,
 		shop.Call{Method: http.MethodGet, Path: url})
 	return err
 }
 
-// Ready returns where everything is.
+// Ready returns the demo's addresses and API key.
 func (d *Demo) Ready() Ready {
 	r := Ready{
-		Ready: true, Site: d.URL() + "/", Room: d.options.Room, Admin: "http://" + d.at(0, d.ports.API) + "/admin",
-		Postgres: d.DSN(), Event: d.options.Event, Mailbox: d.post.url,
-		APIKey: d.apiKey, Logs: d.folder.path("log"), CaddyAdmin: "unix/" + d.folder.path("caddy", "admin.sock"),
+		Ready: true, Site: d.URL() + "/", Room: d.options.Room, Admin: "http://" + d.nodeAddr(0, d.ports.API) + "/admin",
+		Postgres: d.DSN(), Event: d.options.Event, Mailbox: d.mail.url,
+		APIKey: d.apiKey, Logs: d.dir.path("log"), CaddyAdmin: "unix/" + d.dir.path("caddy", "admin.sock"),
 	}
-	for _, addr := range d.addresses(d.ports.API) {
+	for _, addr := range d.nodeAddrs(d.ports.API) {
 		r.API = append(r.API, "http://"+addr)
 	}
 	return r
 }
 
-// Print writes a table for people and then the line of JSON for scripts.
+// Print writes the demo's addresses as a table, then as one line of JSON for scripts.
 func (d *Demo) Print(w io.Writer) error {
 	r := d.Ready()
 	fmt.Fprintln(w)

@@ -14,51 +14,51 @@ import (
 	"time"
 )
 
-// sweeper is the child that outlives the demo by a moment. It waits for its standard input to end, which the kernel
-// closes with the demo.
+// sweeper is a child process that cleans up after the demo. It waits for EOF on its standard input, which the kernel
+// closes when the demo exits.
 type sweeper struct {
-	cmd  *exec.Cmd
-	life io.Closer
+	cmd   *exec.Cmd
+	stdin io.Closer
 }
 
-// startSweeper runs `stockd sweep FOLDER`.
-func startSweeper(executable string, f folder) (*sweeper, error) {
+// startSweeper runs `stockd sweep DIR`.
+func startSweeper(executable string, f workDir) (*sweeper, error) {
 	cmd := exec.Command(executable, "sweep", string(f)) //nolint:noctx // it must outlive us
 	cmd.SysProcAttr, cmd.Env, cmd.Dir = sessionAttributes(), childEnv(), os.TempDir()
-	life, err := cmd.StdinPipe()
+	stdin, err := cmd.StdinPipe()
 	if err != nil {
 		return nil, err
 	}
 	if err := cmd.Start(); err != nil {
 		return nil, fmt.Errorf("start the sweeper: %w", err)
 	}
-	return &sweeper{cmd: cmd, life: life}, nil
+	return &sweeper{cmd: cmd, stdin: stdin}, nil
 }
 
-// stop lets the sweeper do its work and waits for it.
+// stop triggers the cleanup and waits for the sweeper to exit.
 func (s *sweeper) stop() error {
-	return errors.Join(s.life.Close(), s.cmd.Wait())
+	return errors.Join(s.stdin.Close(), s.cmd.Wait())
 }
 
-// sweepWait bounds how long children may take that were told to end.
-const sweepWait = 20 * time.Second
+// sweepTimeout is the sweeper's grace period between SIGTERM and SIGKILL.
+const sweepTimeout = 20 * time.Second
 
-// Sweep waits for life to end, then for the processes of a demo's folder, and removes the folder. It is what `stockd
-// sweep` does.
-func Sweep(dir string, life io.Reader) error {
-	if !strings.HasPrefix(filepath.Base(dir), folderPrefix) {
-		return fmt.Errorf("%s is not the folder of a demo", dir)
+// Sweep implements `stockd sweep`. It waits for EOF on stdin, terminates the processes recorded in a demo's directory,
+// and removes the directory.
+func Sweep(dir string, stdin io.Reader) error {
+	if !strings.HasPrefix(filepath.Base(dir), workDirPrefix) {
+		return fmt.Errorf("%s is not a demo directory", dir)
 	}
-	_, _ = io.Copy(io.Discard, life) // its end is all that counts
-	f := folder(dir)
+	_, _ = io.Copy(io.Discard, stdin) // a read error counts as EOF
+	f := workDir(dir)
 	if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) {
 		return nil
 	}
-	until := time.Now().Add(sweepWait)
+	deadline := time.Now().Add(sweepTimeout)
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
-	const look = syscall.Signal(0) // asks only whether it lives
-	for sig := syscall.SIGTERM; f.signal(sig) > 0 && time.Now().Before(until); sig = look {
+	const probe = syscall.Signal(0) // only checks that the process exists
+	for sig := syscall.SIGTERM; f.signal(sig) > 0 && time.Now().Before(deadline); sig = probe {
 		<-tick.C
 	}
 	for f.signal(syscall.SIGKILL) > 0 {
@@ -67,9 +67,9 @@ func Sweep(dir string, life io.Reader) error {
 	return f.remove()
 }
 
-// signal sends a signal to all processes of the folder that live and gives their number. Postgres gets the one that
-// ends it without waiting for clients.
-func (f folder) signal(sig syscall.Signal) (alive int) {
+// signal sends sig to the demo's running processes and returns their number. Postgres gets SIGINT instead of SIGTERM,
+// so that it does not wait for clients to disconnect.
+func (f workDir) signal(sig syscall.Signal) (alive int) {
 	send := func(file string, sig syscall.Signal) {
 		text, err := os.ReadFile(file)
 		if err != nil {
@@ -95,12 +95,12 @@ func (f folder) signal(sig syscall.Signal) (alive int) {
 	return alive
 }
 
-// owns reports whether a process is one of the folder's: a number may have gone to somebody else's since. Every child
-// has the folder in its command line.
-func (f folder) owns(pid int) bool {
+// owns reports whether pid still belongs to the demo, since PIDs are reused. Every child has the directory's path in
+// its command line.
+func (f workDir) owns(pid int) bool {
 	line, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
 	if errors.Is(err, os.ErrNotExist) {
-		_, err := os.Stat("/proc/self") // where there is no /proc, the number has to do
+		_, err := os.Stat("/proc/self") // without /proc, trust the PID
 		return err != nil
 	}
 	return bytes.Contains(line, []byte(f))

@@ -1,4 +1,4 @@
-// Package freeport gives tests addresses on loopback for servers that they start later.
+// Package freeport allocates loopback addresses for servers that a test starts later.
 package freeport
 
 import (
@@ -9,20 +9,19 @@ import (
 	"sync"
 )
 
-// Ports lie below those that Linux gives to connections and to listeners on port 0. One of those may be taken again
-// before the server starts.
+// The port range lies below Linux's ephemeral ports, one of which a connection could take before the server starts.
 const (
 	first = 10_000
 	count = 22_000
 )
 
-var given sync.Map // of ports
+var returned sync.Map // set of ports that Addr has tried
 
-// Addr returns an address that nobody listens on, and that this process was not given before.
+// Addr returns a loopback address that is currently free. It never returns the same address twice in one process.
 func Addr() string {
 	for {
 		port := first + rand.IntN(count)
-		if _, again := given.LoadOrStore(port, true); again {
+		if _, again := returned.LoadOrStore(port, true); again {
 			continue
 		}
 		addr := net.JoinHostPort("127.0.0.1", strconv.Itoa(port))
@@ -32,7 +31,7 @@ func Addr() string {
 	}
 }
 
-// Addrs returns n addresses, as Addr does.
+// Addrs returns n addresses from Addr.
 func Addrs(n int) []string {
 	list := make([]string, n)
 	for i := range list {

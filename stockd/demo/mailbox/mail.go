@@ -11,10 +11,10 @@ import (
 	"github.com/emersion/go-message/mail"
 )
 
-// Mail is a mail as it arrived.
+// Mail is a received message.
 type Mail struct {
 	ID      int         `json:"id"`
-	To      string      `json:"to"` // of the envelope
+	To      string      `json:"to"` // envelope recipient
 	At      time.Time   `json:"at"`
 	Subject string      `json:"subject"`
 	Text    string      `json:"text"`
@@ -55,7 +55,7 @@ func (m *Mail) parse() error {
 		kind, _, _ := strings.Cut(part.Header.Get("Content-Type"), ";")
 		switch attached, ok := part.Header.(*mail.AttachmentHeader); {
 		case ok:
-			name, _ := attached.Filename() // a file may have none
+			name, _ := attached.Filename() // the name is optional
 			m.Files = append(m.Files, File{name, kind, fmt.Sprintf("/mails/%d/%d", m.ID, len(m.Files)), body})
 		case kind == "text/html":
 			m.HTML = string(body)

@@ -1,5 +1,5 @@
-// Package mailbox is the demo's mail server. It accepts mails over SMTP, keeps the latest in memory, and shows them on
-// a page. It passes nothing on.
+// Package mailbox is the demo's mail server. It accepts messages over SMTP, keeps the latest in memory, and shows them
+// on a web page. It never relays them.
 package mailbox
 
 import (
@@ -16,18 +16,18 @@ import (
 const (
 	bytesMax = 16 << 20
 	mailsMax = 500
-	// eachMax bounds the mails to one address, so that the crowd of a rush does not push out those of a visitor.
-	eachMax = 20
+	// perAddressMax limits the messages kept per recipient, so that a rush does not evict those of a real visitor.
+	perAddressMax = 20
 )
 
-// Box keeps mails. The zero value is empty, and safe for concurrent use.
+// Box stores received messages. The zero value is an empty box. It is safe for concurrent use.
 type Box struct {
 	mu       sync.Mutex
-	mails    []Mail // the newest first, not parsed
+	mails    []Mail // newest first; not yet parsed
 	received int
 }
 
-// Server returns an SMTP server that fills the box.
+// Server returns an SMTP server that delivers to the box.
 func (b *Box) Server() *smtp.Server {
 	s := smtp.NewServer(smtp.BackendFunc(func(*smtp.Conn) (smtp.Session, error) { return &session{box: b}, nil }))
 	s.Domain, s.EnableSMTPUTF8, s.MaxRecipients, s.MaxMessageBytes = "localhost", true, 1, bytesMax
@@ -42,7 +42,7 @@ func (b *Box) add(to string, raw []byte) {
 	kept, size, same := []Mail{{ID: b.received, To: to, At: time.Now(), Raw: raw}}, len(raw), 1
 	for _, m := range b.mails {
 		if m.To == to {
-			if same++; same > eachMax {
+			if same++; same > perAddressMax {
 				continue
 			}
 		}
@@ -54,14 +54,14 @@ func (b *Box) add(to string, raw []byte) {
 	b.mails = kept
 }
 
-// Received counts all mails that came, also those that the box has dropped.
+// Received returns the number of messages received, including evicted ones.
 func (b *Box) Received() int {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.received
 }
 
-// Mails returns the mails to an address, or all for "", the newest first.
+// Mails returns the messages for a recipient, newest first. If to is empty, it returns all messages.
 func (b *Box) Mails(to string) []Mail {
 	to = strings.TrimSpace(to)
 	return b.find(func(m Mail) bool { return to == "" || strings.EqualFold(m.To, to) })

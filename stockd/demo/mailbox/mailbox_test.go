@@ -12,7 +12,7 @@ func TestBoxIsBounded(t *testing.T) {
 	for range 2 * mailsMax {
 		b.add("fan@example.org", nil)
 	}
-	if len(b.mails) != eachMax+1 || len(b.Mails(" Visitor@example.org")) != 1 {
+	if len(b.mails) != perAddressMax+1 || len(b.Mails(" Visitor@example.org")) != 1 {
 		t.Errorf("%d mails after a rush", len(b.mails))
 	}
 	for size, want := range map[int]int{1: mailsMax, bytesMax / 8: 8} {

@@ -16,14 +16,14 @@ var pageText string
 
 var page = template.Must(template.New("").Parse(pageText))
 
-// Handler serves the page at /, and the mails for scripts at /mails.json. Both take ?to=ADDRESS.
+// Handler serves the mailbox as HTML at / and as JSON at /mails.json. Both accept ?to=ADDRESS as a filter.
 func (b *Box) Handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /{$}", b.servePage)
 	mux.HandleFunc("GET /mails/{id}/{part}", b.servePart)
 	mux.HandleFunc("GET /mails.json", func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
-		_ = json.NewEncoder(w).Encode(b.Mails(r.FormValue("to"))) // fails when the client has left
+		_ = json.NewEncoder(w).Encode(b.Mails(r.FormValue("to"))) // fails if the client has disconnected
 	})
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Security-Policy",
@@ -38,11 +38,11 @@ func (b *Box) servePage(w http.ResponseWriter, r *http.Request) {
 	mails := b.Mails(r.FormValue("to"))
 	data := map[string]any{"Mails": mails, "To": r.FormValue("to"), "Received": b.Received()}
 	if len(mails) > 0 {
-		asked := slices.IndexFunc(mails, func(m Mail) bool { return strconv.Itoa(m.ID) == r.FormValue("mail") })
-		data["Open"] = mails[max(0, asked)]
+		selected := slices.IndexFunc(mails, func(m Mail) bool { return strconv.Itoa(m.ID) == r.FormValue("mail") })
+		data["Open"] = mails[max(0, selected)]
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
-	_ = page.Execute(w, data) // fails when the client has left
+	_ = page.Execute(w, data) // fails if the client has disconnected
 }
 
 func (b *Box) servePart(w http.ResponseWriter, r *http.Request) {
@@ -63,5 +63,5 @@ func (b *Box) servePart(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
-	http.Error(w, "The mailbox does not have this. It keeps only the latest mails.", http.StatusNotFound)
+	http.Error(w, "Not found. The mailbox keeps only the latest messages.", http.StatusNotFound)
 }

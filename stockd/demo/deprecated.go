@@ -1,0 +1,4 @@
+package demo
+
+// Deprecated: Use SetupTarget.
+type Place = SetupTarget
