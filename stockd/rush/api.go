@@ -12,11 +12,11 @@ import (
 	"ticketrush/client/shop"
 )
 
-// retryMax bounds the retries of one request. The shop's api.js stops after five; the fan then presses the button or
-// reloads the page, which repeats them.
+// retryMax limits the total time spent retrying one request. The shop's api.js stops after five retries, but a fan then
+// clicks again or reloads, which starts another series.
 const retryMax = 30 * time.Second
 
-// jsonRequest returns a request with a JSON body, or without one for nil.
+// jsonRequest returns a request with body encoded as JSON, or with no body if it is nil.
 func jsonRequest(method, path string, body any) request {
 	r := request{method: method, path: path, header: http.Header{"Accept": {"application/json"}}}
 	if body != nil {
@@ -26,7 +26,7 @@ func jsonRequest(method, path string, body any) request {
 	return r
 }
 
-// call makes an API call as the shop's api.js does. With a nil target the response body is discarded.
+// call makes an API call like the shop's api.js and decodes the response. If into is nil, it discards the body.
 func (b *browser) call(ctx context.Context, method, path string, body, into any) error {
 	r := jsonRequest(method, path, body)
 	r.discard = into == nil
@@ -40,13 +40,13 @@ func (b *browser) call(ctx context.Context, method, path string, body, into any)
 	return res.decode(into)
 }
 
-// download reads an API document whose content the fan does not need.
+// download requests an API resource and discards the body.
 func (b *browser) download(ctx context.Context, path string) error {
 	return b.call(ctx, http.MethodGet, path, nil, nil)
 }
 
 func (b *browser) fetchWithRetries(ctx context.Context, r request) (response, error) {
-	var first time.Time // of the first failure
+	var first time.Time // time of the first failure
 	for attempt := 0; ; attempt++ {
 		res, err := b.fetch(ctx, r)
 		if err == nil {
@@ -65,7 +65,7 @@ func (b *browser) fetchWithRetries(ctx context.Context, r request) (response, er
 	}
 }
 
-// retryDelay returns the delay of api.js before it repeats a failed request, and whether it does.
+// retryDelay returns the backoff of api.js for a failed request, and whether api.js retries it.
 func retryDelay(res response, attempt int) (time.Duration, bool) {
 	wait := headerDuration(res.header, "Retry-After", time.Second)
 	switch res.status {

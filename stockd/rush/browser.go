@@ -22,13 +22,13 @@ import (
 // userAgent marks the requests of fans. The rush's own checks use the User-Agent of package shop.
 const userAgent = "ticketrush-fan/1"
 
-// network has the connections of the fans who share an address.
+// network holds the connection pools of the fans who share an IP address.
 type network struct {
 	requests *http.Transport
-	// streams is not bounded: each open map keeps a connection, and would otherwise starve the requests.
+	// streams has no connection limit. Each open seat map keeps a stream, which would exhaust a shared pool.
 	streams *http.Transport
-	// claims limits the claims in flight to half of the connections. A claim occupies one for over a second, so claims
-	// would otherwise starve the pages of the fans who are inside.
+	// claims is a semaphore that limits claims to half of the connections. A claim takes over a second, so claims would
+	// otherwise starve the requests of admitted fans.
 	claims chan struct{}
 }
 
@@ -40,11 +40,11 @@ func newNetwork(requests *http.Transport) network {
 
 // browser is the HTTP client of one visit, with cookies and a cache that start empty. It is safe for concurrent use.
 type browser struct {
-	site    *url.URL
-	apiKey  string
-	network network
-	jar     http.CookieJar
-	seen    func(shop.Answer)
+	site       *url.URL
+	apiKey     string
+	network    network
+	jar        http.CookieJar
+	onResponse func(shop.Answer)
 
 	mu    sync.Mutex // guards cache
 	cache map[string]cacheEntry
@@ -57,7 +57,7 @@ type cacheEntry struct {
 
 func (w *world) newBrowser(from network) *browser {
 	jar, _ := cookiejar.New(nil) // never fails without options
-	return &browser{site: w.site, apiKey: w.config.APIKey, network: from, jar: jar, seen: w.tally.seen,
+	return &browser{site: w.site, apiKey: w.config.APIKey, network: from, jar: jar, onResponse: w.tally.recordResponse,
 		cache: map[string]cacheEntry{}}
 }
 
@@ -65,7 +65,7 @@ type request struct {
 	method, path string
 	header       http.Header
 	body         []byte
-	revalidate   bool // a cached response is not used without asking the server
+	revalidate   bool // revalidate a cached response even if it is fresh
 	discard      bool // the response body is read, but neither decompressed nor kept
 }
 
@@ -75,7 +75,7 @@ type response struct {
 	body   []byte
 }
 
-// decode reads a JSON body. A nil target ignores it.
+// decode unmarshals the JSON body. It does nothing if into is nil.
 func (r *response) decode(into any) error {
 	if into == nil {
 		return nil
@@ -86,8 +86,8 @@ func (r *response) decode(into any) error {
 	return nil
 }
 
-// fetch sends a request once, unless the cache has a fresh response. A status from 400 up is a *shop.Problem,
-// except for the waiting page, whose status the operator chooses.
+// fetch returns a fresh cached response, or sends the request once. A status of 400 or above yields a *shop.Problem,
+// except on the waiting page, whose status is configurable.
 func (b *browser) fetch(ctx context.Context, r request) (response, error) {
 	if r.method != http.MethodGet {
 		return b.exchange(ctx, r)
@@ -126,7 +126,7 @@ func maxAge(cacheControl string) time.Duration {
 
 // exchange sends a request and reads the whole response.
 func (b *browser) exchange(ctx context.Context, r request) (res response, err error) {
-	defer func() { b.report(ctx, res.status, err) }()
+	defer func() { b.recordResponse(ctx, res.status, err) }()
 	raw, err := b.send(ctx, b.network.requests, r)
 	if err != nil {
 		return res, err
@@ -138,15 +138,15 @@ func (b *browser) exchange(ctx context.Context, r request) (res response, err er
 	}
 	res = response{raw.StatusCode, raw.Header, body}
 	if res.status >= 400 && !bytes.Contains(body, []byte(`id="wr-room"`)) {
-		return res, problemIn(res)
+		return res, parseProblem(res)
 	}
 	return res, nil
 }
 
-// report counts a request, unless its page was closed before the response came.
-func (b *browser) report(ctx context.Context, status int, err error) {
+// recordResponse counts a request, unless its page was closed before the response arrived.
+func (b *browser) recordResponse(ctx context.Context, status int, err error) {
 	if status != 0 || ctx.Err() == nil {
-		b.seen(shop.Answer{Status: status, Err: err})
+		b.onResponse(shop.Answer{Status: status, Err: err})
 	}
 }
 
@@ -171,7 +171,7 @@ func (b *browser) send(ctx context.Context, over *http.Transport, r request) (*h
 	return client.Do(out)
 }
 
-// bodyMax bounds a response body that is kept.
+// bodyMax is the maximum number of bytes kept of a response body.
 const bodyMax = 8 << 20
 
 func readBody(raw *http.Response, discard bool) ([]byte, error) {
@@ -190,9 +190,9 @@ func readBody(raw *http.Response, discard bool) ([]byte, error) {
 	return io.ReadAll(io.LimitReader(body, bodyMax))
 }
 
-func problemIn(res response) *shop.Problem {
+func parseProblem(res response) *shop.Problem {
 	p := &shop.Problem{Type: "none", Title: http.StatusText(res.status)}
-	_ = json.Unmarshal(res.body, p) // without a problem document the status stands alone
+	_ = json.Unmarshal(res.body, p) // keep the defaults if the body is not a problem document
 	p.Status = res.status
 	return p
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Size of a chart's drawing, in the units of its view box.
+// Chart dimensions, in SVG viewBox units, and the numbers of grid lines, ticks and points.
 const (
 	chartWidth, chartHeight         = 640.0, 220.0
 	chartLeft, chartRight           = 56.0, 12.0
@@ -14,25 +14,25 @@ const (
 	gridLines, timeMarks, pointsMax = 4, 6, 400
 )
 
-// series is one line of a chart; one value per second.
+// series is one line of a chart, with one value per second.
 type series struct {
 	Name, Class, Points string
 	values              []float64
 }
 
-// mark is a labelled place on an axis.
-type mark struct {
+// tick is a labelled position on an axis.
+type tick struct {
 	At   float64
 	Text string
 }
 
-// chart is a line chart, ready for the template.
+// chart holds the template data of a line chart.
 type chart struct {
 	Title, Unit, Alt           string
 	Width, Height, Left, Right float64
 	Bottom, LabelX, LabelY     float64
 	Series                     []series
-	Grid, Time                 []mark
+	Grid, Time                 []tick
 }
 
 func newChart(title, unit string, lines ...series) chart {
@@ -49,7 +49,7 @@ func newChart(title, unit string, lines ...series) chart {
 			top = max(top, v)
 		}
 		highest = max(highest, top)
-		names = append(names, fmt.Sprintf("%s up to %s", l.Name, grouped(int(top))))
+		names = append(names, fmt.Sprintf("%s up to %s", l.Name, formatInt(int(top))))
 	}
 	c.Alt = fmt.Sprintf("%s in %s over %d seconds: %s.", title, unit, seconds, strings.Join(names, ", "))
 	step := niceStep(highest / gridLines)
@@ -59,11 +59,11 @@ func newChart(title, unit string, lines ...series) chart {
 	}
 	y := func(v float64) float64 { return c.Bottom - v/ceiling*(c.Bottom-chartTop) }
 	for v := 0.0; v <= ceiling+step/2; v += step {
-		c.Grid = append(c.Grid, mark{y(v), grouped(int(v))})
+		c.Grid = append(c.Grid, tick{y(v), formatInt(int(v))})
 	}
 	every := max(1, niceStep(float64(seconds)/timeMarks))
 	for t := 0.0; t <= float64(seconds); t += every {
-		c.Time = append(c.Time, mark{x(t), fmt.Sprintf("%.0f s", t)})
+		c.Time = append(c.Time, tick{x(t), fmt.Sprintf("%.0f s", t)})
 	}
 	for _, l := range lines {
 		l.Points = points(l.values, x, y)
@@ -72,7 +72,7 @@ func newChart(title, unit string, lines ...series) chart {
 	return c
 }
 
-// points is a polyline; of a long rush every n-th second is the mean of its neighbours.
+// points returns the coordinates of an SVG polyline. It averages adjacent values to stay within pointsMax points.
 func points(values []float64, x, y func(float64) float64) string {
 	bucket := max(1, (len(values)+pointsMax-1)/pointsMax)
 	var b strings.Builder
@@ -87,7 +87,7 @@ func points(values []float64, x, y func(float64) float64) string {
 	return strings.TrimSpace(b.String())
 }
 
-// niceStep is the next of 1, 2, 5, 10, 20, 50 … that is not below v.
+// niceStep rounds v up to the next value in the sequence 1, 2, 5, 10, 20, 50, ...
 func niceStep(v float64) float64 {
 	if v <= 1 {
 		return 1

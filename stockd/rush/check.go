@@ -10,51 +10,53 @@ import (
 	"ticketrush/client/shop"
 )
 
-// checkers is how many orders are looked at at a time.
+// checkers is the number of orders that are checked concurrently.
 const checkers = 32
 
-// check asks for every order that was acknowledged and for its tickets, then for the event's counts.
-func (s *Summary) check(ctx context.Context, w *world, ops *shop.Client, show func(Progress)) {
+// checkOrders fetches every acknowledged order with its tickets, then the event's availability, and stores the results
+// in s.
+func (s *Summary) checkOrders(ctx context.Context, w *world, ops *shop.Client, show func(Progress)) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
 	defer cancel()
 	t := w.tally
 	t.mu.Lock()
-	promises := make([]*promise, 0, len(t.ledger.orders))
-	for _, p := range t.ledger.orders {
-		promises = append(promises, p)
+	orders := make([]*ackedOrder, 0, len(t.receipts.orders))
+	for _, p := range t.receipts.orders {
+		orders = append(orders, p)
 	}
 	t.mu.Unlock()
 
 	audit := newAudit()
-	next := make(chan *promise)
+	next := make(chan *ackedOrder)
 	var workers sync.WaitGroup
-	until := time.Now().Add(3 * w.config.settle) // for payments that the last fan left under way
+	until := time.Now().Add(3 * w.config.settle) // allows payments still in flight to complete
 	for range checkers {
 		v := w.observer()
 		workers.Go(func() {
 			for p := range next {
-				audit.keep(p, found(ctx, v, p, until))
+				audit.checkOrder(p, fetchFinalOrder(ctx, v, p, until))
 			}
 		})
 	}
-	for i, p := range promises {
+	for i, p := range orders {
 		if show != nil && i%50 == 0 {
 			progress := t.progress(time.Now())
-			progress.Phase, progress.Checked, progress.ToCheck = "check", i, len(promises)
+			progress.Phase, progress.Checked, progress.ToCheck = "check", i, len(orders)
 			show(progress)
 		}
 		next <- p
 	}
 	close(next)
 	workers.Wait()
-	s.After = s.settled(ctx, w, ops)
+	s.After = s.awaitAvailability(ctx, w, ops)
 	s.SeatsSold = s.After.Sold - s.Before.Sold
 	s.SeatsPaid, s.TicketsIssued, s.Unsettled = audit.paid, len(audit.tickets), audit.unsettled
-	s.Oversold, s.Lost = audit.doubled, audit.lost
+	s.Oversold, s.Lost = audit.duplicates, audit.lost
 }
 
-// settled reads the counts until they say what the orders say, or time is up: caches on the way are some seconds old.
-func (s *Summary) settled(ctx context.Context, w *world, v *shop.Client) (a shop.Availability) {
+// awaitAvailability polls the availability until it is current and shows no held seats, or the settle time has passed.
+// Cached responses can be several seconds old.
+func (s *Summary) awaitAvailability(ctx context.Context, w *world, v *shop.Client) (a shop.Availability) {
 	until := time.Now().Add(w.config.settle)
 	for {
 		got, err := v.Availability(ctx, w.config.Event)
@@ -70,18 +72,19 @@ func (s *Summary) settled(ctx context.Context, w *world, v *shop.Client) (a shop
 	}
 }
 
-// finding is an order as it is at the end.
-type finding struct {
+// finalOrder is the state of an order after the rush.
+type finalOrder struct {
 	order   shop.Order
 	tickets []shop.Ticket
 	ready   bool
 	err     error
 }
 
-// found asks for an order and its tickets, again while they are under way.
-func found(ctx context.Context, v *shop.Client, p *promise, until time.Time) (f finding) {
+// fetchFinalOrder fetches an order and its tickets. While payment or issuance is in progress, it polls until the
+// deadline.
+func fetchFinalOrder(ctx context.Context, v *shop.Client, p *ackedOrder, until time.Time) (f finalOrder) {
 	for {
-		f = finding{}
+		f = finalOrder{}
 		f.order, f.err = v.ReadOrder(ctx, p.id, p.token)
 		if f.err == nil && f.order.State == "issued" {
 			f.tickets, f.ready, f.err = v.Tickets(ctx, p.id, p.token)
@@ -94,21 +97,21 @@ func found(ctx context.Context, v *shop.Client, p *promise, until time.Time) (f 
 	}
 }
 
-// audit adds findings up.
+// audit accumulates the results of the final check.
 type audit struct {
-	mu        sync.Mutex // guards what follows
-	paid      int
-	tickets   map[string]string // place → ticket
-	ids       map[string]bool
-	doubled   []string
-	lost      []string
-	unsettled []string
+	mu         sync.Mutex // guards the fields below
+	paid       int
+	tickets    map[string]string // ticket ID by seat or unit
+	ids        map[string]bool
+	duplicates []string
+	lost       []string
+	unsettled  []string
 }
 
 func newAudit() *audit { return &audit{tickets: map[string]string{}, ids: map[string]bool{}} }
 
-// keep compares one promise with what was found of it.
-func (a *audit) keep(p *promise, f finding) {
+// checkOrder compares an acknowledged order with its final state.
+func (a *audit) checkOrder(p *ackedOrder, f finalOrder) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if f.err != nil {
@@ -122,7 +125,7 @@ func (a *audit) keep(p *promise, f finding) {
 	switch f.order.State {
 	case "issued":
 		a.paid += len(lines)
-		a.keepTickets(p, f.tickets)
+		a.checkTickets(p, f.tickets)
 	case "paid":
 		a.paid += len(lines)
 		a.unsettled = append(a.unsettled, fmt.Sprintf("order %s is paid and has no tickets", p.id))
@@ -139,17 +142,17 @@ func (a *audit) keep(p *promise, f finding) {
 	}
 }
 
-func (a *audit) keepTickets(p *promise, tickets []shop.Ticket) {
+func (a *audit) checkTickets(p *ackedOrder, tickets []shop.Ticket) {
 	if len(tickets) != p.seats {
 		a.lost = append(a.lost, fmt.Sprintf("order %s is for %d places and has %d tickets", p.id, p.seats, len(tickets)))
 	}
 	for _, ticket := range tickets {
 		if other, taken := a.tickets[ticket.Seat]; taken {
-			a.doubled = append(a.doubled, fmt.Sprintf("%s: tickets %s and %s", ticket.Seat, other, ticket.ID))
+			a.duplicates = append(a.duplicates, fmt.Sprintf("%s: tickets %s and %s", ticket.Seat, other, ticket.ID))
 			continue
 		}
 		if a.ids[ticket.ID] {
-			a.doubled = append(a.doubled, fmt.Sprintf("ticket %s is there twice", ticket.ID))
+			a.duplicates = append(a.duplicates, fmt.Sprintf("ticket %s is there twice", ticket.ID))
 			continue
 		}
 		a.tickets[ticket.Seat], a.ids[ticket.ID] = ticket.ID, true

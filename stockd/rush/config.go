@@ -8,86 +8,85 @@ import (
 	"time"
 )
 
-// Config says whom to send where. Zero values mean the defaults that are named.
+// Config configures a rush. Zero fields take the stated defaults.
 type Config struct {
-	// URL is the edge, for example http://127.0.0.1:8080. Needed.
+	// URL is the edge's base URL, for example http://127.0.0.1:8080. Required.
 	URL string
-	// Event is the slug or id of the event. Default: arena.
+	// Event is the event's slug or ID. Default: arena.
 	Event string
-	// Room is the waiting room in front of it; "-" means that there is none. Default: the event's own.
+	// Room is the name of the event's waiting room, or "-" for none. Default: the room that the event names.
 	Room string
-	// APIKey makes holds where no pass can be had (scope sell). Default: none.
+	// APIKey is a key with the sell scope that authorizes holds instead of a pass. Optional.
 	APIKey string
 
-	// Fans is how many people come. Default: 8000.
+	// Fans is the number of simulated fans. Default: 8000.
 	Fans int
-	// Arrive is the time in which they come, most of them early. Default: 20s.
+	// Arrive is the period over which fans arrive, most of them early. Default: 20s.
 	Arrive time.Duration
-	// PartyMin and PartyMax bound how many tickets somebody wants. Default: 1 to 6.
+	// PartyMin and PartyMax are the range of tickets that a fan wants. Default: 1 to 6.
 	PartyMin, PartyMax int
-	// Abandon is the share that holds seats and then leaves. Negative means none. Default: 0.1.
+	// Abandon is the fraction of fans who hold seats and then leave. Negative means none. Default: 0.1.
 	Abandon float64
-	// Late is the share that stays on the page until its hold has expired. Negative means none. Default: 0.03.
+	// Late is the fraction of fans who stay on the page until their hold expires. Negative means none. Default: 0.03.
 	Late float64
-	// Fight is the share that wants the same few seats as others. Negative means none. Default: 0.1.
+	// Fight is the fraction of fans who compete for the same few seats. Negative means none. Default: 0.1.
 	Fight float64
-	// Decline is the share whose first payment is declined. Negative means none. Default: 0.05.
+	// Decline is the fraction of fans whose first payment is declined. Negative means none. Default: 0.05.
 	Decline float64
-	// Think is the mean time that a person takes at each step. Default: 400ms.
+	// Think is a fan's mean think time between steps. Default: 400ms.
 	Think time.Duration
-	// Visits bounds how often one person comes. Fans with tickets come again as somebody else while there is something
-	// left. Default: 3.
+	// Visits limits the visits per fan. While tickets remain, a fan returns as a new visitor. Default: 3.
 	Visits int
-	// Seed makes the people. Default: 1.
+	// Seed seeds the random generator of the fans' profiles. Default: 1.
 	Seed uint64
-	// Connections bounds the fans' connections to the edge, besides one stream for each open map. Default: 256.
+	// Connections limits the fans' connections to the edge, not counting one stream per open seat map. Default: 256.
 	Connections int
-	// Deadline ends the rush when it takes longer. Default: 10m.
+	// Deadline is the maximum duration of the rush. Default: 10m.
 	Deadline time.Duration
-	// Bots is how many places a farm of bots takes beside the fans. The edge has to be on this machine, and to count
-	// loopback addresses as networks. Default: none.
+	// Bots is the number of places that a bot farm takes in the queue. It requires an edge on this machine whose bot
+	// filter treats loopback addresses as separate networks. Default: 0.
 	Bots int
-	// SellOut makes it a failure when something is left at the end although the crowd wanted all of it.
+	// SellOut fails the verdict if tickets remain although the expected demand covered them.
 	SellOut bool
 
-	settle time.Duration // how long the counts may take at the end; tests have less time
+	settle time.Duration // maximum wait for the final availability; shorter in tests
 }
 
-// withDefaults fills in what is not set.
+// withDefaults returns c with defaults in its zero fields.
 func (c Config) withDefaults() Config {
-	def(&c.Event, "arena")
-	def(&c.Fans, 8000)
-	def(&c.Arrive, 20*time.Second)
-	def(&c.PartyMin, 1)
-	def(&c.PartyMax, max(6, c.PartyMin))
-	def(&c.Abandon, 0.1)
-	def(&c.Late, 0.03)
-	def(&c.Fight, 0.1)
-	def(&c.Decline, 0.05)
-	def(&c.Think, 400*time.Millisecond)
-	def(&c.Visits, 3)
-	def(&c.Seed, 1)
-	def(&c.Connections, 256)
-	def(&c.Deadline, 10*time.Minute)
-	def(&c.settle, shortHold*time.Second+5*time.Second)
+	setDefault(&c.Event, "arena")
+	setDefault(&c.Fans, 8000)
+	setDefault(&c.Arrive, 20*time.Second)
+	setDefault(&c.PartyMin, 1)
+	setDefault(&c.PartyMax, max(6, c.PartyMin))
+	setDefault(&c.Abandon, 0.1)
+	setDefault(&c.Late, 0.03)
+	setDefault(&c.Fight, 0.1)
+	setDefault(&c.Decline, 0.05)
+	setDefault(&c.Think, 400*time.Millisecond)
+	setDefault(&c.Visits, 3)
+	setDefault(&c.Seed, 1)
+	setDefault(&c.Connections, 256)
+	setDefault(&c.Deadline, 10*time.Minute)
+	setDefault(&c.settle, shortHoldTTL*time.Second+5*time.Second)
 	c.URL = strings.TrimSuffix(c.URL, "/")
 	return c
 }
 
-func def[V comparable](into *V, value V) {
+func setDefault[V comparable](into *V, value V) {
 	var zero V
 	if *into == zero {
 		*into = value
 	}
 }
 
-// wanted is how many tickets the crowd buys in the mean when it can, without coming again.
-func (c Config) wanted() float64 {
+// expectedDemand returns the mean number of tickets that the fans would buy in one visit each.
+func (c Config) expectedDemand() float64 {
 	party := float64(c.PartyMin+c.PartyMax) / 2
 	return float64(c.Fans) * party * (1 - max(0, c.Abandon) - max(0, c.Late))
 }
 
-// validate joins what is wrong with a complete configuration.
+// validate returns all errors in the configuration, joined. Defaults must already be applied.
 func (c Config) validate() error {
 	var errs []error
 	bad := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
@@ -106,19 +105,19 @@ func (c Config) validate() error {
 	for name, share := range map[string]float64{"abandon": c.Abandon, "late": c.Late,
 		"fight": c.Fight, "decline": c.Decline} {
 		if share > 1 {
-			bad("--%s %v: a share is at most 1", name, share)
+			bad("--%s %v: want a fraction of at most 1", name, share)
 		}
 	}
 	if c.Abandon+c.Late > 1 {
-		bad("--abandon and --late together are over 1")
+		bad("--abandon and --late add up to more than 1")
 	}
 	if c.Arrive < 0 || c.Think < 0 || c.Deadline < 0 || c.Visits < 1 || c.Connections < 1 {
-		bad("times may not be negative, --visits and --connections are at least 1")
+		bad("durations must not be negative, and --visits and --connections must be at least 1")
 	}
 	return errors.Join(errs...)
 }
 
-// ParseParties reads "1-6" or "4".
+// ParseParties parses a range of party sizes such as "1-6", or a single size such as "4".
 func ParseParties(text string) (low, high int, err error) {
 	if n, _ := fmt.Sscanf(text, "%d-%d", &low, &high); n == 1 {
 		high = low

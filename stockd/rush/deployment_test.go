@@ -15,22 +15,22 @@ import (
 	"ticketrush/client/shop"
 )
 
-// fakeShop is a small deployment in memory, to test the crowd against: it keeps its promises, apart from the faults
-// that a test asks for.
+// fakeShop is an in-memory deployment for testing the fans. It behaves correctly except for the faults that a test
+// injects.
 type fakeShop struct {
 	seats  int
 	faults map[string]bool
 
-	mu     sync.Mutex // guards what follows
-	taken  map[int]string
-	holds  map[string]*shopHold
-	orders map[string]*shopOrder
-	keys   map[string]string    // idempotency key → what it made
-	passes map[string]time.Time // pass → when it expires
-	claims int
-	leaves int
-	most   int
-	busy   int
+	mu           sync.Mutex // guards the fields below
+	taken        map[int]string
+	holds        map[string]*shopHold
+	orders       map[string]*shopOrder
+	keys         map[string]string    // results by idempotency key
+	passes       map[string]time.Time // expiry time by pass
+	claims       int
+	leaves       int
+	peakInside   int
+	holdRequests int
 }
 
 type shopHold struct {
@@ -123,7 +123,7 @@ func (s *fakeShop) claim(*http.Request) (int, any) {
 	s.claims++
 	pass := uuid.NewString()
 	s.passes[pass] = time.Now().Add(shopPass)
-	s.most = max(s.most, s.inside())
+	s.peakInside = max(s.peakInside, s.inside())
 	return 201, &http.Cookie{Name: "pass", Value: pass, Path: "/"}
 }
 
@@ -190,7 +190,7 @@ func (s *fakeShop) hold(r *http.Request) (int, any) {
 	}
 	var w shop.Wish
 	_ = json.NewDecoder(r.Body).Decode(&w)
-	if s.busy++; s.busy%7 == 0 {
+	if s.holdRequests++; s.holdRequests%7 == 0 {
 		return problemOf(503, "segment-moving")
 	}
 	var seats []int
@@ -203,7 +203,7 @@ func (s *fakeShop) hold(r *http.Request) (int, any) {
 		seats = append(seats, i)
 	}
 	for i := 0; w.Best != nil && i < s.seats && len(seats) < w.Best.Quantity; i++ {
-		// Every tenth seat is for those who need it, or find it on the map.
+		// Every tenth seat is accessible, so best-available skips it unless the request needs one.
 		if _, taken := s.taken[i]; !taken && (i%10 != 9 || w.Best.Accessible > 0) {
 			seats = append(seats, i)
 		}
@@ -214,7 +214,7 @@ func (s *fakeShop) hold(r *http.Request) (int, any) {
 	id := "hold_" + uuid.NewString()
 	ttl := time.Minute
 	if w.TTL > 0 {
-		ttl = 30 * time.Millisecond // the test has no time for seconds
+		ttl = 30 * time.Millisecond // shortened to keep the test fast
 	}
 	s.holds[id] = &shopHold{seats: seats, until: time.Now().Add(ttl)}
 	out := shop.Hold{ID: id, Token: "t", State: "held"}
@@ -222,7 +222,7 @@ func (s *fakeShop) hold(r *http.Request) (int, any) {
 		s.taken[i] = id
 		out.Items = append(out.Items, shop.Line{Seat: fmt.Sprintf("N-1-%d", i)})
 	}
-	if s.faults["lose holds"] && s.busy%5 == 0 {
+	if s.faults["lose holds"] && s.holdRequests%5 == 0 {
 		s.free(id)
 	}
 	return 201, out

@@ -14,14 +14,14 @@ type deviceKey struct {
 	public  string
 }
 
-// newDeviceKey and sign ignore errors: P-256 with the system's random source returns none.
+// newDeviceKey generates a P-256 key. Like sign, it ignores errors, which cannot occur with crypto/rand.
 func newDeviceKey() deviceKey {
 	private, _ := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	public, _ := private.PublicKey.Bytes()
 	return deviceKey{private, base64.RawURLEncoding.EncodeToString(public)}
 }
 
-// sign signs the challenge of a claim, in the format of WebCrypto.
+// sign returns the signature of a claim's challenge, in WebCrypto's format.
 func (k deviceKey) sign(challenge string) string {
 	digest := sha256.Sum256([]byte("ticketrush/claim/v1\n" + challenge))
 	r, s, _ := ecdsa.Sign(rand.Reader, k.private, digest[:])

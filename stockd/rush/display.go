@@ -8,11 +8,11 @@ import (
 	"time"
 )
 
-// lineEvery is how often a line is written where there is no terminal.
+// lineEvery is the interval between progress lines when the output is not a terminal.
 const lineEvery = 5 * time.Second
 
-// NewDisplay returns a function that shows progress on w: on a terminal some lines that are drawn over and over, else a
-// line every five seconds. finish leaves the last state standing.
+// NewDisplay returns a function that writes progress to w. On a terminal, show redraws a block of lines in place;
+// otherwise it prints one line every five seconds. Calling finish keeps the last block on the screen.
 func NewDisplay(w io.Writer, terminal bool, width func() int) (show func(Progress), finish func()) {
 	if !terminal {
 		next := time.Duration(0)
@@ -29,7 +29,7 @@ func NewDisplay(w io.Writer, terminal bool, width func() int) (show func(Progres
 		lines := p.lines(min(max(width(), 40), 100))
 		var b strings.Builder
 		if drawn > 0 {
-			fmt.Fprintf(&b, "\x1b[%dA", drawn) // back up over what stands there
+			fmt.Fprintf(&b, "\x1b[%dA", drawn) // move the cursor up to overwrite the block
 		}
 		for _, line := range lines {
 			b.WriteString(line + "\x1b[K\n")
@@ -39,7 +39,7 @@ func NewDisplay(w io.Writer, terminal bool, width func() int) (show func(Progres
 	}, func() { drawn = 0 }
 }
 
-// line is the progress in one line.
+// line formats the progress as one line.
 func (p Progress) line() string {
 	if p.Phase == "check" {
 		return fmt.Sprintf("checking %d of %d orders", p.Checked, p.ToCheck)
@@ -50,31 +50,32 @@ func (p Progress) line() string {
 		p.Refusals, p.Errors, p.RequestsS)
 }
 
-// lines are the progress for a terminal of a width.
+// lines formats the progress for a terminal of the given width.
 func (p Progress) lines(width int) []string {
 	if p.Phase == "check" {
 		return []string{"", "checking every order", bar("orders", p.Checked, p.ToCheck, width), "", "", "", "", ""}
 	}
 	free := "?"
 	if p.Last.Free >= 0 {
-		free = grouped(p.Last.Free)
+		free = formatInt(p.Last.Free)
 	}
 	return []string{
 		"",
-		fmt.Sprintf("%s   %s requests, %s/s", round(p.After.Round(time.Second)), grouped(p.Requests), grouped(p.RequestsS)),
+		fmt.Sprintf("%s   %s requests, %s/s", round(p.After.Round(time.Second)), formatInt(p.Requests),
+			formatInt(p.RequestsS)),
 		bar("arrived", p.Arrived, max(p.Fans, p.Arrived), width),
 		bar("in line", p.Waiting, p.Fans, width),
 		bar("sold", p.PaidSeats, p.Capacity, width),
 		fmt.Sprintf("inside %s · admitted %s (%d/s) · holds %s (%d/s) · tickets %s (%d/s)",
-			grouped(p.Inside), grouped(p.Admitted), p.Last.Admitted, grouped(p.Holds), p.Last.Holds,
-			grouped(p.IssuedSeats), p.Last.Sold),
-		fmt.Sprintf("free %s · held %s · refusals %s · faults %s", free, grouped(max(0, p.Last.Held)),
-			grouped(p.Refusals), grouped(p.Errors)),
+			formatInt(p.Inside), formatInt(p.Admitted), p.Last.Admitted, formatInt(p.Holds), p.Last.Holds,
+			formatInt(p.IssuedSeats), p.Last.Sold),
+		fmt.Sprintf("free %s · held %s · refusals %s · faults %s", free, formatInt(max(0, p.Last.Held)),
+			formatInt(p.Refusals), formatInt(p.Errors)),
 		"",
 	}
 }
 
-// bar draws how much of something is done.
+// bar formats a labelled progress bar.
 func bar(name string, n, of, width int) string {
 	cells := max(10, width-30)
 	full := 0
@@ -82,27 +83,27 @@ func bar(name string, n, of, width int) string {
 		full = min(cells, n*cells/of)
 	}
 	return fmt.Sprintf("%-8s %s%s %s", name, strings.Repeat("█", full), strings.Repeat("░", cells-full),
-		grouped(n)+" / "+grouped(of))
+		formatInt(n)+" / "+formatInt(of))
 }
 
-// Progress is what a display shows while the rush runs.
+// Progress is a snapshot of a running rush.
 type Progress struct {
 	Counts
-	Phase            string // rush, check
+	Phase            string // "rush" or "check"
 	After            time.Duration
-	Last             Row // of the seconds that are over
+	Last             Row // the last complete second
 	Refusals, Errors int
-	RequestsS        int // per second
+	RequestsS        int // requests per second
 	Checked, ToCheck int
 
-	Fans, Capacity int // of the whole rush
+	Fans, Capacity int // totals for the progress bars
 }
 
-// displayEvery is how often the display is updated.
+// displayEvery is the interval between progress updates.
 const displayEvery = 250 * time.Millisecond
 
-// display tells show how the rush goes, until ctx ends.
-func (t *tally) display(ctx context.Context, show func(Progress), s *Summary) {
+// reportProgress calls show periodically until ctx is done.
+func (t *tally) reportProgress(ctx context.Context, show func(Progress), s *Summary) {
 	if show == nil {
 		return
 	}

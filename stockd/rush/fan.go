@@ -11,214 +11,214 @@ import (
 	"ticketrush/client/shop"
 )
 
-// fan is one person on the way through the sale.
+// fan is one simulated buyer.
 type fan struct {
 	person
 	n     int
 	world *world
-	dice  *rand.Rand
-	bot   bool // of the farm
+	rng   *rand.Rand
+	bot   bool // belongs to the bot farm
 
-	// The browser of the current visit.
+	// State of the current visit.
 	tab  *tab
 	key  deviceKey
 	cost shop.Cost
 }
 
-// result is how a visit ended.
-type result int
+// outcome classifies the end of a visit.
+type outcome int
 
 const (
-	served  result = iota // with tickets, or as the person wanted
-	unlucky               // nothing to be had
-	broken                // an error that was counted, or the end of the rush
+	completed outcome = iota // the fan bought tickets or left as planned
+	missedOut                // no tickets were available
+	aborted                  // an error occurred, or the rush was stopped
 )
 
-// run is a fan's whole evening: a visit, and, while there is something left that nobody waits for, further ones as
-// somebody else.
+// run waits for the fan's arrival time and makes a visit. While tickets remain and the queue is empty, it makes further
+// visits as a new visitor, up to Config.Visits.
 func (f *fan) run(ctx context.Context) {
 	w := f.world
-	if shop.Sleep(ctx, f.arrives) != nil {
-		w.done(false)
+	if shop.Sleep(ctx, f.arrival) != nil {
+		w.endVisit(false)
 		return
 	}
 	for visit := 1; ; visit++ {
 		got := f.visit(ctx)
-		again := got != broken && visit < w.config.Visits && !f.bot
-		w.done(again)
-		if !again || !w.rest(ctx) {
+		again := got != aborted && visit < w.config.Visits && !f.bot
+		w.endVisit(again)
+		if !again || !w.awaitNextVisit(ctx) {
 			return
 		}
-		f.again(w.config, f.dice)
+		f.randomizeVisit(w.config, f.rng)
 	}
 }
 
-// visit goes through the shop with a fresh browser. Only a purchase frees the slot: a fan who leaves without tickets
-// closes the tab, and the pass expires.
-func (f *fan) visit(ctx context.Context) result {
+// visit makes one pass through the shop with a new browser. Only a purchase releases the slot: a fan without tickets
+// closes the tab, and the slot stays taken until the pass expires.
+func (f *fan) visit(ctx context.Context) outcome {
 	w := f.world
-	f.tab, f.key, f.cost = &tab{browser: w.newBrowser(f.home())}, newDeviceKey(), shop.Cost{}
+	f.tab, f.key, f.cost = &tab{browser: w.newBrowser(f.network())}, newDeviceKey(), shop.Cost{}
 	defer func() {
 		f.tab.closePage()
-		f.tab = nil // a resting fan keeps no cache
+		f.tab = nil // free the cache between visits
 	}()
 	if err := f.openLanding(ctx); err != nil {
-		return f.failed("open the front page", err)
+		return f.classifyError("open the front page", err)
 	}
 	f.think(ctx)
 	if err := f.enter(ctx); err != nil {
-		return f.failed("join the line", err)
+		return f.classifyError("join the line", err)
 	}
-	defer func() { w.tally.left(time.Now()) }()
+	defer func() { w.tally.recordDeparture(time.Now()) }()
 	if err := f.startMap(ctx); err != nil {
-		return f.failed("load the map", err)
+		return f.classifyError("load the map", err)
 	}
 	f.think(ctx)
 	hold, err := f.getSeats(ctx)
 	if err != nil {
-		return f.failed("hold seats", err)
+		return f.classifyError("hold seats", err)
 	}
 	f.think(ctx)
-	switch f.manner {
-	case letsGo:
-		return f.letGo(ctx, hold)
-	case walksOff:
-		w.tally.note(time.Now(), func(c *Counts, _ *Row) { c.LeftBehind++ })
-		return served
-	case dawdles:
-		return f.comeLate(ctx, hold)
+	switch f.behavior {
+	case releases:
+		return f.releaseHold(ctx, hold)
+	case abandons:
+		w.tally.update(time.Now(), func(c *Counts, _ *Row) { c.LeftBehind++ })
+		return completed
+	case overstays:
+		return f.awaitExpiry(ctx, hold)
 	}
 	return f.checkout(ctx, hold)
 }
 
-// enter passes the waiting room and counts the wait.
+// enter goes through the waiting room and records the waiting time.
 func (f *fan) enter(ctx context.Context) error {
 	t, joined := f.world.tally, time.Now()
-	t.arrived(joined)
+	t.recordArrival(joined)
 	err := f.passWaitingRoom(ctx)
 	if f.bot {
-		t.farmed(f.cost, err == nil)
+		t.recordBot(f.cost, err == nil)
 	}
 	if now := time.Now(); err != nil {
-		t.stopped(now)
+		t.recordQueueExit(now)
 	} else {
-		t.admitted(now, now.Sub(joined))
+		t.recordAdmission(now, now.Sub(joined))
 	}
 	return err
 }
 
 func (f *fan) think(ctx context.Context) {
 	if !f.bot {
-		_ = shop.Sleep(ctx, thinks(f.world.config, f.dice))
+		_ = shop.Sleep(ctx, thinkTime(f.world.config, f.rng))
 	}
 }
 
-// home is the network that the fan or bot comes from.
-func (f *fan) home() network {
+// network returns the network from which the fan connects.
+func (f *fan) network() network {
 	if f.bot {
-		return f.world.farm[f.n%len(f.world.farm)]
+		return f.world.botNetworks[f.n%len(f.world.botNetworks)]
 	}
-	return f.world.homes[f.n%len(f.world.homes)]
+	return f.world.fanNetworks[f.n%len(f.world.fanNetworks)]
 }
 
-// failed sorts what ended a visit. Refusals have been counted where they came; what is left is the sale's end, the
-// rush's end, or a fault.
-func (f *fan) failed(what string, err error) result {
+// classifyError records why a visit ended early and returns its outcome. Individual responses have been counted
+// already.
+func (f *fan) classifyError(what string, err error) outcome {
 	t, now := f.world.tally, time.Now()
 	var p *shop.Problem
 	switch {
-	case errors.Is(err, errOver), errors.Is(err, shop.ErrEnded), errors.Is(err, errNothing),
+	case errors.Is(err, errOver), errors.Is(err, shop.ErrEnded), errors.Is(err, errNoSeats),
 		shop.Is(err, "sold-out", "room-ended"):
-		t.note(now, func(c *Counts, _ *Row) { c.MissedOut++ })
-		return unlucky
+		t.update(now, func(c *Counts, _ *Row) { c.MissedOut++ })
+		return missedOut
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
-		return broken
+		return aborted
 	case errors.As(err, &p) && p.Status < 500:
-		t.failed(now, fmt.Sprintf("%s: unexpected %d %s", what, p.Status, p.Kind()))
+		t.recordError(now, fmt.Sprintf("%s: unexpected %d %s", what, p.Status, p.Kind()))
 	default:
-		t.note(now, func(c *Counts, _ *Row) { c.GaveUp++ })
+		t.update(now, func(c *Counts, _ *Row) { c.GaveUp++ })
 	}
-	return broken
+	return aborted
 }
 
-func (f *fan) letGo(ctx context.Context, h shop.Hold) result {
+func (f *fan) releaseHold(ctx context.Context, h shop.Hold) outcome {
 	if err := f.tab.call(ctx, http.MethodDelete, "/v1/holds/"+h.ID, nil, nil); err != nil {
-		return f.failed("release", err)
+		return f.classifyError("release", err)
 	}
-	f.world.tally.note(time.Now(), func(c *Counts, _ *Row) { c.Released++ })
+	f.world.tally.update(time.Now(), func(c *Counts, _ *Row) { c.Released++ })
 	_ = f.refreshSeats(ctx) // the page ignores an error
-	return served
+	return completed
 }
 
-// comeLate waits until the hold's clock has run out. The page then reads the hold, which must be gone.
-func (f *fan) comeLate(ctx context.Context, h shop.Hold) result {
+// awaitExpiry waits for the hold to expire and then fetches it, like the page.
+func (f *fan) awaitExpiry(ctx context.Context, h shop.Hold) outcome {
 	if shop.Sleep(ctx, time.Duration(h.ExpiresInS)*time.Second+1500*time.Millisecond) != nil {
-		return broken
+		return aborted
 	}
 	var now shop.Hold
 	err := f.tab.call(ctx, http.MethodGet, "/v1/holds/"+h.ID, nil, &now)
 	switch {
 	case err != nil && !shop.Is(err, "hold-expired", "not-found"):
-		return f.failed("read the expired hold", err)
+		return f.classifyError("read the expired hold", err)
 	case err == nil && now.ExpiresInS > 1:
-		return f.checkout(ctx, h) // a new owner has given the hold its whole TTL again
+		return f.checkout(ctx, h) // a new owner extended the hold after a failover
 	}
-	f.world.tally.note(time.Now(), func(c *Counts, _ *Row) { c.RanOut++ })
+	f.world.tally.update(time.Now(), func(c *Counts, _ *Row) { c.RanOut++ })
 	_ = f.refreshSeats(ctx) // the page ignores an error
-	return served
+	return completed
 }
 
-// checkout presses "Pay", which opens the order, and goes on to the bank.
-func (f *fan) checkout(ctx context.Context, h shop.Hold) result {
+// checkout opens the order and then pays or cancels it, according to the fan's profile.
+func (f *fan) checkout(ctx context.Context, h shop.Hold) outcome {
 	t := f.world.tally
 	buyer := shop.Buyer{Name: fmt.Sprintf("Fan %d", f.n), Email: "fan@example.org", Language: "en"}
 	var o shop.Order
 	err := f.tab.call(ctx, http.MethodPost, "/v1/holds/"+h.ID+"/order", map[string]shop.Buyer{"buyer": buyer}, &o)
 	if shop.Is(err, "hold-expired", "not-found") {
-		if f.manner == dawdles {
-			t.note(time.Now(), func(c *Counts, _ *Row) { c.RanOut++ })
-			return served
+		if f.behavior == overstays {
+			t.update(time.Now(), func(c *Counts, _ *Row) { c.RanOut++ })
+			return completed
 		}
-		t.lostHold(time.Now(), h.ID, err.Error())
-		return broken
+		t.recordLostHold(time.Now(), h.ID, err.Error())
+		return aborted
 	}
 	if err != nil {
-		return f.failed("open the order", err)
+		return f.classifyError("open the order", err)
 	}
-	t.opened(time.Now(), o)
-	if f.manner == cancels && o.Total > 0 {
+	t.recordOrder(time.Now(), o)
+	if f.behavior == cancels && o.Total > 0 {
 		return f.cancelOrder(ctx, o)
 	}
 	if f.declined && o.Total > 0 {
 		if _, err := f.pay(ctx, o, "decline", "pending_payment"); err != nil {
-			return f.failed("have a payment declined", err)
+			return f.classifyError("have a payment declined", err)
 		}
-		t.note(time.Now(), func(c *Counts, _ *Row) { c.Declined++ })
+		t.update(time.Now(), func(c *Counts, _ *Row) { c.Declined++ })
 		f.think(ctx)
 	}
 	if _, err := f.pay(ctx, o, "success", "issued"); err != nil {
-		return f.failed("pay and get the tickets", err)
+		return f.classifyError("pay and get the tickets", err)
 	}
 	f.think(ctx)
-	return served
+	return completed
 }
 
-// cancelOrder leaves the bank without paying, and releases the seats.
-func (f *fan) cancelOrder(ctx context.Context, o shop.Order) result {
+// cancelOrder leaves the payment page without paying and cancels the order.
+func (f *fan) cancelOrder(ctx context.Context, o shop.Order) outcome {
 	page, err := f.pay(ctx, o, "", "paying")
 	if err == nil {
 		f.think(ctx)
 		err = page.cancel(ctx)
 	}
 	if err != nil {
-		return f.failed("cancel", err)
+		return f.classifyError("cancel", err)
 	}
-	f.world.tally.note(time.Now(), func(c *Counts, _ *Row) { c.Released++ })
-	return served
+	f.world.tally.update(time.Now(), func(c *Counts, _ *Row) { c.Released++ })
+	return completed
 }
 
-// pay starts a payment, presses a button of the sandbox bank or follows its cancel link if button is empty, and waits
-// until the order's page shows the state. A free order skips the bank.
+// pay starts a payment, clicks the given button of the sandbox provider (or its cancel link if button is empty), and
+// waits until the order page shows state. A free order skips the provider.
 func (f *fan) pay(ctx context.Context, o shop.Order, button, state string) (*orderPage, error) {
 	back := "/tickets?order=" + o.ID
 	var payment shop.Payment

@@ -8,49 +8,49 @@ import (
 	"ticketrush/client/shop"
 )
 
-// Farm is what became of the bots that came along with the fans.
+// Farm summarizes the results of the bots in a rush.
 type Farm struct {
-	Places, Networks int // that it took, and from how many networks
-	Worked, Waited   int // places that it had to calculate for, and those that it had to wait for
+	Places, Networks int // queue places taken, and networks used
+	Worked, Waited   int // places that required a proof of work, or a wait
 	Work, Wait       time.Duration
 	Admitted         int
 	Tickets          int
 }
 
 const (
-	// farmNetworks is how many networks a farm has: more would cost it money.
+	// farmNetworks is the number of networks that the farm uses. It is small because networks cost a farm money.
 	farmNetworks = 20
-	// farmHosts is how many addresses it uses in each, so that the limit of one address does not stop it.
+	// farmHosts is the number of addresses per network, enough to avoid the per-address limit.
 	farmHosts = 8
-	// homes is how many networks the fans have when a farm comes along; without one all share one.
-	homes = 512
-	// Connections of each home and of each of the farm's addresses.
-	homeConnections, farmConnections = 2, 2
+	// fanNetworks is the number of networks for fans in a rush with bots. Without bots, all fans share one.
+	fanNetworks = 512
+	// Connections per fan network, and per address of the farm.
+	fanConnections, farmConnections = 2, 2
 )
 
-// networks returns the connections of fans and bots. Beside a farm each neighbourhood has a network of its own.
+// networks returns the connection pools of the fans and the bots.
 func networks(c Config) (fans, bots []network) {
 	if c.Bots == 0 {
 		return []network{newNetwork(newTransport(c.Connections))}, nil
 	}
-	for n := range homes {
-		fans = append(fans, newNetwork(shop.Network(n, max(homeConnections, c.Connections/homes))))
+	for n := range fanNetworks {
+		fans = append(fans, newNetwork(shop.Network(n, max(fanConnections, c.Connections/fanNetworks))))
 	}
 	for i := range farmNetworks * farmHosts {
-		bots = append(bots, newNetwork(shop.Host(homes+i%farmNetworks, i/farmNetworks, farmConnections)))
+		bots = append(bots, newNetwork(shop.Host(fanNetworks+i%farmNetworks, i/farmNetworks, farmConnections)))
 	}
 	return fans, bots
 }
 
-// newBot makes the n-th place of a farm: it comes early, takes as much as one may have, and pays.
+// newBot returns the profile and random source of the n-th bot. Bots arrive early and buy the largest party size.
 func newBot(c Config, n int) (person, *rand.Rand) {
-	dice := rand.New(rand.NewPCG(c.Seed, 1<<61+uint64(n)))
-	return person{arrives: time.Duration(dice.Float64() * float64(c.Arrive) / 4), party: c.PartyMax}, dice
+	rng := rand.New(rand.NewPCG(c.Seed, 1<<61+uint64(n)))
+	return person{arrival: time.Duration(rng.Float64() * float64(c.Arrive) / 4), party: c.PartyMax}, rng
 }
 
-// farmed keeps what a place of the farm has cost, and whether it led inside.
-func (t *tally) farmed(cost shop.Cost, inside bool) {
-	t.note(time.Now(), func(c *Counts, _ *Row) {
+// recordBot records the cost of a bot's place and whether the bot was admitted.
+func (t *tally) recordBot(cost shop.Cost, inside bool) {
+	t.update(time.Now(), func(c *Counts, _ *Row) {
 		c.Farm.Places++
 		if inside {
 			c.Farm.Admitted++
@@ -65,9 +65,9 @@ func (t *tally) farmed(cost shop.Cost, inside bool) {
 	})
 }
 
-// String says it in one line.
+// String returns a one-line summary.
 func (f Farm) String() string {
 	return fmt.Sprintf("%s places from %d networks; %s cost a calculation (%s in all), %s a wait (%s in the mean); "+
-		"%s were let in, with %s tickets", grouped(f.Places), f.Networks, grouped(f.Worked), round(f.Work),
-		grouped(f.Waited), round(f.Wait/time.Duration(max(1, f.Waited))), grouped(f.Admitted), grouped(f.Tickets))
+		"%s were let in, with %s tickets", formatInt(f.Places), f.Networks, formatInt(f.Worked), round(f.Work),
+		formatInt(f.Waited), round(f.Wait/time.Duration(max(1, f.Waited))), formatInt(f.Admitted), formatInt(f.Tickets))
 }

@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// This file follows the waiting page's line.js, which decides when a browser polls.
+// This file mirrors the waiting page's line.js, which computes the polling interval.
 
-// frontier is the room's public document.
+// frontier is the room's public status document, which the waiting page polls.
 type frontier struct {
 	State       string
 	Edition     int
@@ -25,16 +25,16 @@ type frontier struct {
 	MaxActive   int `json:"max_active"`
 	Frontier    struct{ Main, Slow rank }
 	Histogram   histogram
-	Backlog     histogram      // places that were called and are not inside yet
-	Waits       [][][2]float64 // for each lane, positions and their waits in seconds
-	Poll        [][2]int64     // waits under so many seconds (0: all others), and their poll interval in milliseconds
+	Backlog     histogram      // places that the frontier has passed but that have not entered yet
+	Waits       [][][2]float64 // per lane, pairs of position and wait in seconds
+	Poll        [][2]int64     // pairs of maximum wait in seconds (0: unlimited) and poll interval in ms
 	Stock       struct {
 		SoldOut bool `json:"sold_out"`
 	}
 	Draw struct{ Sealed struct{ Count int } }
 }
 
-// rank is a number that JSON has with or without quotes.
+// rank is a queue rank. It decodes from a JSON number or string.
 type rank uint64
 
 // UnmarshalJSON implements json.Unmarshaler.
@@ -58,7 +58,7 @@ type place struct {
 	NextPollMs int64   `json:"next_poll_ms"`
 	InDraw     bool    `json:"in_draw"`
 	Challenge  string
-	Settle     *struct { // nil if the place counts
+	Settle     *struct { // the bot filter's requirement; nil once the place is confirmed
 		WaitS  int64 `json:"wait_s"`
 		Work   json.RawMessage
 		SignIn string `json:"sign_in"`
@@ -74,7 +74,7 @@ const (
 // slowRanks is the first rank of the slow lane.
 const slowRanks = classSlow << 61
 
-// histogram has ranks, each with the number of places up to it.
+// histogram lists pairs of a rank and the cumulative number of places up to that rank.
 type histogram [][2]rank
 
 // countUpTo returns the number of places up to a rank, interpolated between the histogram's points.
@@ -112,7 +112,7 @@ func (d *frontier) ahead(p *place) int {
 	return max(0, waiting+called-1)
 }
 
-// estimate returns the wait in seconds that the room publishes for a place; 0 if unknown.
+// estimate returns the room's published wait for a place, in seconds, or 0 if it is unknown.
 func (d *frontier) estimate(p *place) float64 {
 	lane := 0
 	if p.Class == classSlow {
@@ -133,7 +133,7 @@ func (d *frontier) estimate(p *place) float64 {
 
 func (d *frontier) full() bool { return d.MaxActive > 0 && d.Inside >= d.MaxActive }
 
-// pollInterval returns the interval for a wait in seconds; an unknown wait is infinite.
+// pollInterval returns the polling interval for an expected wait in seconds. Pass +Inf for an unknown wait.
 func (d *frontier) pollInterval(wait float64) time.Duration {
 	if len(d.Poll) == 0 {
 		return 10 * time.Second
@@ -169,7 +169,8 @@ func (s *pace) add(d *frontier, p *place) {
 	}
 }
 
-// speed returns places per second: as observed over at least 20 seconds, else by the room's rate; 0 if unknown.
+// speed returns the queue's speed in places per second, or 0 if it is unknown. It uses the room's rate until the
+// samples span 20 seconds.
 func (s *pace) speed(d *frontier, p *place) float64 {
 	rate := d.Rate / cmp.Or(d.ShowRate, 1)
 	if d.full() {

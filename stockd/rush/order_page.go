@@ -9,10 +9,10 @@ import (
 	"ticketrush/client/shop"
 )
 
-// awaitMax bounds how long a fan waits for the order's page to show a result.
+// awaitMax is the timeout for the order page to show a result.
 const awaitMax = 60 * time.Second
 
-// orderView is what the order's page reads of an order.
+// orderView holds the fields of an order that the order page uses.
 type orderView struct {
 	State        string
 	Event        string
@@ -24,23 +24,23 @@ type orderView struct {
 type orderPage struct {
 	*fan
 	id      string
-	pressed time.Time // when the fan pressed the bank's button
+	pressed time.Time // when the fan clicked the provider's button
 	updates chan orderUpdate
-	wake    chan struct{} // ends the wait for the next poll
+	wake    chan struct{} // triggers an immediate poll
 
-	// Only follow uses these.
+	// Accessed only by the follow goroutine.
 	paidAt     time.Time
 	hasTickets bool
 	mailChecks int
 }
 
-// orderUpdate is the state that the page shows, or the error that has ended its script.
+// orderUpdate is the state that the page shows, or the error that stopped its script.
 type orderUpdate struct {
 	state string
 	err   error
 }
 
-// openOrder loads the page of an order, which then follows that order until the fan leaves.
+// openOrder loads an order page, which polls the order in the background until the fan leaves.
 func (f *fan) openOrder(ctx context.Context, path, id string, pressed time.Time) (*orderPage, error) {
 	if _, err := f.open(ctx, path); err != nil {
 		return nil, err
@@ -50,7 +50,7 @@ func (f *fan) openOrder(ctx context.Context, path, id string, pressed time.Time)
 	return p, nil
 }
 
-// publish replaces an update that the fan has not read.
+// publish sends an update to the fan, replacing any unread one.
 func (p *orderPage) publish(u orderUpdate) {
 	select {
 	case <-p.updates:
@@ -85,7 +85,7 @@ func (p *orderPage) follow(ctx context.Context) error {
 	}
 }
 
-// nextPoll returns the time until the page reads the order again; 0 means never.
+// nextPoll returns the delay until the page polls the order again, or 0 to stop polling.
 func (p *orderPage) nextPoll(o *orderView, round int) time.Duration {
 	switch o.State {
 	case "pending_payment":
@@ -107,7 +107,7 @@ func (p *orderPage) show(ctx context.Context, o *orderView) error {
 	var steps []func() error
 	if p.paidAt.IsZero() && (o.State == "paid" || o.State == "issued") {
 		p.paidAt = time.Now()
-		p.world.tally.paid(p.paidAt, p.id, p.paidAt.Sub(p.pressed))
+		p.world.tally.recordPayment(p.paidAt, p.id, p.paidAt.Sub(p.pressed))
 		steps = append(steps, func() error { p.releaseSlot(ctx); return nil })
 	}
 	if o.State == "issued" {
@@ -116,7 +116,7 @@ func (p *orderPage) show(ctx context.Context, o *orderView) error {
 	return concurrently(steps...)
 }
 
-// releaseSlot frees the fan's slot. After an error, which is counted, the pass expires by itself.
+// releaseSlot releases the fan's slot in the room. It ignores errors, because the pass expires anyway.
 func (f *fan) releaseSlot(ctx context.Context) {
 	switch w := f.world; {
 	case w.room == "":
@@ -127,7 +127,7 @@ func (f *fan) releaseSlot(ctx context.Context) {
 	}
 }
 
-// loadTickets reads the list of tickets, and the first time also the image of each code.
+// loadTickets fetches the order's tickets and, on the first call, their barcode images.
 func (p *orderPage) loadTickets(ctx context.Context) error {
 	var list struct {
 		Tickets []struct {
@@ -160,9 +160,9 @@ func (p *orderPage) loadTickets(ctx context.Context) error {
 	}
 	err := concurrently(images...)
 	now := time.Now()
-	p.world.tally.issued(now, now.Sub(p.paidAt), tickets)
+	p.world.tally.recordTickets(now, now.Sub(p.paidAt), tickets)
 	if p.bot {
-		p.world.tally.note(now, func(c *Counts, _ *Row) { c.Farm.Tickets += len(tickets) })
+		p.world.tally.update(now, func(c *Counts, _ *Row) { c.Farm.Tickets += len(tickets) })
 	}
 	return err
 }

@@ -24,7 +24,7 @@ func TestQuantileIsTheNearestRank(t *testing.T) {
 			t.Errorf("quantile(%v) = %v, want %d ms", c.q, got, c.want)
 		}
 	}
-	s.add(time.Millisecond) // after a look the next one must sort again
+	s.add(time.Millisecond) // adding after quantile must trigger another sort
 	if got := s.quantile(0); got != time.Millisecond {
 		t.Errorf("after a smaller sample the least is %v", got)
 	}
@@ -43,25 +43,25 @@ func TestAdmissionRateCountsOnlyWhileOthersWait(t *testing.T) {
 	start := time.Unix(1000, 0)
 	tl := newTally(start)
 	for range 10 {
-		tl.arrived(start)
+		tl.recordArrival(start)
 	}
-	// Two a second while somebody waits; the last one is alone and comes much later.
+	// Two admissions per second while others wait. The last, much later one has no queue behind it.
 	for i := range 9 {
-		tl.admitted(start.Add(time.Duration(i)*500*time.Millisecond), time.Second)
+		tl.recordAdmission(start.Add(time.Duration(i)*500*time.Millisecond), time.Second)
 	}
-	tl.admitted(start.Add(time.Minute), time.Minute)
+	tl.recordAdmission(start.Add(time.Minute), time.Minute)
 	if got := tl.admissionRate(); got < 2 || got > 2.5 {
 		t.Errorf("%v admissions per second, want about 2", got)
 	}
 }
 
-func TestRowsFollowTheSeconds(t *testing.T) {
+func TestTallyHasOneRowPerSecond(t *testing.T) {
 	t.Parallel()
 	start := time.Unix(1000, 0)
 	tl := newTally(start)
-	tl.arrived(start.Add(100 * time.Millisecond))
-	tl.stock(start.Add(time.Second), shop.Availability{Free: 7, Held: 2})
-	tl.refused(start.Add(3*time.Second), "seat-taken")
+	tl.recordArrival(start.Add(100 * time.Millisecond))
+	tl.recordStock(start.Add(time.Second), shop.Availability{Free: 7, Held: 2})
+	tl.recordRejection(start.Add(3*time.Second), "seat-taken")
 	if len(tl.rows) != 4 {
 		t.Fatalf("%d rows, want 4", len(tl.rows))
 	}

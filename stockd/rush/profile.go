@@ -5,55 +5,56 @@ import (
 	"time"
 )
 
-// manner is what a person does with the seats that they hold.
-type manner int
+// behavior determines what a fan does after holding seats.
+type behavior int
 
 const (
-	buys manner = iota
-	letsGo
+	buys behavior = iota
+	releases
 	cancels
-	walksOff // closes the tab: the hold runs out by itself
-	dawdles  // stays on the page until the hold has expired
+	abandons  // closes the tab and lets the hold expire
+	overstays // stays on the page until the hold has expired
 )
 
-// person is a fan with their wishes. All of it comes from the seed and the fan's number.
+// person is a fan's profile. It is derived from the seed and the fan's number.
 type person struct {
-	arrives  time.Duration
-	party    int
-	manner   manner
-	fights   bool
-	declined bool
-	wheels   bool // needs a place for a wheelchair
+	arrival       time.Duration
+	party         int
+	behavior      behavior
+	wantsHotSeats bool
+	declined      bool
+	wheelchair    bool // needs a wheelchair space
 }
 
-// wheelsShare is the share of those who need a place for a wheelchair.
-const wheelsShare = 0.01
+// wheelchairShare is the fraction of fans who need a wheelchair space.
+const wheelchairShare = 0.01
 
-// newPerson makes the n-th fan. People come early: half of them within the first quarter of the time.
+// newPerson returns the profile and random source of the n-th fan. Half of the fans arrive in the first quarter of
+// Config.Arrive.
 func newPerson(c Config, n int) (person, *rand.Rand) {
-	dice := rand.New(rand.NewPCG(c.Seed, uint64(n)))
-	u := dice.Float64()
-	p := person{arrives: time.Duration(float64(c.Arrive) * u * u)}
-	p.again(c, dice)
-	return p, dice
+	rng := rand.New(rand.NewPCG(c.Seed, uint64(n)))
+	u := rng.Float64()
+	p := person{arrival: time.Duration(float64(c.Arrive) * u * u)}
+	p.randomizeVisit(c, rng)
+	return p, rng
 }
 
-// again returns the wishes of a further visit.
-func (p *person) again(c Config, dice *rand.Rand) {
-	p.party = c.PartyMin + dice.IntN(c.PartyMax-c.PartyMin+1)
-	p.fights = dice.Float64() < c.Fight
-	p.declined = dice.Float64() < c.Decline
-	p.wheels = dice.Float64() < wheelsShare
-	p.manner = buys
-	switch u := dice.Float64(); {
+// randomizeVisit draws the party size and behavior for the next visit.
+func (p *person) randomizeVisit(c Config, rng *rand.Rand) {
+	p.party = c.PartyMin + rng.IntN(c.PartyMax-c.PartyMin+1)
+	p.wantsHotSeats = rng.Float64() < c.Fight
+	p.declined = rng.Float64() < c.Decline
+	p.wheelchair = rng.Float64() < wheelchairShare
+	p.behavior = buys
+	switch u := rng.Float64(); {
 	case u < max(0, c.Late):
-		p.manner = dawdles
+		p.behavior = overstays
 	case u < max(0, c.Late)+max(0, c.Abandon):
-		p.manner = []manner{letsGo, cancels, walksOff}[dice.IntN(3)]
+		p.behavior = []behavior{releases, cancels, abandons}[rng.IntN(3)]
 	}
 }
 
-// thinks is how long somebody takes at a step: most are quick, some are not.
-func thinks(c Config, dice *rand.Rand) time.Duration {
-	return min(time.Duration(dice.ExpFloat64()*float64(c.Think)), 6*c.Think)
+// thinkTime returns an exponentially distributed think time, capped at six times the mean.
+func thinkTime(c Config, rng *rand.Rand) time.Duration {
+	return min(time.Duration(rng.ExpFloat64()*float64(c.Think)), 6*c.Think)
 }

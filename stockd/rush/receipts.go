@@ -7,38 +7,38 @@ import (
 	"ticketrush/client/shop"
 )
 
-// promise is one order that the API acknowledged, and how far it got as its fan saw it.
-type promise struct {
+// ackedOrder is an order that the API acknowledged to a fan.
+type ackedOrder struct {
 	id, token string
 	seats     int
-	paid      bool // "paid" or "issued" was answered
+	paid      bool // the fan saw the state "paid" or "issued"
 	lines     []string
 }
 
-// book keeps every promise that fans were given, to be checked at the end.
-type book struct {
-	orders  map[string]*promise
-	tickets map[string]string // seat or unit → ticket that was issued for it
+// receipts records the orders and tickets that fans received, for the final check.
+type receipts struct {
+	orders  map[string]*ackedOrder
+	tickets map[string]string // ticket ID by seat or unit
 	doubled []string          // seats with two tickets
-	lost    []string          // holds that ended before their time
+	lost    []string          // holds that disappeared before their deadline
 }
 
-func newBook() book {
-	return book{orders: map[string]*promise{}, tickets: map[string]string{}}
+func newReceipts() receipts {
+	return receipts{orders: map[string]*ackedOrder{}, tickets: map[string]string{}}
 }
 
-// opened keeps an order that was acknowledged.
-func (t *tally) opened(now time.Time, o shop.Order) {
-	t.note(now, func(c *Counts, _ *Row) {
+// recordOrder records an acknowledged order.
+func (t *tally) recordOrder(now time.Time, o shop.Order) {
+	t.update(now, func(c *Counts, _ *Row) {
 		c.Orders++
-		t.ledger.orders[o.ID] = &promise{id: o.ID, token: o.Token, seats: len(o.Lines), lines: shop.Labels(o.Lines)}
+		t.receipts.orders[o.ID] = &ackedOrder{id: o.ID, token: o.Token, seats: len(o.Lines), lines: shop.Labels(o.Lines)}
 	})
 }
 
-// paid keeps that an order was seen paid; took is the time since its payment was started.
-func (t *tally) paid(now time.Time, order string, took time.Duration) {
-	t.note(now, func(c *Counts, r *Row) {
-		p := t.ledger.orders[order]
+// recordPayment records that a fan saw an order as paid; took is the time since the fan confirmed the payment.
+func (t *tally) recordPayment(now time.Time, order string, took time.Duration) {
+	t.update(now, func(c *Counts, r *Row) {
+		p := t.receipts.orders[order]
 		if p == nil || p.paid {
 			return
 		}
@@ -50,25 +50,25 @@ func (t *tally) paid(now time.Time, order string, took time.Duration) {
 	})
 }
 
-// issued keeps the tickets of an order. Two tickets for one seat are what must never be.
-func (t *tally) issued(now time.Time, took time.Duration, tickets []shop.Ticket) {
-	t.note(now, func(c *Counts, _ *Row) {
+// recordTickets records an order's tickets and detects a second ticket for the same seat.
+func (t *tally) recordTickets(now time.Time, took time.Duration, tickets []shop.Ticket) {
+	t.update(now, func(c *Counts, _ *Row) {
 		c.Issued++
 		t.issue.add(took)
 		for _, ticket := range tickets {
-			if other, ok := t.ledger.tickets[ticket.Seat]; ok && other != ticket.ID {
-				t.ledger.doubled = append(t.ledger.doubled, fmt.Sprintf("%s: tickets %s and %s", ticket.Seat, other, ticket.ID))
+			if other, ok := t.receipts.tickets[ticket.Seat]; ok && other != ticket.ID {
+				t.receipts.doubled = append(t.receipts.doubled, fmt.Sprintf("%s: tickets %s and %s", ticket.Seat, other, ticket.ID))
 				continue
 			} else if ok {
 				continue
 			}
-			t.ledger.tickets[ticket.Seat] = ticket.ID
+			t.receipts.tickets[ticket.Seat] = ticket.ID
 			c.IssuedSeats++
 		}
 	})
 }
 
-// lostHold keeps a hold that was gone although its time had not come.
-func (t *tally) lostHold(now time.Time, hold, why string) {
-	t.note(now, func(*Counts, *Row) { t.ledger.lost = append(t.ledger.lost, hold+": "+why) })
+// recordLostHold records a hold that disappeared before its deadline.
+func (t *tally) recordLostHold(now time.Time, hold, why string) {
+	t.update(now, func(*Counts, *Row) { t.receipts.lost = append(t.receipts.lost, hold+": "+why) })
 }

@@ -11,9 +11,9 @@ import (
 //go:embed report.html
 var reportHTML string
 
-var reportTemplate = template.Must(template.New("report").Funcs(template.FuncMap{"n": grouped}).Parse(reportHTML))
+var reportTemplate = template.Must(template.New("report").Funcs(template.FuncMap{"n": formatInt}).Parse(reportHTML))
 
-// reportData is what the template shows.
+// reportData is the input of the report template.
 type reportData struct {
 	*Summary
 	OK      bool
@@ -23,38 +23,38 @@ type reportData struct {
 	Charts  []chart
 }
 
-// WriteReport writes the summary and its charts as one HTML page that needs nothing else.
+// WriteReport writes the summary and its charts as a self-contained HTML page.
 func (s *Summary) WriteReport(w io.Writer) error {
 	d := reportData{Summary: s, OK: s.OK(), Oversum: len(s.Oversold), Lostsum: len(s.Lost), Charts: s.charts()}
 	fact := func(name, format string, args ...any) {
 		d.Facts = append(d.Facts, [2]string{name, fmt.Sprintf(format, args...)})
 	}
-	fact("Fans", "%s, %s visits", grouped(s.Config.Fans), grouped(s.Arrived))
+	fact("Fans", "%s, %s visits", formatInt(s.Config.Fans), formatInt(s.Arrived))
 	if s.Room != "" {
-		fact("Admitted", "%s, %.1f/s while others waited; asked %.1f/s", grouped(s.Admitted), s.AdmittedPerS, s.RateAsked)
-		fact("Most inside", "%s of %s slots", grouped(s.Inside), grouped(s.MaxActive))
+		fact("Admitted", "%s, %.1f/s while others waited; asked %.1f/s", formatInt(s.Admitted), s.AdmittedPerS, s.RateAsked)
+		fact("Most inside", "%s of %s slots", formatInt(s.Inside), formatInt(s.MaxActive))
 		fact("Wait for the pass", "%s", s.Wait)
 	}
-	fact("Holds", "%s of %s places", grouped(s.Holds), grouped(s.HeldSeats))
+	fact("Holds", "%s of %s places", formatInt(s.Holds), formatInt(s.HeldSeats))
 	fact("Hold answered in", "%s", s.Hold)
 	fact("Pay until paid", "%s", s.Pay)
 	fact("Paid until tickets", "%s", s.Issue)
-	fact("Orders", "%s, %d payments declined first", grouped(s.Orders), s.Declined)
+	fact("Orders", "%s, %d payments declined first", formatInt(s.Orders), s.Declined)
 	fact("Let go", "%d released or cancelled, %d left behind, %d too late", s.Released, s.LeftBehind, s.RanOut)
-	fact("Went without", "%s found nothing, %d gave up", grouped(s.MissedOut), s.GaveUp)
+	fact("Went without", "%s found nothing, %d gave up", formatInt(s.MissedOut), s.GaveUp)
 	fact("Refusals", "%s", orNone(s.Refusals))
 	fact("Faults", "%s", orNone(s.Faults))
-	fact("Requests", "%s, %.0f/s", grouped(s.Requests), float64(s.Requests)/max(1, s.Took.Seconds()))
+	fact("Requests", "%s, %.0f/s", formatInt(s.Requests), float64(s.Requests)/max(1, s.Took.Seconds()))
 	return reportTemplate.Execute(w, d)
 }
 
-// StartedText and TookText are for the page's head.
+// StartedText returns the start time, formatted for the report.
 func (s *Summary) StartedText() string { return s.Started.UTC().Format(time.RFC1123) }
 
-// TookText is how long the rush took.
+// TookText returns the duration of the rush, formatted for the report.
 func (s *Summary) TookText() string { return round(s.Took).String() }
 
-// charts are drawn from the rows, one per second.
+// charts builds the report's charts from the per-second rows.
 func (s *Summary) charts() []chart {
 	column := func(name, class string, f func(Row) int) series {
 		line := series{Name: name, Class: class}

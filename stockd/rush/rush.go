@@ -15,33 +15,32 @@ import (
 	"ticketrush/client/shop"
 )
 
-// ErrConfig wraps what is wrong with a configuration; nothing was sent.
+// ErrConfig is wrapped by the error that Run returns for an invalid configuration, before it sends any request.
 var ErrConfig = errors.New("the rush cannot start")
 
-// ErrUnreachable wraps the reason why the deployment could not be asked.
+// ErrUnreachable is wrapped by the error that Run returns if it cannot read the event from the deployment.
 var ErrUnreachable = errors.New("the deployment cannot be reached")
 
-// Run sends the crowd and gives what came of it. It returns an error only when the rush could not begin; what went
-// wrong later is in the summary. When ctx ends, the fans stop where they are, and what they were promised is still
-// checked.
+// Run runs a rush and returns its summary. It returns an error only if the rush cannot start; later failures are in the
+// summary. If ctx is done, the fans stop, and Run still checks their acknowledged orders.
 func Run(ctx context.Context, c Config, show func(Progress)) (*Summary, error) {
 	c = c.withDefaults()
 	if err := c.validate(); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrConfig, err)
 	}
 	w := &world{
-		config: c, tally: newTally(time.Now()), over: make(chan struct{}), more: make(chan struct{}),
+		config: c, tally: newTally(time.Now()), over: make(chan struct{}), nextVisit: make(chan struct{}),
 		active: c.Fans + c.Bots,
 	}
 	w.site, _ = url.Parse(c.URL) // validate has parsed it
-	w.observed = newTransport(min(checkers, c.Connections))
-	w.homes, w.farm = networks(c)
+	w.observerTransport = newTransport(min(checkers, c.Connections))
+	w.fanNetworks, w.botNetworks = networks(c)
 	defer func() {
-		for _, n := range slices.Concat(w.homes, w.farm) {
+		for _, n := range slices.Concat(w.fanNetworks, w.botNetworks) {
 			n.requests.CloseIdleConnections()
 			n.streams.CloseIdleConnections()
 		}
-		w.observed.CloseIdleConnections()
+		w.observerTransport.CloseIdleConnections()
 	}()
 	ops := w.observer()
 	before, err := w.prepare(ctx, ops)
@@ -50,15 +49,16 @@ func Run(ctx context.Context, c Config, show func(Progress)) (*Summary, error) {
 	}
 	w.tally.start = time.Now()
 	s := &Summary{Config: c, Event: w.event, Room: w.room, Pages: w.hasShop, Started: w.tally.start, Before: before}
-	s.crowd(ctx, w, ops, show)
+	s.runFans(ctx, w, ops, show)
 	s.Took = time.Since(w.tally.start)
-	s.check(context.WithoutCancel(ctx), w, ops, show)
+	s.checkOrders(context.WithoutCancel(ctx), w, ops, show)
 	s.collect(w.tally)
-	s.judge()
+	s.computeVerdict()
 	return s, nil
 }
 
-// newTransport shares few connections among all fans: they come from one address, which has only so many ports.
+// newTransport returns a bounded connection pool for all fans, because their single source address has a limited number
+// of ports.
 func newTransport(connections int) *http.Transport {
 	return &http.Transport{
 		DialContext:           (&net.Dialer{Timeout: 5 * time.Second, KeepAlive: 30 * time.Second}).DialContext,
@@ -71,12 +71,12 @@ func newTransport(connections int) *http.Transport {
 	}
 }
 
-// prepare reads what is on sale.
+// prepare reads the event, its room and its seat map, and returns the initial availability.
 func (w *world) prepare(ctx context.Context, v *shop.Client) (shop.Availability, error) {
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
 	unreachable := func(what string, err error) error {
-		return fmt.Errorf("%w: %s at %s: %w; is --url the edge, and is the event there?",
+		return fmt.Errorf("%w: %s at %s: %w; check that --url is the edge and that the event exists",
 			ErrUnreachable, what, w.config.URL, err)
 	}
 	var err error
@@ -100,8 +100,8 @@ func (w *world) prepare(ctx context.Context, v *shop.Client) (shop.Availability,
 	if err != nil {
 		return shop.Availability{}, unreachable("read the seat map", err)
 	}
-	w.learn(m)
-	w.heat(m)
+	w.indexSeats(m)
+	w.selectHotSeats(m)
 	w.hasShop = w.findShop(ctx)
 	a, err := w.readStock(ctx, v)
 	if err != nil {
@@ -110,33 +110,33 @@ func (w *world) prepare(ctx context.Context, v *shop.Client) (shop.Availability,
 	return a, nil
 }
 
-// findShop reports whether the front page is that of the shop, for this event and room.
+// findShop reports whether the deployment serves the included shop for this event and room.
 func (w *world) findShop(ctx context.Context) bool {
 	var page []byte
-	probe := shop.New(shop.Options{URL: w.config.URL, Transport: w.observed})
+	probe := shop.New(shop.Options{URL: w.config.URL, Transport: w.observerTransport})
 	_, _, err := probe.Do(ctx, shop.Call{Method: http.MethodGet, Path: "/", Into: &page})
 	d := parseDocument(page)
 	return err == nil && d.event != "" && (d.event == w.event.Slug || d.event == w.event.ID) && d.room == w.room
 }
 
-// crowd lets the fans run until all is sold, all are done, or the time is up.
-func (s *Summary) crowd(ctx context.Context, w *world, ops *shop.Client, show func(Progress)) {
+// runFans runs the fans and bots until the event sells out, all have finished, or the deadline passes.
+func (s *Summary) runFans(ctx context.Context, w *world, ops *shop.Client, show func(Progress)) {
 	ctx, cancel := context.WithTimeout(ctx, w.config.Deadline)
 	defer cancel()
 	var fans, side sync.WaitGroup
 	for n := range w.config.Fans {
-		p, dice := newPerson(w.config, n)
-		f := &fan{person: p, n: n, world: w, dice: dice}
+		p, rng := newPerson(w.config, n)
+		f := &fan{person: p, n: n, world: w, rng: rng}
 		fans.Go(func() { f.run(ctx) })
 	}
 	for n := range w.config.Bots {
-		p, dice := newBot(w.config, n)
-		f := &fan{person: p, n: n, world: w, dice: dice, bot: true}
+		p, rng := newBot(w.config, n)
+		f := &fan{person: p, n: n, world: w, rng: rng, bot: true}
 		fans.Go(func() { f.run(ctx) })
 	}
-	side.Go(func() { w.watch(ctx, ops, s.frontier) })
+	side.Go(func() { w.watch(ctx, ops, s.recordFrontier) })
 	display, stop := context.WithCancel(context.WithoutCancel(ctx))
-	side.Go(func() { w.tally.display(display, show, s) })
+	side.Go(func() { w.tally.reportProgress(display, show, s) })
 	fans.Wait()
 	s.TimedOut = errors.Is(ctx.Err(), context.DeadlineExceeded)
 	s.Interrupted = ctx.Err() != nil && !s.TimedOut

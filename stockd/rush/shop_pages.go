@@ -23,7 +23,8 @@ const (
 	stockPoll       = 5 * time.Second // availability.js, without a stream
 )
 
-// open loads a page of the shop. Where the deployment does not serve the shop, only the scripts' requests follow.
+// open loads a page of the shop. If the deployment does not serve the shop, it opens a blank page, so that only the
+// scripts' requests are sent.
 func (f *fan) open(ctx context.Context, path string) (document, error) {
 	if !f.world.hasShop {
 		f.tab.blank(ctx)
@@ -75,7 +76,7 @@ func (f *fan) passWaitingRoom(ctx context.Context) error {
 	}
 }
 
-// startMap sends the requests with which shop.js starts.
+// startMap sends the initial requests of shop.js.
 func (f *fan) startMap(ctx context.Context) error {
 	w, t := f.world, f.tab
 	if w.room != "" {
@@ -140,8 +141,8 @@ func (f *fan) followSeats(ctx context.Context) {
 	}
 }
 
-// readStream reads the stream until it ends, and keeps only the id of the last event. It reports whether the server
-// rejected the request.
+// readStream reads the availability stream until it closes, and stores the last event's ID in lastID. It reports
+// whether the server rejected the request.
 func (f *fan) readStream(ctx context.Context, lastID *string) (rejected bool) {
 	r := request{method: http.MethodGet, path: f.world.eventPath("/availability/stream"),
 		header: http.Header{"Accept": {"text/event-stream"}}}
@@ -150,16 +151,16 @@ func (f *fan) readStream(ctx context.Context, lastID *string) (rejected bool) {
 	}
 	raw, err := f.tab.send(ctx, f.tab.network.streams, r)
 	if err != nil {
-		f.tab.report(ctx, 0, err)
+		f.tab.recordResponse(ctx, 0, err)
 		return false
 	}
 	defer raw.Body.Close()
 	if raw.StatusCode != http.StatusOK {
 		body, _ := readBody(raw, false) // the status is enough
-		f.tab.report(ctx, raw.StatusCode, problemIn(response{status: raw.StatusCode, body: body}))
+		f.tab.recordResponse(ctx, raw.StatusCode, parseProblem(response{status: raw.StatusCode, body: body}))
 		return true
 	}
-	f.tab.report(ctx, raw.StatusCode, nil)
+	f.tab.recordResponse(ctx, raw.StatusCode, nil)
 	for lines, continued := bufio.NewReaderSize(raw.Body, 32<<10), false; ; {
 		line, err := lines.ReadSlice('\n')
 		if id, ok := bytes.CutPrefix(line, []byte("id: ")); ok && err == nil && !continued {

@@ -8,7 +8,7 @@ import (
 	"ticketrush/client/shop"
 )
 
-// Summary is what came of a rush.
+// Summary holds the results of a rush.
 type Summary struct {
 	Config  Config
 	Event   shop.Event
@@ -16,46 +16,46 @@ type Summary struct {
 	Pages   bool // the deployment serves the shop, so the fans loaded its pages
 	Started time.Time
 	Took    time.Duration
-	Before  shop.Availability // when it began
-	After   shop.Availability // when everything had settled
+	Before  shop.Availability // at the start
+	After   shop.Availability // after all orders had settled
 
-	RateAsked float64 // people per second, the highest that the room's document told; 0 without a room
-	MaxActive int     // the most people that the room lets be inside
-	Inside    int     // the most that its document told were
+	RateAsked float64 // highest admission rate per second that the room published; 0 without a room
+	MaxActive int     // the room's number of slots
+	Inside    int     // highest number of admitted visitors that the room published
 
 	Counts
 	CameAgain              int
-	AdmittedPerS           float64 // while others waited behind
+	AdmittedPerS           float64 // admission rate while the queue was not empty
 	Wait, Hold, Pay, Issue Spread
 	Refusals, Faults       []Count
 	Rows                   []Row
 
-	// Results of the check at the end, order by order.
-	SeatsSold     int      // the event's count of sold places, less what was sold before
-	SeatsPaid     int      // places of the orders that are paid or issued
-	TicketsIssued int      // different tickets on different places
-	Unsettled     []string // orders that did not come to an end
-	Oversold      []string // places with two tickets, or more sold than there are
-	Lost          []string // promises that were not kept
+	// Results of the final check of each order.
+	SeatsSold     int      // increase in the event's sold count
+	SeatsPaid     int      // seats and units in paid or issued orders
+	TicketsIssued int      // distinct tickets for distinct seats or units
+	Unsettled     []string // orders that did not reach a final state
+	Oversold      []string // duplicate tickets, or sales above the capacity
+	Lost          []string // acknowledged holds, orders or payments that disappeared
 
 	TimedOut, Interrupted bool
 	Verdict               []Check
 }
 
-// Count is how often something happened.
+// Count is the number of occurrences of one kind of rejection or error.
 type Count struct {
 	What  string
 	Times int
 }
 
-// frontier keeps what the room's document says from second to second.
-func (s *Summary) frontier(f shop.Frontier) {
+// recordFrontier updates the peak values from the room's frontier document.
+func (s *Summary) recordFrontier(f shop.Frontier) {
 	s.RateAsked = max(s.RateAsked, f.Rate)
 	s.MaxActive = max(s.MaxActive, f.MaxActive)
 	s.Inside = max(s.Inside, f.Inside)
 }
 
-// collect takes the totals of the tally.
+// collect copies the tally's totals into s.
 func (s *Summary) collect(t *tally) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -63,14 +63,14 @@ func (s *Summary) collect(t *tally) {
 	s.Farm.Networks = farmNetworks
 	s.AdmittedPerS = t.admissionRate()
 	s.Wait, s.Hold, s.Pay, s.Issue = t.wait.spread(), t.hold.spread(), t.pay.spread(), t.issue.spread()
-	s.Refusals, s.Faults = byTimes(t.refusals), byTimes(t.errors)
+	s.Refusals, s.Faults = sortByFrequency(t.rejections), sortByFrequency(t.errors)
 	s.Rows = slices.Clone(t.rows)
-	s.Oversold = append(s.Oversold, t.ledger.doubled...)
-	s.Lost = append(s.Lost, t.ledger.lost...)
+	s.Oversold = append(s.Oversold, t.receipts.doubled...)
+	s.Lost = append(s.Lost, t.receipts.lost...)
 }
 
-// byTimes orders counts, the most frequent first.
-func byTimes(m map[string]int) []Count {
+// sortByFrequency returns the counts in m, most frequent first.
+func sortByFrequency(m map[string]int) []Count {
 	list := make([]Count, 0, len(m))
 	for _, what := range slices.Sorted(maps.Keys(m)) {
 		list = append(list, Count{what, m[what]})

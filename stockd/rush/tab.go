@@ -13,14 +13,14 @@ import (
 	"ticketrush/client/shop"
 )
 
-// document is what a fan needs of a page's HTML.
+// document holds the parts of an HTML page that a fan uses.
 type document struct {
-	files       []string // styles, scripts and images, by path
-	event, room string   // of a page of the shop
+	files       []string // paths of style sheets, scripts and images
+	event, room string   // data attributes of a shop page
 	waiting     []byte   // the JSON settings of the waiting page; nil for other pages
 }
 
-// parseDocument reads HTML as a browser with JavaScript does: it skips the content of noscript elements.
+// parseDocument parses an HTML page. Like a browser with JavaScript, it skips the content of noscript elements.
 func parseDocument(body []byte) (d document) {
 	for z := html.NewTokenizer(bytes.NewReader(body)); ; {
 		kind := z.Next()
@@ -48,14 +48,14 @@ func parseDocument(body []byte) (d document) {
 		case attributes["id"] == "wr-room":
 			z.Next()
 			d.waiting = bytes.Clone(z.Text())
-		case attributes["as"] == "fetch": // preloaded for the page's script, and sent only once
+		case attributes["as"] == "fetch": // a preload; the script's own request covers it
 		case strings.HasPrefix(file, "/") && !strings.HasPrefix(file, "//"):
 			d.files = append(d.files, file)
 		}
 	}
 }
 
-// tab shows one page at a time. Leaving a page ends its timers and its stream.
+// tab is a browser tab. Leaving a page cancels its timers and its stream.
 type tab struct {
 	*browser
 	leave   context.CancelFunc
@@ -90,7 +90,7 @@ func navigation(method, path string) request {
 		header: http.Header{"Accept": {"text/html"}, "Sec-Fetch-Dest": {"document"}}}
 }
 
-// navigate loads a page and those of its files that are not cached.
+// navigate loads a page, following redirects, and then its uncached assets.
 func (t *tab) navigate(ctx context.Context, path string) (document, error) {
 	t.blank(ctx)
 	for range redirectsMax {
@@ -126,7 +126,7 @@ func (b *browser) submit(ctx context.Context, path, form string) (string, error)
 	return res.header.Get("Location"), err
 }
 
-// concurrently runs the requests of a script at the same time, and returns the first error in their order.
+// concurrently runs the functions in parallel and returns the first error in argument order.
 func concurrently(requests ...func() error) error {
 	errs := make([]error, len(requests))
 	var all sync.WaitGroup

@@ -12,31 +12,31 @@ import (
 	"ticketrush/client/shop"
 )
 
-// Row is what happened in one second of the rush.
+// Row holds the statistics of one second of the rush.
 type Row struct {
 	Second                                            int
-	Arrivals, Admitted, Holds, Sold, Refusals, Errors int // Sold counts tickets, the rest people and requests
+	Arrivals, Admitted, Holds, Sold, Refusals, Errors int // Sold counts tickets; the others fans or requests
 	Waiting, Inside                                   int // at the end of the second
-	Free, Held                                        int // of the event, as the edge told; -1: not known
+	Free, Held                                        int // the event's availability; -1 if unknown
 }
 
-// tally collects what happens. All methods are safe for concurrent use; one mutex is enough for some thousand calls per
-// second.
+// tally collects the statistics of a rush. It is safe for concurrent use; one mutex suffices for a few thousand calls
+// per second.
 type tally struct {
 	start time.Time
 
-	mu       sync.Mutex // guards what follows
-	rows     []Row
-	count    Counts
-	refusals map[string]int // problem type → times
-	errors   map[string]int // what went wrong that must not → times
-	wait     samples        // from joining to the pass
-	hold     samples        // the calls
-	pay      samples        // from starting the payment to seeing the order paid
-	issue    samples        // from paid to tickets
-	ledger   book
-	first    time.Time // of the admissions while people waited
-	last     time.Time
+	mu         sync.Mutex // guards the fields below
+	rows       []Row
+	count      Counts
+	rejections map[string]int // expected rejections, by problem type
+	errors     map[string]int // unexpected responses, by description
+	wait       samples        // from joining to the pass
+	hold       samples        // latency of hold requests
+	pay        samples        // from starting the payment to seeing the order paid
+	issue      samples        // from paid to tickets
+	receipts   receipts
+	first      time.Time // first and last admission while others waited
+	last       time.Time
 }
 
 // Counts are totals of the rush.
@@ -52,10 +52,10 @@ type Counts struct {
 }
 
 func newTally(start time.Time) *tally {
-	return &tally{start: start, refusals: map[string]int{}, errors: map[string]int{}, ledger: newBook()}
+	return &tally{start: start, rejections: map[string]int{}, errors: map[string]int{}, receipts: newReceipts()}
 }
 
-// row is the row of a moment; those that are missing before it are made.
+// row returns the row for a time, appending rows as needed. The caller must hold t.mu.
 func (t *tally) row(now time.Time) *Row {
 	second := max(0, int(now.Sub(t.start)/time.Second))
 	for len(t.rows) <= second {
@@ -70,8 +70,8 @@ func (t *tally) row(now time.Time) *Row {
 	return r
 }
 
-// note changes the totals and the row of now in one step.
-func (t *tally) note(now time.Time, f func(c *Counts, r *Row)) {
+// update calls f with the totals and the current row, under the lock.
+func (t *tally) update(now time.Time, f func(c *Counts, r *Row)) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	r := t.row(now)
@@ -79,13 +79,13 @@ func (t *tally) note(now time.Time, f func(c *Counts, r *Row)) {
 	r.Waiting, r.Inside = t.count.Waiting, t.count.Inside
 }
 
-func (t *tally) arrived(now time.Time) {
-	t.note(now, func(c *Counts, r *Row) { c.Arrived++; c.Waiting++; r.Arrivals++ })
+func (t *tally) recordArrival(now time.Time) {
+	t.update(now, func(c *Counts, r *Row) { c.Arrived++; c.Waiting++; r.Arrivals++ })
 }
 
-// admitted is one pass. waited is the time since joining.
-func (t *tally) admitted(now time.Time, waited time.Duration) {
-	t.note(now, func(c *Counts, r *Row) {
+// recordAdmission records an admission; waited is the time since the fan joined the queue.
+func (t *tally) recordAdmission(now time.Time, waited time.Duration) {
+	t.update(now, func(c *Counts, r *Row) {
 		c.Admitted++
 		c.Waiting--
 		c.Inside++
@@ -100,52 +100,52 @@ func (t *tally) admitted(now time.Time, waited time.Duration) {
 	})
 }
 
-// stopped is somebody who leaves the line without a pass.
-func (t *tally) stopped(now time.Time) {
-	t.note(now, func(c *Counts, _ *Row) { c.Waiting-- })
+// recordQueueExit records a fan who left the queue without a pass.
+func (t *tally) recordQueueExit(now time.Time) {
+	t.update(now, func(c *Counts, _ *Row) { c.Waiting-- })
 }
 
-func (t *tally) left(now time.Time) {
-	t.note(now, func(c *Counts, _ *Row) { c.Inside--; c.Left++ })
+func (t *tally) recordDeparture(now time.Time) {
+	t.update(now, func(c *Counts, _ *Row) { c.Inside--; c.Left++ })
 }
 
-// seen counts a request, and judges its answer.
-func (t *tally) seen(a shop.Answer) {
+// recordResponse counts a request and classifies a failure as a rejection or an error.
+func (t *tally) recordResponse(a shop.Answer) {
 	now, p := time.Now(), a.Problem()
 	t.mu.Lock()
 	t.count.Requests++
 	t.mu.Unlock()
 	switch {
-	case a.Err == nil, shop.Is(a.Err, "queued", "no-place", "proof-required"): // the room's own answers
+	case a.Err == nil, shop.Is(a.Err, "queued", "no-place", "proof-required"): // normal responses of the room
 	case a.Status == 0:
 		err := a.Err
-		for errors.Unwrap(err) != nil { // without addresses, so that equal failures count together
+		for errors.Unwrap(err) != nil { // strip addresses, so that equal failures are counted together
 			err = errors.Unwrap(err)
 		}
-		t.refused(now, "connection: "+err.Error()) // a deployment may restart
+		t.recordRejection(now, "connection: "+err.Error()) // a deployment may restart
 	case p == nil:
-		t.failed(now, a.Err.Error())
+		t.recordError(now, a.Err.Error())
 	case p.Status >= 500 && p.Status != http.StatusServiceUnavailable, p.Status == http.StatusMisdirectedRequest:
-		t.failed(now, fmt.Sprintf("%d %s", p.Status, p.Kind()))
+		t.recordError(now, fmt.Sprintf("%d %s", p.Status, p.Kind()))
 	default:
-		t.refused(now, p.Kind())
+		t.recordRejection(now, p.Kind())
 	}
 }
 
-func (t *tally) refused(now time.Time, kind string) {
-	t.note(now, func(_ *Counts, r *Row) { r.Refusals++; t.refusals[kind]++ })
+func (t *tally) recordRejection(now time.Time, kind string) {
+	t.update(now, func(_ *Counts, r *Row) { r.Refusals++; t.rejections[kind]++ })
 }
 
-// failed counts what a deployment must not do, such as an answer that the contract does not have.
-func (t *tally) failed(now time.Time, what string) {
-	t.note(now, func(_ *Counts, r *Row) { r.Errors++; t.errors[what]++ })
+// recordError counts a response that a correct deployment never sends, such as one outside the API contract.
+func (t *tally) recordError(now time.Time, what string) {
+	t.update(now, func(_ *Counts, r *Row) { r.Errors++; t.errors[what]++ })
 }
 
-func (t *tally) stock(now time.Time, a shop.Availability) {
-	t.note(now, func(_ *Counts, r *Row) { r.Free, r.Held = a.Free, a.Held })
+func (t *tally) recordStock(now time.Time, a shop.Availability) {
+	t.update(now, func(_ *Counts, r *Row) { r.Free, r.Held = a.Free, a.Held })
 }
 
-// admissionRate is how many people per second got in while others waited behind them.
+// admissionRate returns the admissions per second while the queue was not empty.
 func (t *tally) admissionRate() float64 {
 	seconds := t.last.Sub(t.first).Seconds()
 	if seconds <= 0 {
@@ -161,16 +161,16 @@ func (t *tally) admissionRate() float64 {
 	return float64(n) / seconds
 }
 
-// progress returns the totals so far, and the last whole second.
+// progress returns the current totals and the row of the last complete second.
 func (t *tally) progress(now time.Time) Progress {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.row(now)
 	return Progress{Phase: "rush", After: now.Sub(t.start), Counts: t.count, Last: t.rows[max(0, len(t.rows)-2)],
-		Refusals: total(byTimes(t.refusals)), Errors: total(byTimes(t.errors))}
+		Refusals: total(sortByFrequency(t.rejections)), Errors: total(sortByFrequency(t.errors))}
 }
 
-// samples collects durations. A rush has some hundred thousand of them, so all are kept and percentiles are exact.
+// samples collects durations. A rush produces only a few hundred thousand, so it keeps all and percentiles are exact.
 type samples struct {
 	all    []time.Duration
 	sorted bool
@@ -180,8 +180,7 @@ func (s *samples) add(d time.Duration) {
 	s.all, s.sorted = append(s.all, d), false
 }
 
-// quantile is the nearest-rank percentile: the smallest sample that at least a share q of all does not exceed. 0
-// without samples.
+// quantile returns the q-quantile by the nearest-rank method, or 0 if there are no samples.
 func (s *samples) quantile(q float64) time.Duration {
 	if len(s.all) == 0 {
 		return 0
@@ -194,12 +193,12 @@ func (s *samples) quantile(q float64) time.Duration {
 	return s.all[min(max(i, 0), len(s.all)-1)]
 }
 
-// spread returns what a summary shows.
+// spread returns the percentiles for the summary.
 func (s *samples) spread() Spread {
 	return Spread{N: len(s.all), P50: s.quantile(0.5), P95: s.quantile(0.95), P99: s.quantile(0.99), Max: s.quantile(1)}
 }
 
-// Spread describes how long something took, over N times.
+// Spread holds the percentiles of N durations.
 type Spread struct {
 	N                  int
 	P50, P95, P99, Max time.Duration

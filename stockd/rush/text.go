@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// WriteText prints the summary for people. The lines `oversold N` and `lost N` stand alone, for scripts.
+// WriteText writes the summary as text. `oversold N` and `lost N` are on lines of their own, for scripts to match.
 func (s *Summary) WriteText(w io.Writer) {
 	line := func(name, format string, args ...any) {
 		fmt.Fprintf(w, "%-16s %s\n", name, fmt.Sprintf(format, args...))
@@ -17,37 +17,37 @@ func (s *Summary) WriteText(w io.Writer) {
 	if s.Room != "" {
 		room = "room " + s.Room
 	}
-	fmt.Fprintf(w, "%s fans for %s (%s, %s, seed %d), %s\n\n", grouped(s.Config.Fans), s.Event.Name, s.Event.Slug, room,
+	fmt.Fprintf(w, "%s fans for %s (%s, %s, seed %d), %s\n\n", formatInt(s.Config.Fans), s.Event.Name, s.Event.Slug, room,
 		s.Config.Seed, round(s.Took))
 	again := ""
 	if s.CameAgain > 0 {
-		again = fmt.Sprintf(", %s of them came again", grouped(s.CameAgain))
+		again = fmt.Sprintf(", %s of them came again", formatInt(s.CameAgain))
 	}
-	line("arrivals", "%s%s", grouped(s.Arrived), again)
+	line("arrivals", "%s%s", formatInt(s.Arrived), again)
 	if s.Room != "" {
 		line("admitted", "%s, %.1f/s while others waited; the rate asked is %.1f/s; %s inside at most, of %s",
-			grouped(s.Admitted), s.AdmittedPerS, s.RateAsked, grouped(s.Inside), grouped(s.MaxActive))
+			formatInt(s.Admitted), s.AdmittedPerS, s.RateAsked, formatInt(s.Inside), formatInt(s.MaxActive))
 		line("wait", "%s", s.Wait)
 	}
-	line("holds", "%s of %s places; %s", grouped(s.Holds), grouped(s.HeldSeats), s.Hold)
+	line("holds", "%s of %s places; %s", formatInt(s.Holds), formatInt(s.HeldSeats), s.Hold)
 	line("let go", "%d released or cancelled, %d left behind, %d came too late", s.Released, s.LeftBehind, s.RanOut)
-	line("orders", "%s; %d payments declined first", grouped(s.Orders), s.Declined)
+	line("orders", "%s; %d payments declined first", formatInt(s.Orders), s.Declined)
 	line("pay", "%s", s.Pay)
 	line("tickets after", "%s", s.Issue)
-	line("went without", "%s found nothing, %d gave up", grouped(s.MissedOut), s.GaveUp)
+	line("went without", "%s found nothing, %d gave up", formatInt(s.MissedOut), s.GaveUp)
 	if s.Farm.Places > 0 {
 		line("farm", "%s", s.Farm)
 	}
 	line("refusals", "%s", orNone(s.Refusals))
 	line("faults", "%s", orNone(s.Faults))
-	line("requests", "%s, %.0f/s", grouped(s.Requests), float64(s.Requests)/max(1, s.Took.Seconds()))
+	line("requests", "%s, %.0f/s", formatInt(s.Requests), float64(s.Requests)/max(1, s.Took.Seconds()))
 	if !s.Pages {
 		line("pages", "not loaded: %s does not serve the shop for this event and room", s.Config.URL)
 	}
 	fmt.Fprintln(w)
-	line("seats sold", "%s of %s", grouped(s.SeatsSold), grouped(s.Event.Capacity))
-	line("seats paid", "%s", grouped(s.SeatsPaid))
-	line("tickets issued", "%s", grouped(s.TicketsIssued))
+	line("seats sold", "%s of %s", formatInt(s.SeatsSold), formatInt(s.Event.Capacity))
+	line("seats paid", "%s", formatInt(s.SeatsPaid))
+	line("tickets issued", "%s", formatInt(s.TicketsIssued))
 	fmt.Fprintf(w, "oversold %d\nlost %d\n\n", len(s.Oversold), len(s.Lost))
 	for _, c := range s.Verdict {
 		if c.OK {
@@ -58,7 +58,7 @@ func (s *Summary) WriteText(w io.Writer) {
 	}
 }
 
-// String shows a spread in one line.
+// String formats the percentiles on one line.
 func (s Spread) String() string {
 	if s.N == 0 {
 		return "none"
@@ -66,7 +66,7 @@ func (s Spread) String() string {
 	return fmt.Sprintf("p50 %s  p95 %s  p99 %s  max %s", round(s.P50), round(s.P95), round(s.P99), round(s.Max))
 }
 
-// round keeps three or so digits of a duration.
+// round rounds a duration to about three significant digits.
 func round(d time.Duration) time.Duration {
 	switch {
 	case d >= 10*time.Second:
@@ -77,10 +77,10 @@ func round(d time.Duration) time.Duration {
 	return d.Round(10 * time.Microsecond)
 }
 
-// grouped writes a number with separators.
-func grouped(n int) string {
+// formatInt formats n with thousands separators.
+func formatInt(n int) string {
 	if n < 0 {
-		return "-" + grouped(-n)
+		return "-" + formatInt(-n)
 	}
 	text := strconv.Itoa(n)
 	for i := len(text) - 3; i > 0; i -= 3 {
@@ -95,7 +95,7 @@ func orNone(list []Count) string {
 	}
 	var parts []string
 	for _, c := range list {
-		parts = append(parts, fmt.Sprintf("%s %s", c.What, grouped(c.Times)))
+		parts = append(parts, fmt.Sprintf("%s %s", c.What, formatInt(c.Times)))
 	}
 	return strings.Join(parts, " · ")
 }

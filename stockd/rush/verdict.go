@@ -5,20 +5,20 @@ import (
 	"slices"
 )
 
-// Check is one thing that must hold.
+// Check is the result of verifying one invariant.
 type Check struct {
 	Name   string
 	OK     bool
-	Detail string // what was found, when it does not hold
+	Detail string // describes the violation if OK is false
 }
 
-// OK says that everything holds.
+// OK reports whether the verdict has been computed and all its checks passed.
 func (s *Summary) OK() bool {
 	return len(s.Verdict) > 0 && !slices.ContainsFunc(s.Verdict, func(c Check) bool { return !c.OK })
 }
 
-// judge compares what was promised with what is there.
-func (s *Summary) judge() {
+// computeVerdict checks the invariants and stores the results in s.Verdict.
+func (s *Summary) computeVerdict() {
 	s.Verdict = nil
 	check := func(name string, ok bool, format string, args ...any) {
 		c := Check{Name: name, OK: ok}
@@ -30,11 +30,11 @@ func (s *Summary) judge() {
 	if over := s.After.Sold - s.After.Capacity; over > 0 {
 		s.Oversold = append(s.Oversold, fmt.Sprintf("%d of %d places are sold", s.After.Sold, s.After.Capacity))
 	}
-	check("nothing oversold", len(s.Oversold) == 0, "%s", some(s.Oversold))
-	check("nothing lost", len(s.Lost) == 0, "%s", some(s.Lost))
+	check("nothing oversold", len(s.Oversold) == 0, "%s", abbreviate(s.Oversold))
+	check("nothing lost", len(s.Lost) == 0, "%s", abbreviate(s.Lost))
 	check("seats sold = seats paid = tickets issued", s.SeatsSold == s.SeatsPaid && s.SeatsPaid == s.TicketsIssued,
 		"%d sold, %d paid, %d issued; did others buy meanwhile?", s.SeatsSold, s.SeatsPaid, s.TicketsIssued)
-	check("every order came to an end", len(s.Unsettled) == 0, "%s", some(s.Unsettled))
+	check("every order came to an end", len(s.Unsettled) == 0, "%s", abbreviate(s.Unsettled))
 	check("counts add up", s.After.Free+s.After.Held+s.After.Sold == s.After.Capacity && !s.After.Stale,
 		"free %d + held %d + sold %d against %d places; stale: %v", s.After.Free, s.After.Held, s.After.Sold,
 		s.After.Capacity, s.After.Stale)
@@ -42,15 +42,15 @@ func (s *Summary) judge() {
 	if s.MaxActive > 0 {
 		check("never more people inside than slots", s.Inside <= s.MaxActive, "%d inside, %d slots", s.Inside, s.MaxActive)
 	}
-	if s.Config.SellOut && s.Config.wanted() >= float64(s.After.Capacity-s.Before.Sold) {
+	if s.Config.SellOut && s.Config.expectedDemand() >= float64(s.After.Capacity-s.Before.Sold) {
 		check("sold out", s.After.Sold == s.After.Capacity && s.After.Capacity > 0, "%d of %d places are left",
 			s.After.Capacity-s.After.Sold, s.After.Capacity)
 	}
 	check("finished in time", !s.TimedOut && !s.Interrupted, "the rush was ended after %v", s.Took.Round(1e9))
 }
 
-// some returns the first few of a list and how many more there are.
-func some(list []string) string {
+// abbreviate joins the first five items of a list and appends the number of remaining ones.
+func abbreviate(list []string) string {
 	const shown = 5
 	text := ""
 	for i, line := range list {
@@ -70,5 +70,5 @@ func countsText(list []Count) string {
 	for _, c := range list {
 		lines = append(lines, fmt.Sprintf("%s ×%d", c.What, c.Times))
 	}
-	return some(lines)
+	return abbreviate(lines)
 }

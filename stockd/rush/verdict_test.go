@@ -9,8 +9,8 @@ import (
 	"ticketrush/client/shop"
 )
 
-// sound is a rush in which everything holds.
-func sound() *Summary {
+// passingSummary returns a summary that passes every check.
+func passingSummary() *Summary {
 	return &Summary{
 		Config: Config{Fans: 10, SellOut: true}.withDefaults(),
 		Event:  shop.Event{Name: "A night", Slug: "demo", Capacity: 20}, Room: "demo",
@@ -20,7 +20,7 @@ func sound() *Summary {
 	}
 }
 
-func TestEveryMismatchBreaksTheVerdict(t *testing.T) {
+func TestEveryMismatchFailsTheVerdict(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		harm   func(*Summary)
@@ -31,7 +31,7 @@ func TestEveryMismatchBreaksTheVerdict(t *testing.T) {
 			s.After.Sold, s.After.Free = 21, -1
 			s.SeatsSold, s.SeatsPaid, s.TicketsIssued = 21, 21, 21
 		}, "nothing oversold"},
-		"a promise not kept": {func(s *Summary) { s.Lost = []string{"order 1"} }, "nothing lost"},
+		"a lost order":       {func(s *Summary) { s.Lost = []string{"order 1"} }, "nothing lost"},
 		"sold and not paid":  {func(s *Summary) { s.SeatsPaid = 19 }, "seats sold = seats paid = tickets issued"},
 		"paid and no ticket": {func(s *Summary) { s.TicketsIssued = 19 }, "seats sold = seats paid = tickets issued"},
 		"paid and not sold":  {func(s *Summary) { s.SeatsSold = 19 }, "seats sold = seats paid = tickets issued"},
@@ -39,54 +39,54 @@ func TestEveryMismatchBreaksTheVerdict(t *testing.T) {
 			"every order came to an end"},
 		"counts that do not add up": {func(s *Summary) { s.After.Held = 1 }, "counts add up"},
 		"counts that are stale":     {func(s *Summary) { s.After.Stale = true }, "counts add up"},
-		"an answer of no contract": {func(s *Summary) { s.Faults = []Count{{"500 internal", 1}} },
+		"a response outside the contract": {func(s *Summary) { s.Faults = []Count{{"500 internal", 1}} },
 			"no answer that the contract does not have"},
 		"too many inside": {func(s *Summary) { s.Inside = 6 }, "never more people inside than slots"},
 		"something left": {func(s *Summary) {
 			s.After.Sold, s.After.Free = 19, 1
 			s.SeatsSold, s.SeatsPaid, s.TicketsIssued = 19, 19, 19
 		}, "sold out"},
-		"the time is up":    {func(s *Summary) { s.TimedOut = true }, "finished in time"},
-		"somebody ended it": {func(s *Summary) { s.Interrupted = true }, "finished in time"},
+		"timed out":   {func(s *Summary) { s.TimedOut = true }, "finished in time"},
+		"interrupted": {func(s *Summary) { s.Interrupted = true }, "finished in time"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s := sound()
-			s.judge()
+			s := passingSummary()
+			s.computeVerdict()
 			if !s.OK() {
-				t.Fatalf("a sound rush is refused: %+v", s.Verdict)
+				t.Fatalf("the unmodified summary fails: %+v", s.Verdict)
 			}
 			c.harm(s)
-			s.judge()
+			s.computeVerdict()
 			if s.OK() {
 				t.Fatal("the verdict is OK")
 			}
 			for _, check := range s.Verdict {
 				if !check.OK && check.Name == c.broken {
 					if check.Detail == "" {
-						t.Error("it does not say what is broken")
+						t.Error("the failed check has no detail")
 					}
 					return
 				}
 			}
-			t.Errorf("%q is not what is broken: %+v", c.broken, s.Verdict)
+			t.Errorf("check %q did not fail: %+v", c.broken, s.Verdict)
 		})
 	}
 }
 
-func TestWithoutAVerdictNothingIsOK(t *testing.T) {
+func TestEmptyVerdictIsNotOK(t *testing.T) {
 	t.Parallel()
 	if new(Summary).OK() {
-		t.Error("a summary that nobody judged is OK")
+		t.Error("a summary without a verdict is OK")
 	}
 }
 
-func TestNotSoldOutIsFineWhereNobodyAskedForIt(t *testing.T) {
+func TestUnsoldSeatsPassWithoutSellOut(t *testing.T) {
 	t.Parallel()
-	s := sound()
+	s := passingSummary()
 	s.Config.SellOut = false
 	s.After, s.SeatsSold, s.SeatsPaid, s.TicketsIssued = shop.Availability{Capacity: 20, Sold: 4, Free: 16}, 4, 4, 4
-	s.judge()
+	s.computeVerdict()
 	if !s.OK() {
 		t.Errorf("%+v", s.Verdict)
 	}
@@ -94,8 +94,8 @@ func TestNotSoldOutIsFineWhereNobodyAskedForIt(t *testing.T) {
 
 func TestTextHasTheLinesThatScriptsRead(t *testing.T) {
 	t.Parallel()
-	s := sound()
-	s.judge()
+	s := passingSummary()
+	s.computeVerdict()
 	var b bytes.Buffer
 	s.WriteText(&b)
 	for _, want := range []string{"\noversold 0\n", "\nlost 0\n", "seats sold       20 of 20\n",
@@ -105,7 +105,7 @@ func TestTextHasTheLinesThatScriptsRead(t *testing.T) {
 		}
 	}
 	s.Lost = []string{"order <1>"}
-	s.judge()
+	s.computeVerdict()
 	b.Reset()
 	s.WriteText(&b)
 	if !strings.Contains(b.String(), "\nlost 1\n") || !strings.Contains(b.String(), "BROKEN  nothing lost: order <1>") {
@@ -123,7 +123,7 @@ func TestTextHasTheLinesThatScriptsRead(t *testing.T) {
 	}
 }
 
-func TestAuditFindsWhatWasNotKept(t *testing.T) {
+func TestAuditDetectsLostAndUnsettledOrders(t *testing.T) {
 	t.Parallel()
 	seat := func(labels ...string) (lines []shop.Line) {
 		for _, l := range labels {
@@ -131,52 +131,52 @@ func TestAuditFindsWhatWasNotKept(t *testing.T) {
 		}
 		return lines
 	}
-	p := func(paid bool, labels ...string) *promise {
-		return &promise{id: "ord_1", paid: paid, seats: len(labels), lines: labels}
+	p := func(paid bool, labels ...string) *ackedOrder {
+		return &ackedOrder{id: "ord_1", paid: paid, seats: len(labels), lines: labels}
 	}
 	for name, c := range map[string]struct {
-		promise                        *promise
-		found                          finding
+		promise                        *ackedOrder
+		found                          finalOrder
 		paid, tickets, lost, unsettled int
 	}{
 		"issued": {p(true, "a", "b"),
-			finding{order: shop.Order{State: "issued", Lines: seat("b", "a")},
+			finalOrder{order: shop.Order{State: "issued", Lines: seat("b", "a")},
 				tickets: []shop.Ticket{{ID: "t1", Seat: "a"}, {ID: "t2", Seat: "b"}}}, 2, 2, 0, 0},
-		"issued, and the fan never saw it": {p(false, "a"), finding{order: shop.Order{State: "issued", Lines: seat("a")},
+		"issued, and the fan never saw it": {p(false, "a"), finalOrder{order: shop.Order{State: "issued", Lines: seat("a")},
 			tickets: []shop.Ticket{{ID: "t1", Seat: "a"}}}, 1, 1, 0, 0},
 		"a ticket too few": {p(true, "a", "b"),
-			finding{order: shop.Order{State: "issued", Lines: seat("a", "b")}, tickets: []shop.Ticket{{ID: "t1", Seat: "a"}}}, 2,
-			1, 1, 0},
-		"other seats": {p(false, "a"), finding{order: shop.Order{State: "cancelled", Lines: seat("z")}},
+			finalOrder{order: shop.Order{State: "issued", Lines: seat("a", "b")},
+				tickets: []shop.Ticket{{ID: "t1", Seat: "a"}}}, 2, 1, 1, 0},
+		"other seats": {p(false, "a"), finalOrder{order: shop.Order{State: "cancelled", Lines: seat("z")}},
 			0, 0, 1, 0},
-		"paid and gone": {p(true, "a"), finding{order: shop.Order{State: "expired", Lines: seat("a")}}, 0,
+		"paid and gone": {p(true, "a"), finalOrder{order: shop.Order{State: "expired", Lines: seat("a")}}, 0,
 			0, 1, 0},
 		"paid and unpaid again": {p(true, "a"),
-			finding{order: shop.Order{State: "pending_payment", Lines: seat("a")}}, 0, 0, 1, 0},
+			finalOrder{order: shop.Order{State: "pending_payment", Lines: seat("a")}}, 0, 0, 1, 0},
 		"not there": {p(false, "a"),
-			finding{err: &shop.Problem{Status: 404, Type: "/problems/not-found"}}, 0, 0, 1, 0},
-		"expired before it was paid": {p(false, "a"), finding{order: shop.Order{State: "expired", Lines: seat("a")}}, 0,
+			finalOrder{err: &shop.Problem{Status: 404, Type: "/problems/not-found"}}, 0, 0, 1, 0},
+		"expired before it was paid": {p(false, "a"), finalOrder{order: shop.Order{State: "expired", Lines: seat("a")}}, 0,
 			0, 0, 0},
-		"paid, tickets never came": {p(true, "a"), finding{order: shop.Order{State: "paid", Lines: seat("a")}}, 1, 0,
+		"paid, tickets never came": {p(true, "a"), finalOrder{order: shop.Order{State: "paid", Lines: seat("a")}}, 1, 0,
 			0, 1},
-		"a payment that hangs": {p(false, "a"), finding{order: shop.Order{State: "paying", Lines: seat("a")}}, 0,
+		"a payment that hangs": {p(false, "a"), finalOrder{order: shop.Order{State: "paying", Lines: seat("a")}}, 0,
 			0, 0, 1},
 	} {
 		a := newAudit()
-		a.keep(c.promise, c.found)
+		a.checkOrder(c.promise, c.found)
 		if a.paid != c.paid || len(a.tickets) != c.tickets || len(a.lost) != c.lost || len(a.unsettled) != c.unsettled {
 			t.Errorf("%s: paid %d, tickets %d, lost %v, unsettled %v", name, a.paid, len(a.tickets), a.lost, a.unsettled)
 		}
 	}
 	a := newAudit()
-	a.keepTickets(p(true, "a"), []shop.Ticket{{ID: "t1", Seat: "a"}})
-	a.keepTickets(p(true, "a"), []shop.Ticket{{ID: "t2", Seat: "a"}})
-	if len(a.doubled) != 1 || len(a.tickets) != 1 {
-		t.Errorf("two tickets for one seat: doubled %v, tickets %v", a.doubled, a.tickets)
+	a.checkTickets(p(true, "a"), []shop.Ticket{{ID: "t1", Seat: "a"}})
+	a.checkTickets(p(true, "a"), []shop.Ticket{{ID: "t2", Seat: "a"}})
+	if len(a.duplicates) != 1 || len(a.tickets) != 1 {
+		t.Errorf("two tickets for one seat: doubled %v, tickets %v", a.duplicates, a.tickets)
 	}
 }
 
-func TestConfigSaysEverythingThatIsWrong(t *testing.T) {
+func TestValidateReportsAllErrors(t *testing.T) {
 	t.Parallel()
 	c := Config{URL: "nowhere", Fans: -1, PartyMin: 7, PartyMax: 3, Abandon: 0.8, Late: 0.7, Fight: 2}.withDefaults()
 	err := c.validate()
@@ -186,7 +186,7 @@ func TestConfigSaysEverythingThatIsWrong(t *testing.T) {
 		}
 	}
 	if err := (Config{URL: "http://127.0.0.1:8080/"}).withDefaults().validate(); err != nil {
-		t.Errorf("the defaults are refused: %v", err)
+		t.Errorf("the defaults are rejected: %v", err)
 	}
 	for text, want := range map[string][2]int{"1-6": {1, 6}, "4": {4, 4}} {
 		if low, high, err := ParseParties(text); err != nil || low != want[0] || high != want[1] {
@@ -194,14 +194,14 @@ func TestConfigSaysEverythingThatIsWrong(t *testing.T) {
 		}
 	}
 	if _, _, err := ParseParties("many"); err == nil {
-		t.Error("ParseParties takes words")
+		t.Error("ParseParties accepted a word")
 	}
 }
 
-func TestTheSameSeedMakesTheSamePeople(t *testing.T) {
+func TestProfilesAreDeterministic(t *testing.T) {
 	t.Parallel()
 	c := Config{URL: "http://x", Fans: 2000}.withDefaults()
-	seats, kinds, early := 0, map[manner]int{}, 0
+	seats, kinds, early := 0, map[behavior]int{}, 0
 	for n := range c.Fans {
 		one, _ := newPerson(c, n)
 		two, _ := newPerson(c, n)
@@ -209,16 +209,16 @@ func TestTheSameSeedMakesTheSamePeople(t *testing.T) {
 			t.Fatalf("fan %d is %+v and %+v", n, one, two)
 		}
 		seats += one.party
-		kinds[one.manner]++
-		if one.arrives < c.Arrive/4 {
+		kinds[one.behavior]++
+		if one.arrival < c.Arrive/4 {
 			early++
 		}
-		if one.arrives < 0 || one.arrives > c.Arrive || one.party < 1 || one.party > 6 {
+		if one.arrival < 0 || one.arrival > c.Arrive || one.party < 1 || one.party > 6 {
 			t.Fatalf("fan %d: %+v", n, one)
 		}
 	}
 	if mean := float64(seats) / float64(c.Fans); mean < 3.3 || mean > 3.7 {
-		t.Errorf("parties of %.2f in the mean, want 3.5", mean)
+		t.Errorf("mean party size is %.2f, want 3.5", mean)
 	}
 	if share := float64(kinds[buys]) / float64(c.Fans); share < 0.84 || share > 0.9 {
 		t.Errorf("%.2f buy, want 0.87", share)

@@ -14,13 +14,13 @@ import (
 	"ticketrush/client/shop"
 )
 
-// errOver reports that the sale has ended for those who wait.
+// errOver is returned to waiting fans when the rush ends.
 var errOver = errors.New("the sale is over")
 
 const (
 	// enterDelay is how long the waiting page shows "you are in" before it loads the shop.
 	enterDelay = 700 * time.Millisecond
-	// roundFailuresMax is after how many failed rounds in a row, about a minute, a fan closes the waiting page.
+	// roundFailuresMax is the number of consecutive failed polls, about a minute's worth, after which a fan gives up.
 	roundFailuresMax = 6
 )
 
@@ -34,9 +34,9 @@ type waitingPage struct {
 	pace      pace
 	challenge string
 	joinedAt  time.Time
-	settleAt  time.Time // when a place that does not count yet has waited long enough
+	settleAt  time.Time // when the bot filter's delay for an unconfirmed place ends
 	receiptAt time.Time // when to request the receipt of the draw
-	receipt   bool      // it was requested
+	receipt   bool      // the receipt has been requested
 	inside    bool
 }
 
@@ -48,7 +48,7 @@ func (p *waitingPage) run(ctx context.Context) error {
 	_ = json.Unmarshal(p.document.waiting, &settings) // without a page the first round starts at once
 	next := min(time.Duration(settings.FirstPollMs)*time.Millisecond, 3*time.Second)
 	for failures := 0; !p.inside; {
-		if err := rest(ctx, next, p.world.over); err != nil {
+		if err := sleepUnlessOver(ctx, next, p.world.over); err != nil {
 			return err
 		}
 		var err error
@@ -74,8 +74,8 @@ func (p *waitingPage) run(ctx context.Context) error {
 	return nil
 }
 
-// rest waits for a time. It returns errOver when everything is sold.
-func rest(ctx context.Context, d time.Duration, over <-chan struct{}) error {
+// sleepUnlessOver sleeps for d. It returns errOver if over is closed first.
+func sleepUnlessOver(ctx context.Context, d time.Duration, over <-chan struct{}) error {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
 	select {
@@ -151,7 +151,7 @@ func (p *waitingPage) followQueue(ctx context.Context) (time.Duration, error) {
 	return shop.Jitter(p.pace.nextPoll(&p.doc, p.place)), nil
 }
 
-// join takes a place or refreshes it; work is the solution of a proof of work, or empty.
+// join takes or refreshes a place in the queue; work is the solution of a proof of work, or empty.
 func (p *waitingPage) join(ctx context.Context, work string) error {
 	body := map[string]string{"key": p.key.public, "return": shopPath}
 	if work != "" {
@@ -178,8 +178,8 @@ func (p *waitingPage) setPlace(to *place) {
 	}
 }
 
-// settle joins again to make a place count, after the proof of work or the wait. Fans compute the proof only beside a
-// farm of bots, where the demo makes it cheap; otherwise they wait, as browsers without workers do.
+// settle confirms an unconfirmed place by joining again after the proof of work or the delay. Fans compute the proof
+// only in a rush with bots, where the demo makes it cheap. Otherwise they wait, like browsers without web workers.
 func (p *waitingPage) settle(ctx context.Context) error {
 	needs := p.place.Settle
 	if needs == nil {
@@ -209,7 +209,7 @@ func (p *waitingPage) awaitsDraw() bool {
 	return p.doc.State == "lobby" && !p.place.InDraw && p.place.Settle == nil
 }
 
-// untilOpening returns the time until the next round before the lobby or the sale opens.
+// untilOpening returns the polling delay while the page waits for the lobby or the sale to open.
 func (p *waitingPage) untilOpening(at time.Time) time.Duration {
 	left := max(at.Sub(cmp.Or(p.doc.Now, time.Now())), 0)
 	first := left + 500*time.Millisecond + rand.N(10*time.Second)
@@ -223,7 +223,7 @@ func (p *waitingPage) untilOpening(at time.Time) time.Duration {
 	return shop.Jitter(usual)
 }
 
-// loadReceipt requests the receipt of a drawn place once, at a time that spreads the requests of a whole lobby.
+// loadReceipt requests the draw's receipt once, after a random delay that spreads the lobby's requests.
 func (p *waitingPage) loadReceipt(ctx context.Context) error {
 	if p.receipt || p.place.Class != classDrawn {
 		return nil

@@ -14,46 +14,47 @@ import (
 	"ticketrush/client/shop"
 )
 
-// world is what all fans share.
+// world holds the state that all fans share.
 type world struct {
-	config     Config
-	site       *url.URL
-	event      shop.Event
-	ticketType string // that all fans buy
-	hasShop    bool   // the deployment serves the shop's pages for this event and room
-	stock      atomic.Pointer[stock]
-	room       string          // "": none
-	homes      []network       // the fans' networks
-	farm       []network       // the bots'
-	observed   *http.Transport // the connections of observer
-	tally      *tally
-	labels     map[int][]string // the seats of each segment, in the order of the map
-	hot        [][]string       // seats that people fight for, by segment, best first
-	fights     atomic.Int64
+	config            Config
+	site              *url.URL
+	event             shop.Event
+	ticketType        string // the type that all fans buy
+	hasShop           bool   // the deployment serves the shop's pages for this event and room
+	stock             atomic.Pointer[stock]
+	room              string // empty without a waiting room
+	fanNetworks       []network
+	botNetworks       []network
+	observerTransport *http.Transport
+	tally             *tally
+	labels            map[int][]string // seat IDs by segment, in map order
+	hot               [][]string       // contended seats by segment, best first
+	hotRequests       atomic.Int64
 
-	over chan struct{} // closed when everything is sold, or nobody will come any more
-	once sync.Once
-	more chan struct{} // one receive is one more visit
+	over      chan struct{} // closed when the event sells out or no fan will return
+	once      sync.Once
+	nextVisit chan struct{} // each value starts one resting fan's next visit
 
-	mu      sync.Mutex // guards what follows, but for idle, which is watch's
-	active  int        // people who are on their way or in a visit
-	resting int        // people who would come again
-	idle    int        // looks in a row at which nobody was there and nothing free
+	mu      sync.Mutex // guards active and resting; only watch accesses idle
+	active  int        // fans yet to arrive or in a visit
+	resting int        // fans waiting for another visit
+	idle    int        // consecutive polls with no active fan and no free seat
 }
 
-// stock is what all fans see on their maps. They download the availability and its stream, but do not decode them:
-// that would cost the load generator more than it costs the deployment.
+// stock is the availability that all fans share. Each fan downloads the availability and its stream but does not decode
+// them, which would cost the load generator more than it costs the deployment.
 type stock struct {
 	shop.Availability
 	freeSeats map[int][]int
 }
 
-// observer returns a client for the rush's own requests, which are no fan's.
+// observer returns a client for the rush's own monitoring requests.
 func (w *world) observer() *shop.Client {
-	return shop.New(shop.Options{URL: w.config.URL, Key: w.config.APIKey, Transport: w.observed, Seen: w.tally.seen})
+	return shop.New(shop.Options{URL: w.config.URL, Key: w.config.APIKey, Transport: w.observerTransport,
+		Seen: w.tally.recordResponse})
 }
 
-// readStock updates what the fans see.
+// readStock fetches the availability and publishes it to the fans.
 func (w *world) readStock(ctx context.Context, v *shop.Client) (shop.Availability, error) {
 	a, err := v.Availability(ctx, w.config.Event)
 	if err != nil {
@@ -70,11 +71,11 @@ func (w *world) eventPath(suffix string) string { return shop.EventPath(w.config
 
 func (w *world) roomPath(endpoint string) string { return "/.wr/v1/" + w.room + "/" + endpoint }
 
-// finish ends the sale for those who wait.
+// finish ends the rush for all waiting fans. It is idempotent.
 func (w *world) finish() { w.once.Do(func() { close(w.over) }) }
 
-// done ends a visit; again says that the fan would come once more.
-func (w *world) done(again bool) {
+// endVisit records the end of a visit; again is true if the fan may make another.
+func (w *world) endVisit(again bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.active--
@@ -83,10 +84,10 @@ func (w *world) done(again bool) {
 	}
 }
 
-// rest waits for a further visit to be worth it.
-func (w *world) rest(ctx context.Context) bool {
+// awaitNextVisit blocks until the fan should visit again. It returns false if the rush ends first.
+func (w *world) awaitNextVisit(ctx context.Context) bool {
 	select {
-	case <-w.more:
+	case <-w.nextVisit:
 		return true
 	case <-w.over:
 	case <-ctx.Done():
@@ -94,15 +95,14 @@ func (w *world) rest(ctx context.Context) bool {
 	return false
 }
 
-// crowd returns the numbers of people.
-func (w *world) crowd() (active, resting int) {
+// fanCounts returns the numbers of active and resting fans.
+func (w *world) fanCounts() (active, resting int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.active, w.resting
 }
 
-// watch looks at the sale once a second: it ends it when everything is sold, and lets people come again while there is
-// something left and nobody stands in line.
+// watch polls the frontier and the availability once a second, records them, and calls scheduleVisits.
 func (w *world) watch(ctx context.Context, v *shop.Client, frontiers func(shop.Frontier)) {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
@@ -122,31 +122,31 @@ func (w *world) watch(ctx context.Context, v *shop.Client, frontiers func(shop.F
 		}
 		a, err := w.readStock(ctx, v)
 		if err != nil {
-			if active, _ := w.crowd(); active == 0 {
-				w.finish() // nobody is left who could mend it
+			if active, _ := w.fanCounts(); active == 0 {
+				w.finish() // no fan is active, and no visit can be scheduled
 			}
 			continue
 		}
-		w.tally.stock(time.Now(), a)
-		w.decide(a)
+		w.tally.recordStock(time.Now(), a)
+		w.scheduleVisits(a)
 	}
 }
 
-// seatsPerVisit is how many tickets a further visit is expected to take; fewer than the mean, so that not everybody
-// comes at once.
+// seatsPerVisit is the assumed number of tickets per repeat visit. It determines how many fans return at once.
 const seatsPerVisit = 3
 
-// idleMax is how many seconds held seats may keep everybody waiting who would come again.
+// idleMax is the number of seconds that resting fans wait for held seats to be released before the rush ends.
 const idleMax = 30
 
-// decide ends the sale, or lets some people come again.
-func (w *world) decide(a shop.Availability) {
+// scheduleVisits ends the rush if no more tickets can be sold. Otherwise, if the queue is empty, it starts enough
+// repeat visits to buy the free tickets.
+func (w *world) scheduleVisits(a shop.Availability) {
 	if !a.Stale && a.Capacity > 0 && a.Sold == a.Capacity {
 		w.finish()
 		return
 	}
 	waiting := w.tally.progress(time.Now()).Waiting
-	active, resting := w.crowd()
+	active, resting := w.fanCounts()
 	if active == 0 && a.Free == 0 {
 		w.idle++
 	} else {
@@ -161,28 +161,27 @@ func (w *world) decide(a shop.Availability) {
 	}
 	for range min(resting, (a.Free+seatsPerVisit-1)/seatsPerVisit-active) {
 		select {
-		case w.more <- struct{}{}:
+		case w.nextVisit <- struct{}{}:
 			w.mu.Lock()
 			w.active++
 			w.resting--
 			w.mu.Unlock()
-		default: // whoever rested has just gone
+		default: // no resting fan is ready to receive
 			return
 		}
 	}
 }
 
 const (
-	// hotSegments and hotRun bound what people fight for: the first seats of the best segments, one segment after the
-	// other.
+	// Competing fans request the first hotRun seats of the best hotSegments segments, one segment at a time.
 	hotSegments = 24
 	hotRun      = 24
-	// fightsPerSegment is how many people fight for the seats of one segment before the next one becomes the rage.
-	fightsPerSegment = 40
+	// requestsPerHotSegment is the number of requests for one hot segment before the fans move to the next.
+	requestsPerHotSegment = 40
 )
 
-// learn keeps the labels of the map.
-func (w *world) learn(m shop.SeatMap) {
+// indexSeats stores the seat IDs of each segment.
+func (w *world) indexSeats(m shop.SeatMap) {
 	w.labels = map[int][]string{}
 	for _, s := range m.Segments {
 		for _, seat := range s.Seats {
@@ -191,15 +190,15 @@ func (w *world) learn(m shop.SeatMap) {
 	}
 }
 
-// pick chooses up to n free seats of one segment, any segment, side by side where it can.
-func (w *world) pick(free map[int][]int, n int, dice *rand.Rand) (seats []string) {
+// pickSeats returns up to n free seats of a random segment, adjacent if possible.
+func (w *world) pickSeats(free map[int][]int, n int, rng *rand.Rand) (seats []string) {
 	segments := slices.Sorted(maps.Keys(free))
 	if len(segments) == 0 {
 		return nil
 	}
-	segment := segments[dice.IntN(len(segments))]
+	segment := segments[rng.IntN(len(segments))]
 	list := free[segment]
-	start := dice.IntN(max(1, len(list)-n+1))
+	start := rng.IntN(max(1, len(list)-n+1))
 	for _, i := range list[start:min(start+n, len(list))] {
 		if labels := w.labels[segment]; i < len(labels) {
 			seats = append(seats, labels[i])
@@ -208,8 +207,8 @@ func (w *world) pick(free map[int][]int, n int, dice *rand.Rand) (seats []string
 	return seats
 }
 
-// heat picks the seats that people will fight for: the first ones of the segments with the best category.
-func (w *world) heat(m shop.SeatMap) {
+// selectHotSeats selects the seats that fans compete for: the first seats of the segments in the best categories.
+func (w *world) selectHotSeats(m shop.SeatMap) {
 	for category := 0; len(w.hot) < hotSegments && category < 8; category++ {
 		for _, s := range m.Segments {
 			if len(s.Seats) == 0 || s.Seats[0].C != category || len(w.hot) == hotSegments {
@@ -224,16 +223,16 @@ func (w *world) heat(m shop.SeatMap) {
 	}
 }
 
-// hotSeats are n neighbouring seats of those that are fought for.
-func (w *world) hotSeats(dice *rand.Rand, n int) []string {
+// hotSeats returns n adjacent seats of the current hot segment, or nil if it has too few.
+func (w *world) hotSeats(rng *rand.Rand, n int) []string {
 	if len(w.hot) == 0 {
 		return nil
 	}
-	run := w.hot[int(w.fights.Add(1)/fightsPerSegment)%len(w.hot)]
+	run := w.hot[int(w.hotRequests.Add(1)/requestsPerHotSegment)%len(w.hot)]
 	if len(run) < n {
 		return nil
 	}
-	// All groups begin at few places, so that they meet.
-	start := min(dice.IntN(4)*6, len(run)-n)
+	// Use only four start positions, so that requests collide.
+	start := min(rng.IntN(4)*6, len(run)-n)
 	return run[start : start+n]
 }
