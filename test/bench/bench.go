@@ -11,44 +11,45 @@ import (
 	"time"
 )
 
-// Options says what is run.
+// Options configures a benchmark run.
 type Options struct {
-	Stockd string // the program of the nodes
-	Before string // another version of it, which takes turns too; "": none
-	Only   string // the event of the one contest that is run; "": all
-	Caddy  string // the program of the edge, for Growth
-	Redis  string // the program of its server
-	Rounds int    // turns of each system
-	// Turn is the counted time of a turn, up to TurnMax. Many short turns even out a host whose speed changes.
+	Stockd string // path of stockd
+	Before string // path of another stockd version to compare with; optional
+	Only   string // run only this workload; empty means all
+	Caddy  string // path of the edge's binary, for Growth
+	Redis  string // path of redis-server
+	Rounds int    // number of trials per system
+	// Turn is the measured duration of one trial, at most TurnMax. Many short trials average out a noisy host.
 	Turn time.Duration
-	// Connections are the sizes of the closed loops. Rate is the holds a second of a last one with open arrivals.
+	// Connections lists the concurrency of each closed-loop load. Rate, if positive, adds an open-loop load with that many
+	// holds per second.
 	Connections []int
 	Rate        int
-	Out         io.Writer // gets what happens
+	Out         io.Writer // receives progress messages
 }
 
-var contests = []*contest{area, best, limited}
+var workloads = []*workload{area, best, limited}
 
-// system is what takes turns.
+// system is a design under test.
 type system interface {
 	name() string
-	url(c *contest, n int) string
-	// refill makes all seats free again. The area lasts for a whole run.
+	url(c *workload, n int) string
+	// refill frees all seats. The area is large enough for a whole run.
 	refill(ctx context.Context) error
 	pids() []int
 	Stop() error
 }
 
-// rivalPool is how many connections the rows design has to Postgres: its best size on two cores.
-const rivalPool = 16
+// rowsPoolSize is the Postgres pool size of the row-per-seat design, its optimum on two cores.
+const rowsPoolSize = 16
 
-// Run lets all systems take turns and writes a table for each contest.
+// Run benchmarks all systems in interleaved trials and writes a table for each workload and load.
 func Run(ctx context.Context, o Options, out io.Writer) (err error) {
-	if o.Only != "" && !slices.ContainsFunc(contests, func(c *contest) bool { return c.event == o.Only }) {
-		return fmt.Errorf("there is no contest %q; there are area, seats and limited", o.Only)
+	if o.Only != "" && !slices.ContainsFunc(workloads, func(c *workload) bool { return c.event == o.Only }) {
+		return fmt.Errorf("unknown workload %q; want area, seats or limited", o.Only)
 	}
 	if o.Rounds < 1 || o.Turn <= 0 || o.Turn > TurnMax {
-		return fmt.Errorf("%d turns of %v: want at least one, of up to %v", o.Rounds, o.Turn, TurnMax)
+		return fmt.Errorf("%d trials of %v: want at least one trial, of at most %v", o.Rounds, o.Turn, TurnMax)
 	}
 	var all []system
 	defer func() {
@@ -57,19 +58,19 @@ func Run(ctx context.Context, o Options, out io.Writer) (err error) {
 		}
 	}()
 	starts := []func() (system, error){
-		func() (system, error) { return startOurs(ctx, o, o.Stockd, oneName, 1, 21100) },
-		func() (system, error) { return startOurs(ctx, o, o.Stockd, "ticketrush, 3 nodes", 3, 21200) },
+		func() (system, error) { return startCluster(ctx, o, o.Stockd, oneName, 1, 21100) },
+		func() (system, error) { return startCluster(ctx, o, o.Stockd, "ticketrush, 3 nodes", 3, 21200) },
 		func() (system, error) {
-			return startRival(ctx, redisName, Peer{Design: "redis", Listen: "127.0.0.1:21301", Connections: 4}, o.Redis)
+			return startPeer(ctx, redisName, Peer{Design: "redis", Listen: "127.0.0.1:21301", Connections: 4}, o.Redis)
 		},
 		func() (system, error) {
-			return startRival(ctx, rowsName, Peer{Design: "rows", Listen: "127.0.0.1:21302", Connections: rivalPool}, "")
+			return startPeer(ctx, rowsName, Peer{Design: "rows", Listen: "127.0.0.1:21302", Connections: rowsPoolSize}, "")
 		},
 	}
 	if o.Before != "" {
 		starts = append(starts,
-			func() (system, error) { return startOurs(ctx, o, o.Before, "before, 1 node", 1, 21400) },
-			func() (system, error) { return startOurs(ctx, o, o.Before, "before, 3 nodes", 3, 21500) })
+			func() (system, error) { return startCluster(ctx, o, o.Before, "before, 1 node", 1, 21400) },
+			func() (system, error) { return startCluster(ctx, o, o.Before, "before, 3 nodes", 3, 21500) })
 	}
 	for _, start := range starts {
 		s, err := start()
@@ -80,17 +81,17 @@ func Run(ctx context.Context, o Options, out io.Writer) (err error) {
 	}
 	var loads []load
 	for _, n := range o.Connections {
-		loads = append(loads, load{connections: n, turn: o.Turn})
+		loads = append(loads, load{connections: n, duration: o.Turn})
 	}
 	if o.Rate > 0 {
-		loads = append(loads, load{connections: 64, rate: o.Rate, turn: o.Turn})
+		loads = append(loads, load{connections: 64, rate: o.Rate, duration: o.Turn})
 	}
-	for _, c := range contests {
+	for _, c := range workloads {
 		if o.Only != "" && o.Only != c.event {
 			continue
 		}
 		for _, l := range loads {
-			if err := compete(ctx, o, out, all, c, l); err != nil {
+			if err := compareSystems(ctx, o, out, all, c, l); err != nil {
 				return err
 			}
 		}
@@ -104,30 +105,30 @@ const (
 	rowsName  = "Go + Postgres rows"
 )
 
-// compete gives each system a turn in each round, in another order each time.
-func compete(ctx context.Context, o Options, out io.Writer, all []system, c *contest, l load) error {
+// compareSystems runs one trial per system in each round, rotating the order, and writes the table of results.
+func compareSystems(ctx context.Context, o Options, out io.Writer, all []system, c *workload, l load) error {
 	l.client = &http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{
 		MaxIdleConnsPerHost: l.connections, MaxConnsPerHost: l.connections, DisableCompression: true,
 	}}
 	defer l.client.CloseIdleConnections()
-	runs := map[string][]run{}
-	if c.ours {
+	runs := map[string][]trial{}
+	if c.clusterOnly {
 		all = slices.DeleteFunc(slices.Clone(all), func(s system) bool { _, ours := s.(*cluster); return !ours })
 	}
 	for round := range o.Rounds {
-		if c == best && round%int(TurnMax/l.turn) == 0 {
+		if c == best && round%int(TurnMax/l.duration) == 0 {
 			if err := refill(ctx, all); err != nil {
 				return err
 			}
 		}
 		for i := range all {
 			s := all[(i+round)%len(all)]
-			r, err := turn(ctx, s, c, l)
+			r, err := runTrial(ctx, s, c, l)
 			if err != nil {
 				return err
 			}
-			if r.refused > 0 {
-				fmt.Fprintf(o.Out, "· %s refused %d holds of %s: %s\n", s.name(), r.refused, c.name, r.last)
+			if r.rejected > 0 {
+				fmt.Fprintf(o.Out, "· %s rejected %d holds of %s: %s\n", s.name(), r.rejected, c.name, r.lastError)
 			}
 			runs[s.name()] = append(runs[s.name()], r)
 		}
@@ -139,53 +140,53 @@ func compete(ctx context.Context, o Options, out io.Writer, all []system, c *con
 	fmt.Fprintf(out, "\n%s, %s\n%-30s %9s %15s %8s %8s %9s %17s %17s %17s %17s %17s %8s\n", c.name, what,
 		"", "holds/s", "(spread)", "p50", "p99", "cpu s/k", "over Redis", "over rows", "over 1 node", "p99 over Redis",
 		"cpu over Redis", "in vain")
-	p99 := func(r run) float64 { return r.p99.Seconds() }
-	cpu := func(r run) float64 { return r.cpu }
-	rate := func(r run) float64 { return r.rate }
+	p99 := func(r trial) float64 { return r.p99.Seconds() }
+	cpu := func(r trial) float64 { return r.cpu }
+	rate := func(r trial) float64 { return r.rate }
 	for _, s := range all {
 		mine := runs[s.name()]
-		least, most := slices.MinFunc(mine, byRate), slices.MaxFunc(mine, byRate)
+		slowest, fastest := slices.MinFunc(mine, byRate), slices.MaxFunc(mine, byRate)
 		fmt.Fprintf(out, "%-30s %9.0f %15s %8s %8s %9.3f %17s %17s %17s %17s %17s %8.2f\n", s.name(), median(mine, rate),
-			fmt.Sprintf("%.0f-%.0f", least.rate, most.rate),
-			short(median(mine, func(r run) time.Duration { return r.p50 })),
-			short(median(mine, func(r run) time.Duration { return r.p99 })), median(mine, cpu),
+			fmt.Sprintf("%.0f-%.0f", slowest.rate, fastest.rate),
+			formatLatency(median(mine, func(r trial) time.Duration { return r.p50 })),
+			formatLatency(median(mine, func(r trial) time.Duration { return r.p99 })), median(mine, cpu),
 			ratio(mine, runs[redisName], rate), ratio(mine, runs[rowsName], rate), ratio(mine, runs[oneName], rate),
 			ratio(mine, runs[redisName], p99), ratio(mine, runs[redisName], cpu),
-			median(mine, func(r run) float64 { return r.inVain }))
+			median(mine, func(r trial) float64 { return r.wasted }))
 	}
 	return nil
 }
 
-// loadsWithin is how long all nodes take to learn of an event and to load it.
-const loadsWithin = 2 * time.Second
+// eventLoadDelay is the time that all nodes need to discover and load a new event.
+const eventLoadDelay = 2 * time.Second
 
-// refill gives each system a fresh hall.
+// refill frees the seats of every system and waits for the nodes to load them.
 func refill(ctx context.Context, all []system) error {
 	for _, s := range all {
 		if err := s.refill(ctx); err != nil {
 			return fmt.Errorf("free the seats of %s: %w", s.name(), err)
 		}
 	}
-	sleepUntil(ctx, time.Now().Add(loadsWithin))
+	sleepUntil(ctx, time.Now().Add(eventLoadDelay))
 	return nil
 }
 
-// turn drives one system once. Ours count how often they ask a segment in vain.
-func turn(ctx context.Context, s system, c *contest, l load) (run, error) {
+// runTrial runs one trial. For ticketrush it also measures the rejected segment commands per hold.
+func runTrial(ctx context.Context, s system, c *workload, l load) (trial, error) {
 	ours, ok := s.(*cluster)
 	if !ok {
-		return drive(ctx, s, c, l)
+		return generateLoad(ctx, s, c, l)
 	}
-	appliedBefore, refusedBefore, errBefore := ours.asked(ctx)
-	r, err := drive(ctx, s, c, l)
-	applied, refused, errAfter := ours.asked(ctx)
-	r.inVain = (refused - refusedBefore) / max(applied-appliedBefore, 1)
+	appliedBefore, refusedBefore, errBefore := ours.commandCounts(ctx)
+	r, err := generateLoad(ctx, s, c, l)
+	applied, refused, errAfter := ours.commandCounts(ctx)
+	r.wasted = (refused - refusedBefore) / max(applied-appliedBefore, 1)
 	return r, errors.Join(errBefore, err, errAfter)
 }
 
-func byRate(a, b run) int { return cmp.Compare(a.rate, b.rate) }
+func byRate(a, b trial) int { return cmp.Compare(a.rate, b.rate) }
 
-func median[T cmp.Ordered](runs []run, of func(run) T) T {
+func median[T cmp.Ordered](runs []trial, of func(trial) T) T {
 	var all []T
 	for _, r := range runs {
 		all = append(all, of(r))
@@ -194,9 +195,9 @@ func median[T cmp.Ordered](runs []run, of func(run) T) T {
 	return all[len(all)/2]
 }
 
-// ratio is the median of the ratios within each round, and their spread. A round in which either side stalled has none,
-// nor one in which a process that ended took its time with it.
-func ratio(mine, theirs []run, of func(run) float64) string {
+// ratio formats the median and range of the per-round ratios of two systems. It skips rounds in which either system
+// stalled or has no positive value, as when a process exited with uncounted CPU time.
+func ratio(mine, theirs []trial, of func(trial) float64) string {
 	var all []float64
 	for i := range theirs {
 		if mine[i].rate > 0 && theirs[i].rate > 0 && of(mine[i]) > 0 && of(theirs[i]) > 0 {
@@ -210,4 +211,4 @@ func ratio(mine, theirs []run, of func(run) float64) string {
 	return fmt.Sprintf("%.2f (%.2f-%.2f)", all[len(all)/2], all[0], all[len(all)-1])
 }
 
-func short(d time.Duration) string { return d.Round(100 * time.Microsecond).String() }
+func formatLatency(d time.Duration) string { return d.Round(100 * time.Microsecond).String() }

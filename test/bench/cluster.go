@@ -17,27 +17,27 @@ import (
 	"ticketrush/stockd/demo"
 )
 
-// cluster is ticketrush, with its own Postgres, as the demo starts it.
+// cluster is a ticketrush deployment with its own Postgres, started by package demo.
 type cluster struct {
 	*demo.Demo
-	label  string
-	api    []string
-	ops    *shop.Client
-	charts map[*contest]string // ids
-	turn   int                 // of best seats: each has an event of its own
+	label      string
+	api        []string
+	ops        *shop.Client
+	charts     map[*workload]string // chart IDs
+	generation int                  // numbers the seated event; each refill creates a new one
 }
 
-func startOurs(ctx context.Context, o Options, program, label string, nodes, port int) (*cluster, error) {
-	c := &cluster{label: label, charts: map[*contest]string{}}
-	wish := demo.Ports{Site: port}
+func startCluster(ctx context.Context, o Options, program, label string, nodes, port int) (*cluster, error) {
+	c := &cluster{label: label, charts: map[*workload]string{}}
+	ports := demo.Ports{Site: port}
 	for i := range nodes {
-		wish.API = append(wish.API, port+10+i)
-		wish.Gossip = append(wish.Gossip, port+20+i)
-		wish.Internal = append(wish.Internal, port+30+i)
+		ports.API = append(ports.API, port+10+i)
+		ports.Gossip = append(ports.Gossip, port+20+i)
+		ports.Internal = append(ports.Internal, port+30+i)
 	}
 	var err error
 	c.Demo, err = demo.Start(ctx, demo.Options{
-		Executable: program, NoEdge: true, Nodes: nodes, Ports: wish, Out: o.Out, Event: area.event,
+		Executable: program, NoEdge: true, Nodes: nodes, Ports: ports, Out: o.Out, Event: area.event,
 		Migrate: func(ctx context.Context, dsn string) error { // each version is measured with its own SQL
 			migrate := exec.CommandContext(ctx, program, "migrate")
 			migrate.Env = append(os.Environ(), "STOCKD_POSTGRES="+dsn)
@@ -46,7 +46,7 @@ func startOurs(ctx context.Context, o Options, program, label string, nodes, por
 			}
 			return nil
 		},
-		Setup: func(ctx context.Context, p demo.Place) error {
+		Setup: func(ctx context.Context, p demo.SetupTarget) error {
 			c.ops = shop.New(shop.Options{URL: p.API, Key: p.APIKey})
 			return errors.Join(c.putOnSale(ctx, area), c.putOnSale(ctx, limited))
 		},
@@ -58,12 +58,12 @@ func startOurs(ctx context.Context, o Options, program, label string, nodes, por
 	return c, nil
 }
 
-// putOnSale opens the event of a contest, without a waiting room.
-func (c *cluster) putOnSale(ctx context.Context, k *contest) error {
+// putOnSale creates and opens a workload's event, without a waiting room.
+func (c *cluster) putOnSale(ctx context.Context, k *workload) error {
 	if c.charts[k] == "" {
-		chart, err := c.ops.ImportChart(ctx, k.hall(), url.Values{"format": {"csv"}, "name": {k.event}})
+		chart, err := c.ops.ImportChart(ctx, k.chartCSV(), url.Values{"format": {"csv"}, "name": {k.event}})
 		if err != nil {
-			return fmt.Errorf("import the hall of %s: %w", k.event, err)
+			return fmt.Errorf("import the chart of %s: %w", k.event, err)
 		}
 		c.charts[k] = chart.ID
 	}
@@ -80,28 +80,28 @@ func (c *cluster) putOnSale(ctx context.Context, k *contest) error {
 }
 
 func (c *cluster) refill(ctx context.Context) error {
-	c.turn++
+	c.generation++
 	return c.putOnSale(ctx, best)
 }
 
-func (c *cluster) slug(k *contest) string {
+func (c *cluster) slug(k *workload) string {
 	if k == best {
-		return fmt.Sprint(k.event, "-", c.turn)
+		return fmt.Sprint(k.event, "-", c.generation)
 	}
 	return k.event
 }
 
 func (c *cluster) name() string { return c.label }
 
-func (c *cluster) url(k *contest, n int) string {
+func (c *cluster) url(k *workload, n int) string {
 	return c.api[n%len(c.api)] + "/v1/events/" + c.slug(k) + "/holds"
 }
 
-// commands finds in the metrics how many commands ended in which way.
+// commands matches the metric that counts segment commands by result.
 var commands = regexp.MustCompile(`(?m)^stockd_command_seconds_count\{result="(\w+)"\} (\S+)$`)
 
-// asked returns how many commands the nodes' segments have applied so far, and how many they have refused.
-func (c *cluster) asked(ctx context.Context) (applied, refused float64, err error) {
+// commandCounts returns the numbers of applied and rejected segment commands, summed over all nodes.
+func (c *cluster) commandCounts(ctx context.Context) (applied, refused float64, err error) {
 	sums := map[string]float64{}
 	for _, api := range c.api {
 		text, err := fetch(ctx, api+"/metrics")
@@ -109,7 +109,7 @@ func (c *cluster) asked(ctx context.Context) (applied, refused float64, err erro
 			return 0, 0, err
 		}
 		for _, found := range commands.FindAllStringSubmatch(string(text), -1) {
-			n, _ := strconv.ParseFloat(found[2], 64) // the format has nothing else
+			n, _ := strconv.ParseFloat(found[2], 64) // metric values are always numbers
 			sums[found[1]] += n
 		}
 	}
@@ -121,12 +121,12 @@ func fetch(ctx context.Context, address string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	answer, err := http.DefaultClient.Do(r)
+	resp, err := http.DefaultClient.Do(r)
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = answer.Body.Close() }()
-	return io.ReadAll(answer.Body)
+	defer func() { _ = resp.Body.Close() }()
+	return io.ReadAll(resp.Body)
 }
 
 func (c *cluster) pids() []int { return c.Processes() }

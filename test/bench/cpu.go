@@ -9,27 +9,27 @@ import (
 	"time"
 )
 
-// tick is the unit of /proc/PID/stat on Linux.
+// tick is the unit of CPU time in /proc/PID/stat.
 const tick = 10 * time.Millisecond
 
-// processorTime is what these processes and their descendants have used, those that have ended included; 0 where there
-// is no /proc.
+// processorTime returns the CPU time used by the processes and their descendants, including exited ones. It returns 0
+// if there is no /proc.
 func processorTime(pids []int) (sum time.Duration) {
 	files, _ := filepath.Glob("/proc/[0-9]*/stat") // the only error is a bad pattern
 	parents, times := map[int]int{}, map[int]time.Duration{}
 	for _, file := range files {
 		text, err := os.ReadFile(file)
 		if err != nil {
-			continue // it has ended
+			continue // the process has exited
 		}
 		pid, _ := strconv.Atoi(filepath.Base(filepath.Dir(file)))
-		_, rest, _ := strings.Cut(string(text), ") ") // the name may have blanks in it
+		_, rest, _ := strings.Cut(string(text), ") ") // the command name may contain spaces
 		fields := strings.Fields(rest)
 		if len(fields) < 15 {
 			continue
 		}
 		parents[pid], _ = strconv.Atoi(fields[1])
-		for _, field := range fields[11:15] { // of its own and of children that it waited for, in user and system mode
+		for _, field := range fields[11:15] { // utime, stime, cutime and cstime
 			n, _ := strconv.ParseInt(field, 10, 64)
 			times[pid] += time.Duration(n) * tick
 		}

@@ -1,7 +1,7 @@
-// Package bench compares durable holds with two designs that teams build by themselves: Go and Redis in front of
-// Postgres, and Go with a row in Postgres for each seat. All run on this machine at the same time and take turns under
-// the same load client.
+// Package bench compares ticketrush's durable holds with two common designs, the peers: Redis in front of Postgres, and
+// Postgres with one row per seat. All systems run on the local machine, and one load generator tests them in
+// interleaved trials.
 //
-// The peers do less: they have no journal, no limits per buyer, no fencing, no fail-over, no expiry of holds, and they
-// do not check what clients send. The Redis design takes the lowest free seats of a section, not neighbours.
+// The peers do less work. They have no journal, per-buyer limits, fencing, failover, hold expiry or input validation.
+// The Redis design takes the lowest free seats of a section, which need not be adjacent.
 package bench

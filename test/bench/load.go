@@ -15,36 +15,36 @@ import (
 	"github.com/google/uuid"
 )
 
-// run is what one system did in one turn.
-type run struct {
-	rate     float64 // holds a second
-	p50, p99 time.Duration
-	cpu      float64 // seconds of server and database for 1,000 holds
-	inVain   float64 // refusals of segments for each hold
-	refused  int64
-	last     string // what a refusal said
+// trial holds the results of one system in one round.
+type trial struct {
+	rate      float64 // holds per second
+	p50, p99  time.Duration
+	cpu       float64 // CPU seconds of server and database per 1,000 holds
+	wasted    float64 // rejected segment commands per hold
+	rejected  int64
+	lastError string // the last rejection or error
 }
 
-// load is how a turn is driven: by connections that each wait for their answer, or at a fixed rate.
+// load describes the traffic of a trial: a closed loop over some connections, or a fixed request rate.
 type load struct {
 	connections int
-	rate        int // holds a second; 0: as many as the connections get
-	turn        time.Duration
-	client      *http.Client // keeps its connections from turn to turn
+	rate        int // holds per second; 0 means closed loop
+	duration    time.Duration
+	client      *http.Client // reuses its connections across trials
 }
 
-// TurnMax is how long the seats of a hall last, with the warm-up.
+// TurnMax is the longest trial that does not run out of seats, allowing for the warm-up.
 const TurnMax = 2500 * time.Millisecond
 
-// drive sends holds for one turn, and counts those that are answered within it. Latencies at a fixed rate count from
-// when a hold was due.
-func drive(whole context.Context, s system, c *contest, l load) (r run, err error) {
-	warmUp := l.turn * 3 / 10
-	ctx, cancel := context.WithTimeout(whole, warmUp+l.turn)
+// generateLoad sends holds for one trial and measures those that complete after the warm-up. At a fixed rate, latency
+// starts at a request's scheduled time, to avoid coordinated omission.
+func generateLoad(parent context.Context, s system, c *workload, l load) (r trial, err error) {
+	warmUp := l.duration * 3 / 10
+	ctx, cancel := context.WithTimeout(parent, warmUp+l.duration)
 	defer cancel()
 	begin := time.Now()
 	counted := begin.Add(warmUp)
-	var lock sync.Mutex // guards all and r.last
+	var lock sync.Mutex // guards all and r.lastError
 	var all []time.Duration
 	var refused, next atomic.Int64
 	var workers sync.WaitGroup
@@ -60,13 +60,14 @@ func drive(whole context.Context, s system, c *contest, l load) (r run, err erro
 						break
 					}
 				}
-				text, err := hold(whole, l.client, s.url(c, int(n)), c.body(begin.UnixMicro()+n)) // a buyer of this turn's
+				// a buyer number unique to this trial
+				text, err := sendHold(parent, l.client, s.url(c, int(n)), c.body(begin.UnixMicro()+n))
 				switch {
 				case ctx.Err() != nil:
 				case err != nil || text != "":
 					refused.Add(1)
 					lock.Lock()
-					r.last = fmt.Sprint(text, err)
+					r.lastError = fmt.Sprint(text, err)
 					lock.Unlock()
 				case time.Now().After(counted):
 					mine = append(mine, time.Since(due))
@@ -79,39 +80,39 @@ func drive(whole context.Context, s system, c *contest, l load) (r run, err erro
 	}
 	sleepUntil(ctx, counted)
 	before := processorTime(s.pids())
-	sleepUntil(ctx, begin.Add(warmUp+l.turn))
+	sleepUntil(ctx, begin.Add(warmUp+l.duration))
 	spent := processorTime(s.pids()) - before
 	workers.Wait()
-	r.refused = refused.Load()
+	r.rejected = refused.Load()
 	if len(all) == 0 {
-		if r.refused == 0 && whole.Err() == nil { // it has stalled for the whole turn
+		if r.rejected == 0 && parent.Err() == nil { // the system stalled for the whole trial
 			return r, nil
 		}
-		return r, fmt.Errorf("%s held nothing: %s", s.name(), r.last)
+		return r, fmt.Errorf("%s completed no hold: %s", s.name(), r.lastError)
 	}
 	slices.Sort(all)
-	r.rate = float64(len(all)) / l.turn.Seconds()
+	r.rate = float64(len(all)) / l.duration.Seconds()
 	r.p50, r.p99 = all[len(all)/2], all[len(all)*99/100]
 	r.cpu = spent.Seconds() * 1000 / float64(len(all))
 	return r, nil
 }
 
-// hold sends one and returns what a refusal says.
-func hold(ctx context.Context, client *http.Client, url, body string) (refusal string, err error) {
+// sendHold sends one hold request. If it is rejected, sendHold returns the response's status and body.
+func sendHold(ctx context.Context, client *http.Client, url, body string) (rejection string, err error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader([]byte(body)))
 	if err != nil {
 		return "", err
 	}
 	r.Header.Set("Content-Type", "application/json")
 	r.Header.Set("Idempotency-Key", uuid.NewString())
-	answer, err := client.Do(r)
+	resp, err := client.Do(r)
 	if err != nil {
 		return "", err
 	}
-	defer func() { _ = answer.Body.Close() }()
-	text, err := io.ReadAll(answer.Body)
-	if err == nil && answer.StatusCode != http.StatusCreated {
-		return strconv.Itoa(answer.StatusCode) + " " + string(text), nil
+	defer func() { _ = resp.Body.Close() }()
+	text, err := io.ReadAll(resp.Body)
+	if err == nil && resp.StatusCode != http.StatusCreated {
+		return strconv.Itoa(resp.StatusCode) + " " + string(text), nil
 	}
 	return "", err
 }

@@ -19,21 +19,22 @@ import (
 	"ticketrush/ledger/pgdev"
 )
 
-// keeper is a peer's way to keep holds. It returns the ids of what it has taken, none when nothing is free.
-type keeper interface {
+// holdStore is a peer's storage for holds. Its hold method returns the IDs of the seats taken, or none if too few are
+// free.
+type holdStore interface {
 	hold(ctx context.Context, kind, key string, id uuid.UUID, quantity int, until time.Time) (seats []string, err error)
 }
 
-// Peer says what a process of this program serves.
+// Peer configures the server of a design that ticketrush is compared with.
 type Peer struct {
-	Design      string // redis or rows
+	Design      string // "redis" or "rows"
 	Listen      string
-	Redis       string // its socket
-	Postgres    string // the connection string
-	Connections int    // to Postgres
+	Redis       string // path of the Redis socket
+	Postgres    string // connection string
+	Connections int    // size of the Postgres pool
 }
 
-// Serve is the peer's program: HTTP in front of its keeper. It ends with its parent's pipe.
+// Serve runs a peer's HTTP server until ctx is done.
 func Serve(ctx context.Context, p Peer) error {
 	db, err := sql.Open("postgres", p.Postgres)
 	if err != nil {
@@ -41,7 +42,7 @@ func Serve(ctx context.Context, p Peer) error {
 	}
 	db.SetMaxOpenConns(p.Connections)
 	db.SetMaxIdleConns(p.Connections)
-	var k keeper = &rows{db}
+	var k holdStore = &rowStore{db}
 	if p.Design == "redis" {
 		if k, err = newRedis(ctx, p.Redis, db); err != nil {
 			return err
@@ -58,9 +59,9 @@ func Serve(ctx context.Context, p Peer) error {
 	return nil
 }
 
-type peer struct{ keeper }
+type peer struct{ holdStore }
 
-type peerAnswer struct {
+type peerResponse struct {
 	ID      uuid.UUID `json:"id"`
 	Seats   []string  `json:"seats"`
 	Expires time.Time `json:"expires_at"`
@@ -79,7 +80,7 @@ func (p *peer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if len(in.Items) > 0 {
 		quantity = in.Items[0].Quantity
 	}
-	out := peerAnswer{ID: uuid.New(), Expires: time.Now().Add(10 * time.Minute).UTC()}
+	out := peerResponse{ID: uuid.New(), Expires: time.Now().Add(10 * time.Minute).UTC()}
 	var err error
 	out.Seats, err = p.hold(r.Context(), r.URL.Path[1:], r.Header.Get("Idempotency-Key"), out.ID, quantity, out.Expires)
 	switch {
@@ -94,19 +95,19 @@ func (p *peer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// rival is a peer that runs as processes of its own.
-type rival struct {
+// peerSystem manages the processes of a peer.
+type peerSystem struct {
 	label    string
 	listen   string
-	redis    string // its socket; "": the seats are rows
+	redis    string // path of the Redis socket; empty for the row-per-seat design
 	postgres *pgdev.Server
 	children []*exec.Cmd
 }
 
-func (r *rival) name() string                 { return r.label }
-func (r *rival) url(c *contest, _ int) string { return "http://" + r.listen + "/" + c.kind }
+func (r *peerSystem) name() string                  { return r.label }
+func (r *peerSystem) url(c *workload, _ int) string { return "http://" + r.listen + "/" + c.kind }
 
-func (r *rival) pids() []int {
+func (r *peerSystem) pids() []int {
 	pids := []int{r.postgres.Pid()}
 	for _, c := range r.children {
 		pids = append(pids, c.Process.Pid)
@@ -114,7 +115,7 @@ func (r *rival) pids() []int {
 	return pids
 }
 
-func (r *rival) refill(ctx context.Context) error {
+func (r *peerSystem) refill(ctx context.Context) error {
 	if r.redis != "" {
 		return fillRedis(ctx, r.redis)
 	}
@@ -123,8 +124,8 @@ func (r *rival) refill(ctx context.Context) error {
 		r.postgres.Exec(ctx, "postgres", "VACUUM seats"))
 }
 
-func startRival(ctx context.Context, label string, p Peer, redisServer string) (r *rival, err error) {
-	r = &rival{label: label, listen: p.Listen}
+func startPeer(ctx context.Context, label string, p Peer, redisServer string) (r *peerSystem, err error) {
+	r = &peerSystem{label: label, listen: p.Listen}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, r.Stop())
@@ -134,8 +135,8 @@ func startRival(ctx context.Context, label string, p Peer, redisServer string) (
 		return r, err
 	}
 	p.Postgres = r.postgres.DSN("postgres")
-	if err := r.postgres.Exec(ctx, "postgres", fmt.Sprintf(peerSchema, areaPlaces, sections,
-		rowsOf*seatsOfARow)); err != nil {
+	if err := r.postgres.Exec(ctx, "postgres", fmt.Sprintf(peerSchema, areaCapacity, sections,
+		rowsPerSection*seatsPerRow)); err != nil {
 		return r, err
 	}
 	if p.Design == "redis" {
@@ -153,7 +154,7 @@ func startRival(ctx context.Context, label string, p Peer, redisServer string) (
 	return r, errors.Join(err, awaitPort(ctx, p.Listen))
 }
 
-func (r *rival) run(ctx context.Context, program string, arguments ...string) error {
+func (r *peerSystem) run(ctx context.Context, program string, arguments ...string) error {
 	c := exec.CommandContext(ctx, program, arguments...)
 	c.Stderr = os.Stderr
 	c.Cancel = func() error { return c.Process.Signal(os.Interrupt) }
@@ -165,7 +166,7 @@ func (r *rival) run(ctx context.Context, program string, arguments ...string) er
 	return nil
 }
 
-// awaitPort waits until somebody listens.
+// awaitPort waits until the address accepts TCP connections.
 func awaitPort(ctx context.Context, address string) error {
 	for ctx.Err() == nil {
 		if c, err := new(net.Dialer).DialContext(ctx, "tcp", address); err == nil {
@@ -176,11 +177,11 @@ func awaitPort(ctx context.Context, address string) error {
 	return ctx.Err()
 }
 
-// Stop ends the peer's processes.
-func (r *rival) Stop() (err error) {
+// Stop terminates the peer's processes.
+func (r *peerSystem) Stop() (err error) {
 	for _, c := range r.children {
 		_ = c.Process.Signal(os.Interrupt)
-		_ = c.Wait() // it was asked to end
+		_ = c.Wait() // an interrupted process exits with an error
 	}
 	if r.postgres != nil {
 		err = r.postgres.Stop()

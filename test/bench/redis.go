@@ -16,8 +16,8 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// redisHold takes places in one script: a counter for the area, sorted sets for sections and their free seats. The
-// outbox is what is copied to Postgres.
+// redisHold is the Lua script that makes a hold atomically. It uses a counter for the area, and sorted sets for
+// sections and their free seats. It appends the hold to an outbox for Postgres.
 var redisHold = redis.NewScript(`
 local id, key, n, kind = ARGV[1], ARGV[2], tonumber(ARGV[3]), ARGV[4]
 local known = redis.call('GET', 'key:' .. key)
@@ -40,8 +40,8 @@ redis.call('SET', 'hold:' .. id, hold)
 redis.call('RPUSH', 'outbox', hold)
 return hold`)
 
-// inRedis holds in Redis, which syncs its log before it answers, and copies to Postgres later.
-type inRedis struct {
+// redisStore stores holds in Redis, which fsyncs before it responds, and copies them to Postgres asynchronously.
+type redisStore struct {
 	client *redis.Client
 	db     *sql.DB
 }
@@ -53,10 +53,10 @@ type redisRow struct {
 	Until time.Time `json:"until"`
 }
 
-func newRedis(ctx context.Context, socket string, db *sql.DB) (*inRedis, error) {
-	r := &inRedis{redis.NewClient(&redis.Options{Network: "unix", Addr: socket, PoolSize: 256}), db}
-	go r.copy(ctx)
-	return r, r.client.Set(ctx, "area", areaPlaces, 0).Err()
+func newRedis(ctx context.Context, socket string, db *sql.DB) (*redisStore, error) {
+	r := &redisStore{redis.NewClient(&redis.Options{Network: "unix", Addr: socket, PoolSize: 256}), db}
+	go r.copyOutbox(ctx)
+	return r, r.client.Set(ctx, "area", areaCapacity, 0).Err()
 }
 
 // fillRedis makes all seats free.
@@ -64,7 +64,7 @@ func fillRedis(ctx context.Context, socket string) error {
 	client := redis.NewClient(&redis.Options{Network: "unix", Addr: socket})
 	_, err := client.Pipelined(ctx, func(p redis.Pipeliner) error {
 		for section := range sections {
-			seats := make([]redis.Z, rowsOf*seatsOfARow)
+			seats := make([]redis.Z, rowsPerSection*seatsPerRow)
 			for i := range seats {
 				seats[i] = redis.Z{Score: float64(i), Member: strconv.Itoa(i + 1)}
 			}
@@ -77,7 +77,7 @@ func fillRedis(ctx context.Context, socket string) error {
 	return errors.Join(err, client.Close())
 }
 
-func (r *inRedis) hold(
+func (r *redisStore) hold(
 	ctx context.Context, kind, key string, id uuid.UUID, quantity int, until time.Time,
 ) (seats []string, err error) {
 	text, err := redisHold.Run(ctx, r.client, nil, id.String(), key, quantity, kind, until.Format(time.RFC3339)).Text()
@@ -89,8 +89,8 @@ func (r *inRedis) hold(
 	return row.Seats, err
 }
 
-// copy writes the outbox to Postgres, a batch at a time.
-func (r *inRedis) copy(ctx context.Context) {
+// copyOutbox moves holds from the outbox to Postgres in batches until ctx is done.
+func (r *redisStore) copyOutbox(ctx context.Context) {
 	for ctx.Err() == nil {
 		texts, err := r.client.LPopCount(ctx, "outbox", 1000).Result()
 		if err != nil || len(texts) == 0 {
@@ -102,7 +102,7 @@ func (r *inRedis) copy(ctx context.Context) {
 		for i, text := range texts {
 			var row redisRow
 			if err := json.Unmarshal([]byte(text), &row); err != nil {
-				panic(err) // the script wrote it
+				panic(err) // redisHold writes only valid JSON
 			}
 			ids[i], keys[i], until[i] = row.ID.String(), row.Key, row.Until.Format(time.RFC3339)
 			seats[i] = "{" + strings.Join(row.Seats, ",") + "}"
@@ -110,13 +110,13 @@ func (r *inRedis) copy(ctx context.Context) {
 		if _, err := r.db.ExecContext(ctx, `INSERT INTO holds SELECT id, key, seats::text[], until
 			FROM unnest($1::uuid[], $2::text[], $3::text[], $4::timestamptz[]) AS h(id, key, seats, until)`,
 			pq.Array(ids), pq.Array(keys), pq.Array(seats), pq.Array(until)); err != nil && ctx.Err() == nil {
-			panic(err) // the bench would measure something else
+			panic(err) // without the copy, the results would be invalid
 		}
 	}
 }
 
-// startRedis runs a server on a socket, which syncs its log before each answer.
-func (r *rival) startRedis(ctx context.Context, program string) (socket string, err error) {
+// startRedis starts a Redis server on a Unix socket, with an fsync before every response.
+func (r *peerSystem) startRedis(ctx context.Context, program string) (socket string, err error) {
 	dir := filepath.Join(r.postgres.Dir(), "redis")
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return "", err

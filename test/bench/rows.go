@@ -10,7 +10,7 @@ import (
 	"github.com/lib/pq"
 )
 
-// peerSchema makes the peers' tables: a million places, and the seats of each section.
+// peerSchema creates the peers' tables, with one row per area unit (section 0) and per seat.
 const peerSchema = `
 CREATE TABLE seats (section int, id int, hold uuid, until timestamptz, PRIMARY KEY (section, id))
 	WITH (fillfactor = 80);
@@ -21,8 +21,8 @@ CREATE TABLE holds (id uuid PRIMARY KEY, key text NOT NULL UNIQUE, seats text[] 
 ANALYZE;
 CHECKPOINT`
 
-// rows has a row for each seat, and one statement for each hold.
-type rows struct{ db *sql.DB }
+// rowStore keeps one Postgres row per seat, and makes each hold with one SKIP LOCKED statement.
+type rowStore struct{ db *sql.DB }
 
 const holdRows = `
 WITH free AS (
@@ -32,7 +32,7 @@ WITH free AS (
 )
 INSERT INTO holds SELECT $3, $4, array_agg(id::text), $5 FROM taken HAVING count(*) = $2 RETURNING seats`
 
-func (r *rows) hold(
+func (r *rowStore) hold(
 	ctx context.Context, kind, key string, id uuid.UUID, quantity int, until time.Time,
 ) (seats []string, err error) {
 	section := 0
@@ -44,7 +44,7 @@ func (r *rows) hold(
 		if err == nil || err != sql.ErrNoRows || section == 0 {
 			break
 		}
-		section = 1 + section%sections // the next one, when this one is full
+		section = 1 + section%sections // this section is full; try the next
 	}
 	if err == sql.ErrNoRows {
 		err = nil

@@ -16,23 +16,23 @@ import (
 	"ticketrush/client/shop"
 )
 
-// The account farmers are ten clients with a hundred accounts each, one in five of them older than the sale. They join
-// the lobby with each account from ten browsers, at every edge. A hundred fans have one account and join once.
+// The account farmers are ten clients with 100 accounts each, of which one in five predates the sale. Each account
+// joins the lobby from ten browsers, across all edges. 100 fans join once, with one account each.
 //
-// The measure is how far the sealed list is from one place for each account that may join.
+// The metric is the difference between the draw's sealed list and one place per eligible account.
 var (
-	accountFarmer = accountsFrom("accounts", "over one for each account that is old enough",
+	accountFarmer = newAccountFarmer("accounts", "over one for each account that is old enough",
 		"since created_at 2026-01-01", 5)
-	accountBuyer = accountsFrom("accounts-new", "over one for each account, new ones too", "", 1)
+	accountBuyer = newAccountFarmer("accounts-new", "over one for each account, new ones too", "", 1)
 )
 
-// accountsFrom returns the farmers for a room that admits one in oneIn of their accounts.
-func accountsFrom(name, over, since string, oneIn int) adversary {
+// newAccountFarmer returns the account farming attack on a room that accepts one in oneIn of the farm's accounts.
+func newAccountFarmer(name, over, since string, oneIn int) adversary {
 	return adversary{
 		name: name, about: "places in a draw's sealed list, " + over,
-		bound: atMost(0), aside: true, options: "opens {opens}",
-		more: map[variant]string{filtered: accountsOption(since)},
-		run: func(ctx context.Context, s *scene) (float64, error) {
+		bound: atMost(0), parallel: true, options: "opens {opens}",
+		variantOptions: map[variant]string{filtered: accountsOption(since)},
+		run: func(ctx context.Context, s *scenario) (float64, error) {
 			const fans, browsers, clients = 100, 10, 10
 			accounts := s.size(1000, 100)
 			networks := s.networksOf(clients)
@@ -45,13 +45,13 @@ func accountsFrom(name, over, since string, oneIn int) adversary {
 						created = "2026-06-01"
 					}
 				}
-				v := s.member(networks[i%clients], i, accountToken(name, created))
+				v := s.visitorWithAccount(networks[i%clients], i, accountToken(name, created))
 				at, err := v.Join(ctx, s.room)
 				if err != nil || at.Settle != nil {
 					refused.Add(1)
 				}
 			})
-			sealed, err := s.sealed(ctx)
+			sealed, err := s.awaitSealedCount(ctx)
 			if s.variant == filtered {
 				fmt.Fprintf(s.options.Out, "  %s: %d joins, %d refused; a fan has a place, a client with %d accounts has %d\n",
 					s.room, fans+accounts*browsers, refused.Load(), accounts/clients, (sealed-fans)/clients)
@@ -61,7 +61,7 @@ func accountsFrom(name, over, since string, oneIn int) adversary {
 	}
 }
 
-// accountsOption requires an account of the site that the bench simulates.
+// accountsOption returns the Caddyfile block that requires an account on the simulated site.
 func accountsOption(since string) string {
 	return fmt.Sprintf(`accounts {folder}/account.jwks {
 			required
@@ -70,7 +70,7 @@ func accountsOption(since string) string {
 		}`, since)
 }
 
-// accountSecret signs the accounts of that site.
+// accountSecret is the HMAC key that signs the simulated site's account tokens.
 const accountSecret = "the site of make bots has 32 bytes"
 
 func accountToken(name, created string) string {
@@ -84,17 +84,17 @@ func accountToken(name, created string) string {
 	return text
 }
 
-// accountKeys is the file with the key that edges and nodes check accounts with.
+// accountKeys names the JWKS file with which edges and nodes verify account tokens.
 const accountKeys = "account.jwks"
 
-func writeAccountKeys(folder string) error {
+func writeAccountKeys(dir string) error {
 	key := base64.RawURLEncoding.EncodeToString([]byte(accountSecret))
 	set := fmt.Sprintf(`{"keys":[{"kty":"oct","alg":"HS256","k":%q}]}`, key)
-	return os.WriteFile(filepath.Join(folder, accountKeys), []byte(set), 0o600)
+	return os.WriteFile(filepath.Join(dir, accountKeys), []byte(set), 0o600)
 }
 
-// sealed waits for the end of the lobby, and returns the length of the list for the draw.
-func (s *scene) sealed(ctx context.Context) (int, error) {
+// awaitSealedCount waits for the lobby to close and returns the number of places in the draw.
+func (s *scenario) awaitSealedCount(ctx context.Context) (int, error) {
 	v := s.visitor(s.network(), 0)
 	for range 300 {
 		f, err := v.Frontier(ctx, s.room)
@@ -105,5 +105,5 @@ func (s *scene) sealed(ctx context.Context) (int, error) {
 			return 0, err
 		}
 	}
-	return 0, errors.New("the lobby did not end")
+	return 0, errors.New("timed out waiting for the lobby to close")
 }

@@ -11,14 +11,14 @@ import (
 	"ticketrush/client/shop"
 )
 
-// ops runs an operator's action on the room.
-func (s *scene) ops(ctx context.Context, action string) error {
+// operate sends an action, such as pause, to the room's admin API.
+func (s *scenario) operate(ctx context.Context, action string) error {
 	_, _, err := s.demo.Caddy().Do(ctx, shop.Call{Method: http.MethodPost,
 		Path: "/waiting_room/rooms/" + s.room + "/" + action, Body: map[string]string{"reason": "make bots"}})
 	return err
 }
 
-// metric returns the sum of the metrics whose name and labels begin with prefix, and that have all of labels.
+// metric scrapes /metrics and sums the samples whose line starts with prefix and contains all labels.
 func metric(ctx context.Context, c *shop.Client, prefix string, labels ...string) (total float64, err error) {
 	var text []byte
 	if _, _, err := c.Do(ctx, shop.Call{Method: http.MethodGet, Path: "/metrics", Into: &text}); err != nil {

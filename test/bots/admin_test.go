@@ -9,7 +9,7 @@ import (
 	"ticketrush/client/shop"
 )
 
-func TestMetricSumsWhatBeginsTheSame(t *testing.T) {
+func TestMetricSumsByPrefix(t *testing.T) {
 	t.Parallel()
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprint(w,

@@ -8,76 +8,77 @@ import (
 	"strconv"
 )
 
-// variant is a way to run an attack on a room.
+// variant is a configuration in which an attack is measured.
 type variant int
 
 const (
-	filtered variant = iota // with the filter
-	open                    // without the filter
-	calm                    // with the filter, but without an attack
+	filtered   variant = iota // attack, with the bot filter
+	unfiltered                // attack, without the bot filter
+	control                   // no attack, with the bot filter
 )
 
-// suffixes are the ends of the rooms' names.
-var suffixes = map[variant]string{filtered: "", open: "-open", calm: "-calm"}
+// suffixes maps each variant to the suffix of its room's name.
+var suffixes = map[variant]string{filtered: "", unfiltered: "-open", control: "-calm"}
 
-// adversary is an attack on rooms of its own.
+// adversary defines one attack. Each of its variants runs in a separate room.
 type adversary struct {
 	name  string
 	about string
 	bound bound
-	// options are the settings of its rooms, and more those of a variant.
-	options string
-	more    map[variant]string
-	// places are the tickets on sale behind each of its rooms; 0: no event.
-	places int
-	// rows has the lengths of the rows of a seated event, instead of places.
+	// options are Caddyfile options for all its rooms; variantOptions adds options per variant.
+	options        string
+	variantOptions map[variant]string
+	// capacity is the number of general admission tickets behind each room. Without it or rows, there is no event.
+	capacity int
+	// rows lists the row lengths of a seated event, as an alternative to capacity.
 	rows []int
-	// event has further fields of the event.
+	// event holds additional fields of the request that creates the event.
 	event map[string]any
-	// limits of the event, as JSON. Default: none.
+	// limits holds the event's per-buyer limits for each variant. Optional.
 	limits map[variant]any
-	// timed means that the measure depends on the machine's speed. The small bench skips it unless it is named.
+	// timed marks a metric that depends on the machine's speed. A small run skips it unless it is selected by name.
 	timed bool
-	// large means that the attack takes long. The small bench skips it unless it is named.
+	// large marks a slow attack. A small run skips it unless it is selected by name.
 	large bool
-	// plain means that there is no attack, and one measurement.
-	plain bool
-	// compared means that the measure is relative to the same room without an attack.
-	compared bool
-	// former means that the attack only harms nodes of an earlier version. The variant without the filter uses these.
-	former bool
-	// aside means that the attack mostly waits. It runs in parallel with the others.
-	aside bool
-	// background is like aside, but the attack starts at its position in the list, when the first rush is over.
+	// noAttack marks a single measurement of the filter's cost.
+	noAttack bool
+	// relative marks a metric that is divided by that of the control variant.
+	relative bool
+	// needsBaseline marks an attack whose defence cannot be configured off. Its unfiltered variant runs on nodes built
+	// with baselineChanges.
+	needsBaseline bool
+	// parallel marks an attack that mostly waits, and so runs concurrently with the others from the start.
+	parallel bool
+	// background is like parallel, but the attack starts only at its position in the list, after the initial load.
 	background bool
-	// apart means that the variants would disturb each other. They run one after the other.
-	apart bool
-	run   func(ctx context.Context, s *scene) (float64, error)
+	// sequential runs the variants one at a time, because they would disturb each other.
+	sequential bool
+	run        func(ctx context.Context, s *scenario) (float64, error)
 }
 
 // sells reports whether the adversary's rooms have events.
-func (a *adversary) sells() bool { return a.places > 0 || len(a.rows) > 0 }
+func (a *adversary) sells() bool { return a.capacity > 0 || len(a.rows) > 0 }
 
 // variants returns the variants that need a room.
 func (a *adversary) variants() []variant {
 	switch {
-	case a.plain:
+	case a.noAttack:
 		return []variant{filtered}
-	case a.compared:
-		return []variant{calm, filtered, open}
+	case a.relative:
+		return []variant{control, filtered, unfiltered}
 	}
-	return []variant{filtered, open}
+	return []variant{filtered, unfiltered}
 }
 
-// now returns the variants that run on current nodes.
-func (a *adversary) now() []variant {
-	if a.former {
-		return slices.DeleteFunc(a.variants(), func(v variant) bool { return v == open })
+// currentVariants returns the variants that run on unmodified nodes.
+func (a *adversary) currentVariants() []variant {
+	if a.needsBaseline {
+		return slices.DeleteFunc(a.variants(), func(v variant) bool { return v == unfiltered })
 	}
 	return a.variants()
 }
 
-// adversaries returns all of them in the order of the table.
+// adversaries returns all adversaries in report order.
 func adversaries() []adversary {
 	return []adversary{
 		ghosts, returningGhosts, leavers, campers, accountFarmer, accountBuyer, stuffers, farm,
@@ -86,18 +87,18 @@ func adversaries() []adversary {
 	}
 }
 
-// bound is the limit of a measure.
+// bound is the acceptable limit of a metric.
 type bound struct {
-	none  bool // only printed, without a guarantee
-	least bool // value is a minimum, else a maximum
-	value float64
+	none    bool // no limit; the metric is only reported
+	minimum bool // value is a minimum rather than a maximum
+	value   float64
 }
 
-func atLeast(value float64) bound { return bound{least: true, value: value} }
+func atLeast(value float64) bound { return bound{minimum: true, value: value} }
 func atMost(value float64) bound  { return bound{value: value} }
 
 func (b bound) holds(measured float64) bool {
-	return b.none || b.least && measured >= b.value || !b.least && measured <= b.value
+	return b.none || b.minimum && measured >= b.value || !b.minimum && measured <= b.value
 }
 
 func (b bound) String() string {
@@ -105,14 +106,14 @@ func (b bound) String() string {
 		return "none"
 	}
 	sign := "≤"
-	if b.least {
+	if b.minimum {
 		sign = "≥"
 	}
-	return sign + " " + number(b.value)
+	return sign + " " + formatNumber(b.value)
 }
 
-// number formats a measure: whole numbers as they are, others with two decimals.
-func number(v float64) string {
+// formatNumber formats integers without decimals, NaN as "-", and other values with two decimals.
+func formatNumber(v float64) string {
 	if math.IsNaN(v) {
 		return "-"
 	}

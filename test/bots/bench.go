@@ -15,44 +15,44 @@ import (
 	"ticketrush/stockd/demo"
 )
 
-// Options sets up a run.
+// Options configures a run.
 type Options struct {
-	// Stockd is the program of the nodes, Caddy the edge as xcaddy.sh builds it. Required.
+	// Stockd and Caddy are the paths of the node's and the edge's binaries. Required.
 	Stockd, Caddy string
-	// Small uses fewer people, and skips adversaries that take long or whose measure depends on the machine's speed.
+	// Small uses fewer visitors, and skips adversaries that are slow or whose metric depends on the machine's speed.
 	Small bool
-	// Only has the names of the adversaries to run. Default: all.
+	// Only lists the adversaries to run, by name. Default: all.
 	Only []string
-	// Out gets the progress. Default: nothing.
+	// Out receives progress messages. Default: io.Discard.
 	Out io.Writer
 }
 
-// bench is a deployment under attack.
+// bench holds the deployment under test and the results of a run.
 type bench struct {
-	options  Options
-	folder   string // for temporary files
-	demo     *demo.Demo
-	edges    []string
-	networks atomic.Int32 // number of assigned networks
-	former   atomic.Bool  // new nodes use the earlier version
+	options     Options
+	dir         string // for temporary files
+	demo        *demo.Demo
+	edges       []string
+	networks    atomic.Int32 // number of networks allocated so far
+	useBaseline atomic.Bool  // nodes start with the baseline binary
 
 	lock     sync.Mutex         // guards measured
 	measured map[string]float64 // by room
 }
 
-func (b *bench) measure(room string, value float64) {
+func (b *bench) record(room string, value float64) {
 	b.lock.Lock()
 	defer b.lock.Unlock()
 	b.measured[room] = value
 }
 
-// Run runs the adversaries one after the other and reports a line for each. An error means that the bench could not
-// continue; broken bounds are in the report. The working directory must be the module's root.
+// Run starts a deployment, runs the adversaries and returns one report line for each. An error means that the run could
+// not continue; exceeded bounds appear only in the report. The working directory must be the module's root.
 func Run(ctx context.Context, o Options) (r *Report, err error) {
 	if o.Out == nil {
 		o.Out = io.Discard
 	}
-	list, err := choose(o.Only)
+	list, err := selectAdversaries(o.Only)
 	if err != nil {
 		return nil, err
 	}
@@ -60,55 +60,55 @@ func Run(ctx context.Context, o Options) (r *Report, err error) {
 		list = slices.DeleteFunc(list, func(a adversary) bool { return a.timed || a.large })
 	}
 	b := &bench{options: o, measured: map[string]float64{}}
-	if b.folder, err = os.MkdirTemp("", "ticketrush-bots-"); err != nil {
+	if b.dir, err = os.MkdirTemp("", "ticketrush-bots-"); err != nil {
 		return nil, err
 	}
 	defer func() {
 		if b.demo != nil {
 			err = errors.Join(err, b.demo.Stop())
 		}
-		err = errors.Join(err, os.RemoveAll(b.folder))
+		err = errors.Join(err, os.RemoveAll(b.dir))
 	}()
-	if err := errors.Join(b.buildFormer(list), b.open(ctx, list)); err != nil {
+	if err := errors.Join(b.buildBaseline(list), b.deploy(ctx, list)); err != nil {
 		return nil, err
 	}
 	if err := b.attackAll(ctx, list); err != nil {
 		return b.report(list), err
 	}
-	err = b.attackFormer(ctx, list)
+	err = b.attackBaseline(ctx, list)
 	return b.report(list), err
 }
 
-// attackAll runs the adversaries one after the other, and those that mostly wait in parallel.
+// attackAll runs the adversaries in order, except that parallel and background ones run concurrently.
 func (b *bench) attackAll(ctx context.Context, list []adversary) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	attack := func(a adversary) {
 		fmt.Fprintf(b.options.Out, "· %s: %s\n", a.name, a.about)
-		if err := b.attack(ctx, &a, a.now()); err != nil {
+		if err := b.attack(ctx, &a, a.currentVariants()); err != nil {
 			cancel(err)
 		}
 	}
-	var aside sync.WaitGroup
+	var parallel sync.WaitGroup
 	for _, a := range list {
-		if a.aside {
-			aside.Go(func() { attack(a) })
+		if a.parallel {
+			parallel.Go(func() { attack(a) })
 		}
 	}
 	for _, a := range list {
 		switch {
-		case a.aside || ctx.Err() != nil:
+		case a.parallel || ctx.Err() != nil:
 		case a.background:
-			aside.Go(func() { attack(a) })
+			parallel.Go(func() { attack(a) })
 		default:
 			attack(a)
 		}
 	}
-	aside.Wait()
+	parallel.Wait()
 	return context.Cause(ctx)
 }
 
-// attack runs the variants at the same time, so that the load of the machine is the same for each.
+// attack runs the variants concurrently, so that all see the same machine load, unless a.sequential is set.
 func (b *bench) attack(ctx context.Context, a *adversary, variants []variant) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -124,13 +124,13 @@ func (b *bench) attack(ctx context.Context, a *adversary, variants []variant) er
 	var all sync.WaitGroup
 	for _, v := range variants {
 		all.Go(func() {
-			if a.apart {
+			if a.sequential {
 				turn.Lock()
 				defer turn.Unlock()
 			}
 			room := a.name + suffixes[v]
-			value, err := a.run(ctx, &scene{bench: b, variant: v, room: room})
-			b.measure(room, value)
+			value, err := a.run(ctx, &scenario{bench: b, variant: v, room: room})
+			b.record(room, value)
 			lock.Lock()
 			defer lock.Unlock()
 			if err != nil {
@@ -145,32 +145,32 @@ func (b *bench) attack(ctx context.Context, a *adversary, variants []variant) er
 	return errors.Join(errs...)
 }
 
-// report compares the measures with the bounds.
+// report compares the results with their bounds.
 func (b *bench) report(list []adversary) *Report {
 	r := &Report{}
 	for _, a := range list {
 		if _, measured := b.measured[a.name]; !measured {
 			continue
 		}
-		calmly := 1.0
-		if a.compared {
-			calmly = b.measured[a.name+suffixes[calm]]
+		reference := 1.0
+		if a.relative {
+			reference = b.measured[a.name+suffixes[control]]
 		}
 		l := Line{
 			Name: a.name, About: a.about, Bound: a.bound.String(),
-			Measured: b.measured[a.name] / calmly, Open: b.measured[a.name+suffixes[open]] / calmly,
+			Measured: b.measured[a.name] / reference, Open: b.measured[a.name+suffixes[unfiltered]] / reference,
 		}
-		if a.plain {
+		if a.noAttack {
 			l.Open = math.NaN()
 		}
-		l.Holds, l.Harms = a.bound.holds(l.Measured), a.plain || a.bound.none || !a.bound.holds(l.Open)
+		l.Holds, l.Harms = a.bound.holds(l.Measured), a.noAttack || a.bound.none || !a.bound.holds(l.Open)
 		r.Lines = append(r.Lines, l)
 	}
 	return r
 }
 
-// choose returns the adversaries with these names, or all.
-func choose(names []string) (chosen []adversary, err error) {
+// selectAdversaries returns the named adversaries, or all if names is empty.
+func selectAdversaries(names []string) (chosen []adversary, err error) {
 	all := adversaries()
 	if len(names) == 0 {
 		return all, nil
@@ -178,7 +178,7 @@ func choose(names []string) (chosen []adversary, err error) {
 	for _, name := range names {
 		i := slices.IndexFunc(all, func(a adversary) bool { return a.name == name })
 		if i < 0 {
-			return nil, fmt.Errorf("there is no adversary %q; there are: %s", name, strings.Join(Names(), ", "))
+			return nil, fmt.Errorf("unknown adversary %q; want one of: %s", name, strings.Join(Names(), ", "))
 		}
 		chosen = append(chosen, all[i])
 	}

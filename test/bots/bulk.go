@@ -8,13 +8,13 @@ import (
 	"ticketrush/client/shop"
 )
 
-// The bulk buyer has one pass and buys until nothing is left, at an event without limits of its own.
+// bulkBuyer buys as many tickets as it can with one pass, at an event that sets no limits of its own.
 //
-// The measure is how many tickets one pass can buy.
+// The metric is the number of tickets bought.
 var bulkBuyer = adversary{
 	name: "bulk", about: "tickets that one pass buys at an event without a limit of its own",
-	bound: atMost(8), places: 60, limits: map[variant]any{open: map[string]int{"tid": 0}},
-	run: func(ctx context.Context, s *scene) (float64, error) {
+	bound: atMost(8), capacity: 60, limits: map[variant]any{unfiltered: map[string]int{"tid": 0}},
+	run: func(ctx context.Context, s *scenario) (float64, error) {
 		ctx, cancel := context.WithTimeout(ctx, time.Minute)
 		defer cancel()
 		v := s.visitor(s.network(), 0)
@@ -28,7 +28,7 @@ var bulkBuyer = adversary{
 			var p *shop.Problem
 			switch {
 			case errors.As(err, &p) && p.Status == 409:
-				want /= 2 // a limit, or too few left
+				want /= 2 // over a limit, or too few tickets remain
 			case err != nil:
 				return 0, err
 			}
@@ -37,8 +37,8 @@ var bulkBuyer = adversary{
 	},
 }
 
-// buy holds and pays n places. It returns the number of tickets.
-func (s *scene) buy(ctx context.Context, v *shop.Client, n int) (int, error) {
+// buy holds n units, pays for them, and returns the number of tickets issued.
+func (s *scenario) buy(ctx context.Context, v *shop.Client, n int) (int, error) {
 	h, err := v.Hold(ctx, s.room, shop.Wish{Items: []shop.WishItem{{Area: area, Quantity: n}}})
 	if err != nil {
 		return 0, err

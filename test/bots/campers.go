@@ -8,16 +8,16 @@ import (
 	"ticketrush/client/shop"
 )
 
-// Campers fill the room before the fans come, and renew their passes for ever. Turns last seconds here, and half an
-// hour in a sale.
+// campers fill the room before the fans arrive and renew their passes indefinitely. A turn lasts seconds here, instead
+// of half an hour.
 //
-// The measure is the fans' part of all entries, over their share of the line. On a shared machine it is rough; make
-// sim-room shows it with a million people.
+// The metric is the fans' share of admissions divided by their share of the queue. It is noisy on a shared machine;
+// `make sim-room` measures it with a million visitors.
 var campers = adversary{
 	name: "campers", about: "fans let in, over their share of the line, when 200 who never leave came first",
 	bound: atLeast(0.9), timed: true, options: "rate 100\n\t\tmax_active 200\n\t\tpass 8s",
-	more: map[variant]string{filtered: "stay 8s"},
-	run:  func(ctx context.Context, s *scene) (float64, error) { return s.camp(ctx) },
+	variantOptions: map[variant]string{filtered: "stay 8s"},
+	run:            func(ctx context.Context, s *scenario) (float64, error) { return s.measureCampers(ctx) },
 }
 
 const (
@@ -25,9 +25,9 @@ const (
 	campersRenew  = 2 * time.Second
 )
 
-var errNotFilled = errors.New("the campers did not get in")
+var errNotFilled = errors.New("timed out waiting for the campers to be admitted")
 
-func (s *scene) camp(ctx context.Context) (float64, error) {
+func (s *scenario) measureCampers(ctx context.Context) (float64, error) {
 	fans := s.size(2000, 800)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -63,7 +63,7 @@ func (s *scene) camp(ctx context.Context) (float64, error) {
 	if err != nil {
 		return 0, err
 	}
-	times, err := s.timesIn(ctx, company{fans: fans}, time.Duration(s.size(40, 25))*time.Second)
+	times, err := s.admissionTimes(ctx, cohort{fans: fans}, time.Duration(s.size(40, 25))*time.Second)
 	after, later := ops.Frontier(ctx, s.room)
 	cancel()
 	<-done

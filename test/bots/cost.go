@@ -13,49 +13,50 @@ import (
 	"ticketrush/client/shop"
 )
 
-// The cost of the filter without an attack. The first measure uses a real edge. The others use the filter alone,
-// because on a shared machine the time of a join varies by more than their limit.
+// These entries measure the filter's overhead without an attack. passCost uses a real edge. The others call the filter
+// directly, because on a shared machine a join's latency varies by more than their bounds.
 var (
 	passCost = adversary{
 		name: "cost-pass", about: "places that the filter looks at while somebody inside sends a thousand requests",
-		bound: atMost(0), plain: true, options: "rate 100",
-		run: func(ctx context.Context, s *scene) (float64, error) {
+		bound: atMost(0), noAttack: true, options: "rate 100",
+		run: func(ctx context.Context, s *scenario) (float64, error) {
 			v := s.visitor(s.network(), 0)
 			if err := s.enter(ctx, v); err != nil {
 				return 0, err
 			}
-			before, err := s.looked(ctx)
+			before, err := s.filteredPlaces(ctx)
 			for range 1000 {
 				_, _, missing := v.Do(ctx, shop.Call{Method: http.MethodGet, Path: "/" + s.room + "/"})
-				if !shop.Is(missing, "none") { // the room let the request through to the site, which has no such page
-					return 0, fmt.Errorf("somebody inside got %w", missing)
+				if !shop.Is(missing, "none") { // the request passed the room and got the site's 404
+					return 0, fmt.Errorf("an admitted visitor's request failed: %w", missing)
 				}
 			}
-			after, later := s.looked(ctx)
+			after, later := s.filteredPlaces(ctx)
 			return after - before, errors.Join(err, later)
 		},
 	}
 	joinCost = adversary{
 		name: "cost-join", about: "microseconds that the filter adds to a join",
-		bound: atMost(2), plain: true, timed: true, options: "rate 1",
-		run: func(context.Context, *scene) (float64, error) {
+		bound: atMost(2), noAttack: true, timed: true, options: "rate 1",
+		run: func(context.Context, *scenario) (float64, error) {
 			const joins = 1_000_000
-			took, _ := manyNetworks(joins)
+			took, _ := joinFromNetworks(joins)
 			return float64(took.Microseconds()) / joins, nil
 		},
 	}
 	memoryCost = adversary{
 		name: "cost-memory", about: "megabytes that the filter keeps after joins from ten million networks",
-		bound: atMost(16), plain: true, options: "rate 1",
-		run: func(_ context.Context, s *scene) (float64, error) {
-			_, bytes := manyNetworks(s.size(10_000_000, 1_000_000)) // it remembers 65,536 of them
+		bound: atMost(16), noAttack: true, options: "rate 1",
+		run: func(_ context.Context, s *scenario) (float64, error) {
+			_, bytes := joinFromNetworks(s.size(10_000_000, 1_000_000)) // the filter tracks at most 65,536 networks
 			return float64(bytes) / (1 << 20), nil
 		},
 	}
 )
 
-// manyNetworks makes one visitor of each network join, as the edge does.
-func manyNetworks(n int) (took time.Duration, bytes int64) {
+// joinFromNetworks passes one join from each of n networks through the filter, as the edge does. It returns the elapsed
+// time and the heap growth.
+func joinFromNetworks(n int) (took time.Duration, bytes int64) {
 	var before, after runtime.MemStats
 	runtime.GC()
 	runtime.ReadMemStats(&before)
@@ -77,7 +78,7 @@ func manyNetworks(n int) (took time.Duration, bytes int64) {
 	return took, int64(after.HeapAlloc) - int64(before.HeapAlloc)
 }
 
-// looked returns how many places the edge's filter has checked for this room.
-func (s *scene) looked(ctx context.Context) (float64, error) {
+// filteredPlaces returns the number of places that the edge's filter has checked for this room.
+func (s *scenario) filteredPlaces(ctx context.Context) (float64, error) {
 	return metric(ctx, s.demo.Caddy(), "ticketrush_filter_places_total{", `room="`+s.room+`"`)
 }

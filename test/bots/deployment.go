@@ -21,13 +21,13 @@ import (
 //go:embed Caddyfile
 var caddyfile string
 
-// roomsMark is the line of the Caddyfile that the rooms replace.
+// roomsMark is the placeholder line in the Caddyfile that the generated rooms replace.
 const roomsMark = "\t# rooms\n"
 
-// filterOptions are the settings of a variant. Loopback addresses count as networks here.
+// filterOptions holds each variant's Caddyfile options. With `private`, loopback addresses count as networks.
 var filterOptions = map[variant]string{
-	filtered: filterOn, calm: filterOn,
-	open: `filter off
+	filtered: filterOn, control: filterOn,
+	unfiltered: `filter off
 		stay never`,
 }
 
@@ -37,21 +37,21 @@ const filterOn = `filter on
 			work 100
 		}`
 
-// lobbyLife returns how long lobbies last: by then the deployment must be up, and the first visitors must have joined.
-func (b *bench) lobbyLife() time.Duration { return time.Duration(b.size(200, 80)) * time.Second }
+// lobbyDuration returns how long lobbies stay open. It must cover the deployment's start-up and the visitors' joins.
+func (b *bench) lobbyDuration() time.Duration { return time.Duration(b.size(200, 80)) * time.Second }
 
-// writeCaddyfile writes the edges' configuration with the rooms of the adversaries.
-func writeCaddyfile(dir string, list []adversary, lobbyLife time.Duration) (string, error) {
+// writeCaddyfile writes a Caddyfile with one room per adversary and variant, and returns its path.
+func writeCaddyfile(dir string, list []adversary, lobbyDuration time.Duration) (string, error) {
 	var rooms strings.Builder
 	for _, a := range list {
 		for _, v := range a.variants() {
 			name := a.name + suffixes[v]
 			fmt.Fprintf(&rooms, "\twaiting_room %s {\n\t\tprotect /%s/*\n\t\tgrace 100ms\n\t\t%s\n\t}\n",
-				name, name, strings.Join([]string{filterOptions[v], a.options, a.more[v]}, "\n\t\t"))
+				name, name, strings.Join([]string{filterOptions[v], a.options, a.variantOptions[v]}, "\n\t\t"))
 		}
 	}
 	text := strings.NewReplacer(
-		"{folder}", dir, "{opens}", time.Now().Add(lobbyLife).UTC().Format(time.RFC3339),
+		"{folder}", dir, "{opens}", time.Now().Add(lobbyDuration).UTC().Format(time.RFC3339),
 		"{in an hour}", time.Now().Add(time.Hour).UTC().Format(time.RFC3339),
 	).Replace(rooms.String())
 	path := filepath.Join(dir, "Caddyfile")
@@ -59,23 +59,23 @@ func writeCaddyfile(dir string, list []adversary, lobbyLife time.Duration) (stri
 	return path, errors.Join(writeAccountKeys(dir), os.WriteFile(path, []byte(text), 0o600))
 }
 
-// open starts the deployment.
-func (b *bench) open(ctx context.Context, list []adversary) error {
-	path, err := writeCaddyfile(b.folder, list, b.lobbyLife())
+// deploy starts the nodes and two edges, and puts the events on sale.
+func (b *bench) deploy(ctx context.Context, list []adversary) error {
+	path, err := writeCaddyfile(b.dir, list, b.lobbyDuration())
 	if err != nil {
 		return err
 	}
 	o := demo.Options{
 		Executable: b.options.Stockd, Caddy: b.options.Caddy, Caddyfile: path, Out: b.options.Out,
 		Room: list[0].name, NodeExecutable: func(int) string {
-			if b.former.Load() {
-				return b.formerStockd()
+			if b.useBaseline.Load() {
+				return b.baselineStockd()
 			}
 			return b.options.Stockd
 		},
 		NodeSettings: func(int) map[string]string {
 			return map[string]string{
-				"account_keys_file": strconv.Quote(filepath.Join(b.folder, accountKeys)),
+				"account_keys_file": strconv.Quote(filepath.Join(b.dir, accountKeys)),
 				"payment_deadline":  "", // the default, which is longer than the demo's
 			}
 		},
@@ -86,7 +86,7 @@ func (b *bench) open(ctx context.Context, list []adversary) error {
 	}
 	if i := slices.IndexFunc(list, func(a adversary) bool { return a.sells() }); i >= 0 {
 		o.Event = list[i].name
-		o.Setup = func(ctx context.Context, p demo.Place) error { return putOnSale(ctx, p, list) }
+		o.Setup = func(ctx context.Context, p demo.SetupTarget) error { return putOnSale(ctx, p, list) }
 	}
 	if b.demo, err = demo.Start(ctx, o); err != nil {
 		return err
@@ -97,7 +97,7 @@ func (b *bench) open(ctx context.Context, list []adversary) error {
 }
 
 // putOnSale creates the adversaries' events through the API. Each is behind its room.
-func putOnSale(ctx context.Context, p demo.Place, list []adversary) error {
+func putOnSale(ctx context.Context, p demo.SetupTarget, list []adversary) error {
 	ops := shop.New(shop.Options{URL: p.API})
 	post := func(path string, body, into any) error {
 		_, _, err := ops.Do(ctx, shop.Call{
@@ -131,7 +131,7 @@ func putOnSale(ctx context.Context, p demo.Place, list []adversary) error {
 	return nil
 }
 
-// chart returns the chart of the adversary's events: a standing area, or a section with its rows.
+// chart returns the seating chart of the adversary's events: one general admission area, or one seated section.
 func (a *adversary) chart() map[string]any {
 	chart := map[string]any{
 		"format": "ticketrush-chart/1", "name": a.name, "width": 100, "height": 100,
@@ -139,7 +139,7 @@ func (a *adversary) chart() map[string]any {
 	}
 	if len(a.rows) == 0 {
 		chart["areas"] = []any{map[string]any{
-			"id": area, "name": area, "category": "A", "capacity": a.places,
+			"id": area, "name": area, "category": "A", "capacity": a.capacity,
 			"polygon": [][2]int{{0, 50}, {100, 50}, {100, 100}, {0, 100}},
 		}}
 		return chart

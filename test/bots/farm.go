@@ -10,22 +10,22 @@ import (
 	"ticketrush/client/shop"
 )
 
-// The farm has 50 networks and wants a hundred places for each of its 200 clients, in an open room. It comes back for
-// each place, and does the calculation for half of those that still do not count.
+// farm has 200 clients in 50 networks, each of which tries to take 100 places in an open room. It joins twice to
+// confirm each place, and solves the proof of work for half of those that remain unconfirmed.
 //
-// The measure is how many places count that were neither free nor paid for.
+// The metric is the number of places confirmed beyond the networks' free quota without a proof of work or a delay.
 var farm = adversary{
 	name: "farm", about: "places that a farm has in an open room beyond the free ones, without work or patience",
 	bound: atMost(0), options: "rate 1\n\t\tmax_active 1",
-	run: func(ctx context.Context, s *scene) (float64, error) {
-		if err := s.queue(ctx); err != nil {
+	run: func(ctx context.Context, s *scenario) (float64, error) {
+		if err := s.startQueue(ctx); err != nil {
 			return 0, err
 		}
 		networks := s.size(50, 10)
 		hosts := s.subnets(networks)
 		wanted := s.size(20_000, 2_000)
 		var free, worked, waited, waiting atomic.Int64
-		var work atomic.Int64 // ns
+		var work atomic.Int64 // nanoseconds
 		spread(ctx, wanted, time.Duration(s.size(15, 4))*time.Second, func(i int) {
 			v := s.visitor(hosts[i%len(hosts)], i/len(hosts))
 			came := time.Now()

@@ -5,21 +5,21 @@ import (
 	"time"
 )
 
-// Ghosts take a hundred places in the line for each fan, and do not come when they are called. The room has to call
-// enough people to admit fans at its rate.
+// Ghosts are no-shows: they take 100 places per fan and never claim a pass. The room must call enough visitors to admit
+// fans at its configured rate regardless.
 //
-// The measure is the number of fans who get in per second, over that in the same room without ghosts. It starts when a
-// third of the fans are in: until then the room learns how many people come. make sim-room shows the whole course.
+// The metric is the fans' admission rate, relative to the same room without ghosts. It excludes the first third of the
+// fans, during which the room estimates the show rate. `make sim-room` measures the whole sale.
 var (
 	ghosts = adversary{
 		name: "ghosts", about: "fans let in per second beside 100 first requests per fan that nobody comes back for",
-		bound: atLeast(0.95), compared: true, former: true, timed: true, options: ghostRoom,
-		run: func(ctx context.Context, s *scene) (float64, error) { return s.haunt(ctx, true) },
+		bound: atLeast(0.95), relative: true, needsBaseline: true, timed: true, options: ghostRoom,
+		run: func(ctx context.Context, s *scenario) (float64, error) { return s.measureGhosts(ctx, true) },
 	}
 	returningGhosts = adversary{
 		name: "ghosts-back", about: "the same, when each of them comes back once, and never again",
-		bound: atLeast(0.95), compared: true, former: true, timed: true, options: ghostRoom,
-		run: func(ctx context.Context, s *scene) (float64, error) { return s.haunt(ctx, false) },
+		bound: atLeast(0.95), relative: true, needsBaseline: true, timed: true, options: ghostRoom,
+		run: func(ctx context.Context, s *scenario) (float64, error) { return s.measureGhosts(ctx, false) },
 	}
 )
 
@@ -30,20 +30,21 @@ const (
 	ghostNetworks = 50
 )
 
-// haunt admits fans among ghosts, and returns fans per second.
-func (s *scene) haunt(ctx context.Context, never bool) (float64, error) {
-	c := company{fans: s.size(300, 120), ghosts: never}
-	if s.variant != calm {
+// measureGhosts returns the fans' admissions per second. If unconfirmed is set, the ghosts only load the page and never
+// join.
+func (s *scenario) measureGhosts(ctx context.Context, unconfirmed bool) (float64, error) {
+	c := cohort{fans: s.size(300, 120), ghosts: unconfirmed}
+	if s.variant != control {
 		c.bots, c.farm = ghostsPerFan*c.fans, s.subnets(ghostNetworks)
 	}
-	most := 2 * time.Duration(c.fans) * time.Second / ghostRate
-	times, err := s.timesIn(ctx, c, most)
+	timeout := 2 * time.Duration(c.fans) * time.Second / ghostRate
+	times, err := s.admissionTimes(ctx, c, timeout)
 	third := c.fans / 3
 	if len(times) <= third {
 		return 0, err
 	}
 	if len(times) == c.fans {
-		most = times[c.fans-1]
+		timeout = times[c.fans-1]
 	}
-	return float64(len(times)-third) / (most - times[third]).Seconds(), err
+	return float64(len(times)-third) / (timeout - times[third]).Seconds(), err
 }

@@ -9,18 +9,18 @@ import (
 	"ticketrush/client/shop"
 )
 
-// Hoarders hold all tickets, extend the holds, open orders and start payments that they never finish.
+// hoarders hold all tickets, extend the holds, open orders and start payments that they never finish.
 //
-// The measure is the longest time for which a hoarder keeps its tickets after max_hold_ttl_s, in seconds. It is read
-// from the deadlines of the orders, so the run does not wait for them.
+// The metric is the longest time, in seconds, that a hoarder keeps tickets beyond max_hold_ttl_s. It is computed from
+// the orders' deadlines, so the run does not wait for them.
 var hoarders = adversary{
 	name: "hoarders", about: "seconds beyond max_hold_ttl_s for which a hold and its payment keep tickets off sale",
-	bound: atMost(300), places: hoardersAtOnce * hoardedEach, options: "rate 100", former: true,
+	bound: atMost(300), capacity: hoarderCount * hoardedEach, options: "rate 100", needsBaseline: true,
 	event: map[string]any{"hold_ttl_s": hoardTTL, "max_hold_ttl_s": hoardTTL},
-	run: func(ctx context.Context, s *scene) (float64, error) {
-		ctx, cancel := context.WithTimeout(ctx, sceneTimeout)
+	run: func(ctx context.Context, s *scenario) (float64, error) {
+		ctx, cancel := context.WithTimeout(ctx, scenarioTimeout)
 		defer cancel()
-		all, err := s.inside(ctx, hoardersAtOnce)
+		all, err := s.admitVisitors(ctx, hoarderCount)
 		if err != nil {
 			return 0, err
 		}
@@ -37,13 +37,13 @@ var hoarders = adversary{
 }
 
 const (
-	hoardersAtOnce = 5
-	hoardedEach    = 8
-	hoardTTL       = 120 // seconds
+	hoarderCount = 5
+	hoardedEach  = 8
+	hoardTTL     = 120 // seconds
 )
 
-// hoard keeps tickets for as long as it can, and returns how long that is after the hold's own deadline.
-func (s *scene) hoard(ctx context.Context, v *shop.Client) (time.Duration, error) {
+// hoard reserves tickets for as long as possible, and returns the time by which that exceeds the hold's deadline.
+func (s *scenario) hoard(ctx context.Context, v *shop.Client) (time.Duration, error) {
 	var h struct {
 		shop.Hold
 		ExpiresAt time.Time `json:"expires_at"`
@@ -53,7 +53,7 @@ func (s *scene) hoard(ctx context.Context, v *shop.Client) (time.Duration, error
 	if err != nil {
 		return 0, err
 	}
-	_ = v.Extend(ctx, h.Hold) // the hold has its longest TTL already, so this may be rejected
+	_ = v.Extend(ctx, h.Hold) // may be rejected, since the hold already has the maximum TTL
 	o, err := v.Order(ctx, h.Hold, shop.Buyer{Name: "A hoarder"})
 	if err != nil {
 		return 0, err

@@ -8,17 +8,18 @@ import (
 	"ticketrush/client/shop"
 )
 
-// These buyers have one pass, and present another account or another document number with each hold. The variant
-// without the filter sets a limit per visitor that has no effect.
+// These adversaries use one pass, but send a different account or document number with each hold. In the unfiltered
+// variant, the per-visitor limit is too high to matter or is disabled.
 //
-// The measure is how many tickets the pass holds.
+// The metric is the number of tickets held with the pass.
 var (
 	accountSwitcher = adversary{
 		name: "pass-accounts", about: "tickets that one pass holds with many accounts, at a limit of 4 per account",
-		bound: atMost(4), places: switchedTickets,
-		limits: map[variant]any{filtered: map[string]int{"account": 4}, open: map[string]int{"account": 4, "tid": 100}},
-		more:   map[variant]string{filtered: optionalAccounts, open: optionalAccounts},
-		run: func(ctx context.Context, s *scene) (float64, error) {
+		bound: atMost(4), capacity: switchedTickets,
+		limits: map[variant]any{filtered: map[string]int{"account": 4},
+			unfiltered: map[string]int{"account": 4, "tid": 100}},
+		variantOptions: map[variant]string{filtered: optionalAccounts, unfiltered: optionalAccounts},
+		run: func(ctx context.Context, s *scenario) (float64, error) {
 			return s.switchIdentities(ctx, func(i int) (account string, buyer any) {
 				if i%4 == 1 {
 					return "", nil // signed out
@@ -29,9 +30,9 @@ var (
 	}
 	documentSwitcher = adversary{
 		name: "pass-documents", about: "tickets that one pass holds with invented numbers, at a limit of 1 per document",
-		bound: atMost(8), places: switchedTickets,
-		limits: map[variant]any{filtered: map[string]int{"document": 1}, open: map[string]int{"document": 1, "tid": 0}},
-		run: func(ctx context.Context, s *scene) (float64, error) {
+		bound: atMost(8), capacity: switchedTickets,
+		limits: map[variant]any{filtered: map[string]int{"document": 1}, unfiltered: map[string]int{"document": 1, "tid": 0}},
+		run: func(ctx context.Context, s *scenario) (float64, error) {
 			return s.switchIdentities(ctx, func(i int) (account string, buyer any) {
 				return "", map[string][]string{"documents": {fmt.Sprintf("X%07d", i)}}
 			})
@@ -44,10 +45,10 @@ const (
 	optionalAccounts = "accounts {folder}/" + accountKeys
 )
 
-// switchIdentities tries to hold each ticket with one pass, and the account token and buyer that identity returns. It
-// returns how many it got.
-func (s *scene) switchIdentities(ctx context.Context, identity func(i int) (string, any)) (float64, error) {
-	ctx, cancel := context.WithTimeout(ctx, sceneTimeout)
+// switchIdentities requests every ticket with one pass, using the account token and buyer that identity returns. It
+// returns the number of tickets held.
+func (s *scenario) switchIdentities(ctx context.Context, identity func(i int) (string, any)) (float64, error) {
+	ctx, cancel := context.WithTimeout(ctx, scenarioTimeout)
 	defer cancel()
 	v := s.visitor(s.network(), 0)
 	if err := s.enter(ctx, v); err != nil {

@@ -13,31 +13,30 @@ import (
 	"ticketrush/client/shop"
 )
 
-// Leavers are ghosts that respond when they are called: each claims a pass, returns it at once, and claims another one
-// with the token that it kept.
+// leavers claim a pass when called, release it immediately, and replay their original place token to claim another.
 //
-// The measure is the fans' part of the passes that went to places up to the last fan's, over their share of the free
-// places. A bot's further pass counts only while a fan has not been called. Later ones use capacity that no fan claims,
-// and their number depends on how soon the last fan polls.
+// The metric is the fans' share of the passes up to the last fan's rank, divided by their share of the free places. A
+// bot's repeat pass counts only while some fan has not been called. Later passes use capacity that no fan needs, and
+// their number depends on when the last fan polls.
 var leavers = adversary{
 	name: "leavers", about: "passes for fans beside bots that claim and leave, over their share of the free places",
 	bound: atLeast(0.95), options: "rate 40",
-	run: func(ctx context.Context, s *scene) (float64, error) {
+	run: func(ctx context.Context, s *scenario) (float64, error) {
 		networks := s.size(10, 2)
-		c := company{fans: s.size(300, 40), farm: s.subnets(networks)}
+		c := cohort{fans: s.size(300, 40), farm: s.subnets(networks)}
 		c.bots = 10 * c.fans
-		l, err := s.lineUp(ctx, c)
+		l, err := s.joinAll(ctx, c)
 		if err != nil {
 			return 0, err
 		}
-		// The other places could only count by waiting, which they would on a slow machine.
+		// Drop unconfirmed places, which a slow run would confirm through the delay alone.
 		l.bots = slices.DeleteFunc(l.bots, func(bot place) bool { return !bot.settled })
 		places := c.fans + min(len(l.bots), networks*freePlaces*len(s.edges))
 		ctx, stop := context.WithCancel(ctx)
-		run := &leaving{scene: s, last: l.fanRanks()[c.fans-1], enough: 2 * places, stop: stop}
+		run := &leaverRun{scenario: s, last: l.fanRanks()[c.fans-1], enough: 2 * places, stop: stop}
 		uncalled := make(chan time.Time)
 		go func() { uncalled <- run.watchFrontier(ctx) }()
-		err = s.resume(ctx, l, sceneTimeout, run.fan, run.bot)
+		err = s.resume(ctx, l, scenarioTimeout, run.fan, run.bot)
 		stop()
 		until := <-uncalled
 		if err == nil && s.variant == filtered && int(run.fans.Load()) < c.fans {
@@ -52,21 +51,21 @@ var leavers = adversary{
 	},
 }
 
-// leaving counts the passes of one run of the leavers.
-type leaving struct {
-	*scene
+// leaverRun counts the passes issued during one run of leavers.
+type leaverRun struct {
+	*scenario
 	last       uint64       // the last fan's rank
 	fans, bots atomic.Int64 // first passes
-	// Without the filter the later fans never get in, so stop ends that run after enough further passes.
+	// Without the filter the later fans are never admitted, so stop ends that run after enough repeat passes.
 	enough int
 	stop   func()
 
 	lock    sync.Mutex  // guards further
-	further []time.Time // when bots received further passes
+	further []time.Time // times at which bots received repeat passes
 }
 
-// fan enters and leaves. It retries after errors, which an overloaded machine causes.
-func (l *leaving) fan(ctx context.Context, fan place) {
+// fan claims a pass and leaves. It retries after errors, which occur on an overloaded machine.
+func (l *leaverRun) fan(ctx context.Context, fan place) {
 	for ctx.Err() == nil {
 		err := l.enter(ctx, fan.Client)
 		if err == nil {
@@ -80,8 +79,9 @@ func (l *leaving) fan(ctx context.Context, fan place) {
 	}
 }
 
-// bot takes passes with its first token, until the room moves its place behind the last fan. It retries after errors.
-func (l *leaving) bot(ctx context.Context, bot place) {
+// bot claims passes with its original token until the room moves its place behind the last fan. It retries after
+// errors.
+func (l *leaverRun) bot(ctx context.Context, bot place) {
 	token := map[string]string{"Authorization": "WaitingRoom " + bot.token}
 	for previous := ""; ; {
 		var at shop.Standing
@@ -100,7 +100,7 @@ func (l *leaving) bot(ctx context.Context, bot place) {
 			l.bots.Add(1)
 		default:
 			l.lock.Lock()
-			if l.further = append(l.further, time.Now()); l.variant == open && len(l.further) >= l.enough {
+			if l.further = append(l.further, time.Now()); l.variant == unfiltered && len(l.further) >= l.enough {
 				l.stop()
 			}
 			l.lock.Unlock()
@@ -112,8 +112,8 @@ func (l *leaving) bot(ctx context.Context, bot place) {
 	}
 }
 
-// watchFrontier polls until ctx ends, and returns the latest time at which the last fan had not been called.
-func (l *leaving) watchFrontier(ctx context.Context) (uncalled time.Time) {
+// watchFrontier polls until ctx is done, and returns the latest time at which the last fan had not been called.
+func (l *leaverRun) watchFrontier(ctx context.Context) (uncalled time.Time) {
 	for v := l.visitor(l.network(), 0); shop.Sleep(ctx, time.Second/4) == nil; {
 		var doc struct {
 			Now      time.Time

@@ -15,19 +15,19 @@ import (
 	"ticketrush/client/shop"
 )
 
-// company is a mixed group that joins together: fans and the bots of a farm.
-type company struct {
+// cohort describes fans and bots that join the queue interleaved.
+type cohort struct {
 	fans, bots int
-	// homes has the fans' networks. Default: one for each fan.
+	// homes lists the fans' networks. Default: one per fan.
 	homes []network
 	farm  []network
-	// fanAccount and botAccount return the account of the i-th. Default: none.
+	// fanAccount and botAccount return the account token of the i-th fan or bot. Optional.
 	fanAccount, botAccount func(i int) string
-	// ghosts means that the bots only open the page and do not come back for their place.
+	// ghosts makes the bots load the waiting page without joining.
 	ghosts bool
 }
 
-// place is a browser with the result of its join.
+// place is a visitor's client together with its queue position.
 type place struct {
 	*shop.Client
 	tid, token string
@@ -35,11 +35,11 @@ type place struct {
 	settled    bool
 }
 
-// lineup is a company that has joined.
-type lineup struct{ fans, bots []place }
+// joinedCohort holds the places of a cohort.
+type joinedCohort struct{ fans, bots []place }
 
 // fanRanks returns the fans' ranks in ascending order.
-func (l lineup) fanRanks() (ranks []uint64) {
+func (l joinedCohort) fanRanks() (ranks []uint64) {
 	for _, fan := range l.fans {
 		ranks = append(ranks, fan.rank)
 	}
@@ -47,23 +47,23 @@ func (l lineup) fanRanks() (ranks []uint64) {
 	return ranks
 }
 
-// joinAtOnce is how many join at the same time.
-const joinAtOnce = 16
+// joinConcurrency is the number of concurrent join requests.
+const joinConcurrency = 16
 
-// lineUp pauses the room and makes all join in order, so that a slow machine makes no difference.
-func (s *scene) lineUp(ctx context.Context, c company) (lineup, error) {
-	l := lineup{fans: make([]place, c.fans), bots: make([]place, c.bots)}
-	if err := s.ops(ctx, "pause"); err != nil {
+// joinAll pauses the room and has the cohort join in order, so that the result does not depend on the machine's speed.
+func (s *scenario) joinAll(ctx context.Context, c cohort) (joinedCohort, error) {
+	l := joinedCohort{fans: make([]place, c.fans), bots: make([]place, c.bots)}
+	if err := s.operate(ctx, "pause"); err != nil {
 		return l, err
 	}
-	for edge := range s.edges { // an edge that still sees an empty, open room would give places without the filter
+	for edge := range s.edges { // an edge that still sees an empty, open room would bypass the filter
 		if err := s.awaitPause(ctx, edge); err != nil {
 			return l, err
 		}
 	}
 	all := c.fans + c.bots
 	var workers errgroup.Group
-	workers.SetLimit(joinAtOnce)
+	workers.SetLimit(joinConcurrency)
 	for i := range all {
 		workers.Go(func() (err error) {
 			fan := i * c.fans / all
@@ -72,7 +72,7 @@ func (s *scene) lineUp(ctx context.Context, c company) (lineup, error) {
 				return err
 			}
 			bot := i - fan
-			v := s.member(c.farm[bot*len(c.farm)/c.bots], bot, accountOf(c.botAccount, bot))
+			v := s.visitorWithAccount(c.farm[bot*len(c.farm)/c.bots], bot, accountOf(c.botAccount, bot))
 			if c.ghosts {
 				_, _ = v.Open(ctx, "/"+s.room+"/") // the waiting page
 				return nil
@@ -85,7 +85,7 @@ func (s *scene) lineUp(ctx context.Context, c company) (lineup, error) {
 	return l, err
 }
 
-func (s *scene) join(ctx context.Context, v *shop.Client) (place, error) {
+func (s *scenario) join(ctx context.Context, v *shop.Client) (place, error) {
 	var at struct {
 		shop.Standing
 		Place string `json:"place"`
@@ -96,7 +96,7 @@ func (s *scene) join(ctx context.Context, v *shop.Client) (place, error) {
 }
 
 // awaitPause polls an edge until it reports that the room is paused.
-func (s *scene) awaitPause(ctx context.Context, edge int) error {
+func (s *scenario) awaitPause(ctx context.Context, edge int) error {
 	for v := s.visitor(s.network(), edge); ; {
 		f, err := v.Frontier(ctx, s.room)
 		if err != nil || f.State == "paused" {
@@ -108,13 +108,15 @@ func (s *scene) awaitPause(ctx context.Context, edge int) error {
 	}
 }
 
-// resume opens the room, and runs fan and bot for each place until all fans are done, but at most for most. Without bot
-// the bots never come back.
-func (s *scene) resume(ctx context.Context, l lineup, most time.Duration, fan, bot func(context.Context, place)) error {
-	if err := s.ops(ctx, "resume"); err != nil {
+// resume resumes the room and calls fan or bot concurrently for each place, until all fans finish or the timeout
+// expires. If bot is nil, the bots never claim their places.
+func (s *scenario) resume(
+	ctx context.Context, l joinedCohort, timeout time.Duration, fan, bot func(context.Context, place),
+) error {
+	if err := s.operate(ctx, "resume"); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, most)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	var fansGone, botsGone sync.WaitGroup
 	if bot != nil {
@@ -131,15 +133,18 @@ func (s *scene) resume(ctx context.Context, l lineup, most time.Duration, fan, b
 	return nil
 }
 
-// timesIn admits fans, who leave at once. It returns the sorted times of their entries since the room resumed.
-func (s *scene) timesIn(ctx context.Context, c company, most time.Duration) (times []time.Duration, err error) {
-	l, err := s.lineUp(ctx, c)
+// admissionTimes queues a cohort whose fans leave as soon as they are admitted. It returns their admission times,
+// sorted and relative to the room's resumption.
+func (s *scenario) admissionTimes(
+	ctx context.Context, c cohort, timeout time.Duration,
+) (times []time.Duration, err error) {
+	l, err := s.joinAll(ctx, c)
 	if err != nil {
 		return nil, err
 	}
 	var lock sync.Mutex // guards times
 	began := sync.OnceValue(time.Now)
-	err = s.resume(ctx, l, most, func(ctx context.Context, fan place) {
+	err = s.resume(ctx, l, timeout, func(ctx context.Context, fan place) {
 		start := began()
 		if s.enter(ctx, fan.Client) != nil {
 			return
@@ -153,13 +158,13 @@ func (s *scene) timesIn(ctx context.Context, c company, most time.Duration) (tim
 	return times, err
 }
 
-// fan returns the browser of the i-th fan.
-func (s *scene) fan(c *company, i int) *shop.Client {
+// fan returns a client for the i-th fan.
+func (s *scenario) fan(c *cohort, i int) *shop.Client {
 	home := s.network
 	if len(c.homes) > 0 {
 		home = func() network { return c.homes[i%len(c.homes)] }
 	}
-	return s.member(home(), i, accountOf(c.fanAccount, i))
+	return s.visitorWithAccount(home(), i, accountOf(c.fanAccount, i))
 }
 
 func accountOf(account func(int) string, i int) string {
@@ -169,18 +174,18 @@ func accountOf(account func(int) string, i int) string {
 	return account(i)
 }
 
-// enter waits in the line until the visitor is inside.
-func (s *scene) enter(ctx context.Context, v *shop.Client) error {
+// enter queues until the visitor is admitted.
+func (s *scenario) enter(ctx context.Context, v *shop.Client) error {
 	return v.Enter(ctx, s.room, func(d time.Duration) error { return shop.Sleep(ctx, d) })
 }
 
-// rankOf returns the rank in a response; 0 if it has none.
+// rankOf returns the rank in a response, or 0 if it has none.
 func rankOf(at shop.Standing) uint64 {
 	rank, _ := strconv.ParseUint(at.Rank, 10, 64)
 	return rank
 }
 
-// rankOfPass reads the rank from a pass without verifying it; 0 for a malformed one.
+// rankOfPass returns the rank in a pass without verifying it, or 0 if the pass is malformed.
 func rankOfPass(text string) uint64 {
 	const rankOffset = 28
 	raw, err := base64.RawURLEncoding.DecodeString(text)

@@ -8,20 +8,20 @@ import (
 	"ticketrush/client/shop"
 )
 
-// The replayer has places that count, each with a cookie, and the solution of a challenge. It sends both thousands of
-// times to every edge: the cookie unchanged, and the solution for new places of a network without free ones.
+// replayer obtains confirmed places and one proof-of-work solution, and replays them thousands of times at every edge.
+// It resends the cookies unchanged, and submits the solution for new places from a network with no free quota left.
 //
-// The measure is how many places the line gains.
+// The metric is the number of places that the replays add to the queue.
 var replayer = adversary{
 	name: "replay", about: "places that the line grows by when cookies and solutions are sent again thousands of times",
 	bound: atMost(2), options: "rate 1\n\t\tmax_active 1",
-	run: func(ctx context.Context, s *scene) (float64, error) {
-		if err := s.queue(ctx); err != nil {
+	run: func(ctx context.Context, s *scenario) (float64, error) {
+		if err := s.startQueue(ctx); err != nil {
 			return 0, err
 		}
-		farm, solution := s.hosts(250), "" // so that the limit of one address does not hide a solution that works twice
+		farm, solution := s.hosts(250), "" // many addresses, so the per-address limit cannot mask a replay
 		var owners []*shop.Client
-		for i := range len(s.edges)*freePlaces + 1 { // the last one has to calculate
+		for i := range len(s.edges)*freePlaces + 1 { // the last place exceeds the quota and needs a proof of work
 			v := s.visitor(farm[i], i)
 			owners = append(owners, v)
 			_, err := v.Join(ctx, s.room)
@@ -35,7 +35,7 @@ var replayer = adversary{
 				return 0, err
 			}
 		}
-		before, err := s.joined(ctx)
+		before, err := s.joinedCount(ctx)
 		if err != nil {
 			return 0, err
 		}
@@ -48,13 +48,13 @@ var replayer = adversary{
 				_, _ = v.Prove(ctx, s.room, solution)
 			}
 		})
-		after, err := s.joined(ctx)
+		after, err := s.joinedCount(ctx)
 		return float64(after - before), err
 	},
 }
 
-// joined returns how many places the line has had, after the edges have reported all of them to the room's owner.
-func (s *scene) joined(ctx context.Context) (int, error) {
+// joinedCount waits for the edges to sync with the room's owner, and returns the total number of joins.
+func (s *scenario) joinedCount(ctx context.Context) (int, error) {
 	if err := shop.Sleep(ctx, 3*time.Second); err != nil {
 		return 0, err
 	}

@@ -9,22 +9,22 @@ import (
 // Line is the result of one adversary.
 type Line struct {
 	Name, About    string
-	Measured, Open float64 // with and without the filter; NaN without an attack
+	Measured, Open float64 // the metric with and without the filter; Open is NaN if there is no attack
 	Bound          string
-	Holds          bool // the measure with the filter keeps the bound
-	Harms          bool // the measure without the filter breaks it
+	Holds          bool // Measured is within the bound
+	Harms          bool // Open violates the bound, or no comparison applies
 }
 
-// Report has the results of all adversaries.
+// Report holds the results of all adversaries.
 type Report struct{ Lines []Line }
 
-// OK reports whether every bound holds, and every attack does harm without the filter. A harmless attack proves
-// nothing.
+// OK reports whether every metric is within its bound with the filter and violates it without. An attack that is
+// harmless without the filter proves nothing.
 func (r *Report) OK() bool {
 	return len(r.Lines) > 0 && !slices.ContainsFunc(r.Lines, func(l Line) bool { return !l.Holds || !l.Harms })
 }
 
-// Write prints the table.
+// Write writes the report as a table.
 func (r *Report) Write(w io.Writer) {
 	row := func(columns ...any) { fmt.Fprintf(w, "%-14s %9s %9s %12s  %-8s %s\n", columns...) }
 	fmt.Fprintln(w)
@@ -37,6 +37,6 @@ func (r *Report) Write(w io.Writer) {
 		case !l.Harms:
 			verdict = "HARMLESS"
 		}
-		row(l.Name, number(l.Measured), l.Bound, number(l.Open), verdict, l.About)
+		row(l.Name, formatNumber(l.Measured), l.Bound, formatNumber(l.Open), verdict, l.About)
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestReportWantsEachBoundAndEachHarm(t *testing.T) {
+func TestReportRequiresBoundMetAndAttackHarmful(t *testing.T) {
 	t.Parallel()
 	for verdict, line := range map[string]Line{
 		"holds": {Holds: true, Harms: true}, "BROKEN": {Harms: true}, "HARMLESS": {Holds: true},
@@ -18,7 +18,7 @@ func TestReportWantsEachBoundAndEachHarm(t *testing.T) {
 		}
 	}
 	if (&Report{}).OK() {
-		t.Error("a bench without adversaries holds")
+		t.Error("an empty report is OK")
 	}
 }
 
@@ -40,12 +40,12 @@ func TestBounds(t *testing.T) {
 	}
 }
 
-func TestChooseNamesWhatThereIs(t *testing.T) {
+func TestSelectAdversariesListsValidNames(t *testing.T) {
 	t.Parallel()
-	if list, err := choose([]string{"bulk"}); err != nil || len(list) != 1 || list[0].name != "bulk" {
+	if list, err := selectAdversaries([]string{"bulk"}); err != nil || len(list) != 1 || list[0].name != "bulk" {
 		t.Errorf("bulk: %v, %v", list, err)
 	}
-	if _, err := choose([]string{"nobody"}); err == nil || !strings.Contains(err.Error(), "bulk") {
+	if _, err := selectAdversaries([]string{"nobody"}); err == nil || !strings.Contains(err.Error(), "bulk") {
 		t.Errorf("nobody: %v", err)
 	}
 }

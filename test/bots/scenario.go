@@ -10,33 +10,33 @@ import (
 	"ticketrush/client/shop"
 )
 
-// The area of every standing event, and the section of every seated one.
+// IDs of the area in general admission events and of the section in seated events.
 const area, section = "floor", "stalls"
 
-// sceneTimeout ends a scene that is stuck. No measure depends on it.
-const sceneTimeout = 5 * time.Minute
+// scenarioTimeout aborts a stuck scenario. No metric depends on it.
+const scenarioTimeout = 5 * time.Minute
 
 var oneTicket = shop.Wish{Items: []shop.WishItem{{Area: area, Quantity: 1}}}
 
-// freePlaces is how many places a network has for free.
+// freePlaces is the number of places that a network gets per edge without a proof of work or a delay.
 const freePlaces = 32
 
-// scene is a room under attack.
-type scene struct {
+// scenario is one variant of an attack, running in its own room.
+type scenario struct {
 	*bench
 	variant variant
-	room    string // and the event behind it
+	room    string // also the event's slug
 }
 
-// size returns the size for the whole bench or for the small one.
-func (b *bench) size(whole, small int) int {
+// size returns small if Options.Small is set, and full otherwise.
+func (b *bench) size(full, small int) int {
 	if b.options.Small {
 		return small
 	}
-	return whole
+	return full
 }
 
-// network is a home, a carrier or a data centre. The edges count places by network.
+// network is a transport with its own source address. It simulates a home, carrier or data centre network.
 type network = *http.Transport
 
 // network returns a new network.
@@ -50,10 +50,10 @@ func (b *bench) networksOf(n int) (list []network) {
 	return list
 }
 
-// subnetHosts is how many addresses a subnet has: enough that the limit of one address does not apply.
+// subnetHosts is the number of addresses per subnet, enough to avoid the per-address limit.
 const subnetHosts = 16
 
-// subnets returns the addresses of n new networks, one network after the other.
+// subnets returns subnetHosts addresses in each of n new networks, grouped by network.
 func (b *bench) subnets(n int) (list []network) {
 	for range n {
 		list = append(list, b.hosts(subnetHosts)...)
@@ -61,7 +61,8 @@ func (b *bench) subnets(n int) (list []network) {
 	return list
 }
 
-// hosts returns n addresses of one new network. A subnet has as many connections as a network of one address.
+// hosts returns n addresses in one new network. subnetHosts of them have as many connections as a single-address
+// network.
 func (b *bench) hosts(n int) (list []network) {
 	number := int(b.networks.Add(1))
 	for host := range n {
@@ -70,23 +71,24 @@ func (b *bench) hosts(n int) (list []network) {
 	return list
 }
 
-// visitor returns a new browser in a network, at one of the edges.
-func (b *bench) visitor(n network, edge int) *shop.Client { return b.member(n, edge, "") }
+// visitor returns a new client that connects from network n to the given edge.
+func (b *bench) visitor(n network, edge int) *shop.Client { return b.visitorWithAccount(n, edge, "") }
 
-// member returns a visitor with an account of the site.
-func (b *bench) member(n network, edge int, account string) *shop.Client {
+// visitorWithAccount is like visitor, but the client sends an account token.
+func (b *bench) visitorWithAccount(n network, edge int, account string) *shop.Client {
 	return shop.New(shop.Options{URL: b.edges[edge%len(b.edges)], Transport: n, Account: account})
 }
 
-// queue puts one visitor inside and one in line, because the filter is idle while nobody waits. The room has one slot.
-func (s *scene) queue(ctx context.Context) error {
+// startQueue admits one visitor to the room's only slot and queues another, because the filter is inactive while the
+// queue is empty.
+func (s *scenario) startQueue(ctx context.Context) error {
 	first, second := s.visitor(s.network(), 0), s.visitor(s.network(), 1)
 	err := s.enter(ctx, first)
 	for range 2 {
 		_, again := second.Join(ctx, s.room)
 		err = errors.Join(err, again)
 	}
-	return errors.Join(err, shop.Sleep(ctx, 2*time.Second)) // until all edges know it
+	return errors.Join(err, shop.Sleep(ctx, 2*time.Second)) // until all edges have synced
 }
 
 // spread calls f for 0 to n-1 at even intervals, each in its own goroutine, and waits for all.

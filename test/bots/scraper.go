@@ -7,15 +7,15 @@ import (
 	"ticketrush/client/shop"
 )
 
-// The scraper requests the availability as fast as eight connections can. Without the edges' cache it asks a node
-// directly, and each request costs stockd work.
+// scraper requests the availability as fast as possible over eight connections. The unfiltered variant bypasses the
+// edges' cache and calls a node directly.
 //
-// The measure is how many requests reach the nodes per second.
+// The metric is the number of requests per second that reach the nodes.
 var scraper = adversary{
 	name: "scraper", about: "questions about an event that reach the nodes per second, while 8 connections ask",
-	bound: atMost(1), places: 60, apart: true,
-	run: func(ctx context.Context, s *scene) (float64, error) {
-		before, err := s.asked(ctx)
+	bound: atMost(1), capacity: 60, sequential: true,
+	run: func(ctx context.Context, s *scenario) (float64, error) {
+		before, err := s.availabilityRequests(ctx)
 		if err != nil {
 			return 0, err
 		}
@@ -25,29 +25,29 @@ var scraper = adversary{
 		farm := s.network()
 		spread(asking, 8, time.Second/10, func(i int) {
 			v := s.visitor(farm, i)
-			if s.variant == open {
+			if s.variant == unfiltered {
 				v = shop.New(shop.Options{URL: s.demo.Ready().API[0], Transport: farm})
 			}
 			for asking.Err() == nil {
 				_, _ = v.Availability(asking, s.room)
 			}
 		})
-		after, err := s.asked(ctx)
+		after, err := s.availabilityRequests(ctx)
 		if err != nil {
 			return 0, err
 		}
-		// Every request ends at the event's own node; the others forward theirs.
-		most := 0.0
+		// Nodes forward these requests to the event's node, so the highest count is the total.
+		highest := 0.0
 		for i := range after {
-			most = max(most, after[i]-before[i])
+			highest = max(highest, after[i]-before[i])
 		}
-		firsts := float64(len(s.edges)) // first request of each edge, before its cache has an answer
-		return max(0, most-firsts) / time.Since(begin).Seconds(), nil
+		firsts := float64(len(s.edges)) // each edge's first request is a cache miss
+		return max(0, highest-firsts) / time.Since(begin).Seconds(), nil
 	},
 }
 
-// asked returns how many availability requests each node has answered.
-func (b *bench) asked(ctx context.Context) (counts []float64, err error) {
+// availabilityRequests returns the number of availability requests that each node has served.
+func (b *bench) availabilityRequests(ctx context.Context) (counts []float64, err error) {
 	const counter = `stockd_api_seconds_count{route="GET /v1/events/{ev}/availability"`
 	for _, node := range b.demo.Ready().API {
 		n, err := metric(ctx, shop.New(shop.Options{URL: node}), counter)

@@ -13,23 +13,24 @@ import (
 	"ticketrush/client/shop"
 )
 
-// Snipers wait for tickets that others return. They came last, and retry twenty times a second at every edge. Fans came
-// before them and retry when the responses say. One hold after the other is released, one for each fan. The pair
-// snipers want adjacent seats, and single seats are free all the time.
+// Snipers compete for returned tickets. They arrive last and retry 20 times a second at every edge, while the earlier
+// fans obey the retry delay in the responses. One hold per fan is then released, one at a time. The pair snipers want
+// adjacent seats while single seats remain free.
 //
-// The measure is how many of the released holds the snipers get. The simulator shows the order among thousands.
+// The metric is the number of released holds that the snipers get. The simulator checks the order with thousands of
+// visitors.
 var (
 	snipers = adversary{
 		name: "snipers", about: "returned tickets that go to programs which retry all the time, past earlier fans",
-		bound: atMost(0), places: sniped, options: "rate 100", former: true, large: true,
-		run: func(ctx context.Context, s *scene) (float64, error) {
+		bound: atMost(0), capacity: releasedHolds, options: "rate 100", needsBaseline: true, large: true,
+		run: func(ctx context.Context, s *scenario) (float64, error) {
 			return s.snipe(ctx, oneTicket, func(int) shop.Wish { return oneTicket })
 		},
 	}
 	pairSnipers = adversary{
 		name: "snipers-pairs", about: "returned pairs that go to such programs while single seats are free",
-		bound: atMost(0), rows: pairsAndSingles(), options: "rate 100", former: true,
-		run: func(ctx context.Context, s *scene) (float64, error) {
+		bound: atMost(0), rows: pairsAndSingles(), options: "rate 100", needsBaseline: true,
+		run: func(ctx context.Context, s *scenario) (float64, error) {
 			return s.snipe(ctx, shop.Wish{Best: &shop.WishBest{Quantity: 2}}, func(row int) shop.Wish {
 				prefix := section + "-" + strconv.Itoa(row+1) + "-"
 				return shop.Wish{Items: []shop.WishItem{{Seat: prefix + "1"}, {Seat: prefix + "2"}}}
@@ -39,30 +40,31 @@ var (
 )
 
 const (
-	sniped        = 10 // holds, and fans who want one
-	snipersAtOnce = 3
-	fanRetry      = 5 * time.Second // if the response names no time
+	releasedHolds = 10 // also the number of fans
+	sniperCount   = 3
+	fanRetry      = 5 * time.Second // if the response has no retry delay
 )
 
-// pairsAndSingles returns the lengths of a row for each pair, and of two rows with a single seat.
-func pairsAndSingles() []int { return append(slices.Repeat([]int{2}, sniped), 1, 1) }
+// pairsAndSingles returns row lengths: one row of two seats per released hold, and two rows of one seat.
+func pairsAndSingles() []int { return append(slices.Repeat([]int{2}, releasedHolds), 1, 1) }
 
-// snipe has fans and snipers request want, while a seller takes and releases the holds that held describes.
-func (s *scene) snipe(ctx context.Context, want shop.Wish, held func(i int) shop.Wish) (float64, error) {
-	ctx, cancel := context.WithTimeout(ctx, sceneTimeout)
+// snipe holds the tickets that held describes, and releases them one by one while fans and snipers request want. It
+// returns the number of holds that the snipers got.
+func (s *scenario) snipe(ctx context.Context, want shop.Wish, held func(i int) shop.Wish) (float64, error) {
+	ctx, cancel := context.WithTimeout(ctx, scenarioTimeout)
 	defer cancel()
-	fans, err := s.inside(ctx, sniped)
+	fans, err := s.admitVisitors(ctx, releasedHolds)
 	if err != nil {
 		return 0, err
 	}
-	robots, err := s.inside(ctx, snipersAtOnce)
+	robots, err := s.admitVisitors(ctx, sniperCount)
 	if err != nil {
 		return 0, err
 	}
-	// Not earlier: without free tickets the room admits no visitor.
+	// Hold the tickets only now, because the room admits no visitors while none are free.
 	seller := shop.New(shop.Options{URL: s.edges[0], Key: s.demo.Ready().APIKey})
 	var holds []shop.Hold
-	for i := range sniped {
+	for i := range releasedHolds {
 		h, err := seller.Hold(ctx, s.room, held(i))
 		if err != nil {
 			return 0, fmt.Errorf("hold all tickets: %w", err)
@@ -71,7 +73,7 @@ func (s *scene) snipe(ctx context.Context, want shop.Wish, held func(i int) shop
 	}
 	var all, rejected sync.WaitGroup
 	var toFans, toSnipers atomic.Int64
-	gone := func() bool { return toFans.Load()+toSnipers.Load() >= sniped }
+	gone := func() bool { return toFans.Load()+toSnipers.Load() >= releasedHolds }
 	for _, v := range fans {
 		rejected.Add(1)
 		all.Go(func() {
@@ -84,14 +86,14 @@ func (s *scene) snipe(ctx context.Context, want shop.Wish, held func(i int) shop
 					return
 				}
 				tried()
-				if shop.Sleep(ctx, retryOf(err)) != nil {
+				if shop.Sleep(ctx, retryDelay(err)) != nil {
 					return
 				}
 			}
 		})
 	}
 	rejected.Wait()
-	if err := shop.Sleep(ctx, 2*time.Second); err != nil { // until all nodes know that visitors wait
+	if err := shop.Sleep(ctx, 2*time.Second); err != nil { // until all nodes know of the waitlist
 		return 0, err
 	}
 	for _, v := range robots {
@@ -108,21 +110,21 @@ func (s *scene) snipe(ctx context.Context, want shop.Wish, held func(i int) shop
 	}
 	all.Wait()
 	if err == nil && !gone() {
-		err = fmt.Errorf("of %d released holds fans got %d and snipers %d", sniped, toFans.Load(), toSnipers.Load())
+		err = fmt.Errorf("of %d released holds fans got %d and snipers %d", releasedHolds, toFans.Load(), toSnipers.Load())
 	}
 	return float64(toSnipers.Load()), err
 }
 
-// retryOf returns when a fan retries a rejected hold.
-func retryOf(err error) time.Duration {
+// retryDelay returns how long a fan waits before retrying a rejected hold.
+func retryDelay(err error) time.Duration {
 	if p, ok := errors.AsType[*shop.Problem](err); ok && p.NextAskS > 0 {
 		return time.Duration(p.NextAskS) * time.Second
 	}
 	return fanRetry
 }
 
-// inside brings n visitors through the room.
-func (s *scene) inside(ctx context.Context, n int) ([]*shop.Client, error) {
+// admitVisitors returns n new visitors that have been admitted to the room.
+func (s *scenario) admitVisitors(ctx context.Context, n int) ([]*shop.Client, error) {
 	list, errs := make([]*shop.Client, n), make([]error, n)
 	var all sync.WaitGroup
 	for i := range n {

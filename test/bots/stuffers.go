@@ -6,20 +6,20 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// Stuffers join a lobby many times at once from few networks, to have many lots in the draw.
+// stuffers join a lobby thousands of times from a few networks, to get more entries in the draw.
 //
-// The measure is how many places are in the draw beyond the free ones of their networks. None of them is paid for.
+// The metric is the number of places in the draw beyond the networks' free quota. The stuffers solve no proof of work.
 var stuffers = adversary{
 	name: "stuffers", about: "places in a draw's sealed list, over the free ones of the networks that join all at once",
-	bound: atMost(0), aside: true, options: "opens {opens}",
-	run: func(ctx context.Context, s *scene) (float64, error) {
+	bound: atMost(0), parallel: true, options: "opens {opens}",
+	run: func(ctx context.Context, s *scenario) (float64, error) {
 		const networks = 5
 		var farm []network
 		for range networks {
 			farm = append(farm, s.hosts(s.size(50, 10))...)
 		}
 		var all errgroup.Group
-		all.SetLimit(networks * lobbyAtOnce)
+		all.SetLimit(networks * lobbyConcurrency)
 		for i := range s.size(10_000, 2_000) {
 			all.Go(func() error {
 				_, err := s.visitor(farm[i%len(farm)], i/len(farm)).Join(ctx, s.room)
@@ -27,7 +27,7 @@ var stuffers = adversary{
 			})
 		}
 		_ = all.Wait() // a failed join adds no place
-		sealed, err := s.sealed(ctx)
+		sealed, err := s.awaitSealedCount(ctx)
 		return max(0, float64(sealed-networks*freePlaces*len(s.edges))), err
 	},
 }

@@ -13,33 +13,33 @@ import (
 	"ticketrush/client/shop"
 )
 
-// These stuffers have one address, and join a lobby of 1,000 fans 1,000 times, at every edge. The patient one repeats
-// each join after the announced wait. The solving one also solves each challenge, which is a hundred times cheaper here
-// than by default, as if it had 200 cores.
+// These stuffers join a lobby of 1,000 fans 1,000 times from one address, across all edges. patientStuffer retries each
+// join after the announced delay. solvingStuffer also solves each proof of work, which is 100 times cheaper here than
+// by default, as if it had 200 cores.
 //
-// The measure is the stuffer's expected share of the first 1,000 places, from the room's count of the lobby. The
-// lobby lasts for an hour, so that a slow machine has time for the fans, and the stuffer stops after two minutes.
+// The metric is the stuffer's expected number of places among the first 1,000, computed from the lobby's size. The
+// lobby stays open for an hour, so that all fans can join on a slow machine; the stuffer stops after two minutes.
 var (
-	patientStuffer = stufferFrom("patient", "waits", false)
-	solvingStuffer = stufferFrom("solver", "solves and waits", true)
+	patientStuffer = newStuffer("patient", "waits", false)
+	solvingStuffer = newStuffer("solver", "solves and waits", true)
 )
 
 const (
-	lobbyFans    = 1000
-	stufferJoins = 1000
-	lobbyAtOnce  = 64 // requests in flight; more would wait for a connection, and time out on a slow machine
+	lobbyFans        = 1000
+	stufferJoins     = 1000
+	lobbyConcurrency = 64 // requests in flight; more would wait for a connection, and time out on a slow machine
 )
 
-func stufferFrom(name, how string, solves bool) adversary {
+func newStuffer(name, how string, solves bool) adversary {
 	return adversary{
 		name: name, about: "places among the first 1,000 of a draw with 1,000 fans, for one address that " + how,
 		bound: atMost(150), background: true, options: "opens {in an hour}",
-		run: func(ctx context.Context, s *scene) (float64, error) {
+		run: func(ctx context.Context, s *scenario) (float64, error) {
 			if err := s.fillLobby(ctx); err != nil {
 				return 0, err
 			}
 			address := s.network()
-			st := stuffing{room: s.room, solves: solves, requests: make(chan struct{}, lobbyAtOnce),
+			st := stufferRun{room: s.room, solves: solves, requests: make(chan struct{}, lobbyConcurrency),
 				end: time.Now().Add(time.Duration(s.size(120, 55)) * time.Second)}
 			var all errgroup.Group
 			for i := range stufferJoins {
@@ -57,11 +57,11 @@ func stufferFrom(name, how string, solves bool) adversary {
 	}
 }
 
-// fillLobby puts the fans into the draw.
-func (s *scene) fillLobby(ctx context.Context) error {
+// fillLobby has lobbyFans fans join the lobby.
+func (s *scenario) fillLobby(ctx context.Context) error {
 	homes := s.networksOf(lobbyFans / 10)
 	var fans errgroup.Group
-	fans.SetLimit(lobbyAtOnce)
+	fans.SetLimit(lobbyConcurrency)
 	for i := range lobbyFans {
 		fans.Go(func() error {
 			at, err := s.visitor(homes[i%len(homes)], i/len(homes)).Join(ctx, s.room)
@@ -74,22 +74,22 @@ func (s *scene) fillLobby(ctx context.Context) error {
 	return fans.Wait()
 }
 
-// stuffing is the attack of one address.
-type stuffing struct {
+// stufferRun holds the state of one single-address stuffing attack.
+type stufferRun struct {
 	room     string
 	solves   bool
 	end      time.Time
-	requests chan struct{} // has an element for each request in flight
+	requests chan struct{} // semaphore for requests in flight
 }
 
-// run takes a place, and retries until it counts or the time is over.
-func (st stuffing) run(ctx context.Context, v *shop.Client) error {
+// run takes a place and retries until it is confirmed or st.end is reached.
+func (st stufferRun) run(ctx context.Context, v *shop.Client) error {
 	for {
 		at, err := st.join(ctx, v)
 		if err != nil || at.Settle == nil {
 			return err
 		}
-		// It also retries before a long wait is over, in case the edge does not enforce it.
+		// Also retry before a long delay has passed, to detect an edge that does not enforce it.
 		wait := min(time.Duration(at.Settle.WaitS)*time.Second, botfilter.Patience)
 		if time.Until(st.end) < wait {
 			return nil
@@ -100,7 +100,7 @@ func (st stuffing) run(ctx context.Context, v *shop.Client) error {
 	}
 }
 
-func (st stuffing) join(ctx context.Context, v *shop.Client) (shop.Standing, error) {
+func (st stufferRun) join(ctx context.Context, v *shop.Client) (shop.Standing, error) {
 	st.requests <- struct{}{}
 	defer func() { <-st.requests }()
 	at, err := v.Join(ctx, st.room)

@@ -1,5 +1,4 @@
-// Command cmd is the part of `make bench` that compares holds with other designs. The peers run as processes of the
-// same program.
+// Command cmd runs the comparisons of `make bench`. It also runs the peers' servers, as subprocesses.
 package main
 
 import (
@@ -28,22 +27,22 @@ func main() {
 
 func run(ctx context.Context) (err error) {
 	o := bench.Options{Out: os.Stderr}
-	flag.StringVar(&o.Stockd, "stockd", "bin/stockd", "the program of the nodes")
-	flag.StringVar(&o.Before, "before", "", "another version of that program, which takes turns too, with its own SQL")
-	flag.StringVar(&o.Only, "only", "", "run one contest: area, seats or limited")
-	flag.StringVar(&o.Caddy, "caddy", "bin/caddy", "the program of the edge, for -growth")
-	growth := flag.Bool("growth", false, "compare a cluster of the usual size with one of ten times that, without peers")
-	flag.StringVar(&o.Redis, "redis-server", "redis-server", "the program of Redis")
-	flag.IntVar(&o.Rounds, "rounds", 15, "turns of each system")
-	flag.DurationVar(&o.Turn, "turn", bench.TurnMax/5, "length of a turn; many short ones even out a noisy host")
-	flag.IntVar(&o.Rate, "rate", 3000, "holds a second of the last load; 0: none")
-	connections := flag.String("connections", "16,64,256", "sizes of the loads that wait for each answer")
+	flag.StringVar(&o.Stockd, "stockd", "bin/stockd", "path of stockd")
+	flag.StringVar(&o.Before, "before", "", "path of another stockd version to compare with, on its own schema")
+	flag.StringVar(&o.Only, "only", "", "run only this workload: area, seats or limited")
+	flag.StringVar(&o.Caddy, "caddy", "bin/caddy", "path of the edge's binary, for -growth")
+	growth := flag.Bool("growth", false, "compare a typical deployment with one ten times as large, without peers")
+	flag.StringVar(&o.Redis, "redis-server", "redis-server", "path of redis-server")
+	flag.IntVar(&o.Rounds, "rounds", 15, "number of trials per system")
+	flag.DurationVar(&o.Turn, "turn", bench.TurnMax/5, "duration of one trial; many short trials average out a noisy host")
+	flag.IntVar(&o.Rate, "rate", 3000, "holds per second of the open-loop load; 0 skips it")
+	connections := flag.String("connections", "16,64,256", "comma-separated connection counts of the closed-loop loads")
 	p := bench.Peer{}
 	flag.StringVar(&p.Design, "serve", "", "run as a peer: redis or rows")
-	flag.StringVar(&p.Listen, "listen", "", "address of the peer")
+	flag.StringVar(&p.Listen, "listen", "", "listen address of the peer")
 	flag.StringVar(&p.Redis, "redis", "", "socket of the peer's Redis")
 	flag.StringVar(&p.Postgres, "postgres", "", "connection string of the peer's Postgres")
-	flag.IntVar(&p.Connections, "connections-db", 16, "connections of the peer to Postgres")
+	flag.IntVar(&p.Connections, "connections-db", 16, "size of the peer's Postgres pool")
 	flag.Parse()
 	if p.Design != "" {
 		return bench.Serve(ctx, p)
@@ -51,11 +50,11 @@ func run(ctx context.Context) (err error) {
 	for text := range strings.SplitSeq(*connections, ",") {
 		n, err := strconv.Atoi(text)
 		if err != nil || n < 1 {
-			return fmt.Errorf("-connections %q: want numbers with commas between them", *connections)
+			return fmt.Errorf("-connections %q: want comma-separated positive numbers", *connections)
 		}
 		o.Connections = append(o.Connections, n)
 	}
-	for _, program := range []*string{&o.Stockd, &o.Before, &o.Caddy} { // they run in folders of their own
+	for _, program := range []*string{&o.Stockd, &o.Before, &o.Caddy} { // the programs run in other directories
 		if *program == "" {
 			continue
 		}

@@ -1,4 +1,4 @@
-// Command cmd is `make bots`: it exits with 0 only if every bound holds.
+// Command cmd implements `make bots`. It exits with status 0 only if every check in the report passes.
 package main
 
 import (
@@ -23,11 +23,11 @@ func main() {
 
 func run(ctx context.Context) int {
 	o := bots.Options{Out: os.Stderr}
-	flag.StringVar(&o.Stockd, "stockd", "bin/stockd", "the program of the nodes")
-	flag.StringVar(&o.Caddy, "caddy", "bin/caddy", "the edge, as ./xcaddy.sh builds it")
+	flag.StringVar(&o.Stockd, "stockd", "bin/stockd", "path of stockd")
+	flag.StringVar(&o.Caddy, "caddy", "bin/caddy", "path of the edge's binary, built by ./xcaddy.sh")
 	flag.BoolVar(&o.Small, "small", false,
-		"fewer visitors, and only quick adversaries whose measure does not depend on the machine's speed")
-	only := flag.String("only", "", "which adversaries, with commas: "+strings.Join(bots.Names(), ", ")+"; empty: all")
+		"use fewer visitors, and run only quick adversaries whose metric does not depend on the machine's speed")
+	only := flag.String("only", "", "comma-separated adversaries to run: "+strings.Join(bots.Names(), ", ")+"; empty: all")
 	flag.Parse()
 	if *only != "" {
 		o.Only = strings.Split(*only, ",")
