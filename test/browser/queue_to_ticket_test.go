@@ -32,9 +32,8 @@ func TestQueueToTicket(t *testing.T) {
 
 	ben.leavesTheShop(demo)
 	ada.until("be admitted", `document.querySelectorAll('#map .section').length > 50`)
-	ada.uses(look{Width: 1050, Height: screenshotHeight, Scale: 1, Scheme: "light"})
-	ada.choosesByKeyboard()
 	shots.capture(ada, 1050)
+	ada.choosesByKeyboard()
 	ada.holds()
 
 	ada.do("order", write(`[name="name"]`, "Ada Lovelace"), write(`[name="email"]`, "ada@example.org"), click("#pay"))
