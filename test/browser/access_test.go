@@ -11,7 +11,8 @@ import (
 	"ticketrush/client/shop"
 )
 
-// TestAccessPages checks the pages of a draft's guest, the journal of staff access, and the controls of a room's owner.
+// TestAccessPages checks the ticket page of a guest at a draft event, the audit log of staff access, and the room
+// controls that an organiser gets.
 func TestAccessPages(t *testing.T) {
 	demo := startDemo(t, "--nodes", "1")
 	chromium := startChromium(t)
@@ -34,12 +35,12 @@ func TestAccessPages(t *testing.T) {
 
 	guest := newFan(t, chromium, "guest", 0)
 	guest.do("open the link", chromedp.Navigate(demo.Site+list.Guests[0].Link))
-	guest.says(".ticket .when", "2035")
-	guest.says("[data-event-name]", "Winter gala")
-	guest.do("lose the event", before(`{ const send = fetch; window.fetch = (url, o) =>
+	guest.expectText(".ticket .when", "2035")
+	guest.expectText("[data-event-name]", "Winter gala")
+	guest.do("lose the event", injectScript(`{ const send = fetch; window.fetch = (url, o) =>
 		(String(url).includes('/v1/events/') ? Promise.resolve(Response.json({}, {status: 500})) : send(url, o)); }`),
 		chromedp.Reload())
-	guest.says("[data-event-name]", "Your orders and tickets")
+	guest.expectText("[data-event-name]", "Your orders and tickets")
 	guest.until("see the error beside the ticket",
 		`Boolean(document.querySelector('#note.bad')?.textContent && document.querySelector('.ticket'))`)
 
@@ -57,16 +58,16 @@ func TestAccessPages(t *testing.T) {
 	helped := newFan(t, chromium, "helped", 0)
 	helped.do("open the link", chromedp.Navigate(demo.Site+link.URL))
 	helped.do("cancel the offer", click(".give button"))
-	helped.says(".give", "Send to a friend")
+	helped.expectText(".give", "Send to a friend")
 
-	ops := signsIn(newFan(t, chromium, "ops", 0), demo, demo.Admin+"/events?event=gala", demo.APIKey)
+	ops := signIn(newFan(t, chromium, "ops", 0), demo, demo.Admin+"/events?event=gala", demo.APIKey)
 	ops.press("Journal")
-	ops.says("#journal", "Read tickets")
+	ops.expectText("#journal", "Read tickets")
 
 	call(http.MethodPatch, "/v1/rooms/"+arena.Room, map[string]any{"organiser": "arts"}, nil)
-	owner := signsIn(newFan(t, chromium, "owner", 0), demo, demo.Admin, keyOf(t, demo, "ops"))
+	owner := signIn(newFan(t, chromium, "owner", 0), demo, demo.Admin, createKey(t, demo, "ops"))
 	owner.press("Pause the line")
-	owner.fills("Reason", "The bank is down")
+	owner.fill("Reason", "The bank is down")
 	owner.press("Pause the line")
-	owner.says(".room .state", "Paused")
+	owner.expectText(".room .state", "Paused")
 }

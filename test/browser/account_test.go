@@ -15,14 +15,13 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// TestTicketGoesToAnAccount is the shop of a site that has accounts: whoever is not signed in is sent to sign in, comes
-// back to the same ticket without its code in any address, and takes it with the token of their account. The API here
-// only plays what a node with account keys answers; the shop is stockd site.
-func TestTicketGoesToAnAccount(t *testing.T) {
+// TestTicketTransferRequiresSignIn checks that the recipient of a ticket is sent to sign in, returns to the offer
+// without its code in any URL, and accepts it with an account token. The shop is `stockd site`; the API is a stub.
+func TestTicketTransferRequiresSignIn(t *testing.T) {
 	const code = "KJ4MZTQ8WP2XVHN7RBCD"
-	asked := make(chan string, 100) // addresses that the site was asked for
+	requested := make(chan string, 100) // URLs and referrers that the site received
 	mux := http.NewServeMux()
-	mux.Handle("/", shopOf(t, "--account", "/session/token", "--sign-in", "/login"))
+	mux.Handle("/", startSiteProxy(t, "--account", "/session/token", "--sign-in", "/login"))
 	mux.HandleFunc("GET /session/token", func(w http.ResponseWriter, r *http.Request) {
 		if _, err := r.Cookie("session"); err != nil {
 			w.WriteHeader(http.StatusNoContent)
@@ -53,36 +52,36 @@ func TestTicketGoesToAnAccount(t *testing.T) {
 				w.WriteHeader(http.StatusUnauthorized)
 				body = map[string]any{"type": "/problems/account-token", "title": "x", "status": 401, "reason": "missing"}
 			}
-			_ = json.NewEncoder(w).Encode(body) // the browser went away: nothing to do
+			_ = json.NewEncoder(w).Encode(body) // fails only if the browser has disconnected
 		})
 	}
 	site := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		asked <- r.URL.String() + r.Referer()
+		requested <- r.URL.String() + r.Referer()
 		mux.ServeHTTP(w, r)
 	}))
 	defer site.Close()
 
 	grace := newFan(t, startChromium(t), "Grace with an account", 320)
 	grace.do("follow the link", chromedp.Navigate(site.URL+"/t/#"+code))
-	grace.says("#lead", "belong to accounts")
-	grace.says(".ticket .seat", "Row 1, seat 1")
-	grace.reviewed("a ticket that wants an account")
+	grace.expectText("#lead", "belong to accounts")
+	grace.expectText(".ticket .seat", "Row 1, seat 1")
+	grace.auditShopPage("a ticket that wants an account")
 	grace.do("sign in", click("#buttons .primary"))
-	grace.says("#buttons .primary", "Accept ticket")
+	grace.expectText("#buttons .primary", "Accept ticket")
 	grace.do("take it", click("#buttons .primary"))
-	grace.says("#heading", "Your ticket")
-	grace.quiet("a ticket of an account")
-	for len(asked) > 0 {
-		if at := <-asked; strings.Contains(at, code) {
+	grace.expectText("#heading", "Your ticket")
+	grace.checkConsole("a ticket of an account")
+	for len(requested) > 0 {
+		if at := <-requested; strings.Contains(at, code) {
 			t.Errorf("the code is in the address %s", at)
 		}
 	}
 }
 
-// shopOf runs stockd site, and passes requests on to it.
-func shopOf(t testing.TB, flags ...string) http.Handler {
+// startSiteProxy runs `stockd site` and returns a reverse proxy to it.
+func startSiteProxy(t testing.TB, flags ...string) http.Handler {
 	t.Helper()
-	target, err := url.Parse(place{}.serves(t, append([]string{"site", "--addr", "127.0.0.1:0"}, flags...)...))
+	target, err := url.Parse(demoInfo{}.startServer(t, append([]string{"site", "--addr", "127.0.0.1:0"}, flags...)...))
 	if err != nil {
 		t.Fatal(err)
 	}

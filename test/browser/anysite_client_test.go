@@ -13,7 +13,7 @@ import (
 	"testing"
 )
 
-// proxyClient is a visitor without a browser, for requests that a browser would not send and for headers that it hides.
+// proxyClient is a plain HTTP client. It can send requests that a browser would not, and read headers that it hides.
 type proxyClient struct {
 	t         *testing.T
 	base      string
@@ -50,7 +50,7 @@ type proxyResponse struct {
 	body   string
 }
 
-// send sends a request with the URI as it is spelled, and follows redirects.
+// send sends a request without normalizing the URI, and follows redirects.
 func (c *proxyClient) send(method, uri, body string, header http.Header) proxyResponse {
 	c.t.Helper()
 	r, err := http.NewRequestWithContext(c.t.Context(), method, c.base+uri, strings.NewReader(body))
@@ -58,7 +58,7 @@ func (c *proxyClient) send(method, uri, body string, header http.Header) proxyRe
 		c.t.Fatal(err)
 	}
 	maps.Copy(r.Header, header)
-	response, err := (&http.Client{Transport: c, Jar: c.jar, Timeout: stepMax}).Do(r)
+	response, err := (&http.Client{Transport: c, Jar: c.jar, Timeout: stepTimeout}).Do(r)
 	if err != nil {
 		c.t.Fatal(err)
 	}

@@ -36,7 +36,7 @@ func testFirstRequests(t *testing.T, chromium context.Context, prefix, room stri
 			f.until("enter the shop", inShop)
 		}},
 		{"XHR", http.MethodPost, `{"seats":2}`, func(f *fan) {
-			ask[bool](f, fmt.Sprintf(`new Promise((done) => {
+			eval[bool](f, fmt.Sprintf(`new Promise((done) => {
 				const xhr = new XMLHttpRequest();
 				xhr.onloadend = () => done(true);
 				xhr.open('POST', %q);
@@ -45,7 +45,7 @@ func testFirstRequests(t *testing.T, chromium context.Context, prefix, room stri
 			})`, cart))
 		}},
 	}
-	// Provisional passes take at most half of the slots, so a room of one is always above that cap.
+	// Provisional passes take at most half of the slots, so a room with one slot is always above that cap.
 	for _, c := range []struct {
 		name      string
 		maxActive int
@@ -102,7 +102,7 @@ func TestAnySiteWebSocketKeepsSlot(t *testing.T) {
 	first, second := newFan(t, chromium, "Socket", 0), newFan(t, chromium, "Behind the socket", 0)
 
 	first.do("open the shop", chromedp.Navigate(site+"/buy/"))
-	if !ask[bool](first, `new Promise((done) => {
+	if !eval[bool](first, `new Promise((done) => {
 		window.socket = new WebSocket('ws://' + location.host + '/buy/socket');
 		socket.onopen = () => done(true);
 		socket.onerror = () => done(false);
@@ -114,11 +114,11 @@ func TestAnySiteWebSocketKeepsSlot(t *testing.T) {
 
 	// The first visitor sends nothing, for longer than an idle visitor keeps a slot.
 	repeatFor(2*pass+grace, func() {
-		if !ask[bool](second, onWaitingPage) {
+		if !eval[bool](second, onWaitingPage) {
 			t.Fatal("the second visitor left the queue while the WebSocket was open")
 		}
 	})
-	if echo := ask[string](first, `new Promise((done) => {
+	if echo := eval[string](first, `new Promise((done) => {
 		socket.onmessage = (e) => done(e.data);
 		socket.send('hello');
 	})`); echo != "hello" {
@@ -128,6 +128,6 @@ func TestAnySiteWebSocketKeepsSlot(t *testing.T) {
 		t.Errorf("request with the expired pass cookie: status %d, want 200", status)
 	}
 
-	ask[bool](first, `(socket.close(), true)`)
+	eval[bool](first, `(socket.close(), true)`)
 	second.arrivesAt(site+"/buy/", inShop)
 }

@@ -18,8 +18,8 @@ import (
 	"ticketrush/test/freeport"
 )
 
-// dokuWikiRouter does for PHP's built-in server what a web server's configuration would do: it selects the wiki's
-// configuration directory, and rewrites the guide's release path to a page.
+// dokuWikiRouter is the router script for PHP's built-in server. It selects the wiki's configuration directory, and
+// maps the guide's release path to a wiki page.
 const dokuWikiRouter = `<?php
 define('DOKU_CONF', __DIR__ . '/conf/');
 if ($_SERVER['REQUEST_URI'] !== '/buy/thank-you') {
@@ -77,7 +77,7 @@ func startDokuWiki(t *testing.T) (addr, pages string) {
 	return addr, filepath.Join(dir, "data", "pages")
 }
 
-// showsWikiPage is true on the wiki's page with the given heading ID.
+// showsWikiPage returns a JavaScript expression that is true on the wiki page with the given heading ID.
 func showsWikiPage(heading string) string {
 	return fmt.Sprintf(`document.querySelector('.dokuwiki h1#%s') !== null`, heading)
 }
@@ -90,7 +90,7 @@ func TestAnySiteDokuWiki(t *testing.T) {
 	chromium := startChromium(t)
 	editor, reader := newRecordedFan(t, chromium, "Editor"), newFan(t, chromium, "Reader", 0)
 
-	// A room of one has no provisional passes, so the first request takes the two redirects.
+	// A room with one slot issues no provisional passes, so the first request is redirected twice.
 	editor.do("open the wiki", chromedp.Navigate(site+"/buy/doku.php?id=start"))
 	editor.arrivesAt(site+"/buy/doku.php?id=start", showsWikiPage("welcome"))
 	responses := editor.takeResponses("/buy/")
@@ -102,15 +102,14 @@ func TestAnySiteDokuWiki(t *testing.T) {
 	}
 	responses = responses[2:]
 
-	editor.do("open the login form", click("a[href*='do=login']"), seen("#dw__login"))
+	editor.do("open the login form", click("a[href*='do=login']"), visible("#dw__login"))
 	editor.until("load the login form", `document.readyState === 'complete'`)
-	editor.do("log in", write("#dw__login [name=u]", "editor"), write("#dw__login [name=p]", "secret"),
-		click("#dw__login [type=submit]"), seen("a[href*='do=logout']"))
-	editor.do("open the editor", chromedp.Navigate(site+"/buy/doku.php?id=notes&do=edit"), seen("#wiki__text"))
-	// From here until the save, the only requests are those with which the wiki's script stores a draft. It would
-	// otherwise do that every 30 seconds.
+	editor.do("log in", typeText("#dw__login [name=u]", "editor"), typeText("#dw__login [name=p]", "secret"),
+		click("#dw__login [type=submit]"), visible("a[href*='do=logout']"))
+	editor.do("open the editor", chromedp.Navigate(site+"/buy/doku.php?id=notes&do=edit"), visible("#wiki__text"))
+	// Until the save, the only requests are the wiki's draft autosaves. Send one every 2 seconds instead of every 30.
 	editor.until("load the editor", `document.readyState === 'complete' && window.dw_locktimer?.pageid === 'notes'`)
-	ask[int](editor.fan, `setInterval(() => { dw_locktimer.lasttime = new Date(0); dw_locktimer.refresh(); }, 2000)`)
+	eval[int](editor.fan, `setInterval(() => { dw_locktimer.lasttime = new Date(0); dw_locktimer.refresh(); }, 2000)`)
 
 	deepLink := site + "/buy/doku.php?id=tour#dates"
 	reader.do("follow a link", chromedp.Navigate(deepLink))
@@ -119,9 +118,9 @@ func TestAnySiteDokuWiki(t *testing.T) {
 	var typed string
 	repeatFor(3*pass, func() {
 		typed += "x"
-		editor.do("type", write("#wiki__text", "x"))
+		editor.do("type", typeText("#wiki__text", "x"))
 	})
-	editor.do("save", click("#edbtn__save"), seen(".dokuwiki.mode_show"))
+	editor.do("save", click("#edbtn__save"), visible(".dokuwiki.mode_show"))
 	editor.until("load the saved page", `document.readyState === 'complete'`)
 	if saved, err := os.ReadFile(filepath.Join(pages, "notes.txt")); err != nil || string(saved) != typed {
 		t.Errorf("the wiki saved %q (%v), want %q", saved, err, typed)
@@ -132,7 +131,7 @@ func TestAnySiteDokuWiki(t *testing.T) {
 	if len(lost) > 0 {
 		t.Errorf("responses that are not from the site: %v", lost)
 	}
-	if !ask[bool](reader, onWaitingPage) {
+	if !eval[bool](reader, onWaitingPage) {
 		t.Fatal("the reader left the queue while the room was full")
 	}
 

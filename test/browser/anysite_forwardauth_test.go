@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// forEachQueueMode runs a test with each value of the option queue. It passes the Caddyfile's line.
+// forEachQueueMode runs a subtest for each value of the queue option, and passes it that Caddyfile line.
 func forEachQueueMode(t *testing.T, test func(t *testing.T, queue string)) {
 	for _, queue := range []string{"queue when_full", "queue always"} {
 		t.Run(queue, func(t *testing.T) { test(t, queue) })
@@ -28,7 +28,7 @@ func TestAnySiteForwardAuthAdmitsOneOfFive(t *testing.T) {
 				outside[fmt.Sprintf("/shop/seats?visitor=%d&next=%%2Fa%%20b", i)] = newFan(t, chromium, fmt.Sprint("Fan ", i), 0)
 			}
 			for uri, f := range outside {
-				ask[bool](f, fmt.Sprintf(`(location.href = %q, true)`, site.url+uri+"#row-7"))
+				eval[bool](f, fmt.Sprintf(`(location.href = %q, true)`, site.url+uri+"#row-7"))
 			}
 			for len(outside) > 0 {
 				var reached []shopRequest
@@ -51,7 +51,7 @@ func TestAnySiteForwardAuthAdmitsOneOfFive(t *testing.T) {
 				if reached = append(reached, shop.takeRequests()...); len(reached) != 1 {
 					t.Fatalf("the shop received %+v, want one request", reached)
 				}
-				if status := ask[int](inside, `fetch('/.wr/v1/main/leave', {method: 'POST', body: '{}',
+				if status := eval[int](inside, `fetch('/.wr/v1/main/leave', {method: 'POST', body: '{}',
 					headers: {'Content-Type': 'application/json'}}).then((r) => r.status)`); status != http.StatusNoContent {
 					t.Fatalf("leave: status %d", status)
 				}

@@ -18,7 +18,7 @@ import (
 	"ticketrush/test/freeport"
 )
 
-// forwardAuthProxy is a proxy with a recipe in docs/waiting-room/proxies.md.
+// forwardAuthProxy describes a reverse proxy that has an example configuration in docs/waiting-room/proxies.md.
 type forwardAuthProxy struct {
 	name     string
 	language string // of the recipe's code block
@@ -72,7 +72,7 @@ const misconfiguredTraefik = `http:
     site: {loadBalancer: {servers: [url: 'http://127.0.0.1:9000']}}
 `
 
-// nginxMain surrounds a recipe. Relative paths are below the test's directory.
+// nginxMain is the nginx.conf template that wraps an example. Its paths are relative to the test's directory.
 const nginxMain = `daemon off;
 master_process off;
 pid nginx.pid;
@@ -138,7 +138,7 @@ func (p forwardAuthProxy) startRecipe(t *testing.T, shop *recordingShop, changes
 	return p.start(t, shop, docExample(t, "proxies.md", p.language), changes...)
 }
 
-// start is startRecipe with another configuration of the proxy.
+// start is like startRecipe, but uses the given proxy configuration.
 func (p forwardAuthProxy) start(t *testing.T, shop *recordingShop, config string, changes ...string) proxiedSite {
 	t.Helper()
 	dir, addr, tlsAddr, edgeAddr := t.TempDir(), freeport.Addr(), freeport.Addr(), freeport.Addr()

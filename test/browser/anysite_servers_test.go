@@ -61,10 +61,10 @@ func writeFile(t *testing.T, dir, name, text string) string {
 	return path
 }
 
-// pollUntil calls done repeatedly until it returns true, for stepMax at most.
+// pollUntil polls done until it returns true. It fails the test after stepTimeout.
 func pollUntil(t *testing.T, what string, done func() bool) {
 	t.Helper()
-	testkit.Poller{Timeout: stepMax, Interval: 100 * time.Millisecond}.Until(t, what, done)
+	testkit.Poller{Timeout: stepTimeout, Interval: 100 * time.Millisecond}.Until(t, what, done)
 }
 
 // runServer runs a program in dir until the test ends, and waits until it listens on addr. It returns a function that
@@ -104,7 +104,7 @@ func runServer(t *testing.T, dir, addr, program string, args ...string) (output 
 // awaitOK waits until a GET of url returns 200.
 func awaitOK(t *testing.T, url string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), stepMax)
+	ctx, cancel := context.WithTimeout(t.Context(), stepTimeout)
 	defer cancel()
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/net/websocket"
 )
 
-// shopCaching is the value of each of cachingHeaders in a response to a request with the query "cacheable".
+// shopCaching is the value that the shop sets for all cachingHeaders if the URL has the query "cacheable".
 const shopCaching = "max-age=600"
 
 var cachingHeaders = []string{"Cache-Control", "CDN-Cache-Control", "Surrogate-Control"}
@@ -75,7 +75,7 @@ func (s *recordingShop) servePage(w http.ResponseWriter, r *http.Request) {
 	fmt.Fprint(w, "<!doctype html><title>Shop</title>")
 }
 
-// takeRequests returns the requests since its last call.
+// takeRequests returns and clears the recorded requests.
 func (s *recordingShop) takeRequests() []shopRequest {
 	s.mu.Lock()
 	defer s.mu.Unlock()

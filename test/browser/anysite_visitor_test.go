@@ -25,7 +25,7 @@ const onWaitingPage = `document.querySelector('#wr-room') !== null && ` +
 type browserResponse struct {
 	path    string
 	status  int64
-	proxied bool // it has the Via header that Caddy's reverse_proxy adds, so the site has sent it
+	proxied bool // has the Via header of Caddy's reverse_proxy, so it came from the site
 }
 
 // recordedFan is a fan whose responses are recorded.
@@ -38,7 +38,7 @@ type recordedFan struct {
 func newRecordedFan(t *testing.T, chromium context.Context, name string) *recordedFan {
 	t.Helper()
 	f := &recordedFan{}
-	f.fan = open(t, chromium, name, 0, chromedp.WithNewBrowserContext(), chromedp.WithListener(f.record))
+	f.fan = openTab(t, chromium, name, 0, chromedp.WithNewBrowserContext(), chromedp.WithListener(f.record))
 	return f
 }
 
@@ -64,8 +64,8 @@ func (f *recordedFan) record(event any) {
 	}
 }
 
-// takeResponses returns what was recorded since its last call: network errors, and the responses for the room's
-// endpoints and for paths with the prefix.
+// takeResponses clears the recording. It returns the network errors, and the responses for the room's endpoints and for
+// paths with the prefix.
 func (f *recordedFan) takeResponses(prefix string) []browserResponse {
 	f.lock.Lock()
 	defer f.lock.Unlock()
@@ -80,15 +80,15 @@ func (f *recordedFan) takeResponses(prefix string) []browserResponse {
 func (f *fan) arrivesAt(url, condition string) {
 	f.t.Helper()
 	f.until("see "+condition, condition+` && document.readyState === 'complete'`)
-	if got := ask[string](f, `location.href`); got != url {
+	if got := eval[string](f, `location.href`); got != url {
 		f.t.Errorf("%s is at %s, want %s", f.name, got, url)
 	}
 }
 
-// fetchStatus sends a GET from the page, past the browser's cache, and returns the status.
+// fetchStatus sends a GET from the page, bypassing the browser's cache, and returns the status.
 func (f *fan) fetchStatus(path string) int {
 	f.t.Helper()
-	return ask[int](f, fmt.Sprintf(`fetch(%q, {cache: 'no-store'}).then((r) => r.status)`, path))
+	return eval[int](f, fmt.Sprintf(`fetch(%q, {cache: 'no-store'}).then((r) => r.status)`, path))
 }
 
 // repeatFor calls action once a second until a duration has elapsed.

@@ -16,27 +16,26 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// checked looks at a page as sane does, and has axe-core look for what keeps people out. SHOTS names a directory that
-// gets a picture of each.
-func (f *fan) checked(what string) {
+// checkWithAxe runs checkPage and an axe-core accessibility audit. If SHOTS names a directory, it saves a screenshot
+// there.
+func (f *fan) checkWithAxe(what string) {
 	f.t.Helper()
-	f.sane(what)
-	f.shot(what)
+	f.checkPage(what)
+	f.saveScreenshot(what)
 	path := os.Getenv("AXE")
 	script, err := os.ReadFile(path)
 	if err != nil {
-		f.t.Fatalf("%v: AXE names axe-core's script; `make browser` gets it", err)
+		f.t.Fatalf("%v: set AXE to axe-core's script, or run `make browser`", err)
 	}
 	rules := ""
-	if f.scriptless && ask[bool](f, `document.querySelector('meta[http-equiv=refresh]') !== null`) {
-		// axe takes every refresh for a time limit. This one can be switched off, as WCAG 2.2.1 asks; the page where it is
-		// off is looked at without this.
+	if f.scriptless && eval[bool](f, `document.querySelector('meta[http-equiv=refresh]') !== null`) {
+		// axe reports every meta refresh as a time limit. The visitor can turn this one off, as WCAG 2.2.1 requires.
 		rules = "rules: {'meta-refresh': {enabled: false}},"
 		f.do("keep the page", command(page.StopLoading, cdp.Empty{}))
 	}
-	// With scripts off nothing of axe runs either. Those of the page were not run when it was loaded, and are not run now.
+	// axe needs JavaScript. Enabling it now does not run the scripts that the page skipped while loading.
 	f.do("let axe run", command(emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{}))
-	found := ask[[]string](f, fmt.Sprintf(`(async () => { %s
+	found := eval[[]string](f, fmt.Sprintf(`(async () => { %s
 		const found = await axe.run(document, {%s runOnly: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa', 'best-practice'], resultTypes: ['violations']});
 		delete window.axe;
 		return found.violations.flatMap((v) => v.nodes.map((n) => v.id + ': ' + n.html + ' ' + n.failureSummary)); })()`, script, rules))
@@ -48,8 +47,8 @@ func (f *fan) checked(what string) {
 	}
 }
 
-// look is a screen with its settings. Sizes are in CSS pixels.
-type look struct {
+// screenProfile describes an emulated screen. Sizes are in CSS pixels.
+type screenProfile struct {
 	Name           string
 	Width, Height  int64
 	Scale          float64
@@ -57,7 +56,7 @@ type look struct {
 	Touch          bool
 }
 
-var looks = []look{
+var screenProfiles = []screenProfile{
 	{Name: "light", Width: 1280, Height: 900, Scale: 1, Scheme: "light"},
 	{Name: "dark", Width: 390, Height: 844, Scale: 1, Scheme: "dark"},
 	{Name: "320 px", Width: 320, Height: 568, Scale: 1, Scheme: "light"},
@@ -65,8 +64,8 @@ var looks = []look{
 	{Name: "forced colours", Width: 1280, Height: 900, Scale: 1, Scheme: "light", Forced: "active"},
 }
 
-// uses changes the fan's screen.
-func (f *fan) uses(l look) {
+// setScreen makes the fan's tab emulate a screen.
+func (f *fan) setScreen(l screenProfile) {
 	f.t.Helper()
 	f.do("change the screen",
 		command(emulation.SetDeviceMetricsOverride,
@@ -77,30 +76,31 @@ func (f *fan) uses(l look) {
 			{Name: "prefers-reduced-motion", Value: "reduce"},
 		}}))
 	if !f.scriptless {
-		f.settles()
+		f.awaitPaint()
 	}
 }
 
-// settles waits until the page has drawn its last change.
-func (f *fan) settles() {
+// awaitPaint waits until the page has rendered its latest change.
+func (f *fan) awaitPaint() {
 	f.t.Helper()
-	ask[any](f, `new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))`)
+	eval[any](f, `new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))`)
 }
 
-// audited runs checked in both themes, at 320 px, at 200 % and in forced colours, and then restores the fan's screen.
-func (f *fan) audited(what string) {
+// auditScreens runs checkWithAxe in both themes, at 320 px, at 200% zoom and in forced colours. It then restores the
+// fan's screen.
+func (f *fan) auditScreens(what string) {
 	f.t.Helper()
-	own := ask[look](f, `({Width: innerWidth, Height: innerHeight, Scale: devicePixelRatio,
+	own := eval[screenProfile](f, `({Width: innerWidth, Height: innerHeight, Scale: devicePixelRatio,
 		Touch: navigator.maxTouchPoints > 0,
 		Scheme: matchMedia('(prefers-color-scheme: dark)').matches ? 'dark' : 'light'})`)
-	for _, l := range looks {
-		f.uses(l)
-		f.checked(what + " " + l.Name)
+	for _, l := range screenProfiles {
+		f.setScreen(l)
+		f.checkWithAxe(what + " " + l.Name)
 	}
-	f.uses(own)
+	f.setScreen(own)
 }
 
-func (f *fan) shot(what string) {
+func (f *fan) saveScreenshot(what string) {
 	f.t.Helper()
 	dir := os.Getenv("SHOTS")
 	if dir == "" {
@@ -116,7 +116,7 @@ func (f *fan) shot(what string) {
 	}
 }
 
-// readCookies looks at the cookies of the page, also at those that scripts cannot see.
+// readCookies calls each for every cookie of the page, including HttpOnly ones.
 func readCookies(each func(*network.Cookie)) step {
 	return chromedp.Func(func(ctx context.Context, t *chromedp.Target) error {
 		found, err := cdp.Call(ctx, t, network.GetCookies, network.GetCookiesParams{})
@@ -127,14 +127,14 @@ func readCookies(each func(*network.Cookie)) step {
 	})
 }
 
-// speaks asks for a language.
-func speaks(lang string) step {
+// acceptLanguage sets the Accept-Language header of the tab's requests.
+func acceptLanguage(lang string) step {
 	return command(network.SetExtraHTTPHeaders,
 		network.SetExtraHTTPHeadersParams{Headers: network.Headers{"Accept-Language": lang}})
 }
 
-// inTheDark asks for dark colours.
-func inTheDark() step {
+// darkMode emulates prefers-color-scheme: dark.
+func darkMode() step {
 	return command(emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{
 		{Name: "prefers-color-scheme", Value: "dark"}, {Name: "prefers-reduced-motion", Value: "reduce"},
 	}})

@@ -26,12 +26,12 @@ import (
 	symbols "ticketrush/stockd/ticket/paper"
 )
 
-// TestCamera holds tickets up to the camera of a gate's page, in browsers with a reader of their own and without.
+// TestCamera scans tickets with a fake camera on the gate page, with and without the browser's BarcodeDetector.
 func TestCamera(t *testing.T) {
 	qr, aztec := newCode(1), newCode(2)
 	chromium := startChromium(t, chromedp.Flag("use-fake-ui-for-media-stream", true),
 		chromedp.Flag("use-fake-device-for-media-stream", true),
-		chromedp.Flag("use-file-for-fake-video-capture", film(t, qr, aztec)))
+		chromedp.Flag("use-file-for-fake-video-capture", writeVideo(t, qr, aztec)))
 	reader := `window.looks = 0;
 		window.BarcodeDetector = class {
 			static async getSupportedFormats() { return %s; }
@@ -49,13 +49,13 @@ func TestCamera(t *testing.T) {
 		f := newFan(t, chromium, "A gate "+c.name, 360)
 		script := page.AddScriptToEvaluateOnNewDocumentParams{Source: c.script}
 		f.do("open the gate", command(page.AddScriptToEvaluateOnNewDocument, script),
-			chromedp.Navigate(cameraGate(t)), click("#start"), seen("#video"))
+			chromedp.Navigate(cameraGate(t)), click("#start"), visible("#video"))
 		f.until("let the tickets in", c.see)
-		f.sane("the camera")
-		if asked := f.loaded("/frame") > 0; asked != (c.name != "with a reader") {
-			t.Errorf("%s: the gate's program was asked: %v", c.name, asked)
+		f.checkPage("the camera")
+		if usedServer := f.bytesLoaded("/frame") > 0; usedServer != (c.name != "with a reader") {
+			t.Errorf("%s: frames were sent to the server: %v", c.name, usedServer)
 		}
-		f.do("stop the camera", click("#stop"), notSeen("#video"))
+		f.do("stop the camera", click("#stop"), hidden("#video"))
 	}
 }
 
@@ -69,7 +69,7 @@ func newCode(seat stock.SeatID) string {
 		ValidFrom: time.Now().Add(-time.Hour), ValidUntil: time.Now().Add(time.Hour)}.Sign(cameraKey)
 }
 
-// cameraGate serves a gate that has let nobody in, and returns its address.
+// cameraGate starts a gate server with an empty scan log and returns its URL.
 func cameraGate(t *testing.T) string {
 	t.Helper()
 	now := time.Now()
@@ -95,13 +95,14 @@ func cameraGate(t *testing.T) string {
 	return server.URL
 }
 
-// film makes a video for Chromium's fake camera, which repeats it: a QR code, nothing, an Aztec code, and nothing.
-func film(t *testing.T, qr, aztec string) string {
+// writeVideo writes a video for Chromium's fake camera and returns its path. It shows a QR code and then an Aztec code,
+// each followed by blank frames.
+func writeVideo(t *testing.T, qr, aztec string) string {
 	t.Helper()
 	const width, height = 1280, 720
 	var out bytes.Buffer
 	fmt.Fprintf(&out, "YUV4MPEG2 W%d H%d F4:1 Ip A1:1 C420jpeg\n", width, height)
-	colours := bytes.Repeat([]byte{128}, width*height/2) // none
+	colours := bytes.Repeat([]byte{128}, width*height/2) // neutral chroma
 	for _, shown := range []struct {
 		kind symbols.Symbology
 		code string
@@ -119,7 +120,7 @@ func film(t *testing.T, qr, aztec string) string {
 			}
 			draw.Draw(frame, code.Bounds().Add(image.Pt(300, 60)), code, image.Point{}, draw.Src)
 		}
-		for range 4 { // a second
+		for range 4 { // one second
 			out.WriteString("FRAME\n")
 			out.Write(frame.Pix)
 			out.Write(colours)

@@ -13,9 +13,9 @@ import (
 	"time"
 )
 
-// club has two rows of ten in two categories, two wheelchair spaces with companion seats, seats without a price, and a
-// floor. Its names have dashes.
-func club() []byte {
+// clubChart returns a chart with two rows of ten seats in two categories, including two wheelchair spaces with
+// companion seats, and a standing area. Its IDs contain dashes and one name contains HTML.
+func clubChart() []byte {
 	seats := func(y float64) (list []map[string]any) {
 		for i := range 10 {
 			list = append(list, map[string]any{"name": fmt.Sprint(i + 1), "x": 20 + 10*i, "y": y})
@@ -45,26 +45,26 @@ func club() []byte {
 	return chart
 }
 
-// uploads stores a chart and returns its id.
-func (p place) uploads(t testing.TB, chart []byte) string {
+// uploadChart uploads a chart and returns its ID.
+func (p demoInfo) uploadChart(t testing.TB, chart []byte) string {
 	t.Helper()
 	var stored struct{ ID string }
-	if err := json.Unmarshal([]byte(p.ops(t, "POST", "/v1/charts", string(chart))), &stored); err != nil {
+	if err := json.Unmarshal([]byte(p.callAsOperator(t, "POST", "/v1/charts", string(chart))), &stored); err != nil {
 		t.Fatal(err)
 	}
 	return stored.ID
 }
 
-// clubNight is an evening in the club on sale, with a shop of its own; `more` adds to the event or changes it. It gives
-// the shop's place.
-func clubNight(t testing.TB, demo place, slug string, more map[string]any) place {
+// startClubShop puts an event with clubChart on sale and starts a shop for it. more adds or overrides fields of the
+// event. It returns demo with Site set to that shop.
+func startClubShop(t testing.TB, demo demoInfo, slug string, more map[string]any) demoInfo {
 	t.Helper()
 	price := func(category, kind string, face int) map[string]any {
 		return map[string]any{"category": category, "type": kind, "face": face}
 	}
 	event := map[string]any{
 		"slug": slug, "name": "Club night", "venue": "The Club", "currency": "EUR", "open": true,
-		"chart":     demo.uploads(t, club()),
+		"chart":     demo.uploadChart(t, clubChart()),
 		"starts_at": time.Now().UTC().AddDate(0, 1, 0).Format(time.RFC3339),
 		"types":     []string{"adult", "child", "reduced"}, "hold_ttl_s": 600,
 		"prices": []any{price("Front", "adult", 5000), price("Front", "child", 2000), price("Front", "reduced", 4000),
@@ -75,13 +75,13 @@ func clubNight(t testing.TB, demo place, slug string, more map[string]any) place
 		event[name] = value
 	}
 	body, _ := json.Marshal(event)
-	demo.ops(t, "POST", "/v1/events", string(body))
+	demo.callAsOperator(t, "POST", "/v1/events", string(body))
 	api, err := url.Parse(demo.Site)
 	if err != nil {
 		t.Fatal(err)
 	}
 	mux := http.NewServeMux()
-	mux.Handle("/", shopOf(t, "--room", "", "--event", slug))
+	mux.Handle("/", startSiteProxy(t, "--room", "", "--event", slug))
 	for _, path := range []string{"/v1/", "/sandbox/"} {
 		mux.Handle(path, httputil.NewSingleHostReverseProxy(api))
 	}

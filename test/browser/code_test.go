@@ -14,7 +14,8 @@ import (
 	"github.com/chromedp/chromedp/kb"
 )
 
-// TestSaleCodes follows a member from the link in a mail past the line to a discount, and a visitor who types a code.
+// TestSaleCodes checks a member whose link with a code gives queue priority and a discount, and a visitor who types the
+// code.
 func TestSaleCodes(t *testing.T) {
 	demo := startDemo(t, "--nodes", "2")
 	chromium := startChromium(t)
@@ -22,52 +23,53 @@ func TestSaleCodes(t *testing.T) {
 	if err := png.Encode(&poster, image.NewGray(image.Rect(0, 0, 800, 450))); err != nil {
 		t.Fatal(err)
 	}
-	demo.ops(t, "POST", "/v1/events/arena/postponement", `{"starts_at":"2035-07-02T18:00:00Z"}`)
-	demo.ops(t, "PATCH", "/v1/events/arena", `{"description":"Loud <b>and</b> long","doors_at":"2035-07-02T17:00:00Z",
+	demo.callAsOperator(t, "POST", "/v1/events/arena/postponement", `{"starts_at":"2035-07-02T18:00:00Z"}`)
+	demo.callAsOperator(t, "PATCH", "/v1/events/arena", `{"description":"Loud <b>and</b> long","doors_at":"2035-07-02T17:00:00Z",
 		"types":["member"],"access":[{"type":"member","access":"code"}],
 		"prices":[{"category":"A","type":"member","face":"20.00"}],
 		"picture":"data:image/png;base64,`+base64.StdEncoding.EncodeToString(poster.Bytes())+`"}`, "*")
-	demo.ops(t, "POST", "/v1/events/arena/codes", `{"name":"club","codes":["FANCLUB-2035"],
+	demo.callAsOperator(t, "POST", "/v1/events/arena/codes", `{"name":"club","codes":["FANCLUB-2035"],
 		"terms":{"uses":3,"types":["member"],"places":1,"discount":{"percent":50}}}`)
 	room := &edge{t: t, admin: strings.TrimPrefix(demo.CaddyAdmin, "unix/")}
-	room.ops("pause")
+	room.runAction("pause")
 
 	ben := newFan(t, chromium, "Ben has no code", 0)
 	ben.do("open the site", chromedp.Navigate(demo.Site+"/"))
-	ben.says("#description", "Loud <b>and</b> long")
-	ben.says("#doors", "Doors open 7:00")
+	ben.expectText("#description", "Loud <b>and</b> long")
+	ben.expectText("#doors", "Doors open 7:00")
 	ben.until("see the picture, and no member's price", `document.querySelector('#picture').naturalWidth === 800
 		&& !document.body.textContent.includes('member')`)
-	ben.reviewed("a front page with a picture")
+	ben.auditShopPage("a front page with a picture")
 
 	ann := newFan(t, chromium, "Ann is a member", 390)
 	ann.do("follow the link", chromedp.Navigate(demo.Site+"/#code=fanclub-2035"))
-	ann.says("#sale-code-says", "50% off, member tickets, and priority in the line")
-	ann.says("#from", "member from €10.00")
-	ann.reviewed("a front page with a code")
-	ann.do("get in line", click("#buy"), seen("#hand-in"), write("#hand-in", kb.Enter))
+	ann.expectText("#sale-code-says", "50% off, member tickets, and priority in the line")
+	ann.expectText("#from", "member from €10.00")
+	ann.auditShopPage("a front page with a code")
+	ann.do("get in line", click("#buy"), visible("#hand-in"), typeText("#hand-in", kb.Enter))
 	ann.until("have used the access code", `!document.querySelector('dialog[open]')`)
-	if rank := ask[string](ann, `fetch('/.wr/v1/demo/place').then((a) => a.json()).then((p) => p.rank)`); rank != "1" {
+	if rank := eval[string](ann, `fetch('/.wr/v1/demo/place').then((a) => a.json()).then((p) => p.rank)`); rank != "1" {
 		t.Errorf("her rank is %s", rank)
 	}
-	room.ops("resume")
-	ann.do("come to the shop", seen("#best"))
-	ann.says("#party", "member")
-	ann.buys(demo, 2)
+	room.runAction("resume")
+	ann.do("open the shop", visible("#best"))
+	ann.expectText("#party", "member")
+	ann.buy(demo, 2)
 
-	ben.comes(demo)
-	ben.do("type the code", click("#sale-code summary"), write("#sale-code-text", "fanclub 2035"), click("#sale-code-use"))
-	ben.says("#sale-code-says", "valid for 1 ticket.")
-	ben.says("#party", "member")
-	ben.audited("the shop with a code")
+	ben.openShop(demo)
+	ben.do("type the code", click("#sale-code summary"), typeText("#sale-code-text", "fanclub 2035"),
+		click("#sale-code-use"))
+	ben.expectText("#sale-code-says", "valid for 1 ticket.")
+	ben.expectText("#party", "member")
+	ben.auditScreens("the shop with a code")
 	ben.do("take two", click("#find"))
-	ben.says("#notice", "Tickets used with this code: 2 of 3.")
+	ben.expectText("#notice", "Tickets used with this code: 2 of 3.")
 	ben.do("remove the code", click("#sale-code-remove"))
 	ben.until("see no member's price", `/^(?!.*member).+/.test(document.querySelector('#party')?.textContent ?? '')`)
-	ben.do("mistype", click("#sale-code summary"), write("#sale-code-text", "fanclub 2053"), click("#sale-code-use"))
-	ben.says("#sale-code-says", "We don’t know this code")
+	ben.do("mistype", click("#sale-code summary"), typeText("#sale-code-text", "fanclub 2053"), click("#sale-code-use"))
+	ben.expectText("#sale-code-says", "We don’t know this code")
 
 	ben.do("do without scripts", withoutJavaScript(), chromedp.Navigate(demo.Site+"/buy/"),
-		write(`[name="code"]`, "fanclub 2035"+kb.Enter))
-	ben.says("main", "Tickets used with this code: 2 of 3.")
+		typeText(`[name="code"]`, "fanclub 2035"+kb.Enter))
+	ben.expectText("main", "Tickets used with this code: 2 of 3.")
 }

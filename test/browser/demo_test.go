@@ -18,8 +18,8 @@ import (
 	"time"
 )
 
-// place is where the demo listens, as its last line says.
-type place struct {
+// demoInfo holds a running demo's addresses and API key, parsed from its ready line.
+type demoInfo struct {
 	Ready    bool   `json:"ready"`
 	Site     string `json:"site"`
 	Admin    string `json:"admin"`
@@ -31,11 +31,11 @@ type place struct {
 	API        []string `json:"api"`
 }
 
-// readyMax is how long a demo may take to be ready on a machine that does other things too.
-const readyMax = 2 * time.Minute
+// readyTimeout limits the demo's start-up, with a margin for busy machines.
+const readyTimeout = 2 * time.Minute
 
-// startDemo runs the demo that was built, on ports of its own, and ends it with the test.
-func startDemo(t testing.TB, flags ...string) place {
+// startDemo runs `bin/stockd demo` on random ports, waits until it is ready, and stops it when the test ends.
+func startDemo(t testing.TB, flags ...string) demoInfo {
 	t.Helper()
 	stockd, err := filepath.Abs(filepath.Join("..", "..", "bin", "stockd"))
 	if err != nil {
@@ -44,7 +44,7 @@ func startDemo(t testing.TB, flags ...string) place {
 	first := freePort(t)
 	args := []string{"demo"}
 	for i, name := range []string{"http", "https", "api", "gossip", "internal", "site"} {
-		args = append(args, "--"+name+"-port", strconv.Itoa(first+10*i)) // wishes: the demo takes the next ones that are free
+		args = append(args, "--"+name+"-port", strconv.Itoa(first+10*i)) // the demo skips ports in use
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	cmd := exec.CommandContext(ctx, stockd, append(args, flags...)...)
@@ -52,7 +52,7 @@ func startDemo(t testing.TB, flags ...string) place {
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	cmd.WaitDelay = 30 * time.Second
 	cmd.Stderr = os.Stderr
-	// Ctrl-C reaches the demo through the test only, so that it ends in order
+	// Use a separate process group, so that only the test stops the demo.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	out, err := cmd.StdoutPipe()
 	if err != nil {
@@ -61,13 +61,13 @@ func startDemo(t testing.TB, flags ...string) place {
 	if err := cmd.Start(); err != nil {
 		t.Fatalf("%v: run `make browser`, which builds what this test runs", err)
 	}
-	ready := make(chan place, 1)
+	ready := make(chan demoInfo, 1)
 	read := make(chan struct{})
 	go func() {
 		defer close(read)
 		defer close(ready)
 		for lines := bufio.NewScanner(out); lines.Scan(); {
-			var p place
+			var p demoInfo
 			if json.Unmarshal(lines.Bytes(), &p) == nil && p.Ready {
 				ready <- p
 			}
@@ -76,26 +76,25 @@ func startDemo(t testing.TB, flags ...string) place {
 	t.Cleanup(func() {
 		cancel()
 		<-read
-		_ = cmd.Wait() // it was interrupted, and says so
+		_ = cmd.Wait() // returns the cancellation error
 		if code := cmd.ProcessState.ExitCode(); code != 0 {
-			t.Errorf("the demo ended with exit code %d", code)
+			t.Errorf("the demo exited with status %d", code)
 		}
 	})
 	select {
 	case p, ok := <-ready:
 		if !ok {
-			t.Fatal("the demo ended before it was ready")
+			t.Fatal("the demo exited before it was ready")
 		}
 		p.Site = strings.TrimSuffix(p.Site, "/")
 		return p
-	case <-time.After(readyMax):
-		t.Fatal("the demo is not ready")
+	case <-time.After(readyTimeout):
+		t.Fatal("timed out waiting for the demo")
 	}
-	return place{}
+	return demoInfo{}
 }
 
-// freePort is where the demo begins to look: well below what the system gives out by itself, so that no connection sits
-// on its ports.
+// freePort returns a random port below the ephemeral range, where outgoing connections cannot occupy it.
 func freePort(t testing.TB) int {
 	t.Helper()
 	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
@@ -106,8 +105,8 @@ func freePort(t testing.TB) int {
 	return 10_000 + l.Addr().(*net.TCPAddr).Port%10_000
 }
 
-// header asks for a page as a browser without any state does, and gives the answer's headers.
-func header(t testing.TB, url string) http.Header {
+// fetchHeader requests a page like a browser without cookies, and returns the response headers.
+func fetchHeader(t testing.TB, url string) http.Header {
 	t.Helper()
 	r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url, nil)
 	if err != nil {
@@ -115,10 +114,10 @@ func header(t testing.TB, url string) http.Header {
 	}
 	r.Header.Set("Accept", "text/html")
 	r.Header.Set("Sec-Fetch-Dest", "document")
-	answer, err := http.DefaultClient.Do(r)
+	resp, err := http.DefaultClient.Do(r)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer answer.Body.Close()
-	return answer.Header
+	defer resp.Body.Close()
+	return resp.Header
 }

@@ -19,15 +19,15 @@ import (
 	"time"
 )
 
-// edge is the Caddy that was built, with one room in front of two plain answers, and no stockd.
+// edge is a running bin/caddy with one waiting room in front of static responses, without stockd.
 type edge struct {
 	t          *testing.T
 	url, admin string
-	file       string // its Caddyfile
+	file       string // path of the Caddyfile
 }
 
-// roomFile is its Caddyfile. The shop answers in words; availability is what a site that sells would say of its stock.
-const roomFile = `{
+// roomCaddyfile is the edge's Caddyfile template. It serves a static shop page and a fixed availability document.
+const roomCaddyfile = `{
 	admin unix/%[1]s/admin.sock
 	persist_config off
 	storage file_system %[1]s/storage
@@ -57,21 +57,21 @@ http://127.0.0.1:%[2]d {
 }
 `
 
-// startEdge runs the room with some more of its settings, and what is left of its event.
+// startEdge starts an edge with additional room settings and the given availability JSON.
 func startEdge(t *testing.T, settings, stock string) *edge {
 	t.Helper()
 	caddy, err := filepath.Abs(filepath.Join("..", "..", "bin", "caddy"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	dir, err := os.MkdirTemp("", "room") // short: the path of a socket has 107 characters at most
+	dir, err := os.MkdirTemp("", "room") // not t.TempDir: a socket path is limited to 107 bytes
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
 	port := freePort(t)
 	file := filepath.Join(dir, "Caddyfile")
-	if err := os.WriteFile(file, fmt.Appendf(nil, roomFile, dir, port, settings, stock), 0o600); err != nil {
+	if err := os.WriteFile(file, fmt.Appendf(nil, roomCaddyfile, dir, port, settings, stock), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
@@ -79,8 +79,8 @@ func startEdge(t *testing.T, settings, stock string) *edge {
 	cmd.Env = append(os.Environ(), "XDG_DATA_HOME="+dir, "XDG_CONFIG_HOME="+dir)
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	cmd.WaitDelay = 20 * time.Second
-	var said bytes.Buffer
-	cmd.Stderr = &said
+	var output bytes.Buffer
+	cmd.Stderr = &output
 	if err := cmd.Start(); err != nil {
 		t.Fatalf("%v: run `make browser`, which builds what this test runs", err)
 	}
@@ -88,12 +88,12 @@ func startEdge(t *testing.T, settings, stock string) *edge {
 		cancel()
 		_ = cmd.Wait()
 		if t.Failed() {
-			t.Logf("Caddy said: %s", said.String())
+			t.Logf("Caddy's log: %s", output.String())
 		}
 	})
 	e := &edge{t, fmt.Sprintf("http://127.0.0.1:%d", port), filepath.Join(dir, "admin.sock"), file}
-	e.until("the room is kept", func() bool {
-		return e.visitor().try("GET",
+	e.until("the room is ready", func() bool {
+		return e.visitor().send("GET",
 			"/.wr/v1/demo/frontier", "") == http.StatusOK
 	})
 	return e
@@ -104,17 +104,17 @@ func (e *edge) until(what string, ok func() bool) {
 	pollUntil(e.t, what, ok)
 }
 
-// ops does an act of ops.
-func (e *edge) ops(act string) { e.t.Helper(); e.change(act, `{"reason":"a test"}`) }
+// runAction sends an action, such as pause, to the room's admin API.
+func (e *edge) runAction(act string) { e.t.Helper(); e.runActionWith(act, `{"reason":"a test"}`) }
 
-// change is ops, with what is to change.
-func (e *edge) change(act, body string) {
+// runActionWith is like runAction, with the given request body.
+func (e *edge) runActionWith(act, body string) {
 	e.t.Helper()
 	e.post("/waiting_room/rooms/demo/"+act, "application/json", body)
 }
 
-// takesPage gives the edge another page, by a file of the operator's own.
-func (e *edge) takesPage(name, text string) {
+// overridePageFile reloads the edge with one file of the waiting page replaced.
+func (e *edge) overridePageFile(name, text string) {
 	e.t.Helper()
 	dir := e.t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
@@ -129,35 +129,35 @@ func (e *edge) takesPage(name, text string) {
 
 func (e *edge) post(path, kind, body string) {
 	e.t.Helper()
-	client := &http.Client{Timeout: stepMax, Transport: &http.Transport{DisableKeepAlives: true,
+	client := &http.Client{Timeout: stepTimeout, Transport: &http.Transport{DisableKeepAlives: true,
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			return new(net.Dialer).DialContext(ctx, "unix", e.admin)
 		}}}
-	answer, err := client.Post("http://localhost"+path, kind, strings.NewReader(body))
+	resp, err := client.Post("http://localhost"+path, kind, strings.NewReader(body))
 	if err != nil {
 		e.t.Fatal(err)
 	}
-	defer answer.Body.Close()
-	if text, _ := io.ReadAll(answer.Body); answer.StatusCode != http.StatusOK {
-		e.t.Fatalf("%s: %d %s", path, answer.StatusCode, text)
+	defer resp.Body.Close()
+	if text, _ := io.ReadAll(resp.Body); resp.StatusCode != http.StatusOK {
+		e.t.Fatalf("%s: %d %s", path, resp.StatusCode, text)
 	}
 }
 
-// visitor is somebody who speaks to the room without a browser.
+// visitor is a client of the room's JSON API, without a browser.
 type visitor struct {
 	*edge
 	client *http.Client
-	pass   string // another one's, instead of cookies
-	text   []byte
+	pass   string // if set, sent in the Authorization header
+	body   []byte
 }
 
 func (e *edge) visitor() *visitor {
 	jar, _ := cookiejar.New(nil)
-	return &visitor{edge: e, client: &http.Client{Jar: jar, Timeout: stepMax}}
+	return &visitor{edge: e, client: &http.Client{Jar: jar, Timeout: stepTimeout}}
 }
 
-// try sends a request and gives the status; 0 when there is no answer.
-func (v *visitor) try(method, path, body string) int {
+// send sends a request, stores the response body in v.body, and returns the status, or 0 after a network error.
+func (v *visitor) send(method, path, body string) int {
 	v.t.Helper()
 	r, err := http.NewRequestWithContext(v.t.Context(), method, v.url+path, strings.NewReader(body))
 	if err != nil {
@@ -168,37 +168,37 @@ func (v *visitor) try(method, path, body string) int {
 	if v.pass != "" {
 		r.Header.Set("Authorization", "WaitingRoom "+v.pass)
 	}
-	answer, err := v.client.Do(r)
+	resp, err := v.client.Do(r)
 	if err != nil {
 		return 0
 	}
-	defer answer.Body.Close()
-	v.text, _ = io.ReadAll(answer.Body)
-	return answer.StatusCode
+	defer resp.Body.Close()
+	v.body, _ = io.ReadAll(resp.Body)
+	return resp.StatusCode
 }
 
 func (v *visitor) join() map[string]any {
 	v.t.Helper()
-	if status := v.try("POST", "/.wr/v1/demo/join", "{}"); status != http.StatusOK {
-		v.t.Fatalf("join: %d %s", status, v.text)
+	if status := v.send("POST", "/.wr/v1/demo/join", "{}"); status != http.StatusOK {
+		v.t.Fatalf("join: %d %s", status, v.body)
 	}
 	var place map[string]any
-	if err := json.Unmarshal(v.text, &place); err != nil {
+	if err := json.Unmarshal(v.body, &place); err != nil {
 		v.t.Fatal(err)
 	}
 	return place
 }
 
-// enter takes the only slot.
+// enter joins the queue and claims the room's only slot.
 func (v *visitor) enter() {
 	v.t.Helper()
 	v.join()
-	v.until("the slot is taken", func() bool { return v.try("POST", "/.wr/v1/demo/claim", "{}") == http.StatusCreated })
+	v.until("the slot is taken", func() bool { return v.send("POST", "/.wr/v1/demo/claim", "{}") == http.StatusCreated })
 }
 
 func (v *visitor) leave() {
 	v.t.Helper()
-	if status := v.try("POST", "/.wr/v1/demo/leave", "{}"); status != http.StatusNoContent {
-		v.t.Fatalf("leave: %d %s", status, v.text)
+	if status := v.send("POST", "/.wr/v1/demo/leave", "{}"); status != http.StatusNoContent {
+		v.t.Fatalf("leave: %d %s", status, v.body)
 	}
 }

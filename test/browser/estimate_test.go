@@ -13,7 +13,7 @@ func TestRoomShowsTheServersEstimate(t *testing.T) {
 	e := startEdge(t, "", fewLeft)
 	e.visitor().enter()
 	ada := newFan(t, startChromium(t), "Ada", 0)
-	ada.do("come", chromedp.Navigate(e.url+"/buy/"))
+	ada.do("open the page", chromedp.Navigate(e.url+"/buy/"))
 	ada.until("load the page's modules", `(() => {
 		const load = (name) => import(performance.getEntriesByType('resource').find((r) => r.name.includes(name)).name);
 		if (document.querySelector('#actions').hidden) return false;

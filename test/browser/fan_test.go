@@ -24,22 +24,22 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// stepMax is how long one step of a walk may take, on a machine that runs everything at once.
-const stepMax = 60 * time.Second
+// stepTimeout limits each step of a test, with a margin for busy machines.
+const stepTimeout = 60 * time.Second
 
-// startChromium runs one Chromium for all fans of a test.
+// startChromium starts one Chromium process for all fans of a test.
 func startChromium(t testing.TB, more ...chromedp.ExecAllocatorOption) context.Context {
 	t.Helper()
 	options := append(slices.Clone(chromedp.DefaultExecAllocatorOptions[:]),
 		chromedp.Flag("force-prefers-reduced-motion", true),
-		// nothing leaves the machine
+		// Block all host names except loopback.
 		chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost"))
 	options = append(options, more...)
 	if path := os.Getenv("CHROMIUM"); path != "" {
 		options = append(options, chromedp.ExecPath(path))
 	}
 	if os.Geteuid() == 0 {
-		options = append(options, chromedp.NoSandbox) // Chromium's sandbox refuses root; what it opens here is our own demo
+		options = append(options, chromedp.NoSandbox) // the sandbox does not run as root; the tests load only local pages
 	}
 	alloc, stop := chromedp.NewExecAllocator(context.Background(), options...)
 	ctx, end := chromedp.NewContext(alloc)
@@ -50,59 +50,58 @@ func startChromium(t testing.TB, more ...chromedp.ExecAllocatorOption) context.C
 	return ctx
 }
 
-// fan is one person: a tab, in a browser with cookies of its own.
+// fan is a simulated user: one tab in a browser context with its own cookies.
 type fan struct {
 	t    testing.TB
 	name string
 	ctx  context.Context
-	// scriptless says that the fan switched scripts off, so that whoever switches them on for a look switches them off
-	// again.
+	// scriptless records that JavaScript is disabled, so that helpers that enable it temporarily disable it again.
 	scriptless bool
 
-	mu       sync.Mutex                    // over what the browser tells meanwhile
-	troubles []string                      // what the browser complained about
-	bytes    map[network.RequestID]float64 // over the wire
-	urls     map[network.RequestID]string
+	mu            sync.Mutex                    // guards the fields that listen writes
+	consoleErrors []string                      // exceptions and console errors since the last checkConsole
+	bytes         map[network.RequestID]float64 // transfer size per request
+	urls          map[network.RequestID]string
 
-	paused chan *fetch.EventRequestPaused // requests that wait for the test's answer
+	paused chan *fetch.EventRequestPaused // intercepted requests that the test must complete
 }
 
-// newFan opens a browser of its own; width 0 means 1280.
+// newFan opens a tab in a new browser context. A width of 0 means 1280 pixels.
 func newFan(t testing.TB, chromium context.Context, name string, width int64) *fan {
 	t.Helper()
-	return open(t, chromium, name, width, chromedp.WithNewBrowserContext())
+	return openTab(t, chromium, name, width, chromedp.WithNewBrowserContext())
 }
 
-// secondTab opens one more tab in the same browser.
+// secondTab opens another tab that shares the fan's cookies and storage.
 func (f *fan) secondTab(name string) *fan {
 	f.t.Helper()
-	return open(f.t, f.ctx, name, 0)
+	return openTab(f.t, f.ctx, name, 0)
 }
 
-func open(t testing.TB, parent context.Context, name string, width int64, options ...chromedp.ContextOption) *fan {
+func openTab(t testing.TB, parent context.Context, name string, width int64, options ...chromedp.ContextOption) *fan {
 	t.Helper()
 	f := &fan{t: t, name: name, bytes: map[network.RequestID]float64{}, urls: map[network.RequestID]string{},
 		paused: make(chan *fetch.EventRequestPaused, 10)}
 	ctx, end := chromedp.NewContext(parent, append(options, chromedp.WithListener(f.listen))...)
 	f.ctx = ctx
 	t.Cleanup(end)
-	if err := chromedp.Do(ctx); err != nil { // the first call makes the tab, which lives as long as this call's context
+	if err := chromedp.Do(ctx); err != nil { // creates the tab, which closes with this context
 		t.Fatalf("open a tab for %s: %v", name, err)
 	}
 	if width == 0 {
 		width = 1280
 	}
-	// As if each had a screen of their own: a tab behind another one gets no frames, and a click on it waits for one.
+	// Emulate focus: a background tab renders no frames, and a click waits for one.
 	f.do("open a tab", command(emulation.SetFocusEmulationEnabled,
 		emulation.SetFocusEmulationEnabledParams{Enabled: true}), command(log.Enable, cdp.Empty{}),
 		command(network.Enable, network.EnableParams{}), chromedp.EmulateViewport(width, 900))
 	return f
 }
 
-// step is one thing that a person does.
+// step is one browser action.
 type step = chromedp.Action[chromedp.Void]
 
-// command sends a command of the browser's own protocol.
+// command returns a step that sends a Chrome DevTools Protocol command.
 func command[P, R any](c cdp.Command[P, R], params P) step {
 	return chromedp.Func(func(ctx context.Context, t *chromedp.Target) error {
 		_, err := cdp.Call(ctx, t, c, params)
@@ -110,12 +109,12 @@ func command[P, R any](c cdp.Command[P, R], params P) step {
 	})
 }
 
-func click(selector string) step       { return chromedp.Click(chromedp.CSS(selector)) }
-func seen(selector string) step        { return chromedp.WaitVisible(chromedp.CSS(selector)) }
-func notSeen(selector string) step     { return chromedp.WaitNotVisible(chromedp.CSS(selector)) }
-func write(selector, text string) step { return chromedp.SendKeys(chromedp.CSS(selector), text) }
+func click(selector string) step          { return chromedp.Click(chromedp.CSS(selector)) }
+func visible(selector string) step        { return chromedp.WaitVisible(chromedp.CSS(selector)) }
+func hidden(selector string) step         { return chromedp.WaitNotVisible(chromedp.CSS(selector)) }
+func typeText(selector, text string) step { return chromedp.SendKeys(chromedp.CSS(selector), text) }
 
-// withoutJavaScript switches the page's scripts off; what the test asks of the page still works.
+// withoutJavaScript disables the page's scripts. The test can still evaluate expressions.
 func withoutJavaScript() step {
 	return command(emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true})
 }
@@ -129,11 +128,11 @@ func (f *fan) listen(event any) {
 		if e.ExceptionDetails.Exception != nil {
 			text += " " + e.ExceptionDetails.Exception.Description
 		}
-		f.troubles = append(f.troubles, "exception: "+text)
+		f.consoleErrors = append(f.consoleErrors, "exception: "+text)
 	case *log.EventEntryAdded:
-		// A refused call is shown to the fan and looked at there; what the policy blocks comes as an entry of its own.
+		// Ignore failed requests, which tests check on the page. CSP violations have their own log entries.
 		if e.Entry.Level == log.EntryLevelError && e.Entry.Source != log.EntrySourceNetwork {
-			f.troubles = append(f.troubles, fmt.Sprintf("%s: %s %s", e.Entry.Source, e.Entry.Text, e.Entry.URL))
+			f.consoleErrors = append(f.consoleErrors, fmt.Sprintf("%s: %s %s", e.Entry.Source, e.Entry.Text, e.Entry.URL))
 		}
 	case *network.EventResponseReceived:
 		f.urls[e.RequestID] = e.Response.URL
@@ -144,19 +143,20 @@ func (f *fan) listen(event any) {
 	}
 }
 
-// do takes some steps; what goes wrong ends the test, with what the fan saw.
+// do runs the steps. On an error it fails the test with a description of the page.
 func (f *fan) do(what string, steps ...step) {
 	f.t.Helper()
-	ctx, cancel := context.WithTimeout(f.ctx, stepMax)
+	ctx, cancel := context.WithTimeout(f.ctx, stepTimeout)
 	defer cancel()
 	steps = append([]step{command(page.BringToFront, cdp.Empty{})}, steps...)
 	if err := chromedp.Do(ctx, steps...); err != nil {
-		f.t.Fatalf("%s cannot %s: %v\n%s", f.name, what, err, f.picture())
+		f.t.Fatalf("%s cannot %s: %v\n%s", f.name, what, err, f.describePage())
 	}
 }
 
-// picture keeps a screenshot outside of the test's folder, and gives its path with the page's address and text.
-func (f *fan) picture() string {
+// describePage returns the page's URL and text for a failure message, with the path of a screenshot that outlives the
+// test.
+func (f *fan) describePage() string {
 	ctx, cancel := context.WithTimeout(f.ctx, 10*time.Second)
 	defer cancel()
 	text, _ := chromedp.Run(ctx, chromedp.Evaluate[string](
@@ -173,18 +173,18 @@ func (f *fan) picture() string {
 	return text + "\nscreenshot: " + path
 }
 
-// says waits until an element's text holds some words.
-func (f *fan) says(selector, words string) {
+// expectText waits until the selected element's text contains words.
+func (f *fan) expectText(selector, words string) {
 	f.t.Helper()
 	f.until(fmt.Sprintf("read %q in %s", words, selector),
 		fmt.Sprintf(`(document.querySelector(%q)?.textContent ?? '').includes(%q)`, selector, words))
 }
 
-// until asks the page again and again whether an expression is true; from here, since a page may be on its way to
-// another one, or have no scripts.
+// until polls a JavaScript expression until it is true. It polls from the test, because the page may be navigating or
+// have scripts disabled.
 func (f *fan) until(what, expression string) {
 	f.t.Helper()
-	ctx, cancel := context.WithTimeout(f.ctx, stepMax)
+	ctx, cancel := context.WithTimeout(f.ctx, stepTimeout)
 	defer cancel()
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
@@ -195,33 +195,33 @@ func (f *fan) until(what, expression string) {
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
-			f.t.Fatalf("%s cannot %s\n%s", f.name, what, f.picture())
+			f.t.Fatalf("%s cannot %s\n%s", f.name, what, f.describePage())
 		}
 	}
 }
 
-// ask evaluates an expression now.
-func ask[T any](f *fan, expression string) T {
+// eval evaluates a JavaScript expression once and returns its value, awaiting a promise.
+func eval[T any](f *fan, expression string) T {
 	f.t.Helper()
-	ctx, cancel := context.WithTimeout(f.ctx, stepMax)
+	ctx, cancel := context.WithTimeout(f.ctx, stepTimeout)
 	defer cancel()
 	v, err := chromedp.Run(ctx, chromedp.Evaluate[T](expression, chromedp.EvalAwaitPromise))
 	if err != nil {
-		f.t.Fatalf("%s cannot evaluate %s: %v\n%s", f.name, expression, err, f.picture())
+		f.t.Fatalf("%s cannot evaluate %s: %v\n%s", f.name, expression, err, f.describePage())
 	}
 	return v
 }
 
-// named are the roles of which a screen reader has to say more than the role.
-var named = []string{"button", "link", "textbox", "combobox", "checkbox", "heading", "image",
+// rolesNeedingName lists the ARIA roles that must have an accessible name.
+var rolesNeedingName = []string{"button", "link", "textbox", "combobox", "checkbox", "heading", "image",
 	"dialog", "progressbar", "region"}
 
-// sane looks at what a page must have for everybody: a language, one heading, one main part, names for whatever can be
-// pressed or filled in, no id twice, nothing that sticks out, and no complaint of the browser.
-func (f *fan) sane(what string) {
+// checkPage checks that the page has a language, a title, one h1, one main element, accessible names, unique IDs, no
+// horizontal overflow and no console errors.
+func (f *fan) checkPage(what string) {
 	f.t.Helper()
 	f.until("see the whole page", `document.readyState === 'complete'`)
-	facts := ask[struct {
+	facts := eval[struct {
 		Lang, Title     string
 		H1, Main, Twice int
 		Width, View     int
@@ -236,37 +236,36 @@ func (f *fan) sane(what string) {
 	f.do("read "+what+" aloud", chromedp.Func(func(ctx context.Context, t *chromedp.Target) error {
 		tree, err := cdp.Call(ctx, t, accessibility.GetFullAXTree, accessibility.GetFullAXTreeParams{})
 		for _, n := range tree.Nodes {
-			if !n.Ignored && slices.Contains(named, plain(n.Role)) && plain(n.Name) == "" {
-				f.t.Errorf("%s, %s: a %s has no name", f.name, what, plain(n.Role))
+			if !n.Ignored && slices.Contains(rolesNeedingName, axText(n.Role)) && axText(n.Name) == "" {
+				f.t.Errorf("%s, %s: a %s has no name", f.name, what, axText(n.Role))
 			}
 		}
 		return err
 	}))
-	f.quiet(what)
+	f.checkConsole(what)
 }
 
-// plain gives the text of a value of the accessibility tree.
-func plain(v *accessibility.Value) string {
+// axText returns a value of the accessibility tree as a string.
+func axText(v *accessibility.Value) string {
 	if v == nil {
 		return ""
 	}
 	return strings.Trim(string(v.Value), `"`)
 }
 
-// quiet says whether the browser complained since the last time: exceptions, and what the Content-Security-Policy
-// blocked.
-func (f *fan) quiet(what string) {
+// checkConsole fails the test for each exception or console error since its last call, including CSP violations.
+func (f *fan) checkConsole(what string) {
 	f.t.Helper()
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for _, trouble := range f.troubles {
+	for _, trouble := range f.consoleErrors {
 		f.t.Errorf("%s, %s: %s", f.name, what, trouble)
 	}
-	f.troubles = nil
+	f.consoleErrors = nil
 }
 
-// loaded adds up what came over the wire from addresses with some text in them.
-func (f *fan) loaded(part string) (bytes float64) {
+// bytesLoaded returns the bytes transferred for all URLs that contain part.
+func (f *fan) bytesLoaded(part string) (bytes float64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for id, url := range f.urls {

@@ -23,24 +23,25 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 )
 
-// crowded is a network without free places. From the sixth on they are in the slow lane.
-const crowded = "places 0 5 {\n private\n }\n"
+// noFreePlaces configures the filter to give a network no free places, and to put its sixth and later ones in the slow
+// lane.
+const noFreePlaces = "places 0 5 {\n private\n }\n"
 
-// startBusyEdge is an edge with somebody inside and somebody in line, so that the next ones are not let in at once.
+// startBusyEdge starts an edge with one visitor admitted and one queued, so that further visitors must wait.
 func startBusyEdge(t *testing.T, settings string) *edge {
 	t.Helper()
 	e := startEdge(t, settings, fewLeft)
 	e.visitor().enter()
 	e.visitor().join()
 	v := e.visitor()
-	e.until("somebody waits", func() bool {
-		return v.try("GET", "/.wr/v1/demo/frontier", "") == http.StatusOK && strings.Contains(string(v.text), `"waiting":1`)
+	e.until("a visitor is queued", func() bool {
+		return v.send("GET", "/.wr/v1/demo/frontier", "") == http.StatusOK && strings.Contains(string(v.body), `"waiting":1`)
 	})
 	return e
 }
 
-// timed measures what the page's worker takes, and how long the page stands still meanwhile.
-const timed = `{
+// workerTimerScript measures the duration of the proof of work, and the page's longest frame during it.
+const workerTimerScript = `{
 	const Real = Worker;
 	window.Worker = class extends Real {
 		constructor(url) {
@@ -57,8 +58,8 @@ const timed = `{
 	requestAnimationFrame(frame);
 }`
 
-// sixfold has the worker make each attempt six times, as the processor of a cheap phone is about that much slower.
-const sixfold = `{
+// slowWorkerScript makes the worker repeat each attempt six times, to emulate a cheap phone.
+const slowWorkerScript = `{
 	const Real = Worker;
 	window.Worker = class extends Real {
 		constructor(url) {
@@ -77,58 +78,59 @@ const sixfold = `{
 	};
 }`
 
-// listens keeps what a screen reader is told.
-const listens = `document.addEventListener('DOMContentLoaded', () => {
+// announcementsScript records the updates of the live region that a screen reader announces.
+const announcementsScript = `document.addEventListener('DOMContentLoaded', () => {
 	const status = document.querySelector('#status');
 	window.heard = [];
 	if (status) new MutationObserver(() => window.heard.push(status.textContent)).observe(status, {childList: true});
 })`
 
-// hears gives how often a screen reader was told some words.
-func (f *fan) hears(words string) int {
+// announcements returns how often the live region has announced words.
+func (f *fan) announcements(words string) int {
 	f.t.Helper()
-	return strings.Count(strings.Join(ask[[]string](f, `window.heard`), "\n"), words)
+	return strings.Count(strings.Join(eval[[]string](f, `window.heard`), "\n"), words)
 }
 
-// counts waits until the page asks nothing any more for the fan's place.
-func (f *fan) counts() {
+// awaitConfirmedPlace waits until the page no longer shows a proof of work or a delay.
+func (f *fan) awaitConfirmedPlace() {
 	f.t.Helper()
-	f.until("have a place that counts", `!/short calculation|ready in/.test(document.querySelector('#lead').textContent)`)
+	f.until("have a confirmed place", `!/short calculation|ready in/.test(document.querySelector('#lead').textContent)`)
 }
 
-// logsItsCalculation says what the calculation took. On a busy machine the 45 seconds may be over before.
-func (f *fan) logsItsCalculation() {
+// logProofOfWork logs the duration of the proof of work. On a busy machine the 45-second delay may end first.
+func (f *fan) logProofOfWork() {
 	f.t.Helper()
-	solved := ask[struct{ Ms, Attempts, Pause float64 }](f, `window.solved ?? {}`)
+	solved := eval[struct{ Ms, Attempts, Pause float64 }](f, `window.solved ?? {}`)
 	if solved.Attempts == 0 {
-		f.t.Logf("%s was not ready within 45 s, and waited", f.name)
+		f.t.Logf("%s did not finish the proof of work within the 45 s delay", f.name)
 		return
 	}
-	f.t.Logf("%s calculated for %.1f s: %.0f attempts, of 5,000 on average. Its page stood still for %.0f ms at most.",
+	f.t.Logf("%s: proof of work took %.1f s and %.0f attempts (5,000 expected); longest frame %.0f ms",
 		f.name, solved.Ms/1000, solved.Attempts, solved.Pause)
 }
 
-// TestRoomAsksACrowdedNetworkForPatience: from a network without free places a browser calculates for its place. One
-// that cannot, and one without scripts, wait for theirs.
-func TestRoomAsksACrowdedNetworkForPatience(t *testing.T) {
-	e := startBusyEdge(t, crowded)
+// TestRoomRequiresProofOfWorkOrDelay checks a network without free places. Browsers solve a proof of work; those
+// without WebCrypto or JavaScript wait instead.
+func TestRoomRequiresProofOfWorkOrDelay(t *testing.T) {
+	e := startBusyEdge(t, noFreePlaces)
 	chromium := startChromium(t)
 	const calculates, waits = "doing a short calculation", "Your place will be ready in "
 
 	cleo, ben, eve := newFan(t, chromium, "Cleo", 0), newFan(t, chromium, "Ben", 0), newFan(t, chromium, "Eve", 320)
 	cleo.scriptless = true
-	cleo.do("come without scripts", withoutJavaScript(), chromedp.Navigate(e.url+"/buy/"))
-	cleo.says("#lead", waits+"45 seconds. This page continues by itself.")
+	cleo.do("open the page without scripts", withoutJavaScript(), chromedp.Navigate(e.url+"/buy/"))
+	cleo.expectText("#lead", waits+"45 seconds. This page continues by itself.")
 	came := time.Now()
-	ben.do("come without WebCrypto", before(`Object.defineProperty(crypto, 'subtle', {value: undefined})`),
-		before(listens),
+	ben.do("come without WebCrypto", injectScript(`Object.defineProperty(crypto, 'subtle', {value: undefined})`),
+		injectScript(announcementsScript),
 		chromedp.Navigate(e.url+"/buy/"))
-	eve.do("come with a browser that never finishes", before(`window.Worker = class { postMessage() {} terminate() {} }`),
-		before(listens), inTheDark(), chromedp.Navigate(e.url+"/buy/"))
-	ben.says("#lead", waits)
-	ben.roomAudited("waiting for a place")
-	eve.says("#lead", calculates)
-	eve.roomAudited("calculating for a place")
+	eve.do("come with a browser that never finishes",
+		injectScript(`window.Worker = class { postMessage() {} terminate() {} }`),
+		injectScript(announcementsScript), darkMode(), chromedp.Navigate(e.url+"/buy/"))
+	ben.expectText("#lead", waits)
+	ben.auditRoomPage("waiting for a place")
+	eve.expectText("#lead", calculates)
+	eve.auditRoomPage("calculating for a place")
 
 	for _, c := range []struct {
 		name string
@@ -136,40 +138,41 @@ func TestRoomAsksACrowdedNetworkForPatience(t *testing.T) {
 	}{
 		{"a laptop", nil},
 		{"a phone", []step{command(emulation.SetCPUThrottlingRate, emulation.SetCPUThrottlingRateParams{Rate: 6}),
-			command(page.SetBypassCSP, page.SetBypassCSPParams{Enabled: true}), before(sixfold)}},
+			command(page.SetBypassCSP, page.SetBypassCSPParams{Enabled: true}), injectScript(slowWorkerScript)}},
 	} {
 		f := newFan(t, chromium, c.name, 320)
-		f.do("come", append(c.slow, before(timed), before(listens), chromedp.Navigate(e.url+"/buy/"))...)
-		f.says("#lead", calculates)
-		f.counts()
-		f.logsItsCalculation()
-		if n := f.hears(calculates); n != 1 {
-			t.Errorf("%s: a screen reader says %d times why", c.name, n)
+		f.do("open the page",
+			append(c.slow, injectScript(workerTimerScript), injectScript(announcementsScript), chromedp.Navigate(e.url+"/buy/"))...)
+		f.expectText("#lead", calculates)
+		f.awaitConfirmedPlace()
+		f.logProofOfWork()
+		if n := f.announcements(calculates); n != 1 {
+			t.Errorf("%s: the reason was announced %d times, want 1", c.name, n)
 		}
-		f.quiet("a place that counts")
+		f.checkConsole("a confirmed place")
 	}
 
 	for _, f := range []*fan{ben, eve, cleo} {
-		f.counts()
+		f.awaitConfirmedPlace()
 	}
-	if n := ben.hears(waits); n != 1 {
-		t.Errorf("a screen reader says %d times why", n)
+	if n := ben.announcements(waits); n != 1 {
+		t.Errorf("the reason was announced %d times, want 1", n)
 	}
 	if took := time.Since(came); took < 40*time.Second {
-		t.Errorf("Cleo's place counts after %v", took)
+		t.Errorf("Cleo's place was confirmed after only %v", took)
 	}
-	cleo.audited("a place that counts")
-	ben.audited("a place that counts")
+	cleo.auditScreens("a confirmed place")
+	ben.auditScreens("a confirmed place")
 	finn := newFan(t, chromium, "Finn", 320)
 	finn.do("come as the sixth", chromedp.Navigate(e.url+"/buy/"))
-	finn.says("#lead", "you’re in a slower line")
-	finn.roomAudited("the slow lane")
-	reference := ask[string](finn, `document.querySelector('#code').textContent`)
+	finn.expectText("#lead", "you’re in a slower line")
+	finn.auditRoomPage("the slow lane")
+	reference := eval[string](finn, `document.querySelector('#code').textContent`)
 	finn.scriptless = true
 	finn.do("look without scripts", withoutJavaScript(), chromedp.Reload())
-	finn.says("#lead", "you’re in a slower line")
-	finn.says("footer noscript code", reference)
-	finn.roomAudited("the slow lane")
+	finn.expectText("#lead", "you’re in a slower line")
+	finn.expectText("footer noscript code", reference)
+	finn.auditRoomPage("the slow lane")
 }
 
 func TestRoomWarnsOfAPlaceThatMissesTheDraw(t *testing.T) {
@@ -178,58 +181,58 @@ func TestRoomWarnsOfAPlaceThatMissesTheDraw(t *testing.T) {
 	chromium := startChromium(t)
 	fill := func(places int) {
 		for range places {
-			e.visitor().try("POST", "/.wr/v1/demo/join", "{}")
+			e.visitor().send("POST", "/.wr/v1/demo/join", "{}")
 		}
 	}
 	ada, ben, cleo := newFan(t, chromium, "Ada", 320), newFan(t, chromium, "Ben", 320), newFan(t, chromium, "Cleo", 320)
 	fill(100)
 	ada.do("join with a delay", chromedp.Navigate(e.url+"/buy/"))
-	ada.says("#lead", "your place will be ready in about")
+	ada.expectText("#lead", "your place will be ready in about")
 	fill(100)
 	ben.do("join too late", chromedp.Navigate(e.url+"/buy/"))
 	cleo.scriptless = true
 	cleo.do("join too late", withoutJavaScript(), chromedp.Navigate(e.url+"/buy/"), click(`form[action$="/join"] button`))
 	for _, f := range []*fan{ben, cleo} {
-		f.says("#lead", "won’t be ready before the lobby closes")
-		f.says("#wait", "You join after the draw")
+		f.expectText("#lead", "won’t be ready before the lobby closes")
+		f.expectText("#wait", "You join after the draw")
 	}
-	ben.roomAudited("a place that misses the draw")
+	ben.auditRoomPage("a place that misses the draw")
 }
 
-// TestRoomSaysWhenATurnIsOver to somebody who comes back from inside, and does not call them before.
-func TestRoomSaysWhenATurnIsOver(t *testing.T) {
+// TestRoomExplainsExpiredTurn checks that a visitor whose turn has ended sees the reason, and no alert to enter.
+func TestRoomExplainsExpiredTurn(t *testing.T) {
 	e := startEdge(t, "pass 2s\nstay 2s", fewLeft)
 	chromium := startChromium(t)
 	ada, ben, cleo := newFan(t, chromium, "Ada", 320), newFan(t, chromium, "Ben", 0), newFan(t, chromium, "Cleo", 320)
 	cleo.scriptless = true
-	cleo.do("come", withoutJavaScript())
+	cleo.do("open the page", withoutJavaScript())
 	for _, f := range []*fan{ada, ben, cleo} {
-		if f == ada { // she waits first, so that her place is bound to her browser
+		if f == ada { // queue first, so that the place is bound to the browser
 			e.visitor().enter()
 		}
-		f.do("come", chromedp.Navigate(e.url+"/buy/"))
+		f.do("open the page", chromedp.Navigate(e.url+"/buy/"))
 		f.until("be in the shop", `document.title === 'Shop'`)
 		next := e.visitor()
 		next.join()
 		e.until("the next one is in", func() bool {
-			return next.try("POST", "/.wr/v1/demo/claim",
+			return next.send("POST", "/.wr/v1/demo/claim",
 				"{}") == http.StatusCreated
 		})
 		f.do("go on in the shop", chromedp.Navigate(e.url+"/buy/"))
 		if !f.scriptless {
 			f.until("have a reference", `document.querySelector('#code').textContent !== ''`)
 		}
-		f.says("#lead", "Your time in the shop ran out")
-		if said := ask[string](f, `document.querySelector('#alert').textContent`); said != "" {
-			t.Errorf("%s is called: %q", f.name, said)
+		f.expectText("#lead", "Your time in the shop ran out")
+		if output := eval[string](f, `document.querySelector('#alert').textContent`); output != "" {
+			t.Errorf("%s got the alert %q", f.name, output)
 		}
-		f.roomAudited("the line after a turn")
+		f.auditRoomPage("the line after a turn")
 		next.leave()
 	}
 }
 
-// TestRoomOfAccounts leads to the sign-in, with scripts and without, and has them back in the lobby.
-func TestRoomOfAccounts(t *testing.T) {
+// TestRoomRequiresSignIn checks the redirect to sign-in and the return to the lobby, with and without JavaScript.
+func TestRoomRequiresSignIn(t *testing.T) {
 	key := ed25519.NewKeyFromSeed([]byte(strings.Repeat("s", ed25519.SeedSize)))
 	file := filepath.Join(t.TempDir(), "account.jwks")
 	public := base64.RawURLEncoding.EncodeToString(key.Public().(ed25519.PublicKey))
@@ -242,12 +245,12 @@ func TestRoomOfAccounts(t *testing.T) {
 	chromium := startChromium(t)
 	ada, cleo := newFan(t, chromium, "Ada", 320), newFan(t, chromium, "Cleo", 320)
 	cleo.scriptless = true
-	ada.do("come", inTheDark(), chromedp.Navigate(e.url+"/buy/"), seen("#sign-in"))
-	cleo.do("come", withoutJavaScript(), chromedp.Navigate(e.url+"/buy/"))
+	ada.do("open the page", darkMode(), chromedp.Navigate(e.url+"/buy/"), visible("#sign-in"))
+	cleo.do("open the page", withoutJavaScript(), chromedp.Navigate(e.url+"/buy/"))
 	for f, link := range map[*fan]string{ada: "#sign-in", cleo: "noscript a.primary"} {
-		f.says("h1", "Sign in to join")
-		f.says("#lead", "One place per account.")
-		f.roomAudited("signing in")
+		f.expectText("h1", "Sign in to join")
+		f.expectText("#lead", "One place per account.")
+		f.auditRoomPage("signing in")
 		f.do("go to sign in", click(link))
 		f.until("be there", `location.pathname + location.search === '/login?return=%2Fbuy%2F'`)
 		token, err := jwt.NewWithClaims(jwt.SigningMethodEdDSA,
@@ -259,12 +262,13 @@ func TestRoomOfAccounts(t *testing.T) {
 			chromedp.Navigate(e.url+"/buy/"))
 	}
 	cleo.do("join", click(`form[action$="/join"] button`))
-	ada.says("#wait", "You’re in")
-	cleo.says("#wait", "You’re in")
-	ada.quiet("the lobby")
+	ada.expectText("#wait", "You’re in")
+	cleo.expectText("#wait", "You’re in")
+	ada.checkConsole("the lobby")
 }
 
-// TestRoomOffersACaptcha beside the wait, and loads its provider's script only when somebody wants it.
+// TestRoomOffersACaptcha checks that a CAPTCHA is offered instead of the delay, and that the provider's script loads
+// only on request.
 func TestRoomOffersACaptcha(t *testing.T) {
 	provider := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		ok := r.PostFormValue("secret") == "secret" && r.PostFormValue("response") == "token of site"
@@ -275,20 +279,20 @@ func TestRoomOffersACaptcha(t *testing.T) {
 	if err := os.WriteFile(secret, []byte("secret\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	e := startBusyEdge(t, crowded+"proof "+provider.URL+"/turnstile/siteverify site "+secret)
+	e := startBusyEdge(t, noFreePlaces+"proof "+provider.URL+"/turnstile/siteverify site "+secret)
 	ada := newFan(t, startChromium(t), "Ada", 320)
-	wanted := fetch.RequestPattern{URLPattern: "https://*"} // answered here
-	ada.do("come", command(fetch.Enable, fetch.EnableParams{Patterns: []*fetch.RequestPattern{&wanted}}),
-		before(`Object.defineProperty(crypto, 'subtle', {value: undefined})`), chromedp.Navigate(e.url+"/buy/"))
-	ada.says("#actions", "Solve a CAPTCHA instead")
-	ada.roomAudited("a CAPTCHA as a choice")
+	wanted := fetch.RequestPattern{URLPattern: "https://*"} // intercepted; the test responds
+	ada.do("open the page", command(fetch.Enable, fetch.EnableParams{Patterns: []*fetch.RequestPattern{&wanted}}),
+		injectScript(`Object.defineProperty(crypto, 'subtle', {value: undefined})`), chromedp.Navigate(e.url+"/buy/"))
+	ada.expectText("#actions", "Solve a CAPTCHA instead")
+	ada.auditRoomPage("a CAPTCHA as a choice")
 	if n := len(ada.paused); n != 0 {
-		t.Errorf("%d requests went to others before anybody wanted a CAPTCHA", n)
+		t.Errorf("%d third-party requests before the visitor chose the CAPTCHA", n)
 	}
 	ada.do("choose it", click("#actions > button:not([id])"))
-	asked := <-ada.paused
-	if !strings.HasPrefix(asked.Request.URL, "https://challenges.cloudflare.com/") {
-		t.Errorf("the script is %s", asked.Request.URL)
+	request := <-ada.paused
+	if !strings.HasPrefix(request.Request.URL, "https://challenges.cloudflare.com/") {
+		t.Errorf("the script is %s", request.Request.URL)
 	}
 	const widget = `window.turnstile = {render: (box, {sitekey, callback}) => {
 		const button = document.createElement('button');
@@ -298,13 +302,13 @@ func TestRoomOffersACaptcha(t *testing.T) {
 		box.append(button);
 	}};
 	captchaLoaded();`
-	ada.do("get it", command(fetch.FulfillRequest, fetch.FulfillRequestParams{RequestID: asked.RequestID,
+	ada.do("get it", command(fetch.FulfillRequest, fetch.FulfillRequestParams{RequestID: request.RequestID,
 		ResponseCode:    http.StatusOK,
 		ResponseHeaders: []*fetch.HeaderEntry{{Name: "Content-Type", Value: "text/javascript"}}, Body: []byte(widget)}),
-		seen("#human"))
-	ada.roomAudited("a CAPTCHA")
+		visible("#human"))
+	ada.auditRoomPage("a CAPTCHA")
 	ada.do("solve it", click("#human"))
-	ada.counts()
+	ada.awaitConfirmedPlace()
 	ada.until("see no CAPTCHA any more", `!document.querySelector('#human')`)
-	ada.quiet("a place that counts")
+	ada.checkConsole("a confirmed place")
 }

@@ -11,29 +11,29 @@ import (
 	"github.com/chromedp/cdproto/network"
 )
 
-var touchPhone = look{Width: 390, Height: 760, Scale: 1, Scheme: "light", Touch: true}
+var touchPhone = screenProfile{Width: 390, Height: 760, Scale: 1, Scheme: "light", Touch: true}
 
 func newPhoneFan(t testing.TB, chromium context.Context, name string) *fan {
 	t.Helper()
 	f := newFan(t, chromium, name, 0)
-	f.uses(touchPhone)
+	f.setScreen(touchPhone)
 	return f
 }
 
-// spot is a point of the screen.
-type spot struct{ X, Y float64 }
+// screenPoint is a viewport position in CSS pixels.
+type screenPoint struct{ X, Y float64 }
 
-func (s spot) plus(x, y float64) spot { return spot{s.X + x, s.Y + y} }
+func (s screenPoint) plus(x, y float64) screenPoint { return screenPoint{s.X + x, s.Y + y} }
 
-func (f *fan) middleOf(selector string) spot {
+func (f *fan) middleOf(selector string) screenPoint {
 	f.t.Helper()
-	f.do("find "+selector, seen(selector))
-	return ask[spot](f, fmt.Sprintf(`(({x, y, width, height}) => ({X: x + width / 2, Y: y + height / 2}))(
+	f.do("find "+selector, visible(selector))
+	return eval[screenPoint](f, fmt.Sprintf(`(({x, y, width, height}) => ({X: x + width / 2, Y: y + height / 2}))(
 		document.querySelector(%q).getBoundingClientRect())`, selector))
 }
 
-// strokes moves fingers in some steps, each from its first spot to its second.
-func (f *fan) strokes(steps int, fingers ...[2]spot) {
+// swipe moves each finger from its first point to its second, in the given number of steps.
+func (f *fan) swipe(steps int, fingers ...[2]screenPoint) {
 	f.t.Helper()
 	var events []step
 	kind := input.DispatchTouchEventType("touchStart")
@@ -50,20 +50,20 @@ func (f *fan) strokes(steps int, fingers ...[2]spot) {
 	f.do("touch the screen", append(events, command(input.DispatchTouchEvent, end))...)
 }
 
-// taps touches an element where it is, without scrolling to it.
-func (f *fan) taps(selector string) {
+// tap touches the centre of an element, without scrolling to it.
+func (f *fan) tap(selector string) {
 	f.t.Helper()
-	f.strokes(0, [2]spot{f.middleOf(selector)})
+	f.swipe(0, [2]screenPoint{f.middleOf(selector)})
 }
 
-// pinches moves two fingers from one distance to another, in pixels from a spot.
-func (f *fan) pinches(steps int, at spot, from, to float64) {
+// pinch moves two fingers symmetrically around at; from and to are their distances from it, in pixels.
+func (f *fan) pinch(steps int, at screenPoint, from, to float64) {
 	f.t.Helper()
-	f.strokes(steps, [2]spot{at.plus(-from, 0), at.plus(-to, 0)}, [2]spot{at.plus(from, 0), at.plus(to, 0)})
+	f.swipe(steps, [2]screenPoint{at.plus(-from, 0), at.plus(-to, 0)}, [2]screenPoint{at.plus(from, 0), at.plus(to, 0)})
 }
 
-// connects changes the fan's network.
-func (f *fan) connects(line network.Conditions) {
+// setNetwork emulates network conditions.
+func (f *fan) setNetwork(line network.Conditions) {
 	f.t.Helper()
 	f.do("change the network",
 		command(network.EmulateNetworkConditionsByRule,
@@ -71,9 +71,9 @@ func (f *fan) connects(line network.Conditions) {
 		command(network.OverrideNetworkState, network.OverrideNetworkStateParams{Offline: line.Offline}))
 }
 
-// ages moves the page's clock ahead.
-func (f *fan) ages(seconds int) {
+// advanceClock moves the page's performance.now forward.
+func (f *fan) advanceClock(seconds int) {
 	f.t.Helper()
-	ask[any](f, fmt.Sprintf(`{ const now = performance.now.bind(performance); performance.now = () => now() + %d; null }`,
+	eval[any](f, fmt.Sprintf(`{ const now = performance.now.bind(performance); performance.now = () => now() + %d; null }`,
 		seconds*1000))
 }

@@ -16,33 +16,32 @@ import (
 	"github.com/google/uuid"
 )
 
-// TestTickets is what people do with tickets after they bought them: give them away and take them, open them on another
-// device, print them, show them at the gate, and give them back.
+// TestTickets checks issued tickets: transfers, links for another device, printing, scanning at the gate, and returns.
 func TestTickets(t *testing.T) {
 	demo := startDemo(t, "--nodes", "2", "--rate", "50")
 	chromium := startChromium(t)
 	ada := newFan(t, chromium, "Ada gives", 0)
-	ada.buys(demo, 3)
-	t.Run("giving one away", func(t *testing.T) { givesAway(t, demo, chromium, ada.of(t)) })
-	t.Run("another device", func(t *testing.T) { elsewhere(t, demo, chromium, ada.of(t)) })
-	t.Run("on paper", func(t *testing.T) { paper(t, demo, ada.of(t)) })
-	ada.do("come back", chromedp.Navigate(demo.Site+"/tickets"), seen(".ticket img"))
-	t.Run("what cannot be given away", func(t *testing.T) { keeps(t, demo, chromium, ada.of(t)) })
-	t.Run("giving the only one away", func(t *testing.T) { givesAll(t, demo, chromium) })
-	t.Run("giving one back", func(t *testing.T) { givesBack(t, demo, chromium) })
-	t.Run("at the gate", func(t *testing.T) { atTheGate(t, demo, chromium) })
+	ada.buy(demo, 3)
+	t.Run("giving one away", func(t *testing.T) { testTransfer(t, demo, chromium, ada.inSubtest(t)) })
+	t.Run("another device", func(t *testing.T) { testOrderLink(t, demo, chromium, ada.inSubtest(t)) })
+	t.Run("on paper", func(t *testing.T) { testPrinting(t, demo, ada.inSubtest(t)) })
+	ada.do("come back", chromedp.Navigate(demo.Site+"/tickets"), visible(".ticket img"))
+	t.Run("what cannot be given away", func(t *testing.T) { testTransferRules(t, demo, chromium, ada.inSubtest(t)) })
+	t.Run("giving the only one away", func(t *testing.T) { testTransferOnlyTicket(t, demo, chromium) })
+	t.Run("giving one back", func(t *testing.T) { testReturn(t, demo, chromium) })
+	t.Run("at the gate", func(t *testing.T) { testGate(t, demo, chromium) })
 }
 
-// of is the same fan in a part of the test.
-func (f *fan) of(t *testing.T) *fan {
+// inSubtest makes the fan report failures to t until that subtest ends.
+func (f *fan) inSubtest(t *testing.T) *fan {
 	before := f.t
 	f.t = t
 	t.Cleanup(func() { f.t = before })
 	return f
 }
 
-// ops calls the API as those who run the sale do; ifMatch are ETags of what is changed.
-func (p place) ops(t testing.TB, method, path, body string, ifMatch ...string) string {
+// callAsOperator calls the API with the demo's key and returns the response body. ifMatch holds optional ETags.
+func (p demoInfo) callAsOperator(t testing.TB, method, path, body string, ifMatch ...string) string {
 	t.Helper()
 	r, err := http.NewRequestWithContext(t.Context(), method, p.Site+path, strings.NewReader(body))
 	if err != nil {
@@ -55,24 +54,24 @@ func (p place) ops(t testing.TB, method, path, body string, ifMatch ...string) s
 	for _, tag := range ifMatch {
 		r.Header.Add("If-Match", tag)
 	}
-	answer, err := (&http.Client{Timeout: stepMax}).Do(r)
+	resp, err := (&http.Client{Timeout: stepTimeout}).Do(r)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer answer.Body.Close()
-	text, err := io.ReadAll(answer.Body)
-	if err != nil || answer.StatusCode/100 != 2 {
-		t.Fatalf("%s %s: %d %s %v", method, path, answer.StatusCode, text, err)
+	defer resp.Body.Close()
+	text, err := io.ReadAll(resp.Body)
+	if err != nil || resp.StatusCode/100 != 2 {
+		t.Fatalf("%s %s: %d %s %v", method, path, resp.StatusCode, text, err)
 	}
 	return string(text)
 }
 
-// buys takes the best seats that there are and pays for them; gives the id of the order.
-func (f *fan) buys(demo place, quantity int) string {
+// buy buys the best available seats and returns the order ID.
+func (f *fan) buy(demo demoInfo, quantity int) string {
 	f.t.Helper()
-	f.do("come to the shop", chromedp.Navigate(demo.Site+"/buy/"), seen("#best"))
+	f.do("open the shop", chromedp.Navigate(demo.Site+"/buy/"), visible("#best"))
 	f.until("see the map", `document.querySelector('#map .section') !== null`)
-	for n := 2; n != quantity; { // the shop begins with two
+	for n := 2; n != quantity; { // the default quantity is two
 		step := 1
 		if n > quantity {
 			step = -1
@@ -80,35 +79,35 @@ func (f *fan) buys(demo place, quantity int) string {
 		f.do("change how many", click(fmt.Sprintf(`[data-step="%d"]`, step)))
 		n += step
 	}
-	f.do("take the best", click("#find"), seen("#held"))
-	f.keepsTokensPrivate("a hold")
-	f.do("pay", write(`[name="name"]`, "Ada Lovelace"), write(`[name="email"]`, "ada@example.org"), click("#pay"),
-		seen("button.pay"), click(`button[value="success"]`))
+	f.do("take the best", click("#find"), visible("#held"))
+	f.checkTokensPrivate("a hold")
+	f.do("pay", typeText(`[name="name"]`, "Ada Lovelace"), typeText(`[name="email"]`, "ada@example.org"), click("#pay"),
+		visible("button.pay"), click(`button[value="success"]`))
 	f.until("see the tickets", fmt.Sprintf(
 		`[...document.querySelectorAll('.ticket img')].filter((i) => i.naturalWidth > 0).length === %d`, quantity))
-	f.keepsTokensPrivate("an order")
-	return ask[string](f, `new URLSearchParams(location.search).get('order')`)
+	f.checkTokensPrivate("an order")
+	return eval[string](f, `new URLSearchParams(location.search).get('order')`)
 }
 
-// offers opens the first ticket's box, makes a link and gives it.
-func (f *fan) offers() string {
+// offerTicket creates a transfer link for the first ticket and returns it.
+func (f *fan) offerTicket() string {
 	f.t.Helper()
-	f.do("think about giving one away", click(".give summary"), seen(".give .button"))
-	f.reviewed("about to give a ticket away")
-	f.do("make the link", click(".give .button"), seen(".give input"))
-	f.until("stand on the link", `document.activeElement?.matches('.give input')`)
-	return ask[string](f, `document.querySelector('.give input').value`)
+	f.do("think about giving one away", click(".give summary"), visible(".give .button"))
+	f.auditShopPage("about to give a ticket away")
+	f.do("make the link", click(".give .button"), visible(".give input"))
+	f.until("have the focus on the link", `document.activeElement?.matches('.give input')`)
+	return eval[string](f, `document.querySelector('.give input').value`)
 }
 
-func givesAway(t *testing.T, demo place, chromium context.Context, ada *fan) {
-	link := ada.offers()
+func testTransfer(t *testing.T, demo demoInfo, chromium context.Context, ada *fan) {
+	link := ada.offerTicket()
 	address, code, ok := strings.Cut(link, "#")
 	if !ok || address != demo.Site+"/t/" || len(code) != 23 {
 		t.Fatalf("the link is %q", link)
 	}
-	ada.reviewed("a ticket that is offered")
-	ada.do("come again", chromedp.Reload(), seen(".give input"))
-	if again := ask[string](ada, `document.querySelector('.give input').value`); again != link {
+	ada.auditShopPage("a ticket that is offered")
+	ada.do("open the page again", chromedp.Reload(), visible(".give input"))
+	if again := eval[string](ada, `document.querySelector('.give input').value`); again != link {
 		t.Errorf("after a reload the link is %q, was %q", again, link)
 	}
 	ada.do("take it back", click(".give .minor"))
@@ -116,128 +115,128 @@ func givesAway(t *testing.T, demo place, chromium context.Context, ada *fan) {
 
 	ben := newFan(t, chromium, "Ben takes", 320)
 	ben.do("follow a link that was taken back", chromedp.Navigate(link))
-	ben.says("#heading", "This offer has ended")
-	ben.reviewed("an offer that was taken back")
-	link = ada.offers()
+	ben.expectText("#heading", "This offer has ended")
+	ben.auditShopPage("an offer that was taken back")
+	link = ada.offerTicket()
 	_, code, _ = strings.Cut(link, "#")
-	needsCookies(t, demo, chromium, link)
-	place := ask[string](ada,
+	testBlockedCookies(t, demo, chromium, link)
+	place := eval[string](ada,
 		`document.querySelector('.give input').closest('.ticket').querySelector('.seat').textContent`)
-	given := ask[string](ada, `document.querySelector('.give input').closest('.ticket').dataset.ticket`)
+	given := eval[string](ada, `document.querySelector('.give input').closest('.ticket').dataset.ticket`)
 
-	ben.do("type a wrong code", chromedp.Navigate(demo.Site+"/t/"), seen("#code"),
-		write("#code", "AAAAA-AAAAA-AAAAA-AAAAA"), chromedp.KeyEvent(kb.Enter))
-	ben.says("#heading", "We don’t know this code")
-	ben.reviewed("a wrong code")
-	ask[any](ben, `document.querySelector('#code').select()`)
-	ben.do("type it", write("#code", strings.ToLower(strings.ReplaceAll(code, "-", " "))), chromedp.KeyEvent(kb.Enter))
-	ben.says(".ticket .seat", place)
-	ben.says(".ticket .when", "Harbour Arena")
-	if ask[bool](ben,
+	ben.do("type a wrong code", chromedp.Navigate(demo.Site+"/t/"), visible("#code"),
+		typeText("#code", "AAAAA-AAAAA-AAAAA-AAAAA"), chromedp.KeyEvent(kb.Enter))
+	ben.expectText("#heading", "We don’t know this code")
+	ben.auditShopPage("a wrong code")
+	eval[any](ben, `document.querySelector('#code').select()`)
+	ben.do("type it", typeText("#code", strings.ToLower(strings.ReplaceAll(code, "-", " "))), chromedp.KeyEvent(kb.Enter))
+	ben.expectText(".ticket .seat", place)
+	ben.expectText(".ticket .when", "Harbour Arena")
+	if eval[bool](ben,
 		`location.hash !== '' || location.search !== '' || document.querySelector('img[alt^=Code]') !== null`) {
 		t.Error("the code is in the address, or the ticket's own code is shown before it was taken")
 	}
-	ben.reviewed("what is given")
-	ben.keepsTokensPrivate("what is given")
+	ben.auditShopPage("what is given")
+	ben.checkTokensPrivate("what is given")
 	ben.do("load the page again", chromedp.Reload())
-	ben.says(".ticket .seat", place)
+	ben.expectText(".ticket .seat", place)
 	ben.do("take it", click("#buttons .primary"))
 	ben.until("have it", `location.pathname === '/tickets' && location.search.startsWith('?ticket=tkt_') && `+
 		`document.querySelector('.ticket img')?.naturalWidth > 0`)
-	ben.reviewed("a ticket that was taken")
-	ben.keepsTokensPrivate("a ticket that was taken")
+	ben.auditShopPage("a ticket that was taken")
+	ben.checkTokensPrivate("a ticket that was taken")
 
-	ada.says("#note", "Your friend has accepted the ticket for ")
-	ada.says("#note", strings.ToLower(place[:1])+place[1:])
+	ada.expectText("#note", "Your friend has accepted the ticket for ")
+	ada.expectText("#note", strings.ToLower(place[:1])+place[1:])
 	ada.until("see it gone", fmt.Sprintf(
 		`document.querySelector('[data-ticket=%q] .void')?.textContent.includes('You sent this ticket to a friend')`, given))
-	ada.reviewed("a ticket that is gone")
+	ada.auditShopPage("a ticket that is gone")
 	cleo := newFan(t, chromium, "Cleo is late", 0)
 	cleo.do("follow the same link", chromedp.Navigate(link))
-	cleo.says("#heading", "This ticket has been accepted")
-	cleo.reviewed("an offer that was taken")
-	ben.findsWhatHeTook(demo)
-	ben.passesItOn(chromium)
+	cleo.expectText("#heading", "This ticket has been accepted")
+	cleo.auditShopPage("an offer that was taken")
+	ben.findAcceptedTicket(demo)
+	ben.transferAgain(chromium)
 }
 
-// findsWhatHeTook by the page's address alone.
-func (f *fan) findsWhatHeTook(demo place) {
+// findAcceptedTicket checks that /tickets finds a transferred ticket without a query.
+func (f *fan) findAcceptedTicket(demo demoInfo) {
 	f.t.Helper()
 	f.do("look for the ticket", chromedp.Navigate(demo.Site+"/tickets"))
 	f.until("find it",
 		`location.search.startsWith('?ticket=tkt_') && document.querySelector('.ticket img')?.naturalWidth > 0`)
 }
 
-// passesItOn gives a ticket that was taken to one more person, who takes it by the link.
-func (f *fan) passesItOn(chromium context.Context) {
+// transferAgain transfers an accepted ticket to a third person.
+func (f *fan) transferAgain(chromium context.Context) {
 	f.t.Helper()
-	link := f.offers()
+	link := f.offerTicket()
 	dora := newFan(f.t, chromium, "Dora", 0)
-	dora.do("follow the link", chromedp.Navigate(link), seen(".ticket .seat"))
-	dora.reviewed("what is given, on a large screen")
+	dora.do("follow the link", chromedp.Navigate(link), visible(".ticket .seat"))
+	dora.auditShopPage("what is given, on a large screen")
 	dora.do("take it", click("#buttons .primary"))
 	dora.until("have it",
 		`location.search.startsWith('?ticket=tkt_') && document.querySelector('.ticket img')?.naturalWidth > 0`)
-	f.says("#heading", "You sent this ticket to a friend")
-	f.reviewed("a ticket that was passed on")
+	f.expectText("#heading", "You sent this ticket to a friend")
+	f.auditShopPage("a ticket that was passed on")
 }
 
-// givesAll sends the only ticket of an order to a friend: nothing is left to save or print.
-func givesAll(t *testing.T, demo place, chromium context.Context) {
+// testTransferOnlyTicket checks that an order whose only ticket was transferred offers nothing to save or print.
+func testTransferOnlyTicket(t *testing.T, demo demoInfo, chromium context.Context) {
 	ida := newFan(t, chromium, "Ida sends all", 0)
-	ida.buys(demo, 1)
-	link := ida.offers()
+	ida.buy(demo, 1)
+	link := ida.offerTicket()
 	joe := newFan(t, chromium, "Joe", 0)
-	joe.do("accept the ticket", chromedp.Navigate(link), seen(".ticket .seat"),
-		click("#buttons .primary"), seen(".ticket img"))
-	ida.says("#heading", "All tickets sent")
+	joe.do("accept the ticket", chromedp.Navigate(link), visible(".ticket .seat"),
+		click("#buttons .primary"), visible(".ticket img"))
+	ida.expectText("#heading", "All tickets sent")
 	if ways := texts(ida, "#buttons > *"); !slices.Equal(ways, []string{"Back to the event", "Receipt"}) {
-		t.Errorf("without a ticket Ida can %q", ways)
+		t.Errorf("an order without tickets has the buttons %q", ways)
 	}
 }
 
-// keeps: the sale may forbid it, want names, and what is void goes nowhere.
-func keeps(t *testing.T, demo place, chromium context.Context, ada *fan) {
-	demo.ops(t, "PUT", "/v1/events/arena/ticket-rules", `{"names":"none","transfers":0}`)
-	ada.do("come again", chromedp.Reload(), seen(".ticket img"))
-	ada.says(".more .hint", "can’t be sent to someone else")
-	ada.reviewed("tickets that cannot be given away")
+// testTransferRules checks events that forbid transfers or require names, and the offer of a refunded ticket.
+func testTransferRules(t *testing.T, demo demoInfo, chromium context.Context, ada *fan) {
+	demo.callAsOperator(t, "PUT", "/v1/events/arena/ticket-rules", `{"names":"none","transfers":0}`)
+	ada.do("open the page again", chromedp.Reload(), visible(".ticket img"))
+	ada.expectText(".more .hint", "can’t be sent to someone else")
+	ada.auditShopPage("tickets that cannot be given away")
 
-	// A name for each ticket, and the taker gives their own.
-	demo.ops(t, "PUT", "/v1/events/arena/ticket-rules", `{"names":"required","transfers":3}`)
-	ada.do("come again", chromedp.Reload(), seen(".holder"))
-	ada.reviewed("tickets that want names")
-	link := ada.offers()
+	// Names are required, and the recipient enters their own.
+	demo.callAsOperator(t, "PUT", "/v1/events/arena/ticket-rules", `{"names":"required","transfers":3}`)
+	ada.do("open the page again", chromedp.Reload(), visible(".holder"))
+	ada.auditShopPage("tickets that want names")
+	link := ada.offerTicket()
 	eve := newFan(t, chromium, "Eve is named", 360)
 	eve.do("follow the link", chromedp.Navigate(link))
-	eve.says("#lead", "whose name to put on it")
-	eve.do("take it", click("#buttons .primary"), seen(".holder input"))
-	if ask[bool](eve, `document.querySelector('.ticket img') !== null`) {
+	eve.expectText("#lead", "whose name to put on it")
+	eve.do("take it", click("#buttons .primary"), visible(".holder input"))
+	if eval[bool](eve, `document.querySelector('.ticket img') !== null`) {
 		t.Error("a ticket without a name has a code")
 	}
-	eve.reviewed("a ticket that wants a name")
-	before := ask[string](eve, `location.search`)
-	eve.do("give the name", write(".holder input", "Eve Adams"), click(".holder .primary"))
+	eve.auditShopPage("a ticket that wants a name")
+	before := eval[string](eve, `location.search`)
+	eve.do("give the name", typeText(".holder input", "Eve Adams"), click(".holder .primary"))
 	eve.until("have a code", `document.querySelector('.ticket img')?.naturalWidth > 0`)
-	eve.says(".holder-name", "Eve Adams")
-	if ask[string](eve, `location.search`) == before {
-		t.Error("the address has the ticket that is void")
+	eve.expectText(".holder-name", "Eve Adams")
+	if eval[string](eve, `location.search`) == before {
+		t.Error("the URL still has the voided ticket")
 	}
-	eve.reviewed("a ticket with a name")
-	eve.do("come again", chromedp.Navigate(demo.Site+"/tickets"))
-	eve.says(".holder-name", "Eve Adams")
+	eve.auditShopPage("a ticket with a name")
+	eve.do("open the page again", chromedp.Navigate(demo.Site+"/tickets"))
+	eve.expectText(".holder-name", "Eve Adams")
 
-	// A ticket is offered, and refunded before anybody takes it.
-	demo.ops(t, "PUT", "/v1/events/arena/ticket-rules", `{"names":"none","transfers":3}`)
+	// A ticket is offered, then refunded before it is accepted.
+	demo.callAsOperator(t, "PUT", "/v1/events/arena/ticket-rules", `{"names":"none","transfers":3}`)
 	fay := newFan(t, chromium, "Fay", 0)
-	order := fay.buys(demo, 1)
-	link = fay.offers()
-	demo.ops(t, "POST", "/v1/orders/"+order+"/refunds", `{}`)
+	order := fay.buy(demo, 1)
+	link = fay.offerTicket()
+	demo.callAsOperator(t, "POST", "/v1/orders/"+order+"/refunds", `{}`)
 	gil := newFan(t, chromium, "Gil", 320)
 	gil.do("follow the link", chromedp.Navigate(link))
-	gil.says("#heading", "This ticket is no longer valid")
-	gil.reviewed("a ticket that was refunded meanwhile")
-	fay.says(".void", "This ticket was refunded")
-	fay.says("#heading", "Refunded")
-	fay.reviewed("an order that was refunded")
+	gil.expectText("#heading", "This ticket is no longer valid")
+	gil.auditShopPage("a ticket that was refunded meanwhile")
+	fay.expectText(".void", "This ticket was refunded")
+	fay.expectText("#heading", "Refunded")
+	fay.auditShopPage("an order that was refunded")
 }

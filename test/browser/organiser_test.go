@@ -20,7 +20,7 @@ import (
 
 const concert = "summer-concert"
 
-// townHall has 20 rows of 24 seats, and 3,000 standing places.
+// townHall returns a CSV chart with 20 rows of 24 seats and a standing area for 3,000.
 func townHall() string {
 	text := "Town hall\r\n\r\nSection;Row;Seat;Category;Capacity\r\n"
 	for i := range 20 * 24 {
@@ -29,42 +29,43 @@ func townHall() string {
 	return text + "Floor;;;Standing;3000\r\n"
 }
 
-// TestOrganisersDay: somebody who runs a hall does everything on the page. The API says what fans get of it.
-func TestOrganisersDay(t *testing.T) {
+// TestOrganiserWorkflow runs an event from creation to cancellation on the organiser's pages, and verifies the effects
+// through the API.
+func TestOrganiserWorkflow(t *testing.T) {
 	demo := startDemo(t, "--nodes", "2")
 	chromium := startChromium(t)
-	ada := signsIn(newFan(t, chromium, "organiser", 0), demo, demo.Admin, keyOf(t, demo, "organiser"))
-	ada.has("#pages a", "Events", "Orders", "Counter", "Keys")
-	ada.says("#board", "No events yet")
-	ada.createsTheEvent()
-	ada.holdsBack()
-	ada.changesTheTerms()
-	ada.plansReleases()
-	ada.sellsToMembers()
-	ada.invitesThePress()
+	ada := signIn(newFan(t, chromium, "organiser", 0), demo, demo.Admin, createKey(t, demo, "organiser"))
+	ada.expectTexts("#pages a", "Events", "Orders", "Counter", "Keys")
+	ada.expectText("#board", "No events yet")
+	ada.createEvent()
+	ada.allocateSeats()
+	ada.editDetailsAndPrices()
+	ada.scheduleReleases()
+	ada.issueMemberCodes()
+	ada.importGuestList()
 
-	ben := signsIn(newFan(t, chromium, "counter", 0), demo, demo.API[1]+"/admin", ada.makesAKey("counter", "Ben"))
-	ben.has("#pages a", "Events", "Orders", "Counter")
-	ben.sellsForCash()
+	ben := signIn(newFan(t, chromium, "counter", 0), demo, demo.API[1]+"/admin", ada.createKeyOnPage("counter", "Ben"))
+	ben.expectTexts("#pages a", "Events", "Orders", "Counter")
+	ben.sellAtBoxOffice()
 	ada.press("Revoke counter", "Revoke")
-	ada.says("#note", "counter is revoked")
-	ben.says("#sign-error", "revoked") // by the next reading of the map, at the other node
-	ben.has("#board *")
+	ada.expectText("#note", "counter is revoked")
+	ben.expectText("#sign-error", "revoked") // on the next map refresh, at the other node
+	ben.expectTexts("#board *")
 
 	for role, tab := range map[string]string{"gate": "Guests", "support": "Guests", "finance": "Reports"} {
-		ben.fills("API key", keyOf(t, demo, role))
+		ben.fill("API key", createKey(t, demo, role))
 		ben.press("Sign in", "Events", "Summer concert <live>")
-		ben.has(".tabs a", tab)
-		ben.has("#board > .heading button, #invite")
+		ben.expectTexts(".tabs a", tab)
+		ben.expectTexts("#board > .heading button, #invite")
 		ben.press("Sign out")
 	}
 
-	ada.readsTheDay()
-	ada.callsItOff()
+	ada.checkReports()
+	ada.cancelEvent()
 }
 
-// keyOf makes a key of the organiser arts.
-func keyOf(t *testing.T, demo place, role string) string {
+// createKey creates an API key with a role for the organiser "arts".
+func createKey(t *testing.T, demo demoInfo, role string) string {
 	t.Helper()
 	var made struct{ Key string }
 	callAPI(t, demo, demo.APIKey, shop.Call{Method: http.MethodPost, Path: "/v1/keys", Into: &made,
@@ -72,290 +73,290 @@ func keyOf(t *testing.T, demo place, role string) string {
 	return made.Key
 }
 
-func (s *staff) createsTheEvent() {
+func (s *staff) createEvent() {
 	s.press("New event")
-	s.uploads("Spreadsheet of seats", "twice.csv", "section,row,seat\nStalls,1,1\nStalls,1,1\n")
-	s.says("#hall", "Line 3: ")
+	s.upload("Spreadsheet of seats", "twice.csv", "section,row,seat\nStalls,1,1\nStalls,1,1\n")
+	s.expectText("#hall", "Line 3: ")
 	s.press("Download an example")
-	s.uploads("Spreadsheet of seats", "example.csv", s.saved("seats.csv"))
-	s.says("#hall", "40 seats and 200 standing places")
-	s.uploads("Spreadsheet of seats", "hall.csv", townHall())
-	s.says("#hall", "480 seats and 3,000 standing places")
+	s.upload("Spreadsheet of seats", "example.csv", s.awaitDownload("seats.csv"))
+	s.expectText("#hall", "40 seats and 200 standing places")
+	s.upload("Spreadsheet of seats", "hall.csv", townHall())
+	s.expectText("#hall", "480 seats and 3,000 standing places")
 	s.press("Short name and waiting room")
-	s.fills("Name", "Sumer concert", "Venue", "Town hall", "Time zone of the venue", "Europe/Berlin",
+	s.fill("Name", "Sumer concert", "Venue", "Town hall", "Time zone of the venue", "Europe/Berlin",
 		"Start", "2033-03-27T02:30", "Short name", concert,
 		"Price, Gold, adult", "1,200", "Price, Silver, adult", "35", "Price, Standing, adult", "19,50")
 	s.press("Create the draft")
-	s.says(".faults", "Price, Gold, adult: Write an amount")
-	s.fills("Price, Gold, adult", "50")
+	s.expectText(".faults", "Price, Gold, adult: Write an amount")
+	s.fill("Price, Gold, adult", "50")
 	s.press("Create the draft")
-	s.says(".faults", "Start: The clocks in Europe/Berlin skip this time")
-	s.fills("Start", "2033-07-24T20:00", "End", "2033-07-24T19:00")
+	s.expectText(".faults", "Start: The clocks in Europe/Berlin skip this time")
+	s.fill("Start", "2033-07-24T20:00", "End", "2033-07-24T19:00")
 	s.press("Create the draft")
-	s.says(".faults", "End: The event must end after its start")
-	s.audited("new event")
-	s.fills("End", "2033-07-24T23:00")
+	s.expectText(".faults", "End: The event must end after its start")
+	s.auditScreens("new event")
+	s.fill("End", "2033-07-24T23:00")
 	s.press("Create the draft")
-	s.says(".title", "Draft")
+	s.expectText(".title", "Draft")
 	s.press("Open sales", "Open sales")
-	s.says(".title", "On sale")
+	s.expectText(".title", "On sale")
 	if ev := s.event(); !strings.HasPrefix(ev.StartsAt, "2033-07-24T18:00:00") || ev.Prices[2].Face != 1950 {
 		s.t.Errorf("%+v", ev)
 	}
 }
 
-func (s *staff) holdsBack() {
-	s.drags("Stalls, row 1, seat 1 ", "Stalls, row 1, seat 24 ")
-	s.says("#selection", "24 seatsStalls, row 1 (24)")
+func (s *staff) allocateSeats() {
+	s.dragSeats("Stalls, row 1, seat 1 ", "Stalls, row 1, seat 24 ")
+	s.expectText("#selection", "24 seatsStalls, row 1 (24)")
 	s.press("Hold back")
-	s.fills("Name of the allocation", "sponsor", "Reason", "Contract of <b>May</b>")
-	s.audited("hold back")
+	s.fill("Name of the allocation", "sponsor", "Reason", "Contract of <b>May</b>")
+	s.auditScreens("hold back")
 	s.press("Hold back")
-	s.says("#note", "24 places moved to sponsor")
+	s.expectText("#note", "24 places moved to sponsor")
 
 	s.do("select by keyboard", chromedp.Focus(chromedp.CSS("canvas")),
 		chromedp.KeyEvent(kb.ArrowDown+kb.ArrowDown+"r"+kb.ArrowDown+"r"+kb.ArrowRight+" "))
-	s.says(".says", "Stalls, row 3, seat 2 · Gold · public · free")
-	s.says("#selection", "47 seats")
-	s.fills("Row", "3")
+	s.expectText(".says", "Stalls, row 3, seat 2 · Gold · public · free")
+	s.expectText("#selection", "47 seats")
+	s.fill("Row", "3")
 	s.press("Add to the selection", "Hold back")
-	s.fills("Name of the allocation", "members", "Who may buy from it", "With a code")
+	s.fill("Name of the allocation", "members", "Who may buy from it", "With a code")
 	s.press("Hold back")
-	s.says("#note", "48 places moved to members")
+	s.expectText("#note", "48 places moved to members")
 
 	s.press("Hold back public")
-	s.fills("How many", "300", "Where", "Category Silver", "Name of the allocation", "press")
+	s.fill("How many", "300", "Where", "Category Silver", "Name of the allocation", "press")
 	s.press("Hold back", "Hold back in Floor")
-	s.fills("How many", "5000", "Name of the allocation", "noon", "Who may buy from it", "Nobody")
+	s.fill("How many", "5000", "Name of the allocation", "noon", "Who may buy from it", "Nobody")
 	s.press("Hold back")
-	s.says("dialog .faults", "3000")
-	s.fills("How many", "2100")
+	s.expectText("dialog .faults", "3000")
+	s.fill("How many", "2100")
 	s.press("Hold back", "Capacity of Floor")
-	s.fills("Places", "3200")
+	s.fill("Places", "3200")
 	s.press("Save")
-	s.row("Standing areas", "Floor|1,100 public · 2,100 noon|3,200|0")
-	s.fanHolds("Stalls-1-5", "", false)
+	s.expectRow("Standing areas", "Floor|1,100 public · 2,100 noon|3,200|0")
+	s.expectHoldResult("Stalls-1-5", "", false)
 }
 
-func (s *staff) plansReleases() {
+func (s *staff) scheduleReleases() {
 	s.press("Seats", "Release noon")
-	s.fills("How many", "2000", "When", "2020-01-01T12:00")
+	s.fill("How many", "2000", "When", "2020-01-01T12:00")
 	s.press("Release")
-	s.says("dialog .faults", "This time is over")
-	s.fills("When", "2033-05-01T12:00")
+	s.expectText("dialog .faults", "This time is over")
+	s.fill("When", "2033-05-01T12:00")
 	s.press("Release")
-	s.says("#note", "Planned for May 1, 2033")
+	s.expectText("#note", "Planned for May 1, 2033")
 	var planned struct{ Moves []struct{ At time.Time } }
 	callAPI(s.t, s.demo, s.key, shop.Call{Method: http.MethodGet, Path: shop.EventPath(concert) + "/moves",
 		Into: &planned})
 	if at := planned.Moves[0].At; !at.Equal(time.Date(2033, 5, 1, 10, 0, 0, 0, time.UTC)) {
 		s.t.Errorf("noon in Berlin is planned for %v", at)
 	}
-	s.drags("Stalls, row 1, seat 1 ", "Stalls, row 1, seat 4 ")
-	s.audited("seats")
+	s.dragSeats("Stalls, row 1, seat 1 ", "Stalls, row 1, seat 4 ")
+	s.auditScreens("seats")
 	s.press("Release", "Release")
-	s.row("Allocations", "sponsor|Box office only|20|0|0|20")
-	s.fanHolds("Stalls-1-1", "", true)
+	s.expectRow("Allocations", "sponsor|Box office only|20|0|0|20")
+	s.expectHoldResult("Stalls-1-1", "", true)
 	s.press("Call off", "Call it off")
-	s.says("#tab-seats", "Nothing is planned")
+	s.expectText("#tab-seats", "Nothing is planned")
 	s.press("Access to noon")
-	s.fills("Who may buy from it", "Everybody")
+	s.fill("Who may buy from it", "Everybody")
 	s.press("Save")
-	s.row("Allocations", "noon|Everybody")
+	s.expectRow("Allocations", "noon|Everybody")
 }
 
-func (s *staff) changesTheTerms() {
-	var picture bytes.Buffer // over the API's limit, like a photo
+func (s *staff) editDetailsAndPrices() {
+	var picture bytes.Buffer // larger than the API's limit, like a photo
 	encoder := png.Encoder{CompressionLevel: png.NoCompression}
 	if err := encoder.Encode(&picture, image.NewGray(image.Rect(0, 0, 1600, 900))); err != nil {
 		s.t.Fatal(err)
 	}
 	s.press("Details")
-	s.fills("Name", "Summer concert <live>", "Doors open", "2033-07-24T19:00", "Minutes to pay", "30")
-	s.uploads("Picture", "poster.png", picture.String())
+	s.fill("Name", "Summer concert <live>", "Doors open", "2033-07-24T19:00", "Minutes to pay", "30")
+	s.upload("Picture", "poster.png", picture.String())
 	callAPI(s.t, s.demo, s.demo.APIKey, shop.Call{Method: http.MethodPatch, Path: shop.EventPath(concert),
 		Header: map[string]string{"If-Match": "*"}, Body: map[string]string{"venue": "Old town hall"}})
 	s.press("Review changes")
-	s.row("Their changes", "Town hall|Old town hall")
-	s.row("Your changes", "Name|Sumer concert|Summer concert <live>")
-	s.row("Your changes", "Doors|–|Jul 24, 2033, 7:00 PM")
-	s.audited("review")
+	s.expectRow("Their changes", "Town hall|Old town hall")
+	s.expectRow("Your changes", "Name|Sumer concert|Summer concert <live>")
+	s.expectRow("Your changes", "Doors|–|Jul 24, 2033, 7:00 PM")
+	s.auditScreens("review")
 	s.press("Save")
-	s.says("#board h1", "Summer concert <live>")
+	s.expectText("#board h1", "Summer concert <live>")
 	s.until("see the picture", `document.querySelector('.picture img')?.naturalWidth === 1600`)
-	s.audited("details")
+	s.auditScreens("details")
 
 	s.press("Prices", "Add a ticket type")
-	s.fills("Name", "child")
+	s.fill("Name", "child")
 	s.press("Add")
-	s.fills("Price, Gold, adult", "55", "Price, Gold, child", "25", "Price, Standing, child", "10")
-	s.audited("prices")
+	s.fill("Price, Gold, adult", "55", "Price, Gold, child", "25", "Price, Standing, child", "10")
+	s.auditScreens("prices")
 	s.press("Review changes")
-	s.fills("Reason", "High demand")
+	s.fill("Reason", "High demand")
 	s.press("Save")
-	s.says("#note", "Saved")
+	s.expectText("#note", "Saved")
 	if ev := s.event(); ev.Venue != "Old town hall" || ev.Prices[0].Face != 5500 || len(ev.Prices) != 5 {
 		s.t.Errorf("%+v", ev)
 	}
 }
 
-func (s *staff) sellsToMembers() {
+func (s *staff) issueMemberCodes() {
 	s.press("Codes", "The allocation members")
-	s.fills("Name of the batch", "Members", "Discount", "10", "Valid until", "2033-05-01T12:00")
+	s.fill("Name of the batch", "Members", "Discount", "10", "Valid until", "2033-05-01T12:00")
 	s.press("Make the codes")
-	s.says("dialog", "100 codes in members")
+	s.expectText("dialog", "100 codes in members")
 	codes := texts(s.fan, "dialog code")
-	s.audited("new codes")
-	s.fanHolds("Stalls-2-1", "", false)
-	s.fanHolds("Stalls-2-1", codes[0], true)
+	s.auditScreens("new codes")
+	s.expectHoldResult("Stalls-2-1", "", false)
+	s.expectHoldResult("Stalls-2-1", codes[0], true)
 	s.press("Close", "CSV codes-members")
-	s.savedWith("codes-members.csv", codes[1])
+	s.expectDownload("codes-members.csv", codes[1])
 	s.press("Revoke members")
-	s.fills("Only this code", codes[1])
+	s.fill("Only this code", codes[1])
 	s.press("Revoke")
-	s.row("Batches of codes", "100 1 revoked|1")
-	s.fanHolds("Stalls-2-2", codes[1], false)
-	s.audited("codes")
+	s.expectRow("Batches of codes", "100 1 revoked|1")
+	s.expectHoldResult("Stalls-2-2", codes[1], false)
+	s.auditScreens("codes")
 }
 
-func (s *staff) invitesThePress() {
+func (s *staff) importGuestList() {
 	names := "Name;E-mail;Tickets\n"
 	for i := range 150 {
 		names += fmt.Sprintf("Guest %03d;guest%[1]d@example.org;2\n", i)
 	}
 	s.press("Guests")
-	s.fills("Places from", "press (300 free)")
-	s.uploads("Spreadsheet of names", "wrong.csv", names+"Guest;;many\n")
+	s.fill("Places from", "press (300 free)")
+	s.upload("Spreadsheet of names", "wrong.csv", names+"Guest;;many\n")
 	s.press("Check the list")
-	s.says(".faults", "Line 152")
-	s.uploads("Spreadsheet of names", "press.csv", names)
+	s.expectText(".faults", "Line 152")
+	s.upload("Spreadsheet of names", "press.csv", names)
 	s.press("Check the list", "Issue the tickets")
-	s.says("#guests", "150 guests · 300 tickets")
+	s.expectText("#guests", "150 guests · 300 tickets")
 	s.press("Add one guest")
-	s.fills("Name", "Zoë")
+	s.fill("Name", "Zoë")
 	s.press("Issue the tickets")
-	s.says("#guests", "301 tickets")
-	s.fills("Find a guest", "zoe")
+	s.expectText("#guests", "301 tickets")
+	s.fill("Find a guest", "zoe")
 	s.press("Remove Zoë", "Remove")
-	s.says("#guests", "300 tickets")
-	s.fills("Find a guest", "guest 14")
+	s.expectText("#guests", "300 tickets")
+	s.fill("Find a guest", "guest 14")
 	s.press("Check in Guest 140", "PDF for Guest 141")
-	s.says("#guests", "1 arrived")
-	s.savedWith("Guest 141.pdf", "%PDF")
+	s.expectText("#guests", "1 arrived")
+	s.expectDownload("Guest 141.pdf", "%PDF")
 	s.press("CSV " + concert + "-door")
-	s.savedWith(concert+"-door.csv", "Guest 149")
-	s.audited("guests")
+	s.expectDownload(concert+"-door.csv", "Guest 149")
+	s.auditScreens("guests")
 	s.press("Links to send")
-	s.fills("Address of your shop", s.demo.Site)
+	s.fill("Address of your shop", s.demo.Site)
 	s.press("Download")
-	s.savedWith(concert+"-guests.xlsx", "PK")
+	s.expectDownload(concert+"-guests.xlsx", "PK")
 	s.press("Link for Guest 142", "Show the link")
-	s.says("#copy-text", s.demo.Site)
+	s.expectText("#copy-text", s.demo.Site)
 	guest := s.secondTab("guest")
 	guest.do("open the link", chromedp.Navigate(texts(s.fan, "#copy-text")[0]))
-	guest.says("body", "Stalls")
+	guest.expectText("body", "Stalls")
 	s.press("Close")
 }
 
-func (s *staff) makesAKey(name, person string) string {
+func (s *staff) createKeyOnPage(name, person string) string {
 	s.press("Keys", "box_office Sells, prints, finds and refunds")
-	s.fills("What it is for", name, "Whose it is", person)
+	s.fill("What it is for", name, "Whose it is", person)
 	s.press("Make the key")
-	s.says("#copy-text", "trk_")
+	s.expectText("#copy-text", "trk_")
 	key := texts(s.fan, "#copy-text")[0]
-	s.audited("a new key")
+	s.auditScreens("a new key")
 	s.press("Close")
-	s.row("API keys", name+"|"+person+"|box_office|arts")
-	s.audited("keys")
+	s.expectRow("API keys", name+"|"+person+"|box_office|arts")
+	s.auditScreens("keys")
 	return key
 }
 
-func (s *staff) sellsForCash() {
-	s.fills("adult", "2")
+func (s *staff) sellAtBoxOffice() {
+	s.fill("adult", "2")
 	s.press("Go to payment", "Back")
-	s.fills("adult", "2", "child", "1", "Where", "Floor (standing)")
+	s.fill("adult", "2", "child", "1", "Where", "Floor (standing)")
 	s.press("Go to payment")
-	s.fills("Cash given", "40")
+	s.fill("Cash given", "40")
 	s.press("Complete the sale")
-	s.says(".faults", "€9.00 is missing")
-	s.fills("Cash given", "50")
-	// The answers to the payment get lost, and the clerk presses again.
-	ask[bool](s.fan, `(() => { const send = fetch; let lost = 4; window.fetch = async (url, o) => {
+	s.expectText(".faults", "€9.00 is missing")
+	s.fill("Cash given", "50")
+	// Drop the payment's responses, so that the clerk has to retry.
+	eval[bool](s.fan, `(() => { const send = fetch; let lost = 4; window.fetch = async (url, o) => {
 		const answer = await send(url, o);
 		if (url.endsWith('/payments') && lost-- > 0) throw new TypeError('lost');
 		return answer; }; return true; })()`)
 	s.press("Complete the sale")
-	s.says(".faults", "does not answer")
+	s.expectText(".faults", "does not answer")
 	s.press("Complete the sale")
-	s.says("#sale", "Change: €1.00")
-	s.row("Till", "Ben|Cash|3|0|€49.00")
+	s.expectText("#sale", "Change: €1.00")
+	s.expectRow("Till", "Ben|Cash|3|0|€49.00")
 	number := strings.TrimPrefix(texts(s.fan, "#sale h2")[0], "Sold: order ")
 	s.press("Tickets", "Receipt")
-	s.savedWith("tickets-"+number+".pdf", "%PDF")
-	s.savedWith("receipt-"+number+".pdf", "%PDF")
+	s.expectDownload("tickets-"+number+".pdf", "%PDF")
+	s.expectDownload("receipt-"+number+".pdf", "%PDF")
 
 	s.press("Next customer")
-	s.fills("Allocation", "sponsor")
-	s.drags("Stalls, row 1, seat 5 ", "Stalls, row 1, seat 6 ")
-	s.audited("choose")
+	s.fill("Allocation", "sponsor")
+	s.dragSeats("Stalls, row 1, seat 5 ", "Stalls, row 1, seat 6 ")
+	s.auditScreens("choose")
 	s.press("Go to payment", "Card")
-	s.audited("pay")
+	s.auditScreens("pay")
 	s.press("Complete the sale")
-	s.row("Till", "Ben|Card|2|0|€110.00")
-	s.says("#till", "agrees with the ledger")
+	s.expectRow("Till", "Ben|Card|2|0|€110.00")
+	s.expectText("#till", "agrees with the ledger")
 	s.press("Refund "+number, "Floor, child: €10.00", "Refund")
-	s.row("Till", "Ben|Cash|3|1|€49.00|€10.00|€39.00")
-	s.audited("sold")
+	s.expectRow("Till", "Ben|Cash|3|1|€49.00|€10.00|€39.00")
+	s.auditScreens("sold")
 
 	s.press("Next customer")
-	s.fills("adult", "1")
+	s.fill("adult", "1")
 	s.press("Go to payment", "Free")
-	s.fills("Why is it free?", "An usher")
+	s.fill("Why is it free?", "An usher")
 	s.press("Complete the sale")
-	s.row("Till", "Ben|Free|1|0")
+	s.expectRow("Till", "Ben|Free|1|0")
 	s.press("Refund "+strings.TrimPrefix(texts(s.fan, "#sale h2")[0], "Sold: order "), "Take back")
-	s.row("Till", "Ben|Free|1|1")
+	s.expectRow("Till", "Ben|Free|1|1")
 }
 
-func (s *staff) readsTheDay() {
+func (s *staff) checkReports() {
 	s.press("Events")
-	s.says(".tile", "3,680 places")
-	s.audited("events")
+	s.expectText(".tile", "3,680 places")
+	s.auditScreens("events")
 	s.press("Summer concert <live>", "Reports")
-	s.row("Report", "Gold|2|0|2|€110.00") // two fans still hold a seat; the clerk has put two back
+	s.expectRow("Report", "Gold|2|0|2|€110.00") // two seats are still held, and two were sold at the box office
 	s.press("Allocation")
-	s.row("Report", "press|300|0|0|300|€0.00")
-	s.audited("report")
+	s.expectRow("Report", "press|300|0|0|300|€0.00")
+	s.auditScreens("report")
 	s.press("CSV")
-	s.savedWith(concert+"-by-allocation.csv", "110.00")
+	s.expectDownload(concert+"-by-allocation.csv", "110.00")
 	s.press("Hour")
-	s.do("see the hours", seen(".columns"))
-	s.audited("hours")
+	s.do("see the hours", visible(".columns"))
+	s.auditScreens("hours")
 	s.press("Journal")
-	s.row("Journal", "|Contract of <b>May</b>")
-	s.row("Journal", "|High demand")
-	s.row("Journal", "Ben counter|Sold at the counter")
-	s.row("Journal", "Made codes members: 100 codes, Opens members · 10 % off")
-	s.row("Journal", "Planned a move")
-	s.audited("journal")
+	s.expectRow("Journal", "|Contract of <b>May</b>")
+	s.expectRow("Journal", "|High demand")
+	s.expectRow("Journal", "Ben counter|Sold at the counter")
+	s.expectRow("Journal", "Made codes members: 100 codes, Opens members · 10 % off")
+	s.expectRow("Journal", "Planned a move")
+	s.auditScreens("journal")
 }
 
-func (s *staff) callsItOff() {
+func (s *staff) cancelEvent() {
 	s.press("Details", "Move to another date")
-	s.fills("New start", "2033-07-31T20:00")
+	s.fill("New start", "2033-07-31T20:00")
 	s.press("Move the event")
-	s.says(".title", "Jul 31, 2033")
+	s.expectText(".title", "Jul 31, 2033")
 	s.press("Cancel the event", "I know that this is final")
-	s.fills("Reason", "A storm")
+	s.fill("Reason", "A storm")
 	s.press("Cancel and refund")
-	s.says("#tab-details", "This event is cancelled")
+	s.expectText("#tab-details", "This event is cancelled")
 
 	s.press("Events", "New event")
-	s.fills("Or the hall of another event", "Summer concert <live>", "Name", "Autumn", "Start", "2033-10-01T20:00")
-	s.says("#hall", "480 seats")
+	s.fill("Or the hall of another event", "Summer concert <live>", "Name", "Autumn", "Start", "2033-10-01T20:00")
+	s.expectText("#hall", "480 seats")
 	s.press("Create the draft", "Prices")
-	s.row("Prices of child", "€25.00")
-	s.quiet("the day")
+	s.expectRow("Prices of child", "€25.00")
+	s.checkConsole("the day")
 }
 
 func (s *staff) event() (ev shop.Event) {
@@ -364,13 +365,13 @@ func (s *staff) event() (ev shop.Event) {
 	return ev
 }
 
-// fanHolds has a fan ask for a seat, with a code or without.
-func (s *staff) fanHolds(seat, code string, gets bool) {
+// expectHoldResult requests a seat as a fan, with an optional sale code, and checks whether the hold succeeds.
+func (s *staff) expectHoldResult(seat, code string, wantOK bool) {
 	s.t.Helper()
 	status, _, err := shop.New(shop.Options{URL: s.demo.API[0], Code: code}).Do(s.t.Context(), shop.Call{
 		Method: http.MethodPost, Path: shop.EventPath(concert) + "/holds", Body: []byte(`{"items":[{"seat":"` + seat +
 			`"}]}`)})
-	if gets && err != nil || !gets && status != http.StatusConflict && status != http.StatusForbidden {
-		s.t.Errorf("a fan with the code %q asks for %s: %d, %v", code, seat, status, err)
+	if wantOK && err != nil || !wantOK && status != http.StatusConflict && status != http.StatusForbidden {
+		s.t.Errorf("hold with the code %q for %s: %d, %v", code, seat, status, err)
 	}
 }

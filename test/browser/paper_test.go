@@ -16,43 +16,44 @@ import (
 	"github.com/chromedp/chromedp/kb"
 )
 
-// elsewhere opens an order on another device by its link, once whole and once cut off.
-func elsewhere(t *testing.T, demo place, chromium context.Context, ada *fan) {
-	ada.do("ask for a link", chromedp.Navigate(demo.Site+"/tickets"), seen(".ticket img"),
-		click("#minor button:last-child"), seen("#order-link"))
-	link := ask[string](ada, `document.querySelector('#order-link').value`)
+// testOrderLink opens an order on another device by its link, and checks that truncated links fail.
+func testOrderLink(t *testing.T, demo demoInfo, chromium context.Context, ada *fan) {
+	ada.do("ask for a link", chromedp.Navigate(demo.Site+"/tickets"), visible(".ticket img"),
+		click("#minor button:last-child"), visible("#order-link"))
+	link := eval[string](ada, `document.querySelector('#order-link').value`)
 	if address, secret, _ := strings.Cut(link, "#"); address != demo.Site+"/o/" || len(secret) < 40 {
 		t.Fatalf("the link is %q", link)
 	}
-	ada.reviewed("a link for another device")
-	tickets := ask[int](ada, `document.querySelectorAll('.ticket').length`)
+	ada.auditShopPage("a link for another device")
+	tickets := eval[int](ada, `document.querySelectorAll('.ticket').length`)
 	laptop := newFan(t, chromium, "Another device", 320)
 	for what, wrong := range map[string]string{"half of the link": link[:len(link)-9],
 		"no link at all": demo.Site + "/o/"} {
 		laptop.do("follow "+what, chromedp.Navigate("about:blank"), chromedp.Navigate(wrong))
-		laptop.says("#heading", "This link doesn’t work")
-		laptop.reviewed(what)
+		laptop.expectText("#heading", "This link doesn’t work")
+		laptop.auditShopPage(what)
 	}
 	laptop.do("follow the link", chromedp.Navigate("about:blank"), chromedp.Navigate(link))
 	laptop.until("see the same order",
 		fmt.Sprintf(`location.pathname === '/tickets' && location.hash === '' && `+
 			`document.querySelectorAll('.ticket').length === %d`, tickets))
-	laptop.reviewed("the order on another device")
-	laptop.keepsTokensPrivate("the order on another device")
-	laptop.do("come again", chromedp.Navigate(demo.Site+"/tickets"))
+	laptop.auditShopPage("the order on another device")
+	laptop.checkTokensPrivate("the order on another device")
+	laptop.do("open the page again", chromedp.Navigate(demo.Site+"/tickets"))
 	laptop.until("find it", fmt.Sprintf(`document.querySelectorAll('.ticket').length === %d`, tickets))
 }
 
-// paper looks at all that can be printed: tickets, one ticket, and the receipt with its invoice.
-func paper(t *testing.T, demo place, ada *fan) {
+// testPrinting checks the HTML and PDF versions of an order's tickets, a single ticket, and the receipt with its
+// invoice.
+func testPrinting(t *testing.T, demo demoInfo, ada *fan) {
 	issuer := filepath.Join(t.TempDir(), "issuer")
 	if err := os.WriteFile(issuer, []byte("Harbour Arena Ltd\nQuay 1, 20457 Hamburg\nVAT DE123456789\n"),
 		0o600); err != nil {
 		t.Fatal(err)
 	}
-	demo.stockd(t, "invoice", "issuer", "house", "--file", issuer)
-	order := ask[string](ada, `new URLSearchParams(location.search).get('order')`)
-	ticket := ask[string](ada, `document.querySelector('.ticket:not(.gone)').dataset.ticket`)
+	demo.runStockd(t, "invoice", "issuer", "house", "--file", issuer)
+	order := eval[string](ada, `new URLSearchParams(location.search).get('order')`)
+	ticket := eval[string](ada, `document.querySelector('.ticket:not(.gone)').dataset.ticket`)
 	printed := []struct{ name, at, says string }{
 		{"tickets", "/v1/orders/" + order + "/tickets", "Northern Lights"},
 		{"ticket", "/v1/tickets/" + ticket, "Row "},
@@ -61,17 +62,17 @@ func paper(t *testing.T, demo place, ada *fan) {
 	for _, p := range printed {
 		for _, lang := range []string{"ar", "de", "en"} {
 			ada.do("look at the "+p.name, chromedp.Navigate(demo.Site+p.at+".html?tz=Europe/Berlin&lang="+lang),
-				seen("html[lang="+lang+"]"))
-			ada.audited("the printed " + p.name + " " + lang)
+				visible("html[lang="+lang+"]"))
+			ada.auditScreens("the printed " + p.name + " " + lang)
 		}
-		ada.says("main", p.says)
+		ada.expectText("main", p.says)
 	}
-	ada.says("section h2", "Invoice HOUSE-")
-	ada.says("tfoot", "Total")
-	// the policy of what is printed lets it fetch nothing
-	ada.do("go back to the shop", chromedp.Navigate(demo.Site+"/tickets?order="+order), seen(".ticket img"))
+	ada.expectText("section h2", "Invoice HOUSE-")
+	ada.expectText("tfoot", "Total")
+	// The CSP of the print pages forbids fetch.
+	ada.do("go back to the shop", chromedp.Navigate(demo.Site+"/tickets?order="+order), visible(".ticket img"))
 	for _, p := range printed {
-		pdf := ada.fetched(p.at + ".pdf?tz=Europe/Berlin")
+		pdf := ada.fetchBody(p.at + ".pdf?tz=Europe/Berlin")
 		if !bytes.HasPrefix(pdf, []byte("%PDF-")) {
 			t.Errorf("the %s as PDF begins with %q", p.name, pdf[:min(len(pdf), 20)])
 		}
@@ -83,10 +84,10 @@ func paper(t *testing.T, demo place, ada *fan) {
 	}
 }
 
-// fetched is what an address answers to the page that the fan sees.
-func (f *fan) fetched(path string) []byte {
+// fetchBody fetches path from the fan's current page and returns the response body.
+func (f *fan) fetchBody(path string) []byte {
 	f.t.Helper()
-	text := ask[string](f,
+	text := eval[string](f,
 		fmt.Sprintf(`fetch(%q).then((r) => r.ok ? r.blob() : Promise.reject(new Error(r.status))).then((b) => new Promise((done) => {
 		const reader = new FileReader();
 		reader.onload = () => done(reader.result.split(',')[1]);
@@ -99,31 +100,31 @@ func (f *fan) fetched(path string) []byte {
 	return data
 }
 
-// givesBack returns one of two tickets for its money, as long as the event takes them back.
-func givesBack(t *testing.T, demo place, chromium context.Context) {
+// testReturn returns one of two tickets for a refund, which is possible only once the event allows it.
+func testReturn(t *testing.T, demo demoInfo, chromium context.Context) {
 	hal := newFan(t, chromium, "Hal gives back", 0)
-	order := hal.buys(demo, 2)
-	if ask[bool](hal, `document.querySelector('.return') !== null`) {
-		t.Error("tickets can be given back before the event says so")
+	order := hal.buy(demo, 2)
+	if eval[bool](hal, `document.querySelector('.return') !== null`) {
+		t.Error("tickets can be returned before the event allows it")
 	}
-	demo.takesBack(t)
-	// The node that is asked may learn of it a moment later.
+	demo.enableReturns(t)
+	// The serving node may see the change slightly later.
 	hal.until("see that tickets are taken back",
 		`document.querySelector('.return summary') !== null || (performance.now() > 2000 && location.reload(), false)`)
-	hal.do("think about it", click(".return summary"), seen(".return .button"))
-	hal.reviewed("about to give a ticket back")
-	price := ask[string](hal, `document.querySelector('.return .button').textContent.match(/[\d.]+/)[0]`)
+	hal.do("think about it", click(".return summary"), visible(".return .button"))
+	hal.auditShopPage("about to give a ticket back")
+	price := eval[string](hal, `document.querySelector('.return .button').textContent.match(/[\d.]+/)[0]`)
 	hal.do("give it back, by keyboard", chromedp.Focus(chromedp.CSS(".return .button")), chromedp.KeyEvent(kb.Enter))
 	hal.until("see one void and one good",
 		`document.querySelectorAll('.ticket.gone').length === 1 && document.querySelectorAll('.ticket img').length === 1`)
-	hal.says(".gone .void", "This ticket was refunded")
-	hal.says("#receipt", "Refunded")
-	hal.says("#receipt", price)
-	hal.says("#heading", "Enjoy the show")
-	hal.reviewed("one of two tickets given back")
+	hal.expectText(".gone .void", "This ticket was refunded")
+	hal.expectText("#receipt", "Refunded")
+	hal.expectText("#receipt", price)
+	hal.expectText("#heading", "Enjoy the show")
+	hal.auditShopPage("one of two tickets given back")
 	hal.do("look at the receipt", chromedp.EmulateViewport(1280, 900),
 		chromedp.Navigate(demo.Site+"/v1/orders/"+order+"/receipt.html"))
-	hal.says("main", "Credit note HOUSE-")
-	hal.says("tfoot", "Refunded")
-	hal.audited("a receipt with a credit note")
+	hal.expectText("main", "Credit note HOUSE-")
+	hal.expectText("tfoot", "Refunded")
+	hal.auditScreens("a receipt with a credit note")
 }

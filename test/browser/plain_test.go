@@ -8,48 +8,48 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// TestBuysWithoutJavaScript goes from the room to the tickets by forms and links alone.
+// TestBuysWithoutJavaScript completes a purchase using only forms and links.
 func TestBuysWithoutJavaScript(t *testing.T) {
 	demo := startDemo(t, "--nodes", "1")
 	cleo := newFan(t, startChromium(t), "Cleo", 390)
 	cleo.scriptless = true
-	cleo.do("come without scripts", withoutJavaScript(), chromedp.Navigate(demo.Site+"/buy/"))
-	cleo.isLetInWithoutJavaScript()
-	cleo.changesHerMindWithoutJavaScript()
-	cleo.buysWithoutJavaScript()
+	cleo.do("open the page without scripts", withoutJavaScript(), chromedp.Navigate(demo.Site+"/buy/"))
+	cleo.enterWithoutJavaScript()
+	cleo.cancelWithoutJavaScript()
+	cleo.buyWithoutJavaScript()
 }
 
-// changesHerMindWithoutJavaScript holds a seat for a child, has her card declined, leaves the bank, and releases it.
-func (f *fan) changesHerMindWithoutJavaScript() {
+// cancelWithoutJavaScript holds a child's seat, has a payment declined, abandons the next one, and cancels the order.
+func (f *fan) cancelWithoutJavaScript() {
 	f.t.Helper()
-	f.shot("the form without JavaScript") // axe needs scripts, which hide it here; it sees it after the release
-	f.do("take a child along", write(`[value="child"] + label input`, "1"), click(`form[action="/buy/seats"] .primary`))
-	f.says(".plain ul", "child")
-	f.do("be declined", write(`[name="name"]`, "Cleo"), write(`[name="email"]`, "cleo@example.org"),
-		click("form .primary"), seen("main a.primary"), click("main a.primary"), seen("button.pay"),
+	f.saveScreenshot("the form without JavaScript") // enabling scripts for axe would hide this form; it is audited later
+	f.do("take a child along", typeText(`[value="child"] + label input`, "1"), click(`form[action="/buy/seats"] .primary`))
+	f.expectText(".plain ul", "child")
+	f.do("be declined", typeText(`[name="name"]`, "Cleo"), typeText(`[name="email"]`, "cleo@example.org"),
+		click("form .primary"), visible("main a.primary"), click("main a.primary"), visible("button.pay"),
 		click(`button[value="decline"]`))
-	f.says("h1", "The bank declined the payment")
-	f.reviewed("declined without JavaScript")
-	f.do("try again, and leave the bank", click(`button[value="pay"]`), seen("main a.primary"), click("main a.primary"),
-		seen("button.pay"), click(".back a"))
-	f.says("h1", "You haven’t paid yet")
-	f.reviewed("unpaid without JavaScript")
+	f.expectText("h1", "The bank declined the payment")
+	f.auditShopPage("declined without JavaScript")
+	f.do("try again, and leave the bank", click(`button[value="pay"]`), visible("main a.primary"), click("main a.primary"),
+		visible("button.pay"), click(".back a"))
+	f.expectText("h1", "You haven’t paid yet")
+	f.auditShopPage("unpaid without JavaScript")
 	f.do("release the seats", click(`button[value="release"]`))
-	f.says("h1", "Order cancelled")
-	f.reviewed("released without JavaScript")
+	f.expectText("h1", "Order cancelled")
+	f.auditShopPage("released without JavaScript")
 }
 
-// buysWithoutJavaScript takes the best seats by forms, and sees the tickets.
-func (f *fan) buysWithoutJavaScript() {
+// buyWithoutJavaScript buys the best available seats through forms and waits for the tickets.
+func (f *fan) buyWithoutJavaScript() {
 	f.t.Helper()
-	f.do("find seats", click(`form[action="/buy/seats"] .primary`), seen(".plain li"))
-	f.says("h1", "Held for you")
-	f.reviewed("seats are held without JavaScript")
-	f.do("go to the bank", write(`[name="name"]`, "Cleo"), write(`[name="email"]`, "cleo@example.org"),
+	f.do("find seats", click(`form[action="/buy/seats"] .primary`), visible(".plain li"))
+	f.expectText("h1", "Held for you")
+	f.auditShopPage("seats are held without JavaScript")
+	f.do("go to the bank", typeText(`[name="name"]`, "Cleo"), typeText(`[name="email"]`, "cleo@example.org"),
 		click("form .primary"),
-		seen("main a.primary"), click("main a.primary"), seen("button.pay"), click(`button[value="success"]`))
-	f.says("h1", "Thank you")
-	f.reviewed("paid without JavaScript")
+		visible("main a.primary"), click("main a.primary"), visible("button.pay"), click(`button[value="success"]`))
+	f.expectText("h1", "Thank you")
+	f.auditShopPage("paid without JavaScript")
 	f.until("see two tickets", `(() => {
 		const link = document.querySelector('a.primary');
 		if (link) location.assign(link.href);

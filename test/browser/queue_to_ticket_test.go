@@ -22,26 +22,27 @@ func TestQueueToTicket(t *testing.T) {
 	shots := screenshotRow{path: os.Getenv("SCREENSHOT")}
 
 	ben := newFan(t, chromium, "Ben", 0)
-	ben.do("take the only slot", chromedp.Navigate(demo.Site+"/buy/"), seen("#map .section"))
+	ben.do("take the only slot", chromedp.Navigate(demo.Site+"/buy/"), visible("#map .section"))
 
 	ada := newFan(t, chromium, "Ada", 0)
 	ada.do("join the queue", chromedp.Navigate(demo.Site+"/buy/"))
-	ada.says("#heading", "You’re next")
-	ada.says("#live-text", "Live")
+	ada.expectText("#heading", "You’re next")
+	ada.expectText("#live-text", "Live")
 	shots.capture(ada, 400)
 
-	ben.leavesTheShop(demo)
+	ben.leaveShop(demo)
 	ada.until("be admitted", `document.querySelectorAll('#map .section').length > 50`)
 	shots.capture(ada, 1050)
-	ada.choosesByKeyboard()
-	ada.holds()
+	ada.chooseByKeyboard()
+	ada.holdChosenSeats()
 
-	ada.do("order", write(`[name="name"]`, "Ada Lovelace"), write(`[name="email"]`, "ada@example.org"), click("#pay"))
-	ada.do("pay in the sandbox", seen("button.pay"), click("button.pay"))
+	ada.do("order", typeText(`[name="name"]`, "Ada Lovelace"), typeText(`[name="email"]`, "ada@example.org"),
+		click("#pay"))
+	ada.do("pay in the sandbox", visible("button.pay"), click("button.pay"))
 	ada.until("see two tickets with codes",
 		`[...document.querySelectorAll('.ticket img')].filter((i) => i.naturalWidth > 0).length === 2`)
-	ada.says("#receipt", "Total paid")
-	ada.sane("the tickets")
+	ada.expectText("#receipt", "Total paid")
+	ada.checkPage("the tickets")
 	shots.capture(ada, 400)
 	shots.save(t)
 }
@@ -64,7 +65,7 @@ func (r *screenshotRow) capture(f *fan, width int64) {
 	if r.path == "" {
 		return
 	}
-	f.uses(look{Width: width, Height: screenshotHeight, Scale: screenshotScale, Scheme: "light"})
+	f.setScreen(screenProfile{Width: width, Height: screenshotHeight, Scale: screenshotScale, Scheme: "light"})
 	data, err := chromedp.Run(f.ctx, chromedp.CaptureScreenshot())
 	if err != nil {
 		f.t.Fatal(err)

@@ -9,9 +9,10 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// changesAnswers lets statements change doc, the JSON that the next pages fetch from a path with this ending.
-func changesAnswers(ending, statements string) step {
-	return before(fmt.Sprintf(`{
+// patchResponses injects a script that modifies JSON responses whose path has the given ending. The statements edit the
+// variable doc.
+func patchResponses(ending, statements string) step {
+	return injectScript(fmt.Sprintf(`{
 		const real = fetch;
 		window.fetch = async (url, options) => {
 			const answer = await real(url, options);
@@ -23,13 +24,13 @@ func changesAnswers(ending, statements string) step {
 	}`, ending, statements))
 }
 
-// TestRareStates opens the pages that a bank or a clock would take long to bring about. The browser changes the API's
-// real answer for them.
+// TestRareStates patches API responses to show states that are slow to reach: a stuck payment, a dispute and an expired
+// link.
 func TestRareStates(t *testing.T) {
 	demo, chromium := startDemo(t, "--nodes", "1"), startChromium(t)
 	ada := newFan(t, chromium, "Ada is unlucky", 390)
-	order := ada.buys(demo, 2)
-	ada.do("change answers", before(fmt.Sprintf(`{
+	order := ada.buy(demo, 2)
+	ada.do("patch responses", injectScript(fmt.Sprintf(`{
 		const real = fetch;
 		window.fetch = async (url, options) => {
 			const answer = await real(url, options);
@@ -39,12 +40,12 @@ func TestRareStates(t *testing.T) {
 		};
 	}`, order)))
 	for state, lead := range map[string]string{"stuck": "hasn’t answered yet", "disputed": "is disputed"} {
-		ask[string](ada, fmt.Sprintf(`sessionStorage.state = %q`, state))
-		ada.do("come again", chromedp.Reload())
-		ada.says("#lead", lead)
-		ada.reviewed("an order that is " + state)
+		eval[string](ada, fmt.Sprintf(`sessionStorage.state = %q`, state))
+		ada.do("open the page again", chromedp.Reload())
+		ada.expectText("#lead", lead)
+		ada.auditShopPage("an order that is " + state)
 	}
 	ada.do("follow an old link", chromedp.Navigate(demo.Site+"/o/#old"))
-	ada.says("#heading", "This link has expired")
-	ada.reviewed("an expired link")
+	ada.expectText("#heading", "This link has expired")
+	ada.auditShopPage("an expired link")
 }

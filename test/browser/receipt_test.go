@@ -17,11 +17,11 @@ import (
 	"ticketrush/room/draw"
 )
 
-// receiptMillisMax is how long a page may take to check a receipt of a draw of a million.
+// receiptMillisMax is the time limit for verifying a receipt from a draw of a million places.
 const receiptMillisMax = 50.0
 
-// TestReceiptOfAMillionIsCheckedInAPage runs verify.js in Chromium under the room's policy. The address is 127.0.0.1,
-// where WebCrypto is.
+// TestReceiptOfAMillionIsCheckedInAPage runs verify.js in Chromium under the room's CSP. It serves from 127.0.0.1, a
+// secure context, because the script needs WebCrypto.
 func TestReceiptOfAMillionIsCheckedInAPage(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Security-Policy", "default-src 'none'; script-src 'self'")
@@ -49,7 +49,7 @@ func TestReceiptOfAMillionIsCheckedInAPage(t *testing.T) {
 		{"that is none", `{}`, known, "format"},
 		{"of a list that was not published", receipt, `{"root":"` + strings.Repeat("0", 64) + `"}`, "root"},
 	} {
-		got := ask[struct {
+		got := eval[struct {
 			OK     bool
 			Step   string
 			Millis []float64
@@ -67,16 +67,17 @@ func TestReceiptOfAMillionIsCheckedInAPage(t *testing.T) {
 		if got.OK != (tc.step == "") || got.Step != tc.step {
 			t.Errorf("a receipt %s: %+v, want the step %q", tc.name, got, tc.step)
 		}
-		// The fastest of five: the others may have waited for the machine.
+		// Use the fastest of five runs, to exclude scheduling delays.
 		if len(got.Millis) == 0 || slices.Min(got.Millis) > receiptMillisMax {
 			t.Errorf("a receipt %s took %v ms, at most %v", tc.name, got.Millis, receiptMillisMax)
 		}
 		t.Logf("a receipt %s: %.1f ms", tc.name, got.Millis)
 	}
-	eve.quiet("the receipts")
+	eve.checkConsole("the receipts")
 }
 
-// receiptOfAMillion draws, and gives somebody's receipt and what was published before.
+// receiptOfAMillion runs a draw of a million places. It returns one receipt, and the published commitment and root, as
+// JSON.
 func receiptOfAMillion(t *testing.T) (receipt, known string) {
 	t.Helper()
 	var tid draw.Tid
@@ -94,7 +95,7 @@ func receiptOfAMillion(t *testing.T) (receipt, known string) {
 	}
 	r, ok := d.Receipt(tid)
 	if !ok {
-		t.Fatal("the last who came is not on the list")
+		t.Fatal("the last place has no receipt")
 	}
 	text, err := json.Marshal(r)
 	if err != nil {

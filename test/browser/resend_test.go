@@ -12,17 +12,17 @@ import (
 	_ "github.com/lib/pq"
 )
 
-// TestShopMailsAgain: the order's page says where the tickets went and sends them again, and a buyer who has lost
-// everything gets back to the order by her address, in her language.
-func TestShopMailsAgain(t *testing.T) {
+// TestShopResendsTickets checks that the order page shows the recipient and resends the tickets, and that a buyer can
+// recover an order by email address, in the order's language.
+func TestShopResendsTickets(t *testing.T) {
 	demo, chromium := startDemo(t, "--nodes", "1"), startChromium(t)
 	ada, laptop := newFan(t, chromium, "Ada gets mail", 390), newFan(t, chromium, "Ada's new laptop", 0)
 	ada.do("choose German", chromedp.Navigate(demo.Site+"/?lang=de"))
-	order := ada.buys(demo, 2)
-	ada.says("#lead", "Wir haben Ihre Tickets an a•••@example.org gesendet.")
-	ada.says("#number", order[len(order)-12:])
+	order := ada.buy(demo, 2)
+	ada.expectText("#lead", "Wir haben Ihre Tickets an a•••@example.org gesendet.")
+	ada.expectText("#number", order[len(order)-12:])
 
-	// The demo's mailbox refuses nobody, so the test writes what a refusal leaves in the outbox.
+	// The demo's mailbox accepts every message, so simulate a failed delivery in the outbox.
 	db, err := sql.Open("postgres", demo.Postgres)
 	if err != nil {
 		t.Fatal(err)
@@ -31,32 +31,32 @@ func TestShopMailsAgain(t *testing.T) {
 	if _, err := db.ExecContext(t.Context(), `UPDATE ledger.mails SET state = 'failed'`); err != nil {
 		t.Fatal(err)
 	}
-	ada.do("come again", chromedp.Reload())
-	ada.says("#lead.bad", "kam nicht an")
-	ada.reviewed("a failed mail")
+	ada.do("open the page again", chromedp.Reload())
+	ada.expectText("#lead.bad", "kam nicht an")
+	ada.auditShopPage("a failed mail")
 	for mails := 2; mails <= 4; mails++ {
 		ada.do("send it again", click("#buttons :last-child:not([aria-busy])"))
-		ada.says("#note", "Wir senden Ihre Tickets")
-		laptop.getsMail(demo, mails)
-		ada.says("#lead:not(.bad)", "gesendet")
+		ada.expectText("#note", "Wir senden Ihre Tickets")
+		laptop.awaitMail(demo, mails)
+		ada.expectText("#lead:not(.bad)", "gesendet")
 	}
 	ada.do("send it once too often", click("#buttons :last-child"))
-	ada.says("#note.bad", "Versuchen Sie es später")
+	ada.expectText("#note.bad", "Versuchen Sie es später")
 
-	laptop.do("look for the tickets", chromedp.Navigate(demo.Site+"/"), click("a#lost"), seen("#lost-email"),
-		write("#lost-email", "Ada@Example.org"+kb.Enter))
-	laptop.says("#lost-says", "If Ada@Example.org has tickets")
-	laptop.reviewed("lost tickets")
-	laptop.do("follow the mail's link", chromedp.Navigate(laptop.getsMail(demo, 5)))
-	laptop.says("#heading", "Viel Vergnügen")
-	laptop.says("#number", order[len(order)-12:])
+	laptop.do("look for the tickets", chromedp.Navigate(demo.Site+"/"), click("a#lost"), visible("#lost-email"),
+		typeText("#lost-email", "Ada@Example.org"+kb.Enter))
+	laptop.expectText("#lost-says", "If Ada@Example.org has tickets")
+	laptop.auditShopPage("lost tickets")
+	laptop.do("follow the mail's link", chromedp.Navigate(laptop.awaitMail(demo, 5)))
+	laptop.expectText("#heading", "Viel Vergnügen")
+	laptop.expectText("#number", order[len(order)-12:])
 }
 
-// getsMail waits until Ada has so many mails, and returns the link of the latest.
-func (f *fan) getsMail(demo place, count int) string {
+// awaitMail waits until Ada has received count messages, and returns the order link in the latest.
+func (f *fan) awaitMail(demo demoInfo, count int) string {
 	f.t.Helper()
 	const mails = `JSON.parse(document.querySelector('pre').textContent)`
 	f.do("open the mailbox", chromedp.Navigate(demo.Mailbox+"mails.json?to=ada@example.org"))
 	f.until(fmt.Sprint("get mail ", count), fmt.Sprintf(`%s.length === %d || Boolean(location.reload())`, mails, count))
-	return ask[string](f, mails+`[0].text.match(/http\S+\/o\/\S+/)[0]`)
+	return eval[string](f, mails+`[0].text.match(/http\S+\/o\/\S+/)[0]`)
 }

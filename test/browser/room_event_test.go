@@ -22,8 +22,8 @@ const northernLights = `about "Northern Lights" {
 	zone Europe/Berlin
 }`
 
-// option presses a button of the waiting room, and first opens "Options" if the button is in there.
-func option(selector string) step {
+// clickOption clicks a button of the waiting page, first expanding "Options" if that contains it.
+func clickOption(selector string) step {
 	return chromedp.Func(func(ctx context.Context, _ *chromedp.Target) error {
 		closed, err := chromedp.Run(ctx,
 			chromedp.Evaluate[bool](`document.querySelector('#options:not([open]) `+selector+`') !== null`))
@@ -37,32 +37,33 @@ func option(selector string) step {
 	})
 }
 
-// roomAudited is audited, and allows one main button on the page or in its open dialog.
-func (f *fan) roomAudited(what string) {
+// auditRoomPage runs auditScreens, and checks that the page or its open dialog has at most one primary button.
+func (f *fan) auditRoomPage(what string) {
 	f.t.Helper()
-	f.audited(what)
-	if main := ask[[]string](f, `[...(document.querySelector('dialog[open]') ?? document).querySelectorAll('.primary')]
+	f.auditScreens(what)
+	if main := eval[[]string](f, `[...(document.querySelector('dialog[open]') ?? document).querySelectorAll('.primary')]
 		.filter((e) => e.checkVisibility()).map((e) => e.textContent)`); len(main) > 1 {
 		f.t.Errorf("%s, %s: the main buttons are %q", f.name, what, main)
 	}
 }
 
-// TestRoomSaysWhatFansWaitFor has a slow line in front of a house with free slots.
-func TestRoomSaysWhatFansWaitFor(t *testing.T) {
+// TestRoomShowsEventAndEstimate checks the event details and wait estimate in a slow queue while the room has free
+// slots.
+func TestRoomShowsEventAndEstimate(t *testing.T) {
 	e := startEdge(t, northernLights, fewLeft)
 	e.visitor().enter()
-	e.change("rate", `{"rate":0.01}`)
+	e.runActionWith("rate", `{"rate":0.01}`)
 	chromium := startChromium(t)
 	ada, ben, cleo := newFan(t, chromium, "Ada", 0), newFan(t, chromium, "Ben", 390), newFan(t, chromium, "Cleo", 320)
-	ada.do("come", chromedp.Navigate(e.url+"/buy/"))
-	ada.says("#heading", "You’re next")
-	ada.do("wait", seen("#reference"))
-	// With free slots "next" lasts only a moment, so the page is handed those documents.
+	ada.do("open the page", chromedp.Navigate(e.url+"/buy/"))
+	ada.expectText("#heading", "You’re next")
+	ada.do("wait", visible("#reference"))
+	// With free slots the state "next" is brief, so render it directly from these documents.
 	for doc, want := range map[string]string{
 		"inside: 600": "as soon as someone leaves", "": "Any second now.", "stock: {left: 0}": "a few at a time",
 		"rate: 0.01": "a few at a time",
 	} {
-		if got := ask[string](ada, `import(document.querySelector('link[href$="view.js"]').href).then((view) => {
+		if got := eval[string](ada, `import(document.querySelector('link[href$="view.js"]').href).then((view) => {
 			view.show('next', {ahead: 0, wait: 0, asks: false, doc: {inside: 7, max_active: 600, rate: 4, `+doc+`}});
 			return document.querySelector('#lead').textContent; })`); !strings.Contains(got, want) {
 			t.Errorf("next in line, with %q: %s", doc, got)
@@ -70,46 +71,46 @@ func TestRoomSaysWhatFansWaitFor(t *testing.T) {
 	}
 	const buttons = `[...document.querySelectorAll('main button')].filter((e) => e.checkVisibility())
 		.map((e) => e.id + (e.matches('.primary') ? '!' : '')).join()`
-	if got := ask[string](ada, buttons); got != "notify!,have" {
+	if got := eval[string](ada, buttons); got != "notify!,have" {
 		t.Errorf("a laptop has the buttons %s", got)
 	}
 
 	for range 20 {
 		e.visitor().join()
 	}
-	e.change("rate", `{"max_active":600}`)
-	e.until("the house has free slots", func() bool {
+	e.runActionWith("rate", `{"max_active":600}`)
+	e.until("the room has free slots", func() bool {
 		v := e.visitor()
-		v.try("GET", "/.wr/v1/demo/frontier", "")
-		return strings.Contains(string(v.text), `"max_active":600`)
+		v.send("GET", "/.wr/v1/demo/frontier", "")
+		return strings.Contains(string(v.body), `"max_active":600`)
 	})
-	ben.uses(look{Width: 390, Height: 844, Scale: 1, Scheme: "light", Touch: true})
-	ben.do("come", chromedp.Navigate(e.url+"/buy/"), seen("#around"))
-	ben.says("#event", "Northern LightsThursday, 18 February 2027 at 20:00 CETHarbour Arena")
-	ben.says("#valid", "at least 24 hours")
+	ben.setScreen(screenProfile{Width: 390, Height: 844, Scale: 1, Scheme: "light", Touch: true})
+	ben.do("open the page", chromedp.Navigate(e.url+"/buy/"), visible("#around"))
+	ben.expectText("#event", "Northern LightsThursday, 18 February 2027 at 20:00 CETHarbour Arena")
+	ben.expectText("#valid", "at least 24 hours")
 	ben.until("read the tab", `/^\d+ ahead · Northern Lights$/.test(document.title)`)
 	ben.until("read a time of day in half an hour", `[20, 25, 30, 35, 40].some((minutes) => 'around ' +
 		new Date(Math.ceil((Date.now() + minutes * 6e4) / 3e5) * 3e5).toLocaleTimeString('en', {timeStyle: 'short'}) ===
 		document.querySelector('#around').textContent)`)
-	if got := ask[string](ben, buttons); got != "sound!,have" {
+	if got := eval[string](ben, buttons); got != "sound!,have" {
 		t.Errorf("a phone has the buttons %s", got)
 	}
-	ben.roomAudited("an event")
-	ben.do("open the options", option("#ask"))
-	ben.roomAudited("the options")
-	ben.do("read Arabic", speaks("ar"), chromedp.Reload(), seen("#around"))
-	ben.roomAudited("an event in Arabic")
+	ben.auditRoomPage("an event")
+	ben.do("open the options", clickOption("#ask"))
+	ben.auditRoomPage("the options")
+	ben.do("read Arabic", acceptLanguage("ar"), chromedp.Reload(), visible("#around"))
+	ben.auditRoomPage("an event in Arabic")
 
 	cleo.scriptless = true
-	cleo.do("come", withoutJavaScript(), speaks("de"), chromedp.Navigate(e.url+"/buy/?refresh=0"))
-	cleo.says("#event", "Donnerstag, 18. Februar 2027 um 20:00 CET")
-	cleo.says("title", " vor Ihnen · Northern Lights")
-	cleo.roomAudited("an event without JavaScript")
+	cleo.do("open the page", withoutJavaScript(), acceptLanguage("de"), chromedp.Navigate(e.url+"/buy/?refresh=0"))
+	cleo.expectText("#event", "Donnerstag, 18. Februar 2027 um 20:00 CET")
+	cleo.expectText("title", " vor Ihnen · Northern Lights")
+	cleo.auditRoomPage("an event without JavaScript")
 }
 
-// TestRoomWithReleasedBrandFolders uses the page of the first release as a brand's: whole, and file by file. The
-// archive is `git archive df72658:caddymodule/page static locales`.
-func TestRoomWithReleasedBrandFolders(t *testing.T) {
+// TestRoomWithReleasedPageOverrides uses the first release's waiting page as an operator's override, both whole and
+// file by file. The archive is `git archive df72658:caddymodule/page static locales`.
+func TestRoomWithReleasedPageOverrides(t *testing.T) {
 	released, err := zip.OpenReader("testdata/released-page.zip")
 	if err != nil {
 		t.Fatal(err)
@@ -119,27 +120,27 @@ func TestRoomWithReleasedBrandFolders(t *testing.T) {
 	for _, pattern := range strings.Fields("* *.js *.json page.html page.css page.js view.js line.js alerts.js " +
 		"handover.js key.js proof.js") {
 		t.Run(pattern, func(t *testing.T) {
-			e := startEdge(t, northernLights+"\npage "+brandFolder(t, released, "*/"+pattern), fewLeft)
+			e := startEdge(t, northernLights+"\npage "+themeDir(t, released, "*/"+pattern), fewLeft)
 			inside := e.visitor()
 			inside.enter()
 			ada := newFan(t, chromium, "Ada", 390)
-			ada.do("come", chromedp.Navigate(e.url+"/buy/"), seen("#reference"))
-			ada.says("#heading", "re next")
-			ada.says("title", "Northern Lights")
+			ada.do("open the page", chromedp.Navigate(e.url+"/buy/"), visible("#reference"))
+			ada.expectText("#heading", "re next")
+			ada.expectText("title", "Northern Lights")
 			ada.until("read whole texts", `!/undefined|[{}]/.test(document.title + document.body.innerText)`)
-			ada.do("use the options", option("#sound"), option("#ask"), option("#other"), seen(".hand-code"),
-				chromedp.KeyEvent(kb.Escape), notSeen("#trouble"))
-			ada.sane("a brand's page")
+			ada.do("use the options", clickOption("#sound"), clickOption("#ask"), clickOption("#other"), visible(".hand-code"),
+				chromedp.KeyEvent(kb.Escape), hidden("#trouble"))
+			ada.checkPage("a brand's page")
 			inside.leave()
 			ada.do("enter", click("#enter"))
 			ada.until("be in the shop", `document.title === 'Shop'`)
-			ada.quiet("a brand's page")
+			ada.checkConsole("a brand's page")
 		})
 	}
 }
 
-// brandFolder returns a directory with those files of a page that match the pattern.
-func brandFolder(t *testing.T, page fs.FS, pattern string) string {
+// themeDir copies the page's files that match pattern to a temporary directory and returns its path.
+func themeDir(t *testing.T, page fs.FS, pattern string) string {
 	t.Helper()
 	dir := t.TempDir()
 	names, _ := fs.Glob(page, pattern)
@@ -158,49 +159,50 @@ func brandFolder(t *testing.T, page fs.FS, pattern string) string {
 	return dir
 }
 
-// TestRoomFollowsTheEventOfStockd: the demo's Caddyfile says nothing of name, date or venue.
+// TestRoomFollowsTheEventOfStockd checks that the waiting page takes the event's name, date and venue from stockd when
+// the Caddyfile omits them.
 func TestRoomFollowsTheEventOfStockd(t *testing.T) {
 	demo := startDemo(t, "--nodes", "1")
 	e := &edge{t: t, url: demo.Site}
 	shows := func(words string) {
 		e.until("the room's page says "+words, func() bool {
 			v := e.visitor()
-			v.try("GET", "/.wr/v1/demo/page", "")
-			return strings.Contains(string(v.text), words)
+			v.send("GET", "/.wr/v1/demo/page", "")
+			return strings.Contains(string(v.body), words)
 		})
 	}
 	shows("Northern Lights")
-	demo.stockd(t, "event", "change", "arena", "--name", "Southern Cross", "--venue", "Quay Hall")
+	demo.runStockd(t, "event", "change", "arena", "--name", "Southern Cross", "--venue", "Quay Hall")
 	shows("Southern Cross")
 	shows("Quay Hall")
-	demo.ops(t, "POST", "/v1/events/arena/postponement", `{"starts_at":"2035-07-06T18:00:00Z"}`)
+	demo.callAsOperator(t, "POST", "/v1/events/arena/postponement", `{"starts_at":"2035-07-06T18:00:00Z"}`)
 	shows("Friday, 6 July 2035 at 20:00 CEST")
 }
 
-// TestRoomBeforeTheSale looks at the states that the walk from the lobby to the shop has little time for.
+// TestRoomBeforeTheSale audits the states before the sale, which pass too quickly in TestRoomFromTheLobbyToTheShop.
 func TestRoomBeforeTheSale(t *testing.T) {
 	chromium := startChromium(t)
 	opens := "\nopens " + time.Now().Add(50*time.Hour).Format(time.RFC3339)
 	for heading, lobby := range map[string]string{"The line isn’t open yet": "\nlobby 1h", "The sale opens soon": ""} {
 		e := startEdge(t, northernLights+opens+lobby, fewLeft)
 		ada := newFan(t, chromium, "Ada", 0)
-		ada.do("come early", chromedp.Navigate(e.url+"/buy/"), seen("#live"))
-		ada.says("title", heading+" · Northern Lights")
-		ada.says("#ahead", "2 days ")
-		ada.roomAudited(heading)
+		ada.do("arrive before the sale", chromedp.Navigate(e.url+"/buy/"), visible("#live"))
+		ada.expectText("title", heading+" · Northern Lights")
+		ada.expectText("#ahead", "2 days ")
+		ada.auditRoomPage(heading)
 		cleo := newFan(t, chromium, "Cleo", 0)
 		cleo.scriptless = true
-		cleo.do("come early", withoutJavaScript(), chromedp.Navigate(e.url+"/buy/?refresh=0"))
-		cleo.roomAudited(heading + " without JavaScript")
+		cleo.do("arrive before the sale", withoutJavaScript(), chromedp.Navigate(e.url+"/buy/?refresh=0"))
+		cleo.auditRoomPage(heading + " without JavaScript")
 		if lobby != "" {
 			continue
 		}
 		cleo.do("join", click(`form[action$="/join"] button`))
-		cleo.says("#wait", "You’re in")
-		cleo.roomAudited("the lobby without JavaScript")
-		// The draw takes five seconds, so the browser changes the room's answer.
-		ada.do("see the draw", changesAnswers("/frontier", `doc.state = 'drawing'`), chromedp.Reload())
-		ada.says("#heading", "being drawn")
-		ada.roomAudited("the draw")
+		cleo.expectText("#wait", "You’re in")
+		cleo.auditRoomPage("the lobby without JavaScript")
+		// The draw lasts only five seconds, so patch the room's response instead.
+		ada.do("see the draw", patchResponses("/frontier", `doc.state = 'drawing'`), chromedp.Reload())
+		ada.expectText("#heading", "being drawn")
+		ada.auditRoomPage("the draw")
 	}
 }

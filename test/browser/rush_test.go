@@ -43,27 +43,27 @@ func TestRushFanSendsTheRequestsOfABrowser(t *testing.T) {
 		visit func(*fan)
 	}{
 		{"queue, renewal and purchase", rush.Config{Seed: 1, Abandon: -1, Decline: -1}, true, func(f *fan) {
-			f.goesToTheBank()
-			f.paysAndSeesTickets()
+			f.submitOrder()
+			f.payAndAwaitTickets()
 		}},
 		{"declined payment", rush.Config{Seed: 1, Abandon: -1, Decline: 1}, false, func(f *fan) {
-			f.goesToTheBank()
+			f.submitOrder()
 			f.do("be declined", click(`button[value="decline"]`))
-			f.says("#heading", "The bank declined the payment")
+			f.expectText("#heading", "The bank declined the payment")
 			f.do("try again", click("#buttons button"))
-			f.paysAndSeesTickets()
+			f.payAndAwaitTickets()
 		}},
 		{"released hold", rush.Config{Seed: 4, Abandon: 1, Decline: -1}, false, func(f *fan) {
-			f.do("release the seats", click("#release"), seen("#best"))
+			f.do("release the seats", click("#release"), visible("#best"))
 			f.until("reload the seats",
 				`performance.getEntriesByType('resource').filter((r) => r.name.endsWith('?seats=1')).length > 1`)
 		}},
 		{"cancelled order", rush.Config{Seed: 15, Abandon: 1, Decline: -1}, false, func(f *fan) {
-			f.goesToTheBank()
+			f.submitOrder()
 			f.do("leave the bank", click(".back a"))
-			f.says("#heading", "You haven’t paid yet")
+			f.expectText("#heading", "You haven’t paid yet")
 			f.do("release the seats", click("#buttons button:last-child"))
-			f.says("#heading", "Order cancelled")
+			f.expectText("#heading", "Order cancelled")
 		}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -85,7 +85,7 @@ func TestRushFanSendsTheRequestsOfABrowser(t *testing.T) {
 				`document.querySelector('#live').dataset.mode === 'stream'`)
 			f.do("take the best seats", click("#find"))
 			browser.await(t, "POST /v1/events/arena/holds", 1)
-			f.do("see them held", seen("#held"))
+			f.do("see them held", visible("#held"))
 			c.visit(f)
 			finished()
 			if got, want := simulated.transcript(), browser.transcript(); got != want {
@@ -97,15 +97,15 @@ func TestRushFanSendsTheRequestsOfABrowser(t *testing.T) {
 	}
 }
 
-func (f *fan) goesToTheBank() {
+func (f *fan) submitOrder() {
 	f.t.Helper()
-	f.do("go to the bank", write(`[name="name"]`, "Ada"), write(`[name="email"]`, "ada@example.org"), click("#pay"),
-		seen("button.pay"))
+	f.do("go to the bank", typeText(`[name="name"]`, "Ada"), typeText(`[name="email"]`, "ada@example.org"), click("#pay"),
+		visible("button.pay"))
 }
 
-func (f *fan) paysAndSeesTickets() {
+func (f *fan) payAndAwaitTickets() {
 	f.t.Helper()
-	f.do("pay", click(`button[value="success"]`), seen(".ticket img"))
+	f.do("pay", click(`button[value="success"]`), visible(".ticket img"))
 	f.until("have released the slot", `performance.getEntriesByType('resource').some((r) => r.name.endsWith('/release'))`)
 }
 
@@ -149,7 +149,7 @@ func newRecorder(t *testing.T, edge string, awaitRenewal bool) *recorder {
 	proxy.ErrorHandler = func(w http.ResponseWriter, _ *http.Request, _ error) { w.WriteHeader(http.StatusBadGateway) }
 	proxy.ModifyResponse = func(r *http.Response) error {
 		if cachedForASecond.MatchString(r.Header.Get("Cache-Control")) {
-			r.Header.Set("Cache-Control", "no-cache") // else a quick visitor would send fewer requests
+			r.Header.Set("Cache-Control", "no-cache") // otherwise a fast visitor would send fewer requests
 		}
 		return nil
 	}
@@ -169,7 +169,7 @@ func newRecorder(t *testing.T, edge string, awaitRenewal bool) *recorder {
 
 var resourceID = regexp.MustCompile(`\b(evt|hold|ord|tkt)_[0-9a-f-]{36}|(/sandbox/pay/)[\w-]+`)
 
-// add records a request's method, URL and body, without IDs, and the headers that select how the server handles it.
+// add records a request's method, URL and body, with IDs masked, and the presence of its significant headers.
 func (rec *recorder) add(r *http.Request) {
 	body, _ := io.ReadAll(r.Body)
 	r.Body = io.NopCloser(bytes.NewReader(body))
@@ -228,7 +228,7 @@ func (rec *recorder) wait(ctx context.Context, prefix string, n int) bool {
 
 func (rec *recorder) await(t *testing.T, prefix string, n int) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 90*time.Second+stepMax) // the first renewal is due after 90 s
+	ctx, cancel := context.WithTimeout(t.Context(), 90*time.Second+stepTimeout) // the first renewal is due after 90 s
 	defer cancel()
 	if !rec.wait(ctx, prefix, n) {
 		t.Fatalf("fewer than %d requests %q in\n%s", n, prefix, rec.transcript())
@@ -239,7 +239,7 @@ func (rec *recorder) await(t *testing.T, prefix string, n int) {
 var polled = regexp.MustCompile(`^GET (/\.wr/v1/demo/frontier|/v1/orders/ord…|/v1/events/arena(/availability)?) |` +
 	`^POST /\.wr/v1/demo/claim \{"challenge"`)
 
-// transcript lists the pages in their order, each with its requests and their numbers, and then the files.
+// transcript lists the pages in order, each with its requests and their counts, followed by the static files.
 func (rec *recorder) transcript() string {
 	rec.mu.Lock()
 	defer rec.mu.Unlock()

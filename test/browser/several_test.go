@@ -10,9 +10,9 @@ import (
 	"github.com/chromedp/chromedp/kb"
 )
 
-// choosesInTwoSections takes a seat in each of two sections, in a tab that does not hear what others take. One is gone:
-// which one is told, and what is like it comes with the other.
-func (f *fan) choosesInTwoSections(demo place) {
+// chooseInTwoSections selects seats in two sections, in a tab without live updates, and has one of them taken. The shop
+// must name the lost seat and offer a similar one together with the other.
+func (f *fan) chooseInTwoSections(demo demoInfo) {
 	f.t.Helper()
 	const mine, taken = "105-2-3", "205-2-3"
 	tab := f.secondTab(f.name + " in two sections")
@@ -25,29 +25,29 @@ func (f *fan) choosesInTwoSections(demo place) {
 			chromedp.KeyEvent(kb.Enter))
 		tab.do("choose "+seat, chromedp.Focus(chromedp.CSS(fmt.Sprintf(`[data-seat=%q]`, seat))), chromedp.KeyEvent(" "))
 	}
-	tab.says("#picked-note", "in different sections")
-	tab.do("look at the whole map", seen("#picked-note"), click("#back"))
+	tab.expectText("#picked-note", "in different sections")
+	tab.do("look at the whole map", visible("#picked-note"), click("#back"))
 	tab.until("see both on the map", `document.querySelectorAll('#map .pin').length === 2`)
-	tab.sane("a choice in two sections")
+	tab.checkPage("a choice in two sections")
 
-	status := ask[int](tab,
+	status := eval[int](tab,
 		fmt.Sprintf(`fetch('/v1/events/' + document.body.dataset.event + '/holds', {method: 'POST', body: JSON.stringify({items: [{seat: %q}]}),
 		headers: {Authorization: 'Bearer ' + %q, 'Idempotency-Key': crypto.randomUUID(), 'Content-Type': 'application/json'}}).then((r) => r.status)`, taken, demo.APIKey))
 	if status != 201 {
 		f.t.Fatalf("the box office cannot take %s: status %d", taken, status)
 	}
 	tab.do("hold them", click("#picked-hold"))
-	tab.says("#notice", "Someone just got Section 205, Upper bowl 5, row 2, seat 3.")
-	tab.says("#notice button", "Hold instead: Row ")
-	tab.says("#notice button", " · €71.68")
-	tab.says("#picked-hold", "Hold this seat")
-	tab.do("take what is like it", click("#notice .buttons button"), seen("#held"))
+	tab.expectText("#notice", "Someone just got Section 205, Upper bowl 5, row 2, seat 3.")
+	tab.expectText("#notice button", "Hold instead: Row ")
+	tab.expectText("#notice button", " · €71.68")
+	tab.expectText("#picked-hold", "Hold this seat")
+	tab.do("accept the similar seat", click("#notice .buttons button"), visible("#held"))
 	tab.until("have a seat in each section", fmt.Sprintf(`(() => { const held = document.querySelector('#held-items');
 		return held.children.length === 2 && held.textContent.includes('Section %s') && held.textContent.includes('Section %s'); })()`, mine[:3], taken[:3]))
 	tab.until("see both on the map",
 		`document.querySelectorAll('#map .pin').length === 2 && `+
 			`document.querySelectorAll('.section.open').length === 0`)
-	tab.sane("a hold in two sections")
-	tab.do("let them go", click("#release"), seen("#best"))
-	f.do("see it in the first tab", seen("#best"))
+	tab.checkPage("a hold in two sections")
+	tab.do("let them go", click("#release"), visible("#best"))
+	f.do("see it in the first tab", visible("#best"))
 }

@@ -79,7 +79,7 @@ func TestSiteWithServiceWorkerShowsTheWaitingPage(t *testing.T) {
 			f := newFan(t, chromium, "Worker "+name, 0)
 			f.do("open the site", chromedp.Navigate(e.url+"/"))
 			f.until("be controlled by the worker", `navigator.serviceWorker.controller !== null`)
-			if status := ask[int](f, `fetch('/buy/').then((r) => r.status)`); status != http.StatusTooManyRequests {
+			if status := eval[int](f, `fetch('/buy/').then((r) => r.status)`); status != http.StatusTooManyRequests {
 				t.Errorf("a request for data: status %d", status)
 			}
 			f.do("follow the link", click("a"))
@@ -127,11 +127,11 @@ func TestSiteReceivesFragmentAndReferrer(t *testing.T) {
 		f := newFan(t, chromium, "Reader", 0)
 		f.do("follow a link from another site", chromedp.Navigate(news), click("a"))
 		f.until("enter the shop", inShop)
-		if got := ask[string](f, `location.href`); got != e.url+target {
+		if got := eval[string](f, `location.href`); got != e.url+target {
 			t.Errorf("arrived at %s, want %s", got, target)
 		}
-		f.says("#from", news+"/")
-		ask[bool](f, `(history.back(), true)`)
+		f.expectText("#from", news+"/")
+		eval[bool](f, `(history.back(), true)`)
 		f.until("go back to the other site", `location.origin === '`+news+`'`)
 	}
 }
@@ -142,14 +142,14 @@ func TestSiteReceivesFragmentWhenModulesFail(t *testing.T) {
 	f.do("lose a module", command(fetch.Enable, fetch.EnableParams{
 		Patterns: []*fetch.RequestPattern{{URLPattern: "*/page.js"}},
 	}))
-	ask[bool](f, `(location.href = '`+e.url+`/buy/#/event/42', true)`)
+	eval[bool](f, `(location.href = '`+e.url+`/buy/#/event/42', true)`)
 	f.do("fail the request", command(fetch.FailRequest, fetch.FailRequestParams{
 		RequestID: (<-f.paused).RequestID, ErrorReason: network.ErrorReasonFailed,
 	}))
 	f.until("enter the shop with the fragment", inShop+` && location.hash === '#/event/42'`)
 }
 
-func TestSiteTellsBrowserThatBlocksCookies(t *testing.T) {
+func TestSiteReportsBlockedCookies(t *testing.T) {
 	e := startEdge(t, "", fewLeft)
 	profile := t.TempDir()
 	if err := os.Mkdir(filepath.Join(profile, "Default"), 0o700); err != nil {
@@ -161,35 +161,35 @@ func TestSiteTellsBrowserThatBlocksCookies(t *testing.T) {
 	}
 	f := newFan(t, startChromium(t, chromedp.UserDataDir(profile)), "No cookies", 320)
 	const requests = `performance.getEntriesByType('resource').filter((r) => /\/(join|claim)$/.test(r.name)).length`
-	f.do("open the shop", speaks("en"), chromedp.Navigate(e.url+"/buy/"))
-	f.says("#trouble", "We need a cookie")
-	f.do("see no promise to keep the place", notSeen("#keep"), seen("#rejoin"))
-	f.roomAudited("blocked cookies")
-	if n := ask[int](f, requests); n != 1 {
+	f.do("open the shop", acceptLanguage("en"), chromedp.Navigate(e.url+"/buy/"))
+	f.expectText("#trouble", "We need a cookie")
+	f.do("see no promise to keep the place", hidden("#keep"), visible("#rejoin"))
+	f.auditRoomPage("blocked cookies")
+	if n := eval[int](f, requests); n != 1 {
 		t.Errorf("%d joins and claims, want one join", n)
 	}
 	f.do("retry", click("#rejoin"))
 	f.until("join once more", requests+` === 2`)
-	f.says("#trouble", "We need a cookie")
+	f.expectText("#trouble", "We need a cookie")
 }
 
 func TestSiteHidesHandoverOfUnsettledPlace(t *testing.T) {
 	e := startBusyEdge(t, "places 0 {\n private\n }")
 	chromium := startChromium(t)
 	f := newFan(t, chromium, "Unsettled", 0)
-	f.do("open the shop", speaks("en"), before(`delete window.Worker`), chromedp.Navigate(e.url+"/buy/"))
-	f.do("wait for the join", seen("#reference"))
+	f.do("open the shop", acceptLanguage("en"), injectScript(`delete window.Worker`), chromedp.Navigate(e.url+"/buy/"))
+	f.do("wait for the join", visible("#reference"))
 	const offered = `!document.querySelector('#other').hidden`
-	if ask[bool](f, offered) {
+	if eval[bool](f, offered) {
 		t.Error("the page offers to move an unsettled place")
 	}
 	plain := newFan(t, chromium, "Unsettled without scripts", 0)
-	plain.do("open the shop", withoutJavaScript(), speaks("en"), chromedp.Navigate(e.url+"/buy/"))
-	plain.says("#lead", "Your place will be ready")
-	if ask[bool](plain, `document.querySelector('form[action$="/offer"]') !== null`) {
+	plain.do("open the shop", withoutJavaScript(), acceptLanguage("en"), chromedp.Navigate(e.url+"/buy/"))
+	plain.expectText("#lead", "Your place will be ready")
+	if eval[bool](plain, `document.querySelector('form[action$="/offer"]') !== null`) {
 		t.Error("without scripts, the page offers to move an unsettled place")
 	}
-	e.change("filter", `{"mode":"off","reason":"a test"}`)
+	e.runActionWith("filter", `{"mode":"off","reason":"a test"}`)
 	f.do("reload", chromedp.Reload())
 	f.until("be offered the move", offered)
 }
@@ -220,7 +220,7 @@ func TestSiteOnAnotherOriginJoinsTheRoom(t *testing.T) {
 	for origin, want := range map[string]string{allowed: `[429,true,200]`, other: `"TypeError"`} {
 		f := newFan(t, chromium, "Front end", 0)
 		f.do("open the front end", chromedp.Navigate(origin))
-		if got := ask[string](f, fmt.Sprintf(joinFromAnotherOrigin, e.url)); got != want {
+		if got := eval[string](f, fmt.Sprintf(joinFromAnotherOrigin, e.url)); got != want {
 			t.Errorf("from %s: %s, want %s", origin, got, want)
 		}
 	}

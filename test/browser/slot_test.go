@@ -31,8 +31,8 @@ func TestPurchaseFreesTheSlot(t *testing.T) {
 			}
 		}
 	}
-	run("declined, then paid", paysAtTheSecondAttempt)
-	run("an earlier order", opensAnEarlierOrder)
+	run("declined, then paid", payOnSecondAttempt)
+	run("an earlier order", openEarlierOrder)
 	makeArenaFree(t, demo)
 	run("free", func(b *slotBuyer) {
 		b.enter()
@@ -42,11 +42,11 @@ func TestPurchaseFreesTheSlot(t *testing.T) {
 	})
 }
 
-func paysAtTheSecondAttempt(b *slotBuyer) {
+func payOnSecondAttempt(b *slotBuyer) {
 	b.enter()
 	b.order()
 	b.do("be declined", click(`button[value="decline"]`))
-	b.says("h1", "The bank declined the payment")
+	b.expectText("h1", "The bank declined the payment")
 	b.requirePass("after a declined payment")
 	b.do("try again", click(".buttons button.primary"))
 	if b.scriptless {
@@ -59,12 +59,12 @@ func paysAtTheSecondAttempt(b *slotBuyer) {
 	b.seeTickets()
 }
 
-// opensAnEarlierOrder pays without returning from the bank, and first sees that order while shopping again.
-func opensAnEarlierOrder(b *slotBuyer) {
+// openEarlierOrder pays without returning from the bank, and first sees that order while shopping again.
+func openEarlierOrder(b *slotBuyer) {
 	b.enter()
 	b.order()
-	b.do("reach the bank", seen("button.pay"))
-	bank := ask[string](b.fan, "location.href")
+	b.do("reach the bank", visible("button.pay"))
+	bank := eval[string](b.fan, "location.href")
 	var paid struct {
 		ReturnURL string `json:"return_url"`
 	}
@@ -85,33 +85,33 @@ func opensAnEarlierOrder(b *slotBuyer) {
 	b.buyAgain()
 }
 
-// slotBuyer takes the steps of a purchase, by scripts or by forms.
+// slotBuyer performs the steps of a purchase, with or without JavaScript.
 type slotBuyer struct {
 	*fan
-	demo place
+	demo demoInfo
 }
 
 func (b *slotBuyer) enter() {
 	b.t.Helper()
 	b.do("open the shop", chromedp.Navigate(b.demo.Site+"/buy/"))
 	if b.scriptless {
-		b.isLetInWithoutJavaScript()
+		b.enterWithoutJavaScript()
 		return
 	}
 	b.until("see the map", `document.querySelector('#map .section') !== null`)
 	b.until("have no earlier hold", `localStorage.getItem('hold_of_arena') === null`)
 }
 
-// order holds two seats and goes on to the bank, or to the tickets if they are free.
+// order holds two seats and continues to the payment page, or to the tickets if they are free.
 func (b *slotBuyer) order() {
 	b.t.Helper()
-	name, email := write(`[name="name"]`, "Ada"), write(`[name="email"]`, "ada@example.org")
+	name, email := typeText(`[name="name"]`, "Ada"), typeText(`[name="email"]`, "ada@example.org")
 	if b.scriptless {
-		b.do("order", click(`form[action="/buy/seats"] .primary`), seen(".plain li"), name, email,
+		b.do("order", click(`form[action="/buy/seats"] .primary`), visible(".plain li"), name, email,
 			click("form .primary"), click("main a.primary"))
 		return
 	}
-	b.do("order", click("#find"), seen("#held"), name, email, click("#pay"))
+	b.do("order", click("#find"), visible("#held"), name, email, click("#pay"))
 }
 
 func (b *slotBuyer) buyAgain() {
@@ -134,13 +134,13 @@ func (b *slotBuyer) seeTickets() {
 	b.until("see two tickets", `[...document.querySelectorAll('.ticket img')].filter((i) => i.naturalWidth).length === 2`)
 }
 
-// hasPass asks the room whether the browser's cookies admit it.
+// hasPass is a JavaScript expression that is true if the room reports the browser as admitted.
 const hasPass = `(() => { const r = new XMLHttpRequest(); r.open('GET', '/.wr/v1/demo/place', false); r.send();
 	return JSON.parse(r.responseText).state === 'admitted'; })()`
 
 func (b *slotBuyer) requirePass(when string) {
 	b.t.Helper()
-	if !ask[bool](b.fan, hasPass) {
+	if !eval[bool](b.fan, hasPass) {
 		b.t.Fatalf("the buyer has no pass %s", when)
 	}
 }
@@ -150,7 +150,7 @@ func (b *slotBuyer) awaitRelease() {
 	b.until("give up the pass", "!"+hasPass)
 }
 
-func makeArenaFree(t *testing.T, demo place) {
+func makeArenaFree(t *testing.T, demo demoInfo) {
 	t.Helper()
 	ops := shop.New(shop.Options{URL: demo.API[0], Key: demo.APIKey})
 	event, err := ops.Event(t.Context(), "arena")

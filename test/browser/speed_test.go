@@ -17,22 +17,22 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// Bounds on a slow phone.
+// Performance budgets on a slow phone.
 const (
 	usableMax = 2500 // ms
 	shiftMax  = 0.05
 	frameMax  = 10 // ms
 )
 
-// slowsDown makes the CPU four times slower, and the network 1.6 Mbit/s with 150 ms for each request.
-func (f *fan) slowsDown() {
+// throttle emulates a CPU four times slower and a network with 1.6 Mbit/s and 150 ms of latency.
+func (f *fan) throttle() {
 	f.t.Helper()
 	f.do("slow down", command(emulation.SetCPUThrottlingRate, emulation.SetCPUThrottlingRateParams{Rate: 4}))
-	f.connects(network.Conditions{Latency: 150, DownloadThroughput: 1.6e6 / 8, UploadThroughput: 750e3 / 8})
+	f.setNetwork(network.Conditions{Latency: 150, DownloadThroughput: 1.6e6 / 8, UploadThroughput: 750e3 / 8})
 }
 
-// stopwatch notes the time of the frame after the one that shows a usable page, and adds up all layout shifts.
-const stopwatch = `{ window.first = {Usable: 0, Shift: 0};
+// firstViewScript records the time of the frame after the page becomes usable, and the sum of all layout shifts.
+const firstViewScript = `{ window.first = {Usable: 0, Shift: 0};
 	new PerformanceObserver((list) => list.getEntries().forEach((e) => { first.Shift += e.value; }))
 		.observe({type: 'layout-shift', buffered: true});
 	const look = () => requestAnimationFrame((%s) ? () => { first.Usable = performance.now(); } : look);
@@ -44,23 +44,23 @@ const (
 	mapUsable   = `document.querySelector('#map .name') && !document.querySelector('#bar').hidden`
 )
 
-// firstView loads a page with an empty cache, in a tab that has the stopwatch.
+// firstView loads a page with an empty cache and returns the results of firstViewScript, which must be injected.
 func (f *fan) firstView(url string) (usable, shift float64) {
 	f.t.Helper()
 	f.do("come for the first time", chromedp.Navigate("about:blank"),
 		command(network.ClearBrowserCache, cdp.Empty{}), chromedp.Navigate(url))
 	f.until("use the page, and get what comes late",
 		`first.Usable > 0 && performance.now() > first.Usable + 1000 && !document.querySelector('#live[hidden]')`)
-	f.settles()
-	return ask[float64](f, `first.Usable`), ask[float64](f, `first.Shift`)
+	f.awaitPaint()
+	return eval[float64](f, `first.Usable`), eval[float64](f, `first.Shift`)
 }
 
 func percentile(values []float64, percent int) float64 {
 	return slices.Sorted(slices.Values(values))[(len(values)-1)*percent/100]
 }
 
-// BenchmarkFirstView loads the demo's pages through the edge, five times each: the shop after the waiting room, and
-// last that room, with a line.
+// BenchmarkFirstView measures cold loads of the front page, the map and the waiting page through the edge, five times
+// each.
 func BenchmarkFirstView(b *testing.B) {
 	demo := startDemo(b, "--nodes", "1")
 	chromium := startChromium(b)
@@ -70,13 +70,13 @@ func BenchmarkFirstView(b *testing.B) {
 		b.Run(page.name, func(b *testing.B) {
 			f := newPhoneFan(b, chromium, "a slow phone")
 			if page.usable == roomUsable {
-				demo.ops(b, "POST", "/v1/rooms/demo/changes", `{"action":"rate","max_active":1,"reason":"a benchmark"}`)
+				demo.callAsOperator(b, "POST", "/v1/rooms/demo/changes", `{"action":"rate","max_active":1,"reason":"a benchmark"}`)
 				newFan(b, chromium, "somebody inside", 0).do("take the slot", chromedp.Navigate(demo.Site+"/buy/"))
 			} else {
-				f.opensMap(demo)
+				f.openMap(demo)
 			}
-			f.do("take a stopwatch", before(fmt.Sprintf(stopwatch, page.usable)))
-			f.slowsDown()
+			f.do("take a stopwatch", injectScript(fmt.Sprintf(firstViewScript, page.usable)))
+			f.throttle()
 			var times, shifts []float64
 			for range 5 * b.N {
 				if page.usable == roomUsable {
@@ -96,28 +96,28 @@ func BenchmarkFirstView(b *testing.B) {
 	}
 }
 
-// BenchmarkMapFrames moves a map of 80,000 seats with fingers, between the whole house and numbered seats.
+// BenchmarkMapFrames measures frame times while panning and zooming a map of 80,000 seats by touch.
 func BenchmarkMapFrames(b *testing.B) {
-	shop := nightIn(b, startDemo(b, "--nodes", "1", "--no-edge"), "stadium", stadium(4, 40, 25))
+	shop := startShopIn(b, startDemo(b, "--nodes", "1", "--no-edge"), "stadium", stadiumChart(4, 40, 25))
 	chromium := startChromium(b)
 	for _, gesture := range []string{"pan", "zoom"} {
 		b.Run(gesture, func(b *testing.B) {
 			f := newPhoneFan(b, chromium, "a slow phone")
-			f.opensMap(shop)
-			f.shot("80,000 seats")
+			f.openMap(shop)
+			f.saveScreenshot("80,000 seats")
 			middle := f.middleOf("#map")
-			f.taps(`[data-section="210"]`)
-			f.do("see seats", seen(".seat"))
-			f.slowsDown()
-			frames := workOfFrames(f.traces(func() {
+			f.tap(`[data-section="210"]`)
+			f.do("see seats", visible(".seat"))
+			f.throttle()
+			frames := frameTimes(f.recordTrace(func() {
 				for range 4 * b.N {
 					if gesture == "pan" {
-						f.strokes(20, [2]spot{middle.plus(170, 50), middle.plus(-170, -50)})
-						f.strokes(20, [2]spot{middle.plus(170, -50), middle.plus(-170, 50)})
+						f.swipe(20, [2]screenPoint{middle.plus(170, 50), middle.plus(-170, -50)})
+						f.swipe(20, [2]screenPoint{middle.plus(170, -50), middle.plus(-170, 50)})
 						continue
 					}
-					f.pinches(20, middle, 180, 4)
-					f.pinches(20, f.middleOf(`[data-section="210"]`), 4, 150)
+					f.pinch(20, middle, 180, 4)
+					f.pinch(20, f.middleOf(`[data-section="210"]`), 4, 150)
 				}
 			}))
 			if len(frames) < 100 {
@@ -134,15 +134,15 @@ func BenchmarkMapFrames(b *testing.B) {
 	}
 }
 
-// traceEvent has its times in microseconds.
+// traceEvent is an event of a Chromium trace. Times are in microseconds.
 type traceEvent struct {
 	Name    string
 	TS, Dur float64
 	Args    struct{ Data struct{ Type string } }
 }
 
-// traces records the browser's timeline during an action, in the order of time.
-func (f *fan) traces(action func()) (events []traceEvent) {
+// recordTrace returns the browser's timeline events during action, sorted by time.
+func (f *fan) recordTrace(action func()) (events []traceEvent) {
 	f.t.Helper()
 	ctx, complete := context.WithCancel(f.ctx)
 	defer complete()
@@ -161,7 +161,8 @@ func (f *fan) traces(action func()) (events []traceEvent) {
 	if err != nil {
 		f.t.Fatal(err)
 	}
-	categories := []string{"devtools.timeline", "disabled-by-default-devtools.timeline"} // the second has Commit
+	// the second includes Commit events
+	categories := []string{"devtools.timeline", "disabled-by-default-devtools.timeline"}
 	f.do("start a trace", command(tracing.Start,
 		tracing.StartParams{TraceConfig: &tracing.TraceConfig{IncludedCategories: categories}}))
 	action()
@@ -171,9 +172,9 @@ func (f *fan) traces(action func()) (events []traceEvent) {
 	return events
 }
 
-// workOfFrames returns the milliseconds of script, style and layout for each frame in which a finger moved. The work of
-// other frames counts for the next such frame, so that idle frames cannot lower the median.
-func workOfFrames(events []traceEvent) (frames []float64) {
+// frameTimes returns the milliseconds of script, style and layout for each frame in which a finger moved. The work of
+// other frames is added to the next such frame, so that idle frames cannot lower the median.
+func frameTimes(events []traceEvent) (frames []float64) {
 	var work, counted float64
 	moved := false
 	for _, e := range events {

@@ -11,8 +11,9 @@ import (
 	"ticketrush/stockd/chart"
 )
 
-// stadium has rings of sections around a stage. A section has 20 rows of `width` seats in three categories.
-func stadium(rings, sections, width int) chart.Chart {
+// stadiumChart returns a chart with rings of sections around a stage. Each section has 20 rows of width seats in three
+// categories.
+func stadiumChart(rings, sections, width int) chart.Chart {
 	inner := float64(sections*(width+3)) / (2 * math.Pi)
 	centre := inner + 36*float64(rings)
 	c := chart.Chart{Width: 2 * centre, Height: 2 * centre, Focal: chart.Point{X: centre, Y: centre}}
@@ -38,8 +39,8 @@ func stadium(rings, sections, width int) chart.Chart {
 	return c
 }
 
-// meadow has two standing areas and no seat.
-func meadow() chart.Chart {
+// meadowChart returns a chart with two standing areas and no seats.
+func meadowChart() chart.Chart {
 	return chart.Chart{Width: 100, Height: 100, Focal: chart.Point{X: 50, Y: 10},
 		Categories: []chart.Category{{Name: "Gold", Color: "#f0c000"}, {Name: "Regular", Color: "#002060"}},
 		Areas: []chart.Area{
@@ -50,8 +51,8 @@ func meadow() chart.Chart {
 		}}
 }
 
-// nightIn is a clubNight in another venue. The first category costs €100, each next one €5 less.
-func nightIn(t testing.TB, demo place, slug string, venue chart.Chart) place {
+// startShopIn is like startClubShop for another venue. The first category costs €100, and each further one €5 less.
+func startShopIn(t testing.TB, demo demoInfo, slug string, venue chart.Chart) demoInfo {
 	t.Helper()
 	venue.Format, venue.Name = chart.Format, slug
 	body, err := json.Marshal(venue)
@@ -62,6 +63,6 @@ func nightIn(t testing.TB, demo place, slug string, venue chart.Chart) place {
 	for i, category := range venue.Categories {
 		prices = append(prices, map[string]any{"category": category.Name, "type": "adult", "face": 10_000 - 500*i})
 	}
-	return clubNight(t, demo, slug, map[string]any{"chart": demo.uploads(t, body), "prices": prices,
+	return startClubShop(t, demo, slug, map[string]any{"chart": demo.uploadChart(t, body), "prices": prices,
 		"types": []string{"adult"}})
 }

@@ -14,14 +14,14 @@ import (
 	"ticketrush/client/shop"
 )
 
-// staff is somebody on the pages under /admin. They find buttons and fields by their words.
+// staff is a user of the pages under /admin. Its methods find buttons and fields by their labels.
 type staff struct {
 	*fan
-	demo place
+	demo demoInfo
 	key  string
 }
 
-// staffScript keeps what the page downloads, and marks the control that a person means.
+// staffScript captures the page's downloads, and defines mark, which tags the control with a given label.
 const staffScript = `window.saved = {};
 	{ let last; const make = URL.createObjectURL;
 	URL.createObjectURL = (blob) => make(last = blob);
@@ -34,34 +34,34 @@ const staffScript = `window.saved = {};
 			&& [e.ariaLabel, (e.labels?.[0] ?? e).textContent].includes(words))?.toggleAttribute('data-meant') ?? false;
 	};`
 
-const meant = "[data-meant]"
+const markedControl = "[data-meant]"
 
-func signsIn(f *fan, demo place, address, key string) *staff {
+func signIn(f *fan, demo demoInfo, address, key string) *staff {
 	f.t.Helper()
 	s := &staff{f, demo, key}
-	s.do("open the page", before(staffScript), chromedp.Navigate(address))
-	s.fills("API key", key)
+	s.do("open the page", injectScript(staffScript), chromedp.Navigate(address))
+	s.fill("API key", key)
 	s.press("Sign in")
 	s.until("be signed in", `document.querySelector('#board h1') !== null`)
 	return s
 }
 
-func callAPI(t testing.TB, demo place, key string, call shop.Call) {
+func callAPI(t testing.TB, demo demoInfo, key string, call shop.Call) {
 	t.Helper()
 	if _, _, err := shop.New(shop.Options{URL: demo.API[0], Key: key}).Do(t.Context(), call); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func (s *staff) finds(selector, words string) {
+func (s *staff) markControl(selector, words string) {
 	s.t.Helper()
 	s.until("find "+words, fmt.Sprintf(`mark(%q, %q)`, selector, words))
 }
 
 type point struct{ X, Y float64 }
 
-// press clicks buttons, links and checkboxes that nothing covers. It aims and clicks in one step, because the page may
-// move between two steps.
+// press clicks the buttons, links or checkboxes with the given labels once they are uncovered. It locates and clicks
+// each in one step, because the layout may shift between steps.
 func (s *staff) press(words ...string) {
 	s.t.Helper()
 	for _, w := range words {
@@ -72,65 +72,65 @@ func (s *staff) press(words ...string) {
 			if (!e.contains(document.elementFromPoint(r.x + r.width / 2, r.y + r.height / 2))) return false;
 			e.focus();
 			e.dispatchEvent(new MouseEvent('click', {bubbles: true, cancelable: true}));
-			return true; })()`, w, meant))
+			return true; })()`, w, markedControl))
 	}
 }
 
-// fills takes pairs of a label and a value.
-func (s *staff) fills(pairs ...string) {
+// fill sets form fields from pairs of a label and a value.
+func (s *staff) fill(pairs ...string) {
 	s.t.Helper()
 	for i := 0; i < len(pairs); i += 2 {
-		s.finds("input, select, textarea", pairs[i])
-		ask[bool](s.fan, fmt.Sprintf(`((e, text) => {
+		s.markControl("input, select, textarea", pairs[i])
+		eval[bool](s.fan, fmt.Sprintf(`((e, text) => {
 			e.value = e.options ? [...e.options].find((o) => o.text === text).value : text;
 			return ['input', 'change'].every((type) => e.dispatchEvent(new Event(type, {bubbles: true})));
-		})(document.querySelector(%q), %q)`, meant, pairs[i+1]))
+		})(document.querySelector(%q), %q)`, markedControl, pairs[i+1]))
 	}
 }
 
-func (s *staff) uploads(label, name, content string) {
+func (s *staff) upload(label, name, content string) {
 	s.t.Helper()
 	path := filepath.Join(s.t.TempDir(), name)
 	if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
 		s.t.Fatal(err)
 	}
-	s.finds("input", label)
-	s.do("choose "+name, chromedp.SetUploadFiles(chromedp.CSS(meant), []string{path}))
+	s.markControl("input", label)
+	s.do("choose "+name, chromedp.SetUploadFiles(chromedp.CSS(markedControl), []string{path}))
 }
 
-// saved waits for a download, and returns its text.
-func (s *staff) saved(name string) string {
+// awaitDownload waits for a download and returns its text.
+func (s *staff) awaitDownload(name string) string {
 	s.t.Helper()
 	s.until("download "+name, fmt.Sprintf(`%q in saved`, name))
-	return ask[string](s.fan, fmt.Sprintf(`saved[%q].text()`, name))
+	return eval[string](s.fan, fmt.Sprintf(`saved[%q].text()`, name))
 }
 
-func (s *staff) savedWith(name, words string) {
+func (s *staff) expectDownload(name, words string) {
 	s.t.Helper()
-	if text := s.saved(name); !strings.Contains(text, words) {
+	if text := s.awaitDownload(name); !strings.Contains(text, words) {
 		s.t.Errorf("%s lacks %q: %.300q", name, words, text)
 	}
 }
 
-// has waits until the elements of a selector have exactly these texts.
-func (s *staff) has(selector string, want ...string) {
+// expectTexts waits until the selected elements have exactly the given texts.
+func (s *staff) expectTexts(selector string, want ...string) {
 	s.t.Helper()
 	s.until(fmt.Sprintf("see %q in %s", want, selector), fmt.Sprintf(
 		`[...document.querySelectorAll(%q)].map((e) => e.textContent).join() === %q`, selector, strings.Join(want, ",")))
 }
 
-// row waits for a row of a table that has these cells, divided by |.
-func (s *staff) row(table, cells string) {
+// expectRow waits until a table has a row that contains the given cells, separated by |.
+func (s *staff) expectRow(table, cells string) {
 	s.t.Helper()
 	s.until("read "+cells+" in "+table, fmt.Sprintf(`[...document.querySelectorAll('[aria-label="%s, table"] tr')]
 		.some((r) => [...r.cells].map((c) => c.innerText.replace(/\s+/g, ' ').trim()).join('|').includes(%q))`, table, cells))
 }
 
-// drags drags the mouse from one seat to another. It finds them by what the map says under the pointer.
-func (s *staff) drags(from, to string) {
+// dragSeats drags the mouse from one seat to another. It locates them by the map's hover text.
+func (s *staff) dragSeats(from, to string) {
 	s.t.Helper()
-	s.finds("canvas", "Seat map")
-	at := ask[[2]point](s.fan, fmt.Sprintf(`(async () => {
+	s.markControl("canvas", "Seat map")
+	at := eval[[2]point](s.fan, fmt.Sprintf(`(async () => {
 		const map = document.querySelector('canvas'), says = document.querySelector('.says');
 		map.scrollIntoView({block: 'center'});
 		await new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn)));

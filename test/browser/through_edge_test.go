@@ -15,12 +15,12 @@ import (
 
 func TestOrganiserThroughTheEdge(t *testing.T) {
 	demo := startDemo(t, "--nodes", "1")
-	t.Run("upload", func(t *testing.T) { uploadsALargeHall(t, demo) })
-	t.Run("tickets left", func(t *testing.T) { heldBackSeatsAreNotLeft(t, demo) })
+	t.Run("upload", func(t *testing.T) { testLargeUpload(t, demo) })
+	t.Run("tickets left", func(t *testing.T) { testRestrictedSeatsNotCounted(t, demo) })
 }
 
-// The edge passes a body over its limit on only with a key.
-func uploadsALargeHall(t *testing.T, demo place) {
+// testLargeUpload checks that the edge forwards a body above its size limit only with an API key.
+func testLargeUpload(t *testing.T, demo demoInfo) {
 	hall, seats := []byte("section,row,seat,category\n"), 0
 	for ; len(hall) < 2*client.BodyMax; seats++ {
 		hall = fmt.Appendf(hall, "Stand%d,%d,%d,Gold\n", seats/400+1, seats/20%20+1, seats%20+1)
@@ -30,7 +30,7 @@ func uploadsALargeHall(t *testing.T, demo place) {
 		status, _, err := shop.New(shop.Options{URL: demo.Site, Key: key}).Do(t.Context(), shop.Call{Body: hall,
 			Method: http.MethodPost, Path: "/v1/charts", Header: map[string]string{"Content-Type": "text/csv"}, Into: &chart})
 		if status != want {
-			t.Errorf("the answer is %d, want %d: %v", status, want, err)
+			t.Errorf("status %d, want %d: %v", status, want, err)
 		}
 	}
 	if chart.Seats != seats {
@@ -38,8 +38,8 @@ func uploadsALargeHall(t *testing.T, demo place) {
 	}
 }
 
-// The waiting page counts the seats of an allocation only while everybody may buy them.
-func heldBackSeatsAreNotLeft(t *testing.T, demo place) {
+// testRestrictedSeatsNotCounted checks that the waiting page counts an allocation's seats only while it is public.
+func testRestrictedSeatsNotCounted(t *testing.T, demo demoInfo) {
 	call := func(method, path, body string) {
 		callAPI(t, demo, demo.APIKey, shop.Call{Method: method, Path: path, Body: []byte(body)})
 	}
@@ -50,7 +50,7 @@ func heldBackSeatsAreNotLeft(t *testing.T, demo place) {
 	call("POST", "/v1/events/arena/moves", `{"to":"club","sections":["205","206","207","208"]}`)
 	f := newFan(t, startChromium(t), "waiting", 0)
 	f.do("line up", chromedp.Navigate(demo.Site+"/buy/"))
-	f.says("#stock", "18,300") // rounded: the arena has 22,178 places, each allocation about 1,900
+	f.expectText("#stock", "18,300") // rounded: the arena has 22,178 tickets, each allocation about 1,900
 	call("PUT", "/v1/events/arena/allocations/press", `{"access":"everybody"}`)
-	f.says("#stock", "20,000")
+	f.expectText("#stock", "20,000")
 }

@@ -13,15 +13,15 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// keepsTokensPrivate looks for what opens a hold, an order or a ticket wherever a script of the site could read it.
-func (f *fan) keepsTokensPrivate(what string) {
+// checkTokensPrivate checks that the hold, order and ticket tokens are HttpOnly, and absent from storage and the URL.
+func (f *fan) checkTokensPrivate(what string) {
 	f.t.Helper()
-	readable := ask[string](f,
+	readable := eval[string](f,
 		`JSON.stringify([{...sessionStorage}, {...localStorage}, document.cookie, location.href, history.state])`)
 	var tokens int
 	f.do("look at the cookies", chromedp.Func(func(ctx context.Context, t *chromedp.Target) error {
 		all, err := cdp.Call(ctx, t, network.GetCookies,
-			network.GetCookiesParams{URLs: []string{ask[string](f, `location.origin`) + "/v1/"}})
+			network.GetCookiesParams{URLs: []string{eval[string](f, `location.origin`) + "/v1/"}})
 		for _, c := range all.Cookies {
 			kind, _, _ := strings.Cut(c.Name, "_")
 			if kind != "hold" && kind != "order" && kind != "tkt" && kind != "offer" {
@@ -39,16 +39,17 @@ func (f *fan) keepsTokensPrivate(what string) {
 	}
 }
 
-// needsCookies refuses cookies: she is told so before she takes anything that she could not open again.
-func needsCookies(t *testing.T, demo place, chromium context.Context, link string) {
+// testBlockedCookies checks that a fan who blocks cookies is warned before holding seats or accepting a ticket, which
+// could not be opened again.
+func testBlockedCookies(t *testing.T, demo demoInfo, chromium context.Context, link string) {
 	fan := newFan(t, chromium, "Hana without cookies", 360)
-	fan.do("come to the shop", chromedp.Navigate(demo.Site+"/buy/"), seen("#best"))
+	fan.do("open the shop", chromedp.Navigate(demo.Site+"/buy/"), visible("#best"))
 	fan.do("block cookies", command(emulation.SetDocumentCookieDisabled,
 		emulation.SetDocumentCookieDisabledParams{Disabled: true}))
 	fan.do("take the best", click("#find"))
-	fan.says("#notice", "Your browser blocks cookies")
-	fan.audited("a shop without cookies")
-	fan.do("follow a link to a ticket", chromedp.Navigate(link), seen(".ticket .seat"), click("#buttons .primary"))
-	fan.says("#lead", "Your browser blocks cookies")
-	fan.audited("a ticket without cookies")
+	fan.expectText("#notice", "Your browser blocks cookies")
+	fan.auditScreens("a shop without cookies")
+	fan.do("follow a link to a ticket", chromedp.Navigate(link), visible(".ticket .seat"), click("#buttons .primary"))
+	fan.expectText("#lead", "Your browser blocks cookies")
+	fan.auditScreens("a ticket without cookies")
 }

@@ -8,8 +8,9 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// almostOver has the shop renew its pass at once, and others wait: the turn ends in 100 s, or later for who asks.
-const almostOver = `{
+// turnEndingScript makes the shop renew its pass immediately, and stubs the response: the turn ends in 100 s, or in
+// 1,000 s if the fan requests more time.
+const turnEndingScript = `{
 	const later = setTimeout, real = fetch;
 	window.setTimeout = (act, ms, ...more) => later(act, ms === 90_000 ? 0 : ms, ...more);
 	window.fetch = async (url, options) => {
@@ -20,20 +21,21 @@ const almostOver = `{
 	document.addEventListener('readystatechange', () => { document.body.dataset.room = 'demo'; });
 }`
 
-// TestATurnEndsInTheShop warns somebody in the shop, who gets more time by one button and keeps what they hold.
-func TestATurnEndsInTheShop(t *testing.T) {
-	shop := clubNight(t, startDemo(t, "--nodes", "1", "--no-edge"), "long", nil)
+// TestShopWarnsBeforeTurnEnds checks the warning, the button that extends the turn, and that held seats are kept.
+func TestShopWarnsBeforeTurnEnds(t *testing.T) {
+	shop := startClubShop(t, startDemo(t, "--nodes", "1", "--no-edge"), "long", nil)
 	ann := newFan(t, startChromium(t), "Ann, whose turn ends", 390)
-	ann.do("choose for long", before(almostOver), chromedp.Navigate(shop.Site+"/buy/"), seen("#turn button"))
-	ann.says("#turn", "In two minutes you return to the line")
-	ann.says("#turn-time", "Time left to choose: ")
-	ann.audited("the end of a turn")
+	ann.do("choose for long", injectScript(turnEndingScript), chromedp.Navigate(shop.Site+"/buy/"),
+		visible("#turn button"))
+	ann.expectText("#turn", "In two minutes you return to the line")
+	ann.expectText("#turn-time", "Time left to choose: ")
+	ann.auditScreens("the end of a turn")
 	ann.until("see the map", `document.querySelector('#map .section') !== null`)
-	ann.do("hold seats meanwhile", click("#find"), seen("#held"))
-	ann.says("#turn", "Seats you hold stay yours")
+	ann.do("hold seats meanwhile", click("#find"), visible("#held"))
+	ann.expectText("#turn", "Seats you hold stay yours")
 	ann.do("ask for more time", click("#turn button"))
-	ann.says("#turn", "You have 15 more minutes")
+	ann.expectText("#turn", "You have 15 more minutes")
 	ann.until("see no button, and what they hold",
 		`!document.querySelector('#turn button') && document.querySelector('#held').checkVisibility()`)
-	ann.audited("more time")
+	ann.auditScreens("more time")
 }

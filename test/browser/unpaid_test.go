@@ -8,127 +8,130 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// arabicName ends with a number: one that follows it in a sentence must not become a part of it.
+// arabicName ends with a number, to test that bidirectional layout keeps it apart from a number that follows.
 const arabicName = "حفلة 2027"
 
-// TestUnpaid leaves the bank without paying, and has the bank decline until the order has no try left.
+// TestUnpaid checks orders whose payment is abandoned, or declined until no attempt remains.
 func TestUnpaid(t *testing.T) {
 	demo := startDemo(t, "--nodes", "1", "--no-edge", "--no-mail")
 	chromium := startChromium(t)
-	shop := clubNight(t, demo, "club", map[string]any{"name": arabicName})
+	shop := startClubShop(t, demo, "club", map[string]any{"name": arabicName})
 	t.Run("leaves the bank", func(t *testing.T) {
-		leavesTheBank(t, shop,
+		testAbandonedPayment(t, shop,
 			newFan(t, chromium, "Ada leaves the bank", 390))
 	})
-	t.Run("goes back", func(t *testing.T) { goesBack(t, shop, newFan(t, chromium, "Dora goes back", 390)) })
-	t.Run("the last try", func(t *testing.T) { fails(t, shop, newFan(t, chromium, "Ben is declined", 0)) })
+	t.Run("goes back", func(t *testing.T) { testBackButton(t, shop, newFan(t, chromium, "Dora goes back", 390)) })
+	t.Run("the last try", func(t *testing.T) {
+		testLastPaymentAttempt(t, shop, newFan(t, chromium, "Ben is declined", 0))
+	})
 	t.Run("without local storage", func(t *testing.T) {
-		findsByCookies(t, shop,
+		testOrdersFromCookies(t, shop,
 			newFan(t, chromium, "Cleo comes back", 390))
 	})
 }
 
-// toTheBank takes the best seats and begins to pay for them.
-func (f *fan) toTheBank(shop place) {
+// orderBestSeats holds the best available seats and continues to the payment page.
+func (f *fan) orderBestSeats(shop demoInfo) {
 	f.t.Helper()
-	f.do("take seats", chromedp.Navigate(shop.Site+"/buy/"), seen("#best"), click("#find"), seen("#held"))
-	f.do("go to the bank", write(`[name="name"]`, "Ada"), write(`[name="email"]`, "ada@example.org"),
-		click("#pay"), seen("button.pay"))
+	f.do("take seats", chromedp.Navigate(shop.Site+"/buy/"), visible("#best"), click("#find"), visible("#held"))
+	f.do("go to the bank", typeText(`[name="name"]`, "Ada"), typeText(`[name="email"]`, "ada@example.org"),
+		click("#pay"), visible("button.pay"))
 }
 
-// waysOut are the buttons of an order that is not paid.
-func (f *fan) waysOut(first string) {
+// checkUnpaidButtons checks the three buttons of an unpaid order; first is the label of the first.
+func (f *fan) checkUnpaidButtons(first string) {
 	f.t.Helper()
 	got := texts(f, "#buttons > *")
 	if len(got) != 3 || got[0] != first || got[1] != "Choose other seats" || got[2] != "Release these seats" {
-		f.t.Errorf("%s can %q", f.name, got)
+		f.t.Errorf("%s has the buttons %q", f.name, got)
 	}
 }
 
-func leavesTheBank(t *testing.T, shop place, ada *fan) {
+func testAbandonedPayment(t *testing.T, shop demoInfo, ada *fan) {
 	const leave = `a[href*="payment=cancelled"]`
-	ada.toTheBank(shop)
+	ada.orderBestSeats(shop)
 	ada.do("leave it", click(leave))
-	ada.says("#heading", "You haven’t paid yet")
-	ada.waysOut("Pay now")
-	ada.reviewed("back without paying")
-	ada.do("pay after all", click("#buttons .primary"), seen("button.pay"))
+	ada.expectText("#heading", "You haven’t paid yet")
+	ada.checkUnpaidButtons("Pay now")
+	ada.auditShopPage("back without paying")
+	ada.do("pay after all", click("#buttons .primary"), visible("button.pay"))
 	ada.do("look at the order by its address", chromedp.Navigate(shop.Site+"/tickets"))
-	ada.says("#heading", "We’re waiting for your bank")
-	ada.waysOut("Continue at your bank")
-	ada.reviewed("an order at the bank")
-	ada.do("want other seats", click("#buttons .quiet"), seen("#best"))
-	if !ask[bool](ada, `document.querySelector('#notice').hidden && document.querySelector('#held').hidden`) {
-		t.Errorf("the shop still has the order: %s", ada.picture())
+	ada.expectText("#heading", "We’re waiting for your bank")
+	ada.checkUnpaidButtons("Continue at your bank")
+	ada.auditShopPage("an order at the bank")
+	ada.do("want other seats", click("#buttons .quiet"), visible("#best"))
+	if !eval[bool](ada, `document.querySelector('#notice').hidden && document.querySelector('#held').hidden`) {
+		t.Errorf("the shop still has the order: %s", ada.describePage())
 	}
-	ada.toTheBank(shop)
+	ada.orderBestSeats(shop)
 	ada.do("leave again", click(leave))
-	ada.says("#heading", "You haven’t paid yet")
+	ada.expectText("#heading", "You haven’t paid yet")
 	ada.do("let the seats go", click("#buttons .quiet:last-child"))
-	ada.says("#heading", "Order cancelled")
-	ada.reviewed("an order that was left")
+	ada.expectText("#heading", "Order cancelled")
+	ada.auditShopPage("an order that was left")
 }
 
-// goesBack presses the browser's Back at the bank, which brings the shop as it was left, and takes other seats there.
-func goesBack(t *testing.T, shop place, dora *fan) {
-	dora.toTheBank(shop)
-	ask[any](dora, `void history.back()`)
-	dora.says("#notice", "You have an unfinished order.")
-	// Chromium's own clicks do not reach a page that it brings back.
-	ask[any](dora, `void document.querySelector('#find').click()`)
+// testBackButton goes back from the payment page, which restores the shop from the back/forward cache, and holds other
+// seats.
+func testBackButton(t *testing.T, shop demoInfo, dora *fan) {
+	dora.orderBestSeats(shop)
+	eval[any](dora, `void history.back()`)
+	dora.expectText("#notice", "You have an unfinished order.")
+	// Chromium's synthetic clicks do not reach a page restored from that cache.
+	eval[any](dora, `void document.querySelector('#find').click()`)
 	dora.until("hold other seats", `!document.querySelector('#held').hidden`)
-	if ask[bool](dora, `document.querySelector('#pay').disabled`) {
-		t.Errorf("the other seats cannot be paid for: %s", dora.picture())
+	if eval[bool](dora, `document.querySelector('#pay').disabled`) {
+		t.Errorf("the other seats cannot be paid for: %s", dora.describePage())
 	}
-	ask[any](dora, `void document.querySelector('#release').click()`)
+	eval[any](dora, `void document.querySelector('#release').click()`)
 	dora.until("let them go", `document.querySelector('#held').hidden`)
 }
 
-func fails(t *testing.T, shop place, ben *fan) {
-	ben.toTheBank(shop)
-	decline := func() { ben.do("be declined", seen("button.pay"), click(`button[value="decline"]`)) }
+func testLastPaymentAttempt(t *testing.T, shop demoInfo, ben *fan) {
+	ben.orderBestSeats(shop)
+	decline := func() { ben.do("be declined", visible("button.pay"), click(`button[value="decline"]`)) }
 	for decline(); ; decline() {
 		ben.until("read how it went", `document.querySelector('#heading')?.textContent.includes('payment') && `+
 			`document.querySelector('#buttons .primary') !== null`)
-		if ask[string](ben, `document.querySelector('#heading').textContent`) != "The bank declined the payment" {
+		if eval[string](ben, `document.querySelector('#heading').textContent`) != "The bank declined the payment" {
 			break
 		}
-		ben.waysOut("Try again")
-		last := ask[bool](ben, `document.querySelector('#lead').textContent.includes('You can try once more.')`)
-		ben.do("try again", click("#buttons .primary"), seen("button.pay"))
-		if announced := ask[bool](ben, `document.querySelector('.last') !== null`); announced != last {
+		ben.checkUnpaidButtons("Try again")
+		last := eval[bool](ben, `document.querySelector('#lead').textContent.includes('You can try once more.')`)
+		ben.do("try again", click("#buttons .primary"), visible("button.pay"))
+		if announced := eval[bool](ben, `document.querySelector('.last') !== null`); announced != last {
 			t.Errorf("the order's page says that one try is left: %t, the bank's: %t", last, announced)
 		}
 	}
-	ben.says("#heading", "The payment failed")
-	ben.says("#lead", "That was the last try")
-	ben.waysOut("Book these seats again")
-	ben.reviewed("no try is left")
+	ben.expectText("#heading", "The payment failed")
+	ben.expectText("#lead", "That was the last try")
+	ben.checkUnpaidButtons("Book these seats again")
+	ben.auditShopPage("no try is left")
 	places := texts(ben, "#receipt dd")
-	ben.do("book the seats again", click("#buttons .primary"), seen("#held"))
+	ben.do("book the seats again", click("#buttons .primary"), visible("#held"))
 	if held := texts(ben, "#held-items .cost"); len(held) != 1 || held[0] != "2 × €50.00" {
-		t.Errorf("held are %q, the order was for %q", held, places)
+		t.Errorf("the hold has %q, the order had %q", held, places)
 	}
-	ben.do("pay", write(`[name="name"]`, "Ben"), write(`[name="email"]`, "ben@example.org"), click("#pay"),
-		seen("button.pay"), click(`button[value="success"]`), seen(".ticket img"))
+	ben.do("pay", typeText(`[name="name"]`, "Ben"), typeText(`[name="email"]`, "ben@example.org"), click("#pay"),
+		visible("button.pay"), click(`button[value="success"]`), visible(".ticket img"))
 }
 
-// findsByCookies finds an order and a ticket from a friend after the browser cleared its storage.
-func findsByCookies(t *testing.T, shop place, cleo *fan) {
-	cleo.toTheBank(shop)
-	cleo.do("pay", click(`button[value="success"]`), seen(".ticket img"))
-	cleo.says("#lead", "they aren’t emailed")
-	friend := cleo.offers()
+// testOrdersFromCookies finds an order and a transferred ticket after the browser's local storage is cleared.
+func testOrdersFromCookies(t *testing.T, shop demoInfo, cleo *fan) {
+	cleo.orderBestSeats(shop)
+	cleo.do("pay", click(`button[value="success"]`), visible(".ticket img"))
+	cleo.expectText("#lead", "they aren’t emailed")
+	friend := cleo.offerTicket()
 	dora := cleo.secondTab("Cleo accepts it herself")
-	dora.do("accept the ticket", chromedp.Navigate(friend), seen(".ticket .seat"),
-		click("#buttons .primary"), seen(".ticket img"))
-	ask[any](cleo, `void (localStorage.clear(), sessionStorage.clear())`)
-	cleo.do("come again without the storage", chromedp.Navigate(shop.Site+"/tickets"), seen(".known"))
+	dora.do("accept the ticket", chromedp.Navigate(friend), visible(".ticket .seat"),
+		click("#buttons .primary"), visible(".ticket img"))
+	eval[any](cleo, `void (localStorage.clear(), sessionStorage.clear())`)
+	cleo.do("come again without the storage", chromedp.Navigate(shop.Site+"/tickets"), visible(".known"))
 	if got := texts(cleo, ".known"); len(got) != 2 {
-		t.Errorf("found are %q", got)
+		t.Errorf("found %q, want two entries", got)
 	}
-	if title := ask[string](cleo, `document.title`); title != "Your tickets · "+arabicName {
-		t.Errorf("the tab says %q", title)
+	if title := eval[string](cleo, `document.title`); title != "Your tickets · "+arabicName {
+		t.Errorf("the title is %q", title)
 	}
 	cleo.until("read the number of tickets behind the name", `(() => {
 		const text = document.querySelector('.known:last-child a').firstChild;
@@ -139,5 +142,5 @@ func findsByCookies(t *testing.T, shop place, cleo *fan) {
 			return range.getBoundingClientRect().left;
 		});
 		return year < tickets; })()`)
-	cleo.reviewed("orders and tickets of this browser")
+	cleo.auditShopPage("orders and tickets of this browser")
 }

@@ -11,162 +11,162 @@ import (
 	"github.com/chromedp/chromedp/kb"
 )
 
-// roomBytesMax is what the waiting room's page may cost over the wire, everything included: a crowd loads it at once.
+// roomBytesMax is the transfer budget of the waiting page with all its assets, which a whole crowd loads at once.
 const roomBytesMax = 30 << 10
 
-// TestWalk is one evening at the box office. One person fits inside: Ada has the place, Ben waits, Cleo waits without
-// JavaScript.
+// TestWalk runs a sale through a room with one slot: Ada buys, Ben waits, and Cleo waits without JavaScript. It also
+// visits the staff pages.
 func TestWalk(t *testing.T) {
 	demo := startDemo(t, "--nodes", "2", "--max-active", "1", "--rate", "20")
 	chromium := startChromium(t)
 
 	ada := newFan(t, chromium, "Ada", 0)
 	ada.do("open the site", chromedp.Navigate(demo.Site+"/"))
-	ada.says("#state", "Now")
-	ada.sane("the landing page")
+	ada.expectText("#state", "Now")
+	ada.checkPage("the landing page")
 	ada.do("ask for tickets", click(`a[href="/buy/"]`))
 	ada.until("see the map", `document.querySelectorAll('#map .section').length > 50`)
-	ada.sane("the shop")
+	ada.checkPage("the shop")
 
 	ben := newFan(t, chromium, "Ben", 320)
-	ben.waits(demo)
+	ben.waitInQueue(demo)
 	cleo := newFan(t, chromium, "Cleo", 0)
-	cleo.waitsWithoutJavaScript(demo)
+	cleo.waitWithoutJavaScript(demo)
 
-	ada.choosesInTwoSections(demo)
-	ada.choosesByKeyboard()
-	ada.holds()
-	ada.sharesTheHoldWithASecondTab(demo)
-	ada.pays()
-	ada.findsTheOrderAgain(demo)
+	ada.chooseInTwoSections(demo)
+	ada.chooseByKeyboard()
+	ada.holdChosenSeats()
+	ada.checkHoldInSecondTab(demo)
+	ada.payAfterDecline()
+	ada.findOrderAgain(demo)
 
 	ben.until("be let in by himself",
 		`location.pathname === '/buy/' && document.querySelectorAll('#map .section').length > 50`)
-	ben.sane("the shop at 320 pixels")
-	ben.watchesOpsPauseTheSale(demo, chromium)
-	readsTheBooks(t, chromium, demo.Admin, demo.APIKey)
-	managesKeys(t, chromium, demo.Admin, demo.APIKey)
-	ben.leavesTheShop(demo)
-	cleo.isLetInWithoutJavaScript()
+	ben.checkPage("the shop at 320 pixels")
+	ben.checkSalePause(demo, chromium)
+	testFinancePage(t, chromium, demo.Admin, demo.APIKey)
+	testKeysPage(t, chromium, demo.Admin, demo.APIKey)
+	ben.leaveShop(demo)
+	cleo.enterWithoutJavaScript()
 }
 
-func (f *fan) waits(demo place) {
+func (f *fan) waitInQueue(demo demoInfo) {
 	f.t.Helper()
-	f.do("come to the shop", chromedp.Navigate(demo.Site+"/buy/"))
-	f.says("#heading", "You’re next")
-	f.says("#lead", "as soon as someone leaves")
-	f.says("#wait", "not known yet") // the house is full, and nobody can say when somebody leaves
-	f.until("see that the page follows the line", `document.querySelector('#live-text').textContent === 'Live'`)
-	f.sane("the room")
-	if n := f.loaded("/.wr/") + f.loaded("/buy/"); n == 0 || n > roomBytesMax {
-		f.t.Errorf("the room's page came in %.0f bytes, at most %d", n, roomBytesMax)
+	f.do("open the shop", chromedp.Navigate(demo.Site+"/buy/"))
+	f.expectText("#heading", "You’re next")
+	f.expectText("#lead", "as soon as someone leaves")
+	f.expectText("#wait", "not known yet") // the room is full, and no departure has been observed
+	f.until("see live updates", `document.querySelector('#live-text').textContent === 'Live'`)
+	f.checkPage("the room")
+	if n := f.bytesLoaded("/.wr/") + f.bytesLoaded("/buy/"); n == 0 || n > roomBytesMax {
+		f.t.Errorf("the waiting page took %.0f bytes, want 1 to %d", n, roomBytesMax)
 	} else {
-		f.t.Logf("the room's page came in %.0f bytes", n)
+		f.t.Logf("the waiting page took %.0f bytes", n)
 	}
-	policy := header(f.t, demo.Site+"/buy/").Get("Content-Security-Policy")
+	policy := fetchHeader(f.t, demo.Site+"/buy/").Get("Content-Security-Policy")
 	if !strings.HasPrefix(policy, "default-src 'none'; script-src 'self'; style-src 'self';") ||
 		strings.Contains(policy, "unsafe") {
 		f.t.Errorf("the room's policy is %q", policy)
 	}
-	f.do("think about giving up", option("#leave"), seen("#leave-dialog"))
-	f.sane("the question whether to give up")
-	f.do("stay", chromedp.KeyEvent(kb.Escape), notSeen("#leave-dialog"))
+	f.do("think about giving up", clickOption("#leave"), visible("#leave-dialog"))
+	f.checkPage("the question whether to give up")
+	f.do("stay", chromedp.KeyEvent(kb.Escape), hidden("#leave-dialog"))
 }
 
-func (f *fan) waitsWithoutJavaScript(demo place) {
+func (f *fan) waitWithoutJavaScript(demo demoInfo) {
 	f.t.Helper()
-	f.do("come to the shop", withoutJavaScript(), chromedp.Navigate(demo.Site+"/buy/"))
-	f.says("h1", "You’re")
-	f.sane("the room without JavaScript")
+	f.do("open the shop", withoutJavaScript(), chromedp.Navigate(demo.Site+"/buy/"))
+	f.expectText("h1", "You’re")
+	f.checkPage("the room without JavaScript")
 	f.do("stop the page from loading itself", click(`noscript a[href*="refresh=0"]`))
 	f.until("read that it stopped",
 		`location.search === '?refresh=0' && !document.querySelector('meta[http-equiv=refresh]')`)
 	f.do("look again by hand", click("noscript a.primary"))
-	f.says("h1", "You’re")
-	f.sane("the room without JavaScript, standing still")
+	f.expectText("h1", "You’re")
+	f.checkPage("the room without JavaScript, standing still")
 }
 
-// choosesByKeyboard takes two seats side by side with Enter, an arrow and Space.
-func (f *fan) choosesByKeyboard() {
+// chooseByKeyboard selects two adjacent seats with Enter, an arrow key and Space.
+func (f *fan) chooseByKeyboard() {
 	f.t.Helper()
 	f.do("open a section", chromedp.Focus(chromedp.CSS(`[data-section="105"]`)), chromedp.KeyEvent(kb.Enter))
-	f.until("stand on a seat", `document.activeElement?.dataset?.seat?.startsWith('105-')`)
+	f.until("have the focus on a seat", `document.activeElement?.dataset?.seat?.startsWith('105-')`)
 	f.do("choose two seats", chromedp.KeyEvent(" "), chromedp.KeyEvent(kb.ArrowDown), chromedp.KeyEvent(" "))
-	f.says("#picked-hold", "Hold 2 seats")
+	f.expectText("#picked-hold", "Hold 2 seats")
 	f.do("go to the button", chromedp.Focus(chromedp.CSS("#picked-hold")))
-	f.until("see it under nothing",
+	f.until("see the button uncovered",
 		`(() => { const b = document.querySelector('#picked-hold'); const r = b.getBoundingClientRect();
 		return b.contains(document.elementFromPoint(r.x + r.width / 2, r.y + r.height / 2)); })()`)
-	f.sane("the choice")
+	f.checkPage("the choice")
 }
 
-func (f *fan) holds() {
+func (f *fan) holdChosenSeats() {
 	f.t.Helper()
-	f.do("hold them", click("#picked-hold"), seen("#held"))
+	f.do("hold them", click("#picked-hold"), visible("#held"))
 	f.until("see the clock", `/^9:5\d$|^10:00$/.test(document.querySelector('#time').textContent)`)
 	f.until("see the seats on the map", `document.querySelectorAll('.seat.mine').length === 2`)
-	if !ask[bool](f, `document.querySelector('#notice').hidden`) {
-		f.t.Errorf("one's own hold is announced: %s", f.picture())
+	if !eval[bool](f, `document.querySelector('#notice').hidden`) {
+		f.t.Errorf("the fan's own hold triggered a notice: %s", f.describePage())
 	}
-	f.sane("the hold")
+	f.checkPage("the hold")
 }
 
-func (f *fan) sharesTheHoldWithASecondTab(demo place) {
+func (f *fan) checkHoldInSecondTab(demo demoInfo) {
 	f.t.Helper()
 	tab := f.secondTab("Ada's second tab")
-	tab.do("open the shop again", chromedp.Navigate(demo.Site+"/buy/"), seen("#held"))
-	tab.ages(450)
-	tab.do("ask for more time", click("#extend"), notSeen("#extend"))
+	tab.do("open the shop again", chromedp.Navigate(demo.Site+"/buy/"), visible("#held"))
+	tab.advanceClock(450)
+	tab.do("ask for more time", click("#extend"), hidden("#extend"))
 	tab.until("have more time", `document.querySelector('#notice').hidden`)
-	tab.do("let the seats go", click("#release"), seen("#best"))
-	f.do("see it in the first tab", seen("#best"))
-	f.do("take the best that there is", click("#find"), seen("#held"))
-	tab.do("see it in the second tab", seen("#held"))
-	tab.quiet("the shop in a second tab")
+	tab.do("let the seats go", click("#release"), visible("#best"))
+	f.do("see it in the first tab", visible("#best"))
+	f.do("take the best that there is", click("#find"), visible("#held"))
+	tab.do("see it in the second tab", visible("#held"))
+	tab.checkConsole("the shop in a second tab")
 }
 
-// pays meets a bank that declines, then one that tells the shop late.
-func (f *fan) pays() {
+// payAfterDecline has a payment declined, then pays with a delayed webhook.
+func (f *fan) payAfterDecline() {
 	f.t.Helper()
-	f.do("pay", write(`[name="name"]`, "Ada Lovelace"), write(`[name="email"]`, "ada@example.org"),
-		click("#pay"), seen("button.pay"))
-	f.sane("the bank")
+	f.do("pay", typeText(`[name="name"]`, "Ada Lovelace"), typeText(`[name="email"]`, "ada@example.org"),
+		click("#pay"), visible("button.pay"))
+	f.checkPage("the bank")
 	f.do("decline", click(`button[value="decline"]`))
-	f.says("#heading", "The bank declined the payment")
-	f.says("#lead", "still held until")
-	f.sane("a declined payment")
-	f.do("try again", click("#buttons button"), seen("button.pay"))
-	bank := ask[string](f, `location.href`)
+	f.expectText("#heading", "The bank declined the payment")
+	f.expectText("#lead", "still held until")
+	f.checkPage("a declined payment")
+	f.do("try again", click("#buttons button"), visible("button.pay"))
+	bank := eval[string](f, `location.href`)
 	f.do("pay slowly", click(`button[value="slow"]`))
-	f.says("#heading", "Confirming your payment")
+	f.expectText("#heading", "Confirming your payment")
 	f.until("see two tickets with codes",
 		`[...document.querySelectorAll('.ticket img')].filter((i) => i.naturalWidth > 0).length === 2`)
-	f.says(".ticket .when", "Harbour Arena")
-	f.says("#receipt", "Total paid")
-	f.sane("the tickets")
+	f.expectText(".ticket .when", "Harbour Arena")
+	f.expectText("#receipt", "Total paid")
+	f.checkPage("the tickets")
 	f.do("go back to the bank", chromedp.Navigate(bank))
-	f.says(".done", "You’ve paid.")
-	f.sane("a settled payment")
+	f.expectText(".done", "You’ve paid.")
+	f.checkPage("a settled payment")
 	f.do("follow a broken link", chromedp.Navigate(bank+"0"))
-	f.says("h1", "We can’t find this payment")
-	f.sane("a payment that is not there")
+	f.expectText("h1", "We can’t find this payment")
+	f.checkPage("a payment that is not there")
 }
 
-func (f *fan) findsTheOrderAgain(demo place) {
+func (f *fan) findOrderAgain(demo demoInfo) {
 	f.t.Helper()
 	f.do("look for the tickets", chromedp.Navigate(demo.Site+"/tickets"))
 	f.until("find them without an address",
 		`location.search.startsWith('?order=ord_') && document.querySelectorAll('.ticket').length === 2`)
 	f.do("open another one's order",
 		chromedp.Navigate(demo.Site+"/tickets?order=ord_0190f000-0000-7000-8000-000000000000"))
-	f.says("#heading", "We can’t show this order here")
-	f.sane("an order of somebody else")
+	f.expectText("#heading", "We can’t show this order here")
+	f.checkPage("an order of somebody else")
 }
 
-func (f *fan) leavesTheShop(demo place) {
+func (f *fan) leaveShop(demo demoInfo) {
 	f.t.Helper()
 	f.do("leave the shop", chromedp.Navigate(demo.Site+"/"))
-	status := ask[int](f,
+	status := eval[int](f,
 		`fetch('/.wr/v1/demo/leave', {method: 'POST', headers: {'Content-Type': 'application/json', Accept: 'application/json'}, body: '{}'})
 		.then((r) => r.status)`)
 	if status/100 != 2 {
@@ -174,46 +174,46 @@ func (f *fan) leavesTheShop(demo place) {
 	}
 }
 
-// watchesOpsPauseTheSale has ops press the button on the admin page, while somebody looks at the map.
-func (f *fan) watchesOpsPauseTheSale(demo place, chromium context.Context) {
+// checkSalePause has an operator pause and resume the sale on the admin page while the fan views the map.
+func (f *fan) checkSalePause(demo demoInfo, chromium context.Context) {
 	f.t.Helper()
 	ops := newFan(f.t, chromium, "ops", 0)
-	ops.do("open the admin page", chromedp.Navigate(demo.Admin), write("#key", "wrong"+kb.Enter))
-	ops.says("#sign-error", "The API key is not known")
-	ops.sane("the admin page's door")
-	ops.do("sign in", write("#key", demo.APIKey+kb.Enter), seen("#board"))
+	ops.do("open the admin page", chromedp.Navigate(demo.Admin), typeText("#key", "wrong"+kb.Enter))
+	ops.expectText("#sign-error", "The API key is not known")
+	ops.checkPage("the sign-in form")
+	ops.do("sign in", typeText("#key", demo.APIKey+kb.Enter), visible("#board"))
 	ops.until("see both nodes", `document.querySelectorAll('#nodes tbody tr').length === 2`)
-	ops.sane("the admin page")
-	if kept := ask[string](ops,
+	ops.checkPage("the admin page")
+	if kept := eval[string](ops,
 		`JSON.stringify([{...sessionStorage}, {...localStorage}, document.cookie])`); strings.Contains(kept, demo.APIKey) {
 		f.t.Errorf("scripts of the site can read the key: %s", kept)
 	}
-	ops.do("pause the sale", click(".event .buttons button"), seen("#confirm"), click("#confirm-yes"))
-	ops.says(".event .state", "Paused")
-	f.says("#notice", "Sales are paused for a moment")
+	ops.do("pause the sale", click(".event .buttons button"), visible("#confirm"), click("#confirm-yes"))
+	ops.expectText(".event .state", "Paused")
+	f.expectText("#notice", "Sales are paused for a moment")
 	f.do("try all the same", chromedp.ScrollIntoView(chromedp.CSS("#find")), click("#find"))
-	f.until("be refused in words", `document.querySelector('#notice').classList.contains('bad') && `+
+	f.until("see the rejection", `document.querySelector('#notice').classList.contains('bad') && `+
 		`document.querySelector('#notice').textContent.includes('Sales are paused')`)
-	ops.do("go on", click(".event button.primary"), seen("#confirm"), click("#confirm-yes"))
-	ops.says(".event .state", "On sale")
-	f.says("#notice", "Sales are open again")
+	ops.do("go on", click(".event button.primary"), visible("#confirm"), click("#confirm-yes"))
+	ops.expectText(".event .state", "On sale")
+	f.expectText("#notice", "Sales are open again")
 	ops.do("look from a phone", chromedp.EmulateViewport(320, 640))
-	ops.sane("the admin page at 320 pixels")
-	f.quiet("the shop while ops paused it")
+	ops.checkPage("the admin page at 320 pixels")
+	f.checkConsole("the shop while ops paused it")
 }
 
-func (f *fan) isLetInWithoutJavaScript() {
+func (f *fan) enterWithoutJavaScript() {
 	f.t.Helper()
-	// Her page stands still, and somebody who is called before her may not come: so she looks again until it is her turn.
+	// The page does not refresh itself, and an earlier visitor may be a no-show, so reload until admitted.
 	f.until("have the turn", `(() => {
 		if (document.querySelector('form[action$="/claim"] button') || document.querySelector('h1')?.textContent.includes('needs JavaScript')) return true;
 		location.reload();
 		return false;
 	})()`)
-	if ask[bool](f, `document.querySelector('form[action$="/claim"] button') !== null`) {
+	if eval[bool](f, `document.querySelector('form[action$="/claim"] button') !== null`) {
 		f.do("enter", click(`form[action$="/claim"] button`))
 	}
-	f.says("main.plain h1", "Choosing seats needs JavaScript")
+	f.expectText("main.plain h1", "Choosing seats needs JavaScript")
 	f.until("see nothing that needs scripts", `!document.querySelector('.shop').checkVisibility()`)
-	f.sane("the shop without JavaScript")
+	f.checkPage("the shop without JavaScript")
 }
