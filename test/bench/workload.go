@@ -23,7 +23,8 @@ const (
 )
 
 var (
-	area = &workload{name: "area, 1 ticket", event: "area", kind: "area", bodyFormat: `{"items":[{"area":"floor","quantity":1}]}`}
+	area = &workload{name: "area, 1 ticket", event: "area", kind: "area",
+		bodyFormat: `{"items":[{"area":"floor","quantity":1}]}`}
 	best = &workload{name: "best 2 seats", event: "seats", kind: "best", bodyFormat: `{"best_available":{"quantity":2}}`}
 	// limited sends a document number with each hold, at an event that allows four tickets per document.
 	limited = &workload{

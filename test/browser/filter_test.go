@@ -142,7 +142,8 @@ func TestRoomRequiresProofOfWorkOrDelay(t *testing.T) {
 	} {
 		f := newFan(t, chromium, c.name, 320)
 		f.do("open the page",
-			append(c.slow, injectScript(workerTimerScript), injectScript(announcementsScript), chromedp.Navigate(e.url+"/buy/"))...)
+			append(c.slow, injectScript(workerTimerScript), injectScript(announcementsScript),
+				chromedp.Navigate(e.url+"/buy/"))...)
 		f.expectText("#lead", calculates)
 		f.awaitConfirmedPlace()
 		f.logProofOfWork()

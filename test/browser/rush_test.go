@@ -35,7 +35,7 @@ func TestRushFanSendsTheRequestsOfABrowser(t *testing.T) {
 		callAPI(t, demo, demo.APIKey, shop.Call{Method: http.MethodPost, Path: "/v1/rooms/demo/changes",
 			Body: map[string]string{"action": action, "reason": "a test"}})
 	}
-	// The seeds select fans who take the best seats and then act as the case says.
+	// The seeds select fans who take the best seats and then behave as the case requires.
 	for _, c := range []struct {
 		name  string
 		fan   rush.Config

@@ -194,8 +194,8 @@ func TestSiteHidesHandoverOfUnsettledPlace(t *testing.T) {
 	f.until("be offered the move", offered)
 }
 
-// joinFromAnotherOrigin joins and claims as docs/waiting-room/browsers.md describes. It returns the status of the rejection, whether
-// its Retry-After is readable, and the status of the retry.
+// joinFromAnotherOrigin is a script that joins and claims as docs/waiting-room/browsers.md describes. It returns the
+// status of the rejection, whether its Retry-After is readable, and the status of the retry.
 const joinFromAnotherOrigin = `(async (api) => {
 	const call = (path, init) => fetch(api + path, {credentials: 'include', ...init});
 	const post = (path) => call(path, {method: 'POST', headers: {'Content-Type': 'application/json'}, body: '{}'});
