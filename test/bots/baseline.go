@@ -13,7 +13,7 @@ import (
 // called visitors shows up, returned tickets go to the fastest request, and a payment may outlast its hold by the whole
 // payment deadline. Each Old text must match the product's source exactly.
 var baselineChanges = []mutants.Change{
-	{File: "room/owner_frontier.go", Old: "showMin      = 0.0005", New: "showMin      = 0.05"},
+	{File: "room/owner_frontier.go", Old: "showMin       = 0.0005", New: "showMin       = 0.05"},
 	{File: "internal/placement/placer.go", Old: "rejection, mustWait := at.checkWaitlist(ctx, &req)",
 		New: "rejection, mustWait := Result{}, false"},
 	{File: "stockd/order/service.go", Old: "payGrace = 4*time.Minute + 30*time.Second", New: "payGrace = time.Hour"},
