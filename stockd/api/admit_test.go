@@ -180,7 +180,7 @@ func TestEveryRouteHasItsClass(t *testing.T) {
 		case own && rt.method == http.MethodGet && rt.class != shed.Look, own &&
 			rt.method != http.MethodGet && rt.class != shed.Buy:
 			t.Errorf("%s %s is of class %v", rt.method, rt.path, rt.class)
-		case rt.read != (rt.method == http.MethodGet && (rt.class == shed.Browse || rt.class == shed.Look) && !rt.open):
+		case rt.read != (rt.method == http.MethodGet && (rt.class == shed.Browse || rt.class == shed.Look) && !rt.ungated):
 			t.Errorf("%s %s: counts as a read: %v", rt.method, rt.path, rt.read)
 		}
 	}

@@ -20,70 +20,72 @@ import (
 	"ticketrush/stockd/order"
 )
 
-// Config is everything that the API stands on.
+// Config holds the dependencies and settings of the API.
 type Config struct {
 	Node   Node
 	Orders Orders
 	// Access stores the owners of rooms and the origins of orders. If it is nil, tokens are not bound to API keys, and
 	// the API does not know the owners of rooms.
 	Access AccessLedger
-	// Contacts are the buyers of the orders.
+	// Contacts stores the buyers' contact details.
 	Contacts *contact.Book
-	// Tokens makes and checks the bearer tokens of holds, orders and tickets.
+	// Tokens issues and verifies the bearer tokens of holds, orders and tickets.
 	Tokens *order.Tokens
-	// RoomKeys verify passes. Nil means that no pass can be verified: then holds of events with a room are for API keys
-	// only.
+	// RoomKeys verifies passes. If it is nil, only API keys can create holds for events that have a room.
 	RoomKeys *pass.Keyring
-	// Admits reports whether a pass that verifies still lets its bearer in, as the owner of the room knows. Nil: always.
+	// Admits reports whether the room's owner still honours a pass with a valid signature. If it is nil, every such pass
+	// is accepted.
 	Admits func(ctx context.Context, room string, token *pass.Token) bool
-	// IssueCode takes the serial number of an access code of a room. Nil: sale codes open no places before the line.
+	// IssueCode allocates the serial number of a room's access code. If it is nil, sale codes do not let visitors skip the
+	// queue.
 	IssueCode func(ctx context.Context, room, reason string) (serial uint32, err error)
-	// Accounts believes the account tokens of the organiser's site. Nil means that no such token can be believed.
+	// Accounts verifies account tokens from the organiser's site. If it is nil, all such tokens are rejected.
 	Accounts *account.Verifier
-	// AccountRequired says that events with a limit per account want a token, also of visitors with a pass. Without it
-	// their limit counts per visitor.
+	// AccountRequired makes events with a limit per account require an account token, even from visitors with a pass. If
+	// it is false, the limit applies per visitor.
 	AccountRequired bool
-	// Pseudonyms is the secret that accounts and documents are hashed with before they are counted: 32 bytes, the same on
-	// all nodes, and the same for as long as an event is on sale. Needed.
+	// Pseudonyms is the required 32-byte secret for hashing accounts and identity documents before they are counted. It
+	// must be the same on all nodes, and must not change while an event is on sale.
 	Pseudonyms []byte
-	Log        *slog.Logger // nil: slog.Default
+	Log        *slog.Logger // nil means slog.Default
 	Registry   *prometheus.Registry
-	// Status is the answer of /admin/status: with an organiser, of their events only.
+	// Status returns the body of /admin/status. A non-empty organiser restricts it to that organiser's events.
 	Status func(ctx context.Context, organiser string) (any, error)
 	// SteerRoom pauses or resumes a waiting room, or sets its limits.
 	SteerRoom func(ctx context.Context, room, action, reason string, rate float64, maxActive int) error
-	// Pages are those of payment providers, by path, such as /sandbox/.
+	// Pages maps paths such as /sandbox/ to the pages of payment providers.
 	Pages map[string]http.Handler
-	// ProviderTitles are what people call the payment providers, by name.
+	// ProviderTitles maps the names of payment providers to their display names.
 	ProviderTitles map[string]string
-	// RefundWindow is how long all offered payment methods accept a refund; 0: no limit is known.
+	// RefundWindow is the period in which all offered payment methods accept a refund. Zero means no known limit.
 	RefundWindow time.Duration
-	// Admin serves the admin page; nil: there is none.
+	// Admin serves the admin page. It may be nil.
 	Admin http.Handler
-	// Finance is what the finance page reads; nil: there is none, and its calls say so.
+	// Finance provides the data of the finance page. If it is nil, the finance endpoints return an error.
 	Finance *finance.Desk
-	// Mail is the outbox of mails; nil: this node sends none.
+	// Mail is the mail outbox. If it is nil, this node sends no mail.
 	Mail *mail.Outbox
 	// MailFrom is the sender of mails, and the organizer in calendar entries. It is zero without mail.
 	MailFrom netmail.Address
-	// KeepAccess is how long after an event the tokens of its orders and tickets open them; 0 means 400 days.
+	// KeepAccess is the time after an event for which its order and ticket tokens stay valid. Zero means 400 days.
 	KeepAccess time.Duration
-	// ReadsPerSecond bounds the reads of one visitor, 0 means 20; bursts may be twice that. An address that says no more
-	// than itself may stand for many people and gets ten times as much. Negative: no limit.
+	// ReadsPerSecond is the read rate limit per visitor, with bursts of twice the rate. Anonymous requests are limited per
+	// IP address, at ten times the rate, because many visitors can share one. Zero means 20, and a negative value disables
+	// the limit.
 	ReadsPerSecond float64
-	// WritesPerSecond bounds the writes of one visitor in the same way; an address gets fifty times as much. API keys
-	// and payment providers have no limit.
+	// WritesPerSecond is the corresponding limit for writes. An IP address gets fifty times the rate. API keys and payment
+	// providers are exempt.
 	WritesPerSecond float64
-	// StreamsMax bounds the availability streams of this node, 0 means 10,000; each costs some 40 kB. Past it, clients are
-	// told to poll.
+	// StreamsMax limits this node's availability streams, which use about 40 kB each. Further clients must poll. Zero
+	// means 10,000.
 	StreamsMax int
-	// Gate decides who is served when more come than can be; nil means one with the defaults of shed.Config.
+	// Gate sheds load when the node is overloaded. If it is nil, the defaults of shed.Config apply.
 	Gate *shed.Gate
-	// GateBegan is where the gate's clock begins, for who shares the gate; zero means now.
+	// GateBegan is the origin of Gate's clock, on which all users of the gate must agree. Zero means now.
 	GateBegan time.Time
-	// TrustedProxies are the addresses whose X-Forwarded-For and X-Forwarded-Proto are believed; nil means loopback.
-	// From all other addresses these are believed when somebody with the InternalKey has signed them, as edges do.
-	// X-Wr-Tid is believed only then.
+	// TrustedProxies lists the addresses whose X-Forwarded-For and X-Forwarded-Proto headers are trusted; nil means
+	// loopback. From other addresses, these headers must be signed with InternalKey, as edges do. X-Wr-Tid always needs
+	// that signature.
 	TrustedProxies []netip.Prefix
 	InternalKey    string
 	// Dial connects to another node's API; nil means a plain connection.
@@ -92,7 +94,7 @@ type Config struct {
 	Now func() time.Time
 }
 
-// New makes the handler of the API's listener.
+// New returns the API's HTTP handler.
 func New(cfg Config) http.Handler {
 	return newServer(cfg).handler()
 }

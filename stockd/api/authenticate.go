@@ -14,46 +14,47 @@ import (
 	"ticketrush/stockd/order"
 )
 
-// authenticator finds the sender of a request from the request and the memory of this node alone. Its errors are those
-// of the handler. It costs microseconds and comes before the gate, so requests with a wrong token take no place from
+// authenticator identifies the caller from the request and the node's memory, without I/O. It returns the errors that
+// the handler would. It runs before load shedding, so that requests with an invalid token do not take slots from
 // buyers.
 type authenticator func(s *server, r *http.Request) (rateLimitKey, error)
 
-// rateLimitKey is whom a write counts for, such as "order 0198…".
+// rateLimitKey identifies the caller to which a write is charged, such as an order.
 type rateLimitKey string
 
 const (
-	stranger   rateLimitKey = ""           // proves nothing: their address counts
-	partner    rateLimitKey = "partner"    // has an API key, or is a payment provider: not limited
-	unknownKey rateLimitKey = "unknownKey" // has an API key that the ledger was not asked for lately
+	anonymous     rateLimitKey = ""           // no credentials; limited per visitor or IP address
+	unlimited     rateLimitKey = "partner"    // a known API key or a payment provider
+	unverifiedKey rateLimitKey = "unknownKey" // an API key that is not in the cache
 )
 
-// check refuses a request without the proof that its route wants, and one whose sender writes too often. Refund makes
-// a write count for nothing.
-func (s *server) check(rt route, r *http.Request) (giveBack func(), err error) {
-	who, wrong := stranger, error(nil)
-	if rt.proof != nil {
-		who, wrong = rt.proof(s, r)
+// authenticate checks the credentials that the route requires and applies the write rate limit. Calling refund returns
+// the write to the caller's allowance.
+func (s *server) authenticate(rt route, r *http.Request) (refund func(), err error) {
+	key, authErr := anonymous, error(nil)
+	if rt.authenticator != nil {
+		key, authErr = rt.authenticator(s, r)
 	}
-	giveBack = func() {}
+	refund = func() {}
 	if !rt.read {
-		if giveBack, err = s.countWrite(r, who, wrong != nil); err != nil {
-			return giveBack, err
+		if refund, err = s.limitWrite(r, key, authErr != nil); err != nil {
+			return refund, err
 		}
 	}
-	if wrong == nil && who == unknownKey {
-		wrong = s.findKey(r)
+	if authErr == nil && key == unverifiedKey {
+		authErr = s.verifyUnknownKey(r)
 	}
-	return giveBack, wrong
+	return refund, authErr
 }
 
-// Only the ledger can tell made-up API keys. These look-ups have a few places of their own.
+// An API key that is not cached needs a database lookup. These constants limit the concurrency of such lookups and the
+// wait for one, so that invalid keys cannot overload the ledger.
 const (
 	keyLookups    = 8
 	keyLookupWait = time.Second
 )
 
-func (s *server) findKey(r *http.Request) error {
+func (s *server) verifyUnknownKey(r *http.Request) error {
 	timer := time.NewTimer(keyLookupWait)
 	defer timer.Stop()
 	select {
@@ -62,7 +63,7 @@ func (s *server) findKey(r *http.Request) error {
 	case <-r.Context().Done():
 		return r.Context().Err()
 	case <-timer.C:
-		return s.tooMuch(shed.Operate, shed.Age)
+		return s.overloadProblem(shed.Operate, shed.Age)
 	}
 	ctx, cancel := rest.DetachContext(r.Context())
 	defer cancel()
@@ -70,36 +71,36 @@ func (s *server) findKey(r *http.Request) error {
 	return err
 }
 
-// withKey wants an API key. The handler looks at its scopes.
+// withKey requires an API key. The handler checks its scopes.
 func withKey(s *server, r *http.Request) (rateLimitKey, error) {
 	text, ok := rest.BearerToken(r)
 	switch {
 	case !ok:
-		return stranger, rest.MissingKey()
+		return anonymous, rest.MissingKey()
 	case s.KnownKeys.Contains(sha256.Sum256([]byte(text))):
-		return partner, nil
+		return unlimited, nil
 	}
-	return unknownKey, nil
+	return unverifiedKey, nil
 }
 
-// withPass wants the pass of the event's room, where it has one, or an API key. The handler verifies a pass that
-// comes with a key.
+// withPass requires an API key or, if the event has a room, a pass for that room. The handler verifies a pass that
+// accompanies a key.
 func withPass(s *server, r *http.Request) (rateLimitKey, error) {
 	if _, ok := rest.BearerToken(r); ok {
 		if _, ok := s.EventByName(r.PathValue("ev")); !ok {
-			return stranger, rest.EventNotFound(r)
+			return anonymous, rest.EventNotFound(r)
 		}
 		return withKey(s, r)
 	}
 	ev, err := s.Event(r)
 	if err != nil || ev.Room == "" {
-		return stranger, err
+		return anonymous, err
 	}
 	token, err := s.RequireLivePass(r, ev.Room)
 	return rateLimitKey("tid " + hex.EncodeToString(token.Tid[:])), err
 }
 
-// withHold wants the token of the hold, or an API key.
+// withHold requires the hold's token or an API key.
 func withHold(s *server, r *http.Request) (rateLimitKey, error) {
 	if _, ok := rest.BearerToken(r); ok {
 		return withKey(s, r)
@@ -108,7 +109,7 @@ func withHold(s *server, r *http.Request) (rateLimitKey, error) {
 	return rateLimitKey(rest.PrefixHold + id.String()), err
 }
 
-// withOrder wants the token of the order, or an API key.
+// withOrder requires the order's token or an API key.
 func withOrder(s *server, r *http.Request) (rateLimitKey, error) {
 	if _, ok := rest.BearerToken(r); ok {
 		return withKey(s, r)
@@ -120,8 +121,8 @@ func withOrder(s *server, r *http.Request) (rateLimitKey, error) {
 	return rateLimitKey(rest.PrefixOrder + id.String()), err
 }
 
-// withTicket wants an API key, the token of a ticket that changed hands, or that of any order: only the ledger knows of
-// which order a ticket is.
+// withTicket requires an API key, the token of a transferred ticket, or any order's token. Checking that the ticket
+// belongs to that order needs the ledger, and is left to the handler.
 func withTicket(s *server, r *http.Request) (rateLimitKey, error) {
 	if _, ok := rest.BearerToken(r); ok {
 		return withKey(s, r)
@@ -130,7 +131,7 @@ func withTicket(s *server, r *http.Request) (rateLimitKey, error) {
 	if file := r.PathValue("file"); file != "" {
 		m := tickets.FilePattern.FindStringSubmatch(file)
 		if m == nil {
-			return stranger, nil // the handler says what files there are
+			return anonymous, nil // the handler's error lists the valid file names
 		}
 		text = m[1]
 	}
@@ -143,28 +144,28 @@ func withTicket(s *server, r *http.Request) (rateLimitKey, error) {
 			return rateLimitKey(rest.PrefixOrder + id.String()), nil
 		}
 	}
-	return stranger, tickets.NotYours()
+	return anonymous, tickets.NotYours()
 }
 
-// withLink wants a link to an order in the body.
+// withLink requires a valid order link in the body.
 func withLink(s *server, r *http.Request) (rateLimitKey, error) {
 	var body orders.OpenLinkBody
 	if err := rest.DecodeBody(nil, r, &body, false); err != nil {
-		return stranger, err
+		return anonymous, err
 	}
 	id, err := s.orders.VerifyLink(rest.StringValue(body.Link))
 	return rateLimitKey(rest.PrefixOrder + id.String()), err
 }
 
-// withSignature wants a message that a payment provider has signed.
+// withSignature requires a payment provider's signature on the body.
 func withSignature(s *server, r *http.Request) (rateLimitKey, error) {
 	provider := r.PathValue("provider")
 	if !orders.ProviderNamePattern.MatchString(provider) {
-		return stranger, problem.New(problem.NotFound, "There is no such provider.")
+		return anonymous, problem.New(problem.NotFound, "There is no such provider.")
 	}
 	body, _, err := rest.ReadBody(nil, r, rest.BodyMax, "application/json")
 	if err == nil {
 		err = s.Orders.CheckWebhook(provider, body, r.Header)
 	}
-	return partner, err
+	return unlimited, err
 }

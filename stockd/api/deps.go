@@ -17,7 +17,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// Node is the part of node.Node and of its ledger that the handlers use. Tests have a stub of it.
+// Node is the subset of node.Node and its ledger that the handlers use.
 type Node interface {
 	Terms
 
@@ -65,7 +65,7 @@ type Node interface {
 	APIKeyList(ctx context.Context) ([]ledger.APIKey, error)
 	APIKeyRevoke(ctx context.Context, now time.Time, name string) (int64, error)
 	Audit(ctx context.Context, actor, action, subject string, detail json.RawMessage, from netip.Addr) error
-	AuditOf(ctx context.Context, event stock.EventID, after int64, most int) ([]ledger.AuditEntry, error)
+	AuditOf(ctx context.Context, event stock.EventID, after int64, limit int) ([]ledger.AuditEntry, error)
 	SegmentSales(ctx context.Context, event stock.EventID) ([]ledger.SegmentSales, error)
 	TariffSales(ctx context.Context, event stock.EventID) ([]ledger.TariffSales, error)
 	DeskLedger
@@ -77,12 +77,12 @@ type SearchLedger interface {
 	SearchID(ctx context.Context, id uuid.UUID) ([]uuid.UUID, error)
 	SearchNumber(ctx context.Context, number []byte) ([]uuid.UUID, error)
 	SearchInvoice(ctx context.Context, series string, number int64) ([]uuid.UUID, error)
-	SearchPayment(ctx context.Context, ref string, events []int32, most int32) ([]uuid.UUID, error)
-	SearchSeats(ctx context.Context, events []int32, seats []int64, most int32) ([]uuid.UUID, error)
-	OrdersFound(ctx context.Context, ids []uuid.UUID, events []int32, most int32) ([]ledger.FoundOrder, error)
+	SearchPayment(ctx context.Context, ref string, events []int32, limit int32) ([]uuid.UUID, error)
+	SearchSeats(ctx context.Context, events []int32, seats []int64, limit int32) ([]uuid.UUID, error)
+	OrdersFound(ctx context.Context, ids []uuid.UUID, events []int32, limit int32) ([]ledger.FoundOrder, error)
 }
 
-// DeskLedger is what reports, tills, guest lists and support read.
+// DeskLedger provides the queries for reports, tills, guest lists and support.
 type DeskLedger interface {
 	SearchLedger
 
@@ -96,7 +96,7 @@ type DeskLedger interface {
 	FreePlaces(ctx context.Context, allocation int16, event stock.EventID) ([]ledger.FreePlaces, error)
 }
 
-// DeskOrders is what the box office does with orders.
+// DeskOrders provides the order operations of the box office.
 type DeskOrders interface {
 	PayAtDesk(ctx context.Context, o *ledger.Order, key uuid.UUID, how ledger.Taking,
 		dry bool) (p ledger.Payment, again bool, err error)
@@ -105,7 +105,7 @@ type DeskOrders interface {
 	IssueGuest(ctx context.Context, g *ledger.Guest, named bool) error
 }
 
-// Terms is the part of the ledger with sale codes, pictures and the terms of holds.
+// Terms is the part of the ledger that stores sale codes, event images and the terms of holds.
 type Terms interface {
 	PictureGet(ctx context.Context, event stock.EventID, digest string) ([]byte, error)
 	HoldTerms(ctx context.Context, hold uuid.UUID) (stock.Terms, error)
@@ -130,10 +130,10 @@ type Allocations interface {
 	FinishMoves(ctx context.Context, event stock.EventID) error
 	MoveCancel(ctx context.Context, id uuid.UUID) (int64, error)
 	MoveOf(ctx context.Context, event stock.EventID, id uuid.UUID) (ledger.Move, error)
-	MovesOf(ctx context.Context, event stock.EventID, most int32) ([]ledger.Move, error)
+	MovesOf(ctx context.Context, event stock.EventID, limit int32) ([]ledger.Move, error)
 }
 
-// Orders is the part of order.Service that the handlers use. Tests have a stub of it.
+// Orders is the subset of order.Service that the handlers use.
 type Orders interface {
 	DeskOrders
 

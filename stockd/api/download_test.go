@@ -118,8 +118,8 @@ func TestStalledDownloadEnds(t *testing.T) {
 		if err := <-l.ended; err == nil {
 			t.Error("everything was written to a client that reads nothing")
 		}
-		if took := time.Since(begin); took != answerWriteMax {
-			t.Errorf("it ended after %v, want %v", took, answerWriteMax)
+		if took := time.Since(begin); took != writeTimeout {
+			t.Errorf("it ended after %v, want %v", took, writeTimeout)
 		}
 	})
 }

@@ -19,7 +19,7 @@ import (
 	"ticketrush/stockd/internal/rest/problem"
 )
 
-// metrics are labelled by what is in our own table of routes only.
+// metrics holds the request metrics. No label value comes from a request, so cardinality is bounded.
 type metrics struct {
 	seconds  *prometheus.HistogramVec
 	waited   *prometheus.HistogramVec
@@ -30,61 +30,62 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 	auto := promauto.With(reg)
 	return &metrics{
 		seconds: auto.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "stockd_api_seconds", Help: "Time to answer by route and status, streams left out.",
+			Name: "stockd_api_seconds", Help: "Request duration by route and status, excluding streams.",
 			Buckets: []float64{.001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5},
 		}, []string{"route", "status"}),
 		waited: auto.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "stockd_shed_wait_seconds", Help: "Time that requests waited for a place before work on them began, by class.",
+			Name: "stockd_shed_wait_seconds", Help: "Time that admitted requests waited for a load shedding slot, by class.",
 			Buckets: []float64{.0001, .001, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5},
 		}, []string{"class"}),
 		problems: auto.NewCounterVec(prometheus.CounterOpts{Name: "stockd_api_problems_total",
-			Help: "Refusals by type of problem."}, []string{"type"}),
+			Help: "Error responses by problem type."}, []string{"type"}),
 	}
 }
 
-// recorder remembers the status, and whether anything was sent.
+// recorder wraps a ResponseWriter to record the status and enforce a write timeout.
 type recorder struct {
 	http.ResponseWriter
-	status int
-	begun  func()        // called when the answer begins; nil: nothing is
-	within time.Duration // how long each write may take; 0: the writer below knows
-	timed  time.Time     // when the deadline of writes was set
+	status        int
+	onStart       func()        // if not nil, called before the first write
+	writeTimeout  time.Duration // per write; 0 leaves deadlines to the wrapped writer
+	deadlineSetAt time.Time     // when the write deadline was last set
 }
 
 func (r *recorder) WriteHeader(status int) {
-	r.begin(status)
+	r.beforeWrite(status)
 	r.ResponseWriter.WriteHeader(status)
 }
 
 func (r *recorder) Write(b []byte) (int, error) {
-	r.begin(http.StatusOK)
+	r.beforeWrite(http.StatusOK)
 	return r.ResponseWriter.Write(b)
 }
 
-// begin comes before everything that is written.
-func (r *recorder) begin(status int) {
+// beforeWrite records the first status and renews the write deadline.
+func (r *recorder) beforeWrite(status int) {
 	if r.status == 0 {
 		r.status = status
-		if r.begun != nil {
-			r.begun()
+		if r.onStart != nil {
+			r.onStart()
 		}
 	}
-	if r.within > 0 && time.Since(r.timed) > time.Millisecond { // head and body of a small answer share a deadline
-		r.timed = time.Now()
-		_ = http.NewResponseController(r.ResponseWriter).SetWriteDeadline(r.timed.Add(r.within)) // tests have none
+	if r.writeTimeout > 0 && time.Since(r.deadlineSetAt) > time.Millisecond { // a small response sets it only once
+		r.deadlineSetAt = time.Now()
+		// unsupported in tests
+		_ = http.NewResponseController(r.ResponseWriter).SetWriteDeadline(r.deadlineSetAt.Add(r.writeTimeout))
 	}
 }
 
 // Unwrap lets http.ResponseController reach the connection.
 func (r *recorder) Unwrap() http.ResponseWriter { return r.ResponseWriter }
 
-// wrap makes a handler of a route: limit of reads, the gate, errors to problems, metrics.
+// wrap returns the route's handler with rate limits, load shedding, error responses and metrics.
 func (s *server) wrap(rt route) http.Handler {
 	name := strings.TrimSpace(rt.method + " " + rt.path)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		rec := &recorder{ResponseWriter: w}
 		start := s.Now()
-		err := s.countRead(rt, r)
+		err := s.limitRead(rt, r)
 		if err == nil {
 			err = checkQuery(r)
 		}
@@ -92,7 +93,7 @@ func (s *server) wrap(rt route) http.Handler {
 			err = s.admitAndServe(rt, rec, r)
 		}
 		if err != nil {
-			s.refused(rec, r, err)
+			s.writeError(rec, r, err)
 		}
 		if !strings.HasSuffix(rt.path, "/stream") {
 			s.metrics.seconds.WithLabelValues(name, strconv.Itoa(rec.status)).Observe(s.Now().Sub(start).Seconds())
@@ -100,31 +101,31 @@ func (s *server) wrap(rt route) http.Handler {
 	})
 }
 
-// checkQuery refuses parameters that no text of the ledger can be equal to.
+// checkQuery rejects query parameters that are not valid text for the database.
 func checkQuery(r *http.Request) error {
 	if r.URL.RawQuery == "" {
 		return nil
 	}
 	for name, values := range r.URL.Query() {
 		for _, value := range values {
-			if wrong := rest.CheckText(value, []byte(value)); wrong != "" {
-				return problem.InvalidField(name, wrong)
+			if message := rest.CheckText(value, []byte(value)); message != "" {
+				return problem.InvalidField(name, message)
 			}
 		}
 	}
 	return nil
 }
 
-// refused turns an error into a problem document. When the answer has begun there is nothing left to say: the
-// connection is cut, so that nobody takes a part for the whole.
-func (s *server) refused(w *recorder, r *http.Request, err error) {
+// writeError sends err as a problem document. If the response has already started, it aborts the connection, so that
+// the client cannot mistake a partial response for a complete one.
+func (s *server) writeError(w *recorder, r *http.Request, err error) {
 	p := s.ExplainBusy(r.Context(), problem.From(err))
 	if p.Type == problem.Internal {
 		id := "urn:uuid:" + uuid.NewString()
 		p = p.With("instance", id)
 		s.Log.Error("request failed", "instance", id, "method", r.Method, "path", r.URL.Path, "error", err)
 	} else if p.Cause != nil {
-		s.Log.Debug("request refused", "type", p.Type.Name, "path", r.URL.Path, "error", err)
+		s.Log.Debug("request rejected", "type", p.Type.Name, "path", r.URL.Path, "error", err)
 	}
 	s.metrics.problems.WithLabelValues(p.Type.Name).Inc()
 	if w.status != 0 {
@@ -133,15 +134,14 @@ func (s *server) refused(w *recorder, r *http.Request, err error) {
 	p.Write(w)
 }
 
-// guard is around everything: a panic is answered and logged with an id, whatever answers gets the headers that all
-// answers have, and neither a body that drips in nor a reader who does not read keeps a connection busy for longer than
-// it may.
-func (s *server) guard(next http.Handler) http.Handler {
+// recoverPanics is the outermost middleware. It turns a panic into a 500 response and a log entry with the same ID. It
+// also sets common headers, and the read and write timeouts that stop slow clients from tying up connections.
+func (s *server) recoverPanics(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("X-Content-Type-Options", "nosniff")
-		rec := &recorder{ResponseWriter: w, within: answerWriteMax}
+		rec := &recorder{ResponseWriter: w, writeTimeout: writeTimeout}
 		if strings.HasSuffix(r.URL.Path, "/stream") {
-			rec.within = holds.StreamWriteMax
+			rec.writeTimeout = holds.StreamWriteMax
 		}
 		if r.ContentLength != 0 {
 			rest.SetReadTimeout(w, rest.BodyTimeout)
@@ -162,7 +162,8 @@ func (s *server) guard(next http.Handler) http.Handler {
 			if rec.status != 0 {
 				panic(http.ErrAbortHandler)
 			}
-			problem.New(problem.Internal, "Tell the instance to those who run this.").With("instance", id).Write(rec)
+			problem.New(problem.Internal,
+				"Internal error. Quote the instance ID to the operator.").With("instance", id).Write(rec)
 		}()
 		next.ServeHTTP(rec, r)
 	})
@@ -175,15 +176,15 @@ func methodNotAllowed(methods []string) func(http.ResponseWriter, *http.Request)
 	slices.Sort(methods)
 	list := strings.Join(methods, ", ")
 	return func(http.ResponseWriter, *http.Request) error {
-		return problem.New(problem.MethodNotAllowed, "Possible here: "+list+".").WithHeader("Allow", list)
+		return problem.New(problem.MethodNotAllowed, "Allowed methods: "+list+".").WithHeader("Allow", list)
 	}
 }
 
-// answerWriteMax bounds each write of a response.
-const answerWriteMax = 30 * time.Second
+// writeTimeout is the deadline for each write of a response.
+const writeTimeout = 30 * time.Second
 
-// detach does so for a handler of somebody else.
-func detach(next http.Handler) http.Handler {
+// withDetachedContext runs next with [rest.DetachContext], so that a client's disconnect does not cancel its work.
+func withDetachedContext(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		ctx, cancel := rest.DetachContext(r.Context())
 		defer cancel()

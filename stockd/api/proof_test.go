@@ -47,7 +47,7 @@ func TestStrangersTakeNoPlace(t *testing.T) {
 	asked := 0
 	for asked < 1000 {
 		for _, rt := range newServer(Config{}).routes() {
-			newcomer := rt.class == shed.Hold && rt.proof == nil // has a code that only the ledger knows
+			newcomer := rt.class == shed.Hold && rt.authenticator == nil // has a code that only the ledger knows
 			if rt.class != shed.Buy && rt.class != shed.Hold || newcomer {
 				continue
 			}
@@ -81,7 +81,7 @@ func TestWritesAreLimitedPerClient(t *testing.T) {
 	}
 	// Wrong tokens count for their address, whatever they are.
 	path := "/v1/holds/" + mine.string("id")
-	for i := range 2 * writersBehindAddress {
+	for i := range 2 * addressWriteWeight {
 		made := header("Authorization", fmt.Sprint("Bearer trk_", i))
 		if i%2 == 0 {
 			made = header("X-Hold-Token", fmt.Sprint("sh1.", i))
@@ -106,7 +106,7 @@ func TestPartnersAreNotLimited(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.server.writes = rest.NewRateLimiter(1)
-	for i := range 3 * writersBehindAddress {
+	for i := range 3 * addressWriteWeight {
 		r := w.do("POST", "/v1/events/demo/holds", `{"best_available":{"quantity":1}}`, bearerKey(sellKey))
 		if r.status == http.StatusTooManyRequests {
 			t.Fatalf("hold %d: %s", i, r.text)
@@ -136,7 +136,7 @@ func TestALineCountsOnce(t *testing.T) {
 		from := func(r *http.Request) { r.RemoteAddr = "[" + addr + "]:5000" }
 		return w.do("POST", "/v1/events/demo/holds", holdBodyOK, from)
 	}
-	for i := range 2 * writersBehindAddress {
+	for i := range 2 * addressWriteWeight {
 		hold(fmt.Sprintf("2001:db8::%x", i+1)).want(t, 403, "admission-required")
 	}
 	hold("2001:db8::ffff").want(t, 429, "rate-limited")

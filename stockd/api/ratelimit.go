@@ -10,60 +10,62 @@ import (
 	"ticketrush/stockd/internal/rest/problem"
 )
 
-// An address may stand for many people: a company, a mobile network. It gets so many times what one visitor gets. More
-// of them write than read at the same moment, when a sale without a waiting room opens.
+// Many visitors can share an IP address, for example in a company or a mobile network, so its rate limit is a multiple
+// of a visitor's. The weight for writes is higher because they all write at once when a sale without a waiting room
+// opens.
 const (
-	readersBehindAddress = 10
-	writersBehindAddress = 50
+	addressReadWeight  = 10
+	addressWriteWeight = 50
 )
 
-// client names the visitor whom an edge has signed, else the address. A made-up visitor, address or API key brings no
-// further allowance.
-func (s *server) client(r *http.Request, behindAddress float64) (name string, weight float64) {
+// clientKey returns the rate-limit key and weight of a request: the visitor ID if an edge has signed it, otherwise the
+// IP address. Forged headers therefore do not increase a client's allowance.
+func (s *server) clientKey(r *http.Request, addressWeight float64) (name string, weight float64) {
 	if tid := r.Header.Get("X-Wr-Tid"); tid != "" && pass.Vouched(s.InternalKey, r.Header, s.Now()) {
 		return "tid " + tid, 1
 	}
-	return s.AddressKey(r, behindAddress)
+	return s.AddressKey(r, addressWeight)
 }
 
-// countRead refuses reads over the limit. An API key that was found lately has a limit of its own.
-func (s *server) countRead(rt route, r *http.Request) error {
+// limitRead applies the read rate limit. A recently verified API key has its own allowance.
+func (s *server) limitRead(rt route, r *http.Request) error {
 	if !rt.read || s.reads == nil {
 		return nil
 	}
-	name, weight := s.client(r, readersBehindAddress)
+	name, weight := s.clientKey(r, addressReadWeight)
 	if text, ok := rest.BearerToken(r); ok {
 		if sum := sha256.Sum256([]byte(text)); s.KnownKeys.Contains(sum) {
-			name, weight = "key "+hex.EncodeToString(sum[:8]), readersBehindAddress
+			name, weight = "key "+hex.EncodeToString(sum[:8]), addressReadWeight
 		}
 	}
 	if wait, ok := s.reads.Allow(name, weight, s.Now()); !ok {
-		return problem.New(problem.RateLimited, "Read less often, or follow the stream of availability.").WithRetryAfter(wait)
+		return problem.New(problem.RateLimited,
+			"Too many reads. Poll less often, or use the availability stream.").WithRetryAfter(wait)
 	}
 	return nil
 }
 
-// countWrite refuses writes over the limit. Writes with a wrong token count for their address.
-func (s *server) countWrite(r *http.Request, who rateLimitKey, wrong bool) (giveBack func(), err error) {
-	name, weight := string(who), 1.0
+// limitWrite applies the write rate limit. Writes that failed authentication are charged to the IP address.
+func (s *server) limitWrite(r *http.Request, key rateLimitKey, authFailed bool) (refund func(), err error) {
+	name, weight := string(key), 1.0
 	switch {
-	case who == partner && !wrong, s.writes == nil:
+	case key == unlimited && !authFailed, s.writes == nil:
 		return func() {}, nil
-	case wrong, who == unknownKey:
-		name, weight = s.AddressKey(r, writersBehindAddress)
-	case who == stranger:
-		name, weight = s.client(r, writersBehindAddress)
+	case authFailed, key == unverifiedKey:
+		name, weight = s.AddressKey(r, addressWriteWeight)
+	case key == anonymous:
+		name, weight = s.clientKey(r, addressWriteWeight)
 	}
 	if wait, ok := s.writes.Allow(name, weight, s.Now()); !ok {
-		return nil, problem.New(problem.RateLimited, "Wait a moment, and repeat the request with the same key.").
+		return nil, problem.New(problem.RateLimited, "Too many writes. Wait, then retry the request with the same key.").
 			WithRetryAfter(wait)
 	}
 	return func() { s.writes.Refund(name) }, nil
 }
 
-// repeatsAtOnce reports whether edges repeat a request by themselves, many times a second, after this answer: their
-// visitor has asked once.
-func repeatsAtOnce(err error) bool {
+// isRetriedByEdge reports whether edges retry automatically after err, many times a second. Such retries are not
+// charged to the visitor.
+func isRetriedByEdge(err error) bool {
 	if err == nil {
 		return false
 	}

@@ -333,7 +333,7 @@ func TestOnlyTrustedProxiesAreBelieved(t *testing.T) {
 	if ip := w.server.ClientIP(r); ip != "203.0.113.9" {
 		t.Error(ip)
 	}
-	if client, _ := w.server.client(r, 1); client != "ip 203.0.113.9" {
+	if client, _ := w.server.clientKey(r, 1); client != "ip 203.0.113.9" {
 		t.Error(client)
 	}
 	if w.server.IsSecure(r) {

@@ -7,12 +7,12 @@ import (
 	"ticketrush/stockd/internal/rest"
 )
 
-// route is one operation of the contract.
+// route is one operation of the OpenAPI document.
 type route struct {
-	method, path string
-	serve        func(http.ResponseWriter, *http.Request) error
-	proof        authenticator // nil: anybody may ask
-	gating
+	method, path  string
+	serve         func(http.ResponseWriter, *http.Request) error
+	authenticator authenticator // nil for public routes
+	policy
 }
 
 // routes returns the route table. The handlers in Pages and Admin are mounted separately.
@@ -23,28 +23,28 @@ func (s *server) routes() []route {
 
 func (s *server) eventRoutes() []route {
 	return []route{
-		{http.MethodPost, "/v1/charts", s.events.ImportChart, withKey, operate.orDry()},
-		{http.MethodPost, "/v1/events", s.events.CreateEvent, withKey, operate.orDry()},
+		{http.MethodPost, "/v1/charts", s.events.ImportChart, withKey, operate.withDryRun()},
+		{http.MethodPost, "/v1/events", s.events.CreateEvent, withKey, operate.withDryRun()},
 		{http.MethodGet, "/v1/events/{ev}", s.events.GetEvent, nil, browse},
-		{http.MethodPatch, "/v1/events/{ev}", s.events.ChangeEvent, withKey, operate.orDry()},
+		{http.MethodPatch, "/v1/events/{ev}", s.events.ChangeEvent, withKey, operate.withDryRun()},
 		{http.MethodGet, "/v1/events", s.events.ListEvents, nil, browse},
 		{http.MethodGet, "/v1/events/{ev}/picture", s.events.GetPicture, nil, browse},
-		{http.MethodPost, "/v1/events/{ev}/codes", s.events.CreateCodes, withKey, operate.orDry()},
+		{http.MethodPost, "/v1/events/{ev}/codes", s.events.CreateCodes, withKey, operate.withDryRun()},
 		{http.MethodGet, "/v1/events/{ev}/codes", s.events.ListCodeBatches, withKey, operate},
 		{http.MethodGet, "/v1/events/{ev}/codes/{batch}", s.events.GetCodes, withKey, operate},
-		{http.MethodDelete, "/v1/events/{ev}/codes/{batch}", s.events.RevokeCodes, withKey, operate.orDry()},
+		{http.MethodDelete, "/v1/events/{ev}/codes/{batch}", s.events.RevokeCodes, withKey, operate.withDryRun()},
 		{http.MethodGet, "/v1/events/{ev}/code", s.events.GetCode, nil, browse},
 		{http.MethodPost, "/v1/events/{ev}/code/place", s.events.GetCodePlace, nil, hold},
-		{http.MethodPost, "/v1/events/{ev}/cancellation", s.events.CancelEvent, withKey, operate.orDry()},
+		{http.MethodPost, "/v1/events/{ev}/cancellation", s.events.CancelEvent, withKey, operate.withDryRun()},
 		{http.MethodGet, "/v1/events/{ev}/cancellation", s.events.GetCancellation, withKey, operate},
-		{http.MethodPost, "/v1/events/{ev}/postponement", s.events.PostponeEvent, withKey, operate.orDry()},
+		{http.MethodPost, "/v1/events/{ev}/postponement", s.events.PostponeEvent, withKey, operate.withDryRun()},
 		{http.MethodGet, "/v1/events/{ev}/changes", s.events.ListChanges, withKey, operate},
 		{http.MethodGet, "/v1/events/{ev}/allocations", s.events.ListAllocations, withKey, operate},
-		{http.MethodPut, "/v1/events/{ev}/allocations/{name}", s.events.SetAllocation, withKey, operate.orDry()},
+		{http.MethodPut, "/v1/events/{ev}/allocations/{name}", s.events.SetAllocation, withKey, operate.withDryRun()},
 		{http.MethodGet, "/v1/events/{ev}/moves", s.events.ListMoves, withKey, operate},
-		{http.MethodPost, "/v1/events/{ev}/moves", s.events.MoveStock, withKey, operate.orDry()},
-		{http.MethodDelete, "/v1/events/{ev}/moves/{id}", s.events.CancelMove, withKey, operate.orDry()},
-		{http.MethodPut, "/v1/events/{ev}/areas/{area}", s.events.SetCapacity, withKey, operate.orDry()},
+		{http.MethodPost, "/v1/events/{ev}/moves", s.events.MoveStock, withKey, operate.withDryRun()},
+		{http.MethodDelete, "/v1/events/{ev}/moves/{id}", s.events.CancelMove, withKey, operate.withDryRun()},
+		{http.MethodPut, "/v1/events/{ev}/areas/{area}", s.events.SetCapacity, withKey, operate.withDryRun()},
 		{http.MethodGet, "/v1/events/{ev}/map", s.events.GetMap, nil, browse},
 	}
 }
@@ -70,7 +70,7 @@ func (s *server) orderRoutes() []route {
 		{http.MethodPost, "/v1/orders/{id}/offer", s.orders.AnswerSeatOffer, withOrder, buy},
 		{http.MethodPost, "/v1/orders/{id}/refunds", s.orders.RefundOrder, withOrder, buy},
 		{http.MethodPost, "/v1/orders/{id}/refunds/{refund}/payment", s.orders.RecordRefundPayment, withKey, buy},
-		{http.MethodPost, "/v1/orders/{id}/payments", s.orders.StartPayment, withOrder, buy.orDry()},
+		{http.MethodPost, "/v1/orders/{id}/payments", s.orders.StartPayment, withOrder, buy.withDryRun()},
 		{http.MethodGet, "/v1/orders/{id}/receipt", s.orders.GetReceipt, withOrder, look},
 		{http.MethodGet, "/v1/orders/{id}/receipt.html", s.orders.PrintReceipt, withOrder, look},
 		{http.MethodGet, "/v1/orders/{id}/receipt.pdf", s.orders.GetReceiptPDF, withOrder, look},
@@ -108,7 +108,7 @@ func (s *server) staffRoutes() []route {
 		{http.MethodGet, "/v1/events/{ev}/report", s.boxoffice.ReportEvent, withKey, operate},
 		{http.MethodGet, "/v1/till", s.boxoffice.GetTill, withKey, operate},
 		{http.MethodGet, "/v1/events/{ev}/guests", s.boxoffice.ListGuests, withKey, operate},
-		{http.MethodPost, "/v1/events/{ev}/guests", s.boxoffice.InviteGuests, withKey, export.orDry()},
+		{http.MethodPost, "/v1/events/{ev}/guests", s.boxoffice.InviteGuests, withKey, export.withDryRun()},
 		{http.MethodPost, "/v1/order-searches", s.boxoffice.FindOrders, withKey, operate},
 		{http.MethodGet, "/admin/finance/overview", s.finance.GetOverview, withKey, operate},
 		{http.MethodGet, "/admin/finance/detail", s.finance.GetDetail, withKey, operate},
@@ -126,16 +126,16 @@ func (s *server) operatorRoutes() []route {
 		{http.MethodPost, "/v1/keys", s.admin.CreateKey, withKey, operate},
 		{http.MethodDelete, "/v1/keys/{name}", s.admin.RevokeKey, withKey, operate},
 		{http.MethodGet, "/v1/openapi.yaml", s.getContract, nil, browse},
-		{http.MethodGet, "/healthz", s.getHealth, nil, openly},
-		{http.MethodGet, "/readyz", s.getReady, nil, openly},
-		{http.MethodGet, "/metrics", s.getMetrics, nil, openly},
+		{http.MethodGet, "/healthz", s.getHealth, nil, ungated},
+		{http.MethodGet, "/readyz", s.getReady, nil, ungated},
+		{http.MethodGet, "/metrics", s.getMetrics, nil, ungated},
 		{http.MethodGet, "/admin/status", s.getAdminStatus, withKey, operate},
 		{http.MethodPost, "/admin/outbox/retry", s.admin.RetryOutbox, withKey, operate},
 	}
 }
 
-// handler wires the routes. What no route takes is answered by us too, so that 404 and 405 are problem documents like
-// everything else.
+// handler builds the router. It also handles unknown paths and methods, so that 404 and 405 responses are problem
+// documents.
 func (s *server) handler() http.Handler {
 	s.mux = http.NewServeMux()
 	allowed := map[string][]string{}
@@ -144,15 +144,15 @@ func (s *server) handler() http.Handler {
 		allowed[rt.path] = append(allowed[rt.path], rt.method)
 	}
 	for path, methods := range allowed {
-		s.mux.Handle(path, s.wrap(route{path: path, serve: methodNotAllowed(methods), gating: openly}))
+		s.mux.Handle(path, s.wrap(route{path: path, serve: methodNotAllowed(methods), policy: ungated}))
 	}
 	for path, page := range s.Pages {
-		s.mux.Handle(path, detach(page))
+		s.mux.Handle(path, withDetachedContext(page))
 	}
 	if s.Admin != nil {
 		s.mux.Handle("/admin", s.Admin)
 		s.mux.Handle("/admin/", s.Admin)
 	}
-	s.mux.Handle("/", s.wrap(route{path: "/", serve: rest.UnknownPath, gating: openly}))
-	return s.guard(s.mux)
+	s.mux.Handle("/", s.wrap(route{path: "/", serve: rest.UnknownPath, policy: ungated}))
+	return s.recoverPanics(s.mux)
 }

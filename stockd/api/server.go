@@ -42,7 +42,7 @@ type server struct {
 	Pages    map[string]http.Handler
 	Admin    http.Handler
 
-	began         time.Time         // origin of the load shedder's clock
+	gateEpoch     time.Time         // origin of the load shedder's clock
 	reads, writes *rest.RateLimiter // nil means no limit
 	lookups       chan struct{}     // semaphore for API key lookups that precede load shedding
 	metrics       *metrics
@@ -68,15 +68,15 @@ func newServer(cfg Config) *server {
 		Shared: newShared(cfg),
 		Node:   cfg.Node, Orders: cfg.Orders, Gate: cfg.Gate, Registry: cfg.Registry,
 		Status: cfg.Status, Pages: cfg.Pages, Admin: cfg.Admin,
-		began:   cfg.GateBegan,
-		lookups: make(chan struct{}, keyLookups),
-		reads:   rest.NewRateLimiter(cmp.Or(cfg.ReadsPerSecond, 20)),
-		writes:  rest.NewRateLimiter(cmp.Or(cfg.WritesPerSecond, 20)),
-		metrics: newMetrics(cfg.Registry),
+		gateEpoch: cfg.GateBegan,
+		lookups:   make(chan struct{}, keyLookups),
+		reads:     rest.NewRateLimiter(cmp.Or(cfg.ReadsPerSecond, 20)),
+		writes:    rest.NewRateLimiter(cmp.Or(cfg.WritesPerSecond, 20)),
+		metrics:   newMetrics(cfg.Registry),
 	}
 	s.addResources(cfg)
-	if s.began.IsZero() {
-		s.began = time.Now()
+	if s.gateEpoch.IsZero() {
+		s.gateEpoch = time.Now()
 	}
 	if s.Gate == nil {
 		s.Gate, _ = shed.New(shed.Config{}) // the default configuration is valid

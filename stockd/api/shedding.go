@@ -15,29 +15,29 @@ import (
 	"ticketrush/stockd/node"
 )
 
-// gating is how the requests of a route are let in.
-type gating struct {
-	class shed.Class
-	open  bool // past the gate: what watches a node must see it most when it is full
-	read  bool // counts against the limit of reads
-	flows bool // its answer lasts as long as data flows: only single writes are bounded, by guard
-	dry   bool // its handler knows dry runs
+// policy describes how the middleware treats a route's requests.
+type policy struct {
+	class     shed.Class
+	ungated   bool // bypasses load shedding, so that monitoring works during overload
+	read      bool // counts against the read rate limit
+	streaming bool // has no overall deadline, only the timeout per write
+	dryRun    bool // the handler supports dry_run
 }
 
 var (
-	openly  = gating{open: true}
-	browse  = gating{class: shed.Browse, read: true}
-	hold    = gating{class: shed.Hold}
-	look    = gating{class: shed.Look, read: true}
-	buy     = gating{class: shed.Buy}
-	operate = gating{class: shed.Operate}
-	export  = gating{class: shed.Operate, flows: true}
+	ungated = policy{ungated: true}
+	browse  = policy{class: shed.Browse, read: true}
+	hold    = policy{class: shed.Hold}
+	look    = policy{class: shed.Look, read: true}
+	buy     = policy{class: shed.Buy}
+	operate = policy{class: shed.Operate}
+	export  = policy{class: shed.Operate, streaming: true}
 )
 
-// admitAndServe runs a request of a route when the gate lets it in. Its place is free again as soon as its answer
-// begins: how fast a client reads is not the others' business, and streams last for hours.
+// admitAndServe authenticates a request, applies load shedding and runs the handler. The slot is released as soon as
+// the response starts, so that slow readers and long-lived streams do not occupy one.
 func (s *server) admitAndServe(rt route, w *recorder, r *http.Request) error {
-	if rt.open {
+	if rt.ungated {
 		return rt.serve(w, r)
 	}
 	if err := rt.checkDryRun(r); err != nil {
@@ -49,25 +49,25 @@ func (s *server) admitAndServe(rt route, w *recorder, r *http.Request) error {
 		}
 	}
 	arrived := time.Now()
-	giveBack, err := s.check(rt, r)
+	refund, err := s.authenticate(rt, r)
 	if err == nil {
-		err = s.serveInTurn(rt, w, r, arrived)
+		err = s.serveWithSlot(rt, w, r, arrived)
 	}
-	if repeatsAtOnce(err) {
-		giveBack()
+	if isRetriedByEdge(err) {
+		refund()
 	}
 	return err
 }
 
-// serveInTurn waits for a place and answers.
-func (s *server) serveInTurn(rt route, w *recorder, r *http.Request, arrived time.Time) error {
-	leave, err := s.enter(r.Context(), rt.class)
+// serveWithSlot waits for a slot and runs the handler.
+func (s *server) serveWithSlot(rt route, w *recorder, r *http.Request, arrived time.Time) error {
+	release, err := s.acquireSlot(r.Context(), rt.class)
 	if err != nil {
 		return err
 	}
-	defer leave()
-	w.begun = leave
-	if rt.flows || strings.HasSuffix(rt.path, "/stream") {
+	defer release()
+	w.onStart = release
+	if rt.streaming || strings.HasSuffix(rt.path, "/stream") {
 		return rt.serve(w, r)
 	}
 	ctx, cancel := rest.DetachContext(r.Context())
@@ -75,27 +75,27 @@ func (s *server) serveInTurn(rt route, w *recorder, r *http.Request, arrived tim
 	return rt.serve(w, r.WithContext(node.Arrived(ctx, arrived)))
 }
 
-// elapsed is the gate's clock.
-func (s *server) elapsed() time.Duration { return time.Since(s.began) }
+// elapsed returns the current time on the gate's clock.
+func (s *server) elapsed() time.Duration { return time.Since(s.gateEpoch) }
 
-// enter waits for a place, for as long as the class may. leave gives it back and may be called more than once.
-func (s *server) enter(ctx context.Context, class shed.Class) (leave func(), err error) {
+// acquireSlot waits for a slot, for at most the class's maximum wait. The release function is idempotent.
+func (s *server) acquireSlot(ctx context.Context, class shed.Class) (release func(), err error) {
 	arrived := s.elapsed()
-	ticket, why := s.Gate.Enter(class, arrived)
+	ticket, reason := s.Gate.Enter(class, arrived)
 	if ticket == nil {
-		return nil, s.tooMuch(class, why)
+		return nil, s.overloadProblem(class, reason)
 	}
 	if ticket.Ready() != nil {
-		why = s.await(ctx, ticket, class.Patience())
+		reason = s.awaitSlot(ctx, ticket, class.Patience())
 	}
-	if why != shed.Admitted {
-		return nil, s.tooMuch(class, why)
+	if reason != shed.Admitted {
+		return nil, s.overloadProblem(class, reason)
 	}
 	s.metrics.waited.WithLabelValues(class.String()).Observe((s.elapsed() - arrived).Seconds())
 	return func() { s.Gate.Leave(ticket, s.elapsed()) }, nil
 }
 
-func (s *server) await(ctx context.Context, ticket *shed.Ticket, patience time.Duration) shed.Reason {
+func (s *server) awaitSlot(ctx context.Context, ticket *shed.Ticket, patience time.Duration) shed.Reason {
 	timer := time.NewTimer(patience)
 	defer timer.Stop()
 	select {
@@ -104,53 +104,55 @@ func (s *server) await(ctx context.Context, ticket *shed.Ticket, patience time.D
 	case <-timer.C:
 		return s.Gate.GiveUp(ticket, shed.Age, s.elapsed())
 	case <-ctx.Done():
-		why := s.Gate.GiveUp(ticket, shed.Gone, s.elapsed())
-		if why == shed.Admitted { // a place came at the same moment: to whoever is next
+		reason := s.Gate.GiveUp(ticket, shed.Gone, s.elapsed())
+		if reason == shed.Admitted { // admitted concurrently; pass the slot on
 			s.Gate.Leave(ticket, s.elapsed())
 		}
 		return shed.Gone
 	}
 }
 
-// overloadRetryMax is the longest time that a client is asked to stay away, before jitter.
+// overloadRetryMax is the longest retry delay after load shedding, before jitter.
 const overloadRetryMax = 5 * time.Second
 
-// tooMuch is the refusal. The smaller the share of its class that is let in, the longer Retry-After: clients of a class
-// with a share of a tenth would otherwise send ten requests each.
-func (s *server) tooMuch(class shed.Class, why shed.Reason) *problem.Problem {
+// overloadProblem returns the problem for a shed request. Retry-After is inversely proportional to the class's share;
+// otherwise each client of a class with a share of 0.1 would send ten requests.
+func (s *server) overloadProblem(class shed.Class, reason shed.Reason) *problem.Problem {
 	share := s.Gate.Numbers(s.elapsed()).Share[class]
 	wait := min(time.Duration(math.Round(float64(problem.OverloadRetry)/max(share, 0.01))), overloadRetryMax)
-	detail := "More is asked for than can be served just now. Repeat the request with the same key."
-	if why == shed.Age {
-		detail = "It has waited too long for its turn. Repeat the request with the same key."
+	detail := "The node is overloaded. Retry the request with the same key."
+	if reason == shed.Age {
+		detail = "The request was queued for too long. Retry it with the same key."
 	}
 	return problem.New(problem.Overloaded, detail).WithRetryAfter(problem.Jitter(wait))
 }
 
-// gateMetrics reads the gate's numbers when they are asked for.
+// gateMetrics is a prometheus.Collector that reads the gate's state at each scrape.
 type gateMetrics struct{ *server }
 
 var (
 	shedTotal = prometheus.NewDesc("stockd_shed_total",
-		"Requests that were refused because too many came, by class and reason.", []string{"class", "reason"}, nil)
-	shedShare = prometheus.NewDesc("stockd_shed_share", "The part of a class that is let in, 1 when nothing is refused.",
+		"Requests rejected by load shedding, by class and reason.", []string{"class", "reason"}, nil)
+	shedShare = prometheus.NewDesc("stockd_shed_share",
+		"Fraction of a class's requests that is admitted; 1 when none are shed.",
 		[]string{"class"}, nil)
-	shedLine = prometheus.NewDesc("stockd_shed_waiting",
-		"Requests that wait for a place, by class.", []string{"class"}, nil)
-	shedBusy = prometheus.NewDesc("stockd_shed_busy", "Requests at work, of those that browse and of all others.",
+	shedWaiting = prometheus.NewDesc("stockd_shed_waiting",
+		"Requests waiting for a slot, by class.", []string{"class"}, nil)
+	shedBusy = prometheus.NewDesc("stockd_shed_busy",
+		"Slots in use, by pool: reads for the class browse, work for all others.",
 		[]string{"pool"}, nil)
 	shedAge = prometheus.NewDesc("stockd_shed_oldest_seconds",
-		"Age of the oldest request that waits for a place.", nil, nil)
+		"Age of the oldest request that is waiting for a slot.", nil, nil)
 )
 
-// Describe names the metrics.
+// Describe implements prometheus.Collector.
 func (m gateMetrics) Describe(to chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{shedTotal, shedShare, shedLine, shedBusy, shedAge} {
+	for _, d := range []*prometheus.Desc{shedTotal, shedShare, shedWaiting, shedBusy, shedAge} {
 		to <- d
 	}
 }
 
-// Collect reads them.
+// Collect implements prometheus.Collector.
 func (m gateMetrics) Collect(to chan<- prometheus.Metric) {
 	n := m.Gate.Numbers(m.elapsed())
 	gauge := func(d *prometheus.Desc, v float64, labels ...string) {
@@ -158,7 +160,7 @@ func (m gateMetrics) Collect(to chan<- prometheus.Metric) {
 	}
 	for _, c := range shed.Classes() {
 		gauge(shedShare, n.Share[c], c.String())
-		gauge(shedLine, float64(n.Waiting[c]), c.String())
+		gauge(shedWaiting, float64(n.Waiting[c]), c.String())
 		for _, why := range shed.Reasons() {
 			to <- prometheus.MustNewConstMetric(shedTotal, prometheus.CounterValue,
 				float64(n.Shed[c][why]), c.String(), why.String())
@@ -169,15 +171,15 @@ func (m gateMetrics) Collect(to chan<- prometheus.Metric) {
 	gauge(shedAge, n.Oldest.Seconds())
 }
 
-// orDry marks a route whose handler knows dry runs.
-func (g gating) orDry() gating {
-	g.dry = true
+// withDryRun returns a copy of the policy for a handler that supports dry_run.
+func (g policy) withDryRun() policy {
+	g.dryRun = true
 	return g
 }
 
-// checkDryRun refuses the dry run of a write that has none: its handler would carry it out.
+// checkDryRun rejects dry_run on a write that does not support it, because the handler would apply the write.
 func (rt route) checkDryRun(r *http.Request) error {
-	if rt.dry || rt.method == http.MethodGet || r.URL.RawQuery == "" {
+	if rt.dryRun || rt.method == http.MethodGet || r.URL.RawQuery == "" {
 		return nil
 	}
 	dry, err := rest.IsDryRun(r)

@@ -1,12 +1,11 @@
-// Package conns bounds the open connections of an HTTP server.
+// Package conns limits the open connections of an HTTP server.
 //
-// A connection costs memory (a goroutine, its buffers) even while it is idle. At the process's limit of open files the
-// server can accept no connection at all. So Limit sets a lower one. At that limit
+// Even an idle connection uses memory for a goroutine and buffers, and a process that reaches its limit of open files
+// cannot accept any connection. Limit therefore enforces a lower limit. When a new connection arrives at that limit:
 //
-//   - it closes the connection that has been silent for longest in favour of a new one. Silent means kept alive
-//     between two requests, or open for a second without a request. Clients know that a kept connection may end at any
-//     time;
-//   - if all connections are busy, it answers the new one with 503 and a problem document, and closes it.
+//   - Limit closes the connection that has been idle for longest. A connection is idle between keep-alive
+//     requests, or after a second without a first request. HTTP clients must expect such connections to close.
+//   - If all connections are busy, Limit responds with 503 and a problem document, and closes the new connection.
 //
-// So clients that open idle connections only harm each other, not those that send requests.
+// Idle connections therefore cannot lock out clients that send requests.
 package conns

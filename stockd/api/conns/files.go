@@ -2,17 +2,16 @@ package conns
 
 import "fmt"
 
-// filesKept is the number of open files that are reserved for all but public connections: internal ones, Postgres,
-// other nodes, gossip, logs.
-const filesKept = 3000
+// reservedFiles is the number of file descriptors reserved for internal connections, Postgres, gossip and logs.
+const reservedFiles = 3000
 
-// Within returns how many connections fit below the limit of open files (0: unknown). If that is fewer than wanted,
-// warning is a text for the log.
+// Within returns wanted, reduced if necessary to fit the limit of open files. If it reduces the number, it also returns
+// a warning to log. A files value of 0 means that the limit is unknown.
 func Within(wanted int, files uint64) (n int, warning string) {
-	if files == 0 || uint64(wanted)+filesKept <= files {
+	if files == 0 || uint64(wanted)+reservedFiles <= files {
 		return wanted, ""
 	}
-	kept := min(uint64(filesKept), files/2)
+	kept := min(uint64(reservedFiles), files/2)
 	return int(files - kept), fmt.Sprintf("this process may open %d files, so connections_max is %d instead of %d; "+
-		"raise LimitNOFILE (systemd) or ulimit -n to %d", files, files-kept, wanted, wanted+filesKept)
+		"raise LimitNOFILE (systemd) or ulimit -n to %d", files, files-kept, wanted, wanted+reservedFiles)
 }

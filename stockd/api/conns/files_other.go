@@ -2,5 +2,5 @@
 
 package conns
 
-// FilesMax returns how many files this process may open, 0 if unknown.
+// FilesMax returns 0, because the limit of open files is unknown on this platform.
 func FilesMax() uint64 { return 0 }

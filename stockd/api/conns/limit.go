@@ -11,45 +11,46 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 )
 
-// newcomerGrace is how long a new connection may be idle before it counts as silent.
-const newcomerGrace = time.Second
+// newConnGrace is the time that a new connection has for its first request before it can be evicted.
+const newConnGrace = time.Second
 
 // Limit limits the connections of one server. It is safe for concurrent use.
 type Limit struct {
-	most int
-	busy []byte // the answer for a connection over the limit
-	now  func() time.Time
+	maxOpen      int
+	busyResponse []byte // sent to connections over the limit
+	now          func() time.Time
 
 	mu   sync.Mutex
 	open int // guarded by mu
-	// silent has the idle connections by kind, the oldest first; guarded by mu.
-	silent [kinds]list.List // of *conn
+	// idle lists the idle connections by kind, oldest first. It is guarded by mu.
+	idle [numKinds]list.List // of *conn
 
-	answering       chan struct{} // permits for refused connections that still get their answer
-	closed, refused prometheus.Counter
+	rejecting        chan struct{} // semaphore for writing busyResponse
+	closed, rejected prometheus.Counter
 }
 
-// The kinds of silent connections.
+// The kinds of idle connections.
 const (
-	newcomer = iota // before its first request
-	kept            // between two requests
-	kinds
+	kindNew       = iota // before its first request
+	kindKeepAlive        // between two requests
+	numKinds
 )
 
-// conn is a connection. The limit's mutex guards its fields.
+// conn is a tracked connection. Its fields are guarded by limit.mu.
 type conn struct {
 	net.Conn
 	limit  *Limit
-	since  time.Time     // when it became closable in favour of a new one
-	entry  *list.Element // its entry in silent; nil: it is busy
+	since  time.Time     // earliest time at which it can be evicted
+	entry  *list.Element // element of limit.idle, or nil while busy
 	kind   int
 	closed bool
 }
 
-// New limits the connections of server to most, at least 1. It sets server.ConnState. name labels the metrics; reg may
-// be nil.
-func New(most int, server *http.Server, name string, reg prometheus.Registerer) *Limit {
-	l := &Limit{most: most, busy: refusal(), now: time.Now, answering: make(chan struct{}, answeringMax)}
+// New returns a Limit of maxOpen connections, which must be at least 1, and sets server.ConnState. The metrics have
+// name as their listener label. reg may be nil.
+func New(maxOpen int, server *http.Server, name string, reg prometheus.Registerer) *Limit {
+	l := &Limit{maxOpen: maxOpen, busyResponse: overloadResponse(), now: time.Now,
+		rejecting: make(chan struct{}, maxRejecting)}
 	labels, auto := prometheus.Labels{"listener": name}, promauto.With(reg)
 	gauge := func(name, help string, read func() int) {
 		auto.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help, ConstLabels: labels}, func() float64 {
@@ -60,15 +61,15 @@ func New(most int, server *http.Server, name string, reg prometheus.Registerer) 
 	}
 	gauge("stockd_connections", "Open connections.", func() int { return l.open })
 	gauge("stockd_connections_silent",
-		"Open connections between two requests or before their first one.",
-		func() int { return l.silent[newcomer].Len() + l.silent[kept].Len() })
+		"Idle connections: between two requests, or before the first.",
+		func() int { return l.idle[kindNew].Len() + l.idle[kindKeepAlive].Len() })
 	l.closed = auto.NewCounter(prometheus.CounterOpts{Name: "stockd_connections_closed_total",
-		Help: "Silent connections that were closed for new ones, at the limit.", ConstLabels: labels})
-	l.refused = auto.NewCounter(prometheus.CounterOpts{Name: "stockd_connections_refused_total",
-		Help: "Connections that were refused because all others were busy.", ConstLabels: labels})
+		Help: "Idle connections that were closed at the limit to make room for new ones.", ConstLabels: labels})
+	l.rejected = auto.NewCounter(prometheus.CounterOpts{Name: "stockd_connections_refused_total",
+		Help: "Connections that were rejected because all others were busy.", ConstLabels: labels})
 	auto.NewGauge(prometheus.GaugeOpts{Name: "stockd_connections_max",
-		Help: "The limit of open connections.", ConstLabels: labels}).Set(float64(most))
-	server.ConnState = l.state
+		Help: "Maximum number of open connections.", ConstLabels: labels}).Set(float64(maxOpen))
+	server.ConnState = l.onStateChange
 	return l
 }
 
@@ -93,22 +94,23 @@ func (l *listener) Accept() (net.Conn, error) {
 	}
 }
 
-// admit registers a connection. At the limit it may refuse it; then it returns nil.
+// admit registers a connection, evicting an idle one if necessary. If all are busy, it rejects the connection and
+// returns nil.
 func (l *Limit) admit(inner net.Conn) net.Conn {
 	l.mu.Lock()
 	var victim *conn
-	if l.open >= l.most {
-		if victim = l.oldest(); victim == nil {
+	if l.open >= l.maxOpen {
+		if victim = l.oldestIdle(); victim == nil {
 			l.mu.Unlock()
-			l.refused.Inc()
-			l.refuse(inner)
+			l.rejected.Inc()
+			l.reject(inner)
 			return nil
 		}
 		l.unregister(victim)
 	}
 	l.open++
 	c := &conn{Conn: inner, limit: l}
-	l.markSilent(c, newcomer, newcomerGrace)
+	l.markIdle(c, kindNew, newConnGrace)
 	l.mu.Unlock()
 	if victim != nil {
 		l.closed.Inc()
@@ -117,11 +119,11 @@ func (l *Limit) admit(inner net.Conn) net.Conn {
 	return c
 }
 
-// oldest returns the connection to close for a new one, nil if all are busy or new. The caller holds mu.
-func (l *Limit) oldest() (found *conn) {
+// oldestIdle returns the connection to evict, or nil if all are busy or in their grace period. l.mu must be held.
+func (l *Limit) oldestIdle() (found *conn) {
 	until := l.now()
-	for i := range l.silent {
-		if first := l.silent[i].Front(); first != nil {
+	for i := range l.idle {
+		if first := l.idle[i].Front(); first != nil {
 			if c := first.Value.(*conn); !c.since.After(until) {
 				found, until = c, c.since
 			}
@@ -130,15 +132,15 @@ func (l *Limit) oldest() (found *conn) {
 	return found
 }
 
-// markSilent marks a connection as silent after a grace. The caller holds mu.
-func (l *Limit) markSilent(c *conn, kind int, grace time.Duration) {
+// markIdle makes c eligible for eviction after grace. l.mu must be held.
+func (l *Limit) markIdle(c *conn, kind int, grace time.Duration) {
 	if !c.closed && c.entry == nil {
 		c.kind, c.since = kind, l.now().Add(grace)
-		c.entry = l.silent[kind].PushBack(c)
+		c.entry = l.idle[kind].PushBack(c)
 	}
 }
 
-// unregister frees the slot of a connection. The caller holds mu.
+// unregister stops counting c as open. l.mu must be held.
 func (l *Limit) unregister(c *conn) {
 	if !c.closed {
 		c.closed = true
@@ -147,16 +149,16 @@ func (l *Limit) unregister(c *conn) {
 	}
 }
 
-// markBusy marks a connection as busy. The caller holds mu.
+// markBusy protects c from eviction. l.mu must be held.
 func (l *Limit) markBusy(c *conn) {
 	if c.entry != nil {
-		l.silent[c.kind].Remove(c.entry)
+		l.idle[c.kind].Remove(c.entry)
 		c.entry = nil
 	}
 }
 
-// state handles changes of a connection that the server reports.
-func (l *Limit) state(nc net.Conn, state http.ConnState) {
+// onStateChange is the server's ConnState hook.
+func (l *Limit) onStateChange(nc net.Conn, state http.ConnState) {
 	c, ours := nc.(*conn)
 	if !ours {
 		return
@@ -167,7 +169,7 @@ func (l *Limit) state(nc net.Conn, state http.ConnState) {
 	case http.StateActive:
 		l.markBusy(c)
 	case http.StateIdle:
-		l.markSilent(c, kept, 0)
+		l.markIdle(c, kindKeepAlive, 0)
 	case http.StateHijacked, http.StateClosed:
 		l.unregister(c)
 	case http.StateNew:
@@ -182,8 +184,8 @@ func (c *conn) Close() error {
 	return c.Conn.Close()
 }
 
-// CloseWrite ends the sending side. net/http does so, so that a client can still read an answer that came before its
-// whole body was read.
+// CloseWrite shuts down the writing side. net/http calls it so that a client can read a response that was sent before
+// the whole request body was read.
 func (c *conn) CloseWrite() error {
 	if half, ok := c.Conn.(halfCloser); ok {
 		return half.CloseWrite()
@@ -194,5 +196,5 @@ func (c *conn) CloseWrite() error {
 // NetConn returns the underlying connection.
 func (c *conn) NetConn() net.Conn { return c.Conn }
 
-// halfCloser can end its sending side alone.
+// halfCloser is a connection that supports half-close, such as *net.TCPConn.
 type halfCloser interface{ CloseWrite() error }

@@ -178,7 +178,7 @@ func TestWhoIsAtWorkStays(t *testing.T) {
 		!strings.Contains(string(text), "/problems/overloaded") {
 		t.Errorf("%d %v %s %v", r.StatusCode, r.Header, text, err)
 	}
-	if refused := count(t, h.limit.refused); refused != 1 {
+	if refused := count(t, h.limit.rejected); refused != 1 {
 		t.Errorf("%v refused", refused)
 	}
 	close(h.block)
@@ -201,7 +201,7 @@ func TestANewcomerHasAMoment(t *testing.T) {
 	h.await(http.StateIdle)
 	third := h.dial()
 	h.await(http.StateNew) // in the first one's place
-	h.pass(newcomerGrace + time.Millisecond)
+	h.pass(newConnGrace + time.Millisecond)
 	h.want(h.dial(), "/", 200, "the fourth, when the third has been silent for a second")
 	h.want(third, "", 0, "the third")
 }
@@ -220,8 +220,8 @@ func TestEveryConnectionComesOffTheBooks(t *testing.T) {
 		c.Close()
 		h.await(http.StateClosed)
 	}
-	if h.open() != 0 || h.limit.silent[newcomer].Len() != 0 || h.limit.silent[kept].Len() != 0 {
-		t.Errorf("%d open, %d and %d silent", h.open(), h.limit.silent[newcomer].Len(), h.limit.silent[kept].Len())
+	if h.open() != 0 || h.limit.idle[kindNew].Len() != 0 || h.limit.idle[kindKeepAlive].Len() != 0 {
+		t.Errorf("%d open, %d and %d silent", h.open(), h.limit.idle[kindNew].Len(), h.limit.idle[kindKeepAlive].Len())
 	}
 }
 

@@ -6,10 +6,10 @@ import (
 	"time"
 )
 
-// Class is the priority of a request in an overload: higher classes are served first and shed last.
+// Class is the priority of a request under overload. Higher classes are served first and shed last.
 type Class int8
 
-// The classes, from the one that is shed first.
+// The classes, in ascending priority.
 const (
 	Browse Class = iota
 	Hold
@@ -24,36 +24,35 @@ var classNames = [classes]string{"browse", "hold", "look", "buy", "operate"}
 // String returns the class's label in metrics.
 func (c Class) String() string { return classNames[c] }
 
-// Classes returns all classes, from the one that is shed first.
+// Classes returns all classes, in ascending priority.
 func Classes() []Class { return []Class{Browse, Hold, Look, Buy, Operate} }
 
-// patience is the longest wait of a request before its work begins. It is below the clients' timeouts (ours: one
-// second for reads, five for writes), so that a refused client gets an answer.
-var patience = [classes]time.Duration{500 * time.Millisecond, 2 * time.Second, 800 * time.Millisecond,
+// maxWait is the longest time that a request of each class may be queued. It is below our clients' timeouts (one second
+// for reads, five for writes), so that they receive the rejection.
+var maxWait = [classes]time.Duration{500 * time.Millisecond, 2 * time.Second, 800 * time.Millisecond,
 	2500 * time.Millisecond, 5 * time.Second}
 
-// Patience returns the longest wait of a request of the class.
-func (c Class) Patience() time.Duration { return patience[c] }
+// Patience returns the longest time that a request of the class may be queued.
+func (c Class) Patience() time.Duration { return maxWait[c] }
 
-// floors are the least shares. Some requests always get in: otherwise nobody would notice the end of an overload.
-// Operate is never cut.
-var floors = [classes]float64{0.02, 0.02, 0.1, 0.1, 1}
+// minShares is the minimum share of each class. Some requests are always admitted, so that the end of an overload can
+// be detected. The share of Operate is never reduced.
+var minShares = [classes]float64{0.02, 0.02, 0.1, 0.1, 1}
 
-// Config sets up a Gate. Zero values mean the defaults.
+// Config configures a Gate. Zero values select the defaults.
 type Config struct {
-	// Work is the most requests that are served at once, without those of Browse. Default 256: enough for full batches
-	// in both lanes of the ledger. They take Work / (requests per second) to finish, 85 ms at 3,000/s.
+	// Work limits concurrent requests of all classes except Browse. The default, 256, fills the batches of both flush
+	// connections of the ledger. Latency under load is Work divided by throughput: 85 ms at 3,000 requests/s.
 	Work int
-	// Reads is the same for Browse. Default 256.
+	// Reads limits concurrent Browse requests. The default is 256.
 	Reads int
-	// Queue is the most waiting requests of each class. Default 1024; a few kB each.
+	// Queue limits the waiting requests of each class, which use a few kB each. The default is 1024.
 	Queue int
-	// Target is the age of the oldest waiting request beyond which a queue is too long. Default 20 ms. With a shorter
-	// one refusals begin sooner, and pauses of the garbage collector count as overload. With a longer one everybody
-	// waits longer in a rush.
+	// Target is the acceptable age of the oldest waiting request. The default is 20 ms. A lower value sheds load sooner,
+	// but mistakes garbage collection pauses for overload. A higher value increases latency under load.
 	Target time.Duration
-	// Interval is how long a queue must be too long before the gate cuts shares, and the time between changes. Default
-	// 100 ms.
+	// Interval is the time for which Target must be exceeded before a share is reduced, and the time between adjustments.
+	// The default is 100 ms.
 	Interval time.Duration
 }
 
@@ -63,7 +62,7 @@ func (c Config) withDefaults() (Config, error) {
 		name string
 		at   *int
 		def  int
-	}{{"places for work", &c.Work, 256}, {"places for reads", &c.Reads, 256}, {"queue", &c.Queue, 1024}} {
+	}{{"work slots", &c.Work, 256}, {"read slots", &c.Reads, 256}, {"queue", &c.Queue, 1024}} {
 		if *n.at < 0 {
 			problems = append(problems, fmt.Errorf("%s: %d is negative", n.name, *n.at))
 		}

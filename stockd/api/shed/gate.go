@@ -6,16 +6,16 @@ import (
 	"time"
 )
 
-// Reason is why the gate refused a request.
+// Reason is the outcome of an admission decision.
 type Reason int8
 
-// The reasons. The client may retry after each of them.
+// The outcomes. Every rejection can be retried.
 const (
-	Admitted Reason = iota // not refused
-	Share                  // the share of its class is used up
-	Full                   // the queue of its class is full
-	Age                    // it waited longer than its client will
-	Gone                   // the client gave up while it waited
+	Admitted Reason = iota // not rejected
+	Share                  // its class has exceeded its share
+	Full                   // its class's queue is full
+	Age                    // it was queued for longer than Class.Patience
+	Gone                   // the client disconnected while it was queued
 	reasons
 )
 
@@ -24,35 +24,35 @@ var reasonNames = [reasons]string{"admitted", "share", "full", "age", "gone"}
 // String returns the reason's label in metrics.
 func (r Reason) String() string { return reasonNames[r] }
 
-// Reasons returns the reasons of refusals.
+// Reasons returns all reasons for rejection.
 func Reasons() []Reason { return []Reason{Share, Full, Age, Gone} }
 
-// Ticket is a request inside the gate.
+// Ticket represents a queued or running request.
 type Ticket struct {
 	class   Class
 	arrived time.Duration
-	ready   chan struct{} // closed after the decision; nil: it never waited
-	// The gate's mutex guards the rest; decided is final once ready is closed.
+	ready   chan struct{} // closed at the decision; nil if admitted immediately
+	// The remaining fields are guarded by Gate.mu. decided is final once ready is closed.
 	waiting bool
 	decided Reason
 	left    bool
 }
 
-// Gate admits requests. It is safe for concurrent use. All its times are durations since any fixed moment, on one
-// monotonic clock.
+// Gate admits, queues or rejects requests. It is safe for concurrent use. Its methods take the current time as the
+// duration since a fixed origin on a monotonic clock.
 type Gate struct {
 	config Config
 
-	mu     sync.Mutex
-	now    time.Duration
-	pools  [pools]pool
-	queues [classes]queue
-	share  [classes]share
-	begun  time.Duration // start of the interval
-	shed   [classes][reasons]int64
+	mu            sync.Mutex
+	now           time.Duration
+	pools         [pools]pool
+	queues        [classes]queue
+	share         [classes]share
+	intervalStart time.Duration
+	shed          [classes][reasons]int64
 }
 
-// The pools of places.
+// The pools of slots.
 const (
 	reads = iota
 	work
@@ -66,46 +66,46 @@ func poolOf(c Class) int {
 	return work
 }
 
-// pool is a number of places.
+// pool is a set of slots, each of which runs one request at a time.
 type pool struct {
-	places, busy int
-	lowest, top  Class // the classes that share it
-	// least is the minimum in this interval of the age of the oldest waiting request; seen means that it has a value.
-	least time.Duration
-	seen  bool
-	// before is least of the last interval; calm means that it was within Target.
-	before time.Duration
-	calm   bool
+	slots, busy int
+	lowest, top Class // range of the classes that use the pool
+	// minAge is the lowest age of the oldest waiting request in this interval. It is valid only if seen is true.
+	minAge time.Duration
+	seen   bool
+	// prevMinAge is the previous interval's minAge, and belowTarget is true if it did not exceed Config.Target.
+	prevMinAge  time.Duration
+	belowTarget bool
 }
 
-// New makes an empty gate. Its error lists all faults of the configuration.
+// New returns an idle gate, or an error that lists all invalid fields of config.
 func New(config Config) (*Gate, error) {
 	config, err := config.withDefaults()
 	if err != nil {
 		return nil, fmt.Errorf("shed: %w", err)
 	}
 	g := &Gate{config: config}
-	g.pools[reads] = pool{places: config.Reads, lowest: Browse, top: Browse}
-	g.pools[work] = pool{places: config.Work, lowest: Hold, top: Operate}
+	g.pools[reads] = pool{slots: config.Reads, lowest: Browse, top: Browse}
+	g.pools[work] = pool{slots: config.Work, lowest: Hold, top: Operate}
 	for c := range g.share {
-		g.share[c].of = 1
+		g.share[c].fraction = 1
 	}
 	return g, nil
 }
 
-// Enter asks for a place. After Admitted the request is served, or waits for a decision (Ticket.Ready); call Leave in
-// both cases. Any other reason is a refusal, without a ticket.
+// Enter requests a slot. If it returns Admitted, the request either has a slot or is queued (see [Ticket.Ready]), and
+// the caller must call Leave. Any other reason is a rejection, and the ticket is nil.
 func (g *Gate) Enter(c Class, now time.Duration) (*Ticket, Reason) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.advance(now)
 	p, q := &g.pools[poolOf(c)], &g.queues[c]
-	g.updateLeast(p)
+	g.updateMinAge(p)
 	switch {
 	case !g.share[c].take():
 		g.shed[c][Share]++
 		return nil, Share
-	case p.busy < p.places: // so nobody waits
+	case p.busy < p.slots: // implies that the queues are empty
 		p.busy++
 		return &Ticket{class: c, arrived: g.now}, Admitted
 	case q.len() >= g.config.Queue:
@@ -117,28 +117,28 @@ func (g *Gate) Enter(c Class, now time.Duration) (*Ticket, Reason) {
 	return t, Admitted
 }
 
-// Ready returns a channel that closes at the decision about a waiting request, see Decided. It is nil for a request
-// that did not wait.
+// Ready returns a channel that is closed when a queued request is admitted or rejected; see [Ticket.Decided]. It
+// returns nil if the request was not queued.
 func (t *Ticket) Ready() <-chan struct{} { return t.ready }
 
-// Decided returns Admitted, or why the request was refused. Call it after Ready or GiveUp.
+// Decided returns Admitted or the reason for rejection. It is valid after Ready's channel is closed or GiveUp returns.
 func (t *Ticket) Decided() Reason { return t.decided }
 
-// GiveUp ends a wait with the reason Age or Gone. It returns the decision, which is Admitted if the request got a
-// place at the same moment.
-func (g *Gate) GiveUp(t *Ticket, why Reason, now time.Duration) Reason {
+// GiveUp removes a queued request with the reason Age or Gone. It returns the final decision, which is Admitted if the
+// request has just received a slot.
+func (g *Gate) GiveUp(t *Ticket, reason Reason, now time.Duration) Reason {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.advance(now)
 	if t.waiting {
-		g.updateLeast(&g.pools[poolOf(t.class)])
-		g.decide(t, why)
-		g.queues[t.class].clean()
+		g.updateMinAge(&g.pools[poolOf(t.class)])
+		g.decide(t, reason)
+		g.queues[t.class].compact()
 	}
 	return t.decided
 }
 
-// Leave ends a request in any state. Further calls do nothing.
+// Leave releases the request's slot, or removes it from the queue. It is idempotent.
 func (g *Gate) Leave(t *Ticket, now time.Duration) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -148,25 +148,25 @@ func (g *Gate) Leave(t *Ticket, now time.Duration) {
 	t.left = true
 	g.advance(now)
 	p := &g.pools[poolOf(t.class)]
-	g.updateLeast(p)
+	g.updateMinAge(p)
 	switch {
 	case t.waiting:
 		g.decide(t, Gone)
-		g.queues[t.class].clean()
+		g.queues[t.class].compact()
 	case t.decided == Admitted:
 		p.busy--
-		g.fill(p)
+		g.admitWaiting(p)
 	}
 }
 
-// fill gives free places to waiting requests: the highest class first, in order of arrival. It refuses those that are
-// too old.
-func (g *Gate) fill(p *pool) {
+// admitWaiting assigns free slots to queued requests, highest class first and FIFO within a class. It rejects requests
+// that have waited too long.
+func (g *Gate) admitWaiting(p *pool) {
 	for c := p.top; c >= p.lowest; c-- {
 		q := &g.queues[c]
-		for p.busy < p.places && q.len() > 0 {
+		for p.busy < p.slots && q.len() > 0 {
 			t := q.pop()
-			if g.now-t.arrived > patience[c] {
+			if g.now-t.arrived > maxWait[c] {
 				g.decide(t, Age)
 				continue
 			}
@@ -176,21 +176,21 @@ func (g *Gate) fill(p *pool) {
 	}
 }
 
-// decide ends a wait.
-func (g *Gate) decide(t *Ticket, how Reason) {
-	t.waiting, t.decided = false, how
+// decide records the outcome of a queued request and wakes its caller.
+func (g *Gate) decide(t *Ticket, reason Reason) {
+	t.waiting, t.decided = false, reason
 	g.queues[t.class].waiting--
-	if how != Admitted {
-		g.shed[t.class][how]++
+	if reason != Admitted {
+		g.shed[t.class][reason]++
 	}
 	close(t.ready)
 }
 
-// updateLeast updates the least age of a pool.
-func (g *Gate) updateLeast(p *pool) {
+// updateMinAge samples the age of the pool's oldest waiting request.
+func (g *Gate) updateMinAge(p *pool) {
 	age := g.oldest(p)
-	if !p.seen || age < p.least {
-		p.least, p.seen = age, true
+	if !p.seen || age < p.minAge {
+		p.minAge, p.seen = age, true
 	}
 }
 

@@ -139,7 +139,7 @@ func TestGiveUpAndAPlaceAtTheSameMoment(t *testing.T) {
 
 func TestAShareIsKeptByCounting(t *testing.T) {
 	t.Parallel()
-	s := share{of: 0.25}
+	s := share{fraction: 0.25}
 	in := 0
 	for range 400 {
 		if s.take() {
@@ -154,7 +154,7 @@ func TestAShareIsKeptByCounting(t *testing.T) {
 func TestConfigTellsAllThatIsWrong(t *testing.T) {
 	t.Parallel()
 	_, err := New(Config{Work: -1, Queue: -2, Interval: -time.Second})
-	for _, want := range []string{"places for work: -1", "queue: -2", "interval: -1s"} {
+	for _, want := range []string{"work slots: -1", "queue: -2", "interval: -1s"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v does not say %q", err, want)
 		}
@@ -217,15 +217,15 @@ func TestAnyCourse(t *testing.T) {
 				}
 				for i := range g.pools {
 					p := &g.pools[i]
-					if p.busy > p.places {
-						t.Fatalf("%d of %d places are taken", p.busy, p.places)
+					if p.busy > p.slots {
+						t.Fatalf("%d of %d places are taken", p.busy, p.slots)
 					}
-					if p.busy < p.places && g.oldest(p) > 0 {
+					if p.busy < p.slots && g.oldest(p) > 0 {
 						t.Fatal("somebody waits beside a free place")
 					}
 				}
 				for c := range g.share {
-					if s := g.share[c]; s.of < floors[c] || s.of > 1 || s.credit < 0 || s.credit >= 1 {
+					if s := g.share[c]; s.fraction < minShares[c] || s.fraction > 1 || s.credit < 0 || s.credit >= 1 {
 						t.Fatalf("%v: %+v", Class(c), s)
 					}
 					if q := &g.queues[c]; q.len() > g.config.Queue || len(q.list) > 2*q.waiting+16 {

@@ -1,10 +1,9 @@
 package shed
 
-// queue has the waiting requests of a class in order of arrival. Abandoned ones stay until they are first, or until
-// clean removes them.
+// queue is a FIFO of a class's waiting requests. Abandoned requests are removed lazily, by first or compact.
 type queue struct {
 	list    []*Ticket
-	waiting int // waiting requests in list
+	waiting int // entries of list that are still waiting
 }
 
 func (q *queue) len() int { return q.waiting }
@@ -14,7 +13,7 @@ func (q *queue) push(t *Ticket) {
 	q.waiting++
 }
 
-// first returns the oldest waiting request; nil if there is none.
+// first returns the oldest waiting request, or nil if there is none.
 func (q *queue) first() *Ticket {
 	for len(q.list) > 0 && !q.list[0].waiting {
 		q.list[0] = nil
@@ -27,7 +26,7 @@ func (q *queue) first() *Ticket {
 	return q.list[0]
 }
 
-// pop removes the oldest waiting request from the list. decide subtracts it from waiting.
+// pop removes and returns the oldest waiting request. It leaves decrementing q.waiting to Gate.decide.
 func (q *queue) pop() *Ticket {
 	t := q.first()
 	q.list[0] = nil
@@ -35,8 +34,8 @@ func (q *queue) pop() *Ticket {
 	return t
 }
 
-// clean keeps the list below twice the number of waiting requests.
-func (q *queue) clean() {
+// compact removes abandoned requests once they make up about half of the list.
+func (q *queue) compact() {
 	if len(q.list) < 2*q.waiting+16 {
 		return
 	}

@@ -3,26 +3,26 @@ package shed
 import "time"
 
 const (
-	cut       = 0.9  // factor for the share when a queue is too long
-	cutHard   = 0.75 // the same when its oldest request is older than hard × Target
-	hard      = 4
-	giveBack  = 1.05 // factor for the share when no queue is too long; giveStep makes small ones grow, too
-	giveStep  = 0.01
-	takesPart = 20  // a class counts if at least one of so many requests is of it
-	calmMax   = 200 // most calm intervals that are made up for at once: enough to restore any share
+	cutFactor       = 0.9  // multiplies the share when Target is exceeded
+	hardCutFactor   = 0.75 // used instead above hardCutRatio × Target
+	hardCutRatio    = 4
+	restoreFactor   = 1.05 // multiplies the share when all queues are short; restoreStep is then added
+	restoreStep     = 0.01
+	minTrafficRatio = 20  // a class is cut only if it has at least 1 in this many admitted requests
+	maxCatchUp      = 200 // limit of missed intervals to process at once; enough to restore any share
 )
 
-// share is the part of a class that the gate admits, by counting.
+// share admits a fraction of a class's requests, deterministically.
 type share struct {
-	of      float64 // 0 to 1
-	credit  float64 // below 1
-	entered int     // admitted in this interval
+	fraction float64 // 0 to 1
+	credit   float64 // accumulated fraction of a request, below 1
+	entered  int     // admitted in this interval
 }
 
 // take reports whether the next request is admitted.
 func (s *share) take() bool {
-	if s.of < 1 {
-		if s.credit += s.of; s.credit < 1 {
+	if s.fraction < 1 {
+		if s.credit += s.fraction; s.credit < 1 {
 			return false
 		}
 		s.credit--
@@ -31,15 +31,15 @@ func (s *share) take() bool {
 	return true
 }
 
-// advance advances the time and adjusts the shares at the end of each interval. It ignores a clock that goes back.
+// advance sets the gate's time and adjusts the shares once for each elapsed interval. Time never moves backwards.
 func (g *Gate) advance(now time.Duration) {
 	g.now = max(g.now, now)
-	passed := int((g.now - g.begun) / g.config.Interval)
-	for range min(passed, calmMax) {
+	passed := int((g.now - g.intervalStart) / g.config.Interval)
+	for range min(passed, maxCatchUp) {
 		g.adjustShares()
 	}
 	if passed > 0 {
-		g.begun = g.now
+		g.intervalStart = g.now
 	}
 }
 
@@ -48,19 +48,19 @@ func (g *Gate) adjustShares() {
 	standing := [pools]time.Duration{}
 	for i := range g.pools {
 		p := &g.pools[i]
-		g.updateLeast(p)
-		if p.least > g.config.Target && p.least >= p.before { // a queue that shrinks was cut enough
-			standing[i] = p.least
+		g.updateMinAge(p)
+		if p.minAge > g.config.Target && p.minAge >= p.prevMinAge { // a shrinking queue needs no further cut
+			standing[i] = p.minAge
 		}
-		p.calm = p.least <= g.config.Target
-		p.before, p.seen = p.least, false
+		p.belowTarget = p.minAge <= g.config.Target
+		p.prevMinAge, p.seen = p.minAge, false
 	}
 	switch {
 	case standing[work] > 0:
 		g.cutLowest(standing[work])
 	case standing[reads] > 0:
 		g.cutShare(Browse, standing[reads])
-	case g.pools[work].calm && g.pools[reads].calm:
+	case g.pools[work].belowTarget && g.pools[reads].belowTarget:
 		g.restore()
 	}
 	for c := range g.share {
@@ -68,7 +68,7 @@ func (g *Gate) adjustShares() {
 	}
 }
 
-// cutLowest reduces the share of the lowest class that still has enough requests: cutting a rare one would not help.
+// cutLowest reduces the share of the lowest class with significant traffic. Cutting a rare class would not help.
 func (g *Gate) cutLowest(age time.Duration) {
 	total := 0
 	for c := range g.share {
@@ -76,7 +76,7 @@ func (g *Gate) cutLowest(age time.Duration) {
 	}
 	for c := Browse; c < Operate; c++ {
 		s := &g.share[c]
-		if s.of > floors[c] && s.entered*takesPart >= total && s.entered > 0 {
+		if s.fraction > minShares[c] && s.entered*minTrafficRatio >= total && s.entered > 0 {
 			g.cutShare(c, age)
 			return
 		}
@@ -84,29 +84,29 @@ func (g *Gate) cutLowest(age time.Duration) {
 }
 
 func (g *Gate) cutShare(c Class, age time.Duration) {
-	by := cut
-	if age > hard*g.config.Target {
-		by = cutHard
+	by := cutFactor
+	if age > hardCutRatio*g.config.Target {
+		by = hardCutFactor
 	}
-	g.share[c].of = max(floors[c], g.share[c].of*by)
+	g.share[c].fraction = max(minShares[c], g.share[c].fraction*by)
 }
 
 // restore raises the share of the highest class that was cut.
 func (g *Gate) restore() {
 	for c := Operate - 1; c >= Browse; c-- {
-		if s := &g.share[c]; s.of < 1 {
-			s.of = min(1, s.of*giveBack+giveStep)
+		if s := &g.share[c]; s.fraction < 1 {
+			s.fraction = min(1, s.fraction*restoreFactor+restoreStep)
 			return
 		}
 	}
 }
 
-// Numbers is the state of a gate for metrics.
+// Numbers is a snapshot of a gate's state, for metrics.
 type Numbers struct {
-	Share   [classes]float64        // admitted part, 0 to 1
-	Waiting [classes]int            // requests
-	Shed    [classes][reasons]int64 // refused requests since the start, by Reason
-	Busy    [2]int                  // taken places: for reads, for work
+	Share   [classes]float64        // admitted fraction, 0 to 1
+	Waiting [classes]int            // queued requests
+	Shed    [classes][reasons]int64 // cumulative rejections, by Reason
+	Busy    [2]int                  // slots in use: Browse, then all other classes
 	Oldest  time.Duration           // age of the oldest waiting request
 }
 
@@ -116,7 +116,7 @@ func (g *Gate) Numbers(now time.Duration) (n Numbers) {
 	defer g.mu.Unlock()
 	g.advance(now)
 	for c := range g.share {
-		n.Share[c], n.Waiting[c] = g.share[c].of, g.queues[c].len()
+		n.Share[c], n.Waiting[c] = g.share[c].fraction, g.queues[c].len()
 	}
 	for i := range g.pools {
 		n.Busy[i] = g.pools[i].busy
