@@ -13,8 +13,8 @@ import (
 	"ticketrush/stockd/order"
 )
 
-// cookieFor is how long a browser keeps the cookie that an answer sets.
-func cookieFor(t *testing.T, r result) time.Duration {
+// cookieTTL returns the Max-Age of the cookie that a response sets.
+func cookieTTL(t *testing.T, r result) time.Duration {
 	t.Helper()
 	cookie, err := http.ParseSetCookie(r.header.Get("Set-Cookie"))
 	if err != nil {
@@ -23,29 +23,29 @@ func cookieFor(t *testing.T, r result) time.Duration {
 	return time.Duration(cookie.MaxAge) * time.Second
 }
 
-// linkOf is the secret of the link in an answer.
-func linkOf(r result) string {
+// linkSecret returns the fragment of the link in a response.
+func linkSecret(r result) string {
 	_, link, _ := strings.Cut(r.string("url"), "#")
 	return link
 }
 
-// TestAccessEndsAfterTheEvent: tokens of orders have no end inside, so the event's end decides, wherever they are used.
-func TestAccessEndsAfterTheEvent(t *testing.T) {
+// Order tokens contain no expiry time, so every endpoint must derive it from the end of the event.
+func TestOrderTokenExpiresAfterEvent(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, ticket := w.ticketed(1, "N-1-1")
 	path, ev := "/v1/orders/"+o.string("id"), w.node.events[1]
 	cookie := header("Cookie", rest.CookieName(o.string("id"))+"="+o.string("token"))
 
-	over := ev.StartsAt.Add(24 * time.Hour) // no end is known
-	if got, want := cookieFor(t, w.do("GET", path, "", cookie).want(t, 200, "")),
+	over := ev.StartsAt.Add(24 * time.Hour) // the default for an event without ends_at
+	if got, want := cookieTTL(t, w.do("GET", path, "", cookie).want(t, 200, "")),
 		over.Add(rest.DefaultKeepAccess).Sub(w.now); got != want {
 		t.Errorf("the cookie is kept for %v, want %v", got, want)
 	}
 	w.now = over.Add(rest.DefaultKeepAccess - time.Second)
 	r := w.do("POST", path+"/links", `{}`, orderToken(o)).want(t, 201, "")
 	if r.body["expires_in_s"] != 1.0 {
-		t.Errorf("a buyer's link opens the order for longer than the buyer can: %s", r.text)
+		t.Errorf("a buyer's link outlives the buyer's token: %s", r.text)
 	}
 	w.now = over.Add(rest.DefaultKeepAccess)
 	w.do("GET", path, "", bearerKey(opsKey)).want(t, 200, "")
@@ -53,7 +53,7 @@ func TestAccessEndsAfterTheEvent(t *testing.T) {
 		for _, by := range []option{cookie, orderToken(o)} {
 			if r := w.do("GET", at, "", by).want(t, 410, "access-ended"); !strings.Contains(r.string("detail"),
 				"Ask whoever sold") {
-				t.Errorf("nobody is told what to do: %s", r.text)
+				t.Errorf("the detail has no remedy: %s", r.text)
 			}
 		}
 	}
@@ -65,24 +65,24 @@ func TestAccessEndsAfterTheEvent(t *testing.T) {
 	}
 
 	moved := *ev
-	moved.EndsAt = w.now.Add(time.Hour) // it was postponed after all, or goes on
+	moved.EndsAt = w.now.Add(time.Hour) // extending the event restores access
 	w.node.events[1] = &moved
-	if got, want := cookieFor(t, w.do("GET", path, "", cookie).want(t, 200, "")),
+	if got, want := cookieTTL(t, w.do("GET", path, "", cookie).want(t, 200, "")),
 		time.Hour+rest.DefaultKeepAccess; got != want {
 		t.Errorf("the event has moved, and the cookie is kept for %v, want %v", got, want)
 	}
 }
 
-// TestLinkAfterTheEnd: a link that ops make opens the order for as long as the link is good.
-func TestLinkAfterTheEnd(t *testing.T) {
+// A link created with an API key grants access for its own TTL, even after the order's token has expired.
+func TestOperatorLinkGrantsAccessAfterExpiry(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, _ := w.ticketed(1, "N-1-1")
 	path := "/v1/orders/" + o.string("id")
 	w.now = w.now.Add(3 * rest.DefaultKeepAccess)
-	link := linkOf(w.do("POST", path+"/links", `{"ttl_s":86400}`, bearerKey(opsKey)).want(t, 201, ""))
+	link := linkSecret(w.do("POST", path+"/links", `{"ttl_s":86400}`, bearerKey(opsKey)).want(t, 201, ""))
 	opened := w.do("POST", "/v1/order-links", `{"link":"`+link+`"}`).want(t, 200, "")
-	if got := cookieFor(t, opened); got != 24*time.Hour {
+	if got := cookieTTL(t, opened); got != 24*time.Hour {
 		t.Errorf("the cookie is kept for %v, want a day", got)
 	}
 	cookie := header("Cookie", strings.Split(opened.header.Get("Set-Cookie"), ";")[0])
@@ -97,14 +97,14 @@ func TestLinkAfterTheEnd(t *testing.T) {
 	w.do("GET", "/v1/orders/"+rest.PrefixOrder+uuid.NewString(), "", orderToken(opened)).want(t, 403, "hold-not-yours")
 	w.now = w.now.Add(12 * time.Hour)
 	if r := w.do("POST", path+"/links", `{}`, cookie).want(t, 201, ""); r.body["expires_in_s"] != 12*3600.0 {
-		t.Errorf("whoever has the link makes it last: %s", r.text)
+		t.Errorf("a link derived from a link outlives it: %s", r.text)
 	}
 	w.now = w.now.Add(13 * time.Hour)
 	w.do("GET", path, "", cookie).want(t, 410, "access-ended")
 }
 
-// TestTicketTokenEnds: so does the token of a ticket that changed hands.
-func TestTicketTokenEnds(t *testing.T) {
+// The token of a transferred ticket expires at the same time as order tokens.
+func TestTicketTokenExpiresAfterEvent(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, _ := w.ticketed(1, "N-1-1")
@@ -114,7 +114,7 @@ func TestTicketTokenEnds(t *testing.T) {
 	path := "/v1/tickets/" + rest.PrefixTicket + ticket.ID.String()
 	token := header("X-Ticket-Token", w.bearer(order.PurposeTicket, ticket.ID))
 	want := w.node.events[1].StartsAt.Add(24*time.Hour + rest.DefaultKeepAccess).Sub(w.now)
-	if got := cookieFor(t, w.do("GET", path, "", token).want(t, 200, "")); got != want {
+	if got := cookieTTL(t, w.do("GET", path, "", token).want(t, 200, "")); got != want {
 		t.Errorf("the cookie is kept for %v, want %v", got, want)
 	}
 	w.now = w.now.Add(want)

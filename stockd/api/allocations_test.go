@@ -25,20 +25,20 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// stockOf is an event of a cluster, as its organiser handles it. It has row N-1 with 20 seats, row S-1 with 10, a floor
-// with 50 places in five segments, and an empty allocation sponsor.
-type stockOf struct {
+// allocationTest manages one event of a cluster as its organiser. The event has row N-1 with 20 seats, row S-1 with 10,
+// a floor of 50 units in five segments, and an empty allocation named sponsor.
+type allocationTest struct {
 	*testing.T
 	c    *cluster
 	slug string
 }
 
-func (s stockOf) ask(method, path, body string, options ...option) result {
+func (s allocationTest) ask(method, path, body string, options ...option) result {
 	s.Helper()
 	return s.c.do(0, method, "/v1/events/"+s.slug+path, body, append([]option{bearerKey(opsKey)}, options...)...)
 }
 
-func (s stockOf) move(body string, moved float64) result {
+func (s allocationTest) move(body string, moved float64) result {
 	s.Helper()
 	r := s.ask("POST", "/moves", body).want(s, 201, "")
 	if r.body["moved"] != moved {
@@ -47,8 +47,8 @@ func (s stockOf) move(body string, moved float64) result {
 	return r
 }
 
-// has compares the allocations with the ledger's: name, capacity, free, held and sold of each.
-func (s stockOf) has(want string) events.AllocationsDoc {
+// has checks each allocation's name and its capacity, free, held and sold counts.
+func (s allocationTest) has(want string) events.AllocationsDoc {
 	s.Helper()
 	var doc events.AllocationsDoc
 	if err := json.Unmarshal(s.ask("GET", "/allocations?seats=1", "").want(s, 200, "").text, &doc); err != nil {
@@ -64,8 +64,8 @@ func (s stockOf) has(want string) events.AllocationsDoc {
 	return doc
 }
 
-// shows waits until availability has some totals.
-func (s stockOf) shows(query string, want rest.CountsDoc) (doc holds.AvailabilityDoc) {
+// shows waits until the availability reports the wanted totals.
+func (s allocationTest) shows(query string, want rest.CountsDoc) (doc holds.AvailabilityDoc) {
 	s.Helper()
 	s.c.until(fmt.Sprint(s.slug, query, " shows ", want), func() bool {
 		return json.Unmarshal(s.ask("GET", "/availability"+query, "").text, &doc) == nil && doc.Totals == want
@@ -73,13 +73,13 @@ func (s stockOf) shows(query string, want rest.CountsDoc) (doc holds.Availabilit
 	return doc
 }
 
-func (s stockOf) buy(body string) {
+func (s allocationTest) buy(body string) {
 	s.Helper()
 	h := s.ask("POST", "/holds", body).want(s, 201, "")
 	s.c.pay(0, s.c.do(0, "POST", "/v1/holds/"+h.string("id")+"/order", ``, holdToken(h)).want(s, 201, ""))
 }
 
-func (s stockOf) says(r result, words ...string) {
+func (s allocationTest) says(r result, words ...string) {
 	s.Helper()
 	for _, want := range words {
 		if !strings.Contains(string(r.text), want) {
@@ -92,15 +92,15 @@ func TestAllocations(t *testing.T) {
 	c := newCluster(t, 2)
 	for _, test := range []struct {
 		slug string
-		run  func(stockOf)
+		run  func(allocationTest)
 	}{
-		{"upgrade", stockOf.upgrade}, {"seats", stockOf.seats}, {"standing", stockOf.standing}, {"later", stockOf.later},
-		{"capacity", stockOf.capacity}, {"refusals", stockOf.refusals}, {"together", stockOf.together},
-		{"members", stockOf.members}, {"stream", stockOf.stream}, {"commands", stockOf.commands}, {"left", stockOf.left},
+		{"upgrade", allocationTest.upgrade}, {"seats", allocationTest.seats}, {"standing", allocationTest.standing}, {"later", allocationTest.scheduled},
+		{"capacity", allocationTest.capacity}, {"refusals", allocationTest.invalidRequests}, {"together", allocationTest.concurrent},
+		{"members", allocationTest.members}, {"stream", allocationTest.stream}, {"commands", allocationTest.commands}, {"left", allocationTest.resumeMove},
 	} {
 		t.Run(test.slug, func(t *testing.T) {
 			c.event(test.slug, string(chartText()), "application/json", `"adult","child"`, e2ePrices)
-			s := stockOf{t, c, test.slug}
+			s := allocationTest{t, c, test.slug}
 			s.ask("PUT", "/allocations/sponsor", `{"access":"key"}`).want(t, 200, "")
 			test.run(s)
 		})
@@ -110,8 +110,8 @@ func TestAllocations(t *testing.T) {
 	}
 }
 
-// Nodes of the version before and moves keep each other out.
-func (s stockOf) upgrade() {
+// upgrade checks that a node of the previous version blocks moves, and cannot start once stock has been moved.
+func (s allocationTest) upgrade() {
 	const old = `INSERT INTO ledger.sess(node, api_addr, internal_addr, expires_at)
 		VALUES ('elder', '', '', now() + interval '1 hour') RETURNING id`
 	s.c.onLedger(func(db *ledger.DB) error {
@@ -131,7 +131,7 @@ func (s stockOf) upgrade() {
 	})
 }
 
-func (s stockOf) seats() {
+func (s allocationTest) seats() {
 	s.buy(`{"items":[{"seat":"N-1-1"}]}`)
 	row := `{"to":"Sponsor","rows":["N-1"],"reason":"contract"}`
 	s.says(s.ask("POST", "/moves?dry_run=true", row).want(s, 201, ""), `"moved":19`)
@@ -162,15 +162,15 @@ func (s stockOf) seats() {
 	s.ask("PUT", "/allocations/sponsor", `{"access":"nobody"}`).want(s, 200, "")
 	s.ask("POST", "/holds", `{"best_available":{"quantity":1},"allocation":"sponsor"}`).want(s, 403, "forbidden")
 	s.move(`{"to":"public","sections":["N"],"quantity":6}`, 6)
-	s.move(`{"to":"sponsor","categories":["B"],"quantity":11}`, 11) // 8 seats, then 3 places
+	s.move(`{"to":"sponsor","categories":["B"],"quantity":11}`, 11) // 8 seats, then 3 units
 	s.has("public{56 53 2 1}sponsor{24 21 0 3}")
 }
 
-func (s stockOf) standing() {
+func (s allocationTest) standing() {
 	floor := func(n int, allocation string) string {
 		return fmt.Sprintf(`{"items":[{"area":"floor","quantity":%d}],"allocation":%q}`, n, allocation)
 	}
-	for range 10 { // while the segments of the floor even their places out
+	for range 10 { // races with capacity transfers between the floor's segments
 		s.move(`{"to":"sponsor","area":"floor"}`, 50)
 		s.move(`{"from":"sponsor","to":"public"}`, 50)
 	}
@@ -193,27 +193,27 @@ func (s stockOf) standing() {
 	s.has("public{40 33 2 5}sponsor{40 0 40 0}")
 }
 
-// A code adds its allocation, for which its bearer does not wait behind those who wait for public seats.
-func (s stockOf) members() {
+// members checks that a sale code unlocks its allocation, regardless of the waitlist for public seats.
+func (s allocationTest) members() {
 	s.ask("PUT", "/allocations/sponsor", `{"access":"code"}`).want(s, 200, "")
 	code := saleCode(s.c.codes(s.slug, "club", 1, `"uses":0,"allocations":["sponsor"]`)[0])
 	s.move(`{"to":"sponsor","rows":["N-1"],"quantity":18}`, 18)
 	s.ask("POST", "/holds", pair, s.c.visitor(1)).want(s, 201, "")
 	if n := s.shows("", rest.CountsDoc{Capacity: 62, Free: 60, Held: 2, Sold: 0}).WithCode; n != 18 {
-		s.Errorf("a code opens %d places", n)
+		s.Errorf("a code unlocks %d seats, want 18", n)
 	}
 	theirs := s.ask("GET", "/availability", "", without("Authorization"), code)
 	if s.says(theirs, `"totals":{"capacity":80`); !strings.Contains(theirs.header.Get("Cache-Control"), "private") {
 		s.Errorf("%v", theirs.header)
 	}
-	for node := range 2 { // one of them has the line
+	for node := range 2 { // only one of the nodes owns the waitlist
 		s.c.do(node, "POST", "/v1/events/members/holds", pair, s.c.visitor(2)).want(s, 409, "all-held")
 		s.c.do(node, "POST", "/v1/events/members/holds", pair, s.c.visitor(3+node), code).want(s, 201, "")
 	}
 	s.has("public{62 60 2 0}sponsor{18 14 4 0}")
 }
 
-func (s stockOf) later() {
+func (s allocationTest) scheduled() {
 	tomorrow := fmt.Sprintf(`,"at":%q}`, rest.FormatTime(time.Now().Add(24*time.Hour)))
 	s.move(`{"to":"sponsor","from":"public"`+tomorrow, 0)
 	second := s.move(`{"to":"public","from":"sponsor","area":"floor","quantity":60`+tomorrow, 0)
@@ -237,7 +237,7 @@ func (s stockOf) later() {
 	s.ask("DELETE", "/moves/"+second.string("id"), "").want(s, 409, "illegal-transition")
 }
 
-func (s stockOf) capacity() {
+func (s allocationTest) capacity() {
 	s.buy(`{"items":[{"area":"floor","quantity":4}]}`)
 	s.move(`{"to":"sponsor","area":"floor","quantity":3}`, 3)
 	s.says(s.ask("PUT", "/areas/floor", `{"capacity":6}`).want(s, 409, "not-enough"), `"least_capacity":7`)
@@ -255,7 +255,7 @@ func (s stockOf) capacity() {
 	s.says(s.ask("GET", "", ""), `"capacity":98`)
 }
 
-func (s stockOf) refusals() {
+func (s allocationTest) invalidRequests() {
 	for body, why := range map[string]string{
 		`{"to":"sponsr","rows":["N-1"]}`:                            "Create it first",
 		`{"to":"sponsor"}`:                                          "Select what to move",
@@ -294,8 +294,8 @@ func (s stockOf) refusals() {
 	s.buy(`{"items":[{"seat":"N-1-1","type":"child"},{"area":"floor"}],"allocation":"a63"}`)
 }
 
-// Several people move at one moment: each place moves once.
-func (s stockOf) together() {
+// concurrent checks that simultaneous moves never move a seat or unit twice.
+func (s allocationTest) concurrent() {
 	var all sync.WaitGroup
 	var moved [6]float64
 	for i := range moved {
@@ -314,7 +314,7 @@ func (s stockOf) together() {
 	s.has(fmt.Sprintf("public{%d %[1]d 0 0}sponsor{%d %[2]d 0 0}", 80-sum, sum))
 }
 
-func (s stockOf) stream() {
+func (s allocationTest) stream() {
 	s.move(`{"to":"sponsor","seats":["S-1-1"]}`, 1)
 	ctx, cancel := context.WithTimeout(s.Context(), time.Minute)
 	defer cancel()
@@ -341,7 +341,7 @@ func (s stockOf) stream() {
 	comes(`"totals":{"capacity":80`)
 }
 
-func (s stockOf) commands() {
+func (s allocationTest) commands() {
 	run := func(line, want string) string {
 		words := strings.Fields(line)
 		cmd := exec.CommandContext(s.Context(), s.c.runs[0].cmd.Path,
@@ -362,8 +362,9 @@ func (s stockOf) commands() {
 	run("allocations --seats", "floor 70 70 0 0 sponsor key 0 0 0 0 press/TV key 3 3 0 0 press/TV: N-1-1, N-1-2, S-1-1")
 }
 
-// A node has accepted a move and ended. The other one finishes it, and loads what was moved before.
-func (s stockOf) left() {
+// resumeMove checks that the surviving node completes a move that was accepted before the other node stopped, and loads
+// the results of earlier moves.
+func (s allocationTest) resumeMove() {
 	s.move(`{"to":"sponsor","seats":["S-1-1"],"area":"floor","quantity":21}`, 21)
 	s.buy(`{"items":[{"area":"floor"}],"allocation":"sponsor"}`)
 	s.c.onLedger(func(db *ledger.DB) error {

@@ -9,9 +9,9 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// areaIsOne: the floor is sold by several owners, and looks like one area: one number, one segment of the map, places
-// that are numbered once.
-func areaIsOne(t *testing.T, c *cluster) {
+// shardedAreaLooksWhole checks that an area with several segments appears as one: it has a single count, a single
+// segment in the map, and unique unit numbers.
+func shardedAreaLooksWhole(t *testing.T, c *cluster) {
 	floor := func(i int) map[string]any {
 		for _, s := range c.do(i, "GET", "/v1/events/night/availability", "").want(t, 200, "").body["segments"].([]any) {
 			if one := s.(map[string]any); one["section"] == "floor" {
@@ -42,14 +42,14 @@ func areaIsOne(t *testing.T, c *cluster) {
 		for _, it := range h.body["items"].([]any) {
 			one := it.(map[string]any)
 			if one["area"] != "floor" || one["category"] != "B" || units[one["unit"]] {
-				t.Errorf("%v is wrong, or there twice", one)
+				t.Errorf("%v is wrong or a duplicate", one)
 			}
 			units[one["unit"]] = true
 		}
 		if left -= n; left > 0 {
 			continue
 		}
-		// The last party buys, and has tickets for the places that it was shown.
+		// The last party pays. Its tickets must have the unit numbers of its hold.
 		o := c.do(visitor+1, "POST", "/v1/holds/"+h.string("id")+"/order",
 			`{"buyer":{"name":"Ada","email":"ada@example.org"}}`, holdToken(h)).want(t, 201, "")
 		shown := map[any]bool{}
@@ -58,7 +58,7 @@ func areaIsOne(t *testing.T, c *cluster) {
 		}
 		for _, ticket := range c.pay(visitor, o).body["tickets"].([]any) {
 			if seat := ticket.(map[string]any)["seat"]; !shown[seat] {
-				t.Errorf("a ticket for %v, shown were %v", seat, shown)
+				t.Errorf("a ticket for %v, but the hold had %v", seat, shown)
 			}
 		}
 	}
@@ -77,11 +77,11 @@ func areaIsOne(t *testing.T, c *cluster) {
 	})
 }
 
-func TestPlacesOfAnAreaAreNumberedOnce(t *testing.T) {
+func TestAreaUnitsHaveUniqueNumbers(t *testing.T) {
 	t.Parallel()
 	whole := rest.Event{Segments: []node.Segment{{No: 1, Home: 1, Section: "F", Area: true}}}
 	if got := whole.SeatLabel(stock.NewSeatID(1, 17)); got != "F 17" {
-		t.Errorf("a place of an area with one segment is %q", got)
+		t.Errorf("a unit of an area with one segment is labelled %q", got)
 	}
 	ev := rest.Event{Categories: []string{"A", "B"}, Segments: []node.Segment{{No: 1, Home: 1},
 		{No: 2, Home: 2, Section: "F", Area: true, Categories: 2, Shares: []stock.SegmentNo{2, 3, 4}},
@@ -99,6 +99,6 @@ func TestPlacesOfAnAreaAreNumberedOnce(t *testing.T) {
 		}
 	}
 	if ev.PrimarySegment(7) != nil || ev.PrimarySegment(4) != &ev.Segments[1] {
-		t.Error("the segments of an area are not found by its home")
+		t.Error("PrimarySegment returns the wrong segment")
 	}
 }

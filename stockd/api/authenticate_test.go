@@ -15,7 +15,7 @@ import (
 	"ticketrush/stockd/order"
 )
 
-// wrongTokens are what somebody may send who has bought nothing.
+// wrongTokens holds an invalid credential of each kind.
 var wrongTokens = map[string][]option{
 	"nothing":      nil,
 	"hold token":   {header("X-Hold-Token", "sh1.1.bm90aGluZw.bm90aGluZw")},
@@ -26,46 +26,45 @@ var wrongTokens = map[string][]option{
 	"API key":      {header("Authorization", "Bearer trk_made_up")},
 }
 
-// filled is the path of a route with ids of which there is nothing.
-func (rt route) filled() string {
+// samplePath returns the route's path with the demo event and random IDs.
+func (rt route) samplePath() string {
 	id := uuid.NewString()
 	return strings.NewReplacer("{ev}", "demo", "/holds/{id}", "/holds/hold_"+id, "{id}", "ord_"+id, "{ticket}", "tkt_"+id,
 		"{offer}", "off_"+id, "{provider}", "sandbox").Replace(rt.path)
 }
 
-// Whoever has no token, or a wrong one, takes no place from people who pay, and does not wait for one: here all places
-// are taken for good, and 1,000 such writes are refused for what they lack.
-func TestStrangersTakeNoPlace(t *testing.T) {
+// All slots are occupied. Writes without valid credentials must fail with 401 or 403, without entering the gate.
+func TestUnauthenticatedWritesDoNotReachGate(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.orders.fail = order.ErrSignature // webhooks
-	w.narrow(t, 1)
+	w.orders.fail = order.ErrSignature // for webhooks
+	w.limitSlots(t, 1)
 	if _, why := w.server.Gate.Enter(shed.Operate, 0); why != shed.Admitted {
 		t.Fatal(why)
 	}
-	before := fmt.Sprint(w.numbers())
+	before := fmt.Sprint(w.gateState())
 	asked := 0
 	for asked < 1000 {
 		for _, rt := range newServer(Config{}).routes() {
-			newcomer := rt.class == shed.Hold && rt.authenticator == nil // has a code that only the ledger knows
+			newcomer := rt.class == shed.Hold && rt.authenticator == nil // its code needs a database lookup
 			if rt.class != shed.Buy && rt.class != shed.Hold || newcomer {
 				continue
 			}
 			for name, options := range wrongTokens {
 				asked++
-				r := w.do(rt.method, rt.filled(), `{"link":"made-up"}`, options...)
+				r := w.do(rt.method, rt.samplePath(), `{"link":"made-up"}`, options...)
 				if r.status != http.StatusForbidden && r.status != http.StatusUnauthorized {
 					t.Fatalf("%s %s with a wrong %s: %d %s", rt.method, rt.path, name, r.status, r.text)
 				}
 			}
 		}
 	}
-	if after := fmt.Sprint(w.numbers()); after != before {
-		t.Errorf("%d writes with wrong tokens came to the gate: %s, before %s", asked, after, before)
+	if after := fmt.Sprint(w.gateState()); after != before {
+		t.Errorf("%d writes with invalid tokens changed the gate's state to %s from %s", asked, after, before)
 	}
 }
 
-// A visitor, an order and an address have each an allowance of writes, and nobody gets another one by making things up.
+// Visitors, holds and IP addresses have separate write allowances, which forged credentials do not increase.
 func TestWritesAreLimitedPerClient(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -75,11 +74,12 @@ func TestWritesAreLimitedPerClient(t *testing.T) {
 	}
 	mine := hold(1, w.admitted(1)).want(t, 201, "")
 	hold(3, w.admitted(1)).want(t, 201, "")
-	r := hold(5, w.admitted(1), w.told(strings.Repeat("a", 32))).want(t, 429, "rate-limited") // each has a key of its own
+	// charged to the pass, not the header
+	r := hold(5, w.admitted(1), w.signedByEdge(strings.Repeat("a", 32))).want(t, 429, "rate-limited")
 	if r.header.Get("Retry-After") != "1" {
 		t.Errorf("%v", r.header)
 	}
-	// Wrong tokens count for their address, whatever they are.
+	// All invalid tokens are charged to the IP address.
 	path := "/v1/holds/" + mine.string("id")
 	for i := range 2 * addressWriteWeight {
 		made := header("Authorization", fmt.Sprint("Bearer trk_", i))
@@ -93,7 +93,7 @@ func TestWritesAreLimitedPerClient(t *testing.T) {
 	}
 	w.do("DELETE", path, "", header("X-Hold-Token", "sh1.x")).want(t, 429, "rate-limited")
 	w.do("DELETE", path, "", bearerKey("trk_x")).want(t, 429, "rate-limited")
-	// People with the right token go on behind the same address.
+	// Valid tokens from the same address still work.
 	w.do("PATCH", path, `{"extend":true}`, holdToken(mine)).want(t, 200, "")
 	hold(7, w.admitted(2)).want(t, 201, "")
 	w.now = w.now.Add(time.Second)
@@ -101,8 +101,8 @@ func TestWritesAreLimitedPerClient(t *testing.T) {
 	hold(11, w.admitted(1)).want(t, 429, "rate-limited")
 }
 
-// An API key that is good has no limit: it may be that of a shop with a crowd of its own.
-func TestPartnersAreNotLimited(t *testing.T) {
+// A valid API key is exempt, because it may belong to a shop with many buyers.
+func TestAPIKeyWritesAreNotRateLimited(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.server.writes = rest.NewRateLimiter(1)
@@ -114,8 +114,8 @@ func TestPartnersAreNotLimited(t *testing.T) {
 	}
 }
 
-// While stock moves to another node an edge repeats a request many times a second: its visitor has asked once.
-func TestRepetitionsOfAnEdgeDoNotCount(t *testing.T) {
+// While a partition changes owners, an edge retries many times a second. The visitor is not charged for that.
+func TestEdgeRetriesAreNotRateLimited(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.server.writes = rest.NewRateLimiter(1)
@@ -127,8 +127,8 @@ func TestRepetitionsOfAnEdgeDoNotCount(t *testing.T) {
 	w.do("POST", "/v1/events/demo/holds", holdBodyOK, w.admitted(1)).want(t, 201, "")
 }
 
-// Whoever has a line with IPv6 has 2^64 addresses.
-func TestALineCountsOnce(t *testing.T) {
+// An IPv6 subscriber controls a whole /64, so all of its addresses share one allowance.
+func TestIPv6IsRateLimitedByPrefix(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.server.writes = rest.NewRateLimiter(1)

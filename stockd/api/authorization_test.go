@@ -15,20 +15,20 @@ import (
 	"ticketrush/stockd/internal/rest/admin"
 )
 
-// whoMay says for each operation of the contract who may do it with what belongs to the organiser arts. The callers:
+// permissionMatrix gives the expected result of each operation, for each caller, on the resources of the organiser
+// "arts". The callers are:
 //
-//	nobody     sends neither key, pass nor token
-//	pass       a visitor with a pass of the waiting room
-//	tokens     has the tokens of the hold, the order and the ticket
-//	ops … finance  a key of the house with this scope only
-//	arts       a key of the organiser, with the scope ops
-//	other      the same of another organiser
-//	ended, withdrawn  such keys of the house, with the scope ops
+//	nobody            no key, pass or token
+//	pass              a visitor with a waiting room pass
+//	tokens            the tokens of the hold and the order
+//	ops … finance     an operator's key with only that scope
+//	arts              the organiser's key, with the scope ops
+//	other             another organiser's key, with the scope ops
+//	ended, withdrawn  an operator's expired or revoked key, with the scope ops
 //
-// yes: what is asked is looked at; for arts and other it is what belongs to them, where the path names nothing of arts.
-// A number is the status of the refusal, 404 where another organiser may not learn that there is such a thing. What
-// everybody may read is not refused to anybody, whatever key comes with it.
-const whoMay = `
+// "yes" means that the request is authorized; if its path names no resource, organisers get only their own data. A
+// number is the status of the rejection, with 404 where the resource's existence must stay hidden.
+const permissionMatrix = `
                                                    nobody pass tokens ops organiser box_office support sell gate finance arts other ended withdrawn
 POST   /v1/charts                                  401    401   401    yes yes       403        403     403  403  403     yes  yes   401   401
 POST   /v1/events                                  401    401   401    yes yes       403        403     403  403  403     yes  yes   401   401
@@ -123,11 +123,11 @@ GET    /sandbox/pay/{payment}                      yes    yes   yes    yes yes  
 POST   /sandbox/pay/{payment}                      yes    yes   yes    yes yes       yes        yes     yes  yes  yes     yes  yes   yes   yes
 `
 
-// permits reads whoMay: the callers, and by operation what each of them gets.
-func permits(t *testing.T) (callers []string, rows map[string][]string) {
+// parsePermissions returns the callers of permissionMatrix, and their expected results by operation.
+func parsePermissions(t *testing.T) (callers []string, rows map[string][]string) {
 	t.Helper()
 	rows = map[string][]string{}
-	for i, line := range strings.Split(strings.TrimSpace(whoMay), "\n") {
+	for i, line := range strings.Split(strings.TrimSpace(permissionMatrix), "\n") {
 		words := strings.Fields(line)
 		if i == 0 {
 			callers = words
@@ -141,7 +141,7 @@ func permits(t *testing.T) (callers []string, rows map[string][]string) {
 	return callers, rows
 }
 
-// key puts an API key into the ledger.
+// key inserts an API key into the ledger, and returns an option that sends it.
 func (c *cluster) key(name, organiser string, ends time.Time, scopes ...string) option {
 	c.t.Helper()
 	c.onLedger(func(db *ledger.DB) error {
@@ -163,9 +163,9 @@ func (c *cluster) onLedger(do func(db *ledger.DB) error) {
 	}
 }
 
-// TestWhoMayDoWhat asks a node for each operation of the contract as each kind of caller. Writes come without what they
-// need, so that nothing changes: who may not do something is told so first.
-func TestWhoMayDoWhat(t *testing.T) {
+// TestPermissionMatrix calls every operation as every kind of caller. Writes are deliberately invalid, so they change
+// nothing; authorization is checked before validation.
+func TestPermissionMatrix(t *testing.T) {
 	c := newCluster(t, 1)
 	never := time.Time{}
 	as := map[string][]option{
@@ -182,40 +182,40 @@ func TestWhoMayDoWhat(t *testing.T) {
 		return err
 	})
 	c.key("door", "arts", never, rest.ScopeGate)
-	names, tokens := c.belongings(as["arts"][0])
+	names, tokens := c.createResources(as["arts"][0])
 	as["tokens"] = tokens
 
-	callers, rows := permits(t)
+	callers, rows := parsePermissions(t)
 	for path, item := range model(t).Model.Paths.PathItems.FromOldest() {
 		for method := range item.GetOperations().FromOldest() {
 			operation := strings.ToUpper(method) + " " + path
 			row, ok := rows[operation]
 			if !ok {
-				t.Errorf("whoMay lacks %s: who may do that?", operation)
+				t.Errorf("permissionMatrix lacks %s", operation)
 			}
 			delete(rows, operation)
 			for i, want := range row {
-				got := c.tried(strings.ToUpper(method), names.Replace(operation), as[callers[i]])
+				got := c.probe(strings.ToUpper(method), names.Replace(operation), as[callers[i]])
 				if got.verdict() != want {
 					t.Errorf("%s by %s: %s, want %s: %.300s", operation, callers[i], got.verdict(), want, got.text)
 				}
 				if row[0] != "yes" && callers[i] == "other" && strings.Contains(string(got.text), "artsnight") {
-					t.Errorf("%s tells another organiser of the event: %s", operation, got.text)
+					t.Errorf("%s reveals the event to another organiser: %s", operation, got.text)
 				}
 			}
 		}
 	}
 	for operation := range rows {
-		t.Errorf("whoMay has %s, which is no operation of the contract", operation)
+		t.Errorf("permissionMatrix has %s, which is not in the contract", operation)
 	}
 	ended := c.do(0, "GET", "/admin/status", "", as["ended"]...).want(t, 401, "unauthorized")
 	if !strings.Contains(ended.string("detail"), "The API key ended expired at ") {
 		t.Errorf("%s", ended.text)
 	}
-	t.Run("organisers", func(t *testing.T) { organisersApart(t, c, as["arts"][0], as["other"][0]) })
+	t.Run("organisers", func(t *testing.T) { organisersAreIsolated(t, c, as["arts"][0], as["other"][0]) })
 }
 
-// verdict is a cell of whoMay.
+// verdict converts a response to a cell of permissionMatrix.
 func (r result) verdict() string {
 	refusals := []int{http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound}
 	if slices.Contains(refusals, r.status) || r.status >= 500 {
@@ -224,10 +224,10 @@ func (r result) verdict() string {
 	return "yes"
 }
 
-// tried sends a request that changes nothing.
-func (c *cluster) tried(method, operation string, as []option) result {
+// probe sends a request that has no effect: a write has an unknown field and no idempotency key.
+func (c *cluster) probe(method, operation string, as []option) result {
 	_, path, _ := strings.Cut(operation, " ")
-	if strings.HasSuffix(path, "/stream") { // it does not end by itself
+	if strings.HasSuffix(path, "/stream") { // a stream never ends, so read only its status
 		r, err := http.NewRequestWithContext(c.t.Context(), method, c.nodes[0].String()+path, http.NoBody)
 		if err != nil {
 			c.t.Fatal(err)
@@ -249,9 +249,9 @@ func (c *cluster) tried(method, operation string, as []option) result {
 	return c.do(0, method, path, body, append(slices.Clone(as), without("Idempotency-Key"))...)
 }
 
-// belongings makes an event of an organiser with a hold, an order and its tickets: what the paths of whoMay name, and
-// the tokens for it.
-func (c *cluster) belongings(organiser option) (names *strings.Replacer, tokens []option) {
+// createResources creates an organiser's event with a hold, an order and tickets. It returns a replacer for the
+// placeholders in permissionMatrix, and the tokens of the hold and the order.
+func (c *cluster) createResources(organiser option) (names *strings.Replacer, tokens []option) {
 	c.t.Helper()
 	plan := c.do(0, "POST", "/v1/charts", string(chartText()), organiser).want(c.t, 201, "")
 	for _, slug := range []string{"artsnight", "off"} {
@@ -282,14 +282,14 @@ func (c *cluster) belongings(organiser option) (names *strings.Replacer, tokens 
 	return names, []option{holdToken(live), orderToken(order)}
 }
 
-// eventOf is the body of an event over a chart.
+// eventOf returns the body of a new event that uses the given chart.
 func eventOf(slug string, plan result) string {
 	return fmt.Sprintf(`{"slug":%q,"name":"Night","chart":%q,"starts_at":"2037-12-24T19:00:00Z","currency":"EUR",
 		"room":"e2e","types":["adult","child"],"prices":[%s],"open":true}`, slug, plan.string("id"), e2ePrices)
 }
 
-// organisersApart: what one organiser makes is theirs, and lists show nobody else's.
-func organisersApart(t *testing.T, c *cluster, arts, other option) {
+// organisersAreIsolated checks that an organiser cannot list or use another organiser's events, charts and orders.
+func organisersAreIsolated(t *testing.T, c *cluster, arts, other option) {
 	slugs := func(key option) (list []string) {
 		for _, e := range c.do(0, "GET", "/admin/status", "", key).want(t, 200, "").body["events"].([]any) {
 			list = append(list, e.(map[string]any)["slug"].(string))
@@ -302,7 +302,7 @@ func organisersApart(t *testing.T, c *cluster, arts, other option) {
 	if list := slugs(other); len(list) != 0 {
 		t.Errorf("another organiser sees %q", list)
 	}
-	for key, want := range map[*option]int{&arts: 2, &other: 1} { // lines, the first has the names of the columns
+	for key, want := range map[*option]int{&arts: 2, &other: 1} { // lines, including the header
 		rows := c.do(0, "GET", "/admin/finance/exports/orders", "", *key).want(t, 200, "")
 		if n := strings.Count(string(rows.text), "\n"); n != want {
 			t.Errorf("%d lines, want %d: %s", n, want, rows.text)
@@ -312,7 +312,7 @@ func organisersApart(t *testing.T, c *cluster, arts, other option) {
 	theirs := result{body: c.do(0, "GET", "/v1/events/artsnight", "").body}
 	theirs.body["id"] = theirs.body["chart"]
 	c.do(0, "POST", "/v1/events", eventOf("x", theirs), other).want(t, 422, "invalid")
-	// Who has the same chart has it by right.
+	// Importing an identical chart grants access to it.
 	plan := c.do(0, "POST", "/v1/charts", string(chartText()), other).want(t, 201, "")
 	c.do(0, "POST", "/v1/charts", string(chartText()), other).want(t, 200, "")
 	named := strings.Replace(eventOf("x", plan), "{", `{"organiser":"arts",`, 1)
@@ -324,7 +324,7 @@ func organisersApart(t *testing.T, c *cluster, arts, other option) {
 	if list := slugs(other); !slices.Equal(list, []string{"x"}) {
 		t.Errorf("another organiser sees %q", list)
 	}
-	// A draft that was not announced is not there for others.
+	// An unannounced draft is invisible to other organisers.
 	draft := strings.Replace(eventOf("secret", plan), `,"open":true`, "", 1)
 	c.do(0, "POST", "/v1/events", draft, other).want(t, 201, "")
 	c.do(0, "GET", "/v1/events/secret", "", other).want(t, 200, "")

@@ -32,7 +32,7 @@ func (c *cluster) sell(t *testing.T, event, seat string, by option) paidOrder {
 	return paidOrder{order, "/v1/orders/" + order.string("id"), "/v1/tickets/" + tickets[0].ID}
 }
 
-func (c *cluster) journal(t *testing.T, event string) []events.ChangeDoc {
+func (c *cluster) auditLog(t *testing.T, event string) []events.ChangeDoc {
 	return decoded[events.ChangesDoc](t, c.do(0, "GET", "/v1/events/"+event+"/changes", "", bearerKey(opsKey))).Changes
 }
 
@@ -221,7 +221,7 @@ func auditsTicketAccess(t *testing.T, c *cluster) {
 	for i, caller := range []string{"buyer", "key", "token"} {
 		p := c.sell(t, "audit", fmt.Sprint("N-1-", 1+2*i), c.visitor(103))
 		by := []option{orderToken(p.order), staff, orderToken(c.do(0, "GET", p.path, "", staff))}[i]
-		before := len(c.journal(t, "audit"))
+		before := len(c.auditLog(t, "audit"))
 		for _, path := range []string{p.path + "/tickets", p.path + "/tickets.html", p.path + "/tickets.pdf", p.ticket,
 			p.ticket + ".svg"} {
 			c.do(1, "GET", path, "", by).want(t, 200, "")
@@ -232,14 +232,14 @@ func auditsTicketAccess(t *testing.T, c *cluster) {
 		c.do(1, "POST", p.path+"/links", "", by).want(t, 201, "")
 		c.do(1, "POST", p.path+"/refunds", "", by).want(t, 201, "")
 		var actions []string
-		for _, e := range c.journal(t, "audit")[before:] {
+		for _, e := range c.auditLog(t, "audit")[before:] {
 			actions = append(actions, e.Action)
 			if e.Actor != "Ada" || e.Key != "audited" || strings.Contains(e.Detail, "with a token") != (caller == "token") {
 				t.Errorf("%s: %+v", caller, e)
 			}
 		}
 		if want := all[:len(all)*min(i, 1)]; !slices.Equal(actions, want) {
-			t.Errorf("%s: the journal has %q, want %q", caller, actions, want)
+			t.Errorf("%s: the audit log has %q, want %q", caller, actions, want)
 		}
 	}
 }
@@ -258,7 +258,7 @@ func bindsGuestLinks(t *testing.T, c *cluster) {
 		return decoded[boxoffice.GuestsDoc](t, c.do(1, "GET", "/v1/events/guests/guests"+query, "", by)).Guests[0].Link
 	}
 	reads := func() int {
-		return len(slices.DeleteFunc(c.journal(t, "guests"), func(e events.ChangeDoc) bool {
+		return len(slices.DeleteFunc(c.auditLog(t, "guests"), func(e events.ChangeDoc) bool {
 			return e.Action != "guests.read" || e.Key != "reader"
 		}))
 	}
@@ -266,13 +266,13 @@ func bindsGuestLinks(t *testing.T, c *cluster) {
 	hosts, readers := link("", host), link("", reader)
 	colleagues := link("", c.key("colleague", "", time.Time{}, rest.ScopeBoxOffice))
 	if n := reads(); n != 1 {
-		t.Errorf("%d journal entries for one read with links", n)
+		t.Errorf("%d audit log entries for one read with links", n)
 	}
 	for range 30 {
 		link("", reader)
 	}
 	if n := reads(); n >= 30 {
-		t.Errorf("%d journal entries for a page that polls", n)
+		t.Errorf("%d audit log entries for a page that polls", n)
 	}
 	hostsToken := orderToken(c.do(0, "GET", "/v1/orders/"+invited.Order, "", host))
 	readersToken := orderToken(c.openLink(readers).want(t, 200, ""))

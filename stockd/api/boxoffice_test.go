@@ -18,20 +18,20 @@ import (
 	"ticketrush/stockd/internal/rest/boxoffice"
 )
 
-// counter is a box office with an event of its own.
-type counter struct {
+// boxOfficeTest is a cluster with one event and a box office clerk.
+type boxOfficeTest struct {
 	*cluster
 	t     *testing.T
 	slug  string
 	path  string
-	clerk option // the key of Grace
+	clerk option // API key of the clerk, Grace
 }
 
-func newCounter(t *testing.T, c *cluster, slug string) *counter {
+func newBoxOfficeTest(t *testing.T, c *cluster, slug string) *boxOfficeTest {
 	c.event(slug, strings.Replace(string(chartText()), "Little theatre", slug, 1), "application/json", `"adult","child"`,
 		e2ePrices)
 	made := c.do(0, "POST", "/v1/keys", `{"name":"`+slug+`","person":"Grace","roles":["box_office"]}`, bearerKey(opsKey))
-	return &counter{c, t, slug, "/v1/events/" + slug, bearerKey(made.want(t, 201, "").string("key"))}
+	return &boxOfficeTest{c, t, slug, "/v1/events/" + slug, bearerKey(made.want(t, 201, "").string("key"))}
 }
 
 func decoded[T any](t testing.TB, r result) (doc T) {
@@ -42,17 +42,17 @@ func decoded[T any](t testing.TB, r result) (doc T) {
 	return doc
 }
 
-func (c *counter) order(items string) (result, string) {
+func (c *boxOfficeTest) order(items string) (result, string) {
 	c.t.Helper()
 	h := c.do(0, "POST", c.path+"/holds", `{"items":[`+items+`]}`, c.clerk).want(c.t, 201, "")
 	o := c.do(1, "POST", "/v1/holds/"+h.string("id")+"/order", "", c.clerk).want(c.t, 201, "")
 	return o, "/v1/orders/" + o.string("id")
 }
 
-func byDesk(method string) string { return `{"provider":"desk","method":"` + method + `"}` }
+func deskPayment(method string) string { return `{"provider":"desk","method":"` + method + `"}` }
 
-// csv wants the lines of a table below its header.
-func (c *counter) csv(path string, as option, lines ...string) {
+// csv checks the rows of a CSV report, excluding its header.
+func (c *boxOfficeTest) csv(path string, as option, lines ...string) {
 	c.t.Helper()
 	_, got, _ := strings.Cut(string(c.do(0, "GET", path+"&format=csv", "", as).want(c.t, 200, "").text), "\r\n")
 	if want := strings.Join(lines, "\r\n"); strings.TrimSpace(got) != want {
@@ -70,30 +70,30 @@ func (c *cluster) execute(statement string) {
 
 func TestBoxOffice(t *testing.T) {
 	c := newCluster(t, 2, "STOCKD_INTERNAL_KEY="+clusterKey)
-	// The business day ends far from now.
+	// End the business day in 12 hours, so that it cannot roll over during the test.
 	c.execute(`INSERT INTO ledger.business_day_ends(first_day, time_zone, ends_at, set_by)
 		VALUES ('2000-01-01', 'UTC', (now() AT TIME ZONE 'UTC' + interval '12 hours')::time(0), 'test')`)
-	for slug, test := range map[string]func(*testing.T, *counter){
-		"till": tillAddsUp, "refusals": deskRefuses, "twice": deskTakesOnce, "cancelled": deskOfCancelledEvent,
-		"guests": guestsGetTickets, "faults": guestFaults, "undone": guestsAreUndone, "race": guestListsRace,
-		"full": guestsFillTheHouse, "names": guestsByName, "retried": guestListIsRetried, "press": guestsOfAnAllocation,
+	for slug, test := range map[string]func(*testing.T, *boxOfficeTest){
+		"till": tillAddsUp, "refusals": boxOfficeRejects, "twice": boxOfficeChargesOnce, "cancelled": tillOfCancelledEvent,
+		"guests": guestsGetTickets, "faults": guestListErrors, "undone": guestListRollsBack, "race": guestListsRace,
+		"full": guestsFillVenue, "names": guestsByName, "retried": guestListIsRetried, "press": guestsOfAnAllocation,
 		"declined": guestsWhoDeclinedGetNoTickets,
 	} {
-		t.Run(slug, func(t *testing.T) { test(t, newCounter(t, c, slug)) })
+		t.Run(slug, func(t *testing.T) { test(t, newBoxOfficeTest(t, c, slug)) })
 	}
 	c.reconcile()
-	t.Run("forged", func(t *testing.T) { forgedTill(t, newCounter(t, c, "forged")) })
+	t.Run("forged", func(t *testing.T) { forgedTill(t, newBoxOfficeTest(t, c, "forged")) })
 }
 
-func tillAddsUp(t *testing.T, c *counter) {
+func tillAddsUp(t *testing.T, c *boxOfficeTest) {
 	ops := bearerKey(opsKey)
 	_, cash := c.order(`{"seat":"N-1-1"},{"seat":"N-1-2","type":"child"},{"area":"floor"}`)
 	_, card := c.order(`{"seat":"S-1-1"}`)
 	_, free := c.order(`{"seat":"S-1-2"}`)
-	c.do(0, "POST", cash+"/payments?dry_run=true", byDesk("card"), c.clerk).want(t, 200, "")
-	c.do(0, "POST", cash+"/payments", byDesk("cash"), c.clerk).want(t, 201, "")
-	c.do(1, "POST", card+"/payments", byDesk("card"), ops).want(t, 201, "")
-	c.do(1, "POST", free+"/payments", byDesk("free"), c.clerk).want(t, 201, "")
+	c.do(0, "POST", cash+"/payments?dry_run=true", deskPayment("card"), c.clerk).want(t, 200, "")
+	c.do(0, "POST", cash+"/payments", deskPayment("cash"), c.clerk).want(t, 201, "")
+	c.do(1, "POST", card+"/payments", deskPayment("card"), ops).want(t, 201, "")
+	c.do(1, "POST", free+"/payments", deskPayment("free"), c.clerk).want(t, 201, "")
 	c.do(1, "POST", cash+"/refunds", `{"items":[{"seat":"N-1-2"}]}`, ops).want(t, 201, "")
 	till := "/v1/till?event=" + c.slug
 	c.until("the refund is posted",
@@ -137,45 +137,45 @@ func tillAddsUp(t *testing.T, c *counter) {
 	}
 }
 
-func (c *counter) available() int64 {
+func (c *boxOfficeTest) available() int64 {
 	row := decoded[boxoffice.ReportDoc](c.t, c.do(0, "GET", c.path+"/report", "", bearerKey(opsKey))).Rows[0]
 	return row.Seats - row.Held - row.Paying - row.Sold
 }
 
-func deskRefuses(t *testing.T, c *counter) {
+func boxOfficeRejects(t *testing.T, c *boxOfficeTest) {
 	o, path := c.order(`{"seat":"N-1-1"}`)
-	c.do(0, "POST", path+"/payments", byDesk("cash"), orderToken(o)).want(t, 403, "forbidden")
-	c.do(0, "POST", path+"/payments", byDesk("free"), orderToken(o), c.key("seller", "", time.Time{}, rest.ScopeSell)).
+	c.do(0, "POST", path+"/payments", deskPayment("cash"), orderToken(o)).want(t, 403, "forbidden")
+	c.do(0, "POST", path+"/payments", deskPayment("free"), orderToken(o), c.key("seller", "", time.Time{}, rest.ScopeSell)).
 		want(t, 403, "forbidden")
-	for _, body := range []string{byDesk("gold"), `{"provider":"desk"}`, `{"provider":"sandbox","method":"free"}`} {
+	for _, body := range []string{deskPayment("gold"), `{"provider":"desk"}`, `{"provider":"sandbox","method":"free"}`} {
 		c.do(0, "POST", path+"/payments", body, c.clerk).want(t, 422, "invalid")
 	}
 	same := key(uuid.NewString())
-	c.do(0, "POST", path+"/payments", byDesk("cash"), c.clerk, same).want(t, 201, "")
-	c.do(1, "POST", path+"/payments", byDesk("cash"), c.clerk, same).want(t, 200, "")
-	c.do(1, "POST", path+"/payments", byDesk("card"), c.clerk, same).want(t, 422, "key-reused")
+	c.do(0, "POST", path+"/payments", deskPayment("cash"), c.clerk, same).want(t, 201, "")
+	c.do(1, "POST", path+"/payments", deskPayment("cash"), c.clerk, same).want(t, 200, "")
+	c.do(1, "POST", path+"/payments", deskPayment("card"), c.clerk, same).want(t, 422, "key-reused")
 	c.do(1, "POST", path+"/refunds", "", c.key("hotline", "", time.Time{}, rest.ScopeSupport)).want(t, 403, "forbidden")
 
 	o, path = c.order(`{"seat":"N-1-2"}`)
 	c.do(0, "POST", path+"/payments", `{"provider":"sandbox"}`, orderToken(o)).want(t, 201, "")
-	c.do(0, "POST", path+"/payments", byDesk("cash"), c.clerk).want(t, 409, "illegal-transition")
+	c.do(0, "POST", path+"/payments", deskPayment("cash"), c.clerk).want(t, 409, "illegal-transition")
 }
 
-func deskTakesOnce(_ *testing.T, c *counter) {
+func boxOfficeChargesOnce(_ *testing.T, c *boxOfficeTest) {
 	_, path := c.order(`{"seat":"S-1-1"}`)
 	var clerks sync.WaitGroup
 	for i := range 6 {
-		clerks.Go(func() { c.do(i, "POST", path+"/payments", byDesk("cash"), c.clerk) })
+		clerks.Go(func() { c.do(i, "POST", path+"/payments", deskPayment("cash"), c.clerk) })
 	}
 	clerks.Wait()
 	c.csv("/v1/till?event="+c.slug, c.clerk, "Grace,cash,EUR,1,0,50.00,0.00,50.00,50.00,0.00")
 }
 
-// The refunds of a cancelled event come out of nobody's drawer.
-func deskOfCancelledEvent(t *testing.T, c *counter) {
+// tillOfCancelledEvent checks that the refunds of a cancelled event are not charged to any clerk's till.
+func tillOfCancelledEvent(t *testing.T, c *boxOfficeTest) {
 	ops := bearerKey(opsKey)
 	_, path := c.order(`{"seat":"S-1-1"}`)
-	c.do(0, "POST", path+"/payments", byDesk("invoice"), c.clerk).want(t, 201, "")
+	c.do(0, "POST", path+"/payments", deskPayment("invoice"), c.clerk).want(t, 201, "")
 	decoded[any](t, c.do(0, "POST", c.path+"/cancellation", `{"reason":"storm"}`, ops))
 	c.until("it is refunded", func() bool { return c.do(0, "GET", path, "", ops).string("state") == "refunded" })
 	c.csv("/v1/till?event="+c.slug, ops, ",invoice,EUR,0,1,0.00,50.00,-50.00,-50.00,0.00",
@@ -183,9 +183,9 @@ func deskOfCancelledEvent(t *testing.T, c *counter) {
 	c.invite("", "name\nAda").want(t, 409, "not-on-sale")
 }
 
-func forgedTill(t *testing.T, c *counter) {
+func forgedTill(t *testing.T, c *boxOfficeTest) {
 	_, path := c.order(`{"seat":"S-1-1"}`)
-	c.do(0, "POST", path+"/payments", byDesk("cash"), c.clerk).want(t, 201, "")
+	c.do(0, "POST", path+"/payments", deskPayment("cash"), c.clerk).want(t, 201, "")
 	c.execute(`ALTER TABLE ledger.desk_payments DISABLE TRIGGER append_only;
 		UPDATE ledger.desk_payments SET amount = amount - 1 WHERE amount > 0`)
 	if decoded[boxoffice.TillDoc](t, c.do(0, "GET", "/v1/till", "", c.clerk)).Reconciled {

@@ -41,7 +41,7 @@ func TestChartAndEvent(t *testing.T) {
 	if len(w.node.audits) != 2 || w.node.audits[1].Actor != "Ada" || w.node.audits[1].Action != "event.create" {
 		t.Fatalf("audit %+v", w.node.audits)
 	}
-	// Without a room anybody may hold; their key has to be a random UUID then.
+	// Without a room, holds are anonymous, so the idempotency key must be a random UUID.
 	w.do("POST", "/v1/events/gala/holds", holdBodyOK).want(t, 201, "")
 	w.do("POST", "/v1/events/gala/holds", holdBodyOK, key("not-a-uuid")).want(t, 400, "key-missing")
 
@@ -69,7 +69,7 @@ func TestChartFromCSV(t *testing.T) {
 	}
 }
 
-// TestChartFormats sends charts without saying what they are.
+// TestChartFormats checks that the format of a chart is detected from its content.
 func TestChartFormats(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -152,7 +152,7 @@ func TestMapIsCompressed(t *testing.T) {
 		r := httptest.NewRequest(http.MethodGet, "/v1/events/demo/map", nil)
 		r.Header.Set("Accept-Encoding", accepts)
 		answer := httptest.NewRecorder()
-		w.server.handler().ServeHTTP(answer, r) // the check against the contract reads plain JSON
+		w.server.handler().ServeHTTP(answer, r) // bypasses the contract check, which cannot read gzip
 		if got := answer.Header().Get("Content-Encoding") == "gzip"; got != zipped {
 			t.Errorf("%s: compressed is %v", accepts, got)
 			continue
@@ -181,7 +181,7 @@ func TestAvailability(t *testing.T) {
 	if totals["capacity"] != 80.0 || totals["held"] != 1.0 || totals["free"] != 79.0 {
 		t.Fatalf("%s", r.text)
 	}
-	// 20 seats in 5 bytes, seat 2 is held: 1 in bits 2 and 3.
+	// 20 seats pack into 5 bytes. N-1-2 is held, so bits 2 and 3 have the value 1.
 	if seats := r.body["seats"].(map[string]any); seats["1"] != "BAAAAAA=" || len(seats) != 2 {
 		t.Fatalf("%s", r.text)
 	}
@@ -201,7 +201,7 @@ func TestAvailability(t *testing.T) {
 	}
 }
 
-// What is free by price category is counted by segments where their seats are alike, seat by seat where they are not.
+// Counts per category come from segment totals if a segment has one category, and otherwise from its seats.
 func TestAvailabilityByCategory(t *testing.T) {
 	t.Parallel()
 	for name, is := range map[string]struct {
@@ -267,15 +267,14 @@ func TestStreamsAreBounded(t *testing.T) {
 	w.do("GET", "/v1/events/demo/availability/stream", "").want(t, 503, "overloaded")
 }
 
-// The node of the event does not answer: what is known here has to do.
-func TestAvailabilityWhenTheEventNodeIsAway(t *testing.T) {
+func TestAvailabilityFallsBackToLocalCounts(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.node.foreign = true
 	w.do("GET", "/v1/events/demo/availability", "").want(t, 200, "")
 }
 
-func TestAvailabilityIsHandedToTheEventNode(t *testing.T) {
+func TestAvailabilityIsProxiedToEventNode(t *testing.T) {
 	t.Parallel()
 	there := newWorld(t)
 	there.hold(1, "N-1-1")
@@ -289,7 +288,7 @@ func TestAvailabilityIsHandedToTheEventNode(t *testing.T) {
 	}
 }
 
-func TestOperation(t *testing.T) {
+func TestOperationalEndpoints(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.do("GET", "/healthz", "").want(t, 200, "")
@@ -301,6 +300,6 @@ func TestOperation(t *testing.T) {
 		t.Fatalf("%s", r.text)
 	}
 	if r := w.do("GET", "/v1/openapi.yaml", "").want(t, 200, ""); string(r.text) != string(Contract) {
-		t.Fatal("another contract")
+		t.Fatal("the served document differs from Contract")
 	}
 }

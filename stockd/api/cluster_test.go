@@ -27,20 +27,19 @@ import (
 	"ticketrush/test/freeport"
 )
 
-// cluster is the product as it is run: nodes of the program over a Postgres of their own, and an API key. Nothing in it
-// is a stand-in.
+// cluster is a real deployment without stubs: stockd processes, their own Postgres, and an API key.
 type cluster struct {
 	t      testing.TB
 	dsn    string
 	keys   *pass.Keyring
 	nodes  []*url.URL
-	peers  []string       // where the nodes answer each other and the edges
-	runs   []*run         // of the nodes, the last of each
-	checks []http.Handler // reaches a node, and holds every request and answer against the contract
+	peers  []string       // internal addresses, for nodes and edges
+	runs   []*run         // each node's current process
+	checks []http.Handler // a proxy per node that validates traffic against the contract
 	output lockedBuffer
 }
 
-// lockedBuffer takes what several processes write.
+// lockedBuffer collects the output of several processes.
 type lockedBuffer struct {
 	mu  sync.Mutex
 	buf bytes.Buffer
@@ -58,7 +57,7 @@ func (b *lockedBuffer) String() string {
 	return b.buf.String()
 }
 
-// newCluster starts nodes; environ is added to the settings of each.
+// newCluster starts the nodes with the additional environment variables, and waits until they are ready.
 func newCluster(t testing.TB, nodes int, environ ...string) *cluster {
 	t.Helper()
 	ctx := context.Background()
@@ -92,7 +91,7 @@ func newCluster(t testing.TB, nodes int, environ ...string) *cluster {
 		gossip = addr[2]
 		to := &url.URL{Scheme: "http", Host: addr[0]}
 		c.nodes = append(c.nodes, to)
-		c.checks = append(c.checks, checked(t, &httputil.ReverseProxy{
+		c.checks = append(c.checks, withContractCheck(t, &httputil.ReverseProxy{
 			Rewrite: func(p *httputil.ProxyRequest) { p.SetURL(to) },
 			ErrorHandler: func(w http.ResponseWriter, r *http.Request, err error) {
 				t.Errorf("%s %s: %v", r.Method, r.URL, err)
@@ -111,7 +110,7 @@ func newCluster(t testing.TB, nodes int, environ ...string) *cluster {
 	return c
 }
 
-// raw asks without checks, while a node may not listen yet.
+// raw returns the status of a GET request, or 0 if the node is unreachable. It skips the contract check.
 func (c *cluster) raw(node int, path string) int {
 	answer, err := http.Get(c.nodes[node].String() + path)
 	if err != nil {
@@ -137,7 +136,7 @@ func keysFile(t testing.TB, dir, name string) string {
 // run is a node's process.
 type run struct {
 	cmd    *exec.Cmd
-	stop   func() error // ends it in order, and tells how it ended
+	stop   func() error // shuts the process down gracefully and returns its exit error
 	killed atomic.Bool
 }
 
@@ -159,19 +158,19 @@ func (c *cluster) start(program string, environ ...string) *run {
 	})
 	c.t.Cleanup(func() {
 		if err := r.stop(); err != nil && !r.killed.Load() {
-			c.t.Errorf("a node ended with %v\n%s", err, c.output.String()) // 66: the race detector has found something
+			c.t.Errorf("a node ended with %v\n%s", err, c.output.String()) // exit status 66 means a data race
 		}
 	})
 	return r
 }
 
-// until waits for something to become true.
+// until polls ok, and fails the test if it is not true within a minute.
 func (c *cluster) until(what string, ok func() bool) {
 	c.t.Helper()
 	testkit.Poller{Timeout: time.Minute, Interval: 50 * time.Millisecond, Details: c.output.String}.Until(c.t, what, ok)
 }
 
-// do sends a request to a node. A 503, or a key in flight, is repeated with the same key, as clients do.
+// do sends a request to a node. Like a real client, it retries after 503 and key-in-flight with the same key.
 func (c *cluster) do(node int, method, path, body string, options ...option) result {
 	c.t.Helper()
 	options = append([]option{key(uuid.NewString())}, options...)
@@ -207,7 +206,7 @@ func (c *cluster) event(slug, chart, contentType, types, prices string) result {
 	return c.eventWith(slug, chart, contentType, types, prices, `{"tid":6}`)
 }
 
-// eventWith puts an event with some limits on sale.
+// eventWith is like event, with the given purchase limits.
 func (c *cluster) eventWith(slug, chart, contentType, types, prices, limits string) result {
 	c.t.Helper()
 	ops := bearerKey(opsKey)
@@ -247,7 +246,7 @@ func (c *cluster) pay(node int, order result) result {
 	return tickets
 }
 
-// reconcile wants the books to add up.
+// reconcile fails the test if reconciliation finds a discrepancy.
 func (c *cluster) reconcile() *reconcile.Report {
 	c.t.Helper()
 	db, err := ledger.Open(c.t.Context(), c.dsn, ledger.Options{})
@@ -260,7 +259,7 @@ func (c *cluster) reconcile() *reconcile.Report {
 		c.t.Fatal(err)
 	}
 	if !report.OK {
-		c.t.Fatalf("the books do not add up: %+v", report.Checks)
+		c.t.Fatalf("reconciliation failed: %+v", report.Checks)
 	}
 	return report
 }

@@ -14,7 +14,7 @@ import (
 
 func saleCode(text string) option { return header(rest.SaleCodeHeader, text) }
 
-// codes makes a batch of random codes.
+// codes creates a batch of random sale codes and returns them.
 func (c *cluster) codes(event, name string, count int, terms string) (codes []string) {
 	c.t.Helper()
 	body := fmt.Sprintf(`{"name":%q,"count":%d,"terms":{%s}}`, name, count, terms)
@@ -127,7 +127,7 @@ func countsUses(t *testing.T, c *cluster) {
 	c.do(2, "GET", "/v1/events/uses/codes/five?format=csv", "", bearerKey(opsKey)).shows(t, codes[1]+",5,1,")
 }
 
-func endsCodes(t *testing.T, c *cluster) {
+func expiresAndRevokesCodes(t *testing.T, c *cluster) {
 	c.gala("soon", `,"opens_at":"2035-01-01T00:00:00Z"`)
 	c.gala("beside", "")
 	take := func(code string) result {
@@ -161,7 +161,7 @@ func endsCodes(t *testing.T, c *cluster) {
 	c.do(0, "GET", "/v1/events/soon/changes", "", bearerKey(opsKey)).shows(t, "fans: 3 codes", "leaked", "!"+past)
 }
 
-func refusesCodes(t *testing.T, c *cluster) {
+func rejectsInvalidCodes(t *testing.T, c *cluster) {
 	c.gala("own", "")
 	const path, terms = "/v1/events/own/codes", `,"terms":{"presale":true}`
 	ops, once := bearerKey(opsKey), key(uuid.NewString())

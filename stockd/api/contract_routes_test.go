@@ -48,7 +48,7 @@ func TestContractHasNoDanglingReferences(t *testing.T) {
 	}
 }
 
-// mounted are operations of handlers that are not the API's own.
+// mounted lists the operations that Config.Pages and Config.Admin serve, which are not in the route table.
 var mounted = []string{"GET /sandbox/pay/{payment}", "POST /sandbox/pay/{payment}", "GET /admin", "GET /admin/finance",
 	"GET /admin/keys", "GET /admin/events", "GET /admin/counter", "GET /admin/orders"}
 
@@ -103,17 +103,17 @@ func TestContractAndProblemsAreTheSame(t *testing.T) {
 	}
 }
 
-// complaints is a test that counts what it is told.
-type complaints struct {
+// errorCounter is a testing.TB that counts errors instead of failing.
+type errorCounter struct {
 	testing.TB
-	list int
+	count int
 }
 
-func (c *complaints) Errorf(string, ...any) { c.list++ }
+func (c *errorCounter) Errorf(string, ...any) { c.count++ }
 
-func (c *complaints) Helper() {}
+func (c *errorCounter) Helper() {}
 
-// The other tests are worth nothing when the contract lets everything pass.
+// TestContractIsEnforced checks that withContractCheck, on which the other tests rely, detects invalid responses.
 func TestContractIsEnforced(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -122,22 +122,22 @@ func TestContractIsEnforced(t *testing.T) {
 		wrong             bool
 	}{
 		"right":           {200, "application/json", `{"status":"ok"}`, false},
-		"missing member":  {200, "application/json", `{}`, true},
-		"unknown member":  {200, "application/json", `{"status":"ok","more":1}`, true},
+		"missing field":   {200, "application/json", `{}`, true},
+		"unknown field":   {200, "application/json", `{"status":"ok","more":1}`, true},
 		"not in the enum": {200, "application/json", `{"status":"fine"}`, true},
 		"other type":      {200, "text/plain", `ok`, true},
 		"bare problem":    {500, "application/problem+json", `{"type":"/problems/internal","title":"x","status":500}`, true},
 		"unknown problem": {500, "application/problem+json", `{"type":"/problems/x","title":"x","status":500}`, true},
 	} {
-		told := &complaints{TB: t}
-		h := checked(told, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		told := &errorCounter{TB: t}
+		h := withContractCheck(told, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Type", c.contentType)
 			w.WriteHeader(c.status)
 			w.Write([]byte(c.body))
 		}))
 		h.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest("GET", "/healthz", nil))
-		if (told.list > 0) != c.wrong {
-			t.Errorf("%s: %d complaints", name, told.list)
+		if (told.count > 0) != c.wrong {
+			t.Errorf("%s: %d errors", name, told.count)
 		}
 	}
 }

@@ -9,40 +9,39 @@ import (
 	v3 "github.com/pb33f/libopenapi/datamodel/high/v3"
 )
 
-// A text with a comma that lacks its quotes is valid YAML: what follows the comma becomes a member without a value.
-func TestContractHasNoMembersByMistake(t *testing.T) {
+// In a YAML flow mapping, an unquoted comma silently turns the rest of a string into a field with a null value.
+func TestContractHasNoUnquotedCommas(t *testing.T) {
 	t.Parallel()
 	var doc any
 	if err := model(t).Index.GetRootNode().Decode(&doc); err != nil {
 		t.Fatal(err)
 	}
-	if members := mistaken(doc, ""); len(members) > 0 {
-		t.Errorf("these members are parts of texts that need quotes:\n%s", strings.Join(members, "\n"))
+	if members := nullFields(doc, ""); len(members) > 0 {
+		t.Errorf("these fields are fragments of strings that need quotes:\n%s", strings.Join(members, "\n"))
 	}
-	if len(mistaken(map[string]any{"description": "Left out", "that of the request.": nil}, "")) != 1 {
-		t.Error("the check finds nothing")
+	if len(nullFields(map[string]any{"description": "Left out", "that of the request.": nil}, "")) != 1 {
+		t.Error("the check misses a known error")
 	}
 }
 
-// mistaken lists the members without a value.
-func mistaken(doc any, at string) (list []string) {
+// nullFields returns the paths of all fields whose value is null.
+func nullFields(doc any, at string) (list []string) {
 	switch doc := doc.(type) {
 	case map[string]any:
 		for name, value := range doc {
 			if value == nil {
 				list = append(list, at+"/"+name)
 			}
-			list = append(list, mistaken(value, at+"/"+name)...)
+			list = append(list, nullFields(value, at+"/"+name)...)
 		}
 	case []any:
 		for _, value := range doc {
-			list = append(list, mistaken(value, at+"/…")...)
+			list = append(list, nullFields(value, at+"/…")...)
 		}
 	}
 	return list
 }
 
-// Examples are what people copy.
 func TestContractExamplesFitTheirSchemas(t *testing.T) {
 	t.Parallel()
 	m, checked := model(t), 0
@@ -103,14 +102,14 @@ func TestContractExamplesFitTheirSchemas(t *testing.T) {
 	}
 }
 
-// Generators of clients make a type of each parameter, response and schema, by its name.
+// Client generators name a type after each parameter, response and schema, so the names must be distinct.
 func TestContractNamesEachComponentOnce(t *testing.T) {
 	t.Parallel()
 	components := model(t).Model.Components
 	taken := map[string]bool{}
 	add := func(name string) {
 		if taken[name] {
-			t.Errorf("%q is a schema, and a parameter or response: call the latter otherwise", name)
+			t.Errorf("%q names both a schema and a parameter or response; rename the latter", name)
 		}
 		taken[name] = true
 	}
@@ -125,27 +124,27 @@ func TestContractNamesEachComponentOnce(t *testing.T) {
 	}
 }
 
-// Generators make a type of each choice: one that only lists required members has none, and some of them end there.
-func TestContractChoicesHaveTypes(t *testing.T) {
+// Client generators create a type for each alternative of oneOf and anyOf, and some fail if it has none.
+func TestContractAlternativesHaveTypes(t *testing.T) {
 	t.Parallel()
 	var doc any
 	if err := model(t).Index.GetRootNode().Decode(&doc); err != nil {
 		t.Fatal(err)
 	}
-	if list := typeless(doc, ""); len(list) > 0 {
-		t.Errorf("say it by if, then and else:\n%s", strings.Join(list, "\n"))
+	if list := untypedAlternatives(doc, ""); len(list) > 0 {
+		t.Errorf("use if, then and else instead:\n%s", strings.Join(list, "\n"))
 	}
-	if len(typeless(map[string]any{"anyOf": []any{map[string]any{"required": []any{"seat"}}}}, "")) != 1 {
-		t.Error("the check finds nothing")
+	if len(untypedAlternatives(map[string]any{"anyOf": []any{map[string]any{"required": []any{"seat"}}}}, "")) != 1 {
+		t.Error("the check misses a known error")
 	}
 }
 
-// typeless lists the choices that have neither a type nor a reference to one.
-func typeless(doc any, at string) (list []string) {
+// untypedAlternatives returns the paths of oneOf and anyOf alternatives that have neither type nor $ref.
+func untypedAlternatives(doc any, at string) (list []string) {
 	switch doc := doc.(type) {
 	case map[string]any:
 		for name, value := range doc {
-			list = append(list, typeless(value, at+"/"+name)...)
+			list = append(list, untypedAlternatives(value, at+"/"+name)...)
 		}
 	case []any:
 		choices := strings.HasSuffix(at, "/oneOf") || strings.HasSuffix(at, "/anyOf")
@@ -154,7 +153,7 @@ func typeless(doc any, at string) (list []string) {
 			if choices && choice["type"] == nil && choice["$ref"] == nil {
 				list = append(list, at)
 			}
-			list = append(list, typeless(value, at+"/…")...)
+			list = append(list, untypedAlternatives(value, at+"/…")...)
 		}
 	}
 	return list

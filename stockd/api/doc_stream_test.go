@@ -12,20 +12,20 @@ import (
 	"time"
 )
 
-// docStream is the stream that an example of docs/own-shop/api.md has opened.
+// docStream is an event stream opened by an example in the manual.
 type docStream struct{ lines *bufio.Scanner }
 
-// stream opens the stream of an example, at the node itself: it goes on while later examples run.
+// stream opens an example's event stream directly at the node. It stays open while later examples run.
 func (c *cluster) stream(t *testing.T, e example, values map[string]string) *docStream {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	t.Cleanup(cancel)
-	r, err := http.NewRequestWithContext(ctx, e.method, c.nodes[0].String()+filled(e.path, values), http.NoBody)
+	r, err := http.NewRequestWithContext(ctx, e.method, c.nodes[0].String()+expandVariables(e.path, values), http.NoBody)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, h := range e.header {
-		r.Header.Set(h[0], filled(h[1], values))
+		r.Header.Set(h[0], expandVariables(h[1], values))
 	}
 	answer, err := http.DefaultClient.Do(r)
 	if err != nil {
@@ -33,20 +33,20 @@ func (c *cluster) stream(t *testing.T, e example, values map[string]string) *doc
 	}
 	t.Cleanup(func() { answer.Body.Close() })
 	if answer.StatusCode != e.status {
-		t.Fatalf("docs/own-shop/api.md line %d: status %d", e.line, answer.StatusCode)
+		t.Fatalf("line %d: status %d", e.line, answer.StatusCode)
 	}
 	lines := bufio.NewScanner(answer.Body)
 	lines.Buffer(nil, 1<<20)
 	return &docStream{lines}
 }
 
-// expect reads on until each event that is shown has come, of the kind and the shape that is shown.
+// expect reads the stream until each documented event has arrived with a matching type and shape.
 func (s *docStream) expect(shown string, values map[string]string) error {
 	for block := range strings.SplitSeq(strings.TrimSpace(shown), "\n\n") {
 		want := fields(strings.Split(block, "\n"))
 		var doc any
 		if err := json.Unmarshal([]byte(want["data"]), &doc); err != nil {
-			return fmt.Errorf("what an event says is not JSON: %w", err)
+			return fmt.Errorf("the documented event data is not JSON: %w", err)
 		}
 		for last := error(nil); ; {
 			got, ok := s.next()
@@ -68,7 +68,7 @@ func (s *docStream) expect(shown string, values map[string]string) error {
 	return nil
 }
 
-// next reads one event.
+// next returns the fields of the next event, or false at the end of the stream.
 func (s *docStream) next() (map[string]string, bool) {
 	var lines []string
 	for s.lines.Scan() {
@@ -76,7 +76,7 @@ func (s *docStream) next() (map[string]string, bool) {
 			lines = append(lines, s.lines.Text())
 			continue
 		}
-		if got := fields(lines); got["event"] != "" { // else a sign of life
+		if got := fields(lines); got["event"] != "" { // otherwise a keep-alive comment
 			return got, true
 		}
 		lines = nil

@@ -17,7 +17,7 @@ import (
 
 const docPath = "../../docs/own-shop/api.md"
 
-// operations is the table of all operations, as docs/own-shop/api.md has it between two marks.
+// operations returns the Markdown table of all operations for docs/own-shop/api.md.
 func operations(t *testing.T) string {
 	t.Helper()
 	var b strings.Builder
@@ -31,7 +31,7 @@ func operations(t *testing.T) string {
 	return b.String()
 }
 
-// docs/own-shop/api.md names each operation of the contract. UPDATE=1 writes the table.
+// TestAPIDocNamesEachOperation compares the manual's table of operations with the contract. UPDATE=1 rewrites it.
 func TestAPIDocNamesEachOperation(t *testing.T) {
 	const begin, end = "<!-- operations -->\n", "<!-- end of operations -->\n"
 	text, err := os.ReadFile(docPath)
@@ -59,11 +59,10 @@ func TestAPIDocNamesEachOperation(t *testing.T) {
 			t.Errorf("docs/own-shop/api.md lacks the line\n%s", line)
 		}
 	}
-	t.Error("the table of operations in docs/own-shop/api.md is not the contract's: UPDATE=1 go test ./stockd/api -run " +
-		"TestAPIDocNames writes it")
+	t.Error("the table of operations in docs/own-shop/api.md is out of date; UPDATE=1 go test ./stockd/api -run ")
 }
 
-// example is a request of docs/own-shop/api.md with the answer that is shown for it.
+// example is a request in the manual and its documented response.
 type example struct {
 	line   int
 	method string
@@ -71,14 +70,14 @@ type example struct {
 	header [][2]string
 	body   string
 	status int
-	answer string   // JSON, or empty
-	text   []string // lines that are in an answer that is not JSON
-	events string   // of a stream: of the one that this opens, or of the one that is open
+	answer string   // JSON body, or empty
+	text   []string // substrings of a body that is not JSON
+	events string   // expected on the stream that this example or an earlier one opened
 }
 
 var fence = regexp.MustCompile("(?ms)^```(http|json \\d+|text \\d+|events)\\n(.*?)^```$")
 
-// examples reads the blocks: a request in the form that editors and httpie's friends run, then what comes back.
+// examples parses a page's code blocks: each request in .http format, followed by its response.
 func examples(t *testing.T, text string) (list []example) {
 	t.Helper()
 	for _, at := range fence.FindAllStringSubmatchIndex(text, -1) {
@@ -91,7 +90,7 @@ func examples(t *testing.T, text string) (list []example) {
 			list = append(list, example{line: line, status: http.StatusOK, events: block})
 			continue
 		case kind != "http" && !asked:
-			t.Fatalf("docs/own-shop/api.md has an answer without a request: %s", block)
+			t.Fatalf("a response has no request: %s", block)
 		case kind != "http":
 			e := &list[len(list)-1]
 			switch e.status, _ = strconv.Atoi(status); kind {
@@ -118,17 +117,24 @@ func examples(t *testing.T, text string) (list []example) {
 	return list
 }
 
-// Each example of docs/own-shop/api.md is sent to a real node, in order, and the answer has the shape that is shown:
-// the status, each field that is shown, of the same JSON type, and of what is a state or a problem the same word. What
-// is {{shown so}} in an answer is put into later requests.
+// TestAPIDocExamplesRun sends the examples of each page, in order, to a real node of its own. Each response must have
+// the documented status and fields, with the same JSON types and, for exactFields, the same values. A {{variable}} in a
+// response is captured for later requests.
 func TestAPIDocExamplesRun(t *testing.T) {
-	text, err := os.ReadFile(docPath)
+	t.Run("api.md", func(t *testing.T) { runExamples(t, docPath, 10) })
+	t.Run("quick-start.md", func(t *testing.T) { runExamples(t, "../../docs/own-shop/quick-start.md", 8) })
+}
+
+// runExamples runs a page's examples on a new node. minExamples guards against code blocks that are not recognized.
+func runExamples(t *testing.T, path string, minExamples int) {
+	t.Helper()
+	text, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
 	list := examples(t, string(text))
-	if len(list) < 10 {
-		t.Fatalf("docs/own-shop/api.md has %d examples", len(list))
+	if len(list) < minExamples {
+		t.Fatalf("found only %d examples", len(list))
 	}
 	c := newCluster(t, 1)
 	values := map[string]string{"api_key": opsKey}
@@ -143,33 +149,33 @@ func TestAPIDocExamplesRun(t *testing.T) {
 				stream = c.stream(t, e, values)
 			}
 			if err := stream.expect(e.events, values); err != nil {
-				t.Errorf("docs/own-shop/api.md line %d: %v", e.line, err)
+				t.Errorf("line %d: %v", e.line, err)
 			}
 			continue
 		}
 		tries := 0
-		c.until(fmt.Sprintf("the example of line %d is answered as shown", e.line), func() bool {
+		c.until(fmt.Sprintf("the example at line %d gets the documented response", e.line), func() bool {
 			problem = e.compare(c.run(e, values), values)
 			tries++
-			return problem == nil || e.method != http.MethodGet || tries > 100 // what a worker brings about may take a moment
+			return problem == nil || e.method != http.MethodGet || tries > 100 // reads may have to wait for a worker
 		})
 		if problem != nil {
-			t.Errorf("docs/own-shop/api.md line %d, %s %s: %v", e.line, e.method, e.path, problem)
+			t.Errorf("line %d, %s %s: %v", e.line, e.method, e.path, problem)
 		}
 	}
 }
 
-// variable is a value that was shown in an answer, or one of the editors' own: {{$guid}}, {{$datetime iso8601 -9 m}}.
+// variable matches a captured value, or a built-in of .http files: {{$guid}} or {{$datetime iso8601 -9 m}}.
 var variable = regexp.MustCompile(`\{\{(\$?\w+)(?: iso8601 (-?\d+) ([hm]))?\}\}`)
 
-// filled puts values in.
-func filled(text string, values map[string]string) string {
+// expandVariables replaces the variables in text.
+func expandVariables(text string, values map[string]string) string {
 	return variable.ReplaceAllStringFunc(text, func(name string) string {
 		switch m := variable.FindStringSubmatch(name); m[1] {
 		case "$guid":
 			return uuid.NewString()
 		case "$datetime":
-			offset, _ := time.ParseDuration(m[2] + m[3]) // the expression lets through what this can read
+			offset, _ := time.ParseDuration(m[2] + m[3]) // the pattern matches only valid durations
 			return time.Now().Add(offset).UTC().Format(time.RFC3339)
 		}
 		return values[strings.Trim(name, "{}")]
@@ -179,19 +185,19 @@ func filled(text string, values map[string]string) string {
 func (c *cluster) run(e example, values map[string]string) result {
 	options := []option{without("Idempotency-Key")}
 	for _, h := range e.header {
-		options = append(options, header(h[0], filled(h[1], values)))
+		options = append(options, header(h[0], expandVariables(h[1], values)))
 	}
-	return c.do(0, e.method, filled(e.path, values), filled(e.body, values), options...)
+	return c.do(0, e.method, expandVariables(e.path, values), expandVariables(e.body, values), options...)
 }
 
-// compare says how an answer differs from the one that is shown, and takes values from it.
+// compare returns an error if a response differs from the documented one. It stores captured variables in values.
 func (e *example) compare(got result, values map[string]string) error {
 	if got.status != e.status {
-		return fmt.Errorf("status %d, it shows %d: %s", got.status, e.status, got.text)
+		return fmt.Errorf("status %d, want %d: %s", got.status, e.status, got.text)
 	}
 	for _, line := range e.text {
 		if !strings.Contains(string(got.text), line) {
-			return fmt.Errorf("it shows %q; it answers %s", line, got.text)
+			return fmt.Errorf("want %q in %s", line, got.text)
 		}
 	}
 	if e.answer == "" {
@@ -199,16 +205,16 @@ func (e *example) compare(got result, values map[string]string) error {
 	}
 	var shown any
 	if err := json.Unmarshal([]byte(e.answer), &shown); err != nil {
-		return fmt.Errorf("the answer that is shown is not JSON: %w", err)
+		return fmt.Errorf("the documented response is not JSON: %w", err)
 	}
 	if err := sameShape("", shown, got.body, values); err != nil {
-		return fmt.Errorf("%w; it answers %s", err, got.text)
+		return fmt.Errorf("%w; the response is %s", err, got.text)
 	}
 	return nil
 }
 
-// exact are the fields whose words are compared, not only their kind.
-var exact = []string{"state", "type", "title", "currency", "total", "result", "colour", "kind", "number", "void_reason",
+// exactFields lists the fields that are compared by value, not only by type.
+var exactFields = []string{"state", "type", "title", "currency", "total", "result", "colour", "kind", "number", "void_reason",
 	"names", "seat", "format", "face", "fee", "tax", "net", "given_back"}
 
 func sameShape(at string, shown, got any, values map[string]string) error {
@@ -216,15 +222,15 @@ func sameShape(at string, shown, got any, values map[string]string) error {
 	case map[string]any:
 		g, ok := got.(map[string]any)
 		if !ok {
-			return fmt.Errorf("%s is shown as an object and is %T", at, got)
+			return fmt.Errorf("%s is %T, want an object", at, got)
 		}
 		for name, value := range s {
 			is, ok := g[name]
 			if !ok {
-				return fmt.Errorf("%s/%s is shown and not answered", at, name)
+				return fmt.Errorf("%s/%s is missing", at, name)
 			}
-			if slices.Contains(exact, name) && fmt.Sprint(value) != fmt.Sprint(is) {
-				return fmt.Errorf("%s/%s is shown as %v and is %v", at, name, value, is)
+			if slices.Contains(exactFields, name) && fmt.Sprint(value) != fmt.Sprint(is) {
+				return fmt.Errorf("%s/%s: want %v, got %v", at, name, value, is)
 			}
 			if err := sameShape(at+"/"+name, value, is, values); err != nil {
 				return err
@@ -233,7 +239,7 @@ func sameShape(at string, shown, got any, values map[string]string) error {
 	case []any:
 		g, ok := got.([]any)
 		if !ok || len(g) < len(s) {
-			return fmt.Errorf("%s is shown with %d entries and is %v", at, len(s), got)
+			return fmt.Errorf("%s: want at least %d entries, got %v", at, len(s), got)
 		}
 		for i := range s {
 			if err := sameShape(fmt.Sprintf("%s/%d", at, i), s[i], g[i], values); err != nil {
@@ -243,18 +249,18 @@ func sameShape(at string, shown, got any, values map[string]string) error {
 	case string:
 		g, ok := got.(string)
 		if !ok {
-			return fmt.Errorf("%s is shown as text and is %v", at, got)
+			return fmt.Errorf("%s is %v, want a string", at, got)
 		}
 		if name := variable.FindString(s); name != "" {
 			before, after, _ := strings.Cut(s, name)
 			if !strings.HasPrefix(g, before) || !strings.HasSuffix(g, after) {
-				return fmt.Errorf("%s is shown as %s and is %s", at, s, g)
+				return fmt.Errorf("%s: want %s, got %s", at, s, g)
 			}
 			values[strings.Trim(name, "{}")] = g[len(before) : len(g)-len(after)]
 		}
 	default:
 		if fmt.Sprintf("%T", shown) != fmt.Sprintf("%T", got) {
-			return fmt.Errorf("%s is shown as %T and is %v", at, shown, got)
+			return fmt.Errorf("%s: want a %T, got %v", at, shown, got)
 		}
 	}
 	return nil

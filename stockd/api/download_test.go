@@ -15,13 +15,13 @@ import (
 	restfinance "ticketrush/stockd/internal/rest/finance"
 )
 
-// longExport writes pieces until it has written them all, or the client is gone.
+// longExport is an export that writes a fixed number of chunks, unless the client disconnects.
 type longExport struct {
 	pieces int
 	ended  chan error
 }
 
-const piece = 32 << 10
+const chunkSize = 32 << 10
 
 func (l longExport) export(ctx context.Context, _ finance.ExportOptions, w io.Writer) (rows int64, err error) {
 	defer func() { l.ended <- err }()
@@ -29,17 +29,17 @@ func (l longExport) export(ctx context.Context, _ finance.ExportOptions, w io.Wr
 		if err := ctx.Err(); err != nil {
 			return 0, err
 		}
-		if _, err := w.Write(make([]byte, piece)); err != nil {
+		if _, err := w.Write(make([]byte, chunkSize)); err != nil {
 			return 0, err
 		}
 	}
 	return 0, nil
 }
 
-// pipes is a listener whose connections are in memory, so that they obey the clock of the test.
-type pipes chan net.Conn
+// memoryListener accepts in-memory connections, whose deadlines follow the synctest clock.
+type memoryListener chan net.Conn
 
-func (p pipes) Accept() (net.Conn, error) {
+func (p memoryListener) Accept() (net.Conn, error) {
 	c, ok := <-p
 	if !ok {
 		return nil, net.ErrClosed
@@ -47,15 +47,15 @@ func (p pipes) Accept() (net.Conn, error) {
 	return c, nil
 }
 
-func (p pipes) Close() error { return nil }
+func (p memoryListener) Close() error { return nil }
 
-func (p pipes) Addr() net.Addr { return &net.UnixAddr{Name: "pipe"} }
+func (p memoryListener) Addr() net.Addr { return &net.UnixAddr{Name: "pipe"} }
 
-// download asks for an export over a connection in memory and returns the answer's beginning.
+// download requests an export over an in-memory connection, and returns the response with its body unread.
 func (w *world) download(t *testing.T, l longExport) *http.Response {
 	t.Helper()
 	w.server.finance.Reports = &restfinance.Reports{Export: l.export}
-	listener := make(pipes, 1)
+	listener := make(memoryListener, 1)
 	server := &http.Server{Handler: w.server.handler()}
 	served := make(chan error, 1)
 	go func() { served <- server.Serve(listener) }()
@@ -82,8 +82,7 @@ func (w *world) download(t *testing.T, l longExport) *http.Response {
 	return answer
 }
 
-// TestDownloadLastsAsLongAsDataFlows runs with a clock of its own: a client that takes a piece every 20 seconds gets
-// the whole export, which takes it 20 minutes.
+// A client that reads one chunk every 20 seconds receives the whole export, although it takes 20 minutes.
 func TestDownloadLastsAsLongAsDataFlows(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -91,7 +90,7 @@ func TestDownloadLastsAsLongAsDataFlows(t *testing.T) {
 		answer := newWorld(t).download(t, l)
 		begin, got := time.Now(), int64(0)
 		for {
-			n, err := io.CopyN(io.Discard, answer.Body, piece)
+			n, err := io.CopyN(io.Discard, answer.Body, chunkSize)
 			got += n
 			if errors.Is(err, io.EOF) {
 				break
@@ -101,14 +100,13 @@ func TestDownloadLastsAsLongAsDataFlows(t *testing.T) {
 			}
 			<-time.After(20 * time.Second)
 		}
-		if err := <-l.ended; err != nil || got != int64(l.pieces)*piece {
-			t.Errorf("%d bytes of %d, %v", got, l.pieces*piece, err)
+		if err := <-l.ended; err != nil || got != int64(l.pieces)*chunkSize {
+			t.Errorf("%d bytes of %d, %v", got, l.pieces*chunkSize, err)
 		}
 	})
 }
 
-// TestStalledDownloadEnds: a client that stays connected and takes nothing more does not keep the export, and its
-// snapshot of the ledger, for ever.
+// A client that stops reading must not keep the export and its database snapshot open indefinitely.
 func TestStalledDownloadEnds(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -16,22 +16,22 @@ import (
 const e2ePrices = `{"category":"A","type":"adult","face":8500,"fee":350},{"category":"A","type":"child",` +
 	`"face":4500,"fee":350},{"category":"B","type":"adult","face":5000}`
 
-// TestEndToEnd: two nodes of the real program, each request to another one than the last.
+// TestEndToEnd runs whole sales against two real nodes, alternating between them.
 func TestEndToEnd(t *testing.T) {
 	c := newCluster(t, 2, "STOCKD_INTERNAL_KEY="+clusterKey)
 	ev := c.event("night", string(chartText()), "application/json", `"adult","child"`, e2ePrices)
 	t.Run("from a hold to tickets", func(t *testing.T) { fromHoldToTickets(t, c) })
-	t.Run("refusals", func(t *testing.T) { refusals(t, c) })
-	t.Run("area", func(t *testing.T) { areaIsOne(t, c) })
+	t.Run("rejections", func(t *testing.T) { rejections(t, c) })
+	t.Run("area", func(t *testing.T) { shardedAreaLooksWhole(t, c) })
 	t.Run("stream", func(t *testing.T) { followStream(t, c) })
 	t.Run("pause", func(t *testing.T) { pause(t, c, ev) })
 	t.Run("over several segments", func(t *testing.T) { wideSale(t, c) })
 	t.Run("over several segments, by name", func(t *testing.T) { wideByName(t, c) })
 	t.Run("tickets by name", func(t *testing.T) { ticketsByName(t, c) })
-	t.Run("passes that ended", func(t *testing.T) { passesThatEnded(t, c) })
+	t.Run("revoked passes", func(t *testing.T) { rejectsRevokedPasses(t, c) })
 	t.Run("gates", func(t *testing.T) { gates(t, c) })
 	c.reconcile()
-	t.Run("fight", func(t *testing.T) { fight(t, c) })
+	t.Run("contention", func(t *testing.T) { seatContention(t, c) })
 }
 
 func fromHoldToTickets(t *testing.T, c *cluster) {
@@ -72,7 +72,7 @@ func fromHoldToTickets(t *testing.T, c *cluster) {
 	if order.string("state") != "issued" {
 		t.Fatalf("%s", order.text)
 	}
-	// An order with tickets is cancelled by a refund, which this event does not grant.
+	// Cancelling an issued order is a refund, which this event does not allow.
 	c.do(0, "POST", "/v1/orders/"+o.string("id")+"/cancel", `{}`, orderToken(o)).want(t, 403, "forbidden")
 	c.do(0, "POST", holds, body, c.visitor(2)).want(t, 409, "seat-taken")
 	c.until("the sale is seen everywhere", func() bool {
@@ -86,15 +86,15 @@ func fromHoldToTickets(t *testing.T, c *cluster) {
 	})
 }
 
-func refusals(t *testing.T, c *cluster) {
+func rejections(t *testing.T, c *cluster) {
 	const holds = "/v1/events/night/holds"
-	// Limit: 6 for each visitor, and the refusal is remembered.
+	// The limit is 6 tickets per visitor.
 	me, k := c.visitor(3), key(uuid.NewString())
 	h := c.do(0, "POST", holds, `{"best_available":{"quantity":4}}`, me).want(t, 201, "")
 	c.do(1, "POST", holds, `{"best_available":{"quantity":3}}`, me, k).want(t, 409, "limit-reached")
 	area := c.do(1, "POST", holds, `{"items":[{"area":"floor","quantity":2}]}`, me).want(t, 201, "")
 	c.do(1, "POST", holds, `{"items":[{"area":"floor"}]}`, me).want(t, 409, "limit-reached")
-	// Release, and its replay at the other node.
+	// Release a hold, and replay the release at the other node.
 	k = key(uuid.NewString())
 	c.do(1, "DELETE", "/v1/holds/"+area.string("id"), "", holdToken(area), k).want(t, 204, "")
 	if again := c.do(0, "DELETE", "/v1/holds/"+area.string("id"), "", holdToken(area), k).want(t, 204,
@@ -103,7 +103,7 @@ func refusals(t *testing.T, c *cluster) {
 	}
 	c.do(0, "GET", "/v1/holds/"+area.string("id"), "", holdToken(area)).want(t, 410, "hold-expired")
 	c.do(0, "GET", "/v1/holds/"+h.string("id"), "", holdToken(area)).want(t, 403, "hold-not-yours")
-	// Cancel gives the seats back.
+	// Cancelling an order releases its seats.
 	o := c.do(0, "POST", "/v1/holds/"+h.string("id")+"/order", ``, holdToken(h)).want(t, 201, "")
 	cancelled := c.do(1, "POST", "/v1/orders/"+o.string("id")+"/cancel", `{}`, orderToken(o)).want(t, 200, "")
 	if cancelled.string("state") != "cancelled" {
@@ -114,16 +114,16 @@ func refusals(t *testing.T, c *cluster) {
 		orderToken(o)).want(t, 409, "illegal-transition")
 	c.do(0, "POST", "/v1/webhooks/sandbox", `{}`).want(t, 401, "unauthorized")
 	c.do(0, "POST", "/v1/webhooks/bank", `{}`)
-	// A hold runs out by itself.
+	// A hold expires after its TTL.
 	short := c.do(0, "POST", holds, `{"items":[{"seat":"N-1-20"}],"ttl_s":1}`, c.visitor(4)).want(t, 201, "")
-	c.until("the hold runs out", func() bool {
+	c.until("the hold expires", func() bool {
 		return c.do(1, "GET", "/v1/holds/"+short.string("id"), "", holdToken(short)).status == http.StatusGone
 	})
 	c.do(1, "PATCH", "/v1/holds/"+short.string("id"), `{"extend":true}`, holdToken(short)).want(t, 410, "hold-expired")
 	c.until("the seat is free again", func() bool {
 		return c.do(1, "POST", holds, `{"items":[{"seat":"N-1-20"}]}`, c.visitor(5)).status == http.StatusCreated
 	})
-	// One of the two nodes is wrong for a direct client.
+	// A direct client is redirected by exactly one node: the one that does not own the hold.
 	misdirected := 0
 	for i := range c.nodes {
 		r := c.do(i, "GET", "/v1/holds/"+short.string("id"), "", holdToken(short), header("X-Stockd-Direct", "1"))
@@ -135,11 +135,11 @@ func refusals(t *testing.T, c *cluster) {
 		}
 	}
 	if misdirected != 1 {
-		t.Errorf("%d nodes are wrong, want 1", misdirected)
+		t.Errorf("%d nodes redirect, want 1", misdirected)
 	}
 }
 
-// followStream reads the stream of one node while seats are taken at the other.
+// followStream reads each node's availability stream while a seat is held through the other node.
 func followStream(t *testing.T, c *cluster) {
 	for i := range c.nodes {
 		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
@@ -201,7 +201,7 @@ func pause(t *testing.T, c *cluster, ev result) {
 		told = lines.Text() == `data: {"state":"paused"}`
 	}
 	if !told {
-		t.Errorf("the stream ended without word of the pause: %v", lines.Err())
+		t.Errorf("the stream ended without reporting the pause: %v", lines.Err())
 	}
 	c.do(1, "PATCH", path, `{"state":"closed"}`, ops, header("If-Match", ev.header.Get("ETag"))).want(t, 412,
 		"stale-version")
@@ -212,9 +212,9 @@ func pause(t *testing.T, c *cluster, ev result) {
 	}
 }
 
-// fight: 200 buyers for 20 seats over HTTP at two nodes. Every seat is sold once, nobody gets an answer of 500 or above
-// for good, and the books add up.
-func fight(t *testing.T, c *cluster) {
+// seatContention lets 200 buyers compete for 20 seats on two nodes. Each seat must be sold once, all other buyers must
+// get 409, and the accounts must reconcile.
+func seatContention(t *testing.T, c *cluster) {
 	var chart strings.Builder
 	chart.WriteString("section,row,seat,category,x,y,flags\n")
 	for i := range 20 {
@@ -257,14 +257,14 @@ func fight(t *testing.T, c *cluster) {
 	}
 	for kind, n := range refused {
 		if !strings.HasPrefix(kind, "409 ") {
-			t.Errorf("%d buyers were refused with %s", n, kind)
+			t.Errorf("%d buyers were rejected with %s", n, kind)
 		}
 	}
-	// What is sold out is told so, by a commit; while somebody who was refused may still come, the others wait for them.
+	// The result becomes sold-out once the waitlist entries of the rejected buyers no longer precede this visitor.
 	c.until("it is sold out", func() bool {
 		h := c.do(0, "POST", "/v1/events/fight/holds", `{"best_available":{"quantity":1}}`, c.visitor(2000))
 		return h.body["type"] == "/problems/sold-out"
 	})
 	c.do(1, "POST", "/v1/events/fight/holds", `{"items":[{"seat":"F-1-1"}]}`, c.visitor(2000)).want(t, 409, "seat-taken")
-	t.Logf("refused: %v; %+v", refused, c.reconcile().Totals)
+	t.Logf("rejected: %v; %+v", refused, c.reconcile().Totals)
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/google/uuid"
 )
 
-// ticketsByName: what becomes of tickets at the real nodes: a name, a new name, a transfer, and who may see what.
+// ticketsByName checks naming, renaming and transferring a ticket on real nodes, and access to it after each step.
 func ticketsByName(t *testing.T, c *cluster) {
 	c.do(0, "PUT", "/v1/events/night/ticket-rules", `{"names":"required","name_changes":1,"transfers":1}`,
 		bearerKey(opsKey)).want(t, 200, "")
@@ -37,11 +37,11 @@ func ticketsByName(t *testing.T, c *cluster) {
 		""); !strings.Contains(string(page.text), "Ada Lovelace") || strings.Count(string(page.text), "<svg") != 1 {
 		t.Fatalf("%s", page.text)
 	}
-	// Given away: the giver's is void, the recipient names themselves, and the order's token opens it no more.
+	// After a transfer, the sender's ticket is void and the order's token cannot access the recipient's ticket.
 	offer := c.do(0, "POST", "/v1/tickets/"+named.string("id")+"/offers", ``, orderToken(o)).want(t, 201, "")
 	if again := c.do(1, "GET", "/v1/tickets/"+named.string("id"), "", orderToken(o)).want(t, 200,
 		""); again.body["offer"].(map[string]any)["code"] != offer.string("code") {
-		t.Fatalf("the giver cannot read the code again: %s", again.text)
+		t.Fatalf("the sender cannot read the code again: %s", again.text)
 	}
 	shown := c.do(1, "POST", "/v1/ticket-offers", `{"code":"`+offer.string("code")+`"}`).want(t, 200, "")
 	if shown.string("seat") != named.string("seat") || shown.string("names") != "required" ||

@@ -39,8 +39,9 @@ func TestBadInput(t *testing.T) {
 		{"two values", "POST", holds, holdBodyOK + `{}`, 400, "malformed", "", nil},
 		{"not an object", "POST", holds, `[]`, 422, "invalid", "", nil},
 		{"too deep", "POST", holds, deep, 400, "malformed", "", nil},
-		{"unknown member", "POST", holds, `{"items":[{"seat":"N-1-1","row":1}]}`, 422, "invalid", "/items/0/row", nil},
-		{"member twice", "POST", holds, `{"items":[{"seat":"N-1-1","seat":"N-1-2"}]}`, 422, "invalid", "/items/0/seat", nil},
+		{"unknown field", "POST", holds, `{"items":[{"seat":"N-1-1","row":1}]}`, 422, "invalid", "/items/0/row", nil},
+		{"duplicate field",
+			"POST", holds, `{"items":[{"seat":"N-1-1","seat":"N-1-2"}]}`, 422, "invalid", "/items/0/seat", nil},
 		{"wrong case", "POST", holds, `{"Items":[{"seat":"N-1-1"}]}`, 422, "invalid", "/Items", nil},
 		{"wrong type", "POST", holds, `{"items":[{"seat":7}]}`, 422, "invalid", "/items/0/seat", nil},
 		{"null", "POST", holds, `{"items":null}`, 422, "invalid", "/items", nil},
@@ -136,7 +137,7 @@ func TestBadInput(t *testing.T) {
 	}
 }
 
-// token signs something that is not a pass.
+// token sends a signed token of the given type in place of a pass.
 func (w *world) token(kind pass.Type) option {
 	text, err := w.keys.Sign(&pass.Token{Type: kind, Room: pass.RoomNumber("demo"), Issued: w.now,
 		Expires: w.now.Add(time.Hour)})
@@ -180,7 +181,7 @@ func TestNotOnSale(t *testing.T) {
 	}
 }
 
-// TestDraftsAreNotPublic: before anybody was told of an event only API keys find it.
+// An unannounced draft is visible only with an API key.
 func TestDraftsAreNotPublic(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -193,7 +194,7 @@ func TestDraftsAreNotPublic(t *testing.T) {
 	w.do("GET", "/v1/events/demo", "", bearerKey("trk_made_up")).want(t, 401, "unauthorized")
 }
 
-// A hold that was made before the sale was paused is still found by its key.
+// A hold from before the sale was paused can still be replayed.
 func TestReplayWhilePaused(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -207,7 +208,7 @@ func TestReplayWhilePaused(t *testing.T) {
 	w.do("POST", "/v1/events/demo/holds", holdBodyOK, w.admitted(1)).want(t, 409, "not-on-sale")
 }
 
-func TestNodeAway(t *testing.T) {
+func TestTransientNodeErrorsAreRetryable(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		err   error
@@ -270,17 +271,17 @@ func TestDirectClientsAreSentToTheOwner(t *testing.T) {
 			t.Errorf("%v", r.header)
 		}
 	}
-	// Others are served here.
+	// Without X-Stockd-Direct, the node serves the request itself.
 	w.do("GET", path, "", holdToken(h)).want(t, 200, "")
 	w.do("POST", "/v1/events/demo/holds", `{"items":[{"seat":"N-1-2"}]}`, w.admitted(1)).want(t, 201, "")
-	// A direct client that leaves the choice of the segment to us is served too.
+	// It also serves a direct client that does not specify a segment.
 	w.do("POST", "/v1/events/demo/holds", `{"best_available":{"quantity":1}}`, w.admitted(1), direct).want(t, 201, "")
 }
 
 func TestUnknownPathsAndMethods(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	handler := w.server.handler() // not in the contract: nothing to check against
+	handler := w.server.handler() // these requests are outside the contract, so skip its check
 	send(t, handler, "GET", "/v2/events", "").want(t, 404, "not-found")
 	r := send(t, handler, "PUT", "/v1/events/demo", "{}").want(t, 405, "method-not-allowed")
 	if r.header.Get("Allow") != "GET, HEAD, PATCH" {
@@ -299,20 +300,20 @@ func TestReadsAreLimitedPerClient(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.server.reads = rest.NewRateLimiter(1)
-	one := w.told(strings.Repeat("a", 32))
+	one := w.signedByEdge(strings.Repeat("a", 32))
 	w.do("GET", "/v1/events/demo", "", one).want(t, 200, "")
 	w.do("GET", "/v1/events/demo", "", one).want(t, 200, "")
 	r := w.do("GET", "/v1/events/demo", "", one).want(t, 429, "rate-limited")
 	if r.header.Get("Retry-After") != "1" {
 		t.Errorf("%v", r.header)
 	}
-	w.do("GET", "/v1/events/demo", "", w.told(strings.Repeat("b", 32))).want(t, 200, "")
-	// An address may be many people: ten times as much.
+	w.do("GET", "/v1/events/demo", "", w.signedByEdge(strings.Repeat("b", 32))).want(t, 200, "")
+	// An IP address has ten times a visitor's allowance.
 	for i := range 20 {
-		w.do("GET", "/v1/events/demo", "", header("X-Wr-Tid", fmt.Sprintf("%032d", i))).want(t, 200, "") // made up
+		w.do("GET", "/v1/events/demo", "", header("X-Wr-Tid", fmt.Sprintf("%032d", i))).want(t, 200, "") // unsigned
 	}
 	w.do("GET", "/v1/events/demo", "").want(t, 429, "rate-limited")
-	// Keys that are made up do not make it more, and one that was found has an allowance of its own.
+	// An invalid API key is charged to the address. A verified key has its own allowance.
 	w.do("GET", "/v1/events/demo", "", bearerKey("trk_made_up")).want(t, 429, "rate-limited")
 	w.do("POST", "/v1/events/demo/checkins", "{}", bearerKey(gateKey)).want(t, 422, "invalid")
 	w.do("GET", "/v1/events/demo", "", bearerKey(gateKey)).want(t, 200, "")
@@ -321,8 +322,8 @@ func TestReadsAreLimitedPerClient(t *testing.T) {
 	w.do("GET", "/v1/events/demo", "", one).want(t, 429, "rate-limited")
 }
 
-// A stranger's X-Wr-Tid and X-Forwarded-For are not believed.
-func TestOnlyTrustedProxiesAreBelieved(t *testing.T) {
+// Forwarding headers count only if they come from a trusted proxy or have an edge's valid signature.
+func TestForwardedHeadersNeedTrustedSource(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	r, _ := http.NewRequest("GET", "/", nil)
@@ -359,12 +360,12 @@ func TestOnlyTrustedProxiesAreBelieved(t *testing.T) {
 		forged := r.Clone(t.Context())
 		change(forged.Header)
 		if ip := w.server.ClientIP(forged); ip != "203.0.113.9" {
-			t.Errorf("%s: %s is believed", what, ip)
+			t.Errorf("%s: %s is trusted", what, ip)
 		}
 	}
 }
 
-// TestBestAvailableWithoutSeats: an event of standing places alone is not sold out, it has no seats.
+// Best-available for an event with only areas is invalid, not sold out.
 func TestBestAvailableWithoutSeats(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

@@ -17,12 +17,12 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// pixelURL is a PNG file of one pixel.
+// pixelURL is a data URL of a 1×1 PNG image.
 const pixelURL = "data:image/png;base64," +
 	"iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg=="
 
-// gala creates an event with ten seats in each of the sections L and R, and a floor. more are further members. It
-// returns the body.
+// gala creates an event with ten seats in each of the sections L and R, and a floor. more holds additional JSON fields.
+// It returns the request body.
 func (c *cluster) gala(slug, more string) string {
 	c.t.Helper()
 	seats := []string{"section,row,seat,category,capacity", "floor,,,B,2000"}
@@ -39,14 +39,14 @@ func (c *cluster) gala(slug, more string) string {
 	return body
 }
 
-// change changes an event at whatever version it has.
+// change patches an event with If-Match: *.
 func (c *cluster) change(event, body string, options ...option) result {
 	c.t.Helper()
 	return c.do(0, "PATCH", "/v1/events/"+event, body,
 		append([]option{bearerKey(opsKey), header("If-Match", "*")}, options...)...)
 }
 
-// adults is the body of a hold.
+// adults returns the body of a hold with an adult ticket for each seat.
 func adults(seats ...string) string {
 	return `{"items":[{"type":"adult","seat":"` + strings.Join(seats, `"},{"type":"adult","seat":"`) + `"}]}`
 }
@@ -56,7 +56,7 @@ func (c *cluster) orderOf(hold result) result {
 	return c.do(1, "POST", "/v1/holds/"+hold.string("id")+"/order", "", holdToken(hold)).want(c.t, 201, "")
 }
 
-// shows wants the answer to contain each text, and not those that begin with "!".
+// shows checks that the body contains each string. A string with the prefix "!" must be absent instead.
 func (r result) shows(t *testing.T, texts ...string) result {
 	t.Helper()
 	for _, text := range texts {
@@ -67,15 +67,15 @@ func (r result) shows(t *testing.T, texts ...string) result {
 	return r
 }
 
-// TestTerms changes events and sells with codes at three nodes of the real program.
+// TestTerms checks event changes and sale codes on three real nodes.
 func TestTerms(t *testing.T) {
 	c := newCluster(t, 3)
 	for _, step := range []struct {
 		name string
 		run  func(*testing.T, *cluster)
 	}{
-		{"texts", changesTexts}, {"bad changes", refusesChanges}, {"conflict", tellsConflicts}, {"refunds", keepsRefunds},
-		{"hidden types", hidesTypes}, {"uses", countsUses}, {"dates", endsCodes}, {"bad codes", refusesCodes},
+		{"texts", changesTexts}, {"bad changes", rejectsInvalidChanges}, {"conflict", reportsConflicts}, {"refunds", keepsRefunds},
+		{"hidden types", hidesTypes}, {"uses", countsUses}, {"dates", expiresAndRevokesCodes}, {"bad codes", rejectsInvalidCodes},
 		{"allocations", opensAllocations}, {"fail-over", keepsPrices},
 	} {
 		t.Run(step.name, func(t *testing.T) { c.t = t; step.run(t, c) })
@@ -111,7 +111,7 @@ func changesTexts(t *testing.T, c *cluster) {
 	c.do(0, "GET", "/v1/events", "", c.key("stranger", "other", time.Time{}, rest.ScopeOps)).shows(t, `{"events":[]}`)
 }
 
-func refusesChanges(t *testing.T, c *cluster) {
+func rejectsInvalidChanges(t *testing.T, c *cluster) {
 	c.gala("bad", "")
 	file := func(text string) string {
 		return `"picture":"data:image/png;base64,` + base64.StdEncoding.EncodeToString([]byte(text)) + `"`
@@ -142,7 +142,7 @@ func refusesChanges(t *testing.T, c *cluster) {
 	c.change("bad", `{"prices":[{"category":"A","type":"adult","face":110}]}`).shows(t, "falls from 100.00 to 1.10 EUR")
 }
 
-func tellsConflicts(t *testing.T, c *cluster) {
+func reportsConflicts(t *testing.T, c *cluster) {
 	c.gala("both", "")
 	send := func(i int) result {
 		return c.do(i, "PATCH", "/v1/events/both",
@@ -179,7 +179,8 @@ func keepsRefunds(t *testing.T, c *cluster) {
 	refund(c.orderOf(late).shows(t, "!refunds_until")).want(t, 403, "forbidden")
 }
 
-// keepsPrices leaves one node of the three.
+// keepsPrices checks that holds keep their prices across price changes and a failover. It kills two of the three nodes,
+// so it must run last.
 func keepsPrices(t *testing.T, c *cluster) {
 	c.gala("dear", "")
 	code := saleCode(c.codes("dear", "tenth", 1, `"uses":0,"discount":{"percent":10}`)[0])
@@ -189,7 +190,7 @@ func keepsPrices(t *testing.T, c *cluster) {
 		price string
 	}
 	var holds []made
-	for i, face := range []int{10000, 12000, 10800, 12600} { // the last two with the code
+	for i, face := range []int{10000, 12000, 10800, 12600} { // the last two use the code
 		with := []option{c.visitor(i)}
 		if i >= 2 {
 			with = append(with, code)
@@ -215,7 +216,7 @@ func keepsPrices(t *testing.T, c *cluster) {
 	for _, h := range holds {
 		c.do(0, "PATCH", "/v1/holds/"+h.hold.string("id"), `{"extend":true}`, holdToken(h.hold)).shows(t, h.price)
 	}
-	for _, h := range holds { // both sections have an owner again
+	for _, h := range holds { // both sections have failed over by now
 		h.again().want(t, 200, "").shows(t, h.price)
 		c.pay(0, c.orderOf(h.hold).shows(t, h.price))
 	}

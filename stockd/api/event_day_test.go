@@ -12,7 +12,7 @@ import (
 	"ticketrush/stockd/internal/rest/tickets"
 )
 
-// dayEvent is an event of its own in a shared cluster.
+// dayEvent is a subtest's event in the shared cluster.
 type dayEvent struct {
 	*cluster
 	t     *testing.T
@@ -54,7 +54,7 @@ func (v *dayEvent) create(times offsets) {
 		fromNow(times)[1:]), v.staff).want(v.t, 201, "")
 }
 
-// offsets are times relative to now, by JSON field.
+// offsets maps JSON field names to times relative to now.
 type offsets map[string]time.Duration
 
 // fromNow returns a JSON object of times.
@@ -150,7 +150,7 @@ func uploadAfterTransfer(t *testing.T, v *dayEvent) {
 		v.rejectsCheckedIn("POST", "/v1/tickets/"+friend.ID+"/offers", "", header("X-Ticket-Token", friend.Token))
 		v.scan(friend.Code).shows(t, `"amber"`, "Another ticket for this seat")
 		v.upload(friend.ID).shows(t, `"amber"`)
-		// The buyer's refund leaves the friend's seat out, so its check-in is no obstacle.
+		// The buyer's refund excludes the transferred seat, so its check-in does not block the refund.
 		v.do(0, "POST", p.path+"/refunds", "", p.token).want(t, 201, "")
 	}
 }
@@ -259,7 +259,7 @@ func (v *dayEvent) sellAtDesk(body string, clerk option) result {
 	v.t.Helper()
 	hold := v.do(0, "POST", v.path+"/holds", body, clerk).want(v.t, 201, "")
 	path := "/v1/orders/" + v.do(0, "POST", "/v1/holds/"+hold.string("id")+"/order", "", clerk).string("id")
-	v.do(0, "POST", path+"/payments", byDesk("cash"), clerk).want(v.t, 201, "")
+	v.do(0, "POST", path+"/payments", deskPayment("cash"), clerk).want(v.t, 201, "")
 	var issued result
 	v.until("tickets", func() bool {
 		issued = v.do(0, "GET", path+"/tickets", "", clerk)

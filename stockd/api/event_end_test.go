@@ -50,7 +50,7 @@ func (n *stubNode) MassRefund(context.Context, stock.EventID) (ledger.MassRefund
 	return n.mass, nil
 }
 
-// Ops cancel an event once; what is wrong with the wish is said, and a cancelled event cannot be opened, nor put off.
+// Cancellation needs the ops scope and a reason, and is idempotent. A cancelled event cannot be reopened or postponed.
 func TestCancelAnEvent(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

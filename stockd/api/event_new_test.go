@@ -54,7 +54,7 @@ func (n *stubNode) RoomKnown(_ context.Context, room string) (bool, error) {
 	return room == "demo", nil
 }
 
-// alter changes an event in the catalog.
+// alter replaces an event in the catalog with a modified copy.
 func (n *stubNode) alter(id stock.EventID, change func(*rest.Event)) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -64,7 +64,7 @@ func (n *stubNode) alter(id stock.EventID, change func(*rest.Event)) {
 	n.events[id] = &ev
 }
 
-// gala is an event that may be created, on a chart of its world.
+// gala imports a chart and returns the body of a valid new event that uses it.
 func (w *world) gala(t *testing.T) string {
 	t.Helper()
 	c := w.do("POST", "/v1/charts", string(chartText()), bearerKey(opsKey)).want(t, 201, "")
@@ -120,9 +120,9 @@ func TestAmountsOfAnEvent(t *testing.T) {
 	}
 }
 
-// Each contradiction is refused with its member. The same event is a repetition when it is there already: an earlier
-// version took it.
-func TestContradictionsOfANewEvent(t *testing.T) {
+// Each error points to its field. If an earlier version has already accepted the same event, the request is a replay
+// instead.
+func TestNewEventRejectsInconsistentFields(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ from, to, pointer string }{
 		"ends before it starts": {`"currency"`, `"ends_at":"2026-12-24T19:00:00Z","currency"`, "/ends_at"},
@@ -137,14 +137,14 @@ func TestContradictionsOfANewEvent(t *testing.T) {
 			"/refunds_until"},
 		"refunds before sales": {`"currency"`,
 			`"opens_at":"2026-12-10T00:00:00Z","refunds_until":"2026-12-09T00:00:00Z","currency"`, "/refunds_until"},
-		"unknown currency":               {`"EUR"`, `"EUX"`, "/currency"},
-		"limit without a room":           {`"currency"`, `"limits":{"tid":1},"currency"`, "/limits/tid"},
-		"less than the provider takes":   {`5000,"fee":350`, `40,"fee":9`, "/prices"},
-		"name with half of a character":  {`"Gala"`, `"Gala \ud83c"`, "/name"},
-		"name in an older code of bytes": {`"Gala"`, "\"Fr\xfchling\"", "/name"},
+		"unknown currency":                {`"EUR"`, `"EUX"`, "/currency"},
+		"limit without a room":            {`"currency"`, `"limits":{"tid":1},"currency"`, "/limits/tid"},
+		"less than the provider takes":    {`5000,"fee":350`, `40,"fee":9`, "/prices"},
+		"name with an unpaired surrogate": {`"Gala"`, `"Gala \ud83c"`, "/name"},
+		"name in Latin-1":                 {`"Gala"`, "\"Fr\xfchling\"", "/name"},
 	} {
 		w := newWorld(t)
-		w.orders.least = 50
+		w.orders.minPayment = 50
 		good := w.gala(t)
 		body := strings.Replace(good, c.from, c.to, 1)
 		r := w.do("POST", "/v1/events", body, bearerKey(opsKey))
@@ -153,7 +153,7 @@ func TestContradictionsOfANewEvent(t *testing.T) {
 			continue
 		}
 		w.do("POST", "/v1/events", good, bearerKey(opsKey)).want(t, 201, "")
-		w.node.alter(2, func(ev *rest.Event) { // as the earlier version had taken it
+		w.node.alter(2, func(ev *rest.Event) { // as an earlier version stored it
 			switch {
 			case strings.HasPrefix(c.pointer, "/opens"):
 				ev.OpensAt = time.Date(2026, 12, 25, 19, 0, 0, 0, time.UTC)
@@ -181,7 +181,7 @@ func TestContradictionsOfANewEvent(t *testing.T) {
 	}
 }
 
-// A price without an amount is a mistake, and no free ticket.
+// A price without a face value is an error, not a free ticket.
 func TestPriceWithoutAnAmount(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -221,8 +221,8 @@ func TestWarningsOfANewEvent(t *testing.T) {
 	}
 }
 
-// An event that is sent again stays as it was changed since, and the answer says so.
-func TestEventSentAgainAfterAChange(t *testing.T) {
+// Replaying an event's creation does not undo later changes, and the response warns about them.
+func TestEventReplayKeepsLaterChanges(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	body := strings.Replace(w.gala(t), `"currency"`,
@@ -240,7 +240,7 @@ func TestEventSentAgainAfterAChange(t *testing.T) {
 
 func TestChangeTimesOfAnEvent(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t) // its event is one of before: without an end, an end of sale and a zone
+	w := newWorld(t) // its event has no ends_at, sales_until or time_zone
 	ops, anyVersion := bearerKey(opsKey), header("If-Match", "*")
 	for body, pointer := range map[string]string{
 		`{}`:                                     "",
@@ -273,7 +273,7 @@ func TestChangeTimesOfAnEvent(t *testing.T) {
 	}
 }
 
-// From the end of sale on new holds are refused, all documents say so, and what exists may finish.
+// From sales_until, new holds are rejected and the state reads closed, but existing holds can still be ordered.
 func TestEndOfSale(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -300,7 +300,7 @@ func TestEndOfSale(t *testing.T) {
 	w.do("POST", "/v1/holds/"+h.string("id")+"/order", ``, holdToken(h)).want(t, 201, "")
 }
 
-// A category without a price is not sold: no map offers its seats, and no count has them.
+// The seats of a category without a price cannot be held, appear sold, and are excluded from all counts.
 func TestCategoryWithoutAPrice(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -315,7 +315,7 @@ func TestCategoryWithoutAPrice(t *testing.T) {
 	if totals := r.body["totals"].(map[string]any); totals["capacity"] != 20.0 || totals["free"] != 20.0 {
 		t.Errorf("%v", totals)
 	}
-	// The second segment has ten seats, all gone.
+	// All ten seats of the second segment appear sold.
 	if seats := r.body["seats"].(map[string]any); seats["1"] != "AAAAAAA=" || seats["2"] != "//8P" {
 		t.Errorf("%v", seats)
 	}
@@ -325,8 +325,8 @@ func TestCategoryWithoutAPrice(t *testing.T) {
 	}
 }
 
-// The event file that docs/operate/install.md shows can be created as it is.
-func TestEventOfTheManual(t *testing.T) {
+// The example event in docs/operate/install.md must be valid.
+func TestManualEventExample(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("../../docs/operate/install.md")
 	if err != nil {
@@ -342,8 +342,8 @@ func TestEventOfTheManual(t *testing.T) {
 	}
 }
 
-// The hall and the event that docs/storefront/halls.md shows can be brought as they are.
-func TestHallOfTheManual(t *testing.T) {
+// The example chart and event in docs/storefront/halls.md must be valid.
+func TestManualHallExample(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("../../docs/storefront/halls.md")
 	if err != nil {
@@ -362,8 +362,7 @@ func TestHallOfTheManual(t *testing.T) {
 	}
 }
 
-// A hold cannot last longer than the event lets it: whoever wants that is told.
-func TestLongHoldIsShortenedAloud(t *testing.T) {
+func TestExcessiveHoldTTLIsCappedWithWarning(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	for i, c := range []struct {
@@ -378,8 +377,8 @@ func TestLongHoldIsShortenedAloud(t *testing.T) {
 	}
 }
 
-// An event with a room and without any limit gets one per visitor. The same request again is the same event, whatever
-// the event was stored with.
+// An event with a room gets a default limit per visitor. A replay matches the stored event, even if that has a
+// different default.
 func TestLimitsOfANewEvent(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {

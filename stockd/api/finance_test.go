@@ -14,8 +14,8 @@ import (
 
 const financeKey = "finance-key"
 
-// bookkeeper is what the finance calls read.
-var bookkeeper = &restfinance.Reports{
+// stubReports provides fixed data for the finance endpoints.
+var stubReports = &restfinance.Reports{
 	ReadOverview: func(context.Context, time.Time) (*finance.Overview, error) {
 		return &finance.Overview{Tables: []finance.Table{}, Sales: []finance.Sale{}, WidthS: 1,
 			Exponents: map[string]int{}}, nil

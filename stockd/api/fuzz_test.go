@@ -16,8 +16,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// FuzzDecode: whatever is sent, the decoders either refuse with a problem or give what encoding/json reads, and a wish
-// that came out of a body is one that the engine takes.
+// FuzzDecode checks that the decoders accept only valid JSON and fail only with problems, and that the stock engine
+// accepts every hold request that passes validation.
 func FuzzDecode(f *testing.F) {
 	for _, seed := range []string{
 		`{"items":[{"seat":"N-1-1","type":"adult"}],"on_conflict":"nearest","ttl_s":60}`,
@@ -39,10 +39,10 @@ func FuzzDecode(f *testing.F) {
 			err := rest.DecodeJSON(body, to)
 			var p *problem.Problem
 			if err != nil && !errors.As(err, &p) {
-				t.Fatalf("%T: %v is no problem", to, err)
+				t.Fatalf("%T: %v is not a Problem", to, err)
 			}
 			if err == nil && !json.Valid(body) {
-				t.Fatalf("%T: accepted what is not JSON", to)
+				t.Fatalf("%T: accepted invalid JSON", to)
 			}
 		}
 		var b holds.HoldBody

@@ -40,7 +40,7 @@ func TestGateBundle(t *testing.T) {
 	text := code.Sign(private)
 	w.orders.gate = []ledger.GateTicket{{ID: code.Ticket, Seat: 1 << 24, Code: text, Holder: "Ada",
 		Salt: []byte("0123456789abcdef")}}
-	// More than one page is revoked, all at one moment.
+	// Revoke more than a page of tickets, all with the same timestamp.
 	for range tickets.RevokedPage + 3 {
 		w.orders.revoked = append(w.orders.revoked, ledger.RevokedTicket{ID: uuid.New(), VoidedAt: w.now.Add(-time.Hour),
 			Reason: "refunded"})
@@ -62,7 +62,7 @@ func TestGateBundle(t *testing.T) {
 	if v := b.Judge(code.Sign(private), ev.StartsAt, false); v.Result != gate.Unlisted {
 		t.Errorf("a ticket that the ledger lacks: %+v", v)
 	}
-	// What is revoked after that is told, and nothing that was committed late is missed.
+	// The next poll includes a revocation that committed late, with a timestamp before the bundle was read.
 	late := ledger.RevokedTicket{ID: uuid.New(), VoidedAt: w.now.Add(-30 * time.Second), Reason: "transferred"}
 	w.orders.revoked = append(w.orders.revoked, late)
 	more := w.do("GET", "/v1/events/demo/revocations?since="+b.Since, "", bearerKey(gateKey)).want(t, 200, "")
@@ -72,7 +72,7 @@ func TestGateBundle(t *testing.T) {
 	}
 	if first := w.do("GET", "/v1/events/demo/revocations", "", bearerKey(gateKey)).want(t, 200,
 		""); first.body["more"] != true || len(first.body["revocations"].([]any)) != tickets.RevokedPage {
-		t.Error("the first page")
+		t.Error("the first page is not full, or does not report more")
 	}
 	w.do("GET", "/v1/events/demo/revocations?since=abc", "", bearerKey(gateKey)).want(t, 422, "invalid")
 }
@@ -111,7 +111,7 @@ func sortRevoked(list []ledger.RevokedTicket) {
 	slices.SortFunc(list, func(a, b ledger.RevokedTicket) int { return bytes.Compare(a.ID[:], b.ID[:]) })
 }
 
-// eventAt puts an event on sale that begins at a time.
+// eventAt puts an event with the given start time on sale.
 func (c *cluster) eventAt(slug string, starts time.Time) result {
 	c.t.Helper()
 	plan := c.do(0, "POST", "/v1/charts?name="+slug, string(chartText()), bearerKey(opsKey),
@@ -126,7 +126,7 @@ func (c *cluster) eventAt(slug string, starts time.Time) result {
 	return ev
 }
 
-// gates: real nodes. Two gates at once, a gate without a network, and what is void.
+// gates checks concurrent scans, offline scans and void tickets on real nodes.
 func gates(t *testing.T, c *cluster) {
 	ops := bearerKey(opsKey)
 	ev := c.eventAt("soon", time.Now().Add(time.Hour))
@@ -154,9 +154,9 @@ func gates(t *testing.T, c *cluster) {
 		}
 	}
 	if green != 1 {
-		t.Errorf("%d gates let the same ticket in", green)
+		t.Errorf("%d gates admitted the same ticket, want 1", green)
 	}
-	// A gate that did not hear the answer asks again.
+	// A retry with the same key returns the original result.
 	k := key(uuid.NewString())
 	for range 2 {
 		if r := c.do(0, "POST", at, fmt.Sprintf(`{"gate":"g1","code":%q}`, code(1)), ops, k).want(t, 200,
@@ -164,7 +164,7 @@ func gates(t *testing.T, c *cluster) {
 			t.Errorf("%s", r.text)
 		}
 	}
-	// A gate without a network had it earlier; it may tell so as often as it likes.
+	// An offline gate uploads earlier scans. The upload is idempotent.
 	earlier := fmt.Sprintf(`{"gate":"cellar","scans":[{"ticket":%q,"at":%q},{"ticket":%q,"at":%q},{"ticket":"tkt_%s",`+
 		`"at":"2026-12-12T10:00:00Z"}]}`,
 		tickets[1].(map[string]any)["id"], time.Now().Add(-time.Hour).UTC().Format(time.RFC3339),
@@ -183,7 +183,7 @@ func gates(t *testing.T, c *cluster) {
 		""); !strings.Contains(string(r.text), `"gate":"cellar"`) {
 		t.Errorf("%s", r.text)
 	}
-	// Renamed before an offline gate has uploaded its scan: the old code is red, in the bundle too.
+	// A ticket is renamed before an offline gate uploads its scan. The old code is revoked, online and in the bundle.
 	c.do(0, "PUT", "/v1/events/soon/ticket-rules", `{"names":"optional"}`, ops).want(t, 200, "")
 	fresh := c.do(0, "PUT", "/v1/tickets/"+tickets[3].(map[string]any)["id"].(string)+"/holder", `{"name":"Ada Lovelace"}`,
 		orderToken(o)).want(t, 200, "")

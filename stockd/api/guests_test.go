@@ -14,20 +14,20 @@ import (
 	"ticketrush/stockd/internal/rest/boxoffice"
 )
 
-func (c *counter) invite(query, table string, options ...option) result {
+func (c *boxOfficeTest) invite(query, table string, options ...option) result {
 	c.t.Helper()
 	return c.do(0, "POST", c.path+"/guests?"+query, table, append(options, c.clerk, header("Content-Type", "text/csv"))...)
 }
 
-func (c *counter) wantUntouched() {
+func (c *boxOfficeTest) wantUntouched() {
 	c.t.Helper()
 	c.csv(c.path+"/guests?view=all", c.clerk)
 	if free := c.available(); free != 80 {
-		c.t.Errorf("%d places are free", free)
+		c.t.Errorf("%d seats and units are free, want 80", free)
 	}
 }
 
-func guestsGetTickets(t *testing.T, c *counter) {
+func guestsGetTickets(t *testing.T, c *boxOfficeTest) {
 	const list = "Presse\n\nVorname;Name;E-Mail;Anzahl;Block;Reihe;Platz;Notiz\nZoe;Z;zoe@example.org;;north;1;1, " +
 		"2;=1+1\n" +
 		"Émile;E;;;;;S-1-2;\nAda;L;;2;Floor;;;\nSumme;;;5\n"
@@ -58,7 +58,7 @@ func guestsGetTickets(t *testing.T, c *counter) {
 	c.do(1, "POST", "/v1/orders/"+guests[2].Order+"/cancel", "{}", c.clerk).want(t, 200, "")
 	c.csv(c.path+"/guests?view=all", door, "Émile E,1,0,S-1-2,adult,", `Zoe Z,2,1,"N-1-1, N-1-2",adult,'=1+1`)
 	if seen := string(c.do(0, "GET", c.path+"/guests", "", door).text); strings.ContainsAny(seen, "@#") {
-		t.Errorf("the door reads %s", seen)
+		t.Errorf("the gate role sees addresses or links: %s", seen)
 	}
 	log := string(c.do(0, "GET", c.path+"/changes", "", bearerKey(opsKey)).text)
 	if !strings.Contains(log, "press night") || strings.Contains(log, "Zoe") {
@@ -66,7 +66,7 @@ func guestsGetTickets(t *testing.T, c *counter) {
 	}
 }
 
-func guestFaults(t *testing.T, c *counter) {
+func guestListErrors(t *testing.T, c *boxOfficeTest) {
 	refused := c.invite("", `name,email,tickets,type,category,section,seats
 Good,,,,,,N-1-1
 ,a@example.org
@@ -99,8 +99,8 @@ Good too`).want(t, 422, "invalid")
 	c.wantUntouched()
 }
 
-// The ledger rejects the last statement of the commit.
-func guestsAreUndone(t *testing.T, c *counter) {
+// guestListRollsBack makes the last statement of the transaction fail, and checks that nothing remains of the list.
+func guestListRollsBack(t *testing.T, c *boxOfficeTest) {
 	const list = "name,tickets\nAda,25\nGrace,40\nZoe,1"
 	c.execute("ALTER TABLE ledger.desk_payments ADD CONSTRAINT broken CHECK (false) NOT VALID")
 	same := key(uuid.NewString())
@@ -111,7 +111,7 @@ func guestsAreUndone(t *testing.T, c *counter) {
 	c.invite("", list, same).want(t, 201, "")
 }
 
-func guestListsRace(t *testing.T, c *counter) {
+func guestListsRace(t *testing.T, c *boxOfficeTest) {
 	var clerks sync.WaitGroup
 	statuses := make([]int, 4)
 	for i := range statuses {
@@ -119,12 +119,13 @@ func guestListsRace(t *testing.T, c *counter) {
 	}
 	clerks.Wait()
 	if slices.Sort(statuses); !slices.Equal(statuses, []int{201, 422, 422, 422}) || c.available() != 73 {
-		t.Errorf("%v, and %d places are free", statuses, c.available())
+		t.Errorf("statuses %v, %d seats and units free", statuses, c.available())
 	}
 }
 
-// An edge sends a slow request again, to another node. The house has no room for two copies of the list.
-func guestListIsRetried(t *testing.T, c *counter) {
+// guestListIsRetried sends one request to two nodes at once, as an edge does after a timeout. The venue is too small
+// for two copies of the list.
+func guestListIsRetried(t *testing.T, c *boxOfficeTest) {
 	var tries sync.WaitGroup
 	statuses, same := make([]int, 2), key(uuid.NewString())
 	for i := range statuses {
@@ -135,11 +136,11 @@ func guestListIsRetried(t *testing.T, c *counter) {
 	}
 	tries.Wait()
 	if slices.Sort(statuses); !slices.Equal(statuses, []int{200, 201}) || c.available() != 0 {
-		t.Errorf("%v, and %d places are free", statuses, c.available())
+		t.Errorf("statuses %v, %d seats and units free", statuses, c.available())
 	}
 }
 
-func guestsOfAnAllocation(t *testing.T, c *counter) {
+func guestsOfAnAllocation(t *testing.T, c *boxOfficeTest) {
 	ops := bearerKey(opsKey)
 	decoded[any](t, c.do(0, "PUT", c.path+"/allocations/press", `{"access":"key"}`, ops))
 	for _, move := range []string{`"rows":["S-1"]`, `"area":"floor","quantity":20`} {
@@ -151,8 +152,8 @@ func guestsOfAnAllocation(t *testing.T, c *counter) {
 	c.csv(c.path+"/report?by=allocation", ops, "public,50,0,0,0,0.00,EUR", "press,30,0,0,28,0.00,EUR")
 }
 
-// Lines without wishes leave the later lines their places.
-func guestsFillTheHouse(t *testing.T, c *counter) {
+// guestsFillVenue checks that rows without a preference do not take the seats that later rows request.
+func guestsFillVenue(t *testing.T, c *boxOfficeTest) {
 	list := "name,tickets,section,seats\n" + strings.Repeat("Party,3\n", 23) + "South,10,S\nBest,,,N-1-20\n"
 	c.invite("", list+"One more").want(t, 422, "invalid")
 	c.wantUntouched()
@@ -161,7 +162,7 @@ func guestsFillTheHouse(t *testing.T, c *counter) {
 	}
 }
 
-func guestsByName(t *testing.T, c *counter) {
+func guestsByName(t *testing.T, c *boxOfficeTest) {
 	c.do(0, "PUT", c.path+"/ticket-rules", `{"names":"required"}`, bearerKey(opsKey)).want(t, 200, "")
 	doc := decoded[boxoffice.GuestsDoc](t, c.do(0, "POST", c.path+"/guests", `{"guests":[{"name":"Ada L","tickets":2}]}`,
 		c.clerk))
@@ -171,7 +172,7 @@ func guestsByName(t *testing.T, c *counter) {
 	}
 }
 
-// BenchmarkGuests times a table of 1,000 guests until each has a ticket, in a hall of 20,000 seats on two nodes.
+// BenchmarkGuests measures the time to issue tickets for a list of 1,000 guests, with 20,000 seats and two nodes.
 func BenchmarkGuests(b *testing.B) {
 	const guests, limit = 1000, 10 * time.Second
 	c := newCluster(b, 2, "STOCKD_INTERNAL_KEY="+clusterKey)
@@ -193,12 +194,12 @@ func BenchmarkGuests(b *testing.B) {
 		}
 	}
 	if mean := b.Elapsed() / time.Duration(b.N); mean > limit {
-		b.Errorf("a list takes %v, and may take %v", mean, limit)
+		b.Errorf("a list takes %v, want at most %v", mean, limit)
 	}
 	c.reconcile()
 }
 
-func guestsWhoDeclinedGetNoTickets(t *testing.T, c *counter) {
+func guestsWhoDeclinedGetNoTickets(t *testing.T, c *boxOfficeTest) {
 	c.invite("", "name,status\nAnn,yes\nBob,maybe").want(t, 422, "invalid")
 	if none := c.invite("", "name,status\nBob,declined").want(t, 422, "invalid"); !strings.Contains(string(none.text),
 		"line 2") {

@@ -25,10 +25,10 @@ func wantHalted(t *testing.T, r result) {
 }
 
 func TestHaltStopsSalesButNotGates(t *testing.T) {
-	c := newCounter(t, newCluster(t, 2, "STOCKD_INTERNAL_KEY="+clusterKey), "halted")
+	c := newBoxOfficeTest(t, newCluster(t, 2, "STOCKD_INTERNAL_KEY="+clusterKey), "halted")
 	ops := bearerKey(opsKey)
 	_, sold := c.order(`{"seat":"N-1-1"}`)
-	c.do(0, "POST", sold+"/payments", byDesk("cash"), c.clerk).want(t, 201, "")
+	c.do(0, "POST", sold+"/payments", deskPayment("cash"), c.clerk).want(t, 201, "")
 	var ticket string
 	c.until("the ticket is issued", func() bool {
 		tickets := decoded[struct{ Tickets []struct{ ID string } }](t, c.do(0, "GET", sold+"/tickets", "", ops)).Tickets
@@ -52,7 +52,7 @@ func TestHaltStopsSalesButNotGates(t *testing.T) {
 			{"POST", c.path + "/guests", `{"guests":[{"name":"Ada L","tickets":1}]}`},
 			{"POST", "/v1/holds/" + hold + "/order", ""},
 			{"POST", pending + "/payments", `{"provider":"sandbox"}`},
-			{"POST", pending + "/payments", byDesk("cash")},
+			{"POST", pending + "/payments", deskPayment("cash")},
 			{"POST", sold + "/refunds", `{}`},
 			{"POST", "/v1/tickets/" + ticket + "/offers", `{}`},
 			{"GET", sold + "/receipt", ""},

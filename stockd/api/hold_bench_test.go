@@ -13,15 +13,15 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// atOnce is a node that holds anything at once, so that what is measured is the API.
-type atOnce struct {
+// instantNode grants every hold immediately, so that benchmarks measure only the API.
+type instantNode struct {
 	*stubNode
 	catalog *node.Catalog
 }
 
-func (n *atOnce) Catalog() *node.Catalog { return n.catalog }
+func (n *instantNode) Catalog() *node.Catalog { return n.catalog }
 
-func (n *atOnce) Do(_ context.Context, cmd stock.Command) (stock.Answer, error) {
+func (n *instantNode) Do(_ context.Context, cmd stock.Command) (stock.Answer, error) {
 	hold := &stock.HoldView{ID: cmd.Hold, Event: cmd.Event, Segment: cmd.Segment, Generation: 1, State: stock.Held,
 		Deadline: n.now().UnixMilli() + cmd.TTL, MaxExpires: n.now().UnixMilli() + cmd.MaxTTL}
 	for i := range cmd.Ask.Quantity {
@@ -30,23 +30,23 @@ func (n *atOnce) Do(_ context.Context, cmd stock.Command) (stock.Answer, error) 
 	return stock.Answer{Code: stock.CodeOK, Hold: hold, Seq: 7}, nil
 }
 
-// nowhere is a writer of answers that nobody reads.
-type nowhere struct {
+// discardWriter is a ResponseWriter that discards the body.
+type discardWriter struct {
 	header http.Header
 	status int
 }
 
-func (w *nowhere) Header() http.Header { return w.header }
+func (w *discardWriter) Header() http.Header { return w.header }
 
-func (w *nowhere) WriteHeader(status int) { w.status = status }
+func (w *discardWriter) WriteHeader(status int) { w.status = status }
 
-func (w *nowhere) Write(b []byte) (int, error) { return len(b), nil }
+func (w *discardWriter) Write(b []byte) (int, error) { return len(b), nil }
 
-// newHolds returns a function that sends a hold with a fresh key, past HTTP itself.
-func newHolds(t testing.TB, body string) (send func()) {
+// holdSender returns a function that passes a hold with a new idempotency key directly to the handler.
+func holdSender(t testing.TB, body string) (send func()) {
 	w := newWorld(t)
 	w.node.events[1].Room = ""
-	fast := &atOnce{w.node, w.node.Catalog()}
+	fast := &instantNode{w.node, w.node.Catalog()}
 	w.server.Shared.Node, w.server.holds.Node = fast, fast
 	w.server.writes = rest.NewRateLimiter(1e9)
 	handler := w.server.handler()
@@ -54,7 +54,7 @@ func newHolds(t testing.TB, body string) (send func()) {
 		r, _ := http.NewRequest(http.MethodPost, "/v1/events/demo/holds", strings.NewReader(body))
 		r.RemoteAddr = "127.0.0.1:5000"
 		r.Header = http.Header{"Content-Type": {"application/json"}, "Idempotency-Key": {uuid.NewString()}}
-		answer := nowhere{header: http.Header{}}
+		answer := discardWriter{header: http.Header{}}
 		handler.ServeHTTP(&answer, r)
 		if answer.status != http.StatusCreated {
 			t.Fatal(answer.status)
@@ -64,11 +64,11 @@ func newHolds(t testing.TB, body string) (send func()) {
 
 const oneOfArea = `{"items":[{"area":"floor","quantity":1}]}`
 
-// BenchmarkHold measures what the API does for a hold, from the parsed header to the written answer.
+// BenchmarkHold measures the API's cost per hold, excluding HTTP parsing and the stock engine.
 func BenchmarkHold(b *testing.B) {
 	for name, body := range map[string]string{"area": oneOfArea, "best": `{"best_available":{"quantity":2}}`} {
 		b.Run(name, func(b *testing.B) {
-			send := newHolds(b, body)
+			send := holdSender(b, body)
 			b.ReportAllocs()
 			for b.Loop() {
 				send()
@@ -77,12 +77,12 @@ func BenchmarkHold(b *testing.B) {
 	}
 }
 
-// A hold that reads its body twice, or reflects over its types each time, makes half as many allocations more.
+// Reading the body twice, or repeating reflection on each request, would add about 50% more allocations.
 func TestHoldsAllocateLittle(t *testing.T) {
 	if buildFlags != nil {
-		t.Skip("the race detector makes pools forget")
+		t.Skip("the race detector makes sync.Pool drop items")
 	}
-	if n := testing.AllocsPerRun(200, newHolds(t, oneOfArea)); n > 130 {
+	if n := testing.AllocsPerRun(200, holdSender(t, oneOfArea)); n > 130 {
 		t.Errorf("%v allocations", n)
 	}
 }

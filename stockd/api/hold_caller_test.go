@@ -25,13 +25,13 @@ func (w *world) onBehalfOf(visitor byte) option {
 
 func TestKeyWithPassCountsAgainstVisitorLimits(t *testing.T) {
 	t.Parallel()
-	w := limited(t, 3, 4, 0)
+	w := newLimitedWorld(t, 3, 4, 0)
 	w.do("POST", holdsOfDemo, best(2, `{"account":"u_1"}`), w.onBehalfOf(1)).want(t, 201, "")
 	w.do("POST", holdsOfDemo, best(2, `{"account":"u_2"}`), w.onBehalfOf(1)).wantLimit(t, "tid", 3, 2)
 	w.do("POST", holdsOfDemo, best(2, ""), w.admitted(1)).wantLimit(t, "tid", 3, 2)
 	w.do("POST", holdsOfDemo, best(3, `{"account":"u_1"}`), w.onBehalfOf(2)).wantLimit(t, "account", 4, 2)
 
-	w = limited(t, 0, 2, 0)
+	w = newLimitedWorld(t, 0, 2, 0)
 	w.do("POST", holdsOfDemo, best(2, `{"account":"u_1"}`), w.onBehalfOf(1)).want(t, 201, "")
 	w.do("POST", holdsOfDemo, best(1, `{"account":"u_2"}`), w.onBehalfOf(1)).wantLimit(t, "tid", 2, 2)
 	w.do("POST", holdsOfDemo, best(1, ""), w.onBehalfOf(1)).wantLimit(t, "tid", 2, 2)
@@ -58,10 +58,10 @@ func TestKeyWithInvalidPassIsRejected(t *testing.T) {
 
 func TestKeyWithPassJoinsWaitlist(t *testing.T) {
 	t.Parallel()
-	w, holds := fullHouse(t)
-	w.do("POST", holdsOfDemo, pair, w.onBehalfOf(1)).wantPlace(t, 1, 5)
+	w, holds := allPairsHeld(t)
+	w.do("POST", holdsOfDemo, pair, w.onBehalfOf(1)).wantPosition(t, 1, 5)
 	w.release(holds[0])
-	w.do("POST", holdsOfDemo, pair, w.onBehalfOf(2)).wantPlace(t, 2, 5)
+	w.do("POST", holdsOfDemo, pair, w.onBehalfOf(2)).wantPosition(t, 2, 5)
 	w.do("POST", holdsOfDemo, pair, w.onBehalfOf(1)).want(t, 201, "")
 }
 
@@ -79,7 +79,7 @@ func TestKeyWithPassHasIdempotencyScopePerVisitor(t *testing.T) {
 
 func TestHoldWarnsOfLimitsThatWereNotApplied(t *testing.T) {
 	t.Parallel()
-	w := limited(t, 6, 6, 0)
+	w := newLimitedWorld(t, 6, 6, 0)
 	const named = `{"account":"u_1"}`
 	for _, c := range []struct {
 		buyer  string

@@ -29,7 +29,7 @@ func TestHoldNamedSeatsAndReplay(t *testing.T) {
 		t.Fatalf("cookie %q", cookie)
 	}
 	w.now = w.now.Add(100 * time.Second)
-	// The same request with other spaces and another order of members is the same request.
+	// White space and field order do not affect the request's fingerprint.
 	again := w.do("POST", "/v1/events/demo/holds",
 		` {"items":[{"type":"adult","seat":"N-1-3"},{"type":"child","seat":"N-1-4"}]} `,
 		w.admitted(1), key(k)).want(t, 200, "")
@@ -38,7 +38,7 @@ func TestHoldNamedSeatsAndReplay(t *testing.T) {
 		t.Fatalf("%v %s", again.header, again.text)
 	}
 	w.do("POST", "/v1/events/demo/holds", `{"items":[{"seat":"N-1-5"}]}`, w.admitted(1), key(k)).want(t, 422, "key-reused")
-	// The same key of another visitor is another key.
+	// Idempotency keys are scoped per visitor.
 	w.do("POST", "/v1/events/demo/holds", `{"items":[{"seat":"N-1-5"}]}`, w.admitted(2), key(k)).want(t, 201, "")
 }
 
@@ -61,7 +61,7 @@ func TestHoldConflictAndNearest(t *testing.T) {
 	}
 }
 
-func TestHoldBestAvailableGoesOnToTheNextSegment(t *testing.T) {
+func TestHoldBestAvailableTriesNextSegment(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	const best = `{"best_available":{"quantity":4,"together":"%s"}}`
@@ -85,7 +85,7 @@ func TestHoldBestAvailableGoesOnToTheNextSegment(t *testing.T) {
 		w.admitted(9)).want(t, 201, "")
 }
 
-// A party that would rather sit together gets neighbours in a later section, not singles in the best one.
+// A party gets adjacent seats in a worse section rather than single seats in the best one.
 func TestHoldBestAvailablePrefersTogetherElsewhere(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -103,8 +103,7 @@ func TestHoldBestAvailablePrefersTogetherElsewhere(t *testing.T) {
 	}
 }
 
-// The first try took seats of one segment; the repetition finds other counts, and still has to find what the first try
-// took.
+// A retry must return the original hold, even if best-available would now choose a different segment.
 func TestHoldBestAvailableReplayWinsOverOtherCounts(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -144,7 +143,7 @@ func TestHoldLimitIsPerVisitor(t *testing.T) {
 	if r.body["dimension"] != "tid" || r.body["limit"] != 6.0 {
 		t.Fatalf("%s", r.text)
 	}
-	// The refusal is remembered under its key.
+	// The rejection is stored under the idempotency key.
 	w.do("POST", "/v1/events/demo/holds", more, w.admitted(1), key(k)).want(t, 409, "limit-reached")
 	w.do("POST", "/v1/events/demo/holds", more, w.admitted(2), key(k)).want(t, 201, "")
 	w.do("POST", "/v1/events/demo/holds", more, bearerKey(sellKey), key(k)).want(t, 201, "")
@@ -187,8 +186,8 @@ func TestHoldExtendReleaseExpire(t *testing.T) {
 	w.hold(2, "N-1-1")
 }
 
-// TestHoldFight: 200 buyers want 20 seats, each of them some seat that others want too.
-func TestHoldFight(t *testing.T) {
+// TestHoldContention lets 200 buyers compete for 20 seats.
+func TestHoldContention(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	var mu sync.Mutex

@@ -13,8 +13,8 @@ import (
 
 const pair = `{"best_available":{"quantity":2,"categories":["A"]}}`
 
-// fullHouse is a world whose category A is held to the last seat, in pairs.
-func fullHouse(t *testing.T) (w *world, holds []result) {
+// allPairsHeld returns a world in which all of category A is held, and its ten holds of two seats.
+func allPairsHeld(t *testing.T) (w *world, holds []result) {
 	t.Helper()
 	w = newWorld(t)
 	for i := range 10 {
@@ -28,26 +28,26 @@ func (w *world) release(h result) {
 	w.do("DELETE", "/v1/holds/"+h.string("id"), "", holdToken(h)).want(w.t, 204, "")
 }
 
-func (r result) wantPlace(t *testing.T, position, next float64) {
+func (r result) wantPosition(t *testing.T, position, next float64) {
 	t.Helper()
 	r.want(t, 409, "all-held")
 	if r.body["position"] != position || r.body["next_ask_s"] != next {
-		t.Fatalf("%s, want position %v, asked again after %v s", r.text, position, next)
+		t.Fatalf("%s, want position %v and next_ask_s %v", r.text, position, next)
 	}
 }
 
-// Seats that come back are for those who wait, in the waiting room's order, and for all others when nobody wants them.
+// Returned seats go to waitlisted visitors in the order of their waiting room rank.
 func TestReturnedSeatsGoByRank(t *testing.T) {
 	t.Parallel()
-	w, holds := fullHouse(t)
-	w.do("POST", holdsOfDemo, pair, w.admitted(5)).wantPlace(t, 1, 5)
-	w.do("POST", holdsOfDemo, pair, w.admitted(9)).wantPlace(t, 2, 5)
-	w.do("POST", holdsOfDemo, pair, w.admitted(3)).wantPlace(t, 1, 5)
+	w, holds := allPairsHeld(t)
+	w.do("POST", holdsOfDemo, pair, w.admitted(5)).wantPosition(t, 1, 5)
+	w.do("POST", holdsOfDemo, pair, w.admitted(9)).wantPosition(t, 2, 5)
+	w.do("POST", holdsOfDemo, pair, w.admitted(3)).wantPosition(t, 1, 5)
 	w.release(holds[0])
-	w.do("POST", holdsOfDemo, pair, w.admitted(9)).wantPlace(t, 3, 5)
-	w.do("POST", holdsOfDemo, pair, w.admitted(7)).wantPlace(t, 3, 5) // is there for the first time
+	w.do("POST", holdsOfDemo, pair, w.admitted(9)).wantPosition(t, 3, 5)
+	w.do("POST", holdsOfDemo, pair, w.admitted(7)).wantPosition(t, 3, 5) // a new visitor cannot overtake
 	taken := holds[0].seats()[0]
-	w.do("POST", holdsOfDemo, fmt.Sprintf(`{"items":[{"seat":%q}]}`, taken), w.admitted(8)).wantPlace(t, 4, 5)
+	w.do("POST", holdsOfDemo, fmt.Sprintf(`{"items":[{"seat":%q}]}`, taken), w.admitted(8)).wantPosition(t, 4, 5)
 	taken = holds[3].seats()[0]
 	w.do("POST", holdsOfDemo, fmt.Sprintf(`{"items":[{"seat":%q}]}`, taken), w.admitted(8)).want(t, 409, "seat-taken")
 	first := w.do("POST", holdsOfDemo, pair, w.admitted(3)).want(t, 201, "")
@@ -55,37 +55,36 @@ func TestReturnedSeatsGoByRank(t *testing.T) {
 	w.release(holds[1])
 	w.release(holds[2])
 	w.now = w.now.Add(time.Second)
-	w.do("POST", holdsOfDemo, pair, w.admitted(7)).wantPlace(t, 2, 5) // may come between the seats that 5 wants
+	w.do("POST", holdsOfDemo, pair, w.admitted(7)).wantPosition(t, 2, 5) // could split the pair for visitor 5
 	w.do("POST", holdsOfDemo, pair, w.admitted(5)).want(t, 201, "")
 	w.now = w.now.Add(time.Second)
 	w.do("POST", holdsOfDemo, pair, w.admitted(7)).want(t, 201, "")
 
-	w.release(first) // unpaid: its visitor is the last from now on
+	w.release(first) // unpaid, so its visitor moves to the end
 	w.now = w.now.Add(time.Second)
-	w.do("POST", holdsOfDemo, pair, w.admitted(3)).wantPlace(t, 3, 5) // after 8 and 9
-	w.now = w.now.Add(returns.Present + time.Second)                  // and they have gone
+	w.do("POST", holdsOfDemo, pair, w.admitted(3)).wantPosition(t, 3, 5) // after 8 and 9
+	w.now = w.now.Add(returns.Present + time.Second)                     // their entries expire
 	w.do("POST", holdsOfDemo, pair, w.admitted(3)).want(t, 201, "")
 }
 
-// A repeated request finds its hold whoever waits, and API keys pass.
-func TestWhoNeedsNoTurn(t *testing.T) {
+func TestReplaysAndAPIKeysBypassWaitlist(t *testing.T) {
 	t.Parallel()
-	w, holds := fullHouse(t)
-	w.do("POST", holdsOfDemo, pair, w.admitted(1)).wantPlace(t, 1, 5)
+	w, holds := allPairsHeld(t)
+	w.do("POST", holdsOfDemo, pair, w.admitted(1)).wantPosition(t, 1, 5)
 	w.release(holds[0])
 	k := key(uuid.NewString())
-	w.do("POST", holdsOfDemo, pair, w.admitted(2), k).wantPlace(t, 2, 5)
+	w.do("POST", holdsOfDemo, pair, w.admitted(2), k).wantPosition(t, 2, 5)
 	made := w.do("POST", holdsOfDemo, pair, bearerKey(sellKey)).want(t, 201, "")
 	w.release(made)
-	w.node.away = true // its event's node
+	w.node.away = true // the node that owns the waitlist
 	mine := w.do("POST", holdsOfDemo, pair, w.admitted(2), k).want(t, 201, "")
 	w.node.away = false
 	w.release(holds[1])
 	again := w.do("POST", holdsOfDemo, pair, w.admitted(2), k).want(t, 200, "")
 	if !slices.Equal(again.seats(), mine.seats()) {
-		t.Errorf("%s, and first %s", again.text, mine.text)
+		t.Errorf("the replay is %s, want %s", again.text, mine.text)
 	}
-	w.do("POST", holdsOfDemo, pair, w.admitted(4)).wantPlace(t, 2, 5) // the repetition does not wait
+	w.do("POST", holdsOfDemo, pair, w.admitted(4)).wantPosition(t, 2, 5) // the replay did not join the waitlist
 }
 
 // twoSinglesLeft returns a world in which nine pairs of category A are held, and its first and last seat are free.
@@ -142,7 +141,7 @@ func TestPartyJoinsWaitlistOnlyIfMatchingSeatsAreHeld(t *testing.T) {
 	const noOrphan = `{"best_available":{"quantity":2,"categories":["A"],"orphans":"never"}}`
 	w.do("POST", holdsOfDemo, noOrphan, w.admitted(1)).wantWaitlisted(t, "would-orphan", 1)
 
-	w = limited(t, 0, 0, 0)
+	w = newLimitedWorld(t, 0, 0, 0)
 	w.do("POST", holdsOfDemo, `{"items":[{"area":"floor"},{"seat":"N-1-1"}]}`, w.admitted(1)).want(t, 201, "")
 	for _, seat := range []string{"S-1-4", "S-1-8"} {
 		h := w.do("POST", holdsOfDemo, fmt.Sprintf(`{"items":[{"seat":%q}]}`, seat), w.admitted(1)).want(t, 201, "")

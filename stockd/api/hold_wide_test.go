@@ -12,8 +12,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// wideSale: seats in two sections and places of an area in one hold, all or none, from a hold to tickets, each request
-// to another node than the last.
+// wideSale follows a multi-segment hold, with seats in two sections and units of an area, through to its tickets. It
+// alternates between the nodes.
 func wideSale(t *testing.T, c *cluster) {
 	const holds = "/v1/events/wide/holds"
 	c.event("wide", string(chartText()), "application/json", `"adult","child"`, e2ePrices)
@@ -27,12 +27,12 @@ func wideSale(t *testing.T, c *cluster) {
 		t.Fatalf("%s", again.text)
 	}
 	c.do(1, "POST", holds, `{"items":[{"seat":"N-1-16"},{"seat":"S-1-6"}]}`, me, k).want(t, 422, "key-reused")
-	// It counts against the limit of six as a whole, before anything of it is sold.
+	// The whole hold counts against the limit of six, even before it is sold.
 	late := key(uuid.NewString())
-	for i := range 3 { // told again under its key, by any node
+	for i := range 3 { // every node replays the rejection
 		c.do(i, "POST", holds, `{"items":[{"seat":"N-1-16"},{"seat":"S-1-6"}]}`, me, late).wantLimit(t, "tid", 6, 5)
 	}
-	// None, when one is taken: the others stay free.
+	// If one seat is taken, the hold fails and the other seats stay free.
 	c.do(0, "POST", holds, `{"items":[{"seat":"N-1-18"},{"seat":"S-1-5"},{"area":"floor"}]}`,
 		c.visitor(22)).want(t, 409, "seat-taken")
 	other := c.do(1, "POST", holds, `{"items":[{"seat":"N-1-18"}]}`, c.visitor(22)).want(t, 201, "")
@@ -55,11 +55,11 @@ func wideSale(t *testing.T, c *cluster) {
 		""); order.string("state") != "issued" || len(order.body["lines"].([]any)) != 5 {
 		t.Fatalf("%s", order.text)
 	}
-	wideGivenUp(t, c)
+	wideHoldReleases(t, c)
 }
 
-// wideGivenUp: released, and cancelled with its order, every seat of it is free again at once.
-func wideGivenUp(t *testing.T, c *cluster) {
+// wideHoldReleases checks that releasing a multi-segment hold, or cancelling its order, frees all of its seats.
+func wideHoldReleases(t *testing.T, c *cluster) {
 	const holds = "/v1/events/wide/holds"
 	const body = `{"items":[{"seat":"N-1-19"},{"seat":"S-1-7"}]}`
 	for i := range 2 {
@@ -84,7 +84,7 @@ func wideGivenUp(t *testing.T, c *cluster) {
 			return a.status == 201
 		})
 	}
-	// A party that may sit anywhere is split over what is free: more than any one segment takes.
+	// With together: any, a party that fits in no single segment is split.
 	party := c.do(0, "POST", holds, `{"best_available":{"quantity":20,"together":"any","orphans":"allow"}}`,
 		bearerKey(opsKey)).want(t, 201, "")
 	sections := map[any]int{}
@@ -98,12 +98,12 @@ func wideGivenUp(t *testing.T, c *cluster) {
 	c.do(0, "POST", holds, `{"best_available":{"quantity":20,"together":"preferred"}}`, bearerKey(opsKey)).want(t, 409, "")
 }
 
-// wideByName: tickets that are sold by name in several sections at once. Each document counts with its ticket, a
-// repetition of a refusal is told which limit it was, and what is given up gives all of them back.
+// wideByName checks limits per identity document on multi-segment holds. Each document counts once per ticket, a
+// replayed rejection names the same limit, and a release frees all documents.
 func wideByName(t *testing.T, c *cluster) {
 	const holds = "/v1/events/names/holds"
 	c.eventWith("names", string(chartText()), "application/json", `"adult","child"`, e2ePrices, `{"tid":8,"document":2}`)
-	before := c.counted()
+	before := c.quotaTotal()
 	body := func(documents string) string {
 		return `{"buyer":{"documents":[` + documents +
 			`]},"items":[{"seat":"S-1-1"},{"area":"floor","quantity":2},{"seat":"N-1-1"},{"seat":"S-1-2"}]}`
@@ -111,8 +111,8 @@ func wideByName(t *testing.T, c *cluster) {
 	me := c.visitor(31)
 	c.do(0, "POST", holds, body(`"ADA111","BEN222","BEN222","CYD333"`), me).want(t, 422, "invalid")
 	h := c.do(0, "POST", holds, body(`"ADA111","BEN222","BEN222","CYD333","ADA111"`), me).want(t, 201, "")
-	if n := c.counted() - before; n != 5+5 {
-		t.Fatalf("five tickets of one visitor count %d", n)
+	if n := c.quotaTotal() - before; n != 5+5 {
+		t.Fatalf("the quota total for five held tickets is %d, want 10", n)
 	}
 	k := key(uuid.NewString())
 	const more = `{"buyer":{"documents":["DAN444","ada-111"]},"items":[{"seat":"N-1-2"},{"seat":"S-1-3"}]}`
@@ -125,17 +125,17 @@ func wideByName(t *testing.T, c *cluster) {
 	for i := range 2 {
 		c.do(i, "POST", holds, mine, me, k).wantLimit(t, "tid", 8, 5)
 	}
-	// One seat of it is taken: its documents are free again at once.
+	// A hold that fails on one seat does not count its documents.
 	c.do(1, "POST", holds, `{"buyer":{"documents":["DAN444","EVE555"]},"items":[{"seat":"N-1-2"},{"seat":"S-1-1"}]}`,
 		c.visitor(32)).want(t, 409, "seat-taken")
-	if n := c.counted() - before; n != 5+5 {
-		t.Fatalf("a hold that was not had leaves %d", n-10)
+	if n := c.quotaTotal() - before; n != 5+5 {
+		t.Fatalf("a failed hold leaves %d in the quotas", n-10)
 	}
 	c.do(1, "DELETE", "/v1/holds/"+h.string("id"), "", holdToken(h)).want(t, 204, "")
-	if n := c.counted() - before; n != 0 {
-		t.Fatalf("everything was given back, and the counters say %d", n)
+	if n := c.quotaTotal() - before; n != 0 {
+		t.Fatalf("the quota total is %d after all holds were released", n)
 	}
-	// A party that may sit anywhere is split by name as well.
+	// A party with documents can be split too.
 	names := make([]string, 20)
 	for i := range names {
 		names[i] = fmt.Sprintf(`"PARTY%d"`, i/2)
@@ -155,15 +155,15 @@ func wideByName(t *testing.T, c *cluster) {
 		t.Fatalf("%d tickets", len(tickets))
 	}
 	c.do(0, "POST", holds, more, c.visitor(32)).wantLimit(t, "document", 2, 2)
-	if n := c.counted() - before; n != 5+5 {
-		t.Fatalf("five tickets that were sold count %d", n)
+	if n := c.quotaTotal() - before; n != 5+5 {
+		t.Fatalf("the quota total for five sold tickets is %d, want 10", n)
 	}
 }
 
-// TestWideDocuments: each leg has the documents of its own tickets, in the order in which they were sent.
+// Each sub-hold gets the documents of its own tickets, matched by their order in the request.
 func TestWideDocuments(t *testing.T) {
 	t.Parallel()
-	w := limited(t, 9, 0, 2)
+	w := newLimitedWorld(t, 9, 0, 2)
 	const body = `{"buyer":{"documents":["S0001","F0001","F0002","N0001","F0003","S0002"]},"items":[
 		{"seat":"S-1-5"},{"area":"floor","quantity":2},{"seat":"N-1-1"},{"area":"floor"},{"seat":"S-1-2"}]}`
 	w.do("POST", holdsOfDemo, body, w.admitted(1)).want(t, 201, "")
@@ -173,7 +173,7 @@ func TestWideDocuments(t *testing.T) {
 		names[w.server.Pseudonym("document", ev, d)] = d
 	}
 	labels, floor := map[string]string{}, map[string]bool{}
-	for seat, key := range w.node.standFor {
+	for seat, key := range w.node.documents {
 		if label := ev.SeatLabels([]stock.SeatID{seat})[0]; strings.HasPrefix(names[key], "F") {
 			floor[label] = true
 		} else {
@@ -182,7 +182,7 @@ func TestWideDocuments(t *testing.T) {
 	}
 	if want := map[string]string{"S-1-5": "S0001", "S-1-2": "S0002", "N-1-1": "N0001"}; !maps.Equal(labels, want) ||
 		len(floor) != 3 {
-		t.Errorf("the documents stand for %v and, on the floor, %v; want %v", labels, floor, want)
+		t.Errorf("the documents belong to %v and, on the floor, %v; want %v", labels, floor, want)
 	}
 	var row []string
 	for _, q := range w.node.wideQuotas {
@@ -198,10 +198,10 @@ func TestWideDocuments(t *testing.T) {
 	}
 }
 
-// TestSplitDocuments: a party that is split keeps its documents, in the order of the map.
+// When a party is split, its documents are assigned to the seats in map order.
 func TestSplitDocuments(t *testing.T) {
 	t.Parallel()
-	w := limited(t, 0, 0, 1)
+	w := newLimitedWorld(t, 0, 0, 1)
 	var names []string
 	for i := range 22 {
 		names = append(names, fmt.Sprintf(`"DOC%04d"`, i))
@@ -210,12 +210,12 @@ func TestSplitDocuments(t *testing.T) {
 		`]},"best_available":{"quantity":22,"together":"any","orphans":"allow"}}`
 	w.do("POST", holdsOfDemo, body, w.admitted(1)).want(t, 201, "")
 	ev := w.node.events[1]
-	seats := slices.Sorted(maps.Keys(w.node.standFor))
+	seats := slices.Sorted(maps.Keys(w.node.documents))
 	if len(seats) != 22 || seats[0].Segment() == seats[21].Segment() {
-		t.Fatalf("documents stand for %v", seats)
+		t.Fatalf("the seats with documents are %v", seats)
 	}
 	for i, seat := range seats {
-		if w.node.standFor[seat] != w.server.Pseudonym("document", ev, fmt.Sprintf("DOC%04d", i)) {
+		if w.node.documents[seat] != w.server.Pseudonym("document", ev, fmt.Sprintf("DOC%04d", i)) {
 			t.Errorf("seat %v is not for the document of ticket %d", ev.SeatLabels([]stock.SeatID{seat}), i)
 		}
 	}

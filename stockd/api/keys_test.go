@@ -9,8 +9,7 @@ import (
 	"ticketrush/stockd/internal/rest"
 )
 
-// TestKeysByAPI makes keys by the API, has them do what they may, and revokes them: at both nodes from the next request
-// on.
+// TestKeysByAPI creates, uses and revokes API keys. A revocation must take effect immediately on both nodes.
 func TestKeysByAPI(t *testing.T) {
 	c := newCluster(t, 2)
 	never := time.Time{}
@@ -22,7 +21,7 @@ func TestKeysByAPI(t *testing.T) {
 	}
 
 	c.do(0, "POST", "/v1/keys?dry_run=true", `{"name":"counter / 1","person":"Bob","roles":["gate"]}`, arts).
-		want(t, 422, "invalid") // and the name stays free
+		want(t, 422, "invalid") // does not use up the name
 	made := create(arts, "counter / 1", `"box_office"`, "").want(t, 201, "")
 	if made.string("organiser") != "arts" || !strings.HasPrefix(made.string("key"), "trk_") {
 		t.Errorf("%s", made.text)
@@ -38,7 +37,7 @@ func TestKeysByAPI(t *testing.T) {
 	}
 	create(arts, "counter / 1", `"box_office"`, "").want(t, 409, "name-taken")
 
-	// Nobody gives more than they have.
+	// A key cannot create a key with more privileges or a later expiry.
 	create(arts, "a", `"ops"`, "").want(t, 403, "forbidden")
 	create(arts, "a", `"finance"`, "").want(t, 403, "forbidden")
 	create(arts, "a", `"gate"`, `,"organiser":"other"`).want(t, 403, "forbidden")
@@ -54,7 +53,7 @@ func TestKeysByAPI(t *testing.T) {
 	create(ops, "b", `"gate"`, `,"ends_at":"2020-01-01T00:00:00Z"`).want(t, 422, "invalid")
 	create(ops, "", `"gate"`, "").want(t, 422, "invalid")
 
-	// Nor does anybody revoke what they could not give.
+	// A key cannot revoke a key that it could not have created.
 	chief := create(ops, "chief", `"ops"`, `,"organiser":"arts"`).want(t, 201, "")
 	c.do(0, "DELETE", "/v1/keys/chief", "", arts).want(t, 403, "forbidden")
 	c.do(0, "DELETE", "/v1/keys/ops", "", arts).want(t, 404, "not-found")

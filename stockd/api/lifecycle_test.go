@@ -187,7 +187,7 @@ func (m *salesModel) buyOnline() string {
 func (m *salesModel) buyAtBoxOffice() string {
 	hold := m.do(0, "POST", m.path+"/holds", m.freeItems(), m.clerk).want(m.t, 201, "")
 	o := &modelOrder{result: m.do(0, "POST", "/v1/holds/"+hold.string("id")+"/order", "", m.clerk).want(m.t, 201, "")}
-	m.do(0, "POST", o.path()+"/payments", byDesk("cash"), m.clerk).want(m.t, 201, "")
+	m.do(0, "POST", o.path()+"/payments", deskPayment("cash"), m.clerk).want(m.t, 201, "")
 	m.record(o)
 	return "box office sale"
 }

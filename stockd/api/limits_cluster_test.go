@@ -12,17 +12,16 @@ import (
 	"ticketrush/ledger"
 )
 
-// crowd is how many holds of one buyer are asked for at once.
-const crowd = 1000
+// concurrentHolds is the number of simultaneous holds of one buyer.
+const concurrentHolds = 1000
 
-// floorChart is an area that is sold by several owners, with room for everybody.
+// floorChart has one area that is large enough for all holds and is split across several owners.
 const floorChart = `{"format":"ticketrush-chart/1","name":"Field","width":100,"height":100,"focal":{"x":50,"y":0},
 	"categories":[{"name":"A","color":"#aa0000"}],"sections":[],
 	"areas":[{"id":"floor","name":"Floor","category":"A","capacity":6000,"polygon":[[0,0],[100,0],[100,50]]}]}`
 
-// TestLimitsOverThreeNodes: a thousand holds of one buyer at once, at three nodes of the real program, whose stock has
-// owners on all of them. Exactly the limit is granted, whatever the buyer is counted by, and when everything is given
-// back nothing counts any more.
+// TestLimitsOverThreeNodes sends 1,000 concurrent holds of one buyer to three real nodes that share the stock. For each
+// kind of limit, exactly the limit must be granted, and releasing the holds must reset the quotas.
 func TestLimitsOverThreeNodes(t *testing.T) {
 	t.Setenv("STOCKD_ACCOUNT_KEYS", siteKeys())
 	c := newCluster(t, 3)
@@ -41,7 +40,7 @@ func TestLimitsOverThreeNodes(t *testing.T) {
 		t.Run(tc.dimension, func(t *testing.T) {
 			c.t = t
 			now := time.Now()
-			granted := c.rush(func(i int) (string, []option) {
+			granted := c.holdConcurrently(func(i int) (string, []option) {
 				body := fmt.Sprintf(`{"buyer":{"documents":[%q]},"items":[{"area":"floor"}]}`, tc.document(i))
 				return body, []option{c.visitor(tc.visitor(i)), accountToken(t, tc.account(i), now, time.Hour)}
 			}, func(r result) { r.wantLimit(t, tc.dimension, float64(tc.limit), float64(tc.limit)) })
@@ -52,8 +51,8 @@ func TestLimitsOverThreeNodes(t *testing.T) {
 			for i, h := range granted {
 				c.do(i, "DELETE", "/v1/holds/"+h.string("id"), "", holdToken(h)).want(t, 204, "")
 			}
-			if n := c.counted(); n != 0 {
-				t.Fatalf("everything was given back, and the counters say %d", n)
+			if n := c.quotaTotal(); n != 0 {
+				t.Fatalf("the quota total is %d after all holds were released", n)
 			}
 		})
 	}
@@ -71,19 +70,19 @@ func named(p string) func(int) string {
 	return func(i int) string { return fmt.Sprintf("%s%04d", p, i) }
 }
 
-// rush asks for a crowd of holds at once, each under a key of its own, at all nodes. It gives those that were granted;
-// the others are refused.
-func (c *cluster) rush(ask func(i int) (body string, who []option), refused func(result)) (granted []result) {
+// holdConcurrently sends concurrentHolds holds at once, spread over all nodes and each with its own key. It returns the
+// granted holds and calls refused for the others.
+func (c *cluster) holdConcurrently(ask func(i int) (body string, who []option), refused func(result)) (granted []result) {
 	c.t.Helper()
 	type request struct {
 		body string
 		who  []option
 	}
-	requests := make([]request, crowd)
+	requests := make([]request, concurrentHolds)
 	for i := range requests {
 		requests[i].body, requests[i].who = ask(i)
 	}
-	answers := make([]result, crowd)
+	answers := make([]result, concurrentHolds)
 	var all sync.WaitGroup
 	begin := make(chan struct{})
 	for i, r := range requests {
@@ -104,7 +103,7 @@ func (c *cluster) rush(ask func(i int) (body string, who []option), refused func
 	return granted
 }
 
-// limitedEvent puts an area on sale that has limits.
+// limitedEvent puts floorChart on sale with the given purchase limits.
 func (c *cluster) limitedEvent(limits string) {
 	c.t.Helper()
 	plan := c.do(0, "POST", "/v1/charts?name=field", floorChart, bearerKey(opsKey),
@@ -117,8 +116,8 @@ func (c *cluster) limitedEvent(limits string) {
 	}
 }
 
-// counted is the sum of all counters of buyers.
-func (c *cluster) counted() (n int) {
+// quotaTotal returns the sum of all purchase limit counters in the ledger.
+func (c *cluster) quotaTotal() (n int) {
 	c.t.Helper()
 	db, err := ledger.Open(c.t.Context(), c.dsn, ledger.Options{})
 	if err != nil {

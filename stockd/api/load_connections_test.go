@@ -21,21 +21,21 @@ import (
 	"time"
 )
 
-// wantedConnections is what a node has to bear.
+// wantedConnections is the number of connections that a node must sustain.
 const wantedConnections = 50_000
 
-// The kinds of connections that are opened, one after the other.
-var connectionKinds = []string{"kept alive", "kept alive", "half a head", "half a body", "stream"}
+// connectionKinds lists the kinds of connections, which are opened in rotation.
+var connectionKinds = []string{"kept alive", "kept alive", "partial header", "partial body", "stream"}
 
-// holder is a process that opens connections to a node and keeps them: a process may not open as many files as are
-// needed.
+// holder is a child process that keeps connections to a node open. Several are needed because of the limit of open
+// files per process.
 type holder struct {
 	cmd *exec.Cmd
 	in  io.WriteCloser
 	out *bufio.Reader
 }
 
-// TestMain lets the test binary be a holder.
+// TestMain runs the test binary as a holder if LOAD_HOLDER is set.
 func TestMain(m *testing.M) {
 	if addr := os.Getenv("LOAD_HOLDER"); addr != "" {
 		holdConnections(addr)
@@ -44,8 +44,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// holdConnections opens LOAD_COUNT connections from the address LOAD_FROM, says how many of them stand, and keeps them
-// until its input ends. One that the node ends, because its head or body did not come in time, is opened again.
+// holdConnections opens LOAD_COUNT connections from the address LOAD_FROM, prints "open", and keeps them until stdin is
+// closed. It reopens connections that the node times out.
 func holdConnections(addr string) {
 	count, _ := strconv.Atoi(os.Getenv("LOAD_COUNT"))
 	ctx, stop := context.WithCancel(context.Background())
@@ -65,7 +65,7 @@ func holdConnections(addr string) {
 				}
 			}
 		})
-		if i%64 == 63 { // no faster than the node accepts
+		if i%64 == 63 { // do not outpace the node's accept loop
 			for range 64 {
 				_ = <-opened
 			}
@@ -80,8 +80,9 @@ func holdConnections(addr string) {
 	all.Wait()
 }
 
-// holdOne keeps one connection until it or ctx ends; stands is called when it is as it should be.
-func holdOne(ctx context.Context, addr, kind string, stands func()) bool {
+// holdOne opens a connection, calls onReady once it is set up, and blocks until it closes or ctx is done. It reports
+// whether the setup succeeded.
+func holdOne(ctx context.Context, addr, kind string, onReady func()) bool {
 	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(os.Getenv("LOAD_FROM"))}, Timeout: 10 * time.Second}
 	conn, err := dialer.DialContext(ctx, "tcp", addr)
 	if err != nil {
@@ -92,9 +93,9 @@ func holdOne(ctx context.Context, addr, kind string, stands func()) bool {
 	defer end()
 	text, answers := "GET /v1/events/many HTTP/1.1\r\nHost: x\r\n\r\n", true
 	switch kind {
-	case "half a head":
+	case "partial header":
 		text, answers = "GET /v1/events/many HTTP/1.1\r\nHost:", false
-	case "half a body":
+	case "partial body":
 		text, answers = "POST /v1/events/many/holds HTTP/1.1\r\nHost: x\r\nContent-Type: "+
 			"application/json\r\nContent-Length: 60\r\n\r\n{", false
 	case "stream":
@@ -109,7 +110,7 @@ func holdOne(ctx context.Context, addr, kind string, stands func()) bool {
 			return false
 		}
 	}
-	stands()
+	onReady()
 	for err == nil {
 		_, err = conn.Read(buffer)
 	}
@@ -142,9 +143,9 @@ func (h *holder) end() {
 	_ = h.cmd.Wait()
 }
 
-// node is what a node says of itself.
+// nodeNumbers holds values from a node's /metrics.
 type nodeNumbers struct {
-	rss        int64 // bytes, of the process
+	rss        int64 // bytes
 	goroutines int
 	open       int // connections
 }
@@ -175,9 +176,8 @@ func (c *cluster) numbers(t *testing.T) (n nodeNumbers) {
 		int(value(`stockd_connections{listener="public"}`))}
 }
 
-// TestLoadConnections: as many connections as the machine lets one process have, up to 50,000, of all kinds that cost
-// something and bring nothing: kept alive, half a head, half a body, streams. Holds go on meanwhile, and when they have
-// gone the node is as it was.
+// TestLoadConnections opens up to 50,000 idle, incomplete and streaming connections, as the limit of open files allows.
+// Holds must succeed meanwhile, and no goroutines may remain afterwards.
 func TestLoadConnections(t *testing.T) {
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
@@ -222,16 +222,16 @@ func TestLoadConnections(t *testing.T) {
 	t.Logf("%d connections in %v: %d open; %.1f kB of memory (RSS) and %.2f goroutines each; 200 holds meanwhile, p50 "+
 		"%v p99 %v",
 		count, opened.Round(time.Second), during.open, float64(max(during.rss, busy.rss)-before.rss)/1000/float64(count),
-		float64(during.goroutines-before.goroutines)/float64(count), at(took, .5), at(took, .99))
+		float64(during.goroutines-before.goroutines)/float64(count), percentile(took, .5), percentile(took, .99))
 	t.Logf("goroutines: %d before, %d during, %d after; RSS: %d MB before, %d MB during, %d MB after", before.goroutines,
 		during.goroutines, after.goroutines, before.rss>>20, max(during.rss, busy.rss)>>20, after.rss>>20)
 	if during.open < count*95/100 {
-		t.Errorf("only %d of %d connections stand", during.open, count)
+		t.Errorf("only %d of %d connections are open", during.open, count)
 	}
 }
 
-// TestLoadManyInMemory: 50,000 connections on any machine, over pipes instead of sockets: everything of them but the
-// kernel's part.
+// TestLoadManyInMemory measures the memory of 50,000 connections, excluding the kernel's. It uses pipes, so the limit
+// of open files does not apply.
 func TestLoadManyInMemory(t *testing.T) {
 	w := newWorld(t)
 	pipes := &pipeListener{conns: make(chan net.Conn), done: make(chan struct{})}
@@ -281,7 +281,7 @@ func TestLoadManyInMemory(t *testing.T) {
 	server.Close()
 }
 
-// pipeListener hands pipes to a server.
+// pipeListener accepts in-memory connections.
 type pipeListener struct {
 	conns chan net.Conn
 	done  chan struct{}

@@ -18,26 +18,26 @@ import (
 	"github.com/google/uuid"
 )
 
-// tally counts what became of requests.
+// tally collects the outcomes of requests.
 type tally struct {
-	mu    sync.Mutex
-	took  []time.Duration // of those that got their seat
-	told  []time.Duration // of those that were refused as overloaded
-	lost  int             // without an answer within patience
-	other map[string]int
+	mu       sync.Mutex
+	took     []time.Duration // latencies of granted holds
+	rejected []time.Duration // latencies of 503 responses
+	lost     int             // no response within clientTimeout
+	other    map[string]int
 }
 
-// patience is how long a client of the flood waits for its seat.
-const patience = 3 * time.Second
+// clientTimeout is the request timeout of a loadClient.
+const clientTimeout = 3 * time.Second
 
 func (t *tally) add(status int, took time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	switch {
-	case status == http.StatusCreated && took <= patience:
+	case status == http.StatusCreated && took <= clientTimeout:
 		t.took = append(t.took, took)
 	case status == http.StatusServiceUnavailable:
-		t.told = append(t.told, took)
+		t.rejected = append(t.rejected, took)
 	case status == 0, status == http.StatusCreated:
 		t.lost++
 	default:
@@ -48,7 +48,7 @@ func (t *tally) add(status int, took time.Duration) {
 	}
 }
 
-func at(list []time.Duration, q float64) time.Duration {
+func percentile(list []time.Duration, q float64) time.Duration {
 	if len(list) == 0 {
 		return 0
 	}
@@ -57,20 +57,19 @@ func at(list []time.Duration, q float64) time.Duration {
 }
 
 func (t *tally) line(what string, over time.Duration) string {
-	return fmt.Sprintf("%-34s %6.0f seats/s in time, p50 %6v p99 %6v; %6.0f/s told to come again, p99 %6v; %6.0f/s left "+
-		"without an answer; other %v",
-		what, float64(len(t.took))/over.Seconds(), at(t.took, .5), at(t.took, .99), float64(len(t.told))/over.Seconds(),
-		at(t.told, .99), float64(t.lost)/over.Seconds(), t.other)
+	return fmt.Sprintf("%-34s %6.0f seats/s in time, p50 %6v p99 %6v; %6.0f/s shed, p99 %6v; %6.0f/s ",
+		what, float64(len(t.took))/over.Seconds(), percentile(t.took, .5), percentile(t.took, .99), float64(len(t.rejected))/over.Seconds(),
+		percentile(t.rejected, .99), float64(t.lost)/over.Seconds(), t.other)
 }
 
-// crowd asks one node for seats, each client on a connection of its own, one seat after the other. Who is told to come
-// again does so when told; who has waited for longer than patience hangs up and asks anew.
-func (c *cluster) crowd(clients int, over time.Duration, passes []string) *tally {
+// flood requests seats from one node in a closed loop, with one connection per client. Clients honour the retry delay,
+// and reconnect after a timeout.
+func (c *cluster) flood(clients int, over time.Duration, passes []string) *tally {
 	into, end := &tally{}, time.Now().Add(over)
 	var all sync.WaitGroup
 	for i := range clients {
 		all.Go(func() {
-			f := &fan{addr: c.nodes[0].Host}
+			f := &loadClient{addr: c.nodes[0].Host}
 			defer f.hangUp()
 			for turn := 0; time.Now().Before(end); turn++ {
 				begin := time.Now()
@@ -88,31 +87,31 @@ func (c *cluster) crowd(clients int, over time.Duration, passes []string) *tally
 	return into
 }
 
-// fan is one client, as light as can be: it shares the machine with the node.
-type fan struct {
+// loadClient is a minimal HTTP client, because it shares the machine's CPUs with the node.
+type loadClient struct {
 	addr string
 	conn net.Conn
 	read *bufio.Reader
 }
 
-func (f *fan) hangUp() {
+func (f *loadClient) hangUp() {
 	if f.conn != nil {
 		f.conn.Close()
 		f.conn = nil
 	}
 }
 
-// ask asks for one seat; 0 is no answer. again is when to come again, if at all.
-func (f *fan) ask(pass string) (status int, again time.Duration) {
+// ask requests one seat. It returns the status, which is 0 without a response, and the retry delay, if any.
+func (f *loadClient) ask(pass string) (status int, again time.Duration) {
 	if f.conn == nil {
-		conn, err := net.DialTimeout("tcp", f.addr, patience)
+		conn, err := net.DialTimeout("tcp", f.addr, clientTimeout)
 		if err != nil {
 			return 0, 100 * time.Millisecond
 		}
 		f.conn, f.read = conn, bufio.NewReader(conn)
 	}
 	const body = `{"best_available":{"quantity":1},"ttl_s":2}`
-	f.conn.SetDeadline(time.Now().Add(patience))
+	f.conn.SetDeadline(time.Now().Add(clientTimeout))
 	fmt.Fprintf(f.conn, "POST /v1/events/flood/holds HTTP/1.1\r\nHost: x\r\nContent-Type: "+
 		"application/json\r\nIdempotency-Key: %s\r\nAuthorization: %s\r\nContent-Length: %d\r\n\r\n%s", uuid.NewString(),
 		pass, len(body), body)
@@ -130,18 +129,17 @@ func (f *fan) ask(pass string) (status int, again time.Duration) {
 	return r.StatusCode, time.Duration(ms) * time.Millisecond
 }
 
-// TestLoadFlood: one node and more clients than it can serve while they wait, with the gate as it is set by default,
-// and with one that lets everybody in. The first must go on selling; all figures are of the same run.
+// TestLoadFlood overloads one node, first with default load shedding and then without it, and logs the goodput of both.
 func TestLoadFlood(t *testing.T) {
 	const over, clients = 10 * time.Second, 8000
 	var served [2]float64
 	capacity := 0.0
 	for i, open := range []bool{false, true} {
 		environ := []string{"STOCKD_DRAIN_TIMEOUT=1m"}
-		name := "the gate as it is by default"
+		name := "default load shedding"
 		if open {
 			environ, name = []string{"STOCKD_DRAIN_TIMEOUT=1m", "STOCKD_WORK_MAX=100000", "STOCKD_SHED_TARGET=1s",
-				"STOCKD_QUEUE_MAX=100000"}, "everybody is let in"
+				"STOCKD_QUEUE_MAX=100000"}, "no load shedding"
 		}
 		c := newCluster(t, 1, environ...)
 		var csv strings.Builder
@@ -158,20 +156,19 @@ func TestLoadFlood(t *testing.T) {
 			c.visitor(i)(r)
 			passes = append(passes, r.Header.Get("Authorization"))
 		}
-		c.crowd(64, 3*time.Second, passes) // warm
+		c.flood(64, 3*time.Second, passes) // warm up
 		if capacity == 0 {
-			calm := c.crowd(64, 5*time.Second, passes)
+			calm := c.flood(64, 5*time.Second, passes)
 			capacity = float64(len(calm.took)) / 5
 			t.Log(calm.line("64 clients", 5*time.Second))
 		}
-		c.crowd(clients, 3*time.Second, passes) // the rush begins
-		rush := c.crowd(clients, over, passes)
+		c.flood(clients, 3*time.Second, passes) // ramp up
+		rush := c.flood(clients, over, passes)
 		served[i] = float64(len(rush.took)) / over.Seconds()
 		t.Log(rush.line(fmt.Sprintf("%d clients, %s", clients, name), over))
-		c.until("the node has worked off what it was asked", func() bool { return c.raw(0, "/readyz") == http.StatusOK })
+		c.until("the node has drained its backlog", func() bool { return c.raw(0, "/readyz") == http.StatusOK })
 		c.reconcile()
 	}
-	t.Logf("of what it does for 64 clients (%.0f/s, all of it on the same machine) the node does %.2f for %d with the "+
-		"gate, and %.2f without: %.1f times as much",
+	t.Logf("relative to its goodput with 64 clients (%.0f/s, on the same machine) the node achieves %.2f for %d with the ",
 		capacity, served[0]/capacity, clients, served[1]/capacity, served[0]/max(served[1], 1))
 }

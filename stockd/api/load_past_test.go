@@ -20,7 +20,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// pastEvent copies an event to one that took place two months ago and was sold out.
+// pastEvent copies an event as a closed one that took place two months ago. pastStock adds its sold seats.
 const pastEvent = `
 WITH e AS (
     INSERT INTO ledger.events(uid, slug, name, chart, state, starts_at, currency, hold_ttl_s, max_hold_ttl_s,
@@ -44,8 +44,7 @@ WITH g AS (
 INSERT INTO ledger.seats(event, seat, segment, label, category, state, ver, hold, order_id, attempt)
 SELECT $2, s.seat, s.segment, s.label, s.category, 3, 3, $4, $4, 1 FROM ledger.seats s WHERE s.event = $1`
 
-// TestLoadPastEvents: a node is killed beside a hundred past events of 20,000 sold seats, and its stock is sold again
-// as soon as without them.
+// TestLoadPastEvents checks that 100 past events, with 20,000 sold seats each, slow a failover by at most 25%.
 func TestLoadPastEvents(t *testing.T) {
 	const sections, events, times = 40, 100, 5
 	c := newCluster(t, 3, "STOCKD_SESSION_TTL=3s", "STOCKD_BALANCE_AFTER=500ms", "STOCKD_MOVE_COOLDOWN=1s")
@@ -64,7 +63,7 @@ func TestLoadPastEvents(t *testing.T) {
 	cluster.Start()
 	defer cluster.Close()
 	visitor := 0
-	killed := func() time.Duration { // until a seat of every section is held
+	killed := func() time.Duration { // time from a crash until every section sells again
 		last := len(c.runs) - 1
 		begin := time.Now()
 		c.runs[last].crash()
@@ -119,7 +118,7 @@ func TestLoadPastEvents(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	// Two million rows are written without triggers.
+	// Disable triggers, to insert two million rows quickly.
 	if _, err := conn.ExecContext(t.Context(), `SET session_replication_role = replica`); err != nil {
 		t.Fatal(err)
 	}
@@ -145,13 +144,13 @@ func TestLoadPastEvents(t *testing.T) {
 		})
 	}
 	with := median()
-	t.Logf("a killed node's stock is sold again after %v, beside %d past events after %v", without, events, with)
+	t.Logf("failover takes %v; with %d past events, %v", without, events, with)
 	if with > without*5/4 {
-		t.Error("that is more than 1.25 times as long")
+		t.Error("past events slow the failover by more than a factor of 1.25")
 	}
 }
 
-// crash ends the process at once.
+// crash kills the process and waits for it to exit.
 func (r *run) crash() {
 	r.killed.Store(true)
 	_ = r.cmd.Process.Kill()

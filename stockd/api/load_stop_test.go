@@ -18,14 +18,14 @@ import (
 	"ticketrush/ledger"
 )
 
-// buyer asks the cluster for places of an area, one after the other, by the client that edges use.
+// buyer holds units of an area through the client that edges use.
 type buyer struct {
 	cluster *client.Client
 	passes  []string
 	next    atomic.Int64
 }
 
-// hold asks for one place and returns the status, and the whole answer when that is not 201.
+// hold requests one unit and returns the response's status and body.
 func (b *buyer) hold() (status int, text string, err error) {
 	body := strings.NewReader(`{"items":[{"area":"field","quantity":1}]}`)
 	req, err := http.NewRequest("POST", "http://cluster/v1/events/stop/holds", body)
@@ -44,8 +44,8 @@ func (b *buyer) hold() (status int, text string, err error) {
 	return answer.StatusCode, string(said), err
 }
 
-// TestLoadStop: a node of two that has 50,000 live holds is gone within two seconds of its SIGTERM, and none of the
-// buyers who go on is refused.
+// TestLoadStop checks that one of two nodes, with 50,000 live holds, exits within two seconds of SIGTERM without
+// failing any concurrent hold.
 func TestLoadStop(t *testing.T) {
 	const live, within = 50_000, 2 * time.Second
 	c := newCluster(t, 2)
@@ -72,8 +72,8 @@ func TestLoadStop(t *testing.T) {
 			all.Go(func() {
 				for !until() {
 					status, text, err := b.hold()
-					if err != nil || status != http.StatusCreated && status != http.StatusOK { // 200: sent twice
-						t.Errorf("a buyer was refused: %d %s %v", status, text, err)
+					if err != nil || status != http.StatusCreated && status != http.StatusOK { // 200 is a replay
+						t.Errorf("a hold failed: %d %s %v", status, text, err)
 						return
 					}
 					count.Add(1)
@@ -114,7 +114,7 @@ func TestLoadStop(t *testing.T) {
 	var meanwhile int64
 	before := b.next.Load()
 	all.Go(func() { meanwhile = crowd(16, gone.Load) })
-	c.until("buyers go on", func() bool { return b.next.Load() > before+100 })
+	c.until("the buyers are running", func() bool { return b.next.Load() > before+100 })
 	begin := time.Now()
 	if err := c.runs[node].stop(); err != nil {
 		t.Error(err)
@@ -122,10 +122,10 @@ func TestLoadStop(t *testing.T) {
 	took := time.Since(begin)
 	gone.Store(true)
 	all.Wait()
-	t.Logf("a node with %d live holds was gone after %v; %d buyers got a place meanwhile",
+	t.Logf("a node with %d live holds exited after %v; %d holds were granted meanwhile",
 		most, took.Round(time.Millisecond), meanwhile)
 	if took > within {
-		t.Errorf("that is more than %v", within)
+		t.Errorf("the shutdown took more than %v", within)
 	}
 	c.reconcile()
 }

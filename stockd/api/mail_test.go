@@ -22,22 +22,22 @@ import (
 	"ticketrush/stockd/ticket/paper/pdftest"
 )
 
-// post is a cluster that sends mail to a mailbox, and one of its events.
-type post struct {
+// mailTest is a cluster that sends mail to a local mailbox, and a subtest's event.
+type mailTest struct {
 	*cluster
 	box   *mailbox.Box
-	mute  *atomic.Bool // the server keeps the next mail, and does not answer
+	mute  *atomic.Bool // makes the SMTP server store the next mail without acknowledging it
 	t     *testing.T
 	slug  string
 	staff option
 }
 
-type muted struct {
+type stallingSession struct {
 	smtp.Session
-	post
+	mailTest
 }
 
-func (m muted) Data(r io.Reader) error {
+func (m stallingSession) Data(r io.Reader) error {
 	silent := m.mute.Swap(false)
 	err := m.Session.Data(r)
 	if silent {
@@ -52,17 +52,17 @@ func TestMail(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = l.Close() })
-	p := post{t: t, box: &mailbox.Box{}, mute: &atomic.Bool{}, staff: bearerKey(opsKey),
+	p := mailTest{t: t, box: &mailbox.Box{}, mute: &atomic.Bool{}, staff: bearerKey(opsKey),
 		cluster: newCluster(t, 2, "STOCKD_MAIL_SERVER="+l.Addr().String(), "STOCKD_MAIL_TLS=none",
 			"STOCKD_MAIL_FROM=tickets@shop.example", "STOCKD_MAIL_SHOP_URL=https://shop.example/")}
 	server := p.box.Server()
 	box := server.Backend
 	server.Backend = smtp.BackendFunc(func(c *smtp.Conn) (smtp.Session, error) {
 		s, err := box.NewSession(c)
-		return muted{s, p}, err
+		return stallingSession{s, p}, err
 	})
 	go func() { _ = server.Serve(l) }()
-	run := func(slug string, test func(post)) {
+	run := func(slug string, test func(mailTest)) {
 		t.Run(slug, func(t *testing.T) {
 			own := p
 			own.t, own.slug = t, slug
@@ -71,41 +71,41 @@ func TestMail(t *testing.T) {
 			test(own)
 		})
 	}
-	run("order", post.order)
-	run("names", post.names)
-	run("desk", post.desk)
-	run("again", post.again)
-	run("lost", post.lost)
-	run("notices", post.notices)
-	run("erased", post.erased)
-	run("before", post.beforeMailWasOn)
-	run("killed", post.killed)
+	run("order", mailTest.order)
+	run("names", mailTest.names)
+	run("desk", mailTest.desk)
+	run("again", mailTest.again)
+	run("lost", mailTest.lost)
+	run("notices", mailTest.notices)
+	run("erased", mailTest.erased)
+	run("before", mailTest.beforeMailWasOn)
+	run("killed", mailTest.killed)
 	if strings.Contains(p.output.String(), "@example.org") ||
 		p.count("ledger.mails m WHERE m::text LIKE '%@%' OR state = 'failed'") > 0 {
-		t.Error("a mail has failed, or log or outbox have an address")
+		t.Error("a mail has failed, or the log or outbox contains an address")
 	}
 }
 
-func (p post) count(from string) (n int) {
+func (p mailTest) count(from string) (n int) {
 	p.onLedger(func(db *ledger.DB) error { return db.SQL().QueryRow("SELECT count(*) FROM " + from).Scan(&n) })
 	return n
 }
 
-func (p post) organise(method, what, body string, status int, options ...option) {
+func (p mailTest) organise(method, what, body string, status int, options ...option) {
 	p.t.Helper()
 	p.do(0, method, "/v1/events/"+p.slug+"/"+what, body, append(options, p.staff)...).want(p.t, status, "")
 }
 
-// open opens an order of who@example.org.
-func (p post) open(who, language string, seats ...string) result {
+// open opens an order for the buyer who+"@example.org".
+func (p mailTest) open(who, language string, seats ...string) result {
 	p.t.Helper()
 	h := p.do(0, "POST", "/v1/events/"+p.slug+"/holds", adults(seats...), p.staff).want(p.t, 201, "")
 	return p.do(1, "POST", "/v1/holds/"+h.string("id")+"/order",
 		fmt.Sprintf(`{"buyer":{"email":"%s@example.org","language":%q}}`, who, language), holdToken(h)).want(p.t, 201, "")
 }
 
-// buy returns an order whose mail has gone, and the paths of its tickets.
-func (p post) buy(who string, seats ...string) (o result, paths []string) {
+// buy pays for an order and waits until its mail is sent. It returns the order and the paths of its tickets.
+func (p mailTest) buy(who string, seats ...string) (o result, paths []string) {
 	p.t.Helper()
 	o = p.open(who, "en", seats...)
 	for _, ticket := range decoded[tickets.TicketsDoc](p.t, p.pay(0, o)).Tickets {
@@ -115,17 +115,17 @@ func (p post) buy(who string, seats ...string) (o result, paths []string) {
 	return o, paths
 }
 
-// ask sends a request of an order's buyer.
-func (p post) ask(o result, method, what, body string, options ...option) result {
+// ask sends a request for an order, with the order's token.
+func (p mailTest) ask(o result, method, what, body string, options ...option) result {
 	return p.do(1, method, "/v1/orders/"+o.string("id")+what, body, append(options, orderToken(o))...)
 }
 
-func (p post) give(o result, ticket string) {
+func (p mailTest) give(o result, ticket string) {
 	offer := p.do(0, "POST", ticket+"/offers", ``, orderToken(o)).want(p.t, 201, "")
 	p.do(0, "POST", "/v1/ticket-transfers", `{"code":"`+offer.string("code")+`"}`).want(p.t, 201, "")
 }
 
-func (p post) drain() {
+func (p mailTest) drain() {
 	p.execute("UPDATE ledger.mails SET due_at = now() WHERE tries = 0")
 	p.until("the outbox is empty", func() bool {
 		return p.count("ledger.mail_notices WHERE after IS NOT NULL") == 0 &&
@@ -133,9 +133,9 @@ func (p post) drain() {
 	})
 }
 
-// got empties the outbox, and wants somebody to have n mails. It returns subject, text and files of the latest
-// in one text; "PDF of 2" says how many pages that has.
-func (p post) got(who string, n int) result {
+// got drains the outbox and checks that a recipient has n mails. It returns the subject, text and attachments of the
+// latest as one body, in which a PDF of two pages starts with "PDF of 2".
+func (p mailTest) got(who string, n int) result {
 	p.t.Helper()
 	p.drain()
 	mails := p.box.Mails(who + "@example.org")
@@ -170,7 +170,7 @@ func (r result) part(pattern string) string {
 	return string(regexp.MustCompile(pattern).FindSubmatch(r.text)[1])
 }
 
-func (p post) order() {
+func (p mailTest) order() {
 	o := p.open("ada", "de", "N-1-1", "N-1-2")
 	p.ask(o, "POST", "/mails", `{}`).want(p.t, 409, "mail-refused").shows(p.t, "no-tickets")
 	ticket := decoded[tickets.TicketsDoc](p.t, p.pay(0, o)).Tickets[0].ID
@@ -187,8 +187,8 @@ func (p post) order() {
 	}
 }
 
-// tokens are those of the nodes.
-func (p post) tokens() *order.Tokens {
+// tokens returns a Tokens with the nodes' secrets.
+func (p mailTest) tokens() *order.Tokens {
 	file := result{text: []byte(strings.Join(p.runs[0].cmd.Env, "\n"))}.part(`STOCKD_SECRETS_FILE=(.*)`)
 	keys, err := pass.LoadKeyring(file)
 	if err != nil {
@@ -198,7 +198,7 @@ func (p post) tokens() *order.Tokens {
 	return tokens
 }
 
-func (p post) names() {
+func (p mailTest) names() {
 	p.organise("PUT", "ticket-rules", `{"names":"required"}`, 200)
 	o, tickets := p.buy("bea", "N-1-1", "N-1-2", "N-1-3", "N-1-4")
 	p.got("bea", 1).shows(p.t, "4 tickets still need a name", "Add names").omits(p.t, "PDF")
@@ -212,8 +212,8 @@ func (p post) names() {
 	p.got("bea", 3).shows(p.t, "PDF of 1", "Kept", "sent to friends").omits(p.t, "seat 2", "seat 3", "Given", "Returned")
 }
 
-func (p post) desk() {
-	p.ask(p.open("cash", "en", "N-1-1"), "POST", "/payments", byDesk("cash"), p.staff).want(p.t, 201, "")
+func (p mailTest) desk() {
+	p.ask(p.open("cash", "en", "N-1-1"), "POST", "/payments", deskPayment("cash"), p.staff).want(p.t, 201, "")
 	p.organise("POST", "guests", "name,email,tickets\nGuest,guest@example.org,2\nOther,,1\n", 201,
 		header("Content-Type", "text/csv"), header("Accept-Language", "de"))
 	p.until("all are issued", func() bool { return p.count("ledger.orders WHERE state = 3") == 0 })
@@ -224,7 +224,7 @@ func (p post) desk() {
 	p.got("guest", 2).shows(p.t, "Rain").omits(p.t, "Kasse", "Geld")
 }
 
-func (p post) again() {
+func (p mailTest) again() {
 	o, _ := p.buy("typo", "N-1-1")
 	for i := range 3 {
 		same := key(uuid.NewString())
@@ -242,7 +242,7 @@ func (p post) again() {
 	p.ask(o, "PATCH", "/buyer", `{"email":"better@example.org"}`, p.staff).want(p.t, 200, "")
 	p.ask(o, "POST", "/mails", `{"email":"right@example.org"}`, p.staff, first).want(p.t, 202, "").shows(p.t, "b•••")
 	p.got("typo", 4)
-	// More orders bring an address no more than its ten a day.
+	// The limit of ten mails a day applies per address, across orders.
 	for i := range 11 {
 		if i%3 == 0 {
 			o, _ = p.buy("many", fmt.Sprint("N-1-", 2+i/3))
@@ -253,7 +253,7 @@ func (p post) again() {
 	}
 }
 
-func (p post) lost() {
+func (p mailTest) lost() {
 	o, _ := p.buy("lost", "N-1-1")
 	p.buy("last", "N-1-2")
 	p.open("unpaid", "en", "N-1-3")
@@ -269,24 +269,24 @@ func (p post) lost() {
 	}
 	p.ask(o, "POST", "/mails", `{}`).want(p.t, 202, "")
 	lose("lost").want(p.t, 422, "invalid")
-	p.until("the asker is slowed down", func() bool { return lose("nobody@example.org").status == 429 })
+	p.until("the caller is rate limited", func() bool { return lose("nobody@example.org").status == 429 })
 }
 
-func (p post) notices() {
+func (p mailTest) notices() {
 	o, tickets := p.buy("fan", "N-1-1", "N-1-2")
 	first := p.got("fan", 1)
 	p.give(o, tickets[1])
 	back, _ := p.buy("back", "N-1-3")
 	p.ask(back, "POST", "/refunds", `{}`, p.staff).want(p.t, 201, "")
 	p.open("never", "en", "N-1-4")
-	for _, day := range []string{"01", "01", "02"} { // only the first moves the date
+	for _, day := range []string{"01", "01", "02"} { // only the first changes the start
 		p.organise("POST", "postponement",
 			`{"starts_at":"2038-03-01T19:00:00Z","refunds_until":"2038-02-`+day+`T12:00:00Z"}`, 200)
 		p.got("fan", 2).shows(p.t, "New date: Night", "1 March 2038", "1 February 2038", "let them know",
 			first.part(`(UID:\S+)`), "DTSTART:20380301T190000Z").omits(p.t, "PDF", first.part(`(SEQUENCE:\d+\s)`))
 	}
 	p.buy("late", "N-1-5")
-	// Of two notices that wait only the later goes out. Steps of one order reach all buyers.
+	// Of two pending notices, only the later is sent. Batches of one order still reach all buyers.
 	p.execute(`DO $$ BEGIN
 		INSERT INTO ledger.mail_notices(event, kind)
 			SELECT id, 'postponed' FROM ledger.events, generate_series(1, 2) WHERE slug = 'notices';
@@ -298,7 +298,7 @@ func (p post) notices() {
 	p.got("fan", 4).shows(p.t, "Cancelled: Night", "A storm", "money back", "let them know", "STATUS:CANCELLED",
 		"METHOD:CANCEL", "ORGANIZER:mailto:tickets@shop.example")
 	result{text: p.box.Mails("fan@example.org")[0].Raw}.shows(p.t, "method=CANCEL")
-	// A notice that is slower than the refunds finds the same buyers.
+	// A notice that is processed after the refunds still reaches the same buyers.
 	p.until("the refund", func() bool { return p.ask(o, "GET", "", "").string("state") == "refunded" })
 	p.execute(`INSERT INTO ledger.mail_notices(event, kind)
 		SELECT id, 'cancelled' FROM ledger.events WHERE slug = 'notices'`)
@@ -309,7 +309,7 @@ func (p post) notices() {
 	p.ask(o, "POST", "/mails", `{}`).want(p.t, 409, "mail-refused")
 }
 
-func (p post) erased() {
+func (p mailTest) erased() {
 	o, _ := p.buy("gone", "N-1-1")
 	id, _ := rest.ParseID(o.string("id"), rest.PrefixOrder)
 	p.execute(fmt.Sprintf("SELECT ledger.mail_tickets('{%s}', '1 hour')", id))
@@ -326,7 +326,7 @@ func (p post) erased() {
 	p.got("gone", 1)
 }
 
-func (p post) beforeMailWasOn() {
+func (p mailTest) beforeMailWasOn() {
 	p.execute("UPDATE ledger.mail_switch SET on_until = '-infinity'")
 	o, _ := p.buy("early", "N-1-1")
 	p.organise("POST", "postponement", `{"starts_at":"2038-03-01T19:00:00Z"}`, 200)
@@ -337,8 +337,9 @@ func (p post) beforeMailWasOn() {
 	p.got("early", 1)
 }
 
-// killed kills the nodes at the worst moment: the server has the mail, and has not said so.
-func (p post) killed() {
+// killed kills the nodes after the SMTP server has stored a mail, but before it acknowledges it. The mail must be
+// resent with the same Message-ID.
+func (p mailTest) killed() {
 	p.mute.Store(true)
 	p.pay(0, p.open("twice", "en", "N-1-1"))
 	p.until("the server has the mail", func() bool { return len(p.box.Mails("twice@example.org")) == 1 })
@@ -347,7 +348,7 @@ func (p post) killed() {
 		_ = r.cmd.Process.Kill()
 		_ = r.stop()
 	}
-	p.execute("UPDATE ledger.mails SET due_at = now()") // the lease ends
+	p.execute("UPDATE ledger.mails SET due_at = now()") // expire the lease
 	p.start(p.runs[0].cmd.Path, p.runs[0].cmd.Env...)
 	p.got("twice", 2).shows(p.t, "PDF of 1")
 	m := p.box.Mails("twice@example.org")

@@ -33,7 +33,7 @@ func (o *stubOrders) Known(_ context.Context, orders,
 	return list, given, nil
 }
 
-// A browser finds its orders and tickets by its cookies alone.
+// A browser lists its orders and tickets with only its cookies.
 func TestKnownOrders(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -45,14 +45,14 @@ func TestKnownOrders(t *testing.T) {
 	w.orders.given = given
 	cookies := []string{
 		"order_" + id + "=" + o.string("token"),
-		"order_" + uuid.NewString() + "=" + o.string("token"), // of another order
+		"order_" + uuid.NewString() + "=" + o.string("token"), // token does not match the ID
 		"order_=x", "theme=dark",
 		rest.PrefixTicket + given.ID.String() + "=" + w.bearer(order.PurposeTicket, given.ID),
 	}
 	r := w.do("GET", "/v1/orders", "", header("Cookie", strings.Join(cookies, "; "))).want(t, 200, "")
 	orders, tickets := r.body["orders"].([]any), r.body["tickets"].([]any)
 	if len(orders) != 1 || len(tickets) != 1 || len(w.orders.asked) != 2 {
-		t.Fatalf("%s, asked for %v", r.text, w.orders.asked)
+		t.Fatalf("%s, queried %v", r.text, w.orders.asked)
 	}
 	one, ticket := orders[0].(map[string]any), tickets[0].(map[string]any)
 	if one["id"] != o.string("id") || one["number"] != o.string("number") || one["number"] != id[len(id)-12:] ||
@@ -66,7 +66,7 @@ func TestKnownOrders(t *testing.T) {
 	}
 }
 
-// Of many cookies the last ones are read: those that were set last.
+// If there are too many cookies, only the most recent ones are used.
 func TestKnownOrdersAreBounded(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

@@ -23,15 +23,14 @@ func (o *stubOrders) Leave(ctx context.Context, id uuid.UUID, req stock.Request)
 	return o.Cancel(ctx, id, req)
 }
 
-// state puts an order into a state.
+// state sets the state of an order in the stub.
 func (w *world) state(o result, state order.State) {
 	w.t.Helper()
 	id, _ := rest.ParseID(o.string("id"), rest.PrefixOrder)
 	w.orders.change(id, func(o *ledger.Order) { o.State = state })
 }
 
-// A buyer who comes back without paying may stop the payment; whoever does not say so cancels nothing that is being
-// paid.
+// With stop_payment, a buyer can cancel an order whose payment is in progress, unless it has already succeeded.
 func TestCancelWithStopPayment(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -51,7 +50,7 @@ func TestCancelWithStopPayment(t *testing.T) {
 	w.do("POST", "/v1/orders/"+o.string("id")+"/cancel", `{"stop_payment":"yes"}`, orderToken(o)).want(t, 422, "invalid")
 }
 
-// While an order may be paid it says how many attempts are left, and zero is told too.
+// attempts_left is present, even if zero, exactly while the order can be paid.
 func TestAttemptsLeft(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -65,8 +64,8 @@ func TestAttemptsLeft(t *testing.T) {
 	}
 }
 
-// What cannot be paid says why, in a type of its own or with the amounts, and never that it could be tried again.
-func TestPaymentsThatCannotBegin(t *testing.T) {
+// Each permanent reason for not starting a payment has its own problem type.
+func TestPaymentStartErrors(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o := w.issued(1, "N-1-1")
@@ -87,8 +86,8 @@ func TestPaymentsThatCannotBegin(t *testing.T) {
 	}
 }
 
-// While the provider takes no payments buyers are told to try again, and that their seats stay.
-func TestPaymentsThatHaveToWait(t *testing.T) {
+// While the provider accepts no payments, the response asks the buyer to retry and confirms that the seats stay held.
+func TestUnavailableProviderIsRetryable(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o := w.issued(1, "N-1-1")
@@ -100,9 +99,9 @@ func TestPaymentsThatHaveToWait(t *testing.T) {
 	}
 }
 
-// The buyer's refund has the tickets that came back, by header or cookie; the others are named in the refusal. Ops need
-// none of it.
-func TestRefundOfTicketsThatWerePassedOn(t *testing.T) {
+// A buyer's refund includes a transferred ticket only if its token is sent, by header or cookie. An operator's refund
+// needs no ticket tokens.
+func TestRefundOfTransferredTickets(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.refundsUntil(time.Minute)
@@ -114,9 +113,9 @@ func TestRefundOfTicketsThatWerePassedOn(t *testing.T) {
 	path, token := "/v1/orders/"+o.string("id"), w.bearer(order.PurposeTicket, given.ID)
 	w.orders.fail = order.ErrPassedOn
 	r := w.do("POST", path+"/refunds", `{"items":[{"seat":"N-1-2"}]}`, orderToken(o)).want(t, 409, "ticket-refused")
-	if r.string("reason") != "passed-on" || fmt.Sprint(r.body["conflicts"]) != "[N-1-2]" || !w.orders.back.Own ||
-		len(w.orders.back.Tickets) != 0 {
-		t.Errorf("%s, asked for %+v", r.text, w.orders.back)
+	if r.string("reason") != "passed-on" || fmt.Sprint(r.body["conflicts"]) != "[N-1-2]" || !w.orders.lastRefund.Own ||
+		len(w.orders.lastRefund.Tickets) != 0 {
+		t.Errorf("%s, requested %+v", r.text, w.orders.lastRefund)
 	}
 	w.orders.fail = nil
 	cookie := header("Cookie", rest.CookieName(o.string("id"))+"="+o.string(
@@ -124,8 +123,8 @@ func TestRefundOfTicketsThatWerePassedOn(t *testing.T) {
 	for name, options := range map[string][]option{"header": {orderToken(o), header("X-Ticket-Token", token)},
 		"cookie": {cookie}} {
 		w.do("POST", path+"/refunds", "", options...).want(t, 201, "")
-		if len(w.orders.back.Tickets) != 1 || w.orders.back.Tickets[0] != given.ID {
-			t.Errorf("%s: asked for %+v", name, w.orders.back)
+		if len(w.orders.lastRefund.Tickets) != 1 || w.orders.lastRefund.Tickets[0] != given.ID {
+			t.Errorf("%s: requested %+v", name, w.orders.lastRefund)
 		}
 		w.state(o, order.Issued)
 		if tickets := w.do("GET", path+"/tickets", "", options...).want(t, 200,
@@ -135,7 +134,7 @@ func TestRefundOfTicketsThatWerePassedOn(t *testing.T) {
 		}
 	}
 	w.do("POST", path+"/refunds", "", bearerKey(opsKey)).want(t, 201, "")
-	if w.orders.back.Own {
+	if w.orders.lastRefund.Own {
 		t.Error("a refund by ops leaves tickets out")
 	}
 }

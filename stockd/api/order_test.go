@@ -26,7 +26,7 @@ func TestOrder(t *testing.T) {
 		""); again.string("id") != o.string("id") {
 		t.Fatalf("%s", again.text)
 	}
-	// Frozen: one open order, no release, but more time.
+	// A hold with an open order can be extended, but not ordered again or released.
 	r := w.do("POST", path+"/order", buyer, holdToken(h)).want(t, 409, "illegal-transition")
 	if r.body["from"] != "ordered" || r.body["event"] != "order" || fmt.Sprint(r.body["allowed"]) != "[extend]" {
 		t.Fatalf("%s", r.text)

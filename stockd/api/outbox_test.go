@@ -2,8 +2,8 @@ package api
 
 import "testing"
 
-// Calls that were given up are tried again by ops alone: one by its number, or all.
-func TestRetryOfCalls(t *testing.T) {
+// Operators can retry one dead outbox call by its ID, or all of them.
+func TestOutboxRetry(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	ops := bearerKey(opsKey)
@@ -15,9 +15,9 @@ func TestRetryOfCalls(t *testing.T) {
 	w.do("POST", "/admin/outbox/retry", `{"id":3}`, ops).want(t, 200, "")
 	w.do("POST", "/admin/outbox/retry", `{"id":3}`, ops).want(t, 404, "not-found")
 	w.do("POST", "/admin/outbox/retry", `{"all":true}`, ops).want(t, 200, "")
-	w.do("POST", "/admin/outbox/retry", `{"all":true}`, ops).want(t, 200, "") // none is left, and that is right
+	w.do("POST", "/admin/outbox/retry", `{"all":true}`, ops).want(t, 200, "") // succeeds with nothing to retry
 	if len(w.node.calls) != 0 {
-		t.Errorf("%v still wait", w.node.calls)
+		t.Errorf("calls %v were not retried", w.node.calls)
 	}
 	if n := len(w.node.audits); n != 3 {
 		t.Errorf("the audit log has %d entries, want 3", n)

@@ -18,8 +18,8 @@ import (
 
 const clusterKey = "0123456789abcdef"
 
-// door is a waiting room that the nodes own, with the edge that lets people into it.
-type door struct {
+// testEdge is a minimal edge for a waiting room that the nodes own.
+type testEdge struct {
 	t     *testing.T
 	c     *cluster
 	nodes *client.Client
@@ -27,7 +27,7 @@ type door struct {
 	edge  *room.Edge
 }
 
-func newDoor(t *testing.T, c *cluster, name string) *door {
+func newTestEdge(t *testing.T, c *cluster, name string) *testEdge {
 	t.Helper()
 	nodes, err := client.New(client.Config{Seeds: c.peers, InternalKey: clusterKey})
 	if err != nil {
@@ -35,14 +35,14 @@ func newDoor(t *testing.T, c *cluster, name string) *door {
 	}
 	t.Cleanup(nodes.Close)
 	now := time.Now()
-	d := &door{t, c, nodes, nodes.Room(name), room.NewEdge("edge", uint64(now.UnixNano()), now)}
+	d := &testEdge{t, c, nodes, nodes.Room(name), room.NewEdge("edge", uint64(now.UnixNano()), now)}
 	set := room.Settings{Rate: 1000, MaxActive: 1000, PassLife: 10 * time.Minute}
 	c.until("the room is entered", func() bool { _, err := d.room.Enter(t.Context(), set); return err == nil })
 	c.until("the room is open", d.sync)
 	return d
 }
 
-func (d *door) sync() bool {
+func (d *testEdge) sync() bool {
 	sent := time.Now()
 	report := d.edge.Report(sent)
 	answer, err := d.room.Sync(d.t.Context(), &report)
@@ -52,8 +52,8 @@ func (d *door) sync() bool {
 	return err == nil
 }
 
-// letIn gives somebody a pass, as the edge does.
-func (d *door) letIn(name string) (tid room.Tid, text string) {
+// admit joins the queue as a new visitor and returns the visitor's ID and pass.
+func (d *testEdge) admit(name string) (tid room.Tid, text string) {
 	d.t.Helper()
 	tid = room.Tid(uuid.New())
 	rank, err := d.edge.Join(time.Now(), tid, room.ClassArrival)
@@ -78,8 +78,9 @@ func (d *door) letIn(name string) (tid room.Tid, text string) {
 	return tid, text
 }
 
-// throughEdge asks for a place as an edge passes the request on. With a tid the edge has let the pass in.
-func (d *door) throughEdge(slug, text, tid string) int {
+// throughEdge sends a hold through the edge's client and returns the status. A non-empty tid means that the edge has
+// verified the pass itself.
+func (d *testEdge) throughEdge(slug, text, tid string) int {
 	d.t.Helper()
 	body := []byte(`{"items":[{"area":"floor"}]}`)
 	url := "http://x/v1/events/" + slug + "/holds"
@@ -102,14 +103,15 @@ func (d *door) throughEdge(slug, text, tid string) int {
 	return resp.StatusCode
 }
 
-// passesThatEnded buy nowhere: who left, who was put out, and who had a pass of the edition before.
-func passesThatEnded(t *testing.T, c *cluster) {
+// rejectsRevokedPasses checks that no node accepts the pass of a visitor who has left or was banned, or a pass of the
+// previous edition.
+func rejectsRevokedPasses(t *testing.T, c *cluster) {
 	const slug, name = "doors", "doors"
 	plan := c.do(0, "POST", "/v1/charts?name=doors", string(chartText()), bearerKey(opsKey)).want(t, 201, "")
 	event := fmt.Sprintf(`{"slug":%q,"name":"Night","chart":%q,"starts_at":"2037-12-24T19:00:00Z","currency":"EUR",
 		"room":%q,"types":["adult","child"],"prices":[%s],"open":true}`, slug, plan.string("id"), name, e2ePrices)
 	c.do(0, "POST", "/v1/events", event, bearerKey(opsKey)).want(t, 201, "")
-	d := newDoor(t, c, name)
+	d := newTestEdge(t, c, name)
 	hold := func(what, text string, status int) {
 		t.Helper()
 		kind := map[int]string{403: "admission-required"}[status]
@@ -118,35 +120,35 @@ func passesThatEnded(t *testing.T, c *cluster) {
 			r := c.do(node, "POST", "/v1/events/"+slug+"/holds", `{"items":[{"area":"floor"}]}`,
 				header("Authorization", "WaitingRoom "+text))
 			if r.status != status || kind != "" && r.body["type"] != "/problems/"+kind {
-				t.Errorf("%s: node %d answers %d, want %d: %s", what, node, r.status, status, r.text)
+				t.Errorf("%s: node %d returns %d, want %d: %s", what, node, r.status, status, r.text)
 			}
 		}
 		if got := d.throughEdge(slug, text, ""); got != status {
-			t.Errorf("%s: through an edge that leaves the room to the nodes: %d, want %d", what, got, status)
+			t.Errorf("%s: through an edge that does not verify the pass: %d, want %d", what, got, status)
 		}
 	}
-	left, leftPass := d.letIn(name)
-	banned, bannedPass := d.letIn(name)
-	_, stays := d.letIn(name)
-	hold("somebody inside", leftPass, http.StatusCreated)
+	left, leftPass := d.admit(name)
+	banned, bannedPass := d.admit(name)
+	_, stays := d.admit(name)
+	hold("admitted visitor", leftPass, http.StatusCreated)
 	if err := d.room.Leave(t.Context(), left); err != nil {
 		t.Fatal(err)
 	}
 	if err := d.room.Ban(t.Context(), banned, time.Now().Add(time.Hour)); err != nil {
 		t.Fatal(err)
 	}
-	hold("somebody who left", leftPass, http.StatusForbidden)
-	hold("somebody whom ops have put out", bannedPass, http.StatusForbidden)
-	hold("somebody who stays", stays, http.StatusCreated)
-	// An edge has looked at the pass itself: its word is taken, for this visitor alone.
+	hold("visitor who left", leftPass, http.StatusForbidden)
+	hold("banned visitor", bannedPass, http.StatusForbidden)
+	hold("remaining visitor", stays, http.StatusCreated)
+	// The node trusts an edge's verification, but only for the visitor that the edge names.
 	if got := d.throughEdge(slug, leftPass, left.String()); got != http.StatusCreated {
-		t.Errorf("a visitor whom an edge has let in: %d", got)
+		t.Errorf("pass verified by the edge: status %d", got)
 	}
 	if got := d.throughEdge(slug, leftPass, banned.String()); got != http.StatusForbidden {
-		t.Errorf("a pass of somebody else than whom the edge has let in: %d", got)
+		t.Errorf("pass of a different visitor than the edge named: status %d", got)
 	}
 	if err := d.room.Change(t.Context(), host.Change{Action: "edition", Reason: "test"}); err != nil {
 		t.Fatal(err)
 	}
-	hold("a pass of the edition before", stays, http.StatusForbidden)
+	hold("pass of the previous edition", stays, http.StatusForbidden)
 }

@@ -17,8 +17,8 @@ import (
 	"ticketrush/stockd/ticket/paper/pdftest"
 )
 
-// TestPaperSaysWhereToSit names places as people do, and orders by the number that the shop shows.
-func TestPaperSaysWhereToSit(t *testing.T) {
+// A printed ticket shows the section, row and seat, and the same order number as the shop.
+func TestPrintedTicketShowsSeatAndOrder(t *testing.T) {
 	t.Parallel()
 	c, _, err := chart.Parse([]byte(accessibleChart))
 	if err != nil {

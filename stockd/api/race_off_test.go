@@ -2,5 +2,5 @@
 
 package api
 
-// buildFlags of the nodes of a cluster.
+// buildFlags holds the flags for building a test cluster's nodes.
 var buildFlags []string

@@ -2,6 +2,5 @@
 
 package api
 
-// buildFlags give the nodes of a cluster the race detector too: what they do at the same time is in them, not in the
-// test.
+// buildFlags enables the race detector in a test cluster's nodes, which are separate processes.
 var buildFlags = []string{"-race"}

@@ -72,7 +72,7 @@ func TestOrderLink(t *testing.T) {
 	r := w.do("POST", path, `{"ttl_s":3600}`, orderToken(o)).want(t, 201, "")
 	before, link, ok := strings.Cut(r.string("url"), "#")
 	if !ok || before != "/o/" || strings.Contains(r.header.Get("Location"), link) {
-		t.Fatalf("the secret is not behind the #: %s", r.text)
+		t.Fatalf("the secret is not confined to the URL's fragment: %s", r.text)
 	}
 	opened := w.do("POST", "/v1/order-links", `{"link":"`+link+`"}`).want(t, 200, "")
 	if opened.string("id") != o.string("id") || !strings.HasPrefix(opened.header.Get("Set-Cookie"), "order_") {

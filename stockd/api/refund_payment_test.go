@@ -10,7 +10,7 @@ import (
 )
 
 func TestCancellationCompletesAfterRejectedRefundIsPaid(t *testing.T) {
-	c := newCounter(t, newCluster(t, 2, "STOCKD_INTERNAL_KEY="+clusterKey), "rejected")
+	c := newBoxOfficeTest(t, newCluster(t, 2, "STOCKD_INTERNAL_KEY="+clusterKey), "rejected")
 	ops := bearerKey(opsKey)
 	o, path := c.order(`{"seat":"N-1-1"}`)
 	c.pay(0, o)

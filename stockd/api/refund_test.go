@@ -11,7 +11,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// issued is an order with its tickets, as far as the stub goes.
+// issued creates an order and marks it as issued in the stub.
 func (w *world) issued(visitor byte, seats ...string) result {
 	w.t.Helper()
 	h := w.hold(visitor, seats...)
@@ -61,7 +61,7 @@ func TestRefundByOps(t *testing.T) {
 	}
 }
 
-// A buyer may give tickets back as long as the event says so, and never at another's order.
+// A buyer can refund only their own order, and only until the event's refunds_until.
 func TestRefundByTheBuyer(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -80,7 +80,7 @@ func TestRefundByTheBuyer(t *testing.T) {
 	w.do("POST", "/v1/orders/"+p.string("id")+"/refunds", "", orderToken(p)).want(t, 201, "")
 }
 
-// RefundsUntil lets buyers give tickets back for a while from now on.
+// refundsUntil sets the refund deadline of all events to d from now.
 func (w *world) refundsUntil(d time.Duration) {
 	w.node.mu.Lock()
 	defer w.node.mu.Unlock()

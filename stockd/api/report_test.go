@@ -28,7 +28,7 @@ func (n *stubNode) TariffSales(context.Context, stock.EventID) ([]ledger.TariffS
 		{Category: 1, Type: 0, Held: 1, Sold: 2, Amount: 200},
 		{Category: 0, Type: 0, Sold: 1, Amount: 90},
 		{Category: 1, Type: 1, Sold: 1, Amount: 50},
-		// as earlier versions stored it: the area's category is 1
+		// Earlier versions stored category 0 for areas; this area's real category is 1.
 		{Area: 3, Category: 0, Type: 0, Sold: 5, Amount: 500},
 	}, nil
 }
@@ -46,7 +46,7 @@ func (n *stubNode) AuditOf(_ context.Context, number stock.EventID, after int64,
 	return found, nil
 }
 
-// A report adds up by what was asked for, in the order of the event, for those who may read the books.
+// A report groups sales by the requested dimension, in the event's order, and is forbidden to the sell scope.
 func TestReport(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -77,7 +77,7 @@ func TestReport(t *testing.T) {
 	w.do("GET", "/v1/events/demo/report", "").want(t, 401, "unauthorized")
 }
 
-// The audit log of an event is read in parts.
+// TestChanges checks the pagination of an event's audit log.
 func TestChanges(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

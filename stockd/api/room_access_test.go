@@ -40,7 +40,7 @@ func TestAccess(t *testing.T) {
 
 func (c *cluster) organiser(name string) option { return c.key(name, name, time.Time{}, rest.ScopeOps) }
 
-// EventBody returns an event in a room, with further fields and a chart of the operator.
+// eventBody returns the body of an event in a room, with additional fields and a chart of the operator.
 func (c *cluster) eventBody(slug, room, more string) string {
 	chart := strings.Replace(string(chartText()), "Little theatre", "Shared hall", 1)
 	body := eventOf(slug, c.do(0, "POST", "/v1/charts", chart, bearerKey(opsKey)))
@@ -69,7 +69,7 @@ func (c *cluster) auditOf(subject string) (entries string) {
 
 func rejectsForeignRoom(t *testing.T, c *cluster) {
 	ops, rival := bearerKey(opsKey), c.organiser("rival")
-	newDoor(t, c, "arena")
+	newTestEdge(t, c, "arena")
 	change := func(body string) result { return c.do(1, "PATCH", "/v1/rooms/arena", body, ops).want(t, 200, "") }
 	issue := func(name string, by option) result {
 		return c.do(0, "POST", "/v1/events/side/codes", `{"name":"`+name+`","count":1,"terms":{"places":255}}`, by)
@@ -123,7 +123,7 @@ func rejectsForeignRoom(t *testing.T, c *cluster) {
 // The access code has as many uses as the sale code has places, and each node returns the same one.
 func limitsAccessCodeUses(t *testing.T, c *cluster) {
 	ops := bearerKey(opsKey)
-	newDoor(t, c, "club")
+	newTestEdge(t, c, "club")
 	c.attach("club", "club", "", ops).want(t, 201, "")
 	var room ledger.Room
 	c.onLedger(func(db *ledger.DB) (err error) {
@@ -168,7 +168,7 @@ func claimsRooms(t *testing.T, c *cluster) {
 	c.do(0, "PATCH", "/v1/rooms/kept", `{"organiser":"late"}`, ops).want(t, 200, "")
 	c.attach("early-4", "kept", "", early).want(t, 403, "forbidden")
 	c.attach("kept", "kept", "", ops).want(t, 201, "").shows(t, "belongs to late")
-	newDoor(t, c, "served")
+	newTestEdge(t, c, "served")
 	c.attach("late-2", "served", `,"organiser":"late"`, ops).want(t, 201, "").shows(t, "!The room")
 	for _, room := range []string{"kept", "served"} {
 		if got := c.room(room); got.Organiser != "late" {
@@ -211,7 +211,7 @@ func reservesOperatorSeries(t *testing.T, c *cluster) {
 	c.do(0, "POST", "/v1/keys", newKey, ops).want(t, 201, "")
 }
 
-// isolatesSharedObjects names the objects of one organiser in the requests of another. TestWhoMayDoWhat covers the
+// isolatesSharedObjects refers to one organiser's objects in the requests of another. TestPermissionMatrix covers the
 // first object of each path.
 func isolatesSharedObjects(t *testing.T, c *cluster) {
 	victim, intruder := c.organiser("victim"), c.organiser("intruder")
@@ -279,7 +279,7 @@ func isolatesSharedObjects(t *testing.T, c *cluster) {
 	}
 	c.do(0, "GET", "/v1/events/mine/code", "", saleCode(code)).want(t, 403, "code-refused")
 	c.do(0, "POST", "/v1/ticket-offers", `{"code":"`+offer.string("code")+`"}`).want(t, 200, "")
-	if slices.ContainsFunc(c.journal(t, "theirs"), func(e events.ChangeDoc) bool { return e.Key == "intruder" }) {
-		t.Error("the intruder has written to the victim's journal")
+	if slices.ContainsFunc(c.auditLog(t, "theirs"), func(e events.ChangeDoc) bool { return e.Key == "intruder" }) {
+		t.Error("the intruder has written to the victim's audit log")
 	}
 }

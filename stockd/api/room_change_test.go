@@ -8,8 +8,8 @@ import (
 	"ticketrush/stockd/internal/rest"
 )
 
-// TestRoomChangeRefusals: test/browser steers a room that an edge serves, at each node.
-func TestRoomChangeRefusals(t *testing.T) {
+// Successful changes need an edge, and are tested in test/browser.
+func TestRoomChangeValidation(t *testing.T) {
 	c := newCluster(t, 1)
 	ops := c.key("ops", "", time.Time{}, rest.ScopeOps)
 	for _, body := range []string{

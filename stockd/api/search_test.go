@@ -13,17 +13,17 @@ import (
 	"ticketrush/stockd/internal/rest/orders"
 )
 
-func (c *counter) searched(typed, event string, as option) result {
+func (c *boxOfficeTest) search(typed, event string, as option) result {
 	body, _ := json.Marshal(boxoffice.SearchBody{Text: rest.Text(typed), Event: event})
 	return c.do(1, "POST", "/v1/order-searches", string(body), as)
 }
 
-// finds wants each text to find exactly some orders: their numbers, the newest first.
-func (c *counter) finds(as option, want string, texts ...string) (doc boxoffice.FoundDoc) {
+// finds checks that each search returns exactly the order numbers in want, newest first.
+func (c *boxOfficeTest) finds(as option, want string, texts ...string) (doc boxoffice.FoundDoc) {
 	c.t.Helper()
 	for _, typed := range texts {
 		var got []string
-		doc = decoded[boxoffice.FoundDoc](c.t, c.searched(typed, "", as))
+		doc = decoded[boxoffice.FoundDoc](c.t, c.search(typed, "", as))
 		for _, o := range doc.Orders {
 			got = append(got, o.Number)
 		}
@@ -34,7 +34,7 @@ func (c *counter) finds(as option, want string, texts ...string) (doc boxoffice.
 	return doc
 }
 
-func (c *counter) orderFor(items, buyer string) (o result, number, path string) {
+func (c *boxOfficeTest) orderFor(items, buyer string) (o result, number, path string) {
 	h := c.do(0, "POST", c.path+"/holds", `{"items":[`+items+`]}`, c.clerk).want(c.t, 201, "")
 	o = c.do(0, "POST", "/v1/holds/"+h.string("id")+"/order", `{"buyer":{`+buyer+`}}`, c.clerk,
 		header("Accept-Language", "fr-CH")).want(c.t, 201, "")
@@ -42,7 +42,7 @@ func (c *counter) orderFor(items, buyer string) (o result, number, path string) 
 }
 
 func TestSupportFindsOrders(t *testing.T) {
-	c := newCounter(t, newCluster(t, 2, "STOCKD_INTERNAL_KEY="+clusterKey), "gala")
+	c := newBoxOfficeTest(t, newCluster(t, 2, "STOCKD_INTERNAL_KEY="+clusterKey), "gala")
 	hotline := c.key("hotline", "", time.Time{}, rest.ScopeSupport)
 	stranger := c.key("stranger", "other", time.Time{}, rest.ScopeOps)
 	o, kurt, path := c.orderFor(`{"seat":"N-1-2"},{"area":"floor"}`,
@@ -73,9 +73,9 @@ func TestSupportFindsOrders(t *testing.T) {
 	}
 	c.finds(hotline, adele+" "+kurt, "godel", "row 1 seat 2")
 	c.finds(hotline, "", "kurt adele", "N-1-1", "N 12", "row", "%", "#", "' OR 1=1", "floor 99999999999", kurt[2:])
-	c.searched(" \u200b", "", hotline).want(t, 422, "invalid")
-	c.searched(strings.Repeat("a", 301), "", hotline).want(t, 422, "invalid")
-	c.searched("kurt", "gala", stranger).want(t, 422, "invalid")
+	c.search(" \u200b", "", hotline).want(t, 422, "invalid")
+	c.search(strings.Repeat("a", 301), "", hotline).want(t, 422, "invalid")
+	c.search("kurt", "gala", stranger).want(t, 422, "invalid")
 
 	c.do(0, "PATCH", path+"/buyer", `{"email":"a@example.org, b@example.org"}`, hotline).want(t, 422, "invalid")
 	for range 2 {
@@ -85,7 +85,7 @@ func TestSupportFindsOrders(t *testing.T) {
 	c.finds(hotline, "", "kurt@example.org")
 	journal := string(c.do(0, "GET", c.path+"/changes", "", bearerKey(opsKey)).text)
 	if !strings.Contains(journal, kurt+" by seat") || strings.Count(journal, "order.address") != 1 {
-		t.Errorf("the journal is %s", journal)
+		t.Errorf("the audit log is %s", journal)
 	}
 	c.onLedger(func(db *ledger.DB) error {
 		var n int
@@ -96,14 +96,14 @@ func TestSupportFindsOrders(t *testing.T) {
 		}
 		return err
 	})
-	c.execute("DELETE FROM ledger.contacts") // as the orders of earlier versions
+	c.execute("DELETE FROM ledger.contacts") // orders of earlier versions have no contact row
 	c.finds(hotline, kurt, "goedel@example.org", kurt)
 	c.finds(hotline, adele, "Adele Gödel")
 
-	newCounter(t, c.cluster, "ball").invite("", "name\n"+strings.Repeat("Ada Lovelace\n", boxoffice.FoundMax+1)).want(t,
+	newBoxOfficeTest(t, c.cluster, "ball").invite("", "name\n"+strings.Repeat("Ada Lovelace\n", boxoffice.FoundMax+1)).want(t,
 		201, "")
 	for event, want := range map[string]int{"": boxoffice.FoundMax, "ball": boxoffice.FoundMax, "gala": 0} {
-		if doc := decoded[boxoffice.FoundDoc](t, c.searched("ada", event, hotline)); len(doc.Orders) != want ||
+		if doc := decoded[boxoffice.FoundDoc](t, c.search("ada", event, hotline)); len(doc.Orders) != want ||
 			doc.More != (want > 0) {
 			t.Errorf("event %q has %d guests, and more: %v", event, len(doc.Orders), doc.More)
 		}

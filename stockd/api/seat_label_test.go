@@ -20,9 +20,9 @@ const accessibleChart = `{"format":"ticketrush-chart/1","name":"Club","width":10
  {"name":"W-1","x":0,"y":10,"flags":["accessible"],"companions":["L-1-2-3-2"]},{"name":"2","x":10,"y":10,"flags":["companion"]},{"name":"3","x":20,"y":10}]}]}]}],
 "areas":[{"id":"F","name":"Dance floor","category":"B","capacity":50,"polygon":[[0,20],[100,20],[100,50]]}]}`
 
-// TestPlacesHaveTheNamesThatPeopleUse follows three seats and a place, with dashes in their names, from the hold to the
-// tickets.
-func TestPlacesHaveTheNamesThatPeopleUse(t *testing.T) {
+// TestResponsesHaveSectionRowAndNumber follows three seats and a unit from the hold to the tickets. Their names contain
+// dashes, so they cannot be parsed from the label.
+func TestResponsesHaveSectionRowAndNumber(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	c, _, err := chart.Parse([]byte(accessibleChart))
@@ -43,13 +43,13 @@ func TestPlacesHaveTheNamesThatPeopleUse(t *testing.T) {
 		t.Helper()
 		list, _ := items.([]any)
 		if len(list) != len(want) {
-			t.Fatalf("%s: %d places of %d: %v", where, len(list), len(want), items)
+			t.Fatalf("%s: %d items, want %d: %v", where, len(list), len(want), items)
 		}
 		for i, one := range list {
 			m := one.(map[string]any)
 			if got := fmt.Sprintf("section_name:%v row:%v number:%v space:%v", m["section_name"], m["row"], m["number"],
 				m["space"]); got != want[i] {
-				t.Errorf("%s: place %d is %s, want %s", where, i, got, want[i])
+				t.Errorf("%s: item %d is %s, want %s", where, i, got, want[i])
 			}
 		}
 	}
@@ -77,8 +77,7 @@ func TestPlacesHaveTheNamesThatPeopleUse(t *testing.T) {
 	check("offered ticket", []any{offered.body}, want[0])
 }
 
-// TestPartyOfSeveralTypesSitsTogether takes two adults and a child by best available: neighbours, each at their own
-// price.
+// Best-available gives two adults and a child adjacent seats, each at the price of its ticket type.
 func TestPartyOfSeveralTypesSitsTogether(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

@@ -21,8 +21,8 @@ import (
 	"ticketrush/stockd/internal/rest"
 )
 
-// narrow gives the API a gate with so many places.
-func (w *world) narrow(t *testing.T, places int) {
+// limitSlots replaces the gate with one that has the given number of slots in each pool.
+func (w *world) limitSlots(t *testing.T, places int) {
 	t.Helper()
 	gate, err := shed.New(shed.Config{Work: places, Reads: places})
 	if err != nil {
@@ -31,8 +31,8 @@ func (w *world) narrow(t *testing.T, places int) {
 	w.server.Gate = gate
 }
 
-// slowly makes every command wait until the returned function is called for it.
-func (w *world) slowly() (let func()) {
+// blockCommands blocks every stock command. Each call of the returned function releases one.
+func (w *world) blockCommands() (let func()) {
 	gate := make(chan struct{})
 	w.node.mu.Lock()
 	w.node.before = func() { <-gate }
@@ -40,21 +40,19 @@ func (w *world) slowly() (let func()) {
 	return func() { gate <- struct{}{} }
 }
 
-// numbers are the gate's.
-func (w *world) numbers() shed.Numbers { return w.server.Gate.Numbers(w.server.elapsed()) }
+func (w *world) gateState() shed.Numbers { return w.server.Gate.Numbers(w.server.elapsed()) }
 
-// TestWhoWaitsTooLongIsToldSo runs in a bubble with a clock of its own. One place, taken by a request that the owner
-// does not answer; the others wait, each for as long as its class may, and are refused then, with a time to come again.
-func TestWhoWaitsTooLongIsToldSo(t *testing.T) {
+// A blocked request occupies the only slot. Each queued request is rejected after the maximum wait of its class.
+func TestQueuedRequestTimesOutWithRetryAfter(t *testing.T) {
 	t.Parallel()
-	if _, err := contract(); err != nil { // made outside of the bubble
+	if _, err := contract(); err != nil { // initialize outside the synctest bubble
 		t.Fatal(err)
 	}
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		first := w.hold(1, "N-1-9")
-		w.narrow(t, 1)
-		let := w.slowly()
+		w.limitSlots(t, 1)
+		let := w.blockCommands()
 		answers := make(chan result, 3)
 		ask := func(method, path, body string, options ...option) {
 			go func() { answers <- w.do(method, path, body, options...) }()
@@ -64,14 +62,14 @@ func TestWhoWaitsTooLongIsToldSo(t *testing.T) {
 		ask("POST", "/v1/events/demo/holds", holdBodyOK, w.admitted(2))
 		ask("POST", "/v1/events/demo/holds", holdBodyOK, w.admitted(3))
 		ask("PATCH", "/v1/holds/"+first.string("id"), `{"extend":true}`, holdToken(first))
-		if n := w.numbers(); n.Busy != [2]int{0, 1} || n.Waiting[shed.Hold] != 1 || n.Waiting[shed.Buy] != 1 {
+		if n := w.gateState(); n.Busy != [2]int{0, 1} || n.Waiting[shed.Hold] != 1 || n.Waiting[shed.Buy] != 1 {
 			t.Fatalf("%+v", n)
 		}
-		w.do("GET", "/v1/events/demo/availability", "").want(t, 200, "") // reads have places of their own
+		w.do("GET", "/v1/events/demo/availability", "").want(t, 200, "") // reads have a separate pool
 		for _, patience := range []time.Duration{shed.Hold.Patience(), shed.Buy.Patience()} {
 			r := (<-answers).want(t, 503, "overloaded")
 			if waited := time.Since(begin); waited != patience {
-				t.Errorf("refused after %v, want %v", waited, patience)
+				t.Errorf("rejected after %v, want %v", waited, patience)
 			}
 			ms, err := strconv.Atoi(r.header.Get("X-Stockd-Retry-After-Ms"))
 			if err != nil || ms < 100 || ms > 7500 || r.header.Get("Retry-After") == "" {
@@ -80,14 +78,14 @@ func TestWhoWaitsTooLongIsToldSo(t *testing.T) {
 		}
 		let()
 		(<-answers).want(t, 201, "")
-		if n := w.numbers(); n.Busy != [2]int{0, 0} || n.Shed[shed.Hold][shed.Age] != 1 || n.Shed[shed.Buy][shed.Age] != 1 {
+		if n := w.gateState(); n.Busy != [2]int{0, 0} || n.Shed[shed.Hold][shed.Age] != 1 || n.Shed[shed.Buy][shed.Age] != 1 {
 			t.Errorf("%+v", n)
 		}
 	})
 }
 
-// TestAPlaceGoesToWhoPays: of those who wait the one who has something comes first.
-func TestAPlaceGoesToWhoPays(t *testing.T) {
+// A free slot goes to a buyer with a hold, even if a request for a new hold was queued earlier.
+func TestBuyerIsServedBeforeNewHold(t *testing.T) {
 	t.Parallel()
 	if _, err := contract(); err != nil {
 		t.Fatal(err)
@@ -95,8 +93,8 @@ func TestAPlaceGoesToWhoPays(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		first := w.hold(1, "N-1-1")
-		w.narrow(t, 1)
-		let := w.slowly()
+		w.limitSlots(t, 1)
+		let := w.blockCommands()
 		type answer struct {
 			name string
 			result
@@ -118,17 +116,16 @@ func TestAPlaceGoesToWhoPays(t *testing.T) {
 	})
 }
 
-// TestWhoGoesAwayWhileWaitingCostsNothing: their place in the line is free at once, and what they asked for is not
-// done.
-func TestWhoGoesAwayWhileWaitingCostsNothing(t *testing.T) {
+// When a client disconnects, its request leaves the queue immediately and is never executed.
+func TestDisconnectRemovesQueuedRequest(t *testing.T) {
 	t.Parallel()
 	if _, err := contract(); err != nil {
 		t.Fatal(err)
 	}
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
-		w.narrow(t, 1)
-		let := w.slowly()
+		w.limitSlots(t, 1)
+		let := w.blockCommands()
 		answers := make(chan result, 2)
 		go func() { answers <- w.do("POST", "/v1/events/demo/holds", holdBodyOK, w.admitted(2)) }()
 		synctest.Wait()
@@ -140,7 +137,7 @@ func TestWhoGoesAwayWhileWaitingCostsNothing(t *testing.T) {
 		synctest.Wait()
 		leave()
 		(<-answers).want(t, 503, "overloaded")
-		if n := w.numbers(); n.Waiting[shed.Hold] != 0 || n.Shed[shed.Hold][shed.Gone] != 1 {
+		if n := w.gateState(); n.Waiting[shed.Hold] != 0 || n.Shed[shed.Hold][shed.Gone] != 1 {
 			t.Errorf("%+v", n)
 		}
 		let()
@@ -148,12 +145,11 @@ func TestWhoGoesAwayWhileWaitingCostsNothing(t *testing.T) {
 	})
 }
 
-// TestWhatWatchesTheNodeIsNeverShed.
-func TestWhatWatchesTheNodeIsNeverShed(t *testing.T) {
+func TestMonitoringIsNeverShed(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.narrow(t, 1)
-	for _, c := range shed.Classes() { // all places are taken, for good
+	w.limitSlots(t, 1)
+	for _, c := range shed.Classes() { // occupy all slots permanently
 		if _, why := w.server.Gate.Enter(c, 0); why != shed.Admitted {
 			t.Fatal(why)
 		}
@@ -170,7 +166,7 @@ func TestWhatWatchesTheNodeIsNeverShed(t *testing.T) {
 	}
 }
 
-// TestEveryRouteHasItsClass: payments and what belongs to them are never in the class of newcomers.
+// Operations on existing holds, orders and tickets must have a higher class than new holds.
 func TestEveryRouteHasItsClass(t *testing.T) {
 	t.Parallel()
 	for _, rt := range newServer(Config{}).routes() {
@@ -186,8 +182,8 @@ func TestEveryRouteHasItsClass(t *testing.T) {
 	}
 }
 
-// wire is the API on a real connection.
-func (w *world) wire(t *testing.T) net.Conn {
+// dialServer serves the API over TCP and returns a connection to it.
+func (w *world) dialServer(t *testing.T) net.Conn {
 	t.Helper()
 	server := httptest.NewServer(w.server.handler())
 	t.Cleanup(server.Close)
@@ -199,23 +195,24 @@ func (w *world) wire(t *testing.T) net.Conn {
 	return conn
 }
 
-// TestABodyThatDripsInTakesNoPlace: while its body is under way a request waits for nobody and nobody for it.
-func TestABodyThatDripsInTakesNoPlace(t *testing.T) {
+// A request takes a slot only after its whole body has arrived.
+func TestSlowBodyDoesNotOccupySlot(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.narrow(t, 1)
-	conn := w.wire(t)
+	w.limitSlots(t, 1)
+	conn := w.dialServer(t)
 	pass := w.pass("demo", 4, 10*time.Minute)
 	fmt.Fprintf(conn, "POST /v1/events/demo/holds HTTP/1.1\r\nHost: x\r\nContent-Type: "+
 		"application/json\r\nIdempotency-Key: %s\r\nAuthorization: WaitingRoom %s\r\nContent-Length: %d\r\nExpect: "+
 		"100-continue\r\n\r\n",
 		uuid.NewString(), pass, len(holdBodyOK))
 	answer := bufio.NewReader(conn)
-	if line, err := answer.ReadString('\n'); err != nil || !strings.Contains(line, "100") { // the node reads the body now
+	// the node is now reading the body
+	if line, err := answer.ReadString('\n'); err != nil || !strings.Contains(line, "100") {
 		t.Fatalf("%q %v", line, err)
 	}
 	fmt.Fprint(conn, holdBodyOK[:5])
-	if n := w.numbers(); n.Busy != [2]int{0, 0} {
+	if n := w.gateState(); n.Busy != [2]int{0, 0} {
 		t.Errorf("%+v", n)
 	}
 	w.hold(5, "N-1-9")
@@ -229,8 +226,7 @@ func TestABodyThatDripsInTakesNoPlace(t *testing.T) {
 	}
 }
 
-// TestLargeBodiesAreBounded: what is past the small part needs one of a few permits; what is past the limit is not read
-// at all.
+// A body above SmallBodySize needs a semaphore permit. A body above BodyMax is rejected without being read.
 func TestLargeBodiesAreBounded(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -240,8 +236,8 @@ func TestLargeBodiesAreBounded(t *testing.T) {
 		w.server.LargeBodies <- struct{}{}
 	}
 	w.do("POST", "/v1/events/demo/holds", large, w.admitted(1)).want(t, 503, "overloaded")
-	w.hold(1, "N-1-1") // a small one needs none
-	conn := w.wire(t)
+	w.hold(1, "N-1-1") // a small body needs no permit
+	conn := w.dialServer(t)
 	fmt.Fprintf(conn, "POST /v1/events/demo/holds HTTP/1.1\r\nHost: x\r\nContent-Length: %d\r\n\r\n", rest.BodyMax+1)
 	r, err := http.ReadResponse(bufio.NewReader(conn), nil)
 	if err != nil {
@@ -253,16 +249,16 @@ func TestLargeBodiesAreBounded(t *testing.T) {
 	}
 }
 
-// told is the word of an edge that it has let a visitor in.
-func (w *world) told(tid string) option {
+// signedByEdge adds the signed X-Wr-Tid header with which an edge vouches for an admitted visitor.
+func (w *world) signedByEdge(tid string) option {
 	return func(r *http.Request) {
 		r.Header.Set("X-Wr-Tid", tid)
 		pass.Vouch(w.server.InternalKey, r.Header, w.now)
 	}
 }
 
-// TestAnEdgesWordSparesAQuestion: the room's owner is asked about a pass unless an edge has signed its visitor.
-func TestAnEdgesWordSparesAQuestion(t *testing.T) {
+// The node checks a pass with the room's owner, unless an edge has signed the same visitor's ID.
+func TestEdgeSignatureSkipsPassLookup(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	asked := 0
@@ -281,8 +277,8 @@ func TestAnEdgesWordSparesAQuestion(t *testing.T) {
 		{1, nil, 201, "", 1},
 		{2, nil, 403, "admission-required", 1},
 		{2, header("X-Wr-Tid", tid(2)), 403, "admission-required", 1},
-		{2, w.told(tid(1)), 403, "admission-required", 1},
-		{2, w.told(tid(2)), 201, "", 0},
+		{2, w.signedByEdge(tid(1)), 403, "admission-required", 1},
+		{2, w.signedByEdge(tid(2)), 201, "", 0},
 	} {
 		asked = 0
 		options := []option{w.admitted(c.who)}
@@ -292,7 +288,7 @@ func TestAnEdgesWordSparesAQuestion(t *testing.T) {
 		w.do("POST", "/v1/events/demo/holds", fmt.Sprintf(`{"items":[{"seat":"N-1-%d"}]}`, 1+3*i),
 			options...).want(t, c.status, c.kind)
 		if asked != c.askedOf {
-			t.Errorf("case %d: the owner was asked %d times, want %d", i, asked, c.askedOf)
+			t.Errorf("case %d: %d calls to the owner, want %d", i, asked, c.askedOf)
 		}
 	}
 }

@@ -24,7 +24,7 @@ func (w *world) holdAll(section string, seats int) (holds []result) {
 	return holds
 }
 
-// sell sells what is held: the order is opened through the API, and paid as the order service would.
+// sell opens an order for each hold through the API, then pins and sells it directly, as the order service would.
 func (w *world) sell(holds []result) {
 	w.t.Helper()
 	for _, h := range holds {
@@ -48,9 +48,8 @@ func (w *world) sell(holds []result) {
 	}
 }
 
-// "Sold out" sends people home. So the one segment that was asked does not speak for the other, which was not asked
-// because all of it is held.
-func TestSoldOutIsSaidOnlyWhenEverySegmentIs(t *testing.T) {
+// Buyers leave when they see sold-out, so one sold-out segment is not enough while another still has held seats.
+func TestSoldOutRequiresEverySegment(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	const holds, best = "/v1/events/demo/holds", `{"best_available":{"quantity":1%s}}`
@@ -63,11 +62,11 @@ func TestSoldOutIsSaidOnlyWhenEverySegmentIs(t *testing.T) {
 			t.Errorf("%s", r.text)
 		}
 	}
-	// The node thinks that the north has seats, as its counts of another node's segments are behind.
+	// Simulate outdated counts: the node selects the north segment, although it is sold out.
 	w.node.order = []stock.SegmentNo{1}
 	ask("", "all-held")
-	ask("", "all-held") // the north's word is known now, and nobody is asked
-	// It speaks for all that a wish for it alone, or for its category, could get.
+	ask("", "all-held") // the north's result is cached now
+	// A request that only the north can satisfy is sold out.
 	ask(`,"sections":["N"]`, "sold-out")
 	ask(`,"categories":["A"]`, "sold-out")
 	ask(`,"sections":["S"]`, "all-held")
@@ -75,7 +74,7 @@ func TestSoldOutIsSaidOnlyWhenEverySegmentIs(t *testing.T) {
 
 	w.sell(south)
 	ask("", "sold-out")
-	// Old counts are no proof, and the word of a segment is one for as long as it is believed.
+	// Stale counts do not prove sold-out. A segment's own result does, for SoldOutTTL.
 	w.now = w.now.Add(placement.SoldOutTTL)
 	w.node.stale = true
 	ask("", "all-held")
@@ -87,9 +86,8 @@ func TestSoldOutIsSaidOnlyWhenEverySegmentIs(t *testing.T) {
 	ask("", "all-held")
 }
 
-// TestSoldOutBesidePlacesThatAreNotSold has five seats of a category without a price in the north. They are free for
-// ever.
-func TestSoldOutBesidePlacesThatAreNotSold(t *testing.T) {
+// Five seats in the north have no price and stay free, but must not prevent sold-out.
+func TestSoldOutIgnoresUnpricedSeats(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	const ask = `{"best_available":{"quantity":6,"sections":["N"]}}`

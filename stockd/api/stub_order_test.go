@@ -15,20 +15,20 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// stubOrders opens and cancels orders on the engine; payments and tickets are tested against the real service.
+// stubOrders opens and cancels orders on the stub node. Payments and ticket issuing are tested with the real service.
 type stubOrders struct {
 	DeskOrders // nil: tested with a real ledger
 	stubTickets
 
-	node    *stubNode
-	mu      sync.Mutex
-	orders  map[uuid.UUID]ledger.Order
-	refunds []ledger.Refund
-	other   *ledger.Late // other seats that are offered
-	asked   []uuid.UUID  // by the last list
-	least   int64        // payment
-	back    ledger.RefundWish
-	fail    error
+	node       *stubNode
+	mu         sync.Mutex
+	orders     map[uuid.UUID]ledger.Order
+	refunds    []ledger.Refund
+	other      *ledger.Late // replacement seats offered after a late payment
+	asked      []uuid.UUID  // IDs passed to the last call of Known
+	minPayment int64        // returned by LeastPayment
+	lastRefund ledger.RefundWish
+	fail       error
 }
 
 func newStubOrders(n *stubNode) *stubOrders {
@@ -70,7 +70,7 @@ func (o *stubOrders) Get(_ context.Context, id uuid.UUID) (ledger.Order, error) 
 	return found, nil
 }
 
-// change changes an order as something that happened to it would.
+// change applies a function to a stored order and returns the result.
 func (o *stubOrders) change(id uuid.UUID, by func(*ledger.Order)) ledger.Order {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -81,7 +81,7 @@ func (o *stubOrders) change(id uuid.UUID, by func(*ledger.Order)) ledger.Order {
 	return changed
 }
 
-// issue gives an order its tickets.
+// issue marks an order as issued.
 func (o *stubOrders) issue(id uuid.UUID) ledger.Order {
 	return o.change(id, func(o *ledger.Order) { o.State = steps.Issued })
 }
@@ -103,7 +103,7 @@ func (o *stubOrders) Cancel(ctx context.Context, id uuid.UUID, req stock.Request
 }
 
 func (o *stubOrders) Refund(_ context.Context, wish *ledger.RefundWish) (again bool, err error) {
-	o.back = *wish
+	o.lastRefund = *wish
 	if o.fail != nil {
 		return false, o.fail
 	}
@@ -164,7 +164,7 @@ func (o *stubOrders) StartPayment(_ context.Context, _, _ uuid.UUID, provider, _
 		Attempt: 1, PayUrl: "/sandbox/pay/1"}, false, nil
 }
 
-func (o *stubOrders) LeastPayment(string) (int64, string) { return o.least, "stripe" }
+func (o *stubOrders) LeastPayment(string) (int64, string) { return o.minPayment, "stripe" }
 
 func (o *stubOrders) Webhook(context.Context, string, []byte, map[string][]string) error {
 	return o.fail

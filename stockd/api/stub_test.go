@@ -19,38 +19,38 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// stubNode is the real engine, all segments in one place, with a map instead of the ledger: for tests of what the
-// handlers make of answers. What a commit means is tested against Postgres.
+// stubNode runs the real stock engine for all segments in one process, with maps in place of the ledger. It is for
+// testing handlers; commit semantics are tested against Postgres.
 type stubNode struct {
 	DeskLedger // nil: tested with a real ledger
-	stubLine
-	Terms       // nil: its tests have a real ledger
-	Allocations // nil: moves are tested against Postgres
+	stubWaitlist
+	Terms       // nil: tested with a real ledger
+	Allocations // nil: tested with a real ledger
 
-	mu       sync.Mutex
-	now      func() time.Time
-	events   map[stock.EventID]*rest.Event
-	segments map[segmentKey]*stock.Segment
-	replays  map[[2]uuid.UUID]ledger.Replay
-	used     map[uuid.UUID]int32          // quota key → seats
-	wides    map[uuid.UUID]stock.HoldView // holds over several segments
-	standFor map[stock.SeatID]uuid.UUID   // the documents of their seats
+	mu        sync.Mutex
+	now       func() time.Time
+	events    map[stock.EventID]*rest.Event
+	segments  map[segmentKey]*stock.Segment
+	replays   map[[2]uuid.UUID]ledger.Replay
+	used      map[uuid.UUID]int32          // quota key → seats
+	wides     map[uuid.UUID]stock.HoldView // multi-segment holds
+	documents map[stock.SeatID]uuid.UUID   // document pseudonyms of their seats
 
-	wideQuotas []stock.Quota // what the last of them counts against
+	wideQuotas []stock.Quota // quotas of the last multi-segment hold
 	charts     map[uuid.UUID]node.ChartInfo
 	audits     []ledger.AuditEntry
-	calls      map[int64]bool    // of the outbox, given up
-	mass       ledger.MassRefund // zero: nothing was cancelled
-	fail       error             // what Do answers
-	foreign    bool              // everything belongs to another node
-	stale      bool              // its counts are said to be old
+	calls      map[int64]bool    // dead outbox calls
+	mass       ledger.MassRefund // zero until an event is cancelled
+	fail       error             // returned by Do and Find
+	foreign    bool              // another node owns all partitions
+	stale      bool              // CountsIn reports stale counts
 	order      []stock.SegmentNo
 	deltas     chan node.Delta
 	reasons    []string
 	boom       bool
-	trying     bool   // what is over a limit may be given back
-	before     func() // called by Do before anything else
-	// eventNode is where another node listens, for those that are not this one's.
+	limitBusy  bool   // an exceeded limit results in limit-busy
+	before     func() // called at the start of Do
+	// eventNode is the address that EventNode returns if foreign is set.
 	eventNode string
 }
 
@@ -58,12 +58,12 @@ func newStubNode(now func() time.Time) *stubNode {
 	return &stubNode{
 		now: now, events: map[stock.EventID]*rest.Event{}, segments: map[segmentKey]*stock.Segment{},
 		replays: map[[2]uuid.UUID]ledger.Replay{},
-		used:    map[uuid.UUID]int32{}, wides: map[uuid.UUID]stock.HoldView{}, standFor: map[stock.SeatID]uuid.UUID{},
+		used:    map[uuid.UUID]int32{}, wides: map[uuid.UUID]stock.HoldView{}, documents: map[stock.SeatID]uuid.UUID{},
 		charts: map[uuid.UUID]node.ChartInfo{}, deltas: make(chan node.Delta, 8),
 	}
 }
 
-// put puts an event over a chart on sale.
+// put adds an event that is on sale, with the segments of the given chart.
 func (n *stubNode) put(number stock.EventID, c *chart.Chart, in node.NewEvent) *rest.Event {
 	in.OnSale = true
 	made, err := in.Plan(number, c)
@@ -105,7 +105,7 @@ func (n *stubNode) Do(_ context.Context, cmd stock.Command) (stock.Answer, error
 	return n.settle(seg, seg.Apply(cmd, now), now), nil
 }
 
-// settle plays the ledger.
+// settle commits an effect as the ledger would, enforcing idempotency keys and quotas.
 func (n *stubNode) settle(seg *stock.Segment, e stock.Effect, now int64) stock.Answer {
 	if e.Op == nil {
 		return e.Answer
@@ -130,7 +130,7 @@ func (n *stubNode) settle(seg *stock.Segment, e stock.Effect, now int64) stock.A
 		for _, q := range op.Quotas {
 			if op.Kind == stock.KindHold && n.used[q.Key]+asked[q.Key] > q.Limit {
 				outcome = stock.OutcomeLimit(q.Dimension, n.used[q.Key])
-				if n.trying {
+				if n.limitBusy {
 					outcome = stock.OutcomeLimitBusy
 				}
 				replay.Outcome = outcome

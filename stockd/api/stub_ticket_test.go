@@ -12,27 +12,27 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// stubTickets answers for tickets what a test tells it to. What changes mean is tested against Postgres, in
-// stockd/order and at the cluster's end to end.
+// stubTickets returns the ticket results that a test has set. The real behaviour is tested against Postgres, in
+// stockd/order and in TestEndToEnd.
 type stubTickets struct {
-	Orders // what no test calls
+	Orders // nil: no test calls its other methods
 
 	rules    ledger.TicketRules
 	changes  map[stock.SeatID]ledger.LineChanges
 	wish     order.NameWish
 	account  string
-	accepted uuid.UUID // the request
-	code     string    // of the offer that was looked at
+	accepted uuid.UUID // request ID of the last AcceptOffer
+	code     string    // argument of the last ShowOffer
 	answer   ledger.Ticket
 	offer    order.Offer
 	refuse   error
 	again    bool
-	given    *ledger.Ticket // one that changed hands
+	given    *ledger.Ticket // a transferred ticket
 	keys     order.TicketKeys
 	gate     []ledger.GateTicket
 	revoked  []ledger.RevokedTicket
 	verdict  ledger.CheckinVerdict
-	scans    []ledger.Scan // that came late
+	scans    []ledger.Scan // argument of the last CheckInLate
 	invoices []ledger.Invoice
 }
 

@@ -8,12 +8,12 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// stubLine is the event's line of those who wait for returned tickets, at an event's node that may be away.
-type stubLine struct {
+// stubWaitlist is an event's waitlist. Setting away simulates that its node is unavailable.
+type stubWaitlist struct {
 	lineMu  sync.Mutex
 	line    *returns.Line
 	away    bool
-	lagging bool // the line receives no reports
+	lagging bool // the waitlist receives no availability reports
 }
 
 func (n *stubNode) largestRun(event stock.EventID, no stock.SegmentNo) int32 {

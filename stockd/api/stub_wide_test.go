@@ -10,7 +10,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// HoldWide takes all legs at once, or none: here nothing can come between.
+// HoldWide holds all sub-holds or none, atomically under the stub's lock.
 func (n *stubNode) HoldWide(_ context.Context, hold stock.WideHold, legs []stock.Command, ttl,
 	maxTTL time.Duration) (stock.Answer, error) {
 	n.mu.Lock()
@@ -32,7 +32,7 @@ func (n *stubNode) HoldWide(_ context.Context, hold stock.WideHold, legs []stock
 		a := n.settle(seg, effect, now)
 		if effect.Op != nil {
 			for _, q := range effect.Op.Quotas {
-				n.standFor[q.Seat] = q.Key
+				n.documents[q.Seat] = q.Key
 			}
 		}
 		if a.Code != stock.CodeOK {

@@ -7,8 +7,8 @@ import (
 	"ticketrush/stockd/internal/rest"
 )
 
-// What is stored in one form is found by the other; the same form comes first.
-func TestTextsAreFoundInBothForms(t *testing.T) {
+// Composed and decomposed Unicode strings match each other, and an exact match takes precedence.
+func TestTextMatchesAcrossNormalizationForms(t *testing.T) {
 	t.Parallel()
 	const composed, decomposed = "Caf\u00e9", "Cafe\u0301"
 	for _, c := range []struct {

@@ -14,7 +14,7 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// ticketed is an order with one ticket.
+// ticketed creates an issued order for one seat, and returns it with its ticket.
 func (w *world) ticketed(visitor byte, seat string) (order result, ticket map[string]any) {
 	w.t.Helper()
 	h := w.hold(visitor, seat)
@@ -25,7 +25,7 @@ func (w *world) ticketed(visitor byte, seat string) (order result, ticket map[st
 	return o, r.body["tickets"].([]any)[0].(map[string]any)
 }
 
-// offerOf is an offer that is open.
+// offerOf returns o as an open offer with the code ABCDE.
 func offerOf(o ledger.TicketOffer) order.Offer {
 	o.ID, o.State = uuid.New(), "open"
 	return order.Offer{TicketOffer: o, Code: "ABCDE"}
@@ -47,7 +47,7 @@ func TestTicketRules(t *testing.T) {
 	}
 	r := w.do("PUT", path, `{"names":"required","transfers":0,"changes_end_s":86400}`, bearerKey(opsKey)).want(t, 200, "")
 	if r.body["name_changes"] != 3.0 || r.body["transfers"] != 0.0 || r.string("changes_until") != "2026-12-10T09:00:00Z" {
-		t.Errorf("what was left out did not stay: %s", r.text)
+		t.Errorf("omitted fields have changed: %s", r.text)
 	}
 }
 
@@ -101,7 +101,7 @@ func TestHolder(t *testing.T) {
 	}
 	w.orders.refuse = &order.TicketRefused{Why: ledger.ChangeOtherWish}
 	w.do("PUT", path, `{"name":"Ada"}`, orderToken(o)).want(t, 422, "key-reused")
-	// An event with a limit per document wants one.
+	// An event with a limit per document requires a document.
 	w.node.events[1].Limits[stock.DimensionDocument] = 1
 	w.do("PUT", path, `{"name":"Ada"}`, orderToken(o)).want(t, 422, "invalid")
 }
@@ -137,7 +137,7 @@ func TestTransfer(t *testing.T) {
 		r.header.Get("Location") != "/v1/tickets/"+r.string("id") {
 		t.Errorf("%s %v", r.text, r.header)
 	}
-	// What the code is for, before it is used: no token, no account, and its answer has no code.
+	// Previewing an offer needs no token or account, and the response omits the code.
 	id, _ := rest.ParseID(ticket["id"].(string), rest.PrefixTicket)
 	mine, _ := w.orders.Ticket(t.Context(), id)
 	w.orders.offer.Event, w.orders.offer.Seat = 1, mine.Seat
@@ -147,7 +147,8 @@ func TestTransfer(t *testing.T) {
 		shown.body["needs_account"] != false || w.orders.code != "abcde" || strings.Contains(string(shown.text), `"code"`) {
 		t.Errorf("%s %q", shown.text, w.orders.code)
 	}
-	// A page that is loaded again has the code in a cookie only, and learns it, so that it accepts what it shows.
+	// After a reload, the page has the code only in a cookie. The response includes it, so that the page accepts the same
+	// offer that it shows.
 	cookie := header("Cookie", strings.Split(shown.header.Get("Set-Cookie"), ";")[0])
 	again := w.do("POST", "/v1/ticket-offers", `{}`, cookie).want(t, 200, "")
 	if again.body["offer"].(map[string]any)["code"] != "abcde" ||
@@ -156,7 +157,7 @@ func TestTransfer(t *testing.T) {
 	}
 	taken := w.do("POST", "/v1/ticket-transfers", `{}`, cookie).want(t, 201, "")
 	if !strings.HasPrefix(taken.header.Get("Set-Cookie"), "offer=;") {
-		t.Errorf("the code outlives its ticket: %v", taken.header)
+		t.Errorf("the offer's cookie is not deleted: %v", taken.header)
 	}
 	w.orders.refuse = &order.TicketRefused{Why: ledger.ChangeOfferAccepted}
 	w.do("POST", "/v1/ticket-offers", `{"code":"ABCDE"}`).want(t, 409, "ticket-refused")
@@ -164,7 +165,7 @@ func TestTransfer(t *testing.T) {
 	w.do("POST", "/v1/ticket-offers", `{"code":"ABCDF"}`).want(t, 404, "not-found")
 	w.do("POST", "/v1/ticket-transfers", `{"code":"ABCDF"}`).want(t, 404, "not-found")
 	w.orders.refuse = nil
-	// The order's bearer does not see it any more, the recipient does.
+	// Only the recipient can access the transferred ticket, not the holder of the order's token.
 	w.orders.given = &theirs
 	path = "/v1/tickets/" + r.string("id")
 	for _, form := range []string{"", ".svg", ".html"} {
@@ -182,10 +183,10 @@ func TestTransfer(t *testing.T) {
 	w.do("GET", path+".png", "", header("X-Ticket-Token", r.string("token"))).want(t, 409, "ticket-refused")
 }
 
-// Where the site has accounts a ticket goes from one account to another, and whoever looks at an offer is told so.
+// If the site has accounts, accepting a ticket requires one, and the offer's preview reports that.
 func TestTransferToAnAccount(t *testing.T) {
 	t.Parallel()
-	w := limited(t, 0, 0, 0)
+	w := newLimitedWorld(t, 0, 0, 0)
 	o, ticket := w.ticketed(1, "N-1-1")
 	id, _ := rest.ParseID(ticket["id"].(string), rest.PrefixTicket)
 	mine, _ := w.orders.Ticket(t.Context(), id)
@@ -200,16 +201,16 @@ func TestTransferToAnAccount(t *testing.T) {
 		t.Errorf("%s", r.text)
 	}
 	w.do("POST", "/v1/ticket-transfers", `{"code":"ABCDE"}`, header(rest.AccountHeader, "x")).want(t, 401, "account-token")
-	w.do("POST", "/v1/ticket-transfers", `{"code":"ABCDE"}`, w.logged("grace")).want(t, 201, "")
+	w.do("POST", "/v1/ticket-transfers", `{"code":"ABCDE"}`, w.loggedIn("grace")).want(t, 201, "")
 	if w.orders.account != "grace" {
 		t.Errorf("the ticket went to %q", w.orders.account)
 	}
-	// The same key of another account is another request: it gets no copy of the ticket.
+	// Idempotency keys are scoped per account, so another account cannot replay the transfer to get the ticket.
 	k := key(uuid.NewString())
-	w.do("POST", "/v1/ticket-transfers", `{"code":"ABCDE"}`, w.logged("grace"), k).want(t, 201, "")
+	w.do("POST", "/v1/ticket-transfers", `{"code":"ABCDE"}`, w.loggedIn("grace"), k).want(t, 201, "")
 	graces := w.orders.accepted
-	w.do("POST", "/v1/ticket-transfers", `{"code":"ABCDE"}`, w.logged("heidi"), k).want(t, 201, "")
+	w.do("POST", "/v1/ticket-transfers", `{"code":"ABCDE"}`, w.loggedIn("heidi"), k).want(t, 201, "")
 	if w.orders.accepted == graces {
-		t.Error("another account has made the same request")
+		t.Error("another account got the same request ID")
 	}
 }

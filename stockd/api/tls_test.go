@@ -21,7 +21,7 @@ import (
 	"ticketrush/pass"
 )
 
-// certificates makes an authority, and a certificate for nodes of this machine.
+// certificates creates a CA and a node certificate for 127.0.0.1, and returns the paths of their files.
 func certificates(t *testing.T) (ca, node string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -41,7 +41,7 @@ func certificates(t *testing.T) (ca, node string) {
 	return file("ca.crt", public, nil), file("node.pem", text, err)
 }
 
-// restart ends a node as a signal does, and starts it with more settings.
+// restart stops a node gracefully and starts it with additional environment variables.
 func (c *cluster) restart(node int, environ ...string) {
 	c.t.Helper()
 	old := c.runs[node]
@@ -51,9 +51,8 @@ func (c *cluster) restart(node int, environ ...string) {
 	c.runs[node] = c.start(old.cmd.Path, append(slices.Clone(old.cmd.Env), environ...)...)
 }
 
-// shoppers hold a place after the other through an edge's client, until the returned function is called. Each has
-// to get it.
-func (c *cluster) shoppers(who string, config client.Config) (held *atomic.Int64, stop func()) {
+// startBuyers holds units continuously through an edge's client until stop is called. Every hold must succeed.
+func (c *cluster) startBuyers(who string, config client.Config) (held *atomic.Int64, stop func()) {
 	c.t.Helper()
 	config.InternalKey, config.Budget, config.Tries = pass.EdgeKey(internalKey), time.Minute, 10_000
 	edge, err := client.New(config)
@@ -80,7 +79,7 @@ func (c *cluster) shoppers(who string, config client.Config) (held *atomic.Int64
 				text, _ := io.ReadAll(answer.Body)
 				answer.Body.Close()
 				switch answer.StatusCode {
-				case http.StatusConflict: // the edge has sent it twice, and the first is still at work
+				case http.StatusConflict: // the edge has retried while the first attempt is in flight
 				case http.StatusCreated, http.StatusOK:
 					held.Add(1)
 					key = uuid.NewString()
@@ -96,9 +95,9 @@ func (c *cluster) shoppers(who string, config client.Config) (held *atomic.Int64
 
 const internalKey = "0123456789abcdef"
 
-// TestAClusterChangesToTLS restarts node by node with a certificate, and then one without plain HTTP, while edges
-// of each kind sell.
-func TestAClusterChangesToTLS(t *testing.T) {
+// TestRollingUpgradeToTLS restarts each node with a certificate, and then one with TLS required, while edges with each
+// kind of configuration keep selling.
+func TestRollingUpgradeToTLS(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 2, "STOCKD_INTERNAL_KEY="+internalKey, "STOCKD_BALANCE_AFTER=200ms", "STOCKD_MOVE_COOLDOWN=200ms")
 	c.event("fest", `{"format":"ticketrush-chart/1","name":"field","width":100,"height":100,"focal":{"x":50,"y":0},
@@ -130,14 +129,14 @@ func TestAClusterChangesToTLS(t *testing.T) {
 			c.until("the edge sells: "+who, func() bool { return held.Load() > before+8 || t.Failed() })
 		}
 	}
-	old, stopOld := c.shoppers("an edge without TLS", client.Config{Seeds: plain})
-	changing, stopChanging := c.shoppers("an edge with either", client.Config{Seeds: plain, CAFile: ca})
+	old, stopOld := c.startBuyers("an edge without TLS", client.Config{Seeds: plain})
+	changing, stopChanging := c.startBuyers("an edge with either", client.Config{Seeds: plain, CAFile: ca})
 	for i := range c.nodes {
 		change(i, map[string]*atomic.Int64{"without TLS": old, "with either": changing},
 			"STOCKD_TLS_CERT_FILE="+certificate, "STOCKD_TLS_CA_FILE="+ca)
 	}
 	stopOld()
-	strict, stopStrict := c.shoppers("an edge with TLS alone", client.Config{Seeds: https, CAFile: ca})
+	strict, stopStrict := c.startBuyers("an edge with TLS alone", client.Config{Seeds: https, CAFile: ca})
 	change(0, map[string]*atomic.Int64{"with either": changing, "with TLS alone": strict}, "STOCKD_TLS_REQUIRED=true")
 	stopChanging()
 	stopStrict()
@@ -150,8 +149,8 @@ func TestAClusterChangesToTLS(t *testing.T) {
 	c.reconcile()
 }
 
-// TestSecureIsTheVisitorsConnection: an edge comes by TLS for visitors who do not, and its word counts.
-func TestSecureIsTheVisitorsConnection(t *testing.T) {
+// For a request from an edge, X-Forwarded-Proto takes precedence over the edge's own connection.
+func TestIsSecureReflectsVisitorConnection(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	for _, c := range []struct {

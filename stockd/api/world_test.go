@@ -25,8 +25,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// contract is the validator of openapi.yaml, made once. Who may do what is tested by itself: the names of cookies
-// depend on ids.
+// contract returns the shared validator for openapi.yaml. It skips security requirements, because cookie names contain
+// IDs; TestPermissionMatrix covers them.
 var contract = sync.OnceValues(func() (validator.Validator, error) {
 	doc, err := libopenapi.NewDocument(Contract)
 	if err != nil {
@@ -39,11 +39,11 @@ var contract = sync.OnceValues(func() (validator.Validator, error) {
 	return v, nil
 })
 
-// contractMu: the validator is used by one test at a time.
+// contractMu serializes use of the validator.
 var contractMu sync.Mutex
 
-// checked wraps a handler: every answer has to be as the document says, and every request that is not refused too.
-func checked(t testing.TB, next http.Handler) http.Handler {
+// withContractCheck validates every response of next, and every successful request, against openapi.yaml.
+func withContractCheck(t testing.TB, next http.Handler) http.Handler {
 	v, err := contract()
 	if err != nil {
 		t.Fatal(err)
@@ -77,7 +77,7 @@ func check(t testing.TB, v validator.Validator, r *http.Request, body []byte, re
 	if rec.Code < 400 {
 		if ok, errs := v.ValidateHttpRequest(asked); !ok {
 			for _, e := range errs {
-				t.Errorf("%s %s was answered %d, but is not as the contract says: %s: %s", r.Method, r.URL,
+				t.Errorf("%s %s got status %d, but violates the contract: %s: %s", r.Method, r.URL,
 					rec.Code, e.Message, e.Reason)
 			}
 		}
@@ -86,21 +86,21 @@ func check(t testing.TB, v validator.Validator, r *http.Request, body []byte, re
 		for _, e := range errs {
 			if strings.Contains(e.Message, "Path") && rec.Code == http.StatusNotFound ||
 				rec.Code == http.StatusMethodNotAllowed {
-				continue // what is not in the contract has no answer there
+				continue // unknown paths and methods have no documented response
 			}
-			t.Errorf("answer %d to %s %s is not as the contract says: %s: %s %v\n%s", rec.Code, r.Method, r.URL, e.Message,
+			t.Errorf("response %d to %s %s violates the contract: %s: %s %v\n%s", rec.Code, r.Method, r.URL, e.Message,
 				e.Reason, e.SchemaValidationErrors, rec.Body)
 		}
 	}
 }
 
-// The keys of the tests.
+// API keys used by the tests.
 const (
 	opsKey  = "ops-key"
 	sellKey = "sell-key"
 )
 
-// world is an API over a stub of the node, which is the real engine without a ledger.
+// world is an API server with a stubNode, a fake clock, and one event named demo.
 type world struct {
 	t       testing.TB
 	server  *server
@@ -118,7 +118,7 @@ const testChart = `{"format":"ticketrush-chart/1","name":"Little theatre","width
  {"id":"S","name":"South","category":"B","rows":[{"name":"1","blocks":[{"seats":[SEATS10]}]}]}],
 "areas":[{"id":"floor","name":"Floor","category":"B","capacity":50,"polygon":[[0,0],[100,0],[100,50]]}]}`
 
-// chartText fills in the seats.
+// chartText returns testChart with its seats filled in.
 func chartText() []byte {
 	row := func(n int, y string) string {
 		var seats []string
@@ -161,8 +161,8 @@ func newWorld(t testing.TB) *world {
 		Pseudonyms: make([]byte, 32), InternalKey: "the internal key",
 		Status: func(context.Context, string) (any, error) { return map[string]any{"node": "stub"}, nil },
 	})
-	w.server.finance.Reports = bookkeeper
-	w.handler = checked(t, w.server.handler())
+	w.server.finance.Reports = stubReports
+	w.handler = withContractCheck(t, w.server.handler())
 	c, _, err := chart.Parse(chartText())
 	if err != nil {
 		t.Fatal(err)
@@ -179,7 +179,7 @@ func newWorld(t testing.TB) *world {
 	return w
 }
 
-// token is the bearer token of a thing.
+// bearer returns the token of a hold, order or ticket.
 func (w *world) bearer(purpose string, id uuid.UUID) string { return w.server.Tokens.New(purpose, id) }
 
 // pass signs a pass for a visitor.
@@ -195,14 +195,14 @@ func (w *world) pass(room string, visitor byte, life time.Duration) string {
 	return text
 }
 
-// result is an answer that was read.
+// result is a response with its body read and, if it is JSON, decoded.
 type result struct {
 	status int
 	header http.Header
 	text   []byte
 	body   map[string]any
 
-	ownReplay bool // the answer replays an earlier try of the same call, which got a 503 or 409
+	ownReplay bool // replays an earlier attempt of the same cluster.do call, which got 503 or 409
 }
 
 // option changes a request before it is sent.
@@ -220,7 +220,7 @@ func (w *world) admitted(visitor byte) option {
 	return header("Authorization", "WaitingRoom "+w.pass("demo", visitor, 10*time.Minute))
 }
 
-// do sends a request with a fresh key, unless an option sets another.
+// do sends a request. A write gets a new idempotency key, unless an option overrides it.
 func (w *world) do(method, path, body string, options ...option) result {
 	w.t.Helper()
 	return send(w.t, w.handler, method, path, body, options...)
@@ -250,7 +250,7 @@ func send(t testing.TB, handler http.Handler, method, path, body string, options
 	return out
 }
 
-// want checks status and, for a refusal, the type of the problem.
+// want checks the status and, if kind is not empty, the problem type.
 func (r result) want(t testing.TB, status int, kind string) result {
 	t.Helper()
 	made := status == http.StatusCreated || status == http.StatusAccepted
@@ -265,7 +265,7 @@ func (r result) want(t testing.TB, status int, kind string) result {
 
 func (r result) string(name string) string { s, _ := r.body[name].(string); return s }
 
-// seats are the labels of a hold's items.
+// seats returns the seat labels of a hold's items.
 func (r result) seats() []string {
 	var labels []string
 	items, _ := r.body["items"].([]any)
@@ -277,7 +277,7 @@ func (r result) seats() []string {
 	return labels
 }
 
-// hold makes a hold of named seats for a visitor.
+// hold holds the given seats for a visitor, and fails the test if it cannot.
 func (w *world) hold(visitor byte, seats ...string) result {
 	w.t.Helper()
 	items := make([]map[string]string, 0, len(seats))

@@ -15,18 +15,18 @@ import (
 	dto "github.com/prometheus/client_model/go"
 )
 
-// limitedServer is a real server with a limit, and a clock that the test sets.
+// limitedServer is a real HTTP server with a Limit and a fake clock.
 type limitedServer struct {
 	t      *testing.T
 	limit  *Limit
 	addr   string
 	mu     sync.Mutex
 	now    time.Time
-	states chan http.ConnState // changes that the limit has handled
-	block  chan struct{}       // /wait answers after it is closed
+	states chan http.ConnState // state changes that the Limit has processed
+	block  chan struct{}       // /wait responds once it is closed
 }
 
-func newLimitedServer(t *testing.T, most int) *limitedServer {
+func newLimitedServer(t *testing.T, maxOpen int) *limitedServer {
 	t.Helper()
 	h := &limitedServer{t: t, now: time.Unix(1_800_000_000, 0), states: make(chan http.ConnState, 1000),
 		block: make(chan struct{})}
@@ -36,7 +36,7 @@ func newLimitedServer(t *testing.T, most int) *limitedServer {
 		}
 		fmt.Fprint(w, "hello")
 	})}
-	h.limit = New(most, server, "test", prometheus.NewRegistry())
+	h.limit = New(maxOpen, server, "test", prometheus.NewRegistry())
 	h.limit.now = func() time.Time {
 		h.mu.Lock()
 		defer h.mu.Unlock()
@@ -57,7 +57,7 @@ func newLimitedServer(t *testing.T, most int) *limitedServer {
 	return h
 }
 
-func (h *limitedServer) pass(d time.Duration) {
+func (h *limitedServer) advance(d time.Duration) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.now = h.now.Add(d)
@@ -94,7 +94,7 @@ func (h *limitedServer) dial() *client {
 	return &client{c, bufio.NewReader(c)}
 }
 
-// get sends a request and returns the status, 0 if the connection ends without an answer.
+// get sends a request, unless path is empty, and returns the next response's status, or 0 if the connection closes.
 func (c *client) get(path string) int {
 	if path != "" {
 		fmt.Fprintf(c, "GET %s HTTP/1.1\r\nHost: x\r\n\r\n", path)
@@ -130,8 +130,7 @@ func count(t *testing.T, c prometheus.Counter) float64 {
 	return m.GetCounter().GetValue()
 }
 
-// TestTheSilentOneMakesRoom: a fourth connection replaces that of three kept ones that has been silent for longest.
-func TestTheSilentOneMakesRoom(t *testing.T) {
+func TestOldestIdleConnectionIsEvicted(t *testing.T) {
 	t.Parallel()
 	h := newLimitedServer(t, 3)
 	var kept []*client
@@ -139,23 +138,23 @@ func TestTheSilentOneMakesRoom(t *testing.T) {
 		c := h.dial()
 		h.want(c, "/", 200, "first request")
 		h.await(http.StateIdle)
-		h.pass(time.Second)
+		h.advance(time.Second)
 		kept = append(kept, c)
 	}
 	h.want(kept[0], "/", 200, "again") // now the second one is the oldest
 	h.await(http.StateIdle)
-	h.pass(time.Second)
+	h.advance(time.Second)
 	h.want(h.dial(), "/", 200, "the fourth")
-	h.want(kept[1], "", 0, "the one that had been silent for longest")
-	h.want(kept[0], "/", 200, "the others go on")
-	h.want(kept[2], "/", 200, "the others go on")
+	h.want(kept[1], "", 0, "the oldest idle connection")
+	h.want(kept[0], "/", 200, "a remaining connection")
+	h.want(kept[2], "/", 200, "a remaining connection")
 	if closed := count(t, h.limit.closed); closed != 1 || h.open() != 3 {
 		t.Errorf("%v closed, %d open", closed, h.open())
 	}
 }
 
-// TestWhoIsAtWorkStays: if all connections are busy, a new one is refused. After one has ended, there is room.
-func TestWhoIsAtWorkStays(t *testing.T) {
+// If all connections are busy, a new one gets 503. It is accepted once one of them is idle.
+func TestBusyConnectionsAreNotEvicted(t *testing.T) {
 	t.Parallel()
 	h := newLimitedServer(t, 2)
 	var busy []*client
@@ -165,7 +164,7 @@ func TestWhoIsAtWorkStays(t *testing.T) {
 		h.await(http.StateActive)
 		busy = append(busy, c)
 	}
-	h.pass(time.Hour)
+	h.advance(time.Hour)
 	third := h.dial()
 	fmt.Fprint(third, "GET / HTTP/1.1\r\nHost: x\r\n\r\n")
 	r, err := http.ReadResponse(third.read, nil)
@@ -179,18 +178,18 @@ func TestWhoIsAtWorkStays(t *testing.T) {
 		t.Errorf("%d %v %s %v", r.StatusCode, r.Header, text, err)
 	}
 	if refused := count(t, h.limit.rejected); refused != 1 {
-		t.Errorf("%v refused", refused)
+		t.Errorf("%v rejected, want 1", refused)
 	}
 	close(h.block)
 	for _, c := range busy {
-		h.want(c, "", 200, "who was at work")
+		h.want(c, "", 200, "a busy connection")
 		h.await(http.StateIdle)
 	}
 	h.want(h.dial(), "/", 200, "when there is room")
 }
 
-// TestANewcomerHasAMoment: a connection is closable only after a second without a request.
-func TestANewcomerHasAMoment(t *testing.T) {
+// A new connection can be evicted only after a second without a request.
+func TestNewConnectionHasGracePeriod(t *testing.T) {
 	t.Parallel()
 	h := newLimitedServer(t, 1)
 	first := h.dial()
@@ -200,14 +199,13 @@ func TestANewcomerHasAMoment(t *testing.T) {
 	h.want(first, "/", 200, "the first")
 	h.await(http.StateIdle)
 	third := h.dial()
-	h.await(http.StateNew) // in the first one's place
-	h.pass(newConnGrace + time.Millisecond)
-	h.want(h.dial(), "/", 200, "the fourth, when the third has been silent for a second")
+	h.await(http.StateNew) // evicts the first
+	h.advance(newConnGrace + time.Millisecond)
+	h.want(h.dial(), "/", 200, "the fourth, after the third's grace period")
 	h.want(third, "", 0, "the third")
 }
 
-// TestEveryConnectionComesOffTheBooks: the limit unregisters connections that end by either side, in any state.
-func TestEveryConnectionComesOffTheBooks(t *testing.T) {
+func TestClosedConnectionsAreUnregistered(t *testing.T) {
 	t.Parallel()
 	h := newLimitedServer(t, 10)
 	for i := range 10 {
@@ -221,11 +219,12 @@ func TestEveryConnectionComesOffTheBooks(t *testing.T) {
 		h.await(http.StateClosed)
 	}
 	if h.open() != 0 || h.limit.idle[kindNew].Len() != 0 || h.limit.idle[kindKeepAlive].Len() != 0 {
-		t.Errorf("%d open, %d and %d silent", h.open(), h.limit.idle[kindNew].Len(), h.limit.idle[kindKeepAlive].Len())
+		t.Errorf("%d open, %d new and %d keep-alive connections remain",
+			h.open(), h.limit.idle[kindNew].Len(), h.limit.idle[kindKeepAlive].Len())
 	}
 }
 
-func TestTheLimitOfOpenFilesIsKept(t *testing.T) {
+func TestWithinRespectsFileLimit(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		wanted int
@@ -239,7 +238,7 @@ func TestTheLimitOfOpenFilesIsKept(t *testing.T) {
 			t.Errorf("%d wanted, %d files: %d %q", c.wanted, c.files, n, warning)
 		}
 		if c.warns && !strings.Contains(warning, "LimitNOFILE") {
-			t.Errorf("what to do? %s", warning)
+			t.Errorf("the warning has no remedy: %s", warning)
 		}
 	}
 }

@@ -21,12 +21,12 @@ func enter(t testing.TB, g *Gate, c Class, now time.Duration) *Ticket {
 	t.Helper()
 	ticket, why := g.Enter(c, now)
 	if why != Admitted {
-		t.Fatalf("%v was refused: %v", c, why)
+		t.Fatalf("%v was rejected: %v", c, why)
 	}
 	return ticket
 }
 
-// decided reports whether the gate has decided about a waiting request.
+// decided reports whether a queued request has been admitted or rejected.
 func decided(t *Ticket) bool {
 	select {
 	case <-t.Ready():
@@ -55,26 +55,26 @@ func TestHigherClassFirstThenOrderOfArrival(t *testing.T) {
 			}
 		}
 		if served++; in != served || !decided(line[at]) || line[at].Decided() != Admitted {
-			t.Fatalf("%d of those who waited got in, the next one, request %d: %v", in, at, decided(line[at]))
+			t.Fatalf("%d queued requests were admitted; request %d decided: %v", in, at, decided(line[at]))
 		}
 		first = line[at]
 	}
 }
 
-func TestReadsHavePlacesOfTheirOwn(t *testing.T) {
+func TestBrowseHasSeparatePool(t *testing.T) {
 	t.Parallel()
 	g := gate(t, Config{Work: 2, Reads: 1})
 	enter(t, g, Hold, 0)
 	enter(t, g, Buy, 0)
 	if waits := enter(t, g, Hold, 0); waits.Ready() == nil {
-		t.Error("a third is at work")
+		t.Error("a third request got one of two slots")
 	}
 	if reads := enter(t, g, Browse, 0); reads.Ready() != nil {
-		t.Error("a read waits for those who write")
+		t.Error("a read is queued behind writes")
 	}
 }
 
-func TestWhoIsTooOldIsRefusedOnTheWay(t *testing.T) {
+func TestExpiredRequestIsRejectedAtDequeue(t *testing.T) {
 	t.Parallel()
 	g := gate(t, Config{Work: 1})
 	busy := enter(t, g, Hold, 0)
@@ -84,7 +84,7 @@ func TestWhoIsTooOldIsRefusedOnTheWay(t *testing.T) {
 	if old.Decided() != Age || young.Decided() != Admitted || !decided(old) || !decided(young) {
 		t.Errorf("the old one: %v, the young one: %v", old.Decided(), young.Decided())
 	}
-	g.Leave(old, now) // no effect: it has no place
+	g.Leave(old, now) // no effect, because it has no slot
 	if n := g.Numbers(now); n.Busy[work] != 1 || n.Shed[Hold][Age] != 1 {
 		t.Errorf("%+v", n)
 	}
@@ -101,13 +101,12 @@ func TestQueueIsBounded(t *testing.T) {
 		t.Errorf("the fifth: %v", why)
 	}
 	if _, why := g.Enter(Buy, 0); why != Admitted {
-		t.Errorf("who buys: %v", why)
+		t.Errorf("Buy has its own queue, but got %v", why)
 	}
 }
 
-// TestAStuckPoolIsNoticed: no request leaves and none gets a place. The gate still notices, by the age of the oldest
-// one.
-func TestAStuckPoolIsNoticed(t *testing.T) {
+// The gate detects overload from the age of the oldest request, even if no request ever completes.
+func TestStalledPoolReducesShare(t *testing.T) {
 	t.Parallel()
 	g := gate(t, Config{Work: 1})
 	enter(t, g, Hold, 0)
@@ -121,23 +120,23 @@ func TestAStuckPoolIsNoticed(t *testing.T) {
 	}
 }
 
-func TestGiveUpAndAPlaceAtTheSameMoment(t *testing.T) {
+func TestGiveUpAfterAdmissionKeepsSlot(t *testing.T) {
 	t.Parallel()
 	g := gate(t, Config{Work: 1})
 	busy := enter(t, g, Hold, 0)
 	waits := enter(t, g, Hold, 0)
 	g.Leave(busy, 5)
 	if how := g.GiveUp(waits, Gone, 5); how != Admitted {
-		t.Errorf("the place is lost: %v", how)
+		t.Errorf("GiveUp returns %v, want Admitted", how)
 	}
 	g.Leave(waits, 6)
 	g.Leave(waits, 6)
 	if n := g.Numbers(6); n.Busy[work] != 0 {
-		t.Errorf("%d places are taken", n.Busy[work])
+		t.Errorf("%d slots are in use", n.Busy[work])
 	}
 }
 
-func TestAShareIsKeptByCounting(t *testing.T) {
+func TestShareAdmitsExactFraction(t *testing.T) {
 	t.Parallel()
 	s := share{fraction: 0.25}
 	in := 0
@@ -151,19 +150,19 @@ func TestAShareIsKeptByCounting(t *testing.T) {
 	}
 }
 
-func TestConfigTellsAllThatIsWrong(t *testing.T) {
+func TestNewReportsAllConfigErrors(t *testing.T) {
 	t.Parallel()
 	_, err := New(Config{Work: -1, Queue: -2, Interval: -time.Second})
 	for _, want := range []string{"work slots: -1", "queue: -2", "interval: -1s"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%v does not say %q", err, want)
+			t.Errorf("%v does not contain %q", err, want)
 		}
 	}
 }
 
-// TestAnyCourse: in any sequence of requests no place is lost or given twice, nobody waits beside a free place, and
-// nobody overtakes within a class.
-func TestAnyCourse(t *testing.T) {
+// TestGateInvariants runs random operations and checks that no slot is leaked or assigned twice, no request is queued
+// while a slot is free, and each class is FIFO.
+func TestGateInvariants(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		g, err := New(Config{Work: rapid.IntRange(1, 4).Draw(t, "work"), Reads: rapid.IntRange(1, 3).Draw(t, "reads"),
@@ -173,14 +172,14 @@ func TestAnyCourse(t *testing.T) {
 		}
 		var now time.Duration
 		var inside []*Ticket
-		last := map[Class]time.Duration{} // latest arrival of a class that waited and got a place
+		last := map[Class]time.Duration{} // latest arrival, per class, that was admitted from the queue
 		t.Repeat(map[string]func(*rapid.T){
 			"enter": func(t *rapid.T) {
 				c := Class(rapid.IntRange(0, int(classes)-1).Draw(t, "class"))
 				if ticket, why := g.Enter(c, now); why == Admitted {
 					inside = append(inside, ticket)
 				} else if ticket != nil {
-					t.Fatal("a refusal with a ticket")
+					t.Fatal("a rejected request has a ticket")
 				}
 			},
 			"leave": func(t *rapid.T) {
@@ -209,19 +208,19 @@ func TestAnyCourse(t *testing.T) {
 						busy[poolOf(ticket.class)]++
 					}
 					if waits := ticket.ready != nil; waits && decided(ticket) == ticket.waiting {
-						t.Fatal("a wait that is over and was not told, or the other way round")
+						t.Fatal("the ready channel disagrees with the ticket's state")
 					}
 				}
 				if busy != n.Busy || waiting != n.Waiting {
-					t.Fatalf("busy %v, waiting %v; the gate says %+v", busy, waiting, n)
+					t.Fatalf("busy %v, waiting %v; the gate reports %+v", busy, waiting, n)
 				}
 				for i := range g.pools {
 					p := &g.pools[i]
 					if p.busy > p.slots {
-						t.Fatalf("%d of %d places are taken", p.busy, p.slots)
+						t.Fatalf("%d of %d slots are in use", p.busy, p.slots)
 					}
 					if p.busy < p.slots && g.oldest(p) > 0 {
-						t.Fatal("somebody waits beside a free place")
+						t.Fatal("a request is queued although a slot is free")
 					}
 				}
 				for c := range g.share {
@@ -238,7 +237,7 @@ func TestAnyCourse(t *testing.T) {
 	})
 }
 
-// inOrder checks that requests of a class got their places in the order of arrival.
+// inOrder checks that no request was admitted before an earlier one of its class.
 func inOrder(t *rapid.T, inside []*Ticket, last map[Class]time.Duration) {
 	for _, ticket := range inside {
 		if ticket.ready != nil && !ticket.waiting && ticket.decided == Admitted {
@@ -247,7 +246,7 @@ func inOrder(t *rapid.T, inside []*Ticket, last map[Class]time.Duration) {
 	}
 	for _, ticket := range inside {
 		if ticket.waiting && ticket.arrived < last[ticket.class] {
-			t.Fatalf("a request of class %v that came at %v waits, one that came at %v was let in", ticket.class,
+			t.Fatalf("a request of class %v from %v is queued, but one from %v was admitted", ticket.class,
 				ticket.arrived, last[ticket.class])
 		}
 	}
