@@ -110,7 +110,7 @@ func TestTicketTokenExpiresAfterEvent(t *testing.T) {
 	o, _ := w.ticketed(1, "N-1-1")
 	id, _ := rest.ParseID(o.string("id"), rest.PrefixOrder)
 	ticket := &ledger.Ticket{ID: uuid.New(), OrderID: id, Event: 1, Seat: 1 << 24, Transferred: true}
-	w.orders.given = ticket
+	w.orders.transferred = ticket
 	path := "/v1/tickets/" + rest.PrefixTicket + ticket.ID.String()
 	token := header("X-Ticket-Token", w.bearer(order.PurposeTicket, ticket.ID))
 	want := w.node.events[1].StartsAt.Add(24*time.Hour + rest.DefaultKeepAccess).Sub(w.now)

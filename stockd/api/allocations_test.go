@@ -33,25 +33,25 @@ type allocationTest struct {
 	slug string
 }
 
-func (s allocationTest) ask(method, path, body string, options ...option) result {
+func (s allocationTest) request(method, path, body string, options ...option) result {
 	s.Helper()
 	return s.c.do(0, method, "/v1/events/"+s.slug+path, body, append([]option{bearerKey(opsKey)}, options...)...)
 }
 
 func (s allocationTest) move(body string, moved float64) result {
 	s.Helper()
-	r := s.ask("POST", "/moves", body).want(s, 201, "")
+	r := s.request("POST", "/moves", body).want(s, 201, "")
 	if r.body["moved"] != moved {
 		s.Fatalf("%s: %s, want %v moved", body, r.text, moved)
 	}
 	return r
 }
 
-// has checks each allocation's name and its capacity, free, held and sold counts.
-func (s allocationTest) has(want string) events.AllocationsDoc {
+// wantCounts checks each allocation's name and its capacity, free, held and sold counts.
+func (s allocationTest) wantCounts(want string) events.AllocationsDoc {
 	s.Helper()
 	var doc events.AllocationsDoc
-	if err := json.Unmarshal(s.ask("GET", "/allocations?seats=1", "").want(s, 200, "").text, &doc); err != nil {
+	if err := json.Unmarshal(s.request("GET", "/allocations?seats=1", "").want(s, 200, "").text, &doc); err != nil {
 		s.Fatal(err)
 	}
 	got := ""
@@ -64,22 +64,22 @@ func (s allocationTest) has(want string) events.AllocationsDoc {
 	return doc
 }
 
-// shows waits until the availability reports the wanted totals.
-func (s allocationTest) shows(query string, want rest.CountsDoc) (doc holds.AvailabilityDoc) {
+// awaitTotals waits until the availability reports the wanted totals.
+func (s allocationTest) awaitTotals(query string, want rest.CountsDoc) (doc holds.AvailabilityDoc) {
 	s.Helper()
 	s.c.until(fmt.Sprint(s.slug, query, " shows ", want), func() bool {
-		return json.Unmarshal(s.ask("GET", "/availability"+query, "").text, &doc) == nil && doc.Totals == want
+		return json.Unmarshal(s.request("GET", "/availability"+query, "").text, &doc) == nil && doc.Totals == want
 	})
 	return doc
 }
 
 func (s allocationTest) buy(body string) {
 	s.Helper()
-	h := s.ask("POST", "/holds", body).want(s, 201, "")
+	h := s.request("POST", "/holds", body).want(s, 201, "")
 	s.c.pay(0, s.c.do(0, "POST", "/v1/holds/"+h.string("id")+"/order", ``, holdToken(h)).want(s, 201, ""))
 }
 
-func (s allocationTest) says(r result, words ...string) {
+func (s allocationTest) wantBody(r result, words ...string) {
 	s.Helper()
 	for _, want := range words {
 		if !strings.Contains(string(r.text), want) {
@@ -94,14 +94,22 @@ func TestAllocations(t *testing.T) {
 		slug string
 		run  func(allocationTest)
 	}{
-		{"upgrade", allocationTest.upgrade}, {"seats", allocationTest.seats}, {"standing", allocationTest.standing}, {"later", allocationTest.scheduled},
-		{"capacity", allocationTest.capacity}, {"refusals", allocationTest.invalidRequests}, {"together", allocationTest.concurrent},
-		{"members", allocationTest.members}, {"stream", allocationTest.stream}, {"commands", allocationTest.commands}, {"left", allocationTest.resumeMove},
+		{"upgrade", allocationTest.upgrade},
+		{"seats", allocationTest.seats},
+		{"standing", allocationTest.standing},
+		{"later", allocationTest.scheduled},
+		{"capacity", allocationTest.capacity},
+		{"invalid", allocationTest.invalidRequests},
+		{"together", allocationTest.concurrent},
+		{"members", allocationTest.members},
+		{"stream", allocationTest.stream},
+		{"commands", allocationTest.commands},
+		{"left", allocationTest.resumeMove},
 	} {
 		t.Run(test.slug, func(t *testing.T) {
 			c.event(test.slug, string(chartText()), "application/json", `"adult","child"`, e2ePrices)
 			s := allocationTest{t, c, test.slug}
-			s.ask("PUT", "/allocations/sponsor", `{"access":"key"}`).want(t, 200, "")
+			s.request("PUT", "/allocations/sponsor", `{"access":"key"}`).want(t, 200, "")
 			test.run(s)
 		})
 	}
@@ -119,7 +127,7 @@ func (s allocationTest) upgrade() {
 		if err := db.SQL().QueryRowContext(s.Context(), old).Scan(&session); err != nil {
 			return err
 		}
-		s.says(s.ask("POST", "/moves", `{"to":"sponsor","quantity":1}`).want(s, 409, "illegal-transition"), "elder")
+		s.wantBody(s.request("POST", "/moves", `{"to":"sponsor","quantity":1}`).want(s, 409, "illegal-transition"), "elder")
 		if err := db.SessionEnd(s.Context(), session); err != nil {
 			return err
 		}
@@ -134,36 +142,38 @@ func (s allocationTest) upgrade() {
 func (s allocationTest) seats() {
 	s.buy(`{"items":[{"seat":"N-1-1"}]}`)
 	row := `{"to":"Sponsor","rows":["N-1"],"reason":"contract"}`
-	s.says(s.ask("POST", "/moves?dry_run=true", row).want(s, 201, ""), `"moved":19`)
-	s.says(s.ask("POST", "/moves", `{"to":"sponsor","seats":["S-1-1","N-1-1"]}`).want(s, 409, "seat-taken"), `["N-1-1"]`)
-	s.has("public{80 79 0 1}sponsor{0 0 0 0}")
+	s.wantBody(s.request("POST", "/moves?dry_run=true", row).want(s, 201, ""), `"moved":19`)
+	s.wantBody(s.request("POST", "/moves", `{"to":"sponsor","seats":["S-1-1","N-1-1"]}`).want(s, 409, "seat-taken"),
+		`["N-1-1"]`)
+	s.wantCounts("public{80 79 0 1}sponsor{0 0 0 0}")
 	once := key(uuid.NewString())
 	for range 2 {
-		s.says(s.ask("POST", "/moves", row, once).want(s, 201, ""), `"moved":19`, "stay where they are: 1")
+		s.wantBody(s.request("POST", "/moves", row, once).want(s, 201, ""), `"moved":19`, "stay where they are: 1")
 	}
-	s.ask("POST", "/moves", `{"to":"sponsor","rows":["S-1"]}`, once).want(s, 422, "key-reused")
-	s.says(s.ask("GET", "/changes", ""), "rows N-1 from public to sponsor; reason: contract", "sponsor: access key")
-	s.shows("?allocation=sponsor", rest.CountsDoc{Capacity: 19, Free: 19, Held: 0, Sold: 0})
-	if seats := s.shows("?seats=1", rest.CountsDoc{Capacity: 61, Free: 60, Held: 0, Sold: 1}).Seats["1"]; seats !=
+	s.request("POST", "/moves", `{"to":"sponsor","rows":["S-1"]}`, once).want(s, 422, "key-reused")
+	s.wantBody(s.request("GET", "/changes", ""), "rows N-1 from public to sponsor; reason: contract",
+		"sponsor: access key")
+	s.awaitTotals("?allocation=sponsor", rest.CountsDoc{Capacity: 19, Free: 19, Held: 0, Sold: 0})
+	if seats := s.awaitTotals("?seats=1", rest.CountsDoc{Capacity: 61, Free: 60, Held: 0, Sold: 1}).Seats["1"]; seats !=
 		base64.StdEncoding.EncodeToString(stock.Pack(slices.Repeat([]stock.State{stock.Sold}, 20))) {
 		s.Errorf("the map offers the sponsor's row: %s", seats)
 	}
 	fan := s.c.visitor(1)
-	s.ask("GET", "/availability?allocation=sponsor", "", fan).want(s, 422, "invalid")
-	s.ask("POST", "/holds", `{"items":[{"seat":"N-1-5"}],"allocation":"sponsor"}`, fan).want(s, 422, "invalid")
-	s.ask("POST", "/holds", `{"items":[{"seat":"N-1-5"}],"on_conflict":"nearest"}`, fan).want(s, 409, "seat-taken")
-	s.ask("POST", "/holds", `{"items":[{"seat":"N-1-5"},{"seat":"S-1-1"}]}`).want(s, 409, "seat-taken")
-	s.ask("POST", "/holds", `{"best_available":{"quantity":1,"categories":["A"]}}`).want(s, 409, "sold-out")
-	s.says(s.ask("POST", "/holds", `{"best_available":{"quantity":2}}`, fan).want(s, 201, ""), "S-1-")
+	s.request("GET", "/availability?allocation=sponsor", "", fan).want(s, 422, "invalid")
+	s.request("POST", "/holds", `{"items":[{"seat":"N-1-5"}],"allocation":"sponsor"}`, fan).want(s, 422, "invalid")
+	s.request("POST", "/holds", `{"items":[{"seat":"N-1-5"}],"on_conflict":"nearest"}`, fan).want(s, 409, "seat-taken")
+	s.request("POST", "/holds", `{"items":[{"seat":"N-1-5"},{"seat":"S-1-1"}]}`).want(s, 409, "seat-taken")
+	s.request("POST", "/holds", `{"best_available":{"quantity":1,"categories":["A"]}}`).want(s, 409, "sold-out")
+	s.wantBody(s.request("POST", "/holds", `{"best_available":{"quantity":2}}`, fan).want(s, 201, ""), "S-1-")
 	s.buy(`{"best_available":{"quantity":3},"allocation":"sponsor"}`)
-	if doc := s.has("public{61 58 2 1}sponsor{19 16 0 3}"); len(doc.Allocations[1].Seats) != 19 {
+	if doc := s.wantCounts("public{61 58 2 1}sponsor{19 16 0 3}"); len(doc.Allocations[1].Seats) != 19 {
 		s.Errorf("%v", doc.Allocations[1].Seats)
 	}
-	s.ask("PUT", "/allocations/sponsor", `{"access":"nobody"}`).want(s, 200, "")
-	s.ask("POST", "/holds", `{"best_available":{"quantity":1},"allocation":"sponsor"}`).want(s, 403, "forbidden")
+	s.request("PUT", "/allocations/sponsor", `{"access":"nobody"}`).want(s, 200, "")
+	s.request("POST", "/holds", `{"best_available":{"quantity":1},"allocation":"sponsor"}`).want(s, 403, "forbidden")
 	s.move(`{"to":"public","sections":["N"],"quantity":6}`, 6)
 	s.move(`{"to":"sponsor","categories":["B"],"quantity":11}`, 11) // 8 seats, then 3 units
-	s.has("public{56 53 2 1}sponsor{24 21 0 3}")
+	s.wantCounts("public{56 53 2 1}sponsor{24 21 0 3}")
 }
 
 func (s allocationTest) standing() {
@@ -175,84 +185,84 @@ func (s allocationTest) standing() {
 		s.move(`{"from":"sponsor","to":"public"}`, 50)
 	}
 	s.move(`{"to":"sponsor","area":"floor","quantity":45}`, 45)
-	s.ask("POST", "/holds", floor(6, "")).want(s, 409, "all-held")
+	s.request("POST", "/holds", floor(6, "")).want(s, 409, "all-held")
 	s.buy(floor(5, ""))
-	s.shows("", rest.CountsDoc{Capacity: 35, Free: 30, Held: 0, Sold: 5})
+	s.awaitTotals("", rest.CountsDoc{Capacity: 35, Free: 30, Held: 0, Sold: 5})
 	s.c.until("sold out", func() bool {
-		return s.ask("POST", "/holds", floor(1,
+		return s.request("POST", "/holds", floor(1,
 			"")).string("type") == "/problems/sold-out"
 	})
-	h := s.ask("POST", "/holds", floor(40, "sponsor")).want(s, 201, "")
-	s.ask("POST", "/holds", floor(6, "sponsor")).want(s, 409, "all-held")
-	s.shows("?allocation=sponsor", rest.CountsDoc{Capacity: 45, Free: 5, Held: 40, Sold: 0})
+	h := s.request("POST", "/holds", floor(40, "sponsor")).want(s, 201, "")
+	s.request("POST", "/holds", floor(6, "sponsor")).want(s, 409, "all-held")
+	s.awaitTotals("?allocation=sponsor", rest.CountsDoc{Capacity: 45, Free: 5, Held: 40, Sold: 0})
 	s.move(`{"from":"sponsor","to":"public"}`, 5)
 	s.c.do(0, "DELETE", "/v1/holds/"+h.string("id"), "", holdToken(h))
-	s.has("public{40 35 0 5}sponsor{40 40 0 0}")
-	s.ask("PUT", "/allocations/sponsor", `{"access":"everybody"}`).want(s, 200, "")
-	s.ask("POST", "/holds", floor(42, "")).want(s, 201, "")
-	s.has("public{40 33 2 5}sponsor{40 0 40 0}")
+	s.wantCounts("public{40 35 0 5}sponsor{40 40 0 0}")
+	s.request("PUT", "/allocations/sponsor", `{"access":"everybody"}`).want(s, 200, "")
+	s.request("POST", "/holds", floor(42, "")).want(s, 201, "")
+	s.wantCounts("public{40 33 2 5}sponsor{40 0 40 0}")
 }
 
 // members checks that a sale code unlocks its allocation, regardless of the waitlist for public seats.
 func (s allocationTest) members() {
-	s.ask("PUT", "/allocations/sponsor", `{"access":"code"}`).want(s, 200, "")
+	s.request("PUT", "/allocations/sponsor", `{"access":"code"}`).want(s, 200, "")
 	code := saleCode(s.c.codes(s.slug, "club", 1, `"uses":0,"allocations":["sponsor"]`)[0])
 	s.move(`{"to":"sponsor","rows":["N-1"],"quantity":18}`, 18)
-	s.ask("POST", "/holds", pair, s.c.visitor(1)).want(s, 201, "")
-	if n := s.shows("", rest.CountsDoc{Capacity: 62, Free: 60, Held: 2, Sold: 0}).WithCode; n != 18 {
+	s.request("POST", "/holds", pair, s.c.visitor(1)).want(s, 201, "")
+	if n := s.awaitTotals("", rest.CountsDoc{Capacity: 62, Free: 60, Held: 2, Sold: 0}).WithCode; n != 18 {
 		s.Errorf("a code unlocks %d seats, want 18", n)
 	}
-	theirs := s.ask("GET", "/availability", "", without("Authorization"), code)
-	if s.says(theirs, `"totals":{"capacity":80`); !strings.Contains(theirs.header.Get("Cache-Control"), "private") {
+	theirs := s.request("GET", "/availability", "", without("Authorization"), code)
+	if s.wantBody(theirs, `"totals":{"capacity":80`); !strings.Contains(theirs.header.Get("Cache-Control"), "private") {
 		s.Errorf("%v", theirs.header)
 	}
 	for node := range 2 { // only one of the nodes owns the waitlist
 		s.c.do(node, "POST", "/v1/events/members/holds", pair, s.c.visitor(2)).want(s, 409, "all-held")
 		s.c.do(node, "POST", "/v1/events/members/holds", pair, s.c.visitor(3+node), code).want(s, 201, "")
 	}
-	s.has("public{62 60 2 0}sponsor{18 14 4 0}")
+	s.wantCounts("public{62 60 2 0}sponsor{18 14 4 0}")
 }
 
 func (s allocationTest) scheduled() {
 	tomorrow := fmt.Sprintf(`,"at":%q}`, rest.FormatTime(time.Now().Add(24*time.Hour)))
 	s.move(`{"to":"sponsor","from":"public"`+tomorrow, 0)
 	second := s.move(`{"to":"public","from":"sponsor","area":"floor","quantity":60`+tomorrow, 0)
-	s.says(second, "planned", "would be rejected now")
+	s.wantBody(second, "planned", "would be rejected now")
 	never := "/moves/" + s.move(`{"to":"public","rows":["N-1"]`+tomorrow, 0).string("id")
-	s.ask("DELETE", "/moves/"+second.string("id")+"?dry_run=true", "").want(s, 200, "")
+	s.request("DELETE", "/moves/"+second.string("id")+"?dry_run=true", "").want(s, 200, "")
 	for range 2 {
-		s.says(s.ask("DELETE", never+"?reason=typo", "").want(s, 200, ""), "cancelled")
+		s.wantBody(s.request("DELETE", never+"?reason=typo", "").want(s, 200, ""), "cancelled")
 	}
-	s.has("public{80 80 0 0}sponsor{0 0 0 0}")
+	s.wantCounts("public{80 80 0 0}sponsor{0 0 0 0}")
 	s.c.onLedger(func(db *ledger.DB) error {
 		_, err := db.SQL().ExecContext(s.Context(), `UPDATE ledger.moves SET due_at = due_at - interval '24 hours'`)
 		return err
 	})
 	s.c.until("both are done", func() bool {
-		return strings.Count(string(s.ask("GET", "/moves", "").text),
+		return strings.Count(string(s.request("GET", "/moves", "").text),
 			`"done"`) == 2
 	})
-	s.has("public{50 50 0 0}sponsor{30 30 0 0}")
-	s.says(s.ask("GET", "/moves", ""), "Only 50 of 60")
-	s.ask("DELETE", "/moves/"+second.string("id"), "").want(s, 409, "illegal-transition")
+	s.wantCounts("public{50 50 0 0}sponsor{30 30 0 0}")
+	s.wantBody(s.request("GET", "/moves", ""), "Only 50 of 60")
+	s.request("DELETE", "/moves/"+second.string("id"), "").want(s, 409, "illegal-transition")
 }
 
 func (s allocationTest) capacity() {
 	s.buy(`{"items":[{"area":"floor","quantity":4}]}`)
 	s.move(`{"to":"sponsor","area":"floor","quantity":3}`, 3)
-	s.says(s.ask("PUT", "/areas/floor", `{"capacity":6}`).want(s, 409, "not-enough"), `"least_capacity":7`)
+	s.wantBody(s.request("PUT", "/areas/floor", `{"capacity":6}`).want(s, 409, "not-enough"), `"least_capacity":7`)
 	s.move(`{"from":"sponsor","to":"public"}`, 3)
-	s.ask("PUT", "/areas/floor?dry_run=true", `{"capacity":9}`).want(s, 200, "")
-	s.says(s.ask("PUT", "/areas/floor", `{"capacity":4}`).want(s, 200, ""), "from 50 to 4", `"moved":46`)
-	s.ask("POST", "/holds", `{"items":[{"area":"floor"}]}`).want(s, 409, "sold-out")
+	s.request("PUT", "/areas/floor?dry_run=true", `{"capacity":9}`).want(s, 200, "")
+	s.wantBody(s.request("PUT", "/areas/floor", `{"capacity":4}`).want(s, 200, ""), "from 50 to 4", `"moved":46`)
+	s.request("POST", "/holds", `{"items":[{"area":"floor"}]}`).want(s, 409, "sold-out")
 	for range 2 {
-		s.ask("PUT", "/areas/floor", `{"capacity":68,"reason":"barriers"}`).want(s, 200, "")
+		s.request("PUT", "/areas/floor", `{"capacity":68,"reason":"barriers"}`).want(s, 200, "")
 	}
-	s.ask("POST", "/holds", `{"items":[{"area":"floor","quantity":64}]}`).want(s, 201, "")
-	s.ask("POST", "/holds", `{"items":[{"area":"floor"}]}`).want(s, 409, "all-held")
-	s.shows("", rest.CountsDoc{Capacity: 98, Free: 30, Held: 64, Sold: 4})
-	s.says(s.ask("GET", "/map", ""), `"capacity":68`)
-	s.says(s.ask("GET", "", ""), `"capacity":98`)
+	s.request("POST", "/holds", `{"items":[{"area":"floor","quantity":64}]}`).want(s, 201, "")
+	s.request("POST", "/holds", `{"items":[{"area":"floor"}]}`).want(s, 409, "all-held")
+	s.awaitTotals("", rest.CountsDoc{Capacity: 98, Free: 30, Held: 64, Sold: 4})
+	s.wantBody(s.request("GET", "/map", ""), `"capacity":68`)
+	s.wantBody(s.request("GET", "", ""), `"capacity":98`)
 }
 
 func (s allocationTest) invalidRequests() {
@@ -273,23 +283,23 @@ func (s allocationTest) invalidRequests() {
 		`{"to":"sponsor","quantity":1,"at":"2020-01-01T00:00:00Z"}`: "has passed",
 		`{"to":"sponsor","quantity":1,"at":"2999-01-01T00:00:00Z"}`: "is over",
 	} {
-		s.says(s.ask("POST", "/moves", body).want(s, 422, "invalid"), why)
+		s.wantBody(s.request("POST", "/moves", body).want(s, 422, "invalid"), why)
 	}
-	s.says(s.ask("POST", "/moves", `{"to":"sponsor","quantity":81}`).want(s, 409, "not-enough"), `"free":80`)
-	s.ask("DELETE", "/moves/nothing", "").want(s, 404, "not-found")
-	s.ask("PUT", "/areas/N", `{"capacity":1}`).want(s, 404, "not-found")
+	s.wantBody(s.request("POST", "/moves", `{"to":"sponsor","quantity":81}`).want(s, 409, "not-enough"), `"free":80`)
+	s.request("DELETE", "/moves/nothing", "").want(s, 404, "not-found")
+	s.request("PUT", "/areas/N", `{"capacity":1}`).want(s, 404, "not-found")
 	for _, body := range []string{`{}`, `{"capacity":-1}`, `{"capacity":1000001}`} {
-		s.ask("PUT", "/areas/floor", body).want(s, 422, "invalid")
+		s.request("PUT", "/areas/floor", body).want(s, 422, "invalid")
 	}
 	for _, name := range []string{"Public", "%20", "a%00", "%ff", strings.Repeat("x", 61)} {
-		s.ask("PUT", "/allocations/"+name, `{"access":"key"}`).want(s, 422, "invalid")
+		s.request("PUT", "/allocations/"+name, `{"access":"key"}`).want(s, 422, "invalid")
 	}
-	s.ask("PUT", "/allocations/press?dry_run=true", `{"access":"key"}`).want(s, 200, "")
-	s.has("public{80 80 0 0}sponsor{0 0 0 0}")
+	s.request("PUT", "/allocations/press?dry_run=true", `{"access":"key"}`).want(s, 200, "")
+	s.wantCounts("public{80 80 0 0}sponsor{0 0 0 0}")
 	for i := 2; i < stock.AllocationsMax; i++ {
-		s.ask("PUT", fmt.Sprint("/allocations/a", i), `{"access":"key"}`).want(s, 200, "")
+		s.request("PUT", fmt.Sprint("/allocations/a", i), `{"access":"key"}`).want(s, 200, "")
 	}
-	s.ask("PUT", "/allocations/more", `{"access":"key"}`).want(s, 422, "invalid")
+	s.request("PUT", "/allocations/more", `{"access":"key"}`).want(s, 422, "invalid")
 	s.move(`{"to":"a63","seats":["N-1-1"],"area":"floor"}`, 51)
 	s.buy(`{"items":[{"seat":"N-1-1","type":"child"},{"area":"floor"}],"allocation":"a63"}`)
 }
@@ -302,7 +312,7 @@ func (s allocationTest) concurrent() {
 		all.Go(func() {
 			r := s.c.do(i, "POST", "/v1/events/together/moves", `{"to":"sponsor","quantity":15}`, bearerKey(opsKey))
 			if moved[i], _ = r.body["moved"].(float64); r.status != http.StatusCreated {
-				s.says(r, "not-enough")
+				s.wantBody(r, "not-enough")
 			}
 		})
 	}
@@ -311,7 +321,7 @@ func (s allocationTest) concurrent() {
 	for _, n := range moved {
 		sum += int(n)
 	}
-	s.has(fmt.Sprintf("public{%d %[1]d 0 0}sponsor{%d %[2]d 0 0}", 80-sum, sum))
+	s.wantCounts(fmt.Sprintf("public{%d %[1]d 0 0}sponsor{%d %[2]d 0 0}", 80-sum, sum))
 }
 
 func (s allocationTest) stream() {
@@ -336,8 +346,8 @@ func (s allocationTest) stream() {
 	comes(`"totals":{"capacity":79`)
 	s.move(`{"to":"sponsor","seats":["S-1-3"]}`, 1)
 	comes(`"seats":[[2,3]]`)
-	s.says(result{text: lines.Bytes()}, `"capacity":8,"free":8`)
-	s.ask("PUT", "/allocations/sponsor", `{"access":"everybody"}`).want(s, 200, "")
+	s.wantBody(result{text: lines.Bytes()}, `"capacity":8,"free":8`)
+	s.request("PUT", "/allocations/sponsor", `{"access":"everybody"}`).want(s, 200, "")
 	comes(`"totals":{"capacity":80`)
 }
 
@@ -348,7 +358,7 @@ func (s allocationTest) commands() {
 			append([]string{"event", words[0], s.slug}, words[1:]...)...)
 		cmd.Env = append(os.Environ(), "STOCKD_API_KEY="+opsKey, "STOCKD_URL="+s.c.nodes[0].String())
 		out, _ := cmd.CombinedOutput()
-		s.says(result{text: []byte(strings.Join(strings.Fields(string(out)), " "))}, want)
+		s.wantBody(result{text: []byte(strings.Join(strings.Fields(string(out)), " "))}, want)
 		return string(out)
 	}
 	run("allocation press/TV --access key", "press/TV: access key, 0 places")
@@ -380,6 +390,6 @@ func (s allocationTest) resumeMove() {
 	if err := s.c.runs[1].stop(); err != nil {
 		s.Fatal(err)
 	}
-	s.shows("?allocation=sponsor", rest.CountsDoc{Capacity: 31, Free: 30, Held: 0, Sold: 1})
-	s.has("public{49 49 0 0}sponsor{31 30 0 1}")
+	s.awaitTotals("?allocation=sponsor", rest.CountsDoc{Capacity: 31, Free: 30, Held: 0, Sold: 1})
+	s.wantCounts("public{49 49 0 0}sponsor{31 30 0 1}")
 }

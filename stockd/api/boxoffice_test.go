@@ -145,8 +145,8 @@ func (c *boxOfficeTest) available() int64 {
 func boxOfficeRejects(t *testing.T, c *boxOfficeTest) {
 	o, path := c.order(`{"seat":"N-1-1"}`)
 	c.do(0, "POST", path+"/payments", deskPayment("cash"), orderToken(o)).want(t, 403, "forbidden")
-	c.do(0, "POST", path+"/payments", deskPayment("free"), orderToken(o), c.key("seller", "", time.Time{}, rest.ScopeSell)).
-		want(t, 403, "forbidden")
+	c.do(0, "POST", path+"/payments", deskPayment("free"), orderToken(o),
+		c.key("seller", "", time.Time{}, rest.ScopeSell)).want(t, 403, "forbidden")
 	for _, body := range []string{deskPayment("gold"), `{"provider":"desk"}`, `{"provider":"sandbox","method":"free"}`} {
 		c.do(0, "POST", path+"/payments", body, c.clerk).want(t, 422, "invalid")
 	}

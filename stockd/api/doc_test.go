@@ -59,20 +59,21 @@ func TestAPIDocNamesEachOperation(t *testing.T) {
 			t.Errorf("docs/own-shop/api.md lacks the line\n%s", line)
 		}
 	}
-	t.Error("the table of operations in docs/own-shop/api.md is out of date; UPDATE=1 go test ./stockd/api -run ")
+	t.Error("the table of operations in docs/own-shop/api.md is out of date; run " +
+		"UPDATE=1 go test ./stockd/api -run TestAPIDocNames")
 }
 
 // example is a request in the manual and its documented response.
 type example struct {
-	line   int
-	method string
-	path   string
-	header [][2]string
-	body   string
-	status int
-	answer string   // JSON body, or empty
-	text   []string // substrings of a body that is not JSON
-	events string   // expected on the stream that this example or an earlier one opened
+	line     int
+	method   string
+	path     string
+	header   [][2]string
+	body     string
+	status   int
+	response string   // JSON body, or empty
+	text     []string // substrings of a body that is not JSON
+	events   string   // expected on the stream that this example or an earlier one opened
 }
 
 var fence = regexp.MustCompile("(?ms)^```(http|json \\d+|text \\d+|events)\\n(.*?)^```$")
@@ -95,7 +96,7 @@ func examples(t *testing.T, text string) (list []example) {
 			e := &list[len(list)-1]
 			switch e.status, _ = strconv.Atoi(status); kind {
 			case "json":
-				e.answer = strings.TrimSpace(block)
+				e.response = strings.TrimSpace(block)
 			case "text":
 				e.text = strings.Split(strings.TrimSpace(block), "\n")
 			case "events":
@@ -200,11 +201,11 @@ func (e *example) compare(got result, values map[string]string) error {
 			return fmt.Errorf("want %q in %s", line, got.text)
 		}
 	}
-	if e.answer == "" {
+	if e.response == "" {
 		return nil
 	}
 	var shown any
-	if err := json.Unmarshal([]byte(e.answer), &shown); err != nil {
+	if err := json.Unmarshal([]byte(e.response), &shown); err != nil {
 		return fmt.Errorf("the documented response is not JSON: %w", err)
 	}
 	if err := sameShape("", shown, got.body, values); err != nil {
@@ -214,8 +215,8 @@ func (e *example) compare(got result, values map[string]string) error {
 }
 
 // exactFields lists the fields that are compared by value, not only by type.
-var exactFields = []string{"state", "type", "title", "currency", "total", "result", "colour", "kind", "number", "void_reason",
-	"names", "seat", "format", "face", "fee", "tax", "net", "given_back"}
+var exactFields = []string{"state", "type", "title", "currency", "total", "result", "colour", "kind", "number",
+	"void_reason", "names", "seat", "format", "face", "fee", "tax", "net", "given_back"}
 
 func sameShape(at string, shown, got any, values map[string]string) error {
 	switch s := shown.(type) {

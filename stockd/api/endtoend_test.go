@@ -260,7 +260,7 @@ func seatContention(t *testing.T, c *cluster) {
 			t.Errorf("%d buyers were rejected with %s", n, kind)
 		}
 	}
-	// The result becomes sold-out once the waitlist entries of the rejected buyers no longer precede this visitor.
+	// The result is sold-out only after the rejected buyers have left the waitlist.
 	c.until("it is sold out", func() bool {
 		h := c.do(0, "POST", "/v1/events/fight/holds", `{"best_available":{"quantity":1}}`, c.visitor(2000))
 		return h.body["type"] == "/problems/sold-out"

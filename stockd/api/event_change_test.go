@@ -74,8 +74,10 @@ func TestTerms(t *testing.T) {
 		name string
 		run  func(*testing.T, *cluster)
 	}{
-		{"texts", changesTexts}, {"bad changes", rejectsInvalidChanges}, {"conflict", reportsConflicts}, {"refunds", keepsRefunds},
-		{"hidden types", hidesTypes}, {"uses", countsUses}, {"dates", expiresAndRevokesCodes}, {"bad codes", rejectsInvalidCodes},
+		{"texts", changesTexts}, {"bad changes", rejectsInvalidChanges},
+		{"conflict", reportsConflicts}, {"refunds", keepsRefunds},
+		{"hidden types", hidesTypes}, {"uses", countsUses},
+		{"dates", expiresAndRevokesCodes}, {"bad codes", rejectsInvalidCodes},
 		{"allocations", opensAllocations}, {"fail-over", keepsPrices},
 	} {
 		t.Run(step.name, func(t *testing.T) { c.t = t; step.run(t, c) })

@@ -76,9 +76,9 @@ func TestReplaysAndAPIKeysBypassWaitlist(t *testing.T) {
 	w.do("POST", holdsOfDemo, pair, w.admitted(2), k).wantPosition(t, 2, 5)
 	made := w.do("POST", holdsOfDemo, pair, bearerKey(sellKey)).want(t, 201, "")
 	w.release(made)
-	w.node.away = true // the node that owns the waitlist
+	w.node.unavailable = true // the node that owns the waitlist
 	mine := w.do("POST", holdsOfDemo, pair, w.admitted(2), k).want(t, 201, "")
-	w.node.away = false
+	w.node.unavailable = false
 	w.release(holds[1])
 	again := w.do("POST", holdsOfDemo, pair, w.admitted(2), k).want(t, 200, "")
 	if !slices.Equal(again.seats(), mine.seats()) {

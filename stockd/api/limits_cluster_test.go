@@ -71,8 +71,9 @@ func named(p string) func(int) string {
 }
 
 // holdConcurrently sends concurrentHolds holds at once, spread over all nodes and each with its own key. It returns the
-// granted holds and calls refused for the others.
-func (c *cluster) holdConcurrently(ask func(i int) (body string, who []option), refused func(result)) (granted []result) {
+// granted holds and calls onRejected for the others.
+func (c *cluster) holdConcurrently(build func(i int) (body string, who []option),
+	onRejected func(result)) (granted []result) {
 	c.t.Helper()
 	type request struct {
 		body string
@@ -80,7 +81,7 @@ func (c *cluster) holdConcurrently(ask func(i int) (body string, who []option), 
 	}
 	requests := make([]request, concurrentHolds)
 	for i := range requests {
-		requests[i].body, requests[i].who = ask(i)
+		requests[i].body, requests[i].who = build(i)
 	}
 	answers := make([]result, concurrentHolds)
 	var all sync.WaitGroup
@@ -97,7 +98,7 @@ func (c *cluster) holdConcurrently(ask func(i int) (body string, who []option), 
 		if a.status == http.StatusCreated {
 			granted = append(granted, a)
 		} else {
-			refused(a)
+			onRejected(a)
 		}
 	}
 	return granted

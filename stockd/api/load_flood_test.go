@@ -57,8 +57,10 @@ func percentile(list []time.Duration, q float64) time.Duration {
 }
 
 func (t *tally) line(what string, over time.Duration) string {
-	return fmt.Sprintf("%-34s %6.0f seats/s in time, p50 %6v p99 %6v; %6.0f/s shed, p99 %6v; %6.0f/s ",
-		what, float64(len(t.took))/over.Seconds(), percentile(t.took, .5), percentile(t.took, .99), float64(len(t.rejected))/over.Seconds(),
+	return fmt.Sprintf("%-34s %6.0f seats/s in time, p50 %6v p99 %6v; %6.0f/s shed, p99 %6v; %6.0f/s timed out; "+
+		"other %v",
+		what, float64(len(t.took))/over.Seconds(), percentile(t.took, .5), percentile(t.took, .99),
+		float64(len(t.rejected))/over.Seconds(),
 		percentile(t.rejected, .99), float64(t.lost)/over.Seconds(), t.other)
 }
 
@@ -73,7 +75,7 @@ func (c *cluster) flood(clients int, over time.Duration, passes []string) *tally
 			defer f.hangUp()
 			for turn := 0; time.Now().Before(end); turn++ {
 				begin := time.Now()
-				status, again := f.ask(passes[(i+turn*clients)%len(passes)])
+				status, again := f.requestSeat(passes[(i+turn*clients)%len(passes)])
 				if now := time.Now(); now.Before(end) {
 					into.add(status, now.Sub(begin))
 				}
@@ -101,8 +103,8 @@ func (f *loadClient) hangUp() {
 	}
 }
 
-// ask requests one seat. It returns the status, which is 0 without a response, and the retry delay, if any.
-func (f *loadClient) ask(pass string) (status int, again time.Duration) {
+// requestSeat requests one seat. It returns the status, which is 0 without a response, and the retry delay, if any.
+func (f *loadClient) requestSeat(pass string) (status int, again time.Duration) {
 	if f.conn == nil {
 		conn, err := net.DialTimeout("tcp", f.addr, clientTimeout)
 		if err != nil {
@@ -169,6 +171,7 @@ func TestLoadFlood(t *testing.T) {
 		c.until("the node has drained its backlog", func() bool { return c.raw(0, "/readyz") == http.StatusOK })
 		c.reconcile()
 	}
-	t.Logf("relative to its goodput with 64 clients (%.0f/s, on the same machine) the node achieves %.2f for %d with the ",
+	t.Logf("relative to its goodput with 64 clients (%.0f/s, on the same machine) the node achieves %.2f for %d "+
+		"with load shedding and %.2f without: a factor of %.1f",
 		capacity, served[0]/capacity, clients, served[1]/capacity, served[0]/max(served[1], 1))
 }

@@ -73,8 +73,8 @@ func TestMail(t *testing.T) {
 	}
 	run("order", mailTest.order)
 	run("names", mailTest.names)
-	run("desk", mailTest.desk)
-	run("again", mailTest.again)
+	run("desk", mailTest.boxOffice)
+	run("again", mailTest.resend)
 	run("lost", mailTest.lost)
 	run("notices", mailTest.notices)
 	run("erased", mailTest.erased)
@@ -115,12 +115,12 @@ func (p mailTest) buy(who string, seats ...string) (o result, paths []string) {
 	return o, paths
 }
 
-// ask sends a request for an order, with the order's token.
-func (p mailTest) ask(o result, method, what, body string, options ...option) result {
+// orderRequest sends a request for an order, with the order's token.
+func (p mailTest) orderRequest(o result, method, what, body string, options ...option) result {
 	return p.do(1, method, "/v1/orders/"+o.string("id")+what, body, append(options, orderToken(o))...)
 }
 
-func (p mailTest) give(o result, ticket string) {
+func (p mailTest) transfer(o result, ticket string) {
 	offer := p.do(0, "POST", ticket+"/offers", ``, orderToken(o)).want(p.t, 201, "")
 	p.do(0, "POST", "/v1/ticket-transfers", `{"code":"`+offer.string("code")+`"}`).want(p.t, 201, "")
 }
@@ -133,9 +133,9 @@ func (p mailTest) drain() {
 	})
 }
 
-// got drains the outbox and checks that a recipient has n mails. It returns the subject, text and attachments of the
-// latest as one body, in which a PDF of two pages starts with "PDF of 2".
-func (p mailTest) got(who string, n int) result {
+// wantMails drains the outbox and checks that a recipient has n mails. It returns the subject, text and attachments of
+// the latest as one body, in which a PDF of two pages starts with "PDF of 2".
+func (p mailTest) wantMails(who string, n int) result {
 	p.t.Helper()
 	p.drain()
 	mails := p.box.Mails(who + "@example.org")
@@ -172,10 +172,11 @@ func (r result) part(pattern string) string {
 
 func (p mailTest) order() {
 	o := p.open("ada", "de", "N-1-1", "N-1-2")
-	p.ask(o, "POST", "/mails", `{}`).want(p.t, 409, "mail-refused").shows(p.t, "no-tickets")
+	p.orderRequest(o, "POST", "/mails", `{}`).want(p.t, 409, "mail-refused").shows(p.t, "no-tickets")
 	ticket := decoded[tickets.TicketsDoc](p.t, p.pay(0, o)).Tickets[0].ID
-	m := p.got("ada", 1).shows(p.t, "Ihre Tickets: Night", "24. Dezember 2037", "177,00", "PDF of 2", o.string("number"))
-	p.ask(o, "GET", "", "").shows(p.t, `"mail":{"state":"sent","to":"a•••@example.org"}`)
+	m := p.wantMails("ada", 1).shows(p.t, "Ihre Tickets: Night", "24. Dezember 2037", "177,00", "PDF of 2",
+		o.string("number"))
+	p.orderRequest(o, "GET", "", "").shows(p.t, `"mail":{"state":"sent","to":"a•••@example.org"}`)
 	link := m.part(`https://shop.example/o/\?lang=de#(\S+)`)
 	p.do(0, "POST", "/v1/order-links", `{"link":"`+link+`"}`).want(p.t, 200, "").shows(p.t, o.string("id"))
 	if _, _, err := p.tokens().OpenLink(link, time.Date(2037, 12, 25, 0, 0, 0, 0, time.UTC)); err != nil {
@@ -201,53 +202,57 @@ func (p mailTest) tokens() *order.Tokens {
 func (p mailTest) names() {
 	p.organise("PUT", "ticket-rules", `{"names":"required"}`, 200)
 	o, tickets := p.buy("bea", "N-1-1", "N-1-2", "N-1-3", "N-1-4")
-	p.got("bea", 1).shows(p.t, "4 tickets still need a name", "Add names").omits(p.t, "PDF")
+	p.wantMails("bea", 1).shows(p.t, "4 tickets still need a name", "Add names").omits(p.t, "PDF")
 	for i, name := range []string{"Kept", "Given", "Returned"} {
 		tickets[i] = "/v1/tickets/" + p.do(0, "PUT", tickets[i]+"/holder", `{"name":"`+name+`"}`, orderToken(o)).string("id")
 	}
-	p.got("bea", 2).shows(p.t, "1 ticket still needs", "PDF of 3")
-	p.give(o, tickets[1])
-	p.ask(o, "POST", "/refunds", `{"items":[{"seat":"N-1-3"}]}`, p.staff).want(p.t, 201, "")
-	p.ask(o, "POST", "/mails", `{}`).want(p.t, 202, "")
-	p.got("bea", 3).shows(p.t, "PDF of 1", "Kept", "sent to friends").omits(p.t, "seat 2", "seat 3", "Given", "Returned")
+	p.wantMails("bea", 2).shows(p.t, "1 ticket still needs", "PDF of 3")
+	p.transfer(o, tickets[1])
+	p.orderRequest(o, "POST", "/refunds", `{"items":[{"seat":"N-1-3"}]}`, p.staff).want(p.t, 201, "")
+	p.orderRequest(o, "POST", "/mails", `{}`).want(p.t, 202, "")
+	p.wantMails("bea", 3).shows(p.t, "PDF of 1", "Kept", "sent to friends").
+		omits(p.t, "seat 2", "seat 3", "Given", "Returned")
 }
 
-func (p mailTest) desk() {
-	p.ask(p.open("cash", "en", "N-1-1"), "POST", "/payments", deskPayment("cash"), p.staff).want(p.t, 201, "")
+func (p mailTest) boxOffice() {
+	p.orderRequest(p.open("cash", "en", "N-1-1"), "POST", "/payments", deskPayment("cash"), p.staff).want(p.t, 201, "")
 	p.organise("POST", "guests", "name,email,tickets\nGuest,guest@example.org,2\nOther,,1\n", 201,
 		header("Content-Type", "text/csv"), header("Accept-Language", "de"))
 	p.until("all are issued", func() bool { return p.count("ledger.orders WHERE state = 3") == 0 })
-	p.got("cash", 1).shows(p.t, "PDF of 1")
-	p.got("guest", 1).shows(p.t, "PDF of 2", "Ihre Tickets").omits(p.t, "€")
+	p.wantMails("cash", 1).shows(p.t, "PDF of 1")
+	p.wantMails("guest", 1).shows(p.t, "PDF of 2", "Ihre Tickets").omits(p.t, "€")
 	p.organise("POST", "cancellation", `{"reason":"Rain"}`, 202)
-	p.got("cash", 2).shows(p.t, "box office").omits(p.t, "money back")
-	p.got("guest", 2).shows(p.t, "Rain").omits(p.t, "Kasse", "Geld")
+	p.wantMails("cash", 2).shows(p.t, "box office").omits(p.t, "money back")
+	p.wantMails("guest", 2).shows(p.t, "Rain").omits(p.t, "Kasse", "Geld")
 }
 
-func (p mailTest) again() {
+func (p mailTest) resend() {
 	o, _ := p.buy("typo", "N-1-1")
 	for i := range 3 {
 		same := key(uuid.NewString())
 		for range 2 {
-			p.ask(o, "POST", "/mails", `{}`, same).want(p.t, 202, "")
-			p.got("typo", i+2)
+			p.orderRequest(o, "POST", "/mails", `{}`, same).want(p.t, 202, "")
+			p.wantMails("typo", i+2)
 		}
 	}
-	p.ask(o, "POST", "/mails", `{}`).want(p.t, 429, "rate-limited")
-	p.ask(o, "POST", "/mails", `{"email":"right@example.org"}`).want(p.t, 403, "forbidden")
-	p.ask(o, "POST", "/mails", `{"email":"a@example.org\r\nBcc: b@example.org"}`, p.staff).want(p.t, 422, "invalid")
+	p.orderRequest(o, "POST", "/mails", `{}`).want(p.t, 429, "rate-limited")
+	p.orderRequest(o, "POST", "/mails", `{"email":"right@example.org"}`).want(p.t, 403, "forbidden")
+	p.orderRequest(o, "POST", "/mails", `{"email":"a@example.org\r\nBcc: b@example.org"}`, p.staff).
+		want(p.t, 422, "invalid")
 	first := key(uuid.NewString())
-	p.ask(o, "POST", "/mails", `{"email":"right@example.org"}`, p.staff, first).want(p.t, 202, "").shows(p.t, "r•••")
-	p.got("right", 1)
-	p.ask(o, "PATCH", "/buyer", `{"email":"better@example.org"}`, p.staff).want(p.t, 200, "")
-	p.ask(o, "POST", "/mails", `{"email":"right@example.org"}`, p.staff, first).want(p.t, 202, "").shows(p.t, "b•••")
-	p.got("typo", 4)
+	p.orderRequest(o, "POST", "/mails", `{"email":"right@example.org"}`, p.staff, first).want(p.t, 202, "").
+		shows(p.t, "r•••")
+	p.wantMails("right", 1)
+	p.orderRequest(o, "PATCH", "/buyer", `{"email":"better@example.org"}`, p.staff).want(p.t, 200, "")
+	p.orderRequest(o, "POST", "/mails", `{"email":"right@example.org"}`, p.staff, first).want(p.t, 202, "").
+		shows(p.t, "b•••")
+	p.wantMails("typo", 4)
 	// The limit of ten mails a day applies per address, across orders.
 	for i := range 11 {
 		if i%3 == 0 {
 			o, _ = p.buy("many", fmt.Sprint("N-1-", 2+i/3))
 		}
-		if r := p.ask(o, "POST", "/mails", `{}`); (r.status == 202) != (i < 10) {
+		if r := p.orderRequest(o, "POST", "/mails", `{}`); (r.status == 202) != (i < 10) {
 			p.t.Errorf("request %d: %s", i, r.text)
 		}
 	}
@@ -267,22 +272,22 @@ func (p mailTest) lost() {
 	if n := p.count("ledger.mails WHERE asker = 'stranger'"); n != 3 {
 		p.t.Errorf("%d mails, want two and one", n)
 	}
-	p.ask(o, "POST", "/mails", `{}`).want(p.t, 202, "")
+	p.orderRequest(o, "POST", "/mails", `{}`).want(p.t, 202, "")
 	lose("lost").want(p.t, 422, "invalid")
 	p.until("the caller is rate limited", func() bool { return lose("nobody@example.org").status == 429 })
 }
 
 func (p mailTest) notices() {
 	o, tickets := p.buy("fan", "N-1-1", "N-1-2")
-	first := p.got("fan", 1)
-	p.give(o, tickets[1])
+	first := p.wantMails("fan", 1)
+	p.transfer(o, tickets[1])
 	back, _ := p.buy("back", "N-1-3")
-	p.ask(back, "POST", "/refunds", `{}`, p.staff).want(p.t, 201, "")
+	p.orderRequest(back, "POST", "/refunds", `{}`, p.staff).want(p.t, 201, "")
 	p.open("never", "en", "N-1-4")
 	for _, day := range []string{"01", "01", "02"} { // only the first changes the start
 		p.organise("POST", "postponement",
 			`{"starts_at":"2038-03-01T19:00:00Z","refunds_until":"2038-02-`+day+`T12:00:00Z"}`, 200)
-		p.got("fan", 2).shows(p.t, "New date: Night", "1 March 2038", "1 February 2038", "let them know",
+		p.wantMails("fan", 2).shows(p.t, "New date: Night", "1 March 2038", "1 February 2038", "let them know",
 			first.part(`(UID:\S+)`), "DTSTART:20380301T190000Z").omits(p.t, "PDF", first.part(`(SEQUENCE:\d+\s)`))
 	}
 	p.buy("late", "N-1-5")
@@ -292,21 +297,21 @@ func (p mailTest) notices() {
 			SELECT id, 'postponed' FROM ledger.events, generate_series(1, 2) WHERE slug = 'notices';
 		FOR i IN 1..10 LOOP ASSERT ledger.mail_notice_step(1); END LOOP;
 		ASSERT NOT ledger.mail_notice_step(1); END $$`)
-	p.got("fan", 3)
+	p.wantMails("fan", 3)
 	p.organise("POST", "cancellation", `{"reason":"A storm"}`, 202)
 	p.organise("POST", "cancellation", `{"reason":"A storm"}`, 200)
-	p.got("fan", 4).shows(p.t, "Cancelled: Night", "A storm", "money back", "let them know", "STATUS:CANCELLED",
+	p.wantMails("fan", 4).shows(p.t, "Cancelled: Night", "A storm", "money back", "let them know", "STATUS:CANCELLED",
 		"METHOD:CANCEL", "ORGANIZER:mailto:tickets@shop.example")
 	result{text: p.box.Mails("fan@example.org")[0].Raw}.shows(p.t, "method=CANCEL")
 	// A notice that is processed after the refunds still reaches the same buyers.
-	p.until("the refund", func() bool { return p.ask(o, "GET", "", "").string("state") == "refunded" })
+	p.until("the refund", func() bool { return p.orderRequest(o, "GET", "", "").string("state") == "refunded" })
 	p.execute(`INSERT INTO ledger.mail_notices(event, kind)
 		SELECT id, 'cancelled' FROM ledger.events WHERE slug = 'notices'`)
-	p.got("fan", 5).shows(p.t, "money back", "let them know")
-	p.got("late", 4)
-	p.got("back", 1)
-	p.got("never", 0)
-	p.ask(o, "POST", "/mails", `{}`).want(p.t, 409, "mail-refused")
+	p.wantMails("fan", 5).shows(p.t, "money back", "let them know")
+	p.wantMails("late", 4)
+	p.wantMails("back", 1)
+	p.wantMails("never", 0)
+	p.orderRequest(o, "POST", "/mails", `{}`).want(p.t, 409, "mail-refused")
 }
 
 func (p mailTest) erased() {
@@ -320,10 +325,10 @@ func (p mailTest) erased() {
 		}
 		return err
 	})
-	p.ask(o, "POST", "/mails", `{}`).want(p.t, 409, "mail-refused").shows(p.t, "no-address")
-	p.ask(o, "GET", "", "").omits(p.t, `"mail"`)
+	p.orderRequest(o, "POST", "/mails", `{}`).want(p.t, 409, "mail-refused").shows(p.t, "no-address")
+	p.orderRequest(o, "GET", "", "").omits(p.t, `"mail"`)
 	p.organise("POST", "cancellation", `{"reason":"Rain"}`, 202)
-	p.got("gone", 1)
+	p.wantMails("gone", 1)
 }
 
 func (p mailTest) beforeMailWasOn() {
@@ -331,10 +336,10 @@ func (p mailTest) beforeMailWasOn() {
 	o, _ := p.buy("early", "N-1-1")
 	p.organise("POST", "postponement", `{"starts_at":"2038-03-01T19:00:00Z"}`, 200)
 	p.onLedger(func(db *ledger.DB) error { return db.MailSwitchOn(p.t.Context(), 3600) })
-	p.got("early", 0)
-	p.ask(o, "GET", "", "").shows(p.t, `"mail":{"to"`)
-	p.ask(o, "POST", "/mails", `{}`).want(p.t, 202, "")
-	p.got("early", 1)
+	p.wantMails("early", 0)
+	p.orderRequest(o, "GET", "", "").shows(p.t, `"mail":{"to"`)
+	p.orderRequest(o, "POST", "/mails", `{}`).want(p.t, 202, "")
+	p.wantMails("early", 1)
 }
 
 // killed kills the nodes after the SMTP server has stored a mail, but before it acknowledges it. The mail must be
@@ -350,7 +355,7 @@ func (p mailTest) killed() {
 	}
 	p.execute("UPDATE ledger.mails SET due_at = now()") // expire the lease
 	p.start(p.runs[0].cmd.Path, p.runs[0].cmd.Env...)
-	p.got("twice", 2).shows(p.t, "PDF of 1")
+	p.wantMails("twice", 2).shows(p.t, "PDF of 1")
 	m := p.box.Mails("twice@example.org")
 	if a, b := m[0].Header.Get("Message-ID"), m[1].Header.Get("Message-ID"); a != b || a == "" {
 		p.t.Errorf("%s, then %s", b, a)

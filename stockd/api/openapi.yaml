@@ -2,37 +2,37 @@ openapi: 3.1.0
 info:
   title: ticketrush
   version: "1"
-  summary: Holds, orders, payments and tickets for sales that everybody wants at once.
+  summary: Holds, orders, payments and tickets for high-demand sales.
   description: |
-    JSON over HTTP. Bodies are at most 64 KB (charts: 32 MB), unknown fields are refused. Times are RFC 3339 in UTC; where a client counts down, `…_in_s` says the same in
-    seconds from now, so that a wrong clock does no harm. Amounts are integers in the currency's minor unit.
+    JSON over HTTP. Bodies are at most 64 KB (charts: 32 MB), and unknown fields are rejected. Times are RFC 3339 in UTC. For countdowns, `…_in_s` gives the same time in
+    seconds from now, so that clients do not depend on their clocks. Amounts are integers in the currency's minor unit.
 
-    **Errors** are problem documents (RFC 9457); every `type` is in the schema `Problem`, with its members.
+    **Errors** are problem documents (RFC 9457); every `type` is in the schema `Problem`, with its fields.
 
-    **Writes** need `Idempotency-Key`. The same key with the same payload gives the same outcome, with `Idempotency-Replayed: true`; with another payload it is refused
-    (422, key-reused). Keys count per visitor, API key, API key with visitor, hold or order, and live at least 24 hours.
+    **Writes** need `Idempotency-Key`. The same key with the same payload gives the same outcome, with `Idempotency-Replayed: true`; with another payload it is rejected
+    (422, key-reused). Keys are scoped per visitor, API key, API key with visitor, hold or order, and are kept for at least 24 hours.
 
-    **Who may do what.** A hold needs the pass of the event's waiting room, when it has one. From then on the hold and its order are authorised by their own tokens, which come
-    in the answers and as HttpOnly cookies, so that somebody who spends 20 minutes at the bank still finishes. Organisers and ops use API keys; they bypass the room.
+    **Authentication.** A hold needs the pass of the event's waiting room, when it has one. From then on the hold and its order are authorised by their own tokens, which are returned
+    in responses and as HttpOnly cookies, so that a buyer can finish paying after the pass has expired. Organisers and operators use API keys; they bypass the room.
     A hold with an API key and a pass in `X-Wr-Pass` acts for that visitor: the pass is verified, and the visitor's limits and the waitlist apply. `warnings` name each limit that a hold with a key could not be counted against.
 
-    **Limits** count tickets that are held, being paid and bought, over everything that sells the event: per visitor (`tid`), per account of the organiser's site, and per
-    document in sales by name. The account is the site's word: `X-Account-Token`, a JWT that it signs, or `buyer.account` with its API key. Without one the account's limit
-    counts per visitor, unless whoever runs the nodes wants a token (401, account-token); so it does where there is no waiting room, which could tell visitors apart.
+    **Limits** count tickets that are held, being paid and bought, across all sales channels: per visitor (`tid`), per account of the organiser's site, and per
+    document in sales by name. The site identifies the account with `X-Account-Token`, a JWT that it signs, or `buyer.account` with its API key. Without one the account's limit
+    counts per visitor, unless the operator requires a token (401, account-token). A token is always required if the event has no waiting room to identify visitors.
 
-    **Not now.** 429 and 503 carry `Retry-After`. 409 key-in-flight, 503 segment-moving and 503 limit-busy also carry `X-Stockd-Retry-After-Ms`: repeat the same request with the same key.
+    **Retries.** 429 and 503 carry `Retry-After`. 409 key-in-flight, 503 segment-moving and 503 limit-busy also carry `X-Stockd-Retry-After-Ms`: retry the request with the same key.
     503 ledger-halted means that the ledger has lost commits. Until the operator ends the halt, nothing is held, ordered, paid, refunded, transferred or invoiced. Reads, check-ins and webhooks work.
   license: {name: Proprietary, url: about:blank}
 servers:
   - url: /
 tags:
   - {name: catalog, description: Charts and events.}
-  - {name: availability, description: What is free.}
-  - {name: holds, description: Seats taken until a deadline.}
+  - {name: availability, description: Free seats and units.}
+  - {name: holds, description: Reservations with a deadline.}
   - {name: orders, description: 'From a hold to tickets: pending_payment, paying, paid, issued.'}
-  - {name: tickets, description: "What lets somebody into an event: names, transfers, prints."}
+  - {name: tickets, description: "Issued tickets: names, transfers and printing."}
   - {name: gates, description: 'Checking tickets at the door. API keys with the scope gate.'}
-  - {name: operation, description: For those who run it.}
+  - {name: operation, description: Health checks and administration.}
 security: []
 
 paths:
@@ -40,12 +40,12 @@ paths:
     post:
       operationId: importChart
       tags: [catalog]
-      summary: Import a seat map.
+      summary: Import a seating chart.
       description: |
-        The project's own format (`"format": "ticketrush-chart/1"`), a seating plan of pretix, or a seat list as CSV or xlsx. What the body is
-        is found out by its content. A seat list has a seat in each line and the columns section, row, seat, category, x, y, flags, or the
-        capacity of a standing area. Without x and y the rows are laid out, facing the stage. The best seats are those next to the stage.
-        The same chart again is a replay: charts are known by their digest and never change. A chart has at most 32 MB and 500,000 seats.
+        Accepts the native format (`"format": "ticketrush-chart/1"`), a pretix seating plan, or a seat list as CSV or xlsx, and detects the format from the
+        content. A seat list has one seat per line, with the columns section, row, seat, category, x, y and flags, or the capacity of a standing area. Without
+        x and y, the rows are laid out facing the stage. Seats closer to the stage rank better. Charts are immutable and identified by their digest, so
+        importing the same chart again is a replay. The limits are 32 MB and 500,000 seats.
       security: [{apiKey: [organiser]}]
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
@@ -81,8 +81,8 @@ paths:
     get:
       operationId: listEvents
       tags: [catalog]
-      summary: The events that are on sale; with an API key all of its events.
-      description: In order of their start. Everybody sees events that are on sale, paused, or announced with an opening time.
+      summary: List the public events or, with an API key, all events that the key can access.
+      description: Sorted by start time. An event is public if it is on sale, paused, or announced with an opening time.
       parameters:
         - {name: after, in: query, description: '`next` of the last answer.', schema: {type: string}}
       responses:
@@ -102,8 +102,8 @@ paths:
     post:
       operationId: createEvent
       tags: [catalog]
-      summary: Put an event into the catalog.
-      description: With the API key of an organiser it becomes an event of theirs.
+      summary: Create an event.
+      description: An event that is created with an organiser's API key belongs to that organiser.
       security: [{apiKey: [organiser]}]
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}, {$ref: '#/components/parameters/KeylessDryRun'}]
       requestBody:
@@ -127,8 +127,8 @@ paths:
     get:
       operationId: getEvent
       tags: [catalog]
-      summary: An event.
-      description: It has the ticket types and prices that the caller may see.
+      summary: Get an event.
+      description: Includes only the ticket types and prices that the caller may see.
       parameters: [{$ref: '#/components/parameters/IfNoneMatch'}, {$ref: '#/components/parameters/SaleCode'}]
       responses:
         '200':
@@ -141,11 +141,11 @@ paths:
     patch:
       operationId: changeEvent
       tags: [catalog]
-      summary: Open, pause or close an event; change its texts, picture, times, prices, ticket types and limits.
+      summary: Open, pause or close an event, or change its texts, image, times, prices, ticket types and limits.
       description: |
-        What is missing stays as it is. Where sales end with the event, a new `ends_at` moves `sales_until` too.
-        `closed` refuses new holds; live ones may finish. `If-Match` carries the ETag that the change was decided on: without it 428, with an old one 412 stale-version.
-        That problem lists what others have changed since, as `changes`. New holds get the new terms; holds, orders and tickets keep their prices and their right to a refund.
+        Omitted fields are unchanged. If sales end with the event, a new `ends_at` also moves `sales_until`. The state `closed` rejects new holds, but
+        existing ones can complete. `If-Match` must have the event's ETag: without it the response is 428, and with an outdated one 412 stale-version, whose
+        `changes` lists the intervening changes. New terms apply only to new holds; existing holds, orders and tickets keep their prices and refund rights.
       security: [{apiKey: [organiser]}]
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
@@ -169,7 +169,7 @@ paths:
     get:
       operationId: getPicture
       tags: [catalog]
-      summary: The picture of an event.
+      summary: Get an event's image.
       parameters:
         - {name: v, in: query, description: 'As in `picture` of the event: caches then keep the answer.', schema: {type: string}}
       responses:
@@ -188,8 +188,8 @@ paths:
     post:
       operationId: createCodes
       tags: [catalog]
-      summary: Make a batch of sale codes.
-      description: All or none. A dry run answers without the random codes.
+      summary: Create a batch of sale codes.
+      description: The batch is created atomically. A dry run omits the random codes.
       security: [{apiKey: [organiser]}]
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
@@ -212,7 +212,7 @@ paths:
     get:
       operationId: listCodeBatches
       tags: [catalog]
-      summary: The batches of sale codes, and how much they were used.
+      summary: List the batches of sale codes and their usage.
       security: [{apiKey: [organiser]}]
       responses:
         '200':
@@ -234,7 +234,7 @@ paths:
     get:
       operationId: getCodes
       tags: [catalog]
-      summary: The codes of a batch, also as a table.
+      summary: List the codes of a batch, as JSON or a table.
       security: [{apiKey: [organiser]}]
       parameters:
         - {name: format, in: query, description: 'Tables have the columns code, uses, used, revoked_at.', schema: {type: string, enum: [json, csv, xlsx], default: json}}
@@ -252,7 +252,7 @@ paths:
       operationId: revokeCodes
       tags: [catalog]
       summary: Revoke a batch, or one of its codes.
-      description: It counts at once on all nodes. Holds, orders and tickets stay as they are.
+      description: Takes effect immediately on all nodes. Existing holds, orders and tickets are unaffected.
       security: [{apiKey: [organiser]}]
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
@@ -273,7 +273,7 @@ paths:
     get:
       operationId: getCode
       tags: [catalog]
-      summary: What a buyer's sale code opens.
+      summary: Get the terms of a buyer's sale code.
       parameters: [{$ref: '#/components/parameters/SaleCode'}]
       responses:
         '200':
@@ -297,8 +297,8 @@ paths:
     post:
       operationId: getCodePlace
       tags: [catalog]
-      summary: The access code with which a sale code opens a place before the line.
-      description: Join the waiting room with it. A sale code has one access code in each edition of the room.
+      summary: Exchange a sale code for an access code that skips the queue.
+      description: Join the waiting room with the returned code. A sale code has one access code per edition of the room.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}, {$ref: '#/components/parameters/SaleCode'}]
       responses:
         '200':
@@ -315,10 +315,10 @@ paths:
     post:
       operationId: cancelEvent
       tags: [catalog]
-      summary: The event does not take place; everybody gets their money back.
+      summary: Cancel an event and refund all orders.
       description: |
-        It is closed for good and what is being paid is given back. All paid orders are refunded by the nodes, in batches; ask with GET how far they are. Whoever takes over
-        goes on where another stopped. The tickets of an order are void as soon as its refund is decided.
+        Closes the event permanently and refunds payments in progress. The nodes refund all paid orders in batches, and resume after a failover; GET reports
+        the progress. An order's tickets become void as soon as its refund is decided.
       security: [{apiKey: [organiser]}]
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}, {$ref: '#/components/parameters/KeylessDryRun'}]
       requestBody:
@@ -339,7 +339,7 @@ paths:
     get:
       operationId: getCancellation
       tags: [catalog]
-      summary: How far the refunds of a cancelled event are.
+      summary: Get the progress of a cancelled event's refunds.
       security: [{apiKey: [organiser]}]
       responses:
         '200':
@@ -353,7 +353,7 @@ paths:
     post:
       operationId: postponeEvent
       tags: [catalog]
-      summary: The event takes place at another time.
+      summary: Postpone an event.
       description: |
         Tickets stay valid, with their codes; gates learn the new time. The new times are validated as in a change of
         the event, with the same warnings. Existing buyers keep a later `refunds_until`, up to the event's end.
@@ -376,8 +376,8 @@ paths:
     get:
       operationId: getTill
       tags: [operation]
-      summary: What the box office took and paid back on a business day.
-      description: A key with the role box_office alone sees the till of its own person. A key of an organiser sees their events.
+      summary: Get the box office's takings and refunds for a business day.
+      description: A key with only the role box_office sees its own person's till. An organiser's key sees that organiser's events.
       security: [{apiKey: [box_office]}, {apiKey: [finance]}]
       parameters:
         - {name: day, in: query, description: 'The business day. Default: today.', schema: {type: string, format: date}}
@@ -400,8 +400,8 @@ paths:
     get:
       operationId: listGuests
       tags: [operation]
-      summary: The guest list, in order of names.
-      description: Cancelling a guest's order takes them off the list. A key with the role gate alone always gets the list for the door.
+      summary: Get the guest list, sorted by name.
+      description: Cancelling a guest's order removes the guest from the list. A key with only the role gate always gets the view `door`.
       security: [{apiKey: [support]}, {apiKey: [gate]}]
       parameters:
         - {name: view, in: query, description: 'door leaves out e-mail addresses and links.', schema: {type: string, enum: [all, door], default: all}}
@@ -419,11 +419,11 @@ paths:
     post:
       operationId: inviteGuests
       tags: [operation]
-      summary: Turn a table of names into free tickets, all or none.
+      summary: Issue free tickets for a list of guests, atomically.
       description: |
-        The columns are the members of NewGuests; `first name` and `last name` may stand for `name`. Each line becomes an order of 0. A table has at most 2 MB, 2,000 lines
-        and 10,000 tickets. Errors point to `/line/N` of a table, or to `/guests/I` of JSON. The event need not be on sale.
-        Lines of a table whose status is declined, waiting, refunded or cancelled get no tickets. `warnings` names every line that was left out.
+        The columns are the fields of NewGuests; `first name` and `last name` may replace `name`. Each line becomes an order with a total of 0. A table is
+        limited to 2 MB, 2,000 lines and 10,000 tickets. Errors point to `/line/N` of a table, or to `/guests/I` of JSON. The event need not be on sale. Lines
+        whose status is declined, waiting, refunded or cancelled get no tickets. `warnings` lists every skipped line.
       security: [{apiKey: [box_office]}]
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
@@ -455,8 +455,8 @@ paths:
     get:
       operationId: reportEvent
       tags: [operation]
-      summary: What was sold of an event, and for how much.
-      description: Read from the ledger, so it is exact, and costs it something; for what changes each second there is the availability stream.
+      summary: Get an event's sales report.
+      description: The report is exact, because it queries the ledger, but that adds database load. For live counts, use the availability stream.
       security: [{apiKey: [finance]}, {apiKey: [organiser]}]
       parameters:
         - {name: by, in: query, description: 'What the rows are: the states of seats, price categories, ticket types, allocations, hours of payment, sections, or segments.', schema: {type: string, enum: [status, category, type, allocation, hour, section, segment], default: status}}
@@ -481,8 +481,8 @@ paths:
     get:
       operationId: listChanges
       tags: [operation]
-      summary: The audit log of an event.
-      description: What was done with API keys to the event, its holds, orders and tickets, and by whom. The log is append-only.
+      summary: Get an event's audit log.
+      description: An append-only record of the actions of API keys on the event and its holds, orders and tickets, with the person responsible.
       security: [{apiKey: [organiser]}]
       responses:
         '200':
@@ -507,8 +507,8 @@ paths:
     get:
       operationId: listAllocations
       tags: [catalog]
-      summary: The allocations of an event, with their counts.
-      description: Read from the ledger, so it is exact. `public` comes first. Places without a price are not counted.
+      summary: List an event's allocations and their counts.
+      description: The counts are exact, because they come from the ledger. `public` is listed first. Seats and units without a price are not counted.
       security: [{apiKey: [box_office]}, {apiKey: [finance]}]
       parameters:
         - {name: seats, in: query, description: Add the seats., schema: {type: string, enum: ['0', '1'], default: '0'}}
@@ -526,8 +526,9 @@ paths:
     put:
       operationId: setAllocation
       tags: [catalog]
-      summary: Make an allocation, or change who may buy from it.
-      description: A new one is empty. An event has 63 at most beside `public`, which is always open to everybody. The event gets a new version.
+      summary: Create an allocation, or change its access.
+      description: |
+        A new allocation is empty. An event can have 63 allocations besides `public`, which is always open to all buyers. The event's version increases.
       security: [{apiKey: [organiser]}]
       parameters: [{name: dry_run, in: query, description: 'Check and answer, but change nothing.', schema: {type: boolean, default: false}}]
       requestBody:
@@ -555,8 +556,8 @@ paths:
     get:
       operationId: listMoves
       tags: [catalog]
-      summary: Moves and changes of capacity.
-      description: Those that are planned or running come first, then the newest; 500 at most.
+      summary: List allocation moves and capacity changes.
+      description: Returns at most 500 entries, with planned and running ones first, then the newest.
       security: [{apiKey: [organiser]}]
       responses:
         '200':
@@ -574,10 +575,11 @@ paths:
     post:
       operationId: moveStock
       tags: [catalog]
-      summary: Move free seats and standing places to another allocation, now or later.
+      summary: Move free seats and units to another allocation, now or at a given time.
       description: |
-        A named seat that is held or sold refuses the whole move (409 seat-taken, with `conflicts`), and so do too few free places (409 not-enough, with `free`).
-        Of rows, sections and categories the free seats move. A move with `at` takes what is free then. The cluster finishes a move that it has accepted, also after a crash.
+        The whole move fails if a named seat is held or sold (409 seat-taken, with `conflicts`), or if too few are free (409 not-enough, with `free`). For
+        rows, sections and categories, only the free seats move. A move with `at` takes the seats that are free at that time. An accepted move completes even
+        if a node crashes.
       security: [{apiKey: [organiser]}]
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}, {name: dry_run, in: query, description: 'Check and answer, but change nothing.', schema: {type: boolean, default: false}}]
       requestBody:
@@ -605,8 +607,8 @@ paths:
     delete:
       operationId: cancelMove
       tags: [catalog]
-      summary: Cancel a planned move.
-      description: A move that has begun is 409 illegal-transition. Cancelling again changes nothing.
+      summary: Cancel a scheduled move.
+      description: Returns 409 illegal-transition if the move has started. Cancelling is idempotent.
       security: [{apiKey: [organiser]}]
       parameters: [{name: reason, in: query, description: For the audit log., schema: {type: string}}, {name: dry_run, in: query, description: 'Check and answer, but change nothing.', schema: {type: boolean, default: false}}]
       responses:
@@ -626,7 +628,9 @@ paths:
       operationId: setCapacity
       tags: [catalog]
       summary: Change the capacity of an area.
-      description: New places are public, and only free public places go. A capacity below the others is 409 not-enough, with `least_capacity`. The event gets a new version.
+      description: |
+        Added units are public, and only free public units can be removed. If too few are free, the response is 409 not-enough, with `least_capacity`. The
+        event's version increases.
       security: [{apiKey: [organiser]}]
       parameters: [{name: dry_run, in: query, description: 'Check and answer, but change nothing.', schema: {type: boolean, default: false}}]
       requestBody:
@@ -654,8 +658,10 @@ paths:
     get:
       operationId: getMap
       tags: [availability]
-      summary: The seat map.
-      description: The compiled chart with prices. It changes with the event's version only; ask with If-None-Match. The order of `seats` in a segment is the order of the bits of availability.
+      summary: Get the seat map.
+      description: |
+        The compiled chart with prices. It changes only with the event's version, so revalidate it with If-None-Match. The order of `seats` in a segment
+        matches the order of the availability bits.
       parameters: [{$ref: '#/components/parameters/IfNoneMatch'}, {$ref: '#/components/parameters/SaleCode'}]
       responses:
         '200':
@@ -671,12 +677,12 @@ paths:
     get:
       operationId: getAvailability
       tags: [availability]
-      summary: What is free.
+      summary: Get an event's availability.
       description: |
         Counts per segment; with `seats=1` also two bits per seat (0 free, 1 held, 2 being paid, 3 sold), four seats to a byte, the first seat in the lowest bits, in the order of the map.
-        The counts are of the allocations that the caller may buy from. Other seats look sold.
+        The counts cover the allocations that the caller may buy from. Other seats appear sold.
 
-        `Accept: application/vnd.ticketrush.avail` gives the same in binary, big endian: the four bytes `TRA1`; flags uint32 (bit 0: stale); as_of uint64, Unix ms; number of segments uint32;
+        `Accept: application/vnd.ticketrush.avail` selects a big-endian binary format: the four bytes `TRA1`; flags uint32 (bit 0: stale); as_of uint64, Unix ms; number of segments uint32;
         then per segment: segment, capacity, free, held, sold, seats (each uint32), and ceil(seats/4) bytes of two bits per seat. Areas have seats = 0.
       parameters:
         - {name: seats, in: query, description: Add the seats., schema: {type: string, enum: ['0', '1'], default: '0'}}
@@ -700,10 +706,11 @@ paths:
     get:
       operationId: streamAvailability
       tags: [availability]
-      summary: Changes of availability as they are committed.
+      summary: Stream committed changes of availability.
       description: |
-        Server-sent events. `snapshot` and `seats` carry what `availability?seats=1` gives (a delta only the segments that changed, or `changes` with single seats); `counts` carries
-        counts only, or the event's `state` when that has changed. Apply the members that are there. Reconnect with `Last-Event-ID`: what was missed follows, or a snapshot when it is too old. A comment is sent every 20 s.
+        Server-sent events. `snapshot` and `seats` have the format of `availability?seats=1`; a delta has only the changed segments, or `changes` with single
+        seats. `counts` has only counts, or the event's `state` if it has changed. Apply the fields that are present. After a reconnect with `Last-Event-ID`,
+        the stream sends the missed events, or a snapshot if the ID is too old. A keep-alive comment is sent every 20 s.
       parameters:
         - {name: allocation, in: query, description: 'Only this allocation: one that is open to the caller, or any that an API key with the scope sell may buy from.', schema: {type: string, maxLength: 200}}
         - {name: Last-Event-ID, in: header, description: The id of the last event that was received., schema: {type: string, maxLength: 100}}
@@ -721,7 +728,7 @@ paths:
     get:
       operationId: getTicketRules
       tags: [tickets]
-      summary: Names on tickets, and how often they may change.
+      summary: Get an event's rules for ticket names and transfers.
       responses:
         '200':
           description: As they hold now.
@@ -732,8 +739,8 @@ paths:
     put:
       operationId: setTicketRules
       tags: [tickets]
-      summary: Set them.
-      description: They hold at once, for tickets that are issued already as well. What is left out stays as it is.
+      summary: Set an event's rules for ticket names and transfers.
+      description: The rules apply immediately, also to issued tickets. Omitted fields are unchanged.
       security: [{apiKey: [organiser]}]
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
@@ -766,13 +773,17 @@ paths:
     post:
       operationId: createHold
       tags: [holds]
-      summary: Take seats until a deadline.
+      summary: Hold seats or units until a deadline.
       description: |
-        Named seats, a quantity of an area, or `best_available`. Seats in several sections, and places of areas with them, are one hold: all or none. A party with `together: any` that no segment takes is split.
-        `on_conflict: nearest` gives an equivalent hold when a named seat is gone. The answer is given after the hold is committed. Refusals that count as answers of the key: limit-reached.
-        limit-busy is no such answer: what stands in the way is being tried, and may be given up in a moment.
-        Tickets that come back go by the order of the waiting room. A visitor for whom there is nothing, or no adjacent seats while matching ones are held, gets `position` and `next_ask_s` beside the refusal, and keeps the place by sending
-        the hold again, with a new key, after that time. Asking more often gains nothing. Somebody who lets such a hold go unpaid asks from the end of the order.
+        Holds named seats, a quantity in an area, or `best_available` seats. Seats in several sections and units of areas form one atomic hold. With
+        `together: any`, a party that fits in no single segment is split. With `on_conflict: nearest`, equivalent seats replace named seats that are taken.
+        The response is sent after the hold is committed.
+
+        limit-reached is stored under the idempotency key and replayed. limit-busy is not: the buyer's other holds are still in flight and may fail.
+
+        Returned tickets are offered in waiting room order. If nothing is free, or no adjacent seats are free while matching ones are held, the problem has
+        `position` and `next_ask_s`. The visitor stays on the waitlist by sending the hold again after that delay, with a new key. Polling faster gains
+        nothing. A visitor who leaves such a hold unpaid moves to the end of the waitlist.
       security: [{room: []}, {edge: []}, {apiKey: [sell]}, {apiKey: [sell], edge: []}, {}]
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
@@ -819,7 +830,7 @@ paths:
     get:
       operationId: getHold
       tags: [holds]
-      summary: A hold.
+      summary: Get a hold.
       security: [{holdToken: []}, {apiKey: [box_office]}]
       responses:
         '200':
@@ -834,8 +845,8 @@ paths:
     patch:
       operationId: changeHold
       tags: [holds]
-      summary: Ask for more time.
-      description: The deadline moves to the event's hold time from now, never past `max_expires_at`.
+      summary: Extend a hold.
+      description: Sets the deadline to the event's hold TTL from now, but no later than `max_expires_at`.
       security: [{holdToken: []}, {apiKey: [box_office]}]
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
@@ -857,8 +868,8 @@ paths:
     delete:
       operationId: releaseHold
       tags: [holds]
-      summary: Let the seats go.
-      description: With an open order this is refused (409, illegal-transition); cancel the order.
+      summary: Release a hold.
+      description: Returns 409 illegal-transition if the hold has an open order; cancel the order instead.
       security: [{holdToken: []}, {apiKey: [box_office]}]
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       responses:
@@ -878,8 +889,8 @@ paths:
     post:
       operationId: openOrder
       tags: [orders]
-      summary: Open the order of a hold.
-      description: Prices are fixed and the hold's seats are frozen; it may still be extended. A hold has at most one open order.
+      summary: Open an order for a hold.
+      description: Fixes the prices and the hold's seats. The hold can still be extended. A hold has at most one open order.
       security: [{holdToken: []}, {apiKey: [box_office]}]
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
@@ -911,10 +922,10 @@ paths:
     get:
       operationId: listOrders
       tags: [orders]
-      summary: What this browser has, orders and tickets that were given to it.
+      summary: List the orders and received tickets for which the browser has cookies.
       description: |
-        The orders whose cookies the request carries, and the tickets that changed hands and whose cookies it carries; the newest first, a hundred of each at most. Cookies are
-        `order_‹uuid›` and `tkt_‹uuid›`; the API sets them with the answer that makes the order, opens its link or gives the ticket. Without any the lists are empty.
+        Returns the orders and transferred tickets whose cookies the request has, newest first and at most 100 of each. The cookies are `order_‹uuid›` and
+        `tkt_‹uuid›`; the API sets them when it creates an order, opens its link or transfers a ticket. Without cookies, the lists are empty.
       security: [{}]
       responses:
         '200':
@@ -927,7 +938,7 @@ paths:
     get:
       operationId: getOrder
       tags: [orders]
-      summary: An order.
+      summary: Get an order.
       security: [{orderToken: []}, {apiKey: [support]}]
       responses:
         '200':
@@ -943,10 +954,10 @@ paths:
     post:
       operationId: findOrders
       tags: [orders]
-      summary: Find orders by address, name, number, seat or payment.
+      summary: Search orders by e-mail address, name, number, seat or payment.
       description: |
-        A POST, so that the text is in no URL; it needs no Idempotency-Key. An organiser's key finds orders of their events only.
-        The audit log gets the numbers of the orders that were found, never the text.
+        This is a POST so that the search text appears in no URL; it needs no Idempotency-Key. An organiser's key finds only orders of that organiser's
+        events. The audit log records the numbers of the matching orders, but never the text.
       security: [{apiKey: [support]}]
       requestBody:
         required: true
@@ -976,7 +987,7 @@ paths:
       operationId: correctAddress
       tags: [orders]
       summary: Correct the buyer's e-mail address.
-      description: It sends no mail, and needs no Idempotency-Key. Links that the former address got stay valid.
+      description: Sends no mail and needs no Idempotency-Key. Links that were sent to the previous address stay valid.
       security: [{apiKey: [support]}]
       requestBody:
         required: true
@@ -1000,11 +1011,11 @@ paths:
     post:
       operationId: cancelOrder
       tags: [orders]
-      summary: Cancel an order; its seats go back, and its money.
+      summary: Cancel an order, releasing its seats and refunding any payment.
       description: |
-        One that is paid is refunded, by the rules of `refunds`. One that is being paid is refused, unless `stop_payment` is true, for a buyer who came back from the
-        provider without paying: then the payment is stopped at the provider first, so that nobody pays for seats that are gone, and a payment that succeeds meanwhile wins. The
-        `state` of the answer says how it ended.
+        A paid order is refunded under the rules of `refunds`. An order with a payment in progress is rejected unless `stop_payment` is true, which is meant
+        for a buyer who returned from the provider without paying. The payment is then stopped at the provider before the seats are released; if it succeeds
+        meanwhile, the order stays paid. The response's `state` has the outcome.
       security: [{orderToken: []}, {apiKey: [box_office]}]
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
@@ -1030,10 +1041,11 @@ paths:
     post:
       operationId: answerSeatOffer
       tags: [orders]
-      summary: Take the seats that are offered, or not.
+      summary: Accept or decline replacement seats after a late payment.
       description: |
-        Who pays when the order has expired or was cancelled gets the same seats if they are free. Else the order, which is `paying` again, has an `offer`: others at least
-        as good, at the price that was paid, held until it ends. Yes: the order is paid with them. No, or nothing until then: the money goes back.
+        A buyer who pays after the order has expired or was cancelled gets the same seats if they are free. Otherwise the order returns to `paying` and has an
+        `offer` of seats that are at least as good, at the price paid, held until the offer expires. Accepting completes the order with those seats.
+        Declining, or letting the offer expire, refunds the payment.
       security: [{orderToken: []}, {apiKey: [box_office]}]
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
@@ -1056,13 +1068,15 @@ paths:
     post:
       operationId: refundOrder
       tags: [orders]
-      summary: Give money back for a paid order, or for a part of it.
+      summary: Refund all or part of a paid order.
       description: |
-        With the answer the tickets are void; the money goes back through the payment's provider and the seats go on sale again, both by themselves. The order is
-        `refunding` until the money is sent, then `refunded`, or `issued` again when a part of it is left. Ops may always; the buyer until the event's `refunds_until`.
-        A ticket that was passed on is its holder's: the buyer's refund without `items` leaves it out, one that names it is `ticket-refused` (`passed-on`). When the ticket has come
-        back, send its token too (`X-Ticket-Token`, or its cookie).
-        A buyer's refund that includes a checked-in seat is `ticket-refused` (`checked-in`); `conflicts` lists them.
+        The tickets are void when the response is sent. The provider's refund and the release of the seats follow asynchronously. The order is `refunding`
+        until the money is sent, then `refunded`, or `issued` again after a partial refund. Operators can refund at any time, and buyers until the event's
+        `refunds_until`.
+
+        A transferred ticket belongs to its recipient: a buyer's refund without `items` skips it, and one that names it fails with `ticket-refused`
+        (`passed-on`). If the ticket was transferred back, also send its token (`X-Ticket-Token` or its cookie). A buyer's refund that includes checked-in
+        seats fails with `ticket-refused` (`checked-in`), and `conflicts` lists them.
       security: [{orderToken: []}, {apiKey: [support]}]
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
@@ -1092,9 +1106,9 @@ paths:
       tags: [orders]
       summary: Record that a refund was paid by other means.
       description: |
-        For a refund that its provider has rejected, that has failed, or whose call was given up. The refund becomes `sent`, the provider is not called again, and the amount
-        is posted from the operator's bank account. It requires a key that is not limited to an organiser. A request with the same reference is a retry.
-        The response is 409 `illegal-transition` if the buyer has the money or may still get it: from the provider, by a dispute, or by a payment with another reference.
+        For a refund that the provider rejected, that failed, or whose outbox call is dead. The refund becomes `sent`, the provider is not called again, and
+        the amount is posted from the operator's bank account. The key must not be limited to an organiser. A request with the same reference is a retry. The
+        response is 409 `illegal-transition` if the buyer has the money or may still get it from the provider, a dispute, or a payment with another reference.
       security: [{apiKey: [ops]}]
       requestBody:
         required: true
@@ -1129,12 +1143,13 @@ paths:
       tags: [orders]
       summary: Start a payment.
       description: |
-        Pins the seats for this attempt, then creates the payment at the provider. Send the buyer to `pay_url`; then ask for the order until it is issued. An order of 0 needs no
-        provider: whichever is named, it is paid with the answer, and `pay_url` is the `return_url`. An order whose total the provider does not take is `payment-mismatch`, one
-        without `attempts_left` is `too-many-attempts`.
-        While the provider takes no payments the answer is `overloaded`: the seats stay, and the same request with
-        the same key goes on.
-        The provider `desk` is for API keys with the role box_office: it needs a `method`, and the order is paid with the answer.
+        Pins the seats for this attempt and creates the payment at the provider. Redirect the buyer to `pay_url`, then poll the order until it is issued. An
+        order with a total of 0 is paid immediately, whichever provider is named, and its `pay_url` is the `return_url`.
+
+        If the provider does not accept the total, the problem is `payment-mismatch`; without `attempts_left`, it is `too-many-attempts`. While the provider
+        accepts no payments, it is `overloaded`: the seats stay held, and the request can be retried with the same key.
+
+        The provider `desk` needs an API key with the role box_office and a `method`, and pays the order immediately.
       security: [{orderToken: []}, {apiKey: [box_office]}]
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
@@ -1163,7 +1178,7 @@ paths:
     get:
       operationId: listTickets
       tags: [tickets]
-      summary: The tickets of an order.
+      summary: List an order's tickets.
       security: [{orderToken: []}, {apiKey: [box_office]}]
       responses:
         '200':
@@ -1183,8 +1198,8 @@ paths:
     get:
       operationId: printTickets
       tags: [tickets]
-      summary: The valid tickets of an order as a page to print.
-      description: One ticket a sheet, without scripts.
+      summary: Get an order's valid tickets as a printable page.
+      description: Prints one ticket per sheet, and uses no JavaScript.
       security: [{orderToken: []}, {apiKey: [box_office]}]
       parameters: [{$ref: '#/components/parameters/Symbology'}, {$ref: '#/components/parameters/TimeZoneQuery'}, {$ref: '#/components/parameters/PrintLanguage'}]
       responses: &printed
@@ -1204,10 +1219,10 @@ paths:
     get:
       operationId: getTicketsPDF
       tags: [tickets]
-      summary: The valid tickets of an order as PDF.
+      summary: Get an order's valid tickets as a PDF.
       description: |
-        A4, one ticket a page. The letters are DejaVu Sans, in the file: Latin, Greek, Cyrillic, Armenian, Georgian. A name in a script that it cannot set is replaced by a line
-        that points to the page to print, which shows every script.
+        A4, with one ticket per page. The embedded font, DejaVu Sans, covers Latin, Greek, Cyrillic, Armenian and Georgian. A name in an unsupported script is
+        replaced by a reference to the printable page, which supports all scripts.
       security: [{orderToken: []}, {apiKey: [box_office]}]
       parameters: [{$ref: '#/components/parameters/Symbology'}, {$ref: '#/components/parameters/TimeZoneQuery'}, {$ref: '#/components/parameters/PrintLanguage'}]
       responses: *printed
@@ -1217,8 +1232,8 @@ paths:
     get:
       operationId: getReceipt
       tags: [orders]
-      summary: What an order cost, with its invoice and credit notes.
-      description: The documents are made when they are first asked for (or by `stockd invoice make`), once the tickets are issued; numbers have no gap in their series.
+      summary: Get an order's receipt, with its invoice and credit notes.
+      description: Once the tickets are issued, the documents are created on first request or by `stockd invoice make`. Each series is numbered without gaps.
       security: [{orderToken: []}, {apiKey: [support]}]
       responses:
         '200':
@@ -1233,7 +1248,7 @@ paths:
     get:
       operationId: printReceipt
       tags: [orders]
-      summary: The receipt as a page to print.
+      summary: Get the receipt as a printable page.
       security: [{orderToken: []}, {apiKey: [support]}]
       parameters: [{$ref: '#/components/parameters/TimeZoneQuery'}, {$ref: '#/components/parameters/PrintLanguage'}]
       responses: *printed
@@ -1243,7 +1258,7 @@ paths:
     get:
       operationId: getReceiptPDF
       tags: [orders]
-      summary: The receipt as PDF.
+      summary: Get the receipt as a PDF.
       security: [{orderToken: []}, {apiKey: [support]}]
       parameters: [{$ref: '#/components/parameters/TimeZoneQuery'}, {$ref: '#/components/parameters/PrintLanguage'}]
       responses: *printed
@@ -1253,11 +1268,11 @@ paths:
     post:
       operationId: linkOrder
       tags: [orders]
-      summary: Make a link that opens the order on another device.
+      summary: Create a link that opens the order on another device.
       description: |
-        The secret stands behind the `#`, which browsers send to nobody. The page there sends it to /v1/order-links. The link
-        of a buyer ends with the order's token at the latest. One that is made with an API key opens the order later, too.
-        Unless that key opened the order or comes with the buyer's token, the link and the token that it is exchanged for end when the key is revoked or expires.
+        The secret is in the URL's fragment, which browsers do not send to servers. The linked page posts it to /v1/order-links. A buyer's link expires no
+        later than the order's token; a link created with an API key can outlive it. The link and the token obtained with it become invalid when that key is
+        revoked or expires, unless the key opened the order or was sent with the buyer's token.
       security: [{orderToken: []}, {apiKey: [support]}]
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
@@ -1286,8 +1301,8 @@ paths:
     get:
       operationId: getCalendar
       tags: [orders]
-      summary: The calendar entry of an order.
-      description: RFC 5545. Its UID stays, and its SEQUENCE is the event's version. It holds no code and no link.
+      summary: Get an order's calendar entry.
+      description: An iCalendar file (RFC 5545). Its UID is stable, and its SEQUENCE is the event's version. It contains no ticket code or link.
       security: [{orderToken: []}, {apiKey: [support]}]
       parameters: [{$ref: '#/components/parameters/PrintLanguage'}]
       responses:
@@ -1303,10 +1318,10 @@ paths:
     post:
       operationId: mailOrder
       tags: [orders]
-      summary: Mail the tickets again.
+      summary: Resend the tickets by e-mail.
       description: |
-        An API key may give `email`, which becomes the order's address, even if the mail is then refused. Past the limits of
-        docs/storefront/mail.md the answer is 429. `mail-refused` has the `reason` off, no-address or no-tickets.
+        A request with an API key may set `email`, which becomes the order's address even if the mail is then rejected. Beyond the limits in
+        docs/storefront/mail.md, the response is 429. The `reason` of `mail-refused` is off, no-address or no-tickets.
       security: [{orderToken: []}, {apiKey: [support]}]
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
@@ -1329,8 +1344,8 @@ paths:
     post:
       operationId: mailLostTickets
       tags: [orders]
-      summary: Mail an address the tickets that it has for the event.
-      description: The node answers before it looks, so the answer never tells whether the address has orders.
+      summary: Resend the event's tickets that belong to an e-mail address.
+      description: The node responds before it searches, so the response never reveals whether the address has orders.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
         required: true
@@ -1351,7 +1366,7 @@ paths:
     post:
       operationId: openOrderLink
       tags: [orders]
-      summary: Open an order by its link.
+      summary: Exchange a link for its order and token.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
         required: true
@@ -1380,7 +1395,7 @@ paths:
     get:
       operationId: getTicketFile
       tags: [tickets]
-      summary: A ticket, its code as a picture, or the ticket to print.
+      summary: Get a ticket as JSON, as an image of its code, or for printing.
       security: [{orderToken: []}, {ticketToken: []}, {apiKey: [box_office]}]
       parameters: [{$ref: '#/components/parameters/Symbology'}, {$ref: '#/components/parameters/TimeZoneQuery'}, {$ref: '#/components/parameters/PrintLanguage'}]
       responses:
@@ -1405,11 +1420,11 @@ paths:
     put:
       operationId: nameTicketOfOrder
       tags: [tickets]
-      summary: Bind a ticket to somebody.
+      summary: Set the holder of a ticket in an order.
       description: |
-        The ticket is void from then on, on the list of revocations, and the answer is the one that takes its place, with a code that is bound to the name. The first name is no
-        change; later ones are counted, and end at the deadline of the event's rules (API keys with `ops` are not held to either). The document is kept as a keyed hash
-        only. The same name again changes nothing.
+        Voids and revokes the ticket, and returns its replacement, whose code is bound to the name. Setting the first name is not a change; later changes count against the
+        event's limit and deadline, which do not apply to API keys with `ops`. The identity document is stored only as a keyed hash. Setting the same name
+        again has no effect.
       security: [{orderToken: []}, {ticketToken: []}, {apiKey: [box_office]}]
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
@@ -1435,11 +1450,11 @@ paths:
     put:
       operationId: nameTicket
       tags: [tickets]
-      summary: Bind a ticket to somebody.
+      summary: Set a ticket's holder.
       description: |
-        The ticket is void from then on, on the list of revocations, and the answer is the one that takes its place, with a code that is bound to the name. The first name is no
-        change; later ones are counted, and end at the deadline of the event's rules (API keys with `ops` are not held to either). The document is kept as a keyed hash
-        only. The same name again changes nothing.
+        Voids and revokes the ticket, and returns its replacement, whose code is bound to the name. Setting the first name is not a change; later changes count against the
+        event's limit and deadline, which do not apply to API keys with `ops`. The identity document is stored only as a keyed hash. Setting the same name
+        again has no effect.
       security: [{orderToken: []}, {ticketToken: []}, {apiKey: [box_office]}]
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
@@ -1465,8 +1480,8 @@ paths:
     post:
       operationId: offerTicket
       tags: [tickets]
-      summary: Offer a ticket to somebody.
-      description: The answer has a code that works once. Whoever has it can take the ticket, so it is given to one person, and never put into an address.
+      summary: Offer a ticket for transfer.
+      description: Returns a single-use code. Any holder of the code can accept the ticket, so give it to one person only and never put it in a URL.
       security: [{orderToken: []}, {ticketToken: []}, {apiKey: [box_office]}]
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
@@ -1497,7 +1512,7 @@ paths:
     delete:
       operationId: cancelOffer
       tags: [tickets]
-      summary: Take an offer back.
+      summary: Cancel a transfer offer.
       security: [{orderToken: []}, {ticketToken: []}, {apiKey: [box_office]}]
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       responses:
@@ -1513,11 +1528,10 @@ paths:
     post:
       operationId: showOffer
       tags: [tickets]
-      summary: What the code of an offer is for.
+      summary: Preview a transfer offer by its code.
       description: |
-        For whoever was given the code, before they take the ticket. It changes nothing, and refuses what `acceptTicket` would refuse now. It is a POST, so that the code
-        stands in no address. A browser keeps the code in an HttpOnly cookie for an hour; a request without `code` is
-        about that one, and its answer has the code.
+        Lets the recipient see the offer before accepting it. It changes nothing, and fails if `acceptTicket` would. It is a POST so that the code appears in
+        no URL. The response stores the code in an HttpOnly cookie for an hour; a request without `code` uses that cookie, and its response includes the code.
       requestBody: &offerCode
         required: true
         content:
@@ -1542,10 +1556,10 @@ paths:
     post:
       operationId: acceptTicket
       tags: [tickets]
-      summary: Accept a ticket that somebody offers.
+      summary: Accept a transfer offer.
       description: |
-        The giver's ticket is void from then on, and a new one is the recipient's, opened by the token in the answer. Where the organiser's site has accounts, its token for the
-        recipient is needed. A refund still goes to who bought it, and voids the ticket whoever has it.
+        Voids the sender's ticket and issues a new one, which the token in the response grants access to. If the organiser's site has accounts, the
+        recipient's account token is required. A refund still goes to the original buyer, and voids the ticket regardless of its holder.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}, {$ref: '#/components/parameters/AccountToken'}]
       requestBody: *offerCode
       responses:
@@ -1569,7 +1583,7 @@ paths:
     get:
       operationId: listRooms
       tags: [operation]
-      summary: The waiting rooms that the API key may use, with their owners.
+      summary: List the waiting rooms that the API key may use, and their owners.
       description: An organiser's key sees its own rooms and those that are open to it, without other organisers in `open_to`.
       security: [{apiKey: [organiser]}]
       responses:
@@ -1619,7 +1633,7 @@ paths:
     post:
       operationId: changeRoom
       tags: [operation]
-      summary: Pause or resume a waiting room, or set how many it lets in.
+      summary: Pause or resume a waiting room, or set its admission limits.
       description: It needs a key of the operator or of the room's owner. It is idempotent and needs no Idempotency-Key.
       security: [{apiKey: [ops]}]
       requestBody:
@@ -1646,7 +1660,7 @@ paths:
     get:
       operationId: getMe
       tags: [operation]
-      summary: The person and the roles of the request's API key.
+      summary: Get the person and roles of the request's API key.
       security: [{apiKey: []}]
       responses:
         '200':
@@ -1669,8 +1683,8 @@ paths:
     get:
       operationId: listKeys
       tags: [operation]
-      summary: API keys, the oldest first, also those that have ended or were revoked.
-      description: A key of an organiser sees those of the same organiser. No key is shown again, only its name.
+      summary: List API keys, oldest first, including expired and revoked ones.
+      description: An organiser's key sees only that organiser's keys. The list has names, never secrets.
       security: [{apiKey: [organiser]}]
       responses:
         '200':
@@ -1680,10 +1694,10 @@ paths:
     post:
       operationId: createKey
       tags: [operation]
-      summary: Make an API key.
+      summary: Create an API key.
       description: |
-        The answer shows the key, and nothing shows it again. It may do no more than the key that makes it, is for the same organiser, and ends no later: all else is 403.
-        It needs no Idempotency-Key, because a name is taken for good: a repeated request gets 409 name-taken.
+        The response shows the secret, which cannot be retrieved later. The new key must have the same organiser as the creating key, no additional privileges
+        and no later expiry; otherwise the response is 403. No Idempotency-Key is needed, because names are never reused: a retry gets 409 name-taken.
       security: [{apiKey: [organiser]}]
       requestBody:
         required: true
@@ -1703,7 +1717,7 @@ paths:
       operationId: revokeKey
       tags: [operation]
       summary: Revoke an API key.
-      description: The next request with the key is refused, at any node. Revoking it again changes nothing.
+      description: All nodes reject the key from the next request. Revoking is idempotent.
       security: [{apiKey: [organiser]}]
       responses:
         '204': {description: It is revoked.}
@@ -1715,8 +1729,10 @@ paths:
     get:
       operationId: getGateBundle
       tags: [gates]
-      summary: What a gate takes along to check tickets without a network.
-      description: Public keys, the valid tickets, what was revoked, when tickets are good (a postponed event has its new time), names of seats, and the names of holders, each readable only with its ticket's code.
+      summary: Get the data that a gate needs to check tickets offline.
+      description: |
+        Contains the public keys, the valid and the revoked tickets, their validity period (updated by a postponement), seat labels, and holders' names. Each
+        name can be read only with its ticket's code.
       security: [{apiKey: [gate]}]
       responses:
         '200':
@@ -1734,8 +1750,8 @@ paths:
     get:
       operationId: listRevocations
       tags: [gates]
-      summary: Tickets that became void.
-      description: A ticket may be told twice, and is never left out.
+      summary: List revoked tickets.
+      description: Delivery is at least once, so a ticket may be listed twice but is never omitted.
       security: [{apiKey: [gate]}]
       responses:
         '200':
@@ -1767,10 +1783,10 @@ paths:
     post:
       operationId: checkIn
       tags: [gates]
-      summary: Check a ticket in, or tell scans that were made without a network.
+      summary: Check a ticket in, or upload offline scans.
       description: |
-        If the ticket, or another one for its seat, was scanned before, the result is `again`, with the gate and the time; of two gates at once one is first. Every verdict is an answer with status 200, also a
-        red one. Scans that a gate made without a network may be told any number of times and in any order.
+        If the ticket, or another ticket for its seat, was scanned before, the result is `again`, with the gate and time of that scan. Of two simultaneous
+        scans, exactly one is first. Every verdict has status 200, including red ones. Offline scans can be uploaded repeatedly and in any order.
       security: [{apiKey: [gate]}]
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
@@ -1818,8 +1834,10 @@ paths:
     post:
       operationId: receiveWebhook
       tags: [orders]
-      summary: What a payment provider has to say.
-      description: The raw body, authorised by the provider's signature over it. 204 once it is recorded; the same event again is a no-op. Needs no Idempotency-Key, the event has an id.
+      summary: Receive a payment provider's webhook.
+      description: |
+        Authenticated by the provider's signature over the raw body. Returns 204 once the event is recorded. Duplicates are recognized by the event's ID and
+        ignored, so no Idempotency-Key is needed.
       requestBody:
         required: true
         content:
@@ -1835,7 +1853,7 @@ paths:
     get:
       operationId: getContract
       tags: [operation]
-      summary: This document.
+      summary: Get this OpenAPI document.
       responses:
         '200':
           description: The document.
@@ -1846,7 +1864,7 @@ paths:
     get:
       operationId: healthz
       tags: [operation]
-      summary: The process lives.
+      summary: Check that the process is alive.
       responses:
         '200':
           description: It does.
@@ -1857,7 +1875,7 @@ paths:
     get:
       operationId: readyz
       tags: [operation]
-      summary: The node has its session and its share of the partitions.
+      summary: Check that the node has a session and its share of the partitions.
       responses:
         '200':
           description: Ready.
@@ -1872,7 +1890,7 @@ paths:
     get:
       operationId: metrics
       tags: [operation]
-      summary: Metrics in Prometheus's text format.
+      summary: Get metrics in the Prometheus text format.
       responses:
         '200':
           description: The metrics.
@@ -1883,7 +1901,7 @@ paths:
     get:
       operationId: adminPage
       tags: [operation]
-      summary: The page for those who run it. It asks for an API key and calls /admin/status with it.
+      summary: Get the operator's page, which prompts for an API key and calls /admin/status.
       responses:
         '200':
           description: The page.
@@ -1894,7 +1912,7 @@ paths:
     get:
       operationId: adminStatus
       tags: [operation]
-      summary: What the admin page draws.
+      summary: Get the status data of the operator's page.
       security: [{apiKey: [ops]}]
       responses:
         '200':
@@ -1908,7 +1926,7 @@ paths:
     get:
       operationId: financePage
       tags: [operation]
-      summary: The page for those who keep the books. It asks for an API key with the scope finance.
+      summary: Get the finance page, which prompts for an API key with the scope finance.
       responses:
         '200':
           description: The page.
@@ -1919,7 +1937,7 @@ paths:
     get:
       operationId: eventsPage
       tags: [operation]
-      summary: The organiser's page. It asks for an API key with the scope organiser.
+      summary: Get the organiser's page, which prompts for an API key with the scope organiser.
       responses:
         '200':
           description: The page.
@@ -1930,7 +1948,7 @@ paths:
     get:
       operationId: counterPage
       tags: [operation]
-      summary: The page of the box office. It asks for an API key with the scope box_office.
+      summary: Get the box office page, which prompts for an API key with the scope box_office.
       responses:
         '200':
           description: The page.
@@ -1941,7 +1959,7 @@ paths:
     get:
       operationId: ordersPage
       tags: [operation]
-      summary: The page of support. It asks for an API key with the scope support.
+      summary: Get the support page, which prompts for an API key with the scope support.
       responses:
         '200':
           description: The page.
@@ -1952,7 +1970,7 @@ paths:
     get:
       operationId: keysPage
       tags: [operation]
-      summary: The page that lists, makes and revokes API keys. It asks for one with the scope organiser.
+      summary: Get the page that manages API keys, which prompts for a key with the scope organiser.
       responses:
         '200':
           description: The page.
@@ -1963,7 +1981,7 @@ paths:
     get:
       operationId: financeOverview
       tags: [operation]
-      summary: Business days, breaks, clearing accounts, trial balance, and sales over time.
+      summary: Get business days, discrepancies, clearing accounts, the trial balance and sales over time.
       security: [{apiKey: [finance]}]
       responses:
         '200':
@@ -1977,7 +1995,7 @@ paths:
     get:
       operationId: financeDetail
       tags: [operation]
-      summary: An order or a payment with its history, seats, movements, payments, postings, invoices and settlement lines; or a series of invoices.
+      summary: Get the financial records of an order or payment, or a series of invoices.
       security: [{apiKey: [finance]}]
       parameters:
         - {name: of, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 300}, description: 'Any number that buyers see: of an order (whole, with ord_ or without it, or its last 12 letters), a ticket, an invoice, or a payment, charge, refund or dispute at its provider. Case and blanks do not matter. Also series NAME, and payment PROVIDER REF. Where several things have the number, the one table `found` lists them.', example: be1aa0c6f2c4}
@@ -1994,7 +2012,7 @@ paths:
     get:
       operationId: financeExport
       tags: [operation]
-      summary: An export as stockd export writes it, streamed.
+      summary: Stream an export in the format of `stockd export`.
       security: [{apiKey: [finance]}]
       parameters:
         - {name: kind, in: path, required: true, schema: {type: string, enum: [transfers, movements, orders, invoices, settlement]}}
@@ -2018,8 +2036,10 @@ paths:
     post:
       operationId: retryCalls
       tags: [operation]
-      summary: Try calls again that were given up.
-      description: Calls to payment providers and to the stock are tried for about 40 minutes and then given up; /admin/status lists them. They are due at once, with all their tries again. Doing it twice does no harm; it needs no Idempotency-Key.
+      summary: Retry dead outbox calls.
+      description: |
+        Calls to payment providers and to the stock are retried for about 40 minutes and then marked dead; /admin/status lists them. This operation makes them
+        due immediately and resets their attempts. It is idempotent and needs no Idempotency-Key.
       security: [{apiKey: [ops]}]
       requestBody:
         required: true
@@ -2050,7 +2070,7 @@ paths:
     get:
       operationId: sandboxPage
       tags: [orders]
-      summary: The pay page of the sandbox provider.
+      summary: Get the sandbox provider's payment page.
       responses:
         '200':
           description: The page.
@@ -2060,7 +2080,7 @@ paths:
     post:
       operationId: sandboxPay
       tags: [orders]
-      summary: Press one of the sandbox's buttons.
+      summary: Simulate the outcome of a sandbox payment.
       requestBody:
         required: true
         content:

@@ -19,15 +19,15 @@ func (o *stubOrders) Known(_ context.Context, orders,
 	tickets []uuid.UUID) (list []ledger.OrderSummary, given []ledger.TicketSummary, _ error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.asked = append(slices.Clone(orders), tickets...)
+	o.queried = append(slices.Clone(orders), tickets...)
 	for _, id := range orders {
 		if x, ok := o.orders[id]; ok {
 			list = append(list, ledger.OrderSummary{ID: id, Event: x.Event, State: int16(x.State), Currency: x.Currency,
 				Total: x.Total, Quantity: int32(len(x.Lines)), CreatedAt: x.HoldUntil})
 		}
 	}
-	if o.given != nil && slices.Contains(tickets, o.given.ID) {
-		given = append(given, ledger.TicketSummary{ID: o.given.ID, Event: o.given.Event, Seat: o.given.Seat,
+	if o.transferred != nil && slices.Contains(tickets, o.transferred.ID) {
+		given = append(given, ledger.TicketSummary{ID: o.transferred.ID, Event: o.transferred.Event, Seat: o.transferred.Seat,
 			IssuedAt: time.Unix(1_800_000_000, 0)})
 	}
 	return list, given, nil
@@ -42,7 +42,7 @@ func TestKnownOrders(t *testing.T) {
 	id := strings.TrimPrefix(o.string("id"), rest.PrefixOrder)
 	given := &ledger.Ticket{ID: uuid.New(), Event: 1, Seat: w.orders.orders[uuid.MustParse(id)].Lines[0].Seat,
 		Transferred: true}
-	w.orders.given = given
+	w.orders.transferred = given
 	cookies := []string{
 		"order_" + id + "=" + o.string("token"),
 		"order_" + uuid.NewString() + "=" + o.string("token"), // token does not match the ID
@@ -51,8 +51,8 @@ func TestKnownOrders(t *testing.T) {
 	}
 	r := w.do("GET", "/v1/orders", "", header("Cookie", strings.Join(cookies, "; "))).want(t, 200, "")
 	orders, tickets := r.body["orders"].([]any), r.body["tickets"].([]any)
-	if len(orders) != 1 || len(tickets) != 1 || len(w.orders.asked) != 2 {
-		t.Fatalf("%s, queried %v", r.text, w.orders.asked)
+	if len(orders) != 1 || len(tickets) != 1 || len(w.orders.queried) != 2 {
+		t.Fatalf("%s, queried %v", r.text, w.orders.queried)
 	}
 	one, ticket := orders[0].(map[string]any), tickets[0].(map[string]any)
 	if one["id"] != o.string("id") || one["number"] != o.string("number") || one["number"] != id[len(id)-12:] ||
@@ -77,8 +77,8 @@ func TestKnownOrdersAreBounded(t *testing.T) {
 		cookies = append(cookies, fmt.Sprintf("order_%s=%s", last, w.bearer(order.PurposeOrder, last)))
 	}
 	w.do("GET", "/v1/orders", "", header("Cookie", strings.Join(cookies, "; "))).want(t, 200, "")
-	if len(w.orders.asked) != rest.KnownMax || w.orders.asked[0] != last {
+	if len(w.orders.queried) != rest.KnownMax || w.orders.queried[0] != last {
 		t.Errorf("%d orders were read, the first is %v, the last cookie is of %v",
-			len(w.orders.asked), w.orders.asked[0], last)
+			len(w.orders.queried), w.orders.queried[0], last)
 	}
 }

@@ -109,7 +109,7 @@ func TestRefundOfTransferredTickets(t *testing.T) {
 	id, _ := rest.ParseID(o.string("id"), rest.PrefixOrder)
 	given := &ledger.Ticket{ID: uuid.New(), OrderID: id, Event: 1, Seat: w.orders.orders[id].Lines[1].Seat,
 		Transferred: true}
-	w.orders.given = given
+	w.orders.transferred = given
 	path, token := "/v1/orders/"+o.string("id"), w.bearer(order.PurposeTicket, given.ID)
 	w.orders.fail = order.ErrPassedOn
 	r := w.do("POST", path+"/refunds", `{"items":[{"seat":"N-1-2"}]}`, orderToken(o)).want(t, 409, "ticket-refused")

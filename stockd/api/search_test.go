@@ -100,8 +100,8 @@ func TestSupportFindsOrders(t *testing.T) {
 	c.finds(hotline, kurt, "goedel@example.org", kurt)
 	c.finds(hotline, adele, "Adele Gödel")
 
-	newBoxOfficeTest(t, c.cluster, "ball").invite("", "name\n"+strings.Repeat("Ada Lovelace\n", boxoffice.FoundMax+1)).want(t,
-		201, "")
+	newBoxOfficeTest(t, c.cluster, "ball").
+		invite("", "name\n"+strings.Repeat("Ada Lovelace\n", boxoffice.FoundMax+1)).want(t, 201, "")
 	for event, want := range map[string]int{"": boxoffice.FoundMax, "ball": boxoffice.FoundMax, "gala": 0} {
 		if doc := decoded[boxoffice.FoundDoc](t, c.search("ada", event, hotline)); len(doc.Orders) != want ||
 			doc.More != (want > 0) {

@@ -22,9 +22,9 @@ import (
 )
 
 // limitSlots replaces the gate with one that has the given number of slots in each pool.
-func (w *world) limitSlots(t *testing.T, places int) {
+func (w *world) limitSlots(t *testing.T, slots int) {
 	t.Helper()
-	gate, err := shed.New(shed.Config{Work: places, Reads: places})
+	gate, err := shed.New(shed.Config{Work: slots, Reads: slots})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -32,7 +32,7 @@ func (w *world) limitSlots(t *testing.T, places int) {
 }
 
 // blockCommands blocks every stock command. Each call of the returned function releases one.
-func (w *world) blockCommands() (let func()) {
+func (w *world) blockCommands() (release func()) {
 	gate := make(chan struct{})
 	w.node.mu.Lock()
 	w.node.before = func() { <-gate }

@@ -15,10 +15,10 @@ import (
 // holdAll holds every seat of a section.
 func (w *world) holdAll(section string, seats int) (holds []result) {
 	w.t.Helper()
-	const most = 5
-	for left := seats; left > 0; left -= most {
+	const batchSize = 5
+	for left := seats; left > 0; left -= batchSize {
 		body := fmt.Sprintf(`{"best_available":{"quantity":%d,"sections":[%q],"together":"any","orphans":"allow"}}`,
-			min(most, left), section)
+			min(batchSize, left), section)
 		holds = append(holds, w.do("POST", "/v1/events/demo/holds", body, bearerKey(sellKey)).want(w.t, 201, ""))
 	}
 	return holds

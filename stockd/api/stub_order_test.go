@@ -25,7 +25,7 @@ type stubOrders struct {
 	orders     map[uuid.UUID]ledger.Order
 	refunds    []ledger.Refund
 	other      *ledger.Late // replacement seats offered after a late payment
-	asked      []uuid.UUID  // IDs passed to the last call of Known
+	queried    []uuid.UUID  // IDs passed to the last call of Known
 	minPayment int64        // returned by LeastPayment
 	lastRefund ledger.RefundWish
 	fail       error
@@ -180,8 +180,8 @@ func (o *stubOrders) Tickets(ctx context.Context, id uuid.UUID) (tickets []ledge
 				Type: l.Type, Code: "code"})
 		}
 	}
-	if o.given != nil && o.given.OrderID == id {
-		tickets = append(tickets, *o.given)
+	if o.transferred != nil && o.transferred.OrderID == id {
+		tickets = append(tickets, *o.transferred)
 	}
 	return tickets, nil
 }

@@ -17,23 +17,23 @@ import (
 type stubTickets struct {
 	Orders // nil: no test calls its other methods
 
-	rules    ledger.TicketRules
-	changes  map[stock.SeatID]ledger.LineChanges
-	wish     order.NameWish
-	account  string
-	accepted uuid.UUID // request ID of the last AcceptOffer
-	code     string    // argument of the last ShowOffer
-	answer   ledger.Ticket
-	offer    order.Offer
-	refuse   error
-	again    bool
-	given    *ledger.Ticket // a transferred ticket
-	keys     order.TicketKeys
-	gate     []ledger.GateTicket
-	revoked  []ledger.RevokedTicket
-	verdict  ledger.CheckinVerdict
-	scans    []ledger.Scan // argument of the last CheckInLate
-	invoices []ledger.Invoice
+	rules       ledger.TicketRules
+	changes     map[stock.SeatID]ledger.LineChanges
+	lastName    order.NameWish
+	account     string
+	accepted    uuid.UUID // request ID of the last AcceptOffer
+	code        string    // argument of the last ShowOffer
+	ticket      ledger.Ticket
+	offer       order.Offer
+	err         error
+	replayed    bool
+	transferred *ledger.Ticket // a transferred ticket
+	keys        order.TicketKeys
+	gate        []ledger.GateTicket
+	revoked     []ledger.RevokedTicket
+	verdict     ledger.CheckinVerdict
+	scans       []ledger.Scan // argument of the last CheckInLate
+	invoices    []ledger.Invoice
 }
 
 func (o *stubTickets) TicketRules(context.Context, stock.EventID) (ledger.TicketRules, error) {
@@ -50,30 +50,30 @@ func (o *stubTickets) TicketChanges(context.Context, uuid.UUID) (map[stock.SeatI
 }
 
 func (o *stubTickets) NameTicket(_ context.Context, w order.NameWish) (ledger.Ticket, bool, error) {
-	o.wish = w
-	return o.answer, o.again, o.refuse
+	o.lastName = w
+	return o.ticket, o.replayed, o.err
 }
 
 func (o *stubTickets) OfferTicket(_ context.Context, _, _ uuid.UUID, expires time.Time) (order.Offer, bool, error) {
 	o.offer.ExpiresAt = expires
-	return o.offer, o.again, o.refuse
+	return o.offer, o.replayed, o.err
 }
 
 func (o *stubTickets) OfferCode(uuid.UUID, []byte) string { return o.offer.Code }
 
 func (o *stubTickets) ShowOffer(_ context.Context, code string) (ledger.TicketOffer, error) {
 	o.code = code
-	return o.offer.TicketOffer, o.refuse
+	return o.offer.TicketOffer, o.err
 }
 
 func (o *stubTickets) CancelOffer(context.Context, uuid.UUID, uuid.UUID) (bool, error) {
-	return o.again, o.refuse
+	return o.replayed, o.err
 }
 
 func (o *stubTickets) AcceptOffer(_ context.Context, _, account string,
 	request uuid.UUID) (ledger.Ticket, bool, error) {
 	o.account, o.accepted = account, request
-	return o.answer, o.again, o.refuse
+	return o.ticket, o.replayed, o.err
 }
 
 func (o *stubTickets) TicketKeys() order.TicketKeys { return o.keys }
@@ -95,13 +95,13 @@ func (o *stubTickets) TicketsRevoked(_ context.Context, _ stock.EventID, after t
 
 func (o *stubTickets) CheckIn(context.Context, stock.EventID, uuid.UUID, string, uuid.UUID,
 	uuid.UUID) (ledger.CheckinVerdict, error) {
-	return o.verdict, o.refuse
+	return o.verdict, o.err
 }
 
 func (o *stubTickets) CheckInLate(_ context.Context, _ stock.EventID, scans []ledger.Scan,
 	_ uuid.UUID) ([]ledger.CheckinVerdict, error) {
 	o.scans = scans
-	return make([]ledger.CheckinVerdict, len(scans)), o.refuse
+	return make([]ledger.CheckinVerdict, len(scans)), o.err
 }
 
 func (o *stubTickets) Invoices(context.Context, uuid.UUID) ([]ledger.Invoice, error) {

@@ -8,12 +8,12 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// stubWaitlist is an event's waitlist. Setting away simulates that its node is unavailable.
+// stubWaitlist is an event's waitlist. Setting unavailable simulates an outage of its node.
 type stubWaitlist struct {
-	lineMu  sync.Mutex
-	line    *returns.Line
-	away    bool
-	lagging bool // the waitlist receives no availability reports
+	lineMu      sync.Mutex
+	line        *returns.Line
+	unavailable bool
+	lagging     bool // the waitlist receives no availability reports
 }
 
 func (n *stubNode) largestRun(event stock.EventID, no stock.SegmentNo) int32 {
@@ -35,7 +35,7 @@ func (n *stubNode) Turn(ctx context.Context, event stock.EventID, word returns.W
 	counts, _, _ := n.CountsIn(event, 0)
 	n.lineMu.Lock()
 	defer n.lineMu.Unlock()
-	if n.away {
+	if n.unavailable {
 		return returns.Turn{}, false
 	}
 	if n.line == nil {

@@ -79,27 +79,27 @@ func TestHolder(t *testing.T) {
 		`{"name":"` + strings.Repeat("ä", 201) + `"}`, `{"name":"Ada","document":"?"}`} {
 		w.do("PUT", path, body, orderToken(o)).want(t, 422, "invalid")
 	}
-	w.orders.answer = ledger.Ticket{ID: uuid.New(), OrderID: uid, Event: 1, Code: "new", Named: true,
+	w.orders.ticket = ledger.Ticket{ID: uuid.New(), OrderID: uid, Event: 1, Code: "new", Named: true,
 		Holder: "Zoë Ada"}
 	r := w.do("PUT", path, `{"name":" Zoe\u0308  Ada ","document":"c01-x00 t47"}`, orderToken(o)).want(t, 200, "")
-	wish := w.orders.wish
+	wish := w.orders.lastName
 	if wish.Name != "Zoë Ada" || wish.Ticket != uid || len(wish.Document) != 16 || wish.Force ||
 		r.string("code") != "new" || r.string("holder") != "Zoë Ada" {
 		t.Errorf("%+v %s", wish, r.text)
 	}
 	w.do("PUT", path, `{"name":"Zoë Ada","document":"C01X00T47"}`, bearerKey(opsKey)).want(t, 200, "")
-	if again := w.orders.wish; !bytes.Equal(again.Document, wish.Document) || !again.Force ||
+	if again := w.orders.lastName; !bytes.Equal(again.Document, wish.Document) || !again.Force ||
 		again.Fingerprint != wish.Fingerprint {
 		t.Errorf("the same document in another spelling: %+v %+v", again, wish)
 	}
 	for why, says := range problem.TicketRejections {
-		w.orders.refuse = &order.TicketRefused{Why: why}
+		w.orders.err = &order.TicketRefused{Why: why}
 		if r := w.do("PUT", path, `{"name":"Ada"}`, orderToken(o)).want(t, 409,
 			"ticket-refused"); r.string("reason") != says.Reason || r.string("detail") == "" {
 			t.Errorf("%s", r.text)
 		}
 	}
-	w.orders.refuse = &order.TicketRefused{Why: ledger.ChangeOtherWish}
+	w.orders.err = &order.TicketRefused{Why: ledger.ChangeOtherWish}
 	w.do("PUT", path, `{"name":"Ada"}`, orderToken(o)).want(t, 422, "key-reused")
 	// An event with a limit per document requires a document.
 	w.node.events[1].Limits[stock.DimensionDocument] = 1
@@ -121,16 +121,16 @@ func TestTransfer(t *testing.T) {
 	at := path + "/offers/" + offer.string("id")
 	w.do("DELETE", path+"/offers/off_1", "", orderToken(o)).want(t, 404, "not-found")
 	w.do("DELETE", at, "", orderToken(o)).want(t, 204, "")
-	w.orders.again = true
+	w.orders.replayed = true
 	if r := w.do("DELETE", at, "", orderToken(o)).want(t, 204, ""); r.header.Get("Idempotency-Replayed") != "true" {
 		t.Error("not marked as replayed")
 	}
-	w.orders.again = false
+	w.orders.replayed = false
 	w.do("POST", "/v1/ticket-transfers", `{}`).want(t, 422, "invalid")
 	w.do("POST", "/v1/ticket-transfers", `{"code":"`+strings.Repeat("A", 65)+`"}`).want(t, 422, "invalid")
 	of, _ := rest.ParseID(o.string("id"), rest.PrefixOrder)
 	theirs := ledger.Ticket{ID: uuid.New(), OrderID: of, Event: 1, Code: "new", Transferred: true}
-	w.orders.answer = theirs
+	w.orders.ticket = theirs
 	r := w.do("POST", "/v1/ticket-transfers", `{"code":"ABCDE"}`).want(t, 201, "")
 	if r.string("token") != w.bearer(order.PurposeTicket, theirs.ID) ||
 		!strings.HasPrefix(r.header.Get("Set-Cookie"), "tkt_"+theirs.ID.String()+"=") ||
@@ -159,14 +159,14 @@ func TestTransfer(t *testing.T) {
 	if !strings.HasPrefix(taken.header.Get("Set-Cookie"), "offer=;") {
 		t.Errorf("the offer's cookie is not deleted: %v", taken.header)
 	}
-	w.orders.refuse = &order.TicketRefused{Why: ledger.ChangeOfferAccepted}
+	w.orders.err = &order.TicketRefused{Why: ledger.ChangeOfferAccepted}
 	w.do("POST", "/v1/ticket-offers", `{"code":"ABCDE"}`).want(t, 409, "ticket-refused")
-	w.orders.refuse = order.ErrNotFound
+	w.orders.err = order.ErrNotFound
 	w.do("POST", "/v1/ticket-offers", `{"code":"ABCDF"}`).want(t, 404, "not-found")
 	w.do("POST", "/v1/ticket-transfers", `{"code":"ABCDF"}`).want(t, 404, "not-found")
-	w.orders.refuse = nil
+	w.orders.err = nil
 	// Only the recipient can access the transferred ticket, not the holder of the order's token.
-	w.orders.given = &theirs
+	w.orders.transferred = &theirs
 	path = "/v1/tickets/" + r.string("id")
 	for _, form := range []string{"", ".svg", ".html"} {
 		w.do("GET", path+form, "", orderToken(o)).want(t, 403, "hold-not-yours")
@@ -195,7 +195,7 @@ func TestTransferToAnAccount(t *testing.T) {
 		t.Errorf("%s", r.text)
 	}
 	of, _ := rest.ParseID(o.string("id"), rest.PrefixOrder)
-	w.orders.answer = ledger.Ticket{ID: uuid.New(), OrderID: of, Event: 1, Transferred: true}
+	w.orders.ticket = ledger.Ticket{ID: uuid.New(), OrderID: of, Event: 1, Transferred: true}
 	if r := w.do("POST", "/v1/ticket-transfers", `{"code":"ABCDE"}`).want(t, 401,
 		"account-token"); r.string("reason") != "missing" || w.orders.account != "" {
 		t.Errorf("%s", r.text)
