@@ -47,7 +47,7 @@ func (a *testRoom) store(now time.Time) {
 	}
 }
 
-// syncEdge performs one sync of e: it applies the report, stores the batch and delivers the answer.
+// syncEdge performs one sync of e: it applies the report, stores the batch and delivers the response.
 func (a *testRoom) syncEdge(e *Edge, sent, received time.Time) {
 	a.t.Helper()
 	p := throughJSON(a.t, e.Report(sent))
@@ -80,8 +80,8 @@ func (a *testRoom) join(now time.Time, tid Tid, class Class) uint64 {
 	return rank
 }
 
-// alive checks the pass of session s at the edge.
-func (a *testRoom) alive(now time.Time, tid Tid, s Session) error {
+// checkPass returns the edge's verdict on the pass of session s: nil if it is valid.
+func (a *testRoom) checkPass(now time.Time, tid Tid, s Session) error {
 	return a.edge.Alive(now, tid, time.UnixMilli(s.Issued), time.UnixMilli(s.Expires))
 }
 

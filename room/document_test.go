@@ -23,13 +23,13 @@ func TestSigned(t *testing.T) {
 		body []byte
 		key  ed25519.PublicKey
 	}{
-		"another key":  {body, other},
-		"no key":       {body, nil},
-		"changed":      {bytes.Replace(body, []byte(`"inside":0`), []byte(`"inside":9`), 1), public},
-		"cut off":      {body[:len(body)-1], public},
-		"no signature": {[]byte(`{"room":"a"}`), public},
-		"no base64":    {[]byte(`{"room":"a","signature":"` + strings.Repeat("!", 88) + `"}`), public},
-		"nothing":      {nil, public},
+		"another key":    {body, other},
+		"no key":         {body, nil},
+		"changed":        {bytes.Replace(body, []byte(`"inside":0`), []byte(`"inside":9`), 1), public},
+		"truncated":      {body[:len(body)-1], public},
+		"no signature":   {[]byte(`{"room":"a"}`), public},
+		"invalid base64": {[]byte(`{"room":"a","signature":"` + strings.Repeat("!", 88) + `"}`), public},
+		"nothing":        {nil, public},
 	} {
 		if Signed(c.body, c.key) {
 			t.Errorf("%s: Signed = true, want false", name)

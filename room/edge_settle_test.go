@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// TestUnsettledPlacesAreNotCounted also checks that a returning visitor counts once, at the stamped rank, regardless of
-// the edge and the number of retries.
+// A stamped place counts only after its visitor returns to settle it. It then counts once, at the stamped rank,
+// regardless of the order and the number of retries.
 func TestUnsettledPlacesAreNotCounted(t *testing.T) {
 	t.Parallel()
 	r := newTestRoom(t, Settings{Rate: 1, MaxActive: 1})
@@ -27,7 +27,7 @@ func TestUnsettledPlacesAreNotCounted(t *testing.T) {
 	for _, i := range []int{700, 3, 500, 3, 3, 700} { // out of order, with duplicates
 		rank, err := r.edge.Settle(now, tid(i), stamped[tid(i)], false)
 		if err != nil || rank != stamped[tid(i)] {
-			t.Fatalf("place %d has rank %d, was stamped %d: %v", i, rank, stamped[tid(i)], err)
+			t.Fatalf("place %d: Settle = %d, want %d; error %v", i, rank, stamped[tid(i)], err)
 		}
 		if again, settled, err := r.edge.Stamp(now, tid(i), ClassArrival); again != rank || !settled || err != nil {
 			t.Fatalf("place %d joins again: %d, settled %v, %v", i, again, settled, err)
@@ -35,13 +35,13 @@ func TestUnsettledPlacesAreNotCounted(t *testing.T) {
 	}
 	r.sync(now)
 	if n := r.allLines().total(GroupMain); n != 3 {
-		t.Errorf("%d places count, 3 came back", n)
+		t.Errorf("%d places are counted, want the 3 that settled", n)
 	}
 	// All of them are called, regardless of the order in which they settled.
 	frontier := r.allLines().rankOf(GroupMain, 3)
 	for _, i := range []int{3, 500, 700} {
 		if stamped[tid(i)] > frontier {
-			t.Errorf("place %d is behind the frontier that has all three", i)
+			t.Errorf("place %d ranks after the frontier for three places", i)
 		}
 	}
 }
@@ -62,10 +62,10 @@ func TestGivenUpPlaceIsNotCountedAgain(t *testing.T) {
 	}
 	r.sync(now)
 	if n := r.allLines().total(GroupMain); n != 1 {
-		t.Errorf("%d places count, one was given", n)
+		t.Errorf("%d places are counted, want 1", n)
 	}
 	if second, err := r.edge.Join(now.Add(time.Second), tid(1), ClassArrival); second <= first || err != nil {
-		t.Errorf("joined again: %d after %d, %v", second, first, err)
+		t.Errorf("rank after rejoining = %d, want more than %d; error %v", second, first, err)
 	}
 }
 
@@ -85,11 +85,11 @@ func TestQuietRoomSettlesUpToTheRate(t *testing.T) {
 		return n
 	}
 	if n := quiet(); n != 5 {
-		t.Errorf("%d places count at once, the rate is 5", n)
+		t.Errorf("%d places settle immediately, want 5", n)
 	}
 	now = now.Add(time.Second)
 	if n := quiet(); n != 5 {
-		t.Errorf("%d a second later", n)
+		t.Errorf("%d places settle immediately a second later, want 5", n)
 	}
 	for i := range 100 {
 		if _, err := r.edge.Join(now, tid(i), ClassArrival); err != nil {
@@ -99,7 +99,7 @@ func TestQuietRoomSettlesUpToTheRate(t *testing.T) {
 	now = now.Add(time.Second)
 	r.sync(now)
 	if n := quiet(); n != 0 {
-		t.Errorf("%d places count at once though people wait", n)
+		t.Errorf("%d places settle immediately while visitors wait, want 0", n)
 	}
 }
 
@@ -115,11 +115,11 @@ func TestSlowLaneReranksOnce(t *testing.T) {
 		t.Fatalf("class %d, %v", RankClass(slow), err)
 	}
 	if again, err := r.edge.Settle(start, tid(1), rank, true); again != slow || err != nil {
-		t.Errorf("again: %d, was %d, %v", again, slow, err)
+		t.Errorf("second Settle = %d, want %d; error %v", again, slow, err)
 	}
 	r.sync(start)
 	if n := r.waiting(GroupSlow); n != 1 {
-		t.Errorf("%d wait in the slow lane", n)
+		t.Errorf("%d visitors wait in the slow lane, want 1", n)
 	}
 }
 

@@ -76,7 +76,7 @@ func FuzzReports(f *testing.F) {
 			r.store(r.now)
 			r.report(t, &p)
 		}
-		r.another(t, set)
+		r.checkRestore(t, set)
 	})
 }
 
@@ -85,7 +85,7 @@ func (r *reportFuzzer) report(t *testing.T, p *Report) {
 	err := r.Sync(r.now, p)
 	malformed := errors.Is(err, ErrReport)
 	if err != nil && !malformed && !errors.Is(err, ErrEdgeTwice) && !errors.Is(err, ErrEdgesFull) {
-		t.Fatalf("a reason that edges do not know: %v", err)
+		t.Fatalf("Sync returned an error that edges do not handle: %v", err)
 	}
 	r.store(r.now)
 	if after := r.stateText(t); malformed && !bytes.Equal(after, r.before) {
@@ -97,20 +97,20 @@ func (r *reportFuzzer) report(t *testing.T, p *Report) {
 	}
 	a, err := r.Answer(r.now, p)
 	if err != nil {
-		t.Fatalf("a report that was taken has no answer: %v", err)
+		t.Fatalf("Answer failed for an accepted report: %v", err)
 	}
 	if err := a.Validate(); err != nil {
-		t.Fatalf("the answer is invalid: %v", err)
+		t.Fatalf("invalid response: %v", err)
 	}
 	if id, ok := r.ids[p.Edge]; ok && id != a.ID {
-		t.Fatalf("edge %q was number %d and is %d", p.Edge, id, a.ID)
+		t.Fatalf("the ID of edge %q changed from %d to %d", p.Edge, id, a.ID)
 	}
 	r.ids[p.Edge] = a.ID
-	life := fmt.Sprint(p.Edge, " ", p.Incarnation)
-	if a.Lobby.Taken < r.taken[life] {
-		t.Fatalf("of %d acknowledged tids of the lobby %d are left", r.taken[life], a.Lobby.Taken)
+	process := fmt.Sprint(p.Edge, " ", p.Incarnation)
+	if a.Lobby.Taken < r.taken[process] {
+		t.Fatalf("acknowledged lobby tids decreased from %d to %d", r.taken[process], a.Lobby.Taken)
 	}
-	r.taken[life] = a.Lobby.Taken
+	r.taken[process] = a.Lobby.Taken
 }
 
 func (r *reportFuzzer) stateText(t *testing.T) []byte {
@@ -130,12 +130,12 @@ func (r *reportFuzzer) check(t *testing.T) {
 	for g := range groups {
 		total := c.total(g)
 		if total < r.total[g] || r.shown[g] > r.Room.published[g] {
-			t.Fatalf("group %d: %d were counted and are %d; the frontier was %d and is %d", g, r.total[g], total,
+			t.Fatalf("group %d: total went from %d to %d, frontier from %d to %d; neither may decrease", g, r.total[g], total,
 				r.shown[g], r.Room.published[g])
 		}
 		r.total[g], r.shown[g] = total, r.Room.published[g]
 		if r.waiting(g) > total || c.rankOf(g, total) < c.rankOf(g, total/2) {
-			t.Fatal("the line is broken")
+			t.Fatal("the queue's counts and ranks are inconsistent")
 		}
 	}
 	if len(r.state.Edges) > 255 {
@@ -148,7 +148,7 @@ func (r *reportFuzzer) check(t *testing.T) {
 				t.Fatalf("edge %q: %d buckets", name, len(l.Buckets))
 			}
 			if err := l.validate(class); err != nil {
-				t.Fatalf("edge %q keeps a line that it could not report: %v", name, err)
+				t.Fatalf("edge %q has an invalid stored Line: %v", name, err)
 			}
 		}
 	}
@@ -158,13 +158,13 @@ func (r *reportFuzzer) check(t *testing.T) {
 	}
 	for i := 1; i < len(d.Histogram); i++ {
 		if a, b := d.Histogram[i-1], d.Histogram[i]; b.Rank < a.Rank || b.Count < a.Count {
-			t.Fatalf("the published line goes back from %v to %v", a, b)
+			t.Fatalf("the published histogram decreases from %v to %v", a, b)
 		}
 	}
 }
 
-// another restores a new owner from the stored state and compares the two.
-func (r *reportFuzzer) another(t *testing.T, set Settings) {
+// checkRestore restores a new owner from the stored state and compares the two.
+func (r *reportFuzzer) checkRestore(t *testing.T, set Settings) {
 	r.Mark(r.now)
 	r.store(r.now)
 	next, err := Restore(set, throughJSON(t, r.base), throughJSON(t, r.log), r.now)
@@ -173,17 +173,17 @@ func (r *reportFuzzer) another(t *testing.T, set Settings) {
 	}
 	was, is := r.state, next.state
 	if !reflect.DeepEqual(is.Frontier, was.Frontier) || len(is.Edges) != len(was.Edges) || is.Draw.Told != was.Draw.Told {
-		t.Fatalf("the next owner has %+v, this one %+v", is, was)
+		t.Fatalf("restored state = %+v, want %+v", is, was)
 	}
 	for g := range groups {
 		if n := next.allLines().total(g); n != r.total[g] {
-			t.Fatalf("group %d: the next owner counts %d, this one %d", g, n, r.total[g])
+			t.Fatalf("group %d: restored total = %d, want %d", g, n, r.total[g])
 		}
 	}
 }
 
-// FuzzTook checks that an edge keeps working after any answer that passes Validate: its reports are valid, its ranks
-// have the right class and increase within an edition, and its views stay in range.
+// FuzzTook checks that an edge keeps working after any sync response that passes Validate: its reports are valid, its
+// ranks have the right class and increase within an edition, and its views stay in range.
 func FuzzTook(f *testing.F) {
 	for _, lines := range []string{
 		`{"fence":1,"now":1796115600000,"id":1,"edition":1,"base":1796115600000,"phase":"open","frontier":[0,` +
@@ -216,7 +216,7 @@ func FuzzTook(f *testing.F) {
 			sent := now
 			p := e.Report(sent)
 			if err := p.Validate(); err != nil {
-				t.Fatalf("the edge's report is refused: %v", err)
+				t.Fatalf("the edge's report is invalid: %v", err)
 			}
 			now = now.Add(time.Duration(wait) * time.Millisecond)
 			e.Took(sent, now, &p, &a)
@@ -230,7 +230,7 @@ func FuzzTook(f *testing.F) {
 				switch {
 				case errors.Is(err, ErrClosed), err == nil && rank == 0 && e.Phase(now) == PhaseLobby:
 				case err != nil:
-					t.Fatalf("a join after an answer: %v", err)
+					t.Fatalf("Join after a sync: %v", err)
 				case RankClass(rank) != class || rank <= last[class]:
 					t.Fatalf("rank %d of class %d after %d", rank, class, last[class])
 				default:
@@ -238,7 +238,7 @@ func FuzzTook(f *testing.F) {
 				}
 				if v := e.Look(now, rank); v.Standing == "" || v.Position < 0 || v.Wait < 0 ||
 					v.NextPoll < pollEligible || v.NextPoll > pollFar {
-					t.Fatalf("the place at rank %d is told %+v", rank, v)
+					t.Fatalf("Look(%d) = %+v, which is out of range", rank, v)
 				}
 			}
 		}

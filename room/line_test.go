@@ -39,12 +39,12 @@ func TestLineIsBounded(t *testing.T) {
 		l.Add(a.next(ClassArrival, int64(i/7), 0))
 	}
 	if len(l.Buckets) > bucketsMax || l.Total() != n || l.CountUpTo(l.Last()) != n {
-		t.Fatalf("%d buckets, %d in total, %d up to the last", len(l.Buckets), l.Total(), l.CountUpTo(l.Last()))
+		t.Fatalf("%d buckets, Total = %d, CountUpTo(Last) = %d", len(l.Buckets), l.Total(), l.CountUpTo(l.Last()))
 	}
 	only := lineSet{&lines{ClassArrival: l}}
 	for i := uint64(1); i <= n; i += 997 {
 		if got := l.CountUpTo(only.classRank(ClassArrival, i)); got != i {
-			t.Fatalf("%d places end at a rank that %d have", i, got)
+			t.Fatalf("CountUpTo(classRank(%d)) = %d", i, got)
 		}
 	}
 	var all lines
@@ -61,7 +61,7 @@ func TestLineIsBounded(t *testing.T) {
 		}
 		return 1
 	}) {
-		t.Error("the histogram does not grow")
+		t.Error("the histogram is not increasing")
 	}
 }
 

@@ -17,8 +17,8 @@ type roomModel struct {
 	room     *testRoom
 	now      time.Time
 	ranks    map[Tid]uint64
-	ends     map[Tid]uint64  // new ranks of requeued visitors
-	alive    map[Tid]Session // valid passes, according to the responses
+	requeued map[Tid]uint64  // new ranks of requeued visitors
+	sessions map[Tid]Session // valid passes, according to the responses
 	freed    map[Tid]int64   // when the slot of an ended pass may be reused
 	frontier [groups]uint64
 	shown    [groups]uint64
@@ -27,7 +27,8 @@ type roomModel struct {
 
 func newRoomModel(t *rapid.T) *roomModel {
 	m := &roomModel{
-		t: t, now: start, ranks: map[Tid]uint64{}, ends: map[Tid]uint64{}, alive: map[Tid]Session{}, freed: map[Tid]int64{},
+		t: t, now: start, ranks: map[Tid]uint64{}, requeued: map[Tid]uint64{},
+		sessions: map[Tid]Session{}, freed: map[Tid]int64{},
 		set: Settings{
 			Rate: rapid.Float64Range(0.5, 50).Draw(t, "rate"), MaxActive: rapid.IntRange(1, 6).Draw(t, "max"),
 			PassLife: 20 * time.Second,
@@ -50,97 +51,99 @@ func newRoomModel(t *rapid.T) *roomModel {
 
 func (m *roomModel) actions() map[string]func(*rapid.T) {
 	return map[string]func(*rapid.T){
-		"join": m.join, "claim": m.claim, "claim too": m.claim, "tick": m.tick, "tick on": m.tick,
+		"join": m.join, "claim": m.claim, "claim too": m.claim, "tick": m.tick, "tick too": m.tick,
 		"renew": m.renew, "leave": m.leave,
 		"overstay": m.overstay,
-		"ops":      m.ops, "restart": m.restart, "wait": m.wait, "": m.check,
+		"ops":      m.operatorAction, "restart": m.restart, "wait": m.wait, "": m.check,
 	}
 }
 
-func (m *roomModel) anybody(t *rapid.T) Tid { return tid(rapid.IntRange(0, 12).Draw(t, "who")) }
+func (m *roomModel) drawTid(t *rapid.T) Tid { return tid(rapid.IntRange(0, 12).Draw(t, "who")) }
 
 func (m *roomModel) join(t *rapid.T) {
-	who := m.anybody(t)
+	id := m.drawTid(t)
 	class := rapid.SampledFrom([]Class{ClassArrival, ClassArrival, ClassPriority, ClassSlow}).Draw(t, "class")
-	rank := m.room.join(m.now, who, class)
-	if old, ok := m.ranks[who]; ok && old != rank {
-		t.Fatalf("a second join of %v gave rank %d after %d", who, rank, old)
+	rank := m.room.join(m.now, id, class)
+	if old, ok := m.ranks[id]; ok && old != rank {
+		t.Fatalf("a second join of %v gave rank %d after %d", id, rank, old)
 	}
-	m.ranks[who] = rank
+	m.ranks[id] = rank
 	m.store()
 }
 
-func (m *roomModel) claim(t *rapid.T) { m.claimBy(t, m.anybody(t)) }
+func (m *roomModel) claim(t *rapid.T) { m.claimBy(t, m.drawTid(t)) }
 
-func (m *roomModel) claimBy(t *rapid.T, who Tid) {
-	rank, ok := m.ranks[who]
+func (m *roomModel) claimBy(t *rapid.T, id Tid) {
+	rank, ok := m.ranks[id]
 	if !ok {
 		return
 	}
-	if end := m.ends[who]; end != 0 && rapid.Bool().Draw(t, "new token") {
+	if end := m.requeued[id]; end != 0 && rapid.Bool().Draw(t, "new token") {
 		rank = end
 	}
-	s, ok, waits, err := m.room.Claim(m.now, Claim{Tid: who, Rank: rank, Until: m.now.Add(time.Second)})
+	s, ok, waits, err := m.room.Claim(m.now, Claim{Tid: id, Rank: rank, Until: m.now.Add(time.Second)})
 	var to *MovedError
 	if errors.As(err, &to) {
-		m.movedTo(t, who, rank, to.Rank)
+		m.recordRequeue(t, id, rank, to.Rank)
 		return
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
 	if waits {
-		rank = m.room.pending[who].Rank
+		rank = m.room.pending[id].Rank
 	}
-	s.TurnEnds = m.alive[who].TurnEnds // depends on other visitors, so it is not compared
-	if ok && s != m.alive[who] {
-		t.Fatalf("a claim of somebody inside gave %+v, their pass is %+v", s, m.alive[who])
+	s.TurnEnds = m.sessions[id].TurnEnds // depends on other visitors, so it is not compared
+	if ok && s != m.sessions[id] {
+		t.Fatalf("claim by an admitted visitor = %+v, want %+v", s, m.sessions[id])
 	}
 	if (ok || waits) && rank > m.room.state.Frontier[groupOf(rank)] {
-		t.Fatalf("rank %d may claim, the frontier is %v", rank, m.room.state.Frontier)
+		t.Fatalf("claim for rank %d was accepted beyond frontier %v", rank, m.room.state.Frontier)
 	}
 }
 
-// movedTo records the new rank of a visitor whose turn is over. It must be behind the frontier, and the same for every
-// claim until it is called.
-func (m *roomModel) movedTo(t *rapid.T, who Tid, from, to uint64) {
+// recordRequeue records the new rank of a visitor whose turn is over. It must be behind the frontier, and the same
+// for every claim until it is called.
+func (m *roomModel) recordRequeue(t *rapid.T, id Tid, from, to uint64) {
 	g := groupOf(to)
 	if m.set.StayMax == 0 || to <= from || groupOf(from) != g || to <= m.room.state.Frontier[g] {
 		t.Fatalf("rank %d became %d, the frontier is %v", from, to, m.room.state.Frontier)
 	}
-	if old := m.ends[who]; old > m.room.state.Frontier[g] && old != to {
-		t.Fatalf("the turn of %v is over twice: ranks %d and %d", who, old, to)
+	if old := m.requeued[id]; old > m.room.state.Frontier[g] && old != to {
+		t.Fatalf("%v was requeued twice, at ranks %d and %d", id, old, to)
 	}
-	m.ends[who] = to
+	m.requeued[id] = to
 	m.store()
 }
 
 // overstay admits a visitor, lets their pass expire while all others wait, and claims again.
 func (m *roomModel) overstay(t *rapid.T) {
-	who := m.anybody(t)
+	id := m.drawTid(t)
 	for i := range 13 {
 		if _, ok := m.ranks[tid(i)]; !ok {
 			m.ranks[tid(i)] = m.room.join(m.now, tid(i), ClassArrival)
 		}
 	}
-	for tries := 0; tries < 10 && m.now.UnixMilli() >= m.alive[who].Expires; tries++ {
-		m.claimBy(t, who)
-		m.pass(t, openEvery)
+	for tries := 0; tries < 10 && m.now.UnixMilli() >= m.sessions[id].Expires; tries++ {
+		m.claimBy(t, id)
+		m.advance(t, openEvery)
 	}
-	for s := m.alive[who]; m.now.UnixMilli() < s.Expires; {
-		m.pass(t, openEvery)
+	for s := m.sessions[id]; m.now.UnixMilli() < s.Expires; {
+		m.advance(t, openEvery)
 	}
-	m.claimBy(t, who)
+	m.claimBy(t, id)
 }
 
-func (m *roomModel) tick(t *rapid.T) { m.pass(t, rapid.SampledFrom([]int{25, 50, 250}).Draw(t, "ms")) }
+func (m *roomModel) tick(t *rapid.T) {
+	m.advance(t, rapid.SampledFrom([]int{25, 50, 250}).Draw(t, "ms"))
+}
 
-// pass advances the clock by ms milliseconds and ticks the room.
-func (m *roomModel) pass(t *rapid.T, ms int) {
+// advance moves the clock forward by ms milliseconds and ticks the room.
+func (m *roomModel) advance(t *rapid.T, ms int) {
 	m.now = m.now.Add(time.Duration(ms) * time.Millisecond)
 	waiting := map[Tid]uint64{}
-	for who, c := range m.room.pending {
-		waiting[who] = c.Rank
+	for id, c := range m.room.pending {
+		waiting[id] = c.Rank
 	}
 	best := [groups]uint64{^uint64(0), ^uint64(0)}
 	highest := [groups]uint64{}
@@ -152,32 +155,32 @@ func (m *roomModel) pass(t *rapid.T, ms int) {
 		g := groupOf(d.Session.Rank)
 		highest[g] = max(highest[g], d.Session.Rank)
 		if m.room.state.Paused || m.room.state.Ended {
-			t.Fatal("a pass in a room that is paused or ended")
+			t.Fatal("a pass was granted in a paused or ended room")
 		}
-		m.take(d.Tid, d.Session)
+		m.recordPass(d.Tid, d.Session)
 		if n := m.slots(); n > m.room.state.Limits.MaxActive {
 			t.Fatalf("%d slots are taken, max_active is %d", n, m.room.state.Limits.MaxActive)
 		}
 	}
-	for who, rank := range waiting {
-		if _, inside := m.room.state.Inside[who]; !inside {
+	for id, rank := range waiting {
+		if _, inside := m.room.state.Inside[id]; !inside {
 			best[groupOf(rank)] = min(best[groupOf(rank)], rank)
 		}
 	}
 	for g := range groups {
 		if highest[g] > best[g] {
-			t.Fatalf("rank %d was let in before rank %d, which had claimed", highest[g], best[g])
+			t.Fatalf("rank %d was admitted before pending rank %d", highest[g], best[g])
 		}
 	}
 	m.store()
 }
 
-func (m *roomModel) take(who Tid, s Session) {
-	if _, ok := m.alive[who]; ok && m.now.UnixMilli() < m.alive[who].Expires {
-		m.t.Fatalf("%v has two passes", who)
+func (m *roomModel) recordPass(id Tid, s Session) {
+	if _, ok := m.sessions[id]; ok && m.now.UnixMilli() < m.sessions[id].Expires {
+		m.t.Fatalf("%v has two passes", id)
 	}
-	m.alive[who] = s
-	m.freed[who] = s.Expires + m.set.Grace.Milliseconds() + clockBound
+	m.sessions[id] = s
+	m.freed[id] = s.Expires + m.set.Grace.Milliseconds() + clockBound
 }
 
 // slots counts the passes that are valid or within their grace period.
@@ -191,42 +194,42 @@ func (m *roomModel) slots() (n int) {
 }
 
 func (m *roomModel) renew(t *rapid.T) {
-	who := m.anybody(t)
-	old, ok := m.alive[who]
-	s, err := m.room.Renew(m.now, who, Renewal{Renewal: old.Renewal})
-	living := ok && m.now.UnixMilli() < old.Expires
-	if living && m.set.StayMax > 0 && errors.Is(err, ErrStay) {
+	id := m.drawTid(t)
+	old, ok := m.sessions[id]
+	s, err := m.room.Renew(m.now, id, Renewal{Renewal: old.Renewal})
+	valid := ok && m.now.UnixMilli() < old.Expires
+	if valid && m.set.StayMax > 0 && errors.Is(err, ErrStay) {
 		return
 	}
-	if living != (err == nil) {
+	if valid != (err == nil) {
 		t.Fatalf("renewal of %+v: %v", old, err)
 	}
 	if err == nil {
 		if s.Renewal < old.Renewal || s.Expires < old.Expires {
 			t.Fatalf("renewed from %+v to %+v", old, s)
 		}
-		m.alive[who], m.freed[who] = s, s.Expires+m.set.Grace.Milliseconds()+clockBound
+		m.sessions[id], m.freed[id] = s, s.Expires+m.set.Grace.Milliseconds()+clockBound
 	}
 	m.store()
 }
 
 func (m *roomModel) leave(t *rapid.T) {
-	who := m.anybody(t)
-	old, ok := m.alive[who]
-	err := m.room.Leave(m.now, who)
-	if living := ok && m.now.UnixMilli() < old.Expires; living != (err == nil) {
+	id := m.drawTid(t)
+	old, ok := m.sessions[id]
+	err := m.room.Leave(m.now, id)
+	if valid := ok && m.now.UnixMilli() < old.Expires; valid != (err == nil) {
 		t.Fatalf("leave of %+v: %v", old, err)
 	}
 	if err == nil {
-		delete(m.alive, who)
+		delete(m.sessions, id)
 		m.room.sync(m.now) // the edge receives the void
 		m.room.sync(m.now) // and acknowledges it
-		m.freed[who] = min(m.freed[who], m.now.Add(m.set.Grace).UnixMilli())
+		m.freed[id] = min(m.freed[id], m.now.Add(m.set.Grace).UnixMilli())
 	}
 	m.store()
 }
 
-func (m *roomModel) ops(t *rapid.T) {
+func (m *roomModel) operatorAction(t *rapid.T) {
 	switch rapid.IntRange(0, 9).Draw(t, "op") {
 	case 0:
 		m.room.Pause(m.now, "test")
@@ -248,8 +251,8 @@ func (m *roomModel) ops(t *rapid.T) {
 		m.room.store(m.now)
 		m.room.sync(m.now)
 		clear(m.ranks)
-		clear(m.ends)
-		clear(m.alive)
+		clear(m.requeued)
+		clear(m.sessions)
 		clear(m.freed)
 		m.frontier, m.shown = m.room.state.Frontier, m.room.published
 	}
@@ -316,14 +319,14 @@ func (m *roomModel) check(t *rapid.T) {
 			t.Fatalf("the frontier went back from %v to %v", m.frontier, m.room.state.Frontier)
 		}
 		if m.room.published[g] > m.room.state.Frontier[g] {
-			t.Fatal("a frontier is shown that was not reached")
+			t.Fatal("the published frontier is ahead of the actual one")
 		}
 	}
 	m.frontier, m.shown = m.room.state.Frontier, m.room.published
 	m.room.sync(m.now)
-	for who, s := range m.alive {
-		err := m.room.alive(m.now, who, s)
-		if living := m.now.UnixMilli() < s.Expires; living != (err == nil) {
+	for id, s := range m.sessions {
+		err := m.room.checkPass(m.now, id, s)
+		if valid := m.now.UnixMilli() < s.Expires; valid != (err == nil) {
 			t.Fatalf("pass %+v at %d: %v", s, m.now.UnixMilli(), err)
 		}
 	}

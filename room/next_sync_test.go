@@ -22,12 +22,12 @@ func TestEdgesSyncTogether(t *testing.T) {
 		at := now.Add(trip + time.Duration(rapid.Int64Range(0, 1e9).Draw(t, "later")))
 		wait := e.NextSync(at)
 		if wait <= 0 || wait > SyncEvery {
-			t.Fatalf("the next sync is in %v", wait)
+			t.Fatalf("NextSync = %v, want it in (0, SyncEvery]", wait)
 		}
 		owner := at.Add(wait).Add(ahead).UnixMilli() % SyncEvery.Milliseconds()
 		off := min(owner, SyncEvery.Milliseconds()-owner)
 		if bound := e.Bound(at.Add(wait)) + 1; float64(off) > bound {
-			t.Fatalf("the owner's time is %d ms off a sync, and the edge is not wrong by more than %.1f ms", off, bound)
+			t.Fatalf("sync is %d ms off the owner's schedule, want at most %.1f ms", off, bound)
 		}
 	})
 }

@@ -43,7 +43,7 @@ func TestCodesRespectUseLimits(t *testing.T) {
 				switch {
 				case again:
 					if rank != before || err != nil {
-						rt.Fatalf("a second redemption gave %d, %v; the first %d", rank, err, before)
+						rt.Fatalf("second Redeem = %d, %v, want %d", rank, err, before)
 					}
 				case u.serial == 0 || u.serial > 4:
 					if !errors.Is(err, ErrCodeUnknown) {
@@ -82,7 +82,7 @@ func TestCodesRespectUseLimits(t *testing.T) {
 			},
 			"": func(rt *rapid.T) {
 				if got := a.allLines().classTotal(ClassPriority); got != uint64(len(places)) {
-					rt.Fatalf("the line counts %d places of the priority class, %d were given", got, len(places))
+					rt.Fatalf("priority places = %d, want %d", got, len(places))
 				}
 			},
 		})
@@ -134,12 +134,12 @@ func TestPriorityDoesNotOverrunTheRate(t *testing.T) {
 			}
 		}
 		if second > rate/2+rate/4 {
-			t.Fatalf("%d passes in a quarter of a second at %d a second", second, rate)
+			t.Fatalf("%d passes in 250 ms exceed the rate of %d per second", second, rate)
 		}
 		r.store(now)
 	}
 	if all := granted[ClassPriority] + granted[ClassArrival]; all > rate*10+rate/2 || granted[ClassPriority] < rate*4 {
-		t.Errorf("in ten seconds at %d a second: %v", rate, granted)
+		t.Errorf("rate %d: passes by class in 10 s = %v", rate, granted)
 	}
 }
 
@@ -163,19 +163,19 @@ func TestSoldOutStopsTheFrontier(t *testing.T) {
 	r.Supply(&Supply{SoldOut: true})
 	r.sync(now)
 	if n := called(&Supply{SoldOut: true}); n != 0 {
-		t.Errorf("%d were called to a sale that is sold out", n)
+		t.Errorf("sold out: %d visitors called, want 0", n)
 	}
 	place, _ := r.edge.joins.get(tid(400))
 	if v := r.edge.Look(now, place.rank); v.Standing != StandingSoldOut || v.Position != 401 {
 		t.Errorf("view of a waiting visitor in a sold-out sale: %+v", v)
 	}
 	if n := called(&Supply{Returning: 10}); n != 10*demandPerTicket {
-		t.Errorf("%d were called for 10 tickets that are about to come back", n)
+		t.Errorf("10 returning tickets: %d visitors called, want 10*demandPerTicket", n)
 	}
 	if n := called(&Supply{WithCode: 20}); n < 20*demandPerTicket || n == 500 {
-		t.Errorf("%d were called for 20 tickets that a code opens", n)
+		t.Errorf("20 tickets behind a code: %d visitors called, want at least 20*demandPerTicket but not all", n)
 	}
 	if n := called(nil); n != 500 {
-		t.Errorf("%d were called though nothing is known of the stock", n)
+		t.Errorf("unknown stock: %d visitors called, want 500", n)
 	}
 }

@@ -159,7 +159,7 @@ func TestExpiredVisitorReusesOwnSlot(t *testing.T) {
 	c.enter(1)
 	c.run(time.Minute + time.Second) // within the grace period
 	c.admit(Entry{Tid: tid(2), Presented: true}, OutcomeQueue)
-	if s := c.enter(1); c.alive(c.now, tid(1), s) != nil {
+	if s := c.enter(1); c.checkPass(c.now, tid(1), s) != nil {
 		t.Errorf("the new pass %+v is not valid", s)
 	}
 }
@@ -313,7 +313,7 @@ func TestFrontierDoesNotSkipPlaceReportedLate(t *testing.T) {
 	c.sync(c.now)
 	c.run(time.Second)
 	if v := c.edge.Look(c.now, rank); v.Standing != StandingQueued {
-		t.Errorf("the room is full, and the place is %+v", v)
+		t.Errorf("view in a full room = %+v, want queued", v)
 	}
 }
 

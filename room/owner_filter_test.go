@@ -28,7 +28,7 @@ func TestFilterOverridesReachEdges(t *testing.T) {
 		}
 		restored, err := Restore(Settings{}, base, throughJSON(t, r.log), now)
 		if err != nil || !reflect.DeepEqual(restored.state.Filter, want) {
-			t.Fatalf("the next owner has %+v, %v", restored.state.Filter, err)
+			t.Fatalf("filter after Restore = %+v, %v", restored.state.Filter, err)
 		}
 	}
 	none := 0
@@ -49,8 +49,8 @@ func TestInvalidFilterIsRejected(t *testing.T) {
 	r := newTestRoom(t, Settings{})
 	below, much := -1, filterMax+1
 	for _, c := range []struct {
-		change Filter
-		says   string
+		change  Filter
+		wantErr string
 	}{
 		{Filter{}, `give "mode"`},
 		{Filter{Mode: "of"}, `"mode" "of"`},
@@ -59,8 +59,8 @@ func TestInvalidFilterIsRejected(t *testing.T) {
 		{Filter{Ceiling: &much}, `"ceiling" 1000001`}, {*filterOf("", 64, 32, ""), `at least "free", which is 64`},
 	} {
 		err := r.SetFilter(start, c.change, false, "test")
-		if err == nil || !strings.Contains(err.Error(), c.says) || r.state.Filter != nil {
-			t.Errorf("%+v: %v, want %s; in force: %+v", c.change, err, c.says, r.state.Filter)
+		if err == nil || !strings.Contains(err.Error(), c.wantErr) || r.state.Filter != nil {
+			t.Errorf("%+v: %v, want %s; in force: %+v", c.change, err, c.wantErr, r.state.Filter)
 		}
 	}
 }

@@ -109,8 +109,8 @@ func (l *pacer) showRate() float64 {
 		return l.turnout.share()
 	}
 	share := func(older, newer int64, came, opened float64) float64 {
-		places, people := l.between(older, newer, false)
-		return (people + came) / (float64(places[GroupMain]+places[GroupSlow]) + opened)
+		places, visitors := l.between(older, newer, false)
+		return (visitors + came) / (float64(places[GroupMain]+places[GroupSlow]) + opened)
 	}
 	assumed := 1.0
 	if l.last < l.backlog.stopped+showWindow*1000 { // the window has few calls, but the queue is the same as before

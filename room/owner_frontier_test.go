@@ -5,20 +5,20 @@ import (
 	"time"
 )
 
-// fans simulates visitors who poll and claim as the waiting page does. Abandoned places are called ghosts.
-type fans struct {
+// pollingVisitors simulates visitors who poll and claim as the waiting page does.
+type pollingVisitors struct {
 	*testRoom
-	now   time.Time
-	ranks []uint64
-	next  []time.Time
-	in    int
+	now      time.Time
+	ranks    []uint64
+	next     []time.Time
+	admitted int
 }
 
-// joinAmong adds n fans, each followed by the given number of ghosts.
-func (f *fans) joinAmong(n, ghosts int) {
+// joinAmong adds n visitors, each followed by the given number of abandoned places.
+func (f *pollingVisitors) joinAmong(n, abandoned int) {
 	f.t.Helper()
 	for range n {
-		for i := range 1 + ghosts {
+		for i := range 1 + abandoned {
 			rank, err := f.edge.Join(f.now, tid(1_000_000*i+len(f.ranks)), ClassArrival)
 			if err != nil {
 				f.t.Fatal(err)
@@ -32,9 +32,9 @@ func (f *fans) joinAmong(n, ghosts int) {
 	f.sync(f.now)
 }
 
-// play advances the clock by d, and returns the number of fans admitted.
-func (f *fans) play(d time.Duration) int {
-	before := f.in
+// run advances the clock by d, and returns the number of visitors admitted.
+func (f *pollingVisitors) run(d time.Duration) int {
+	before := f.admitted
 	for end := f.now.Add(d); f.now.Before(end); {
 		f.now = f.now.Add(TickEvery)
 		if f.now.UnixMilli()%openEvery == 0 {
@@ -56,12 +56,12 @@ func (f *fans) play(d time.Duration) int {
 		}
 		for _, d := range f.Tick(f.now) {
 			if d.Granted {
-				f.in++
+				f.admitted++
 			}
 		}
 		f.store(f.now)
 	}
-	return f.in - before
+	return f.admitted - before
 }
 
 // Any number of abandoned places slows the queue for at most the longest poll interval. After the last of them,
@@ -69,24 +69,25 @@ func (f *fans) play(d time.Duration) int {
 func TestAbandonedPlacesDoNotStallQueue(t *testing.T) {
 	t.Parallel()
 	const rate = 10
-	f := &fans{testRoom: newTestRoom(t, Settings{Rate: rate, MaxActive: 100_000, PassLife: time.Hour}), now: start}
+	f := &pollingVisitors{testRoom: newTestRoom(t, Settings{Rate: rate, MaxActive: 100_000, PassLife: time.Hour}),
+		now: start}
 	f.joinAmong(300, 0)
 	f.joinAmong(1200, 100)
 	f.joinAmong(900, 0)
 	for _, part := range []struct {
-		who     string
+		name    string
 		seconds int
 		share   float64 // minimum fraction of the rate
 	}{
-		{"fans alone", 30, 0.9},
-		{"the first ghosts", 60, 0.5},
-		{"among ghosts", 60, 0.95},
-		{"after the ghosts", 60, 0.95},
+		{"no abandoned places", 30, 0.9},
+		{"first abandoned places", 60, 0.5},
+		{"among abandoned places", 60, 0.95},
+		{"after the abandoned places", 60, 0.95},
 	} {
-		n := f.play(time.Duration(part.seconds) * time.Second)
-		t.Logf("%s: %d in %d s", part.who, n, part.seconds)
+		n := f.run(time.Duration(part.seconds) * time.Second)
+		t.Logf("%s: %d in %d s", part.name, n, part.seconds)
 		if float64(n) < part.share*rate*float64(part.seconds) {
-			t.Errorf("%s: %d were let in within %d s, the rate is %d", part.who, n, part.seconds, rate)
+			t.Errorf("%s: %d admitted in %d s, too few for rate %d", part.name, n, part.seconds, rate)
 		}
 	}
 }
@@ -96,9 +97,9 @@ func TestNewOwnerEstimatesSpeed(t *testing.T) {
 	t.Parallel()
 	const rate = 60
 	set := Settings{Rate: rate, MaxActive: 100_000, PassLife: time.Hour}
-	f := &fans{testRoom: newTestRoom(t, set), now: start}
+	f := &pollingVisitors{testRoom: newTestRoom(t, set), now: start}
 	f.joinAmong(3000, 0)
-	f.play(25 * time.Second)
+	f.run(25 * time.Second)
 	snapshot, err := f.Snapshot()
 	if err == nil {
 		f.Room, err = Restore(set, snapshot, nil, f.now)
@@ -107,9 +108,9 @@ func TestNewOwnerEstimatesSpeed(t *testing.T) {
 		t.Fatal(err)
 	}
 	for range 5 {
-		f.play(time.Second)
+		f.run(time.Second)
 		if speed := f.Document(f.now).Speed[GroupMain]; speed < rate/2 || speed > rate*2 {
-			t.Errorf("%v: %.1f places a second, the rate is %d", f.now.Sub(start), speed, rate)
+			t.Errorf("at %v: speed = %.1f places per second, want about %d", f.now.Sub(start), speed, rate)
 		}
 	}
 }
@@ -118,19 +119,20 @@ func TestNewOwnerEstimatesSpeed(t *testing.T) {
 func TestVisitorsPollInTimeAmongAbandonedPlaces(t *testing.T) {
 	t.Parallel()
 	const rate, n = 10, 300
-	f := &fans{testRoom: newTestRoom(t, Settings{Rate: rate, MaxActive: 100_000, PassLife: time.Hour}), now: start}
+	f := &pollingVisitors{testRoom: newTestRoom(t, Settings{Rate: rate, MaxActive: 100_000, PassLife: time.Hour}),
+		now: start}
 	f.joinAmong(n, 30)
-	if in := f.play((n/rate + 10) * time.Second); in < n {
-		t.Errorf("%d of %d fans were let in within %d s, the rate is %d", in, n, n/rate+10, rate)
+	if in := f.run((n/rate + 10) * time.Second); in < n {
+		t.Errorf("only %d of %d visitors admitted in %d s at rate %d", in, n, n/rate+10, rate)
 	}
 }
 
 // In a full room the wait is unknown, so only visitors near the front poll frequently.
 func TestStalledQueueIsPolledLessOften(t *testing.T) {
 	t.Parallel()
-	f := &fans{testRoom: newTestRoom(t, Settings{Rate: 10, MaxActive: 1, PassLife: time.Hour}), now: start}
+	f := &pollingVisitors{testRoom: newTestRoom(t, Settings{Rate: 10, MaxActive: 1, PassLife: time.Hour}), now: start}
 	f.joinAmong(1000, 0)
-	f.play(2 * time.Minute)
+	f.run(2 * time.Minute)
 	for at, want := range map[int]time.Duration{10: pollSoon, 100: 10 * time.Second, 900: pollFar} {
 		if v := f.edge.Look(f.now, f.ranks[at]); v.Wait != 0 || v.NextPoll != want {
 			t.Errorf("position %d has wait %v and poll interval %v, want %v", v.Position, v.Wait, v.NextPoll, want)

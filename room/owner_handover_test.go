@@ -23,7 +23,7 @@ type handoverModel struct {
 	base   State
 	ranks  map[Tid]uint64
 	held   map[Tid]uint16 // current handover count
-	waits  map[Tid]waiting
+	offers map[Tid]pendingOffer
 	codes  int
 	used   map[Digest]Digest // used codes and their recipients
 	inside map[Tid]int64     // pass expiry, according to the responses
@@ -31,7 +31,7 @@ type handoverModel struct {
 	voided map[Tid]bool      // a previous bearer's claim is still unanswered
 }
 
-type waiting struct {
+type pendingOffer struct {
 	code  Digest
 	until time.Time
 }
@@ -43,7 +43,7 @@ func newHandoverModel(t *rapid.T) *handoverModel {
 	}
 	m := &handoverModel{
 		testRoom: &testRoom{Room: r, edge: NewEdge("a", 1, start), t: t}, now: start, ranks: map[Tid]uint64{},
-		held: map[Tid]uint16{}, waits: map[Tid]waiting{},
+		held: map[Tid]uint16{}, offers: map[Tid]pendingOffer{},
 		used: map[Digest]Digest{}, inside: map[Tid]int64{}, claims: map[Tid]uint16{}, voided: map[Tid]bool{},
 	}
 	m.sync(m.now)
@@ -63,12 +63,12 @@ func (m *handoverModel) compact(t *rapid.T) {
 	m.log = nil
 }
 
-func (m *handoverModel) living(who Tid) bool { return m.now.UnixMilli() < m.inside[who] }
+func (m *handoverModel) isAdmitted(id Tid) bool { return m.now.UnixMilli() < m.inside[id] }
 
 // token returns a token of a random place, possibly that of a previous bearer.
 func (m *handoverModel) token(t *rapid.T) Place {
-	who := tid(rapid.IntRange(0, 3).Draw(t, "who"))
-	return Place{Tid: who, Rank: m.ranks[who], Handed: m.held[who] - min(m.held[who],
+	id := tid(rapid.IntRange(0, 3).Draw(t, "who"))
+	return Place{Tid: id, Rank: m.ranks[id], Handed: m.held[id] - min(m.held[id],
 		rapid.Uint16Range(0, 2).Draw(t, "old"))}
 }
 
@@ -81,7 +81,7 @@ func (m *handoverModel) offer(t *rapid.T) {
 	switch {
 	case p.Handed != m.held[p.Tid]:
 		want = ErrHandedOver
-	case m.living(p.Tid):
+	case m.isAdmitted(p.Tid):
 		want = ErrInside
 	case p.Handed >= handoversMax:
 		want = ErrHandoverMax
@@ -90,9 +90,9 @@ func (m *handoverModel) offer(t *rapid.T) {
 		t.Fatalf("offer of %+v: %v, want %v", p, err, want)
 	}
 	if err == nil {
-		m.waits[p.Tid] = waiting{code, m.now.Add(OfferLife)}
+		m.offers[p.Tid] = pendingOffer{code, m.now.Add(OfferLife)}
 		if left, err := m.Offer(m.now, p, code, true); err != nil || left != OfferLife {
-			t.Fatalf("looked at: %v, %v", left, err)
+			t.Fatalf("checking the offer = %v, %v, want OfferLife", left, err)
 		}
 	}
 }
@@ -103,32 +103,32 @@ func (m *handoverModel) handover(t *rapid.T) {
 	p, err := m.Handover(m.now, code, taker)
 	if by, used := m.used[code]; used {
 		if err == nil && by != taker {
-			t.Fatalf("%x was used by %x, and gave a place to %x", code, by, taker)
+			t.Fatalf("code %x was used by %x and again by %x", code, by, taker)
 		}
 		return
 	}
-	for who, w := range m.waits {
+	for id, w := range m.offers {
 		if w.code != code || !m.now.Before(w.until) {
 			continue
 		}
-		if m.living(who) {
+		if m.isAdmitted(id) {
 			if !errors.Is(err, ErrInside) {
-				t.Fatalf("the place of somebody inside: %v", err)
+				t.Fatalf("handover of an admitted visitor's place = %v, want ErrInside", err)
 			}
 			return
 		}
-		if err != nil || p.Tid != who || p.Rank != m.ranks[who] || p.Handed != m.held[who]+1 || p.Flags != 4 {
-			t.Fatalf("the code of %v, rank %d, gave %+v, %v", who, m.ranks[who], p, err)
+		if err != nil || p.Tid != id || p.Rank != m.ranks[id] || p.Handed != m.held[id]+1 || p.Flags != 4 {
+			t.Fatalf("the code of %v, rank %d, gave %+v, %v", id, m.ranks[id], p, err)
 		}
-		m.held[who]++
+		m.held[id]++
 		m.used[code] = taker
-		delete(m.waits, who)
-		if _, waits := m.claims[who]; waits {
-			m.voided[who] = true
+		delete(m.offers, id)
+		if _, waits := m.claims[id]; waits {
+			m.voided[id] = true
 		}
-		delete(m.claims, who)
+		delete(m.claims, id)
 		if again, err := m.Handover(m.now, code, taker); err != nil || again != p {
-			t.Fatalf("asked again: %+v, %v", again, err)
+			t.Fatalf("retried Handover = %+v, %v, want the same place", again, err)
 		}
 		return
 	}
@@ -141,7 +141,7 @@ func (m *handoverModel) claim(t *rapid.T) {
 	p := m.token(t)
 	s, ok, waits, err := m.Claim(m.now, Claim{Tid: p.Tid, Rank: p.Rank, Until: m.now.Add(time.Second), Handed: p.Handed})
 	if old := p.Handed != m.held[p.Tid]; old != errors.Is(err, ErrHandedOver) || old && (ok || waits || s != Session{}) {
-		t.Fatalf("bearer %d of %d claims: %+v %v %v %v", p.Handed, m.held[p.Tid], s, ok, waits, err)
+		t.Fatalf("claim by bearer %d (current %d) = %+v, %v, %v, %v", p.Handed, m.held[p.Tid], s, ok, waits, err)
 	}
 	if waits {
 		m.claims[p.Tid] = p.Handed
@@ -160,7 +160,7 @@ func (m *handoverModel) tick(t *rapid.T) {
 		}
 		if d.Granted {
 			if by, waits := m.claims[d.Tid]; !waits || by != m.held[d.Tid] {
-				t.Fatalf("a pass for bearer %d (%v), while %d has the place", by, waits, m.held[d.Tid])
+				t.Fatalf("pass granted to bearer %d (pending %v), want bearer %d", by, waits, m.held[d.Tid])
 			}
 			m.inside[d.Tid] = d.Session.Expires
 		}
@@ -169,11 +169,11 @@ func (m *handoverModel) tick(t *rapid.T) {
 }
 
 func (m *handoverModel) leave(t *rapid.T) {
-	who := tid(rapid.IntRange(0, 3).Draw(t, "who"))
-	if err := m.Leave(m.now, who); (err == nil) != m.living(who) {
+	id := tid(rapid.IntRange(0, 3).Draw(t, "who"))
+	if err := m.Leave(m.now, id); (err == nil) != m.isAdmitted(id) {
 		t.Fatal(err)
 	}
-	delete(m.inside, who)
+	delete(m.inside, id)
 }
 
 func (m *handoverModel) wait(t *rapid.T) {
@@ -211,12 +211,12 @@ func TestAPlaceHasOneBearer(t *testing.T) {
 		m := newHandoverModel(rt)
 		rt.Repeat(map[string]func(*rapid.T){
 			"offer": m.offer, "offer too": m.offer, "handover": m.handover, "handover too": m.handover, "claim": m.claim,
-			"tick": m.tick, "tick on": m.tick,
+			"tick": m.tick, "tick too": m.tick,
 			"leave": m.leave, "wait": m.wait, "restart": m.restart,
 			"store": func(*rapid.T) { m.store(m.now) }, // a separate action, so that records can expire before they are stored
 			"": func(rt *rapid.T) {
 				if len(m.state.Offers) > len(m.ranks) || len(m.state.Handed) > len(m.ranks) {
-					rt.Fatalf("%d codes of %d places", len(m.state.Offers), len(m.ranks))
+					rt.Fatalf("%d offers for %d places", len(m.state.Offers), len(m.ranks))
 				}
 			},
 		})
@@ -241,11 +241,11 @@ func TestWrongCodesAreLimited(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if most := triesMax + 100*triesPerS; wrong > most || wrong < most-1 {
-		t.Errorf("%d wrong codes in 100 s, want %d", wrong, most)
+	if limit := triesMax + 100*triesPerS; wrong > limit || wrong < limit-1 {
+		t.Errorf("%d wrong codes in 100 s, want %d", wrong, limit)
 	}
 	if _, err := r.Handover(now, digest(1), digest(7)); !errors.Is(err, ErrTries) {
-		t.Errorf("the right one among them: %v", err)
+		t.Errorf("valid code while rate-limited = %v, want ErrTries", err)
 	}
 	if got, err := r.Handover(now.Add(time.Second), digest(1), digest(7)); err != nil || got.Tid != p.Tid {
 		t.Errorf("a second later: %+v, %v", got, err)
@@ -265,27 +265,27 @@ func TestHandoversAreBounded(t *testing.T) {
 		r.state.Offers[tid(i)] = Offer{Place: Place{Tid: tid(i)}, Code: digest(i), Until: start.Add(OfferLife).UnixMilli()}
 	}
 	if _, err := r.Offer(start, Place{Tid: tid(offersMax)}, digest(offersMax), false); !errors.Is(err, ErrOffersFull) {
-		t.Errorf("one more: %v", err)
+		t.Errorf("offer beyond offersMax = %v, want ErrOffersFull", err)
 	}
 	if _, err := r.Offer(start, Place{Tid: tid(1)}, digest(offersMax), false); err != nil {
-		t.Errorf("another code of a place that has one: %v", err)
+		t.Errorf("replacing a place's offer: %v", err)
 	}
 	if _, err := r.Offer(start, Place{Tid: tid(2)}, digest(3), false); !errors.Is(err, ErrOffersFull) {
-		t.Errorf("a code of somebody else: %v", err)
+		t.Errorf("offer with another place's code = %v, want ErrOffersFull", err)
 	}
 	later := start.Add(OfferLife)
 	if _, err := r.Offer(later, Place{Tid: tid(offersMax)}, digest(0), false); err != nil || len(r.state.Offers) != 1 {
-		t.Errorf("when they have ended: %v, %d", err, len(r.state.Offers))
+		t.Errorf("offer after the others expired: error %v, %d offers, want 1", err, len(r.state.Offers))
 	}
 	r.state.Handed = map[Tid]uint16{}
 	for i := range handedMax {
 		r.state.Handed[tid(i)] = 1
 	}
 	if _, err := r.Offer(later, Place{Tid: tid(handedMax)}, digest(1), false); !errors.Is(err, ErrOffersFull) {
-		t.Errorf("one more place that was moved: %v", err)
+		t.Errorf("offer beyond handedMax = %v, want ErrOffersFull", err)
 	}
 	if _, err := r.Offer(later, Place{Tid: tid(5), Handed: 1}, digest(1), false); err != nil {
-		t.Errorf("one that was moved before: %v", err)
+		t.Errorf("offer for a place that was handed over before: %v", err)
 	}
 }
 

@@ -29,7 +29,7 @@ func (a *testRoom) runDraw(now time.Time) (*draw.Drawn, bool) {
 		a.t.Fatal(err)
 	}
 	if _, ok := a.WantsDraw(); ok {
-		a.t.Fatal("the room wants to draw before the seal is stored")
+		a.t.Fatal("WantsDraw = true before the seal is stored")
 	}
 	a.store(now)
 	drawn, err := sealed.Draw("test", a.Edition(), *a.Lottery().Secret, draw.Beacon{})
@@ -55,7 +55,7 @@ func TestDraw(t *testing.T) {
 	now := start.Add(10 * time.Second)
 	for i := range 100 {
 		if rank := r.join(now, tid(i%60), ClassArrival); rank != 0 || !r.edge.InDraw(r.edge.LobbyMark()) {
-			t.Fatal("a place of the lobby has a rank, or is not told")
+			t.Fatal("a lobby place has a rank, or was not acknowledged by the owner")
 		}
 		if _, err := other.Join(now, tid(50+i%50), ClassArrival); err != nil {
 			t.Fatal(err)
@@ -69,7 +69,7 @@ func TestDraw(t *testing.T) {
 	if _, err := other.Join(now, tid(777), ClassArrival); err != nil || other.InDraw(other.LobbyMark()) {
 		t.Fatal(err)
 	}
-	untold := other.LobbyMark()
+	unreported := other.LobbyMark()
 	now = opens.Add(-lobbyClose * time.Millisecond)
 	r.sync(now)
 	if _, sealed := r.runDraw(now); sealed {
@@ -82,13 +82,13 @@ func TestDraw(t *testing.T) {
 	r.sync(now)
 	drawn, sealed := r.runDraw(now)
 	if !sealed || drawn.N() != 100 {
-		t.Fatalf("the list is not sealed, or has not 100 places")
+		t.Fatalf("want a sealed list of 100 places")
 	}
 	if d := r.Tick(now); d != nil || r.state.Frontier[GroupMain] != 0 {
 		t.Error("a visitor was admitted before the opening")
 	}
 	r.syncEdge(other, now, now)
-	if other.InDraw(untold) || other.Draw().Drawn.Seed != drawn.Seed() {
+	if other.InDraw(unreported) || other.Draw().Drawn.Seed != drawn.Seed() {
 		t.Error("the other edge lacks the draw, or reports a late join as part of it")
 	}
 	now = opens
@@ -107,22 +107,22 @@ func TestDraw(t *testing.T) {
 	if _, _, _, err := r.Claim(now,
 		Claim{Tid: tid(777), Rank: draw.Rank(drawn.Seed(), tid(777)), Until: now}); !errors.As(err, &again) ||
 		again.Rank != moved.Rank || len(r.out) != written {
-		t.Errorf("the same with the old place once more: %v, before %v", err, moved)
+		t.Errorf("second claim with the old place = %v, want %v and no new record", err, moved)
 	}
 	// The frontier calls the hundred drawn places first, in the order of the draw.
 	open := r.allLines().countUpTo(GroupMain, r.state.Frontier[GroupMain])
 	for i := range 100 {
 		rank, ordinal, _ := drawn.Place(tid(i))
 		if eligible := r.edge.Look(now, rank).Standing == StandingEligible; eligible != (uint64(ordinal) <= open) {
-			t.Errorf("number %d of the draw is called: %v; %d are", ordinal, eligible, open)
+			t.Errorf("ordinal %d: eligible = %v with %d places called", ordinal, eligible, open)
 		}
 	}
 	if open == 0 {
-		t.Error("nobody is called")
+		t.Error("no visitor was called")
 	}
 }
 
-// TestDrawSurvivesOwnerRestarts restarts the room between each two steps of a draw.
+// TestDrawSurvivesOwnerRestarts restarts the owner several times during the lobby, and again after the draw.
 func TestDrawSurvivesOwnerRestarts(t *testing.T) {
 	t.Parallel()
 	opens := start.Add(time.Minute)
@@ -157,7 +157,7 @@ func TestDrawSurvivesOwnerRestarts(t *testing.T) {
 	r.sync(now)
 	drawn, ok := r.runDraw(now)
 	if !ok || drawn.N() != 30 {
-		t.Fatalf("the draw is not held, or not of 30")
+		t.Fatalf("want a draw of 30 places")
 	}
 	restart(now)
 	if got := r.Drawn(); got == nil || got.Seed != drawn.Seed() || r.allLines().classTotal(ClassLobby) != 30 {

@@ -8,10 +8,10 @@ import (
 )
 
 // newCrowdedRoom returns a room whose queue is too long to drain during a test.
-func newCrowdedRoom(t testing.TB, set Settings, people int) *testRoom {
+func newCrowdedRoom(t testing.TB, set Settings, visitors int) *testRoom {
 	t.Helper()
 	r := newTestRoom(t, set)
-	for i := range people {
+	for i := range visitors {
 		if _, err := r.edge.Join(start, tid(i), ClassArrival); err != nil {
 			t.Fatal(err)
 		}
@@ -34,13 +34,13 @@ func TestAutomaticRate(t *testing.T) {
 		return r.rate()
 	}
 	if got := run(120, 0.2); got != 70 {
-		t.Errorf("a healthy site has rate %v", got)
+		t.Errorf("rate without pressure = %v, want 70", got)
 	}
 	if got := run(3, 0.95); got >= 70 {
-		t.Errorf("a site under pressure has rate %v", got)
+		t.Errorf("rate under pressure = %v, want less than 70", got)
 	}
 	if got := run(60, 0.95); got != 10 {
-		t.Errorf("a site that stays under pressure has rate %v", got)
+		t.Errorf("rate under sustained pressure = %v, want 10", got)
 	}
 }
 
@@ -59,7 +59,7 @@ func TestAutoRateFollowsLatency(t *testing.T) {
 		r.sync(start)
 		now, joined := start, 0
 		for range rapid.IntRange(1, 40).Draw(t, "steps") {
-			if rapid.Bool().Draw(t, "somebody comes") {
+			if rapid.Bool().Draw(t, "join") {
 				r.join(now, tid(joined), ClassArrival)
 				joined++
 			}
@@ -73,7 +73,7 @@ func TestAutoRateFollowsLatency(t *testing.T) {
 			after := r.rate()
 			switch slow := p99 > target; {
 			case after < low || after > high:
-				t.Fatalf("rate %v, not %d to %d", after, low, high)
+				t.Fatalf("rate = %v, want %d to %d", after, low, high)
 			case !due:
 			case slow && !(after < before || before == low):
 				t.Fatalf("latency %v, target %v: the rate went from %v to %v", p99, target, before, after)
@@ -103,7 +103,7 @@ func TestInvalidLatencyReportIsRejected(t *testing.T) {
 	}
 }
 
-// Buyers keep their passes, as in a shop that never releases them.
+// Tickets must sell out promptly even if buyers keep their passes, as in a shop that never releases them.
 func TestUnsoldTicketsCallMoreVisitors(t *testing.T) {
 	t.Parallel()
 	eachSeed(t, func(t *testing.T, seed uint64) {
@@ -116,7 +116,7 @@ func TestUnsoldTicketsCallMoreVisitors(t *testing.T) {
 		took := s.now.Sub(start)
 		t.Logf("sold out after %v", took)
 		if took > 80*time.Second {
-			t.Error("want at most 80 s: 30 s of sales, 30 s without a taker, and the polls")
+			t.Error("want at most 80 s: 30 s of sales, 30 s without a sale, and the poll intervals")
 		}
 		s.run(10 * time.Second)
 		waiting := s.waiting(GroupMain)
@@ -149,12 +149,12 @@ func TestShortageWarningComesEarly(t *testing.T) {
 			warned[v] = float64(s.edge.position(v.rank)-1)*max(1, d.TicketsPerPlace) > float64(d.Stock.Left)
 		}
 		s.run(4 * time.Minute)
-		var empty, early, buyers, inVain int
+		var empty, early, buyers, falseAlarms int
 		for _, v := range s.visitors {
 			switch {
 			case v.bought > 0:
 				if buyers++; warned[v] {
-					inVain++
+					falseAlarms++
 				}
 			case !v.noShow:
 				if empty++; warned[v] {
@@ -162,8 +162,8 @@ func TestShortageWarningComesEarly(t *testing.T) {
 				}
 			}
 		}
-		t.Logf("warned after 30 s: %d of %d who got nothing, %d of %d buyers", early, empty, inVain, buyers)
-		if s.tickets > 0 || early < empty*8/10 || inVain > buyers/5 {
+		t.Logf("warned after 30 s: %d of %d who got nothing, %d of %d buyers", early, empty, falseAlarms, buyers)
+		if s.tickets > 0 || early < empty*8/10 || falseAlarms > buyers/5 {
 			t.Error("want a sellout, at least 80 % of those who got nothing, and at most 20 % of the buyers")
 		}
 	})

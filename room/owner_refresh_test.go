@@ -34,7 +34,7 @@ func TestRefreshKeepsPreviousPassValid(t *testing.T) {
 	}
 	c.restart()
 	c.run(2 * time.Minute)
-	if err := errors.Join(c.alive(c.now, tid(1), first),
+	if err := errors.Join(c.checkPass(c.now, tid(1), first),
 		c.Admits(c.now, Admission{Tid: tid(1), Edition: 1, Renewal: first.Renewal})); err != nil {
 		t.Errorf("the previous pass: %v", err)
 	}
@@ -46,7 +46,7 @@ func TestRefreshKeepsPreviousPassValid(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.sync(c.now)
-	if c.alive(c.now, tid(1), second) == nil {
+	if c.checkPass(c.now, tid(1), second) == nil {
 		t.Error("a refreshed pass is valid after Leave")
 	}
 }
@@ -127,14 +127,14 @@ func TestReleaseLingersAndFreesTheSlot(t *testing.T) {
 			c.restart()
 		}
 		c.run(ReleaseLinger - time.Second)
-		if again, err := c.Release(c.now, tid(1)); again != released || err != nil || c.alive(c.now, tid(1), s) != nil {
-			t.Errorf("while the pass lingers: Release = %+v, %v; the pass: %v", again, err, c.alive(c.now, tid(1), s))
+		if again, err := c.Release(c.now, tid(1)); again != released || err != nil || c.checkPass(c.now, tid(1), s) != nil {
+			t.Errorf("while the pass lingers: Release = %+v, %v; the pass: %v", again, err, c.checkPass(c.now, tid(1), s))
 		}
 		if _, err := c.Refresh(c.now, refreshOf(1, s, PurposeActivity)); !errors.Is(err, ErrNotInside) {
 			t.Errorf("a refresh after Release: %v", err)
 		}
 		c.run(time.Second)
-		if c.alive(c.now, tid(1), s) == nil {
+		if c.checkPass(c.now, tid(1), s) == nil {
 			t.Error("the pass is valid after ReleaseLinger")
 		}
 		c.admit(Entry{Tid: tid(2), Presented: true}, OutcomeQueue)

@@ -26,7 +26,7 @@ func TestRecurringRoom(t *testing.T) {
 		r.sync(now)
 		r.sync(now)
 		if d := r.Document(now); d.Phase != r.edge.Phase(now) {
-			t.Errorf("after %v the owner says %s, the edge %s", now.Sub(start), d.Phase, r.edge.Phase(now))
+			t.Errorf("after %v: owner phase = %s, edge phase = %s", now.Sub(start), d.Phase, r.edge.Phase(now))
 		}
 		return now
 	}
@@ -34,7 +34,7 @@ func TestRecurringRoom(t *testing.T) {
 		first := time.Duration(day) * 24 * time.Hour
 		if day == 0 {
 			if p := r.Phase(at(10 * time.Minute)); p != PhaseAnnounced {
-				t.Fatalf("before the first lobby: %s", p)
+				t.Fatalf("phase before the first lobby = %s, want announced", p)
 			}
 		}
 		now := at(first + 40*time.Minute)
@@ -45,7 +45,7 @@ func TestRecurringRoom(t *testing.T) {
 		r.log = nil
 		for i := range 5 {
 			if rank := r.join(now, tid(i), ClassArrival); rank != 0 {
-				t.Fatalf("day %d: a rank in the lobby", day)
+				t.Fatalf("day %d: Join returned a rank during the lobby", day)
 			}
 		}
 		now = at(first + time.Hour - 4*time.Second)
@@ -69,10 +69,10 @@ func TestRecurringRoom(t *testing.T) {
 		}
 		r.Member = nil
 		if p := r.Phase(at(first + 3*time.Hour)); p != PhaseEnded {
-			t.Fatalf("day %d: after its end %s", day, p)
+			t.Fatalf("day %d: phase after the end = %s, want ended", day, p)
 		}
 		if n := len(r.state.Inside); n != 1 {
-			t.Errorf("day %d: the end of the sale ends a pass: %d inside", day, n)
+			t.Errorf("day %d: %d admitted after the sale ended, want the pass to remain", day, n)
 		}
 	}
 }
@@ -95,7 +95,7 @@ func TestOperatorChangesSurviveOccurrence(t *testing.T) {
 		t.Fatal(err)
 	}
 	if p := r.Phase(now); p != PhaseEnded {
-		t.Fatalf("ended by ops: %s", p)
+		t.Fatalf("phase after End = %s, want ended", p)
 	}
 	now = start.Add(25 * time.Hour)
 	r.log = nil
@@ -141,7 +141,7 @@ func TestAReloadMovesTheScheduleOnly(t *testing.T) {
 		},
 		"once":        func(s *Settings) { s.Every = 0 },
 		"every hour":  func(s *Settings) { s.EndsAt, s.Every = s.OpensAt.Add(30*time.Minute), time.Hour },
-		"as it was":   func(*Settings) {},
+		"unchanged":   func(*Settings) {},
 		"always open": func(s *Settings) { *s = Settings{} },
 	} {
 		set := daily
@@ -153,7 +153,7 @@ func TestAReloadMovesTheScheduleOnly(t *testing.T) {
 			t.Errorf("%s: edition %d", name, r.Edition())
 		}
 		if p, want := r.Phase(now), map[string]Phase{"once": PhaseEnded, "always open": PhaseOpen,
-			"as it was": PhaseOpen}[name]; want != "" && p != want {
+			"unchanged": PhaseOpen}[name]; want != "" && p != want {
 			t.Errorf("%s: %s", name, p)
 		}
 	}
@@ -211,7 +211,7 @@ func TestScheduleKeepsWallClockAcrossDST(t *testing.T) {
 		next := time.Date(2026, 10, 20+7*week, 10, 0, 0, 0, zone).UnixMilli()
 		for _, at := range []time.Duration{-30 * time.Minute, 0, time.Hour, 6 * 24 * time.Hour} {
 			if got := s.opening(opens.Add(at).UnixMilli()); got != opens.UnixMilli() {
-				t.Errorf("week %d, %v after the opening: it opens %v", week, at, time.UnixMilli(got).In(zone))
+				t.Errorf("week %d, at offset %v: wrong opening %v", week, at, time.UnixMilli(got).In(zone))
 			}
 		}
 		if !s.has(opens.UnixMilli()) || s.has(opens.Add(time.Hour).UnixMilli()) || s.next(opens.UnixMilli()) != next {

@@ -29,7 +29,7 @@ func (m *syncModel) join(t *rapid.T) {
 	i := rapid.IntRange(0, len(m.edge)-1).Draw(t, "edge")
 	for range rapid.IntRange(1, 40).Draw(t, "n") {
 		m.next++
-		rank, err := m.edge[i].Join(m.own(i), tid(m.next), ClassArrival)
+		rank, err := m.edge[i].Join(m.localTime(i), tid(m.next), ClassArrival)
 		if errors.Is(err, ErrAway) {
 			return
 		}
@@ -40,27 +40,27 @@ func (m *syncModel) join(t *rapid.T) {
 	}
 }
 
-// own returns the time on the local clock of edge i.
-func (m *syncModel) own(i int) time.Time { return m.now.Add(m.clocks[i]) }
+// localTime returns the time on the local clock of edge i.
+func (m *syncModel) localTime(i int) time.Time { return m.now.Add(m.clocks[i]) }
 
 func (m *syncModel) sync(t *rapid.T) {
 	i := rapid.IntRange(0, len(m.edge)-1).Draw(t, "edge")
-	fate := rapid.SampledFrom([]string{"whole", "whole", "report lost", "answer lost", "twice"}).Draw(t, "fate")
-	m.syncEdge(t, i, fate)
+	delivery := rapid.SampledFrom([]string{"whole", "whole", "report lost", "answer lost", "twice"}).Draw(t, "fate")
+	m.syncEdge(t, i, delivery)
 }
 
-func (m *syncModel) syncEdge(t *rapid.T, i int, fate string) {
-	sent := m.own(i)
+func (m *syncModel) syncEdge(t *rapid.T, i int, delivery string) {
+	sent := m.localTime(i)
 	p := throughJSON(t, m.edge[i].Report(sent))
 	m.sent = append(m.sent, p)
 	m.now = m.now.Add(time.Duration(rapid.IntRange(0, 30).Draw(t, "ms")) * time.Millisecond)
-	if fate == "report lost" {
+	if delivery == "report lost" {
 		return
 	}
 	if err := m.room.Sync(m.now, &p); err != nil {
 		t.Fatal(err)
 	}
-	if fate == "twice" {
+	if delivery == "twice" {
 		if err := m.room.Sync(m.now, &p); err != nil {
 			t.Fatal(err)
 		}
@@ -70,19 +70,20 @@ func (m *syncModel) syncEdge(t *rapid.T, i int, fate string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if fate == "answer lost" {
+	if delivery == "answer lost" {
 		return
 	}
 	m.now = m.now.Add(time.Duration(rapid.IntRange(0, 30).Draw(t, "ms")) * time.Millisecond)
 	a = throughJSON(t, a)
-	m.edge[i].Took(sent, m.own(i), &p, &a)
-	if off := m.edge[i].Time(m.own(i)) - m.now.UnixMilli(); max(off, -off) > int64(m.edge[i].Bound(m.own(i))) {
-		t.Fatalf("the edge's estimate of the owner's clock is %d ms off, but Bound is %v", off, m.edge[i].Bound(m.own(i)))
+	m.edge[i].Took(sent, m.localTime(i), &p, &a)
+	if off := m.edge[i].Time(m.localTime(i)) - m.now.UnixMilli(); max(off, -off) > int64(m.edge[i].Bound(m.localTime(i))) {
+		t.Fatalf("the edge's estimate of the owner's clock is %d ms off, but Bound is %v",
+			off, m.edge[i].Bound(m.localTime(i)))
 	}
 }
 
-// late redelivers an old report.
-func (m *syncModel) late(t *rapid.T) {
+// redeliver applies an old report again, as if the network had delayed a duplicate.
+func (m *syncModel) redeliver(t *rapid.T) {
 	if len(m.sent) == 0 {
 		return
 	}
@@ -93,7 +94,7 @@ func (m *syncModel) late(t *rapid.T) {
 	m.room.store(m.now)
 }
 
-func (m *syncModel) owner(t *rapid.T) {
+func (m *syncModel) restartOwner(t *rapid.T) {
 	next, err := Restore(Settings{}, throughJSON(t, m.base), throughJSON(t, m.room.log), m.now)
 	if err != nil {
 		t.Fatal(err)
@@ -102,8 +103,8 @@ func (m *syncModel) owner(t *rapid.T) {
 	m.room.store(m.now)
 }
 
-// restart restarts an edge after a final sync, so that the owner has all its places.
-func (m *syncModel) restart(t *rapid.T) {
+// restartEdge restarts an edge after a final sync, so that the owner has all its places.
+func (m *syncModel) restartEdge(t *rapid.T) {
 	i := rapid.IntRange(0, len(m.edge)-1).Draw(t, "edge")
 	m.settle(t, i)
 	m.room.Mark(m.now)
@@ -111,7 +112,7 @@ func (m *syncModel) restart(t *rapid.T) {
 	m.ranks = append(m.ranks, m.fresh[i]...)
 	m.fresh[i] = nil
 	m.now = m.now.Add(edgeReplaceAfter * time.Millisecond)
-	m.edge[i] = NewEdge(m.edge[i].name, m.edge[i].incarnation+1, m.own(i))
+	m.edge[i] = NewEdge(m.edge[i].name, m.edge[i].incarnation+1, m.localTime(i))
 	m.settle(t, i)
 }
 
@@ -137,12 +138,12 @@ func TestOwnerCountsPlacesOfAllEdges(t *testing.T) {
 		m.room.log = nil
 		for i := range 3 {
 			m.clocks = append(m.clocks, time.Duration(rapid.IntRange(-100_000, 100_000).Draw(rt, "clock"))*time.Millisecond)
-			m.edge = append(m.edge, NewEdge(fmt.Sprint("edge", i), 1, m.own(i)))
+			m.edge = append(m.edge, NewEdge(fmt.Sprint("edge", i), 1, m.localTime(i)))
 			m.fresh = append(m.fresh, nil)
 			m.settle(rt, i)
 		}
 		rt.Repeat(map[string]func(*rapid.T){"join": m.join, "join too": m.join, "sync": m.sync, "sync too": m.sync,
-			"late": m.late, "owner": m.owner, "restart": m.restart})
+			"late": m.redeliver, "owner": m.restartOwner, "restart": m.restartEdge})
 		for i := range m.edge {
 			m.settle(rt, i)
 			m.ranks = append(m.ranks, m.fresh[i]...)
@@ -154,11 +155,11 @@ func TestOwnerCountsPlacesOfAllEdges(t *testing.T) {
 func (m *syncModel) compare(t *rapid.T) {
 	slices.Sort(m.ranks)
 	if n := len(slices.Compact(slices.Clone(m.ranks))); n != len(m.ranks) {
-		t.Fatalf("%d ranks, %d of them different", len(m.ranks), n)
+		t.Fatalf("of %d ranks only %d are distinct", len(m.ranks), n)
 	}
 	c := m.room.allLines()
 	if got := c.total(GroupMain); got != uint64(len(m.ranks)) {
-		t.Fatalf("the owner counts %d places, the edges gave %d", got, len(m.ranks))
+		t.Fatalf("the owner counts %d places, want %d", got, len(m.ranks))
 	}
 	// Counts are exact until a Line has more ranks than buckets. After that, they are accurate to the largest bucket.
 	slack := 0
@@ -167,7 +168,7 @@ func (m *syncModel) compare(t *rapid.T) {
 	}
 	for i, rank := range m.ranks {
 		if got := int(c.countUpTo(GroupMain, rank)); got < i+1-slack || got > i+1+slack {
-			t.Fatalf("up to rank %d the owner counts %d, the edges gave %d; a bucket has %d", rank, got, i+1, slack)
+			t.Fatalf("count up to rank %d = %d, want %d ± %d", rank, got, i+1, slack)
 		}
 	}
 }
@@ -182,7 +183,7 @@ func TestSyncRejectsInvalidEdges(t *testing.T) {
 		return err
 	}
 	if err := report("a", 2); !errors.Is(err, ErrEdgeTwice) { // it synced at the start
-		t.Errorf("a second process with the name of a living one: %v", err)
+		t.Errorf("second process with a live edge's name = %v, want ErrEdgeTwice", err)
 	}
 	now = now.Add(2 * time.Second)
 	if err := report("a", 2); err != nil {
@@ -198,7 +199,7 @@ func TestSyncRejectsInvalidEdges(t *testing.T) {
 			t.Fatal(err)
 		}
 		if id := r.state.Edges[name].ID; ids[id] {
-			t.Fatalf("number %d was given twice", id)
+			t.Fatalf("edge ID %d was assigned twice", id)
 		}
 		ids[r.state.Edges[name].ID] = true
 	}
@@ -207,13 +208,14 @@ func TestSyncRejectsInvalidEdges(t *testing.T) {
 	}
 	now = now.Add(edgeIDTTL * time.Millisecond)
 	if err := report("one more", 1); err != nil {
-		t.Errorf("when the others are long gone: %v", err)
+		t.Errorf("new edge after the other IDs expired: %v", err)
 	}
 	for name, p := range map[string]Report{
 		"no name": {}, "pressure": {Edge: "a", Pressure: 2}, "long name": {Edge: strings.Repeat("a", 65)},
-		"buckets fall": {Edge: "a", Lines: lines{ClassArrival: {Buckets: []Bucket{{1 << 62, 5}, {1 << 62, 6}}}}},
-		"class":        {Edge: "a", Lines: lines{ClassArrival: {Buckets: []Bucket{{5, 1}}}}},
-		"lobby":        {Edge: "a", Lobby: LobbyReport{Tids: make(Tids, tidsPerReport+1)}},
+		"bucket ranks not increasing": {Edge: "a",
+			Lines: lines{ClassArrival: {Buckets: []Bucket{{1 << 62, 5}, {1 << 62, 6}}}}},
+		"class": {Edge: "a", Lines: lines{ClassArrival: {Buckets: []Bucket{{5, 1}}}}},
+		"lobby": {Edge: "a", Lobby: LobbyReport{Tids: make(Tids, tidsPerReport+1)}},
 	} {
 		if err := r.Sync(now, &p); !errors.Is(err, ErrReport) {
 			t.Errorf("%s: %v", name, err)

@@ -38,7 +38,7 @@ func TestFirstVisitorsEnterAtOnce(t *testing.T) {
 		t.Fatal("a second join gave another rank")
 	}
 	if v := r.edge.Look(now, rank); v.Standing != StandingQueued || v.Position != 1 || !r.edge.Urgent() {
-		t.Errorf("before the owner knows: %+v", v)
+		t.Errorf("view before the sync = %+v, want queued at position 1", v)
 	}
 	r.sync(now)
 	if v := r.edge.Look(now, rank); v.Standing != StandingEligible || v.Position != 0 {
@@ -56,7 +56,7 @@ func TestFirstVisitorsEnterAtOnce(t *testing.T) {
 	if !ok || err != nil || s != d[0].Session {
 		t.Errorf("the second claim gave %+v, the first %+v", s, d[0].Session)
 	}
-	if err := r.alive(now.Add(time.Second), tid(1), s); err != nil {
+	if err := r.checkPass(now.Add(time.Second), tid(1), s); err != nil {
 		t.Errorf("the pass: %v", err)
 	}
 }
@@ -68,7 +68,7 @@ func TestFullRoomHasUnknownWait(t *testing.T) {
 	r.Tick(now)
 	first, second := r.join(now, tid(1), ClassArrival), r.join(now, tid(2), ClassArrival)
 	if v := r.edge.Look(now, second); v.Standing != StandingQueued || v.Wait != 0 {
-		t.Errorf("the only slot is kept for the visitor who was called: %+v", v)
+		t.Errorf("view with the only slot reserved = %+v, want queued with an unknown wait", v)
 	}
 	if _, _, waits, err := r.Claim(now, Claim{Tid: tid(1), Rank: first, Until: now.Add(time.Second)}); !waits ||
 		err != nil {
@@ -97,7 +97,7 @@ func TestPassesRenewAndEnd(t *testing.T) {
 		return slices.ContainsFunc(d, func(d Decision) bool { return d.Granted && d.Tid == tid(n) })
 	}
 	if !enter(1) || enter(2) {
-		t.Fatal("one slot: the first enters, the second does not")
+		t.Fatal("with one slot, want only the first visitor admitted")
 	}
 	first := r.state.Inside[tid(1)]
 	now = now.Add(30 * time.Second)
@@ -106,34 +106,34 @@ func TestPassesRenewAndEnd(t *testing.T) {
 		t.Fatalf("renewed: %+v %v", s, err)
 	}
 	r.sync(now)
-	if err := r.alive(now.Add(9*time.Second), tid(1), first); err != nil {
+	if err := r.checkPass(now.Add(9*time.Second), tid(1), first); err != nil {
 		t.Errorf("the old pass within the overlap: %v", err)
 	}
-	if err := r.alive(now.Add(10*time.Second), tid(1), first); !errors.Is(err, ErrOldPass) {
+	if err := r.checkPass(now.Add(10*time.Second), tid(1), first); !errors.Is(err, ErrOldPass) {
 		t.Errorf("the old pass after the overlap: %v", err)
 	}
-	if err := r.alive(now.Add(10*time.Second), tid(1), s); err != nil {
+	if err := r.checkPass(now.Add(10*time.Second), tid(1), s); err != nil {
 		t.Errorf("the new pass: %v", err)
 	}
 	now = now.Add(59 * time.Second)
 	if s, err = r.Renew(now, tid(1), Renewal{Renewal: 1}); err != nil ||
 		s.Expires != start.Add(141*time.Second).UnixMilli() {
-		t.Fatalf("a renewal beyond the longest stay: %+v %v", s, err)
+		t.Fatalf("renewal = %+v, %v, want it capped at StayMax", s, err)
 	}
 	now = now.Add(30 * time.Second)
 	if _, err = r.Renew(now, tid(1), Renewal{Renewal: 2}); !errors.Is(err, ErrStay) {
-		t.Errorf("one more: %v", err)
+		t.Errorf("renewal beyond StayMax = %v, want ErrStay", err)
 	}
 	now = start.Add(141 * time.Second)
-	if err := r.alive(now, tid(1), s); !errors.Is(err, ErrNotInside) {
+	if err := r.checkPass(now, tid(1), s); !errors.Is(err, ErrNotInside) {
 		t.Errorf("ended: %v", err)
 	}
 	if enter(2) {
-		t.Error("the slot was given before the grace was over")
+		t.Error("the slot was reused during the grace period")
 	}
 	now = now.Add(5*time.Second + clockBound*time.Millisecond)
 	if !enter(2) {
-		t.Error("the slot is not given after the grace")
+		t.Error("the slot was not reused after the grace period")
 	}
 }
 
@@ -153,7 +153,7 @@ func TestSlotIsFreedAfterAllEdgesAcknowledge(t *testing.T) {
 		return slices.ContainsFunc(d, func(d Decision) bool { return d.Granted && d.Tid == tid(n) })
 	}
 	if !enter(1) {
-		t.Fatal("the first does not enter")
+		t.Fatal("the first visitor was not admitted")
 	}
 	s := r.state.Inside[tid(1)]
 	r.syncEdge(other, now, now)
@@ -164,19 +164,19 @@ func TestSlotIsFreedAfterAllEdgesAcknowledge(t *testing.T) {
 	r.sync(now) // acknowledges the void
 	now = now.Add(time.Minute)
 	if other.Alive(now, tid(1), time.UnixMilli(s.Issued), time.UnixMilli(s.Expires)) != nil {
-		t.Fatal("the other edge has not heard that the visitor left")
+		t.Fatal("the other edge rejects the pass before it has received the void")
 	}
 	if enter(2) {
 		t.Fatal("the slot was reused while an edge still accepts the old pass")
 	}
 	r.syncEdge(other, now, now)
 	if err := other.Alive(now, tid(1), time.UnixMilli(s.Issued), time.UnixMilli(s.Expires)); !errors.Is(err, ErrOldPass) {
-		t.Errorf("left, at the other edge: %v", err)
+		t.Errorf("pass at the other edge after the void = %v, want ErrOldPass", err)
 	}
 	r.syncEdge(other, now, now)
 	now = now.Add(5 * time.Second)
 	if !enter(2) {
-		t.Error("a slot that was left is not given after the grace")
+		t.Error("the slot was not reused after Leave and the grace period")
 	}
 	// An edge whose lease has expired accepts no passes, and no longer delays the release of slots.
 	if err := r.Leave(now, tid(2)); err != nil {
@@ -186,12 +186,12 @@ func TestSlotIsFreedAfterAllEdgesAcknowledge(t *testing.T) {
 	r.sync(now)
 	now = now.Add(edgeLease*time.Millisecond + time.Millisecond)
 	if err := other.Alive(now, tid(2), now, now.Add(time.Hour)); !errors.Is(err, ErrAway) {
-		t.Errorf("an edge that heard nothing for its lease: %v", err)
+		t.Errorf("Alive on an edge with an expired lease = %v, want ErrAway", err)
 	}
 	r.sync(now)
 	now = now.Add(5 * time.Second)
 	if !enter(3) {
-		t.Error("a silent edge keeps a slot")
+		t.Error("an edge with an expired lease blocks a slot")
 	}
 	r.Ban(now, now.Add(time.Hour), tid(3))
 	if _, _, _, err := r.Claim(now.Add(time.Minute), Claim{Tid: tid(3), Rank: 1}); !errors.Is(err, ErrBanned) {
@@ -206,10 +206,10 @@ func TestSlotIsFreedAfterAllEdgesAcknowledge(t *testing.T) {
 // exceed it by more than the burst.
 func TestRateIsEnforced(t *testing.T) {
 	t.Parallel()
-	const rate, crowd = 40.0, 2000
+	const rate, visitors = 40.0, 2000
 	r := newTestRoom(t, Settings{Rate: rate, MaxActive: 10_000})
 	now := start
-	ranks := make([]uint64, crowd)
+	ranks := make([]uint64, visitors)
 	for i := range ranks {
 		ranks[i], _ = r.edge.Join(now, tid(i), ClassArrival)
 	}
@@ -294,7 +294,7 @@ func TestLimitOverridesSurviveUnchangedReload(t *testing.T) {
 		t.Errorf("after a reload that changed the rate: %+v", got)
 	}
 	if err := r.SetLimits(start, Limits{Rate: -1}, "ops"); err == nil {
-		t.Error("a negative rate was taken")
+		t.Error("SetLimits accepted a negative rate")
 	}
 }
 
@@ -315,7 +315,7 @@ func TestInvalidSettings(t *testing.T) {
 		"every of a second": {Every: time.Second, OpensAt: start, Lobby: time.Minute, EndsAt: start.Add(time.Minute)},
 	} {
 		if _, err := New(set, start); err == nil {
-			t.Errorf("%s: taken", name)
+			t.Errorf("%s: accepted", name)
 		}
 	}
 }
@@ -334,7 +334,7 @@ func TestRestoreRejectsCorruptJournal(t *testing.T) {
 		"frontier back": {Seq: snap.Seq + 1, Records: []Record{{Kind: KindFrontier, Frontier: &[groups]uint64{}}}},
 	} {
 		if _, err := Restore(Settings{}, snap, []Batch{b}, start); err == nil {
-			t.Errorf("%s: taken", name)
+			t.Errorf("%s: accepted", name)
 		}
 	}
 }
@@ -355,7 +355,7 @@ func TestRestoreReplaysFirstBan(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, _, _, err := again.Claim(start, Claim{Tid: tid(1), Rank: 1}); !errors.Is(err, ErrBanned) {
-		t.Errorf("a claim of somebody who is banned: %v", err)
+		t.Errorf("claim by a banned visitor = %v, want ErrBanned", err)
 	}
 }
 
@@ -379,7 +379,7 @@ func TestEdgeResendsJoinsLostByOwner(t *testing.T) {
 	}
 	r.sync(now)
 	if d := r.Document(now); d.Joined != 3 {
-		t.Errorf("%d joined", d.Joined)
+		t.Errorf("Joined = %d, want 3", d.Joined)
 	}
 	now = now.Add(openEvery * time.Millisecond)
 	r.Tick(now)
@@ -445,7 +445,7 @@ func BenchmarkJoinAndLook(b *testing.B) {
 	}
 }
 
-func TestProperties(t *testing.T) {
+func TestRoomMatchesModel(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) { rt.Repeat(newRoomModel(rt).actions()) })
 }

@@ -12,7 +12,7 @@ func (s *queueSim) waitRatios(from, to time.Duration) (ratios []float64, lastUnk
 		if !v.noShow && v.entered.IsZero() {
 			s.t.Fatalf("visitor %v has not entered", v.tid)
 		}
-		for _, look := range v.looks {
+		for _, look := range v.polls {
 			at, actual := look.at.Sub(start), v.entered.Sub(look.at)
 			switch {
 			case actual < 20*time.Second || at < from || at >= to:
@@ -64,7 +64,7 @@ func TestEstimatedWaitMatchesRealWait(t *testing.T) {
 						continue
 					}
 					m := median(ratios)
-					t.Logf("%v to %v: median %.2f of %d looks, last unknown at %v", p[0], p[1], m, len(ratios), lastUnknown)
+					t.Logf("%v to %v: median %.2f of %d polls, last unknown at %v", p[0], p[1], m, len(ratios), lastUnknown)
 					if m < 0.75 || m > 1.33 || lastUnknown > unknownFor {
 						t.Errorf("want a median of 0.75 to 1.33, and no unknown wait after %v", unknownFor)
 					}

@@ -20,17 +20,17 @@ type queueSim struct {
 }
 
 type simVisitor struct {
-	tid                Tid
-	rank               uint64
-	noShow, open, done bool // open: stamped and not settled yet
-	failures           int
-	next, entered      time.Time
-	looks              []simLook
-	bought             int64
-	claiming, leaving  bool
+	tid                     Tid
+	rank                    uint64
+	noShow, unsettled, done bool // unsettled: stamped but not counted yet
+	failures                int
+	next, entered           time.Time
+	polls                   []simPoll
+	bought                  int64
+	claiming, leaving       bool
 }
 
-type simLook struct {
+type simPoll struct {
 	at time.Time
 	View
 }
@@ -58,9 +58,9 @@ func (s *queueSim) between(low, high time.Duration) time.Duration {
 // arrive adds n visitors, 100 a second. With a settle time, their places count only after it.
 func (s *queueSim) arrive(n int, noShows float64, settle time.Duration) {
 	for i := range n {
-		v := &simVisitor{tid: tid(len(s.visitors)), noShow: s.rng.Float64() < noShows, open: settle > 0}
+		v := &simVisitor{tid: tid(len(s.visitors)), noShow: s.rng.Float64() < noShows, unsettled: settle > 0}
 		var err error
-		if v.open {
+		if v.unsettled {
 			v.rank, _, err = s.edge.Stamp(s.now, v.tid, ClassArrival)
 		} else {
 			v.rank, err = s.edge.Join(s.now, v.tid, ClassArrival)
@@ -105,12 +105,12 @@ func (s *queueSim) act(v *simVisitor) {
 	case s.offline:
 		v.failures++
 		s.pollAfter(v, time.Second<<v.failures)
-	case v.open:
-		v.open = false
+	case v.unsettled:
+		v.unsettled = false
 		_, err = s.edge.Settle(s.now, v.tid, v.rank, false)
 	default:
 		view := s.edge.Look(s.now, v.rank)
-		v.looks = append(v.looks, simLook{s.now, view})
+		v.polls = append(v.polls, simPoll{s.now, view})
 		s.pollAfter(v, view.NextPoll)
 		if view.Standing == StandingEligible {
 			claim := Claim{Tid: v.tid, Rank: v.rank, Until: s.now.Add(1500 * time.Millisecond)}

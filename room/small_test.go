@@ -11,9 +11,9 @@ func TestSmallRates(t *testing.T) {
 	for _, rate := range []float64{1, 3, 5, 6, 8, 10, 12, 15} {
 		r := newTestRoom(t, Settings{Rate: rate, MaxActive: 100_000, PassLife: time.Hour})
 		now := start
-		const crowd = 1000
-		ranks := make([]uint64, crowd)
-		next := make([]time.Time, crowd)
+		const visitors = 1000
+		ranks := make([]uint64, visitors)
+		next := make([]time.Time, visitors)
 		for i := range ranks {
 			ranks[i], _ = r.edge.Join(now, tid(i), ClassArrival)
 			next[i] = now.Add(time.Duration(i*7919%1000) * time.Millisecond)
@@ -47,7 +47,7 @@ func TestSmallRates(t *testing.T) {
 			r.store(now)
 		}
 		if got := float64(n) / seconds; got < 0.95*rate || got > rate+2.0/seconds {
-			t.Errorf("rate %v lets %.2f a second in", rate, got)
+			t.Errorf("rate %v admitted %.2f visitors per second", rate, got)
 		}
 	}
 }

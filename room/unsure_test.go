@@ -7,19 +7,19 @@ import (
 )
 
 // enter joins and admits a visitor, and returns the time and the session.
-func (a *testRoom) enter(now time.Time, who Tid) (time.Time, Session) {
+func (a *testRoom) enter(now time.Time, id Tid) (time.Time, Session) {
 	a.t.Helper()
-	rank := a.join(now, who, ClassArrival)
+	rank := a.join(now, id, ClassArrival)
 	for range 40 {
 		now = now.Add(TickEvery)
 		a.Tick(now)
 		a.store(now)
-		if s, ok, _, err := a.Claim(now, Claim{Tid: who, Rank: rank, Until: now.Add(time.Second)}); ok || err != nil {
+		if s, ok, _, err := a.Claim(now, Claim{Tid: id, Rank: rank, Until: now.Add(time.Second)}); ok || err != nil {
 			a.store(now)
 			return now, s
 		}
 	}
-	a.t.Fatalf("%v is not let in", who)
+	a.t.Fatalf("%v was not admitted", id)
 	return now, Session{}
 }
 
@@ -45,8 +45,8 @@ func TestRestartedEdgeIsUnsureOfOlderPasses(t *testing.T) {
 		a.store(now)
 	}
 	now, third := a.enter(now, tid(3))
-	if third.Expires == 0 || !errors.Is(a.alive(now, tid(1), left), ErrOldPass) {
-		t.Fatalf("the slot was not given on: %+v", third)
+	if third.Expires == 0 || !errors.Is(a.checkPass(now, tid(1), left), ErrOldPass) {
+		t.Fatalf("want the slot reused and the old pass rejected; new session %+v", third)
 	}
 
 	again, err := Restore(a.set, base, a.log, now)
@@ -55,20 +55,20 @@ func TestRestartedEdgeIsUnsureOfOlderPasses(t *testing.T) {
 	}
 	a.Room = again
 	a.store(now)
-	remembers := a.edge
+	oldEdge := a.edge
 	a.sync(now)
-	if err := a.alive(now, tid(1), left); !errors.Is(err, ErrOldPass) {
+	if err := a.checkPass(now, tid(1), left); !errors.Is(err, ErrOldPass) {
 		t.Errorf("surviving edge, pass of the departed visitor: %v", err)
 	}
-	if err := a.alive(now, tid(2), stays); err != nil {
+	if err := a.checkPass(now, tid(2), stays); err != nil {
 		t.Errorf("surviving edge, valid pass: %v", err)
 	}
 	now = now.Add(edgeReplaceAfter * time.Millisecond)
-	a.edge = NewEdge(remembers.name, remembers.incarnation+1, now)
+	a.edge = NewEdge(oldEdge.name, oldEdge.incarnation+1, now)
 	a.sync(now)
-	for who, s := range map[int]Session{1: left, 2: stays} {
-		if err := a.alive(now, tid(who), s); !errors.Is(err, ErrUnsure) {
-			t.Errorf("restarted edge, older pass %d: %v", who, err)
+	for id, s := range map[int]Session{1: left, 2: stays} {
+		if err := a.checkPass(now, tid(id), s); !errors.Is(err, ErrUnsure) {
+			t.Errorf("restarted edge, older pass %d: %v", id, err)
 		}
 	}
 	if _, err := a.Renew(now, tid(1), Renewal{}); !errors.Is(err, ErrNotInside) {
@@ -79,7 +79,7 @@ func TestRestartedEdgeIsUnsureOfOlderPasses(t *testing.T) {
 		t.Fatal(err)
 	}
 	a.store(now)
-	if err := a.alive(now, tid(2), s); err != nil {
+	if err := a.checkPass(now, tid(2), s); err != nil {
 		t.Errorf("a pass that was renewed since: %v", err)
 	}
 }
@@ -93,15 +93,15 @@ func TestEdgeRejectsPassesUntilVoidsAreComplete(t *testing.T) {
 		a.voids.add(Void{Tid: tid(100 + i), Hard: now.UnixMilli(), Until: now.Add(time.Hour).UnixMilli()})
 	}
 	now = now.Add(edgeReplaceAfter * time.Millisecond)
-	young := NewEdge("b", 1, now)
+	newEdge := NewEdge("b", 1, now)
 	alive := func() error {
-		return young.Alive(now, tid(1), time.UnixMilli(s.Issued), time.UnixMilli(s.Expires))
+		return newEdge.Alive(now, tid(1), time.UnixMilli(s.Issued), time.UnixMilli(s.Expires))
 	}
-	a.syncEdge(young, now, now)
+	a.syncEdge(newEdge, now, now)
 	if err := alive(); !errors.Is(err, ErrAway) {
 		t.Errorf("after the first part of the voids: %v", err)
 	}
-	a.syncEdge(young, now, now)
+	a.syncEdge(newEdge, now, now)
 	if err := alive(); err != nil {
 		t.Errorf("after all voids: %v", err)
 	}
@@ -110,13 +110,13 @@ func TestEdgeRejectsPassesUntilVoidsAreComplete(t *testing.T) {
 		a.voids.add(Void{Tid: tid(20_000 + i), Hard: now.UnixMilli(), Until: now.Add(time.Hour).UnixMilli()})
 	}
 	now = now.Add((edgeLease + 1000) * time.Millisecond)
-	a.syncEdge(young, now, now)
+	a.syncEdge(newEdge, now, now)
 	if err := alive(); !errors.Is(err, ErrAway) {
-		t.Errorf("back after its lease, with voids to come: %v", err)
+		t.Errorf("after the lease expired, with voids outstanding: got %v, want ErrAway", err)
 	}
-	a.syncEdge(young, now, now)
+	a.syncEdge(newEdge, now, now)
 	if err := alive(); err != nil {
-		t.Errorf("back after its lease: %v", err)
+		t.Errorf("after the lease expired and all voids arrived: %v", err)
 	}
 }
 

@@ -62,19 +62,19 @@ func TestTheFirstVersionReadsTheJournal(t *testing.T) {
 	type record map[string]json.RawMessage
 	var first struct{ Batches []struct{ Records []record } }
 	firstJournal(t, &first)
-	kinds, members := map[string]bool{}, map[string]bool{}
+	kinds, fields := map[string]bool{}, map[string]bool{}
 	for _, b := range first.Batches {
 		for _, r := range b.Records {
 			kinds[string(r["k"])] = true
 			for name := range r {
-				members[name] = true
+				fields[name] = true
 			}
 		}
 	}
 	r := newFullRoom(t, Settings{})
 	r.join(r.now, tid(10), ClassArrival)
-	r.play(30 * time.Minute)
-	moved(t, r.claim(tid(0), r.join(r.now, tid(0), ClassArrival)))
+	r.run(30 * time.Minute)
+	requeuedRank(t, r.claim(tid(0), r.join(r.now, tid(0), ClassArrival)))
 	if err := r.SetFilter(r.now, Filter{Mode: "shadow"}, false, "test"); err != nil {
 		t.Fatal(err)
 	}
@@ -91,7 +91,7 @@ func TestTheFirstVersionReadsTheJournal(t *testing.T) {
 				t.Fatalf("the first version does not know the kind of %s, %v", text, err)
 			}
 			for name := range known {
-				if !members[name] {
+				if !fields[name] {
 					delete(known, name)
 					skipped++
 				}

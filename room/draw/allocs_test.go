@@ -7,8 +7,8 @@ package draw
 import "testing"
 
 func TestRankDoesNotAllocate(t *testing.T) {
-	r := NewRanker(Hash(nth32(9)))
+	r := NewRanker(Hash(sequentialBytes(9)))
 	if n := testing.AllocsPerRun(1000, func() { r.Rank(Tid{}) }); n > 0 {
-		t.Errorf("a rank allocates %v times", n)
+		t.Errorf("Rank made %v allocations, want 0", n)
 	}
 }

@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	crowd        = 1_000_000
+	lobbySize    = 1_000_000
 	drawMax      = 2 * time.Second // to seal and draw a million tids on one core
 	drawBytesMax = 32 << 20        // for the list, tree and ranks of a million tids
 	rankMax      = time.Microsecond
@@ -20,28 +20,28 @@ const (
 // load, and the retained heap size.
 func drawMillion(tb testing.TB) (d *Drawn, seal, draw time.Duration, bytes uint64) {
 	tb.Helper()
-	base := heap()
-	l := numbered(tb, crowd)
+	base := heapAlloc()
+	l := numberedList(tb, lobbySize)
 	start := cpuTime(tb)
 	s := Seal(l)
 	sealed := cpuTime(tb)
 	d, err := s.Draw("spring-tour", 1, testSecret, testEntered)
 	end := cpuTime(tb)
-	if err != nil || d.N() != crowd {
+	if err != nil || d.N() != lobbySize {
 		tb.Fatal(err)
 	}
-	return d, sealed - start, end - sealed, heap() - base
+	return d, sealed - start, end - sealed, heapAlloc() - base
 }
 
 // TestAMillionFitsInMemory must not run in parallel, or it would count other tests' allocations.
 func TestAMillionFitsInMemory(t *testing.T) {
 	d, seal, draw, bytes := drawMillion(t)
 	if bytes > drawBytesMax {
-		t.Errorf("a draw of a million keeps %d bytes, at most %d", bytes, drawBytesMax)
+		t.Errorf("a draw of a million retains %d bytes, want at most %d", bytes, drawBytesMax)
 	}
-	_, text := mustReceipt(t, d, nth(1))
+	_, text := mustReceipt(t, d, testTid(1))
 	if len(text) > receiptBytes {
-		t.Errorf("a receipt has %d bytes, at most %d", len(text), receiptBytes)
+		t.Errorf("receipt size = %d bytes, want at most %d", len(text), receiptBytes)
 	}
 	t.Logf("seal %v, draw %v, %d bytes", seal, draw, bytes)
 	runtime.KeepAlive(d)
@@ -76,7 +76,7 @@ func cpuTime(tb testing.TB) time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-func heap() uint64 {
+func heapAlloc() uint64 {
 	var m runtime.MemStats
 	runtime.GC()
 	runtime.ReadMemStats(&m)
@@ -85,8 +85,8 @@ func heap() uint64 {
 
 // BenchmarkRank measures an edge's cost per place after the draw. The metric of-limit is a fraction of 1 µs.
 func BenchmarkRank(b *testing.B) {
-	r := NewRanker(Hash(nth32(9)))
-	tid := nth(1)
+	r := NewRanker(Hash(sequentialBytes(9)))
+	tid := testTid(1)
 	b.ReportAllocs()
 	for b.Loop() {
 		tid[0]++
@@ -97,13 +97,13 @@ func BenchmarkRank(b *testing.B) {
 
 // BenchmarkReceipt builds one receipt in a draw of a million. The metric of-2KB is its JSON size as a fraction of 2 KB.
 func BenchmarkReceipt(b *testing.B) {
-	d := drawn(b, numbered(b, crowd), round1000)
-	_, text := mustReceipt(b, d, nth(1))
+	d := mustDraw(b, numberedList(b, lobbySize), round1000)
+	_, text := mustReceipt(b, d, testTid(1))
 	b.ReportAllocs()
 	i := 0
 	for b.Loop() {
-		i = (i + 1) % crowd
-		if _, ok := d.Receipt(nth(i)); !ok {
+		i = (i + 1) % lobbySize
+		if _, ok := d.Receipt(testTid(i)); !ok {
 			b.Fatal(i)
 		}
 	}
@@ -113,11 +113,11 @@ func BenchmarkReceipt(b *testing.B) {
 
 // BenchmarkVerifyDraw reads and recomputes a published draw of a million.
 func BenchmarkVerifyDraw(b *testing.B) {
-	file := published(b, drawn(b, numbered(b, crowd), round1000), nil)
+	file := encodeFile(b, mustDraw(b, numberedList(b, lobbySize), round1000), nil)
 	b.SetBytes(int64(len(file)))
 	b.ReportAllocs()
 	for b.Loop() {
-		if r, err := VerifyDraw(strings.NewReader(file), nth(1)); err != nil || !r.OK() {
+		if r, err := VerifyDraw(strings.NewReader(file), testTid(1)); err != nil || !r.OK() {
 			b.Fatalf("%+v %v", r, err)
 		}
 	}

@@ -6,19 +6,19 @@ import (
 	"time"
 )
 
-// Relay responses for rounds of quicknet.
+// Round 1000 of drand's quicknet, as a Beacon and as a relay's response.
 var (
 	round1000 = Beacon{
 		Source: QuicknetSource, Round: 1000, Value: "fe290beca10872ef2fb164d2aa4442de4566183ec51c56ff3cd603d930e54fdd",
 		Signature: "b44679b9a59af2ec876b1a6b1ad52ea9b1615fc3982b19576350f93447cb1125e342b73a8dd2bacbe47e4b6b63ed5e39",
 	}
-	answer1000 = `{"round":1000,"randomness":"fe290beca10872ef2fb164d2aa4442de4566183ec51c56ff3cd603d930e54fdd",` +
+	response1000 = `{"round":1000,"randomness":"fe290beca10872ef2fb164d2aa4442de4566183ec51c56ff3cd603d930e54fdd",` +
 		`"signature":"b44679b9a59af2ec876b1a6b1ad52ea9b1615fc3982b19576350f93447cb1125e342b73a8dd2bacbe47e4b6b63ed5e39"}`
 )
 
 func TestRoundsOfQuicknetVerify(t *testing.T) {
 	t.Parallel()
-	b, err := ParseDrand([]byte(answer1000), 1000)
+	b, err := ParseDrand([]byte(response1000), 1000)
 	if err != nil || b != round1000 {
 		t.Fatalf("%+v %v", b, err)
 	}
@@ -33,32 +33,32 @@ func TestRoundsOfQuicknetVerify(t *testing.T) {
 
 func TestParseDrandRejectsInvalidResponses(t *testing.T) {
 	t.Parallel()
-	for name, tc := range map[string]struct{ answer, says string }{
-		"empty":           {``, "JSON"},
-		"a page":          {`<html>busy</html>`, "JSON"},
-		"endless":         {strings.Repeat(" ", drandMax+1), "bytes"},
-		"another round":   {strings.Replace(answer1000, "1000", "1001", 1), "round 1001, want 1000"},
-		"no signature":    {`{"round":1000}`, "signature"},
-		"not hexadecimal": {strings.Replace(answer1000, "b446", "xyzw", 1), "hexadecimal"},
-		"changed value":   {strings.Replace(answer1000, "fe29", "fe28", 1), "randomness"},
-		"no point":        {`{"round":1000,"signature":"` + strings.Repeat("ab", 48) + `"}`, "not that of drand"},
-		"point at 0":      {`{"round":1000,"signature":"c0` + strings.Repeat("00", 47) + `"}`, "not that of drand"},
-		"of another round": {`{"round":1000,` +
+	for name, tc := range map[string]struct{ answer, wantErr string }{
+		"empty":             {``, "JSON"},
+		"HTML page":         {`<html>busy</html>`, "JSON"},
+		"too large":         {strings.Repeat(" ", drandMax+1), "bytes"},
+		"another round":     {strings.Replace(response1000, "1000", "1001", 1), "round 1001, want 1000"},
+		"no signature":      {`{"round":1000}`, "signature"},
+		"not hexadecimal":   {strings.Replace(response1000, "b446", "xyzw", 1), "hexadecimal"},
+		"changed value":     {strings.Replace(response1000, "fe29", "fe28", 1), "randomness"},
+		"not a curve point": {`{"round":1000,"signature":"` + strings.Repeat("ab", 48) + `"}`, "not that of drand"},
+		"point at infinity": {`{"round":1000,"signature":"c0` + strings.Repeat("00", 47) + `"}`, "not that of drand"},
+		"signature of another round": {`{"round":1000,` +
 			`"signature":"b0f5ae301358ff87a9d3dd539ed4a07c0148b1ab4f7b61a8ca43c7e9ca7ca9553e4faae9188deb30b2cd1a7f447e3e5b"` +
 			`}`, "not that of drand"},
 	} {
-		if b, err := ParseDrand([]byte(tc.answer), 1000); err == nil || !strings.Contains(err.Error(), tc.says) {
+		if b, err := ParseDrand([]byte(tc.answer), 1000); err == nil || !strings.Contains(err.Error(), tc.wantErr) {
 			t.Errorf("%s: %+v %v", name, b, err)
 		}
 	}
 }
 
 func FuzzParseDrand(f *testing.F) {
-	f.Add([]byte(answer1000))
+	f.Add([]byte(response1000))
 	f.Add([]byte(`{"round":1000,"signature":""}`))
 	f.Fuzz(func(t *testing.T, answer []byte) {
 		if b, err := ParseDrand(answer, 1000); err == nil && b != round1000 {
-			t.Fatalf("a second value of round 1000: %+v", b)
+			t.Fatalf("accepted a different beacon for round 1000: %+v", b)
 		}
 	})
 }

@@ -15,8 +15,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// nth returns test tid number n. Like a real tid, it is a hash.
-func nth(n int) Tid {
+// testTid returns test tid number n. Like a real tid, it is a hash.
+func testTid(n int) Tid {
 	sum := sha256.Sum256(binary.BigEndian.AppendUint64(nil, uint64(n)))
 	return Tid(sum[:tidSize])
 }
@@ -32,11 +32,11 @@ func listOf(tb testing.TB, tids ...Tid) *List {
 	return l
 }
 
-func numbered(tb testing.TB, n int) *List {
+func numberedList(tb testing.TB, n int) *List {
 	tb.Helper()
 	l := new(List)
 	for i := range n {
-		if err := l.Append(nth(i)); err != nil {
+		if err := l.Append(testTid(i)); err != nil {
 			tb.Fatal(err)
 		}
 	}
@@ -44,18 +44,18 @@ func numbered(tb testing.TB, n int) *List {
 }
 
 var (
-	testSecret  = Secret(nth32(0))
+	testSecret  = Secret(sequentialBytes(0))
 	testEntered = Beacon{Source: "lotto 6/49 of 2026-12-01", Value: "3 17 22 31 44 49"}
 )
 
-func nth32(first byte) (b [32]byte) {
+func sequentialBytes(first byte) (b [32]byte) {
 	for i := range b {
 		b[i] = first + byte(i)
 	}
 	return b
 }
 
-func drawn(tb testing.TB, l *List, beacon Beacon) *Drawn {
+func mustDraw(tb testing.TB, l *List, beacon Beacon) *Drawn {
 	tb.Helper()
 	d, err := Seal(l).Draw("spring-tour", 3, testSecret, beacon)
 	if err != nil {
@@ -147,12 +147,12 @@ func TestTheListIsASet(t *testing.T) {
 		again = slices.DeleteFunc(again, func(tid Tid) bool { return !slices.Contains(tids, tid) })
 		again = rapid.Permutation(again).Draw(rt, "order")
 
-		a, b := drawn(t, listOf(t, tids...), testEntered), drawn(t, listOf(t, again...), testEntered)
+		a, b := mustDraw(t, listOf(t, tids...), testEntered), mustDraw(t, listOf(t, again...), testEntered)
 		if got := slices.Collect(a.Tids()); !slices.Equal(got, set) {
 			rt.Fatalf("sealed %x, want %x", got, set)
 		}
 		if a.Root() != b.Root() || a.N() != b.N() || a.Seed() != b.Seed() || !slices.Equal(a.ranks, b.ranks) {
-			rt.Fatal("another order or repetitions changed the draw")
+			rt.Fatal("reordering or duplicating tids changed the draw")
 		}
 		if want := naiveRoot(set); a.Root() != want {
 			rt.Fatalf("root %v, want %v", a.Root(), want)
@@ -209,15 +209,15 @@ func TestEachOrdinalOnce(t *testing.T) {
 func checkHistogram(rt *rapid.T, d *Drawn, limit int) {
 	points := d.Histogram(limit)
 	if len(points) > max(limit, 0) || (len(points) == 0) != (limit <= 0 || d.N() == 0) {
-		rt.Fatalf("%d points of at most %d for %d", len(points), limit, d.N())
+		rt.Fatalf("Histogram returned %d points with limit %d for %d tids", len(points), limit, d.N())
 	}
 	for i, p := range points {
 		if p.Count != uint64(d.CountUpTo(p.Rank)) || (i > 0 && (p.Rank <= points[i-1].Rank || p.Count <= points[i-1].Count)) {
-			rt.Fatalf("point %d of %v", i, points)
+			rt.Fatalf("point %d is wrong or out of order in %v", i, points)
 		}
 	}
 	if len(points) > 0 && points[len(points)-1].Count != uint64(d.N()) {
-		rt.Fatalf("the last point is %v of %d", points[len(points)-1], d.N())
+		rt.Fatalf("last point = %v, want count %d", points[len(points)-1], d.N())
 	}
 }
 
@@ -225,7 +225,7 @@ func checkHistogram(rt *rapid.T, d *Drawn, limit int) {
 func TestTreeMatchesTlog(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{0, 1, 2, 255, 256, 257, 511, 512, 700, 1025} {
-		s := Seal(numbered(t, n))
+		s := Seal(numberedList(t, n))
 		tids := slices.Collect(s.Tids())
 		if want := naiveRoot(tids); s.Root() != want || s.N() != int64(n) {
 			t.Fatalf("%d tids: root %v, want %v", n, s.Root(), want)
@@ -242,12 +242,12 @@ func TestTreeMatchesTlog(t *testing.T) {
 func TestListIsStoredAndReloadedInPieces(t *testing.T) {
 	t.Parallel()
 	const n = 2*chunkTids + 77
-	l := numbered(t, n)
+	l := numberedList(t, n)
 	for _, from := range []int64{-1, 0, 1, chunkTids - 1, chunkTids, n - 1, n, n + 5} {
-		again := numbered(t, int(min(max(from, 0), n)))
+		again := numberedList(t, int(min(max(from, 0), n)))
 		for piece := range l.Raw(from) {
 			if len(piece) > chunkSize {
-				t.Fatalf("a piece of %d bytes", len(piece))
+				t.Fatalf("Raw yielded %d bytes, more than chunkSize", len(piece))
 			}
 			if err := again.AppendRaw(piece); err != nil {
 				t.Fatal(err)
@@ -256,7 +256,7 @@ func TestListIsStoredAndReloadedInPieces(t *testing.T) {
 		if again.Len() != n {
 			t.Fatalf("from %d: %d tids, want %d", from, again.Len(), n)
 		}
-		if got, want := Seal(again).Root(), Seal(numbered(t, n)).Root(); got != want {
+		if got, want := Seal(again).Root(), Seal(numberedList(t, n)).Root(); got != want {
 			t.Errorf("from %d: root %v, want %v", from, got, want)
 		}
 	}
@@ -271,37 +271,37 @@ func TestListIsStoredAndReloadedInPieces(t *testing.T) {
 		t.Errorf("appending two tids with room for one: %v", err)
 	}
 	Seal(l)
-	if l.Len() != 0 || l.Append(nth(1)) != nil || l.Len() != 1 {
+	if l.Len() != 0 || l.Append(testTid(1)) != nil || l.Len() != 1 {
 		t.Error("a sealed list must be left empty and usable")
 	}
 }
 
 func TestDrawRejectsInvalidTerms(t *testing.T) {
 	t.Parallel()
-	s := Seal(numbered(t, 3))
+	s := Seal(numberedList(t, 3))
 	forged := round1000
 	forged.Round = 1001
 	unlike := round1000
 	unlike.Value = strings.Repeat("0", 64)
 	for name, tc := range map[string]struct {
-		room   string
-		beacon Beacon
-		says   string
+		room    string
+		beacon  Beacon
+		wantErr string
 	}{
-		"no room":           {"", Beacon{}, "name"},
-		"long room":         {strings.Repeat("r", roomMax+1), Beacon{}, "100 bytes"},
-		"room not UTF-8":    {"\xff", Beacon{}, "UTF-8"},
-		"value of nobody":   {"r", Beacon{Value: "5"}, "no source"},
-		"source of nothing": {"r", Beacon{Source: "dice"}, "no value"},
-		"signed dice":       {"r", Beacon{Source: "dice", Value: "5", Signature: "ab"}, "no signature"},
-		"long value":        {"r", Beacon{Source: "dice", Value: strings.Repeat("5", valueMax+1)}, "too large"},
-		"value not UTF-8":   {"r", Beacon{Source: "dice", Value: "\xff"}, "UTF-8"},
-		"unsigned drand":    {"r", Beacon{Source: QuicknetSource, Round: 1000, Value: round1000.Value}, "signature"},
-		"another round":     {"r", forged, "round 1001"},
-		"another value":     {"r", unlike, "SHA-256 of drand's signature"},
+		"no room":                 {"", Beacon{}, "name"},
+		"long room":               {strings.Repeat("r", roomMax+1), Beacon{}, "100 bytes"},
+		"room not UTF-8":          {"\xff", Beacon{}, "UTF-8"},
+		"value without source":    {"r", Beacon{Value: "5"}, "no source"},
+		"source without value":    {"r", Beacon{Source: "dice"}, "no value"},
+		"signature without drand": {"r", Beacon{Source: "dice", Value: "5", Signature: "ab"}, "no signature"},
+		"long value":              {"r", Beacon{Source: "dice", Value: strings.Repeat("5", valueMax+1)}, "too large"},
+		"value not UTF-8":         {"r", Beacon{Source: "dice", Value: "\xff"}, "UTF-8"},
+		"unsigned drand":          {"r", Beacon{Source: QuicknetSource, Round: 1000, Value: round1000.Value}, "signature"},
+		"another round":           {"r", forged, "round 1001"},
+		"another value":           {"r", unlike, "SHA-256 of drand's signature"},
 	} {
 		if d, err := s.Draw(tc.room, 1, testSecret, tc.beacon); d != nil || err == nil ||
-			!strings.Contains(err.Error(), tc.says) {
+			!strings.Contains(err.Error(), tc.wantErr) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -310,7 +310,7 @@ func TestDrawRejectsInvalidTerms(t *testing.T) {
 // TestCheckSourceAgreesWithDraw checks that a source accepted at configuration time is also accepted by Draw.
 func TestCheckSourceAgreesWithDraw(t *testing.T) {
 	t.Parallel()
-	s := Seal(numbered(t, 3))
+	s := Seal(numberedList(t, 3))
 	for name, ok := range map[string]bool{
 		"dice": true, strings.Repeat("s", sourceMax): true, "": false, strings.Repeat("s", sourceMax+1): false,
 		"\xff": false, QuicknetSource: false,
@@ -322,8 +322,8 @@ func TestCheckSourceAgreesWithDraw(t *testing.T) {
 			t.Errorf("%.20q: draw: %v", name, err)
 		}
 	}
-	_, text := mustReceipt(t, drawn(t, numbered(t, 300), Beacon{Source: strings.Repeat("<", sourceMax),
-		Value: strings.Repeat(">", valueMax)}), nth(1))
+	_, text := mustReceipt(t, mustDraw(t, numberedList(t, 300), Beacon{Source: strings.Repeat("<", sourceMax),
+		Value: strings.Repeat(">", valueMax)}), testTid(1))
 	if _, err := ParseReceipt(text); err != nil {
 		t.Errorf("the longest names: %v", err)
 	}
@@ -339,7 +339,7 @@ func TestSecret(t *testing.T) {
 		t.Errorf("%v %v", err, a == b)
 	}
 	if _, err := NewSecret(strings.NewReader("short")); err == nil {
-		t.Error("made a secret of 5 bytes")
+		t.Error("NewSecret succeeded with only 5 random bytes")
 	}
 	text, err := a.MarshalText()
 	var again Secret
@@ -348,17 +348,17 @@ func TestSecret(t *testing.T) {
 	}
 	for _, bad := range []string{"", "00", strings.Repeat("g", 64), strings.Repeat("A", 64)} {
 		if again.UnmarshalText([]byte(bad)) == nil {
-			t.Errorf("read %q", bad)
+			t.Errorf("UnmarshalText accepted %q", bad)
 		}
 	}
 }
 
 func TestRankerAgrees(t *testing.T) {
 	t.Parallel()
-	seed := Hash(nth32(9))
+	seed := Hash(sequentialBytes(9))
 	r := NewRanker(seed)
 	for i := range 100 {
-		if tid := nth(i); r.Rank(tid) != Rank(seed, tid) || r.Rank(tid)>>ClassShift != Class {
+		if tid := testTid(i); r.Rank(tid) != Rank(seed, tid) || r.Rank(tid)>>ClassShift != Class {
 			t.Fatalf("%x: %d", tid, r.Rank(tid))
 		}
 	}

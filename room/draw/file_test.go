@@ -13,7 +13,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func published(tb testing.TB, d *Drawn, log *LogHead) string {
+func encodeFile(tb testing.TB, d *Drawn, log *LogHead) string {
 	tb.Helper()
 	var out bytes.Buffer
 	if err := d.WriteFile(&out, log); err != nil {
@@ -37,9 +37,9 @@ func TestPublishedDrawVerifies(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{0, 1, 2, 257, 3000} {
 		for _, beacon := range []Beacon{{}, testEntered, round1000} {
-			d := drawn(t, numbered(t, n), beacon)
-			file := published(t, d, &LogHead{Size: 9})
-			r, err := VerifyDraw(iotest.HalfReader(strings.NewReader(file)), nth(0), nth(n), nth(n/2))
+			d := mustDraw(t, numberedList(t, n), beacon)
+			file := encodeFile(t, d, &LogHead{Size: 9})
+			r, err := VerifyDraw(iotest.HalfReader(strings.NewReader(file)), testTid(0), testTid(n), testTid(n/2))
 			if err != nil || !r.OK() || len(r.Checks) != 5 {
 				t.Fatalf("%d tids: %+v %v", n, r, err)
 			}
@@ -62,7 +62,7 @@ func checkReceipts(t *testing.T, d *Drawn, r *Report, n int) {
 	if n == 0 {
 		return
 	}
-	receipt, _ := mustReceipt(t, d, nth(0))
+	receipt, _ := mustReceipt(t, d, testTid(0))
 	if err := r.CheckReceipt(receipt); err != nil {
 		t.Errorf("%d tids: %v", n, err)
 	}
@@ -72,7 +72,7 @@ func checkReceipts(t *testing.T, d *Drawn, r *Report, n int) {
 		t.Errorf("%d tids: a wrong ordinal: %v", n, err)
 	}
 	if n > 2 {
-		if receipt, _ := mustReceipt(t, d, nth(2)); nth(2) != nth(n/2) && r.CheckReceipt(receipt) == nil {
+		if receipt, _ := mustReceipt(t, d, testTid(2)); testTid(2) != testTid(n/2) && r.CheckReceipt(receipt) == nil {
 			t.Error("CheckReceipt accepted a tid that was not passed to VerifyDraw")
 		}
 	}
@@ -80,7 +80,7 @@ func checkReceipts(t *testing.T, d *Drawn, r *Report, n int) {
 
 func TestVerifyDrawRejectsCorruptFiles(t *testing.T) {
 	t.Parallel()
-	good := published(t, drawn(t, numbered(t, 300), testEntered), nil)
+	good := encodeFile(t, mustDraw(t, numberedList(t, 300), testEntered), nil)
 	lines := strings.SplitAfter(good, "\n") // the last is empty
 	line := func(i int, text string) string {
 		changed := slices.Clone(lines)
@@ -89,7 +89,7 @@ func TestVerifyDrawRejectsCorruptFiles(t *testing.T) {
 	}
 	header := func(was, is string) string {
 		if !strings.Contains(lines[0], was) {
-			t.Fatalf("%s has no %s", lines[0], was)
+			t.Fatalf("%s does not contain %s", lines[0], was)
 		}
 		return strings.Replace(good, was, is, 1)
 	}
@@ -102,48 +102,48 @@ func TestVerifyDrawRejectsCorruptFiles(t *testing.T) {
 	root := strings.Index(good, `"root":"`) + len(`"root":"`)
 	seed := strings.Index(good, `"seed":"`) + len(`"seed":"`)
 	for name, tc := range map[string]struct {
-		file  string
-		steps []Step
-		says  string
+		file    string
+		steps   []Step
+		wantErr string
 	}{
-		"empty":          {"", []Step{StepFormat}, "empty"},
-		"a page":         {"<html>\n<body>\n", []Step{StepFormat}, "line 1"},
-		"no line":        {strings.Repeat("x", 100), []Step{StepFormat}, "within line 1"},
-		"one long line":  {strings.Repeat("x", 100_000), []Step{StepFormat}, "line 1 has more than"},
-		"next version":   {header("ticketrush-draw/1", "ticketrush-draw/2"), []Step{StepFormat}, "ticketrush-draw/1"},
-		"another rule":   {header("ticketrush/draw/v1", "ticketrush/draw/v0"), []Step{StepFormat}, "rule"},
-		"unknown field":  {header(`"room"`, `"hall"`), []Step{StepFormat}, "hall"},
-		"another secret": {flip(good, secret), []Step{StepSecret, StepSeed}, "SHA-256 of the secret"},
-		"another root":   {flip(good, root), []Step{StepSeed, StepList}, "the list has the root"},
-		"another seed":   {flip(good, seed), []Step{StepSeed}, "by the rest of the header"},
-		"another value":  {header("3 17 22", "3 17 23"), []Step{StepSeed}, "by the rest"},
-		"another room":   {header("spring", "autumn"), []Step{StepSeed}, "by the rest"},
-		"a tid changed":  {line(17, flip(lines[17], 31)), []Step{StepList}, "the list has the root"},
-		"a tid missing":  {line(17, ""), []Step{StepList}, "line 301: the file ends here after 299 of 300"},
-		"a tid twice":    {line(17, lines[17]+lines[17]), []Step{StepList}, "line 19: "},
-		"not sorted":     {line(17, lines[18]+lines[17]), []Step{StepList}, "line 19: "},
-		"one too many":   {good + strings.Repeat("f", 32) + "\n", []Step{StepList}, "line 302: there is more"},
-		"torn":           {good[:len(good)-5], []Step{StepList}, "line 301: the file ends"},
-		"no last feed":   {good[:len(good)-1], []Step{StepList}, "line 301: the file ends"},
-		"carriage":       {strings.ReplaceAll(good, "\n", "\r\n"), []Step{StepList}, "line 2: 33 characters"},
-		"capitals":       {line(17, strings.ToUpper(lines[17])), []Step{StepList}, "line 18: "},
-		"an endless tid": {line(17, strings.Repeat("a", 100_000)), []Step{StepList}, "line 18: "},
-		"a blank line":   {line(17, "\n"+lines[17]), []Step{StepList}, "line 18: 0 characters"},
+		"empty":            {"", []Step{StepFormat}, "empty"},
+		"HTML page":        {"<html>\n<body>\n", []Step{StepFormat}, "line 1"},
+		"no newline":       {strings.Repeat("x", 100), []Step{StepFormat}, "within line 1"},
+		"one long line":    {strings.Repeat("x", 100_000), []Step{StepFormat}, "line 1 has more than"},
+		"next version":     {header("ticketrush-draw/1", "ticketrush-draw/2"), []Step{StepFormat}, "ticketrush-draw/1"},
+		"another rule":     {header("ticketrush/draw/v1", "ticketrush/draw/v0"), []Step{StepFormat}, "rule"},
+		"unknown field":    {header(`"room"`, `"hall"`), []Step{StepFormat}, "hall"},
+		"another secret":   {flip(good, secret), []Step{StepSecret, StepSeed}, "SHA-256 of the secret"},
+		"another root":     {flip(good, root), []Step{StepSeed, StepList}, "the list has the root"},
+		"another seed":     {flip(good, seed), []Step{StepSeed}, "by the rest of the header"},
+		"another value":    {header("3 17 22", "3 17 23"), []Step{StepSeed}, "by the rest"},
+		"another room":     {header("spring", "autumn"), []Step{StepSeed}, "by the rest"},
+		"a tid changed":    {line(17, flip(lines[17], 31)), []Step{StepList}, "the list has the root"},
+		"a tid missing":    {line(17, ""), []Step{StepList}, "line 301: the file ends here after 299 of 300"},
+		"a tid twice":      {line(17, lines[17]+lines[17]), []Step{StepList}, "line 19: "},
+		"not sorted":       {line(17, lines[18]+lines[17]), []Step{StepList}, "line 19: "},
+		"one too many":     {good + strings.Repeat("f", 32) + "\n", []Step{StepList}, "line 302: there is more"},
+		"truncated":        {good[:len(good)-5], []Step{StepList}, "line 301: the file ends"},
+		"no final newline": {good[:len(good)-1], []Step{StepList}, "line 301: the file ends"},
+		"CRLF":             {strings.ReplaceAll(good, "\n", "\r\n"), []Step{StepList}, "line 2: 33 characters"},
+		"upper case":       {line(17, strings.ToUpper(lines[17])), []Step{StepList}, "line 18: "},
+		"oversized tid":    {line(17, strings.Repeat("a", 100_000)), []Step{StepList}, "line 18: "},
+		"a blank line":     {line(17, "\n"+lines[17]), []Step{StepList}, "line 18: 0 characters"},
 	} {
-		r, err := VerifyDraw(strings.NewReader(tc.file), nth(1))
+		r, err := VerifyDraw(strings.NewReader(tc.file), testTid(1))
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue
 		}
-		if steps, text := failedSteps(r); r.OK() || !slices.Equal(steps, tc.steps) || !strings.Contains(text, tc.says) {
+		if steps, text := failedSteps(r); r.OK() || !slices.Equal(steps, tc.steps) || !strings.Contains(text, tc.wantErr) {
 			t.Errorf("%s: %v, want %v\n%s", name, steps, tc.steps, text)
 		}
 	}
 	forged := round1000
 	forged.Round++
-	d := drawn(t, numbered(t, 3), Beacon{})
+	d := mustDraw(t, numberedList(t, 3), Beacon{})
 	d.terms.Beacon = forged
-	steps, _ := failedSteps(must(VerifyDraw(strings.NewReader(published(t, d, nil)))))
+	steps, _ := failedSteps(must(VerifyDraw(strings.NewReader(encodeFile(t, d, nil)))))
 	if !slices.Contains(steps, StepBeacon) {
 		t.Errorf("a forged beacon: %v", steps)
 	}
@@ -151,17 +151,17 @@ func TestVerifyDrawRejectsCorruptFiles(t *testing.T) {
 
 func TestIOErrorIsNotVerificationFailure(t *testing.T) {
 	t.Parallel()
-	good := published(t, drawn(t, numbered(t, 300), testEntered), nil)
+	good := encodeFile(t, mustDraw(t, numberedList(t, 300), testEntered), nil)
 	for _, size := range []int{0, 10, 5000} {
 		broken := io.MultiReader(strings.NewReader(good[:size]), iotest.ErrReader(io.ErrClosedPipe))
 		if r, err := VerifyDraw(broken); r != nil || !errors.Is(err, io.ErrClosedPipe) {
 			t.Errorf("after %d bytes: %+v %v", size, r, err)
 		}
 	}
-	d := drawn(t, numbered(t, 5000), testEntered)
-	for _, room := range []int{0, 10, 70_000} {
-		if err := d.WriteFile(&limitedWriter{room}, nil); !errors.Is(err, io.ErrShortWrite) {
-			t.Errorf("a disk of %d bytes: %v", room, err)
+	d := mustDraw(t, numberedList(t, 5000), testEntered)
+	for _, limit := range []int{0, 10, 70_000} {
+		if err := d.WriteFile(&limitedWriter{limit}, nil); !errors.Is(err, io.ErrShortWrite) {
+			t.Errorf("write limit of %d bytes: got %v, want io.ErrShortWrite", limit, err)
 		}
 	}
 }
@@ -179,8 +179,8 @@ func (n *limitedWriter) Write(b []byte) (int, error) {
 func TestRandomDrawsArePublishedAndVerified(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
-		d := drawn(t, listOf(t, tidsGen.Draw(rt, "tids")...), testEntered)
-		file := published(t, d, nil)
+		d := mustDraw(t, listOf(t, tidsGen.Draw(rt, "tids")...), testEntered)
+		file := encodeFile(t, d, nil)
 		r, err := VerifyDraw(strings.NewReader(file), slices.Collect(d.Tids())...)
 		if err != nil || !r.OK() {
 			rt.Fatalf("%+v %v", r, err)
@@ -208,11 +208,11 @@ func TestTiesAreBrokenByTid(t *testing.T) {
 // FuzzFile checks that VerifyDraw never panics, and accepts only files that WriteFile would produce for their list.
 func FuzzFile(f *testing.F) {
 	for _, n := range []int{0, 1, 5} {
-		f.Add([]byte(published(f, drawn(f, numbered(f, n), testEntered), nil)))
+		f.Add([]byte(encodeFile(f, mustDraw(f, numberedList(f, n), testEntered), nil)))
 	}
 	f.Add([]byte("{}\n"))
 	f.Fuzz(func(t *testing.T, file []byte) {
-		r, err := VerifyDraw(bytes.NewReader(file), nth(1))
+		r, err := VerifyDraw(bytes.NewReader(file), testTid(1))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -27,11 +27,11 @@ func mustReceipt(tb testing.TB, d *Drawn, tid Tid) (*Receipt, []byte) {
 func TestEveryMembersReceiptVerifies(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{1, 2, 3, 255, 256, 257, 1000} {
-		d := drawn(t, numbered(t, n), testEntered)
+		d := mustDraw(t, numberedList(t, n), testEntered)
 		terms := d.Terms()
 		seen := map[int64]bool{}
 		for i := range n {
-			r, text := mustReceipt(t, d, nth(i))
+			r, text := mustReceipt(t, d, testTid(i))
 			parsed, err := ParseReceipt(text)
 			if err != nil || !reflect.DeepEqual(parsed, r) {
 				t.Fatalf("%d of %d: %v\n%s", i, n, err, text)
@@ -42,21 +42,21 @@ func TestEveryMembersReceiptVerifies(t *testing.T) {
 			seen[r.Ordinal] = true
 		}
 		if len(seen) != n {
-			t.Errorf("%d ordinals among %d people", len(seen), n)
+			t.Errorf("got %d distinct ordinals, want %d", len(seen), n)
 		}
-		if r, ok := d.Receipt(nth(n)); ok {
+		if r, ok := d.Receipt(testTid(n)); ok {
 			t.Errorf("got a receipt for a tid that is not on the list: %+v", r)
 		}
 	}
 }
 
-// TestAnyChangedByteFails flips each bit of a receipt. It may still verify only if the change is to its spelling or to
-// the ordinal, which a receipt does not prove.
+// TestAnyChangedByteFails flips bits in each byte of a receipt. It may still verify only if the parsed value is
+// unchanged apart from the ordinal, which a receipt does not prove.
 func TestAnyChangedByteFails(t *testing.T) {
 	t.Parallel()
 	for _, beacon := range []Beacon{{}, testEntered, round1000} {
-		d := drawn(t, numbered(t, 300), beacon)
-		r, text := mustReceipt(t, d, nth(7))
+		d := mustDraw(t, numberedList(t, 300), beacon)
+		r, text := mustReceipt(t, d, testTid(7))
 		changes := []byte{1, 2, 4, 8, 16, 32, 64, 128}
 		if beacon.Mode() == ModeDrand {
 			changes = []byte{1} // each signature check takes two milliseconds
@@ -73,7 +73,7 @@ func TestAnyChangedByteFails(t *testing.T) {
 					got.Ordinal = r.Ordinal
 				}
 				if err := got.Verify(Trusted{}); err == nil && !reflect.DeepEqual(got, r) {
-					t.Fatalf("byte %d, %q for %q, and it still verifies:\n%s", i, changed[i], text[i], changed)
+					t.Fatalf("receipt verifies with byte %d set to %q instead of %q:\n%s", i, changed[i], text[i], changed)
 				}
 			}
 		}
@@ -83,9 +83,9 @@ func TestAnyChangedByteFails(t *testing.T) {
 // TestReceiptsOfAnotherDrawFail replaces whole fields with those of another valid draw.
 func TestReceiptsOfAnotherDrawFail(t *testing.T) {
 	t.Parallel()
-	a, b := drawn(t, numbered(t, 300), testEntered), drawn(t, numbered(t, 301),
+	a, b := mustDraw(t, numberedList(t, 300), testEntered), mustDraw(t, numberedList(t, 301),
 		Beacon{Source: "dice", Value: "5", Round: 2})
-	other := Secret(nth32(77))
+	other := Secret(sequentialBytes(77))
 	for name, tc := range map[string]struct {
 		change func(r, foreign *Receipt)
 		step   Step
@@ -115,15 +115,15 @@ func TestReceiptsOfAnotherDrawFail(t *testing.T) {
 		"ordinal > n": {func(r, _ *Receipt) { r.Ordinal = r.N + 1 }, StepOrdinal},
 		"n < 0":       {func(r, _ *Receipt) { r.N = -1 }, StepFormat},
 	} {
-		r, _ := mustReceipt(t, a, firstHalf(a))
-		foreign, _ := mustReceipt(t, b, nth(8))
+		r, _ := mustReceipt(t, a, firstTid(a))
+		foreign, _ := mustReceipt(t, b, testTid(8))
 		tc.change(r, foreign)
 		var f *Fault
 		if err := r.Verify(Trusted{}); !errors.As(err, &f) || f.Step != tc.step {
 			t.Errorf("%s: %v, want the step %q", name, err, tc.step)
 		}
 	}
-	r, _ := mustReceipt(t, a, nth(7))
+	r, _ := mustReceipt(t, a, testTid(7))
 	foreign := b.Terms()
 	for step, known := range map[Step]Trusted{StepRoot: {Root: foreign.Root}, StepCommitment: {Commitment: foreign.Root}} {
 		var f *Fault
@@ -133,8 +133,8 @@ func TestReceiptsOfAnotherDrawFail(t *testing.T) {
 	}
 }
 
-// firstHalf returns a tid whose inclusion proof has the same length in a list with one more tid.
-func firstHalf(d *Drawn) Tid {
+// firstTid returns the smallest tid, whose inclusion proof has the same length in a list with one more tid.
+func firstTid(d *Drawn) Tid {
 	for tid := range d.Tids() {
 		return tid
 	}
@@ -143,10 +143,10 @@ func firstHalf(d *Drawn) Tid {
 
 func TestMalformedReceipts(t *testing.T) {
 	t.Parallel()
-	_, good := mustReceipt(t, drawn(t, numbered(t, 3), testEntered), nth(1))
+	_, good := mustReceipt(t, mustDraw(t, numberedList(t, 3), testEntered), testTid(1))
 	swap := func(was, is string) string {
 		if !strings.Contains(string(good), was) {
-			t.Fatalf("%s has no %s", good, was)
+			t.Fatalf("%s does not contain %s", good, was)
 		}
 		return strings.Replace(string(good), was, is, 1)
 	}
@@ -175,10 +175,10 @@ func TestMalformedReceipts(t *testing.T) {
 
 // FuzzReceipt checks that no receipt with a wrong tid, rank or N verifies against a draw's root.
 func FuzzReceipt(f *testing.F) {
-	d := drawn(f, numbered(f, 40), testEntered)
+	d := mustDraw(f, numberedList(f, 40), testEntered)
 	terms := d.Terms()
 	for i := range 40 {
-		_, text := mustReceipt(f, d, nth(i))
+		_, text := mustReceipt(f, d, testTid(i))
 		f.Add(text)
 	}
 	f.Add([]byte(fmt.Sprintf(`{"format":%q,"rule":%q,"room":"r","n":1}`, ReceiptFormat, Rule)))
@@ -188,7 +188,7 @@ func FuzzReceipt(f *testing.F) {
 			return
 		}
 		if rank, _, ok := d.Place(Tid(r.Tid)); !ok || rank != r.Rank {
-			t.Fatalf("verifies, and is not in the draw: %s", text)
+			t.Fatalf("a receipt that is not in the draw verifies: %s", text)
 		}
 	})
 }
@@ -196,7 +196,8 @@ func FuzzReceipt(f *testing.F) {
 func TestRandomReceiptsOfRandomDraws(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
-		d := drawn(t, listOf(t, tidsGen.Filter(func(tids []Tid) bool { return len(tids) > 0 }).Draw(rt, "tids")...), Beacon{})
+		d := mustDraw(t, listOf(t, tidsGen.Filter(func(tids []Tid) bool { return len(tids) > 0 }).Draw(rt, "tids")...),
+			Beacon{})
 		index := rapid.Int64Range(0, d.N()-1).Draw(rt, "index")
 		r, ok := d.Receipt(*d.list.at(index))
 		if !ok || r.Index != index {

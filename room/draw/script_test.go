@@ -19,7 +19,7 @@ const (
 func TestScriptIsSmall(t *testing.T) {
 	t.Parallel()
 	if len(VerifyScript) > scriptBytesMax {
-		t.Errorf("verify.js has %d bytes, at most %d", len(VerifyScript), scriptBytesMax)
+		t.Errorf("verify.js has %d bytes, want at most %d", len(VerifyScript), scriptBytesMax)
 	}
 }
 
@@ -36,17 +36,17 @@ func TestScriptAgreesWithGo(t *testing.T) {
 	t.Parallel()
 	node, err := exec.LookPath("node")
 	if err != nil {
-		t.Log("no node on this machine")
+		t.Log("Node.js is not installed")
 		return
 	}
 	var cases []scriptCase
 	for n, beacon := range map[int]Beacon{1: {}, 2: round1000, 3: testEntered, 7: {}, 300: testEntered} {
-		d := drawn(t, numbered(t, n), beacon)
+		d := mustDraw(t, numberedList(t, n), beacon)
 		for i := range min(n, 8) {
-			_, text := mustReceipt(t, d, nth(i))
+			_, text := mustReceipt(t, d, testTid(i))
 			cases = append(cases, verifyInGo(text, Trusted{}))
 		}
-		_, text := mustReceipt(t, d, nth(0))
+		_, text := mustReceipt(t, d, testTid(0))
 		terms := d.Terms()
 		other := terms.Root
 		other[0]++
@@ -144,7 +144,7 @@ console.log(JSON.stringify(out));`
 		Step Step `json:"step"`
 	}
 	if err := json.Unmarshal(answer, &got); err != nil || len(got) != len(cases) {
-		t.Fatalf("%d answers to %d cases: %v", len(got), len(cases), err)
+		t.Fatalf("got %d results, want %d; error %v", len(got), len(cases), err)
 	}
 	bad, steps := 0, map[Step]int{}
 	for i, c := range cases {
@@ -154,14 +154,14 @@ console.log(JSON.stringify(out));`
 		}
 		if got[i].Step != c.Step || got[i].OK != (c.Step == "") {
 			if bad++; bad < 5 {
-				t.Errorf("the script says %+v, Go says %q, of %s", got[i], c.Step, c.Receipt)
+				t.Errorf("script result = %+v, want step %q for %s", got[i], c.Step, c.Receipt)
 			}
 		}
 	}
 	for _, step := range []Step{"", StepFormat, StepCommitment, StepRoot, StepSecret,
 		StepInclusion, StepRank, StepOrdinal} {
 		if steps[step] == 0 {
-			t.Errorf("no case of the step %q", step)
+			t.Errorf("no case covers step %q", step)
 		}
 	}
 	t.Logf("%d cases, %d wrong: %v", len(cases), bad, steps)

@@ -84,7 +84,7 @@ func TestPanicStopsOnlyTheHost(t *testing.T) {
 	stored := len(store.batches)
 	fail.Store(true)
 	if err := <-ended; !errors.Is(err, host.ErrBroken) {
-		t.Fatalf("the host ends with %v", err)
+		t.Fatalf("Run = %v, want ErrBroken", err)
 	}
 	if err := h.Leave(ctx, room.Tid{1}); !errors.Is(err, host.ErrNotReady) {
 		t.Errorf("a call after the panic returned %v", err)
@@ -93,12 +93,12 @@ func TestPanicStopsOnlyTheHost(t *testing.T) {
 		t.Error("the host is ready after a panic")
 	}
 	if len(store.batches) != stored {
-		t.Error("a host that has panicked has stored something")
+		t.Error("the host stored a batch after the panic")
 	}
 	fail.Store(false)
 	h, ended = run()
 	if d, err := h.Document(); err != nil || d.Phase != room.PhasePaused {
-		t.Errorf("the next one finds %s, %v", d.Phase, err)
+		t.Errorf("new host: phase %s, error %v, want paused", d.Phase, err)
 	}
 	cancel()
 	if err := <-ended; err != nil {

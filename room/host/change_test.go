@@ -18,7 +18,7 @@ func TestFilterAction(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, c := range []struct{ body, refused string }{
+	for _, c := range []struct{ body, wantErr string }{
 		{`{"mode":"shadow","free":64,"ceiling":1000}`, ""},
 		{`{"accounts":"optional"}`, ""},
 		{`{"reset":true}`, ""},
@@ -33,14 +33,14 @@ func TestFilterAction(t *testing.T) {
 		err := apply(rm, change, now)
 		var invalid *InvalidChange
 		switch {
-		case c.refused == "":
+		case c.wantErr == "":
 			if err != nil {
 				t.Errorf("%s: %v", c.body, err)
 			}
-		case !errors.As(err, &invalid) || !strings.Contains(err.Error(), c.refused):
-			t.Errorf("%s: %v, want %q", c.body, err, c.refused)
+		case !errors.As(err, &invalid) || !strings.Contains(err.Error(), c.wantErr):
+			t.Errorf("%s: %v, want %q", c.body, err, c.wantErr)
 		case rm.Seq() != before:
-			t.Errorf("%s was refused and is in the journal", c.body)
+			t.Errorf("%s was rejected but recorded in the journal", c.body)
 		}
 		rm.Take(now)
 		rm.Stored()

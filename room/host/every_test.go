@@ -57,17 +57,17 @@ func TestEachOccurrenceHasItsOwnDraw(t *testing.T) {
 		for n := range 2 {
 			from := time.Duration(n) * 10 * time.Minute
 			upTo(from + 10*time.Second)
-			who := room.Tid{byte(n + 1)}
-			if rank, err := edge.Join(time.Now(), who, room.ClassArrival); err != nil || rank != 0 {
-				t.Fatalf("time %d: a join in the lobby: %d, %v", n, rank, err)
+			tid := room.Tid{byte(n + 1)}
+			if rank, err := edge.Join(time.Now(), tid, room.ClassArrival); err != nil || rank != 0 {
+				t.Fatalf("occurrence %d: Join in the lobby = %d, %v, want rank 0", n, rank, err)
 			}
 			upTo(from + time.Minute + time.Second)
 			if p := edge.Phase(time.Now()); p != room.PhaseOpen || edge.Draw() == nil || edge.Draw().Drawn == nil {
-				t.Fatalf("time %d: %s, %+v", n, p, edge.Draw())
+				t.Fatalf("occurrence %d: phase %s, draw %+v, want open and drawn", n, p, edge.Draw())
 			}
-			receipt, err := h.Receipt(ctx, who)
+			receipt, err := h.Receipt(ctx, tid)
 			if err != nil || receipt.N != 1 || receipt.Verify(draw.Trusted{}) != nil {
-				t.Fatalf("time %d: %+v, %v", n, receipt, err)
+				t.Fatalf("occurrence %d: Receipt = %+v, %v, want a valid one with N = 1", n, receipt, err)
 			}
 			if _, err := h.Receipt(ctx, room.Tid{byte(n)}); err == nil {
 				t.Errorf("occurrence %d: the draw includes a visitor from another occurrence", n)

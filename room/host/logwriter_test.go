@@ -15,9 +15,9 @@ import (
 // write returns the entries that a new logWriter produces for records, both decoded and raw.
 func write(t *testing.T, edition uint16, records ...room.Record) (entries []map[string]any, raw [][]byte) {
 	t.Helper()
-	book := logWriter{room: "spring", log: &openlog.Log{}}
+	w := logWriter{room: "spring", log: &openlog.Log{}}
 	batch := room.Batch{Seq: 7, At: time.Date(2026, 12, 1, 9, 0, 0, 0, time.UTC).UnixMilli(), Records: records}
-	if err := book.write(&batch, room.Settings{Beacon: "https://relay.example"}, edition); err != nil {
+	if err := w.write(&batch, room.Settings{Beacon: "https://relay.example"}, edition); err != nil {
 		t.Fatal(err)
 	}
 	for _, text := range batch.Log {
@@ -27,13 +27,13 @@ func write(t *testing.T, edition uint16, records ...room.Record) (entries []map[
 		}
 		entries = append(entries, e)
 	}
-	if book.log.Size() != int64(len(batch.Log)) {
-		t.Errorf("%d entries in the tree, %d in the batch", book.log.Size(), len(batch.Log))
+	if w.log.Size() != int64(len(batch.Log)) {
+		t.Errorf("%d entries in the tree, %d in the batch", w.log.Size(), len(batch.Log))
 	}
 	return entries, batch.Log
 }
 
-func move(main uint64, why string) room.Record {
+func frontierRecord(main uint64, why string) room.Record {
 	return room.Record{Kind: room.KindFrontier, Frontier: &[2]uint64{main, 9}, Reason: why}
 }
 
@@ -45,7 +45,7 @@ func TestLogEntriesForBatch(t *testing.T) {
 	commitment := secret.Commitment()
 	tid := room.Tid{5}
 	entries, raw := write(t, 3,
-		move(10, ""), move(20, ""), move(30, "manual: by hand"), move(40, "pressure"),
+		frontierRecord(10, ""), frontierRecord(20, ""), frontierRecord(30, "manual: by hand"), frontierRecord(40, "pressure"),
 		room.Record{Kind: room.KindGrant, Tid: &tid, Session: &room.Session{}},
 		room.Record{Kind: room.KindBan, Tid: &tid, Until: 5},
 		room.Record{Kind: room.KindEdition, Base: 1, Reason: "again"},
@@ -83,7 +83,7 @@ func TestLogEntriesForBatch(t *testing.T) {
 		}
 	}
 	if f := entries[0]["frontier"].(map[string]any); f["main"] != "20" || f["slow"] != "9" {
-		t.Errorf("two moves of one tick: %v", f)
+		t.Errorf("merged frontier entry = %v, want main 20 and slow 9", f)
 	}
 	if e := entries[3]; e["until"] != "1970-01-01T00:00:00.005Z" || e["tid"] != nil {
 		t.Errorf("a ban: %v", e)
@@ -124,11 +124,11 @@ func TestAReasonIsBounded(t *testing.T) {
 // Frontier moves, up to four a second, dominate the growth of the log.
 func TestFrontierEntrySize(t *testing.T) {
 	t.Parallel()
-	_, raw := write(t, 1, move(4611686041772886017, "manual: by hand"), move(4611686041772886018, ""))
+	_, raw := write(t, 1, frontierRecord(4611686041772886017, "manual: by hand"), frontierRecord(4611686041772886018, ""))
 	size := len(raw[1])
-	t.Logf("a move of the frontier is an entry of %d bytes: at four a second %.1f MB an hour",
+	t.Logf("a frontier entry has %d bytes: %.1f MB per hour at four per second",
 		size, float64(size)*4*3600/1e6)
 	if size > 200 {
-		t.Errorf("a move of the frontier is an entry of %d bytes", size)
+		t.Errorf("a frontier entry has %d bytes, want at most 200", size)
 	}
 }

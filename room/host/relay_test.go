@@ -9,12 +9,12 @@ import (
 
 func TestRelayRedirectIsNotFollowed(t *testing.T) {
 	t.Parallel()
-	var asked atomic.Bool
-	inside := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { asked.Store(true) }))
-	defer inside.Close()
-	relay := httptest.NewServer(http.RedirectHandler(inside.URL, http.StatusFound))
+	var followed atomic.Bool
+	target := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { followed.Store(true) }))
+	defer target.Close()
+	relay := httptest.NewServer(http.RedirectHandler(target.URL, http.StatusFound))
 	defer relay.Close()
-	if _, err := fetchBeacon(t.Context(), relay.URL, 7); err == nil || asked.Load() {
-		t.Errorf("the redirect was followed: %v, %v", asked.Load(), err)
+	if _, err := fetchBeacon(t.Context(), relay.URL, 7); err == nil || followed.Load() {
+		t.Errorf("the redirect was followed: %v, %v", followed.Load(), err)
 	}
 }

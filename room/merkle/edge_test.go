@@ -25,10 +25,10 @@ func TestRootMatchesTlog(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := edge.Root(); got != want {
-			t.Fatalf("of %d leaves: root %v, want %v", n, got, want)
+			t.Fatalf("%d leaves: root = %v, want %v", n, got, want)
 		}
 		if err := edge.Validate(); err != nil {
-			t.Fatalf("of %d leaves: %v", n, err)
+			t.Fatalf("%d leaves: %v", n, err)
 		}
 		before := edge.Clone()
 		data := fmt.Append(nil, n)
@@ -47,14 +47,14 @@ func TestRootMatchesTlog(t *testing.T) {
 func TestValidateRejectsInvalidEdge(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
-		edge Edge
-		says string
+		edge    Edge
+		wantErr string
 	}{
 		"negative": {Edge{Size: -1}, "size -1"},
 		"few":      {Edge{Size: 5, Hashes: make([]tlog.Hash, 1)}, "1 hashes where a tree of 5 leaves has 2"},
 		"many":     {Edge{Size: 4, Hashes: make([]tlog.Hash, 2)}, "2 hashes where a tree of 4 leaves has 1"},
 	} {
-		if err := tc.edge.Validate(); err == nil || !strings.Contains(err.Error(), tc.says) {
+		if err := tc.edge.Validate(); err == nil || !strings.Contains(err.Error(), tc.wantErr) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

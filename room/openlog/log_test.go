@@ -45,7 +45,7 @@ func (m *memoryEntries) ReadEntries(from, to int64) ([][]byte, error) {
 		return nil, m.fails
 	}
 	if from < 0 || to > int64(len(m.entries)) || to-from > tileWidth {
-		return nil, fmt.Errorf("asked for entries %d to %d of %d", from, to, len(m.entries))
+		return nil, fmt.Errorf("invalid read of entries %d to %d of %d", from, to, len(m.entries))
 	}
 	return m.entries[from:to], nil
 }
@@ -55,8 +55,8 @@ func entry(n int, kind Kind, more string) []byte {
 	return fmt.Appendf(nil, `{"n":%d,"at":"2026-12-01T09:00:00Z","kind":%q,"edition":1%s}`, n, kind, more)
 }
 
-// pauses returns a log of n minimal entries.
-func pauses(tb testing.TB, n int) (*Log, *memoryEntries) {
+// newPauseLog returns a log of n minimal entries.
+func newPauseLog(tb testing.TB, n int) (*Log, *memoryEntries) {
 	tb.Helper()
 	l, m := new(Log), new(memoryEntries)
 	for i := range n {
@@ -72,7 +72,7 @@ func pauses(tb testing.TB, n int) (*Log, *memoryEntries) {
 
 func TestStateSurvivesARestart(t *testing.T) {
 	t.Parallel()
-	want, m := pauses(t, 300)
+	want, m := newPauseLog(t, 300)
 	l := new(Log)
 	for i, e := range m.entries {
 		state, err := json.Marshal(l.State())
@@ -94,46 +94,46 @@ func TestStateSurvivesARestart(t *testing.T) {
 		t.Errorf("%d entries, root %v, want %v", l.Size(), l.Root(), want.Root())
 	}
 	if _, err := Restore(State{Size: 3}); err == nil || !strings.Contains(err.Error(), "damaged") {
-		t.Errorf("restored a state without hashes: %v", err)
+		t.Errorf("Restore without hashes = %v, want an error about a damaged state", err)
 	}
 }
 
 func TestAppendRejectsMalformedEntries(t *testing.T) {
 	t.Parallel()
-	l, _ := pauses(t, 5)
+	l, _ := newPauseLog(t, 5)
 	before := l.Root()
 	for name, e := range map[string]string{
-		"nothing":      "",
-		"no object":    `["n",5]`,
-		"torn":         `{"n":5,"kind":"pause"`,
-		"two lines":    "{\"n\":5,\n\"kind\":\"pause\"}",
-		"a line after": "{\"n\":5,\"kind\":\"pause\"}\n",
-		"two":          `{"n":5,"kind":"pause"}{"n":6,"kind":"pause"}`,
-		"not UTF-8":    "{\"n\":5,\"kind\":\"pause\",\"why\":\"\xff\"}",
-		"earlier":      `{"n":4,"kind":"pause"}`,
-		"later":        `{"n":6,"kind":"pause"}`,
-		"no number":    `{"kind":"pause"}`,
-		"no kind":      `{"n":5}`,
-		"long kind":    `{"n":5,"kind":"` + strings.Repeat("k", kindMax+1) + `"}`,
-		"no time":      `{"n":5,"kind":"pause","at":"yesterday"}`,
-		"large":        `{"n":5,"kind":"pause","why":"` + strings.Repeat("w", EntryMax) + `"}`,
+		"nothing":          "",
+		"no object":        `["n",5]`,
+		"truncated":        `{"n":5,"kind":"pause"`,
+		"two lines":        "{\"n\":5,\n\"kind\":\"pause\"}",
+		"trailing newline": "{\"n\":5,\"kind\":\"pause\"}\n",
+		"two":              `{"n":5,"kind":"pause"}{"n":6,"kind":"pause"}`,
+		"not UTF-8":        "{\"n\":5,\"kind\":\"pause\",\"why\":\"\xff\"}",
+		"earlier":          `{"n":4,"kind":"pause"}`,
+		"later":            `{"n":6,"kind":"pause"}`,
+		"no number":        `{"kind":"pause"}`,
+		"no kind":          `{"n":5}`,
+		"long kind":        `{"n":5,"kind":"` + strings.Repeat("k", kindMax+1) + `"}`,
+		"invalid time":     `{"n":5,"kind":"pause","at":"yesterday"}`,
+		"large":            `{"n":5,"kind":"pause","why":"` + strings.Repeat("w", EntryMax) + `"}`,
 	} {
 		if _, _, err := l.Append([]byte(e)); !errors.Is(err, ErrEntry) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
 	if l.Root() != before || l.Size() != 5 {
-		t.Error("a refused entry changed the log")
+		t.Error("a rejected entry changed the log")
 	}
 	if _, _, err := l.Append([]byte(`{"n":5,"kind":"something new","of":["the","room"]}`)); err != nil {
-		t.Errorf("a kind that only the room knows: %v", err)
+		t.Errorf("Append of an unknown kind: %v", err)
 	}
 }
 
 func TestCheckpoint(t *testing.T) {
 	t.Parallel()
 	sign, verify, _ := testKey(t)
-	l, _ := pauses(t, 7)
+	l, _ := newPauseLog(t, 7)
 	want := l.Checkpoint(origin)
 	text, err := want.Sign(sign)
 	if err != nil {
@@ -142,7 +142,7 @@ func TestCheckpoint(t *testing.T) {
 	lines := strings.Split(string(text), "\n")
 	if len(lines) != 6 || lines[0] != origin || lines[1] != "7" || lines[2] != l.Root().String() ||
 		!strings.HasPrefix(lines[4], "— "+origin+" ") {
-		t.Errorf("not as tlog-checkpoint says:\n%s", text)
+		t.Errorf("checkpoint is not in the tlog-checkpoint format:\n%s", text)
 	}
 	for _, keys := range [][]note.Verifier{nil, {verify}} {
 		if got, err := OpenCheckpoint(text, keys...); err != nil || got != want {
@@ -161,7 +161,7 @@ func TestCheckpoint(t *testing.T) {
 	bigger := strings.Replace(string(text), "\n7\n", "\n8\n", 1)
 	for name, text := range map[string]string{
 		"nothing": "", "no note": "hello\n", "by another key": string(forged), "changed": bigger,
-		"endless": strings.Repeat("x", CheckpointMax+1),
+		"too large": strings.Repeat("x", CheckpointMax+1),
 	} {
 		if c, err := OpenCheckpoint([]byte(text), verify); err == nil {
 			t.Errorf("%s: %+v", name, c)
@@ -186,15 +186,15 @@ func TestCheckpoint(t *testing.T) {
 	}
 }
 
-func TestKeysThatAreRefused(t *testing.T) {
+func TestInvalidKeysAreRejected(t *testing.T) {
 	t.Parallel()
 	key := ed25519.NewKeyFromSeed(make([]byte, 32))
 	for name, err := range map[string]error{
-		"short key":    second(NewSigner(origin, key[:31])),
-		"a space":      second(NewSigner("spring tour", key)),
-		"a plus":       second(NewSigner("spring+tour", key)),
-		"no name":      second(NewSigner("", key)),
-		"short public": second(VerifierKey(origin, ed25519.PublicKey(key[:5]))),
+		"short key":    errorOf(NewSigner(origin, key[:31])),
+		"a space":      errorOf(NewSigner("spring tour", key)),
+		"a plus":       errorOf(NewSigner("spring+tour", key)),
+		"no name":      errorOf(NewSigner("", key)),
+		"short public": errorOf(VerifierKey(origin, ed25519.PublicKey(key[:5]))),
 	} {
 		if err == nil {
 			t.Errorf("%s: accepted", name)
@@ -202,7 +202,7 @@ func TestKeysThatAreRefused(t *testing.T) {
 	}
 }
 
-func second[T any](_ T, err error) error { return err }
+func errorOf[T any](_ T, err error) error { return err }
 
 func FuzzOpenCheckpoint(f *testing.F) {
 	sign, verify, _ := testKey(f)
@@ -215,7 +215,7 @@ func FuzzOpenCheckpoint(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text []byte) {
 		c, err := OpenCheckpoint(text, verify)
 		if err == nil && (c != Checkpoint{Origin: origin, Size: 7}) {
-			t.Fatalf("a checkpoint that nobody signed: %+v", c)
+			t.Fatalf("accepted an unsigned checkpoint: %+v", c)
 		}
 		if c, err := OpenCheckpoint(text); err == nil && !strings.HasPrefix(string(text), c.Text()) {
 			t.Fatalf("%q was read from %q", c.Text(), text)

@@ -31,7 +31,7 @@ func TestPathsMatchSpecification(t *testing.T) {
 			made = EntriesPath(tile.N, tile.W)
 		}
 		if made != path {
-			t.Errorf("%s is made as %s", path, made)
+			t.Errorf("path %s round-trips to %s", path, made)
 		}
 	}
 	for _, path := range []string{
@@ -52,7 +52,7 @@ func TestPathsMatchSpecification(t *testing.T) {
 func TestTilesOfTheSpecificationsExample(t *testing.T) {
 	t.Parallel()
 	const size = 70_000
-	l, m := pauses(t, size)
+	l, m := newPauseLog(t, size)
 	tiles := NewTiles(m)
 	serve := func(path string) int {
 		b, err := tiles.Serve(path, size)
@@ -110,10 +110,10 @@ func (s tileClient) ReadTiles(tiles []tlog.Tile) (out [][]byte, err error) {
 
 func TestProofs(t *testing.T) {
 	t.Parallel()
-	const most = 1500
-	_, m := pauses(t, most)
+	const maxSize = 1500
+	_, m := newPauseLog(t, maxSize)
 	tiles := NewTiles(m)
-	roots := make([]tlog.Hash, 0, most+1)
+	roots := make([]tlog.Hash, 0, maxSize+1)
 	l := new(Log)
 	for _, e := range m.entries {
 		roots = append(roots, l.Root())
@@ -123,7 +123,7 @@ func TestProofs(t *testing.T) {
 	}
 	roots = append(roots, l.Root())
 	rapid.Check(t, func(rt *rapid.T) {
-		size := rapid.Int64Range(1, most).Draw(rt, "size")
+		size := rapid.Int64Range(1, maxSize).Draw(rt, "size")
 		index := rapid.Int64Range(0, size-1).Draw(rt, "index")
 		proof, err := tiles.ProveInclusion(index, size)
 		if err != nil {
@@ -141,14 +141,14 @@ func TestProofs(t *testing.T) {
 			rt.Fatal(err)
 		}
 		if old < size && tlog.CheckTree(tree, size, roots[size], old, roots[old-1]) == nil {
-			rt.Fatal("a proof for another log")
+			rt.Fatal("the consistency proof verifies against a wrong root")
 		}
 	})
 }
 
 func TestHashesInAnyOrder(t *testing.T) {
 	t.Parallel()
-	_, m := pauses(t, 600)
+	_, m := newPauseLog(t, 600)
 	tiles := NewTiles(m)
 	rapid.Check(t, func(rt *rapid.T) {
 		indexes := rapid.SliceOf(rapid.Int64Range(0, tlog.StoredHashCount(600)-1)).Draw(rt, "indexes")
@@ -177,7 +177,7 @@ func TestTilesPropagateStorageErrors(t *testing.T) {
 			}
 		}
 		if _, err := tiles.ProveInclusion(1, 3); err == nil {
-			t.Errorf("%s: proven", name)
+			t.Errorf("%s: ProveInclusion succeeded", name)
 		}
 	}
 	if _, err := NewTiles(&memoryEntries{fails: io.ErrClosedPipe}).Serve("tile/1/000.p/1", 256); !errors.Is(err,
@@ -187,7 +187,7 @@ func TestTilesPropagateStorageErrors(t *testing.T) {
 }
 
 func FuzzServe(f *testing.F) {
-	_, m := pauses(f, 600)
+	_, m := newPauseLog(f, 600)
 	tiles := NewTiles(m)
 	for _, path := range []string{"tile/0/001", "tile/entries/002.p/88", "tile/1/000.p/2", "tile/0/x001/000"} {
 		f.Add(path, int64(600))

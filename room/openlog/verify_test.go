@@ -43,10 +43,10 @@ type sale struct {
 	header  draw.Header
 }
 
-func lobby(tb testing.TB, beacon draw.Beacon, people int) *draw.Drawn {
+func drawLobby(tb testing.TB, beacon draw.Beacon, visitors int) *draw.Drawn {
 	tb.Helper()
 	l := new(draw.List)
-	for i := range people {
+	for i := range visitors {
 		if err := l.Append(draw.Tid{byte(i), byte(i >> 8)}); err != nil {
 			tb.Fatal(err)
 		}
@@ -62,7 +62,7 @@ func lobby(tb testing.TB, beacon draw.Beacon, people int) *draw.Drawn {
 func newSale(tb testing.TB, beacon draw.Beacon, moves int) *sale {
 	tb.Helper()
 	out := draw.Quicknet().TimeOf(1000)
-	s := &sale{tb: tb, now: out.Add(-time.Hour), drawn: lobby(tb, beacon, 50)}
+	s := &sale{tb: tb, now: out.Add(-time.Hour), drawn: drawLobby(tb, beacon, 50)}
 	t := s.drawn.Terms()
 	s.header = draw.Header{Format: draw.FileFormat, Terms: t, Seed: s.drawn.Seed()}
 	s.add(&Commit{Head: s.head(KindCommit, "configured"), Room: t.Room, Rule: t.Rule, Commitment: t.Commitment})
@@ -93,7 +93,7 @@ func (s *sale) log() (*Log, files) {
 	for i, e := range s.entries {
 		text, ok := e.([]byte)
 		if !ok {
-			text = numbered(s.tb, e, i)
+			text = encodeEntry(s.tb, e, i)
 		}
 		m.entries = append(m.entries, text)
 		l.edge.Append(tlog.RecordHash(text))
@@ -101,8 +101,8 @@ func (s *sale) log() (*Log, files) {
 	return l, publish(s.tb, l, m)
 }
 
-// numbered encodes an entry with index n.
-func numbered(tb testing.TB, e any, n int) []byte {
+// encodeEntry encodes an entry with index n.
+func encodeEntry(tb testing.TB, e any, n int) []byte {
 	tb.Helper()
 	text, err := json.Marshal(e)
 	if err != nil {
@@ -175,9 +175,9 @@ func TestVerifyRejectsInconsistentLogs(t *testing.T) {
 	t.Parallel()
 	_, key, _ := testKey(t)
 	for name, tc := range map[string]struct {
-		change func(s *sale)
-		steps  []draw.Step
-		says   string
+		change  func(s *sale)
+		steps   []draw.Step
+		wantErr string
 	}{
 		"two commitments": {func(s *sale) { s.entries = slices.Insert(s.entries, 1, s.entries[0]) },
 			[]draw.Step{StepOnce}, "entry 1: a second time"},
@@ -197,7 +197,7 @@ func TestVerifyRejectsInconsistentLogs(t *testing.T) {
 		"another round": {func(s *sale) { s.entries[2].(*Seal).Round++ }, []draw.Step{draw.StepBeacon}, "1001"},
 		"no source": {func(s *sale) { s.entries[2].(*Seal).Source = "" },
 			[]draw.Step{draw.StepBeacon}, "seal names"},
-		"a round known": {func(s *sale) { s.entries[2].(*Seal).At = draw.Quicknet().TimeOf(1000) },
+		"round known before the seal": {func(s *sale) { s.entries[2].(*Seal).At = draw.Quicknet().TimeOf(1000) },
 			[]draw.Step{draw.StepBeacon}, "was known"},
 		"another secret": {func(s *sale) { s.entries[3].(*Draw).Secret[9]++ }, []draw.Step{draw.StepSeed}, "SHA-256"},
 		"another beacon": {func(s *sale) { s.entries[3].(*Draw).Beacon.Value += "0" },
@@ -206,14 +206,14 @@ func TestVerifyRejectsInconsistentLogs(t *testing.T) {
 		"another edition": {func(s *sale) { s.header.Edition = 2 }, []draw.Step{StepOnce}, "edition 2"},
 		"frontier goes back": {func(s *sale) { s.entries[5], s.entries[6] = s.entries[6], s.entries[5] },
 			[]draw.Step{StepFrontier}, "entry 6: the frontier goes back"},
-		"slow lane too": {func(s *sale) { s.entries[6].(*Frontier).Frontier.Slow-- },
+		"slow lane goes back": {func(s *sale) { s.entries[6].(*Frontier).Frontier.Slow-- },
 			[]draw.Step{StepFrontier}, "entry 6"},
 		"two steps back": {func(s *sale) {
 			slices.Reverse(s.entries[4:7])
 		}, []draw.Step{StepFrontier}, "(and 1 more)"},
 		"opened before the draw": {func(s *sale) { s.entries[3], s.entries[4] = s.entries[4], s.entries[3] },
 			[]draw.Step{StepFrontier}, "entry 3 let the lobby in"},
-		"a hole": {func(s *sale) { s.entries[1] = []byte(`{"n":7,"kind":"rate"}`) },
+		"wrong entry number": {func(s *sale) { s.entries[1] = []byte(`{"n":7,"kind":"rate"}`) },
 			[]draw.Step{StepEntries}, "entry 1"},
 		"no JSON": {func(s *sale) { s.entries[1] = []byte("{") }, []draw.Step{StepEntries}, "entry 1"},
 		"no frontier": {func(s *sale) { s.entries[4] = entry(4, KindFrontier, `,"frontier":7`) },
@@ -233,7 +233,7 @@ func TestVerifyRejectsInconsistentLogs(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 			continue
 		}
-		if steps, text := failedSteps(r); r.OK() || !slices.Equal(steps, tc.steps) || !strings.Contains(text, tc.says) {
+		if steps, text := failedSteps(r); r.OK() || !slices.Equal(steps, tc.steps) || !strings.Contains(text, tc.wantErr) {
 			t.Errorf("%s: %v, want %v\n%s", name, steps, tc.steps, text)
 		}
 	}
@@ -245,7 +245,7 @@ func TestVerifyRejectsInconsistentLogs(t *testing.T) {
 	s.header.Log.Root = l.Root()
 	_, f := s.log()
 	if r, err := Verify(f, Options{Draw: &s.header}); err != nil || r.OK() {
-		t.Errorf("a draw that was published before it was logged: %v %v", r, err)
+		t.Errorf("a draw published before it was logged: got %v, %v, want a failed report", r, err)
 	}
 }
 
@@ -258,10 +258,10 @@ func TestVerifyRejectsCorruptFiles(t *testing.T) {
 	rewritten := newSale(t, draw.Beacon{}, 299)
 	old, _ := rewritten.log()
 	for name, tc := range map[string]struct {
-		change func(f files)
-		seen   []Checkpoint
-		steps  []draw.Step
-		says   string
+		change  func(f files)
+		seen    []Checkpoint
+		steps   []draw.Step
+		wantErr string
 	}{
 		"no checkpoint": {func(f files) { delete(f, "checkpoint") }, nil, []draw.Step{StepCheckpoint}, "not exist"},
 		"no note": {func(f files) { f["checkpoint"] = []byte("hello") }, nil,
@@ -270,13 +270,13 @@ func TestVerifyRejectsCorruptFiles(t *testing.T) {
 			f["checkpoint"] = []byte(strings.Replace(string(f["checkpoint"]), "305", "304",
 				1))
 		}, nil, []draw.Step{StepCheckpoint, StepLog}, "signature"},
-		"bundle missing": {func(f files) { delete(f, "tile/entries/000") }, nil, []draw.Step{StepLog}, "not exist"},
-		"bundle torn":    {func(f files) { f[last] = f[last][:len(f[last])-1] }, nil, []draw.Step{StepLog}, last},
+		"bundle missing":   {func(f files) { delete(f, "tile/entries/000") }, nil, []draw.Step{StepLog}, "not exist"},
+		"bundle truncated": {func(f files) { f[last] = f[last][:len(f[last])-1] }, nil, []draw.Step{StepLog}, last},
 		"bundle long": {func(f files) { f[last] = append(slices.Clone(f[last]), 0) }, nil,
 			[]draw.Step{StepLog}, "1 bytes stand after"},
 		"byte changed": {func(f files) { f[last] = []byte(strings.Replace(string(f[last]), "sold out", "sold Out", 1)) },
 			nil, []draw.Step{StepLog}, "the entries have the root"},
-		"written anew": {func(files) {}, []Checkpoint{old.Checkpoint(origin)}, []draw.Step{StepSeen}, "written anew"},
+		"rewritten": {func(files) {}, []Checkpoint{old.Checkpoint(origin)}, []draw.Step{StepSeen}, "written anew"},
 		"cut": {func(files) {}, []Checkpoint{{Origin: origin, Size: l.Size() + 1}},
 			[]draw.Step{StepSeen}, "has only"},
 		"another log": {func(files) {}, []Checkpoint{{Origin: "elsewhere", Size: l.Size(), Root: l.Root()}},
@@ -289,7 +289,7 @@ func TestVerifyRejectsCorruptFiles(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 			continue
 		}
-		if steps, text := failedSteps(r); r.OK() || !slices.Equal(steps, tc.steps) || !strings.Contains(text, tc.says) {
+		if steps, text := failedSteps(r); r.OK() || !slices.Equal(steps, tc.steps) || !strings.Contains(text, tc.wantErr) {
 			t.Errorf("%s: %v, want %v\n%s", name, steps, tc.steps, text)
 		}
 	}
