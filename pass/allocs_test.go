@@ -14,6 +14,6 @@ func TestNoAllocations(t *testing.T) {
 	text := mustSign(t, k, tok)
 	var out Token
 	if n := testing.AllocsPerRun(1000, func() { _ = k.Verify(text, Pass, tok.Room, now, &out) }); n > 0 {
-		t.Errorf("verify allocates %v times", n)
+		t.Errorf("Verify made %v allocations, want 0", n)
 	}
 }

@@ -33,7 +33,7 @@ func FuzzDeviceKey(f *testing.F) {
 			t.Fatalf("%q reads as another key: %v", text, err)
 		}
 		if k.Signed(challenge, signature) {
-			t.Fatalf("%q signs %q", signature, challenge)
+			t.Fatalf("arbitrary signature %q verifies for challenge %q", signature, challenge)
 		}
 	})
 }

@@ -88,8 +88,8 @@ func TestVerifyErrors(t *testing.T) {
 	}{
 		{"good", text, Pass, tok.Room, now, nil},
 		{"last millisecond", text, Pass, tok.Room, tok.Expires.Add(-time.Millisecond), nil},
-		{"at its end", text, Pass, tok.Room, tok.Expires, ErrExpired},
-		{"place asked", text, Queued, tok.Room, now, ErrWrongType},
+		{"at expiry", text, Pass, tok.Room, tok.Expires, ErrExpired},
+		{"wrong type", text, Queued, tok.Room, now, ErrWrongType},
 		{"another room", text, Pass, RoomNumber("other"), now, ErrWrongRoom},
 		{"flipped", string(flipped), Pass, tok.Room, now, ErrForged},
 		{"unknown key", otherKey, Pass, tok.Room, now, ErrUnknownKey},
@@ -167,9 +167,9 @@ func TestRotation(t *testing.T) {
 		text string
 		err  error
 	}{
-		{"old by old", before, oldText, nil}, {"new by old", before, newText, nil},
-		{"old by new", after, oldText, nil}, {"new by new", after, newText, nil},
-		{"old when gone", gone, oldText, ErrUnknownKey},
+		{"old token, old keys", before, oldText, nil}, {"new token, old keys", before, newText, nil},
+		{"old token, new keys", after, oldText, nil}, {"new token, new keys", after, newText, nil},
+		{"old token, key removed", gone, oldText, ErrUnknownKey},
 	} {
 		if err := c.k.Verify(c.text, Pass, tok.Room, now, &out); !errors.Is(err, c.err) {
 			t.Errorf("%s: %v, want %v", c.name, err, c.err)
@@ -201,11 +201,11 @@ func TestDerivedKeys(t *testing.T) {
 	first, _ := derived(line("current", 4))
 	second, _ := derived(line("previous", 4), line("current", 2), line("next", 3))
 	if len(second) != 3 || !bytes.Equal(second[2], first[0]) || bytes.Equal(second[0], first[0]) {
-		t.Errorf("%x are derived after the key has changed, %x before", second, first)
+		t.Errorf("DeriveAll = %x after the rotation, want 3 keys ending with %x", second, first)
 	}
 	third, leaked := derived(line("withdrawn", 4), line("current", 2))
 	if len(third) != 1 || !bytes.Equal(third[0], second[0]) || len(leaked) != 1 || !bytes.Equal(leaked[0], first[0]) {
-		t.Errorf("%x and %x are derived after a key was withdrawn", third, leaked)
+		t.Errorf("after a withdrawal: DeriveAll = %x, DeriveWithdrawn = %x", third, leaked)
 	}
 	only, changed := ring(line("current", 1)), ring(line("previous", 1), line("current", 2))
 	if lasts := changed.Lasting("use", 16); !bytes.Equal(lasts, only.Derive("use", 16)) ||
@@ -265,7 +265,7 @@ func TestMACCacheIsBounded(t *testing.T) {
 		}
 	}
 	if n := len(*k.macs.table.Load()); n > scopesMax {
-		t.Errorf("%d scopes kept", n)
+		t.Errorf("%d scopes cached, want at most scopesMax", n)
 	}
 	before := len(*k.macs.table.Load())
 	raw, _ := base64.RawURLEncoding.DecodeString(mustSign(t, k, sample()))

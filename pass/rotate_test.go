@@ -48,12 +48,12 @@ func TestRotate(t *testing.T) {
 		t.Errorf("the comments are gone: %q", text)
 	}
 	if _, err := WithdrawKey(text, 7); !errors.Is(err, ErrKeys) {
-		t.Errorf("a key that was withdrawn before: %v", err)
+		t.Errorf("withdrawing a key twice: got %v, want ErrKeys", err)
 	}
 	if _, err := RotateKeysFile("current 255 " + key); !errors.Is(err, ErrKeys) {
-		t.Errorf("no id is left: %v", err)
+		t.Errorf("rotating past ID 255: got %v, want ErrKeys", err)
 	}
 	if _, err := RotateKeysFile("nonsense"); !errors.Is(err, ErrKeys) {
-		t.Errorf("no keys file: %v", err)
+		t.Errorf("malformed keys file: got %v, want ErrKeys", err)
 	}
 }

@@ -40,9 +40,9 @@ func TestDateClaimFormats(t *testing.T) {
 		0, -1, 20261101, 1e15, "1793527200", true, []int{1}, strings.Repeat("9", 1000),
 	} {
 		got, err := date(value)
-		var fault *Fault
-		if !errors.As(err, &fault) || fault.Reason != "claim" || !strings.Contains(fault.Detail, "created_at") ||
-			len(fault.Detail) > 250 || !got.IsZero() {
+		var tokenErr *Fault
+		if !errors.As(err, &tokenErr) || tokenErr.Reason != "claim" || !strings.Contains(tokenErr.Detail, "created_at") ||
+			len(tokenErr.Detail) > 250 || !got.IsZero() {
 			t.Errorf("%v: got %v, %v", value, got, err)
 		}
 	}

@@ -97,11 +97,11 @@ func (v *Verifier) Claims(text string, now time.Time) (*Claims, error) {
 	}
 	var claims Claims
 	if _, err := jwt.NewParser(options...).ParseWithClaims(text, &claims, set.lookupKey); err != nil {
-		fault := v.classifyError(err, &claims.RegisteredClaims, set.algorithms)
-		if fault.Reason == "unknown-key" {
+		tokenErr := v.classifyError(err, &claims.RegisteredClaims, set.algorithms)
+		if tokenErr.Reason == "unknown-key" {
 			v.unknownKeys.Add(1)
 		}
-		return nil, fault
+		return nil, tokenErr
 	}
 	if detail := subjectProblem(claims.Subject); detail != "" {
 		return nil, &Fault{"subject", detail}

@@ -115,9 +115,9 @@ func TestValidTokensOfEachAlgorithm(t *testing.T) {
 		"several aud": sign(t, jwt.SigningMethodES256, s.curve, kid("ec"),
 			claims(map[string]any{"aud": []string{"shop", "ticketrush"}})),
 		"no iat": sign(t, jwt.SigningMethodES256, s.curve, kid("ec"), claims(map[string]any{"iat": nil})),
-		"just over": sign(t, jwt.SigningMethodES256, s.curve, kid("ec"),
+		"expired within leeway": sign(t, jwt.SigningMethodES256, s.curve, kid("ec"),
 			claims(map[string]any{"exp": noon.Add(-Leeway + time.Second).Unix()})),
-		"the clock before": sign(t, jwt.SigningMethodES256, s.curve, kid("ec"),
+		"issuer's clock ahead": sign(t, jwt.SigningMethodES256, s.curve, kid("ec"),
 			claims(map[string]any{"iat": noon.Add(Leeway).Unix(), "nbf": noon.Add(Leeway).Unix()})),
 	} {
 		if got, err := v.Account(text, noon); err != nil || got != "u_812" {
@@ -130,7 +130,7 @@ func TestValidTokensOfEachAlgorithm(t *testing.T) {
 	}
 	if got, err := one.Account(sign(t, jwt.SigningMethodEdDSA, s.edwards, nil, claims(map[string]any{"iss": "anybody"})),
 		noon); err != nil || got != "u_812" {
-		t.Errorf("one key needs no kid, and without a configured issuer any will do: %q, %v", got, err)
+		t.Errorf("single key, no kid, no configured issuer: got %q, %v", got, err)
 	}
 }
 
@@ -138,7 +138,7 @@ func TestInvalidTokenReasons(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	v := s.verifier()
-	_, stranger, err := ed25519.GenerateKey(rand.Reader)
+	_, otherKey, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -160,46 +160,46 @@ func TestInvalidTokenReasons(t *testing.T) {
 		"line break":           {good[:len(good)-5] + "\r" + good[len(good)-5:], "malformed"},
 		"line feed at the end": {good + "\n", "malformed"},
 		"too long":             {strings.Repeat("x", tokenBytesMax+1), "malformed"},
-		"claims no object":     {head + "." + b64([]byte(`[]`)) + "." + mac, "malformed"},
-		"sub no text":          {ed(map[string]any{"sub": 812}), "malformed"},
-		"exp no number":        {ed(map[string]any{"exp": "tomorrow"}), "malformed"},
-		"an extension": {sign(t, jwt.SigningMethodEdDSA, s.edwards,
+		"claims not an object": {head + "." + b64([]byte(`[]`)) + "." + mac, "malformed"},
+		"sub not a string":     {ed(map[string]any{"sub": 812}), "malformed"},
+		"exp not a number":     {ed(map[string]any{"exp": "tomorrow"}), "malformed"},
+		"crit header": {sign(t, jwt.SigningMethodEdDSA, s.edwards,
 			map[string]any{"kid": "ed", "crit": []string{"b64"}}, claims(nil)), "malformed"},
 		"none":                 {none, "signature"},
 		"no such algorithm":    {b64([]byte(`{"alg":"XX","kid":"ed"}`)) + "." + body + "." + mac, "algorithm"},
 		"public key as secret": {publicAsSecret, "algorithm"},
-		"another key's kind":   {sign(t, jwt.SigningMethodES256, s.curve, kid("ed"), claims(nil)), "algorithm"},
+		"wrong key type":       {sign(t, jwt.SigningMethodES256, s.curve, kid("ed"), claims(nil)), "algorithm"},
 		"HS512":                {sign(t, jwt.SigningMethodHS512, s.secret, kid("mac"), claims(nil)), "signature"},
 		"no kid":               {sign(t, jwt.SigningMethodEdDSA, s.edwards, nil, claims(nil)), "unknown-key"},
 		"unknown kid":          {sign(t, jwt.SigningMethodEdDSA, s.edwards, kid("old"), claims(nil)), "unknown-key"},
-		"kid no text": {sign(t, jwt.SigningMethodEdDSA, s.edwards, map[string]any{"kid": 7}, claims(nil)),
+		"kid not a string": {sign(t, jwt.SigningMethodEdDSA, s.edwards, map[string]any{"kid": 7}, claims(nil)),
 			"unknown-key"},
-		"a stranger": {sign(t, jwt.SigningMethodEdDSA, stranger, kid("ed"), claims(nil)), "signature"},
+		"wrong key": {sign(t, jwt.SigningMethodEdDSA, otherKey, kid("ed"), claims(nil)), "signature"},
 		"a changed claim": {head + "." + b64([]byte(`{"sub":"u_1","aud":"ticketrush","exp":9999999999}`)) + "." + mac,
 			"signature"},
-		"a stranger, expired": {sign(t, jwt.SigningMethodEdDSA, stranger, kid("ed"), claims(map[string]any{"exp": 1})),
+		"wrong key, expired": {sign(t, jwt.SigningMethodEdDSA, otherKey, kid("ed"), claims(map[string]any{"exp": 1})),
 			"signature"},
 		"expired":           {ed(map[string]any{"exp": noon.Add(-Leeway).Unix()}), "expired"},
-		"no end":            {ed(map[string]any{"exp": nil}), "no-expiry"},
-		"not yet":           {ed(map[string]any{"nbf": noon.Add(Leeway + time.Second).Unix()}), "not-yet-valid"},
-		"from the future":   {ed(map[string]any{"iat": noon.Add(Leeway + time.Second).Unix()}), "not-yet-valid"},
+		"no exp":            {ed(map[string]any{"exp": nil}), "no-expiry"},
+		"nbf in the future": {ed(map[string]any{"nbf": noon.Add(Leeway + time.Second).Unix()}), "not-yet-valid"},
+		"iat in the future": {ed(map[string]any{"iat": noon.Add(Leeway + time.Second).Unix()}), "not-yet-valid"},
 		"another audience":  {ed(map[string]any{"aud": "shop"}), "audience"},
 		"no audience":       {ed(map[string]any{"aud": nil}), "audience"},
 		"an empty audience": {ed(map[string]any{"aud": ""}), "audience"},
 		"another issuer":    {ed(map[string]any{"iss": "https://evil.example"}), "issuer"},
 		"no issuer":         {ed(map[string]any{"iss": nil}), "issuer"},
-		"nobody":            {ed(map[string]any{"sub": nil}), "subject"},
+		"no sub":            {ed(map[string]any{"sub": nil}), "subject"},
 		"empty sub":         {ed(map[string]any{"sub": ""}), "subject"},
 		"a long sub":        {ed(map[string]any{"sub": strings.Repeat("x", SubjectBytesMax+1)}), "subject"},
-		"a sub of control":  {ed(map[string]any{"sub": "a\x00b"}), "subject"},
+		"NUL in sub":        {ed(map[string]any{"sub": "a\x00b"}), "subject"},
 	} {
 		got, err := v.Account(c.text, noon)
-		var fault *Fault
-		if got != "" || !errors.As(err, &fault) || fault.Reason != c.reason || fault.Detail == "" {
+		var tokenErr *Fault
+		if got != "" || !errors.As(err, &tokenErr) || tokenErr.Reason != c.reason || tokenErr.Detail == "" {
 			t.Errorf("%s: %q, %v; want %s", name, got, err, c.reason)
 			continue
 		}
-		seen[fault.Reason] = true
+		seen[tokenErr.Reason] = true
 	}
 	for _, reason := range Reasons {
 		if !seen[reason] {
@@ -219,7 +219,7 @@ func TestInvalidKeySets(t *testing.T) {
 		"too many":          `{"keys":[` + strings.Repeat(good[0]+",", keysMax) + good[0] + `]}`,
 		"too large":         strings.Repeat(" ", setBytesMax+1),
 		"twice":             `{"keys":[` + good[0] + "," + good[0] + `]}`,
-		"no kid of several": `{"keys":[` + good[0] + "," + strings.Replace(good[1], `"kid":"ed",`, "", 1) + `]}`,
+		"missing kid":       `{"keys":[` + good[0] + "," + strings.Replace(good[1], `"kid":"ed",`, "", 1) + `]}`,
 		"for encryption":    `{"keys":[` + strings.Replace(good[1], `"sig"`, `"enc"`, 1) + `]}`,
 		"private":           `{"keys":[` + private + `]}`,
 		"short secret":      `{"keys":[{"kty":"oct","k":"c2hvcnQ"}]}`,
@@ -232,7 +232,7 @@ func TestInvalidKeySets(t *testing.T) {
 			b64(make([]byte, 32)), b64(make([]byte, 32))),
 		"short Ed25519":      `{"keys":[{"kty":"OKP","crv":"Ed25519","x":"AAAA"}]}`,
 		"short RSA":          fmt.Sprintf(`{"keys":[{"kty":"RSA","n":%q,"e":"AQAB"}]}`, b64(s.rsa.N.Bytes()[:128])),
-		"RSA with 1":         fmt.Sprintf(`{"keys":[{"kty":"RSA","n":%q,"e":"AQ"}]}`, b64(s.rsa.N.Bytes())),
+		"RSA with e = 1":     fmt.Sprintf(`{"keys":[{"kty":"RSA","n":%q,"e":"AQ"}]}`, b64(s.rsa.N.Bytes())),
 		"RSA with a large e": fmt.Sprintf(`{"keys":[{"kty":"RSA","n":%q,"e":"____________"}]}`, b64(s.rsa.N.Bytes())),
 	} {
 		if _, err := NewVerifier([]byte(set), "", "ticketrush"); !errors.Is(err, ErrKeys) {
@@ -266,12 +266,12 @@ func FuzzAccount(f *testing.F) {
 	f.Add(b64([]byte(`{"alg":"none"}`)) + "." + b64([]byte(`{"sub":"u_1"}`)) + ".")
 	f.Fuzz(func(t *testing.T, text string) {
 		got, err := v.Account(text, noon)
-		var fault *Fault
+		var tokenErr *Fault
 		switch {
 		case err == nil && (!signed[text] || got != "u_812"):
 			t.Fatalf("%q was accepted as account %q", text, got)
-		case err != nil && (!errors.As(err, &fault) || !slices.Contains(Reasons, fault.Reason) ||
-			fault.Detail == "" || got != ""):
+		case err != nil && (!errors.As(err, &tokenErr) || !slices.Contains(Reasons, tokenErr.Reason) ||
+			tokenErr.Detail == "" || got != ""):
 			t.Fatalf("%q: %q, %v", text, got, err)
 		}
 	})

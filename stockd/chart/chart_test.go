@@ -11,7 +11,7 @@ import (
 	"github.com/pb33f/jsonschema/v6"
 )
 
-const small = `{"format":"ticketrush-chart/1","name":"Hall","width":100,"height":80,"focal":{"x":50,"y":0},
+const smallChart = `{"format":"ticketrush-chart/1","name":"Hall","width":100,"height":80,"focal":{"x":50,"y":0},
 "categories":[{"name":"A","color":"#112233"},{"name":"B","color":"#445566"}],
 "sections":[{"id":"N","name":"North","category":"A","rows":[
  {"name":"1","blocks":[{"seats":[{"name":"1","x":1,"y":1,"flags":["accessible"],"companions":["N-1-2"]},{"name":"2","x":2,"y":1,"flags":["companion"]}]}]},
@@ -20,7 +20,7 @@ const small = `{"format":"ticketrush-chart/1","name":"Hall","width":100,"height"
 
 func TestParse(t *testing.T) {
 	t.Parallel()
-	c, warnings, err := Parse([]byte(small))
+	c, warnings, err := Parse([]byte(smallChart))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -50,16 +50,16 @@ func TestParse(t *testing.T) {
 func TestParseReportsErrorLocation(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ old, new, pointer, detail string }{
-		"not JSON":         {`"areas":[`, `"areas":[,`, "", "not JSON, near line 6"},
-		"something behind": {`[1,1]]}]}`, `[1,1]]}]} x`, "", "not JSON"},
-		"format":           {`chart/1`, `chart/9`, "/format", "must be"},
-		"unknown member":   {`"width":100`, `"width":100,"depth":3`, "/depth", "unknown field"},
-		"no width":         {`"width":100,`, ``, "/width", "missing"},
-		"width is text":    {`"width":100`, `"width":"100"`, "/width", "must be a number"},
-		"flat":             {`"height":80`, `"height":0`, "/width", "above 0"},
-		"focal":            {`{"x":50,"y":0}`, `{"x":50}`, "/focal/y", "missing"},
-		"color":            {`#445566`, `blue`, "/categories/1/color", "color"},
-		"category twice":   {`"name":"B","color"`, `"name":"A","color"`, "/categories/1/name", "twice"},
+		"not JSON":          {`"areas":[`, `"areas":[,`, "", "not JSON, near line 6"},
+		"trailing data":     {`[1,1]]}]}`, `[1,1]]}]} x`, "", "not JSON"},
+		"format":            {`chart/1`, `chart/9`, "/format", "must be"},
+		"extra field":       {`"width":100`, `"width":100,"depth":3`, "/depth", "unknown field"},
+		"no width":          {`"width":100,`, ``, "/width", "missing"},
+		"width is a string": {`"width":100`, `"width":"100"`, "/width", "must be a number"},
+		"flat":              {`"height":80`, `"height":0`, "/width", "above 0"},
+		"focal":             {`{"x":50,"y":0}`, `{"x":50}`, "/focal/y", "missing"},
+		"color":             {`#445566`, `blue`, "/categories/1/color", "color"},
+		"category twice":    {`"name":"B","color"`, `"name":"A","color"`, "/categories/1/name", "twice"},
 		"unknown category": {`"category":"B","seats"`, `"category":"Z","seats"`,
 			"/sections/0/rows/1/seats/0/category", `"Z"`},
 		"label twice": {`{"name":"5","x":7`, `{"name":"4","x":7`, "/sections/0/rows/1/seats/4",
@@ -68,12 +68,12 @@ func TestParseReportsErrorLocation(t *testing.T) {
 		"name with space": {`"id":"N"`, `"id":"N "`, "/sections/0/id", "space"},
 		"control":         {`"id":"N"`, `"id":"N\u0007x"`, "/sections/0/id", "control"},
 		"seat without x":  {`{"name":"2","x":2,"y":2}`, `{"name":"2","y":2}`, "/sections/0/rows/1/seats/1/x", "missing"},
-		"far away": {`{"name":"2","x":2,"y":2}`, `{"name":"2","x":2e9,"y":2}`,
+		"x out of range": {`{"name":"2","x":2,"y":2}`, `{"name":"2","x":2e9,"y":2}`,
 			"/sections/0/rows/1/seats/1/x", "beyond"},
 		"flag": {`["companion"]`, `["companion","golden"]`,
 			"/sections/0/rows/0/blocks/0/seats/1/flags/1", "golden"},
-		"companion unknown": {`["N-1-2"]`, `["N-9-2"]`, "/sections/0/rows/0/blocks/0/seats/0/companions/0", "N-9-2"},
-		"companion is none": {`["companion"]`, `[]`, "/sections/0/rows/0/blocks/0/seats/0/companions/0", "N-1-2"},
+		"companion unknown":     {`["N-1-2"]`, `["N-9-2"]`, "/sections/0/rows/0/blocks/0/seats/0/companions/0", "N-9-2"},
+		"companion not flagged": {`["companion"]`, `[]`, "/sections/0/rows/0/blocks/0/seats/0/companions/0", "N-1-2"},
 		"blocks and seats": {`"name":"1","blocks"`, `"name":"1","seats":[{"name":"9","x":1,"y":1}],"blocks"`,
 			"/sections/0/rows/0", "both"},
 		"capacity":          {`"capacity":30`, `"capacity":1.5`, "/areas/0/capacity", "whole number"},
@@ -84,17 +84,17 @@ func TestParseReportsErrorLocation(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			body := strings.Replace(small, c.old, c.new, 1)
-			if body == small {
-				t.Fatal("nothing was changed")
+			body := strings.Replace(smallChart, c.old, c.new, 1)
+			if body == smallChart {
+				t.Fatal("the replacement did not match")
 			}
 			_, _, err := Parse([]byte(body))
-			var refused *Error
-			if !errors.As(err, &refused) {
+			var chartErr *Error
+			if !errors.As(err, &chartErr) {
 				t.Fatalf("error %v", err)
 			}
-			if p := refused.Problems[0]; p.Pointer != c.pointer || !strings.Contains(p.Detail, c.detail) {
-				t.Errorf("first of %v", refused.Problems)
+			if p := chartErr.Problems[0]; p.Pointer != c.pointer || !strings.Contains(p.Detail, c.detail) {
+				t.Errorf("unexpected first problem in %v", chartErr.Problems)
 			}
 		})
 	}
@@ -116,11 +116,11 @@ func TestSeatsAtOnePoint(t *testing.T) {
 
 func TestProblemListIsTruncated(t *testing.T) {
 	t.Parallel()
-	body := strings.Replace(small, `"seats":[{"name":"1","x":1,"y":2}`,
+	body := strings.Replace(smallChart, `"seats":[{"name":"1","x":1,"y":2}`,
 		`"seats":[`+strings.Repeat(`{},`, 1000)+`{"name":"1","x":1,"y":2}`, 1)
 	_, _, err := Parse([]byte(body))
-	var refused *Error
-	if !errors.As(err, &refused) || len(refused.Problems) != problemsMax {
+	var chartErr *Error
+	if !errors.As(err, &chartErr) || len(chartErr.Problems) != problemsMax {
 		t.Errorf("error %v", err)
 	}
 }
@@ -128,7 +128,7 @@ func TestProblemListIsTruncated(t *testing.T) {
 func TestSchemaAcceptsCharts(t *testing.T) {
 	t.Parallel()
 	schema := compileSchema(t)
-	for name, body := range map[string]string{"arena": string(charts.Arena), "small": small} {
+	for name, body := range map[string]string{"arena": string(charts.Arena), "small": smallChart} {
 		value, err := jsonschema.UnmarshalJSON(strings.NewReader(body))
 		if err != nil {
 			t.Fatal(err)
@@ -137,7 +137,7 @@ func TestSchemaAcceptsCharts(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	value, _ := jsonschema.UnmarshalJSON(strings.NewReader(strings.Replace(small, `"width":100`, `"depth":100`, 1)))
+	value, _ := jsonschema.UnmarshalJSON(strings.NewReader(strings.Replace(smallChart, `"width":100`, `"depth":100`, 1)))
 	if schema.Validate(value) == nil {
 		t.Error("the schema accepts a chart without width")
 	}
@@ -162,7 +162,7 @@ func compileSchema(t *testing.T) *jsonschema.Schema {
 
 func TestEncodeParseRoundTrip(t *testing.T) {
 	t.Parallel()
-	c, _, err := Parse([]byte(small))
+	c, _, err := Parse([]byte(smallChart))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -63,13 +63,13 @@ func checkCompiled(t *rapid.T, c *Chart) {
 		}
 		for _, seat := range segment.Seats {
 			if seen[seat.Label] {
-				t.Fatalf("seat %s twice", seat.Label)
+				t.Fatalf("duplicate seat %s", seat.Label)
 			}
 			seen[seat.Label] = true
 		}
 	}
 	if len(seen) != seats {
-		t.Fatalf("%d of %d seats", len(seen), seats)
+		t.Fatalf("compiled %d seats, want %d", len(seen), seats)
 	}
 }
 

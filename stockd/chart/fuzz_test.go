@@ -8,11 +8,12 @@ import (
 	"testing"
 )
 
-// mustCompile verifies that an accepted chart compiles deterministically and contains each seat once.
+// mustCompile checks the result of an import. An error must list its problems. An accepted chart must compile
+// deterministically, contain each seat once and survive an Encode round trip.
 func mustCompile(t *testing.T, c *Chart, err error) {
 	if err != nil {
-		var refused *Error
-		if !errors.As(err, &refused) || len(refused.Problems) == 0 {
+		var chartErr *Error
+		if !errors.As(err, &chartErr) || len(chartErr.Problems) == 0 {
 			t.Fatalf("an error without problems: %v", err)
 		}
 		return
@@ -23,13 +24,13 @@ func mustCompile(t *testing.T, c *Chart, err error) {
 	}
 	second, err := c.Compile()
 	if err != nil || !reflect.DeepEqual(first, second) {
-		t.Fatalf("compiled twice to two results (%v)", err)
+		t.Fatalf("Compile is not deterministic (error %v)", err)
 	}
 	seats, capacity := c.Counts()
 	labels := map[string]bool{}
 	for i, segment := range first.Segments {
 		if int(segment.No) != i+1 {
-			t.Fatalf("segment %d is at place %d", segment.No, i)
+			t.Fatalf("segment %d is at index %d", segment.No, i)
 		}
 		if segment.Area {
 			capacity -= int(segment.Capacity)
@@ -55,15 +56,15 @@ func mustCompile(t *testing.T, c *Chart, err error) {
 	}
 	again, _, err := Parse(body)
 	if err != nil {
-		t.Fatalf("what was accepted is refused when it is written out: %v", err)
+		t.Fatalf("Parse rejects the encoding of an accepted chart: %v", err)
 	}
 	if decoded, err := Decode(body); err != nil || !reflect.DeepEqual(decoded, again) {
-		t.Fatalf("what is decoded is not what is parsed: %v\n%+v\n%+v", err, decoded, again)
+		t.Fatalf("Decode and Parse disagree: %v\n%+v\n%+v", err, decoded, again)
 	}
 }
 
 func FuzzParse(f *testing.F) {
-	f.Add([]byte(small))
+	f.Add([]byte(smallChart))
 	f.Fuzz(func(t *testing.T, body []byte) {
 		c, _, err := Parse(body)
 		mustCompile(t, c, err)

@@ -22,6 +22,6 @@ func TestSeatsAreCountedWhileReading(t *testing.T) {
 	rows := `[{"seats":[{"seat_number":"1"}]},{"seats":[0` + strings.Repeat(",0", SeatsMax-1) + `]}]`
 	_, _, err := Import([]byte(`{"zones":[{"rows":`+rows+`}]}`), Options{})
 	if err == nil || !strings.Contains(err.Error(), "/zones/0/rows/1/seats: raises the number of seats to 500001") {
-		t.Errorf("got %.300v, want the limit of seats", err)
+		t.Errorf("got %.300v, want the seat limit error", err)
 	}
 }

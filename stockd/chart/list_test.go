@@ -52,31 +52,31 @@ func TestSeatListFileVariants(t *testing.T) {
 	}{
 		"commas":         {"section,row,seat,category,x,y\nN,1,1,A,12.5,3\nN,1,2,A,22.5,3\n", want, 1},
 		"decimal commas": {"section;row;seat;category;x;y\r\nN;1;1;A;12,5;3,0\r\nN;1;2;A;22,5;3,0\r\n", want, 1},
-		"German words":   {"Block;Reihe;Platz;Kategorie;x;y\nN;1;1;A;12,5;3\nN;1;2;A;22,5;3\n", want, 1},
-		"other words": {"Secteur\tRangée\tSiège\tCatégorie\tx\ty\nN\t1\t1\tA\t12,5\t3\nN\t1\t2\tA\t22,5\t3\n", want,
+		"German header":  {"Block;Reihe;Platz;Kategorie;x;y\nN;1;1;A;12,5;3\nN;1;2;A;22,5;3\n", want, 1},
+		"French header": {"Secteur\tRangée\tSiège\tCatégorie\tx\ty\nN\t1\t1\tA\t12,5\t3\nN\t1\t2\tA\t22,5\t3\n", want,
 			1},
 		"title, empty rows": {"Saalplan;;;;;\n;;;;;\nsection;row;seat;category;x;y\nN;1;1;A;12,5;3\nN;1;2;A;22,5;3\n" +
 			";;;;;\n;;;;;\n", want, 2},
 		"sep, short rows": {"sep=;\nsection;row;seat;category;x;y;flags\nN;1;1;A;12,5;3\nN;1;2;A;22,5;3\n", want, 1},
 		"numbers as 1.0":  {"section,row,seat,category,x,y\nN,1.0,1.0,A,12.5,3.0\nN,1.0,2.0,A,22.5,3.0\n", want, 1},
-		"categories alike": {"section,row,seat,category,x,y\nN,1,1,Parkett  rot,1,0\nN,1,2,parkett " +
+		"similar categories": {"section,row,seat,category,x,y\nN,1,1,Parkett  rot,1,0\nN,1,2,parkett " +
 			"rot,2,0\nN,1,3,Parkett\u00a0rot ,3,0\n", "N-1-1 Parkett rot 1,0; N-1-2 Parkett rot 2,0; N-1-3 Parkett rot 3,0", 2},
-		"umlauts of a Mac": {"section,row,seat,category,x,y\nsu\u0308d,1,1,Cafe\u0301,1,0\nsüd,1,2,Café,2,0\n",
+		"combining accents": {"section,row,seat,category,x,y\nsu\u0308d,1,1,Cafe\u0301,1,0\nsüd,1,2,Café,2,0\n",
 			"süd-1-1 Café 1,0; süd-1-2 Café 2,0", 1},
 		"Windows-1252": {"section;row;seat;category;x;y\nS\xfcd;1;1;A;1;2\n", "Süd-1-1 A 1,2", 1},
-		"no places":    {"section,row,seat,category\nN,1,1,A\nN,1,2,A\n", "N-1-1 A 10,12.5; N-1-2 A 30,12.5", 1},
-		"all places are zero": {"section,row,seat,category,x,y\nN,1,1,A,0,0\nN,1,2,A,0,0\n",
+		"no x and y":   {"section,row,seat,category\nN,1,1,A\nN,1,2,A\n", "N-1-1 A 10,12.5; N-1-2 A 30,12.5", 1},
+		"x and y all zero": {"section,row,seat,category,x,y\nN,1,1,A,0,0\nN,1,2,A,0,0\n",
 			"N-1-1 A 10,12.5; N-1-2 A 30,12.5", 1},
-		"places are empty": {"section,row,seat,category,x,y\nN,1,1,A,,\nN,1,2,A,,\n",
+		"x and y empty": {"section,row,seat,category,x,y\nN,1,1,A,,\nN,1,2,A,,\n",
 			"N-1-1 A 10,12.5; N-1-2 A 30,12.5", 1},
 		"rows and seats only": {"Reihe;Platz\n1;1\n1;2\n", "Hall-1-1 Seats 10,12.5; Hall-1-2 Seats 30,12.5", 2},
 		"standing": {"section,category,capacity\nFloor,Standing,300\nGallery,Standing,50\n",
 			"Floor Standing 300; Gallery Standing 50", 1},
-		"a column of its own": {"row,seat,blocked\n1,1,\n1,2,yes\n", "Hall-1-1 Seats 10,12.5; Hall-1-2 Seats 30,12.5", 3},
-		"standing, a total":   {"Bereich;Plätze\nParkett;300\nRang;50\nSumme;350\n", "Parkett Seats 300; Rang Seats 50", 3},
+		"unknown column":    {"row,seat,blocked\n1,1,\n1,2,yes\n", "Hall-1-1 Seats 10,12.5; Hall-1-2 Seats 30,12.5", 3},
+		"standing, a total": {"Bereich;Plätze\nParkett;300\nRang;50\nSumme;350\n", "Parkett Seats 300; Rang Seats 50", 3},
 		"seats count as one": {"section,row,seat,category,capacity\nN,1,1,A,1\nN,1,2,A,0\n",
 			"N-1-1 A 10,12.5; N-1-2 A 30,12.5", 1},
-		"standing and places": {"Block;Reihe;Platz;Kategorie;Kapazität;x;y\nN;1;1;A;;12,5;3\nN;1;2;A;;22,5;3\n" +
+		"standing and seats": {"Block;Reihe;Platz;Kategorie;Kapazität;x;y\nN;1;1;A;;12,5;3\nN;1;2;A;;22,5;3\n" +
 			"Stehplatz;;;B;200;;\n", want + "; Stehplatz B 200", 1},
 		"no section": {"row,seat,category,capacity\n1,1,A,\n1,2,A,\n,,B,50\n",
 			"B B 50; Hall-1-1 A 87.5,137.5; Hall-1-2 A 107.5,137.5", 1},
@@ -108,23 +108,23 @@ func TestSeatListReportsErrorLocation(t *testing.T) {
 			`column section: "" is empty: fill it in, as in line 2`},
 		"category added": {header + "N,1,1,,1,1,\nN,1,2,A,2,1,\n", "/line/3",
 			`column category: "A" is filled in, and line 2 is not`},
-		"place missing": {header + "N,1,1,A,1,1,\nN,1,2,A,,,\n", "/line/3", `column x: "" is empty`},
-		"half a place":  {header + "N,1,1,A,1,,\n", "/line/2", `column y: "" is empty`},
+		"no position": {header + "N,1,1,A,1,1,\nN,1,2,A,,,\n", "/line/3", `column x: "" is empty`},
+		"y missing":   {header + "N,1,1,A,1,,\n", "/line/2", `column y: "" is empty`},
 		"seat twice": {header + "N,1,1,A,1,1,\nN,1,1,A,2,1,\n", "/line/3",
 			`the seat "N-1-1" is a duplicate, first at line 2`},
 		"flag": {header + "N,1,1,A,1,1,golden\n", "/line/2",
 			`column flags: "golden" has "golden", which is not known`},
 		"no seats":     {header, "", "neither seats nor areas"},
 		"not a number": {header + "N,1,1,A,NaN,1,\n", "/line/2", `column x: "NaN"`},
-		"far away":     {header + "N,1,1,A,2000000,1,\n", "/line/2", "within 1000000"},
+		"x too large":  {header + "N,1,1,A,2000000,1,\n", "/line/2", "within 1000000"},
 		"long name":    {header + strings.Repeat("N", 65) + ",1,1,A,1,1,\n", "/line/2", "65 characters"},
 		"capacity":     {"section,capacity\nFloor,0\n", "/line/2", `column capacity: "0" must be from 1`},
-		"rows counted": {"Block;Reihe;Plätze\nA;1;20\nB;1;22\n", "/line/2",
+		"seat count, German": {"Block;Reihe;Plätze\nA;1;20\nB;1;22\n", "/line/2",
 			`column Plätze: "20" is a seat count for a row: write a line for each seat`},
-		"seats counted": {"section,row,seats\nA,1,20\n", "/line/2", `column seats: "20" is a seat count for a row`},
-		"a row's seats": {"section,row,seat,capacity\nA,1,1,\nA,2,,20\n", "/line/3",
+		"seat count": {"section,row,seats\nA,1,20\n", "/line/2", `column seats: "20" is a seat count for a row`},
+		"row capacity": {"section,row,seat,capacity\nA,1,1,\nA,2,,20\n", "/line/3",
 			`column capacity: "20" is a seat count for a row`},
-		"many on a seat": {"section,row,seat,capacity\nA,1,1,8\n", "/line/2",
+		"seat capacity": {"section,row,seat,capacity\nA,1,1,8\n", "/line/2",
 			`column capacity: "8" is a seat count for a row`},
 		"x without y": {"row,seat,x\n1,1,1\n1,2,2\n", "/line/2", `column x: "1" needs the column y beside it`},
 		"area twice":  {"section,capacity\nFloor,3\nFloor,4\n", "/line/3", `"Floor" is used by another section or area`},
@@ -133,9 +133,9 @@ func TestSeatListReportsErrorLocation(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			_, _, err := fromList([]byte(c.body), Stage{})
-			var refused *Error
-			if !errors.As(err, &refused) || refused.Problems[0].Pointer != c.pointer ||
-				!strings.Contains(refused.Problems[0].Detail, c.detail) {
+			var chartErr *Error
+			if !errors.As(err, &chartErr) || chartErr.Problems[0].Pointer != c.pointer ||
+				!strings.Contains(chartErr.Problems[0].Detail, c.detail) {
 				t.Errorf("%v", err)
 			}
 		})
@@ -173,16 +173,16 @@ func TestGeneratedLayout(t *testing.T) {
 		at := Point{x, y}
 		boxes[name].low, boxes[name].high = boxes[name].low.min(at), boxes[name].high.max(at)
 	}
-	places := map[Point]bool{}
+	positions := map[Point]bool{}
 	c.eachSeat(func(s *Section, _ *Row, seat *Seat) {
 		grow(s.ID, seat.X, seat.Y)
-		places[Point{seat.X, seat.Y}] = true
+		positions[Point{seat.X, seat.Y}] = true
 	})
 	for _, corner := range c.Areas[0].Polygon {
 		grow("Stehplatz", corner[0], corner[1])
 	}
-	if seats, _ := c.Counts(); len(places) != seats {
-		t.Errorf("%d seats have %d places", seats, len(places))
+	if seats, _ := c.Counts(); len(positions) != seats {
+		t.Errorf("%d seats have only %d distinct positions", seats, len(positions))
 	}
 	for a, one := range boxes {
 		for b, other := range boxes {
@@ -202,7 +202,7 @@ func TestGeneratedLayout(t *testing.T) {
 	before("Parkett", "Balkon", boxes["Parkett Mitte"].high.Y, boxes["Balkon"].low.Y)
 	before("links", "Mitte", boxes["Parkett links"].high.X, boxes["Parkett Mitte"].low.X)
 	before("Mitte", "rechts", boxes["Parkett Mitte"].high.X, boxes["Parkett rechts"].low.X)
-	if got := strings.Join(best(t, c), " "); got != "Parkett Mitte-1-6 Parkett Mitte-1-7" {
+	if got := strings.Join(bestSeats(t, c), " "); got != "Parkett Mitte-1-6 Parkett Mitte-1-7" {
 		t.Errorf("the best seats are %s", got)
 	}
 	if middle := (boxes["Balkon"].low.X + boxes["Balkon"].high.X) / 2; math.Abs(middle-c.Focal.X) > 1 {

@@ -36,9 +36,9 @@ func TestPretix(t *testing.T) {
 	}
 }
 
-// hall returns a pretix plan with 5 rows of 10 seats in a zone at 100,50. Row 1 is at the top, at y=60, and the seats
+// pretixHall returns a pretix plan with 5 rows of 10 seats in a zone at 100,50. Row 1 is at the top, at y=60, and the seats
 // span x=120 to x=300.
-func hall(areas string) string {
+func pretixHall(areas string) string {
 	var rows []string
 	for row := range 5 {
 		var seats []string
@@ -55,8 +55,8 @@ func hall(areas string) string {
 		","), areas)
 }
 
-// best returns the first two seats that a best-available search selects.
-func best(t *testing.T, c *Chart) []string {
+// bestSeats returns the first two seats that a best-available search selects.
+func bestSeats(t *testing.T, c *Chart) []string {
 	t.Helper()
 	compiled, err := c.Compile()
 	if err != nil {
@@ -91,9 +91,9 @@ func TestPretixBestSeatsAreNextToTheStage(t *testing.T) {
 	}{
 		"rectangle, wider than the rows": {`{"shape": "rectangle", "position": {"x": -90, "y": -40}, "rectangle": ` +
 			`{"width": 400, "height": 20}, ` + text("STAGE") + `}`, Point{210, 20}, front},
-		"letters apart, at the bottom": {`{"shape": "rectangle", "position": {"x": 60, "y": 160}, "rectangle": ` +
+		"spaced letters, at the bottom": {`{"shape": "rectangle", "position": {"x": 60, "y": 160}, "rectangle": ` +
 			`{"width": 100, "height": 20}, ` + text("S T A G E") + `}`, Point{210, 220}, back},
-		"turned by a right angle": {`{"shape": "rectangle", "rotation": 90, "position": {"x": 120, "y": 160}, ` +
+		"rotated by 90 degrees": {`{"shape": "rectangle", "rotation": 90, "position": {"x": 120, "y": 160}, ` +
 			`"rectangle": {"width": 20, "height": 20}, ` + text("Bühne") + `}`, Point{210, 220}, back},
 		"circle": {`{"shape": "circle", "position": {"x": 110, "y": 180}, "circle": {"radius": ` +
 			`30}, ` + text("Hauptbühne") + `}`, Point{210, 230}, back},
@@ -109,10 +109,10 @@ func TestPretixBestSeatsAreNextToTheStage(t *testing.T) {
 			`"height": 20}, "text": "Main stage"}`, Point{210, 220}, back},
 		"in a corner": {`{"shape": "circle", "position": {"x": 220, "y": 150}, "circle": {"radius": 3}, ` +
 			text("舞台") + `}`, Point{320, 200}, corner},
-		"another word for it": {`{"shape": "circle", "position": {"x": 0, "y": 0}, "circle": {"radius": 3}, ` +
+		"Russian label": {`{"shape": "circle", "position": {"x": 0, "y": 0}, "circle": {"radius": 3}, ` +
 			text("Backstage") + `}, {"shape": "circle", "position": {"x": 110, "y": 180}, "circle": {"radius": 3}, ` +
 			text("Сцена") + `}`, Point{210, 230}, back},
-		"the surest one": {`{"shape": "circle", "position": {"x": 0, "y": 0}, "circle": {"radius": 3}, ` +
+		"exact label preferred": {`{"shape": "circle", "position": {"x": 0, "y": 0}, "circle": {"radius": 3}, ` +
 			text("Stage 2 (closed)") + `}, {"shape": "circle", "position": {"x": 110, "y": 180}, "circle": {"radius": 3}, ` +
 			text("Stage") + `}`, Point{210, 230}, back},
 		"at the origin of the map": {`{"shape": "circle", "position": {"x": -100, "y": -50}, "circle": {"radius": 3}, ` +
@@ -120,11 +120,11 @@ func TestPretixBestSeatsAreNextToTheStage(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			c1, warnings, err := Import([]byte(hall(c.area)), Options{})
+			c1, warnings, err := Import([]byte(pretixHall(c.area)), Options{})
 			if err != nil || len(warnings) > 0 || c1.Focal != c.focal {
 				t.Fatalf("%v, warnings %v, focal %+v", err, warnings, c1.Focal)
 			}
-			if got := strings.Join(best(t, c1), " "); got != c.best {
+			if got := strings.Join(bestSeats(t, c1), " "); got != c.best {
 				t.Errorf("the best seats are %s, want %s", got, c.best)
 			}
 		})
@@ -140,29 +140,29 @@ func TestStageOption(t *testing.T) {
 	} {
 		stage, ok := ParseStage(text)
 		if !ok {
-			t.Fatalf("%q is refused", text)
+			t.Fatalf("ParseStage rejected %q", text)
 		}
-		c, warnings, err := fromPretix([]byte(hall(elsewhere)), stage)
+		c, warnings, err := fromPretix([]byte(pretixHall(elsewhere)), stage)
 		if err != nil || len(warnings) > 0 {
 			t.Fatal(err, warnings)
 		}
-		if got := strings.Join(best(t, c), " "); got != want {
+		if got := strings.Join(bestSeats(t, c), " "); got != want {
 			t.Errorf("%q: the best seats are %s, want %s", text, got, want)
 		}
 	}
 	for _, text := range []string{"north", "3", "3,", "1,2,3", "1e9,3", "2000000,1"} {
 		if _, ok := ParseStage(text); ok {
-			t.Errorf("%q is taken", text)
+			t.Errorf("ParseStage accepted %q", text)
 		}
 	}
-	c, warnings, err := Import([]byte(hall("")), Options{})
+	c, warnings, err := Import([]byte(pretixHall("")), Options{})
 	if err != nil || len(warnings) != 1 || !strings.Contains(warnings[0].Detail, "the best seats are those next to it") ||
 		c.Focal != (Point{210, 48.75}) {
 		t.Errorf("without a stage: %v %v", err, warnings)
 	}
 }
 
-// plan builds a pretix plan from rows of the form "name x,y categories", with one category letter per seat.
+// TestPretixNames checks the labels and categories imported from plans with duplicate or inconsistent names.
 func TestPretixNames(t *testing.T) {
 	t.Parallel()
 	row := func(name string, x, y int, seats ...string) string {
@@ -204,9 +204,9 @@ func TestPretixNames(t *testing.T) {
 			"Hall 1-1-1 Hall 1-1-2 Hall 1-2-1 Hall 1-2-2 Hall 2-1-1 Hall 2-1-2 Hall 2-2-1", 1},
 		"two zones with one name": {plan(row("1", 0, 0, "1"), row("1", 0, 50, "1"), row("1", 0, 90, "1")),
 			"Hall 2-1-1 Hall 3-1-1 Hall-1-1", 2},
-		"a category that the list has not": {plan(row("1", 0, 0, "1", "2/Seats")), "Hall-1-1 Hall-1-2", 1},
-		"without a category":               {plan(row("1", 0, 0, "1/", "2/", "3")), "Hall-1-1 Hall-1-2 Hall-1-3", 1},
-		"other capitals, umlauts of a Mac, blanks": {plan(row("1", 0, 0, "1/CAFÉ", "2/Cafe\u0301", "3/ Café ", " 4 /a")),
+		"undeclared category": {plan(row("1", 0, 0, "1", "2/Seats")), "Hall-1-1 Hall-1-2", 1},
+		"without a category":  {plan(row("1", 0, 0, "1/", "2/", "3")), "Hall-1-1 Hall-1-2 Hall-1-3", 1},
+		"case, combining accents and spaces": {plan(row("1", 0, 0, "1/CAFÉ", "2/Cafe\u0301", "3/ Café ", " 4 /a")),
 			"Hall-1-1 Hall-1-2 Hall-1-3 Hall-1-4", 2},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -227,10 +227,10 @@ func TestPretixNames(t *testing.T) {
 			}
 		})
 	}
-	var refused *Error
+	var chartErr *Error
 	if _, _, err := Import(plan(row("1", 0, 0, "1")+","+row("2", 0, 30, "7", "8", "7")), Options{}); !errors.As(err,
-		&refused) ||
-		refused.Problems[0] != (Problem{"/zones/0/rows/1/seats/2",
+		&chartErr) ||
+		chartErr.Problems[0] != (Problem{"/zones/0/rows/1/seats/2",
 			`the seat "Hall-2-7" is a duplicate, first at /zones/0/rows/1/seats/0: give one of them another number`}) {
 		t.Errorf("a seat twice: %v", err)
 	}
@@ -240,14 +240,14 @@ func TestPretixNames(t *testing.T) {
 func TestDetect(t *testing.T) {
 	t.Parallel()
 	for body, want := range map[string]string{
-		hall(""): FormatPretix, "\xef\xbb\xbf" + hall(""): FormatPretix,
+		pretixHall(""): FormatPretix, "\xef\xbb\xbf" + pretixHall(""): FormatPretix,
 		"{\"name\": \"Sch\xfctz\", \"zones\": []}": FormatPretix, "// plan\n{\"zones\": []}": FormatPretix,
-		small: FormatOwn, "{": FormatOwn, " {}": FormatOwn, "```\n" + small: FormatOwn,
+		smallChart: FormatOwn, "{": FormatOwn, " {}": FormatOwn, "```\n" + smallChart: FormatOwn,
 		"row,seat\n1,1\n": FormatList, "PK\x03\x04": FormatList, "": FormatList,
 		"{\x00\"\x00z\x00o\x00n\x00e\x00s\x00\"\x00:\x00[\x00]\x00}\x00": FormatPretix,
 	} {
 		if got := Detect([]byte(body)); got != want {
-			t.Errorf("%.40q is taken for %s", body, got)
+			t.Errorf("Detect(%.40q) = %s, which is the wrong format", body, got)
 		}
 	}
 }
@@ -264,9 +264,9 @@ func TestPretixOfManyBlocks(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var refused *Error
-	if _, _, err := Import(body, Options{}); !errors.As(err, &refused) || len(refused.Problems) != problemsMax ||
-		refused.Problems[0].Pointer != "/zones/0/rows/1/seats/0" {
+	var chartErr *Error
+	if _, _, err := Import(body, Options{}); !errors.As(err, &chartErr) || len(chartErr.Problems) != problemsMax ||
+		chartErr.Problems[0].Pointer != "/zones/0/rows/1/seats/0" {
 		t.Error(err)
 	}
 }

@@ -101,9 +101,9 @@ func TestArenaSellsOut(t *testing.T) {
 		}
 	}
 	together := rungs[stock.RungTogether] + rungs[stock.RungOrphan]
-	t.Logf("%d parties asked, rungs %v (0: standing)", parties, rungs)
+	t.Logf("%d hold requests, rungs %v (0: standing)", parties, rungs)
 	apart := rungs[stock.RungTwoRows] + rungs[stock.RungNear] + rungs[stock.RungScattered]
 	if all := together + apart; together*100 < all*98 {
-		t.Errorf("%d of %d parties sit together", together, all)
+		t.Errorf("%d of %d parties sit together, want at least 98%%", together, all)
 	}
 }

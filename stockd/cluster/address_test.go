@@ -13,7 +13,7 @@ import (
 // A node listens only on the configured addresses, and advertises one that peers can reach.
 func TestAddresses(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct{ bind, advertise, binds, tells string }{
+	for _, c := range []struct{ bind, advertise, wantBind, wantAdvertise string }{
 		{"127.0.0.1:7201", "", "127.0.0.1", "127.0.0.1"},
 		{"localhost:7201", "", "127.0.0.1", "127.0.0.1"},
 		{"10.0.0.11:7201", "", "10.0.0.11", "10.0.0.11"},
@@ -28,9 +28,9 @@ func TestAddresses(t *testing.T) {
 		if err := (Config{Bind: c.bind, Advertise: c.advertise}).applyAddresses(s); err != nil {
 			t.Errorf("%s: %v", c.bind, err)
 		}
-		if s.BindAddr != c.binds || s.AdvertiseAddr != c.tells || s.BindPort != 7201 {
+		if s.BindAddr != c.wantBind || s.AdvertiseAddr != c.wantAdvertise || s.BindPort != 7201 {
 			t.Errorf("%s, advertised as %q: binds %s:%d and advertises %q, want %s and %q", c.bind, c.advertise, s.BindAddr,
-				s.BindPort, s.AdvertiseAddr, c.binds, c.tells)
+				s.BindPort, s.AdvertiseAddr, c.wantBind, c.wantAdvertise)
 		}
 		if want := strings.HasSuffix(c.advertise, ":17201"); want != (s.AdvertisePort == 17201) {
 			t.Errorf("%s, advertised as %q: advertises port %d", c.bind, c.advertise, s.AdvertisePort)
@@ -46,7 +46,7 @@ func TestLocalhostIsNotOpenToTheNetwork(t *testing.T) {
 	}
 	a := start(t, "a", "localhost:"+port, nil, func(c *Config) { c.Key = nil })
 	if addr := a.list.LocalNode().Addr; !addr.IsLoopback() {
-		t.Errorf("the node advertises %v", addr)
+		t.Errorf("advertised address = %v, want loopback", addr)
 	}
 	other, err := net.Listen("tcp", "127.0.0.2:"+port) // succeeds only if gossip is bound to 127.0.0.1 alone
 	if err != nil {
@@ -54,6 +54,6 @@ func TestLocalhostIsNotOpenToTheNetwork(t *testing.T) {
 	}
 	other.Close()
 	b := start(t, "b", freeport.Addr(), []string{"localhost:" + port}, func(c *Config) { c.Key = nil })
-	await(t, a, "a=a:1 b=b:1")
-	await(t, b, "a=a:1 b=b:1")
+	waitForMembers(t, a, "a=a:1 b=b:1")
+	waitForMembers(t, b, "a=a:1 b=b:1")
 }

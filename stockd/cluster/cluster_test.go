@@ -29,8 +29,8 @@ func start(t *testing.T, id, bind string, join []string, change func(*Config)) *
 	return c
 }
 
-// await waits until a node sees exactly these members.
-func await(t *testing.T, c *Cluster, want string) {
+// waitForMembers waits until a node sees exactly these members.
+func waitForMembers(t *testing.T, c *Cluster, want string) {
 	t.Helper()
 	timeout := time.After(2 * time.Minute) // only detects hangs
 	for {
@@ -58,19 +58,19 @@ func TestJoinLeaveAndRejoin(t *testing.T) {
 	}
 	all := "n0=n0:1 n1=n1:1 n2=n2:1"
 	for _, n := range nodes {
-		await(t, n, all)
+		waitForMembers(t, n, all)
 	}
 	if err := nodes[1].Leave(2 * time.Second); err != nil {
 		t.Error(err)
 	}
 	nodes[1].Close()
-	await(t, nodes[0], "n0=n0:1 n2=n2:1")
+	waitForMembers(t, nodes[0], "n0=n0:1 n2=n2:1")
 	// Crash, then restart immediately with the same ID and address.
 	nodes[2].Close()
 	self := client.Node{ID: "n2", API: "n2:9", Internal: "n2:10", TLS: true, Accounts: true}
 	again := start(t, "n2", seeds[2], seeds, func(c *Config) { c.Self = self })
-	await(t, again, "n0=n0:1 n2=n2:9")
-	await(t, nodes[0], "n0=n0:1 n2=n2:9")
+	waitForMembers(t, again, "n0=n0:1 n2=n2:9")
+	waitForMembers(t, nodes[0], "n0=n0:1 n2=n2:9")
 	if got := nodes[0].Members()[1].Node; got != self {
 		t.Errorf("the node advertises %+v, but peers see %+v", self, got)
 	}
@@ -81,28 +81,28 @@ func TestGoneRemovesMemberImmediately(t *testing.T) {
 	t.Parallel()
 	seeds := []string{freeport.Addr(), freeport.Addr()}
 	first, second := start(t, "a", seeds[0], seeds, nil), start(t, "b", seeds[1], seeds, nil)
-	await(t, first, "a=a:1 b=b:1")
+	waitForMembers(t, first, "a=a:1 b=b:1")
 	first.Gone("b", second.Started()-1) // an earlier process
 	first.Gone("x", second.Started())
-	await(t, first, "a=a:1 b=b:1")
+	waitForMembers(t, first, "a=a:1 b=b:1")
 	first.Gone("b", second.Started())
-	await(t, first, "a=a:1")
+	waitForMembers(t, first, "a=a:1")
 	if err := second.Leave(2 * time.Second); err != nil {
 		t.Error(err)
 	}
 	second.Close()
 	again := start(t, "b", seeds[1], seeds, func(c *Config) { c.Self.API = "b:2" })
-	await(t, first, "a=a:1 b=b:2")
-	await(t, again, "a=a:1 b=b:2")
+	waitForMembers(t, first, "a=a:1 b=b:2")
+	waitForMembers(t, again, "a=a:1 b=b:2")
 }
 
 func TestMissingSeedsAreRetried(t *testing.T) {
 	t.Parallel()
 	seeds := []string{freeport.Addr(), freeport.Addr()}
 	first := start(t, "a", seeds[0], seeds, nil)
-	await(t, first, "a=a:1")
+	waitForMembers(t, first, "a=a:1")
 	second := start(t, "b", seeds[1], nil, nil) // it has no seeds
-	await(t, second, "a=a:1 b=b:1")
+	waitForMembers(t, second, "a=a:1 b=b:1")
 }
 
 func TestWrongKeyOrLabelCannotJoin(t *testing.T) {
@@ -111,9 +111,9 @@ func TestWrongKeyOrLabelCannotJoin(t *testing.T) {
 	first := start(t, "a", seeds[0], nil, nil)
 	key := start(t, "b", freeport.Addr(), seeds, func(c *Config) { c.Key = bytes.Repeat([]byte{8}, KeySize) })
 	label := start(t, "c", freeport.Addr(), seeds, func(c *Config) { c.Label = "another" })
-	await(t, key, "b=b:1")
-	await(t, label, "c=c:1")
-	await(t, first, "a=a:1")
+	waitForMembers(t, key, "b=b:1")
+	waitForMembers(t, label, "c=c:1")
+	waitForMembers(t, first, "a=a:1")
 }
 
 func TestBadConfig(t *testing.T) {
@@ -141,7 +141,7 @@ func TestBadConfig(t *testing.T) {
 	taken := start(t, "a", freeport.Addr(), nil, nil)
 	if _, err := Start(Config{Self: client.Node{ID: "b"}, Bind: taken.cfg.Bind, Key: key}); err == nil ||
 		!strings.Contains(err.Error(), taken.cfg.Bind) {
-		t.Errorf("a taken port: %v", err)
+		t.Errorf("port in use: got %v, want an error that names the address", err)
 	}
 }
 
