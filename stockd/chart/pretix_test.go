@@ -36,8 +36,8 @@ func TestPretix(t *testing.T) {
 	}
 }
 
-// pretixHall returns a pretix plan with 5 rows of 10 seats in a zone at 100,50. Row 1 is at the top, at y=60, and the seats
-// span x=120 to x=300.
+// pretixHall returns a pretix plan with 5 rows of 10 seats in a zone at 100,50. Row 1 is at the top, at y=60, and the
+// seats span x=120 to x=300.
 func pretixHall(areas string) string {
 	var rows []string
 	for row := range 5 {

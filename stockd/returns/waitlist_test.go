@@ -12,8 +12,8 @@ import (
 
 var noon = time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
 
-// newTestWaitlist returns a waitlist with two segments of seats in category 0, one in category 1, and a two-segment area in
-// category 1.
+// newTestWaitlist returns a waitlist with two segments of seats in category 0, one in category 1, and a two-segment
+// area in category 1.
 func newTestWaitlist() *Waitlist {
 	return NewWaitlist([]Place{
 		{No: 1, Home: 1, Categories: 1}, {No: 2, Home: 2, Categories: 1}, {No: 3, Home: 3, Categories: 2, Unsold: 1},
