@@ -49,7 +49,7 @@ func keysIn(source string) (keys []string) {
 // sources returns the scripts, templates and Go files of the shop as one text.
 func sources() string {
 	var all []byte
-	for _, pattern := range []string{"static/*.js", "static/*.html", "plain.go", "plain_pay.go", "plain_words.go"} {
+	for _, pattern := range []string{"static/*.js", "static/*.html", "plain.go", "plain_pay.go", "plain_text.go"} {
 		for _, name := range must(filepath.Glob(pattern)) {
 			all = append(all, must(os.ReadFile(name))...)
 		}
