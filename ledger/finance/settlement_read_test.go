@@ -144,7 +144,7 @@ func TestInvalidLineRejectsWholeFile(t *testing.T) {
 			"without control characters"},
 		"balance history": {"id,Type,Source,Amount,Fee,Destination Platform Fee,Net,Currency,Created (UTC),Available On " +
 			"(UTC),Description,Transfer\ntxn_1,charge,ch_1,53.20,1.07,,52.13,eur,2026-06-03 10:00,,Order,po_1\n",
-			"this is the balance history, which does not say which payments"},
+			"this is the balance history, which lacks the payment IDs"},
 		"list of payments": {"id,Created date (UTC),Amount,Amount " +
 			"Refunded,Currency,Captured,Description,Fee,Status\nch_1,2026-06-03 10:00,53.20,0.00,eur,true,Order,1.07,Paid\n",
 			"Balance change from activity"},

@@ -1,6 +1,6 @@
-// Package payment says what a payment provider brings along beside its order.Provider: settings, secrets and checks,
-// and the files in which it settles.
-// Package config lists the providers that a node can have.
+// Package payment defines what a payment provider implements in addition to order.Provider: its settings and their
+// validation, access to secrets, and its settlement file formats. It also signs and verifies webhooks. Package config
+// lists the available providers.
 package payment
 
 import (
@@ -13,53 +13,54 @@ import (
 	"ticketrush/stockd/order"
 )
 
-// Settings are a provider's part of the configuration: a pointer to a struct. The toml tag of each field is the name of
-// a setting, and begins with the provider's name. A setting that ends in _file names a file with a secret, which may
-// stand in an environment variable instead: acme_key_file, or STOCKD_ACME_KEY.
+// Settings is a provider's section of the configuration, implemented by a pointer to a struct. Each field's toml tag is
+// a setting name that starts with the provider's name. A setting ending in _file names a file with a secret; an
+// environment variable can supply the secret instead (STOCKD_ACME_KEY for acme_key_file).
 type Settings interface {
-	// Names are the provider's name in addresses and in the ledger, and the one that people read.
+	// Names returns the provider's identifier in URLs and in the ledger, and its display name.
 	Names() (name, title string)
-	// On says whether buyers can pay with it.
+	// On reports whether the provider is enabled.
 	On() bool
-	// Defaults fills in what was left out.
+	// Defaults fills in unset settings.
 	Defaults(n Node)
-	// Check calls bad for each setting that is wrong, and for each secret that is needed and missing.
+	// Check calls bad for each invalid setting and each missing required secret.
 	Check(s Secrets, bad func(setting, format string, args ...any))
-	// Open makes the provider of settings that Check has seen. It reaches nothing.
+	// Open creates the provider from settings that have passed Check. It makes no network requests.
 	Open(n Node, s Secrets) (order.Provider, error)
-	// PayForMax is the longest time for one payment; 0: any.
+	// PayForMax returns the longest payment timeout that the provider supports, or 0 if there is no limit.
 	PayForMax() time.Duration
-	// Settlement are the files in which the provider settles, beside the one of docs/finance/daily-close.md, which is for all.
+	// Settlement returns the provider's own settlement file formats. The generic format in docs/finance/settlements.md
+	// works for every provider.
 	Settlement() []finance.SettlementFormat
 }
 
-// Node is what a provider may want to know of the node.
+// Node holds the node's settings that a provider may depend on.
 type Node struct {
 	APIAddr, APIAdvertise string
-	Cluster               string // the label of all nodes together
+	Cluster               string // the cluster's name
 	TLSRequired           bool
-	TLSCAFile             string // of the authorities that the nodes' certificates are signed by; "": the system's
+	TLSCAFile             string // CA bundle that verifies the nodes' certificates; empty for the system roots
 }
 
-// Secrets are those of one node.
+// Secrets gives a provider access to the node's secrets.
 type Secrets interface {
-	// Has says whether a secret is named, by its setting.
+	// Has reports whether the secret for a setting is configured.
 	Has(setting string) bool
-	// Read reads it; empty when it is not named.
+	// Read returns the secret for a setting, or "" if it is not configured.
 	Read(setting string) (string, error)
-	// Derive makes a key of 32 bytes from the secrets file, the same on all nodes.
+	// Derive derives a 32-byte key for the given purpose from the secrets file. All nodes derive the same key.
 	Derive(use string) []byte
 }
 
-// Booked is a provider that keeps its books in the ledger. It gets the ledger before the first payment.
+// Booked is a provider that stores its state in the ledger. SetLedger is called before the first payment.
 type Booked interface{ SetLedger(l *ledger.DB) }
 
-// Paged is a provider with pages of its own. The API serves them below /NAME/.
+// Paged is a provider that has its own web pages. The API serves them under /NAME/.
 type Paged interface{ Handler() http.Handler }
 
-// Live is a provider that may have a key for tests.
+// Live is a provider that distinguishes live mode from test mode.
 type Live interface {
-	// Live says whether it takes real money.
+	// Live reports whether the provider charges real money.
 	Live() bool
 }
 
@@ -69,7 +70,7 @@ type RefundLimited interface {
 	RefundWindow() time.Duration
 }
 
-// IsURL says whether a setting is an address of the web.
+// IsURL reports whether text is an absolute HTTP or HTTPS URL.
 func IsURL(text string) bool {
 	u, err := url.Parse(text)
 	return err == nil && u.Host != "" && (u.Scheme == "http" || u.Scheme == "https")

@@ -14,21 +14,22 @@ import (
 )
 
 const (
-	// tolerance is how far a message's time may be from ours: what Stripe recommends.
-	tolerance = 300 * time.Second
-	// Bounds of the work that a header can ask for.
+	// timestampTolerance is the largest accepted difference between a signature's timestamp and the local clock. It limits
+	// replays; the value is Stripe's recommendation.
+	timestampTolerance = 300 * time.Second
+	// These limits bound the cost of verifying an untrusted header.
 	headerMax = 4096
 	macsMax   = 16
 )
 
-// Signature signs a message as Stripe does: `t=<unix seconds>,v1=<hex HMAC-SHA-256 over "t.body">`.
+// Signature returns a webhook signature in Stripe's format: `t=<unix seconds>,v1=<hex HMAC-SHA-256 over "t.body">`.
 func Signature(secret, body []byte, now time.Time) string {
 	at := strconv.FormatInt(now.Unix(), 10)
 	return fmt.Sprintf("t=%s,v1=%x", at, sign(secret, at, body))
 }
 
-// parseSignature reads a header. at is as it stands there, because that text was signed. There is a v1 for each secret
-// of the sender; other schemes are ignored.
+// parseSignature parses a signature header. at is the timestamp verbatim, because the MAC covers that string. The
+// header has one v1 entry per secret of the sender; other schemes are ignored.
 func parseSignature(name, text string) (at string, unix int64, macs [][]byte, err error) {
 	if len(text) > headerMax {
 		return "", 0, nil, fmt.Errorf("%w: %s has more than %d bytes", order.ErrSignature, name, headerMax)
@@ -38,7 +39,7 @@ func parseSignature(name, text string) (at string, unix int64, macs [][]byte, er
 		switch scheme {
 		case "t":
 			if at != "" {
-				return "", 0, nil, fmt.Errorf("%w: %s has two times", order.ErrSignature, name)
+				return "", 0, nil, fmt.Errorf("%w: %s has more than one timestamp", order.ErrSignature, name)
 			}
 			at = value
 			unix, err = strconv.ParseInt(value, 10, 64)
@@ -50,33 +51,33 @@ func parseSignature(name, text string) (at string, unix int64, macs [][]byte, er
 			}
 		}
 		if err != nil || len(macs) > macsMax {
-			return "", 0, nil, fmt.Errorf("%w: %s is not readable", order.ErrSignature, name)
+			return "", 0, nil, fmt.Errorf("%w: %s is malformed", order.ErrSignature, name)
 		}
 	}
 	if at == "" || len(macs) == 0 {
-		return "", 0, nil, fmt.Errorf("%w: %s is missing or has no t and v1", order.ErrSignature, name)
+		return "", 0, nil, fmt.Errorf("%w: %s is missing or lacks t or v1", order.ErrSignature, name)
 	}
 	return at, unix, macs, nil
 }
 
-// CheckSignature checks the signature that a message has in the header with this name, by any of the secrets, and its
-// age. Its errors wrap order.ErrSignature.
+// CheckSignature verifies that the named header holds a recent signature of body by one of the secrets. Its errors wrap
+// order.ErrSignature.
 func CheckSignature(secrets [][]byte, name string, header http.Header, body []byte, now time.Time) error {
 	at, unix, macs, err := parseSignature(name, header.Get(name))
 	if err != nil {
 		return err
 	}
-	good := false // all are compared, so that the time tells nothing
+	valid := false // compare every pair, so that timing reveals nothing
 	for _, secret := range secrets {
 		want := sign(secret, at, body)
 		for _, mac := range macs {
-			good = hmac.Equal(mac, want) || good
+			valid = hmac.Equal(mac, want) || valid
 		}
 	}
-	if !good {
-		return fmt.Errorf("%w: it was made with another secret or over another body", order.ErrSignature)
+	if !valid {
+		return fmt.Errorf("%w: the secret or the body does not match", order.ErrSignature)
 	}
-	if age := now.Sub(time.Unix(unix, 0)); age > tolerance || age < -tolerance {
+	if age := now.Sub(time.Unix(unix, 0)); age > timestampTolerance || age < -timestampTolerance {
 		return fmt.Errorf("%w: it is %s old", order.ErrSignature, age.Round(time.Second))
 	}
 	return nil

@@ -1,4 +1,4 @@
-// Package paypage is the page of the sandbox payment provider, where a visitor plays the bank: succeed, decline, be
-// slow or late, tell twice or never, dispute a payment that was made, refuse refunds. It works by plain forms, so that
-// every test and every browser can pay. It only renders; what a button means is the provider's.
+// Package paypage renders the payment page of the sandbox provider. Its buttons simulate a bank: success, decline, slow
+// or late authorisation, duplicate or lost webhooks, disputes and failing refunds. The page uses only HTML forms, so
+// that any test or browser can pay. Package sandbox implements the actions.
 package paypage

@@ -9,7 +9,7 @@ import (
 	"ticketrush/stockd/locale"
 )
 
-// CSP is the Content-Security-Policy for the page: no script at all, and styles of its own origin only.
+// CSP is the page's Content-Security-Policy. It allows no scripts and only same-origin styles.
 const CSP = "default-src 'none'; style-src 'self'; img-src data:; form-action 'self'; base-uri 'none'; " +
 	"frame-ancestors 'none'"
 
@@ -28,31 +28,32 @@ var (
 
 // The actions that the page's forms send in the field "action".
 const (
-	ActionSuccess = "success" // pays
-	ActionDecline = "decline" // refuses to pay
-	ActionSlow    = "slow"    // pays, and the bank takes some seconds
-	ActionLate    = "late"    // pays, and the bank takes until the shop does not wait any more
-	ActionDouble  = "double"  // pays, and the bank tells the shop twice
-	ActionTwice   = "twice"   // pays, and the bank takes the money a second time
-	ActionLost    = "lost"    // pays, and the bank never tells the shop, which has to ask
+	ActionSuccess = "success" // authorises the payment
+	ActionDecline = "decline" // declines the payment
+	ActionSlow    = "slow"    // authorises after a few seconds
+	ActionLate    = "late"    // authorises after the payment deadline
+	ActionDouble  = "double"  // authorises and sends the webhook twice
+	ActionTwice   = "twice"   // authorises and also captures a duplicate payment
+	ActionLost    = "lost"    // authorises without a webhook, so the shop has to poll
 
-	ActionAfterAll = "after-all" // pays what was declined before
+	ActionAfterAll = "after-all" // authorises a payment that was declined earlier
 
-	ActionDispute       = "dispute"      // wants captured money back, by way of the cardholder's bank
-	ActionDisputeWon    = "dispute-won"  // ends that for the shop
-	ActionDisputeLost   = "dispute-lost" // ends that for the cardholder
+	ActionDispute       = "dispute"      // opens a chargeback on a captured payment
+	ActionDisputeWon    = "dispute-won"  // closes the dispute in the shop's favour
+	ActionDisputeLost   = "dispute-lost" // closes the dispute in the cardholder's favour
 	ActionSendRefunds   = "send-refunds"
 	ActionRefuseRefunds = "refuse-refunds"
-	ActionFailRefunds   = "fail-refunds" // takes them, and says some seconds later that they failed
+	ActionFailRefunds   = "fail-refunds" // accepts refunds, then reports them as failed
 )
 
-// Actions are all of them.
+// Actions lists all actions.
 var Actions = []string{
 	ActionSuccess, ActionDecline, ActionSlow, ActionLate, ActionDouble, ActionTwice, ActionLost, ActionAfterAll,
 	ActionDispute, ActionDisputeWon, ActionDisputeLost, ActionSendRefunds, ActionRefuseRefunds, ActionFailRefunds,
 }
 
-// Bank reports whether an action is about a payment that was made, so that its visitor stays at the bank.
+// Bank reports whether action applies to a completed payment. After such an action the visitor stays on the payment
+// page instead of returning to the shop.
 func Bank(action string) bool {
 	switch action {
 	case ActionDispute, ActionDisputeWon, ActionDisputeLost, ActionSendRefunds, ActionRefuseRefunds, ActionFailRefunds:
@@ -61,54 +62,54 @@ func Bank(action string) bool {
 	return false
 }
 
-// The reasons why a payment cannot be shown or decided.
+// Values of Data.Trouble: the ledger is unavailable, the payment is unknown, or the action is invalid.
 const (
 	TroubleAway    = "away"
 	TroubleUnknown = "unknown"
 	TroubleRefused = "refused"
 )
 
-// Data is what the page shows.
+// Data is the input of the page's template.
 type Data struct {
 	Language locale.Language
-	// Trouble is one of the Trouble constants, shown in place of the payment; empty: none.
+	// Trouble is empty or one of the Trouble constants. If it is set, the page shows that error instead of the payment.
 	Trouble string
-	// Payment is the provider's id of the payment; the forms are posted to the page's own URL.
+	// Payment is the provider's payment ID. It is only displayed; the forms post to the page's own URL.
 	Payment string
 	// Order is the order's short number.
 	Order string
-	// Amount is in minor units of Currency, a code such as "EUR".
+	// Amount is in minor units of Currency, which is an ISO 4217 code such as "EUR".
 	Amount   int64
 	Currency string
-	// ReturnURL is where the visitor goes back to. html/template refuses every scheme but http, https and a local path.
+	// ReturnURL is the link back to the shop. html/template filters out unsafe schemes such as javascript.
 	ReturnURL string
-	// CancelURL is where they go without paying; empty means ReturnURL.
+	// CancelURL is the link for leaving without paying. It defaults to ReturnURL.
 	CancelURL string
-	// Last says that the shop does not let them try again.
+	// Last is set if this is the order's last payment attempt.
 	Last bool
-	// State is "" or "created" while the payment is open; anything else is shown as already decided, without buttons.
+	// State is "" or "created" while the payment is open. In any other state the page shows the outcome and no pay button.
 	State string
-	// Refunded is the amount that went back so far.
+	// Refunded is the amount refunded so far.
 	Refunded int64
-	// Refunds says what becomes of the next refund: "send", "refuse" or "fail".
+	// Refunds is the simulated outcome of the next refund: "send", "refuse" or "fail".
 	Refunds string
 	// Dispute is "", "opened", "won" (by the shop) or "lost".
 	Dispute string
 }
 
-// Open reports whether the payment can still be decided.
+// Open reports whether the payment can still be paid or declined.
 func (d Data) Open() bool { return d.State == "" || d.State == "created" }
 
-// Text returns a text in the page's language.
+// Text returns the translation of key in the page's language.
 func (d Data) Text(key string, pairs ...any) string { return texts.Text(d.Language, key, pairs...) }
 
 // Money formats an amount of the payment's currency.
 func (d Data) Money(minor int64) string { return d.Language.Money(minor, d.Currency) }
 
-// Remedy says what to do about the trouble.
+// Remedy returns the advice that is shown with the error in Trouble.
 func (d Data) Remedy() string { return d.Text(d.Trouble + ".remedy") }
 
-// Outcome says how a settled payment ended.
+// Outcome returns the message for a payment that is no longer open.
 func (d Data) Outcome() string {
 	switch {
 	case d.State == "failed" && d.Last:
@@ -134,5 +135,5 @@ func (d Data) Simulations() []string {
 		func(action string) bool { return action == d.Refunds+"-refunds" })
 }
 
-// Render writes the page, a whole document in UTF-8.
+// Render writes the page as a complete UTF-8 HTML document.
 func Render(w io.Writer, d Data) error { return page.Execute(w, d) }

@@ -34,8 +34,8 @@ func TestOpenPaymentHasEveryAction(t *testing.T) {
 	}
 }
 
-// Who goes back without paying goes where the shop knows it, and who has one try left is told before.
-func TestLastTryAndTheWayBack(t *testing.T) {
+// The cancel link points to CancelURL, and the page warns before the last payment attempt.
+func TestLastAttemptWarningAndCancelLink(t *testing.T) {
 	t.Parallel()
 	html := render(t, Data{Payment: "pay_1", ReturnURL: "/tickets", CancelURL: "/tickets?payment=cancelled", Last: true})
 	for _, want := range []string{`href="/tickets?payment=cancelled"`, "This is the last try"} {
@@ -45,7 +45,7 @@ func TestLastTryAndTheWayBack(t *testing.T) {
 	}
 	if strings.Contains(render(t, Data{Payment: "pay_1"}), "last try") ||
 		!strings.Contains(render(t, Data{State: "failed", Last: true}), "the last try") {
-		t.Error("the last try is told at the wrong time")
+		t.Error("the last-attempt warning is shown in the wrong state")
 	}
 }
 
@@ -59,18 +59,18 @@ func TestSettledPaymentCannotBePaidAgain(t *testing.T) {
 		html := render(t, Data{Payment: "pay_1", State: state, ReturnURL: "/tickets"})
 		if strings.Contains(html, `value="success"`) || strings.Contains(html, `value="decline"`) ||
 			!strings.Contains(html, want) {
-			t.Errorf("a payment that is %s can be decided again, or does not say how it ended", state)
+			t.Errorf("state %s: the page still offers to pay or decline, or lacks the outcome", state)
 		}
 	}
 }
 
-// What the cardholder's bank may do is offered where it can be done, and only there.
-func TestWhatTheBankMayDo(t *testing.T) {
+// The page offers exactly the dispute and refund actions that are valid in the payment's state.
+func TestSimulationsDependOnState(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		data   Data
 		offers []string
-		says   string
+		want   string
 	}{
 		"taken": {Data{State: "captured", Refunds: "send"},
 			[]string{ActionDispute, ActionRefuseRefunds, ActionFailRefunds}, "You’ve paid."},
@@ -90,18 +90,18 @@ func TestWhatTheBankMayDo(t *testing.T) {
 		for _, m := range regexp.MustCompile(`name="action" value="([a-z-]+)"`).FindAllStringSubmatch(html, -1) {
 			offered = append(offered, m[1])
 		}
-		if !slices.Equal(offered, c.offers) || !strings.Contains(html, c.says) {
-			t.Errorf("%s: offers %v, want %v; and says %q: %v", name, offered, c.offers, c.says, strings.Contains(html, c.says))
+		if !slices.Equal(offered, c.offers) || !strings.Contains(html, c.want) {
+			t.Errorf("%s: offers %v, want %v; contains %q: %v", name, offered, c.offers, c.want, strings.Contains(html, c.want))
 		}
 	}
 }
 
-func TestHostileDataStaysText(t *testing.T) {
+func TestDataIsEscaped(t *testing.T) {
 	t.Parallel()
 	html := render(t, Data{Payment: `"><script>x`, Order: `<b>`, Currency: `<i>`, ReturnURL: "javascript:alert(1)",
 		State: `<u>`})
 	if found := regexp.MustCompile(`<script|<b>|<i>|<u>|javascript:`).FindString(html); found != "" {
-		t.Errorf("%q came through", found)
+		t.Errorf("%q is not escaped", found)
 	}
 }
 
@@ -109,11 +109,11 @@ func TestWorksUnderCSP(t *testing.T) {
 	t.Parallel()
 	html := render(t, Data{Payment: "pay_1"})
 	if found := regexp.MustCompile(`<script|<style|\sstyle=|\son[a-z]+=`).FindString(html); found != "" {
-		t.Errorf("the page holds %q, which the policy blocks", found)
+		t.Errorf("the page contains %q, which the CSP blocks", found)
 	}
 }
 
-func TestTroubleSaysWhatToDo(t *testing.T) {
+func TestErrorPageShowsRemedy(t *testing.T) {
 	t.Parallel()
 	for trouble, want := range map[string]string{
 		TroubleAway: "press the button again", TroubleUnknown: "Start the payment again", TroubleRefused: "one of the",
@@ -124,7 +124,7 @@ func TestTroubleSaysWhatToDo(t *testing.T) {
 	}
 }
 
-func TestBankHasAllTexts(t *testing.T) {
+func TestTranslationsAreComplete(t *testing.T) {
 	t.Parallel()
 	if err := texts.Check(); err != nil {
 		t.Error(err)

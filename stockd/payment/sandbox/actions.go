@@ -15,56 +15,58 @@ import (
 	"ticketrush/stockd/payment/paypage"
 )
 
-// slowDelay is how long the bank takes for what is slow, and lateDelay how long after the shop's deadline it authorises
-// what is late.
+// slowDelay is the delay of a slow authorisation. lateDelay is how long after the payment deadline a late authorisation
+// happens.
 const (
 	slowDelay = 3 * time.Second
 	lateDelay = 3 * time.Second
 )
 
-// Topics of the outbox: a message to the shop, and a payment whose time comes.
+// Outbox topics for webhook deliveries and delayed authorisations.
 const (
 	topicWebhook   = Name + "-webhook"
 	topicAuthorize = Name + "-authorize"
 )
 
-// deliveryGrace is how long the outbox leaves a message to who is telling it at once.
+// deliveryGrace delays the outbox's delivery of a webhook, so that the immediate attempt can finish first.
 const deliveryGrace = 10 * time.Second
 
-// webhookJob is a message to be delivered later, by any node to itself: the one that was paid at may be gone.
+// webhookJob is the outbox payload of a webhook. The node that runs the job sends it to its own webhook URL, because
+// the node that handled the payment may be down.
 type webhookJob struct {
 	Body json.RawMessage `json:"body"`
 }
 
-// authorizeJob is a payment that the bank authorises when its time has come.
+// authorizeJob is the outbox payload of a delayed authorisation.
 type authorizeJob struct {
 	Ref string `json:"ref"`
 }
 
-// errAction is told to the caller as it is.
+// errAction reports an unknown action. Its text is returned to the client.
 var errAction = errors.New("the action must be one of " + strings.Join(paypage.Actions, ", "))
 
-// apply does what the buyer or the bank said and tells the shop. What was decided before stays as it is.
+// apply performs an action from the payment page, sends any resulting webhook and returns the updated payment. An
+// action that does not fit the payment's state has no effect.
 func (s *Provider) apply(ctx context.Context, ref, action string, now time.Time) (ledger.SandboxPayment, error) {
-	p, err := s.ledger.SandboxGet(ctx, ref)
+	p, err := s.store.SandboxGet(ctx, ref)
 	if err != nil {
 		return p, err
 	}
 	switch action {
 	case paypage.ActionSuccess, paypage.ActionDouble, paypage.ActionLost:
-		err = s.decide(ctx, p, order.PaymentCreated, order.PaymentAuthorized, action, now)
+		err = s.transition(ctx, p, order.PaymentCreated, order.PaymentAuthorized, action, now)
 	case paypage.ActionTwice:
-		if err = s.decide(ctx, p, order.PaymentCreated, order.PaymentAuthorized, action, now); err == nil {
-			err = s.takeAgain(ctx, p, now)
+		if err = s.transition(ctx, p, order.PaymentCreated, order.PaymentAuthorized, action, now); err == nil {
+			err = s.captureDuplicate(ctx, p, now)
 		}
 	case paypage.ActionDecline:
-		err = s.decide(ctx, p, order.PaymentCreated, order.PaymentFailed, action, now)
+		err = s.transition(ctx, p, order.PaymentCreated, order.PaymentFailed, action, now)
 	case paypage.ActionAfterAll:
-		err = s.decide(ctx, p, order.PaymentFailed, order.PaymentAuthorized, action, now)
+		err = s.transition(ctx, p, order.PaymentFailed, order.PaymentAuthorized, action, now)
 	case paypage.ActionSlow:
-		err = s.wait(ctx, ref, now.Add(slowDelay))
+		err = s.scheduleAuthorization(ctx, ref, now.Add(slowDelay))
 	case paypage.ActionLate:
-		err = s.wait(ctx, ref, p.PayBy.Add(lateDelay))
+		err = s.scheduleAuthorization(ctx, ref, p.PayBy.Add(lateDelay))
 	case paypage.ActionDispute:
 		err = s.dispute(ctx, p, "", "opened", order.DisputeOpened, now)
 	case paypage.ActionDisputeWon:
@@ -72,39 +74,44 @@ func (s *Provider) apply(ctx context.Context, ref, action string, now time.Time)
 	case paypage.ActionDisputeLost:
 		err = s.dispute(ctx, p, "opened", "lost", order.DisputeLost, now)
 	case paypage.ActionSendRefunds, paypage.ActionRefuseRefunds, paypage.ActionFailRefunds:
-		err = s.ledger.SandboxRefundsAre(ctx, strings.TrimSuffix(action, "-refunds"), ref)
+		err = s.store.SandboxRefundsAre(ctx, strings.TrimSuffix(action, "-refunds"), ref)
 	default:
 		return p, errAction
 	}
 	if err != nil {
 		return p, err
 	}
-	return s.ledger.SandboxGet(ctx, ref)
+	return s.store.SandboxGet(ctx, ref)
 }
 
-// decide moves a payment and tells the shop: at once, and by the outbox when this process ends before it was told. A
-// payment that is not in the state was decided before, and is left alone.
-func (s *Provider) decide(ctx context.Context, p ledger.SandboxPayment, from, to, action string, now time.Time) error {
+// transition changes a payment's state and sends the webhook immediately. The webhook is also stored in the outbox, in
+// case the process exits first. If the payment is not in state from, transition does nothing.
+func (s *Provider) transition(
+	ctx context.Context, p ledger.SandboxPayment, from, to, action string, now time.Time,
+) error {
 	body, err := newMessage(p, to, now)
 	if err != nil {
 		return err
 	}
-	note := tellNote(p.Ref+":"+to, body, now)
-	first, err := s.ledger.SandboxDecide(ctx, p.Ref, from, to, note)
+	note := webhookNote(p.Ref+":"+to, body, now)
+	first, err := s.store.SandboxDecide(ctx, p.Ref, from, to, note)
 	if err != nil || !first {
 		return err
 	}
-	return s.tell(ctx, action, note, body, now)
+	return s.deliverWebhook(ctx, action, note, body, now)
 }
 
-// tellNote is a message for the outbox, which leaves it for a while to who is telling it at once.
-func tellNote(about string, body []byte, now time.Time) ledger.SandboxNote {
+// webhookNote returns the outbox entry for a webhook, due after deliveryGrace.
+func webhookNote(about string, body []byte, now time.Time) ledger.SandboxNote {
 	return ledger.SandboxNote{Dedup: topicWebhook + ":" + about, Topic: topicWebhook, Payload: webhookJob{Body: body},
 		Due: now.Add(deliveryGrace)}
 }
 
-// tell delivers a message that is in the outbox, and takes it out when the shop took it or is never to hear of it.
-func (s *Provider) tell(ctx context.Context, action string, note ledger.SandboxNote, body []byte, now time.Time) error {
+// deliverWebhook sends a webhook zero, one or two times, depending on action, and then marks its outbox entry done. If
+// a delivery fails, the entry remains and the outbox retries it.
+func (s *Provider) deliverWebhook(
+	ctx context.Context, action string, note ledger.SandboxNote, body []byte, now time.Time,
+) error {
 	times := 1
 	switch action {
 	case paypage.ActionLost:
@@ -113,21 +120,22 @@ func (s *Provider) tell(ctx context.Context, action string, note ledger.SandboxN
 		times = 2
 	}
 	for range times {
-		if !s.told(ctx, body, now) {
+		if !s.sendWebhook(ctx, body, now) {
 			return nil
 		}
 	}
-	return s.ledger.OutboxDoneByKey(ctx, now, note.Dedup)
+	return s.store.OutboxDoneByKey(ctx, now, note.Dedup)
 }
 
-// told says whether the shop took a message; if not, the outbox tells it again.
-func (s *Provider) told(ctx context.Context, body []byte, now time.Time) bool {
+// sendWebhook sends a webhook and reports whether the shop accepted it.
+func (s *Provider) sendWebhook(ctx context.Context, body []byte, now time.Time) bool {
 	return s.Send(ctx, s.webhookURL, body, now) == nil
 }
 
-// wait lets the bank take its time: it authorises the payment when it is due, whoever is asked to void it meanwhile.
-func (s *Provider) wait(ctx context.Context, ref string, due time.Time) error {
-	_, err := s.ledger.SandboxDecide(ctx, ref, order.PaymentCreated, pending, ledger.SandboxNote{
+// scheduleAuthorization makes a payment pending and schedules its authorisation for due. A pending payment cannot be
+// voided.
+func (s *Provider) scheduleAuthorization(ctx context.Context, ref string, due time.Time) error {
+	_, err := s.store.SandboxDecide(ctx, ref, order.PaymentCreated, pending, ledger.SandboxNote{
 		Dedup: topicAuthorize + ":" + ref, Topic: topicAuthorize, Payload: authorizeJob{Ref: ref}, Due: due,
 	})
 	return err
@@ -149,40 +157,41 @@ func (s *Provider) Deferred(ctx context.Context, topic string, payload []byte, n
 		}
 		return s.Send(ctx, s.webhookURL, job.Body, now)
 	}
-	return fmt.Errorf("the sandbox has put off nothing called %q", topic)
+	return fmt.Errorf("unknown sandbox outbox topic %q", topic)
 }
 
-// authorize ends a wait.
+// authorize authorises a pending payment.
 func (s *Provider) authorize(ctx context.Context, ref string, now time.Time) error {
-	p, err := s.ledger.SandboxGet(ctx, ref)
+	p, err := s.store.SandboxGet(ctx, ref)
 	if err != nil {
 		return err
 	}
-	return s.decide(ctx, p, pending, order.PaymentAuthorized, paypage.ActionSuccess, now)
+	return s.transition(ctx, p, pending, order.PaymentAuthorized, paypage.ActionSuccess, now)
 }
 
-// takeAgain is a second payment for the same order, which the bank captures at once and the shop knows nothing of.
-func (s *Provider) takeAgain(ctx context.Context, p ledger.SandboxPayment, now time.Time) error {
+// captureDuplicate simulates a double charge: it captures a second payment for the same order, which the shop did not
+// create.
+func (s *Provider) captureDuplicate(ctx context.Context, p ledger.SandboxPayment, now time.Time) error {
 	p.Ref += "-again"
 	p.Payment = uuid.NewSHA1(p.Payment, []byte("again"))
 	p.State = order.PaymentCreated
-	if err := s.ledger.SandboxInsert(ctx, p); err != nil {
+	if err := s.store.SandboxInsert(ctx, p); err != nil {
 		return err
 	}
-	return s.decide(ctx, p, order.PaymentCreated, order.PaymentCaptured, paypage.ActionSuccess, now)
+	return s.transition(ctx, p, order.PaymentCreated, order.PaymentCaptured, paypage.ActionSuccess, now)
 }
 
-// dispute is what a cardholder and their bank do about captured money.
+// dispute changes the dispute state of a captured payment and sends the webhook. The disputed amount excludes refunds.
 func (s *Provider) dispute(ctx context.Context, p ledger.SandboxPayment, from, to, kind string, now time.Time) error {
 	p.Amount -= p.Refunded
 	body, err := newMessage(p, kind, now)
 	if err != nil {
 		return err
 	}
-	note := tellNote(p.Ref+":"+kind, body, now)
-	moved, err := s.ledger.SandboxDispute(ctx, p.Ref, from, to, note)
+	note := webhookNote(p.Ref+":"+kind, body, now)
+	moved, err := s.store.SandboxDispute(ctx, p.Ref, from, to, note)
 	if err != nil || !moved {
 		return err
 	}
-	return s.tell(ctx, paypage.ActionDispute, note, body, now)
+	return s.deliverWebhook(ctx, paypage.ActionDispute, note, body, now)
 }

@@ -12,7 +12,7 @@ import (
 	"ticketrush/stockd/payment"
 )
 
-// signatureHeader has the signature of a message, as payment.Signature makes it.
+// signatureHeader carries a webhook's signature in the format of payment.Signature.
 const signatureHeader = "Sandbox-Signature"
 
 // message is the body of a webhook.
@@ -26,7 +26,7 @@ type message struct {
 	AtUnix   int64     `json:"at"`
 }
 
-// Verify checks the signature and reads the message.
+// Verify checks a webhook's signature and parses its body.
 func (s *Provider) Verify(body []byte, header http.Header, now time.Time) ([]order.Message, error) {
 	if err := payment.CheckSignature(s.secrets, signatureHeader, header, body, now); err != nil {
 		return nil, err
@@ -39,8 +39,8 @@ func (s *Provider) Verify(body []byte, header http.Header, now time.Time) ([]ord
 		At: time.Unix(m.AtUnix, 0)}}, nil
 }
 
-// newMessage is the webhook for a payment's state. The id names the payment and the state: a repetition is the same
-// message.
+// newMessage returns the webhook body for a state change. Its ID derives from the payment and the state, so the
+// receiver can deduplicate repeated deliveries.
 func newMessage(p ledger.SandboxPayment, kind string, now time.Time) ([]byte, error) {
 	return json.Marshal(message{ID: p.Ref + ":" + kind, Ref: p.Ref, Kind: kind, Amount: p.Amount,
 		Currency: p.Currency, AtUnix: now.Unix()})

@@ -16,8 +16,8 @@ import (
 	"ticketrush/stockd/payment/paypage"
 )
 
-// Handler serves the pay page: GET shows it, POST says what happens, by the form field or JSON member "action". A form
-// is answered with a redirect to the shop, JSON with the payment's state.
+// Handler serves the payment page. GET renders it; POST performs the action in the form or JSON field "action". The
+// response is a redirect for a form, and the payment's state for JSON.
 func (s *Provider) Handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /sandbox/paypage.css", func(w http.ResponseWriter, _ *http.Request) {
@@ -25,15 +25,15 @@ func (s *Provider) Handler() http.Handler {
 		w.Header().Set("Cache-Control", "public, max-age=3600")
 		w.Write(paypage.Stylesheet)
 	})
-	mux.HandleFunc("GET /sandbox/pay/{ref}", s.show)
-	mux.HandleFunc("POST /sandbox/pay/{ref}", s.act)
+	mux.HandleFunc("GET /sandbox/pay/{ref}", s.servePage)
+	mux.HandleFunc("POST /sandbox/pay/{ref}", s.serveAction)
 	return mux
 }
 
-func (s *Provider) show(w http.ResponseWriter, r *http.Request) {
-	p, err := s.ledger.SandboxGet(r.Context(), r.PathValue("ref"))
+func (s *Provider) servePage(w http.ResponseWriter, r *http.Request) {
+	p, err := s.store.SandboxGet(r.Context(), r.PathValue("ref"))
 	if err != nil {
-		fail(w, r, err, false)
+		writeError(w, r, err, false)
 		return
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
@@ -43,7 +43,7 @@ func (s *Provider) show(w http.ResponseWriter, r *http.Request) {
 	if cancelURL != "" {
 		cancelURL = order.Intent{ReturnURL: p.ReturnUrl}.CancelURL()
 	}
-	_ = paypage.Render(w, paypage.Data{ // the client is gone: nobody is left to tell
+	_ = paypage.Render(w, paypage.Data{ // fails only if the client disconnected
 		Language: locale.Of(r), CancelURL: cancelURL,
 		Payment: p.Ref, Order: order.Number(p.OrderID), Amount: p.Amount,
 		Currency: p.Currency, ReturnURL: p.ReturnUrl, State: p.State, Dispute: p.Dispute, Refunds: p.Refunds,
@@ -51,16 +51,16 @@ func (s *Provider) show(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
-func (s *Provider) act(w http.ResponseWriter, r *http.Request) {
+func (s *Provider) serveAction(w http.ResponseWriter, r *http.Request) {
 	asJSON := strings.HasPrefix(r.Header.Get("Content-Type"), "application/json")
 	action, err := readAction(r, asJSON)
 	if err != nil {
-		fail(w, r, err, asJSON)
+		writeError(w, r, err, asJSON)
 		return
 	}
 	p, err := s.apply(r.Context(), r.PathValue("ref"), action, time.Now())
 	if err != nil {
-		fail(w, r, err, asJSON)
+		writeError(w, r, err, asJSON)
 		return
 	}
 	w.Header().Set("Cache-Control", "no-store")
@@ -69,15 +69,15 @@ func (s *Provider) act(w http.ResponseWriter, r *http.Request) {
 		_ = json.NewEncoder(w).Encode(map[string]string{"payment": p.Ref, "state": p.State, "return_url": p.ReturnUrl})
 		return
 	}
-	if paypage.Bank(action) { // the shop has nothing to do with it: the visitor stays at the bank
+	if paypage.Bank(action) { // dispute and refund actions stay on the payment page
 		http.Redirect(w, r, r.URL.Path, http.StatusSeeOther)
 		return
 	}
-	http.Redirect(w, r, returnTo(p.ReturnUrl), http.StatusSeeOther)
+	http.Redirect(w, r, safeReturnURL(p.ReturnUrl), http.StatusSeeOther)
 }
 
-// returnTo is a path of our own site; anything else would be an open redirect.
-func returnTo(url string) string {
+// safeReturnURL returns url if it is a local path and "/" otherwise, to prevent open redirects.
+func safeReturnURL(url string) string {
 	if !strings.HasPrefix(url, "/") || strings.HasPrefix(url, "//") || strings.ContainsAny(url, "\\\t\r\n") {
 		return "/"
 	}
@@ -97,8 +97,8 @@ func readAction(r *http.Request, asJSON bool) (string, error) {
 	return body.Action, nil
 }
 
-// fail tells a person by a page and a program by a line of text what was wrong and what to do.
-func fail(w http.ResponseWriter, r *http.Request, err error, asJSON bool) {
+// writeError responds with the cause of err and a remedy: as plain text to JSON clients, otherwise as an HTML page.
+func writeError(w http.ResponseWriter, r *http.Request, err error, asJSON bool) {
 	page := paypage.Data{Language: locale.Of(r), Trouble: paypage.TroubleAway}
 	status, detail := http.StatusServiceUnavailable, ""
 	switch {
@@ -117,5 +117,5 @@ func fail(w http.ResponseWriter, r *http.Request, err error, asJSON bool) {
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.Header().Set("Content-Security-Policy", paypage.CSP)
 	w.WriteHeader(status)
-	_ = paypage.Render(w, page) // the client is gone: nobody is left to tell
+	_ = paypage.Render(w, page) // fails only if the client disconnected
 }

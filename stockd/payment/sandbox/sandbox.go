@@ -1,5 +1,5 @@
-// Package sandbox is the payment provider of the demo and of tests. It takes no money, and has a page on which a person
-// says what happens.
+// Package sandbox is the payment provider for the demo and for tests. It moves no money; the user chooses the outcome
+// of each payment on a web page.
 package sandbox
 
 import (
@@ -20,28 +20,41 @@ import (
 	"ticketrush/stockd/payment"
 )
 
-// pending is the state of a payment that the buyer has made and the bank has not authorised yet: for the shop it is as
-// if just created.
+// pending is the state of a payment that the buyer has submitted and the bank has not yet authorised. Status reports it
+// as created.
 const pending = "pending"
 
-// capturesAtOnce is how many payments are captured in one call.
-const capturesAtOnce = 256
+// captureBatchMax is the maximum number of captures in one database call.
+const captureBatchMax = 256
 
 // Name is the provider's name in URLs and in the ledger.
 const Name = "sandbox"
 
-// Provider is the built-in provider: it takes no money, and has a pay page on which a person or a test says what
-// happens. Its books are a table of the ledger, so that every node serves every payment.
-type Provider struct {
-	ledger     *ledger.DB
-	secrets    [][]byte // the first signs, all are accepted
-	webhookURL string
-	client     *http.Client
-	captured   *batch.Batcher[string, bool] // says whether the payment of a reference is captured
+// store is the part of the ledger that the sandbox uses.
+type store interface {
+	SandboxInsert(ctx context.Context, p ledger.SandboxPayment) error
+	SandboxGet(ctx context.Context, ref string) (ledger.SandboxPayment, error)
+	SandboxMove(ctx context.Context, to string, refs, from []string) ([]string, error)
+	SandboxDecide(ctx context.Context, ref, from, to string, note ledger.SandboxNote) (bool, error)
+	SandboxDispute(ctx context.Context, ref, from, to string, note ledger.SandboxNote) (bool, error)
+	SandboxRefund(ctx context.Context, ref string, id uuid.UUID, amount int64, topic string, sent, failed any,
+		due time.Time) (int16, error)
+	SandboxRefundsAre(ctx context.Context, refunds, ref string) error
+	OutboxDoneByKey(ctx context.Context, now time.Time, dedup string) error
 }
 
-// New makes the provider. The secret signs its messages; previous ones are accepted as well, while nodes change over.
-// webhookURL is where it sends its messages, as a provider outside would.
+// Provider implements order.Provider with simulated payments. It stores them in a ledger table, so any node can serve
+// any payment.
+type Provider struct {
+	store      store
+	secrets    [][]byte // the first one signs; all are accepted
+	webhookURL string
+	client     *http.Client
+	captured   *batch.Batcher[string, bool] // batches captures by payment reference; the result is whether it succeeded
+}
+
+// New returns a provider that signs webhooks with secret and posts them to webhookURL, as an external provider would.
+// It also accepts the previous secrets, to allow key rotation.
 func New(l *ledger.DB, secret []byte, webhookURL string, previous ...[]byte) (*Provider, error) {
 	secrets := append([][]byte{secret}, previous...)
 	for _, s := range secrets {
@@ -49,50 +62,55 @@ func New(l *ledger.DB, secret []byte, webhookURL string, previous ...[]byte) (*P
 			return nil, errors.New("the sandbox provider needs webhook secrets of at least 16 bytes")
 		}
 	}
-	s := &Provider{ledger: l, secrets: secrets, webhookURL: webhookURL, client: &http.Client{Timeout: 5 * time.Second}}
-	s.captured = batch.New(capturesAtOnce, s.captureAll)
+	s := &Provider{secrets: secrets, webhookURL: webhookURL, client: &http.Client{Timeout: 5 * time.Second}}
+	s.SetLedger(l)
+	s.captured = batch.New(captureBatchMax, s.captureAll)
 	return s, nil
 }
 
-// SetLedger sets where the books are, for a provider that was made without. Call it before the first payment.
-func (s *Provider) SetLedger(l *ledger.DB) { s.ledger = l }
+// SetLedger sets the ledger of a provider that was created without one. Call it before the first payment.
+func (s *Provider) SetLedger(l *ledger.DB) {
+	if l != nil { // a nil pointer would make the interface non-nil
+		s.store = l
+	}
+}
 
-// SetTransport sets how messages are sent, for a shop whose certificate only its own machines know. Call it before the
-// first payment.
+// SetTransport sets the HTTP transport for webhooks, for example to trust a private CA. Call it before the first
+// payment.
 func (s *Provider) SetTransport(t http.RoundTripper) { s.client.Transport = t }
 
-// Name is Name.
+// Name returns "sandbox".
 func (s *Provider) Name() string { return Name }
 
-// lastTry has the pay page say that the order cannot be tried to be paid again.
-const lastTry = "?last=1"
+// lastAttemptQuery makes the payment page warn that this is the order's last payment attempt.
+const lastAttemptQuery = "?last=1"
 
-// Create opens a payment.
+// Create stores a new payment and returns the URL of its payment page.
 func (s *Provider) Create(ctx context.Context, in order.Intent) (order.Created, error) {
 	ref := "sbx_" + in.ID.String()
-	err := s.ledger.SandboxInsert(ctx, ledger.SandboxPayment{
+	err := s.store.SandboxInsert(ctx, ledger.SandboxPayment{
 		Ref: ref, Payment: in.ID, OrderID: in.Order, Amount: in.Amount, Currency: in.Currency, ReturnUrl: in.ReturnURL,
 		WebhookUrl: s.webhookURL, PayBy: in.PayBy, State: order.PaymentCreated,
 	})
 	page := "/sandbox/pay/" + ref
 	if in.Last {
-		page += lastTry
+		page += lastAttemptQuery
 	}
 	return order.Created{Ref: ref, PayURL: page}, err
 }
 
-// Capture takes an authorised payment.
+// Capture captures an authorised payment. It is idempotent.
 func (s *Provider) Capture(ctx context.Context, ref string, _ int64) error {
 	captured, err := s.captured.Do(ctx, ref)
 	if err == nil && !captured {
-		err = notInState(ref, order.PaymentCaptured)
+		err = transitionError(ref, order.PaymentCaptured)
 	}
 	return err
 }
 
-// captureAll is what a bank does inside: many bookings in one commit.
+// captureAll captures a batch of payments in one commit and reports for each whether it is now captured.
 func (s *Provider) captureAll(ctx context.Context, refs []string) ([]bool, error) {
-	moved, err := s.ledger.SandboxMove(ctx, order.PaymentCaptured, refs,
+	moved, err := s.store.SandboxMove(ctx, order.PaymentCaptured, refs,
 		[]string{order.PaymentAuthorized, order.PaymentCaptured})
 	if err != nil {
 		return nil, err
@@ -108,71 +126,71 @@ func (s *Provider) captureAll(ctx context.Context, refs []string) ([]bool, error
 	return out, nil
 }
 
-func notInState(ref, to string) error {
-	return fmt.Errorf("%w: the sandbox payment %s is not in a state to become %s", order.ErrDeclined, ref, to)
+func transitionError(ref, to string) error {
+	return fmt.Errorf("%w: sandbox payment %s cannot become %s from its current state", order.ErrDeclined, ref, to)
 }
 
-// Void gives an authorisation back. While the bank is at it, as a slow or late one is, that cannot be: the shop asks
-// again.
+// Void cancels a payment that has not been captured. While a slow or late authorisation is pending, it returns an error
+// and the caller must retry.
 func (s *Provider) Void(ctx context.Context, ref string) error {
-	p, err := s.ledger.SandboxGet(ctx, ref)
+	p, err := s.store.SandboxGet(ctx, ref)
 	if err == nil && p.State == pending {
-		return fmt.Errorf("the sandbox payment %s is being authorised; ask again", ref)
+		return fmt.Errorf("sandbox payment %s is being authorised; retry later", ref)
 	}
 	if err != nil && !errors.Is(err, ledger.ErrNotFound) {
 		return err
 	}
-	return s.move(ctx, ref, order.PaymentVoided, order.PaymentCreated, order.PaymentAuthorized,
+	return s.setState(ctx, ref, order.PaymentVoided, order.PaymentCreated, order.PaymentAuthorized,
 		order.PaymentVoided, order.PaymentFailed)
 }
 
-// Refund sends captured money back, all of it or a part. The page of the payment says whether it is refused, or fails
-// some seconds after it was taken.
+// Refund refunds all or part of a captured payment. The payment page selects whether refunds succeed, are rejected, or
+// are accepted and fail a few seconds later.
 func (s *Provider) Refund(ctx context.Context, ref string, id uuid.UUID, amount int64) error {
-	p, err := s.ledger.SandboxGet(ctx, ref)
+	p, err := s.store.SandboxGet(ctx, ref)
 	if err != nil && !errors.Is(err, ledger.ErrNotFound) {
 		return err
 	}
 	now := time.Now()
-	about := func(kind string) webhookJob {
+	webhook := func(kind string) webhookJob {
 		m := message{ID: fmt.Sprintf("%s:%s:%s:%s", ref, kind, id, uuid.NewString()), Ref: ref, Kind: kind, Refund: id,
 			Amount: amount, Currency: p.Currency, AtUnix: now.Unix()}
-		body, _ := json.Marshal(m) // strings and numbers only
+		body, _ := json.Marshal(m) // cannot fail: only strings and numbers
 		return webhookJob{Body: body}
 	}
-	became, err := s.ledger.SandboxRefund(ctx, ref, id, amount, topicWebhook, about(order.RefundSent),
-		about(order.RefundFailed), now.Add(slowDelay))
+	result, err := s.store.SandboxRefund(ctx, ref, id, amount, topicWebhook, webhook(order.RefundSent),
+		webhook(order.RefundFailed), now.Add(slowDelay))
 	switch {
 	case err != nil:
 		return err
-	case became == ledger.SandboxRefundTaken, became == ledger.SandboxRefundBefore:
+	case result == ledger.SandboxRefundTaken, result == ledger.SandboxRefundBefore:
 		return nil
-	case became == ledger.SandboxRefundRefused:
-		return fmt.Errorf("%w: the sandbox payment %s refuses refunds, as its page was told", order.ErrDeclined, ref)
-	case became == ledger.SandboxRefundNoMoney:
-		return fmt.Errorf("%w: the sandbox payment %s has no %d captured that could go back", order.ErrDeclined, ref, amount)
+	case result == ledger.SandboxRefundRefused:
+		return fmt.Errorf("%w: sandbox payment %s is set to reject refunds", order.ErrDeclined, ref)
+	case result == ledger.SandboxRefundNoMoney:
+		return fmt.Errorf("%w: sandbox payment %s has less than %d left to refund", order.ErrDeclined, ref, amount)
 	}
 	return fmt.Errorf("%w: there is no sandbox payment %s", order.ErrDeclined, ref)
 }
 
-func (s *Provider) move(ctx context.Context, ref, to string, from ...string) error {
-	moved, err := s.ledger.SandboxMove(ctx, to, []string{ref}, from)
+func (s *Provider) setState(ctx context.Context, ref, to string, from ...string) error {
+	moved, err := s.store.SandboxMove(ctx, to, []string{ref}, from)
 	if err == nil && len(moved) == 0 {
-		err = notInState(ref, to)
+		err = transitionError(ref, to)
 	}
 	return err
 }
 
-// Status is what the sandbox knows of a payment.
+// Status returns a payment's state and amount.
 func (s *Provider) Status(ctx context.Context, ref string) (order.Status, error) {
-	p, err := s.ledger.SandboxGet(ctx, ref)
+	p, err := s.store.SandboxGet(ctx, ref)
 	if p.State == pending {
 		p.State = order.PaymentCreated
 	}
 	return order.Status{State: p.State, Amount: p.Amount, Currency: p.Currency}, err
 }
 
-// Send signs a message and delivers it.
+// Send signs body and posts it to url as a webhook.
 func (s *Provider) Send(ctx context.Context, url string, body []byte, now time.Time) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(body))
 	if err != nil {
@@ -186,9 +204,9 @@ func (s *Provider) Send(ctx context.Context, url string, body []byte, now time.T
 		return fmt.Errorf("deliver the webhook to %s: %w", url, err)
 	}
 	defer resp.Body.Close()
-	_, _ = io.Copy(io.Discard, io.LimitReader(resp.Body, 64<<10)) // so that the connection is used again
+	_, _ = io.Copy(io.Discard, io.LimitReader(resp.Body, 64<<10)) // drain the body to reuse the connection
 	if resp.StatusCode/100 != 2 {
-		return fmt.Errorf("the webhook to %s was answered with %s", url, resp.Status)
+		return fmt.Errorf("the webhook to %s returned %s", url, resp.Status)
 	}
 	return nil
 }

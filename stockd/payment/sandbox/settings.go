@@ -20,19 +20,19 @@ type Settings struct {
 	URL string `toml:"sandbox_url"`
 }
 
-// Names implements payment.Settings, as all that follow.
+// Names returns the provider's identifier and display name.
 func (*Settings) Names() (name, title string) { return Name, "the sandbox bank" }
 
-// On is Use.
+// On reports whether the sandbox is enabled.
 func (s *Settings) On() bool { return s.Use }
 
-// PayForMax is any time.
+// PayForMax returns 0: the sandbox supports any payment timeout.
 func (*Settings) PayForMax() time.Duration { return 0 }
 
-// Settlement is none: the sandbox settles in the columns of docs/finance/daily-close.md.
+// Settlement returns nil, because the sandbox uses the generic format in docs/finance/settlements.md.
 func (*Settings) Settlement() []finance.SettlementFormat { return nil }
 
-// Defaults sends webhooks to this node.
+// Defaults sets an empty URL to this node's API.
 func (s *Settings) Defaults(n payment.Node) {
 	switch {
 	case s.URL != "":
@@ -44,14 +44,14 @@ func (s *Settings) Defaults(n payment.Node) {
 	s.URL = strings.TrimSuffix(s.URL, "/")
 }
 
-// Check wants an address for webhooks.
+// Check validates the webhook URL.
 func (s *Settings) Check(_ payment.Secrets, bad func(setting, format string, args ...any)) {
 	if !payment.IsURL(s.URL) {
 		bad("sandbox_url", "%q is not a URL such as http://127.0.0.1:7101", s.URL)
 	}
 }
 
-// Open makes the provider. It needs SetLedger.
+// Open creates the provider. The caller must call SetLedger before using it.
 func (s *Settings) Open(n payment.Node, secrets payment.Secrets) (order.Provider, error) {
 	p, err := New(nil, secrets.Derive("stockd/payment/sandbox"), s.URL+"/v1/webhooks/sandbox")
 	if err != nil || n.TLSCAFile == "" {

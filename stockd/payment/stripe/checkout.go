@@ -14,9 +14,9 @@ import (
 	"ticketrush/stockd/order"
 )
 
-// sessionLife is how long after the order's deadline a session expires if no node has closed it. Stripe requires at
-// least 30 minutes from the session's creation, and the same time in each retry.
-const sessionLife = 31 * time.Minute
+// sessionGrace is how long after the order's deadline a session expires if no node has closed it. Stripe requires an
+// expiry at least 30 minutes after creation, and the same value in every retry.
+const sessionGrace = 31 * time.Minute
 
 // manualCaptureMethods are the payment methods that have a capture_method option in a Checkout Session of apiVersion.
 var manualCaptureMethods = []string{"affirm", "afterpay_clearpay", "alma", "amazon_pay", "billie", "card", "cashapp",
@@ -65,11 +65,11 @@ func (p *Provider) Create(ctx context.Context, in order.Intent) (order.Created, 
 			break
 		}
 	}
-	if refused(err) {
+	if isRejected(err) {
 		return order.Created{}, fmt.Errorf("%w: %w", order.ErrDeclined, err)
 	}
 	if err == nil && (s.ID == "" || s.URL == "") {
-		err = errors.New("the session of Stripe has no id or no address")
+		err = errors.New("the Checkout Session from Stripe has no ID or no URL")
 	}
 	return order.Created{Ref: s.ID, PayURL: s.URL}, err
 }
@@ -105,7 +105,7 @@ func (p *Provider) baseForm(in order.Intent) (url.Values, error) {
 			"This is the last try to pay for this order. If it fails, you have to book your seats again.")
 	}
 	if !in.PayBy.IsZero() {
-		form.Set("expires_at", strconv.FormatInt(in.PayBy.Add(sessionLife).Unix(), 10))
+		form.Set("expires_at", strconv.FormatInt(in.PayBy.Add(sessionGrace).Unix(), 10))
 	}
 	meta := metadata{metaCluster: p.config.Cluster, metaOrder: in.Order.String(), metaPayment: in.ID.String()}
 	if in.Sale != nil {

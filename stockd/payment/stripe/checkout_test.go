@@ -10,7 +10,7 @@ import (
 	"ticketrush/stockd/payment/stripe/fake"
 )
 
-// keySecrets are the secrets of a node whose API key is the string.
+// keySecrets implements payment.Secrets. Its value is the API key.
 type keySecrets string
 
 func (keySecrets) Has(string) bool      { return true }
@@ -58,7 +58,7 @@ func TestOfferedMethodsAndLocale(t *testing.T) {
 	}
 }
 
-func TestRetryOnAnUpgradedNodeReturnsTheFirstSession(t *testing.T) {
+func TestRetryOnUpgradedNodeReturnsFirstSession(t *testing.T) {
 	t.Parallel()
 	server := httptest.NewServer(&fake.Stripe{})
 	defer server.Close()

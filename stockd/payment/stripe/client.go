@@ -17,28 +17,28 @@ import (
 )
 
 const (
-	triesMax  = 3
-	answerMax = 1 << 20
-	// pauseMax is the longest that one operation waits for Stripe to take more; who is told to wait for longer comes again
-	// later.
-	pauseMax = 2 * time.Second
+	attemptsMax = 3
+	responseMax = 1 << 20
+	// retryAfterMax is the longest Retry-After that a call waits for. With a longer one it returns the error, and the
+	// caller retries later.
+	retryAfterMax = 2 * time.Second
 )
 
-// Error is what Stripe answered instead of what was asked for.
+// Error is an error response from Stripe's API.
 type Error struct {
-	Status    int    // of HTTP
+	Status    int    // HTTP status code
 	Type      string // invalid_request_error, card_error, idempotency_error, api_error …
 	Code      string // resource_missing, charge_already_refunded …
 	Message   string
 	RequestID string
-	Replayed  bool   // it is the answer that was kept for the Idempotency-Key
-	Limit     string // of a 429: which limit was reached, such as endpoint-rate
+	Replayed  bool   // Stripe replayed the stored response for the Idempotency-Key
+	Limit     string // for a 429, the rate limit that was hit, such as endpoint-rate
 
-	after time.Duration
+	retryAfter time.Duration
 }
 
 func (e *Error) Error() string {
-	text := fmt.Sprintf("stripe answered %d", e.Status)
+	text := fmt.Sprintf("stripe returned %d", e.Status)
 	for _, part := range []string{e.Type, e.Code, e.Limit, e.Message} {
 		if part != "" {
 			text += ", " + part
@@ -50,76 +50,78 @@ func (e *Error) Error() string {
 	return text
 }
 
-// RetryAfter is how long Stripe wants to be left alone; 0: it did not say.
-func (e *Error) RetryAfter() time.Duration { return e.after }
+// RetryAfter returns the delay from the Retry-After header, or 0 if there was none.
+func (e *Error) RetryAfter() time.Duration { return e.retryAfter }
 
-// tooMany says that a limit was reached. A 429 about a lock is none: it is about one object.
-func (e *Error) tooMany() bool {
+// rateLimited reports whether a rate limit was hit. A 429 for a lock timeout does not count, since it concerns a single
+// object.
+func (e *Error) rateLimited() bool {
 	return e.Status == http.StatusTooManyRequests && e.Code != "lock_timeout"
 }
 
-// Is makes what is over a limit order.ErrLimited.
-func (e *Error) Is(target error) bool { return target == order.ErrLimited && e.tooMany() }
+// Is makes rate limit errors match order.ErrLimited.
+func (e *Error) Is(target error) bool { return target == order.ErrLimited && e.rateLimited() }
 
-// refused says that the request is wrong as it is: the same one is never taken. A key that is not accepted, or an
-// object that is not there, is a mistake of the configuration, and nothing that should end an order.
-func refused(err error) bool {
+// isRejected reports whether Stripe permanently rejected the request. Authentication failures and missing objects do
+// not count: they indicate a configuration error, which must not fail an order.
+func isRejected(err error) bool {
 	var e *Error
 	return errors.As(err, &e) && (e.Status == http.StatusBadRequest || e.Status == http.StatusPaymentRequired) &&
 		e.Type != "idempotency_error"
 }
 
-// again says that the same request may be taken in a moment.
-func (e *Error) again() bool {
+// retryable reports whether an immediate retry of the same request may succeed.
+func (e *Error) retryable() bool {
 	switch {
 	case e.Replayed:
 		return false
 	case e.Status == http.StatusTooManyRequests, e.Status >= http.StatusInternalServerError:
 		return true
 	case e.Status == http.StatusConflict:
-		return true // another request with this key, or at this object, is under way
+		return true // a concurrent request uses the same key or object
 	}
 	return false
 }
 
-// get reads an object into out.
+// get sends a GET request and decodes the response into out.
 func (p *Provider) get(ctx context.Context, path string, query url.Values, out any) error {
 	return p.call(ctx, http.MethodGet, path+"?"+query.Encode(), "", "", out)
 }
 
-// post changes something. key makes a repetition the same request.
+// post sends a POST request with an idempotency key and decodes the response into out.
 func (p *Provider) post(ctx context.Context, path, key string, form url.Values, out any) error {
 	return p.call(ctx, http.MethodPost, path, form.Encode(), key, out)
 }
 
-// call makes a request, and again, with the same key, where that helps: no answer, a limit, an error of Stripe's.
+// call sends a request. After a network error or a retryable response it retries with exponential backoff and the same
+// idempotency key.
 func (p *Provider) call(ctx context.Context, method, path, form, key string, out any) error {
-	for try := 0; ; try++ {
-		err := p.once(ctx, method, path, form, key, out)
+	for attempt := 0; ; attempt++ {
+		err := p.send(ctx, method, path, form, key, out)
 		var e *Error
-		if errors.As(err, &e) && e.tooMany() {
-			p.pace.slow(e.after)
+		if errors.As(err, &e) && e.rateLimited() {
+			p.limiter.backOff(e.retryAfter)
 		}
-		if err == nil || try == triesMax-1 || ctx.Err() != nil {
+		if err == nil || attempt == attemptsMax-1 || ctx.Err() != nil {
 			return err
 		}
-		pause := p.config.Pause << try
-		pause += rand.N(pause)
+		backoff := p.config.Pause << attempt
+		backoff += rand.N(backoff)
 		if e != nil {
-			if !e.again() || e.after > pauseMax {
+			if !e.retryable() || e.retryAfter > retryAfterMax {
 				return err
 			}
-			pause = max(pause, e.after)
+			backoff = max(backoff, e.retryAfter)
 		}
 		select {
-		case <-time.After(pause):
+		case <-time.After(backoff):
 		case <-ctx.Done():
 			return err
 		}
 	}
 }
 
-func (p *Provider) once(ctx context.Context, method, path, form, key string, out any) error {
+func (p *Provider) send(ctx context.Context, method, path, form, key string, out any) error {
 	var body io.Reader
 	if method == http.MethodPost {
 		body = strings.NewReader(form)
@@ -136,38 +138,38 @@ func (p *Provider) once(ctx context.Context, method, path, form, key string, out
 	}
 	resp, err := p.client.Do(req)
 	if err != nil {
-		return fmt.Errorf("ask Stripe: %w", err)
+		return fmt.Errorf("call Stripe: %w", err)
 	}
 	defer resp.Body.Close()
-	answer, err := io.ReadAll(io.LimitReader(resp.Body, answerMax))
+	data, err := io.ReadAll(io.LimitReader(resp.Body, responseMax))
 	if err != nil {
-		return fmt.Errorf("read Stripe's answer: %w", err)
+		return fmt.Errorf("read Stripe's response: %w", err)
 	}
 	if resp.StatusCode != http.StatusOK {
-		return failure(resp, answer)
+		return parseError(resp, data)
 	}
-	if err := json.Unmarshal(answer, out); err != nil {
-		return fmt.Errorf("read Stripe's answer: %w", err)
+	if err := json.Unmarshal(data, out); err != nil {
+		return fmt.Errorf("read Stripe's response: %w", err)
 	}
 	return nil
 }
 
-func failure(resp *http.Response, answer []byte) error {
-	var said struct {
+func parseError(resp *http.Response, body []byte) error {
+	var decoded struct {
 		Error struct {
 			Type    string `json:"type"`
 			Code    string `json:"code"`
 			Message string `json:"message"`
 		} `json:"error"`
 	}
-	_ = json.Unmarshal(answer, &said) // what is no error of Stripe's, such as a proxy's page, still has its status
+	_ = json.Unmarshal(body, &decoded) // other bodies, such as a proxy's error page, leave only the status
 	e := &Error{
-		Status: resp.StatusCode, Type: said.Error.Type, Code: said.Error.Code, Message: said.Error.Message,
+		Status: resp.StatusCode, Type: decoded.Error.Type, Code: decoded.Error.Code, Message: decoded.Error.Message,
 		RequestID: resp.Header.Get("Request-Id"), Replayed: resp.Header.Get("Idempotent-Replayed") == "true",
 		Limit: resp.Header.Get("Stripe-Rate-Limited-Reason"),
 	}
 	if seconds, err := strconv.Atoi(resp.Header.Get("Retry-After")); err == nil && seconds > 0 {
-		e.after = time.Duration(min(seconds, 24*60*60)) * time.Second
+		e.retryAfter = time.Duration(min(seconds, 24*60*60)) * time.Second
 	}
 	return e
 }

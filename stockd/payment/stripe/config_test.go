@@ -13,18 +13,18 @@ import (
 	"ticketrush/stockd/payment/stripe/fake"
 )
 
-// Everything that is wrong is said at once, and no secret with it.
+// New reports all configuration errors together, without revealing secrets.
 func TestConfig(t *testing.T) {
 	t.Parallel()
 	_, err := stripe.New(stripe.Config{Key: "pk_live_public",
 		WebhookSecrets: []string{fake.Secret, "hunter2"}, ShopURL: "shop"})
 	for _, want := range []string{"sk_", "webhook secret 2", `"shop"`} {
 		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%v does not say %s", err, want)
+			t.Errorf("%v does not contain %s", err, want)
 		}
 	}
 	if strings.Contains(err.Error(), "hunter2") || strings.Contains(err.Error(), "public") {
-		t.Errorf("%v tells a secret", err)
+		t.Errorf("%v reveals a secret", err)
 	}
 	if _, err := stripe.New(stripe.Config{Key: "rk_live_x", ShopURL: "https://x"}); err == nil ||
 		!strings.Contains(err.Error(), "whsec_") {
@@ -32,25 +32,25 @@ func TestConfig(t *testing.T) {
 	}
 }
 
-// Currencies as Stripe writes them, there and back.
+// Amounts survive the round trip through Stripe's currency units.
 func TestCurrencies(t *testing.T) {
 	t.Parallel()
-	d := newDesk(t)
+	d := newFixture(t)
 	for _, c := range []struct {
 		currency string
 		ours     int64
-		stripes  int64 // -1: refused
+		stripes  int64 // -1 if rejected
 	}{
 		{"EUR", 1050, 1050}, {"JPY", 500, 500}, {"KRW", 1000, 1000},
-		{"ISK", 500, 50000}, {"UGX", 1000, 100000}, // no decimals, and written with two
-		// the third decimal is 0
+		{"ISK", 500, 50000}, {"UGX", 1000, 100000}, // no decimals in ISO 4217, two at Stripe
+		// The third decimal must be 0.
 		{"KWD", 5120, 5120}, {"KWD", 5124, -1}, {"BHD", 1000, 1000}, {"TND", 999, -1},
 		{"OMR", 10010, 10010}, {"JOD", 10011, -1},
 		{"MGA", 20000, 200}, {"MGA", 20001, -1}, // without decimals at Stripe
 	} {
 		created, err := d.Create(t.Context(), intent(c.ours, c.currency))
 		if c.stripes < 0 {
-			wants(t, c.currency, err, true, false)
+			checkError(t, c.currency, err, true, false)
 			continue
 		}
 		if err != nil {
@@ -67,16 +67,16 @@ func TestCurrencies(t *testing.T) {
 	}
 }
 
-// A secret that was cut off while it was copied begins as it should: what is wrong is its length.
+// A truncated secret has the right prefix, so the error must report its length.
 func TestShortSecret(t *testing.T) {
 	_, err := stripe.New(stripe.Config{Key: fake.Key, WebhookSecrets: []string{"whsec_abc"},
 		ShopURL: "https://shop.example.org"})
-	if err == nil || !strings.Contains(err.Error(), "has 9 letters") || strings.Contains(err.Error(), "whsec_abc") {
+	if err == nil || !strings.Contains(err.Error(), "has 9 characters") || strings.Contains(err.Error(), "whsec_abc") {
 		t.Errorf("%v", err)
 	}
 }
 
-// The bounds are those of Stripe's documentation, in our minor units: yen have none, forints have two decimals.
+// Least returns Stripe's documented minimums in ISO minor units: JPY has no decimals and HUF has two.
 func TestLeast(t *testing.T) {
 	p := new(stripe.Provider)
 	for currency, want := range map[string]int64{"EUR": 50, "GBP": 30, "JPY": 50, "HUF": 17500, "KWD": 0} {
@@ -86,25 +86,25 @@ func TestLeast(t *testing.T) {
 	}
 }
 
-// Requests ask for one version of the API, which the manual names.
+// Requests pin the API version that the manual documents.
 func TestVersion(t *testing.T) {
 	t.Parallel()
-	d := newDesk(t)
+	d := newFixture(t)
 	d.create(intent(500, "EUR"))
 	manual, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "own-shop", "payments.md"))
 	if err != nil || d.bank.AskedVersion() != fake.Version || !strings.Contains(string(manual), fake.Version) {
-		t.Errorf("requests ask for %q, and docs/own-shop/payments.md (%v) has to name it", d.bank.AskedVersion(), err)
+		t.Errorf("requests use version %q, which docs/own-shop/payments.md (%v) must mention", d.bank.AskedVersion(), err)
 	}
 }
 
-// A payment may take so long that its page at Stripe just ends within the day that Stripe allows.
+// A session with the longest supported payment timeout stays within Stripe's 24-hour limit.
 func TestLongestPayment(t *testing.T) {
 	t.Parallel()
-	d := newDesk(t)
+	d := newFixture(t)
 	in := intent(500, "EUR")
 	in.PayBy = time.Now().Add(new(stripe.Settings).PayForMax())
 	d.create(in)
 	in.ID, in.PayBy = uuid.New(), time.Now().Add(24*time.Hour)
 	_, err := d.Create(t.Context(), in)
-	wants(t, "a page of more than a day", err, true, false)
+	checkError(t, "a session longer than 24 hours", err, true, false)
 }

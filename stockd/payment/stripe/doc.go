@@ -1,25 +1,26 @@
-// Package stripe is the payment provider Stripe, by plain HTTP against its public API, version 1.
+// Package stripe implements the Stripe payment provider with direct HTTP calls to version 1 of Stripe's API.
 //
-// A payment is a Checkout Session with a PaymentIntent that is captured by hand: the buyer pays on Stripe's page, which
-// authorises; the seats are sold; then the money is captured. So money is taken for sold seats only.
-// With Config.ImmediateMethods, methods such as iDEAL capture at once: the seats are pinned by then, and a payment that
-// cannot pay its order is refunded.
+// A payment is a Checkout Session whose PaymentIntent uses manual capture. The buyer authorises the payment on Stripe's
+// page, the seats are sold, and only then is the money captured. With Config.ImmediateMethods, methods such as iDEAL
+// capture immediately; the seats are already pinned by then, and a payment that cannot be applied to its order is
+// refunded.
 //
-//	Create   POST /v1/checkout/sessions           the pay URL; the session's id is the payment's ref
+//	Create   POST /v1/checkout/sessions           returns the pay URL; the session ID is the payment's ref
 //	Capture  POST /v1/payment_intents/ID/capture
-//	Void     POST /v1/checkout/sessions/ID/expire while nobody has paid, else POST /v1/payment_intents/ID/cancel
-//	Refund   POST /v1/refunds                     of all or a part
-//	Status   GET  /v1/checkout/sessions/ID        with its PaymentIntent and the charge
+//	Void     POST /v1/checkout/sessions/ID/expire if unpaid, otherwise POST /v1/payment_intents/ID/cancel
+//	Refund   POST /v1/refunds                     full or partial
+//	Status   GET  /v1/checkout/sessions/ID        expands the PaymentIntent and its charge
 //
-// Stripe makes the PaymentIntent when the buyer begins to pay, and tells of payments by its id. Everything therefore
-// carries our ids as metadata, and each message says by which other name Stripe knows the payment, which the order
-// service keeps.
+// Stripe creates the PaymentIntent only when the buyer starts to pay, and most events identify a payment by the
+// PaymentIntent's ID. Every object therefore carries our IDs as metadata, and session events report the PaymentIntent's
+// ID as a second reference, which the order service stores.
 //
-// An account may be used by other systems too. What carries no metadata of this cluster is theirs and is left alone.
+// Other systems may share the account. Events with another cluster's metadata are ignored, and those without our
+// metadata are marked order.Message.Shared.
 //
-// What is final: a payment that cannot be created, captured or refunded as it is (order.ErrDeclined). Everything else
-// is not known: no answer, a limit, an error of Stripe's, a key that is not accepted. Every POST has an
-// Idempotency-Key.
+// Only a permanent rejection of a create, capture or refund request is final (order.ErrDeclined). After any other
+// error, such as a timeout, a rate limit, a server error or an authentication failure, the outcome is unknown. Every
+// POST has an Idempotency-Key.
 //
 // Sources: docs.stripe.com/api, /webhooks, /currencies, /error-low-level, /payments/place-a-hold-on-a-payment-method.
 package stripe

@@ -12,18 +12,18 @@ import (
 	"ticketrush/stockd/payment"
 )
 
-// Kinds of facts from which nothing follows for an order; they are kept, because they tell its story.
+// Message kinds that do not change an order. They are stored only for its history.
 const (
-	kindCompleted = "checkout_completed" // the buyer is through; the PaymentIntent says what came of it
-	kindDeclined  = "card_declined"      // one card was: the buyer may try another on the same page
-	kindPart      = "refunded_in_part"   // the refunds tell the amounts
-	// money that was only authorised is the buyer's again; the PaymentIntent says so too
+	kindCompleted     = "checkout_completed" // the buyer finished checkout; the PaymentIntent has the outcome
+	kindDeclined      = "card_declined"      // the buyer may try another card on the same page
+	kindPartialRefund = "refunded_in_part"   // the refund events have the amounts
+	// kindReleased means that an uncaptured authorisation was released. A PaymentIntent event reports it too.
 	kindReleased = "released"
 	kindPending  = "refund_pending"
-	kindAsked    = "dispute_asked" // a question of the bank's, which has moved no money
+	kindInquiry  = "dispute_asked" // an inquiry by the bank; no funds were withdrawn
 )
 
-// event is what a webhook tells.
+// event is the body of a Stripe webhook.
 type event struct {
 	ID      string `json:"id"`
 	Type    string `json:"type"`
@@ -33,8 +33,8 @@ type event struct {
 	} `json:"data"`
 }
 
-// Verify checks the signature over the raw body and reads the message in it. Types that nothing here wants to know are
-// accepted, and no message.
+// Verify checks the signature over the raw body and parses the event. For an irrelevant event it returns no message and
+// no error.
 func (p *Provider) Verify(body []byte, header http.Header, now time.Time) ([]order.Message, error) {
 	if err := payment.CheckSignature(p.secrets, "Stripe-Signature", header, body, now); err != nil {
 		return nil, err
@@ -46,25 +46,26 @@ func (p *Provider) Verify(body []byte, header http.Header, now time.Time) ([]ord
 	return []order.Message{*m}, nil
 }
 
-// readEvent reads an event. Nil: it is about nothing of ours, or of no interest.
+// readEvent converts an event to a message. It returns nil if the event's type is irrelevant, or if the event belongs
+// to another cluster or to no payment.
 func readEvent(body []byte, cluster string) (*order.Message, error) {
 	var e event
 	if err := json.Unmarshal(body, &e); err != nil {
 		return nil, fmt.Errorf("%w: %w", order.ErrMessage, err)
 	}
 	if e.ID == "" || e.Type == "" {
-		return nil, fmt.Errorf("%w: it has no id or no type", order.ErrMessage)
+		return nil, fmt.Errorf("%w: the event has no ID or no type", order.ErrMessage)
 	}
-	read := readers[e.Type]
+	read := eventParsers[e.Type]
 	if read == nil {
-		return nil, nil //nolint:nilnil // no message and no mistake: most of what Stripe tells is of no interest here
+		return nil, nil //nolint:nilnil // most event types are irrelevant, which is not an error
 	}
 	m, meta, err := read(e.Type, e.Data.Object)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %s of type %s: %w", order.ErrMessage, e.ID, e.Type, err)
 	}
 	if foreign := meta[metaCluster]; foreign != "" && foreign != cluster || m.Ref == "" {
-		return nil, nil //nolint:nilnil // another system's
+		return nil, nil //nolint:nilnil // the event belongs to another system
 	}
 	if m.ID == "" {
 		m.ID = e.ID
@@ -78,11 +79,11 @@ func readEvent(body []byte, cluster string) (*order.Message, error) {
 	return &m, nil
 }
 
-// reader reads the object of an event of one type: the message, with Stripe's amount, and what we had written on the
-// object.
-type reader func(kind string, object []byte) (order.Message, metadata, error)
+// eventParser parses the object in an event. It returns the message, with the amount still in Stripe's units, and the
+// object's metadata.
+type eventParser func(kind string, object []byte) (order.Message, metadata, error)
 
-var readers = map[string]reader{
+var eventParsers = map[string]eventParser{
 	"checkout.session.completed":               readSession,
 	"checkout.session.async_payment_succeeded": readSession,
 	"checkout.session.async_payment_failed":    readSession,
@@ -127,7 +128,7 @@ func readIntent(kind string, object []byte) (m order.Message, meta metadata, err
 	case kind == "payment_intent.amount_capturable_updated" && i.Status == "requires_capture":
 		m.Kind, m.Amount = order.PaymentAuthorized, i.AmountCapturable
 	case kind == "payment_intent.amount_capturable_updated":
-		m.Kind = kindCompleted // it was captured or canceled meanwhile, which has an event of its own
+		m.Kind = kindCompleted // already captured or canceled; a separate event reports that
 	}
 	return m, i.Metadata, nil
 }
@@ -137,7 +138,7 @@ func readCharge(_ string, object []byte) (m order.Message, meta metadata, err er
 	if err = json.Unmarshal(object, &c); err != nil {
 		return m, nil, err
 	}
-	m = order.Message{Ref: c.Intent.ID, Kind: kindPart, Amount: c.AmountRefunded, Currency: c.Currency}
+	m = order.Message{Ref: c.Intent.ID, Kind: kindPartialRefund, Amount: c.AmountRefunded, Currency: c.Currency}
 	switch {
 	case c.Captured != nil && !*c.Captured:
 		m.Kind = kindReleased
@@ -147,7 +148,8 @@ func readCharge(_ string, object []byte) (m order.Message, meta metadata, err er
 	return m, c.Metadata, nil
 }
 
-// readRefund names the fact by the refund: the same is told by several events.
+// readRefund parses a refund event. It derives the message ID from the refund ID for deduplication, since several
+// events report the same refund.
 func readRefund(_ string, object []byte) (m order.Message, meta metadata, err error) {
 	var r refund
 	if err = json.Unmarshal(object, &r); err != nil {
@@ -158,7 +160,7 @@ func readRefund(_ string, object []byte) (m order.Message, meta metadata, err er
 	switch {
 	case r.Status == "succeeded":
 		m.Kind = order.RefundSent
-	case r.dead():
+	case r.failed():
 		m.Kind = order.RefundFailed
 	}
 	if r.ID != "" {
@@ -167,22 +169,23 @@ func readRefund(_ string, object []byte) (m order.Message, meta metadata, err er
 	return m, r.Metadata, nil
 }
 
-// readDispute names the fact by the dispute: that it was opened is told when it is, and when money was moved.
+// readDispute parses a dispute event. It derives the message ID from the dispute ID for deduplication, since both the
+// created and the funds_withdrawn event report an opened dispute.
 func readDispute(kind string, object []byte) (m order.Message, meta metadata, err error) {
 	var d dispute
 	if err = json.Unmarshal(object, &d); err != nil {
 		return m, nil, err
 	}
-	m = order.Message{Ref: d.Intent.ID, Kind: kindAsked, Amount: d.Amount, Currency: d.Currency}
+	m = order.Message{Ref: d.Intent.ID, Kind: kindInquiry, Amount: d.Amount, Currency: d.Currency}
 	switch {
-	case d.prevented() && d.taken():
-		m.Kind = order.DisputeLost // the cardholder has the money, without a chargeback
+	case d.prevented() && d.fundsWithdrawn():
+		m.Kind = order.DisputeLost // the cardholder was refunded without a chargeback
 	case d.prevented():
 	case kind == "charge.dispute.closed" && d.Status == "won":
 		m.Kind = order.DisputeWon
 	case kind == "charge.dispute.closed" && d.Status == "lost":
 		m.Kind = order.DisputeLost
-	case kind != "charge.dispute.closed" && !d.asked():
+	case kind != "charge.dispute.closed" && !d.isInquiry():
 		m.Kind = order.DisputeOpened
 	}
 	if d.ID != "" {

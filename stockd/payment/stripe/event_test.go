@@ -16,7 +16,7 @@ import (
 	"ticketrush/stockd/payment/stripe/fake"
 )
 
-// Names in the fixtures, which are written after Stripe's documentation of its objects and events.
+// IDs used in the fixtures, which follow Stripe's documentation of its objects and events.
 const (
 	session    = "cs_test_a1b2c3d4e5f6g7h8i9j0"
 	paymentInt = "pi_3PabcdEFGHijklMN0opqrstu"
@@ -41,23 +41,23 @@ func signed(body []byte, now time.Time) http.Header {
 	return http.Header{"Stripe-Signature": {fake.Sign(fake.Secret, body, now)}}
 }
 
-// What each event says, in our words. An empty kind: no message.
+// Each fixture event maps to the expected message. An empty Kind means that the event is ignored.
 func TestEvents(t *testing.T) {
 	t.Parallel()
 	ours := func(kind, ref, also string, amount int64) order.Message {
 		return order.Message{Kind: kind, Ref: ref, Also: also, Payment: payment, Amount: amount, Currency: "EUR"}
 	}
-	back := func(id, kind string, by uuid.UUID) order.Message {
+	refundMessage := func(id, kind string, by uuid.UUID) order.Message {
 		m := ours(kind, paymentInt, "", 5320)
 		m.ID, m.Refund = "re_3PabcdEFGHijklMN0refund1:"+id, by
 		return m
 	}
-	fought := func(kind string) order.Message {
+	disputeMessage := func(kind string) order.Message {
 		return order.Message{ID: "dp_1PabcdEFGHijkl:" + kind, Kind: kind, Ref: paymentInt, Shared: true,
 			Amount: 10640, Currency: "EUR"}
 	}
-	byHand := back("refund_sent", order.RefundSent, uuid.Nil)
-	byHand.Payment, byHand.Shared = uuid.Nil, true
+	fromDashboard := refundMessage("refund_sent", order.RefundSent, uuid.Nil)
+	fromDashboard.Payment, fromDashboard.Shared = uuid.Nil, true
 	foreign := order.Message{Kind: order.PaymentCaptured, Ref: paymentInt, Shared: true, Amount: 999, Currency: "EUR"}
 	want := map[string]order.Message{
 		"checkout.session.completed":               ours("checkout_completed", session, paymentInt, 10640),
@@ -69,20 +69,20 @@ func TestEvents(t *testing.T) {
 		"charge.refunded":                          ours(order.PaymentRefunded, paymentInt, "", 10640),
 		"charge.refunded.part":                     ours("refunded_in_part", paymentInt, "", 5320),
 		"charge.refunded.uncaptured":               ours("released", paymentInt, "", 10640),
-		"refund.created":                           back("refund_sent", order.RefundSent, refund),
-		"refund.updated":                           back("refund_sent", order.RefundSent, refund),
-		"refund.failed":                            back("refund_failed", order.RefundFailed, refund),
-		"refund.pending":                           back("refund_pending", "refund_pending", refund),
-		"refund.dashboard":                         byHand,
-		"charge.dispute.created":                   fought(order.DisputeOpened),
-		"charge.dispute.funds_withdrawn":           fought(order.DisputeOpened),
-		"charge.dispute.inquiry":                   fought("dispute_asked"),
-		"charge.dispute.closed.won":                fought(order.DisputeWon),
-		"charge.dispute.closed.lost":               fought(order.DisputeLost),
-		"charge.dispute.closed.inquiry":            fought("dispute_asked"),
-		"charge.dispute.prevented":                 fought("dispute_asked"),
-		"charge.dispute.closed.prevented":          fought("dispute_asked"),
-		"charge.dispute.prevented.taken":           fought(order.DisputeLost),
+		"refund.created":                           refundMessage("refund_sent", order.RefundSent, refund),
+		"refund.updated":                           refundMessage("refund_sent", order.RefundSent, refund),
+		"refund.failed":                            refundMessage("refund_failed", order.RefundFailed, refund),
+		"refund.pending":                           refundMessage("refund_pending", "refund_pending", refund),
+		"refund.dashboard":                         fromDashboard,
+		"charge.dispute.created":                   disputeMessage(order.DisputeOpened),
+		"charge.dispute.funds_withdrawn":           disputeMessage(order.DisputeOpened),
+		"charge.dispute.inquiry":                   disputeMessage("dispute_asked"),
+		"charge.dispute.closed.won":                disputeMessage(order.DisputeWon),
+		"charge.dispute.closed.lost":               disputeMessage(order.DisputeLost),
+		"charge.dispute.closed.inquiry":            disputeMessage("dispute_asked"),
+		"charge.dispute.prevented":                 disputeMessage("dispute_asked"),
+		"charge.dispute.closed.prevented":          disputeMessage("dispute_asked"),
+		"charge.dispute.prevented.taken":           disputeMessage(order.DisputeLost),
 		"foreign":                                  foreign,
 		"other.cluster":                            {},
 		"customer.created":                         {},
@@ -107,12 +107,12 @@ func TestEvents(t *testing.T) {
 		m := want[name]
 		if m.Kind == "" {
 			if len(got) != 0 {
-				t.Errorf("%s tells %+v", name, got)
+				t.Errorf("%s: got %+v", name, got)
 			}
 			continue
 		}
 		if len(got) != 1 || got[0].At.IsZero() || got[0].ID == "" {
-			t.Errorf("%s tells %+v", name, got)
+			t.Errorf("%s: got %+v", name, got)
 			continue
 		}
 		got[0].At = time.Time{}
@@ -120,12 +120,12 @@ func TestEvents(t *testing.T) {
 			m.ID = got[0].ID
 		}
 		if got[0] != m {
-			t.Errorf("%s tells\n%+v, want\n%+v", name, got[0], m)
+			t.Errorf("%s: got\n%+v, want\n%+v", name, got[0], m)
 		}
 	}
 }
 
-func TestEventsThatCannotBeRead(t *testing.T) {
+func TestMalformedEventsAreRejected(t *testing.T) {
 	t.Parallel()
 	p, now := newProvider(t), time.Unix(1_800_000_100, 0)
 	for _, body := range []string{``, `{`, `[]`, `{"id":"evt_1"}`, `{"type":"charge.refunded"}`,
@@ -147,28 +147,28 @@ func TestSignatures(t *testing.T) {
 		at     time.Time
 		ok     bool
 	}{
-		"good":                     {good, now, true},
-		"rolled secret":            {fake.Sign(next, body, now), now, true},
-		"the second of two v1":     {at + ",v1=" + strings.Repeat("0", 64) + "," + mac, now, true},
-		"with spaces":              {at + ", " + mac, now, true},
-		"at the end of its time":   {good, now.Add(300 * time.Second), true},
-		"from a clock that is off": {good, now.Add(-300 * time.Second), true},
-		"too old":                  {good, now.Add(301 * time.Second), false},
-		"from the future":          {good, now.Add(-301 * time.Second), false},
-		"another secret":           {fake.Sign("whsec_somebody_else_000", body, now), now, false},
-		"over another body":        {fake.Sign(fake.Secret, append(body, ' '), now), now, false},
-		"only the test scheme":     {at + ",v0=" + strings.TrimPrefix(mac, "v1="), now, false},
-		"a newer time put in":      {"t=1800000301," + mac, now.Add(301 * time.Second), false},
-		"two times":                {"t=1800000301," + good, now.Add(301 * time.Second), false},
-		"time written otherwise":   {"t=+1800000000," + mac, now, false},
-		"no time":                  {mac, now, false},
-		"no signature":             {at, now, false},
-		"not hex":                  {at + ",v1=zz", now, false},
-		"short":                    {at + ",v1=00", now, false},
-		"empty":                    {"", now, false},
-		"no number":                {"t=x," + mac, now, false},
-		"too much":                 {good + strings.Repeat(","+mac, 40), now, false},
-		"far too much":             {good + strings.Repeat(",x=1", 2000), now, false},
+		"good":                   {good, now, true},
+		"rolled secret":          {fake.Sign(next, body, now), now, true},
+		"the second of two v1":   {at + ",v1=" + strings.Repeat("0", 64) + "," + mac, now, true},
+		"with spaces":            {at + ", " + mac, now, true},
+		"at the tolerance limit": {good, now.Add(300 * time.Second), true},
+		"clock skew":             {good, now.Add(-300 * time.Second), true},
+		"too old":                {good, now.Add(301 * time.Second), false},
+		"from the future":        {good, now.Add(-301 * time.Second), false},
+		"another secret":         {fake.Sign("whsec_somebody_else_000", body, now), now, false},
+		"over another body":      {fake.Sign(fake.Secret, append(body, ' '), now), now, false},
+		"only the test scheme":   {at + ",v0=" + strings.TrimPrefix(mac, "v1="), now, false},
+		"timestamp replaced":     {"t=1800000301," + mac, now.Add(301 * time.Second), false},
+		"two timestamps":         {"t=1800000301," + good, now.Add(301 * time.Second), false},
+		"timestamp reformatted":  {"t=+1800000000," + mac, now, false},
+		"no time":                {mac, now, false},
+		"no signature":           {at, now, false},
+		"not hex":                {at + ",v1=zz", now, false},
+		"short":                  {at + ",v1=00", now, false},
+		"empty":                  {"", now, false},
+		"no number":              {"t=x," + mac, now, false},
+		"too many signatures":    {good + strings.Repeat(","+mac, 40), now, false},
+		"header too long":        {good + strings.Repeat(",x=1", 2000), now, false},
 	} {
 		_, err := newProvider(t, next).Verify(body, http.Header{"Stripe-Signature": {c.header}}, c.at)
 		if (err == nil) != c.ok || err != nil && !errors.Is(err, order.ErrSignature) {
@@ -177,7 +177,7 @@ func TestSignatures(t *testing.T) {
 	}
 }
 
-// Whatever the header is, it is read or refused for a reason; and nothing passes that nobody signed.
+// FuzzSignature checks that every header without the valid MAC is rejected with order.ErrSignature.
 func FuzzSignature(f *testing.F) {
 	body, now := []byte(`{}`), time.Unix(1_800_000_000, 0)
 	good := fake.Sign(fake.Secret, body, now)
@@ -195,7 +195,8 @@ func FuzzSignature(f *testing.F) {
 	})
 }
 
-// Whatever a signed body is, it is read, left alone or refused; what is told names a payment and has an id.
+// FuzzEvent checks that any signed body is parsed, ignored or rejected with order.ErrMessage, and that every message
+// has an ID, a kind and a payment reference.
 func FuzzEvent(f *testing.F) {
 	files, err := filepath.Glob("testdata/events/*.json")
 	if err != nil || len(files) == 0 {
@@ -216,7 +217,7 @@ func FuzzEvent(f *testing.F) {
 		}
 		for _, m := range messages {
 			if err != nil || m.ID == "" || m.Ref == "" || m.Kind == "" || m.Shared != (m.Payment == uuid.Nil) {
-				t.Errorf("%q tells %+v, %v", body, m, err)
+				t.Errorf("%q: got %+v, %v", body, m, err)
 			}
 		}
 	})

@@ -11,114 +11,114 @@ import (
 	"ticketrush/stockd/order"
 )
 
-// How many calls of the workers are under way at once: at first, and at most.
+// Parameters of the limiter. Its concurrency limit starts at initialConcurrency and grows up to maxConcurrency.
 const (
-	paceFirst = 8
-	paceMost  = 64
-	// paceDoubled is how often the pause after a 429 is doubled while more of them come.
-	paceDoubled = 5
-	// paceWait is how long a call waits for its turn when nothing else bounds it, and paceLeft how long Stripe is left
-	// alone at most, whatever it wants: authorisations end some day.
-	paceWait = 5 * time.Second
-	paceLeft = 10 * time.Minute
+	initialConcurrency = 8
+	maxConcurrency     = 64
+	// maxBackoffDoublings is the maximum number of times that consecutive 429s double the pause.
+	maxBackoffDoublings = 5
+	// defaultAcquireTimeout bounds the wait in acquire if the context has no deadline. maxPause caps Retry-After, because
+	// authorisations expire.
+	defaultAcquireTimeout = 5 * time.Second
+	maxPause              = 10 * time.Minute
 )
 
-// pace keeps the calls of the workers, for which no buyer waits, within what Stripe takes: captures, voids, refunds and
-// questions. Those that wait go first come, first served. While some wait, each round that Stripe has taken lets one
-// more be under way at once. A 429, also one that a buyer met, halves the number, and none begins during the pause
-// after it.
-type pace struct {
-	first time.Duration // the shortest pause
+// limiter adapts the concurrency of background calls (captures, voids, refunds and status queries) to Stripe's rate
+// limits. Waiting calls start in FIFO order. While calls are waiting, the limit grows by one after each limit's worth
+// of completed calls. A 429, even on a buyer's request, halves the limit and pauses new calls.
+type limiter struct {
+	minBackoff time.Duration // the shortest pause after a 429
 
-	mu     sync.Mutex // guards what follows
-	most   int        // calls at once
-	busy   int        // calls under way
-	taken  int        // calls that ended since most was changed
-	row    int        // pauses without a call between them that went well
-	until  time.Time  // no call begins before
-	waking bool       // somebody looks again at until
-	line   []chan struct{}
+	mu          sync.Mutex // guards the fields below
+	limit       int        // maximum number of concurrent calls
+	inFlight    int
+	completed   int       // calls completed since limit last changed
+	backoffs    int       // consecutive pauses with no call completed between them
+	pausedUntil time.Time // no call starts before this time
+	timerSet    bool      // a timer will call resume
+	waiters     []chan struct{}
 }
 
-// enter waits for a turn, for half of the time that ctx leaves; the other half is for the call. The caller has to
-// leave.
-func (p *pace) enter(ctx context.Context) error {
-	most := paceWait
+// acquire blocks until a call may start. It waits at most half of the time left in ctx, leaving the rest for the call,
+// and then returns order.ErrLimited. After success the caller must call release.
+func (p *limiter) acquire(ctx context.Context) error {
+	timeout := defaultAcquireTimeout
 	if end, ok := ctx.Deadline(); ok {
-		most = time.Until(end) / 2
+		timeout = time.Until(end) / 2
 	}
-	wait, cancel := context.WithTimeout(ctx, most)
+	wait, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	turn := make(chan struct{})
+	ready := make(chan struct{})
 	p.mu.Lock()
-	p.line = append(p.line, turn)
-	p.admit()
+	p.waiters = append(p.waiters, ready)
+	p.admitWaiters()
 	p.mu.Unlock()
 	select {
-	case <-turn:
+	case <-ready:
 		return nil
 	case <-wait.Done():
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	i := slices.Index(p.line, turn)
+	i := slices.Index(p.waiters, ready)
 	if i < 0 {
-		return nil // its turn came at the last moment
+		return nil // admitted just as the timeout expired
 	}
-	p.line = slices.Delete(p.line, i, i+1)
-	return fmt.Errorf("%w: other calls are before this one", order.ErrLimited)
+	p.waiters = slices.Delete(p.waiters, i, i+1)
+	return fmt.Errorf("%w: timed out behind other calls to Stripe", order.ErrLimited)
 }
 
-// admit lets begin what may; p.mu is held.
-func (p *pace) admit() {
-	if left := time.Until(p.until); left > 0 {
-		if !p.waking {
-			p.waking = true
-			time.AfterFunc(left, p.wake)
+// admitWaiters starts waiting calls up to the limit, or sets a timer if the limiter is paused. p.mu must be held.
+func (p *limiter) admitWaiters() {
+	if left := time.Until(p.pausedUntil); left > 0 {
+		if !p.timerSet {
+			p.timerSet = true
+			time.AfterFunc(left, p.resume)
 		}
 		return
 	}
-	for len(p.line) > 0 && p.busy < p.most {
-		close(p.line[0])
-		p.line = p.line[1:]
-		p.busy++
+	for len(p.waiters) > 0 && p.inFlight < p.limit {
+		close(p.waiters[0])
+		p.waiters = p.waiters[1:]
+		p.inFlight++
 	}
 }
 
-func (p *pace) wake() {
+func (p *limiter) resume() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.waking = false
-	p.admit()
+	p.timerSet = false
+	p.admitWaiters()
 }
 
-// leave ends a call.
-func (p *pace) leave() {
+// release records that a call has completed and admits waiting calls.
+func (p *limiter) release() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.busy--
-	if time.Now().After(p.until) {
-		p.row = 0
-		p.taken++
-		if p.taken >= p.most && len(p.line) > 0 {
-			p.most, p.taken = min(p.most+1, paceMost), 0
+	p.inFlight--
+	if time.Now().After(p.pausedUntil) {
+		p.backoffs = 0
+		p.completed++
+		if p.completed >= p.limit && len(p.waiters) > 0 {
+			p.limit, p.completed = min(p.limit+1, maxConcurrency), 0
 		}
 	}
-	p.admit()
+	p.admitWaiters()
 }
 
-// slow is a 429; wants is how long Stripe wants to be left alone, if it says so. Those of one pause count once.
-func (p *pace) slow(wants time.Duration) {
+// backOff handles a 429: it halves the limit and pauses new calls for at least retryAfter, up to maxPause. Further 429s
+// during the pause can extend it but do not halve the limit again.
+func (p *limiter) backOff(retryAfter time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := time.Now()
-	if now.After(p.until) {
-		p.most, p.taken = max(1, p.most/2), 0
-		pause := p.first << min(p.row, paceDoubled)
-		p.row++
-		p.until = now.Add(pause + rand.N(pause))
+	if now.After(p.pausedUntil) {
+		p.limit, p.completed = max(1, p.limit/2), 0
+		pause := p.minBackoff << min(p.backoffs, maxBackoffDoublings)
+		p.backoffs++
+		p.pausedUntil = now.Add(pause + rand.N(pause))
 	}
-	if end := now.Add(min(wants, paceLeft)); end.After(p.until) {
-		p.until = end
+	if end := now.Add(min(retryAfter, maxPause)); end.After(p.pausedUntil) {
+		p.pausedUntil = end
 	}
 }

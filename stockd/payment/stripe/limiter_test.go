@@ -10,19 +10,20 @@ import (
 	"ticketrush/stockd/order"
 )
 
-// crowd is calls of the workers that all come at once and take 100 ms each, by the bubble's clock.
-func crowd(t *testing.T, p *pace, calls int) (mostAtOnce int) {
+// runConcurrentCalls starts all calls at once and returns the peak concurrency. Each call takes 100 ms of synctest
+// time.
+func runConcurrentCalls(t *testing.T, p *limiter, calls int) (peak int) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 	defer cancel()
 	now, done := make(chan int, calls*2), make(chan error, calls)
 	for range calls {
 		go func() {
-			err := p.enter(ctx)
+			err := p.acquire(ctx)
 			if err == nil {
 				now <- 1
 				<-time.After(100 * time.Millisecond)
 				now <- -1
-				p.leave()
+				p.release()
 			}
 			done <- err
 		}()
@@ -36,65 +37,64 @@ func crowd(t *testing.T, p *pace, calls int) (mostAtOnce int) {
 	at := 0
 	for n := range now {
 		at += n
-		mostAtOnce = max(mostAtOnce, at)
+		peak = max(peak, at)
 	}
-	return mostAtOnce
+	return peak
 }
 
-// Many calls at once begin with a few, and become more while Stripe takes them.
-func TestPaceGrows(t *testing.T) {
+// Concurrency starts low and grows while no call is rate limited.
+func TestLimiterRaisesLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := &pace{first: 200 * time.Millisecond, most: paceFirst}
-		if n := crowd(t, p, paceFirst*3); n < paceFirst || n > paceFirst+2 {
-			t.Errorf("%d calls are under way at once", n)
+		p := &limiter{minBackoff: 200 * time.Millisecond, limit: initialConcurrency}
+		if n := runConcurrentCalls(t, p, initialConcurrency*3); n < initialConcurrency || n > initialConcurrency+2 {
+			t.Errorf("peak concurrency is %d", n)
 		}
-		if crowd(t, p, 10_000); p.most != paceMost {
-			t.Errorf("in the end %d may be under way", p.most)
+		if runConcurrentCalls(t, p, 10_000); p.limit != maxConcurrency {
+			t.Errorf("the final limit is %d", p.limit)
 		}
 	})
 }
 
-// After a 429 fewer are under way, none begins during the pause, and pauses become longer while more 429s come.
-func TestPaceSlowsDown(t *testing.T) {
+// A 429 halves the limit and pauses new calls. Consecutive 429s lengthen the pause.
+func TestLimiterBacksOffAfter429(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := &pace{first: time.Second, most: 8}
-		for i, most := range []int{4, 2, 1, 1} {
-			p.slow(0)
-			p.slow(0) // of the same moment
+		p := &limiter{minBackoff: time.Second, limit: 8}
+		for i, limit := range []int{4, 2, 1, 1} {
+			p.backOff(0)
+			p.backOff(0) // within the same pause, so it counts once
 			least := time.Second << i
-			if pause := time.Until(p.until); p.most != most || pause < least || pause >= 2*least {
-				t.Errorf("after pause %d, of %v, %d may be under way, want %d", i+1, pause, p.most, most)
+			if pause := time.Until(p.pausedUntil); p.limit != limit || pause < least || pause >= 2*least {
+				t.Errorf("pause %d lasts %v; the limit is %d, want %d", i+1, pause, p.limit, limit)
 			}
 			<-time.After(2 * least)
 		}
-		p.slow(time.Minute)
+		p.backOff(time.Minute)
 		begun := time.Now()
-		if crowd(t, p, 3); time.Since(begun) < time.Minute {
-			t.Errorf("Stripe is left alone for %v", time.Since(begun))
+		if runConcurrentCalls(t, p, 3); time.Since(begun) < time.Minute {
+			t.Errorf("the pause lasted only %v", time.Since(begun))
 		}
 	})
 }
 
-// A call whose turn does not come has to come again; it leaves half of its time to those that begin, and no place
-// behind.
-func TestPaceLetsGo(t *testing.T) {
+// acquire returns order.ErrLimited after half of the context's time and removes the caller from the queue.
+func TestLimiterAcquireTimesOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := &pace{first: time.Second, most: 1}
-		if err := p.enter(t.Context()); err != nil {
+		p := &limiter{minBackoff: time.Second, limit: 1}
+		if err := p.acquire(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		defer cancel()
 		begun := time.Now()
-		if err := p.enter(ctx); !errors.Is(err, order.ErrLimited) || time.Since(begun) != 5*time.Second {
+		if err := p.acquire(ctx); !errors.Is(err, order.ErrLimited) || time.Since(begun) != 5*time.Second {
 			t.Errorf("after %v: %v", time.Since(begun), err)
 		}
-		if err := p.enter(t.Context()); !errors.Is(err, order.ErrLimited) {
-			t.Errorf("a call that nothing bounds: %v", err)
+		if err := p.acquire(t.Context()); !errors.Is(err, order.ErrLimited) {
+			t.Errorf("without a deadline: %v", err)
 		}
-		p.leave()
-		if err := p.enter(t.Context()); err != nil || len(p.line) != 0 {
-			t.Errorf("%v, and %d wait", err, len(p.line))
+		p.release()
+		if err := p.acquire(t.Context()); err != nil || len(p.waiters) != 0 {
+			t.Errorf("%v, with %d waiters", err, len(p.waiters))
 		}
 	})
 }

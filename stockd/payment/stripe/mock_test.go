@@ -20,8 +20,8 @@ import (
 	"ticketrush/test/freeport"
 )
 
-// startMock runs stripe-mock, which checks requests against Stripe's own description of its API and answers with its
-// examples.
+// startMock starts stripe-mock and returns its URL. stripe-mock validates requests against Stripe's OpenAPI
+// specification and responds with examples.
 func startMock(t *testing.T) string {
 	t.Helper()
 	testkit.SkipIfShort(t, "builds stripe-mock")
@@ -53,9 +53,9 @@ func startMock(t *testing.T) string {
 	return "http://" + addr
 }
 
-// Every request has the shape that Stripe's description of its API wants. What stripe-mock answers is an example and
-// has no state, so that what comes of a request is the other tests'; here an error of Stripe's may not come.
-func TestAgainstStripesOwnDescription(t *testing.T) {
+// Every request conforms to Stripe's OpenAPI specification. stripe-mock is stateless, so this test checks only that no
+// request gets an error response.
+func TestRequestsMatchStripeOpenAPI(t *testing.T) {
 	t.Parallel()
 	url := startMock(t)
 	p, err := stripe.New(stripe.Config{Key: "sk_test_123", WebhookSecrets: []string{"whsec_0000000000000000"},
@@ -82,12 +82,12 @@ func TestAgainstStripesOwnDescription(t *testing.T) {
 		"refund":              func(ctx context.Context) error { return p.Refund(ctx, "pi_123", uuid.New(), 5320) },
 	}
 	for name, call := range calls {
-		var told *stripe.Error
-		if err := call(t.Context()); errors.As(err, &told) {
+		var apiErr *stripe.Error
+		if err := call(t.Context()); errors.As(err, &apiErr) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	// What it does not know it refuses: the requests above were checked.
+	// As a control, verify that the mock rejects an unknown parameter.
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, url+"/v1/refunds",
 		strings.NewReader("payment_intent=pi_123&no_such_parameter=1"))
 	if err != nil {
@@ -101,6 +101,6 @@ func TestAgainstStripesOwnDescription(t *testing.T) {
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusBadRequest {
-		t.Errorf("a parameter that does not exist is answered with %s", resp.Status)
+		t.Errorf("unknown parameter: got %s, want 400", resp.Status)
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"ticketrush/stockd/order"
 )
 
-// Names of the metadata that everything of ours carries.
+// Metadata keys on the objects that this provider creates.
 const (
 	metaCluster = "ticketrush_cluster"
 	metaOrder   = "ticketrush_order"
@@ -19,16 +19,16 @@ const (
 	metaRefund  = "ticketrush_refund"
 )
 
-// metadata is what we have written on an object.
+// metadata holds the key-value pairs attached to a Stripe object.
 type metadata map[string]string
 
-// payment is our id of the payment; uuid.Nil when there is none.
-func (m metadata) payment() uuid.UUID { return parsed(m[metaPayment]) }
+// payment returns our payment ID, or uuid.Nil if it is absent.
+func (m metadata) payment() uuid.UUID { return parseUUID(m[metaPayment]) }
 
-// refund is our id of the refund; uuid.Nil when there is none.
-func (m metadata) refund() uuid.UUID { return parsed(m[metaRefund]) }
+// refund returns our refund ID, or uuid.Nil if it is absent.
+func (m metadata) refund() uuid.UUID { return parseUUID(m[metaRefund]) }
 
-func parsed(text string) uuid.UUID {
+func parseUUID(text string) uuid.UUID {
 	id, err := uuid.Parse(text)
 	if err != nil {
 		return uuid.Nil
@@ -36,13 +36,14 @@ func parsed(text string) uuid.UUID {
 	return id
 }
 
-// expandable is an object that stands in another one: as it is where it was asked for, else by its id, or null.
+// expandable is a reference to another object. Stripe sends the whole object if the request expanded it, and otherwise
+// its ID or null.
 type expandable[T any] struct {
 	ID     string
 	Object *T
 }
 
-// UnmarshalJSON reads either.
+// UnmarshalJSON accepts an ID, null or an expanded object.
 func (e *expandable[T]) UnmarshalJSON(text []byte) error {
 	if bytes.HasPrefix(text, []byte{'"'}) || bytes.Equal(text, []byte("null")) {
 		return json.Unmarshal(text, &e.ID)
@@ -82,19 +83,19 @@ type intent struct {
 	Charge           expandable[charge] `json:"latest_charge"`
 }
 
-// charge is money that was taken, or authorised.
+// charge is a Stripe Charge, either authorised or captured.
 type charge struct {
 	ID             string             `json:"id"`
 	Intent         expandable[intent] `json:"payment_intent"`
 	Amount         int64              `json:"amount"`
 	AmountRefunded int64              `json:"amount_refunded"`
-	Refunded       bool               `json:"refunded"` // all of it, also when it was only authorised
+	Refunded       bool               `json:"refunded"` // fully refunded, or the authorisation was released
 	Captured       *bool              `json:"captured"`
 	Currency       string             `json:"currency"`
 	Metadata       metadata           `json:"metadata"`
 }
 
-// refund is money that goes back.
+// refund is a Stripe Refund.
 type refund struct {
 	ID       string             `json:"id"`
 	Intent   expandable[intent] `json:"payment_intent"`
@@ -105,24 +106,24 @@ type refund struct {
 	Metadata metadata           `json:"metadata"`
 }
 
-// dead says that nothing goes back by this refund.
-func (r refund) dead() bool { return r.Status == "failed" || r.Status == "canceled" }
+// failed reports whether the refund failed or was canceled, so that it returns no money.
+func (r refund) failed() bool { return r.Status == "failed" || r.Status == "canceled" }
 
-// undeliverable reports whether the refund has failed for a reason that also applies to later ones of its payment.
+// undeliverable reports whether the refund failed for a reason that would also fail later refunds of the same payment.
 func (r refund) undeliverable() bool {
-	return r.dead() && (r.Failure == "expired_or_canceled_card" || r.Failure == "lost_or_stolen_card" ||
+	return r.failed() && (r.Failure == "expired_or_canceled_card" || r.Failure == "lost_or_stolen_card" ||
 		r.Failure == "declined")
 }
 
-// failure returns the error of a dead refund.
-func (r refund) failure() error {
+// failureError returns the error for a failed refund. It wraps order.ErrDeclined if the refund is undeliverable.
+func (r refund) failureError() error {
 	if r.undeliverable() {
 		return fmt.Errorf("%w: the refund %s has failed at Stripe: %s", order.ErrDeclined, r.ID, r.Failure)
 	}
 	return fmt.Errorf("the refund %s is %s at Stripe", r.ID, r.Status)
 }
 
-// dispute is a chargeback, or, with a status warning_…, a question that has moved no money.
+// dispute is a chargeback or, if its status starts with warning_, an inquiry that moves no money.
 type dispute struct {
 	ID       string             `json:"id"`
 	Intent   expandable[intent] `json:"payment_intent"`
@@ -131,14 +132,15 @@ type dispute struct {
 	Currency string             `json:"currency"`
 	Moves    []struct {
 		Amount int64 `json:"amount"`
-	} `json:"balance_transactions"` // what was taken off for it, and given back
+	} `json:"balance_transactions"` // withdrawals and reinstatements
 }
 
-// prevented says that it was stopped before it was a chargeback. That is its first and last status.
+// prevented reports whether the dispute was resolved before it became a chargeback. Such a dispute never has another
+// status.
 func (d *dispute) prevented() bool { return d.Status == "prevented" }
 
-// taken says that money was taken off for it and is not back.
-func (d *dispute) taken() bool {
+// fundsWithdrawn reports whether money was withdrawn for the dispute and not reinstated.
+func (d *dispute) fundsWithdrawn() bool {
 	sum := int64(0)
 	for _, move := range d.Moves {
 		sum += move.Amount
@@ -146,5 +148,5 @@ func (d *dispute) taken() bool {
 	return sum < 0
 }
 
-// asked says that no money was moved.
-func (d *dispute) asked() bool { return strings.HasPrefix(d.Status, "warning_") }
+// isInquiry reports whether the dispute is only an inquiry, which moves no money.
+func (d *dispute) isInquiry() bool { return strings.HasPrefix(d.Status, "warning_") }

@@ -15,59 +15,59 @@ import (
 	"ticketrush/stockd/order"
 )
 
-// Capture takes the authorised amount.
+// Capture captures an authorised payment. It succeeds if the payment is already captured.
 func (p *Provider) Capture(ctx context.Context, ref string, amount int64) error {
-	if err := p.pace.enter(ctx); err != nil {
+	if err := p.limiter.acquire(ctx); err != nil {
 		return err
 	}
-	defer p.pace.leave()
-	i, err := p.intent(ctx, ref)
+	defer p.limiter.release()
+	i, err := p.fetchIntent(ctx, ref)
 	if err != nil {
 		return err
 	}
 	if i == nil {
-		return fmt.Errorf("%w: nobody has paid at %s", order.ErrDeclined, ref)
+		return fmt.Errorf("%w: session %s is unpaid", order.ErrDeclined, ref)
 	}
 	if i.Status == "succeeded" {
 		return nil
 	}
-	take, _, err := toStripe(amount, strings.ToUpper(i.Currency))
+	stripeAmount, _, err := toStripe(amount, strings.ToUpper(i.Currency))
 	if err != nil {
 		return err
 	}
-	// The key is new each time: what Stripe would answer from the last time is less than what the PaymentIntent says.
+	// Use a new idempotency key each time: the PaymentIntent's current status is more reliable than a replayed response.
 	err = p.post(ctx, "/v1/payment_intents/"+url.PathEscape(i.ID)+"/capture", uuid.NewString(),
-		url.Values{"amount_to_capture": {strconv.FormatInt(take, 10)}}, i)
+		url.Values{"amount_to_capture": {strconv.FormatInt(stripeAmount, 10)}}, i)
 	if err == nil && i.Status != "succeeded" {
 		return fmt.Errorf("the payment %s is %s at Stripe after its capture", i.ID, i.Status)
 	}
-	if !refused(err) {
+	if !isRejected(err) {
 		return err
 	}
-	now, asked := p.intent(ctx, i.ID)
+	current, lookupErr := p.fetchIntent(ctx, i.ID)
 	switch {
-	case asked != nil:
-		return errors.Join(err, asked)
-	case now.Status == "succeeded":
+	case lookupErr != nil:
+		return errors.Join(err, lookupErr)
+	case current.Status == "succeeded":
 		return nil
-	case now.Status == "processing":
+	case current.Status == "processing":
 		return err
 	}
 	return fmt.Errorf("%w: %w", order.ErrDeclined, err)
 }
 
-// voidTries is how often Void looks again, when a buyer pays while it is at it.
-const voidTries = 3
+// voidAttempts is how many times Void fetches the payment, whose state changes if the buyer pays concurrently.
+const voidAttempts = 3
 
-// Void ends a session that nobody has paid at, and cancels what was authorised.
+// Void expires an unpaid session or cancels an authorisation. It returns order.ErrDeclined if the payment was captured.
 func (p *Provider) Void(ctx context.Context, ref string) error {
-	if err := p.pace.enter(ctx); err != nil {
+	if err := p.limiter.acquire(ctx); err != nil {
 		return err
 	}
-	defer p.pace.leave()
+	defer p.limiter.release()
 	var last error
-	for range voidTries {
-		s, i, err := p.find(ctx, ref)
+	for range voidAttempts {
+		s, i, err := p.fetchPayment(ctx, ref)
 		if err != nil {
 			return errors.Join(last, err)
 		}
@@ -82,60 +82,60 @@ func (p *Provider) Void(ctx context.Context, ref string) error {
 				return nil
 			}
 		case i != nil && s != nil && i.Status == "requires_payment_method":
-			return nil // it has failed, and a closed session allows no further attempt
+			return nil // the payment failed, and a closed session allows no further attempt
 		case i != nil:
 			if last = p.post(ctx, "/v1/payment_intents/"+url.PathEscape(i.ID)+"/cancel", uuid.NewString(), nil,
 				new(intent)); last == nil {
 				return nil
 			}
 		default:
-			return nil // the session has expired and was never paid at
+			return nil // the session expired unpaid
 		}
-		if last != nil && !refused(last) {
+		if last != nil && !isRejected(last) {
 			return last
 		}
 	}
 	return fmt.Errorf("void %s at Stripe: %w", ref, last)
 }
 
-// Refund sends captured money back. It recreates a refund that has failed at Stripe, under the same id of ours, unless
-// a failure shows that the payment method cannot receive refunds.
+// Refund refunds all or part of a captured payment, and is idempotent per id. If an earlier refund with this id failed
+// at Stripe, Refund creates a new one, unless the payment method cannot receive refunds.
 func (p *Provider) Refund(ctx context.Context, ref string, id uuid.UUID, amount int64) error {
-	if err := p.pace.enter(ctx); err != nil {
+	if err := p.limiter.acquire(ctx); err != nil {
 		return err
 	}
-	defer p.pace.leave()
-	i, err := p.intent(ctx, ref)
+	defer p.limiter.release()
+	i, err := p.fetchIntent(ctx, ref)
 	if err != nil {
 		return err
 	}
 	if i == nil {
-		return fmt.Errorf("%w: nobody has paid at %s", order.ErrDeclined, ref)
+		return fmt.Errorf("%w: session %s is unpaid", order.ErrDeclined, ref)
 	}
-	back, _, err := toStripe(amount, strings.ToUpper(i.Currency))
+	stripeAmount, _, err := toStripe(amount, strings.ToUpper(i.Currency))
 	if err != nil {
 		return err
 	}
-	var made struct {
+	var existing struct {
 		Data []refund `json:"data"`
 	}
-	if err := p.get(ctx, "/v1/refunds", url.Values{"payment_intent": {i.ID}, "limit": {"100"}}, &made); err != nil {
+	if err := p.get(ctx, "/v1/refunds", url.Values{"payment_intent": {i.ID}, "limit": {"100"}}, &existing); err != nil {
 		return err
 	}
 	failed := 0
-	for _, r := range made.Data {
+	for _, r := range existing.Data {
 		if r.Metadata.refund() != id {
 			continue
 		}
-		if !r.dead() {
+		if !r.failed() {
 			return nil
 		}
 		failed++
 	}
-	if at := slices.IndexFunc(made.Data, refund.undeliverable); at >= 0 {
-		return made.Data[at].failure()
+	if at := slices.IndexFunc(existing.Data, refund.undeliverable); at >= 0 {
+		return existing.Data[at].failureError()
 	}
-	form := url.Values{"payment_intent": {i.ID}, "amount": {strconv.FormatInt(back, 10)}}
+	form := url.Values{"payment_intent": {i.ID}, "amount": {strconv.FormatInt(stripeAmount, 10)}}
 	for name, value := range map[string]string{metaCluster: p.config.Cluster,
 		metaPayment: i.Metadata[metaPayment], metaRefund: id.String()} {
 		form.Set("metadata["+name+"]", value)
@@ -150,16 +150,16 @@ func (p *Provider) Refund(ctx context.Context, ref string, id uuid.UUID, amount 
 	switch {
 	case !errors.As(err, &e) || !e.Replayed:
 	case e.Status >= http.StatusInternalServerError:
-		// it failed at Stripe, and the list above says that it left nothing behind
+		// Stripe replayed a server error, and the list above shows that no refund was created.
 		err = p.post(ctx, "/v1/refunds", key+":again", form, &r)
-	case refused(err): // the stored rejection of an earlier attempt, whose cause may be gone
+	case isRejected(err): // a replayed rejection, whose cause may no longer apply
 		err = p.post(ctx, "/v1/refunds", key+":"+uuid.NewString(), form, &r)
 	}
 	switch {
-	case refused(err) && errors.As(err, &e) && !slices.Contains(temporaryRefundErrors, e.Code):
+	case isRejected(err) && errors.As(err, &e) && !slices.Contains(temporaryRefundErrors, e.Code):
 		return fmt.Errorf("%w: %w", order.ErrDeclined, err)
-	case err == nil && r.dead():
-		return r.failure()
+	case err == nil && r.failed():
+		return r.failureError()
 	}
 	return err
 }
@@ -168,13 +168,13 @@ func (p *Provider) Refund(ctx context.Context, ref string, id uuid.UUID, amount 
 var temporaryRefundErrors = []string{"balance_insufficient", "insufficient_funds", "processing_error", "rate_limit",
 	"lock_timeout"}
 
-// Status is what Stripe knows of a payment.
+// Status fetches a payment's current state from Stripe.
 func (p *Provider) Status(ctx context.Context, ref string) (order.Status, error) {
-	if err := p.pace.enter(ctx); err != nil {
+	if err := p.limiter.acquire(ctx); err != nil {
 		return order.Status{}, err
 	}
-	defer p.pace.leave()
-	s, i, err := p.find(ctx, ref)
+	defer p.limiter.release()
+	s, i, err := p.fetchPayment(ctx, ref)
 	if err != nil {
 		return order.Status{}, err
 	}
@@ -199,7 +199,7 @@ func (p *Provider) Status(ctx context.Context, ref string) (order.Status, error)
 		case "canceled":
 			state = order.PaymentVoided
 		case "requires_payment_method":
-			if s != nil && s.Status == "complete" { // it failed after processing
+			if s != nil && s.Status == "complete" { // the payment failed after processing
 				state = order.PaymentFailed
 			}
 		}
@@ -209,14 +209,15 @@ func (p *Provider) Status(ctx context.Context, ref string) (order.Status, error)
 		Processing: i != nil && i.Status == "processing"}, nil
 }
 
-// intent is the PaymentIntent of a payment; nil while there is none.
-func (p *Provider) intent(ctx context.Context, ref string) (*intent, error) {
-	_, i, err := p.find(ctx, ref)
+// fetchIntent returns a payment's PaymentIntent, or nil if the buyer has not started to pay.
+func (p *Provider) fetchIntent(ctx context.Context, ref string) (*intent, error) {
+	_, i, err := p.fetchPayment(ctx, ref)
 	return i, err
 }
 
-// find reads a payment by the id of its session, or, of one that we do not know, of its PaymentIntent.
-func (p *Provider) find(ctx context.Context, ref string) (*session, *intent, error) {
+// fetchPayment fetches a payment by its session ID. For a payment unknown to the ledger, ref is a PaymentIntent ID
+// instead, and the returned session is nil.
+func (p *Provider) fetchPayment(ctx context.Context, ref string) (*session, *intent, error) {
 	if strings.HasPrefix(ref, "pi_") {
 		i := new(intent)
 		return nil, i, p.get(ctx, "/v1/payment_intents/"+url.PathEscape(ref), url.Values{"expand[]": {"latest_charge"}}, i)

@@ -17,14 +17,14 @@ import (
 	"ticketrush/stockd/payment/stripe/fake"
 )
 
-// desk is a provider at a Stripe of its own.
-type desk struct {
+// fixture is a provider connected to its own fake Stripe.
+type fixture struct {
 	*stripe.Provider
 	t    *testing.T
 	bank *fake.Stripe
 }
 
-func newDesk(t *testing.T) *desk {
+func newFixture(t *testing.T) *fixture {
 	t.Helper()
 	bank := &fake.Stripe{}
 	server := httptest.NewServer(bank)
@@ -34,7 +34,7 @@ func newDesk(t *testing.T) *desk {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &desk{Provider: p, t: t, bank: bank}
+	return &fixture{Provider: p, t: t, bank: bank}
 }
 
 func intent(amount int64, currency string) order.Intent {
@@ -44,7 +44,7 @@ func intent(amount int64, currency string) order.Intent {
 	}
 }
 
-func (d *desk) create(in order.Intent) order.Created {
+func (d *fixture) create(in order.Intent) order.Created {
 	d.t.Helper()
 	c, err := d.Create(d.t.Context(), in)
 	if err != nil {
@@ -53,7 +53,7 @@ func (d *desk) create(in order.Intent) order.Created {
 	return c
 }
 
-func (d *desk) is(ref, state string, amount int64) {
+func (d *fixture) checkStatus(ref, state string, amount int64) {
 	d.t.Helper()
 	s, err := d.Status(d.t.Context(), ref)
 	if err != nil || s.State != state || s.Amount != amount {
@@ -61,8 +61,8 @@ func (d *desk) is(ref, state string, amount int64) {
 	}
 }
 
-// captured is a payment whose money was taken.
-func (d *desk) captured(amount int64) (order.Created, string) {
+// captured creates, pays and captures a payment. It also returns the PaymentIntent's ID.
+func (d *fixture) captured(amount int64) (order.Created, string) {
 	d.t.Helper()
 	c := d.create(intent(amount, "EUR"))
 	pi := d.bank.Pay(c.Ref)
@@ -72,17 +72,17 @@ func (d *desk) captured(amount int64) (order.Created, string) {
 	return c, pi
 }
 
-// wants that an error is final, not known, or none.
-func wants(t *testing.T, what string, err error, final, unknown bool) {
+// checkError checks the class of err: final (order.ErrDeclined), unknown (any other error), or nil if neither is set.
+func checkError(t *testing.T, what string, err error, final, unknown bool) {
 	t.Helper()
 	if errors.Is(err, order.ErrDeclined) != final || (err != nil && !errors.Is(err, order.ErrDeclined)) != unknown {
-		t.Errorf("%s gives %v: final %v, unknown %v were right", what, err, final, unknown)
+		t.Errorf("%s: got %v, want final %v, unknown %v", what, err, final, unknown)
 	}
 }
 
-func TestAPaymentFromItsSessionToItsCapture(t *testing.T) {
+func TestCreateAuthorizeCapture(t *testing.T) {
 	t.Parallel()
-	d := newDesk(t)
+	d := newFixture(t)
 	in := intent(10640, "EUR")
 	c := d.create(in)
 	if again := d.create(in); again != c || d.bank.Count("checkout.session") != 1 {
@@ -91,87 +91,88 @@ func TestAPaymentFromItsSessionToItsCapture(t *testing.T) {
 	if !strings.HasPrefix(c.PayURL, "https://") {
 		t.Errorf("the buyer is sent to %q", c.PayURL)
 	}
-	d.is(c.Ref, order.PaymentCreated, 10640)
-	wants(t, "a capture before anybody paid", d.Capture(t.Context(), c.Ref, 10640), true, false)
+	d.checkStatus(c.Ref, order.PaymentCreated, 10640)
+	checkError(t, "a capture before payment", d.Capture(t.Context(), c.Ref, 10640), true, false)
 	pi := d.bank.Pay(c.Ref)
-	d.is(c.Ref, order.PaymentAuthorized, 10640)
-	d.is(pi, order.PaymentAuthorized, 10640)
+	d.checkStatus(c.Ref, order.PaymentAuthorized, 10640)
+	d.checkStatus(pi, order.PaymentAuthorized, 10640)
 	if s, _ := d.Status(t.Context(), c.Ref); s.Also != pi || s.Currency != "EUR" {
 		t.Errorf("the status is %+v, it must name %s", s, pi)
 	}
 	for range 2 {
-		wants(t, "a capture", d.Capture(t.Context(), c.Ref, 10640), false, false)
+		checkError(t, "a capture", d.Capture(t.Context(), c.Ref, 10640), false, false)
 	}
-	d.is(c.Ref, order.PaymentCaptured, 10640)
-	wants(t, "the void of captured money", d.Void(t.Context(), c.Ref), true, false)
+	d.checkStatus(c.Ref, order.PaymentCaptured, 10640)
+	checkError(t, "the void of captured money", d.Void(t.Context(), c.Ref), true, false)
 }
 
 func TestVoid(t *testing.T) {
 	t.Parallel()
-	d := newDesk(t)
+	d := newFixture(t)
 	open := d.create(intent(500, "EUR"))
 	paid := d.create(intent(500, "EUR"))
-	// of a payment that we do not know: Stripe told its PaymentIntent only
+	// A payment unknown to the ledger is identified only by its PaymentIntent.
 	stray := d.bank.Pay(d.create(intent(500, "EUR")).Ref)
 	d.bank.Pay(paid.Ref)
 	for _, ref := range []string{open.Ref, paid.Ref, stray} {
 		for range 2 {
-			wants(t, "the void of "+ref, d.Void(t.Context(), ref), false, false)
+			checkError(t, "the void of "+ref, d.Void(t.Context(), ref), false, false)
 		}
 	}
-	d.is(open.Ref, order.PaymentFailed, 500)
-	d.is(paid.Ref, order.PaymentVoided, 500)
-	d.is(stray, order.PaymentVoided, 500)
+	d.checkStatus(open.Ref, order.PaymentFailed, 500)
+	d.checkStatus(paid.Ref, order.PaymentVoided, 500)
+	d.checkStatus(stray, order.PaymentVoided, 500)
 	if s := d.bank.Get(open.Ref)["status"]; s != "expired" {
-		t.Errorf("the session is %s: somebody may still pay at it", s)
+		t.Errorf("the session is %s, want expired", s)
 	}
-	wants(t, "a capture of what was voided", d.Capture(t.Context(), paid.Ref, 500), true, false)
+	checkError(t, "a capture after a void", d.Capture(t.Context(), paid.Ref, 500), true, false)
 }
 
-// A buyer who pays just while the session is being expired: what they paid is canceled.
-func TestVoidMeetsABuyer(t *testing.T) {
+// If the buyer pays while Void is expiring the session, Void cancels the authorisation.
+func TestVoidRacesWithPayment(t *testing.T) {
 	t.Parallel()
-	d := newDesk(t)
+	d := newFixture(t)
 	c := d.create(intent(500, "EUR"))
 	pi := d.bank.Pay(c.Ref)
 	d.bank.Set(c.Ref, fake.Object{"status": "open", "payment_intent": nil})
 	d.bank.FailNext(fake.Fault{Pass: true,
 		Then: map[string]fake.Object{c.Ref: {"status": "complete", "payment_intent": pi}}})
-	wants(t, "the void", d.Void(t.Context(), c.Ref), false, false)
-	d.is(c.Ref, order.PaymentVoided, 500)
+	checkError(t, "the void", d.Void(t.Context(), c.Ref), false, false)
+	d.checkStatus(c.Ref, order.PaymentVoided, 500)
 }
 
 func TestRefunds(t *testing.T) {
 	t.Parallel()
-	d := newDesk(t)
+	d := newFixture(t)
 	c, pi := d.captured(1000)
 	part, rest := uuid.New(), uuid.New()
 	for range 2 {
-		wants(t, "a refund of a part", d.Refund(t.Context(), c.Ref, part, 400), false, false)
+		checkError(t, "a partial refund", d.Refund(t.Context(), c.Ref, part, 400), false, false)
 	}
-	d.is(c.Ref, order.PaymentCaptured, 1000)
-	wants(t, "a refund of more than is left", d.Refund(t.Context(), c.Ref, uuid.New(), 601), true, false)
-	wants(t, "a refund of the rest", d.Refund(t.Context(), pi, rest, 600), false, false)
-	d.is(c.Ref, order.PaymentRefunded, 1000)
+	d.checkStatus(c.Ref, order.PaymentCaptured, 1000)
+	checkError(t, "a refund of more than is left", d.Refund(t.Context(), c.Ref, uuid.New(), 601), true, false)
+	checkError(t, "a refund of the rest", d.Refund(t.Context(), pi, rest, 600), false, false)
+	d.checkStatus(c.Ref, order.PaymentRefunded, 1000)
 	if n := d.bank.Count("refund"); n != 2 {
 		t.Errorf("%d refunds were made, want 2", n)
 	}
-	wants(t, "a refund where nobody paid", d.Refund(t.Context(), d.create(intent(500, "EUR")).Ref, rest, 1), true, false)
+	checkError(t,
+		"a refund of an unpaid session", d.Refund(t.Context(), d.create(intent(500, "EUR")).Ref, rest, 1), true, false)
 }
 
-// A bank sends a refund back: asked for again it is made anew, and once.
-func TestRefundThatFailed(t *testing.T) {
+// Retrying a failed refund creates exactly one new refund.
+func TestFailedRefundIsRecreatedOnce(t *testing.T) {
 	t.Parallel()
-	d := newDesk(t)
+	d := newFixture(t)
 	c, _ := d.captured(1000)
 	id := uuid.New()
-	wants(t, "a refund", d.Refund(t.Context(), c.Ref, id, 1000), false, false)
+	checkError(t, "a refund", d.Refund(t.Context(), c.Ref, id, 1000), false, false)
 	d.bank.FailRefund(d.bank.Refunds("succeeded")[0])
 	for range 2 {
-		wants(t, "the refund after it failed", d.Refund(t.Context(), c.Ref, id, 1000), false, false)
+		checkError(t, "the refund after it failed", d.Refund(t.Context(), c.Ref, id, 1000), false, false)
 	}
 	if good, bad := len(d.bank.Refunds("succeeded")), len(d.bank.Refunds("failed")); good != 1 || bad != 1 {
-		t.Errorf("%d refunds are good and %d have failed, want one each", good, bad)
+		t.Errorf("%d refunds succeeded and %d failed, want one each", good, bad)
 	}
 }
 
@@ -179,50 +180,50 @@ func TestRefundErrorClassification(t *testing.T) {
 	t.Parallel()
 	for code, final := range map[string]bool{"charge_not_refundable": true, "charge_disputed": true, "": true,
 		"balance_insufficient": false} {
-		d := newDesk(t)
+		d := newFixture(t)
 		c, _ := d.captured(1000)
 		id := uuid.New()
 		d.bank.FailNext(fake.Fault{Pass: true}, fake.Fault{Pass: true},
 			fake.Fault{Status: 400, Type: "invalid_request_error", Code: code})
-		wants(t, code, d.Refund(t.Context(), c.Ref, id, 1000), final, !final)
+		checkError(t, code, d.Refund(t.Context(), c.Ref, id, 1000), final, !final)
 		d.bank.FailNext(fake.Fault{Pass: true}, fake.Fault{Pass: true},
 			fake.Fault{Status: 400, Code: code, Header: map[string]string{"Idempotent-Replayed": "true"}})
-		wants(t, "a retry after "+code, d.Refund(t.Context(), c.Ref, id, 1000), false, false)
+		checkError(t, "a retry after "+code, d.Refund(t.Context(), c.Ref, id, 1000), false, false)
 	}
 	for reason, final := range map[string]bool{"expired_or_canceled_card": true, "lost_or_stolen_card": true,
 		"declined": true, "insufficient_funds": false, "unknown": false} {
-		d := newDesk(t)
+		d := newFixture(t)
 		c, _ := d.captured(1000)
-		wants(t, "a refund", d.Refund(t.Context(), c.Ref, uuid.New(), 1000), false, false)
+		checkError(t, "a refund", d.Refund(t.Context(), c.Ref, uuid.New(), 1000), false, false)
 		failed := d.bank.Refunds("succeeded")[0]
 		d.bank.FailRefund(failed)
 		d.bank.Set(failed, fake.Object{"failure_reason": reason})
-		wants(t, "a retry after "+reason, d.Refund(t.Context(), c.Ref, uuid.New(), 1000), final, false)
+		checkError(t, "a retry after "+reason, d.Refund(t.Context(), c.Ref, uuid.New(), 1000), final, false)
 	}
 }
 
-// An error of Stripe's is kept for the key for a day; the refund is made all the same, and once.
-func TestErrorThatIsKept(t *testing.T) {
+// Stripe replays a server error for the same idempotency key for a day. A retry must still create exactly one refund.
+func TestReplayedServerErrorUsesNewKey(t *testing.T) {
 	t.Parallel()
-	d := newDesk(t)
+	d := newFixture(t)
 	c, pi := d.captured(1000)
 	id := uuid.New()
-	d.bank.Set(pi, fake.Object{"status": "processing"}) // so that what fails leaves nothing behind
+	d.bank.Set(pi, fake.Object{"status": "processing"}) // so that the failed request creates no refund
 	d.bank.FailNext(fake.Fault{Pass: true}, fake.Fault{Pass: true}, fake.Fault{Status: 500, After: true})
 	_ = d.Refund(t.Context(), c.Ref, id, 1000)
 	d.bank.Set(pi, fake.Object{"status": "succeeded"})
-	wants(t, "the refund later", d.Refund(t.Context(), c.Ref, id, 1000), false, false)
+	checkError(t, "the refund later", d.Refund(t.Context(), c.Ref, id, 1000), false, false)
 	if n := d.bank.Count("refund"); n != 1 {
 		t.Errorf("%d refunds were made, want 1", n)
 	}
 	in := intent(700, "EUR")
 	d.bank.FailNext(fake.Fault{Status: 500, After: true})
 	if c, err := d.Create(t.Context(), in); err != nil || c.PayURL == "" {
-		t.Errorf("a session after an error that is kept: %+v, %v", c, err)
+		t.Errorf("Create after a replayed error: %+v, %v", c, err)
 	}
 }
 
-// What is final and what is not known. Nothing that may still be right ends an order.
+// Only permanent rejections are final, and only transient errors are retried. No other error may fail an order.
 func TestErrors(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -231,34 +232,34 @@ func TestErrors(t *testing.T) {
 		tries   int
 		succeed bool
 	}{
-		"wrong as it is":     {fake.Fault{Status: 400, Type: "invalid_request_error"}, true, 1, false},
+		"invalid request":    {fake.Fault{Status: 400, Type: "invalid_request_error"}, true, 1, false},
 		"card error":         {fake.Fault{Status: 402, Type: "card_error"}, true, 1, false},
-		"key used otherwise": {fake.Fault{Status: 400, Type: "idempotency_error"}, false, 1, false},
-		"no such key":        {fake.Fault{Status: 401, Type: "invalid_request_error"}, false, 1, false},
+		"idempotency error":  {fake.Fault{Status: 400, Type: "idempotency_error"}, false, 1, false},
+		"invalid API key":    {fake.Fault{Status: 401, Type: "invalid_request_error"}, false, 1, false},
 		"not permitted":      {fake.Fault{Status: 403, Type: "invalid_request_error"}, false, 1, false},
-		"not there":          {fake.Fault{Status: 404, Type: "invalid_request_error"}, false, 1, false},
-		"under way":          {fake.Fault{Status: 409, Code: "lock_timeout"}, false, 3, true},
-		"too much":           {fake.Fault{Status: 429}, false, 3, true},
-		"too much, for long": {fake.Fault{Status: 429, Header: map[string]string{"Retry-After": "30"}}, false, 1, false},
-		"error of Stripe's":  {fake.Fault{Status: 500}, false, 3, true},
-		"a gateway's":        {fake.Fault{Status: 502}, false, 3, true},
-		"cut off":            {fake.Fault{}, false, 3, true},
-		"a redirect to steal": {fake.Fault{Status: 307, Header: map[string]string{"Location": "http://127.0.0.1:1/"}}, false,
+		"not found":          {fake.Fault{Status: 404, Type: "invalid_request_error"}, false, 1, false},
+		"lock timeout":       {fake.Fault{Status: 409, Code: "lock_timeout"}, false, 3, true},
+		"rate limit":         {fake.Fault{Status: 429}, false, 3, true},
+		"long Retry-After":   {fake.Fault{Status: 429, Header: map[string]string{"Retry-After": "30"}}, false, 1, false},
+		"server error":       {fake.Fault{Status: 500}, false, 3, true},
+		"bad gateway":        {fake.Fault{Status: 502}, false, 3, true},
+		"connection aborted": {fake.Fault{}, false, 3, true},
+		"redirect": {fake.Fault{Status: 307, Header: map[string]string{"Location": "http://127.0.0.1:1/"}}, false,
 			1, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			d := newDesk(t)
+			d := newFixture(t)
 			d.bank.FailNext(c.fault, c.fault, c.fault)
 			_, err := d.Create(t.Context(), intent(500, "EUR"))
-			wants(t, "create", err, c.final, !c.final)
+			checkError(t, "create", err, c.final, !c.final)
 			if n := len(d.bank.Calls()); n != c.tries {
 				t.Errorf("it was tried %d times, want %d: %v", n, c.tries, d.bank.Calls())
 			}
 			if !c.succeed {
 				return
 			}
-			d = newDesk(t)
+			d = newFixture(t)
 			d.bank.FailNext(c.fault)
 			if _, err := d.Create(t.Context(), intent(500, "EUR")); err != nil {
 				t.Errorf("the second try gives %v", err)
@@ -270,41 +271,40 @@ func TestErrors(t *testing.T) {
 	}
 }
 
-// The answer is lost after Stripe has done what it was asked for: the next try finds it done.
-func TestLostAnswers(t *testing.T) {
+// If a response is lost after Stripe has executed the request, the retry creates no duplicate.
+func TestLostResponsesCauseNoDuplicates(t *testing.T) {
 	t.Parallel()
-	d := newDesk(t)
+	d := newFixture(t)
 	lost := fake.Fault{After: true}
 	d.bank.FailNext(lost)
 	c := d.create(intent(1000, "EUR"))
 	pi := d.bank.Pay(c.Ref)
 	d.bank.FailNext(fake.Fault{Pass: true}, lost)
-	wants(t, "the capture", d.Capture(t.Context(), c.Ref, 1000), false, false)
+	checkError(t, "the capture", d.Capture(t.Context(), c.Ref, 1000), false, false)
 	d.bank.FailNext(fake.Fault{Pass: true}, fake.Fault{Pass: true}, lost)
-	wants(t, "the refund", d.Refund(t.Context(), pi, uuid.New(), 1000), false, false)
+	checkError(t, "the refund", d.Refund(t.Context(), pi, uuid.New(), 1000), false, false)
 	if d.bank.Count("checkout.session") != 1 || d.bank.Count("refund") != 1 {
 		t.Errorf("%d sessions and %d refunds were made, want one each",
 			d.bank.Count("checkout.session"), d.bank.Count("refund"))
 	}
-	d.is(pi, order.PaymentRefunded, 1000)
+	d.checkStatus(pi, order.PaymentRefunded, 1000)
 }
 
-// How long Stripe wants to be left alone is told to who calls.
+// The returned error exposes Stripe's Retry-After.
 func TestRetryAfter(t *testing.T) {
 	t.Parallel()
-	d := newDesk(t)
+	d := newFixture(t)
 	d.bank.FailNext(fake.Fault{Status: 429, Header: map[string]string{"Retry-After": "30"}})
 	err := d.Void(t.Context(), "cs_1")
 	var later interface{ RetryAfter() time.Duration }
 	if !errors.As(err, &later) || later.RetryAfter() != 30*time.Second {
-		t.Errorf("it gives %v", err)
+		t.Errorf("got %v, want a Retry-After of 30s", err)
 	}
 }
 
-// Each change has a key, and no two changes share one.
-func TestEveryPostHasItsKey(t *testing.T) {
+func TestEveryPostHasUniqueIdempotencyKey(t *testing.T) {
 	t.Parallel()
-	d := newDesk(t)
+	d := newFixture(t)
 	c, _ := d.captured(1000)
 	_ = d.Refund(t.Context(), c.Ref, uuid.New(), 300)
 	_ = d.Refund(t.Context(), c.Ref, uuid.New(), 300)
@@ -319,11 +319,11 @@ func TestEveryPostHasItsKey(t *testing.T) {
 		}
 	}
 	if len(keys) != posts || keys[""] {
-		t.Errorf("%d changes have the keys %v", posts, keys)
+		t.Errorf("%d POST requests have the keys %v", posts, keys)
 	}
 }
 
-func TestASilentStripeIsNotWaitedForLong(t *testing.T) {
+func TestUnresponsiveStripeTimesOut(t *testing.T) {
 	t.Parallel()
 	silent := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body)
@@ -336,9 +336,9 @@ func TestASilentStripeIsNotWaitedForLong(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = p.Create(t.Context(), intent(500, "EUR"))
-	wants(t, "a silent Stripe", err, false, true)
+	checkError(t, "an unresponsive server", err, false, true)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	_, err = p.Status(ctx, "cs_1")
-	wants(t, "a call that nobody waits for", err, false, true)
+	checkError(t, "a canceled context", err, false, true)
 }

@@ -13,13 +13,13 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// The metadata that describes a sale. The lines are spread over the keys metaSeats+"1", metaSeats+"2" and so on.
+// Metadata keys that describe a sale. The order lines are split across metaSeats+"1", metaSeats+"2" and so on.
 const (
 	metaEvent   = "ticketrush_event"
 	metaAttempt = "ticketrush_attempt"
 	metaSeats   = "ticketrush_seats_"
 
-	// lineFormat is seat, ticket type, face value, fee and tax. Lines are separated by spaces.
+	// lineFormat encodes an order line: seat, ticket type, face value, fee and tax. Spaces separate the lines.
 	lineFormat = "%d:%d:%d:%d:%d"
 	// metaValueMax is Stripe's limit for a value. It also allows 50 keys; the largest order needs at most 13 for lines.
 	metaValueMax = 500
@@ -39,9 +39,10 @@ func (m metadata) addSale(sale *order.Sale) {
 	}
 }
 
-// sale reads what addSale wrote. Metadata can be edited in Stripe's dashboard, so it is validated.
+// sale parses the metadata written by addSale. It validates the values, because they can be edited in Stripe's
+// dashboard.
 func (m metadata) sale() (order.Sale, error) {
-	sale := order.Sale{Event: parsed(m[metaEvent]), Order: parsed(m[metaOrder])}
+	sale := order.Sale{Event: parseUUID(m[metaEvent]), Order: parseUUID(m[metaOrder])}
 	for n := 1; m[metaSeats+strconv.Itoa(n)] != ""; n++ {
 		for text := range strings.FieldsSeq(m[metaSeats+strconv.Itoa(n)]) {
 			var l stock.OrderLine
@@ -62,11 +63,11 @@ func (m metadata) sale() (order.Sale, error) {
 
 // Sale implements order.SaleRecorder.
 func (p *Provider) Sale(ctx context.Context, ref string) (order.Sale, error) {
-	if err := p.pace.enter(ctx); err != nil {
+	if err := p.limiter.acquire(ctx); err != nil {
 		return order.Sale{}, err
 	}
-	defer p.pace.leave()
-	i, err := p.intent(ctx, ref)
+	defer p.limiter.release()
+	i, err := p.fetchIntent(ctx, ref)
 	switch {
 	case err != nil:
 		return order.Sale{}, err
@@ -81,11 +82,11 @@ func (p *Provider) Sale(ctx context.Context, ref string) (order.Sale, error) {
 
 // Refunded returns the refunded amount of a payment in minor units.
 func (p *Provider) Refunded(ctx context.Context, ref string) (int64, error) {
-	if err := p.pace.enter(ctx); err != nil {
+	if err := p.limiter.acquire(ctx); err != nil {
 		return 0, err
 	}
-	defer p.pace.leave()
-	i, err := p.intent(ctx, ref)
+	defer p.limiter.release()
+	i, err := p.fetchIntent(ctx, ref)
 	if err != nil || i == nil || i.Charge.Object == nil {
 		return 0, err
 	}

@@ -16,7 +16,7 @@ import (
 
 func TestLargestSaleFitsInMetadata(t *testing.T) {
 	t.Parallel()
-	d := newDesk(t)
+	d := newFixture(t)
 	in := intent(5000, "EUR")
 	in.Sale = &order.Sale{Event: uuid.New(), Order: in.Order, Attempt: 3}
 	for i := range int32(stock.QuantityMax) {

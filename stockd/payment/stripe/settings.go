@@ -29,23 +29,23 @@ type Settings struct {
 	URL string `toml:"stripe_url"`
 }
 
-// Names implements payment.Settings, as all that follow.
+// Names returns the provider's identifier and display name.
 func (*Settings) Names() (name, title string) { return Name, "Stripe" }
 
-// On is Use.
+// On reports whether Stripe is enabled.
 func (s *Settings) On() bool { return s.Use }
 
-// PayForMax is how long Stripe's pay page can wait.
+// PayForMax returns the longest payment timeout that a Checkout Session supports.
 func (*Settings) PayForMax() time.Duration { return payForMax }
 
-// Defaults fills in the address of the API.
+// Defaults sets an empty URL to Stripe's public API.
 func (s *Settings) Defaults(payment.Node) {
 	if s.URL == "" {
 		s.URL = apiURL
 	}
 }
 
-// Check wants secrets and the shop's address when Stripe is on.
+// Check validates the API URL and, if Stripe is enabled, requires both secrets and the shop URL.
 func (s *Settings) Check(secrets payment.Secrets, bad func(setting, format string, args ...any)) {
 	if !payment.IsURL(s.URL) {
 		bad("stripe_url", "%q is not a URL such as https://api.stripe.com", s.URL)
@@ -54,20 +54,19 @@ func (s *Settings) Check(secrets payment.Secrets, bad func(setting, format strin
 		return
 	}
 	if !secrets.Has("stripe_key_file") {
-		bad("stripe_key_file", "stripe is on and needs the secret key of its account; write it to a file that this setting "+
-			"names")
+		bad("stripe_key_file", "required with stripe; set it to a file that contains the account's secret key")
 	}
 	if !secrets.Has("stripe_webhook_secrets_file") {
 		bad("stripe_webhook_secrets_file",
-			"stripe is on and needs the secret of its webhook endpoint, whsec_…; write it to a file that this setting names")
+			"required with stripe; set it to a file that contains the webhook endpoint's signing secret (whsec_…)")
 	}
 	if !payment.IsURL(s.ShopURL) {
-		bad("stripe_shop_url", "%q is not where buyers come back to from Stripe, such as https://shop.example.org",
+		bad("stripe_shop_url", "%q is not a URL to which Stripe can redirect buyers, such as https://shop.example.org",
 			s.ShopURL)
 	}
 }
 
-// Open reads the secrets and makes the provider.
+// Open reads the secrets and creates the provider.
 func (s *Settings) Open(n payment.Node, secrets payment.Secrets) (order.Provider, error) {
 	key, err := secrets.Read("stripe_key_file")
 	if err != nil {

@@ -2,12 +2,13 @@ package stripe
 
 import "ticketrush/ledger/finance"
 
-// rightReport says which reports to fetch.
-const rightReport = ": fetch Stripe's reports “Balance change from activity” and “Payouts” as itemised CSV files: " +
-	"docs/finance/daily-close.md names the columns to tick"
+// reportHint ends the error for an unsuitable file and names the right reports.
+const reportHint = ": download Stripe's reports “Balance change from activity” and “Payouts” as itemised CSV files: " +
+	"docs/finance/settlements.md lists the columns to select"
 
-// reports are Stripe's itemised reports, as its dashboard and its API deliver them, and others that people fetch by
-// mistake. The columns are those of https://docs.stripe.com/reports/report-types/balance and …/payout-reconciliation.
+// reports describes Stripe's itemised reports, from the dashboard or the API, and the exports that users commonly
+// download by mistake. The columns follow https://docs.stripe.com/reports/report-types/balance and
+// …/payout-reconciliation.
 var reports = []finance.SettlementFormat{
 	{
 		// balance change from activity, payout reconciliation, ending balance reconciliation
@@ -27,24 +28,24 @@ var reports = []finance.SettlementFormat{
 	{
 		Name: "history", Columns: []string{"=id", "=Type", "=Source", "=Amount", "=Fee", "=Net", "=Currency",
 			"=Created (UTC)"},
-		Wrong: "this is the balance history, which does not say which payments its lines are about" + rightReport,
+		Wrong: "this is the balance history, which lacks the payment IDs" + reportHint,
 	},
 	{
 		Name: "payments", Columns: []string{"=id", "=Amount", "=Amount Refunded", "=Currency", "=Captured", "=Fee", "=Status",
 			"=Description"},
-		Wrong: "this is a list of payments, not of what was settled" + rightReport,
+		Wrong: "this is a list of payments, not of settled transactions" + reportHint,
 	},
 	{
 		Name: "summary", Columns: []string{"=reporting_category", "=count", "=gross", "=fee", "=net", "=currency"},
-		Wrong: "this report has sums, not single lines" + rightReport,
+		Wrong: "this report has sums instead of individual transactions" + reportHint,
 	},
 }
 
-// Settlement are the files in which Stripe settles.
+// Settlement returns the formats of Stripe's settlement reports; see docs/finance/settlements.md.
 func (*Settings) Settlement() []finance.SettlementFormat { return reports }
 
-// categories are those of https://docs.stripe.com/reports/reporting-categories that are no adjustment. What gives a
-// charge, refund, dispute or payout back counts against it.
+// categories maps Stripe's reporting categories (https://docs.stripe.com/reports/reporting-categories) to the ledger's,
+// except for adjustments. A reversal has the category of the transaction that it reverses.
 var categories = map[string]string{
 	"charge": "charge", "charge_failure": "charge", "partial_capture_reversal": "charge", "refund": "refund",
 	"refund_failure": "refund",
@@ -53,7 +54,7 @@ var categories = map[string]string{
 	"topup": "payout", "topup_reversal": "payout",
 }
 
-// adjustments are the other categories that are known. Stripe may add more.
+// adjustments lists the remaining known reporting categories. Stripe may add more.
 var adjustments = []string{
 	"advance", "advance_funding", "anticipation_repayment", "climate_order_purchase", "climate_order_refund",
 	"connect_collection_transfer", "connect_reserved_funds", "contribution", "currency_conversion",

@@ -1,7 +1,7 @@
-// Package fake is a small Stripe for tests: Checkout Sessions, PaymentIntents that are captured by hand, and refunds,
-// kept in memory and moved as Stripe's documentation says, with its idempotency keys, its errors and its signed events.
-// It fails when it is told to.
+// Package fake is an in-memory Stripe API for tests. It implements Checkout Sessions, manually captured PaymentIntents
+// and refunds as Stripe documents them, including idempotency keys, error responses and signed events. It supports
+// fault injection.
 //
-// It imports nothing of this module, so that the provider is tested against what Stripe says and not against itself. No
-// program may use it.
+// It imports nothing from this module, so that it shares no assumptions with the provider under test. Production code
+// must not use it.
 package fake

@@ -10,22 +10,22 @@ import (
 	"time"
 )
 
-// Versions of Stripe's API that events can have.
+// Stripe API versions in which the fake can send events.
 const (
 	OldVersion = "2024-06-20"
 	Version    = "2026-08-26.dahlia"
-	// refundVersion is the first that tells the refunds of cards by events of their own.
+	// refundVersion is the first version that sends refund.* events for card refunds.
 	refundVersion = "2024-10-28"
 )
 
-// happening is what events tell: an object as it was then.
-type happening struct {
+// pendingEvent is an undelivered event with a snapshot of its object.
+type pendingEvent struct {
 	kind   string
 	object Object
 }
 
-func (s *Stripe) happens(kind string, object Object) {
-	s.happened = append(s.happened, happening{kind, maps.Clone(object)})
+func (s *Stripe) emit(kind string, object Object) {
+	s.pending = append(s.pending, pendingEvent{kind, maps.Clone(object)})
 }
 
 // Webhook is a signed event.
@@ -34,22 +34,23 @@ type Webhook struct {
 	Body            []byte
 }
 
-// Webhooks are the events of what has happened since the last call, as an endpoint of a version is sent them.
+// Webhooks returns the events since the previous call, as Stripe would send them to an endpoint with the given API
+// version.
 func (s *Stripe) Webhooks(version string, now time.Time) (list []Webhook) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, h := range s.happened {
+	for _, h := range s.pending {
 		if version < refundVersion && strings.HasPrefix(h.kind, "refund.") {
 			continue
 		}
 		body, signature := s.event(h.kind, version, h.object, now)
 		list = append(list, Webhook{Kind: h.kind, Body: body, Signature: signature})
 	}
-	s.happened = nil
+	s.pending = nil
 	return list
 }
 
-// Event is a signed webhook about an object: its body and the value of Stripe-Signature.
+// Event returns the body and Stripe-Signature header of a webhook about object.
 func (s *Stripe) Event(kind string, object Object, now time.Time) (body []byte, signature string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -63,12 +64,12 @@ func (s *Stripe) event(kind, version string, object Object, now time.Time) (body
 		"livemode": false, "pending_webhooks": 1, "data": Object{"object": object},
 	})
 	if err != nil {
-		panic(err) // maps of strings and numbers
+		panic(err) // unreachable: only maps of strings and numbers
 	}
 	return body, Sign(Secret, body, now)
 }
 
-// Sign is the value of Stripe-Signature over a body.
+// Sign returns the Stripe-Signature header for body.
 func Sign(secret string, body []byte, now time.Time) string {
 	mac := hmac.New(sha256.New, []byte(secret))
 	fmt.Fprintf(mac, "%d.%s", now.Unix(), body)

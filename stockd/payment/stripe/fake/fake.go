@@ -11,68 +11,68 @@ import (
 	"sync"
 )
 
-// Key and Secret are what the fake accepts and signs with.
+// Key is the API key that the fake accepts, and Secret is its webhook signing secret.
 const (
 	Key    = "sk_test_fake0000000000000000"
 	Secret = "whsec_fake0000000000000000"
 )
 
-// Object is one of Stripe's objects as it is sent.
+// Object is a Stripe API object in its JSON form.
 type Object = map[string]any
 
-// Fault is an answer instead of the right one.
+// Fault is an injected failure of one request.
 type Fault struct {
-	Status int // of HTTP; 0 cuts the connection
+	Status int // HTTP status code; 0 aborts the connection
 	Type   string
 	Code   string
 	Header map[string]string
-	After  bool              // the request is carried out first: only its answer is lost
-	Pass   bool              // no fault: this request is answered as it should be
-	Then   map[string]Object // changes of objects, by id, once the request was answered
+	After  bool              // execute the request first, so that only the response is lost
+	Pass   bool              // handle this request normally
+	Then   map[string]Object // changes to apply after the response, by object ID
 }
 
-// Stripe is the fake; serve it by HTTP. The zero value is ready.
+// Stripe is the fake API, an http.Handler. The zero value is ready to use.
 type Stripe struct {
-	mu       sync.Mutex
-	next     int
-	objects  map[string]Object     // by id
-	kept     map[string]kept       // by Idempotency-Key
-	forms    map[string]url.Values // the parameters of each session, by id
-	faults   []Fault
-	calls    []string
-	version  string // of the last request
-	happened []happening
-	left     *int // requests until the limit; nil: there is none
+	mu        sync.Mutex
+	next      int
+	objects   map[string]Object         // by ID
+	responses map[string]storedResponse // by Idempotency-Key
+	forms     map[string]url.Values     // creation parameters by session ID
+	faults    []Fault
+	calls     []string
+	version   string // Stripe-Version of the last request
+	pending   []pendingEvent
+	remaining *int // requests left before the rate limit; nil if unlimited
 }
 
-type kept struct {
+type storedResponse struct {
 	params string
 	status int
 	body   []byte
 }
 
-// FailNext gives the next requests these answers, one each.
+// FailNext queues faults for the next requests, one per request.
 func (s *Stripe) FailNext(faults ...Fault) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.faults = append(s.faults, faults...)
 }
 
-// Calls are the requests so far: "POST /v1/refunds key".
+// Calls returns the requests received so far, in the form "POST /v1/refunds IDEMPOTENCY-KEY".
 func (s *Stripe) Calls() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return append([]string{}, s.calls...)
 }
 
-// Get is a copy of an object; nil when there is none.
+// Get returns a copy of an object, or nil if it does not exist.
 func (s *Stripe) Get(id string) Object {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return maps.Clone(s.objects[id])
 }
 
-// Count counts the objects of a kind: checkout.session, payment_intent, refund.
+// Count returns the number of objects of a kind, such as checkout.session, payment_intent or refund.
 func (s *Stripe) Count(kind string) (n int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -84,14 +84,14 @@ func (s *Stripe) Count(kind string) (n int) {
 	return n
 }
 
-// Set changes an object, as Stripe or a bank would.
+// Set overwrites fields of an object without emitting an event.
 func (s *Stripe) Set(id string, change Object) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	maps.Copy(s.objects[id], change)
 }
 
-// Pay is a buyer who pays at a session: its PaymentIntent is authorised. It gives the PaymentIntent's id.
+// Pay simulates a buyer who completes a session. It returns the ID of the authorised PaymentIntent.
 func (s *Stripe) Pay(session string) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -102,8 +102,8 @@ func (s *Stripe) Pay(session string) string {
 		"currency": o["currency"], "metadata": o["intent_metadata"], "latest_charge": "ch_" + session,
 	})
 	o["payment_intent"], o["status"] = id, "complete"
-	s.happens("payment_intent.amount_capturable_updated", s.objects[id])
-	s.happens("checkout.session.completed", o)
+	s.emit("payment_intent.amount_capturable_updated", s.objects[id])
+	s.emit("checkout.session.completed", o)
 	return id
 }
 
@@ -112,22 +112,22 @@ func (s *Stripe) add(prefix string, o Object) string {
 	id := fmt.Sprintf("%s_%d", prefix, s.next)
 	o["id"] = id
 	if s.objects == nil {
-		s.objects, s.kept = map[string]Object{}, map[string]kept{}
+		s.objects, s.responses = map[string]Object{}, map[string]storedResponse{}
 	}
 	s.objects[id] = o
 	return id
 }
 
-// ServeHTTP answers a request.
+// ServeHTTP handles an API request.
 func (s *Stripe) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	_ = r.ParseForm() // what cannot be read is not there, and refused below
+	_ = r.ParseForm() // malformed parameters count as missing and are rejected below
 	key := r.Header.Get("Idempotency-Key")
 	s.calls = append(s.calls, strings.TrimSpace(r.Method+" "+r.URL.Path+" "+key))
 	s.version = r.Header.Get("Stripe-Version")
 	if s.limited() {
-		tooMany.send(w)
+		rateLimitFault.send(w)
 		return
 	}
 	var fault *Fault
@@ -135,7 +135,7 @@ func (s *Stripe) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		fault, s.faults = &s.faults[0], s.faults[1:]
 	}
 	if r.Header.Get("Authorization") != "Bearer "+Key {
-		answer(w, http.StatusUnauthorized, problem("invalid_request_error", "", "no such key"))
+		writeJSON(w, http.StatusUnauthorized, errorObject("invalid_request_error", "", "invalid API key"))
 		return
 	}
 	if fault != nil {
@@ -153,9 +153,9 @@ func (s *Stripe) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		fault.send(w)
 		return
 	}
-	if old, ok := s.kept[key]; ok && r.Method == http.MethodPost {
+	if old, ok := s.responses[key]; ok && r.Method == http.MethodPost {
 		if old.params != r.URL.Path+"?"+r.PostForm.Encode() {
-			answer(w, http.StatusBadRequest, problem("idempotency_error", "", "the key was used with other parameters"))
+			writeJSON(w, http.StatusBadRequest, errorObject("idempotency_error", "", "the key was used with other parameters"))
 			return
 		}
 		w.Header().Set("Idempotent-Replayed", "true")
@@ -163,16 +163,16 @@ func (s *Stripe) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		_, _ = w.Write(old.body)
 		return
 	}
-	status, o := s.do(r)
+	status, o := s.route(r)
 	if fault != nil && fault.Status >= http.StatusInternalServerError {
-		status, o = fault.Status, problem("api_error", "", "something went wrong on our end")
+		status, o = fault.Status, errorObject("api_error", "", "something went wrong on our end")
 	}
 	body, _ := json.Marshal(o)
 	if r.Method == http.MethodPost && (status == http.StatusOK || status >= http.StatusInternalServerError) {
-		if s.kept == nil {
-			s.kept = map[string]kept{}
+		if s.responses == nil {
+			s.responses = map[string]storedResponse{}
 		}
-		s.kept[key] = kept{params: r.URL.Path + "?" + r.PostForm.Encode(), status: status, body: body}
+		s.responses[key] = storedResponse{params: r.URL.Path + "?" + r.PostForm.Encode(), status: status, body: body}
 	}
 	if fault != nil {
 		fault.send(w)
@@ -189,24 +189,24 @@ func (f *Fault) send(w http.ResponseWriter) {
 	for name, value := range f.Header {
 		w.Header().Set(name, value)
 	}
-	answer(w, f.Status, problem(f.Type, f.Code, "as it was told to"))
+	writeJSON(w, f.Status, errorObject(f.Type, f.Code, "injected fault"))
 }
 
-func answer(w http.ResponseWriter, status int, o Object) {
+func writeJSON(w http.ResponseWriter, status int, o Object) {
 	w.WriteHeader(status)
-	_ = json.NewEncoder(w).Encode(o) // the client is gone
+	_ = json.NewEncoder(w).Encode(o) // fails only if the client disconnected
 }
 
-func problem(kind, code, text string) Object {
+func errorObject(kind, code, text string) Object {
 	return Object{"error": Object{"type": kind, "code": code, "message": text}}
 }
 
-func refuse(text string) (int, Object) {
-	return http.StatusBadRequest, problem("invalid_request_error", "", text)
+func badRequest(text string) (int, Object) {
+	return http.StatusBadRequest, errorObject("invalid_request_error", "", text)
 }
 
-// do carries a request out.
-func (s *Stripe) do(r *http.Request) (int, Object) {
+// route executes a request and returns the response's status and body.
+func (s *Stripe) route(r *http.Request) (int, Object) {
 	parts := strings.Split(strings.TrimPrefix(r.URL.Path, "/v1/"), "/")
 	switch parts[0] {
 	case "checkout":
@@ -222,7 +222,7 @@ func (s *Stripe) do(r *http.Request) (int, Object) {
 		}
 		return s.newRefund(r.PostForm)
 	}
-	return http.StatusNotFound, problem("invalid_request_error", "", "no such path")
+	return http.StatusNotFound, errorObject("invalid_request_error", "", "no such path")
 }
 
 func metadata(form url.Values, prefix string) Object {
@@ -235,7 +235,7 @@ func metadata(form url.Values, prefix string) Object {
 	return m
 }
 
-func number(form url.Values, name string) int64 {
+func formInt(form url.Values, name string) int64 {
 	n, err := strconv.ParseInt(form.Get(name), 10, 64)
 	if err != nil {
 		return -1

@@ -2,32 +2,33 @@ package fake
 
 import "net/http"
 
-// tooMany is how Stripe refuses what is over a limit, which its header names.
-var tooMany = Fault{
+// rateLimitFault is Stripe's response to a request over the global rate limit.
+var rateLimitFault = Fault{
 	Status: http.StatusTooManyRequests, Type: "invalid_request_error", Code: "rate_limit",
 	Header: map[string]string{"Stripe-Rate-Limited-Reason": "global-rate"},
 }
 
-// Allow takes so many more requests and refuses the others, until it is called again; below 0 there is no limit.
+// Allow accepts the given number of further requests and responds 429 to all later ones, until the next call. A
+// negative number removes the limit.
 func (s *Stripe) Allow(requests int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.left = &requests
+	s.remaining = &requests
 	if requests < 0 {
-		s.left = nil
+		s.remaining = nil
 	}
 }
 
-// limited counts a request.
+// limited counts a request and reports whether it exceeds the limit.
 func (s *Stripe) limited() bool {
-	if s.left == nil {
+	if s.remaining == nil {
 		return false
 	}
-	*s.left--
-	return *s.left < 0
+	*s.remaining--
+	return *s.remaining < 0
 }
 
-// AskedVersion is the Stripe-Version of the last request.
+// AskedVersion returns the Stripe-Version header of the last request.
 func (s *Stripe) AskedVersion() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()

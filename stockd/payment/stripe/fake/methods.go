@@ -32,8 +32,8 @@ func (s *Stripe) Submit(session, method string) string {
 		"amount_received": 0, "currency": o["currency"], "metadata": o["intent_metadata"], "latest_charge": "py_" + session,
 	})
 	o["payment_intent"], o["status"] = id, "complete"
-	s.happens("payment_intent.processing", s.objects[id])
-	s.happens("checkout.session.completed", o)
+	s.emit("payment_intent.processing", s.objects[id])
+	s.emit("checkout.session.completed", o)
 	return id
 }
 
@@ -45,11 +45,11 @@ func (s *Stripe) Settle(session string, succeeds bool) {
 	i := s.objects[o["payment_intent"].(string)]
 	if !succeeds {
 		i["status"] = "requires_payment_method"
-		s.happens("payment_intent.payment_failed", i)
-		s.happens("checkout.session.async_payment_failed", o)
+		s.emit("payment_intent.payment_failed", i)
+		s.emit("checkout.session.async_payment_failed", o)
 		return
 	}
 	i["status"], i["amount_received"], o["payment_status"] = "succeeded", i["amount"], "paid"
-	s.happens("payment_intent.succeeded", i)
-	s.happens("checkout.session.async_payment_succeeded", o)
+	s.emit("payment_intent.succeeded", i)
+	s.emit("checkout.session.async_payment_succeeded", o)
 }
