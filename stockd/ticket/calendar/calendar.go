@@ -1,4 +1,4 @@
-// Package calendar writes the calendar entry of an order, in the format of RFC 5545.
+// Package calendar writes an order's calendar entry in iCalendar format (RFC 5545).
 package calendar
 
 import (
@@ -21,14 +21,15 @@ const (
 	defaultOrganizer = "noreply@ticketrush.invalid"
 )
 
-// Entry is a visit to an event. People share calendars, so it should hold no code and no link to an order.
+// Entry is a calendar entry for an event. Calendars are often shared, so it should contain no ticket code and no link
+// to an order.
 type Entry struct {
-	// A calendar replaces an entry by one with the same UID and a higher Sequence.
+	// Calendar applications replace an entry when they receive one with the same UID and a higher Sequence.
 	UID                       string
 	Sequence                  int
 	Title, Venue, Description string
 	Starts                    time.Time
-	Ends                      time.Time // zero: not known
+	Ends                      time.Time // zero if unknown
 	Cancelled                 bool
 	// Organizer is an e-mail address. Calendars accept updates only from the organizer of the original entry.
 	Organizer, OrganizerName string
@@ -62,13 +63,13 @@ func (e *Entry) File(now time.Time) []byte {
 	if name := parameterValue(e.OrganizerName); name != "" {
 		params = append(params, ics.WithCN(name))
 	}
-	event.SetOrganizer(plain(cmp.Or(e.Organizer, defaultOrganizer)), params...)
-	event.SetSummary(plain(e.Title))
+	event.SetOrganizer(stripControls(cmp.Or(e.Organizer, defaultOrganizer)), params...)
+	event.SetSummary(stripControls(e.Title))
 	if venue := joinLines(e.Venue); venue != "" {
 		event.SetLocation(venue)
 	}
 	if e.Description != "" {
-		event.SetDescription(plain(e.Description))
+		event.SetDescription(stripControls(e.Description))
 	}
 	event.SetStatus(ics.ObjectStatusConfirmed)
 	if e.Cancelled {
@@ -82,7 +83,7 @@ func joinLines(text string) string {
 	var lines []string
 	isBreak := func(r rune) bool { return strings.ContainsRune("\r\n\u0085\u2028\u2029", r) }
 	for line := range strings.FieldsFuncSeq(text, isBreak) {
-		if line = strings.Trim(plain(line), ", "); line != "" {
+		if line = strings.Trim(stripControls(line), ", "); line != "" {
 			lines = append(lines, line)
 		}
 	}
@@ -91,12 +92,12 @@ func joinLines(text string) string {
 
 // parameterValue replaces the characters that the library would escape with a backslash, which parameters do not allow.
 func parameterValue(text string) string {
-	text = strings.NewReplacer(",", " ", ";", " ", ":", " ", `"`, " ", `\`, " ", "'", "’").Replace(plain(text))
+	text = strings.NewReplacer(",", " ", ";", " ", ":", " ", `"`, " ", `\`, " ", "'", "’").Replace(stripControls(text))
 	return strings.Join(strings.Fields(text), " ")
 }
 
-// plain removes the control characters for which the format has no escape.
-func plain(text string) string {
+// stripControls removes all control characters except newlines, because iCalendar cannot escape them.
+func stripControls(text string) string {
 	return strings.Map(func(r rune) rune {
 		if r != '\n' && unicode.IsControl(r) {
 			return -1

@@ -17,47 +17,48 @@ import (
 	"ticketrush/stockd/textfile"
 )
 
-// Format names the format of bundles and its version.
+// Format identifies the bundle file format and its version.
 const Format = "ticketrush-gate/1"
 
-// ErrBundle means that a file or a document is no usable gate bundle.
+// ErrBundle reports an invalid gate bundle.
 var ErrBundle = errors.New("not a gate bundle")
 
-// Bundle has all that a gate needs to check an event's tickets offline: GET /v1/events/{ev}/gate-bundle.
+// Bundle holds the data that a gate needs to validate an event's tickets offline. It is the response of GET
+// /v1/events/{ev}/gate-bundle.
 type Bundle struct {
 	Format string    `json:"format"`
 	Event  uuid.UUID `json:"event"`
 	Slug   string    `json:"slug"`
 	Name   string    `json:"name"`
 	Venue  string    `json:"venue"`
-	// TimeZone is the IANA name of the venue's time zone, in which the gate shows times; empty: UTC.
+	// TimeZone is the IANA name of the venue's time zone, in which the gate shows times. Empty means UTC.
 	TimeZone string `json:"time_zone,omitempty"`
-	// StartsAt is the beginning of the event as of AsOf. Tickets are valid from ValidFrom until ValidUntil,
-	// whatever the times in their codes: an event may be postponed after its tickets were signed.
+	// StartsAt is the event's start time as of AsOf. ValidFrom and ValidUntil override the validity period in the ticket
+	// codes, because an event may be postponed after its tickets were signed.
 	StartsAt   time.Time `json:"starts_at"`
 	ValidFrom  time.Time `json:"valid_from"`
 	ValidUntil time.Time `json:"valid_until"`
 	AsOf       time.Time `json:"as_of"`
-	// Names is whether tickets have names: none, optional, required.
+	// Names is the event's policy for holder names: none, optional or required.
 	Names string `json:"names"`
-	// Types has the names of the ticket types, by the number in the code.
+	// Types lists the ticket type names, indexed by the type number in a code.
 	Types []string `json:"types"`
-	// Keys are the public keys. Key 1 signs new tickets; the others signed those that were issued before it.
+	// Keys holds the public keys by number. Key 1 is the current signing key; the others verify older tickets.
 	Keys map[string][]byte `json:"keys"`
-	// Withdrawn has leaked public keys. Then Codes has the hash of each ticket's code, see CodeHash: a code
-	// signed by a leaked key is valid only if its hash is in Codes.
+	// Withdrawn lists the public keys whose private keys have leaked. If there are any, Codes holds the CodeHash of each
+	// ticket, and a code signed by a withdrawn key is valid only if its hash matches.
 	Withdrawn [][]byte             `json:"withdrawn_keys,omitempty"`
 	Codes     map[uuid.UUID][]byte `json:"codes,omitempty"`
-	// Seats has the labels of the sold seats, by number.
+	// Seats maps the IDs of sold seats, in decimal, to their labels.
 	Seats map[string]string `json:"seats"`
-	// Tickets has the IDs of the valid tickets, 16 bytes each, in ascending order; see SetTickets. It is nil in bundles
-	// of older nodes. It includes every valid ticket that was signed before CompleteUntil.
+	// Tickets is the sorted concatenation of the 16-byte IDs of the valid tickets; see SetTickets. It includes every valid
+	// ticket that was signed before CompleteUntil. It is nil in bundles from older nodes.
 	Tickets       []byte    `json:"tickets,omitzero"`
 	CompleteUntil time.Time `json:"complete_until,omitzero"`
-	// Holders has the names of ticket holders, by ticket. Only the ticket's code decrypts them, so that a
-	// stolen gate reveals no names.
+	// Holders maps ticket IDs to encrypted holder names. Decryption requires the ticket's code, so a stolen gate device
+	// reveals no names.
 	Holders map[uuid.UUID][]byte `json:"holders"`
-	// Revoked has the void tickets and the reasons. Since is the cursor for later revocations.
+	// Revoked maps revoked tickets to the reason. Since is the cursor for fetching later revocations.
 	Revoked map[uuid.UUID]string `json:"revoked"`
 	Since   string               `json:"since"`
 }
@@ -71,10 +72,12 @@ func (b *Bundle) Location() *time.Location {
 	return zone
 }
 
-// stamp formats a time in the venue's time zone.
-func (b *Bundle) stamp(t time.Time) string { return t.In(b.Location()).Format("2006-01-02 15:04 MST") }
+// formatTime formats a time in the venue's time zone.
+func (b *Bundle) formatTime(t time.Time) string {
+	return t.In(b.Location()).Format("2006-01-02 15:04 MST")
+}
 
-// Check returns an ErrBundle that names what is wrong with the bundle; nil if it is usable.
+// Check validates the bundle. Its error wraps ErrBundle and names the problem.
 func (b *Bundle) Check() error {
 	bad := func(what string) error { return fmt.Errorf("%w: %s; fetch it again", ErrBundle, what) }
 	switch {
@@ -99,7 +102,7 @@ func CodeHash(code string) []byte {
 	return sum[:16]
 }
 
-// SetKeys sets the keys of the bundle.
+// SetKeys replaces Keys and Withdrawn.
 func (b *Bundle) SetKeys(keys order.TicketKeys) {
 	b.Keys, b.Withdrawn = map[string][]byte{}, nil
 	for i, key := range keys.Good {
@@ -126,12 +129,12 @@ func (b *Bundle) keys() (keys order.TicketKeys, err error) {
 	return keys, nil
 }
 
-// fileMax bounds bundles and logs. A log of that size has about two million scans.
+// fileMax is the size limit for bundle and log files, in bytes. A log of this size holds about two million scans.
 const fileMax = 256 << 20
 
 var bundleLimits = jsonscan.Limits{Depth: 16, Values: 6_000_000}
 
-// Load reads a bundle from a file. It returns an ErrBundle if the content is unusable.
+// Load reads a bundle from a file. If the content is invalid, the error wraps ErrBundle.
 func Load(path string) (*Bundle, error) {
 	text, err := textfile.ReadLimited(path, fileMax)
 	if err != nil {

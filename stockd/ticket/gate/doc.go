@@ -1,17 +1,17 @@
-// Package gate checks tickets at a door without a network, by the public keys, the lists of valid and void
-// tickets, and a log of scans.
+// Package gate validates tickets offline at a venue's door, using public keys, lists of valid and revoked tickets, and
+// a log of scans.
 //
-// A Bundle has the data of an event. Fetch it before the doors open, and again whenever there is a network. A
-// Log is an append-only file of scans that survives crashes.
+// A Bundle holds an event's data. Fetch it before the doors open, and again whenever the network is available. A Log is
+// a crash-safe, append-only file of scans.
 //
-// Logs merge in any order and any number of times. A scan is identified by its ticket, gate and time; a merged
-// log is the set of all scans. The earliest scan of a seat is its first, and each later one is reported once.
+// Merging logs is commutative and idempotent: a scan is identified by its ticket, gate and time, and a merged log is
+// the union of all scans. Every scan of a seat after the earliest is reported once as a duplicate.
 //
 //	code ─► signature ─► event ─► revoked? ─► time ─► name ─► listed? ─► log ─► green, amber or red
 //
-// Offline gates cannot see each other's scans, so each lets a ticket in once; the merge reveals it later. To
-// prevent that, check in online (POST /v1/events/{ev}/checkins): of two gates at the same time one is first.
+// Offline gates cannot see each other's scans, so each may admit the same ticket once; merging their logs reveals this
+// later. Online check-in (POST /v1/events/{ev}/checkins) prevents it, because only one of two concurrent scans
+// succeeds.
 //
-// The package imports only the ticket codes of this program. It opens no connections; the command line fetches
-// and uploads.
+// The package makes no outgoing connections. The stockd gate command fetches bundles and uploads logs.
 package gate

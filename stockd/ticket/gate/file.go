@@ -24,10 +24,10 @@ func replaceFile(path string, data []byte) error {
 		err = os.Rename(f.Name(), path)
 	}
 	if err != nil {
-		_ = os.Remove(f.Name()) // a partial file is useless
+		_ = os.Remove(f.Name()) // best-effort cleanup
 		return err
 	}
-	// Make the directory's new entries durable. Not every system can sync a directory.
+	// Make the rename durable. Errors are ignored, because not every system can sync a directory.
 	if dir, err := os.Open(filepath.Dir(path)); err == nil {
 		_ = dir.Sync()
 		_ = dir.Close()

@@ -9,43 +9,44 @@ import (
 	"os"
 )
 
-// readFrame answers with the code in a camera frame, "" when there is none. The gate reads one frame at a time.
-// It answers 503 after frameTime; later frames wait until the reader has ended.
+// readFrame handles POST /frame. It responds with the code in the uploaded camera frame, or "" if there is none. Frames
+// are decoded one at a time. After frameTimeout the response is 503, but the decoder keeps running and blocks later
+// frames until it returns.
 func (s *Server) readFrame(w http.ResponseWriter, r *http.Request) {
-	refuse := func(status int, why string) { reply(w, status, map[string]string{"error": why}) }
+	reject := func(status int, why string) { writeJSON(w, status, map[string]string{"error": why}) }
 	if kind := r.Header.Get("Content-Type"); kind != "image/jpeg" && kind != "image/png" {
-		refuse(http.StatusUnsupportedMediaType, "send a frame as image/jpeg or image/png")
+		reject(http.StatusUnsupportedMediaType, "send a frame as image/jpeg or image/png")
 		return
 	}
-	picture, err := io.ReadAll(http.MaxBytesReader(w, r.Body, frameMax))
+	frame, err := io.ReadAll(http.MaxBytesReader(w, r.Body, frameMax))
 	var large *http.MaxBytesError
 	switch {
 	case errors.As(err, &large):
-		refuse(http.StatusRequestEntityTooLarge, fmt.Sprintf("the frame is larger than %d bytes", frameMax))
+		reject(http.StatusRequestEntityTooLarge, fmt.Sprintf("the frame is larger than %d bytes", frameMax))
 		return
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		refuse(http.StatusRequestTimeout, "the frame took too long to arrive")
+		reject(http.StatusRequestTimeout, "the frame took too long to arrive")
 		return
 	case err != nil:
-		refuse(http.StatusBadRequest, "the frame is incomplete: "+err.Error())
+		reject(http.StatusBadRequest, "the frame is incomplete: "+err.Error())
 		return
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), frameTime)
+	ctx, cancel := context.WithTimeout(r.Context(), frameTimeout)
 	defer cancel()
-	code, err := s.readInTime(ctx, picture)
+	code, err := s.decodeFrame(ctx, frame)
 	switch {
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
-		refuse(http.StatusServiceUnavailable, "the device is too busy to read frames")
+		reject(http.StatusServiceUnavailable, "the device is too busy to read frames")
 	case err != nil:
-		refuse(http.StatusUnprocessableEntity, err.Error())
+		reject(http.StatusUnprocessableEntity, err.Error())
 	default:
-		reply(w, http.StatusOK, map[string]string{"code": code})
+		writeJSON(w, http.StatusOK, map[string]string{"code": code})
 	}
 }
 
-func (s *Server) readInTime(ctx context.Context, picture []byte) (string, error) {
+func (s *Server) decodeFrame(ctx context.Context, frame []byte) (string, error) {
 	select {
-	case s.frame <- struct{}{}:
+	case s.decodeSlot <- struct{}{}:
 	case <-ctx.Done():
 		return "", ctx.Err()
 	}
@@ -55,8 +56,8 @@ func (s *Server) readInTime(ctx context.Context, picture []byte) (string, error)
 	}
 	done := make(chan result, 1)
 	go func() {
-		defer func() { <-s.frame }()
-		code, err := s.read(picture)
+		defer func() { <-s.decodeSlot }()
+		code, err := s.read(frame)
 		done <- result{code, err}
 	}()
 	select {

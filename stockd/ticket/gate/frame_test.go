@@ -17,7 +17,7 @@ import (
 	"ticketrush/stockd/ticket/paper"
 )
 
-// post sends a frame to a gate and returns its answer.
+// post sends a frame to the server and returns the response.
 func post(t *testing.T, s *Server, kind string, frame io.Reader) (status int, body string) {
 	t.Helper()
 	r := httptest.NewRequest(http.MethodPost, "http://127.0.0.1:7180/frame", frame)
@@ -46,7 +46,7 @@ func TestFrame(t *testing.T) {
 		kind   string
 		frame  io.Reader
 		status int
-		says   string
+		want   string
 	}{
 		"QR":        {"image/png", strings.NewReader(qr), 200, `{"code":"a ticket"}`},
 		"Aztec":     {"image/png", strings.NewReader(picture(paper.Aztec)), 200, `{"code":"a ticket"}`},
@@ -58,13 +58,13 @@ func TestFrame(t *testing.T) {
 		"cut short": {"image/png", strings.NewReader(qr[:len(qr)/2]), 422, "damaged"},
 	} {
 		status, body := post(t, cameraServer(t), c.kind, c.frame)
-		if status != c.status || !strings.Contains(body, c.says) {
-			t.Errorf("%s: %d %s, want %d %s", name, status, body, c.status, c.says)
+		if status != c.status || !strings.Contains(body, c.want) {
+			t.Errorf("%s: %d %s, want %d %s", name, status, body, c.status, c.want)
 		}
 	}
 }
 
-// If the reader hangs, only the camera stops. It works again when the reader ends.
+// While the decoder hangs, frame requests get 503. They succeed again once it returns.
 func TestFrameReaderHangs(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -39,7 +39,7 @@ var other = ed25519.NewKeyFromSeed([]byte(strings.Repeat("x", ed25519.SeedSize))
 
 func earlierKey(b *gate.Bundle) { b.Keys["2"] = other.Public().(ed25519.PublicKey) }
 
-// withdrawnKey returns a bundle whose keys have leaked. It knows one code.
+// withdrawnKey returns a function that withdraws both test keys from a bundle and lists issued as its only valid code.
 func withdrawnKey(issued string) func(*gate.Bundle) {
 	return func(b *gate.Bundle) {
 		fresh := ed25519.NewKeyFromSeed([]byte(strings.Repeat("y", ed25519.SeedSize)))
@@ -61,7 +61,7 @@ func ticket() order.TicketCode {
 		ValidUntil: night.Add(24 * time.Hour)}
 }
 
-func open(t testing.TB, path string) *gate.Log {
+func decryptHolder(t testing.TB, path string) *gate.Log {
 	t.Helper()
 	l, err := gate.OpenLog(path)
 	if err != nil {
@@ -91,17 +91,17 @@ func TestJudge(t *testing.T) {
 		now    time.Time
 		want   gate.Result
 	}{
-		"good":              {code: text, want: gate.OK},
-		"with a line's end": {code: text + "\r\n", want: gate.OK},
-		"empty":             {code: "", want: gate.Unreadable},
-		"not base64":        {code: "hello world", want: gate.Unreadable},
-		"truncated":         {code: text[:len(text)-4], want: gate.Unreadable},
-		"two in one line":   {code: text + text, want: gate.Unreadable},
-		"changed":           {code: base64.RawURLEncoding.EncodeToString(changed), want: gate.Forged},
-		"signed by another": {code: good.Sign(other), want: gate.Forged},
-		"earlier key":       {code: good.Sign(other), bundle: earlierKey, want: gate.OK},
-		"withdrawn key":     {code: good.Sign(other), bundle: withdrawnKey(good.Sign(other)), want: gate.OK},
-		"made with a leaked": {code: with(func(c *order.TicketCode) { c.Seat++ }),
+		"good":             {code: text, want: gate.OK},
+		"trailing newline": {code: text + "\r\n", want: gate.OK},
+		"empty":            {code: "", want: gate.Unreadable},
+		"not base64":       {code: "hello world", want: gate.Unreadable},
+		"truncated":        {code: text[:len(text)-4], want: gate.Unreadable},
+		"two in one line":  {code: text + text, want: gate.Unreadable},
+		"changed":          {code: base64.RawURLEncoding.EncodeToString(changed), want: gate.Forged},
+		"unknown key":      {code: good.Sign(other), want: gate.Forged},
+		"earlier key":      {code: good.Sign(other), bundle: earlierKey, want: gate.OK},
+		"withdrawn key":    {code: good.Sign(other), bundle: withdrawnKey(good.Sign(other)), want: gate.OK},
+		"forged with a leaked key": {code: with(func(c *order.TicketCode) { c.Seat++ }),
 			bundle: withdrawnKey(text), want: gate.Forged},
 		"another event": {code: with(func(c *order.TicketCode) { c.Event = uuid.New() }), want: gate.WrongEvent},
 		"revoked": {code: text, bundle: func(b *gate.Bundle) { b.Revoked[good.Ticket] = "transferred" },
@@ -117,7 +117,7 @@ func TestJudge(t *testing.T) {
 				b.ValidUntil = night.Add(216*time.Hour), night.Add(264*time.Hour)
 		}, want: gate.Early},
 		"without a name": {code: text, bundle: func(b *gate.Bundle) { b.Names = "required" }, want: gate.NoName},
-		"another one's name": {code: text,
+		"mismatched name": {code: text,
 			bundle: func(b *gate.Bundle) { b.Holders[good.Ticket] = gate.Seal(text, make([]byte, 16), "Eve", nil) },
 			want:   gate.NoName},
 	} {
@@ -133,7 +133,7 @@ func TestJudge(t *testing.T) {
 			t.Errorf("%s: %+v, want %s", name, v, c.want)
 		}
 		if (c.want == gate.Early || c.want == gate.Late) && b.Judge(c.code, c.now, true).Result != gate.OK {
-			t.Errorf("%s: a rehearsal asks for the time", name)
+			t.Errorf("%s: the validity period is enforced in a rehearsal", name)
 		}
 	}
 	if v := bundle().Judge(text, night, false); v.Seat != "N-12-7" || v.Type != "child" || v.Ticket != good.Ticket {
@@ -141,7 +141,7 @@ func TestJudge(t *testing.T) {
 	}
 }
 
-func TestNamesAreForWhoHasTheCode(t *testing.T) {
+func TestHolderNameRequiresCode(t *testing.T) {
 	t.Parallel()
 	b, c := bundle(), ticket()
 	b.Names = "required"
@@ -155,7 +155,7 @@ func TestNamesAreForWhoHasTheCode(t *testing.T) {
 	if strings.Contains(string(b.Holders[c.Ticket]), "Ada") {
 		t.Error("the name can be read without the code")
 	}
-	// Erased before the gate fetched the bundle: the code has a holder, the list has none.
+	// If the name was erased before the bundle was fetched, the code has a holder hash but the bundle has no name.
 	delete(b.Holders, c.Ticket)
 	if v := b.Judge(text, night, false); v.Result != gate.OK || v.Holder != "" {
 		t.Errorf("%+v", v)
@@ -165,7 +165,7 @@ func TestNamesAreForWhoHasTheCode(t *testing.T) {
 func TestSecondScanWarns(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "scans.log")
-	log := open(t, path)
+	log := decryptHolder(t, path)
 	north, err := gate.NewChecker("north", bundle(), log, false)
 	if err != nil {
 		t.Fatal(err)
@@ -175,13 +175,13 @@ func TestSecondScanWarns(t *testing.T) {
 		t.Fatalf("%+v %v", v, err)
 	}
 	if _, err := gate.OpenLog(path); err == nil {
-		t.Error("two processes have one log open")
+		t.Error("an open log could be opened again")
 	}
-	// The log is there again after a crash.
+	// The scan survives a restart.
 	if err := log.Close(); err != nil {
 		t.Fatal(err)
 	}
-	again, err := gate.NewChecker("south", bundle(), open(t, path), false)
+	again, err := gate.NewChecker("south", bundle(), decryptHolder(t, path), false)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -190,19 +190,19 @@ func TestSecondScanWarns(t *testing.T) {
 		t.Errorf("%+v %v", v, err)
 	}
 	if !strings.Contains(v.Text, "north") || !strings.Contains(v.Text, "2026-12-12 19:30:00 UTC") {
-		t.Errorf("the warning does not say where and when: %s", v.Text)
+		t.Errorf("the warning lacks the first scan's gate or time: %s", v.Text)
 	}
 	for _, bad := range []string{"", " north", "a\nb", strings.Repeat("x", 65)} {
 		if _, err := gate.NewChecker(bad, bundle(), log, false); err == nil {
-			t.Errorf("a gate is called %q", bad)
+			t.Errorf("gate name %q was accepted", bad)
 		}
 	}
 }
 
-func TestTornLine(t *testing.T) {
+func TestLogRecoversFromTornWrite(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "scans.log")
-	log := open(t, path)
+	log := decryptHolder(t, path)
 	var scans []gate.Scan
 	for i := range 3 {
 		s := gate.Scan{Ticket: uuid.New(), Gate: "north", At: night.Add(time.Duration(i) * time.Second)}
@@ -219,7 +219,7 @@ func TestTornLine(t *testing.T) {
 		t.Fatal(err)
 	}
 	lastLine := strings.LastIndexByte(strings.TrimSuffix(string(whole), "\n"), '\n') + 1
-	// Wherever the last line breaks off, the two lines before it remain, and the next scan follows them.
+	// Wherever the last line is cut off, the first two scans survive and the next scan is appended after them.
 	for at := lastLine; at < len(whole); at++ {
 		torn := filepath.Join(t.TempDir(), "torn.log")
 		if err := os.WriteFile(torn, whole[:at], 0o600); err != nil {
@@ -228,7 +228,7 @@ func TestTornLine(t *testing.T) {
 		if read, err := gate.ReadLog(torn); err != nil || len(read) != 2 {
 			t.Fatalf("torn at %d: %d scans, %v", at, len(read), err)
 		}
-		l := open(t, torn)
+		l := decryptHolder(t, torn)
 		if len(l.Scans()) != 2 || l.Cut() != at-lastLine {
 			t.Fatalf("torn at %d: %d scans, cut %d", at, len(l.Scans()), l.Cut())
 		}
@@ -240,8 +240,9 @@ func TestTornLine(t *testing.T) {
 		}
 	}
 	for name, text := range map[string]string{
-		"another file": "hello\n", "changed": strings.Replace(string(whole), "north", "", 1), "a hole": "\n" + string(whole),
-		"more": strings.Replace(string(whole), `"gate"`, `"x":1,"gate"`, 1),
+		"another file": "hello\n", "changed": strings.Replace(string(whole), "north", "", 1),
+		"blank line": "\n" + string(whole),
+		"more":       strings.Replace(string(whole), `"gate"`, `"x":1,"gate"`, 1),
 	} {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)

@@ -14,24 +14,25 @@ const (
 	documentBytes = 16
 )
 
-// sealer returns the cipher of a code. Each key encrypts only one text, so a nonce of zeros is safe.
-func sealer(code string) cipher.AEAD {
+// holderCipher returns an AES-GCM cipher whose key derives from a ticket code. Each key encrypts only one plaintext, so
+// a zero nonce is safe.
+func holderCipher(code string) cipher.AEAD {
 	key := sha256.Sum256([]byte("ticketrush/gate/holder/v1\x00" + code))
 	block, err := aes.NewCipher(key[:])
 	if err != nil {
-		panic(err) // only for a wrong key length
+		panic(err) // unreachable: the key length is valid
 	}
 	aead, err := cipher.NewGCM(block)
 	if err != nil {
-		panic(err) // only for a wrong block size
+		panic(err) // unreachable: the block size is valid
 	}
 	return aead
 }
 
-// Seal encrypts a ticket's holder so that only the ticket's code decrypts it. document is the keyed hash of 16
-// bytes, or nil.
+// Seal encrypts a holder's name with a key derived from the ticket's code. document is the 16-byte keyed hash of the
+// holder's identity document, or nil.
 func Seal(code string, salt []byte, name string, document []byte) []byte {
-	aead := sealer(code)
+	aead := holderCipher(code)
 	plain := append([]byte{byte(len(salt)), byte(len(document))}, salt...)
 	plain = append(append(plain, document...), name...)
 	return aead.Seal(nil, make([]byte, aead.NonceSize()), plain, nil)
@@ -39,9 +40,9 @@ func Seal(code string, salt []byte, name string, document []byte) []byte {
 
 var errHolder = errors.New("the holder does not belong to the code")
 
-// open decrypts a holder's name and checks that the code was signed for it.
-func open(code string, sealed []byte, signed [8]byte) (name string, err error) {
-	aead := sealer(code)
+// decryptHolder decrypts a holder's name and verifies it against the holder hash that is signed in the code.
+func decryptHolder(code string, sealed []byte, signed [8]byte) (name string, err error) {
+	aead := holderCipher(code)
 	plain, err := aead.Open(nil, make([]byte, aead.NonceSize()), sealed, nil)
 	if err != nil || len(plain) < 2 {
 		return "", errHolder

@@ -11,7 +11,7 @@ import (
 
 const (
 	idBytes = len(uuid.UUID{})
-	// commitDelay is the time allowed between the signing of a ticket and its commit.
+	// commitDelay is the longest expected delay between signing a ticket and committing it.
 	commitDelay = time.Minute
 )
 
@@ -34,8 +34,8 @@ func (b *Bundle) SetTickets(ids []uuid.UUID, lastLoss time.Time) {
 
 func (b *Bundle) ticketAt(i int) []byte { return b.Tickets[i*idBytes : (i+1)*idBytes] }
 
-// lists reports whether a ticket is in the list of valid tickets.
-func (b *Bundle) lists(id uuid.UUID) bool {
+// hasTicket reports whether id is in the list of valid tickets.
+func (b *Bundle) hasTicket(id uuid.UUID) bool {
 	_, found := sort.Find(len(b.Tickets)/idBytes, func(i int) int { return bytes.Compare(id[:], b.ticketAt(i)) })
 	return found
 }

@@ -4,5 +4,5 @@ package gate
 
 import "os"
 
-// lockFile does nothing here. Two gates with one log see each other's scans only after a restart.
+// lockFile is a no-op on this platform. Two gates that share a log see each other's scans only after a restart.
 func lockFile(*os.File) error { return nil }

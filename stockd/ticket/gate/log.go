@@ -17,30 +17,30 @@ import (
 	"ticketrush/stockd/textfile"
 )
 
-// ErrLog means that a file is no log of scans.
+// ErrLog reports a malformed or oversized scan log, or a malformed seats file.
 var ErrLog = errors.New("not a log of scans")
 
-// gateMax is the most characters of a gate's name.
-const gateMax = 64
+// gateNameMax is the maximum length of a gate's name in characters.
+const gateNameMax = 64
 
 func validGate(name string) bool {
-	return name != "" && utf8.RuneCountInString(name) <= gateMax && strings.TrimSpace(name) == name &&
+	return name != "" && utf8.RuneCountInString(name) <= gateNameMax && strings.TrimSpace(name) == name &&
 		!strings.ContainsFunc(name, func(r rune) bool { return !unicode.IsPrint(r) })
 }
 
-// Scan records a valid ticket at a gate. The three fields together identify it.
+// Scan records that a gate scanned a valid ticket. The three fields together identify it.
 type Scan struct {
 	Ticket uuid.UUID `json:"ticket"`
 	Gate   string    `json:"gate"`
 	At     time.Time `json:"at"` // UTC, to the microsecond
 }
 
-func (s Scan) plain() Scan {
+func (s Scan) normalized() Scan {
 	s.At = s.At.UTC().Truncate(time.Microsecond)
 	return s
 }
 
-// compare orders scans: by time, then gate, then ticket.
+// compare orders scans by time, then gate, then ticket.
 func (s Scan) compare(o Scan) int {
 	if c := s.At.Compare(o.At); c != 0 {
 		return c
@@ -51,21 +51,19 @@ func (s Scan) compare(o Scan) int {
 	return bytes.Compare(s.Ticket[:], o.Ticket[:])
 }
 
-// Log is a gate's log of scans: an append-only file with one JSON document a line. Add returns after the scan
-// is on disk. The seats of the tickets are in a second file; see Seats. Only one process at a time can open a log.
-// It is not safe for concurrent use.
+// Log is a gate's append-only log of scans, stored as JSON Lines. A second file maps the tickets to seats; see Seats.
+// Only one process at a time can open a log. It is not safe for concurrent use.
 type Log struct {
 	file      *os.File
 	seatsFile *os.File
 	seats     Seats
 	first     map[seatKey]Scan
 	scans     []Scan
-	cut       int
+	truncated int
 }
 
-// OpenLog opens or creates a log. It removes an incomplete last line, which a crash leaves: nobody got an
-// answer for that scan. Any other malformed line is an ErrLog with its number: the file is something else, or
-// was edited.
+// OpenLog opens or creates a log. It truncates an incomplete last line left by a crash; that scan was never
+// acknowledged. For any other malformed line it returns ErrLog with the line number.
 func OpenLog(path string) (*Log, error) {
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_APPEND, 0o600)
 	if err != nil {
@@ -96,7 +94,7 @@ func (l *Log) open(path string) error {
 		return fmt.Errorf("%s: %w", path, err)
 	}
 	if whole < len(text) {
-		l.cut = len(text) - whole
+		l.truncated = len(text) - whole
 		if err := errors.Join(l.file.Truncate(int64(whole)), l.file.Sync()); err != nil {
 			return fmt.Errorf("remove the incomplete last line of %s: %w", path, err)
 		}
@@ -111,24 +109,24 @@ func (l *Log) open(path string) error {
 	return nil
 }
 
-// index keeps the earliest scan of each seat.
+// index records s if it is the earliest scan of its seat.
 func (l *Log) index(s Scan) {
-	seat := l.seats.of(s.Ticket)
+	seat := l.seats.seatOf(s.Ticket)
 	if before, ok := l.first[seat]; !ok || s.compare(before) < 0 {
 		l.first[seat] = s
 	}
 }
 
-// Cut returns how many bytes of an incomplete last line OpenLog removed.
-func (l *Log) Cut() int { return l.cut }
+// Cut returns the number of bytes that OpenLog truncated as an incomplete last line.
+func (l *Log) Cut() int { return l.truncated }
 
 // Scans returns all scans in the order in which they were written.
 func (l *Log) Scans() []Scan { return l.scans }
 
-// Add stores a scan. before reports whether the ticket or its seat has an earlier scan; first is the earliest. After
-// an error the scan may or may not be stored, and the log is closed.
+// Add appends a scan and syncs it to disk. before reports whether the ticket or its seat was already scanned, and first
+// is the earliest such scan. After a write error the scan may or may not be stored, and the log is closed.
 func (l *Log) Add(s Scan) (first Scan, before bool, err error) {
-	s = s.plain()
+	s = s.normalized()
 	line, err := json.Marshal(s)
 	if err != nil {
 		return first, false, err
@@ -136,7 +134,7 @@ func (l *Log) Add(s Scan) (first Scan, before bool, err error) {
 	if err := writeAndSync(l.file, append(line, '\n')); err != nil {
 		return first, false, errors.Join(fmt.Errorf("store the scan: %w", err), l.Close())
 	}
-	first, before = l.first[l.seats.of(s.Ticket)]
+	first, before = l.first[l.seats.seatOf(s.Ticket)]
 	l.scans = append(l.scans, s)
 	l.index(s)
 	return first, before, nil
@@ -168,7 +166,7 @@ func parseLog(text []byte) (scans []Scan, err error) {
 		if err := d.Decode(&s); err != nil || s.Ticket == uuid.Nil || !validGate(s.Gate) || s.At.IsZero() {
 			return nil, fmt.Errorf("%w: line %d is not a scan", ErrLog, n)
 		}
-		scans = append(scans, s.plain())
+		scans = append(scans, s.normalized())
 	}
 	return scans, nil
 }

@@ -14,22 +14,22 @@ type Double struct {
 	Again Scan `json:"again"`
 }
 
-// Merge returns the scans of all logs, each once, in order of time, gate and ticket. The order of the logs and
-// repeated logs make no difference.
+// Merge returns the union of the logs, sorted by time, gate and ticket. Reordering or repeating logs does not change
+// the result.
 func Merge(logs ...[]Scan) []Scan {
 	all := slices.Concat(logs...)
 	slices.SortFunc(all, Scan.compare)
 	return slices.CompactFunc(all, func(a, b Scan) bool { return a.compare(b) == 0 })
 }
 
-// Doubles returns the repeated scans of a merged log, each once, in order.
+// Doubles returns the repeated scans of each ticket in a merged log, in order. Seats.Doubles also compares seats.
 func Doubles(merged []Scan) (doubles []Double) { return Seats{}.Doubles(merged) }
 
 // Doubles returns the scans of a merged log that are not the first of their ticket or seat, in order.
 func (seats Seats) Doubles(merged []Scan) (doubles []Double) {
 	first := map[seatKey]Scan{}
 	for _, s := range merged {
-		seat := seats.of(s.Ticket)
+		seat := seats.seatOf(s.Ticket)
 		if f, ok := first[seat]; ok {
 			doubles = append(doubles, Double{First: f, Again: s})
 			continue
@@ -51,7 +51,7 @@ func WriteLog(path string, scans []Scan) error {
 	}
 	e := json.NewEncoder(f)
 	for _, s := range scans {
-		if err := e.Encode(s.plain()); err != nil {
+		if err := e.Encode(s.normalized()); err != nil {
 			_ = f.Close()
 			return fmt.Errorf("write the merged log: %w", err)
 		}

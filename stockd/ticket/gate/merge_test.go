@@ -13,8 +13,8 @@ import (
 	"ticketrush/stockd/ticket/gate"
 )
 
-// TestMerge scans tickets at random at several offline gates. The merged log is the same for any order,
-// grouping and repetition of the logs. It reports each repeated scan exactly once.
+// TestMerge generates random scans at several offline gates. The merged log must be the same for any order, grouping
+// and repetition of the logs, and each repeated scan must be reported exactly once.
 func TestMerge(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -37,7 +37,7 @@ func TestMerge(t *testing.T) {
 		if len(merged) != len(model) {
 			t.Fatalf("%d scans of %d", len(merged), len(model))
 		}
-		// In steps, in another order, with repeated logs and merged logs.
+		// Merge again incrementally, in a different order and with repeated logs.
 		steps := [][]gate.Scan{}
 		for _, i := range rapid.SliceOfN(rapid.IntRange(0, gates-1), 0, 8).Draw(t, "order") {
 			steps = append(steps, logs[i])
@@ -74,13 +74,13 @@ func TestMergedLogWarns(t *testing.T) {
 	t.Parallel()
 	text := ticket()
 	scan := func(name string, at time.Time) []gate.Scan {
-		log := open(t, filepath.Join(t.TempDir(), name))
+		log := decryptHolder(t, filepath.Join(t.TempDir(), name))
 		c, err := gate.NewChecker(name, bundle(), log, false)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if v, err := c.Check(text.Sign(key), at); err != nil || v.Result != gate.OK {
-			t.Fatalf("gates that cannot hear each other let it in: %+v %v", v, err)
+			t.Fatalf("each offline gate should admit the ticket: %+v %v", v, err)
 		}
 		return log.Scans()
 	}
@@ -91,14 +91,14 @@ func TestMergedLogWarns(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := gate.WriteLog(path, merged); err == nil {
-		t.Error("a file was written over")
+		t.Error("WriteLog overwrote an existing file")
 	}
 	doubles := gate.Doubles(merged)
 	if len(doubles) != 1 || doubles[0].First.Gate != "north" || doubles[0].Again.Gate != "south" {
 		t.Fatalf("%+v", doubles)
 	}
 	// A gate with the merged log warns of another gate's scan.
-	west, err := gate.NewChecker("west", bundle(), open(t, path), false)
+	west, err := gate.NewChecker("west", bundle(), decryptHolder(t, path), false)
 	if err != nil {
 		t.Fatal(err)
 	}

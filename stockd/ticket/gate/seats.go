@@ -32,9 +32,9 @@ func (r seatRecord) line() []byte {
 
 // Seats maps scanned tickets to their seats. The zero value is empty.
 //
-// The mapping is stored in a file beside the log, because older gates reject unknown fields in a log. A seat is synced
-// to disk before its scan. It counts as entered only if the log has that scan, so a crash between the two writes is
-// harmless, and so is a seats file that outlives its log.
+// The mapping has its own file next to the log, because older gates reject unknown fields in a log. A seat is synced to
+// disk before its scan, and counts as admitted only if the log has that scan. A crash between the two writes is
+// therefore harmless, as is a seats file that outlives its log.
 type Seats struct {
 	byTicket map[uuid.UUID]seatKey
 	records  []seatRecord
@@ -43,8 +43,8 @@ type Seats struct {
 // SeatsPath returns the path of the seats file that belongs to a log.
 func SeatsPath(log string) string { return log + ".seats" }
 
-// of returns the seat of a ticket. If that is unknown, it returns a key that no other ticket has.
-func (seats Seats) of(ticket uuid.UUID) seatKey {
+// seatOf returns a ticket's seat. If the seat is unknown, it returns a placeholder that is unique to the ticket.
+func (seats Seats) seatOf(ticket uuid.UUID) seatKey {
 	if seat, ok := seats.byTicket[ticket]; ok {
 		return seat
 	}
@@ -75,7 +75,7 @@ func (seats Seats) Unknown(scans []Scan) (n int) {
 	return n
 }
 
-// Read adds the seats that are stored beside a log, if any. It ignores an incomplete last line.
+// Read adds the records from a log's seats file, if it exists. It ignores an incomplete last line.
 func (seats *Seats) Read(log string) error {
 	path := SeatsPath(log)
 	text, err := textfile.ReadBytes(path, fileMax)
@@ -104,7 +104,7 @@ func (seats *Seats) Read(log string) error {
 	return nil
 }
 
-// Write stores the seats beside a log, atomically.
+// Write atomically replaces a log's seats file.
 func (seats Seats) Write(log string) error {
 	var text []byte
 	for _, r := range seats.records {
@@ -143,7 +143,7 @@ func (l *Log) addSeat(ticket uuid.UUID, seat seatKey) error {
 	if err := writeAndSync(l.seatsFile, r.line()); err != nil {
 		return errors.Join(fmt.Errorf("store the seat: %w", err), l.Close())
 	}
-	placeholder := l.seats.of(ticket)
+	placeholder := l.seats.seatOf(ticket)
 	l.seats.add(r)
 	if earlier, ok := l.first[placeholder]; ok { // scanned by a gate that stored no seats
 		delete(l.first, placeholder)

@@ -14,10 +14,10 @@ import (
 	"ticketrush/stockd/ticket/gate"
 )
 
-// scan starts a gate on a log, checks that the codes have the result, and returns the number of visitors inside.
+// scan opens a gate on the log at path, checks that every code yields want, and returns the number of admitted seats.
 func scan(t *testing.T, b *gate.Bundle, path string, want gate.Result, codes ...order.TicketCode) int {
 	t.Helper()
-	log := open(t, path)
+	log := decryptHolder(t, path)
 	c, err := gate.NewChecker("north", b, log, false)
 	if err != nil {
 		t.Fatal(err)
@@ -40,7 +40,7 @@ func writeFile(t *testing.T, path, text string) {
 	}
 }
 
-func TestSeatEntersOnce(t *testing.T) {
+func TestSeatIsAdmittedOnce(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "scans.log")
 	first, neighbour, nextNight := ticket(), ticket(), ticket()

@@ -20,7 +20,7 @@ func TestPage(t *testing.T) {
 	if err := b.Save(path); err != nil {
 		t.Fatal(err)
 	}
-	checker, err := gate.NewChecker("north", b, open(t, filepath.Join(t.TempDir(), "scans.log")), false)
+	checker, err := gate.NewChecker("north", b, decryptHolder(t, filepath.Join(t.TempDir(), "scans.log")), false)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -73,7 +73,7 @@ func TestPage(t *testing.T) {
 	if v := check(strings.Repeat("A", 5000)); v.Result != gate.Unreadable {
 		t.Errorf("%+v", v)
 	}
-	// The gate rejects pages of other sites and other host names of this device.
+	// The server rejects cross-site requests and non-loopback host names.
 	for name, change := range map[string]func(*http.Request){
 		"rebinding":    func(r *http.Request) { r.Host = "evil.example:7180" },
 		"another site": func(r *http.Request) { r.Header.Set("Sec-Fetch-Site", "cross-site") },
@@ -84,12 +84,12 @@ func TestPage(t *testing.T) {
 	}
 	if rec := do("POST", "/check", "code=x",
 		func(r *http.Request) { r.Header.Set("Content-Type", "text/plain") }); rec.Code != 415 {
-		t.Errorf("a form of another site: %d", rec.Code)
+		t.Errorf("a text/plain request: %d", rec.Code)
 	}
 	if rec := do("POST", "/check", `{`); rec.Code != 400 {
 		t.Errorf("%d", rec.Code)
 	}
-	// A new bundle counts at once.
+	// A new bundle file takes effect on the next request.
 	next := ticket()
 	b.Revoked[next.Ticket], b.AsOf = "refunded", night.Add(-7*time.Hour)
 	if err := b.Save(path); err != nil {

@@ -1,7 +1,7 @@
-// Package paper makes printable tickets: the code as QR or Aztec (SVG, PNG), and tickets and receipts as a page
-// to print (HTML without scripts) and as PDF.
+// Package paper renders ticket codes as QR or Aztec images (SVG, PNG), and tickets and receipts as printable HTML pages
+// and PDFs.
 //
-// The caller passes in all content: the package uses no ledger, clock or network. All text is UTF-8. A PDF
-// omits characters that the fonts of package pdf lack. If nothing of a text remains, the PDF refers to the
-// page, where browsers show any script.
+// The caller supplies all content as UTF-8; the package uses no ledger, clock or network. A PDF omits characters that
+// the fonts of package pdf lack. If that leaves a field empty, the PDF refers the reader to the HTML page, which can
+// show any writing system.
 package paper

@@ -16,20 +16,20 @@ var files embed.FS
 //go:embed style.css
 var style string
 
-// Texts has the words on tickets and receipts.
+// Texts holds the translated labels for tickets and receipts.
 var Texts = locale.MustLoad(files, "locales/LANG.json")
 
 var pages = template.Must(template.New("").Funcs(template.FuncMap{
 	"t":     Texts.Text,
 	"style": func() template.CSS { return template.CSS(style) },
-	// SVG writes no text of the code, so its output is safe HTML.
+	// The SVG contains none of the code's text, so it is safe as HTML.
 	"draw": func(kind Symbology, code string) (template.HTML, error) {
 		svg, err := SVG(kind, code)
 		return template.HTML(svg), err
 	},
 }).ParseFS(files, "*.html"))
 
-// TypeName translates the usual names of ticket types, such as "adult". Other names stay as the organiser wrote them.
+// TypeName translates common ticket type names, such as "adult". It returns other names unchanged.
 func TypeName(l locale.Language, name string) string {
 	key := "type." + strings.ToLower(name)
 	if Texts[l][key] == nil || l == locale.English {
@@ -38,14 +38,14 @@ func TypeName(l locale.Language, name string) string {
 	return Texts.Text(l, key)
 }
 
-// Place is a seat, or without a Row a numbered place of an area. Code is the id of its section, which the map shows,
-// and Section the name. Space is "wheelchair", "companion" or empty.
+// Place identifies a seat or, if Row is empty, a unit of an area. Code is the section's ID as shown on the seat map,
+// and Section is its name. Space is "wheelchair", "companion" or empty.
 type Place struct{ Code, Section, Row, Number, Space string }
 
-// sectionCode finds sections with a code for a name, such as 104 or N.
+// sectionCode matches short section identifiers such as 104 or N.
 var sectionCode = regexp.MustCompile(`^[0-9A-Z-]{1,5}$`)
 
-// Words returns the lines of a ticket: "Section 104", "Row 2, seat 7", "Companion seat".
+// Words returns the translated labels for a ticket, such as "Section 104", "Row 2, seat 7" and "Companion seat".
 func (p Place) Words(l locale.Language) (section, seat, space string) {
 	section = p.Section
 	switch {
@@ -64,16 +64,16 @@ func (p Place) Words(l locale.Language) (section, seat, space string) {
 	return section, Texts.Text(l, "place.seat", "row", p.Row, "number", p.Number), space
 }
 
-// Line returns the place in one line: "Balcony, row 2, seat 7 · Companion seat".
+// Line returns the labels as one line, such as "Balcony, row 2, seat 7 · Companion seat".
 func (p Place) Line(l locale.Language) string {
 	section, seat, space := p.Words(l)
 	if p.Row == "" {
-		return joined(section, seat)
+		return joinNonEmpty(section, seat)
 	}
-	return joined(Texts.Text(l, "place.whole", "where", section, "row", p.Row, "number", p.Number), space)
+	return joinNonEmpty(Texts.Text(l, "place.whole", "where", section, "row", p.Row, "number", p.Number), space)
 }
 
-// joined puts the parts that are not empty into one line.
-func joined(parts ...string) string {
+// joinNonEmpty joins the non-empty parts with " · ".
+func joinNonEmpty(parts ...string) string {
 	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), " · ")
 }

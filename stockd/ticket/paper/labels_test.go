@@ -22,7 +22,7 @@ func TestEveryLanguageHasEveryText(t *testing.T) {
 	if err := paper.Texts.Check(); err != nil {
 		t.Error(err)
 	}
-	used := regexp.MustCompile(`(?:t \$l |word\(|Texts\.Text\([\w.]+, )"([\w.]*\w)"`)
+	used := regexp.MustCompile(`(?:t \$l |translate\(|Texts\.Text\([\w.]+, )"([\w.]*\w)"`)
 	names, _ := filepath.Glob("*.*")
 	for _, name := range names {
 		source, err := os.ReadFile(name)
@@ -31,13 +31,13 @@ func TestEveryLanguageHasEveryText(t *testing.T) {
 		}
 		for _, m := range used.FindAllStringSubmatch(string(source), -1) {
 			if paper.Texts[locale.English][m[1]] == nil {
-				t.Errorf("%s names the unknown text %s", name, m[1])
+				t.Errorf("%s uses the unknown text key %s", name, m[1])
 			}
 		}
 	}
 }
 
-// plain returns a text without direction marks and with ordinary spaces, as a PDF has it.
+// plain removes direction marks and normalises spaces, as the PDF does.
 func plain(text string) string {
 	return strings.Join(strings.Fields(strings.ReplaceAll(text, "\u200f", "")), " ")
 }
@@ -63,7 +63,7 @@ func TestFontsHaveAllLetters(t *testing.T) {
 	}
 }
 
-func papersIn(l locale.Language, amount string) (paper.Tickets, *paper.Receipt) {
+func sampleDocuments(l locale.Language, amount string) (paper.Tickets, *paper.Receipt) {
 	const event, venue, order = "Northern Lights: The Farewell Tour", "Harbour Arena", "1b6d5f0c2a17"
 	place, kind := paper.Place{Section: "104", Row: "12", Number: "7", Space: "wheelchair"}, paper.TypeName(l, "Adult")
 	ticket := paper.Ticket{ID: "tkt_0198f7f5-7f3c-7c52-9c1d-1b6d5f0c2a17", Order: order, Event: event, Venue: venue,
@@ -78,9 +78,9 @@ func papersIn(l locale.Language, amount string) (paper.Tickets, *paper.Receipt) 
 				At: l.Date(made), For: place.Line(l), Net: amount, Tax: amount, Total: amount}}}
 }
 
-// printedIn returns a PDF that names its language and begins at that language's side. SHOTS names a directory that
-// gets a copy.
-func printedIn(t *testing.T, l locale.Language, name string, write func(time.Time) ([]byte, error)) []byte {
+// renderPDF calls write and checks that the PDF declares its language and starts on the side of that language's
+// direction. It saves a copy in the directory $SHOTS, if set.
+func renderPDF(t *testing.T, l locale.Language, name string, write func(time.Time) ([]byte, error)) []byte {
 	t.Helper()
 	document, err := write(made)
 	if dir := os.Getenv("SHOTS"); err == nil && dir != "" {
@@ -90,7 +90,7 @@ func printedIn(t *testing.T, l locale.Language, name string, write func(time.Tim
 		t.Fatal(err)
 	}
 	if !bytes.Contains(document, []byte("/Lang ("+l+")")) {
-		t.Errorf("%s: the %s does not name its language", l, name)
+		t.Errorf("%s: the %s does not declare its language", l, name)
 	}
 	if left := pdftest.Left(t, document); left > 200 != (l == "ar") {
 		t.Errorf("%s: the %s begins %.0f points from the left", l, name, left)
@@ -102,22 +102,22 @@ func TestPDFsInEveryLanguage(t *testing.T) {
 	t.Parallel()
 	for _, l := range locale.All {
 		amount := l.Money(123456700, "HUF")
-		tickets, receipt := papersIn(l, amount)
-		if got := scan(t, paper.QR, drawnPDF(t, printedIn(t, l, "ticket", tickets.PDF))[0]); got != code {
-			t.Errorf("%s: the code says %q", l, got)
+		tickets, receipt := sampleDocuments(l, amount)
+		if got := scan(t, paper.QR, rasterizePDF(t, renderPDF(t, l, "ticket", tickets.PDF))[0]); got != code {
+			t.Errorf("%s: the code decodes to %q", l, got)
 		}
 		if l == "ar" {
-			amount = "HUF 1,234,567.00" // from left to right
+			amount = "HUF 1,234,567.00" // in visual order
 		}
-		text := pdftest.Pages(t, printedIn(t, l, "receipt", receipt.PDF))[0]
+		text := pdftest.Pages(t, renderPDF(t, l, "receipt", receipt.PDF))[0]
 		if strings.Count(text, plain(amount)) != 10 || strings.Contains(text, "[") {
 			t.Errorf("%s: an amount takes two lines, or an empty line counts as unprintable:\n%s", l, text)
 		}
 	}
 }
 
-// Signs in the hall and the shop's map have the code of a section.
-func TestASectionIsNamedAsOnTheMap(t *testing.T) {
+// A ticket shows the section's code, because the venue's signs and the seat map use it.
+func TestSectionLabelIncludesMapCode(t *testing.T) {
 	t.Parallel()
 	for _, c := range [][3]string{
 		{"106", "Lower bowl 6", "Section 106, Lower bowl 6"}, {"106", "106", "Section 106"},

@@ -22,12 +22,12 @@ import (
 	"ticketrush/stockd/ticket/paper"
 )
 
-// code is as long as a ticket's.
+// code has the length of a real ticket code.
 var code = strings.Repeat("AQHyz9-_", 21)
 
 var kinds = []paper.Symbology{paper.QR, paper.Aztec}
 
-// scan reads a picture as a gate does.
+// scan decodes the barcode in an image.
 func scan(t *testing.T, kind paper.Symbology, picture image.Image) string {
 	t.Helper()
 	reader := qrcode.NewQRCodeReader()
@@ -45,7 +45,7 @@ func scan(t *testing.T, kind paper.Symbology, picture image.Image) string {
 	return found.GetText()
 }
 
-// canvas is a white picture for rectangles.
+// canvas is a white image on which black rectangles are drawn.
 type canvas struct {
 	*image.Gray
 	scale float64
@@ -82,8 +82,8 @@ var (
 	svgRun = regexp.MustCompile(`M(\d+) (\d+)h(\d+)v1h-\d+z`)
 )
 
-// drawnSVG returns the first SVG in a text as a picture.
-func drawnSVG(t *testing.T, text string) image.Image {
+// rasterizeSVG draws the barcode SVG in text as an image.
+func rasterizeSVG(t *testing.T, text string) image.Image {
 	t.Helper()
 	box := svgBox.FindStringSubmatch(text)
 	if box == nil {
@@ -96,15 +96,15 @@ func drawnSVG(t *testing.T, text string) image.Image {
 	return c
 }
 
-func TestPicturesCanBeRead(t *testing.T) {
+func TestImagesAreScannable(t *testing.T) {
 	t.Parallel()
 	for _, kind := range kinds {
 		svg, err := paper.SVG(kind, code)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := scan(t, kind, drawnSVG(t, string(svg))); got != code {
-			t.Errorf("the SVG of %s says %q", kind, got)
+		if got := scan(t, kind, rasterizeSVG(t, string(svg))); got != code {
+			t.Errorf("the SVG of %s decodes to %q", kind, got)
 		}
 		drawn, err := paper.PNG(kind, code)
 		if err != nil {
@@ -115,12 +115,12 @@ func TestPicturesCanBeRead(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := scan(t, kind, picture); got != code {
-			t.Errorf("the PNG of %s says %q", kind, got)
+			t.Errorf("the PNG of %s decodes to %q", kind, got)
 		}
 	}
 }
 
-func TestWhatCannotBeDrawn(t *testing.T) {
+func TestUnencodableCodesReturnErrSymbol(t *testing.T) {
 	t.Parallel()
 	for name, try := range map[string]func() error{
 		"too long": func() error { _, err := paper.SVG(paper.QR, strings.Repeat("x", 5000)); return err },
@@ -153,7 +153,7 @@ func twoTickets(kind paper.Symbology) paper.Tickets {
 		}}
 }
 
-func TestPageCanBeRead(t *testing.T) {
+func TestHTMLHasScannableCodes(t *testing.T) {
 	t.Parallel()
 	for _, kind := range kinds {
 		page, err := twoTickets(kind).HTML()
@@ -169,15 +169,15 @@ func TestPageCanBeRead(t *testing.T) {
 			}
 		}
 		if strings.Contains(text, "<script") || strings.Contains(text, "ZgotmplZ") {
-			t.Error("the page has a script, or a value that the template refused")
+			t.Error("the page has a script, or a value that the template rejected")
 		}
 		codes := strings.Split(text, "<svg ")[1:]
 		if len(codes) != 2 {
 			t.Fatalf("%d codes", len(codes))
 		}
 		for i, want := range []string{code, code[8:]} {
-			if got := scan(t, kind, drawnSVG(t, codes[i])); got != want {
-				t.Errorf("code %d of the page says %q", i+1, got)
+			if got := scan(t, kind, rasterizeSVG(t, codes[i])); got != want {
+				t.Errorf("code %d of the page decodes to %q", i+1, got)
 			}
 		}
 	}
@@ -192,8 +192,8 @@ var (
 	pdfRect   = regexp.MustCompile(`(?m)^([\d.]+) ([\d.]+) ([\d.]+) -([\d.]+) re f$`)
 )
 
-// aimed returns the part with a drawing, and a border: readers of Aztec look in the middle.
-func (c canvas) aimed() image.Image {
+// cropped returns the drawn area with a margin, because the Aztec reader expects a centred code.
+func (c canvas) cropped() image.Image {
 	box := image.Rectangle{}
 	for y := range c.Rect.Dy() {
 		for x := range c.Rect.Dx() {
@@ -205,13 +205,13 @@ func (c canvas) aimed() image.Image {
 	return c.SubImage(box.Inset(-30))
 }
 
-// drawnPDF returns the black rectangles of each page as pictures, 4 pixels a point.
-func drawnPDF(t *testing.T, document []byte) (pages []image.Image) {
+// rasterizePDF draws the black rectangles of each page as an image, at 4 pixels per point.
+func rasterizePDF(t *testing.T, document []byte) (pages []image.Image) {
 	t.Helper()
 	for _, stream := range pdfStream.FindAllSubmatch(document, -1) {
 		r, err := zlib.NewReader(bytes.NewReader(stream[1]))
 		if err != nil {
-			continue // not compressed: not a page
+			continue // page content is always compressed
 		}
 		text, err := io.ReadAll(r)
 		if err != nil {
@@ -225,32 +225,32 @@ func drawnPDF(t *testing.T, document []byte) (pages []image.Image) {
 		for _, m := range found {
 			c.fill(number(t, string(m[1])), 842-number(t, string(m[2])), number(t, string(m[3])), number(t, string(m[4])))
 		}
-		pages = append(pages, c.aimed())
+		pages = append(pages, c.cropped())
 	}
 	return pages
 }
 
-func TestPDFCanBeRead(t *testing.T) {
+func TestPDFHasScannableCodes(t *testing.T) {
 	t.Parallel()
 	for _, kind := range kinds {
 		document, err := twoTickets(kind).PDF(made)
 		if err != nil {
 			t.Fatal(err)
 		}
-		pages := drawnPDF(t, document)
+		pages := rasterizePDF(t, document)
 		if len(pages) != 2 {
 			t.Fatalf("%d pages with a code", len(pages))
 		}
 		for i, want := range []string{code, code[8:]} {
 			if got := scan(t, kind, pages[i]); got != want {
-				t.Errorf("page %d says %q", i+1, got)
+				t.Errorf("page %d decodes to %q", i+1, got)
 			}
 		}
 		if again, err := twoTickets(kind).PDF(made); err != nil || !bytes.Equal(document, again) {
-			t.Errorf("the same tickets give another PDF: %v", err)
+			t.Errorf("the PDF is not deterministic: %v", err)
 		}
 		if !bytes.Contains(document, []byte("DejaVuSans")) && !bytes.Contains(document, []byte("utf8dejavu")) {
-			t.Error("the PDF does not carry its font")
+			t.Error("the PDF does not embed its font")
 		}
 	}
 }

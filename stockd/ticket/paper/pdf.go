@@ -6,16 +6,16 @@ import (
 	"ticketrush/stockd/ticket/paper/pdf"
 )
 
-// Measures of a ticket, in millimetres.
+// Ticket dimensions in millimetres.
 const (
-	padding  = 6.0  // between its frame and its content
-	codeSide = 62.0 // with the quiet zone
+	padding  = 6.0  // between the border and the content
+	codeSide = 62.0 // including the quiet zone
 )
 
-// PDF returns the tickets as an A4 document, one ticket a page, dated made. It returns an ErrSymbol when a code
-// cannot be drawn.
+// PDF renders the tickets as an A4 document with one ticket per page and the creation date made. It returns ErrSymbol
+// if a code cannot be encoded.
 func (t Tickets) PDF(made time.Time) ([]byte, error) {
-	doc := newSheet(t.Language, joined(Texts.Text(t.Language, "tickets"), t.Title), made)
+	doc := newSheet(t.Language, joinNonEmpty(Texts.Text(t.Language, "tickets"), t.Title), made)
 	for i := range t.Tickets {
 		doc.AddPage()
 		if err := drawTicket(doc, &t.Tickets[i], t.Kind); err != nil {
@@ -23,7 +23,7 @@ func (t Tickets) PDF(made time.Time) ([]byte, error) {
 		}
 	}
 	if len(t.Tickets) == 0 {
-		doc.text("P", doc.word("none"), pdf.Style{Size: 12}, 0)
+		doc.addText("P", doc.translate("none"), pdf.Style{Size: 12}, 0)
 	}
 	return doc.Bytes(), nil
 }
@@ -37,8 +37,8 @@ func drawTicket(doc *sheet, t *Ticket, kind Symbology) error {
 		{"H2", t.Section, large, 6}, {"H2", t.Seat, large, 0.5}, {"P", t.Space, medium, 1}, {"P", t.Type, small, 1},
 		{"P", t.Holder, medium, 5}, {"P", t.Note, pdf.Style{Size: 11, Bold: true}, 3},
 	}
-	foot := doc.set(paragraph{"P", t.Numbers(doc.lang), pdf.Style{Size: 9}, 4}, fullWidth-2*padding, 1)
-	column, height := setColumn(doc, text, bottom-padding-foot.Height-foot.above-top)
+	foot := doc.layout(paragraph{"P", t.Numbers(doc.lang), pdf.Style{Size: 9}, 4}, fullWidth-2*padding, 1)
+	column, height := layoutColumn(doc, text, bottom-padding-foot.Height-foot.above-top)
 	y := top
 	for _, l := range column {
 		y += l.above
@@ -57,33 +57,33 @@ func drawTicket(doc *sheet, t *Ticket, kind Symbology) error {
 	return nil
 }
 
-// setColumn sets the texts beside the code. If they do not fit on the page, it makes them smaller.
-func setColumn(doc *sheet, text []paragraph, highest float64) (column []lines, height float64) {
+// layoutColumn lays out the text column next to the code. It scales the text down until it fits in maxHeight.
+func layoutColumn(doc *sheet, text []paragraph, maxHeight float64) (column []textBlock, height float64) {
 	const width = fullWidth - 2*padding - codeSide - 6
 	for scale := 1.0; ; scale *= 0.85 {
 		column, height = nil, 0
 		for _, p := range text {
 			if p.text != "" {
-				l := doc.set(p, width, scale)
+				l := doc.layout(p, width, scale)
 				column, height = append(column, l), height+l.above+l.Height
 			}
 		}
-		if height <= highest || scale < 0.2 {
+		if height <= maxHeight || scale < 0.2 {
 			return column, height
 		}
 	}
 }
 
-// drawCode draws black rectangles, which are sharp at every size and on every printer.
+// drawCode draws a barcode as vector rectangles, which stay sharp at any size and on any printer.
 func drawCode(doc *sheet, kind Symbology, code string, left, top float64) error {
 	s, err := encode(kind, code)
 	if err != nil {
 		return err
 	}
 	module := codeSide / float64(s.side+2*quietModules)
-	doc.Mark("Figure", doc.word("code"), func() {
+	doc.Mark("Figure", doc.translate("code"), func() {
 		s.runs(func(x, y, length int) {
-			// Slightly higher than a module, so that no light line shows between rows.
+			// Overlap the rows slightly, so that no hairline gap shows between them.
 			doc.Fill(left+module*float64(x+quietModules), top+module*float64(y+quietModules),
 				module*float64(length), module*1.01)
 		})

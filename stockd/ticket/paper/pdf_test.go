@@ -10,7 +10,7 @@ import (
 	"ticketrush/stockd/ticket/paper/pdftest"
 )
 
-func twenty() paper.Tickets {
+func twentyTickets() paper.Tickets {
 	doc := paper.Tickets{Title: "Žižkov", Kind: paper.QR}
 	for i := range 20 {
 		doc.Tickets = append(doc.Tickets, paper.Ticket{ID: "tkt_1", Event: "Žižkov & Ἀθῆναι", Venue: "Grand Hall",
@@ -20,8 +20,9 @@ func twenty() paper.Tickets {
 	return doc
 }
 
-// A ticket shows all its fields, in any script, and a hint in place of a name that the fonts lack.
-func TestTicketHasAllOfIt(t *testing.T) {
+// A ticket shows all its fields in any writing system. The PDF shows a hint instead of a name that the fonts cannot
+// print.
+func TestTicketShowsAllFields(t *testing.T) {
 	t.Parallel()
 	ticket := paper.Ticket{ID: "tkt_1", Order: "be1aa0c6f2c4", Event: "Rock 🎸 Night", Venue: "東京ドーム", When: "Saturday",
 		Section: "مسرح", Seat: "Row 12, seat 7", Space: "Wheelchair space",
@@ -51,7 +52,7 @@ func TestTicketHasAllOfIt(t *testing.T) {
 	}
 }
 
-// The longest names still fit on one page, complete.
+// Fields of the maximum length fit on one page without truncation.
 func TestLongNamesFitOnOneSheet(t *testing.T) {
 	t.Parallel()
 	for _, letter := range []string{"W", "夏", "ش", "W "} {
@@ -73,10 +74,10 @@ func TestLongNamesFitOnOneSheet(t *testing.T) {
 	}
 }
 
-// BenchmarkTwentyTickets makes a document with the most tickets of an order. Most of the time goes into the
-// codes: the rest may take twice as long.
+// BenchmarkTwentyTickets renders the PDF for an order of twenty tickets. It fails if that takes more than three times
+// as long as encoding the barcodes alone.
 func BenchmarkTwentyTickets(b *testing.B) {
-	doc := twenty()
+	doc := twentyTickets()
 	var codes, all time.Duration
 	for b.Loop() {
 		start := time.Now()
@@ -101,7 +102,7 @@ func BenchmarkTwentyTickets(b *testing.B) {
 
 func TestTwentyTicketsAreSmall(t *testing.T) {
 	t.Parallel()
-	document, err := twenty().PDF(made)
+	document, err := twentyTickets().PDF(made)
 	if err != nil {
 		t.Fatal(err)
 	}

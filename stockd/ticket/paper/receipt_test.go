@@ -8,9 +8,8 @@ import (
 	"ticketrush/stockd/ticket/paper/pdftest"
 )
 
-// A receipt has its lines and their notes, the sums, the refund, and each document with its issuer and purpose,
-// both as a page and as PDF.
-func TestReceiptHasAllOfIt(t *testing.T) {
+// Both the HTML and the PDF show the rows with their notes, the totals, the refund, and each invoice and credit note.
+func TestReceiptShowsAllFields(t *testing.T) {
 	t.Parallel()
 	r := paper.Receipt{Order: "ord_1", Event: "Žižkov", When: "Friday", Venue: "Arena", State: "issued", Net: "100.00 EUR",
 		Tax: "7.00 EUR", Total: "107.00 EUR",
@@ -28,7 +27,7 @@ func TestReceiptHasAllOfIt(t *testing.T) {
 		"paid": {r, []string{"ord_1", "Žižkov", "Friday", "Arena", "Balcony", "adult", "refunded", "90.01", "9.02", "7.03",
 			"107.04", "100.00", "7.00", "107.00", "HOUSE-000007", "tomorrow", "Harbour", "Quay",
 			"100.05", "7.06", "107.07", "HOUSE-000009", "Parterre"}},
-		"given back": {back, []string{"55.08"}},
+		"refunded": {back, []string{"55.08"}},
 	} {
 		page, err := wanted.receipt.HTML()
 		if err != nil {
@@ -50,6 +49,6 @@ func TestReceiptHasAllOfIt(t *testing.T) {
 	}
 	if document, err := r.PDF(made); err != nil || strings.Contains(strings.Join(pdftest.Pages(t, document), "\n"),
 		"Refunded") {
-		t.Errorf("nothing was given back, and the PDF says so: %v", err)
+		t.Errorf("the PDF shows a refund although there was none: %v", err)
 	}
 }

@@ -8,15 +8,15 @@ import (
 	"ticketrush/stockd/ticket/paper/pdf"
 )
 
-// Measures of a sheet, in millimetres.
+// Page layout in millimetres.
 const (
 	margin    = 18.0
 	bottom    = pdf.PageHeight - margin
 	fullWidth = pdf.PageWidth - 2*margin
 )
 
-// sheet is a document in one language that grows from top to bottom; y is the next free position. Horizontal
-// positions count from the side at which the language begins its lines.
+// sheet lays out a document in one language from top to bottom; y is the next free vertical position. Horizontal
+// positions are mirrored for right-to-left languages.
 type sheet struct {
 	*pdf.Document
 	lang locale.Language
@@ -29,9 +29,9 @@ func newSheet(l locale.Language, title string, made time.Time) *sheet {
 	return s
 }
 
-func (s *sheet) word(key string, pairs ...any) string { return Texts.Text(s.lang, key, pairs...) }
+func (s *sheet) translate(key string, pairs ...any) string { return Texts.Text(s.lang, key, pairs...) }
 
-// left returns the left edge of something that begins at x.
+// left returns the left edge on the page of a box at x, mirroring it for right-to-left languages.
 func (s *sheet) left(x, width float64) float64 {
 	if s.RightToLeft {
 		return pdf.PageWidth - x - width
@@ -39,54 +39,54 @@ func (s *sheet) left(x, width float64) float64 {
 	return x
 }
 
-// paragraph is a text, its tag in the document's structure, and the space above it.
+// paragraph is a text with its structure tag, style and top margin.
 type paragraph struct {
 	tag, text string
 	style     pdf.Style
 	above     float64
 }
 
-// lines is a paragraph that is set in lines.
-type lines struct {
+// textBlock is a paragraph that has been wrapped into lines.
+type textBlock struct {
 	paragraph
 	pdf.Text
 }
 
-func (s *sheet) set(p paragraph, width, scale float64) lines {
+func (s *sheet) layout(p paragraph, width, scale float64) textBlock {
 	p.style.Size *= scale
 	p.above *= scale
 	text := s.Set(p.text, p.style, width)
 	if text.Height == 0 && strings.TrimSpace(p.text) != "" {
-		text = s.Set(s.word("unprintable"), p.style, width)
+		text = s.Set(s.translate("unprintable"), p.style, width)
 	}
-	return lines{p, text}
+	return textBlock{p, text}
 }
 
-func (s *sheet) draw(l lines, x, y float64) {
+func (s *sheet) draw(l textBlock, x, y float64) {
 	s.Mark(l.tag, "", func() { s.Draw(l.Text, s.left(x, l.Width), y) })
 }
 
-// room begins a new page if height does not fit on this one.
-func (s *sheet) room(height float64) {
+// ensureSpace starts a new page if less than height remains on the current one.
+func (s *sheet) ensureSpace(height float64) {
 	if s.y+height > bottom {
 		s.AddPage()
 		s.y = margin
 	}
 }
 
-// text adds a paragraph for each line of text.
-func (s *sheet) text(tag, text string, style pdf.Style, above float64) {
+// addText adds a paragraph for each line of text.
+func (s *sheet) addText(tag, text string, style pdf.Style, above float64) {
 	for line := range strings.Lines(text) {
-		l := s.set(paragraph{tag: tag, text: line, style: style}, fullWidth, 1)
+		l := s.layout(paragraph{tag: tag, text: line, style: style}, fullWidth, 1)
 		s.y, above = s.y+above, 0
-		s.room(l.Height)
+		s.ensureSpace(l.Height)
 		s.draw(l, margin, s.y)
 		s.y += l.Height
 	}
 }
 
-// rule draws a thin line over the whole width.
-func (s *sheet) rule() {
+// drawRule draws a thin horizontal line across the page.
+func (s *sheet) drawRule() {
 	s.Frame(margin, s.y+1, fullWidth, 0)
 	s.y += 2.5
 }

@@ -13,31 +13,30 @@ import (
 	"github.com/makiuchi-d/gozxing/qrcode/encoder"
 )
 
-// Symbology is a kind of two-dimensional code.
+// Symbology is a two-dimensional barcode format.
 type Symbology string
 
-// The kinds. Every reader knows QR. Aztec is smaller, needs no quiet zone, and is usual at gates of railways
-// and airlines.
+// The supported symbologies. Every scanner reads QR. Aztec is smaller, needs no quiet zone, and is common on rail and
+// airline tickets.
 const (
 	QR    Symbology = "qr"
 	Aztec Symbology = "aztec"
 )
 
-// ErrSymbol means that a code cannot be drawn: it is empty, or too long for the kind.
+// ErrSymbol reports a code that is empty or too long for the symbology, or an unknown symbology.
 var ErrSymbol = errors.New("the code cannot be drawn")
 
 const (
-	// quietModules is the quiet zone in modules. A QR code needs four (ISO/IEC 18004). Aztec needs none; it
-	// gets the same, so that it can stand on any background.
+	// quietModules is the width of the quiet zone in modules. QR requires four (ISO/IEC 18004). Aztec requires none but
+	// gets the same, so that it works on any background.
 	quietModules = 4
-	// aztecRepair is the least share of error correction in an Aztec code, in percent. ISO/IEC 24778 recommends
-	// 23.
-	aztecRepair = 23
-	// modulePixels is the side of a module in a PNG: large enough for phones and print.
+	// aztecCorrectionPercent is the minimum error correction of an Aztec code, as recommended by ISO/IEC 24778.
+	aztecCorrectionPercent = 23
+	// modulePixels is the size of a module in a PNG, large enough for phone screens and print.
 	modulePixels = 8
 )
 
-// symbol is an encoded code: side × side modules, without its quiet zone.
+// symbol is a barcode of side × side modules, excluding the quiet zone.
 type symbol struct {
 	side int
 	dark func(x, y int) bool
@@ -52,7 +51,7 @@ func encode(kind Symbology, code string) (s symbol, err error) {
 	case kind == Aztec:
 		s, err = encodeAztec(code)
 	default:
-		err = fmt.Errorf("there is no kind %q; qr and aztec are", kind)
+		err = fmt.Errorf("unknown symbology %q; use qr or aztec", kind)
 	}
 	if err != nil {
 		return symbol{}, fmt.Errorf("%w: %w", ErrSymbol, err)
@@ -72,7 +71,7 @@ func encodeQR(code string) (symbol, error) {
 }
 
 func encodeAztec(code string) (symbol, error) {
-	drawn, err := aztec.Encode([]byte(code), aztecRepair, 0)
+	drawn, err := aztec.Encode([]byte(code), aztecCorrectionPercent, 0)
 	if err != nil {
 		return symbol{}, err
 	}
@@ -82,8 +81,7 @@ func encodeAztec(code string) (symbol, error) {
 	}}, nil
 }
 
-// runs calls draw for each horizontal run of dark modules; x and y count from the corner of the code, without
-// its quiet zone.
+// runs calls draw for each horizontal run of dark modules. The coordinates exclude the quiet zone.
 func (s symbol) runs(draw func(x, y, length int)) {
 	for y := range s.side {
 		for x := 0; x < s.side; x++ {
@@ -99,7 +97,7 @@ func (s symbol) runs(draw func(x, y, length int)) {
 	}
 }
 
-// SVG draws a code, one unit for each module. It returns an ErrSymbol when that is impossible.
+// SVG renders a code as an SVG image with one unit per module. It returns ErrSymbol if the code cannot be encoded.
 func SVG(kind Symbology, code string) ([]byte, error) {
 	s, err := encode(kind, code)
 	if err != nil {
@@ -117,7 +115,7 @@ func SVG(kind Symbology, code string) ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// PNG draws a code, black on white. It returns an ErrSymbol when that is impossible.
+// PNG renders a code as a black-on-white PNG image. It returns ErrSymbol if the code cannot be encoded.
 func PNG(kind Symbology, code string) ([]byte, error) {
 	s, err := encode(kind, code)
 	if err != nil {

@@ -13,38 +13,39 @@ import (
 )
 
 const (
-	// eyesMax is the number of places in a frame that are looked at as the middle of an Aztec code.
-	eyesMax = 200
-	// gridsMax is the number of them that are read, best first.
+	// bullseyesMax is the maximum number of candidate Aztec centres per frame.
+	bullseyesMax = 200
+	// gridsMax is the maximum number of candidates that are decoded, best score first.
 	gridsMax = 3
 )
 
-// readAztec returns the text of the Aztec code in a frame. The library decodes its modules; it finds them only in
-// codes that are large, straight and in the middle of the frame, so readAztec does that itself.
+// readAztec returns the text of the Aztec code in a frame, or "". It locates the modules itself and uses gozxing only
+// to decode them, because gozxing finds only large, straight, centred codes.
 func readAztec(frame *image.Gray, bitmap *gozxing.BinaryBitmap) string {
 	black, err := bitmap.GetBlackMatrix()
 	if err != nil {
 		return ""
 	}
 	var grids []*grid
-	for _, e := range eyes(black) {
-		grids = append(grids, e.grid(frame, black))
+	for _, e := range findBullseyes(black) {
+		grids = append(grids, e.fitGrid(frame, black))
 	}
-	slices.SortFunc(grids, func(a, b *grid) int { return cmp.Compare(b.clear, a.clear) })
+	slices.SortFunc(grids, func(a, b *grid) int { return cmp.Compare(b.score, a.score) })
 	for _, g := range grids[:min(len(grids), gridsMax)] {
-		if text := g.read(); text != "" {
+		if text := g.decodeAztec(); text != "" {
 			return text
 		}
 	}
 	return ""
 }
 
-// eye is a possible bull's eye: its middle, and the width and height of a module along its row and column.
-type eye struct{ x, y, width, height float64 }
+// bullseye is a candidate for the finder pattern of an Aztec code: its centre and its module width and height, in
+// pixels.
+type bullseye struct{ x, y, width, height float64 }
 
-// eyes returns the places with the rings of a bull's eye along both a row and a column.
-func eyes(black *gozxing.BitMatrix) []eye {
-	var found []eye
+// findBullseyes returns the positions at which both the row and the column cross the rings of a bullseye.
+func findBullseyes(black *gozxing.BitMatrix) []bullseye {
+	var found []bullseye
 	for y := 0; y < black.GetHeight(); y++ {
 		row := func(i int) bool { return black.Get(i, y) }
 		for start := 0; start < black.GetWidth(); {
@@ -52,20 +53,20 @@ func eyes(black *gozxing.BitMatrix) []eye {
 			for end < black.GetWidth() && row(end) == row(start) {
 				end++
 			}
-			x, width := rings(row, (start+end)/2, black.GetWidth())
+			x, width := measureRings(row, (start+end)/2, black.GetWidth())
 			start = end
 			if width == 0 {
 				continue
 			}
-			cy, height := rings(func(i int) bool { return black.Get(int(x), i) }, y, black.GetHeight())
+			cy, height := measureRings(func(i int) bool { return black.Get(int(x), i) }, y, black.GetHeight())
 			if height == 0 || math.Abs(cy-float64(y)) > height/2 {
 				continue
 			}
-			e := eye{x, cy, width, height}
-			if !slices.ContainsFunc(found, func(f eye) bool { return math.Hypot(f.x-e.x, f.y-e.y) < width }) {
+			e := bullseye{x, cy, width, height}
+			if !slices.ContainsFunc(found, func(f bullseye) bool { return math.Hypot(f.x-e.x, f.y-e.y) < width }) {
 				found = append(found, e)
 			}
-			if len(found) == eyesMax {
+			if len(found) == bullseyesMax {
 				return found
 			}
 		}
@@ -73,10 +74,10 @@ func eyes(black *gozxing.BitMatrix) []eye {
 	return found
 }
 
-// rings measures the seven stripes around a pixel. It returns their middle and the width of one, or 0 if they
-// are uneven. A blurred frame loses the dark one in the middle: then it merges with its neighbours into a light
-// one of three widths.
-func rings(dark func(int) bool, at, size int) (middle, width float64) {
+// measureRings measures the seven stripes around a pixel in a row or column. It returns their centre and the stripe
+// width, or zeros if the widths are uneven. It also accepts a light centre three stripes wide, because blur can erase
+// the dark central module.
+func measureRings(dark func(int) bool, at, size int) (middle, width float64) {
 	inner, count := 1.0, 4
 	if !dark(at) {
 		inner, count = 3, 3
@@ -104,29 +105,29 @@ func rings(dark func(int) bool, at, size int) (middle, width float64) {
 	return float64(edges[0][0]+edges[1][0]) / 2, width
 }
 
-// grid lays a grid over an eye, in the rotation that fits the rings best.
-func (e eye) grid(frame *image.Gray, black *gozxing.BitMatrix) *grid {
-	g := &grid{frame: frame, black: black, reach: 4}
-	g.clear = math.Inf(-1)
+// fitGrid returns a grid centred on the bullseye, with the rotation that best matches its rings.
+func (e bullseye) fitGrid(frame *image.Gray, black *gozxing.BitMatrix) *grid {
+	g := &grid{frame: frame, black: black, radius: 4}
+	g.score = math.Inf(-1)
 	var corners [8]float64
-	marks := g.known()
+	marks := g.fixedMarks()
 	for degrees := 0; degrees < 90; degrees += 5 {
 		sin, cos := math.Sincos(float64(degrees) * math.Pi / 180)
-		// A row crosses the rings of a rotated code at a slant.
+		// A row crosses the rings of a rotated code at an angle, so they appear wider.
 		side := 4 * (e.width + e.height) / 2 * max(sin, cos)
 		a, b := side*(cos-sin), side*(cos+sin)
 		g.corners = [8]float64{e.x - a, e.y - b, e.x + b, e.y - a, e.x + a, e.y + b, e.x - b, e.y + a}
-		if f := g.fit(marks); f > g.clear {
-			g.clear, corners = f, g.corners
+		if f := g.contrast(marks); f > g.score {
+			g.score, corners = f, g.corners
 		}
 	}
 	g.corners = corners
 	return g
 }
 
-// read returns the text of the code, "" when there is none.
-func (g *grid) read() string {
-	g.refine(g.known())
+// decodeAztec returns the text of the Aztec code under the grid, or "" if decoding fails.
+func (g *grid) decodeAztec() string {
+	g.refine(g.fixedMarks())
 	same := 0
 	for _, d := range []int{5, 6} {
 		for _, m := range ring(d) {
@@ -135,24 +136,24 @@ func (g *grid) read() string {
 			}
 		}
 	}
-	if g.full = same > 75; g.full { // of 88
-		g.stretch(6)
+	if g.full = same > 75; g.full { // of the 88 modules in rings 5 and 6
+		g.extendAndRefine(6)
 	}
-	layers, words, turn := g.mode()
+	layers, words, turn := g.readModeMessage()
 	if layers == 0 {
 		return ""
 	}
 	half := 5 + 2*layers
 	if g.full {
 		half = 7 + 2*layers + (2*layers+6)/15
-		g.stretch(min(half, 10))
-		for reach := 16; reach <= half; reach += 16 {
-			g.extend(reach)
-			g.pin()
-			g.refine(g.known())
+		g.extendAndRefine(min(half, 10))
+		for radius := 16; radius <= half; radius += 16 {
+			g.extend(radius)
+			g.snapCorners()
+			g.refine(g.fixedMarks())
 		}
 	}
-	bits := g.bits(half, turn)
+	bits := g.sample(half, turn)
 	found, err := decoder.NewDecoder().Decode(detector.NewAztecDetectorResult(bits, nil, !g.full, words, layers))
 	if err != nil {
 		return ""
@@ -160,29 +161,29 @@ func (g *grid) read() string {
 	return found.GetText()
 }
 
-// mode reads the ring around the bull's eye. It returns the number of layers (0 when it cannot be read) and of
-// data words, and how often the code is turned by 90 degrees.
-func (g *grid) mode() (layers, words, turn int) {
+// readModeMessage decodes the mode message around the bullseye. It returns the number of layers, or 0 on failure, the
+// number of data words, and the code's rotation in quarter turns.
+func (g *grid) readModeMessage() (layers, words, turn int) {
 	r, count, data := 5, 7, 2
 	if g.full {
 		r, count, data = 7, 10, 4
 	}
-	repair := reedsolomon.NewReedSolomonDecoder(reedsolomon.GenericGF_AZTEC_PARAM)
+	corrector := reedsolomon.NewReedSolomonDecoder(reedsolomon.GenericGF_AZTEC_PARAM)
 	around := ring(r)
 	for turn := range 4 {
 		wrong := 0
 		value := make([]int, count)
 		n := 0
 		for i, m := range around {
-			dark := g.dark(m.turned(turn))
-			along := i % (2 * r) // from a corner, clockwise
+			dark := g.dark(m.rotated(turn))
+			along := i % (2 * r) // offset from the last corner, clockwise
 			switch side := i / (2 * r); {
-			case along == 0 || along == 1 || along == 2*r-1: // the corners show the rotation
+			case along == 0 || along == 1 || along == 2*r-1: // orientation marks
 				want := i <= 1 || i == len(around)-1 || side == 1 && along <= 1 || side == 1 && along == 2*r-1
 				if dark != want {
 					wrong++
 				}
-			case g.full && along == r: // a line of the grid
+			case g.full && along == r: // reference grid line
 			default:
 				value[n/4] <<= 1
 				if dark {
@@ -191,7 +192,7 @@ func (g *grid) mode() (layers, words, turn int) {
 				n++
 			}
 		}
-		if wrong > 2 || repair.Decode(value, count-data) != nil {
+		if wrong > 2 || corrector.Decode(value, count-data) != nil {
 			continue
 		}
 		all := 0
@@ -206,27 +207,27 @@ func (g *grid) mode() (layers, words, turn int) {
 	return 0, 0, 0
 }
 
-// ring returns the modules at a distance from the middle, clockwise from the top left.
+// ring returns the modules of the square ring at distance d from the centre, clockwise from the top left.
 func ring(d int) []module {
 	var all []module
 	for quarter := range 4 {
 		for x := -d; x < d; x++ {
-			all = append(all, module{x, -d}.turned(quarter))
+			all = append(all, module{x, -d}.rotated(quarter))
 		}
 	}
 	return all
 }
 
-// known returns the modules within reach that look the same in all codes: the rings, and the grid lines of full
-// codes.
-func (g *grid) known() []mark {
+// fixedMarks returns the modules within the grid's radius that are the same in every Aztec code: the bullseye and, in
+// full-range codes, the reference grid.
+func (g *grid) fixedMarks() []mark {
 	var all []mark
-	reach, rings := int(g.reach), 4
+	radius, rings := int(g.radius), 4
 	if g.full {
 		rings = 6
 	}
-	for y := -reach; y <= reach; y++ {
-		for x := -reach; x <= reach; x++ {
+	for y := -radius; y <= radius; y++ {
+		for x := -radius; x <= radius; x++ {
 			d := max(x, -x, y, -y)
 			switch {
 			case d <= rings:
@@ -239,22 +240,22 @@ func (g *grid) known() []mark {
 	return all
 }
 
-// stretch extends a grid and refines it there.
-func (g *grid) stretch(reach int) {
-	g.extend(reach)
-	g.refine(g.known())
+// extendAndRefine grows the grid to the given radius and realigns it with the fixed marks.
+func (g *grid) extendAndRefine(radius int) {
+	g.extend(radius)
+	g.refine(g.fixedMarks())
 }
 
-// pin puts each corner on the crossing of two lines that is less than a module from it.
-func (g *grid) pin() {
-	marks := g.known()
+// snapCorners moves each corner by less than a module to the nearest intersection of reference grid lines.
+func (g *grid) snapCorners() {
+	marks := g.fixedMarks()
 	for i, c := range []module{{-1, -1}, {1, -1}, {1, 1}, {-1, 1}} {
 		var near []mark
 		for _, m := range marks {
-			if int(g.reach)-m.x*c.x < 6 && int(g.reach)-m.y*c.y < 6 {
+			if int(g.radius)-m.x*c.x < 6 && int(g.radius)-m.y*c.y < 6 {
 				near = append(near, m)
 			}
 		}
-		g.place(i, near, 0.9, 0.15)
+		g.searchCorner(i, near, 0.9, 0.15)
 	}
 }

@@ -1,4 +1,4 @@
-// Package camera reads the QR or Aztec code in a frame of a camera, for browsers that cannot do it themselves.
+// Package camera decodes the QR or Aztec code in a camera frame, for browsers that have no barcode detector.
 package camera
 
 import (
@@ -13,33 +13,33 @@ import (
 	"github.com/makiuchi-d/gozxing"
 )
 
-// sideMax is the longest side of a frame in pixels. The page sends 800.
+// sideMax is the maximum width and height of a frame in pixels. The gate's page sends frames of 800.
 const sideMax = 2048
 
-// ErrFrame means that a frame is no picture that Read accepts.
+// ErrFrame reports a frame that is not an acceptable image.
 var ErrFrame = errors.New("the frame cannot be read")
 
-// Read returns the text of the QR or Aztec code in a JPEG or PNG, "" when it finds none.
-// The error is an ErrFrame: the picture is damaged, too large, or of another kind.
-func Read(picture []byte) (text string, err error) {
+// Read returns the text of the QR or Aztec code in a JPEG or PNG image, or "" if it finds none. The error wraps
+// ErrFrame if the image is corrupt, too large or in another format.
+func Read(data []byte) (text string, err error) {
 	defer func() {
 		if r := recover(); r != nil {
 			text, err = "", fmt.Errorf("%w: %v", ErrFrame, r)
 		}
 	}()
-	head, _, err := image.DecodeConfig(bytes.NewReader(picture))
+	config, _, err := image.DecodeConfig(bytes.NewReader(data))
 	if err != nil {
 		return "", fmt.Errorf("%w: send a JPEG or PNG: %w", ErrFrame, err)
 	}
-	if head.Width > sideMax || head.Height > sideMax {
+	if config.Width > sideMax || config.Height > sideMax {
 		return "", fmt.Errorf("%w: it has %d × %d pixels; send %d a side at most",
-			ErrFrame, head.Width, head.Height, sideMax)
+			ErrFrame, config.Width, config.Height, sideMax)
 	}
-	img, _, err := image.Decode(bytes.NewReader(picture))
+	img, _, err := image.Decode(bytes.NewReader(data))
 	if err != nil {
 		return "", fmt.Errorf("%w: it is damaged: %w", ErrFrame, err)
 	}
-	g := grey(img)
+	g := toGray(img)
 	width, height := g.Rect.Dx(), g.Rect.Dy()
 	light, err := gozxing.NewPlanarYUVLuminanceSource(g.Pix, g.Stride, height, 0, 0, width, height, false)
 	if err != nil {
@@ -49,14 +49,14 @@ func Read(picture []byte) (text string, err error) {
 	if err != nil {
 		return "", fmt.Errorf("%w: %w", ErrFrame, err)
 	}
-	if text = calm(func() string { return readQR(g, bitmap) }); text != "" {
+	if text = recoverRead(func() string { return readQR(g, bitmap) }); text != "" {
 		return text, nil
 	}
-	return calm(func() string { return readAztec(g, bitmap) }), nil
+	return recoverRead(func() string { return readAztec(g, bitmap) }), nil
 }
 
-// grey returns the brightness of a picture, without a copy where the picture has a plane of it.
-func grey(img image.Image) *image.Gray {
+// toGray converts an image to greyscale. It reuses the image's luminance plane if there is one.
+func toGray(img image.Image) *image.Gray {
 	switch p := img.(type) {
 	case *image.Gray:
 		return p
@@ -68,8 +68,8 @@ func grey(img image.Image) *image.Gray {
 	return g
 }
 
-// calm calls read. The library panics on some pictures that have no code: calm returns "" then.
-func calm(read func() string) (text string) {
+// recoverRead calls read and returns "" if it panics, as gozxing does on some images without a code.
+func recoverRead(read func() string) (text string) {
 	defer func() {
 		if recover() != nil {
 			text = ""

@@ -17,26 +17,26 @@ import (
 	"ticketrush/stockd/ticket/paper"
 )
 
-// code is as long as a ticket's.
+// code has the length of a real ticket code.
 var code = strings.Repeat("AQHyz9-_", 21)
 
 const (
-	width, height = 800, 450 // of a frame, as the page sends it
-	patch         = 25       // the side of the patches behind the ticket
+	width, height = 800, 450 // the frame size that the gate's page sends
+	patch         = 25       // side length of the background's squares
 )
 
-// shot is how a camera sees a code.
-type shot struct {
+// scene describes a simulated camera view of a code.
+type scene struct {
 	module      float64 // pixels
 	turn        float64 // degrees
-	tilt        float64 // how much smaller the far edge of the frame shows things
+	tilt        float64 // perspective: relative change of scale at the frame's edge
 	dark, light float64 // 0 to 255
-	x, y        float64 // from the middle of the frame to that of the code, in pixels
+	x, y        float64 // offset of the code from the frame's centre, in pixels
 	blur        float64 // pixels
 }
 
-// frame draws a code on a noisy ground of patches.
-func (s shot) frame(t testing.TB, kind paper.Symbology, code string) *image.Gray {
+// frame renders the code on a background of random grey squares and adds noise.
+func (s scene) frame(t testing.TB, kind paper.Symbology, code string) *image.Gray {
 	t.Helper()
 	drawn, err := paper.PNG(kind, code)
 	if err != nil {
@@ -46,7 +46,7 @@ func (s shot) frame(t testing.TB, kind paper.Symbology, code string) *image.Gray
 	if err != nil {
 		t.Fatal(err)
 	}
-	const pixels = 8 // a module's side in ticket
+	const pixels = 8 // module size in the ticket image
 	g := image.NewGray(image.Rect(0, 0, width, height))
 	random := rand.New(rand.NewPCG(1, 2))
 	var ground [height/patch + 1][width/patch + 1]float64
@@ -106,7 +106,7 @@ func pngOf(t testing.TB, img image.Image) []byte {
 
 func TestRead(t *testing.T) {
 	t.Parallel()
-	for name, s := range map[string]shot{
+	for name, s := range map[string]scene{
 		"straight":           {module: 5, dark: 20, light: 230},
 		"turned":             {module: 5, dark: 20, light: 230, turn: 12},
 		"on its side":        {module: 4, dark: 20, light: 230, turn: 97},
@@ -117,7 +117,7 @@ func TestRead(t *testing.T) {
 		"tilted":             {module: 5, dark: 20, light: 230, tilt: 0.1},
 		"at a slant":         {module: 4.5, dark: 20, light: 230, tilt: 0.22, turn: -10},
 		"at a slant, turned": {module: 4.5, dark: 20, light: 230, tilt: 0.26, turn: 170},
-		"not quite clear":    {module: 5, dark: 40, light: 200, blur: 2, turn: 3},
+		"blurred":            {module: 5, dark: 40, light: 200, blur: 2, turn: 3},
 	} {
 		for _, kind := range []paper.Symbology{paper.QR, paper.Aztec} {
 			frame := s.frame(t, kind, code)
@@ -131,15 +131,15 @@ func TestRead(t *testing.T) {
 func TestReadShortCodes(t *testing.T) {
 	t.Parallel()
 	for _, kind := range []paper.Symbology{paper.QR, paper.Aztec} {
-		frame := shot{module: 6, dark: 20, light: 230, turn: 7}.frame(t, kind, "hello")
+		frame := scene{module: 6, dark: 20, light: 230, turn: 7}.frame(t, kind, "hello")
 		if got, err := camera.Read(pngOf(t, frame)); err != nil || got != "hello" {
 			t.Errorf("%s: %q, %v", kind, got, err)
 		}
 	}
 }
 
-// A picture full of finder patterns has no code, and the reader gives up soon.
-func TestReadManyCorners(t *testing.T) {
+// An image tiled with QR finder patterns yields no code, and the search stops early.
+func TestReadGivesUpOnManyFinderPatterns(t *testing.T) {
 	t.Parallel()
 	g := image.NewGray(image.Rect(0, 0, width, height))
 	for y := range height {
@@ -154,12 +154,12 @@ func TestReadManyCorners(t *testing.T) {
 	}
 }
 
-func TestReadRefuses(t *testing.T) {
+func TestReadRejectsInvalidImages(t *testing.T) {
 	t.Parallel()
 	whole := jpegOf(t, image.NewGray(image.Rect(0, 0, 100, 100)))
 	for name, c := range map[string]struct {
 		picture []byte
-		says    string
+		want    string
 	}{
 		"nothing":   {nil, "send a JPEG or PNG"},
 		"text":      {[]byte("hello"), "send a JPEG or PNG"},
@@ -167,16 +167,16 @@ func TestReadRefuses(t *testing.T) {
 		"huge":      {pngOf(t, image.NewGray(image.Rect(0, 0, 3000, 10))), "3000 × 10 pixels"},
 	} {
 		got, err := camera.Read(c.picture)
-		if !errors.Is(err, camera.ErrFrame) || !strings.Contains(err.Error(), c.says) {
+		if !errors.Is(err, camera.ErrFrame) || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %q, %v", name, got, err)
 		}
 	}
 }
 
-// FuzzRead reads the input as a file, and as the pixels of a picture.
+// FuzzRead passes the input to Read both as an image file and as raw greyscale pixels.
 func FuzzRead(f *testing.F) {
 	for _, kind := range []paper.Symbology{paper.QR, paper.Aztec} {
-		frame := shot{module: 3, light: 255}.frame(f, kind, "hello")
+		frame := scene{module: 3, light: 255}.frame(f, kind, "hello")
 		small := image.NewGray(image.Rect(0, 0, 100, 100))
 		draw.Draw(small, small.Rect, frame, image.Pt(width/2-50, height/2-50), draw.Src)
 		f.Add(small.Pix, uint8(100))

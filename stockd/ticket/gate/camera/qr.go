@@ -11,17 +11,16 @@ import (
 	"github.com/makiuchi-d/gozxing/qrcode/detector"
 )
 
-// squaresMax is the most finder patterns that a frame may seem to have. The time to choose three of them grows
-// with its cube.
-const squaresMax = 300
+// finderPatternsMax limits the candidate finder patterns per frame, because selecting the best three takes cubic time.
+const finderPatternsMax = 300
 
-// readQR returns the text of the QR code in a frame. The library misses many codes at a slant. For those readQR
-// lays its own grid.
+// readQR returns the text of the QR code in a frame, or "". If gozxing's reader fails, as it often does on tilted
+// codes, readQR fits its own grid.
 func readQR(frame *image.Gray, bitmap *gozxing.BinaryBitmap) string {
 	squares := 0
 	count := gozxing.ResultPointCallback(func(gozxing.ResultPoint) {
-		if squares++; squares > squaresMax {
-			panic("too many squares") // the library has no other way to stop
+		if squares++; squares > finderPatternsMax {
+			panic("too many finder patterns") // the only way to abort gozxing's search
 		}
 	})
 	hints := map[gozxing.DecodeHintType]any{gozxing.DecodeHintType_NEED_RESULT_POINT_CALLBACK: count}
@@ -37,43 +36,43 @@ func readQR(frame *image.Gray, bitmap *gozxing.BinaryBitmap) string {
 	if err != nil {
 		return ""
 	}
-	g, side := layQR(frame, black, info)
+	g, side := fitQRGrid(frame, black, info)
 	if g == nil {
 		return ""
 	}
-	found, err := decoder.NewDecoder().Decode(g.bits(side/2, 0), nil)
+	found, err := decoder.NewDecoder().Decode(g.sample(side/2, 0), nil)
 	if err != nil {
 		return ""
 	}
 	return found.GetText()
 }
 
-// layQR lays a grid over the code with these finder patterns. It tries several numbers of modules a side and
-// returns the best fit; nil when there is none.
-func layQR(frame *image.Gray, black *gozxing.BitMatrix, info *detector.FinderPatternInfo) (best *grid, side int) {
+// fitQRGrid fits a grid to the code with the given finder patterns. It tries the QR versions near the estimated one and
+// returns the best grid and its side length in modules, or nil if no version is plausible.
+func fitQRGrid(frame *image.Gray, black *gozxing.BitMatrix, info *detector.FinderPatternInfo) (best *grid, side int) {
 	a, b, c := info.GetTopLeft(), info.GetTopRight(), info.GetBottomLeft()
 	apart := (gozxing.ResultPoint_Distance(a, b) + gozxing.ResultPoint_Distance(a, c)) / 2
 	size := (a.GetEstimatedModuleSize() + b.GetEstimatedModuleSize() + c.GetEstimatedModuleSize()) / 3
 	version := int(math.Round((apart/size + 7 - 17) / 4))
 	for v := max(version-2, 1); v <= min(version+2, 40); v++ {
 		n := 17 + 4*v
-		g := &grid{frame: frame, black: black, reach: float64(n/2 - 3), corners: [8]float64{a.GetX(), a.GetY(),
+		g := &grid{frame: frame, black: black, radius: float64(n/2 - 3), corners: [8]float64{a.GetX(), a.GetY(),
 			b.GetX(), b.GetY(), b.GetX() + c.GetX() - a.GetX(), b.GetY() + c.GetY() - a.GetY(), c.GetX(), c.GetY()}}
-		marks, last := marksQR(v)
+		marks, last := fixedQRMarks(v)
 		if len(last) > 0 {
-			g.place(2, last, 8, 0.5)
+			g.searchCorner(2, last, 8, 0.5)
 		}
 		g.refine(marks)
-		if g.clear = g.fit(marks); best == nil || g.clear > best.clear {
+		if g.score = g.contrast(marks); best == nil || g.score > best.score {
 			best, side = g, n
 		}
 	}
 	return best, side
 }
 
-// marksQR returns the modules that look the same in all QR codes of a version. last are those of the small
-// square near the corner without a finder pattern.
-func marksQR(version int) (all, last []mark) {
+// fixedQRMarks returns the modules that are the same in every QR code of a version. last is the subset that forms the
+// bottom right alignment pattern.
+func fixedQRMarks(version int) (all, last []mark) {
 	n := 17 + 4*version
 	add := func(x, y int, dark bool) {
 		if x >= 0 && y >= 0 && x < n && y < n {

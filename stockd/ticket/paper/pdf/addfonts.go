@@ -12,8 +12,8 @@ import (
 	"github.com/go-text/typesetting/font/opentype"
 )
 
-// AddFonts adds fonts from files for letters that the embedded ones lack; of a collection only the first. Call
-// it before New.
+// AddFonts loads font files as fallbacks for characters that the embedded fonts lack. It uses only the first font of a
+// collection. Call it before New.
 func AddFonts(files ...string) error {
 	for _, path := range files {
 		file, err := os.ReadFile(path)
@@ -22,10 +22,10 @@ func AddFonts(files ...string) error {
 		}
 		parsed, err := firstFont(file)
 		if err != nil {
-			return fmt.Errorf("%s is not a font in the format TrueType or OpenType: %w", path, err)
+			return fmt.Errorf("%s is not a font in TrueType or OpenType format: %w", path, err)
 		}
 		if _, ok := font.NewFace(parsed).GlyphDataOutline(0); !ok {
-			return fmt.Errorf("%s has pictures instead of outlines, which PDFs cannot carry; name another font", path)
+			return fmt.Errorf("%s is a bitmap font, which cannot be embedded; use an outline font", path)
 		}
 		name := nameUnsafe.ReplaceAllString(strings.TrimSuffix(filepath.Base(path), filepath.Ext(path)), "-")
 		one := &typeface{name: name, parse: func() *font.Font { return parsed }}
@@ -43,5 +43,5 @@ func firstFont(file []byte) (*font.Font, error) {
 	return font.NewFont(fonts[0])
 }
 
-// nameUnsafe matches characters that names in a PDF may not have.
+// nameUnsafe matches the characters that are replaced in a PDF font name.
 var nameUnsafe = regexp.MustCompile(`[^A-Za-z0-9-]+`)

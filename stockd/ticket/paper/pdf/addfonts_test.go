@@ -11,19 +11,19 @@ import (
 	"github.com/go-text/typesetting/font/opentype"
 )
 
-// korean returns a font with a glyph for one letter, U+D55C.
-func korean(t *testing.T) []byte {
+// koreanFont returns a font whose only character is U+D55C.
+func koreanFont(t *testing.T) []byte {
 	t.Helper()
 	file, err := opentype.NewLoader(bytes.NewReader(sans.file))
 	if err != nil {
 		t.Fatal(err)
 	}
 	picture, _ := sans.parse().NominalGlyph('H')
-	// One table of format 12, for platform 3 and encoding 10, with one group of letters.
+	// Build a cmap with one format 12 subtable (platform 3, encoding 10) and one character group.
 	letters := pack(uint16(0), uint16(1), uint16(3), uint16(10), uint32(12), uint16(12), uint16(0), uint32(28), uint32(0),
 		uint32(1), uint32(0xd55c), uint32(0xd55c), uint32(picture))
 	if size := binary.Size(letters); size != 40 {
-		t.Fatalf("the table of letters has %d bytes", size)
+		t.Fatalf("the cmap table has %d bytes", size)
 	}
 	tables := []opentype.Table{{Tag: opentype.MustNewTag("cmap"), Content: letters}}
 	for _, name := range []string{"glyf", "head", "hhea", "hmtx", "loca", "maxp"} {
@@ -37,10 +37,10 @@ func korean(t *testing.T) []byte {
 }
 
 // This test is not parallel, because AddFonts must run before New.
-func TestAddedFontsHaveTheLettersThatAreMissing(t *testing.T) {
+func TestAddFontsSuppliesMissingGlyphs(t *testing.T) {
 	dir := t.TempDir()
 	good, bad := filepath.Join(dir, "Korean (1).ttf"), filepath.Join(dir, "bad.ttf")
-	for path, content := range map[string][]byte{good: korean(t), bad: []byte("no font")} {
+	for path, content := range map[string][]byte{good: koreanFont(t), bad: []byte("no font")} {
 		if err := os.WriteFile(path, content, 0o600); err != nil {
 			t.Fatal(err)
 		}

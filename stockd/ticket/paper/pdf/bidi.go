@@ -8,14 +8,14 @@ import (
 	classes "golang.org/x/text/unicode/bidi"
 )
 
-// span is a part of a text with one direction. Odd levels run from right to left.
+// span is a range of text with one bidi embedding level. Odd levels are right-to-left.
 type span struct {
 	start, end int
 	level      bidi.Level
 }
 
-// directions divides a text into spans, in reading order. rightToLeft is the direction of the whole text.
-func directions(text []rune, rightToLeft bool) []span {
+// bidiSpans splits text into spans in logical order. rightToLeft is the paragraph's base direction.
+func bidiSpans(text []rune, rightToLeft bool) []span {
 	base := bidi.LeftToRight
 	if rightToLeft {
 		base = bidi.RightToLeft
@@ -25,9 +25,9 @@ func directions(text []rune, rightToLeft bool) []span {
 	var spans []span
 	for i := range runs.NumRuns() {
 		run := runs.Run(i)
-		// A number after Arabic or Hebrew belongs to it, but Latin text after the number does not. Both run to
-		// the right, so they come as one run.
-		if end := run.Start + numberAt(text[run.Start:run.End]); !rightToLeft && i > 0 &&
+		// A number after Arabic or Hebrew text belongs to that text, but Latin text after the number does not. Segment
+		// returns both as one left-to-right run, so split it.
+		if end := run.Start + numberPrefixLen(text[run.Start:run.End]); !rightToLeft && i > 0 &&
 			run.IsLeftToRight() && end > run.Start {
 			spans = append(spans, span{run.Start, end, 2})
 			run.Start, run.Level = end, 0
@@ -57,8 +57,8 @@ func startsRightToLeft(text []rune) bool {
 	return false
 }
 
-// numberAt returns the length of the number at the beginning of a text, with its separators.
-func numberAt(text []rune) int {
+// numberPrefixLen returns the length of the number at the start of text, including separators between its digits.
+func numberPrefixLen(text []rune) int {
 	end := 0
 	for i, r := range text {
 		switch class(r) {
@@ -72,8 +72,7 @@ func numberAt(text []rune) int {
 	return end
 }
 
-// reorder sorts the runs of a line from reading order into visual order: rule L2 of the bidirectional
-// algorithm.
+// reorder rearranges a line's runs from logical to visual order, following rule L2 of the bidirectional algorithm.
 func reorder(runs []shaping.Output, spans []span) {
 	level := func(run shaping.Output) bidi.Level {
 		i := slices.IndexFunc(spans, func(s span) bool { return run.Runes.Offset < s.end })

@@ -1,9 +1,9 @@
-// Package pdf writes tagged PDF documents with text in many scripts.
+// Package pdf writes tagged PDF documents with text in many writing systems.
 //
-// The bidirectional algorithm orders the text, HarfBuzz shapes it, and lines break by the rules of Unicode. A
-// document embeds the glyphs that it uses and their meaning, so that people can search and copy its text, and
-// screen readers can read it.
+// Text is ordered by the Unicode bidirectional algorithm, shaped by HarfBuzz and wrapped by the Unicode line breaking
+// rules. A document embeds the glyphs that it uses and their Unicode mapping, so its text can be searched, copied and
+// read by screen readers.
 //
-// Lengths are in millimetres from the top left corner of the page, font sizes in points. The same calls give
-// the same bytes.
+// Lengths are in millimetres from the top left corner of the page, and font sizes are in points. The output is
+// deterministic.
 package pdf

@@ -9,7 +9,7 @@ import (
 	"github.com/go-text/typesetting/font"
 )
 
-// The size of an A4 page, and the length of a point.
+// The size of an A4 page and of a typographic point, in millimetres.
 const (
 	PageWidth  = 210.0
 	PageHeight = 297.0
@@ -18,26 +18,27 @@ const (
 
 // Document builds a PDF. It is not safe for concurrent use.
 type Document struct {
-	// Language is a language tag, for screen readers; "en" at first. RightToLeft is the direction of sentences.
+	// Language is the language tag for screen readers; the default is "en". RightToLeft sets the document's base
+	// direction.
 	Language    string
 	RightToLeft bool
 
 	title   string
-	made    time.Time
+	created time.Time
 	setter  *typesetter
 	pages   []*page
 	subsets []*subset
 	root    *element
-	inside  *element // parent of what is drawn next
-	marked  bool     // inside of a marked part of the page
+	current *element // parent of the next element
+	marked  bool     // inside a marked-content sequence
 }
 
 type page struct {
 	content bytes.Buffer
-	marks   []*element // the element of each marked part
+	marks   []*element // structure elements by marked-content ID
 }
 
-// element is a node of the document's structure, which screen readers follow.
+// element is a node of the structure tree, which screen readers follow.
 type element struct {
 	tag, alt string
 	parent   *element
@@ -45,38 +46,39 @@ type element struct {
 	object   int
 }
 
-// kid is another element, or a marked part of a page.
+// kid is a child in the structure tree: either an element or a reference to marked content on a page.
 type kid struct {
 	element    *element
 	page, mark int
 }
 
-// New returns a document without pages. made is its date.
+// New returns an empty document with the creation date made.
 func New(title string, made time.Time) *Document {
 	root := &element{tag: "Document"}
-	return &Document{Language: "en", title: title, made: made.UTC(), setter: typesetters.Get().(*typesetter),
-		root: root, inside: root}
+	return &Document{Language: "en", title: title, created: made.UTC(), setter: typesetters.Get().(*typesetter),
+		root: root, current: root}
 }
 
+// AddPage appends a page and makes it the current one.
 func (d *Document) AddPage() { d.pages = append(d.pages, &page{}) }
 
 func (d *Document) page() *page { return d.pages[len(d.pages)-1] }
 
-// Group puts all that draw draws into an element, for example Table or TR.
+// Group calls draw and nests its output in a structure element such as Table or TR.
 func (d *Document) Group(tag string, draw func()) {
 	d.within(&element{tag: tag}, draw)
 }
 
 func (d *Document) within(e *element, draw func()) {
-	e.parent = d.inside
-	d.inside.kids = append(d.inside.kids, kid{element: e})
-	d.inside = e
+	e.parent = d.current
+	d.current.kids = append(d.current.kids, kid{element: e})
+	d.current = e
 	draw()
-	d.inside = e.parent
+	d.current = e.parent
 }
 
-// Mark sets the role of what draw draws on the current page: a heading (H1, H2), a paragraph (P), a cell (TH,
-// TD), a Figure. alt describes a figure.
+// Mark calls draw and tags its output on the current page as a heading (H1, H2), paragraph (P), table cell (TH, TD) or
+// Figure. alt is a figure's alternative text.
 func (d *Document) Mark(tag, alt string, draw func()) {
 	e := &element{tag: tag, alt: alt}
 	d.within(e, func() {
@@ -91,8 +93,9 @@ func (d *Document) Mark(tag, alt string, draw func()) {
 	})
 }
 
-// ornament draws something that screen readers skip, unless it is part of a figure.
-func (d *Document) ornament(operator string, numbers ...float64) {
+// drawShape writes a graphics operator with operands in millimetres. Outside Mark it is tagged as an artifact, which
+// screen readers skip.
+func (d *Document) drawShape(operator string, numbers ...float64) {
 	content := &d.page().content
 	if !d.marked {
 		content.WriteString("/Artifact BMC\n")
@@ -109,16 +112,16 @@ func (d *Document) ornament(operator string, numbers ...float64) {
 
 // Fill draws a black rectangle.
 func (d *Document) Fill(x, y, width, height float64) {
-	d.ornament("re f", x, PageHeight-y, width, -height)
+	d.drawShape("re f", x, PageHeight-y, width, -height)
 }
 
 // Frame draws the outline of a rectangle in a thin grey line, or a horizontal line if height is 0.
 func (d *Document) Frame(x, y, width, height float64) {
-	d.ornament("re 0.5 w 0.6 G S", x, PageHeight-y, width, -height)
+	d.drawShape("re 0.5 w 0.6 G S", x, PageHeight-y, width, -height)
 }
 
-// Draw puts a text on the current page, with its top left corner at x and y. It aligns lines at the right if
-// the text or the document runs from right to left.
+// Draw draws t on the current page with its top left corner at (x, y). Lines are right-aligned if the text or the
+// document is right-to-left.
 func (d *Document) Draw(t Text, x, y float64) {
 	for i, l := range t.lines {
 		left := x
@@ -134,22 +137,22 @@ func (d *Document) drawLine(t Text, l line, x, y float64) {
 	for _, run := range l.runs {
 		number, from := d.subsetOf(run.Face, t.style)
 		stroke := "0 Tr"
-		if t.style.Bold && !from.from.bold {
+		if t.style.Bold && !from.typeface.bold {
 			stroke = fmt.Sprintf("2 Tr %.2f w 0 G", t.style.Size/40)
 		}
 		fmt.Fprintf(content, "BT /F%d %g Tf %s 1 0 0 1 %.2f %.2f Tm [", number, t.style.Size*float64(run.Size)/64/em, stroke,
 			x/point, (PageHeight-y)/point)
-		from.show(content, run, t.source)
+		from.writeRun(content, run, t.source)
 		content.WriteString("] TJ ET\n")
 		x += float64(run.Advance) / 64 / em * t.style.Size * point
 	}
 }
 
-// subsetOf returns the document's subset of a font, and its number.
+// subsetOf returns the index and the subset of a font in this document, creating the subset on first use.
 func (d *Document) subsetOf(face *font.Face, style Style) (int, *subset) {
 	from := d.setter.fonts(style).typefaceOf(face)
 	for i, s := range d.subsets {
-		if s.from == from {
+		if s.typeface == from {
 			return i, s
 		}
 	}

@@ -18,7 +18,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// typeface is an embedded font. It is parsed at its first use.
+// typeface is a font that is parsed on first use.
 type typeface struct {
 	name  string
 	file  []byte
@@ -30,13 +30,14 @@ func newTypeface(name string, bold bool, file []byte) *typeface {
 	return &typeface{name, file, bold, sync.OnceValue(func() *font.Font {
 		face, err := font.ParseTTF(bytes.NewReader(file))
 		if err != nil {
-			panic(fmt.Sprintf("the font %s, which is part of this program: %v", name, err))
+			panic(fmt.Sprintf("parse the embedded font %s: %v", name, err))
 		}
 		return face.Font
 	})}
 }
 
-// The fonts in order of preference. Letters without a bold form get thicker strokes.
+// The embedded fonts, in order of preference. Where a font has no bold variant, bold is simulated by stroking the
+// outlines.
 var (
 	sans       = newTypeface("DejaVuSans", false, dejavusans.TTF)
 	sansBold   = newTypeface("DejaVuSans-Bold", true, dejavusansbold.TTF)
@@ -48,14 +49,14 @@ var (
 	boldFaces    = []*typeface{sansBold, arabicBold, sans, eastAsian}
 )
 
-// arabicLetters must come from one font, with their marks, digits and punctuation: letters of two fonts do not
-// join.
+// arabicLetters covers the Arabic blocks, including marks, digits and punctuation. They must all use one font, because
+// letters from different fonts do not join.
 var arabicLetters = &unicode.RangeTable{R16: []unicode.Range16{
 	{Lo: 0x600, Hi: 0x6ff, Stride: 1}, {Lo: 0x750, Hi: 0x77f, Stride: 1}, {Lo: 0x8a0, Hi: 0x8ff, Stride: 1},
 	{Lo: 0xfb50, Hi: 0xfdff, Stride: 1}, {Lo: 0xfe70, Hi: 0xfefe, Stride: 1},
 }}
 
-// fontSet has the faces of one weight. It is not safe for concurrent use.
+// fontSet is the font fallback list for one weight. It is not safe for concurrent use.
 type fontSet struct {
 	typefaces []*typeface
 	faces     []*font.Face
@@ -72,7 +73,7 @@ func (c *fontSet) face(i int) *font.Face {
 	return c.faces[i]
 }
 
-// find returns the index of the first face with a letter, or -1.
+// find returns the index of the preferred face that has a glyph for r, or -1 if there is none.
 func (c *fontSet) find(r rune) int {
 	fallback := -1
 	for i, t := range c.typefaces {
@@ -89,10 +90,10 @@ func (c *fontSet) find(r rune) int {
 	return fallback
 }
 
-// ResolveFace returns the face for a letter.
+// ResolveFace implements shaping.Fontmap. It returns the first face if none has a glyph for r.
 func (c *fontSet) ResolveFace(r rune) *font.Face { return c.face(max(c.find(r), 0)) }
 
-// typefaceOf returns the typeface of a face.
+// typefaceOf returns the typeface from which face was created.
 func (c *fontSet) typefaceOf(face *font.Face) *typeface {
 	for i := range c.faces {
 		if c.faces[i] == face {
@@ -102,7 +103,8 @@ func (c *fontSet) typefaceOf(face *font.Face) *typeface {
 	return c.typefaces[0]
 }
 
-// typesetter has the tools to set text. Typesetters are reused, because fonts are slow to prepare.
+// typesetter holds the fonts and buffers for shaping and wrapping text. Typesetters are pooled, because preparing fonts
+// is slow.
 type typesetter struct {
 	regular, bold *fontSet
 	shaper        shaping.HarfbuzzShaper
@@ -126,8 +128,8 @@ func (d *typesetter) fonts(style Style) *fontSet {
 	return d.regular
 }
 
-// Printable returns a text in composed form, on one line, and without characters that the fonts lack. It keeps
-// or drops a symbol of several characters, for example an emoji with a skin tone, as a whole.
+// Printable normalises text to NFC, collapses whitespace and removes the characters that the fonts lack. A grapheme
+// cluster, such as an emoji with a skin tone, is kept or removed as a whole.
 func Printable(text string) string {
 	d := typesetters.Get().(*typesetter)
 	defer typesetters.Put(d)
@@ -140,16 +142,18 @@ func (d *typesetter) printable(text string) string {
 	parts.Init(letters)
 	var out strings.Builder
 	for symbols := parts.GraphemeIterator(); symbols.Next(); {
-		out.WriteString(d.symbol(symbols.Grapheme().Text))
+		out.WriteString(d.printableGrapheme(symbols.Grapheme().Text))
 	}
-	return norm.NFC.String(strings.Join(strings.Fields(out.String()), " ")) // letters and marks may have become neighbours
+	// removals may have made letters and marks adjacent
+	return norm.NFC.String(strings.Join(strings.Fields(out.String()), " "))
 }
 
-// nonJoiner separates letters of Persian and Urdu that would join.
+// nonJoiner is the zero-width non-joiner, which keeps Persian and Urdu letters from joining.
 const nonJoiner = '\u200c'
 
-// symbol returns the printable part of one grapheme: all of it but missing marks, or nothing.
-func (d *typesetter) symbol(letters []rune) string {
+// printableGrapheme returns a grapheme cluster without the combining marks that the fonts lack, or "" if they lack any
+// other character in it.
+func (d *typesetter) printableGrapheme(letters []rune) string {
 	var out strings.Builder
 	for i, r := range letters {
 		switch {

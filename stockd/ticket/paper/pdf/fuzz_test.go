@@ -9,7 +9,7 @@ import (
 	"ticketrush/stockd/ticket/paper/pdf"
 )
 
-// FuzzSet sets any text in narrow lines: nothing is lost, and no line is too wide.
+// FuzzSet checks that wrapping any text into narrow lines loses no printable character.
 func FuzzSet(f *testing.F) {
 	for _, text := range samples {
 		f.Add(text, uint8(20), true)
@@ -29,10 +29,10 @@ func FuzzSet(f *testing.F) {
 			slices.Sort(found)
 			return string(found)
 		}
-		got, want := letters(printed(t, text, pdf.Style{Size: 11, Bold: bold}, float64(width)+10)),
+		got, want := letters(renderText(t, text, pdf.Style{Size: 11, Bold: bold}, float64(width)+10)),
 			letters(pdf.Printable(text))
 		if got != want {
-			t.Errorf("%+q stands there as %+q", want, got)
+			t.Errorf("%+q is rendered as %+q", want, got)
 		}
 	})
 }

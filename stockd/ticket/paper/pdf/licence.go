@@ -9,7 +9,7 @@ import (
 	"github.com/go-text/typesetting/font/opentype/tables"
 )
 
-// Licences returns the licences of the embedded fonts, as the fonts state them.
+// Licences returns the copyright and licence notices stored in the embedded fonts.
 func Licences() (string, error) {
 	var text strings.Builder
 	for _, t := range []*typeface{sans, arabic, eastAsian} {
@@ -19,11 +19,11 @@ func Licences() (string, error) {
 		}
 		raw, err := file.RawTable(opentype.MustNewTag("name"))
 		if err != nil {
-			return "", fmt.Errorf("read the names in the font %s: %w", t.name, err)
+			return "", fmt.Errorf("read the name table of the font %s: %w", t.name, err)
 		}
 		names, _, err := tables.ParseName(raw)
 		if err != nil {
-			return "", fmt.Errorf("read the names in the font %s: %w", t.name, err)
+			return "", fmt.Errorf("read the name table of the font %s: %w", t.name, err)
 		}
 		const copyright, licence, address = 0, 13, 14
 		fmt.Fprintf(&text, "%s\n%s\n%s\n%s\n\n", t.name, names.Name(copyright), names.Name(licence), names.Name(address))

@@ -17,8 +17,8 @@ var (
 	styles = []pdf.Style{{Size: 11}, {Size: 20, Bold: true}}
 )
 
-// printed returns a text as it looks on paper, each line from left to right.
-func printed(t *testing.T, text string, style pdf.Style, width float64) string {
+// renderText writes text to a PDF and extracts it again, with each line in visual order.
+func renderText(t *testing.T, text string, style pdf.Style, width float64) string {
 	t.Helper()
 	doc := pdf.New("test", made)
 	doc.AddPage()
@@ -27,7 +27,7 @@ func printed(t *testing.T, text string, style pdf.Style, width float64) string {
 	return pdftest.Pages(t, doc.Bytes())[0]
 }
 
-// samples has names in the languages of the waiting room, and in others that the fonts have.
+// samples holds a text in each supported language, and in other languages that the fonts cover.
 var samples = map[string]string{
 	"ar": "مهرجان الموسيقى العربية، قاعة الأوبرا؟ ٢٠٢٧",
 	"de": "Große Straßenmusik für Übermütige, ÄÖÜ ẞ „Süd“",
@@ -44,7 +44,7 @@ var samples = map[string]string{
 	"fa": "می\u200cخواهم پگاه چای", "zh": "北京音樂會",
 }
 
-func TestEachLanguageHasItsLetters(t *testing.T) {
+func TestFontsCoverSampleLanguages(t *testing.T) {
 	t.Parallel()
 	for language, text := range samples {
 		want := strings.ReplaceAll(norm.NFC.String(text), "\U000E0100", "")
@@ -52,22 +52,22 @@ func TestEachLanguageHasItsLetters(t *testing.T) {
 			t.Errorf("%s: %q became %q", language, want, got)
 		}
 		for _, style := range styles {
-			// A line has the same letters, in visual order.
-			if got := printed(t, text, style, 500); len([]rune(got)) != len([]rune(want)) {
+			// Visual order may differ from logical order, so compare only the lengths.
+			if got := renderText(t, text, style, 500); len([]rune(got)) != len([]rune(want)) {
 				t.Errorf("%s, %v: %q became %q", language, style, want, got)
 			}
 		}
 	}
 }
 
-func TestWhatIsLeftOfAName(t *testing.T) {
+func TestPrintableDropsUnsupportedCharacters(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
 		"Rock 🎸 Night 2027":     "Rock Night 2027",
 		"Sommerfest 🎉":          "Sommerfest",
 		"Queen ❤️ Tribute":      "Queen ❤ Tribute",
 		"BTS 방탄소년단 World Tour":  "BTS World Tour",
-		"👩‍🎤 Ada 🤷‍♂️👍🏽🇩🇪 Live": "Ada Live", // no sign, joiner or skin tone remains
+		"👩‍🎤 Ada 🤷‍♂️👍🏽🇩🇪 Live": "Ada Live", // no gender sign, joiner or skin tone remains
 		"Zoe\u00ad\u0308":       "Zoë", "Zoe\u0308": "Zoë",
 		"x\u0331 y\u0489":             "x\u0331 y\u0489",
 		"a\tb\nc\u00a0d\u0000\u200be": "a b c de",
@@ -80,11 +80,11 @@ func TestWhatIsLeftOfAName(t *testing.T) {
 	}
 }
 
-// The test compares lines in visual order, from left to right.
-func TestOrderOfBothDirections(t *testing.T) {
+// The expected strings are in visual order, from left to right.
+func TestBidirectionalOrder(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
-		"سلام":                    "مالس", // one glyph for two of its letters
+		"سلام":                    "مالس", // contains a ligature of two letters
 		"Jazz":                    "Jazz",
 		"Jazz مهرجان 2027 live":   "Jazz 2027 ناجرهم live",
 		"Jazz مهرجان 20:00, live": "Jazz 20:00 ناجرهم, live",
@@ -94,25 +94,25 @@ func TestOrderOfBothDirections(t *testing.T) {
 		"مُحَمد":                  "دمَحُم",
 	} {
 		for _, style := range styles {
-			if got := printed(t, text, style, 500); got != want {
-				t.Errorf("%q stands there as %q, not %q", text, got, want)
+			if got := renderText(t, text, style, 500); got != want {
+				t.Errorf("%q is rendered as %q, want %q", text, got, want)
 			}
 		}
 	}
 }
 
-func TestSentencesRunFromLeftToRight(t *testing.T) {
+func TestSentenceUsesDocumentDirection(t *testing.T) {
 	t.Parallel()
 	const text = "الشرفة, row 12"
-	if got := printed(t, text, pdf.Style{Size: 9, Sentence: true}, 500); got != "ةفرشلا, row 12" {
-		t.Errorf("a sentence stands there as %q", got)
+	if got := renderText(t, text, pdf.Style{Size: 9, Sentence: true}, 500); got != "ةفرشلا, row 12" {
+		t.Errorf("a sentence is rendered as %q", got)
 	}
-	if got := printed(t, text, styles[0], 500); got != "row 12 ,ةفرشلا" {
-		t.Errorf("a name stands there as %q", got)
+	if got := renderText(t, text, styles[0], 500); got != "row 12 ,ةفرشلا" {
+		t.Errorf("a name is rendered as %q", got)
 	}
 }
 
-func TestLongTextStaysInItsWidth(t *testing.T) {
+func TestLongTextWrapsWithinWidth(t *testing.T) {
 	t.Parallel()
 	doc := pdf.New("test", made)
 	for _, text := range []string{strings.Repeat("W", 200), strings.Repeat("夏", 200), strings.Repeat("مهرجان ", 30),
@@ -122,7 +122,7 @@ func TestLongTextStaysInItsWidth(t *testing.T) {
 			t.Errorf("%.20s…: %.1f mm wide", text, set.Width)
 		}
 		first := string([]rune(text)[:1])
-		if got := printed(t, text, pdf.Style{Size: 20}, 60); strings.Count(got, first) != strings.Count(text, first) {
+		if got := renderText(t, text, pdf.Style{Size: 20}, 60); strings.Count(got, first) != strings.Count(text, first) {
 			t.Errorf("%.20s… lost letters: %s", text, got)
 		}
 	}

@@ -11,12 +11,12 @@ import (
 	"golang.org/x/image/math/fixed"
 )
 
-// show writes the glyphs of a run and the distances between them, as operands of TJ.
-func (s *subset) show(content *bytes.Buffer, run shaping.Output, source []rune) {
+// writeRun writes a run's glyphs and the spacing between them as operands of the TJ operator.
+func (s *subset) writeRun(content *bytes.Buffer, run shaping.Output, source []rune) {
 	inFont := func(length fixed.Int26_6) int {
 		return int(math.Round(float64(length) / float64(run.Size) * float64(s.face.Upem())))
 	}
-	gap := 0.0 // from the end of the last glyph to the next one, in thousandths of the size
+	gap := 0.0 // spacing before the next glyph, in thousandths of an em
 	put := func(g glyph, advance fixed.Int26_6) {
 		if whole := math.Round(gap); whole != 0 {
 			fmt.Fprintf(content, "%g", -whole)
@@ -26,11 +26,11 @@ func (s *subset) show(content *bytes.Buffer, run shaping.Output, source []rune) 
 		gap += float64(advance)/float64(run.Size)*em - float64(s.width(g.id))
 	}
 	for i, g := range run.Glyphs {
-		letters := meaning(run, i, source)
+		letters := glyphText(run, i, source)
 		if len(letters) > 1 && run.Direction == di.DirectionRTL {
-			// PDF readers reverse a line glyph by glyph, so each letter needs its own.
+			// PDF readers reverse right-to-left text glyph by glyph, so each letter of a ligature needs its own glyph.
 			for _, later := range slices.Backward(letters[1:]) {
-				put(glyph{id: unseen, text: string(later)}, 0)
+				put(glyph{id: invisibleGlyph, text: string(later)}, 0)
 			}
 			letters = letters[:1]
 		}
@@ -38,12 +38,12 @@ func (s *subset) show(content *bytes.Buffer, run shaping.Output, source []rune) 
 	}
 }
 
-// meaning returns the letters of a glyph. If as many glyphs as letters form a cluster, each has one. Else the
-// first in reading order has them all.
-func meaning(run shaping.Output, i int, source []rune) []rune {
+// glyphText returns the characters that glyph i represents. If its cluster has as many glyphs as characters, they map
+// one to one. Otherwise the first glyph in logical order represents them all.
+func glyphText(run shaping.Output, i int, source []rune) []rune {
 	g := run.Glyphs[i]
 	letters := source[g.TextIndex() : g.TextIndex()+g.RunesCount()]
-	at := 0 // index of the glyph in its cluster
+	at := 0 // index of the glyph within its cluster
 	for at < i && run.Glyphs[i-at-1].TextIndex() == g.TextIndex() {
 		at++
 	}

@@ -8,28 +8,29 @@ import (
 	"github.com/go-text/typesetting/font/opentype"
 )
 
-// glyph is a glyph and the letters that it stands for. x and y move marks to their place on a letter, in font
-// units.
+// glyph is a font's glyph together with the text that it represents. x and y are an offset in font units that positions
+// a combining mark.
 type glyph struct {
 	id   font.GID
 	x, y int
 	text string
 }
 
-// unseen is an empty glyph of no width. It stands for a letter that another glyph draws.
-const unseen = math.MaxUint32
+// invisibleGlyph is the ID of an empty, zero-width glyph. It represents a character that is drawn as part of a
+// ligature.
+const invisibleGlyph = math.MaxUint32
 
-// subset is the part of a font that a document uses. It numbers its glyphs anew.
+// subset collects and renumbers the glyphs of a font that a document uses.
 type subset struct {
-	from    *typeface
-	face    *font.Face
-	glyphs  []glyph
-	numbers map[glyph]int
+	typeface *typeface
+	face     *font.Face
+	glyphs   []glyph
+	numbers  map[glyph]int
 }
 
 func newSubset(from *typeface, face *font.Face) *subset {
-	s := &subset{from: from, face: face, numbers: map[glyph]int{}}
-	s.number(glyph{}) // in every font number 0 is the glyph for missing letters
+	s := &subset{typeface: from, face: face, numbers: map[glyph]int{}}
+	s.number(glyph{}) // glyph 0 must be .notdef
 	return s
 }
 
@@ -42,29 +43,29 @@ func (s *subset) number(g glyph) int {
 	return n
 }
 
-// width returns a glyph's width in thousandths of the size.
+// width returns a glyph's advance in thousandths of an em.
 func (s *subset) width(id font.GID) int {
-	if id == unseen {
+	if id == invisibleGlyph {
 		return 0
 	}
 	return int(math.Round(float64(s.face.HorizontalAdvance(id)) * em / float64(s.face.Upem())))
 }
 
-// corner is a point of an outline; with curve set, a control point.
-type corner struct {
+// outlinePoint is a point of a glyph outline. curve is set for an off-curve control point.
+type outlinePoint struct {
 	x, y  int16
 	curve bool
 }
 
-// trueType returns the subset as a font file with the tables that PDF needs. It converts all outlines to
-// TrueType.
+// trueType encodes the subset as a TrueType file with only the tables that PDF requires. Cubic outlines are converted
+// to quadratic ones.
 func (s *subset) trueType() []byte {
 	var glyf, hmtx []byte
 	var pointsMax, contoursMax uint16
 	loca := make([]byte, 4)
 	var box bounds
 	for _, g := range s.glyphs {
-		contours, advance := s.picture(g)
+		contours, advance := s.outline(g)
 		points := uint16(0)
 		for _, c := range contours {
 			points += uint16(len(c))
@@ -94,9 +95,9 @@ func (s *subset) trueType() []byte {
 	})
 }
 
-// picture returns a glyph's outline and width in font units.
-func (s *subset) picture(g glyph) ([][]corner, uint16) {
-	if g.id == unseen {
+// outline returns a glyph's contours and advance in font units.
+func (s *subset) outline(g glyph) ([][]outlinePoint, uint16) {
+	if g.id == invisibleGlyph {
 		return nil, 0
 	}
 	outline, _ := s.face.GlyphDataOutline(g.id)
@@ -110,7 +111,7 @@ func (s *subset) picture(g glyph) ([][]corner, uint16) {
 	return contours, uint16(s.face.HorizontalAdvance(g.id))
 }
 
-// pack encodes numbers as fonts store them, in the size of their types.
+// pack encodes fixed-size values in big-endian order, as font tables require.
 func pack(numbers ...any) []byte {
 	var out []byte
 	for _, n := range numbers {
@@ -126,12 +127,12 @@ func (b bounds) with(o bounds) bounds {
 }
 
 // contoursOf converts an outline to closed contours of quadratic curves.
-func contoursOf(outline font.GlyphOutline) [][]corner {
-	var contours [][]corner
+func contoursOf(outline font.GlyphOutline) [][]outlinePoint {
+	var contours [][]outlinePoint
 	var at font.SegmentPoint
 	add := func(p font.SegmentPoint, curve bool) {
 		last := len(contours) - 1
-		contours[last] = append(contours[last], corner{int16(math.Round(float64(p.X))), int16(math.Round(float64(p.Y))),
+		contours[last] = append(contours[last], outlinePoint{int16(math.Round(float64(p.X))), int16(math.Round(float64(p.Y))),
 			curve})
 	}
 	for _, s := range outline.Segments {
@@ -161,8 +162,8 @@ func contoursOf(outline font.GlyphOutline) [][]corner {
 	return contours
 }
 
-// quadratic approximates a cubic curve by quadratic ones, to less than a font unit. Each has a control point
-// and an end.
+// quadratic approximates a cubic Bézier curve to within one font unit. It returns quadratic segments, each as a control
+// point and an end point.
 func quadratic(start font.SegmentPoint, to [3]font.SegmentPoint) [][2]font.SegmentPoint {
 	mix := func(a, b font.SegmentPoint, t float32) font.SegmentPoint {
 		return font.SegmentPoint{X: a.X + (b.X-a.X)*t, Y: a.Y + (b.Y-a.Y)*t}
@@ -172,7 +173,7 @@ func quadratic(start font.SegmentPoint, to [3]font.SegmentPoint) [][2]font.Segme
 	parts := max(1, int(math.Ceil(math.Cbrt(bend))))
 	var out [][2]font.SegmentPoint
 	for ; parts > 0; parts-- {
-		// Split the curve at t: the first part becomes a quadratic curve, and the rest is next.
+		// Split the curve at t, approximate the first part and continue with the rest.
 		t := 1 / float32(parts)
 		a, b, c := mix(start, to[0], t), mix(to[0], to[1], t), mix(to[1], to[2], t)
 		ab, bc := mix(a, b, t), mix(b, c, t)
@@ -184,7 +185,7 @@ func quadratic(start font.SegmentPoint, to [3]font.SegmentPoint) [][2]font.Segme
 	return out
 }
 
-// Flags of a corner in a font file.
+// Point flags in the glyf table.
 const (
 	onCurve = 1 << iota
 	shortX
@@ -194,15 +195,15 @@ const (
 	plusY
 )
 
-// encodeGlyph returns a glyph for the table glyf, and its bounding box. A glyph without contours, such as a
-// space, is empty.
-func encodeGlyph(contours [][]corner) ([]byte, bounds) {
+// encodeGlyph returns a glyph's entry in the glyf table and its bounding box. The entry is empty for a glyph without
+// contours, such as a space.
+func encodeGlyph(contours [][]outlinePoint) ([]byte, bounds) {
 	if len(contours) == 0 {
 		return nil, bounds{}
 	}
 	box := bounds{math.MaxInt16, math.MaxInt16, math.MinInt16, math.MinInt16}
 	var ends, flags, xs, ys []byte
-	var last corner
+	var last outlinePoint
 	count := 0
 	for _, contour := range contours {
 		count += len(contour)
@@ -213,13 +214,13 @@ func encodeGlyph(contours [][]corner) ([]byte, bounds) {
 			if !c.curve {
 				flag = onCurve
 			}
-			xs = appendStep(xs, int(c.x)-int(last.x), &flag, shortX, plusX)
-			ys = appendStep(ys, int(c.y)-int(last.y), &flag, shortY, plusY)
+			xs = appendDelta(xs, int(c.x)-int(last.x), &flag, shortX, plusX)
+			ys = appendDelta(ys, int(c.y)-int(last.y), &flag, shortY, plusY)
 			flags, last = append(flags, flag), c
 		}
 	}
 	out := pack(int16(len(contours)), box.left, box.bottom, box.right, box.top)
-	out = append(append(out, ends...), 0, 0) // no instructions
+	out = append(append(out, ends...), 0, 0) // no hinting instructions
 	out = append(append(append(out, flags...), xs...), ys...)
 	for len(out)%4 != 0 {
 		out = append(out, 0)
@@ -227,8 +228,9 @@ func encodeGlyph(contours [][]corner) ([]byte, bounds) {
 	return out, box
 }
 
-// appendStep adds the distance to the next point on one axis: 0 takes no byte, up to 255 one, else two.
-func appendStep(out []byte, step int, flag *byte, short, plus byte) []byte {
+// appendDelta appends a coordinate delta and sets its bits in flag. A delta of 0 takes no bytes, one up to ±255 takes
+// one byte, and any other takes two.
+func appendDelta(out []byte, step int, flag *byte, short, plus byte) []byte {
 	switch {
 	case step == 0:
 		*flag |= plus

@@ -8,29 +8,31 @@ import (
 	"golang.org/x/image/math/fixed"
 )
 
-// Style is the look of a text. Size is in points.
+// Style holds the font size, in points, and the other formatting options of a text.
 type Style struct {
 	Size float64
 	Bold bool
-	// Sentence sets text in the document's direction, even if it begins with a name in another one.
+	// Sentence uses the document's base direction instead of inferring it from the first letter, which may belong to a
+	// name in another script.
 	Sentence bool
 }
 
-// em is the size at which text is set; PDF counts advances in thousandths of it.
+// em is the font size used for shaping. It is 1000 because PDF measures advances in thousandths of an em.
 const em = 1000
 
-// arabicEm is the size of Arabic letters, which look smaller than Latin ones.
+// arabicEm is the shaping size for Arabic, which is enlarged because it looks smaller than Latin text.
 const arabicEm = 1150
 
-// leading is the height of a line, and baseline the position of letters in it, both in font sizes.
+// leading is the line height and baseline is the baseline's offset from the top of the line, both as multiples of the
+// font size.
 const (
 	leading  = 1.3
 	baseline = 0.98
 )
 
-// Text is text set in lines.
+// Text is shaped text that has been wrapped into lines.
 type Text struct {
-	// Width of the widest line, and Height of all lines.
+	// Width is the width of the widest line, and Height is the total height.
 	Width, Height float64
 	style         Style
 	source        []rune
@@ -38,13 +40,13 @@ type Text struct {
 	rightToLeft   bool
 }
 
-// line has its runs from left to right.
+// line holds the runs of one line in visual order.
 type line struct {
 	runs  []shaping.Output
 	width float64
 }
 
-// Set breaks a text into lines of at most width. It omits what the fonts lack, as Printable does.
+// Set shapes text and wraps it into lines no wider than width. Like Printable, it omits characters that the fonts lack.
 func (d *Document) Set(text string, style Style, width float64) Text {
 	t := Text{style: style, source: []rune(d.setter.printable(text))}
 	if len(t.source) == 0 {
@@ -53,7 +55,7 @@ func (d *Document) Set(text string, style Style, width float64) Text {
 	if t.rightToLeft = d.RightToLeft; !style.Sentence {
 		t.rightToLeft = startsRightToLeft(t.source)
 	}
-	spans := directions(t.source, t.rightToLeft)
+	spans := bidiSpans(t.source, t.rightToLeft)
 	var shaped []shaping.Output
 	for _, s := range spans {
 		part := shaping.Input{Text: t.source, RunStart: s.start, RunEnd: s.end,

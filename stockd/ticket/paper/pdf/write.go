@@ -9,10 +9,10 @@ import (
 	"unicode/utf16"
 )
 
-// writer collects the objects of a file; the first has number 1.
+// writer collects the objects of a PDF file, numbered from 1.
 type writer struct{ objects []string }
 
-// reserve returns the number of an object that is written later.
+// reserve allocates the number of an object that is filled in later.
 func (w *writer) reserve() int {
 	w.objects = append(w.objects, "")
 	return len(w.objects)
@@ -24,17 +24,17 @@ func (w *writer) add(object string) int {
 	return n
 }
 
-// stream adds compressed data. entries go into its dictionary.
+// stream adds a compressed stream object and returns its number. entries is added to the stream's dictionary.
 func (w *writer) stream(data []byte, entries string) int {
 	var packed bytes.Buffer
 	z := zlib.NewWriter(&packed)
-	_, _ = z.Write(data) // a buffer takes everything
+	_, _ = z.Write(data) // writing to a buffer cannot fail
 	_ = z.Close()
 	return w.add(fmt.Sprintf("<</Filter /FlateDecode /Length %d %s>>\nstream\n%s\nendstream",
 		packed.Len(), entries, packed.Bytes()))
 }
 
-// file returns all objects and their cross-reference table.
+// file serialises the header, objects, cross-reference table and trailer.
 func (w *writer) file(root, info int) []byte {
 	var out bytes.Buffer
 	out.WriteString("%PDF-1.7\n%\xe2\xe3\xcf\xd3\n")
@@ -51,8 +51,8 @@ func (w *writer) file(root, info int) []byte {
 	return out.Bytes()
 }
 
-// wide encodes a text as hexadecimal UTF-16.
-func wide(text string) string {
+// hexUTF16 encodes text as hexadecimal UTF-16BE.
+func hexUTF16(text string) string {
 	var b strings.Builder
 	for _, unit := range utf16.Encode([]rune(text)) {
 		fmt.Fprintf(&b, "%04X", unit)
@@ -60,9 +60,9 @@ func wide(text string) string {
 	return b.String()
 }
 
-func title(text string) string { return "<FEFF" + wide(text) + ">" }
+func textString(text string) string { return "<FEFF" + hexUTF16(text) + ">" }
 
-// Bytes finishes the document and returns the file. Call it last.
+// Bytes finishes the document and returns the PDF file. The document cannot be used afterwards.
 func (d *Document) Bytes() []byte {
 	var w writer
 	catalog, pages, structure := w.reserve(), w.reserve(), w.reserve()
@@ -91,15 +91,15 @@ func (d *Document) Bytes() []byte {
 		&parents)
 	w.objects[catalog-1] = fmt.Sprintf("<</Type /Catalog /Pages %d 0 R /StructTreeRoot %d 0 R /MarkInfo <</Marked "+
 		"true>> /Lang (%s) /ViewerPreferences <</DisplayDocTitle true>>>>", pages, structure, d.Language)
-	made := d.made.Format("(D:20060102150405Z)")
+	made := d.created.Format("(D:20060102150405Z)")
 	info := w.add(fmt.Sprintf("<</Title %s /Creator (ticketrush) /Producer (ticketrush) /CreationDate %s /ModDate %[2]s>>",
-		title(d.title), made))
+		textString(d.title), made))
 	typesetters.Put(d.setter)
 	d.setter = nil
 	return w.file(catalog, info)
 }
 
-// element adds an element of the structure and all below it. pages are the object numbers of the pages.
+// element adds a structure element and its descendants. pages holds the object number of each page.
 func (w *writer) element(e *element, parent int, pages []int) {
 	e.object = w.reserve()
 	var kids strings.Builder
@@ -114,22 +114,22 @@ func (w *writer) element(e *element, parent int, pages []int) {
 	more := ""
 	switch {
 	case e.alt != "":
-		more = " /Alt " + title(e.alt)
+		more = " /Alt " + textString(e.alt)
 	case e.tag == "TH":
 		more = " /A <</O /Table /Scope /Column>>"
 	}
 	w.objects[e.object-1] = fmt.Sprintf("<</Type /StructElem /S /%s /P %d 0 R /K [%s]%s>>", e.tag, parent, &kids, more)
 }
 
-// font adds a subset as a font, with its widths and the letters of its glyphs.
+// font adds a subset as a Type 0 font with its widths and ToUnicode map, and returns its object number.
 func (w *writer) font(s *subset) int {
 	file := s.trueType()
 	sum := sha256.Sum256(file)
-	name := make([]byte, 6) // a different name for each subset of a font
+	name := make([]byte, 6) // the subset tag, which must differ between subsets of a font
 	for i := range name {
 		name[i] = 'A' + sum[i]%26
 	}
-	name = append(append(name, '+'), s.from.name...)
+	name = append(append(name, '+'), s.typeface.name...)
 	extents, _ := s.face.FontHExtents()
 	scale := em / float64(s.face.Upem())
 	descriptor := w.add(fmt.Sprintf("<</Type /FontDescriptor /FontName /%s /Flags 4 /FontBBox [-1000 -500 2000 1500] "+
@@ -140,7 +140,7 @@ func (w *writer) font(s *subset) int {
 	for n, g := range s.glyphs {
 		fmt.Fprintf(&widths, "%d ", s.width(g.id))
 		if g.text != "" {
-			fmt.Fprintf(&meanings, "1 beginbfchar <%04x> <%s> endbfchar\n", n, wide(g.text))
+			fmt.Fprintf(&meanings, "1 beginbfchar <%04x> <%s> endbfchar\n", n, hexUTF16(g.text))
 		}
 	}
 	unicode := w.stream([]byte("/CIDInit /ProcSet findresource begin 12 dict begin begincmap\n/CIDSystemInfo "+

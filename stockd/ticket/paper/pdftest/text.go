@@ -1,4 +1,4 @@
-// Package pdftest reads the documents that package pdf writes, for tests.
+// Package pdftest extracts text and positions from the output of package pdf, for tests.
 package pdftest
 
 import (
@@ -15,30 +15,30 @@ import (
 )
 
 var (
-	object   = regexp.MustCompile(`(?s)(\d+) 0 obj\n(.*?)\nendobj`)
-	stream   = regexp.MustCompile(`(?s)\nstream\n(.*)\nendstream`)
-	font     = regexp.MustCompile(`/(F\d+) (\d+) 0 R`)
-	meaning  = regexp.MustCompile(`beginbfchar <(\w+)> <(\w+)>`)
-	shown    = regexp.MustCompile(`BT /(F\d+) .* ([\d.-]+) Tm \[(.*)\] TJ`)
-	position = regexp.MustCompile(`(-?\d+\.\d+) [\d.-]+ Tm \[`)
-	code     = regexp.MustCompile(`<(\w+)>`)
+	object         = regexp.MustCompile(`(?s)(\d+) 0 obj\n(.*?)\nendobj`)
+	stream         = regexp.MustCompile(`(?s)\nstream\n(.*)\nendstream`)
+	font           = regexp.MustCompile(`/(F\d+) (\d+) 0 R`)
+	toUnicodeEntry = regexp.MustCompile(`beginbfchar <(\w+)> <(\w+)>`)
+	textRun        = regexp.MustCompile(`BT /(F\d+) .* ([\d.-]+) Tm \[(.*)\] TJ`)
+	position       = regexp.MustCompile(`(-?\d+\.\d+) [\d.-]+ Tm \[`)
+	code           = regexp.MustCompile(`<(\w+)>`)
 )
 
-// Pages returns the text of each page in visual order, from left to right. It fails the test when a glyph has
-// no meaning.
+// Pages returns the text of each page in visual order, from left to right. It fails the test if a page uses the
+// missing-character glyph.
 func Pages(t testing.TB, document []byte) []string {
 	t.Helper()
 	objects := map[string]string{}
 	for _, o := range object.FindAllSubmatch(document, -1) {
 		objects[string(o[1])] = string(o[2])
 	}
-	// follow returns the stream to which an entry of an object refers.
+	// follow returns the decompressed stream that a dictionary entry refers to.
 	follow := func(in, entry string) string {
 		found := regexp.MustCompile(`/` + entry + ` (\d+) 0 R`).FindStringSubmatch(in)
 		if found == nil {
 			t.Fatalf("no %s in %s", entry, in)
 		}
-		return unpack(t, objects[found[1]])
+		return inflate(t, objects[found[1]])
 	}
 	var pages []string
 	for _, o := range object.FindAllSubmatch(document, -1) {
@@ -48,20 +48,20 @@ func Pages(t testing.TB, document []byte) []string {
 		}
 		letters := map[string]string{}
 		for _, f := range font.FindAllStringSubmatch(page, -1) {
-			for _, m := range meaning.FindAllStringSubmatch(follow(objects[f[2]], "ToUnicode"), -1) {
-				letters[f[1]+m[1]] = unicode(t, m[2])
+			for _, m := range toUnicodeEntry.FindAllStringSubmatch(follow(objects[f[2]], "ToUnicode"), -1) {
+				letters[f[1]+m[1]] = decodeUTF16(t, m[2])
 			}
 		}
 		var text strings.Builder
 		height := ""
-		for _, run := range shown.FindAllStringSubmatch(follow(page, "Contents"), -1) {
+		for _, run := range textRun.FindAllStringSubmatch(follow(page, "Contents"), -1) {
 			if height != "" && height != run[2] {
 				text.WriteByte('\n')
 			}
 			height = run[2]
 			for _, c := range code.FindAllStringSubmatch(run[3], -1) {
 				if c[1] == "0000" {
-					t.Errorf("a letter is missing after %q", text.String())
+					t.Errorf("missing glyph after %q", text.String())
 				}
 				text.WriteString(letters[run[1]+c[1]])
 			}
@@ -78,7 +78,7 @@ func Left(t testing.TB, document []byte) float64 {
 		if !stream.Match(o[2]) {
 			continue
 		}
-		if found := position.FindStringSubmatch(unpack(t, string(o[2]))); found != nil {
+		if found := position.FindStringSubmatch(inflate(t, string(o[2]))); found != nil {
 			x, _ := strconv.ParseFloat(found[1], 64)
 			return x
 		}
@@ -94,7 +94,7 @@ func Lowest(t testing.TB, document []byte) float64 {
 		if !stream.Match(o[2]) {
 			continue
 		}
-		for _, run := range shown.FindAllStringSubmatch(unpack(t, string(o[2])), -1) {
+		for _, run := range textRun.FindAllStringSubmatch(inflate(t, string(o[2])), -1) {
 			y, err := strconv.ParseFloat(run[2], 64)
 			if err != nil {
 				t.Fatal(err)
@@ -105,7 +105,7 @@ func Lowest(t testing.TB, document []byte) float64 {
 	return low
 }
 
-func unpack(t testing.TB, object string) string {
+func inflate(t testing.TB, object string) string {
 	t.Helper()
 	found := stream.FindStringSubmatch(object)
 	if found == nil {
@@ -122,8 +122,8 @@ func unpack(t testing.TB, object string) string {
 	return string(text)
 }
 
-// unicode decodes hexadecimal UTF-16.
-func unicode(t testing.TB, digits string) string {
+// decodeUTF16 decodes hexadecimal UTF-16.
+func decodeUTF16(t testing.TB, digits string) string {
 	t.Helper()
 	b, err := hex.DecodeString(digits)
 	if err != nil {
