@@ -16,16 +16,16 @@ import (
 	"ticketrush/stockd/textfile"
 )
 
-// Catalog has texts by language and key. It is safe for concurrent use once it is loaded.
+// Catalog holds translations by language and key. It is safe for concurrent use once it is loaded.
 type Catalog map[Language]map[string]Text
 
-// Text has the forms of a text by CLDR plural category. A text without plurals has only the form "other"; its JSON
-// is a string.
+// Text maps CLDR plural categories to the forms of one translation. A text without plurals has only the form "other"
+// and is a plain string in JSON.
 type Text map[string]string
 
 const other = "other"
 
-// UnmarshalJSON reads a string, or an object of plural forms.
+// UnmarshalJSON accepts a string or an object of plural forms.
 func (t *Text) UnmarshalJSON(data []byte) error {
 	var plain string
 	if json.Unmarshal(data, &plain) == nil {
@@ -33,12 +33,12 @@ func (t *Text) UnmarshalJSON(data []byte) error {
 		return nil
 	}
 	if json.Unmarshal(data, (*map[string]string)(t)) != nil || (*t)[other] == "" {
-		return fmt.Errorf(`%s is no text: write "…", or plural forms such as {"one": "…", "other": "…"}`, data)
+		return fmt.Errorf(`%s is not a valid text: write "…", or plural forms such as {"one": "…", "other": "…"}`, data)
 	}
 	return nil
 }
 
-// MarshalJSON writes what UnmarshalJSON reads.
+// MarshalJSON encodes a text with a single form as a string, and any other as an object.
 func (t Text) MarshalJSON() ([]byte, error) {
 	if len(t) == 1 {
 		return json.Marshal(t[other])
@@ -46,7 +46,7 @@ func (t Text) MarshalJSON() ([]byte, error) {
 	return json.Marshal(map[string]string(t))
 }
 
-// MustLoad returns the catalog of embedded files. It panics where Add fails.
+// MustLoad returns a new catalog loaded by Add, and panics on error. It is meant for embedded files.
 func MustLoad(files fs.FS, patterns ...string) Catalog {
 	c := Catalog{}
 	if err := c.Add(files, patterns...); err != nil {
@@ -55,8 +55,9 @@ func MustLoad(files fs.FS, patterns ...string) Catalog {
 	return c
 }
 
-// Add reads flat JSON files, whose texts replace those that c has. A pattern is a path with LANG in place of the
-// language, such as "locales/LANG.json". Add skips files that do not exist; Check reports their texts.
+// Add loads translations from flat JSON files, replacing existing ones with the same key. In a pattern such as
+// "locales/LANG.json", LANG is replaced by each language. Missing files are skipped; Check reports the missing
+// translations.
 func (c Catalog) Add(files fs.FS, patterns ...string) error {
 	for _, pattern := range patterns {
 		for _, l := range All {
@@ -88,9 +89,9 @@ func (c Catalog) addFile(l Language, files fs.FS, name string) error {
 	return nil
 }
 
-// Text returns the text of key with its placeholders filled from pairs of name and value: Text(l, "left", "n", 3).
-// It formats integers by Number, and the integer named "n" selects the plural form. Values stay as they are, so the
-// caller escapes the result. A text that l lacks is English; an unknown key is returned itself.
+// Text returns the translation of key, with placeholders filled from name-value pairs: Text(l, "left", "n", 3).
+// Integers are formatted by Number, and the one named "n" selects the plural form. Values are not escaped. A missing
+// translation falls back to English, and then to the key itself.
 func (c Catalog) Text(l Language, key string, pairs ...any) string {
 	text, ok := c[l][key]
 	if !ok {

@@ -8,35 +8,35 @@ import (
 	"slices"
 )
 
-// Check compares each language with English. It reports texts that are missing, empty or unknown, placeholders that
-// differ, and plural forms that are missing. A translation may use one form for all numbers ("Tickets: {n}"), and
-// forms but "other" may omit {n}.
+// Check validates each language against English. It reports missing, empty and unknown keys, mismatched placeholders
+// and missing plural forms. A translation may use one form for all numbers ("Tickets: {n}"), and forms other than
+// "other" may omit {n}.
 func (c Catalog) Check() error {
 	if len(c[English]) == 0 {
 		return errors.New("there are no English texts")
 	}
-	var faults []error
+	var errs []error
 	for _, l := range All {
 		keys := maps.Clone(c[English])
 		maps.Copy(keys, c[l])
 		for _, key := range slices.Sorted(maps.Keys(keys)) {
-			if fault := c[l][key].fault(l, c[English][key]); fault != "" {
-				faults = append(faults, fmt.Errorf("%s: %s %s", l, key, fault))
+			if problem := c[l][key].problem(l, c[English][key]); problem != "" {
+				errs = append(errs, fmt.Errorf("%s: %s %s", l, key, problem))
 			}
 		}
 	}
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }
 
-// fault says what is wrong with t as a translation, or nothing.
-func (t Text) fault(l Language, english Text) string {
+// problem describes why t is not a valid translation of english, or returns "" if it is valid.
+func (t Text) problem(l Language, english Text) string {
 	switch {
 	case english == nil:
 		return "has no English text"
 	case t[other] == "":
 		return "is missing"
 	}
-	for n := int64(0); n <= 11 && len(t) > 1; n++ { // each category but "other" has a number up to 11
+	for n := int64(0); n <= 11 && len(t) > 1; n++ { // 0 to 11 cover every category except "other"
 		if t[l.category(n)] == "" {
 			return "lacks the plural form " + l.category(n)
 		}

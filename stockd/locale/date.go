@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// calendar is how a language writes dates. Date and clock are layouts of package time, with placeholders for what
-// that package lacks. Days begin with Sunday.
+// calendar holds a language's date formats. date and clock are time.Format layouts, with placeholders for the parts
+// that package time cannot localise. days and months are space-separated names; days starts with Sunday.
 type calendar struct{ date, clock, full, days, months string }
 
 var calendars = map[Language]calendar{
@@ -43,7 +43,7 @@ var calendars = map[Language]calendar{
 		"يناير فبراير مارس أبريل مايو يونيو يوليو أغسطس سبتمبر أكتوبر نوفمبر ديسمبر"},
 }
 
-// Date formats the day of t in t's time zone: "18 February 2027".
+// Date formats the date of t in its time zone: "18 February 2027".
 func (l Language) Date(t time.Time) string {
 	c := calendars[l.OrEnglish()]
 	return strings.Replace(t.Format(c.date), "{month}", strings.Fields(c.months)[t.Month()-1], 1)
@@ -56,7 +56,7 @@ func (l Language) Time(t time.Time) string {
 	return parts.Replace(t.Format(calendars[l.OrEnglish()].clock))
 }
 
-// DateTime formats t in its time zone, and names the zone: "Thursday, 18 February 2027 at 20:00 CET".
+// DateTime formats the date, time and time zone of t: "Thursday, 18 February 2027 at 20:00 CET".
 func (l Language) DateTime(t time.Time) string {
 	c := calendars[l.OrEnglish()]
 	parts := strings.NewReplacer("{day}", strings.Fields(c.days)[t.Weekday()], "{date}", l.Date(t), "{time}", l.Time(t))
@@ -71,7 +71,7 @@ func (l Language) When(begin, end time.Time) string {
 	return l.DateTime(begin) + " – " + l.DateTime(end.In(begin.Location()))
 }
 
-// zoneName returns the abbreviation of the IANA database, such as CET, or UTC-03:00 where it has none.
+// zoneName returns the time zone's IANA abbreviation, such as CET, or an offset such as UTC-03:00 if it has none.
 func zoneName(t time.Time) string {
 	if name, _ := t.Zone(); name != "" && !strings.ContainsAny(name[:1], "+-") {
 		return name

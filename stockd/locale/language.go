@@ -1,7 +1,7 @@
-// Package locale has the languages of the waiting room, the shop, paper and mail: it picks one for a visitor, formats
-// dates and prices as CLDR does, and fills translated texts.
+// Package locale localises the waiting room, the shop, printed tickets and mail. It negotiates a visitor's language,
+// formats dates and prices according to CLDR, and looks up translations.
 //
-// English dates are British, and Portuguese is European. A Language that is not in All behaves as English.
+// English uses British dates, and Portuguese is European Portuguese. A Language that is not in All behaves as English.
 package locale
 
 import (
@@ -11,13 +11,13 @@ import (
 	"golang.org/x/text/language"
 )
 
-// Language is a language's code of ISO 639-1, such as "de".
+// Language is an ISO 639-1 language code, such as "de".
 type Language string
 
-// English is for people who accept no other language.
+// English is the fallback language.
 const English Language = "en"
 
-// All lists the languages, English first.
+// All lists the supported languages, English first.
 var All = []Language{English, "de", "fr", "es", "it", "pt", "nl", "pl", "ja", "ar"}
 
 var matcher = func() language.Matcher {
@@ -28,20 +28,21 @@ var matcher = func() language.Matcher {
 	return language.NewMatcher(tags)
 }()
 
-// WishMax is the length in bytes above which Match skips a wish. Browsers send far less.
+// WishMax is the maximum length in bytes of an argument to Match; longer ones are ignored. Browsers' Accept-Language
+// headers are far shorter.
 const WishMax = 200
 
-// Match returns the language for the first wish that one fits, or else English. A wish is a tag ("de", "pt_BR") or
-// the value of an Accept-Language header. Match skips empty and malformed wishes.
-func Match(wishes ...string) Language {
-	for _, wish := range wishes {
-		if slices.Contains(All, Language(wish)) {
-			return Language(wish)
+// Match returns the supported language for the first preference that matches one, or English if none does. A preference
+// is a language tag ("de", "pt_BR") or an Accept-Language value. Empty and malformed ones are ignored.
+func Match(preferences ...string) Language {
+	for _, preference := range preferences {
+		if slices.Contains(All, Language(preference)) {
+			return Language(preference)
 		}
-		if len(wish) > WishMax {
+		if len(preference) > WishMax {
 			continue
 		}
-		tags, _, err := language.ParseAcceptLanguage(strings.TrimSpace(wish))
+		tags, _, err := language.ParseAcceptLanguage(strings.TrimSpace(preference))
 		if err != nil {
 			continue
 		}
@@ -52,7 +53,7 @@ func Match(wishes ...string) Language {
 	return English
 }
 
-// Dir returns the value of HTML's attribute dir: "ltr" or "rtl".
+// Dir returns the value for the HTML dir attribute: "ltr" or "rtl".
 func (l Language) Dir() string {
 	if l == "ar" {
 		return "rtl"
@@ -68,7 +69,7 @@ func (l Language) OrEnglish() Language {
 	return English
 }
 
-// tag names the CLDR locale for numbers and plurals.
+// tag returns the CLDR locale used for numbers and plurals.
 func (l Language) tag() string {
 	if l == "pt" {
 		return "pt-PT"

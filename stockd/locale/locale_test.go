@@ -41,8 +41,8 @@ func TestFormatsAgreeWithIntl(t *testing.T) {
 	}
 }
 
-// CLDR shows these currencies without the decimals that the ledger counts.
-func TestMoneyKeepsTheLedgersDecimals(t *testing.T) {
+// CLDR omits the decimals of these currencies, but the ledger's amounts include them.
+func TestMoneyKeepsISODecimals(t *testing.T) {
 	t.Parallel()
 	for code, want := range map[string]string{"HUF": "HUF\u00a0123.45", "IQD": "IQD\u00a012.345"} {
 		if got := English.Money(12345, code); got != want {
@@ -51,7 +51,7 @@ func TestMoneyKeepsTheLedgersDecimals(t *testing.T) {
 	}
 }
 
-func TestWhenNamesTheEndOfALongEvent(t *testing.T) {
+func TestWhenIncludesEndOfMultiDayEvent(t *testing.T) {
 	t.Parallel()
 	begin := time.Date(2027, 7, 2, 20, 0, 0, 0, time.FixedZone("-03", -3*3600))
 	const first = "Friday, 2 July 2027 at 20:00 UTC-03:00"
@@ -65,16 +65,16 @@ func TestWhenNamesTheEndOfALongEvent(t *testing.T) {
 
 func TestMatch(t *testing.T) {
 	t.Parallel()
-	for wishes, want := range map[string]Language{"": "en", " DE ": "de", "pt_BR": "pt", "ja|de": "ja", "|fr-CH": "fr",
-		"ko|pl": "pl", "<b>|ar-EG": "ar", "ko,it;q=0.5,nl;q=0.8": "nl", "*": "en", "de;q=0": "en",
+	for preferences, want := range map[string]Language{"": "en", " DE ": "de", "pt_BR": "pt", "ja|de": "ja",
+		"|fr-CH": "fr", "ko|pl": "pl", "<b>|ar-EG": "ar", "ko,it;q=0.5,nl;q=0.8": "nl", "*": "en", "de;q=0": "en",
 		strings.Repeat("de,", 100) + "|es": "es"} {
-		if got := Match(strings.Split(wishes, "|")...); got != want {
-			t.Errorf("%q: %s, want %s", wishes, got, want)
+		if got := Match(strings.Split(preferences, "|")...); got != want {
+			t.Errorf("%q: %s, want %s", preferences, got, want)
 		}
 	}
 }
 
-// catalogWith returns a complete catalog, but for its Polish file.
+// catalogWith returns a catalog with the given Polish file and valid files for all other languages.
 func catalogWith(polish string) Catalog {
 	files := fstest.MapFS{}
 	for _, l := range All {
@@ -84,7 +84,7 @@ func catalogWith(polish string) Catalog {
 	return MustLoad(files, "LANG")
 }
 
-func TestCatalogFillsTexts(t *testing.T) {
+func TestCatalogFillsPlaceholders(t *testing.T) {
 	t.Parallel()
 	c := catalogWith("\ufeff" + `{"left": {"one": "bilet", "few": "{n} bilety", "other": "{n} biletów"}}`)
 	for want, got := range map[string]string{
@@ -99,7 +99,7 @@ func TestCatalogFillsTexts(t *testing.T) {
 		}
 	}
 	err := c.Add(fstest.MapFS{"de.json": {Data: []byte(`{"hi": 3}`)}}, "LANG.json")
-	if !strings.Contains(fmt.Sprint(err), "de.json: 3 is no text") {
+	if !strings.Contains(fmt.Sprint(err), "de.json: 3 is not a valid text") {
 		t.Errorf("a number as a text: %v", err)
 	}
 }

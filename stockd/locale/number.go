@@ -19,7 +19,7 @@ func (l Language) Money(minor int64, code string) string {
 		return decimal + " " + code
 	}
 	f := l.formatter(digits)
-	if strings.Contains(byCode[l], code) {
+	if strings.Contains(currenciesWithoutSymbol[l], code) {
 		f.CurrencyDisplay = currency.DisplayCode
 	}
 	return f.Format(amount)
@@ -27,7 +27,7 @@ func (l Language) Money(minor int64, code string) string {
 
 // Number formats an integer with the language's grouping: "12,345".
 func (l Language) Number(n int64) string {
-	// The formatter takes only amounts, and each integer is a valid amount of yen.
+	// The formatter accepts only currency amounts. Any integer is a valid amount of yen.
 	amount, _ := currency.NewAmount(strconv.FormatInt(n, 10), "JPY")
 	f := l.formatter(0)
 	f.CurrencyDisplay = currency.DisplayNone
@@ -40,9 +40,9 @@ func (l Language) formatter(digits int) *currency.Formatter {
 	return f
 }
 
-// byCode lists the currencies for which CLDR has a symbol in English but none in a language. Package currency would
-// use the English one.
-var byCode = map[Language]string{
+// currenciesWithoutSymbol lists, per language, the currencies that have a CLDR symbol in English but not in that
+// language. Money shows their ISO code, because package currency would fall back to the English symbol.
+var currenciesWithoutSymbol = map[Language]string{
 	"de": "PHP",
 	"fr": "CNY HKD JPY PHP TWD XCD",
 	"es": "AUD BRL CAD CNY GBP HKD ILS INR JPY KRW MXN NZD PHP TWD XAF XCD XOF",

@@ -2,14 +2,14 @@ package locale
 
 import "net/http"
 
-// Cookie is the name of the cookie in which the shop remembers a visitor's choice of language.
+// Cookie is the name of the cookie that stores a visitor's chosen language.
 const Cookie = "lang"
 
-// Of returns the language for a request: that of ?lang=, else of Cookie, else of Accept-Language.
+// Of returns the language for a request. It tries the lang query parameter, then Cookie, then Accept-Language.
 func Of(r *http.Request) Language {
-	kept := ""
+	saved := ""
 	if cookie, err := r.Cookie(Cookie); err == nil {
-		kept = cookie.Value
+		saved = cookie.Value
 	}
-	return Match(r.URL.Query().Get("lang"), kept, r.Header.Get("Accept-Language"))
+	return Match(r.URL.Query().Get("lang"), saved, r.Header.Get("Accept-Language"))
 }

@@ -13,25 +13,26 @@ import (
 //go:embed static
 var static embed.FS
 
-// csp is the policy of the page: everything from here, nothing inline.
+// csp is the Content-Security-Policy. It allows only same-origin resources and no inline scripts or styles.
 const csp = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; " +
 	"connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 
 var contentTypes = map[string]string{".html": "text/html; charset=utf-8", ".css": "text/css; charset=utf-8",
 	".js": "text/javascript; charset=utf-8"}
 
-// pages are one document, so that one sign-in serves all of them; its script shows the page that the path names.
+// pages lists the routes that serve the single HTML document, so that one sign-in covers them all. Its script selects
+// the view by path.
 var pages = []string{"/admin", "/admin/{$}", "/admin/events", "/admin/counter", "/admin/finance", "/admin/keys",
 	"/admin/orders"}
 
-// Handler serves the page of ops at /admin, those of the other roles below it, and their files under
-// /admin/assets/, for GET and HEAD. Mount it at both /admin and /admin/; more special routes, GET /admin/status and
-// those below /admin/finance/, are the API's. It needs no key: the pages are the same for everybody and hold no data.
+// Handler serves the admin pages at and below /admin, and their assets under /admin/assets/, for GET and HEAD. Mount it
+// at both /admin and /admin/. The API handles the more specific routes: GET /admin/status and those below
+// /admin/finance/. Handler requires no authentication, because the pages are static and contain no data.
 func Handler() http.Handler {
 	mux := http.NewServeMux()
 	names, err := fs.Glob(static, "static/*")
 	if err != nil {
-		panic(err) // the pattern is a constant
+		panic(err) // unreachable: the pattern is valid
 	}
 	for _, name := range names {
 		body, err := static.ReadFile(name)
@@ -43,13 +44,13 @@ func Handler() http.Handler {
 			paths = pages
 		}
 		for _, p := range paths {
-			mux.Handle("GET "+p, serve(name, body))
+			mux.Handle("GET "+p, fileHandler(name, body))
 		}
 	}
 	return mux
 }
 
-func serve(name string, body []byte) http.Handler {
+func fileHandler(name string, body []byte) http.Handler {
 	sum := sha256.Sum256(body)
 	etag := `"` + base64.RawURLEncoding.EncodeToString(sum[:12]) + `"`
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -65,7 +66,7 @@ func serve(name string, body []byte) http.Handler {
 		}
 		h.Set("Content-Type", contentTypes[path.Ext(name)])
 		if r.Method != http.MethodHead {
-			_, _ = w.Write(body) // the client went away: nothing to do
+			_, _ = w.Write(body) // fails only if the client disconnected
 		}
 	})
 }

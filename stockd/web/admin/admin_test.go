@@ -29,7 +29,8 @@ func get(t *testing.T, path string, header ...string) (*http.Response, string) {
 	return w.Result(), string(body)
 }
 
-// TestEveryReferenceIsServed follows what the page and its modules name.
+// TestEveryReferenceIsServed crawls the page's assets and module imports, and checks that it reaches every embedded
+// file.
 func TestEveryReferenceIsServed(t *testing.T) {
 	t.Parallel()
 	reference := regexp.MustCompile(`(?:(?:src|href)="(/admin/assets/[^"]+)"|from '\./([^']+)')`)
@@ -61,11 +62,11 @@ func TestEveryReferenceIsServed(t *testing.T) {
 func TestWorksUnderCSP(t *testing.T) {
 	t.Parallel()
 	for _, page := range []string{"/admin", "/admin/finance", "/admin/keys", "/admin/events", "/admin/counter"} {
-		underCSP(t, page)
+		checkCSP(t, page)
 	}
 }
 
-func underCSP(t *testing.T, page string) {
+func checkCSP(t *testing.T, page string) {
 	t.Helper()
 	res, body := get(t, page)
 	if res.StatusCode != http.StatusOK {
@@ -73,11 +74,11 @@ func underCSP(t *testing.T, page string) {
 	}
 	if found := regexp.MustCompile(`<style|\sstyle=|\son[a-z]+=|<script(?: ` +
 		`type="module")?>|="(?:https?:)?//`).FindString(body); found != "" {
-		t.Errorf("the page holds %q, which the policy blocks", found)
+		t.Errorf("the page contains %q, which the CSP blocks", found)
 	}
 }
 
-func TestKnownETagIsNotSentAgain(t *testing.T) {
+func TestMatchingETagReturnsNotModified(t *testing.T) {
 	t.Parallel()
 	res, _ := get(t, "/admin/assets/app.js")
 	if again, _ := get(t, "/admin/assets/app.js", "If-None-Match",
@@ -86,9 +87,8 @@ func TestKnownETagIsNotSentAgain(t *testing.T) {
 	}
 }
 
-// TestPageReadsWhatStatusSays holds the two ends of the JSON together: every field that the scripts name exists in
-// Status.
-func TestPageReadsWhatStatusSays(t *testing.T) {
+// TestScriptsAndStatusShareFields checks that each listed JSON field exists in Status and is read by the scripts.
+func TestScriptsAndStatusShareFields(t *testing.T) {
 	t.Parallel()
 	full := Status{Rooms: []Room{{Why: "x", Owner: "x"}}, Nodes: []Node{{}},
 		Events: []Event{{Sections: []Section{{}}}}, Alarms: []Alarm{{Do: "x"}},
@@ -123,8 +123,9 @@ func TestPageReadsWhatStatusSays(t *testing.T) {
 	}
 }
 
-// TestDecimalsAreTheLedgers: with other decimals a typed price would be a hundred times too high or too low.
-func TestDecimalsAreTheLedgers(t *testing.T) {
+// TestCurrencyDecimalsMatchLedger compares the currency tables in format.js with the ledger's. A mismatch would scale
+// an entered price by a factor of up to a thousand.
+func TestCurrencyDecimalsMatchLedger(t *testing.T) {
 	t.Parallel()
 	_, script := get(t, "/admin/assets/format.js")
 	lists := regexp.MustCompile(`const whole = '(.*)';\nconst thousandths = '(.*)'`).FindStringSubmatch(script)

@@ -1,8 +1,9 @@
-// Package admin has the pages of those who run a sale: the live board of ops, events, the counter, finance, API keys.
+// Package admin serves the operator's web pages: the live dashboard, events, the box office, orders, finance and API
+// keys.
 //
-// It serves static files and defines Status, the JSON that the page polls; the API fills it and checks the key. The
-// page itself is public and holds nothing: it asks for an API key, keeps it in memory until the page is left, and sends
-// it as a bearer token with every call.
+// It serves static files and defines Status, the JSON document that the dashboard polls. The API authenticates those
+// requests and fills in the Status. The page itself is public and contains no data: it prompts for an API key, keeps it
+// in memory only, and sends it as a bearer token with every request.
 //
-// It imports nothing of this module.
+// The package imports nothing from this module.
 package admin

@@ -2,80 +2,82 @@ package admin
 
 import "time"
 
-// Status is the answer of GET /admin/status (API key with the scope ops). Every list may be empty; the page leaves out
-// what it is not told. All counts are of seats or units of areas, money is in minor units, durations are in
+// Status is the response of GET /admin/status, which requires an API key with the ops scope. Any list may be empty; the
+// page then omits that part. Stock is counted in seats or area units, money in minor units, and durations in
 // milliseconds.
 type Status struct {
-	// Now is the time of the node that answers; Node is its id.
+	// Now and Node are the time and ID of the responding node.
 	Now  time.Time `json:"now"`
 	Node string    `json:"node"`
-	// Version of the program, for example "v0.3.0 (3080811)".
+	// Version is the program's version, for example "v0.3.0 (3080811)".
 	Version string  `json:"version,omitempty"`
 	Rooms   []Room  `json:"rooms"`
 	Nodes   []Node  `json:"nodes"`
 	Events  []Event `json:"events"`
 	Alarms  []Alarm `json:"alarms"`
-	// Halt is set while sales are halted because the ledger has lost commits. Alarms then begins with it.
+	// Halt is set while sales are halted because the ledger has lost commits. The first alarm then reports it too.
 	Halt *Halt `json:"halt,omitempty"`
-	// Calls are calls to payment providers and to the stock that were given up, the first of them; CallsDead is how many
-	// there are. POST /admin/outbox/retry tries them again.
+	// Calls lists the first of the outbox calls, to payment providers or the stock, that exhausted their retries.
+	// CallsDead is their total number. POST /admin/outbox/retry requeues them.
 	Calls     []Call   `json:"calls"`
 	CallsDead int64    `json:"calls_dead"`
 	History   []Sample `json:"history"`
-	// HistoryEveryMs is the distance between the latest samples; older ones are further apart.
+	// HistoryEveryMs is the interval between the latest samples; older samples are further apart.
 	HistoryEveryMs int64 `json:"history_every_ms,omitempty"`
 }
 
-// Halt describes since when and why sales are halted, and how to resume them.
+// Halt describes when and why sales were halted, and how to resume them.
 type Halt struct {
 	At     time.Time `json:"at"`
 	Reason string    `json:"reason"`
 	Remedy string    `json:"remedy"`
 }
 
-// Room is one waiting room as its owner sees it.
+// Room is the status of a waiting room, as reported by its owner.
 type Room struct {
 	Name string `json:"name"`
 	// State is announced, lobby, drawing, open, paused or ended.
 	State string `json:"state"`
-	// Owner is the node that decides.
+	// Owner is the node that owns the room.
 	Owner string `json:"owner,omitempty"`
-	// Waiting counts places behind the frontier; Inside passes that are alive, at most MaxActive.
+	// Waiting is the number of places behind the frontier. Inside is the number of valid passes, at most MaxActive.
 	Waiting   int64 `json:"waiting"`
 	Inside    int64 `json:"inside"`
 	MaxActive int64 `json:"max_active"`
-	// Rate is passes per second asked for, Admitted what was really issued per second lately. Why says what sets the rate.
+	// Rate is the target admission rate and Admitted the recent actual rate, both in passes per second. Why names the
+	// factor that determines Rate.
 	Rate     float64 `json:"rate"`
 	Admitted float64 `json:"admitted"`
 	Why      string  `json:"why,omitempty"`
 }
 
-// Node is one member of the cluster. A node that gossip lost is listed with Alive false until its partitions have new
-// owners.
+// Node is the status of a cluster member. A node that has dropped out of gossip stays listed, with Alive false, until
+// its partitions have new owners.
 type Node struct {
 	ID    string `json:"id"`
 	Addr  string `json:"addr"`
 	Alive bool   `json:"alive"`
-	// Partitions owned, out of PartitionsAll of the whole cluster.
+	// Partitions is the number of partitions that the node owns, and PartitionsAll the cluster's total.
 	Partitions    int `json:"partitions"`
 	PartitionsAll int `json:"partitions_all"`
-	// FlushP50Ms and FlushP99Ms are times of commits in the last ten seconds; BatchMean is operations per flush.
+	// FlushP50Ms and FlushP99Ms are commit latency percentiles over the last ten seconds. BatchMean is the mean number of
+	// operations per flush.
 	FlushP50Ms float64 `json:"flush_p50_ms"`
 	FlushP99Ms float64 `json:"flush_p99_ms"`
 	BatchMean  float64 `json:"batch_mean"`
-	// Queue is operations that wait for a flush; QueueMax is where the node begins to refuse.
+	// Queue is the number of operations waiting for a flush. At QueueMax the node starts shedding load.
 	Queue    int `json:"queue"`
 	QueueMax int `json:"queue_max"`
-	// OpsPerSecond are operations committed per second lately.
+	// OpsPerSecond is the recent rate of committed operations.
 	OpsPerSecond float64 `json:"ops_per_second"`
-	// Refusals counts the requests that the node has refused since its start, by type of problem.
+	// Refusals counts the requests that the node has rejected since it started, by problem type.
 	Refusals map[string]int64 `json:"refusals,omitempty"`
-	// Declined counts the failed payments that providers have told the node of since its start.
+	// Declined counts the failed payments that providers have reported to the node since it started.
 	Declined int64 `json:"declined"`
 }
 
-// Event is one performance with its stock. Version is the entity tag that PATCH /v1/events/{id} wants in If-Match,
-// quotes included.
+// Event is the sales status of an event. Version is the ETag, including quotes, that PATCH /v1/events/{id} requires in
+// If-Match.
 type Event struct {
 	ID   string `json:"id"` // evt_…
 	Slug string `json:"slug"`
@@ -85,16 +87,16 @@ type Event struct {
 	Version  string     `json:"version"`
 	StartsAt *time.Time `json:"starts_at,omitempty"`
 	Currency string     `json:"currency"`
-	// Gross is what was paid for, in minor units.
+	// Gross is the revenue in minor units.
 	Gross    int64     `json:"gross"`
 	Sections []Section `json:"sections"`
-	// Stale is set when some counts are older than they should be, for example while a partition moves.
+	// Stale is set if some counts are out of date, for example during a partition handover.
 	Stale bool `json:"stale"`
-	// Over is set for past events. They have no Gross, and do not count in the history.
+	// Over is set for past events. They have no Gross and are excluded from the history.
 	Over bool `json:"over"`
 }
 
-// Section is one section or area: Capacity = Free + Held + Paying + Sold.
+// Section holds the stock counts of a section or area. Capacity = Free + Held + Paying + Sold.
 type Section struct {
 	ID       string `json:"id"`
 	Name     string `json:"name"`
@@ -106,16 +108,17 @@ type Section struct {
 	Sold     int    `json:"sold"`
 }
 
-// Alarm is something that a person should look at. Level is "warning" or "critical".
+// Alarm is a condition that needs the operator's attention. Level is "warning" or "critical".
 type Alarm struct {
 	Level string    `json:"level"`
 	Text  string    `json:"text"`
 	Since time.Time `json:"since"`
-	// Do says what helps, in one sentence.
+	// Do is the suggested remedy, in one sentence.
 	Do string `json:"do,omitempty"`
 }
 
-// Sample is the state of the whole cluster at one moment, oldest first in Status.History; a few hundred are plenty.
+// Sample holds cluster-wide figures at one point in time. Status.History lists samples oldest first; the page needs at
+// most a few hundred.
 type Sample struct {
 	At         time.Time `json:"at"`
 	Free       int64     `json:"free"`
@@ -128,14 +131,14 @@ type Sample struct {
 	FlushP99Ms float64   `json:"flush_p99_ms"`
 }
 
-// Call is something that was to be done after a commit, and is not.
+// Call is an outbox entry: work that must follow a commit and has not yet succeeded.
 type Call struct {
 	ID    int64  `json:"id"`
 	Topic string `json:"topic"` // void, refund, orphan, unsell …
-	// About names the payment with its amount, or the order.
+	// About identifies the order, or the payment and its amount.
 	About    string     `json:"about"`
 	Attempts int        `json:"attempts"`
-	Due      time.Time  `json:"due"`               // when it is tried next
-	DeadAt   *time.Time `json:"dead_at,omitempty"` // when it was given up
-	Error    string     `json:"error,omitempty"`   // of the last try
+	Due      time.Time  `json:"due"`               // time of the next attempt
+	DeadAt   *time.Time `json:"dead_at,omitempty"` // when retries were exhausted
+	Error    string     `json:"error,omitempty"`   // error of the last attempt
 }

@@ -10,8 +10,8 @@ import (
 	esbuild "github.com/evanw/esbuild/pkg/api"
 )
 
-// assets has the files below /assets/ by their path, each made at its first use. A script or style sheet is there
-// twice: as it was written, and below min/ as one minified file with all that it imports.
+// assets maps paths under /assets/ to files, each built on first use. Every script and style sheet appears twice: as
+// source, and under min/ as a minified bundle that includes its imports.
 var assets = func() map[string]func() *file {
 	all := map[string]func() *file{}
 	for _, source := range must(fs.Glob(static, "static/*.*")) {
@@ -27,17 +27,18 @@ var assets = func() map[string]func() *file {
 	return all
 }()
 
-// assetURL returns the address for pages: that of the bundle if there is one, with the version of its content.
+// assetURL returns an asset's URL with a content hash for cache busting. It prefers the minified bundle.
 func assetURL(name string) (string, error) {
 	for _, name := range []string{"min/" + name, name} {
 		if asset, ok := assets[name]; ok {
 			return "/assets/" + name + "?v=" + asset().version, nil
 		}
 	}
-	return "", fmt.Errorf("there is no file static/%s", name)
+	return "", fmt.Errorf("asset static/%s does not exist", name)
 }
 
-// serveAsset lets browsers keep a file only if they ask for the version that this program has.
+// serveAsset serves an asset. The response is cacheable indefinitely only if the URL has the asset's current content
+// hash.
 func serveAsset(w http.ResponseWriter, r *http.Request) {
 	asset, ok := assets[r.PathValue("name")]
 	switch {
@@ -62,7 +63,7 @@ func bundle(name string) ([]byte, error) {
 	return result.OutputFiles[0].Contents, nil
 }
 
-// readEmbedded makes esbuild read the embedded files instead of the disk.
+// readEmbedded is an esbuild plugin that loads imports from the embedded files instead of the disk.
 func readEmbedded(build esbuild.PluginBuild) {
 	build.OnResolve(esbuild.OnResolveOptions{Filter: "."}, func(a esbuild.OnResolveArgs) (esbuild.OnResolveResult, error) {
 		if a.Kind == esbuild.ResolveCSSURLToken {

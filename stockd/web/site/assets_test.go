@@ -12,12 +12,12 @@ var pagePaths = []string{"/", "/buy/", "/tickets", "/o/", "/t/"}
 
 const (
 	weightMax = 60_000 // bytes, compressed
-	filesMax  = 6      // browsers open so many connections for HTTP/1.1
+	filesMax  = 6      // browsers' connection limit per host for HTTP/1.1
 )
 
-// TestWeight bounds the scripts and styles of all pages together, and each page with its HTML and texts in each
-// language. A page loads them in one round, from its own origin, and browsers may keep them.
-func TestWeight(t *testing.T) {
+// TestPageSizeBudget limits the compressed size of each page in every language, and of all scripts and styles together.
+// It also checks that a page's assets are same-origin, cacheable and load no further files.
+func TestPageSizeBudget(t *testing.T) {
 	t.Parallel()
 	h := Handler(Config{Event: "aurora"})
 	weight := func(path string) int { return len(text(t, get(t, h, path, "Accept-Encoding", "gzip").Body)) }
@@ -33,7 +33,7 @@ func TestWeight(t *testing.T) {
 		for _, m := range files {
 			res := get(t, h, m[1])
 			if !strings.HasPrefix(m[1], "/assets/") || !strings.Contains(res.Header.Get("Cache-Control"), "immutable") {
-				t.Errorf("%s loads %s, which is no versioned file of the shop", path, m[1])
+				t.Errorf("%s loads %s, which is not a versioned asset of the shop", path, m[1])
 			}
 			body := strings.ReplaceAll(text(t, res.Body), "http://www.w3.org/2000/svg", "")
 			if more := loadsMore.FindString(body); more != "" {
@@ -46,17 +46,17 @@ func TestWeight(t *testing.T) {
 		}
 		t.Logf("%s: %d bytes with its HTML and %d files", path, page, len(files))
 		if page > weightMax || len(files) < 2 || len(files) > filesMax {
-			t.Errorf("%s may have %d bytes and %d files", path, weightMax, filesMax)
+			t.Errorf("%s exceeds the budget of %d bytes and %d files", path, weightMax, filesMax)
 		}
 	}
 	t.Logf("all scripts and styles: %d bytes", whole)
 	if whole > weightMax {
-		t.Errorf("they may have %d", weightMax)
+		t.Errorf("the scripts and styles exceed the budget of %d bytes", weightMax)
 	}
 }
 
-// During an upgrade a page may ask a program of another version for its files.
-func TestAnotherVersionIsNotKept(t *testing.T) {
+// During a rolling upgrade, a page may request its assets from a server with a different version.
+func TestOtherAssetVersionIsNotCached(t *testing.T) {
 	t.Parallel()
 	if h := get(t, Handler(Config{}), "/assets/min/shop.js?v=other").Header; h.Get("Cache-Control") != "no-cache" {
 		t.Error(h)

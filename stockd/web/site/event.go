@@ -12,12 +12,12 @@ import (
 )
 
 const (
-	eventFresh  = 5 * time.Second
-	eventWithin = 2 * time.Second
-	answerMax   = 1 << 20 // bytes of an answer of the API
+	eventTTL     = 5 * time.Second
+	eventTimeout = 2 * time.Second
+	responseMax  = 1 << 20 // maximum size of an API response, in bytes
 )
 
-// event has what the HTML says about the event before any script runs.
+// event holds the event's fields that are rendered on the server.
 type event struct {
 	Name        string    `json:"name"`
 	Venue       string    `json:"venue"`
@@ -30,14 +30,14 @@ type event struct {
 	Mail        bool      `json:"mail"`
 	State       string    `json:"state"`
 	CancelledAt string    `json:"cancelled_at"`
-	// Document is the API's whole answer to a visitor without a code or key.
+	// Document is the API's raw response to a request without a sale code or API key.
 	Document json.RawMessage `json:"-"`
 }
 
 // Over reports whether the sale has ended.
 func (e event) Over() bool { return e.State == "closed" || e.CancelledAt != "" }
 
-// When returns the event's date at its venue, or "" while the event is not known.
+// When formats the event's date in the venue's time zone. It returns "" if the event has not been loaded.
 func (e event) When(l locale.Language) string {
 	zone, err := time.LoadLocation(e.TimeZone)
 	if err != nil || e.StartsAt.IsZero() {
@@ -46,36 +46,36 @@ func (e event) When(l locale.Language) string {
 	return l.When(e.StartsAt.In(zone), e.EndsAt)
 }
 
-// current returns the pages for the latest known event. One request at a time asks the API if the event is unknown or
-// older than eventFresh; no other waits for it. The pages stay as they are while the API does not answer.
-func (s *shop) current(ctx context.Context) *snapshot {
-	if s.cfg.API == "" || !s.asking.TryLock() {
+// currentSnapshot returns the pages for the cached event. If the event is missing or older than eventTTL, one request
+// reloads it from the API while the others use the cache without waiting. If the reload fails, the cache is kept.
+func (s *shop) currentSnapshot(ctx context.Context) *snapshot {
+	if s.cfg.API == "" || !s.refreshMu.TryLock() {
 		return s.latest.Load()
 	}
-	defer s.asking.Unlock()
+	defer s.refreshMu.Unlock()
 	known := s.latest.Load().view.About.Document
-	if known == nil || time.Since(s.asked) >= eventFresh {
-		if e, ok := s.readEvent(ctx); ok && !bytes.Equal(e.Document, known) {
+	if known == nil || time.Since(s.refreshedAt) >= eventTTL {
+		if e, ok := s.fetchEvent(ctx); ok && !bytes.Equal(e.Document, known) {
 			s.latest.Store(newSnapshot(s.cfg, e))
 		}
-		s.asked = time.Now()
+		s.refreshedAt = time.Now()
 	}
 	return s.latest.Load()
 }
 
-func (s *shop) readEvent(ctx context.Context) (e event, ok bool) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), eventWithin)
+func (s *shop) fetchEvent(ctx context.Context) (e event, ok bool) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), eventTimeout)
 	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, s.cfg.API+"/v1/events/"+s.cfg.Event, nil)
 	if err != nil {
 		return e, false
 	}
-	answer, err := s.client.Do(request)
+	resp, err := s.client.Do(request)
 	if err != nil {
 		return e, false
 	}
-	defer answer.Body.Close()
-	e.Document, err = io.ReadAll(io.LimitReader(answer.Body, answerMax))
-	ok = err == nil && answer.StatusCode == http.StatusOK && json.Unmarshal(e.Document, &e) == nil
+	defer resp.Body.Close()
+	e.Document, err = io.ReadAll(io.LimitReader(resp.Body, responseMax))
+	ok = err == nil && resp.StatusCode == http.StatusOK && json.Unmarshal(e.Document, &e) == nil
 	return e, ok
 }

@@ -7,14 +7,14 @@ import (
 	"time"
 )
 
-func TestHTMLNamesTheEvent(t *testing.T) {
+func TestHTMLIncludesEventDetails(t *testing.T) {
 	t.Parallel()
-	h := Handler(Config{Event: "aurora", API: answers(t, map[string]string{"/v1/events/aurora": `{"state":"closed",
+	h := Handler(Config{Event: "aurora", API: stubAPI(t, map[string]string{"/v1/events/aurora": `{"state":"closed",
 		"name":"Polar </script><b>","starts_at":"2027-02-18T19:00:00Z","time_zone":"Europe/Berlin"}`}, nil)})
 	for _, path := range append([]string{"/nope"}, pagePaths...) {
 		page := text(t, get(t, h, path).Body)
 		if strings.Count(page, "Polar &lt;/script&gt;&lt;b&gt;") < 2 || strings.Contains(page, "</script><b>") {
-			t.Errorf("%s: title and header lack the name, or it became markup", path)
+			t.Errorf("%s: the title or header lacks the name, or it is not escaped", path)
 		}
 	}
 	page := text(t, get(t, h, "/?lang=de").Body)
@@ -25,29 +25,29 @@ func TestHTMLNamesTheEvent(t *testing.T) {
 	}
 }
 
-func TestPagesFollowTheEvent(t *testing.T) {
+func TestEventCacheRefreshesAfterTTL(t *testing.T) {
 	t.Parallel()
 	s := &shop{cfg: Config{Event: "aurora"}}
 	s.latest.Store(newSnapshot(s.cfg, event{}))
 	for _, c := range []struct {
 		doc  string
-		age  time.Duration // of the last answer
+		age  time.Duration // time since the last refresh
 		want string
 	}{
-		{`{"type":"/problems/not-found"}`, eventFresh, "aurora"},
+		{`{"type":"/problems/not-found"}`, eventTTL, "aurora"},
 		{`{"name":"First"}`, -time.Hour, "First"},
 		{`{"name":"Second"}`, -time.Hour, "First"},
-		{`{"type":"/problems/overloaded"}`, eventFresh, "First"},
-		{`{"name":"Second"}`, eventFresh, "Second"},
+		{`{"type":"/problems/overloaded"}`, eventTTL, "First"},
+		{`{"name":"Second"}`, eventTTL, "Second"},
 	} {
-		s.cfg.API, s.asked = answers(t, map[string]string{"/v1/events/aurora": c.doc}, nil), time.Now().Add(-c.age)
-		if got := s.current(t.Context()).view.Title; got != c.want {
+		s.cfg.API, s.refreshedAt = stubAPI(t, map[string]string{"/v1/events/aurora": c.doc}, nil), time.Now().Add(-c.age)
+		if got := s.currentSnapshot(t.Context()).view.Title; got != c.want {
 			t.Errorf("%+v: the title is %q", c, got)
 		}
 	}
 }
 
-func TestUnknownAddressLeadsOn(t *testing.T) {
+func TestNotFoundPageLinksToTickets(t *testing.T) {
 	t.Parallel()
 	res := get(t, Handler(Config{}), "/nope")
 	if page := text(t, res.Body); res.StatusCode != http.StatusNotFound || !strings.Contains(page, `href="/tickets"`) {

@@ -11,8 +11,8 @@ import (
 	"strings"
 )
 
-// csp is the policy of all pages: only files of this origin, nothing inline. Scripts fetch the ticket codes and show
-// them as blob:.
+// csp is the Content-Security-Policy of all pages. It allows only same-origin resources and no inline scripts or
+// styles. Images may be blob: URLs, which the scripts use for ticket codes.
 const csp = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data: blob:; " +
 	"connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 
@@ -23,7 +23,7 @@ var contentTypes = map[string]string{
 	".svg":  "image/svg+xml",
 }
 
-// file is a response body in memory.
+// file is an in-memory response body with its gzipped copy and content hash.
 type file struct {
 	body, gz             []byte
 	contentType, version string
@@ -64,6 +64,6 @@ func (f *file) serve(w http.ResponseWriter, r *http.Request, cacheControl string
 	}
 	h.Set("Content-Length", strconv.Itoa(len(body)))
 	if r.Method != http.MethodHead {
-		_, _ = w.Write(body) // the client has gone
+		_, _ = w.Write(body) // fails only if the client disconnected
 	}
 }

@@ -12,13 +12,14 @@ import (
 
 const languageMaxAge = 365 * 24 * 60 * 60 // seconds
 
-// languageNames are the entries of the switch.
+// languageNames holds the labels of the language selector.
 var languageNames = map[locale.Language]string{
 	"en": "English", "de": "Deutsch", "fr": "Français", "es": "Español", "it": "Italiano", "pt": "Português",
 	"nl": "Nederlands", "pl": "Polski", "ja": "日本語", "ar": "العربية",
 }
 
-// pickLanguage returns the request's language, sets the headers that say so, and remembers ?lang= in a cookie.
+// pickLanguage returns the request's language and sets Content-Language and Vary. A lang query parameter is saved in a
+// cookie.
 func pickLanguage(w http.ResponseWriter, r *http.Request) locale.Language {
 	l := locale.Of(r)
 	if r.URL.Query().Has("lang") {
@@ -30,7 +31,7 @@ func pickLanguage(w http.ResponseWriter, r *http.Request) locale.Language {
 	return l
 }
 
-// loadTexts returns a function that reads static/locales/LANG/PART.json once, for "common" and these parts.
+// loadTexts returns a function that lazily loads static/locales/LANG/PART.json for the given parts and "common".
 func loadTexts(parts ...string) func() locale.Catalog {
 	return sync.OnceValue(func() locale.Catalog {
 		var patterns []string
@@ -41,7 +42,7 @@ func loadTexts(parts ...string) func() locale.Catalog {
 	})
 }
 
-// texts has all texts, for templates.
+// texts returns the complete catalog, which the templates use.
 var texts = loadTexts("landing", "code", "buy", "tickets", "plain")
 
 var templates = sync.OnceValue(func() map[locale.Language]*template.Template {

@@ -16,7 +16,7 @@ import (
 
 func TestEachLanguageHasAllTexts(t *testing.T) {
 	t.Parallel()
-	parts := map[string]string{} // by key
+	parts := map[string]string{} // file name by translation key
 	for _, name := range must(fs.Glob(static, "static/locales/en/*")) {
 		part := locale.MustLoad(static, strings.Replace(name, "/en/", "/LANG/", 1))
 		if err := part.Check(); err != nil {
@@ -31,12 +31,12 @@ func TestEachLanguageHasAllTexts(t *testing.T) {
 	}
 	for _, l := range locale.All {
 		if languageNames[l] == "" {
-			t.Errorf("the switch lacks %s", l)
+			t.Errorf("the language selector lacks %s", l)
 		}
 	}
 }
 
-// keysIn returns the string literals of a source that look like keys of texts.
+// keysIn returns the string literals in source that look like translation keys.
 func keysIn(source string) (keys []string) {
 	for _, m := range regexp.MustCompile(`['"]([a-z]+(?:\.[a-z0-9_-]+)+)['"]`).FindAllStringSubmatch(source, -1) {
 		if contentTypes[filepath.Ext(m[1])] == "" {
@@ -46,7 +46,7 @@ func keysIn(source string) (keys []string) {
 	return keys
 }
 
-// sources returns the scripts, templates and Go files of the shop as one text.
+// sources returns the concatenated scripts, templates and Go files that use translations.
 func sources() string {
 	var all []byte
 	for _, pattern := range []string{"static/*.js", "static/*.html", "plain.go", "plain_pay.go", "plain_text.go"} {
@@ -66,7 +66,7 @@ func TestTextsAreKnownAndUsed(t *testing.T) {
 			t.Errorf("there is no text %s", key)
 		}
 	}
-	// The keys of problems consist of a type and a reason, of the API or of a script.
+	// Problem keys are built at run time from a type and a reason, which the API or a script defines.
 	names := regexp.MustCompile(`[a-z-]+`).FindAllString(string(must(os.ReadFile("../../api/openapi.yaml")))+source, -1)
 	unknown := func(name string) bool { return !slices.Contains(names, name) }
 	for key := range english {
@@ -77,7 +77,7 @@ func TestTextsAreKnownAndUsed(t *testing.T) {
 	}
 }
 
-// A call that names its key also names the text's placeholders, before its statement or action ends.
+// Every translation call with a literal key must supply all of that text's placeholders.
 func TestCallsFillThePlaceholders(t *testing.T) {
 	t.Parallel()
 	source := sources()
@@ -85,7 +85,7 @@ func TestCallsFillThePlaceholders(t *testing.T) {
 		key := source[m[2]:m[3]]
 		values := regexp.MustCompile(`(?s)^(\)|.*?(;\n|}}))`).FindString(source[m[1]:])
 		if regexp.MustCompile(`^,\s*\w`).MatchString(values) {
-			continue // an object from elsewhere
+			continue // the values are passed in a variable
 		}
 		for _, name := range regexp.MustCompile(`{(\w+)}`).FindAllStringSubmatch(texts()[locale.English][key]["other"], -1) {
 			if !regexp.MustCompile(`[{\s"]` + name[1] + `[,:}"]`).MatchString(values) {
@@ -95,7 +95,7 @@ func TestCallsFillThePlaceholders(t *testing.T) {
 	}
 }
 
-func TestPagesCarryTheTextsOfTheirScripts(t *testing.T) {
+func TestPagesEmbedTextsOfTheirScripts(t *testing.T) {
 	t.Parallel()
 	h := Handler(Config{Event: "aurora"})
 	for _, path := range pagePaths {
@@ -109,7 +109,7 @@ func TestPagesCarryTheTextsOfTheirScripts(t *testing.T) {
 	}
 }
 
-func TestChoiceOfLanguage(t *testing.T) {
+func TestLanguageNegotiation(t *testing.T) {
 	t.Parallel()
 	h := Handler(Config{Event: "aurora"})
 	for _, c := range []struct {
@@ -137,14 +137,14 @@ func TestChoiceOfLanguage(t *testing.T) {
 	}
 	english := get(t, h, "/").Header.Get("ETag")
 	if get(t, h, "/", "If-None-Match", english, "Cookie", "lang=de").StatusCode != http.StatusOK {
-		t.Error("the browser keeps the page of the language before")
+		t.Error("the English ETag matches the German page")
 	}
 	if to := get(t, h, "/buy?lang=de").Header.Get("Location"); to != "/buy/?lang=de" {
-		t.Errorf("/buy?lang=de leads to %s", to)
+		t.Errorf("/buy?lang=de redirects to %s", to)
 	}
 }
 
-func TestFormsNeverShowTheAPIsEnglish(t *testing.T) {
+func TestFormErrorsAreTranslated(t *testing.T) {
 	t.Parallel()
 	for doc, want := range map[string]string{
 		`"type":"/problems/code-refused","reason":"expired"`:               "Dieser Code ist abgelaufen.",
@@ -152,7 +152,7 @@ func TestFormsNeverShowTheAPIsEnglish(t *testing.T) {
 		`"type":"/problems/invalid","errors":[{"pointer":"/buyer/email"}]`: `value="ada@"`,
 	} {
 		var sent []string
-		api := answers(t, map[string]string{
+		api := stubAPI(t, map[string]string{
 			"/v1/holds/hold_" + someID + "/order": `{"title":"English","detail":"English",` + doc + `}`}, &sent)
 		page := post(t, Handler(Config{API: api}), "/buy/order?lang=de",
 			url.Values{"hold": {"hold_" + someID}, "email": {"ada@"}})

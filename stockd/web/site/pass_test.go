@@ -9,13 +9,13 @@ import (
 	"testing"
 )
 
-// TestTheShopSaysThatATurnEnds plays visits of four minutes. The page renews its pass after 90 s, and the visitor
-// presses the button after 200 s. It needs node.
-func TestTheShopSaysThatATurnEnds(t *testing.T) {
+// TestShopWarnsBeforeTurnEnds simulates four-minute visits in Node.js. The page renews its pass after 90 s, and the
+// visitor clicks the button for more time after 200 s.
+func TestShopWarnsBeforeTurnEnds(t *testing.T) {
 	t.Parallel()
 	node, err := exec.LookPath("node")
 	if err != nil {
-		t.Log("no node on this machine")
+		t.Log("Node.js is not installed")
 		return
 	}
 	script, err := filepath.Abs("static/pass.js")
@@ -26,16 +26,16 @@ func TestTheShopSaysThatATurnEnds(t *testing.T) {
 	for _, c := range []struct {
 		name, answers string
 		said          []string
-		more          int // times that the visitor asked for more time
+		more          int // expected number of requests for more time
 	}{
-		{"nobody waits", `[{"pass":"a","expires_in_s":60}]`, nil, 0},
+		{"empty queue", `[{"pass":"a","expires_in_s":60}]`, nil, 0},
 		{"later", `[{"pass":"a","expires_in_s":600,"turn_s":900}]`, nil, 0},
 		{
 			"more time", `[{"pass":"a","expires_in_s":600,"turn_s":180},{"pass":"b","expires_in_s":600,"turn_s":980}]`,
 			[]string{"150: " + others, "200: You have 15 more minutes."}, 1,
 		},
 		{
-			"said once", `[{"pass":"a","expires_in_s":60,"turn_s":110},{"pass":"b","expires_in_s":60,"turn_s":70},` +
+			"warns only once", `[{"pass":"a","expires_in_s":60,"turn_s":110},{"pass":"b","expires_in_s":60,"turn_s":70},` +
 				`{"pass":"c","expires_in_s":900}]`,
 			[]string{"90: " + others}, 0,
 		},
@@ -54,11 +54,11 @@ func TestTheShopSaysThatATurnEnds(t *testing.T) {
 		}
 		same := func(is, want string) bool { return strings.HasPrefix(is, want) }
 		if !slices.EqualFunc(got.Said, c.said, same) {
-			t.Errorf("%s: the page says %q, want %q", c.name, got.Said, c.said)
+			t.Errorf("%s: the page shows %q, want %q", c.name, got.Said, c.said)
 		}
 		more := slices.DeleteFunc(got.Asked, func(body string) bool { return body != `{"more_time":true}` })
 		if len(more) != c.more {
-			t.Errorf("%s: more time was asked for %d times", c.name, len(more))
+			t.Errorf("%s: %d requests for more time", c.name, len(more))
 		}
 	}
 }

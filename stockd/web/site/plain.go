@@ -16,26 +16,27 @@ import (
 	"ticketrush/stockd/locale"
 )
 
-// plainPage is the data of plain.html, which sells to browsers without JavaScript. The shop answers each form with a
-// whole page and makes the API calls of its scripts itself. It stores nothing: each form has what the next step needs.
+// plainPage is the data for plain.html, the checkout for browsers without JavaScript. For each submitted form, the
+// server makes the API calls that the scripts would make and responds with a full page. It is stateless: each form
+// carries the input of the next step.
 type plainPage struct {
 	view
-	Heading, Lead string // keys of texts
+	Heading, Lead string // translation keys
 	Problem       string
-	Choose        bool   // shows the form to choose seats
-	asked         wish   // in that form; none: its preset
-	Hold          *held  // for the form with the buyer's name
-	Name, Email   string // the buyer's input, after a mistake in it
-	Key           string // idempotency key of the order
-	Pay, Total    string // for the link to the payment
-	Order         string // for the links to the tickets
-	Unpaid        *unpaid
-	Missing       bool // the status is 404
+	Choose        bool     // show the seat selection form
+	form          seatForm // the submitted seat form; if zero, the defaults are shown
+	Hold          *holdDoc // if set, show the form for the buyer's details
+	Name, Email   string   // the buyer's input, shown again after a validation error
+	Key           string   // idempotency key of the order
+	Pay, Total    string   // URL and formatted amount for the payment link
+	Order         string   // order ID for the ticket links
+	Unpaid        *orderDoc
+	Missing       bool // respond with status 404
 }
 
 const (
-	plainBody   = 16 << 10
-	plainWithin = 40 * time.Second
+	formBytesMax = 16 << 10
+	apiTimeout   = 40 * time.Second
 )
 
 var (
@@ -43,98 +44,102 @@ var (
 	orderID = regexp.MustCompile(`^ord_[0-9a-f-]{36}$`)
 )
 
-// hold holds the best seats. If there are none, the page says how to go on.
-func (s *shop) hold(w http.ResponseWriter, r *http.Request, l locale.Language) plainPage {
-	forgetCheckout(w, r)
-	asked := wishOf(r)
-	if asked.size() == 0 {
-		return plainPage{Heading: "buy.need_ticket", Choose: true, asked: asked}
+// createHold handles POST /buy/seats by holding the best available seats. On failure it shows the form again with the
+// reason.
+func (s *shop) createHold(w http.ResponseWriter, r *http.Request, l locale.Language) plainPage {
+	clearCheckout(w, r)
+	form := parseSeatForm(r)
+	if form.size() == 0 {
+		return plainPage{Heading: "buy.need_ticket", Choose: true, form: form}
 	}
-	page := plainPage{Heading: "plain.held", Hold: &held{}, Key: uuid.NewString()}
-	if no := s.call(w, r, "/v1/events/"+s.cfg.Event+"/holds", uuid.NewString(), "", asked.body(), page.Hold); no != nil {
-		page = plainPage{Heading: "site.failed", Problem: no.text(l), Choose: true, asked: asked}
-		if no.Position > 0 {
+	page := plainPage{Heading: "plain.held", Hold: &holdDoc{}, Key: uuid.NewString()}
+	problem := s.callAPI(w, r, "/v1/events/"+s.cfg.Event+"/holds", uuid.NewString(), "", form.body(), page.Hold)
+	if problem != nil {
+		page = plainPage{Heading: "site.failed", Problem: problem.text(l), Choose: true, form: form}
+		if problem.Position > 0 {
 			page.Heading, page.Lead = "plain.all_held", "plain.keep_trying"
 		}
 	}
 	return page
 }
 
-// order opens the order and starts the payment.
-func (s *shop) order(w http.ResponseWriter, r *http.Request, l locale.Language) plainPage {
-	var order unpaid
-	hold := &held{ID: r.PostFormValue("hold"), Token: r.PostFormValue("token")}
+// createOrder handles POST /buy/order by creating the order and starting its payment.
+func (s *shop) createOrder(w http.ResponseWriter, r *http.Request, l locale.Language) plainPage {
+	var order orderDoc
+	hold := &holdDoc{ID: r.PostFormValue("hold"), Token: r.PostFormValue("token")}
 	if !holdID.MatchString(hold.ID) {
 		return plainPage{Heading: "site.failed", Lead: "plain.no_hold", Choose: true}
 	}
 	name, email := r.PostFormValue("name"), r.PostFormValue("email")
 	buyer := map[string]any{"buyer": map[string]string{"name": name, "email": email, "language": string(l)}}
-	no := s.call(w, r, "/v1/holds/"+hold.ID+"/order", r.PostFormValue("key"), hold.Token, buyer, &order)
-	if no != nil && len(no.Errors) > 0 {
-		return plainPage{Heading: "plain.held", Problem: no.text(l), Hold: hold, Name: name, Email: email,
+	problem := s.callAPI(w, r, "/v1/holds/"+hold.ID+"/order", r.PostFormValue("key"), hold.Token, buyer, &order)
+	if problem != nil && len(problem.Errors) > 0 {
+		return plainPage{Heading: "plain.held", Problem: problem.text(l), Hold: hold, Name: name, Email: email,
 			Key: uuid.NewString()}
 	}
-	if no != nil {
-		return plainPage{Heading: "site.failed", Problem: no.text(l), Choose: true}
+	if problem != nil {
+		return plainPage{Heading: "site.failed", Problem: problem.text(l), Choose: true}
 	}
-	return s.pay(w, r, l, order)
+	return s.startPayment(w, r, l, order)
 }
 
-// missing is the page for unknown addresses.
-func missing(http.ResponseWriter, *http.Request, locale.Language) plainPage {
+// notFoundPage returns the 404 page.
+func notFoundPage(http.ResponseWriter, *http.Request, locale.Language) plainPage {
 	return plainPage{Heading: "plain.missing", Lead: "plain.missing_lead", Missing: true}
 }
 
-// call makes an API call for a visitor, a GET if there is no key, and passes the API's cookies on. It retries with the
-// same key as long as the API asks for it, within plainWithin.
-func (s *shop) call(w http.ResponseWriter, r *http.Request, path, key, token string, body, into any) *refusal {
-	ctx, cancel := context.WithTimeout(r.Context(), plainWithin)
+// callAPI calls the API on a visitor's behalf, decodes the response and forwards its cookies. The request is a POST
+// with the idempotency key, or a GET if key is empty. It is retried whenever the response has a retry delay, until
+// apiTimeout. The result is nil on success.
+func (s *shop) callAPI(w http.ResponseWriter, r *http.Request, path, key, token string, body, into any) *problemDoc {
+	ctx, cancel := context.WithTimeout(r.Context(), apiTimeout)
 	defer cancel()
-	away := &refusal{Type: "/problems/internal"}
-	sent, err := json.Marshal(body)
+	unavailable := &problemDoc{Type: "/problems/internal"}
+	payload, err := json.Marshal(body)
 	if err != nil {
-		return away
+		return unavailable
 	}
 	for {
-		status, header, text, err := s.send(ctx, r, path, key, token, sent)
+		status, header, text, err := s.send(ctx, r, path, key, token, payload)
 		if err != nil {
-			return away
+			return unavailable
 		}
 		if status/100 == 2 {
-			passCookies(w, header)
+			forwardCookies(w, header)
 			if json.Unmarshal(text, into) != nil {
-				return away
+				return unavailable
 			}
 			return nil
 		}
 		wait, err := strconv.Atoi(header.Get("X-Stockd-Retry-After-Ms"))
 		if err != nil {
-			no := &refusal{}
-			if json.Unmarshal(text, no) != nil || no.Type == "" || status >= http.StatusInternalServerError {
-				return away
+			problem := &problemDoc{}
+			if json.Unmarshal(text, problem) != nil || problem.Type == "" || status >= http.StatusInternalServerError {
+				return unavailable
 			}
-			return no
+			return problem
 		}
 		select {
 		case <-time.After(time.Duration(wait) * time.Millisecond):
 		case <-ctx.Done():
-			return away
+			return unavailable
 		}
 	}
 }
 
-// passCookies gives the API's cookies to the visitor. That of an order is set for /paid too, which reads the order.
-func passCookies(w http.ResponseWriter, from http.Header) {
+// forwardCookies copies the API's cookies to the response. It also sets an order's cookie for the path /paid, whose
+// handler reads the order.
+func forwardCookies(w http.ResponseWriter, from http.Header) {
 	for _, line := range from.Values("Set-Cookie") {
 		w.Header().Add("Set-Cookie", line)
 		if c, err := http.ParseSetCookie(line); err == nil && strings.HasPrefix(c.Name, "order_") {
-			c.Path, c.MaxAge = "/paid", min(c.MaxAge, int(paidWithin/time.Second))
+			c.Path, c.MaxAge = "/paid", min(c.MaxAge, int(paidCookieTTL/time.Second))
 			http.SetCookie(w, c)
 		}
 	}
 }
 
-// send makes one API call for a visitor.
+// send makes a single API request with the visitor's cookies, pass and forwarding headers.
 func (s *shop) send(ctx context.Context, r *http.Request, path, key, token string, body []byte) (
 	status int, header http.Header, text []byte, err error,
 ) {
@@ -159,21 +164,21 @@ func (s *shop) send(ctx context.Context, r *http.Request, path, key, token strin
 		out.Header.Set("X-Hold-Token", token)
 		out.Header.Set("X-Order-Token", token)
 	}
-	answer, err := s.client.Do(out)
+	resp, err := s.client.Do(out)
 	if err != nil {
 		return 0, nil, nil, err
 	}
-	defer answer.Body.Close()
-	text, err = io.ReadAll(io.LimitReader(answer.Body, answerMax))
-	return answer.StatusCode, answer.Header, text, err
+	defer resp.Body.Close()
+	text, err = io.ReadAll(io.LimitReader(resp.Body, responseMax))
+	return resp.StatusCode, resp.Header, text, err
 }
 
-// plain serves the page that step returns, and limits the size of the request.
-func (s *shop) plain(step func(http.ResponseWriter, *http.Request, locale.Language) plainPage) http.Handler {
+// plainHandler returns a handler that limits the request's size, calls step and renders the resulting page.
+func (s *shop) plainHandler(step func(http.ResponseWriter, *http.Request, locale.Language) plainPage) http.Handler {
 	return http.MaxBytesHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		l := pickLanguage(w, r)
 		page := step(w, r, l)
-		page.view = s.current(r.Context()).view
+		page.view = s.currentSnapshot(r.Context()).view
 		page.Language = l
 		body := must(render("plain.html", l, page))
 		setPolicies(w.Header(), "no-store")
@@ -181,6 +186,6 @@ func (s *shop) plain(step func(http.ResponseWriter, *http.Request, locale.Langua
 		if page.Missing {
 			w.WriteHeader(http.StatusNotFound)
 		}
-		_, _ = w.Write(body) // the client has gone
-	}), plainBody)
+		_, _ = w.Write(body) // fails only if the client disconnected
+	}), formBytesMax)
 }

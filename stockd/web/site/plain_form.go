@@ -9,51 +9,51 @@ import (
 )
 
 const (
-	plainMost   = 8  // tickets of one type to choose from
-	plainTypes  = 32 // ticket types that a form may name
-	plainPreset = 2  // tickets of the first type
+	quantityMax     = 8  // tickets per type
+	formTypesMax    = 32 // ticket types per form
+	defaultQuantity = 2  // preselected tickets of the first type
 )
 
-// wish is the form that asks for the best seats.
-type wish struct {
-	Party      []tickets
-	Accessible bool // one of them needs a wheelchair space
+// seatForm holds the fields of the form that requests the best available seats.
+type seatForm struct {
+	Party      []ticketCount
+	Accessible bool // the party needs one wheelchair space
 }
 
-// tickets is a number of one ticket type. Without a Type it is the event's first.
-type tickets struct {
+// ticketCount is the quantity of one ticket type. An empty Type means the event's first type.
+type ticketCount struct {
 	Type string
 	N    int
 }
 
-// Name returns the type's name.
-func (t tickets) Name(l locale.Language) string { return typeName(l, t.Type) }
+// Name returns the translated name of the ticket type.
+func (t ticketCount) Name(l locale.Language) string { return typeName(l, t.Type) }
 
-// Wish returns the preset form, with a field for each of the event's ticket types.
-func (v view) Wish() wish {
-	party := make([]tickets, max(1, len(v.About.Types)))
+// Wish returns the default seat form, with a field for each of the event's ticket types.
+func (v view) Wish() seatForm {
+	party := make([]ticketCount, max(1, len(v.About.Types)))
 	for i, name := range v.About.Types {
 		party[i].Type = name
 	}
-	party[0].N = plainPreset
-	return wish{Party: party}
+	party[0].N = defaultQuantity
+	return seatForm{Party: party}
 }
 
-// Wish returns the form as the visitor has sent it, or else the preset one.
-func (p plainPage) Wish() wish {
-	if p.asked.Party == nil {
+// Wish returns the submitted seat form, or the default one if none was submitted.
+func (p plainPage) Wish() seatForm {
+	if p.form.Party == nil {
 		return p.view.Wish()
 	}
-	return p.asked
+	return p.form
 }
 
-// wishOf reads the form. An empty field counts as 0.
-func wishOf(r *http.Request) wish {
-	w := wish{Accessible: r.PostFormValue("accessible") != ""}
+// parseSeatForm parses the submitted form. Empty or invalid quantities count as 0.
+func parseSeatForm(r *http.Request) seatForm {
+	w := seatForm{Accessible: r.PostFormValue("accessible") != ""}
 	types, numbers := r.PostForm["type"], r.PostForm["quantity"]
-	for i, text := range numbers[:min(len(numbers), plainTypes)] {
+	for i, text := range numbers[:min(len(numbers), formTypesMax)] {
 		n, _ := strconv.Atoi(text)
-		w.Party = append(w.Party, tickets{N: min(max(n, 0), plainMost)})
+		w.Party = append(w.Party, ticketCount{N: min(max(n, 0), quantityMax)})
 		if i < len(types) {
 			w.Party[i].Type = types[i]
 		}
@@ -61,15 +61,15 @@ func wishOf(r *http.Request) wish {
 	return w
 }
 
-func (w wish) size() (n int) {
+func (w seatForm) size() (n int) {
 	for _, t := range w.Party {
 		n += t.N
 	}
 	return n
 }
 
-// body returns the wish as the API takes it.
-func (w wish) body() map[string]any {
+// body returns the body of the API request that creates the hold.
+func (w seatForm) body() map[string]any {
 	best := map[string]any{"quantity": w.size()}
 	var types []string
 	for _, t := range w.Party {

@@ -12,15 +12,16 @@ import (
 )
 
 const (
-	// paidWithin is how long /paid can read an order. The links to its tickets last as long as the order's cookie.
-	paidWithin = 7 * 24 * time.Hour
-	// A buyer is often back before the bank's message. /paid waits for that so long, and looks so often.
-	bankPatience = 5 * time.Second
-	bankEvery    = 500 * time.Millisecond
+	// paidCookieTTL is how long /paid can read an order. The ticket links keep working as long as the order's original
+	// cookie.
+	paidCookieTTL = 7 * 24 * time.Hour
+	// A buyer often returns before the provider's webhook arrives, so /paid polls the order for up to webhookWait.
+	webhookWait       = 5 * time.Second
+	orderPollInterval = 500 * time.Millisecond
 )
 
-// unpaid is an order in the API's format, as far as its payment goes.
-type unpaid struct {
+// orderDoc holds the payment-related fields of an order from the API.
+type orderDoc struct {
 	ID           string `json:"id"`
 	Token        string `json:"token"`
 	State        string `json:"state"`
@@ -34,11 +35,11 @@ type unpaid struct {
 		URL     string `json:"pay_url"`
 	} `json:"payments"`
 
-	Waits bool `json:"-"` // for the bank's message
+	Waits bool `json:"-"` // the provider's confirmation is pending
 }
 
-// payment returns the state and the address of the latest attempt.
-func (o *unpaid) payment() (state, url string) {
+// payment returns the state and URL of the latest payment attempt.
+func (o *orderDoc) payment() (state, url string) {
 	for _, p := range o.Payments {
 		if p.Attempt == o.Attempt {
 			return p.State, p.URL
@@ -47,8 +48,8 @@ func (o *unpaid) payment() (state, url string) {
 	return "", ""
 }
 
-// Bank returns the address of the payment that is open, if there is one.
-func (o *unpaid) Bank() string {
+// Bank returns the URL of the provider's page for the open payment, or "" if there is none.
+func (o *orderDoc) Bank() string {
 	if state, url := o.payment(); state == "created" && o.State == "paying" {
 		return url
 	}
@@ -56,88 +57,93 @@ func (o *unpaid) Bank() string {
 }
 
 // Payable reports whether a payment may be started.
-func (o *unpaid) Payable() bool {
+func (o *orderDoc) Payable() bool {
 	return o.State == "pending_payment" && (o.AttemptsLeft == nil || *o.AttemptsLeft > 0)
 }
 
-// pay starts a payment. The page links to it: its policy lets no form lead to another site.
-func (s *shop) pay(w http.ResponseWriter, r *http.Request, l locale.Language, order unpaid) plainPage {
+// startPayment starts a payment and returns a page that links to it. A redirect would not work, because the CSP's
+// form-action blocks other origins.
+func (s *shop) startPayment(w http.ResponseWriter, r *http.Request, l locale.Language, order orderDoc) plainPage {
 	var payment struct {
 		URL string `json:"pay_url"`
 	}
-	back := "/paid?order=" + order.ID
-	body := map[string]string{"provider": s.cfg.Provider, "return_url": back}
-	if no := s.call(w, r, "/v1/orders/"+order.ID+"/payments", uuid.NewString(), order.Token, body, &payment); no != nil {
-		return plainPage{Heading: "site.failed", Problem: no.text(l), Unpaid: &order}
+	returnURL := "/paid?order=" + order.ID
+	body := map[string]string{"provider": s.cfg.Provider, "return_url": returnURL}
+	problem := s.callAPI(w, r, "/v1/orders/"+order.ID+"/payments", uuid.NewString(), order.Token, body, &payment)
+	if problem != nil {
+		return plainPage{Heading: "site.failed", Problem: problem.text(l), Unpaid: &order}
 	}
 	beginCheckout(w, order.ID)
-	return plainPage{Heading: "plain.almost", Pay: cmp.Or(payment.URL, back), Total: l.Money(order.Total, order.Currency)}
+	return plainPage{Heading: "plain.almost", Pay: cmp.Or(payment.URL, returnURL),
+		Total: l.Money(order.Total, order.Currency)}
 }
 
-// readOrder reads the order that the address names. If that fails it returns the page that says why.
-func (s *shop) readOrder(w http.ResponseWriter, r *http.Request, l locale.Language) (order unpaid, failed *plainPage) {
+// readOrder fetches the order in the query string. On failure it returns an error page.
+func (s *shop) readOrder(
+	w http.ResponseWriter, r *http.Request, l locale.Language,
+) (order orderDoc, failed *plainPage) {
 	id := r.URL.Query().Get("order")
 	if !orderID.MatchString(id) {
-		return order, new(missing(w, r, l))
+		return order, new(notFoundPage(w, r, l))
 	}
-	switch no := s.call(w, r, "/v1/orders/"+id, "", "", nil, &order); {
-	case no == nil:
+	switch problem := s.callAPI(w, r, "/v1/orders/"+id, "", "", nil, &order); {
+	case problem == nil:
 		return order, nil
-	case slices.Contains([]int{http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound}, no.Status):
+	case slices.Contains([]int{http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound}, problem.Status):
 		return order, &plainPage{Heading: "find.foreign", Lead: "find.elsewhere"}
 	default:
-		return order, &plainPage{Heading: "site.failed", Problem: no.text(l)}
+		return order, &plainPage{Heading: "site.failed", Problem: problem.text(l)}
 	}
 }
 
-// paid is the page to which the payment provider sends buyers back, whatever became of the payment.
-func (s *shop) paid(w http.ResponseWriter, r *http.Request, l locale.Language) plainPage {
-	left := r.URL.Query().Get("payment") == "cancelled"
-	for patience := time.After(bankPatience); ; {
+// paymentReturn handles GET /paid, where the provider redirects buyers regardless of the payment's outcome.
+func (s *shop) paymentReturn(w http.ResponseWriter, r *http.Request, l locale.Language) plainPage {
+	cancelled := r.URL.Query().Get("payment") == "cancelled"
+	for timeout := time.After(webhookWait); ; {
 		order, failed := s.readOrder(w, r, l)
 		if failed != nil {
 			return *failed
 		}
-		if order.State != "paying" || left {
-			return order.show(w, r, left)
+		if order.State != "paying" || cancelled {
+			return order.finish(w, r, cancelled)
 		}
 		select {
-		case <-time.After(bankEvery):
+		case <-time.After(orderPollInterval):
 			continue
-		case <-patience:
+		case <-timeout:
 		case <-r.Context().Done():
 		}
 		return order.page(false)
 	}
 }
 
-// goOn pays an order again, or releases its seats.
-func (s *shop) goOn(w http.ResponseWriter, r *http.Request, l locale.Language) plainPage {
+// payOrRelease handles POST /paid. It starts another payment attempt, or cancels the order to release its seats.
+func (s *shop) payOrRelease(w http.ResponseWriter, r *http.Request, l locale.Language) plainPage {
 	order, failed := s.readOrder(w, r, l)
 	switch do := r.PostFormValue("do"); {
 	case failed != nil:
 		return *failed
 	case do == "pay" && order.Payable():
-		return s.pay(w, r, l, order)
+		return s.startPayment(w, r, l, order)
 	case do == "release" && (order.State == "pending_payment" || order.State == "paying"):
 		body := map[string]bool{"stop_payment": true}
-		if no := s.call(w, r, "/v1/orders/"+order.ID+"/cancel", uuid.NewString(), "", body, &order); no != nil {
-			return plainPage{Heading: "site.failed", Problem: no.text(l), Unpaid: &order}
+		if problem := s.callAPI(w, r, "/v1/orders/"+order.ID+"/cancel", uuid.NewString(), "", body, &order); problem != nil {
+			return plainPage{Heading: "site.failed", Problem: problem.text(l), Unpaid: &order}
 		}
 	}
-	return order.show(w, r, true)
+	return order.finish(w, r, true)
 }
 
-// show returns the order's page, and frees the buyer's slot if the order is paid.
-func (o *unpaid) show(w http.ResponseWriter, r *http.Request, left bool) plainPage {
+// finish returns the order's page and, if the order is paid, frees the buyer's slot.
+func (o *orderDoc) finish(w http.ResponseWriter, r *http.Request, cancelled bool) plainPage {
 	if o.State == "paid" || o.State == "issued" {
 		completeCheckout(w, r, o.ID)
 	}
-	return o.page(left)
+	return o.page(cancelled)
 }
 
-// page says where the order stands. left: the buyer has come back from the bank without paying.
-func (o *unpaid) page(left bool) plainPage {
+// page returns the page for the order's state. cancelled is set if the buyer left the provider's page without paying.
+func (o *orderDoc) page(cancelled bool) plainPage {
 	switch payment, _ := o.payment(); o.State {
 	case "paid", "issued":
 		return plainPage{Heading: "plain.thanks", Lead: "plain.ready", Order: o.ID}
@@ -160,7 +166,7 @@ func (o *unpaid) page(left bool) plainPage {
 	case "disputed":
 		return plainPage{Heading: "order.disputed", Lead: "order.disputed_lead"}
 	}
-	if left && o.Bank() != "" {
+	if cancelled && o.Bank() != "" {
 		return plainPage{Heading: "order.unpaid", Unpaid: o}
 	}
 	o.Waits = true

@@ -11,8 +11,8 @@ import (
 
 const someID = "0198f7f5-7f3c-7c52-9c1d-1b6d5f0c2a11"
 
-// answers starts an API with one answer for each path, and records the requests.
-func answers(t *testing.T, docs map[string]string, sent *[]string) string {
+// stubAPI starts a server with a fixed response per path and returns its URL. It appends POST requests to sent.
+func stubAPI(t *testing.T, docs map[string]string, sent *[]string) string {
 	t.Helper()
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
@@ -45,7 +45,7 @@ func post(t *testing.T, h http.Handler, path string, fields url.Values) (page st
 func TestBuyingWithoutJavaScript(t *testing.T) {
 	t.Parallel()
 	var sent []string
-	api := answers(t, map[string]string{
+	api := stubAPI(t, map[string]string{
 		"/v1/events/aurora/holds": `{"id":"hold_` + someID + `","token":"sh1","expires_in_s":600,"items":[{
 			"section_name":"North","row":"1","number":"7","type":"<b>adult","price":{"face":5000,"fee":320,"currency":"EUR"}}]}`,
 		"/v1/holds/hold_" + someID + "/order":    `{"id":"ord_` + someID + `","token":"so1","total":5320,"currency":"EUR"}`,
@@ -54,11 +54,11 @@ func TestBuyingWithoutJavaScript(t *testing.T) {
 	h := Handler(Config{Event: "aurora", API: api, Provider: "stripe"})
 	for _, path := range []string{"/buy/", "/tickets"} {
 		if !strings.Contains(text(t, get(t, h, path).Body), `data-provider="stripe"`) {
-			t.Errorf("the scripts of %s do not learn the provider", path)
+			t.Errorf("%s lacks the data-provider attribute", path)
 		}
 	}
 	if page := text(t, get(t, h, "/buy/").Body); !strings.Contains(page, `action="/buy/seats"`) {
-		t.Error("there is no form to begin with")
+		t.Error("/buy/ lacks the seat form")
 	}
 	page := post(t, h, "/buy/seats", url.Values{"quantity": {"3"}})
 	for _, want := range []string{
@@ -72,7 +72,7 @@ func TestBuyingWithoutJavaScript(t *testing.T) {
 		"hold": {"hold_" + someID}, "token": {"sh1"}, "key": {someID}, "name": {"Ada"}, "email": {"ada@example.org"},
 	}
 	if page = post(t, h, "/buy/order", fields); !strings.Contains(page, `href="https://bank.example/1">Pay €53.20`) {
-		t.Errorf("there is no way to the bank: %s", page)
+		t.Errorf("the page lacks the payment link: %s", page)
 	}
 	if len(sent) != 3 || !strings.Contains(sent[0], `a-pass  {"best_available":{"quantity":3}}`) ||
 		!strings.Contains(sent[1], `"language":"en"`) || !strings.Contains(sent[2], `"provider":"stripe"`) ||
@@ -85,10 +85,10 @@ func TestBuyingWithoutJavaScript(t *testing.T) {
 	}
 }
 
-func TestTheFormAsksForEachTicketType(t *testing.T) {
+func TestFormHasFieldPerTicketType(t *testing.T) {
 	t.Parallel()
 	var sent []string
-	h := Handler(Config{Event: "aurora", API: answers(t, map[string]string{
+	h := Handler(Config{Event: "aurora", API: stubAPI(t, map[string]string{
 		"/v1/events/aurora":       `{"name":"Aurora","types":["adult","child","<b>"]}`,
 		"/v1/events/aurora/holds": `{"type":"/problems/sold-out"}`}, &sent)})
 	if page := text(t, get(t, h, "/buy/?lang=de").Body); strings.Count(page, `name="quantity"`) != 3 ||
@@ -107,8 +107,9 @@ func TestTheFormAsksForEachTicketType(t *testing.T) {
 	}
 }
 
-// The provider sends buyers back to the same address, whether they have paid or not.
-func TestTheWayBackFromTheBankTellsTheTruth(t *testing.T) {
+// The provider redirects buyers to the same URL whether or not they paid, so the page must show the order's actual
+// state.
+func TestReturnPageShowsOrderState(t *testing.T) {
 	t.Parallel()
 	const (
 		order   = "/v1/orders/ord_" + someID
@@ -124,7 +125,7 @@ func TestTheWayBackFromTheBankTellsTheTruth(t *testing.T) {
 		{`"state":"expired"`, "", "Time ran out", `action="/buy/seats"`, "tickets.html"},
 		{`"type":"/problems/hold-not-yours","status":403`, "", "We can’t show this order here", "Try the browser", "Pay"},
 	} {
-		h := Handler(Config{API: answers(t, map[string]string{order: `{"id":"ord_` + someID + `",` + c.doc + `}`}, nil)})
+		h := Handler(Config{API: stubAPI(t, map[string]string{order: `{"id":"ord_` + someID + `",` + c.doc + `}`}, nil)})
 		page := text(t, get(t, h, "/paid?order=ord_"+someID+c.query).Body)
 		if !strings.Contains(page, "<h1>"+c.heading) || !strings.Contains(page, c.offers) || strings.Contains(page, c.omits) {
 			t.Errorf("%+v: %s", c, page)
@@ -135,7 +136,7 @@ func TestTheWayBackFromTheBankTellsTheTruth(t *testing.T) {
 	}
 }
 
-func TestOnlyTheSandboxSaysThatNoMoneyMoves(t *testing.T) {
+func TestDemoNoticeOnlyWithSandbox(t *testing.T) {
 	t.Parallel()
 	for provider, want := range map[string]bool{"": true, "stripe": false} {
 		page := text(t, get(t, Handler(Config{Provider: provider}), "/").Body)
@@ -145,8 +146,8 @@ func TestOnlyTheSandboxSaysThatNoMoneyMoves(t *testing.T) {
 	}
 }
 
-// After an error the form is there again, with the visitor's input.
-func TestRefusalsWithoutJavaScript(t *testing.T) {
+// After an error, the form is shown again with the visitor's input.
+func TestErrorsWithoutJavaScript(t *testing.T) {
 	t.Parallel()
 	for doc, want := range map[string]string{
 		`{"type":"/problems/all-held","title":"Held","position":1,"next_ask_s":5}`:  "You’re next.",
@@ -155,7 +156,7 @@ func TestRefusalsWithoutJavaScript(t *testing.T) {
 		`no JSON /problems/`: "Nothing is lost.",
 	} {
 		var sent []string
-		h := Handler(Config{Event: "aurora", API: answers(t, map[string]string{"/v1/events/aurora/holds": doc}, &sent)})
+		h := Handler(Config{Event: "aurora", API: stubAPI(t, map[string]string{"/v1/events/aurora/holds": doc}, &sent)})
 		page := post(t, h, "/buy/seats", url.Values{"quantity": {"3"}})
 		if !strings.Contains(page, want) || !strings.Contains(page, `value="3"`) ||
 			!strings.Contains(page, `action="/buy/seats"`) {

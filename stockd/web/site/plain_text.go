@@ -9,16 +9,16 @@ import (
 	"ticketrush/stockd/ticket/paper"
 )
 
-// held is a hold in the API's format.
-type held struct {
+// holdDoc is a hold as returned by the API.
+type holdDoc struct {
 	ID      string `json:"id"`
 	Token   string `json:"token"`
 	Expires int    `json:"expires_in_s"`
 	Items   []item `json:"items"`
 }
 
-// Minutes returns the minutes that are left to pay, at least 1.
-func (h *held) Minutes() int { return max(1, h.Expires/60) }
+// Minutes returns the whole minutes until the hold expires, at least 1.
+func (h *holdDoc) Minutes() int { return max(1, h.Expires/60) }
 
 type item struct {
 	Code    string `json:"section"`
@@ -35,7 +35,7 @@ type item struct {
 	} `json:"price"`
 }
 
-// Text names the place and the ticket type.
+// Text returns the item's label: the seat or area, and the ticket type.
 func (i item) Text(l locale.Language) string {
 	place := paper.Place{Code: i.Code, Section: i.Section, Row: i.Row, Number: i.Number, Space: i.Space}
 	return place.Line(l) + " · " + typeName(l, i.Type)
@@ -46,13 +46,13 @@ func typeName(l locale.Language, name string) string {
 	return cmp.Or(optionalText(l, "type."+name), name)
 }
 
-// Cost returns the price with fee and tax.
+// Cost returns the formatted price, including fee and tax.
 func (i item) Cost(l locale.Language) string {
 	return l.Money(i.Price.Face+i.Price.Fee+i.Price.Tax, i.Price.Currency)
 }
 
-// refusal is a problem document of the API.
-type refusal struct {
+// problemDoc is an error response from the API.
+type problemDoc struct {
 	Type      string `json:"type"`
 	Status    int    `json:"status"`
 	Reason    string `json:"reason"`
@@ -65,8 +65,8 @@ type refusal struct {
 	} `json:"errors"`
 }
 
-// text finds the words for the problem by the same keys as explain in words.js.
-func (r *refusal) text(l locale.Language) string {
+// text returns the translated message for the problem. It uses the same keys as explain in words.js.
+func (r *problemDoc) text(l locale.Language) string {
 	switch {
 	case r.Position == 1:
 		return texts().Text(l, "sale.next")
@@ -82,7 +82,7 @@ func (r *refusal) text(l locale.Language) string {
 	return cmp.Or(optionalText(l, key+"."+reason), optionalText(l, key, "limit", r.Limit), texts().Text(l, "site.refused"))
 }
 
-// optionalText returns "" for an unknown key.
+// optionalText returns the translation of key, or "" if there is none.
 func optionalText(l locale.Language, key string, pairs ...any) string {
 	if texts()[l][key] == nil {
 		return ""

@@ -2,16 +2,17 @@ package site
 
 import "net/http"
 
-// checkoutCookie names the order that a browser without JavaScript is paying. Only that order frees the visitor's
-// slot, so that an order of an earlier visit does not end the current one. The scripts use the stored hold for this.
+// checkoutCookie stores the ID of the order that a browser without JavaScript is paying. Only that order frees the
+// visitor's slot, so that viewing an earlier order does not end the current visit. The scripts use the stored hold
+// instead.
 const checkoutCookie = "checkout"
 
 // releaseSlot makes the edge free the visitor's slot in the waiting room. The edge ignores the header if the request
 // has no pass. The visitor keeps their place, and with it their purchase limit.
 func releaseSlot(w http.ResponseWriter) { w.Header().Set("Wr-Command", "release") }
 
-// releaseHandler frees the slot at the request of the tickets page. It rejects requests from other sites, because
-// browsers send the pass cookie with those too.
+// releaseHandler handles POST /release, which the tickets page calls to free the slot. It rejects cross-origin
+// requests, because browsers send the pass cookie with those too.
 func releaseHandler() http.Handler {
 	return http.NewCrossOriginProtection().Handler(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		releaseSlot(w)
@@ -29,12 +30,12 @@ func beginCheckout(w http.ResponseWriter, order string) {
 func completeCheckout(w http.ResponseWriter, r *http.Request, order string) {
 	if c, err := r.Cookie(checkoutCookie); err == nil && c.Value == order {
 		releaseSlot(w)
-		forgetCheckout(w, r)
+		clearCheckout(w, r)
 	}
 }
 
-// forgetCheckout removes the record of beginCheckout, if the request has one.
-func forgetCheckout(w http.ResponseWriter, r *http.Request) {
+// clearCheckout deletes the checkout cookie, if the request has one.
+func clearCheckout(w http.ResponseWriter, r *http.Request) {
 	if _, err := r.Cookie(checkoutCookie); err == nil {
 		http.SetCookie(w, &http.Cookie{Name: checkoutCookie, Path: "/", MaxAge: -1})
 	}

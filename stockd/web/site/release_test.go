@@ -32,7 +32,7 @@ func TestPaidPageReleasesOnlyTheCurrentPaidOrder(t *testing.T) {
 		{"stuck", order, ""},
 		{"cancelled", order, ""},
 	} {
-		api := answers(t, map[string]string{"/v1/orders/" + order: `{"id":"` + order + `","state":"` + c.state + `"}`}, nil)
+		api := stubAPI(t, map[string]string{"/v1/orders/" + order: `{"id":"` + order + `","state":"` + c.state + `"}`}, nil)
 		r := httptest.NewRequest(http.MethodGet, "/paid?order="+order, nil)
 		if c.checkout != "" {
 			r.AddCookie(&http.Cookie{Name: checkoutCookie, Value: c.checkout})

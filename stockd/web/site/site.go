@@ -14,25 +14,25 @@ import (
 //go:embed static
 var static embed.FS
 
-// Config sets up the storefront.
+// Config configures the storefront.
 type Config struct {
-	// Room is the waiting room in front of /buy/; empty: none.
+	// Room is the name of the waiting room that protects /buy/, or empty if there is none.
 	Room string
-	// Event is the slug or id of the event on sale.
+	// Event is the slug or ID of the event on sale.
 	Event string
 	// Title is shown until the event is loaded. Default: Event.
 	Title string
-	// Account is a URL of the organiser's site, on the same origin, that returns the account token (a JWT) of the
-	// signed-in visitor. Empty: no accounts. SignIn is the sign-in page; the shop adds the way back as ?return=.
+	// Account is a same-origin URL on the organiser's site that returns the signed-in visitor's account token (a JWT). If
+	// it is empty, accounts are disabled. SignIn is the URL of the sign-in page; the shop appends its own URL as ?return=.
 	Account, SignIn string
-	// API is the API's base URL for this program, as http://127.0.0.1:7101. With it the HTML names the event, and the
-	// shop sells to browsers without JavaScript; if it is empty, the page asks them to switch JavaScript on.
+	// API is the base URL at which this server reaches the API, such as http://127.0.0.1:7101. It enables server-side
+	// rendering of the event and checkout without JavaScript. If it is empty, the shop requires JavaScript.
 	API string
-	// Provider is the payment provider, by the name that the nodes have for it. Default: sandbox.
+	// Provider is the payment provider's name, as configured on the nodes. Default: sandbox.
 	Provider string
 }
 
-// page is a template and the texts that its script needs.
+// page pairs a template with the translations that its script needs.
 type page struct {
 	template string
 	texts    func() locale.Catalog
@@ -40,7 +40,7 @@ type page struct {
 
 var ticketTexts = loadTexts("tickets")
 
-// pages has the page of each route.
+// pages maps route patterns to pages.
 var pages = map[string]page{
 	"/{$}":         {"index.html", loadTexts("landing", "code")},
 	"/buy/{$}":     {"buy.html", loadTexts("buy", "code")},
@@ -50,7 +50,7 @@ var pages = map[string]page{
 	"/t/{$}":       {"t.html", ticketTexts},
 }
 
-// view is the data of a template.
+// view is the data passed to a page's template.
 type view struct {
 	Config
 	About    event
@@ -58,7 +58,7 @@ type view struct {
 	Texts    map[string]locale.Text
 }
 
-// snapshot has the pages for one state of the event, by template and language. Each is rendered at its first use.
+// snapshot caches the pages for one version of the event, by template and language. Each is rendered on first use.
 type snapshot struct {
 	view  view
 	pages map[string]map[locale.Language]func() *file
@@ -83,41 +83,41 @@ type shop struct {
 	client http.Client
 	latest atomic.Pointer[snapshot]
 
-	asking sync.Mutex
-	asked  time.Time // when the API was last asked for the event
+	refreshMu   sync.Mutex
+	refreshedAt time.Time // time of the last attempt to fetch the event
 }
 
-// Handler serves the storefront. It panics if an embedded file is broken; a test excludes that.
+// Handler returns the storefront's HTTP handler. It panics if an embedded file is invalid, which the tests rule out.
 func Handler(cfg Config) http.Handler {
 	cfg.Provider = cmp.Or(cfg.Provider, "sandbox")
 	s := &shop{cfg: cfg}
 	s.latest.Store(newSnapshot(cfg, event{}))
 	mux := http.NewServeMux()
 	for route, p := range pages {
-		s.latest.Load().pages[p.template][locale.English]() // makes the bundles before the first visitor comes
+		s.latest.Load().pages[p.template][locale.English]() // build the bundles before the first request
 		mux.HandleFunc("GET "+route, func(w http.ResponseWriter, r *http.Request) {
 			if p.template == "buy.html" {
-				forgetCheckout(w, r) // the visitor is shopping again
+				clearCheckout(w, r) // the visitor is shopping again
 			}
-			s.current(r.Context()).pages[p.template][pickLanguage(w, r)]().serve(w, r, "no-cache")
+			s.currentSnapshot(r.Context()).pages[p.template][pickLanguage(w, r)]().serve(w, r, "no-cache")
 		})
 	}
 	if cfg.API != "" {
-		mux.Handle("POST /buy/seats", s.plain(s.hold))
-		mux.Handle("POST /buy/order", s.plain(s.order))
-		mux.Handle("GET /paid", s.plain(s.paid))
-		mux.Handle("POST /paid", s.plain(s.goOn))
+		mux.Handle("POST /buy/seats", s.plainHandler(s.createHold))
+		mux.Handle("POST /buy/order", s.plainHandler(s.createOrder))
+		mux.Handle("GET /paid", s.plainHandler(s.paymentReturn))
+		mux.Handle("POST /paid", s.plainHandler(s.payOrRelease))
 	}
 	mux.Handle("POST /release", releaseHandler())
 	mux.HandleFunc("GET /buy", func(w http.ResponseWriter, r *http.Request) {
 		http.Redirect(w, r, r.URL.JoinPath("/").RequestURI(), http.StatusPermanentRedirect)
 	})
 	mux.HandleFunc("GET /assets/{name...}", serveAsset)
-	mux.Handle("GET /", s.plain(missing))
+	mux.Handle("GET /", s.plainHandler(notFoundPage))
 	return mux
 }
 
-// must is for errors that only a broken embedded file can cause.
+// must returns value, or panics if err is not nil. Use it only for errors caused by invalid embedded files.
 func must[T any](value T, err error) T {
 	if err != nil {
 		panic(err)

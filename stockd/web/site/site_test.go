@@ -43,20 +43,20 @@ func TestPages(t *testing.T) {
 			t.Errorf("%s: status %d, or its content is missing", path, res.StatusCode)
 		}
 		if strings.Contains(body, "<night>") {
-			t.Errorf("%s: the title became markup", path)
+			t.Errorf("%s: the title is not escaped", path)
 		}
 		if res.Header.Get("Content-Security-Policy") != csp {
-			t.Errorf("%s: no policy", path)
+			t.Errorf("%s: wrong or missing CSP", path)
 		}
 		for _, bad := range []string{`\son[a-z]+=`, `\sstyle=`, `<style`, `javascript:`, `<script(?: type="module")?>`,
 			`(?:src|href|action)="(?:https?:)?//`} {
 			if found := regexp.MustCompile(bad).FindString(body); found != "" {
-				t.Errorf("%s holds %q, which the policy blocks", path, found)
+				t.Errorf("%s contains %q, which the CSP blocks", path, found)
 			}
 		}
 	}
 	if res := get(t, h, "/buy"); res.StatusCode != http.StatusPermanentRedirect || res.Header.Get("Location") != "/buy/" {
-		t.Errorf("/buy answers %d", res.StatusCode)
+		t.Errorf("/buy returns %d", res.StatusCode)
 	}
 	for _, path := range []string{"/nope", "/buy/nope", "/assets/", "/assets/buy.html", "/assets/../site.go"} {
 		if res := get(t, h, path); res.StatusCode == http.StatusOK {
@@ -65,8 +65,8 @@ func TestPages(t *testing.T) {
 	}
 }
 
-// TestEveryReferenceIsServed requests all files that pages and modules name, so that a renamed file cannot break the
-// shop unnoticed.
+// TestEveryReferenceIsServed requests every file that the pages and modules reference, so that renaming a file cannot
+// silently break the shop.
 func TestEveryReferenceIsServed(t *testing.T) {
 	t.Parallel()
 	h := Handler(Config{Event: "aurora"})
@@ -105,7 +105,7 @@ func TestCaching(t *testing.T) {
 		t.Errorf("ETag %q", etag)
 	}
 	if res := get(t, h, "/assets/shop.js", "If-None-Match", etag); res.StatusCode != http.StatusNotModified {
-		t.Errorf("a known ETag gives %d", res.StatusCode)
+		t.Errorf("a matching ETag returns %d", res.StatusCode)
 	}
 	zipped := get(t, h, "/assets/shop.js", "Accept-Encoding", "gzip, br")
 	r, err := gzip.NewReader(zipped.Body)
