@@ -23,7 +23,7 @@ func TestServeRejectsInvalidStripeSettings(t *testing.T) {
 		"no such file": {shop + "stripe_key_file = \"/nowhere/stripe.key\"\nstripe_webhook_secrets_file = " + file(hook), 3,
 			[]string{"/nowhere/stripe.key", "STOCKD_STRIPE_KEY_FILE"}},
 		"a public key": {shop + "stripe_key_file = " + file("pk_test_hunter2") + "stripe_webhook_secrets_file = " +
-			file(hook), 2, []string{"secret key, sk_"}},
+			file(hook), 2, []string{"secret key (sk_"}},
 		"no such secret": {shop + "stripe_key_file = " + file(key) + "stripe_webhook_secrets_file = " + file("hunter2"), 2,
 			[]string{"webhook secret 1", "whsec_"}},
 		"an empty file": {shop + "stripe_key_file = " + file("\n") + "stripe_webhook_secrets_file = " + file(hook), 2,
