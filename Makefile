@@ -6,11 +6,12 @@ export GOWORK := off
 SQLC := CGO_ENABLED=0 $(GO) tool -modfile=scripts/tools/go.mod sqlc
 
 TEST_FLAGS ?= -timeout 25m
+PKG = ./...
 
-.PHONY: help demo test browser browser-walk screenshot race check bench load sim sim-room mutants chaos bots fuzz generate build package clean postgres nginx dokuwiki freeze-schema
+.PHONY: help demo test test-short browser browser-walk screenshot race race-core check bench load sim sim-room mutants chaos bots fuzz generate build package clean postgres nginx dokuwiki freeze-schema
 
 help: ## Show the targets.
-	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  make %-9s %s\n", $$1, $$2}'
+	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  make %-13s %s\n", $$1, $$2}'
 
 build: bin/stockd bin/caddy ## Build bin/stockd and bin/caddy.
 
@@ -35,8 +36,11 @@ dokuwiki: ## Install Debian's DokuWiki and PHP, the unmodified site of the brows
 demo: postgres build ## Run the whole thing here; RUSH=1 sends a crowd and reconciles, BOTS=1 a farm with it.
 	bin/stockd demo $(if $(RUSH),--rush) $(if $(BOTS),--bots) $(DEMO_FLAGS)
 
-test: postgres nginx ## All unit, property, integration and cluster tests, on a private Postgres.
-	scripts/test.sh $(TEST_FLAGS)
+test: postgres nginx ## Run all tests against a private Postgres; PKG=./stockd/stock selects packages.
+	PKG="$(PKG)" scripts/test.sh $(TEST_FLAGS)
+
+test-short: ## Run the fast tests, which need no Postgres, nginx or built programs; PKG selects packages.
+	PKG="$(PKG)" scripts/test.sh -short $(TEST_FLAGS)
 
 # The first time, building Caddy for it takes up to ten minutes on two busy cores; its tests then take about twenty.
 browser: postgres nginx dokuwiki build ## Test the demo, a third-party site and the proxy recipes in Chromium; BROWSER_FLAGS="-run AnySite" selects tests.
@@ -52,7 +56,14 @@ screenshot: ## Run the same test and write the README's image, docs/images/demo.
 	SCREENSHOT="$(CURDIR)/docs/images/demo.png" $(MAKE) browser-walk
 
 race: postgres nginx ## All tests under the race detector, the nodes of the cluster tests too.
-	$(GO) test -race $(TEST_FLAGS) ./...
+	$(GO) test -race $(TEST_FLAGS) $(PKG)
+
+RACE_PACKAGES = ./stockd/node ./stockd/rooms ./stockd/cluster ./stockd/api/conns ./stockd/api/shed ./room/host \
+	./caddymodule/line ./caddymodule/upstream ./client ./ledger/batch ./internal/pgconn
+RACE_CLUSTER_TESTS = EndToEnd|LimitsOverThreeNodes|EdgesShareOneQueue|LimitsHoldUnderConcurrentClaims|ReloadsUnderLoad
+race-core: postgres ## Run the concurrent packages and a few cluster tests under the race detector.
+	PKG="$(RACE_PACKAGES)" scripts/test.sh -race $(TEST_FLAGS)
+	PKG="./caddymodule ./stockd/api" scripts/test.sh -race -run '^Test($(RACE_CLUSTER_TESTS))$$' $(TEST_FLAGS)
 
 check: ## Format, vet, static analysis, generated code, Caddyfile, OpenAPI, links.
 	scripts/check.sh

@@ -1,11 +1,12 @@
-// Command summary reads the output of `go test -json` and prints what a person wants to know: the output of the tests
-// that failed, the tests that were skipped, a line for each package, and a closing line with the totals. It exits with
-// 1 when a test or a package failed, when a test was skipped, or when nothing ran.
+// Command summary reads the output of `go test -json`. It prints the output of failed and skipped tests, a line for
+// each package, and the totals. It exits with 1 if a test or a package failed, if a test was skipped, or if no test
+// ran. With -allow-skips, skipped tests are only counted.
 package main
 
 import (
 	"bufio"
 	"encoding/json"
+	"flag"
 	"fmt"
 	"io"
 	"os"
@@ -28,10 +29,13 @@ type tally struct {
 	passed, failed, skipped int
 	problems                []string // failed and skipped tests, with why
 	packages                map[string]string
+	allowSkips              bool
 }
 
 func main() {
-	t, err := read(os.Stdin)
+	allowSkips := flag.Bool("allow-skips", false, "do not fail because of skipped tests, as for go test -short")
+	flag.Parse()
+	t, err := read(os.Stdin, *allowSkips)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "summary: cannot read the output of go test -json:", err)
 		os.Exit(1)
@@ -39,8 +43,8 @@ func main() {
 	os.Exit(t.print(os.Stdout))
 }
 
-func read(r io.Reader) (*tally, error) {
-	t := &tally{packages: map[string]string{}}
+func read(r io.Reader, allowSkips bool) (*tally, error) {
+	t := &tally{packages: map[string]string{}, allowSkips: allowSkips}
 	output := map[string]*strings.Builder{}
 	lines := bufio.NewScanner(r)
 	lines.Buffer(nil, 16<<20)
@@ -90,7 +94,9 @@ func (t *tally) add(e event, output map[string]*strings.Builder) {
 		t.problems = append(t.problems, "FAILED "+key+"\n"+text(output[key]))
 	case "skip":
 		t.skipped++
-		t.problems = append(t.problems, "SKIPPED "+key+"\n"+text(output[key]))
+		if !t.allowSkips {
+			t.problems = append(t.problems, "SKIPPED "+key+"\n"+text(output[key]))
+		}
 	}
 	delete(output, key)
 }
@@ -116,11 +122,12 @@ func (t *tally) print(w io.Writer) (status int) {
 			fmt.Fprintln(w, t.packages[name])
 		}
 	}
-	if t.skipped > 0 {
+	badSkips := t.skipped > 0 && !t.allowSkips
+	if badSkips {
 		fmt.Fprintf(w, "%d tests were skipped: each must run, see above.\n", t.skipped)
 	}
 	fmt.Fprintf(w, "%d passed, %d failed, %d skipped\n", t.passed, t.failed, t.skipped)
-	if t.failed > 0 || t.skipped > 0 || t.passed == 0 {
+	if t.failed > 0 || badSkips || t.passed == 0 && t.skipped == 0 {
 		return 1
 	}
 	return 0

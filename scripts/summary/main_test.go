@@ -22,7 +22,7 @@ func TestSummary(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			sum, err := read(strings.NewReader(c.in))
+			sum, err := read(strings.NewReader(c.in), false)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -35,5 +35,20 @@ func TestSummary(t *testing.T) {
 				t.Errorf("last line %q, want %q", got, c.last)
 			}
 		})
+	}
+}
+
+func TestAllowSkips(t *testing.T) {
+	t.Parallel()
+	skip := `{"Action":"skip","Package":"p","Test":"A"}` + "\n"
+	for in, want := range map[string]int{skip: 0, skip + `{"Action":"fail","Package":"p","Test":"B"}`: 1, "": 1} {
+		sum, err := read(strings.NewReader(in), true)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var out bytes.Buffer
+		if status := sum.print(&out); status != want || strings.Contains(out.String(), "SKIPPED") {
+			t.Errorf("%s: status %d, want %d:\n%s", in, status, want, &out)
+		}
 	}
 }
