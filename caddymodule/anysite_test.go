@@ -51,9 +51,13 @@ func plainSite(w http.ResponseWriter, r *http.Request) {
 
 func prepareAnySite(t testing.TB) *anySite {
 	t.Helper()
-	s := &anySite{site: httptest.NewServer(http.HandlerFunc(plainSite))}
-	t.Cleanup(s.site.Close)
-	s.edge = newEdge(t)
+	return anySiteBehind(newEdge(t))
+}
+
+// anySiteBehind starts the site for an edge that is not running yet.
+func anySiteBehind(e *edge) *anySite {
+	s := &anySite{edge: e, site: httptest.NewServer(http.HandlerFunc(plainSite))}
+	e.t.Cleanup(s.site.Close)
 	return s
 }
 
@@ -190,8 +194,9 @@ func TestAnySiteWithStockdOwner(t *testing.T) {
 // With an owner of release 548a8fb, the edge queues every visitor and logs one warning. That owner can also take over a
 // room that has direct admissions.
 func TestAnySiteWithReleasedOwner(t *testing.T) {
-	c, s, p := newMixedNodes(t, 2), prepareAnySite(t), newProcess(t)
-	s.edge = p.edge
+	t.Parallel()
+	c, p := newMixedNodes(t, 2), newProcess(t)
+	s := anySiteBehind(p.edge)
 	c.start(0)
 	p.start(c.global(p.edge, "edge"), s.config("pass 2m;grace 1s;queue when_full;renew auto;release /buy/thanks"))
 	p.ready()

@@ -27,6 +27,7 @@ func fakeNode(t *testing.T, api http.HandlerFunc) (internal string) {
 
 // On exit Caddy stops listening and waits for open requests, here for up to an hour, so streams must end promptly.
 func TestStreamsEndWhenCaddyExits(t *testing.T) {
+	t.Parallel()
 	internal := fakeNode(t, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "text/event-stream")
 		_, _ = io.WriteString(w, "data: 1\n\n")

@@ -9,7 +9,6 @@ import (
 // Once others wait, an admitted visitor is told when the turn ends and can request more time. Afterwards the visitor is
 // queued behind the others.
 func TestTurnEndsWhileOthersWait(t *testing.T) {
-	t.Parallel()
 	e := newEdge(t)
 	e.mustLoad("", "waiting_room demo {\n protect /buy/*\n rate 200\n max_active 1\n"+
 		" pass 2s\n stay 2s\n grace 1ms\n}\nrespond ok")

@@ -41,6 +41,7 @@ func (p *process) inDraw() (place string) {
 // With `every`, the next lobby invalidates the places and passes of the previous sale at both edges. The places of the
 // new lobby survive a crash of the owner.
 func TestRepeatingSaleStartsNewEdition(t *testing.T) {
+	t.Parallel()
 	p := &edgePair{t: t, nodes: newNodes(t, 2), a: newProcess(t), b: newProcess(t)}
 	p.nodes.start(0)
 	p.nodes.start(1)
@@ -106,6 +107,7 @@ func TestRepeatingSaleStartsNewEdition(t *testing.T) {
 // Passthrough set at one edge applies to both edges, during an outage of the owner and under the next owner, until
 // enforce is called at the other edge.
 func TestPassthroughAtStockd(t *testing.T) {
+	t.Parallel()
 	p := newPair(t)
 	through := func(e *process) bool {
 		a, again := e.fan().navigate("/buy/"), e.fan().do("GET", "/buy/", "")

@@ -115,6 +115,7 @@ func (p *edgePair) crowd(n, limit, times int) (passes []string) {
 
 // TestEdgesShareOneQueue runs a room's lifecycle on two edges and two nodes.
 func TestEdgesShareOneQueue(t *testing.T) {
+	t.Parallel()
 	p := newPair(t)
 	a, b := p.a, p.b
 	differs := func() int { return b.logged("different value", `"setting":"rate"`, `"here":"7"`, `"in_force":"200"`) }
@@ -285,6 +286,7 @@ func checkEdgeRestart(t *testing.T, p *edgePair) {
 
 // TestRoomSurvivesOwnerFailure kills the room's owner, and then all nodes, behind two edges.
 func TestRoomSurvivesOwnerFailure(t *testing.T) {
+	t.Parallel()
 	p := newPair(t)
 	a, b := p.a, p.b
 	passes := p.crowd(6, 3, 1)
@@ -357,6 +359,7 @@ func TestRoomSurvivesOwnerFailure(t *testing.T) {
 
 // An edge that starts before stockd serves the site, and becomes ready once an owner is available.
 func TestEdgeStartsBeforeOwner(t *testing.T) {
+	t.Parallel()
 	c := newNodes(t, 1)
 	p := newProcess(t)
 	p.start(c.global(p.edge, "early"), shared)
@@ -415,6 +418,7 @@ func TestReloadMovesRoomToStockd(t *testing.T) {
 
 // An edge whose keys differ from stockd's reports the mismatch.
 func TestKeyMismatchIsReported(t *testing.T) {
+	t.Parallel()
 	c, other := newNodes(t, 1), newNodes(t, 0)
 	c.start(0)
 	p := newProcess(t)

@@ -18,8 +18,9 @@ func (e *edge) awaitHealth(query string, status int) {
 }
 
 func TestLocalPassthroughWhileOwnerIsUnreachable(t *testing.T) {
-	c, s, p := newNodes(t, 2), prepareAnySite(t), newProcess(t)
-	s.edge = p.edge
+	t.Parallel()
+	c, p := newNodes(t, 2), newProcess(t)
+	s := anySiteBehind(p.edge)
 	c.start(0)
 	global, config := c.global(p.edge, "edge"), s.config("queue when_full")
 	p.start(global, config)
@@ -74,8 +75,9 @@ func TestLocalPassthroughWhileOwnerIsUnreachable(t *testing.T) {
 }
 
 func TestStandbyEdgeTakesOver(t *testing.T) {
-	s, active, standby := prepareAnySite(t), newProcess(t), newProcess(t)
-	s.edge = active.edge
+	t.Parallel()
+	active, standby := newProcess(t), newProcess(t)
+	s := anySiteBehind(active.edge)
 	config := s.config("queue when_full;renew auto")
 	active.start("", config)
 	active.awaitHealth("", http.StatusOK)

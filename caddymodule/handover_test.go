@@ -357,6 +357,7 @@ func TestHandoverOfLobbyPlace(t *testing.T) {
 
 // A code issued at one edge can be redeemed at another, because the room's owner holds the offer.
 func TestHandoverAcrossEdges(t *testing.T) {
+	t.Parallel()
 	p := newPair(t)
 	phone, laptop, own, other := p.a.fan(), p.b.fan(), newBrowser(t), newBrowser(t)
 	var place map[string]any

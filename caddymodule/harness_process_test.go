@@ -38,7 +38,8 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// process is an edge in a separate process, so that a test can run several edges.
+// process is an edge in a separate process, so that a test can run several edges. A test that has no other kind of
+// edge can run in parallel.
 type process struct {
 	*edge
 	cmd   *exec.Cmd

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"net"
 	"net/http"
 	"net/http/cookiejar"
@@ -16,6 +15,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -36,19 +36,14 @@ type edge struct {
 	admin string // path of the admin socket
 }
 
-// freePort returns a free port below the ephemeral range, where an outgoing connection cannot take it before the edge
-// listens.
+// freePort returns the port of a [freeport.Addr].
 func freePort(t testing.TB) int {
 	t.Helper()
-	for range 100 {
-		port := 10_000 + rand.IntN(22_000)
-		if l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port)); err == nil {
-			l.Close()
-			return port
-		}
+	addr, err := net.ResolveTCPAddr("tcp", freeport.Addr())
+	if err != nil {
+		t.Fatal(err)
 	}
-	t.Fatal("no port is free")
-	return 0
+	return addr.Port
 }
 
 // newEdge prepares a Caddy in the test process. Call load to start it.
@@ -82,8 +77,13 @@ func (e *edge) write(name, text string) string {
 	return path
 }
 
+// adaptMu serializes the Caddyfile adapter, which has global state.
+var adaptMu sync.Mutex
+
 // adapt replaces the markers HTTP, DIR and ADMIN in a Caddyfile, and converts it to JSON.
 func (e *edge) adapt(text string) ([]byte, error) {
+	adaptMu.Lock()
+	defer adaptMu.Unlock()
 	text = strings.NewReplacer("HTTP", e.http, "DIR", e.dir, "ADMIN", "unix/"+e.admin).Replace(text)
 	out, warnings, err := caddyconfig.GetAdapter("caddyfile").Adapt([]byte(text), map[string]any{"filename": "Caddyfile"})
 	for _, w := range warnings {

@@ -51,8 +51,9 @@ func TestCheckDecidesForTheForwardedRequest(t *testing.T) {
 }
 
 func TestCheckRejectsAMisconfiguredProxy(t *testing.T) {
-	s, p := prepareAnySite(t), newProcess(t)
-	s.edge = p.edge
+	t.Parallel()
+	p := newProcess(t)
+	s := anySiteBehind(p.edge)
 	p.start("", s.config("queue when_full"))
 	p.ready()
 	for range 2 {

@@ -242,6 +242,7 @@ func TestAuditLogRecordsRoomLifecycle(t *testing.T) {
 
 // The audit log of a room owned by stockd verifies at both edges, across a crash of the owner.
 func TestAuditLogSurvivesOwnerFailure(t *testing.T) {
+	t.Parallel()
 	p := &edgePair{t: t, nodes: newNodes(t, 2), a: newProcess(t), b: newProcess(t)}
 	p.nodes.start(0)
 	p.nodes.start(1)

@@ -116,8 +116,9 @@ func TestOpenStreamKeepsTheSlot(t *testing.T) {
 }
 
 func TestRenewedPassSurvivesARestart(t *testing.T) {
-	s, p := prepareAnySite(t), newProcess(t)
-	s.edge = p.edge
+	t.Parallel()
+	p := newProcess(t)
+	s := anySiteBehind(p.edge)
 	config := s.config("queue when_full;renew auto")
 	p.start("", config)
 	p.ready()

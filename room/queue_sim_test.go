@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"ticketrush/internal/testkit"
 )
 
 // queueSim drives a Room and its Edge in simulated time with visitors who poll, claim and back off as the page does.
@@ -37,6 +39,7 @@ type simPoll struct {
 
 func newQueueSim(t *testing.T, seed uint64, set Settings) *queueSim {
 	t.Helper()
+	testkit.SkipIfShort(t, "simulates minutes of a queue")
 	return &queueSim{testRoom: newTestRoom(t, set), rng: rand.New(rand.NewPCG(seed, 1)), now: start}
 }
 

@@ -3,10 +3,13 @@ package room
 import (
 	"testing"
 	"time"
+
+	"ticketrush/internal/testkit"
 )
 
 // TestSmallRates checks that low rates are reached with visitors who poll and claim as the waiting page does.
 func TestSmallRates(t *testing.T) {
+	testkit.SkipIfShort(t, "is slow")
 	t.Parallel()
 	for _, rate := range []float64{1, 3, 5, 6, 8, 10, 12, 15} {
 		r := newTestRoom(t, Settings{Rate: rate, MaxActive: 100_000, PassLife: time.Hour})

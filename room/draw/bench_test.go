@@ -6,6 +6,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"ticketrush/internal/testkit"
 )
 
 const (
@@ -35,6 +37,7 @@ func drawMillion(tb testing.TB) (d *Drawn, seal, draw time.Duration, bytes uint6
 
 // TestAMillionFitsInMemory must not run in parallel, or it would count other tests' allocations.
 func TestAMillionFitsInMemory(t *testing.T) {
+	testkit.SkipIfShort(t, "is slow")
 	d, seal, draw, bytes := drawMillion(t)
 	if bytes > drawBytesMax {
 		t.Errorf("a draw of a million retains %d bytes, want at most %d", bytes, drawBytesMax)

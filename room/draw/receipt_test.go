@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"ticketrush/internal/testkit"
 )
 
 func mustReceipt(tb testing.TB, d *Drawn, tid Tid) (*Receipt, []byte) {
@@ -53,6 +55,7 @@ func TestEveryMembersReceiptVerifies(t *testing.T) {
 // TestAnyChangedByteFails flips bits in each byte of a receipt. It may still verify only if the parsed value is
 // unchanged apart from the ordinal, which a receipt does not prove.
 func TestAnyChangedByteFails(t *testing.T) {
+	testkit.SkipIfShort(t, "is slow")
 	t.Parallel()
 	for _, beacon := range []Beacon{{}, testEntered, round1000} {
 		d := mustDraw(t, numberedList(t, 300), beacon)

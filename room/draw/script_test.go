@@ -9,6 +9,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
+
+	"ticketrush/internal/testkit"
 )
 
 const (
@@ -33,6 +35,7 @@ type scriptCase struct {
 // TestScriptAgreesWithGo checks that verify.js and Go report the same step for valid and bit-flipped receipts. It needs
 // Node.js; `make browser` also runs the script, in Chromium.
 func TestScriptAgreesWithGo(t *testing.T) {
+	testkit.SkipIfShort(t, "is slow")
 	t.Parallel()
 	node, err := exec.LookPath("node")
 	if err != nil {

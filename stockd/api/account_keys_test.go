@@ -10,6 +10,7 @@ import (
 )
 
 func TestNodeReloadsAccountKeysAndRaisesAlarms(t *testing.T) {
+	t.Parallel()
 	path := filepath.Join(t.TempDir(), "account.jwks")
 	write := func(set string) {
 		if err := os.WriteFile(path, []byte(set), 0o600); err != nil {

@@ -89,6 +89,7 @@ func (s allocationTest) wantBody(r result, words ...string) {
 }
 
 func TestAllocations(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 2)
 	for _, test := range []struct {
 		slug string

@@ -166,6 +166,7 @@ func (c *cluster) onLedger(do func(db *ledger.DB) error) {
 // TestPermissionMatrix calls every operation as every kind of caller. Writes are deliberately invalid, so they change
 // nothing; authorization is checked before validation.
 func TestPermissionMatrix(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1)
 	never := time.Time{}
 	as := map[string][]option{

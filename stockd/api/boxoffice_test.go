@@ -69,6 +69,7 @@ func (c *cluster) execute(statement string) {
 }
 
 func TestBoxOffice(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 2, "STOCKD_INTERNAL_KEY="+clusterKey)
 	// End the business day in 12 hours, so that it cannot roll over during the test.
 	c.execute(`INSERT INTO ledger.business_day_ends(first_day, time_zone, ends_at, set_by)

@@ -7,6 +7,7 @@ import (
 )
 
 func TestBodiesAcceptLocalTimes(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1)
 	c.checks[0] = httputil.NewSingleHostReverseProxy(c.nodes[0]) // the OpenAPI document has only RFC 3339
 	ops := bearerKey(opsKey)

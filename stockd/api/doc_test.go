@@ -122,6 +122,7 @@ func examples(t *testing.T, text string) (list []example) {
 // the documented status and fields, with the same JSON types and, for exactFields, the same values. A {{variable}} in a
 // response is captured for later requests.
 func TestAPIDocExamplesRun(t *testing.T) {
+	t.Parallel()
 	t.Run("api.md", func(t *testing.T) { runExamples(t, docPath, 10) })
 	t.Run("quick-start.md", func(t *testing.T) { runExamples(t, "../../docs/own-shop/quick-start.md", 8) })
 }

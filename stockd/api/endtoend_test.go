@@ -18,6 +18,7 @@ const e2ePrices = `{"category":"A","type":"adult","face":8500,"fee":350},{"categ
 
 // TestEndToEnd runs whole sales against two real nodes, alternating between them.
 func TestEndToEnd(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 2, "STOCKD_INTERNAL_KEY="+clusterKey)
 	ev := c.event("night", string(chartText()), "application/json", `"adult","child"`, e2ePrices)
 	t.Run("from a hold to tickets", func(t *testing.T) { fromHoldToTickets(t, c) })

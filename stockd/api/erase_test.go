@@ -67,6 +67,7 @@ func (c *cluster) buyWithMarker(slug string, visitor int) uuid.UUID {
 }
 
 func TestErasureAndRetentionRemoveAllBuyerText(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1)
 	const paid, free = `{"category":"A","type":"adult","face":1000}`, `{"category":"A","type":"adult","face":0}`
 	const chart = "section,row,seat,category\nN,1,1,A\nN,1,2,A\nN,1,3,A\n"

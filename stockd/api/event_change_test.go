@@ -69,6 +69,7 @@ func (r result) shows(t *testing.T, texts ...string) result {
 
 // TestTerms checks event changes and sale codes on three real nodes.
 func TestTerms(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	for _, step := range []struct {
 		name string

@@ -29,6 +29,7 @@ type dayOrder struct {
 }
 
 func TestEventDay(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1)
 	for slug, test := range map[string]func(*testing.T, *dayEvent){
 		"check-in": checkInFreezesSeat, "late-upload": uploadAfterTransfer, "resale": resaleAfterEntry,

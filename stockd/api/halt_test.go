@@ -25,6 +25,7 @@ func wantHalted(t *testing.T, r result) {
 }
 
 func TestHaltStopsSalesButNotGates(t *testing.T) {
+	t.Parallel()
 	c := newBoxOfficeTest(t, newCluster(t, 2, "STOCKD_INTERNAL_KEY="+clusterKey), "halted")
 	ops := bearerKey(opsKey)
 	_, sold := c.order(`{"seat":"N-1-1"}`)

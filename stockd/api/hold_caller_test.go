@@ -106,6 +106,7 @@ func TestHoldWarnsOfLimitsThatWereNotApplied(t *testing.T) {
 
 // The ledger applies the limit per pass, also to holds over several segments, and the Go client sends key and pass.
 func TestLimitPerPassAgainstLedger(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1)
 	const prices = `{"category":"A","type":"adult","face":8500},{"category":"B","type":"adult","face":5000}`
 	c.eventWith("pass", string(chartText()), "application/json", `"adult"`, prices, `{"account":4}`)

@@ -11,6 +11,7 @@ import (
 
 // TestKeysByAPI creates, uses and revokes API keys. A revocation must take effect immediately on both nodes.
 func TestKeysByAPI(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 2)
 	never := time.Time{}
 	ops, arts := c.key("ops", "", never, rest.ScopeOps), c.key("arts", "arts", never, rest.ScopeOrganiser)

@@ -18,6 +18,7 @@ import (
 // TestRandomSalesAgree runs seeded mixes of all features that move stock or money against a real node, and compares
 // stock, postings, invoices, exports and reports with a model. LIFECYCLE_SEEDS=100 runs more seeds.
 func TestRandomSalesAgree(t *testing.T) {
+	t.Parallel()
 	const steps = 70
 	seeds, err := strconv.Atoi(os.Getenv("LIFECYCLE_SEEDS"))
 	if err != nil {

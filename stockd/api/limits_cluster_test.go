@@ -23,8 +23,8 @@ const floorChart = `{"format":"ticketrush-chart/1","name":"Field","width":100,"h
 // TestLimitsOverThreeNodes sends 1,000 concurrent holds of one buyer to three real nodes that share the stock. For each
 // kind of limit, exactly the limit must be granted, and releasing the holds must reset the quotas.
 func TestLimitsOverThreeNodes(t *testing.T) {
-	t.Setenv("STOCKD_ACCOUNT_KEYS", siteKeys())
-	c := newCluster(t, 3)
+	t.Parallel()
+	c := newCluster(t, 3, "STOCKD_ACCOUNT_KEYS="+siteKeys())
 	c.limitedEvent(`{"tid":7,"account":5,"document":3}`)
 	for _, tc := range []struct {
 		dimension string

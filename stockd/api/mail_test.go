@@ -47,6 +47,7 @@ func (m stallingSession) Data(r io.Reader) error {
 }
 
 func TestMail(t *testing.T) {
+	t.Parallel()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

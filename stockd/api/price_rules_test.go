@@ -11,6 +11,7 @@ import (
 
 // TestPriceRules covers the rules that apply where prices meet codes, allocations, guests and late payments.
 func TestPriceRules(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1, "STOCKD_ACCOUNT_KEYS="+siteKeys())
 	for _, step := range []struct {
 		name string

@@ -10,6 +10,7 @@ import (
 )
 
 func TestCancellationCompletesAfterRejectedRefundIsPaid(t *testing.T) {
+	t.Parallel()
 	c := newBoxOfficeTest(t, newCluster(t, 2, "STOCKD_INTERNAL_KEY="+clusterKey), "rejected")
 	ops := bearerKey(opsKey)
 	o, path := c.order(`{"seat":"N-1-1"}`)

@@ -17,6 +17,7 @@ import (
 
 // TestAccess checks the isolation of organisers and the tokens of staff on two nodes.
 func TestAccess(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 2, "STOCKD_INTERNAL_KEY="+clusterKey)
 	for name, test := range map[string]func(*testing.T, *cluster){
 		"foreign room":       rejectsForeignRoom,

@@ -10,6 +10,7 @@ import (
 
 // Successful changes need an edge, and are tested in test/browser.
 func TestRoomChangeValidation(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1)
 	ops := c.key("ops", "", time.Time{}, rest.ScopeOps)
 	for _, body := range []string{

@@ -42,6 +42,7 @@ func (c *boxOfficeTest) orderFor(items, buyer string) (o result, number, path st
 }
 
 func TestSupportFindsOrders(t *testing.T) {
+	t.Parallel()
 	c := newBoxOfficeTest(t, newCluster(t, 2, "STOCKD_INTERNAL_KEY="+clusterKey), "gala")
 	hotline := c.key("hotline", "", time.Time{}, rest.ScopeSupport)
 	stranger := c.key("stranger", "other", time.Time{}, rest.ScopeOps)

@@ -20,6 +20,7 @@ import (
 	"syscall"
 	"testing"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/stockd/internal/rest"
 	"ticketrush/stockd/internal/rest/problem"
 	"ticketrush/stockd/table"
@@ -216,6 +217,7 @@ func (w *world) upload(kind string, file []byte) string {
 
 // TestUploadsUnderMemoryCap writes the files, and runs itself in a child process that reads them under RLIMIT_DATA.
 func TestUploadsUnderMemoryCap(t *testing.T) {
+	testkit.SkipIfShort(t, "is slow")
 	const variable, done = "UPLOADS_DIRECTORY", "all uploads were read"
 	if directory := os.Getenv(variable); directory != "" {
 		if err := syscall.Setrlimit(syscall.RLIMIT_DATA, &syscall.Rlimit{Cur: memoryCap, Max: memoryCap}); err != nil {

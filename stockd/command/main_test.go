@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"testing"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/internal/testkit/ledgertest"
 	"ticketrush/pass"
 	"ticketrush/stockd/command/failure"
@@ -160,6 +161,9 @@ func TestErrorsNameCauseAndRemedy(t *testing.T) {
 	for name, c := range tests {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
+			if name == "rush nowhere" {
+				testkit.SkipIfShort(t, "retries for 20 seconds")
+			}
 			code, _, errs := stockd(t, c.args...)
 			if code != c.code {
 				t.Errorf("exit code %d, want %d", code, c.code)

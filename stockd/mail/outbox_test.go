@@ -16,6 +16,7 @@ import (
 	"github.com/emersion/go-smtp"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/internal/testkit/ledgertest"
 	"ticketrush/ledger"
 	"ticketrush/stockd/contact"
@@ -224,6 +225,7 @@ func TestPanicAffectsOnlyOneAttempt(t *testing.T) {
 
 // Exim does not announce enhanced status codes, but operators still put them in its responses.
 func TestPolicyOfAServerThatAnnouncesNoCodes(t *testing.T) {
+	testkit.NeedPostgres(t) // before the server starts, which expects a connection
 	t.Parallel()
 	l := must(net.Listen("tcp", "127.0.0.1:0"))
 	defer l.Close()

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"ticketrush/internal/testkit"
 	"ticketrush/stockd/table"
 )
 
@@ -65,6 +66,7 @@ func (p *peak) megabytes() float64 { return float64(p.most-p.before) / 1e6 }
 // TestMillionRows reads a settlement of a million rows, and one with the longest texts, in little memory. Their dates
 // need the whole column.
 func TestMillionRows(t *testing.T) {
+	testkit.SkipIfShort(t, "is slow")
 	for name, c := range map[string]struct {
 		id    string
 		lines int64

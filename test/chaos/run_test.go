@@ -13,8 +13,8 @@ import (
 func TestPromisesAreKeptThroughAKillAndAHandOff(t *testing.T) {
 	t.Parallel()
 	var said bytes.Buffer
-	r, err := Run(t.Context(), Options{Stockd: testkit.Stockd(t), Faults: []string{"kill", "handoff"}, Seconds: 1, Buyers: 16,
-		Rate: 300, Gentle: 200, Out: &said})
+	r, err := Run(t.Context(), Options{Stockd: testkit.Stockd(t), Faults: []string{"kill", "handoff"},
+		Seconds: 1, Buyers: 16, Rate: 300, Gentle: 200, Out: &said})
 	if err != nil {
 		t.Fatalf("%v\n%s", err, &said)
 	}

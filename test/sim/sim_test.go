@@ -3,6 +3,8 @@ package sim
 import (
 	"slices"
 	"testing"
+
+	"ticketrush/internal/testkit"
 )
 
 // TestSeeds runs some seeds; `make sim` runs many.
@@ -27,6 +29,7 @@ func TestSeeds(t *testing.T) {
 
 // TestSameSeedSameCourse is what makes a failing seed worth anything: it can be run again, with its trace.
 func TestSameSeedSameCourse(t *testing.T) {
+	testkit.SkipIfShort(t, "is slow")
 	t.Parallel()
 	for seed := range uint64(40) {
 		first, again, traced := Run(seed, NoMutant, false), Run(seed, NoMutant, false), Run(seed, NoMutant, true)

@@ -3,6 +3,8 @@ package crowd
 import (
 	"testing"
 	"time"
+
+	"ticketrush/internal/testkit"
 )
 
 // small returns a sale with all faults that takes a second or two to simulate.
@@ -12,6 +14,7 @@ func small(seed uint64) Config {
 
 func run(t *testing.T, cfg Config) *Result {
 	t.Helper()
+	testkit.SkipIfShort(t, "simulates a whole sale")
 	r, err := Run(cfg)
 	if err != nil {
 		t.Fatal(err)
