@@ -188,7 +188,8 @@ func (h metricHelper) metrics(t *testing.T, all []source) (metrics []metric) {
 			}
 			m, err := evalMetric(h.source, h.constructor, args)
 			if err != nil {
-				t.Errorf("%s: %v", s.set.Position(call.Pos()), err)
+				t.Errorf("%s, called at %s: %v", h.source.set.Position(h.constructor.Pos()), s.set.Position(call.Pos()), err)
+				return true
 			}
 			m.dir = s.dir
 			metrics = append(metrics, m)

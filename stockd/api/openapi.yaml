@@ -49,10 +49,10 @@ paths:
       security: [{apiKey: [organiser]}]
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
-        - {name: format, in: query, description: What the body is., schema: {type: string, enum: [auto, ticketrush, pretix, csv], default: auto}}
+        - {name: format, in: query, description: The format of the body., schema: {type: string, enum: [auto, ticketrush, pretix, csv], default: auto}}
         - $ref: '#/components/parameters/KeylessDryRun'
-        - {name: preview, in: query, description: Add the chart as it was read., schema: {type: boolean}}
-        - {name: stage, in: query, description: "Where the stage is: top, bottom, left, right, or a point as 350,20.", schema: {type: string, maxLength: 40}}
+        - {name: preview, in: query, description: Include the parsed chart in the response., schema: {type: boolean}}
+        - {name: stage, in: query, description: "The position of the stage: top, bottom, left, right, or a point such as 350,20.", schema: {type: string, maxLength: 40}}
         - {name: name, in: query, description: "The chart's name, for formats that carry none.", schema: {type: string, maxLength: 200}}
       requestBody:
         required: true
@@ -84,7 +84,7 @@ paths:
       summary: List the public events or, with an API key, all events that the key can access.
       description: Sorted by start time. An event is public if it is on sale, paused, or announced with an opening time.
       parameters:
-        - {name: after, in: query, description: '`next` of the last answer.', schema: {type: string}}
+        - {name: after, in: query, description: The value of `next` in the previous response., schema: {type: string}}
       responses:
         '200':
           description: Up to 100 events.
@@ -97,7 +97,7 @@ paths:
                 required: [events]
                 properties:
                   events: {type: array, items: {$ref: '#/components/schemas/Event'}}
-                  next: {type: string, description: 'Missing: there are no more.'}
+                  next: {type: string, description: Absent on the last page.}
         default: {$ref: '#/components/responses/Refused'}
     post:
       operationId: createEvent
@@ -149,14 +149,14 @@ paths:
       security: [{apiKey: [organiser]}]
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
-        - {name: If-Match, in: header, description: 'Required. Missing: 428, precondition-required.', schema: {type: string}, example: '"3"'}
-        - {name: dry_run, in: query, description: 'Check and answer, and change nothing.', schema: {type: boolean}}
+        - {name: If-Match, in: header, description: "Required. Without it, the response is 428 precondition-required.", schema: {type: string}, example: '"3"'}
+        - {name: dry_run, in: query, description: Validate the request without applying it., schema: {type: boolean}}
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/EventChange'}}}
       responses:
         '200':
-          description: Changed, or changed before by the same key.
+          description: Changed, or a replay.
           headers: {ETag: {$ref: '#/components/headers/ETag'}, Idempotency-Replayed: {$ref: '#/components/headers/IdempotencyReplayed'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/Event'}}}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -171,10 +171,10 @@ paths:
       tags: [catalog]
       summary: Get an event's image.
       parameters:
-        - {name: v, in: query, description: 'As in `picture` of the event: caches then keep the answer.', schema: {type: string}}
+        - {name: v, in: query, description: The value in the event's `picture` URL. It makes the response cacheable., schema: {type: string}}
       responses:
         '200':
-          description: The picture.
+          description: The image.
           headers: {Cache-Control: {$ref: '#/components/headers/CacheControl'}}
           content:
             image/jpeg: {schema: {type: string, format: binary}}
@@ -193,7 +193,7 @@ paths:
       security: [{apiKey: [organiser]}]
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
-        - {name: dry_run, in: query, description: 'Check and answer, and change nothing.', schema: {type: boolean}}
+        - {name: dry_run, in: query, description: Validate the request without applying it., schema: {type: boolean}}
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/NewCodes'}}}
@@ -202,7 +202,7 @@ paths:
           description: The batch with its codes.
           content: {application/json: {schema: {$ref: '#/components/schemas/CodeBatch'}}}
         '200':
-          description: Made before by the same key.
+          description: A replay.
           headers: {Idempotency-Replayed: {$ref: '#/components/headers/IdempotencyReplayed'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/CodeBatch'}}}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -257,8 +257,8 @@ paths:
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
         - {name: code, in: query, description: Only this code., schema: {type: string}}
-        - {name: reason, in: query, description: For the list of changes., schema: {type: string, maxLength: 500}}
-        - {name: dry_run, in: query, description: 'Check and answer, and change nothing.', schema: {type: boolean}}
+        - {name: reason, in: query, description: For the audit log., schema: {type: string, maxLength: 500}}
+        - {name: dry_run, in: query, description: Validate the request without applying it., schema: {type: boolean}}
       responses:
         '200':
           description: How many codes this request revoked.
@@ -277,7 +277,7 @@ paths:
       parameters: [{$ref: '#/components/parameters/SaleCode'}]
       responses:
         '200':
-          description: The code is good now.
+          description: The code is valid.
           content:
             application/json:
               schema:
@@ -287,7 +287,7 @@ paths:
                 properties:
                   terms: {$ref: '#/components/schemas/CodeTerms'}
                   currency: {$ref: '#/components/schemas/Currency'}
-                  left: {type: integer, description: 'Tickets that it is still good for. Missing: any number.'}
+                  left: {type: integer, description: The number of tickets for which it is still valid. Absent if unlimited.}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/NotFound'}
         default: {$ref: '#/components/responses/Refused'}
@@ -343,7 +343,7 @@ paths:
       security: [{apiKey: [organiser]}]
       responses:
         '200':
-          description: How far they are.
+          description: The progress of the refunds.
           content: {application/json: {schema: {$ref: '#/components/schemas/Cancellation'}}}
         '404': {$ref: '#/components/responses/NotFound'}
         default: {$ref: '#/components/responses/Refused'}
@@ -364,7 +364,7 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/Postponement'}}}
       responses:
         '200':
-          description: Moved, or moved before.
+          description: Postponed, or a replay.
           headers: {ETag: {$ref: '#/components/headers/ETag'}, Idempotency-Replayed: {$ref: '#/components/headers/IdempotencyReplayed'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/Event'}}}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -404,7 +404,7 @@ paths:
       description: Cancelling a guest's order removes the guest from the list. A key with only the role gate always gets the view `door`.
       security: [{apiKey: [support]}, {apiKey: [gate]}]
       parameters:
-        - {name: view, in: query, description: 'door leaves out e-mail addresses and links.', schema: {type: string, enum: [all, door], default: all}}
+        - {name: view, in: query, description: The view door omits e-mail addresses and links., schema: {type: string, enum: [all, door], default: all}}
         - {name: site, in: query, description: 'The address of the shop, as https://tickets.example.org. Without it links are paths.', schema: {type: string}}
         - $ref: '#/components/parameters/SheetFormat'
         - $ref: '#/components/parameters/SheetLocale'
@@ -427,11 +427,11 @@ paths:
       security: [{apiKey: [box_office]}]
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
-        - {name: allocation, in: query, description: 'Where the places come from. Default: public.', schema: {type: string}}
+        - {name: allocation, in: query, description: "The allocation to take seats from. Default: public.", schema: {type: string}}
         - {name: type, in: query, description: "The ticket type of lines that name none. Default: the event's first.", schema: {type: string}}
-        - {name: again, in: query, description: Also give tickets to people who are on the list already., schema: {type: boolean}}
-        - {name: reason, in: query, description: For the log of changes., schema: {type: string, maxLength: 500}}
-        - {name: dry_run, in: query, description: Checks the table against the free places and changes nothing., schema: {type: boolean}}
+        - {name: again, in: query, description: Also issue tickets to guests who are already on the list., schema: {type: boolean}}
+        - {name: reason, in: query, description: For the audit log., schema: {type: string, maxLength: 500}}
+        - {name: dry_run, in: query, description: Check the table against the free seats without applying it., schema: {type: boolean}}
         - {name: site, in: query, description: 'The address of the shop, as https://tickets.example.org. Without it links are paths.', schema: {type: string}}
       requestBody:
         required: true
@@ -444,7 +444,7 @@ paths:
           description: The new guests, in the order of the table.
           content: {application/json: {schema: {$ref: '#/components/schemas/Guests'}}}
         '200':
-          description: A dry run, or the answer to the same request before.
+          description: A dry run or a replay.
           content: {application/json: {schema: {$ref: '#/components/schemas/Guests'}}}
         '409': {$ref: '#/components/responses/Conflict'}
         '422': {$ref: '#/components/responses/Unprocessable'}
@@ -459,12 +459,12 @@ paths:
       description: The report is exact, because it queries the ledger, but that adds database load. For live counts, use the availability stream.
       security: [{apiKey: [finance]}, {apiKey: [organiser]}]
       parameters:
-        - {name: by, in: query, description: 'What the rows are: the states of seats, price categories, ticket types, allocations, hours of payment, sections, or segments.', schema: {type: string, enum: [status, category, type, allocation, hour, section, segment], default: status}}
+        - {name: by, in: query, description: "The grouping: seat state, price category, ticket type, allocation, hour of payment, section or segment.", schema: {type: string, enum: [status, category, type, allocation, hour, section, segment], default: status}}
         - $ref: '#/components/parameters/SheetFormat'
         - $ref: '#/components/parameters/SheetLocale'
       responses:
         '200':
-          description: The report. Rows come in the order of their keys as the event has them; a row without anything is left out.
+          description: The report. Rows follow the event's order of their keys, and empty rows are omitted.
           content:
             application/json: {schema: {$ref: '#/components/schemas/Report'}}
             text/csv: {schema: {type: string}}
@@ -477,7 +477,7 @@ paths:
   /v1/events/{ev}/changes:
     parameters:
       - $ref: '#/components/parameters/EventPath'
-      - {name: after, in: query, description: '`next` of the last answer; without it the list begins at its beginning.', schema: {type: integer, format: int64, minimum: 0, default: 0}}
+      - {name: after, in: query, description: The value of `next` in the previous response. Omit it for the first page., schema: {type: integer, format: int64, minimum: 0, default: 0}}
     get:
       operationId: listChanges
       tags: [operation]
@@ -486,7 +486,7 @@ paths:
       security: [{apiKey: [organiser]}]
       responses:
         '200':
-          description: A part of the log, oldest first.
+          description: A page of the log, oldest first.
           content:
             application/json:
               schema:
@@ -496,7 +496,7 @@ paths:
                 properties:
                   changes: {type: array, items: {$ref: '#/components/schemas/Change'}}
                   next: {type: integer, format: int64}
-                  more: {type: boolean, description: 'There is more at once: ask again with next.'}
+                  more: {type: boolean, description: More entries are available; request them with next.}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -511,7 +511,7 @@ paths:
       description: The counts are exact, because they come from the ledger. `public` is listed first. Seats and units without a price are not counted.
       security: [{apiKey: [box_office]}, {apiKey: [finance]}]
       parameters:
-        - {name: seats, in: query, description: Add the seats., schema: {type: string, enum: ['0', '1'], default: '0'}}
+        - {name: seats, in: query, description: Include the seats., schema: {type: string, enum: ['0', '1'], default: '0'}}
       responses:
         '200':
           description: The allocations.
@@ -522,7 +522,7 @@ paths:
   /v1/events/{ev}/allocations/{name}:
     parameters:
       - $ref: '#/components/parameters/EventPath'
-      - {name: name, in: path, required: true, description: 'Up to 60 characters. Capitals make no difference.', schema: {type: string}}
+      - {name: name, in: path, required: true, description: "Up to 60 characters, case-insensitive.", schema: {type: string}}
     put:
       operationId: setAllocation
       tags: [catalog]
@@ -530,7 +530,7 @@ paths:
       description: |
         A new allocation is empty. An event can have 63 allocations besides `public`, which is always open to all buyers. The event's version increases.
       security: [{apiKey: [organiser]}]
-      parameters: [{name: dry_run, in: query, description: 'Check and answer, but change nothing.', schema: {type: boolean, default: false}}]
+      parameters: [{name: dry_run, in: query, description: Validate the request without applying it., schema: {type: boolean, default: false}}]
       requestBody:
         required: true
         content:
@@ -544,7 +544,7 @@ paths:
                 reason: {type: string}
       responses:
         '200':
-          description: As it is from now on.
+          description: The allocation after the change.
           content: {application/json: {schema: {$ref: '#/components/schemas/Allocation'}}}
         '404': {$ref: '#/components/responses/NotFound'}
         '409': {$ref: '#/components/responses/Conflict'}
@@ -581,7 +581,7 @@ paths:
         rows, sections and categories, only the free seats move. A move with `at` takes the seats that are free at that time. An accepted move completes even
         if a node crashes.
       security: [{apiKey: [organiser]}]
-      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}, {name: dry_run, in: query, description: 'Check and answer, but change nothing.', schema: {type: boolean, default: false}}]
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}, {name: dry_run, in: query, description: Validate the request without applying it., schema: {type: boolean, default: false}}]
       requestBody:
         required: true
         content:
@@ -592,7 +592,7 @@ paths:
               later: {value: {from: production, to: public, area: floor, quantity: 2000, at: '2031-05-01T12:00:00+02:00'}}
       responses:
         '201':
-          description: Done or planned. While an owner is away it is `running`, and goes on by itself.
+          description: Completed or scheduled. If an owner is unavailable, the move is `running` and completes automatically.
           headers: {Idempotency-Replayed: {$ref: '#/components/headers/IdempotencyReplayed'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/Move'}}}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -613,7 +613,7 @@ paths:
       parameters: [{name: reason, in: query, description: For the audit log., schema: {type: string}}, {name: dry_run, in: query, description: 'Check and answer, but change nothing.', schema: {type: boolean, default: false}}]
       responses:
         '200':
-          description: It is cancelled.
+          description: Cancelled.
           content: {application/json: {schema: {$ref: '#/components/schemas/Move'}}}
         '404': {$ref: '#/components/responses/NotFound'}
         '409': {$ref: '#/components/responses/Conflict'}
@@ -632,7 +632,7 @@ paths:
         Added units are public, and only free public units can be removed. If too few are free, the response is 409 not-enough, with `least_capacity`. The
         event's version increases.
       security: [{apiKey: [organiser]}]
-      parameters: [{name: dry_run, in: query, description: 'Check and answer, but change nothing.', schema: {type: boolean, default: false}}]
+      parameters: [{name: dry_run, in: query, description: Validate the request without applying it., schema: {type: boolean, default: false}}]
       requestBody:
         required: true
         content:
@@ -646,7 +646,7 @@ paths:
                 reason: {type: string}
       responses:
         '200':
-          description: The change, as a move. `moved` is the number of places that came or went.
+          description: The change, as a move. `moved` is the number of units added or removed.
           content: {application/json: {schema: {$ref: '#/components/schemas/Move'}}}
         '404': {$ref: '#/components/responses/NotFound'}
         '409': {$ref: '#/components/responses/Conflict'}
@@ -685,14 +685,14 @@ paths:
         `Accept: application/vnd.ticketrush.avail` selects a big-endian binary format: the four bytes `TRA1`; flags uint32 (bit 0: stale); as_of uint64, Unix ms; number of segments uint32;
         then per segment: segment, capacity, free, held, sold, seats (each uint32), and ceil(seats/4) bytes of two bits per seat. Areas have seats = 0.
       parameters:
-        - {name: seats, in: query, description: Add the seats., schema: {type: string, enum: ['0', '1'], default: '0'}}
+        - {name: seats, in: query, description: Include the seats., schema: {type: string, enum: ['0', '1'], default: '0'}}
         - {name: allocation, in: query, description: 'Only this allocation: one that is open to the caller, or any that an API key with the scope sell may buy from.', schema: {type: string, maxLength: 200}}
         - {name: segment, in: query, description: Only this segment., schema: {type: integer, minimum: 1}}
         - $ref: '#/components/parameters/SaleCode'
         - $ref: '#/components/parameters/IfNoneMatch'
       responses:
         '200':
-          description: The state as of `as_of`. `stale` means that an owner could not be asked.
+          description: The state at `as_of`. `stale` means that an owner was unreachable.
           headers: {ETag: {$ref: '#/components/headers/ETag'}, Cache-Control: {$ref: '#/components/headers/CacheControl'}}
           content:
             application/json: {schema: {$ref: '#/components/schemas/Availability'}}
@@ -731,7 +731,7 @@ paths:
       summary: Get an event's rules for ticket names and transfers.
       responses:
         '200':
-          description: As they hold now.
+          description: The current rules.
           headers: {Cache-Control: {$ref: '#/components/headers/CacheControl'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/TicketRules'}}}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -752,14 +752,14 @@ paths:
               additionalProperties: false
               required: [names]
               properties:
-                names: {type: string, enum: [none, optional, required], description: 'required: a ticket has no code, and lets nobody in, before it has a name.'}
-                name_changes: {type: integer, minimum: 0, maximum: 100, description: 'For each place, after the first name.'}
-                transfers: {type: integer, minimum: 0, maximum: 100, description: How often the ticket of a place may go to somebody else.}
-                changes_end_s: {type: integer, minimum: 0, maximum: 31536000, description: So long before the event begins both end.}
+                names: {type: string, enum: [none, optional, required], description: "With required, a ticket has no code and cannot be checked in until it has a name."}
+                name_changes: {type: integer, minimum: 0, maximum: 100, description: "The number of changes per ticket, after the first name."}
+                transfers: {type: integer, minimum: 0, maximum: 100, description: The number of transfers per ticket.}
+                changes_end_s: {type: integer, minimum: 0, maximum: 31536000, description: Name changes and transfers end this many seconds before the event starts.}
             example: {names: required, name_changes: 2, transfers: 1, changes_end_s: 86400}
       responses:
         '200':
-          description: As they hold from now on.
+          description: The rules after the change.
           content: {application/json: {schema: {$ref: '#/components/schemas/TicketRules'}}}
         '400': {$ref: '#/components/responses/Malformed'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -787,7 +787,7 @@ paths:
       security: [{room: []}, {edge: []}, {apiKey: [sell]}, {apiKey: [sell], edge: []}, {}]
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
-        - {name: segment, in: query, description: 'The segment to choose in, for best_available; otherwise a hint that is checked.', schema: {type: integer, minimum: 1}}
+        - {name: segment, in: query, description: "For best_available, the segment to choose from. Otherwise a hint, which is validated.", schema: {type: integer, minimum: 1}}
         - $ref: '#/components/parameters/Direct'
         - $ref: '#/components/parameters/AccountToken'
         - $ref: '#/components/parameters/SaleCode'
@@ -809,7 +809,7 @@ paths:
             Set-Cookie: {$ref: '#/components/headers/SetCookie'}
           content: {application/json: {schema: {$ref: '#/components/schemas/Hold'}, examples: {hold: {$ref: '#/components/examples/Hold'}}}}
         '200':
-          description: Held before by the same key, with the life that is left.
+          description: A replay, with the hold's remaining TTL.
           headers:
             Idempotency-Replayed: {$ref: '#/components/headers/IdempotencyReplayed'}
             Set-Cookie: {$ref: '#/components/headers/SetCookie'}
@@ -854,7 +854,7 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/HoldChange'}}}
       responses:
         '200':
-          description: Extended, or extended before by the same key.
+          description: Extended, or a replay.
           headers: {Idempotency-Replayed: {$ref: '#/components/headers/IdempotencyReplayed'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/Hold'}}}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -874,7 +874,7 @@ paths:
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       responses:
         '204':
-          description: Released, or released before by the same key.
+          description: Released, or a replay.
           headers: {Idempotency-Replayed: {$ref: '#/components/headers/IdempotencyReplayed'}}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -904,7 +904,7 @@ paths:
             Set-Cookie: {$ref: '#/components/headers/SetCookie'}
           content: {application/json: {schema: {$ref: '#/components/schemas/Order'}, examples: {order: {$ref: '#/components/examples/Order'}}}}
         '200':
-          description: Opened before by the same key.
+          description: A replay.
           headers:
             Idempotency-Replayed: {$ref: '#/components/headers/IdempotencyReplayed'}
             Set-Cookie: {$ref: '#/components/headers/SetCookie'}
@@ -942,7 +942,7 @@ paths:
       security: [{orderToken: []}, {apiKey: [support]}]
       responses:
         '200':
-          description: The order. A browser that opened it by its cookie gets the cookie again.
+          description: The order. If the request used its cookie, the cookie is renewed.
           headers: {ETag: {$ref: '#/components/headers/ETag'}, Set-Cookie: {$ref: '#/components/headers/SetCookie'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/Order'}}}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -969,7 +969,7 @@ paths:
               required: [text]
               properties:
                 text: {type: string, minLength: 1, maxLength: 300}
-                event: {type: string, description: 'Slug or id. Without it all events are searched, and seats in those that are not over.'}
+                event: {type: string, description: "A slug or ID. Without it, all events are searched, except that seats are searched only in events that have not ended."}
             example: {text: 105 row 4 seat 1}
       responses:
         '200':
@@ -1023,11 +1023,11 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/CancelOrder'}}}
       responses:
         '200':
-          description: Cancelled, or refunding. For an order that had ended already, the state it is in. With `stop_payment` also `paid` or `issued`, when the payment had succeeded.
+          description: Cancelled or refunding. An order that had already ended keeps its state. With `stop_payment`, the state is `paid` or `issued` if the payment had succeeded.
           headers: {Idempotency-Replayed: {$ref: '#/components/headers/IdempotencyReplayed'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/Order'}}}
         '202':
-          description: The provider does not say whether the payment was stopped. The order is `stuck`; it is asked again, and the order ends by itself.
+          description: The provider has not confirmed that the payment was stopped. The order is `stuck`, and resolves automatically when a retry succeeds.
           headers: {Idempotency-Replayed: {$ref: '#/components/headers/IdempotencyReplayed'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/Order'}}}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -1084,10 +1084,10 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/NewRefund'}}}
       responses:
         '201':
-          description: Decided.
+          description: The refund is decided.
           content: {application/json: {schema: {$ref: '#/components/schemas/Order'}}}
         '200':
-          description: Decided before by the same key.
+          description: A replay.
           headers: {Idempotency-Replayed: {$ref: '#/components/headers/IdempotencyReplayed'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/Order'}}}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -1153,7 +1153,7 @@ paths:
       security: [{orderToken: []}, {apiKey: [box_office]}]
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
-        - {name: dry_run, in: query, description: 'Of desk: checks the request and changes nothing.', schema: {type: boolean}}
+        - {name: dry_run, in: query, description: "For the provider desk, validate the request without applying it.", schema: {type: boolean}}
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/NewPayment'}}}
@@ -1162,7 +1162,7 @@ paths:
           description: Started.
           content: {application/json: {schema: {$ref: '#/components/schemas/Payment'}, examples: {payment: {$ref: '#/components/examples/Payment'}}}}
         '200':
-          description: The payment that is under way.
+          description: The payment that is already in progress.
           headers: {Idempotency-Replayed: {$ref: '#/components/headers/IdempotencyReplayed'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/Payment'}}}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -1185,7 +1185,7 @@ paths:
           description: Issued.
           content: {application/json: {schema: {$ref: '#/components/schemas/Tickets'}}}
         '202':
-          description: Not issued yet; ask again after Retry-After.
+          description: Not issued yet; retry after Retry-After.
           headers: {Retry-After: {$ref: '#/components/headers/RetryAfter'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/Tickets'}}}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -1204,7 +1204,7 @@ paths:
       parameters: [{$ref: '#/components/parameters/Symbology'}, {$ref: '#/components/parameters/TimeZoneQuery'}, {$ref: '#/components/parameters/PrintLanguage'}]
       responses: &printed
         '200':
-          description: To print.
+          description: The printable document.
           headers: {Cache-Control: {$ref: '#/components/headers/CacheControl'}}
           content:
             text/html: {schema: {type: string}}
@@ -1355,7 +1355,7 @@ paths:
             example: {email: ada@example.org}
       responses:
         '202':
-          description: If the address has tickets, and is within its limits, it gets them.
+          description: The tickets are sent if the address has any and is within its rate limits.
           content: {application/json: {schema: {type: object, additionalProperties: false}}}
         '404': {$ref: '#/components/responses/NotFound'}
         '409': {$ref: '#/components/responses/Conflict'}
@@ -1372,7 +1372,7 @@ paths:
         required: true
         content:
           application/json:
-            schema: {type: object, additionalProperties: false, required: [link], properties: {link: {type: string, maxLength: 200, description: 'What stands behind the #.'}}}
+            schema: {type: object, additionalProperties: false, required: [link], properties: {link: {type: string, maxLength: 200, description: "The link's fragment, after the `#`."}}}
             example: {link: sl1.1.AZj39X88fFKcHRtrXwwqEQBpOuUA.c2lnbmF0dXJl}
       responses:
         '200':
@@ -1389,7 +1389,7 @@ paths:
       - name: file
         in: path
         required: true
-        description: The ticket's id; with `.svg` or `.png` its code as a picture, with `.html` or `.pdf` the ticket to print, with `.ics` its calendar entry.
+        description: The ticket's ID. Append `.svg` or `.png` for an image of its code, `.html` or `.pdf` for a printable ticket, or `.ics` for its calendar entry.
         schema: {type: string, pattern: '^tkt_[0-9a-f-]{36}(\.(svg|png|pdf|html|ics))?$'}
         example: tkt_0198f7f5-7f3c-7c52-9c1d-1b6d5f0c2a11.svg
     get:
@@ -1400,7 +1400,7 @@ paths:
       parameters: [{$ref: '#/components/parameters/Symbology'}, {$ref: '#/components/parameters/TimeZoneQuery'}, {$ref: '#/components/parameters/PrintLanguage'}]
       responses:
         '200':
-          description: The ticket, picture or document.
+          description: The ticket, image or document.
           headers: {Cache-Control: {$ref: '#/components/headers/CacheControl'}}
           content:
             application/json: {schema: {$ref: '#/components/schemas/Ticket'}}
@@ -1435,7 +1435,7 @@ paths:
             example: {name: Ada Lovelace, document: C01X00T47}
       responses:
         '200':
-          description: The ticket that is valid now.
+          description: The replacement ticket.
           headers: {Idempotency-Replayed: {$ref: '#/components/headers/IdempotencyReplayed'}, Set-Cookie: {$ref: '#/components/headers/SetCookie'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/Ticket'}}}
         '400': {$ref: '#/components/responses/Malformed'}
@@ -1465,7 +1465,7 @@ paths:
             example: {name: Ada Lovelace, document: C01X00T47}
       responses:
         '200':
-          description: The ticket that is valid now.
+          description: The replacement ticket.
           headers: {Idempotency-Replayed: {$ref: '#/components/headers/IdempotencyReplayed'}, Set-Cookie: {$ref: '#/components/headers/SetCookie'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/Ticket'}}}
         '400': {$ref: '#/components/responses/Malformed'}
@@ -1490,7 +1490,7 @@ paths:
             schema:
               type: object
               additionalProperties: false
-              properties: {ttl_s: {type: integer, minimum: 60, maximum: 5184000, default: 259200, description: 'How long it is open; it ends with the event''s deadline at the latest.'}}
+              properties: {ttl_s: {type: integer, minimum: 60, maximum: 5184000, default: 259200, description: The offer's TTL. It expires no later than the event's deadline for transfers.}}
             example: {ttl_s: 86400}
       responses:
         '200': &offer
@@ -1516,7 +1516,7 @@ paths:
       security: [{orderToken: []}, {ticketToken: []}, {apiKey: [box_office]}]
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       responses:
-        '204': {description: It has ended., headers: {Idempotency-Replayed: {$ref: '#/components/headers/IdempotencyReplayed'}}}
+        '204': {description: The offer is no longer open., headers: {Idempotency-Replayed: {$ref: '#/components/headers/IdempotencyReplayed'}}}
         '400': {$ref: '#/components/responses/Malformed'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -1539,11 +1539,11 @@ paths:
             schema:
               type: object
               additionalProperties: false
-              properties: {code: {type: string, minLength: 1, maxLength: 64, description: Spaces and dashes in it do not matter. Needed without the cookie.}}
+              properties: {code: {type: string, minLength: 1, maxLength: 64, description: Spaces and dashes are ignored. Required without the cookie.}}
             example: {code: KJ4MZ-TQ8WP-2XVHN-7RBCD}
       responses:
         '200':
-          description: What it is for.
+          description: The offered ticket.
           headers: {Set-Cookie: {$ref: '#/components/headers/SetCookie'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/Offered'}}}
         '400': {$ref: '#/components/responses/Malformed'}
@@ -1646,8 +1646,8 @@ paths:
               required: [action, reason]
               properties:
                 action: {type: string, enum: [pause, resume, rate]}
-                rate: {type: number, description: People a second., exclusiveMinimum: 0, maximum: 100000}
-                max_active: {type: integer, description: People inside at once., minimum: 1, maximum: 1000000}
+                rate: {type: number, description: Admissions per second., exclusiveMinimum: 0, maximum: 100000}
+                max_active: {type: integer, description: The maximum number of admitted visitors., minimum: 1, maximum: 1000000}
                 reason: {type: string, description: The room's log publishes it., minLength: 1, maxLength: 300}
             example: {action: rate, rate: 80, reason: The bank is slow}
       responses:
@@ -1688,7 +1688,7 @@ paths:
       security: [{apiKey: [organiser]}]
       responses:
         '200':
-          description: The keys, and which roles the key of the request may give.
+          description: The keys, and the roles that the request's key may grant.
           content: {application/json: {schema: {$ref: '#/components/schemas/Keys'}}}
         default: {$ref: '#/components/responses/Refused'}
     post:
@@ -1704,7 +1704,7 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/NewKey'}}}
       responses:
         '201':
-          description: Made. `key` is the key.
+          description: Created. `key` is the secret.
           content: {application/json: {schema: {$ref: '#/components/schemas/Key'}}}
         '409': {$ref: '#/components/responses/Conflict'}
         '422': {$ref: '#/components/responses/Unprocessable'}
@@ -1720,7 +1720,7 @@ paths:
       description: All nodes reject the key from the next request. Revoking is idempotent.
       security: [{apiKey: [organiser]}]
       responses:
-        '204': {description: It is revoked.}
+        '204': {description: Revoked.}
         '404': {$ref: '#/components/responses/NotFound'}
         default: {$ref: '#/components/responses/Refused'}
 
@@ -1746,7 +1746,7 @@ paths:
   /v1/events/{ev}/revocations:
     parameters:
       - $ref: '#/components/parameters/EventPath'
-      - {name: since, in: query, description: '`next` of the last answer, or `since` of the bundle. Without it the list begins at its beginning.', schema: {type: string, maxLength: 64}}
+      - {name: since, in: query, description: "The value of `next` in the previous response, or `since` in the bundle. Omit it for the first page.", schema: {type: string, maxLength: 64}}
     get:
       operationId: listRevocations
       tags: [gates]
@@ -1755,7 +1755,7 @@ paths:
       security: [{apiKey: [gate]}]
       responses:
         '200':
-          description: A part of the list.
+          description: A page of the list.
           content:
             application/json:
               schema:
@@ -1771,7 +1771,7 @@ paths:
                       required: [ticket, reason, voided_at]
                       properties: {ticket: {$ref: '#/components/schemas/TicketID'}, reason: {type: string}, voided_at: {$ref: '#/components/schemas/Time'}}
                   next: {type: string}
-                  more: {type: boolean, description: 'There is more at once: ask again with next.'}
+                  more: {type: boolean, description: More entries are available; request them with next.}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -1798,7 +1798,7 @@ paths:
               additionalProperties: false
               properties:
                 gate: {type: string, minLength: 1, maxLength: 64, description: The gate's name.}
-                code: {type: string, maxLength: 1000, description: What was scanned just now.}
+                code: {type: string, maxLength: 1000, description: The code that was just scanned.}
                 scans:
                   type: array
                   maxItems: 500
@@ -1808,12 +1808,12 @@ paths:
                     required: [ticket, at]
                     properties:
                       ticket: {$ref: '#/components/schemas/TicketID'}
-                      gate: {type: string, maxLength: 64, description: 'Missing: that of the request.'}
+                      gate: {type: string, maxLength: 64, description: Defaults to the request's gate.}
                       at: {$ref: '#/components/schemas/Time'}
             example: {gate: north-1, scans: [{ticket: tkt_0198f7f5-7f3c-7c52-9c1d-1b6d5f0c2a11, at: '2026-12-12T19:02:11.123456Z'}]}
       responses:
         '200':
-          description: A verdict for each.
+          description: A verdict for each scan.
           content:
             application/json:
               schema:
@@ -1867,7 +1867,7 @@ paths:
       summary: Check that the process is alive.
       responses:
         '200':
-          description: It does.
+          description: The process is alive.
           content: {application/json: {schema: {$ref: '#/components/schemas/Health'}}}
         default: {$ref: '#/components/responses/Refused'}
 
@@ -1881,7 +1881,7 @@ paths:
           description: Ready.
           content: {application/json: {schema: {$ref: '#/components/schemas/Health'}}}
         '503':
-          description: Not ready; `reasons` says why.
+          description: Not ready; `reasons` has the causes.
           headers: {Retry-After: {$ref: '#/components/headers/RetryAfter'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/Health'}}}
         default: {$ref: '#/components/responses/Refused'}
@@ -1985,7 +1985,7 @@ paths:
       security: [{apiKey: [finance]}]
       responses:
         '200':
-          description: What the finance page shows. Amounts in tables are in major units, those of sales in minor units. It may be some seconds old. With the key of an organiser it is about their events.
+          description: The data of the finance page, which may be a few seconds old. Amounts are in major units in tables, and in minor units in sales. An organiser's key gets only that organiser's events.
           content: {application/json: {schema: {type: object, required: [at, tables, sales, sales_width_s, exponents]}}}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -1998,7 +1998,7 @@ paths:
       summary: Get the financial records of an order or payment, or a series of invoices.
       security: [{apiKey: [finance]}]
       parameters:
-        - {name: of, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 300}, description: 'Any number that buyers see: of an order (whole, with ord_ or without it, or its last 12 letters), a ticket, an invoice, or a payment, charge, refund or dispute at its provider. Case and blanks do not matter. Also series NAME, and payment PROVIDER REF. Where several things have the number, the one table `found` lists them.', example: be1aa0c6f2c4}
+        - {name: of, in: query, required: true, schema: {type: string, minLength: 1, maxLength: 300}, description: "Any number that buyers see: of an order (with or without ord_, or its last 12 characters), a ticket, an invoice, or a provider's payment, charge, refund or dispute. Case and spaces are ignored. Also accepts series NAME and payment PROVIDER REF. If several objects match, the response has one table, `found`, that lists them.", example: be1aa0c6f2c4}
       responses:
         '200':
           description: Tables, as in the overview.
@@ -2017,12 +2017,12 @@ paths:
       parameters:
         - {name: kind, in: path, required: true, schema: {type: string, enum: [transfers, movements, orders, invoices, settlement]}}
         - {name: format, in: query, schema: {type: string, enum: [csv, jsonl, xlsx], default: csv}}
-        - {name: locale, in: query, schema: {type: string, maxLength: 35}, description: 'Of csv: for a spreadsheet program of this language and country.', example: de-DE}
+        - {name: locale, in: query, schema: {type: string, maxLength: 35}, description: "For csv, the locale of the spreadsheet program that will open the file.", example: de-DE}
         - {name: from, in: query, schema: {type: string, format: date}, description: The first business day.}
         - {name: to, in: query, schema: {type: string, format: date}, description: 'The last business day, which is included.'}
       responses:
         '200':
-          description: The rows. An answer that breaks off is not whole.
+          description: The rows. If the connection is aborted, the export is incomplete.
           content:
             text/csv: {schema: {type: string}}
             application/jsonl: {schema: {type: string}}
@@ -2049,8 +2049,8 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                id: {type: integer, minimum: 1, description: The number of one call.}
-                all: {type: boolean, description: All that were given up.}
+                id: {type: integer, minimum: 1, description: The ID of one call.}
+                all: {type: boolean, description: Retry all dead calls.}
             example: {all: true}
       responses:
         '200':
@@ -2066,7 +2066,7 @@ paths:
   /sandbox/pay/{payment}:
     parameters:
       - {name: payment, in: path, required: true, schema: {type: string, minLength: 1, maxLength: 100}}
-      - {name: last, in: query, description: The page says that this is the last try., schema: {type: string, enum: ['1']}}
+      - {name: last, in: query, description: The page shows that this is the last attempt., schema: {type: string, enum: ['1']}}
     get:
       operationId: sandboxPage
       tags: [orders]
@@ -2076,7 +2076,7 @@ paths:
           description: The page.
           content: {text/html: {schema: {type: string}}}
         '404': {description: No such payment.}
-        default: {description: Something else.}
+        default: {description: Any other error.}
     post:
       operationId: sandboxPay
       tags: [orders]
@@ -2100,7 +2100,7 @@ paths:
         '204': {description: Done.}
         '303': {description: Back to the shop.}
         '404': {description: No such payment.}
-        default: {description: Something else.}
+        default: {description: Any other error.}
 
 components:
   securitySchemes:
