@@ -300,7 +300,7 @@ func TestEndOfSale(t *testing.T) {
 	w.do("POST", "/v1/holds/"+h.string("id")+"/order", ``, holdToken(h)).want(t, 201, "")
 }
 
-// The seats of a category without a price cannot be held, appear sold, and are excluded from all counts.
+// The seats of a category without a price appear sold, are excluded from all counts, and cannot be held.
 func TestCategoryWithoutAPrice(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
