@@ -16,8 +16,9 @@ const (
 // overloadResponse returns the raw HTTP response for connections over the limit. It matches the API's overloaded
 // problem.
 func overloadResponse() []byte {
-	const body = `{"type":"/problems/overloaded","title":"Too much at once","status":503,"detail":"This node has no ` +
-		`connection left. Try again in a moment, or at another node.","retry_after_ms":1000}`
+	const body = `{"type":"/problems/overloaded","title":"The server is overloaded","status":503,` +
+		`"detail":"This node has reached its connection limit. Retry shortly, or use another node.",` +
+		`"retry_after_ms":1000}`
 	return fmt.Appendf(nil, "HTTP/1.1 503 Service Unavailable\r\nContent-Type: "+
 		"application/problem+json\r\nContent-Length: %d\r\nCache-Control: no-store\r\n"+
 		"Retry-After: 1\r\nX-Stockd-Retry-After-Ms: 1000\r\nConnection: close\r\n\r\n%s", len(body), body)
