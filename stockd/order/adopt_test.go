@@ -17,7 +17,7 @@ func TestUnmatchedPaymentWithoutSeatsWaitsForOperator(t *testing.T) {
 	ctx := t.Context()
 	w := newWorld(t)
 	w.service.Stop() // only Tidy does the work
-	o := w.opened(1, time.Minute)
+	o := w.openOrder(1, time.Minute)
 	event, err := w.ledger.EventForTickets(ctx, o.Event)
 	if err != nil {
 		t.Fatal(err)

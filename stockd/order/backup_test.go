@@ -26,7 +26,7 @@ import (
 func TestBackupAndRestore(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	tickets := w.outside(w.populateLedger())
+	tickets := w.outsideTickets(w.populateLedger())
 	dump := pgTool(t, nil, "pg_dump", "--format=plain", "--no-owner", "--no-privileges", "--dbname="+w.dsn)
 	w.checkRestore(dump, tickets)
 }
@@ -84,18 +84,18 @@ func freeze(t *testing.T, path string, dump []byte) {
 // returns the issued tickets, except those of the partly refunded order.
 func (w *world) populateLedger() []ledger.Ticket {
 	w.t.Helper()
-	tickets := append(w.issued(2), w.issued(1)...)
-	declined, p := w.begun(2, time.Minute)
-	w.buyer(p, "decline")
+	tickets := append(w.issueTickets(2), w.issueTickets(1)...)
+	declined, p := w.sandboxOrder(2, time.Minute)
+	w.submitPayPage(p, "decline")
 	w.awaitState(declined.ID, order.PendingPayment)
-	o, late := w.begun(1, time.Minute)
+	o, late := w.sandboxOrder(1, time.Minute)
 	w.applyEvent(paymentEvent("too much", order.PaymentCaptured, ledger.Payment{Provider: late.Provider,
 		ProviderRef: late.ProviderRef,
 		Amount:      late.Amount + 1, Currency: late.Currency}))
-	w.held(1, 3, time.Minute)
-	w.begun(2, time.Minute)
-	back, paid := w.begun(3, time.Minute)
-	w.buyer(paid, "success")
+	w.newHold(1, 3, time.Minute)
+	w.sandboxOrder(2, time.Minute)
+	back, paid := w.sandboxOrder(3, time.Minute)
+	w.submitPayPage(paid, "success")
 	w.awaitState(back.ID, order.Issued)
 	w.refund(refundRequest(back, back.Lines[0].Seat))
 	w.awaitState(back.ID, order.Issued)
@@ -103,7 +103,7 @@ func (w *world) populateLedger() []ledger.Ticket {
 		w.t.Fatal(err)
 	}
 	if w.state(o.ID) != order.Paying {
-		w.t.Fatalf("another amount than the order's made it %s", w.state(o.ID))
+		w.t.Fatalf("after a payment of the wrong amount the order is %s, want paying", w.state(o.ID))
 	}
 	return tickets
 }
@@ -131,15 +131,15 @@ func (w *world) checkRestore(dump []byte, tickets []reconcile.OutsideTicket) {
 		}
 		return err == nil
 	})
-	check.reconciles()
+	check.mustReconcile()
 	if outside, err := reconcile.Tickets(ctx, db, tickets); err != nil || len(outside.Breaks) > 0 {
 		t.Errorf("issued tickets: %+v, %v", outside, err)
 	}
 	again := newWorldAt(t, 1, dsn)
-	if n := len(again.issued(2)); n != 2 {
-		t.Errorf("the restored ledger sold %d tickets", n)
+	if n := len(again.issueTickets(2)); n != 2 {
+		t.Errorf("the restored ledger sold %d tickets, want 2", n)
 	}
-	again.reconciles()
+	again.mustReconcile()
 }
 
 // pgTool runs a Postgres client program and returns its output.
@@ -156,7 +156,7 @@ func pgTool(t testing.TB, in []byte, name string, args ...string) []byte {
 		t.Fatalf("%s %s: %v\n%s", name, strings.Join(args, " "), err, &errs)
 	}
 	if text := strings.TrimSpace(errs.String()); text != "" {
-		t.Log(fmt.Sprintf("%s says: ", name) + text)
+		t.Log(fmt.Sprintf("stderr of %s: ", name) + text)
 	}
 	return out.Bytes()
 }

@@ -80,9 +80,9 @@ func (c *card) move(ref, to string, from ...string) error {
 
 func (c *card) Capture(_ context.Context, ref string, _ int64) error {
 	c.mu.Lock()
-	refuses := c.declines
+	declines := c.declines
 	c.mu.Unlock()
-	if refuses {
+	if declines {
 		return fmt.Errorf("%w: the card was stolen", order.ErrDeclined)
 	}
 	return c.move(ref, order.PaymentCaptured, order.PaymentAuthorized, order.PaymentCaptured)
@@ -149,10 +149,10 @@ func (c *card) setState(ref, state string, amount int64) {
 	c.state[ref] = order.Status{State: state, Amount: amount, Currency: "EUR"}
 }
 
-func (c *card) set(silent, refuses bool) {
+func (c *card) setFaults(unavailable, declines bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.unavailable, c.declines = silent, refuses
+	c.unavailable, c.declines = unavailable, declines
 }
 
 // stateOf returns the provider's state of a payment.
@@ -185,7 +185,7 @@ func (c *card) refunded() (sum int64) {
 // cardOrder opens an order and starts its payment at the card provider.
 func (w *world) cardOrder(quantity int32) (ledger.Order, ledger.Payment) {
 	w.t.Helper()
-	o := w.opened(quantity, time.Minute)
+	o := w.openOrder(quantity, time.Minute)
 	p, _, err := w.service.StartPayment(w.t.Context(), o.ID, uuid.New(), cardName, "/tickets")
 	if err != nil {
 		w.t.Fatal(err)
@@ -193,8 +193,8 @@ func (w *world) cardOrder(quantity int32) (ledger.Order, ledger.Payment) {
 	return o, p
 }
 
-// seats counts the seats of the event in a state.
-func (w *world) seats(state stock.State) (n int) {
+// countSeats counts the seats of the event in a state.
+func (w *world) countSeats(state stock.State) (n int) {
 	w.t.Helper()
 	if err := w.ledger.SQL().QueryRowContext(w.t.Context(), `SELECT count(*) FROM ledger.seats WHERE state = $1`,
 		int(state)).Scan(&n); err != nil {

@@ -77,7 +77,7 @@ func newPaidBench(b *testing.B, seats int32) *paidBench {
 	}
 	payments := make([]ledger.Payment, b.N)
 	parallel(32, b.N, func(i int) {
-		t.orders[i] = t.openedIn(stock.SegmentNo(i%segments+1), seats, time.Hour)
+		t.orders[i] = t.openOrderIn(stock.SegmentNo(i%segments+1), seats, time.Hour)
 		var err error
 		if payments[i], _, err = t.service.StartPayment(b.Context(), t.orders[i].ID, uuid.New(), sandbox.Name,
 			"/"); err != nil {
@@ -114,7 +114,7 @@ func (t *paidBench) sendWebhook(i int, at time.Time) {
 	t.mu.Lock()
 	t.began[i] = at
 	t.mu.Unlock()
-	req, _ := http.NewRequest(http.MethodPost, t.shop.URL, bytes.NewReader(t.bodies[i]))
+	req, _ := http.NewRequest(http.MethodPost, t.webhookServer.URL, bytes.NewReader(t.bodies[i]))
 	req.Header.Set("Sandbox-Signature", payment.Signature([]byte(sandboxSecret), t.bodies[i], time.Now()))
 	resp, err := t.client.Do(req)
 	if err != nil {
@@ -124,7 +124,7 @@ func (t *paidBench) sendWebhook(i int, at time.Time) {
 	_, _ = io.Copy(io.Discard, resp.Body)
 	resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
-		t.t.Errorf("a webhook was answered with %s", resp.Status)
+		t.t.Errorf("webhook status = %s, want 200", resp.Status)
 	}
 }
 
@@ -137,13 +137,13 @@ func (t *paidBench) closed(b *testing.B, atOnce int) {
 }
 
 func (t *paidBench) open(b *testing.B, perSecond float64) {
-	dice := rand.New(rand.NewPCG(1, 2))
+	rng := rand.New(rand.NewPCG(1, 2))
 	var all sync.WaitGroup
 	t.spent = cpuTime(t.server) + cpuTime(strconv.Itoa(os.Getpid()))
 	b.ResetTimer()
 	at := time.Now()
 	for i := range b.N {
-		at = at.Add(time.Duration(dice.ExpFloat64() / perSecond * float64(time.Second)))
+		at = at.Add(time.Duration(rng.ExpFloat64() / perSecond * float64(time.Second)))
 		<-time.After(time.Until(at))
 		due := at
 		all.Go(func() { t.sendWebhook(i, due) })
@@ -179,7 +179,7 @@ func (t *paidBench) report(b *testing.B) {
 	b.ReportMetric(float64(t.took[len(t.took)/2].Microseconds())/1000, "p50-ms")
 	b.ReportMetric(float64(p99.Microseconds())/1000, "p99-ms")
 	b.ReportMetric(float64(p99)/float64(boundP99), "p99-of-bound")
-	t.reconciles()
+	t.mustReconcile()
 }
 
 // parallel calls do for each i in [0, n) on the given number of goroutines.

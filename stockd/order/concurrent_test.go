@@ -22,7 +22,7 @@ import (
 func TestBatchedPaymentEventsMatchSingleOnes(t *testing.T) {
 	t.Parallel()
 	together, alone := newWorld(t), newWorld(t)
-	var rows, words [2]string
+	var rows, results [2]string
 	for i, w := range []*world{together, alone} {
 		facts := w.mixedEvents()
 		var verdicts []ledger.FactVerdict
@@ -37,12 +37,12 @@ func TestBatchedPaymentEventsMatchSingleOnes(t *testing.T) {
 			}
 		}
 		for n, v := range verdicts {
-			words[i] += fmt.Sprintln(facts[n].ID, v.Code, v.Again, v.Order != uuid.Nil)
+			results[i] += fmt.Sprintln(facts[n].ID, v.Code, v.Again, v.Order != uuid.Nil)
 		}
-		rows[i] = w.rows()
+		rows[i] = w.dumpRows()
 	}
-	if words[0] != words[1] {
-		t.Errorf("together:\n%s\nalone:\n%s", words[0], words[1])
+	if results[0] != results[1] {
+		t.Errorf("together:\n%s\nalone:\n%s", results[0], results[1])
 	}
 	if rows[0] != rows[1] {
 		t.Errorf("together:\n%s\nalone:\n%s", rows[0], rows[1])
@@ -60,8 +60,8 @@ func TestBatchedPaymentEventsMatchSingleOnes(t *testing.T) {
 		fmt.Sprintln("not pinned", steps.FactNotPinned, false, true) +
 		fmt.Sprintln("orphan", steps.FactOrphan, false, false) +
 		fmt.Sprintln("another success", steps.FactPaid, false, true)
-	if words[0] != want {
-		t.Errorf("the verdicts are\n%s\nwant\n%s", words[0], want)
+	if results[0] != want {
+		t.Errorf("the verdicts are\n%s\nwant\n%s", results[0], want)
 	}
 }
 
@@ -69,48 +69,48 @@ func TestBatchedPaymentEventsMatchSingleOnes(t *testing.T) {
 func (w *world) mixedEvents() []ledger.PaymentFact {
 	w.t.Helper()
 	var facts []ledger.PaymentFact
-	tell := func(id, kind string, p ledger.Payment) *ledger.PaymentFact {
+	add := func(id, kind string, p ledger.Payment) *ledger.PaymentFact {
 		facts = append(facts, paymentEvent(id, kind, p))
 		return &facts[len(facts)-1]
 	}
-	pay := func() (ledger.Order, ledger.Payment) { return w.begun(2, time.Minute) }
+	pay := func() (ledger.Order, ledger.Payment) { return w.sandboxOrder(2, time.Minute) }
 	_, a := pay()
-	tell("success", order.PaymentAuthorized, a)
+	add("success", order.PaymentAuthorized, a)
 	_, b := pay()
-	tell("wrong amount", order.PaymentAuthorized, b).Amount++
+	add("wrong amount", order.PaymentAuthorized, b).Amount++
 	_, c := pay()
-	tell("wrong currency", order.PaymentCaptured, c).Currency = "USD"
+	add("wrong currency", order.PaymentCaptured, c).Currency = "USD"
 	_, d := pay()
-	tell("declined", order.PaymentFailed, d)
-	tell("declined, then not", order.PaymentAuthorized, d)
+	add("declined", order.PaymentFailed, d)
+	add("declined, then not", order.PaymentAuthorized, d)
 	_, e := pay()
-	tell("twice", order.PaymentCaptured, e)
-	tell("twice", order.PaymentCaptured, e)
+	add("twice", order.PaymentCaptured, e)
+	add("twice", order.PaymentCaptured, e)
 	o, f := pay()
 	g, _, err := w.service.StartPayment(w.t.Context(), o.ID, uuid.New(), cardName, "/")
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	tell("first payment", order.PaymentAuthorized, f)
-	tell("second payment", order.PaymentCaptured, g)
+	add("first payment", order.PaymentAuthorized, f)
+	add("second payment", order.PaymentCaptured, g)
 	_, h := pay()
-	tell("said once", order.PaymentAuthorized, h)
-	tell("said again in other words", order.PaymentAuthorized, h)
-	loose, i := pay()
+	add("said once", order.PaymentAuthorized, h)
+	add("said again in other words", order.PaymentAuthorized, h)
+	unpinned, i := pay()
 	if _, err := w.ledger.SQL().ExecContext(w.t.Context(),
-		`UPDATE ledger.seats SET attempt = attempt + 1 WHERE order_id = $1`, loose.ID); err != nil {
+		`UPDATE ledger.seats SET attempt = attempt + 1 WHERE order_id = $1`, unpinned.ID); err != nil {
 		w.t.Fatal(err)
 	}
-	tell("not pinned", order.PaymentAuthorized, i)
+	add("not pinned", order.PaymentAuthorized, i)
 	facts = append(facts, ledger.PaymentFact{Provider: sandbox.Name, ID: "orphan", Ref: "sbx_nobody",
 		Kind: order.PaymentCaptured, Amount: 1, Currency: "EUR"})
 	_, j := pay()
-	tell("another success", order.PaymentCaptured, j)
+	add("another success", order.PaymentCaptured, j)
 	return facts
 }
 
-// rows returns the ledger's order and accounting rows as text, without IDs and timestamps.
-func (w *world) rows() string {
+// dumpRows returns the ledger's order and accounting rows as text, without IDs and timestamps.
+func (w *world) dumpRows() string {
 	w.t.Helper()
 	var all []string
 	for _, query := range []string{
@@ -125,15 +125,15 @@ func (w *world) rows() string {
 		`SELECT format('account %s %s %s', account, currency, name) FROM ledger.accounts`,
 		`SELECT format('call %s', topic) FROM ledger.outbox`,
 	} {
-		lines := w.lines(query)
+		lines := w.queryStrings(query)
 		slices.Sort(lines)
 		all = append(all, lines...)
 	}
 	return strings.Join(all, "\n")
 }
 
-// lines returns the results of a single-column query.
-func (w *world) lines(query string) (lines []string) {
+// queryStrings returns the results of a single-column query.
+func (w *world) queryStrings(query string) (lines []string) {
 	w.t.Helper()
 	found, err := w.ledger.SQL().QueryContext(w.t.Context(), query)
 	if err != nil {
@@ -158,7 +158,7 @@ func TestBatchIssueHandlesOrdersIndependently(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	ready := func(sold bool) ledger.NewIssue {
-		o, p := w.begun(2, time.Minute)
+		o, p := w.sandboxOrder(2, time.Minute)
 		w.applyEvent(paymentEvent("ok "+p.ProviderRef, order.PaymentAuthorized, p))
 		n := ledger.NewIssue{Order: o.ID, Payment: p.ID}
 		for _, l := range o.Lines {
@@ -176,9 +176,9 @@ func TestBatchIssueHandlesOrdersIndependently(t *testing.T) {
 	first, second, third := ready(true), ready(true), ready(true)
 	if found, err := w.ledger.Issue(t.Context(), []ledger.NewIssue{first}, w.now()); err != nil ||
 		!slices.Equal(found, []int32{ledger.IssuedNow}) {
-		t.Fatalf("issue one: %v %v", found, err)
+		t.Fatalf("Issue of one order = %v, %v", found, err)
 	}
-	unpaid, p := w.begun(2, time.Minute)
+	unpaid, p := w.sandboxOrder(2, time.Minute)
 	others := third
 	others.Payment = second.Payment
 	found, err := w.ledger.Issue(t.Context(), []ledger.NewIssue{
@@ -188,7 +188,7 @@ func TestBatchIssueHandlesOrdersIndependently(t *testing.T) {
 	want := []int32{ledger.IssuedNow, ledger.IssuedNotSold, ledger.IssuedAlready, ledger.IssuedNotPaid,
 		ledger.IssuedNotPaid, ledger.IssuedAlready, ledger.IssuedNotPaid}
 	if err != nil || !slices.Equal(found, want) {
-		t.Fatalf("issue many: %v, want %v; %v", found, want, err)
+		t.Fatalf("Issue of a batch = %v, want %v; error %v", found, want, err)
 	}
 	short := third
 	short.Tickets = short.Tickets[:1]
@@ -207,6 +207,6 @@ func TestBatchIssueHandlesOrdersIndependently(t *testing.T) {
 		t.Fatal(err)
 	}
 	if captured != 3 || posted != 3 || tickets != 6 {
-		t.Errorf("%d payments are captured, %d posted, %d tickets issued; of 3 orders of 2 seats", captured, posted, tickets)
+		t.Errorf("got %d captured payments, %d postings and %d tickets, want 3, 3 and 6", captured, posted, tickets)
 	}
 }

@@ -18,7 +18,7 @@ func BenchmarkOpen(b *testing.B) {
 			segments := b.N/testSeats + 2
 			w, holds := newWorldOf(b, segments), make([]stock.HoldView, b.N)
 			w.mustSucceed(order.EachGuest(b.Context(), b.N, func(i int) error {
-				holds[i] = w.held(stock.SegmentNo(i%segments+1), 1, time.Hour)
+				holds[i] = w.newHold(stock.SegmentNo(i%segments+1), 1, time.Hour)
 				return nil
 			}))
 			b.ResetTimer()

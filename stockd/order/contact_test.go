@@ -18,7 +18,7 @@ var emmy = contact.Contact{Email: "emmy@example.org", Name: "Emmy Noether", Lang
 
 // emmysOrder returns an order ID and a function that sends the same Open request on every call.
 func (w *world) emmysOrder() (id uuid.UUID, open func() error) {
-	r := openFor(w.held(1, 1, time.Minute), emmy)
+	r := openFor(w.newHold(1, 1, time.Minute), emmy)
 	return r.ID, func() error {
 		_, _, err := w.service.Open(w.t.Context(), r)
 		return err
@@ -45,16 +45,16 @@ func (w *world) mustExec(statement string, args ...any) {
 	w.mustSucceed(err)
 }
 
-func (w *world) hasContact(id uuid.UUID, want contact.Contact) {
+func (w *world) wantContact(id uuid.UUID, want contact.Contact) {
 	w.t.Helper()
 	if got, err := w.service.Contacts().Get(w.t.Context(), id); got != want || err != nil {
 		w.t.Errorf("the contact is %+v, want %+v: %v", got, want, err)
 	}
 }
 
-func (w *world) dumpLacks(texts ...string) {
+func (w *world) wantNotInDump(texts ...string) {
 	w.t.Helper()
-	dump := w.dumped()
+	dump := w.dump()
 	for _, text := range texts {
 		if strings.Contains(dump, text) || strings.Contains(dump, hex.EncodeToString([]byte(text))) {
 			w.t.Errorf("a dump of the ledger shows %q", text)
@@ -73,16 +73,16 @@ func TestContactAndRetries(t *testing.T) {
 	}
 	w.mustExec("ALTER TABLE ledger.contacts DROP CONSTRAINT broken")
 	w.mustSucceed(open())
-	w.hasContact(id, emmy)
-	w.dumpLacks("example.org", "oether")
+	w.wantContact(id, emmy)
+	w.wantNotInDump("example.org", "oether")
 
 	w.mustSucceed(w.service.Contacts().Correct(t.Context(), id, "noether@example.org"), open())
-	w.hasContact(id, contact.Contact{Email: "noether@example.org", Name: emmy.Name, Language: "de"})
+	w.wantContact(id, contact.Contact{Email: "noether@example.org", Name: emmy.Name, Language: "de"})
 
 	_, err := w.ledger.Erase(t.Context(), id, "ops", true, w.now())
 	w.mustSucceed(err, open())
-	w.hasContact(id, contact.Contact{})
-	w.reconciles()
+	w.wantContact(id, contact.Contact{})
+	w.mustReconcile()
 }
 
 func TestContactKeys(t *testing.T) {
@@ -100,7 +100,7 @@ func TestContactKeys(t *testing.T) {
 	if _, err := contact.NewBook(w.ledger, contact.Key("next")).Get(t.Context(), id); !errors.Is(err, contact.ErrNoKey) {
 		t.Errorf("without the key: %v", err)
 	}
-	other := w.opened(1, time.Minute)
+	other := w.openOrder(1, time.Minute)
 	w.mustExec("UPDATE ledger.contacts SET sealed = (SELECT sealed FROM ledger.contacts WHERE order_id = $1)", id)
 	if got, err := rotated.Get(t.Context(), other.ID); err == nil {
 		t.Errorf("a contact can be decrypted for another order: %v", got)
@@ -110,22 +110,22 @@ func TestContactKeys(t *testing.T) {
 func TestContactRetention(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	paid := w.named()
+	paid := w.namedOrder()
 	unpaid, open := w.emmysOrder()
 	w.mustSucceed(open())
-	ada, nobody := contact.Contact{Email: "ada@example.org"}, contact.Contact{}
+	ada, erased := contact.Contact{Email: "ada@example.org"}, contact.Contact{}
 	after := func(days time.Duration, ofPaid, ofUnpaid contact.Contact) {
 		t.Helper()
-		w.set(days*24*time.Hour+time.Hour, false)
+		w.setClockAndDrop(days*24*time.Hour+time.Hour, false)
 		w.mustSucceed(w.service.Retain(t.Context()))
-		w.hasContact(paid, ofPaid)
-		w.hasContact(unpaid, ofUnpaid)
+		w.wantContact(paid, ofPaid)
+		w.wantContact(unpaid, ofUnpaid)
 	}
 	after(6, ada, emmy)
-	after(7, ada, nobody)
+	after(7, ada, erased)
 	w.mustExec("UPDATE ledger.events SET starts_at = now() + '2400 hours', ends_at = now() + '2640 hours'")
-	after(199, ada, nobody)
-	after(200, nobody, nobody)
+	after(199, ada, erased)
+	after(200, erased, erased)
 }
 
 func TestContactsOfGuests(t *testing.T) {
@@ -141,12 +141,12 @@ func TestContactsOfGuests(t *testing.T) {
 		}
 	}
 	readable()
-	w.dumpLacks("example.org")
+	w.wantNotInDump("example.org")
 
 	// the old plaintext format
 	w.mustExec("DELETE FROM ledger.contacts; UPDATE ledger.guests SET email = name || '@example.org'")
 	readable()
 	w.mustSucceed(w.service.Contacts().SealGuests(t.Context()))
 	readable()
-	w.dumpLacks("example.org")
+	w.wantNotInDump("example.org")
 }

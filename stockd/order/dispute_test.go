@@ -25,79 +25,79 @@ func (w *world) applyDispute(p ledger.Payment, kind string, seconds int) ledger.
 func TestDisputeWon(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o, p := w.sold(2)
+	o, p := w.issuedOrder(2)
 	if v := w.applyDispute(p, order.DisputeOpened, 1); v.Code != steps.FactDisputed || v.Order != o.ID {
-		t.Errorf("a dispute gives %+v", v)
+		t.Errorf("dispute opened: got %+v, want FactDisputed", v)
 	}
 	if v := w.applyDispute(p, order.DisputeOpened, 2); v.Code != steps.FactNothing {
-		t.Errorf("the same dispute in another message gives %+v", v)
+		t.Errorf("duplicate dispute event: got %+v, want FactNothing", v)
 	}
-	if w.state(o.ID) != order.Disputed || w.valid(o) != 2 {
-		t.Errorf("the order is %s with %d valid tickets", w.state(o.ID), w.valid(o))
+	if w.state(o.ID) != order.Disputed || w.countValid(o) != 2 {
+		t.Errorf("the order is %s with %d valid tickets", w.state(o.ID), w.countValid(o))
 	}
 	var illegal *order.IllegalTransition
 	if _, err := w.service.Refund(t.Context(), refundRequest(o)); !errors.As(err, &illegal) ||
 		illegal.From != order.Disputed {
-		t.Errorf("a refund of what is disputed gives %v", err)
+		t.Errorf("refund of a disputed order: got %v, want IllegalTransition", err)
 	}
-	w.reconciles()
+	w.mustReconcile()
 	if v := w.applyDispute(p, order.DisputeWon, 3); v.Code != steps.FactDisputeWon {
-		t.Errorf("the end of the dispute gives %+v", v)
+		t.Errorf("dispute closed: unexpected verdict %+v", v)
 	}
-	if w.state(o.ID) != order.Issued || w.valid(o) != 2 {
-		t.Errorf("the order is %s with %d valid tickets", w.state(o.ID), w.valid(o))
+	if w.state(o.ID) != order.Issued || w.countValid(o) != 2 {
+		t.Errorf("the order is %s with %d valid tickets", w.state(o.ID), w.countValid(o))
 	}
-	w.reconciles()
+	w.mustReconcile()
 	w.refund(refundRequest(o))
-	w.settled(o, order.Refunded)
+	w.runUntilState(o, order.Refunded)
 	if got := w.balances(); got != "" {
 		t.Errorf("remaining balances: %s", got)
 	}
-	w.reconciles()
+	w.mustReconcile()
 }
 
 // A lost dispute voids the tickets and releases the seats.
 func TestDisputeLost(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o, p := w.sold(2)
+	o, p := w.issuedOrder(2)
 	w.applyDispute(p, order.DisputeOpened, 1)
 	if v := w.applyDispute(p, order.DisputeLost, 2); v.Code != steps.FactDisputeLost {
-		t.Errorf("the end of the dispute gives %+v", v)
+		t.Errorf("dispute closed: unexpected verdict %+v", v)
 	}
-	if w.state(o.ID) != order.Refunded || w.valid(o) != 0 {
-		t.Errorf("the order is %s with %d valid tickets", w.state(o.ID), w.valid(o))
+	if w.state(o.ID) != order.Refunded || w.countValid(o) != 0 {
+		t.Errorf("the order is %s with %d valid tickets", w.state(o.ID), w.countValid(o))
 	}
-	w.reconciles()
+	w.mustReconcile()
 	w.tidy(w.service)
-	w.until("the seats are free", func() bool { return w.seats(stock.Sold) == 0 })
+	w.until("the seats are free", func() bool { return w.countSeats(stock.Sold) == 0 })
 	if got := w.balances(); got != "" {
 		t.Errorf("the balances are %s, want none", got)
 	}
-	w.reconciles()
+	w.mustReconcile()
 }
 
 // The event that closes a dispute may arrive before the one that opens it, or without it.
 func TestDisputesOutOfOrder(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o, p := w.sold(1)
+	o, p := w.issuedOrder(1)
 	if v := w.applyDispute(p, order.DisputeWon, 5); v.Code != steps.FactDisputeWon {
-		t.Errorf("an end without a beginning gives %+v", v)
+		t.Errorf("dispute won before it was opened: got %+v, want FactDisputeWon", v)
 	}
 	if v := w.applyDispute(p, order.DisputeOpened, 4); v.Code != steps.FactNothing {
-		t.Errorf("a beginning after its end gives %+v", v)
+		t.Errorf("dispute opened after it was won: got %+v, want FactNothing", v)
 	}
 	if w.state(o.ID) != order.Issued {
-		t.Errorf("the order is %s", w.state(o.ID))
+		t.Errorf("unexpected order state %s", w.state(o.ID))
 	}
-	w.reconciles()
+	w.mustReconcile()
 	if v := w.applyDispute(p, order.DisputeLost, 9); v.Code != steps.FactDisputeLost { // a second dispute
-		t.Errorf("a lost dispute gives %+v", v)
+		t.Errorf("dispute lost: got %+v, want FactDisputeLost", v)
 	}
 	w.tidy(w.service)
-	w.until("the seats are free", func() bool { return w.seats(stock.Sold) == 0 })
-	w.reconciles()
+	w.until("the seats are free", func() bool { return w.countSeats(stock.Sold) == 0 })
+	w.mustReconcile()
 }
 
 // A dispute may be opened before the seats are sold, or while a partial refund is in flight.
@@ -108,47 +108,47 @@ func TestDisputeDuringSaleOrRefund(t *testing.T) {
 	w.pay(p)
 	w.applyDispute(p, order.DisputeOpened, 1)
 	w.tidy(w.service) // sells the pins
-	if w.state(early.ID) != order.Disputed || w.seats(stock.Sold) != 2 {
-		t.Errorf("the order is %s with %d seats sold", w.state(early.ID), w.seats(stock.Sold))
+	if w.state(early.ID) != order.Disputed || w.countSeats(stock.Sold) != 2 {
+		t.Errorf("the order is %s with %d seats sold", w.state(early.ID), w.countSeats(stock.Sold))
 	}
-	w.reconciles()
+	w.mustReconcile()
 	w.applyDispute(p, order.DisputeWon, 2)
-	w.follow(early)
-	w.reconciles()
-	part, q := w.sold(2)
-	w.card.set(true, false)
+	w.mustIssue(early)
+	w.mustReconcile()
+	part, q := w.issuedOrder(2)
+	w.card.setFaults(true, false)
 	w.refund(refundRequest(part, part.Lines[0].Seat))
 	w.applyDispute(q, order.DisputeOpened, 3)
 	if w.state(part.ID) != order.Refunding {
-		t.Errorf("the order is %s", w.state(part.ID))
+		t.Errorf("unexpected order state %s", w.state(part.ID))
 	}
 	w.applyDispute(q, order.DisputeLost, 4)
-	w.reconciles()
-	w.card.set(false, false)
-	w.set(time.Minute, false)
-	w.settled(part, order.Refunded)
+	w.mustReconcile()
+	w.card.setFaults(false, false)
+	w.setClockAndDrop(time.Minute, false)
+	w.runUntilState(part, order.Refunded)
 	w.until("the seats are free", func() bool {
 		_ = w.service.Tidy(t.Context())
-		return w.seats(stock.Sold) == 2
+		return w.countSeats(stock.Sold) == 2
 	})
-	w.reconciles()
+	w.mustReconcile()
 }
 
 // A dispute that is lost before the seats are sold releases the pinned seats.
 func TestDisputeLostEarly(t *testing.T) {
 	t.Parallel()
 	w := newWorldOf(t, 2)
-	o, p := w.paying(2)
+	o, p := w.payingOrder(2)
 	w.pay(p)
 	w.applyDispute(p, order.DisputeLost, 1)
 	w.until("the seats are free", func() bool {
 		_ = w.service.Tidy(t.Context())
-		return w.seats(stock.Available) == 2*testSeats
+		return w.countSeats(stock.Available) == 2*testSeats
 	})
 	if w.state(o.ID) != order.Refunded {
-		t.Errorf("the order is %s", w.state(o.ID))
+		t.Errorf("unexpected order state %s", w.state(o.ID))
 	}
-	w.reconciles()
+	w.mustReconcile()
 }
 
 // A lost dispute voids the current holder's ticket, and only the seat's next sale counts as revenue.
@@ -156,7 +156,7 @@ func TestSeatIsEarnedOnceAfterLostDispute(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	ctx := t.Context()
-	o, p := w.sold(2)
+	o, p := w.issuedOrder(2)
 	tickets, err := w.service.Tickets(ctx, o.ID)
 	if err != nil {
 		t.Fatal(err)
@@ -173,16 +173,16 @@ func TestSeatIsEarnedOnceAfterLostDispute(t *testing.T) {
 	w.applyDispute(p, order.DisputeLost, 1)
 	w.until("the seats are free", func() bool {
 		_ = w.service.Tidy(ctx)
-		return w.seats(stock.Sold) == 0
+		return w.countSeats(stock.Sold) == 0
 	})
 	documents, err := w.service.Invoices(ctx, o.ID)
 	if err != nil || len(documents) != 2 || documents[1].Net != 10600 || documents[1].Tax != 40 ||
-		len(documents[1].Seats) != 2 || w.valid(o) != 0 {
-		t.Errorf("%d valid tickets, documents %+v, %v", w.valid(o), documents, err)
+		len(documents[1].Seats) != 2 || w.countValid(o) != 0 {
+		t.Errorf("%d valid tickets, documents %+v, %v", w.countValid(o), documents, err)
 	}
-	w.sold(2)
+	w.issuedOrder(2)
 	if got, want := w.balances(), "1100:card EUR 10640, 2300 EUR -40, 2400:1 EUR -10000, 2410:1 EUR -600"; got != want {
 		t.Errorf("the balances are %s, want %s", got, want)
 	}
-	w.reconciles()
+	w.mustReconcile()
 }

@@ -18,12 +18,12 @@ func TestEraseTicket(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
 	w := newWorld(t)
-	id := w.named() // its first ticket is named Ada
+	id := w.namedOrder() // its first ticket is named Ada
 	tickets, err := w.ledger.TicketsOfOrder(ctx, id)
 	if err != nil {
 		t.Fatal(err)
 	}
-	bought, _, err := w.service.NameTicket(ctx, name(tickets[len(tickets)-1].ID, "Ada King"))
+	bought, _, err := w.service.NameTicket(ctx, nameRequest(tickets[len(tickets)-1].ID, "Ada King"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,11 +35,11 @@ func TestEraseTicket(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	first, _, err := w.service.NameTicket(ctx, name(given.ID, "Grace Hopper"))
+	first, _, err := w.service.NameTicket(ctx, nameRequest(given.ID, "Grace Hopper"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	last, _, err := w.service.NameTicket(ctx, name(first.ID, "Grace B. Hopper"))
+	last, _, err := w.service.NameTicket(ctx, nameRequest(first.ID, "Grace B. Hopper"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -47,30 +47,30 @@ func TestEraseTicket(t *testing.T) {
 		fmt.Sprint(list) != fmt.Sprint([]uuid.UUID{given.ID, first.ID, last.ID}) {
 		t.Errorf("the tickets of the account: %v, %v", list, err)
 	}
-	before := w.appendOnly()
+	before := w.appendOnlySums()
 	if _, err := w.ledger.EraseTicket(ctx, first.ID, "ops", false, w.now()); !errors.Is(err, ledger.ErrTicketLives) ||
 		!strings.Contains(err.Error(), "its event begins") {
-		t.Errorf("a ticket whose event is to come: %v", err)
+		t.Errorf("erasing before the event: got %v, want ErrTicketLives", err)
 	}
 	if _, err := w.ledger.EraseTicket(ctx, uuid.New(), "ops", true, w.now()); !errors.Is(err, ledger.ErrNotFound) {
-		t.Errorf("a ticket that is not there: %v", err)
+		t.Errorf("erasing an unknown ticket: got %v, want ErrNotFound", err)
 	}
-	if !strings.Contains(w.dumped(), "Grace") {
+	if !strings.Contains(w.dump(), "Grace") {
 		t.Fatal("the fixture does not contain Grace, so the test proves nothing")
 	}
 	erased, err := w.ledger.EraseTicket(ctx, first.ID, "ops", false, w.now().Add(48*time.Hour)) // the day after the event
 	if err != nil || erased["ticket_holders"] != 2 || erased["tickets"] != 3 {
 		t.Errorf("erased %v, %v", erased, err)
 	}
-	if text := w.dumped(); strings.Contains(text, "Grace") || !strings.Contains(text, "Ada Lovelace") ||
+	if text := w.dump(); strings.Contains(text, "Grace") || !strings.Contains(text, "Ada Lovelace") ||
 		!strings.Contains(text, "Ada King") || !strings.Contains(text, "192.0.2.1") {
-		t.Error("the ledger still has Grace's name, or has lost what is Ada's")
+		t.Error("the ledger still has Grace's name, or has lost Ada's data")
 	}
 	if list, err := w.ledger.TicketsOfOwner(ctx, pseudonyms.Owner("grace")); err != nil || len(list) != 0 {
 		t.Errorf("the tickets of the account: %v, %v", list, err)
 	}
-	if after := w.appendOnly(); fmt.Sprint(after) != fmt.Sprint(before) {
-		t.Errorf("append-only tables were\n%v, they are\n%v", before, after)
+	if after := w.appendOnlySums(); fmt.Sprint(after) != fmt.Sprint(before) {
+		t.Errorf("append-only tables changed from\n%v\nto\n%v", before, after)
 	}
 	if got, err := w.ledger.TicketGet(ctx, last.ID); err != nil || got.Code != last.Code || !got.VoidedAt.IsZero() ||
 		!got.Named || got.Holder != "" || got.Salt != nil {
@@ -78,10 +78,10 @@ func TestEraseTicket(t *testing.T) {
 	}
 	again, err := w.ledger.EraseTicket(ctx, last.ID, "ops", true, w.now())
 	if err != nil || again["ticket_holders"] != 0 || again["tickets"] != 0 {
-		t.Errorf("a second time: %v, %v", again, err)
+		t.Errorf("second erasure: got %v, %v, want nothing erased", again, err)
 	}
 	if erased, err := w.ledger.EraseTicket(ctx, bought.ID, "ops", false, w.now()); err != nil ||
-		erased["ticket_holders"] != 1 || strings.Contains(w.dumped(), "Ada King") {
+		erased["ticket_holders"] != 1 || strings.Contains(w.dump(), "Ada King") {
 		t.Errorf("a void ticket before its event: %v, %v", erased, err)
 	}
 	var audit string
@@ -90,7 +90,7 @@ func TestEraseTicket(t *testing.T) {
 			"action = 'privacy.erase'").Scan(&audit); err != nil ||
 		!strings.HasPrefix(audit, "ops ticket "+first.ID.String()) || !strings.Contains(audit, `"ticket_holders": 2`) ||
 		strings.Count(audit, ";") != 2 {
-		t.Errorf("the audit log says %q, %v", audit, err)
+		t.Errorf("unexpected audit log entry %q, %v", audit, err)
 	}
-	w.reconciles()
+	w.mustReconcile()
 }

@@ -18,16 +18,16 @@ import (
 // flakyName is the name of flakyProvider.
 const flakyName = "moody"
 
-var errFlaky = errors.New("the bank answers 500")
+var errFlaky = errors.New("the provider returned status 500")
 
 // flakyProvider is a provider whose calls may be slow, time out, or fail before or after taking effect. Its webhooks
 // may be lost, duplicated or delayed. Its own records are always correct.
 type flakyProvider struct {
 	mu          sync.Mutex
 	rng         *rand.Rand
-	book        map[string]*flakyPayment
+	payments    map[string]*flakyPayment
 	failureRate float64 // fraction of calls that fail
-	silent      bool
+	unavailable bool
 	count       map[string]int // statistics for the test log
 }
 
@@ -35,12 +35,13 @@ type flakyPayment struct {
 	order.Status
 	order    uuid.UUID
 	refunded map[uuid.UUID]int64
-	sent     bool // a buyer was redirected to its page; if the Create response was lost, it cannot be paid
+	visited  bool // a buyer was redirected to its page; if the Create response was lost, it cannot be paid
 	decided  bool // the buyer has acted; the result may still be pending
 }
 
 func newFlakyProvider(seed uint64) *flakyProvider {
-	return &flakyProvider{rng: rand.New(rand.NewPCG(seed, 1)), book: map[string]*flakyPayment{}, count: map[string]int{}}
+	return &flakyProvider{rng: rand.New(rand.NewPCG(seed, 1)), payments: map[string]*flakyPayment{},
+		count: map[string]int{}}
 }
 
 func (*flakyProvider) Name() string { return flakyName }
@@ -48,21 +49,21 @@ func (*flakyProvider) Name() string { return flakyName }
 // call runs do with random fault injection: it may skip do, or run it and still return an error.
 func (m *flakyProvider) call(ctx context.Context, do func() error) error {
 	m.mu.Lock()
-	mood, pause := m.rng.Float64(), time.Duration(0)
+	roll, pause := m.rng.Float64(), time.Duration(0)
 	switch {
-	case m.silent:
-		m.count["calls without an answer"]++
+	case m.unavailable:
+		m.count["calls without a response"]++
 		m.mu.Unlock()
 		return errUnavailable
-	case mood < m.failureRate*0.35:
+	case roll < m.failureRate*0.35:
 		m.count["calls that failed"]++
 		m.mu.Unlock()
 		return errFlaky
-	case mood < m.failureRate*0.7:
-		m.count["calls that were done and said to have failed"]++
+	case roll < m.failureRate*0.7:
+		m.count["calls that took effect but returned an error"]++
 		defer m.mu.Unlock()
 		return errors.Join(errFlaky, drop(do()))
-	case mood < m.failureRate:
+	case roll < m.failureRate:
 		m.count["slow calls"]++
 		pause = time.Duration(m.rng.IntN(20)) * time.Millisecond
 	}
@@ -85,8 +86,8 @@ func drop(error) error { return nil }
 func (m *flakyProvider) Create(ctx context.Context, in order.Intent) (order.Created, error) {
 	ref := "moody_" + in.ID.String()
 	return order.Created{Ref: ref, PayURL: "/moody/" + ref}, m.call(ctx, func() error {
-		if m.book[ref] == nil {
-			m.book[ref] = &flakyPayment{Status: order.Status{State: order.PaymentCreated, Amount: in.Amount,
+		if m.payments[ref] == nil {
+			m.payments[ref] = &flakyPayment{Status: order.Status{State: order.PaymentCreated, Amount: in.Amount,
 				Currency: in.Currency}, order: in.Order, refunded: map[uuid.UUID]int64{}}
 		}
 		return nil
@@ -95,7 +96,7 @@ func (m *flakyProvider) Create(ctx context.Context, in order.Intent) (order.Crea
 
 func (m *flakyProvider) move(ctx context.Context, ref, to string, from ...string) error {
 	return m.call(ctx, func() error {
-		p := m.book[ref]
+		p := m.payments[ref]
 		for _, f := range from {
 			if p != nil && p.State == f {
 				p.State = to
@@ -117,7 +118,7 @@ func (m *flakyProvider) Void(ctx context.Context, ref string) error {
 
 func (m *flakyProvider) Refund(ctx context.Context, ref string, id uuid.UUID, amount int64) error {
 	return m.call(ctx, func() error {
-		p := m.book[ref]
+		p := m.payments[ref]
 		if p == nil || p.State != order.PaymentCaptured && p.State != order.PaymentRefunded {
 			return fmt.Errorf("%w: nothing was captured of %s", order.ErrDeclined, ref)
 		}
@@ -129,7 +130,7 @@ func (m *flakyProvider) Refund(ctx context.Context, ref string, id uuid.UUID, am
 
 func (m *flakyProvider) Status(ctx context.Context, ref string) (s order.Status, err error) {
 	err = m.call(ctx, func() error {
-		if p := m.book[ref]; p != nil {
+		if p := m.payments[ref]; p != nil {
 			s = p.Status
 		}
 		return nil
@@ -156,19 +157,19 @@ type delivery struct {
 func (m *flakyProvider) advanceBuyers(round int) (out []delivery) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for ref, p := range m.book {
-		if !p.sent || p.decided || p.State != order.PaymentCreated || m.rng.Float64() < 0.3 {
+	for ref, p := range m.payments {
+		if !p.visited || p.decided || p.State != order.PaymentCreated || m.rng.Float64() < 0.3 {
 			continue
 		}
 		p.decided = true
-		switch mood := m.rng.Float64(); {
-		case mood < 0.15:
-			m.count["buyers who went away"]++
+		switch roll := m.rng.Float64(); {
+		case roll < 0.15:
+			m.count["buyers who abandoned the payment"]++
 			continue
-		case mood < 0.35:
+		case roll < 0.35:
 			m.count["buyers who were declined"]++
 			p.State = order.PaymentFailed
-		case mood < 0.45:
+		case roll < 0.45:
 			m.count["payments that were captured at once"]++
 			p.State = order.PaymentCaptured
 		default:
@@ -184,39 +185,39 @@ func (m *flakyProvider) advanceBuyers(round int) (out []delivery) {
 
 // deliveryRounds picks the rounds in which the copies of a webhook arrive.
 func (m *flakyProvider) deliveryRounds(round int) []int {
-	switch mood := m.rng.Float64(); {
-	case mood < 0.2:
-		m.count["messages that were lost"]++
+	switch roll := m.rng.Float64(); {
+	case roll < 0.2:
+		m.count["lost webhooks"]++
 		return nil
-	case mood < 0.4:
-		m.count["messages that came twice"]++
+	case roll < 0.4:
+		m.count["duplicated webhooks"]++
 		return []int{round, round + m.rng.IntN(6)}
-	case mood < 0.6:
-		m.count["messages that came late"]++
+	case roll < 0.6:
+		m.count["delayed webhooks"]++
 		return []int{round + 1 + m.rng.IntN(12)}
 	}
 	return []int{round}
 }
 
 // setFaults sets the failure rate and whether the provider is unresponsive.
-func (m *flakyProvider) setFaults(trouble float64, silent bool) {
+func (m *flakyProvider) setFaults(failureRate float64, silent bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.failureRate, m.silent = trouble, silent
+	m.failureRate, m.unavailable = failureRate, silent
 }
 
-// send marks a payment's page as visited by its buyer.
-func (m *flakyProvider) send(ref string) {
+// markVisited marks a payment's page as visited by its buyer.
+func (m *flakyProvider) markVisited(ref string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.book[ref].sent = true
+	m.payments[ref].visited = true
 }
 
-// held counts an order's payments that are captured, and those that can still be captured.
-func (m *flakyProvider) held(id uuid.UUID) (captured, loose int) {
+// countPayments returns the numbers of an order's captured and authorised payments.
+func (m *flakyProvider) countPayments(id uuid.UUID) (captured, authorized int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for _, p := range m.book {
+	for _, p := range m.payments {
 		if p.order != id {
 			continue
 		}
@@ -224,8 +225,8 @@ func (m *flakyProvider) held(id uuid.UUID) (captured, loose int) {
 		case order.PaymentCaptured:
 			captured++
 		case order.PaymentAuthorized:
-			loose++
+			authorized++
 		}
 	}
-	return captured, loose
+	return captured, authorized
 }

@@ -18,12 +18,12 @@ import (
 
 // Parameters of TestFlakyProvider. Each round advances the service's clock by roundTime.
 const (
-	moodyOrders      = 60
-	moodyRounds      = 24
+	flakyOrders      = 60
+	flakyRounds      = 24
 	roundTime        = 20 * time.Second
-	moodyPayFor      = time.Minute
-	moodyStuck       = 2 * time.Minute
-	calmTime         = 2 * time.Minute
+	flakyPayFor      = time.Minute
+	flakyStuckFor    = 2 * time.Minute
+	settleRoundTime  = 2 * time.Minute
 	flakyFailureRate = 0.5
 )
 
@@ -32,55 +32,55 @@ const (
 func TestFlakyProvider(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	bank := newFlakyProvider(7)
+	provider := newFlakyProvider(7)
 	var err error
 	w.service.Stop()
 	w.service, err = order.New(order.Config{TicketKeys: []ed25519.PrivateKey{w.key}, Pseudonyms: pseudonyms,
-		PayFor: moodyPayFor, StuckFor: moodyStuck, Now: w.now, Every: time.Hour}, w.ledger, w.node,
-		map[string]order.Provider{flakyName: bank}, slog.New(slog.DiscardHandler), nil)
+		PayFor: flakyPayFor, StuckFor: flakyStuckFor, Now: w.now, Every: time.Hour}, w.ledger, w.node,
+		map[string]order.Provider{flakyName: provider}, slog.New(slog.DiscardHandler), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	w.service.Start()
 	var orders []ledger.Order
-	for range moodyOrders {
-		orders = append(orders, w.opened(1, 10*time.Minute))
+	for range flakyOrders {
+		orders = append(orders, w.openOrder(1, 10*time.Minute))
 	}
-	bank.setFaults(flakyFailureRate, false)
-	var mail []delivery
-	for round := range moodyRounds {
-		bank.setFaults(flakyFailureRate, round%8 >= 6) // unresponsive for two of every eight rounds
+	provider.setFaults(flakyFailureRate, false)
+	var webhooks []delivery
+	for round := range flakyRounds {
+		provider.setFaults(flakyFailureRate, round%8 >= 6) // unresponsive for two of every eight rounds
 		for _, o := range orders {
-			w.tryPayment(bank, o.ID, round)
+			w.tryPayment(provider, o.ID, round)
 		}
-		mail = append(mail, bank.advanceBuyers(round)...)
-		mail = w.deliverDue(mail, round)
+		webhooks = append(webhooks, provider.advanceBuyers(round)...)
+		webhooks = w.deliverDue(webhooks, round)
 		w.runRound(roundTime)
 	}
-	bank.setFaults(0, false)
-	mail = w.deliverDue(mail, moodyRounds+100)
+	provider.setFaults(0, false)
+	webhooks = w.deliverDue(webhooks, flakyRounds+100)
 	w.until("all orders and payments are settled", func() bool {
-		w.runRound(calmTime)
-		mail = w.deliverDue(mail, moodyRounds+100)
-		return len(mail) == 0 && w.isIdle(bank, orders)
+		w.runRound(settleRoundTime)
+		webhooks = w.deliverDue(webhooks, flakyRounds+100)
+		return len(webhooks) == 0 && w.isIdle(provider, orders)
 	})
-	w.checkOutcome(bank, orders)
-	w.reconciles()
+	w.checkOutcome(provider, orders)
+	w.mustReconcile()
 }
 
 // tryPayment starts the payment of a pending order. Every third buyer waits a few rounds first. A failed call is
 // retried in the next round.
-func (w *world) tryPayment(bank *flakyProvider, id uuid.UUID, round int) {
+func (w *world) tryPayment(provider *flakyProvider, id uuid.UUID, round int) {
 	if s := w.state(id); (s == order.PendingPayment || s == order.Paying) && (id[15]%3 != 0 || round > 4) {
 		if p, _, err := w.service.StartPayment(w.t.Context(), id, uuid.New(), flakyName, "/"); err == nil {
-			bank.send(p.ProviderRef)
+			provider.markVisited(p.ProviderRef)
 		}
 	}
 }
 
 // deliverDue delivers the webhooks that are due and returns the rest, including those that must be retried.
-func (w *world) deliverDue(mail []delivery, round int) (left []delivery) {
-	for _, p := range mail {
+func (w *world) deliverDue(webhooks []delivery, round int) (left []delivery) {
+	for _, p := range webhooks {
 		var later []int
 		for _, r := range p.rounds {
 			if r > round || w.service.Webhook(w.t.Context(), flakyName, p.body, nil) != nil {
@@ -106,61 +106,63 @@ func (w *world) runRound(d time.Duration) {
 	if err := w.ledger.SQL().QueryRowContext(w.t.Context(),
 		`SELECT count(*) FROM ledger.orders o JOIN ledger.seats s ON s.event = o.event AND s.order_id = o.id
 		 WHERE s.state = 2 AND o.state IN (2, 10) AND o.updated_at < $1`,
-		w.now().Add(-moodyPayFor-moodyStuck-2*d)).Scan(&kept); err != nil {
+		w.now().Add(-flakyPayFor-flakyStuckFor-2*d)).Scan(&kept); err != nil {
 		w.t.Fatal(err)
 	}
 	if kept > 0 {
-		w.t.Errorf("%d seats are kept by payments for longer than an attempt and stuck_max", kept)
+		w.t.Errorf("%d seats have been pinned for longer than PayFor plus StuckFor", kept)
 	}
 }
 
 // isIdle reports whether no order or payment is in flight.
-func (w *world) isIdle(bank *flakyProvider, orders []ledger.Order) bool {
+func (w *world) isIdle(provider *flakyProvider, orders []ledger.Order) bool {
 	for _, o := range orders {
-		captured, loose := bank.held(o.ID)
-		if s := w.state(o.ID); loose > 0 || (captured > 0) != (s == order.Issued) || s == order.Paying || s == order.Paid ||
+		captured, authorized := provider.countPayments(o.ID)
+		if s := w.state(o.ID); authorized > 0 || (captured > 0) != (s == order.Issued) || s == order.Paying ||
+			s == order.Paid ||
 			s == order.Stuck || s == order.Refunding {
 			return false
 		}
 	}
-	return w.seats(stock.Paying) == 0
+	return w.countSeats(stock.Paying) == 0
 }
 
 // checkOutcome checks that exactly the issued orders were charged, and logs statistics.
-func (w *world) checkOutcome(bank *flakyProvider, orders []ledger.Order) {
+func (w *world) checkOutcome(provider *flakyProvider, orders []ledger.Order) {
 	w.t.Helper()
 	ends := map[string]int{}
 	for _, o := range orders {
 		s := w.state(o.ID)
 		ends["orders that ended "+s.String()]++
-		captured, loose := bank.held(o.ID)
+		captured, authorized := provider.countPayments(o.ID)
 		want := 0
 		if s == order.Issued {
 			want = 1
 		}
-		if captured != want || loose > 0 {
-			w.t.Errorf("order %s is %s: the bank has %d captured and %d authorised payments of it", o.ID, s, captured, loose)
+		if captured != want || authorized > 0 {
+			w.t.Errorf("order %s is %s, with %d captured and %d authorised payments at the provider", o.ID, s, captured,
+				authorized)
 		}
 	}
-	if sold, issued := w.seats(stock.Sold), ends["orders that ended issued"]; sold != issued || issued == 0 {
+	if sold, issued := w.countSeats(stock.Sold), ends["orders that ended issued"]; sold != issued || issued == 0 {
 		w.t.Errorf("%d seats are sold and %d orders issued", sold, issued)
 	}
-	if n := w.seats(stock.Paying); n != 0 {
+	if n := w.countSeats(stock.Paying); n != 0 {
 		w.t.Errorf("%d seats are still pinned", n)
 	}
 	var lines []string
-	for _, counts := range []map[string]int{ends, bank.count} {
+	for _, counts := range []map[string]int{ends, provider.count} {
 		for what, n := range counts {
 			lines = append(lines, fmt.Sprintf("%4d %s", n, what))
 		}
 	}
 	states := map[string]int{}
-	for _, p := range bank.book {
+	for _, p := range provider.payments {
 		states[p.State]++
 	}
 	for state, n := range states {
-		lines = append(lines, fmt.Sprintf("%4d payments that are %s at the bank", n, state))
+		lines = append(lines, fmt.Sprintf("%4d payments that are %s at the provider", n, state))
 	}
 	slices.SortFunc(lines, func(a, b string) int { return strings.Compare(a[5:], b[5:]) })
-	w.t.Logf("%d orders at a bank that misbehaves:\n%s", len(orders), strings.Join(lines, "\n"))
+	w.t.Logf("%d orders with a flaky provider:\n%s", len(orders), strings.Join(lines, "\n"))
 }

@@ -17,56 +17,55 @@ func TestFreeOrder(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	for _, provider := range []string{stripe.Name, "sandbox", "nobody"} {
-		o, key := w.pricedOrder(w.held(1, 2, time.Minute), stock.OrderLine{}), uuid.New()
+		o, key := w.pricedOrder(w.newHold(1, 2, time.Minute), stock.OrderLine{}), uuid.New()
 		p, again, err := w.service.StartPayment(t.Context(), o.ID, key, provider, "/tickets?order=1")
 		if err != nil || again || p.Provider != "free" || p.PayUrl != "/tickets?order=1" ||
 			p.State != order.PaymentAuthorized {
-			t.Fatalf("%s: %+v, again %v, %v", provider, p, again, err)
+			t.Fatalf("%s: %+v, replay %v, %v", provider, p, again, err)
 		}
 		w.awaitState(o.ID, order.Issued)
 		if same, again, err := w.service.StartPayment(t.Context(), o.ID, key, provider, "/"); err != nil ||
 			!again || same.ID != p.ID {
-			t.Errorf("the same request again: %+v, again %v, %v", same, again, err)
+			t.Errorf("retry: got %+v, replay %v, %v, want a replay", same, again, err)
 		}
-		if n := w.valid(o); n != 2 {
-			t.Errorf("it has %d tickets", n)
+		if n := w.countValid(o); n != 2 {
+			t.Errorf("got %d valid tickets, want 2", n)
 		}
-		w.reconciles()
+		w.mustReconcile()
 		w.refund(refundRequest(o, o.Lines[0].Seat))
-		w.settled(o, order.Issued)
+		w.runUntilState(o, order.Issued)
 		w.refund(refundRequest(o))
-		w.settled(o, order.Refunded)
+		w.runUntilState(o, order.Refunded)
 	}
-	if calls := w.bankS.Calls(); len(calls) > 0 {
-		t.Errorf("Stripe was asked: %v", calls)
+	if calls := w.fakeStripe.Calls(); len(calls) > 0 {
+		t.Errorf("got Stripe calls %v, want none", calls)
 	}
-	w.until("all seats are free", func() bool { return w.seats(stock.Sold) == 0 })
-	w.reconciles()
+	w.until("all seats are free", func() bool { return w.countSeats(stock.Sold) == 0 })
+	w.mustReconcile()
 }
 
 // In an order with a free and a priced ticket, the buyer pays for the priced one.
 func TestOrderWithFreeAndPaidTickets(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o := w.pricedOrder(w.held(1, 2, time.Minute), stock.OrderLine{}, stock.OrderLine{Face: 5000})
+	o := w.pricedOrder(w.newHold(1, 2, time.Minute), stock.OrderLine{}, stock.OrderLine{Face: 5000})
 	p, _, err := w.service.StartPayment(t.Context(), o.ID, uuid.New(), stripe.Name, "/tickets")
 	if err != nil || p.Provider != stripe.Name || p.Amount != 5000 {
 		t.Fatalf("%+v, %v", p, err)
 	}
-	w.mustSendStripeWebhook("payment_intent.amount_capturable_updated", w.bankS.Get(w.bankS.Pay(p.ProviderRef)))
+	w.mustSendStripeWebhook("payment_intent.amount_capturable_updated", w.fakeStripe.Get(w.fakeStripe.Pay(p.ProviderRef)))
 	w.awaitState(o.ID, order.Issued)
 	w.refund(refundRequest(o, o.Lines[0].Seat))
-	w.settled(o, order.Issued)
-	w.reconciles()
+	w.runUntilState(o, order.Issued)
+	w.mustReconcile()
 }
 
-// The workers complete a free order after a crash at any point: before its payment is stored, after that, or after it
-// is marked paid.
+// The workers complete a free order after a crash before or after its payment is stored.
 func TestFreeOrderAfterACrash(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	for _, written := range []string{"attempt", "payment"} {
-		o := w.pricedOrder(w.held(1, 1, time.Minute), stock.OrderLine{})
+		o := w.pricedOrder(w.newHold(1, 1, time.Minute), stock.OrderLine{})
 		if _, err := w.ledger.PaymentBegin(t.Context(), o.ID, 1, w.now().Add(time.Second), w.now()); err != nil {
 			t.Fatal(err)
 		}
@@ -82,40 +81,40 @@ func TestFreeOrderAfterACrash(t *testing.T) {
 		w.tidy(w.service)
 		w.awaitState(o.ID, order.Issued)
 	}
-	w.reconciles()
+	w.mustReconcile()
 }
 
 // A client retries after a lost response, and another process completes the payment that the first one began.
 func TestFreeOrderPaymentIsIdempotent(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o := w.pricedOrder(w.held(1, 1, time.Minute), stock.OrderLine{})
+	o := w.pricedOrder(w.newHold(1, 1, time.Minute), stock.OrderLine{})
 	if _, err := w.ledger.PaymentBegin(t.Context(), o.ID, 1, w.now().Add(time.Minute), w.now()); err != nil {
 		t.Fatal(err)
 	}
 	if _, again, err := w.service.StartPayment(t.Context(), o.ID, uuid.New(), "sandbox", "/"); err != nil || !again {
-		t.Fatalf("again %v, %v", again, err)
+		t.Fatalf("StartPayment: replay %v, error %v", again, err)
 	}
 	w.awaitState(o.ID, order.Issued)
-	w.reconciles()
+	w.mustReconcile()
 }
 
 // A total below the provider's minimum is rejected without changing the order, which can still be paid elsewhere.
 func TestTotalBelowStripeMinimum(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o := w.pricedOrder(w.held(1, 1, time.Minute), stock.OrderLine{Face: 30})
+	o := w.pricedOrder(w.newHold(1, 1, time.Minute), stock.OrderLine{Face: 30})
 	_, _, err := w.service.StartPayment(t.Context(), o.ID, uuid.New(), stripe.Name, "/")
 	var little *order.TooLittle
 	if !as(err, &little) || little.Least != 50 || little.Total != 30 {
 		t.Fatalf("30 cents at Stripe: %v", err)
 	}
 	if now, err := w.service.Get(t.Context(), o.ID); err != nil || now.State != order.PendingPayment ||
-		now.Attempt != 0 || w.seats(stock.Paying) != 0 {
+		now.Attempt != 0 || w.countSeats(stock.Paying) != 0 {
 		t.Errorf("%+v, %v", now, err)
 	}
 	if least, provider := w.service.LeastPayment("EUR"); least != 50 || provider != stripe.Name {
-		t.Errorf("the least payment is %d, by %s", least, provider)
+		t.Errorf("LeastPayment = %d, %s, want 50 at Stripe", least, provider)
 	}
 	if _, _, err := w.service.StartPayment(t.Context(), o.ID, uuid.New(), "sandbox", "/"); err != nil {
 		t.Errorf("30 cents at the sandbox: %v", err)

@@ -49,12 +49,12 @@ func FuzzTicketCode(f *testing.F) {
 		c, err := keys.Parse(text)
 		if err != nil {
 			if !errors.Is(err, order.ErrTicketCode) {
-				t.Errorf("%q gives %v", text, err)
+				t.Errorf("Parse(%q) = %v, want ErrTicketCode", text, err)
 			}
 			return
 		}
 		if c.Sign(key) != text {
-			t.Errorf("%q is read as %+v, which is another code", text, c)
+			t.Errorf("Parse(%q) = %+v, which signs to a different code", text, c)
 		}
 	})
 }
@@ -65,11 +65,11 @@ func TestTamperedTicketCodeIsInvalid(t *testing.T) {
 	keys := order.TicketKeys{Good: order.PublicKeys([]ed25519.PrivateKey{key})}
 	code := order.TicketCode{Ticket: uuid.New()}.Sign(key)
 	for i := range code {
-		bent := code[:i] + string(rune('A'+(code[i]+1)%26)) + code[i+1:]
-		if bent == code {
+		tampered := code[:i] + string(rune('A'+(code[i]+1)%26)) + code[i+1:]
+		if tampered == code {
 			continue
 		}
-		if _, err := keys.Parse(bent); err == nil {
+		if _, err := keys.Parse(tampered); err == nil {
 			t.Errorf("a code with letter %d changed is valid", i)
 		}
 	}
@@ -90,7 +90,7 @@ func FuzzToken(f *testing.F) {
 			t.Errorf("%q was accepted", text)
 		}
 		if tokens.Check(order.PurposeOrder, text, id) == nil {
-			t.Errorf("%q opens an order", text)
+			t.Errorf("%q was accepted as an order token", text)
 		}
 	})
 }
@@ -110,19 +110,19 @@ func TestTokenKeyRotation(t *testing.T) {
 	old, now, both := tokens(key(1)), tokens(key(2)), tokens(key(2), key(1))
 	text, link := old.New(order.PurposeOrder, id), old.Link(id, until)
 	if err := now.Check(order.PurposeOrder, text, id); !errors.Is(err, order.ErrToken) {
-		t.Errorf("a token of an unknown key gives %v", err)
+		t.Errorf("token of an unknown key: got %v, want ErrToken", err)
 	}
 	if got, err := both.Verify(order.PurposeOrder, text); err != nil || got != id {
-		t.Errorf("a token of an earlier key gives %v, %v", got, err)
+		t.Errorf("token of an earlier key: got %v, %v", got, err)
 	}
 	if got, _, err := both.OpenLink(link, time.Now()); err != nil || got != id {
-		t.Errorf("a link of an earlier key gives %v, %v", got, err)
+		t.Errorf("link of an earlier key: got %v, %v", got, err)
 	}
 	if err := both.Check(order.PurposeOrder, text, uuid.New()); !errors.Is(err, order.ErrToken) {
-		t.Errorf("the token of another order gives %v", err)
+		t.Errorf("token of another order: got %v, want ErrToken", err)
 	}
 	if text := both.New(order.PurposeHold, id); now.Check(order.PurposeHold, text, id) != nil {
-		t.Error("a new token is not of the first key")
+		t.Error("a new token is not signed with the first key")
 	}
 	for _, keys := range [][][]byte{nil, {key(1)[:31]}, {key(1), nil}} {
 		if _, err := order.NewTokens(keys...); err == nil {
@@ -150,12 +150,12 @@ func TestTicketKeys(t *testing.T) {
 		want order.TicketCode
 		err  error
 	}{
-		"current":     {code.Sign(key(2)), code, nil},
-		"previous":    {code.Sign(key(1)), code, nil},
-		"withdrawn":   {code.Sign(key(3)), leaked, nil},
-		"unknown key": {code.Sign(key(4)), order.TicketCode{}, order.ErrTicketSignature},
-		"empty":       {"", order.TicketCode{}, order.ErrTicketCode},
-		"no text":     {"%%%", order.TicketCode{}, order.ErrTicketCode},
+		"current":          {code.Sign(key(2)), code, nil},
+		"previous":         {code.Sign(key(1)), code, nil},
+		"withdrawn":        {code.Sign(key(3)), leaked, nil},
+		"unknown key":      {code.Sign(key(4)), order.TicketCode{}, order.ErrTicketSignature},
+		"empty":            {"", order.TicketCode{}, order.ErrTicketCode},
+		"invalid encoding": {"%%%", order.TicketCode{}, order.ErrTicketCode},
 	} {
 		if got, err := keys.Parse(c.text); got != c.want || !errors.Is(err, c.err) {
 			t.Errorf("%s: %+v, %v", name, got, err)
@@ -164,13 +164,13 @@ func TestTicketKeys(t *testing.T) {
 }
 
 func FuzzSandboxWebhook(f *testing.F) {
-	bank, err := sandbox.New(nil, []byte(sandboxSecret), "")
+	provider, err := sandbox.New(nil, []byte(sandboxSecret), "")
 	if err != nil {
 		f.Fatal(err)
 	}
 	f.Add([]byte(`{}`), "t=1800000000,v1=00")
 	f.Fuzz(func(t *testing.T, body []byte, signature string) {
-		if _, err := bank.Verify(body, http.Header{"Sandbox-Signature": {signature}},
+		if _, err := provider.Verify(body, http.Header{"Sandbox-Signature": {signature}},
 			time.Unix(1_800_000_000, 0)); err == nil {
 			t.Errorf("%q was accepted with signature %q", body, signature)
 		}

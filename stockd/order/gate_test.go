@@ -42,7 +42,7 @@ func TestTicketIDsAreDeterministic(t *testing.T) {
 		t.Errorf("the derivation has changed: %s", id)
 	}
 	w := newWorld(t)
-	id, tickets := w.ticketed(2)
+	id, tickets := w.orderWithTickets(2)
 	for _, ticket := range tickets {
 		if want := steps.TicketID(id, 1, ticket.Seat); ticket.ID != want || w.code(&ticket).Ticket != want {
 			t.Errorf("seat %d has ticket %s, want %s", ticket.Seat, ticket.ID, want)
@@ -53,13 +53,13 @@ func TestTicketIDsAreDeterministic(t *testing.T) {
 func TestCheckInAdmitsSeatOnce(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.rules(ledger.TicketRules{Names: "optional", NameChanges: 3})
-	_, tickets := w.ticketed(2)
+	w.setRules(ledger.TicketRules{Names: "optional", NameChanges: 3})
+	_, tickets := w.orderWithTickets(2)
 	entered := tickets[0].ID
 	scan := ledger.Scan{Ticket: entered, Gate: "north", At: w.now().Add(-time.Minute)}
 	current := entered
 	for _, holder := range []string{"Ada", "Grace"} {
-		replacement, _, err := w.service.NameTicket(t.Context(), name(current, holder))
+		replacement, _, err := w.service.NameTicket(t.Context(), nameRequest(current, holder))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -85,7 +85,7 @@ func TestNodeRestoresLostCheckIns(t *testing.T) {
 		t.Fatal(err)
 	}
 	w := newWorldAt(t, 1, server.DSN("postgres"))
-	_, tickets := w.ticketed(3)
+	_, tickets := w.orderWithTickets(3)
 	node, otherNode := w.service, w.newService()
 	for _, ticket := range tickets {
 		w.checkIn(node, ticket.ID, "north")
@@ -125,9 +125,9 @@ func TestNodeRestoresLostCheckIns(t *testing.T) {
 func TestSeatStaysAdmittedWhenItsTicketIsLost(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.rules(ledger.TicketRules{Names: "optional", NameChanges: 3})
-	_, tickets := w.ticketed(1)
-	renamed, _, err := w.service.NameTicket(t.Context(), name(tickets[0].ID, "Ada"))
+	w.setRules(ledger.TicketRules{Names: "optional", NameChanges: 3})
+	_, tickets := w.orderWithTickets(1)
+	renamed, _, err := w.service.NameTicket(t.Context(), nameRequest(tickets[0].ID, "Ada"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -142,7 +142,7 @@ func TestSeatStaysAdmittedWhenItsTicketIsLost(t *testing.T) {
 func TestLostCheckInIsAmberAtAnotherNode(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	_, tickets := w.ticketed(2)
+	_, tickets := w.orderWithTickets(2)
 	for _, ticket := range tickets {
 		w.checkIn(w.service, ticket.ID, "north")
 	}
@@ -168,7 +168,7 @@ func TestLostCheckInIsAmberAtAnotherNode(t *testing.T) {
 func TestRetryOfLostCheckInStaysGreen(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	_, tickets := w.ticketed(1)
+	_, tickets := w.orderWithTickets(1)
 	request := uuid.New()
 	for attempt := range 3 {
 		v, err := w.service.CheckIn(t.Context(), w.event.Number, tickets[0].ID, "north", uuid.New(), request)
@@ -212,10 +212,10 @@ func TestLastLoss(t *testing.T) {
 func TestChangesWaitForConcurrentCheckIn(t *testing.T) {
 	t.Parallel()
 	w, ctx := newWorld(t), t.Context()
-	w.rules(ledger.TicketRules{Names: "optional", NameChanges: 3, Transfers: 3})
+	w.setRules(ledger.TicketRules{Names: "optional", NameChanges: 3, Transfers: 3})
 	for _, action := range []string{"rename", "accept", "refund"} {
-		id, tickets := w.ticketed(1)
-		current, _, err := w.service.NameTicket(ctx, name(tickets[0].ID, "Ada"))
+		id, tickets := w.orderWithTickets(1)
+		current, _, err := w.service.NameTicket(ctx, nameRequest(tickets[0].ID, "Ada"))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -237,7 +237,7 @@ func TestChangesWaitForConcurrentCheckIn(t *testing.T) {
 			var err error
 			switch action {
 			case "rename":
-				_, _, err = w.service.NameTicket(ctx, name(current.ID, "Grace"))
+				_, _, err = w.service.NameTicket(ctx, nameRequest(current.ID, "Grace"))
 			case "accept":
 				_, _, err = w.service.AcceptOffer(ctx, offer.Code, "", uuid.New())
 			case "refund":

@@ -14,14 +14,14 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// invite invites Noether, whose seat has a price, and Meitner, whose seat is free. A non-nil refusal makes the commit
+// invite invites Noether, whose seat has a price, and Meitner, whose seat is free. A non-nil commitErr makes the commit
 // fail.
-func (w *world) invite(refusal error) (open []order.OpenRequest, err error) {
+func (w *world) invite(commitErr error) (open []order.OpenRequest, err error) {
 	list := &ledger.GuestList{ID: uuid.New(), Event: w.event.Number, Names: []string{"Noether", "Meitner"},
 		Notes: []string{"Noether's", "Meitner's"},
-		Check: func([]ledger.Guest) error { return refusal }}
+		Check: func([]ledger.Guest) error { return commitErr }}
 	for i, face := range []int64{5000, 0} {
-		hold, r := w.held(1, 1, time.Minute), request()
+		hold, r := w.newHold(1, 1, time.Minute), request()
 		open = append(open, order.OpenRequest{ID: stock.NewCoordinatedID(stock.CoordinatorOf(hold.ID), r.Scope, r.Key,
 			"order"),
 			Request: r, Hold: hold, Lines: []stock.OrderLine{{Seat: hold.Seats[0].Seat, Face: face}}, Currency: "EUR",
@@ -44,45 +44,45 @@ func TestGuestsAfterACrash(t *testing.T) {
 		for _, o := range open {
 			w.awaitState(o.ID, want)
 		}
-		w.until("no seat is pinned", func() bool { return w.seats(stock.Paying) == 0 })
-		w.reconciles()
+		w.until("no seat is pinned", func() bool { return w.countSeats(stock.Paying) == 0 })
+		w.mustReconcile()
 	}
 }
 
 func TestEraseGuests(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	deskWithRoles(t, w)
-	before := fmt.Sprint(w.appendOnly())
+	checkBoxOffice(t, w)
+	before := fmt.Sprint(w.appendOnlySums())
 	orders, err := w.ledger.OrdersOfBuyer(t.Context(), pseudonyms.Buyer("noether@example.org", ""))
 	if err != nil || len(orders) != 1 {
 		t.Fatal(orders, err)
 	}
 	_, err = w.ledger.Erase(t.Context(), orders[0], "ops", true, w.now())
 	err = errors.Join(err, w.service.Retain(t.Context()))
-	if dump := w.dumped(); err != nil || strings.Contains(dump, "Noether") || !strings.Contains(dump, "Meitner") {
-		t.Errorf("the erasure did not take exactly one guest: %v", err)
+	if dump := w.dump(); err != nil || strings.Contains(dump, "Noether") || !strings.Contains(dump, "Meitner") {
+		t.Errorf("want exactly one guest erased; error %v", err)
 	}
 	w.advanceClock(100 * 24 * time.Hour)
-	if err := w.service.Retain(t.Context()); err != nil || strings.Contains(w.dumped(), "Meitner") {
-		t.Errorf("a guest is kept for too long: %v", err)
+	if err := w.service.Retain(t.Context()); err != nil || strings.Contains(w.dump(), "Meitner") {
+		t.Errorf("a guest remains after the retention period; error %v", err)
 	}
-	if after := fmt.Sprint(w.appendOnly()); after != before {
-		t.Errorf("append-only tables were\n%v, they are\n%v", before, after)
+	if after := fmt.Sprint(w.appendOnlySums()); after != before {
+		t.Errorf("append-only tables changed from\n%v\nto\n%v", before, after)
 	}
 }
 
-// deskWithRoles invites guests, makes a cash sale and reads the till.
-func deskWithRoles(t *testing.T, w *world) {
+// checkBoxOffice invites guests, makes a cash sale and checks that the till has all three entries.
+func checkBoxOffice(t *testing.T, w *world) {
 	t.Helper()
 	open, err := w.invite(nil)
 	for _, o := range open {
 		err = errors.Join(err, w.service.Follow(t.Context(), o.ID))
 	}
-	o := w.opened(1, time.Minute)
+	o := w.openOrder(1, time.Minute)
 	_, _, paid := w.service.PayAtDesk(t.Context(), &o, uuid.New(), ledger.Taking{Person: "Grace", Method: "cash"}, false)
 	entries, read := w.ledger.TillEntries(t.Context(), w.now().Add(-time.Hour), w.now().Add(time.Hour))
 	if err = errors.Join(err, paid, read); err != nil || len(entries) != 3 {
-		t.Fatalf("the till has %v: %v", entries, err)
+		t.Fatalf("till entries = %v, %v, want 3 entries", entries, err)
 	}
 }

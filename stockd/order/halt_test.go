@@ -30,8 +30,8 @@ func (w *world) execSQL(statement string, args ...any) {
 	}
 }
 
-// receive passes a webhook event to the ledger, which must defer it with a verdict that older nodes ignore.
-func (w *world) receive(f ledger.PaymentFact) {
+// deferEvent passes a webhook event to the ledger, which must defer it with a verdict that older nodes ignore.
+func (w *world) deferEvent(f ledger.PaymentFact) {
 	w.t.Helper()
 	f.Body = []byte(f.ID)
 	if v := w.applyEvent(f); v.Code != steps.FactNothing || v.Again {
@@ -49,25 +49,27 @@ func (w *world) tidyUntil(id uuid.UUID, want order.State) {
 	})
 }
 
-func (w *world) deferred() int { return w.count(`SELECT count(*) FROM ledger.deferred_payment_events`) }
+func (w *world) countDeferred() int {
+	return w.count(`SELECT count(*) FROM ledger.deferred_payment_events`)
+}
 
 func TestHaltDefersWebhookEvents(t *testing.T) {
 	t.Parallel()
 	d := ledgertest.Database(t)
 	w := newWorldAt(t, 1, createUser(t, d, "ledger_stockd", "ledger_checkout"))
-	o, p := w.begun(2, time.Minute)
+	o, p := w.sandboxOrder(2, time.Minute)
 	w.execSQL(beginHalt)
-	w.buyer(p, "double")
-	if !slices.Equal(w.log, []string{"<nil>", "<nil>"}) {
-		t.Errorf("webhook results: %v", w.log)
+	w.submitPayPage(p, "double")
+	if !slices.Equal(w.webhookResults, []string{"<nil>", "<nil>"}) {
+		t.Errorf("webhook results: %v", w.webhookResults)
 	}
 	w.advanceClock(2 * time.Minute) // the attempt is overdue
 	w.tidy(w.service)
-	if state := w.state(o.ID); state != order.Paying || w.deferred() != 1 {
-		t.Fatalf("the order is %s, with %d deferred events", state, w.deferred())
+	if state := w.state(o.ID); state != order.Paying || w.countDeferred() != 1 {
+		t.Fatalf("the order is %s, with %d deferred events", state, w.countDeferred())
 	}
 
-	w.set(0, true) // the order is not overdue, so only the stored event can pay it
+	w.setClockAndDrop(0, true) // the order is not overdue, so only the stored event can pay it
 	owner, err := ledger.Open(t.Context(), d.DSN, ledger.Options{AllowNoFsync: true})
 	if err != nil {
 		t.Fatal(err)
@@ -79,10 +81,10 @@ func TestHaltDefersWebhookEvents(t *testing.T) {
 	w.tidyUntil(o.ID, order.Paid)
 	w.advanceClock(3 * time.Second)
 	w.tidyUntil(o.ID, order.Issued)
-	if w.deferred() != 0 || w.bankState(p) != order.PaymentCaptured {
-		t.Errorf("%d deferred events remain, and the payment is %s", w.deferred(), w.bankState(p))
+	if w.countDeferred() != 0 || w.sandboxState(p) != order.PaymentCaptured {
+		t.Errorf("%d deferred events remain, and the payment is %s", w.countDeferred(), w.sandboxState(p))
 	}
-	w.reconciles()
+	w.mustReconcile()
 }
 
 func TestDeferredEventsKeepTheirOrder(t *testing.T) {
@@ -91,10 +93,10 @@ func TestDeferredEventsKeepTheirOrder(t *testing.T) {
 	o, p := w.cardOrder(1)
 	w.execSQL(beginHalt)
 	// The IDs sort in the reverse order of arrival.
-	w.receive(paymentEvent("c", order.PaymentAuthorized, p))
-	w.receive(paymentEvent("b", order.DisputeOpened, p))
+	w.deferEvent(paymentEvent("c", order.PaymentAuthorized, p))
+	w.deferEvent(paymentEvent("b", order.DisputeOpened, p))
 	w.execSQL(endHalt)
-	w.receive(paymentEvent("a", order.DisputeWon, p))
+	w.deferEvent(paymentEvent("a", order.DisputeWon, p))
 	if _, err := w.ledger.PaymentTake(t.Context(), []ledger.PaymentFact{paymentEvent("asked", order.PaymentFailed, p)},
 		w.now()); !errors.Is(err, ledger.ErrHalted) {
 		t.Errorf("a polled status overtook the deferred events: %v", err)
@@ -116,8 +118,8 @@ func TestDeferredEventsKeepTheirOrder(t *testing.T) {
 			t.Errorf("event %s: %q, want %q", id, got, want)
 		}
 	}
-	if state := w.state(o.ID); state != order.Paid || w.deferred() != 0 {
-		t.Errorf("the order is %s, with %d deferred events", state, w.deferred())
+	if state := w.state(o.ID); state != order.Paid || w.countDeferred() != 0 {
+		t.Errorf("the order is %s, with %d deferred events", state, w.countDeferred())
 	}
 }
 
@@ -128,15 +130,15 @@ func TestFailingDeferredEventBlocksOnlyItsPayment(t *testing.T) {
 	_, other := w.cardOrder(1)
 	w.execSQL(`ALTER TABLE ledger.payment_event_results ADD CHECK (event_id <> 'broken')`)
 	w.execSQL(beginHalt)
-	w.receive(paymentEvent("broken", order.PaymentAuthorized, blocked))
-	w.receive(paymentEvent("behind", order.PaymentFailed, blocked))
-	w.receive(paymentEvent("other", order.PaymentAuthorized, other))
+	w.deferEvent(paymentEvent("broken", order.PaymentAuthorized, blocked))
+	w.deferEvent(paymentEvent("behind", order.PaymentFailed, blocked))
+	w.deferEvent(paymentEvent("other", order.PaymentAuthorized, other))
 	w.execSQL(endHalt)
 	if err := w.service.Tidy(t.Context()); err == nil || !strings.Contains(err.Error(), "event broken of card") {
 		t.Errorf("Tidy: %v", err)
 	}
-	if got := w.outcome(cardName, "other"); got != "applied: the order is paid" || w.deferred() != 2 {
-		t.Errorf("the other payment's event: %q; %d events are deferred", got, w.deferred())
+	if got := w.outcome(cardName, "other"); got != "applied: the order is paid" || w.countDeferred() != 2 {
+		t.Errorf("the other payment's event: %q; %d events are deferred", got, w.countDeferred())
 	}
 }
 
@@ -144,7 +146,7 @@ func TestHaltMovesNoMoney(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.service.Stop() // only Tidy does the work
-	refunded, _ := w.sold(1)
+	refunded, _ := w.issuedOrder(1)
 	w.refund(refundRequest(refunded))
 	w.card.setState("orphan", order.PaymentCaptured, 700)
 	w.applyEvent(paymentEvent("orphan", order.PaymentCaptured, ledger.Payment{Provider: cardName,
@@ -167,10 +169,10 @@ func TestHaltMovesNoMoney(t *testing.T) {
 		t.Errorf("refunded %d; the payments are %s and %s; the overdue order is %s", w.card.refunded(),
 			w.card.stateOf(uncaptured.ProviderRef), w.card.stateOf(open.ProviderRef), w.state(overdue.ID))
 	}
-	// Older nodes lease calls without a condition on the halt.
+	// Older nodes lease outbox jobs without checking for a halt.
 	if n := w.count(`WITH leased AS (UPDATE ledger.outbox SET attempts = attempts + 1
 		WHERE topic IN ('refund', 'orphan') RETURNING 1) SELECT count(*) FROM leased`); n != 0 {
-		t.Errorf("an older node leased %d calls", n)
+		t.Errorf("an older node leased %d jobs, want 0", n)
 	}
 
 	w.execSQL(endHalt)
@@ -187,22 +189,22 @@ func TestHaltMovesNoMoney(t *testing.T) {
 func TestHaltRejectsSalesAndTicketChanges(t *testing.T) {
 	t.Parallel()
 	w, ctx := newWorldOf(t, 2), t.Context()
-	offered, _, offer := w.offered()
-	w.rules(ledger.TicketRules{Names: "optional", NameChanges: 3, Transfers: 3})
-	invoiced, _ := w.sold(1)
+	offered, _, offer := w.orderWithOffer()
+	w.setRules(ledger.TicketRules{Names: "optional", NameChanges: 3, Transfers: 3})
+	invoiced, _ := w.issuedOrder(1)
 	if _, err := w.service.Invoices(ctx, invoiced.ID); err != nil {
 		t.Fatal(err)
 	}
-	issued, tickets := w.ticketed(2)
+	issued, tickets := w.orderWithTickets(2)
 	transfer, _, err := w.service.OfferTicket(ctx, tickets[1].ID, uuid.New(), w.now().Add(time.Hour))
 	if err != nil {
 		t.Fatal(err)
 	}
-	pending, gratis := w.opened(1, time.Minute), w.pricedOrder(w.held(1, 1, time.Minute), stock.OrderLine{})
+	pending, freeOrder := w.openOrder(1, time.Minute), w.pricedOrder(w.newHold(1, 1, time.Minute), stock.OrderLine{})
 	paying, payment := w.cardOrder(1)
 	paid, placed := w.cardOrder(1)
 	w.pay(placed)
-	wide := w.wide(2, 1, time.Minute)
+	wide := w.multiSegmentHold(2, 1, time.Minute)
 	w.execSQL(beginHalt)
 
 	s, l, key, now := w.service, w.ledger, uuid.New(), w.now()
@@ -210,7 +212,7 @@ func TestHaltRejectsSalesAndTicketChanges(t *testing.T) {
 	third := func(_, _ any, err error) error { return err }
 	for what, err := range map[string]error{
 		"payment":      third(s.StartPayment(ctx, pending.ID, key, cardName, "/")),
-		"free order":   third(s.StartPayment(ctx, gratis.ID, key, "", "/")),
+		"free order":   third(s.StartPayment(ctx, freeOrder.ID, key, "", "/")),
 		"open payment": third(s.StartPayment(ctx, paying.ID, key, cardName, "/")),
 		"leave":        second(s.Leave(ctx, paying.ID, request())),
 		"expiry":       second(l.OrderExpire(ctx, paying.ID, order.Paying, 1, "late", now)),
@@ -224,13 +226,13 @@ func TestHaltRejectsSalesAndTicketChanges(t *testing.T) {
 		"declined seats":  second(s.AnswerOffer(ctx, offered.ID, false)),
 		"late decision":   second(l.LateDecide(ctx, offered.ID, offer.Attempt, offer.Payment, now)),
 		"refund":          second(s.Refund(ctx, refundRequest(invoiced))),
-		"name":            third(s.NameTicket(ctx, name(tickets[0].ID, "Ada"))),
+		"name":            third(s.NameTicket(ctx, nameRequest(tickets[0].ID, "Ada"))),
 		"transfer":        third(s.OfferTicket(ctx, tickets[0].ID, key, now.Add(time.Hour))),
 		"accepted ticket": third(s.AcceptOffer(ctx, transfer.Code, "", key)),
 		"invoice":         second(s.Invoices(ctx, issued)),
 		"due invoices":    second(s.MakeInvoices(ctx)),
 		"mail":            second(l.MailAgain(ctx, ledger.MailWish{ID: key, OrderID: issued})),
-		"wide order": third(s.Open(ctx, order.OpenRequest{ID: key, Request: request(), Hold: wide, Currency: "EUR",
+		"multi-segment order": third(s.Open(ctx, order.OpenRequest{ID: key, Request: request(), Hold: wide, Currency: "EUR",
 			Lines: []stock.OrderLine{{Seat: wide.Seats[0].Seat}, {Seat: wide.Seats[1].Seat}}})),
 	} {
 		if !errors.Is(err, ledger.ErrHalted) {
@@ -255,7 +257,7 @@ func TestWorkersSkipOrdersWithContestedSeats(t *testing.T) {
 	w.pay(placed)
 	paying, open := w.cardOrder(1)
 	w.execSQL(beginHalt)
-	w.receive(paymentEvent("stored", order.PaymentAuthorized, open))
+	w.deferEvent(paymentEvent("stored", order.PaymentAuthorized, open))
 	for _, o := range []ledger.Order{paid, paying} {
 		w.execSQL("UPDATE ledger.identity SET recovered_at = now()")
 		w.execSQL(`INSERT INTO ledger.quarantine(event, seat, order_id, attempt, state, hold, segment)
@@ -263,8 +265,8 @@ func TestWorkersSkipOrdersWithContestedSeats(t *testing.T) {
 	}
 	w.execSQL(endHalt)
 	_ = w.newService().Tidy(t.Context()) // commands to the stock may fail while the node reloads
-	if state := w.state(paying.ID); state == order.Paid || w.deferred() != 0 {
-		t.Errorf("the order is %s, with %d deferred events", state, w.deferred())
+	if state := w.state(paying.ID); state == order.Paid || w.countDeferred() != 0 {
+		t.Errorf("the order is %s, with %d deferred events", state, w.countDeferred())
 	}
 	due := func() []uuid.UUID {
 		ids, err := w.ledger.OrdersToFollow(t.Context(), w.now(), 10)
@@ -292,7 +294,7 @@ func TestReconcileReportsOnlyTheHalt(t *testing.T) {
 	w.execSQL(beginHalt)
 	w.execSQL(`UPDATE ledger.identity SET halted_at = now() - interval '1 hour'`)
 	w.execSQL(`UPDATE ledger.orders SET updated_at = now() - interval '1 hour' WHERE id = $1`, paid.ID)
-	w.receive(paymentEvent("stored", order.PaymentCaptured, open))
+	w.deferEvent(paymentEvent("stored", order.PaymentCaptured, open))
 	report, err := reconcile.Run(t.Context(), w.ledger, reconcile.Options{})
 	if err != nil {
 		t.Fatal(err)

@@ -23,7 +23,7 @@ import (
 type trackedOrder struct {
 	ledger.Order
 	model
-	show     *show
+	event    *trackedEvent
 	free     bool // the total is zero
 	payments []ledger.Payment
 }
@@ -38,19 +38,19 @@ func (c *trackedOrder) price() int64 {
 
 // model is the expected state of an order, tracked independently of the ledger.
 type model struct {
-	gone     int                   // refunded lines
-	charged  int                   // lines that were charged back
-	lost     int64                 // total amount charged back
-	lastLost int64                 // the amount of the latest dispute, if it is lost
-	disputed bool                  // a dispute is open
-	issued   bool                  // the order has been issued at some point
-	away     map[stock.SeatID]bool // seats whose tickets were transferred
-	walked   bool                  // the buyer has abandoned a payment
-	friends  bool                  // a refund has skipped a transferred ticket
+	refunded        int                   // refunded lines
+	chargedBack     int                   // lines that were charged back
+	lost            int64                 // total amount charged back
+	lastLost        int64                 // the amount of the latest dispute, if it is lost
+	disputed        bool                  // a dispute is open
+	issued          bool                  // the order has been issued at some point
+	transferred     map[stock.SeatID]bool // seats whose tickets were transferred
+	abandoned       bool                  // the buyer has abandoned a payment
+	skippedTransfer bool                  // a refund has skipped a transferred ticket
 }
 
 // left returns the number of lines that were neither refunded nor charged back.
-func (c *trackedOrder) left() int { return len(c.Lines) - c.gone - c.charged }
+func (c *trackedOrder) left() int { return len(c.Lines) - c.refunded - c.chargedBack }
 
 // start begins a payment, at either provider.
 func (h *history) start(c *trackedOrder) {
@@ -68,8 +68,8 @@ func (h *history) start(c *trackedOrder) {
 	}
 }
 
-// bank makes a random legal state change to a payment at its provider.
-func (h *history) bank(c *trackedOrder) {
+// changeAtProvider makes a random legal state change to a payment at its provider.
+func (h *history) changeAtProvider(c *trackedOrder) {
 	p := rapid.SampledFrom(c.payments).Draw(h.rt, "payment")
 	to := rapid.SampledFrom([]string{order.PaymentAuthorized, order.PaymentFailed}).Draw(h.rt, "to")
 	if p.Provider == sandbox.Name {
@@ -87,37 +87,37 @@ func (h *history) bank(c *trackedOrder) {
 // deliverEvent delivers a current or outdated payment event, which may be a duplicate.
 func (h *history) deliverEvent(c *trackedOrder) {
 	p := rapid.SampledFrom(c.payments).Draw(h.rt, "payment")
-	state := h.atBank(p)
+	state := h.providerState(p)
 	if state != order.PaymentAuthorized && state != order.PaymentFailed {
 		return
 	}
 	for range rapid.IntRange(1, 2).Draw(h.rt, "times") {
 		if v := h.applyEvent(paymentEvent(p.ProviderRef+state, state, p)); v.Order != c.ID {
-			h.rt.Fatalf("a fact of a payment gives %+v", v)
+			h.rt.Fatalf("the verdict %+v is not for the payment's order", v)
 		}
 	}
 	if rapid.Bool().Draw(h.rt, "another message") {
-		h.facts++
-		h.applyEvent(paymentEvent(fmt.Sprintf("%s %d", p.ProviderRef, h.facts), state, p))
+		h.seq++
+		h.applyEvent(paymentEvent(fmt.Sprintf("%s %d", p.ProviderRef, h.seq), state, p))
 	}
 }
 
-// pays completes a payment at the provider and delivers its event.
-func (h *history) pays(c *trackedOrder) {
+// completePayment completes a payment at the provider and delivers its event.
+func (h *history) completePayment(c *trackedOrder) {
 	p := c.payments[len(c.payments)-1]
 	if p.Provider == sandbox.Name {
-		h.buyer(p, "success")
+		h.submitPayPage(p, "success")
 	} else if h.card.stateOf(p.ProviderRef) == order.PaymentCreated {
 		h.card.setState(p.ProviderRef, order.PaymentAuthorized, p.Amount)
 		h.applyEvent(paymentEvent("paid"+p.ProviderRef, order.PaymentAuthorized, p))
 	}
 }
 
-func (h *history) atBank(p ledger.Payment) string {
+func (h *history) providerState(p ledger.Payment) string {
 	if p.Provider == cardName {
 		return h.card.stateOf(p.ProviderRef)
 	}
-	return h.bankState(p)
+	return h.sandboxState(p)
 }
 
 // leave abandons the payment. It checks that a paid order stays paid and that a cancelled one can no longer be paid.
@@ -129,18 +129,18 @@ func (h *history) leave(c *trackedOrder) {
 	}
 	state := o.State
 	if before == order.Paying && state == order.Cancelled {
-		c.walked = true
+		c.abandoned = true
 		for _, p := range c.payments {
-			if s := h.atBank(p); p.Attempt == o.Attempt && s == order.PaymentCreated {
-				h.rt.Fatalf("the seats are gone, and the bank takes money for them:%s", h)
+			if s := h.providerState(p); p.Attempt == o.Attempt && s == order.PaymentCreated {
+				h.rt.Fatalf("the order is cancelled, but its payment is still open at the provider:%s", h)
 			}
 		}
 	}
 	// Workers may finish a sale or a refund meanwhile. After a partial refund the order is issued again.
-	goesOn := before == order.Paid || before == order.Refunding && (state == order.Refunded || state == order.Issued)
+	progressed := before == order.Paid || before == order.Refunding && (state == order.Refunded || state == order.Issued)
 	if slices.Contains([]order.State{order.Paid, order.Issued, order.Refunding, order.Refunded, order.Disputed}, before) &&
-		state != before && !goesOn {
-		h.rt.Fatalf("an order that was %s is %s because its buyer left the bank:%s", before, state, h)
+		state != before && !progressed {
+		h.rt.Fatalf("Leave changed the order from %s to %s:%s", before, state, h)
 	}
 }
 
@@ -154,7 +154,7 @@ func (h *history) refundOwn(c *trackedOrder) {
 	for _, l := range o.Lines {
 		switch {
 		case l.Refund != uuid.Nil:
-		case c.away[l.Seat]:
+		case c.transferred[l.Seat]:
 			away++
 		default:
 			mine++
@@ -163,12 +163,12 @@ func (h *history) refundOwn(c *trackedOrder) {
 	r := refundRequest(c.Order)
 	r.Own = true
 	_, err = h.service.Refund(h.t.Context(), r)
-	if errors.Is(err, order.ErrPassedOn) != (mine == 0 && away > 0) && !c.show.cancelled {
-		h.rt.Fatalf("of %d tickets %d were passed on, and a refund gives %v:%s", mine+away, away, err, h)
+	if errors.Is(err, order.ErrPassedOn) != (mine == 0 && away > 0) && !c.event.cancelled {
+		h.rt.Fatalf("of %d tickets %d were transferred, and Refund returned %v:%s", mine+away, away, err, h)
 	}
 	if err == nil {
-		c.gone += mine
-		c.friends = c.friends || away > 0
+		c.refunded += mine
+		c.skippedTransfer = c.skippedTransfer || away > 0
 	}
 }
 
@@ -194,12 +194,12 @@ func (h *history) requestRefund(c *trackedOrder, part bool) {
 		return
 	}
 	if before != order.Paid && before != order.Issued && before != order.Refunding {
-		h.rt.Fatalf("a refund of an order that was %s was decided", before)
+		h.rt.Fatalf("Refund accepted an order that was %s", before)
 	}
 	if part {
-		c.gone += len(r.Seats)
+		c.refunded += len(r.Seats)
 	} else {
-		c.gone = len(c.Lines) - c.charged
+		c.refunded = len(c.Lines) - c.chargedBack
 	}
 }
 
@@ -219,12 +219,12 @@ func (h *history) dispute(c *trackedOrder, kind string) {
 			live++
 		}
 	}
-	if !c.show.cancelled && live != c.left() {
-		h.rt.Fatalf("an order that was paid has %d lines:%s", live, h)
+	if !c.event.cancelled && live != c.left() {
+		h.rt.Fatalf("the order has %d active lines, which differs from the model:%s", live, h)
 	}
-	h.facts++
-	f := paymentEvent(fmt.Sprint("dispute ", o.Payments[i].ProviderRef, h.facts), kind, o.Payments[i])
-	f.At = time.Unix(1_800_000_000+int64(h.facts), 0)
+	h.seq++
+	f := paymentEvent(fmt.Sprint("dispute ", o.Payments[i].ProviderRef, h.seq), kind, o.Payments[i])
+	f.At = time.Unix(1_800_000_000+int64(h.seq), 0)
 	v := h.applyEvent(f)
 	if v.Code == steps.FactDisputeWon && !c.disputed { // without an open dispute, it overturns a lost one
 		c.lost -= c.lastLost
@@ -235,7 +235,7 @@ func (h *history) dispute(c *trackedOrder, kind string) {
 	c.disputed = v.Code == steps.FactDisputed || c.disputed && v.Code == steps.FactNothing
 	if v.Code == steps.FactDisputeLost {
 		c.lost, c.lastLost = c.lost+f.Amount, f.Amount
-		c.charged += live
+		c.chargedBack += live
 	}
 }
 
@@ -250,17 +250,17 @@ func (h *history) changeTicket(c *trackedOrder, named bool) {
 	if i < 0 {
 		return
 	}
-	h.facts++
+	h.seq++
 	if named {
-		_, _, err = h.service.NameTicket(ctx, name(tickets[i].ID, fmt.Sprint("Ada ", h.facts)))
+		_, _, err = h.service.NameTicket(ctx, nameRequest(tickets[i].ID, fmt.Sprint("Ada ", h.seq)))
 	} else {
 		var offer order.Offer
 		if offer, _, err = h.service.OfferTicket(ctx, tickets[i].ID, uuid.New(), h.now().Add(time.Hour)); err == nil {
 			if _, _, err = h.service.AcceptOffer(ctx, offer.Code, "b-2", uuid.New()); err == nil {
-				if c.away == nil {
-					c.away = map[stock.SeatID]bool{}
+				if c.transferred == nil {
+					c.transferred = map[stock.SeatID]bool{}
 				}
-				c.away[tickets[i].Seat] = true
+				c.transferred[tickets[i].Seat] = true
 			}
 		}
 	}
@@ -270,8 +270,8 @@ func (h *history) changeTicket(c *trackedOrder, named bool) {
 	}
 }
 
-// kept returns the net amount that the providers have charged for the order.
-func (h *history) kept(c *trackedOrder) (sum int64) {
+// netCharged returns the net amount that the providers have charged for the order.
+func (h *history) netCharged(c *trackedOrder) (sum int64) {
 	for _, p := range c.payments {
 		if p.Provider == cardName {
 			sum += h.card.balance(p.ProviderRef)
@@ -286,13 +286,13 @@ func (h *history) kept(c *trackedOrder) (sum int64) {
 // checkInvariants checks every order after a step: valid tickets match its lines, an issued order never loses its
 // tickets without cause, and a completed mass refund has left no order open.
 func (h *history) checkInvariants() {
-	for _, s := range h.shows {
-		if s.cancelled && !s.returned {
+	for _, s := range h.events {
+		if s.cancelled && !s.refundComplete {
 			m, err := h.node.MassRefund(h.t.Context(), s.Number)
 			if err != nil {
 				h.rt.Fatal(err)
 			}
-			s.returned = m.FinishedAt.Valid
+			s.refundComplete = m.FinishedAt.Valid
 		}
 	}
 	for _, c := range h.orders {
@@ -306,9 +306,9 @@ func (h *history) checkInvariants() {
 		}
 		c.issued = c.issued || state == order.Issued
 		switch {
-		case c.show.returned && state != order.Expired && state != order.Cancelled && state != order.Refunded:
+		case c.event.refundComplete && state != order.Expired && state != order.Cancelled && state != order.Refunded:
 			h.rt.Fatalf("the mass refund is complete, but an order is %s:%s", state, h)
-		case tickets > c.left(), c.issued && !c.show.cancelled && tickets != c.left():
+		case tickets > c.left(), c.issued && !c.event.cancelled && tickets != c.left():
 			h.rt.Fatalf("%d tickets are valid for an order that is %s:%s", tickets, state, h)
 		case c.issued && state != order.Issued && state != order.Refunding &&
 			state != order.Disputed && state != order.Refunded:
@@ -320,7 +320,7 @@ func (h *history) checkInvariants() {
 // checkModel compares the final state with the model and counts the outcomes in seen.
 func (h *history) checkModel(seen map[string]int) {
 	h.checkInvariants()
-	want := maps.Clone(h.books)
+	want := maps.Clone(h.startBalances)
 	for _, c := range h.orders {
 		state := h.state(c.ID)
 		h.checkFinalState(c, state)
@@ -330,18 +330,18 @@ func (h *history) checkModel(seen map[string]int) {
 		}
 		sold := h.count(`SELECT count(*) FROM ledger.seats WHERE order_id = $1 AND state = 3`, c.ID)
 		sales := h.count(`SELECT count(*) FROM ledger.sales WHERE order_id = $1 AND ended_seq IS NULL`, c.ID)
-		if kept := h.kept(c); h.valid(c.Order) != live || sold != live || sales != live ||
-			kept != c.price()*int64(live+c.charged) {
-			h.rt.Fatalf("%d is with the banks for an order that is %s, with %d tickets, %d sold seats and %d sales; it has %d "+
-				"lines:%s", kept, state, h.valid(c.Order), sold, sales, live, h)
+		if kept := h.netCharged(c); h.countValid(c.Order) != live || sold != live || sales != live ||
+			kept != c.price()*int64(live+c.chargedBack) {
+			h.rt.Fatalf("the providers have charged %d for an order that is %s, with %d tickets, %d sold seats and %d sales; "+
+				"it has %d ", kept, state, h.countValid(c.Order), sold, sales, live, h)
 		}
 		// Only active lines count as revenue. A chargeback is a loss to the extent that it exceeds the lines that it ended.
-		earned, reversed := int64(live), c.price()*int64(c.charged)
+		earned, reversed := int64(live), c.price()*int64(c.chargedBack)
 		if c.free {
 			earned = 0
 		}
-		want[fmt.Sprintf("2400:%d", c.show.Number)] -= earned * testFace
-		want[fmt.Sprintf("2410:%d", c.show.Number)] -= earned * testFee
+		want[fmt.Sprintf("2400:%d", c.event.Number)] -= earned * testFace
+		want[fmt.Sprintf("2410:%d", c.event.Number)] -= earned * testFee
 		want["2300"] -= earned * testTax
 		want["5200"] += c.lost - reversed
 		want["1100"] += int64(testPrice)*earned + reversed - c.lost
@@ -369,14 +369,14 @@ func (h *history) checkFinalState(c *trackedOrder, state order.State) {
 	right := false
 	switch state {
 	case order.Issued:
-		right = c.left() > 0 && !c.show.cancelled
+		right = c.left() > 0 && !c.event.cancelled
 	case order.Refunded: // fully refunded, event cancelled, or paid late without seats
-		right = c.left() == 0 || c.show.cancelled || !c.issued && c.gone+c.charged == 0
+		right = c.left() == 0 || c.event.cancelled || !c.issued && c.refunded+c.chargedBack == 0
 	case order.Expired, order.Cancelled:
-		right = !c.issued && c.gone+c.charged == 0
+		right = !c.issued && c.refunded+c.chargedBack == 0
 	}
 	if !right {
-		h.rt.Fatalf("an order has ended %s:%s", state, h)
+		h.rt.Fatalf("invalid final order state %s:%s", state, h)
 	}
 }
 
@@ -386,22 +386,22 @@ func (c *trackedOrder) count(seen map[string]int, state order.State) {
 	if c.free {
 		seen["free "+state.String()]++
 	}
-	if c.walked {
-		seen["left the bank"]++
+	if c.abandoned {
+		seen["payment abandoned"]++
 	}
-	if c.friends {
-		seen["kept by a friend"]++
+	if c.skippedTransfer {
+		seen["transferred ticket not refunded"]++
 	}
 	if c.Wide() {
-		seen["over segments "+state.String()]++
+		seen["multi-segment "+state.String()]++
 	}
-	if state == order.Issued && c.gone > 0 {
-		seen["issued in part"]++
+	if state == order.Issued && c.refunded > 0 {
+		seen["partly refunded"]++
 	}
-	if state == order.Refunded && c.show.cancelled && c.left() > 0 {
-		seen["refunded by an event that is cancelled"]++
+	if state == order.Refunded && c.event.cancelled && c.left() > 0 {
+		seen["refunded after event cancellation"]++
 	}
-	if c.charged > 0 {
+	if c.chargedBack > 0 {
 		seen["charged back"]++
 	}
 }

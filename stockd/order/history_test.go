@@ -21,9 +21,9 @@ import (
 
 // The halls are small, so that late payments often find their seats taken or the event sold out.
 const (
-	showSegments = 2
-	showRows     = 2
-	showRowSeats = 4
+	hallSegments = 2
+	hallRows     = 2
+	hallRowSeats = 4
 )
 
 // historiesPerLedger is the number of histories after which a new ledger is used.
@@ -33,46 +33,46 @@ const historiesPerLedger = 50
 // postponements, cancellations, and lost, delayed or duplicate webhooks.
 type history struct {
 	*world
-	rt     *rapid.T
-	shows  []*show
-	orders []*trackedOrder
-	books  map[string]int64 // account balances at the start
-	facts  int
-	clock  time.Duration
+	rt            *rapid.T
+	events        []*trackedEvent
+	orders        []*trackedOrder
+	startBalances map[string]int64 // account balances at the start
+	seq           int
+	clock         time.Duration
 }
 
-// show is one of a history's two events.
-type show struct {
+// trackedEvent is one of a history's two events.
+type trackedEvent struct {
 	*node.Event
-	cancelled bool
-	returned  bool // the ledger reports its mass refund as complete
+	cancelled      bool
+	refundComplete bool // the ledger reports its mass refund as complete
 }
 
 // newHistory puts two events on sale and opens orders of various sizes, in one segment or both.
-func newHistory(w *world, rt *rapid.T, house uuid.UUID) *history {
-	w.set(0, false)
-	w.card.set(false, false)
-	h := &history{world: w, rt: rt, books: w.accounts()}
+func newHistory(w *world, rt *rapid.T, chartID uuid.UUID) *history {
+	w.setClockAndDrop(0, false)
+	w.card.setFaults(false, false)
+	h := &history{world: w, rt: rt, startBalances: w.accounts()}
 	for range 2 {
-		s := &show{Event: w.createEvent("e-"+uuid.NewString(), house)}
+		s := &trackedEvent{Event: w.createEvent("e-"+uuid.NewString(), chartID)}
 		if err := w.service.SetTicketRules(w.t.Context(), s.Number,
 			ledger.TicketRules{Names: "optional", NameChanges: 3, Transfers: 3}); err != nil {
 			rt.Fatal(err)
 		}
-		h.shows = append(h.shows, s)
+		h.events = append(h.events, s)
 	}
 	h.until("the events are served", func() bool { return len(w.node.Ready()) == 0 })
 	for range rapid.IntRange(2, 4).Draw(rt, "orders") {
-		c := &trackedOrder{show: rapid.SampledFrom(h.shows).Draw(rt, "event"), free: rapid.IntRange(0, 4).Draw(rt,
+		c := &trackedOrder{event: rapid.SampledFrom(h.events).Draw(rt, "event"), free: rapid.IntRange(0, 4).Draw(rt,
 			"free") == 0}
-		segments, each := rapid.IntRange(1, showSegments).Draw(rt, "segments"),
-			int32(rapid.IntRange(1, 2).Draw(rt, "seats of each"))
-		w.event = c.show.Event
+		segments, each := rapid.IntRange(1, hallSegments).Draw(rt, "segments"),
+			int32(rapid.IntRange(1, 2).Draw(rt, "seats per segment"))
+		w.event = c.event.Event
 		var hold stock.HoldView
 		if segments == 1 {
-			hold = w.held(stock.SegmentNo(rapid.IntRange(1, showSegments).Draw(rt, "segment")), each, time.Hour)
+			hold = w.newHold(stock.SegmentNo(rapid.IntRange(1, hallSegments).Draw(rt, "segment")), each, time.Hour)
 		} else {
-			hold = w.wide(segments, each, time.Hour)
+			hold = w.multiSegmentHold(segments, each, time.Hour)
 		}
 		if c.free {
 			c.Order = w.pricedOrder(hold, stock.OrderLine{})
@@ -116,7 +116,7 @@ func (h *history) prepareOrder(c *trackedOrder, at string) {
 // advanceClock moves the service's clock forward by d.
 func (h *history) advanceClock(d time.Duration) {
 	h.clock += d
-	h.set(h.clock, false)
+	h.setClockAndDrop(h.clock, false)
 }
 
 // until polls ok until it returns true, and fails the test on timeout.
@@ -127,22 +127,23 @@ func (h *history) until(what string, ok func() bool) {
 // step performs one random action on an order or on the whole system.
 func (h *history) step() {
 	c := h.orders[rapid.IntRange(0, len(h.orders)-1).Draw(h.rt, "order")]
-	actions := []string{"start", "start", "tidy", "crash", "later", "cancel", "leave", "leave", "silent", "refuses",
-		"refund", "own", "own", "part", "part", "part", "elsewhere", "yes", "no", "name", "transfer",
-		"transfer", "postpone", "call off"}
+	actions := []string{"start", "start", "tidy", "crash", "later", "cancel", "leave", "leave", "unavailable", "declines",
+		"refund", "own", "own", "part", "part", "part", "steal seat", "yes", "no", "name", "transfer",
+		"transfer", "postpone", "cancel event"}
 	if len(c.payments) > 0 {
-		actions = append(actions, "bank", "bank", "tell", "tell", "tell", "pays", "pays", "pays", "dispute", "dispute")
+		actions = append(actions, "provider", "provider", "webhook", "webhook", "webhook", "pay", "pay", "pay", "dispute",
+			"dispute")
 	}
 	ctx := h.t.Context()
 	switch action := rapid.SampledFrom(actions).Draw(h.rt, "action"); action {
 	case "start":
 		h.start(c)
-	case "bank":
-		h.bank(c)
-	case "tell":
+	case "provider":
+		h.changeAtProvider(c)
+	case "webhook":
 		h.deliverEvent(c)
-	case "pays":
-		h.pays(c)
+	case "pay":
+		h.completePayment(c)
 	case "tidy":
 		_ = h.service.Tidy(ctx) // failures are retried in settle
 	case "crash":
@@ -161,20 +162,20 @@ func (h *history) step() {
 	case "dispute":
 		h.dispute(c, rapid.SampledFrom([]string{order.DisputeOpened, order.DisputeWon, order.DisputeLost}).Draw(h.rt,
 			"dispute"))
-	case "elsewhere":
+	case "steal seat":
 		h.stealSeat(c)
 	case "yes", "no":
 		_, _ = h.service.AnswerOffer(ctx, c.ID, action == "yes") // rejected if there is no offer
 	case "name", "transfer":
 		h.changeTicket(c, action == "name")
 	case "postpone":
-		h.postpone(c.show)
-	case "call off":
-		h.cancelEvent(c.show)
-	case "silent":
-		h.card.set(rapid.Bool().Draw(h.rt, "silent"), false)
-	case "refuses":
-		h.card.set(false, rapid.Bool().Draw(h.rt, "refuses"))
+		h.postpone(c.event)
+	case "cancel event":
+		h.cancelEvent(c.event)
+	case "unavailable":
+		h.card.setFaults(rapid.Bool().Draw(h.rt, "unavailable"), false)
+	case "declines":
+		h.card.setFaults(false, rapid.Bool().Draw(h.rt, "declines"))
 	}
 	h.checkInvariants()
 }
@@ -187,16 +188,16 @@ func (h *history) crash() {
 }
 
 // postpone moves an event to a later day, which must not affect its orders.
-func (h *history) postpone(s *show) {
+func (h *history) postpone(s *trackedEvent) {
 	if _, _, err := h.node.PostponeEvent(h.t.Context(), s.Number,
-		node.EventTimes{StartsAt: s.StartsAt.Add(time.Duration(h.facts+1) * time.Hour)}); err != nil &&
+		node.EventTimes{StartsAt: s.StartsAt.Add(time.Duration(h.seq+1) * time.Hour)}); err != nil &&
 		!errors.Is(err, ledger.ErrEventCancelled) {
 		h.rt.Fatal(err)
 	}
 }
 
 // cancelEvent cancels an event and runs the first steps of its mass refund, as if the node then crashed.
-func (h *history) cancelEvent(s *show) {
+func (h *history) cancelEvent(s *trackedEvent) {
 	ctx := h.t.Context()
 	if rapid.IntRange(0, 2).Draw(h.rt, "not yet") > 0 { // keep cancellations rare, or few orders would keep their seats
 		return
@@ -225,15 +226,15 @@ func (h *history) cancelEvent(s *show) {
 func (h *history) stealSeat(c *trackedOrder) {
 	id, req := c.Lines[0].Seat, request()
 	_, _ = h.node.Do(h.t.Context(), stock.Command{
-		Kind: stock.KindHold, Event: c.show.Number, Segment: id.Segment(),
-		Hold:    stock.NewCoordinatedID(stock.PartitionOf(c.show.Number, id.Segment()), req.Scope, req.Key, "hold"),
+		Kind: stock.KindHold, Event: c.event.Number, Segment: id.Segment(),
+		Hold:    stock.NewCoordinatedID(stock.PartitionOf(c.event.Number, id.Segment()), req.Scope, req.Key, "hold"),
 		Request: req, Ask: stock.Ask{Seats: []stock.SeatAsk{{Seat: id}}}, TTL: 3000,
 	})
 }
 
 // settle delivers events, advances the clock and runs the workers until all orders reach a final state.
 func (h *history) settle() {
-	h.card.set(false, false)
+	h.card.setFaults(false, false)
 	h.until("all orders and payments are settled", func() bool {
 		h.advanceClock(time.Minute)
 		_ = h.service.Tidy(h.t.Context())
@@ -257,7 +258,7 @@ func (h *history) end(c *trackedOrder) bool {
 		h.dispute(c, order.DisputeWon)
 	}
 	for _, p := range c.payments {
-		if s := h.atBank(p); s == order.PaymentAuthorized {
+		if s := h.providerState(p); s == order.PaymentAuthorized {
 			h.applyEvent(paymentEvent(p.ProviderRef+"last", s, p)) // providers retry webhooks until they are acknowledged
 			return false
 		}
@@ -271,24 +272,24 @@ func (h *history) end(c *trackedOrder) bool {
 func TestRandomHistoriesMatchModel(t *testing.T) {
 	t.Parallel()
 	var w *world
-	var house uuid.UUID
+	var chartID uuid.UUID
 	seen, clean := map[string]int{}, 0
 	check := func(rt *rapid.T) {
 		// Start a new ledger after a failure, whose leftovers would fail the next history, and periodically, because
 		// reconciling gets slower with every history.
 		if clean%historiesPerLedger == 0 {
 			w = newWorld(t)
-			house = w.storeChart(showSegments, showRows, showRowSeats)
+			chartID = w.storeChart(hallSegments, hallRows, hallRowSeats)
 		}
-		lived := clean
+		passed := clean
 		clean = 0
-		h := newHistory(w, rt, house)
+		h := newHistory(w, rt, chartID)
 		for range rapid.IntRange(10, 50).Draw(rt, "steps") {
 			h.step()
 		}
 		h.settle()
 		h.checkModel(seen)
-		clean = lived + 1
+		clean = passed + 1
 	}
 	unseen := func(must string) bool { return seen[must] == 0 }
 	for rounds := 0; rounds == 0 || rounds < 4 && slices.ContainsFunc(mustBeSeen, unseen); rounds++ {
@@ -302,15 +303,16 @@ func TestRandomHistoriesMatchModel(t *testing.T) {
 
 // mustBeSeen lists the outcomes that a run must cover.
 var mustBeSeen = []string{
-	"issued", "expired", "cancelled", "refunded", "free issued", "free refunded", "left the bank", "kept by a friend",
-	"over segments issued", "over segments refunded", "issued in part",
-	"refunded by an event that is cancelled", "charged back",
+	"issued", "expired", "cancelled", "refunded", "free issued", "free refunded", "payment abandoned",
+	"transferred ticket not refunded",
+	"multi-segment issued", "multi-segment refunded", "partly refunded",
+	"refunded after event cancellation", "charged back",
 }
 
 // numbers returns the numbers of the history's events as a query argument.
 func (h *history) numbers() any {
 	var all []int64
-	for _, s := range h.shows {
+	for _, s := range h.events {
 		all = append(all, int64(s.Number))
 	}
 	return pq.Array(all)
@@ -321,7 +323,7 @@ func (h *history) String() (text string) {
 	for i, c := range h.orders {
 		text += fmt.Sprintf("\n  order %d is %s, by the model: %+v, payments", i, h.state(c.ID), c.model)
 		for _, p := range c.payments {
-			text += fmt.Sprintf(" %s %s", p.Provider, h.atBank(p))
+			text += fmt.Sprintf(" %s %s", p.Provider, h.providerState(p))
 		}
 	}
 	return text

@@ -19,8 +19,8 @@ import (
 
 func TestInvoices(t *testing.T) {
 	w := newWorld(t)
-	w.rules(ledger.TicketRules{Names: "none", Transfers: 3})
-	open := w.opened(1, time.Minute)
+	w.setRules(ledger.TicketRules{Names: "none", Transfers: 3})
+	open := w.openOrder(1, time.Minute)
 	if list, err := w.service.Invoices(t.Context(), open.ID); err != nil || len(list) != 0 {
 		t.Errorf("an order without tickets has documents: %v %v", list, err)
 	}
@@ -30,7 +30,7 @@ func TestInvoices(t *testing.T) {
 	// Request each invoice twice, concurrently. Each order must get one, and the numbers must have no gaps.
 	var ids []uuid.UUID
 	for range 4 {
-		id, _ := w.ticketed(2)
+		id, _ := w.orderWithTickets(2)
 		ids = append(ids, id)
 	}
 	var all sync.WaitGroup
@@ -59,10 +59,10 @@ func TestInvoices(t *testing.T) {
 	if fmt.Sprint(numbers) != "[1 2 3 4]" {
 		t.Errorf("numbers %v", numbers)
 	}
-	creditNote(t, w, ids[0])
-	w.reconciles()
+	checkCreditNote(t, w, ids[0])
+	w.mustReconcile()
 	if made, err := w.service.MakeInvoices(t.Context()); err != nil || made != 0 {
-		t.Errorf("%d more documents were made: %v", made, err)
+		t.Errorf("MakeInvoices = %d, %v, want 0", made, err)
 	}
 }
 
@@ -75,7 +75,7 @@ func TestInvoicesDue(t *testing.T) {
 	const orders = 12
 	var ids []uuid.UUID
 	for i := range orders {
-		id, tickets := w.ticketed(2)
+		id, tickets := w.orderWithTickets(2)
 		ids = append(ids, id)
 		if i%3 == 0 {
 			part := ledger.RefundWish{ID: uuid.New(), Fingerprint: uuid.New(), Order: id, Seats: []stock.SeatID{tickets[0].Seat},
@@ -85,7 +85,7 @@ func TestInvoicesDue(t *testing.T) {
 			}
 		}
 	}
-	w.opened(1, time.Minute) // no tickets, no invoice
+	w.openOrder(1, time.Minute) // no tickets, no invoice
 	tx, err := w.ledger.SQL().BeginTx(ctx, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -120,16 +120,16 @@ func TestInvoicesDue(t *testing.T) {
 		})
 	}
 	all.Wait()
-	if n := w.rowsOf("invoices"); n != orders+orders/3-2 {
+	if n := w.countRows("invoices"); n != orders+orders/3-2 {
 		t.Errorf("%d documents while an order with one refund is locked, want %d", n, orders+orders/3-2)
 	}
 	if err := tx.Commit(); err != nil {
 		t.Fatal(err)
 	}
 	if made, err := another.MakeInvoices(ctx); err != nil || made != 2 {
-		t.Errorf("%d documents were made of the order that was left out, %v", made, err)
+		t.Errorf("after unlocking the order, MakeInvoices = %d, %v, want 2", made, err)
 	}
-	w.reconciles()
+	w.mustReconcile()
 }
 
 // While one node is creating invoices, a second node returns immediately and an operator's command waits.
@@ -137,7 +137,7 @@ func TestOneNodeCreatesInvoicesAtATime(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
 	w := newWorld(t)
-	w.ticketed(1)
+	w.orderWithTickets(1)
 	tx, err := w.ledger.SQL().BeginTx(ctx, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -150,7 +150,7 @@ func TestOneNodeCreatesInvoicesAtATime(t *testing.T) {
 		t.Fatalf("%d, %v", made, err)
 	}
 	if made, err := w.service.MakeInvoices(ctx); err != nil || made != 0 {
-		t.Errorf("a second node made %d, %v", made, err)
+		t.Errorf("MakeInvoices on a second node = %d, %v, want 0", made, err)
 	}
 	if _, err := w.ledger.InvoicesDue(ctx, false, w.now()); !errors.Is(err, ledger.ErrInvoicing) {
 		t.Errorf("got %v", err)
@@ -159,7 +159,7 @@ func TestOneNodeCreatesInvoicesAtATime(t *testing.T) {
 	go func() {
 		made, err := w.ledger.InvoicesDue(ctx, true, w.now())
 		if err == nil && made != 1 {
-			err = fmt.Errorf("%d were made", made)
+			err = fmt.Errorf("created %d invoices, want 1", made)
 		}
 		waited <- err
 	}()
@@ -176,14 +176,14 @@ func TestOneNodeCreatesInvoicesAtATime(t *testing.T) {
 	if err := <-waited; err != nil {
 		t.Error(err)
 	}
-	w.reconciles()
+	w.mustReconcile()
 }
 
 // With InvoiceEvery set, the service creates invoices in the background.
 func TestBackgroundInvoicing(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	id, _ := w.ticketed(1)
+	id, _ := w.orderWithTickets(1)
 	s := w.newServiceWith(func(c *order.Config) { c.InvoiceEvery = 5 * time.Millisecond })
 	s.Start()
 	defer s.Stop()
@@ -198,55 +198,55 @@ func TestReconcileInvoices(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	for range 6 {
-		w.ticketed(1)
+		w.orderWithTickets(1)
 	}
 	if made, err := w.service.MakeInvoices(t.Context()); err != nil || made != 6 {
 		t.Fatalf("%d, %v", made, err)
 	}
-	w.reconciles()
+	w.mustReconcile()
 	kept := "CREATE TABLE public.kept AS SELECT * FROM ledger.invoices"
-	w.unguarded(kept)
-	for name, c := range map[string]struct{ damage, says string }{
-		"a document is gone": {"DELETE FROM ledger.invoices WHERE number = 2", "series house: number 2 is missing"},
-		"three are gone": {"DELETE FROM ledger.invoices WHERE number IN (3, 4, 5)",
+	w.execUnchecked(kept)
+	for name, c := range map[string]struct{ damage, want string }{
+		"one invoice deleted": {"DELETE FROM ledger.invoices WHERE number = 2", "series house: number 2 is missing"},
+		"three invoices deleted": {"DELETE FROM ledger.invoices WHERE number IN (3, 4, 5)",
 			"series house: numbers 3 to 5 are missing"},
-		"the last is gone":    {"DELETE FROM ledger.invoices WHERE number = 6", "series house: number 6 is missing"},
-		"all are gone":        {"DELETE FROM ledger.invoices", "series house: numbers 1 to 6 are missing"},
-		"the counter goes on": {"UPDATE ledger.invoice_series SET last = 8", "series house: numbers 7 to 8 are missing"},
-		"the counter goes back": {"UPDATE ledger.invoice_series SET last = 5",
+		"last invoice deleted": {"DELETE FROM ledger.invoices WHERE number = 6", "series house: number 6 is missing"},
+		"all invoices deleted": {"DELETE FROM ledger.invoices", "series house: numbers 1 to 6 are missing"},
+		"counter too high":     {"UPDATE ledger.invoice_series SET last = 8", "series house: numbers 7 to 8 are missing"},
+		"counter too low": {"UPDATE ledger.invoice_series SET last = 5",
 			"series house: its counter is 5, but a document has the number 6: the series would repeat numbers"},
-		"another amount": {"UPDATE ledger.invoices SET net = net + 1 WHERE number = 4",
+		"changed amount": {"UPDATE ledger.invoices SET net = net + 1 WHERE number = 4",
 			"invoice house 4: it has 53.01 EUR and 0.20 EUR tax, but its lines have 53.00 EUR and 0.20 EUR tax (order "},
-		"another tax": {"UPDATE ledger.invoices SET tax = tax - 1 WHERE number = 4",
+		"changed tax": {"UPDATE ledger.invoices SET tax = tax - 1 WHERE number = 4",
 			"invoice house 4: it has 53.00 EUR and 0.19 EUR tax, but its lines have 53.00 EUR and 0.20 EUR tax (order "},
 		"another currency": {"UPDATE ledger.invoices SET currency = 'USD' WHERE number = 4",
 			"invoice house 4: it has 53.00 USD and 0.20 USD tax"},
-		"for another refund": {"UPDATE ledger.invoices SET kind = 'credit_note', refund = gen_random_uuid() WHERE number = 4",
+		"unknown refund": {"UPDATE ledger.invoices SET kind = 'credit_note', refund = gen_random_uuid() WHERE number = 4",
 			"invoice house 4: it has 53.00 EUR and 0.20 EUR tax, but its lines have 0.00 EUR and 0.00 EUR tax"},
 	} {
-		w.unguarded(c.damage)
+		w.execUnchecked(c.damage)
 		r, err := reconcile.Run(t.Context(), w.ledger, reconcile.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
-		var told []string
+		var findings []string
 		for _, check := range r.Checks {
 			for _, b := range check.Breaks {
-				told = append(told, check.Name+": "+b.Row+": "+b.Text)
+				findings = append(findings, check.Name+": "+b.Row+": "+b.Text)
 			}
 		}
-		if len(told) != 1 || !strings.HasPrefix(told[0], "invoices: "+c.says) {
-			t.Errorf("%s: it says %q, want %q alone", name, told, c.says)
+		if len(findings) != 1 || !strings.HasPrefix(findings[0], "invoices: "+c.want) {
+			t.Errorf("%s: got %q, want only %q", name, findings, c.want)
 		}
-		w.unguarded("DELETE FROM ledger.invoices")
-		w.unguarded("INSERT INTO ledger.invoices SELECT * FROM public.kept")
-		w.unguarded("UPDATE ledger.invoice_series SET last = 6")
-		w.reconciles()
+		w.execUnchecked("DELETE FROM ledger.invoices")
+		w.execUnchecked("INSERT INTO ledger.invoices SELECT * FROM public.kept")
+		w.execUnchecked("UPDATE ledger.invoice_series SET last = 6")
+		w.mustReconcile()
 	}
 }
 
-// creditNote checks that refunding a transferred ticket voids it and gives the buyer a credit note for its line.
-func creditNote(t *testing.T, w *world, id uuid.UUID) {
+// checkCreditNote checks that refunding a transferred ticket voids it and gives the buyer a credit note for its line.
+func checkCreditNote(t *testing.T, w *world, id uuid.UUID) {
 	tickets, err := w.service.Tickets(t.Context(), id)
 	if err != nil {
 		t.Fatal(err)
@@ -259,9 +259,9 @@ func creditNote(t *testing.T, w *world, id uuid.UUID) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wish := ledger.RefundWish{ID: uuid.New(), Fingerprint: uuid.New(), Order: id, Seats: []stock.SeatID{given.Seat},
+	req := ledger.RefundWish{ID: uuid.New(), Fingerprint: uuid.New(), Order: id, Seats: []stock.SeatID{given.Seat},
 		Reason: "ill", Void: "refunded", Actor: "test"}
-	if _, err := w.service.Refund(t.Context(), &wish); err != nil {
+	if _, err := w.service.Refund(t.Context(), &req); err != nil {
 		t.Fatal(err)
 	}
 	if after, err := w.service.Ticket(t.Context(), given.ID); err != nil || after.VoidReason != "refunded" {
@@ -271,7 +271,7 @@ func creditNote(t *testing.T, w *world, id uuid.UUID) {
 	if err != nil || len(list) != 2 {
 		t.Fatalf("%v %v", list, err)
 	}
-	if n := list[1]; n.Kind != "credit_note" || n.Refund != wish.ID || n.Net != 5300 || n.Tax != 20 || n.Number != 5 ||
+	if n := list[1]; n.Kind != "credit_note" || n.Refund != req.ID || n.Net != 5300 || n.Tax != 20 || n.Number != 5 ||
 		len(n.Seats) != 1 || n.Seats[0] != given.Seat {
 		t.Errorf("%+v", n)
 	}
@@ -288,13 +288,13 @@ func TestOrderLink(t *testing.T) {
 	link := tokens.Link(id, until)
 	got, end, err := tokens.OpenLink(link, until.Add(-time.Minute))
 	if err != nil || got != id || !end.Equal(until.Truncate(time.Second)) {
-		t.Errorf("%v until %v, want %v: %v", got, end, until, err)
+		t.Errorf("OpenLink = %v, %v, want order %v; error %v", got, end, until, err)
 	}
 	if _, _, err := tokens.OpenLink(link, until.Add(time.Minute)); !errors.Is(err, order.ErrLinkOver) {
 		t.Errorf("%v", err)
 	}
 	if err := tokens.Check(order.PurposeOrder, link, id); err == nil {
-		t.Error("a link is the order's token")
+		t.Error("a link was accepted as an order token")
 	}
 	later := tokens.Link(id, until.Add(time.Hour))
 	parts, others := strings.Split(link, "."), strings.Split(later, ".")
@@ -304,9 +304,9 @@ func TestOrderLink(t *testing.T) {
 	}
 	for name, text := range map[string]string{
 		"empty": "", "a part": link[:len(link)-3], "an order's token": tokens.New(order.PurposeOrder, id),
-		"another end": strings.Join([]string{parts[0], parts[1], others[2], parts[3]}, "."),
-		"another's":   stranger.Link(id, until), "another key": strings.Replace(link, ".1.", ".2.", 1),
-		"another spelling": strings.Replace(link, ".1.", ".01.", 1), "more": link + ".x",
+		"changed expiry": strings.Join([]string{parts[0], parts[1], others[2], parts[3]}, "."),
+		"another's":      stranger.Link(id, until), "another key": strings.Replace(link, ".1.", ".2.", 1),
+		"non-canonical key number": strings.Replace(link, ".1.", ".01.", 1), "more": link + ".x",
 	} {
 		if _, _, err := tokens.OpenLink(text, time.Now()); !errors.Is(err, order.ErrToken) {
 			t.Errorf("%s: %v", name, err)

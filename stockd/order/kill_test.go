@@ -31,7 +31,7 @@ import (
 const (
 	childLedger = "TICKETRUSH_KILL_LEDGER"
 	childStripe = "TICKETRUSH_KILL_STRIPE"
-	childMark   = "the shop listens at "
+	childMark   = "child listening on "
 )
 
 // prepared identifies an order that is waiting for its payment.
@@ -63,7 +63,7 @@ func TestKillChild(t *testing.T) {
 	w.service.Start()
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /prepare", func(rw http.ResponseWriter, _ *http.Request) {
-		o, p := w.byStripe(1)
+		o, p := w.stripeOrder(1)
 		_ = json.NewEncoder(rw).Encode(prepared{Order: o.ID, Ref: p.ProviderRef})
 	})
 	mux.HandleFunc("POST /webhook", func(rw http.ResponseWriter, r *http.Request) {
@@ -80,17 +80,17 @@ func TestKillChild(t *testing.T) {
 	_ = http.Serve(l, mux) // until it is killed
 }
 
-// shopProcess is a running child process.
-type shopProcess struct {
-	cmd  *exec.Cmd
-	url  string
-	gone chan struct{} // closed when the process has ended
+// childProcess is a running child process.
+type childProcess struct {
+	cmd    *exec.Cmd
+	url    string
+	exited chan struct{} // closed when the process has ended
 }
 
-func startShop(t *testing.T, dsn, stripeURL string) *shopProcess {
+func startChild(t *testing.T, dsn, stripeURL string) *childProcess {
 	t.Helper()
-	p := &shopProcess{cmd: exec.Command(os.Args[0], "-test.run=^TestKillChild$", "-test.count=1", "-test.timeout=5m"),
-		gone: make(chan struct{})}
+	p := &childProcess{cmd: exec.Command(os.Args[0], "-test.run=^TestKillChild$", "-test.count=1", "-test.timeout=5m"),
+		exited: make(chan struct{})}
 	p.cmd.Env = append(os.Environ(), childLedger+"="+dsn, childStripe+"="+stripeURL)
 	out, err := p.cmd.StdoutPipe()
 	if err != nil {
@@ -101,9 +101,9 @@ func startShop(t *testing.T, dsn, stripeURL string) *shopProcess {
 	if err := p.cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	said := ""
+	output := ""
 	for lines := bufio.NewScanner(out); p.url == "" && lines.Scan(); {
-		said += lines.Text() + "\n"
+		output += lines.Text() + "\n"
 		if addr, ok := strings.CutPrefix(lines.Text(), childMark); ok {
 			p.url = "http://" + addr
 		}
@@ -111,23 +111,23 @@ func startShop(t *testing.T, dsn, stripeURL string) *shopProcess {
 	go func() {
 		_, _ = io.Copy(io.Discard, out)
 		_ = p.cmd.Wait()
-		close(p.gone)
+		close(p.exited)
 	}()
 	t.Cleanup(p.kill)
 	if p.url == "" {
-		t.Fatalf("the shop did not start:\n%s%s", said, errs.String())
+		t.Fatalf("the child process did not start:\n%s%s", output, errs.String())
 	}
 	return p
 }
 
 // kill sends SIGKILL to the process.
-func (p *shopProcess) kill() {
+func (p *childProcess) kill() {
 	_ = p.cmd.Process.Kill()
-	<-p.gone
+	<-p.exited
 }
 
 // post sends a request to the child. It returns the response body and whether the request succeeded.
-func (p *shopProcess) post(path string, body []byte, signature string) ([]byte, bool) {
+func (p *childProcess) post(path string, body []byte, signature string) ([]byte, bool) {
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, p.url+path, bytes.NewReader(body))
@@ -153,9 +153,9 @@ const recoverMax = 10 * time.Second
 func TestKillAtEachStatement(t *testing.T) {
 	t.Parallel()
 	db := ledgertest.Database(t)
-	reap, dsn := startKillProxy(t, db.DSN)
-	bank := &fake.Stripe{}
-	server := httptest.NewServer(bank)
+	proxy, dsn := startKillProxy(t, db.DSN)
+	provider := &fake.Stripe{}
+	server := httptest.NewServer(provider)
 	defer server.Close()
 	l, err := ledger.Open(t.Context(), db.DSN, ledger.Options{AllowNoFsync: true})
 	if err != nil {
@@ -163,7 +163,7 @@ func TestKillAtEachStatement(t *testing.T) {
 	}
 	defer l.Close()
 	w := &world{t: t, ledger: l}
-	shop := startShop(t, dsn, server.URL)
+	shop := startChild(t, dsn, server.URL)
 	kills, slowest := 0, time.Duration(0)
 	for _, after := range []bool{false, true} {
 		for n := 1; ; n++ {
@@ -172,53 +172,54 @@ func TestKillAtEachStatement(t *testing.T) {
 			if err := json.Unmarshal(answer, &o); !ok || err != nil {
 				t.Fatalf("no order: %s, %v", answer, err)
 			}
-			pi := bank.Pay(o.Ref)
-			body, signature := bank.Event("payment_intent.amount_capturable_updated", bank.Get(pi), time.Now())
-			reap.arm(n, after, func() { _ = shop.cmd.Process.Kill() })
+			pi := provider.Pay(o.Ref)
+			body, signature := provider.Event("payment_intent.amount_capturable_updated", provider.Get(pi), time.Now())
+			proxy.arm(n, after, func() { _ = shop.cmd.Process.Kill() })
 			_, acknowledged := shop.post("/webhook", body, signature)
-			w.until("the order is issued or the shop is dead", func() bool {
+			w.until("the order is issued or the child has exited", func() bool {
 				select {
-				case <-shop.gone:
+				case <-shop.exited:
 					return true
 				default:
-					return w.stored(o.Order) == order.Issued
+					return w.storedState(o.Order) == order.Issued
 				}
 			})
-			if fired, seen := reap.disarm(); !fired {
-				t.Logf("after the answer: %v: an order takes %d statements at most", after, seen)
+			if fired, seen := proxy.disarm(); !fired {
+				t.Logf("kill after response = %v: an order takes at most %d statements", after, seen)
 				break
 			}
-			<-shop.gone
+			<-shop.exited
 			kills++
 			fresh := time.Now()
-			shop = startShop(t, dsn, server.URL)
+			shop = startChild(t, dsn, server.URL)
 			if !acknowledged {
 				if _, ok := shop.post("/webhook", body, signature); !ok {
 					t.Errorf("statement %d: the redelivered webhook was rejected", n)
 				}
 			}
-			w.until("the order is issued", func() bool { return w.stored(o.Order) == order.Issued })
+			w.until("the order is issued", func() bool { return w.storedState(o.Order) == order.Issued })
 			took := time.Since(fresh)
 			slowest = max(slowest, took)
 			if took > recoverMax {
-				t.Errorf("killed at statement %d (answered: %v): the order took %v, at most %v", n, after, took, recoverMax)
+				t.Errorf("killed at statement %d (after response: %v): recovery took %v, want at most %v",
+					n, after, took, recoverMax)
 			}
-			if got := bank.Get(pi)["status"]; got != "succeeded" {
-				t.Errorf("killed at statement %d (answered: %v): the money is %s", n, after, got)
+			if got := provider.Get(pi)["status"]; got != "succeeded" {
+				t.Errorf("killed at statement %d (after response: %v): payment status = %s, want succeeded", n, after, got)
 			}
 		}
 	}
 	shop.kill()
-	t.Logf("%d kills; an order is issued %v after the start of the next process at most", kills,
+	t.Logf("%d kills; the slowest recovery took %v", kills,
 		slowest.Round(time.Millisecond))
 	if kills < 10 {
-		t.Errorf("only %d kills: the sweep misses the sale", kills)
+		t.Errorf("got %d kills, want at least 10", kills)
 	}
-	w.reconciles()
+	w.mustReconcile()
 }
 
-// stored returns an order's state from the ledger.
-func (w *world) stored(id uuid.UUID) order.State {
+// storedState returns an order's state from the ledger.
+func (w *world) storedState(id uuid.UUID) order.State {
 	o, err := w.ledger.OrderGet(w.t.Context(), id)
 	if err != nil {
 		w.t.Fatal(err)

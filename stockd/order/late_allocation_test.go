@@ -14,8 +14,8 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// holdBack moves all public seats to an allocation.
-func (w *world) holdBack() {
+// allocateAllSeats moves all public seats to an allocation.
+func (w *world) allocateAllSeats() {
 	w.t.Helper()
 	ctx, id := w.t.Context(), uuid.New()
 	all := owner.MoveStep{Segment: 1, Allot: stock.Allot{To: 1, Seats: bytes.Repeat([]byte{0xff}, 64)}}
@@ -32,14 +32,14 @@ func (w *world) holdBack() {
 func TestPaidLateInAnAllocation(t *testing.T) {
 	t.Parallel()
 	w := newWorldOf(t, 1)
-	public, first := w.expired(1)
-	w.holdBack()
+	public, first := w.expiredOrder(1)
+	w.allocateAllSeats()
 	w.payLate(public, first, order.PaymentAuthorized)
-	w.settled(public, order.Refunded)
+	w.runUntilState(public, order.Refunded)
 
 	w = newWorldOf(t, 1)
-	w.holdBack()
-	member, second := w.expired(1)
+	w.allocateAllSeats()
+	member, second := w.expiredOrder(1)
 	w.payLate(member, second, order.PaymentAuthorized)
-	w.settled(member, order.Issued)
+	w.runUntilState(member, order.Issued)
 }

@@ -16,11 +16,12 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// expired returns an expired order with two seats in each of the given number of segments. Its seats are free again.
-func (w *world) expired(segments int) (ledger.Order, ledger.Payment) {
+// expiredOrder returns an expired order with two seats in each of the given number of segments. Its seats are free
+// again.
+func (w *world) expiredOrder(segments int) (ledger.Order, ledger.Payment) {
 	w.t.Helper()
-	w.set(0, false)
-	o, p := w.paying(segments)
+	w.setClockAndDrop(0, false)
+	o, p := w.payingOrder(segments)
 	w.advanceClock(2 * time.Minute)
 	w.until("the order has expired", func() bool {
 		_ = w.service.Tidy(w.t.Context())
@@ -46,17 +47,17 @@ func (w *world) advanceClock(d time.Duration) {
 	w.clock += d
 }
 
-// payLate reports a successful payment for an ended order and runs the workers until the order is no longer paying.
+// payLate applies a success event for an ended order, and then a duplicate that must have no effect.
 func (w *world) payLate(o ledger.Order, p ledger.Payment, kind string) {
 	w.t.Helper()
 	w.card.setState(p.ProviderRef, kind, p.Amount)
 	if v := w.applyEvent(paymentEvent("late "+p.ProviderRef, kind, p)); v.Code != steps.FactLate || v.Order != o.ID {
-		w.t.Fatalf("a late success gives %+v", v)
+		w.t.Fatalf("late success: got %+v, want FactLate", v)
 	}
 	if v := w.applyEvent(paymentEvent("late again "+p.ProviderRef, kind, p)); v.Code != steps.FactNothing {
-		w.t.Errorf("the same in another message gives %+v", v)
+		w.t.Errorf("duplicate late success: got %+v, want FactNothing", v)
 	}
-	w.reconciles()
+	w.mustReconcile()
 }
 
 // If the original seats are still free, a late payment gets them back. This holds for one or several segments, and for
@@ -65,31 +66,31 @@ func TestPaidLate(t *testing.T) {
 	t.Parallel()
 	for segments, kind := range map[int]string{1: order.PaymentAuthorized, 2: order.PaymentCaptured} {
 		w := newWorldOf(t, segments)
-		o, p := w.expired(segments)
+		o, p := w.expiredOrder(segments)
 		w.payLate(o, p, kind)
-		w.settled(o, order.Issued)
+		w.runUntilState(o, order.Issued)
 		after, err := w.service.Get(t.Context(), o.ID)
 		if err != nil || after.Hold == o.Hold || after.Attempt != 2 ||
 			!slices.EqualFunc(after.Lines, o.Lines, func(a, b steps.Line) bool { return a.Seat == b.Seat }) {
 			t.Errorf("the order is %+v, %v", after, err)
 		}
-		if w.valid(o) != len(o.Lines) || w.card.stateOf(p.ProviderRef) != order.PaymentCaptured {
-			t.Errorf("%d valid tickets; the payment is %s", w.valid(o), w.card.stateOf(p.ProviderRef))
+		if w.countValid(o) != len(o.Lines) || w.card.stateOf(p.ProviderRef) != order.PaymentCaptured {
+			t.Errorf("%d valid tickets; the payment is %s", w.countValid(o), w.card.stateOf(p.ProviderRef))
 		}
 		if n := w.count(`SELECT coalesce(sum(n), 0) FROM ledger.quota`); n != len(o.Lines) {
-			t.Errorf("the limits count %d, the order has %d seats", n, len(o.Lines))
+			t.Errorf("purchase limit usage = %d, want %d", n, len(o.Lines))
 		}
-		w.reconciles()
+		w.mustReconcile()
 		w.refund(refundRequest(after)) // the new hold carries the purchase limits
-		w.settled(o, order.Refunded)
-		w.until("all is free", func() bool {
+		w.runUntilState(o, order.Refunded)
+		w.until("all seats are free", func() bool {
 			_ = w.service.Tidy(t.Context())
-			return w.seats(stock.Available) == segments*testSeats
+			return w.countSeats(stock.Available) == segments*testSeats
 		})
 		if n := w.count(`SELECT coalesce(sum(n), 0) FROM ledger.quota`); n != 0 {
-			t.Errorf("the limits still count %d", n)
+			t.Errorf("purchase limit usage = %d, want 0", n)
 		}
-		w.reconciles()
+		w.mustReconcile()
 	}
 }
 
@@ -104,11 +105,11 @@ func TestPaidLateWhileStillPinned(t *testing.T) {
 		t.Fatal(moved, err)
 	}
 	w.payLate(o, p, order.PaymentAuthorized)
-	w.settled(o, order.Issued)
+	w.runUntilState(o, order.Issued)
 	if after, err := w.service.Get(t.Context(), o.ID); err != nil || after.Hold != o.Hold {
 		t.Errorf("the hold is %s, %v", after.Hold, err)
 	}
-	w.reconciles()
+	w.mustReconcile()
 }
 
 // The payment arrives after the multi-segment hold has ended but before its sub-holds are released. Their pins must not
@@ -116,7 +117,7 @@ func TestPaidLateWhileStillPinned(t *testing.T) {
 func TestPaidLateWhileSubHoldsAreReleased(t *testing.T) {
 	t.Parallel()
 	w := newWorldOf(t, 2)
-	o, p := w.paying(2)
+	o, p := w.payingOrder(2)
 	if moved, err := w.ledger.OrderExpire(t.Context(), o.ID, steps.Paying, 1, "not paid in time",
 		w.now()); err != nil || !moved {
 		t.Fatal(moved, err)
@@ -132,9 +133,9 @@ func TestPaidLateWhileSubHoldsAreReleased(t *testing.T) {
 		return w.state(o.ID) == order.Issued
 	})
 	if after, err := w.service.Get(t.Context(), o.ID); err != nil || after.Hold == o.Hold {
-		t.Errorf("the order is paid with the hold %s, which has ended, %v", after.Hold, err)
+		t.Errorf("the order reuses the ended hold %s; error %v", after.Hold, err)
 	}
-	w.reconciles()
+	w.mustReconcile()
 }
 
 // The provider declines the capture and then repeats its success event while the seats are being released. The order
@@ -144,23 +145,23 @@ func TestRepeatedSuccessAfterDeclinedCapture(t *testing.T) {
 	w := newWorld(t)
 	o, p := w.cardOrder(2)
 	w.pay(p)
-	w.card.set(false, true)
+	w.card.setFaults(false, true)
 	if err := w.newService().Follow(t.Context(), o.ID); err != nil ||
-		w.state(o.ID) != order.Cancelled || w.seats(stock.Sold) != 2 {
-		t.Fatalf("the order is %s with %d seats sold, %v", w.state(o.ID), w.seats(stock.Sold), err)
+		w.state(o.ID) != order.Cancelled || w.countSeats(stock.Sold) != 2 {
+		t.Fatalf("the order is %s with %d seats sold, %v", w.state(o.ID), w.countSeats(stock.Sold), err)
 	}
 	if v := w.applyEvent(paymentEvent("again", order.PaymentAuthorized, p)); v.Code != steps.FactNotPaying {
-		t.Errorf("a success after a refused capture gives %+v", v)
+		t.Errorf("success after a declined capture: got %+v, want FactNotPaying", v)
 	}
 	w.tidy(w.service)
-	w.until("the seats are free and the money is back", func() bool {
-		return w.seats(stock.Sold) == 0 &&
+	w.until("the seats are free and the payment is voided", func() bool {
+		return w.countSeats(stock.Sold) == 0 &&
 			w.card.stateOf(p.ProviderRef) == order.PaymentVoided
 	})
 	if w.state(o.ID) != order.Cancelled {
-		t.Errorf("the order is %s", w.state(o.ID))
+		t.Errorf("unexpected order state %s", w.state(o.ID))
 	}
-	w.reconciles()
+	w.mustReconcile()
 }
 
 // takeSeats holds an order's seats for another buyer.
@@ -178,10 +179,10 @@ func (w *world) takeSeats(o ledger.Order) {
 	}
 }
 
-// offered returns an order that was paid late, lost its seats and has an open offer of other seats.
-func (w *world) offered() (ledger.Order, ledger.Payment, *ledger.Late) {
+// orderWithOffer returns an order that was paid late, lost its seats and has an open offer of other seats.
+func (w *world) orderWithOffer() (ledger.Order, ledger.Payment, *ledger.Late) {
 	w.t.Helper()
-	o, p := w.expired(1)
+	o, p := w.expiredOrder(1)
 	w.takeSeats(o)
 	w.payLate(o, p, order.PaymentAuthorized)
 	w.tidy(w.service)
@@ -193,63 +194,63 @@ func (w *world) offered() (ledger.Order, ledger.Payment, *ledger.Late) {
 	if err != nil || offer == nil || len(offer.Seats) != len(o.Lines) {
 		w.t.Fatalf("the offer is %+v, %v; the order is %s", offer, err, o.State)
 	}
-	w.reconciles()
+	w.mustReconcile()
 	return o, p, offer
 }
 
 func TestLateOfferAccepted(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o, p, offer := w.offered()
+	o, p, offer := w.orderWithOffer()
 	var illegal *order.IllegalTransition
 	if _, _, err := w.service.StartPayment(t.Context(), o.ID, uuid.New(), sandbox.Name, "/"); !errors.As(err, &illegal) {
-		t.Errorf("another payment gives %v", err)
+		t.Errorf("StartPayment during an offer: got %v, want IllegalTransition", err)
 	}
 	for i := range 2 {
 		if again, err := w.service.AnswerOffer(t.Context(), o.ID, true); err != nil || again != (i == 1) {
-			t.Errorf("yes gives again %v, %v", again, err)
+			t.Errorf("accepting the offer: replay %v, error %v", again, err)
 		}
 	}
 	if _, err := w.service.AnswerOffer(t.Context(), o.ID, false); !errors.Is(err, order.ErrNoOffer) {
-		t.Errorf("no after yes gives %v", err)
+		t.Errorf("declining an accepted offer: got %v, want ErrNoOffer", err)
 	}
-	w.settled(o, order.Issued)
+	w.runUntilState(o, order.Issued)
 	after, err := w.service.Get(t.Context(), o.ID)
 	if err != nil || after.Total != o.Total || !slices.EqualFunc(after.Lines, offer.Seats,
 		func(l steps.Line, seat stock.SeatID) bool { return l.Seat == seat }) {
 		t.Errorf("the order is %+v, %v", after, err)
 	}
-	if w.valid(o) != 2 || w.card.stateOf(p.ProviderRef) != order.PaymentCaptured {
-		t.Errorf("%d valid tickets; the payment is %s", w.valid(o), w.card.stateOf(p.ProviderRef))
+	if w.countValid(o) != 2 || w.card.stateOf(p.ProviderRef) != order.PaymentCaptured {
+		t.Errorf("%d valid tickets; the payment is %s", w.countValid(o), w.card.stateOf(p.ProviderRef))
 	}
-	w.reconciles()
+	w.mustReconcile()
 }
 
 // If the offer is declined or expires, the payment is reversed and the offered seats are released.
 func TestLateOfferDeclinedOrExpired(t *testing.T) {
 	t.Parallel()
-	for _, says := range []bool{true, false} {
+	for _, declines := range []bool{true, false} {
 		w := newWorld(t)
-		o, p, _ := w.offered()
-		if says {
+		o, p, _ := w.orderWithOffer()
+		if declines {
 			if _, err := w.service.AnswerOffer(t.Context(), o.ID, false); err != nil {
 				t.Fatal(err)
 			}
 		} else {
 			w.advanceClock(20 * time.Minute)
 			if _, err := w.service.AnswerOffer(t.Context(), o.ID, true); !errors.Is(err, order.ErrNoOffer) {
-				t.Errorf("accepting an expired offer before the sweep gives %v", err)
+				t.Errorf("accepting an expired offer before the sweep: got %v, want ErrNoOffer", err)
 			}
 		}
-		w.settled(o, order.Refunded)
+		w.runUntilState(o, order.Refunded)
 		if _, err := w.service.AnswerOffer(t.Context(), o.ID, true); !errors.Is(err, order.ErrNoOffer) {
-			t.Errorf("yes after the end gives %v", err)
+			t.Errorf("accepting after the refund: got %v, want ErrNoOffer", err)
 		}
 		if w.card.stateOf(p.ProviderRef) != order.PaymentVoided || w.balances() != "" {
 			t.Errorf("the payment is %s; remaining balances: %s", w.card.stateOf(p.ProviderRef), w.balances())
 		}
 		w.tidy(w.service)
-		w.reconciles()
+		w.mustReconcile()
 	}
 }
 
@@ -258,18 +259,18 @@ func TestPaidLateWithoutSeats(t *testing.T) {
 	t.Parallel()
 	for _, kind := range []string{order.PaymentAuthorized, order.PaymentCaptured} {
 		w := newWorld(t)
-		o, p := w.expired(1)
+		o, p := w.expiredOrder(1)
 		w.takeSeats(o)
 		w.exec(`UPDATE ledger.price_tiers SET face = face - 1`) // the remaining seats are cheaper than the original ones
 		w.payLate(o, p, kind)
-		w.settled(o, order.Refunded)
+		w.runUntilState(o, order.Refunded)
 		want := map[string]string{order.PaymentAuthorized: order.PaymentVoided,
 			order.PaymentCaptured: order.PaymentRefunded}[kind]
 		if w.card.stateOf(p.ProviderRef) != want || w.balances() != "" {
 			t.Errorf("the payment is %s; remaining balances: %s", w.card.stateOf(p.ProviderRef), w.balances())
 		}
 		w.tidy(w.service)
-		w.reconciles()
+		w.mustReconcile()
 	}
 }
 
@@ -279,7 +280,7 @@ func TestLateCaptureIsPostedAsPayable(t *testing.T) {
 	t.Parallel()
 	for kind, owed := range map[string]bool{order.PaymentAuthorized: false, order.PaymentCaptured: true} {
 		w := newWorld(t)
-		o, p := w.expired(1)
+		o, p := w.expiredOrder(1)
 		w.payLate(o, p, kind)
 		if returned, err := w.ledger.LateReturn(t.Context(), o.ID, 2, "a test", w.now()); err != nil || !returned {
 			t.Fatalf("%v, %v", returned, err)
@@ -289,14 +290,14 @@ func TestLateCaptureIsPostedAsPayable(t *testing.T) {
 			want = fmt.Sprintf("1100:card EUR %d, 2500 EUR -%d", p.Amount, p.Amount)
 		}
 		if got := w.balances(); got != want {
-			t.Errorf("%s: what is owed is %q, want %q", kind, got, want)
+			t.Errorf("%s: balances = %q, want %q", kind, got, want)
 		}
-		w.reconciles()
-		w.settled(o, order.Refunded)
+		w.mustReconcile()
+		w.runUntilState(o, order.Refunded)
 		if w.balances() != "" {
 			t.Errorf("remaining balances: %s", w.balances())
 		}
-		w.reconciles()
+		w.mustReconcile()
 	}
 }
 
@@ -304,18 +305,18 @@ func TestLateCaptureIsPostedAsPayable(t *testing.T) {
 func TestPaidLateForACancelledEvent(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o, p := w.expired(1)
+	o, p := w.expiredOrder(1)
 	w.payLate(o, p, order.PaymentAuthorized)
 	w.exec(`UPDATE ledger.events SET cancelled_at = now(), state = 'closed'`)
-	w.settled(o, order.Refunded)
+	w.runUntilState(o, order.Refunded)
 	w.until("the seats are free", func() bool {
 		_ = w.service.Tidy(t.Context())
-		return w.seats(stock.Paying) == 0
+		return w.countSeats(stock.Paying) == 0
 	})
 	if w.card.stateOf(p.ProviderRef) != order.PaymentVoided || w.balances() != "" {
 		t.Errorf("the payment is %s; remaining balances: %s", w.card.stateOf(p.ProviderRef), w.balances())
 	}
-	w.reconciles()
+	w.mustReconcile()
 }
 
 // A late payment that has since been voided does not pay the order. One that is late for a second time, or arrives
@@ -323,32 +324,32 @@ func TestPaidLateForACancelledEvent(t *testing.T) {
 func TestUnusableLatePaymentIsReversed(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o, p := w.expired(1)
+	o, p := w.expiredOrder(1)
 	w.payLate(o, p, order.PaymentAuthorized)
 	w.card.setState(p.ProviderRef, order.PaymentVoided, p.Amount)
-	w.settled(o, order.Expired)
+	w.runUntilState(o, order.Expired)
 	w.card.setState(p.ProviderRef, order.PaymentAuthorized, p.Amount)
 	if v := w.applyEvent(paymentEvent("once more", order.PaymentAuthorized, p)); v.Code != steps.FactNotPaying {
-		t.Errorf("a payment that comes late twice gives %+v", v)
+		t.Errorf("second late success: got %+v, want FactNotPaying", v)
 	}
-	w.until("it is voided", func() bool {
+	w.until("the payment is voided", func() bool {
 		_ = w.service.Tidy(t.Context())
 		return w.card.stateOf(p.ProviderRef) == order.PaymentVoided
 	})
-	w.reconciles()
-	o, p = w.expired(1)
+	w.mustReconcile()
+	o, p = w.expiredOrder(1)
 	w.exec(`UPDATE ledger.events SET starts_at = now() - interval '1 hour'`)
 	if v := w.applyEvent(paymentEvent("begun", order.PaymentAuthorized, p)); v.Code != steps.FactNotPaying {
-		t.Errorf("a payment for what has begun gives %+v", v)
+		t.Errorf("payment after the event started: got %+v, want FactNotPaying", v)
 	}
-	w.until("it is voided", func() bool {
+	w.until("the payment is voided", func() bool {
 		_ = w.service.Tidy(t.Context())
 		return w.card.stateOf(p.ProviderRef) == order.PaymentVoided
 	})
 	if w.state(o.ID) != order.Expired {
-		t.Errorf("the order is %s", w.state(o.ID))
+		t.Errorf("unexpected order state %s", w.state(o.ID))
 	}
-	w.reconciles()
+	w.mustReconcile()
 }
 
 // After a crash at any step, another service resumes the late payment without holding seats twice.
@@ -356,7 +357,7 @@ func TestLateAfterACrash(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	for step := range 4 {
-		o, p := w.expired(1)
+		o, p := w.expiredOrder(1)
 		w.payLate(o, p, order.PaymentAuthorized)
 		ctx := t.Context()
 		hold, seats := w.holdReplacement(o, step)
@@ -368,9 +369,9 @@ func TestLateAfterACrash(t *testing.T) {
 		if step > 2 {
 			w.do(stock.Command{Kind: stock.KindPin, Event: w.event.Number, Segment: 1, Hold: hold, Order: o.ID, Attempt: 2})
 		}
-		w.reconciles()
-		w.settled(o, order.Issued)
-		w.reconciles()
+		w.mustReconcile()
+		w.runUntilState(o, order.Issued)
+		w.mustReconcile()
 	}
 }
 

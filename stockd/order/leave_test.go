@@ -16,8 +16,8 @@ import (
 
 func as[T error](err error, target *T) bool { return errors.As(err, target) }
 
-// leaves calls Leave for an order and checks the resulting state.
-func (w *world) leaves(id uuid.UUID, want order.State) {
+// mustLeave calls Leave for an order and checks the resulting state.
+func (w *world) mustLeave(id uuid.UUID, want order.State) {
 	w.t.Helper()
 	if o, err := w.service.Leave(w.t.Context(), id, request()); err != nil || o.State != want {
 		w.t.Fatalf("the order is %s, %v; want %s", o.State, err, want)
@@ -28,43 +28,43 @@ func (w *world) leaves(id uuid.UUID, want order.State) {
 func TestLeaveVoidsPaymentAndReleasesSeats(t *testing.T) {
 	t.Parallel()
 	w := newWorldOf(t, 2)
-	o, p := w.begun(2, time.Minute)
-	w.leaves(o.ID, order.Cancelled)
-	if got := w.bankState(p); got != order.PaymentVoided {
-		t.Errorf("the payment is %s at the bank", got)
+	o, p := w.sandboxOrder(2, time.Minute)
+	w.mustLeave(o.ID, order.Cancelled)
+	if got := w.sandboxState(p); got != order.PaymentVoided {
+		t.Errorf("unexpected payment state %s at the provider", got)
 	}
-	w.leaves(o.ID, order.Cancelled) // idempotent
-	o, p = w.byStripe(1)
-	w.leaves(o.ID, order.Cancelled)
-	if got := w.bankS.Get(p.ProviderRef)["status"]; got != "expired" {
-		t.Errorf("Stripe's page is %s", got)
+	w.mustLeave(o.ID, order.Cancelled) // idempotent
+	o, p = w.stripeOrder(1)
+	w.mustLeave(o.ID, order.Cancelled)
+	if got := w.fakeStripe.Get(p.ProviderRef)["status"]; got != "expired" {
+		t.Errorf("Checkout session status = %s, want expired", got)
 	}
-	w.mustSendStripeWebhook("checkout.session.expired", w.bankS.Get(p.ProviderRef))
-	wide := w.orderOf(w.wide(2, 1, time.Minute))
+	w.mustSendStripeWebhook("checkout.session.expired", w.fakeStripe.Get(p.ProviderRef))
+	wide := w.orderOf(w.multiSegmentHold(2, 1, time.Minute))
 	if _, _, err := w.service.StartPayment(t.Context(), wide.ID, uuid.New(), cardName, "/"); err != nil {
 		t.Fatal(err)
 	}
-	w.leaves(wide.ID, order.Cancelled)
-	pending := w.opened(1, time.Minute) // no payment was started
-	w.leaves(pending.ID, order.Cancelled)
-	w.until("all seats are free", func() bool { return w.seats(stock.Held)+w.seats(stock.Paying) == 0 })
-	w.reconciles()
+	w.mustLeave(wide.ID, order.Cancelled)
+	pending := w.openOrder(1, time.Minute) // no payment was started
+	w.mustLeave(pending.ID, order.Cancelled)
+	w.until("all seats are free", func() bool { return w.countSeats(stock.Held)+w.countSeats(stock.Paying) == 0 })
+	w.mustReconcile()
 }
 
 // If the buyer has paid in another window, the payment wins, whether or not its webhook has arrived. Repeating Leave
 // refunds nothing.
-func TestLeaveWhenItIsPaid(t *testing.T) {
+func TestLeaveKeepsPaidOrder(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, p := w.cardOrder(1)
 	w.card.setState(p.ProviderRef, order.PaymentAuthorized, p.Amount)
-	w.leaves(o.ID, order.Paid)
+	w.mustLeave(o.ID, order.Paid)
 	w.awaitState(o.ID, order.Issued)
-	w.leaves(o.ID, order.Issued)
+	w.mustLeave(o.ID, order.Issued)
 	if got := w.card.balance(p.ProviderRef); got != p.Amount {
-		t.Errorf("the bank has %d", got)
+		t.Errorf("the provider has charged %d, want the full amount", got)
 	}
-	w.reconciles()
+	w.mustReconcile()
 }
 
 // If the buyer pays between the status query and the void, the payment wins.
@@ -77,7 +77,7 @@ func TestPaidWhileLeaving(t *testing.T) {
 		t.Errorf("the order is %s, %v", o.State, err)
 	}
 	w.awaitState(o.ID, order.Issued)
-	w.reconciles()
+	w.mustReconcile()
 }
 
 // If the provider is unresponsive, the order becomes stuck and keeps its seats. The workers end it later.
@@ -85,18 +85,18 @@ func TestLeaveWithUnresponsiveProvider(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	for _, paid := range []bool{false, true} {
-		w.card.set(false, false)
+		w.card.setFaults(false, false)
 		o, p := w.cardOrder(1)
 		if paid {
 			w.card.setState(p.ProviderRef, order.PaymentAuthorized, p.Amount)
 		}
-		w.card.set(true, false)
-		w.leaves(o.ID, order.Stuck)
-		w.leaves(o.ID, order.Stuck)
-		if w.seats(stock.Paying) != 1 {
-			t.Error("the seat is free, and the payment may still succeed")
+		w.card.setFaults(true, false)
+		w.mustLeave(o.ID, order.Stuck)
+		w.mustLeave(o.ID, order.Stuck)
+		if w.countSeats(stock.Paying) != 1 {
+			t.Error("the seat was unpinned although the payment may still succeed")
 		}
-		w.card.set(false, false)
+		w.card.setFaults(false, false)
 		w.tidy(w.service)
 		if paid {
 			w.awaitState(o.ID, order.Issued)
@@ -105,28 +105,28 @@ func TestLeaveWithUnresponsiveProvider(t *testing.T) {
 			w.until("the payment is void", func() bool { return w.card.stateOf(p.ProviderRef) == order.PaymentVoided })
 		}
 	}
-	w.reconciles()
+	w.mustReconcile()
 }
 
 // The process crashes after the void but before recording it. A retry or the deadline then ends the attempt.
 func TestLeaveAfterACrash(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	for _, asked := range []bool{true, false} {
+	for _, retried := range []bool{true, false} {
 		o, p := w.cardOrder(1)
 		if err := w.card.Void(t.Context(), p.ProviderRef); err != nil {
 			t.Fatal(err)
 		}
-		if asked {
-			w.leaves(o.ID, order.Cancelled)
+		if retried {
+			w.mustLeave(o.ID, order.Cancelled)
 			continue
 		}
 		w.advanceClock(2 * time.Minute)
 		w.tidy(w.service)
 		w.awaitState(o.ID, order.Expired)
 	}
-	w.until("all seats are free", func() bool { return w.seats(stock.Held)+w.seats(stock.Paying) == 0 })
-	w.reconciles()
+	w.until("all seats are free", func() bool { return w.countSeats(stock.Held)+w.countSeats(stock.Paying) == 0 })
+	w.mustReconcile()
 }
 
 // Stripe authorises the payment while its session is being closed. The authorisation is voided regardless of which
@@ -134,19 +134,19 @@ func TestLeaveAfterACrash(t *testing.T) {
 func TestPaidWhileLeavingStripe(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o, p := w.byStripe(1)
-	pi := w.bankS.Pay(p.ProviderRef)
-	paid := w.bankS.Get(pi)
-	w.bankS.Set(p.ProviderRef, fake.Object{"status": "open", "payment_intent": nil})
+	o, p := w.stripeOrder(1)
+	pi := w.fakeStripe.Pay(p.ProviderRef)
+	paid := w.fakeStripe.Get(pi)
+	w.fakeStripe.Set(p.ProviderRef, fake.Object{"status": "open", "payment_intent": nil})
 	// Pay between the status query and the void.
-	w.bankS.FailNext(fake.Fault{Pass: true,
+	w.fakeStripe.FailNext(fake.Fault{Pass: true,
 		Then: map[string]fake.Object{p.ProviderRef: {"status": "complete", "payment_intent": pi}}})
-	w.leaves(o.ID, order.Cancelled)
-	if got := w.bankS.Get(pi)["status"]; got != "canceled" {
-		t.Errorf("the authorisation is %s", got)
+	w.mustLeave(o.ID, order.Cancelled)
+	if got := w.fakeStripe.Get(pi)["status"]; got != "canceled" {
+		t.Errorf("PaymentIntent status = %s, want canceled", got)
 	}
 	w.mustSendStripeWebhook("payment_intent.amount_capturable_updated", paid)
-	w.mustSendStripeWebhook("payment_intent.canceled", w.bankS.Get(pi))
+	w.mustSendStripeWebhook("payment_intent.canceled", w.fakeStripe.Get(pi))
 	w.until("the order has ended", func() bool {
 		_ = w.service.Tidy(t.Context())
 		state := w.state(o.ID)
@@ -154,23 +154,23 @@ func TestPaidWhileLeavingStripe(t *testing.T) {
 	})
 	w.advanceClock(time.Hour)
 	w.tidy(w.service)
-	w.reconciles()
+	w.mustReconcile()
 }
 
 // After the last attempt, AttemptsLeft is 0 and the order can still be cancelled.
 func TestAttemptsLeft(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o := w.opened(1, time.Minute)
+	o := w.openOrder(1, time.Minute)
 	for left := int32(2); left >= 0; left-- {
 		p, _, err := w.service.StartPayment(t.Context(), o.ID, uuid.New(), "sandbox", "/")
 		if err != nil {
 			t.Fatal(err)
 		}
 		if u, err := url.Parse(p.PayUrl); err != nil || u.Query().Has("last") != (left == 0) {
-			t.Errorf("with %d attempts left the page is %s, %v", left, p.PayUrl, err)
+			t.Errorf("with %d attempts left: unexpected payment URL %s, %v", left, p.PayUrl, err)
 		}
-		w.buyer(p, "decline")
+		w.submitPayPage(p, "decline")
 		w.awaitState(o.ID, order.PendingPayment)
 		if now, err := w.service.Get(t.Context(), o.ID); err != nil || w.service.AttemptsLeft(&now) != left {
 			t.Errorf("%d attempts are left, want %d (%v)", w.service.AttemptsLeft(&now), left, err)
@@ -178,22 +178,22 @@ func TestAttemptsLeft(t *testing.T) {
 	}
 	if _, _, err := w.service.StartPayment(t.Context(), o.ID, uuid.New(), "sandbox", "/"); !errors.Is(err,
 		order.ErrAttempts) {
-		t.Errorf("a fourth attempt gives %v", err)
+		t.Errorf("fourth attempt: got %v, want ErrAttempts", err)
 	}
-	w.leaves(o.ID, order.Cancelled)
-	w.until("the seat is free", func() bool { return w.seats(stock.Held)+w.seats(stock.Paying) == 0 })
-	w.reconciles()
+	w.mustLeave(o.ID, order.Cancelled)
+	w.until("the seat is free", func() bool { return w.countSeats(stock.Held)+w.countSeats(stock.Paying) == 0 })
+	w.mustReconcile()
 }
 
 // Paying for a cancelled event returns ErrEventCancelled.
 func TestPayForACancelledEvent(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o := w.opened(1, time.Minute)
-	w.cancel()
+	o := w.openOrder(1, time.Minute)
+	w.cancelTestEvent()
 	if _, _, err := w.service.StartPayment(t.Context(), o.ID, uuid.New(), "sandbox", "/"); !errors.Is(err,
 		order.ErrEventCancelled) {
-		t.Errorf("a payment gives %v", err)
+		t.Errorf("got %v, want ErrEventCancelled", err)
 	}
 }
 
@@ -204,7 +204,7 @@ func TestCancelURL(t *testing.T) {
 		"/tickets?order=1#x": "/tickets?order=1&payment=cancelled#x",
 	} {
 		if got := (order.Intent{ReturnURL: given}).CancelURL(); got != want {
-			t.Errorf("%q gives %q, want %q", given, got, want)
+			t.Errorf("CancelURL for %q = %q, want %q", given, got, want)
 		}
 	}
 }
@@ -213,7 +213,7 @@ func TestCancelURL(t *testing.T) {
 func TestBuyerRefundSkipsTransferredTicket(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	id, tickets := w.ticketed(3)
+	id, tickets := w.orderWithTickets(3)
 	o, err := w.service.Get(t.Context(), id)
 	if err != nil {
 		t.Fatal(err)
@@ -223,29 +223,29 @@ func TestBuyerRefundSkipsTransferredTicket(t *testing.T) {
 		r.Own, r.Tickets = true, back
 		return r
 	}
-	friends := w.transferTicket(tickets[0].ID)
+	transferred := w.transferTicket(tickets[0].ID)
 	for _, seats := range [][]stock.SeatID{{tickets[0].Seat}, {tickets[0].Seat, tickets[1].Seat}} {
 		if _, err := w.service.Refund(t.Context(), own(nil, seats...)); !errors.Is(err, order.ErrPassedOn) {
-			t.Errorf("a refund of %v gives %v", seats, err)
+			t.Errorf("refund of %v: got %v, want ErrPassedOn", seats, err)
 		}
 	}
 	w.refund(own(nil, tickets[1].Seat))
 	rest := own(nil)
 	w.refund(rest)
 	if again, err := w.service.Refund(t.Context(), rest); err != nil || !again {
-		t.Errorf("the same refund: again %v, %v", again, err)
+		t.Errorf("repeated refund: replay %v, error %v", again, err)
 	}
-	w.settled(o, order.Issued)
-	if left := w.live(id, tickets[0].Seat); len(left) != 1 || left[0].ID != friends || w.valid(o) != 1 {
+	w.runUntilState(o, order.Issued)
+	if left := w.validTickets(id, tickets[0].Seat); len(left) != 1 || left[0].ID != transferred || w.countValid(o) != 1 {
 		t.Errorf("the friend's ticket: %+v", left)
 	}
 	if _, err := w.service.Refund(t.Context(), own(nil)); !errors.Is(err, order.ErrPassedOn) {
-		t.Errorf("a refund of nothing that is the buyer's gives %v", err)
+		t.Errorf("refund with only a transferred ticket left: got %v, want ErrPassedOn", err)
 	}
-	back := w.transferTicket(friends)
+	back := w.transferTicket(transferred)
 	w.refund(own([]uuid.UUID{back}))
-	w.settled(o, order.Refunded)
-	w.reconciles()
+	w.runUntilState(o, order.Refunded)
+	w.mustReconcile()
 }
 
 // transferTicket transfers a ticket and returns the ID of the recipient's new ticket.

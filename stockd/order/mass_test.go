@@ -14,11 +14,11 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-func (w *world) cancel() {
+func (w *world) cancelTestEvent() {
 	w.t.Helper()
 	if _, again, err := w.node.CancelEvent(w.t.Context(), w.event.Number, "the artist is ill", "ops"); err != nil ||
 		again {
-		w.t.Fatalf("cancel: again %v, %v", again, err)
+		w.t.Fatalf("CancelEvent: replay %v, error %v", again, err)
 	}
 }
 
@@ -36,48 +36,48 @@ func (w *world) massRefund() ledger.MassRefund {
 func TestEventCancellationRefundsAllOrders(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	issued, _ := w.sold(2)
-	part, _ := w.sold(3)
+	issued, _ := w.issuedOrder(2)
+	part, _ := w.issuedOrder(3)
 	w.refund(refundRequest(part, part.Lines[0].Seat))
 	paid, pp := w.cardOrder(1)
 	w.pay(pp) // paid but not issued
 	paying, py := w.cardOrder(1)
-	pending := w.opened(1, 5*time.Second)
-	_, disputed := w.sold(1)
+	pending := w.openOrder(1, 5*time.Second)
+	_, disputed := w.issuedOrder(1)
 	if v := w.applyEvent(paymentEvent("dispute", order.DisputeOpened, disputed)); v.Code != steps.FactDisputed {
-		t.Fatalf("the dispute gives %+v", v)
+		t.Fatalf("dispute opened: got %+v, want FactDisputed", v)
 	}
-	w.cancel()
+	w.cancelTestEvent()
 	if _, again, err := w.node.CancelEvent(t.Context(), w.event.Number, "other", "other"); err != nil || !again {
-		t.Errorf("cancelled twice: again %v, %v", again, err)
+		t.Errorf("second CancelEvent: replay %v, error %v", again, err)
 	}
 	other := w.newService() // another node, which takes over
 	w.tidy(other)
-	if n := w.valid(issued) + w.valid(part) + w.valid(paid); n != 0 {
+	if n := w.countValid(issued) + w.countValid(part) + w.countValid(paid); n != 0 {
 		t.Errorf("%d tickets of a cancelled event are valid", n)
 	}
 	if _, _, err := w.service.StartPayment(t.Context(), pending.ID, uuid.New(), sandbox.Name, "/"); !errors.Is(err,
 		order.ErrEventCancelled) {
-		t.Errorf("to pay for a cancelled event gives %v", err)
+		t.Errorf("paying for a cancelled event: got %v, want ErrEventCancelled", err)
 	}
 	// The provider still authorises the open payment.
 	w.card.setState(py.ProviderRef, order.PaymentAuthorized, py.Amount)
 	if v := w.applyEvent(paymentEvent("late", order.PaymentAuthorized, py)); v.Code != steps.FactNotPaying {
-		t.Errorf("a payment after the cancellation gives %+v", v)
+		t.Errorf("payment after the cancellation: got %+v, want FactNotPaying", v)
 	}
-	w.settled(issued, order.Refunded)
-	w.settled(part, order.Refunded)
-	w.settled(paid, order.Refunded)
+	w.runUntilState(issued, order.Refunded)
+	w.runUntilState(part, order.Refunded)
+	w.runUntilState(paid, order.Refunded)
 	if m := w.massRefund(); m.FinishedAt.Valid || m.Open != 3 || m.Refunds != 3 || m.Amount != 5*5320 ||
 		m.Reason != "the artist is ill" {
-		t.Errorf("with three orders open it is %+v", m)
+		t.Errorf("mass refund with three orders open = %+v", m)
 	}
-	w.reconciles()
-	w.set(3*time.Minute, false)
-	w.settled(paying, order.Expired)
-	w.settled(pending, order.Expired)
+	w.mustReconcile()
+	w.setClockAndDrop(3*time.Minute, false)
+	w.runUntilState(paying, order.Expired)
+	w.runUntilState(pending, order.Expired)
 	if v := w.applyEvent(paymentEvent("dispute won", order.DisputeWon, disputed)); v.Code != steps.FactDisputeWon {
-		t.Errorf("the end of the dispute gives %+v", v)
+		t.Errorf("dispute closed: unexpected verdict %+v", v)
 	}
 	w.until("all orders are refunded", func() bool {
 		w.tidy(other)
@@ -85,16 +85,16 @@ func TestEventCancellationRefundsAllOrders(t *testing.T) {
 	})
 	w.until("every seat is free", func() bool {
 		_ = w.service.Tidy(t.Context())
-		return w.seats(stock.Sold)+w.seats(stock.Paying)+w.seats(stock.Held) == 0
+		return w.countSeats(stock.Sold)+w.countSeats(stock.Paying)+w.countSeats(stock.Held) == 0
 	})
 	if m := w.massRefund(); m.Open != 0 || m.Refunds != 4 || m.Sent != 4 ||
 		m.AmountSent != m.Amount || m.Amount != 6*5320 {
-		t.Errorf("at the end it is %+v", m)
+		t.Errorf("completed mass refund = %+v", m)
 	}
 	if got := w.balances(); got != "" {
 		t.Errorf("remaining balances: %s", got)
 	}
-	w.reconciles()
+	w.mustReconcile()
 }
 
 // An interrupted mass refund resumes where it stopped and refunds no order twice.
@@ -103,10 +103,10 @@ func TestMassRefundResumes(t *testing.T) {
 	w := newWorld(t)
 	var sum int64
 	for range 5 {
-		_, p := w.sold(1)
+		_, p := w.issuedOrder(1)
 		sum += p.Amount
 	}
-	w.cancel()
+	w.cancelTestEvent()
 	mass, after := w.massRefund().ID, uuid.Nil
 	for n := int64(2); n <= 4; n += 2 {
 		var err error
@@ -120,9 +120,9 @@ func TestMassRefundResumes(t *testing.T) {
 		return w.massRefund().FinishedAt.Valid
 	})
 	if m := w.massRefund(); m.Refunds != 5 || m.AmountSent != sum || w.card.refunded() != sum {
-		t.Errorf("%d of %d went back: %+v", w.card.refunded(), sum, m)
+		t.Errorf("refunded %d, want %d: %+v", w.card.refunded(), sum, m)
 	}
-	w.reconciles()
+	w.mustReconcile()
 }
 
 // After an event, its revenue is credited to the organiser exactly once, and payouts cannot exceed it. A later refund
@@ -130,7 +130,7 @@ func TestMassRefundResumes(t *testing.T) {
 func TestRevenueRecognitionAndPayout(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o, _ := w.sold(2)
+	o, _ := w.issuedOrder(2)
 	l, ctx := w.ledger, t.Context()
 	if _, err := l.SQL().ExecContext(ctx, `UPDATE ledger.events SET organiser = 'jazz-club'`); err != nil {
 		t.Fatal(err)
@@ -143,7 +143,7 @@ func TestRevenueRecognitionAndPayout(t *testing.T) {
 		}
 	}
 	recognise(ledger.ErrEventNotBegun, false)
-	w.set(25*time.Hour, false)
+	w.setClockAndDrop(25*time.Hour, false)
 	recognise(ledger.ErrEventOnSale, false)
 	if _, err := l.SQL().ExecContext(ctx, `UPDATE ledger.events SET state = 'closed'`); err != nil {
 		t.Fatal(err)
@@ -152,7 +152,7 @@ func TestRevenueRecognitionAndPayout(t *testing.T) {
 		t.Helper()
 		p := ledger.Payout{Organiser: "jazz-club", Currency: "EUR", Amount: amount, Reference: ref, Actor: "fin"}
 		if got, err := l.PayoutRecord(ctx, p, w.now()); !errors.Is(err, want) || got != again {
-			t.Errorf("a payout of %d gives %v, %v; want %v, %v", amount, got, err, again, want)
+			t.Errorf("payout of %d: got %v, %v, want %v, %v", amount, got, err, again, want)
 		}
 	}
 	payout(1, "early", ledger.ErrPayoutTooMuch, false)
@@ -168,7 +168,7 @@ func TestRevenueRecognitionAndPayout(t *testing.T) {
 	payout(7001, "a", ledger.ErrPayoutReused, false)
 	payout(3001, "b", ledger.ErrPayoutTooMuch, false)
 	w.refund(refundRequest(o, o.Lines[0].Seat))
-	w.settled(o, order.Issued)
+	w.runUntilState(o, order.Issued)
 	if got, want := w.balances(), "1000 EUR -7000, 1100:card EUR 5320, 2200:jazz-club EUR 2000, 2300 EUR -20, 4100 EUR "+
 		"-300"; got != want {
 		t.Errorf("the balances are %s, want %s", got, want)
@@ -179,7 +179,7 @@ func TestRevenueRecognitionAndPayout(t *testing.T) {
 		t.Errorf("%+v, %v", all, err)
 	}
 	if _, _, err := w.node.CancelEvent(ctx, w.event.Number, "late", "ops"); !errors.Is(err, ledger.ErrEventHeld) {
-		t.Errorf("to cancel what took place gives %v", err)
+		t.Errorf("cancelling a past event: got %v, want ErrEventHeld", err)
 	}
-	w.reconciles()
+	w.mustReconcile()
 }

@@ -20,55 +20,55 @@ import (
 func TestSecondSuccessfulPaymentIsVoided(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o, p := w.begun(2, time.Minute)
+	o, p := w.sandboxOrder(2, time.Minute)
 	q, again, err := w.service.StartPayment(t.Context(), o.ID, uuid.New(), cardName, "/")
 	if err != nil || !again || q.ID == p.ID {
-		t.Fatalf("a payment at a second provider: %+v again %v, %v", q, again, err)
+		t.Fatalf("payment at a second provider: %+v, replay %v, %v", q, again, err)
 	}
 	w.card.setState(q.ProviderRef, order.PaymentAuthorized, q.Amount)
-	w.buyer(p, "success")
+	w.submitPayPage(p, "success")
 	if v := w.applyEvent(paymentEvent("second", order.PaymentAuthorized, q)); v.Code != steps.FactOther {
-		t.Errorf("a second success gives %+v", v)
+		t.Errorf("second success: got %+v, want FactOther", v)
 	}
 	w.awaitState(o.ID, order.Issued)
 	w.tidy(w.service)
 	w.until("the second payment is voided", func() bool { return w.card.stateOf(q.ProviderRef) == order.PaymentVoided })
-	if got := w.bankState(p); got != order.PaymentCaptured {
+	if got := w.sandboxState(p); got != order.PaymentCaptured {
 		t.Errorf("the first payment is %s", got)
 	}
 	if got := w.outcome(cardName, "second"); got != "conflict: another payment has paid the order" {
-		t.Errorf("the result is %q", got)
+		t.Errorf("stored outcome = %q, want a conflict", got)
 	}
-	w.reconciles()
+	w.mustReconcile()
 }
 
 // With a provider that captures immediately, a second payment is posted as payable and refunded.
 func TestCapturedSecondPaymentIsRefunded(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o, p := w.begun(1, time.Minute)
+	o, p := w.sandboxOrder(1, time.Minute)
 	q, _, err := w.service.StartPayment(t.Context(), o.ID, uuid.New(), cardName, "/")
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.buyer(p, "success")
+	w.submitPayPage(p, "success")
 	w.awaitState(o.ID, order.Issued)
 	w.card.setState(q.ProviderRef, order.PaymentCaptured, q.Amount)
-	w.card.set(true, false)
+	w.card.setFaults(true, false)
 	if v := w.applyEvent(paymentEvent("taken", order.PaymentCaptured, q)); v.Code != steps.FactOther {
-		t.Errorf("a second success gives %+v", v)
+		t.Errorf("second success: got %+v, want FactOther", v)
 	}
 	if err := w.service.Tidy(t.Context()); !errors.Is(err, errUnavailable) {
-		t.Errorf("refunding at a silent bank gives %v", err)
+		t.Errorf("refund at an unavailable provider: got %v, want errUnavailable", err)
 	}
-	w.reconciles() // a refund in flight is not a discrepancy
-	w.card.set(false, false)
-	w.set(time.Minute, false)
+	w.mustReconcile() // a refund in flight is not a discrepancy
+	w.card.setFaults(false, false)
+	w.setClockAndDrop(time.Minute, false)
 	w.tidy(w.service)
 	w.applyEvent(paymentEvent("taken again", order.PaymentCaptured, q))
 	w.tidy(w.service)
-	w.until("the money is back", func() bool { return w.card.refunded() == q.Amount })
-	w.reconciles()
+	w.until("the payment is refunded", func() bool { return w.card.refunded() == q.Amount })
+	w.mustReconcile()
 }
 
 // A void that arrives after the capture becomes a refund.
@@ -76,7 +76,7 @@ func TestVoidOfCapturedPaymentBecomesRefund(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, p := w.cardOrder(1)
-	w.set(2*time.Minute, false)
+	w.setClockAndDrop(2*time.Minute, false)
 	w.card.setState(p.ProviderRef, order.PaymentCreated, p.Amount)
 	w.tidy(w.service)
 	w.awaitState(o.ID, order.Expired)
@@ -84,13 +84,13 @@ func TestVoidOfCapturedPaymentBecomesRefund(t *testing.T) {
 	w.card.setState(p.ProviderRef, order.PaymentCaptured, p.Amount)
 	w.applyEvent(paymentEvent("late", order.PaymentAuthorized, p))
 	_ = w.service.Tidy(t.Context()) // the void fails because the payment is captured
-	w.set(4*time.Minute, false)
+	w.setClockAndDrop(4*time.Minute, false)
 	w.tidy(w.service)
-	w.until("the money is back", func() bool { return w.card.refunded() == p.Amount })
-	if w.seats(stock.Sold) != 0 {
+	w.until("the payment is refunded", func() bool { return w.card.refunded() == p.Amount })
+	if w.countSeats(stock.Sold) != 0 {
 		t.Error("a seat is sold")
 	}
-	w.reconciles()
+	w.mustReconcile()
 }
 
 // Payments that the ledger does not know are voided or refunded.
@@ -101,17 +101,17 @@ func TestOrphans(t *testing.T) {
 		w.card.setState(ref, state, 700)
 		if v := w.applyEvent(ledger.PaymentFact{Provider: cardName, ID: ref, Ref: ref, Kind: state, Amount: 700,
 			Currency: "EUR"}); v.Code != steps.FactOrphan || v.Order != uuid.Nil {
-			t.Errorf("%s gives %+v", ref, v)
+			t.Errorf("%s: got %+v, want FactOrphan", ref, v)
 		}
 	}
-	w.reconciles()
-	w.set(time.Minute, false)
+	w.mustReconcile()
+	w.setClockAndDrop(time.Minute, false)
 	w.tidy(w.service)
-	w.until("both are back", func() bool {
+	w.until("both payments are reversed", func() bool {
 		return w.card.stateOf("card_a") == order.PaymentVoided &&
 			w.card.stateOf("card_c") == order.PaymentRefunded && w.card.refunded() == 700
 	})
-	w.reconciles()
+	w.mustReconcile()
 }
 
 // If a webhook arrives before its payment is stored, the orphan job finds the payment and does not reverse it.
@@ -123,13 +123,13 @@ func TestOrphanRecordedLaterPaysOrder(t *testing.T) {
 	early.ProviderRef = "card_early"
 	w.card.setState(early.ProviderRef, order.PaymentAuthorized, p.Amount)
 	if v := w.applyEvent(paymentEvent("early", order.PaymentAuthorized, early)); v.Code != steps.FactOrphan {
-		t.Fatalf("an unknown payment gives %+v", v)
+		t.Fatalf("unknown payment: got %+v, want FactOrphan", v)
 	}
 	w.exec(`UPDATE ledger.payments SET provider_ref = $2 WHERE id = $1`, p.ID, early.ProviderRef)
-	w.set(45*time.Second, false)
+	w.setClockAndDrop(45*time.Second, false)
 	w.tidy(w.service)
 	w.awaitState(o.ID, order.Issued)
-	w.reconciles()
+	w.mustReconcile()
 }
 
 // If the provider declines the capture, the sale is undone in both the stock journal and the accounts.
@@ -138,51 +138,51 @@ func TestDeclinedCaptureUndoesSale(t *testing.T) {
 	w := newWorld(t)
 	o, p := w.cardOrder(3)
 	w.card.setState(p.ProviderRef, order.PaymentAuthorized, p.Amount)
-	w.card.set(false, true)
+	w.card.setFaults(false, true)
 	w.applyEvent(paymentEvent("ok", order.PaymentAuthorized, p))
 	if w.state(o.ID) != order.Paid {
-		t.Fatalf("the order is %s", w.state(o.ID))
+		t.Fatalf("unexpected order state %s", w.state(o.ID))
 	}
 	if err := w.newService().Follow(t.Context(), o.ID); err != nil {
 		t.Fatal(err)
 	}
 	if w.state(o.ID) != order.Cancelled {
-		t.Errorf("the order is %s", w.state(o.ID))
+		t.Errorf("unexpected order state %s", w.state(o.ID))
 	}
 	w.tidy(w.service)
-	w.until("no seat is sold", func() bool { return w.seats(stock.Sold) == 0 })
-	w.until("what was authorised is given back",
+	w.until("no seat is sold", func() bool { return w.countSeats(stock.Sold) == 0 })
+	w.until("the authorisation is voided",
 		func() bool { return w.card.stateOf(p.ProviderRef) == order.PaymentVoided })
-	w.reconciles()
+	w.mustReconcile()
 	if tickets, err := w.service.Tickets(t.Context(), o.ID); err != nil || len(tickets) != 0 {
 		t.Errorf("%d tickets, %v", len(tickets), err)
 	}
-	w.opened(10, time.Minute) // the seats and the buyer's purchase limit were released
+	w.openOrder(10, time.Minute) // the seats and the buyer's purchase limit were released
 }
 
 func TestDeclinedCreateFailsAttempt(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.card.set(false, true)
-	o := w.opened(1, time.Minute)
+	w.card.setFaults(false, true)
+	o := w.openOrder(1, time.Minute)
 	if _, _, err := w.service.StartPayment(t.Context(), o.ID, uuid.New(), cardName, "/"); !errors.Is(err,
 		order.ErrDeclined) {
-		t.Errorf("a refused payment gives %v", err)
+		t.Errorf("declined payment: got %v, want ErrDeclined", err)
 	}
-	if w.state(o.ID) != order.PendingPayment || w.seats(stock.Paying) != 0 {
-		t.Errorf("the order is %s with %d seats pinned", w.state(o.ID), w.seats(stock.Paying))
+	if w.state(o.ID) != order.PendingPayment || w.countSeats(stock.Paying) != 0 {
+		t.Errorf("the order is %s with %d seats pinned", w.state(o.ID), w.countSeats(stock.Paying))
 	}
 	// If the provider is unavailable, the attempt stays open and a retry continues it.
-	w.card.set(true, false)
+	w.card.setFaults(true, false)
 	if _, _, err := w.service.StartPayment(t.Context(), o.ID, uuid.New(), cardName, "/"); !errors.Is(err, errUnavailable) {
-		t.Errorf("a silent bank gives %v", err)
+		t.Errorf("unavailable provider: got %v, want errUnavailable", err)
 	}
-	w.card.set(false, false)
+	w.card.setFaults(false, false)
 	p, again, err := w.service.StartPayment(t.Context(), o.ID, uuid.New(), cardName, "/")
 	if err != nil || !again || p.Attempt != 2 {
-		t.Errorf("the next call gives %+v again %v, %v", p, again, err)
+		t.Errorf("retry: got %+v, replay %v, %v, want a replay of attempt 2", p, again, err)
 	}
-	w.reconciles()
+	w.mustReconcile()
 }
 
 // An unresponsive provider cannot keep seats pinned indefinitely. A success that it reports later is handled as a late
@@ -190,48 +190,48 @@ func TestDeclinedCreateFailsAttempt(t *testing.T) {
 func TestStuck(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	answered, p1 := w.cardOrder(1)
-	silent, p2 := w.cardOrder(1)
+	paid, p1 := w.cardOrder(1)
+	unpaid, p2 := w.cardOrder(1)
 	w.card.setState(p1.ProviderRef, order.PaymentAuthorized, p1.Amount)
-	w.card.set(true, false)
-	w.set(2*time.Minute, false)
+	w.card.setFaults(true, false)
+	w.setClockAndDrop(2*time.Minute, false)
 	w.tidy(w.service)
-	w.awaitState(answered.ID, order.Stuck)
-	w.awaitState(silent.ID, order.Stuck)
+	w.awaitState(paid.ID, order.Stuck)
+	w.awaitState(unpaid.ID, order.Stuck)
 	w.tidy(w.service)
-	w.awaitState(silent.ID, order.Stuck)
-	w.reconciles()
-	w.exec(`UPDATE ledger.orders SET paying_until = now() + interval '1 hour' WHERE id = $1`, silent.ID)
-	w.card.set(false, false)
+	w.awaitState(unpaid.ID, order.Stuck)
+	w.mustReconcile()
+	w.exec(`UPDATE ledger.orders SET paying_until = now() + interval '1 hour' WHERE id = $1`, unpaid.ID)
+	w.card.setFaults(false, false)
 	w.tidy(w.service)
-	w.awaitState(answered.ID, order.Issued)
-	w.awaitState(silent.ID, order.Expired) // the provider now reports it as unpaid
-	if got := w.seats(stock.Paying); got != 0 {
+	w.awaitState(paid.ID, order.Issued)
+	w.awaitState(unpaid.ID, order.Expired) // the provider now reports it as unpaid
+	if got := w.countSeats(stock.Paying); got != 0 {
 		t.Errorf("%d seats are pinned", got)
 	}
 	w.card.setState(p2.ProviderRef, order.PaymentAuthorized, p2.Amount)
 	if v := w.applyEvent(paymentEvent("late", order.PaymentAuthorized, p2)); v.Code != steps.FactLate {
-		t.Errorf("a late success gives %+v", v)
+		t.Errorf("late success: got %+v, want FactLate", v)
 	}
-	w.settled(silent, order.Issued) // its seats were free
-	w.reconciles()
+	w.runUntilState(unpaid, order.Issued) // its seats were free
+	w.mustReconcile()
 }
 
 func TestStuckOrderExpires(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, _ := w.cardOrder(2)
-	w.card.set(true, false)
-	w.set(2*time.Minute, false)
+	w.card.setFaults(true, false)
+	w.setClockAndDrop(2*time.Minute, false)
 	w.tidy(w.service)
 	w.awaitState(o.ID, order.Stuck)
-	w.set(13*time.Minute, false)
+	w.setClockAndDrop(13*time.Minute, false)
 	_ = w.service.Tidy(t.Context()) // the void still fails
 	w.awaitState(o.ID, order.Expired)
-	if got := w.seats(stock.Paying) + w.seats(stock.Held); got != 0 {
+	if got := w.countSeats(stock.Paying) + w.countSeats(stock.Held); got != 0 {
 		t.Errorf("%d seats are still taken", got)
 	}
-	w.reconciles()
+	w.mustReconcile()
 }
 
 // A payment's failure and success events may arrive in either order.
@@ -242,27 +242,27 @@ func TestReorderedPaymentEvents(t *testing.T) {
 	w.card.setState(p.ProviderRef, order.PaymentAuthorized, p.Amount)
 	w.applyEvent(paymentEvent("ok", order.PaymentAuthorized, p))
 	if v := w.applyEvent(paymentEvent("no", order.PaymentFailed, p)); v.Code != steps.FactNothing {
-		t.Errorf("a failure after the success gives %+v", v)
+		t.Errorf("failure after the success: got %+v, want FactNothing", v)
 	}
-	w.set(time.Minute, false)
+	w.setClockAndDrop(time.Minute, false)
 	w.tidy(w.service)
 	w.awaitState(o.ID, order.Issued)
-	w.set(0, false)
+	w.setClockAndDrop(0, false)
 	o, p = w.cardOrder(1)
 	w.card.setState(p.ProviderRef, order.PaymentAuthorized, p.Amount)
 	if v := w.applyEvent(paymentEvent("no 2", order.PaymentFailed, p)); v.Code != steps.FactFailed {
-		t.Errorf("a failure gives %+v", v)
+		t.Errorf("failure event: unexpected verdict %+v", v)
 	}
 	if v := w.applyEvent(paymentEvent("ok 2", order.PaymentAuthorized, p)); v.Code != steps.FactNotPaying {
-		t.Errorf("a success after the failure gives %+v", v)
+		t.Errorf("success after the failure: got %+v, want FactNotPaying", v)
 	}
-	w.set(2*time.Minute, false)
+	w.setClockAndDrop(2*time.Minute, false)
 	w.tidy(w.service)
 	w.until("the payment is voided", func() bool { return w.card.stateOf(p.ProviderRef) == order.PaymentVoided })
 	if s := w.state(o.ID); s != order.PendingPayment && s != order.Expired {
-		t.Errorf("the order is %s", s)
+		t.Errorf("unexpected order state %s", s)
 	}
-	w.reconciles()
+	w.mustReconcile()
 }
 
 // Each event in a batch gets its own verdict, and one that the ledger rejects does not fail the others.
@@ -284,25 +284,27 @@ func TestBatchIsolatesPaymentEvents(t *testing.T) {
 	for i, want := range []int16{steps.FactPaid, steps.FactMismatch, steps.FactPaid, steps.FactPaid,
 		steps.FactPaid, steps.FactOrphan} {
 		if v := verdicts[i]; v.Code != want || v.Again != (i == 4) {
-			t.Errorf("fact %d gives %+v, want %d", i, v, want)
+			t.Errorf("event %d: got %+v, want code %d", i, v, want)
 		}
 	}
-	w.set(30*time.Second, false)
+	w.setClockAndDrop(30*time.Second, false)
 	w.tidy(w.service)
-	w.until("three orders are issued", func() bool { return w.seats(stock.Sold) == 3 && w.seats(stock.Paying) == 1 })
+	w.until("three orders are issued", func() bool {
+		return w.countSeats(stock.Sold) == 3 && w.countSeats(stock.Paying) == 1
+	})
 }
 
 // If the sandbox crashes between the payment and its webhook, the outbox sends the webhook.
 func TestSandboxSendsWebhookAfterCrash(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o, p := w.begun(1, time.Minute)
-	w.set(0, true)
-	w.buyer(p, "success")
-	w.set(20*time.Second, false)
+	o, p := w.sandboxOrder(1, time.Minute)
+	w.setClockAndDrop(0, true)
+	w.submitPayPage(p, "success")
+	w.setClockAndDrop(20*time.Second, false)
 	w.tidy(w.service)
 	w.awaitState(o.ID, order.Issued)
-	w.reconciles()
+	w.mustReconcile()
 }
 
 func TestSandboxSecretRotation(t *testing.T) {
@@ -349,19 +351,19 @@ func TestConcurrentFollowIsSafe(t *testing.T) {
 	})
 	for _, id := range orders {
 		if w.state(id) != order.Issued {
-			t.Errorf("the order is %s", w.state(id))
+			t.Errorf("unexpected order state %s", w.state(id))
 		}
 	}
-	w.reconciles()
+	w.mustReconcile()
 }
 
 // The delay between status queries to an unresponsive provider grows.
 func TestStuckOrderIsPolledWithBackoff(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o := w.opened(1, 210*time.Second) // long enough that the payment deadline shortens only the last delay
+	o := w.openOrder(1, 210*time.Second) // long enough that the payment deadline shortens only the last delay
 	w.startCardPayment(o.ID)
-	w.card.set(true, false)
+	w.card.setFaults(true, false)
 	w.advanceClock(2 * time.Minute)
 	w.tidy(w.service)
 	w.awaitState(o.ID, order.Stuck)
@@ -372,11 +374,12 @@ func TestStuckOrderIsPolledWithBackoff(t *testing.T) {
 		now := w.now()
 		for d, want := range map[time.Duration]int{c.least: 0, c.most + time.Second: 1} {
 			if due, err := w.ledger.OrdersOverdue(t.Context(), now.Add(d), false, 10); err != nil || len(due) != want {
-				t.Errorf("%s later, %s after the question: %d orders are due, %v; want %d", c.after, d, len(due), err, want)
+				t.Errorf("clock advanced by %s, %s after the status query: got %d due orders, %v, want %d",
+					c.after, d, len(due), err, want)
 			}
 		}
 	}
-	w.reconciles()
+	w.mustReconcile()
 }
 
 // A captured payment whose webhook arrived before it was stored pays its order and leaves the suspense account.
@@ -388,21 +391,21 @@ func TestCapturedOrphanRecordedLaterPaysOrder(t *testing.T) {
 	early.ProviderRef = "card_early"
 	w.card.setState(early.ProviderRef, order.PaymentCaptured, p.Amount)
 	if v := w.applyEvent(paymentEvent("early", order.PaymentCaptured, early)); v.Code != steps.FactOrphan {
-		t.Fatalf("an unknown payment gives %+v", v)
+		t.Fatalf("unknown payment: got %+v, want FactOrphan", v)
 	}
 	w.exec(`UPDATE ledger.payments SET provider_ref = $2 WHERE id = $1`, p.ID, early.ProviderRef)
-	w.set(45*time.Second, false)
+	w.setClockAndDrop(45*time.Second, false)
 	w.tidy(w.service)
 	w.awaitState(o.ID, order.Issued)
 	w.tidy(w.service)
 	if back := w.card.refunded(); back != 0 {
-		t.Errorf("%d of a paid order went back", back)
+		t.Errorf("refunded %d of a paid order, want 0", back)
 	}
-	w.untilCallsAreDone()
+	w.awaitEmptyOutbox()
 	if sum := w.accounts()["2900"]; sum != 0 {
-		t.Errorf("%d is in suspense", sum)
+		t.Errorf("suspense balance = %d, want 0", sum)
 	}
-	w.reconciles()
+	w.mustReconcile()
 }
 
 // If an orphan is refunded before its payment is stored, the order expires and no outbox job remains.
@@ -414,14 +417,14 @@ func TestOrphanRecordedAfterRefund(t *testing.T) {
 	early.ProviderRef = "card_early"
 	w.card.setState(early.ProviderRef, order.PaymentCaptured, p.Amount)
 	w.applyEvent(paymentEvent("early", order.PaymentCaptured, early))
-	w.set(45*time.Second, false)
+	w.setClockAndDrop(45*time.Second, false)
 	w.tidy(w.service)
-	w.until("the money is back", func() bool { return w.card.refunded() == p.Amount })
+	w.until("the payment is refunded", func() bool { return w.card.refunded() == p.Amount })
 	w.exec(`UPDATE ledger.payments SET provider_ref = $2 WHERE id = $1`, p.ID, early.ProviderRef)
 	w.advanceClock(2 * time.Minute)
 	w.tidy(w.service)
 	w.awaitState(o.ID, order.Expired)
 	w.tidy(w.service)
-	w.untilCallsAreDone()
-	w.reconciles()
+	w.awaitEmptyOutbox()
+	w.mustReconcile()
 }

@@ -15,7 +15,7 @@ func TestDeadLetters(t *testing.T) {
 	w := newWorld(t)
 	o, p := w.cardOrder(1)
 	w.card.setState(p.ProviderRef, order.PaymentCreated, p.Amount)
-	w.set(2*time.Minute, false)
+	w.setClockAndDrop(2*time.Minute, false)
 	w.card.setVoid(errUnavailable)
 	_ = w.service.Tidy(t.Context())
 	w.awaitState(o.ID, order.Expired)
@@ -26,23 +26,23 @@ func TestDeadLetters(t *testing.T) {
 	at := 2 * time.Minute
 	w.until("the job is dead", func() bool {
 		at += 11 * time.Minute
-		w.set(at, false)
+		w.setClockAndDrop(at, false)
 		_ = w.service.Tidy(t.Context())
 		return count() == "0 1 <nil>"
 	})
 	list, err := w.ledger.OutboxList(t.Context(), true, 10)
 	if err != nil || len(list) != 1 || list[0].Topic != "void" || !list[0].DeadAt.Valid || list[0].Error == "" {
-		t.Fatalf("the list is %+v, %v", list, err)
+		t.Fatalf("dead jobs = %+v, %v, want one void", list, err)
 	}
 	w.card.setVoid(nil)
-	w.set(at+time.Hour, false)
+	w.setClockAndDrop(at+time.Hour, false)
 	w.tidy(w.service) // dead jobs are not retried automatically
 	if got := w.card.stateOf(p.ProviderRef); got != order.PaymentCreated || count() != "0 1 <nil>" {
-		t.Errorf("the payment is %s, the calls are %s", got, count())
+		t.Errorf("the payment is %s, and the job counts are %s", got, count())
 	}
 	for _, c := range []struct{ id, n int64 }{{list[0].ID + 1, 0}, {list[0].ID, 1}} {
 		if n, err := w.ledger.OutboxRetry(t.Context(), w.now(), c.id); err != nil || n != c.n {
-			t.Errorf("to try %d again gives %d, %v", c.id, n, err)
+			t.Errorf("OutboxRetry(%d) = %d, %v", c.id, n, err)
 		}
 	}
 	w.tidy(w.service)
@@ -51,15 +51,15 @@ func TestDeadLetters(t *testing.T) {
 			count() == "0 0 <nil>"
 	})
 	if n, err := w.ledger.OutboxRetry(t.Context(), w.now(), 0); err != nil || n != 0 {
-		t.Errorf("retrying all dead jobs gives %d, %v", n, err)
+		t.Errorf("OutboxRetry of all dead jobs = %d, %v, want 0", n, err)
 	}
-	w.reconciles()
+	w.mustReconcile()
 }
 
-// limited is a provider error with a Retry-After of five minutes.
-type limited struct{ error }
+// rateLimitError is a provider error with a Retry-After of five minutes.
+type rateLimitError struct{ error }
 
-func (limited) RetryAfter() time.Duration { return 5 * time.Minute }
+func (rateLimitError) RetryAfter() time.Duration { return 5 * time.Minute }
 
 // The outbox does not retry a job before the provider's Retry-After has elapsed.
 func TestOutboxHonoursRetryAfter(t *testing.T) {
@@ -67,8 +67,8 @@ func TestOutboxHonoursRetryAfter(t *testing.T) {
 	w := newWorld(t)
 	_, p := w.cardOrder(1)
 	w.card.setState(p.ProviderRef, order.PaymentCreated, p.Amount)
-	w.set(2*time.Minute, false)
-	w.card.setVoid(limited{errors.New("too many requests")})
+	w.setClockAndDrop(2*time.Minute, false)
+	w.card.setVoid(rateLimitError{errors.New("too many requests")})
 	_ = w.service.Tidy(t.Context())
 	w.until("the provider has rejected the call", func() bool {
 		list, err := w.ledger.OutboxList(t.Context(), false, 10)

@@ -41,19 +41,19 @@ func (w *world) startCardPayment(id uuid.UUID) ledger.Payment {
 // wantReleasedAtBound moves the clock to five minutes after a hold's maximum, and checks that no seat is kept.
 func (w *world) wantReleasedAtBound(hold stock.HoldView) {
 	w.t.Helper()
-	w.set(time.Until(time.UnixMilli(hold.MaxExpires))+5*time.Minute, false)
+	w.setClockAndDrop(time.Until(time.UnixMilli(hold.MaxExpires))+5*time.Minute, false)
 	_ = w.service.Tidy(w.t.Context()) // voids fail while the provider is unresponsive
-	if got := w.seats(stock.Paying) + w.seats(stock.Held); got != 0 {
+	if got := w.countSeats(stock.Paying) + w.countSeats(stock.Held); got != 0 {
 		w.t.Errorf("%d seats are still taken", got)
 	}
-	w.reconciles()
+	w.mustReconcile()
 }
 
 func TestPaymentEndsFiveMinutesAfterHoldMaximum(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.slowPayments()
-	hold := w.held(1, 2, time.Minute)
+	hold := w.newHold(1, 2, time.Minute)
 	o := w.orderOf(hold)
 	first := w.startCardPayment(o.ID)
 	w.wantWithinBound(o.ID, hold)
@@ -62,7 +62,7 @@ func TestPaymentEndsFiveMinutesAfterHoldMaximum(t *testing.T) {
 	w.startCardPayment(o.ID)
 	w.wantWithinBound(o.ID, hold)
 
-	w.card.set(true, false)
+	w.card.setFaults(true, false)
 	if _, err := w.service.Leave(t.Context(), o.ID, request()); err != nil {
 		t.Fatal(err)
 	}
@@ -79,7 +79,7 @@ func TestHangingProviderDoesNotExtendPayments(t *testing.T) {
 	w.slowPayments()
 	var hold stock.HoldView
 	for range orders {
-		hold = w.held(1, 1, time.Minute)
+		hold = w.newHold(1, 1, time.Minute)
 		w.startCardPayment(w.orderOf(hold).ID)
 	}
 	w.card.hangs.Store(true)
@@ -94,25 +94,25 @@ func TestStripePaymentAfterBoundIsRejectedOrRefunded(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.slowPayments()
-	processing, p := w.byIDEAL()
-	idle, open := w.byStripe(1)
+	processing, p := w.idealOrder()
+	idle, open := w.stripeOrder(1)
 	w.advanceClock(7 * time.Minute) // the holds' maximum is two minutes
 	w.tidyIgnoringErrors("both orders have expired and the unused session is closed", func() bool {
 		return w.state(processing.ID) == order.Expired && w.state(idle.ID) == order.Expired &&
 			w.count(`SELECT count(*) FROM ledger.payments WHERE id = $1 AND state = 'voided'`, open.ID) == 1
 	})
-	if status := w.bankS.Get(open.ProviderRef)["status"]; status != "expired" {
+	if status := w.fakeStripe.Get(open.ProviderRef)["status"]; status != "expired" {
 		t.Errorf("the unused session is %v", status)
 	}
 
-	w.cancel() // so that the late payment gets no seats
-	w.bankS.Settle(p.ProviderRef, true)
-	w.stripeSends(fake.Version, false)
+	w.cancelTestEvent() // so that the late payment gets no seats
+	w.fakeStripe.Settle(p.ProviderRef, true)
+	w.deliverStripeEvents(fake.Version, false)
 	w.tidyIgnoringErrors("the late payment is refunded", func() bool {
 		return w.count(`SELECT count(*) FROM ledger.refunds WHERE state = 'sent'`) == 1
 	})
-	if refunds := w.bankS.Refunds("succeeded"); len(refunds) != 1 {
+	if refunds := w.fakeStripe.Refunds("succeeded"); len(refunds) != 1 {
 		t.Errorf("refunds at Stripe: %v", refunds)
 	}
-	w.reconciles()
+	w.mustReconcile()
 }

@@ -11,7 +11,7 @@ import (
 func (w *world) endEvent() {
 	w.t.Helper()
 	w.exec(`UPDATE ledger.events SET starts_at = now() - interval '3 hours', ends_at = now() - interval '1 hour'`)
-	w.until("the event's stock has left the memory", func() bool {
+	w.until("the event's stock is unloaded", func() bool {
 		w.exec(`UPDATE ledger.catalog_version SET ver = ver + 1`)
 		return w.node.Status().Segments == 0
 	})
@@ -21,7 +21,7 @@ func (w *world) endEvent() {
 func TestStockOfAPastEvent(t *testing.T) {
 	t.Parallel()
 	w := newWorldOf(t, 3)
-	o, p := w.sold(3)
+	o, p := w.issuedOrder(3)
 	w.endEvent()
 	if counts, _, stale := w.node.Counts(w.event.Number); stale || counts[1].Sold+counts[2].Sold+counts[3].Sold != 3 {
 		t.Errorf("the counts of the event are %+v, stale: %v", counts, stale)
@@ -31,10 +31,10 @@ func TestStockOfAPastEvent(t *testing.T) {
 		t.Errorf("%d seats have a state, %v", len(states), err)
 	}
 	w.refund(refundRequest(o))
-	w.settled(o, order.Refunded)
-	w.until("the seats are free", func() bool { return w.seats(stock.Sold) == 0 })
+	w.runUntilState(o, order.Refunded)
+	w.until("the seats are free", func() bool { return w.countSeats(stock.Sold) == 0 })
 	if w.card.refunded() != p.Amount {
-		t.Errorf("%d of %d was sent back", w.card.refunded(), p.Amount)
+		t.Errorf("refunded %d, want %d", w.card.refunded(), p.Amount)
 	}
-	w.reconciles()
+	w.mustReconcile()
 }

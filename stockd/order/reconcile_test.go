@@ -14,18 +14,18 @@ import (
 func TestReconcileFindsEachDiscrepancy(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o, p := w.begun(2, time.Minute)
-	w.buyer(p, "success")
+	o, p := w.sandboxOrder(2, time.Minute)
+	w.submitPayPage(p, "success")
 	w.awaitState(o.ID, order.Issued)
 	back, r := w.cardOrder(2)
 	w.pay(r)
-	w.follow(back)
+	w.mustIssue(back)
 	if code, err := w.ledger.RefundDecide(t.Context(), refundRequest(back), w.now()); err != nil ||
 		code != ledger.RefundDecided {
-		t.Fatalf("a refund gives %d, %v", code, err)
+		t.Fatalf("RefundDecide = %d, %v, want RefundDecided", code, err)
 	}
 	open, q := w.cardOrder(1)
-	w.reconciles()
+	w.mustReconcile()
 	for name, c := range map[string]struct {
 		check, damage, repair string
 		args                  []any
@@ -47,45 +47,45 @@ func TestReconcileFindsEachDiscrepancy(t *testing.T) {
 		"a posting of another amount": {"postings",
 			`UPDATE ledger.transfers SET amount = amount + 1 WHERE order_id = $1 AND leg = 1`,
 			`UPDATE ledger.transfers SET amount = amount - 1 WHERE order_id = $1 AND leg = 1`, []any{o.ID}},
-		"a line that was refunded by nothing": {"tickets",
+		"a line with an unknown refund": {"tickets",
 			`UPDATE ledger.order_lines SET refund = gen_random_uuid() WHERE order_id = $1`,
 			`UPDATE ledger.order_lines SET refund = NULL WHERE order_id = $1`, []any{o.ID}},
 		"a refund of more than its lines": {"refunds",
 			`UPDATE ledger.refunds SET amount = amount + 1 WHERE order_id = $1`,
 			`UPDATE ledger.refunds SET amount = amount - 1 WHERE order_id = $1`, []any{back.ID}},
-		"a refund without a call": {"refunds",
+		"a refund without an outbox job": {"refunds",
 			`UPDATE ledger.outbox SET done_at = now() WHERE topic = 'refund'`,
 			`UPDATE ledger.outbox SET done_at = NULL WHERE topic = 'refund'`, nil},
-		"a seat that nobody frees": {"orders",
+		"a refunded seat without a release job": {"orders",
 			`UPDATE ledger.outbox SET done_at = now() WHERE topic = 'unsell'`,
 			`UPDATE ledger.outbox SET done_at = NULL WHERE topic = 'unsell'`, nil},
-		"an order that is refunding for nothing": {"refunds",
+		"a refunding order without a pending refund": {"refunds",
 			`UPDATE ledger.refunds SET state = 'sent' WHERE order_id = $1`,
 			`UPDATE ledger.refunds SET state = 'decided' WHERE order_id = $1`, []any{back.ID}},
-		"a refund that is posted once more": {"postings",
+		"a refund posting of another amount": {"postings",
 			`UPDATE ledger.transfers SET amount = amount + 1 WHERE order_id = $1 AND credit = '2500' AND leg = 1`,
 			`UPDATE ledger.transfers SET amount = amount - 1 WHERE order_id = $1 AND credit = '2500' AND leg = 1`,
 			[]any{back.ID}},
-		"money that pays nothing": {"loose money",
+		"an authorised payment that pays no order": {"loose money",
 			`UPDATE ledger.payments SET state = 'authorized' WHERE id = $1`,
 			`UPDATE ledger.payments SET state = 'created' WHERE id = $1`, []any{q.ID}},
-		"a refund that nobody sends": {"suspense", `WITH a AS (INSERT INTO ledger.accounts
+		"an unexplained suspense balance": {"suspense", `WITH a AS (INSERT INTO ledger.accounts
 			VALUES ('2900', 'EUR', '2900'), ('1100:x', 'EUR', '1100') ON CONFLICT DO NOTHING)
 			INSERT INTO ledger.transfers(source, leg, debit, credit, currency, amount, day, effective_at) SELECT 'by hand', 1,
 				'1100:x', '2900', 'EUR', 5, day, now() FROM ledger.business_days`,
 			`DELETE FROM ledger.transfers WHERE source = 'by hand'`, nil},
 	} {
-		w.unguarded(c.damage, c.args...)
+		w.execUnchecked(c.damage, c.args...)
 		if !w.hasDiscrepancy(c.check) {
 			t.Errorf("%s: the check %q found nothing", name, c.check)
 		}
-		w.unguarded(c.repair, c.args...)
-		w.reconciles()
+		w.execUnchecked(c.repair, c.args...)
+		w.mustReconcile()
 	}
 }
 
-// unguarded runs a statement without triggers and foreign keys.
-func (w *world) unguarded(sql string, args ...any) {
+// execUnchecked runs a statement without triggers and foreign keys.
+func (w *world) execUnchecked(sql string, args ...any) {
 	w.t.Helper()
 	tx, err := w.ledger.SQL().BeginTx(w.t.Context(), nil)
 	if err != nil {

@@ -29,16 +29,16 @@ func refundRequest(o ledger.Order, seats ...stock.SeatID) *ledger.RefundWish {
 func (w *world) refund(r *ledger.RefundWish) {
 	w.t.Helper()
 	if again, err := w.service.Refund(w.t.Context(), r); err != nil || again {
-		w.t.Fatalf("refund: again %v, %v", again, err)
+		w.t.Fatalf("Refund: replay %v, error %v", again, err)
 	}
 }
 
-// sold returns an issued order that was paid at the card provider.
-func (w *world) sold(quantity int32) (ledger.Order, ledger.Payment) {
+// issuedOrder returns an issued order that was paid at the card provider.
+func (w *world) issuedOrder(quantity int32) (ledger.Order, ledger.Payment) {
 	w.t.Helper()
 	o, p := w.cardOrder(quantity)
 	w.pay(p)
-	w.follow(o)
+	w.mustIssue(o)
 	return o, p
 }
 
@@ -47,11 +47,11 @@ func (w *world) pay(p ledger.Payment) {
 	w.t.Helper()
 	w.card.setState(p.ProviderRef, order.PaymentAuthorized, p.Amount)
 	if v := w.applyEvent(paymentEvent("ok "+p.ProviderRef, order.PaymentAuthorized, p)); v.Code != steps.FactPaid {
-		w.t.Fatalf("the payment gives %+v", v)
+		w.t.Fatalf("payment event: got %+v, want FactPaid", v)
 	}
 }
 
-func (w *world) follow(o ledger.Order) {
+func (w *world) mustIssue(o ledger.Order) {
 	w.t.Helper()
 	if err := w.service.Follow(w.t.Context(), o.ID); err != nil || w.state(o.ID) != order.Issued {
 		w.t.Fatalf("the order is %s, %v", w.state(o.ID), err)
@@ -84,8 +84,8 @@ func (w *world) balances() string {
 	return strings.Join(all, ", ")
 }
 
-// valid returns the number of an order's valid tickets.
-func (w *world) valid(o ledger.Order) (n int) {
+// countValid returns the number of an order's valid tickets.
+func (w *world) countValid(o ledger.Order) (n int) {
 	w.t.Helper()
 	tickets, err := w.service.Tickets(w.t.Context(), o.ID)
 	if err != nil {
@@ -99,8 +99,8 @@ func (w *world) valid(o ledger.Order) (n int) {
 	return n
 }
 
-// settled runs the workers and advances the clock until the order reaches want.
-func (w *world) settled(o ledger.Order, want order.State) {
+// runUntilState runs the workers, ignoring their errors, until the order reaches want.
+func (w *world) runUntilState(o ledger.Order, want order.State) {
 	w.t.Helper()
 	w.until("the order is "+want.String(), func() bool {
 		_ = w.service.Tidy(w.t.Context())
@@ -111,43 +111,43 @@ func (w *world) settled(o ledger.Order, want order.State) {
 func TestRefundOfAnOrder(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o, p := w.sold(3)
+	o, p := w.issuedOrder(3)
 	w.refund(refundRequest(o))
-	if s := w.state(o.ID); s != order.Refunding || w.valid(o) != 0 {
-		t.Errorf("the order is %s with %d valid tickets", s, w.valid(o))
+	if s := w.state(o.ID); s != order.Refunding || w.countValid(o) != 0 {
+		t.Errorf("the order is %s with %d valid tickets", s, w.countValid(o))
 	}
-	w.reconciles() // a refund in flight is not a discrepancy
-	w.settled(o, order.Refunded)
-	w.until("the seats are free", func() bool { return w.seats(stock.Sold) == 0 })
+	w.mustReconcile() // a refund in flight is not a discrepancy
+	w.runUntilState(o, order.Refunded)
+	w.until("the seats are free", func() bool { return w.countSeats(stock.Sold) == 0 })
 	if w.card.refunded() != p.Amount {
-		t.Errorf("%d of %d was sent back", w.card.refunded(), p.Amount)
+		t.Errorf("refunded %d, want %d", w.card.refunded(), p.Amount)
 	}
 	if got := w.balances(); got != "" {
 		t.Errorf("remaining balances: %s", got)
 	}
 	w.tidy(w.service)
-	w.reconciles()
-	w.opened(10, time.Minute) // the seats and the buyer's purchase limit were released
+	w.mustReconcile()
+	w.openOrder(10, time.Minute) // the seats and the buyer's purchase limit were released
 	var illegal *order.IllegalTransition
 	if _, err := w.service.Refund(t.Context(), refundRequest(o)); !errors.As(err, &illegal) ||
 		illegal.From != order.Refunded {
-		t.Errorf("another refund gives %v", err)
+		t.Errorf("second refund: got %v, want IllegalTransition", err)
 	}
 }
 
 func TestPartialRefund(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o, p := w.sold(3)
+	o, p := w.issuedOrder(3)
 	first := refundRequest(o, o.Lines[1].Seat)
 	w.refund(first)
 	if again, err := w.service.Refund(t.Context(), first); err != nil || !again {
-		t.Errorf("the same request gives again %v, %v", again, err)
+		t.Errorf("retry: replay %v, error %v", again, err)
 	}
 	other := *first
 	other.Fingerprint = uuid.New()
 	if _, err := w.service.Refund(t.Context(), &other); !errors.Is(err, order.ErrKeyReused) {
-		t.Errorf("a different request with the same ID gives %v", err)
+		t.Errorf("different request with the same ID: got %v, want ErrKeyReused", err)
 	}
 	for name, bad := range map[string]*ledger.RefundWish{"the same seat": refundRequest(o, o.Lines[1].Seat),
 		"a foreign seat": refundRequest(o, o.Lines[0].Seat, 5)} {
@@ -155,24 +155,24 @@ func TestPartialRefund(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	w.reconciles()
-	w.settled(o, order.Issued)
-	w.until("one seat is free", func() bool { return w.seats(stock.Sold) == 2 })
-	if w.valid(o) != 2 || w.card.refunded() != p.Amount/3 {
-		t.Errorf("%d valid tickets, %d sent back", w.valid(o), w.card.refunded())
+	w.mustReconcile()
+	w.runUntilState(o, order.Issued)
+	w.until("one seat is free", func() bool { return w.countSeats(stock.Sold) == 2 })
+	if w.countValid(o) != 2 || w.card.refunded() != p.Amount/3 {
+		t.Errorf("got %d valid tickets and %d refunded, want 2 and a third of the total", w.countValid(o), w.card.refunded())
 	}
 	w.tidy(w.service)
-	w.reconciles()
+	w.mustReconcile()
 	w.refund(refundRequest(o, o.Lines[0].Seat))
 	w.refund(refundRequest(o)) // the remainder, while a partial refund is in flight
-	w.reconciles()
-	w.settled(o, order.Refunded)
-	w.until("all is free", func() bool { return w.seats(stock.Sold) == 0 })
+	w.mustReconcile()
+	w.runUntilState(o, order.Refunded)
+	w.until("all seats are free", func() bool { return w.countSeats(stock.Sold) == 0 })
 	w.tidy(w.service)
 	if w.card.refunded() != p.Amount || w.balances() != "" {
 		t.Errorf("%d was refunded; remaining balances: %s", w.card.refunded(), w.balances())
 	}
-	w.reconciles()
+	w.mustReconcile()
 }
 
 // racingStock is a Stock that runs a callback just before the first seats are released.
@@ -194,18 +194,18 @@ func (o *racingStock) Do(ctx context.Context, cmd stock.Command) (stock.Answer, 
 func TestOverlappingRefundsReleaseAllSeats(t *testing.T) {
 	t.Parallel()
 	for name, meanwhile := range map[string]func(*world, ledger.Order, stock.Command) error{
-		"the other has freed a seat": func(w *world, _ ledger.Order, cmd stock.Command) error {
+		"the other job releases a seat first": func(w *world, _ ledger.Order, cmd stock.Command) error {
 			cmd.Ask.Seats = cmd.Ask.Seats[:1]
 			_, err := retryingStock{w.node}.Do(w.t.Context(), cmd)
 			return err
 		},
-		"the other is decided": func(w *world, o ledger.Order, _ stock.Command) error {
+		"another refund is committed first": func(w *world, o ledger.Order, _ stock.Command) error {
 			_, err := w.service.Refund(w.t.Context(), refundRequest(o, o.Lines[2].Seat))
 			return err
 		},
 	} {
 		w := newWorld(t)
-		o, _ := w.sold(3)
+		o, _ := w.issuedOrder(3)
 		w.service.Stop()
 		w.refund(refundRequest(o, o.Lines[0].Seat, o.Lines[1].Seat))
 		st := &racingStock{retryingStock: retryingStock{w.node}, before: func(cmd stock.Command) {
@@ -216,10 +216,10 @@ func TestOverlappingRefundsReleaseAllSeats(t *testing.T) {
 		if err := w.newServiceOn(st, func(*order.Config) {}).Tidy(t.Context()); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
-		if sold, valid := w.seats(stock.Sold), w.valid(o); sold != valid {
+		if sold, valid := w.countSeats(stock.Sold), w.countValid(o); sold != valid {
 			t.Errorf("%s: %d seats are sold for %d tickets", name, sold, valid)
 		}
-		w.reconciles()
+		w.mustReconcile()
 	}
 }
 
@@ -230,13 +230,13 @@ func TestRefundBeforeTheTickets(t *testing.T) {
 	o, p := w.cardOrder(2)
 	w.pay(p)
 	w.refund(refundRequest(o, o.Lines[0].Seat))
-	w.settled(o, order.Issued)
-	w.until("one seat is free", func() bool { return w.seats(stock.Sold) == 1 })
-	if w.valid(o) != 1 {
-		t.Errorf("%d valid tickets", w.valid(o))
+	w.runUntilState(o, order.Issued)
+	w.until("one seat is free", func() bool { return w.countSeats(stock.Sold) == 1 })
+	if w.countValid(o) != 1 {
+		t.Errorf("%d valid tickets", w.countValid(o))
 	}
 	w.tidy(w.service)
-	w.reconciles()
+	w.mustReconcile()
 }
 
 // A full refund before the sale and capture releases the pins, voids the authorisation and leaves all balances at zero.
@@ -244,17 +244,17 @@ func TestRefundBeforeTheSale(t *testing.T) {
 	t.Parallel()
 	for _, segments := range []int{1, 2} {
 		w := newWorldOf(t, segments)
-		o, p := w.paying(segments)
+		o, p := w.payingOrder(segments)
 		w.pay(p)
 		w.refund(refundRequest(o))
-		w.reconciles()
-		w.settled(o, order.Refunded)
-		w.until("all is free", func() bool { return w.seats(stock.Available) == testSeats*segments })
+		w.mustReconcile()
+		w.runUntilState(o, order.Refunded)
+		w.until("all seats are free", func() bool { return w.countSeats(stock.Available) == testSeats*segments })
 		if s := w.card.stateOf(p.ProviderRef); s != order.PaymentVoided || w.balances() != "" {
 			t.Errorf("the payment is %s; remaining balances: %s", s, w.balances())
 		}
 		w.tidy(w.service)
-		w.reconciles()
+		w.mustReconcile()
 	}
 }
 
@@ -262,21 +262,21 @@ func TestRefundBeforeTheSale(t *testing.T) {
 func TestRefundInTheMiddleOfTheSale(t *testing.T) {
 	t.Parallel()
 	w := newWorldOf(t, 2)
-	o, p := w.paying(2)
+	o, p := w.payingOrder(2)
 	w.pay(p)
 	w.do(stock.Command{Kind: stock.KindSell, Event: w.event.Number, Segment: 1, Hold: o.Hold,
 		Order: o.ID, Attempt: o.Attempt})
 	w.refund(refundRequest(o))
-	w.reconciles()
-	w.settled(o, order.Refunded)
-	w.until("all is free", func() bool {
+	w.mustReconcile()
+	w.runUntilState(o, order.Refunded)
+	w.until("all seats are free", func() bool {
 		_ = w.service.Tidy(t.Context())
-		return w.seats(stock.Available) == 2*testSeats
+		return w.countSeats(stock.Available) == 2*testSeats
 	})
 	if n := w.count(`SELECT coalesce(sum(n), 0) FROM ledger.quota`); n != 0 {
-		t.Errorf("the limits still count %d", n)
+		t.Errorf("purchase limit usage = %d, want 0", n)
 	}
-	w.reconciles()
+	w.mustReconcile()
 }
 
 // If the provider has captured a payment that the ledger records as authorised, it is refunded and both the capture and
@@ -288,20 +288,20 @@ func TestRefundOfUnrecordedCapture(t *testing.T) {
 	w.pay(p)
 	w.card.setState(p.ProviderRef, order.PaymentCaptured, p.Amount)
 	w.refund(refundRequest(o))
-	w.settled(o, order.Refunded)
+	w.runUntilState(o, order.Refunded)
 	if w.card.refunded() != p.Amount || w.balances() != "" {
 		t.Errorf("%d was refunded; remaining balances: %s", w.card.refunded(), w.balances())
 	}
-	w.until("all is free", func() bool { return w.seats(stock.Available) == testSeats })
+	w.until("all seats are free", func() bool { return w.countSeats(stock.Available) == testSeats })
 	w.tidy(w.service)
-	w.reconciles()
+	w.mustReconcile()
 }
 
 // Of 64 concurrent refunds of one order, one succeeds and the money is refunded once.
 func TestManyRefundsOfOneOrder(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o, p := w.sold(2)
+	o, p := w.issuedOrder(2)
 	var decided atomic.Int32
 	parallel(64, 64, func(int) {
 		var illegal *order.IllegalTransition
@@ -310,18 +310,18 @@ func TestManyRefundsOfOneOrder(t *testing.T) {
 		case err == nil && !again:
 			decided.Add(1)
 		case !errors.As(err, &illegal):
-			t.Errorf("a second refund gives again %v, %v", again, err)
+			t.Errorf("concurrent refund: replay %v, error %v, want IllegalTransition", again, err)
 		}
 	})
 	if decided.Load() != 1 {
-		t.Errorf("%d refunds were decided", decided.Load())
+		t.Errorf("%d refunds succeeded, want 1", decided.Load())
 	}
-	w.settled(o, order.Refunded)
+	w.runUntilState(o, order.Refunded)
 	w.tidy(w.service)
 	if w.card.refunded() != p.Amount {
-		t.Errorf("%d of %d was sent back", w.card.refunded(), p.Amount)
+		t.Errorf("refunded %d, want %d", w.card.refunded(), p.Amount)
 	}
-	w.reconciles()
+	w.mustReconcile()
 }
 
 // The provider reports a refund as failed before the worker has marked its job as done. Completing that job must not
@@ -329,10 +329,10 @@ func TestManyRefundsOfOneOrder(t *testing.T) {
 func TestRefundFailsWhileJobIsInFlight(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o, p := w.sold(1)
+	o, p := w.issuedOrder(1)
 	r := refundRequest(o)
 	if code, err := w.ledger.RefundDecide(t.Context(), r, w.now()); err != nil || code != ledger.RefundDecided {
-		t.Fatalf("a refund gives %d, %v", code, err)
+		t.Fatalf("RefundDecide = %d, %v, want RefundDecided", code, err)
 	}
 	jobs, err := w.ledger.OutboxTake(t.Context(), w.now().Add(30*time.Second), w.now(), 10)
 	if err != nil || len(jobs) == 0 {
@@ -344,7 +344,7 @@ func TestRefundFailsWhileJobIsInFlight(t *testing.T) {
 	f := paymentEvent("failed", order.RefundFailed, p)
 	f.Refund = r.ID
 	if v := w.applyEvent(f); v.Code != steps.FactRefundFailed {
-		t.Errorf("a failure gives %+v", v)
+		t.Errorf("failure event: unexpected verdict %+v", v)
 	}
 	for _, job := range jobs {
 		if job.Topic == "refund" {
@@ -353,26 +353,26 @@ func TestRefundFailsWhileJobIsInFlight(t *testing.T) {
 			}
 		}
 	}
-	w.reconciles()
-	w.set(time.Minute, false)
+	w.mustReconcile()
+	w.setClockAndDrop(time.Minute, false)
 	w.tidy(w.service)
-	w.until("it was sent", func() bool { return w.card.refunded() == p.Amount })
-	w.until("nothing is left", func() bool { return w.balances() == "" })
+	w.until("the refund is sent", func() bool { return w.card.refunded() == p.Amount })
+	w.until("all balances are zero", func() bool { return w.balances() == "" })
 }
 
-// A failed refund raises an alarm and is retried with a new idempotency key, whether or not it was reported as sent.
+// A refund that fails after it was sent becomes payable again, and is retried with backoff and a new idempotency key.
 func TestRefundFails(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o, p := w.sold(1)
+	o, p := w.issuedOrder(1)
 	r := refundRequest(o)
 	w.refund(r)
-	told := func(id, kind string) ledger.FactVerdict {
+	applyRefundEvent := func(id, kind string) ledger.FactVerdict {
 		f := paymentEvent(id, kind, p)
 		f.Refund = r.ID
 		return w.applyEvent(f)
 	}
-	w.settled(o, order.Refunded)
+	w.runUntilState(o, order.Refunded)
 	calls := func() (waiting []ledger.OutboxCall) {
 		list, err := w.ledger.OutboxList(t.Context(), false, 10)
 		if err != nil {
@@ -380,51 +380,51 @@ func TestRefundFails(t *testing.T) {
 		}
 		return list
 	}
-	w.until("all calls are made", func() bool { return len(calls()) == 0 })
-	if v := told("sent", order.RefundSent); v.Code != steps.FactNothing {
-		t.Errorf("what is known gives %+v", v)
+	w.until("the outbox is empty", func() bool { return len(calls()) == 0 })
+	if v := applyRefundEvent("sent", order.RefundSent); v.Code != steps.FactNothing {
+		t.Errorf("event for a refund already sent: got %+v, want FactNothing", v)
 	}
-	if v := told("failed", order.RefundFailed); v.Code != steps.FactRefundFailed {
-		t.Errorf("a failure gives %+v", v)
+	if v := applyRefundEvent("failed", order.RefundFailed); v.Code != steps.FactRefundFailed {
+		t.Errorf("failure event: unexpected verdict %+v", v)
 	}
-	if v := told("failed again", order.RefundFailed); v.Code != steps.FactNothing {
-		t.Errorf("a second failure gives %+v", v)
+	if v := applyRefundEvent("failed again", order.RefundFailed); v.Code != steps.FactNothing {
+		t.Errorf("duplicate failure event: got %+v, want FactNothing", v)
 	}
 	if got := w.balances(); got != fmt.Sprintf("1100:card EUR %d, 2500 EUR -%d", p.Amount, p.Amount) {
-		t.Errorf("what is owed again is %s", got)
+		t.Errorf("balances = %s, want the refund payable again", got)
 	}
-	w.reconciles()
+	w.mustReconcile()
 	again := func(pause time.Duration, sent int64) {
 		t.Helper()
 		list := calls()
 		if len(list) != 1 || list[0].Topic != "refund" {
-			t.Fatalf("the calls are %+v, want one refund", list)
+			t.Fatalf("outbox jobs = %+v, want one refund", list)
 		}
 		if in := list[0].Due.Sub(w.now()); in > pause || in < pause-20*time.Second {
-			t.Errorf("it is sent again in %v, want %v", in, pause)
+			t.Errorf("the retry is due in %v, want %v", in, pause)
 		}
 		_ = w.service.Tidy(t.Context())
 		if w.card.refunded() != sent-p.Amount {
-			t.Errorf("it was sent at once")
+			t.Errorf("the refund was retried before its delay")
 		}
 		w.mu.Lock()
 		w.clock += pause + time.Second
 		w.mu.Unlock()
-		w.until("it was sent again", func() bool {
+		w.until("the refund is resent", func() bool {
 			_ = w.service.Tidy(t.Context())
 			return w.card.refunded() == sent && len(calls()) == 0 // each retry uses a new key
 		})
 	}
 	again(30*time.Second, 2*p.Amount)
-	if v := told("failed once more", order.RefundFailed); v.Code != steps.FactRefundFailed {
-		t.Errorf("a failure of the second try gives %+v", v)
+	if v := applyRefundEvent("failed once more", order.RefundFailed); v.Code != steps.FactRefundFailed {
+		t.Errorf("failure of the retry: got %+v, want FactRefundFailed", v)
 	}
 	again(time.Minute, 3*p.Amount)
-	w.until("nothing is left", func() bool { return w.balances() == "" })
+	w.until("all balances are zero", func() bool { return w.balances() == "" })
 	if s := w.state(o.ID); s != order.Refunded {
-		t.Errorf("the order is %s", s)
+		t.Errorf("unexpected order state %s", s)
 	}
-	w.reconciles()
+	w.mustReconcile()
 }
 
 // Refunds made directly at the provider are posted. A full one refunds the order, and a partial one must be assigned by
@@ -432,30 +432,30 @@ func TestRefundFails(t *testing.T) {
 func TestExternalRefundsArePosted(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o, p := w.sold(2)
+	o, p := w.issuedOrder(2)
 	w.card.setState(p.ProviderRef, order.PaymentRefunded, p.Amount)
 	if v := w.applyEvent(paymentEvent("desk", order.PaymentRefunded, p)); v.Code != steps.FactRefundSent {
-		t.Errorf("all of it gives %+v", v)
+		t.Errorf("full external refund: got %+v, want FactRefundSent", v)
 	}
-	w.settled(o, order.Refunded)
+	w.runUntilState(o, order.Refunded)
 	w.tidy(w.service)
-	w.until("the seats are free", func() bool { return w.seats(stock.Sold) == 0 })
+	w.until("the seats are free", func() bool { return w.countSeats(stock.Sold) == 0 })
 	if w.card.refunded() != 0 || w.balances() != "" {
-		t.Errorf("%d was sent once more; what is left is %s", w.card.refunded(), w.balances())
+		t.Errorf("refunded %d a second time; remaining balances: %s", w.card.refunded(), w.balances())
 	}
-	w.reconciles()
-	o, p = w.sold(1)
+	w.mustReconcile()
+	o, p = w.issuedOrder(1)
 	f := paymentEvent("a part", order.RefundSent, p)
 	f.Amount, f.Refund = 100, uuid.New()
 	if v := w.applyEvent(f); v.Code != steps.FactRefundUnknown {
-		t.Errorf("a part gives %+v", v)
+		t.Errorf("partial external refund: got %+v, want FactRefundUnknown", v)
 	}
 	r, err := reconcile.Run(t.Context(), w.ledger, reconcile.Options{})
 	if err != nil || r.OK {
 		t.Errorf("an unassigned refund is not reported as a discrepancy: %v", err)
 	}
 	if w.state(o.ID) != order.Issued {
-		t.Errorf("the order is %s", w.state(o.ID))
+		t.Errorf("unexpected order state %s", w.state(o.ID))
 	}
 }
 
@@ -467,8 +467,8 @@ func (w *world) count(sql string, args ...any) (n int) {
 	return n
 }
 
-// wide returns a multi-segment hold with the same number of seats in each of the first segments.
-func (w *world) wide(segments int, each int32, ttl time.Duration) stock.HoldView {
+// multiSegmentHold returns a multi-segment hold with the same number of seats in each of the first segments.
+func (w *world) multiSegmentHold(segments int, each int32, ttl time.Duration) stock.HoldView {
 	w.t.Helper()
 	req := request()
 	hold := stock.WideHold{
@@ -489,13 +489,13 @@ func (w *world) wide(segments int, each int32, ttl time.Duration) stock.HoldView
 	return *a.Hold
 }
 
-// paying returns an order with two seats per segment and an open payment at the card provider.
-func (w *world) paying(segments int) (ledger.Order, ledger.Payment) {
+// payingOrder returns an order with two seats per segment and an open payment at the card provider.
+func (w *world) payingOrder(segments int) (ledger.Order, ledger.Payment) {
 	w.t.Helper()
 	if segments == 1 {
 		return w.cardOrder(2)
 	}
-	o := w.orderOf(w.wide(segments, 2, time.Minute))
+	o := w.orderOf(w.multiSegmentHold(segments, 2, time.Minute))
 	p, _, err := w.service.StartPayment(w.t.Context(), o.ID, uuid.New(), cardName, "/tickets")
 	if err != nil {
 		w.t.Fatal(err)

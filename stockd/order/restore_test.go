@@ -43,12 +43,12 @@ func TestPointInTimeRestore(t *testing.T) {
 	}
 
 	w := newWorldAt(t, 1, server.DSN("postgres"))
-	kept := w.outside(w.issued(2))
+	kept := w.outsideTickets(w.issueTickets(2))
 	at, identity, err := w.ledger.Clock(ctx)
 	if err != nil {
 		t.Fatal(err)
 	}
-	lost := w.outside(w.issued(1))
+	lost := w.outsideTickets(w.issueTickets(1))
 	if _, err := w.ledger.Restored(ctx, "ops", "too soon"); err == nil || !strings.Contains(err.Error(), "n1") {
 		t.Errorf("with a node running: %v", err)
 	}
@@ -62,13 +62,13 @@ func TestPointInTimeRestore(t *testing.T) {
 
 	server = startPostgres(t, pgdev.Options{Dir: second, RestoreFrom: archive, RestoreTo: at})
 	var db *ledger.DB
-	w.until("the restore has ended", func() bool {
+	w.until("the restore is complete", func() bool {
 		db, err = ledger.Open(ctx, server.DSN("postgres"), ledger.Options{AllowNoFsync: true})
 		return err == nil
 	})
 	defer db.Close()
 	if _, is, err := db.Clock(ctx); err != nil || is == identity {
-		t.Errorf("the restored server is %s, as before, %v", is, err)
+		t.Errorf("the restored server has the same identity %s; error %v", is, err)
 	}
 	check, err := reconcile.Tickets(ctx, db, append(kept, lost...))
 	if err != nil || len(check.Breaks) != 1 || check.Rows != 3 || !strings.Contains(check.Breaks[0].Text, "is free") ||
@@ -79,7 +79,7 @@ func TestPointInTimeRestore(t *testing.T) {
 		parts, err := db.Restored(ctx, "ops", "to "+at.String())
 		return err == nil && parts == stock.Partitions
 	})
-	w.servesAgain(server.DSN("postgres"), before)
+	w.wantHigherEpoch(server.DSN("postgres"), before)
 	if r, err := reconcile.Run(ctx, db, reconcile.Options{}); err != nil || !r.OK {
 		t.Errorf("%+v, %v", r, err)
 	}
@@ -97,37 +97,37 @@ func TestBaseBackup(t *testing.T) {
 		t.Fatal(err)
 	}
 	w := newWorldAt(t, 1, server.DSN("postgres"))
-	kept := w.outside(w.populateLedger())
+	kept := w.outsideTickets(w.populateLedger())
 	for _, to := range []string{"whole", "earlier"} {
 		kept = append(kept, w.soldDuring(func() error { return server.Backup(ctx, filepath.Join(dir, to)) })...)
 	}
-	kept = append(kept, w.outside(w.issued(1))...) // after the backups, so it is only in the WAL archive
+	kept = append(kept, w.outsideTickets(w.issueTickets(1))...) // after the backups, so it is only in the WAL archive
 
-	held := w.opened(1, time.Hour)
-	paying, paid := w.begun(1, time.Hour)
+	held := w.openOrder(1, time.Hour)
+	paying, paid := w.sandboxOrder(1, time.Hour)
 	at, _, err := w.ledger.Clock(ctx)
 	if err != nil {
 		t.Fatal(err)
 	}
-	lost := w.outside(w.issued(1))
+	lost := w.outsideTickets(w.issueTickets(1))
 	later, _, err := w.service.StartPayment(ctx, held.ID, uuid.New(), sandbox.Name, "/tickets")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, p := range []ledger.Payment{later, paid} {
-		w.buyer(p, "success")
+		w.submitPayPage(p, "success")
 		w.awaitState(p.OrderID, order.Issued)
 		tickets, err := w.ledger.TicketsOfOrder(ctx, p.OrderID)
 		if err != nil {
 			t.Fatal(err)
 		}
-		lost = append(lost, w.outside(tickets)...)
+		lost = append(lost, w.outsideTickets(tickets)...)
 	}
 	before := w.lastEpoch()
 	if err := server.Exec(ctx, "postgres", "SELECT pg_switch_wal()"); err != nil {
 		t.Fatal(err)
 	}
-	w.until("all is in the archive", func() bool { return w.archived(server) })
+	w.until("all WAL segments are archived", func() bool { return w.archived(server) })
 	if err := server.Kill(); err != nil { // its data directory is not used again
 		t.Fatal(err)
 	}
@@ -139,11 +139,11 @@ func TestBaseBackup(t *testing.T) {
 	}
 	earlier := w.checkRestoredCopy(pgdev.Options{Dir: filepath.Join(dir, "earlier"), RestoreFrom: archive, RestoreTo: at},
 		append(kept, lost...), before)
-	for i, says := range []string{"is free: take it off sale for the holder of the ticket",
+	for i, want := range []string{"is free: take it off sale for the holder of the ticket",
 		"is held by hold " + held.Hold.String(), "is being paid for by order " + paying.ID.String()} {
 		if len(earlier) != len(lost) || !strings.Contains(earlier[i].Row, lost[i].Ticket.String()) ||
-			!strings.Contains(earlier[i].Text, says) {
-			t.Fatalf("restored to an earlier time: %v, want %q of ticket %s", earlier, says, lost[i].Ticket)
+			!strings.Contains(earlier[i].Text, want) {
+			t.Fatalf("restored to an earlier time: %v, want %q of ticket %s", earlier, want, lost[i].Ticket)
 		}
 	}
 }
@@ -154,7 +154,7 @@ func (w *world) soldDuring(do func() error) (list []reconcile.OutsideTicket) {
 	done := make(chan error, 1)
 	go func() { done <- do() }()
 	for len(list) < 100 {
-		list = append(list, w.outside(w.issued(1))...)
+		list = append(list, w.outsideTickets(w.issueTickets(1))...)
 		select {
 		case err := <-done:
 			if err != nil {
@@ -195,7 +195,7 @@ func (w *world) checkRestoredCopy(options pgdev.Options, tickets []reconcile.Out
 	server := startPostgres(t, options)
 	dsn := server.DSN("postgres")
 	var db *ledger.DB
-	w.until("the restore has ended", func() (ok bool) {
+	w.until("the restore is complete", func() (ok bool) {
 		var err error
 		db, err = ledger.Open(ctx, dsn, ledger.Options{AllowNoFsync: true})
 		return err == nil
@@ -210,13 +210,13 @@ func (w *world) checkRestoredCopy(options pgdev.Options, tickets []reconcile.Out
 		return err == nil && parts == stock.Partitions
 	})
 	back := &world{t: t, ledger: db, event: w.event}
-	back.reconciles()
-	back.servesAgain(dsn, epoch)
+	back.mustReconcile()
+	back.wantHigherEpoch(dsn, epoch)
 	again := newWorldAt(t, 1, dsn)
-	if n := len(again.issued(2)); n != 2 {
-		t.Errorf("the restored ledger sold %d tickets", n)
+	if n := len(again.issueTickets(2)); n != 2 {
+		t.Errorf("the restored ledger sold %d tickets, want 2", n)
 	}
-	again.reconciles()
+	again.mustReconcile()
 	return check.Breaks
 }
 
@@ -230,7 +230,7 @@ func (w *world) lastEpoch() int64 {
 			w.t.Fatal(err)
 		}
 		w.runNode(w.dsn)
-		w.until("the node serves", func() bool { return len(w.node.Ready()) == 0 })
+		w.until("the node is ready", func() bool { return len(w.node.Ready()) == 0 })
 	}
 	last, _ := w.node.Owner(stock.PartitionOf(w.event.Number, 1))
 	if err := w.node.Stop(w.t.Context()); err != nil {
@@ -258,11 +258,11 @@ func startPostgres(t *testing.T, options pgdev.Options) *pgdev.Server {
 	return testkit.StartPostgres(t, options)
 }
 
-// issued pays a new order and returns its tickets.
-func (w *world) issued(quantity int32) []ledger.Ticket {
+// issueTickets pays a new order and returns its tickets.
+func (w *world) issueTickets(quantity int32) []ledger.Ticket {
 	w.t.Helper()
-	o, p := w.begun(quantity, time.Minute)
-	w.buyer(p, "success")
+	o, p := w.sandboxOrder(quantity, time.Minute)
+	w.submitPayPage(p, "success")
 	w.awaitState(o.ID, order.Issued)
 	tickets, err := w.ledger.TicketsOfOrder(w.t.Context(), o.ID)
 	if err != nil || len(tickets) != int(quantity) {
@@ -271,8 +271,8 @@ func (w *world) issued(quantity int32) []ledger.Ticket {
 	return tickets
 }
 
-// outside converts tickets to the data that their codes contain.
-func (w *world) outside(tickets []ledger.Ticket) (list []reconcile.OutsideTicket) {
+// outsideTickets converts tickets to the data that their codes contain.
+func (w *world) outsideTickets(tickets []ledger.Ticket) (list []reconcile.OutsideTicket) {
 	w.t.Helper()
 	for _, ticket := range tickets {
 		code, err := w.service.TicketKeys().Parse(ticket.Code)
@@ -284,13 +284,13 @@ func (w *world) outside(tickets []ledger.Ticket) (list []reconcile.OutsideTicket
 	return list
 }
 
-// servesAgain starts a node on a restored ledger and checks that its epoch exceeds before, so that its routes win.
-func (w *world) servesAgain(dsn string, before int64) {
+// wantHigherEpoch starts a node on a restored ledger and checks that its epoch exceeds before, so that its routes win.
+func (w *world) wantHigherEpoch(dsn string, before int64) {
 	w.t.Helper()
 	n := startLoneNode(w.t, dsn)
 	defer func() { _ = n.Stop(context.WithoutCancel(w.t.Context())) }()
-	w.until("the node serves", func() bool { return len(n.Ready()) == 0 })
+	w.until("the node is ready", func() bool { return len(n.Ready()) == 0 })
 	if now, _ := n.Owner(stock.PartitionOf(w.event.Number, 1)); now.Epoch <= before {
-		w.t.Errorf("the partition has epoch %d, it had %d before", now.Epoch, before)
+		w.t.Errorf("partition epoch = %d, want more than %d", now.Epoch, before)
 	}
 }

@@ -21,21 +21,21 @@ import (
 // The personal data in these tests: client IP address, pseudonym, holder's name and return URL.
 var personal = []string{"192.0.2.1", pseudonyms.Buyer("ada@example.org", ""), "Ada Lovelace", "/tickets/of-ada"}
 
-// named returns an issued order of two seats, one of which has a holder's name.
-func (w *world) named() uuid.UUID {
+// namedOrder returns an issued order of two seats, one of which has a holder's name.
+func (w *world) namedOrder() uuid.UUID {
 	w.t.Helper()
-	o := w.opened(2, time.Minute)
+	o := w.openOrder(2, time.Minute)
 	p, _, err := w.service.StartPayment(w.t.Context(), o.ID, uuid.New(), sandbox.Name, "/tickets/of-ada")
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	w.buyer(p, "success")
+	w.submitPayPage(p, "success")
 	w.awaitState(o.ID, order.Issued)
 	tickets, err := w.ledger.TicketsOfOrder(w.t.Context(), o.ID)
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	w.rules(ledger.TicketRules{Names: "optional", NameChanges: 3, Transfers: 3})
+	w.setRules(ledger.TicketRules{Names: "optional", NameChanges: 3, Transfers: 3})
 	if _, _, err := w.service.NameTicket(w.t.Context(), order.NameRequest{Ticket: tickets[0].ID, Name: "Ada Lovelace",
 		Request: uuid.New()}); err != nil {
 		w.t.Fatal(err)
@@ -43,14 +43,14 @@ func (w *world) named() uuid.UUID {
 	return o.ID
 }
 
-// dumped returns the entire content of the ledger as text.
-func (w *world) dumped() string {
+// dump returns the entire content of the ledger as text.
+func (w *world) dump() string {
 	w.t.Helper()
 	return string(pgTool(w.t, nil, "pg_dump", "--data-only", "--schema=ledger", "--dbname="+w.dsn))
 }
 
-// appendOnly returns a checksum of each append-only table.
-func (w *world) appendOnly() map[string]string {
+// appendOnlySums returns a checksum of each append-only table.
+func (w *world) appendOnlySums() map[string]string {
 	w.t.Helper()
 	sums := map[string]string{}
 	for _, table := range []string{"seat_movements", "flush_batches", "part_epochs", "order_events", "payment_events",
@@ -71,19 +71,19 @@ func (w *world) appendOnly() map[string]string {
 func TestErase(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	id := w.named()
+	id := w.namedOrder()
 	for _, text := range personal {
-		if !strings.Contains(w.dumped(), text) {
+		if !strings.Contains(w.dump(), text) {
 			t.Fatalf("the fixture does not contain %q, so the test proves nothing", text)
 		}
 	}
-	before := w.appendOnly()
+	before := w.appendOnlySums()
 	if _, err := w.ledger.Erase(t.Context(), id, "ops", false, w.now()); !errors.Is(err, ledger.ErrOrderLives) ||
 		!strings.Contains(err.Error(), "issued") {
-		t.Errorf("an order whose event is to come: %v", err)
+		t.Errorf("erasing before the event: got %v, want ErrOrderLives", err)
 	}
 	if _, err := w.ledger.Erase(t.Context(), uuid.New(), "ops", false, w.now()); !errors.Is(err, ledger.ErrNotFound) {
-		t.Errorf("an order that is not there: %v", err)
+		t.Errorf("erasing an unknown order: got %v, want ErrNotFound", err)
 	}
 	if got, err := w.ledger.OrdersOfBuyer(t.Context(), personal[1]); err != nil || !slices.Equal(got, []uuid.UUID{id}) {
 		t.Errorf("the buyer's orders: %v, %v", got, err)
@@ -92,26 +92,26 @@ func TestErase(t *testing.T) {
 	if err != nil || erased["ticket_holders"] != 1 || erased["payment_event_bodies"] != 1 || erased["orders"] != 1 {
 		t.Errorf("erased %v, %v", erased, err)
 	}
-	text := w.dumped()
+	text := w.dump()
 	for _, personal := range personal {
 		if strings.Contains(text, personal) {
 			t.Errorf("the ledger still has %q", personal)
 		}
 	}
-	if after := w.appendOnly(); fmt.Sprint(after) != fmt.Sprint(before) {
-		t.Errorf("append-only tables were\n%v, they are\n%v", before, after)
+	if after := w.appendOnlySums(); fmt.Sprint(after) != fmt.Sprint(before) {
+		t.Errorf("append-only tables changed from\n%v\nto\n%v", before, after)
 	}
 	var audit string
 	if err := w.ledger.SQL().QueryRowContext(t.Context(),
 		"SELECT actor || ' ' || subject || ' ' || detail::text FROM ledger.audit_log WHERE action = 'privacy.erase'").Scan(
 		&audit); err != nil ||
 		!strings.HasPrefix(audit, "ops order "+id.String()) || !strings.Contains(audit, `"ticket_holders": 1`) {
-		t.Errorf("the audit log says %q, %v", audit, err)
+		t.Errorf("unexpected audit log entry %q, %v", audit, err)
 	}
-	w.reconciles()
+	w.mustReconcile()
 	if again, err := w.ledger.Erase(t.Context(), id, "ops", true, w.now()); err != nil || again["orders"] != 0 ||
 		again["ticket_holders"] != 0 {
-		t.Errorf("a second time: %v, %v", again, err)
+		t.Errorf("second erasure: got %v, %v, want nothing erased", again, err)
 	}
 }
 
@@ -120,16 +120,16 @@ func TestErase(t *testing.T) {
 func TestRetention(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.named()
+	w.namedOrder()
 	for range 3 {
-		w.issued(1)
+		w.issueTickets(1)
 	}
 	keep := ledger.Retention{ClientIP: time.Hour, Names: time.Hour, Messages: time.Hour, Webhooks: time.Hour}
 	if ended, err := w.ledger.Retain(t.Context(), keep, 100, w.now()); err != nil || ended.More(1) {
-		t.Errorf("before its time: %v, %v", ended, err)
+		t.Errorf("within the retention period: removed %v, %v", ended, err)
 	}
-	keys := w.rowsOf("idempotency")
-	before := w.appendOnly()
+	keys := w.countRows("idempotency")
+	before := w.appendOnlySums()
 	later := w.now().Add(400 * 24 * time.Hour)
 	sum := ledger.Ended{}
 	for {
@@ -139,7 +139,7 @@ func TestRetention(t *testing.T) {
 		}
 		for kind, n := range ended {
 			if n > 2 {
-				t.Errorf("%d of %s at once, at most 2 were asked for", n, kind)
+				t.Errorf("removed %d of %s in one batch, want at most 2", n, kind)
 			}
 			sum[kind] += n
 		}
@@ -149,23 +149,23 @@ func TestRetention(t *testing.T) {
 	}
 	for kind, want := range map[string]int64{"payment_event_bodies": 4, "client_ip": 4, "ticket_holders": 1, "outbox": 4} {
 		if sum[kind] != want {
-			t.Errorf("%d of %s have ended, want %d", sum[kind], kind, want)
+			t.Errorf("removed %d of %s, want %d", sum[kind], kind, want)
 		}
 	}
-	if left := w.rowsOf("idempotency"); left != keys {
-		t.Errorf("%d keys of requests are left of %d, and all of them made a hold or its order", left, keys)
+	if left := w.countRows("idempotency"); left != keys {
+		t.Errorf("got %d idempotency keys, want all %d kept", left, keys)
 	}
-	if after := w.appendOnly(); fmt.Sprint(after) != fmt.Sprint(before) {
-		t.Errorf("append-only tables were\n%v, they are\n%v", before, after)
+	if after := w.appendOnlySums(); fmt.Sprint(after) != fmt.Sprint(before) {
+		t.Errorf("append-only tables changed from\n%v\nto\n%v", before, after)
 	}
-	w.reconciles()
+	w.mustReconcile()
 }
 
 // Each kind of data expires according to its own retention period only.
 func TestRetentionTimes(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.named()
+	w.namedOrder()
 	const day = 24 * time.Hour
 	long := ledger.Retention{ClientIP: 100 * day, Names: 100 * day, Messages: 100 * day, Webhooks: 100 * day}
 	for kind, shorten := range map[string]func(*ledger.Retention){
@@ -178,12 +178,12 @@ func TestRetentionTimes(t *testing.T) {
 		shorten(&keep)
 		ended, err := w.ledger.Retain(t.Context(), keep, 100, w.now().Add(9*day-time.Minute))
 		if err != nil || ended[kind] != 0 {
-			t.Errorf("%s, a minute before its time: %v, %v", kind, ended, err)
+			t.Errorf("%s, a minute before expiry: removed %v, %v", kind, ended, err)
 		}
 		ended, err = w.ledger.Retain(t.Context(), keep, 100, w.now().Add(11*day)) // the event begins tomorrow
 		for k, n := range ended {
 			if k != "idempotency" && (n > 0) != (k == kind || k == "contacts" && kind == "ticket_holders") {
-				t.Errorf("the time of %s is over: %d of %s have ended", kind, n, k)
+				t.Errorf("after the retention period of %s: removed %d of %s", kind, n, k)
 			}
 		}
 		if err != nil {
@@ -196,9 +196,9 @@ func TestRetentionTimes(t *testing.T) {
 func TestRetentionDefaults(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.named()
+	w.namedOrder()
 	left := func(after time.Duration) string {
-		w.set(after, false)
+		w.setClockAndDrop(after, false)
 		if err := w.service.Retain(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -209,8 +209,8 @@ func TestRetentionDefaults(t *testing.T) {
 			Scan(&addresses, &names); err != nil {
 			t.Fatal(err)
 		}
-		return fmt.Sprintf("%d addresses, %d names, %d messages, %d webhooks", addresses, names, w.rowsOf("outbox"),
-			w.rowsOf("payment_event_bodies"))
+		return fmt.Sprintf("%d addresses, %d names, %d messages, %d webhooks", addresses, names, w.countRows("outbox"),
+			w.countRows("payment_event_bodies"))
 	}
 	const day = 24 * time.Hour
 	for _, c := range []struct {
@@ -229,7 +229,7 @@ func TestRetentionDefaults(t *testing.T) {
 	}
 }
 
-func (w *world) rowsOf(table string) (n int) {
+func (w *world) countRows(table string) (n int) {
 	w.t.Helper()
 	if err := w.ledger.SQL().QueryRowContext(w.t.Context(), "SELECT count(*) FROM ledger."+table).Scan(&n); err != nil {
 		w.t.Fatal(err)
@@ -240,7 +240,7 @@ func (w *world) rowsOf(table string) (n int) {
 // Only retention.sql deletes rows, and only from the listed tables, none of which is hashed.
 func TestOnlyRetentionDeletes(t *testing.T) {
 	t.Parallel()
-	may := []string{"idempotency", "mails", "outbox", "payment_event_bodies"}
+	allowed := []string{"idempotency", "mails", "outbox", "payment_event_bodies"}
 	deletes := regexp.MustCompile(`(?i)DELETE\s+FROM\s+ledger\.(\w+)`)
 	files, _ := filepath.Glob("../../queries/*.sql") // the only error is a bad pattern
 	for _, path := range files {
@@ -251,8 +251,8 @@ func TestOnlyRetentionDeletes(t *testing.T) {
 		for _, found := range deletes.FindAllStringSubmatch(string(text), -1) {
 			if filepath.Base(path) != "retention.sql" {
 				t.Errorf("%s deletes from %s: rows are deleted in retention.sql only", path, found[1])
-			} else if !slices.Contains(may, found[1]) {
-				t.Errorf("retention.sql deletes from %s; it may from %v", found[1], may)
+			} else if !slices.Contains(allowed, found[1]) {
+				t.Errorf("retention.sql deletes from %s, want one of %v", found[1], allowed)
 			}
 		}
 	}

@@ -34,19 +34,19 @@ func TestNodeSellsWithItsRolesOnly(t *testing.T) {
 	t.Parallel()
 	d := ledgertest.Database(t)
 	w := newWorldAt(t, 2, createUser(t, d, "ledger_stockd", "ledger_checkout"))
-	o, p := w.begun(2, time.Minute)
-	w.buyer(p, "success")
-	w.isIssued(o.ID)
-	ticketsWithRoles(t, w)
-	deskWithRoles(t, w)
-	declined, p := w.begun(1, time.Minute)
-	w.buyer(p, "decline")
+	o, p := w.sandboxOrder(2, time.Minute)
+	w.submitPayPage(p, "success")
+	w.notifyIssued(o.ID)
+	checkTicketOperations(t, w)
+	checkBoxOffice(t, w)
+	declined, p := w.sandboxOrder(1, time.Minute)
+	w.submitPayPage(p, "decline")
 	w.awaitState(declined.ID, order.PendingPayment)
-	back, _ := w.sold(2)
+	back, _ := w.issuedOrder(2)
 	w.refund(refundRequest(back))
 	w.tidy(w.service)
-	w.settled(back, order.Refunded)
-	w.set(400*24*time.Hour, false)
+	w.runUntilState(back, order.Refunded)
+	w.setClockAndDrop(400*24*time.Hour, false)
 	if err := w.service.Retain(t.Context()); err != nil {
 		t.Errorf("retention: %v", err)
 	}
@@ -63,7 +63,7 @@ func TestNodeSellsWithItsRolesOnly(t *testing.T) {
 	if made, err := w.service.MakeInvoices(t.Context()); err != nil || made == 0 {
 		t.Errorf("make invoices: %d, %v", made, err)
 	}
-	w.set(0, false)
+	w.setClockAndDrop(0, false)
 	auditor, err := ledger.Open(t.Context(), createUser(t, d, "ledger_audit"), ledger.Options{AllowNoFsync: true})
 	if err != nil {
 		t.Fatal(err)
@@ -82,17 +82,17 @@ func TestNodeSellsWithItsRolesOnly(t *testing.T) {
 	} {
 		if _, err := w.ledger.SQL().ExecContext(t.Context(), statement); err == nil ||
 			!strings.Contains(err.Error(), "permission denied") && !strings.Contains(err.Error(), "must be owner") {
-			t.Errorf("a node may %s: %v", statement, err)
+			t.Errorf("%s as a node's user: got %v, want a permission error", statement, err)
 		}
 	}
 }
 
-// ticketsWithRoles checks that naming, transfers, check-ins and invoices need no further privileges.
-func ticketsWithRoles(t *testing.T, w *world) {
+// checkTicketOperations checks that naming, transfers, check-ins and invoices need no further privileges.
+func checkTicketOperations(t *testing.T, w *world) {
 	t.Helper()
-	w.rules(ledger.TicketRules{Names: "optional", NameChanges: 1, Transfers: 1})
-	id, tickets := w.ticketed(1)
-	named, _, err := w.service.NameTicket(t.Context(), name(tickets[0].ID, "Ada"))
+	w.setRules(ledger.TicketRules{Names: "optional", NameChanges: 1, Transfers: 1})
+	id, tickets := w.orderWithTickets(1)
+	named, _, err := w.service.NameTicket(t.Context(), nameRequest(tickets[0].ID, "Ada"))
 	if err != nil {
 		t.Fatalf("name a ticket: %v", err)
 	}
@@ -109,7 +109,7 @@ func ticketsWithRoles(t *testing.T, w *world) {
 		t.Errorf("check in: %+v %v", v, err)
 	}
 	if err := w.ledger.InvoiceIssuerSet(t.Context(), "house", "The House"); err != nil {
-		t.Errorf("name the issuer: %v", err)
+		t.Errorf("set the invoice issuer: %v", err)
 	}
 	if list, err := w.service.Invoices(t.Context(), id); err != nil || len(list) != 1 {
 		t.Errorf("make an invoice: %v %v", list, err)

@@ -13,15 +13,15 @@ import (
 	"ticketrush/stockd/payment/stripe/fake"
 )
 
-// byIDEAL returns an order whose payment is processing at Stripe.
-func (w *world) byIDEAL() (ledger.Order, ledger.Payment) {
+// idealOrder returns an order whose payment is processing at Stripe.
+func (w *world) idealOrder() (ledger.Order, ledger.Payment) {
 	w.t.Helper()
-	w.set(0, false)
-	o, p := w.byStripe(1)
-	if w.bankS.Submit(p.ProviderRef, "ideal") == "" {
+	w.setClockAndDrop(0, false)
+	o, p := w.stripeOrder(1)
+	if w.fakeStripe.Submit(p.ProviderRef, "ideal") == "" {
 		w.t.Fatal("iDEAL is not offered")
 	}
-	w.stripeSends(fake.Version, false)
+	w.deliverStripeEvents(fake.Version, false)
 	return o, p
 }
 
@@ -38,52 +38,52 @@ func TestImmediateCapturePaysTheOrder(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	for _, reversed := range []bool{false, true} {
-		o, p := w.byIDEAL()
-		w.bankS.Settle(p.ProviderRef, true)
-		w.stripeSends(fake.Version, reversed)
+		o, p := w.idealOrder()
+		w.fakeStripe.Settle(p.ProviderRef, true)
+		w.deliverStripeEvents(fake.Version, reversed)
 		w.awaitState(o.ID, order.Issued)
-		w.reconciles()
+		w.mustReconcile()
 		w.refund(refundRequest(o))
-		w.settled(o, order.Refunded)
+		w.runUntilState(o, order.Refunded)
 	}
-	if refunds := w.bankS.Refunds("succeeded"); len(refunds) != 2 {
+	if refunds := w.fakeStripe.Refunds("succeeded"); len(refunds) != 2 {
 		t.Errorf("refunds at Stripe: %v", refunds)
 	}
-	w.stripeSends(fake.Version, false)
-	w.reconciles()
+	w.deliverStripeEvents(fake.Version, false)
+	w.mustReconcile()
 }
 
 func TestProcessingPaymentKeepsItsSeatsAtTheDeadline(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	for succeeds, want := range map[bool]order.State{true: order.Issued, false: order.Expired} {
-		o, p := w.byIDEAL()
+		o, p := w.idealOrder()
 		w.advanceClock(2 * time.Minute)
 		w.tidy(w.service)
 		if got := w.state(o.ID); got != order.Stuck {
 			t.Fatalf("at the deadline the order is %s", got)
 		}
-		w.bankS.Settle(p.ProviderRef, succeeds) // no webhook is delivered
+		w.fakeStripe.Settle(p.ProviderRef, succeeds) // no webhook is delivered
 		w.tidyUntil(o.ID, want)
-		w.untilCallsAreDone()
+		w.awaitEmptyOutbox()
 	}
-	w.reconciles()
+	w.mustReconcile()
 }
 
 func TestLateImmediateCapture(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ webhook, cancelled bool }{{true, false}, {true, true}, {false, true}} {
 		w := newWorld(t)
-		o, p := w.byIDEAL()
+		o, p := w.idealOrder()
 		w.tidyIgnoringErrors("the order has expired", func() bool {
 			w.advanceClock(time.Minute)
 			return w.state(o.ID) == order.Expired
 		})
 		if c.cancelled {
-			w.cancel()
+			w.cancelTestEvent()
 		}
-		if w.bankS.Settle(p.ProviderRef, true); c.webhook {
-			w.stripeSends(fake.Version, false)
+		if w.fakeStripe.Settle(p.ProviderRef, true); c.webhook {
+			w.deliverStripeEvents(fake.Version, false)
 		} else { // the next void finds the payment captured
 			w.exec(`UPDATE ledger.outbox SET due_at = now() WHERE topic = 'void'`)
 		}
@@ -95,11 +95,11 @@ func TestLateImmediateCapture(t *testing.T) {
 			_, _ = w.service.AnswerOffer(t.Context(), o.ID, true)
 			return w.state(o.ID) == order.Issued
 		})
-		w.stripeSends(fake.Version, true)
-		if refunds := w.bankS.Refunds("succeeded"); (len(refunds) == 1) != c.cancelled {
+		w.deliverStripeEvents(fake.Version, true)
+		if refunds := w.fakeStripe.Refunds("succeeded"); (len(refunds) == 1) != c.cancelled {
 			t.Errorf("%+v: refunds at Stripe: %v", c, refunds)
 		}
-		w.reconciles()
+		w.mustReconcile()
 	}
 }
 
@@ -114,20 +114,20 @@ func TestRetriedSessionIgnoresARenamedEvent(t *testing.T) {
 	}
 	rename(100, "Gala")
 	w.advanceClock(time.Second) // the order is later than the first rename on any clock
-	o := w.opened(1, time.Minute)
+	o := w.openOrder(1, time.Minute)
 	w.exec(`DELETE FROM ledger.contacts`)
 	w.mustSucceed(w.service.Contacts().Put(t.Context(), o.ID, contact.Contact{Name: "Ada", Language: "nl"}))
 	lost := fake.Fault{After: true}
-	w.bankS.FailNext(lost, fake.Fault{}, fake.Fault{}, fake.Fault{})
+	w.fakeStripe.FailNext(lost, fake.Fault{}, fake.Fault{}, fake.Fault{})
 	if _, _, err := w.service.StartPayment(t.Context(), o.ID, uuid.New(), stripe.Name, "/tickets"); err == nil {
 		t.Fatal("the response was not lost")
 	}
 	rename(101, "Ball")
 	w.exec(`UPDATE ledger.event_changes SET changed_at = changed_at + interval '1 minute' WHERE ver = 101`)
 	p, _, err := w.service.StartPayment(t.Context(), o.ID, uuid.New(), stripe.Name, "/tickets")
-	params := w.bankS.Params(p.ProviderRef)
-	if err != nil || w.bankS.Count("checkout.session") != 1 || params.Get("locale") != "nl" ||
+	params := w.fakeStripe.Params(p.ProviderRef)
+	if err != nil || w.fakeStripe.Count("checkout.session") != 1 || params.Get("locale") != "nl" ||
 		params.Get("line_items[0][price_data][product_data][name]") != "Gala" {
-		t.Errorf("%v, %d sessions, parameters %v", err, w.bankS.Count("checkout.session"), params)
+		t.Errorf("%v, %d sessions, parameters %v", err, w.fakeStripe.Count("checkout.session"), params)
 	}
 }

@@ -18,8 +18,8 @@ import (
 // startStripe starts a fake Stripe server and adds it as a provider.
 func (w *world) startStripe() {
 	w.t.Helper()
-	w.bankS = &fake.Stripe{}
-	server := httptest.NewServer(w.bankS)
+	w.fakeStripe = &fake.Stripe{}
+	server := httptest.NewServer(w.fakeStripe)
 	w.t.Cleanup(server.Close)
 	w.useStripe(server.URL)
 }
@@ -37,10 +37,10 @@ func (w *world) useStripe(url string) {
 	}
 }
 
-// byStripe opens an order and starts its payment at Stripe.
-func (w *world) byStripe(quantity int32) (ledger.Order, ledger.Payment) {
+// stripeOrder opens an order and starts its payment at Stripe.
+func (w *world) stripeOrder(quantity int32) (ledger.Order, ledger.Payment) {
 	w.t.Helper()
-	o := w.opened(quantity, time.Minute)
+	o := w.openOrder(quantity, time.Minute)
 	p, _, err := w.service.StartPayment(w.t.Context(), o.ID, uuid.New(), stripe.Name, "/tickets")
 	if err != nil {
 		w.t.Fatal(err)
@@ -50,7 +50,7 @@ func (w *world) byStripe(quantity int32) (ledger.Order, ledger.Payment) {
 
 // sendStripeWebhook delivers a webhook for a Stripe object.
 func (w *world) sendStripeWebhook(kind string, object fake.Object) error {
-	body, signature := w.bankS.Event(kind, object, w.now())
+	body, signature := w.fakeStripe.Event(kind, object, w.now())
 	return w.service.Webhook(w.t.Context(), stripe.Name, body, http.Header{"Stripe-Signature": {signature}})
 }
 
@@ -66,22 +66,22 @@ func (w *world) mustSendStripeWebhook(kind string, object fake.Object) {
 func TestSaleByStripe(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o, p := w.byStripe(2)
+	o, p := w.stripeOrder(2)
 	if !strings.HasPrefix(p.PayUrl, "https://") || p.ProviderRef == "" {
 		t.Fatalf("the payment is %+v", p)
 	}
-	pi := w.bankS.Pay(p.ProviderRef)
-	w.mustSendStripeWebhook("checkout.session.completed", w.bankS.Get(p.ProviderRef))
+	pi := w.fakeStripe.Pay(p.ProviderRef)
+	w.mustSendStripeWebhook("checkout.session.completed", w.fakeStripe.Get(p.ProviderRef))
 	if got := w.state(o.ID); got != order.Paying {
 		t.Fatalf("the order is %s before the money was authorised", got)
 	}
-	w.mustSendStripeWebhook("payment_intent.amount_capturable_updated", w.bankS.Get(pi))
+	w.mustSendStripeWebhook("payment_intent.amount_capturable_updated", w.fakeStripe.Get(pi))
 	w.awaitState(o.ID, order.Issued)
-	if got := w.bankS.Get(pi)["status"]; got != "succeeded" {
-		t.Errorf("Stripe's payment is %s: it was not captured", got)
+	if got := w.fakeStripe.Get(pi)["status"]; got != "succeeded" {
+		t.Errorf("PaymentIntent status = %s, want succeeded", got)
 	}
-	w.mustSendStripeWebhook("payment_intent.succeeded", w.bankS.Get(pi))
-	w.reconciles()
+	w.mustSendStripeWebhook("payment_intent.succeeded", w.fakeStripe.Get(pi))
+	w.mustReconcile()
 	w.exec(`INSERT INTO ledger.settlement_files(id, provider, sha256, name, lines, imported_by) OVERRIDING SYSTEM
 		VALUE VALUES (1, 'stripe', sha256('x'), 'june.csv', 1, 'a test')`)
 	w.exec(`INSERT INTO ledger.settlement_lines(provider, balance_txn, file, line_no, category, provider_ref, gross,
@@ -99,43 +99,45 @@ func TestSaleByStripe(t *testing.T) {
 func TestStripeIsPolledWithoutWebhook(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o, p := w.byStripe(1)
-	pi := w.bankS.Pay(p.ProviderRef)
-	w.set(2*time.Minute, false)
+	o, p := w.stripeOrder(1)
+	pi := w.fakeStripe.Pay(p.ProviderRef)
+	w.setClockAndDrop(2*time.Minute, false)
 	w.tidy(w.service)
 	w.awaitState(o.ID, order.Issued)
 	if ref, err := w.ledger.PaymentNamed(t.Context(), stripe.Name, pi, "", uuid.Nil); err != nil || ref != p.ProviderRef {
-		t.Errorf("%s is %q, %v", pi, ref, err)
+		t.Errorf("PaymentNamed(%s) = %q, %v", pi, ref, err)
 	}
-	w.reconciles()
+	w.mustReconcile()
 }
 
 // The Checkout session expires together with an unpaid order.
 func TestUnpaidStripeSessionExpires(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o, p := w.byStripe(1)
-	w.set(2*time.Minute, false)
+	o, p := w.stripeOrder(1)
+	w.setClockAndDrop(2*time.Minute, false)
 	w.tidy(w.service)
 	w.awaitState(o.ID, order.Expired)
-	w.until("the page at Stripe has ended", func() bool { return w.bankS.Get(p.ProviderRef)["status"] == "expired" })
-	w.mustSendStripeWebhook("checkout.session.expired", w.bankS.Get(p.ProviderRef))
-	w.reconciles()
+	w.until("the Checkout session has expired", func() bool {
+		return w.fakeStripe.Get(p.ProviderRef)["status"] == "expired"
+	})
+	w.mustSendStripeWebhook("checkout.session.expired", w.fakeStripe.Get(p.ProviderRef))
+	w.mustReconcile()
 }
 
 // After a declined card, the buyer can try another in the same Checkout session.
 func TestAnotherCardAtStripe(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	o, p := w.byStripe(1)
-	pi := w.bankS.Pay(p.ProviderRef)
-	declined := w.bankS.Get(pi)
+	o, p := w.stripeOrder(1)
+	pi := w.fakeStripe.Pay(p.ProviderRef)
+	declined := w.fakeStripe.Get(pi)
 	declined["status"] = "requires_payment_method"
 	w.mustSendStripeWebhook("payment_intent.payment_failed", declined)
 	if got := w.state(o.ID); got != order.Paying {
 		t.Errorf("the order is %s after one card was declined", got)
 	}
-	w.mustSendStripeWebhook("payment_intent.amount_capturable_updated", w.bankS.Get(pi))
+	w.mustSendStripeWebhook("payment_intent.amount_capturable_updated", w.fakeStripe.Get(pi))
 	w.awaitState(o.ID, order.Issued)
-	w.reconciles()
+	w.mustReconcile()
 }

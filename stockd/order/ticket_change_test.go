@@ -15,11 +15,11 @@ import (
 	"ticketrush/stockd/stock"
 )
 
-// ticketed returns the ID and tickets of a new issued order.
-func (w *world) ticketed(quantity int32) (uuid.UUID, []ledger.Ticket) {
+// orderWithTickets returns the ID and tickets of a new issued order.
+func (w *world) orderWithTickets(quantity int32) (uuid.UUID, []ledger.Ticket) {
 	w.t.Helper()
-	o, p := w.begun(quantity, time.Minute)
-	w.buyer(p, "success")
+	o, p := w.sandboxOrder(quantity, time.Minute)
+	w.submitPayPage(p, "success")
 	w.awaitState(o.ID, order.Issued)
 	tickets, err := w.service.Tickets(w.t.Context(), o.ID)
 	if err != nil || len(tickets) != int(quantity) {
@@ -28,7 +28,7 @@ func (w *world) ticketed(quantity int32) (uuid.UUID, []ledger.Ticket) {
 	return o.ID, tickets
 }
 
-func (w *world) rules(r ledger.TicketRules) {
+func (w *world) setRules(r ledger.TicketRules) {
 	w.t.Helper()
 	if err := w.service.SetTicketRules(w.t.Context(), w.event.Number, r); err != nil {
 		w.t.Fatal(err)
@@ -54,8 +54,8 @@ func wantRejection(t testing.TB, err error, want ledger.TicketChange) {
 	}
 }
 
-// live returns the valid tickets of an order's seat.
-func (w *world) live(id uuid.UUID, seat stock.SeatID) (found []ledger.Ticket) {
+// validTickets returns the valid tickets of an order's seat.
+func (w *world) validTickets(id uuid.UUID, seat stock.SeatID) (found []ledger.Ticket) {
 	w.t.Helper()
 	all, err := w.service.Tickets(w.t.Context(), id)
 	if err != nil {
@@ -69,35 +69,35 @@ func (w *world) live(id uuid.UUID, seat stock.SeatID) (found []ledger.Ticket) {
 	return found
 }
 
-func name(ticket uuid.UUID, who string) order.NameRequest {
-	return order.NameRequest{Ticket: ticket, Request: uuid.New(), Fingerprint: uuid.New(), Name: who}
+func nameRequest(ticket uuid.UUID, holder string) order.NameRequest {
+	return order.NameRequest{Ticket: ticket, Request: uuid.New(), Fingerprint: uuid.New(), Name: holder}
 }
 
 func TestTicketsChange(t *testing.T) {
 	w := newWorld(t)
-	t.Run("names", func(t *testing.T) { ticketNames(t, w) })
-	t.Run("deadline and force", func(t *testing.T) { ticketDeadline(t, w) })
-	t.Run("documents", func(t *testing.T) { ticketDocuments(t, w) })
-	t.Run("transfer", func(t *testing.T) { ticketTransfer(t, w) })
-	t.Run("offers", func(t *testing.T) { ticketOffers(t, w) })
-	t.Run("another key", func(t *testing.T) { ticketKeyChanges(t, w) })
-	t.Run("offers of what is gone", func(t *testing.T) { ticketOfferEnds(t, w) })
-	t.Run("race", func(t *testing.T) { ticketRace(t, w) })
-	t.Run("erasure", func(t *testing.T) { ticketErasure(t, w) })
-	w.reconciles()
+	t.Run("names", func(t *testing.T) { checkTicketNames(t, w) })
+	t.Run("deadline and force", func(t *testing.T) { checkTicketDeadline(t, w) })
+	t.Run("documents", func(t *testing.T) { checkTicketDocuments(t, w) })
+	t.Run("transfer", func(t *testing.T) { checkTicketTransfer(t, w) })
+	t.Run("offers", func(t *testing.T) { checkTicketOffers(t, w) })
+	t.Run("another key", func(t *testing.T) { checkTicketKeyChanges(t, w) })
+	t.Run("offers of disputed or refunded tickets", func(t *testing.T) { checkTicketOfferEnds(t, w) })
+	t.Run("race", func(t *testing.T) { checkTicketRace(t, w) })
+	t.Run("erasure", func(t *testing.T) { checkTicketErasure(t, w) })
+	w.mustReconcile()
 }
 
-func ticketNames(t *testing.T, w *world) {
-	id, tickets := w.ticketed(2)
+func checkTicketNames(t *testing.T, w *world) {
+	id, tickets := w.orderWithTickets(2)
 	first := tickets[0]
 	if w.code(&first).Holder != [8]byte{} {
 		t.Error("a ticket without a name has a holder in its code")
 	}
-	_, _, err := w.service.NameTicket(t.Context(), name(first.ID, "Ada"))
+	_, _, err := w.service.NameTicket(t.Context(), nameRequest(first.ID, "Ada"))
 	wantRejection(t, err, ledger.ChangeNoNames)
-	w.rules(ledger.TicketRules{Names: "required", NameChanges: 1, Transfers: 1})
-	wish := name(first.ID, "Ada Lovelace")
-	named, again, err := w.service.NameTicket(t.Context(), wish)
+	w.setRules(ledger.TicketRules{Names: "required", NameChanges: 1, Transfers: 1})
+	req := nameRequest(first.ID, "Ada Lovelace")
+	named, again, err := w.service.NameTicket(t.Context(), req)
 	if err != nil || again || named.ID == first.ID || named.Holder != "Ada Lovelace" || named.Seat != first.Seat {
 		t.Fatalf("%+v %v %v", named, again, err)
 	}
@@ -105,92 +105,93 @@ func ticketNames(t *testing.T, w *world) {
 		c.Holder == order.HolderHash(named.Salt, "Eve", nil) || c.Ticket != named.ID {
 		t.Error("the code does not bind the name")
 	}
-	if replay, again, err := w.service.NameTicket(t.Context(), wish); err != nil || !again || replay.ID != named.ID ||
+	if replay, again, err := w.service.NameTicket(t.Context(), req); err != nil || !again || replay.ID != named.ID ||
 		replay.Code != named.Code {
-		t.Errorf("the same request again: %v %v", again, err)
+		t.Errorf("retry: replay %v, error %v", again, err)
 	}
-	wish.Fingerprint = uuid.New()
-	_, _, err = w.service.NameTicket(t.Context(), wish)
+	req.Fingerprint = uuid.New()
+	_, _, err = w.service.NameTicket(t.Context(), req)
 	wantRejection(t, err, ledger.ChangeOtherWish)
-	if same, again, err := w.service.NameTicket(t.Context(), name(named.ID, "Ada Lovelace")); err != nil ||
+	if same, again, err := w.service.NameTicket(t.Context(), nameRequest(named.ID, "Ada Lovelace")); err != nil ||
 		!again || same.ID != named.ID {
-		t.Errorf("the same name again: %v %v", again, err)
+		t.Errorf("unchanged name: replay %v, error %v", again, err)
 	}
-	_, _, err = w.service.NameTicket(t.Context(), name(first.ID, "Eve"))
+	_, _, err = w.service.NameTicket(t.Context(), nameRequest(first.ID, "Eve"))
 	wantRejection(t, err, ledger.ChangeVoid)
 	old, err := w.service.Ticket(t.Context(), first.ID)
 	if err != nil || old.VoidReason != "reissued" || old.VoidedAt.IsZero() {
 		t.Errorf("the old ticket: %+v %v", old, err)
 	}
-	second, _, err := w.service.NameTicket(t.Context(), name(named.ID, "Grace Hopper"))
+	second, _, err := w.service.NameTicket(t.Context(), nameRequest(named.ID, "Grace Hopper"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, _, err = w.service.NameTicket(t.Context(), name(second.ID, "Eve"))
+	_, _, err = w.service.NameTicket(t.Context(), nameRequest(second.ID, "Eve"))
 	wantRejection(t, err, ledger.ChangeTooOften)
-	if live := w.live(id, first.Seat); len(live) != 1 || live[0].ID != second.ID {
+	if live := w.validTickets(id, first.Seat); len(live) != 1 || live[0].ID != second.ID {
 		t.Errorf("live: %+v", live)
 	}
-	if _, _, err := w.service.NameTicket(t.Context(), name(uuid.New(), "Nobody")); !errors.Is(err, order.ErrNotFound) {
+	if _, _, err := w.service.NameTicket(t.Context(), nameRequest(uuid.New(), "Nobody")); !errors.Is(err,
+		order.ErrNotFound) {
 		t.Errorf("no such ticket: %v", err)
 	}
 }
 
-func ticketDeadline(t *testing.T, w *world) {
-	_, tickets := w.ticketed(1)
+func checkTicketDeadline(t *testing.T, w *world) {
+	_, tickets := w.orderWithTickets(1)
 	// the event starts in 24 hours
-	w.rules(ledger.TicketRules{Names: "optional", NameChanges: 1, Transfers: 1, ChangesEnd: 25 * time.Hour})
-	_, _, err := w.service.NameTicket(t.Context(), name(tickets[0].ID, "Ada"))
+	w.setRules(ledger.TicketRules{Names: "optional", NameChanges: 1, Transfers: 1, ChangesEnd: 25 * time.Hour})
+	_, _, err := w.service.NameTicket(t.Context(), nameRequest(tickets[0].ID, "Ada"))
 	wantRejection(t, err, ledger.ChangeTooLate)
 	_, _, err = w.service.OfferTicket(t.Context(), tickets[0].ID, uuid.New(), time.Now().Add(time.Hour))
 	wantRejection(t, err, ledger.ChangeTooLate)
-	wish := name(tickets[0].ID, "Ada")
-	wish.Force = true
-	if _, _, err := w.service.NameTicket(t.Context(), wish); err != nil {
+	req := nameRequest(tickets[0].ID, "Ada")
+	req.Force = true
+	if _, _, err := w.service.NameTicket(t.Context(), req); err != nil {
 		t.Errorf("a forced change: %v", err)
 	}
 }
 
-func ticketDocuments(t *testing.T, w *world) {
-	_, tickets := w.ticketed(2)
-	w.rules(ledger.TicketRules{Names: "required", NameChanges: 5, Transfers: 1})
+func checkTicketDocuments(t *testing.T, w *world) {
+	_, tickets := w.orderWithTickets(2)
+	w.setRules(ledger.TicketRules{Names: "required", NameChanges: 5, Transfers: 1})
 	document := uuid.New()
-	wish := name(tickets[0].ID, "Ada")
-	wish.Document, wish.DocumentMax = document[:], 1
-	first, _, err := w.service.NameTicket(t.Context(), wish)
+	req := nameRequest(tickets[0].ID, "Ada")
+	req.Document, req.DocumentMax = document[:], 1
+	first, _, err := w.service.NameTicket(t.Context(), req)
 	if err != nil {
 		t.Fatal(err)
 	}
-	wish.Ticket, wish.Request = tickets[1].ID, uuid.New()
-	_, _, err = w.service.NameTicket(t.Context(), wish)
+	req.Ticket, req.Request = tickets[1].ID, uuid.New()
+	_, _, err = w.service.NameTicket(t.Context(), req)
 	wantRejection(t, err, ledger.ChangeDocument)
 	// Respelling the name is allowed, because the replaced ticket does not count towards the limit.
-	wish.Ticket, wish.Request, wish.Name = first.ID, uuid.New(), "Ada King"
-	if _, _, err := w.service.NameTicket(t.Context(), wish); err != nil {
+	req.Ticket, req.Request, req.Name = first.ID, uuid.New(), "Ada King"
+	if _, _, err := w.service.NameTicket(t.Context(), req); err != nil {
 		t.Error(err)
 	}
 	// Concurrent requests are serialised, so only one fits within the limit.
-	_, tickets = w.ticketed(2)
+	_, tickets = w.orderWithTickets(2)
 	other := uuid.New()
 	errs := make([]error, 2)
 	var both sync.WaitGroup
 	for i := range 2 {
 		both.Go(func() {
-			wish := name(tickets[i].ID, "Eve")
-			wish.Document, wish.DocumentMax = other[:], 1
-			_, _, errs[i] = w.service.NameTicket(t.Context(), wish)
+			req := nameRequest(tickets[i].ID, "Eve")
+			req.Document, req.DocumentMax = other[:], 1
+			_, _, errs[i] = w.service.NameTicket(t.Context(), req)
 		})
 	}
 	both.Wait()
 	if (errs[0] == nil) == (errs[1] == nil) {
-		t.Errorf("both or none: %v", errs)
+		t.Errorf("got %v, want exactly one success", errs)
 	}
 }
 
-func ticketTransfer(t *testing.T, w *world) {
-	id, tickets := w.ticketed(1)
-	w.rules(ledger.TicketRules{Names: "required", NameChanges: 1, Transfers: 1})
-	mine, _, err := w.service.NameTicket(t.Context(), name(tickets[0].ID, "Ada"))
+func checkTicketTransfer(t *testing.T, w *world) {
+	id, tickets := w.orderWithTickets(1)
+	w.setRules(ledger.TicketRules{Names: "required", NameChanges: 1, Transfers: 1})
+	mine, _, err := w.service.NameTicket(t.Context(), nameRequest(tickets[0].ID, "Ada"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -227,11 +228,11 @@ func ticketTransfer(t *testing.T, w *world) {
 		t.Fatalf("%+v %v %v", theirs, again, err)
 	}
 	if c := w.code(&theirs); c.Holder != [8]byte{} || c.Ticket != theirs.ID {
-		t.Error("the recipient's code has the giver's name")
+		t.Error("the recipient's code has the previous holder's name")
 	}
 	if replay, again, err := w.service.AcceptOffer(t.Context(), offer.Code, "a_2", accept); err != nil ||
 		!again || replay.ID != theirs.ID {
-		t.Errorf("the same request again: %v %v", again, err)
+		t.Errorf("retry: replay %v, error %v", again, err)
 	}
 	_, _, err = w.service.AcceptOffer(t.Context(), offer.Code, "a_3", uuid.New())
 	wantRejection(t, err, ledger.ChangeOfferAccepted)
@@ -243,7 +244,7 @@ func ticketTransfer(t *testing.T, w *world) {
 		t.Errorf("%+v %v", old, err)
 	}
 	// The new owner's first name does not count as a change, but another transfer exceeds the limit.
-	named, _, err := w.service.NameTicket(t.Context(), name(theirs.ID, "Grace"))
+	named, _, err := w.service.NameTicket(t.Context(), nameRequest(theirs.ID, "Grace"))
 	if err != nil || !named.Transferred || named.Owner != pseudonyms.Owner("a_2") {
 		t.Fatalf("%+v %v", named, err)
 	}
@@ -255,10 +256,10 @@ func ticketTransfer(t *testing.T, w *world) {
 	}
 }
 
-// ticketKeyChanges checks that tickets and transfer codes keep working after the key is rotated or withdrawn.
-func ticketKeyChanges(t *testing.T, w *world) {
-	_, tickets := w.ticketed(1)
-	w.rules(ledger.TicketRules{Names: "none", Transfers: 2})
+// checkTicketKeyChanges checks that tickets and transfer codes keep working after the key is rotated or withdrawn.
+func checkTicketKeyChanges(t *testing.T, w *world) {
+	_, tickets := w.orderWithTickets(1)
+	w.setRules(ledger.TicketRules{Names: "none", Transfers: 2})
 	old, request := tickets[0], uuid.New()
 	offer, _, err := w.service.OfferTicket(t.Context(), old.ID, request, time.Now().Add(time.Hour))
 	if err != nil {
@@ -276,11 +277,11 @@ func ticketKeyChanges(t *testing.T, w *world) {
 		}
 		if shown, err := s.Ticket(t.Context(), old.ID); err != nil ||
 			s.OfferCode(shown.Offer, shown.OfferHash) != offer.Code {
-			t.Errorf("%s: the ticket shows another code of its offer, %v", name, err)
+			t.Errorf("%s: the offer's code has changed; error %v", name, err)
 		}
 		again, repeated, err := s.OfferTicket(t.Context(), old.ID, request, time.Now().Add(time.Hour))
 		if err != nil || !repeated || again.Code != offer.Code {
-			t.Errorf("%s: the same request gets %+v, %v, %v", name, again, repeated, err)
+			t.Errorf("%s: retry: got %+v, %v, %v, want a replay", name, again, repeated, err)
 		}
 	}
 	theirs, _, err := changed.AcceptOffer(t.Context(), offer.Code, "a_2", uuid.New())
@@ -292,9 +293,9 @@ func ticketKeyChanges(t *testing.T, w *world) {
 	}
 }
 
-func ticketOffers(t *testing.T, w *world) {
-	_, tickets := w.ticketed(1)
-	w.rules(ledger.TicketRules{Names: "none", Transfers: 2})
+func checkTicketOffers(t *testing.T, w *world) {
+	_, tickets := w.orderWithTickets(1)
+	w.setRules(ledger.TicketRules{Names: "none", Transfers: 2})
 	ticket := tickets[0].ID
 	offer, _, err := w.service.OfferTicket(t.Context(), ticket, uuid.New(), time.Now().Add(time.Hour))
 	if err != nil {
@@ -329,11 +330,11 @@ func ticketOffers(t *testing.T, w *world) {
 	}
 }
 
-// ticketOfferEnds checks that the offer of a disputed or refunded ticket cannot be accepted, and that ShowOffer reports
-// this.
-func ticketOfferEnds(t *testing.T, w *world) {
-	w.rules(ledger.TicketRules{Names: "none", Transfers: 2})
-	o, p := w.sold(1)
+// checkTicketOfferEnds checks that the offer of a disputed or refunded ticket cannot be accepted, and that ShowOffer
+// reports this.
+func checkTicketOfferEnds(t *testing.T, w *world) {
+	w.setRules(ledger.TicketRules{Names: "none", Transfers: 2})
+	o, p := w.issuedOrder(1)
 	tickets, err := w.service.Tickets(t.Context(), o.ID)
 	if err != nil {
 		t.Fatal(err)
@@ -357,15 +358,14 @@ func ticketOfferEnds(t *testing.T, w *world) {
 	}
 	w.refund(refundRequest(o))
 	both(ledger.ChangeVoid)
-	w.settled(o, order.Refunded)
+	w.runUntilState(o, order.Refunded)
 }
 
-// ticketRace runs several accepts, a cancellation and a rename concurrently. One must win, and one ticket must be
-// valid.
-func ticketRace(t *testing.T, w *world) {
-	w.rules(ledger.TicketRules{Names: "optional", NameChanges: 9, Transfers: 9})
+// checkTicketRace runs four accepts and a rename concurrently. Exactly one must succeed, leaving one valid ticket.
+func checkTicketRace(t *testing.T, w *world) {
+	w.setRules(ledger.TicketRules{Names: "optional", NameChanges: 9, Transfers: 9})
 	for range 5 {
-		id, tickets := w.ticketed(1)
+		id, tickets := w.orderWithTickets(1)
 		ticket := tickets[0]
 		offer, _, err := w.service.OfferTicket(t.Context(), ticket.ID, uuid.New(), time.Now().Add(time.Hour))
 		if err != nil {
@@ -392,27 +392,27 @@ func ticketRace(t *testing.T, w *world) {
 			})
 		}
 		all.Go(func() {
-			_, again, err := w.service.NameTicket(t.Context(), name(ticket.ID, "Ada"))
+			_, again, err := w.service.NameTicket(t.Context(), nameRequest(ticket.ID, "Ada"))
 			count(again, err)
 		})
 		all.Wait()
-		if live := w.live(id, ticket.Seat); won != 1 || len(live) != 1 {
-			t.Errorf("%d won, %d are live", won, len(live))
+		if live := w.validTickets(id, ticket.Seat); won != 1 || len(live) != 1 {
+			t.Errorf("got %d successful changes and %d valid tickets, want 1 and 1", won, len(live))
 		}
 	}
 }
 
-func ticketErasure(t *testing.T, w *world) {
-	w.rules(ledger.TicketRules{Names: "optional", NameChanges: 9, Transfers: 9})
-	id, tickets := w.ticketed(2)
+func checkTicketErasure(t *testing.T, w *world) {
+	w.setRules(ledger.TicketRules{Names: "optional", NameChanges: 9, Transfers: 9})
+	id, tickets := w.orderWithTickets(2)
 	document := uuid.New()
-	wish := name(tickets[0].ID, "Ada")
-	wish.Document = document[:]
-	mine, _, err := w.service.NameTicket(t.Context(), wish)
+	req := nameRequest(tickets[0].ID, "Ada")
+	req.Document = document[:]
+	mine, _, err := w.service.NameTicket(t.Context(), req)
 	if err != nil {
 		t.Fatal(err)
 	}
-	kept, _, err := w.service.NameTicket(t.Context(), name(mine.ID, "Ada L"))
+	kept, _, err := w.service.NameTicket(t.Context(), nameRequest(mine.ID, "Ada L"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -424,7 +424,7 @@ func ticketErasure(t *testing.T, w *world) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	theirs, _, err := w.service.NameTicket(t.Context(), name(given.ID, "Grace"))
+	theirs, _, err := w.service.NameTicket(t.Context(), nameRequest(given.ID, "Grace"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -39,7 +39,7 @@ type signedWebhook struct {
 // startOrder opens an order and starts its payment at the provider.
 func (b *webhookFixture) startOrder() (ledger.Order, ledger.Payment) {
 	b.t.Helper()
-	o := b.opened(1, time.Minute)
+	o := b.openOrder(1, time.Minute)
 	return o, b.attempt(o)
 }
 
@@ -52,13 +52,13 @@ func (b *webhookFixture) attempt(o ledger.Order) ledger.Payment {
 	return p
 }
 
-// pays completes a payment without sending a webhook, and returns the reference that its webhooks would use.
-func (b *webhookFixture) pays(ref string) string {
+// completePayment completes a payment without sending a webhook, and returns the reference that its webhooks would use.
+func (b *webhookFixture) completePayment(ref string) string {
 	b.t.Helper()
 	if b.provider == stripe.Name {
-		return b.bankS.Pay(ref)
+		return b.fakeStripe.Pay(ref)
 	}
-	b.buyer(ledger.Payment{PayUrl: "/sandbox/pay/" + ref}, paypage.ActionLost)
+	b.submitPayPage(ledger.Payment{PayUrl: "/sandbox/pay/" + ref}, paypage.ActionLost)
 	return ref
 }
 
@@ -67,11 +67,11 @@ func (b *webhookFixture) sign(name, kind string, amount int64, currency string, 
 	b.t.Helper()
 	b.n++
 	if b.provider == stripe.Name {
-		o := b.bankS.Get(name)
+		o := b.fakeStripe.Get(name)
 		o["amount"], o["amount_capturable"], o["currency"] = amount, amount, strings.ToLower(currency)
 		event := map[string]string{order.PaymentAuthorized: "payment_intent.amount_capturable_updated",
 			order.PaymentFailed: "payment_intent.canceled"}[kind]
-		body, signature := b.bankS.Event(event, o, at)
+		body, signature := b.fakeStripe.Event(event, o, at)
 		return signedWebhook{body, http.Header{"Stripe-Signature": {signature}}}
 	}
 	body, err := json.Marshal(map[string]any{"id": fmt.Sprintf("msg_%d", b.n), "payment": name, "type": kind,
@@ -99,13 +99,13 @@ func (b *webhookFixture) mustDeliver(s signedWebhook) {
 		`SELECT b.body FROM ledger.payment_event_bodies b JOIN ledger.payment_events e USING (provider, event_id)
 		 WHERE b.provider = $1 AND e.payload_sha256 = sha256($2)`, b.provider, s.body).Scan(&kept); err != nil ||
 		!bytes.Equal(kept, s.body) {
-		b.t.Fatalf("the bytes of a webhook were not kept: %v", err)
+		b.t.Fatalf("the webhook body was not stored: %v", err)
 	}
 }
 
-func (b *webhookFixture) bankHas(ref string) string {
+func (b *webhookFixture) providerState(ref string) string {
 	b.t.Helper()
-	from := map[string]order.Provider{sandbox.Name: b.bank, stripe.Name: b.stripe}[b.provider]
+	from := map[string]order.Provider{sandbox.Name: b.sandbox, stripe.Name: b.stripe}[b.provider]
 	s, err := from.Status(b.t.Context(), ref)
 	if err != nil {
 		b.t.Fatal(err)
@@ -113,7 +113,8 @@ func (b *webhookFixture) bankHas(ref string) string {
 	return s.State
 }
 
-// awaitProviderState advances the clock until a payment has the wanted state at the provider.
+// awaitProviderState advances the clock by 45 seconds and runs the workers until a payment has the wanted state at the
+// provider.
 func (b *webhookFixture) awaitProviderState(ref, want string) {
 	b.t.Helper()
 	b.mu.Lock()
@@ -121,7 +122,7 @@ func (b *webhookFixture) awaitProviderState(ref, want string) {
 	b.mu.Unlock()
 	b.until("the payment is "+want, func() bool {
 		_ = b.service.Tidy(b.t.Context())
-		return b.bankHas(ref) == want
+		return b.providerState(ref) == want
 	})
 }
 
@@ -129,10 +130,10 @@ func (b *webhookFixture) awaitProviderState(ref, want string) {
 func (b *webhookFixture) wantIssued(o ledger.Order, p ledger.Payment) {
 	b.t.Helper()
 	b.awaitState(o.ID, order.Issued)
-	if got := b.bankHas(p.ProviderRef); got != order.PaymentCaptured {
-		b.t.Errorf("the payment is %s at the bank", got)
+	if got := b.providerState(p.ProviderRef); got != order.PaymentCaptured {
+		b.t.Errorf("unexpected payment state %s at the provider", got)
 	}
-	b.reconciles()
+	b.mustReconcile()
 }
 
 const authorized, failed = order.PaymentAuthorized, order.PaymentFailed
@@ -141,7 +142,7 @@ const authorized, failed = order.PaymentAuthorized, order.PaymentFailed
 var matrix = map[string]func(b *webhookFixture){
 	"duplicated": func(b *webhookFixture) {
 		o, p := b.startOrder()
-		s := b.sign(b.pays(p.ProviderRef), authorized, p.Amount, p.Currency, b.now())
+		s := b.sign(b.completePayment(p.ProviderRef), authorized, p.Amount, p.Currency, b.now())
 		for range 3 {
 			b.mustDeliver(s)
 		}
@@ -151,7 +152,7 @@ var matrix = map[string]func(b *webhookFixture){
 	},
 	"reordered": func(b *webhookFixture) {
 		o, p := b.startOrder()
-		name := b.pays(p.ProviderRef)
+		name := b.completePayment(p.ProviderRef)
 		ok, no := b.sign(name, authorized, p.Amount, p.Currency, b.now()),
 			b.sign(name, failed, p.Amount, p.Currency, b.now().Add(-time.Minute))
 		b.mustDeliver(ok)
@@ -160,8 +161,8 @@ var matrix = map[string]func(b *webhookFixture){
 	},
 	"delayed": func(b *webhookFixture) {
 		o, p := b.startOrder()
-		name := b.pays(p.ProviderRef)
-		b.set(2*time.Minute, false) // the query at the deadline finds the payment
+		name := b.completePayment(p.ProviderRef)
+		b.setClockAndDrop(2*time.Minute, false) // the query at the deadline finds the payment
 		b.tidy(b.service)
 		b.awaitState(o.ID, order.Issued)
 		b.mustDeliver(b.sign(name, authorized, p.Amount, p.Currency, b.now()))
@@ -169,45 +170,45 @@ var matrix = map[string]func(b *webhookFixture){
 	},
 	"forged": func(b *webhookFixture) {
 		_, p := b.startOrder()
-		s := b.sign(b.pays(p.ProviderRef), authorized, p.Amount, p.Currency, b.now())
+		s := b.sign(b.completePayment(p.ProviderRef), authorized, p.Amount, p.Currency, b.now())
 		s.body = append(s.body, ' ')
 		b.wantRejected(s, p)
 	},
 	"too old": func(b *webhookFixture) {
 		_, p := b.startOrder()
-		name := b.pays(p.ProviderRef)
+		name := b.completePayment(p.ProviderRef)
 		for _, off := range []time.Duration{-302 * time.Second, 302 * time.Second} {
 			b.wantRejected(b.sign(name, authorized, p.Amount, p.Currency, b.now().Add(off)), p)
 		}
 	},
 	"unknown order": func(b *webhookFixture) {
-		from := map[string]order.Provider{sandbox.Name: b.bank, stripe.Name: b.stripe}[b.provider]
+		from := map[string]order.Provider{sandbox.Name: b.sandbox, stripe.Name: b.stripe}[b.provider]
 		c, err := from.Create(b.t.Context(), order.Intent{ID: uuid.New(), Order: uuid.New(), Amount: 700, Currency: "EUR",
 			ReturnURL: "/", PayBy: b.now().Add(time.Minute)})
 		if err != nil {
 			b.t.Fatal(err)
 		}
-		b.mustDeliver(b.sign(b.pays(c.Ref), authorized, 700, "EUR", b.now()))
+		b.mustDeliver(b.sign(b.completePayment(c.Ref), authorized, 700, "EUR", b.now()))
 		b.awaitProviderState(c.Ref, order.PaymentVoided)
-		b.reconciles()
+		b.mustReconcile()
 	},
 	"wrong amount": func(b *webhookFixture) {
 		_, p := b.startOrder()
-		b.mustDeliver(b.sign(b.pays(p.ProviderRef), authorized, p.Amount-1, p.Currency, b.now()))
+		b.mustDeliver(b.sign(b.completePayment(p.ProviderRef), authorized, p.Amount-1, p.Currency, b.now()))
 		b.wantReversed(p)
 	},
 	"wrong currency": func(b *webhookFixture) {
 		_, p := b.startOrder()
-		b.mustDeliver(b.sign(b.pays(p.ProviderRef), authorized, p.Amount, "USD", b.now()))
+		b.mustDeliver(b.sign(b.completePayment(p.ProviderRef), authorized, p.Amount, "USD", b.now()))
 		b.wantReversed(p)
 	},
 	"second payment": func(b *webhookFixture) {
 		o, first := b.startOrder()
-		name := b.pays(first.ProviderRef)
+		name := b.completePayment(first.ProviderRef)
 		b.mustDeliver(b.sign(name, failed, first.Amount, first.Currency, b.now()))
 		b.awaitState(o.ID, order.PendingPayment)
 		second := b.attempt(o)
-		b.mustDeliver(b.sign(b.pays(second.ProviderRef), authorized, second.Amount, second.Currency, b.now()))
+		b.mustDeliver(b.sign(b.completePayment(second.ProviderRef), authorized, second.Amount, second.Currency, b.now()))
 		b.wantIssued(o, second)
 		b.mustDeliver(b.sign(name, authorized, first.Amount, first.Currency, b.now()))
 		b.awaitProviderState(first.ProviderRef, order.PaymentVoided)
@@ -219,16 +220,16 @@ var matrix = map[string]func(b *webhookFixture){
 func (b *webhookFixture) wantRejected(s signedWebhook, p ledger.Payment) {
 	b.t.Helper()
 	if err := b.deliver(s); !errors.Is(err, order.ErrSignature) {
-		b.t.Errorf("it gives %v, want ErrSignature", err)
+		b.t.Errorf("got %v, want ErrSignature", err)
 	}
 	var n int
 	if err := b.ledger.SQL().QueryRowContext(b.t.Context(),
 		`SELECT (SELECT count(*) FROM ledger.payment_events) + (SELECT count(*) FROM ledger.payment_event_bodies)`).Scan(
 		&n); err != nil || n != 0 {
-		b.t.Errorf("%d rows were kept of it (%v)", n, err)
+		b.t.Errorf("stored %d rows (%v), want 0", n, err)
 	}
 	if got := b.state(p.OrderID); got != order.Paying {
-		b.t.Errorf("the order is %s", got)
+		b.t.Errorf("unexpected order state %s", got)
 	}
 }
 
@@ -237,9 +238,9 @@ func (b *webhookFixture) wantReversed(p ledger.Payment) {
 	b.t.Helper()
 	b.awaitProviderState(p.ProviderRef, order.PaymentVoided)
 	if got := b.state(p.OrderID); got == order.Paid || got == order.Issued {
-		b.t.Errorf("the order is %s", got)
+		b.t.Errorf("unexpected order state %s", got)
 	}
-	b.reconciles()
+	b.mustReconcile()
 }
 
 func TestWebhookMatrix(t *testing.T) {
@@ -270,25 +271,25 @@ func TestForeignPaymentsAtStripe(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	pi := w.bankS.Pay(c.Ref)
+	pi := w.fakeStripe.Pay(c.Ref)
 	for name, meta := range map[string]fake.Object{"another system's": {"shop": "t-shirts"},
 		"another cluster's": {"ticketrush_cluster": "staging", "ticketrush_payment": uuid.NewString()}} {
-		o := w.bankS.Get(pi)
+		o := w.fakeStripe.Get(pi)
 		o["metadata"] = meta
 		w.mustSendStripeWebhook("payment_intent.amount_capturable_updated", o)
 		w.mustSendStripeWebhook("charge.dispute.created", fake.Object{"id": "dp_" + name, "object": "dispute",
 			"payment_intent": "pi_unknown",
 			"amount":         700, "currency": "eur", "status": "needs_response"})
 	}
-	w.set(time.Minute, false)
+	w.setClockAndDrop(time.Minute, false)
 	w.tidy(w.service)
-	if got := w.bankS.Get(pi)["status"]; got != "requires_capture" {
-		t.Errorf("the payment of somebody else is %s", got)
+	if got := w.fakeStripe.Get(pi)["status"]; got != "requires_capture" {
+		t.Errorf("foreign payment status = %s, want requires_capture", got)
 	}
 	var n int
 	if err := w.ledger.SQL().QueryRowContext(t.Context(),
 		`SELECT count(*) FROM ledger.payment_events`).Scan(&n); err != nil || n != 0 {
-		t.Errorf("%d facts were kept of it (%v)", n, err)
+		t.Errorf("stored %d events (%v), want 0", n, err)
 	}
 }
 
@@ -299,16 +300,16 @@ func TestDelayedFailureEventIsIgnored(t *testing.T) {
 	o, p := w.cardOrder(1)
 	w.card.setState(p.ProviderRef, order.PaymentAuthorized, p.Amount)
 	if v := w.applyEvent(paymentEvent("ok", authorized, p)); v.Code != steps.FactPaid {
-		t.Fatalf("a success gives %+v", v)
+		t.Fatalf("success event: got %+v, want FactPaid", v)
 	}
 	if v := w.applyEvent(paymentEvent("no", failed, p)); v.Code != steps.FactNothing {
-		t.Errorf("a failure told late gives %+v", v)
+		t.Errorf("delayed failure event: got %+v, want FactNothing", v)
 	}
 	after, err := w.service.Get(t.Context(), o.ID)
 	if err != nil || after.State != order.Paid || after.Payments[0].State != authorized {
 		t.Errorf("the order is %s, its payment %+v, %v", after.State, after.Payments, err)
 	}
-	w.follow(after)
+	w.mustIssue(after)
 	w.awaitState(o.ID, order.Issued)
-	w.reconciles()
+	w.mustReconcile()
 }

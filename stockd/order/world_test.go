@@ -49,24 +49,24 @@ const sandboxSecret = "a secret of the sandbox"
 // world is the test fixture: a real node, an event on sale, an order service and the sandbox provider, on a private
 // database.
 type world struct {
-	t       testing.TB
-	dsn     string
-	node    *node.Node
-	event   *node.Event
-	ledger  *ledger.DB
-	service *order.Service
-	bank    *sandbox.Provider
-	card    *card
-	stripe  *stripe.Provider
-	bankS   *fake.Stripe     // the fake server behind the stripe provider
-	shop    *httptest.Server // receives the sandbox's webhooks
-	key     ed25519.PrivateKey
+	t             testing.TB
+	dsn           string
+	node          *node.Node
+	event         *node.Event
+	ledger        *ledger.DB
+	service       *order.Service
+	sandbox       *sandbox.Provider
+	card          *card
+	stripe        *stripe.Provider
+	fakeStripe    *fake.Stripe     // the fake server behind the stripe provider
+	webhookServer *httptest.Server // receives the sandbox's webhooks
+	key           ed25519.PrivateKey
 
-	mu        sync.Mutex
-	clock     time.Duration // offset of the service's clock
-	clockStep time.Duration // added to the offset on each read of the clock
-	drop      bool          // drop webhooks
-	log       []string      // results of the received webhooks
+	mu             sync.Mutex
+	clock          time.Duration // offset of the service's clock
+	clockStep      time.Duration // added to the offset on each read of the clock
+	drop           bool          // drop webhooks
+	webhookResults []string      // results of the received webhooks
 
 	onIssued func(uuid.UUID) // set before the first order is paid
 }
@@ -88,14 +88,14 @@ func newWorldAt(t testing.TB, segments int, dsn string) *world {
 	w := &world{t: t, dsn: dsn, card: newCard(), key: ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))}
 	w.startNode(dsn, segments)
 	w.startStripe()
-	w.shop = httptest.NewServer(http.HandlerFunc(w.webhook))
-	t.Cleanup(w.shop.Close)
+	w.webhookServer = httptest.NewServer(http.HandlerFunc(w.webhook))
+	t.Cleanup(w.webhookServer.Close)
 	var err error
 	if w.ledger, err = ledger.Open(t.Context(), dsn, ledger.Options{AllowNoFsync: true}); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { w.ledger.Close() })
-	if w.bank, err = sandbox.New(w.ledger, []byte(sandboxSecret), w.shop.URL); err != nil {
+	if w.sandbox, err = sandbox.New(w.ledger, []byte(sandboxSecret), w.webhookServer.URL); err != nil {
 		t.Fatal(err)
 	}
 	w.service = w.newService()
@@ -119,10 +119,10 @@ func (w *world) newServiceWith(change func(*order.Config)) *order.Service {
 func (w *world) newServiceOn(st order.Stock, change func(*order.Config)) *order.Service {
 	w.t.Helper()
 	config := order.Config{TicketKeys: []ed25519.PrivateKey{w.key}, Pseudonyms: pseudonyms, PayFor: time.Minute,
-		Now: w.now, Every: time.Hour, Issued: w.isIssued}
+		Now: w.now, Every: time.Hour, Issued: w.notifyIssued}
 	change(&config)
 	s, err := order.New(config, w.ledger, st,
-		map[string]order.Provider{sandbox.Name: w.bank, cardName: w.card, stripe.Name: w.stripe},
+		map[string]order.Provider{sandbox.Name: w.sandbox, cardName: w.card, stripe.Name: w.stripe},
 		slog.New(slog.DiscardHandler), nil)
 	if err != nil {
 		w.t.Fatal(err)
@@ -130,7 +130,7 @@ func (w *world) newServiceOn(st order.Stock, change func(*order.Config)) *order.
 	return s
 }
 
-func (w *world) isIssued(id uuid.UUID) {
+func (w *world) notifyIssued(id uuid.UUID) {
 	if w.onIssued != nil {
 		w.onIssued(id)
 	}
@@ -143,7 +143,7 @@ func (w *world) now() time.Time {
 	return time.Now().Add(w.clock)
 }
 
-func (w *world) set(clock time.Duration, drop bool) {
+func (w *world) setClockAndDrop(clock time.Duration, drop bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.clock, w.drop = clock, drop
@@ -157,9 +157,9 @@ func (w *world) startNode(dsn string, segments int) {
 		w.event = e
 	}
 	if w.event == nil {
-		w.onSale(segments)
+		w.putOnSale(segments)
 	}
-	w.until("the node serves", func() bool { return len(w.node.Ready()) == 0 })
+	w.until("the node is ready", func() bool { return len(w.node.Ready()) == 0 })
 }
 
 // runNode starts a node for the world, and stops it gracefully when the test ends.
@@ -177,11 +177,11 @@ func startLoneNode(t testing.TB, dsn string) *node.Node {
 		Postgres: dsn, AllowNoFsync: true}, nodetest.Options{}).Node
 }
 
-// onSale puts an event with the given number of segments on sale.
-func (w *world) onSale(segments int) {
+// putOnSale puts an event with the given number of segments on sale.
+func (w *world) putOnSale(segments int) {
 	w.t.Helper()
 	w.event = w.createEvent("concert", w.storeChart(segments, testRows, testSeats/testRows))
-	w.until("the node serves", func() bool { return len(w.node.Ready()) == 0 })
+	w.until("the node is ready", func() bool { return len(w.node.Ready()) == 0 })
 }
 
 // storeChart stores a seating chart with one section per segment and returns its ID.
@@ -212,10 +212,10 @@ func (w *world) storeChart(segments, rows, rowSeats int) uuid.UUID {
 }
 
 // createEvent puts an event on sale.
-func (w *world) createEvent(slug string, house uuid.UUID) *node.Event {
+func (w *world) createEvent(slug string, chartID uuid.UUID) *node.Event {
 	w.t.Helper()
 	event, err := w.node.CreateEvent(w.t.Context(), node.NewEvent{
-		ChartID: house, Slug: slug, Name: "Concert", StartsAt: time.Now().Add(24 * time.Hour), Currency: "EUR",
+		ChartID: chartID, Slug: slug, Name: "Concert", StartsAt: time.Now().Add(24 * time.Hour), Currency: "EUR",
 		OnSale: true, Types: []string{"adult"},
 		Tiers: []node.Tier{{Face: testFace, Fee: testFee, Tax: testTax}}, Limits: stock.Limits{stock.DimensionTid: 40},
 	})
@@ -231,7 +231,7 @@ const waitTimeout = 20 * time.Second
 // until polls ok until it returns true, and fails the test on timeout.
 func (w *world) until(what string, ok func() bool) {
 	w.t.Helper()
-	details := func() string { return "pending calls: " + w.pendingJobs() }
+	details := func() string { return "pending outbox jobs: " + w.pendingJobs() }
 	retry := time.Tick(time.Second)
 	testkit.Poller{Timeout: waitTimeout, Interval: 5 * time.Millisecond, Details: details}.Until(w.t, what, func() bool {
 		if ok() {
@@ -271,10 +271,10 @@ func (w *world) pendingJobs() (calls string) {
 	return calls
 }
 
-// untilCallsAreDone waits until the outbox is empty. A refund is visible at the provider before the ledger records it.
-func (w *world) untilCallsAreDone() {
+// awaitEmptyOutbox waits until the outbox is empty. A refund is visible at the provider before the ledger records it.
+func (w *world) awaitEmptyOutbox() {
 	w.t.Helper()
-	w.until("all calls are done", func() bool {
+	w.until("the outbox is empty", func() bool {
 		return w.count(`SELECT count(*) FROM ledger.outbox WHERE done_at IS NULL`) == 0
 	})
 }
@@ -290,7 +290,7 @@ func (w *world) webhook(rw http.ResponseWriter, r *http.Request) {
 	}
 	err := w.service.Webhook(r.Context(), sandbox.Name, body, r.Header)
 	w.mu.Lock()
-	w.log = append(w.log, fmt.Sprint(err))
+	w.webhookResults = append(w.webhookResults, fmt.Sprint(err))
 	w.mu.Unlock()
 	if err != nil {
 		http.Error(rw, err.Error(), http.StatusBadRequest)
@@ -332,8 +332,8 @@ func (w *world) do(cmd stock.Command) stock.Answer {
 	return a
 }
 
-// held returns a new hold of quantity seats.
-func (w *world) held(segment stock.SegmentNo, quantity int32, ttl time.Duration) stock.HoldView {
+// newHold returns a new hold of quantity seats.
+func (w *world) newHold(segment stock.SegmentNo, quantity int32, ttl time.Duration) stock.HoldView {
 	w.t.Helper()
 	part := stock.PartitionOf(w.event.Number, segment)
 	req := request()
@@ -346,15 +346,15 @@ func (w *world) held(segment stock.SegmentNo, quantity int32, ttl time.Duration)
 	}).Hold
 }
 
-// opened returns a new order on a new hold.
-func (w *world) opened(quantity int32, ttl time.Duration) ledger.Order {
+// openOrder returns a new order on a new hold.
+func (w *world) openOrder(quantity int32, ttl time.Duration) ledger.Order {
 	w.t.Helper()
-	return w.openedIn(1, quantity, ttl)
+	return w.openOrderIn(1, quantity, ttl)
 }
 
-func (w *world) openedIn(segment stock.SegmentNo, quantity int32, ttl time.Duration) ledger.Order {
+func (w *world) openOrderIn(segment stock.SegmentNo, quantity int32, ttl time.Duration) ledger.Order {
 	w.t.Helper()
-	return w.orderOf(w.held(segment, quantity, ttl))
+	return w.orderOf(w.newHold(segment, quantity, ttl))
 }
 
 // orderOf opens an order on a hold at the default test price.
@@ -383,26 +383,26 @@ func (w *world) pricedOrder(hold stock.HoldView, prices ...stock.OrderLine) ledg
 	return o
 }
 
-// begun opens an order and starts its payment at the sandbox.
-func (w *world) begun(quantity int32, ttl time.Duration) (ledger.Order, ledger.Payment) {
+// sandboxOrder opens an order and starts its payment at the sandbox.
+func (w *world) sandboxOrder(quantity int32, ttl time.Duration) (ledger.Order, ledger.Payment) {
 	w.t.Helper()
-	o := w.opened(quantity, ttl)
+	o := w.openOrder(quantity, ttl)
 	p, again, err := w.service.StartPayment(w.t.Context(), o.ID, uuid.New(), sandbox.Name, "/tickets")
 	if err != nil || again {
-		w.t.Fatalf("start the payment: again %v, %v", again, err)
+		w.t.Fatalf("StartPayment: replay %v, error %v", again, err)
 	}
 	return o, p
 }
 
-// buyer submits an action on the sandbox's payment page.
-func (w *world) buyer(p ledger.Payment, action string) {
+// submitPayPage submits an action on the sandbox's payment page.
+func (w *world) submitPayPage(p ledger.Payment, action string) {
 	w.t.Helper()
 	r := httptest.NewRequest(http.MethodPost, p.PayUrl, strings.NewReader(`{"action":"`+action+`"}`))
 	r.Header.Set("Content-Type", "application/json")
 	rec := httptest.NewRecorder()
-	w.bank.Handler().ServeHTTP(rec, r)
+	w.sandbox.Handler().ServeHTTP(rec, r)
 	if rec.Code != http.StatusOK {
-		w.t.Fatalf("the pay page answered %d: %s", rec.Code, rec.Body)
+		w.t.Fatalf("the payment page returned %d: %s", rec.Code, rec.Body)
 	}
 }
 
@@ -415,25 +415,25 @@ func (w *world) state(id uuid.UUID) order.State {
 	return o.State
 }
 
-// awaitState waits until an order reaches want.
+// awaitState waits until an order reaches want. It does not run the workers.
 func (w *world) awaitState(id uuid.UUID, want order.State) {
 	w.t.Helper()
 	w.until("the order is "+want.String(), func() bool { return w.state(id) == want })
 }
 
-func (w *world) bankState(p ledger.Payment) string {
+func (w *world) sandboxState(p ledger.Payment) string {
 	w.t.Helper()
-	s, err := w.bank.Status(w.t.Context(), p.ProviderRef)
+	s, err := w.sandbox.Status(w.t.Context(), p.ProviderRef)
 	if err != nil {
 		w.t.Fatal(err)
 	}
 	return s.State
 }
 
-// awaitBankState waits until the workers have brought a sandbox payment to the wanted state.
-func (w *world) awaitBankState(p ledger.Payment, want string) {
+// awaitSandboxState waits until the workers have brought a sandbox payment to the wanted state.
+func (w *world) awaitSandboxState(p ledger.Payment, want string) {
 	w.t.Helper()
-	w.until("the payment is "+want+" at the bank", func() bool { return w.bankState(p) == want })
+	w.until("the payment is "+want+" at the provider", func() bool { return w.sandboxState(p) == want })
 }
 
 // paymentEvent builds a provider's event for a payment.
@@ -459,8 +459,8 @@ func (w *world) tidy(s *order.Service) {
 	}
 }
 
-// reconciles fails the test if the ledger has any discrepancy.
-func (w *world) reconciles() {
+// mustReconcile fails the test if the ledger has any discrepancy.
+func (w *world) mustReconcile() {
 	w.t.Helper()
 	r, err := reconcile.Run(w.t.Context(), w.ledger, reconcile.Options{})
 	if err != nil {
